@@ -1,11 +1,12 @@
-# Alerts for Prometheus. It finds the servers by what their flag --metrics says:
+# Prometheus alerting rules for raftbank. Configure Prometheus to load this file and to scrape
+# each server at the address given by its --metrics flag:
 #
 #   rule_files: [alerts.yml]
 #   scrape_configs:
 #     - job_name: raftbank
 #       static_configs: [{targets: ["a.example:9101", "b.example:9102", "c.example:9103"]}]
 #
-# .ci/alerts checks this file, and alerts_test.yml shows when each alert is raised.
+# alerts_test.yml shows when each alert fires. Run .ci/alerts to check both files.
 groups:
   - name: raftbank
     rules:
@@ -14,48 +15,48 @@ groups:
         for: 30s
         labels: {severity: page}
         annotations:
-          summary: "{{ $labels.shard }} has no leader: its accounts cannot be used. Start its servers that are down: raftbank status names them."
+          summary: "{{ $labels.shard }} has no leader, so its accounts are unavailable. Run raftbank status to see which servers are down, and start them."
 
       - alert: RaftbankServerDown
         expr: up{job="raftbank"} == 0
         for: 1m
         labels: {severity: page}
         annotations:
-          summary: "The server at {{ $labels.instance }} does not answer. Look at the end of its log, mend what that names, and start it."
+          summary: "The server at {{ $labels.instance }} is not responding. Check the end of its log for the cause, fix it, and restart the server."
 
       - alert: RaftbankNotServing
         expr: raftbank_server_serving == 0
         for: 5m
         labels: {severity: page}
         annotations:
-          summary: "Server {{ $labels.server }} of {{ $labels.shard }} runs, but takes no part in its cluster. http://{{ $labels.instance }}/readyz says why."
+          summary: "Server {{ $labels.server }} of {{ $labels.shard }} is running but is not participating in its cluster. See http://{{ $labels.instance }}/readyz for the reason."
 
       - alert: RaftbankAlarm
         expr: raftbank_server_alarm == 1
         labels: {severity: page}
         annotations:
-          summary: "Server {{ $labels.server }} of {{ $labels.shard }} has raised the alarm {{ $labels.alarm }}. Run raftbank status: it says what to do."
+          summary: "Server {{ $labels.server }} of {{ $labels.shard }} has raised the alarm {{ $labels.alarm }}. Run raftbank status for details and recovery steps."
 
       - alert: RaftbankReplicaBehind
         expr: raftbank_server_follower_behind_entries > 1000
         for: 5m
         labels: {severity: ticket}
         annotations:
-          summary: "Server {{ $labels.follower }} of {{ $labels.shard }} is {{ $value }} log entries behind its leader. Is it down, or is its disk or network slow? Until it is back, stop no other server of {{ $labels.shard }}."
+          summary: "Server {{ $labels.follower }} of {{ $labels.shard }} is {{ $value }} log entries behind its leader. Check whether it is down or has a slow disk or network. Do not stop any other server of {{ $labels.shard }} until it has caught up."
 
       - alert: RaftbankDiskFillsUp
         expr: raftbank_server_disk_free_bytes / raftbank_server_disk_size_bytes < 0.2
         for: 10m
         labels: {severity: ticket}
         annotations:
-          summary: "The disk of server {{ $labels.server }} has {{ $value | humanizePercentage }} free. Make room or enlarge it: below 5 % new transfers are refused."
+          summary: "The disk of server {{ $labels.server }} has only {{ $value | humanizePercentage }} free space. Free up space or enlarge the disk: new transfers are rejected below 5%."
 
       - alert: RaftbankSlowDisk
         expr: histogram_quantile(0.99, sum by (server, shard, le) (rate(raftbank_server_log_write_seconds_bucket[5m]))) > 0.1
         for: 10m
         labels: {severity: ticket}
         annotations:
-          summary: "One in a hundred writes to the log of server {{ $labels.server }} takes {{ $value | humanizeDuration }} or more. See what else uses its disk."
+          summary: "The 99th percentile of log write latency on server {{ $labels.server }} is {{ $value | humanizeDuration }}. Check whether other processes are using its disk."
 
       - alert: RaftbankClockOff
         expr: abs(raftbank_server_clock_ahead_seconds) > 1
@@ -69,4 +70,4 @@ groups:
         for: 1h
         labels: {severity: ticket}
         annotations:
-          summary: "The last backup of {{ $labels.shard }} is older than a day, or there is none. Take one with raftbank backup, and see why it did not run."
+          summary: "{{ $labels.shard }} has not been backed up for more than a day. Run raftbank backup, and check why the scheduled backup did not run."

@@ -1,8 +1,8 @@
-# When each alert is raised: promtool test rules alerts_test.yml
+# Unit tests for alerts.yml. Run them with: promtool test rules alerts_test.yml
 rule_files: [alerts.yml]
 evaluation_interval: 30s
 tests:
-  - name: a bank in order raises nothing
+  - name: a healthy bank fires no alerts
     interval: 15s
     input_series:
       - {series: 'up{job="raftbank", instance="a:9101"}', values: "1x480"}
@@ -42,15 +42,15 @@ tests:
         exp_alerts:
           - exp_labels: {severity: page, shard: C1}
             exp_annotations:
-              summary: "C1 has no leader: its accounts cannot be used. Start its servers that are down: raftbank status names them."
+              summary: "C1 has no leader, so its accounts are unavailable. Run raftbank status to see which servers are down, and start them."
       - eval_time: 90s
         alertname: RaftbankServerDown
         exp_alerts:
           - exp_labels: {severity: page, job: raftbank, instance: "a:9101"}
             exp_annotations:
-              summary: "The server at a:9101 does not answer. Look at the end of its log, mend what that names, and start it."
+              summary: "The server at a:9101 is not responding. Check the end of its log for the cause, fix it, and restart the server."
 
-  - name: a server in trouble
+  - name: an unhealthy server
     interval: 15s
     input_series:
       - {series: 'raftbank_server_serving{instance="a:9101", server="1", shard="C1"}', values: "0x80"}
@@ -68,31 +68,31 @@ tests:
         exp_alerts:
           - exp_labels: {severity: page, instance: "a:9101", server: 1, shard: C1}
             exp_annotations:
-              summary: "Server 1 of C1 runs, but takes no part in its cluster. http://a:9101/readyz says why."
+              summary: "Server 1 of C1 is running but is not participating in its cluster. See http://a:9101/readyz for the reason."
       - eval_time: 15s
         alertname: RaftbankAlarm
         exp_alerts:
           - exp_labels: {severity: page, server: 1, shard: C1, alarm: lost_data}
             exp_annotations:
-              summary: "Server 1 of C1 has raised the alarm lost_data. Run raftbank status: it says what to do."
+              summary: "Server 1 of C1 has raised the alarm lost_data. Run raftbank status for details and recovery steps."
       - eval_time: 15m
         alertname: RaftbankReplicaBehind
         exp_alerts:
           - exp_labels: {severity: ticket, server: 1, shard: C1, follower: 2}
             exp_annotations:
-              summary: "Server 2 of C1 is 5000 log entries behind its leader. Is it down, or is its disk or network slow? Until it is back, stop no other server of C1."
+              summary: "Server 2 of C1 is 5000 log entries behind its leader. Check whether it is down or has a slow disk or network. Do not stop any other server of C1 until it has caught up."
       - eval_time: 15m
         alertname: RaftbankDiskFillsUp
         exp_alerts:
           - exp_labels: {severity: ticket, server: 1, shard: C1}
             exp_annotations:
-              summary: "The disk of server 1 has 19% free. Make room or enlarge it: below 5 % new transfers are refused."
+              summary: "The disk of server 1 has only 19% free space. Free up space or enlarge the disk: new transfers are rejected below 5%."
       - eval_time: 15m
         alertname: RaftbankSlowDisk
         exp_alerts:
           - exp_labels: {severity: ticket, server: 1, shard: C1}
             exp_annotations:
-              summary: "One in a hundred writes to the log of server 1 takes 194.6ms or more. See what else uses its disk."
+              summary: "The 99th percentile of log write latency on server 1 is 194.6ms. Check whether other processes are using its disk."
       - eval_time: 15m
         alertname: RaftbankClockOff
         exp_alerts:
@@ -112,4 +112,4 @@ tests:
         exp_alerts:
           - exp_labels: {severity: ticket, shard: C1}
             exp_annotations:
-              summary: "The last backup of C1 is older than a day, or there is none. Take one with raftbank backup, and see why it did not run."
+              summary: "C1 has not been backed up for more than a day. Run raftbank backup, and check why the scheduled backup did not run."
