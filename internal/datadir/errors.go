@@ -13,6 +13,8 @@ var (
 	ErrForeignDir = errors.New("data directory is foreign")
 	// ErrNewerFormat says that a newer raftbank wrote the file.
 	ErrNewerFormat = errors.New("data directory has a newer format")
+	// ErrOlderFormat says that raftbank 0.1 wrote the file: the directory must be migrated.
+	ErrOlderFormat = errors.New("data directory has an older format")
 	// ErrLocked says that another process uses the directory.
 	ErrLocked = errors.New("data directory is in use")
 	// ErrDamaged says that bytes that were once synced are wrong or missing.
