@@ -17,9 +17,6 @@ import (
 	"raftbank/internal/config"
 )
 
-// version is this program's version. It is a constant, so that a build needs no linker flags.
-const version = "0.2.0"
-
 // needsNoConfig marks commands that work without a configuration.
 const needsNoConfig = "needs-no-config"
 
@@ -119,6 +116,7 @@ func newRootCmd(a *App) *cobra.Command {
 		}
 		return usageError("%s", unmark(message)).hint("see: %s --help", cmd.CommandPath())
 	})
+	a.addDeprecated(root)
 	a.prepareAll(root)
 	return root
 }

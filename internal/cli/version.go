@@ -13,6 +13,9 @@ import (
 	"raftbank/internal/report"
 )
 
+// version is this program's version. It is a constant, so that a build needs no linker flags.
+const version = "0.2.0"
+
 func newVersionCmd(a *App) *cobra.Command {
 	cmd := a.newCommand("version", "Print the version", "", func(context.Context, []string) error {
 		v := report.Version{Version: version, Go: runtime.Version(), Platform: runtime.GOOS + "/" + runtime.GOARCH}

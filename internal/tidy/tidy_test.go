@@ -269,7 +269,7 @@ func (f *file) declares(name string) bool {
 }
 
 // commands checks that a document names, in backquotes, every command and flag of the command line and every JSON field of servers'
-// answers.
+// answers. Files named deprecated*.go are exempt: what they keep alive is hidden from the manual.
 func (t *tree) commands(document string) {
 	named := map[string]bool{}
 	for _, span := range regexp.MustCompile("`[^`\n]+`").FindAllString(document, -1) {
@@ -287,7 +287,7 @@ func (t *tree) commands(document string) {
 	}
 	flag := regexp.MustCompile(`^(String|Bool|Int|Uint|Float|Duration)[A-Za-z0-9]*(Var)?P?$`)
 	for _, f := range t.files {
-		if f.test || f.dir != "internal/cli" && f.dir != "internal/api" {
+		if f.test || f.dir != "internal/cli" && f.dir != "internal/api" || strings.HasPrefix(path.Base(f.path), "deprecated") {
 			continue
 		}
 		ast.Inspect(f.File, func(n ast.Node) bool {
