@@ -11,6 +11,7 @@ type Step struct {
 	AtUs  int64  `json:"at_us"`
 	Actor string `json:"actor"` // "client", "C1"
 	Text  string `json:"text"`
+	Kind  string `json:"kind,omitempty"` // a client.StepKind: sent, voted_yes, voted_no, refused; absent for other steps
 	// Times is how many steps like the ones before this one stands for, the last of them at AtUs; 0: it is one.
 	Times int `json:"times,omitempty"`
 }
@@ -65,6 +66,7 @@ type FileTransfer struct {
 	AlreadyCommitted int `json:"already_committed,omitempty"`
 	AlreadyAborted   int `json:"already_aborted,omitempty"`
 
+	Skipped     int               `json:"skipped,omitempty"`      // bad lines, with the deprecated --on-error=skip
 	ServerLines int               `json:"server_lines,omitempty"` // that were left out: only the demo fails servers
 	ElapsedMs   int64             `json:"elapsed_ms"`
 	TPS         float64           `json:"tps"`
