@@ -1,6 +1,6 @@
-"""Shows an account of a bank with keys: python3 keys.py https://bank.example:9000 ACCOUNT
+"""Prints an account's available amount, from a protected bank: python3 keys.py https://bank.example:9000 ACCOUNT
 
-RAFTBANK_TOKEN has the token, and RAFTBANK_PIN the fingerprint that raftbank client prints when it starts.
+Set RAFTBANK_TOKEN to a token, and RAFTBANK_PIN to the key fingerprint that raftbank client prints at startup.
 """
 import base64
 import hashlib
@@ -13,7 +13,7 @@ import urllib.parse
 
 
 class Bank(http.client.HTTPSConnection):
-    """Nobody vouches for the bank's certificate. The key in it says who answers, before the token is shown."""
+    """The bank's certificate is self-signed, so this checks its public key against the pin before the token is sent."""
 
     def __init__(self, host, pin):
         super().__init__(host, timeout=10, context=ssl._create_unverified_context())
@@ -22,11 +22,11 @@ class Bank(http.client.HTTPSConnection):
     def connect(self):
         super().connect()
         certificate = self.sock.getpeercert(binary_form=True)
-        start = certificate.index(bytes.fromhex("3059301306072a8648ce3d0201"))  # a key on the curve P-256
+        start = certificate.index(bytes.fromhex("3059301306072a8648ce3d0201"))  # the start of a P-256 public key
         found = "sha256//" + base64.b64encode(hashlib.sha256(certificate[start:start + 91]).digest()).decode()
         if found != self.pin:
             self.close()
-            raise ssl.SSLError(f"{self.host} has the key {found}, not that of the bank")
+            raise ssl.SSLError(f"{self.host} presented the key {found}, which does not match RAFTBANK_PIN")
 
 
 bank = Bank(urllib.parse.urlsplit(sys.argv[1]).netloc, os.environ["RAFTBANK_PIN"])

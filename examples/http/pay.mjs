@@ -1,7 +1,8 @@
-// Pays 1 from account 1 to account 1001, and shows the payer's balance: node pay.mjs [URL]
+// Pays 1 from account 1 to account 1001, and prints the payer's available amount: node pay.mjs [URL]
 const url = process.argv[2] ?? "http://localhost:9000";
 
-// Moves money once, however often it has to ask. Keep the attempt's id with the order before the first call.
+// Retries until the bank gives a final response; the money moves at most once.
+// A real application stores the id (attempt) with its order before the first call.
 async function pay(attempt, from, to, amount) {
   for (;;) {
     try {
@@ -14,8 +15,8 @@ async function pay(attempt, from, to, amount) {
       const result = await answer.json();
       if (result.status === "committed" || ["new_id", "no"].includes(result.retry)) return result;
     } catch (error) {
-      // No answer, or not one of the bank: that says nothing about the money.
-      console.error("once more, since", error.cause ?? error);
+      // There was no response, or it came from a proxy: the outcome is unknown.
+      console.error("retrying after an error:", error.cause ?? error);
     }
     await new Promise((resolve) => setTimeout(resolve, 1000));
   }

@@ -1,4 +1,4 @@
-"""Pays 1 from account 1 to account 1001, and shows the payer's balance: python3 pay.py [URL]"""
+"""Pays 1 from account 1 to account 1001, and prints the payer's available amount: python3 pay.py [URL]"""
 import json
 import sys
 import time
@@ -10,7 +10,7 @@ URL = sys.argv[1] if len(sys.argv) > 1 else "http://localhost:9000"
 
 
 def ask(method, path, body=None):
-    """Returns the answer, or the problem that the bank tells."""
+    """Sends a request and returns the decoded response, which may be an error."""
     request = urllib.request.Request(URL + path, method=method, headers={"Content-Type": "application/json"},
                                      data=None if body is None else json.dumps(body).encode())
     try:
@@ -21,14 +21,17 @@ def ask(method, path, body=None):
 
 
 def pay(attempt, payer, payee, amount):
-    """Moves money once, however often it has to ask. Keep the attempt's id with the order before the first call."""
+    """Retries until the bank gives a final response; the money moves at most once.
+
+    A real application stores the id (attempt) with its order before the first call.
+    """
     while True:
         try:
             answer = ask("PUT", f"/v1/transfers/{attempt}", {"parts": [{"from": payer, "to": payee, "amount": amount}]})
             if answer.get("status") == "committed" or answer.get("retry") in ("new_id", "no"):
                 return answer
-        except (OSError, ValueError) as error:  # no answer, or not one of the bank: that says nothing about the money
-            print("once more, since", error, file=sys.stderr)
+        except (OSError, ValueError) as error:  # no response, or one from a proxy: the outcome is unknown
+            print("retrying after an error:", error, file=sys.stderr)
         time.sleep(1)
 
 

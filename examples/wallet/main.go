@@ -1,9 +1,11 @@
-// Command wallet is a small web shop. Its customers keep money in a raftbank, pay with it, rent against a deposit, and get refunds.
+// Command wallet is a small web shop. Its customers keep money in a raftbank, pay for goods, rent
+// against a deposit and get refunds.
 //
-//	raftbank demo                 # or another bank
+//	raftbank start                # in another terminal
 //	go run ./examples/wallet      # then open http://127.0.0.1:8080/ann
 //
-// Every form has an id that was drawn with its page, and says when. So whoever clicks twice pays once. wallet.py is the same shop over HTTP.
+// Every form carries a transfer id and a timestamp, both generated when the page is rendered, so a
+// customer who clicks twice pays once. wallet.py is the same shop written against the HTTP API.
 package main
 
 import (
@@ -26,7 +28,7 @@ const topUp, price, fee, deposit, rent = 5000, 1250, 25, 2000, 800
 
 func main() {
 	at := flag.String("bank", "127.0.0.1:9001", "`ADDRESS` of one of the bank's servers")
-	listen := flag.String("listen", "127.0.0.1:8080", "`ADDRESS` of the shop")
+	listen := flag.String("listen", "127.0.0.1:8080", "`ADDRESS` that the shop listens on")
 	flag.Parse()
 	bank, err := client.OpenWith(context.Background(), *at, client.Options{Token: os.Getenv("RAFTBANK_TOKEN")})
 	if err != nil {
@@ -52,7 +54,7 @@ func handler(bank *client.Client) http.Handler {
 	serve := func(pattern string, do func(s *shop, w http.ResponseWriter, r *http.Request) error) {
 		mux.HandleFunc(pattern, func(w http.ResponseWriter, r *http.Request) {
 			s := &shop{bank: bank, user: r.PathValue("user")}
-			accounts, err := bank.OpenAccounts(r.Context(), // or find them
+			accounts, err := bank.OpenAccounts(r.Context(), // returns them if they exist
 				client.Opening{Name: s.user + ":eur", Currency: "EUR"}, client.Opening{Name: "shop:eur", Currency: "EUR"})
 			if err == nil {
 				s.his, s.ours = accounts[0], accounts[1]
@@ -61,22 +63,22 @@ func handler(bank *client.Client) http.Handler {
 			switch {
 			case errors.Is(err, client.ErrRefused):
 				http.Error(w, "Nothing was paid: "+err.Error(), http.StatusConflict)
-			case err != nil: // nobody knows yet: the same form, sent again, tells
-				http.Error(w, "Send the form again: "+err.Error(), http.StatusServiceUnavailable)
+			case err != nil: // the outcome is unknown; resubmitting the form retries with the same id
+				http.Error(w, "Please submit the form again: "+err.Error(), http.StatusServiceUnavailable)
 			case r.Method == http.MethodPost:
 				http.Redirect(w, r, "/"+s.user, http.StatusSeeOther)
 			}
 		})
 	}
 	serve("GET /{user}", (*shop).page)
-	serve("POST /{user}/top-up", func(s *shop, _ http.ResponseWriter, r *http.Request) error { // his card was charged
+	serve("POST /{user}/top-up", func(s *shop, _ http.ResponseWriter, r *http.Request) error { // after charging the customer's card
 		return s.pay(r, r.FormValue("id"), client.Transfer{From: client.World, To: s.his, Amount: client.Units(topUp)}, "Card top-up")
 	})
-	serve("POST /{user}/buy", func(s *shop, _ http.ResponseWriter, r *http.Request) error { // with the bank's fee, or not at all
+	serve("POST /{user}/buy", func(s *shop, _ http.ResponseWriter, r *http.Request) error { // the price and the fee are paid atomically
 		return s.pay(r, r.FormValue("id"), client.Transfer{From: s.his, To: s.ours, Amount: client.Units(price),
 			And: []client.Part{{From: s.ours, To: client.Fees, Amount: client.Units(fee)}}}, "A book")
 	})
-	serve("POST /{user}/refund", func(s *shop, _ http.ResponseWriter, r *http.Request) error { // of what he has paid, once
+	serve("POST /{user}/refund", func(s *shop, _ http.ResponseWriter, r *http.Request) error { // each purchase is refunded at most once
 		id, err := client.ParseID(r.FormValue("id"))
 		if err != nil {
 			return err
@@ -86,7 +88,7 @@ func handler(bank *client.Client) http.Handler {
 			return err
 		}
 		if order.Outcome != client.Committed || order.From != s.his.String() || order.To != s.ours.String() || order.Amount != fmt.Sprint(price) {
-			return fmt.Errorf("%w: %s has not paid for a book with %s", client.ErrRefused, s.user, id)
+			return fmt.Errorf("%w: transfer %s is not a book purchase by %s", client.ErrRefused, id, s.user)
 		}
 		attempt, err := s.attempt(r, "refund:"+id.String())
 		if err != nil {
@@ -99,18 +101,18 @@ func handler(bank *client.Client) http.Handler {
 		if err != nil {
 			return err
 		}
-		drawn, err := time.Parse(time.RFC3339, r.FormValue("drawn")) // the same form has the same end
+		drawn, err := time.Parse(time.RFC3339, r.FormValue("drawn")) // a retry must send the same expiry
 		if err != nil {
 			return err
 		}
 		const day = 24 * time.Hour
 		if age := time.Since(drawn); age < -time.Minute || age > day {
-			return fmt.Errorf("%w: this page is old. Load it again, and look whether the deposit is held already", client.ErrRefused)
+			return fmt.Errorf("%w: this page has expired. Reload it and check whether the deposit is already held", client.ErrRefused)
 		}
 		_, err = s.bank.PlaceHold(r.Context(), client.Hold{ID: id, From: s.his, To: s.ours, Amount: client.Units(deposit), End: drawn.Add(8 * day)})
 		return err
 	})
-	serve("POST /{user}/return", func(s *shop, _ http.ResponseWriter, r *http.Request) error { // he pays, and has the rest of the deposit again
+	serve("POST /{user}/return", func(s *shop, _ http.ResponseWriter, r *http.Request) error { // captures the rent and releases the rest
 		hold, err := client.ParseID(r.FormValue("id"))
 		if err != nil {
 			return err
@@ -131,7 +133,7 @@ func handler(bank *client.Client) http.Handler {
 	return mux
 }
 
-// find returns what the bank knows under an id.
+// find returns the bank's record of a transfer.
 func (s *shop) find(r *http.Request, id client.ID) (client.TransferRecord, error) {
 	known, err := s.bank.GetTransfer(r.Context(), id)
 	if err == nil && known.Error != nil {
@@ -140,7 +142,8 @@ func (s *shop) find(r *http.Request, id client.ID) (client.TransferRecord, error
 	return known, err
 }
 
-// attempt returns the id of a payment that is made once. What was refused stays refused, so the next attempt has the next number.
+// attempt returns the id for a payment that must be made only once. A refused id stays refused, so
+// it returns the first of what:1, what:2, ... that has not been refused.
 func (s *shop) attempt(r *http.Request, what string) (string, error) {
 	for n := 1; ; n++ {
 		text := fmt.Sprintf("%s:%d", what, n)
@@ -154,7 +157,7 @@ func (s *shop) attempt(r *http.Request, what string) (string, error) {
 	}
 }
 
-// pay moves money under an id.
+// pay sends a transfer with the given id and reference.
 func (s *shop) pay(r *http.Request, id string, t client.Transfer, reference string) (err error) {
 	if t.ID, err = client.TransferID(id); err != nil {
 		return err
@@ -164,7 +167,7 @@ func (s *shop) pay(r *http.Request, id string, t client.Transfer, reference stri
 	return err
 }
 
-// page shows a customer's money, and what he can do with it.
+// page shows a customer's balance, statement and forms.
 func (s *shop) page(w http.ResponseWriter, r *http.Request) error {
 	balance, err := s.bank.Balance(r.Context(), s.his)
 	if err != nil {

@@ -1,6 +1,6 @@
-"""The shop of main.go over HTTP, with nothing but Python.
+"""The shop of main.go, written against the HTTP API with only Python's standard library.
 
-    raftbank demo                                     # or: raftbank client --serve
+    raftbank start                                    # in another terminal
     python3 examples/wallet/wallet.py                 # then open http://127.0.0.1:8081/ann
 """
 import html, http.client, http.server, itertools, json, os, sys, time, urllib.error, urllib.parse, urllib.request, uuid
@@ -12,11 +12,11 @@ TOP_UP, PRICE, FEE, DEPOSIT, RENT = "5000", "1250", "25", "2000", "800"  # cents
 
 
 class Refused(Exception):
-    """The bank will never do it under this id."""
+    """The request was refused, and retrying it will not help."""
 
 
 def bank(method, path, body=None):
-    """Sends a request until the bank has answered it. In doubt the same again is always right."""
+    """Sends a request, and retries it while the outcome is unknown. A retry with the same id is always safe."""
     headers = {"Content-Type": "application/json"} if body else {}
     if token := os.environ.get("RAFTBANK_TOKEN"):
         headers["Authorization"] = "Bearer " + token
@@ -28,24 +28,24 @@ def bank(method, path, body=None):
                 return json.load(answer)
         except urllib.error.HTTPError as error:
             text = error.read().decode(errors="replace")
-            if error.headers.get_content_type() != "application/problem+json":  # of something between here and the bank
+            if error.headers.get_content_type() != "application/problem+json":  # an error from a proxy
                 doubt = OSError(text[:200])
             elif (problem := json.loads(text))["retry"] == "same_id":
                 doubt = OSError(problem["detail"])
             else:
                 raise Refused(problem["detail"]) from None
-        except (OSError, http.client.HTTPException, ValueError) as error:  # cut off, or no answer of the bank
+        except (OSError, http.client.HTTPException, ValueError) as error:  # a broken connection or an invalid response
             doubt = OSError(str(error))
     raise doubt
 
 
 def attempt(what):
-    """The id of a payment that is made once. What was refused stays refused, so the next attempt has the next number."""
+    """Returns the id for a payment that must be made only once: the first of what:1, what:2, ... that has not been refused."""
     for n in itertools.count(1):
         try:
             if bank("GET", f"/transfers/{what}:{n}")["status"] != "aborted":
                 return f"{what}:{n}"
-        except Refused:  # nobody knows it yet
+        except Refused:  # the id has not been used yet
             return f"{what}:{n}"
 
 
@@ -56,22 +56,22 @@ def pay(id, reference, *parts):
 
 def act(user, what, id, drawn):
     mine, shop = user + ":eur", "shop:eur"
-    if what == "top-up":  # a card was charged
+    if what == "top-up":  # after charging the customer's card
         pay(id, "Card top-up", ("@world", mine, TOP_UP))
-    elif what == "buy":  # with the bank's fee, or not at all
+    elif what == "buy":  # the price and the fee are paid atomically
         pay(id, "A book", (mine, shop, PRICE), (shop, "@fees", FEE))
-    elif what == "refund":  # of what he has paid, once
+    elif what == "refund":  # each purchase is refunded at most once
         order = bank("GET", "/transfers/" + id)
         if order["status"] != "committed" or tuple(order["parts"][0][of] for of in ("from", "to", "amount")) != (mine, shop, PRICE):
-            raise Refused(f"{user} has not paid for a book with {id}")
+            raise Refused(f"transfer {id} is not a book purchase by {user}")
         pay(attempt("refund:" + order["key"]), "Refund", (shop, mine, PRICE))
-    elif what == "rent":  # the same form has the same end
+    elif what == "rent":  # a retry must send the same expiry
         age = datetime.now(timezone.utc) - datetime.fromisoformat(drawn)
         if not timedelta(minutes=-1) < age < timedelta(days=1):
-            raise Refused("this page is old. Load it again, and look whether the deposit is held already")
+            raise Refused("this page has expired. Reload it and check whether the deposit is already held")
         end = datetime.fromisoformat(drawn) + timedelta(days=8)
         bank("PUT", "/holds/" + id, {"from": mine, "to": shop, "amount": DEPOSIT, "expires_at": end.isoformat()})
-    elif what == "return":  # the rest of the deposit is free again
+    elif what == "return":  # captures the rent and releases the rest
         bank("PUT", f"/holds/{id}/captures/{attempt('rent:' + id)}", {"amount": RENT, "release_rest": True, "reference": "A bicycle"})
 
 
@@ -110,14 +110,14 @@ class Shop(http.server.BaseHTTPRequestHandler):
             return self.answer(404)
         try:
             for name in user, "shop":
-                bank("PUT", f"/accounts/{name}:eur", {"currency": "EUR"})  # or finds it
+                bank("PUT", f"/accounts/{name}:eur", {"currency": "EUR"})  # returns the account if it exists
             do(user, what)
         except Refused as why:
             self.answer(409, "Nothing was paid: " + html.escape(str(why)))
         except ValueError as why:
             self.answer(400, html.escape(str(why)))
         except OSError as why:
-            self.answer(503, "Send the form again: " + html.escape(str(why)))
+            self.answer(503, "Please submit the form again: " + html.escape(str(why)))
 
     def do_GET(self):
         self.serve(lambda user, _: self.answer(200, page(user)))

@@ -186,7 +186,7 @@ func (c *Console) Transfer(w http.ResponseWriter, r *http.Request) {
 	s, ok := c.seen[id]
 	c.mu.Unlock()
 	if err != nil || !ok {
-		write(w, http.StatusNotFound, map[string]string{"title": "Not seen", "detail": "This server does not remember the transfer.", "retry": "no"})
+		write(w, http.StatusNotFound, map[string]string{"title": "Transfer not found", "detail": "The transfer is not among those recently sent through this server.", "retry": "no"})
 		return
 	}
 	write(w, http.StatusOK, s)

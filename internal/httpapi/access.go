@@ -91,7 +91,7 @@ func (a *API) admit(r *http.Request, need right) (client.Holder, *Problem) {
 	nobody := client.Holder{}
 	// Nothing that changes something comes from a page of another site: neither a payment with our cookie, nor a login with its token.
 	if err := a.origins.Check(r); err != nil {
-		return nobody, newProblem(codeForbidden, "a page of another site sent this request: %v", err)
+		return nobody, newProblem(codeForbidden, "a page from another origin may not send this request: %v", err)
 	}
 	switch {
 	case need == open:
@@ -101,15 +101,16 @@ func (a *API) admit(r *http.Request, need right) (client.Holder, *Problem) {
 	}
 	token := tokenOf(r)
 	if token == "" {
-		return nobody, newProblem(codeUnauthorized, "this bank asks for a token, in the header Authorization: Bearer TOKEN. "+
-			"Make one where bank.key lies: raftbank token create NAME --rights %s", need)
+		return nobody, newProblem(codeUnauthorized, "this bank requires a token: send the header Authorization: Bearer TOKEN. "+
+			"Create one on a machine that has bank.key: raftbank token create NAME --rights %s", need)
 	}
 	holder, err := a.verify(token)
 	switch {
 	case err != nil:
 		return nobody, refusedToken(err)
 	case !slices.Contains(holder.Rights, string(need)):
-		return nobody, newProblem(codeForbidden, "token %s has the rights %s, and %s %s needs %s. Make another where bank.key lies: raftbank token create NAME --rights %s",
+		return nobody, newProblem(codeForbidden, "token %s has the rights %s, but %s %s requires the right %s. "+
+			"Create another token on a machine that has bank.key: raftbank token create NAME --rights %s",
 			holder.Name, strings.Join(holder.Rights, ","), r.Method, r.URL.Path, need, need)
 	}
 	return holder, nil
@@ -119,12 +120,12 @@ func (a *API) admit(r *http.Request, need right) (client.Holder, *Problem) {
 // anything.
 func (a *API) admitLocal(r *http.Request) *Problem {
 	if !a.local {
-		return newProblem(codeForbidden, "this server listens beyond its own machine, and an open bank asks nobody for a token: "+
-			"it is served on a loopback address alone (--listen 127.0.0.1)")
+		return newProblem(codeForbidden, "an open bank has no authentication, so it is served only on a loopback address: "+
+			"restart this server with --listen 127.0.0.1, or create a protected bank with raftbank init")
 	}
 	// A page of a stranger can give its own name the address 127.0.0.1. Its requests then come from this machine.
 	if !localName(r.Host) {
-		return newProblem(codeForbidden, "the request is for the host %q: an open bank is served for localhost and loopback addresses alone", r.Host)
+		return newProblem(codeForbidden, "the host %q is not allowed: an open bank accepts only localhost or a loopback address in the Host header", r.Host)
 	}
 	return nil
 }
@@ -158,7 +159,7 @@ func (a *API) HandleFunc(pattern string, serve func(http.ResponseWriter, *http.R
 	a.mux.HandleFunc(pattern, func(w http.ResponseWriter, r *http.Request) {
 		holder, p := a.admit(r, need)
 		if p == nil && holder.Owner != "" && !forOwners[pattern] {
-			p = newProblem(codeForbidden, "token %s is for the accounts of %s alone, and %s %s is not about them", holder.Name, holder.Owner, r.Method, r.URL.Path)
+			p = newProblem(codeForbidden, "token %s is restricted to the accounts of %s and cannot use %s %s", holder.Name, holder.Owner, r.Method, r.URL.Path)
 		}
 		underWay, most := &a.underWay, int64(maxUnderWay)
 		if p != nil || need == open { // a stranger must not hold up the others, neither with a body that does not come nor with an answer that he does not read
@@ -167,7 +168,7 @@ func (a *API) HandleFunc(pattern string, serve func(http.ResponseWriter, *http.R
 		}
 		defer underWay.Add(-1)
 		if underWay.Add(1) > most {
-			p = newProblem(codeBusy, "%d requests are under way, which is the most", most)
+			p = newProblem(codeBusy, "too many concurrent requests: the limit is %d; retry later", most)
 		}
 		if p != nil {
 			p.write(w)
@@ -213,7 +214,7 @@ func (a *API) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		_ = http.NewResponseController(w).SetReadDeadline(time.Now().Add(strangerTimeout))
 	}
 	if clean := path.Clean(r.URL.Path); clean != r.URL.Path && clean+"/" != r.URL.Path {
-		newProblem(codeNoRoute, "%s is no clean path: %s", r.URL.Path, clean).write(w) // the mux would send a payment elsewhere
+		newProblem(codeNoRoute, "the path %s is not in canonical form; use %s", r.URL.Path, clean).write(w) // the mux would send a payment elsewhere
 	} else {
 		a.mux.ServeHTTP(w, r)
 	}
@@ -229,10 +230,10 @@ func (a *API) nothing(w http.ResponseWriter, r *http.Request) {
 		}
 	}
 	if allow == nil {
-		newProblem(codeNoRoute, "nothing is at %s; /docs lists all paths", r.URL.Path).write(w)
+		newProblem(codeNoRoute, "unknown path %s; see /docs for all paths", r.URL.Path).write(w)
 		return
 	}
-	p := newProblem(codeMethod, "%s has %s, not %s", r.URL.Path, strings.Join(allow, " and "), r.Method)
+	p := newProblem(codeMethod, "%s is not allowed on %s; use %s", r.Method, r.URL.Path, strings.Join(allow, " or "))
 	p.allow = strings.Join(allow, ", ")
 	p.write(w)
 }

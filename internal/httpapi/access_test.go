@@ -126,15 +126,15 @@ func TestEveryRouteAsksForAToken(t *testing.T) {
 		for _, x := range []struct {
 			header, code, detail string
 		}{
-			{"", codeUnauthorized, "this bank asks for a token"},
-			{"Basic dTpw", codeUnauthorized, "this bank asks for a token"},
-			{"Bearer", codeUnauthorized, "this bank asks for a token"},
+			{"", codeUnauthorized, "this bank requires a token"},
+			{"Basic dTpw", codeUnauthorized, "this bank requires a token"},
+			{"Bearer", codeUnauthorized, "this bank requires a token"},
 			{"Bearer eyJ", codeUnauthorized, "this is no token"},
 			{"Bearer " + sign("accounts", time.Hour) + "A", codeUnauthorized, "signature is wrong"},
 			{"Bearer " + sign("accounts", -time.Hour), codeUnauthorized, "has expired"},
 			{"Bearer " + sign("accounts", 72*time.Hour), codeUnauthorized, "not valid yet"},
 			{"Bearer " + foreign("accounts", time.Hour), codeUnauthorized, "of another bank"},
-			{"Bearer " + sign(cmp.Or(without[need], "read"), time.Hour), codeForbidden, "needs " + string(need)},
+			{"Bearer " + sign(cmp.Or(without[need], "read"), time.Hour), codeForbidden, "requires the right " + string(need)},
 		} {
 			if need == read && x.code == codeForbidden {
 				continue

@@ -20,50 +20,50 @@ type AccountPath struct {
 // opening says which account is wanted.
 type opening struct {
 	_          struct{}         `additionalProperties:"false"`
-	Currency   *client.Currency `json:"currency" minLength:"1" maxLength:"4" example:"EUR"`
-	CreditLine client.Amount    `json:"credit_line,omitempty" pattern:"^[0-9]+$" maxLength:"39" example:"0" doc:"How far the balance may go below zero."`
+	Currency   *client.Currency `json:"currency" minLength:"1" maxLength:"4" example:"EUR" doc:"The account's currency. It cannot be changed later."`
+	CreditLine client.Amount    `json:"credit_line,omitempty" pattern:"^[0-9]+$" maxLength:"39" example:"0" doc:"How far the balance may go below zero, in minor units. The default is 0."`
 }
 
 // settings are what is to be changed of an account.
 type settings struct {
 	_          struct{}             `additionalProperties:"false"`
-	Version    *uint32              `json:"version" doc:"Of the account that you have seen. If it was changed meanwhile, nothing happens."`
-	CreditLine *client.Amount       `json:"credit_line,omitempty" pattern:"^[0-9]+$" maxLength:"39" doc:"It may be lowered below what is drawn: then nothing leaves until the balance has come up again."`
-	State      *client.AccountState `json:"state,omitempty" enum:"open,no_debits,no_credits,frozen,closed" doc:"closed is for ever, and needs an account that is zero everywhere."`
+	Version    *uint32              `json:"version" doc:"The version of the account when you read it. If the account has changed since, the request is refused with 409."`
+	CreditLine *client.Amount       `json:"credit_line,omitempty" pattern:"^[0-9]+$" maxLength:"39" doc:"How far the balance may go below zero. If it is set below the amount already drawn, the account cannot pay until its balance has recovered."`
+	State      *client.AccountState `json:"state,omitempty" enum:"open,no_debits,no_credits,frozen,closed" doc:"no_debits blocks outgoing payments, no_credits incoming ones, and frozen both. closed is permanent, and requires a zero balance with nothing held or pending."`
 }
 
 // accountAnswer is an account, as it is or was.
 type accountAnswer struct {
-	Account    client.Account      `json:"account" doc:"Its number."`
-	Name       string              `json:"name,omitempty" doc:"Absent: a founding account."`
+	Account    client.Account      `json:"account" doc:"The account number."`
+	Name       string              `json:"name,omitempty" doc:"The account name. Founding accounts have none."`
 	Currency   client.Currency     `json:"currency,omitempty"`
-	At         time.Time           `json:"at,omitzero" doc:"With ?at=TIME. Only balance and available are told then."`
-	Balance    string              `json:"balance,omitempty"`
-	Available  string              `json:"available,omitempty" doc:"balance - held - pending_out + credit_line"`
-	Held       *client.Amount      `json:"held,omitempty"`
-	PendingIn  *client.Amount      `json:"pending_in,omitempty" doc:"What transfers may bring that are under way."`
-	PendingOut *client.Amount      `json:"pending_out,omitempty" doc:"What such transfers have reserved."`
+	At         time.Time           `json:"at,omitzero" doc:"Present if the request had ?at=TIME. The only amounts returned are then balance and available."`
+	Balance    string              `json:"balance,omitempty" doc:"Posted credits minus posted debits. It can be negative if the account has a credit line."`
+	Available  string              `json:"available,omitempty" doc:"What the account can spend: balance - held - pending_out + credit_line."`
+	Held       *client.Amount      `json:"held,omitempty" doc:"The amount set aside by active holds."`
+	PendingIn  *client.Amount      `json:"pending_in,omitempty" doc:"The amount of incoming cross-cluster transfers that are in progress."`
+	PendingOut *client.Amount      `json:"pending_out,omitempty" doc:"The amount reserved by outgoing cross-cluster transfers that are in progress."`
 	CreditLine *client.Amount      `json:"credit_line,omitempty"`
 	State      client.AccountState `json:"state,omitempty"`
-	Version    *uint32             `json:"version,omitempty" doc:"It grows with each change of credit line and state."`
-	Balances   map[string]string   `json:"balances,omitzero" doc:"Of an account of the bank itself: by currency."`
-	Server     int                 `json:"server,omitempty" doc:"Who answered, with a majority behind it."`
-	Applied    uint64              `json:"applied,omitempty" doc:"The entry of its log up to which the answer goes."`
+	Version    *uint32             `json:"version,omitempty" doc:"Increases with each change of the credit line or state."`
+	Balances   map[string]string   `json:"balances,omitzero" doc:"The balance in each currency. Only for the bank's own accounts, such as @fees."`
+	Server     int                 `json:"server,omitempty" doc:"The server that answered. The read was confirmed by a majority of its cluster."`
+	Applied    uint64              `json:"applied,omitempty" doc:"The index of the last log entry that the response reflects."`
 }
 
 // accountsAnswer is a page of accounts.
 type accountsAnswer struct {
-	Accounts []client.AccountInfo `json:"accounts" nullable:"false" doc:"In the order of their names."`
-	Next     string               `json:"next,omitempty" doc:"For the page that follows: after=NEXT."`
+	Accounts []client.AccountInfo `json:"accounts" nullable:"false" doc:"The accounts, sorted by name."`
+	Next     string               `json:"next,omitempty" doc:"Pass it as 'after' to get the next page. It is absent on the last page."`
 }
 
 // entry is one line of a statement.
 type entry struct {
-	Time         time.Time         `json:"time" doc:"By the bank's clock."`
+	Time         time.Time         `json:"time" doc:"When the entry was written, by the bank's clock."`
 	Counterparty string            `json:"counterparty,omitempty"`
-	Parts        []part            `json:"parts,omitempty" doc:"Of a transfer with several."`
+	Parts        []part            `json:"parts,omitempty" doc:"The parts of the transfer, if it has more than one."`
 	Reference    string            `json:"reference,omitempty"`
-	Date         string            `json:"date,omitempty" doc:"Of value, if the sender has named one."`
+	Date         string            `json:"date,omitempty" doc:"The value date, if the sender gave one."`
 	Metadata     map[string]string `json:"metadata,omitempty"`
 	client.HistoryLine
 	TimeNs *int64  `json:"time_ns,omitempty" hidden:"true"` // never set: Time tells it
@@ -73,19 +73,19 @@ type entry struct {
 // entriesAnswer is a page of a statement.
 type entriesAnswer struct {
 	Account client.Account `json:"account"`
-	Entries []entry        `json:"entries" nullable:"false" doc:"Newest first."`
-	Next    string         `json:"next,omitempty" doc:"For the page that follows: after=NEXT. A page can be short and still have one. Absent: there is no more."`
+	Entries []entry        `json:"entries" nullable:"false" doc:"The entries, newest first."`
+	Next    string         `json:"next,omitempty" doc:"Pass it as 'after' to get the next page. It is absent on the last page; a short page is not necessarily the last."`
 }
 
 // entriesRequest chooses a page.
 type entriesRequest struct {
 	AccountPath
-	Limit    int       `query:"limit" default:"50" minimum:"1" maximum:"1000" doc:"Entries of a page."`
-	After    string    `query:"after" maxLength:"200" doc:"Where the page before ended: its 'next'."`
-	From     time.Time `query:"from" doc:"No entries before this time."`
-	To       time.Time `query:"to" doc:"Only entries before this time."`
-	Cluster  int       `query:"cluster" minimum:"1" doc:"Of an account of the bank itself: it has a part on each cluster."`
-	Currency string    `query:"currency" minLength:"1" maxLength:"4" doc:"Likewise: it has a part in each currency."`
+	Limit    int       `query:"limit" default:"50" minimum:"1" maximum:"1000" doc:"The maximum number of entries per page."`
+	After    string    `query:"after" maxLength:"200" doc:"The 'next' value of the previous page."`
+	From     time.Time `query:"from" doc:"Return only entries at or after this time."`
+	To       time.Time `query:"to" doc:"Return only entries before this time."`
+	Cluster  int       `query:"cluster" minimum:"1" doc:"Only for the bank's own accounts, which have one statement per cluster and currency: the cluster's number."`
+	Currency string    `query:"currency" minLength:"1" maxLength:"4" doc:"Only for the bank's own accounts: the currency of the statement."`
 }
 
 func (a *API) accountRoutes(api huma.API) {
@@ -94,24 +94,24 @@ func (a *API) accountRoutes(api huma.API) {
 	sent := huma.Operation{SkipValidateBody: true, MaxBodyBytes: maxBodyBytes, BodyReadTimeout: bodyReadTimeout}
 	open, change := sent, sent
 	open.OperationID, open.Method, open.Path, open.Summary = "openAccount", http.MethodPut, "/v1/accounts/{account}", "Open an account"
-	open.Description = "The same again finds the account; other settings are 409. All accounts of an owner, which is what stands before the first colon, " +
-		"are on one cluster."
+	open.Description = "Repeating the request returns the existing account, or 409 if the settings differ. The part of the name before the first colon is the owner. " +
+		"All accounts of one owner are on the same cluster."
 	route(api, open, changes, a.putAccount)
 	change.OperationID, change.Method, change.Path, change.Summary = "changeAccount", http.MethodPatch, "/v1/accounts/{account}", "Change an account"
-	change.Description = "Credit line and state. The same again changes nothing."
+	change.Description = "Changes the credit line, the state, or both. It is safe to repeat the request."
 	route(api, change, append(changes, string(client.ReasonNotEmpty), string(client.ReasonAccountClosed)), a.patchAccount)
 	route(api, huma.Operation{
-		OperationID: "getAccount", Method: http.MethodGet, Path: "/v1/accounts/{account}", Summary: "An account's balances",
-		Description: "The answer contains every transfer that anybody had been told to be committed before the request.",
+		OperationID: "getAccount", Method: http.MethodGet, Path: "/v1/accounts/{account}", Summary: "Get an account",
+		Description: "The read is linearizable: the balances include every transfer that was reported as committed before the request.",
 	}, reads, a.getAccount)
 	route(api, huma.Operation{
-		OperationID: "listAccounts", Method: http.MethodGet, Path: "/v1/accounts", Summary: "Accounts by their names",
-		Description: "Founding accounts have numbers alone, and are not in it.",
+		OperationID: "listAccounts", Method: http.MethodGet, Path: "/v1/accounts", Summary: "List accounts",
+		Description: "Lists accounts by name. Founding accounts have no name and are not included.",
 	}, []string{codeBusy, codeUnavailable, codeConfigurations}, a.listAccounts)
 	route(api, huma.Operation{
-		OperationID: "listEntries", Method: http.MethodGet, Path: "/v1/accounts/{account}/entries", Summary: "An account's statement",
-		Description: "The balance follows the amounts of posted entries alone. A transfer between clusters is reserved or announced before it is posted or " +
-			"released, and money is held until the hold has ended.",
+		OperationID: "listEntries", Method: http.MethodGet, Path: "/v1/accounts/{account}/entries", Summary: "Get an account's statement",
+		Description: "Only entries with the result 'posted' or 'opening' change the balance. A cross-cluster transfer first appears as 'reserved' (payer) or " +
+			"'announced' (payee), and then as 'posted' or 'released'. A hold appears as 'held' and later as 'hold_ended'.",
 	}, reads, a.getEntries)
 }
 
@@ -120,7 +120,7 @@ func (a *API) putAccount(ctx context.Context, in *struct {
 	Body opening
 }) (*body[accountAnswer], error) {
 	if in.Body.Currency == nil {
-		return nil, invalid("currency is missing: an account keeps it for ever")
+		return nil, invalid("currency is missing: it is required and cannot be changed later")
 	}
 	account, err := a.bank.OpenAccount(context.WithoutCancel(ctx), client.Opening{Name: in.Account, Currency: *in.Body.Currency, CreditLine: in.Body.CreditLine})
 	if err != nil {
@@ -135,7 +135,7 @@ func (a *API) patchAccount(ctx context.Context, in *struct {
 }) (*body[accountAnswer], error) {
 	ctx = context.WithoutCancel(ctx)
 	if in.Body.Version == nil {
-		return nil, invalid("version is missing: it is that of the account as you have seen it")
+		return nil, invalid("version is missing: read the account first and send its current version")
 	}
 	account, err := a.account(ctx, in.Account)
 	if err != nil {
@@ -160,7 +160,7 @@ func (a *API) patchAccount(ctx context.Context, in *struct {
 
 func (a *API) getAccount(ctx context.Context, in *struct {
 	AccountPath
-	At time.Time `query:"at" doc:"The balance at this time, by the bank's clock."`
+	At time.Time `query:"at" doc:"Return the balance at this time, by the bank's clock."`
 }) (*body[accountAnswer], error) {
 	account, err := a.account(ctx, in.Account)
 	switch {
@@ -169,7 +169,7 @@ func (a *API) getAccount(ctx context.Context, in *struct {
 	case in.At.IsZero():
 		return a.accountNow(ctx, account)
 	case account.OfBank():
-		return nil, invalid("query.at: an account of the bank itself has a part on each cluster; its entries tell what it held")
+		return nil, invalid("query.at: not supported for the bank's own accounts, which have a balance on each cluster; read the account's entries instead")
 	}
 	then, err := a.bank.BalanceThen(ctx, account, in.At)
 	if err != nil {
@@ -206,10 +206,10 @@ func (a *API) accountNow(ctx context.Context, account client.Account) (*body[acc
 }
 
 func (a *API) listAccounts(ctx context.Context, in *struct {
-	Owner  string `query:"owner" minLength:"1" maxLength:"64" doc:"All accounts of an owner."`
-	Prefix string `query:"prefix" minLength:"1" maxLength:"64" doc:"With which the names begin."`
-	After  string `query:"after" maxLength:"64" doc:"Where the page before ended: its 'next'."`
-	Limit  int    `query:"limit" default:"100" minimum:"1" maximum:"256"`
+	Owner  string `query:"owner" minLength:"1" maxLength:"64" doc:"Return only the accounts of this owner."`
+	Prefix string `query:"prefix" minLength:"1" maxLength:"64" doc:"Return only accounts whose names start with this prefix."`
+	After  string `query:"after" maxLength:"64" doc:"The 'next' value of the previous page."`
+	Limit  int    `query:"limit" default:"100" minimum:"1" maximum:"256" doc:"The maximum number of accounts per page."`
 }) (*body[accountsAnswer], error) {
 	if own := callerOf(ctx).Owner; own != "" {
 		if in.Owner != "" && in.Owner != own {
@@ -237,7 +237,7 @@ func readProblem(err error) *Problem {
 
 func (a *API) getEntries(ctx context.Context, in *entriesRequest) (*body[entriesAnswer], error) {
 	if !in.From.IsZero() && !in.To.IsZero() && !in.From.Before(in.To) {
-		return nil, invalid("query.from: it is not before query.to")
+		return nil, invalid("query.from: must be earlier than query.to")
 	}
 	account, err := a.account(ctx, in.Account)
 	if err != nil {

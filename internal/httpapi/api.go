@@ -99,8 +99,8 @@ func New(o Options) *API {
 	speakOurWay()
 	a := &API{bank: o.Bank, observe: o.Observe, verify: o.Verify, mux: http.NewServeMux(), origins: http.NewCrossOriginProtection(),
 		batches: make(chan struct{}, maxBatches), audits: make(chan struct{}, 1),
-		uploads: newPlaces("batches on their way here", maxUploads, maxBatches/2), readers: newPlaces("readers of events connected", maxReaders, maxReaders/4),
-		reads: newPlaces("requests for reading under way", maxReads, maxReads/4)}
+		uploads: newPlaces("batch uploads", maxUploads, maxBatches/2), readers: newPlaces("event readers", maxReaders, maxReaders/4),
+		reads: newPlaces("read requests", maxReads, maxReads/4)}
 	if a.observe == nil {
 		a.observe = func(client.Result) {}
 	}
@@ -151,7 +151,7 @@ func route[I, O any](api huma.API, op huma.Operation, codes []string, serve func
 // broken. Any of them may say "dry_run".
 func unread(r *http.Request, hasBody bool) *Problem {
 	if !hasBody && r.ContentLength != 0 {
-		return invalid("%s %s has no body", r.Method, r.URL.Path)
+		return invalid("%s %s does not accept a request body", r.Method, r.URL.Path)
 	}
 	if r.URL.RawQuery == "" {
 		return nil
@@ -163,9 +163,9 @@ func unread(r *http.Request, hasBody bool) *Problem {
 	for name, values := range query {
 		switch {
 		case len(values) > 1:
-			return invalid("query.%s: it stands twice", name)
+			return invalid("query.%s: given more than once", name)
 		case values[0] == "" && name != "after": // the first page is after nothing
-			return invalid("query.%s: it is empty", name)
+			return invalid("query.%s: must not be empty", name)
 		}
 	}
 	return nil

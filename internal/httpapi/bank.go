@@ -20,24 +20,26 @@ const maxLag = 10_000
 
 // statusAnswer is the whole bank, and what an operator wants to know of it first.
 type statusAnswer struct {
-	AnyMayStop bool                    `json:"any_server_may_stop" doc:"Any one server can be stopped now, and every account stays usable."`
-	Problems   []string                `json:"problems" nullable:"false" doc:"What is wrong, in words."`
-	Decimals   map[client.Currency]int `json:"decimals,omitempty" doc:"How many digits people write behind the point, for currencies that ISO 4217 does not know."`
+	AnyMayStop bool                    `json:"any_server_may_stop" doc:"True if any single server can be stopped now without making an account unavailable."`
+	Problems   []string                `json:"problems" nullable:"false" doc:"Descriptions of current problems. Empty if the bank is healthy."`
+	Decimals   map[client.Currency]int `json:"decimals,omitempty" doc:"The number of decimal places of each configured currency that is not in ISO 4217."`
 	client.Status
 }
 
 func (a *API) bankRoutes(api huma.API) {
 	route(api, huma.Operation{
-		OperationID: "getStatus", Method: http.MethodGet, Path: "/v1/status", Summary: "Clusters, leaders, and who is down",
+		OperationID: "getStatus", Method: http.MethodGet, Path: "/v1/status", Summary: "Get the bank's status",
+		Description: "Returns every cluster with its leader and the state of its servers.",
 	}, []string{codeBusy, codeUnavailable}, a.getStatus)
 	route(api, huma.Operation{
-		OperationID: "audit", Method: http.MethodPost, Path: "/v1/audits", Summary: "Add up the whole bank",
-		Description: "The total at one moment, while money moves. 'ok' says whether it is what was opened. For about one round trip all answers of the bank wait.",
+		OperationID: "audit", Method: http.MethodPost, Path: "/v1/audits", Summary: "Run an audit",
+		Description: "Adds up all accounts at one consistent point in time, while transfers continue. 'ok' is true if the books balance in every currency. " +
+			"All responses of the bank are delayed by about one round trip.",
 	}, []string{codeBusy, codeUnavailable, codeConfigurations}, a.postAudit)
 	route(api, huma.Operation{
-		OperationID: "getClosing", Method: http.MethodGet, Path: "/v1/audits/{audit}/accounts", Summary: "Close the books",
-		Description: "Every account's balance at the moment of an audit, one JSON object a line, while the bank works. An answer that breaks off is not whole. " +
-			"The bank knows its last 16 audits.",
+		OperationID: "getClosing", Method: http.MethodGet, Path: "/v1/audits/{audit}/accounts", Summary: "List the closing balances of an audit",
+		Description: "Returns every account's balance at the time of an audit, as newline-delimited JSON, while transfers continue. " +
+			"If the connection breaks, the list is incomplete. The last 16 audits are available.",
 	}, []string{codeBusy, codeUnavailable, codeConfigurations}, a.getClosing)
 	schemas, op := api.OpenAPI().Components.Schemas, api.OpenAPI().Paths["/v1/audits/{audit}/accounts"].Get
 	op.Responses["200"].Content = map[string]*huma.MediaType{linesContentType: {Schema: schemas.Schema(reflect.TypeFor[closedAccount](), true, "")}}
@@ -45,16 +47,16 @@ func (a *API) bankRoutes(api huma.API) {
 
 // closedAccount is an account of a closing.
 type closedAccount struct {
-	Account    string              `json:"account" doc:"Its number."`
+	Account    string              `json:"account" doc:"The account number."`
 	Name       string              `json:"name,omitempty"`
 	Currency   string              `json:"currency,omitempty"`
-	Balance    string              `json:"balance" doc:"At the moment of the audit. All of a currency together are zero."`
-	CreditLine string              `json:"credit_line,omitempty" doc:"As it is now."`
-	State      client.AccountState `json:"state" doc:"As it is now."`
+	Balance    string              `json:"balance" doc:"The balance at the time of the audit. The balances of each currency add up to zero."`
+	CreditLine string              `json:"credit_line,omitempty" doc:"The current credit line, not that at the time of the audit."`
+	State      client.AccountState `json:"state" doc:"The current state, not that at the time of the audit."`
 }
 
 func (a *API) getClosing(ctx context.Context, in *struct {
-	Audit uint32 `path:"audit" doc:"Its number: 'epoch' in the answer to POST /v1/audits."`
+	Audit uint32 `path:"audit" doc:"The audit's number: 'epoch' in the response to POST /v1/audits."`
 }) (*body[func(huma.Context)], error) {
 	return answer(func(c huma.Context) {
 		_, w := humago.Unwrap(c)
@@ -117,7 +119,7 @@ func (a *API) postAudit(ctx context.Context, _ *struct{}) (*body[client.Audit], 
 	case a.audits <- struct{}{}:
 		defer func() { <-a.audits }()
 	default:
-		return nil, newProblem(codeBusy, "an audit is under way")
+		return nil, newProblem(codeBusy, "another audit is running; retry when it has finished")
 	}
 	v, err := a.bank.Audit(ctx)
 	if err == nil && v.OK == nil && v.Error != nil { // no cut could be had

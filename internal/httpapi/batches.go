@@ -41,9 +41,10 @@ type batchAnswer struct {
 
 func (a *API) batchRoute(api huma.API) {
 	route(api, huma.Operation{
-		OperationID: "batch", Method: http.MethodPost, Path: "/v1/batches", Summary: "Move money many times",
-		Description: "Up to 10,000 lines of JSON, each a transfer with its id and each for itself. If one line is not valid, nothing is sent. " +
-			"Else the answer has one line for each, in the same order. In doubt, send the same batch again.",
+		OperationID: "batch", Method: http.MethodPost, Path: "/v1/batches", Summary: "Send a batch of transfers",
+		Description: "Takes up to 10,000 transfers as newline-delimited JSON, each with its own id. The batch is not atomic: each transfer commits or is refused on its own. " +
+			"The response has one line per transfer, in the same order. If any line is invalid or names an unknown account, no transfer is sent. " +
+			"It is always safe to retry the same batch.",
 		MaxBodyBytes: maxBatchBytes, BodyReadTimeout: batchReadTimeout,
 		Middlewares: huma.Middlewares{func(ctx huma.Context, next func(huma.Context)) { // before its bytes take memory
 			leave, full := a.uploads.enter(ctx.Context())
@@ -67,13 +68,13 @@ func (a *API) postBatch(ctx context.Context, in *batchRequest) (*batchAnswer, er
 	switch kind, _, _ := mime.ParseMediaType(in.ContentType); kind {
 	case "", linesContentType, "application/jsonl", "application/json":
 	default:
-		return nil, newProblem(codeMediaType, "send one JSON object a line, and say so: Content-Type: %s", linesContentType)
+		return nil, newProblem(codeMediaType, "send one JSON object per line, with the header Content-Type: %s", linesContentType)
 	}
 	select {
 	case a.batches <- struct{}{}:
 		defer func() { <-a.batches }()
 	default:
-		return nil, newProblem(codeBusy, "%d batches are under way, which is the most", maxBatches)
+		return nil, newProblem(codeBusy, "too many concurrent batches: the limit is %d; retry later", maxBatches)
 	}
 	lines, ts, err := readBatch(ctx, in.RawBody)
 	if err != nil {
@@ -85,7 +86,7 @@ func (a *API) postBatch(ctx context.Context, in *batchRequest) (*batchAnswer, er
 		parts[i] = lines[i].Parts
 	}
 	if err := a.resolve(ctx, ts, parts); isNoAccount(err) {
-		p := invalid("nothing was sent. %v", err)
+		p := invalid("no transfer was sent: %v", err)
 		p.Applied = appliedUnknown // the account may be opened, and a copy of this batch be on its way
 		return nil, p
 	} else if err != nil {
@@ -133,7 +134,7 @@ func readBatch(ctx context.Context, text []byte) (lines []line, ts []client.Tran
 			continue
 		}
 		if len(ts) == maxLines {
-			return nil, nil, newProblem(codeTooLarge, "a batch has at most %d transfers", maxLines)
+			return nil, nil, newProblem(codeTooLarge, "a batch can have at most %d transfers; split it into smaller batches", maxLines)
 		}
 		var asked line
 		var id client.ID
@@ -152,7 +153,7 @@ func readBatch(ctx context.Context, text []byte) (lines []line, ts []client.Tran
 			err = note.Check()
 		}
 		if err == nil && lineOf[id] != 0 {
-			err = fmt.Errorf("line %d has the same id", lineOf[id])
+			err = fmt.Errorf("the id is already used in line %d", lineOf[id])
 		}
 		if err != nil {
 			if wrong = append(wrong, fmt.Sprintf("line %d: %v", number, err)); len(wrong) == maxLinesNamed {
@@ -166,9 +167,9 @@ func readBatch(ctx context.Context, text []byte) (lines []line, ts []client.Tran
 	}
 	switch {
 	case wrong != nil:
-		return nil, nil, invalid("nothing was sent. %s", strings.Join(wrong, "; "))
+		return nil, nil, invalid("no transfer was sent: %s", strings.Join(wrong, "; "))
 	case ts == nil:
-		return nil, nil, invalid("the batch has no transfer")
+		return nil, nil, invalid("the batch contains no transfers")
 	}
 	return lines, ts, nil
 }

@@ -18,25 +18,25 @@ import (
 // order is what a transfer moves, as it is asked for.
 type order struct {
 	_         struct{}          `additionalProperties:"false"`
-	Parts     []part            `json:"parts" minItems:"1" maxItems:"16" doc:"What to move. All parts happen, or none."`
-	Reference string            `json:"reference,omitempty" maxLength:"140" doc:"Shown in statements. The order's number belongs here, not into the id."`
-	Date      string            `json:"date,omitempty" pattern:"^([0-9]{4}-[0-9]{2}-[0-9]{2})?$" doc:"The date of value."`
-	Metadata  map[string]string `json:"metadata,omitempty" doc:"Whatever you want to find again. Everything that is kept as text has 1,024 bytes together at most."`
+	Parts     []part            `json:"parts" minItems:"1" maxItems:"16" doc:"The movements of money, 1 to 16. They are applied atomically: all or none."`
+	Reference string            `json:"reference,omitempty" maxLength:"140" doc:"Free text shown in statements, such as an order number."`
+	Date      string            `json:"date,omitempty" pattern:"^([0-9]{4}-[0-9]{2}-[0-9]{2})?$" doc:"The value date, as YYYY-MM-DD. It is stored but does not affect when the money moves."`
+	Metadata  map[string]string `json:"metadata,omitempty" doc:"Your own string keys and values. The id, reference, date and metadata together may take up to 1,024 bytes as JSON."`
 }
 
 // part is one movement of money. Numbers are strings, since many readers of JSON lose digits.
 type part struct {
 	_        struct{}        `additionalProperties:"false"`
-	From     string          `json:"from" minLength:"1" maxLength:"64" example:"user-42:eur" doc:"The account that pays: its name or its number."`
-	To       string          `json:"to" minLength:"1" maxLength:"64" example:"shop:eur" doc:"The account that gets the money."`
-	Amount   client.Amount   `json:"amount" pattern:"^[1-9][0-9]*$" maxLength:"39" example:"1250" doc:"In the smallest unit of the currency: cents, not euros."`
-	Currency client.Currency `json:"currency,omitempty" maxLength:"4" example:"EUR" doc:"Needed where no customer's account says it."`
+	From     string          `json:"from" minLength:"1" maxLength:"64" example:"user-42:eur" doc:"The name or number of the payer's account."`
+	To       string          `json:"to" minLength:"1" maxLength:"64" example:"shop:eur" doc:"The name or number of the payee's account."`
+	Amount   client.Amount   `json:"amount" pattern:"^[1-9][0-9]*$" maxLength:"39" example:"1250" doc:"A positive whole number in the currency's minor unit: 1250 is 12.50 EUR."`
+	Currency client.Currency `json:"currency,omitempty" maxLength:"4" example:"EUR" doc:"Defaults to the currency of the customer account. Set it when both accounts are the bank's own."`
 }
 
 // line is a transfer of a batch.
 type line struct {
 	_         struct{}          `additionalProperties:"false"`
-	ID        string            `json:"id" maxLength:"64" example:"order-4711:1" doc:"Your id of this attempt."`
+	ID        string            `json:"id" maxLength:"64" example:"order-4711:1" doc:"Your id for this transfer, which is its idempotency key."`
 	Parts     []part            `json:"parts" minItems:"1" maxItems:"16"`
 	Reference string            `json:"reference,omitempty" maxLength:"140"`
 	Date      string            `json:"date,omitempty" pattern:"^([0-9]{4}-[0-9]{2}-[0-9]{2})?$"`
@@ -59,24 +59,24 @@ func decode(text []byte, v any) error {
 		at = string(wrong.JSONPointer)
 		switch {
 		case errors.Is(err, strict.ErrUnknownName):
-			err = fmt.Errorf("there is no field %q", at[strings.LastIndexByte(at, '/')+1:])
+			err = fmt.Errorf("unknown field %q", at[strings.LastIndexByte(at, '/')+1:])
 			at = at[:strings.LastIndexByte(at, '/')]
 		case wrong.Err != nil:
 			err = wrong.Err
 		default:
-			err = fmt.Errorf("it cannot be %s", kindNames[wrong.JSONKind])
+			err = fmt.Errorf("must not be %s", kindNames[wrong.JSONKind])
 		}
 	case errors.As(err, &syntax):
 		at = string(syntax.JSONPointer)
 		if err = syntax.Err; errors.Is(err, jsontext.ErrDuplicateName) {
-			return fmt.Errorf("%s stands twice", strings.ReplaceAll(strings.Trim(at, "/"), "/", "."))
+			return fmt.Errorf("%s: given more than once", strings.ReplaceAll(strings.Trim(at, "/"), "/", "."))
 		}
 		if errors.Is(err, io.ErrUnexpectedEOF) {
-			err = errors.New("it ends too early")
+			err = errors.New("unexpected end of JSON")
 		}
 	}
 	if strings.HasSuffix(at, "amount") || strings.HasSuffix(at, "credit_line") {
-		err = errors.New("want a whole number in quotes, like \"1250\", in the smallest unit")
+		err = errors.New("must be a whole number of minor units in quotes, such as \"1250\"")
 	}
 	if at = strings.ReplaceAll(strings.Trim(at, "/"), "/", "."); at != "" {
 		return fmt.Errorf("%s: %w", at, err)
@@ -95,12 +95,12 @@ func noNull(text []byte) error {
 			return err
 		}
 		if token.Kind() == 'n' {
-			return fmt.Errorf("%s: it cannot be null; leave the field out instead", strings.ReplaceAll(strings.Trim(string(d.StackPointer()), "/"), "/", "."))
+			return fmt.Errorf("%s: must not be null; omit the field instead", strings.ReplaceAll(strings.Trim(string(d.StackPointer()), "/"), "/", "."))
 		}
 	}
 }
 
-var kindNames = map[jsontext.Kind]string{'[': "a list", '{': "an object", '0': "a number", '"': "text", 't': "true", 'f': "false", 'n': "null"}
+var kindNames = map[jsontext.Kind]string{'[': "an array", '{': "an object", '0': "a number", '"': "a string", 't': "true", 'f': "false", 'n': "null"}
 
 // format is how bodies are read and written.
 var format = huma.Format{
@@ -115,10 +115,10 @@ var format = huma.Format{
 // checkParts says what is wrong with parts before anybody is asked.
 func checkParts(parts []part) error {
 	if len(parts) == 0 {
-		return invalid("parts: a transfer has at least one")
+		return invalid("parts: a transfer needs at least one part")
 	}
 	if len(parts) > client.MaxParts {
-		return invalid("parts: a transfer has at most %d, not %d", client.MaxParts, len(parts))
+		return invalid("parts: a transfer can have at most %d parts, but this one has %d", client.MaxParts, len(parts))
 	}
 	for i := range parts {
 		switch p := &parts[i]; {
@@ -127,7 +127,7 @@ func checkParts(parts []part) error {
 		case p.To == "":
 			return invalid("parts.%d.to is missing", i)
 		case p.Amount.IsZero():
-			return invalid("parts.%d.amount: want a positive whole number like \"1250\", in the smallest unit", i)
+			return invalid("parts.%d.amount: must be a positive whole number of minor units, such as \"1250\"", i)
 		}
 		if _, err := client.ParseCurrency(string(parts[i].Currency)); err != nil {
 			return invalid("parts.%d.currency: %v", i, err)

@@ -15,9 +15,10 @@ import (
 )
 
 // about introduces the API in its documentation.
-const about = `A bank's ledger. In doubt, send the same request again, with the same id: that is always right, whatever came back or did not. ` +
-	`Only an answer with "applied": "no" says that no money moved. Account numbers and amounts are strings, amounts in the smallest unit. ` +
-	`Fields and parameters that are not known are refused. Times are RFC 3339 in UTC.`
+const about = `raftbank is a replicated ledger of accounts, transfers and holds. Every transfer and hold has an id that you choose, ` +
+	`and it is always safe to retry a request with the same id. ` +
+	`Only an error with "applied": "no" guarantees that the request moved no money. Account numbers and amounts are strings, and amounts are in minor units, such as cents. ` +
+	`Unknown fields and query parameters are rejected. Times are in RFC 3339 format and are returned in UTC.`
 
 // bearer is the name of tokens in the description.
 const bearer = "token"
@@ -42,7 +43,7 @@ func (a *API) document(api huma.API) {
 	doc := api.OpenAPI()
 	schemas := doc.Components.Schemas
 	doc.Components.SecuritySchemes = map[string]*huma.SecurityScheme{bearer: {Type: "http", Scheme: "bearer", BearerFormat: "JWT",
-		Description: "A token of raftbank token create. Only an open bank needs none."}}
+		Description: "A token created with 'raftbank token create'. An open bank does not use tokens."}}
 	for _, code := range codes() {
 		s := schemas.Map()["Problem"].Properties["code"]
 		s.Enum = append(s.Enum, code)
@@ -127,13 +128,13 @@ func schemaFields(schemas huma.Registry, s *huma.Schema, at string, sent bool) (
 func bounds(s *huma.Schema, needed bool) string {
 	var text strings.Builder
 	if needed {
-		text.WriteString(" Needed.")
+		text.WriteString(" Required.")
 	}
 	if s.Default != nil {
-		fmt.Fprintf(&text, " Default %v.", s.Default)
+		fmt.Fprintf(&text, " Default: %v.", s.Default)
 	}
 	if s.Minimum != nil && s.Maximum != nil {
-		fmt.Fprintf(&text, " %.0f to %.0f.", *s.Minimum, *s.Maximum)
+		fmt.Fprintf(&text, " Range: %.0f to %.0f.", *s.Minimum, *s.Maximum)
 	}
 	if s.MaxLength != nil {
 		fmt.Fprintf(&text, " At most %d characters.", *s.MaxLength)

@@ -29,31 +29,31 @@ const (
 
 // eventsRequest says where to go on.
 type eventsRequest struct {
-	After  string   `query:"after" maxLength:"2000" doc:"The position from which to go on: 'after' of an event or 'next' of a page. Absent: from the first event of all. 'now': from now on."`
-	Types  []string `query:"types" enum:"committed" doc:"Only these types. There is one today."`
-	Last   string   `header:"Last-Event-ID" maxLength:"2000" doc:"What a browser sends when it connects again. It counts before 'after'."`
+	After  string   `query:"after" maxLength:"2000" doc:"The position to resume from: the 'after' of an event or the 'next' of a page. Use 'now' for new events only. Omit it to start at the bank's first event."`
+	Types  []string `query:"types" enum:"committed" doc:"Return only events of these types."`
+	Last   string   `header:"Last-Event-ID" maxLength:"2000" doc:"The position that an EventSource sends when it reconnects. It takes precedence over 'after'."`
 	Accept string   `header:"Accept" hidden:"true"`
 }
 
 // event is something that happened in the bank.
 type event struct {
 	Type     string         `json:"type" enum:"committed"`
-	After    string         `json:"after" doc:"The position behind this event."`
+	After    string         `json:"after" doc:"The position just after this event. Store it to resume from here."`
 	Transfer transferAnswer `json:"transfer"`
 }
 
 // eventsAnswer is a page of events.
 type eventsAnswer struct {
-	Events []event  `json:"events" doc:"In order within a cluster: two payments of one account can come in another order than in its statement. Each comes at least once."`
-	Next   string   `json:"next" doc:"The position to go on from."`
-	Silent []string `json:"silent,omitempty" doc:"Clusters that do not answer. Their events come later."`
+	Events []event  `json:"events" doc:"Each event is delivered at least once. Events are ordered within a cluster only, so two transfers of one account can arrive in a different order than in its statement."`
+	Next   string   `json:"next" doc:"The position to pass as 'after' in the next request."`
+	Silent []string `json:"silent,omitempty" doc:"Clusters that did not respond. Their events are delivered later."`
 }
 
 func (a *API) eventRoute(api huma.API) {
 	route(api, huma.Operation{
-		OperationID: "getEvents", Method: http.MethodGet, Path: "/v1/events", Summary: "What happens in the bank",
-		Description: "Transfers that committed, as a stream of server-sent events. It goes on where it broke. With 'Accept: application/json' " +
-			"it is a page, which waits up to 30 s for its first event.",
+		OperationID: "getEvents", Method: http.MethodGet, Path: "/v1/events", Summary: "Read events",
+		Description: "Streams committed transfers as server-sent events. After a disconnect, resume from the last position. With 'Accept: application/json' " +
+			"it returns one page instead, and waits up to 30 seconds for the first event.",
 	}, []string{codeOtherBank, codeBusy, codeUnavailable, codeConfigurations}, a.getEvents)
 	schemas, op := api.OpenAPI().Components.Schemas, api.OpenAPI().Paths["/v1/events"].Get
 	op.Responses["200"].Content = map[string]*huma.MediaType{
@@ -104,7 +104,7 @@ func (a *API) getEvents(ctx context.Context, in *eventsRequest) (*body[func(huma
 
 func eventsProblem(err error) *Problem {
 	if errors.Is(err, client.ErrOtherBank) {
-		return newProblem(codeOtherBank, "%v: begin anew, without a position", err)
+		return newProblem(codeOtherBank, "%v; omit 'after' to start from this bank's first event", err)
 	}
 	return problemOf(err)
 }

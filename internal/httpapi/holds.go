@@ -16,10 +16,10 @@ import (
 // holdOrder sets money aside.
 type holdOrder struct {
 	_         struct{}          `additionalProperties:"false"`
-	From      string            `json:"from" minLength:"1" maxLength:"64" example:"user-42:eur" doc:"The account whose money is set aside."`
-	To        string            `json:"to" minLength:"1" maxLength:"64" example:"hotel:eur" doc:"For whom. Captures go there, unless they say otherwise."`
-	Amount    client.Amount     `json:"amount" pattern:"^[1-9][0-9]*$" maxLength:"39" example:"8000"`
-	ExpiresAt time.Time         `json:"expires_at" doc:"Then what is left is free again. Send the same time again with the same id."`
+	From      string            `json:"from" minLength:"1" maxLength:"64" example:"user-42:eur" doc:"The payer: the account whose money is set aside."`
+	To        string            `json:"to" minLength:"1" maxLength:"64" example:"hotel:eur" doc:"The payee. Captures pay this account unless they name another."`
+	Amount    client.Amount     `json:"amount" pattern:"^[1-9][0-9]*$" maxLength:"39" example:"8000" doc:"The amount to set aside, in minor units."`
+	ExpiresAt time.Time         `json:"expires_at" doc:"When the uncaptured amount becomes available again. A retry must send the same time."`
 	Reference string            `json:"reference,omitempty" maxLength:"140"`
 	Date      string            `json:"date,omitempty" pattern:"^([0-9]{4}-[0-9]{2}-[0-9]{2})?$"`
 	Metadata  map[string]string `json:"metadata,omitempty"`
@@ -28,10 +28,10 @@ type holdOrder struct {
 // captureOrder pays out of a hold.
 type captureOrder struct {
 	_         struct{}          `additionalProperties:"false"`
-	Amount    client.Amount     `json:"amount" pattern:"^[1-9][0-9]*$" maxLength:"39" example:"6200"`
-	To        string            `json:"to,omitempty" minLength:"1" maxLength:"64" doc:"Absent: the account for which the money is held."`
-	Parts     []part            `json:"parts,omitempty" maxItems:"15" doc:"What else is to happen with it, for example a fee. All happens, or nothing."`
-	Release   bool              `json:"release_rest,omitempty" doc:"What is left of the hold is free again afterwards."`
+	Amount    client.Amount     `json:"amount" pattern:"^[1-9][0-9]*$" maxLength:"39" example:"6200" doc:"The amount to pay from the hold, in minor units."`
+	To        string            `json:"to,omitempty" minLength:"1" maxLength:"64" doc:"The account to pay. The default is the hold's payee."`
+	Parts     []part            `json:"parts,omitempty" maxItems:"15" doc:"Up to 15 additional movements, such as a fee. They are applied atomically with the capture."`
+	Release   bool              `json:"release_rest,omitempty" doc:"If true, the rest of the hold is released after the capture."`
 	Reference string            `json:"reference,omitempty" maxLength:"140"`
 	Date      string            `json:"date,omitempty" pattern:"^([0-9]{4}-[0-9]{2}-[0-9]{2})?$"`
 	Metadata  map[string]string `json:"metadata,omitempty"`
@@ -39,16 +39,16 @@ type captureOrder struct {
 
 // holdAnswer is a hold as the bank has it.
 type holdAnswer struct {
-	ID        string            `json:"id" doc:"The id as it was sent."`
-	Key       string            `json:"key" doc:"The same id in its 26-character form."`
+	ID        string            `json:"id" doc:"The id as you sent it."`
+	Key       string            `json:"key" doc:"The bank's 26-character identifier of the hold. It is accepted in place of the id."`
 	Status    string            `json:"status" enum:"held,ended"`
 	From      string            `json:"from"`
 	To        string            `json:"to"`
 	Currency  string            `json:"currency,omitempty"`
-	Amount    string            `json:"amount" doc:"What was set aside."`
-	Captured  string            `json:"captured" doc:"What was paid out of it."`
-	Reserved  string            `json:"reserved" doc:"What captures take that are under way."`
-	Rest      string            `json:"rest" doc:"What is left, or was given back when it ended."`
+	Amount    string            `json:"amount" doc:"The amount originally set aside."`
+	Captured  string            `json:"captured" doc:"The amount captured so far."`
+	Reserved  string            `json:"reserved" doc:"The amount reserved by captures that are in progress."`
+	Rest      string            `json:"rest" doc:"The amount still held. For a hold that has ended, the amount returned to the payer."`
 	ExpiresAt time.Time         `json:"expires_at"`
 	Reference string            `json:"reference,omitempty"`
 	Date      string            `json:"date,omitempty"`
@@ -57,37 +57,40 @@ type holdAnswer struct {
 
 // HoldPath names a hold.
 type HoldPath struct {
-	ID string `path:"id" maxLength:"64" example:"booking-12" doc:"The hold's id: 1 to 64 letters, digits and . _ - : @"`
+	ID string `path:"id" maxLength:"64" example:"booking-12" doc:"The hold's id: 1 to 64 letters, digits and . _ - : @. An existing hold can also be named by its key."`
 }
 
 type holdsAnswer struct {
-	Holds []holdAnswer `json:"holds" nullable:"false" doc:"Those that have not ended, the newest first."`
-	Next  string       `json:"next,omitempty" doc:"For the page that follows: after=NEXT."`
+	Holds []holdAnswer `json:"holds" nullable:"false" doc:"The active holds, newest first."`
+	Next  string       `json:"next,omitempty" doc:"Pass it as 'after' to get the next page. It is absent on the last page."`
 }
 
 func (a *API) holdRoutes(api huma.API) {
 	rare := []string{codeBusy, codeUnavailable, codeConfigurations, codeOutcomeUnknown}
 	sent := huma.Operation{SkipValidateBody: true, MaxBodyBytes: maxBodyBytes, BodyReadTimeout: bodyReadTimeout}
 	place, capture := sent, sent
-	place.OperationID, place.Method, place.Path, place.Summary = "hold", http.MethodPut, "/v1/holds/{id}", "Set money aside"
-	place.Description = "The balance stays, what is available falls. In doubt, send the same request again."
+	place.OperationID, place.Method, place.Path, place.Summary = "hold", http.MethodPut, "/v1/holds/{id}", "Place a hold"
+	place.Description = "Sets money aside for a payee. The payer's available amount decreases and its balance is unchanged. If the outcome is unknown, retry with the same id."
 	route(api, place, append(refusals(), codeIDConflict, codeTooLarge, codeMediaType, codeSlow, codeBusy, codeUnavailable, codeConfigurations, codeOutcomeUnknown), a.putHold)
-	capture.OperationID, capture.Method, capture.Path, capture.Summary = "capture", http.MethodPut, "/v1/holds/{id}/captures/{capture}", "Pay out of a hold"
-	capture.Description = "All of it or a part, as often as something is left. Whoever is to be paid may capture, and the bank. A capture is a transfer: GET /v1/transfers/{capture} tells it."
+	capture.OperationID, capture.Method, capture.Path, capture.Summary = "capture", http.MethodPut, "/v1/holds/{id}/captures/{capture}", "Capture a hold"
+	capture.Description = "Pays all or part of the held amount. A hold can be captured several times. A token with an owner can capture only holds of which that owner is the payee. " +
+		"A capture is a transfer, so GET /v1/transfers/{capture} returns it."
 	route(api, capture, append(refusals(), codeNoHold, codeIDConflict, codeTooLarge, codeMediaType, codeSlow, codeBusy, codeUnavailable, codeConfigurations, codeOutcomeUnknown), a.putCapture)
 	route(api, huma.Operation{
-		OperationID: "releaseHold", Method: http.MethodPut, Path: "/v1/holds/{id}/release", Summary: "End a hold",
-		Description: "What is left is free again. It waits for captures that are under way.",
+		OperationID: "releaseHold", Method: http.MethodPut, Path: "/v1/holds/{id}/release", Summary: "Release a hold",
+		Description: "Ends the hold and makes the uncaptured amount available to the payer again. It waits for captures that are in progress.",
 	}, append(rare, codeNoHold), a.putRelease)
 	route(api, huma.Operation{
-		OperationID: "getHold", Method: http.MethodGet, Path: "/v1/holds/{id}", Summary: "A hold",
+		OperationID: "getHold", Method: http.MethodGet, Path: "/v1/holds/{id}", Summary: "Get a hold",
+		Description: "Returns the hold, whether it is active or has ended.",
 	}, append(rare, codeNoHold), a.getHold)
 	route(api, huma.Operation{
-		OperationID: "eraseHoldText", Method: http.MethodDelete, Path: "/v1/holds/{id}/text", Summary: "Erase a hold's text, for good",
+		OperationID: "eraseHoldText", Method: http.MethodDelete, Path: "/v1/holds/{id}/text", Summary: "Erase a hold's reference and metadata",
 		Description: eraseDescription,
 	}, append(rare, codeNoHold), a.eraseHoldText)
 	route(api, huma.Operation{
-		OperationID: "listHolds", Method: http.MethodGet, Path: "/v1/accounts/{account}/holds", Summary: "What of an account is set aside",
+		OperationID: "listHolds", Method: http.MethodGet, Path: "/v1/accounts/{account}/holds", Summary: "List an account's holds",
+		Description: "Lists the active holds of which the account is the payer.",
 	}, []string{codeNoAccount, codeBusy, codeUnavailable, codeConfigurations}, a.listHolds)
 }
 
@@ -101,7 +104,7 @@ func (a *API) putHold(ctx context.Context, in *struct {
 	case err != nil:
 		return nil, err
 	case b.From == "" || b.To == "" || b.Amount.IsZero() || b.ExpiresAt.IsZero():
-		return nil, invalid("want from, to, a positive amount, and expires_at")
+		return nil, invalid("a hold requires from, to, a positive amount and expires_at")
 	}
 	ctx = context.WithoutCancel(ctx)
 	found, err := a.bank.FindAll(ctx, b.From, b.To)
@@ -159,13 +162,13 @@ func (a *API) hold(ctx context.Context, text string) (h client.HoldInfo, id clie
 
 func (a *API) putCapture(ctx context.Context, in *struct {
 	HoldPath
-	Capture string `path:"capture" maxLength:"64" example:"booking-12:1" doc:"Your id of this payment. A new attempt takes a new one."`
+	Capture string `path:"capture" maxLength:"64" example:"booking-12:1" doc:"Your id for this capture, which is its idempotency key. Use the same id for a retry, and a new id after a refusal."`
 	Body    captureOrder
 }) (*body[transferAnswer], error) {
 	b := &in.Body
 	id, err := idOf(ctx, kindTransfer, in.Capture)
 	if err == nil && b.Amount.IsZero() {
-		err = invalid("want a positive amount")
+		err = invalid("a capture requires a positive amount")
 	}
 	if err == nil && len(b.Parts) > 0 {
 		err = checkParts(b.Parts)
@@ -184,7 +187,7 @@ func (a *API) putCapture(ctx context.Context, in *struct {
 	case err != nil:
 		return nil, err
 	case !payee:
-		return nil, newProblem(codeForbidden, "only the one for whom the money is held can capture it")
+		return nil, newProblem(codeForbidden, "only the payee of a hold can capture it")
 	case b.To == "":
 		b.To = h.To
 	}
@@ -232,7 +235,7 @@ func (a *API) putRelease(ctx context.Context, in *HoldPath) (*body[holdAnswer], 
 	case err != nil:
 		return nil, err
 	case !payee:
-		return nil, newProblem(codeForbidden, "only the one for whom the money is held can release it")
+		return nil, newProblem(codeForbidden, "only the payee of a hold can release it")
 	}
 	if _, err := a.bank.ReleaseHold(ctx, id); err != nil {
 		return nil, named(problemOf(err), in.ID)
@@ -290,7 +293,7 @@ func (a *API) told(ctx context.Context, holds []client.HoldInfo, id string) []ho
 
 func (a *API) listHolds(ctx context.Context, in *struct {
 	AccountPath
-	After string `query:"after" pattern:"^[0-9]{0,18}$" doc:"Where the page before ended: its 'next'."`
+	After string `query:"after" pattern:"^[0-9]{0,18}$" doc:"The 'next' value of the previous page."`
 }) (*body[holdsAnswer], error) {
 	account, err := a.account(ctx, in.Account)
 	if err != nil {

@@ -55,11 +55,11 @@ func (a *API) login(w http.ResponseWriter, r *http.Request) {
 		Token string `json:"token"`
 	}
 	if a.verify == nil {
-		invalid("this bank is open: nobody needs a token").write(w)
+		invalid("this is an open bank: it does not use tokens").write(w)
 		return
 	}
 	if err := json.NewDecoder(http.MaxBytesReader(w, r.Body, maxLoginBytes)).Decode(&asked); err != nil {
-		invalid(`want {"token":"..."}: %v`, err).write(w)
+		invalid(`the request body must be {"token":"..."}: %v`, err).write(w)
 		return
 	}
 	holder, err := a.verify(asked.Token)
@@ -68,7 +68,7 @@ func (a *API) login(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	if holder.Owner != "" {
-		newProblem(codeForbidden, "token %s is for the accounts of %s alone, and the console shows the whole bank", holder.Name, holder.Owner).write(w)
+		newProblem(codeForbidden, "token %s is restricted to the accounts of %s; the console requires a token without an owner", holder.Name, holder.Owner).write(w)
 		return
 	}
 	setCookie(w, &http.Cookie{Value: asked.Token, Expires: holder.Until})

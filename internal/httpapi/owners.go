@@ -80,7 +80,7 @@ func (a *API) mayPay(ctx context.Context, from ...client.Account) error {
 	h := callerOf(ctx)
 	for _, account := range from {
 		if account.OfBank() && a.verify != nil && !slices.Contains(h.Rights, string(accounts)) {
-			return newProblem(codeForbidden, "token %s has the rights %s: to pay out of an account of the bank makes money, and needs %s",
+			return newProblem(codeForbidden, "token %s has the rights %s, but paying from one of the bank's own accounts, such as @world, requires the right %s",
 				h.Name, strings.Join(h.Rights, ","), accounts)
 		}
 		ok, err := a.sees(ctx, account)
@@ -88,7 +88,7 @@ func (a *API) mayPay(ctx context.Context, from ...client.Account) error {
 			return problemOf(err)
 		}
 		if !ok {
-			return newProblem(codeForbidden, "token %s pays from the accounts of %s alone", h.Name, h.Owner)
+			return newProblem(codeForbidden, "token %s can pay only from the accounts of %s", h.Name, h.Owner)
 		}
 	}
 	return nil

@@ -31,9 +31,9 @@ func (p *places) enter(ctx context.Context) (leave func(), full *Problem) {
 	defer p.mu.Unlock()
 	switch {
 	case name != "" && p.by[name] == p.ofOne:
-		return nil, newProblem(codeBusy, "token %s has %d %s, which is the most for one token", name, p.ofOne, p.what)
+		return nil, newProblem(codeBusy, "too many concurrent %s for token %s: the limit per token is %d; retry later", p.what, name, p.ofOne)
 	case p.taken == p.most:
-		return nil, newProblem(codeBusy, "there are %d %s, which is the most", p.most, p.what)
+		return nil, newProblem(codeBusy, "too many concurrent %s: the limit is %d; retry later", p.what, p.most)
 	}
 	p.taken++
 	p.by[name]++

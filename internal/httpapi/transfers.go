@@ -16,18 +16,18 @@ import (
 
 // transferAnswer is a transfer as the bank has it, and a line of the answer to a batch.
 type transferAnswer struct {
-	ID          string            `json:"id" doc:"The id as it was sent."`
-	Key         client.ID         `json:"key" doc:"What the bank calls it, in statements and events too. GET and DELETE take it. To send a payment again, use your id."`
-	Status      client.Outcome    `json:"status" enum:"committed,aborted,in-doubt,unknown" doc:"committed: the money moved. aborted: it never will, under this id. in-doubt: not every cluster has voted yet. unknown: send the same again."`
-	Reason      client.Reason     `json:"reason,omitempty" doc:"Why it was aborted."`
-	CommittedAt time.Time         `json:"committed_at,omitzero" doc:"When, by the bank's clock: GET and events tell it."`
+	ID          string            `json:"id" doc:"The id as you sent it."`
+	Key         client.ID         `json:"key" doc:"The bank's 26-character identifier of the transfer, by which other owners see it in statements and events. GET and DELETE accept it in place of the id. For retries, use your id."`
+	Status      client.Outcome    `json:"status" enum:"committed,aborted,in-doubt,unknown" doc:"committed: the money moved. aborted: no money moved, and none will under this id. in-doubt: not every cluster has voted yet. unknown: retry with the same id."`
+	Reason      client.Reason     `json:"reason,omitempty" doc:"Why the transfer was aborted."`
+	CommittedAt time.Time         `json:"committed_at,omitzero" doc:"When the transfer committed, by the bank's clock. Returned by GET and in events."`
 	Parts       []part            `json:"parts,omitempty"`
-	Hold        string            `json:"hold,omitempty" doc:"Of a capture: the hold that it is paid out of, by its key. GET /v1/holds/{id} takes it."`
+	Hold        string            `json:"hold,omitempty" doc:"For a capture, the key of the hold that it was paid from. GET /v1/holds/{id} accepts it."`
 	Reference   string            `json:"reference,omitempty"`
 	Date        string            `json:"date,omitempty"`
 	Metadata    map[string]string `json:"metadata,omitempty"`
-	Steps       []step            `json:"steps,omitempty" doc:"Its way through the clusters: GET alone tells it."`
-	Problem     *Problem          `json:"problem,omitempty" doc:"In the answer to a batch: why it is not committed."`
+	Steps       []step            `json:"steps,omitempty" doc:"What each cluster recorded about the transfer. Returned only by GET."`
+	Problem     *Problem          `json:"problem,omitempty" doc:"In a batch response, the error of a transfer that is not reported as committed."`
 }
 
 // step is one row that a cluster has written about a transfer.
@@ -50,32 +50,33 @@ const idForm = "^[A-Za-z0-9._:@-]{1,64}$"
 
 // transferPath names a transfer.
 type transferPath struct {
-	ID string `path:"id" maxLength:"64" example:"order-4711:1" doc:"Your id of this attempt: 1 to 64 letters, digits and . _ - : @"`
+	ID string `path:"id" maxLength:"64" example:"order-4711:1" doc:"The transfer's id (1 to 64 letters, digits and . _ - : @) or its key."`
 }
 
 // transferRoutes adds what concerns one transfer.
 func (a *API) transferRoutes(api huma.API) {
 	route(api, huma.Operation{
-		OperationID: "transfer", Method: http.MethodPut, Path: "/v1/transfers/{id}", Summary: "Move money",
-		Description: "In doubt, send the same request again with the same id: the money moves once.",
+		OperationID: "transfer", Method: http.MethodPut, Path: "/v1/transfers/{id}", Summary: "Send a transfer",
+		Description: "Moves money between accounts atomically. If the outcome is unknown, retry the same request with the same id: the money moves at most once.",
 		// The body has a stricter reader (decode.go).
 		SkipValidateBody: true, MaxBodyBytes: maxBodyBytes, BodyReadTimeout: bodyReadTimeout, Middlewares: huma.Middlewares{a.putShort},
 	}, append(refusals(), codeIDConflict, codeTooLarge, codeMediaType, codeSlow, codeBusy, codeUnavailable, codeConfigurations, codeOutcomeUnknown), a.putTransfer)
 	route(api, huma.Operation{
-		OperationID: "getTransfer", Method: http.MethodGet, Path: "/v1/transfers/{id}", Summary: "A transfer's outcome",
-		Description: "It asks every cluster, and changes nothing. 404 says that no cluster knows the id yet; a request that is still on its way may come. DELETE rules that out.",
+		OperationID: "getTransfer", Method: http.MethodGet, Path: "/v1/transfers/{id}", Summary: "Get a transfer",
+		Description: "Queries every cluster for the transfer's outcome. 404 means that no cluster has seen the id yet, but a request in flight can still commit. " +
+			"To rule that out, cancel the transfer.",
 	}, []string{codeNoTransfer, codeBusy, codeUnavailable, codeConfigurations}, a.getTransfer)
 	route(api, huma.Operation{
-		OperationID: "cancelTransfer", Method: http.MethodDelete, Path: "/v1/transfers/{id}", Summary: "Give a transfer up for good",
-		Description: "Afterwards no money moves under this id, even if a request is still on its way. 409 if it is committed.",
+		OperationID: "cancelTransfer", Method: http.MethodDelete, Path: "/v1/transfers/{id}", Summary: "Cancel a transfer",
+		Description: "Guarantees that no money will ever move under this id, even if a request is still in flight. Returns 409 if the transfer has already committed.",
 	}, []string{codeCommitted, codeBusy, codeUnavailable, codeConfigurations, codeOutcomeUnknown}, a.deleteTransfer)
 	route(api, huma.Operation{
-		OperationID: "eraseTransferText", Method: http.MethodDelete, Path: "/v1/transfers/{id}/text", Summary: "Erase a transfer's text, for good",
+		OperationID: "eraseTransferText", Method: http.MethodDelete, Path: "/v1/transfers/{id}/text", Summary: "Erase a transfer's reference and metadata",
 		Description: eraseDescription,
 	}, []string{codeNoTransfer, codeBusy, codeUnavailable, codeConfigurations}, a.eraseTransferText)
 }
 
-const eraseDescription = "Reference, date and metadata go. Money, accounts and id stay. Backups that were taken before have it still."
+const eraseDescription = "Permanently erases the reference, date and metadata. The amounts, accounts and id are kept. Earlier backups still contain the erased fields."
 
 func (a *API) eraseTransferText(ctx context.Context, in *transferPath) (*body[transferAnswer], error) {
 	before, err := a.getTransfer(ctx, in)
@@ -100,7 +101,7 @@ func refusals() (list []string) {
 
 // transferOrder is a request to move money.
 type transferOrder struct {
-	ID   string `path:"id" maxLength:"64" example:"order-4711:1" doc:"Your id of this attempt: 1 to 64 letters, digits and . _ - : @. A new attempt takes a new one."`
+	ID   string `path:"id" maxLength:"64" example:"order-4711:1" doc:"Your id for this transfer, which is its idempotency key: 1 to 64 letters, digits and . _ - : @. Use the same id for a retry, and a new id after a refusal."`
 	Body order
 }
 
@@ -278,7 +279,7 @@ func (a *API) deleteTransfer(ctx context.Context, in *transferPath) (*body[trans
 		case before.Body.Status == client.Committed:
 			return nil, named(problemOf(client.ErrCommitted), in.ID)
 		default:
-			return nil, named(newProblem(codeForbidden, "%s was not sent with a token of %s, as far as its text tells. Your own payments are given up by your id",
+			return nil, named(newProblem(codeForbidden, "transfer %s is not recorded as sent with a token of %s; to cancel your own transfer, use the id that you sent",
 				key, callerOf(ctx).Owner), in.ID)
 		}
 	}

@@ -163,25 +163,25 @@ func (p *page) up(n int) bool {
 
 func TestConsole(t *testing.T) {
 	p := open(t)
-	p.shows("All is well.")
+	p.shows("The bank is healthy.")
 
 	// Faults. A server's buttons fit what has become of it.
 	for _, c := range []struct{ fault, sees, mend string }{
-		{"Kill", "killed", "Restart"}, {"Pause", "paused", "Resume"}, {"Cut off", "cut off", "Join again"},
+		{"Kill", "killed", "Restart"}, {"Pause", "paused", "Resume"}, {"Cut off", "cut off", "Reconnect"},
 	} {
 		p.press(c.fault + " server 5")
-		p.shows("Server 5 is away. Nothing is lost, and money moves.")
+		p.shows("Server 5 is down. The bank is still available.")
 		p.shows(c.sees)
 		if p.up(5) {
 			t.Errorf("%s server 5: it still serves", c.fault)
 		}
 		p.press(c.mend + " server 5")
-		p.shows("All is well.")
+		p.shows("The bank is healthy.")
 		if !p.up(5) {
 			t.Errorf("%s server 5: it does not serve", c.mend)
 		}
 	}
-	p.press("Kill a coordinator between the phases")
+	p.press("Kill a coordinator during two-phase commit")
 	p.shows("No operator, nothing blocked")
 
 	// An account, and a payment from it.
@@ -190,52 +190,52 @@ func TestConsole(t *testing.T) {
 	pay := func(to, amount string) {
 		p.fill("to", to)
 		p.fill("amount", amount)
-		p.press("Move")
+		p.press("Send")
 	}
-	p.press("Move money")
+	p.press("New transfer")
 	pay("2021", "4")
-	p.shows("See its way")
+	p.shows("View details")
 	if from, to := p.balance(21), p.balance(2021); from != "6" || to != "14" {
 		t.Errorf("after 4 from 21 to 2021 they have %s and %s", from, to)
 	}
 	pay("2021", "400")
-	p.shows("account 21 has 6 available, 400 asked. Nothing moved.")
+	p.shows("account 21 has 6 available, 400 asked. No money was moved.")
 	if left := p.balance(21); left != "6" {
 		t.Errorf("a refused transfer left %s", left)
 	}
 	pay("2021", "4")
-	p.shows("See its way")
+	p.shows("View details")
 	if left := p.balance(21); left != "2" {
 		t.Errorf("the second payment of 4 left %s", left)
 	}
 	p.press("Close")
 	p.shows("reserved for 2021")
 	for range 15 { // two lines each: more than a page
-		p.press("Move money")
+		p.press("New transfer")
 		pay("2021", "1")
 		p.do("an answer", chromedp.WaitVisible(chromedp.CSS("dialog[open] .dot")))
 		p.press("Close")
-		p.press("Move money")
+		p.press("New transfer")
 		p.fill("from", "2021")
 		pay("21", "1")
 		p.do("an answer", chromedp.WaitVisible(chromedp.CSS("dialog[open] .dot")))
 		p.press("Close")
 	}
-	p.press("Move money")
+	p.press("New transfer")
 	pay("2021", "1,5")
-	p.shows("1,5 is no amount")
+	p.shows("1,5 is not a valid amount")
 	p.press("Close")
 	p.visit("#/audits")
 	p.visit("#/accounts/21") // anew: its first page alone
 	p.press("Older entries")
-	p.shows("opening")
+	p.shows("opening balance")
 
 	// A transfer's way, from the list of all that went through this server.
 	p.visit("#/transfers")
-	p.press("Move money")
+	p.press("New transfer")
 	p.fill("from", "22")
 	pay("1022", "3")
-	p.do("its way", chromedp.Click(chromedp.Search("//a[.='See its way']")))
+	p.do("its way", chromedp.Click(chromedp.Search("//a[.='View details']")))
 	p.shows("3 from account 22 to account 1022")
 	p.shows("prepared, voted YES")
 	p.shows("PREPARE")
@@ -250,8 +250,8 @@ func TestConsole(t *testing.T) {
 	p.shows("1 from account 23 to account 24")
 
 	p.visit("#/audits")
-	p.shows("30,000: as much as was opened")
-	p.press("Add up the bank")
+	p.shows("The books balance. Customer total: 30,000")
+	p.press("Run audit")
 	p.until(`document.querySelectorAll("main table").length === 2`)
 	p.until(`!/undefined|NaN/.test(document.body.innerText)`)
 
@@ -265,19 +265,19 @@ func TestConsole(t *testing.T) {
 	p.fill("currency", "EUR")
 	p.press("Open")
 	p.shows("Account user-42:eur")
-	p.press("Move money")
+	p.press("New transfer")
 	p.fill("from", "@world")
 	p.fill("to", "user-42:eur")
 	p.fill("amount", "1234.5")
-	p.press("Move")
-	p.shows("See its way")
+	p.press("Send")
+	p.shows("View details")
 	p.press("Close")
 	p.shows("1,234.50")
-	p.press("Move money")
+	p.press("New transfer")
 	pay("@fees", "0.005")
-	p.shows("0.005 is no amount: write it like 12.50")
+	p.shows("0.005 is not a valid amount: use a format like 12.50")
 	pay("@fees", "0.5")
-	p.shows("See its way")
+	p.shows("View details")
 	p.press("Close")
 	p.shows("1,234.00")
 	p.visit("#/accounts")
@@ -290,7 +290,7 @@ func TestPictures(t *testing.T) {
 		t.Skip("only with -pictures DIR")
 	}
 	p := open(t)
-	p.shows("All is well.")
+	p.shows("The bank is healthy.")
 	p.until(`document.querySelector(".figures path").getAttribute("d").split("L").filter(d => !d.endsWith(" 30.0")).length > 40`) // seconds in which money moved
 	save := func(name string, take chromedp.Action[[]byte]) {
 		picture, err := chromedp.Run(p.ctx, take)
@@ -309,7 +309,7 @@ func TestPictures(t *testing.T) {
 		}
 	}
 	p.press("Kill server 5")
-	p.shows("Server 5 is away")
+	p.shows("Server 5 is down")
 	save("overview", chromedp.CaptureScreenshot())
 	p.do("dark", scheme("dark"))
 	save("overview-dark", chromedp.CaptureScreenshot())

@@ -60,37 +60,37 @@ func TestLogin(t *testing.T) {
 		scheme := []string{"https", "http"}[i]
 		p := browse(t, fmt.Sprintf("%s://127.0.0.1:%d", scheme, bank.Ports[i]))
 
-		p.shows("This bank asks for a token")
+		p.shows("This bank requires a token")
 		p.fill("token", "eyJ")
 		p.press("Sign in")
 		p.shows("this is no token of a raftbank")
 		p.fill("token", reader)
 		p.press("Sign in")
-		p.shows("All is well.")
+		p.shows("The bank is healthy.")
 		p.shows("Sign out reader")
 		if seen, err := chromedp.Run(p.ctx, chromedp.Evaluate[string]("document.cookie")); err != nil || seen != "" {
 			t.Errorf("a page can read the cookie: %q, %v", seen, err)
 		}
 		p.visit("#/accounts/1")
-		p.press("Move money")
+		p.press("New transfer")
 		p.fill("to", "2")
 		p.fill("amount", "1")
-		p.press("Move")
+		p.press("Send")
 		p.shows("token reader has the rights read")
 
 		// The token ends while a payment waits: it goes on after the login, under the same id.
 		p.do("lose the cookie", chromedp.Evaluate[chromedp.Void](`fetch("console/logout", {method: "POST"}).then(() => 0)`))
-		p.shows("This bank asks for a token")
+		p.shows("This bank requires a token")
 		p.fill("token", payer)
 		p.press("Sign in")
 		p.shows("Sign out payer")
-		p.press("Move")
-		p.shows("See its way")
+		p.press("Send")
+		p.shows("View details")
 		p.press("Close")
 		p.press("Sign out payer")
 		if _, err := process.Await(bound, "the page is loaded anew", func() (bool, string) { // looks at it fail meanwhile
 			text, _ := chromedp.Run(p.ctx, chromedp.Evaluate[string]("document.body.innerText"))
-			return strings.Contains(text, "This bank asks for a token"), text
+			return strings.Contains(text, "This bank requires a token"), text
 		}); err != nil {
 			t.Error(err)
 		}

@@ -5,9 +5,9 @@ import { account, cents, clock, day, digits, el, every, money, rows, shortID, st
 
 export async function accounts(main, signal) {
   const status = await get("v1/status", signal);
-  const field = el("input", { name: "n", placeholder: "user-42:eur", "aria-label": "Name or number of the account", autocomplete: "off", autocapitalize: "none", required: true });
+  const field = el("input", { name: "n", placeholder: "user-42:eur", "aria-label": "Account name or number", autocomplete: "off", autocapitalize: "none", required: true });
   const body = el("tbody");
-  const more = el("button", { hidden: true }, "More");
+  const more = el("button", { hidden: true }, "Show more");
   const dialog = openDialog(signal);
   let next = "";
   const list = async (after) => {
@@ -24,11 +24,11 @@ export async function accounts(main, signal) {
   more.onclick = () => list(next);
   field.addEventListener("input", () => /^[a-z]|^$/.test(field.value) && list(""));
   main.replaceChildren(
-    el(".top", {}, el("div", {}, el("h1", {}, "Accounts"), el("p", {}, "Each account lives in one cluster, on all of its servers.")), el("button.main", { onclick: () => dialog.open() }, "Open an account")),
+    el(".top", {}, el("div", {}, el("h1", {}, "Accounts"), el("p", {}, "Each account belongs to one cluster and is replicated on all of that cluster's servers.")), el("button.main", { onclick: () => dialog.open() }, "Open an account")),
     dialog.element,
     el("form.card.line", { onsubmit: (e) => { e.preventDefault(); location.hash = `#/accounts/${encodeURIComponent(field.value.replaceAll(",", ""))}`; } },
       el("label", {}, "Name or number", field), el("button.main", {}, "Show")),
-    el("section.card", {}, el("h2", {}, "With names"), el("table", {}, el("thead", {}, el("tr", {}, el("th", {}, "Name"), el("th.n", {}, "Balance"), el("th.n", {}, "Available"), el("th", {}, "Currency"), el("th.wide", {}, ""))), body), more),
+    el("section.card", {}, el("h2", {}, "Named accounts"), el("table", {}, el("thead", {}, el("tr", {}, el("th", {}, "Name"), el("th.n", {}, "Balance"), el("th.n", {}, "Available"), el("th", {}, "Currency"), el("th.wide", {}, ""))), body), more),
     el("section.card", {}, el("h2", {}, "Founding accounts"), el("table", {}, el("thead", {}, el("tr", {}, el("th", {}, "Cluster"), el("th", {}, "Accounts"))),
       el("tbody", {}, status.shards.map((s) => el("tr", {}, el("td", {}, s.cluster), el("td", {}, account(s.first_account), " to ", account(s.last_account))))))),
   );
@@ -69,7 +69,7 @@ function openDialog(signal) {
 async function ownAccount(main, signal, name) {
   const body = el("tbody");
   main.replaceChildren(
-    el("div", {}, el("h1", {}, `Account ${name}`), el("p", {}, "It is the bank's own, with a part on every cluster. Here they are added up while they work; an audit has them exactly.")),
+    el("div", {}, el("h1", {}, `Account ${name}`), el("p", {}, "This is one of the bank's own accounts, which have a balance on every cluster. The totals below can be inexact while transfers are running; an audit gives exact ones.")),
     el("section.card", {}, el("table", {}, el("thead", {}, el("tr", {}, el("th", {}, "Currency"), el("th.n", {}, "Balance"))), body)));
   await every(2000, signal, async () => {
     const { balances } = await get(`v1/accounts/${encodeURIComponent(name)}`, signal);
@@ -82,7 +82,7 @@ export async function oneAccount(main, signal, n) {
     const value = el("strong", {}, "–");
     return { value, card: el(".card", {}, el("small", {}, name), value) };
   };
-  const [balance, available, held, out, inward] = ["Balance", "Available", "Held", "On its way out", "On its way in"].map(figure);
+  const [balance, available, held, out, inward] = ["Balance", "Available", "Held", "Pending out", "Pending in"].map(figure);
   const path = `v1/accounts/${encodeURIComponent(n)}`;
   if (n.startsWith("@")) return ownAccount(main, signal, n);
   const from = el("p");
@@ -90,10 +90,10 @@ export async function oneAccount(main, signal, n) {
   const older = el("button", { hidden: true }, "Older entries");
   const dialog = payDialog(n, signal, () => look());
   main.replaceChildren(
-    el(".top", {}, el("div", {}, el("h1", {}, `Account ${n}`), from), el("button.main", { onclick: () => dialog.open() }, "Move money")),
+    el(".top", {}, el("div", {}, el("h1", {}, `Account ${n}`), from), el("button.main", { onclick: () => dialog.open() }, "New transfer")),
     dialog.element,
     el("section.figures", {}, balance.card, available.card, held.card, out.card, inward.card),
-    el("section.card", {}, el("h2", {}, "Statement"), el("table", {}, el("thead", {}, el("tr", {}, el("th", {}, "Time"), el("th.wide", {}, "Transfer"), el("th", {}, "With"),
+    el("section.card", {}, el("h2", {}, "Statement"), el("table", {}, el("thead", {}, el("tr", {}, el("th", {}, "Time"), el("th.wide", {}, "Transfer"), el("th", {}, "Details"),
       el("th.n", {}, "Amount"), el("th.n", {}, "Balance"))), body), older),
   );
   document.title = `Account ${n} – raftbank`;
@@ -108,8 +108,8 @@ export async function oneAccount(main, signal, n) {
   const look = async () => {
     const [a, page] = await Promise.all([get(path, signal), get(`${path}/entries?limit=25`, signal)]);
     currency = a.currency;
-    const not = a.state === "open" ? "" : ` It is ${a.state.replaceAll("_", " ")}.`;
-    tell(from, `${currency ? `In ${currency}. ` : ""}As server ${a.server} had it at entry ${digits(a.applied)}, with a majority behind it.${not}`);
+    const not = a.state === "open" ? "" : ` State: ${a.state.replaceAll("_", " ")}.`;
+    tell(from, `${currency ? `Currency: ${currency}. ` : ""}Read from server ${a.server} at log index ${digits(a.applied)} and confirmed by a majority.${not}`);
     for (const [figure, value] of [[balance, a.balance], [available, a.available], [held, a.held], [out, a.pending_out], [inward, a.pending_in]]) tell(figure.value, money(value, currency));
     // What came since stands above. Older pages stay where they are.
     const known = new Set(page.entries.map((l) => l.row));
@@ -130,7 +130,7 @@ export async function oneAccount(main, signal, n) {
 
 /** One line of a statement. */
 function line(l, currency) {
-  const words = { opening: "opening", reserved: "reserved for ", announced: "expected from ", released: "released, for ", held: "held for ", hold_ended: "free again, was held for " }[l.result];
+  const words = { opening: "opening balance", reserved: "reserved for ", announced: "expected from ", released: "aborted transfer with ", held: "held for ", hold_ended: "hold ended for " }[l.result];
   const moved = l.result === "posted" || l.result === "opening";
   const pays = l.amount.startsWith("-");
   return el(moved ? "tr" : "tr.soft", {},
@@ -143,8 +143,8 @@ function line(l, currency) {
 export function payDialog(from, signal, done) {
   const field = (name, label, value) => el("label", {}, label, el("input", { name, value, autocapitalize: "none", required: true, autocomplete: "off" }));
   const told = el("p", { role: "status" });
-  const send = el("button.main", {}, "Move");
-  const form = el("form", { method: "dialog" }, el("h2", {}, "Move money"), field("from", "From account", from), field("to", "To account", ""), field("amount", "Amount", ""),
+  const send = el("button.main", {}, "Send");
+  const form = el("form", { method: "dialog" }, el("h2", {}, "New transfer"), field("from", "From account", from), field("to", "To account", ""), field("amount", "Amount", ""),
     told, el(".line", {}, send, el("button", { type: "button", onclick: () => dialog.close() }, "Close")));
   const dialog = el("dialog", {}, form);
   let attempt = null; // what was sent under which id: the same again, if in doubt
@@ -154,20 +154,20 @@ export function payDialog(from, signal, done) {
     const asked = JSON.stringify(part);
     if (attempt?.asked !== asked) attempt = { asked, id: newID() };
     send.disabled = true;
-    tell(told, "On its way …");
+    tell(told, "Sending …");
     try {
       const customer = part.from.startsWith("@") ? part.to : part.from;
       const { currency } = customer.startsWith("@") ? {} : await get(`v1/accounts/${encodeURIComponent(customer)}`, signal);
       const amount = cents(part.amount, currency);
-      if (amount === null) throw new Problem({ title: `${part.amount} is no amount: write it like ${money("1250", currency)}`, applied: "no" });
+      if (amount === null) throw new Problem({ title: `${part.amount} is not a valid amount: use a format like ${money("1250", currency)}`, applied: "no" });
       part.amount = amount;
-      const t = await pay(attempt.id, part, (p) => tell(told, `${p.message} Asked again with the same id, so nothing moves twice.`), signal);
-      told.replaceChildren(state("", "Moved. ", el("a", { href: `#/transfers/${t.key}` }, "See its way")));
+      const t = await pay(attempt.id, part, (p) => tell(told, `${p.message} Retrying with the same id, which cannot pay twice.`), signal);
+      told.replaceChildren(state("", "Transfer committed. ", el("a", { href: `#/transfers/${t.key}` }, "View details")));
       attempt = null;
     } catch (p) {
       if (!(p instanceof Problem)) throw p;
-      const again = p.retry === "same_id" ? ` It may have moved. Press Move again: it is sent with the same id, ${attempt.id}.` : "";
-      told.replaceChildren(state(p.applied === "no" ? "no" : "warn", p.message, p.applied === "no" ? ". Nothing moved." : again));
+      const again = p.retry === "same_id" ? ` The outcome is unknown. Press Send again to retry safely with the same id, ${attempt.id}.` : "";
+      told.replaceChildren(state(p.applied === "no" ? "no" : "warn", p.message, p.applied === "no" ? ". No money was moved." : again));
       if (p.applied === "no") attempt = null; // a refused id stays refused: a new attempt takes a new one
     }
     send.disabled = false;

@@ -10,7 +10,7 @@ export class Problem extends Error {
   }
 }
 
-const unreachable = { title: "No answer", detail: "This server does not answer.", code: "no_answer", applied: "unknown", retry: "same_id" };
+const unreachable = { title: "No response", detail: "The server is not responding.", code: "no_answer", applied: "unknown", retry: "same_id" };
 
 /**
  * Sends one request and returns the body of its answer. Throws a Problem. Where a token is needed it asks for one, and sends the
@@ -33,7 +33,7 @@ export async function call(method, path, { body, signal } = {}) {
   try {
     value = JSON.parse(text);
   } catch {
-    throw new Problem({ ...unreachable, detail: `${path} answered ${answer.status} without JSON.` });
+    throw new Problem({ ...unreachable, detail: `${path} returned status ${answer.status} with a body that is not JSON.` });
   }
   if (answer.status === 401 && !(method === "POST" && path === "console/login")) {
     await signIn();

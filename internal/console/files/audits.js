@@ -8,7 +8,7 @@ export async function audits(main, signal) {
   const list = el("div.stack", {}, told);
   const run = async () => {
     button.disabled = true;
-    tell(told, "Adding up all clusters at one moment …");
+    tell(told, "Running the audit …");
     try {
       const a = await call("POST", "v1/audits", { signal });
       tell(told, "");
@@ -19,14 +19,14 @@ export async function audits(main, signal) {
     }
     button.disabled = false;
   };
-  const button = el("button.main", { onclick: run }, "Add up the bank");
+  const button = el("button.main", { onclick: run }, "Run audit");
   main.replaceChildren(
-    el(".top", {}, el("div", {}, el("h1", {}, "Audits"), el("p", {}, "An audit adds up every account at one moment, while money moves.")), button), list);
+    el(".top", {}, el("div", {}, el("h1", {}, "Audits"), el("p", {}, "An audit adds up all accounts at one consistent point in time, without stopping transfers.")), button), list);
   await run();
 }
 
-const card = (a) => el("section.card", {}, el("h2", {}, a.ok ? state("", `${digits(a.total)}: as much as was opened`) : state("no", `${digits(a.total)}, but ${digits(a.expected)} were opened`)),
-  el("p.soft", {}, `Proven at ${clock(Date.now())} in ${ms(a.duration_us)}. Cut ${a.epoch}; ${digits(a.accounts)} accounts; ${digits(a.in_flight)} between clusters at that moment.`),
-  el("table", {}, el("thead", {}, el("tr", {}, el("th", {}, "Cluster"), el("th", {}, "Currency"), el("th.n", {}, "Customers have"), el("th.n.wide", {}, "On the way in"), el("th.n.wide", {}, "On the way out"), el("th.n", {}, "The bank's own accounts"))),
+const card = (a) => el("section.card", {}, el("h2", {}, a.ok ? state("", `The books balance. Customer total: ${digits(a.total)}`) : state("no", `The books do not balance. Customer total: ${digits(a.total)}, expected: ${digits(a.expected)}`)),
+  el("p.soft", {}, `Audit ${a.epoch} finished at ${clock(Date.now())} in ${ms(a.duration_us)} and covered ${digits(a.accounts)} accounts. Amount in transit between clusters: ${digits(a.in_flight)}.`),
+  el("table", {}, el("thead", {}, el("tr", {}, el("th", {}, "Cluster"), el("th", {}, "Currency"), el("th.n", {}, "Customer balances"), el("th.n.wide", {}, "Incoming"), el("th.n.wide", {}, "Outgoing"), el("th.n", {}, "Bank's own accounts"))),
     el("tbody", {}, a.shards.flatMap((s) => s.totals.map((t) => el("tr", {}, el("td", {}, s.cluster), el("td", {}, t.currency ?? ""), el("td.n", {}, money(t.customers, t.currency)),
       el("td.n.wide", {}, money(t.in ?? "0", t.currency)), el("td.n.wide", {}, money(t.out ?? "0", t.currency)), el("td.n", {}, money(t.bank, t.currency))))))));

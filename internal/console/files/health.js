@@ -42,22 +42,22 @@ export function health(status) {
   const servers = clusters.reduce((n, c) => n + c.servers.length, 0);
   const alarm = still.flatMap((c) => c.away).find((s) => s.up && s.note); // it says why it does not serve: data may be lost
   if (alarm) {
-    return { state: "no", sentence: `${listed(still.map((c) => c.cluster))} ${still.length > 1 ? "do" : "does"} not serve.`, more: `Server ${alarm.server}: ${alarm.note}` };
+    return { state: "no", sentence: `${listed(still.map((c) => c.cluster))} ${are(still)} not serving requests.`, more: `Server ${alarm.server}: ${alarm.note}` };
   }
   if (still.length === clusters.length) {
-    return { state: "no", sentence: "The bank stands still. Nothing is lost.", more: `${capital(names(away))} ${are(away)} away. Each cluster needs a majority of its servers.` };
+    return { state: "no", sentence: "The bank is unavailable. No data is lost.", more: `${capital(names(away))} ${are(away)} down. Each cluster needs a majority of its servers.` };
   }
   if (still.length) {
     const c = still[0];
     const others = clusters.length - still.length;
     return {
       state: "no",
-      sentence: `${listed(still.map((c) => c.cluster))} ${still.length > 1 ? "stand" : "stands"} still. Nothing is lost.`,
-      more: `${capital(names(c.away))} ${are(c.away)} away, so accounts ${c.first_account} to ${c.last_account} wait. The other ${others > 1 ? "clusters go" : "cluster goes"} on.`,
+      sentence: `${listed(still.map((c) => c.cluster))} ${are(still)} unavailable. No data is lost.`,
+      more: `${capital(names(c.away))} ${are(c.away)} down, so the accounts on ${c.cluster}, including ${c.first_account} to ${c.last_account}, cannot be used. The other ${others > 1 ? "clusters are" : "cluster is"} still available.`,
     };
   }
   if (electing.length) {
-    return { state: "warn", sentence: `${listed(electing.map((c) => c.cluster))} ${electing.length > 1 ? "elect leaders" : "elects a leader"}.`, more: "That takes about a second. Transfers wait for it." };
+    return { state: "warn", sentence: `${listed(electing.map((c) => c.cluster))} ${electing.length > 1 ? "are electing leaders" : "is electing a leader"}.`, more: "An election takes about a second. Transfers wait until it has finished." };
   }
   if (away.length) {
     const tight = clusters.filter((c) => !c.spare);
@@ -65,17 +65,17 @@ export function health(status) {
     const c = hurt[0];
     return {
       state: "warn",
-      sentence: `${capital(names(away))} ${are(away)} away. Nothing is lost, and money moves.`,
+      sentence: `${capital(names(away))} ${are(away)} down. The bank is still available.`,
       more: hurt.length === 1
-        ? `${c.cluster} goes on with ${count(c.servers.length - c.away.length)} of ${count(c.servers.length)} servers.${tight.length ? " It cannot spare another one." : ""}`
-        : `${listed(hurt.map((c) => c.cluster))} go on${tight.length === hurt.length ? ", and cannot spare another server." : "."}`,
+        ? `${c.cluster} is running on ${count(c.servers.length - c.away.length)} of ${count(c.servers.length)} servers.${tight.length ? " Another failure would make it unavailable." : ""}`
+        : `${listed(hurt.map((c) => c.cluster))} still have a majority${tight.length === hurt.length ? ", but cannot tolerate another failure." : "."}`,
     };
   }
   if (late.length) {
-    return { state: "warn", sentence: `${capital(names(late))} ${are(late)} catching up. Money moves.`, more: `${digits(Math.max(...late.map((s) => s.behind)))} entries are still to be read.` };
+    return { state: "warn", sentence: `${capital(names(late))} ${are(late)} catching up. The bank is available.`, more: `${digits(Math.max(...late.map((s) => s.behind)))} log entries remain to be applied.` };
   }
   return {
-    state: "", sentence: "All is well.",
-    more: `All ${count(servers)} servers serve.${clusters.every((c) => c.spare) ? " Any one of them may be stopped." : ""}${lastBackup(status)}`,
+    state: "", sentence: "The bank is healthy.",
+    more: `All ${count(servers)} servers are up.${clusters.every((c) => c.spare) ? " Any one of them can be stopped safely." : ""}${lastBackup(status)}`,
   };
 }

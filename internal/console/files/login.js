@@ -27,10 +27,10 @@ export function signIn() {
 
 function ask() {
   const told = el("p", { role: "alert" });
-  const form = el("form", {}, el("h2", {}, "This bank asks for a token"),
+  const form = el("form", {}, el("h2", {}, "This bank requires a token"),
     el("label", {}, "Token", el("input", { name: "token", type: "password", required: true, autocomplete: "off" })),
     told, el(".line", {}, el("button.main", {}, "Sign in")),
-    el("p.soft", {}, "Make one where bank.key lies: ", el("code", {}, "raftbank token create NAME --rights operate")));
+    el("p.soft", {}, "Create one on a machine that has bank.key: ", el("code", {}, "raftbank token create NAME --rights operate")));
   const dialog = el("dialog", {}, form);
   dialog.addEventListener("close", () => dialog.showModal()); // by the key Escape: there is nothing to see without a token
   document.body.append(dialog);
@@ -38,7 +38,7 @@ function ask() {
   return new Promise((done) => {
     form.addEventListener("submit", async (e) => {
       e.preventDefault();
-      if (!isSecureContext) return tell(told, "Open this page over HTTPS, or on localhost: a token must not travel unencrypted.");
+      if (!isSecureContext) return tell(told, "Open this page over HTTPS or on localhost, so that the token is not sent unencrypted.");
       try {
         show(await call("POST", "console/login", { body: { token: form.elements.token.value.trim() } }));
       } catch (p) {

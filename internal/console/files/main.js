@@ -46,7 +46,7 @@ async function go() {
 function fail(e, here = leave) {
   if (here.signal.aborted || e?.name === "AbortError") return;
   if (!(e instanceof Problem)) {
-    trouble(new Error("This page has a fault: load it again."));
+    trouble(new Error("This page failed unexpectedly. Reload it if the problem persists."));
     throw e;
   }
   if (e.retry === "same_id") {
@@ -59,7 +59,7 @@ function fail(e, here = leave) {
 }
 
 function nowhere(main) {
-  main.replaceChildren(el("div", {}, el("h1", {}, "There is no such page"), el("p", {}, el("a", { href: "#/" }, "To the overview"))));
+  main.replaceChildren(el("div", {}, el("h1", {}, "Page not found"), el("p", {}, el("a", { href: "#/" }, "Go to the overview"))));
 }
 
 document.getElementById("find").addEventListener("submit", (e) => {

@@ -16,7 +16,7 @@ export async function overview(main, signal) {
   const recent = el("tbody");
   main.replaceChildren(
     el("div", {}, title, more), figures.all, clusters, demo.card,
-    el("section.card", {}, el("h2", {}, "Through this server, just now"), transferTable(recent)),
+    el("section.card", {}, el("h2", {}, "Recent transfers through this server"), transferTable(recent)),
   );
   const boxes = new Map();
   await demo.ask();
@@ -44,13 +44,13 @@ export async function overview(main, signal) {
 /** Figures are the four cards below the sentence. */
 class Figures {
   constructor() {
-    this.rate = new Figure("Transfers a second");
-    this.time = new Figure("Time for one, median");
-    this.between = new Figure("Between clusters");
+    this.rate = new Figure("Transfers per second");
+    this.time = new Figure("Median latency");
+    this.between = new Figure("Cross-cluster transfers");
     this.sum = el("strong", {}, "–");
-    this.proof = el("small", {}, "not added up yet");
-    const card = el("a.card", { href: "#/audits" }, el("small", {}, "Customers hold"), this.sum, this.proof);
-    this.all = el("section.figures", { "aria-label": "Figures" }, this.rate.card, this.time.card, this.between.card, card);
+    this.proof = el("small", {}, "not audited yet");
+    const card = el("a.card", { href: "#/audits" }, el("small", {}, "Customer total"), this.sum, this.proof);
+    this.all = el("section.figures", { "aria-label": "Metrics" }, this.rate.card, this.time.card, this.between.card, card);
   }
   show({ seconds }) {
     const total = (s) => s.committed + s.refused;
@@ -71,7 +71,7 @@ class Figures {
   showAudit() {
     if (!proven) return;
     tell(this.sum, digits(proven.total));
-    this.proof.replaceChildren(proven.ok ? state("", `proven at ${clock(proven.at)}`) : state("no", `${digits(proven.expected)} were opened`));
+    this.proof.replaceChildren(proven.ok ? state("", `audited at ${clock(proven.at)}`) : state("no", `expected ${digits(proven.expected)}`));
   }
 }
 
@@ -124,8 +124,8 @@ class Server {
     tell(this.role, fate || (leads ? "leader" : up ? s.role : s.up ? "starting" : "down"));
     const behind = c.newest - s.applied;
     if (s.up) this.bar.value = c.newest ? Math.min(1, s.applied / c.newest) : 0;
-    tell(this.log, s.up ? s.note || (behind > farBehind ? `${digits(behind)} behind` : `entry ${digits(s.applied)}`)
-      : seen.has(s.server) ? `last seen at ${clock(seen.get(s.server))}` : "no answer");
+    tell(this.log, s.up ? s.note || (behind > farBehind ? `${digits(behind)} entries behind` : `log index ${digits(s.applied)}`)
+      : seen.has(s.server) ? `last seen at ${clock(seen.get(s.server))}` : "not responding");
     if (this.buttons) this.demo.show(this.buttons, s.server);
   }
 }
@@ -137,9 +137,9 @@ class Demo {
     this.on = null; // not known yet
     this.fates = {};
     this.told = el("ol.told", { "aria-live": "polite" });
-    const crash = el("button", { onclick: () => this.run("CrashClient 4", crash) }, "Kill a coordinator between the phases");
-    this.card = el("section.card", { hidden: true }, el("h2", {}, "Break it"),
-      el("p.soft", {}, "This bank is a demo. Kill, pause or cut off any server above, and watch. The shell has the same commands."), crash, this.told);
+    const crash = el("button", { onclick: () => this.run("CrashClient 4", crash) }, "Kill a coordinator during two-phase commit");
+    this.card = el("section.card", { hidden: true }, el("h2", {}, "Inject faults"),
+      el("p.soft", {}, "This is a demo bank. Kill, pause or cut off any server above to see how the bank recovers. The demo's shell has the same commands."), crash, this.told);
   }
   async ask() {
     if (this.on === false) return;
@@ -167,7 +167,7 @@ class Demo {
     place.replaceChildren(...{
       killed: [button("Restart", () => `Restart ${n}`)],
       paused: [button("Resume", () => `Resume ${n}`)],
-      "cut off": [button(cut.length ? "Join all again" : "Join again", () => "Heal")],
+      "cut off": [button(cut.length ? "Reconnect all" : "Reconnect", () => "Heal")],
     }[fate] ?? [button("Kill", () => `Kill ${n}`), button("Pause", () => `Pause ${n}`), button("Cut off", partition)]);
   }
   async run(line, button) {
@@ -187,13 +187,13 @@ class Demo {
 }
 
 /** A table for showTransfers. */
-export const transferTable = (body) => el("table", {}, el("thead", {}, el("tr", {}, el("th.wide", {}, "Time"), el("th.wide", {}, "Transfer"), el("th", {}, "From, to"),
+export const transferTable = (body) => el("table", {}, el("thead", {}, el("tr", {}, el("th.wide", {}, "Time"), el("th.wide", {}, "Transfer"), el("th", {}, "From → to"),
   el("th.n", {}, "Amount"), el("th.after", {}, "Outcome"))), body);
 
 const outcome = (t) => ({
   committed: () => state("", `committed in ${ms(t.latency_us)}`),
   aborted: () => state("no", t.detail || t.reason),
-  unknown: () => state("warn", "outcome open"),
+  unknown: () => state("warn", "outcome unknown"),
 }[t.outcome] ?? (() => state("warn", "not applied")))();
 
 /** Shows transfers that went through this server, newest first. */
@@ -201,5 +201,5 @@ export function showTransfers(body, list) {
   rows(body, list, (t) => t.id + t.outcome, (t) => el("tr", {},
     el("td.wide", {}, clock(t.at)), el("td.wide", {}, shortID(t.id)), el("td.way", {}, account(t.from), " → ", account(t.to)), el("td.n", {}, money(t.amount, t.currency)),
     el("td.after", {}, el("a.plain", { href: `#/transfers/${t.id}` }, outcome(t)))));
-  if (!list.length) rows(body, [0], () => "none", () => el("tr", {}, el("td.soft", { colspan: 5 }, "Nothing has moved through this server yet.")));
+  if (!list.length) rows(body, [0], () => "none", () => el("tr", {}, el("td.soft", { colspan: 5 }, "No transfers have been sent through this server yet.")));
 }

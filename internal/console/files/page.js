@@ -77,7 +77,7 @@ export async function every(ms, signal, work) {
 /** Says at the top of the page that something does not answer; null: all does. */
 export function trouble(e) {
   const lost = document.getElementById("lost");
-  tell(lost, e ? `${e.message} Trying again …` : "");
+  tell(lost, e ? `${e.message} Retrying …` : "");
   lost.hidden = !e;
 }
 
