@@ -128,6 +128,7 @@ func New(o Options) *API {
 	// one cluster is down, every client server is as good as the others.
 	a.mux.HandleFunc("GET /livez", alive)
 	a.mux.HandleFunc("GET /readyz", alive)
+	a.mux.HandleFunc("GET /healthz", alive) // deprecated: the name of /livez in version 0.1.0
 	a.loginRoutes()
 	a.HandleFunc("/", a.nothing)
 	return a

@@ -78,7 +78,7 @@ func TestWrongRequests(t *testing.T) {
 		{"POST", "/v1/status", "", "", codeMethod, "POST is not allowed on /v1/status; use GET"},
 		{"PATCH", put, five, "", codeMethod, "use GET or PUT or DELETE"},
 		{"GET", "/v1/hold/1", "", "", codeNoRoute, "/docs"},
-		{"GET", "/healthz", "", "", codeNoRoute, "/docs"},
+		{"GET", "/health", "", "", codeNoRoute, "/docs"},
 		{"PUT", "/v1/transfers/../transfers/" + idA, five, "", codeNoRoute, "not in canonical form"},
 	} {
 		t.Run(x.method+" "+x.path[:min(len(x.path), 40)]+" "+x.body[:min(len(x.body), 60)], func(t *testing.T) {
@@ -256,7 +256,7 @@ func TestBounds(t *testing.T) {
 		t.Errorf("one request more than the most: %s", text)
 	}
 	api.strangers.Store(maxStrangers)
-	for _, path := range []string{"/livez", "/readyz"} {
+	for _, path := range []string{"/livez", "/readyz", "/healthz"} {
 		if status, text, _ := send(t, api, request("GET", path, "")); status != 200 {
 			t.Errorf("%s of a crowded port: %d %s", path, status, text)
 		}
