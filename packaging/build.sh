@@ -1,21 +1,29 @@
 #!/bin/sh
-# Puts what every package has into a directory: the program, and the licences of all that is in it.
-# packaging/build.sh DIR; GOARCH names another kind of machine.
+# Builds programs into DIR/usr/bin, and collects the licences of everything they contain:
+#   packaging/build.sh DIR [PROGRAM...]
+# The default program is raftbank. GOARCH selects another architecture. COMMIT, in the form that
+# commit.sh prints, names the commit of a tree that cannot identify it.
 set -eu
 mkdir -p "$1/usr/bin" "$1/usr/share/doc/raftbank"
 out=$(cd "$1" && pwd)
 cd "$(dirname "$0")/.."
+shift
+programs=$(printf './cmd/%s ' "${@:-raftbank}")
+commit=${COMMIT:-$(packaging/commit.sh)}
+[ -n "$commit" ] || echo "warning: this tree is neither a git clone nor made by git archive, so the version will not name a commit" >&2
 
-# Without cgo it is static, and runs where nothing else is.
-CGO_ENABLED=0 go build -trimpath -ldflags=-s -o "$out/usr/bin/raftbank" ./cmd/raftbank
+# Without cgo the programs are static. The other flags make the bytes the same for a clone, with or
+# without tags, and for an archive.
+info=raftbank/internal/buildinfo
+CGO_ENABLED=0 go build -trimpath -buildvcs=false -ldflags="-s -buildid= -X '$info.linked=$commit' -X $info.archived=" -o "$out/usr/bin/" $programs
 
 contains='{{with .Module}}{{if not .Main}}{{.Path}} {{.Version}} {{.Dir}}{{end}}{{end}}'
 {
   cat LICENSE
-  { go env GOVERSION GOROOT | xargs echo Go && CGO_ENABLED=0 go list -deps -f "$contains" ./cmd/raftbank; } | sort -u | while read -r name version dir; do
-    files=$(find "$dir" -maxdepth 1 -type f \( -iname 'licen[cs]e*' -o -iname 'copying*' -o -iname 'notice*' \) | sort)
+  { go env GOVERSION GOROOT | xargs echo Go && CGO_ENABLED=0 go list -buildvcs=false -deps -f "$contains" $programs; } | LC_ALL=C sort -u | while read -r name version dir; do
+    files=$(find "$dir" -maxdepth 1 -type f \( -iname 'licen[cs]e*' -o -iname 'copying*' -o -iname 'notice*' \) | LC_ALL=C sort)
     [ -n "$files" ] || { echo "$name has no licence in $dir" >&2; exit 1; }
-    printf '\n\n======== The program contains %s %s, under this licence:\n\n' "$name" "$version"
+    printf '\n\n======== This software contains %s %s, under the following licence:\n\n' "$name" "$version"
     cat $files
   done
 } >"$out/usr/share/doc/raftbank/licences"

@@ -1,23 +1,32 @@
 #!/bin/sh
-# Makes the Debian package: packaging/deb.sh [ARCH [DIR]], for amd64, arm64 and whatever else Go and Debian call by one name.
-# It needs Go, git and dpkg-deb. The same commit gives the same bytes.
+# Builds the Debian package: packaging/deb.sh [ARCH [DIR]]. ARCH is amd64, arm64 or any other
+# architecture that has the same name in Go and Debian. It needs Go, dpkg-deb, and a git clone or a
+# tree made by git archive. The same commit and tools give the same bytes.
 set -eu
 arch=${1:-$(dpkg --print-architecture)}
 out=$(cd "${2:-.}" && pwd)
 cd "$(dirname "$0")/.."
 umask 022
-SOURCE_DATE_EPOCH=$(git log -1 --format=%ct)
-export SOURCE_DATE_EPOCH
-maintainer=$(git log -1 --format='%an <%ae>')
+COMMIT=$(packaging/commit.sh)
+if [ -z "$COMMIT" ]; then
+  echo "cannot determine the package's version: build it in a git clone, or in a tree made by git archive" >&2
+  exit 1
+fi
+SOURCE_DATE_EPOCH=$(echo "$COMMIT" | cut -d ' ' -f 2)
+export COMMIT SOURCE_DATE_EPOCH
+maintainer=$(packaging/commit.sh --author)
 tmp=$(mktemp -d)
 trap 'rm -rf "$tmp"' EXIT
 root=$tmp/root
 share=$root/usr/share
 
-packaging/build.sh "$tmp/here" # for this machine, whatever the package is for
-raftbank=$tmp/here/usr/bin/raftbank
+GOARCH=$arch packaging/build.sh "$root" raftbank raftlab
+raftbank=$root/usr/bin/raftbank
+if [ "$arch" != "$(go env GOHOSTARCH)" ]; then # the steps below need one that runs on this machine
+  GOARCH=$(go env GOHOSTARCH) packaging/build.sh "$tmp/here"
+  raftbank=$tmp/here/usr/bin/raftbank
+fi
 version=$("$raftbank" --version | cut -d ' ' -f 2)
-GOARCH=$arch packaging/build.sh "$root"
 
 mkdir -p "$root/etc/raftbank"
 install -D -m 644 -t "$root/usr/lib/systemd/system" internal/cli/systemd/*.service
@@ -27,24 +36,27 @@ mkdir -p "$share/bash-completion/completions" "$share/zsh/vendor-completions" "$
 "$raftbank" completion zsh >"$share/zsh/vendor-completions/_raftbank"
 "$raftbank" completion fish >"$share/fish/vendor_completions.d/raftbank.fish"
 packaging/manual.sh "$version" | gzip -9n >"$share/man/man1/raftbank.1.gz"
+sed "s/@VERSION@/$version/" packaging/raftlab.1 | gzip -9n >"$share/man/man1/raftlab.1.gz"
 
-# What Debian wants to read.
+# Files that Debian policy requires.
 mkdir -p "$share/lintian/overrides"
 cat >"$share/lintian/overrides/raftbank" <<END
-# It is written in Go.
+# The programs are written in Go.
 raftbank: statically-linked-binary [usr/bin/raftbank]
-# deb-systemd-invoke does not know the numbers of the servers that run.
+raftbank: statically-linked-binary [usr/bin/raftlab]
+# deb-systemd-invoke does not know which servers are running.
 raftbank: maintainer-script-calls-systemctl [prerm:*]
 END
 cat >"$share/doc/raftbank/copyright" <<END
 Copyright $(date -u -d "@$SOURCE_DATE_EPOCH" +%Y) the raftbank maintainers
 License: Apache-2.0, in /usr/share/common-licenses/Apache-2.0
-The licences of all that the program contains are in /usr/share/doc/raftbank/licences.gz.
+The licences of everything that the programs contain are in /usr/share/doc/raftbank/licences.gz.
 END
 gzip -9n "$share/doc/raftbank/licences"
 gzip -9n <CHANGELOG.md >"$share/doc/raftbank/CHANGELOG.md.gz"
-cp docs/OPERATIONS.md docs/alerts.yml "$share/doc/raftbank/"
-gzip -9n >"$share/doc/raftbank/changelog.gz" <<END
+install -m 644 docs/OPERATIONS.md docs/alerts.yml "$share/doc/raftbank/"
+case $version in *-*) changelog=changelog.Debian.gz ;; *) changelog=changelog.gz ;; esac
+gzip -9n >"$share/doc/raftbank/$changelog" <<END
 raftbank ($version) stable; urgency=medium
 
   * See CHANGELOG.md.gz.
@@ -59,13 +71,18 @@ Package: raftbank
 Version: $version
 Architecture: $arch
 Maintainer: $maintainer
-Installed-Size: $(du -sk "$root" | cut -f 1)
+Installed-Size: $(find "$root" -type f -printf '%s\n' | awk '{ kb += int(($1 + 1023) / 1024) } END { print kb }')
 Depends: adduser
 Section: net
 Priority: optional
-Description: bank whose accounts are split over clusters of servers
- It moves money between any two accounts, and loses none of it when servers
- or clients die. One program is server, client and demo.
+Description: replicated, sharded ledger for accounts and payments
+ raftbank stores accounts in clusters of servers that replicate with Raft, and
+ transfers money atomically between any two accounts. No money is lost when
+ servers or clients crash.
+ .
+ The raftbank program is the server, the command-line client, the HTTP API and
+ the demo. The raftlab program runs simulations, history checks and benchmarks.
+ Installing the package does not start or restart any service.
 END
 # xz takes 30 s more for 2.5 MB less.
 dpkg-deb --root-owner-group -Zgzip --build "$root" "$out"

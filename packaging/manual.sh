@@ -3,7 +3,7 @@
 set -eu
 cd "$(dirname "$0")/.."
 {
-  printf '%% raftbank 1 "" "raftbank %s"\n\n# NAME\n\nraftbank - a bank whose accounts are split over clusters of servers\n\n' "$1"
+  printf '%% raftbank 1 "" "raftbank %s"\n\n# NAME\n\nraftbank - replicated, sharded ledger for accounts and payments\n\n' "$1"
   # Links lose their targets. A row of a table becomes a term and its meaning: tables are wider than terminals.
   sed -E 's/^# .*/# DESCRIPTION/; s/\[([^]]+)\]\([^)]*\)/\1/g; s/\\[|]/\x01/g' docs/CLI.md | awk -F ' *[|] *' '
     /^[|]-/ { split(heading, head); line = ""; next }

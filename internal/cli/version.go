@@ -5,27 +5,20 @@ import (
 	"fmt"
 	"io"
 	"runtime"
-	"runtime/debug"
 
 	"github.com/spf13/cobra"
 
+	"raftbank/internal/buildinfo"
 	"raftbank/internal/config"
 	"raftbank/internal/report"
 )
 
-// version is this program's version. It is a constant, so that a build needs no linker flags.
-const version = "0.2.0"
+// version is this program's version.
+var version = buildinfo.Version()
 
 func newVersionCmd(a *App) *cobra.Command {
 	cmd := a.newCommand("version", "Print the version", "", func(context.Context, []string) error {
-		v := report.Version{Version: version, Go: runtime.Version(), Platform: runtime.GOOS + "/" + runtime.GOARCH}
-		if info, ok := debug.ReadBuildInfo(); ok {
-			for _, s := range info.Settings {
-				if s.Key == "vcs.revision" {
-					v.Revision = s.Value
-				}
-			}
-		}
+		v := report.Version{Version: version, Go: runtime.Version(), Platform: runtime.GOOS + "/" + runtime.GOARCH, Revision: buildinfo.Revision()}
 		if a.Format.json() {
 			return a.print(&v)
 		}

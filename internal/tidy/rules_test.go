@@ -56,7 +56,7 @@ var layers = map[string]layer{
 	"internal/report": {Own: []string{"client"}},
 	// Load and its measurement, through the public client.
 	"internal/loadtest": {Own: append(own("shard", "ledger", "report", "clienthook"), "client")},
-	"internal/cli": {Own: append(own("invariant", "planted", "shard", "ledger", "txn", "api", "report", "clienthook", "config", "node", "loadtest", "transport", "wire", "freeport", "httpapi", "console", "keys", "backup", "restore"),
+	"internal/cli": {Own: append(own("buildinfo", "invariant", "planted", "shard", "ledger", "txn", "api", "report", "clienthook", "config", "node", "loadtest", "transport", "wire", "freeport", "httpapi", "console", "keys", "backup", "restore"),
 		"client", "examples")},
 	"cmd/raftbank":      {Own: own("cli")},
 	"examples":          {},
@@ -64,6 +64,9 @@ var layers = map[string]layer{
 	"examples/gen":      {Own: own("shard", "ledger", "config", "cli")},
 	"internal/tidy":     {},
 	"internal/freeport": {},
+
+	// The version of this build.
+	"internal/buildinfo": {},
 
 	// The laboratory may import the whole product; nothing of the product imports it. The search is Porcupine's: it starts
 	// goroutines and looks at the time, its verdict does not depend on either.
@@ -81,6 +84,7 @@ var layers = map[string]layer{
 	"lab/browser":     {},
 	"lab/machines":    {},
 	"lab/packages":    {},
+	"lab/install":     {},
 	"cmd/raftlab":     {},
 }
 

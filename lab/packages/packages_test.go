@@ -171,7 +171,7 @@ func TestDebianPackage(t *testing.T) {
 	// Without the package nothing runs, and the bank's data and key are there.
 	m.want("dpkg --no-triggers --remove raftbank")
 	m.want("! grep -qs raftbank /proc/[0-9]*/comm && ! command -v raftbank")
-	m.want("dpkg --no-triggers --purge raftbank", "/etc/raftbank stays", "/var/lib/raftbank stays")
+	m.want("dpkg --no-triggers --purge raftbank", "/etc/raftbank was kept", "/var/lib/raftbank was kept")
 	const left = "/etc/raftbank\n/var/lib/raftbank"
 	if found := m.want("find /etc /usr /var/lib /run -name '*raftbank*' | sort"); found != left {
 		t.Errorf("a purge left\n%s\nwant\n%s", found, left)
