@@ -200,7 +200,7 @@ func (n *node) appendTo(b []byte) []byte {
 	return binary.LittleEndian.AppendUint64(b, n.position)
 }
 
-// ErrBadState is wrapped by every error of Restore but those of Page.
+// ErrBadState is wrapped by every error of Restore but those of Page and a FormatError.
 var ErrBadState = errors.New("not a ledger state")
 
 // Saved is a checkpoint that is read back: what Head returned, and the newest data of every page.
@@ -214,16 +214,16 @@ const maxSlots = 1<<31 - 1
 
 // Restore returns the state of a checkpoint over a history of exactly its length and the index that goes
 // with it. It believes no sum: the accounts must have the state hash that was saved, and what is in P must be
-// what they hold as pending. Errors wrap ErrBadState, but for those of Page.
+// what they hold as pending. Errors wrap ErrBadState, but for those of Page and a FormatError.
 func Restore(id shard.ID, h History, x Index, c Saved) (*State, error) {
 	if len(c.Head) <= len(checkpointMagic) || string(c.Head[:len(checkpointMagic)]) != checkpointMagic {
 		return nil, fmt.Errorf("%w: the checkpoint does not begin with %q", ErrBadState, checkpointMagic)
 	}
-	r := &reader{b: c.Head, off: len(checkpointMagic)}
-	level := SavedLevel(c.Head)
-	if version := r.u8(); version < checkpointVersion || level > Level {
-		return nil, fmt.Errorf("%w: the checkpoint has format %d", ErrBadState, version)
+	if err := CheckSavedFormat(c.Head); err != nil {
+		return nil, err
 	}
+	r := &reader{b: c.Head, off: len(checkpointMagic) + 1}
+	level := SavedLevel(c.Head)
 	if got := shard.ID(r.u32()); got != id {
 		return nil, fmt.Errorf("%w: the checkpoint is of %s, not of %s", ErrBadState, got, id)
 	}

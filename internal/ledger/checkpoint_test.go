@@ -159,7 +159,11 @@ func TestRestoreRefuses(t *testing.T) {
 		bad := Saved{Head: bytes.Clone(c.Head), Page: c.Page}
 		bad.Head[i] ^= 0x40
 		// A wrong byte of a hash or a time cannot be seen here; the database's checksums are for that.
-		if _, err := Restore(1, s.history, s.ids, bad); err != nil && !errors.Is(err, ErrBadState) {
+		want := ErrBadState
+		if i == len(checkpointMagic) {
+			want = ErrFormat
+		}
+		if _, err := Restore(1, s.history, s.ids, bad); err != nil && !errors.Is(err, want) {
 			t.Errorf("byte %d: %v", i, err)
 		}
 	}

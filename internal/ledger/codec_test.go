@@ -49,10 +49,6 @@ func TestEntryRoundTrip(t *testing.T) {
 	if _, err := DecodeEntry(append(slices.Clone(data), 0)); !errors.Is(err, ErrBadEntry) {
 		t.Fatalf("with a byte more: %v", err)
 	}
-	data[0] = 4
-	if _, err := DecodeEntry(data); err == nil || err.Error() != "not a ledger entry: version 4, this program reads version 3" {
-		t.Fatalf("of a newer version: %v", err)
-	}
 }
 
 // TestRecordLayout pins the 64 bytes that clients send, logs hold and digests cover.

@@ -37,7 +37,7 @@ const MaxFacts = 1<<16 - 1
 // MaxVotes bounds the votes of one FinishVotes.
 const MaxVotes = 4096
 
-// ErrBadEntry is wrapped by every error of DecodeEntry.
+// ErrBadEntry is wrapped by every error of DecodeEntry but those that wrap ErrFormat.
 var ErrBadEntry = errors.New("not a ledger entry")
 
 // EncodeEntry returns the entry's bytes for the log. Equal entries have equal bytes.
@@ -187,7 +187,8 @@ func flag(set bool) byte {
 }
 
 // DecodeEntry reads what EncodeEntry wrote, and only that: it accepts no second encoding of an
-// entry. Any input is safe; what it allocates is bounded by the input's length. Errors wrap ErrBadEntry.
+// entry. Any input is safe; what it allocates is bounded by the input's length. Errors wrap ErrFormat
+// if the entry has a version or a kind of content that this version does not know, else ErrBadEntry.
 func DecodeEntry(b []byte) (*Entry, error) {
 	e := &Entry{}
 	if err := e.Decode(b); err != nil {
@@ -203,7 +204,7 @@ func (e *Entry) Decode(b []byte) error {
 	e.reset()
 	r := reader{b: b}
 	if v := r.u8(); r.err == nil && v != entryVersion {
-		return fmt.Errorf("%w: version %d, this program reads version %d", ErrBadEntry, v, entryVersion)
+		return FormatError{What: "log entry", Version: uint32(v), Oldest: entryVersion, Newest: entryVersion}
 	}
 	e.Proposer, e.Seq, e.TimeNs = r.u64(), r.u64(), int64(r.u64())
 	n := r.count(commandHeaderSize)
@@ -211,10 +212,11 @@ func (e *Entry) Decode(b []byte) error {
 	for i := range e.Commands {
 		e.Commands[i].decode(&r, &e.memory)
 	}
-	if err := r.end(); err != nil {
-		return fmt.Errorf("%w: %w", ErrBadEntry, err)
+	err := r.end()
+	if err == nil || errors.Is(err, ErrFormat) {
+		return err
 	}
-	return nil
+	return fmt.Errorf("%w: %w", ErrBadEntry, err)
 }
 
 // reset empties an entry. It keeps its memory.
@@ -326,13 +328,15 @@ func (c *Command) decode(r *reader, m *memory) {
 	case CmdChange:
 		for range r.count(changeSize) {
 			change := Change(slices.Clone(r.bytes(int(r.u32()))))
-			if err := change.Check(); err != nil && r.err == nil {
-				r.err = err
+			if err := change.Check(); err != nil {
+				r.failWith(err)
 			}
 			c.Changes = append(c.Changes, change)
 		}
+	case 0:
+		r.fail("command has no kind")
 	default:
-		r.fail("unknown command kind")
+		r.failWith(unknownKind("command kind", uint8(c.Kind)))
 	}
 }
 
@@ -354,7 +358,7 @@ func (f *FinishVotes) decode(r *reader, m *memory) {
 
 func (r *reader) record(to *Record) {
 	if copy(to[:], r.take(RecordSize)); !to.Known() {
-		r.fail("an operation of a kind that this program does not know")
+		r.failWith(unknownKind("record kind", uint8(to.kind())))
 	}
 }
 

@@ -34,8 +34,11 @@ type NewerError struct{ Level uint32 }
 
 // Error says what to do, too.
 func (e NewerError) Error() string {
-	return fmt.Sprintf("needs level %d, and this program knows level %d: start the newer raftbank that wrote it", e.Level, Level)
+	return fmt.Sprintf("requires format level %d, but this program supports only up to level %d: %s", e.Level, Level, newerAdvice)
 }
+
+// Unwrap returns ErrFormat.
+func (NewerError) Unwrap() error { return ErrFormat }
 
 // Backup says that a backup was taken.
 type Backup struct {
@@ -68,10 +71,14 @@ func (c Change) Level() uint32 {
 	return LevelFirst // the change of the level itself, too: whoever does not know it must stop
 }
 
-// Check returns why this program cannot read the change; nil: it can. Errors: NewerError; one for what no program wrote.
+// Check returns why this program cannot read the change; nil: it can. Errors: NewerError and others that wrap
+// ErrFormat; one for what no program wrote.
 func (c Change) Check() error {
+	if c.Kind() != 0 && !c.Known() {
+		return unknownKind("change kind", uint8(c.Kind()))
+	}
 	if len(c) > MaxChangeBytes || !c.Known() {
-		return fmt.Errorf("a change of kind %d with %d bytes, which this program does not know", c.Kind(), len(c))
+		return fmt.Errorf("invalid change of kind %d with %d bytes", c.Kind(), len(c))
 	}
 	if c.Kind() == ChangeLevel && len(c) == levelSize {
 		if level := binary.LittleEndian.Uint32(c[1:]); level > Level {

@@ -23,6 +23,13 @@ func (r *reader) fail(why string) {
 	}
 }
 
+// failWith is fail for an error that callers must be able to recognise.
+func (r *reader) failWith(err error) {
+	if r.err == nil {
+		r.err = err
+	}
+}
+
 func (r *reader) take(n int) []byte {
 	if r.err != nil || len(r.b)-r.off < n {
 		r.fail("too short")

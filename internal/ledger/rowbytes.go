@@ -90,7 +90,8 @@ func rowFlags(r *Row) byte {
 	return flags
 }
 
-// Decode reads what Encode wrote. The position is the caller's to set.
+// Decode reads what Encode wrote. The position is the caller's to set. The error wraps ErrFormat if
+// the row has a kind or flags that this version does not know.
 func (r *Row) Decode(b []byte) error {
 	le := binary.LittleEndian
 	_ = b[RowSize-1]
@@ -101,8 +102,13 @@ func (r *Row) Decode(b []byte) error {
 		Prev: le.Uint64(b[116:]),
 	}
 	flags := b[99]
-	if r.Kind < RowGenesis || r.Kind > RowErase || flags >= rowFlagsEnd {
+	switch {
+	case r.Kind < RowGenesis:
 		return errRow
+	case r.Kind > RowErase:
+		return unknownKind("row kind", uint8(r.Kind))
+	case flags >= rowFlagsEnd:
+		return unknownKind("row flags", flags)
 	}
 	r.Wildcard, r.Later = flags&rowWildcard != 0, flags&rowLater != 0
 	if r.Kind == RowTombstone {
@@ -112,7 +118,7 @@ func (r *Row) Decode(b []byte) error {
 		r.Record = Record(b)
 	}
 	if !r.Record.Known() {
-		return errRow
+		return unknownKind("record kind", uint8(r.Record.kind()))
 	}
 	for i, a := range r.Record.Accounts() {
 		if flags&(rowOfDebit<<i) != 0 {

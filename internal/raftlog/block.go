@@ -76,22 +76,26 @@ func blockLength(raw []byte, segment uint64) (n int, ok bool) {
 
 // decodeBlock reads the block at the start of raw; ok is false if none of that segment is there.
 // The payload is a part of raw.
-func decodeBlock(raw []byte, seed uint32, segment uint64) (m blockMeta, payload []byte, ok bool) {
+// Errors: errUnknownFormat, for an intact block of a kind that this version does not know. Such a
+// block must not be taken for a torn tail, which recovery would erase.
+func decodeBlock(raw []byte, seed uint32, segment uint64) (m blockMeta, payload []byte, ok bool, err error) {
 	le := binary.LittleEndian
 	length, ok := blockLength(raw, segment)
 	end := blockHeaderSize + length
 	if !ok || end > len(raw) {
-		return blockMeta{}, nil, false
+		return blockMeta{}, nil, false, nil
 	}
 	kind := le.Uint32(raw[36:])
-	if kind < uint32(blockData) || kind > uint32(blockReset) {
-		return blockMeta{}, nil, false
+	known := kind >= uint32(blockData) && kind <= uint32(blockReset)
+	intact := datadir.Checksum(seed, raw[8:end]) == le.Uint32(raw[4:])
+	if intact && !known {
+		return blockMeta{}, nil, false, fmt.Errorf("%w (block kind %d)", errUnknownFormat, kind)
 	}
-	if datadir.Checksum(seed, raw[8:end]) != le.Uint32(raw[4:]) && !planted.On(planted.BlockUnchecked) {
-		return blockMeta{}, nil, false
+	if !known || !intact && !planted.On(planted.BlockUnchecked) {
+		return blockMeta{}, nil, false, nil
 	}
 	m = blockMeta{kind: blockKind(kind), segment: segment, number: le.Uint64(raw[16:]), syncedEnd: int64(le.Uint64(raw[24:]))}
-	return m, raw[blockHeaderSize:end:end], true
+	return m, raw[blockHeaderSize:end:end], true, nil
 }
 
 // blockSpace returns the bytes of a segment that a block with that payload takes.
@@ -133,18 +137,28 @@ func appendPayload(b []byte, hs *hardState, entries []*raftpb.Entry) []byte {
 	return b
 }
 
+// errUnknownFormat says that an intact block has a kind or flags that this version does not know.
+var errUnknownFormat = errors.New("a format that this program does not support")
+
+// formatError reports an errUnknownFormat of the block at an offset of a segment. Kinds and flags
+// are only ever added, so a newer version wrote the block.
+func formatError(name string, off int64, err error) error {
+	return datadir.Explain(datadir.ErrNewerFormat, "cannot read %s: the block at offset %d has %v: it was written by a newer version. "+
+		"Keep the data as it is, and start the newer raftbank", name, off, err)
+}
+
 // errPayload says that a payload is not one; its block's checksum was right, so the writer was wrong.
 var errPayload = errors.New("content cannot be decoded")
 
 // decodePayload reads what appendPayload wrote. The entries' data is a part of p.
 func decodePayload(p []byte) (hs *hardState, entries []*raftpb.Entry, err error) {
 	r := datadir.FieldsOf(p)
-	switch r.Byte() {
+	switch flags := r.Byte(); flags {
 	case 0:
 	case 1:
 		hs = &hardState{term: r.Uvarint(), vote: r.Uvarint(), commit: r.Uvarint()}
 	default:
-		return nil, nil, fmt.Errorf("%w: unknown flags", errPayload)
+		return nil, nil, fmt.Errorf("%w (payload flags %#x)", errUnknownFormat, flags)
 	}
 	count := r.Uvarint()
 	// An entry takes at least three bytes, so a count above that is no reason to allocate.

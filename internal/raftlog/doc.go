@@ -46,6 +46,8 @@
 //   - What was read, but is not proven synced, is written and synced again. After a failed sync the kernel may show what the disk
 //     never got.
 //   - A missing or short segment is damage. So is one of another server.
+//   - A block with a correct checksum and an unknown kind or unknown flags is neither damage nor a torn
+//     tail: a newer version wrote it. The start fails with datadir.ErrNewerFormat and changes nothing.
 //
 // Damage to the very last block looks like a torn tail. So an idle log writes a mark block (Log.Mark), which proves the one before
 // it. A full segment ends with a seal block, which proves the next segment. A checkpoint from another replica may reach beyond the

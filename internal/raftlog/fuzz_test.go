@@ -20,8 +20,8 @@ func FuzzDecodeBlock(f *testing.F) {
 			finishBlock(b, seed, blockMeta{kind: blockData, segment: 1, number: 7, syncedEnd: 512})
 			raw = b
 		}
-		m, body, ok := decodeBlock(raw, seed, 1)
-		if !ok {
+		m, body, ok, err := decodeBlock(raw, seed, 1)
+		if !ok || err != nil {
 			if payload {
 				t.Fatal("a whole block was refused")
 			}

@@ -52,7 +52,7 @@ type scanner struct {
 
 // scanLog reads a log from the segment on that a checkpoint names. The zero value of start with segment 1 says that the log begins with
 // entry 1. It writes nothing: the result says what to repair.
-// Errors: datadir.ErrDamaged, and those of reading.
+// Errors: datadir.ErrDamaged, datadir.ErrNewerFormat, and those of reading.
 func scanLog(images []segmentImage, seed uint32, start Start) (*scanner, error) {
 	s := newScanner(seed, start)
 	for i, img := range images {
@@ -155,6 +155,8 @@ func (s *scanner) apply(name string, off int64, m blockMeta, payload []byte) err
 		state = *hs
 	}
 	switch {
+	case errors.Is(err, errUnknownFormat):
+		return formatError(name, off, err)
 	case err != nil:
 	case hs == nil && off == segmentHeaderSize && s.start.Segment > 1 && len(s.segments) == 1:
 		err = fmt.Errorf("%w: a segment begins with the HardState", errPayload)

@@ -106,6 +106,7 @@ func (v *segmentView) read(off, n int64) error {
 
 // block reads the block at an offset; ok is false if none of that segment is there. The payload is good until the
 // next call.
+// Errors: datadir.ErrNewerFormat, and those of reading.
 func (v *segmentView) block(off int64, seed uint32, number uint64) (m blockMeta, payload []byte, ok bool, err error) {
 	raw, err := v.bytes(off, blockHeaderSize)
 	if err != nil {
@@ -118,7 +119,9 @@ func (v *segmentView) block(off int64, seed uint32, number uint64) (m blockMeta,
 	if raw, err = v.bytes(off, blockHeaderSize+int64(length)); err != nil {
 		return m, nil, false, err
 	}
-	m, payload, ok = decodeBlock(raw, seed, number)
+	if m, payload, ok, err = decodeBlock(raw, seed, number); err != nil {
+		return m, nil, false, formatError(v.name, off, err)
+	}
 	return m, payload, ok, nil
 }
 

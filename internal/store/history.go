@@ -306,9 +306,18 @@ func (h *History) Read(position uint64, r *ledger.Row) {
 	}
 	block, in := position/blockRows, position%blockRows*ledger.RowSize
 	if err := r.Decode(h.block(block)[in : in+ledger.RowSize]); err != nil {
-		panic(&datadir.ReadError{Err: datadir.Damaged(h.path, "row %d: %v", position, err)})
+		panic(&datadir.ReadError{Err: h.rowError(position, err)})
 	}
 	r.Position = position
+}
+
+// rowError explains why a row cannot be decoded. Its block has passed the checksum, so content that
+// this version does not know is another version's, and not damage.
+func (h *History) rowError(position uint64, err error) error {
+	if errors.Is(err, ledger.ErrFormat) {
+		return formatError(fmt.Sprintf("row %d of the history in %s", position, h.path), err)
+	}
+	return datadir.Damaged(h.path, "contains an invalid history row at position %d (%v)", position, err)
 }
 
 // idAt returns the id of the row at a position below Len.

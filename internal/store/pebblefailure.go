@@ -114,7 +114,8 @@ func checkPebbleNames(fsys vfs.FS, path string) error {
 		return err
 	}
 	if err != nil {
-		return datadir.Explain(datadir.ErrNewerFormat, "%s is none that this raftbank can read (%v): start the newer raftbank that wrote it", path, err)
+		return datadir.Explain(datadir.ErrNewerFormat, "cannot read %s: the id index has a format that this program does not support (%v). "+
+			"Keep the data as it is, and run the version of raftbank that wrote it", path, err)
 	}
 	if !was.Exists && was.OptionsFilename != "" {
 		return datadir.Damaged(fsys.PathJoin(path, "marker.manifest.*"), "is missing, though %s is there", was.OptionsFilename)

@@ -85,7 +85,7 @@ type Store struct {
 
 // Open opens the applied state of a directory, as its last checkpoint has it. Of several generations the one that
 // CURRENT names counts; older ones are removed.
-// Errors: datadir.ErrDamaged, datadir.ErrForeignDir, datadir.ErrNewerFormat, those of the disk.
+// Errors: datadir.ErrDamaged, datadir.ErrForeignDir, datadir.ErrNewerFormat, ledger.ErrFormat, those of the disk.
 func Open(d *datadir.Dir, o Options) (*Store, error) {
 	generation, err := currentGeneration(d)
 	if err != nil {
@@ -195,13 +195,8 @@ func (s *Store) decode(b []byte) (v checkpointValue, err error) {
 	if len(b) < 5 {
 		return bad("is too short")
 	}
-	if b[0] < checkpointVersion {
-		return bad(fmt.Sprintf("has format %d, which no release wrote", b[0]))
-	}
-	if uint32(b[0]) > newestCheckpoint {
-		return v, datadir.Explain(datadir.ErrNewerFormat,
-			"%s holds a checkpoint of format %d, but this raftbank reads format %d: start the newer raftbank that wrote it",
-			s.path, b[0], newestCheckpoint)
+	if version := uint32(b[0]); version < checkpointVersion || version > newestCheckpoint {
+		return v, formatError(s.path, ledger.FormatError{What: "checkpoint", Version: version, Oldest: checkpointVersion, Newest: newestCheckpoint})
 	}
 	if n := len(b) - 4; datadir.Checksum(0, b[:n]) != binary.LittleEndian.Uint32(b[n:]) {
 		return bad("does not match its checksum")
@@ -217,6 +212,9 @@ func (s *Store) decode(b []byte) (v checkpointValue, err error) {
 	}
 	v.end = historyEnd{rows: v.at.Rows, tail: r.Bytes(r.Uvarint())}
 	v.head = r.Bytes(r.Uvarint())
+	if err := ledger.CheckSavedFormat(v.head); err != nil {
+		return checkpointValue{}, formatError(s.path, err)
+	}
 	v.ids.stored, err = decodeRanges(&r)
 	if err != nil || !r.Complete() || v.at.Index == 0 || v.ids.indexed > v.at.Rows {
 		return bad("cannot be decoded")

@@ -1,0 +1,61 @@
+package ledger
+
+import (
+	"errors"
+	"strings"
+	"testing"
+)
+
+// TestUnknownFormats checks that data from another version is reported as such, and never as invalid.
+func TestUnknownFormats(t *testing.T) {
+	entryWith := func(c Command, offset int, value byte) error {
+		data := EncodeEntry(&Entry{Commands: []Command{c}})
+		data[offset] = value
+		_, err := DecodeEntry(data)
+		return err
+	}
+	checkpointOf := func(version byte) error {
+		_, err := Restore(1, &memoryHistory{}, nil, Saved{Head: append([]byte(checkpointMagic), version)})
+		return err
+	}
+	rowWith := func(offset int, value byte) error {
+		var b [RowSize]byte
+		b[96] = byte(RowGenesis)
+		b[offset] = value
+		return new(Row).Decode(b[:])
+	}
+	transfer := Command{Kind: CmdTransfer, Records: []Record{Transfer{ID: testID(1), Debit: 1, Credit: 2, Amount: Units(1)}.Record()}}
+	change := Command{Kind: CmdChange, Changes: []Change{RaiseLevel(Level)}}
+	const (
+		item  = entryHeaderSize + commandHeaderSize
+		older = ": it was written by an older version of raftbank. Keep the data as it is: that version can still read it"
+		newer = ": it was written by a newer version. Keep the data as it is, and start the newer raftbank"
+	)
+	for _, c := range []struct {
+		err  error
+		want string
+	}{
+		{entryWith(transfer, 0, 1), "the log entry has format version 1, but this program reads only version 3" + older},
+		{entryWith(transfer, 0, 4), "the log entry has format version 4, but this program reads only version 3" + newer},
+		{entryWith(transfer, entryHeaderSize, 200), "unknown command kind 200" + newer},
+		{entryWith(transfer, item+RecordSize-1, 200), "unknown record kind 200" + newer},
+		{entryWith(change, item+4, 200), "unknown change kind 200" + newer},
+		{entryWith(change, item+5, 200), "requires format level 200, but this program supports only up to level 1" + newer},
+		{checkpointOf(2), "the ledger checkpoint has format version 2, but this program reads only versions 4 to 5" + older},
+		{checkpointOf(6), "the ledger checkpoint has format version 6, but this program reads only versions 4 to 5" + newer},
+		{rowWith(96, 200), "unknown row kind 200" + newer},
+		{rowWith(99, 128), "unknown row flags 128" + newer},
+		{rowWith(RecordSize-1, 200), "unknown record kind 200" + newer},
+	} {
+		invalid := errors.Is(c.err, ErrBadEntry) || errors.Is(c.err, ErrBadState) || errors.Is(c.err, errRow)
+		if !errors.Is(c.err, ErrFormat) || invalid || !strings.HasSuffix(c.err.Error(), c.want) {
+			t.Errorf("got %v, want an ErrFormat that ends with %q", c.err, c.want)
+		}
+	}
+	// No version writes a kind of zero.
+	for _, err := range []error{entryWith(transfer, entryHeaderSize, 0), entryWith(change, item+4, 0), rowWith(96, 0)} {
+		if err == nil || errors.Is(err, ErrFormat) {
+			t.Errorf("kind 0: got %v, want it reported as invalid", err)
+		}
+	}
+}

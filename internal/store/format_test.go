@@ -1,0 +1,96 @@
+package store
+
+import (
+	"bytes"
+	"encoding/binary"
+	"errors"
+	"regexp"
+	"strings"
+	"testing"
+
+	"github.com/cockroachdb/pebble/v2/vfs"
+
+	"raftbank/internal/datadir"
+	"raftbank/internal/ledger"
+)
+
+// mustBeFormatError wants an error of the given kind that contains want, and that neither calls the
+// data damaged nor advises discarding it.
+func mustBeFormatError(t *testing.T, err, kind error, want string) {
+	t.Helper()
+	if !errors.Is(err, kind) || errors.Is(err, datadir.ErrDamaged) {
+		t.Fatalf("got %v, want %v", err, kind)
+	}
+	text := err.Error()
+	if !strings.Contains(text, want) || !strings.Contains(text, testDir) || !strings.Contains(text, "Keep the data as it is") {
+		t.Errorf("%q does not contain %q, the directory and the advice to keep it", text, want)
+	}
+	if word := regexp.MustCompile(`damage|empty|move|replace`).FindString(text); word != "" {
+		t.Errorf("%q contains %q", text, word)
+	}
+}
+
+// checkpointed returns a running store with a durable checkpoint that covers several blocks of history.
+func checkpointed(t *testing.T) *storeRun {
+	r := newStoreRun(t, vfs.NewMem(), NewMemoryTable(), 1)
+	r.start()
+	for r.durable.Rows < 4*blockRows || r.store.Busy() {
+		must(t, r.step())
+	}
+	return r
+}
+
+// TestUnknownCheckpointFormat changes the version of the store's checkpoint, and of the ledger's
+// inside it. Open must refuse before it reads or shortens the history, whose layout depends on them.
+func TestUnknownCheckpointFormat(t *testing.T) {
+	for _, c := range []struct {
+		behind  string // the version is the byte that follows
+		version byte
+		older   bool
+		want    string
+	}{
+		{"", 1, true, "the checkpoint has format version 1, but this program reads only versions 2 to 3: it was written by an older"},
+		{"", 4, false, "the checkpoint has format version 4, but this program reads only versions 2 to 3: it was written by a newer"},
+		{"RBCHECK", 2, true, "the ledger checkpoint has format version 2, but this program reads only versions 4 to 5: it was written by an older"},
+		{"RBCHECK", 6, false, "the ledger checkpoint has format version 6, but this program reads only versions 4 to 5: it was written by a newer"},
+	} {
+		r := checkpointed(t)
+		must(t, r.store.Close())
+		value, _, err := r.table.Get(checkpointKey, nil)
+		must(t, err)
+		value = bytes.Clone(value[:len(value)-4])
+		value[bytes.Index(value, []byte(c.behind))+len(c.behind)] = c.version
+		must(t, r.table.Apply(Batch{{checkpointKey, binary.LittleEndian.AppendUint32(value, datadir.Checksum(0, value))}}))
+		overwrite(t, r.fs, r.dir.File(firstName)+"/"+historyFiles.Name(0), []byte("history in another layout"))
+
+		_, err = Open(r.dir, Options{Table: func(string) (Table, error) { return r.table, nil }})
+		mustBeFormatError(t, err, ledger.ErrFormat, c.want)
+		if errors.Is(err, datadir.ErrNewerFormat) == c.older {
+			t.Errorf("%v: is ErrNewerFormat: %v, want %v", err, c.older, !c.older)
+		}
+	}
+}
+
+// TestUnknownRowFormat reads a row of an unknown kind from an intact block of the history.
+func TestUnknownRowFormat(t *testing.T) {
+	h := checkpointed(t).store.history
+	const kindOffset = 96
+	h.block(0)[ledger.RowSize+kindOffset] = 200 // in the cache, which is behind the checksum
+	read := func() (err error) {
+		defer catchReadError(&err)
+		h.Read(1, new(ledger.Row))
+		return nil
+	}
+	mustBeFormatError(t, read(), datadir.ErrNewerFormat, "unknown row kind 200")
+}
+
+// TestUnknownIndexFormat opens an id index whose format is too old, or too new, for pebble.
+func TestUnknownIndexFormat(t *testing.T) {
+	for _, version := range []string{"001", "999"} {
+		mem := vfs.NewMem()
+		must(t, mem.MkdirAll(testDir, 0o700))
+		overwrite(t, mem, testDir+"/marker.format-version.000001."+version, nil)
+		_, err := OpenPebble(mem, testDir, PebbleOptions{})
+		mustBeFormatError(t, err, datadir.ErrNewerFormat, "format that this program does not support")
+	}
+}
