@@ -60,9 +60,9 @@ func read(path string) ([]byte, error) {
 	case err != nil:
 		return nil, fmt.Errorf("cannot read the configuration: %w", err)
 	case info.IsDir():
-		return nil, fmt.Errorf("cannot read the configuration: %s is a directory; want a TOML file", path)
+		return nil, fmt.Errorf("cannot read the configuration: %s is a directory, not a TOML file", path)
 	case info.Size() > maxFileBytes:
-		return nil, fmt.Errorf("cannot read the configuration: %s has %d bytes, at most %d are read", path, info.Size(), maxFileBytes)
+		return nil, fmt.Errorf("cannot read the configuration: %s is too large: %d bytes, the limit is %d", path, info.Size(), maxFileBytes)
 	}
 	data, err := os.ReadFile(path)
 	if err != nil {
@@ -75,7 +75,7 @@ func read(path string) ([]byte, error) {
 // reported, one line each, beginning with the name.
 func Parse(data []byte, name string) (*shard.Topology, Storage, error) {
 	if len(data) > maxFileBytes {
-		return nil, Storage{}, fmt.Errorf("%s: %d bytes, at most %d are read", name, len(data), maxFileBytes)
+		return nil, Storage{}, fmt.Errorf("%s: file is too large: %d bytes, the limit is %d", name, len(data), maxFileBytes)
 	}
 	f := file{Storage: DefaultStorage()}
 	dec := toml.NewDecoder(bytes.NewReader(data))
@@ -115,7 +115,7 @@ func (f *file) topology() (*shard.Topology, []error) {
 	for _, code := range slices.Sorted(maps.Keys(f.Decimals)) {
 		c, err := shard.ParseCurrency(code)
 		if n := f.Decimals[code]; err == nil && (n < 0 || n > MaxDecimals) {
-			err = fmt.Errorf("%s has %d digits behind the point: want 0 to %d", code, n, MaxDecimals)
+			err = fmt.Errorf("%s has %d decimal places: must be between 0 and %d", code, n, MaxDecimals)
 		}
 		if err != nil {
 			problems = append(problems, fmt.Errorf("decimals: %w", err))
@@ -149,7 +149,7 @@ func parseRange(s string) (shard.Range, error) {
 	a, errA := strconv.ParseUint(strings.TrimSpace(first), 10, 64)
 	b, errB := strconv.ParseUint(strings.TrimSpace(last), 10, 64)
 	if !ok || errA != nil || errB != nil {
-		return shard.Range{}, fmt.Errorf("accounts = %q: want \"FIRST-LAST\", for example \"1-1000\"", s)
+		return shard.Range{}, fmt.Errorf("accounts = %q: must have the form \"FIRST-LAST\", for example \"1-1000\"", s)
 	}
 	return shard.Range{First: shard.Account(a), Last: shard.Account(b)}, nil
 }
@@ -173,9 +173,9 @@ func syntaxError(err error, name string) error {
 		mistyped := strings.Contains(text, "cannot decode") || strings.Contains(text, "cannot be stored")
 		switch want := wanted[key]; {
 		case want != "" && mistyped:
-			return fmt.Errorf("%s:%d: %s: want %s", name, line, key, want)
+			return fmt.Errorf("%s:%d: %s: expected %s", name, line, key, want)
 		case mistyped && strings.HasPrefix(key, "storage."):
-			return fmt.Errorf("%s:%d: %s: want a whole number", name, line, key)
+			return fmt.Errorf("%s:%d: %s: expected a whole number", name, line, key)
 		case key != "":
 			return fmt.Errorf("%s:%d: %s: %s", name, line, key, text)
 		}
@@ -187,16 +187,16 @@ func syntaxError(err error, name string) error {
 // wanted says what a key's value must look like.
 var wanted = map[string]string{
 	"opening_balance":     "a whole number of minor units, 0 or more",
-	"storage":             "a table [storage]",
-	"currency":            `text, for example "EUR"`,
+	"storage":             "a [storage] table",
+	"currency":            `a string, for example "EUR"`,
 	"bank_accounts":       `a list of names, for example ["@salaries"]`,
-	"decimals":            "a table [decimals] with the digits behind the point, for example BTC = 8",
+	"decimals":            "a [decimals] table with the decimal places of each currency, for example BTC = 8",
 	"cluster":             "[[cluster]] tables",
 	"cluster.shard":       "a number from 1 to 4294967295",
-	"cluster.accounts":    `text of the form "FIRST-LAST", for example "1-1000"`,
+	"cluster.accounts":    `a string of the form "FIRST-LAST", for example "1-1000"`,
 	"cluster.server":      "[[cluster.server]] tables",
 	"cluster.server.id":   "a number from 1 to 4294967295",
-	"cluster.server.addr": `text of the form "host:port", for example "127.0.0.1:9001"`,
+	"cluster.server.addr": `a string of the form "host:port", for example "127.0.0.1:9001"`,
 }
 
 // lines takes a joined error apart.

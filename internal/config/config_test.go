@@ -63,8 +63,8 @@ func TestLoad(t *testing.T) {
 	}
 	for path, want := range map[string]string{
 		missing: "cannot read the configuration: stat " + missing,
-		dir:     "cannot read the configuration: " + dir + " is a directory; want a TOML file",
-		large:   "cannot read the configuration: " + large + " has 1048577 bytes, at most 1048576 are read",
+		dir:     "cannot read the configuration: " + dir + " is a directory, not a TOML file",
+		large:   "cannot read the configuration: " + large + " is too large: 1048577 bytes, the limit is 1048576",
 	} {
 		if _, _, err := Load(path); err == nil || !strings.HasPrefix(err.Error(), want) {
 			t.Errorf("%v, want %s", err, want)

@@ -35,12 +35,12 @@ func DefaultStorage() Storage {
 func (s *Storage) Fields() []StorageField {
 	return []StorageField{
 		{"log_memory_mib", "log-memory", &s.LogMemoryMiB, 1, 1 << 16, "keep the newest `MIB` of log entries in memory"},
-		{"index_window", "index-window", &s.IndexWindow, 1 << 10, 1 << 26, "keep at least the newest `IDS` of transfers in memory"},
-		{"index_memory_mib", "index-memory", &s.IndexMemoryMiB, 1, 1 << 16, "`MIB` of memory for what was read of the id index"},
-		{"history_memory_mib", "history-memory", &s.HistoryMemoryMiB, 1, 1 << 16, "`MIB` of memory for what was read of the history"},
-		{"log_segment_mib", "log-segment", &s.LogSegmentMiB, 1, 1 << 10, "`MIB` of a file of the log"},
-		{"checkpoint_mib", "checkpoint-size", &s.CheckpointMiB, 1, 1 << 20, "`MIB` of log from one checkpoint to the next"},
-		{"max_log_mib", "max-log", &s.MaxLogMiB, 1, 1 << 30, "keep up to `MIB` of log for a server that is away"},
+		{"index_window", "index-window", &s.IndexWindow, 1 << 10, 1 << 26, "keep at least this many recent transfer `IDS` in memory"},
+		{"index_memory_mib", "index-memory", &s.IndexMemoryMiB, 1, 1 << 16, "size of the id index cache, in `MIB`"},
+		{"history_memory_mib", "history-memory", &s.HistoryMemoryMiB, 1, 1 << 16, "size of the history cache, in `MIB`"},
+		{"log_segment_mib", "log-segment", &s.LogSegmentMiB, 1, 1 << 10, "size of each log segment file, in `MIB`"},
+		{"checkpoint_mib", "checkpoint-size", &s.CheckpointMiB, 1, 1 << 20, "write a checkpoint after every `MIB` of log"},
+		{"max_log_mib", "max-log", &s.MaxLogMiB, 1, 1 << 30, "keep up to `MIB` of log for a server that is down or behind"},
 	}
 }
 
@@ -57,7 +57,7 @@ func (s *Storage) problems() (all []error) {
 // Check says whether the value is in range; name stands for it in the error.
 func (f *StorageField) Check(name string) error {
 	if *f.Value < f.Min || *f.Value > f.Max {
-		return fmt.Errorf("%s is %d: want %d to %d", name, *f.Value, f.Min, f.Max)
+		return fmt.Errorf("%s is %d: must be between %d and %d", name, *f.Value, f.Min, f.Max)
 	}
 	return nil
 }

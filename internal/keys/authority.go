@@ -21,7 +21,7 @@ import (
 )
 
 // ErrStranger says that a server does not hold the key by which it should be known.
-var ErrStranger = errors.New("the server does not hold the bank's key")
+var ErrStranger = errors.New("the server does not have the bank's key")
 
 // Authority is what the secrets of a bank's key file are good for. It never changes, and may be used by any goroutine.
 type Authority struct {
@@ -139,7 +139,7 @@ func ClientTLS(token string) (*tls.Config, error) {
 	var p pin
 	b, err := base64.StdEncoding.Strict().DecodeString(c.Servers)
 	if err != nil || copy(p[:], b) != len(p) || len(b) != len(p) {
-		return nil, fmt.Errorf("%w: it does not say by what the servers are known", ErrMalformed)
+		return nil, fmt.Errorf("%w: it does not contain a valid fingerprint of the servers' key", ErrMalformed)
 	}
 	return clientTLS(p), nil
 }

@@ -32,7 +32,7 @@ next:
 				continue next
 			}
 		}
-		return 0, fmt.Errorf("there is no right %q: rights are read, transfer, accounts and operate", name)
+		return 0, fmt.Errorf("unknown right %q: valid rights are read, transfer, accounts and operate", name)
 	}
 	return all, nil
 }

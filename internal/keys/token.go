@@ -16,10 +16,10 @@ import (
 // Errors of tokens. Their texts, and those around them, say what to do.
 var (
 	ErrTooLarge  = errors.New("the token is too large")
-	ErrMalformed = errors.New("this is no token of a raftbank")
-	ErrForeign   = errors.New("the token is of another bank")
-	ErrOldKey    = errors.New("the token was made with a key that the bank no longer has")
-	ErrForged    = errors.New("the token's signature is wrong: it was changed, or cut")
+	ErrMalformed = errors.New("this is not a valid raftbank token")
+	ErrForeign   = errors.New("the token belongs to another bank")
+	ErrOldKey    = errors.New("the token was signed with a key that the bank no longer has")
+	ErrForged    = errors.New("the token's signature is invalid: the token was modified or truncated")
 	ErrEarly     = errors.New("the token is not valid yet")
 	ErrExpired   = errors.New("the token has expired")
 	ErrRevoked   = errors.New("the token was revoked")
@@ -64,11 +64,11 @@ var nameForm = regexp.MustCompile(`^[A-Za-z0-9._@-]{1,64}$`)
 func (t *Token) Validate() error {
 	switch {
 	case !nameForm.MatchString(t.Name):
-		return fmt.Errorf("a token's name has 1 to 64 letters, digits and . _ @ -, not %q", t.Name)
+		return fmt.Errorf("invalid token name %q: must be 1 to 64 letters, digits or the characters . _ @ -", t.Name)
 	case t.Rights == 0:
-		return errors.New("a token needs a right: read, transfer, accounts or operate")
+		return errors.New("a token needs at least one right: read, transfer, accounts or operate")
 	case !t.From.Before(t.Until) || t.Until.Sub(t.From) > MaxAge:
-		return fmt.Errorf("a token is good for some time, and for %d days at most", MaxAge/(24*time.Hour))
+		return fmt.Errorf("a token's lifetime must be positive and at most %d days", MaxAge/(24*time.Hour))
 	}
 	return nil
 }
@@ -114,7 +114,7 @@ func (v *Verifier) Check(token string, now time.Time) (*Token, error) {
 	case err != nil:
 		return nil, again(fmt.Errorf("%w: %w", ErrMalformed, err), c)
 	case now.Add(skew).Before(t.From):
-		return nil, fmt.Errorf("%w: it begins at %s, and here it is %s. Set the clocks of both machines",
+		return nil, fmt.Errorf("%w: it is valid from %s, but the time on this machine is %s. Check the clocks of this machine and of the one that created the token",
 			ErrEarly, t.From.UTC().Format(time.RFC3339), now.UTC().Format(time.RFC3339))
 	case !now.Before(t.Until):
 		return nil, again(fmt.Errorf("%w at %s", ErrExpired, t.Until.UTC().Format(time.RFC3339)), c)
@@ -144,7 +144,7 @@ func (v *Verifier) verify(token string, c *claims) error {
 
 // Revoked returns the error of a token that was revoked.
 func (t *Token) Revoked() error {
-	return fmt.Errorf("%w. Make a new one where bank.key lies: raftbank token create %s --rights %s", ErrRevoked, t.Name, t.Rights)
+	return fmt.Errorf("%w. Create a new token on a machine that has bank.key: raftbank token create %s --rights %s", ErrRevoked, t.Name, t.Rights)
 }
 
 // Unproven returns name and rights that a token claims, for its holder: only Check proves them.
@@ -165,7 +165,7 @@ func Unproven(token string) (*Token, error) {
 // Errors: ErrTooLarge, ErrMalformed.
 func read(token string) (*claims, error) {
 	if len(token) > MaxTokenBytes {
-		return nil, fmt.Errorf("%w: %d bytes, at most %d are read", ErrTooLarge, len(token), MaxTokenBytes)
+		return nil, fmt.Errorf("%w: %d bytes, the limit is %d", ErrTooLarge, len(token), MaxTokenBytes)
 	}
 	payload, _, ok := strings.Cut(strings.TrimPrefix(token, header), ".")
 	if !ok || !strings.HasPrefix(token, header) || strings.ContainsAny(token, "\r\n") { // which Go's decoder leaves out
@@ -179,7 +179,7 @@ func read(token string) (*claims, error) {
 	d.DisallowUnknownFields()
 	c := &claims{}
 	if err := d.Decode(c); err != nil || d.InputOffset() != int64(len(b)) {
-		return nil, fmt.Errorf("%w, or one of a newer version", ErrMalformed)
+		return nil, fmt.Errorf("%w, or it was created by a newer version", ErrMalformed)
 	}
 	return c, nil
 }
@@ -195,5 +195,5 @@ func again(err error, c *claims) error {
 			rights = r.String()
 		}
 	}
-	return fmt.Errorf("%w. Make a new one where bank.key lies: raftbank token create %s --rights %s", err, name, rights)
+	return fmt.Errorf("%w. Create a new token on a machine that has bank.key: raftbank token create %s --rights %s", err, name, rights)
 }

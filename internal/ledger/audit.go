@@ -427,7 +427,7 @@ func (s *State) decodeAudit(r *reader) {
 	a.allocated = r.u32()
 	n := r.count(cutSize)
 	if n > keptCuts || n > 0 && s.genesis == nil || a.allocated != 0 && !s.allocates() {
-		r.fail("audits that cannot be")
+		r.fail("invalid audit state")
 		return
 	}
 	var last Cut

@@ -126,7 +126,7 @@ func (s *State) decodeRevoked(r *reader) {
 		v := Revocation{Until: int64(r.u64())}
 		v.Token = string(r.bytes(int(r.u8())))
 		if n := len(s.revoked); n >= MaxRevoked || v.Token == "" || n > 0 && compareRevocations(s.revoked[n-1], v) >= 0 {
-			r.fail("revoked tokens that cannot be")
+			r.fail("invalid list of revoked tokens")
 			return
 		}
 		s.revoked = append(s.revoked, v)

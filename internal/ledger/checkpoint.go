@@ -201,7 +201,7 @@ func (n *node) appendTo(b []byte) []byte {
 }
 
 // ErrBadState is wrapped by every error of Restore but those of Page and a FormatError.
-var ErrBadState = errors.New("not a ledger state")
+var ErrBadState = errors.New("invalid ledger state")
 
 // Saved is a checkpoint that is read back: what Head returned, and the newest data of every page.
 type Saved struct {
@@ -225,13 +225,13 @@ func Restore(id shard.ID, h History, x Index, c Saved) (*State, error) {
 	r := &reader{b: c.Head, off: len(checkpointMagic) + 1}
 	level := SavedLevel(c.Head)
 	if got := shard.ID(r.u32()); got != id {
-		return nil, fmt.Errorf("%w: the checkpoint is of %s, not of %s", ErrBadState, got, id)
+		return nil, fmt.Errorf("%w: the checkpoint belongs to %s, not to %s", ErrBadState, got, id)
 	}
 	s := NewOn(id, h, x)
 	s.index, s.term, s.timeNs = r.u64(), r.u64(), int64(r.u64())
 	rows, hash := r.u64(), r.u64()
 	if rows != h.Len() {
-		r.fail(fmt.Sprintf("the history has %d rows, the checkpoint %d", h.Len(), rows))
+		r.fail(fmt.Sprintf("the history has %d rows, but the checkpoint expects %d", h.Len(), rows))
 	}
 	s.chain.decode(r, s.index)
 	if r.flag() {
@@ -262,7 +262,7 @@ func (s *State) restoreAccounts(r *reader, page func(uint32) ([]byte, error)) er
 	g := decodeGenesis(r)
 	own, ok := g.Map.Range(g.Shard)
 	if r.err == nil && (g.Shard != s.shard || !ok || own.Len() > shard.MaxAccounts) {
-		r.fail("genesis is not this shard's")
+		r.fail("the genesis record does not belong to this shard")
 	}
 	if r.err != nil {
 		return nil
@@ -270,7 +270,7 @@ func (s *State) restoreAccounts(r *reader, page func(uint32) ([]byte, error)) er
 	s.genesis = g
 	x, n := &s.accounts, int(r.u32())
 	if n <= int(own.Len()) || n > maxSlots {
-		r.fail(fmt.Sprintf("%d accounts are impossible", n))
+		r.fail(fmt.Sprintf("invalid number of accounts: %d", n))
 		return nil
 	}
 	x.first, x.founding = own.First, int(own.Len())
@@ -298,14 +298,14 @@ func (s *State) restorePage(r *reader, p int, data []byte) {
 			l := laterAccount{number: shard.Account(in.u64()), opened: in.u64()}
 			l.name = string(in.bytes(int(in.u8())))
 			if _, twice := x.find(l.number, a.Currency); twice || l.number.OfBank() != a.Bank || a.Bank != (l.name == "") || a.Bank && l.opened != 0 {
-				in.fail(fmt.Sprintf("account %d is impossible", l.number))
+				in.fail(fmt.Sprintf("account %d is invalid", l.number))
 				break
 			}
 			x.note(i, l)
 		}
 		s.decodeHolds(in, i)
 		if in.err == nil && (a.last > s.history.Len() || a.belowFloor() != a.Lowered) {
-			in.fail(fmt.Sprintf("account %d is impossible", x.id(i)))
+			in.fail(fmt.Sprintf("account %d is invalid", x.id(i)))
 		}
 		if in.err == nil {
 			x.changed(i)
@@ -326,7 +326,7 @@ func (s *State) restorePrepared(r *reader, rows uint64) {
 		copy(n.digest[:], r.take(digestSize))
 		n.epoch, n.position = r.u32(), r.u64()
 		if r.err != nil || n.position < next || n.position >= rows || s.prepared.at(n.record.ID()) != 0 {
-			r.fail("a transfer in P is impossible")
+			r.fail("a prepared transfer is invalid")
 			return
 		}
 		next = n.position + 1
@@ -335,17 +335,17 @@ func (s *State) restorePrepared(r *reader, rows uint64) {
 			op = s.operationAt(n.position)
 		}
 		if Check(op) != ReasonNone || op[0] != n.record {
-			r.fail("a transfer in P is malformed")
+			r.fail("a prepared transfer is malformed")
 			return
 		}
 		if _, _, no := s.locate(op); no.reason != ReasonNone || len(s.plan.effects) == 0 {
-			r.fail("a transfer in P has no account here")
+			r.fail("a prepared transfer has no account on this shard")
 			return
 		}
 		for i := range s.plan.effects {
 			e := &s.plan.effects[i]
 			if e.slot < 0 {
-				r.fail("a transfer in P touches a part of the bank's account that is not there")
+				r.fail("a prepared transfer refers to a missing share of a bank-owned account")
 				return
 			}
 			sums := pending[e.slot]
@@ -360,20 +360,20 @@ func (s *State) restorePrepared(r *reader, rows uint64) {
 	}
 	for i, a := range s.accounts.all {
 		if sums := pending[i]; a.DebitsPending != sums.DebitsPending || a.CreditsPending != sums.CreditsPending {
-			r.fail(fmt.Sprintf("account %d holds other amounts as pending than P", s.accounts.id(i)))
+			r.fail(fmt.Sprintf("the pending amounts of account %d do not match the prepared transfers", s.accounts.id(i)))
 			return
 		}
 	}
 	for _, p := range s.holds.due {
 		h := s.holds.get(p.at)
 		if h.Reserved != reserved[h.Row] {
-			r.fail(fmt.Sprintf("hold %s has another sum reserved than P", h.ID))
+			r.fail(fmt.Sprintf("the reserved amount of hold %s does not match the prepared transfers", h.ID))
 			return
 		}
 		delete(reserved, h.Row)
 	}
 	if len(reserved) > 0 {
-		r.fail("a transfer in P takes from a hold that is not there")
+		r.fail("a prepared transfer captures a hold that does not exist")
 	}
 }
 

@@ -38,7 +38,7 @@ const MaxFacts = 1<<16 - 1
 const MaxVotes = 4096
 
 // ErrBadEntry is wrapped by every error of DecodeEntry but those that wrap ErrFormat.
-var ErrBadEntry = errors.New("not a ledger entry")
+var ErrBadEntry = errors.New("invalid ledger entry")
 
 // EncodeEntry returns the entry's bytes for the log. Equal entries have equal bytes.
 //
@@ -269,7 +269,7 @@ func (c *Command) decode(r *reader, m *memory) {
 	switch c.Kind {
 	case CmdGenesis:
 		if r.count(genesisSize) != 1 {
-			r.fail("a genesis command has one item")
+			r.fail("a genesis command must have exactly one item")
 			return
 		}
 		c.Genesis = decodeGenesis(r)
@@ -288,7 +288,7 @@ func (c *Command) decode(r *reader, m *memory) {
 			copy(c.Digests[i][:], r.take(digestSize))
 		}
 		if len(c.Digests) != Operations(c.Records) {
-			r.fail("a PREPARE has a digest for each operation")
+			r.fail("a PREPARE must have one digest for each operation")
 		}
 	case CmdFinish:
 		c.Finishes = room(&m.finishes, r.count(finishSize))
@@ -318,7 +318,7 @@ func (c *Command) decode(r *reader, m *memory) {
 		for i := range c.Numbers {
 			c.Numbers[i] = r.u32()
 			if c.Kind == CmdAllocate && c.Numbers[i] != 0 {
-				r.fail("a number is allocated by the log, not before it")
+				r.fail("an allocate command must not contain a number")
 			}
 		}
 	case CmdGreet:
@@ -351,7 +351,7 @@ func (f *Finish) decode(r *reader, m *memory) {
 func (f *FinishVotes) decode(r *reader, m *memory) {
 	f.First, f.Count = r.u64(), r.u32()
 	if f.Count == 0 || f.Count > MaxVotes {
-		r.fail("a finish of votes has an impossible number of them")
+		r.fail("a finish command has an invalid number of votes")
 	}
 	f.Facts = decodeFacts(r, m)
 }

@@ -441,11 +441,11 @@ func (s *State) decodeHolds(r *reader, slot int) {
 		ok := false
 		if held, ok = held.Add(h.Rest); !ok || h.Row >= rows || h.Reserved.Cmp(h.Rest) > 0 || h.Rest.Cmp(h.Amount) > 0 ||
 			i > 0 && h.Row >= list[i-1].Row || h.ID.IsZero() || s.holds.find(h.ID) != 0 {
-			r.fail(fmt.Sprintf("account %d has an impossible hold", h.Payer))
+			r.fail(fmt.Sprintf("account %d has an invalid hold", h.Payer))
 		}
 	}
 	if r.err != nil || held != a.Held {
-		r.fail(fmt.Sprintf("account %d holds another sum than its holds", s.accounts.id(slot)))
+		r.fail(fmt.Sprintf("the held amount of account %d does not match its holds", s.accounts.id(slot)))
 		return
 	}
 	for i := n - 1; i >= 0; i-- {

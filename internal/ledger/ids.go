@@ -13,7 +13,7 @@ import (
 type TransferID [16]byte
 
 // ErrBadID is wrapped by every error of ParseTransferID.
-var ErrBadID = errors.New("not a transfer id")
+var ErrBadID = errors.New("invalid transfer id")
 
 // String returns the 26-character ULID text.
 func (id TransferID) String() string { return ulid.ULID(id).String() }
@@ -47,7 +47,7 @@ func ParseTransferID(s string) (TransferID, error) {
 		copy(id[:], raw)
 		return nonZero(id, s)
 	}
-	return TransferID{}, fmt.Errorf("%w: %q: want a ULID (26 characters) or a UUID", ErrBadID, s)
+	return TransferID{}, fmt.Errorf("%w: %q must be a ULID (26 characters) or a UUID", ErrBadID, s)
 }
 
 func nonZero(id TransferID, text string) (TransferID, error) {

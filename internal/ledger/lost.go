@@ -68,7 +68,7 @@ func (p *Replay) force(op Operation, epoch uint32) error {
 	s := p.state
 	_, _, no := s.locate(op)
 	if no.reason != ReasonNone {
-		return fmt.Errorf("%s cannot be carried out again: account %s, %s", op.ID(), no.account, no.reason)
+		return fmt.Errorf("%s cannot be replayed: account %s, %s", op.ID(), no.account, no.reason)
 	}
 	s.makeParts()
 	s.row = Row{Kind: RowIntra, State: Committed, Reason: ReasonRestored, Epoch: epoch}

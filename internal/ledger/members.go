@@ -78,7 +78,7 @@ func (s *State) decodeMembers(r *reader) {
 		}
 	}
 	if len(m.Voters) == 0 || !slices.IsSorted(m.Voters) || !slices.IsSorted(m.Learners) {
-		r.fail("the membership is impossible")
+		r.fail("invalid cluster membership")
 	}
 	s.members = m
 }

@@ -67,7 +67,7 @@ func (r *reader) flag() bool {
 // has reports whether n items of at least size bytes can follow, and fails if not.
 func (r *reader) has(n, size int) bool {
 	if r.err == nil && (n < 0 || n > (len(r.b)-r.off)/size) {
-		r.fail("a count is larger than what follows")
+		r.fail("an item count exceeds the remaining data")
 	}
 	return r.err == nil
 }
@@ -81,7 +81,7 @@ func (r *reader) count(size int) int {
 	return n
 }
 
-var errTrailing = errors.New("bytes follow the end")
+var errTrailing = errors.New("unexpected trailing bytes")
 
 func (r *reader) end() error {
 	if r.err == nil && r.off != len(r.b) {

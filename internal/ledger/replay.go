@@ -35,7 +35,7 @@ type replayedRows struct {
 func (h *replayedRows) Append(r *Row) uint64 {
 	if len(h.want) == 0 || *r != h.want[0] {
 		if h.err == nil {
-			h.err = fmt.Errorf("row %d is not what the rows before it lead to", h.Len())
+			h.err = fmt.Errorf("row %d does not match the result of replaying the rows before it", h.Len())
 		}
 	} else {
 		h.want = h.want[1:]
@@ -82,11 +82,11 @@ func (p *Replay) Add(rows []Row) (err error) {
 	s, r := p.state, &rows[0]
 	defer func() {
 		if failure := recover(); failure != nil { // a sum that cannot be, and the like
-			err = fmt.Errorf("row %d cannot be carried out: %v", r.Position, failure)
+			err = fmt.Errorf("row %d cannot be replayed: %v", r.Position, failure)
 		}
 	}()
 	if r.Later || r.Index < s.index || r.Term < s.term || (s.genesis == nil) != (r.Kind == RowGenesis) {
-		return fmt.Errorf("row %d does not follow the one before it", r.Position)
+		return fmt.Errorf("row %d is out of sequence", r.Position)
 	}
 	s.index, s.term, s.item, s.timeNs = r.Index, r.Term, r.Item, r.TimeNs
 	s.finished = s.finished[:0]
@@ -101,7 +101,7 @@ func (p *Replay) Add(rows []Row) (err error) {
 		return fmt.Errorf("row %d: %w", r.Position, err)
 	}
 	if p.rows.err == nil && len(p.rows.want) > 0 {
-		return fmt.Errorf("row %d is one too many", p.rows.want[0].Position)
+		return fmt.Errorf("row %d is unexpected: replaying the history does not produce it", p.rows.want[0].Position)
 	}
 	return p.rows.err
 }
@@ -119,7 +119,7 @@ func (p *Replay) carryOut(rows []Row) error {
 		t := TransferOf(&r.Record)
 		o := Opening{Name: op.Text(), Currency: t.Currency, CreditLine: t.Amount}
 		if _, taken := s.accounts.names.Get(o.Name); taken || shard.CheckName(o.Name) != nil || t.Credit.Series() != shard.SeriesOf(shard.OwnerOf(o.Name)) {
-			return fmt.Errorf("it opens account %s as %q", t.Credit, o.Name)
+			return fmt.Errorf("cannot open account %s with the name %q", t.Credit, o.Name)
 		}
 		s.open(o, t.Credit)
 	case r.Kind == RowSet:
@@ -134,7 +134,7 @@ func (p *Replay) carryOut(rows []Row) error {
 	case r.Kind == RowCommit || r.Kind == RowAbort:
 		at := s.prepared.at(op.ID())
 		if at == 0 || !op.Same(p.operation(&s.prepared.nodes[at])) {
-			return fmt.Errorf("it ends a transfer that was not prepared: %s", op.ID())
+			return fmt.Errorf("it finishes a transfer that was not prepared: %s", op.ID())
 		}
 		delete(p.linked, op.ID())
 		s.audit.epoch = max(s.audit.epoch, r.Epoch)
@@ -164,7 +164,7 @@ func (p *Replay) submit(op Operation, r *Row) error {
 		s.marks.HoldsUntil = 0
 	}
 	if no.reason != ReasonNone || mine == 0 {
-		return fmt.Errorf("%s was accepted, and must be refused: account %s, %s", op.ID(), no.account, no.reason)
+		return fmt.Errorf("%s was accepted, but should have been refused: account %s, %s", op.ID(), no.account, no.reason)
 	}
 	s.makeParts()
 	s.row = Row{Kind: RowIntra, Epoch: r.Epoch}
@@ -259,7 +259,7 @@ func (p *Replay) End(number uint32, endings []Ending) error {
 	s := p.state
 	s.history = p.rows.History
 	if s.genesis == nil {
-		return errors.New("there is no row")
+		return errors.New("the history has no rows")
 	}
 	s.index++
 	s.terms = nil

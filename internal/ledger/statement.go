@@ -11,7 +11,7 @@ import (
 )
 
 // ErrCursor is wrapped by errors about a statement's cursor that fits no place in the account's history.
-var ErrCursor = errors.New("this cursor does not belong here")
+var ErrCursor = errors.New("invalid cursor")
 
 // ErrStatement says that an account's rows do not add up to its sums: the state is damaged, or the cursor that
 // brought sums along was forged.
@@ -122,7 +122,7 @@ func (s *State) Statement(a shard.Account, c shard.Currency, from *Cursor, n int
 	if from != nil {
 		at = *from
 		if from.Account != a || from.Currency != account.Currency || from.Row > s.history.Len() {
-			return nil, nil, fmt.Errorf("%w: it is of account %s and row %d; asked is account %s, and %s has %d rows",
+			return nil, nil, fmt.Errorf("%w: it is for account %s at row %d, but the request is for account %s, and %s has %d rows",
 				ErrCursor, from.Account, from.Row, a, s.shard, s.history.Len())
 		}
 	}
@@ -131,11 +131,11 @@ func (s *State) Statement(a shard.Account, c shard.Currency, from *Cursor, n int
 		l.After.Sums = at.Sums
 		before, ok := s.rowOf(a, row, &l.Row)
 		if !ok {
-			return nil, nil, fmt.Errorf("%w: row %d of %s is not of account %s", ErrCursor, row-1, s.shard, a)
+			return nil, nil, fmt.Errorf("%w: row %d of %s does not belong to account %s", ErrCursor, row-1, s.shard, a)
 		}
 		if l.Opening = l.Row.Kind == RowGenesis || l.Row.Kind == RowOpen; l.Opening {
 			if !account.Bank && at.Sums != s.opening(&l.Row) {
-				return nil, nil, fmt.Errorf("%w: account %s opened with %+v, its rows say %+v", ErrStatement, a, s.opening(&l.Row), at.Sums)
+				return nil, nil, fmt.Errorf("%w: account %s was opened with %+v, but its rows imply %+v", ErrStatement, a, s.opening(&l.Row), at.Sums)
 			}
 			return append(lines, l), nil, nil
 		}
@@ -188,19 +188,19 @@ func ParseCursor(text string) (*Cursor, error) {
 	b, err := base64.RawURLEncoding.DecodeString(text)
 	if err != nil || len(b) < 5 || b[0] != cursorVersion ||
 		binary.LittleEndian.Uint32(b[len(b)-4:]) != crc32.ChecksumIEEE(b[:len(b)-4]) {
-		return nil, fmt.Errorf("%w: %q is not one that a statement gave", ErrCursor, text)
+		return nil, fmt.Errorf("%w: %q was not returned by a statement request", ErrCursor, text)
 	}
 	b = b[1 : len(b)-4]
 	var fields [13]uint64
 	for i := range fields {
 		v, n := binary.Uvarint(b)
 		if n <= 0 {
-			return nil, fmt.Errorf("%w: %q is cut short", ErrCursor, text)
+			return nil, fmt.Errorf("%w: %q is truncated", ErrCursor, text)
 		}
 		fields[i], b = v, b[n:]
 	}
 	if len(b) > 0 || fields[1] == 0 || fields[2]>>32 != 0 || (fields[4]|fields[6]|fields[8]|fields[10]|fields[12])>>63 != 0 {
-		return nil, fmt.Errorf("%w: %q is not one that a statement gave", ErrCursor, text)
+		return nil, fmt.Errorf("%w: %q was not returned by a statement request", ErrCursor, text)
 	}
 	amount := func(i int) Amount { return Amount{Lo: fields[i], Hi: fields[i+1]} }
 	return &Cursor{Account: shard.Account(fields[0]), Row: fields[1], Currency: shard.Currency(fields[2]), Sums: Sums{

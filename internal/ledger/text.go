@@ -49,7 +49,7 @@ func ParseReason(s string) (Reason, error) {
 			return Reason(i), nil
 		}
 	}
-	return ReasonNone, fmt.Errorf("%q is not a reason", s)
+	return ReasonNone, fmt.Errorf("unknown reason %q", s)
 }
 
 var stateNames = [...]string{None: "none", Prepared: "prepared", Committed: "committed", Aborted: "aborted"}

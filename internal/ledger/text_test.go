@@ -14,7 +14,7 @@ func TestTexts(t *testing.T) {
 			t.Errorf("reason %d: %q reads as %d, %v", r, r, got, err)
 		}
 	}
-	if _, err := ParseReason("tired"); err == nil || err.Error() != `"tired" is not a reason` {
+	if _, err := ParseReason("tired"); err == nil || err.Error() != `unknown reason "tired"` {
 		t.Errorf("%v", err)
 	}
 	for got, want := range map[string]string{
@@ -51,13 +51,13 @@ func TestParseTransferID(t *testing.T) {
 		}
 	}
 	for text, want := range map[string]string{
-		"":                                     `not a transfer id: "": want a ULID (26 characters) or a UUID`,
-		"01ARZ3NDEKTSV4RRFFQ69G5FAU!":          `not a transfer id: "01ARZ3NDEKTSV4RRFFQ69G5FAU!": want a ULID (26 characters) or a UUID`,
-		"81ARZ3NDEKTSV4RRFFQ69G5FAV":           `not a transfer id: "81ARZ3NDEKTSV4RRFFQ69G5FAV" is not a ULID`,
-		"01ARZ3NDEKTSV4RRFFQ69G5FAI":           `not a transfer id: "01ARZ3NDEKTSV4RRFFQ69G5FAI" is not a ULID`,
-		"00000000000000000000000000":           `not a transfer id: "00000000000000000000000000" is zero`,
-		"123e4567e-89b-12d3-a456-426614174000": `not a transfer id: "123e4567e-89b-12d3-a456-426614174000" is not a UUID`,
-		"123e4567e89b12d3a4564266141740001234": `not a transfer id: "123e4567e89b12d3a4564266141740001234" is not a UUID`,
+		"":                                     `invalid transfer id: "" must be a ULID (26 characters) or a UUID`,
+		"01ARZ3NDEKTSV4RRFFQ69G5FAU!":          `invalid transfer id: "01ARZ3NDEKTSV4RRFFQ69G5FAU!" must be a ULID (26 characters) or a UUID`,
+		"81ARZ3NDEKTSV4RRFFQ69G5FAV":           `invalid transfer id: "81ARZ3NDEKTSV4RRFFQ69G5FAV" is not a ULID`,
+		"01ARZ3NDEKTSV4RRFFQ69G5FAI":           `invalid transfer id: "01ARZ3NDEKTSV4RRFFQ69G5FAI" is not a ULID`,
+		"00000000000000000000000000":           `invalid transfer id: "00000000000000000000000000" is zero`,
+		"123e4567e-89b-12d3-a456-426614174000": `invalid transfer id: "123e4567e-89b-12d3-a456-426614174000" is not a UUID`,
+		"123e4567e89b12d3a4564266141740001234": `invalid transfer id: "123e4567e89b12d3a4564266141740001234" is not a UUID`,
 	} {
 		if id, err := ParseTransferID(text); err == nil || err.Error() != want || !errors.Is(err, ErrBadID) {
 			t.Errorf("%q reads as %s, %v; want %s", text, id, err, want)

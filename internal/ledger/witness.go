@@ -150,7 +150,7 @@ func (s *State) decodeWitnesses(r *reader) {
 	for i := range r.count(witnessSize) {
 		w := Witness{Shard: shard.ID(r.u32()), GreetedIn: r.u64(), Newest: r.entryID()}
 		if i > 0 && w.Shard <= s.witnesses[i-1].Shard {
-			r.fail("what is known of other shards is out of order")
+			r.fail("the recorded positions of other shards are out of order")
 			return
 		}
 		s.witnesses = append(s.witnesses, w)

@@ -60,7 +60,7 @@ func (l *Log) Cut(index uint64) error {
 	}
 	for _, gone := range l.segments[:k] {
 		if err := l.giveUp(gone.number); err != nil {
-			return l.fail("give up a segment", err)
+			return l.fail("release a segment", err)
 		}
 	}
 	invariant.Sometimes("storage: cut the log")

@@ -223,7 +223,7 @@ func TestDamageMessage(t *testing.T) {
 	d = mustDir(t, mem)
 	_, err := openLog(d, Options{})
 	want := "raft log is damaged: /data/2/log-0000000001.seg: block 2 at offset 1024 is missing or unreadable, " +
-		"but block 3 at offset 1536 of /data/2/log-0000000001.seg shows that it was there: "
+		"but block 3 at offset 1536 of /data/2/log-0000000001.seg shows that it was written: "
 	if !errors.Is(err, datadir.ErrDamaged) || !strings.HasPrefix(err.Error(), want) {
 		t.Fatalf("got %v", err)
 	}

@@ -87,7 +87,7 @@ func Open(d *datadir.Dir, o Options) (*Log, error) {
 		size = defaultSegmentBytes
 	}
 	if size < minSegmentBytes || size > maxSegmentBytes {
-		return nil, fmt.Errorf("segment size is %d bytes; it must be %d to %d", size, minSegmentBytes, maxSegmentBytes)
+		return nil, fmt.Errorf("segment size is %d bytes; it must be between %d and %d", size, minSegmentBytes, maxSegmentBytes)
 	}
 	if o.MemoryBytes == 0 {
 		o.MemoryBytes = defaultMemory
@@ -133,7 +133,7 @@ func segmentsToOpen(d *datadir.Dir, size int64) ([]uint64, error) {
 	}
 	if len(gens) == 0 {
 		if d.HadLog() {
-			return nil, datadir.Damaged(d.File(datadir.Segments.Name(1)), "is missing with all other segments of the raft log")
+			return nil, datadir.Damaged(d.File(datadir.Segments.Name(1)), "is missing, as are all other segments of the raft log")
 		}
 		if err := createSegment(d, 1, size); err != nil {
 			return nil, err
@@ -164,7 +164,7 @@ func scan(d *datadir.Dir, gens []uint64, start Start) (s *scanner, skip int, err
 	}
 	if err == nil && (s == nil || start.Segment > relied && !s.reset) {
 		// Nothing but a log that was begun anew may lack that segment: not one of which an unused segment is left.
-		err = datadir.Damaged(datadir.Segments.Name(relied), "is missing, though the checkpoint relies on it")
+		err = datadir.Damaged(datadir.Segments.Name(relied), "is missing, but the checkpoint depends on it")
 	}
 	return s, skip, err
 }
@@ -320,7 +320,7 @@ func (l *Log) usable() error {
 // fail remembers the first failure and says where it happened.
 func (l *Log) fail(action string, err error) error {
 	if l.failed == nil {
-		l.failed = fmt.Errorf("raft log %s: block %d at offset %d: %s: %w (this server must stop: what reached the disk is unknown)",
+		l.failed = fmt.Errorf("raft log %s: block %d at offset %d: %s: %w (this server must stop, because it cannot know how much was written to disk)",
 			l.segment.name, l.next, l.segment.off, action, err)
 	}
 	return l.failed
@@ -339,7 +339,7 @@ func (l *Log) write(kind blockKind, entries []*raftpb.Entry, sync bool) error {
 		l.buf = appendPayload(append(l.buf[:0], head[:]...), hs, entries)
 		payload := len(l.buf) - blockHeaderSize
 		if payload > maxBlockBytes {
-			return l.fail("write", fmt.Errorf("%d bytes are more than a block may hold", payload))
+			return l.fail("write", fmt.Errorf("%d bytes exceed the maximum block size", payload))
 		}
 		space := blockSpace(payload)
 		if rolled || l.segment.off+space+blockAlign <= l.segment.capacity {

@@ -70,7 +70,7 @@ func (l *Log) readOld(k int) (*scanner, error) {
 		end = l.segment.off
 	}
 	if s.end != end {
-		return nil, datadir.Damaged(l.dir.File(name), "has no block at offset %d any more", s.end)
+		return nil, datadir.Damaged(l.dir.File(name), "no longer has a valid block at offset %d", s.end)
 	}
 	l.old = s
 	return s, nil
@@ -91,7 +91,7 @@ func (l *Log) oldRange(lo, hi uint64) ([]*raftpb.Entry, error) {
 		old, err = l.readOld(k)
 	}
 	if err == nil && !old.holds(lo) {
-		err = datadir.Damaged(l.dir.File(datadir.Segments.Name(l.segments[k].number)), "holds no entry %d", lo)
+		err = datadir.Damaged(l.dir.File(datadir.Segments.Name(l.segments[k].number)), "does not contain entry %d", lo)
 	}
 	if err != nil {
 		panic(&datadir.ReadError{Err: err})

@@ -57,7 +57,7 @@ func scanLog(images []segmentImage, seed uint32, start Start) (*scanner, error) 
 	s := newScanner(seed, start)
 	for i, img := range images {
 		if want := start.Segment + uint64(i); img.number != want {
-			return nil, datadir.Damaged(datadir.Segments.Name(want), "is missing, though %s is there", img.name)
+			return nil, datadir.Damaged(datadir.Segments.Name(want), "is missing, although %s exists", img.name)
 		}
 		if err := s.image(i, img); err != nil {
 			return nil, err
@@ -65,7 +65,7 @@ func scanLog(images []segmentImage, seed uint32, start Start) (*scanner, error) 
 	}
 	if !s.ended {
 		last := images[len(images)-1]
-		return nil, datadir.Damaged(datadir.Segments.Name(last.number+1), "is missing, though %s says that the log goes on there", last.name)
+		return nil, datadir.Damaged(datadir.Segments.Name(last.number+1), "is missing, although %s shows that the log continues there", last.name)
 	}
 	if s.joined && s.base > start.Index {
 		return nil, datadir.Damaged(images[0].name, "begins with entry %d, but the checkpoint ends with entry %d", s.base+1, start.Index)
@@ -159,9 +159,9 @@ func (s *scanner) apply(name string, off int64, m blockMeta, payload []byte) err
 		return formatError(name, off, err)
 	case err != nil:
 	case hs == nil && off == segmentHeaderSize && s.start.Segment > 1 && len(s.segments) == 1:
-		err = fmt.Errorf("%w: a segment begins with the HardState", errPayload)
+		err = fmt.Errorf("%w: the first block of a segment must contain the HardState", errPayload)
 	case m.syncedEnd < segmentHeaderSize || m.syncedEnd > off:
-		err = fmt.Errorf("%w: impossible end of the synced part %d", errPayload, m.syncedEnd)
+		err = fmt.Errorf("%w: invalid synced offset %d", errPayload, m.syncedEnd)
 	case m.kind == blockReset:
 		err = s.resetTo(entries)
 		entries = nil
@@ -188,7 +188,7 @@ func (s *scanner) apply(name string, off int64, m blockMeta, payload []byte) err
 // resetTo takes in a block that lets the log begin anew.
 func (s *scanner) resetTo(entries []*raftpb.Entry) error {
 	if len(entries) != 1 || entries[0].GetIndex() == 0 {
-		return fmt.Errorf("%w: a log begins anew behind one entry, not %d", errPayload, len(entries))
+		return fmt.Errorf("%w: a reset block must contain exactly one valid entry, and this one has %d", errPayload, len(entries))
 	}
 	s.span = span{base: entries[0].GetIndex(), baseTerm: entries[0].GetTerm()}
 	s.joined, s.reset = true, true
@@ -227,7 +227,7 @@ func (s *scanner) afterEnd(image int, img segmentImage, v *segmentView) error {
 		}
 	}
 	if image > s.endImage+1 {
-		return datadir.Damaged(img.name, "lies behind the end of the log in %s", s.endName)
+		return datadir.Damaged(img.name, "comes after the end of the log, which is in %s", s.endName)
 	}
 	s.spare = v.size
 	return nil
@@ -236,7 +236,7 @@ func (s *scanner) afterEnd(image int, img segmentImage, v *segmentView) error {
 func (s *scanner) damage(name string, number uint64, off int64) error {
 	invariant.Sometimes("storage: refused a damaged log")
 	return datadir.DamagedAt(
-		"raft log is damaged: %s: block %d at offset %d is missing or unreadable, but block %d at offset %d of %s shows that it was there",
+		"raft log is damaged: %s: block %d at offset %d is missing or unreadable, but block %d at offset %d of %s shows that it was written",
 		s.endName, s.next, s.end, number, off, name)
 }
 
@@ -268,16 +268,16 @@ func checkStep(prev hardState, last uint64, state hardState, entries []*raftpb.E
 		}
 		for i, e := range entries {
 			if e.GetIndex() != first+uint64(i) {
-				return fmt.Errorf("entry %d stands where entry %d belongs", e.GetIndex(), first+uint64(i))
+				return fmt.Errorf("found entry %d where entry %d was expected", e.GetIndex(), first+uint64(i))
 			}
 		}
 		last = first + uint64(len(entries)) - 1
 	}
 	if state.term < prev.term || state.commit < prev.commit {
-		return fmt.Errorf("term %d, commit %d after term %d, commit %d", state.term, state.commit, prev.term, prev.commit)
+		return fmt.Errorf("term or commit index went backwards: term %d, commit %d after term %d, commit %d", state.term, state.commit, prev.term, prev.commit)
 	}
 	if state.commit > last {
-		return fmt.Errorf("commit index %d is behind the last entry %d", state.commit, last)
+		return fmt.Errorf("commit index %d is beyond the last entry %d", state.commit, last)
 	}
 	return nil
 }

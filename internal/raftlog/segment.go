@@ -90,7 +90,7 @@ func reuseSegment(d *datadir.Dir, old string, number uint64, capacity int64) err
 		err = f.Sync()
 	}
 	if err = errors.Join(err, f.Close()); err != nil {
-		return fmt.Errorf("use segment %s again: %w", old, err)
+		return fmt.Errorf("reuse segment %s: %w", old, err)
 	}
 	invariant.Sometimes("storage: used a segment again")
 	return nameSegment(d, old, number)

@@ -44,11 +44,11 @@ func viewSegment(d *datadir.Dir, number uint64) (*segmentView, error) {
 	v := &segmentView{file: f, name: name}
 	info, err := f.Stat()
 	if err != nil {
-		return nil, errors.Join(fmt.Errorf("look at %s: %w", name, err), v.Close())
+		return nil, errors.Join(fmt.Errorf("stat %s: %w", name, err), v.Close())
 	}
 	v.size = info.Size()
 	if v.size > maxSegmentBytes {
-		return nil, errors.Join(datadir.Damaged(name, "is %d bytes long, more than any segment", v.size), v.Close())
+		return nil, errors.Join(datadir.Damaged(name, "is %d bytes long, which exceeds the maximum segment size", v.size), v.Close())
 	}
 	if err := checkSegment(d, v, number); err != nil {
 		return nil, errors.Join(err, v.Close())
@@ -67,10 +67,10 @@ func checkSegment(d *datadir.Dir, v *segmentView, number uint64) error {
 		return err
 	}
 	if len(body) != 16 {
-		return datadir.Damaged(v.name, "has an impossible header")
+		return datadir.Damaged(v.name, "has an invalid header")
 	}
 	if g := binary.LittleEndian.Uint64(body); g != number {
-		return datadir.Damaged(v.name, "holds generation %d, not the %d of its name", g, number)
+		return datadir.Damaged(v.name, "has segment number %d in its header, but %d in its name", g, number)
 	}
 	if c := binary.LittleEndian.Uint64(body[8:]); c != uint64(v.size) {
 		return datadir.Damaged(v.name, "is %d bytes long, not %d", v.size, c)

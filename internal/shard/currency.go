@@ -12,17 +12,17 @@ import (
 type Currency uint32
 
 // ErrCurrency is wrapped by the errors of ParseCurrency.
-var ErrCurrency = errors.New("not a currency")
+var ErrCurrency = errors.New("invalid currency")
 
 // ParseCurrency reads a currency's code, for example EUR; "" is the one without a name.
 func ParseCurrency(text string) (Currency, error) {
 	var c Currency
 	if len(text) > 4 {
-		return 0, fmt.Errorf("%w: %q has %d letters, want 1 to 4", ErrCurrency, text, len(text))
+		return 0, fmt.Errorf("%w: %q has %d letters, but must have 1 to 4", ErrCurrency, text, len(text))
 	}
 	for i, b := range []byte(text) {
 		if !fits(i, b) {
-			return 0, fmt.Errorf("%w: %q: want capital letters, for example EUR", ErrCurrency, text)
+			return 0, fmt.Errorf("%w: %q must consist of capital letters, for example EUR", ErrCurrency, text)
 		}
 		c |= Currency(b) << (8 * i)
 	}

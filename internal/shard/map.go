@@ -53,7 +53,7 @@ func NewMap(epoch uint32, parts []Assignment) (Map, error) {
 		case p.Range.First == 0 || p.Range.Last < p.Range.First:
 			return Map{}, fmt.Errorf("shard %s: range %s is empty, reversed or starts at 0", p.Shard, p.Range)
 		case p.Range.Last >= seriesSize:
-			return Map{}, fmt.Errorf("shard %s: range %s: numbers from %d on are for accounts that are opened later", p.Shard, p.Range, seriesSize)
+			return Map{}, fmt.Errorf("shard %s: range %s: numbers from %d up are reserved for accounts that are opened later", p.Shard, p.Range, seriesSize)
 		case seen[p.Shard]:
 			return Map{}, fmt.Errorf("shard %s has more than one range", p.Shard)
 		case i > 0 && sorted[i-1].Range.Last >= p.Range.First:

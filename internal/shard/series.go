@@ -64,22 +64,22 @@ func SeriesOf(owner string) uint32 {
 }
 
 // ErrName is wrapped by the errors of CheckName.
-var ErrName = errors.New("not an account's name")
+var ErrName = errors.New("invalid account name")
 
 // CheckName says what is wrong with the name of an account that is to be opened. It has 1 to 64 lower-case letters, digits and . _ -, and begins with a
 // letter. It may have parts with a colon between them.
 func CheckName(name string) error {
 	switch {
 	case name == "" || len(name) > MaxName:
-		return fmt.Errorf("%w: %q has %d characters, want 1 to %d", ErrName, name, len(name), MaxName)
+		return fmt.Errorf("%w: %q has %d characters, but must have 1 to %d", ErrName, name, len(name), MaxName)
 	case name[0] < 'a' || name[0] > 'z':
 		return fmt.Errorf("%w: %q must begin with a letter from a to z", ErrName, name)
 	case name[len(name)-1] == ':' || strings.Contains(name, "::"):
-		return fmt.Errorf("%w: %q has an empty part beside a colon", ErrName, name)
+		return fmt.Errorf("%w: %q must not end with a colon or contain two colons in a row", ErrName, name)
 	}
 	for _, c := range []byte(name) {
 		if (c < 'a' || c > 'z') && (c < '0' || c > '9') && !strings.ContainsRune(".:_-", rune(c)) {
-			return fmt.Errorf("%w: %q has %q; . _ - : and a to z and 0 to 9 are allowed", ErrName, name, c)
+			return fmt.Errorf("%w: %q contains %q; only a to z, 0 to 9 and . _ - : are allowed", ErrName, name, c)
 		}
 	}
 	return nil

@@ -55,14 +55,14 @@ func TestNames(t *testing.T) {
 	}
 	for name, want := range map[string]string{
 		"user-42:eur": "", "a": "", "a:b:c.d_e-f": "", strings.Repeat("a", 64): "",
-		"":                      `"" has 0 characters, want 1 to 64`,
+		"":                      `"" has 0 characters, but must have 1 to 64`,
 		strings.Repeat("a", 65): "has 65 characters",
 		"42":                    `"42" must begin with a letter from a to z`,
 		"@world":                "must begin with a letter",
-		"a:":                    "has an empty part beside a colon",
-		"a::b":                  "has an empty part beside a colon",
+		"a:":                    "must not end with a colon or contain two colons in a row",
+		"a::b":                  "must not end with a colon or contain two colons in a row",
 		"User":                  "must begin with a letter",
-		"a b":                   "has ' '; . _ - : and a to z",
+		"a b":                   "contains ' '; only a to z, 0 to 9 and . _ - :",
 	} {
 		if err := CheckName(name); want == "" && err != nil || want != "" && (err == nil || !strings.Contains(err.Error(), want)) {
 			t.Errorf("%q: %v, want %q", name, err, want)
@@ -122,7 +122,7 @@ func TestValidate(t *testing.T) {
 			t.Clusters[0].Range, t.Clusters[1].Range = t.Clusters[1].Range, t.Clusters[0].Range
 		}, nil},
 		{"begins elsewhere than at 1", func(t *Topology) { t.Clusters[0].Range.First = 5 }, nil},
-		{"empty", func(t *Topology) { t.Clusters = nil }, []string{"no cluster: a bank needs at least one"}},
+		{"empty", func(t *Topology) { t.Clusters = nil }, []string{"no clusters are configured: a bank needs at least one"}},
 		{"shard 0", func(t *Topology) { t.Clusters[1].Shard = 0 }, []string{"cluster 2: shard number must be 1 or more"}},
 		{"shard twice", func(t *Topology) { t.Clusters[1].Shard = 1 }, []string{"shard 1: more than one cluster has this number"}},
 		{"gap", func(t *Topology) { t.Clusters[1].Range.First = 13 },
@@ -133,19 +133,19 @@ func TestValidate(t *testing.T) {
 		{"account 0", func(t *Topology) { t.Clusters[0].Range.First = 0 }, []string{"C1: accounts 0-10: account numbers start at 1"}},
 		{"reversed", func(t *Topology) { t.Clusters[1].Range.Last = 5 }, []string{"C2: accounts 11-5: the range is reversed"}},
 		{"numbers of later accounts", func(t *Topology) { t.Clusters[1].Range.Last = seriesSize }, []string{
-			"C2: accounts 11-1000000000000: numbers from 1000000000000 on are for accounts that are opened later",
-			"1000000000000 accounts: at most 67108864 per bank",
+			"C2: accounts 11-1000000000000: numbers from 1000000000000 up are reserved for accounts that are opened later",
+			"too many accounts: 1000000000000, the limit is 67108864",
 		}},
 		{"bank accounts", func(t *Topology) { t.BankAccounts = []string{"@tax", "tax", "@fees", "@tax"} }, []string{
-			`account "tax" of the bank itself: want @ and a name, for example @salaries`,
-			"account @fees of the bank itself stands twice, or every bank has it",
-			"account @tax of the bank itself stands twice, or every bank has it",
+			`invalid name "tax" in bank_accounts: must be @ followed by a name, for example @salaries`,
+			"account @fees in bank_accounts is listed twice or is built in",
+			"account @tax in bank_accounts is listed twice or is built in",
 		}},
 		{"too many accounts", func(t *Topology) { t.Clusters[1].Range.Last = 1<<26 + 1 },
-			[]string{"67108865 accounts: at most 67108864 per bank"}},
+			[]string{"too many accounts: 67108865, the limit is 67108864"}},
 		{"just not too many accounts", func(t *Topology) { t.Clusters[1].Range.Last = 1 << 26 }, nil},
 		{"opening balance", func(t *Topology) { t.OpeningBalance = 1 << 63 },
-			[]string{"opening balance 9223372036854775808: at most 9223372036854775807 per account"}},
+			[]string{"opening balance 9223372036854775808 is too large: the limit is 9223372036854775807 per account"}},
 		{"largest opening balance", func(t *Topology) { t.OpeningBalance = 1<<63 - 1 }, nil},
 		{"too many clusters", func(t *Topology) {
 			for i := len(t.Clusters); i < 1025; i++ {
@@ -153,14 +153,14 @@ func TestValidate(t *testing.T) {
 				id := ID(i + 1)
 				t.Clusters = append(t.Clusters, Cluster{id, Range{last + 1, last + 1}, []Server{{ServerID(id) + 10, "h" + id.String() + ":1"}}})
 			}
-		}, []string{"1025 clusters: at most 1024 per bank"}},
+		}, []string{"too many clusters: 1025, the limit is 1024"}},
 		{"replicas", func(t *Topology) {
 			t.Clusters[0].Servers = nil
 			t.Clusters[1].Servers = t.Clusters[1].Servers[:2]
-		}, []string{"C1 has 0 servers: a cluster has 1, 3 or 5", "C2 has 2 servers: a cluster has 1, 3 or 5"}},
+		}, []string{"C1 has 0 servers: a cluster must have 1, 3 or 5", "C2 has 2 servers: a cluster must have 1, 3 or 5"}},
 		{"server 0", func(t *Topology) { t.Clusters[0].Servers[0].ID = 0 }, []string{"C1: server id must be 1 or more"}},
-		{"server twice", func(t *Topology) { t.Clusters[1].Servers[1].ID = 2 }, []string{"server 2 stands twice in C2"}},
-		{"server in two", func(t *Topology) { t.Clusters[1].Servers[1].ID = 1 }, []string{"server 1 stands in both C1 and C2"}},
+		{"server twice", func(t *Topology) { t.Clusters[1].Servers[1].ID = 2 }, []string{"server 2 is listed twice in C2"}},
+		{"server in two", func(t *Topology) { t.Clusters[1].Servers[1].ID = 1 }, []string{"server 1 is listed in both C1 and C2"}},
 		{"address twice", func(t *Topology) { t.Clusters[1].Servers[1].Addr = "A:1" },
 			[]string{"servers 1 and 3 have the same address A:1"}},
 		{"loopback twice", func(t *Topology) {
@@ -174,8 +174,8 @@ func TestValidate(t *testing.T) {
 			t.Clusters[1].Servers[2].Addr = "a"
 		}, []string{
 			"accounts 11-12 belong to no cluster: C1 ends at 10, C2 begins at 13",
-			"server 1 stands in both C1 and C2",
-			`server 4 of C2: address "a": no port; want host:port, for example 127.0.0.1:9001`,
+			"server 1 is listed in both C1 and C2",
+			`server 4 of C2: address "a": no port; expected host:port, for example 127.0.0.1:9001`,
 		}},
 	}
 	for _, c := range cases {
@@ -206,7 +206,7 @@ func TestAddresses(t *testing.T) {
 		"host:http":         "port must be a number from 1 to 65535",
 		"ho st:1":           "not a host name",
 		"http://host:1":     "not a host name",
-		"::1:9001":          "an IPv6 host stands in brackets",
+		"::1:9001":          "an IPv6 address must be in brackets",
 	} {
 		_, err := canonicalAddr(addr)
 		if want == "" && err != nil || want != "" && (err == nil || !strings.Contains(err.Error(), want)) {
@@ -221,7 +221,7 @@ func TestNewMapRefuses(t *testing.T) {
 		"shard C1 has more than one range":                                                                      {{1, Range{1, 10}}, {1, Range{11, 20}}},
 		"accounts 1-10: shard number must be 1 or more":                                                         {{0, Range{1, 10}}},
 		"shard C1: range 10-1 is empty, reversed or starts at 0":                                                {{1, Range{10, 1}}},
-		"shard C1: range 1-1000000000000: numbers from 1000000000000 on are for accounts that are opened later": {{1, Range{1, seriesSize}}},
+		"shard C1: range 1-1000000000000: numbers from 1000000000000 up are reserved for accounts that are opened later": {{1, Range{1, seriesSize}}},
 	} {
 		if _, err := NewMap(1, parts); err == nil || err.Error() != want {
 			t.Errorf("%v, want %s", err, want)

@@ -21,20 +21,20 @@ const (
 // Validate reports every problem of the topology, one line each; nil if a bank can open with it.
 func (t *Topology) Validate() error {
 	if len(t.Clusters) == 0 {
-		return errors.New("no cluster: a bank needs at least one")
+		return errors.New("no clusters are configured: a bank needs at least one")
 	}
 	var problems []error
 	if len(t.Clusters) > MaxClusters {
-		problems = append(problems, fmt.Errorf("%d clusters: at most %d per bank", len(t.Clusters), MaxClusters))
+		problems = append(problems, fmt.Errorf("too many clusters: %d, the limit is %d", len(t.Clusters), MaxClusters))
 	}
 	problems = append(problems, t.checkShards()...)
 	problems = append(problems, t.checkRanges()...)
 	problems = append(problems, t.checkServers()...)
 	if n := t.accounts(); n.Cmp(big.NewInt(MaxAccounts)) > 0 {
-		problems = append(problems, fmt.Errorf("%s accounts: at most %d per bank", n, MaxAccounts))
+		problems = append(problems, fmt.Errorf("too many accounts: %s, the limit is %d", n, MaxAccounts))
 	}
 	if t.OpeningBalance > MaxOpeningBalance {
-		problems = append(problems, fmt.Errorf("opening balance %d: at most %d per account", t.OpeningBalance, uint64(MaxOpeningBalance)))
+		problems = append(problems, fmt.Errorf("opening balance %d is too large: the limit is %d per account", t.OpeningBalance, uint64(MaxOpeningBalance)))
 	}
 	return errors.Join(append(problems, t.checkBankAccounts()...)...)
 }
@@ -43,14 +43,14 @@ func (t *Topology) Validate() error {
 func (t *Topology) checkBankAccounts() []error {
 	var problems []error
 	if n := len(t.BankAccounts); n > MaxBankAccounts {
-		problems = append(problems, fmt.Errorf("%d accounts of the bank itself: at most %d", n, MaxBankAccounts))
+		problems = append(problems, fmt.Errorf("too many bank_accounts: %d, the limit is %d", n, MaxBankAccounts))
 	}
 	names := t.BankNames()
 	for i, name := range t.BankAccounts {
 		if own, ok := strings.CutPrefix(name, "@"); !ok || CheckName(own) != nil {
-			problems = append(problems, fmt.Errorf("account %q of the bank itself: want @ and a name, for example @salaries", name))
+			problems = append(problems, fmt.Errorf("invalid name %q in bank_accounts: must be @ followed by a name, for example @salaries", name))
 		} else if slices.Index(names, name) < len(names)-len(t.BankAccounts)+i {
-			problems = append(problems, fmt.Errorf("account %s of the bank itself stands twice, or every bank has it", name))
+			problems = append(problems, fmt.Errorf("account %s in bank_accounts is listed twice or is built in", name))
 		}
 	}
 	return problems
@@ -85,7 +85,7 @@ func (t *Topology) checkRanges() []error {
 		case r.Last < r.First:
 			problems = append(problems, fmt.Errorf("%s: accounts %s: the range is reversed", c.Shard, r))
 		case r.Last >= seriesSize:
-			problems = append(problems, fmt.Errorf("%s: accounts %s: numbers from %d on are for accounts that are opened later", c.Shard, r, seriesSize))
+			problems = append(problems, fmt.Errorf("%s: accounts %s: numbers from %d up are reserved for accounts that are opened later", c.Shard, r, seriesSize))
 		default:
 			sorted = append(sorted, Assignment{Shard: c.Shard, Range: r})
 		}
@@ -115,16 +115,16 @@ func (t *Topology) checkServers() []error {
 	for i := range t.Clusters {
 		c := &t.Clusters[i]
 		if n := len(c.Servers); n != 1 && n != 3 && n != 5 {
-			problems = append(problems, fmt.Errorf("%s has %d servers: a cluster has 1, 3 or 5", c.Shard, n))
+			problems = append(problems, fmt.Errorf("%s has %d servers: a cluster must have 1, 3 or 5", c.Shard, n))
 		}
 		for _, s := range c.Servers {
 			switch other, taken := ids[s.ID]; {
 			case s.ID == 0:
 				problems = append(problems, fmt.Errorf("%s: server id must be 1 or more", c.Shard))
 			case taken && other == c.Shard:
-				problems = append(problems, fmt.Errorf("server %d stands twice in %s", s.ID, c.Shard))
+				problems = append(problems, fmt.Errorf("server %d is listed twice in %s", s.ID, c.Shard))
 			case taken:
-				problems = append(problems, fmt.Errorf("server %d stands in both %s and %s", s.ID, other, c.Shard))
+				problems = append(problems, fmt.Errorf("server %d is listed in both %s and %s", s.ID, other, c.Shard))
 			default:
 				ids[s.ID] = c.Shard
 			}
@@ -146,7 +146,7 @@ func (t *Topology) checkServers() []error {
 // canonicalAddr checks host:port and returns it in a form under which equal addresses are equal.
 func canonicalAddr(addr string) (string, error) {
 	bad := func(why string) (string, error) {
-		return "", fmt.Errorf("address %q: %s; want host:port, for example 127.0.0.1:9001", addr, why)
+		return "", fmt.Errorf("address %q: %s; expected host:port, for example 127.0.0.1:9001", addr, why)
 	}
 	colon := strings.LastIndexByte(addr, ':')
 	if addr == "" {
@@ -163,7 +163,7 @@ func canonicalAddr(addr string) (string, error) {
 	case strings.ContainsAny(host, " \t/@"):
 		return bad("not a host name")
 	case !bracketed && strings.ContainsAny(host, ":[]"):
-		return bad("an IPv6 host stands in brackets")
+		return bad("an IPv6 address must be in brackets")
 	}
 	n, err := strconv.ParseUint(port, 10, 16)
 	if err != nil || n == 0 {

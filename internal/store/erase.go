@@ -70,7 +70,7 @@ func (h *History) writeAgain(blocks []byte) error {
 			err = f.SyncData()
 		}
 		if err != nil {
-			return fmt.Errorf("write %s again: %w (this server must stop)", historyFiles.Name(n/h.fileBlocks), err)
+			return fmt.Errorf("rewrite %s: %w (this server must stop)", historyFiles.Name(n/h.fileBlocks), err)
 		}
 	}
 	return nil

@@ -56,7 +56,7 @@ func readNumber(d *datadir.Dir, name string, magic datadir.Magic) (uint64, error
 		return 0, err
 	}
 	if len(body) != 8 || binary.LittleEndian.Uint64(body) == 0 {
-		return 0, datadir.Damaged(d.File(name), "has impossible content")
+		return 0, datadir.Damaged(d.File(name), "has invalid content")
 	}
 	return binary.LittleEndian.Uint64(body), nil
 }
@@ -72,11 +72,11 @@ func currentGeneration(d *datadir.Dir) (uint64, error) {
 	case err != nil:
 		return 0, err
 	case current == 0 && len(gens) > 0 && gens[0] != 1:
-		return 0, datadir.Damaged(d.File(currentName), "is missing, though %s is there", generationName(gens[0]))
+		return 0, datadir.Damaged(d.File(currentName), "is missing, although %s exists", generationName(gens[0]))
 	case current == 0:
 		return 1, nil
 	case !slices.Contains(gens, current):
-		return 0, datadir.Damaged(d.File(generationName(current)), "is missing, though %s names it", currentName)
+		return 0, datadir.Damaged(d.File(generationName(current)), "is missing, although %s refers to it", currentName)
 	}
 	return current, nil
 }
@@ -135,20 +135,20 @@ func (s *Store) checkDurable() error {
 	}
 	if s.last.Index > 0 {
 		if s.last.Index < durable {
-			return datadir.Damaged(index, "holds the checkpoint at index %d, but %s says that it held one at %d", s.last.Index, durableName, durable)
+			return datadir.Damaged(index, "contains a checkpoint at index %d, but %s records one at index %d", s.last.Index, durableName, durable)
 		}
 		return nil
 	}
 	if durable > 0 {
-		return datadir.Damaged(index, "holds no checkpoint, but %s says that it held one at index %d", durableName, durable)
+		return datadir.Damaged(index, "contains no checkpoint, but %s records one at index %d", durableName, durable)
 	}
 	if s.generation > 1 {
-		return datadir.Damaged(index, "holds no checkpoint, though %s names this generation, which began with one", currentName)
+		return datadir.Damaged(index, "contains no checkpoint, although %s refers to this generation, which was created from one", currentName)
 	}
 	segments, err := datadir.Segments.In(s.dir.FS(), s.dir.Path())
 	if len(segments) > 0 && segments[0] > 1 {
-		return datadir.Damaged(index, "holds no checkpoint, but the raft log begins with %s: "+
-			"the checkpoint is lost, or segments before that", datadir.Segments.Name(segments[0]))
+		return datadir.Damaged(index, "contains no checkpoint, but the raft log begins with %s: "+
+			"either the checkpoint or the earlier segments are missing", datadir.Segments.Name(segments[0]))
 	}
 	return err
 }

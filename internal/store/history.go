@@ -95,7 +95,7 @@ func openHistory(d *datadir.Dir, path string, end historyEnd, o Options) (*Histo
 		cache: make([]cachedBlock, max(1, o.CacheBytes/historyBlock)), buf: make([]byte, historyBlock),
 	}
 	if uint64(len(end.tail)) != end.rows%blockRows*ledger.RowSize {
-		return nil, datadir.Damaged(path, "ends with %d bytes for %d rows", len(end.tail), end.rows)
+		return nil, datadir.Damaged(path, "has a last block of %d bytes, which does not match its %d rows", len(end.tail), end.rows)
 	}
 	copy(h.tail(), end.tail)
 	if err := datadir.MakeDir(h.fs, path); err != nil {
@@ -123,7 +123,7 @@ var historyFiles = datadir.Series{Prefix: "history-", Suffix: ".seg"}
 func (h *History) open(n, blocks uint64) error {
 	name := h.fs.PathJoin(h.path, historyFiles.Name(n))
 	if _, err := h.fs.Stat(name); errors.Is(err, fs.ErrNotExist) { // opening would make it
-		return datadir.Damaged(name, "is missing, though the checkpoint counts on it")
+		return datadir.Damaged(name, "is missing, but the checkpoint depends on it")
 	}
 	f, err := h.fs.OpenReadWrite(name, vfs.WriteCategoryUnspecified)
 	if err != nil {
@@ -139,20 +139,20 @@ func (h *History) open(n, blocks uint64) error {
 		return err
 	}
 	if len(body) != 16 || binary.LittleEndian.Uint64(body) != n || binary.LittleEndian.Uint64(body[8:]) == 0 {
-		return datadir.Damaged(name, "has an impossible header")
+		return datadir.Damaged(name, "has an invalid header")
 	}
 	if size := binary.LittleEndian.Uint64(body[8:]); n > 0 && size != h.fileBlocks {
-		return datadir.Damaged(name, "has room for %d blocks, not %d", size, h.fileBlocks)
+		return datadir.Damaged(name, "has a capacity of %d blocks, not %d", size, h.fileBlocks)
 	} else if n == 0 {
 		h.fileBlocks = size // the size with which the history began counts for ever
 	}
 	blocks = min(blocks, h.fileBlocks)
 	info, err := f.Stat()
 	if err != nil {
-		return fmt.Errorf("look at %s: %w", name, err)
+		return fmt.Errorf("stat %s: %w", name, err)
 	}
 	if want := int64(1+blocks) * historyBlock; info.Size() < want {
-		return datadir.Damaged(name, "is %d bytes long, but the checkpoint counts on %d", info.Size(), want)
+		return datadir.Damaged(name, "is %d bytes long, but the checkpoint requires %d", info.Size(), want)
 	}
 	return nil
 }
@@ -361,7 +361,7 @@ func (h *History) load(n uint64, data []byte) error {
 	}
 	le := binary.LittleEndian
 	if le.Uint64(data[trailerOffset:]) != n || le.Uint32(data[trailerOffset+8:]) != h.sum(data) {
-		return datadir.Damaged(h.fs.PathJoin(h.path, historyFiles.Name(file)), "has a block %d whose checksum or number does not match", in)
+		return datadir.Damaged(h.fs.PathJoin(h.path, historyFiles.Name(file)), "has a wrong checksum or block number in block %d", in)
 	}
 	return nil
 }

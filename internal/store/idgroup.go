@@ -49,7 +49,7 @@ func appendGroup(b []byte, ids []windowEntry) []byte {
 // stretch takes the first stretch off a group's value.
 func stretch(value []byte) (position uint64, lasts, rest []byte, err error) {
 	if len(value) < stretchHead || len(value) < stretchHead+int(value[0])+1 {
-		return 0, nil, nil, datadir.Damaged("id index", "holds a group of ids that ends within %d bytes", len(value))
+		return 0, nil, nil, datadir.Damaged("id index", "contains a truncated group of ids (%d bytes)", len(value))
 	}
 	end := stretchHead + int(value[0]) + 1
 	return binary.LittleEndian.Uint64(value[1:]), value[stretchHead:end], value[end:], nil

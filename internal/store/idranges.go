@@ -113,7 +113,7 @@ func (x *idRanges) appendTo(b []byte) []byte {
 	return b
 }
 
-var errRanges = errors.New("ranges of ids that cannot be")
+var errRanges = errors.New("invalid id ranges")
 
 // decodeRanges reads what appendTo wrote.
 func decodeRanges(r *datadir.Fields) (x idRanges, err error) {

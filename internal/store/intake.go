@@ -402,7 +402,7 @@ func (in *Intake) verify() error {
 	n := in.next
 	v, ok, err := n.checkpoint(n.table)
 	if err == nil && !ok {
-		err = datadir.Damaged(n.path, "has lost its checkpoint")
+		err = datadir.Damaged(n.path, "no longer contains its checkpoint")
 	}
 	if err != nil {
 		return err

@@ -88,7 +88,7 @@ func pebbleOptions(fsys vfs.FS, o PebbleOptions, failure *pebbleFailure) *pebble
 		MaxOpenFiles:       200,
 		FormatMajorVersion: pebble.FormatNewest,
 		EventListener: &pebble.EventListener{
-			BackgroundError: func(err error) { failure.note(pebbleError(failure.path, "background work of the id index", err)) },
+			BackgroundError: func(err error) { failure.note(pebbleError(failure.path, "flush or compact id index", err)) },
 			DataCorruption:  func(info pebble.DataCorruptionInfo) { failure.note(damagedTable(info.Path, info.Details)) },
 		},
 	}
@@ -161,7 +161,7 @@ type pebbleView struct {
 // View implements Table.
 func (t *pebbleTable) View() (View, error) {
 	made := make(chan *pebble.Snapshot, 1)
-	if err := t.call("look at the id index", func() error { made <- t.db.NewSnapshot(); return nil }); err != nil {
+	if err := t.call("take a snapshot of the id index", func() error { made <- t.db.NewSnapshot(); return nil }); err != nil {
 		return nil, err
 	}
 	return pebbleView{t, <-made}, nil
@@ -174,7 +174,7 @@ func (v pebbleView) Get(key, into []byte) ([]byte, bool, error) {
 
 // Close implements View.
 func (v pebbleView) Close() error {
-	return v.table.await("close a view of the id index", v.snapshot.Close)
+	return v.table.await("close a snapshot of the id index", v.snapshot.Close)
 }
 
 // Apply implements Table.
@@ -196,10 +196,10 @@ func (t *pebbleTable) Ingest(r Run) error {
 		return err
 	}
 	if err := t.writeRun(r); err != nil { // a file of our own, from the beginning: nothing is damaged
-		return stoppingError(t.path, "write a run of the id index", err)
+		return stoppingError(t.path, "write a sorted run for the id index", err)
 	}
 	// Ingest removes the file's first name.
-	return t.call("take a run into the id index", func() error { return t.db.Ingest(context.Background(), []string{t.run}) })
+	return t.call("ingest a sorted run into the id index", func() error { return t.db.Ingest(context.Background(), []string{t.run}) })
 }
 
 // writeRun makes a sorted table of a run, and syncs it.

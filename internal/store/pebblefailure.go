@@ -65,7 +65,7 @@ func (p *pebbleFailure) Fatalf(f string, v ...any) {
 			err = cause
 		}
 	}
-	p.note(pebbleError(p.path, "work of the id index", err))
+	p.note(pebbleError(p.path, "update id index", err))
 	p.last.Do(func() { close(p.fatal) })
 	select {}
 }
@@ -103,7 +103,7 @@ func damagedTable(path string, err error) error {
 	if len(text) > maxCauseBytes {
 		text = strings.ToValidUTF8(text[:maxCauseBytes], "") + "..."
 	}
-	return datadir.Damaged(path, "cannot be used as id index (%s)", text)
+	return datadir.Damaged(path, "cannot be used as the id index (%s)", text)
 }
 
 // checkPebbleNames refuses a directory that has lost the name which says what counts in it: pebble would take it for an empty one,
@@ -118,7 +118,7 @@ func checkPebbleNames(fsys vfs.FS, path string) error {
 			"Keep the data as it is, and run the version of raftbank that wrote it", path, err)
 	}
 	if !was.Exists && was.OptionsFilename != "" {
-		return datadir.Damaged(fsys.PathJoin(path, "marker.manifest.*"), "is missing, though %s is there", was.OptionsFilename)
+		return datadir.Damaged(fsys.PathJoin(path, "marker.manifest.*"), "is missing, although %s exists", was.OptionsFilename)
 	}
 	return nil
 }

@@ -34,7 +34,7 @@ func (s *Store) Pin() (wire.Manifest, bool, error) {
 	}
 	v, ok, err := s.checkpoint(view)
 	if err == nil && !ok {
-		err = datadir.Damaged(s.path, "has lost its checkpoint")
+		err = datadir.Damaged(s.path, "no longer contains its checkpoint")
 	}
 	if err != nil {
 		return wire.Manifest{}, false, errors.Join(err, view.Close())

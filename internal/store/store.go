@@ -190,7 +190,7 @@ func (s *Store) checkpoint(from View) (v checkpointValue, ok bool, err error) {
 // decode reads what encode wrote.
 func (s *Store) decode(b []byte) (v checkpointValue, err error) {
 	bad := func(what string) (checkpointValue, error) {
-		return checkpointValue{}, datadir.Damaged(s.path, "holds a checkpoint that %s", what)
+		return checkpointValue{}, datadir.Damaged(s.path, "contains a checkpoint that %s", what)
 	}
 	if len(b) < 5 {
 		return bad("is too short")
@@ -236,14 +236,14 @@ func (s *Store) State(id shard.ID) (*ledger.State, error) {
 		return s.page(s.table, number)
 	}})
 	if errors.Is(err, ledger.ErrBadState) {
-		return nil, datadir.Damaged(s.path, "holds a checkpoint at index %d that does not fit together (%v)", s.last.Index, err)
+		return nil, datadir.Damaged(s.path, "contains an inconsistent checkpoint at index %d (%v)", s.last.Index, err)
 	}
 	s.head = nil
 	if err != nil {
 		return nil, err
 	}
 	if index, term := s.state.Applied(); index != s.last.Index || term != s.last.Term {
-		return nil, datadir.Damaged(s.path, "holds a checkpoint of two indexes")
+		return nil, datadir.Damaged(s.path, "contains a checkpoint whose header and ledger state disagree on the log position")
 	}
 	return s.state, nil
 }
@@ -251,7 +251,7 @@ func (s *Store) State(id shard.ID) (*ledger.State, error) {
 func (s *Store) page(from View, number uint32) ([]byte, error) {
 	data, ok, err := from.Get(pageKey(nil, number), nil)
 	if err == nil && !ok {
-		err = datadir.Damaged(s.path, "has lost page %d of the accounts", number)
+		err = datadir.Damaged(s.path, "is missing page %d of the accounts", number)
 	}
 	return data, err
 }

@@ -279,8 +279,8 @@ func TestDamagedTable(t *testing.T) {
 func TestLostCheckpoint(t *testing.T) {
 	d := newDamagedState(t, true)
 	for _, c := range []struct{ gone, want string }{
-		{"/state/index/", "holds no checkpoint, but CHECKPOINT says that it held one at index 150"},
-		{"/state/", "holds no checkpoint, but the raft log begins with log-"},
+		{"/state/index/", "contains no checkpoint, but CHECKPOINT records one at index 150"},
+		{"/state/", "contains no checkpoint, but the raft log begins with log-"},
 	} {
 		mem := d.disk("", nil)
 		for name := range d.files {
@@ -295,7 +295,7 @@ func TestLostCheckpoint(t *testing.T) {
 		must(t, setCurrent(dir, 2))
 		must(t, mem.MkdirAll(testDir+"/"+generationName(2), 0o755))
 		must(t, dir.Close())
-		if err := d.start(mem); !errors.Is(err, datadir.ErrDamaged) || !strings.Contains(err.Error(), "CURRENT names this generation") {
+		if err := d.start(mem); !errors.Is(err, datadir.ErrDamaged) || !strings.Contains(err.Error(), "CURRENT refers to this generation") {
 			t.Errorf("with an empty second generation: %v", err)
 		}
 	}
