@@ -219,7 +219,7 @@ func Restore(id shard.ID, h History, x Index, c Saved) (*State, error) {
 	if len(c.Head) <= len(checkpointMagic) || string(c.Head[:len(checkpointMagic)]) != checkpointMagic {
 		return nil, fmt.Errorf("%w: the checkpoint does not begin with %q", ErrBadState, checkpointMagic)
 	}
-	if err := CheckSavedFormat(c.Head); err != nil {
+	if err := checkSavedFormat(c.Head); err != nil {
 		return nil, err
 	}
 	r := &reader{b: c.Head, off: len(checkpointMagic) + 1}

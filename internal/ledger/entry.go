@@ -204,7 +204,7 @@ func (e *Entry) Decode(b []byte) error {
 	e.reset()
 	r := reader{b: b}
 	if v := r.u8(); r.err == nil && v != entryVersion {
-		return FormatError{What: "log entry", Version: uint32(v), Oldest: entryVersion, Newest: entryVersion}
+		return FormatError{What: "log entry", Version: uint32(v), Oldest: entryVersion, Newest: entryVersion, migratable: v == entryVersion01}
 	}
 	e.Proposer, e.Seq, e.TimeNs = r.u64(), r.u64(), int64(r.u64())
 	n := r.count(commandHeaderSize)

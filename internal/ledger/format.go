@@ -13,6 +13,14 @@ var ErrFormat = errors.New("unsupported data format")
 const (
 	newerAdvice = "it was written by a newer version. Keep the data as it is, and start the newer raftbank"
 	olderAdvice = "it was written by an older version of raftbank. Keep the data as it is: that version can still read it"
+	// migrateAdvice is for the formats of raftbank 0.1.
+	migrateAdvice = "it was written by raftbank 0.1. Keep the data as it is, and migrate it with raftbank restore OLD --to NEW (see docs/UPGRADING.md)"
+)
+
+// The format versions that raftbank 0.1 wrote.
+const (
+	entryVersion01      = 1
+	checkpointVersion01 = 2
 )
 
 // FormatError reports data whose format version is outside the range that this version reads. It
@@ -21,6 +29,8 @@ type FormatError struct {
 	What           string // the kind of data, such as "log entry"
 	Version        uint32 // found in the data
 	Oldest, Newest uint32 // the range that this version reads
+
+	migratable bool // raftbank restore can read it
 }
 
 // Older reports whether the data was written by an older version, as opposed to a newer one.
@@ -33,7 +43,10 @@ func (e FormatError) Error() string {
 		supported = fmt.Sprintf("versions %d to %d", e.Oldest, e.Newest)
 	}
 	advice := newerAdvice
-	if e.Older() {
+	switch {
+	case e.migratable:
+		advice = migrateAdvice
+	case e.Older():
 		advice = olderAdvice
 	}
 	return fmt.Sprintf("the %s has format version %d, but this program reads only %s: %s", e.What, e.Version, supported, advice)
@@ -48,16 +61,12 @@ func unknownKind(what string, kind uint8) error {
 	return fmt.Errorf("%w: unknown %s %d: %s", ErrFormat, what, kind, newerAdvice)
 }
 
-// CheckSavedFormat returns a FormatError if head begins a checkpoint in a format that this version
-// does not read. It checks nothing else; Restore does. Call it before reading the history that goes
-// with the checkpoint, because the layout of its rows depends on the format.
-func CheckSavedFormat(head []byte) error {
-	if len(head) <= len(checkpointMagic) || string(head[:len(checkpointMagic)]) != checkpointMagic {
-		return nil
-	}
+// checkSavedFormat returns a FormatError if head begins a checkpoint in a format that this version
+// does not read. head has the magic and at least one more byte.
+func checkSavedFormat(head []byte) error {
 	const oldest, newest = checkpointVersion, checkpointVersion + Level
 	if v := uint32(head[len(checkpointMagic)]); v < oldest || v > newest {
-		return FormatError{What: "ledger checkpoint", Version: v, Oldest: oldest, Newest: newest}
+		return FormatError{What: "ledger checkpoint", Version: v, Oldest: oldest, Newest: newest, migratable: v == checkpointVersion01}
 	}
 	return nil
 }

@@ -27,21 +27,24 @@ func TestUnknownFormats(t *testing.T) {
 	transfer := Command{Kind: CmdTransfer, Records: []Record{Transfer{ID: testID(1), Debit: 1, Credit: 2, Amount: Units(1)}.Record()}}
 	change := Command{Kind: CmdChange, Changes: []Change{RaiseLevel(Level)}}
 	const (
-		item  = entryHeaderSize + commandHeaderSize
-		older = ": it was written by an older version of raftbank. Keep the data as it is: that version can still read it"
-		newer = ": it was written by a newer version. Keep the data as it is, and start the newer raftbank"
+		item    = entryHeaderSize + commandHeaderSize
+		migrate = ": it was written by raftbank 0.1. Keep the data as it is, and migrate it with raftbank restore OLD --to NEW (see docs/UPGRADING.md)"
+		older   = ": it was written by an older version of raftbank. Keep the data as it is: that version can still read it"
+		newer   = ": it was written by a newer version. Keep the data as it is, and start the newer raftbank"
 	)
 	for _, c := range []struct {
 		err  error
 		want string
 	}{
-		{entryWith(transfer, 0, 1), "the log entry has format version 1, but this program reads only version 3" + older},
+		{entryWith(transfer, 0, 1), "the log entry has format version 1, but this program reads only version 3" + migrate},
+		{entryWith(transfer, 0, 2), "the log entry has format version 2, but this program reads only version 3" + older},
 		{entryWith(transfer, 0, 4), "the log entry has format version 4, but this program reads only version 3" + newer},
 		{entryWith(transfer, entryHeaderSize, 200), "unknown command kind 200" + newer},
 		{entryWith(transfer, item+RecordSize-1, 200), "unknown record kind 200" + newer},
 		{entryWith(change, item+4, 200), "unknown change kind 200" + newer},
 		{entryWith(change, item+5, 200), "requires format level 200, but this program supports only up to level 1" + newer},
-		{checkpointOf(2), "the ledger checkpoint has format version 2, but this program reads only versions 4 to 5" + older},
+		{checkpointOf(2), "the ledger checkpoint has format version 2, but this program reads only versions 4 to 5" + migrate},
+		{checkpointOf(3), "the ledger checkpoint has format version 3, but this program reads only versions 4 to 5" + older},
 		{checkpointOf(6), "the ledger checkpoint has format version 6, but this program reads only versions 4 to 5" + newer},
 		{rowWith(96, 200), "unknown row kind 200" + newer},
 		{rowWith(99, 128), "unknown row flags 128" + newer},

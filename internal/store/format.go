@@ -2,20 +2,18 @@ package store
 
 import (
 	"errors"
-	"fmt"
 
 	"raftbank/internal/datadir"
 	"raftbank/internal/ledger"
 )
 
 // formatError reports data in a format that this version does not know. cause wraps
-// ledger.ErrFormat and says what to do. The result wraps cause, and also datadir.ErrNewerFormat
-// unless an older version wrote the data. It is never datadir.ErrDamaged, whose advice is to replace
-// the directory.
+// ledger.ErrFormat and says what to do. The result wraps cause, and datadir.ErrOlderFormat or
+// datadir.ErrNewerFormat. It is never datadir.ErrDamaged, whose advice is to replace the directory.
 func formatError(where string, cause error) error {
-	kind := cause
-	if version := (ledger.FormatError{}); !errors.As(cause, &version) || !version.Older() {
-		kind = fmt.Errorf("%w: %w", datadir.ErrNewerFormat, cause)
+	kind := datadir.ErrNewerFormat
+	if version := (ledger.FormatError{}); errors.As(cause, &version) && version.Older() {
+		kind = datadir.ErrOlderFormat
 	}
-	return datadir.Explain(kind, "cannot read %s: %v", where, cause)
+	return datadir.Explain(errors.Join(kind, cause), "cannot read %s: %v", where, cause)
 }

@@ -41,18 +41,18 @@ func checkpointed(t *testing.T) *storeRun {
 }
 
 // TestUnknownCheckpointFormat changes the version of the store's checkpoint, and of the ledger's
-// inside it. Open must refuse before it reads or shortens the history, whose layout depends on them.
+// inside it. Open refuses the first, and State the second.
 func TestUnknownCheckpointFormat(t *testing.T) {
 	for _, c := range []struct {
 		behind  string // the version is the byte that follows
 		version byte
-		older   bool
+		kind    error
 		want    string
 	}{
-		{"", 1, true, "the checkpoint has format version 1, but this program reads only versions 2 to 3: it was written by an older"},
-		{"", 4, false, "the checkpoint has format version 4, but this program reads only versions 2 to 3: it was written by a newer"},
-		{"RBCHECK", 2, true, "the ledger checkpoint has format version 2, but this program reads only versions 4 to 5: it was written by an older"},
-		{"RBCHECK", 6, false, "the ledger checkpoint has format version 6, but this program reads only versions 4 to 5: it was written by a newer"},
+		{"", 1, datadir.ErrOlderFormat, "the checkpoint has format version 1, but this program reads only versions 2 to 3: it was written by an older"},
+		{"", 4, datadir.ErrNewerFormat, "the checkpoint has format version 4, but this program reads only versions 2 to 3: it was written by a newer"},
+		{"RBCHECK", 2, datadir.ErrOlderFormat, "the ledger checkpoint has format version 2, but this program reads only versions 4 to 5: it was written by raftbank 0.1"},
+		{"RBCHECK", 6, datadir.ErrNewerFormat, "the ledger checkpoint has format version 6, but this program reads only versions 4 to 5: it was written by a newer"},
 	} {
 		r := checkpointed(t)
 		must(t, r.store.Close())
@@ -61,13 +61,14 @@ func TestUnknownCheckpointFormat(t *testing.T) {
 		value = bytes.Clone(value[:len(value)-4])
 		value[bytes.Index(value, []byte(c.behind))+len(c.behind)] = c.version
 		must(t, r.table.Apply(Batch{{checkpointKey, binary.LittleEndian.AppendUint32(value, datadir.Checksum(0, value))}}))
-		overwrite(t, r.fs, r.dir.File(firstName)+"/"+historyFiles.Name(0), []byte("history in another layout"))
 
-		_, err = Open(r.dir, Options{Table: func(string) (Table, error) { return r.table, nil }})
-		mustBeFormatError(t, err, ledger.ErrFormat, c.want)
-		if errors.Is(err, datadir.ErrNewerFormat) == c.older {
-			t.Errorf("%v: is ErrNewerFormat: %v, want %v", err, c.older, !c.older)
+		s, err := Open(r.dir, Options{Table: func(string) (Table, error) { return r.table, nil }})
+		if c.behind != "" {
+			must(t, err)
+			_, err = s.State(1)
+			must(t, s.Close())
 		}
+		mustBeFormatError(t, err, c.kind, c.want)
 	}
 }
 

@@ -85,7 +85,7 @@ type Store struct {
 
 // Open opens the applied state of a directory, as its last checkpoint has it. Of several generations the one that
 // CURRENT names counts; older ones are removed.
-// Errors: datadir.ErrDamaged, datadir.ErrForeignDir, datadir.ErrNewerFormat, ledger.ErrFormat, those of the disk.
+// Errors: datadir.ErrDamaged, datadir.ErrForeignDir, datadir.ErrNewerFormat, datadir.ErrOlderFormat, those of the disk.
 func Open(d *datadir.Dir, o Options) (*Store, error) {
 	generation, err := currentGeneration(d)
 	if err != nil {
@@ -212,9 +212,6 @@ func (s *Store) decode(b []byte) (v checkpointValue, err error) {
 	}
 	v.end = historyEnd{rows: v.at.Rows, tail: r.Bytes(r.Uvarint())}
 	v.head = r.Bytes(r.Uvarint())
-	if err := ledger.CheckSavedFormat(v.head); err != nil {
-		return checkpointValue{}, formatError(s.path, err)
-	}
 	v.ids.stored, err = decodeRanges(&r)
 	if err != nil || !r.Complete() || v.at.Index == 0 || v.ids.indexed > v.at.Rows {
 		return bad("cannot be decoded")
@@ -223,8 +220,9 @@ func (s *Store) decode(b []byte) (v checkpointValue, err error) {
 }
 
 // State returns the shard's state as of the last checkpoint, or an empty one. It comes once; from then on
-// the store follows it.
-// Errors: datadir.ErrDamaged, those of the disk.
+// the store follows it. The format of the ledger's checkpoint is checked here and not in Open, which
+// must also succeed on a directory that is being migrated.
+// Errors: datadir.ErrDamaged, datadir.ErrNewerFormat, datadir.ErrOlderFormat, those of the disk.
 func (s *Store) State(id shard.ID) (*ledger.State, error) {
 	invariant.Check(s.state == nil, "a store has one state")
 	if s.last.Index == 0 {
@@ -235,6 +233,9 @@ func (s *Store) State(id shard.ID) (*ledger.State, error) {
 	s.state, err = ledger.Restore(id, s.history, s.index, ledger.Saved{Head: s.head, Page: func(number uint32) ([]byte, error) {
 		return s.page(s.table, number)
 	}})
+	if errors.As(err, new(ledger.FormatError)) {
+		return nil, formatError(s.path, err)
+	}
 	if errors.Is(err, ledger.ErrBadState) {
 		return nil, datadir.Damaged(s.path, "contains an inconsistent checkpoint at index %d (%v)", s.last.Index, err)
 	}
