@@ -15,6 +15,9 @@ import (
 	"raftbank/internal/node"
 )
 
+// plainHTTPUsage describes the flag --plain-http of client and start.
+const plainHTTPUsage = "serve a protected bank without TLS, for use behind a proxy that terminates TLS; tokens are still required"
+
 // clientArgs are the arguments of client.
 type clientArgs struct {
 	Second      bool
@@ -41,7 +44,7 @@ func newClientCmd(a *App) *cobra.Command {
 	f.IntVar(&c.Port, "port", clientPort, "listen on port `N`")
 	f.StringVar(&c.Listen, "listen", "127.0.0.1", "listen on interface `HOST`")
 	f.BoolVar(&c.Serve, "serve", false, "no shell: serve the port until Ctrl-C or SIGTERM")
-	f.BoolVar(&c.PlainHTTP, "plain-http", false, "no TLS on the port, since a balancer in front of it has that. A bank with keys still asks for tokens")
+	f.BoolVar(&c.PlainHTTP, "plain-http", false, plainHTTPUsage)
 	c.KeyFile = a.keyFileFlag(f)
 	f.StringVar(&c.Metrics, "metrics", "", metricsUsage)
 	f.BoolVar(&c.StopOnError, "stop-on-error", false, "end a script at the first line that fails, with its exit code")
@@ -74,7 +77,11 @@ func (a *App) runClient(ctx context.Context, c clientArgs) error {
 	if authority != nil {
 		secure = authority.ServerTLS()
 	}
-	server, stop, err := a.serveClient(c.Listen, c.Port, false, secure)
+	token, err := a.token()
+	if err != nil {
+		return err
+	}
+	server, stop, err := a.serveClient(portOptions{Host: c.Listen, Port: c.Port, TLS: secure, Token: token})
 	if err != nil {
 		return err
 	}
@@ -134,32 +141,36 @@ func (a *App) portAuthority(c clientArgs) (*keys.Authority, error) {
 	return authority, nil
 }
 
-// serveClient opens the session's client and its port, under TLS if secure is not nil. trace notes the steps of transfers that come
-// over the port, which takes time. stop ends both.
-func (a *App) serveClient(host string, port int, trace bool, secure *tls.Config) (server *clientServer, stop func(), err error) {
+// portOptions say how a client server serves HTTP.
+type portOptions struct {
+	Host  string
+	Port  int
+	TLS   *tls.Config // nil: plain HTTP
+	Token string      // with which it uses the bank; "" for an open bank
+	Trace bool        // record the steps of transfers that arrive over HTTP, which takes time
+}
+
+// serveClient opens the session's client and its port. stop ends both.
+func (a *App) serveClient(o portOptions) (server *clientServer, stop func(), err error) {
 	a.Recorder = NewRecorder()
 	server = newClientServer(a.Recorder)
-	server.tls = secure
-	if err := server.listen(host, port); err != nil {
-		return nil, nil, portError(port, err)
+	server.tls = o.TLS
+	if err := server.listen(o.Host, o.Port); err != nil {
+		return nil, nil, portError(o.Port, err)
 	}
-	c, done, err := a.open(clienthook.Hook{})
+	c, done, err := a.openAs(o.Token, clienthook.Hook{})
 	if err != nil {
 		server.close()
 		return nil, nil, err
 	}
 	a.Client = c
-	token, err := a.token()
-	var own bank
-	if err == nil {
-		own, err = a.connect(clienthook.Hook{Topology: a.Topology}, client.Options{Trace: trace, Token: token})
-	}
+	own, err := a.connect(clienthook.Hook{Topology: a.Topology}, client.Options{Trace: o.Trace, Token: o.Token})
 	if err != nil {
 		done()
 		server.close()
 		return nil, nil, fmt.Errorf("open the bank: %w", err)
 	}
-	if token != "" { // an open bank takes no connection with one
+	if o.Token != "" { // an open bank takes no connection with one
 		server.verify = own.Verify
 	}
 	server.serve(own)

@@ -125,7 +125,7 @@ func (d *demo) open(keep string) (end func(), err error) {
 	}
 	a := d.app
 	a.Files, a.Topology = bank.dir, topology
-	server, stop, err := a.serveClient("127.0.0.1", port, true, nil)
+	server, stop, err := a.serveClient(portOptions{Host: "127.0.0.1", Port: port, Trace: true})
 	if err != nil {
 		return end, err
 	}

@@ -18,3 +18,6 @@ func setProcessGroup(*exec.Cmd) {}
 func pauseProcess(*os.Process) error { return errNoPause }
 
 func resumeProcess(*os.Process) error { return errNoPause }
+
+// lockedByOther cannot tell without flock. Every server still locks its own directory.
+func lockedByOther(*os.File) bool { return false }

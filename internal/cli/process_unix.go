@@ -3,6 +3,7 @@
 package cli
 
 import (
+	"errors"
 	"os"
 	"os/exec"
 	"syscall"
@@ -21,3 +22,11 @@ func setProcessGroup(cmd *exec.Cmd) {
 func pauseProcess(p *os.Process) error { return p.Signal(syscall.SIGSTOP) }
 
 func resumeProcess(p *os.Process) error { return p.Signal(syscall.SIGCONT) }
+
+// lockedByOther locks a file until it is closed, and reports whether another process has the lock.
+// The lock only improves a message, because every server locks its own directory, so a file system
+// without locks is no error. It uses flock: a POSIX lock would be released when the search for data
+// directories opens and closes the file.
+func lockedByOther(f *os.File) bool {
+	return errors.Is(syscall.Flock(int(f.Fd()), syscall.LOCK_EX|syscall.LOCK_NB), syscall.EWOULDBLOCK)
+}

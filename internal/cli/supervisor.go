@@ -17,7 +17,7 @@ import (
 // stopWait bounds how long a child may take to end after its pipe closed, before it is killed.
 const stopWait = 3 * time.Second
 
-// supervisor runs the demo's servers as child processes. Each child holds the reading end of a
+// supervisor runs a bank's servers as child processes. Each child holds the reading end of a
 // pipe as standard input and ends when the pipe closes, so that none outlives this process however
 // it dies; each is its own process group, so that Ctrl-C on the terminal does not reach it.
 type supervisor struct {
@@ -28,6 +28,8 @@ type supervisor struct {
 	env []string
 	// logs is the directory for what the children print.
 	logs string
+	// output, if set, returns where a new process of server n prints, instead of a file in logs.
+	output func(n int) (stdout, stderr io.Writer)
 
 	mu sync.Mutex // guards what follows
 	// starts hands work to the thread that makes the children: where the system can tell a child
@@ -64,13 +66,18 @@ func (s *supervisor) start(n int) error {
 	if c := s.children[n]; c != nil && !c.ended() {
 		return fmt.Errorf("server %d is running", n)
 	}
-	log, err := os.OpenFile(s.logPath(n), os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o600)
-	if err != nil {
-		return fmt.Errorf("log of server %d: %w", n, err)
-	}
-	defer func() { _ = log.Close() }() // the child has its own handle
 	cmd := exec.Command(s.executable, s.args(n)...)
-	cmd.Env, cmd.Stdout, cmd.Stderr = s.env, log, log
+	cmd.Env = s.env
+	if s.output != nil {
+		cmd.Stdout, cmd.Stderr = s.output(n)
+	} else {
+		log, err := os.OpenFile(s.logPath(n), os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o600)
+		if err != nil {
+			return fmt.Errorf("log of server %d: %w", n, err)
+		}
+		defer func() { _ = log.Close() }() // the child has its own handle
+		cmd.Stdout, cmd.Stderr = log, log
+	}
 	setProcessGroup(cmd)
 	pipe, err := cmd.StdinPipe()
 	if err != nil {
@@ -182,6 +189,14 @@ func (s *supervisor) end(n int) (how string, at time.Time) {
 		return c.cmd.ProcessState.String(), c.at
 	}
 	return "", time.Time{}
+}
+
+// exited returns a channel that is closed when the latest process of server n has ended. The server
+// must have been started.
+func (s *supervisor) exited(n int) <-chan struct{} {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.children[n].done
 }
 
 // serving reports whether server n runs and is not paused.

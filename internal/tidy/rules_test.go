@@ -56,7 +56,7 @@ var layers = map[string]layer{
 	"internal/report": {Own: []string{"client"}},
 	// Load and its measurement, through the public client.
 	"internal/loadtest": {Own: append(own("shard", "ledger", "report", "clienthook"), "client")},
-	"internal/cli": {Own: append(own("buildinfo", "invariant", "planted", "shard", "ledger", "txn", "api", "report", "clienthook", "config", "node", "loadtest", "transport", "wire", "freeport", "httpapi", "console", "keys", "backup", "restore"),
+	"internal/cli": {Own: append(own("buildinfo", "invariant", "planted", "shard", "ledger", "txn", "api", "report", "clienthook", "config", "node", "loadtest", "transport", "wire", "freeport", "httpapi", "console", "keys", "datadir", "backup", "restore"),
 		"client", "examples")},
 	"cmd/raftbank":      {Own: own("cli")},
 	"examples":          {},

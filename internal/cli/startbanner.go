@@ -1,0 +1,101 @@
+package cli
+
+import (
+	"cmp"
+	"fmt"
+	"io"
+	"net"
+	"net/netip"
+	"strconv"
+	"strings"
+	"time"
+)
+
+// startReport is what start prints in JSON once the bank is ready.
+type startReport struct {
+	URL       string `json:"url"`
+	DataDir   string `json:"data_dir"`
+	Config    string `json:"config,omitempty"`
+	Protected bool   `json:"protected"`
+	TokenFile string `json:"token_file,omitempty"`
+	Pin       string `json:"pin,omitempty"` // of the TLS key, as curl --pinnedpubkey takes it
+
+	tokenUntil time.Time
+}
+
+// announce prints where the bank is and how to use it.
+func (a *App) announce(s startArgs, access *bankAccess) (err error) {
+	host, scheme := s.Listen, "http"
+	if ip, _ := netip.ParseAddr(host); host == "" || ip.IsUnspecified() {
+		host = "127.0.0.1"
+	}
+	r := startReport{DataDir: s.DataDir, Config: a.ConfigPath, Protected: access.authority != nil}
+	if r.Protected {
+		if r.TokenFile, r.tokenUntil, err = access.firstToken(); err != nil {
+			return err
+		}
+		if !s.PlainHTTP {
+			scheme, r.Pin = "https", access.authority.Pin()
+		}
+	}
+	r.URL = scheme + "://" + net.JoinHostPort(host, strconv.Itoa(s.Port))
+	if a.Format.json() {
+		err = a.print(&r)
+		a.Format = FormatPlain // the one JSON value is printed, so a later failure goes to stderr
+		return err
+	}
+	_, err = io.WriteString(a.Out, a.banner(&r, access))
+	return err
+}
+
+// banner is the text form of a startReport, with commands that can be pasted into a shell.
+func (a *App) banner(r *startReport, access *bankAccess) string {
+	var b strings.Builder
+	line := func(format string, args ...any) { fmt.Fprintf(&b, format+"\n", args...) }
+	line("raftbank %s is ready at %s", version, r.URL)
+	line("  Console:  %s/\n  API docs: %s/docs", r.URL, r.URL)
+	state := "existing"
+	if access.isNew {
+		state = "new"
+	}
+	line("  Data:     %s (%s bank, %s)", r.DataDir, state, plural(len(a.Topology.Servers()), "server"))
+	curl, status := "curl ", "raftbank status"
+	if r.Config != "" {
+		status += " --config " + shellWord(r.Config)
+	}
+	if r.Pin != "" {
+		curl += "-k --pinnedpubkey '" + r.Pin + "' \\\n    "
+	}
+	if r.Protected {
+		file := shellWord(cmp.Or(r.TokenFile, "my.token"))
+		curl += "-H \"Authorization: Bearer $(cat " + file + ")\" \\\n    "
+		status += " --token-file " + file
+	}
+	switch {
+	case !r.Protected:
+		line("  Access:   open to every user of this machine, no token needed")
+	case r.TokenFile != "":
+		line("  Token:    %s (all rights, expires %s)", r.TokenFile, r.tokenUntil.Format(time.DateOnly))
+	default:
+		line("  Access:   requests need a token\n\nIf you have no token, create one:")
+		line("  (umask 077; raftbank token create me --rights accounts,operate \\\n    --key-file %s > my.token)", shellWord(access.keyFile))
+	}
+	accounts := a.Topology.Clusters[0].Range
+	line("\nRead an account:\n  %s%s", curl, urlWord(r.URL+"/v1/accounts/"+accounts.First.String()))
+	// A bank that is in use holds real money, so only a new one gets a sample payment.
+	if access.isNew && accounts.Len() > 1 && a.Topology.OpeningBalance > 0 {
+		line("Make a payment:\n  %s-X PUT %s \\", curl, urlWord(r.URL+"/v1/transfers/first-payment"))
+		line("    -H 'Content-Type: application/json' \\")
+		line(`    -d '{"parts":[{"from":"%s","to":"%s","amount":"1"}]}'`, accounts.First, accounts.First+1)
+	}
+	line("Check the servers:\n  %s\n\nPress Ctrl-C to stop.", status)
+	return b.String()
+}
+
+// urlWord quotes a URL with an IPv6 address, whose brackets a shell would take for a pattern.
+func urlWord(url string) string {
+	if strings.Contains(url, "[") {
+		return "'" + url + "'"
+	}
+	return url
+}
