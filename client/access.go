@@ -3,7 +3,6 @@ package client
 import (
 	"errors"
 	"fmt"
-	"strings"
 
 	"raftbank/internal/keys"
 	"raftbank/internal/session"
@@ -17,9 +16,9 @@ const notAuthorised = "not authorised: "
 
 // turnedAway words the error of a connection that was refused for want of a good token; nil: it is about something else.
 func turnedAway(err error) error {
-	switch _, why, refused := strings.Cut(err.Error(), transport.ErrRefused.Error()+": "); {
-	case refused && errors.Is(err, transport.ErrRefused):
-		return errors.New(notAuthorised + why)
+	switch refused := (*transport.RefusedError)(nil); {
+	case errors.As(err, &refused):
+		return errors.New(notAuthorised + refused.Reason)
 	case errors.Is(err, keys.ErrStranger):
 		return fmt.Errorf("%sthe servers do not hold the key that the token was made with: it is of another bank, or the bank's key was changed. "+
 			"Make a new one where bank.key lies: raftbank token create NAME --rights RIGHTS", notAuthorised)
@@ -27,10 +26,15 @@ func turnedAway(err error) error {
 	return nil
 }
 
+// unauthorised is the error of a client whose token is not accepted.
+func unauthorised(message, phase string) *Error {
+	return &Error{Code: CodeUnauthorised, Cause: CauseUnauthorised, Message: message, Phase: phase}
+}
+
 // turnAway ends every call: clusters share their keys, so what one refuses, all do.
 func (l *loop) turnAway(why string) {
 	for _, s := range l.c.topology.Servers() {
-		l.driver.ConnUnfit(s.ID, why)
+		l.driver.ConnUnfit(s.ID, session.CauseUnauthorised, why)
 	}
 	l.driver.Calls(func(op session.OpID, _ *call) { l.driver.Abandon(op) })
 }
@@ -55,7 +59,7 @@ func (c *Client) forbidden(k *call) string {
 
 // refuse ends a call before anything is sent.
 func (k *call) refuse(why string) session.Result {
-	r := session.Result{Decision: txn.DecidedUnavailable, Detail: why, Operation: k.op}
+	r := session.Result{Decision: txn.DecidedUnavailable, Cause: session.CauseUnauthorised, Detail: why, Operation: k.op}
 	if k.batch != nil {
 		k.batch.end(&r, 0)
 	}

@@ -268,7 +268,7 @@ func (c *Client) ChangeAccount(ctx context.Context, a Account, v Settings) error
 	case res.Reason == ledger.ReasonAccountClosed:
 		return refusedChange(res, "account %s is closed for ever", c.Names(ctx, a)[a])
 	}
-	return refusedChange(res, "account %s has been changed meanwhile, or has another version than %d: read it again", a, v.Version)
+	return refusedChange(res, "%s has been changed meanwhile, or has another version than %d: read it again", accountText(a.String()), v.Version)
 }
 
 // refusedChange is the error of a change that the bank refused.

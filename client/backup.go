@@ -1,7 +1,6 @@
 package client
 
 import (
-	"cmp"
 	"context"
 	"encoding/hex"
 	"errors"
@@ -113,15 +112,16 @@ func (c *Client) bankID(ctx context.Context) (string, error) {
 	for _, s := range c.topology.Servers() {
 		nc, hello, err := c.o.dial(ctx, s.Addr)
 		if err != nil {
-			last = cmp.Or(turnedAway(err), err)
+			last = err
 			continue
 		}
 		_ = nc.Close() // it was only to say hello
 		return hex.EncodeToString(hello.Bank[:]), nil
 	}
-	e := &Error{Code: CodeUnavailable, Phase: phaseBackup, Message: fmt.Sprintf("no server answers: %v", last), Retryable: true}
-	judge(e)
-	return "", e
+	if refused := turnedAway(last); refused != nil {
+		return "", unauthorised(refused.Error(), phaseBackup)
+	}
+	return "", &Error{Code: CodeUnavailable, Phase: phaseBackup, Message: fmt.Sprintf("no server answers: %v", last), Retryable: true}
 }
 
 // checkBackups says whether a directory can take a backup of a bank.

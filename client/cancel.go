@@ -75,7 +75,7 @@ func notRuledOut(found *Result, why error) Result {
 	out := Result{Transfer: Transfer{ID: found.Transfer.ID}, Outcome: Unknown, Steps: found.Steps,
 		Detail: "a payment with this id is aborted, but a cluster knows one that is not finished"}
 	if e := (*Error)(nil); errors.As(why, &e) {
-		out.Shard, out.Detail = e.Shard, "a payment with this id is aborted, but there may be another one: "+e.Message
+		out.Shard, out.Cause, out.Detail = e.Shard, e.Cause, "a payment with this id is aborted, but there may be another one: "+e.Message
 	}
 	return out
 }

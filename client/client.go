@@ -65,7 +65,7 @@ func OpenWith(ctx context.Context, servers string, o Options) (*Client, error) {
 	if o.Token = strings.TrimSpace(o.Token); o.Token != "" {
 		var err error
 		if token, err = keys.Unproven(o.Token); err != nil {
-			return nil, &Error{Code: CodeUnauthorised, Message: notAuthorised + err.Error(), Phase: "open"}
+			return nil, unauthorised(notAuthorised+err.Error(), "open")
 		}
 	}
 	if o.dial == nil {

@@ -15,11 +15,19 @@ type Error struct {
 	Hint      string `json:"hint,omitempty"`  // the next command
 	ID        string `json:"id,omitempty"`    // of the transfer: ParseID reads it
 
+	// Cause says more precisely than Code why a request got no answer; empty if nothing does.
+	Cause Cause `json:"-"`
+	// Detail is the explanation alone, for callers that word the outcome and the next step
+	// themselves; empty if Message has nothing else.
+	Detail string `json:"-"`
+
 	// Of a transfer that the bank refused.
 	Reason    Reason  `json:"-"`
 	Account   Account `json:"-"` // which one lacks the funds, or does not exist
 	Available Amount  `json:"-"` // with insufficient funds, at that moment
 	Asked     Amount  `json:"-"`
+
+	note string // with CauseUnreachable and CauseNotServing: ServerStatus.Detail
 }
 
 // Codes of an Error.
@@ -72,7 +80,15 @@ func refusedFor(r Reason) *Error { return &Error{Code: CodeRefused, Message: str
 func (e *Error) Error() string { return e.Message }
 
 // OtherConfiguration reports whether the error comes from a configuration here that is not the bank's.
-func (e *Error) OtherConfiguration() bool { return strings.Contains(e.Message, configurationsDiffer) }
+func (e *Error) OtherConfiguration() bool { return e.Cause == CauseOtherConfiguration }
+
+// Naming returns the message with a name in place of the number of Error.Account.
+func (e *Error) Naming(name string) string {
+	return strings.Replace(e.Message, accountText(e.Account.String()), name, 1)
+}
+
+// accountText is how every message refers to Error.Account, so that Naming finds it.
+func accountText(account string) string { return "account " + account }
 
 // Is lets errors.Is compare code and reason.
 func (e *Error) Is(target error) bool {

@@ -76,6 +76,7 @@ func (c *Client) placeHold(ctx context.Context, h *Hold, res *Result) error {
 		c.accounts.noteHold(heldAt{t.ID, t.From, t.Currency.code(), res.row})
 	} else if e := (*Error)(nil); res.Reason == ReasonNoHold && errors.As(err, &e) {
 		e.Message = fmt.Sprintf("its end, %s, was over when it came", h.End.UTC().Format(time.RFC3339))
+		e.Detail = ""
 	}
 	return err
 }
@@ -202,7 +203,7 @@ func unsent(res *Result, t *Transfer, err error) error {
 		case CodeRefused:
 			res.Outcome, res.Reason, res.Account = Aborted, e.Reason, e.Account
 		case CodeUnavailable:
-			res.Outcome, res.Shard, res.Detail, res.Hint = Unavailable, e.Shard, e.Message, e.Hint
+			res.Outcome, res.Shard, res.Cause, res.Detail, res.Hint = Unavailable, e.Shard, e.Cause, e.Message, e.Hint
 		}
 	}
 	return err

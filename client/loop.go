@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"net"
 	"runtime"
 	"time"
 
@@ -56,8 +57,7 @@ type event struct {
 	link    *link
 	message wire.Message
 	err     error
-	unfit   bool // eventDown: the server has another configuration
-	refused bool // eventDown: for want of a good token
+	cause   session.Cause // of eventDown
 }
 
 // call is one caller's operation.
@@ -175,8 +175,8 @@ func (l *loop) step(e *event) {
 		l.driver.Up(e.link.server, e.link)
 	case eventDown:
 		l.c.o.Logger.Debug("connection ended", "node", e.link.server, "err", e.err)
-		l.driver.Down(e.link.server, e.link, fmt.Sprint(e.err), e.unfit || e.refused)
-		if _, known := l.away[e.link.server]; e.refused {
+		l.driver.Down(e.link.server, e.link, e.cause, linkError(e.err))
+		if _, known := l.away[e.link.server]; e.cause == session.CauseUnauthorised {
 			l.away[e.link.server] = e.err.Error()
 		} else if !known {
 			l.away[e.link.server] = ""
@@ -241,7 +241,16 @@ func (l *loop) Step(k *call, s *session.Step) {
 	if s.Actor != 0 {
 		actor = s.Actor.String()
 	}
-	k.steps = append(k.steps, Step{At: l.since(k), Actor: actor, Text: s.Text})
+	step := Step{At: l.since(k), Actor: actor, Text: s.Text, Kind: stepKinds[s.Kind], Request: s.Request}
+	if s.To != 0 {
+		step.To = s.To.String()
+	}
+	k.steps = append(k.steps, step)
+}
+
+// stepKinds has the public code of each kind of the engine's steps.
+var stepKinds = [...]StepKind{
+	session.StepSent: StepSent, session.StepVotedYes: StepVotedYes, session.StepVotedNo: StepVotedNo, session.StepRefused: StepRefused,
 }
 
 // Committed implements session.Host.
@@ -292,17 +301,17 @@ func (c *Client) serve(k *link, addr string, s shard.ID) {
 	ctx, cancel := context.WithTimeout(c.ctx, dialTimeout)
 	nc, hello, err := c.o.dial(ctx, addr)
 	cancel()
-	unfit, refused := false, false
+	cause := session.CauseOther
 	if err == nil {
 		if err = c.compare(&hello, k.server, s, addr); err != nil {
-			unfit = true
+			cause = session.CauseOtherConfiguration
 			nc.Close()
 		}
 	} else if why := turnedAway(err); why != nil {
-		err, refused = why, true
+		err, cause = why, session.CauseUnauthorised
 	}
 	if err != nil {
-		c.post(event{kind: eventDown, link: k, err: err, unfit: unfit, refused: refused})
+		c.post(event{kind: eventDown, link: k, err: err, cause: cause})
 		return
 	}
 	// The end of the client ends the connection, so that Receive returns.
@@ -319,6 +328,17 @@ func (c *Client) serve(k *link, addr string, s shard.ID) {
 		}
 		c.post(event{kind: eventMessage, link: k, message: m})
 	}
+}
+
+// linkError says why a connection ended. Of a network error it keeps the innermost cause, such as
+// "connection refused": the message around it names the address already.
+func linkError(err error) string {
+	if network := (*net.OpError)(nil); errors.As(err, &network) {
+		for err = network; errors.Unwrap(err) != nil; {
+			err = errors.Unwrap(err)
+		}
+	}
+	return fmt.Sprint(err)
 }
 
 // configurationsDiffer begins the text of everything that a client cannot do since its configuration is not the bank's.

@@ -36,7 +36,7 @@ func (o *Options) discover(ctx context.Context, servers string) (*shard.Topology
 			return t, nil
 		}
 		if refused := turnedAway(err); refused != nil {
-			return nil, &Error{Code: CodeUnauthorised, Message: refused.Error(), Phase: "open"}
+			return nil, unauthorised(refused.Error(), "open")
 		}
 		failed = append(failed, err)
 	}

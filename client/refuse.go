@@ -1,8 +1,8 @@
 package client
 
 import (
+	"cmp"
 	"fmt"
-	"strings"
 
 	"raftbank/internal/session"
 	"raftbank/internal/shard"
@@ -12,6 +12,7 @@ import (
 // unavailable says that a cluster or a server did not answer a question, and what to do.
 func (c *Client) unavailable(r *session.Result, phase string) *Error {
 	e := &Error{Code: CodeUnavailable, Message: r.Detail, Shard: int(r.Shard), Phase: phase, Retryable: true, Hint: c.startHint(r)}
+	e.Cause, e.note = causes[r.Cause], r.LinkError
 	judge(e)
 	return e
 }
@@ -20,10 +21,10 @@ func (c *Client) unavailable(r *session.Result, phase string) *Error {
 // token is not good.
 func judge(e *Error) {
 	code := ""
-	switch at := strings.Index(e.Message, notAuthorised); {
-	case at >= 0: // the text has the next step
-		code, e.Message, e.Hint = CodeUnauthorised, e.Message[at:], ""
-	case strings.Contains(e.Message, configurationsDiffer):
+	switch e.Cause {
+	case CauseUnauthorised: // the text has the next step
+		code, e.Message, e.Hint = CodeUnauthorised, cmp.Or(e.Detail, e.Message), ""
+	case CauseOtherConfiguration:
 		code, e.Hint = CodeUsage, "use the configuration of the bank's servers: --config FILE"
 	default:
 		return
@@ -36,12 +37,9 @@ func judge(e *Error) {
 // unfit reports whether judge found that no server can be asked as the client is.
 func (e *Error) unfit() bool { return e.Code == CodeUsage || e.Code == CodeUnauthorised }
 
-// noServer begins what shard.Cluster says of its silence.
-const noServer = "no server of "
-
 // startHint says how to start the first server of a cluster, if none answered; else it is empty.
 func (c *Client) startHint(r *session.Result) string {
-	if cluster := c.topology.Cluster(r.Shard); cluster != nil && strings.HasPrefix(r.Detail, noServer) {
+	if cluster := c.topology.Cluster(r.Shard); cluster != nil && r.Cause == session.CauseNoServer {
 		return startServer(cluster)
 	}
 	return ""
@@ -54,7 +52,7 @@ func startServer(cluster *shard.Cluster) string {
 // silentCluster says that no server of a cluster answers.
 func silentCluster(cluster *shard.Cluster, phase string) *Error {
 	return &Error{
-		Code: CodeUnavailable, Shard: int(cluster.Shard), Phase: phase, Retryable: true, Message: cluster.Silence(), Hint: startServer(cluster),
+		Code: CodeUnavailable, Cause: CauseNoServer, Shard: int(cluster.Shard), Phase: phase, Retryable: true, Message: cluster.Silence(), Hint: startServer(cluster),
 	}
 }
 
@@ -62,7 +60,7 @@ func silentCluster(cluster *shard.Cluster, phase string) *Error {
 func (c *Client) noAccount(a Account) *Error {
 	return &Error{
 		Code: CodeRefused, Phase: "route", Reason: ReasonNoAccount, Account: a,
-		Message: fmt.Sprintf("account %s does not exist: this bank holds %s", a, c.topology.Accounts()),
+		Message: fmt.Sprintf("%s does not exist: this bank holds %s", accountText(a.String()), c.topology.Accounts()),
 	}
 }
 
@@ -79,7 +77,9 @@ func refusal(r *session.Result, phase string) *Error {
 	case wire.StatusNotLeader:
 		e.Code, e.Message, e.Retryable = CodeUnavailable, from+" does not lead", true
 	default:
-		e.Code, e.Message, e.Retryable = CodeUnavailable, from+" does not serve: "+r.Reply.Text, true
+		notice := wire.DecodeNotice(r.Reply.Text)
+		e.Code, e.Message, e.Retryable = CodeUnavailable, from+" does not serve: "+notice.String(), true
+		e.Cause, e.note = CauseNotServing, notice.From(r.Server)
 	}
 	return e
 }

@@ -1,9 +1,12 @@
 package client
 
 import (
+	"cmp"
 	"context"
+	"errors"
 	"time"
 
+	"raftbank/internal/shard"
 	"raftbank/internal/wire"
 )
 
@@ -27,6 +30,25 @@ type ServerStatus struct {
 	MaxLevel uint32 `json:"max_level,omitempty"` // the newest that the program knows; 0: version 0.1
 	// Counters since the process started.
 	Counters map[string]uint64 `json:"counters,omitempty"`
+
+	// Cause says why the server is not Up: CauseNotServing if it runs but is not ready yet.
+	Cause Cause `json:"-"`
+	// Detail is Note for a list of servers. With CauseUnreachable it is the network error alone;
+	// of a server that runs it is a sentence that names the server once.
+	Detail string `json:"-"`
+}
+
+// explain fills in why a server does not serve. err is nil if the server has sent its status.
+func (s *ServerStatus) explain(err error) {
+	switch e := (*Error)(nil); {
+	case errors.As(err, &e):
+		s.Note, s.Cause, s.Detail = e.Message, e.Cause, cmp.Or(e.note, e.Message)
+	case err != nil:
+		s.Note, s.Detail = err.Error(), err.Error()
+	case s.Note != "":
+		notice := wire.DecodeNotice(s.Note)
+		s.Note, s.Detail = notice.String(), notice.From(shard.ServerID(s.Server))
+	}
 }
 
 // ShardStatus is one cluster.
@@ -62,8 +84,9 @@ func (c *Client) Status(ctx context.Context) (Status, error) {
 		for _, a := range cluster.servers {
 			s := a.value
 			if a.err != nil {
-				s = ServerStatus{Server: int(a.server.ID), Shard: int(cluster.Shard), Role: "unknown", Note: a.err.Error()}
+				s = ServerStatus{Server: int(a.server.ID), Shard: int(cluster.Shard), Role: "unknown"}
 			}
+			s.explain(a.err)
 			s.Addr = a.server.Addr
 			st.Servers = append(st.Servers, s)
 		}

@@ -5,7 +5,6 @@ import (
 	"context"
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	"raftbank/internal/ledger"
@@ -77,8 +76,8 @@ func (c *Client) settle(ctx context.Context, do func(*session.Engine, ledger.Tra
 	if err != nil {
 		return Result{Transfer: Transfer{ID: id}}, err
 	}
-	if strings.HasPrefix(r.Detail, notAuthorised) { // nobody was asked: this says nothing of the transfer
-		return Result{Transfer: Transfer{ID: id}}, &Error{Code: CodeUnauthorised, Message: r.Detail, ID: id.String()}
+	if r.Cause == session.CauseUnauthorised { // nobody was asked: this says nothing of the transfer
+		return Result{Transfer: Transfer{ID: id}}, &Error{Code: CodeUnauthorised, Cause: CauseUnauthorised, Message: r.Detail, ID: id.String()}
 	}
 	res := Result{}
 	c.fill(&res, r)
@@ -125,7 +124,7 @@ func transferOf(op ledger.Operation) Transfer {
 
 // fill makes an empty result what the engine's says. Transfer, Latency and Steps are left to fill in.
 func (c *Client) fill(res *Result, r *session.Result) {
-	res.Outcome, res.Reason = outcomeOf(r.Decision), reasonOf(r.Reason)
+	res.Outcome, res.Reason, res.Cause = outcomeOf(r.Decision), reasonOf(r.Reason), causes[r.Cause]
 	res.Account, res.Available, res.Shard, res.Detail = Account(r.Account), Amount(r.Available), int(r.Shard), r.Detail
 	if res.Kind = kindWhen(r.Cross); res.Outcome != Committed { // perhaps no shard was asked
 		res.Kind = c.kindOf(r.Operation)
@@ -182,15 +181,16 @@ func (r *Result) Err() error {
 		return r.err
 	}
 	e := &Error{
-		Shard: r.Shard, Phase: r.phase(), ID: r.Transfer.ID.String(),
+		Shard: r.Shard, Phase: r.phase(), ID: r.Transfer.ID.String(), Cause: r.Cause, Detail: r.Detail,
 		Reason: r.Reason, Account: r.Account, Available: r.Available, Asked: r.Transfer.Amount,
 	}
 	switch r.Outcome {
 	case Aborted:
 		e.Code, e.Message = CodeRefused, "aborted: "+r.Why()
+		e.Detail = r.ReasonIn(Account.String, Amount.String)
 	case Unavailable:
 		e.Code, e.Message, e.Hint, e.Retryable = CodeUnavailable, "not applied: "+r.Detail, r.Hint, true
-		if strings.HasPrefix(r.Detail, noServer) {
+		if r.Cause == CauseNoServer {
 			e.Message = r.Detail
 		}
 		judge(e)
@@ -210,7 +210,7 @@ func (r *Result) Err() error {
 // Unfit reports whether the client could not settle the transfer since its topology is not the bank's, or its token not good. Err
 // says more.
 func (r *Result) Unfit() bool {
-	return strings.HasPrefix(r.Detail, configurationsDiffer) || strings.HasPrefix(r.Detail, notAuthorised)
+	return r.Cause == CauseOtherConfiguration || r.Cause == CauseUnauthorised
 }
 
 func (r *Result) phase() string {

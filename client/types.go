@@ -34,8 +34,22 @@ type Note struct {
 type Step struct {
 	At    time.Duration
 	Actor string // "client" or a cluster, "C1"
-	Text  string
+	Text  string // for people; programs test Kind
+	Kind  StepKind
+	// With StepSent: the name of the request, such as "PREPARE", and the cluster that it went to.
+	Request, To string
 }
+
+// StepKind identifies a Step. It is empty for steps that have no code.
+type StepKind string
+
+// Kinds of steps.
+const (
+	StepSent     StepKind = "sent"      // the client sent a request
+	StepVotedYes StepKind = "voted_yes" // a cluster voted on a transfer between clusters
+	StepVotedNo  StepKind = "voted_no"
+	StepRefused  StepKind = "refused" // a cluster refused the transfer without a vote
+)
 
 // Result is the outcome of a transfer.
 type Result struct {
@@ -49,6 +63,7 @@ type Result struct {
 	// zero: this call did it. Reason, Account and Available are of then.
 	Already time.Time
 	Shard   int    // with Unavailable and Unknown: the cluster that did not answer
+	Cause   Cause  // with Unavailable and Unknown; may be empty
 	Detail  string // with Unavailable and Unknown: what was tried
 	Hint    string // with Unavailable: the next command
 	Latency time.Duration

@@ -102,7 +102,7 @@ func (c *Client) FinishUpgrade(ctx context.Context) (Upgrade, error) {
 	}
 	if lack, err := c.changeAll(ctx, ledger.RaiseLevel(u.Level)); err != nil {
 		if e := (*Error)(nil); len(lack) > 0 && errors.As(err, &e) {
-			return u, &Error{Code: e.Code, Phase: "upgrade", Retryable: true, Hint: finishUpgrade,
+			return u, &Error{Code: e.Code, Cause: e.Cause, Phase: "upgrade", Retryable: true, Hint: finishUpgrade,
 				Message: fmt.Sprintf("%s cannot be told yet, so the upgrade is not finished: %s", strings.Join(lack, " and "), e.Message)}
 		}
 		return u, err

@@ -25,30 +25,44 @@ func (r *Result) Why() string { return r.WhyIn(Account.String, Amount.String) }
 
 // WhyIn is Why for a caller with other words for accounts and amounts.
 func (r *Result) WhyIn(account func(Account) string, amount func(Amount) string) string {
+	why := r.ReasonIn(account, amount)
+	switch {
+	case !r.Already.IsZero():
+		return why + "; a new attempt takes a new id"
+	case r.Reason == ReasonIDConflict:
+		return why + "; use a new one"
+	case r.Reason == ReasonTimedOut:
+		return why + "; try again with a new id"
+	}
+	return why
+}
+
+// ReasonIn is WhyIn without the advice to use a new id, for a caller that chooses ids itself.
+func (r *Result) ReasonIn(account func(Account) string, amount func(Amount) string) string {
 	when := r.When()
 	switch {
 	case when == "":
 		return r.reason(account, amount)
 	case r.Reason != ReasonInsufficientFunds:
-		return fmt.Sprintf("refused on %s: %s; a new attempt takes a new id", when, r.reason(account, amount))
+		return fmt.Sprintf("refused on %s: %s", when, r.reason(account, amount))
 	case r.Account == 0: // the payer's shard, which knows the number, did not answer
-		return fmt.Sprintf("refused on %s, when too little was available; a new attempt takes a new id", when)
+		return fmt.Sprintf("refused on %s, when too little was available", when)
 	}
-	return fmt.Sprintf("refused on %s, when %s were available; a new attempt takes a new id", when, amount(r.Available))
+	return fmt.Sprintf("refused on %s, when %s were available", when, amount(r.Available))
 }
 
 func (r *Result) reason(account func(Account) string, amount func(Amount) string) string {
-	asked, about := r.Transfer.Amount, account(r.Account)
+	asked, about := r.Transfer.Amount, accountText(account(r.Account))
 	switch r.Reason {
 	case ReasonInsufficientFunds:
 		if len(r.Transfer.And) > 0 {
-			return fmt.Sprintf("account %s has %s available, which is too little", about, amount(r.Available))
+			return fmt.Sprintf("%s has %s available, which is too little", about, amount(r.Available))
 		}
-		return fmt.Sprintf("account %s has %s available, %s asked", about, amount(r.Available), amount(asked))
+		return fmt.Sprintf("%s has %s available, %s asked", about, amount(r.Available), amount(asked))
 	case ReasonNoAccount:
-		return fmt.Sprintf("account %s does not exist", about)
+		return fmt.Sprintf("%s does not exist", about)
 	case ReasonSameAccount:
-		return fmt.Sprintf("account %s cannot pay itself", account(r.Transfer.From))
+		return fmt.Sprintf("%s cannot pay itself", accountText(account(r.Transfer.From)))
 	case ReasonBadAmount:
 		if asked.IsZero() || slices.ContainsFunc(r.Transfer.And, func(p Part) bool { return p.Amount.IsZero() }) {
 			return "amount must be positive: 0"
@@ -60,15 +74,15 @@ func (r *Result) reason(account func(Account) string, amount func(Amount) string
 		}
 		return fmt.Sprintf("amount %s is larger than the largest, 2^96-1", amount(asked))
 	case ReasonOverflow:
-		return fmt.Sprintf("account %s would exceed the largest balance, 2^127-1", about)
+		return fmt.Sprintf("%s would exceed the largest balance, 2^127-1", about)
 	case ReasonAccountClosed:
-		return fmt.Sprintf("account %s is closed", about)
+		return fmt.Sprintf("%s is closed", about)
 	case ReasonBadCurrency:
-		return fmt.Sprintf("account %s has another currency", about)
+		return fmt.Sprintf("%s has another currency", about)
 	case ReasonNoDebits:
-		return fmt.Sprintf("nothing may leave account %s", about)
+		return fmt.Sprintf("nothing may leave %s", about)
 	case ReasonNoCredits:
-		return fmt.Sprintf("nothing may come into account %s", about)
+		return fmt.Sprintf("nothing may come into %s", about)
 	case ReasonBadParts:
 		return "these movements cannot be one transfer"
 	case ReasonTooManyShards:
@@ -76,17 +90,17 @@ func (r *Result) reason(account func(Account) string, amount func(Amount) string
 	case ReasonPayersApart:
 		return "customers on two clusters pay: in one transfer all who pay must be on one cluster"
 	case ReasonFull:
-		return fmt.Sprintf("account %s has %d holds that have not ended, which is the most", about, ledger.MaxHolds)
+		return fmt.Sprintf("%s has %d holds that have not ended, which is the most", about, ledger.MaxHolds)
 	case ReasonNoHold:
 		return "there is no such hold, or its time is over"
 	case ReasonHoldExceeded:
 		return fmt.Sprintf("the hold has %s left, %s asked", amount(r.Available), amount(asked))
 	case ReasonIDConflict:
-		return "this id belongs to another transfer; use a new one"
+		return "this id belongs to another transfer"
 	case ReasonCancelled:
 		return "it was cancelled before every shard had voted"
 	case ReasonTimedOut:
-		return "it was given up before every shard had voted; try again with a new id"
+		return "it was given up before every shard had voted"
 	}
 	return strings.ReplaceAll(string(r.Reason), "_", " ")
 }

@@ -73,11 +73,11 @@ func TestSmallWords(t *testing.T) {
 }
 
 func TestFoldSteps(t *testing.T) {
-	var steps []report.Step
+	var steps []client.Step
 	for i := range 9 {
-		steps = append(steps, report.Step{AtUs: int64(i) * 1000, Actor: "client", Text: fmt.Sprintf("TRANSFER to C2 (server %d)", 4+i%2)})
+		steps = append(steps, client.Step{At: time.Duration(i) * time.Millisecond, Actor: "client", Kind: client.StepSent, To: "C2", Text: fmt.Sprint("to server ", 4+i%2)})
 	}
-	steps = append(steps, report.Step{AtUs: 9500, Actor: "C2", Text: "committed"})
+	steps = append(steps, client.Step{At: 9500 * time.Microsecond, Actor: "C2", Text: "committed"})
 	folded := foldSteps(steps)
 	if len(folded) != 5 || folded[3] != (report.Step{AtUs: 8000, Actor: "client", Text: "the same 6 times more", Times: 6}) {
 		t.Errorf("got %+v", folded)

@@ -14,6 +14,7 @@ import (
 
 	"raftbank/client"
 	"raftbank/internal/clienthook"
+	"raftbank/internal/node"
 	"raftbank/internal/shard"
 )
 
@@ -65,24 +66,25 @@ func TestServerLogForPeople(t *testing.T) {
 	c := shard.DefaultTopology().Clusters[0]
 	l := peopleLogger(&out, level.Handler(), c.Servers[0], &c, true).With("node", 1)
 	for range 3 {
-		l.Info("server 1 waits to hear from server 2, 3 of C1")
+		l.Info("server 1 is waiting for servers 2 and 3 of C1", node.EventKey, node.EventWaitingForPeer)
 	}
-	l.Info("no link to peer", "peer", 2, "err", "refused") // not away: it is waited for
-	l.Info("link to peer", "peer", 2)
-	l.Info("cluster formed", "members", "1, 2, 3")
+	l.Info("any words", node.EventKey, node.EventPeerDown, "peer", 2, "err", "refused") // not away: it is waited for
+	l.Info("any words", node.EventKey, node.EventPeerUp, "peer", 2)
+	l.Info("any words", node.EventKey, node.EventJoined, "members", "1, 2, 3")
 	l.Info("bank opened", "index", 2)
-	l.Info("elected leader", "term", 1)
-	l.Info("no link to peer", "peer", 7, "err", "refused")
-	l.Info("no link to peer", "peer", 3, "err", "refused")
-	l.Info("no link to peer", "peer", 3, "err", "timeout")
-	l.Info("no link to peer", "peer", 2, "err", "refused")
-	l.Info("link to peer", "peer", 3)
+	l.Info("any words", node.EventKey, node.EventElected, "term", 1)
+	l.Info("a query waits for a slot") // a detail, whatever words it has
+	l.Info("any words", node.EventKey, node.EventPeerDown, "peer", 7, "err", "refused")
+	l.Info("any words", node.EventKey, node.EventPeerDown, "peer", 3, "err", "refused")
+	l.Info("any words", node.EventKey, node.EventPeerDown, "peer", 3, "err", "timeout")
+	l.Info("any words", node.EventKey, node.EventPeerDown, "peer", 2, "err", "refused")
+	l.Info("any words", node.EventKey, node.EventPeerUp, "peer", 3)
 	l.Warn("odd", "why", "x")
 	var got []string
 	for line := range strings.Lines(out.String()) {
 		got = append(got, strings.TrimSpace(line[len("17:27:31  "):]))
 	}
-	want := []string{"waits for servers 2 and 3: a new cluster opens once all are there", "leads C1 in term 1", "server 3 is away; server 2 is enough",
+	want := []string{"server 1 is waiting for servers 2 and 3 of C1: a new cluster starts once all its servers are up", "leads C1 in term 1", "server 3 is away; server 2 is enough",
 		"servers 2 and 3 are away: too many, C1 waits for them", "server 2 is away; server 3 is enough", "WARN: odd why=x"}
 	if fmt.Sprint(got) != fmt.Sprint(want) {
 		t.Errorf("got\n%s\nwant\n%s", strings.Join(got, "\n"), strings.Join(want, "\n"))
@@ -95,12 +97,12 @@ func TestServerLogForPeople(t *testing.T) {
 // TestStatusOfWaitingServers: they were shown as down.
 func TestStatusOfWaitingServers(t *testing.T) {
 	_, out, _ := runFake(newFakeBank("waiting"), "", nil, "status", "-o", "table")
-	for _, want := range []string{"1 waiting, 2 waiting, 3 waiting", "server 1 waits for servers 7 and 8"} {
+	for _, want := range []string{"1 waiting, 2 waiting, 3 waiting", "server 1 is waiting for servers 7 and 8 of C1"} {
 		if !strings.Contains(out, want) {
 			t.Errorf("%q is not in\n%s", want, out)
 		}
 	}
-	if _, out, _ = runFake(newFakeBank("waiting"), "", nil, "status"); !strings.Contains(out, "9001\twaiting") || !strings.Contains(out, "7,_8") {
+	if _, out, _ = runFake(newFakeBank("waiting"), "", nil, "status"); !strings.Contains(out, "9001\twaiting") || !strings.Contains(out, "7_and_8") {
 		t.Errorf("plain:\n%s", out)
 	}
 }

@@ -113,7 +113,7 @@ func (b *fakeBank) Events(_ context.Context, after string) (client.Events, error
 // noServer is what the client says of a silent cluster.
 func noServer(id int) *client.Error {
 	first := 3*id - 2
-	return &client.Error{Code: client.CodeUnavailable, Shard: id, Retryable: true,
+	return &client.Error{Code: client.CodeUnavailable, Cause: client.CauseNoServer, Shard: id, Retryable: true,
 		Message: fmt.Sprintf("no server of C%d answers (127.0.0.1:900%d, 900%d, 900%d)", id, first, first+1, first+2),
 		Hint:    fmt.Sprintf("start one: raftbank server %d, or try: raftbank demo", first)}
 }
@@ -158,6 +158,7 @@ func (b *fakeBank) apply(t client.Transfer) client.Result {
 	case "down":
 		e := noServer(int(from))
 		r.Outcome, r.Shard, r.Steps, r.Detail, r.Hint = client.Unavailable, int(from), nil, e.Message, e.Hint
+		r.Cause = e.Cause
 		return r
 	case "unknown":
 		r.Outcome, r.Shard, r.Detail = client.Unknown, int(from), "no answer within 3 s"
@@ -166,7 +167,11 @@ func (b *fakeBank) apply(t client.Transfer) client.Result {
 	if have := b.balance(t.From); have < t.Amount.Lo || t.Amount.Hi > 0 {
 		r.Outcome, r.Reason = client.Aborted, client.ReasonInsufficientFunds
 		r.Account, r.Available = t.From, client.Units(have)
-		r.Steps = append(r.Steps, client.Step{At: r.Latency, Actor: from.String(), Text: "voted NO: insufficient_funds"})
+		step := client.Step{At: r.Latency, Actor: from.String(), Kind: client.StepVotedNo, Text: "voted NO: insufficient_funds"}
+		if r.Kind == client.Intra {
+			step.Kind, step.Text = client.StepRefused, "refused: insufficient_funds"
+		}
+		r.Steps = append(r.Steps, step)
 		return r
 	}
 	b.balances[t.From] = b.balance(t.From) - t.Amount.Lo
@@ -254,12 +259,12 @@ func (b *fakeBank) Status(context.Context) (client.Status, error) {
 			}
 			if b.scenario == "waiting" && c.Shard == 1 {
 				st = client.ServerStatus{Server: int(s.ID), Addr: s.Addr, Shard: 1, Role: "unknown",
-					Note: "server " + s.ID.String() + " does not serve: server " + s.ID.String() + " waits to hear from server 7, 8 of C1"}
+					Note: "any words", Cause: client.CauseNotServing, Detail: "server " + s.ID.String() + " is waiting for servers 7 and 8 of C1"}
 				sh.Leader = nil
 			}
 			if b.scenario == "down" || b.scenario == "minority" && c.Shard == 1 && i < 2 {
 				st = client.ServerStatus{Server: int(s.ID), Addr: s.Addr, Shard: int(c.Shard), Role: "unknown",
-					Note: "server " + s.ID.String() + " does not answer: connection refused"}
+					Note: "server " + s.ID.String() + " does not answer: connection refused", Cause: client.CauseUnreachable, Detail: "connection refused"}
 				sh.Leader = nil
 			}
 			sh.Servers = append(sh.Servers, st)

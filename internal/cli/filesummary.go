@@ -2,6 +2,7 @@ package cli
 
 import (
 	"bufio"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -56,8 +57,7 @@ func (r *fileRun) finish(ctx context.Context, answered int, elapsed time.Duratio
 
 // why is the reason without its advice to take a new id: the file to run again has one.
 func (p *payment) why() string {
-	why, _, _ := strings.Cut(p.refused.Detail, "; ")
-	return why
+	return cmp.Or(p.refused.Error.Detail, p.refused.Detail)
 }
 
 // text tells people how the file went, and names the first refused lines.

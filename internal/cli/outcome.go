@@ -15,14 +15,7 @@ func transferOf(r client.Result) report.Transfer {
 	if r.Transfer.From != 0 { // a tombstone knows no more than the id
 		t.From, t.To, t.Amount = r.Transfer.From.String(), r.Transfer.To.String(), r.Transfer.Amount.String()
 	}
-	for _, s := range r.Steps {
-		text := s.Text
-		if r.Kind == client.Intra { // nobody votes where one shard decides
-			text = strings.Replace(text, "voted NO", "refused", 1)
-		}
-		t.Steps = append(t.Steps, report.Step{AtUs: s.At.Microseconds(), Actor: s.Actor, Text: text})
-	}
-	t.Steps = foldSteps(t.Steps)
+	t.Steps = foldSteps(r.Steps)
 	if !r.Already.IsZero() {
 		t.AlreadyNs = r.Already.UnixNano()
 	}
@@ -37,7 +30,7 @@ func transferOf(r client.Result) report.Transfer {
 		if !r.Available.IsZero() || r.Reason == client.ReasonInsufficientFunds {
 			t.Available = r.Available.String()
 		}
-		t.Error = &client.Error{Code: client.CodeRefused, Message: t.Detail, ID: t.ID}
+		t.Error = &client.Error{Code: client.CodeRefused, Message: t.Detail, ID: t.ID, Detail: r.ReasonIn(client.Account.String, client.Amount.String)}
 		return t
 	}
 	t.Error = asExit(r.Err()).err
@@ -110,13 +103,16 @@ func (a *App) outcomeText(w io.Writer, t report.Transfer) {
 // transferText tells a transfer in a few words.
 func transferText(from, to, amount string) string { return from + " -> " + to + ": " + amount }
 
+// votes words the steps that are votes. The reason for a NO follows with the outcome.
+var votes = map[client.StepKind]string{client.StepVotedYes: "voted YES", client.StepVotedNo: "voted NO"}
+
 // votesText says how the shards voted and when: "C2 voted YES after 2.0 ms, C1 after 2.2 ms".
 func votesText(steps []report.Step) string {
 	var parts []string
 	last := ""
 	for _, s := range steps {
-		vote, _, _ := strings.Cut(s.Text, ":") // the reason follows with the outcome
-		if !strings.HasPrefix(vote, "voted ") {
+		vote, ok := votes[client.StepKind(s.Kind)]
+		if !ok {
 			continue
 		}
 		text := s.Actor + " " + vote
@@ -135,10 +131,12 @@ const stepsShown = 3
 
 // foldSteps keeps of many steps of one sort in a row, whichever server they went to, the first ones and says
 // how many followed, until when.
-func foldSteps(steps []report.Step) []report.Step {
-	sort := func(s report.Step) string {
-		text, _, _ := strings.Cut(s.Text, " (server ")
-		return s.Actor + text
+func foldSteps(steps []client.Step) []report.Step {
+	sort := func(s client.Step) client.Step {
+		if s.At = 0; s.Kind == client.StepSent {
+			s.Text = "" // it names the server
+		}
+		return s
 	}
 	var folded []report.Step
 	for i := 0; i < len(steps); {
@@ -150,9 +148,11 @@ func foldSteps(steps []report.Step) []report.Step {
 		if end-i > stepsShown+1 {
 			shown = i + stepsShown
 		}
-		folded = append(folded, steps[i:shown]...)
+		for _, s := range steps[i:shown] {
+			folded = append(folded, report.Step{AtUs: s.At.Microseconds(), Actor: s.Actor, Text: s.Text, Kind: string(s.Kind)})
+		}
 		if more := end - shown; more > 0 {
-			folded = append(folded, report.Step{AtUs: steps[end-1].AtUs, Actor: steps[i].Actor, Times: more,
+			folded = append(folded, report.Step{AtUs: steps[end-1].At.Microseconds(), Actor: steps[i].Actor, Times: more,
 				Text: fmt.Sprintf("the same %d times more", more)})
 		}
 		i = end

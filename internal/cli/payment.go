@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -120,8 +121,13 @@ func unsent(err error, id, look string) error {
 		return err
 	}
 	e := asExit(err)
-	e.err.Message = "this attempt was not applied: " + strings.TrimPrefix(e.err.Message, "not applied: ")
+	e.err.Message = attemptNotApplied(e.err)
 	return e.hint("if the id was sent before: raftbank %s %s", look, shellWord(id))
+}
+
+// attemptNotApplied words an error for a user who gave the id: an earlier attempt may have been applied.
+func attemptNotApplied(e *client.Error) string {
+	return "this attempt was not applied: " + cmp.Or(e.Detail, e.Message)
 }
 
 // part reads one payment, in the currency that its accounts have.
@@ -158,11 +164,13 @@ func (a *App) paymentOf(ctx context.Context, c bank, r client.Result, id string)
 		v.Parts = append(v.Parts, report.Part{From: names[p.From], To: names[p.To], Amount: p.Amount.String(), Currency: string(p.Currency)})
 	}
 	if r.Outcome == client.Aborted {
-		v.Detail = r.WhyIn(func(a client.Account) string { return names[a] }, func(n client.Amount) string { return a.money(n.String(), t.Currency) })
-		v.Error.Message = v.Detail
+		name := func(a client.Account) string { return names[a] }
+		money := func(n client.Amount) string { return a.money(n.String(), t.Currency) }
+		v.Detail = r.WhyIn(name, money)
+		v.Error.Message, v.Error.Detail = v.Detail, r.ReasonIn(name, money)
 	}
 	if id != "" && r.Outcome == client.Unavailable && v.Error != nil { // an earlier attempt may have been applied
-		v.Error.Message = "this attempt was not applied: " + strings.TrimPrefix(v.Error.Message, "not applied: ")
+		v.Error.Message = attemptNotApplied(v.Error)
 		v.Error.Hint = "if the id was sent before: raftbank resolve " + v.ID
 	}
 	if id != "" && t.Note.ID != "" && v.Error != nil { // any text was the id, so the same command is the next step

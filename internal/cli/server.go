@@ -236,7 +236,7 @@ func serverFailure(me shard.Server, err error) error {
 	if err == nil || errors.Is(err, context.Canceled) {
 		return nil
 	}
-	text := "server " + me.ID.String() + ": " + strings.TrimPrefix(err.Error(), "server "+me.ID.String()+": ")
+	text := fmt.Sprintf("server %s: %v", me.ID, err)
 	switch {
 	case errors.Is(err, transport.ErrPortInUse):
 		return usageError("%s", text).hint("perhaps this server runs already: raftbank status. Data: untouched")

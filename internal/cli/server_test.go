@@ -61,7 +61,7 @@ func TestServerFailure(t *testing.T) {
 		text string
 	}{
 		{fmt.Errorf("x: %w", datadir.ErrForeignDir), exitUsage, "server 2: x: data directory is foreign"},
-		{fmt.Errorf("server 2: %w, but", raftgroup.ErrEmptied), exitInternal, "server 2: data directory is empty, but"},
+		{fmt.Errorf("%w, but", raftgroup.ErrEmptied), exitInternal, "server 2: data directory is empty, but"},
 		{transport.ErrPortInUse, exitUsage, "server 2: port is in use"},
 		{errors.New("fsync: input/output error"), exitInternal, "server 2: fsync: input/output error"},
 	} {

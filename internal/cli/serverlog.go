@@ -6,10 +6,10 @@ import (
 	"io"
 	"log/slog"
 	"slices"
-	"strings"
 	"sync"
 	"time"
 
+	"raftbank/internal/node"
 	"raftbank/internal/shard"
 )
 
@@ -77,50 +77,37 @@ func (l *peopleLog) Handle(_ context.Context, r slog.Record) error {
 
 // fact words a message for people, and says what it is about. Of a detail the text is empty.
 func (l *peopleLog) fact(message string, values map[string]string) (subject, text string) {
-	if strings.Contains(message, " waits ") {
-		text = waitText(message)
-		if l.isNew && strings.Contains(text, "waits for server") {
-			text += ": a new cluster opens once all are there"
+	switch values[node.EventKey] {
+	case node.EventWaitingForPeer:
+		if l.isNew {
+			message += ": a new cluster starts once all its servers are up"
 		}
-		return "start", text
-	}
-	switch message {
-	case "cluster formed", "taken into the cluster as a new incarnation":
+		return "start", message
+	case node.EventWaiting:
+		return "start", message
+	case node.EventJoined:
 		l.formed = true
 		return "away", l.awayText()
-	case "elected leader":
+	case node.EventElected:
 		return "leader", fmt.Sprintf("leads %s in term %s", l.cluster.Shard, values["term"])
-	case "follows leader":
+	case node.EventFollowing:
 		return "leader", fmt.Sprintf("follows server %s in term %s", values["leader"], values["term"])
-	case "lost leadership":
+	case node.EventDeposed:
 		return "leader", "leads no longer"
-	case "no link to peer":
+	case node.EventPeerDown:
 		if l.ours(values["peer"]) && !slices.Contains(l.away, values["peer"]) {
 			l.away = append(l.away, values["peer"])
 		}
 		return "away", l.awayText()
-	case "link to peer":
+	case node.EventPeerUp:
 		l.away = slices.DeleteFunc(l.away, func(id string) bool { return id == values["peer"] })
 		return "away", l.awayText()
-	case "fetches a checkpoint":
+	case node.EventFetching:
 		return "fetch", "was away for long, and fetches what it missed from server " + values["from"]
-	case "stopping":
+	case node.EventStopping:
 		return "end", "stops"
 	}
 	return "", ""
-}
-
-// waitText says whom a starting server waits for.
-func waitText(text string) string {
-	_, text, _ = strings.Cut(text, " waits ")
-	if list, ok := strings.CutPrefix(text, "to hear from server "); ok {
-		list, _, _ = strings.Cut(list, " of ")
-		text = "for server " + list
-		if ids := strings.Split(list, ", "); len(ids) > 1 {
-			text = "for servers " + listed(ids)
-		}
-	}
-	return "waits " + text
 }
 
 // ours reports whether a server is of this cluster: the links to others are needed seldom.

@@ -52,7 +52,7 @@ func (a *App) waitForSpare(ctx context.Context, most time.Duration) error {
 	defer cancel()
 	for last := ""; ; {
 		v, err := c.Status(ctx)
-		switch said := spareText(v); {
+		switch said, settled := spare(v); {
 		case errors.Is(ctx.Err(), context.DeadlineExceeded):
 			return failure(client.CodeUnavailable, "waited for %s. %s", most, cmp.Or(last, "No server has answered")).
 				hint("who is down, and why: raftbank status")
@@ -60,7 +60,7 @@ func (a *App) waitForSpare(ctx context.Context, most time.Duration) error {
 			return ctx.Err()
 		case v.Error != nil && v.Error.Code == client.CodeUnauthorised:
 			return v.Error
-		case err == nil && v.Error == nil && (strings.HasSuffix(said, spareYes) || strings.HasSuffix(said, spareNone)):
+		case err == nil && v.Error == nil && settled:
 			return nil
 		default:
 			if a.progress(said); said != last && !isTerminal(a.Err) { // in a script it must not look like a hang
@@ -119,8 +119,8 @@ func (a *App) runStatus(ctx context.Context) error {
 	for i := range v.Shards {
 		for j := range v.Shards[i].Servers {
 			s := &v.Shards[i].Servers[j]
-			if _, why, ok := strings.Cut(s.Note, " does not serve: "); ok && !s.Up {
-				s.Role, s.Note = "waiting", why
+			if s.Cause == client.CauseNotServing {
+				s.Role, s.Note = "waiting", s.Detail
 			}
 			up = up || s.Up || s.Role == "waiting"
 		}
@@ -152,20 +152,12 @@ func (a *App) statusRows(w io.Writer, v client.Status) {
 			case s.Role == "waiting":
 				row = append(row, s.Role, "", "", "", "", s.Note)
 			default:
-				row = append(row, "down", "", "", "", "", downNote(s.Note))
+				row = append(row, "down", "", "", "", "", s.Detail)
 			}
 			rows = append(rows, row)
 		}
 	}
 	a.grid(w, "cluster accounts >server addr role #term #commit #applied #prepared note", "", rows)
-}
-
-// downNote is the cause why a server is down, without what the row tells already.
-func downNote(note string) string {
-	if _, cause, ok := strings.Cut(note, " does not answer: "); ok {
-		return strings.TrimSpace(cause[strings.LastIndex(cause, ": ")+1:])
-	}
-	return note
 }
 
 // statusText prints one line per cluster: who leads, who follows, who does not; then what servers say, and what may still fail.
@@ -198,11 +190,7 @@ func (a *App) statusText(w io.Writer, v client.Status) {
 				away = append(away, name+" DOWN"+a.downFor(s.Server))
 			}
 			if s.Note != "" && (s.Up || s.Role == "waiting") {
-				note := strings.TrimPrefix(s.Note, "server "+name+" ")
-				if strings.Contains(s.Note, " waits ") {
-					note = waitText(s.Note)
-				}
-				notes = append(notes, "server "+name+" "+note)
+				notes = append(notes, s.Detail)
 			}
 		}
 		if len(follow) > 0 {
@@ -262,15 +250,15 @@ func lacks(s client.ServerStatus, leader *client.ServerStatus) uint64 {
 	return leader.Commit - s.Applied
 }
 
-// How the line ends of a bank whose servers all take part: it has a machine to spare, or never has.
-const (
-	spareYes  = ": yes"
-	spareNone = " has none to spare"
-)
-
-// spareText says whether the bank serves all accounts whichever machine is stopped now, or why not. Where all servers run on one
-// machine, each of them counts as one.
+// spareText is the text of spare.
 func spareText(v client.Status) string {
+	text, _ := spare(v)
+	return text
+}
+
+// spare says whether the bank serves all accounts whichever machine is stopped now, or why not. Where all servers run on one
+// machine, each of them counts as one. settled: waiting cannot change the answer, since no cluster lacks a leader or a server that it needs.
+func spare(v client.Status) (text string, settled bool) {
 	hosts := map[string]bool{}
 	host := func(s client.ServerStatus) string { return s.Addr[:strings.LastIndexByte(s.Addr, ':')] }
 	for _, sh := range v.Shards {
@@ -305,7 +293,7 @@ func spareText(v client.Status) string {
 		case len(away) > 0:
 			needed = append(needed, away...)
 		default:
-			why = append(why, sh.Cluster+spareNone)
+			why = append(why, sh.Cluster+" has none to spare")
 		}
 	}
 	switch len(leaderless) {
@@ -319,7 +307,7 @@ func spareText(v client.Status) string {
 		why = append(why, "it needs "+serversText(needed))
 	}
 	if len(why) > 0 {
-		return fmt.Sprintf("Any one %s may be stopped now: no, %s", what, listed(why))
+		return fmt.Sprintf("Any one %s may be stopped now: no, %s", what, listed(why)), len(leaderless)+len(needed) == 0
 	}
-	return fmt.Sprintf("Any one %s may be stopped now%s", what, spareYes)
+	return fmt.Sprintf("Any one %s may be stopped now: yes", what), true
 }

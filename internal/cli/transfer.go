@@ -125,7 +125,7 @@ func (a *App) runTransfer(ctx context.Context, t transferArgs) error {
 	shown := transferOf(result)
 	if t.ID != "" && result.Outcome == client.Unavailable {
 		// Of a given id only this attempt is known not to be applied.
-		shown.Error.Message = "this attempt was not applied: " + strings.TrimPrefix(shown.Error.Message, "not applied: ")
+		shown.Error.Message = attemptNotApplied(shown.Error)
 		shown.Error.Hint = "if the id was sent before: raftbank resolve " + shown.ID
 	}
 	err = a.printTransfer(shown)
@@ -160,21 +160,23 @@ func newCancelCmd(a *App) *cobra.Command {
 	return a.newCommand("cancel ID", "Make sure that a transfer is not applied, unless it already is",
 		"Exit codes: 0 no money ever moves under this id, 3 too late: it is committed, 5 a cluster has not promised yet: run it again.",
 		func(ctx context.Context, args []string) error {
-			return a.settle(ctx, args[0], bank.Cancel, func(t *report.Transfer) {
+			return a.settle(ctx, args[0], bank.Cancel, func(t *report.Transfer, r *client.Result) {
 				switch t.Outcome {
 				case client.Aborted: // as was asked for
 					t.Error = nil
 				case client.Committed:
 					t.Error = &client.Error{Code: client.CodeRefused, Message: "too late to cancel: the transfer is committed", ID: t.ID}
 				case client.Unknown:
-					t.Error.Hint = strings.Replace(t.Error.Hint, "settle it: raftbank resolve", "cancel it again: raftbank cancel", 1)
+					if !r.Unfit() {
+						t.Error.Hint = "cancel it again: raftbank cancel " + t.ID
+					}
 				}
 			})
 		})
 }
 
 // settle runs Resolve or Cancel on an id, and prints the outcome as judge sees it.
-func (a *App) settle(ctx context.Context, word string, do func(bank, context.Context, client.ID) (client.Result, error), judge func(*report.Transfer)) error {
+func (a *App) settle(ctx context.Context, word string, do func(bank, context.Context, client.ID) (client.Result, error), judge func(*report.Transfer, *client.Result)) error {
 	id, err := a.knownID("transfer", word)
 	t := report.Transfer{ID: word}
 	if err == nil {
@@ -195,7 +197,7 @@ func (a *App) settle(ctx context.Context, word string, do func(bank, context.Con
 		switch {
 		case r.Outcome != "" && r.Outcome != client.NotFound:
 			if judge != nil {
-				judge(&t)
+				judge(&t, &r)
 			}
 			if hold {
 				a.notef("a hold has the id %s too, and stays: raftbank hold release %s", word, word)

@@ -125,7 +125,7 @@ func TestErrorsOfTheBank(t *testing.T) {
 		{client.ErrUnknownOutcome, 504, "unknown", "same_id", 504},
 		{client.ErrClosed, 503, "unknown", "same_id", 503},
 		{&client.Error{Code: client.CodeUsage}, 400, "no", "no", 400},
-		{&client.Error{Code: client.CodeUsage, Message: "the configurations differ: ranges"}, 503, "unknown", "same_id", 503},
+		{&client.Error{Code: client.CodeUsage, Cause: client.CauseOtherConfiguration, Message: "the configurations differ: ranges"}, 503, "unknown", "same_id", 503},
 		{&client.Error{Code: client.CodeInternal}, 500, "unknown", "same_id", 500},
 		{&client.Error{Code: client.CodeViolation}, 500, "unknown", "no", 500},
 		{errors.New("surprise"), 500, "unknown", "same_id", 500},

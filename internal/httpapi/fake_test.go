@@ -72,7 +72,7 @@ func (b *fake) TransferBatch(ctx context.Context, ts []client.Transfer) (rs []cl
 
 func (b *fake) LookUp(_ context.Context, ts []client.Transfer) ([]client.Known, error) {
 	if len(b.known) != len(ts) {
-		return nil, &client.Error{Code: client.CodeUsage, Message: "the configurations differ: accounts"}
+		return nil, &client.Error{Code: client.CodeUsage, Cause: client.CauseOtherConfiguration, Message: "the configurations differ: accounts"}
 	}
 	return b.known, nil
 }

@@ -154,7 +154,10 @@ func problemOf(err error) *Problem {
 	case !errors.As(err, &e):
 		return newProblem(codeInternal, "%v", err)
 	}
-	p = newProblem(codeOf(e), "%s", strings.TrimPrefix(e.Message, "not applied: ")) // it speaks of this attempt alone: an earlier one may have been
+	p = newProblem(codeOf(e), "%s", e.Message)
+	if e.Detail != "" && (e.Code == client.CodeUnavailable || e.Code == client.CodeUsage) {
+		p.Detail = e.Detail // without "not applied", which is true of this attempt alone: an earlier one may have been
+	}
 	if e.Code == client.CodeUnauthorised {
 		p.Detail = "this server itself may not do it: " + p.Detail
 	}
@@ -172,7 +175,7 @@ func (a *API) problemOf(ctx context.Context, err error) *Problem {
 	p := problemOf(err)
 	if e := (*client.Error)(nil); errors.As(err, &e) && p.Account != "" {
 		if name := a.bank.Names(ctx, e.Account)[e.Account]; name != p.Account {
-			p.Detail = strings.ReplaceAll(p.Detail, "account "+p.Account, name)
+			p.Detail = e.Naming(name)
 			p.Account = name
 		}
 	}

@@ -101,7 +101,7 @@ func (l *loop) wait(done *<-chan struct{}, ticks <-chan time.Time, busy bool) er
 	case <-*done:
 		*done = nil
 		l.node.net.StopAccepting()
-		l.node.o.Logger.Info("stopping")
+		l.node.o.Logger.Info("stopping", EventKey, EventStopping)
 		l.server.Stop()
 	case <-ticks:
 		if err := l.server.Tick(); err != nil {

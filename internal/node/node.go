@@ -21,6 +21,7 @@ import (
 	"raftbank/internal/store"
 	"raftbank/internal/transport"
 	"raftbank/internal/txn"
+	"raftbank/internal/wire"
 )
 
 // tickInterval is the length of the replica's tick.
@@ -189,7 +190,7 @@ func (n *node) listen(addr string) (err error) {
 	if err != nil {
 		return err
 	}
-	n.front = newFront(n.net, "server "+n.o.Server.String()+" is reading its log")
+	n.front = newFront(n.net, wire.Notice{Server: n.o.Server, Detail: "is reading its log"}.Encode())
 	n.net.Serve(n.front)
 	if n.o.Ready != nil {
 		n.o.Ready(n.net.Addr())

@@ -132,9 +132,9 @@ func (g *Group) compare(from uint64, p ledger.HashPoint) {
 		}
 	}
 	if voters > len(g.members.current.Voters)/2 {
-		g.out.Fail(fmt.Errorf("server %s: its state at entry %d differs from that of a majority of %s: it must not serve. A program or a machine was wrong. "+
+		g.out.Fail(fmt.Errorf("its state at entry %d differs from that of a majority of %s: it must not serve. A program or a machine was wrong. "+
 			"Keep its directory for study, start it with an empty one, and run: raftbank replace %s",
-			g.options.Server, p.Index, g.options.Cluster.Shard, g.options.Server))
+			p.Index, g.options.Cluster.Shard, g.options.Server))
 	}
 }
 

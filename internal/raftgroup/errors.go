@@ -43,26 +43,26 @@ func lostClusterError(self *wire.Probe, other shard.ID, w *ledger.Witness) error
 	if w.Newest.Index > 0 {
 		what = fmt.Sprintf("entry %d of its log", w.Newest.Index)
 	}
-	return fmt.Errorf("server %s: %w: its servers have empty directories, but %s knows %s. It does not open anew beside a bank that remembers it. "+
+	return fmt.Errorf("%w: its servers have empty directories, but %s knows %s. It does not open anew beside a bank that remembers it. "+
 		"If --data-dir is wrong, start the servers of %s with the right one. Else put back newer copies of their directories, "+
-		"or make a new bank of a backup: raftbank restore", self.Server, ErrGone, other, what, self.Shard)
+		"or make a new bank of a backup: raftbank restore", ErrGone, other, what, self.Shard)
 }
 
 func replacedError(s shard.ServerID) error {
-	return fmt.Errorf("server %s: %w: its directory belongs to an incarnation that is no member any more. "+
-		"Start it with an empty directory, and run: raftbank replace %s", s, ErrReplaced, s)
+	return fmt.Errorf("%w: its directory belongs to an incarnation that is no member any more. "+
+		"Start it with an empty directory, and run: raftbank replace %s", ErrReplaced, s)
 }
 
 func rolledBackError(self, witness shard.ServerID, term, index uint64) error {
-	return fmt.Errorf("server %s: %w: it ends before what server %s has seen it acknowledge (term %d, index %d). "+
+	return fmt.Errorf("%w: it ends before what server %s has seen it acknowledge (term %d, index %d). "+
 		"It must not vote with this directory. Put back a newer copy; if there is none, start it with an empty directory, and run: raftbank replace %s",
-		self, ErrRolledBack, witness, Elections(term), index, self)
+		ErrRolledBack, witness, Elections(term), index, self)
 }
 
 // verdictError turns a peer's verdict into the error that a person reads; nil if the verdict is OK.
 func verdictError(self *wire.Probe, r *wire.ProbeReply) error {
 	if len(r.Lost) > 0 && self.State == wire.ReplicaEmpty {
-		return fmt.Errorf("server %s: %w", self.Server, lostError(self.Shard, r.Lost))
+		return lostError(self.Shard, r.Lost)
 	}
 	switch r.Verdict {
 	case wire.VerdictReplaced:
@@ -72,22 +72,22 @@ func verdictError(self *wire.Probe, r *wire.ProbeReply) error {
 			return nil
 		}
 		if self.State == wire.ReplicaInitialised {
-			return fmt.Errorf("server %s: %w: its data directory belongs to another founding of %s than that of server %s. "+
-				"One of the two was formed by force: keep the one that holds the bank", self.Server, ErrForeign, self.Shard, r.Server)
+			return fmt.Errorf("%w: its data directory belongs to another founding of %s than that of server %s. "+
+				"One of the two was formed by force: keep the one that holds the bank", ErrForeign, self.Shard, r.Server)
 		}
 		invariant.Sometimes("replica: refused an emptied directory")
-		return fmt.Errorf("server %s: %w, but %s already has a log (term %d, says server %s). "+
+		return fmt.Errorf("%w, but %s already has a log (term %d, says server %s). "+
 			"Nothing is lost while a majority of the cluster has its data. Stop this server, put its directory back, and start it again; "+
 			"or, if that is lost, run: raftbank replace %s",
-			self.Server, ErrEmptied, self.Shard, Elections(r.Term), r.Server, self.Server)
+			ErrEmptied, self.Shard, Elections(r.Term), r.Server, self.Server)
 	case wire.VerdictRolledBack:
 		if self.Term >= r.RememberedTerm && self.LastIndex >= r.RememberedIndex {
 			return nil // a late answer to a probe of long ago: this directory holds what was acknowledged
 		}
 		return rolledBackError(self.Server, r.Server, r.RememberedTerm, r.RememberedIndex)
 	case wire.VerdictForeign:
-		return fmt.Errorf("server %s: %w: server %s does not serve %s with this server's number. Give both the same configuration",
-			self.Server, ErrForeign, r.Server, self.Shard)
+		return fmt.Errorf("%w: server %s does not serve %s with this server's number. Give both the same configuration",
+			ErrForeign, r.Server, self.Shard)
 	}
 	return nil
 }

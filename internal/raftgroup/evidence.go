@@ -2,7 +2,6 @@ package raftgroup
 
 import (
 	"fmt"
-	"strings"
 
 	"go.etcd.io/raft/v3/raftpb"
 
@@ -17,12 +16,8 @@ import (
 // noticed by whoever knows an entry as committed that the others lack: that can never be while all disks are whole. Silence proves
 // nothing. docs/PROTOCOL.md, section 10, has the rules, and models/torn.pml searches them.
 
-const (
-	// alarmPrefix begins the text of the alarm.
-	alarmPrefix = "lost data: "
-	// alarmEveryTicks is how often a replica with the alarm tells the others of its shard.
-	alarmEveryTicks = 20
-)
+// alarmEveryTicks is how often a replica with the alarm tells the others of its shard.
+const alarmEveryTicks = 20
 
 // contradicts compares what a leader sends with what this replica has applied. Every leader of this term or a later one has that: if
 // not, data was lost, and the alarm is raised. It returns true then, and the message must not be stepped. So it does for the first messages of a new leader
@@ -87,7 +82,7 @@ func (g *Group) raise(text string) {
 		return
 	}
 	g.alarm, g.out.Alarm = text, text
-	g.out.Event(LevelError, text)
+	g.out.Event(LevelError, wire.DecodeNotice(text).String())
 	g.tellAlarm()
 }
 
@@ -99,7 +94,7 @@ func (g *Group) tellAlarm() {
 
 // stepAlarm takes the alarm of another replica of this shard.
 func (g *Group) stepAlarm(from shard.ServerID, m *wire.Reply) {
-	if !g.has(from) || m.Status != wire.StatusNotReady || !strings.HasPrefix(m.Text, alarmPrefix) {
+	if !g.has(from) || m.Status != wire.StatusNotReady || wire.DecodeNotice(m.Text).Code != wire.NoticeLostData {
 		g.Counters["bad_messages"]++
 		return
 	}
@@ -108,7 +103,8 @@ func (g *Group) stepAlarm(from shard.ServerID, m *wire.Reply) {
 
 // lostText is the alarm's text: what was found, and the way out.
 func lostText(s shard.ID, found string) string {
-	return fmt.Sprintf("%s%s. %s serves nothing, so that nothing more is lost. Stop all servers of the bank. "+
+	detail := fmt.Sprintf("%s. %s serves nothing, so that nothing more is lost. Stop all servers of the bank. "+
 		"Put back newer copies of the data directories that lack the entry, or make a new bank of the directories that are left, or of a backup: raftbank restore. "+
-		"Then remove the file ALARM from every data directory, start all servers, and run: raftbank audit", alarmPrefix, found, s)
+		"Then remove the file ALARM from every data directory, start all servers, and run: raftbank audit", found, s)
+	return wire.Notice{Code: wire.NoticeLostData, Detail: detail}.Encode()
 }

@@ -22,6 +22,20 @@ const (
 	LevelError = 8
 )
 
+// EventKey is the log attribute that identifies an event, whatever its message says.
+const EventKey = "event"
+
+// Values of EventKey.
+const (
+	EventWaiting        = "waiting"           // a starting server cannot join its cluster yet
+	EventWaitingForPeer = "waiting_for_peers" // the same, because some of its peers have not answered
+	EventJoined         = "joined"
+	EventElected        = "elected"
+	EventFollowing      = "following"
+	EventDeposed        = "deposed"
+	EventFetching       = "fetching_checkpoint"
+)
+
 // Event is something that a log should tell. Attrs alternate keys and values.
 type Event struct {
 	Level int

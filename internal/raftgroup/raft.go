@@ -111,11 +111,11 @@ func (g *Group) tellRole(soft *raft.SoftState) {
 		g.out.Event(LevelInfo, "asks for votes", "term", term, "pre_vote", soft.RaftState == raft.StatePreCandidate)
 	case raft.StateFollower:
 		if soft.Lead != raft.None {
-			g.out.Event(LevelInfo, "follows leader", "leader", uint64(ServerOf(soft.Lead)), "term", term)
+			g.out.Event(LevelInfo, "follows leader", "leader", uint64(ServerOf(soft.Lead)), "term", term, EventKey, EventFollowing)
 		}
 	case raft.StateLeader:
 		g.Counters["elections"]++
-		g.out.Event(LevelInfo, "elected leader", "term", term)
+		g.out.Event(LevelInfo, "elected leader", "term", term, EventKey, EventElected)
 	}
 }
 

@@ -15,11 +15,11 @@ func (r *Replica) apply(e raftgroup.Entry) {
 	entry := &r.scratch.entry
 	if err := entry.Decode(e.Data); err != nil {
 		if newer := (ledger.NewerError{}); errors.As(err, &newer) {
-			r.out.Fail(fmt.Errorf("server %s: entry %d of %s %w", r.options.Server, e.Index, r.options.Shard, newer))
+			r.out.Fail(fmt.Errorf("entry %d of %s %w", e.Index, r.options.Shard, newer))
 			return
 		}
-		r.out.Fail(fmt.Errorf("server %s: entry %d of %s cannot be read: %w. Nothing after it was applied; "+
-			"is this program older than the log?", r.options.Server, e.Index, r.options.Shard, err))
+		r.out.Fail(fmt.Errorf("entry %d of %s cannot be read: %w. Nothing after it was applied; "+
+			"is this program older than the log?", e.Index, r.options.Shard, err))
 		return
 	}
 	opened := r.state.Genesis() != nil

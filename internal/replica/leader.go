@@ -72,7 +72,7 @@ func (r *Replica) found() {
 // surely was not (NOT_LEADER).
 func (r *Replica) stepDown() {
 	if r.lead.part != nil {
-		r.out.Event(raftgroup.LevelInfo, "lost leadership", "term", raftgroup.Elections(r.lead.term))
+		r.out.Event(raftgroup.LevelInfo, "lost leadership", "term", raftgroup.Elections(r.lead.term), raftgroup.EventKey, raftgroup.EventDeposed)
 	}
 	r.lead = leadership{}
 	for _, c := range r.queue.drop(true) {
@@ -109,8 +109,8 @@ func (r *Replica) genesis() *ledger.Genesis {
 func (r *Replica) checkGenesis(g *ledger.Genesis) {
 	const remedy = "start it with the configuration with which the bank was opened, or with another data directory"
 	say := func(what string, config, opened any) {
-		r.out.Fail(fmt.Errorf("server %s: the configuration says %s %v, but %s was opened with %v: %s",
-			r.options.Server, what, config, r.options.Shard, opened, remedy))
+		r.out.Fail(fmt.Errorf("the configuration says %s %v, but %s was opened with %v: %s",
+			what, config, r.options.Shard, opened, remedy))
 	}
 	want := r.genesis()
 	switch {

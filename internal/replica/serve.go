@@ -92,7 +92,7 @@ func (r *Replica) admit(c call, h *wire.Header) bool {
 	case r.Group.Alarm() != "":
 		r.answers.status(c, wire.StatusNotReady, r.Group.Alarm())
 	case r.Group.Replaying():
-		r.answers.status(c, wire.StatusNotReady, fmt.Sprintf("server %s %s", r.options.Server, r.Group.Note()))
+		r.answers.status(c, wire.StatusNotReady, wire.Notice{Server: r.options.Server, Detail: r.Group.Note()}.Encode())
 	default:
 		return r.roomToWithhold(c)
 	}

@@ -137,44 +137,57 @@ func (s *Server) serve() (Step, error) {
 // tellFormed tells of a group that was formed, or joined.
 func (s *Server) tellFormed() {
 	if s.o.Replace {
-		s.event(raftgroup.LevelInfo, "taken into the cluster as a new incarnation", "incarnation", s.o.Dir.Identity().Incarnation)
+		s.event(raftgroup.LevelInfo, "taken into the cluster as a new incarnation", "incarnation", s.o.Dir.Identity().Incarnation,
+			raftgroup.EventKey, raftgroup.EventJoined)
 		return
 	}
 	var names []string
 	for _, id := range s.members {
 		names = append(names, raftgroup.ServerOf(id).String())
 	}
-	s.event(raftgroup.LevelInfo, "cluster formed", "members", strings.Join(names, ", "))
+	s.event(raftgroup.LevelInfo, "cluster formed", "members", strings.Join(names, ", "), raftgroup.EventKey, raftgroup.EventJoined)
 	if missing := len(s.cluster.Servers) - len(s.members); missing > 0 {
 		s.event(raftgroup.LevelWarn, "cluster formed by force: if a server that is not a member holds a log of this shard, "+
 			"there are two now, and one of them must be given up", "missing", missing)
 	}
 }
 
-// waitingText says what a start waits for, to the log and to clients.
-func (s *Server) waitingText() string {
+// waiting says what a start waits for, to the log and to clients.
+func (s *Server) waiting() wire.Notice {
 	me, cluster := s.o.Replica.Server, s.cluster.Shard
+	say := func(format string, args ...any) wire.Notice {
+		return wire.Notice{Server: me, Detail: fmt.Sprintf(format, args...)}
+	}
 	if s.o.Replace && s.members == nil {
 		if lost := s.former.Lost(); lost != nil {
-			return fmt.Sprintf("server %s waits: %v", me, lost)
+			return say("waits: %v", lost)
 		}
-		return fmt.Sprintf("server %s waits with an empty directory, and %s has a log: put its directory back, or run raftbank replace %s", me, cluster, me)
+		return say("waits with an empty directory, and %s has a log: put its directory back, or run raftbank replace %s", cluster, me)
 	}
 	if peers := s.former.WaitingFor(); len(peers) > 0 {
-		return fmt.Sprintf("server %s waits to hear from server %s of %s", me, list(peers), cluster)
+		return wire.Notice{Code: wire.NoticeWaiting, Server: me, Peers: namesOf(peers), Cluster: cluster.String()}
 	}
 	if clusters := s.former.WaitingForClusters(); len(clusters) > 0 {
-		return fmt.Sprintf("server %s waits for %s: %s is new, and opens once they have said that they do not know it", me, list(clusters), cluster)
+		return say("is waiting for %s: %s is new, and starts once they confirm that they have no record of it", strings.Join(namesOf(clusters), ", "), cluster)
 	}
-	return fmt.Sprintf("server %s is joining the other servers of %s", me, cluster)
+	return say("is joining the other servers of %s", cluster)
 }
 
-func list[T fmt.Stringer](ids []T) string {
+// logWaiting logs what a start waits for.
+func (s *Server) logWaiting() {
+	notice, event := s.waiting(), raftgroup.EventWaiting
+	if notice.Code == wire.NoticeWaiting {
+		event = raftgroup.EventWaitingForPeer
+	}
+	s.event(raftgroup.LevelInfo, notice.String(), raftgroup.EventKey, event)
+}
+
+func namesOf[T fmt.Stringer](ids []T) []string {
 	var names []string
 	for _, id := range ids {
 		names = append(names, id.String())
 	}
-	return strings.Join(names, ", ")
+	return names
 }
 
 // stepForming takes what arrives before the server serves.
@@ -188,7 +201,7 @@ func (s *Server) stepForming(in *Input) {
 	}
 	if h := wire.HeaderOf(in.Message); h != nil {
 		s.answers = append(s.answers, raftgroup.Send{Conn: in.Conn, Message: &wire.Reply{
-			Request: h.Request, Status: wire.StatusNotReady, Text: s.waitingText(),
+			Request: h.Request, Status: wire.StatusNotReady, Text: s.waiting().Encode(),
 		}})
 	}
 }

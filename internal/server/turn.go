@@ -48,7 +48,7 @@ func (s *Server) Tick() error {
 	if s.replica == nil {
 		s.former.Tick()
 		if s.ticks.forming++; s.ticks.forming%waitingEveryTicks == 0 {
-			s.event(raftgroup.LevelInfo, s.waitingText())
+			s.logWaiting()
 		}
 		return nil
 	}

@@ -87,7 +87,7 @@ func (e *Engine) askAudit(o *op, phase auditPhase) {
 		e.enqueue(&item{op: o, kind: itemAudit, shard: sh})
 	}
 	e.armReach(o)
-	e.step(o, 0, fmt.Sprintf("%s to %s", auditNames[phase], shardNames(a.open)))
+	e.step(o, Step{Text: fmt.Sprintf("%s to %s", auditNames[phase], shardNames(a.open))})
 }
 
 func shardNames(shards []*shardState) string {
@@ -125,7 +125,7 @@ func (e *Engine) onAudit(it *item, reply *wire.Reply) {
 	it.closed = true
 	a := o.audit
 	res := &reply.Results[0]
-	e.step(o, it.shard.id, res.Code.String())
+	e.step(o, Step{Actor: it.shard.id, Text: res.Code.String()})
 	if !e.auditAnswer(o, it.shard, res, reply) {
 		return
 	}
@@ -212,13 +212,13 @@ func (e *Engine) audited(o *op) {
 }
 
 // blameAudit says what kept an audit from ending.
-func (e *Engine) blameAudit(a *audit) (shard.ID, string) {
+func (e *Engine) blameAudit(a *audit) (shard.ID, Cause, string) {
 	if a.waiting || a.phase == auditVoid {
-		return 0, a.why
+		return 0, CauseOther, a.why
 	}
-	s, why := e.blameAny(a.open)
+	s, cause, why := e.blameAny(a.open)
 	if a.phase == auditCollect {
 		why += ", or could not settle what was prepared at the cut"
 	}
-	return s, why
+	return s, cause, why
 }

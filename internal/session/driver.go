@@ -59,17 +59,13 @@ func (d *Driver[L, C]) Up(id shard.ServerID, l L) {
 	}
 }
 
-// Down says that a connection has ended, or was not made. unfit: the server has another configuration.
-func (d *Driver[L, C]) Down(id shard.ServerID, l L, why string, unfit bool) {
+// Down says that a connection has ended, or was not made. cause is CauseOther unless connecting again cannot help.
+func (d *Driver[L, C]) Down(id shard.ServerID, l L, cause Cause, why string) {
 	if d.links[id] != l {
 		return
 	}
 	delete(d.links, id)
-	if unfit {
-		d.ConnUnfit(id, why)
-	} else {
-		d.ConnDown(id, why)
-	}
+	d.connDown(id, cause, why)
 }
 
 // Receive takes a message that has come over a connection.

@@ -60,9 +60,12 @@ type Send struct {
 
 // Step is one part of an operation's course; the shell stamps it. Actor 0 is the client.
 type Step struct {
-	Op    OpID
-	Actor shard.ID
-	Text  string
+	Op      OpID
+	Actor   shard.ID
+	Kind    StepKind
+	To      shard.ID // with StepSent
+	Request string   // with StepSent: its name in docs/PROTOCOL.md
+	Text    string
 }
 
 // Done completes an operation, or of a batch the transfer at Place.
@@ -78,7 +81,9 @@ type Result struct {
 	Reason   ledger.Reason
 	txn.Explanation
 	Shard     shard.ID         // with unavailable and unknown: which cluster did not answer
+	Cause     Cause            // with unavailable and unknown
 	Detail    string           // with unavailable and unknown: what was seen
+	LinkError string           // with CauseUnreachable: what ended the last connection, if anything did
 	NotFound  bool             // Resolve: every shard answered and none knows the id
 	Operation ledger.Operation // the transfer; of one that never became known, an empty record with the id
 	Cross     bool
@@ -291,7 +296,10 @@ func (e *Engine) complete(o *op, r Result) {
 // fail ends an operation that is no transfer without an answer.
 func (e *Engine) fail(o *op) {
 	r := Result{Decision: txn.DecidedUnavailable}
-	r.Shard, r.Detail = e.blame(o)
+	r.Shard, r.Cause, r.Detail = e.blame(o)
+	if r.Cause == CauseUnreachable {
+		r.LinkError = e.server(o.call.Server).lastError
+	}
 	e.complete(o, r)
 }
 
@@ -318,15 +326,16 @@ func (e *Engine) requeue(it *item) {
 }
 
 // step records a part of an operation's course.
-func (e *Engine) step(o *op, actor shard.ID, text string) {
+func (e *Engine) step(o *op, s Step) {
 	if e.o.Trace && o.probes == nil {
-		e.out.Steps = append(e.out.Steps, Step{Op: o.id, Actor: actor, Text: text})
+		s.Op = o.id
+		e.out.Steps = append(e.out.Steps, s)
 	}
 }
 
 // stepOf is step for a transfer. Those of a batch have none, nor has one whose caller has gone.
-func (e *Engine) stepOf(t *transfer, actor shard.ID, text string) {
+func (e *Engine) stepOf(t *transfer, s Step) {
 	if !t.told && t.op.size == 0 {
-		e.step(t.op, actor, text)
+		e.step(t.op, s)
 	}
 }

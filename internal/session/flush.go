@@ -269,7 +269,8 @@ func (e *Engine) sendItems(to *serverState, kind itemKind, items []*item) {
 
 func (e *Engine) stepSent(it *item, what string) {
 	if e.o.Trace {
-		e.stepOf(it.transfer, 0, what+" to "+it.shard.id.String()+" (server "+it.shard.leaderName(e)+")")
+		text := what + " to " + it.shard.id.String() + " (server " + it.shard.leaderName(e) + ")"
+		e.stepOf(it.transfer, Step{Kind: StepSent, To: it.shard.id, Request: what, Text: text})
 	}
 }
 

@@ -141,7 +141,7 @@ func (e *Engine) onVote(r *request, it *item, res *wire.Result, votes *voteFinde
 		a.Vote, a.Block = votes.find(it.shard.id, t.coord.Operation().ID(), t.coord.Digest())
 	}
 	if e.o.Trace {
-		e.stepOf(t, it.shard.id, answerText(a))
+		e.stepOf(t, answerStep(it.shard.id, &a, t.coord.Cross()))
 	}
 	var room [txn.MaxActions]txn.Action
 	e.act(t, t.coord.OnAnswer(room[:0], it.shard.id, &a))
@@ -154,19 +154,22 @@ func (e *Engine) onVote(r *request, it *item, res *wire.Result, votes *voteFinde
 	}
 }
 
-// answerText says what a shard answered, for the timeline.
-func answerText(a txn.Answer) string {
+// answerStep says what a shard answered, for the timeline. Shards vote only on transfers between them.
+func answerStep(from shard.ID, a *txn.Answer, cross bool) Step {
+	s := Step{Actor: from, Text: a.State.String()}
 	switch {
 	case a.Code == ledger.ResultConflict:
-		return "refused: " + ledger.ReasonIDConflict.String()
+		s.Kind, s.Text = StepRefused, "refused: "+ledger.ReasonIDConflict.String()
 	case a.Code != ledger.ResultState || a.State == ledger.None:
-		return "no vote"
+		s.Text = "no vote"
 	case a.State == ledger.Prepared:
-		return "voted YES"
+		s.Kind, s.Text = StepVotedYes, "voted YES"
+	case a.State == ledger.Aborted && cross:
+		s.Kind, s.Text = StepVotedNo, "voted NO: "+a.Reason.String()
 	case a.State == ledger.Aborted:
-		return "voted NO: " + a.Reason.String()
+		s.Kind, s.Text = StepRefused, "refused: "+a.Reason.String()
 	}
-	return a.State.String()
+	return s
 }
 
 // onRefusal handles a status that holds for every item still open.

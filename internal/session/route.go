@@ -36,7 +36,7 @@ type serverState struct {
 	suspectUntil uint64 // others are preferred before this tick
 	lastError    string
 	text         string // why it refused the last question, if it did
-	unfit        bool   // its configuration is another one, says lastError
+	cause        Cause  // of lastError
 }
 
 // shardState is what the engine knows of one shard.
@@ -130,7 +130,7 @@ func (e *Engine) ConnUp(id shard.ServerID) {
 	if s == nil {
 		return
 	}
-	s.up, s.connecting, s.lastError, s.unfit = true, false, "", false
+	s.up, s.connecting, s.lastError, s.cause = true, false, "", CauseOther
 	s.suspectUntil = 0
 	s.heard = e.now
 	s.shard.everUp = true
@@ -138,17 +138,19 @@ func (e *Engine) ConnUp(id shard.ServerID) {
 
 // ConnDown tells that a connection ended or could not be made. What was sent over it and is not
 // answered goes out again, under the same ids.
-func (e *Engine) ConnDown(id shard.ServerID, reason string) { e.connDown(id, reason, false) }
+func (e *Engine) ConnDown(id shard.ServerID, reason string) { e.connDown(id, CauseOther, reason) }
 
-// ConnUnfit tells that no connection to a server can stand, since its configuration is another one: reason has both values.
-func (e *Engine) ConnUnfit(id shard.ServerID, reason string) { e.connDown(id, reason, true) }
+// ConnUnfit tells that no connection to a server can stand: CauseOtherConfiguration or CauseUnauthorised.
+func (e *Engine) ConnUnfit(id shard.ServerID, cause Cause, reason string) {
+	e.connDown(id, cause, reason)
+}
 
-func (e *Engine) connDown(id shard.ServerID, reason string, unfit bool) {
+func (e *Engine) connDown(id shard.ServerID, cause Cause, reason string) {
 	s := e.server(id)
 	if s == nil {
 		return
 	}
-	s.up, s.connecting, s.lastError, s.unfit = false, false, reason, unfit
+	s.up, s.connecting, s.lastError, s.cause = false, false, reason, cause
 	s.retryAt = e.now + min(uint64(2)<<min(s.failures, 6), maxRetryTicks)
 	s.failures++
 	if s.shard.leader == s {
@@ -219,16 +221,17 @@ func (e *Engine) dial(s *serverState) {
 }
 
 // blame names the participant that kept an operation from ending, and what was seen of it.
-func (e *Engine) blame(o *op) (shard.ID, string) {
+func (e *Engine) blame(o *op) (shard.ID, Cause, string) {
 	switch {
 	case o.kind == opCall && o.call.Server != 0:
 		s := e.server(o.call.Server)
 		if s == nil {
-			return 0, fmt.Sprintf("this bank has no server %s", o.call.Server)
+			return 0, CauseOther, fmt.Sprintf("this bank has no server %s", o.call.Server)
 		}
-		return s.shard.id, e.whyServer(s)
+		cause, detail := e.whyServer(s)
+		return s.shard.id, cause, detail
 	case o.kind == opCall:
-		return o.call.Shard, e.why(e.shardBy(o.call.Shard))
+		return e.why(o.call.Shard)
 	case o.kind == opSettle:
 		return e.blameAny(o.settle.silent(e.shards))
 	case o.kind == opAudit:
@@ -237,60 +240,59 @@ func (e *Engine) blame(o *op) (shard.ID, string) {
 	panic("unreachable: op kind")
 }
 
-func (e *Engine) blameAny(silent []*shardState) (shard.ID, string) {
+func (e *Engine) blameAny(silent []*shardState) (shard.ID, Cause, string) {
 	for _, sh := range silent {
 		if e.target(sh) == nil || sh.doubtful {
-			return sh.id, e.why(sh)
+			return e.why(sh.id)
 		}
 	}
 	if len(silent) > 0 {
-		return silent[0].id, e.why(silent[0])
+		return e.why(silent[0].id)
 	}
-	return 0, "the outcome could not be settled in time"
+	return 0, CauseOther, "the outcome could not be settled in time"
 }
 
 // why says what is known of a shard that does not answer.
-func (e *Engine) why(sh *shardState) string {
+func (e *Engine) why(id shard.ID) (shard.ID, Cause, string) {
+	sh := e.shardBy(id)
 	if sh == nil {
-		return "this bank has no such cluster"
+		return id, CauseOther, "this bank has no such cluster"
 	}
-	up, unfit := 0, ""
+	up, unfit := 0, (*serverState)(nil)
 	for _, s := range sh.servers {
 		if s.up {
 			up++
 		}
-		if s.unfit {
-			unfit = s.lastError
+		if s.cause.unfit() {
+			unfit = s
 		}
 	}
 	switch {
-	case up == 0 && unfit != "":
-		return unfit
+	case up == 0 && unfit != nil:
+		return id, unfit.cause, unfit.lastError
 	case up == 0:
-		return e.o.Topology.Cluster(sh.id).Silence()
+		return id, CauseNoServer, e.o.Topology.Cluster(id).Silence()
 	case sh.text != "":
-		return fmt.Sprintf("%s does not serve: %s", sh.id, sh.text)
+		return id, CauseOther, fmt.Sprintf("%s does not serve: %s", id, sh.text)
 	case sh.doubtful && sh.refusals > 0:
-		return fmt.Sprintf("%s has no leader (%d of %d servers answer)", sh.id, up, len(sh.servers))
+		return id, CauseOther, fmt.Sprintf("%s has no leader (%d of %d servers answer)", id, up, len(sh.servers))
 	}
-	return fmt.Sprintf("%s did not answer in time (%d of %d servers connected)", sh.id, up, len(sh.servers))
+	return id, CauseOther, fmt.Sprintf("%s did not answer in time (%d of %d servers connected)", id, up, len(sh.servers))
 }
 
-func (e *Engine) whyServer(s *serverState) string {
-	if s.unfit {
-		return s.lastError
+func (e *Engine) whyServer(s *serverState) (Cause, string) {
+	name := fmt.Sprintf("server %s of %s (%s)", s.id, s.shard.id, s.addr)
+	switch {
+	case s.cause.unfit():
+		return s.cause, s.lastError
+	case s.up && s.text != "":
+		return CauseOther, name + " " + s.text
+	case s.up:
+		return CauseOther, name + " did not answer in time"
+	case s.lastError == "":
+		return CauseUnreachable, name + " does not answer"
 	}
-	if s.up && s.text != "" {
-		return fmt.Sprintf("server %s of %s (%s) %s", s.id, s.shard.id, s.addr, s.text)
-	}
-	if s.up {
-		return fmt.Sprintf("server %s of %s (%s) did not answer in time", s.id, s.shard.id, s.addr)
-	}
-	text := fmt.Sprintf("server %s of %s (%s) does not answer", s.id, s.shard.id, s.addr)
-	if s.lastError != "" {
-		text += ": " + s.lastError
-	}
-	return text
+	return CauseUnreachable, name + " does not answer: " + s.lastError
 }
 
 // refusedBy adjusts the routing to a refusal.
@@ -315,7 +317,7 @@ func (e *Engine) refusedBy(s *serverState, r *wire.Reply) {
 		sh.text = fmt.Sprintf("server %s is busy: %s", s.id, r.Text)
 		sh.holdUntil = e.now + min(uint64(1)<<min(sh.refusals, 5), 20)
 	case wire.StatusNotReady:
-		sh.text = fmt.Sprintf("server %s: %s", s.id, r.Text)
+		sh.text = wire.DecodeNotice(r.Text).From(s.id)
 		sh.doubtful = true
 		s.suspectUntil = e.now + connectWaitTicks
 		if sh.leader == s || sh.leader == nil {

@@ -68,7 +68,7 @@ func (e *Engine) askStatus(o *op) {
 	for _, sh := range e.shards {
 		e.enqueue(&item{op: o, kind: itemStatus, shard: sh})
 	}
-	e.step(o, 0, "STATUS to every cluster")
+	e.step(o, Step{Text: "STATUS to every cluster"})
 	e.arm(patienceTicks, timerPatience, uint64(o.id))
 }
 
@@ -79,7 +79,7 @@ func (e *Engine) onStatus(it *item, res *wire.Result) {
 		return // late, or a copy of an answer
 	}
 	s.answered[i], s.results[i] = true, *res
-	e.step(it.op, it.shard.id, res.State.String())
+	e.step(it.op, Step{Actor: it.shard.id, Text: res.State.String()})
 	if !slices.Contains(s.answered, false) {
 		e.settle(it.op)
 	}
@@ -191,7 +191,7 @@ func (e *Engine) settleUnseen(o *op) {
 		for _, sh := range e.shards {
 			e.enqueue(&item{op: o, kind: itemCancel, shard: sh})
 		}
-		e.step(o, 0, "CANCEL to every cluster")
+		e.step(o, Step{Text: "CANCEL to every cluster"})
 	default:
 		e.complete(o, Result{Decision: txn.DecidedUnavailable, NotFound: true, Operation: ledger.Operation{ledger.Transfer{ID: s.id}.Record()}})
 	}
@@ -204,7 +204,7 @@ func (e *Engine) onCancelled(it *item, res *wire.Result) {
 	if !s.wildcard {
 		return
 	}
-	e.step(o, it.shard.id, res.State.String())
+	e.step(o, Step{Actor: it.shard.id, Text: res.State.String()})
 	if res.State == ledger.Aborted {
 		if s.tombs++; s.tombs == len(e.shards) || planted.On(planted.SomeShards) {
 			e.complete(o, Result{
@@ -240,10 +240,10 @@ func (e *Engine) settled(o *op) {
 	}
 	c := &best.coord
 	d, reason := c.Decision()
-	e.step(o, 0, d.String())
+	e.step(o, Step{Text: d.String()})
 	res := Result{Decision: d, Reason: reason, Explanation: *c.Explanation(), Operation: c.Operation(), Cross: c.Cross()}
 	if d == txn.DecidedUnknown || d == txn.DecidedUnavailable {
-		res.Shard, res.Detail = e.blame(o)
+		res.Shard, res.Cause, res.Detail = e.blame(o)
 	}
 	e.complete(o, res)
 }
@@ -265,7 +265,7 @@ func (e *Engine) resolutionTimeout(o *op) {
 		}
 	}
 	res := Result{Decision: txn.DecidedUnknown, Operation: ledger.Operation{ledger.Transfer{ID: s.id}.Record()}}
-	res.Shard, res.Detail = e.blame(o)
+	res.Shard, res.Cause, res.Detail = e.blame(o)
 	e.complete(o, res)
 }
 

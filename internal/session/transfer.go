@@ -171,7 +171,7 @@ func (e *Engine) decided(t *transfer) {
 	res := e.resultOf(t, d)
 	if d == txn.DecidedCommitted || d == txn.DecidedAborted {
 		res.Reason, res.Explanation = reason, *t.coord.Explanation()
-		e.stepOf(t, 0, d.String())
+		e.stepOf(t, Step{Text: d.String()})
 	}
 	e.endTransfer(t, &res)
 }
@@ -197,7 +197,7 @@ func (c *Committed) follows(t *transfer, cross bool) bool {
 func (e *Engine) resultOf(t *transfer, d txn.Decision) Result {
 	res := Result{Decision: d, Operation: t.coord.Operation(), Cross: t.coord.Cross()}
 	if d != txn.DecidedCommitted && d != txn.DecidedAborted {
-		res.Shard, res.Detail = e.blameTransfer(t)
+		res.Shard, res.Cause, res.Detail = e.blameTransfer(t)
 	}
 	return res
 }
@@ -270,7 +270,7 @@ func (e *Engine) expire(t *transfer) {
 		return // a refusal began the settling before the deadline
 	}
 	if t.coord.MayBeApplied() && !t.coord.Settling() {
-		e.stepOf(t, 0, "asking with poison")
+		e.stepOf(t, Step{Text: "asking with poison"})
 		invariant.Sometimes("session: poisoned a transfer at its deadline")
 		t.endTick = e.now + e.o.GraceTicks
 		if t.op.graceEnds != t.endTick { // one timer for all that begin now
@@ -290,22 +290,22 @@ func (e *Engine) unreachedTransfer(t *transfer) {
 }
 
 // blameTransfer names the participant that kept a transfer from ending, and what was seen of it.
-func (e *Engine) blameTransfer(t *transfer) (shard.ID, string) {
+func (e *Engine) blameTransfer(t *transfer) (shard.ID, Cause, string) {
 	parts := t.coord.Participants()
 	if !t.admitted {
-		return parts[0], fmt.Sprintf("this client has %d transfers in flight, as many as it may", e.inFlight)
+		return parts[0], CauseOther, fmt.Sprintf("this client has %d transfers in flight, as many as it may", e.inFlight)
 	}
 	for _, p := range parts {
 		if sh := e.shardBy(p); sh.busy || e.target(sh) == nil || sh.doubtful {
-			return p, e.why(sh)
+			return e.why(p)
 		}
 	}
 	if sh := e.shardBy(parts[0]); sh.full && !t.coord.MayBeApplied() {
-		return sh.id, fmt.Sprintf("%s is slow, and %d transfers of this client wait for it", sh.id, sh.flying)
+		return sh.id, CauseOther, fmt.Sprintf("%s is slow, and %d transfers of this client wait for it", sh.id, sh.flying)
 	}
 	p, ok := t.coord.Silent()
 	if !ok {
 		p = parts[0]
 	}
-	return p, e.why(e.shardBy(p))
+	return e.why(p)
 }

@@ -25,6 +25,15 @@ var (
 	ErrRefused = errors.New("refused")
 )
 
+// RefusedError is ErrRefused with the server's reason, which is for people.
+type RefusedError struct{ Reason string }
+
+// Error implements error.
+func (e *RefusedError) Error() string { return ErrRefused.Error() + ": " + e.Reason }
+
+// Unwrap returns ErrRefused.
+func (e *RefusedError) Unwrap() error { return ErrRefused }
+
 const (
 	// readBufferBytes is the size of a connection's read buffer.
 	readBufferBytes = 32 << 10
@@ -90,7 +99,7 @@ func newConn(nc net.Conn, r *bufio.Reader, bound int) *Conn {
 // Dial connects to the server at addr as a client and introduces itself with h. The connection
 // takes requests afterwards. With a token in h it is under TLS. The server first proves that it is of the token's bank,
 // and only then sees the token. ctx bounds connecting and the handshake, which also have a bound of 5 s.
-// Errors: those of the network, of keys.ClientTLS, ErrRefused with the server's reason.
+// Errors: those of the network, of keys.ClientTLS, *RefusedError.
 func Dial(ctx context.Context, addr string, h wire.Hello) (*Conn, wire.HelloReply, error) {
 	ctx, cancel := context.WithTimeout(ctx, handshakeTimeout)
 	defer cancel()
@@ -104,7 +113,7 @@ func Dial(ctx context.Context, addr string, h wire.Hello) (*Conn, wire.HelloRepl
 	}
 	nc, r, reply, err := dial(ctx, addr, &h, config)
 	if isOpenBank(err) {
-		err = fmt.Errorf("%w: %s", ErrRefused, takesNoToken)
+		err = &RefusedError{takesNoToken}
 	}
 	if err != nil {
 		return nil, wire.HelloReply{}, err
@@ -150,7 +159,7 @@ func hello(nc net.Conn, r *bufio.Reader, h *wire.Hello) (*wire.HelloReply, error
 		return nil, err
 	}
 	if reply.Refuse != "" {
-		return nil, fmt.Errorf("%w: %s", ErrRefused, reply.Refuse)
+		return nil, &RefusedError{reply.Refuse}
 	}
 	return reply, nil
 }

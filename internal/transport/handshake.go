@@ -120,7 +120,7 @@ func (s *Server) accept(nc net.Conn, r *bufio.Reader) (*wire.Hello, *keys.Token,
 	}
 	if refuse != "" { // and nothing about the bank
 		_, err := nc.Write(wire.Append(nil, &wire.HelloReply{Refuse: refuse}))
-		return nil, nil, errors.Join(fmt.Errorf("%w: %s", ErrRefused, refuse), err)
+		return nil, nil, errors.Join(&RefusedError{refuse}, err)
 	}
 	reply := &wire.HelloReply{Bank: s.o.Keys.Bank, Server: s.o.Server, Shard: s.o.Shard, Epoch: shard.MapEpoch, Nonce: nonce(), Topology: s.o.Topology}
 	if s.o.Authority != nil {

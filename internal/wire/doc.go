@@ -15,6 +15,8 @@
 // encoder writes. Nothing can be read from the connection after that. A message has one encoding: decoders refuse any other, and take
 // any input without panic and without much memory.
 //
+// A few texts inside messages are wire format too: frozen.go.
+//
 // A new message takes its struct, a Type and a line in types.go. A change of a field takes a new Version.
 //
 // Read first: Append and ReadFrame in frame.go, then messages.go.

@@ -162,7 +162,7 @@ func (c *clientProc) connected(k *conn) {
 }
 
 func (c *clientProc) down(k *conn, why string) {
-	c.driver.Down(k.server.id, k, why, false)
+	c.driver.Down(k.server.id, k, session.CauseOther, why)
 	c.soon()
 }
 
