@@ -17,13 +17,13 @@ import (
 // block is a block of commands in docs/OPERATIONS.md.
 type block struct{ title, commands string }
 
-// blocksOf finds the blocks of a page. A title is a heading, or the bold words with which a paragraph begins.
+// blocksOf finds the blocks of a page. The title of a block is the heading above it.
 func blocksOf(page string) (all []block) {
 	title, open := "", false
 	for line := range strings.Lines(page) {
-		switch found := regexp.MustCompile(`^(?:#+ |\*\*)([^*\n]+)`).FindStringSubmatch(line); {
+		switch found := regexp.MustCompile(`^#+ (.+)`).FindStringSubmatch(line); {
 		case line == "```sh\n":
-			all, open = append(all, block{title: strings.Trim(title, ".")}), true
+			all, open = append(all, block{title: title}), true
 		case line == "```\n":
 			open = false
 		case open:
@@ -58,7 +58,7 @@ type occasion struct {
 
 // occasions are by title. Commands under another one are run as they are.
 var occasions = map[string]occasion{
-	"Set up": {after: func(s *site, _ string) {
+	"Production deployment": {after: func(s *site, _ string) {
 		s.want("raftbank balance user-42:eur", "50.00")
 		for _, name := range hosts {
 			s.without(name)
@@ -68,7 +68,8 @@ var occasions = map[string]occasion{
 		s.run(printed(s.run("rm -r raftbank-machines; unset RAFTBANK_CONFIG; raftbank init --hosts " + strings.Join(hosts, ","))))
 		s.want("raftbank balance 1002", " 10")
 	}},
-	"HTTP and the console": {after: func(s *site, _ string) {
+	"HTTP API and console": {says: `"status":"committed"`, after: func(s *site, _ string) {
+		s.want("raftbank balance alice:eur", "100.00")
 		a := s.machines["a.example"]
 		a.want("curl --silent --show-error --fail --insecure https://localhost:9000/readyz", "ok")
 		// It and the servers' figures are opened to others.
@@ -78,7 +79,7 @@ var occasions = map[string]occasion{
 			systemctl daemon-reload; systemctl restart 'raftbank*'`)
 		s.operator.want("curl --silent --show-error --fail --insecure https://a.example:9000/readyz http://a.example:9101/metrics", "ok", "raftbank_server_serving")
 	}},
-	"Back up": {
+	"Backups": {
 		before: func(s *site) { s.want(early, "COMMITTED") },
 		says:   "every balance follows",
 		after: func(s *site, _ string) {
@@ -86,7 +87,7 @@ var occasions = map[string]occasion{
 			s.want(late, "COMMITTED")
 		},
 	},
-	"Upgrade": {
+	"Rolling upgrade": {
 		before: func(s *site) {
 			s.giveNext()
 			s.served = s.customer()
@@ -98,19 +99,19 @@ var occasions = map[string]occasion{
 			s.served()
 		},
 	},
-	"A machine is lost": {
+	"Replacing a machine": {
 		before: func(s *site) { s.boot("c.example") },
 		says:   "Any one machine may be stopped now: yes",
 		after:  func(s *site, _ string) { s.without("a.example") },
 	},
-	"`bank.key` is stolen": {
+	"Rotating a compromised key": {
 		before: func(s *site) { s.run("cp admin.token old.token") },
 		after: func(s *site, _ string) {
 			s.want("raftbank balance 1007", " 13")
 			s.run("code=0; raftbank balance 1007 --token-file old.token || code=$?; [ $code = 6 ] # not authorised")
 		},
 	},
-	"All is lost but the backup": {
+	"Restoring from a backup": {
 		before: func(s *site) { s.boot(hosts...) },
 		after: func(s *site, said string) {
 			s.install(hosts...)
@@ -121,7 +122,7 @@ var occasions = map[string]occasion{
 			s.want("raftbank balance 1007", " 13")
 		},
 	},
-	"Two machines are lost for good": {
+	"Recovering from the loss of two machines": {
 		before: func(s *site) {
 			s.want("raftbank check conservation", "OK") // so all servers have all that was paid
 			s.boot("a.example", "b.example")
