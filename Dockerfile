@@ -1,7 +1,11 @@
-# docker build -t raftbank .
-# docker run --rm -it --network host raftbank demo
-# A server, in the directory that "raftbank init --hosts" made for its machine (server N listens on port 9000 + N):
-# docker run -d --restart always --network host --user "$(id -u)" -v "$PWD:/data" raftbank server 1 --config bank.toml --key-file bank.key
+# Build the image:
+#   docker build -t raftbank .
+# Run a persistent bank, with TLS and tokens (see docs/INSTALL.md):
+#   docker run -d --name bank -p 127.0.0.1:9000:9000 -v bank-data:/data raftbank start --listen 0.0.0.0
+# Run the demo:
+#   docker run --rm -it --network host raftbank demo
+# Run one server, from a directory with the files that "raftbank init --hosts" created (server N listens on port 9000 + N):
+#   docker run -d --restart always --network host --user "$(id -u)" -v "$PWD:/data" raftbank server 1 --config bank.toml --key-file bank.key
 FROM golang:1.26 AS build
 # Needed only if the context has no .git directory: --build-arg COMMIT="$(packaging/commit.sh)"
 ARG COMMIT

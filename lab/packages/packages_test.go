@@ -118,14 +118,16 @@ func (m *machine) want(lines string, texts ...string) string {
 	return out
 }
 
-// packaging runs a script of the repository.
-func packaging(t *testing.T, line string) {
+// packaging runs a script of the repository, and returns what it prints.
+func packaging(t *testing.T, line string) string {
 	t.Helper()
 	cmd := exec.Command("sh", "-euc", line)
 	cmd.Dir = "../.."
-	if out, err := cmd.CombinedOutput(); err != nil {
+	out, err := cmd.CombinedOutput()
+	if err != nil {
 		t.Fatalf("%s: %v\n%s", line, err, out)
 	}
+	return strings.TrimSpace(string(out))
 }
 
 func needDebian(t *testing.T) {
@@ -140,13 +142,20 @@ func TestDebianPackage(t *testing.T) {
 	packaging(t, "packaging/deb.sh '' "+m.files)
 	m.want("if command -v lintian; then lintian --allow-root --fail-on error,warning /packages/*.deb; fi")
 
-	// Installed, nothing runs.
-	m.want("dpkg --no-triggers --install /packages/*.deb")
-	m.want("raftbank version", "raftbank ")
+	// The package replaces that of the first packaged release, and starts nothing.
+	m.want(`rm -rf /var/lib/apt/lists /var/lib/man-db/auto-update # they only take time
+		mkdir -p /old/DEBIAN; dpkg-deb --field /packages/*.deb | sed 's/^Version:.*/Version: 0.2.0/' >/old/DEBIAN/control
+		dpkg-deb --build /old /old.deb; dpkg --install /old.deb; rm -r /old /old.deb`)
+	m.want("cd /packages; "+installPage(t, `(?m)^sudo (apt install .*)$`), "1 upgraded")
+	version := m.want("dpkg-query --show --showformat '${Version}' raftbank")
+	m.want("raftbank version", "raftbank "+version+" (")
+	m.want("raftlab version", "raftlab "+version)
 	m.want("systemctl list-units --all 'raftbank*'", "0 loaded units")
 	m.want("systemd-analyze verify raftbank@1.service raftbank-client.service")
 	m.want("gzip -dc /usr/share/man/man1/raftbank.1.gz | grep ^.SS", "raftbank server ID [PORT]")
 	m.want("bash -c '. /usr/share/bash-completion/completions/raftbank'")
+
+	startFromPackage(m)
 
 	// An operator makes a bank. The units run it.
 	m.want("cat >/etc/raftbank/bank.toml <<END\n" + oneServer + "END")
@@ -156,6 +165,8 @@ func TestDebianPackage(t *testing.T) {
 	const transfer = "raftbank transfer 1 2 3 --config /etc/raftbank/bank.toml --token-file /etc/raftbank/client.token --id "
 	m.want(transfer + "first")
 	m.want("curl --silent --show-error --fail --insecure https://127.0.0.1:9000/readyz", "ok")
+	m.want("raftbank status -o json --config /etc/raftbank/bank.toml --token-file /etc/raftbank/client.token", `"version":"`+version+`"`)
+	m.want("curl --silent --show-error --fail 127.0.0.1:9101/metrics | grep build_info", `version="`+version+`"`)
 	m.want("stat --format %U /proc/$(systemctl show --value --property MainPID raftbank@1)", "raftbank")
 
 	// An upgrade lets the server run. The operator restarts it.
@@ -196,8 +207,15 @@ func TestImage(t *testing.T) {
 	m := boot(t)
 	packaging(t, strings.ReplaceAll(field("RUN"), "/made", m.files))
 	m.want(fmt.Sprintf("cp -r /packages/image / && chmod 1777 /image/tmp && cp -r /packages/data /image && chown %s /image%s", field("USER"), field("WORKDIR")))
-	in := fmt.Sprintf("chroot --userspec=%s /image %s ", field("USER"), strings.Trim(field("ENTRYPOINT"), `[]"`))
-	m.want(in+"version", "raftbank ")
+	// Like a container engine, this provides /proc and /dev/null.
+	m.want("mkdir /image/proc /image/dev; mount -t proc proc /image/proc; touch /image/dev/null; mount --bind /dev/null /image/dev/null")
+	user, group, _ := strings.Cut(field("USER"), ":")
+	execute := fmt.Sprintf("unshare --root /image --wd %s --setuid %s --setgid %s", field("WORKDIR"), user, group)
+	entry := strings.Trim(field("ENTRYPOINT"), `[]"`)
+	in := execute + " " + entry + " "
+	m.want(in+"version -o json", `"revision":"`+packaging(t, "git rev-parse HEAD")+`"`)
+	startFromImage(m, execute+" --pid --fork --mount-proc "+entry, execute)
+
 	m.want("cat >/image/data/bank.toml <<END\n" + oneServer + "END")
 	m.want("cd /image && " + in + "server 1 --config /data/bank.toml --data-dir /data/1 >/log 2>&1 &")
 	m.want(in + "transfer 1 2 3 --config /data/bank.toml")
