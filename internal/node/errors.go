@@ -10,7 +10,7 @@ import (
 )
 
 // ErrHasKey says that a bank has its key already.
-var ErrHasKey = errors.New("nothing was made")
+var ErrHasKey = errors.New("no key was created")
 
 // HasKey reports whether Init found a key file.
 func HasKey(err error) bool { return errors.Is(err, ErrHasKey) }
@@ -22,9 +22,10 @@ func NoKey(err error) bool { return errors.Is(err, datadir.ErrNoKey) }
 func KeyLost(err error) bool { return errors.Is(err, datadir.ErrKeyLost) }
 
 // BadDirectory reports whether Run or Init ended because the data directory or the key file is not this
-// server's, is newer than the program, is missing or in use. Nothing was changed.
+// server's, has another version's format, is missing or in use. Nothing was changed.
 func BadDirectory(err error) bool {
-	return errors.As(err, &ledger.NewerError{}) || isAny(err, ErrHasKey, datadir.ErrForeignDir, datadir.ErrNewerFormat, datadir.ErrLocked, datadir.ErrKeyFile)
+	return isAny(err, ErrHasKey, datadir.ErrForeignDir, datadir.ErrLocked, datadir.ErrKeyFile,
+		datadir.ErrNewerFormat, datadir.ErrOlderFormat, ledger.ErrFormat)
 }
 
 // Gone reports whether Run ended because the data directory, or a file in it, was taken away meanwhile.

@@ -12,14 +12,14 @@ const (
 // clientPlaces returns how many clients may be connected under a limit of open files; 0: no limit is known. warning, if not "", says
 // that the limit is low. Error: a server could run out of files, and would end in the midst of its work.
 func clientPlaces(limit uint64) (places int, warning string, err error) {
-	const advice = "raise it, for example with: ulimit -n 4096, or LimitNOFILE=4096 in the unit of systemd"
+	const advice = "raise the limit, for example with ulimit -n 4096, or with LimitNOFILE=4096 in the systemd unit"
 	switch {
 	case limit == 0 || limit >= ownFiles+mostClients:
 		return mostClients, "", nil
 	case limit < ownFiles+leastClients:
-		return 0, "", fmt.Errorf("this process may have %d open files, and a server needs %d: %s", limit, ownFiles+leastClients, advice)
+		return 0, "", fmt.Errorf("the open file limit is %d, but a server needs at least %d: %s", limit, ownFiles+leastClients, advice)
 	}
 	places = int(limit) - ownFiles
-	return places, fmt.Sprintf("this process may have %d open files, so that %d clients can be connected in place of %d: %s",
+	return places, fmt.Sprintf("the open file limit is %d, so only %d clients can connect instead of %d: %s",
 		limit, places, mostClients, advice), nil
 }

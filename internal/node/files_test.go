@@ -14,9 +14,9 @@ func TestClientPlacesFitTheLimitOfOpenFiles(t *testing.T) {
 		{0, 1024, "", ""}, // not known
 		{1 << 20, 1024, "", ""},
 		{1536, 1024, "", ""},
-		{1024, 512, "may have 1024 open files, so that 512 clients can be connected in place of 1024: raise it", ""},
+		{1024, 512, "the open file limit is 1024, so only 512 clients can connect instead of 1024: raise the limit", ""},
 		{544, 32, "32 clients", ""},
-		{256, 0, "", "may have 256 open files, and a server needs 544: raise it, for example with: ulimit -n 4096"},
+		{256, 0, "", "the open file limit is 256, but a server needs at least 544: raise the limit, for example with ulimit -n 4096"},
 	} {
 		places, warning, err := clientPlaces(c.limit)
 		text := ""

@@ -43,11 +43,11 @@ func Init(o InitOptions) (bank string, err error) {
 	}
 	bank = hex.EncodeToString(ring.Bank[:])
 	if !made && ring.Open {
-		return "", fmt.Errorf("%w: %s is the key of an open bank, which a server made for itself: nobody needs a token there. "+
-			"For a bank with keys name others: --key-file FILE --data-dir DIR. Or remove that file and the bank's data", datadir.ErrKeyFile, o.KeyFile)
+		return "", fmt.Errorf("%w: %s is the key of an open bank, which a server created and which requires no tokens. "+
+			"To create a protected bank, choose other paths with --key-file FILE --data-dir DIR, or delete that file and the open bank's data", datadir.ErrKeyFile, o.KeyFile)
 	}
 	if !made {
-		return "", fmt.Errorf("%w: %s is there already, and is the key of bank %s", ErrHasKey, o.KeyFile, bank)
+		return "", fmt.Errorf("%w: %s already exists and is the key of bank %s", ErrHasKey, o.KeyFile, bank)
 	}
 	return bank, nil
 }

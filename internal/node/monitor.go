@@ -35,7 +35,7 @@ type figures struct {
 func NewMonitor() *Monitor {
 	return &Monitor{asked: make(chan chan *figures), writes: prometheus.NewHistogram(prometheus.HistogramOpts{
 		Name:    "raftbank_server_log_write_seconds",
-		Help:    "How long it took to write to the log and sync it.",
+		Help:    "Time taken to write to the log and sync it to disk.",
 		Buckets: prometheus.ExponentialBuckets(0.0001, 2, 16),
 	})}
 }
@@ -81,9 +81,9 @@ func (m *Monitor) Ready() error { return m.look().ready() }
 func (f *figures) ready() error {
 	switch {
 	case f == nil:
-		return fmt.Errorf("the server has not answered for %v: it reads its log, or its disk hangs", lookTimeout)
+		return fmt.Errorf("the server has not responded for %v: it is still reading its log, or its disk is stalled", lookTimeout)
 	case f.Figures == nil:
-		return errors.New("the server waits for others of its cluster: see its log")
+		return errors.New("the server is waiting for other servers of its cluster: see its log")
 	case f.NotServing != "":
 		return fmt.Errorf("server %s: %s", f.server, f.NotServing)
 	}
@@ -108,43 +108,43 @@ func (m *Monitor) Describe(chan<- *prometheus.Desc) {}
 func (m *Monitor) Collect(to chan<- prometheus.Metric) {
 	m.writes.Collect(to)
 	f, s := m.look(), sheet{to}
-	s.gauge("serving", "1 if the server takes part in its cluster; else /readyz says why not.", flag(f.ready() == nil))
+	s.gauge("serving", "1 if the server is participating in its cluster. If 0, /readyz gives the reason.", flag(f.ready() == nil))
 	if f == nil {
 		return
 	}
 	if f.disk.TotalBytes > 0 {
-		s.gauge("disk_size_bytes", "Size of the disk with the server's data.", float64(f.disk.TotalBytes))
-		s.gauge("disk_free_bytes", "Free bytes of the disk with the server's data. Below 5 % new transfers are refused.", float64(f.disk.AvailBytes))
+		s.gauge("disk_size_bytes", "Total size of the disk that stores the server's data.", float64(f.disk.TotalBytes))
+		s.gauge("disk_free_bytes", "Free space on the disk that stores the server's data. New transfers are rejected below 5%.", float64(f.disk.AvailBytes))
 	}
 	if f.Figures == nil {
 		return
 	}
-	s.gauge("leads", "1 if the server leads its cluster.", flag(f.RoleText() == "leader"))
-	s.gauge("has_leader", "1 if the server knows a leader of its cluster.", flag(f.Leader != 0))
-	s.gauge("term", "Term of the cluster, as the server knows it.", float64(f.Term))
-	s.gauge("commit_index", "Newest log entry that the server knows as committed.", float64(f.Commit))
-	s.gauge("applied_index", "Newest log entry that the server has applied.", float64(f.Applied))
-	s.gauge("checkpoint_index", "Newest log entry that the server's checkpoint holds.", float64(f.checkpoint))
-	s.gauge("queue_items", "Transfers and other items on their way through the log. Only leaders have some.", float64(f.Queued))
-	s.gauge("queue_bytes", "Bytes on their way through the log.", float64(f.Bytes))
-	s.gauge("prepared_transfers", "Transfers between clusters that are prepared and not finished.", float64(f.Prepared))
-	s.gauge("oldest_prepared_seconds", "For how long the leader has known the oldest prepared transfer; 0 on followers.", float64(f.OldestMs)/1000)
-	s.gauge("due_holds", "Holds whose time is over and that have not ended, up to 8192.", float64(f.DueHolds))
-	s.gauge("last_backup_timestamp_seconds", "Time of the bank's last backup; 0: there is none.", float64(f.Marks.Backup.TimeNs)/1e9)
-	s.gauge("format_level", "Which formats the cluster's log may hold: raftbank upgrade finish raises it.", float64(f.Marks.Level))
+	s.gauge("leads", "1 if the server is the leader of its cluster.", flag(f.RoleText() == "leader"))
+	s.gauge("has_leader", "1 if the server knows the current leader of its cluster.", flag(f.Leader != 0))
+	s.gauge("term", "Current Raft term, as seen by this server.", float64(f.Term))
+	s.gauge("commit_index", "Index of the latest log entry that the server knows to be committed.", float64(f.Commit))
+	s.gauge("applied_index", "Index of the latest log entry that the server has applied.", float64(f.Applied))
+	s.gauge("checkpoint_index", "Index of the latest log entry included in the server's checkpoint.", float64(f.checkpoint))
+	s.gauge("queue_items", "Transfers and other items that are queued for the log or being replicated; 0 on followers.", float64(f.Queued))
+	s.gauge("queue_bytes", "Bytes that are queued for the log or being replicated.", float64(f.Bytes))
+	s.gauge("prepared_transfers", "Cross-shard transfers that are prepared but not yet finished.", float64(f.Prepared))
+	s.gauge("oldest_prepared_seconds", "Time since the leader first saw the oldest prepared transfer; 0 on followers.", float64(f.OldestMs)/1000)
+	s.gauge("due_holds", "Holds that are past their expiry time but have not ended yet, counted up to 8192.", float64(f.DueHolds))
+	s.gauge("last_backup_timestamp_seconds", "Unix time of the bank's last backup, or 0 if there is none.", float64(f.Marks.Backup.TimeNs)/1e9)
+	s.gauge("format_level", "Format level of the cluster's log. It is raised by raftbank upgrade finish.", float64(f.Marks.Level))
 	s.counter("log_written_bytes_total", "Bytes written to the log.", float64(f.written))
 	for name, raised := range f.Alarms {
-		s.gauge("alarm", "1 if the alarm is raised: raftbank status says what to do.", flag(raised), "alarm", name)
+		s.gauge("alarm", "1 if the alarm is raised. Run raftbank status for recovery steps.", flag(raised), "alarm", name)
 	}
 	for name, n := range f.Counters {
-		s.counter("events_total", "What the server has counted since its start, as raftbank status -o json does.", float64(n), "event", name)
+		s.counter("events_total", "Events since the server started. These are the counters shown by raftbank status -o json.", float64(n), "event", name)
 	}
 	for _, p := range f.Peers {
 		if f.RoleText() == "leader" {
-			s.gauge("follower_behind_entries", "Committed log entries that a follower has not acknowledged. Only leaders know.", float64(p.Behind), "follower", p.Server.String())
+			s.gauge("follower_behind_entries", "Committed log entries that a follower has not acknowledged. Reported only by leaders.", float64(p.Behind), "follower", p.Server.String())
 		}
 		if p.Heard {
-			s.gauge("clock_ahead_seconds", "How far the server's clock is ahead of another one's. Followers hear their leader alone.", float64(p.AheadNs)/1e9, "of", p.Server.String())
+			s.gauge("clock_ahead_seconds", "How far this server's clock is ahead of another server's. Followers measure only against their leader.", float64(p.AheadNs)/1e9, "of", p.Server.String())
 		}
 	}
 	for _, e := range f.Ends {
@@ -152,7 +152,7 @@ func (m *Monitor) Collect(to chan<- prometheus.Metric) {
 		if e.Cross {
 			kind = "cross"
 		}
-		s.counter("transfers_total", "Transfers and holds by kind, outcome and reason of an abort, as the server has applied them since its start. Each replica counts all.",
+		s.counter("transfers_total", "Transfers and holds applied since the server started, by kind, outcome and abort reason. Every replica of a cluster counts each of them.",
 			float64(e.Count), "kind", kind, "outcome", e.Outcome, "reason", e.Reason)
 	}
 }

@@ -122,7 +122,7 @@ func TestMetrics(t *testing.T) {
 func TestMonitorOfNobody(t *testing.T) {
 	t.Parallel()
 	m := NewMonitor()
-	if err := m.Ready(); err == nil || !strings.Contains(err.Error(), "has not answered for 2s") {
+	if err := m.Ready(); err == nil || !strings.Contains(err.Error(), "has not responded for 2s") {
 		t.Error(err)
 	}
 	if v := values(t, m); len(v) != 2 || v["raftbank_server_serving"] != 0 {

@@ -161,10 +161,10 @@ func (n *node) readKeys(fs vfs.FS, listen string) (err error) {
 	case !n.keys.Open:
 		n.authority = keys.New(n.keys)
 	case !isLoopback(host):
-		return datadir.Explain(datadir.ErrKeyFile, "the key file is that of an open bank, and server %s would listen on %s, where others reach it: "+
-			"stop all servers, delete the line \"open = true\" from the file, and make tokens (raftbank token create)", n.o.Server, host)
+		return datadir.Explain(datadir.ErrKeyFile, "the key file belongs to an open bank, but server %s would listen on %s, which other machines can reach. To protect the bank, "+
+			"stop all servers, delete the line \"open = true\" from the key file, and create tokens (raftbank token create)", n.o.Server, host)
 	default:
-		n.o.Logger.Info("this bank is open: whoever reaches this machine's loopback may use it, without a token")
+		n.o.Logger.Info("this bank is open: any process on this machine can use it without a token")
 	}
 	return nil
 }
@@ -256,6 +256,6 @@ func (n *node) close() {
 		err = errors.Join(err, n.dir.Close())
 	}
 	if err != nil {
-		n.o.Logger.Warn("close", "err", err)
+		n.o.Logger.Warn("failed to close cleanly", "err", err)
 	}
 }

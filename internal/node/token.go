@@ -41,14 +41,14 @@ func CreateToken(o NewToken) (text string, t keys.Token, err error) {
 		return "", t, err
 	}
 	if ring.Open {
-		return "", t, fmt.Errorf("%w: %s is the key of an open bank, where nobody needs a token. raftbank init makes a bank with keys", datadir.ErrKeyFile, o.KeyFile)
+		return "", t, fmt.Errorf("%w: %s is the key of an open bank, which does not use tokens. To create a protected bank, run raftbank init", datadir.ErrKeyFile, o.KeyFile)
 	}
 	rights, err := keys.ParseRights(o.Rights...)
 	if err != nil {
 		return "", t, err
 	}
 	if o.Owner != "" && (!keys.Transfer.Allow(rights) || shard.CheckName(o.Owner) != nil || strings.Contains(o.Owner, ":")) {
-		return "", t, fmt.Errorf("a token for the accounts of %q: it has read and transfer at most, and an owner is what stands in a name before the first colon", o.Owner)
+		return "", t, fmt.Errorf("invalid token for owner %q: it can have only the rights read and transfer, and the owner must be the part of an account name before the first colon", o.Owner)
 	}
 	from := time.Now().UTC().Truncate(time.Second)
 	t = keys.Token{Name: o.Name, ID: rand.Text(), Rights: rights, Owner: o.Owner, From: from, Until: from.Add(o.Age)}
@@ -97,15 +97,15 @@ func tokenList(keyFile string) string { return keyFile + ".tokens" }
 func note(list string, t TokenNote) error {
 	line, err := json.Marshal(t)
 	if err != nil {
-		return fmt.Errorf("note a token: %w", err)
+		return fmt.Errorf("record the token: %w", err)
 	}
 	f, err := os.OpenFile(list, os.O_WRONLY|os.O_APPEND|os.O_CREATE, 0o600)
 	if err != nil {
-		return fmt.Errorf("note a token: %w", err)
+		return fmt.Errorf("record the token: %w", err)
 	}
 	_, err = f.Write(append(line, '\n'))
 	if err = errors.Join(err, f.Close()); err != nil {
-		return fmt.Errorf("note a token in %s: %w", list, err)
+		return fmt.Errorf("record the token in %s: %w", list, err)
 	}
 	return nil
 }
@@ -166,7 +166,7 @@ func nextKeys(old []txn.Key, draw func([]byte)) ([]txn.Key, KeyStep) {
 }
 
 // ErrOtherKeys says that a running server has not taken the key file as it is.
-var ErrOtherKeys = errors.New("runs with other keys than the key file has")
+var ErrOtherKeys = errors.New("is running with keys that differ from the key file")
 
 // ChangeKey takes the next step of changing the bank's key in a key file. It refuses while a running server has not taken the
 // file as it is: the others would turn that server away. silent are the servers that did not answer.
@@ -207,7 +207,7 @@ func compareKeys(ctx context.Context, ring *txn.KeyRing, servers []shard.Server,
 	for i, s := range servers {
 		switch {
 		case errors.Is(errs[i], ErrOtherKeys):
-			return nil, fmt.Errorf("server %s %w: give it the file, and start it again", s.ID, ErrOtherKeys)
+			return nil, fmt.Errorf("server %s %w: copy the key file to its machine and restart it", s.ID, ErrOtherKeys)
 		case errs[i] != nil:
 			silent = append(silent, s.ID)
 		}
