@@ -170,7 +170,7 @@ func TestInitOpensABankOnTheNetwork(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	n.want(2, []string{"init"}, "is there already")
+	n.want(2, []string{"init"}, "already exists and is the key of bank")
 	n.startAll()
 	n.takeToken("tester", "accounts")
 	n.wantTransfer()
@@ -381,7 +381,7 @@ func TestBankWithKeys(t *testing.T) {
 	n.token = ""
 	none("this bank asks for a token")
 	n.token = "eyJ"
-	n.want(6, []string{"balance", "2"}, "not authorised: this is no token of a raftbank")
+	n.want(6, []string{"balance", "2"}, "not authorised: this is not a valid raftbank token")
 
 	n.token = old
 	n.want(0, []string{"audit"}, "200")
@@ -400,7 +400,7 @@ func TestBankWithKeys(t *testing.T) {
 	for step := 1; step <= 3; step++ {
 		n.want(0, []string{"key", "change"}, fmt.Sprintf("Step %d of 3", step))
 		if step < 3 {
-			n.want(2, []string{"key", "change"}, "runs with other keys")
+			n.want(2, []string{"key", "change"}, "is running with keys that differ from the key file")
 		} else {
 			n.takeToken("operator", "transfer,operate")
 		}

@@ -58,7 +58,7 @@ func (n *network) wantPython(token, addr string) {
 		n.t.Fatal(err)
 	}
 	pin := regexp.MustCompile(`sha256//\S+`).FindString(string(log))
-	for _, x := range []struct{ pin, want string }{{pin, "available "}, {"sha256//no", "not that of the bank"}} {
+	for _, x := range []struct{ pin, want string }{{pin, "available "}, {"sha256//no", "does not match RAFTBANK_PIN"}} {
 		cmd := exec.CommandContext(n.t.Context(), "python3", "../../examples/http/keys.py", "https://"+addr, "1")
 		cmd.Env = append(os.Environ(), "RAFTBANK_TOKEN="+token, "RAFTBANK_PIN="+x.pin)
 		if out, _ := cmd.CombinedOutput(); !strings.Contains(string(out), x.want) {
@@ -124,6 +124,6 @@ func TestHTTPOfABankWithKeys(t *testing.T) {
 	n.token = good
 	n.want(2, []string{"client", "--serve", "--key-file", "none"}, "none does not exist", "--plain-http")
 	n.token = ""
-	n.want(6, []string{"performance", "--client", secure}, "not authorised: this bank asks for a token")
-	n.want(6, []string{"performance", "--client", "http://" + plain}, "not authorised: this bank asks for a token")
+	n.want(6, []string{"performance", "--client", secure}, "not authorised: this bank requires a token")
+	n.want(6, []string{"performance", "--client", "http://" + plain}, "not authorised: this bank requires a token")
 }

@@ -4,7 +4,8 @@
 // value, or text for people and plain rows. Rows go through grid, which fits them to the terminal. Data goes to Out, notes and
 // progress to Err. The shell and the demo run the same commands.
 //
-// A new operation is a file with its command, a line in newRootCmd and one in shellCommands.
+// A new operation is a file with its command, a line in newRootCmd and one in shellCommands, and its name in tasks. Help texts
+// need no line breaks: help.go wraps them. TestCommandReference generates docs/COMMANDS.md from them.
 //
 // Advice is written as for the system's command line ("raftbank resolve ID"); localCommands gives it the form that works where it
 // is read.

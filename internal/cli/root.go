@@ -72,12 +72,12 @@ func (a *App) main(ctx context.Context, args []string) int {
 func newRootCmd(a *App) *cobra.Command {
 	root := &cobra.Command{
 		Use:   "raftbank",
-		Short: "A fault-tolerant distributed bank: sharded, double-entry, one binary",
-		Long: "raftbank is a distributed bank: Raft inside a shard, two-phase commit between shards.\n" +
-			"See it work: raftbank demo\n\n" +
-			"Every flag has an environment variable: --data-dir is RAFTBANK_DATA_DIR.\n" +
-			"Exit codes: 0 ok, 1 internal, 2 usage, 3 refused by the ledger, 4 unavailable,\n" +
-			"5 outcome unknown, 6 not authorised, 7 a check proved a violation, 130 interrupted.",
+		Short: "A replicated, sharded ledger for accounts and payments",
+		Long: "raftbank is a replicated, sharded ledger for accounts and payments. " +
+			"Run \"raftbank start\" for a bank on this machine, or \"raftbank demo\" to watch one survive crashes.\n\n" +
+			"Any flag can also be set by an environment variable: --data-dir is RAFTBANK_DATA_DIR.\n\n" +
+			"Exit codes: 0 success, 1 internal error, 2 invalid usage, 3 refused by the ledger, 4 unavailable, " +
+			"5 outcome unknown, 6 not authorised, 7 a check found a violation, 130 interrupted.",
 		Version:       version,
 		SilenceErrors: true, SilenceUsage: true,
 		SuggestionsMinimumDistance: 2,
@@ -95,12 +95,13 @@ func newRootCmd(a *App) *cobra.Command {
 		},
 	}
 	root.SetVersionTemplate("raftbank {{.Version}}\n")
+	useOwnHelp(root)
 	flags := root.PersistentFlags()
-	flags.StringP("output", "o", "", "output `FORMAT`: table, plain, csv, json or jsonl (default: table on a terminal, else plain)")
+	flags.StringP("output", "o", "", "output `FORMAT`: table, plain, csv, json or jsonl (default: table on a terminal, otherwise plain)")
 	flags.StringVar(&a.ConfigPath, "config", a.ConfigPath, "configuration `FILE` (default: 3 clusters of 3 servers on ports 9001-9009)")
-	flags.StringVar(&a.TokenFile, "token-file", a.TokenFile, "`FILE` with the token that the bank wants (default: the variable RAFTBANK_TOKEN)")
-	flags.BoolVarP(&a.Quiet, "quiet", "q", a.Quiet, "no notes and no progress on stderr")
-	flags.BoolVar(&a.NoColor, "no-color", a.NoColor, "no colours (NO_COLOR is honoured too)")
+	flags.StringVar(&a.TokenFile, "token-file", a.TokenFile, "read the access token from `FILE` (default: the token in RAFTBANK_TOKEN)")
+	flags.BoolVarP(&a.Quiet, "quiet", "q", a.Quiet, "do not print notes or progress on stderr")
+	flags.BoolVar(&a.NoColor, "no-color", a.NoColor, "disable colours; setting NO_COLOR does the same")
 	root.AddCommand(
 		newTransferCmd(a), newAccountCmd(a), newHoldCmd(a), newFileTransferCmd(a), newBalanceCmd(a), newHistoryCmd(a), newGetTransferCmd(a), newEraseCmd(a), newDatastoreCmd(a),
 		newPerformanceCmd(a), newStatusCmd(a), newResolveCmd(a), newCancelCmd(a), newInDoubtCmd(a),

@@ -36,7 +36,7 @@ func TestStorageFlagsOverrideTheConfiguration(t *testing.T) {
 		m.IndexBytes != 64<<20 || m.CheckpointSize != 64<<20 || m.MaxLogSize != 1<<30 {
 		t.Errorf("memory %+v", m)
 	}
-	if _, err = parse("--index-window", "5"); err == nil || !strings.Contains(err.Error(), "--index-window is 5: want 1024 to 67108864") {
+	if _, err = parse("--index-window", "5"); err == nil || !strings.Contains(err.Error(), "--index-window is 5: must be between 1024 and 67108864") {
 		t.Errorf("an index window of 5: %v", err)
 	}
 	a.Storage = config.Storage{}

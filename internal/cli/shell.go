@@ -12,7 +12,6 @@ import (
 	"path/filepath"
 	"strings"
 	"syscall"
-	"text/tabwriter"
 
 	"github.com/peterh/liner"
 )
@@ -122,20 +121,21 @@ func (s *shell) runLine(ctx context.Context, text string) (code int, leave bool)
 
 // printShellHelp lists the commands; those for faults only where they work.
 func printShellHelp(out io.Writer, faults bool) {
-	w := tabwriter.NewWriter(out, 0, 0, 2, ' ', 0)
-	heading := false
+	var commands, faultCommands []helpRow
 	for _, c := range shellCommands() {
-		if c.fault && !faults {
-			continue
+		row := helpRow{strings.TrimSpace(c.name + " " + c.args), c.help}
+		if c.fault {
+			faultCommands = append(faultCommands, row)
+		} else {
+			commands = append(commands, row)
 		}
-		if c.fault && !heading {
-			heading = true
-			_, _ = fmt.Fprintln(w, "faults, on this demo's own servers:\t")
-		}
-		_, _ = fmt.Fprintf(w, "  %s\t%s\n", strings.TrimSpace(c.name+" "+c.args), c.help)
 	}
-	_ = w.Flush()
-	_, _ = fmt.Fprintln(out, "Names need no capitals. Every command takes its flags too, for example: Transfer 1 2 3 -o json")
+	text := twoColumns(commands)
+	if faults {
+		text += "Faults, on the demo's own servers:\n" + twoColumns(faultCommands)
+	}
+	text += wrapText("Names are not case-sensitive. Commands accept their usual flags, for example: Transfer 1 2 3 -o json", helpWidth)
+	_, _ = io.WriteString(out, text)
 }
 
 // runTerminal is the shell for people. Ctrl-C ends the running command, at the prompt it clears the

@@ -49,6 +49,7 @@ func group(name, short string, commands ...*cobra.Command) *cobra.Command {
 		}
 		return usageError("%s %s: there is no such command", name, strings.Join(args, " ")).hint("there is: %s", strings.Join(there, ", "))
 	}}
+	g.Annotations = map[string]string{onlyGroups: "true"}
 	g.AddCommand(commands...)
 	return g
 }
@@ -142,7 +143,8 @@ func newTokenCmd(a *App) *cobra.Command {
 		func(ctx context.Context, args []string) error { return a.runRevoke(ctx, revokeFile(), args[0]) })
 	revokeFile = a.keyFileFlag(revoke.Flags())
 	g := group("token", "Make and end tokens for those who use the bank: token create, list, revoke", create, list, revoke)
-	for _, c := range []*cobra.Command{g, create, list} {
+	g.Annotations[needsNoConfig] = ""
+	for _, c := range []*cobra.Command{create, list} {
 		c.Annotations = map[string]string{needsNoConfig: ""}
 	}
 	return g

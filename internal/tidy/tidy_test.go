@@ -116,7 +116,7 @@ func check(t *testing.T, root, commandLine string) *tree {
 		all.links(name, text)
 	}
 	if commandLine == "" {
-		commandLine = documents["docs/CLI.md"]
+		commandLine = documents["docs/CLI.md"] + documents["docs/COMMANDS.md"]
 	}
 	all.commands(commandLine)
 	slices.Sort(all.problems)
@@ -281,7 +281,7 @@ func (t *tree) commands(document string) {
 		if l, ok := e.(*ast.BasicLit); ok && l.Kind == token.STRING {
 			s, _ := strconv.Unquote(l.Value)
 			if words := strings.Fields(s); len(words) > 0 && !named[words[0]] {
-				t.say(pos, "command", "%s is not in docs/CLI.md", words[0])
+				t.say(pos, "command", "%s is in neither docs/COMMANDS.md nor docs/CLI.md", words[0])
 			}
 		}
 	}
