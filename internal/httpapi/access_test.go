@@ -129,11 +129,11 @@ func TestEveryRouteAsksForAToken(t *testing.T) {
 			{"", codeUnauthorized, "this bank requires a token"},
 			{"Basic dTpw", codeUnauthorized, "this bank requires a token"},
 			{"Bearer", codeUnauthorized, "this bank requires a token"},
-			{"Bearer eyJ", codeUnauthorized, "this is no token"},
-			{"Bearer " + sign("accounts", time.Hour) + "A", codeUnauthorized, "signature is wrong"},
+			{"Bearer eyJ", codeUnauthorized, "not a valid raftbank token"},
+			{"Bearer " + sign("accounts", time.Hour) + "A", codeUnauthorized, "signature is invalid"},
 			{"Bearer " + sign("accounts", -time.Hour), codeUnauthorized, "has expired"},
 			{"Bearer " + sign("accounts", 72*time.Hour), codeUnauthorized, "not valid yet"},
-			{"Bearer " + foreign("accounts", time.Hour), codeUnauthorized, "of another bank"},
+			{"Bearer " + foreign("accounts", time.Hour), codeUnauthorized, "belongs to another bank"},
 			{"Bearer " + sign(cmp.Or(without[need], "read"), time.Hour), codeForbidden, "requires the right " + string(need)},
 		} {
 			if need == read && x.code == codeForbidden {

@@ -33,7 +33,7 @@ func TestWrongRequests(t *testing.T) {
 			"there is no account"},
 		{"PUT", put, `{"parts":[{"to":"1","amount":"5"}]}`, "", codeInvalid, "parts.0.from is missing"},
 		{"PUT", put, `{"parts":[{"from":"1","amount":"5"}]}`, "", codeInvalid, "parts.0.to is missing"},
-		{"PUT", put, `{"parts":[{"from":"A b","to":"1","amount":"5"}]}`, "", codeInvalid, "not an account's name"},
+		{"PUT", put, `{"parts":[{"from":"A b","to":"1","amount":"5"}]}`, "", codeInvalid, "invalid account name"},
 		{"PUT", put, `{"parts":[]}`, "", codeInvalid, "a transfer needs at least one part"},
 		{"PUT", put, `{}`, "", codeInvalid, "a transfer needs at least one part"},
 		{"PUT", put, `[]`, "", codeInvalid, "must not be an array"},

@@ -109,7 +109,7 @@ func (b *fake) FindAll(_ context.Context, texts ...string) (found []client.Accou
 			n, err = client.World, nil
 		}
 		if err != nil && strings.Contains(text, " ") {
-			return nil, &client.Error{Code: client.CodeUsage, Message: "not an account's name"}
+			return nil, &client.Error{Code: client.CodeUsage, Message: "invalid account name"}
 		} else if err != nil {
 			return nil, &client.Error{Code: client.CodeRefused, Reason: client.ReasonNoAccount, Message: "there is no account " + text}
 		}

@@ -63,7 +63,7 @@ func TestLogin(t *testing.T) {
 		p.shows("This bank requires a token")
 		p.fill("token", "eyJ")
 		p.press("Sign in")
-		p.shows("this is no token of a raftbank")
+		p.shows("this is not a valid raftbank token")
 		p.fill("token", reader)
 		p.press("Sign in")
 		p.shows("The bank is healthy.")
