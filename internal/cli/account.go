@@ -19,15 +19,20 @@ func newAccountCmd(a *App) *cobra.Command {
 	var currency, line string
 	var open *cobra.Command
 	open = a.newCommand("open NAME", "Open an account",
-		"A name has 1 to 64 lower-case letters, digits and . _ -, and parts with a colon between them: user-42:eur. What stands before\n"+
-			"the first colon is the owner. All accounts of an owner are on one cluster. The same again finds the account.",
+		"NAME has 1 to 64 characters: lower-case letters, digits, dots, underscores and hyphens, with colons as "+
+			"separators, as in user-42:eur. The text before the first colon is the owner. All accounts of one owner "+
+			"are on the same cluster. A name cannot be erased later, so do not put personal data in it.\n\n"+
+			"The currency is an ISO 4217 code, or one defined under [decimals] in the configuration. It cannot be "+
+			"changed later.\n\n"+
+			"The command is idempotent: if the account already exists with the same settings, it succeeds and shows "+
+			"the account.",
 		func(ctx context.Context, args []string) error {
 			return a.accountDo(ctx, args[0], func(c bank) (client.Account, error) {
 				o := client.Opening{Name: args[0], Currency: client.Currency(currency)}
 				if !open.Flags().Changed("currency") {
 					if o.Currency = client.Currency(a.Topology.Currency.String()); o.Currency == "" {
-						return 0, usageError("the account's currency is missing, and stays for ever: --currency EUR").
-							hint("for money of the founding accounts, which has no name here: --currency ''")
+						return 0, usageError("--currency is required, for example --currency EUR; it cannot be changed later").
+							hint("to use the unnamed currency of the founding accounts, pass --currency ''")
 					}
 				}
 				var err error
@@ -40,21 +45,26 @@ func newAccountCmd(a *App) *cobra.Command {
 			})
 		})
 	open.Example = "  raftbank account open user-42:eur --currency EUR"
-	open.Flags().StringVar(&currency, "currency", "", "`CODE`, for example EUR (default: that of the founding accounts, if the configuration names one)")
-	open.Flags().StringVar(&line, "credit-line", "", "how far the balance may go below zero: `AMT`")
+	open.Flags().StringVar(&currency, "currency", "", "currency `CODE`, such as EUR; required unless the configuration sets a currency")
+	open.Flags().StringVar(&line, "credit-line", "", "let the balance go below zero by up to `AMT` (default: 0)")
 
-	show := a.newCommand("show ACCOUNT", "Show an account: what it has, holds and allows", "",
+	show := a.newCommand("show ACCOUNT", "Show an account's balance, credit line and state",
+		"ACCOUNT is a name or a number. The available amount is the balance plus the credit line, minus what is "+
+			"held or reserved for unfinished transfers.",
 		func(ctx context.Context, args []string) error {
 			return a.accountDo(ctx, args[0], func(c bank) (client.Account, error) { return find(ctx, c, args[0]) })
 		})
 
 	var state, newLine string
 	set := a.newCommand("set ACCOUNT", "Change an account's credit line or state",
-		"A credit line may be lowered below what is drawn: then nothing leaves until the balance has come up again.\n"+
-			"To close an account it has to be zero everywhere. It stays closed.",
+		"The credit line may be set lower than the amount the account currently owes. The account then cannot pay "+
+			"until its balance is back within the limit.\n\n"+
+			"The state determines what the account allows: open (everything), no_debits (no outgoing payments), "+
+			"no_credits (no incoming payments), frozen (neither) or closed. An account can be closed only when its "+
+			"balance is zero and nothing is held or pending. Closing is permanent.",
 		func(ctx context.Context, args []string) error {
 			if state == "" && newLine == "" {
-				return usageError("set what? --state or --credit-line")
+				return usageError("nothing to change: specify --state or --credit-line")
 			}
 			return a.accountDo(ctx, args[0], func(c bank) (client.Account, error) {
 				account, err := find(ctx, c, args[0])
@@ -75,30 +85,39 @@ func newAccountCmd(a *App) *cobra.Command {
 				return account, c.ChangeAccount(ctx, account, s)
 			})
 		})
-	set.Flags().StringVar(&state, "state", "", "`STATE`: open, no_debits, no_credits, frozen or closed")
-	set.Flags().StringVar(&newLine, "credit-line", "", "`AMT`")
+	set.Flags().StringVar(&state, "state", "", "new `STATE`: open, no_debits, no_credits, frozen or closed")
+	set.Flags().StringVar(&newLine, "credit-line", "", "let the balance go below zero by up to `AMT`")
+	set.Example = "  raftbank account set user-42:eur --credit-line 500 --state no_credits"
 
 	var q client.AccountQuery
 	var list *cobra.Command
-	list = a.newCommand("list", "List accounts by name", "Founding accounts have numbers alone, and are not in it.",
+	list = a.newCommand("list", "List named accounts, sorted by name",
+		"Founding accounts have only a number and are not listed. If there are more accounts than the limit, the "+
+			"command for the next page is printed on stderr.",
 		func(ctx context.Context, _ []string) error {
 			if a.Format != FormatTable && !list.Flags().Changed("limit") {
 				q.Limit = math.MaxInt
 			}
 			return a.listAccounts(ctx, q, givenFlags(list, "owner", "prefix", "limit", "output"))
 		})
-	list.Flags().StringVar(&q.Owner, "owner", "", "those of `OWNER`")
-	list.Flags().StringVar(&q.Prefix, "prefix", "", "those whose names begin with `TEXT`")
-	list.Flags().StringVar(&q.After, "after", "", "those behind `NAME`")
-	list.Flags().IntVar(&q.Limit, "limit", 100, "at most `N` (default: 100 for people, all for programs)")
+	list.Flags().StringVar(&q.Owner, "owner", "", "list only the accounts of `OWNER`")
+	list.Flags().StringVar(&q.Prefix, "prefix", "", "list only accounts whose names begin with `TEXT`")
+	list.Flags().StringVar(&q.After, "after", "", "start after the account `NAME`, to get the next page")
+	list.Flags().IntVar(&q.Limit, "limit", 100, "list at most `N` accounts (default: 100 in table format, otherwise all)")
 	list.Flag("limit").DefValue = "0" // the text says it
+	list.Example = "  raftbank account list --owner user-42"
 
-	load := a.newCommand("import FILE", "Open accounts from a file, and pay in what they have",
-		"The file is CSV: name, currency and balance, and perhaps credit line and state. A heading may stand above. - is standard input.\n"+
-			"raftbank audit --accounts FILE writes such a file. The balances come from @world. To run it again does nothing twice: an\n"+
-			"account is found by its name, its balance is paid in once.",
+	load := a.newCommand("import FILE", "Open and fund accounts from a CSV file",
+		"FILE has the columns name, currency and balance, optionally followed by credit line and state. The "+
+			"header row is optional. Use - to read standard input. If any line is invalid, nothing is sent.\n\n"+
+			"\"raftbank audit --accounts FILE\" writes this format, so you can use the two commands to move accounts to "+
+			"another bank. Holds are not moved.\n\n"+
+			"Balances are paid in from @world, and the accounts must not have received money in any other way. If the "+
+			"import is interrupted, run it again: existing accounts are found by name, and each balance is paid in "+
+			"only once.",
 		func(ctx context.Context, args []string) error { return a.importAccounts(ctx, args[0]) })
-	return group("account", "Open accounts, look at them, and change them", open, show, set, list, load)
+	load.Example = "  raftbank account import accounts.csv"
+	return group("account", "Open, show, change, list and import accounts", open, show, set, list, load)
 }
 
 func find(ctx context.Context, c bank, text string) (client.Account, error) {
@@ -118,7 +137,7 @@ func (a *App) accountDo(ctx context.Context, word string, do func(bank) (client.
 			return client.AccountBalance{}, err
 		}
 		if account.OfBank() {
-			return client.AccountBalance{}, failure(client.CodeUsage, "%s has a part on every cluster, and no settings", word).hint("what it holds: raftbank balance %s", word)
+			return client.AccountBalance{}, failure(client.CodeUsage, "%s is a bank-owned account and has no settings", word).hint("to see its balance, run: raftbank balance %s", word)
 		}
 		return c.Balance(ctx, account)
 	})
@@ -141,13 +160,13 @@ func (a *App) accountDo(ctx context.Context, word string, do func(bank) (client.
 		for _, x := range []struct {
 			n    client.Amount
 			text string
-		}{{now.Held, "is held"}, {now.PendingOut, "is on the way out"}, {now.PendingIn, "is on the way in"}, {now.CreditLine, "is the credit line"}} {
+		}{{now.Held, "is held"}, {now.PendingOut, "is pending out"}, {now.PendingIn, "is pending in"}, {now.CreditLine, "is the credit line"}} {
 			if !x.n.IsZero() {
 				_, _ = fmt.Fprintf(w, "  %s %s\n", thousands(money(x.n.String())), x.text)
 			}
 		}
 		if now.State != client.AccountOpen {
-			_, _ = fmt.Fprintf(w, "  it is %s\n", spaced(string(now.State)))
+			_, _ = fmt.Fprintf(w, "  state: %s\n", spaced(string(now.State)))
 		}
 	})
 }
@@ -183,7 +202,7 @@ func (a *App) listAccounts(ctx context.Context, q client.AccountQuery, given str
 		}
 		a.grid(w, accountColumns, "account credit_line", rows)
 		if v.Next != "" {
-			a.notef("more: %s", a.command("account list%s --after %s", given, v.Next))
+			a.notef("next page: %s", a.command("account list%s --after %s", given, v.Next))
 		}
 	})
 }

@@ -33,7 +33,7 @@ func parseFormat(s string) (Format, error) {
 	case FormatTable, FormatPlain, FormatJSON, FormatJSONL, FormatCSV:
 		return f, nil
 	}
-	return "", usageError("output format %q: want table, plain, csv, json or jsonl", s)
+	return "", usageError("invalid output format %q: must be table, plain, csv, json or jsonl", s)
 }
 
 // json reports whether the format is for programs that read JSON.
@@ -45,7 +45,7 @@ func (a *App) print(v any) error {
 	enc := json.NewEncoder(a.Out)
 	enc.SetEscapeHTML(false) // it is read by people too
 	if err := enc.Encode(v); err != nil {
-		return failure(client.CodeInternal, "write the output: %v", err)
+		return failure(client.CodeInternal, "cannot write the output: %v", err)
 	}
 	return nil
 }
@@ -96,7 +96,7 @@ func (a *App) answer(v any, field **client.Error, err error, text func(w io.Writ
 	case text != nil:
 		w := &checkedWriter{to: a.Out}
 		if text(w); w.err != nil && end == nil {
-			return failure(client.CodeInternal, "write the output: %v", w.err)
+			return failure(client.CodeInternal, "cannot write the output: %v", w.err)
 		}
 	}
 	if end == nil {
@@ -178,7 +178,7 @@ func missing(s client.Status) (texts []string) {
 			if len(away) > 1 {
 				verb = "do"
 			}
-			texts = append(texts, fmt.Sprintf("a majority of %s: %s %s not answer", c.Cluster, serversText(away), verb))
+			texts = append(texts, fmt.Sprintf("a majority of %s: %s %s not respond", c.Cluster, serversText(away), verb))
 		case c.LeadingServer() == nil:
 			texts = append(texts, fmt.Sprintf("a leader of %s", c.Cluster))
 		}
@@ -212,11 +212,11 @@ func (a *App) openAs(token string, h clienthook.Hook) (bank, func(), error) {
 	h.Topology = a.Topology
 	c, err := a.connect(h, client.Options{Trace: true, Token: token})
 	if err != nil {
-		return nil, nil, fmt.Errorf("open the bank: %w", err)
+		return nil, nil, fmt.Errorf("cannot connect to the bank: %w", err)
 	}
 	return c, func() {
 		if err := c.Close(); err != nil && !errors.Is(err, client.ErrClosed) {
-			a.notef("close: %v", err)
+			a.notef("cannot close the client: %v", err)
 		}
 	}, nil
 }
@@ -237,5 +237,5 @@ func knownServer(t *shard.Topology, n int) error {
 			return nil
 		}
 	}
-	return usageError("server %d does not exist: this configuration has %s", n, serverList(t))
+	return usageError("server %d does not exist: the configured servers are %s", n, serverList(t))
 }

@@ -17,16 +17,21 @@ import (
 
 func newBalanceCmd(a *App) *cobra.Command {
 	var at string
-	cmd := a.newCommand("balance ACCOUNT", "Show an account, read strongly, and what every replica of its cluster has",
-		"Without a majority no strong read is possible: then the most advanced replica's balance is shown, said to be so,\n"+
-			"and the exit code is 4. Of an account of the bank itself, such as @fees, its parts on all clusters are added up.",
+	cmd := a.newCommand("balance ACCOUNT", "Show an account's balance and each replica's view of it",
+		"ACCOUNT is a name or a number. The balance comes from a strong (linearizable) read, and is followed by "+
+			"what each replica of the account's cluster has applied.\n\n"+
+			"If a majority of the cluster is unreachable, a strong read is impossible. The command then shows the "+
+			"balance on the most up-to-date replica, marks it as stale, and exits with code 4.\n\n"+
+			"For a bank-owned account such as @fees, it shows the sum over all clusters for each currency. This sum "+
+			"is not a consistent snapshot while transfers are running; use \"raftbank audit --accounts FILE\" for that.",
 		func(ctx context.Context, args []string) error {
 			if at != "" {
 				return a.balanceThen(ctx, args[0], at)
 			}
 			return a.runBalance(ctx, args[0])
 		})
-	cmd.Flags().StringVar(&at, "at", "", "what it had at `TIME`, for example 2026-12-31T18:00:00Z; a date is the end of that day")
+	cmd.Flags().StringVar(&at, "at", "", "show the balance at `TIME`, such as 2026-12-31T18:00:00Z; a date means the end of that day")
+	cmd.Example = "  raftbank balance user-42:eur\n  raftbank balance user-42:eur --at 2026-12-31"
 	return cmd
 }
 
@@ -54,7 +59,8 @@ func (a *App) balanceThen(ctx context.Context, word, text string) error {
 		_, err = ask(ctx, a, func(c bank) (struct{}, error) {
 			account, err := a.accountOf(ctx, c, word)
 			if err == nil && account.OfBank() {
-				err = usageError("--at: %s has a part on each cluster", word).hint("what one of them held: raftbank history %s --cluster 1 --to TIME", word)
+				err = usageError("--at is not supported for %s: a bank-owned account has a separate share on each cluster", word).
+					hint("to see one share, run: raftbank history %s --cluster 1 --to TIME", word)
 			}
 			if err != nil {
 				return struct{}{}, err
@@ -100,7 +106,7 @@ func (a *App) bankBalance(ctx context.Context, word string) error {
 			rows = append(rows, []string{word, x.Currency, a.decimals(x.Balance, client.Currency(x.Currency))})
 		}
 		a.grid(w, "account currency #balance", "", rows)
-		a.notef("added up over all clusters while they work; exactly: %s", a.command("audit --accounts FILE"))
+		a.notef("this sum over all clusters is not a consistent snapshot; for exact balances, run: %s", a.command("audit --accounts FILE"))
 	})
 }
 
@@ -120,9 +126,9 @@ func (a *App) runBalance(ctx context.Context, word string) error {
 		v.Account = word
 	}
 	if err == nil && !v.Strong {
-		e := failure(client.CodeUnavailable, "no majority of %s answers: the balance is what the most advanced replica has applied, and may be old", v.Cluster)
+		e := failure(client.CodeUnavailable, "a majority of %s is unreachable: the balance is from the most up-to-date replica and may be stale", v.Cluster)
 		e.err.Shard, e.err.Phase, e.err.Retryable = v.Shard, "read", true
-		err = e.hint("who is down: raftbank status")
+		err = e.hint("to see which servers are down, run: raftbank status")
 	}
 	if e := asExit(err); e != nil && e.code != exitUnavailable || v.Replicas == nil {
 		return a.answer(&v, &v.Error, err, nil)
@@ -143,7 +149,7 @@ func (a *App) balanceTable(w io.Writer, v client.Balance) {
 	if a.Format != FormatTable {
 		rows = append(rows, []string{name, v.Cluster, "", how, "", "", "", money(v.Balance), money(v.Available), money(v.PendingIn), money(v.PendingOut)})
 	} else if v.Balance == "" {
-		_, _ = fmt.Fprintf(w, "  account %s on %s: no answer\n", name, v.Cluster)
+		_, _ = fmt.Fprintf(w, "  account %s on %s: no response\n", name, v.Cluster)
 	} else {
 		text := balanceText(money(v.Balance), money(v.Available), money(v.PendingIn), !v.Strong)
 		if v.Held != "0" && v.Held != "" {
@@ -171,10 +177,10 @@ func balanceText(balance, available, pendingIn string, stale bool) string {
 		text += fmt.Sprintf(", %s available", thousands(available))
 	}
 	if strings.Trim(pendingIn, "0.") != "" {
-		text += fmt.Sprintf(", %s on the way in", thousands(pendingIn))
+		text += fmt.Sprintf(", %s pending in", thousands(pendingIn))
 	}
 	if stale {
-		text += " (stale: what a replica has)"
+		text += " (stale: read from one replica)"
 	}
 	return text
 }
@@ -184,7 +190,7 @@ func balanceText(balance, available, pendingIn string, stale bool) string {
 func parseAccount(t *shard.Topology, word string) (client.Account, error) {
 	canonical, ok := integer(word)
 	if !ok {
-		return 0, usageError("account is not an integer: %q", word)
+		return 0, usageError("invalid account %q: must be an account number or a lower-case name", word)
 	}
 	account, ok := accountOf(t, canonical)
 	if !ok {

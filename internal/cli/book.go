@@ -49,7 +49,7 @@ func (a *App) newBook(path string) (out io.Writer, done func(whole bool) error, 
 		return a.Out, func(bool) error { return nil }, nil
 	}
 	if _, err := os.Lstat(path); err == nil {
-		return nil, nil, usageError("--accounts: %s is there already", path).hint("name a new file")
+		return nil, nil, usageError("--accounts: %s already exists", path).hint("choose a different file name")
 	}
 	f, err := os.CreateTemp(filepath.Dir(path), filepath.Base(path)+".*.part")
 	if err != nil {
@@ -121,14 +121,14 @@ func (a *App) importAccounts(ctx context.Context, path string) error {
 	a.progress("")
 	v.ElapsedMs = a.now().Sub(began).Milliseconds()
 	if e := asExit(err); e != nil && e.err.Hint == "" && e.code != exitUsage && e.code != exitRefused {
-		err = e.hint("run the same command again: nothing happens twice")
+		err = e.hint("run the same command again; no balance is paid in twice")
 	}
 	return a.answer(&v, &v.Error, err, func(w io.Writer) {
 		if a.Format != FormatTable {
 			a.grid(w, "#accounts #deposits #elapsed_ms", "", [][]string{{fmt.Sprint(v.Accounts), fmt.Sprint(v.Deposits), fmt.Sprint(v.ElapsedMs)}})
 			return
 		}
-		_, _ = fmt.Fprintf(w, "  %s there, %s paid in, in %s\n", plural(v.Accounts, "account"), plural(v.New, "balance"), roughly(time.Duration(v.ElapsedMs)*time.Millisecond))
+		_, _ = fmt.Fprintf(w, "  %s imported and %s paid in (%s)\n", plural(v.Accounts, "account"), plural(v.New, "balance"), roughly(time.Duration(v.ElapsedMs)*time.Millisecond))
 	})
 }
 
@@ -188,14 +188,14 @@ func (a *App) importSome(ctx context.Context, c bank, lines []bookLine, v *repor
 			}
 		case refused != nil:
 		case r.Reason == client.ReasonIDConflict:
-			refused = failure(client.CodeRefused, "line %d: %s has got another opening balance before", of[i].number, name)
+			refused = failure(client.CodeRefused, "line %d: %s was already imported with a different opening balance", of[i].number, name)
 		case r.Outcome == client.Aborted:
 			t := &deposits[i]
 			code := of[i].opening.Currency
 			text := func(x client.Account) string { return map[bool]string{true: name, false: "@world"}[x == of[i].account] }
 			money := func(n client.Amount) string { return a.money(n.String(), code) }
 			refused = failure(client.CodeRefused, "line %d: %s", of[i].number, r.WhyIn(text, money)).
-				hint("take the line out of the file and run it again. Then mend the account, and pay this one by hand: raftbank transfer %s %s %s", text(t.From), text(t.To), a.decimals(t.Amount.String(), code))
+				hint("remove the line and run the import again. Then fix the account and pay in its balance manually: raftbank transfer %s %s %s", text(t.From), text(t.To), a.decimals(t.Amount.String(), code))
 		}
 	}
 	if refused != nil {
@@ -240,8 +240,8 @@ func (a *App) untouched(ctx context.Context, c bank, deposits []client.Transfer,
 	known, err := c.LookUp(ctx, again)
 	for i, k := range known {
 		if l := lines[i]; k.Result.Outcome != client.Committed && k.Other == nil {
-			return failure(client.CodeRefused, "line %d: %s has %s already, which no import has paid in", l.number, l.opening.Name, has[l.account]).
-				hint("a book is for a bank in which its accounts have no money yet")
+			return failure(client.CodeRefused, "line %d: %s already has a balance of %s that did not come from an import", l.number, l.opening.Name, has[l.account]).
+				hint("import only into a bank where these accounts have no money yet")
 		}
 	}
 	return err
@@ -266,7 +266,7 @@ func (a *App) readBook(in io.Reader) (book []bookLine, err error) {
 		row, err := r.Read()
 		if errors.Is(err, io.EOF) {
 			if len(book) == 0 {
-				return nil, errors.New("it has no account")
+				return nil, errors.New("the file contains no accounts")
 			}
 			return book, nil
 		}
@@ -282,14 +282,14 @@ func (a *App) readBook(in io.Reader) (book []bookLine, err error) {
 			continue // it has what the others have not
 		}
 		if len(row) < 3 || len(row) > columns { // 12,50 are two fields
-			return nil, fmt.Errorf("line %d has %d fields: want %s", n, len(row), strings.Join(bookColumns[:columns], ", "))
+			return nil, fmt.Errorf("line %d has %d fields: expected %s", n, len(row), strings.Join(bookColumns[:columns], ", "))
 		}
 		for i := range row {
 			row[i] = strings.Clone(row[i])
 		}
 		l := bookLine{number: n}
 		if err = a.readLine(&l, append(row, "", "")); err == nil && seen[l.name()] != 0 {
-			err = fmt.Errorf("%s stands in line %d already", l.name(), seen[l.name()])
+			err = fmt.Errorf("%s already appears on line %d", l.name(), seen[l.name()])
 		}
 		if err != nil {
 			return nil, fmt.Errorf("line %d: %w", n, err)
@@ -312,13 +312,13 @@ func (a *App) readLine(l *bookLine, row []string) (err error) {
 			return errors.New(noAccount(a.Topology, number))
 		}
 		if own := client.Currency(a.Topology.Currency.String()); o.Currency != own {
-			return fmt.Errorf("account %s has %s, not %s", number, orBank(own), orBank(o.Currency))
+			return fmt.Errorf("account %s uses %s, not %s", number, orBank(own), orBank(o.Currency))
 		}
 		o.Name = number
 	} else if err := shard.CheckName(o.Name); err != nil {
 		return err
 	} else if !a.isCurrency(string(o.Currency)) && o.Currency != client.Currency(a.Topology.Currency.String()) {
-		return fmt.Errorf("%q is no currency that ISO 4217 or [decimals] of the configuration knows", o.Currency)
+		return fmt.Errorf("unknown currency %q: must be an ISO 4217 code or be defined under [decimals] in the configuration", o.Currency)
 	}
 	digits, owes := strings.CutPrefix(row[2], "-")
 	if l.balance, err = a.parseMoney(digits, o.Currency); err != nil {
@@ -343,15 +343,15 @@ func (a *App) readLine(l *bookLine, row []string) (err error) {
 	}
 	if owes && !l.account.OfBank() {
 		if owed, _ := a.parseMoney(digits, o.Currency); owed.Cmp(o.CreditLine) > 0 {
-			return fmt.Errorf("%s owes %s, and its credit line is %s", o.Name, digits, a.decimals(o.CreditLine.String(), o.Currency))
+			return fmt.Errorf("%s owes %s, which exceeds its credit line of %s", o.Name, digits, a.decimals(o.CreditLine.String(), o.Currency))
 		}
 	}
 	l.state = cmp.Or(client.AccountState(row[4]), client.AccountOpen)
 	if !slices.Contains(accountStates, string(l.state)) {
-		return fmt.Errorf("%q is no state: want %s", l.state, strings.Join(accountStates, ", "))
+		return fmt.Errorf("invalid state %q: must be one of %s", l.state, strings.Join(accountStates, ", "))
 	}
 	if l.state == client.AccountClosed && strings.Trim(row[2], "0.") != "" {
-		return fmt.Errorf("%s is closed, and has %s: only an account without money can be closed", o.Name, row[2])
+		return fmt.Errorf("%s is closed but has a balance of %s: a closed account must have a zero balance", o.Name, row[2])
 	}
 	return nil
 }

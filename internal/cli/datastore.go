@@ -17,27 +17,31 @@ func newDatastoreCmd(a *App) *cobra.Command {
 	var server int
 	var all bool
 	var cmd *cobra.Command
-	cmd = a.newCommand("datastore", "Show what every server has committed, the newest rows of each",
-		"One row per transfer and per state change of one. Kinds: genesis, intra, prepare, commit, abort, tombstone.",
+	cmd = a.newCommand("datastore", "Show the newest committed history rows on each server",
+		"There is one row for each operation and for each change of its state, including transfers that were "+
+			"refused. The kinds of row are genesis, intra (a single-shard transfer), prepare, commit, abort, "+
+			"tombstone, hold, hold-end, open, set and erase.\n\n"+
+			"Each server reports its own copy, so you can use this command to compare replicas. For an account "+
+			"statement, use \"raftbank history\".",
 		func(ctx context.Context, _ []string) error {
 			switch {
 			case all && cmd.Flags().Changed("limit"):
-				return usageError("--all and --limit %d: give one of them", q.Limit)
+				return usageError("--all and --limit %d cannot be used together", q.Limit)
 			case all:
 				q.Limit = 0
 			case q.Limit <= 0:
-				return usageError("--limit must be positive: %d", q.Limit).hint("all rows: --all")
+				return usageError("--limit must be positive: %d", q.Limit).hint("to show all rows, use --all")
 			}
 			return a.runDatastore(ctx, server, q)
 		})
 	cmd.Example = "  raftbank datastore --server 3 --limit 10\n  raftbank datastore --id 01J9ZQ6X3K4M8N2P5R7T9V1W3Y"
 	f := cmd.Flags()
-	f.IntVar(&server, "server", 0, "server `N` alone (default: every server)")
-	f.BoolVar(&all, "all", false, "all rows")
-	f.IntVar(&q.Limit, "limit", 50, "the newest `N` rows per server")
-	f.Uint64Var(&q.From, "from", 0, "rows from log `INDEX` on")
-	f.StringVar(&q.ID, "id", "", "rows of transfer `ID`")
-	f.StringVar(&q.Account, "account", "", "rows that touch account `A`")
+	f.IntVar(&server, "server", 0, "query only server `N` (default: all servers)")
+	f.BoolVar(&all, "all", false, "show all rows")
+	f.IntVar(&q.Limit, "limit", 50, "show the newest `N` rows per server")
+	f.Uint64Var(&q.From, "from", 0, "show only rows at or after log `INDEX`")
+	f.StringVar(&q.ID, "id", "", "show only the rows of transfer `ID`")
+	f.StringVar(&q.Account, "account", "", "show only rows that involve `ACCOUNT`")
 	return cmd
 }
 
@@ -73,7 +77,7 @@ func (a *App) runDatastore(ctx context.Context, server int, q client.DatastoreQu
 	if !slices.ContainsFunc(v.Servers, func(s client.ServerDatastore) bool { return s.Up }) {
 		err = a.noServerAtAll(v.Error)
 		if s, cluster, ok := a.Topology.Server(shard.ServerID(server)); ok { // it stopped in the middle
-			e := failure(client.CodeUnavailable, "server %s of %s does not answer (%s)", s.ID, cluster.Shard, s.Addr)
+			e := failure(client.CodeUnavailable, "server %s of %s does not respond (%s)", s.ID, cluster.Shard, s.Addr)
 			e.err.Shard, e.err.Phase, e.err.Retryable = int(cluster.Shard), "read", true
 			err = e.hint("start it: raftbank server %s", s.ID)
 		}
@@ -99,11 +103,11 @@ func rowsNote(s client.ServerDatastore) string {
 	case !s.Up && len(s.Entries) == 0:
 		return "down"
 	case !s.Up:
-		return fmt.Sprintf("it stopped answering: the newest %d of %s (%s)", len(s.Entries), plural(int(s.Total), "row"), s.Note)
+		return fmt.Sprintf("stopped responding: the newest %d of %s (%s)", len(s.Entries), plural(int(s.Total), "row"), s.Note)
 	case s.Truncated > 0:
 		return fmt.Sprintf("the newest %d of %s (--all shows the rest)", len(s.Entries), plural(int(s.Total), "row"))
 	case s.Next > 0:
-		return fmt.Sprintf("the newest %d (--all looks through the older rows too)", len(s.Entries))
+		return fmt.Sprintf("the newest %d (--all also searches older rows)", len(s.Entries))
 	}
 	return ""
 }

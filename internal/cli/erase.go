@@ -14,19 +14,24 @@ import (
 
 func newEraseCmd(a *App) *cobra.Command {
 	var account string
-	cmd := a.newCommand("erase [ID]...", "Erase the text beside payments and holds, for good",
-		"Reference, date of value and metadata go. Money, accounts and ids stay. The logs have the text until they are cut, and backups that\n"+
-			"were taken before for as long as you keep them.",
+	cmd := a.newCommand("erase [ID]...", "Permanently erase the text of transfers and holds",
+		"This erases the reference, value date and metadata. Amounts, accounts and ids are kept, and account "+
+			"names cannot be erased.\n\n"+
+			"Specify either ids or --account. A transfer that was refused immediately appears in no statement, so "+
+			"--account does not cover it: erase it by id.\n\n"+
+			"The text remains in the Raft logs until they are truncated, which takes up to about 128 MiB of new "+
+			"entries (512 MiB with a million accounts). It also remains in earlier backups for as long as you keep "+
+			"them. A bank restored from a later backup does not contain it.",
 		func(ctx context.Context, args []string) error { return a.erase(ctx, args, account) })
 	cmd.Args = cobra.ArbitraryArgs
 	cmd.Example = "  raftbank erase order-4711:1 booking-12\n  raftbank erase --account user-42:eur"
-	cmd.Flags().StringVar(&account, "account", "", "everything in the statement of `ACCOUNT`")
+	cmd.Flags().StringVar(&account, "account", "", "erase the text of every operation in the statement of `ACCOUNT`")
 	return cmd
 }
 
 func (a *App) erase(ctx context.Context, words []string, account string) error {
 	if (len(words) == 0) == (account == "") {
-		return usageError("erase what? Name ids, or --account ACCOUNT")
+		return usageError("specify either the ids to erase or --account ACCOUNT")
 	}
 	ids := make([][2]client.ID, len(words)) // a text names a transfer, or a hold
 	for i, word := range words {

@@ -18,12 +18,19 @@ func newHistoryCmd(a *App) *cobra.Command {
 	var o client.HistoryOptions
 	var from, to, code string
 	var cmd *cobra.Command
-	cmd = a.newCommand("history ACCOUNT", "Show an account's statement, newest first, with the running balance",
-		"A transfer within a cluster is one line, posted. One between clusters is reserved or announced first, then posted, or\n"+
-			"released if it was aborted. What has not moved stands under pending, so that the amounts add up to the balance. People see a\n"+
-			"finished transfer once, programs every line.\n"+
-			"What was refused is no line: raftbank datastore --account A shows it. The pages that cursors lead to are one statement,\n"+
-			"whatever happens meanwhile.",
+	cmd = a.newCommand("history ACCOUNT", "Show an account's statement, newest first",
+		"Each line shows the running balance. A transfer within one cluster is a single line with the result "+
+			"\"posted\". A transfer between clusters is first \"reserved\" (outgoing) or \"announced\" (incoming), and then "+
+			"\"posted\", or \"released\" if it was aborted. A hold appears as \"held\", and as \"hold_ended\" when the "+
+			"remainder becomes available again. The account's first line is \"opening\".\n\n"+
+			"The table format shows each finished transfer once; the other formats include every line. In plain and "+
+			"CSV output, money that has not moved is in the pending column, so the amount column adds up to the "+
+			"balance.\n\n"+
+			"Refused transfers do not appear in a statement. To see them, run \"raftbank datastore --account ACCOUNT\".\n\n"+
+			"If there are older lines, the command for the next page is printed on stderr. All pages show the "+
+			"statement as it was when the first page was read.\n\n"+
+			"A bank-owned account such as @fees has a separate statement for each cluster and currency. Select one "+
+			"with --cluster and --currency.",
 		func(ctx context.Context, args []string) (err error) {
 			if from != "" {
 				o.From, err = parseTime(from)
@@ -44,14 +51,14 @@ func newHistoryCmd(a *App) *cobra.Command {
 		})
 	cmd.Example = "  raftbank history 17 --limit 100\n  raftbank history user-42:eur --from 2026-12-01 --to 2026-12-31 -o csv"
 	f := cmd.Flags()
-	f.IntVar(&o.Limit, "limit", client.DefaultHistoryLines, "the newest `N` lines; with --from all of them")
-	f.StringVar(&o.Cursor, "cursor", "", "go on behind an earlier page: the `CURSOR` that it gave")
-	f.BoolVar(&o.Stale, "stale", false, "ask any replica, and say how far it is behind")
-	f.IntVar(&o.Server, "server", 0, "ask server `N`, and say how far it is behind")
-	f.StringVar(&from, "from", "", "no lines before `TIME`, for example 2026-12-01")
-	f.StringVar(&to, "to", "", "no lines after `TIME`; a date is the whole day")
-	f.IntVar(&o.Cluster, "cluster", 0, "of an account of the bank itself: its part on cluster `N`")
-	f.StringVar(&code, "currency", "", "likewise: its part in the currency `CODE`")
+	f.IntVar(&o.Limit, "limit", client.DefaultHistoryLines, "show the newest `N` lines; with --from, all lines unless this flag is set")
+	f.StringVar(&o.Cursor, "cursor", "", "continue from the `CURSOR` printed with the previous page")
+	f.BoolVar(&o.Stale, "stale", false, "read from any replica, and report how far behind it is")
+	f.IntVar(&o.Server, "server", 0, "read from server `N`, and report how far behind it is")
+	f.StringVar(&from, "from", "", "omit lines before `TIME`, such as 2026-12-01 or 2026-12-01T18:00:00Z")
+	f.StringVar(&to, "to", "", "omit lines after `TIME`; a date includes the whole day")
+	f.IntVar(&o.Cluster, "cluster", 0, "for a bank-owned account, show its share on cluster `N`")
+	f.StringVar(&code, "currency", "", "for a bank-owned account, show its share in currency `CODE`")
 	return cmd
 }
 
@@ -88,7 +95,7 @@ func (a *App) runHistory(ctx context.Context, word string, o client.HistoryOptio
 	if err != nil {
 		e := asExit(err)
 		if e.code == exitUnavailable && !o.Stale && o.Server == 0 && e.err.Hint == "" {
-			e = e.hint("what replicas have applied: raftbank history %s --stale", word)
+			e = e.hint("to read possibly stale data from a replica, run: raftbank history %s --stale", word)
 		}
 		return a.answer(&v, &v.Error, e, nil)
 	}
@@ -105,7 +112,7 @@ func (a *App) statement(ctx context.Context, c bank, word string, o client.Histo
 		return client.History{Account: word}, err
 	}
 	if !account.OfBank() && (o.Cluster != 0 || o.Currency != "") {
-		return client.History{Account: word}, usageError("%s has one statement: --cluster and --currency are for accounts of the bank itself", word)
+		return client.History{Account: word}, usageError("%s is a customer account: --cluster and --currency apply only to bank-owned accounts", word)
 	}
 	limit := o.Limit
 	o.Limit = min(limit, client.MaxHistoryLines)
@@ -151,7 +158,7 @@ func counterparties(account client.Account, l *client.HistoryLine) (others []cli
 
 // freshText says who answered a read that was not strong, and how new the answer is.
 func freshText(f client.Freshness) string {
-	return fmt.Sprintf("stale read, server %d (%s), index %d, %d behind the furthest of %s that answered",
+	return fmt.Sprintf("stale read from server %d (%s) at index %d, %d behind the most up-to-date of %s that responded",
 		f.Server, f.Role, f.Applied, f.Behind, plural(f.Heard, "replica"))
 }
 

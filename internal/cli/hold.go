@@ -20,9 +20,14 @@ import (
 func newHoldCmd(a *App) *cobra.Command {
 	var id, forHow, until string
 	var note client.Note
-	cmd := a.newCommand("hold X Y AMT", "Set money of account X aside for account Y",
-		"The balance of X stays, what is available falls. Nobody can spend what is held, and it goes back when its time is over.\n\n"+
-			"It is paid with: raftbank hold capture ID AMT. To give it back before: raftbank hold release ID.",
+	cmd := a.newCommand("hold X Y AMT", "Place, capture, release and inspect holds",
+		"\"raftbank hold X Y AMT\" sets aside AMT in account X for a later payment to account Y. The balance of X "+
+			"does not change, but its available amount decreases, so the held money cannot be spent on anything else. "+
+			"When the hold expires, whatever has not been captured becomes available again.\n\n"+
+			"Exactly one of --for and --until is required. An account can have up to 1,024 active holds. Repeating "+
+			"the command with the same --id does not place a second hold.\n\n"+
+			"Use \"raftbank hold capture ID AMT\" to pay from the hold, and \"raftbank hold release ID\" to end it early. "+
+			"Exit codes are the same as for \"raftbank transfer\".",
 		func(ctx context.Context, args []string) error {
 			end, err := a.endOf(forHow, until)
 			if err != nil {
@@ -30,17 +35,23 @@ func newHoldCmd(a *App) *cobra.Command {
 			}
 			return a.placeHold(ctx, args, id, end, forHow != "", note)
 		})
-	cmd.Example = "  raftbank hold user-42:eur hotel:eur 80.00 --for 7d"
-	cmd.Flags().StringVar(&id, "id", "", "`ID` of the hold: 1 to 64 letters, digits and . _ - : @ (default: a new one)")
-	cmd.Flags().StringVar(&forHow, "for", "", "how long, for example 12h or 7d: `DURATION`")
-	cmd.Flags().StringVar(&until, "until", "", "`TIME` at which it ends, for example 2026-12-31T18:00:00Z; a date is the whole day")
+	cmd.Example = "  raftbank hold user-42:eur hotel:eur 80.00 --for 7d --id booking-12"
+	cmd.Flags().StringVar(&id, "id", "", "`ID` of the hold: 1 to 64 letters, digits and . _ - : @ (default: a generated id)")
+	cmd.Flags().StringVar(&forHow, "for", "", "expire after `DURATION`, such as 12h or 7d")
+	cmd.Flags().StringVar(&until, "until", "", "expire at `TIME`, such as 2026-12-31T18:00:00Z; a date means the end of that day")
 	noteFlags(cmd.Flags(), &note)
 
 	var captureID string
 	var captureNote client.Note
 	var release bool
-	capture := a.newCommand("capture ID AMT [ACCOUNT]", "Pay out of a hold, to the account for which the money is held, or another one",
-		"All of it or a part, as often as something is left. Payments behind a + happen with it, or nothing does: a fee, for example.",
+	capture := a.newCommand("capture ID AMT [ACCOUNT]", "Pay all or part of a hold",
+		"Pays AMT from the hold ID to the payee of the hold, or to ACCOUNT if it is given. You can capture a hold "+
+			"repeatedly until nothing is left, even if the payer's account has been frozen since the hold was placed.\n\n"+
+			"Further parts, such as a fee, can follow, each introduced by a +. Either the capture and all of these "+
+			"parts take effect, or none does.\n\n"+
+			"Exit codes are the same as for \"raftbank transfer\". With --release-rest, exit code 5 can also mean that "+
+			"the capture committed but the release failed. In that case, do not capture again: run \"raftbank hold "+
+			"release ID\".",
 		func(ctx context.Context, args []string) error {
 			return a.captureHold(ctx, args, captureID, release, captureNote)
 		})
@@ -51,22 +62,26 @@ func newHoldCmd(a *App) *cobra.Command {
 		case own < 2:
 			return fmt.Errorf("missing %s", strings.Join([]string{"ID", "AMT"}[own:], " "))
 		case own > 3:
-			return fmt.Errorf("too many arguments: %q is left over", strings.Join(args[3:own], " "))
+			return fmt.Errorf("too many arguments: unexpected %q", strings.Join(args[3:own], " "))
 		default:
 			return afterPlus(rest)
 		}
 	}
 	capture.Example = "  raftbank hold capture booking-12 62.00 --release-rest\n  raftbank hold capture booking-12 62.00 + hotel:eur @fees 1.30"
-	capture.Flags().StringVar(&captureID, "id", "", "`ID` of this payment (default: a new one)")
-	capture.Flags().BoolVar(&release, "release-rest", false, "afterwards what is left is free again")
+	capture.Flags().StringVar(&captureID, "id", "", "`ID` of the capture; reuse it to retry safely (default: a generated id)")
+	capture.Flags().BoolVar(&release, "release-rest", false, "release the remainder of the hold after the capture")
 	noteFlags(capture.Flags(), &captureNote)
 
 	cmd.AddCommand(capture,
-		a.newCommand("release ID", "End a hold: what is left is free again", "It waits for captures that are under way.",
+		a.newCommand("release ID", "End a hold and make the remainder available again",
+			"The release waits for any captures that are in progress.",
 			func(ctx context.Context, args []string) error { return a.showHold(ctx, args[0], bank.ReleaseHold) }),
-		a.newCommand("show ID", "Show a hold", "",
+		a.newCommand("show ID", "Show a hold",
+			"Shows the payer and payee, the original amount, how much has been captured, how much is left, and when "+
+				"the hold expires.",
 			func(ctx context.Context, args []string) error { return a.showHold(ctx, args[0], bank.FindHold) }),
-		a.newCommand("list ACCOUNT", "List what of an account is held", "Those that have not ended, the newest first.",
+		a.newCommand("list ACCOUNT", "List an account's active holds",
+			"Holds are listed newest first. Holds that have ended are omitted.",
 			func(ctx context.Context, args []string) error { return a.listHolds(ctx, args[0]) }))
 	return cmd
 }
@@ -75,7 +90,7 @@ func newHoldCmd(a *App) *cobra.Command {
 func (a *App) endOf(forHow, until string) (time.Time, error) {
 	switch {
 	case (forHow == "") == (until == ""):
-		return time.Time{}, usageError("say how long: --for 7d, or --until 2026-12-31")
+		return time.Time{}, usageError("specify exactly one of --for and --until, for example --for 7d or --until 2026-12-31")
 	case until != "":
 		end, err := parseTime(until)
 		if len(until) == len(time.DateOnly) {
@@ -90,7 +105,7 @@ func (a *App) endOf(forHow, until string) (time.Time, error) {
 	}
 	d, err := time.ParseDuration(forHow)
 	if err != nil || d <= 0 {
-		return time.Time{}, usageError("--for %s: want a duration, for example 12h or 7d", forHow)
+		return time.Time{}, usageError("invalid --for %s: must be a positive duration, such as 12h or 7d", forHow)
 	}
 	return a.now().Add(d), nil
 }
@@ -105,7 +120,7 @@ func parseTime(text string) (time.Time, error) {
 			return t, nil
 		}
 	}
-	return time.Time{}, usageError("%q is no time: want 2026-12-31 or 2026-12-31T18:00:00Z", text)
+	return time.Time{}, usageError("invalid time %q: use the format 2026-12-31 or 2026-12-31T18:00:00Z", text)
 }
 
 func (a *App) placeHold(ctx context.Context, args []string, word string, end time.Time, relative bool, note client.Note) error {
@@ -139,7 +154,7 @@ func (a *App) placeHold(ctx context.Context, args []string, word string, end tim
 		}
 	}
 	if none && !h.End.After(a.now()) {
-		err = usageError("the hold would have ended at %s already", a.timeText(h.End))
+		err = usageError("the hold's expiry time, %s, is in the past", a.timeText(h.End))
 		return a.answer(&v, &v.Error, unsent(err, word, "hold show"), nil)
 	}
 	h.From, h.To, h.Amount, h.Currency = p.From, p.To, p.Amount, p.Currency
@@ -195,7 +210,7 @@ func (a *App) captureHold(ctx context.Context, args []string, word string, relea
 		return err
 	}
 	if _, err = c.ReleaseHold(ctx, q.Hold); err != nil { // not its code: unavailable would say that nothing was paid, and to try again
-		e := failure(client.CodeUnknown, "the payment is committed, but what is left may still be held: %v", err).
+		e := failure(client.CodeUnknown, "the payment is committed, but the remainder may still be held: %v", err).
 			hint("Do not pay again; run: raftbank hold release %s", args[0])
 		e.printed = a.Format.json() // the outcome is the one value
 		if e.printed {
@@ -237,7 +252,7 @@ func (a *App) listHolds(ctx context.Context, word string) error {
 	holds, err := ask(ctx, a, func(c bank) (all []client.HoldInfo, err error) {
 		account, err := find(ctx, c, word)
 		if err == nil && account.OfBank() {
-			err = usageError("only a customer's money can be held, not that of %s", word)
+			err = usageError("%s is a bank-owned account: only customer accounts can have holds", word)
 		}
 		for more := true; more && err == nil; more = v.Next != 0 {
 			var page []client.HoldInfo
@@ -252,7 +267,7 @@ func (a *App) listHolds(ctx context.Context, word string) error {
 	}
 	return a.answer(&v, &v.Error, nil, func(w io.Writer) {
 		if len(holds) == 0 && a.Format == FormatTable {
-			_, _ = fmt.Fprintf(w, "  nothing of %s is held\n", word)
+			_, _ = fmt.Fprintf(w, "  %s has no active holds\n", word)
 			return
 		}
 		a.holdTable(w, holds)

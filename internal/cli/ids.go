@@ -102,12 +102,12 @@ func (a *App) parseID(word string) (client.ID, error) {
 	}
 	switch found := a.ids.find(end); len(found) {
 	case 0:
-		return id, usageError("%v. None that was just shown ends with %s", err, end)
+		return id, usageError("%v. No recently shown id ends with %s", err, end)
 	case 1:
 		return client.ParseID(found[0])
 	default:
-		return id, usageError("%s of those just shown end with %s", plural(len(found), "id"), end).
-			hint("write more of it, for example %s", fmt.Sprint(found[0][10:]))
+		return id, usageError("ambiguous id: %s end with %s", plural(len(found), "recently shown id"), end).
+			hint("type more of the id, for example %s", fmt.Sprint(found[0][10:]))
 	}
 }
 

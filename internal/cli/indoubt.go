@@ -12,8 +12,10 @@ import (
 )
 
 func newInDoubtCmd(a *App) *cobra.Command {
-	return a.newCommand("in-doubt", "List cross-shard transfers that are prepared and not finished",
-		"Every cluster's leader tells its own. They finish by themselves within seconds when the shards concerned have majorities.",
+	return a.newCommand("in-doubt", "List prepared cross-shard transfers that are unfinished",
+		"Each cluster's leader reports its own prepared transfers. You do not normally need to act on them: they "+
+			"finish automatically within seconds, provided that every cluster involved has a majority of its servers "+
+			"running.",
 		func(ctx context.Context, _ []string) error {
 			v, err := ask(ctx, a, func(c bank) (client.InDoubt, error) {
 				v, err := c.InDoubt(ctx)
@@ -58,10 +60,10 @@ func (a *App) tellUnconfirmed(v client.InDoubt) (confirmed bool) {
 	for _, sh := range v.Shards {
 		switch {
 		case sh.Server == nil:
-			a.notef("%s: no server answers, what is in doubt there is not known", sh.Cluster)
+			a.notef("%s: no server responds, so its in-doubt transfers are unknown", sh.Cluster)
 			confirmed = false
 		case sh.Leader == nil:
-			a.notef("%s: no leader confirms its list; it is what server %d has applied, and may be old", sh.Cluster, *sh.Server)
+			a.notef("%s: no leader confirmed this list; it is from server %d and may be stale", sh.Cluster, *sh.Server)
 			confirmed = false
 		}
 		if more := sh.Total - rows[sh.Shard]; more > 0 {

@@ -70,22 +70,22 @@ func (a *App) parseMoney(text string, code client.Currency) (client.Amount, erro
 	whole, cents, point := strings.Cut(text, ".")
 	switch {
 	case point && n == 0:
-		return client.Amount{}, usageError("amount %q: %s has no digits behind the point", text, orBank(code))
+		return client.Amount{}, usageError("invalid amount %q: %s has no decimal places", text, orBank(code))
 	case point && (len(cents) == 0 || len(cents) > n):
-		return client.Amount{}, usageError("amount %q: %s has %d digits behind the point", text, code, n)
+		return client.Amount{}, usageError("invalid amount %q: %s has %d decimal places", text, code, n)
 	case whole == "" || strings.Trim(whole+cents, "0123456789") != "":
-		return client.Amount{}, usageError("amount %q: want a positive number, for example %s", text, a.decimals("1250", code))
+		return client.Amount{}, usageError("invalid amount %q: must be a positive number, such as %s", text, a.decimals("1250", code))
 	}
 	amount, err := client.ParseAmount(whole + cents + strings.Repeat("0", n-len(cents)))
 	if err != nil {
-		return amount, usageError("amount %q: %v", text, err)
+		return amount, usageError("invalid amount %q: %v", text, err)
 	}
 	return amount, nil
 }
 
 func orBank(code client.Currency) string {
 	if code == "" {
-		return "this bank's own currency"
+		return "the bank's unnamed currency"
 	}
 	return fmt.Sprint(code)
 }

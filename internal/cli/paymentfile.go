@@ -150,7 +150,7 @@ var headingWords = [3][]string{
 func readRow(text string) (row txRow, heading bool, err error) {
 	for _, e := range cellErrors {
 		if strings.HasPrefix(strings.TrimSpace(text), e) {
-			return row, false, fmt.Errorf("%s stands where a number should: mend it in the spreadsheet", e)
+			return row, false, fmt.Errorf("found the spreadsheet error %s instead of a number: fix it in the spreadsheet", e)
 		}
 	}
 	body := stripComment(text)
@@ -164,7 +164,7 @@ func readRow(text string) (row txRow, heading bool, err error) {
 	}
 	for at, cell := range splitCells(body) {
 		if own, ok := columnOf(cell); ok && at != own {
-			return row, false, fmt.Errorf("the columns of a transfer are payer, payee, amount, in this order: %s is column %d", quote(cell), at+1)
+			return row, false, fmt.Errorf("the columns must be in the order payer, payee, amount, but %s is column %d", quote(cell), at+1)
 		}
 	}
 	return row, true, err

@@ -37,7 +37,7 @@ func parseRow(s string) (txRow, error) {
 		}
 	}
 	if strings.Count(s, `"`)%2 != 0 {
-		return txRow{}, fmt.Errorf("a quote is open in %s: each transfer stands on a line of its own", quote(s))
+		return txRow{}, fmt.Errorf("unclosed quote in %s: each transfer must be on a single line", quote(s))
 	}
 	if strings.ContainsAny(s, "([") {
 		return parseCourseRow(s)
@@ -59,7 +59,7 @@ func parseRow(s string) (txRow, error) {
 	}
 	if len(cells) == 4 {
 		if _, err := parseRequest(cells[1], cells[2], cells[3]); err == nil {
-			return txRow{}, fmt.Errorf("want three integers (payer,payee,amount), got %s. If the first column is a set's number, "+
+			return txRow{}, fmt.Errorf("expected three fields (payer,payee,amount), got %s. If the first column is a set number, "+
 				"write the transfer in parentheses: %s,(%s,%s,%s)", quote(s), cells[0], cells[1], cells[2], cells[3])
 		}
 	}
@@ -73,7 +73,7 @@ func parseRow(s string) (txRow, error) {
 // parsePayment reads the three words of a transfer; s is what they stand in.
 func parsePayment(words []string, s string) (txRow, error) {
 	if len(words) != 3 {
-		return txRow{}, fmt.Errorf("want three integers (payer,payee,amount), got %s", quote(s))
+		return txRow{}, fmt.Errorf("expected three fields (payer,payee,amount), got %s", quote(s))
 	}
 	r, err := parseRequest(words[0], words[1], words[2])
 	r.named = isOpened(r.from) || isOpened(r.to) // their currency says what an amount is
@@ -83,7 +83,7 @@ func parsePayment(words []string, s string) (txRow, error) {
 		case moneyForm.MatchString(words[2]) && !thousandForm.MatchString(strings.Join(words, " ")):
 			r, err = request{from: words[0], to: words[1], amount: words[2], named: true}, nil
 		case !number:
-			err = fmt.Errorf("amount is no number like 12.50: %q", words[2])
+			err = fmt.Errorf("invalid amount %q: must be a number, such as 12.50", words[2])
 		}
 	}
 	return txRow{payment: &r}, err
@@ -147,7 +147,7 @@ var courseRow = regexp.MustCompile(`^"?([0-9]+(?:\.0)?)?"?[,;\s]*"?(?:(\w*)\s*(\
 func parseCourseRow(s string) (row txRow, err error) {
 	m := courseRow.FindStringSubmatch(s)
 	if m == nil {
-		return row, fmt.Errorf("want a set's number, one transaction and the live servers, such as 1,(1,2,3),[S1, S2], got %s", quote(s))
+		return row, fmt.Errorf("expected a set number, one transaction and the live servers, such as 1,(1,2,3),[S1, S2], got %s", quote(s))
 	}
 	set, name, transaction, live := m[1], strings.ToLower(m[2]), m[3], m[4]
 	switch name {
@@ -160,7 +160,7 @@ func parseCourseRow(s string) (row txRow, err error) {
 	case "r", "recover":
 		row.returns, err = parseServer(inBrackets(transaction)...)
 	default:
-		err = fmt.Errorf("want (payer,payee,amount), F(n3) for a server that fails or R(n3) for one that recovers, got %s", quote(s))
+		err = fmt.Errorf("expected (payer,payee,amount), F(n3) for a server that fails or R(n3) for one that recovers, got %s", quote(s))
 	}
 	row.set, _ = integer(strings.TrimSuffix(set, ".0"))
 	if live == "" || err != nil {
@@ -170,7 +170,7 @@ func parseCourseRow(s string) (row txRow, err error) {
 	for _, word := range inBrackets(live) {
 		n, err := parseServer(word)
 		if err == nil && transaction == "" && word[0] <= '9' {
-			err = fmt.Errorf("a list of live servers or a transfer? Write [S%d, ...] or (payer,payee,amount)", n)
+			err = fmt.Errorf("ambiguous list (write [S%d, ...] for live servers, or (payer,payee,amount) for a transfer)", n)
 		}
 		if err != nil {
 			return row, fmt.Errorf("%w in %s", err, quote(s))
@@ -202,5 +202,5 @@ func parseServer(words ...string) (int, error) {
 			return int(n), nil
 		}
 	}
-	return 0, errors.New("no server's number")
+	return 0, errors.New("invalid server number")
 }

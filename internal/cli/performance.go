@@ -25,22 +25,26 @@ const performanceWait = 3 * time.Second
 
 func newPerformanceCmd(a *App) *cobra.Command {
 	var addr string
-	cmd := a.newCommand("performance [reset]", "Show throughput and latencies that the running client servers have measured",
-		"The figures are since their start or their last reset. It never generates load. Without --client it asks\n"+
-			"127.0.0.1:9000 and 127.0.0.1:8999. A shell shows its own figures, and Performance reset clears them.",
+	cmd := a.newCommand("performance [reset]", "Show throughput and latency measured by client servers",
+		"The measurements cover the time since each client server was started or last reset. This command "+
+			"generates no load; use \"raftbank bench\" for that.\n\n"+
+			"By default it queries the client servers at 127.0.0.1:9000 and 127.0.0.1:8999. A protected bank requires "+
+			"a token with the read right.\n\n"+
+			"In the interactive shell it shows the measurements of the current session, and \"Performance reset\" "+
+			"clears them. Resetting is possible only in the shell.",
 		func(ctx context.Context, args []string) error {
 			switch reset := len(args) > 0; {
 			case reset && !strings.EqualFold(args[0], "reset"):
-				return usageError("performance %q: want reset, or nothing", args[0])
+				return usageError("performance: unexpected argument %q; the only valid argument is reset", args[0])
 			case a.Recorder != nil && addr == "":
 				return a.sessionPerformance(reset)
 			case reset:
-				return usageError("only the shell of a client server can reset its figures").hint("there: Performance reset")
+				return usageError("measurements can be reset only from the client server's own shell").hint("in that shell, run: Performance reset")
 			}
 			return a.runPerformance(ctx, addr)
 		})
 	cmd.Annotations = map[string]string{needsNoConfig: ""}
-	cmd.Flags().StringVar(&addr, "client", "", "one client server, at `HOST:PORT`; with --plain-http there, http://HOST:PORT")
+	cmd.Flags().StringVar(&addr, "client", "", "query the client server at `HOST:PORT`; use http://HOST:PORT if it runs with --plain-http")
 	return cmd
 }
 
@@ -73,7 +77,7 @@ func (a *App) runPerformance(ctx context.Context, addr string) error {
 	for errors.Unwrap(last) != nil { // the rest of the text repeats what was asked
 		last = errors.Unwrap(last)
 	}
-	return a.answer(&v, &v.Error, failure(client.CodeUnavailable, "no client server answers (%s): %v", strings.Join(addrs, ", "), last).
+	return a.answer(&v, &v.Error, failure(client.CodeUnavailable, "no client server responds (%s): %v", strings.Join(addrs, ", "), last).
 		hint("start one: raftbank client"), nil)
 }
 
@@ -84,7 +88,7 @@ func (a *App) sessionPerformance(reset bool) error {
 	v := a.Recorder.Performance()
 	if reset {
 		a.Recorder.Reset()
-		a.notef("figures of this session reset; these were they:")
+		a.notef("session measurements reset; the previous values were:")
 	}
 	return a.answer(&v, &v.Error, nil, func(w io.Writer) { a.performanceTables(w, []report.Performance{v}) })
 }
@@ -116,14 +120,14 @@ func fetchPerformance(ctx context.Context, addr, token string) (v report.Perform
 		return v, err
 	}
 	defer resp.Body.Close()
-	problem := struct{ Detail string }{"this bank asks for a token, with --token-file FILE or in RAFTBANK_TOKEN"}
+	problem := struct{ Detail string }{"this bank requires a token: use --token-file FILE or set RAFTBANK_TOKEN"}
 	switch resp.StatusCode {
 	case http.StatusOK:
 	case http.StatusUnauthorized, http.StatusForbidden, http.StatusBadRequest: // the last one: it speaks TLS, and no token was given
 		_ = json.NewDecoder(io.LimitReader(resp.Body, 1<<20)).Decode(&problem)
 		return v, &client.Error{Code: client.CodeUnauthorised, Message: "not authorised: " + problem.Detail}
 	default:
-		return v, fmt.Errorf("%s answers %s: not a raftbank client server?", addr, resp.Status)
+		return v, fmt.Errorf("%s returned %s: check that it is a raftbank client server", addr, resp.Status)
 	}
 	if err := json.NewDecoder(io.LimitReader(resp.Body, 1<<20)).Decode(&v); err != nil {
 		return v, fmt.Errorf("%s: %w", addr, err)
@@ -156,7 +160,7 @@ func latencyCells(l report.LatencyUs, text func(us float64) string, figures ...i
 }
 
 // kindWords names kinds of transfers for people.
-var kindWords = map[string]string{string(client.Intra): "inside", string(client.Cross): "between"}
+var kindWords = map[string]string{string(client.Intra): "intra", string(client.Cross): "cross"}
 
 // performanceTables prints the figures of client servers or of this session.
 func (a *App) performanceTables(w io.Writer, clients []report.Performance) {
@@ -178,7 +182,7 @@ func (a *App) performanceTables(w io.Writer, clients []report.Performance) {
 		}
 		a.grid(w, "kind #committed #refused #no_answer >mean >p50 >p95 >p99 >max", "mean max", shown)
 		answered := p.Total.Committed + sum(p.Total.Aborted)
-		_, _ = fmt.Fprintf(w, "  %s in %s, one after the other as answers came (closed loop)\n", count(answered), roughly(time.Duration(p.BusyMs)*time.Millisecond))
+		_, _ = fmt.Fprintf(w, "  %s answered in %s (closed loop)\n", count(answered), roughly(time.Duration(p.BusyMs)*time.Millisecond))
 		if len(p.Total.Aborted) > 0 {
 			_, _ = fmt.Fprintf(w, "  refused: %s\n", reasonsText(p.Total.Aborted))
 		}

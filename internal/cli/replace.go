@@ -35,19 +35,26 @@ type replaceArgs struct {
 
 func newReplaceCmd(a *App) *cobra.Command {
 	var r replaceArgs
-	cmd := a.newCommand("replace [SERVER]", "Bring back a server, or a machine, that has lost its data",
-		"It helps if a server's log is damaged, too.\n\n"+
-			"Start the server with an empty directory, then run this. Its old incarnation is removed, the new one gets a checkpoint and\n"+
-			"the log as a learner, and votes once it has caught up. The cluster serves meanwhile, if a majority of it is alive.\n"+
-			"If the command ends in the middle, run it again: it goes on. Exit 3 if the cluster refuses, 4 if it has no leader.",
+	cmd := a.newCommand("replace [SERVER]", "Replace a server or machine that has lost its data",
+		"Use this command when a server's data directory is lost or damaged. Keep a damaged directory: move it "+
+			"aside instead of deleting it. Start the server with a new, empty directory, and then run this command.\n\n"+
+			"The server's old incarnation is removed from its cluster. The new one joins as a learner, receives a "+
+			"checkpoint and the log, and becomes a voting member when it has caught up. The cluster stays available "+
+			"as long as a majority of its servers is running. If the command is interrupted, run it again to resume.\n\n"+
+			"To replace a whole machine, give the new machine the old one's host name, configuration and key file, "+
+			"start its servers, and use --host. The servers are replaced one at a time, and the command then reports "+
+			"whether any one machine may be stopped.\n\n"+
+			"Exit code 3 means that the cluster refused: the server is still running with its data, another "+
+			"replacement is in progress, or the remaining servers are not a majority. Exit code 4 means that the "+
+			"cluster has no leader or the timeout expired.",
 		func(ctx context.Context, args []string) error {
 			r.Server = strings.Join(args, "")
 			return a.runReplace(ctx, r)
 		})
 	cmd.Example = "  raftbank replace 3\n  raftbank replace --host c.example"
-	cmd.Flags().StringVar(&r.Host, "host", "", "all servers of the machine `NAME`, one after the other")
-	cmd.Flags().BoolVar(&r.Force, "force", false, "replace a server though it is alive")
-	cmd.Flags().DurationVar(&r.Timeout, "timeout", 10*time.Minute, "give up a server after `DURATION`; nothing that was done is undone")
+	cmd.Flags().StringVar(&r.Host, "host", "", "replace all servers on the machine `NAME`, one at a time")
+	cmd.Flags().BoolVar(&r.Force, "force", false, "replace a server even if it is still a working member")
+	cmd.Flags().DurationVar(&r.Timeout, "timeout", 10*time.Minute, "stop waiting for a server after `DURATION`; completed steps are not undone")
 	return cmd
 }
 
@@ -70,7 +77,7 @@ func (a *App) runReplace(ctx context.Context, r replaceArgs) error {
 		}
 		all = append(all, reply)
 		if !a.Format.json() {
-			_, _ = fmt.Fprintf(a.Out, "server %d: %s\n", n, phaseText(reply))
+			_, _ = fmt.Fprintf(a.Out, "server %d: %s\n", n, a.replacedText(reply))
 		}
 	}
 	switch {
@@ -91,12 +98,12 @@ func (a *App) runReplace(ctx context.Context, r replaceArgs) error {
 // servers lists the servers that are to be replaced.
 func (r replaceArgs) servers(t *shard.Topology) ([]int, error) {
 	if (r.Server == "") == (r.Host == "") {
-		return nil, usageError("replace wants a server, or --host NAME").hint("for example: raftbank replace 3")
+		return nil, usageError("specify either a server number or --host NAME").hint("for example: raftbank replace 3")
 	}
 	if r.Host == "" {
 		n, err := strconv.ParseUint(r.Server, 10, 32)
 		if err != nil || n == 0 {
-			return nil, usageError("not a server number: %q", r.Server).hint("for example: raftbank replace 3")
+			return nil, usageError("invalid server number %q", r.Server).hint("for example: raftbank replace 3")
 		}
 		return []int{int(n)}, nil
 	}
@@ -107,7 +114,7 @@ func (r replaceArgs) servers(t *shard.Topology) ([]int, error) {
 		}
 		hosts = append(hosts, m.host)
 	}
-	return nil, usageError("the configuration has no machine %s: it has %s", r.Host, listed(hosts))
+	return nil, usageError("unknown machine %s: the configuration lists %s", r.Host, listed(hosts))
 }
 
 // replaceServer takes one step after the other, and tells of each, until the server takes part. One of a machine may never have been lost.
@@ -151,7 +158,8 @@ func (a *App) replaceServer(ctx context.Context, c bank, n int, args replaceArgs
 				if args.Host != "" {
 					what = "--host " + args.Host
 				}
-				return r, failure(client.CodeUnavailable, "not done in time; last: %s", cmp.Or(last, "server "+strconv.Itoa(n)+" is waited for")).hint("go on with: raftbank replace %s", what)
+				return r, failure(client.CodeUnavailable, "the replacement timed out; last status: %s", cmp.Or(last, "waiting for server "+strconv.Itoa(n))).
+					hint("to resume, run: raftbank replace %s", what)
 			}
 			return r, asExit(ctx.Err())
 		case <-ticker.C:
@@ -171,8 +179,8 @@ func tooOld(ctx context.Context, c bank, n int) error {
 	if !s.Up || s.MaxLevel >= level {
 		return nil
 	}
-	return failure(client.CodeRefused, "server %d runs raftbank %s, which cannot read what this bank writes since its last upgrade", n, s.Version).
-		hint("start the newer raftbank there, on the same directory, then: raftbank replace %d", n)
+	return failure(client.CodeRefused, "server %d runs raftbank %s, which cannot read the format that this bank has used since its last upgrade", n, s.Version).
+		hint("start the newer raftbank on the same data directory, then run: raftbank replace %d", n)
 }
 
 // stateOf returns what a server says of itself, if it answers, and the level that its cluster uses.
@@ -191,19 +199,28 @@ func stateOf(ctx context.Context, c bank, n int) (s client.ServerStatus, level u
 	return s, 0
 }
 
+// replacedText is the result line of a replacement. Plain and CSV output keep the words of version
+// 0.2.0, which scripts may match.
+func (a *App) replacedText(r client.ReplaceReply) string {
+	if a.Format != FormatTable && r.Phase == client.ReplacePromoted {
+		return "it takes part"
+	}
+	return phaseText(r)
+}
+
 // phaseText says how far a replacement is.
 func phaseText(r client.ReplaceReply) string {
 	switch r.Phase {
 	case client.ReplaceWaiting:
-		return "waiting for its new process, which has an empty directory"
+		return "waiting for it to be started with an empty data directory"
 	case client.ReplaceRemoved:
-		return "removed; to go on its new process must run"
+		return "old member removed; waiting for the new process"
 	case client.ReplaceLearner:
-		return fmt.Sprintf("learner, %d %% of the log", r.Percent)
+		return fmt.Sprintf("catching up as a learner, %d%% of the log", r.Percent)
 	case client.ReplaceStreaming:
-		return fmt.Sprintf("streaming %d %%", r.Percent)
+		return fmt.Sprintf("receiving a checkpoint, %d%%", r.Percent)
 	case client.ReplacePromoted:
-		return "it takes part"
+		return "is a voting member"
 	}
 	return r.Phase
 }

@@ -33,7 +33,7 @@ func parseRequest(from, to, amount string) (request, error) {
 		if !ok {
 			hint := ""
 			if strings.ContainsFunc(w.text, unicode.IsDigit) {
-				hint = ", write digits alone"
+				hint = "; use digits only"
 			}
 			return request{}, fmt.Errorf("%s is %w: %q%s", w.name, errNotInteger, w.text, hint)
 		}
@@ -75,7 +75,7 @@ func (r request) decide(t *shard.Topology) (client.Transfer, *refusal) {
 	amount, err := client.ParseAmount(r.amount + strings.Repeat("0", digitsOf(t, client.Currency(t.Currency.String()))))
 	if err != nil {
 		return client.Transfer{}, &refusal{client.ReasonBadAmount,
-			fmt.Sprintf("amount %s is larger than the largest, 2^96-1", r.amount)}
+			fmt.Sprintf("amount %s exceeds the maximum of 2^96-1", r.amount)}
 	}
 	if accounts[0] == accounts[1] {
 		return client.Transfer{}, &refusal{client.ReasonSameAccount,

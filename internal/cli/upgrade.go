@@ -11,13 +11,20 @@ import (
 )
 
 func newUpgradeCmd(a *App) *cobra.Command {
-	cmd := a.newCommand("upgrade", "Show which version each server runs, and what is left of an upgrade",
-		"Servers of two neighbouring versions work together. So an upgrade stops one server after the other, and starts the newer\n"+
-			"raftbank on the same directory. Until upgrade finish, the older one can be started again.",
+	cmd := a.newCommand("upgrade", "Show server versions and the next step of an upgrade",
+		"Servers of two consecutive versions can run together, so the bank stays available during a rolling "+
+			"upgrade.\n\n"+
+			"First, stop one server and start the new version on the same data directory. When \"raftbank status\" "+
+			"shows it as a follower, continue with the next server. Then restart the client servers, which work with "+
+			"both versions. Finally, run \"raftbank upgrade finish\".\n\n"+
+			"Until you run \"raftbank upgrade finish\", you can roll back by starting the previous version again.",
 		func(ctx context.Context, _ []string) error { return a.runUpgrade(ctx, bank.Upgrade) })
-	cmd.AddCommand(a.newCommand("finish", "Let every cluster use what the new version has brought",
-		"Every server must answer, and run the new version. From then on the older one cannot read the servers' directories.\n"+
-			"If the command is interrupted, run it again. Exit 3 if a server runs an older version, 4 if one does not answer.",
+	cmd.AddCommand(a.newCommand("finish", "Enable the new version's format on every cluster",
+		"Raises the format level of every cluster. After this you cannot roll back: the previous version refuses "+
+			"to start on the servers' data directories.\n\n"+
+			"Every server must be reachable and run the new version. Otherwise the command changes nothing, lists the "+
+			"servers concerned, and exits with code 3 (a server runs an older version) or 4 (a server does not "+
+			"respond). It is safe to run the command again, for example after an interruption.",
 		func(ctx context.Context, _ []string) error { return a.runUpgrade(ctx, bank.FinishUpgrade) }))
 	return cmd
 }
@@ -42,9 +49,9 @@ func (a *App) runUpgrade(ctx context.Context, call func(bank, context.Context) (
 		case u.Next != "":
 			a.notef("Next: %s", u.Next)
 		case len(u.Versions) > 1:
-			a.notef("Nothing is left to finish: these versions know the same level")
+			a.notef("There is nothing to finish: these versions support the same format level")
 		default:
-			a.notef("The upgrade is finished: every cluster uses level %d", u.Level)
+			a.notef("The upgrade is finished: every cluster uses format level %d", u.Level)
 		}
 	})
 }
