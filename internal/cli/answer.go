@@ -178,7 +178,7 @@ func missing(s client.Status) (texts []string) {
 			if len(away) > 1 {
 				verb = "do"
 			}
-			texts = append(texts, fmt.Sprintf("a majority of %s: %s %s not respond", c.Cluster, serversText(away), verb))
+			texts = append(texts, fmt.Sprintf("a majority of %s: %s %s not answer", c.Cluster, serversText(away), verb))
 		case c.LeadingServer() == nil:
 			texts = append(texts, fmt.Sprintf("a leader of %s", c.Cluster))
 		}

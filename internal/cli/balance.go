@@ -149,7 +149,7 @@ func (a *App) balanceTable(w io.Writer, v client.Balance) {
 	if a.Format != FormatTable {
 		rows = append(rows, []string{name, v.Cluster, "", how, "", "", "", money(v.Balance), money(v.Available), money(v.PendingIn), money(v.PendingOut)})
 	} else if v.Balance == "" {
-		_, _ = fmt.Fprintf(w, "  account %s on %s: no response\n", name, v.Cluster)
+		_, _ = fmt.Fprintf(w, "  account %s on %s: no answer\n", name, v.Cluster)
 	} else {
 		text := balanceText(money(v.Balance), money(v.Available), money(v.PendingIn), !v.Strong)
 		if v.Held != "0" && v.Held != "" {

@@ -77,7 +77,7 @@ func (a *App) runDatastore(ctx context.Context, server int, q client.DatastoreQu
 	if !slices.ContainsFunc(v.Servers, func(s client.ServerDatastore) bool { return s.Up }) {
 		err = a.noServerAtAll(v.Error)
 		if s, cluster, ok := a.Topology.Server(shard.ServerID(server)); ok { // it stopped in the middle
-			e := failure(client.CodeUnavailable, "server %s of %s does not respond (%s)", s.ID, cluster.Shard, s.Addr)
+			e := failure(client.CodeUnavailable, "server %s of %s does not answer (%s)", s.ID, cluster.Shard, s.Addr)
 			e.err.Shard, e.err.Phase, e.err.Retryable = int(cluster.Shard), "read", true
 			err = e.hint("start it: raftbank server %s", s.ID)
 		}
@@ -103,7 +103,7 @@ func rowsNote(s client.ServerDatastore) string {
 	case !s.Up && len(s.Entries) == 0:
 		return "down"
 	case !s.Up:
-		return fmt.Sprintf("stopped responding: the newest %d of %s (%s)", len(s.Entries), plural(int(s.Total), "row"), s.Note)
+		return fmt.Sprintf("stopped answering: the newest %d of %s (%s)", len(s.Entries), plural(int(s.Total), "row"), s.Note)
 	case s.Truncated > 0:
 		return fmt.Sprintf("the newest %d of %s (--all shows the rest)", len(s.Entries), plural(int(s.Total), "row"))
 	case s.Next > 0:

@@ -122,7 +122,7 @@ func (a *App) report(err error) int {
 // advise makes an error's next step one that works here.
 func (a *App) advise(e *client.Error) {
 	if a.Faults != nil && e.Shard != 0 && strings.Contains(e.Hint, "raftbank server ") {
-		e.Hint = fmt.Sprintf("bring it back: Restart C%d", e.Shard)
+		e.Hint = fmt.Sprintf("restart its servers: Restart C%d", e.Shard)
 	}
 	e.Hint = a.localCommands(e.Hint)
 	if a.InShell {
@@ -164,10 +164,10 @@ func (a *App) noServerAtAll(found *client.Error) *exitError {
 	e := failure(client.CodeUnavailable, "no server of this bank answers (servers %s)", serverList(a.Topology))
 	e.err.Retryable = true
 	if a.Faults != nil {
-		return e.hint("bring them back: Restart C1, Restart C2, Restart C3")
+		return e.hint("restart them: Restart C1, Restart C2, Restart C3")
 	}
 	if a.ConfigPath == "" {
-		return e.hint("start the servers: raftbank server ID each, or try: raftbank demo. A bank elsewhere needs its configuration: --config FILE, or RAFTBANK_CONFIG")
+		return e.hint("to start a local bank, run: raftbank start. To reach another bank, pass its configuration with --config FILE or RAFTBANK_CONFIG")
 	}
-	return e.hint("start the servers: raftbank server ID each, or systemctl start raftbank@ID")
+	return e.hint("start each server with: raftbank server ID, or systemctl start raftbank@ID")
 }

@@ -45,7 +45,7 @@ func TestShortIDs(t *testing.T) {
 	if n := strings.Count(out.String(), "COMMITTED  3 -> 1003: 4"); n != 3 {
 		t.Errorf("%d of 3 short ids were understood:\n%s%s", n, out, notes)
 	}
-	for _, want := range []string{"None that was just shown ends with ABCDEF", "2 ids of those just shown end with V1W3"} {
+	for _, want := range []string{"No recently shown id ends with ABCDEF", "2 recently shown ids end with V1W3"} {
 		if !strings.Contains(notes.String(), want) {
 			t.Errorf("notes lack %q:\n%s", want, notes)
 		}
@@ -225,11 +225,11 @@ func TestAdviceWorksWhereItIsGiven(t *testing.T) {
 	for _, c := range []struct {
 		faults Faults
 		want   string
-	}{{nil, "Start one: raftbank server 1"}, {&fakeFaults{}, "Bring it back: Restart C1"}} {
+	}{{nil, "Start one: raftbank server 1"}, {&fakeFaults{}, "Restart its servers: Restart C1"}} {
 		s, _, notes := scriptShell("PrintBalance 1\nTransfer 1 2 1 --id " + fakeID + "\nHistory 1 --limit x\n")
 		s.app.Client, s.app.Faults = newFakeBank("down"), c.faults
 		s.run(context.Background())
-		for _, want := range []string{c.want, "If the id was sent before: Resolve " + fakeID, "See: History --help"} {
+		for _, want := range []string{c.want, "If you used this id before, check its outcome: Resolve " + fakeID, "See: History --help"} {
 			if !strings.Contains(notes.String(), want) {
 				t.Errorf("no %q in\n%s", want, notes)
 			}

@@ -44,7 +44,7 @@ func (r *fileRun) finish(ctx context.Context, answered int, elapsed time.Duratio
 	}
 	end := r.ending(answered)
 	if err := r.writeRejected(ctx, refused, len(r.payments)-answered+v.Unavailable+v.Unknown); err != nil {
-		end = failure(client.CodeInternal, "write %s: %v", r.args.Rejected, err).hint("write it again: %s --rejected FILE", r.again())
+		end = failure(client.CodeInternal, "cannot write %s: %v", r.args.Rejected, err).hint("to write it again, run: %s --rejected FILE", r.again())
 	}
 	return r.app.answer(v, &v.Error, end, func(w io.Writer) {
 		if r.app.Format == FormatTable {
@@ -90,15 +90,15 @@ func (r *fileRun) text(w io.Writer, refused []*payment) {
 	switch {
 	case len(refused) == 0:
 	case r.rejected != nil:
-		_, _ = fmt.Fprintf(w, "  All %s are in %s. Mend them, then run:\n  %s\n", count(len(refused)), r.args.Rejected, r.runRejected())
+		_, _ = fmt.Fprintf(w, "  All %s were written to %s. Fix them, then run:\n  %s\n", count(len(refused)), r.args.Rejected, r.runRejected())
 	default:
 		command := r.app.command("file-transfer %s", shellWord(r.args.File))
 		if r.args.Batch != "" {
 			command = r.again()
 		}
-		what := "to run them again"
+		what := "to write them to a file for a retry"
 		if more := len(refused) - refusedShown; more > 0 {
-			what = count(more) + " more"
+			what = "and " + count(more) + " more; to write them all to a file"
 		}
 		_, _ = fmt.Fprintf(w, "  ... %s: %s --rejected FILE\n", what, command)
 	}
@@ -131,10 +131,10 @@ func (r *fileRun) rows(w io.Writer, refused int) {
 		a.tellf("and %s", plural(more, "more refused line"))
 	}
 	if r.rejected == nil {
-		a.tellf("Refused transfers stay so in this batch. To get them as a file that can be run again:\n  %s --rejected FILE", r.again())
+		a.tellf("Running this batch again does not retry refused transfers. To write them to a file that you can fix and run:\n  %s --rejected FILE", r.again())
 		return
 	}
-	a.tellf("All are in %s. Mend them, then run:\n  %s", r.args.Rejected, r.runRejected())
+	a.tellf("All refused transfers were written to %s. Fix them, then run:\n  %s", r.args.Rejected, r.runRejected())
 }
 
 // openRejected makes the file of --rejected before anything is sent: that it cannot be written must not show afterwards.
@@ -150,8 +150,8 @@ func (r *fileRun) openRejected() error {
 	f, err := os.OpenFile(name, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
 	switch {
 	case errors.Is(err, fs.ErrExist):
-		return usageError("%s exists, and may hold transfers that were not run again; nothing was sent", name).
-			hint("name another file, or move that one away")
+		return usageError("%s already exists and may contain transfers that have not been retried; nothing was sent", name).
+			hint("choose a different file name, or move the existing file")
 	case err != nil:
 		return usageError("%v; nothing was sent", err)
 	}
@@ -170,11 +170,11 @@ func (r *fileRun) writeRejected(ctx context.Context, refused []*payment, open in
 	}
 	w := bufio.NewWriter(r.rejected)
 	tell := func(format string, args ...any) { _, _ = fmt.Fprintf(w, format+"\n", args...) } // Flush has the error
-	tell("# %s of %s that batch %s did not make. Nothing of them was paid.", plural(len(refused), "transfer"), r.args.File, r.batch.name)
-	tell("# Mend them, then run this file. Under this name it pays nothing twice, however often it is run:")
+	tell("# %s from %s, refused in batch %s. No money was moved for them.", plural(len(refused), "transfer"), r.args.File, r.batch.name)
+	tell("# Fix them, then run this file with the command below. Repeating that command pays nothing twice:")
 	tell("#   %s", r.runRejected())
 	if open > 0 {
-		tell("# %s more may have been paid or not, and are not in here. To settle them, run the old file again:", count(open))
+		tell("# Not listed here: %s more that may or may not have been paid. To finish those, run the original file again:", count(open))
 		tell("#   %s", r.again())
 	}
 	silent := false // a cluster: it would keep each line waiting
@@ -188,7 +188,7 @@ func (r *fileRun) writeRejected(ctx context.Context, refused []*payment, open in
 		}
 		switch {
 		case p.refused.Reason == client.ReasonIDConflict:
-			text = "# " + text + "   (another run sent this line otherwise, and may have paid it)"
+			text = "# " + text + "   (another run sent a different version of this line, and may have paid it)"
 		case slices.Contains(untold, p.refused.Reason): // whoever mends the line in both files must not pay it twice
 			if !silent {
 				_, err := r.bank.Cancel(ctx, p.transfer.ID)
@@ -196,9 +196,9 @@ func (r *fileRun) writeRejected(ctx context.Context, refused []*payment, open in
 				paid = errors.Is(err, client.ErrCommitted)
 			}
 			if paid {
-				text = "# " + text + "   (another run has mended and paid it)"
+				text = "# " + text + "   (another run has fixed and paid it)"
 			} else if silent {
-				text = "# " + text + "   (mend it in the old file: batch " + r.batch.name + " can still pay it)"
+				text = "# " + text + "   (fix it in the original file: batch " + r.batch.name + " can still pay it)"
 			}
 		}
 		tell("\n# line %d%s: %s\n%s", p.number, set, p.why(), text)

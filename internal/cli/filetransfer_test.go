@@ -208,10 +208,10 @@ func TestRejectedWithOpenLines(t *testing.T) {
 		t.Fatalf("exit %d, want %d\n%s", code, exitUnknown, errs)
 	}
 	text, err := os.ReadFile(path)
-	const want = `# 1 transfer of - that batch may did not make. Nothing of them was paid.
-# Mend them, then run this file. Under this name it pays nothing twice, however often it is run:
+	const want = `# 1 transfer from -, refused in batch may. No money was moved for them.
+# Fix them, then run this file with the command below. Repeating that command pays nothing twice:
 #   raftbank file-transfer PATH --batch may-again
-# 1 more may have been paid or not, and are not in here. To settle them, run the old file again:
+# Not listed here: 1 more that may or may not have been paid. To finish those, run the original file again:
 #   raftbank file-transfer - --batch may
 
 # line 2: account 7 cannot pay itself

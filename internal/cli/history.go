@@ -158,7 +158,7 @@ func counterparties(account client.Account, l *client.HistoryLine) (others []cli
 
 // freshText says who answered a read that was not strong, and how new the answer is.
 func freshText(f client.Freshness) string {
-	return fmt.Sprintf("stale read from server %d (%s) at index %d, %d behind the most up-to-date of %s that responded",
+	return fmt.Sprintf("stale read from server %d (%s) at index %d, %d behind the most up-to-date of %s that answered",
 		f.Server, f.Role, f.Applied, f.Behind, plural(f.Heard, "replica"))
 }
 

@@ -60,7 +60,7 @@ func (a *App) tellUnconfirmed(v client.InDoubt) (confirmed bool) {
 	for _, sh := range v.Shards {
 		switch {
 		case sh.Server == nil:
-			a.notef("%s: no server responds, so its in-doubt transfers are unknown", sh.Cluster)
+			a.notef("%s: no server answers, so its in-doubt transfers are unknown", sh.Cluster)
 			confirmed = false
 		case sh.Leader == nil:
 			a.notef("%s: no leader confirmed this list; it is from server %d and may be stale", sh.Cluster, *sh.Server)

@@ -35,7 +35,7 @@ func transferOf(r client.Result) report.Transfer {
 	}
 	t.Error = asExit(r.Err()).err
 	if r.Outcome == client.Unknown && !r.Unfit() {
-		t.Error.Message, t.Error.Hint = "outcome unknown, nothing is lost", "settle it: raftbank resolve "+t.ID
+		t.Error.Message, t.Error.Hint = "outcome unknown: the transfer may or may not have been applied", "to find out, run: raftbank resolve "+t.ID
 	}
 	return t
 }
@@ -153,7 +153,7 @@ func foldSteps(steps []client.Step) []report.Step {
 		}
 		if more := end - shown; more > 0 {
 			folded = append(folded, report.Step{AtUs: steps[end-1].At.Microseconds(), Actor: steps[i].Actor, Times: more,
-				Text: fmt.Sprintf("the same %d times more", more)})
+				Text: fmt.Sprintf("repeated %d more times", more)})
 		}
 		i = end
 	}

@@ -34,9 +34,9 @@ func (a *App) simple(t *transferArgs) bool {
 
 // noteFlags adds the flags of what is kept as text beside money.
 func noteFlags(f *pflag.FlagSet, n *client.Note) {
-	f.StringVar(&n.Reference, "reference", "", fmt.Sprintf("`TEXT` that statements show, at most %d characters", client.MaxReference))
-	f.StringVar(&n.Date, "date", "", "`DATE` of value, for example 2026-12-31")
-	f.StringToStringVar(&n.Metadata, "metadata", nil, "`KEY=VALUE` pairs with commas between them, kept beside the money")
+	f.StringVar(&n.Reference, "reference", "", fmt.Sprintf("reference `TEXT` shown in statements, at most %d characters", client.MaxReference))
+	f.StringVar(&n.Date, "date", "", "value `DATE` stored with the operation, such as 2026-12-31")
+	f.StringToStringVar(&n.Metadata, "metadata", nil, "comma-separated `KEY=VALUE` pairs; at most 1,024 bytes together with reference and date")
 }
 
 // namedID reads the id of an attempt: any text will do. Only with dots before it, it is the end of an id that was shown: a new payment must not get an
@@ -122,7 +122,7 @@ func unsent(err error, id, look string) error {
 	}
 	e := asExit(err)
 	e.err.Message = attemptNotApplied(e.err)
-	return e.hint("if the id was sent before: raftbank %s %s", look, shellWord(id))
+	return e.hint("if you used this id before, check its outcome: raftbank %s %s", look, shellWord(id))
 }
 
 // attemptNotApplied words an error for a user who gave the id: an earlier attempt may have been applied.
@@ -171,7 +171,7 @@ func (a *App) paymentOf(ctx context.Context, c bank, r client.Result, id string)
 	}
 	if id != "" && r.Outcome == client.Unavailable && v.Error != nil { // an earlier attempt may have been applied
 		v.Error.Message = attemptNotApplied(v.Error)
-		v.Error.Hint = "if the id was sent before: raftbank resolve " + v.ID
+		v.Error.Hint = "if you used this id before, check its outcome: raftbank resolve " + v.ID
 	}
 	if id != "" && t.Note.ID != "" && v.Error != nil { // any text was the id, so the same command is the next step
 		v.Error.Hint = strings.ReplaceAll(v.Error.Hint, v.ID, t.Note.ID)

@@ -77,7 +77,7 @@ func (a *App) runPerformance(ctx context.Context, addr string) error {
 	for errors.Unwrap(last) != nil { // the rest of the text repeats what was asked
 		last = errors.Unwrap(last)
 	}
-	return a.answer(&v, &v.Error, failure(client.CodeUnavailable, "no client server responds (%s): %v", strings.Join(addrs, ", "), last).
+	return a.answer(&v, &v.Error, failure(client.CodeUnavailable, "no client server answers (%s): %v", strings.Join(addrs, ", "), last).
 		hint("start one: raftbank client"), nil)
 }
 

@@ -37,10 +37,10 @@ func TestPerformanceAsksAClientServer(t *testing.T) {
 
 	code, out, errs := runFake(nil, "", nil, "performance", "--client", addr, "-o", "table")
 	const table = `  127.0.0.1:9000
-  kind     committed  refused  no answer     p50     p95     p99      max
-  inside         668       32             1.2 ms  3.0 ms  5.1 ms   9.0 ms
-  between        281       19          2  2.0 ms  4.4 ms  7.9 ms  12.0 ms
-  1,000 in 310 ms, one after the other as answers came (closed loop)
+  kind   committed  refused  no answer    mean     p50     p95     p99      max
+  intra        668       32             1.4 ms  1.2 ms  3.0 ms  5.1 ms   9.0 ms
+  cross        281       19          2  2.3 ms  2.0 ms  4.4 ms  7.9 ms  12.0 ms
+  1,000 answered in 310 ms (closed loop)
   refused: 50 insufficient funds, 1 timed out
 `
 	if code != exitOK || out != table {
@@ -70,7 +70,7 @@ func TestPerformanceWithoutAClientServer(t *testing.T) {
 	server := httptest.NewServer(http.NotFoundHandler())
 	addr := strings.TrimPrefix(server.URL, "http://")
 	code, _, errs := runFake(nil, "", nil, "performance", "--client", addr)
-	if code != exitUnavailable || !strings.Contains(errs, "not a raftbank client server?") {
+	if code != exitUnavailable || !strings.Contains(errs, "404 Not Found: check that it is a raftbank client server") {
 		t.Errorf("another server: exit %d, %s", code, errs)
 	}
 	server.Close()

@@ -220,7 +220,7 @@ func phaseText(r client.ReplaceReply) string {
 	case client.ReplaceStreaming:
 		return fmt.Sprintf("receiving a checkpoint, %d%%", r.Percent)
 	case client.ReplacePromoted:
-		return "is a voting member"
+		return "voting member"
 	}
 	return r.Phase
 }

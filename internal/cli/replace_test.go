@@ -19,13 +19,16 @@ func TestReplace(t *testing.T) {
 	if code != exitOK || out != "server 3: it takes part\n" {
 		t.Errorf("exit %d, %q", code, out)
 	}
-	for _, want := range []string{"waiting for its new process", "removed", "streaming 60 %", "learner, 80 % of the log"} {
+	for _, want := range []string{"to be started with an empty data directory", "removed", "receiving a checkpoint, 60%", "learner, 80% of the log"} {
 		if !strings.Contains(errs, want) {
 			t.Errorf("progress lacks %q: %s", want, errs)
 		}
 	}
 	if code, out, _ = runFake(b, "", nil, "replace", "3", "-o", "json"); code != exitOK || !strings.Contains(out, `"phase":"promoted"`) {
 		t.Errorf("json: exit %d, %q", code, out)
+	}
+	if _, out, _ = runFake(newFakeBank(""), "", nil, "replace", "3", "-o", "table"); out != "server 3: voting member\n" {
+		t.Errorf("table: %q", out)
 	}
 	if len(b.attempts) != 2 {
 		t.Errorf("two commands, and %d attempts: each draws a number, and keeps it", len(b.attempts))
@@ -71,7 +74,7 @@ func TestReplaceHost(t *testing.T) {
 	}
 	code, out, errs := runFake(b, "", nil, "replace", "--host", "C.example", "--config", file)
 	want := "server 3: it takes part\nserver 6: it takes part\nserver 9: it takes part\nAny one machine may be stopped now: yes\n"
-	if code != exitOK || out != want || !strings.Contains(errs, "server 3: streaming 60 %") {
+	if code != exitOK || out != want || !strings.Contains(errs, "server 3: receiving a checkpoint, 60%") {
 		t.Errorf("exit %d, %s%s", code, out, errs)
 	}
 	code, out, errs = runFake(b, "", nil, "replace", "--host", "c.example", "--config", file, "-o", "json")
@@ -79,9 +82,9 @@ func TestReplaceHost(t *testing.T) {
 		t.Errorf("json: exit %d, %s%s", code, out, errs)
 	}
 	for line, want := range map[string]string{
-		"--host d.example":   "the configuration has no machine d.example: it has a.example, b.example and c.example",
-		"":                   "replace wants a server, or --host NAME",
-		"3 --host c.example": "replace wants a server, or --host NAME",
+		"--host d.example":   "unknown machine d.example: the configuration lists a.example, b.example and c.example",
+		"":                   "specify either a server number or --host NAME",
+		"3 --host c.example": "specify either a server number or --host NAME",
 	} {
 		code, _, errs = runFake(b, "", nil, append([]string{"replace", "--config", file}, strings.Fields(line)...)...)
 		if code != exitUsage || !strings.Contains(errs, want) {

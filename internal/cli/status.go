@@ -22,7 +22,14 @@ const watchEvery = time.Second
 func newStatusCmd(a *App) *cobra.Command {
 	var watch bool
 	var wait time.Duration
-	cmd := a.newCommand("status", "Show clusters, leaders, terms, indexes and who is down", "",
+	cmd := a.newCommand("status", "Show each cluster's leader and which servers are down",
+		"For each cluster, shows the leader, its term and log index, and the state of the other servers. It then "+
+			"reports whether any one machine can be stopped now without making a cluster unavailable, and when the "+
+			"last backup was taken. If all servers run on one machine, it reports this for any one server instead.\n\n"+
+			"Use --wait between the steps of a rolling restart. It waits until any one machine can be stopped, for up "+
+			"to 10 minutes. To set another limit, write it with an equals sign: --wait=1h. If the bank is too small "+
+			"ever to tolerate the loss of a machine, the wait ends once all servers are up to date.\n\n"+
+			"The exit code is 0 even if some servers are down. It is 4 if no server answers or if --wait times out.",
 		func(ctx context.Context, _ []string) error {
 			if wait != 0 {
 				if err := a.waitForSpare(ctx, wait); err != nil {
@@ -34,9 +41,10 @@ func newStatusCmd(a *App) *cobra.Command {
 			}
 			return a.runStatus(ctx)
 		})
-	cmd.Flags().BoolVarP(&watch, "watch", "w", false, "look again every second until interrupted")
-	cmd.Flags().DurationVar(&wait, "wait", 0, "wait until any one machine may be stopped, for `DURATION` at most")
+	cmd.Flags().BoolVarP(&watch, "watch", "w", false, "refresh every second until interrupted")
+	cmd.Flags().DurationVar(&wait, "wait", 0, "wait up to `DURATION` until any one machine can be stopped")
 	cmd.Flag("wait").NoOptDefVal = "10m"
+	cmd.Example = "  raftbank status\n  raftbank status --wait=1h"
 	return cmd
 }
 
@@ -55,7 +63,7 @@ func (a *App) waitForSpare(ctx context.Context, most time.Duration) error {
 		switch said, settled := spare(v); {
 		case errors.Is(ctx.Err(), context.DeadlineExceeded):
 			return failure(client.CodeUnavailable, "waited for %s. %s", most, cmp.Or(last, "No server has answered")).
-				hint("who is down, and why: raftbank status")
+				hint("to see which servers are down, run: raftbank status")
 		case ctx.Err() != nil:
 			return ctx.Err()
 		case v.Error != nil && v.Error.Code == client.CodeUnauthorised:
@@ -78,7 +86,7 @@ func (a *App) waitForSpare(ctx context.Context, most time.Duration) error {
 // watchStatus prints the state of every server again and again until ctx ends, which is then success.
 func (a *App) watchStatus(ctx context.Context) error {
 	if a.Format == FormatJSON {
-		return usageError("--watch prints many values").hint("use -o jsonl")
+		return usageError("--watch cannot be used with -o json, which prints a single value").hint("use -o jsonl")
 	}
 	out := a.Out
 	for ctx.Err() == nil {
@@ -208,9 +216,9 @@ func (a *App) statusText(w io.Writer, v client.Status) {
 	}
 	if v.Error == nil {
 		if u := v.Upgrade(); u.Next != "" {
-			_, _ = fmt.Fprintln(w, "  An upgrade is not finished: "+a.command("upgrade"))
+			_, _ = fmt.Fprintln(w, "  An upgrade is in progress. For the next step, run: "+a.command("upgrade"))
 		} else if len(u.Versions) > 1 {
-			_, _ = fmt.Fprintln(w, "  The servers run different versions: "+a.command("upgrade"))
+			_, _ = fmt.Fprintln(w, "  The servers run different versions. For details, run: "+a.command("upgrade"))
 		}
 		_, _ = fmt.Fprintln(w, "  "+spareText(v)+a.backupText(v.Backup()))
 	}

@@ -30,16 +30,23 @@ type transferArgs struct {
 
 func newTransferCmd(a *App) *cobra.Command {
 	var t transferArgs
-	cmd := a.newCommand("transfer X Y AMT", "Move AMT from account X to account Y",
-		"An account is a name or a number. Payments with a + between them happen together, or not at all.\n"+
-			"One argument works too: '(X,Y,AMT)'.\n\n"+
-			"The same id is never applied twice: after an unknown outcome run the same command with its --id,\n"+
-			"or raftbank resolve ID. Exit codes: 0 committed, 3 aborted, 4 unavailable (surely not applied), 5 unknown.",
+	cmd := a.newCommand("transfer X Y AMT", "Transfer AMT from account X to account Y",
+		"X and Y are account names or numbers. AMT is a decimal amount in the accounts' currency, such as 12.50. "+
+			"You can also give a transfer as a single argument: '(X,Y,AMT)'.\n\n"+
+			"A transfer can have up to 16 parts, separated by +. Either all parts take effect or none does. Use this "+
+			"to charge a fee, or to exchange currencies through @fx. The parts can involve at most two clusters, and "+
+			"all paying customer accounts must be on the same one.\n\n"+
+			"The id is the idempotency key. Repeating a transfer with the same id returns the first outcome, even if "+
+			"that was a refusal, and never moves money twice. A new attempt after a refusal therefore needs a new id. "+
+			"Never use one id for two different transfers: the second is aborted with id_conflict only by clusters "+
+			"that know the first, so if they involve different clusters, both are applied.\n\n"+
+			"Exit codes: 0 committed; 3 aborted; 4 unavailable (this attempt was definitely not applied); 5 outcome "+
+			"unknown. After an unknown outcome, repeat the command with the same --id, or run \"raftbank resolve ID\".",
 		func(ctx context.Context, args []string) error {
 			if len(args) == 1 {
 				row, err := parseRow(args[0])
 				if err == nil && (row.payment == nil || row.set != "" || row.live != nil) {
-					err = fmt.Errorf("want three integers (payer,payee,amount), got %s", quote(args[0]))
+					err = fmt.Errorf("expected three fields (payer,payee,amount), got %s", quote(args[0]))
 				}
 				if err != nil {
 					return usageError("transfer: %v", err)
@@ -64,9 +71,12 @@ func newTransferCmd(a *App) *cobra.Command {
 		}
 		return afterPlus(args[3:])
 	}
-	cmd.Example = "  raftbank transfer 3 1003 4\n  raftbank transfer user-42:eur shop:eur 12.50 + shop:eur @fees 0.25 --reference 'Order 4711'"
-	cmd.Flags().StringVar(&t.ID, "id", "", "`ID` of this attempt: 1 to 64 letters, digits and . _ - : @ (default: a new one)")
-	cmd.Flags().StringVar(&t.Currency, "currency", "", "`CODE` of the currency, where no customer's account says it")
+	cmd.Example = "  raftbank transfer 3 1003 4\n" +
+		"  raftbank transfer alice:eur shop:eur 12.50 --id order-7 --reference Books\n" +
+		"  raftbank transfer alice:eur shop:eur 12.50 + shop:eur @fees 0.25\n" +
+		"  raftbank transfer alice:eur @fx 10.00 + @fx alice:usd 11.00"
+	cmd.Flags().StringVar(&t.ID, "id", "", "`ID` of the transfer: 1 to 64 letters, digits and . _ - : @ (default: a generated id)")
+	cmd.Flags().StringVar(&t.Currency, "currency", "", "currency `CODE`; needed only if both accounts are bank-owned")
 	noteFlags(cmd.Flags(), &t.Note)
 	cmd.Flags().IntVar(&t.CrashPoint, "crash-point", 0, "kill this client at a crash point of docs/PROTOCOL.md, section 11")
 	_ = cmd.Flags().MarkHidden("crash-point") // the flag exists, so this cannot fail
@@ -77,10 +87,10 @@ func newTransferCmd(a *App) *cobra.Command {
 func afterPlus(args []string) error {
 	for i := 0; i < len(args); i += 4 {
 		if args[i] != "+" {
-			return fmt.Errorf("too many arguments: %q is left over; a + stands between two payments", strings.Join(args[i:], " "))
+			return fmt.Errorf("too many arguments: unexpected %q; separate the parts of a transfer with +", strings.Join(args[i:], " "))
 		}
 		if len(args) < i+4 {
-			return fmt.Errorf("too many arguments: %q is left over; behind a + stands another X Y AMT", strings.Join(args[i:], " "))
+			return fmt.Errorf("incomplete part %q: + must be followed by X Y AMT", strings.Join(args[i:], " "))
 		}
 	}
 	return nil
@@ -126,7 +136,7 @@ func (a *App) runTransfer(ctx context.Context, t transferArgs) error {
 	if t.ID != "" && result.Outcome == client.Unavailable {
 		// Of a given id only this attempt is known not to be applied.
 		shown.Error.Message = attemptNotApplied(shown.Error)
-		shown.Error.Hint = "if the id was sent before: raftbank resolve " + shown.ID
+		shown.Error.Hint = "if you used this id before, check its outcome: raftbank resolve " + shown.ID
 	}
 	err = a.printTransfer(shown)
 	if t.CrashPoint != 0 { // the outcome is told; now the crash may come, if the point was reached
@@ -151,14 +161,22 @@ func killSelf() {
 }
 
 func newResolveCmd(a *App) *cobra.Command {
-	return a.newCommand("resolve ID", "Settle a transfer whose outcome is unknown, or tell its outcome",
-		"Exit codes as the transfer itself would have had: 0 committed, 3 aborted or not known, 4 and 5 as there.",
+	return a.newCommand("resolve ID", "Determine the outcome of a transfer",
+		"Use this after a transfer has ended with an unknown outcome. If the transfer is still undecided, the "+
+			"command forces a decision.\n\n"+
+			"If no cluster knows the id, the transfer could still arrive later. Run \"raftbank cancel ID\" before you "+
+			"repeat the payment under a new id.\n\n"+
+			"Exit codes: 0 committed; 3 aborted, or no cluster knows the id; 4 unavailable; 5 the outcome is still "+
+			"unknown, so try again later.",
 		func(ctx context.Context, args []string) error { return a.settle(ctx, args[0], bank.Resolve, nil) })
 }
 
 func newCancelCmd(a *App) *cobra.Command {
-	return a.newCommand("cancel ID", "Make sure that a transfer is not applied, unless it already is",
-		"Exit codes: 0 no money ever moves under this id, 3 too late: it is committed, 5 a cluster has not promised yet: run it again.",
+	return a.newCommand("cancel ID", "Prevent a transfer from ever being applied",
+		"This works even if no cluster has seen the id yet. It does not reverse a transfer that has already "+
+			"committed.\n\n"+
+			"Exit codes: 0 every cluster has confirmed that no money will ever move under this id; 3 the transfer has "+
+			"already committed; 5 a cluster has not confirmed the cancellation, so run the command again later.",
 		func(ctx context.Context, args []string) error {
 			return a.settle(ctx, args[0], bank.Cancel, func(t *report.Transfer, r *client.Result) {
 				switch t.Outcome {
@@ -200,9 +218,9 @@ func (a *App) settle(ctx context.Context, word string, do func(bank, context.Con
 				judge(&t, &r)
 			}
 			if hold {
-				a.notef("a hold has the id %s too, and stays: raftbank hold release %s", word, word)
+				a.notef("a hold also has the id %s and is not affected; to release it, run: raftbank hold release %s", word, word)
 			} else if _, text := client.ParseID(word); text != nil && r.Transfer.From == 0 && r.Outcome == client.Aborted {
-				a.notef("no payment was known as %s. One that a token with an owner sent has another id: the key in statements", word)
+				a.notef("no transfer with the id %s was found. A transfer sent with an owner-restricted token has a different id: use the key shown in the statement", word)
 			}
 			return a.printTransfer(t)
 		case hold:
@@ -211,8 +229,8 @@ func (a *App) settle(ctx context.Context, word string, do func(bank, context.Con
 	}
 	e := asExit(err)
 	if errors.Is(err, client.ErrNotFound) {
-		e = failure(client.CodeRefused, "no shard knows transfer %s: it was never sent, or never arrived", id).
-			hint("make sure that it never will be applied: raftbank cancel %s", id)
+		e = failure(client.CodeRefused, "no cluster knows transfer %s: it was never sent, or has not arrived", id).
+			hint("to make sure that it is never applied, run: raftbank cancel %s", id)
 	}
 	if e.err.ID = t.ID; e.code != exitUsage && e.code != exitRefused {
 		t.Outcome = client.Unknown
@@ -222,7 +240,7 @@ func (a *App) settle(ctx context.Context, word string, do func(bank, context.Con
 
 // holdInstead says that an id is not a transfer's.
 func holdInstead(word string) *exitError {
-	return failure(client.CodeRefused, "no transfer has the id %s, but a hold has", word).hint("look at it: raftbank hold show %s", word)
+	return failure(client.CodeRefused, "%s is the id of a hold, not of a transfer", word).hint("to see the hold, run: raftbank hold show %s", word)
 }
 
 // isHold reports whether a text that was taken for the id of a transfer is that of a hold.
