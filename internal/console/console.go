@@ -59,6 +59,10 @@ type Step struct {
 	AtUs  int64  `json:"at_us"`
 	Actor string `json:"actor"` // "client" or a cluster, "C1"
 	Text  string `json:"text"`
+	// Kind, Request and To are those of client.Step. The picture is drawn from them, not from Text.
+	Kind    client.StepKind `json:"kind,omitempty"`
+	Request string          `json:"request,omitempty"`
+	To      string          `json:"to,omitempty"`
 }
 
 // Console remembers what went through this server. It is safe for concurrent use.
@@ -103,7 +107,9 @@ func (c *Console) Observe(r client.Result) {
 		c.listed = c.listed[max(0, len(c.listed)-maxRecent):]
 	}
 	for _, step := range r.Steps {
-		s.Steps = append(s.Steps, Step{AtUs: step.At.Microseconds(), Actor: step.Actor, Text: step.Text})
+		s.Steps = append(s.Steps, Step{
+			AtUs: step.At.Microseconds(), Actor: step.Actor, Text: step.Text, Kind: step.Kind, Request: step.Request, To: step.To,
+		})
 	}
 	if _, again := c.seen[r.Transfer.ID]; !again {
 		c.order = append(c.order, r.Transfer.ID)

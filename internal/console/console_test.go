@@ -82,10 +82,10 @@ func TestSeenTransfer(t *testing.T) {
 		return w.Code, v
 	}
 	first := result(client.Committed, client.Cross, 2*time.Millisecond)
-	first.Steps = []client.Step{{At: time.Millisecond, Actor: "C1", Text: "voted YES"}}
+	first.Steps = []client.Step{{At: time.Millisecond, Actor: "C1", Text: "voted YES", Kind: client.StepVotedYes}}
 	s.Observe(first)
 	code, v := get(first.Transfer.ID.String())
-	if code != http.StatusOK || !slices.Equal(v.Steps, []Step{{AtUs: 1000, Actor: "C1", Text: "voted YES"}}) || v.Amount != "3" {
+	if code != http.StatusOK || !slices.Equal(v.Steps, []Step{{AtUs: 1000, Actor: "C1", Text: "voted YES", Kind: client.StepVotedYes}}) || v.Amount != "3" {
 		t.Errorf("%d %+v", code, v)
 	}
 	for range maxSeen {

@@ -61,7 +61,7 @@ func TestWrongRequests(t *testing.T) {
 		{"PUT", "/v1/holds/h", `{"from":"1","to":"2","amount":"5"}`, "", codeInvalid, "expires_at"},
 		{"PUT", "/v1/holds/h/captures/c", `{"amount":"0"}`, "", codeInvalid, "a positive amount"},
 		{"GET", "/v1/accounts/1/entries?limit=1001", "", "", codeInvalid, "query.limit"},
-		{"GET", "/v1/accounts/1/entries?from=yesterday", "", "", codeInvalid, "query.from: want a time like"},
+		{"GET", "/v1/accounts/1/entries?from=yesterday", "", "", codeInvalid, "query.from: must be an RFC 3339 time"},
 		{"GET", "/v1/accounts/1/entries?from=2026-01-02T00:00:00Z&to=2026-01-01T00:00:00Z", "", "", codeInvalid, "must be earlier than query.to"},
 		{"PUT", put, `{"parts":[{"from":"1","to":"2","amount":"5","currency":"eur"}]}`, "", codeInvalid, "parts.0.currency"},
 		{"PUT", put, `{"parts":[` + strings.Repeat(`{"from":"1","to":"2","amount":"5"},`, 16) + `{"from":"1","to":"2","amount":"5"}]}`, "", codeInvalid, "at most 16 parts, but this one has 17"},
@@ -140,6 +140,9 @@ func TestErrorsOfTheBank(t *testing.T) {
 		if again := p.GetHeaders().Get("Retry-After"); (again != "") != (x.status == 503 || x.status == 504) {
 			t.Errorf("%v: Retry-After %q", x.err, again)
 		}
+	}
+	if p := problemOf(client.ErrUnauthorised); p.Status != 403 || !strings.Contains(p.Detail, "the client server's own token, not yours") {
+		t.Errorf("the caller is not told whose token was rejected: %+v", p)
 	}
 	down := client.Result{Outcome: client.Unavailable, Detail: "C2 has no leader"}
 	if p := problemOf(down.Err()); p.Applied != appliedUnknown || p.Detail != "C2 has no leader" {

@@ -68,61 +68,61 @@ type meaning struct {
 // meanings is the one table of problems. Whoever sends a transfer a second time, since he got no answer, may meet any of them, so
 // "no" stands only where every copy of the request gets the same answer.
 var meanings = map[string]meaning{
-	codeInvalid:        {400, "The request is not valid", appliedNo, retryNo},
-	codeUnauthorized:   {401, "A good token is needed", appliedUnknown, retryNo},
+	codeInvalid:        {400, "Invalid request", appliedNo, retryNo},
+	codeUnauthorized:   {401, "A valid token is required", appliedUnknown, retryNo},
 	codeForbidden:      {403, "Not allowed", appliedUnknown, retryNo},
-	codeNoRoute:        {404, "Nothing is at this path", appliedNo, retryNo},
-	codeNoAccount:      {404, "No such account", appliedNo, retryNo},
-	codeNoHold:         {404, "No such hold yet", appliedUnknown, retryNo},
-	codeNoTransfer:     {404, "No such transfer yet", appliedUnknown, retryNo},
-	codeMethod:         {405, "This path has other methods", appliedNo, retryNo},
+	codeNoRoute:        {404, "Path not found", appliedNo, retryNo},
+	codeNoAccount:      {404, "Account not found", appliedNo, retryNo},
+	codeNoHold:         {404, "Hold not found", appliedUnknown, retryNo},
+	codeNoTransfer:     {404, "Transfer not found", appliedUnknown, retryNo},
+	codeMethod:         {405, "Method not allowed", appliedNo, retryNo},
 	codeSlow:           {408, "The request did not arrive in time", appliedUnknown, retrySame},
-	codeIDConflict:     {409, "The id belongs to another transfer", appliedNo, retryNo},
-	codeCommitted:      {409, "Too late: the transfer is committed", appliedYes, retryNo},
-	codeOtherBank:      {410, "The position is of another bank", appliedNo, retryNo},
+	codeIDConflict:     {409, "The id was already used for a different transfer", appliedNo, retryNo},
+	codeCommitted:      {409, "The transfer has already committed", appliedYes, retryNo},
+	codeOtherBank:      {410, "The event position belongs to another bank", appliedNo, retryNo},
 	codeTooLarge:       {413, "The request is too large", appliedNo, retryNo},
-	codeMediaType:      {415, "The body has another content type", appliedNo, retryNo},
-	codeBusy:           {429, "Too many at once", appliedUnknown, retrySame},
-	codeInternal:       {500, "A fault of this server", appliedUnknown, retrySame},
-	codeMoneyIsMissing: {500, "The bank broke a promise", appliedUnknown, retryNo},
-	codeConfigurations: {503, "This server has another configuration than the bank", appliedUnknown, retrySame},
-	codeUnavailable:    {503, "A part of the bank does not answer", appliedUnknown, retrySame},
+	codeMediaType:      {415, "Unsupported content type", appliedNo, retryNo},
+	codeBusy:           {429, "Too many concurrent requests", appliedUnknown, retrySame},
+	codeInternal:       {500, "Internal server error", appliedUnknown, retrySame},
+	codeMoneyIsMissing: {500, "A consistency check failed", appliedUnknown, retryNo},
+	codeConfigurations: {503, "This server's configuration does not match the bank's", appliedUnknown, retrySame},
+	codeUnavailable:    {503, "Part of the bank is unavailable", appliedUnknown, retrySame},
 	codeOutcomeUnknown: {504, "The outcome is not known yet", appliedUnknown, retrySame},
 
 	string(client.ReasonInsufficientFunds): {422, "Insufficient funds", appliedNo, retryNew},
 	string(client.ReasonNoAccount):         {422, "An account does not exist", appliedNo, retryNew},
 	string(client.ReasonAccountClosed):     {422, "An account is closed", appliedNo, retryNew},
 	string(client.ReasonSameAccount):       {422, "An account cannot pay itself", appliedNo, retryNew},
-	string(client.ReasonBadAmount):         {422, "The amount cannot be moved", appliedNo, retryNew},
-	string(client.ReasonOverflow):          {422, "The payee would exceed the largest balance", appliedNo, retryNew},
+	string(client.ReasonBadAmount):         {422, "Invalid amount", appliedNo, retryNew},
+	string(client.ReasonOverflow):          {422, "The payee's balance would exceed the maximum", appliedNo, retryNew},
 	string(client.ReasonCancelled):         {422, "The transfer was cancelled", appliedNo, retryNew},
-	string(client.ReasonTimedOut):          {422, "The transfer was given up", appliedNo, retryNew},
-	string(client.ReasonBadCurrency):       {422, "An account has another currency", appliedNo, retryNew},
-	string(client.ReasonNoDebits):          {422, "Nothing may leave the account", appliedNo, retryNew},
-	string(client.ReasonNoCredits):         {422, "Nothing may come into the account", appliedNo, retryNew},
-	string(client.ReasonBadParts):          {422, "These parts cannot be one transfer", appliedNo, retryNew},
+	string(client.ReasonTimedOut):          {422, "The transfer timed out and was aborted", appliedNo, retryNew},
+	string(client.ReasonBadCurrency):       {422, "An account has a different currency", appliedNo, retryNew},
+	string(client.ReasonNoDebits):          {422, "The account does not allow outgoing payments", appliedNo, retryNew},
+	string(client.ReasonNoCredits):         {422, "The account does not allow incoming payments", appliedNo, retryNew},
+	string(client.ReasonBadParts):          {422, "The parts cannot be combined in one transfer", appliedNo, retryNew},
 	string(client.ReasonTooManyShards):     {422, "The accounts are on more than two clusters", appliedNo, retryNew},
-	string(client.ReasonPayersApart):       {422, "Customers on two clusters pay", appliedNo, retryNew},
-	string(client.ReasonFull):              {422, "The account has as many holds as it can have", appliedNo, retryNew},
-	string(client.ReasonNoHold):            {422, "The hold has ended, or there is none", appliedNo, retryNew},
-	string(client.ReasonHoldExceeded):      {422, "The hold has less left", appliedNo, retryNew},
+	string(client.ReasonPayersApart):       {422, "The paying accounts are on different clusters", appliedNo, retryNew},
+	string(client.ReasonFull):              {422, "The account has too many active holds", appliedNo, retryNew},
+	string(client.ReasonNoHold):            {422, "The hold has ended or does not exist", appliedNo, retryNew},
+	string(client.ReasonHoldExceeded):      {422, "The capture exceeds the amount still held", appliedNo, retryNew},
 
-	string(client.ReasonOtherSettings): {409, "The account has other settings", appliedNo, retryNo},
+	string(client.ReasonOtherSettings): {409, "The account has different settings or a different version", appliedNo, retryNo},
 	string(client.ReasonNotEmpty):      {409, "The account is not empty", appliedNo, retryNo},
 }
 
 // Problem is an error as RFC 9457 has it.
 type Problem struct {
-	Title   string `json:"title" doc:"The code in words."`
-	Status  int    `json:"status" doc:"The HTTP status."`
-	Code    string `json:"code" doc:"What went wrong, for programs. Codes never change."`
-	Detail  string `json:"detail,omitempty" doc:"What went wrong this time, for people."`
-	Applied string `json:"applied" enum:"no,yes,unknown" doc:"Has this request moved money? 'no': it has not and never will. 'unknown': perhaps, if it was sent before."`
-	Retry   string `json:"retry" enum:"same_id,new_id,no" doc:"same_id: send the same request again. new_id: a new attempt takes a new id. no: the same request will fail again."`
-	ID      string `json:"id,omitempty" doc:"The transfer, as it was named."`
+	Title   string `json:"title" doc:"A short description of the code. The wording can change."`
+	Status  int    `json:"status" doc:"The HTTP status code."`
+	Code    string `json:"code" doc:"Identifies the error. Codes never change."`
+	Detail  string `json:"detail,omitempty" doc:"A description of this occurrence, for people. The wording can change."`
+	Applied string `json:"applied" enum:"no,yes,unknown" doc:"Whether the request moved money. no: it did not and never will. yes: the transfer has committed. unknown: this request, or an earlier copy of it, may have been applied."`
+	Retry   string `json:"retry" enum:"same_id,new_id,no" doc:"What to do next. same_id: retry the same request. new_id: the refusal is final, and another attempt needs a new id. no: the request will fail again until you fix the cause."`
+	ID      string `json:"id,omitempty" doc:"The id of the transfer or hold, as you sent it."`
 	// Numbers of the moment at which a transfer was refused.
-	Account   string `json:"account,omitempty" doc:"The account that lacks the funds, or does not exist."`
-	Available string `json:"available,omitempty" doc:"What the account had available at that moment."`
+	Account   string `json:"account,omitempty" doc:"The account that caused the refusal."`
+	Available string `json:"available,omitempty" doc:"With insufficient_funds, the amount that the account had available when the transfer was refused."`
 
 	allow string // methods that a path has
 }
@@ -146,11 +146,11 @@ func problemOf(err error) *Problem {
 	case errors.As(err, &p):
 		return p
 	case errors.Is(err, client.ErrNotFound):
-		return newProblem(codeNoTransfer, "%v. If it was sent and nobody answered, send it again with the same id", err)
+		return newProblem(codeNoTransfer, "%v. If you sent it and got no response, retry with the same id", err)
 	case errors.Is(err, client.ErrCommitted):
 		return newProblem(codeCommitted, "%v", err)
 	case errors.Is(err, client.ErrClosed):
-		return newProblem(codeUnavailable, "this server is about to stop")
+		return newProblem(codeUnavailable, "this server is shutting down; retry the request")
 	case !errors.As(err, &e):
 		return newProblem(codeInternal, "%v", err)
 	}
@@ -159,7 +159,7 @@ func problemOf(err error) *Problem {
 		p.Detail = e.Detail // without "not applied", which is true of this attempt alone: an earlier one may have been
 	}
 	if e.Code == client.CodeUnauthorised {
-		p.Detail = "this server itself may not do it: " + p.Detail
+		p.Detail = "the bank rejected the client server's own token, not yours; its operator must replace that token: " + p.Detail
 	}
 	switch {
 	case e.Reason == client.ReasonInsufficientFunds && e.Account != 0:
@@ -253,10 +253,10 @@ var speakOurWay = sync.OnceFunc(func() {
 				continue // a reader who went away, for example
 			}
 			if strings.HasPrefix(d.Message, huma.ErrUnknownContentType.Error()) {
-				return newProblem(codeMediaType, "send JSON, and say so: Content-Type: application/json")
+				return newProblem(codeMediaType, "send the body as JSON, with the header Content-Type: application/json")
 			}
 			if strings.HasPrefix(d.Message, "invalid date/time") {
-				d.Message = "want a time like 2026-12-19T21:00:00Z; the + of a time zone is written %2B in an address"
+				d.Message = "must be an RFC 3339 time such as 2026-12-19T21:00:00Z; in a URL, write the + of a time zone offset as %2B"
 			}
 			details = append(details, strings.TrimPrefix(d.Location+": "+d.Message, "body: "))
 		}

@@ -244,7 +244,7 @@ func TestConsole(t *testing.T) {
 		body: JSON.stringify({parts: [{from: "23", to: "24", amount: "1"}], reference: "Rent in June"})}).then(() => 0)`))
 	p.visit("#/transfers/rent-1")
 	p.shows("Rent in June")
-	p.press("Erase the text")
+	p.press("Erase reference and metadata")
 	p.press("Erase")
 	p.until(`!document.body.innerText.includes("Rent")`)
 	p.shows("1 from account 23 to account 24")

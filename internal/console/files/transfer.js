@@ -10,8 +10,8 @@ export async function transfers(main, signal) {
   const look = async () => showTransfers(body, (await get("console/live", signal)).recent);
   const dialog = payDialog("", signal, look);
   main.replaceChildren(
-    el(".top", {}, el("div", {}, el("h1", {}, "Transfers"), el("p", {}, "Find one by its id, above. Here are the last that went through this server.")),
-      el("button.main", { onclick: () => dialog.open() }, "Move money")),
+    el(".top", {}, el("div", {}, el("h1", {}, "Transfers"), el("p", {}, "These are the latest transfers sent through this server. To find any other, search for # followed by its id.")),
+      el("button.main", { onclick: () => dialog.open() }, "New transfer")),
     dialog.element, el("section.card", {}, transferTable(body)));
   await every(1000, signal, look);
 }
@@ -21,7 +21,7 @@ export async function oneTransfer(main, signal, id) {
   main.replaceChildren(head);
   document.title = `Transfer …${id.slice(-6)} – raftbank`;
   const told = el("p", { role: "status" });
-  const sure = el("dialog", {}, el("form", { method: "dialog" }, el("h2", {}, "Erase the text?"), el("p", {}, "For good. Money, accounts and id stay."), told,
+  const sure = el("dialog", {}, el("form", { method: "dialog" }, el("h2", {}, "Erase the reference and metadata?"), el("p", {}, "The reference, date and metadata are erased permanently. The amounts, accounts and id are kept."), told,
     el(".line", {}, el("button.main", { type: "button", onclick: async () => {
       try {
         await call("DELETE", `v1/transfers/${encodeURIComponent(id)}/text`, { signal });
@@ -31,8 +31,8 @@ export async function oneTransfer(main, signal, id) {
         if (!(p instanceof Problem)) throw p;
         told.replaceChildren(state("no", p.message));
       }
-    } }, "Erase"), el("button", {}, "Keep it"))));
-  const erase = el("button", { onclick: () => sure.showModal() }, "Erase the text");
+    } }, "Erase"), el("button", {}, "Cancel"))));
+  const erase = el("button", { onclick: () => sure.showModal() }, "Erase reference and metadata");
   const show = async () => {
     const [t, seen] = await Promise.all([get(`v1/transfers/${encodeURIComponent(id)}`, signal), client(id, signal)]);
     const one = t.parts?.length === 1 && t.parts[0];
@@ -40,17 +40,17 @@ export async function oneTransfer(main, signal, id) {
     const open = t.status === "in-doubt";
     const how = {
       committed: () => state("", `Committed on ${day(t.committed_at)} at ${clock(t.committed_at, true)}`),
-      aborted: () => state("no", `Aborted: ${(t.reason ?? "").replaceAll("_", " ")}. Nothing moved`),
-    }[t.status] ?? (() => state("open", "Not decided yet. The clusters ask each other within a second"));
+      aborted: () => state("no", `Aborted: ${(t.reason ?? "").replaceAll("_", " ")}. No money was moved`),
+    }[t.status] ?? (() => state("open", "In progress. The clusters normally decide the outcome within a second"));
     fill(main,
       el("div", {}, el("h1", {}, one ? [amount(one), " from account ", account(one.from), " to account ", account(one.to)] : t.reference ?? "Transfer"), el("p", {}, how())),
-      t.parts?.length > 1 && el("section.card", {}, el("h2", {}, "All of this, or nothing"), el("table", {}, el("tbody", {}, t.parts.map((p) => el("tr", {}, el("td", {}, account(p.from), " → ", account(p.to)), el("td.n", {}, amount(p))))))),
-      t.hold && el("p.soft", {}, "Paid out of hold ", el("code", {}, t.hold)),
-      noteOf(t).length > 0 && el("section.card", {}, el("h2", {}, "Text"), el("table", {}, el("tbody", {}, noteOf(t).map(([k, v]) => el("tr", {}, el("td", {}, k), el("td", {}, v))))),
+      t.parts?.length > 1 && el("section.card", {}, el("h2", {}, "Parts (applied atomically)"), el("table", {}, el("tbody", {}, t.parts.map((p) => el("tr", {}, el("td", {}, account(p.from), " → ", account(p.to)), el("td.n", {}, amount(p))))))),
+      t.hold && el("p.soft", {}, "Captured from hold ", el("code", {}, t.hold)),
+      noteOf(t).length > 0 && el("section.card", {}, el("h2", {}, "Reference and metadata"), el("table", {}, el("tbody", {}, noteOf(t).map(([k, v]) => el("tr", {}, el("td", {}, k), el("td", {}, v))))),
         el(".line", {}, erase)),
-      seen && el("section.card", {}, el("h2", {}, "As its client saw it"), clientPicture(seen)),
-      t.steps.length > 0 && el("section.card", {}, el("h2", {}, "In the logs"), clusterPicture(t.steps), logTable(t.steps)),
-      sure, el("p.soft", {}, "Id ", el("code", {}, t.key), ". The same id is never applied twice."));
+      seen && el("section.card", {}, el("h2", {}, "Client timeline"), clientPicture(seen)),
+      t.steps.length > 0 && el("section.card", {}, el("h2", {}, "Cluster logs"), clusterPicture(t.steps), logTable(t.steps)),
+      sure, el("p.soft", {}, "Key: ", el("code", {}, t.key), ". A retry with the same id is never applied twice."));
     return !open;
   };
   for (;;) {
@@ -101,24 +101,23 @@ function scaleStep(length) {
 
 /** The coordinator's side: what it sent and what it heard, by its own clock. */
 function clientPicture(t) {
-  const names = ["Client", ...new Set(t.steps.flatMap((s) => [s.actor, ...(s.text.match(/\bC\d+\b/) ?? [])]).filter((a) => a !== "client").sort())];
+  const names = ["Client", ...new Set(t.steps.flatMap((s) => [s.actor, s.to ?? s.actor]).filter((a) => a !== "client").sort())];
   const length = Math.max(t.latency_us, ...t.steps.map((s) => s.at_us), 1);
   const marks = t.steps.flatMap((s) => {
-    const at = x(s.at_us, length) + 7 * names.indexOf(s.text.match(/ to (C\d+)/)?.[1] ?? s.actor); // side by side
-    const to = s.text.match(/^(.*) to (C\d+)/);
-    if (to) return [svg("path.msg", { d: `M${at} ${y(0)}V${y(names.indexOf(to[2])) - 6}` }), svg("text", { x: at + 8, y: y(names.indexOf(to[2])) - 10 }, to[1])];
+    const at = x(s.at_us, length) + 7 * names.indexOf(s.to ?? s.actor); // side by side
+    if (s.kind === "sent") return [svg("path.msg", { d: `M${at} ${y(0)}V${y(names.indexOf(s.to)) - 6}` }), svg("text", { x: at + 8, y: y(names.indexOf(s.to)) - 10 }, s.request)];
     const lane = names.indexOf(s.actor);
-    if (lane > 0) return [svg(`path.msg${/NO|refused/.test(s.text) ? ".no" : ".done"}`, { d: `M${at} ${y(lane)}V${y(0) + 6}` }), svg("text", { x: at + 8, y: y(lane) + 18 }, s.text)];
+    if (lane > 0) return [svg(`path.msg${["voted_no", "refused"].includes(s.kind) ? ".no" : ".done"}`, { d: `M${at} ${y(lane)}V${y(0) + 6}` }), svg("text", { x: at + 8, y: y(lane) + 18 }, s.text)];
     return [svg("text.end", { x: at + 8, y: y(0) - 12 }, s.text)];
   });
-  return el("div", {}, lanes(names, length, "What the client sent and heard", ...marks),
-    el("details", {}, el("summary", {}, "In words"), el("ol", {}, t.steps.map((s) => el("li", {}, `${ms(s.at_us)}  ${s.actor}: ${s.text}`)))));
+  return el("div", {}, lanes(names, length, "Messages that the client sent and received", ...marks),
+    el("details", {}, el("summary", {}, "Show as text"), el("ol", {}, t.steps.map((s) => el("li", {}, `${ms(s.at_us)}  ${s.actor}: ${s.text}`)))));
 }
 
 const did = {
   intra: (s) => (s.outcome === "committed" ? "committed" : `refused: ${(s.reason ?? "").replaceAll("_", " ")}`),
   prepare: (s) => (s.outcome === "yes" ? "prepared, voted YES" : `voted NO: ${(s.reason ?? "").replaceAll("_", " ")}`),
-  commit: () => "committed", abort: () => "aborted", tombstone: () => "ruled out", genesis: () => "opened", hold: () => "money was set aside", "hold-end": () => "the hold ended",
+  commit: () => "committed", abort: () => "aborted", tombstone: () => "id blocked from committing", genesis: () => "opened", hold: () => "hold placed", "hold-end": () => "hold ended",
 };
 const what = (s) => (did[s.kind] ?? (() => s.kind))(s);
 
@@ -139,8 +138,8 @@ function clusterPicture(steps) {
       own.length > 1 && svg("text.end", { x: end + 8, y: y(lane) + 4 }, what(own.at(-1))),
     ].filter(Boolean);
   });
-  return lanes(names, length, "How long each cluster had it prepared", ...marks);
+  return lanes(names, length, "How long the transfer was prepared on each cluster", ...marks);
 }
 
-const logTable = (steps) => el("table", {}, el("thead", {}, el("tr", {}, el("th", {}, "Cluster"), el("th", {}, "Entry"), el("th.wide", {}, "Term"), el("th", {}, "What"), el("th.n", {}, "Time"))),
+const logTable = (steps) => el("table", {}, el("thead", {}, el("tr", {}, el("th", {}, "Cluster"), el("th", {}, "Log index"), el("th.wide", {}, "Term"), el("th", {}, "Event"), el("th.n", {}, "Time"))),
   el("tbody", {}, steps.map((s) => el("tr", {}, el("td", {}, s.cluster), el("td", {}, digits(s.index)), el("td.wide", {}, s.term), el("td", {}, what(s)), el("td.n", {}, clock(s.time, true))))));
