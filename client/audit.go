@@ -24,6 +24,16 @@ type ShardAudit struct {
 	Unfinished int     `json:"unfinished"` // transfers that were under way between clusters at the cut, and are contained
 	CutIndex   uint64  `json:"cut_index"`  // raft index of the cut
 	CutRows    uint64  `json:"cut_rows"`   // rows of history before it
+
+	// Sums in the currency of the founding accounts. Total is Posted + In - Out, and Opened is the
+	// sum of the opening balances.
+	//
+	// Deprecated: Use Totals.
+	Posted string `json:"posted" deprecated:"true"`
+	In     string `json:"in" deprecated:"true"`     // Deprecated: Use Totals.
+	Out    string `json:"out" deprecated:"true"`    // Deprecated: Use Totals.
+	Total  string `json:"total" deprecated:"true"`  // Deprecated: Use Totals.
+	Opened string `json:"opened" deprecated:"true"` // Deprecated: Use Totals.
 }
 
 // Audit is the total of the bank at one cut through all clusters' logs. Total, Expected, Posted and InFlight are in the currency of the founding
@@ -103,6 +113,7 @@ func (c *Client) judgeAudit(a *session.Audit) Audit {
 			out.Error = &Error{Code: CodeInternal, Phase: phaseAudit, Shard: s.Shard, Message: fmt.Sprintf("a cluster's part of the audit cannot be read: %v", err)}
 			return out
 		}
+		c.addAuditSums(&s)
 		out.Shards = append(out.Shards, s)
 		out.Accounts += s.Accounts
 		out.Unfinished += s.Unfinished

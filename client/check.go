@@ -29,6 +29,15 @@ type ServerCheck struct {
 	Negative int      `json:"negative"` // accounts below their floor
 	Hash     HashAt   `json:"hash"`     // at Applied
 	Hashes   []HashAt `json:"hashes"`   // at the newest multiples of 64
+
+	// Total is what customers hold in the currency of the founding accounts.
+	//
+	// Deprecated: Use Totals.
+	Total string `json:"total"`
+	// Expected is the sum of the cluster's opening balances.
+	//
+	// Deprecated: Use Totals.
+	Expected string `json:"expected"`
 }
 
 // ShardCheck is one cluster's part of the check.
@@ -40,6 +49,11 @@ type ShardCheck struct {
 	HashesOK *bool         `json:"hashes_ok"` // null: not comparable
 	Note     string        `json:"note,omitempty"`
 	Servers  []ServerCheck `json:"servers"`
+
+	// Total is what customers hold in the currency of the founding accounts.
+	//
+	// Deprecated: Use Totals.
+	Total string `json:"total"`
 }
 
 // Check is the answer of check conservation. OK is null if transfers ran meanwhile.
@@ -156,6 +170,7 @@ func (c *Client) checkPass(ctx context.Context) (*pass, error) {
 			s.check.Servers = append(s.check.Servers, v)
 		}
 		s.inspect()
+		c.addCheckSums(&s.check)
 		p.minority = p.minority || s.up <= len(cluster.servers)/2
 		p.shards = append(p.shards, s)
 	}

@@ -71,7 +71,7 @@ func OpenWith(ctx context.Context, servers string, o Options) (*Client, error) {
 	if o.dial == nil {
 		o.dial = dialWith(o.Token)
 	}
-	hook := clienthook.Of(ctx)
+	hook := o.withDeprecated(clienthook.Of(ctx))
 	if err := checkHook(&hook); err != nil {
 		return nil, err
 	}

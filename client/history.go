@@ -92,6 +92,9 @@ type HistoryOptions struct {
 	// Cluster and Currency choose the part of one of the bank's own accounts: it has one on each cluster for each currency.
 	Cluster  int
 	Currency Currency
+
+	// Deprecated: Set Stale and Server directly.
+	ReadOptions
 }
 
 // History reads a page of an account's statement: every change of its sums, newest first, with the running balance
@@ -106,6 +109,7 @@ type HistoryOptions struct {
 // cursor that is not of this account, unavailable.
 func (c *Client) History(ctx context.Context, a Account, o HistoryOptions) (History, error) {
 	out := History{Account: a.String(), Lines: []HistoryLine{}}
+	o = o.withDeprecated()
 	cluster, err := c.historyCluster(a, &o)
 	if err != nil {
 		return out, err

@@ -20,6 +20,19 @@ type Options struct {
 	Token       string        // who the caller is: of raftbank token create. Only an open bank needs none
 	Logger      *slog.Logger  // default: discard
 
+	// Topology is the bank's configuration. If it is set, OpenWith asks no server for it.
+	//
+	// Deprecated: Pass the address of a server to Open.
+	Topology *Topology
+	// CrashPoint makes the client call Crash at crash point 1 to 8 of docs/PROTOCOL.md.
+	//
+	// Deprecated: Use the demo's CrashClient command.
+	CrashPoint int
+	// Crash ends the process and must not return.
+	//
+	// Deprecated: Use the demo's CrashClient command.
+	Crash func()
+
 	// dial replaces the network in tests.
 	dial dialFunc
 }

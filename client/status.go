@@ -88,6 +88,7 @@ func (c *Client) Status(ctx context.Context) (Status, error) {
 			}
 			s.explain(a.err)
 			s.Addr = a.server.Addr
+			addZeroCounters(s.Counters)
 			st.Servers = append(st.Servers, s)
 		}
 		if leader := st.LeadingServer(); leader != nil {

@@ -1,0 +1,274 @@
+package client
+
+// This file keeps the names and fields of version 0.1.0 that can coexist with today's.
+// docs/UPGRADING.md lists them with their replacements.
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"math/big"
+	"math/rand/v2"
+	"sync"
+
+	"raftbank/internal/clienthook"
+	"raftbank/internal/ledger"
+	"raftbank/internal/shard"
+	"raftbank/internal/transport"
+	"raftbank/internal/wire"
+)
+
+// Topology says which servers hold which accounts.
+//
+// Deprecated: Open gets the configuration from the servers, and Client.Status lists it.
+type Topology = shard.Topology
+
+// Topology returns the configuration of the bank. The caller must not change it.
+//
+// Deprecated: Use Status, which lists the clusters, their accounts and their servers.
+func (c *Client) Topology() *Topology { return c.topology }
+
+// Validate reports what is wrong with the deprecated fields of the options.
+//
+// Deprecated: OpenWith validates the options.
+func (o *Options) Validate() error {
+	h := o.withDeprecated(clienthook.Hook{})
+	return checkHook(&h)
+}
+
+// withDeprecated returns h with the deprecated options that are set.
+func (o *Options) withDeprecated(h clienthook.Hook) clienthook.Hook {
+	if o.Topology != nil {
+		h.Topology = o.Topology
+	}
+	if o.CrashPoint != 0 {
+		h.CrashPoint, h.Crash = o.CrashPoint, o.Crash
+	}
+	return h
+}
+
+// String returns "intra" or "cross", or "" if an account is on no shard.
+//
+// Deprecated: A Kind is a string.
+func (k Kind) String() string { return string(k) }
+
+// String returns the name of the outcome, for example "committed".
+//
+// Deprecated: An Outcome is a string.
+func (o Outcome) String() string { return string(o) }
+
+// String returns the name of the reason, for example "insufficient_funds", or "" if there is none.
+//
+// Deprecated: A Reason is a string.
+func (r Reason) String() string { return string(r) }
+
+// Compare returns -1, 0 or +1 as id sorts before, with or after other.
+//
+// Deprecated: Use bytes.Compare(id[:], other[:]).
+func (id ID) Compare(other ID) int { return bytes.Compare(id[:], other[:]) }
+
+// Sub returns a - b. If b is larger than a, ok is false.
+//
+// Deprecated: Subtract the results of Big.
+func (a Amount) Sub(b Amount) (diff Amount, ok bool) {
+	d, ok := ledger.Amount(a).Sub(ledger.Amount(b))
+	return Amount(d), ok
+}
+
+// ReadOptions choose which servers answer a read. The zero value asks the leaders, linearizably.
+//
+// Deprecated: Use HistoryOptions.Stale and HistoryOptions.Server. Explain shows what each server
+// has applied of a transfer.
+type ReadOptions struct {
+	Stale  bool // ask any replica for what it has applied
+	Server int  // ask this server alone, for what it has applied; 0: any
+}
+
+// withDeprecated moves the embedded ReadOptions to the fields that replace them.
+func (o HistoryOptions) withDeprecated() HistoryOptions {
+	o.Stale = o.Stale || o.ReadOptions.Stale
+	if o.Server == 0 {
+		o.Server = o.ReadOptions.Server
+	}
+	return o
+}
+
+// GetTransferWith is the GetTransfer of version 0.1.0, which took ReadOptions. Shards lists every
+// shard that was asked. In a stale answer, the outcome not-found means only that the replicas that
+// were asked have not applied the transfer.
+// Errors: ErrClosed; *Error with code usage if the bank has no such server.
+//
+// Deprecated: Use GetTransfer for the outcome and Explain for what each server has applied.
+func (c *Client) GetTransferWith(ctx context.Context, id ID, o ReadOptions) (TransferRecord, error) {
+	out := TransferRecord{ID: id.String(), Shards: []ShardTransfer{}}
+	clusters := c.topology.Clusters
+	if o.Server != 0 {
+		own, err := c.clusterOf(o.Server)
+		if err != nil {
+			return out, err
+		}
+		clusters = []shard.Cluster{*own}
+	}
+	out.Shards = make([]ShardTransfer, len(clusters))
+	errs := make([]error, len(clusters))
+	var wg sync.WaitGroup
+	for i := range clusters {
+		wg.Go(func() { out.Shards[i], errs[i] = c.shardTransfer(ctx, &clusters[i], id, o) })
+	}
+	wg.Wait()
+	failed := errors.Join(errs...)
+	if errors.Is(failed, ErrClosed) {
+		return out, ErrClosed
+	}
+	if final := judgeTransfer(&out); final || failed == nil || out.Outcome == Committed || out.Outcome == Aborted {
+		return out, nil
+	}
+	if !errors.As(failed, &out.Error) {
+		return out, failed
+	}
+	if out.Outcome == NotFound {
+		out.Outcome = "" // a silent shard may know it
+	}
+	return out, nil
+}
+
+// shardTransfer asks one cluster for a transfer. If that fails, the state returned is "unknown".
+func (c *Client) shardTransfer(ctx context.Context, cluster *shard.Cluster, id ID, o ReadOptions) (t ShardTransfer, err error) {
+	servers := []shard.ServerID{shard.ServerID(o.Server)} // 0: the leader
+	if o.Stale && o.Server == 0 {
+		servers = nil
+		for _, i := range rand.Perm(len(cluster.Servers)) {
+			servers = append(servers, cluster.Servers[i].ID)
+		}
+	}
+	var replicas answers[ServerStatus]
+	var wg sync.WaitGroup
+	if o.Stale || o.Server != 0 {
+		wg.Go(func() { replicas = surveyCluster[ServerStatus](ctx, c, cluster, wire.AdminStatus, nil) })
+	}
+	for _, s := range servers {
+		t, err = askQuery[ShardTransfer](ctx, c, cluster.Shard, s, &wire.QueryRequest{Kind: wire.QueryTransfer, ID: ledger.TransferID(id)})
+		if err == nil {
+			break
+		}
+	}
+	wg.Wait()
+	if err != nil {
+		return ShardTransfer{Shard: int(cluster.Shard), Cluster: cluster.Shard.String(), State: "unknown", Entries: []Entry{}}, err
+	}
+	for _, s := range replicas.servers {
+		if s.err == nil {
+			t.Heard++
+			t.Behind = max(t.Behind, max(s.value.Commit, t.Applied)-t.Applied)
+		}
+	}
+	return t, nil
+}
+
+// ShardAnswer is what one shard answered to Lie or SendLatePrepare.
+//
+// Deprecated: Use the demo's CrashClient command.
+type ShardAnswer = clienthook.ShardAnswer
+
+// LieReport is the result of Lie.
+//
+// Deprecated: Use the demo's CrashClient command.
+type LieReport = clienthook.LieReport
+
+// Lie plays a client that breaks the commit protocol (docs/PROTOCOL.md, crash point 9). It needs
+// a bank without tokens and a transfer between two shards.
+//
+// Deprecated: Use CrashClient 9 in the demo.
+func (c *Client) Lie(ctx context.Context, t Transfer) (LieReport, error) {
+	if t.ID.IsZero() {
+		t.ID = NewID()
+	}
+	return clienthook.Lie(ctx, c.topology, c.recordOf(&t, ledger.KindTransfer))
+}
+
+// SendLatePrepare sends one PREPARE to the last participant of a transfer between two shards, as a
+// delayed copy would arrive (docs/PROTOCOL.md, crash point 7). It needs a bank without tokens.
+//
+// Deprecated: Use CrashClient 7 in the demo.
+func (c *Client) SendLatePrepare(ctx context.Context, t Transfer) (ShardAnswer, error) {
+	return clienthook.SendLatePrepare(ctx, c.topology, c.recordOf(&t, ledger.KindTransfer))
+}
+
+// FaultRequest describes the network faults of one server.
+//
+// Deprecated: Use the demo's Partition and Heal commands.
+type FaultRequest = transport.Faults
+
+// FaultReply confirms a FaultRequest.
+//
+// Deprecated: Use the demo's Partition and Heal commands.
+type FaultReply struct {
+	Block []int `json:"block"`
+}
+
+// Fault sets the network faults of one server. Servers refuse it without --allow-faults.
+// Errors: ErrClosed, *Error.
+//
+// Deprecated: Use the demo's Partition and Heal commands.
+func (c *Client) Fault(ctx context.Context, server int, f FaultRequest) (FaultReply, error) {
+	if _, err := c.clusterOf(server); err != nil {
+		return FaultReply{}, err
+	}
+	return askServer[FaultReply](ctx, c, shard.ServerID(server), wire.AdminFault, f)
+}
+
+// addZeroCounters adds the counters that version 0.1.0 reported even when they were 0. Servers now
+// send a counter only after it has counted something. A nil map, of a server that is down, stays nil.
+func addZeroCounters(counters map[string]uint64) {
+	if counters == nil {
+		return
+	}
+	for _, name := range []string{
+		"audit_barriers", "audit_voids", "audit_withheld", "bad_messages", "busy", "deferred", "elections",
+		"finishes", "inquiries", "poisons", "prepares", "proposals", "reads", "snapshot_parts_sent",
+		"snapshot_parts_taken", "transfers", "unknown_here", "wrong_incarnation",
+	} {
+		counters[name] += 0
+	}
+}
+
+// foundingTotal returns the total in the currency of the founding accounts, with "0" for every sum
+// that is absent or not a number.
+func (c *Client) foundingTotal(totals []Total) Total {
+	currency := c.topology.Currency.String()
+	own := sums{currency: {}}
+	for _, t := range totals {
+		if t.Currency == currency {
+			_ = own.add([]Total{t}) // the audit and the check report a total that is not a number
+		}
+	}
+	all, _ := own.totals()
+	return all[0]
+}
+
+// opened returns the sum of the opening balances of a shard's founding accounts.
+func (c *Client) opened(s int) string {
+	own := shard.Topology{OpeningBalance: c.topology.OpeningBalance}
+	if cluster := c.topology.Cluster(shard.ID(s)); cluster != nil {
+		own.Clusters = []shard.Cluster{*cluster}
+	}
+	return own.Total().String()
+}
+
+// addAuditSums fills in the deprecated fields of a cluster's part of an audit.
+func (c *Client) addAuditSums(s *ShardAudit) {
+	t := c.foundingTotal(s.Totals)
+	s.Total, s.In, s.Out, s.Opened = t.Customers, t.In, t.Out, c.opened(s.Shard)
+	posted, _ := new(big.Int).SetString(t.Customers, 10) // foundingTotal returns numbers
+	s.Posted = posted.Sub(posted, t.inFlight()).String()
+}
+
+// addCheckSums fills in the deprecated fields of a cluster's part of the conservation check.
+func (c *Client) addCheckSums(s *ShardCheck) {
+	s.Total = c.foundingTotal(s.Totals).Customers
+	for i := range s.Servers {
+		if v := &s.Servers[i]; v.Up {
+			v.Total, v.Expected = c.foundingTotal(v.Totals).Customers, c.opened(s.Shard)
+		}
+	}
+}

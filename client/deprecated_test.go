@@ -1,0 +1,85 @@
+package client
+
+import (
+	"errors"
+	"fmt"
+	"testing"
+)
+
+// TestDeprecatedSums: the audit and the check have the per-cluster sums of version 0.1.0.
+func TestDeprecatedSums(t *testing.T) {
+	inBubble(t, Options{}, func(t *testing.T, _ *network, c *Client) {
+		s := ShardAudit{Shard: 2, Totals: []Total{{Currency: "USD", Customers: "5"}, {Customers: "107", Bank: "-100", In: "9", Out: "2"}}}
+		c.addAuditSums(&s)
+		if got := fmt.Sprint(s.Posted, " ", s.In, " ", s.Out, " ", s.Total, " ", s.Opened); got != "100 9 2 107 100" {
+			t.Errorf("posted, in, out, total, opened: %s", got)
+		}
+		check := ShardCheck{Shard: 1, Servers: []ServerCheck{{Up: true, Totals: []Total{{Customers: "93", Bank: "-100"}}}, {}}}
+		c.addCheckSums(&check)
+		if up, down := check.Servers[0], check.Servers[1]; check.Total != "0" || up.Total != "93" || up.Expected != "100" || down.Total != "" {
+			t.Errorf("a cluster without a leader: %+v", check)
+		}
+	})
+}
+
+func TestZeroCounters(t *testing.T) {
+	counters := map[string]uint64{"reads": 3}
+	addZeroCounters(counters)
+	addZeroCounters(nil)
+	if n, ok := counters["poisons"]; !ok || n != 0 || counters["reads"] != 3 {
+		t.Errorf("%v", counters)
+	}
+}
+
+func TestReadOptions(t *testing.T) {
+	inBubble(t, Options{}, func(t *testing.T, _ *network, c *Client) {
+		id := mustTransfer(t, c, 1, 11, 3).Transfer.ID
+		h, err := c.History(t.Context(), 1, HistoryOptions{ReadOptions: ReadOptions{Server: 2}})
+		if err != nil || h.Server != 2 || h.Strong {
+			t.Errorf("history from server 2: %+v, %v", h.Freshness, err)
+		}
+		for _, o := range []ReadOptions{{}, {Stale: true}} {
+			r, err := c.GetTransferWith(t.Context(), id, o)
+			if err != nil || r.Outcome != Committed || len(r.Shards) != len(c.Topology().Clusters) {
+				t.Fatalf("%+v: %+v, %v", o, r, err)
+			}
+			if s := r.Shards[0]; s.Strong == o.Stale || o.Stale && s.Heard != 3 {
+				t.Errorf("%+v: %+v", o, s.Freshness)
+			}
+		}
+		r, err := c.GetTransferWith(t.Context(), NewID(), ReadOptions{Server: 2})
+		if err != nil || r.Outcome != NotFound || len(r.Shards) != 1 || r.Shards[0].Server != 2 {
+			t.Errorf("an unknown id at server 2: %+v, %v", r, err)
+		}
+		if _, err := c.GetTransferWith(t.Context(), id, ReadOptions{Server: 99}); !errors.Is(err, &Error{Code: CodeUsage}) {
+			t.Errorf("server 99: %v", err)
+		}
+	})
+}
+
+// TestOptionsTopology: with a topology in the options, opening a client needs no server.
+func TestOptionsTopology(t *testing.T) {
+	o := Options{Topology: smallTopology()}
+	c, err := OpenWith(t.Context(), "", o)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer c.Close()
+	if c.Topology() != o.Topology || o.Validate() != nil {
+		t.Errorf("topology %+v, %v", c.Topology(), o.Validate())
+	}
+	for _, bad := range []Options{{Topology: &Topology{}}, {CrashPoint: 3}} {
+		if bad.Validate() == nil {
+			t.Errorf("%+v is valid", bad)
+		}
+	}
+}
+
+func TestDeprecatedMethods(t *testing.T) {
+	diff, ok := Units(5).Sub(Units(3))
+	_, negative := Units(3).Sub(Units(5))
+	got := fmt.Sprintln(Cross.String(), Aborted.String(), ReasonOverflow.String(), diff, ok, negative, ID{1}.Compare(ID{2}))
+	if want := "cross aborted overflow 2 true false -1\n"; got != want {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}
