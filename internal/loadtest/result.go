@@ -3,12 +3,13 @@ package loadtest
 import (
 	"cmp"
 	"runtime"
-	"runtime/debug"
+	"strconv"
 	"time"
 
 	"github.com/HdrHistogram/hdrhistogram-go"
 
 	"raftbank/client"
+	"raftbank/internal/buildinfo"
 	"raftbank/internal/report"
 	"raftbank/internal/shard"
 )
@@ -38,15 +39,8 @@ func ConfigOf(t *shard.Topology, o Options, deadline time.Duration) report.Bench
 // Versions returns the versions of this program, of Go and of what else the build knows of itself.
 func Versions(program string) map[string]string {
 	v := map[string]string{"raftbank": program, "go": runtime.Version()}
-	if info, ok := debug.ReadBuildInfo(); ok {
-		for _, s := range info.Settings {
-			switch s.Key {
-			case "vcs.revision":
-				v["revision"] = s.Value
-			case "vcs.modified":
-				v["modified"] = s.Value
-			}
-		}
+	if revision := buildinfo.Revision(); revision != "" {
+		v["revision"], v["modified"] = revision, strconv.FormatBool(buildinfo.Modified())
 	}
 	return v
 }

@@ -55,8 +55,10 @@ var layers = map[string]layer{
 	// What commands print beside the client's own answers.
 	"internal/report": {Own: []string{"client"}},
 	// Load and its measurement, through the public client.
-	"internal/loadtest": {Own: append(own("shard", "ledger", "report", "clienthook"), "client")},
-	"internal/cli": {Own: append(own("buildinfo", "invariant", "planted", "shard", "ledger", "txn", "api", "report", "clienthook", "config", "node", "loadtest", "transport", "wire", "freeport", "httpapi", "console", "keys", "datadir", "backup", "restore"),
+	"internal/loadtest": {Own: append(own("shard", "ledger", "report", "clienthook", "buildinfo"), "client")},
+	// The page of the deprecated bench --report.
+	"internal/benchpage": {Own: own("report")},
+	"internal/cli": {Own: append(own("benchpage", "buildinfo", "invariant", "planted", "shard", "ledger", "txn", "api", "report", "clienthook", "config", "node", "loadtest", "transport", "wire", "freeport", "httpapi", "console", "keys", "datadir", "backup", "restore"),
 		"client", "examples")},
 	"cmd/raftbank":      {Own: own("cli")},
 	"examples":          {},
@@ -86,6 +88,8 @@ var layers = map[string]layer{
 	"lab/packages":    {},
 	"lab/install":     {},
 	"cmd/raftlab":     {},
+
+	"lab/deprecated/linear": {},
 }
 
 // isLab reports whether a directory belongs to the laboratory.

@@ -27,6 +27,8 @@ type Row struct {
 	Replicas int    // 0: the suite's
 	Share    float64
 	Window   int
+
+	ServerProcs int // GOMAXPROCS of the servers; 0: the default of raftbank bench
 }
 
 // Units of the suite's figures.
@@ -138,6 +140,7 @@ func (r *Row) Args() []string {
 	flag("shards", r.Shards, 0)
 	flag("replicas", r.Replicas, 0)
 	flag("accounts", r.Accounts, uint64(0))
+	flag("server-procs", r.ServerProcs, 0)
 	flag("clients", o.Clients, 0)
 	flag("batch", o.Batch, 0)
 	flag("in-flight", o.InFlight, 0)

@@ -31,6 +31,7 @@ const (
 type exitError struct {
 	code       int
 	text, next string
+	reported   bool // the output already has the message
 }
 
 // Error returns the message with the next step.
@@ -57,10 +58,12 @@ func (a *App) report(err error) int {
 	if err == nil {
 		return 0
 	}
-	_, _ = fmt.Fprintln(a.Err, "raftlab:", err)
 	var e *exitError
+	if !errors.As(err, &e) || !e.reported {
+		_, _ = fmt.Fprintln(a.Err, "raftlab:", err)
+	}
 	switch {
-	case errors.As(err, &e):
+	case e != nil:
 		return e.code
 	case errors.Is(err, context.Canceled):
 		return exitInterrupted

@@ -9,6 +9,8 @@ import (
 	"os/signal"
 	"strings"
 	"syscall"
+
+	"raftbank/internal/buildinfo"
 )
 
 // command is one command of raftlab.
@@ -40,6 +42,13 @@ func (a *App) run(ctx context.Context, args []string) error {
 	if len(args) == 1 && args[0] == workerCommand {
 		return a.work(ctx)
 	}
+	if len(args) == 1 && (args[0] == "version" || args[0] == "--version") {
+		_, err := fmt.Fprintln(a.Out, "raftlab", buildinfo.Version())
+		return err
+	}
+	if len(args) > 0 && args[0] == deprecatedCommand {
+		return a.runDeprecated(ctx, args[1:])
+	}
 	for _, c := range commands() {
 		rest, ok := after(args, strings.Fields(c.name))
 		if !ok {
@@ -66,6 +75,7 @@ func (a *App) run(ctx context.Context, args []string) error {
 	for _, c := range commands() {
 		usage += fmt.Sprintf("  %-16s %s\n", c.name, c.about)
 	}
+	usage += fmt.Sprintf("  %-16s %s\n", "version", "Print the version")
 	if len(args) > 0 && strings.TrimLeft(args[0], "-") != "help" {
 		return usageError("unknown command %q", strings.Join(args, " ")).hint("See: raftlab --help")
 	}

@@ -49,10 +49,22 @@ type catch struct {
 	faults []string // the only kinds; none: what the seed draws
 	tried  int      // seeds until it was caught, or all
 	fired  []string // checkers that fired, in order; none: it was not caught
+
+	report *sim.Report // of the catching run; nil: not run by this process
 }
 
 // plant looks for a seed for each bug, prints how it was caught, and keeps it.
 func (a *App) plant(ctx context.Context, p *plantedArgs) error {
+	found, err := a.findCatches(ctx, p)
+	if err != nil {
+		return err
+	}
+	bench.Table(a.Out, catchColumns, catchRows(found))
+	return p.keep(found)
+}
+
+// findCatches searches for, or replays, a catching seed for each bug.
+func (a *App) findCatches(ctx context.Context, p *plantedArgs) ([]catch, error) {
 	names := p.bugs
 	if names == nil {
 		for _, b := range planted.All() {
@@ -61,12 +73,12 @@ func (a *App) plant(ctx context.Context, p *plantedArgs) error {
 	}
 	for _, name := range names {
 		if err := (sim.Options{Planted: name, Faults: p.options.Faults}).Validate(); err != nil {
-			return usageError("%v", err)
+			return nil, usageError("%v", err)
 		}
 	}
 	known, err := readCatches(cmp.Or(p.replay, p.record))
 	if err != nil && (p.replay != "" || !errors.Is(err, fs.ErrNotExist)) {
-		return usageError("%v", err)
+		return nil, usageError("%v", err)
 	}
 	found := make([]catch, len(names))
 	err = a.inParallel(ctx, len(names), func(w *worker, i int) error {
@@ -93,10 +105,11 @@ func (a *App) plant(ctx context.Context, p *plantedArgs) error {
 		}
 		return err
 	})
-	if err != nil {
-		return err
-	}
-	a.catchTable(found)
+	return found, err
+}
+
+// keep records the catches if --record asks for it, and fails if a bug survived.
+func (p *plantedArgs) keep(found []catch) error {
 	if p.record != "" {
 		if err := recordCatches(p.record, found); err != nil {
 			return err
@@ -121,6 +134,7 @@ func (c *catch) search(w *worker, first uint64, seeds int) error {
 			o.Planted = ""
 			var sound *sim.Report
 			if sound, err = w.run(o); err == nil && sound.Violation == nil {
+				c.report = r
 				for _, v := range r.Fired {
 					c.fired = append(c.fired, string(v.Check))
 				}
@@ -153,9 +167,11 @@ func uncaught(found []catch, all bool) (missing []string) {
 	return missing
 }
 
-// catchTable prints how the bugs were caught.
-func (a *App) catchTable(found []catch) {
-	var rows [][]string
+// catchColumns is the header of catchRows.
+var catchColumns = []string{"planted bug", "what", ">seeds", ">seed", "checkers that fired"}
+
+// catchRows lists how the bugs were caught.
+func catchRows(found []catch) (rows [][]string) {
 	for _, c := range found {
 		seed := "-"
 		if len(c.fired) > 0 {
@@ -164,5 +180,5 @@ func (a *App) catchTable(found []catch) {
 		b, _ := planted.Named(c.bug)
 		rows = append(rows, []string{c.bug, b.What, strconv.Itoa(c.tried), seed, strings.Join(c.fired, " ")})
 	}
-	bench.Table(a.Out, []string{"planted bug", "what", ">seeds", ">seed", "checkers that fired"}, rows)
+	return rows
 }

@@ -50,7 +50,7 @@ func readCatches(name string) (map[string]catch, error) {
 	}
 	known := map[string]catch{}
 	for line := range strings.Lines(string(text)) {
-		if line = strings.TrimSuffix(line, "\n"); line == "" || line[0] == '#' {
+		if line = currentCatchLine(strings.TrimSuffix(line, "\n")); line == "" || line[0] == '#' {
 			continue
 		}
 		c, err := parseCatch(line)

@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"os"
@@ -23,18 +24,21 @@ func restartReplica(ctx context.Context, raftbank string, row *bench.Row) (time.
 		return 0, err
 	}
 	defer os.RemoveAll(dir)
-	ports, err := freeport.Take(3)
+	replicas := cmp.Or(row.Replicas, 3)
+	ports, err := freeport.Take(replicas)
 	if err != nil {
 		return 0, err
 	}
-	bank, err := process.NewBank(raftbank, dir, loadtest.Topology(1, 3000, ports))
+	bank, err := process.NewBank(raftbank, dir, loadtest.Topology(1, cmp.Or(row.Accounts, 3000), ports))
 	if err != nil {
 		return 0, err
 	}
 	defer func() { _ = bank.Close() }() // nothing depends on it
 	bank.Flags = []string{"--log-segment", "64"}
-	if err := bank.Start(1, 2, 3); err != nil {
-		return 0, err
+	for id := range replicas {
+		if err := bank.Start(id + 1); err != nil {
+			return 0, err
+		}
 	}
 	memory, filled := float64(loadtest.Machine().MemoryBytes), 0
 	for filled < row.Restart {
@@ -52,7 +56,7 @@ func restartReplica(ctx context.Context, raftbank string, row *bench.Row) (time.
 	if err != nil {
 		return 0, err
 	}
-	follower := leader%3 + 1
+	follower := leader%replicas + 1
 	if err := bank.Kill(follower); err != nil {
 		return 0, err
 	}

@@ -70,6 +70,7 @@ func simFlags(f *flag.FlagSet, o *sim.Options, duration time.Duration) {
 type simOutcome struct {
 	mu       sync.Mutex // guards the others
 	seeds    int
+	events   uint64
 	counts   sim.Counts
 	failures []*sim.Report
 	reached  map[string]bool
@@ -88,8 +89,17 @@ func (a *App) simulate(ctx context.Context, p simArgs) error {
 		a.notef("seed %d", p.options.Seed)
 	}
 	started := time.Now()
-	out := &simOutcome{counts: sim.Counts{}, reached: map[string]bool{}}
-	var err error
+	out, err := a.runSeeds(ctx, p)
+	if err != nil && !errors.Is(err, context.Canceled) {
+		return err
+	}
+	a.simTables(p, out, time.Since(started))
+	return out.ending(p, err != nil)
+}
+
+// runSeeds runs the seeds and adds up their reports, also if it is interrupted.
+func (a *App) runSeeds(ctx context.Context, p simArgs) (out *simOutcome, err error) {
+	out = &simOutcome{counts: sim.Counts{}, reached: map[string]bool{}}
 	if p.trace {
 		err = a.tell(ctx, p, out)
 	} else {
@@ -106,12 +116,14 @@ func (a *App) simulate(ctx context.Context, p simArgs) error {
 			return err
 		})
 	}
-	if err != nil && !errors.Is(err, context.Canceled) {
-		return err
-	}
-	a.simTables(p, out, time.Since(started))
+	slices.SortFunc(out.failures, func(a, b *sim.Report) int { return cmp.Compare(a.Seed, b.Seed) })
+	return out, err
+}
+
+// ending returns the failure with which a simulation ends, or nil if every seed passed.
+func (out *simOutcome) ending(p simArgs, interrupted bool) error {
 	switch {
-	case err != nil:
+	case interrupted:
 		return failure(exitInterrupted, "interrupted after %d of %s", out.seeds, plural(p.seeds, "seed"))
 	case len(out.failures) > 0:
 		return failure(exitViolation, "%d of %s failed", len(out.failures), plural(out.seeds, "seed")).
@@ -152,6 +164,7 @@ func (a *App) collect(out *simOutcome, r *sim.Report) {
 	out.mu.Lock()
 	defer out.mu.Unlock()
 	out.seeds++
+	out.events += r.Events
 	out.counts.Add(r.Counts)
 	for _, m := range r.Marks {
 		out.reached[m] = true
@@ -162,9 +175,8 @@ func (a *App) collect(out *simOutcome, r *sim.Report) {
 	}
 }
 
-// simTables prints the figures of a run.
-func (a *App) simTables(p simArgs, out *simOutcome, took time.Duration) {
-	var rows [][]string
+// rows lists the counts of a run, the marks that it never reached, and its failures.
+func (out *simOutcome) rows() (rows [][]string) {
 	row := func(what, item string, n int) { rows = append(rows, []string{what, item, strconv.Itoa(n)}) }
 	for _, what := range slices.Sorted(maps.Keys(out.counts)) {
 		for _, item := range slices.Sorted(maps.Keys(out.counts[what])) {
@@ -176,11 +188,15 @@ func (a *App) simTables(p simArgs, out *simOutcome, took time.Duration) {
 			row("never reached", m, 0)
 		}
 	}
-	slices.SortFunc(out.failures, func(a, b *sim.Report) int { return cmp.Compare(a.Seed, b.Seed) })
 	for _, r := range out.failures {
 		row("failed", fmt.Sprintf("seed %d, %s: %s", r.Seed, r.Violation.Check, r.Violation.Text), 1)
 	}
-	bench.Table(a.Out, []string{"what", "item", ">count"}, rows)
+	return rows
+}
+
+// simTables prints the figures of a run.
+func (a *App) simTables(p simArgs, out *simOutcome, took time.Duration) {
+	bench.Table(a.Out, []string{"what", "item", ">count"}, out.rows())
 	_, _ = fmt.Fprintf(a.Out, "%s from %d, %d failed, in %.1f s: %.2f seeds/s\n",
 		plural(out.seeds, "seed"), p.options.Seed, len(out.failures), took.Seconds(), float64(out.seeds)/took.Seconds())
 }

@@ -60,25 +60,36 @@ func (a *App) runSuite(ctx context.Context, p suiteArgs) error {
 		return err
 	}
 	defer os.RemoveAll(dir)
-	s := &suite{rows: rows, out: bench.Suite{Quick: p.quick, Growth: p.growth, Machine: loadtest.Machine(), Rows: make([]bench.SuiteRow, len(rows))}}
-	if s.raftbank, err = process.Build(dir, "raftbank"); err != nil {
+	raftbank, err := process.Build(dir, "raftbank")
+	if err != nil {
 		return err
 	}
+	out, err := a.measureSuite(ctx, p, rows, raftbank)
+	if err == nil {
+		out.Print(a.Out)
+	}
+	return err
+}
+
+// measureSuite measures the rows with the program raftbank. After a failure it returns the runs
+// that came before it.
+func (a *App) measureSuite(ctx context.Context, p suiteArgs, rows []bench.Row, raftbank string) (*bench.Suite, error) {
+	s := &suite{raftbank: raftbank, rows: rows,
+		out: bench.Suite{Quick: p.quick, Growth: p.growth, Machine: loadtest.Machine(), Rows: make([]bench.SuiteRow, len(rows))}}
 	for run := range p.runs {
 		for i := range rows {
 			if rows[i].Window <= 1 {
 				a.notef("run %d of %d: %s", run+1, p.runs, rows[i].Load)
 			}
 			if err := s.run(ctx, i); err != nil {
-				return fmt.Errorf("row %s: %w", rows[i].Name, err)
+				return &s.out, fmt.Errorf("row %s: %w", rows[i].Name, err)
 			}
 			if err := writeJSON(p.json, s.out); err != nil {
-				return err
+				return &s.out, err
 			}
 		}
 	}
-	s.out.Print(a.Out)
-	return nil
+	return &s.out, nil
 }
 
 // chosenRows returns the rows of the table that were asked for.

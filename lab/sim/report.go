@@ -15,6 +15,8 @@ type Violation struct {
 // Report is the outcome of one run.
 type Report struct {
 	Seed      uint64
+	Shape     string       // the size of the bank, in words
+	Events    uint64       // steps of the simulation
 	Violation *Violation   // the first
 	Fired     []*Violation // the first of each checker, in order
 	TraceHash string

@@ -125,6 +125,8 @@ func Run(o Options, story io.Writer) *Report {
 	w.topology = w.plan.topology()
 	w.keys = &txn.KeyRing{Bank: txn.BankID{1, 2, 3}, Keys: []txn.Key{{ID: 1, Secret: [32]byte{7}}}}
 	w.report = &Report{Seed: o.Seed, Repeat: o.Line(), Counts: Counts{}}
+	w.report.Shape = fmt.Sprintf("%d shards of %d replicas, %d accounts each, %d clients",
+		w.plan.shards, w.plan.replicas, w.plan.accounts, w.plan.clients)
 	invariant.Forget()
 	w.build()
 	w.run()
@@ -291,6 +293,7 @@ func (w *world) until(end int64, done func() bool) bool {
 		}
 		e := w.queue.pop()
 		w.now = e.at
+		w.report.Events++
 		w.step(e)
 	}
 	return true
