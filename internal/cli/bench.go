@@ -111,6 +111,7 @@ func (a *App) runBench(ctx context.Context, p benchArgs) error {
 	if result.Error != nil {
 		err = result.Error
 	}
+	keepBenchResult(ctx, result)
 	return a.answer(result, &result.Error, err, func(w io.Writer) { a.benchTables(w, result) })
 }
 

@@ -26,6 +26,7 @@ type fileTransferArgs struct {
 	Unordered   bool   // do not keep the order of lines that share an account
 	FailOnAbort bool   // exit 3 if any transfer aborted
 	Rejected    string // file to write what was refused to; "": none
+	SkipBad     bool   // the deprecated --on-error=skip
 }
 
 func newFileTransferCmd(a *App) *cobra.Command {
@@ -41,7 +42,7 @@ func newFileTransferCmd(a *App) *cobra.Command {
 			"What was refused stays refused under its batch. --rejected writes it to a file that can be run.\n\n"+
 			"Exit codes: 0 all answered, 5 any unknown, 4 any unavailable, 3 any aborted (with --fail-on-abort), 130 interrupted.",
 		func(ctx context.Context, args []string) error {
-			f.File = args[0]
+			f.File, f.SkipBad = args[0], skipsBadLines(ctx)
 			return a.runFileTransfer(ctx, f)
 		})
 	cmd.Example = "  raftbank file-transfer transactions.txt\n  raftbank file-transfer transactions.txt --batch payday-7 -o json"
@@ -139,7 +140,9 @@ func (r *fileRun) read() error {
 	if err != nil {
 		return usageError("read %s: %v", f.File, err)
 	}
-	if len(file.bad) > 0 {
+	if f.SkipBad {
+		r.skipBadLines(file.bad)
+	} else if len(file.bad) > 0 {
 		r.nameLines(file.bad)
 		return usageError("%s in %s; nothing was sent", plural(len(file.bad), "bad line"), f.File).
 			hint("mend them, and put # before what is no transfer")
@@ -388,6 +391,9 @@ func (r *fileRun) runAs(batch string) string {
 	line := fmt.Sprintf("file-transfer %s --batch %s", shellWord(r.args.File), shellWord(batch))
 	if r.args.Unordered {
 		line += " --unordered"
+	}
+	if r.args.SkipBad {
+		line += " --on-error=skip"
 	}
 	return r.app.command("%s", line)
 }

@@ -54,6 +54,7 @@ func newServerCmd(a *App) *cobra.Command {
 			return err
 		}
 		s.Storage = storageOf(effective)
+		s.Replace, _ = f.GetBool("replace") // see addDeprecated
 		return a.runServer(cmd.Context(), s)
 	}
 	f.StringVar(&s.DataDir, "data-dir", "", "`DIR` of this server's data (default ./raftbank-data/ID)")
