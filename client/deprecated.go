@@ -9,6 +9,7 @@ import (
 	"errors"
 	"math/big"
 	"math/rand/v2"
+	"slices"
 	"sync"
 
 	"raftbank/internal/clienthook"
@@ -101,26 +102,31 @@ func (o HistoryOptions) withDeprecated() HistoryOptions {
 // Deprecated: Use GetTransfer for the outcome and Explain for what each server has applied.
 func (c *Client) GetTransferWith(ctx context.Context, id ID, o ReadOptions) (TransferRecord, error) {
 	out := TransferRecord{ID: id.String(), Shards: []ShardTransfer{}}
-	clusters := c.topology.Clusters
+	var only *shard.Cluster // the one cluster to ask; nil: all
 	if o.Server != 0 {
-		own, err := c.clusterOf(o.Server)
-		if err != nil {
+		var err error
+		if only, err = c.clusterOf(o.Server); err != nil {
 			return out, err
 		}
-		clusters = []shard.Cluster{*own}
 	}
+	clusters := c.topology.Clusters
 	out.Shards = make([]ShardTransfer, len(clusters))
 	errs := make([]error, len(clusters))
 	var wg sync.WaitGroup
 	for i := range clusters {
-		wg.Go(func() { out.Shards[i], errs[i] = c.shardTransfer(ctx, &clusters[i], id, o) })
+		if only == nil || only.Shard == clusters[i].Shard {
+			wg.Go(func() { out.Shards[i], errs[i] = c.shardTransfer(ctx, &clusters[i], id, o) })
+		}
 	}
 	wg.Wait()
 	failed := errors.Join(errs...)
 	if errors.Is(failed, ErrClosed) {
 		return out, ErrClosed
 	}
-	if final := judgeTransfer(&out); final || failed == nil || out.Outcome == Committed || out.Outcome == Aborted {
+	// Shards that were not asked count as silent: a cancellation at one shard is not yet an abort.
+	final := judgeTransfer(&out)
+	out.Shards = slices.DeleteFunc(out.Shards, func(t ShardTransfer) bool { return t.Shard == 0 })
+	if final || failed == nil || out.Outcome == Committed || out.Outcome == Aborted {
 		return out, nil
 	}
 	if !errors.As(failed, &out.Error) {

@@ -51,6 +51,13 @@ func TestReadOptions(t *testing.T) {
 		if err != nil || r.Outcome != NotFound || len(r.Shards) != 1 || r.Shards[0].Server != 2 {
 			t.Errorf("an unknown id at server 2: %+v, %v", r, err)
 		}
+		cancelled := NewID()
+		if _, err := c.Cancel(t.Context(), cancelled); err != nil {
+			t.Fatal(err)
+		}
+		if r, err := c.GetTransferWith(t.Context(), cancelled, ReadOptions{Server: 1}); err != nil || r.Outcome != Undecided {
+			t.Errorf("one server cannot know that every shard has cancelled an id: %+v, %v", r, err)
+		}
 		if _, err := c.GetTransferWith(t.Context(), id, ReadOptions{Server: 99}); !errors.Is(err, &Error{Code: CodeUsage}) {
 			t.Errorf("server 99: %v", err)
 		}
