@@ -33,29 +33,30 @@ type clientArgs struct {
 // newClientCmd builds the command client.
 func newClientCmd(a *App) *cobra.Command {
 	var c clientArgs
-	cmd := a.newCommand("client", "Run a client server: a shell on the bank",
-		"On a terminal it is a shell with history and completion; from a pipe or file it runs the lines one by one\n"+
-			"(comments begin with # or //) and goes on after a failure; at the end of the input it ends. Its port serves the\n"+
-			"bank over HTTP (/docs says how), /metrics and /performance. With --serve it does only that, until Ctrl-C or SIGTERM.",
+	cmd := a.newCommand("client", "Run the HTTP API, the console and a shell for a running bank",
+		"Runs a client server. Its port serves the HTTP API (documented at /docs), the web console, /metrics and /performance. "+
+			"With --serve it does only that, until Ctrl-C or SIGTERM.\n\nWithout --serve it also runs a shell, with history and completion on a "+
+			"terminal. From a pipe or file it runs one command per line, continues after a failure, and exits at the end of the input. "+
+			"Comments begin with # or //.",
 		nil)
 	cmd.Example = "  raftbank client\n  raftbank client --second < examples/conflict.txt\n  raftbank client --serve --port 9100"
 	f := cmd.Flags()
-	f.BoolVar(&c.Second, "second", false, "the second client server: port 8999")
+	f.BoolVar(&c.Second, "second", false, "listen on port 8999, as a second client server")
 	f.IntVar(&c.Port, "port", clientPort, "listen on port `N`")
-	f.StringVar(&c.Listen, "listen", "127.0.0.1", "listen on interface `HOST`")
-	f.BoolVar(&c.Serve, "serve", false, "no shell: serve the port until Ctrl-C or SIGTERM")
+	f.StringVar(&c.Listen, "listen", "127.0.0.1", "listen on interface `HOST`; an open bank is served on loopback only")
+	f.BoolVar(&c.Serve, "serve", false, "serve HTTP without a shell, until Ctrl-C or SIGTERM")
 	f.BoolVar(&c.PlainHTTP, "plain-http", false, plainHTTPUsage)
 	c.KeyFile = a.keyFileFlag(f)
 	f.StringVar(&c.Metrics, "metrics", "", metricsUsage)
-	f.BoolVar(&c.StopOnError, "stop-on-error", false, "end a script at the first line that fails, with its exit code")
+	f.BoolVar(&c.StopOnError, "stop-on-error", false, "stop a script at the first line that fails, and exit with its code")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		switch given := f.Changed("port"); {
 		case c.Port < 1 || c.Port > 65535:
-			return usageError("--port is 1 to 65535: %d", c.Port)
+			return usageError("--port must be between 1 and 65535, got %d", c.Port)
 		case given && c.Second:
-			return usageError("--port %d and --second (port %d) name two ports: give one of them", c.Port, secondClientPort)
+			return usageError("--port %d conflicts with --second (port %d): use only one of them", c.Port, secondClientPort)
 		case c.Serve && c.StopOnError:
-			return usageError("--serve runs no script that --stop-on-error could end: give one of them")
+			return usageError("--stop-on-error cannot be used with --serve, which runs no script")
 		case c.Second:
 			c.Port = secondClientPort
 		}
@@ -98,7 +99,7 @@ func (a *App) runClient(ctx context.Context, c clientArgs) error {
 		a.notef("Metrics on %s", url)
 	}
 	if authority != nil {
-		a.notef("The port speaks TLS with the bank's key: curl -k --pinnedpubkey %s", authority.Pin())
+		a.notef("The port uses TLS with the bank's key: curl -k --pinnedpubkey %s", authority.Pin())
 	}
 	greeting := fmt.Sprintf("raftbank %s client on port %d: %d clusters, accounts %s", version, c.Port, len(a.Topology.Clusters), a.Topology.Accounts())
 	if c.Serve {
@@ -135,8 +136,8 @@ func (a *App) portAuthority(c clientArgs) (*keys.Authority, error) {
 	}
 	authority, err := node.Authority(c.KeyFile())
 	if err != nil {
-		return nil, usageError("the port speaks TLS with the bank's key: %v", err).
-			hint("name the key file with --key-file FILE. Without one start with --plain-http, and let a balancer speak TLS")
+		return nil, usageError("cannot serve TLS without the bank's key: %v", err).
+			hint("give the key file with --key-file FILE, or use --plain-http behind a proxy that terminates TLS")
 	}
 	return authority, nil
 }
@@ -181,9 +182,9 @@ func (a *App) serveClient(o portOptions) (server *clientServer, stop func(), err
 func portError(port int, err error) error {
 	switch {
 	case !errors.Is(err, syscall.EADDRINUSE):
-		return usageError("the client server cannot listen: %v", err).hint("it wants an interface of this machine: --listen HOST")
+		return usageError("the client server cannot listen: %v", err).hint("--listen must be an address of this machine")
 	case port == clientPort:
-		return usageError("port %d is in use. Another client server? Start this one with --second (port %d) or --port N", port, secondClientPort)
+		return usageError("port %d is in use, perhaps by another client server. Start this one with --second (port %d) or --port N", port, secondClientPort)
 	}
 	return usageError("port %d is in use. Start this one on another: raftbank client --port N", port)
 }

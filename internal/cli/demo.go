@@ -47,25 +47,25 @@ type demoReport struct {
 // newDemoCmd builds the command demo.
 func newDemoCmd(a *App) *cobra.Command {
 	d := demoArgs{}
-	cmd := a.newCommand("demo", "Start the whole bank, show it at work and under faults, then a shell",
-		"Nine servers run as processes of their own, beside a client server. The acts show transfers, a killed leader\n"+
-			"and a killed coordinator, and check every balance. Then: the shell on a terminal, or the lines of a\n"+
-			"pipe or file, or the end. Nothing stays: servers end with the demo, its data is removed.",
+	cmd := a.newCommand("demo", "Watch a temporary bank survive crashes, then try it in a shell",
+		"Starts nine servers as child processes, and a client server. A scripted tour in seven acts makes transfers, kills a leader "+
+			"and a coordinator, and checks every balance. The demo then opens a shell on a terminal, or runs the commands in a pipe or file.\n\n"+
+			"When the demo exits, its servers stop and its data is removed. For a bank that keeps its data, use raftbank start.",
 		func(ctx context.Context, _ []string) error { return a.runDemo(ctx, d) })
 	cmd.Example = "  raftbank demo\n  raftbank demo --acts=false < examples/lessons/2-kill-a-leader.txt"
 	// The demo brings its own configuration: one from a former demo's variable must not stop it.
 	cmd.Annotations = map[string]string{needsNoConfig: ""}
 	f := cmd.Flags()
-	f.StringVar(&d.DataDir, "data-dir", "", "`DIR` for the bank's data, kept at the end (default: a temporary one)")
-	f.BoolVar(&d.Acts, "acts", true, "show the acts; --acts=false goes straight to the shell")
-	f.BoolVar(&d.StopOnError, "stop-on-error", false, "end a script at the first line that fails, with its exit code")
+	f.StringVar(&d.DataDir, "data-dir", "", "`DIR` for the bank's data, which is then kept (default: a temporary directory)")
+	f.BoolVar(&d.Acts, "acts", true, "run the scripted tour; --acts=false goes straight to the shell")
+	f.BoolVar(&d.StopOnError, "stop-on-error", false, "stop a script at the first line that fails, and exit with its code")
 	return cmd
 }
 
 // runDemo runs the demo from the first process to the last.
 func (a *App) runDemo(ctx context.Context, args demoArgs) error {
 	if a.ConfigPath != "" && a.ConfigPath != a.Getenv(envName("config")) {
-		return usageError("the demo brings its own configuration and takes none").hint("run your own with: raftbank server ID")
+		return usageError("the demo uses its own configuration and does not accept --config").hint("to run your own configuration, use: raftbank start --config FILE")
 	}
 	a.ConfigPath = ""
 	d := &demo{app: a, out: a.Out, begin: time.Now()}
@@ -82,7 +82,7 @@ func (a *App) runDemo(ctx context.Context, args demoArgs) error {
 		err = d.start(ctx)
 	}
 	if ctx.Err() != nil {
-		return failure(codeInterrupted, "interrupted; the servers end")
+		return failure(codeInterrupted, "interrupted; stopping the servers")
 	}
 	if err != nil {
 		return err
@@ -179,7 +179,7 @@ func (d *demo) runActs(ctx context.Context) error {
 	if err := d.start(ctx); err != nil {
 		return err
 	}
-	d.heading("[2/7] Transfers: inside a cluster, between two, and more than there is")
+	d.heading("[2/7] Transfers: within a cluster, across clusters, and with insufficient funds")
 	d.run(ctx, "Transfer 1 2 1", exitOK)
 	d.run(ctx, "Transfer 3 1003 4", exitOK)
 	crossed := d.app.ids.last()
@@ -195,7 +195,7 @@ func (d *demo) runActs(ctx context.Context) error {
 	if err := d.killLeader(ctx); err != nil {
 		return err
 	}
-	d.heading("[5/7] Kill the coordinator after every shard voted YES, before it told them so")
+	d.heading("[5/7] Kill the coordinator after all shards voted YES, before it sends the outcome")
 	d.run(ctx, "CrashClient 4 7 2007 5", exitOK)
 	d.heading("[6/7] What a server has committed")
 	d.run(ctx, "PrintDatastore 3 --limit 3", exitOK)
@@ -224,7 +224,7 @@ func (d *demo) run(ctx context.Context, line string, want int) {
 	shown, _, _ := strings.Cut(line, " --batch") // its name says nothing
 	d.printf("> %s\n", shown)
 	if code, _ := (&shell{app: &a}).runLine(ctx, line); code != want && ctx.Err() == nil {
-		d.fail("%s ended with code %d", line, code)
+		d.fail("%s exited with code %d", line, code)
 	}
 }
 

@@ -66,7 +66,7 @@ var ownPort = regexp.MustCompile(`"127\.0\.0\.1:[0-9]+"`)
 func writeOwn(name string, text []byte) error {
 	old, err := os.ReadFile(name)
 	if err == nil && !bytes.Equal(ownPort.ReplaceAll(old, nil), ownPort.ReplaceAll(text, nil)) {
-		return usageError("%s is there already, and would be overwritten", name).hint("name a new directory: --data-dir DIR")
+		return usageError("%s already exists and would be overwritten", name).hint("choose a new directory with --data-dir DIR")
 	}
 	return os.WriteFile(name, text, 0o600)
 }
@@ -96,7 +96,7 @@ func (b *demoBank) startAll(ctx context.Context) error {
 			_, err = b.awaitLeader(ctx, c)
 		}
 		if err != nil {
-			return fmt.Errorf("the bank does not start: %w", err)
+			return fmt.Errorf("the bank did not start: %w", err)
 		}
 	}
 	return nil
@@ -115,7 +115,7 @@ func (b *demoBank) died() error {
 	for _, s := range b.topology.Servers() {
 		n := int(s.ID)
 		if how, _ := b.sup.end(n); how != "" {
-			return endedError(fmt.Sprintf("server %d ended during the run: %s; last in its log: %s", n, how, strings.ReplaceAll(b.sup.lastWords(n, 3), "\n", " / ")))
+			return endedError(fmt.Sprintf("server %d exited unexpectedly: %s; end of its log: %s", n, how, strings.ReplaceAll(b.sup.lastWords(n, 3), "\n", " / ")))
 		}
 	}
 	return nil

@@ -102,7 +102,7 @@ func (b *demoBank) serveFault(w http.ResponseWriter, r *http.Request) {
 		l, err = parseShellLine(q.Line)
 	}
 	if err == nil && (l.command == nil || !l.command.fault) {
-		err = usageError("%q makes no fault", q.Line)
+		err = usageError("%q is not a fault command", q.Line)
 	}
 	text := ""
 	if err == nil {

@@ -34,8 +34,8 @@ var crashWhere = [...]string{
 	4: "after every shard voted YES, before any FINISH",
 	5: "after some FINISH",
 	6: "after one NO",
-	7: "after one PREPARE, with a copy of the other still on its way",
-	8: "after all PREPAREs, while a second incarnation runs",
+	7: "after one PREPARE, with the other PREPARE still in transit",
+	8: "after all PREPAREs, while a second client sends the same transfer",
 }
 
 // crashUnseen is how long a transfer that no shard knows may still be on its way.
@@ -67,15 +67,15 @@ func (b *demoBank) CrashClient(ctx context.Context, point int, args []string) (s
 	fmt.Fprintf(&text, "client killed %s\n", crashWhere[point])
 	fmt.Fprintf(&text, "  transfer %s  %s\n", t.ID, transferText(t.From.String(), t.To.String(), t.Amount.String()))
 	if said != "" {
-		fmt.Fprintf(&text, "  its user was told %s\n", strings.ToUpper(said))
+		fmt.Fprintf(&text, "  it had reported %s\n", strings.ToUpper(said))
 	}
-	fmt.Fprintf(&text, "  it left:     %s\n", describeShards(left))
+	fmt.Fprintf(&text, "  after the crash: %s\n", describeShards(left))
 	if unsettled(left) {
-		fmt.Fprintf(&text, "  they ask:    %s (after %s)\n", describeShards(settled), roughly(time.Since(begin)))
+		fmt.Fprintf(&text, "  after recovery:  %s (took %s)\n", describeShards(settled), roughly(time.Since(begin)))
 	}
 	switch point {
 	case crashTwoClients:
-		fmt.Fprintf(&text, "  the second incarnation was told: %s\n", <-second)
+		fmt.Fprintf(&text, "  the second client got: %s\n", <-second)
 	case crashLateCopy:
 		late, err := clienthook.SendLatePrepare(ctx, b.topology, recordOf(t))
 		if err != nil {
@@ -84,9 +84,9 @@ func (b *demoBank) CrashClient(ctx context.Context, point int, args []string) (s
 		fmt.Fprintf(&text, "  the late PREPARE reaches %s now: %s\n", late.Shard, answerWords(late))
 	}
 	if settled.From == "" {
-		return text.String() + "  nothing had happened, nothing is reserved", nil
+		return text.String() + "  the transfer never started, and no money is reserved", nil
 	}
-	return text.String() + "  " + strings.ToUpper(string(settled.Outcome)) + ". No operator, nothing blocked", nil
+	return text.String() + "  " + strings.ToUpper(string(settled.Outcome)) + ". No operator was needed, and no money stays reserved", nil
 }
 
 // crashTransfer returns the transfer of a dying client: what was asked for, or one unit from the seventh account of the first
@@ -131,7 +131,7 @@ func (b *demoBank) runCrash(ctx context.Context, point int, t client.Transfer) (
 	case ctx.Err() != nil:
 		return "", failure(client.CodeInternal, "the client did not reach crash point %d within %s", point, demoBound)
 	case err == nil, errors.As(err, &exit) && exit.ExitCode() >= 0:
-		return "", failure(client.CodeRefused, "the client ended before crash point %d: %s", point, why).
+		return "", failure(client.CodeRefused, "the client exited before crash point %d: %s", point, why).
 			hint("crash points are for transfers between two shards, for example: CrashClient 4 7 2007 1")
 	case exit == nil:
 		return "", failure(client.CodeInternal, "run the client: %v", err)
@@ -151,7 +151,7 @@ func (b *demoBank) awaitSettled(ctx context.Context, id client.ID) (left, now cl
 			left = now
 		}
 		if unsettled(now) || now.From == "" && time.Since(begin) < crashUnseen {
-			return failure(client.CodeUnknown, "transfer %s is not settled after %s: %s", id, demoBound, describeShards(now)).
+			return failure(client.CodeUnknown, "transfer %s is still unfinished after %s: %s", id, demoBound, describeShards(now)).
 				hint("raftbank resolve %s", id)
 		}
 		return nil
@@ -178,7 +178,7 @@ func describeShards(r client.TransferRecord) string {
 		parts = append(parts, text)
 	}
 	if len(parts) == 0 {
-		return "no shard knows of it"
+		return "no shard has a record of it"
 	}
 	return strings.Join(parts, ", ")
 }
@@ -207,7 +207,7 @@ func (b *demoBank) lie(ctx context.Context, t client.Transfer) (string, error) {
 	return fmt.Sprintf("a client lies about transfer %s: two contents under one id\n"+
 		"  each shard voted on one:               %s\n"+
 		"  forged FINISHes and a cancel changed:  %s\n"+
-		"  resolved:                              %s (%s). No money moved on a lie",
+		"  resolved:                              %s (%s). No money moved",
 		t.ID, answersWords(lies.Prepared), answersWords(lies.After), strings.ToUpper(string(r.Outcome)), spaced(string(r.Reason))), nil
 }
 

@@ -41,7 +41,7 @@ func (b *demoBank) Servers(id shard.ID, in serverState) ([]int, error) {
 
 // unknown says that the bank has no such cluster or server.
 func (b *demoBank) unknown(what any) error {
-	return usageError("no %v: this bank has %s", what, serverNumbers(b.topology))
+	return usageError("%v does not exist: this bank has servers %s", what, serverNumbers(b.topology))
 }
 
 // DownSince returns when a server ended; zero: it runs.
@@ -122,9 +122,9 @@ func (b *demoBank) Partition(ctx context.Context, groups [][]int) (string, error
 		}
 	}
 	if divided == nil {
-		return "cut the network. No cluster is divided; recovery between clusters waits", nil
+		return "partitioned the network. No cluster is divided, but recovery between clusters has to wait", nil
 	}
-	return b.follow(ctx, "cut the network", divided...)
+	return b.follow(ctx, "partitioned the network", divided...)
 }
 
 // Heal mends the network.
@@ -132,7 +132,7 @@ func (b *demoBank) Heal(ctx context.Context) (string, error) {
 	if err := b.setBlocks(ctx, nil); err != nil {
 		return "", err
 	}
-	return b.follow(ctx, "mended the network", b.topology.Clusters...)
+	return b.follow(ctx, "healed the network", b.topology.Clusters...)
 }
 
 // setBlocks tells every running server whom it must not see.
@@ -143,7 +143,7 @@ func (b *demoBank) setBlocks(ctx context.Context, blocked map[int][]int) error {
 	for _, s := range b.topology.Servers() {
 		if n := int(s.ID); b.sup.serving(n) { // the others are told when they restart
 			if err := b.tell(ctx, n); err != nil {
-				return failure(client.CodeUnavailable, "server %d does not take the fault: %v", n, err)
+				return failure(client.CodeUnavailable, "cannot inject the fault into server %d: %v", n, err)
 			}
 		}
 	}

@@ -146,7 +146,7 @@ func (d *demo) killLeader(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	say("%s acknowledges transfers again. The other clusters did %s meanwhile", demoKilled, count(others))
+	say("%s acknowledges transfers again. The other clusters answered %s in the meantime", demoKilled, count(others))
 	if err := d.bank.sup.start(before.Server); err != nil {
 		return err
 	}
@@ -168,7 +168,7 @@ func (d *demo) verifyAcks(ctx context.Context, acks []acknowledged) error {
 	}
 	known, err := d.bank.client.LookUp(ctx, transfers)
 	if err != nil {
-		return fmt.Errorf("ask for acknowledged transfers: %w", err)
+		return fmt.Errorf("look up acknowledged transfers: %w", err)
 	}
 	d.Acknowledged = len(acks)
 	for i, a := range acks {
@@ -176,7 +176,7 @@ func (d *demo) verifyAcks(ctx context.Context, acks []acknowledged) error {
 			d.Lost++
 		}
 	}
-	d.printf("  asked for all %s acknowledged transfers again: lost %d\n", count(len(acks)), d.Lost)
+	d.printf("  looked up all %s acknowledged transfers: lost %d\n", count(len(acks)), d.Lost)
 	if d.Lost > 0 {
 		d.fail("%d acknowledged transfers of %d are lost or differ", d.Lost, len(acks))
 	}

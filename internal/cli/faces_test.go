@@ -84,8 +84,8 @@ func TestServerLogForPeople(t *testing.T) {
 	for line := range strings.Lines(out.String()) {
 		got = append(got, strings.TrimSpace(line[len("17:27:31  "):]))
 	}
-	want := []string{"server 1 is waiting for servers 2 and 3 of C1: a new cluster starts once all its servers are up", "leads C1 in term 1", "server 3 is away; server 2 is enough",
-		"servers 2 and 3 are away: too many, C1 waits for them", "server 2 is away; server 3 is enough", "WARN: odd why=x"}
+	want := []string{"server 1 is waiting for servers 2 and 3 of C1: a new cluster starts once all its servers are up", "leads C1 in term 1", "server 3 is unreachable; still a majority with server 2",
+		"servers 2 and 3 are unreachable: C1 has no majority and is waiting", "server 2 is unreachable; still a majority with server 3", "WARN: odd why=x"}
 	if fmt.Sprint(got) != fmt.Sprint(want) {
 		t.Errorf("got\n%s\nwant\n%s", strings.Join(got, "\n"), strings.Join(want, "\n"))
 	}

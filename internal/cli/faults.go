@@ -44,7 +44,7 @@ const (
 // runFault runs a fault command and returns its exit code.
 func (a *App) runFault(ctx context.Context, l shellLine) int {
 	if a.Faults == nil {
-		return a.report(usageError("%s works in the demo alone, on the servers that the demo started", l.command.name).
+		return a.report(usageError("%s is only available in the demo, on the servers that the demo started", l.command.name).
 			hint("start it with: raftbank demo"))
 	}
 	a.interrupted = func() bool { return ctx.Err() != nil }
@@ -83,11 +83,11 @@ func callFault(ctx context.Context, f Faults, l shellLine) (string, error) {
 	case "CrashClient":
 		const example = "for example: CrashClient 4 7 2007 1"
 		if len(l.args) != 1 && len(l.args) != 4 {
-			return "", usageError("want POINT or POINT X Y AMT, got %d arguments", len(l.args)).hint(example)
+			return "", usageError("expected POINT or POINT X Y AMT, got %d arguments", len(l.args)).hint(example)
 		}
 		point, err := strconv.Atoi(l.args[0])
 		if err != nil || point < 1 || point > crashLiar {
-			return "", usageError("crash point is 1 to %d: %q", crashLiar, l.args[0]).hint(example)
+			return "", usageError("the crash point must be between 1 and %d, got %q", crashLiar, l.args[0]).hint(example)
 		}
 		return f.CrashClient(ctx, point, l.args[1:])
 	}
@@ -99,7 +99,7 @@ func callFault(ctx context.Context, f Faults, l shellLine) (string, error) {
 func changeServers(ctx context.Context, f Faults, l shellLine, in serverState) (string, error) {
 	name, texts := l.command.name, []string{}
 	if len(l.args) == 0 {
-		return "", usageError("%s: which server?", name).hint("for example: %s 2, or %s C1", name, name)
+		return "", usageError("%s: missing a server number or cluster", name).hint("for example: %s 2, or %s C1", name, name)
 	}
 	for _, word := range l.args {
 		var servers []int
@@ -156,7 +156,7 @@ func partitionGroups(ctx context.Context, f Faults, args []string) ([][]int, err
 	}
 	rest := slices.DeleteFunc(all, func(n int) bool { return n == leader })
 	if len(rest) == 0 {
-		return nil, failure(client.CodeRefused, "%s has one server: there is nothing to cut", cluster)
+		return nil, failure(client.CodeRefused, "%s has only one server and cannot be partitioned", cluster)
 	}
 	return [][]int{{leader}, rest}, nil
 }
@@ -174,7 +174,7 @@ func parseGroups(text string) ([][]int, error) {
 				return nil, usageError("not a server number: %q", word).hint(example)
 			}
 			if seen[n] {
-				return nil, usageError("server %d stands in two places", n).hint(example)
+				return nil, usageError("server %d is listed more than once", n).hint(example)
 			}
 			seen[n] = true
 			group = append(group, n)

@@ -49,7 +49,7 @@ func newClientServer(recorder *Recorder) *clientServer {
 		}, []string{"kind", "outcome", "reason"}),
 		latency: prometheus.NewHistogramVec(prometheus.HistogramOpts{
 			Name:    "raftbank_transfer_seconds",
-			Help:    "Latency of answered transfers, from the client's initiation to the answer.",
+			Help:    "Latency of answered transfers, from the client's request to the response.",
 			Buckets: prometheus.ExponentialBuckets(0.0001, 2, 16),
 		}, []string{"kind"}),
 		console: console.New(time.Now),

@@ -30,25 +30,26 @@ type initArgs struct {
 func newInitCmd(a *App) *cobra.Command {
 	var i initArgs
 	var cmd *cobra.Command
-	cmd = a.newCommand("init", "Make a new bank: its key, and the files that its machines need",
-		"Run it once, on one machine, and do what it says. Nothing that is there is overwritten.\n\n"+
-			"With --hosts, or a configuration of several machines, it makes a directory: bank.toml, bank.key, and units for systemd. Each machine\n"+
-			"gets a copy, and has one server of every cluster, so that any one of three machines may fail.\n\n"+
-			"A bank that listens on this machine alone needs no init: its first server makes the key, and nobody there needs a token.",
+	cmd = a.newCommand("init", "Create the key and deployment files of a protected bank",
+		"Run it once, on one machine, and follow the steps that it prints. It never overwrites existing files.\n\n"+
+			"With --hosts, or a configuration that names several machines, it creates a directory with bank.toml, bank.key and systemd units. "+
+			"Each machine gets a copy. With --hosts, each machine runs one server of every cluster, so the bank survives the loss of one "+
+			"machine out of three, or two out of five. Otherwise init creates only the key file.\n\n"+
+			"A bank that listens only on loopback needs no init: its first server creates the key, and clients need no token.",
 		func(context.Context, []string) error {
 			if cmd.Flags().Changed("clusters") && i.Clusters < 1 {
-				return usageError("--clusters is at least 1, not %d", i.Clusters)
+				return usageError("--clusters must be at least 1, got %d", i.Clusters)
 			}
 			return a.runInit(i)
 		})
 	cmd.Example = "  raftbank init --hosts a.example,b.example,c.example\n  raftbank init --config bank.toml"
 	f := cmd.Flags()
-	f.StringSliceVar(&i.Hosts, "hosts", nil, "the machines: `NAMES` or addresses, with commas between them. What else --config says is kept")
-	f.IntVar(&i.Clusters, "clusters", 0, "with --hosts: `N` clusters of 1,000 accounts each (default: those of the configuration, 3)")
-	f.StringVar(&i.Out, "out", "", "`DIR` to make, with the files that each machine needs (default raftbank-machines)")
-	f.StringVar(&i.KeyFile, "key-file", "", "make this `FILE` alone (default bank.key beside the data directories)")
-	f.StringVar(&i.DataDir, "data-dir", "", "`DIR` of one server's data; the others' lie beside it (default ./raftbank-data/ID)")
-	f.BoolVar(&i.LostKey, "lost-key", false, "every copy of a bank's key is lost: make a new one for the data directories that are here")
+	f.StringSliceVar(&i.Hosts, "hosts", nil, "comma-separated `NAMES` or addresses of 1, 3 or 5 machines; server N listens on port 9000 + N, and all other settings of --config are kept")
+	f.IntVar(&i.Clusters, "clusters", 0, "with --hosts, create `N` clusters of 1,000 accounts each (default: as in the configuration, normally 3)")
+	f.StringVar(&i.Out, "out", "", "new `DIR` for the files that each machine needs (default: raftbank-machines)")
+	f.StringVar(&i.KeyFile, "key-file", "", "create only the key, in this `FILE` (default: bank.key next to the data directories)")
+	f.StringVar(&i.DataDir, "data-dir", "", "data `DIR` of one server; those of the others are next to it (default: ./raftbank-data/ID)")
+	f.BoolVar(&i.LostKey, "lost-key", false, "create a new key for the existing data directories after every copy of the key was lost; stop all servers first")
 	return cmd
 }
 
@@ -57,7 +58,7 @@ func (a *App) runInit(i initArgs) (err error) {
 	keyAlone := i.KeyFile != "" || i.DataDir != "" || i.LostKey
 	switch {
 	case len(i.Hosts) > 0 && keyAlone:
-		return usageError("--hosts makes a new directory: it goes with neither --key-file, --data-dir nor --lost-key")
+		return usageError("--hosts creates a new directory and cannot be used with --key-file, --data-dir or --lost-key")
 	case len(i.Hosts) > 0:
 		if err := a.place(i.Hosts, i.Clusters); err != nil {
 			return err
@@ -68,7 +69,7 @@ func (a *App) runInit(i initArgs) (err error) {
 	var v report.Init
 	machines := len(i.Hosts) > 0 || !keyAlone && len(machinesOf(a.Topology)) > 1
 	if !machines && i.Out != "" {
-		return usageError("--out is for the files of several machines: name them with --hosts").hint("another place for the key: --key-file FILE")
+		return usageError("--out applies only to a bank on several machines: name them with --hosts").hint("to put the key elsewhere, use --key-file FILE")
 	}
 	i.Out = cmp.Or(i.Out, "raftbank-machines")
 	if machines {
@@ -137,9 +138,9 @@ func (i initArgs) withFlags(line, config, dataDir string) string {
 func (a *App) keyText(b *strings.Builder, v *report.Init, i initArgs) {
 	what := "a new bank"
 	if i.LostKey {
-		what = "a new key of a bank that had one"
+		what = "a new key for an existing bank"
 	}
-	fmt.Fprintf(b, "Made %s: %s, %s.\nKeep it secret: whoever reads it can speak as a server of this bank.\n", v.KeyFile, what, v.Bank)
+	fmt.Fprintf(b, "Made %s: %s, %s.\nKeep it secret: anyone who can read it has full control of this bank.\n", v.KeyFile, what, v.Bank)
 	if len(machinesOf(a.Topology)) > 1 {
 		b.WriteString("Every machine needs a copy of it.\n")
 	}
@@ -153,7 +154,7 @@ func (a *App) keyText(b *strings.Builder, v *report.Init, i initArgs) {
 	}
 	firstSteps(b, keyFile, a.ConfigPath, "admin.token")
 	if a.ConfigPath == "" {
-		b.WriteString("\nThese servers can be reached from this machine alone. For several machines: raftbank init --hosts NAME,NAME,NAME\n")
+		b.WriteString("\nThese servers are reachable only from this machine. For several machines: raftbank init --hosts NAME,NAME,NAME\n")
 	}
 }
 
@@ -165,7 +166,7 @@ func firstSteps(b *strings.Builder, keyFile, config, token string) {
 	if config != "" {
 		config = "RAFTBANK_CONFIG=" + shellWord(config) + " "
 	}
-	fmt.Fprintf(b, "\nWho uses the bank shows a token. Make the first one here:\n  umask 077\n"+
+	fmt.Fprintf(b, "\nClients need a token. Create the first one on this machine:\n  umask 077\n"+
 		"  raftbank token create admin --rights accounts,operate%s > %s\n"+
 		"  export %sRAFTBANK_TOKEN_FILE=%s\n  raftbank status --wait\n", keyFile, token, config, token)
 }
@@ -175,13 +176,13 @@ func (a *App) keyFailure(err error, text string, i initArgs) *exitError {
 	command := i.withFlags("raftbank init", a.ConfigPath, i.DataDir)
 	switch {
 	case node.NoKey(err):
-		return usageError("%s", text).hint("For a new bank make it, once for all servers: %s", command)
+		return usageError("%s", text).hint("For a new bank, create it once for all servers: %s", command)
 	case node.KeyLost(err):
-		return usageError("%s", text).hint("Data: untouched. If no copy is left anywhere, stop all servers of the bank and run: %s --lost-key", command)
+		return usageError("%s", text).hint("No data was changed. If no copy is left anywhere, stop all servers of the bank and run: %s --lost-key", command)
 	case node.HasKey(err):
-		return usageError("%s", text).hint("Start the bank's servers with it; the key of another bank needs another place: --key-file FILE")
+		return usageError("%s", text).hint("Start the bank's servers with it, or create the key of another bank elsewhere with --key-file FILE")
 	case node.BadDirectory(err):
 		return usageError("%s", text)
 	}
-	return failure(client.CodeInternal, "%s", text).hint("Nothing was made. Another place: --key-file FILE")
+	return failure(client.CodeInternal, "%s", text).hint("Nothing was created. Choose another location with --key-file FILE")
 }

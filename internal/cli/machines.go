@@ -64,14 +64,14 @@ func (m machine) local() bool {
 func (a *App) place(hosts []string, clusters int) error {
 	t := *a.Topology
 	if clusters < 0 || clusters > shard.MaxClusters {
-		return usageError("--clusters %d: want 1 to %d", clusters, shard.MaxClusters)
+		return usageError("--clusters %d: must be between 1 and %d", clusters, shard.MaxClusters)
 	}
 	t.Clusters = slices.Clone(t.Clusters)
 	if clusters > 0 {
 		t.Clusters = shard.NewClusters(clusters)
 	}
 	if n := len(hosts); n != 1 && n != 3 && n != 5 {
-		return usageError("--hosts names %s: want 3 or 5, so that a majority is left without one; or 1, which has no spare", plural(n, "machine"))
+		return usageError("--hosts names %s: give 3 or 5, so that a majority survives the loss of one, or 1 for a bank without redundancy", plural(n, "machine"))
 	}
 	loopback := 0
 	for i, text := range hosts {
@@ -80,7 +80,7 @@ func (a *App) place(hosts []string, clusters int) error {
 			return err
 		}
 		if slices.Contains(hosts[:i], host) {
-			return usageError("--hosts: %s stands there twice: each machine has one server of every cluster", text)
+			return usageError("--hosts: %s is listed twice: each machine runs one server of every cluster", text)
 		}
 		if ip, err := netip.ParseAddr(strings.Trim(host, "[]")); host == "localhost" || err == nil && ip.IsLoopback() {
 			loopback++
@@ -88,7 +88,7 @@ func (a *App) place(hosts []string, clusters int) error {
 		hosts[i] = host
 	}
 	if loopback > 0 && loopback < len(hosts) {
-		return usageError("--hosts: localhost and 127.0.0.1 are another machine for each that reads them: name all by what the others call them")
+		return usageError("--hosts: loopback addresses cannot be mixed with other hosts: name every machine as the others reach it")
 	}
 	t.Place(hosts...)
 	a.Topology = &t
@@ -103,16 +103,16 @@ func parseHost(text string) (string, error) {
 	ip, err := netip.ParseAddr(strings.TrimSuffix(strings.TrimPrefix(host, "["), "]"))
 	switch _, _, splitErr := net.SplitHostPort(host); {
 	case err == nil && (ip.IsUnspecified() || ip.Zone() != ""):
-		return "", usageError("--hosts: the other machines do not reach %s: want a name or an address that is the same everywhere", text)
+		return "", usageError("--hosts: other machines cannot connect to %s: give a name or address that is valid on all of them", text)
 	case err == nil && ip.Is6():
 		return "[" + ip.String() + "]", nil
 	case err == nil:
 		return ip.String(), nil
 	case splitErr == nil:
-		return "", usageError("--hosts: %s has a port: want the machine alone, since server N listens on port 9000 + N", text).
-			hint("other ports: change them in every bank.toml that this makes, before the first start")
+		return "", usageError("--hosts: %s has a port: give only the host, because server N listens on port 9000 + N", text).
+			hint("to use other ports, edit every copy of the generated bank.toml before the first start")
 	case !hostName.MatchString(host):
-		return "", usageError("--hosts: %q is no name of a machine", text)
+		return "", usageError("--hosts: %q is not a valid host name", text)
 	}
 	return host, nil
 }
@@ -123,9 +123,9 @@ func (a *App) makeMachines(out string) (v report.Init, err error) {
 		return v, usageError("init: %v", err)
 	}
 	if err := os.Mkdir(out, 0o700); errors.Is(err, fs.ErrExist) {
-		return v, usageError("%s is there already: nothing was made", out).hint("another place: --out DIR")
+		return v, usageError("%s already exists: nothing was created", out).hint("choose another directory with --out DIR")
 	} else if err != nil {
-		return v, usageError("init: %v", err).hint("another place: --out DIR")
+		return v, usageError("init: %v", err).hint("choose another directory with --out DIR")
 	}
 	defer func() {
 		if err != nil {
@@ -163,14 +163,14 @@ func writeReadable(name string, text []byte) error {
 
 // machinesText tells people what to copy where, and how to start each machine.
 func (a *App) machinesText(b *strings.Builder, v *report.Init, out string) {
-	fmt.Fprintf(b, "Made %s: a new bank, %s, on %s.\nKeep it, and keep it secret: whoever reads bank.key can speak as a server of this bank.\n",
+	fmt.Fprintf(b, "Made %s: a new bank, %s, on %s.\nKeep this directory, and keep it secret: anyone who can read bank.key has full control of this bank.\n",
 		out, v.Bank, plural(len(v.Machines), "machine"))
 	start := func(m machine) string {
 		return fmt.Sprintf("for i in %s; do raftbank server $i --config bank.toml --data-dir $i & done", strings.Trim(fmt.Sprint(m.servers), "[]"))
 	}
 	machines := machinesOf(a.Topology)
 	if machines[0].local() {
-		b.WriteString("\nStart the servers, each machine's in a terminal of its own:\n")
+		b.WriteString("\nStart the servers, using one terminal for each machine:\n")
 		for _, m := range machines {
 			fmt.Fprintf(b, "  cd %s; %s\n", shellWord(out), start(m))
 		}
@@ -190,5 +190,5 @@ func (a *App) machinesText(b *strings.Builder, v *report.Init, out string) {
 	for _, m := range machines {
 		fmt.Fprintln(b, "  "+m.start())
 	}
-	fmt.Fprintf(b, "Without systemd, on %s where these files are: %s\n", machines[0].host, start(machines[0]))
+	fmt.Fprintf(b, "Without systemd, run this on %s in the directory with these files: %s\n", machines[0].host, start(machines[0]))
 }

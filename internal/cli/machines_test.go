@@ -56,7 +56,7 @@ func TestInitHosts(t *testing.T) {
 	if code != exitOK || !strings.Contains(text, `{"host":"fd00::1","servers":[2,5]}`) {
 		t.Errorf("from a configuration: exit %d, %s%s", code, text, errs)
 	}
-	if code, _, errs = runFake(nil, "", nil, args...); code != exitUsage || !strings.Contains(errs, "is there already: nothing was made") {
+	if code, _, errs = runFake(nil, "", nil, args...); code != exitUsage || !strings.Contains(errs, "already exists: nothing was created") {
 		t.Errorf("again: exit %d, %s", code, errs)
 	}
 	if now, err := os.ReadFile(filepath.Join(out, "bank.key")); err != nil || !bytes.Equal(now, key) {
@@ -68,20 +68,20 @@ func TestInitHosts(t *testing.T) {
 func TestInitRefusesHosts(t *testing.T) {
 	out := filepath.Join(t.TempDir(), "bank")
 	for flags, want := range map[string]string{
-		"--hosts=a,b":                     "2 machines: want 3 or 5",
-		"--hosts=a,b,c,d":                 "4 machines: want 3 or 5",
-		"--hosts=a:9001,b,c":              "a:9001 has a port: want the machine alone, since server N listens on port 9000 + N",
+		"--hosts=a,b":                     "2 machines: give 3 or 5",
+		"--hosts=a,b,c,d":                 "4 machines: give 3 or 5",
+		"--hosts=a:9001,b,c":              "a:9001 has a port: give only the host, because server N listens on port 9000 + N",
 		"--hosts=[::2]:1,b,c":             "[::2]:1 has a port",
-		"--hosts=localhost,b,c":           "name all by what the others call them",
-		"--hosts=0.0.0.0,b,c":             "the other machines do not reach 0.0.0.0",
-		"--hosts=fe80::1%eth0,b,c":        "the other machines do not reach fe80::1%eth0",
-		"--hosts=b,B,c":                   "B stands there twice",
-		"--hosts=../a,b,c":                `"../a" is no name of a machine`,
-		"--hosts=-oProxyCommand=x,b,c":    "is no name of a machine",
-		"--hosts=a,b,c --clusters=2000":   "--clusters 2000: want 1 to 1024",
-		"--hosts=a,b,c --key-file=k":      "it goes with neither --key-file",
+		"--hosts=localhost,b,c":           "name every machine as the others reach it",
+		"--hosts=0.0.0.0,b,c":             "other machines cannot connect to 0.0.0.0",
+		"--hosts=fe80::1%eth0,b,c":        "other machines cannot connect to fe80::1%eth0",
+		"--hosts=b,B,c":                   "B is listed twice",
+		"--hosts=../a,b,c":                `"../a" is not a valid host name`,
+		"--hosts=-oProxyCommand=x,b,c":    "is not a valid host name",
+		"--hosts=a,b,c --clusters=2000":   "--clusters 2000: must be between 1 and 1024",
+		"--hosts=a,b,c --key-file=k":      "cannot be used with --key-file",
 		"--clusters=3":                    "--clusters needs --hosts",
-		"":                                "--out is for the files of several machines",
+		"":                                "--out applies only to a bank on several machines",
 		"--hosts=a,b,c --config=no.toml ": "no.toml",
 	} {
 		code, _, errs := runFake(nil, "", nil, append([]string{"init", "--out", out}, strings.Fields(flags)...)...)

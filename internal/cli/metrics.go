@@ -16,7 +16,7 @@ import (
 const (
 	// metricsOffset leads from a process's port to that of --metrics HOST.
 	metricsOffset = 100
-	metricsUsage  = "serve /metrics, /livez and /readyz on `ADDR`, as plain HTTP without a token: HOST:PORT, or a HOST alone for the own port + 100 (default: off)"
+	metricsUsage  = "serve /metrics, /livez and /readyz on `ADDR` over plain HTTP, without a token; give HOST:PORT, or only HOST to use this process's port + 100 (default: off)"
 )
 
 // newRegistry returns a registry with what every process shows of itself.

@@ -99,9 +99,10 @@ func writeFlagTable(b *strings.Builder, flags *pflag.FlagSet) {
 	}
 }
 
-var flagInText = regexp.MustCompile(`(^|[ (])(--[a-z][a-z-]*(?:=\w+)?)`)
+// codeInText matches a command in quotes, or a flag.
+var codeInText = regexp.MustCompile(`"(raftbank [^"]*)"|\B(--[a-z][a-z-]*(?:=\w+)?)`)
 
-// markdown escapes a help text and sets its flags as code.
+// markdown escapes a help text and sets its commands and flags as code.
 func markdown(text string) string {
-	return flagInText.ReplaceAllString(strings.NewReplacer("*", `\*`, "<", `\<`).Replace(text), "$1`$2`")
+	return codeInText.ReplaceAllString(strings.NewReplacer("*", `\*`, "<", `\<`).Replace(text), "`$1$2`")
 }

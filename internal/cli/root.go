@@ -113,7 +113,7 @@ func newRootCmd(a *App) *cobra.Command {
 		var bad *pflag.InvalidValueError
 		if errors.As(err, &bad) {
 			kind := strings.Replace(bad.GetFlag().Value.Type(), "stringToString", "KEY=VALUE", 1)
-			message = fmt.Sprintf("--%s: not a value of type %s: %q", bad.GetFlag().Name, kind, unmark(bad.GetValue()))
+			message = fmt.Sprintf("--%s: invalid %s value %q", bad.GetFlag().Name, kind, unmark(bad.GetValue()))
 		}
 		return usageError("%s", unmark(message)).hint("see: %s --help", cmd.CommandPath())
 	})
@@ -136,7 +136,7 @@ func (a *App) newCommand(use, short, more string, run func(ctx context.Context, 
 			case len(args) < needed:
 				return fmt.Errorf("missing %s", strings.Join(names[len(args):needed], " "))
 			case len(args) > len(names):
-				return fmt.Errorf("too many arguments: %q is left over", strings.Join(args[len(names):], " "))
+				return fmt.Errorf("too many arguments: unexpected %q", strings.Join(args[len(names):], " "))
 			}
 			return nil
 		},
@@ -210,7 +210,7 @@ func (a *App) loadConfig() error {
 	}
 	topology, storage, err := config.Load(a.ConfigPath)
 	if err != nil {
-		return usageError("%v", err).hint("its form: docs/CLI.md, configuration")
+		return usageError("%v", err).hint("see \"Configuration\" in docs/CLI.md")
 	}
 	a.Topology, a.Storage = topology, storage
 	return nil
@@ -225,7 +225,7 @@ func (a *App) applyEnv(flags *pflag.FlagSet) error {
 			return
 		}
 		if err := flags.Set(f.Name, value); err != nil {
-			failed = usageError("environment variable %s: not a value of type %s: %q", envName(f.Name), f.Value.Type(), value)
+			failed = usageError("environment variable %s: invalid %s value %q", envName(f.Name), f.Value.Type(), value)
 		}
 	})
 	return failed

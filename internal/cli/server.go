@@ -40,9 +40,9 @@ type serverArgs struct {
 func newServerCmd(a *App) *cobra.Command {
 	var s serverArgs
 	cmd := a.newCommand("server ID [PORT]", "Run one server of the bank",
-		"It is a replica of its cluster's shard, as the configuration says (raftbank config). PORT, if given, must be\n"+
-			"the configuration's. It ends on Ctrl-C or SIGTERM after handing over leadership; a second signal ends it at\n"+
-			"once, which is as safe as kill -9: nothing is lost.", nil)
+		"Runs server ID of the configuration (see raftbank config) as one replica of its cluster's shard. PORT, if given, must "+
+			"match the configuration. To run all servers with one command, use raftbank start.\n\n"+
+			"On Ctrl-C or SIGTERM the server hands over leadership and exits. A second signal stops it immediately, which loses no data.", nil)
 	cmd.Example = "  raftbank server 1\n  raftbank server 8 9008 --data-dir /var/lib/raftbank/8"
 	f := cmd.Flags()
 	var storage config.Storage
@@ -57,17 +57,17 @@ func newServerCmd(a *App) *cobra.Command {
 		s.Replace, _ = f.GetBool("replace") // see addDeprecated
 		return a.runServer(cmd.Context(), s)
 	}
-	f.StringVar(&s.DataDir, "data-dir", "", "`DIR` of this server's data (default ./raftbank-data/ID)")
-	f.StringVar(&s.Listen, "listen", "", "listen on interface `HOST`, for example 0.0.0.0 (default: the configuration's)")
-	f.StringVar(&s.KeyFile, "key-file", "", "`FILE` with the bank's key (default bank.key beside the data directory)")
-	f.StringVar(&s.LogLevel, "log-level", "info", "`LEVEL` is debug, info, warn or error")
-	f.StringVar(&s.LogFormat, "log-format", "", "`FORMAT` is text or json (default: short lines on a terminal, else text)")
+	f.StringVar(&s.DataDir, "data-dir", "", "`DIR` for this server's data (default: ./raftbank-data/ID)")
+	f.StringVar(&s.Listen, "listen", "", "listen on interface `HOST`, for example 0.0.0.0 (default: the host in the configuration)")
+	f.StringVar(&s.KeyFile, "key-file", "", "`FILE` with the bank's key (default: bank.key next to the data directory)")
+	f.StringVar(&s.LogLevel, "log-level", "info", "log `LEVEL`: debug, info, warn or error")
+	f.StringVar(&s.LogFormat, "log-format", "", "log `FORMAT`: text or json (default: short lines on a terminal, otherwise text)")
 	f.StringVar(&s.Metrics, "metrics", "", metricsUsage)
-	f.BoolVar(&s.AllowFaults, "allow-faults", false, "let clients cut this server's network, for demo and tests")
-	f.BoolVar(&s.ForceBootstrap, "force-bootstrap", false, "open a new cluster though other servers are silent; can lose a bank that exists")
-	f.BoolVar(&s.ExitWithStdin, "exit-with-stdin", false, "end when standard input closes")
+	f.BoolVar(&s.AllowFaults, "allow-faults", false, "let clients inject network faults into this server; for the demo and tests only")
+	f.BoolVar(&s.ForceBootstrap, "force-bootstrap", false, "create a new cluster even if some of its servers do not answer; if one of those has data, this can lose an existing bank")
+	f.BoolVar(&s.ExitWithStdin, "exit-with-stdin", false, "exit when standard input closes")
 	f.StringVar(&s.CPUProfile, "cpu-profile", "", "write a CPU profile of the whole run to this file")
-	f.DurationVar(&s.SilentAfter, "silent-after", 30*time.Second, "`DURATION` without a word after which a server counts as away")
+	f.DurationVar(&s.SilentAfter, "silent-after", 30*time.Second, "treat a server as down after this `DURATION` without a message")
 	for _, name := range []string{"silent-after", "exit-with-stdin", "cpu-profile"} {
 		_ = f.MarkHidden(name) // it is defined above
 	}
@@ -198,15 +198,15 @@ func (a *App) findServer(id, port string) (shard.Server, *shard.Cluster, error) 
 	}
 	me, cluster, ok := a.Topology.Server(shard.ServerID(n))
 	if !ok {
-		return shard.Server{}, nil, usageError("this config has no server %d: it has %s", n, serverNumbers(a.Topology)).
-			hint("see it with: raftbank config")
+		return shard.Server{}, nil, usageError("the configuration has no server %d: its servers are %s", n, serverNumbers(a.Topology)).
+			hint("show it with: raftbank config")
 	}
 	_, want, err := net.SplitHostPort(me.Addr)
 	if err != nil {
 		return shard.Server{}, nil, usageError("address of server %d: %v", n, err)
 	}
 	if port != "" && port != want {
-		return shard.Server{}, nil, usageError("server %d is at port %s in this config; got %s", n, want, port)
+		return shard.Server{}, nil, usageError("server %d has port %s in the configuration, not %s", n, want, port)
 	}
 	return me, cluster, nil
 }
@@ -240,20 +240,20 @@ func serverFailure(me shard.Server, err error) error {
 	text := fmt.Sprintf("server %s: %v", me.ID, err)
 	switch {
 	case errors.Is(err, transport.ErrPortInUse):
-		return usageError("%s", text).hint("perhaps this server runs already: raftbank status. Data: untouched")
+		return usageError("%s", text).hint("check whether this server is already running: raftbank status. No data was changed")
 	case errors.Is(err, transport.ErrListen):
 		return usageError("%s", text).
-			hint("the address is the configuration's, or that of --listen, and must be one of this machine. Data: untouched")
+			hint("the address in the configuration, or in --listen, must belong to this machine. No data was changed")
 	case node.BadDirectory(err):
-		return usageError("%s", text).hint("data: untouched")
+		return usageError("%s", text).hint("no data was changed")
 	case node.Gone(err):
-		return failure(client.CodeInternal, "%s", text).hint("data: what was acknowledged is on the disks of a majority; the cluster goes on without this server")
+		return failure(client.CodeInternal, "%s", text).hint("acknowledged transfers are stored on a majority of the servers; the cluster continues without this one")
 	case node.Lost(err):
-		return failure(client.CodeInternal, "%s", text).hint("data: what the other servers hold is untouched; the other clusters go on")
+		return failure(client.CodeInternal, "%s", text).hint("the data of the other servers is unchanged, and the other clusters continue")
 	case node.Refused(err):
 		return failure(client.CodeInternal, "%s", text).
-			hint("data: this server has voted for nothing and acknowledged nothing; its cluster goes on without it, if a majority is there")
+			hint("this server has not voted or acknowledged anything; its cluster continues without it if a majority is running")
 	}
 	return failure(client.CodeInternal, "%s", text).
-		hint("data: what was acknowledged is on the disks of a majority. Next: mend the cause, and start the server again as before")
+		hint("acknowledged transfers are stored on a majority of the servers. Fix the cause, then start the server again")
 }

@@ -17,8 +17,8 @@ func TestFindServer(t *testing.T) {
 	a := NewApp(nil, &bytes.Buffer{}, &bytes.Buffer{})
 	a.Topology = shard.DefaultTopology()
 	for _, c := range []struct{ id, port, want string }{
-		{"8", "9001", "server 8 is at port 9008 in this config; got 9001"},
-		{"12", "", "this config has no server 12: it has 1, 2, 3 (C1), 4, 5, 6 (C2), 7, 8, 9 (C3)"},
+		{"8", "9001", "server 8 has port 9008 in the configuration, not 9001"},
+		{"12", "", "the configuration has no server 12: its servers are 1, 2, 3 (C1), 4, 5, 6 (C2), 7, 8, 9 (C3)"},
 		{"one", "", `not a server number: "one"`},
 		{"-1", "", `not a server number: "-1"`},
 	} {

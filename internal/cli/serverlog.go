@@ -17,7 +17,7 @@ import (
 func newLogger(w io.Writer, level, format string) (*slog.Logger, error) {
 	var l slog.Level
 	if err := l.UnmarshalText([]byte(level)); err != nil {
-		return nil, usageError("--log-level is debug, info, warn or error: %q", level)
+		return nil, usageError("--log-level must be debug, info, warn or error, got %q", level)
 	}
 	o := &slog.HandlerOptions{Level: l}
 	switch format {
@@ -26,7 +26,7 @@ func newLogger(w io.Writer, level, format string) (*slog.Logger, error) {
 	case "json":
 		return slog.New(slog.NewJSONHandler(w, o)), nil
 	}
-	return nil, usageError("--log-format is text or json: %q", format)
+	return nil, usageError("--log-format must be text or json, got %q", format)
 }
 
 // peopleLog tells who sits before a server's terminal what happens to it: short lines, each fact once. Warnings and errors come as the
@@ -93,7 +93,7 @@ func (l *peopleLog) fact(message string, values map[string]string) (subject, tex
 	case node.EventFollowing:
 		return "leader", fmt.Sprintf("follows server %s in term %s", values["leader"], values["term"])
 	case node.EventDeposed:
-		return "leader", "leads no longer"
+		return "leader", "is no longer the leader"
 	case node.EventPeerDown:
 		if l.ours(values["peer"]) && !slices.Contains(l.away, values["peer"]) {
 			l.away = append(l.away, values["peer"])
@@ -103,9 +103,9 @@ func (l *peopleLog) fact(message string, values map[string]string) (subject, tex
 		l.away = slices.DeleteFunc(l.away, func(id string) bool { return id == values["peer"] })
 		return "away", l.awayText()
 	case node.EventFetching:
-		return "fetch", "was away for long, and fetches what it missed from server " + values["from"]
+		return "fetch", "is too far behind and is fetching a checkpoint from server " + values["from"]
 	case node.EventStopping:
-		return "end", "stops"
+		return "end", "stopping"
 	}
 	return "", ""
 }
@@ -124,7 +124,7 @@ func (l *peopleLog) awayText() string {
 		if l.told["away"] == "" {
 			return ""
 		}
-		return "all servers of " + l.cluster.Shard.String() + " are here"
+		return "all servers of " + l.cluster.Shard.String() + " are up"
 	}
 	var others []string
 	for _, s := range l.cluster.Servers {
@@ -133,15 +133,15 @@ func (l *peopleLog) awayText() string {
 		}
 	}
 	slices.Sort(l.away)
-	gone := "server " + listed(l.away) + " is away"
+	gone := "server " + listed(l.away) + " is unreachable"
 	if len(l.away) > 1 {
-		gone = "servers " + listed(l.away) + " are away"
+		gone = "servers " + listed(l.away) + " are unreachable"
 	}
 	switch {
 	case 2*len(l.away) >= len(l.cluster.Servers):
-		return gone + ": too many, " + l.cluster.Shard.String() + " waits for them"
+		return gone + ": " + l.cluster.Shard.String() + " has no majority and is waiting"
 	case len(others) == 1:
-		return gone + "; server " + others[0] + " is enough"
+		return gone + "; still a majority with server " + others[0]
 	}
-	return gone + "; servers " + listed(others) + " are enough"
+	return gone + "; still a majority with servers " + listed(others)
 }

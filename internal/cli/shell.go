@@ -154,7 +154,7 @@ func (s *shell) runTerminal(ctx context.Context) int {
 		text, err := readUntil(ctx, func() (string, error) { return editor.Prompt("raftbank> ") })
 		switch {
 		case errors.Is(err, liner.ErrPromptAborted):
-			_, _ = fmt.Fprintln(s.app.Out, "(exit or Ctrl-D leaves)")
+			_, _ = fmt.Fprintln(s.app.Out, "(type exit or press Ctrl-D to leave)")
 			continue
 		case err != nil: // end of input, or told to end
 			_, _ = fmt.Fprintln(s.app.Out) // the prompt's line is left to nobody

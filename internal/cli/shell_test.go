@@ -46,7 +46,7 @@ Transfer 1 2 1
 			t.Errorf("output lacks %q:\n%s", want, out)
 		}
 	}
-	for _, want := range []string{`unknown command "Trasnfer"`, "Did you mean Transfer?", "Kill works in the demo alone"} {
+	for _, want := range []string{`unknown command "Trasnfer"`, "Did you mean Transfer?", "Kill is only available in the demo"} {
 		if !strings.Contains(notes.String(), want) {
 			t.Errorf("errors lack %q:\n%s", want, notes)
 		}

@@ -23,34 +23,34 @@ type shellCommand struct {
 func shellCommands() []*shellCommand {
 	return []*shellCommand{
 		{name: "Transfer", aliases: "send pay", args: "X Y AMT", help: "move AMT from account X to Y; short: (X,Y,AMT)", argv: []string{"transfer"}},
-		{name: "FileTransfer", aliases: "file-transfer load", args: "FILE", help: "every transfer of a file", argv: []string{"file-transfer"}},
-		{name: "PrintBalance", aliases: "balance", args: "ID", help: "an account on every replica of its cluster", argv: []string{"balance"}},
-		{name: "PrintDatastore", aliases: "datastore log", args: "[N]", help: "what every server (or server N) has committed", argv: []string{"datastore"}},
-		{name: "History", aliases: "statement", args: "ID [N]", help: "an account's statement, the newest N lines, with the running balance", argv: []string{"history"}},
-		{name: "GetTransfer", aliases: "get-transfer explain", args: "ID", help: "a transfer's record, outcome and way through all servers", argv: []string{"get-transfer"}},
-		{name: "Account", args: "open|show|set|list ...", help: "open accounts, look at them, change them", argv: []string{"account"}},
+		{name: "FileTransfer", aliases: "file-transfer load", args: "FILE", help: "run the transfers in a file", argv: []string{"file-transfer"}},
+		{name: "PrintBalance", aliases: "balance", args: "ID", help: "show an account on every replica of its cluster", argv: []string{"balance"}},
+		{name: "PrintDatastore", aliases: "datastore log", args: "[N]", help: "show what each server, or server N, has committed", argv: []string{"datastore"}},
+		{name: "History", aliases: "statement", args: "ID [N]", help: "show the newest N lines of an account's statement", argv: []string{"history"}},
+		{name: "GetTransfer", aliases: "get-transfer explain", args: "ID", help: "show a transfer, its outcome and its log entries", argv: []string{"get-transfer"}},
+		{name: "Account", args: "open|show|set|list ...", help: "open, show, change and list accounts", argv: []string{"account"}},
 		{name: "Hold", args: "X Y AMT --for 7d", help: "set money aside; also: Hold capture ID AMT, Hold release ID, Hold list ID", argv: []string{"hold"}},
-		{name: "Performance", args: "[reset]", help: "throughput and latency of this session", argv: []string{"performance"}},
-		{name: "Leaders", aliases: "status leader servers", help: "clusters, leaders, terms, who is down; also: Status", argv: []string{"status"}},
-		{name: "Resolve", args: "ID", help: "settle a transfer whose outcome is unknown", argv: []string{"resolve"}},
+		{name: "Performance", args: "[reset]", help: "show the throughput and latency of this session", argv: []string{"performance"}},
+		{name: "Leaders", aliases: "status leader servers", help: "show clusters, leaders and servers; also: Status", argv: []string{"status"}},
+		{name: "Resolve", args: "ID", help: "determine the outcome of a transfer", argv: []string{"resolve"}},
 		{name: "Cancel", args: "ID", help: "make sure that a transfer is not applied", argv: []string{"cancel"}},
-		{name: "InDoubt", aliases: "in-doubt", help: "unfinished cross-shard transfers", argv: []string{"in-doubt"}},
-		{name: "Replace", args: "N", help: "bring server N back that has lost its directory, as a new member", argv: []string{"replace"}},
-		{name: "Upgrade", args: "[finish]", help: "which version each server runs, and what is left of an upgrade", argv: []string{"upgrade"}},
-		{name: "Audit", aliases: "total", help: "the whole bank's total at one cut, while transfers run", argv: []string{"audit"}},
-		{name: "Backup", args: "DIR", help: "copy the whole bank into a directory; also: Backup verify DIR", argv: []string{"backup"}},
-		{name: "Check", help: "no money lost, no replica differs", argv: []string{"check"}},
-		{name: "Config", help: "the configuration in force", argv: []string{"config"}},
-		{name: "Version", help: "the version of this program", argv: []string{"version"}},
+		{name: "InDoubt", aliases: "in-doubt", help: "list unfinished cross-shard transfers", argv: []string{"in-doubt"}},
+		{name: "Replace", args: "N", help: "replace server N after it has lost its data", argv: []string{"replace"}},
+		{name: "Upgrade", args: "[finish]", help: "show the servers' versions, or finish an upgrade", argv: []string{"upgrade"}},
+		{name: "Audit", aliases: "total", help: "add up all balances while transfers run", argv: []string{"audit"}},
+		{name: "Backup", args: "DIR", help: "back up the bank; also: Backup verify DIR", argv: []string{"backup"}},
+		{name: "Check", help: "check that no money is lost and replicas agree", argv: []string{"check"}},
+		{name: "Config", help: "print the effective configuration", argv: []string{"config"}},
+		{name: "Version", help: "print the version", argv: []string{"version"}},
 		{name: "Kill", aliases: "stop crash fail", args: "N|C1", help: "kill -9 server N, or the leader of C1; also: Stop", fault: true},
-		{name: "Restart", aliases: "start recover", args: "N|C1", help: "start server N again, or all of C1 that are dead; also: Start", fault: true},
-		{name: "Pause", aliases: "freeze suspend", args: "N|C1", help: "stop server N, or the leader of C1, in its tracks (SIGSTOP)", fault: true},
-		{name: "Resume", aliases: "continue", args: "N|C1", help: "let server N, or all of C1, go on (SIGCONT)", fault: true},
-		{name: "Partition", aliases: "cut split", args: "1,2|3", help: "cut the network between groups of servers; C1: cut its leader off", fault: true},
-		{name: "Heal", aliases: "mend", help: "mend the network", fault: true},
+		{name: "Restart", aliases: "start recover", args: "N|C1", help: "restart server N, or all killed servers of C1; also: Start", fault: true},
+		{name: "Pause", aliases: "freeze suspend", args: "N|C1", help: "suspend server N, or the leader of C1 (SIGSTOP)", fault: true},
+		{name: "Resume", aliases: "continue", args: "N|C1", help: "resume server N, or all of C1 (SIGCONT)", fault: true},
+		{name: "Partition", aliases: "cut split", args: "1,2|3", help: "cut the network between groups of servers; with C1, isolate its leader", fault: true},
+		{name: "Heal", aliases: "mend", help: "remove all network partitions", fault: true},
 		{name: "CrashClient", aliases: "crash-client", args: "POINT [X Y AMT]", help: "kill a coordinator at crash point 1 to 9", fault: true},
-		{name: "help", aliases: "? h", help: "this list"},
-		{name: "exit", aliases: "quit q bye", help: "leave"},
+		{name: "help", aliases: "? h", help: "show this list"},
+		{name: "exit", aliases: "quit q bye", help: "leave the shell"},
 	}
 }
 
@@ -141,7 +141,7 @@ func splitWords(s string) ([]string, error) {
 		}
 	}
 	if quote != 0 {
-		return nil, usageError("a quote is open: %s", s).hint("close it with %c", quote)
+		return nil, usageError("unterminated quote: %s", s).hint("close it with %c", quote)
 	}
 	flush()
 	return words, nil

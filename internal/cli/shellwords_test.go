@@ -85,7 +85,7 @@ func TestParseShellLineRefuses(t *testing.T) {
 		{"kil 3", `unknown command "kil"`, "did you mean Kill?"},
 		{"1 2 3", `unknown command "1"`, "(X,Y,AMT)"},
 		{"abracadabra", `unknown command "abracadabra"`, "all commands: help"},
-		{"FileTransfer 'x", "a quote is open", "close it"},
+		{"FileTransfer 'x", "unterminated quote", "close it"},
 	} {
 		_, err := parseShellLine(c.line)
 		var e *exitError

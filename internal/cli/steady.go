@@ -95,7 +95,7 @@ func (a *App) steady(format string) {
 	signal.Ignore(syscall.SIGPIPE) // else a reader that is gone would end the process
 	tell := func(w io.Writer, lost int) {
 		if l, err := newLogger(w, "info", format); err == nil {
-			l.Warn("lines were lost: nobody read this log", "lines", lost)
+			l.Warn("log lines were dropped because the output was not being read", "lines", lost)
 		}
 	}
 	out, errs := newSteadyWriter(a.Out, tell), newSteadyWriter(a.Err, tell)

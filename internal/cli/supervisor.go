@@ -144,7 +144,7 @@ func (s *supervisor) signal(n int, pause bool) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if c.paused == pause {
-		return fmt.Errorf("server %d is %s", n, map[bool]string{true: "paused already", false: "not paused"}[pause])
+		return fmt.Errorf("server %d is %s", n, map[bool]string{true: "already paused", false: "not paused"}[pause])
 	}
 	send := resumeProcess
 	if pause {

@@ -45,9 +45,9 @@ func group(name, short string, commands ...*cobra.Command) *cobra.Command {
 	}
 	g := &cobra.Command{Use: name, Short: short, Args: cobra.ArbitraryArgs, RunE: func(_ *cobra.Command, args []string) error {
 		if len(args) == 0 {
-			return usageError("%s wants another word", name).hint("there is: %s", strings.Join(there, ", "))
+			return usageError("%s needs a subcommand", name).hint("available commands: %s", strings.Join(there, ", "))
 		}
-		return usageError("%s %s: there is no such command", name, strings.Join(args, " ")).hint("there is: %s", strings.Join(there, ", "))
+		return usageError("%s %s: unknown command", name, strings.Join(args, " ")).hint("available commands: %s", strings.Join(there, ", "))
 	}}
 	g.Annotations = map[string]string{onlyGroups: "true"}
 	g.AddCommand(commands...)
@@ -56,7 +56,7 @@ func group(name, short string, commands ...*cobra.Command) *cobra.Command {
 
 // keyFileFlag adds the flag that names the key file. The function that it returns gives the file.
 func (a *App) keyFileFlag(f *pflag.FlagSet) func() string {
-	given := f.String("key-file", "", "`FILE` with the bank's key (default bank.key beside the configuration, else ./raftbank-data/bank.key)")
+	given := f.String("key-file", "", "`FILE` with the bank's key (default: bank.key next to the configuration if it exists, otherwise ./raftbank-data/bank.key)")
 	return func() string {
 		return cmp.Or(*given, a.usualKeyFile())
 	}
@@ -80,10 +80,11 @@ func newTokenCmd(a *App) *cobra.Command {
 	var owner string
 	var days int
 	var keyFile, listFile, revokeFile func() string
-	create := a.newCommand("create NAME", "Make a token, where the bank's key file lies",
-		"It goes to standard output. Whoever has it may do what its rights allow, until it ends: keep it in a file that others cannot\n"+
-			"read. Commands take it with --token-file FILE or from the variable RAFTBANK_TOKEN, programs in client.Options.\n\n"+
-			"Rights: read; transfer (also moves customers' money); accounts (also makes money); operate (reads, audits, replaces).",
+	create := a.newCommand("create NAME", "Create a token with the bank's key file",
+		"The token is printed on standard output. Anyone who has it can use its rights until it expires, so keep it in a file that others cannot "+
+			"read. Commands take it from --token-file FILE or the variable RAFTBANK_TOKEN, and Go programs from client.Options.\n\n"+
+			"The rights are:\n\n- read: read accounts, statements, transfers and status\n- transfer: read, and move customers' money\n"+
+			"- accounts: transfer, and also open and change accounts and create money\n- operate: read, and also audit, back up and replace servers",
 		func(_ context.Context, args []string) error {
 			text, t, err := node.CreateToken(node.NewToken{KeyFile: keyFile(), Name: args[0], Rights: rights, Owner: owner, Age: time.Duration(days) * day})
 			if err != nil {
@@ -92,7 +93,7 @@ func newTokenCmd(a *App) *cobra.Command {
 			if !a.Format.json() {
 				whose := ""
 				if t.Owner != "" {
-					whose = ", for the accounts of " + t.Owner + " alone"
+					whose = ", only for the accounts of " + t.Owner
 				}
 				a.notef("token %s: %s%s, until %s", t.Name, t.Rights, whose, t.Until.Format(time.DateOnly))
 				_, err := fmt.Fprintln(a.Out, text)
@@ -101,13 +102,14 @@ func newTokenCmd(a *App) *cobra.Command {
 			return a.print(&report.Token{Token: text, Name: t.Name, Rights: t.Rights.Names(), Owner: t.Owner, ID: t.ID,
 				From: t.From.Format(time.RFC3339), Until: t.Until.Format(time.RFC3339)})
 		})
-	create.Example = "  umask 077    # the file is for you alone\n  raftbank token create shop --rights transfer > shop.token\n  raftbank balance 5 --token-file shop.token"
-	create.Flags().StringSliceVar(&rights, "rights", nil, "`RIGHTS` with commas between them: read, transfer, accounts, operate")
-	create.Flags().StringVar(&owner, "owner", "", "for the accounts of `OWNER` alone, over HTTP: user-42 has user-42:eur")
-	create.Flags().IntVar(&days, "days", 90, "it ends after `N` days, 400 at most")
+	create.Example = "  umask 077    # only you can read the file\n  raftbank token create shop --rights transfer > shop.token\n  raftbank balance 5 --token-file shop.token"
+	create.Flags().StringSliceVar(&rights, "rights", nil, "comma-separated `RIGHTS`: read, transfer, accounts, operate (required)")
+	create.Flags().StringVar(&owner, "owner", "", "limit the token to HTTP and to the accounts of `OWNER` (user-42 owns user-42:eur); only with the rights read and transfer")
+	create.Flags().IntVar(&days, "days", 90, "the token expires after `N` days, at most 400")
 	keyFile = a.keyFileFlag(create.Flags())
 
-	list := a.newCommand("list", "List the tokens that were made here", "It knows those that were made with this copy of the key file.",
+	list := a.newCommand("list", "List the tokens created with this key file",
+		"Only tokens created with this copy of the key file are listed. They are recorded next to it, without their signatures.",
 		func(context.Context, []string) error {
 			all, err := node.Tokens(listFile())
 			if err != nil {
@@ -137,12 +139,13 @@ func newTokenCmd(a *App) *cobra.Command {
 		})
 	listFile = a.keyFileFlag(list.Flags())
 
-	revoke := a.newCommand("revoke NAME", "End a token before its time",
-		"Run it where the token was made: NAME, or its id, stands in raftbank token list. Every cluster notes it in its log. From then on the\n"+
-			"servers refuse the token, and whoever serves HTTP does within 10 s. Exit 4 names the clusters that cannot be told: run it again.",
+	revoke := a.newCommand("revoke NAME", "Revoke a token before it expires",
+		"Run it where the token was created. NAME is a name or id from raftbank token list; a name revokes all valid tokens with that name.\n\n"+
+			"Every cluster records the revocation in its log. Servers refuse the token from then on, and client servers within 10 seconds. "+
+			"If a cluster cannot be reached, the command names it and exits with 4; run it again.",
 		func(ctx context.Context, args []string) error { return a.runRevoke(ctx, revokeFile(), args[0]) })
 	revokeFile = a.keyFileFlag(revoke.Flags())
-	g := group("token", "Make and end tokens for those who use the bank: token create, list, revoke", create, list, revoke)
+	g := group("token", "Create, list and revoke access tokens", create, list, revoke)
 	g.Annotations[needsNoConfig] = ""
 	for _, c := range []*cobra.Command{create, list} {
 		c.Annotations = map[string]string{needsNoConfig: ""}
@@ -158,7 +161,7 @@ func (a *App) runRevoke(ctx context.Context, keyFile, name string) error {
 	}
 	mine := slices.DeleteFunc(all, func(t node.TokenNote) bool { return t.ID != name && t.Name != name || !a.now().Before(t.Until) })
 	if len(mine) == 0 {
-		return usageError("no token %s that was made here is still good", name).hint("see raftbank token list; if it was made elsewhere, run this there")
+		return usageError("no valid token %s was created with this key file", name).hint("see raftbank token list; if it was created on another machine, revoke it there")
 	}
 	token, err := node.ShortToken(keyFile, "token-revoke", keys.Operate)
 	if err != nil {
@@ -175,7 +178,7 @@ func (a *App) runRevoke(ctx context.Context, keyFile, name string) error {
 			return asExit(err)
 		}
 		if err := node.NoteRevoked(keyFile, t); err != nil {
-			return failure(client.CodeInternal, "token revoke: it is done, but %v", err)
+			return failure(client.CodeInternal, "token revoke: the token was revoked, but the local list was not updated: %v", err)
 		}
 		v.Tokens = append(v.Tokens, report.Token{Name: t.Name, Rights: t.Rights.Names(), ID: t.ID,
 			From: t.From.Format(time.RFC3339), Until: t.Until.Format(time.RFC3339), State: "revoked"})
@@ -192,16 +195,16 @@ func (a *App) runRevoke(ctx context.Context, keyFile, name string) error {
 // keyUseFailure says why a key file cannot be used.
 func (a *App) keyUseFailure(err error, keyFile string) *exitError {
 	if node.NoKey(err) || node.KeyLost(err) {
-		return usageError("%v", err).hint("name it with --key-file FILE; a bank that has none gets it from: raftbank init")
+		return usageError("%v", err).hint("give the key file with --key-file FILE, or create one for a new bank with: raftbank init")
 	}
 	return usageError("%v", err)
 }
 
 func newKeyCmd(a *App) *cobra.Command {
 	var keyFile func() string
-	change := a.newCommand("change", "Change the bank's key, in three steps without a pause",
-		"Each run takes the next step in the key file, and says what to do before the next. It refuses while a server runs with\n"+
-			"other keys than the file has. The old key, and the tokens that were made with it, end with the third step.",
+	change := a.newCommand("change", "Rotate the bank's key in three steps, without downtime",
+		"Each run applies the next step to the key file and prints what to do before the following one. The command refuses to continue "+
+			"while a running server has different keys from the file. The third step invalidates the old key and every token signed with it.",
 		func(ctx context.Context, _ []string) error {
 			step, silent, err := node.ChangeKey(ctx, keyFile(), a.Topology)
 			if err != nil {
@@ -215,13 +218,13 @@ func newKeyCmd(a *App) *cobra.Command {
 				return a.print(&v)
 			}
 			if len(v.Silent) > 0 {
-				a.notef("no answer from %s: give them the file before they start", serversText(v.Silent))
+				a.notef("no answer from %s: copy the key file there before the next start", serversText(v.Silent))
 			}
 			a.keyChangeText(a.Out, &v, step)
 			return nil
 		})
 	keyFile = a.keyFileFlag(change.Flags())
-	return group("key", "Change the bank's key: key change", change)
+	return group("key", "Rotate the bank's key", change)
 }
 
 // keyChangeText says what a step did, and what comes next.
@@ -229,7 +232,7 @@ func (a *App) keyChangeText(w io.Writer, v *report.KeyChange, step node.KeyStep)
 	did := map[node.KeyStep]string{
 		node.KeyAdded:   "a new key is accepted; the old one still signs",
 		node.KeyUsed:    "the new key signs; the old one is still accepted",
-		node.KeyDropped: "the old key is gone, and with it every token that it signed",
+		node.KeyDropped: "the old key is gone, and the tokens that it signed are no longer valid",
 	}[step]
 	_, _ = fmt.Fprintf(w, "Step %d of 3: %s.\nCopy %s to every machine, and restart the servers one by one.\n", step, did, v.KeyFile)
 	again := "raftbank key change --key-file " + shellWord(v.KeyFile)
@@ -237,6 +240,6 @@ func (a *App) keyChangeText(w io.Writer, v *report.KeyChange, step node.KeyStep)
 	case node.KeyAdded:
 		_, _ = fmt.Fprintln(w, "Then: "+again)
 	case node.KeyUsed:
-		_, _ = fmt.Fprintln(w, "Then give everybody a new token (raftbank token create). Once nobody uses an old one: "+again)
+		_, _ = fmt.Fprintln(w, "Then give every client a new token (raftbank token create). When no old token is in use any more: "+again)
 	}
 }
