@@ -44,9 +44,9 @@ export async function overview(main, signal) {
 /** Figures are the four cards below the sentence. */
 class Figures {
   constructor() {
-    this.rate = new Figure("Transfers per second");
+    this.rate = new Figure("Transfers/s");
     this.time = new Figure("Median latency");
-    this.between = new Figure("Cross-cluster transfers");
+    this.between = new Figure("Cross-cluster");
     this.sum = el("strong", {}, "–");
     this.proof = el("small", {}, "not audited yet");
     const card = el("a.card", { href: "#/audits" }, el("small", {}, "Customer total"), this.sum, this.proof);
