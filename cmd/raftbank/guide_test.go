@@ -160,8 +160,9 @@ func (r *guideReader) startProtected() {
 	r.variables = fmt.Sprintf("BANK=https://127.0.0.1:%d\nPIN=%s\n", r.bank.Ports[1], r.pin)
 }
 
-// send runs one request, with a token unless that is empty. The status of a Go program is 200 if it
-// succeeds, and otherwise its error output. So is that of a stream that has shown the page's output.
+// send runs one request, with a token unless that is empty. A Go program's status is 200 if it
+// succeeds, and otherwise its error output. A stream is ended, with status 200, as soon as it has
+// shown the page's output.
 func (r *guideReader) send(e pageExample, token string) (status, output string) {
 	r.t.Helper()
 	ctx, cancel := context.WithTimeout(r.t.Context(), 2*wait)
