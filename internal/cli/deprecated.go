@@ -332,24 +332,27 @@ func addOnError(cmd *cobra.Command) {
 	})
 }
 
-// skipBadLines reports the lines that --on-error=skip leaves out. They keep their places in the
-// file, so that the ids of the other lines do not change when a skipped line is fixed.
-func (r *fileRun) skipBadLines(bad []badLine) {
-	r.v.Skipped += len(bad)
-	for _, b := range bad {
-		r.app.notef("%s:%d: %s (skipped)", r.args.File, b.number, b.what)
-		// A line whose amount does not fit the currency of its accounts is already a payment.
-		at, found := slices.BinarySearchFunc(r.payments, b.number, func(p payment, number int) int { return p.number - number })
-		if !found {
+// skipLines reports the lines that --on-error=skip leaves out, and removes them from the file. As
+// in version 0.1.0, these are all lines that are not three integers, so a line that was skipped
+// then is not paid now. Skipped lines keep their places: fixing one changes no other line's id.
+func (r *fileRun) skipLines(file *txFile) {
+	skipped := file.bad
+	for i := len(file.lines) - 1; i >= 0; i-- {
+		if !file.lines[i].named {
 			continue
 		}
-		r.payments = slices.Delete(r.payments, at, at+1)
-		r.v.Total--
-		for i := range r.file.servers {
-			if s := &r.file.servers[i]; s.before > at {
+		skipped = append(skipped, badLine{file.lines[i].number, "--on-error=skip sends only founding accounts and whole amounts"})
+		for j := range file.servers {
+			if s := &file.servers[j]; s.before > i {
 				s.before--
 			}
 		}
+	}
+	file.lines = slices.DeleteFunc(file.lines, func(l txLine) bool { return l.named })
+	slices.SortFunc(skipped, func(a, b badLine) int { return a.number - b.number })
+	r.v.Skipped = len(skipped)
+	for _, b := range skipped {
+		r.app.notef("%s:%d: %s (skipped)", r.args.File, b.number, b.what)
 	}
 }
 

@@ -49,13 +49,13 @@ func TestOnErrorSkip(t *testing.T) {
 		}
 		return code, v
 	}
-	const broken = "1 2 1\n3 4\n5 6 1\n"
+	const broken = "1 2 1\n3 4\n5 6 1\n7 x 1\n7 8 1.5\n"
 	for _, flag := range []string{"--on-error=stop", "--on-error=ignore"} {
 		if code, v := send(broken, flag); code != exitUsage || v.Committed != 0 {
 			t.Errorf("%s: exit %d, %+v", flag, code, v)
 		}
 	}
-	if code, v := send(broken, "--on-error=skip"); code != exitOK || v.Total != 2 || v.Committed != 2 || v.Skipped != 1 {
+	if code, v := send(broken, "--on-error=skip"); code != exitOK || v.Total != 2 || v.Committed != 2 || v.Skipped != 3 {
 		t.Errorf("skip: exit %d, %+v", code, v)
 	}
 	if code, v := send("1 2 1\n3 4 1\n5 6 1\n"); code != exitOK || v.Committed != 1 || v.AlreadyCommitted != 2 {

@@ -141,7 +141,7 @@ func (r *fileRun) read() error {
 		return usageError("read %s: %v", f.File, err)
 	}
 	if f.SkipBad {
-		r.skipBadLines(file.bad)
+		r.skipLines(file)
 	} else if len(file.bad) > 0 {
 		r.nameLines(file.bad)
 		return usageError("%s in %s; nothing was sent", plural(len(file.bad), "bad line"), f.File).

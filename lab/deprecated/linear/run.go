@@ -29,7 +29,7 @@ type Options struct {
 // Bounds of the flags.
 const (
 	maxLinearClients  = 64
-	maxAccountReports = 64
+	maxLinearAccounts = 64
 	maxLinearDuration = 24 * time.Hour
 )
 
@@ -131,10 +131,10 @@ func (p *Options) validate() error {
 		return usageError("--clients %d: want 1 to %d", p.Clients, maxLinearClients)
 	case p.Cross < 0 || p.Cross > 100:
 		return usageError("--cross %d: want 0 to 100", p.Cross)
-	case len(p.Accounts) == 0 && (p.Hot < 2 || p.Hot > maxAccountReports):
-		return usageError("--hot %d: want 2 to %d", p.Hot, maxAccountReports)
-	case len(p.Accounts) == 1 || len(p.Accounts) > maxAccountReports:
-		return usageError("--accounts: want 2 to %d, got %d", maxAccountReports, len(p.Accounts))
+	case len(p.Accounts) == 0 && (p.Hot < 2 || p.Hot > maxLinearAccounts):
+		return usageError("--hot %d: want 2 to %d", p.Hot, maxLinearAccounts)
+	case len(p.Accounts) == 1 || len(p.Accounts) > maxLinearAccounts:
+		return usageError("--accounts: want 2 to %d, got %d", maxLinearAccounts, len(p.Accounts))
 	}
 	return nil
 }
