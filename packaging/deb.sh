@@ -54,7 +54,7 @@ The licences of everything that the programs contain are in /usr/share/doc/raftb
 END
 gzip -9n "$share/doc/raftbank/licences"
 gzip -9n <CHANGELOG.md >"$share/doc/raftbank/CHANGELOG.md.gz"
-install -m 644 docs/OPERATIONS.md docs/alerts.yml "$share/doc/raftbank/"
+install -m 644 docs/*.md docs/alerts.yml "$share/doc/raftbank/"
 case $version in *-*) changelog=changelog.Debian.gz ;; *) changelog=changelog.gz ;; esac
 gzip -9n >"$share/doc/raftbank/$changelog" <<END
 raftbank ($version) stable; urgency=medium

@@ -1,11 +1,12 @@
 #!/bin/sh
-# Prints the manual page, which is docs/CLI.md in another form: packaging/manual.sh VERSION
+# Prints the manual page, made of docs/COMMANDS.md and docs/CLI.md: packaging/manual.sh VERSION
 set -eu
 cd "$(dirname "$0")/.."
 {
   printf '%% raftbank 1 "" "raftbank %s"\n\n# NAME\n\nraftbank - replicated, sharded ledger for accounts and payments\n\n' "$1"
-  # Links lose their targets. A row of a table becomes a term and its meaning: tables are wider than terminals.
-  sed -E 's/^# .*/# DESCRIPTION/; s/\[([^]]+)\]\([^)]*\)/\1/g; s/\\[|]/\x01/g' docs/CLI.md | awk -F ' *[|] *' '
+  # Links lose their targets. Each table row becomes a term and its definition, because tables are wider than a terminal.
+  { sed '1s/.*/# DESCRIPTION/; /^<!--.*-->$/d' docs/COMMANDS.md; echo; sed '1s/.*/# USAGE/' docs/CLI.md; } |
+    sed -E 's/\[([^]]+)\]\([^)]*\)/\1/g; s/\\[|]/\x01/g' | awk -F ' *[|] *' '
     /^[|]-/ { split(heading, head); line = ""; next }
     { print line; line = heading = $0 }
     /^[|]/ {

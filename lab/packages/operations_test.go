@@ -70,6 +70,7 @@ var occasions = map[string]occasion{
 	}},
 	"HTTP API and console": {says: `"status":"committed"`, after: func(s *site, _ string) {
 		s.want("raftbank balance alice:eur", "100.00")
+		s.followGuide()
 		a := s.machines["a.example"]
 		a.want("curl --silent --show-error --fail --insecure https://localhost:9000/readyz", "ok")
 		// It and the servers' figures are opened to others.
@@ -108,6 +109,7 @@ var occasions = map[string]occasion{
 		before: func(s *site) { s.run("cp admin.token old.token") },
 		after: func(s *site, _ string) {
 			s.want("raftbank balance 1007", " 13")
+			s.followGuide() // with the new tokens
 			s.run("code=0; raftbank balance 1007 --token-file old.token || code=$?; [ $code = 6 ] # not authorised")
 		},
 	},
@@ -153,6 +155,24 @@ func (s *site) without(name string) {
 	first := slices.Index(hosts, name) + 1
 	s.machines[name].want(fmt.Sprintf("systemctl start raftbank@%d raftbank@%d raftbank@%d", first, first+3, first+6))
 	s.run("raftbank status --wait")
+}
+
+// followGuide sends the first requests of docs/GUIDE.md, which open accounts and pay from @world,
+// with the application's token to the client server that the page has set up.
+func (s *site) followGuide() {
+	s.t.Helper()
+	guide, err := os.ReadFile("../../docs/GUIDE.md")
+	if err != nil {
+		s.t.Fatal(err)
+	}
+	requests := slices.DeleteFunc(blocksOf(string(guide)), func(b block) bool { return !strings.Contains(b.commands, "$BANK/v1/") })
+	if len(requests) < 2 {
+		s.t.Fatal("docs/GUIDE.md has fewer than two blocks of requests to $BANK/v1/")
+	}
+	token := s.operator.want("cat ~/shop.token")
+	s.machines["a.example"].want(`BANK=https://localhost:9000
+		curl() { command curl -sS --fail-with-body --insecure -H 'Authorization: Bearer `+token+`' "$@"; }
+		`+requests[0].commands+requests[1].commands, `"status":"committed"`)
 }
 
 // customer pays until the returned function is called, which checks that every payment was made.

@@ -30,7 +30,7 @@ func (m *machine) start(command string, forks bool) (printed string, stop func()
 	m.t.Helper()
 	printed = m.want(`rm -f /start.*; touch /start.log
 		(set +e; ` + command + ` & echo $! >/start.pid; wait $!; echo $? >/start.exit) </dev/null >>/start.log 2>&1 &
-		until grep -q 'Ctrl-C' /start.log || [ -e /start.exit ]; do sleep 0.1; done
+		until grep -q ' is ready at ' /start.log || [ -e /start.exit ]; do sleep 0.1; done
 		cat /start.log; [ ! -e /start.exit ]`)
 	pid := "$(cat /start.pid)"
 	if forks {
