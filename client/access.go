@@ -20,8 +20,8 @@ func turnedAway(err error) error {
 	case errors.As(err, &refused):
 		return errors.New(notAuthorised + refused.Reason)
 	case errors.Is(err, keys.ErrStranger):
-		return fmt.Errorf("%sthe servers do not hold the key that the token was made with: it is of another bank, or the bank's key was changed. "+
-			"Make a new one where bank.key lies: raftbank token create NAME --rights RIGHTS", notAuthorised)
+		return fmt.Errorf("%sthe token was not signed with the servers' key: it belongs to another bank, or the bank's key was changed. "+
+			"Create a new token on a machine that has bank.key: raftbank token create NAME --rights RIGHTS", notAuthorised)
 	}
 	return nil
 }

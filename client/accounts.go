@@ -221,12 +221,12 @@ func (c *Client) openSome(ctx context.Context, home shard.ID, openings []Opening
 func (c *Client) otherSettings(ctx context.Context, res *wire.Result, o *Opening) error {
 	there, err := c.Describe(ctx, Account(res.Account))
 	if err != nil || len(there) != 1 || there[0].Name != o.Name {
-		return refusedChange(res, "account %s is there, with another currency or credit line", o.Name)
+		return refusedChange(res, "account %s already exists with a different currency or credit line", o.Name)
 	}
 	if a := &there[0]; a.Currency != string(o.Currency) {
-		return refusedChange(res, "account %s is there, in the currency %q, not %q. That stays: open another one", o.Name, a.Currency, o.Currency)
+		return refusedChange(res, "account %s already exists with currency %q, not %q. The currency cannot be changed; open an account with another name", o.Name, a.Currency, o.Currency)
 	}
-	return refusedChange(res, "account %s is there, with another credit line: raftbank account set %s --credit-line AMT", o.Name, o.Name)
+	return refusedChange(res, "account %s already exists with a different credit line. To change it: raftbank account set %s --credit-line AMT", o.Name, o.Name)
 }
 
 // homeOf returns the shard of a name.
@@ -247,7 +247,7 @@ type Settings struct {
 func (c *Client) ChangeAccount(ctx context.Context, a Account, v Settings) error {
 	state, ok := accountStates[v.State]
 	if !ok {
-		return &Error{Code: CodeUsage, Phase: "change", Message: fmt.Sprintf("%q is no state: want open, no_debits, no_credits, frozen or closed", v.State)}
+		return &Error{Code: CodeUsage, Phase: "change", Message: fmt.Sprintf("invalid account state %q: must be open, no_debits, no_credits, frozen or closed", v.State)}
 	}
 	s, ok := c.topology.ShardOf(shard.Account(a))
 	if !ok {
@@ -264,11 +264,11 @@ func (c *Client) ChangeAccount(ctx context.Context, a Account, v Settings) error
 	case res.Reason == ledger.ReasonNoAccount:
 		return c.noAccount(a)
 	case res.Reason == ledger.ReasonNotEmpty:
-		return refusedChange(res, "account %s cannot be closed: it holds, owes or expects money", c.Names(ctx, a)[a])
+		return refusedChange(res, "account %s cannot be closed: it has a non-zero balance, a hold or a pending transfer", c.Names(ctx, a)[a])
 	case res.Reason == ledger.ReasonAccountClosed:
-		return refusedChange(res, "account %s is closed for ever", c.Names(ctx, a)[a])
+		return refusedChange(res, "account %s is permanently closed", c.Names(ctx, a)[a])
 	}
-	return refusedChange(res, "%s has been changed meanwhile, or has another version than %d: read it again", accountText(a.String()), v.Version)
+	return refusedChange(res, "%s is not at version %d: it may have been changed concurrently. Read it again and retry", accountText(a.String()), v.Version)
 }
 
 // refusedChange is the error of a change that the bank refused.
@@ -298,7 +298,7 @@ func (c *Client) FindAll(ctx context.Context, texts ...string) ([]Account, error
 			out[i] = Account(own)
 		case strings.HasPrefix(text, "@"):
 			return nil, &Error{Code: CodeRefused, Reason: ReasonNoAccount, Phase: "route",
-				Message: fmt.Sprintf("the bank has no account %s of its own: there is %s", text, strings.Join(c.topology.BankNames(), ", "))}
+				Message: fmt.Sprintf("bank-owned account %s does not exist; this bank has %s", text, strings.Join(c.topology.BankNames(), ", "))}
 		case err == nil:
 			out[i] = number
 		default:

@@ -38,7 +38,7 @@ func askFor[T any](ctx context.Context, c *Client, q session.Call, phase string)
 		return v, err
 	}
 	if err := json.Unmarshal(r.Reply.Body, &v); err != nil {
-		return v, &Error{Code: CodeInternal, Phase: phase, Message: fmt.Sprintf("server %s answered what is no JSON: %v", r.Server, err)}
+		return v, &Error{Code: CodeInternal, Phase: phase, Message: fmt.Sprintf("server %s returned invalid JSON: %v", r.Server, err)}
 	}
 	return v, nil
 }

@@ -88,13 +88,13 @@ func (c *Client) Audit(ctx context.Context) (Audit, error) {
 // noCut says why an audit came to nothing, and what to do.
 func (c *Client) noCut(ctx context.Context, r *session.Result) *Error {
 	e := c.unavailable(r, phaseAudit)
-	what := "no cut could be had: "
+	what := "the audit could not take a consistent snapshot: "
 	if ctx.Err() != nil {
-		what = "the audit was given up before its end: "
+		what = "the audit was cancelled or timed out: "
 	}
 	e.Message = what + e.Message
 	if e.Hint == "" {
-		e.Hint = "who leads, who is down: raftbank status"
+		e.Hint = "check the servers: raftbank status"
 	}
 	return e
 }
@@ -110,7 +110,7 @@ func (c *Client) judgeAudit(a *session.Audit) Audit {
 			err = all.add(s.Totals)
 		}
 		if err != nil {
-			out.Error = &Error{Code: CodeInternal, Phase: phaseAudit, Shard: s.Shard, Message: fmt.Sprintf("a cluster's part of the audit cannot be read: %v", err)}
+			out.Error = &Error{Code: CodeInternal, Phase: phaseAudit, Shard: s.Shard, Message: fmt.Sprintf("cannot read a cluster's audit result: %v", err)}
 			return out
 		}
 		c.addAuditSums(&s)
@@ -131,8 +131,8 @@ func (c *Client) judgeAudit(a *session.Audit) Audit {
 	if !ok {
 		out.Error = &Error{
 			Code: CodeViolation, Phase: phaseAudit,
-			Hint: "keep every data directory as it is; compare the replicas: raftbank check conservation",
-			Message: fmt.Sprintf("at cut %d customers hold %s, and the bank's own accounts say %s",
+			Hint: "do not change any data directory; compare the replicas: raftbank check conservation",
+			Message: fmt.Sprintf("at cut %d customer accounts hold %s, but the bank-owned accounts show %s",
 				a.Number, money(wrong.Customers, wrong.Currency), money(wrong.owed(), wrong.Currency)),
 		}
 	}

@@ -44,7 +44,7 @@ func TestAuditProvesAViolation(t *testing.T) {
 	}
 	a, err := n.open(t, Options{}).Audit(t.Context())
 	if err != nil || a.OK == nil || *a.OK || a.Error == nil || a.Error.Code != "violation" ||
-		a.Error.Message != "at cut 1 customers hold 203, and the bank's own accounts say 200" {
+		a.Error.Message != "at cut 1 customer accounts hold 203, but the bank-owned accounts show 200" {
 		t.Errorf("%+v %v %v", a, a.Error, err)
 	}
 }
@@ -57,12 +57,12 @@ func TestAuditWithoutACut(t *testing.T) {
 	c := n.open(t, Options{})
 	a, err := c.Audit(t.Context())
 	if err != nil || a.OK != nil || a.Error == nil || a.Error.Code != "unavailable" || a.Error.Shard != 2 ||
-		!strings.Contains(a.Error.Message, "no cut could be had: no server of C2 answers") {
+		!strings.Contains(a.Error.Message, "the audit could not take a consistent snapshot: no server of C2 answers") {
 		t.Errorf("%+v %v", a.Error, err)
 	}
 	ctx, cancel := context.WithTimeout(t.Context(), 20*time.Millisecond)
 	defer cancel()
-	if a, err = c.Audit(ctx); err != nil || a.OK != nil || !strings.HasPrefix(a.Error.Message, "the audit was given up before its end") {
+	if a, err = c.Audit(ctx); err != nil || a.OK != nil || !strings.HasPrefix(a.Error.Message, "the audit was cancelled or timed out") {
 		t.Errorf("%+v %v", a.Error, err)
 	}
 	c.Close()

@@ -79,7 +79,7 @@ func (c *Client) Backup(ctx context.Context, dir string, o BackupOptions) (Backu
 	}
 	for _, s := range a.Shards {
 		if s.CutRows == 0 {
-			return Backup{}, &Error{Code: CodeUsage, Phase: phaseBackup, Shard: s.Shard, Message: fmt.Sprintf("server %d of %s does not know backups yet", s.Server, s.Cluster),
+			return Backup{}, &Error{Code: CodeUsage, Phase: phaseBackup, Shard: s.Shard, Message: fmt.Sprintf("server %d of %s runs a version that does not support backups", s.Server, s.Cluster),
 				Hint: "upgrade every server first: raftbank upgrade"}
 		}
 		p.Shards = append(p.Shards, backup.Shard{Shard: s.Shard, Rows: s.CutRows, Accounts: s.Accounts, Totals: totalsOfBackup(s.Totals)})
@@ -137,14 +137,14 @@ func checkBackups(dir, bank string) error {
 		return diskError(err)
 	}
 	if last := points[len(points)-1]; last.Bank != bank {
-		return &Error{Code: CodeUsage, Phase: phaseBackup, Message: fmt.Sprintf("%s has backups of bank %s, and this is bank %s", dir, last.Bank, bank),
-			Hint: "name another directory: a restored bank is a new one"}
+		return &Error{Code: CodeUsage, Phase: phaseBackup, Message: fmt.Sprintf("%s contains backups of bank %s, but this is bank %s", dir, last.Bank, bank),
+			Hint: "use a different directory; a restored bank has a new id"}
 	}
 	return nil
 }
 
 func diskError(err error) *Error {
-	return &Error{Code: CodeInternal, Phase: phaseBackup, Message: err.Error(), Hint: "mend that, and run the same again: it goes on where it stopped"}
+	return &Error{Code: CodeInternal, Phase: phaseBackup, Message: err.Error(), Hint: "fix the problem and run the command again; it resumes where it stopped"}
 }
 
 // copyRows copies what a directory lacks of a point, all clusters at once.
@@ -252,8 +252,8 @@ func (r *rowCopy) continues(ctx context.Context) error {
 		}
 		if !slices.Equal(raw, was) {
 			return &Error{Code: CodeRefused, Phase: phaseBackup, Shard: r.shard.Shard,
-				Message: fmt.Sprintf("row %d of C%d is another one in %s than in the bank: one of them has lost something", last, r.shard.Shard, r.dir),
-				Hint:    "keep that directory as it is, and take a backup into another one"}
+				Message: fmt.Sprintf("row %d of C%d differs between the backup in %s and the bank: one of them has lost data", last, r.shard.Shard, r.dir),
+				Hint:    "keep that directory unchanged, and back up to a different one"}
 		}
 		return nil
 	})
@@ -283,7 +283,7 @@ func (r *rowCopy) ask(ctx context.Context, first, n uint64) ([]byte, error) {
 			case err != nil:
 				last = err
 			case len(res.Reply.Body) == 0 || len(res.Reply.Body)%ledger.RowSize != 0:
-				last = fmt.Errorf("server %s has not come as far as row %d", s, first)
+				last = fmt.Errorf("server %s has not reached row %d", s, first)
 			default:
 				if i > 0 { // the next rows come from here, too
 					r.servers = append(append([]shard.ServerID{s}, r.servers[:i]...), r.servers[i+1:]...)
@@ -298,6 +298,6 @@ func (r *rowCopy) ask(ctx context.Context, first, n uint64) ([]byte, error) {
 		}
 	}
 	return nil, &Error{Code: CodeUnavailable, Phase: phaseBackup, Shard: r.shard.Shard, Retryable: true,
-		Message: fmt.Sprintf("for %v no server of C%d has told its rows: %v", backupPatience, r.shard.Shard, last),
-		Hint:    "run the same again: it goes on where it stopped"}
+		Message: fmt.Sprintf("no server of C%d returned its history within %v: %v", r.shard.Shard, backupPatience, last),
+		Hint:    "run the command again; it resumes where it stopped"}
 }

@@ -109,7 +109,7 @@ func (c *Client) balance(ctx context.Context, q session.Call, a Account) (Accoun
 	}
 	if len(r.Reply.Balances) != 1 || r.Reply.Balances[0].Account != shard.Account(a) {
 		return AccountBalance{Account: a}, &Error{
-			Code: CodeInternal, Phase: "read", Message: "server " + r.Server.String() + " answered about another account",
+			Code: CodeInternal, Phase: "read", Message: "server " + r.Server.String() + " returned a different account than the one requested",
 		}
 	}
 	w := &r.Reply.Balances[0]

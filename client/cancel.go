@@ -73,9 +73,9 @@ func (c *Client) ruleOut(ctx context.Context, id ID) (all bool, err error) {
 // answered.
 func notRuledOut(found *Result, why error) Result {
 	out := Result{Transfer: Transfer{ID: found.Transfer.ID}, Outcome: Unknown, Steps: found.Steps,
-		Detail: "a payment with this id is aborted, but a cluster knows one that is not finished"}
+		Detail: "a transfer with this id is aborted, but another one with the same id is still unfinished on a cluster"}
 	if e := (*Error)(nil); errors.As(why, &e) {
-		out.Shard, out.Cause, out.Detail = e.Shard, e.Cause, "a payment with this id is aborted, but there may be another one: "+e.Message
+		out.Shard, out.Cause, out.Detail = e.Shard, e.Cause, "a transfer with this id is aborted, but another one with the same id may exist: "+e.Message
 	}
 	return out
 }

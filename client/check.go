@@ -77,7 +77,7 @@ const (
 )
 
 // noteRunning is the check's answer while transfers run.
-const noteRunning = "not comparable while transfers run"
+const noteRunning = "cannot compare totals while transfers are running"
 
 // CheckConservation compares hashes and totals over all replicas, retrying for up to 10 s (or ctx)
 // until nothing is prepared and indexes stand still over two passes.
@@ -187,7 +187,7 @@ func (s *shardPass) inspect() {
 			continue
 		}
 		if v.Negative > 0 {
-			s.violation = fmt.Sprintf("server %d of %s: %d accounts are below their floor at index %d",
+			s.violation = fmt.Sprintf("server %d of %s: %d accounts have exceeded their credit line at index %d",
 				v.Server, s.check.Cluster, v.Negative, v.Applied)
 		}
 		if v.Leader && (s.authority == nil || v.Term > s.authority.Term) {
@@ -281,12 +281,12 @@ func (p *pass) judge(before *pass) Check {
 		}
 	}
 	if exact && wrong != nil && violation == "" {
-		violation = fmt.Sprintf("customers hold %s, and the bank's own accounts say %s", money(wrong.Customers, wrong.Currency), money(wrong.owed(), wrong.Currency))
+		violation = fmt.Sprintf("customer accounts hold %s, but the bank-owned accounts show %s", money(wrong.Customers, wrong.Currency), money(wrong.owed(), wrong.Currency))
 	}
 	switch {
 	case violation != "":
 		out.OK, out.Note = new(bool), violation
-		out.Error = &Error{Code: CodeViolation, Message: violation, Phase: wire.AdminCheck, Hint: "keep every data directory as it is; see docs/CLI.md, check"}
+		out.Error = &Error{Code: CodeViolation, Message: violation, Phase: wire.AdminCheck, Hint: "do not change any data directory; see \"check\" in docs/CLI.md"}
 	case exact:
 		ok := true
 		out.OK, out.Note = &ok, p.downNote()
@@ -295,14 +295,14 @@ func (p *pass) judge(before *pass) Check {
 	case p.silent != nil:
 		out.Note, out.Error = p.silent.Message, p.silent
 	case p.minority || p.leaderless() != "":
-		out.Note = "not comparable: a cluster has no majority"
+		out.Note = "cannot compare totals: a cluster has no majority"
 		if !p.minority {
-			out.Note = fmt.Sprintf("not comparable: %s has no leader", p.leaderless())
+			out.Note = fmt.Sprintf("cannot compare totals: %s has no leader", p.leaderless())
 		}
-		out.Error = &Error{Code: CodeUnavailable, Message: out.Note, Phase: wire.AdminCheck, Retryable: true, Hint: "who is down: raftbank status"}
+		out.Error = &Error{Code: CodeUnavailable, Message: out.Note, Phase: wire.AdminCheck, Retryable: true, Hint: "check the servers: raftbank status"}
 	default:
 		out.Note = noteRunning
-		out.Error = &Error{Code: CodeUnavailable, Message: noteRunning, Phase: wire.AdminCheck, Retryable: true, Hint: "a total while transfers run: raftbank audit"}
+		out.Error = &Error{Code: CodeUnavailable, Message: noteRunning, Phase: wire.AdminCheck, Retryable: true, Hint: "to get a consistent total under load: raftbank audit"}
 	}
 	return out
 }

@@ -101,13 +101,13 @@ func TestRefusedBefore(t *testing.T) {
 	inBubble(t, Options{}, func(t *testing.T, n *network, c *Client) {
 		for _, x := range []Transfer{{From: 1, To: 2}, {From: 3, To: 13}, {From: 14, To: 4}} {
 			x.ID, x.Amount = NewID(), Units(15)
-			if r, _ := c.Transfer(t.Context(), x); r.Outcome != Aborted || r.Err().Error() != "aborted: account "+x.From.String()+" has 10 available, 15 asked" {
+			if r, _ := c.Transfer(t.Context(), x); r.Outcome != Aborted || r.Err().Error() != "aborted: account "+x.From.String()+" has 10 available, 15 requested" {
 				t.Errorf("%s -> %s: got %s, %v", x.From, x.To, r.Outcome, r.Err())
 			}
 			for range 2 {
 				mustTransfer(t, c, 5, uint64(x.From), 2)
 				<-time.After(30 * time.Millisecond) // of the bubble's clock: FINISH travels within 20 ms
-				const want = "aborted: refused on 2023-11-14 at 22:13 UTC, when 10 were available; a new attempt takes a new id"
+				const want = "aborted: refused on 2023-11-14 at 22:13 UTC, when only 10 was available; use a new id to try again"
 				if r, _ := c.Transfer(t.Context(), x); r.Outcome != Aborted || r.Err().Error() != want {
 					t.Errorf("%s -> %s again: got %s, %v, want %q", x.From, x.To, r.Outcome, r.Err(), want)
 				}
@@ -162,7 +162,7 @@ func TestNobodyAnswers(t *testing.T) {
 		apiError(t, r.Err(), "unavailable")
 		_, err := c.Balance(t.Context(), 1)
 		e := apiError(t, err, "unavailable")
-		if e.Hint != "start one: raftbank server 1, or try: raftbank demo" || !e.Retryable || e.Shard != 1 {
+		if e.Hint != "start a server: raftbank server 1, or try: raftbank demo" || !e.Retryable || e.Shard != 1 {
 			t.Errorf("got %+v", e)
 		}
 		_, err = c.BalanceAt(t.Context(), 2, 1)
@@ -187,7 +187,7 @@ func TestUnknownAndResolve(t *testing.T) {
 		if took := time.Since(begin); took < 3900*time.Millisecond || took > 4200*time.Millisecond {
 			t.Errorf("it took %s, want the deadline of 3 s and the grace of 1 s", took)
 		}
-		if e := apiError(t, r.Err(), "unknown"); e.Message != "outcome unknown, nothing is lost: raftbank resolve "+r.Transfer.ID.String() {
+		if e := apiError(t, r.Err(), "unknown"); e.Message != "outcome unknown; to find out, run: raftbank resolve "+r.Transfer.ID.String() {
 			t.Errorf("got %q", e.Message)
 		}
 		doubt, err := c.InDoubt(t.Context())
@@ -339,10 +339,10 @@ func TestCheckConservation(t *testing.T) {
 	}{
 		{"at rest", func(n *network) {}, "true", ""},
 		{"one down", func(n *network) { n.set(func() { n.down[2] = true }) }, "true", "1 servers do not answer and were not checked"},
-		{"no majority", func(n *network) { n.set(func() { n.down[2], n.down[3] = true, true }) }, "null", "not comparable: a cluster has no majority"},
+		{"no majority", func(n *network) { n.set(func() { n.down[2], n.down[3] = true, true }) }, "null", "cannot compare totals: a cluster has no majority"},
 		{"cluster down", func(n *network) { n.set(func() { n.down[4], n.down[5], n.down[6] = true, true, true }) }, "null",
 			"no server of C2 answers (127.0.0.1:9004, 9005, 9006)"},
-		{"no leader", func(n *network) { n.set(func() { n.bank.Leaders[1] = 0 }) }, "null", "not comparable: C1 has no leader"},
+		{"no leader", func(n *network) { n.set(func() { n.bank.Leaders[1] = 0 }) }, "null", "cannot compare totals: C1 has no leader"},
 		{"prepared", func(n *network) {
 			twistCheck(n, func(to shard.ServerID, v *ServerCheck) { v.Prepared = 1 })
 		}, "null", noteRunning},
@@ -352,14 +352,14 @@ func TestCheckConservation(t *testing.T) {
 					v.Totals[0].Customers = "99"
 				}
 			})
-		}, "false", "customers hold 199, and the bank's own accounts say 200"},
+		}, "false", "customer accounts hold 199, but the bank-owned accounts show 200"},
 		{"overdraft", func(n *network) {
 			twistCheck(n, func(to shard.ServerID, v *ServerCheck) {
 				if to == 5 {
 					v.Negative = 2
 				}
 			})
-		}, "false", "server 5 of C2: 2 accounts are below their floor at index 1"},
+		}, "false", "server 5 of C2: 2 accounts have exceeded their credit line at index 1"},
 		{"hashes differ", func(n *network) {
 			twistCheck(n, func(to shard.ServerID, v *ServerCheck) {
 				v.Hash = hash(1, map[bool]string{true: "x", false: "s"}[to == 3])
@@ -441,7 +441,7 @@ func TestWrongServerAtAddress(t *testing.T) {
 		n.set(func() { n.named[1] = 7 })
 		_, err := c.BalanceAt(t.Context(), 1, 1)
 		e := apiError(t, err, "usage")
-		if !strings.Contains(e.Message, "the configurations differ: at 127.0.0.1:9001 answers server 7 of C1, not server 1 of C1") {
+		if !strings.Contains(e.Message, "the configurations differ: 127.0.0.1:9001 is server 7 of C1, not server 1 of C1") {
 			t.Errorf("got %q", e.Message)
 		}
 		n.set(func() { n.bank.Leaders[1] = 2 })

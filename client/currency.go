@@ -41,8 +41,8 @@ func (c *Client) checkCurrency(code Currency) error {
 	if unknown == nil || own || code.code() == c.topology.Currency {
 		return nil
 	}
-	return &Error{Code: CodeUsage, Phase: "open", Message: fmt.Sprintf("%q is no currency that ISO 4217 knows", code),
-		Hint: fmt.Sprintf("for one of your own say how many digits it has: %s = 2 in [decimals] of the configuration", cmp.Or(code, "CODE"))}
+	return &Error{Code: CodeUsage, Phase: "open", Message: fmt.Sprintf("unknown currency %q: not an ISO 4217 code", code),
+		Hint: fmt.Sprintf("to define a custom currency, set its decimal places in the [decimals] section of the configuration: %s = 2", cmp.Or(code, "CODE"))}
 }
 
 // code returns the currency as a number; an impossible one gives one that no account has.

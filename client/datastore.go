@@ -121,7 +121,7 @@ func (c *Client) older(ctx context.Context, d ServerDatastore, q DatastoreQuery)
 			return d, err
 		}
 		if err != nil {
-			d.Up, d.Note = false, fmt.Sprintf("no older rows: %v", err)
+			d.Up, d.Note = false, fmt.Sprintf("older rows could not be read: %v", err)
 			break
 		}
 		slices.Reverse(more.Entries)

@@ -43,7 +43,7 @@ func TestDatastoreInPages(t *testing.T) {
 			rows := 6
 			if i == 1 {
 				rows = 4
-				if s.Up || !strings.Contains(s.Note, "no older rows") {
+				if s.Up || !strings.Contains(s.Note, "older rows could not be read") {
 					t.Errorf("the server that died is shown as up %v with note %q", s.Up, s.Note)
 				}
 			} else if !s.Up || s.Next != 0 || s.Truncated != 0 {

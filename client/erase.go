@@ -60,7 +60,7 @@ func (c *Client) eraseSome(ctx context.Context, ids []ID) (known []bool, err err
 	if e, ok := err.(*Error); ok && e.Retryable {
 		slices.Sort(lack)
 		told := *e
-		told.Message = fmt.Sprintf("%s may have the text still: %s", strings.Join(lack, " and "), e.Message)
+		told.Message = fmt.Sprintf("the reference and metadata may not be erased yet on %s: %s", strings.Join(lack, " and "), e.Message)
 		return nil, &told
 	}
 	return known, err

@@ -47,7 +47,7 @@ var (
 	// ErrClosed: the client is closed.
 	ErrClosed = errors.New("client is closed")
 	// ErrNotFound: no shard knows the transfer.
-	ErrNotFound = errors.New("no shard knows this transfer")
+	ErrNotFound = errors.New("no shard has a record of this transfer")
 	// ErrCommitted: it is too late to cancel the transfer.
 	ErrCommitted = errors.New("too late to cancel: the transfer is committed")
 

@@ -14,7 +14,7 @@ import (
 const Now = "now"
 
 // ErrOtherBank: the position of events is of another bank.
-var ErrOtherBank = errors.New("this position is of another bank")
+var ErrOtherBank = errors.New("this event position belongs to another bank")
 
 // Event is a transfer that committed.
 type Event struct {
@@ -128,7 +128,7 @@ func (c *Client) position(text string) (p position, err error) {
 			}
 		}
 		if len(p.bank) != 2*len(ID{}) || len(p.rows) != len(c.topology.Clusters) {
-			return p, &Error{Code: CodeRefused, Phase: "read", Message: fmt.Sprintf("%q is no position that events have given", text)}
+			return p, &Error{Code: CodeRefused, Phase: "read", Message: fmt.Sprintf("invalid event position %q: use one that an earlier request returned", text)}
 		}
 		return p, nil
 	}

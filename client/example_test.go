@@ -78,7 +78,7 @@ func ExampleClient_TransferBatch() {
 		fmt.Println(r.Kind, r.Outcome)
 	}
 	// Output:
-	// transfer 2 of 2: aborted: account 21 has 7 available, 8 asked
+	// transfer 2 of 2: aborted: account 21 has 7 available, 8 requested
 	// intra committed
 	// cross aborted
 }

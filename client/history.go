@@ -247,7 +247,7 @@ func (c *Client) historyCluster(a Account, o *HistoryOptions) (*shard.Cluster, e
 	s, ok := c.topology.ShardOf(shard.Account(a))
 	if shard.Account(a).OfBank() {
 		if ok = c.topology.Cluster(shard.ID(o.Cluster)) != nil; !ok {
-			return nil, &Error{Code: CodeUsage, Message: fmt.Sprintf("%s has a part on every cluster, and a statement for each: choose one of 1 to %d", c.topology.NameOf(shard.Account(a)), len(c.topology.Clusters))}
+			return nil, &Error{Code: CodeUsage, Message: fmt.Sprintf("%s has a separate statement on each cluster: choose a cluster from 1 to %d", c.topology.NameOf(shard.Account(a)), len(c.topology.Clusters))}
 		}
 		s = shard.ID(o.Cluster)
 		o.Currency = cmp.Or(o.Currency, Currency(c.topology.Currency.String()))
@@ -259,7 +259,7 @@ func (c *Client) historyCluster(a Account, o *HistoryOptions) (*shard.Cluster, e
 		o.Limit = DefaultHistoryLines
 	}
 	if o.Limit < 0 || o.Limit > MaxHistoryLines {
-		return nil, &Error{Code: CodeUsage, Message: fmt.Sprintf("a page of a statement has 1 to %d lines: %d", MaxHistoryLines, o.Limit)}
+		return nil, &Error{Code: CodeUsage, Message: fmt.Sprintf("statement page size must be 1 to %d lines, got %d", MaxHistoryLines, o.Limit)}
 	}
 	if o.Server != 0 {
 		at, err := c.clusterOf(o.Server)
@@ -267,7 +267,7 @@ func (c *Client) historyCluster(a Account, o *HistoryOptions) (*shard.Cluster, e
 			return nil, err
 		}
 		if at.Shard != s {
-			return nil, &Error{Code: CodeUsage, Message: fmt.Sprintf("server %d is of %s; account %s is on %s", o.Server, at.Shard, a, s)}
+			return nil, &Error{Code: CodeUsage, Message: fmt.Sprintf("server %d belongs to %s, but account %s is on %s", o.Server, at.Shard, a, s)}
 		}
 	}
 	return c.topology.Cluster(s), nil

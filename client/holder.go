@@ -21,7 +21,7 @@ const (
 )
 
 // errNoKeys says that nobody could be asked by what tokens are known.
-var errNoKeys = &Error{Code: CodeUnavailable, Message: "no server has told for 10 s which tokens are good", Phase: "token", Retryable: true}
+var errNoKeys = &Error{Code: CodeUnavailable, Message: "cannot verify tokens: no server has sent its keys and revoked tokens for 10 s", Phase: "token", Retryable: true}
 
 // Holder is who shows a token, and what they may do.
 type Holder struct {

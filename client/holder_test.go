@@ -48,7 +48,7 @@ func TestVerify(t *testing.T) {
 				t.Errorf("got %+v, %v; want %v with %q", h, err, wanted, text)
 			}
 		}
-		want(first, ErrUnavailable, "no server has told")
+		want(first, ErrUnavailable, "no server has sent its keys")
 		up = true
 		<-time.After(dialTimeout)
 		for range 2 { // the second time it is known
@@ -74,7 +74,7 @@ func TestVerify(t *testing.T) {
 		<-time.After(keysAge / 2)
 		want(first, nil, "read,transfer")
 		<-time.After(keysAge)
-		want(first, ErrUnavailable, "no server has told")
+		want(first, ErrUnavailable, "no server has sent its keys")
 		synctest.Wait()
 		up, has = true, next.Keys
 		<-time.After(keysAge)

@@ -50,11 +50,11 @@ func (c *Client) PlaceHold(ctx context.Context, h Hold) (res Result, err error) 
 func (c *Client) placeHold(ctx context.Context, h *Hold, res *Result) error {
 	end := h.End.Unix()
 	if end <= 0 || end > ledger.MaxHoldEnd {
-		return &Error{Code: CodeUsage, Phase: "route", Message: fmt.Sprintf("a hold needs an end before the year 10000: %s", h.End)}
+		return &Error{Code: CodeUsage, Phase: "route", Message: fmt.Sprintf("a hold must have an expiry time before the year 10000, got %s", h.End)}
 	}
 	t := Transfer{ID: h.ID, From: h.From, To: h.To, Amount: h.Amount, Currency: h.Currency, UserData: uint64(end), Note: h.Note}
 	if h.From.OfBank() {
-		return unsent(res, &t, &Error{Code: CodeUsage, Phase: "route", Message: "only a customer's money can be held, not the bank's own"})
+		return unsent(res, &t, &Error{Code: CodeUsage, Phase: "route", Message: "a hold can be placed only on a customer account, not on a bank-owned account"})
 	}
 	if h.To.Opened() { // its shard is not asked, and who is not there, or has another currency, can never capture
 		payee, err := c.infoOf(ctx, h.To)
@@ -64,7 +64,7 @@ func (c *Client) placeHold(ctx context.Context, h *Hold, res *Result) error {
 		own := Currency(payee.Currency)
 		if t.Currency = cmp.Or(t.Currency, own); t.Currency != own && t.Currency.code() != own.code() {
 			return unsent(res, &t, &Error{Code: CodeRefused, Phase: "route", Reason: ReasonBadCurrency, Account: h.To,
-				Message: fmt.Sprintf("account %s has another currency: %s", payee.Name, own)})
+				Message: fmt.Sprintf("account %s has a different currency: %s", payee.Name, own)})
 		}
 	}
 	var err error
@@ -75,7 +75,7 @@ func (c *Client) placeHold(ctx context.Context, h *Hold, res *Result) error {
 	if err == nil {
 		c.accounts.noteHold(heldAt{t.ID, t.From, t.Currency.code(), res.row})
 	} else if e := (*Error)(nil); res.Reason == ReasonNoHold && errors.As(err, &e) {
-		e.Message = fmt.Sprintf("its end, %s, was over when it came", h.End.UTC().Format(time.RFC3339))
+		e.Message = fmt.Sprintf("the hold's expiry time, %s, had already passed when the request arrived", h.End.UTC().Format(time.RFC3339))
 		e.Detail = ""
 	}
 	return err
@@ -141,7 +141,7 @@ func (c *Client) ReleaseHold(ctx context.Context, id ID) (HoldInfo, error) {
 	}
 	info, err = c.FindHold(ctx, id)
 	if err == nil && info.Status == "held" {
-		err = &Error{Code: CodeUnavailable, Phase: "release", ID: id.String(), Retryable: true, Message: fmt.Sprintf("hold %s cannot end yet: something is captured from it", id)}
+		err = &Error{Code: CodeUnavailable, Phase: "release", ID: id.String(), Retryable: true, Message: fmt.Sprintf("hold %s cannot be released yet: a capture is in progress", id)}
 	}
 	return info, err
 }
@@ -219,7 +219,7 @@ func (c *Client) operation(ctx context.Context, op ledger.Operation, t *Transfer
 		return nil, err
 	}
 	if len(t.And) >= ledger.MaxParts {
-		return nil, &Error{Code: CodeUsage, Phase: "route", Message: fmt.Sprintf("%d movements in one transfer: at most %d", len(t.And)+1, ledger.MaxParts)}
+		return nil, &Error{Code: CodeUsage, Phase: "route", Message: fmt.Sprintf("the transfer has %d parts; the limit is %d", len(t.And)+1, ledger.MaxParts)}
 	}
 	if t.Currency, err = c.currencyOf(ctx, t.Currency, t.From, t.To); err != nil {
 		return nil, err

@@ -186,7 +186,7 @@ func (b *batch) recognise(ctx context.Context, ts []Transfer) {
 // correct does what recognise says with the clusters' answers about one id.
 func (c *Client) correct(op ledger.Operation, answers [][]wire.Result, item int, err error, res *Result) {
 	if err != nil {
-		res.Outcome, res.Reason, res.Detail = Unknown, "", "the id is taken, perhaps by this transfer: "+err.Error()
+		res.Outcome, res.Reason, res.Detail = Unknown, "", "the id is already in use, possibly by this same transfer: "+err.Error()
 		return
 	}
 	for i := range answers {

@@ -347,7 +347,7 @@ const configurationsDiffer = "the configurations differ: "
 // compare refuses a server that has another configuration: its accounts are not those that the client would ask it for.
 func (c *Client) compare(hello *wire.HelloReply, server shard.ServerID, s shard.ID, addr string) error {
 	if hello.Server != server || hello.Shard != s {
-		return fmt.Errorf("%sat %s answers server %s of %s, not server %s of %s", configurationsDiffer, addr, hello.Server, hello.Shard, server, s)
+		return fmt.Errorf("%s%s is server %s of %s, not server %s of %s", configurationsDiffer, addr, hello.Server, hello.Shard, server, s)
 	}
 	if what := c.topology.Difference(server, &hello.Topology); what != "" {
 		return errors.New(configurationsDiffer + what)

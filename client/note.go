@@ -35,11 +35,11 @@ func (n *Note) text() (string, error) {
 		return "", nil
 	}
 	if length := utf8.RuneCountInString(n.Reference); length > MaxReference {
-		return "", badNote("a reference has %d characters, at most %d are kept", length, MaxReference)
+		return "", badNote("the reference has %d characters; the limit is %d", length, MaxReference)
 	}
 	if n.Date != "" {
 		if _, err := time.Parse(time.DateOnly, n.Date); err != nil {
-			return "", badNote("%q is no date of value; want one like 2026-12-31", n.Date)
+			return "", badNote("invalid value date %q: use the form 2026-12-31", n.Date)
 		}
 	}
 	var b strings.Builder
@@ -50,7 +50,7 @@ func (n *Note) text() (string, error) {
 	}
 	text := strings.TrimSpace(b.String())
 	if len(text) > MaxNote {
-		return "", badNote("id, reference, date and metadata take %d bytes together, at most %d are kept", len(text), MaxNote)
+		return "", badNote("id, reference, date and metadata take %d bytes together; the limit is %d", len(text), MaxNote)
 	}
 	return text, nil
 }

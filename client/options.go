@@ -54,7 +54,7 @@ func (o *Options) discover(ctx context.Context, servers string) (*shard.Topology
 		failed = append(failed, err)
 	}
 	if failed == nil {
-		return nil, &Error{Code: CodeUsage, Message: "no server is named: want host:port, or several with commas between them"}
+		return nil, &Error{Code: CodeUsage, Message: "no server address given: use host:port, or a comma-separated list"}
 	}
 	return nil, &Error{Code: CodeUnavailable, Message: fmt.Sprintf("no server answers: %v", errors.Join(failed...)), Phase: "open", Retryable: true}
 }

@@ -35,7 +35,7 @@ const (
 	ReasonNoAccount         Reason = "no_account"
 	ReasonSameAccount       Reason = "same_account"
 	ReasonBadAmount         Reason = "bad_amount" // zero, or larger than 2^96-1
-	ReasonOverflow          Reason = "overflow"   // the payee would exceed the largest balance
+	ReasonOverflow          Reason = "overflow"   // the payee would exceed the maximum balance
 	ReasonAccountClosed     Reason = "account_closed"
 	ReasonIDConflict        Reason = "id_conflict" // the id belongs to another transfer
 	ReasonCancelled         Reason = "cancelled"

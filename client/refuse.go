@@ -46,7 +46,7 @@ func (c *Client) startHint(r *session.Result) string {
 }
 
 func startServer(cluster *shard.Cluster) string {
-	return fmt.Sprintf("start one: raftbank server %s, or try: raftbank demo", cluster.Servers[0].ID)
+	return fmt.Sprintf("start a server: raftbank server %s, or try: raftbank demo", cluster.Servers[0].ID)
 }
 
 // silentCluster says that no server of a cluster answers.
@@ -70,15 +70,15 @@ func refusal(r *session.Result, phase string) *Error {
 	from := fmt.Sprintf("server %s", r.Server)
 	switch r.Reply.Status {
 	case wire.StatusBadRequest:
-		e.Code, e.Message = CodeRefused, from+" refuses: "+r.Reply.Text
+		e.Code, e.Message = CodeRefused, from+" refused the request: "+r.Reply.Text
 	case wire.StatusWrongShard:
-		e.Code, e.Message = CodeUsage, from+" has another configuration: "+r.Reply.Text
+		e.Code, e.Message = CodeUsage, from+" has a different configuration: "+r.Reply.Text
 		e.Hint = "raftbank config"
 	case wire.StatusNotLeader:
-		e.Code, e.Message, e.Retryable = CodeUnavailable, from+" does not lead", true
+		e.Code, e.Message, e.Retryable = CodeUnavailable, from+" is not the leader", true
 	default:
 		notice := wire.DecodeNotice(r.Reply.Text)
-		e.Code, e.Message, e.Retryable = CodeUnavailable, from+" does not serve: "+notice.String(), true
+		e.Code, e.Message, e.Retryable = CodeUnavailable, from+" is not ready: "+notice.String(), true
 		e.Cause, e.note = CauseNotServing, notice.From(r.Server)
 	}
 	return e

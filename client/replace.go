@@ -72,7 +72,7 @@ func (c *Client) Replace(ctx context.Context, q ReplaceRequest) (ReplaceReply, e
 	if unfit == len(cluster.Servers) {
 		return ReplaceReply{}, last
 	}
-	message := fmt.Sprintf("%s has no leader at present", cluster.Shard)
+	message := fmt.Sprintf("%s currently has no leader", cluster.Shard)
 	if last != nil {
 		message += ": " + last.Error()
 	}

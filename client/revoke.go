@@ -22,11 +22,11 @@ func (c *Client) RevokeToken(ctx context.Context, id string, until time.Time) er
 	switch {
 	case len(lack) > 0 && errors.As(err, &e):
 		told := *e
-		told.Message = fmt.Sprintf("%s cannot be told yet, and may still take the token: %s", strings.Join(lack, " and "), e.Message)
+		told.Message = fmt.Sprintf("the revocation has not reached %s, where the token may still be accepted: %s", strings.Join(lack, " and "), e.Message)
 		return &told
 	case errors.As(err, &e) && e.Reason == ReasonFull:
-		return &Error{Code: CodeRefused, Phase: "change", Message: fmt.Sprintf("%d tokens are revoked already, as many as a bank keeps", ledger.MaxRevoked),
-			Hint: "change the bank's key, which ends all old tokens: raftbank key change"}
+		return &Error{Code: CodeRefused, Phase: "change", Message: fmt.Sprintf("the limit of %d revoked tokens has been reached", ledger.MaxRevoked),
+			Hint: "rotate the bank's key, which invalidates all existing tokens: raftbank key change"}
 	}
 	return err
 }
@@ -40,7 +40,7 @@ func (c *Client) changeAll(ctx context.Context, change ledger.Change) (lack []st
 		wg.Go(func() {
 			res, err := c.change(ctx, session.Call{Shard: c.topology.Clusters[i].Shard}, change)
 			if err == nil && res.Code != ledger.ResultChanged {
-				err = refusedChange(res, "%s refuses the change", c.topology.Clusters[i].Shard)
+				err = refusedChange(res, "%s refused the change", c.topology.Clusters[i].Shard)
 			}
 			errs[i] = err
 		})
@@ -79,7 +79,7 @@ func (c *Client) changes(ctx context.Context, q session.Call, changes []ledger.C
 		return nil, err
 	}
 	if len(r.Reply.Results) != len(changes) {
-		return nil, &Error{Code: CodeInternal, Phase: phase, Message: fmt.Sprintf("server %s gave %d answers to %d changes", r.Server, len(r.Reply.Results), len(changes))}
+		return nil, &Error{Code: CodeInternal, Phase: phase, Message: fmt.Sprintf("server %s returned %d results for %d changes", r.Server, len(r.Reply.Results), len(changes))}
 	}
 	return r.Reply.Results, nil
 }

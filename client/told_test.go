@@ -181,7 +181,7 @@ func TestRefusalNames(t *testing.T) {
 			}
 		})
 		_, err := c.Balance(t.Context(), 1)
-		if err.Error() != "server 2 refuses: no" {
+		if err.Error() != "server 2 refused the request: no" {
 			t.Errorf("server 2 has refused: %v", err)
 		}
 	})

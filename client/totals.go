@@ -31,7 +31,7 @@ func (s sums) add(totals []Total) error {
 				n, ok = new(big.Int), true
 			}
 			if !ok {
-				return fmt.Errorf("a total is %q, which is no number", text)
+				return fmt.Errorf("invalid total %q: not a number", text)
 			}
 			s[t.Currency][i].Add(&s[t.Currency][i], n)
 		}

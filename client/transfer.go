@@ -139,7 +139,7 @@ func (c *Client) fill(res *Result, r *session.Result) {
 		}
 	}
 	if res.Outcome == Unavailable {
-		res.Hint = cmp.Or(c.startHint(r), "who is down: raftbank status")
+		res.Hint = cmp.Or(c.startHint(r), "check the servers: raftbank status")
 	}
 }
 
@@ -196,7 +196,7 @@ func (r *Result) Err() error {
 		judge(e)
 	case Unknown:
 		e.Code, e.Hint, e.Retryable = CodeUnknown, "raftbank resolve "+e.ID, true
-		e.Message = "outcome unknown, nothing is lost: " + e.Hint
+		e.Message = "outcome unknown; to find out, run: " + e.Hint
 		if r.Unfit() { // the same command would end in the same way
 			e.Message = "outcome unknown: " + r.Detail
 			judge(e)

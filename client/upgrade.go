@@ -59,7 +59,11 @@ func (s *Status) Upgrade() Upgrade {
 	case len(start) == 0:
 		u.Next = finishUpgrade
 	default:
-		u.Next = fmt.Sprintf("start the newer raftbank on %s, then: %s", serverNames(start), finishUpgrade)
+		oneAtATime := ""
+		if len(start) > 1 {
+			oneAtATime = ", one at a time"
+		}
+		u.Next = fmt.Sprintf("start the newer raftbank on %s%s, then: %s", serverNames(start), oneAtATime, finishUpgrade)
 	}
 	return u
 }
@@ -95,15 +99,15 @@ func (c *Client) FinishUpgrade(ctx context.Context) (Upgrade, error) {
 		return u, nil
 	case len(u.Old) > 0:
 		return u, &Error{Code: CodeRefused, Phase: "upgrade", Hint: u.Next,
-			Message: fmt.Sprintf("an older version runs on %s, and could not read what the new one writes", serverNames(u.Old))}
+			Message: fmt.Sprintf("an older version, which cannot read the new data format, is still running on %s", serverNames(u.Old))}
 	case len(u.Silent) > 0:
 		return u, &Error{Code: CodeUnavailable, Phase: "upgrade", Retryable: true, Hint: u.Next,
-			Message: fmt.Sprintf("no answer from %s: whoever is silent counts as old", serverNames(u.Silent))}
+			Message: fmt.Sprintf("no answer from %s: every server must confirm that it runs the new version", serverNames(u.Silent))}
 	}
 	if lack, err := c.changeAll(ctx, ledger.RaiseLevel(u.Level)); err != nil {
 		if e := (*Error)(nil); len(lack) > 0 && errors.As(err, &e) {
 			return u, &Error{Code: e.Code, Cause: e.Cause, Phase: "upgrade", Retryable: true, Hint: finishUpgrade,
-				Message: fmt.Sprintf("%s cannot be told yet, so the upgrade is not finished: %s", strings.Join(lack, " and "), e.Message)}
+				Message: fmt.Sprintf("the upgrade is not finished, because it has not reached %s: %s", strings.Join(lack, " and "), e.Message)}
 		}
 		return u, err
 	}
@@ -117,5 +121,5 @@ func serverNames(ns []int) string {
 	if len(ns) == 1 {
 		return "server " + words
 	}
-	return "servers " + words + ", one after the other"
+	return "servers " + words
 }

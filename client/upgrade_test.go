@@ -17,7 +17,7 @@ func TestUpgrade(t *testing.T) {
 		want    string          // words of the next step; "": none
 	}{
 		{"old bank", [4]ServerStatus{server(1, 0, 0), server(2, 0, 0), server(3, 0, 0), down(4)}, ""},
-		{"begun", [4]ServerStatus{server(1, 0, 0), server(2, 1, 0), down(3), server(4, 1, 0)}, "on servers 1, 3, one after the other, then"},
+		{"begun", [4]ServerStatus{server(1, 0, 0), server(2, 1, 0), down(3), server(4, 1, 0)}, "on servers 1, 3, one at a time, then"},
 		{"one is down", [4]ServerStatus{server(1, 1, 0), server(2, 1, 0), server(3, 1, 0), down(4)}, "on server 4, then"},
 		{"all are new", [4]ServerStatus{server(1, 1, 0), server(2, 1, 0), server(3, 1, 0), server(4, 1, 0)}, "raftbank upgrade finish"},
 		{"half finished", [4]ServerStatus{server(1, 1, 1), server(2, 1, 1), server(3, 1, 0), server(4, 1, 0)}, "raftbank upgrade finish"},

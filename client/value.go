@@ -42,7 +42,7 @@ type Account uint64
 func ParseAccount(text string) (Account, error) {
 	n, err := strconv.ParseUint(text, 10, 64)
 	if err != nil {
-		return 0, fmt.Errorf("%.45q is no number of an account: want a whole number, %d at most", text, uint64(math.MaxUint64))
+		return 0, fmt.Errorf("invalid account number %.45q: must be a whole number up to %d", text, uint64(math.MaxUint64))
 	}
 	return Account(n), nil
 }

@@ -28,9 +28,9 @@ func (r *Result) WhyIn(account func(Account) string, amount func(Amount) string)
 	why := r.ReasonIn(account, amount)
 	switch {
 	case !r.Already.IsZero():
-		return why + "; a new attempt takes a new id"
+		return why + "; use a new id to try again"
 	case r.Reason == ReasonIDConflict:
-		return why + "; use a new one"
+		return why + "; use a new id"
 	case r.Reason == ReasonTimedOut:
 		return why + "; try again with a new id"
 	}
@@ -46,9 +46,9 @@ func (r *Result) ReasonIn(account func(Account) string, amount func(Amount) stri
 	case r.Reason != ReasonInsufficientFunds:
 		return fmt.Sprintf("refused on %s: %s", when, r.reason(account, amount))
 	case r.Account == 0: // the payer's shard, which knows the number, did not answer
-		return fmt.Sprintf("refused on %s, when too little was available", when)
+		return fmt.Sprintf("refused on %s for insufficient funds", when)
 	}
-	return fmt.Sprintf("refused on %s, when %s were available", when, amount(r.Available))
+	return fmt.Sprintf("refused on %s, when only %s was available", when, amount(r.Available))
 }
 
 func (r *Result) reason(account func(Account) string, amount func(Amount) string) string {
@@ -56,9 +56,9 @@ func (r *Result) reason(account func(Account) string, amount func(Amount) string
 	switch r.Reason {
 	case ReasonInsufficientFunds:
 		if len(r.Transfer.And) > 0 {
-			return fmt.Sprintf("%s has %s available, which is too little", about, amount(r.Available))
+			return fmt.Sprintf("%s has insufficient funds: %s available", about, amount(r.Available))
 		}
-		return fmt.Sprintf("%s has %s available, %s asked", about, amount(r.Available), amount(asked))
+		return fmt.Sprintf("%s has %s available, %s requested", about, amount(r.Available), amount(asked))
 	case ReasonNoAccount:
 		return fmt.Sprintf("%s does not exist", about)
 	case ReasonSameAccount:
@@ -72,35 +72,35 @@ func (r *Result) reason(account func(Account) string, amount func(Amount) string
 				asked = p.Amount
 			}
 		}
-		return fmt.Sprintf("amount %s is larger than the largest, 2^96-1", amount(asked))
+		return fmt.Sprintf("amount %s exceeds the maximum, 2^96-1", amount(asked))
 	case ReasonOverflow:
-		return fmt.Sprintf("%s would exceed the largest balance, 2^127-1", about)
+		return fmt.Sprintf("%s would exceed the maximum balance, 2^127-1", about)
 	case ReasonAccountClosed:
 		return fmt.Sprintf("%s is closed", about)
 	case ReasonBadCurrency:
-		return fmt.Sprintf("%s has another currency", about)
+		return fmt.Sprintf("%s has a different currency", about)
 	case ReasonNoDebits:
-		return fmt.Sprintf("nothing may leave %s", about)
+		return fmt.Sprintf("%s does not allow debits", about)
 	case ReasonNoCredits:
-		return fmt.Sprintf("nothing may come into %s", about)
+		return fmt.Sprintf("%s does not allow credits", about)
 	case ReasonBadParts:
-		return "these movements cannot be one transfer"
+		return "these parts cannot be combined in one transfer"
 	case ReasonTooManyShards:
-		return "the accounts are on more than two clusters: one transfer reaches two at most"
+		return "the accounts are on more than two clusters; a transfer can span at most two"
 	case ReasonPayersApart:
-		return "customers on two clusters pay: in one transfer all who pay must be on one cluster"
+		return "the paying customer accounts are on two clusters; in one transfer they must all be on the same cluster"
 	case ReasonFull:
-		return fmt.Sprintf("%s has %d holds that have not ended, which is the most", about, ledger.MaxHolds)
+		return fmt.Sprintf("%s has reached the limit of %d active holds", about, ledger.MaxHolds)
 	case ReasonNoHold:
-		return "there is no such hold, or its time is over"
+		return "the hold does not exist or has ended"
 	case ReasonHoldExceeded:
-		return fmt.Sprintf("the hold has %s left, %s asked", amount(r.Available), amount(asked))
+		return fmt.Sprintf("the hold has %s left, %s requested", amount(r.Available), amount(asked))
 	case ReasonIDConflict:
 		return "this id belongs to another transfer"
 	case ReasonCancelled:
-		return "it was cancelled before every shard had voted"
+		return "the transfer was cancelled before every shard had voted"
 	case ReasonTimedOut:
-		return "it was given up before every shard had voted"
+		return "the transfer timed out before every shard had voted"
 	}
 	return strings.ReplaceAll(string(r.Reason), "_", " ")
 }

@@ -59,7 +59,7 @@ func askLeader(ctx context.Context, t *shard.Topology, s shard.ID, build func(wi
 			case reply.Status == wire.StatusOK:
 				return reply, nil
 			default:
-				last = fmt.Errorf("server %s refuses: status %d %s", server.ID, reply.Status, reply.Text)
+				last = fmt.Errorf("server %s refused the request: status %d %s", server.ID, reply.Status, reply.Text)
 			}
 		}
 		select {
@@ -84,7 +84,7 @@ func Fault(ctx context.Context, t *shard.Topology, s shard.ServerID, f transport
 		Header: wire.Header{Request: 1, Shard: cluster.Shard, Epoch: shard.MapEpoch}, Kind: wire.AdminFault, Body: body,
 	})
 	if err == nil && reply.Status != wire.StatusOK {
-		err = fmt.Errorf("server %s refuses: %s", s, reply.Text)
+		err = fmt.Errorf("server %s refused the request: %s", s, reply.Text)
 	}
 	return err
 }

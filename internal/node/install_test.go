@@ -63,7 +63,7 @@ func TestFetchesCheckpoint(t *testing.T) {
 	c.load(next, 4)
 	c.transfer(2, 10)
 	c.wantBalance(away, 20)
-	if !strings.Contains(s.log.String(), "goes on behind a checkpoint of another replica") {
+	if !strings.Contains(s.log.String(), "resumed from another replica's checkpoint") {
 		t.Errorf("the server has not fetched a checkpoint; its log:\n%s", s.log.String())
 	}
 	c.running[leader].cancel()

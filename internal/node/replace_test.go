@@ -114,7 +114,7 @@ func TestReplace(t *testing.T) {
 		return len(a)+len(b) == 0, strings.Join(append(a, b...), " ")
 	})
 	t.Logf("by a checkpoint: %v", c.replaced(1))
-	if !strings.Contains(c.running[1].log.String(), "goes on behind a checkpoint") {
+	if !strings.Contains(c.running[1].log.String(), "resumed from another replica's checkpoint") {
 		t.Error("no checkpoint was fetched")
 	}
 	c.wipe(2)

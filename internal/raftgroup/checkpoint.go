@@ -132,12 +132,12 @@ func (g *Group) compare(from uint64, p ledger.HashPoint) {
 		}
 	}
 	if voters > len(g.members.current.Voters)/2 {
-		g.out.Fail(fmt.Errorf("its state at entry %d differs from that of a majority of %s: it must not serve. A program or a machine was wrong. "+
-			"Keep its directory for study, start it with an empty one, and run: raftbank replace %s",
+		g.out.Fail(fmt.Errorf("its state at entry %d differs from that of the majority of %s, which indicates a software or hardware fault. "+
+			"Move its data directory aside and keep it for analysis, start the server with a new directory, and run: raftbank replace %s",
 			p.Index, g.options.Cluster.Shard, g.options.Server))
 	}
 }
 
 func (g *Group) differsText(id uint64) string {
-	return fmt.Sprintf("server %s and server %s hold different states at entry %d", g.options.Server, ServerOf(id), g.states.differs[id])
+	return fmt.Sprintf("server %s and server %s have different states at entry %d", g.options.Server, ServerOf(id), g.states.differs[id])
 }

@@ -113,7 +113,7 @@ func decodeAppend(b []byte, from, to uint64) (*raftpb.Message, error) {
 		m.Entries = append(m.Entries, e)
 	}
 	if len(data) > 0 {
-		return nil, fmt.Errorf("%w: %d bytes behind the entries", errRaftMessage, len(data))
+		return nil, fmt.Errorf("%w: %d bytes after the entries", errRaftMessage, len(data))
 	}
 	return m, nil
 }

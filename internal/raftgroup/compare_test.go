@@ -49,7 +49,7 @@ func TestStatesAreCompared(t *testing.T) {
 	}
 	tell(others[0], other)
 	tell(others[1], other)
-	if err := b.fatal[one]; err == nil || !strings.Contains(err.Error(), "differs from that of a majority") {
+	if err := b.fatal[one]; err == nil || !strings.Contains(err.Error(), "differs from that of the majority") {
 		t.Errorf("a majority differs: %v", err)
 	}
 }

@@ -30,7 +30,7 @@ type scarce struct {
 func (g *Group) SetDisk(free, size uint64) {
 	text := ""
 	if free < min(size/20, scarceBytes) {
-		text = fmt.Sprintf("server %s has %d of %d MiB free on its disk: make room there", g.options.Server, free>>20, size>>20)
+		text = fmt.Sprintf("server %s has only %d of %d MiB free on its disk: free some space", g.options.Server, free>>20, size>>20)
 	}
 	before := g.disks.own
 	g.disks.own = text
@@ -39,7 +39,7 @@ func (g *Group) SetDisk(free, size uint64) {
 		g.out.Event(LevelWarn, "the disk is nearly full", "free_mib", free>>20, "size_mib", size>>20)
 		g.tellDisk()
 	case before != "" && text == "":
-		g.out.Event(LevelWarn, "the disk has room again", "free_mib", free>>20, "size_mib", size>>20)
+		g.out.Event(LevelWarn, "the disk has enough free space again", "free_mib", free>>20, "size_mib", size>>20)
 	}
 }
 
@@ -86,5 +86,5 @@ func (g *Group) NoRoom() string {
 	if why == "" || fit > len(g.members.current.Voters)/2 {
 		return ""
 	}
-	return why + ". Until then new transfers are refused"
+	return why + ". Until then, new transfers are refused"
 }

@@ -33,29 +33,30 @@ func lostError(id shard.ID, lost []uint64) error {
 	for i, member := range lost {
 		names[i] = ServerOf(member).String()
 	}
-	return fmt.Errorf("%s: %w (servers %s), and raftbank replace cannot mend that. Put back the directories that were lost, or copies that are "+
-		"newer than what is left. If there are none, stop all servers of the bank, and make a new one of the "+
-		"directories that are left, or of a backup: raftbank restore", id, ErrLost, strings.Join(names, ", "))
+	return fmt.Errorf("%s: %w (servers %s), which raftbank replace cannot repair. Restore the lost data directories, or copies that are "+
+		"newer than the remaining ones. If there are none, stop all servers of the bank and create a new bank from the "+
+		"remaining directories or from a backup: raftbank restore", id, ErrLost, strings.Join(names, ", "))
 }
 
 func lostClusterError(self *wire.Probe, other shard.ID, w *ledger.Witness) error {
-	what := "its leaders"
+	what := "its earlier leaders"
 	if w.Newest.Index > 0 {
 		what = fmt.Sprintf("entry %d of its log", w.Newest.Index)
 	}
-	return fmt.Errorf("%w: its servers have empty directories, but %s knows %s. It does not open anew beside a bank that remembers it. "+
-		"If --data-dir is wrong, start the servers of %s with the right one. Else put back newer copies of their directories, "+
-		"or make a new bank of a backup: raftbank restore", ErrGone, other, what, self.Shard)
+	return fmt.Errorf("%w: its servers have empty data directories, but %s has a record of %s, so it cannot start as a new cluster. "+
+		"If --data-dir is wrong, start the servers of %s with the correct one. Otherwise restore recent copies of their directories, "+
+		"or create a new bank from a backup: raftbank restore", ErrGone, other, what, self.Shard)
 }
 
 func replacedError(s shard.ServerID) error {
-	return fmt.Errorf("%w: its directory belongs to an incarnation that is no member any more. "+
-		"Start it with an empty directory, and run: raftbank replace %s", ErrReplaced, s)
+	return fmt.Errorf("%w: its data directory belongs to an incarnation that is no longer a member of the cluster. "+
+		"Move the directory aside and keep it, start the server with a new directory, and run: raftbank replace %s", ErrReplaced, s)
 }
 
 func rolledBackError(self, witness shard.ServerID, term, index uint64) error {
-	return fmt.Errorf("%w: it ends before what server %s has seen it acknowledge (term %d, index %d). "+
-		"It must not vote with this directory. Put back a newer copy; if there is none, start it with an empty directory, and run: raftbank replace %s",
+	return fmt.Errorf("%w: it lacks log entries that it acknowledged to server %s (term %d, index %d). "+
+		"The server must not vote with this directory. Restore a newer copy; if there is none, move the directory aside and keep it, "+
+		"start the server with a new directory, and run: raftbank replace %s",
 		ErrRolledBack, witness, Elections(term), index, self)
 }
 
@@ -72,13 +73,13 @@ func verdictError(self *wire.Probe, r *wire.ProbeReply) error {
 			return nil
 		}
 		if self.State == wire.ReplicaInitialised {
-			return fmt.Errorf("%w: its data directory belongs to another founding of %s than that of server %s. "+
-				"One of the two was formed by force: keep the one that holds the bank", ErrForeign, self.Shard, r.Server)
+			return fmt.Errorf("%w: its data directory and that of server %s belong to separately created instances of %s. "+
+				"One of them was created with --force-bootstrap: use the one that has the bank's data", ErrForeign, r.Server, self.Shard)
 		}
 		invariant.Sometimes("replica: refused an emptied directory")
-		return fmt.Errorf("%w, but %s already has a log (term %d, says server %s). "+
-			"Nothing is lost while a majority of the cluster has its data. Stop this server, put its directory back, and start it again; "+
-			"or, if that is lost, run: raftbank replace %s",
+		return fmt.Errorf("%w, but %s already has a log (term %d, according to server %s). "+
+			"Nothing is lost while a majority of the cluster has its data. Stop this server, restore its directory, and start it again; "+
+			"if the directory is lost, run: raftbank replace %s",
 			ErrEmptied, self.Shard, Elections(r.Term), r.Server, self.Server)
 	case wire.VerdictRolledBack:
 		if self.Term >= r.RememberedTerm && self.LastIndex >= r.RememberedIndex {
@@ -86,7 +87,7 @@ func verdictError(self *wire.Probe, r *wire.ProbeReply) error {
 		}
 		return rolledBackError(self.Server, r.Server, r.RememberedTerm, r.RememberedIndex)
 	case wire.VerdictForeign:
-		return fmt.Errorf("%w: server %s does not serve %s with this server's number. Give both the same configuration",
+		return fmt.Errorf("%w: server %s does not list this server as a member of %s. Use the same configuration on both",
 			ErrForeign, r.Server, self.Shard)
 	}
 	return nil

@@ -59,7 +59,7 @@ func (g *Group) contradicts(m *raftpb.Message) bool {
 // raiseLacking raises the alarm: a leader lacks an entry that this replica knows as committed.
 func (g *Group) raiseLacking(leader uint64, e ledger.EntryID) {
 	invariant.Sometimes("replica: a leader lacks what a follower knows as committed")
-	g.Raise(fmt.Sprintf("server %s knows entry %d of term %d as committed, and its leader, server %s, lacks it",
+	g.Raise(fmt.Sprintf("server %s has committed entry %d of term %d, but its leader, server %s, does not have it",
 		g.options.Server, e.Index, Elections(e.Term), ServerOf(leader)))
 }
 
@@ -103,8 +103,8 @@ func (g *Group) stepAlarm(from shard.ServerID, m *wire.Reply) {
 
 // lostText is the alarm's text: what was found, and the way out.
 func lostText(s shard.ID, found string) string {
-	detail := fmt.Sprintf("%s. %s serves nothing, so that nothing more is lost. Stop all servers of the bank. "+
-		"Put back newer copies of the data directories that lack the entry, or make a new bank of the directories that are left, or of a backup: raftbank restore. "+
+	detail := fmt.Sprintf("%s. %s refuses all requests to prevent further loss. Stop all servers of the bank. "+
+		"Restore newer copies of the data directories that lack the entry, or create a new bank from the remaining directories or from a backup: raftbank restore. "+
 		"Then remove the file ALARM from every data directory, start all servers, and run: raftbank audit", found, s)
 	return wire.Notice{Code: wire.NoticeLostData, Detail: detail}.Encode()
 }

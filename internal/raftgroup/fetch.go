@@ -86,7 +86,7 @@ func (f *fetcher) aim(from uint64, m wire.Manifest) {
 		return
 	}
 	have, of := f.options.Intake.Done()
-	f.out.Event(LevelInfo, "fetches a checkpoint", "index", m.Index, "from", uint64(ServerOf(from)), "bytes", of, "there", have, EventKey, EventFetching)
+	f.out.Event(LevelInfo, "fetching a checkpoint", "index", m.Index, "from", uint64(ServerOf(from)), "bytes", of, "there", have, EventKey, EventFetching)
 	*f = fetcher{core: f.core, active: true, target: m, from: from, heardAt: f.now}
 	f.ask()
 }

@@ -64,7 +64,7 @@ func (f *Former) decideKnown() {
 	}
 	if len(lacking) > 0 && len(lacking) > len(f.voters)/2 {
 		invariant.Sometimes("replica: at a start, a majority lacked what was committed")
-		f.alarm = lostText(f.options.Self.Shard, fmt.Sprintf("server %s knows entry %d of term %d as committed, and a majority of %s lacks it (server %s)",
+		f.alarm = lostText(f.options.Self.Shard, fmt.Sprintf("server %s has committed entry %d of term %d, but a majority of %s does not have it (server %s)",
 			f.options.Self.Server, known.Index, Elections(known.Term), f.options.Self.Shard, strings.Join(lacking, " and server ")))
 	}
 }

@@ -287,5 +287,5 @@ func (g *Group) TransferLeadership() {
 func (g *Group) Succeed(old *Group) {
 	g.now, g.Counters, g.reads.next = old.now, old.Counters, old.reads.next
 	g.peers, g.checkpoints, g.disks = old.peers, old.checkpoints, old.disks
-	g.out.Event(LevelInfo, "goes on behind a checkpoint of another replica", "index", old.fetcher.target.Index)
+	g.out.Event(LevelInfo, "resumed from another replica's checkpoint", "index", old.fetcher.target.Index)
 }

@@ -90,7 +90,7 @@ func (m *members) tell(msg wire.Message) {
 func (g *Group) applyMembers(e *raftpb.Entry) {
 	var cc raftpb.ConfChange
 	if err := proto.Unmarshal(e.GetData(), &cc); err != nil {
-		g.out.Fail(fmt.Errorf("entry %d of %s is no change of the membership: %w", e.GetIndex(), g.options.Cluster.Shard, err))
+		g.out.Fail(fmt.Errorf("entry %d of %s is not a valid membership change: %w", e.GetIndex(), g.options.Cluster.Shard, err))
 		return
 	}
 	cs := g.node.ApplyConfChange(&cc)

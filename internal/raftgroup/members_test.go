@@ -65,7 +65,7 @@ func TestReplaceNeedsAMajority(t *testing.T) {
 	}
 	otherID, _ := r.members.of(other)
 	delete(r.members.heard, otherID)
-	if err := r.replacement.keepsQuorum(id); err == nil || !strings.Contains(err.Error(), "no majority") {
+	if err := r.replacement.keepsQuorum(id); err == nil || !strings.Contains(err.Error(), "would not form a majority") {
 		t.Errorf("with nobody else alive: %v", err)
 	}
 	b.tick(2)

@@ -108,10 +108,10 @@ func (g *Group) tellRole(soft *raft.SoftState) {
 	term := Elections(g.Term())
 	switch soft.RaftState {
 	case raft.StatePreCandidate, raft.StateCandidate:
-		g.out.Event(LevelInfo, "asks for votes", "term", term, "pre_vote", soft.RaftState == raft.StatePreCandidate)
+		g.out.Event(LevelInfo, "requesting votes", "term", term, "pre_vote", soft.RaftState == raft.StatePreCandidate)
 	case raft.StateFollower:
 		if soft.Lead != raft.None {
-			g.out.Event(LevelInfo, "follows leader", "leader", uint64(ServerOf(soft.Lead)), "term", term, EventKey, EventFollowing)
+			g.out.Event(LevelInfo, "following leader", "leader", uint64(ServerOf(soft.Lead)), "term", term, EventKey, EventFollowing)
 		}
 	case raft.StateLeader:
 		g.Counters["elections"]++

@@ -179,7 +179,7 @@ func (r *replacement) step(a attempt, force bool) (phase string, percent int, er
 	switch r.stageOf(s) {
 	case untouched:
 		if r.takesPart(member, q) && r.members.alive(member) {
-			return Waiting, 0, fmt.Errorf("server %s is alive and takes part: there is nothing to replace", s)
+			return Waiting, 0, fmt.Errorf("server %s is running and is a member of its cluster: there is nothing to replace", s)
 		}
 		return Waiting, 0, nil
 	case claimed:
@@ -213,8 +213,8 @@ func (r *replacement) remove(member uint64, q *question, force bool) error {
 		return err
 	}
 	if alive && !force {
-		return fmt.Errorf("server %s is alive: two processes say that they are this server. "+
-			"Stop the one that takes part, or replace it with --force", s)
+		return fmt.Errorf("server %s is still running: two processes claim to be this server. "+
+			"Stop the one that is the current member, or replace it with --force", s)
 	}
 	if err := r.keepsQuorum(member); err != nil {
 		return err
@@ -273,7 +273,7 @@ func (r *replacement) oneAtATime(s shard.ServerID) error {
 	for _, founder := range r.options.Founders {
 		other := ServerOf(founder)
 		if _, voter := r.members.of(other); other != s && !voter {
-			return fmt.Errorf("server %s is being replaced: finish that first, with: raftbank replace %s", other, other)
+			return fmt.Errorf("server %s is being replaced: finish that replacement first: raftbank replace %s", other, other)
 		}
 	}
 	return nil
@@ -291,7 +291,7 @@ func (r *replacement) keepsQuorum(old uint64) error {
 		}
 	}
 	if n := len(r.members.current.Voters); alive < n/2+1 {
-		return fmt.Errorf("only %d of the other %d servers of %s are alive: without server %s they would be no majority. Start them first",
+		return fmt.Errorf("only %d of the other %d servers of %s are running: without server %s they would not form a majority. Start the others first",
 			alive, n-1, r.options.Cluster.Shard, ServerOf(old))
 	}
 	return nil

@@ -96,12 +96,12 @@ func (g *Group) NotServing() string {
 	case lost != nil:
 		return lostError(g.options.Cluster.Shard, lost).Error()
 	case g.Replaying():
-		return fmt.Sprintf("replays its log: %d of %d entries", g.disk.known().Index, g.startCommit)
+		return fmt.Sprintf("is replaying its log: %d of %d entries", g.disk.known().Index, g.startCommit)
 	case g.fetcher.active:
 		have, of := g.options.Intake.Done()
-		return fmt.Sprintf("is far behind: fetches a checkpoint of server %s, %d %% are there", ServerOf(g.fetcher.from), 100*have/max(1, of))
+		return fmt.Sprintf("is far behind and is fetching a checkpoint from server %s (%d%% done)", ServerOf(g.fetcher.from), 100*have/max(1, of))
 	case g.Leader() == 0:
-		return "hears no leader"
+		return "has no contact with a leader"
 	}
 	return ""
 }

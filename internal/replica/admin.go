@@ -47,7 +47,7 @@ func (r *Replica) tell(c call, v any, err error) {
 // admin answers rare questions from the applied state, on any replica.
 func (r *Replica) admin(c call, m *wire.AdminRequest) {
 	if len(m.Body) > maxAdminBody { // to read it would stop the shard for as long as a thousand transfers take
-		r.tell(c, nil, fmt.Errorf("a question has %d bytes, and at most %d are read", len(m.Body), maxAdminBody))
+		r.tell(c, nil, fmt.Errorf("the request has %d bytes; the limit is %d", len(m.Body), maxAdminBody))
 		return
 	}
 	if !r.roomToWithhold(c) {
@@ -131,7 +131,7 @@ const maxRawRows = 4096
 func (r *Replica) answerRows(c call, m *wire.QueryRequest) {
 	first, err := strconv.ParseUint(m.Cursor, 10, 64)
 	if err != nil {
-		r.tell(c, nil, fmt.Errorf("%q is not the number of a row", m.Cursor))
+		r.tell(c, nil, fmt.Errorf("invalid row number %q", m.Cursor))
 		return
 	}
 	r.answers.ok(c).Body = r.state.RawRows(first, min(int(m.Limit), maxRawRows))

@@ -14,12 +14,12 @@ import (
 func (r *Replica) apply(e raftgroup.Entry) {
 	entry := &r.scratch.entry
 	if err := entry.Decode(e.Data); err != nil {
-		if newer := (ledger.NewerError{}); errors.As(err, &newer) {
-			r.out.Fail(fmt.Errorf("entry %d of %s %w", e.Index, r.options.Shard, newer))
+		if errors.Is(err, ledger.ErrFormat) { // it says which version wrote the entry, and what to do
+			r.out.Fail(fmt.Errorf("cannot apply entry %d of %s: %w", e.Index, r.options.Shard, err))
 			return
 		}
-		r.out.Fail(fmt.Errorf("entry %d of %s cannot be read: %w. Nothing after it was applied; "+
-			"is this program older than the log?", e.Index, r.options.Shard, err))
+		r.out.Fail(fmt.Errorf("entry %d of %s cannot be read: %w. No later entry was applied. "+
+			"Keep the data directory, and check whether a newer version of raftbank wrote it", e.Index, r.options.Shard, err))
 		return
 	}
 	opened := r.state.Genesis() != nil
@@ -97,7 +97,7 @@ func (r *Replica) follow(index uint64, c *ledger.Command, results []ledger.Resul
 			r.Group.Counters["unknown_here"]++
 		case c.Kind == ledger.CmdBarrier && res.Code == ledger.ResultWithholding && res.Index == index:
 			r.Group.Counters["audit_barriers"]++
-			r.out.Event(raftgroup.LevelInfo, "audit: withholds", "number", res.Epoch, "index", index)
+			r.out.Event(raftgroup.LevelInfo, "audit: withholding replies", "number", res.Epoch, "index", index)
 		case c.Kind == ledger.CmdVoid && res.Code == ledger.ResultVoid:
 			r.Group.Counters["audit_voids"]++
 			r.out.Event(raftgroup.LevelInfo, "audit: void", "number", res.Epoch, "index", index)

@@ -61,7 +61,7 @@ func (r *Replica) audit(c call, m *wire.AuditRequest) {
 		}
 		return
 	default:
-		r.answers.status(c, wire.StatusBadRequest, fmt.Sprintf("an audit has no step %d", m.Step))
+		r.answers.status(c, wire.StatusBadRequest, fmt.Sprintf("unknown audit step %d", m.Step))
 		return
 	}
 	if kind != ledger.CmdAllocate {
@@ -83,7 +83,7 @@ func (r *Replica) badNumber(m *wire.AuditRequest) string {
 			return ""
 		}
 	}
-	return fmt.Sprintf("no certificate of %s says that audit number %d was given out", ledger.FirstShard(&r.smap), m.Number)
+	return fmt.Sprintf("the request has no certificate from %s for audit number %d", ledger.FirstShard(&r.smap), m.Number)
 }
 
 // readAuditStep serves CONFIRM and COLLECT at a read point that is applied.
@@ -164,6 +164,6 @@ func (r *Replica) roomToWithhold(c call) bool {
 	if r.withheld.bytes <= r.options.Limits.WithheldBytes {
 		return true
 	}
-	r.busy(c, "too many answers wait for an audit to end")
+	r.busy(c, "too many replies are waiting for an audit to finish")
 	return false
 }

@@ -33,7 +33,7 @@ func (r *Replica) mayCancel(c call, m *wire.CancelRequest) bool {
 		*p = cancelPace{began: r.Group.Now(), left: maxCancels, had: map[uint64]int{}}
 	}
 	if unknown > 0 && p.had[c.conn]+unknown > p.left {
-		r.refuse(c, fmt.Sprintf("%s cancels at most %d unknown ids a second", r.options.Shard, maxCancels))
+		r.refuse(c, fmt.Sprintf("rate limit reached: %s cancels at most %d unknown ids per second", r.options.Shard, maxCancels))
 		return false
 	}
 	p.had[c.conn] += unknown

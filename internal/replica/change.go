@@ -22,7 +22,7 @@ func (r *Replica) change(c call, m *wire.ChangeRequest) {
 		level = max(level, change.Level())
 	}
 	if len(m.Changes) == 0 || len(m.Changes) > maxChanges {
-		r.answers.status(c, wire.StatusBadRequest, fmt.Sprintf("%d changes in one request: 1 to %d are taken", len(m.Changes), maxChanges))
+		r.answers.status(c, wire.StatusBadRequest, fmt.Sprintf("%d changes in one request: must be 1 to %d", len(m.Changes), maxChanges))
 		return
 	}
 	if !r.leading(c) || !r.open(c) || !r.atLevel(c, level) || !r.room(c, 0) || opens && !r.roomOnDisk(c) {
@@ -37,9 +37,9 @@ func (r *Replica) atLevel(c call, level uint32) bool {
 	case r.state.Marks().Level >= level:
 		return true
 	case !r.Group.OwnTermApplied(): // it may have been raised
-		r.busy(c, "a new leader applies its log")
+		r.busy(c, "the new leader is still applying its log")
 	default:
-		r.answers.status(c, wire.StatusBadRequest, fmt.Sprintf("%s cannot keep that before the upgrade is finished: raftbank upgrade finish", r.options.Shard))
+		r.answers.status(c, wire.StatusBadRequest, fmt.Sprintf("%s cannot store this change until the upgrade is finished: raftbank upgrade finish", r.options.Shard))
 	}
 	return false
 }

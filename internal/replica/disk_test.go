@@ -32,7 +32,7 @@ func TestFullDisks(t *testing.T) {
 	takes := func(n byte, when string, want bool) {
 		t.Helper()
 		r := b.transfer(record(n, 1, 2, 1))
-		if taken := r.Status == wire.StatusOK; taken != want || !taken && !strings.Contains(r.Text, "has 400 of 10240 MiB free on its disk: make room") {
+		if taken := r.Status == wire.StatusOK; taken != want || !taken && !strings.Contains(r.Text, "has only 400 of 10240 MiB free on its disk: free some space") {
 			t.Errorf("a transfer %s: %s: %q", when, resultText(r), r.Text)
 		}
 	}

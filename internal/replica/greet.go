@@ -117,7 +117,7 @@ func (r *Replica) lostTo(other shard.ID, e ledger.EntryID) bool {
 		return false
 	}
 	invariant.Sometimes("replica: another shard knows an entry that this one has lost")
-	r.Group.Raise(fmt.Sprintf("%s has finished transfers by entry %d of term %d of %s, which is not in its log",
+	r.Group.Raise(fmt.Sprintf("%s has finished transfers based on entry %d of term %d of %s, but that entry is missing from the log",
 		other, e.Index, raftgroup.Elections(e.Term), r.options.Shard))
 	return true
 }
@@ -131,5 +131,5 @@ func (r *Replica) waitsForGreetings() string {
 	for _, id := range slices.Sorted(maps.Keys(r.lead.ungreeted)) {
 		names = append(names, id.String())
 	}
-	return fmt.Sprintf("the new leader of %s waits for an answer of %s", r.options.Shard, strings.Join(names, ", "))
+	return fmt.Sprintf("the new leader of %s is waiting for an answer from %s", r.options.Shard, strings.Join(names, ", "))
 }

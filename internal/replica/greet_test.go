@@ -85,7 +85,7 @@ func TestFollowerNoticesWhatItsLeaderLacks(t *testing.T) {
 	b.tick(3 * raftgroup.ElectionTicks)
 	b.wantAlarm(1, true)
 	b.wantAlarm(2, false)
-	if text := b.replicas[follower].Group.Alarm(); !strings.Contains(text, "server "+follower.String()+" knows entry") || !strings.Contains(text, "Put back newer copies") {
+	if text := b.replicas[follower].Group.Alarm(); !strings.Contains(text, "server "+follower.String()+" has committed entry") || !strings.Contains(text, "Restore newer copies") {
 		t.Errorf("the alarm does not say what was found and what to do: %q", text)
 	}
 }
@@ -140,7 +140,7 @@ func TestVotesWaitForGreetings(t *testing.T) {
 	if r := b.ask(b.leader(1), poison); len(r.Results) != 1 || r.Results[0].Code != ledger.ResultDefer {
 		t.Errorf("a tombstone: %+v", r)
 	}
-	if r := b.ask(b.leader(1), &wire.CancelRequest{IDs: []ledger.TransferID{id(8)}}); r.Status != wire.StatusBusy || !strings.Contains(r.Text, "waits for an answer of C2") {
+	if r := b.ask(b.leader(1), &wire.CancelRequest{IDs: []ledger.TransferID{id(8)}}); r.Status != wire.StatusBusy || !strings.Contains(r.Text, "is waiting for an answer from C2") {
 		t.Errorf("a cancel: status %d %q", r.Status, r.Text)
 	}
 	wantResult(t, b.prepare(1, there), "prepared")

@@ -37,7 +37,7 @@ func (r *Replica) badInquiry(m *wire.InquireRequest) string {
 		case m.Poison && q.ID.IsZero():
 			return "a transfer id is zero"
 		case m.Poison && !slices.Contains(q.Participants, r.options.Shard):
-			return fmt.Sprintf("transfer %s: %s is no participant", q.ID, r.options.Shard)
+			return fmt.Sprintf("transfer %s: %s is not a participant", q.ID, r.options.Shard)
 		}
 	}
 	return ""

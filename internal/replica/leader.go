@@ -107,9 +107,9 @@ func (r *Replica) genesis() *ledger.Genesis {
 
 // checkGenesis compares the bank that was opened with this server's configuration.
 func (r *Replica) checkGenesis(g *ledger.Genesis) {
-	const remedy = "start it with the configuration with which the bank was opened, or with another data directory"
+	const remedy = "start the server with the configuration that the bank was created with, or check that --data-dir is correct"
 	say := func(what string, config, opened any) {
-		r.out.Fail(fmt.Errorf("the configuration says %s %v, but %s was opened with %v: %s",
+		r.out.Fail(fmt.Errorf("the configuration says %s %v, but %s was created with %v: %s",
 			what, config, r.options.Shard, opened, remedy))
 	}
 	want := r.genesis()
@@ -125,6 +125,6 @@ func (r *Replica) checkGenesis(g *ledger.Genesis) {
 	case g.Currency != want.Currency:
 		say("currency", want.Currency, g.Currency)
 	case g.BankAccounts != want.BankAccounts:
-		say("number of the bank's own accounts", want.BankAccounts, g.BankAccounts)
+		say("number of bank-owned accounts", want.BankAccounts, g.BankAccounts)
 	}
 }

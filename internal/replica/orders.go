@@ -70,7 +70,7 @@ func (r *Replica) answeredAtOnce(op ledger.Operation, digest *ledger.Digest, w w
 func (r *Replica) wellFormed(c call, cmd *ledger.Command) bool {
 	cross := cmd.Kind == ledger.CmdPrepare
 	if len(cmd.Records) > wire.MaxBatch || cross && len(cmd.Digests) != ledger.Operations(cmd.Records) {
-		r.answers.status(c, wire.StatusBadRequest, fmt.Sprintf("%d records and %d digests in one request: at most %d, and a digest for each operation of a PREPARE",
+		r.answers.status(c, wire.StatusBadRequest, fmt.Sprintf("%d records and %d digests in one request: the limit is %d, and a PREPARE needs one digest per operation",
 			len(cmd.Records), len(cmd.Digests), wire.MaxBatch))
 		return false
 	}
@@ -87,7 +87,7 @@ func (r *Replica) wellFormed(c call, cmd *ledger.Command) bool {
 		case reason != ledger.ReasonNone: // refused before the log, without a trace
 			why = reason.String()
 		case !slices.Contains(parts, r.options.Shard) || len(parts) > 1 != cross:
-			status, why = wire.StatusWrongShard, fmt.Sprintf("its shards are %v, and this is %s", parts, r.options.Shard)
+			status, why = wire.StatusWrongShard, fmt.Sprintf("it belongs to shards %v, but this is %s", parts, r.options.Shard)
 		case cross && op.Digest() != cmd.Digests[i]:
 			why = "digest does not match its record"
 		default:

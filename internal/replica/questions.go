@@ -179,9 +179,9 @@ func (r *Replica) lineUp(conn uint64, m wire.Message) {
 	}
 	switch {
 	case kind == dearQuestion && len(waits.questions) >= maxDear:
-		r.refuse(c, fmt.Sprintf("%d dear questions of this connection wait already", maxDear))
+		r.refuse(c, fmt.Sprintf("too many expensive queries from this connection: %d are queued", maxDear))
 	case waits.bytes+bytes > maxQuestionBytes-q.bytes: // nobody may take more than what is left for others
-		r.refuse(c, "too many questions wait")
+		r.refuse(c, "too many queries are queued")
 	default:
 		q.bytes += bytes
 		l.add(conn, m, bytes)

@@ -56,7 +56,7 @@ func (r *Replica) roomToRead(c call) bool {
 		r.Group.Counters["reads"]++
 		return true
 	}
-	r.busy(c, "too many reads wait")
+	r.busy(c, "too many reads are queued")
 	return false
 }
 
@@ -100,7 +100,7 @@ func (r *Replica) balances(c call, m *wire.BalanceRequest) {
 		return
 	}
 	if slices.ContainsFunc(m.Accounts, shard.Account.OfBank) { // what a transfer does to them depends on its other accounts
-		r.answers.status(c, wire.StatusBadRequest, "an account of the bank itself has a part in each currency: ask for accounts, not for a balance")
+		r.answers.status(c, wire.StatusBadRequest, "a bank-owned account has one balance per currency: query the account instead of a single balance")
 		return
 	}
 	if !m.Strong || planted.On(planted.StaleRead) {

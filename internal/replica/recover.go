@@ -20,7 +20,7 @@ func (r *Replica) finish(c call, m *wire.FinishRequest) {
 		return
 	}
 	if r.queue.bytes > 2*r.options.Limits.InflightBytes {
-		r.busy(c, "too much is on its way through the log")
+		r.busy(c, "too much data is waiting to be committed")
 		return
 	}
 	r.lead.part.Facts(m.Blocks)

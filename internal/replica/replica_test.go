@@ -421,7 +421,7 @@ func TestOtherConfigurationIsRefused(t *testing.T) {
 	b.topology.OpeningBalance = 20
 	b.start(1)
 	b.tick(5)
-	if err := b.fatal[1]; err == nil || !strings.Contains(err.Error(), "opening balance 20") || !strings.Contains(err.Error(), "opened with 10") {
+	if err := b.fatal[1]; err == nil || !strings.Contains(err.Error(), "opening balance 20") || !strings.Contains(err.Error(), "created with 10") {
 		t.Errorf("got %v", err)
 	}
 }

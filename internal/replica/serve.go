@@ -106,7 +106,7 @@ func (r *Replica) leading(c call) bool {
 	case r.lead.part == nil:
 		r.answers.status(c, wire.StatusNotLeader, "")
 	case !r.lead.founded && r.state.Genesis() == nil:
-		r.busy(c, r.options.Shard.String()+" is about to open")
+		r.busy(c, r.options.Shard.String()+" is still initializing")
 	default:
 		return true
 	}
@@ -118,9 +118,9 @@ func (r *Replica) room(c call, prepares int) bool {
 	l := &r.options.Limits
 	switch {
 	case r.queue.bytes > l.InflightBytes:
-		r.busy(c, "too much is on its way through the log")
+		r.busy(c, "too much data is waiting to be committed")
 	case r.late():
-		r.busy(c, "what is on its way through the log takes long")
+		r.busy(c, "log entries are taking too long to commit")
 	case prepares > 0 && r.state.PreparedCount()+r.queue.prepares+prepares > l.Prepared:
 		r.busy(c, "too many prepared transfers")
 	default:
@@ -155,7 +155,7 @@ func (r *Replica) busy(c call, why string) {
 // open answers NOT_READY before the bank is open: its accounts exist by the map, and must not be reported as missing.
 func (r *Replica) open(c call) bool {
 	if r.state.Genesis() == nil {
-		r.answers.status(c, wire.StatusNotReady, r.options.Shard.String()+" is not open yet")
+		r.answers.status(c, wire.StatusNotReady, r.options.Shard.String()+" is not initialized yet")
 		return false
 	}
 	return true

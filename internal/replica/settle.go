@@ -131,7 +131,7 @@ func (r *Replica) expireReads() {
 		if w := r.settling.waits[s]; w.kind == settleRead && r.Group.Now()-w.since >= settleReadTicks {
 			gone[s] = true
 			r.settling.take(s)
-			r.busy(w.call, "another shard does not say how transfers on the account ended")
+			r.busy(w.call, "another shard has not reported the outcome of pending transfers on the account")
 		}
 	}
 	r.lead.part.Forget(gone)

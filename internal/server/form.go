@@ -111,7 +111,7 @@ func (s *Server) serve() (Step, error) {
 		return Step{}, err
 	}
 	if alarm != "" {
-		s.event(raftgroup.LevelError, "the directory keeps an alarm: this server serves nothing", "alarm", alarm)
+		s.event(raftgroup.LevelError, "the data directory contains an alarm: this server refuses all requests", "alarm", alarm)
 	}
 	s.intake = s.store.NewIntake(s.o.Intake)
 	o := s.o.Replica
@@ -137,7 +137,7 @@ func (s *Server) serve() (Step, error) {
 // tellFormed tells of a group that was formed, or joined.
 func (s *Server) tellFormed() {
 	if s.o.Replace {
-		s.event(raftgroup.LevelInfo, "taken into the cluster as a new incarnation", "incarnation", s.o.Dir.Identity().Incarnation,
+		s.event(raftgroup.LevelInfo, "joined the cluster as a new incarnation", "incarnation", s.o.Dir.Identity().Incarnation,
 			raftgroup.EventKey, raftgroup.EventJoined)
 		return
 	}
@@ -147,8 +147,8 @@ func (s *Server) tellFormed() {
 	}
 	s.event(raftgroup.LevelInfo, "cluster formed", "members", strings.Join(names, ", "), raftgroup.EventKey, raftgroup.EventJoined)
 	if missing := len(s.cluster.Servers) - len(s.members); missing > 0 {
-		s.event(raftgroup.LevelWarn, "cluster formed by force: if a server that is not a member holds a log of this shard, "+
-			"there are two now, and one of them must be given up", "missing", missing)
+		s.event(raftgroup.LevelWarn, "cluster formed by force: if a server that is not a member has a log of this shard, "+
+			"two conflicting logs now exist, and only one of them can be used", "missing", missing)
 	}
 }
 
@@ -160,9 +160,9 @@ func (s *Server) waiting() wire.Notice {
 	}
 	if s.o.Replace && s.members == nil {
 		if lost := s.former.Lost(); lost != nil {
-			return say("waits: %v", lost)
+			return say("cannot join its cluster: %v", lost)
 		}
-		return say("waits with an empty directory, and %s has a log: put its directory back, or run raftbank replace %s", cluster, me)
+		return say("has an empty data directory, but %s already has a log: restore its directory, or run raftbank replace %s", cluster, me)
 	}
 	if peers := s.former.WaitingFor(); len(peers) > 0 {
 		return wire.Notice{Code: wire.NoticeWaiting, Server: me, Peers: namesOf(peers), Cluster: cluster.String()}

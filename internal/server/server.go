@@ -178,7 +178,7 @@ func (s *Server) tell(next part) (Step, error) {
 	o := &s.out
 	if o.Alarm != "" {
 		if err := s.o.Dir.SetAlarm(o.Alarm); err != nil { // it is in force all the same, until the process ends
-			s.event(raftgroup.LevelError, "the alarm cannot be kept on disk", "alarm", o.Alarm, "err", err)
+			s.event(raftgroup.LevelError, "cannot write the alarm to disk", "alarm", o.Alarm, "err", err)
 		}
 	}
 	if len(s.events) > 0 {

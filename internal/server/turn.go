@@ -165,7 +165,7 @@ func (s *Server) install() (Step, error) {
 		return Step{}, fmt.Errorf("install a checkpoint: %w", err)
 	}
 	if !ok {
-		s.event(raftgroup.LevelWarn, "a checkpoint that was fetched does not fit together: it is fetched again")
+		s.event(raftgroup.LevelWarn, "the fetched checkpoint is inconsistent; fetching it again")
 		s.replica.Group.FetchAgain()
 		return s.rest()
 	}

@@ -153,7 +153,7 @@ func (e *Engine) auditAnswer(o *op, from *shardState, res *wire.Result, reply *w
 	switch a.phase {
 	case auditAllocate:
 		if res.Code != ledger.ResultAllocated || len(reply.Blocks) == 0 {
-			a.why = fmt.Sprintf("others take their audits, one at a time, and %s has not given this one its turn", from.id)
+			a.why = fmt.Sprintf("other audits are running, and %s allows only one at a time", from.id)
 			e.nextNumber(o)
 			return false
 		}
@@ -174,7 +174,7 @@ func (e *Engine) auditAnswer(o *op, from *shardState, res *wire.Result, reply *w
 		return true
 	}
 	invariant.Sometimes("session: an audit's number proved nothing")
-	a.why = fmt.Sprintf("%s did not withhold for number %d until all clusters did (%s)", from.id, a.number, res.Code)
+	a.why = fmt.Sprintf("%s did not stay paused for audit %d until all clusters had paused (%s)", from.id, a.number, res.Code)
 	a.retries++
 	if a.phase == auditBarrier || a.phase == auditConfirm {
 		e.askAudit(o, auditVoid)
@@ -218,7 +218,7 @@ func (e *Engine) blameAudit(a *audit) (shard.ID, Cause, string) {
 	}
 	s, cause, why := e.blameAny(a.open)
 	if a.phase == auditCollect {
-		why += ", or could not settle what was prepared at the cut"
+		why += ", or could not settle the transfers that were prepared at the time of the snapshot"
 	}
 	return s, cause, why
 }

@@ -249,7 +249,7 @@ func (e *Engine) blameAny(silent []*shardState) (shard.ID, Cause, string) {
 	if len(silent) > 0 {
 		return e.why(silent[0].id)
 	}
-	return 0, CauseOther, "the outcome could not be settled in time"
+	return 0, CauseOther, "the outcome could not be determined in time"
 }
 
 // why says what is known of a shard that does not answer.
@@ -273,7 +273,7 @@ func (e *Engine) why(id shard.ID) (shard.ID, Cause, string) {
 	case up == 0:
 		return id, CauseNoServer, e.o.Topology.Cluster(id).Silence()
 	case sh.text != "":
-		return id, CauseOther, fmt.Sprintf("%s does not serve: %s", id, sh.text)
+		return id, CauseOther, fmt.Sprintf("%s is unavailable: %s", id, sh.text)
 	case sh.doubtful && sh.refusals > 0:
 		return id, CauseOther, fmt.Sprintf("%s has no leader (%d of %d servers answer)", id, up, len(sh.servers))
 	}
@@ -329,7 +329,7 @@ func (e *Engine) refusedBy(s *serverState, r *wire.Reply) {
 	case wire.StatusOK:
 		panic("unreachable: OK is no refusal")
 	default:
-		sh.text = fmt.Sprintf("server %s answers with unknown status %d", s.id, r.Status)
+		sh.text = fmt.Sprintf("server %s returned unknown status %d", s.id, r.Status)
 		sh.holdUntil = e.now + electionTicks
 	}
 }

@@ -270,7 +270,7 @@ func (e *Engine) expire(t *transfer) {
 		return // a refusal began the settling before the deadline
 	}
 	if t.coord.MayBeApplied() && !t.coord.Settling() {
-		e.stepOf(t, Step{Text: "asking with poison"})
+		e.stepOf(t, Step{Text: "deadline passed: forcing a decision"})
 		invariant.Sometimes("session: poisoned a transfer at its deadline")
 		t.endTick = e.now + e.o.GraceTicks
 		if t.op.graceEnds != t.endTick { // one timer for all that begin now
@@ -293,7 +293,7 @@ func (e *Engine) unreachedTransfer(t *transfer) {
 func (e *Engine) blameTransfer(t *transfer) (shard.ID, Cause, string) {
 	parts := t.coord.Participants()
 	if !t.admitted {
-		return parts[0], CauseOther, fmt.Sprintf("this client has %d transfers in flight, as many as it may", e.inFlight)
+		return parts[0], CauseOther, fmt.Sprintf("this client has reached its limit of %d transfers in flight", e.inFlight)
 	}
 	for _, p := range parts {
 		if sh := e.shardBy(p); sh.busy || e.target(sh) == nil || sh.doubtful {
@@ -301,7 +301,7 @@ func (e *Engine) blameTransfer(t *transfer) (shard.ID, Cause, string) {
 		}
 	}
 	if sh := e.shardBy(parts[0]); sh.full && !t.coord.MayBeApplied() {
-		return sh.id, CauseOther, fmt.Sprintf("%s is slow, and %d transfers of this client wait for it", sh.id, sh.flying)
+		return sh.id, CauseOther, fmt.Sprintf("%s is slow, and %d transfers of this client are waiting for it", sh.id, sh.flying)
 	}
 	p, ok := t.coord.Silent()
 	if !ok {

@@ -217,10 +217,10 @@ func TestAddresses(t *testing.T) {
 
 func TestNewMapRefuses(t *testing.T) {
 	for want, parts := range map[string][]Assignment{
-		"accounts 5-10 belong to both C1 and C2":                                                                {{2, Range{5, 20}}, {1, Range{1, 10}}},
-		"shard C1 has more than one range":                                                                      {{1, Range{1, 10}}, {1, Range{11, 20}}},
-		"accounts 1-10: shard number must be 1 or more":                                                         {{0, Range{1, 10}}},
-		"shard C1: range 10-1 is empty, reversed or starts at 0":                                                {{1, Range{10, 1}}},
+		"accounts 5-10 belong to both C1 and C2":                 {{2, Range{5, 20}}, {1, Range{1, 10}}},
+		"shard C1 has more than one range":                       {{1, Range{1, 10}}, {1, Range{11, 20}}},
+		"accounts 1-10: shard number must be 1 or more":          {{0, Range{1, 10}}},
+		"shard C1: range 10-1 is empty, reversed or starts at 0": {{1, Range{10, 1}}},
 		"shard C1: range 1-1000000000000: numbers from 1000000000000 up are reserved for accounts that are opened later": {{1, Range{1, seriesSize}}},
 	} {
 		if _, err := NewMap(1, parts); err == nil || err.Error() != want {

@@ -11,7 +11,7 @@ import (
 
 // ErrOverBudget says that the connections of all clients together held more bytes than a server may,
 // of answers unsent and of requests half received, and that this one held most of them.
-var ErrOverBudget = errors.New("all clients together fill the server's budget of bytes, and this one holds most of them")
+var ErrOverBudget = errors.New("the server's memory limit for client connections is reached, and this connection uses the most")
 
 // charge puts n bytes more on the budget. The caller holds mu.
 func (c *Conn) charge(n int) {

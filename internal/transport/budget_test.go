@@ -33,7 +33,7 @@ func TestClientsShareABudget(t *testing.T) {
 	if a := s.in.next(t); !a.closed || a.conn != conns[1] {
 		t.Fatalf("got %+v, want the end of connection %d", a, conns[1])
 	}
-	s.log.await(t, "fill the server's budget")
+	s.log.await(t, "memory limit for client connections")
 	if n := s.Dropped(); n != 1 {
 		t.Errorf("dropped %d clients, want 1", n)
 	}
@@ -82,7 +82,7 @@ func TestHalfRequestsShareTheBudget(t *testing.T) {
 	if a := s.in.next(t); !a.closed {
 		t.Fatalf("got %+v, want the end of a connection", a)
 	}
-	s.log.await(t, "fill the server's budget")
+	s.log.await(t, "memory limit for client connections")
 	rest := 0
 	for i, nc := range halves {
 		if _, err := nc.Write(large[len(large)-(3-i)*mib/2:]); err == nil {
@@ -124,5 +124,5 @@ func TestSilentConnectionsMakeRoom(t *testing.T) {
 		t.Errorf("a newcomer waited %v", d)
 	}
 	wantClosed(t, silent[0])
-	s.log.await(t, "silent for longest")
+	s.log.await(t, "closed the one that was idle longest")
 }

@@ -20,7 +20,7 @@ var (
 	// ErrClosed says that the connection is closed: nothing of the message will be sent.
 	ErrClosed = errors.New("connection is closed")
 	// ErrQueueFull says that the other side reads too slowly: nothing of the message will be sent.
-	ErrQueueFull = errors.New("queue of the connection is full")
+	ErrQueueFull = errors.New("the connection's send queue is full")
 	// ErrRefused says that the server answered the handshake with a refusal.
 	ErrRefused = errors.New("refused")
 )

@@ -12,7 +12,7 @@ import (
 )
 
 // ErrFaultsForbidden says that the server was not started with --allow-faults.
-var ErrFaultsForbidden = errors.New("faults are not allowed on this server; start it with --allow-faults")
+var ErrFaultsForbidden = errors.New("fault injection is disabled on this server; start it with --allow-faults")
 
 // maxDelayMs bounds an injected delay, so that Close stays bounded too.
 const maxDelayMs = 10_000
@@ -49,7 +49,7 @@ func (f *Faults) Validate() error {
 		{"drop", f.DropPercent, 100, "percent"}, {"duplicate", f.DuplicatePercent, 100, "percent"}, {"reset", f.ResetPercent, 100, "percent"},
 	} {
 		if v.value < 0 || v.value > v.max {
-			return fmt.Errorf("%s %d %s: want 0 to %d", v.name, v.value, v.unit, v.max)
+			return fmt.Errorf("%s %d %s: must be 0 to %d", v.name, v.value, v.unit, v.max)
 		}
 	}
 	return nil

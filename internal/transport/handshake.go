@@ -61,7 +61,7 @@ func expect[M wire.Message](r *bufio.Reader) (want M, err error) {
 	}
 	got, ok := m.(M)
 	if !ok {
-		return want, fmt.Errorf("got a %s message in place of %s", wire.TypeOf(m), wire.TypeOf(want))
+		return want, fmt.Errorf("got a %s message, expected %s", wire.TypeOf(m), wire.TypeOf(want))
 	}
 	return got, nil
 }
@@ -96,7 +96,7 @@ func (s *Server) refusal(h *wire.Hello) string {
 	case findKey(s.o.Keys, h.KeyID) == nil:
 		return fmt.Sprintf("server %s does not have key %d of server %s in its key file", s.o.Server, h.KeyID, h.Server)
 	case s.links[h.Server] == nil:
-		return fmt.Sprintf("the configuration of server %s has no other server %s", s.o.Server, h.Server)
+		return fmt.Sprintf("the configuration of server %s does not list server %s as a peer", s.o.Server, h.Server)
 	}
 	return ""
 }

@@ -108,7 +108,7 @@ func (l *link) run(ctx context.Context) {
 		// One line for each new cause, not one for each attempt.
 		if err.Error() != lastErr {
 			lastErr = err.Error()
-			l.s.o.Logger.Info("no link to peer", "peer", l.to.ID, "addr", l.to.Addr, "err", err, "event", EventPeerDown)
+			l.s.o.Logger.Info("no connection to peer", "peer", l.to.ID, "addr", l.to.Addr, "err", err, "event", EventPeerDown)
 		}
 		select {
 		case <-time.After(backoff):
@@ -130,7 +130,7 @@ func (l *link) once(ctx context.Context) error {
 	defer afterFunc(ctx, func() { c.Close() })()
 	go c.write()
 	l.conn.Store(c)
-	l.s.o.Logger.Info("link to peer", "peer", l.to.ID, "addr", l.to.Addr, "event", EventPeerUp)
+	l.s.o.Logger.Info("connected to peer", "peer", l.to.ID, "addr", l.to.Addr, "event", EventPeerUp)
 	m, err := c.Receive()
 	if err == nil {
 		err = fmt.Errorf("server %s sent a %s message on a link it accepted", l.to.ID, wire.TypeOf(m))

@@ -11,10 +11,10 @@ import (
 )
 
 // errSilent is why a connection ended whose handshake made room for a newcomer's.
-var errSilent = errors.New("silent for longest when all places for handshakes were taken")
+var errSilent = errors.New("too many pending handshakes: closed the one that was idle longest")
 
 // errPlaceTaken is why a client's connection ended that made room for a newcomer's.
-var errPlaceTaken = errors.New("silent for longest when all places for clients were taken")
+var errPlaceTaken = errors.New("too many client connections: closed the one that was idle longest")
 
 // use says how a client uses its connection. Its place goes to a newcomer if nobody uses one less.
 type use struct {
@@ -80,7 +80,7 @@ func (s *Server) endSilent() {
 	})
 	maps.DeleteFunc(s.clients, func(_ uint64, c *Conn) bool { return c == silent })
 	if s.displaced.Add(1) == 1 { // there may be thousands: the counter tells of the others
-		s.o.Logger.Warn("all places for clients are taken: from now on who is silent for longest makes room for newcomers",
+		s.o.Logger.Warn("client connection limit reached: each new connection now closes the one that has been idle longest",
 			"places", s.o.MaxClients)
 	}
 	silent.fail(errPlaceTaken)

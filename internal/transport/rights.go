@@ -11,8 +11,8 @@ import (
 )
 
 // noToken is what a client without a token is told.
-const noToken = "this bank asks for a token, with --token-file FILE or in RAFTBANK_TOKEN. " +
-	"Make one where bank.key lies: raftbank token create NAME --rights RIGHTS"
+const noToken = "this bank requires a token: pass --token-file FILE or set RAFTBANK_TOKEN. " +
+	"Create one on a machine that has bank.key: raftbank token create NAME --rights RIGHTS"
 
 // rights has the right that each request needs. What is not in it is refused.
 var rights = map[wire.Type]keys.Rights{
@@ -70,11 +70,11 @@ func rightFor(m wire.Message) (need keys.Rights, what string, ok bool) {
 		}
 	case *wire.TransferRequest:
 		if fromBank(m.Records) {
-			return keys.Accounts, what + " from an account of the bank", true
+			return keys.Accounts, what + " from a bank-owned account", true
 		}
 	case *wire.PrepareRequest:
 		if fromBank(m.Records) {
-			return keys.Accounts, what + " from an account of the bank", true
+			return keys.Accounts, what + " from a bank-owned account", true
 		}
 	}
 	return need, what, ok
@@ -100,7 +100,7 @@ func Refusal(name string, held keys.Rights, m wire.Message) string {
 	case !held.Allow(need):
 		names := need.Names()
 		right := names[len(names)-1]
-		return fmt.Sprintf("token %s has the rights %s, and %q needs %s. Make another where bank.key lies: raftbank token create NAME --rights %s",
+		return fmt.Sprintf("token %s has the rights %s, but %q requires %s. Create a new token on a machine that has bank.key: raftbank token create NAME --rights %s",
 			name, held, what, right, (held | need))
 	}
 	return ""
@@ -119,7 +119,7 @@ func (s *Server) admit(h *wire.Hello) (*keys.Token, error) {
 		return nil, t.Revoked()
 	}
 	if err == nil && t.Owner != "" {
-		return nil, fmt.Errorf("token %s is for the accounts of %s alone: it works over HTTP, not at a server's port", t.Name, t.Owner)
+		return nil, fmt.Errorf("token %s is restricted to the accounts of %s: it works only with the HTTP API, not on a server's port", t.Name, t.Owner)
 	}
 	return t, err
 }

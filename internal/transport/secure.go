@@ -15,7 +15,7 @@ import (
 )
 
 // errUnasked ends a connection whose other side wants TLS to answer it at its own pace. No raftbank does.
-var errUnasked = errors.New("the other side wants new keys in mid-connection")
+var errUnasked = errors.New("the remote side requested a TLS key update, which is not supported")
 
 // secured is a connection under TLS. During the handshake it is one like others. Afterwards its Conn seals frames, and writes them to
 // the socket itself, as it does without TLS.
@@ -98,13 +98,13 @@ func (s *Server) protect(ctx context.Context, nc net.Conn) (net.Conn, error) {
 	var plain tls.RecordHeaderError
 	if errors.As(err, &plain) && plain.Conn != nil {
 		_, _ = nc.Write(wire.Append(nil, &wire.HelloReply{Refuse: noToken})) // it may have gone
-		return nil, errors.New("it speaks no TLS, so it has no token")
+		return nil, errors.New("the client does not use TLS, so it has no token")
 	}
 	return line, err
 }
 
 // takesNoToken is what a client with a token is told by an open bank.
-const takesNoToken = "this bank is open and takes no token: leave out --token-file and RAFTBANK_TOKEN"
+const takesNoToken = "this bank is open and does not accept tokens: omit --token-file and unset RAFTBANK_TOKEN"
 
 // refuseTLS answers a greeting of TLS to an open bank: a client with a token sends one. What it answers is no TLS, and Dial knows it.
 // Whatever else has arrived stays in r.
@@ -119,7 +119,7 @@ func refuseTLS(nc net.Conn, r *bufio.Reader) error {
 		return err
 	}
 	_, _ = nc.Write(openAnswer()) // it may have gone
-	return errors.New("it speaks TLS, as clients with a token do, and " + takesNoToken)
+	return errors.New("the client uses TLS, as clients with a token do, but " + takesNoToken)
 }
 
 func openAnswer() []byte { return wire.Append(nil, &wire.HelloReply{Refuse: takesNoToken}) }

@@ -113,9 +113,9 @@ func TestEveryRequestNeedsItsRight(t *testing.T) {
 		{"none", "", "raftbank token create"},
 		{"garbage", "x", "raftbank token create"},
 		{"expired", token(t, own, keys.Accounts|keys.Operate, -time.Hour), "has expired"},
-		{"foreign", token(t, foreign, keys.Accounts|keys.Operate, time.Hour), "of another bank"},
-		{"with an owner", owned, "over HTTP"},
-		{"revoked", lost, "was revoked. Make a new one"},
+		{"foreign", token(t, foreign, keys.Accounts|keys.Operate, time.Hour), "belongs to another bank"},
+		{"with an owner", owned, "is restricted to the accounts of b"},
+		{"revoked", lost, "was revoked. Create a new token"},
 	} {
 		for _, m := range requests() {
 			nc, _, reply := shown(t, s, c.token)
@@ -203,7 +203,7 @@ func TestTokenForAnOpenBank(t *testing.T) {
 	if !errors.Is(err, ErrRefused) || !strings.Contains(err.Error(), takesNoToken) {
 		t.Errorf("got %v, want %q", err, takesNoToken)
 	}
-	s.log.await(t, "it speaks TLS, as clients with a token do, and "+takesNoToken)
+	s.log.await(t, "the client uses TLS, as clients with a token do, but "+takesNoToken)
 	dialClient(t, s) // without one
 }
 

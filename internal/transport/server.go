@@ -220,7 +220,7 @@ func (s *Server) sendClient(e *Envelope) *Conn {
 	if ok && errors.Is(err, wire.ErrTooLarge) && len(r.Body) > 0 {
 		// Only answers about a server's insides have no bound of their own; the caller can ask for less.
 		err = c.queue(&wire.Reply{Request: r.Request, Status: wire.StatusBadRequest, Text: fmt.Sprintf(
-			"the answer has %d bytes, more than a frame may have: ask for fewer rows", len(r.Body))})
+			"the response of %d bytes exceeds the frame size limit: request fewer rows", len(r.Body))})
 	}
 	switch {
 	case err == nil:
@@ -293,7 +293,7 @@ func (s *Server) servePeer(ctx context.Context, nc net.Conn, r *bufio.Reader, fr
 	defer afterFunc(ctx, func() { nc.Close() })()
 	err := s.readPeer(r, from)
 	if ctx.Err() == nil && !errors.Is(err, io.EOF) && !errors.Is(err, net.ErrClosed) {
-		s.o.Logger.Warn("link of peer closed", "peer", from, "err", err)
+		s.o.Logger.Warn("peer connection closed", "peer", from, "err", err)
 	}
 }
 

@@ -131,7 +131,7 @@ func pair(t *testing.T, change func(*Options)) (*testServer, *testServer) {
 		}
 	})
 	if change == nil {
-		one.log.await(t, `msg="link to peer" peer=2`)
+		one.log.await(t, `msg="connected to peer" peer=2`)
 	}
 	return one, two
 }
@@ -169,7 +169,7 @@ func TestPeerComesBack(t *testing.T) {
 	two.in.next(t)
 	addr := two.Addr()
 	two.Close()
-	one.log.await(t, "no link to peer")
+	one.log.await(t, "no connection to peer")
 	again := start(t, 2, func(o *Options) {
 		o.Listen = addr
 		o.Peers = []shard.Server{{ID: 1, Addr: "127.0.0.1:1"}}
@@ -202,7 +202,7 @@ func TestPeersThatDoNotBelong(t *testing.T) {
 		{"another secret", func(o *Options) { o.Keys = &txn.KeyRing{Bank: testKeys.Bank, Keys: []txn.Key{{ID: 7}}} },
 			"server 2 does not hold key 7"},
 		{"not in the configuration", func(o *Options) { o.Server = 3 },
-			"the configuration of server 2 has no other server 3"},
+			"the configuration of server 2 does not list server 3 as a peer"},
 		{"another cluster with another configuration", func(o *Options) { o.Shard, o.Topology = 2, shard.Topology{OpeningBalance: 5} },
 			"the configurations differ: opening balance: 5 here, 0 at server 2"},
 		{"another server at the address", func(o *Options) { o.Peers[1].ID = 5 },
@@ -348,7 +348,7 @@ func TestClientsThatMisbehave(t *testing.T) {
 		want  string // in the server's log
 	}{
 		{"garbage for hello", bytes.Repeat([]byte("x"), 1000), "too large"},
-		{"request before hello", wire.Append(nil, &wire.StatusRequest{}), "in place of hello"},
+		{"request before hello", wire.Append(nil, &wire.StatusRequest{}), "expected hello"},
 		{"large hello", append([]byte{0, 0, 4, 0}, make([]byte, 10)...), "too large"},
 		{"unknown role", wire.Append(nil, &wire.Hello{Role: 3}), "unknown role 3"},
 		{"damaged frame", append(bytes.Clone(hello), damaged...), "checksum"},

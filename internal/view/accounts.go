@@ -51,11 +51,11 @@ func CutOf(m *wire.QueryRequest) uint32 {
 func (v *View) Closing(m *wire.QueryRequest) (*api.Accounts, error) {
 	number, from, err := closingCursor(m)
 	if err != nil {
-		return nil, fmt.Errorf("%q names no cut", m.Cursor)
+		return nil, fmt.Errorf("invalid audit cursor %q", m.Cursor)
 	}
 	list, next, ok := v.State.Closing(number, from, Lines(m))
 	if !ok || len(v.State.PreparedBefore(number)) > 0 {
-		return nil, fmt.Errorf("%s knows no finished cut %d: take a new audit", v.State.Shard(), number)
+		return nil, fmt.Errorf("%s has no completed audit %d: run a new audit", v.State.Shard(), number)
 	}
 	out := &api.Accounts{Accounts: []api.Account{}}
 	for i := range list {

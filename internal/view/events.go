@@ -28,7 +28,7 @@ func EventRows(s *ledger.State, m *wire.QueryRequest) (first uint64, n int, ok b
 func (v *View) Events(m *wire.QueryRequest) (*api.Events, error) {
 	first, n, ok := EventRows(v.State, m)
 	if !ok {
-		return nil, fmt.Errorf("the history has no row %q", m.Cursor)
+		return nil, fmt.Errorf("row %q does not exist in the history", m.Cursor)
 	}
 	bank := v.State.Genesis().Bank
 	e := &api.Events{Bank: hex.EncodeToString(bank[:]), Next: first + uint64(n), Entries: []api.Entry{}}

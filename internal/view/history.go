@@ -117,7 +117,7 @@ func (v *View) Statement(m *wire.QueryRequest) (*api.History, error) {
 	now, ok := v.State.Part(m.Account, m.Currency)
 	switch {
 	case !ok && m.Account.OfBank():
-		return nil, fmt.Errorf("%s has nothing of that account in the currency %q: name another", s, m.Currency)
+		return nil, fmt.Errorf("on %s the account has no entries in currency %q: choose another currency", s, m.Currency)
 	case !ok:
 		return nil, fmt.Errorf("%s does not hold account %s", s, m.Account)
 	}

@@ -69,7 +69,7 @@ func (v *View) Admin(m *wire.AdminRequest) (any, error) {
 	case wire.AdminCheck:
 		return v.Check(), nil
 	}
-	return nil, fmt.Errorf("server %s knows no request of kind %q", v.Server, m.Kind)
+	return nil, fmt.Errorf("server %s does not support requests of kind %q", v.Server, m.Kind)
 }
 
 // Query answers a question about the history.
@@ -88,7 +88,7 @@ func (v *View) Query(m *wire.QueryRequest) (any, error) {
 	case wire.QueryClosing:
 		return v.Closing(m)
 	}
-	return nil, fmt.Errorf("server %s knows no question of kind %d", v.Server, m.Kind)
+	return nil, fmt.Errorf("server %s does not support queries of kind %d", v.Server, m.Kind)
 }
 
 func (v *View) applied() uint64 {

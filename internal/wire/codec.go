@@ -155,7 +155,7 @@ func (r *reader) take(n int) []byte {
 		return nil
 	}
 	if len(r.rest) < n {
-		r.err = fmt.Errorf("%w: a field of %d bytes has %d", ErrTruncated, n, len(r.rest))
+		r.err = fmt.Errorf("%w: a field needs %d bytes, but %d are left", ErrTruncated, n, len(r.rest))
 		return nil
 	}
 	v := r.rest[:n:n]
@@ -187,7 +187,7 @@ func (r *reader) u64() uint64 {
 func (r *reader) bool() bool {
 	v := r.u8()
 	if v > 1 && r.err == nil {
-		r.err = fmt.Errorf("%w: truth value %d", ErrMalformed, v)
+		r.err = fmt.Errorf("%w: invalid boolean %d", ErrMalformed, v)
 	}
 	return v == 1
 }
@@ -208,7 +208,7 @@ func (r *reader) count(size, bound int) int {
 // anything is allocated.
 func (r *reader) has(n, size int) bool {
 	if r.err == nil && n*size > len(r.rest) {
-		r.err = fmt.Errorf("%w: list of %d needs %d bytes and has %d", ErrTruncated, n, n*size, len(r.rest))
+		r.err = fmt.Errorf("%w: a list of %d needs %d bytes, but %d are left", ErrTruncated, n, n*size, len(r.rest))
 	}
 	return r.err == nil
 }

@@ -80,7 +80,7 @@ func readFrame(r *bufio.Reader, maxBytes, firstBytes int) (Message, error) {
 	var prefix [prefixBytes]byte
 	if _, err := io.ReadFull(r, prefix[:]); err != nil {
 		if errors.Is(err, io.ErrUnexpectedEOF) {
-			return nil, fmt.Errorf("%w: in a frame's header", ErrTruncated)
+			return nil, fmt.Errorf("%w: incomplete frame header", ErrTruncated)
 		}
 		return nil, err
 	}
@@ -134,7 +134,7 @@ func decode(typ Type, payload []byte) (Message, error) {
 		r.value(reflect.ValueOf(m).Elem())
 	}
 	if r.err == nil && len(r.rest) > 0 {
-		r.err = fmt.Errorf("%w: %d of them", ErrTrailing, len(r.rest))
+		r.err = fmt.Errorf("%w: %d bytes", ErrTrailing, len(r.rest))
 	}
 	if r.err != nil {
 		return nil, fmt.Errorf("%s message: %w", typ, r.err)

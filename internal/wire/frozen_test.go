@@ -37,7 +37,7 @@ func TestNoticeForPeople(t *testing.T) {
 		"lost data: entry 7":                               "server 1 reports: lost data: entry 7",
 		"server 1 is reading its log":                      "server 1 is reading its log",
 		"server 2 is out of space":                         "server 1 reports: server 2 is out of space",
-		"hears no leader":                                  "server 1 hears no leader",
+		"has no contact with a leader":                     "server 1 has no contact with a leader",
 	} {
 		if got := DecodeNotice(text).From(1); got != want {
 			t.Errorf("%q is shown as %q, want %q", text, got, want)

@@ -245,7 +245,7 @@ func (r *run) spoilt(n int, spoil func(dir string) error, refuses func() error) 
 
 func (r *run) strikeEmptied(_ *rand.Rand, n int) error {
 	return r.spoilt(n, func(dir string) error { return os.Rename(dir, dir+fmt.Sprint("-", time.Now().UnixNano())) }, func() error {
-		if err := r.bank.Says(n, "waits with an empty directory, and "+process.ShardOf(n).String()+" has a log"); err != nil {
+		if err := r.bank.Says(n, "has an empty data directory, but "+process.ShardOf(n).String()+" already has a log"); err != nil {
 			return err
 		}
 		return r.bank.Kill(n)
