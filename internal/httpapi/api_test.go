@@ -65,7 +65,7 @@ func TestWrongRequests(t *testing.T) {
 		{"GET", "/v1/accounts/1/entries?from=2026-01-02T00:00:00Z&to=2026-01-01T00:00:00Z", "", "", codeInvalid, "must be earlier than query.to"},
 		{"PUT", put, `{"parts":[{"from":"1","to":"2","amount":"5","currency":"eur"}]}`, "", codeInvalid, "parts.0.currency"},
 		{"PUT", put, `{"parts":[` + strings.Repeat(`{"from":"1","to":"2","amount":"5"},`, 16) + `{"from":"1","to":"2","amount":"5"}]}`, "", codeInvalid, "at most 16 parts, but this one has 17"},
-		{"POST", "/v1/batches", `{"id":"` + idA + `",` + five[1:] + "\n" + `{"id":"b","date":"2026-13-45",` + five[1:], "", codeInvalid, "no transfer was sent: line 2: \"2026-13-45\" is no date"},
+		{"POST", "/v1/batches", `{"id":"` + idA + `",` + five[1:] + "\n" + `{"id":"b","date":"2026-13-45",` + five[1:], "", codeInvalid, "no transfer was sent: line 2: invalid value date \"2026-13-45\""},
 		{"POST", "/v1/batches", "\n\n", "", codeInvalid, "contains no transfers"},
 		{"POST", "/v1/batches", "", "", codeInvalid, "body is required"},
 		{"POST", "/v1/batches", `{"id":"` + idA + `",` + five[1:], "Content-Type: text/plain", codeMediaType, linesContentType},

@@ -199,7 +199,7 @@ func TestConsole(t *testing.T) {
 		t.Errorf("after 4 from 21 to 2021 they have %s and %s", from, to)
 	}
 	pay("2021", "400")
-	p.shows("account 21 has 6 available, 400 asked. No money was moved.")
+	p.shows("account 21 has 6 available, 400 requested. No money was moved.")
 	if left := p.balance(21); left != "6" {
 		t.Errorf("a refused transfer left %s", left)
 	}
