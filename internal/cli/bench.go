@@ -43,15 +43,17 @@ type benchBankArgs struct {
 
 func newBenchCmd(a *App) *cobra.Command {
 	p := benchArgs{Load: loadtest.Options{Clients: 1, Batch: 1, InFlight: 1, Cross: loadtest.AsPairsFall, Warmup: 2 * time.Second, Duration: 10 * time.Second}}
-	cmd := a.newCommand("bench", "Put load on a bank and measure it",
-		"With --spawn it is a bank of its own: server processes on free ports, with a temporary directory, that end with\n"+
-			"this command. Then it is checked that no money was lost and that replicas agree. On a running bank the transfers\n"+
-			"move real money.",
+	cmd := a.newCommand("bench", "Measure throughput and latency under load",
+		"Without --spawn, the benchmark runs against the configured bank and moves real money between its founding accounts. "+
+			"With --spawn, it starts a temporary bank on free ports and stops it at the end.\n\n"+
+			"After the load, it checks that no money was lost and that the replicas agree.\n\n"+
+			"Exit codes: 0 success, 1 a spawned server exited, 4 the spawned bank could not be checked, 7 the check found a violation, "+
+			"130 interrupted (the partial result is printed).",
 		nil)
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		for _, name := range []string{"shards", "replicas", "accounts", "server-procs"} {
 			if !p.Spawn && cmd.Flags().Changed(name) {
-				return usageError("--%s is of a bank that --spawn makes; without it the load moves the money of the running bank", name)
+				return usageError("--%s needs --spawn; without --spawn the benchmark moves real money in the running bank", name)
 			}
 		}
 		return a.runBench(cmd.Context(), p)
@@ -62,36 +64,36 @@ func newBenchCmd(a *App) *cobra.Command {
 	cmd.Annotations = map[string]string{needsNoConfig: ""} // with --spawn it brings its own
 	f := cmd.Flags()
 	loadFlags(f, &p)
-	f.BoolVar(&p.Spawn, "spawn", false, "measure a bank of its own instead of a running one")
+	f.BoolVar(&p.Spawn, "spawn", false, "start a temporary bank and measure it instead of the running one")
 	bankFlags(f, &p.Bank)
-	f.StringVar(&p.Profile, "profile", "", "write CPU profiles of client and spawned servers into this directory")
+	f.StringVar(&p.Profile, "profile", "", "write CPU profiles of the client and the spawned servers to `DIR`")
 	return cmd
 }
 
 // loadFlags defines the flags that describe a load.
 func loadFlags(f *pflag.FlagSet, p *benchArgs) {
-	f.IntVar(&p.Load.Clients, "clients", p.Load.Clients, "independent clients, each with connections of its own")
-	f.IntVar(&p.Load.Batch, "batch", p.Load.Batch, "transfers per request")
-	f.IntVar(&p.Load.InFlight, "in-flight", p.Load.InFlight, "requests that each client has open")
-	f.DurationVar(&p.Load.Duration, "duration", p.Load.Duration, "length of the measured window")
-	f.DurationVar(&p.Load.Warmup, "warmup", p.Load.Warmup, "load before it")
-	f.IntVar(&p.Load.Cross, "cross", p.Load.Cross, "percent of transfers between two shards (default: as uniform pairs fall)")
-	f.Float64Var(&p.Load.Skew, "skew", 0, "exponent of Zipf's law by which accounts are chosen (default: uniform)")
-	f.IntVar(&p.Load.Hot, "hot", 0, "hot accounts; every transfer touches one of them (default: none)")
-	f.IntVar(&p.Load.Reads, "reads", 0, "percent of requests that are strong reads of one balance")
-	f.Float64Var(&p.Load.Rate, "rate", 0, "open loop: transfers due per second (default: closed loop)")
-	f.IntVar(&p.Load.Queue, "queue", 0, "open loop: requests that wait for a caller; more end as unavailable (default: all wait)")
-	f.Uint64Var(&p.Load.Seed, "seed", 0, "seed of accounts and amounts (default: one is drawn)")
-	f.DurationVar(&p.Deadline, "deadline", benchDeadline, "of a transfer; then its outcome is unknown")
+	f.IntVar(&p.Load.Clients, "clients", p.Load.Clients, "run `N` independent clients, each with its own connections")
+	f.IntVar(&p.Load.Batch, "batch", p.Load.Batch, "send `N` transfers per request, at most 8190")
+	f.IntVar(&p.Load.InFlight, "in-flight", p.Load.InFlight, "keep `N` requests in flight per client")
+	f.DurationVar(&p.Load.Duration, "duration", p.Load.Duration, "measure for `DURATION`")
+	f.DurationVar(&p.Load.Warmup, "warmup", p.Load.Warmup, "run the load for `DURATION` before measuring")
+	f.IntVar(&p.Load.Cross, "cross", p.Load.Cross, "`PERCENT` of transfers that cross shards (default: whatever uniformly random pairs of accounts give)")
+	f.Float64Var(&p.Load.Skew, "skew", 0, "choose accounts from a Zipf distribution with this `EXPONENT`, 0 to 5 (default: uniform)")
+	f.IntVar(&p.Load.Hot, "hot", 0, "make every transfer involve one of `N` hot accounts (default: none)")
+	f.IntVar(&p.Load.Reads, "reads", 0, "`PERCENT` of requests that are linearizable reads of one balance")
+	f.Float64Var(&p.Load.Rate, "rate", 0, "open loop: start `N` transfers per second, without waiting for replies (default: closed loop)")
+	f.IntVar(&p.Load.Queue, "queue", 0, "with --rate: queue at most `N` requests while all clients are busy, and count further ones as unavailable (default: no limit)")
+	f.Uint64Var(&p.Load.Seed, "seed", 0, "`SEED` for choosing accounts and amounts (default: random)")
+	f.DurationVar(&p.Deadline, "deadline", benchDeadline, "wait at most `DURATION` for a transfer, then count its outcome as unknown")
 }
 
 // bankFlags defines the flags that describe a spawned bank.
 func bankFlags(f *pflag.FlagSet, b *benchBankArgs) {
-	f.IntVar(&b.Shards, "shards", 3, "shards of the spawned bank")
-	f.IntVar(&b.Replicas, "replicas", 3, "replicas per shard of the spawned bank: 1, 3 or 5")
-	f.Uint64Var(&b.Accounts, "accounts", 3000, "accounts of the spawned bank")
-	f.StringVar(&b.DataDir, "data-dir", "", "directory of the spawned bank's data, kept at the end (default: a temporary one)")
-	f.IntVar(&b.ServerProcs, "server-procs", 0, "GOMAXPROCS of the spawned servers (default: 1 if they outnumber the cores)")
+	f.IntVar(&b.Shards, "shards", 3, "with --spawn: start `N` shards")
+	f.IntVar(&b.Replicas, "replicas", 3, "with --spawn: start `N` replicas per shard: 1, 3 or 5")
+	f.Uint64Var(&b.Accounts, "accounts", 3000, "with --spawn: create `N` accounts")
+	f.StringVar(&b.DataDir, "data-dir", "", "with --spawn: store the data in `DIR` and keep it (default: a temporary directory)")
+	f.IntVar(&b.ServerProcs, "server-procs", 0, "with --spawn: set GOMAXPROCS of each server to `N` (default: 1 if there are more servers than cores)")
 }
 
 // runBench runs one load and prints its result.
@@ -127,7 +129,7 @@ func (a *App) benchOnce(ctx context.Context, p benchArgs) (result *report.Bench,
 		return nil, usageError("%v", err)
 	}
 	if p.Load.Drain = p.Deadline; p.Deadline <= 0 { // what was due last has its whole time too
-		return nil, usageError("--deadline %s: want a time", p.Deadline)
+		return nil, usageError("invalid --deadline %s: must be positive", p.Deadline)
 	}
 	if p.Drawn {
 		a.notef("seed %d", p.Load.Seed)
@@ -177,7 +179,7 @@ func (a *App) measure(ctx context.Context, p benchArgs, t *shard.Topology, own *
 		return nil, err
 	}
 	if measured.UsageError != nil {
-		a.notef("not all figures of the servers: %v", measured.UsageError)
+		a.notef("some server metrics are missing: %v", measured.UsageError)
 	}
 	result := measured.Result()
 	result.System = "raftbank"
@@ -196,14 +198,14 @@ func (a *App) measure(ctx context.Context, p benchArgs, t *shard.Topology, own *
 // startProfile profiles this process into a file until the function that it returns is called.
 func startProfile(name string) (stop func(), err error) {
 	if err := os.MkdirAll(filepath.Dir(name), 0o755); err != nil {
-		return nil, usageError("profile: %v", err)
+		return nil, usageError("cannot create the profile directory: %v", err)
 	}
 	f, err := os.Create(name)
 	if err != nil {
-		return nil, usageError("profile: %v", err)
+		return nil, usageError("cannot create the profile: %v", err)
 	}
 	if err := pprof.StartCPUProfile(f); err != nil {
-		return nil, errors.Join(failure(client.CodeInternal, "profile: %v", err), f.Close())
+		return nil, errors.Join(failure(client.CodeInternal, "cannot start the CPU profile: %v", err), f.Close())
 	}
 	return func() {
 		pprof.StopCPUProfile()

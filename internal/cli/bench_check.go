@@ -84,16 +84,16 @@ func incomplete(r *report.Bench) string {
 func verdictOf(r *report.Bench, died error) *client.Error {
 	switch {
 	case proven(r):
-		return failure(client.CodeViolation, "after the load: %s", r.CheckNote).hint("look closer with: raftbank check conservation").err
+		return failure(client.CodeViolation, "the check after the load failed: %s", r.CheckNote).hint("for details, run: raftbank check conservation").err
 	case died != nil:
-		return failure(client.CodeInternal, "these are not the figures of a whole bank: %v", died).
-			hint("run it again; with --data-dir DIR the server's log stays there").err
+		return failure(client.CodeInternal, "the result is invalid because a server exited during the run: %v", died).
+			hint("run it again with --data-dir DIR to keep the server's log").err
 	case r.CheckNote == noteInterrupted:
-		return failure(codeInterrupted, "interrupted after %.1f s of the %.1f s to measure; what was answered by then is shown, and the bank was not checked",
+		return failure(codeInterrupted, "interrupted after %.1f s of %.1f s; the result is partial, and the bank was not checked",
 			r.Seconds, float64(r.Config.DurationMs)/1000).err
 	case r.Config.Spawned && incomplete(r) != "":
 		return failure(client.CodeUnavailable, "the bank was not checked after the load: %s", incomplete(r)).
-			hint("run it again; a shorter --duration leaves less to catch up with").err
+			hint("run it again with a shorter --duration, so that the replicas catch up sooner").err
 	}
 	return nil
 }

@@ -75,7 +75,7 @@ func benchFigures(r *report.Bench) [][]string {
 func loadText(c *report.BenchConfig) string {
 	text := fmt.Sprintf("%s, batches of %d, %d in flight each", plural(c.Clients, "client"), c.Batch, c.InFlight)
 	if c.Rate > 0 {
-		text += fmt.Sprintf(", %g due per second", c.Rate)
+		text += fmt.Sprintf(", target rate %g/s", c.Rate)
 	}
 	if c.CrossPercent != nil {
 		text += fmt.Sprintf(", %d %% cross-shard", *c.CrossPercent)

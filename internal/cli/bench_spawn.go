@@ -54,13 +54,13 @@ func serverProcs(b benchBankArgs) int {
 // benchTopology returns a bank on free ports of this machine, with accounts dealt evenly.
 func benchTopology(b benchBankArgs) (*shard.Topology, error) {
 	if b.ServerProcs < 0 {
-		return nil, usageError("--server-procs %d: want a number of processors, or 0 to have it chosen", b.ServerProcs)
+		return nil, usageError("invalid --server-procs %d: must be positive, or 0 for the default", b.ServerProcs)
 	}
 	if b.Shards < 1 || b.Shards > shard.MaxClusters || (b.Replicas != 1 && b.Replicas != 3 && b.Replicas != 5) {
-		return nil, usageError("--shards %d --replicas %d: want at least one shard of 1, 3 or 5 replicas", b.Shards, b.Replicas)
+		return nil, usageError("invalid --shards %d or --replicas %d: a bank has 1 to %d shards with 1, 3 or 5 replicas each", b.Shards, b.Replicas, shard.MaxClusters)
 	}
 	if b.Accounts < uint64(2*b.Shards) || b.Accounts > shard.MaxAccounts {
-		return nil, usageError("--accounts %d: want two or more per shard, %d at most", b.Accounts, shard.MaxAccounts)
+		return nil, usageError("invalid --accounts %d: must be at least 2 per shard and at most %d", b.Accounts, shard.MaxAccounts)
 	}
 	ports, err := freeport.Take(b.Shards * b.Replicas)
 	if err != nil {

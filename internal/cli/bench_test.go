@@ -14,17 +14,17 @@ import (
 
 func TestBenchRefuses(t *testing.T) {
 	for _, test := range []struct{ args, want string }{
-		{"bench --spawn --batch 0", "batch 0: want at least 1"},
-		{"bench --spawn --shards 0", "want at least one shard"},
+		{"bench --spawn --batch 0", "invalid batch 0: must be at least 1"},
+		{"bench --spawn --shards 0", "a bank has 1 to 1024 shards"},
 		{"bench --spawn --replicas 2", "1, 3 or 5 replicas"},
-		{"bench --spawn --accounts 5", "--accounts 5: want two or more per shard"},
+		{"bench --spawn --accounts 5", "--accounts 5: must be at least 2 per shard"},
 		{"bench --spawn --shards 1 --cross 5", "no transfers between shards"},
-		{"bench --spawn --shards 1 --rate Inf", "rate +Inf: want transfers per second"},
-		{"bench --spawn --shards 1 --rate NaN", "rate NaN: want transfers per second"},
-		{"bench --spawn --shards 1 --skew NaN", "skew NaN: want an exponent"},
-		{"bench --spawn --deadline 0s", "--deadline 0s: want a time"},
+		{"bench --spawn --shards 1 --rate Inf", "invalid rate +Inf: must be 0.001 to"},
+		{"bench --spawn --shards 1 --rate NaN", "invalid rate NaN: must be 0.001 to"},
+		{"bench --spawn --shards 1 --skew NaN", "invalid skew NaN: must be from 0"},
+		{"bench --spawn --deadline 0s", "--deadline 0s: must be positive"},
 		{"bench --config no-such-file.toml", "no-such-file.toml"},
-		{"bench --spawn --server-procs -1", "--server-procs -1: want a number"},
+		{"bench --spawn --server-procs -1", "--server-procs -1: must be positive"},
 	} {
 		code, out, errs := runFake(nil, "", nil, strings.Fields(test.args)...)
 		if code != exitUsage || out != "" || strings.Count(errs, test.want) != 1 || strings.Contains(errs, "building") {
@@ -72,7 +72,7 @@ func TestBenchTables(t *testing.T) {
 	a := NewApp(nil, &out, &out)
 	a.Format, a.NoColor = FormatTable, true
 	a.benchTables(&out, benchSample())
-	const want = `raftbank: 1 client, batches of 1, 1 in flight each, 2000 due per second, 100 % cross-shard, 1 hot account, 5 % reads; 2 shards x 3 replicas, 3,000 accounts; seed 7
+	const want = `raftbank: 1 client, batches of 1, 1 in flight each, target rate 2000/s, 100 % cross-shard, 1 hot account, 5 % reads; 2 shards x 3 replicas, 3,000 accounts; seed 7
   kind   per second  committed  refused    mean     p50     p95     p99     max
   cross       1,234     12,345        2  0.8 ms  0.8 ms  1.2 ms  2.5 ms  9.0 ms
 1,234 transfers/s over 10 s; 12,345 committed, 0 unavailable, 0 unknown
@@ -211,7 +211,7 @@ func TestInterruptedBench(t *testing.T) {
 	a := NewApp(nil, io.Discard, io.Discard)
 	r := &report.Bench{Seconds: 1.25, Config: report.BenchConfig{Spawned: true, DurationMs: 10_000}}
 	a.benchCheck(ctx, nil, r, func() error { return nil })
-	if r.Error == nil || exitCodes[r.Error.Code] != exitInterrupted || !strings.Contains(r.Error.Message, "after 1.2 s of the 10.0 s") {
+	if r.Error == nil || exitCodes[r.Error.Code] != exitInterrupted || !strings.Contains(r.Error.Message, "after 1.2 s of 10.0 s; the result is partial") {
 		t.Errorf("got %v", r.Error)
 	}
 	ctx, cancel = context.WithCancel(t.Context())

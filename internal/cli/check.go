@@ -13,10 +13,10 @@ import (
 )
 
 func newCheckCmd(a *App) *cobra.Command {
-	const there = "there is: raftbank check conservation"
+	const there = "raftbank check conservation"
 	check := &cobra.Command{
 		Use:   "check",
-		Short: "Check the whole bank: check conservation",
+		Short: "Check the consistency of the whole bank",
 		Args:  cobra.ArbitraryArgs,
 		RunE: func(_ *cobra.Command, args []string) error {
 			if len(args) > 0 {
@@ -25,20 +25,24 @@ func newCheckCmd(a *App) *cobra.Command {
 			return usageError("missing the name of the check").hint(there)
 		},
 	}
-	check.AddCommand(a.newCommand("conservation", "Compare the replicas' hashes, and the total with what was opened",
-		"Exact when nothing is prepared and indexes stand still over two passes, which is tried for 10 s;\n"+
-			"else: not comparable while transfers run (exit 4; raftbank audit adds up meanwhile). Exit 7 only for a proven violation.",
+	check.AddCommand(a.newCommand("conservation", "Check that replicas agree and that no money was lost",
+		"The check compares the state hashes of the replicas and verifies that, in each currency, the balances of customers and of the "+
+			"bank's own accounts add up to zero. The sums are exact only while no transfers run, so it waits up to 10 seconds for the "+
+			"bank to be idle. Use raftbank audit to check the sums under load.\n\n"+
+			"Exit codes: 0 the check passed, 4 the bank was not idle or a cluster has no majority, 7 a violation was found.",
 		func(ctx context.Context, _ []string) error { return a.runCheck(ctx) }))
 	return check
 }
 
 func newAuditCmd(a *App) *cobra.Command {
 	var books string
-	cmd := a.newCommand("audit", "Add up the whole bank at one cut, while transfers run",
-		"For about one round trip the clusters withhold their answers; nothing is stopped. Money that was between clusters\n"+
-			"at the cut is in the total, and shown. Exit 4 if no cut could be had; 7 only if a total at one cut is wrong.",
+	cmd := a.newCommand("audit", "Add up all balances at one instant, while transfers run",
+		"An audit takes a consistent snapshot (a cut) of all clusters and verifies that the balances in each currency add up to zero. "+
+			"Transfers keep running, but their replies are delayed by about one round trip. Money that was moving between clusters "+
+			"at the cut is included in the total and also shown separately.\n\n"+
+			"Exit codes: 0 the totals are correct, 4 no snapshot could be taken, 7 a total is wrong.",
 		func(ctx context.Context, _ []string) error { return a.runAudit(ctx, books) })
-	cmd.Flags().StringVar(&books, "accounts", "", "write every account's balance at the cut to a new `FILE`, as CSV; - is standard output, and the totals go to stderr")
+	cmd.Flags().StringVar(&books, "accounts", "", "write every account's balance at the cut to a new CSV `FILE`; with -, write the balances to stdout and the totals to stderr")
 	return cmd
 }
 
@@ -60,7 +64,7 @@ func (a *App) totalText(w io.Writer, t bankTotal) {
 	case *t.ok:
 		word, verdict = "none lost, none added. "+t.moving, "OK"
 	default:
-		word, verdict = "opened were "+thousands(a.ownMoney(t.expected)), "VIOLATION"
+		word, verdict = "expected "+thousands(a.ownMoney(t.expected)), "VIOLATION"
 	}
 	var rows [][]string
 	for _, row := range append(t.rows, [3]string{"all", a.ownMoney(t.total), word}) {
@@ -152,7 +156,7 @@ func (a *App) ownMoney(amount string) string {
 func (a *App) otherTotals(w io.Writer, totals []client.Total) {
 	for _, t := range totals {
 		if t.Currency != a.Topology.Currency.String() {
-			_, _ = fmt.Fprintf(w, "  %s more: held by customers, and owed by the bank's own accounts\n", a.money(t.Customers, client.Currency(t.Currency)))
+			_, _ = fmt.Fprintf(w, "  customers also hold %s, which the bank's own accounts owe\n", a.money(t.Customers, client.Currency(t.Currency)))
 		}
 	}
 }

@@ -14,9 +14,11 @@ import (
 )
 
 func newGetTransferCmd(a *App) *cobra.Command {
-	cmd := a.newCommand("get-transfer ID", "Show all that the bank holds about a transfer: record, outcome, and its way through all servers",
-		"The outcome is what the clusters' leaders say. The rows are of all servers, in the order of their clocks.\n\n"+
-			"It changes nothing: resolve settles a transfer that is in doubt.",
+	cmd := a.newCommand("get-transfer ID", "Show a transfer, its outcome and its timeline",
+		"The outcome comes from the leaders of the clusters. The timeline merges the log entries of all servers and lists which servers "+
+			"have applied each entry. Entries of different clusters are ordered by their leaders' clocks.\n\n"+
+			"The command changes nothing. To settle a transfer that is in doubt, use raftbank resolve.\n\n"+
+			"Exit codes: 0 the transfer was found, whatever its outcome; 3 no cluster knows the id; 4 a cluster that may know it did not answer.",
 		func(ctx context.Context, args []string) error { return a.runGetTransfer(ctx, args[0]) })
 	cmd.Aliases = []string{"explain"}
 	return cmd
@@ -50,8 +52,8 @@ func (a *App) runGetTransfer(ctx context.Context, word string) error {
 	case hold:
 		err = holdInstead(word)
 	case v.Outcome == client.NotFound:
-		err = failure(client.CodeRefused, "no cluster knows transfer %s: none has decided anything about it, but it may still come", v.ID).
-			hint("rule it out: raftbank cancel %s", v.ID)
+		err = failure(client.CodeRefused, "no cluster knows transfer %s, but it may still arrive", v.ID).
+			hint("to make sure that it is never applied, run: raftbank cancel %s", v.ID)
 	}
 	if err != nil {
 		e := asExit(err)
@@ -143,6 +145,6 @@ func (a *App) recordTable(w io.Writer, v transferRecord) {
 		a.notef("%s did not answer", serversText(down))
 	}
 	if v.Outcome == client.Undecided {
-		a.notef("not finished yet; settle it: %s", a.command("resolve %s", v.ID))
+		a.notef("the transfer is not finished yet; to settle it, run: %s", a.command("resolve %s", v.ID))
 	}
 }

@@ -85,7 +85,7 @@ func (b *Bank) counters(ctx context.Context) (map[string]uint64, error) {
 		for _, c := range status.Shards {
 			for i := range c.Servers {
 				if s := &c.Servers[i]; !s.Up && last == nil {
-					last = fmt.Errorf("server %d did not give its figures: %s", s.Server, s.Note)
+					last = fmt.Errorf("server %d did not report its metrics: %s", s.Server, s.Note)
 				}
 				all = append(all, c.Servers[i].Counters)
 			}

@@ -149,27 +149,27 @@ func TestValidate(t *testing.T) {
 		want   string
 	}{
 		{func(*Options) {}, ""},
-		{func(o *Options) { o.Clients = 0 }, "clients 0: want at least 1"},
+		{func(o *Options) { o.Clients = 0 }, "clients 0: must be at least 1"},
 		{func(o *Options) { o.Batch = 8191 }, "batch 8191: a request holds at most 8190"},
 		{func(o *Options) { o.InFlight = -1 }, "in-flight -1"},
-		{func(o *Options) { o.Cross = 101 }, "cross 101: want a percentage"},
+		{func(o *Options) { o.Cross = 101 }, "cross 101: must be a percentage"},
 		{func(o *Options) { o.Cross = 10 }, "one shard has no transfers between shards"},
 		{func(o *Options) { o.Cross = 0 }, ""},
 		{func(o *Options) { o.Reads = -3 }, "reads -3"},
 		{func(o *Options) { o.Skew = -1 }, "skew -1"},
-		{func(o *Options) { o.Skew, o.Hot = 1, 1 }, "exclude each other"},
+		{func(o *Options) { o.Skew, o.Hot = 1, 1 }, "cannot be combined"},
 		{func(o *Options) { o.Hot = 10 }, "hot 10: the bank has 10 accounts"},
-		{func(o *Options) { o.Skew = math.NaN() }, "skew NaN: want an exponent"},
+		{func(o *Options) { o.Skew = math.NaN() }, "skew NaN: must be from 0"},
 		{func(o *Options) { o.Rate = -1 }, "rate -1"},
-		{func(o *Options) { o.Rate = math.NaN() }, "rate NaN: want transfers per second from 0.001 to 10000000"},
+		{func(o *Options) { o.Rate = math.NaN() }, "rate NaN: must be 0.001 to"},
 		{func(o *Options) { o.Rate = math.Inf(1) }, "rate +Inf"},
 		{func(o *Options) { o.Rate = 1e-300 }, "rate 1e-300"},
 		{func(o *Options) { o.Rate = 1e12 }, "rate 1e+12"},
 		{func(o *Options) { o.Rate = minRate }, ""},
-		{func(o *Options) { o.Queue = 4 }, "queue 4: requests wait only in an open loop"},
+		{func(o *Options) { o.Queue = 4 }, "queue 4 needs a rate"},
 		{func(o *Options) { o.Queue, o.Rate = 4, 10 }, ""},
-		{func(o *Options) { o.Queue, o.Rate = 1<<20+1, 10 }, "queue 1048577: want 0 (all wait) to 1048576"},
-		{func(o *Options) { o.Drain = -1 }, "drain: not below 0"},
+		{func(o *Options) { o.Queue, o.Rate = 1<<20+1, 10 }, "queue 1048577: must be 0 (no limit) to 1048576"},
+		{func(o *Options) { o.Drain = -1 }, "drain must not be negative"},
 		{func(o *Options) { o.Duration = 0 }, "duration"},
 	} {
 		o := load(test.change)
@@ -182,7 +182,7 @@ func TestValidate(t *testing.T) {
 		}
 	}
 	o := load(nil)
-	if err := o.Validate(testTopology(2, 1)); err == nil || !strings.Contains(err.Error(), "C1 has 1 account") {
+	if err := o.Validate(testTopology(2, 1)); err == nil || !strings.Contains(err.Error(), "C1 has only 1 account: the load needs at least 2") {
 		t.Errorf("clusters of one account: %v", err)
 	}
 }

@@ -52,13 +52,13 @@ const maxBatch = 8190
 func (o *Options) Validate(t *shard.Topology) error {
 	atLeast := func(name string, n int) error {
 		if n < 1 {
-			return fmt.Errorf("%s %d: want at least 1", name, n)
+			return fmt.Errorf("invalid %s %d: must be at least 1", name, n)
 		}
 		return nil
 	}
 	percent := func(name string, n int) error {
 		if n < 0 || n > 100 {
-			return fmt.Errorf("%s %d: want a percentage from 0 to 100", name, n)
+			return fmt.Errorf("invalid %s %d: must be a percentage from 0 to 100", name, n)
 		}
 		return nil
 	}
@@ -73,30 +73,30 @@ func (o *Options) Validate(t *shard.Topology) error {
 		n := t.Clusters[i].Range.Len()
 		accounts += n
 		if n < 2 {
-			errs = append(errs, fmt.Errorf("%s has %d account: a load needs two in every cluster", t.Clusters[i].Shard, n))
+			errs = append(errs, fmt.Errorf("%s has only %d account: the load needs at least 2 in every cluster", t.Clusters[i].Shard, n))
 		}
 	}
 	switch {
 	case o.Batch > maxBatch:
-		errs = append(errs, fmt.Errorf("batch %d: a request holds at most %d transfers", o.Batch, maxBatch))
+		errs = append(errs, fmt.Errorf("invalid batch %d: a request holds at most %d transfers", o.Batch, maxBatch))
 	case o.Clients > 4096 || o.InFlight > 65536:
-		errs = append(errs, errors.New("at most 4096 clients and 65536 requests in flight each"))
+		errs = append(errs, errors.New("too much concurrency: the limits are 4096 clients and 65536 requests in flight per client"))
 	case o.Cross > 0 && len(t.Clusters) < 2:
-		errs = append(errs, errors.New("cross: a bank with one shard has no transfers between shards"))
+		errs = append(errs, errors.New("invalid cross: a bank with one shard has no transfers between shards"))
 	case !(o.Skew >= 0 && o.Skew <= 5): // nor a NaN
-		errs = append(errs, fmt.Errorf("skew %g: want an exponent from 0 (uniform) to 5", o.Skew))
+		errs = append(errs, fmt.Errorf("invalid skew %g: must be from 0 (uniform) to 5", o.Skew))
 	case o.Skew > 0 && o.Hot > 0:
-		errs = append(errs, errors.New("skew and hot exclude each other"))
+		errs = append(errs, errors.New("skew and hot cannot be combined"))
 	case o.Hot < 0 || uint64(o.Hot) >= accounts:
-		errs = append(errs, fmt.Errorf("hot %d: the bank has %d accounts", o.Hot, accounts))
+		errs = append(errs, fmt.Errorf("invalid hot %d: the bank has %d accounts", o.Hot, accounts))
 	case o.Rate != 0 && !(o.Rate >= minRate && o.Rate <= maxRate):
-		errs = append(errs, fmt.Errorf("rate %g: want transfers per second from %g to %.0f, or 0 for a closed loop", o.Rate, minRate, maxRate))
+		errs = append(errs, fmt.Errorf("invalid rate %g: must be %g to %.0f transfers per second, or 0 for a closed loop", o.Rate, minRate, maxRate))
 	case o.Queue < 0 || o.Queue > 1<<20:
-		errs = append(errs, fmt.Errorf("queue %d: want 0 (all wait) to %d requests", o.Queue, 1<<20))
+		errs = append(errs, fmt.Errorf("invalid queue %d: must be 0 (no limit) to %d requests", o.Queue, 1<<20))
 	case o.Queue > 0 && o.Rate == 0:
-		errs = append(errs, fmt.Errorf("queue %d: requests wait only in an open loop, which has a rate", o.Queue))
+		errs = append(errs, fmt.Errorf("queue %d needs a rate: requests are queued only in an open loop", o.Queue))
 	case o.Duration < time.Millisecond || o.Warmup < 0 || o.Drain < 0:
-		errs = append(errs, errors.New("duration: want at least a millisecond; warm-up and drain: not below 0"))
+		errs = append(errs, errors.New("invalid duration: it must be at least 1ms, and warm-up and drain must not be negative"))
 	}
 	return errors.Join(errs...)
 }

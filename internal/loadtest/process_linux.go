@@ -60,7 +60,7 @@ func parseStat(text string) (process, error) {
 	_, rest, ok := strings.Cut(text[strings.LastIndexByte(text, ')')+1:], " ")
 	f := strings.Fields(rest)
 	if !ok || len(f) < 15 {
-		return process{}, fmt.Errorf("not a line of /proc/PID/stat: %q", text)
+		return process{}, fmt.Errorf("cannot parse /proc/PID/stat: %q", text)
 	}
 	var p process
 	parent, err := strconv.Atoi(f[1])

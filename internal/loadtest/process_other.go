@@ -14,5 +14,5 @@ func ownUsage() map[string]uint64 { return nil }
 
 // ProcessUsage fails: only Linux is asked for other processes' figures.
 func ProcessUsage(...int) (map[string]uint64, error) {
-	return nil, errors.New("this operating system is not asked for figures of processes")
+	return nil, errors.New("process metrics are not supported on this operating system")
 }

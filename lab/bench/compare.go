@@ -28,7 +28,7 @@ func Read(name string) (*Suite, error) {
 		return s, nil
 	}
 	if err := json.Unmarshal(text, &run); err != nil || run.Config.Clients == 0 {
-		return nil, fmt.Errorf("%s: neither a result of bench nor one of bench suite", name)
+		return nil, fmt.Errorf("%s is not a result of bench or bench suite", name)
 	}
 	s.Machine, s.Versions = run.Machine, run.Versions
 	s.Rows = []SuiteRow{{Name: "run", Figure: "transfers per second", Unit: unitRate, Values: []float64{run.TPS}, Median: run.TPS, Runs: []report.Bench{run}}}
@@ -57,7 +57,7 @@ func Compare(w io.Writer, a, b *Suite) error {
 		}
 	}
 	if len(rows) == 0 {
-		return fmt.Errorf("the two have no row in common")
+		return fmt.Errorf("the two results have no row in common")
 	}
 	a.Machine.Load1m, b.Machine.Load1m = nil, nil // it always differs
 	differ(notes, a.Machine, b.Machine)

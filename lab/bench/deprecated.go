@@ -84,7 +84,7 @@ func ReadResults(name string) (Results, error) {
 		r.Run = &report.Bench{}
 		err = json.Unmarshal(b, r.Run)
 	default:
-		err = fmt.Errorf("%s: neither a result of bench nor one of bench suite", name)
+		err = fmt.Errorf("%s is not a result of bench or bench suite", name)
 	}
 	return r, err
 }
@@ -122,7 +122,7 @@ func Ratios(a, b Results) (Comparison, error) {
 			return out, fmt.Errorf("the two suites have no row in common")
 		}
 	default:
-		return out, fmt.Errorf("one file is a run and the other a suite: compare two of the same sort")
+		return out, fmt.Errorf("one file is a run and the other a suite: compare two runs or two suites")
 	}
 	return out, nil
 }

@@ -165,7 +165,7 @@ func TestReadResultsRefuses(t *testing.T) {
 	if _, err := ReadResults(filepath.Join(t.TempDir(), "none.json")); err == nil {
 		t.Error("a file that is not there was read")
 	}
-	if _, err := ReadResults(write(t, "other.json", map[string]int{"x": 1})); err == nil || !strings.Contains(err.Error(), "neither a result") {
+	if _, err := ReadResults(write(t, "other.json", map[string]int{"x": 1})); err == nil || !strings.Contains(err.Error(), "is not a result") {
 		t.Errorf("another file: %v", err)
 	}
 	if _, err := ReadResults(write(t, "text.json", "hello")); err == nil {

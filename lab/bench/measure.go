@@ -28,7 +28,7 @@ func Measure(ctx context.Context, raftbank string, args []string) (*report.Bench
 	case ended != nil:
 		return nil, fmt.Errorf("%s: %w", cmd, ended)
 	case err != nil:
-		return nil, fmt.Errorf("what %s printed: %w", cmd, err)
+		return nil, fmt.Errorf("parse the output of %s: %w", cmd, err)
 	}
 	return r, nil
 }

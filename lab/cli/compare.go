@@ -9,9 +9,10 @@ import (
 )
 
 func compareCommand() command {
-	return command{name: "bench compare", args: "A.json B.json", about: "Show the ratios of two results",
-		more: "The files are of raftbank bench -o json, or of raftlab bench suite --json. A side is better only if three or more runs of\n" +
-			"each lie all on one side of the other's. What makes the two hard to compare is told too.",
+	return command{name: "bench compare", args: "A.json B.json", about: "Compare two benchmark results",
+		more: "The files come from raftbank bench -o json or raftlab bench suite --json. One\n" +
+			"side is called better only if both have at least three runs and their ranges do\n" +
+			"not overlap. Differences in load, machine and version are listed too.",
 		define: func(a *App, _ *flag.FlagSet) func(context.Context, []string) error {
 			return func(_ context.Context, files []string) error {
 				x, errA := bench.Read(files[0])

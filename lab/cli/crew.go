@@ -56,7 +56,7 @@ func (w *worker) run(o sim.Options) (*sim.Report, error) {
 		err = w.out.Decode(r)
 	}
 	if err != nil {
-		return nil, fmt.Errorf("a worker ended with %s: %w", o.Line(), err)
+		return nil, fmt.Errorf("a worker process failed while running %s: %w", o.Line(), err)
 	}
 	return r, nil
 }
@@ -101,7 +101,7 @@ func (a *App) work(ctx context.Context) error {
 	for lines.Scan() && ctx.Err() == nil {
 		var o sim.Options
 		if err := json.Unmarshal(lines.Bytes(), &o); err != nil {
-			return usageError("not a job: %v", err)
+			return usageError("invalid job: %v", err)
 		}
 		if err := out.Encode(sim.Run(o, nil)); err != nil {
 			return err

@@ -16,19 +16,24 @@ import (
 )
 
 func linearCommand() command {
-	return command{name: "linearizability", about: "Record transfers and strong reads on a running bank, and search for an order that explains them",
-		more: "Several clients move money between a few accounts of each cluster, and read them. For every account one order must\n" +
-			"explain what everybody was told. Nobody else may use these accounts meanwhile, which are the first of each cluster.\n" +
-			"Exit 0: every history has an order; 7: one has none.",
+	return command{name: "linearizability", about: "Check that a running bank is linearizable",
+		more: "Several clients transfer money between the first few accounts of each cluster\n" +
+			"and read their balances. For each account, the command then searches for one\n" +
+			"order of the operations that explains all replies. It moves real money, and no\n" +
+			"other client may use these accounts during the run.\n\n" +
+			"Exit codes: 0 linearizable, 4 no transfer committed, 7 a violation was found.",
 		define: func(a *App, f *flag.FlagSet) func(context.Context, []string) error {
 			file := f.String("config", "", "configuration `FILE` of the bank (default: 3 clusters of 3 servers on ports 9001-9009)")
 			length := f.Duration("duration", 10*time.Second, "how long to record")
-			clients := f.Int("clients", 8, "clients at once")
-			page := f.String("visualize", "", "write a page to `FILE` that shows a history without an order")
+			clients := f.Int("clients", 8, "number of concurrent clients")
+			page := f.String("visualize", "", "write a history that is not linearizable to `FILE` as an HTML page")
 			return func(ctx context.Context, _ []string) error {
 				topology, _, err := config.Load(*file)
-				if err != nil || *clients < 1 || *length <= 0 {
-					return usageError("want a bank, clients and a time: %v", err)
+				if err != nil {
+					return usageError("%v", err)
+				}
+				if *clients < 1 || *length <= 0 {
+					return usageError("invalid --clients %d or --duration %s: both must be positive", *clients, *length)
 				}
 				return a.linearizability(ctx, topology, *clients, *length, *page)
 			}
@@ -72,9 +77,9 @@ func (a *App) linearizability(ctx context.Context, t *shard.Topology, n int, len
 	}
 	switch {
 	case len(v.Wrong) > 0:
-		return failure(exitViolation, "%s", plural(len(v.Wrong), "violation")).hint("Keep every data directory as it is")
+		return failure(exitViolation, "%s", plural(len(v.Wrong), "violation")).hint("Keep all data directories unchanged for investigation")
 	case v.Outcomes[string(client.Committed)] == 0:
-		return failure(exitUnavailable, "nothing was committed: that proves nothing")
+		return failure(exitUnavailable, "no transfer committed, so the check is inconclusive").hint("Check the bank with: raftbank status")
 	}
 	return nil
 }

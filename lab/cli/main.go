@@ -56,12 +56,12 @@ func (a *App) run(ctx context.Context, args []string) error {
 		}
 		f := flag.NewFlagSet(c.name, flag.ContinueOnError)
 		f.SetOutput(io.Discard)
-		f.BoolVar(&a.Quiet, "quiet", false, "no notes on stderr")
+		f.BoolVar(&a.Quiet, "quiet", false, "print no progress notes on stderr")
 		run := c.define(a, f)
 		switch err := f.Parse(rest); {
 		case errors.Is(err, flag.ErrHelp):
 			f.SetOutput(a.Out)
-			_, _ = fmt.Fprintf(a.Out, "raftlab %s [flags] %s\n\n%s.\n%s\n\n", c.name, c.args, c.about, c.more)
+			_, _ = fmt.Fprintf(a.Out, "Usage: raftlab %s\n\n%s.\n\n%s\n\nFlags:\n", strings.TrimSpace(c.name+" [flags] "+c.args), c.about, c.more)
 			f.PrintDefaults()
 			return nil
 		case err != nil:
@@ -71,7 +71,7 @@ func (a *App) run(ctx context.Context, args []string) error {
 		}
 		return run(ctx, f.Args())
 	}
-	usage := "raftlab proves and measures raftbank. Its commands:\n"
+	usage := "raftlab tests and benchmarks raftbank.\n\nCommands:\n"
 	for _, c := range commands() {
 		usage += fmt.Sprintf("  %-16s %s\n", c.name, c.about)
 	}
@@ -79,7 +79,7 @@ func (a *App) run(ctx context.Context, args []string) error {
 	if len(args) > 0 && strings.TrimLeft(args[0], "-") != "help" {
 		return usageError("unknown command %q", strings.Join(args, " ")).hint("See: raftlab --help")
 	}
-	_, err := io.WriteString(a.Out, usage+"\nraftlab COMMAND --help shows the flags.\n")
+	_, err := io.WriteString(a.Out, usage+"\nRun raftlab COMMAND --help for the flags of a command.\n")
 	return err
 }
 
@@ -100,7 +100,7 @@ func after(args, words []string) ([]string, bool) {
 func listFlag(f *flag.FlagSet, to *[]string, name, usage string) {
 	f.Func(name, usage, func(s string) error {
 		if s == "" {
-			return errors.New("want names: without the flag it is all of them")
+			return errors.New("the list is empty; omit the flag to select all")
 		}
 		*to = strings.Split(s, ",")
 		return nil

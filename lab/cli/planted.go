@@ -27,15 +27,17 @@ type plantedArgs struct {
 }
 
 func plantedCommand() command {
-	return command{name: "planted", about: "Plant every bug in turn, and look for the first seed that catches it",
-		more: "The program must be built with -tags planted. When all bugs are planted, every checker must catch one.\n" +
-			"Exit 0: every bug was caught; 7: not.",
+	return command{name: "planted", about: "Plant known bugs and check that the simulator catches them",
+		more: "For each bug, the command searches for the first seed that catches it. When\n" +
+			"all bugs are planted, every checker must also catch at least one. raftlab must\n" +
+			"be built with -tags planted.\n\n" +
+			"Exit codes: 0 every bug was caught, 7 a bug survived or a checker caught none.",
 		define: func(a *App, f *flag.FlagSet) func(context.Context, []string) error {
 			var p plantedArgs
-			listFlag(f, &p.bugs, "bugs", "`NAMES` of the bugs to plant, separated by commas (default: all)")
-			f.IntVar(&p.seeds, "seeds", 2000, "how many seeds a bug may survive")
+			listFlag(f, &p.bugs, "bugs", "comma-separated `NAMES` of the bugs to plant (default: all)")
+			f.IntVar(&p.seeds, "seeds", 2000, "try at most `COUNT` seeds per bug")
 			f.StringVar(&p.record, "record", "", "write the seeds that caught the bugs to `FILE`")
-			f.StringVar(&p.replay, "replay", "", "run the seeds of such a `FILE`, and only a few more if one catches nothing any more")
+			f.StringVar(&p.replay, "replay", "", "run the seeds in `FILE`, and up to 40 more for a bug that survives")
 			simFlags(f, &p.options, 20*time.Second)
 			return func(ctx context.Context, _ []string) error { return a.plant(ctx, &p) }
 		}}
@@ -93,7 +95,7 @@ func (a *App) findCatches(ctx context.Context, p *plantedArgs) ([]catch, error) 
 				c.faults = p.options.Faults
 			}
 		case c.bug == "":
-			return usageError("no seed is known for %s: run `make planted`", names[i])
+			return usageError("no seed is recorded for %s: run `make planted`", names[i])
 		}
 		err := c.search(w, first, seeds)
 		switch {
@@ -116,7 +118,7 @@ func (p *plantedArgs) keep(found []catch) error {
 		}
 	}
 	if missing := uncaught(found, p.bugs == nil); len(missing) > 0 {
-		return failure(exitViolation, "not caught, or catches nothing: %s", strings.Join(missing, ", "))
+		return failure(exitViolation, "bugs that survived, or checkers that caught none: %s", strings.Join(missing, ", "))
 	}
 	return nil
 }

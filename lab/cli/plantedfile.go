@@ -29,7 +29,7 @@ func (c *catch) line() string {
 func parseCatch(line string) (c catch, err error) {
 	fields := strings.Split(line, "\t")
 	if len(fields) < 5 {
-		return c, fmt.Errorf("%d fields, want at least 5: %q", len(fields), line)
+		return c, fmt.Errorf("expected at least 5 fields, got %d: %q", len(fields), line)
 	}
 	var seedErr, msErr, triedErr error
 	c.bug, c.fired = fields[0], strings.Split(fields[4], ",")

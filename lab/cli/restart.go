@@ -48,7 +48,7 @@ func restartReplica(ctx context.Context, raftbank string, row *bench.Row) (time.
 		}
 		filled += r.Committed
 		if memory > 0 && r.RSSBytes != nil && float64(*r.RSSBytes) > restartShare*memory {
-			_, _ = fmt.Fprintf(os.Stderr, "filling ends at %d transfers: the servers hold %d MiB\n", filled, *r.RSSBytes>>20)
+			_, _ = fmt.Fprintf(os.Stderr, "stopped filling the bank at %d transfers: the servers use %d MiB of memory\n", filled, *r.RSSBytes>>20)
 			break
 		}
 	}

@@ -32,20 +32,21 @@ func simCommand() command {
 	for _, f := range sim.Faults() {
 		faults = append(faults, fmt.Sprintf("  %-12s %s", f.Name, f.What))
 	}
-	return command{name: "sim", about: "Simulate whole banks under faults, from seeds, and check that nothing goes wrong",
-		more: "Each bank runs in one deterministic goroutine: servers, clients, network, disks and clocks, with faults drawn from the\n" +
-			"seed. The code under test is the code that the server runs. The same seed gives the same run.\n" +
-			"Exit 0: every check held in every run; 7: one did not.\n\nFaults:\n" + strings.Join(faults, "\n"),
+	return command{name: "sim", about: "Simulate whole banks under faults and check the invariants",
+		more: "Each seed simulates one bank in a single goroutine: servers, clients, network,\n" +
+			"disks and clocks, with randomly injected faults. The simulation runs the real\n" +
+			"server and client code, and the same seed always gives the same run.\n\n" +
+			"Exit codes: 0 every check passed, 7 a check failed, 130 interrupted.\n\nFaults:\n" + strings.Join(faults, "\n"),
 		define: func(a *App, f *flag.FlagSet) func(context.Context, []string) error {
 			var p simArgs
-			f.IntVar(&p.seeds, "seeds", 10, "run `COUNT` seeds, counting up")
-			f.IntVar(&p.options.Shards, "shards", 0, "number of shards; 0: drawn from the seed")
-			f.IntVar(&p.options.Replicas, "replicas", 0, "replicas per shard: 1, 3 or 5; 0: drawn from the seed")
-			f.IntVar(&p.options.Clients, "clients", 0, "number of clients; 0: drawn from the seed")
-			listFlag(f, &p.options.Checkers, "checkers", "`NAMES` of the checkers that look, separated by commas (default: all)")
-			f.StringVar(&p.options.Planted, "planted", "", "`NAME` of a bug to run with, in a build with -tags planted")
-			f.BoolVar(&p.trace, "trace", false, "print what happens: time, actor, message, state change")
-			f.UintVar(&p.twice, "twice", 0, "run the first `COUNT` seeds once more, each in a process of its own, and compare the trace hashes")
+			f.IntVar(&p.seeds, "seeds", 10, "run `COUNT` consecutive seeds")
+			f.IntVar(&p.options.Shards, "shards", 0, "number of shards (default: chosen by the seed)")
+			f.IntVar(&p.options.Replicas, "replicas", 0, "replicas per shard: 1, 3 or 5 (default: chosen by the seed)")
+			f.IntVar(&p.options.Clients, "clients", 0, "number of clients (default: chosen by the seed)")
+			listFlag(f, &p.options.Checkers, "checkers", "comma-separated `NAMES` of the checkers to run (default: all)")
+			f.StringVar(&p.options.Planted, "planted", "", "run with the planted bug `NAME`; needs a build with -tags planted")
+			f.BoolVar(&p.trace, "trace", false, "print every event: time, actor, message and state change")
+			f.UintVar(&p.twice, "twice", 0, "rerun the first `COUNT` seeds in new processes and compare trace hashes")
 			simFlags(f, &p.options, 60*time.Second)
 			return func(ctx context.Context, _ []string) error { return a.simulate(ctx, p) }
 		}}
@@ -53,13 +54,13 @@ func simCommand() command {
 
 // simFlags defines what sim and planted have in common.
 func simFlags(f *flag.FlagSet, o *sim.Options, duration time.Duration) {
-	f.Uint64Var(&o.Seed, "seed", 0, "`FIRST` seed (default: one is drawn)")
-	listFlag(f, &o.Faults, "faults", "`KINDS` of faults, separated by commas, or none (default: all, drawn from the seed)")
+	f.Uint64Var(&o.Seed, "seed", 0, "`FIRST` seed (default: random)")
+	listFlag(f, &o.Faults, "faults", "comma-separated `KINDS` of faults, or none (default: chosen by the seed)")
 	o.DurationMs = duration.Milliseconds()
 	f.Func("duration", fmt.Sprintf("simulated `TIME` under faults (default %s)", duration), func(s string) error {
 		d, err := time.ParseDuration(s)
 		if err == nil && d < time.Millisecond {
-			err = errors.New("want at least 1ms")
+			err = errors.New("must be at least 1ms")
 		}
 		o.DurationMs = d.Milliseconds()
 		return err
@@ -81,8 +82,11 @@ func (a *App) simulate(ctx context.Context, p simArgs) error {
 	if err := p.options.Validate(); err != nil {
 		return usageError("%v", err)
 	}
-	if p.seeds < 1 || p.trace && p.twice > 0 {
-		return usageError("want at least one seed, and not both --trace and --twice")
+	if p.seeds < 1 {
+		return usageError("invalid --seeds %d: must be at least 1", p.seeds)
+	}
+	if p.trace && p.twice > 0 {
+		return usageError("--trace and --twice cannot be combined")
 	}
 	if p.options.Seed == 0 {
 		p.options.Seed = uint64(rand.Uint32())
@@ -127,7 +131,7 @@ func (out *simOutcome) ending(p simArgs, interrupted bool) error {
 		return failure(exitInterrupted, "interrupted after %d of %s", out.seeds, plural(p.seeds, "seed"))
 	case len(out.failures) > 0:
 		return failure(exitViolation, "%d of %s failed", len(out.failures), plural(out.seeds, "seed")).
-			hint("See what happened: %s --trace", out.failures[0].Repeat)
+			hint("To see what happened, run: %s --trace", out.failures[0].Repeat)
 	}
 	return nil
 }

@@ -24,17 +24,18 @@ type suiteArgs struct {
 }
 
 func suiteCommand() command {
-	return command{name: "bench suite", about: "Measure the standard table of loads, each several times, and take medians",
-		more: "raftbank is built from this source, and every run has a bank of its own. The runs of a row are spread over the\n" +
-			"whole time, so that a disturbance does not hit one row alone.",
+	return command{name: "bench suite", about: "Run the standard benchmarks and report medians",
+		more: "Run this in the source directory: it builds raftbank and starts a new bank for\n" +
+			"each run. The runs of different rows are interleaved, so that a temporary\n" +
+			"disturbance of the machine does not affect only one row.",
 		define: func(a *App, f *flag.FlagSet) func(context.Context, []string) error {
 			var p suiteArgs
-			f.BoolVar(&p.quick, "quick", false, "short windows: a look, not a measurement")
-			f.BoolVar(&p.growth, "growth", false, "instead the table of how cost grows: with accounts, shards, replicas, load and more")
-			f.IntVar(&p.runs, "runs", 3, "runs of every row")
-			listFlag(f, &p.rows, "rows", "only these `ROWS`, by name; with --growth these groups (default: all)")
-			f.Uint64Var(&p.seed, "seed", uint64(rand.Uint32()), "seed of accounts and amounts (default: one is drawn)")
-			f.StringVar(&p.json, "json", "", "write the table with all its runs to this `FILE`, for bench compare")
+			f.BoolVar(&p.quick, "quick", false, "use short windows; the results are only rough estimates")
+			f.BoolVar(&p.growth, "growth", false, "measure scaling with accounts, shards, replicas, load and more instead")
+			f.IntVar(&p.runs, "runs", 3, "run each row `N` times")
+			listFlag(f, &p.rows, "rows", "run only these `ROWS`, or with --growth these groups (default: all)")
+			f.Uint64Var(&p.seed, "seed", uint64(rand.Uint32()), "`SEED` for choosing accounts and amounts (default: random)")
+			f.StringVar(&p.json, "json", "", "write the table and all its runs to `FILE`, for bench compare")
 			return func(ctx context.Context, _ []string) error { return a.runSuite(ctx, p) }
 		}}
 }
@@ -98,13 +99,17 @@ func chosenRows(p suiteArgs) ([]bench.Row, error) {
 	if p.growth {
 		rows, nameOf = bench.Growth(p.quick, p.seed), func(r bench.Row) string { return r.Group }
 	}
+	var names []string
+	for _, r := range rows {
+		names = append(names, nameOf(r))
+	}
 	for _, name := range p.rows {
-		if !slices.ContainsFunc(rows, func(r bench.Row) bool { return nameOf(r) == name }) {
-			return nil, usageError("--rows: the table has no %q", name)
+		if !slices.Contains(names, name) {
+			return nil, usageError("unknown row %q in --rows", name).hint("Choose from: %s", strings.Join(slices.Compact(names), ", "))
 		}
 	}
 	if p.runs < 1 {
-		return nil, usageError("--runs %d: want at least 1", p.runs)
+		return nil, usageError("invalid --runs %d: must be at least 1", p.runs)
 	}
 	return slices.DeleteFunc(rows, func(r bench.Row) bool { return len(p.rows) > 0 && !slices.Contains(p.rows, nameOf(r)) }), nil
 }

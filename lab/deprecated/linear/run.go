@@ -124,17 +124,17 @@ func Run(ctx context.Context, p Options) (*Report, error) {
 func (p *Options) validate() error {
 	switch {
 	case p.History != "" && p.Record != "":
-		return usageError("--history and --record exclude each other")
+		return usageError("--history and --record cannot be combined")
 	case p.Duration <= 0 || p.Duration > maxLinearDuration:
-		return usageError("--duration %s: want more than 0 and at most %s", p.Duration, maxLinearDuration)
+		return usageError("invalid --duration %s: must be positive and at most %s", p.Duration, maxLinearDuration)
 	case p.Clients < 1 || p.Clients > maxLinearClients:
-		return usageError("--clients %d: want 1 to %d", p.Clients, maxLinearClients)
+		return usageError("invalid --clients %d: must be 1 to %d", p.Clients, maxLinearClients)
 	case p.Cross < 0 || p.Cross > 100:
-		return usageError("--cross %d: want 0 to 100", p.Cross)
+		return usageError("invalid --cross %d: must be 0 to 100", p.Cross)
 	case len(p.Accounts) == 0 && (p.Hot < 2 || p.Hot > maxLinearAccounts):
-		return usageError("--hot %d: want 2 to %d", p.Hot, maxLinearAccounts)
+		return usageError("invalid --hot %d: must be 2 to %d", p.Hot, maxLinearAccounts)
 	case len(p.Accounts) == 1 || len(p.Accounts) > maxLinearAccounts:
-		return usageError("--accounts: want 2 to %d, got %d", maxLinearAccounts, len(p.Accounts))
+		return usageError("--accounts needs 2 to %d accounts, got %d", maxLinearAccounts, len(p.Accounts))
 	}
 	return nil
 }
@@ -146,7 +146,7 @@ func (p *Options) accounts() ([]shard.Account, error) {
 		n, err := strconv.ParseUint(strings.TrimSpace(text), 10, 64)
 		account := shard.Account(n)
 		if err != nil {
-			return nil, usageError("--accounts: %q is no account", text)
+			return nil, usageError("--accounts: %q is not an account number", text)
 		}
 		if _, ok := p.Topology.ShardOf(account); !ok {
 			return nil, failure(client.CodeRefused, "account %s does not exist: this bank holds %s", account, p.Topology.Accounts())
@@ -186,7 +186,7 @@ func (k *linearCheck) kept(path string) error {
 		err = k.add(events)
 	}
 	if errors.Is(err, ErrHistory) {
-		return withHint(failure(client.CodeUsage, "%s: %v", path, err), "such files come from: raftbank check linearizability --record FILE")
+		return withHint(failure(client.CodeUsage, "%s: %v", path, err), "record a history with: raftbank check linearizability --record FILE")
 	}
 	return err
 }
