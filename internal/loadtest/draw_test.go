@@ -161,7 +161,7 @@ func TestValidate(t *testing.T) {
 		{func(o *Options) { o.Hot = 10 }, "hot 10: the bank has 10 accounts"},
 		{func(o *Options) { o.Skew = math.NaN() }, "skew NaN: must be from 0"},
 		{func(o *Options) { o.Rate = -1 }, "rate -1"},
-		{func(o *Options) { o.Rate = math.NaN() }, "rate NaN: must be 0.001 to"},
+		{func(o *Options) { o.Rate = math.NaN() }, "rate NaN: must be 0.001 to 10000000 transfers per second"},
 		{func(o *Options) { o.Rate = math.Inf(1) }, "rate +Inf"},
 		{func(o *Options) { o.Rate = 1e-300 }, "rate 1e-300"},
 		{func(o *Options) { o.Rate = 1e12 }, "rate 1e+12"},
