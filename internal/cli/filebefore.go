@@ -101,50 +101,88 @@ func (r *fileRun) findNamed(ctx context.Context) error {
 	return nil
 }
 
-// lookBefore finds out what earlier runs of the batch made of the transfers, before anything is sent. What has its outcome is
-// not sent again. An id may belong to another transfer than the file has at its place now. Then the file was changed where
-// it is paid already, and nothing may be sent: all that follows may have moved.
+// lookBefore finds out what earlier runs of the batch did, before anything is sent. A line that has an
+// outcome is not sent again. If a line's id belongs to a different transfer, the file was changed in a
+// part that is already paid, and nothing may be sent: all later lines may have moved.
 func (r *fileRun) lookBefore(ctx context.Context) error {
-	var changed []badLine
-	gone := 0
+	found, err := r.lookUp(ctx, byPlace)
+	if err == nil && !found.matches() && r.numberingsDiffer() {
+		found, err = r.tryLineNumbers(ctx, found)
+	}
+	if ctx.Err() != nil {
+		return failure(codeInterrupted, "interrupted while looking up batch %s; nothing was sent", r.batch.name)
+	}
+	if err != nil {
+		e := asExit(err)
+		if !r.args.Unchanged || e.code != exitUnavailable {
+			return r.cannotAsk(e)
+		}
+		if r.numberingsDiffer() && r.maybeMigrated(ctx) {
+			r.v.AlreadyCommitted, r.v.AlreadyAborted = 0, 0
+			e.err.Message = fmt.Sprintf("nothing was sent: raftbank 0.1 may have sent batch %s with other ids, and that cannot be checked: %s",
+				r.batch.name, e.err.Message)
+			return e
+		}
+		// With the same ids as before, nothing is applied twice.
+	}
+	if len(found.changed) > 0 {
+		r.nameLines(found.changed)
+		return usageError("%s is not what batch %s has sent, in %s; nothing was sent", r.args.File, r.batch.name, plural(len(found.changed), "line")).
+			hint("put the old lines back in their order, and new ones at the end. If all of it is to be paid, as other payments: %s", r.anew())
+	}
+	return r.ranBefore(found.gone)
+}
+
+// earlierRuns is what the bank knows of a batch that the file does not explain.
+type earlierRuns struct {
+	changed []badLine // lines whose id belongs to a different transfer
+	strays  int       // transfers of the batch that no line has the id of
+	gone    int       // those of the strays that were not refused
+}
+
+// matches reports whether everything that the batch has sent is in the file.
+func (e earlierRuns) matches() bool { return len(e.changed) == 0 && e.strays == 0 }
+
+// lookUp gives the lines their ids by a numbering, and notes the outcomes that the bank has for them.
+func (r *fileRun) lookUp(ctx context.Context, number numbering) (found earlierRuns, err error) {
+	r.v.AlreadyCommitted, r.v.AlreadyAborted = 0, 0
+	for i := range r.payments {
+		p := &r.payments[i]
+		p.transfer.ID, p.before, p.refused = r.batch.id(number(&p.txLine)), time.Time{}, nil
+	}
 	for part := range slices.Chunk(r.payments, lookUpLines) {
 		transfers := make([]client.Transfer, len(part))
 		for i := range part {
 			transfers[i] = part[i].transfer
 		}
-		if last := part[len(part)-1].place; last == len(r.payments) {
-			for n := range linesBehind {
-				transfers = append(transfers, client.Transfer{ID: r.batch.id(last + 1 + n)})
-			}
-		}
 		known, err := r.bank.LookUp(ctx, transfers)
-		if ctx.Err() != nil {
-			return failure(codeInterrupted, "interrupted while the bank was asked what it knows of batch %s; nothing was sent", r.batch.name)
-		}
 		if err != nil {
-			e := asExit(err)
-			if r.args.Unchanged && e.code == exitUnavailable {
-				break // under the old ids nothing is applied twice
-			}
-			return r.cannotAsk(e)
-		}
-		for i := range known[len(part):] {
-			if other := known[len(part)+i].Other; other != nil && other.Outcome != client.Aborted {
-				gone++
-			}
+			return found, err
 		}
 		for i := range part {
 			if was := r.takeKnown(&part[i], &known[i]); was != "" {
-				changed = append(changed, badLine{part[i].number, was})
+				found.changed = append(found.changed, badLine{part[i].number, was})
 			}
 		}
 	}
-	if len(changed) > 0 {
-		r.nameLines(changed)
-		return usageError("%s is not what batch %s has sent, in %s; nothing was sent", r.args.File, r.batch.name, plural(len(changed), "line")).
-			hint("put the old lines back in their order, and new ones at the end. If all of it is to be paid, as other payments: %s", r.anew())
+	for part := range slices.Chunk(r.unusedNumbers(number), lookUpLines) {
+		transfers := make([]client.Transfer, len(part))
+		for i, n := range part {
+			transfers[i].ID = r.batch.id(n)
+		}
+		known, err := r.bank.LookUp(ctx, transfers)
+		if err != nil {
+			return found, err
+		}
+		for i := range known {
+			if other := known[i].Other; other != nil {
+				if found.strays++; other.Outcome != client.Aborted {
+					found.gone++
+				}
+			}
+		}
 	}
-	return r.ranBefore(gone)
+	return found, nil
 }
 
 // cannotAsk says that a cluster did not tell what it knows of the batch.

@@ -39,7 +39,8 @@ var layers = map[string]layer{
 	"internal/raftlog":   {Own: own("invariant", "planted", "datadir")},
 	"internal/store":     {Own: own("invariant", "planted", "shard", "ledger", "wire", "datadir", "raftlog")},
 	"internal/backup":    {Own: own("api")},
-	"internal/restore":   {Own: own("api", "shard", "ledger", "config", "backup", "datadir", "raftlog", "store")},
+	"internal/restore":   {Own: own("api", "shard", "ledger", "config", "backup", "datadir", "raftlog", "store", "legacy")},
+	"internal/legacy":    {Own: own("shard", "ledger", "datadir", "raftlog", "store")},
 	"internal/keys":      {Own: own("txn")},
 	"internal/transport": {Own: own("invariant", "shard", "ledger", "txn", "wire", "keys")},
 	// It reaches the disk through the rooms below, and nothing else of the world.
@@ -58,7 +59,7 @@ var layers = map[string]layer{
 	"internal/loadtest": {Own: append(own("shard", "ledger", "report", "clienthook", "buildinfo"), "client")},
 	// The page of the deprecated bench --report.
 	"internal/benchpage": {Own: own("report")},
-	"internal/cli": {Own: append(own("benchpage", "buildinfo", "invariant", "planted", "shard", "ledger", "txn", "api", "report", "clienthook", "config", "node", "loadtest", "transport", "wire", "freeport", "httpapi", "console", "keys", "datadir", "backup", "restore"),
+	"internal/cli": {Own: append(own("benchpage", "buildinfo", "invariant", "planted", "shard", "ledger", "txn", "api", "report", "clienthook", "config", "node", "loadtest", "transport", "wire", "freeport", "httpapi", "console", "keys", "datadir", "backup", "restore", "legacy"),
 		"client", "examples")},
 	"cmd/raftbank":      {Own: own("cli")},
 	"examples":          {},
@@ -83,6 +84,7 @@ var layers = map[string]layer{
 	"lab/e2e":         {},
 	"lab/chaos":       {},
 	"lab/upgrade":     {},
+	"lab/compat":      {},
 	"lab/browser":     {},
 	"lab/machines":    {},
 	"lab/packages":    {},
