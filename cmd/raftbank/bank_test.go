@@ -331,9 +331,9 @@ func TestMajorityOfDirectoriesLost(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	const lost = "a majority has lost its data (servers 2, 3), and raftbank replace cannot mend that. Put back the directories"
+	const lost = "a majority has lost its data (servers 2, 3), which raftbank replace cannot repair. Restore the lost data directories"
 	n.start(2)
-	n.wantSoon("server 2 waits with an empty directory, and C1 has a log: put its directory back, or run raftbank replace 2", "status", "-o", "json")
+	n.wantSoon("server 2 has an empty data directory, but C1 already has a log: restore its directory, or run raftbank replace 2", "status", "-o", "json")
 	n.want(1, []string{"server", "3"}, lost)
 	n.want(3, []string{"replace", "2"}, lost)
 	n.want(3, []string{"replace", "3"}, lost)
@@ -379,7 +379,7 @@ func TestBankWithKeys(t *testing.T) {
 	old := n.takeToken("operator", "transfer,operate")
 	n.wantTransfer()
 	n.token = ""
-	none("this bank asks for a token")
+	none("this bank requires a token")
 	n.token = "eyJ"
 	n.want(6, []string{"balance", "2"}, "not authorised: this is not a valid raftbank token")
 

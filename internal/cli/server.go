@@ -126,6 +126,9 @@ func (a *App) runServer(ctx context.Context, s serverArgs) error {
 	if s.DataDir == "" {
 		s.DataDir = filepath.Join(defaultDataDir, me.ID.String())
 	}
+	if err := a.refuseOldData(s.DataDir); err != nil {
+		return err
+	}
 	if s.KeyFile != "" {
 		keys.DataDir = s.DataDir // it does not lie beside the key file
 	}

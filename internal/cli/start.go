@@ -60,6 +60,12 @@ func (a *App) runStart(ctx context.Context, s startArgs) error {
 	if err := a.configureStart(&s); err != nil {
 		return err
 	}
+	// The servers would refuse too, but by then this process would have written to the directory.
+	for _, server := range a.Topology.Servers() {
+		if err := a.refuseOldData(filepath.Join(s.DataDir, server.ID.String())); err != nil {
+			return err
+		}
+	}
 	lock, err := a.claim(s)
 	if err != nil {
 		return err
@@ -161,7 +167,7 @@ func (a *App) checkPorts(s startArgs) error {
 				hint("stop the bank or program that uses it, or give this bank other ports with --config FILE")
 		} else if err != nil {
 			return usageError("server %s cannot listen on %s: %v", server.ID, server.Addr, err).
-				hint("start runs all servers on this machine; for a bank on several machines, use: raftbank server ID")
+				hint("this command runs all servers on this machine; for a bank on several machines, use: raftbank server ID")
 		}
 		held = append(held, l)
 	}

@@ -182,7 +182,7 @@ func TestConsole(t *testing.T) {
 		}
 	}
 	p.press("Kill a coordinator during two-phase commit")
-	p.shows("No operator, nothing blocked")
+	p.shows("No operator was needed, and no money stays reserved")
 
 	// An account, and a payment from it.
 	p.do("search", chromedp.SendKeys(chromedp.CSS("#find input"), "21\r"))

@@ -41,8 +41,8 @@ func TestCommands(t *testing.T) {
 	b.want(3, "resolve "+fresh)
 	b.want(0, "cancel "+fresh)
 	b.want(3, "transfer 1 2 1 --id "+fresh, "cancelled")
-	b.want(3, "transfer 1 2 11", "account 1 has 10 available, 11 asked")
-	b.want(3, "transfer 1 1001 11", "account 1 has 10 available, 11 asked")
+	b.want(3, "transfer 1 2 11", "account 1 has 10 available, 11 requested")
+	b.want(3, "transfer 1 1001 11", "account 1 has 10 available, 11 requested")
 
 	var audits sync.WaitGroup // at once: they take turns
 	for range 4 {
@@ -155,7 +155,7 @@ func TestFileAgain(t *testing.T) {
 	run(0, may+"5,6,1\n", "--batch may", "1 new, 2 already done")
 	run(2, "2001,2002,4\n2003,4,2\n5,6,1\n", "--batch may", ":1: was 2001 -> 2002: 3, committed on ", "nothing was sent")
 	rejected := filepath.Join(b.Dir, "rejected.txt")
-	run(0, "1,2,3\n11,12,15 # rent\n", "--batch june --rejected "+rejected, ":2: 11 -> 12: 15: account 11 has 10 available, 15 asked")
+	run(0, "1,2,3\n11,12,15 # rent\n", "--batch june --rejected "+rejected, ":2: 11 -> 12: 15: account 11 has 10 available, 15 requested")
 	b.want(0, "transfer 14 11 8")
 	b.want(0, "file-transfer "+rejected+" --batch june-again", "1 line")
 	b.want(0, "balance 12 -o json", `"balance":"25"`)
