@@ -227,7 +227,6 @@ func indentedJSON(r *report.Bench) ([]byte, error) {
 
 // staleReader is the part of *client.Client that get-transfer --stale and --server need.
 type staleReader interface {
-	//lint:ignore SA1019 this is the shim of the same release
 	GetTransferWith(context.Context, client.ID, client.ReadOptions) (client.TransferRecord, error)
 }
 
@@ -259,7 +258,6 @@ func (a *App) runStaleTransfer(ctx context.Context, word string, server int) err
 		return a.answer(&v, &v.Error, err, nil)
 	}
 	v, err = ask(ctx, a, func(c bank) (client.TransferRecord, error) {
-		//lint:ignore SA1019 this is the shim of the same release
 		return c.(staleReader).GetTransferWith(ctx, id, client.ReadOptions{Stale: true, Server: server})
 	})
 	v.ID = id.String()
