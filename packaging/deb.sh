@@ -84,5 +84,5 @@ Description: replicated, sharded ledger for accounts and payments
  the demo. The raftlab program runs simulations, history checks and benchmarks.
  Installing the package does not start or restart any service.
 END
-# xz takes 30 s more for 2.5 MB less.
-dpkg-deb --root-owner-group -Zgzip --build "$root" "$out"
+# xz takes 30 s longer and saves only a few megabytes; gzip -9 saves even less.
+dpkg-deb --root-owner-group -Zgzip -z6 --build "$root" "$out"
