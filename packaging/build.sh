@@ -14,8 +14,8 @@ commit=${COMMIT:-$(packaging/commit.sh)}
 
 # Without cgo the programs are static. The other flags make the bytes the same for a clone, with or
 # without tags, and for an archive.
-info=raftbank/internal/buildinfo
-CGO_ENABLED=0 go build -trimpath -buildvcs=false -ldflags="-s -buildid= -X '$info.linked=$commit' -X $info.archived=" -o "$out/usr/bin/" $programs
+CGO_ENABLED=0 go build -trimpath -buildvcs=false -tags packaged \
+  -ldflags="-s -X 'raftbank/internal/buildinfo.linked=$commit'" -o "$out/usr/bin/" $programs
 
 contains='{{with .Module}}{{if not .Main}}{{.Path}} {{.Version}} {{.Dir}}{{end}}{{end}}'
 {

@@ -8,14 +8,9 @@ import (
 	"time"
 )
 
-// Both variables are "HASH SECONDS", with the commit time in Unix seconds.
-var (
-	// linked is set by the linker from the output of packaging/commit.sh. If the tree has
-	// uncommitted changes, the time of the build follows as a third field.
-	linked string
-	// archived is filled in by git archive (see .gitattributes).
-	archived = "$Format:%H %ct$"
-)
+// linked is set by the linker to the output of packaging/commit.sh: "HASH SECONDS", with the commit
+// time in Unix seconds. If the tree has uncommitted changes, the time of the build follows.
+var linked string
 
 // timeLayout is how a time appears in a version, and in a pseudo-version of a Go module.
 const timeLayout = "20060102150405"
