@@ -82,7 +82,7 @@ var occasions = map[string]occasion{
 	}},
 	"Backups": {
 		before: func(s *site) { s.want(early, "COMMITTED") },
-		says:   "every balance follows",
+		says:   "totals match the audit",
 		after: func(s *site, _ string) {
 			s.want("raftbank status", "Last backup: ")
 			s.want(late, "COMMITTED")

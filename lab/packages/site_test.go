@@ -152,7 +152,7 @@ func (s *site) enter(line string) {
 }
 
 // question is what raftbank restore asks, and theBank what the answer is.
-const question = "type the old one's id: "
+const question = "type the old bank's id: "
 
 var theBank = regexp.MustCompile(`Bank ([0-9a-f]+)`)
 
