@@ -69,7 +69,7 @@ func TestRows(t *testing.T) {
 	if _, err := readBack(dir, testBank, 0, 20_001); err == nil || !strings.Contains(err.Error(), "lacks row 20000 of C1") {
 		t.Errorf("a missing row: %v", err)
 	}
-	if _, err := readBack(dir, strings.Repeat("ff", 16), 0, 9); err == nil || !strings.Contains(err.Error(), "of another bank") {
+	if _, err := readBack(dir, strings.Repeat("ff", 16), 0, 9); err == nil || !strings.Contains(err.Error(), "belongs to another bank") {
 		t.Errorf("another bank: %v", err)
 	}
 	mine := errors.New("mine")

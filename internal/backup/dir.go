@@ -97,7 +97,7 @@ func files(dir, suffix string) (names []string, err error) {
 }
 
 func readPoint(name string) (p Point, err error) {
-	const remedy = ". Copy it back from elsewhere, or move it away: the other backups are as good as before"
+	const remedy = ". Replace it with an intact copy, or move it out of the directory; the other backups are not affected"
 	data, err := os.ReadFile(name)
 	if err != nil {
 		return p, err
@@ -106,10 +106,10 @@ func readPoint(name string) (p Point, err error) {
 		return p, fmt.Errorf("%s is damaged: %w%s", name, err, remedy)
 	}
 	if p.Format > Format {
-		return p, fmt.Errorf("%s has format %d, and this raftbank reads up to %d: take the newer one that wrote it", name, p.Format, Format)
+		return p, fmt.Errorf("%s has format %d, but this raftbank reads formats up to %d: use the newer raftbank that wrote it", name, p.Format, Format)
 	}
 	if p.Format < 1 || p.Bank == "" || p.Cut == 0 || len(p.Shards) == 0 || slices.ContainsFunc(p.Shards, func(s Shard) bool { return len(s.Totals) == 0 }) {
-		return p, fmt.Errorf("%s is damaged: it lacks what every backup has%s", name, remedy)
+		return p, fmt.Errorf("%s is damaged: required fields are missing%s", name, remedy)
 	}
 	return p, nil
 }

@@ -30,7 +30,7 @@ const (
 func header(bank string, shard int, first uint64) ([]byte, error) {
 	id, err := hex.DecodeString(bank)
 	if err != nil || len(id) != 16 {
-		return nil, fmt.Errorf("%q is not the id of a bank", bank)
+		return nil, fmt.Errorf("invalid bank id %q", bank)
 	}
 	b := binary.LittleEndian.AppendUint32([]byte(rowsMagic), rowsVersion)
 	b = binary.LittleEndian.AppendUint32(append(b, id...), uint32(shard))
@@ -81,7 +81,7 @@ func Read(dir, bank string, shard int, from, to uint64, each func(raw []byte) er
 	for err == nil && from < to {
 		s, ok := at(all, from)
 		if !ok {
-			return fmt.Errorf("%s lacks row %d of C%d: a file C%d-*.rows is missing. Copy it back, or take another backup", dir, from, shard, shard)
+			return fmt.Errorf("%s lacks row %d of C%d: a file C%d-*.rows is missing. Restore the file from a copy, or take a new backup", dir, from, shard, shard)
 		}
 		err = s.read(bank, shard, from, min(to, s.end), each)
 		from = min(to, s.end)
@@ -99,7 +99,7 @@ func (s *span) read(bank string, shard int, from, to uint64, each func(raw []byt
 	}
 	defer func() { _ = f.Close() }()
 	damaged := func(err error) error {
-		return fmt.Errorf("%s is damaged: %w. Copy it back from elsewhere, or delete it and take another backup", s.name, err)
+		return fmt.Errorf("%s is damaged: %w. Replace it with an intact copy, or move it out of the directory and take a new backup", s.name, err)
 	}
 	z, err := zstd.NewReader(bufio.NewReaderSize(f, 1<<20), zstd.WithDecoderConcurrency(1))
 	if err != nil {
@@ -115,10 +115,10 @@ func (s *span) read(bank string, shard int, from, to uint64, each func(raw []byt
 		return err
 	}
 	if version := binary.LittleEndian.Uint32(head[len(rowsMagic):]); string(head[:len(rowsMagic)]) == rowsMagic && version > rowsVersion {
-		return fmt.Errorf("%s has format %d, and this raftbank reads up to %d: take the newer one that wrote it", s.name, version, rowsVersion)
+		return fmt.Errorf("%s has format %d, but this raftbank reads formats up to %d: use the newer raftbank that wrote it", s.name, version, rowsVersion)
 	}
 	if string(head) != string(want) {
-		return fmt.Errorf("%s does not belong here: it is of another bank, or was renamed. Move it away", s.name)
+		return fmt.Errorf("%s belongs to another bank or was renamed. Move it out of the directory", s.name)
 	}
 	buf := make([]byte, readRows*rowSize)
 	for row := s.first; row < s.end; {
@@ -135,7 +135,7 @@ func (s *span) read(bank string, shard int, from, to uint64, each func(raw []byt
 		}
 	}
 	if n, err := z.Read(buf[:1]); n != 0 || !errors.Is(err, io.EOF) { // the checksum comes last
-		return damaged(errors.Join(errors.New("it has more rows than its name says"), err))
+		return damaged(errors.Join(errors.New("it contains more rows than its name indicates"), err))
 	}
 	return nil
 }

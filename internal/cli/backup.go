@@ -19,16 +19,24 @@ import (
 )
 
 func newBackupCmd(a *App) *cobra.Command {
-	cmd := a.newCommand("backup DIR", "Copy the whole bank, as it is at one moment, into a directory",
-		"The bank works meanwhile. Again into the same directory it copies only what is new, and each earlier backup stays good.\n"+
-			"After an interruption run it again: it goes on. The files hold customers' data, and no keys.",
+	cmd := a.newCommand("backup DIR", "Back up the bank to a directory",
+		"Takes a consistent backup of all clusters while the bank keeps running. An audit fixes the point in "+
+			"time, and the history up to that point is copied from followers. On a protected bank, the token needs "+
+			"the operate right.\n\n"+
+			"Backups are incremental: a backup into the same directory copies only what is new, and every earlier "+
+			"backup there remains usable. If the command is interrupted, run it again to resume.\n\n"+
+			"The files contain customer data, but no keys. To use a backup, run \"raftbank restore\".",
 		func(ctx context.Context, args []string) error { return a.runBackup(ctx, args[0]) })
 	cmd.Example = "  raftbank backup /backups/bank\n  raftbank backup verify /backups/bank"
 	var point string
-	verify := a.newCommand("verify DIR", "Work out every balance of a backup, and compare the totals with what the audit has proven",
-		"It needs no bank. Exit 7 if the backup is damaged, or a file is missing.",
+	verify := a.newCommand("verify DIR", "Check that a backup is complete and consistent",
+		"Recomputes every balance from the rows of the backup, and compares the totals with those of the audit "+
+			"that was recorded with it. No running bank is needed.\n\n"+
+			"Exit code 7 means that the backup is damaged or that a file is missing.",
 		func(ctx context.Context, args []string) error { return a.verifyBackup(ctx, args[0], point) })
-	list := a.newCommand("list DIR", "List the backups of a directory", "",
+	list := a.newCommand("list DIR", "List the backups in a directory",
+		"Each backup is named after the time at which it was taken. Pass that name to --point of \"raftbank backup "+
+			"verify\" or \"raftbank restore\". No running bank is needed.",
 		func(_ context.Context, args []string) error { return a.listBackups(args[0]) })
 	pointFlag(verify, &point)
 	for _, c := range []*cobra.Command{verify, list} {
@@ -39,7 +47,7 @@ func newBackupCmd(a *App) *cobra.Command {
 }
 
 func pointFlag(cmd *cobra.Command, point *string) {
-	cmd.Flags().StringVar(point, "point", "", "`TIME` of the backup, as backup list shows it; its beginning is enough (default: the newest)")
+	cmd.Flags().StringVar(point, "point", "", "use the backup taken at `TIME`, as shown by backup list; a unique prefix is enough (default: the newest)")
 }
 
 func (a *App) runBackup(ctx context.Context, dir string) error {
@@ -59,10 +67,10 @@ func (a *App) runBackup(ctx context.Context, dir string) error {
 			a.grid(w, "point #rows #new_rows #bytes #elapsed_ms", "", [][]string{{v.Point, fmt.Sprint(v.Rows), fmt.Sprint(v.New), fmt.Sprint(v.Bytes), fmt.Sprint(v.ElapsedMs)}})
 			return
 		}
-		a.spread(w, fmt.Sprintf("  %s, as the bank was at cut %d: %s, %s of them new", v.Point, v.Cut, plural(int(v.Rows), "row"), count(v.New)), "OK")
+		a.spread(w, fmt.Sprintf("  backup %s at audit cut %d: %s, %s new", v.Point, v.Cut, plural(int(v.Rows), "row"), count(v.New)), "OK")
 		_, _ = fmt.Fprintf(w, "  %s written in %s\n", sizeText(v.Bytes), roughly(time.Duration(v.ElapsedMs)*time.Millisecond))
 		if !v.Noted {
-			a.notef("the backup is good. Not every cluster could note its time, so status and metrics may show an earlier one")
+			a.notef("the backup succeeded, but not every cluster could record its time, so status and metrics may show an earlier backup")
 		}
 	})
 }
@@ -82,7 +90,7 @@ func sizeText(n int64) string {
 func pointsOf(dir string) ([]backup.Point, error) {
 	points, err := backup.Points(dir)
 	if errors.Is(err, backup.ErrNone) {
-		return nil, usageError("%v", err).hint("take one: raftbank backup %s", shellWord(dir))
+		return nil, usageError("%v", err).hint("to create one, run: raftbank backup %s", shellWord(dir))
 	}
 	if err != nil {
 		return nil, failure(client.CodeInternal, "%v", err)
@@ -98,7 +106,7 @@ func pointOf(dir, name string) (*backup.Point, error) {
 	}
 	other := func(p backup.Point) bool { return p.Bank != points[0].Bank }
 	if name == "" && slices.ContainsFunc(points, other) { // their cuts cannot be compared
-		return nil, usageError("%s has backups of several banks: name one with --point", dir).hint("see them: raftbank backup list %s", shellWord(dir))
+		return nil, usageError("%s contains backups of several banks: select one with --point", dir).hint("to list the backups, run: raftbank backup list %s", shellWord(dir))
 	}
 	var found []string
 	var p *backup.Point
@@ -109,16 +117,16 @@ func pointOf(dir, name string) (*backup.Point, error) {
 	}
 	switch {
 	case p == nil:
-		return nil, usageError("%s has no backup of %s", dir, name).hint("see them: raftbank backup list %s", shellWord(dir))
+		return nil, usageError("%s contains no backup that matches %s", dir, name).hint("to list the backups, run: raftbank backup list %s", shellWord(dir))
 	case name != "" && len(found) > 1:
-		return nil, usageError("%d backups begin with %s: %s", len(found), name, strings.Join(found, ", "))
+		return nil, usageError("ambiguous --point: %d backups begin with %s: %s", len(found), name, strings.Join(found, ", "))
 	}
 	return p, nil
 }
 
 // earlier says what may help if a backup is not good.
 func earlier(dir string) string {
-	return fmt.Sprintf("an earlier one may be good, which --point names: raftbank backup list %s", shellWord(dir))
+	return fmt.Sprintf("try an earlier backup with --point; to list the backups, run: raftbank backup list %s", shellWord(dir))
 }
 
 func (a *App) listBackups(dir string) error {
@@ -149,7 +157,7 @@ func (a *App) working(doing string) restore.Progress {
 		defer mu.Unlock()
 		if now := a.now(); now.Sub(last) > time.Second {
 			last = now
-			a.progress(fmt.Sprintf("%s: %d %%", doing, 100*done/max(of, 1)))
+			a.progress(fmt.Sprintf("%s: %d%%", doing, 100*done/max(of, 1)))
 		}
 	}
 }
@@ -160,10 +168,10 @@ func (a *App) verifyBackup(ctx context.Context, dir, name string) error {
 		return err
 	}
 	v, began := report.Verified{Point: p.Name(), Rows: p.Rows()}, a.now()
-	err = restore.Verify(ctx, dir, p, a.working("verifies"))
+	err = restore.Verify(ctx, dir, p, a.working("verifying"))
 	a.progress("")
 	if err != nil && !errors.Is(err, context.Canceled) {
-		err = failure(client.CodeViolation, "backup %s is not good: %v", p.Name(), err).hint("%s", earlier(dir))
+		err = failure(client.CodeViolation, "backup %s failed verification: %v", p.Name(), err).hint("%s", earlier(dir))
 	}
 	v.OK, v.ElapsedMs = err == nil, a.now().Sub(began).Milliseconds()
 	return a.answer(&v, &v.Error, err, func(w io.Writer) {
@@ -172,7 +180,7 @@ func (a *App) verifyBackup(ctx context.Context, dir, name string) error {
 		case a.Format != FormatTable:
 			a.grid(w, "point #rows #elapsed_ms", "", [][]string{{v.Point, fmt.Sprint(v.Rows), fmt.Sprint(v.ElapsedMs)}})
 		default:
-			a.spread(w, fmt.Sprintf("  %s: every balance follows from %s, and the totals are those of the audit", v.Point, plural(int(v.Rows), "row")), "OK")
+			a.spread(w, fmt.Sprintf("  %s: %s verified, totals match the audit", v.Point, plural(int(v.Rows), "row")), "OK")
 		}
 	})
 }

@@ -76,7 +76,7 @@ func TestBackup(t *testing.T) {
 	run(0, "new OK", "backup", backups, "-o", "table")
 	run(0, "committed", "transfer", "@world", "ann:eur", "5", "--id", "two")
 	run(0, "new OK", "backup", backups, "-o", "table")
-	run(0, "the totals are those of the audit OK", "backup", "verify", backups, "-o", "table")
+	run(0, "verified, totals match the audit OK", "backup", "verify", backups, "-o", "table")
 	first := strings.Fields(strings.Split(run(0, "point rows cut bank", "backup", "list", backups), "\n")[1])[0]
 
 	// The restored bank has other addresses.
@@ -92,10 +92,10 @@ func TestBackup(t *testing.T) {
 	if err := os.WriteFile(configFile, []byte(config.Format(&moved)), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	run(2, "has no backup of 1999", "restore", backups, "--point", "1999", "--to", restored)
-	run(0, "Its servers: raftbank server 1 --config", "restore", backups, "--config", configFile, "--point", first, "--to", restored, "-o", "table")
-	run(2, "is there already", "restore", backups, "--to", restored)
-	run(2, "--bank is for data directories", "restore", backups, "--bank", "ff", "--to", again)
+	run(2, "contains no backup that matches 1999", "restore", backups, "--point", "1999", "--to", restored)
+	run(0, "Start the servers: raftbank server 1 --config", "restore", backups, "--config", configFile, "--point", first, "--to", restored, "-o", "table")
+	run(2, "is not empty", "restore", backups, "--to", restored)
+	run(2, "--bank applies only to data directories", "restore", backups, "--bank", "ff", "--to", again)
 	run(1, "not a directory", "restore", backups, "--to", configFile) // which stays
 
 	shop := func(to string, what [][]string) {
@@ -144,18 +144,18 @@ func TestBackup(t *testing.T) {
 	}
 	_, id, _ := strings.Cut(string(key), `bank = "`)
 	id, _, _ = strings.Cut(id, `"`)
-	run(2, "--point is for backups", "restore", restored, "--point", first, "--to", again)
-	run(2, "is not the id of the bank", "restore", restored, "--config", configFile, "--to", again, "--bank", "ff")
+	run(2, "--point applies only to backups", "restore", restored, "--point", first, "--to", again)
+	run(2, "is not the bank's id", "restore", restored, "--config", configFile, "--to", again, "--bank", "ff")
 	if err := os.CopyFS(filepath.Join(dir, "copy"), os.DirFS(filepath.Join(restored, "1"))); err != nil {
 		t.Fatal(err)
 	}
-	run(2, "no directory of C2", "restore", filepath.Join(restored, "1"), filepath.Join(dir, "copy"), "--config", configFile, "--to", again)
+	run(2, "no usable data directory for C2", "restore", filepath.Join(restored, "1"), filepath.Join(dir, "copy"), "--config", configFile, "--to", again)
 	if err := os.RemoveAll(filepath.Join(dir, "copy", "state")); err != nil {
 		t.Fatal(err)
 	}
-	run(2, "Left out:", "restore", restored, filepath.Join(dir, "copy"), "--config", configFile, "--to", again)
-	run(2, "2x has no server's data", "restore", filepath.Join(restored, "1"), filepath.Join(restored, "2x"), "--config", configFile, "--to", again)
-	run(0, "what was left is a new bank", "restore", restored, "--config", configFile, "--to", again, "--bank", id, "-o", "table")
+	run(2, "Skipped:", "restore", restored, filepath.Join(dir, "copy"), "--config", configFile, "--to", again)
+	run(2, "2x contains no readable server data", "restore", filepath.Join(restored, "1"), filepath.Join(restored, "2x"), "--config", configFile, "--to", again)
+	run(0, "from the surviving data", "restore", restored, "--config", configFile, "--to", again, "--bank", id, "-o", "table")
 	shop(again, [][]string{{"balance 55.00", "balance", "ann:eur", "-o", "table"}, {"none lost, none added", "audit", "-o", "table"}})
 
 	p, err := pointOf(backups, "")

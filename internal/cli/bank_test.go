@@ -224,12 +224,12 @@ func TestMistakes(t *testing.T) {
 		{"file-transfer " + file("pay.csv", "ann:eur,bob:eur,1.50,EUR,RENT\n@world;bob:eur;3;RENT\nann:eur,bob:eur,1000\n") + " -o table", 0, "line 3 ann:eur -> bob:eur 1,000 insufficient funds, 48.50 EUR available"},
 		{"file-transfer " + file("cents.csv", "ann:eur,bob:eur,1.505\n"), 2, "cents.csv:1: invalid amount \"1.505\": EUR has 2 decimal places"},
 		{"transfer ann:eur,bob:eur,1.50,USD", 3, "has another currency"},
-		{"file-transfer " + file("dollars.csv", "ann:eur,bob:eur,1.50,USD\n"), 2, "dollars.csv:1: 1.50 USD: these accounts have EUR"},
-		{"file-transfer " + file("rent.csv", "ann:eur,bob:eur,1.50,RENT,USD\n"), 2, "rent.csv:1: 1.50 USD: these accounts have EUR"},
+		{"file-transfer " + file("dollars.csv", "ann:eur,bob:eur,1.50,USD\n"), 2, "dollars.csv:1: 1.50 USD: these accounts use EUR"},
+		{"file-transfer " + file("rent.csv", "ann:eur,bob:eur,1.50,RENT,USD\n"), 2, "rent.csv:1: 1.50 USD: these accounts use EUR"},
 		{"account import " + file("abc.csv", "zed:eur,EUR,5\nzed:abc,ABC,5\n"), 2, "unknown currency \"ABC\": must be an ISO 4217 code or be defined under [decimals] in the configuration. Nothing was sent"},
 		{"account import " + file("commas.csv", "name,currency,balance\nzed:eur,EUR,12,50\n"), 2, "line 2 has 4 fields: expected name, currency, balance. Nothing was sent"},
 		{"cancel order-77", 0, "a different id: use the key shown in the statement"},
-		{"file-transfer " + file("own.csv", "@world,@fees,5,EUR,rent\n"), 2, "own.csv:1: 5 EUR: these accounts have the bank's unnamed currency"},
+		{"file-transfer " + file("own.csv", "@world,@fees,5,EUR,rent\n"), 2, "own.csv:1: 5 EUR: these accounts use the bank's unnamed currency"},
 		{"file-transfer " + file("comma.csv", "ann:eur;bob:eur;1,50\n"), 2, "comma.csv:1: invalid amount \"1,50\": must be a number, such as 12.50"},
 		{"file-transfer " + file("nobody.csv", "ann:eur,nobody:eur,1\n"), 3, "there is no account nobody:eur; nothing was sent"},
 		{"balance bob:eur -o table", 0, "balance 4.50"},
@@ -359,7 +359,7 @@ func TestLineTakenOut(t *testing.T) {
 		if i == 2 {
 			line += " --batch pay.csv"
 		}
-		if code, out := runLine(t, c, line); i > 0 && (code != exitUsage || !strings.Contains(out, "lines were taken out")) {
+		if code, out := runLine(t, c, line); i > 0 && (code != exitUsage || !strings.Contains(out, "lines have been removed")) {
 			t.Errorf("%s: exit %d\n%s", line, code, out)
 		}
 	}
@@ -377,7 +377,7 @@ func TestRefusedLineTakenOut(t *testing.T) {
 			t.Fatal(err)
 		}
 		code, out := runLine(t, c, fmt.Sprintf("file-transfer %s --batch may --rejected %s/rest%d.csv", path, dir, i))
-		if i == 1 && (code != exitUsage || !strings.Contains(out, "lines were taken out")) {
+		if i == 1 && (code != exitUsage || !strings.Contains(out, "lines have been removed")) {
 			t.Errorf("exit %d\n%s", code, out)
 		}
 	}

@@ -25,13 +25,13 @@ func TestFileNamesItsBatch(t *testing.T) {
 	}
 	const june = "1,9,3\n2,9,3\n"
 	run(june, exitOK, "batch payroll.csv\n", 6, path)
-	errs := run(june, exitUsage, "payroll.csv was run before, on 2026-05-03 at 16:03 UTC: 2 committed; nothing was sent. To pay it once more: ", 6, path)
-	_, again, _ := strings.Cut(errs, "once more: raftbank file-transfer ")
+	errs := run(june, exitUsage, "payroll.csv was run before, on 2026-05-03 at 16:03 UTC: 2 committed; nothing was sent. To pay it again, run: ", 6, path)
+	_, again, _ := strings.Cut(errs, "again, run: raftbank file-transfer ")
 	run(june, exitOK, "", 12, strings.Fields(again)...)
 	run(june, exitOK, "0 new, 2 already done", 12, strings.Fields(again)...)
 
 	// One line more: the same month's, or the next month's payroll with somebody new.
-	run(june+"3,9,1\n", exitUsage, "2 committed, 1 left; nothing was sent now. To send what is left: ", 12, path)
+	run(june+"3,9,1\n", exitUsage, "2 committed, 1 left; nothing was sent now. To send the remaining lines, run: ", 12, path)
 	run(june+"3,9,1\n", exitOK, "1 new, 2 already done", 13, path, "--batch", "payroll.csv")
 	run("1,9,4\n2,9,3\n", exitUsage, path+":1: was 1 -> 9: 3, committed on ", 13, path)
 
@@ -39,7 +39,7 @@ func TestFileNamesItsBatch(t *testing.T) {
 	if err := os.Symlink(path, link); err == nil { // not every system lets everybody
 		run(june, exitUsage, "payroll.csv was run before", 13, link)
 	}
-	run(june, exitUsage, "standard input has no name", 13, "-")
+	run(june, exitUsage, "standard input has no file name", 13, "-")
 }
 
 // With --unchanged a file is sent though a cluster does not say what it knows, and under its old ids: nothing is paid twice.

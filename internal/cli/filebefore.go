@@ -82,7 +82,7 @@ func (r *fileRun) findNamed(ctx context.Context) error {
 		}
 		for other := range strings.FieldsSeq(p.currencies) {
 			if (p.named || code != "") && other != string(code) && r.app.isCurrency(other) {
-				wrong = fmt.Errorf("%s %s: these accounts have %s", p.amount, other, orBank(code))
+				wrong = fmt.Errorf("%s %s: these accounts use %s", p.amount, other, orBank(code))
 			}
 		}
 		if wrong != nil {
@@ -127,8 +127,8 @@ func (r *fileRun) lookBefore(ctx context.Context) error {
 	}
 	if len(found.changed) > 0 {
 		r.nameLines(found.changed)
-		return usageError("%s is not what batch %s has sent, in %s; nothing was sent", r.args.File, r.batch.name, plural(len(found.changed), "line")).
-			hint("put the old lines back in their order, and new ones at the end. If all of it is to be paid, as other payments: %s", r.anew())
+		return usageError("%s differs from what batch %s sent in %s; nothing was sent", r.args.File, r.batch.name, plural(len(found.changed), "line")).
+			hint("restore the original lines in their original order, and add new lines at the end. To pay the whole file as new payments, run: %s", r.anew())
 	}
 	return r.ranBefore(found.gone)
 }
@@ -188,13 +188,13 @@ func (r *fileRun) lookUp(ctx context.Context, number numbering) (found earlierRu
 // cannotAsk says that a cluster did not tell what it knows of the batch.
 func (r *fileRun) cannotAsk(e *exitError) error {
 	r.v.AlreadyCommitted, r.v.AlreadyAborted = 0, 0 // they were not all counted
-	e.err.Message = fmt.Sprintf("nothing was sent, since a part of batch %s may have been paid and cannot be looked up: %s", r.batch.name, e.err.Message)
+	e.err.Message = fmt.Sprintf("nothing was sent, because part of batch %s may already have been paid and this cannot be checked: %s", r.batch.name, e.err.Message)
 	if e.code != exitUnavailable {
 		return e
 	}
-	next := fmt.Sprintf("if %s never ran, or is as it was then, it can be sent all the same: %s --unchanged", r.args.File, r.again())
+	next := fmt.Sprintf("if %s is new or unchanged since its last run, you can send it anyway: %s --unchanged", r.args.File, r.again())
 	if e.err.Hint != "" {
-		next = e.err.Hint + "; or, " + next
+		next = e.err.Hint + ". Alternatively, " + next
 	}
 	return e.hint("%s", next)
 }
@@ -216,9 +216,9 @@ func (r *fileRun) ranBefore(gone int) error {
 		}
 	}
 	if gone > 0 && open+r.v.AlreadyAborted > 0 { // a line that stands where a refused one stood would count as refused
-		return usageError("batch %s has sent %s behind the end of %s: lines were taken out, and others would be paid again; nothing was sent",
+		return usageError("batch %s sent %s beyond the end of %s: lines have been removed, so others would be paid again; nothing was sent",
 			r.batch.name, plural(gone, "line"), r.args.File).
-			hint("put the old lines back, refused ones too, and new ones at the end. If all of it is to be paid, as other payments: %s", r.anew())
+			hint("restore the original lines, including refused ones, and add new lines at the end. To pay the whole file as new payments, run: %s", r.anew())
 	}
 	if r.args.Batch != "" || r.args.Unchanged || last.IsZero() || r.args.Rejected != "" && open == 0 {
 		return nil
@@ -229,10 +229,10 @@ func (r *fileRun) ranBefore(gone int) error {
 		text += fmt.Sprintf(", %s refused", count(r.v.AlreadyAborted))
 	}
 	if open == 0 {
-		return usageError("%s; nothing was sent", text).hint("to pay it once more: %s", r.anew())
+		return usageError("%s; nothing was sent", text).hint("to pay it again, run: %s", r.anew())
 	}
 	return usageError("%s, %s left; nothing was sent now", text, count(open)).
-		hint("to send what is left: %s. To pay all of it once more: %s", r.again(), r.anew())
+		hint("to send the remaining lines, run: %s. To pay the whole file again, run: %s", r.again(), r.anew())
 }
 
 // anew returns the command that pays the file under a name that no run had before.
@@ -285,7 +285,7 @@ func (r *fileRun) tellBefore() {
 	}
 	text := fmt.Sprintf("%s new, %s already done", count(len(r.payments)-done-refused), count(done))
 	if refused > 0 {
-		text += fmt.Sprintf(", %s refused before", count(refused))
+		text += fmt.Sprintf(", %s previously refused", count(refused))
 	}
 	r.app.notef("%s", text)
 	for i := range r.payments {

@@ -23,7 +23,7 @@ type fileTransferArgs struct {
 	Batch       string // "": the file's own name, for a file that was not run before
 	Unchanged   bool   // send the file though a cluster cannot be asked what earlier runs did
 	Concurrency int    // transfers in flight
-	Unordered   bool   // do not keep the order of lines that share an account
+	Unordered   bool   // do not preserve the order of lines that share an account
 	FailOnAbort bool   // exit 3 if any transfer aborted
 	Rejected    string // file to write what was refused to; "": none
 	SkipBad     bool   // the deprecated --on-error=skip
@@ -31,28 +31,39 @@ type fileTransferArgs struct {
 
 func newFileTransferCmd(a *App) *cobra.Command {
 	var f fileTransferArgs
-	cmd := a.newCommand("file-transfer FILE", "Carry out the transfers of a file (- is standard input)",
-		"One transfer a line: (x,y,amt), x,y,amt or x y amt, also as a spreadsheet or a course writes it. Accounts have names or numbers. Blank lines\n"+
-			"and comments (# and //) count for nothing. If a line cannot be read, all such lines are named and nothing is sent.\n\n"+
-			"The result is that of running the lines one by one: a line waits for the answers of earlier lines that touch the\n"+
-			"account it spends from (also for an unknown one, then it goes on). The rest run in parallel.\n\n"+
-			"Nothing is paid twice. If a file of this name was run before, nothing is sent, and the commands are printed that\n"+
-			"send the rest or pay all of it once more. Under a --batch name a file can be run again and again: what is done is\n"+
-			"not done again, new lines at its end are sent, and a changed line stops it.\n\n"+
-			"What was refused stays refused under its batch. --rejected writes it to a file that can be run.\n\n"+
-			"Exit codes: 0 all answered, 5 any unknown, 4 any unavailable, 3 any aborted (with --fail-on-abort), 130 interrupted.",
+	cmd := a.newCommand("file-transfer FILE", "Run the transfers in a file",
+		"FILE contains one transfer per line, written as (x,y,amt), x,y,amt or x y amt. Accounts are names or "+
+			"numbers. Use - to read standard input, which requires --batch. Blank lines, comments (# and //), header "+
+			"rows and trailing columns of notes are ignored, so spreadsheet exports work as they are. A column that "+
+			"names a currency must match the accounts' currency. If any line is invalid, the invalid lines are listed "+
+			"and nothing is sent.\n\n"+
+			"The result is the same as running the lines one at a time. A line waits for the outcomes of earlier "+
+			"lines that involve the account it pays from, and continues even if one of those outcomes is unknown. "+
+			"Independent lines run in parallel.\n\n"+
+			"Running a file again pays nothing twice. Without --batch, a file whose name the bank has seen before is "+
+			"refused, and the command prints how to send the remaining lines or pay the whole file again. With "+
+			"--batch, you can run the file repeatedly: finished lines are skipped and lines added at the end are "+
+			"sent. If a line that was already sent has changed, nothing is sent.\n\n"+
+			"A refused transfer stays refused within its batch. Use --rejected to write the refused transfers to a "+
+			"file that you can fix and run.\n\n"+
+			"Course files with the columns Set Number, Transactions and Live Servers are also accepted. In the demo's "+
+			"shell, servers fail (F(n3)) and recover (R(n3)) as the file specifies. Elsewhere, those lines are "+
+			"counted and skipped.\n\n"+
+			"Exit codes, in order of precedence: 2 the file is invalid or was refused, and nothing was sent; 130 "+
+			"interrupted; 5 an outcome is unknown; 6 the token does not permit some lines (the others are sent); 4 a "+
+			"transfer was unavailable; 3 a transfer was aborted (only with --fail-on-abort); otherwise 0.",
 		func(ctx context.Context, args []string) error {
 			f.File, f.SkipBad = args[0], skipsBadLines(ctx)
 			return a.runFileTransfer(ctx, f)
 		})
 	cmd.Example = "  raftbank file-transfer transactions.txt\n  raftbank file-transfer transactions.txt --batch payday-7 -o json"
 	flags := cmd.Flags()
-	flags.StringVar(&f.Batch, "batch", "", "`NAME` of the file's payments, under which it can be run again (default: the file's name, for one run)")
-	flags.BoolVar(&f.Unchanged, "unchanged", false, "the file never ran or is as it was: send it though a cluster cannot be asked")
-	flags.IntVar(&f.Concurrency, "concurrency", 256, "at most `N` transfers in flight")
-	flags.BoolVar(&f.Unordered, "unordered", false, "do not keep the order of lines that share an account")
-	flags.BoolVar(&f.FailOnAbort, "fail-on-abort", false, "exit 3 if any transfer aborted")
-	flags.StringVar(&f.Rejected, "rejected", "", "write what was refused to `FILE`, with the reasons, to be run again")
+	flags.StringVar(&f.Batch, "batch", "", "batch `NAME`; the same name resumes the file, and a new name pays it again (default: the file's name, valid for one run)")
+	flags.BoolVar(&f.Unchanged, "unchanged", false, "send the file even if a cluster cannot be checked for earlier runs; use only if the file is new or unchanged since its last run")
+	flags.IntVar(&f.Concurrency, "concurrency", 256, "keep at most `N` transfers in flight, from 1 to 65536")
+	flags.BoolVar(&f.Unordered, "unordered", false, "do not preserve the order of lines that share an account")
+	flags.BoolVar(&f.FailOnAbort, "fail-on-abort", false, "exit with code 3 if any transfer is aborted")
+	flags.StringVar(&f.Rejected, "rejected", "", "write refused transfers and their reasons to the new `FILE`, so that you can fix and run them")
 	return cmd
 }
 
@@ -118,7 +129,7 @@ func (a *App) runFileTransfer(ctx context.Context, f fileTransferArgs) error {
 func (r *fileRun) read() error {
 	a, f := r.app, r.args
 	if f.Concurrency < 1 || f.Concurrency > 1<<16 {
-		return usageError("--concurrency is 1 to 65536, not %d", f.Concurrency)
+		return usageError("--concurrency must be between 1 and 65536, not %d", f.Concurrency)
 	}
 	if f.Batch == "" {
 		name, err := a.ownName(f.File)
@@ -138,14 +149,14 @@ func (r *fileRun) read() error {
 	}
 	file, err := readTransactions(in)
 	if err != nil {
-		return usageError("read %s: %v", f.File, err)
+		return usageError("cannot read %s: %v", f.File, err)
 	}
 	if f.SkipBad {
 		r.skipLines(file)
 	} else if len(file.bad) > 0 {
 		r.nameLines(file.bad)
 		return usageError("%s in %s; nothing was sent", plural(len(file.bad), "bad line"), f.File).
-			hint("mend them, and put # before what is no transfer")
+			hint("fix them, or put # before lines that are not transfers")
 	}
 	r.file, r.batch, r.v.Total, r.payments = file, newBatch(f.Batch), len(file.lines), make([]payment, len(file.lines))
 	r.v.Batch = r.batch.name
@@ -161,13 +172,13 @@ func (r *fileRun) read() error {
 	}
 	if !a.Format.json() {
 		for _, h := range file.headings {
-			a.notef("%s:%d: a heading, no transfer: %s", f.File, h.number, quote(strings.TrimSpace(h.text)))
+			a.notef("%s:%d: skipped header row: %s", f.File, h.number, quote(strings.TrimSpace(h.text)))
 		}
 		if len(file.lines)+len(file.servers) == 0 {
 			a.tellf("%s has no transfers", f.File)
 		}
 		if n := len(file.servers); n > 0 && a.Faults == nil {
-			a.notef("%s about servers that fail or recover left out: the demo's shell carries them out, start it with raftbank demo", plural(n, "line"))
+			a.notef("skipped %s with server failures or recoveries: these run only in the shell of raftbank demo", plural(n, "line"))
 		}
 	}
 	if a.Format != FormatTable {
@@ -208,7 +219,7 @@ func (r *fileRun) nothingSent(err error) error {
 			r.app.tellf("%s", text)
 		}
 		if more := len(r.v.BadLines) - linesShown; more > 0 {
-			r.app.tellf("and more; all are in: %s", r.again()+" -o json")
+			r.app.tellf("more lines are not shown; for a longer list, run: %s", r.again()+" -o json")
 		}
 	}
 	return r.app.answer(&r.v, &r.v.Error, err, nil)
@@ -365,15 +376,15 @@ func (r *fileRun) ending(answered int) error {
 	var e *exitError
 	switch refused := sum(v.Aborted) + v.AlreadyAborted; {
 	case answered < len(r.payments):
-		e = failure(codeInterrupted, "interrupted after %d of %d lines; nothing is applied twice if you go on", answered, len(r.payments)).
-			hint("go on: %s", r.again())
+		e = failure(codeInterrupted, "interrupted after %d of %d lines; resuming applies nothing twice", answered, len(r.payments)).
+			hint("to resume, run: %s", r.again())
 	case v.Unknown > 0:
-		e = failure(client.CodeUnknown, "%s unknown, nothing is lost", plural(v.Unknown, "outcome")).hint("settle them: %s", r.again())
+		e = failure(client.CodeUnknown, "%s unknown", plural(v.Unknown, "outcome")).hint("to finish the batch without paying anything twice, run: %s", r.again())
 	case r.denied != nil:
 		return withError(&client.Error{Code: r.denied.Code, Message: r.denied.Message, Hint: r.denied.Hint})
 	case v.Unavailable > 0:
 		e = failure(client.CodeUnavailable, "%s not applied by this run: no server answered", plural(v.Unavailable, "transfer")).
-			hint("try them again: %s", r.again())
+			hint("to retry, run: %s", r.again())
 	case r.args.FailOnAbort && refused > 0:
 		return failure(client.CodeRefused, "%s aborted", plural(refused, "transfer"))
 	default:
@@ -408,8 +419,8 @@ func (a *App) ownName(file string) (string, error) {
 		if file == "-" {
 			what = "standard input"
 		}
-		return "", usageError("%s has no name by which a second run could be noticed; nothing was sent", what).
-			hint("name the payments: raftbank file-transfer %s --batch NAME", shellWord(file))
+		return "", usageError("%s has no file name, so a repeated run could not be detected; nothing was sent", what).
+			hint("give the batch a name: raftbank file-transfer %s --batch NAME", shellWord(file))
 	}
 	if target, err := filepath.EvalSymlinks(path); err == nil {
 		path = target

@@ -28,29 +28,35 @@ import (
 func newRestoreCmd(a *App) *cobra.Command {
 	var point, to, bank string
 	cmd := a.newCommand("restore DIR", "Create a new bank from a backup or from data directories",
-		"Writes a key, a configuration and a data directory for each server, and prints how to start them. The new bank has the same "+
-			"accounts, history and ids, but needs new tokens. Anything sent after the backup can be sent again with the same ids, "+
-			"and nothing is applied twice.\n\n"+
-			"If a cluster has permanently lost most of its servers, stop all others and name the surviving data directories, at least "+
-			"one per cluster. The command shows what would be lost, and continues once you type the bank's id or give it with --bank.\n\n"+
-			"To migrate a bank of raftbank 0.1, stop its servers and name their data directories. They are not changed.",
+		"Writes a key, a configuration and a data directory for each server, and prints how to start them. The "+
+			"new bank has the same accounts, statements, holds and ids, but needs new tokens. Anything sent after the "+
+			"backup can be sent again with the same ids, and nothing is applied twice. A hold that has expired in the "+
+			"meantime can no longer be captured.\n\n"+
+			"A backup contains its own configuration. Use --config to give the new bank different addresses or a "+
+			"different number of servers; its clusters, accounts and currencies must stay the same.\n\n"+
+			"If a cluster has permanently lost a majority of its servers, stop all servers and specify the surviving "+
+			"data directories, at least one per cluster. Anything that only the lost servers stored is lost. A lost "+
+			"account that was paid from another cluster is recreated as lost-N:NUMBER. The command shows what would "+
+			"be lost, and continues once you type the bank's id or give it with --bank.\n\n"+
+			"To migrate a bank of raftbank 0.1, stop its servers and specify their data directories. They are not "+
+			"changed.",
 		func(ctx context.Context, args []string) error {
 			if _, err := backup.Points(args[0]); err == nil && len(args) == 1 {
 				if bank != "" {
-					return usageError("--bank is for data directories, and %s has backups", args[0]).hint("which backup: --point TIME")
+					return usageError("--bank applies only to data directories, but %s contains backups", args[0]).hint("to select a backup, use --point TIME")
 				}
 				return a.runRestore(ctx, args[0], point, to)
 			}
 			left, without := dataDirs(args)
 			switch {
 			case len(left) > 0 && without == "" && point != "":
-				return usageError("--point is for backups, and these are data directories: they are restored as they are")
+				return usageError("--point applies only to backups: data directories are always restored to their latest state")
 			case without == "" && slices.ContainsFunc(left, legacy.Wrote):
 				return a.migrate(ctx, left, to, bank)
 			case len(left) > 0 && without == "":
 				return a.restoreLeft(ctx, left, to, bank)
 			case len(args) > 1:
-				return usageError("%s has no server's data that could be read: want one directory with backups, or data directories", without)
+				return usageError("%s contains no readable server data: specify either one backup directory or only data directories", without)
 			}
 			return a.runRestore(ctx, args[0], point, to)
 		})
@@ -58,15 +64,15 @@ func newRestoreCmd(a *App) *cobra.Command {
 	cmd.Example = "  raftbank restore /backups/bank\n  raftbank restore /backups/bank --point 2026-12-24 --to /var/lib/raftbank\n" +
 		"  raftbank restore raftbank-data --to new-bank"
 	pointFlag(cmd, &point)
-	cmd.Flags().StringVar(&to, "to", defaultDataDir, "`DIR` to make")
-	cmd.Flags().StringVar(&bank, "bank", "", "`ID` of the bank whose data directories are left, instead of typing it")
+	cmd.Flags().StringVar(&to, "to", defaultDataDir, "create the new bank in `DIR`, which must be empty or not exist")
+	cmd.Flags().StringVar(&bank, "bank", "", "when restoring from data directories, confirm with the old bank's `ID` instead of at the prompt")
 	cmd.Annotations = map[string]string{needsNoConfig: ""}
 	return cmd
 }
 
 func (a *App) runRestore(ctx context.Context, dir, name, to string) error {
 	if _, err := backup.Points(dir); errors.Is(err, backup.ErrNone) {
-		return usageError("%s has neither a backup nor a server's data that this user may read", dir)
+		return usageError("%s contains no backup and no server data that this user can read", dir)
 	}
 	p, err := pointOf(dir, name)
 	if err != nil {
@@ -75,14 +81,14 @@ func (a *App) runRestore(ctx context.Context, dir, name, to string) error {
 	var other *shard.Topology
 	if a.ConfigPath != "" {
 		if err := a.loadConfig(); err != nil {
-			return asExit(err).hint("a backup has its own configuration: leave --config out, and unset %s", envName("config"))
+			return asExit(err).hint("a backup has its own configuration: omit --config and unset %s", envName("config"))
 		}
 		other = a.Topology
 	}
 	return a.makeBank(report.Restored{Point: p.Name(), To: to}, newBankNotes{source: "backup " + p.Name(), open: p.Open}, func() (restore.Restored, error) {
-		r, err := restore.Restore(ctx, restore.Options{From: dir, Point: p, To: to, Topology: other, Progress: a.working("restores")})
+		r, err := restore.Restore(ctx, restore.Options{From: dir, Point: p, To: to, Topology: other, Progress: a.working("restoring")})
 		if err != nil && !errors.Is(err, context.Canceled) {
-			err = fmt.Errorf("%w. If the backup is damaged: %s", err, earlier(dir))
+			err = fmt.Errorf("%w. If the backup is damaged, %s", err, earlier(dir))
 		}
 		return r, err
 	})
@@ -125,7 +131,7 @@ func (a *App) makeBank(v report.Restored, notes newBankNotes, write func() (rest
 		a.restoredText(&b, r.Topology, v.To)
 		if !notes.open {
 			firstSteps(&b, filepath.Join(v.To, "bank.key"), filepath.Join(v.To, "bank.toml"), "restored.token") // the old bank may still need its own
-			fmt.Fprintf(&b, "\nThe key is new: from now on %s has what raftbank-machines had.\n", v.To)
+			fmt.Fprintf(&b, "\nThe bank has a new key. From now on, use the files in %s instead of those in raftbank-machines.\n", v.To)
 		}
 		b.WriteString("Use a new directory for this bank's backups.\n")
 		if notes.more != nil {
@@ -142,7 +148,7 @@ const takeOver = `systemctl stop "raftbank@*"; cd /var/lib && mkdir -p raftbank 
 // restoredText says how to start the servers of a restored bank.
 func (a *App) restoredText(w io.Writer, t *shard.Topology, to string) {
 	if machines := machinesOf(t); !machines[0].local() {
-		_, _ = fmt.Fprintln(w, "\nInstall raftbank on each machine. Then give each its part. This stops the old bank, and keeps it in /var/lib/raftbank.old:")
+		_, _ = fmt.Fprintln(w, "\nInstall raftbank on each machine. Then copy each machine's data to it with the commands below.\nThey stop the old bank and keep its data in /var/lib/raftbank.old:")
 		_, _ = fmt.Fprintf(w, "  take='%s'\n", takeOver)
 		for _, m := range machines {
 			_, _ = fmt.Fprintf(w, "  tar c -C %s bank.key bank.toml %s | ssh root@%s \"$take\"\n", shellWord(to), strings.Trim(fmt.Sprint(m.servers), "[]"), m.host)
@@ -157,7 +163,7 @@ func (a *App) restoredText(w io.Writer, t *shard.Topology, to string) {
 	if config.Format(t) != config.Format(shard.DefaultTopology()) {
 		flag = " --config " + shellWord(filepath.Join(to, "bank.toml"))
 	}
-	_, _ = fmt.Fprintln(w, "\nIts servers:")
+	_, _ = fmt.Fprintln(w, "\nStart the servers:")
 	for _, s := range t.Servers() {
 		line := "raftbank server " + s.ID.String() + flag
 		if to != defaultDataDir {
@@ -198,7 +204,7 @@ func (a *App) restoreLeft(ctx context.Context, paths []string, to, bank string) 
 		return err
 	}
 	if a.ConfigPath == "" {
-		a.notef("No --config: the servers of the new bank get the usual addresses, on this machine alone")
+		a.notef("No --config was given: the new bank's servers will use the default addresses on this machine")
 	}
 	left, err := restore.OpenLeft(paths, a.Topology)
 	if err != nil {
@@ -210,7 +216,7 @@ func (a *App) restoreLeft(ctx context.Context, paths []string, to, bank string) 
 		return err
 	}
 	return a.makeBank(report.Restored{To: to}, newBankNotes{source: "the surviving data", open: left.Open()}, func() (restore.Restored, error) {
-		return left.Restore(ctx, to, a.working("restores"))
+		return left.Restore(ctx, to, a.working("restoring"))
 	})
 }
 
@@ -240,13 +246,13 @@ func (a *App) leftText(left *restore.Left) {
 		}
 		for _, p := range ledger.Operation.Parts(t.Operation) {
 			pay := ledger.TransferOf(&p)
-			say("  %s  %s -> %s: %s  %s has committed it, and %s has lost it: it is carried out there again",
+			say("  %s  %s -> %s: %s  committed on %s but lost on %s, where it will be applied again",
 				pay.ID, left.Name(pay.Debit), left.Name(pay.Credit), a.money(pay.Amount.String(), client.Currency(pay.Currency.String())), t.By, t.Again)
 		}
 	}
 	say("Bank %s", left.Bank())
 	for _, err := range left.LeftOut {
-		say("  Left out: %v", err)
+		say("  Skipped: %v", err)
 	}
 	var newest time.Time
 	for _, c := range left.Clusters {
@@ -257,20 +263,20 @@ func (a *App) leftText(left *restore.Left) {
 	for _, c := range left.Clusters {
 		missing := ""
 		if len(c.Without) > 0 {
-			missing = ". Not given: " + listed(c.Without)
+			missing = ". Servers not included: " + listed(c.Without)
 		}
-		say("  %s: server %s goes furthest, to entry %s of %s%s", c.Shard, c.Server, count(c.Index), a.clockText(c.Time.UnixNano()), missing)
+		say("  %s: server %s is the most up to date, with entry %s written at %s%s", c.Shard, c.Server, count(c.Index), a.clockText(c.Time.UnixNano()), missing)
 	}
 	if n := len(left.OneSided); n > 0 {
-		say("  %s carried out again: above", plural(n, "transfer"))
+		say("  %s will be applied again, as listed above", plural(n, "transfer"))
 	}
 	if left.Undecided > 0 {
-		say("  %s not finished. Those for which all clusters have voted are; the others are left out, and can be sent again", plural(left.Undecided, "transfer"))
+		say("  %s unfinished. Those for which all clusters voted yes will be committed; the others are dropped and can be sent again", plural(left.Undecided, "transfer"))
 	}
 	for _, c := range left.Clusters {
 		if short := newest.Sub(c.Time); short > time.Second && len(c.Without) > 0 {
-			say("  %s ends %s before the newest one. What it has taken in since then is lost, but for payments with other clusters", c.Shard, roughly(short))
+			say("  The data of %s ends %s before that of the newest cluster. Anything it accepted after that is lost, except cross-cluster transfers", c.Shard, roughly(short))
 		}
 	}
-	say("What only the servers knew that are not given is lost.")
+	say("Anything that was stored only on the servers not included is lost.")
 }

@@ -66,7 +66,7 @@ func lockDir(fsys vfs.FS, path string) (io.Closer, error) {
 		return nil, fmt.Errorf("lock data directory %s: %w", path, err)
 	}
 	return nil, Explain(ErrLocked,
-		"data directory %s is in use by another process (%v): stop that server first, or name another directory with --data-dir", path, err)
+		"data directory %s is in use by another process (%v): stop that server first, or specify another directory with --data-dir", path, err)
 }
 
 // load reads the identity and the members, or gives the directory its identity.
@@ -87,7 +87,7 @@ func (d *Dir) load(want Identity) error {
 		return err
 	}
 	if len(body) != 1 || body[0] > 1 || id.Incarnation == 0 {
-		return Damaged(d.File(identityName), "has impossible content")
+		return Damaged(d.File(identityName), "has invalid content")
 	}
 	if id.Bank != want.Bank && body[0] == 0 && !d.hasMembers() {
 		return d.found(want) // it holds nothing: its server never took part in that bank
@@ -109,7 +109,7 @@ func (d *Dir) found(want Identity) error {
 		return err
 	}
 	if proof != "" {
-		return Damaged(d.File(identityName), "is missing, though %s is there", proof)
+		return Damaged(d.File(identityName), "is missing, although %s exists", proof)
 	}
 	d.id = want
 	return d.writeIdentity()
@@ -142,12 +142,12 @@ func (d *Dir) writeIdentity() error {
 func (d *Dir) compare(have, want Identity) error {
 	if have.Bank != want.Bank {
 		return Explain(ErrForeignDir,
-			"data directory %s belongs to bank %s, but the key file is of bank %s: name that bank's key file with --key-file, or another directory with --data-dir",
+			"data directory %s belongs to bank %s, but the key file belongs to bank %s: specify the matching key file with --key-file, or another directory with --data-dir",
 			d.path, hex.EncodeToString(have.Bank[:]), hex.EncodeToString(want.Bank[:]))
 	}
 	if have.Server != want.Server || have.Shard != want.Shard {
 		return Explain(ErrForeignDir,
-			"data directory %s belongs to server %s of %s, not to server %s of %s: start that server on it, or name another directory with --data-dir",
+			"data directory %s belongs to server %s of %s, not to server %s of %s: start that server on it, or specify another directory with --data-dir",
 			d.path, have.Server, have.Shard, want.Server, want.Shard)
 	}
 	return nil
@@ -162,7 +162,7 @@ func (d *Dir) loadMembers() error {
 	body, err := d.Read(membersName, membersMagic)
 	if isNotExist(err) {
 		if d.hadLog {
-			return Damaged(d.File(membersName), "is missing, though the directory has had a raft log") // else it would pass for a new one
+			return Damaged(d.File(membersName), "is missing, although the directory has had a raft log") // else it would pass for a new one
 		}
 		return nil
 	}
@@ -170,7 +170,7 @@ func (d *Dir) loadMembers() error {
 		return err
 	}
 	if len(body) == 0 || len(body)%8 != 0 || len(body) > 8*maxMembers {
-		return Damaged(d.File(membersName), "has an impossible list of members")
+		return Damaged(d.File(membersName), "has an invalid list of members")
 	}
 	for ; len(body) > 0; body = body[8:] {
 		d.members = append(d.members, binary.LittleEndian.Uint64(body))

@@ -41,8 +41,8 @@ func TestIdentityErrors(t *testing.T) {
 		kind error
 		text string
 	}{
-		{"server", other, ErrForeignDir, "data directory /data/2 belongs to server 2 of C1, not to server 3 of C1: start that server on it, or name another directory with --data-dir"},
-		{"shard", cluster, ErrForeignDir, "data directory /data/2 belongs to server 2 of C1, not to server 2 of C2: start that server on it, or name another directory with --data-dir"},
+		{"server", other, ErrForeignDir, "data directory /data/2 belongs to server 2 of C1, not to server 3 of C1: start that server on it, or specify another directory with --data-dir"},
+		{"shard", cluster, ErrForeignDir, "data directory /data/2 belongs to server 2 of C1, not to server 2 of C2: start that server on it, or specify another directory with --data-dir"},
 		{"bank", bank, ErrForeignDir, "data directory /data/2 belongs to bank aa0102030405060708090a0b0c0d0ebb, but the key file is of bank cc0102030405060708090a0b0c0d0ebb: name that bank's key file with --key-file, or another directory with --data-dir"},
 	} {
 		t.Run(c.name, func(t *testing.T) {

@@ -32,9 +32,10 @@ var (
 )
 
 // restoreHint is the next step after damage, for a replica that has peers.
-const restoreHint = "leave this server stopped (its cluster goes on with the other servers), keep the directory for study," +
-	" and restore it whole from a copy made while the server was stopped; or replace the server: move the directory away," +
-	" start it with an empty one, and run raftbank replace with its number"
+const restoreHint = "keep the directory, and leave this server stopped; its cluster continues if a majority of its servers is healthy." +
+	" Either restore the whole directory from a copy made while the server was stopped, or replace the server:" +
+	" move the directory aside, start the server with a new one, and run raftbank replace with its number." +
+	" If a majority of the cluster is damaged, do not replace servers: see raftbank restore --help"
 
 // What returns an error's text without the next step after damage, for whoever has another one.
 func What(err error) string { return strings.TrimSuffix(err.Error(), ": "+restoreHint) }

@@ -87,7 +87,7 @@ func decodeHeader(name string, raw []byte, magic Magic) (id Identity, body []byt
 	}
 	size := int(binary.LittleEndian.Uint32(raw[headerFixedSize-4:]))
 	if size > maxBodySize || len(raw) < headerFixedSize+size+4 {
-		return Identity{}, nil, Damaged(name, "has an impossible length in its header")
+		return Identity{}, nil, Damaged(name, "has an invalid length in its header")
 	}
 	end := headerFixedSize + size
 	if Checksum(0, raw[:end]) != binary.LittleEndian.Uint32(raw[end:]) {

@@ -17,13 +17,13 @@ import (
 // maxKeys bounds the keys of a file: an old and a new one while they are exchanged, and some room.
 const maxKeys = 16
 
-const keyFileComment = `# raftbank key file. Whoever reads it can speak as a server of this bank: keep it secret,
+const keyFileComment = `# raftbank key file. Anyone who has it can act as a server of this bank: keep it secret,
 # and give every server of the bank the same file. The first key signs; all are accepted.
 `
 
 const openComment = `
-# Whoever reaches this machine's loopback may use the bank, without a token. To change that stop all servers and delete
-# the next line.
+# Anyone who can connect to this machine's loopback interface can use the bank without a token. To require tokens,
+# stop all servers and delete the next line.
 open = true
 `
 
@@ -57,10 +57,10 @@ func KeyFile(fsys vfs.FS, path, dataDir string) (*txn.KeyRing, error) {
 	}
 	if len(owned) == 0 {
 		return nil, Explain(ErrNoKey,
-			"key file %s does not exist: it is the same file on every server of a bank, so copy it from another server", path)
+			"key file %s does not exist: all servers of a bank use the same key file, so copy it from another server", path)
 	}
 	return nil, Explain(ErrKeyLost,
-		"key file %s is missing, though data directory %s belongs to %s already: copy the file from another server of that bank, where it is the same",
+		"key file %s is missing, but data directory %s already belongs to %s: copy the key file from another server of that bank",
 		path, owned[0].path, owned[0].bankText())
 }
 
@@ -103,10 +103,10 @@ func readKeyFile(fsys vfs.FS, path string) (*txn.KeyRing, error) {
 		return nil, err
 	}
 	if info, statErr := fsys.Stat(path); statErr == nil && info.IsDir() {
-		return nil, keyFileError(path, "is a directory", "put the bank's key file in its place, or name the file with --key-file")
+		return nil, keyFileError(path, "is a directory", "put the bank's key file in its place, or specify the file with --key-file")
 	}
 	if err != nil {
-		return nil, keyFileError(path, fmt.Sprintf("cannot be read (%v)", err), "run the server as the file's owner, or name the file with --key-file")
+		return nil, keyFileError(path, fmt.Sprintf("cannot be read (%v)", err), "run the server as the file's owner, or specify the file with --key-file")
 	}
 	if err := checkPrivate(fsys, path); err != nil {
 		return nil, err
@@ -118,7 +118,7 @@ func readKeyFile(fsys vfs.FS, path string) (*txn.KeyRing, error) {
 // Errors: ErrKeyFile, ErrNewerFormat.
 func decodeKeyFile(path string, raw []byte) (*txn.KeyRing, error) {
 	bad := func(what string, args ...any) (*txn.KeyRing, error) {
-		return nil, keyFileError(path, fmt.Sprintf(what, args...), "copy it from another server of this bank, where it is the same")
+		return nil, keyFileError(path, fmt.Sprintf(what, args...), "copy it from another server of this bank")
 	}
 	if len(bytes.TrimSpace(raw)) == 0 {
 		return bad("is empty")
@@ -127,7 +127,7 @@ func decodeKeyFile(path string, raw []byte) (*txn.KeyRing, error) {
 		Format int `toml:"format"`
 	}
 	if err := toml.Unmarshal(raw, &version); err != nil {
-		return bad("is garbled (%v)", err)
+		return bad("is corrupt (%v)", err)
 	}
 	if version.Format > formatVersion {
 		return nil, Explain(ErrNewerFormat,
@@ -135,30 +135,30 @@ func decodeKeyFile(path string, raw []byte) (*txn.KeyRing, error) {
 	}
 	var text keyFileText
 	if err := toml.NewDecoder(bytes.NewReader(raw)).DisallowUnknownFields().Decode(&text); err != nil {
-		return bad("is garbled (%v)", err)
+		return bad("is corrupt (%v)", err)
 	}
 	if text.Format != formatVersion {
-		return bad("is garbled (it names no format)")
+		return bad("is corrupt (the format field is missing)")
 	}
 	ring := &txn.KeyRing{Open: text.Open}
 	if !decodeHex(ring.Bank[:], text.Bank) {
-		return bad("is garbled (bank is not 32 hexadecimal digits)")
+		return bad("is corrupt (bank is not 32 hexadecimal digits)")
 	}
 	if len(text.Keys) == 0 || len(text.Keys) > maxKeys {
-		return bad("holds %d keys; it must hold 1 to %d", len(text.Keys), maxKeys)
+		return bad("contains %d keys; it must contain 1 to %d", len(text.Keys), maxKeys)
 	}
 	for _, kt := range text.Keys {
 		k := txn.Key{ID: txn.KeyID(kt.ID)}
 		if !decodeHex(k.Secret[:], kt.Secret) {
-			return bad("is garbled (key %d: secret is not 64 hexadecimal digits)", kt.ID)
+			return bad("is corrupt (key %d: secret is not 64 hexadecimal digits)", kt.ID)
 		}
 		if slices.ContainsFunc(ring.Keys, func(other txn.Key) bool { return other.ID == k.ID }) {
-			return bad("is garbled (key %d: stands there twice)", kt.ID)
+			return bad("is corrupt (key %d appears twice)", kt.ID)
 		}
 		ring.Keys = append(ring.Keys, k)
 	}
 	if text.Check != keyCheck(ring) {
-		return bad("is garbled (check does not match bank and keys)")
+		return bad("is corrupt (check does not match bank and keys)")
 	}
 	return ring, nil
 }

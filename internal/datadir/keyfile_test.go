@@ -78,11 +78,11 @@ func TestKeyFileErrors(t *testing.T) {
 		text          string
 	}{
 		{"newer", "format = 2\nnew = 1\n", ErrNewerFormat, "key file /bank.key has format 2, but this raftbank reads format 1: start the newer raftbank that wrote it"},
-		{"empty", "", ErrKeyFile, "key file /bank.key is empty: copy it from another server of this bank, where it is the same"},
-		{"no keys", good[:strings.Index(good, "[[key]]")], ErrKeyFile, "key file /bank.key holds 0 keys; it must hold 1 to 16: copy it from another server of this bank, where it is the same"},
-		{"other secret", strings.Replace(good, "010203", "010204", 2), ErrKeyFile, "key file /bank.key is garbled (check does not match bank and keys): copy it from another server of this bank, where it is the same"},
-		{"short secret", strings.Replace(good, `secret = "0102`, `secret = "01`, 1), ErrKeyFile, "key file /bank.key is garbled (key 2: secret is not 64 hexadecimal digits): copy it from another server of this bank, where it is the same"},
-		{"twice", good + good[strings.LastIndex(good, "[[key]]"):], ErrKeyFile, "key file /bank.key is garbled (key 1: stands there twice): copy it from another server of this bank, where it is the same"},
+		{"empty", "", ErrKeyFile, "key file /bank.key is empty: copy it from another server of this bank"},
+		{"no keys", good[:strings.Index(good, "[[key]]")], ErrKeyFile, "key file /bank.key contains 0 keys; it must contain 1 to 16: copy it from another server of this bank"},
+		{"other secret", strings.Replace(good, "010203", "010204", 2), ErrKeyFile, "key file /bank.key is corrupt (check does not match bank and keys): copy it from another server of this bank"},
+		{"short secret", strings.Replace(good, `secret = "0102`, `secret = "01`, 1), ErrKeyFile, "key file /bank.key is corrupt (key 2: secret is not 64 hexadecimal digits): copy it from another server of this bank"},
+		{"twice", good + good[strings.LastIndex(good, "[[key]]"):], ErrKeyFile, "key file /bank.key is corrupt (key 1 appears twice): copy it from another server of this bank"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			mem := vfs.NewMem()
@@ -97,7 +97,7 @@ func TestKeyFileErrors(t *testing.T) {
 
 // TestLostKey wants no new key where a directory belongs to a bank, whoever's it is and wherever it lies.
 func TestLostKey(t *testing.T) {
-	const lost = "key file /data/bank.key is missing, though data directory /data/2 belongs to bank aa0102030405060708090a0b0c0d0ebb already: copy the file from another server of that bank, where it is the same"
+	const lost = "key file /data/bank.key is missing, but data directory /data/2 already belongs to bank aa0102030405060708090a0b0c0d0ebb: copy the key file from another server of that bank"
 	for _, c := range []struct {
 		name          string
 		path, dataDir string
@@ -109,8 +109,8 @@ func TestLostKey(t *testing.T) {
 		{"another server's beside it", "/data/bank.key", "/data/3", nil, ErrKeyLost, lost},
 		{"own directory elsewhere", "/etc/bank.key", "/data/2", nil, ErrKeyLost, strings.Replace(lost, "/data/bank.key", "/etc/bank.key", 1)},
 		{"without its identity", "/data/bank.key", "/data/2", func(t *testing.T, fs vfs.FS) { must(t, fs.Remove("/data/2/"+identityName)) },
-			ErrKeyLost, strings.Replace(lost, "bank aa0102030405060708090a0b0c0d0ebb", "a bank that its damaged file IDENTITY does not name", 1)},
-		{"nothing there", "/etc/bank.key", "/etc/2", nil, ErrNoKey, "key file /etc/bank.key does not exist: it is the same file on every server of a bank, so copy it from another server"},
+			ErrKeyLost, strings.Replace(lost, "bank aa0102030405060708090a0b0c0d0ebb", "an unknown bank (its IDENTITY file is damaged)", 1)},
+		{"nothing there", "/etc/bank.key", "/etc/2", nil, ErrNoKey, "key file /etc/bank.key does not exist: all servers of a bank use the same key file, so copy it from another server"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			mem := vfs.NewMem()
@@ -172,7 +172,7 @@ func TestKeyFileOpenToOthers(t *testing.T) {
 	must(t, os.WriteFile(path, encodeKeyFile(testRing()), 0o600))
 	must(t, os.Chmod(path, 0o644))
 	_, err := KeyFile(vfs.Default, path, "")
-	if want := "key file " + path + " is open to other users (mode 0644): run: chmod 600 " + path; err == nil || err.Error() != want {
+	if want := "key file " + path + " is accessible to other users (mode 0644): run: chmod 600 " + path; err == nil || err.Error() != want {
 		t.Fatalf("got %v", err)
 	}
 	must(t, os.Chmod(path, 0o600))

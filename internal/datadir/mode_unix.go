@@ -31,7 +31,7 @@ func closeToOthers(fsys vfs.FS, path string) error {
 		return nil
 	}
 	if err := syscall.Fchmod(int(d.Fd()), 0o700); err != nil && !errors.Is(err, syscall.EPERM) {
-		return fmt.Errorf("close directory %s to other users: %w", path, err)
+		return fmt.Errorf("restrict the permissions of directory %s: %w", path, err)
 	}
 	return nil
 }
@@ -48,10 +48,10 @@ func checkPrivate(fsys vfs.FS, path string) error {
 	}
 	info, err := f.Stat()
 	if err != nil {
-		return fmt.Errorf("look at key file %s: %w", path, err)
+		return fmt.Errorf("stat key file %s: %w", path, err)
 	}
 	if mode := info.Mode().Perm(); mode&0o077 != 0 {
-		return keyFileError(path, fmt.Sprintf("is open to other users (mode %#o)", mode), "run: chmod 600 "+path)
+		return keyFileError(path, fmt.Sprintf("is accessible to other users (mode %#o)", mode), "run: chmod 600 "+path)
 	}
 	return nil
 }

@@ -45,11 +45,11 @@ func NewKeyFile(fsys vfs.FS, path, dataDir string, open bool, random io.Reader) 
 // Errors: ErrKeyFile, ErrLocked, ErrForeignDir.
 func RenewKeyFile(fsys vfs.FS, path, dataDir string, random io.Reader) (ring *txn.KeyRing, err error) {
 	if _, err := fsys.Stat(path); !isNotExist(err) {
-		return nil, keyFileError(path, "is there", "if it is of no use, move it away first")
+		return nil, keyFileError(path, "already exists", "if it is unusable, move it aside first")
 	}
 	owned := ownedDirs(fsys, path, dataDir)
 	if len(owned) == 0 {
-		return nil, keyFileError(path, "has no data directory beside it that belongs to a bank", "name one with --data-dir")
+		return nil, keyFileError(path, "has no bank's data directory next to it", "specify one with --data-dir")
 	}
 	for _, d := range owned {
 		if d.bank != owned[0].bank {
@@ -63,7 +63,7 @@ func RenewKeyFile(fsys vfs.FS, path, dataDir string, random io.Reader) (ring *tx
 		defer lock.Close() // nothing is written under it
 	}
 	if owned[0].bank == (txn.BankID{}) {
-		return nil, Damaged(fsys.PathJoin(owned[0].path, identityName), "does not say which bank it belongs to")
+		return nil, Damaged(fsys.PathJoin(owned[0].path, identityName), "does not identify its bank")
 	}
 	if _, err := createKeyFile(fsys, path, &txn.KeyRing{Bank: owned[0].bank}, random); err != nil {
 		return nil, err
@@ -79,7 +79,7 @@ type ownedDir struct {
 
 func (d ownedDir) bankText() string {
 	if d.bank == (txn.BankID{}) {
-		return "a bank that its damaged file " + identityName + " does not name"
+		return "an unknown bank (its " + identityName + " file is damaged)"
 	}
 	return "bank " + hex.EncodeToString(d.bank[:])
 }
@@ -127,7 +127,7 @@ func createKeyFile(fsys vfs.FS, path string, ring *txn.KeyRing, random io.Reader
 	}
 	var drawn [16 + 32 + 8]byte
 	if _, err := io.ReadFull(random, drawn[:]); err != nil {
-		return false, fmt.Errorf("draw a key: %w", err)
+		return false, fmt.Errorf("generate a key: %w", err)
 	}
 	ring.Keys = []txn.Key{{ID: 1}}
 	if ring.Bank == (txn.BankID{}) {

@@ -66,7 +66,7 @@ func (d *Dir) Belongs(name string, id Identity) error {
 		return nil
 	}
 	return Explain(ErrForeignDir,
-		"%s belongs to server %s of %s (incarnation %d), but its directory to server %s of %s (incarnation %d): put the file back where it was",
+		"%s belongs to server %s of %s (incarnation %d), but its directory belongs to server %s of %s (incarnation %d): move the file back to its original directory",
 		name, id.Server, id.Shard, id.Incarnation, d.id.Server, d.id.Shard, d.id.Incarnation)
 }
 

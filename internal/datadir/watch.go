@@ -66,8 +66,8 @@ func (d *Dir) GoneError(name string) error {
 	if name == d.path {
 		what = "data directory " + name
 	}
-	return Explain(ErrGone, "%s was removed, moved, replaced or unmounted while the server ran: "+
-		"put back what was there and start the server again; or, if that is lost, move away what is left, start the server, and run: raftbank replace %s",
+	return Explain(ErrGone, "%s was removed, moved, replaced or unmounted while the server was running: "+
+		"put it back and restart the server. If it is lost, move the remaining files aside, start the server, and run: raftbank replace %s",
 		what, d.id.Server)
 }
 

@@ -397,7 +397,7 @@ func TestRunRefuses(t *testing.T) {
 	}{
 		{"unknown server", func(o *Options) { o.Server = 9 }, nil, "the configuration has no server 9"},
 		{"port in use", func(o *Options) { o.Server = 3 }, transport.ErrPortInUse, "is in use"},
-		{"key file missing", func(o *Options) { o.KeyFile = filepath.Join(c.dir, "none.key") }, datadir.ErrKeyLost, "none.key is missing, though data directory"},
+		{"key file missing", func(o *Options) { o.KeyFile = filepath.Join(c.dir, "none.key") }, datadir.ErrKeyLost, "none.key is missing, but data directory"},
 		{"outside loopback", outside("0.0.0.0"), datadir.ErrNoKey, "bank.key does not exist"},
 		{"outside loopback, IPv6", outside("::"), datadir.ErrNoKey, "bank.key does not exist"},
 		{"outside loopback, with port", outside(":0"), datadir.ErrNoKey, "bank.key does not exist"},

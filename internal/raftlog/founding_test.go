@@ -71,7 +71,7 @@ func TestIdentityMissingThoughLogIsThere(t *testing.T) {
 	must(t, d.Close())
 	must(t, mem.Remove(testDir+"/"+"IDENTITY"))
 	_, err := datadir.Open(mem, testDir, testIdentity())
-	if !errors.Is(err, datadir.ErrDamaged) || !strings.Contains(err.Error(), "IDENTITY is damaged: it is missing, though MEMBERS is there") {
+	if !errors.Is(err, datadir.ErrDamaged) || !strings.Contains(err.Error(), "IDENTITY is damaged: it is missing, although MEMBERS exists") {
 		t.Fatalf("got %v", err)
 	}
 }

@@ -87,7 +87,7 @@ func OpenLeft(paths []string, t *shard.Topology) (l *Left, err error) {
 		if i == 0 {
 			bank = id.Bank
 		} else if bank != id.Bank {
-			return nil, fmt.Errorf("%s is of bank %x, and %s of bank %x: name the directories of one", paths[0], bank, path, id.Bank)
+			return nil, fmt.Errorf("%s belongs to bank %x, but %s belongs to bank %x: specify the directories of only one bank", paths[0], bank, path, id.Bank)
 		}
 		m, err := openMember(path, id)
 		if errors.Is(err, datadir.ErrDamaged) || errors.Is(err, errNeverIn) {
@@ -109,8 +109,8 @@ func OpenLeft(paths []string, t *shard.Topology) (l *Left, err error) {
 	}
 	for _, k := range known { // else a majority that was put back, and has elected since, would win over what it had forgotten
 		if best := found[k.shard]; !best.has(k.entry) {
-			return nil, fmt.Errorf("%s knows entry %d of %s as committed, and %s lacks it, though its log has a later term: one of them was put back to an "+
-				"earlier moment. Name the directories of one of the two alone: what only the other one has is lost", k.path, k.entry.Index, k.shard, best.path)
+			return nil, fmt.Errorf("%s records entry %d of %s as committed, but %s lacks it despite having a later term: one of them was restored from an "+
+				"older copy. Specify only one of the two; anything that only the other one contains will be lost", k.path, k.entry.Index, k.shard, best.path)
 		}
 	}
 	l.books.point.Bank = fmt.Sprintf("%x", bank)
@@ -146,12 +146,12 @@ func (m *member) committed() (e ledger.EntryID) {
 // add notes the member that counts for a cluster; nil: there is none.
 func (l *Left) add(c *shard.Cluster, best *member, given map[shard.ServerID]bool) error {
 	if best == nil {
-		return fmt.Errorf("no directory of %s can be used: at least one of its servers %s has to be left. Without any, restore a backup%s", c.Shard, serversOf(c), why(l.LeftOut))
+		return fmt.Errorf("no usable data directory for %s: at least one of its servers (%s) must have survived. If none has, restore from a backup%s", c.Shard, serversOf(c), why(l.LeftOut))
 	}
 	at := LeftCluster{Shard: c.Shard, Server: best.dir.Identity().Server, Path: best.path}
 	g, t := best.state.Genesis(), l.books.topology
 	if g == nil || !g.Map.Equal(t.Map()) || g.OpeningBalance != t.OpeningBalance || g.Currency != t.Currency || g.BankAccounts != len(t.BankNames()) {
-		return fmt.Errorf("%s was opened with another configuration: name the bank's own with --config", best.path)
+		return fmt.Errorf("%s was created with a different configuration: specify the bank's configuration with --config", best.path)
 	}
 	for _, s := range c.Servers {
 		if !given[s.ID] {
@@ -304,7 +304,7 @@ func thrown(recovered any, err error) error {
 	return err
 }
 
-var errNeverIn = errors.New("nothing can be taken from it")
+var errNeverIn = errors.New("there is nothing to restore from it")
 
 func (m *member) open(id shard.ID) (err error) {
 	defer func() { err = thrown(recover(), err) }()

@@ -76,9 +76,9 @@ func into(path string, write func(to string) error) (err error) {
 	case err != nil && !errors.Is(err, os.ErrNotExist):
 		return err
 	case len(entries) == 1 && entries[0].Name() == restoring:
-		return fmt.Errorf("another restore writes to %s, or was killed there. If none runs, delete %s", path, to)
+		return fmt.Errorf("another restore is writing to %s, or was killed while doing so. If no restore is running, delete its unfinished output, %s", path, to)
 	case len(entries) > 0:
-		return fmt.Errorf("%w: name a place that is empty: %s", fs.ErrExist, path)
+		return fmt.Errorf("%w: %s must be empty or not exist", fs.ErrExist, path)
 	}
 	if err := errors.Join(os.MkdirAll(path, 0o700), os.Mkdir(to, 0o700)); err != nil {
 		return err
@@ -104,14 +104,14 @@ func into(path string, write func(to string) error) (err error) {
 
 // sameBooks checks that another configuration has the same clusters and money.
 func sameBooks(was, is *shard.Topology) error {
-	const remedy = "a restored bank keeps its clusters, accounts and currencies. Addresses and numbers of servers may change"
+	const remedy = "a restored bank must keep its clusters, accounts and currencies; only the addresses and the number of servers may change"
 	switch {
 	case !was.Map().Equal(is.Map()):
-		return fmt.Errorf("the configuration has other clusters (%s) than the backup (%s): %s", is.Map(), was.Map(), remedy)
+		return fmt.Errorf("the clusters in the configuration (%s) differ from those in the backup (%s): %s", is.Map(), was.Map(), remedy)
 	case was.OpeningBalance != is.OpeningBalance || was.Currency != is.Currency || !slices.Equal(was.BankNames(), is.BankNames()):
-		return fmt.Errorf("the configuration has another opening balance, currency or other accounts of the bank's own than the backup: %s", remedy)
+		return fmt.Errorf("the opening balance, currency or bank-owned accounts in the configuration differ from those in the backup: %s", remedy)
 	case slices.ContainsFunc(was.Decimals, func(d shard.Decimals) bool { return !slices.Contains(is.Decimals, d) }):
-		return fmt.Errorf("the configuration lacks [decimals] of the backup, or has others, and amounts would mean something else: %s", remedy)
+		return fmt.Errorf("[decimals] in the configuration differs from the backup, which would change the meaning of amounts: %s", remedy)
 	}
 	return nil
 }
@@ -125,7 +125,7 @@ func (b *books) mark(now time.Time) error {
 	}
 	since := now.Sub(numbersSince)
 	if since <= 0 || since > 30*365*24*time.Hour {
-		return fmt.Errorf("this machine's clock says %s, and the new bank's accounts are numbered by it: set it, and run the same again", now.UTC().Format(time.DateTime))
+		return fmt.Errorf("this machine's clock shows %s, but new account numbers are derived from the time: correct the clock and run the command again", now.UTC().Format(time.DateTime))
 	}
 	from := max(b.last, uint64(since.Milliseconds()))
 	if behind || from == b.last { // the time does not keep this bank apart from another one that is restored from the same backup

@@ -111,7 +111,7 @@ func (b *books) work() error {
 	}
 	for currency, sum := range sums { // order does not show: any one is told
 		if sum.Sign() != 0 {
-			return fmt.Errorf("all accounts in %q together are %s, not 0", currency, sum)
+			return fmt.Errorf("the balances of all accounts in %q add up to %s instead of 0", currency, sum)
 		}
 	}
 	return nil
@@ -196,12 +196,12 @@ func (b *books) end(r *ledger.Replay, s *backup.Shard) error {
 		}
 		delete(proven, t.Currency.String())
 		if t.Customers.String() != want.Customers || t.Bank.String() != want.Bank {
-			return fmt.Errorf("%s: the rows come to %s %s for customers and %s for the bank, and the audit has proven %s and %s", shard.ID(s.Shard), t.Customers, t.Currency, t.Bank, want.Customers, want.Bank)
+			return fmt.Errorf("%s: the rows add up to %s %s for customers and %s for the bank, but the audit recorded %s and %s", shard.ID(s.Shard), t.Customers, t.Currency, t.Bank, want.Customers, want.Bank)
 		}
 	}
 	for currency, want := range proven { // order does not show: any one is told
 		if want.Customers != "0" || want.Bank != "0" {
-			return fmt.Errorf("%s: there are no rows in %q, and the audit has proven %s and %s", shard.ID(s.Shard), currency, want.Customers, want.Bank)
+			return fmt.Errorf("%s: there are no rows in %q, but the audit recorded %s and %s", shard.ID(s.Shard), currency, want.Customers, want.Bank)
 		}
 	}
 	return nil
