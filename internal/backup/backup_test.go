@@ -139,7 +139,7 @@ func TestPoints(t *testing.T) {
 	if err != nil || len(points) != 3 || points[2].Cut != 3 || points[0].Rows() != 11 || points[0].Name() != "2026-12-24T18-00-00.000Z" {
 		t.Errorf("%+v, %v", points, err)
 	}
-	for text, want := range map[string]string{"{": "damaged", `{"format": 2}`: "newer", `{"format": 1}`: "lacks"} {
+	for text, want := range map[string]string{"{": "damaged", `{"format": 2}`: "newer", `{"format": 1}`: "required fields are missing"} {
 		if err := os.WriteFile(filepath.Join(dir, points[1].Name()+pointSuffix), []byte(text), 0o600); err != nil {
 			t.Fatal(err)
 		}

@@ -20,7 +20,7 @@ func TestAmountsAgain(t *testing.T) {
 		{"file-transfer " + pay + " --batch x -o jsonl", `"amount":"150","currency":"EUR"`},
 		{"file-transfer " + pay + " --batch x -o jsonl", `"amount":"150","currency":"EUR"`},
 		{"file-transfer " + pay + " --batch x -o table", "insufficient funds, 48.50 EUR available"},
-		{"file-transfer " + pay + " --batch x", "when 48.50 EUR were available"},
+		{"file-transfer " + pay + " --batch x", "when only 48.50 EUR was available"},
 		{"file-transfer " + file("other.csv", "ann:eur,bob:eur,150\n") + " --batch x", "was ann:eur -> bob:eur: 1.50 EUR, committed on 2023-11-14 at 22:13 UTC; now it is ann:eur -> bob:eur: 150.00 EUR"},
 		{"account set 7 --state frozen", "frozen"},
 		{"account import " + file("book.csv", "7,,5000\nzed:eur,EUR,5\n"), "accounts deposits elapsed_ms 2 1"},

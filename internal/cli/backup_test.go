@@ -153,7 +153,7 @@ func TestBackup(t *testing.T) {
 	if err := os.RemoveAll(filepath.Join(dir, "copy", "state")); err != nil {
 		t.Fatal(err)
 	}
-	run(2, "Skipped:", "restore", restored, filepath.Join(dir, "copy"), "--config", configFile, "--to", again)
+	run(2, "Skipped: "+filepath.Join(dir, "copy"), "restore", restored, filepath.Join(dir, "copy"), "--config", configFile, "--to", again)
 	run(2, "2x contains no readable server data", "restore", filepath.Join(restored, "1"), filepath.Join(restored, "2x"), "--config", configFile, "--to", again)
 	run(0, "from the surviving data", "restore", restored, "--config", configFile, "--to", again, "--bank", id, "-o", "table")
 	shop(again, [][]string{{"balance 55.00", "balance", "ann:eur", "-o", "table"}, {"none lost, none added", "audit", "-o", "table"}})

@@ -50,7 +50,7 @@ func TestFileUnchanged(t *testing.T) {
 		t.Fatal(err)
 	}
 	code, _, errs := runFake(b, "", nil, "file-transfer", path)
-	if want := "it can be sent all the same: raftbank file-transfer " + path + " --batch may.csv --unchanged\n"; code != exitUnavailable ||
+	if want := "you can send it anyway: raftbank file-transfer " + path + " --batch may.csv --unchanged\n"; code != exitUnavailable ||
 		!strings.HasSuffix(errs, want) || len(b.sent) != 0 {
 		t.Fatalf("exit %d, %d sent; want %d, none and %q\n%s", code, len(b.sent), exitUnavailable, want, errs)
 	}

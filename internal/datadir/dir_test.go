@@ -43,7 +43,7 @@ func TestIdentityErrors(t *testing.T) {
 	}{
 		{"server", other, ErrForeignDir, "data directory /data/2 belongs to server 2 of C1, not to server 3 of C1: start that server on it, or specify another directory with --data-dir"},
 		{"shard", cluster, ErrForeignDir, "data directory /data/2 belongs to server 2 of C1, not to server 2 of C2: start that server on it, or specify another directory with --data-dir"},
-		{"bank", bank, ErrForeignDir, "data directory /data/2 belongs to bank aa0102030405060708090a0b0c0d0ebb, but the key file is of bank cc0102030405060708090a0b0c0d0ebb: name that bank's key file with --key-file, or another directory with --data-dir"},
+		{"bank", bank, ErrForeignDir, "data directory /data/2 belongs to bank aa0102030405060708090a0b0c0d0ebb, but the key file belongs to bank cc0102030405060708090a0b0c0d0ebb: specify the matching key file with --key-file, or another directory with --data-dir"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			mem := vfs.NewMem()

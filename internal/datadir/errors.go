@@ -3,7 +3,6 @@ package datadir
 import (
 	"errors"
 	"fmt"
-	"strings"
 )
 
 // Errors that callers tell apart. The errors returned wrap them and name the file, both values,
@@ -37,8 +36,22 @@ const restoreHint = "keep the directory, and leave this server stopped; its clus
 	" move the directory aside, start the server with a new one, and run raftbank replace with its number." +
 	" If a majority of the cluster is damaged, do not replace servers: see raftbank restore --help"
 
-// What returns an error's text without the next step after damage, for whoever has another one.
-func What(err error) string { return strings.TrimSuffix(err.Error(), ": "+restoreHint) }
+// What returns the description of the damage that err wraps, without the advice that follows it,
+// for callers that give different advice. For any other error it returns the whole message.
+func What(err error) string {
+	var damage *damageError
+	if errors.As(err, &damage) {
+		return damage.what
+	}
+	return err.Error()
+}
+
+// damageError is an ErrDamaged whose message ends with restoreHint.
+type damageError struct{ what string }
+
+func (e *damageError) Error() string { return e.what + ": " + restoreHint }
+
+func (e *damageError) Unwrap() error { return ErrDamaged }
 
 // ReadError is thrown, as a panic, by a read of the log, the history or the id index that failed or found damage, where raft
 // and the ledger have no use for an error. The process must end with it.
@@ -68,10 +81,10 @@ func Explain(kind error, format string, args ...any) error {
 
 // Damaged returns the ErrDamaged of a file: "it" and the text say what is wrong.
 func Damaged(file, format string, args ...any) error {
-	return Explain(ErrDamaged, "%s is damaged: it %s: %s", file, fmt.Sprintf(format, args...), restoreHint)
+	return DamagedAt("%s is damaged: it %s", file, fmt.Sprintf(format, args...))
 }
 
 // DamagedAt is Damaged for a part of a file, with a sentence of its own.
 func DamagedAt(format string, args ...any) error {
-	return Explain(ErrDamaged, "%s: %s", fmt.Sprintf(format, args...), restoreHint)
+	return &damageError{what: fmt.Sprintf(format, args...)}
 }

@@ -91,7 +91,7 @@ func OpenLeft(paths []string, t *shard.Topology) (l *Left, err error) {
 		}
 		m, err := openMember(path, id)
 		if errors.Is(err, datadir.ErrDamaged) || errors.Is(err, errNeverIn) {
-			l.LeftOut = append(l.LeftOut, errors.New(datadir.What(err)))
+			l.LeftOut = append(l.LeftOut, fmt.Errorf("%s: %s", path, datadir.What(err)))
 			continue
 		}
 		if err != nil {
@@ -304,13 +304,13 @@ func thrown(recovered any, err error) error {
 	return err
 }
 
-var errNeverIn = errors.New("there is nothing to restore from it")
+var errNeverIn = errors.New("the directory has no data to restore")
 
 func (m *member) open(id shard.ID) (err error) {
 	defer func() { err = thrown(recover(), err) }()
 	founders, ok := m.dir.Members()
 	if !ok {
-		return fmt.Errorf("%s is empty: %w", m.path, errNeverIn)
+		return errNeverIn
 	}
 	if m.store, err = store.Open(m.dir, store.Options{}); err != nil {
 		return err

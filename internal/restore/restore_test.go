@@ -89,7 +89,7 @@ func TestLeftAndPutBack(t *testing.T) {
 		}
 		paths = append(paths, path)
 	}
-	if _, err := OpenLeft(paths, shard.DefaultTopology()); err == nil || !strings.Contains(err.Error(), "knows entry 3 of C1 as committed") {
+	if _, err := OpenLeft(paths, shard.DefaultTopology()); err == nil || !strings.Contains(err.Error(), "records entry 3 of C1 as committed") {
 		t.Errorf("a majority that was put back: %v", err)
 	}
 }

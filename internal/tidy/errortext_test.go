@@ -22,7 +22,6 @@ var readsText = map[string]string{
 	"internal/cli/errors.go":          "adapts the commands in a hint to the shell and the demo",
 	"internal/cli/payment.go":         "replaces the id in a hint with the text that the user typed",
 	"internal/config/config.go":       "the TOML library has no error codes",
-	"internal/datadir/errors.go":      "What removes a constant that the same file appends",
 	"internal/httpapi/problem.go":     "the HTTP library has no codes for its validation errors",
 	"internal/store/pebblefailure.go": "puts an error of Pebble on one line",
 }
