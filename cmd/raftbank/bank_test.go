@@ -182,8 +182,8 @@ func TestInitOpensABankOnTheNetwork(t *testing.T) {
 	if err := os.Remove(key); err != nil {
 		t.Fatal(err)
 	}
-	n.want(2, []string{"server", "3"}, "raftbank-data/bank.key is missing, though data directory raftbank-data/3 belongs to bank", "--lost-key")
-	n.want(2, []string{"init"}, "is missing, though")
+	n.want(2, []string{"server", "3"}, "raftbank-data/bank.key is missing, but data directory raftbank-data/3 already belongs to bank", "--lost-key")
+	n.want(2, []string{"init"}, "is missing, but")
 	n.want(2, []string{"init", "--lost-key"}, "is in use by another process")
 	n.kill(1)
 	n.kill(2)
@@ -206,7 +206,7 @@ func TestLostKeyOnLoopback(t *testing.T) {
 	if err := os.Rename(key, key+".away"); err != nil {
 		t.Fatal(err)
 	}
-	n.want(2, []string{"server", "2"}, "is missing, though data directory raftbank-data/2 belongs to bank")
+	n.want(2, []string{"server", "2"}, "is missing, but data directory raftbank-data/2 already belongs to bank")
 	if _, err := os.Stat(key); !os.IsNotExist(err) {
 		t.Errorf("a new key was made: %v", err)
 	}

@@ -110,7 +110,7 @@ func TestMetrics(t *testing.T) {
 		record := ledger.Transfer{ID: ledger.TransferID{2, byte(next >> 8), byte(next)}, Debit: 1, Credit: 2, Amount: ledger.Units(1)}.Record()
 		next++
 		reply, err := c.ask(leader, &wire.TransferRequest{Records: []ledger.Record{record}})
-		return err == nil && reply.Status == wire.StatusBusy && strings.Contains(reply.Text, "has 1 of 1024 MiB free"), ""
+		return err == nil && reply.Status == wire.StatusBusy && strings.Contains(reply.Text, "has only 1 of 1024 MiB free"), ""
 	})
 	c.waitFor("the alarm, while the server serves on", func() (bool, string) {
 		v := values(t, c.monitors[leader])

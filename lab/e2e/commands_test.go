@@ -176,7 +176,7 @@ func TestReplaceDamagedServer(t *testing.T) {
 	b.must(b.Kill(n))
 	b.must(process.FlipBit(b.DataDir(n), rand.New(rand.NewSource(1)).Intn))
 	b.must(b.Start(n))
-	b.must(b.EndsSaying(n, "move the directory away"))
+	b.must(b.EndsSaying(n, "move the directory aside"))
 	b.must(os.Rename(b.DataDir(n), b.DataDir(n)+"-damaged"))
 	b.must(b.Start(n))
 	b.want(0, fmt.Sprint("replace ", n, " --timeout 60s"), "it takes part")
