@@ -1,9 +1,9 @@
 # What a person needs; CI is .ci/run.
 
-.PHONY: build deb test race lint fuzz e2e upgrade planted models demo bench ci chaos console screenshots
+.PHONY: build deb test race lint fuzz e2e upgrade compat compat-record planted models demo bench ci chaos console screenshots
 
 build:
-	go build -o raftbank ./cmd/raftbank
+	go build -ldflags "-X 'raftbank/internal/buildinfo.linked=$$(packaging/commit.sh)'" -o raftbank ./cmd/raftbank
 
 # The Debian package, into this directory.
 deb:
@@ -28,6 +28,13 @@ e2e:
 # UPGRADE="-pace 1m" for a long one.
 upgrade:
 	go test -tags upgrade -count=1 -timeout 0 -v ./lab/upgrade $(UPGRADE)
+
+compat:
+	go test -tags compat -count=1 -timeout 20m ./lab/compat
+
+# Adds a release to the compatibility suite: make compat-record COMMIT=1a2b3c4
+compat-record:
+	go test -tags compat -count=1 -timeout 30m -v -run TestRecord ./lab/compat -record $(or $(COMMIT),$(error name the release: COMMIT=...))
 
 # Presses every button of the console in Chromium.
 console:

@@ -1,0 +1,75 @@
+//go:build compat
+
+package compat
+
+import (
+	"archive/tar"
+	"bytes"
+	"errors"
+	"io"
+	"io/fs"
+	"maps"
+	"os"
+	"path/filepath"
+	"slices"
+	"testing"
+
+	"github.com/klauspost/compress/zstd"
+)
+
+// readTree returns the content of all files below a directory, by their relative paths.
+func readTree(t *testing.T, dir string) map[string][]byte {
+	files := map[string][]byte{}
+	must(t, fs.WalkDir(os.DirFS(dir), ".", func(name string, d fs.DirEntry, err error) error {
+		if err == nil && !d.IsDir() {
+			files[name], err = os.ReadFile(filepath.Join(dir, name))
+		}
+		return err
+	}))
+	return files
+}
+
+// pack archives what a script has created in the bank's directory. The window is large enough for
+// replicas to be compressed against each other.
+func (b *bank) pack(name string) {
+	files, inputs := readTree(b.t, b.dir), readTree(b.t, "testdata/files")
+	var out bytes.Buffer
+	compressed, err := zstd.NewWriter(&out, zstd.WithEncoderLevel(zstd.SpeedBestCompression), zstd.WithWindowSize(32<<20))
+	must(b.t, err)
+	w := tar.NewWriter(compressed)
+	for _, path := range slices.Sorted(maps.Keys(files)) {
+		if inputs[path] == nil {
+			must(b.t, w.WriteHeader(&tar.Header{Name: path, Mode: 0o600, Size: int64(len(files[path]))}))
+			_, err := w.Write(files[path])
+			must(b.t, err)
+		}
+	}
+	must(b.t, errors.Join(w.Close(), compressed.Close(), os.WriteFile(name, out.Bytes(), 0o644)))
+}
+
+func (b *bank) unpack(name string) {
+	file, err := os.Open(name)
+	must(b.t, err)
+	defer file.Close()
+	compressed, err := zstd.NewReader(file)
+	must(b.t, err)
+	defer compressed.Close()
+	extract(b.t, compressed, b.dir)
+	b.stored = true
+}
+
+// extract writes the files of a tar stream below a directory.
+func extract(t *testing.T, archive io.Reader, dir string) {
+	for r := tar.NewReader(archive); ; {
+		h, err := r.Next()
+		if err == io.EOF {
+			return
+		}
+		if must(t, err); h.Typeflag != tar.TypeReg {
+			continue
+		}
+		content, err := io.ReadAll(r)
+		path := filepath.Join(dir, filepath.FromSlash(h.Name))
+		must(t, errors.Join(err, os.MkdirAll(filepath.Dir(path), 0o700), os.WriteFile(path, content, 0o600)))
+	}
+}

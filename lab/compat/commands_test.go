@@ -1,0 +1,64 @@
+//go:build compat
+
+package compat
+
+import (
+	"slices"
+	"strings"
+	"testing"
+)
+
+// TestCommands checks that every command and flag of every release is still accepted. Each line of
+// commands.txt is a command with all its flags, which is run with --help.
+func TestCommands(t *testing.T) {
+	b := newBank(t, current)
+	for _, r := range releases(t) {
+		for _, line := range readScript(t, r.file("commands.txt")) {
+			args := strings.Fields(line.text)[1:]
+			if o := b.run(append(args, "--help")...); o.Code != 0 {
+				t.Errorf("%s:%d: %s", r.file("commands.txt"), line.line, o)
+			}
+			// An unknown command shows the help of its parent.
+			path := slices.DeleteFunc(args, func(arg string) bool { return arg[0] == '-' })
+			if len(path) > 0 && b.help(path) == b.help(path[:len(path)-1]) {
+				t.Errorf("%s:%d: the command %q is gone", r.file("commands.txt"), line.line, strings.Join(path, " "))
+			}
+		}
+	}
+}
+
+func (b *bank) help(path []string) string {
+	return b.run(slices.Concat(path, []string{"--help"})...).Out
+}
+
+// commands lists a command and all below it, as shell completion knows them, each with its flags.
+func (b *bank) commands(path []string) script {
+	line := slices.Concat([]string{"raftbank"}, path)
+	for _, flag := range b.completions(path, "-") {
+		// The value only has to parse.
+		values := []string{"=1", "=1s", "=a=b"}
+		at := slices.IndexFunc(values, func(v string) bool { return b.run(slices.Concat(path, []string{flag + v, "--help"})...).Code == 0 })
+		if at < 0 {
+			b.t.Fatalf("%s accepts none of %q for %s", line, values, flag)
+		}
+		if flag != "-h" && flag != "--help" {
+			line = append(line, flag+values[at])
+		}
+	}
+	all := script{{text: strings.Join(line, " ")}}
+	for _, word := range b.completions(path, "") {
+		if below := slices.Concat(path, []string{word}); word != "help" && b.help(below) != b.help(path) {
+			all = append(all, b.commands(below)...)
+		}
+	}
+	return all
+}
+
+func (b *bank) completions(path []string, prefix string) (names []string) {
+	for line := range strings.Lines(b.run(slices.Concat([]string{"__complete"}, path, []string{prefix})...).Out) {
+		if name := strings.Fields(line); len(name) > 0 && name[0][0] != ':' && (name[0][0] == '-') == (prefix == "-") {
+			names = append(names, name[0])
+		}
+	}
+	return names
+}

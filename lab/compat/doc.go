@@ -1,0 +1,46 @@
+// Package compat checks that this version keeps the two compatibility promises of docs/FORMATS.md
+// for every release:
+//
+//	go test -tags compat ./lab/compat
+//
+// Each directory of testdata that is named by a commit holds what that release did:
+//
+//	commands.txt      its commands and flags
+//	*.script          commands and HTTP requests, each followed by the facts of its answer
+//	*.tar.zst         data directories and backups that the script of the same name left behind
+//	superseded.txt    facts that a later release contradicts, with the reason
+//	client.api        the exported API of package client, for apidiff
+//	program/          a Go program that uses package client, and its output
+//
+// Every recorded fact must still hold. Answers may have more: fields and trailing columns can be
+// added. Facts are recorded by running the release itself, and are never edited by hand. To add a
+// release, or to record one again after adding lines to its scripts:
+//
+//	make compat-record COMMIT=1a2b3c4
+//
+// A new release starts with the scripts and the program of the latest one.
+//
+// # Scripts
+//
+// A line that starts with a tab is a fact about the step above it. The steps are:
+//
+//	$ ARGS [< FILE] [> FILE]     run raftbank, in a directory with the files of testdata/files
+//	GET URL [BODY]               send an HTTP request; likewise PUT, POST, PATCH and DELETE
+//	serve                        start a client server at $HTTP
+//	start [N] [FLAGS]            start server N, or all, and wait until the bank is idle
+//	launch N [FLAGS]             the same without waiting
+//	kill [N]                     kill -9 server N, or all
+//	wipe N                       delete the data directory of server N
+//	data DIR                     start servers on DIR/N from now on, instead of data/N
+//	token FILE                   use this token to see whether the bank is idle
+//	nowait, wait                 stop or resume waiting for an idle bank after each step
+//	fill                         run transfers until every server has a checkpoint
+//	store                        see below
+//
+// For answers that vary from run to run, a step can end with "  # types only" or "  # without PATH".
+//
+// The steps before "store" run only when recording. They write the archive, which the test unpacks
+// instead. If a server refuses that data and names a migration command, the test runs it.
+//
+// Read first: TestScripts, then the scripts of 2b3a65b.
+package compat
