@@ -46,7 +46,7 @@ func (c *Client) startHint(r *session.Result) string {
 }
 
 func startServer(cluster *shard.Cluster) string {
-	return fmt.Sprintf("start a server: raftbank server %s, or try: raftbank demo", cluster.Servers[0].ID)
+	return fmt.Sprintf("start a server with raftbank server %s, or a whole bank on this machine with raftbank start", cluster.Servers[0].ID)
 }
 
 // silentCluster says that no server of a cluster answers.

@@ -163,7 +163,7 @@ func (a *App) restoredText(w io.Writer, t *shard.Topology, to string) {
 	if config.Format(t) != config.Format(shard.DefaultTopology()) {
 		flag = " --config " + shellWord(filepath.Join(to, "bank.toml"))
 	}
-	_, _ = fmt.Fprintln(w, "\nStart the servers:")
+	_, _ = fmt.Fprintf(w, "\nRun the whole bank with \"raftbank start --data-dir %s\", or start the servers one by one:\n", shellWord(to))
 	for _, s := range t.Servers() {
 		line := "raftbank server " + s.ID.String() + flag
 		if to != defaultDataDir {

@@ -69,7 +69,7 @@ func TestUpgrade(t *testing.T) {
 		}
 		u.restart(n, program)
 		if i == 4 && old != "" {
-			u.run(3, "upgrade finish", "an older version runs on servers 2, 3, 5, 6, 8, 9", "Start the newer raftbank on")
+			u.run(3, "upgrade finish", "is still running on servers 2, 3, 5, 6, 8, 9", "Start the newer raftbank on")
 		}
 	}
 	people.closed.Store(true)
@@ -163,7 +163,7 @@ func (u *upgrade) finish(upgraded bool) {
 		u.run(4, "upgrade finish", "no answer from server 5", "on server 5")
 		u.must(u.Start(5))
 		u.serving(5)
-		u.run(0, "status -o table", "An upgrade is not finished")
+		u.run(0, "status -o table", "An upgrade is in progress")
 		u.run(0, "upgrade", "Next: raftbank")
 	}
 	for range 2 {
