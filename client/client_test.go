@@ -162,7 +162,7 @@ func TestNobodyAnswers(t *testing.T) {
 		apiError(t, r.Err(), "unavailable")
 		_, err := c.Balance(t.Context(), 1)
 		e := apiError(t, err, "unavailable")
-		if e.Hint != "start a server: raftbank server 1, or try: raftbank demo" || !e.Retryable || e.Shard != 1 {
+		if e.Hint != "start a server with raftbank server 1, or a whole bank on this machine with raftbank start" || !e.Retryable || e.Shard != 1 {
 			t.Errorf("got %+v", e)
 		}
 		_, err = c.BalanceAt(t.Context(), 2, 1)
