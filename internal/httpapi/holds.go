@@ -13,6 +13,15 @@ import (
 	"raftbank/client"
 )
 
+// holdBank is the part of Bank that the routes of holds use.
+type holdBank interface {
+	PlaceHold(ctx context.Context, h client.Hold) (client.Result, error)
+	CaptureHold(ctx context.Context, q client.Capture) (client.Result, error)
+	ReleaseHold(ctx context.Context, id client.ID) (client.HoldInfo, error)
+	FindHold(ctx context.Context, id client.ID) (client.HoldInfo, error)
+	Holds(ctx context.Context, a client.Account, before uint64) (holds []client.HoldInfo, next uint64, err error)
+}
+
 // holdOrder sets money aside.
 type holdOrder struct {
 	_         struct{}          `additionalProperties:"false"`
