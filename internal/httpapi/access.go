@@ -92,7 +92,7 @@ func (a *API) admit(r *http.Request, need right) (client.Holder, *Problem) {
 	nobody := client.Holder{}
 	// Nothing that changes something comes from a page of another site: neither a payment with our cookie, nor a login with its token.
 	if err := a.origins.Check(r); err != nil {
-		return nobody, newProblem(codeForbidden, "a page from another origin may not send this request: %v", err)
+		return nobody, forbiddenForAnyToken("a page from another origin may not send this request: %v", err)
 	}
 	switch {
 	case need == open:
@@ -121,12 +121,12 @@ func (a *API) admit(r *http.Request, need right) (client.Holder, *Problem) {
 // anything.
 func (a *API) admitLocal(r *http.Request) *Problem {
 	if !a.local {
-		return newProblem(codeForbidden, "an open bank has no authentication, so it is served only on a loopback address: "+
+		return forbiddenForAnyToken("an open bank has no authentication, so it is served only on a loopback address: " +
 			"restart this server with --listen 127.0.0.1, or create a protected bank with raftbank init")
 	}
 	// A page of a stranger can give its own name the address 127.0.0.1. Its requests then come from this machine.
 	if !localName(r.Host) {
-		return newProblem(codeForbidden, "the host %q is not allowed: an open bank accepts only localhost or a loopback address in the Host header", r.Host)
+		return forbiddenForAnyToken("the host %q is not allowed: an open bank accepts only localhost or a loopback address in the Host header", r.Host)
 	}
 	return nil
 }
@@ -172,7 +172,7 @@ func (a *API) HandleFunc(pattern string, serve func(http.ResponseWriter, *http.R
 			p = newProblem(codeBusy, "too many concurrent requests: the limit is %d; retry later", most)
 		}
 		if p != nil {
-			p.write(w)
+			p.reject(w, r)
 			return
 		}
 		if !holder.Until.IsZero() { // a stream of events ends with its token
@@ -184,12 +184,14 @@ func (a *API) HandleFunc(pattern string, serve func(http.ResponseWriter, *http.R
 		if need == read { // who asks for much and takes none of it must not hold up payments
 			leave, full := a.reads.enter(r.Context())
 			if full != nil {
-				full.write(w)
+				full.reject(w, r)
 				return
 			}
 			defer leave()
 		}
-		serve(w, r)
+		if a.checkIfMatch(w, r) {
+			serve(w, r)
+		}
 	})
 }
 
@@ -213,6 +215,12 @@ func (a *API) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	h["Cache-Control"], h["X-Content-Type-Options"] = noStore, noSniff
 	if _, arrived := r.Body.(*arrivedBody); !arrived && r.ContentLength != 0 { // Go's server waits for a body also if nobody reads it
 		_ = http.NewResponseController(w).SetReadDeadline(time.Now().Add(strangerTimeout))
+	}
+	// The library compares media types literally, but case and spaces before parameters do not
+	// count (RFC 9110, 8.3.1). No route uses a parameter.
+	if kind := r.Header["Content-Type"]; len(kind) == 1 && kind[0] != "application/json" {
+		name, _, _ := strings.Cut(kind[0], ";")
+		kind[0] = strings.ToLower(strings.TrimSpace(name))
 	}
 	if clean := path.Clean(r.URL.Path); clean != r.URL.Path && clean+"/" != r.URL.Path {
 		newProblem(codeNoRoute, "the path %s is not in canonical form; use %s", r.URL.Path, clean).write(w) // the mux would send a payment elsewhere

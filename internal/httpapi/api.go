@@ -7,6 +7,8 @@ import (
 	"net/http"
 	"net/url"
 	"reflect"
+	"slices"
+	"strings"
 	"sync/atomic"
 	"time"
 
@@ -74,6 +76,8 @@ type Options struct {
 	Verify func(token string) (client.Holder, error)
 	// Observe is told every transfer's result; nil: nobody is. It is called by many goroutines.
 	Observe func(client.Result)
+	// Ready returns why this client server cannot serve although others might. nil: it always can.
+	Ready func() error
 }
 
 // API is the handler of the port.
@@ -127,7 +131,15 @@ func New(o Options) *API {
 	// These two have no bound: strangers must not make a supervisor or a balancer believe that this process is ill. It is about this process alone: if
 	// one cluster is down, every client server is as good as the others.
 	a.mux.HandleFunc("GET /livez", alive)
-	a.mux.HandleFunc("GET /readyz", alive)
+	a.mux.HandleFunc("GET /readyz", func(w http.ResponseWriter, r *http.Request) {
+		if o.Ready != nil {
+			if err := o.Ready(); err != nil {
+				newProblem(codeUnavailable, "%v", err).write(w)
+				return
+			}
+		}
+		alive(w, r)
+	})
 	a.mux.HandleFunc("GET /healthz", alive) // deprecated: the name of /livez in version 0.1.0
 	a.loginRoutes()
 	a.HandleFunc("/", a.nothing)
@@ -136,6 +148,9 @@ func New(o Options) *API {
 
 // route registers one request with its problems. One that has a body says how large it may be.
 func route[I, O any](api huma.API, op huma.Operation, codes []string, serve func(context.Context, *I) (*O, error)) {
+	if op.Method != http.MethodGet {
+		codes = append(slices.Clip(codes), codePrecondition)
+	}
 	op.Responses = answers(api, codes...)
 	op.Middlewares = append(op.Middlewares, func(ctx huma.Context, next func(huma.Context)) {
 		r, w := humago.Unwrap(ctx)
@@ -151,7 +166,7 @@ func route[I, O any](api huma.API, op huma.Operation, codes []string, serve func
 // unread refuses what the library would pass over in silence: a body that nobody reads, and parameters that are empty, given twice or
 // broken. Any of them may say "dry_run".
 func unread(r *http.Request, hasBody bool) *Problem {
-	if !hasBody && r.ContentLength != 0 {
+	if !hasBody && r.ContentLength != 0 && !emptyBody(r.Body) {
 		return invalid("%s %s does not accept a request body", r.Method, r.URL.Path)
 	}
 	if r.URL.RawQuery == "" {
@@ -170,6 +185,15 @@ func unread(r *http.Request, hasBody bool) *Problem {
 		}
 	}
 	return nil
+}
+
+// emptyBody reports whether a body is blank or an empty JSON object, which many HTTP libraries send
+// with every PUT and POST.
+func emptyBody(body io.Reader) bool {
+	const maxBytes = 64
+	text, err := io.ReadAll(io.LimitReader(body, maxBytes+1))
+	content := strings.Join(strings.Fields(string(text)), "")
+	return err == nil && len(text) <= maxBytes && (content == "" || content == "{}")
 }
 
 // body is an answer that is only a body.

@@ -5,6 +5,7 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+	"io"
 	"net/http"
 	"reflect"
 	"time"
@@ -59,12 +60,15 @@ func (a *API) getClosing(ctx context.Context, in *struct {
 	Audit uint32 `path:"audit" doc:"The audit's number: 'epoch' in the response to POST /v1/audits."`
 }) (*body[func(huma.Context)], error) {
 	return answer(func(c huma.Context) {
-		_, w := humago.Unwrap(c)
+		r, w := humago.Unwrap(c)
 		lines, begun := json.NewEncoder(w), false
 		err := a.bank.Closing(ctx, in.Audit, func(accounts []client.AccountInfo) error {
 			if !begun {
 				w.Header().Set("Content-Type", linesContentType)
 				begun = true
+			}
+			if r.Method == http.MethodHead {
+				return io.EOF // the headers are known: do not read the remaining accounts
 			}
 			_ = http.NewResponseController(w).SetWriteDeadline(time.Now().Add(answerTimeout)) // a book may take long
 			for _, x := range accounts {
@@ -75,6 +79,7 @@ func (a *API) getClosing(ctx context.Context, in *struct {
 			return nil
 		})
 		switch {
+		case begun && r.Method == http.MethodHead:
 		case err != nil && begun:
 			panic(http.ErrAbortHandler) // half a book must not look like a whole one
 		case err != nil:

@@ -33,6 +33,15 @@ type eventsRequest struct {
 	Types  []string `query:"types" enum:"committed" doc:"Return only events of these types."`
 	Last   string   `header:"Last-Event-ID" maxLength:"2000" doc:"The position that an EventSource sends when it reconnects. It takes precedence over 'after'."`
 	Accept string   `header:"Accept" hidden:"true"`
+
+	head, eventSource bool
+}
+
+// Resolve implements huma.Resolver.
+func (in *eventsRequest) Resolve(c huma.Context) []error {
+	r, _ := humago.Unwrap(c)
+	in.head, in.eventSource = r.Method == http.MethodHead, fromEventSource(r)
+	return nil
 }
 
 // event is something that happened in the bank.
@@ -65,11 +74,14 @@ func (a *API) eventRoute(api huma.API) {
 func (a *API) getEvents(ctx context.Context, in *eventsRequest) (*body[func(huma.Context)], error) {
 	leave, p := a.readers.enter(ctx)
 	if p != nil {
-		return nil, p
+		return answer(func(c huma.Context) {
+			r, w := humago.Unwrap(c)
+			p.reject(w, r)
+		})
 	}
 	page := strings.Contains(in.Accept, "application/json") && !strings.Contains(in.Accept, streamType)
 	wait := time.Duration(0) // a stream begins at once
-	if page {
+	if page && !in.head {
 		wait = pageWait
 	}
 	var first client.Events
@@ -80,6 +92,13 @@ func (a *API) getEvents(ctx context.Context, in *eventsRequest) (*body[func(huma
 		first, err = a.awaitEvents(ctx, after, time.Until(end))
 		if err == nil {
 			events, err = a.eventsOf(ctx, &first)
+		}
+		if err != nil && in.eventSource && eventsProblem(err).temporary() {
+			return answer(func(c huma.Context) {
+				defer leave()
+				_, w := humago.Unwrap(c)
+				a.streamAfterOutage(ctx, w, after, err)
+			})
 		}
 		if err != nil {
 			leave()
@@ -98,7 +117,10 @@ func (a *API) getEvents(ctx context.Context, in *eventsRequest) (*body[func(huma
 			_ = json.NewEncoder(w).Encode(eventsAnswer{Events: events, Next: first.Next, Silent: first.Silent})
 			return
 		}
-		a.stream(ctx, w, first)
+		w.Header().Set("Content-Type", streamType)
+		if !in.head {
+			a.stream(ctx, w, first)
+		}
 	})
 }
 
@@ -149,8 +171,6 @@ func (a *API) eventsOf(ctx context.Context, e *client.Events) ([]event, error) {
 
 // stream sends events until the reader goes away.
 func (a *API) stream(ctx context.Context, w http.ResponseWriter, e client.Events) {
-	control := http.NewResponseController(w)
-	w.Header().Set("Content-Type", streamType)
 	for {
 		var text strings.Builder
 		events, err := a.eventsOf(ctx, &e)
@@ -169,11 +189,7 @@ func (a *API) stream(ctx context.Context, w http.ResponseWriter, e client.Events
 		}
 		// An id alone is no event. It moves the position past rows that tell nothing, and shows that the stream is alive.
 		fmt.Fprintf(&text, "id: %s\n\n", e.Next)
-		_ = control.SetWriteDeadline(time.Now().Add(writeTimeout)) // without one, a dead reader is noticed later
-		_, err = w.Write([]byte(text.String()))
-		err = cmp.Or(err, control.Flush())
-		_ = control.SetWriteDeadline(time.Time{}) // in HTTP/2 it would end the stream while nothing is written
-		if err != nil || ctx.Err() != nil {
+		if flushText(w, text.String()) != nil || ctx.Err() != nil {
 			return
 		}
 		next, err := a.awaitEvents(ctx, e.Next, streamWait)

@@ -43,6 +43,7 @@ const (
 	codeSlow            = "request_too_slow"
 	codeCommitted       = "committed"
 	codeOtherBank       = "other_bank"
+	codePrecondition    = "precondition_failed"
 	codeTooLarge        = "request_too_large"
 	codeMediaType       = "unsupported_media_type"
 	codeBusy            = "too_many_requests"
@@ -80,6 +81,7 @@ var meanings = map[string]meaning{
 	codeIDConflict:     {409, "The id was already used for a different transfer", appliedNo, retryNo},
 	codeCommitted:      {409, "The transfer has already committed", appliedYes, retryNo},
 	codeOtherBank:      {410, "The event position belongs to another bank", appliedNo, retryNo},
+	codePrecondition:   {412, "The If-Match condition is not met", appliedUnknown, retryNo},
 	codeTooLarge:       {413, "The request is too large", appliedNo, retryNo},
 	codeMediaType:      {415, "Unsupported content type", appliedNo, retryNo},
 	codeBusy:           {429, "Too many concurrent requests", appliedUnknown, retrySame},
@@ -124,7 +126,8 @@ type Problem struct {
 	Account   string `json:"account,omitempty" doc:"The account that caused the refusal."`
 	Available string `json:"available,omitempty" doc:"With insufficient_funds, the amount that the account had available when the transfer was refused."`
 
-	allow string // methods that a path has
+	allow    string // methods that a path has
+	anyToken bool   // a 403 that the caller would get with any other token too
 }
 
 // newProblem makes the problem of a code.
@@ -134,6 +137,13 @@ func newProblem(code, format string, args ...any) *Problem {
 		panic("httpapi: no meaning for the code " + code)
 	}
 	return &Problem{Title: m.Title, Status: m.Status, Code: code, Detail: fmt.Sprintf(format, args...), Applied: m.Applied, Retry: m.Retry}
+}
+
+// forbiddenForAnyToken refuses a request for a reason other than the caller's token.
+func forbiddenForAnyToken(format string, args ...any) *Problem {
+	p := newProblem(codeForbidden, format, args...)
+	p.anyToken = true
+	return p
 }
 
 // invalid says what is wrong with a request.
@@ -160,6 +170,7 @@ func problemOf(err error) *Problem {
 	}
 	if e.Code == client.CodeUnauthorised {
 		p.Detail = "the bank rejected the client server's own token, not yours; its operator must replace that token: " + p.Detail
+		p.anyToken = true
 	}
 	switch {
 	case e.Reason == client.ReasonInsufficientFunds && e.Account != 0:
@@ -229,6 +240,9 @@ func (p *Problem) GetHeaders() http.Header {
 	}
 	if p.Status == http.StatusUnauthorized {
 		h.Set("WWW-Authenticate", "Bearer")
+	}
+	if p.Status == http.StatusForbidden && !p.anyToken { // RFC 6750, section 3
+		h.Set("WWW-Authenticate", `Bearer error="insufficient_scope"`)
 	}
 	return h
 }

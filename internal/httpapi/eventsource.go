@@ -1,0 +1,77 @@
+package httpapi
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"strings"
+	"time"
+
+	"raftbank/client"
+)
+
+// reconnectDelay is how long an EventSource waits before it connects again, and how often a
+// waiting stream tries the bank.
+const reconnectDelay = time.Second
+
+// fromEventSource reports whether a request for events has both headers that the HTML standard
+// makes an EventSource send. An EventSource never reconnects after a status other than 200. Other
+// clients can act on a 429 or 503, and many of them send the Accept header alone.
+func fromEventSource(r *http.Request) bool {
+	return r.Method == http.MethodGet && r.Pattern == "GET /v1/events" &&
+		strings.EqualFold(r.Header.Get("Accept"), streamType) &&
+		strings.Contains(strings.ToLower(r.Header.Get("Cache-Control")), "no-cache")
+}
+
+// temporary reports whether the problem is an overload or an outage.
+func (p *Problem) temporary() bool {
+	return p.Status == http.StatusTooManyRequests || p.Status == http.StatusServiceUnavailable
+}
+
+// reject responds with the problem. If it is temporary, an EventSource gets an empty stream that
+// makes it reconnect.
+func (p *Problem) reject(w http.ResponseWriter, r *http.Request) {
+	if p.temporary() && fromEventSource(r) {
+		_ = p.writeRetry(w) // the response ends here in any case
+		return
+	}
+	p.write(w)
+}
+
+// writeRetry sends the problem as a comment of an event stream, with the reconnection delay.
+func (p *Problem) writeRetry(w http.ResponseWriter) error {
+	w.Header().Set("Content-Type", streamType)
+	return flushText(w, fmt.Sprintf("retry: %d\n: %s\n\n", reconnectDelay.Milliseconds(), oneLine.Replace(p.Error())))
+}
+
+// flushText sends a piece of an event stream at once.
+func flushText(w http.ResponseWriter, text string) error {
+	control := http.NewResponseController(w)
+	_ = control.SetWriteDeadline(time.Now().Add(writeTimeout)) // without one, a dead reader is noticed later
+	_, err := io.WriteString(w, text)
+	err = cmp.Or(err, control.Flush())
+	_ = control.SetWriteDeadline(time.Time{}) // in HTTP/2 it would end the stream while nothing is written
+	return err
+}
+
+// streamAfterOutage keeps a stream open while the bank is unavailable, starting with the error
+// that showed it, and then sends the events after a position. Any other error ends the stream, and
+// the next connection gets it as a status.
+func (a *API) streamAfterOutage(ctx context.Context, w http.ResponseWriter, after string, err error) {
+	var first client.Events
+	for err != nil {
+		if p := eventsProblem(err); !p.temporary() || p.writeRetry(w) != nil || errors.Is(err, client.ErrClosed) {
+			return
+		}
+		select {
+		case <-time.After(reconnectDelay):
+		case <-ctx.Done():
+			return
+		}
+		first, err = a.bank.Events(ctx, after)
+	}
+	a.stream(ctx, w, first)
+}

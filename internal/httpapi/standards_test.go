@@ -1,0 +1,161 @@
+package httpapi
+
+import (
+	"context"
+	"errors"
+	"net/http"
+	"net/http/httptest"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"raftbank/client"
+)
+
+var (
+	eventSourceHeaders = []string{"Accept: text/event-stream", "Cache-Control: no-cache"}
+	errOutage          = &client.Error{Code: client.CodeUnavailable, Message: "no leader\nin C1"}
+)
+
+// record serves a request, and cancels it if it takes a minute.
+func record(api *API, r *http.Request) *httptest.ResponseRecorder {
+	ctx, cancel := context.WithTimeout(r.Context(), time.Minute)
+	defer cancel()
+	w := httptest.NewRecorder()
+	api.ServeHTTP(w, r.WithContext(ctx))
+	return w
+}
+
+// TestEventSourceIsToldToRetry: every 429 and 503 becomes a stream for an EventSource, and for no
+// other client.
+func TestEventSourceIsToldToRetry(t *testing.T) {
+	for name, x := range map[string]struct {
+		status int
+		setUp  func(*API)
+	}{
+		"readers":  {429, func(a *API) { a.readers.taken = maxReaders }},
+		"reads":    {429, func(a *API) { a.reads.taken = maxReads }},
+		"requests": {429, func(a *API) { a.underWay.Store(maxUnderWay) }},
+		"clusters": {503, func(a *API) { a.bank = &fake{err: errOutage} }},
+		"shutdown": {503, func(a *API) { a.bank = &fake{err: client.ErrClosed} }},
+		"tokens":   {503, func(a *API) { a.verify = func(string) (client.Holder, error) { return client.Holder{}, errOutage } }},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			api := newAPI(&fake{})
+			x.setUp(api)
+			get := func(headers ...string) *httptest.ResponseRecorder {
+				return record(api, request("GET", "/v1/events", "", append(headers, "Authorization: Bearer x")...))
+			}
+			w := get(eventSourceHeaders...)
+			if w.Code != 200 || w.Header().Get("Content-Type") != streamType || !strings.HasPrefix(w.Body.String(), "retry: 1000\n: ") {
+				t.Errorf("%s: %d %v %q", name, w.Code, w.Header(), w.Body)
+			}
+			for _, header := range []string{"Accept: */*", "Accept: application/json", eventSourceHeaders[0], eventSourceHeaders[1]} {
+				if w := get(header); w.Code != x.status || w.Header().Get("Retry-After") != "1" {
+					t.Errorf("%s, %s: %d %v, want %d", name, header, w.Code, w.Header(), x.status)
+				}
+			}
+		})
+	}
+	if w := record(newAPI(&fake{err: client.ErrOtherBank}), request("GET", "/v1/events", "", eventSourceHeaders...)); w.Code != 410 {
+		t.Errorf("a permanent error: %d, want 410", w.Code)
+	}
+}
+
+// recovering is a bank whose events are unavailable until a given time.
+type recovering struct {
+	*fake
+	at time.Time
+}
+
+func (b recovering) Events(ctx context.Context, after string) (client.Events, error) {
+	if time.Now().Before(b.at) {
+		return client.Events{Next: after}, errOutage
+	}
+	return b.fake.Events(ctx, after)
+}
+
+func TestEventSourceWaitsForTheBank(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		api := newAPI(recovering{&fake{events: []client.Events{oneEvent("a")}}, time.Now().Add(2 * time.Second)})
+		text := record(api, request("GET", "/v1/events", "", eventSourceHeaders...)).Body.String()
+		if want := strings.Repeat("retry: 1000\n: unavailable: no leader in C1\n\n", 2) + "id: a\ndata: "; !strings.HasPrefix(text, want) || api.readers.taken != 0 {
+			t.Errorf("%d readers left, stream %q, want %q", api.readers.taken, text, want)
+		}
+	})
+}
+
+func TestHeadOfEventsEnds(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		for _, kind := range []string{streamType, "application/json"} {
+			api, start := newAPI(&fake{}), time.Now()
+			w := record(api, request("HEAD", "/v1/events", "", "Accept: "+kind))
+			if took := time.Since(start); took != 0 || w.Code != 200 || w.Header().Get("Content-Type") != kind || api.readers.taken != 0 {
+				t.Errorf("%s: %d %v after %v, %d readers left", kind, w.Code, w.Header(), took, api.readers.taken)
+			}
+		}
+	})
+}
+
+func TestEmptyObjectIsNoBody(t *testing.T) {
+	for _, target := range [][2]string{{"PUT", "/v1/holds/" + idA + "/release"}, {"POST", "/v1/audits"}, {"DELETE", "/v1/transfers/" + idA}} {
+		status := func(body string) int { return record(newAPI(&fake{}), request(target[0], target[1], body)).Code }
+		without := status("")
+		for body, want := range map[string]int{"{}": without, "{ }\n": without, `{"a":1}`: 400, "{}" + strings.Repeat(" ", 100) + "x": 400} {
+			if got := status(body); got != want || without == 400 {
+				t.Errorf("%v with %q: %d, want %d", target, body, got, want)
+			}
+		}
+	}
+}
+
+func TestMediaTypeSpellings(t *testing.T) {
+	for kind, want := range map[string]int{"application/json ; charset=utf-8": 200, "Application/JSON": 200, "application/json\t;": 200, "text/plain ; a=b": 415} {
+		if got, text, _ := send(t, newAPI(&fake{}), request("PUT", "/v1/transfers/"+idA, five, "Content-Type: "+kind)); got != want {
+			t.Errorf("%q: %d %s", kind, got, text)
+		}
+	}
+}
+
+func TestIfMatch(t *testing.T) {
+	const opening = `{"currency":"EUR"}`
+	for _, x := range []struct {
+		method, path, body, condition string
+		err                           error
+		want                          int
+	}{
+		{"PUT", "/v1/accounts/nobody:eur", opening, "*", nil, 412},
+		{"PUT", "/v1/transfers/" + idA, five, "*", client.ErrNotFound, 412},
+		{"PUT", "/v1/transfers/" + idA, five, "*", errOutage, 503},
+		{"PUT", "/v1/transfers/" + idA, five, `"1"`, nil, 412},
+		{"POST", "/v1/audits", "", "*", nil, 412},
+		{"PATCH", "/v1/accounts/1", `{"version":0}`, "*", nil, 200},
+	} {
+		b := &fake{err: x.err}
+		if got, text, _ := send(t, newAPI(b), request(x.method, x.path, x.body, "If-Match: "+x.condition)); got != x.want || b.sent != nil {
+			t.Errorf("%+v: %d %s, sent %v", x, got, text, b.sent)
+		}
+	}
+}
+
+func TestForbiddenChallenge(t *testing.T) {
+	api, sign, _ := withKeys(t, &fake{})
+	for header, want := range map[string]string{
+		"Authorization: Bearer " + sign("read", time.Hour): `Bearer error="insufficient_scope"`,
+		"Sec-Fetch-Site: cross-site":                       "",
+	} {
+		if w := record(api, request("PUT", "/v1/transfers/"+idA, five, header)); w.Code != 403 || w.Header().Get("WWW-Authenticate") != want {
+			t.Errorf("%.20s: %d %v, want %q", header, w.Code, w.Header(), want)
+		}
+	}
+}
+
+func TestNotReady(t *testing.T) {
+	api := New(Options{Bank: &fake{}, Ready: func() error { return errors.New("token http is revoked") }})
+	for path, want := range map[string]int{"/readyz": 503, "/livez": 200, "/healthz": 200} {
+		if w := record(api, request("GET", path, "")); w.Code != want {
+			t.Errorf("%s: %d %s", path, w.Code, w.Body)
+		}
+	}
+}
