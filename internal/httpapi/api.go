@@ -58,11 +58,7 @@ type Bank interface {
 	BankAccount(ctx context.Context, a client.Account) ([]client.AccountInfo, error)
 	BalanceThen(ctx context.Context, a client.Account, at time.Time) (client.HistoryLine, error)
 
-	PlaceHold(ctx context.Context, h client.Hold) (client.Result, error)
-	CaptureHold(ctx context.Context, q client.Capture) (client.Result, error)
-	ReleaseHold(ctx context.Context, id client.ID) (client.HoldInfo, error)
-	FindHold(ctx context.Context, id client.ID) (client.HoldInfo, error)
-	Holds(ctx context.Context, a client.Account, before uint64) (holds []client.HoldInfo, next uint64, err error)
+	holdBank
 }
 
 var _ Bank = (*client.Client)(nil)

@@ -38,6 +38,7 @@ const (
 	codeNoRoute         = "no_such_path"
 	codeNoAccount       = "account_not_found"
 	codeNoHold          = "hold_not_found"
+	codeHoldAmbiguous   = "hold_ambiguous"
 	codeNoTransfer      = "transfer_not_found"
 	codeMethod          = "method_not_allowed"
 	codeSlow            = "request_too_slow"
@@ -79,6 +80,7 @@ var meanings = map[string]meaning{
 	codeMethod:         {405, "Method not allowed", appliedNo, retryNo},
 	codeSlow:           {408, "The request did not arrive in time", appliedUnknown, retrySame},
 	codeIDConflict:     {409, "The id was already used for a different transfer", appliedNo, retryNo},
+	codeHoldAmbiguous:  {409, "More than one hold has this id", appliedUnknown, retryNo},
 	codeCommitted:      {409, "The transfer has already committed", appliedYes, retryNo},
 	codeOtherBank:      {410, "The event position belongs to another bank", appliedNo, retryNo},
 	codePrecondition:   {412, "The If-Match condition is not met", appliedUnknown, retryNo},
@@ -88,7 +90,7 @@ var meanings = map[string]meaning{
 	codeInternal:       {500, "Internal server error", appliedUnknown, retrySame},
 	codeMoneyIsMissing: {500, "A consistency check failed", appliedUnknown, retryNo},
 	codeConfigurations: {503, "This server's configuration does not match the bank's", appliedUnknown, retrySame},
-	codeUnavailable:    {503, "Part of the bank is unavailable", appliedUnknown, retrySame},
+	codeUnavailable:    {503, "The service is unavailable", appliedUnknown, retrySame},
 	codeOutcomeUnknown: {504, "The outcome is not known yet", appliedUnknown, retrySame},
 
 	string(client.ReasonInsufficientFunds): {422, "Insufficient funds", appliedNo, retryNew},
