@@ -190,7 +190,8 @@ func TestAccountsOfAnOwner(t *testing.T) {
 			q := client.AccountQuery{Owner: x.owner, Prefix: x.prefix, Limit: limit}
 			for more := true; more; more = q.After != "" {
 				infos, next, err := c.Accounts(t.Context(), q)
-				if err != nil || len(infos) > limit || next != "" && next != x.owner && !strings.HasPrefix(next, x.owner+":") {
+				name, _, _ := strings.Cut(next, ",") // the filters follow it
+				if err != nil || len(infos) > limit || next != "" && name != x.owner && !strings.HasPrefix(name, x.owner+":") {
 					t.Fatalf("%+v, %v: %d accounts, next %q", q, err, len(infos), next)
 				}
 				for _, i := range infos {
@@ -401,13 +402,10 @@ func TestHoldAgainInTheDark(t *testing.T) {
 
 // TestDigitsOfISO: everybody who is told amounts in the smallest unit means the one of ISO 4217.
 func TestDigitsOfISO(t *testing.T) {
-	for code, want := range map[client.Currency]int{"COP": 2, "IDR": 2, "IQD": 3, "JPY": 0, "KWD": 3, "EUR": 2, "XXL": 0} {
+	for code, want := range map[client.Currency]int{"COP": 2, "IDR": 2, "IQD": 3, "JPY": 0, "KWD": 3, "EUR": 2, "XXL": 0, "XCG": 2, "DEM": 2} {
 		if got := digitsOf(&shard.Topology{}, code); got != want {
 			t.Errorf("%s has %d digits, want %d", code, got, want)
 		}
-	}
-	if page, err := os.ReadFile("../console/files/page.js"); err != nil || !strings.Contains(string(page), `"`+coinless+`"`) {
-		t.Errorf("the console writes amounts otherwise: %v", err)
 	}
 }
 

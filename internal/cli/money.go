@@ -5,8 +5,6 @@ import (
 	"slices"
 	"strings"
 
-	"golang.org/x/text/currency"
-
 	"raftbank/client"
 	"raftbank/internal/shard"
 )
@@ -17,33 +15,19 @@ import (
 func (a *App) digits(code client.Currency) int { return digitsOf(a.Topology, code) }
 
 func digitsOf(t *shard.Topology, code client.Currency) int {
-	for _, d := range t.Decimals {
+	for _, d := range t.AllDecimals() {
 		if d.Currency.String() == string(code) {
 			return int(d.Digits)
 		}
 	}
-	unit, err := currency.ParseISO(string(code))
-	if err != nil {
-		return 0
-	}
-	scale, _ := currency.Standard.Rounding(unit)
-	if scale == 0 && strings.Contains(coinless, unit.String()) {
-		return 2
-	}
-	if unit.String() == "IQD" {
-		return 3
-	}
-	return scale
+	digits, _ := code.Digits()
+	return digits
 }
-
-// coinless are currencies whose coins nobody uses any more. The library gives them no digits. ISO 4217 does, and so do all others who are told amounts in
-// the smallest unit.
-const coinless = "AFN ALL AMD COP GYD IDR IRR KPW LAK LBP MGA MMK MNT MUR PKR RSD SOS SYP TZS UZS YER"
 
 // isCurrency reports whether ISO 4217 or the configuration knows a currency. Other words in capitals are notes.
 func (a *App) isCurrency(code string) bool {
-	unit, err := currency.ParseISO(code)
-	return err == nil && unit.String() == code ||
+	_, standard := client.Currency(code).Digits()
+	return standard ||
 		slices.ContainsFunc(a.Topology.Decimals, func(d shard.Decimals) bool { return d.Currency.String() == code })
 }
 

@@ -5,6 +5,7 @@ import (
 	"encoding/binary"
 	"errors"
 	"fmt"
+	"slices"
 )
 
 // Currency is one to four capital letters or digits, one in each byte, the first one lowest. The zero Currency has no name: it is that
@@ -18,7 +19,7 @@ var ErrCurrency = errors.New("invalid currency")
 func ParseCurrency(text string) (Currency, error) {
 	var c Currency
 	if len(text) > 4 {
-		return 0, fmt.Errorf("%w: %q has %d letters, but must have 1 to 4", ErrCurrency, text, len(text))
+		return 0, fmt.Errorf("%w: %.100q has %d letters, but must have 1 to 4", ErrCurrency, text, len(text))
 	}
 	for i, b := range []byte(text) {
 		if !fits(i, b) {
@@ -47,4 +48,19 @@ func (c Currency) String() string {
 	var b [4]byte
 	binary.LittleEndian.PutUint32(b[:], uint32(c))
 	return string(bytes.TrimRight(b[:], "\x00"))
+}
+
+// AllDecimals returns t.Decimals and the entry that the founding currency may imply.
+//
+// The founding currency can be any code, and has no decimal places if it is unknown. raftbank 0.2.0
+// did not know the ISO 4217 codes below, so a bank that was founded with one of them counts in whole
+// units. It must continue to, or every amount that a user types would be multiplied by 100.
+func (t *Topology) AllDecimals() []Decimals {
+	switch t.Currency.String() {
+	case "MRU", "SLE", "UYW", "VED", "VES", "XAD", "XCG", "ZWG":
+		if !slices.ContainsFunc(t.Decimals, func(d Decimals) bool { return d.Currency == t.Currency }) {
+			return append(slices.Clone(t.Decimals), Decimals{Currency: t.Currency})
+		}
+	}
+	return t.Decimals
 }
