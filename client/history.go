@@ -101,6 +101,9 @@ type HistoryOptions struct {
 // (in minor units) after each. The pages that Next leads to make, with the first, the statement of the moment at which the
 // first was asked, whatever happens meanwhile. A transfer that was refused changed nothing and is no line.
 //
+// Next remembers From, To, Cluster and Currency. They apply to the next page unless that call sets
+// them itself.
+//
 // A strong statement contains every transfer that anybody had been told to be committed before the call. Of transfers
 // that run meanwhile, one between shards may still be told as reserved while a later one is posted.
 //
@@ -110,14 +113,25 @@ type HistoryOptions struct {
 func (c *Client) History(ctx context.Context, a Account, o HistoryOptions) (History, error) {
 	out := History{Account: a.String(), Lines: []HistoryLine{}}
 	o = o.withDeprecated()
+	if err := o.resume(); err != nil {
+		return out, err
+	}
 	cluster, err := c.historyCluster(a, &o)
 	if err != nil {
 		return out, err
 	}
-	if !o.From.IsZero() || !o.To.IsZero() {
-		return c.historyBetween(ctx, a, o)
+	if o.From.IsZero() && o.To.IsZero() {
+		out, err = c.historyPage(ctx, cluster, a, o)
+	} else {
+		out, err = c.historyBetween(ctx, cluster, a, o)
 	}
-	out.Shard, out.Cluster = int(cluster.Shard), cluster.Shard.String()
+	out.Next = o.cursorAt(a, out.Next)
+	return out, err
+}
+
+// historyPage reads o.Limit lines regardless of their times. Its cursors are the servers' own.
+func (c *Client) historyPage(ctx context.Context, cluster *shard.Cluster, a Account, o HistoryOptions) (out History, err error) {
+	out = History{Account: a.String(), Shard: int(cluster.Shard), Cluster: cluster.Shard.String(), Lines: []HistoryLine{}}
 	page := func(server shard.ServerID, limit int, cursor string) (History, error) {
 		return askQuery[History](ctx, c, cluster.Shard, server, &wire.QueryRequest{
 			Kind: wire.QueryStatement, Account: shard.Account(a), Limit: uint32(limit), Cursor: cursor, Currency: o.Currency.code(),
@@ -173,15 +187,14 @@ func (c *Client) History(ctx context.Context, a Account, o HistoryOptions) (Hist
 const scanBound = 2 * time.Second
 
 // historyBetween reads pages until one of the lines between o.From and o.To is full. The times of an account's lines never go back.
-func (c *Client) historyBetween(ctx context.Context, a Account, o HistoryOptions) (out History, err error) {
+func (c *Client) historyBetween(ctx context.Context, cluster *shard.Cluster, a Account, o HistoryOptions) (out History, err error) {
 	page, began := o, time.Now()
-	page.From, page.To = time.Time{}, time.Time{}
 	lines := []HistoryLine{}
 	for {
 		if page.Limit = o.Limit - len(lines); len(lines) == 0 && !o.To.IsZero() {
 			page.Limit = MaxHistoryLines / 10
 		}
-		if out, err = c.History(ctx, a, page); err != nil {
+		if out, err = c.historyPage(ctx, cluster, a, page); err != nil {
 			return out, err
 		}
 		all := out.Lines
@@ -201,7 +214,7 @@ func (c *Client) historyBetween(ctx context.Context, a Account, o HistoryOptions
 					page.Server = out.Server
 				}
 				for {
-					cut, err := c.History(ctx, a, page)
+					cut, err := c.historyPage(ctx, cluster, a, page)
 					if err == nil && cut.Error != nil {
 						err = cut.Error
 					}

@@ -102,7 +102,7 @@ func newAccountCmd(a *App) *cobra.Command {
 		})
 	list.Flags().StringVar(&q.Owner, "owner", "", "list only the accounts of `OWNER`")
 	list.Flags().StringVar(&q.Prefix, "prefix", "", "list only accounts whose names begin with `TEXT`")
-	list.Flags().StringVar(&q.After, "after", "", "start after the account `NAME`, to get the next page")
+	list.Flags().StringVar(&q.After, "after", "", "start after the account `NAME`, or at the cursor printed with the previous page")
 	list.Flags().IntVar(&q.Limit, "limit", 100, "list at most `N` accounts (default: 100 in table format, otherwise all)")
 	list.Flag("limit").DefValue = "0" // the text says it
 	list.Example = "  raftbank account list --owner user-42"

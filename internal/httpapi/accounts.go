@@ -81,7 +81,7 @@ type entriesAnswer struct {
 type entriesRequest struct {
 	AccountPath
 	Limit    int       `query:"limit" default:"50" minimum:"1" maximum:"1000" doc:"The maximum number of entries per page."`
-	After    string    `query:"after" maxLength:"200" doc:"The 'next' value of the previous page."`
+	After    string    `query:"after" maxLength:"300" doc:"The 'next' value of the previous page. It keeps that page's from, to, cluster and currency, unless you set them again."`
 	From     time.Time `query:"from" doc:"Return only entries at or after this time."`
 	To       time.Time `query:"to" doc:"Return only entries before this time."`
 	Cluster  int       `query:"cluster" minimum:"1" doc:"Only for the bank's own accounts, which have one statement per cluster and currency: the cluster's number."`
@@ -208,7 +208,7 @@ func (a *API) accountNow(ctx context.Context, account client.Account) (*body[acc
 func (a *API) listAccounts(ctx context.Context, in *struct {
 	Owner  string `query:"owner" minLength:"1" maxLength:"64" doc:"Return only the accounts of this owner."`
 	Prefix string `query:"prefix" minLength:"1" maxLength:"64" doc:"Return only accounts whose names start with this prefix."`
-	After  string `query:"after" maxLength:"64" doc:"The 'next' value of the previous page."`
+	After  string `query:"after" maxLength:"80" doc:"The 'next' value of the previous page. It keeps that page's owner and prefix, unless you set them again."`
 	Limit  int    `query:"limit" default:"100" minimum:"1" maximum:"256" doc:"The maximum number of accounts per page."`
 }) (*body[accountsAnswer], error) {
 	if own := callerOf(ctx).Owner; own != "" {

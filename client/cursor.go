@@ -1,0 +1,111 @@
+package client
+
+import (
+	"cmp"
+	"fmt"
+	"strconv"
+	"strings"
+	"time"
+
+	"raftbank/internal/shard"
+)
+
+// A cursor is the servers' position followed by the filters of the request, so that a caller who
+// passes only the cursor continues the same list. Without filters it is the position alone, which
+// is also what earlier releases returned. Filters that the next request sets take precedence.
+// Cursors grant no access: a caller could set the same filters directly.
+
+// cursorAt returns the cursor POSITION.FROM.TO.CLUSTER.CURRENCY of a statement. A position never
+// contains a dot.
+func (o *HistoryOptions) cursorAt(a Account, position string) string {
+	if position == "" {
+		return ""
+	}
+	fields := []string{position, formatInstant(o.From), formatInstant(o.To), "", ""}
+	if a.OfBank() {
+		fields[3], fields[4] = strconv.Itoa(o.Cluster), string(o.Currency)
+	}
+	if strings.Join(fields, "") == position {
+		return position
+	}
+	return strings.Join(fields, ".") + cursorEnd
+}
+
+// cursorEnd closes a statement's cursor, so that one that was truncated is refused.
+const cursorEnd = ".0"
+
+// resume moves the filters from o.Cursor into the options. Error: *Error, refused.
+func (o *HistoryOptions) resume() error {
+	if !strings.Contains(o.Cursor, ".") {
+		return nil
+	}
+	text, whole := strings.CutSuffix(o.Cursor, cursorEnd)
+	fields := strings.SplitN(text, ".", 6)
+	if !whole || len(fields) != 5 || fields[0] == "" {
+		return badCursor(o.Cursor)
+	}
+	from, badFrom := parseInstant(fields[1])
+	to, badTo := parseInstant(fields[2])
+	cluster, badCluster := strconv.Atoi(cmp.Or(fields[3], "0"))
+	currency, badCurrency := ParseCurrency(fields[4])
+	if cmp.Or(badFrom, badTo, badCluster, badCurrency) != nil {
+		return badCursor(o.Cursor)
+	}
+	if o.From.IsZero() {
+		o.From = from
+	}
+	if o.To.IsZero() {
+		o.To = to
+	}
+	o.Cursor, o.Cluster, o.Currency = fields[0], cmp.Or(o.Cluster, cluster), cmp.Or(o.Currency, currency)
+	return nil
+}
+
+// formatInstant writes seconds and nanoseconds separately, because a bound such as the year 9999
+// does not fit into UnixNano.
+func formatInstant(t time.Time) string {
+	if t.IsZero() {
+		return ""
+	}
+	return fmt.Sprintf("%d_%d", t.Unix(), t.Nanosecond())
+}
+
+func parseInstant(text string) (time.Time, error) {
+	if text == "" {
+		return time.Time{}, nil
+	}
+	first, second, _ := strings.Cut(text, "_")
+	seconds, badSeconds := strconv.ParseInt(first, 10, 64)
+	nanoseconds, badNanoseconds := strconv.ParseInt(second, 10, 32)
+	return time.Unix(seconds, nanoseconds), cmp.Or(badSeconds, badNanoseconds)
+}
+
+// cursorAt returns the cursor NAME,OWNER,PREFIX of a list of accounts. Both filters are prefixes of
+// the name, so their lengths are enough. A comma sorts before every character of a name: an earlier
+// release, which takes the whole cursor for a name, continues at the right account.
+func (q *AccountQuery) cursorAt(name string) string {
+	if name == "" || q.Owner == "" && q.Prefix == "" {
+		return name
+	}
+	return fmt.Sprintf("%s,%d,%d", name, len(q.Owner), len(q.Prefix))
+}
+
+// resume moves the filters from q.After into the query. Error: *Error, refused.
+func (q *AccountQuery) resume() error {
+	name, filters, found := strings.Cut(q.After, ",")
+	if !found {
+		return nil
+	}
+	first, second, _ := strings.Cut(filters, ",")
+	owner, badOwner := strconv.ParseUint(first, 10, 8)
+	prefix, badPrefix := strconv.ParseUint(second, 10, 8)
+	if cmp.Or(badOwner, badPrefix, shard.CheckName(name)) != nil || int(max(owner, prefix)) > len(name) {
+		return badCursor(q.After)
+	}
+	q.After, q.Owner, q.Prefix = name, cmp.Or(q.Owner, name[:owner]), cmp.Or(q.Prefix, name[:prefix])
+	return nil
+}
+
+func badCursor(text string) error {
+	return &Error{Code: CodeRefused, Phase: "read", Message: fmt.Sprintf("invalid cursor %.100q: pass the value that the previous page returned, unchanged", text)}
+}
