@@ -46,9 +46,9 @@ func (a *App) accountOf(ctx context.Context, c bank, word string) (client.Accoun
 // balanceThen prints what an account had at a time.
 func (a *App) balanceThen(ctx context.Context, word, text string) error {
 	v := report.BalanceThen{Account: word}
-	at, err := parseTime(text)
+	at, err := parseEnd(text)
 	if len(text) == len(time.DateOnly) {
-		at = at.AddDate(0, 0, 1).Add(-1) // the whole day
+		at = at.Add(-1) // the last instant of the day
 	}
 	shown := at
 	if now := a.now(); at.After(now) { // nobody knows what comes until then

@@ -7,7 +7,6 @@ import (
 	"math"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/spf13/cobra"
 
@@ -33,12 +32,10 @@ func newHistoryCmd(a *App) *cobra.Command {
 			"with --cluster and --currency.",
 		func(ctx context.Context, args []string) (err error) {
 			if from != "" {
-				o.From, err = parseTime(from)
+				o.From, err = parseStart(from)
 			}
 			if to != "" && err == nil {
-				if o.To, err = parseTime(to); len(to) == len(time.DateOnly) {
-					o.To = o.To.AddDate(0, 0, 1) // the whole day
-				}
+				o.To, err = parseEnd(to)
 			}
 			if err != nil {
 				return err
