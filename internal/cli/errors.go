@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"raftbank/client"
+	"raftbank/internal/excerpt"
 )
 
 // Exit codes of every command.
@@ -119,8 +120,9 @@ func (a *App) report(err error) int {
 	return e.code
 }
 
-// advise makes an error's next step one that works here.
+// advise makes an error's next step one that works here, and shortens the input that it repeats.
 func (a *App) advise(e *client.Error) {
+	e.Message, e.Hint = excerpt.Message(e.Message), excerpt.Message(e.Hint)
 	if a.Faults != nil && e.Shard != 0 && strings.Contains(e.Hint, "raftbank server ") {
 		e.Hint = fmt.Sprintf("restart its servers: Restart C%d", e.Shard)
 	}

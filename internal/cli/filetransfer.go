@@ -14,6 +14,7 @@ import (
 
 	"raftbank/client"
 	"raftbank/internal/clienthook"
+	"raftbank/internal/excerpt"
 	"raftbank/internal/report"
 )
 
@@ -208,7 +209,7 @@ const linesListed = 1000
 // nameLines puts lines into the summary, as file:line: what.
 func (r *fileRun) nameLines(lines []badLine) {
 	for _, b := range lines[:min(len(lines), linesListed)] {
-		r.v.BadLines = append(r.v.BadLines, fmt.Sprintf("%s:%d: %s", r.args.File, b.number, b.what))
+		r.v.BadLines = append(r.v.BadLines, fmt.Sprintf("%s:%d: %s", r.args.File, b.number, excerpt.Message(b.what)))
 	}
 }
 

@@ -71,7 +71,7 @@ var ErrName = errors.New("invalid account name")
 func CheckName(name string) error {
 	switch {
 	case name == "" || len(name) > MaxName:
-		return fmt.Errorf("%w: %q has %d characters, but must have 1 to %d", ErrName, name, len(name), MaxName)
+		return fmt.Errorf("%w: %.100q has %d characters, but must have 1 to %d", ErrName, name, len(name), MaxName)
 	case name[0] < 'a' || name[0] > 'z':
 		return fmt.Errorf("%w: %q must begin with a letter from a to z", ErrName, name)
 	case name[len(name)-1] == ':' || strings.Contains(name, "::"):

@@ -1,0 +1,3 @@
+// Package excerpt shortens the input that error messages repeat, so that the size of a refusal does
+// not depend on the size of the request. Each interface calls it where its errors leave the program.
+package excerpt

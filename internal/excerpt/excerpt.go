@@ -1,0 +1,73 @@
+package excerpt
+
+import (
+	"strings"
+	"unicode/utf8"
+)
+
+// Sizes in bytes.
+const (
+	keptBytes    = 100  // of input that is cut
+	quotedBytes  = 120  // a longer quoted string is cut
+	wordBytes    = 256  // a longer word is cut; paths in suggested commands must stay whole
+	messageBytes = 4096 // a longer message loses its middle
+)
+
+const ellipsis = "..."
+
+// Message returns an error message in which long quoted strings and long words are cut to about 100
+// bytes. The result has at most about 4 KiB, whatever the message contains.
+func Message(text string) string {
+	if len(text) <= quotedBytes {
+		return text
+	}
+	var out strings.Builder
+	for text != "" {
+		n := quotedLength(text)
+		if n > quotedBytes {
+			out.WriteString(strings.TrimRight(head(text, keptBytes), `\`) + ellipsis + `"`)
+			text = text[n:]
+			continue
+		}
+		if n == 0 {
+			if n = strings.IndexAny(text[1:], " \n\"") + 1; n == 0 {
+				n = len(text)
+			}
+		}
+		if n > wordBytes {
+			out.WriteString(head(text, keptBytes) + ellipsis)
+		} else {
+			out.WriteString(text[:n])
+		}
+		text = text[n:]
+	}
+	if text = out.String(); len(text) > messageBytes { // unquoted input with spaces in it
+		return head(text, 2*keptBytes) + ellipsis + strings.ToValidUTF8(text[len(text)-2*keptBytes:], "")
+	}
+	return text
+}
+
+// quotedLength returns the length of the string that text begins with, as %q writes it, or 0 if
+// there is none. A string without a closing quote extends to the end of the text.
+func quotedLength(text string) int {
+	if text[0] != '"' {
+		return 0
+	}
+	for i := 1; i < len(text); i++ {
+		switch text[i] {
+		case '\\':
+			i++
+		case '"':
+			return i + 1
+		}
+	}
+	return len(text)
+}
+
+// head returns about the first n bytes of a longer text, without splitting a character.
+func head(text string, n int) string {
+	for least := n - utf8.UTFMax; n > least && !utf8.RuneStart(text[n]); {
+		n--
+	}
+	return text[:n]
+}

@@ -1,0 +1,24 @@
+package excerpt
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+)
+
+func TestMessage(t *testing.T) {
+	r := strings.Repeat
+	ordinary := `invalid id "a b": run raftbank file-transfer /` + r("dir/", 50) + `may.csv --batch "x" ` + r("and so on ", 30)
+	for _, x := range []struct{ name, text, want string }{
+		{"ordinary", ordinary, ordinary},
+		{"quoted", fmt.Sprintf("invalid id %q: too long", r("a ", 30_000)), `invalid id "` + r("a ", 49) + `a...": too long`},
+		{"escaped quotes", fmt.Sprintf("%q is wrong", r(`"`, 500)), `"` + r(`\"`, 49) + `..." is wrong`},
+		{"whole characters", fmt.Sprintf("%q", r("é", 500)), `"` + r("é", 49) + `..."`},
+		{"word", "no account " + r("x", 60_000) + " here", "no account " + r("x", 99) + "... here"},
+		{"many words", r("a ", 30_000), r("a ", 100) + "..." + r("a ", 100)},
+	} {
+		if got := Message(x.text); got != x.want {
+			t.Errorf("%s: got %.500s, want %s", x.name, got, x.want)
+		}
+	}
+}
