@@ -62,7 +62,12 @@ func (r *Result) reason(account func(Account) string, amount func(Amount) string
 	case ReasonNoAccount:
 		return fmt.Sprintf("%s does not exist", about)
 	case ReasonSameAccount:
-		return fmt.Sprintf("%s cannot pay itself", accountText(account(r.Transfer.From)))
+		t := &r.Transfer
+		same := t.From
+		if i := slices.IndexFunc(t.And, func(p Part) bool { return p.From == p.To }); i >= 0 && t.From != t.To {
+			same = t.And[i].From
+		}
+		return fmt.Sprintf("%s cannot pay itself", accountText(account(same)))
 	case ReasonBadAmount:
 		if asked.IsZero() || slices.ContainsFunc(r.Transfer.And, func(p Part) bool { return p.Amount.IsZero() }) {
 			return "amount must be positive: 0"
