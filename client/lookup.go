@@ -195,11 +195,26 @@ func (c *Client) correct(op ledger.Operation, answers [][]wire.Result, item int,
 			continue
 		}
 		first := c.outcomeIn(a.Content.Records, answers, item)
+		if first.Outcome == "" && c.displaced(a.Content.Records, answers, item) {
+			continue
+		}
 		first.Outcome = cmp.Or(first.Outcome, Unknown)
 		first.Transfer, first.Latency, first.Steps, first.row = res.Transfer, res.Latency, res.Steps, a.Row
 		*res = first
 		return
 	}
+}
+
+// displaced reports whether one of an operation's clusters has used its id for something else. The
+// operation can then never commit, even though another of its clusters may still have it prepared.
+func (c *Client) displaced(op ledger.Operation, answers [][]wire.Result, item int) bool {
+	for i := range answers {
+		content := answers[i][item].Content
+		if content != nil && !isOf(content, op) && c.takesPart(op, c.topology.Clusters[i].Shard) {
+			return true
+		}
+	}
+	return false
 }
 
 // bare is an operation as it would be without text.
