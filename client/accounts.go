@@ -113,13 +113,14 @@ func (k *known) placeOf(id ID) *heldAt {
 	return &k.holds[binary.BigEndian.Uint64(id[8:])*0x9e3779b97f4a7c15>>48]
 }
 
-func (k *known) hold(id ID) (at heldAt, ok bool) {
+// hold returns the cached hold with an id and a payer. A zero payer matches none.
+func (k *known) hold(id ID, from Account) (at heldAt, ok bool) {
 	k.holdsMu.Lock()
 	if k.holds != nil {
 		at = *k.placeOf(id)
 	}
 	k.holdsMu.Unlock()
-	if at.id != id || id.IsZero() {
+	if at.id != id || at.from != from || id.IsZero() {
 		return heldAt{}, false
 	}
 	return at, true

@@ -69,6 +69,11 @@ var (
 	ErrNoHold            error = refusedFor(ReasonNoHold)
 	ErrHoldExceeded      error = refusedFor(ReasonHoldExceeded)
 
+	// ErrHoldAmbiguous means that holds of several payers have the id. Nothing was sent, and unlike
+	// other refusals it does not use up the id of a capture. Repeat the call with the payer: set
+	// Capture.From, or use ReleaseHoldFrom or SelectHold.
+	ErrHoldAmbiguous error = refusedFor(ReasonHoldAmbiguous)
+
 	// Of accounts that are opened or changed.
 	ErrOtherSettings error = refusedFor(ReasonOtherSettings)
 	ErrNotEmpty      error = refusedFor(ReasonNotEmpty)

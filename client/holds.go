@@ -40,7 +40,21 @@ type HoldInfo struct {
 	Text     string `json:"text,omitempty"` // that came with it: ParseNote reads it
 }
 
+// Payer returns the number of the account whose money is held.
+func (h HoldInfo) Payer() Account {
+	a, _ := ParseAccount(h.From)
+	return a
+}
+
+// Payee returns the number of the account for which the money is held.
+func (h HoldInfo) Payee() Account {
+	a, _ := ParseAccount(h.To)
+	return a
+}
+
 // PlaceHold sets money aside: the balance stays, what is available falls. The same again changes nothing.
+// It returns ErrIDConflict if another hold has the id. It can miss a hold on another cluster that is
+// placed at the same moment, or while that cluster is unreachable: see ErrHoldAmbiguous.
 // Errors: as those of Transfer.
 func (c *Client) PlaceHold(ctx context.Context, h Hold) (res Result, err error) {
 	err = c.placeHold(ctx, &h, &res)
@@ -71,9 +85,18 @@ func (c *Client) placeHold(ctx context.Context, h *Hold, res *Result) error {
 	if t.Currency, err = c.currencyOf(ctx, t.Currency, t.From, t.To); err != nil {
 		return unsent(res, &t, err)
 	}
+	duplicate := false
+	if !t.ID.IsZero() {
+		if duplicate, err = c.blockDuplicate(ctx, t.ID, t.From); err != nil {
+			return unsent(res, &t, err)
+		}
+	}
 	err = c.carryOut(ctx, &t, ledger.KindHold, res)
 	if err == nil {
-		c.accounts.noteHold(heldAt{t.ID, t.From, t.Currency.code(), res.row})
+		c.accounts.noteHold(heldAt{t.ID, t.From, t.To, t.Currency.code(), res.row})
+	} else if duplicate && res.Reason == ReasonCancelled {
+		res.Reason, res.Already = ReasonIDConflict, time.Time{}
+		err = res.Err()
 	} else if e := (*Error)(nil); res.Reason == ReasonNoHold && errors.As(err, &e) {
 		e.Message = fmt.Sprintf("the hold's expiry time, %s, had already passed when the request arrived", h.End.UTC().Format(time.RFC3339))
 		e.Detail = ""
@@ -81,10 +104,11 @@ func (c *Client) placeHold(ctx context.Context, h *Hold, res *Result) error {
 	return err
 }
 
-// heldAt is what a capture names of its hold. It never changes.
+// heldAt is what a capture names of its hold. It never changes. The id and the payer together
+// identify the hold; the id alone does not.
 type heldAt struct {
 	id       ID
-	from     Account
+	from, to Account
 	currency shard.Currency
 	row      uint64
 }
@@ -97,40 +121,44 @@ type Capture struct {
 	Amount Amount
 	And    []Part // further movements, for example a fee: all happen, or none
 	Note   Note
+	// From is the hold's payer. It is required only if the hold's id is ambiguous, but a capture
+	// that sets it is faster and does not wait for unrelated clusters.
+	From Account
 }
 
 // CaptureHold pays out of a hold, all of it or a part, as often as there is something left.
-// Errors: as those of Transfer; ErrNoHold, ErrHoldExceeded.
+// Errors: as those of Transfer; ErrNoHold, ErrHoldExceeded, ErrHoldAmbiguous.
 func (c *Client) CaptureHold(ctx context.Context, q Capture) (res Result, err error) {
-	known, ok := c.accounts.hold(q.Hold)
-	h := known
-	if !ok || q.To == 0 {
-		info, err := c.FindHold(ctx, q.Hold)
+	h, ok := c.accounts.hold(q.Hold, q.From)
+	if !ok {
+		info, err := c.SelectHold(ctx, HoldQuery{ID: q.Hold, From: q.From, Capture: q.ID, Amount: q.Amount, PayTo: q.To})
 		if err != nil {
 			return Result{}, err
 		}
-		from, _ := ParseAccount(info.From)
-		if q.To == 0 {
-			q.To, _ = ParseAccount(info.To)
-		}
-		h = heldAt{q.Hold, from, Currency(info.Currency).code(), info.Row}
-		if h != known {
-			c.accounts.noteHold(h)
-		}
+		h = heldAt{q.Hold, info.Payer(), info.Payee(), Currency(info.Currency).code(), info.Row}
+		c.accounts.noteHold(h)
 	}
+	q.To = cmp.Or(q.To, h.to)
 	t := Transfer{ID: q.ID, From: h.from, To: q.To, Amount: q.Amount, Currency: Currency(h.currency.String()), UserData: h.row + 1, And: q.And, Note: q.Note}
 	err = c.carryOut(ctx, &t, ledger.KindCapture, &res)
 	return res, err
 }
 
 // ReleaseHold ends a hold: what is left of it is free again. It waits for captures that are under way. Once more changes nothing.
-// Errors: as those of Transfer; ErrNoHold.
+// Errors: as those of Transfer; ErrNoHold, ErrHoldAmbiguous.
 func (c *Client) ReleaseHold(ctx context.Context, id ID) (HoldInfo, error) {
-	info, err := c.FindHold(ctx, id)
+	return c.ReleaseHoldFrom(ctx, id, 0)
+}
+
+// ReleaseHoldFrom is ReleaseHold for the hold of one payer. If from is zero, the id alone must
+// identify the hold.
+// Errors: as those of ReleaseHold.
+func (c *Client) ReleaseHoldFrom(ctx context.Context, id ID, from Account) (HoldInfo, error) {
+	info, err := c.SelectHold(ctx, HoldQuery{ID: id, From: from})
 	if err != nil || info.Status != "held" {
 		return info, err
 	}
-	from, _ := ParseAccount(info.From)
+	from = info.Payer()
 	home, _ := c.topology.ShardOf(shard.Account(from))
 	r := ledger.Transfer{ID: ledger.TransferID(id), Debit: shard.Account(from), Kind: ledger.KindRelease}.Record()
 	// It is asked for until somebody answers: to end a hold twice changes nothing.
@@ -139,37 +167,11 @@ func (c *Client) ReleaseHold(ctx context.Context, id ID) (HoldInfo, error) {
 	}}, "release"); err != nil {
 		return info, err
 	}
-	info, err = c.FindHold(ctx, id)
+	info, err = c.SelectHold(ctx, HoldQuery{ID: id, From: from})
 	if err == nil && info.Status == "held" {
 		err = &Error{Code: CodeUnavailable, Phase: "release", ID: id.String(), Retryable: true, Message: fmt.Sprintf("hold %s cannot be released yet: a capture is in progress", id)}
 	}
 	return info, err
-}
-
-// FindHold returns a hold, ended or not. It asks all clusters, since an id does not say where the money is.
-// Errors: ErrClosed, ErrNoHold; *Error, unavailable if a cluster that may have it does not answer.
-func (c *Client) FindHold(ctx context.Context, id ID) (HoldInfo, error) {
-	found, errs := askClusters(ctx, c, patience, func(int) *wire.QueryRequest {
-		return &wire.QueryRequest{Kind: wire.QueryHolds, ID: ledger.TransferID(id)}
-	},
-		func(p *holdPage) bool { return len(p.Holds) > 0 })
-	var best *HoldInfo // who gave two holds one id, on two clusters, gets at the second when the first has ended
-	for i := range found {
-		for j := range found[i].Holds {
-			if h := &found[i].Holds[j]; best == nil || best.Status != "held" {
-				best = h
-			}
-		}
-	}
-	if best != nil {
-		return *best, nil
-	}
-	for _, err := range errs {
-		if err != nil {
-			return HoldInfo{}, err
-		}
-	}
-	return HoldInfo{}, &Error{Code: CodeRefused, Reason: ReasonNoHold, ID: id.String(), Phase: "route", Message: fmt.Sprintf("there is no hold %s", id)}
 }
 
 // holdPage is api.Holds with the types of this package.

@@ -51,6 +51,9 @@ const (
 	ReasonHoldExceeded      Reason = "hold_exceeded" // it has less left
 	ReasonOtherSettings     Reason = "other_settings"
 	ReasonNotEmpty          Reason = "not_empty"
+
+	// ReasonHoldAmbiguous appears only in an Error, never as the outcome of a transfer.
+	ReasonHoldAmbiguous Reason = "hold_ambiguous"
 )
 
 func reasonOf(r ledger.Reason) Reason {

@@ -311,7 +311,7 @@ func TestHalfBook(t *testing.T) {
 
 type noRelease struct{ staysOpen }
 
-func (noRelease) ReleaseHold(context.Context, client.ID) (client.HoldInfo, error) {
+func (noRelease) ReleaseHoldFrom(context.Context, client.ID, client.Account) (client.HoldInfo, error) {
 	return client.HoldInfo{}, &client.Error{Code: client.CodeUnavailable, Message: "something is captured from it"}
 }
 
@@ -387,7 +387,7 @@ func TestRefusedLineTakenOut(t *testing.T) {
 // deafHolds does not know whether there is a hold.
 type deafHolds struct{ staysOpen }
 
-func (deafHolds) FindHold(context.Context, client.ID) (client.HoldInfo, error) {
+func (deafHolds) SelectHold(context.Context, client.HoldQuery) (client.HoldInfo, error) {
 	return client.HoldInfo{}, noServer(1)
 }
 

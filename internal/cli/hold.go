@@ -25,7 +25,7 @@ func newHoldCmd(a *App) *cobra.Command {
 			"does not change, but its available amount decreases, so the held money cannot be spent on anything else. "+
 			"When the hold expires, whatever has not been captured becomes available again.\n\n"+
 			"Exactly one of --for and --until is required. An account can have up to 1,024 active holds. Repeating "+
-			"the command with the same --id does not place a second hold.\n\n"+
+			"the command with the same --id does not place a second hold, and an id that another hold has is refused.\n\n"+
 			"Use \"raftbank hold capture ID AMT\" to pay from the hold, and \"raftbank hold release ID\" to end it early. "+
 			"Exit codes are the same as for \"raftbank transfer\".",
 		func(ctx context.Context, args []string) error {
@@ -41,9 +41,7 @@ func newHoldCmd(a *App) *cobra.Command {
 	cmd.Flags().StringVar(&until, "until", "", "expire at `TIME`, such as 2026-12-31T18:00:00Z; a date means the end of that day")
 	noteFlags(cmd.Flags(), &note)
 
-	var captureID string
-	var captureNote client.Note
-	var release bool
+	var o captureOptions
 	capture := a.newCommand("capture ID AMT [ACCOUNT]", "Pay all or part of a hold",
 		"Pays AMT from the hold ID to the payee of the hold, or to ACCOUNT if it is given. You can capture a hold "+
 			"repeatedly until nothing is left, even if the payer's account has been frozen since the hold was placed.\n\n"+
@@ -53,7 +51,7 @@ func newHoldCmd(a *App) *cobra.Command {
 			"the capture committed but the release failed. In that case, do not capture again: run \"raftbank hold "+
 			"release ID\".",
 		func(ctx context.Context, args []string) error {
-			return a.captureHold(ctx, args, captureID, release, captureNote)
+			return a.captureHold(ctx, args, o)
 		})
 	capture.Use += " [+ X Y AMT]..."
 	capture.Args = func(_ *cobra.Command, args []string) error {
@@ -68,22 +66,47 @@ func newHoldCmd(a *App) *cobra.Command {
 		}
 	}
 	capture.Example = "  raftbank hold capture booking-12 62.00 --release-rest\n  raftbank hold capture booking-12 62.00 + hotel:eur @fees 1.30"
-	capture.Flags().StringVar(&captureID, "id", "", "`ID` of the capture; reuse it to retry safely (default: a generated id)")
-	capture.Flags().BoolVar(&release, "release-rest", false, "release the remainder of the hold after the capture")
-	noteFlags(capture.Flags(), &captureNote)
+	capture.Flags().StringVar(&o.id, "id", "", "`ID` of the capture; reuse it to retry safely (default: a generated id)")
+	capture.Flags().BoolVar(&o.release, "release-rest", false, "release the remainder of the hold after the capture")
+	noteFlags(capture.Flags(), &o.note)
+	payerFlag(capture, &o.payer)
 
-	cmd.AddCommand(capture,
-		a.newCommand("release ID", "End a hold and make the remainder available again",
-			"The release waits for any captures that are in progress.",
-			func(ctx context.Context, args []string) error { return a.showHold(ctx, args[0], bank.ReleaseHold) }),
-		a.newCommand("show ID", "Show a hold",
-			"Shows the payer and payee, the original amount, how much has been captured, how much is left, and when "+
-				"the hold expires.",
-			func(ctx context.Context, args []string) error { return a.showHold(ctx, args[0], bank.FindHold) }),
+	var payer string
+	release := a.newCommand("release ID", "End a hold and make the remainder available again",
+		"The release waits for any captures that are in progress.",
+		func(ctx context.Context, args []string) error {
+			return a.showHold(ctx, args[0], payer, func(c bank, q client.HoldQuery) (client.HoldInfo, error) {
+				return c.ReleaseHoldFrom(ctx, q.ID, q.From)
+			})
+		})
+	show := a.newCommand("show ID", "Show a hold",
+		"Shows the payer and payee, the original amount, how much has been captured, how much is left, and when "+
+			"the hold expires.",
+		func(ctx context.Context, args []string) error {
+			return a.showHold(ctx, args[0], payer, func(c bank, q client.HoldQuery) (client.HoldInfo, error) {
+				return c.SelectHold(ctx, q)
+			})
+		})
+	payerFlag(release, &payer)
+	payerFlag(show, &payer)
+
+	cmd.AddCommand(capture, release, show,
 		a.newCommand("list ACCOUNT", "List an account's active holds",
 			"Holds are listed newest first. Holds that have ended are omitted.",
 			func(ctx context.Context, args []string) error { return a.listHolds(ctx, args[0]) }))
 	return cmd
+}
+
+// captureOptions are the flags of "hold capture".
+type captureOptions struct {
+	id      string
+	payer   string
+	release bool
+	note    client.Note
+}
+
+func payerFlag(cmd *cobra.Command, payer *string) {
+	cmd.Flags().StringVar(payer, "from", "", "the payer's `ACCOUNT`; required only if holds of several payers have this id")
 }
 
 // endOf returns when a hold ends.
@@ -141,7 +164,7 @@ func (a *App) placeHold(ctx context.Context, args []string, word string, end tim
 	ended := ""
 	none := word == ""
 	if !none { // the same command again is to find the hold, though it is later now
-		there, err := c.FindHold(ctx, h.ID)
+		there, err := c.SelectHold(ctx, client.HoldQuery{ID: h.ID, From: p.From})
 		if none = errors.Is(err, client.ErrNoHold); err == nil {
 			if relative {
 				h.End = time.Unix(there.End, 0)
@@ -170,33 +193,37 @@ func (a *App) placeHold(ctx context.Context, args []string, word string, end tim
 	return a.printTransfer(v)
 }
 
-func (a *App) captureHold(ctx context.Context, args []string, word string, release bool, note client.Note) error {
+func (a *App) captureHold(ctx context.Context, args []string, o captureOptions) error {
+	word := o.id
 	v := report.Transfer{ID: word, Amount: args[1]}
 	c, done, err := a.open(clienthook.Hook{})
 	if err != nil {
 		return err
 	}
 	defer done()
-	q := client.Capture{Note: note}
-	var h client.HoldInfo
+	q := client.Capture{Note: o.note}
 	if q.Hold, err = a.knownID("hold", args[0]); err == nil {
-		h, err = c.FindHold(ctx, q.Hold)
-		err = asTyped(err, args[0])
+		q.ID, err = a.namedID("transfer", word, &q.Note)
 	}
-	if err == nil {
-		q.Amount, err = a.parseMoney(args[1], client.Currency(h.Currency))
+	if err == nil && o.payer != "" {
+		q.From, err = find(ctx, c, o.payer)
 	}
 	also := slices.Index(append(slices.Clone(args), "+"), "+")
 	if err == nil && also > 2 {
 		q.To, err = find(ctx, c, args[2])
 	}
+	var h client.HoldInfo
+	if err == nil {
+		h, err = c.SelectHold(ctx, client.HoldQuery{ID: q.Hold, From: q.From, Capture: q.ID, PayTo: q.To})
+		q.From, err = h.Payer(), asTyped(err, args[0], o.payer)
+	}
+	if err == nil {
+		q.Amount, err = a.parseMoney(args[1], client.Currency(h.Currency))
+	}
 	for words := args[also:]; err == nil && len(words) > 0; words = words[4:] {
 		var p client.Part
 		p, err = a.part(ctx, c, words[1], words[2], words[3], "")
 		q.And = append(q.And, p)
-	}
-	if err == nil {
-		q.ID, err = a.namedID("transfer", word, &q.Note)
 	}
 	if err != nil {
 		return a.answer(&v, &v.Error, unsent(err, word, "resolve"), nil)
@@ -206,12 +233,16 @@ func (a *App) captureHold(ctx context.Context, args []string, word string, relea
 		return a.answer(&v, &v.Error, unsent(err, word, "resolve"), nil)
 	}
 	a.Recorder.Observe(r)
-	if err := a.printTransfer(a.paymentOf(ctx, c, r, word)); err != nil || !release {
+	if err := a.printTransfer(a.paymentOf(ctx, c, r, word)); err != nil || !o.release {
 		return err
 	}
-	if _, err = c.ReleaseHold(ctx, q.Hold); err != nil { // not its code: unavailable would say that nothing was paid, and to try again
+	if _, err = c.ReleaseHoldFrom(ctx, q.Hold, q.From); err != nil { // not its code: unavailable would say that nothing was paid, and to try again
+		which := args[0]
+		if o.payer != "" {
+			which += " --from " + o.payer
+		}
 		e := failure(client.CodeUnknown, "the payment is committed, but the remainder may still be held: %v", err).
-			hint("Do not pay again; run: raftbank hold release %s", args[0])
+			hint("Do not pay again; run: raftbank hold release %s", which)
 		e.printed = a.Format.json() // the outcome is the one value
 		if e.printed {
 			a.tellf("%s. %s", e.err.Message, e.err.Hint)
@@ -222,29 +253,41 @@ func (a *App) captureHold(ctx context.Context, args []string, word string, relea
 }
 
 // showHold does something with a hold, and shows it.
-func (a *App) showHold(ctx context.Context, word string, do func(bank, context.Context, client.ID) (client.HoldInfo, error)) error {
+func (a *App) showHold(ctx context.Context, word, payer string, do func(bank, client.HoldQuery) (client.HoldInfo, error)) error {
 	v := report.Hold{HoldInfo: client.HoldInfo{ID: word}}
 	id, err := a.knownID("hold", word)
 	if err == nil {
 		v.HoldInfo, err = ask(ctx, a, func(c bank) (client.HoldInfo, error) {
-			h, err := do(c, ctx, id)
+			q := client.HoldQuery{ID: id}
+			if payer != "" {
+				var err error
+				if q.From, err = find(ctx, c, payer); err != nil {
+					return client.HoldInfo{}, err
+				}
+			}
+			h, err := do(c, q)
 			all := []client.HoldInfo{h}
 			nameHolds(ctx, c, all)
 			return all[0], err
 		})
 	}
-	if err = asTyped(err, word); err != nil {
+	if err = asTyped(err, word, payer); err != nil {
 		return a.answer(&v, &v.Error, err, nil)
 	}
 	return a.answer(&v, &v.Error, nil, func(w io.Writer) { a.holdTable(w, []client.HoldInfo{v.HoldInfo}) })
 }
 
-// asTyped names a hold that is not there as the user has.
-func asTyped(err error, word string) error {
-	if errors.Is(err, client.ErrNoHold) {
-		return failure(client.CodeRefused, "there is no hold %s", word)
+// asTyped words the failure to find one hold in terms of the user's arguments.
+func asTyped(err error, word, payer string) error {
+	switch {
+	case errors.Is(err, client.ErrHoldAmbiguous):
+		return failure(client.CodeRefused, "%v with --from ACCOUNT", err)
+	case !errors.Is(err, client.ErrNoHold):
+		return err
+	case payer != "":
+		return failure(client.CodeRefused, "there is no hold %s on account %s", word, payer)
 	}
-	return err
+	return failure(client.CodeRefused, "there is no hold %s", word)
 }
 
 func (a *App) listHolds(ctx context.Context, word string) error {

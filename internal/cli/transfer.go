@@ -249,6 +249,6 @@ func isHold(ctx context.Context, c bank, word string, id client.ID) bool {
 	if err != nil || other == id {
 		return false
 	}
-	_, err = c.FindHold(ctx, other)
-	return err == nil
+	_, err = c.SelectHold(ctx, client.HoldQuery{ID: other})
+	return err == nil || errors.Is(err, client.ErrHoldAmbiguous)
 }

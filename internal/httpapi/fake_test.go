@@ -171,10 +171,22 @@ func (b *fake) fakeHold() (client.HoldInfo, error) {
 	return client.HoldInfo{ID: idA, From: fakeAccount(0).String(), To: fakeAccount(2).String(), Amount: "5", Rest: "5", Status: "held"}, b.err
 }
 
-func (b *fake) FindHold(context.Context, client.ID) (client.HoldInfo, error) { return b.fakeHold() }
+func (b *fake) SelectHold(_ context.Context, q client.HoldQuery) (client.HoldInfo, error) {
+	h, err := b.fakeHold()
+	if err != nil || q.Visible == nil {
+		return h, err
+	}
+	if ok, err := q.Visible(h); !ok {
+		return client.HoldInfo{}, cmp.Or(err, client.ErrNoHold)
+	}
+	return h, nil
+}
+
 func (b *fake) EraseText(context.Context, ...client.ID) ([]client.ID, error) { return nil, b.err }
 
-func (b *fake) ReleaseHold(context.Context, client.ID) (client.HoldInfo, error) { return b.fakeHold() }
+func (b *fake) ReleaseHoldFrom(context.Context, client.ID, client.Account) (client.HoldInfo, error) {
+	return b.fakeHold()
+}
 
 func (b *fake) Holds(context.Context, client.Account, uint64) ([]client.HoldInfo, uint64, error) {
 	h, err := b.fakeHold()

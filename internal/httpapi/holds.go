@@ -17,8 +17,8 @@ import (
 type holdBank interface {
 	PlaceHold(ctx context.Context, h client.Hold) (client.Result, error)
 	CaptureHold(ctx context.Context, q client.Capture) (client.Result, error)
-	ReleaseHold(ctx context.Context, id client.ID) (client.HoldInfo, error)
-	FindHold(ctx context.Context, id client.ID) (client.HoldInfo, error)
+	ReleaseHoldFrom(ctx context.Context, id client.ID, from client.Account) (client.HoldInfo, error)
+	SelectHold(ctx context.Context, q client.HoldQuery) (client.HoldInfo, error)
 	Holds(ctx context.Context, a client.Account, before uint64) (holds []client.HoldInfo, next uint64, err error)
 }
 
@@ -69,6 +69,12 @@ type HoldPath struct {
 	ID string `path:"id" maxLength:"64" example:"booking-12" doc:"The hold's id: 1 to 64 letters, digits and . _ - : @. An existing hold can also be named by its key."`
 }
 
+// HoldRef names an existing hold.
+type HoldRef struct {
+	HoldPath
+	From string `query:"from" maxLength:"64" doc:"The payer's account. It is required only if holds of several payers have this id."`
+}
+
 type holdsAnswer struct {
 	Holds []holdAnswer `json:"holds" nullable:"false" doc:"The active holds, newest first."`
 	Next  string       `json:"next,omitempty" doc:"Pass it as 'after' to get the next page. It is absent on the last page."`
@@ -84,18 +90,18 @@ func (a *API) holdRoutes(api huma.API) {
 	capture.OperationID, capture.Method, capture.Path, capture.Summary = "capture", http.MethodPut, "/v1/holds/{id}/captures/{capture}", "Capture a hold"
 	capture.Description = "Pays all or part of the held amount. A hold can be captured several times. A token with an owner can capture only holds of which that owner is the payee. " +
 		"A capture is a transfer, so GET /v1/transfers/{capture} returns it."
-	route(api, capture, append(refusals(), codeNoHold, codeIDConflict, codeTooLarge, codeMediaType, codeSlow, codeBusy, codeUnavailable, codeConfigurations, codeOutcomeUnknown), a.putCapture)
+	route(api, capture, append(refusals(), codeNoHold, codeHoldAmbiguous, codeIDConflict, codeTooLarge, codeMediaType, codeSlow, codeBusy, codeUnavailable, codeConfigurations, codeOutcomeUnknown), a.putCapture)
 	route(api, huma.Operation{
 		OperationID: "releaseHold", Method: http.MethodPut, Path: "/v1/holds/{id}/release", Summary: "Release a hold",
 		Description: "Ends the hold and makes the uncaptured amount available to the payer again. It waits for captures that are in progress.",
-	}, append(rare, codeNoHold), a.putRelease)
+	}, append(rare, codeNoHold, codeHoldAmbiguous), a.putRelease)
 	route(api, huma.Operation{
 		OperationID: "getHold", Method: http.MethodGet, Path: "/v1/holds/{id}", Summary: "Get a hold",
 		Description: "Returns the hold, whether it is active or has ended.",
-	}, append(rare, codeNoHold), a.getHold)
+	}, append(rare, codeNoHold, codeHoldAmbiguous), a.getHold)
 	route(api, huma.Operation{
 		OperationID: "eraseHoldText", Method: http.MethodDelete, Path: "/v1/holds/{id}/text", Summary: "Erase a hold's reference and metadata",
-		Description: eraseDescription,
+		Description: eraseDescription + " If several holds have this id, it applies to all of them.",
 	}, append(rare, codeNoHold), a.eraseHoldText)
 	route(api, huma.Operation{
 		OperationID: "listHolds", Method: http.MethodGet, Path: "/v1/accounts/{account}/holds", Summary: "List an account's holds",
@@ -134,43 +140,54 @@ func (a *API) putHold(ctx context.Context, in *struct {
 	if err != nil {
 		return nil, named(a.problemOf(ctx, err), in.ID)
 	}
-	return a.holdAnswer(ctx, id, in.ID)
+	return a.holdAnswer(ctx, client.HoldQuery{ID: id, From: found[0]}, in.ID)
 }
 
-// hold finds a hold that the caller may look at. payee: it is held for him, or he is the bank.
-func (a *API) hold(ctx context.Context, text string) (h client.HoldInfo, id client.ID, payee bool, err error) {
-	if id, err = idOf(ctx, kindHold, text); err != nil {
+// hold finds the hold that a request refers to, among those that the caller may see. q carries what
+// else the request says about it. payee reports whether the caller may capture and release it.
+func (a *API) hold(ctx context.Context, ref *HoldRef, q client.HoldQuery) (h client.HoldInfo, id client.ID, payee bool, err error) {
+	if q.ID, err = idOf(ctx, kindHold, ref.ID); err != nil {
 		return h, id, false, err
 	}
-	h, err = a.bank.FindHold(ctx, id)
-	if other, bad := client.ParseID(text); errors.Is(err, client.ErrNoHold) && bad == nil && other != id {
-		id = other // the payer has placed it, and the payee knows its key
-		h, err = a.bank.FindHold(ctx, id)
+	if ref.From != "" {
+		var found []client.Account
+		if found, err = a.bank.FindAll(ctx, ref.From); err == nil {
+			q.From = found[0]
+		}
 	}
-	payer := false
-	for at, side := range []string{h.From, h.To} {
-		account, wrong := client.ParseAccount(side)
-		if err != nil || wrong != nil {
-			break
+	if q.Visible == nil {
+		q.Visible = func(h client.HoldInfo) (bool, error) {
+			seen, err := a.touches(ctx, []client.Part{{From: h.Payer(), To: h.Payee()}})
+			return len(seen) > 0, err
 		}
-		ok := false
-		if ok, err = a.sees(ctx, account); at == 0 {
-			payer = ok
-		} else {
-			payee = ok
-		}
+	}
+	if err == nil {
+		h, err = a.bank.SelectHold(ctx, q)
+	}
+	if key, bad := client.ParseID(ref.ID); errors.Is(err, client.ErrNoHold) && bad == nil && key != q.ID {
+		q.ID = key // the payer has placed it, and the payee knows its key
+		h, err = a.bank.SelectHold(ctx, q)
+	}
+	if err == nil {
+		payee, err = a.sees(ctx, h.Payee())
 	}
 	switch {
-	case errors.Is(err, client.ErrNoHold) || err == nil && !payer && !payee:
-		return h, id, false, newProblem(codeNoHold, "there is no hold %s", text)
-	case err != nil:
-		return h, id, false, problemOf(err)
+	case err == nil:
+		return h, q.ID, payee, nil
+	case !errors.Is(err, client.ErrNoHold) && !isNoAccount(err):
+		p := problemOf(err)
+		if p.Code == codeHoldAmbiguous {
+			p.Detail += " with the query parameter from"
+		}
+		return h, id, false, p
+	case ref.From != "": // the same answer whether or not the account exists
+		return h, id, false, newProblem(codeNoHold, "there is no hold %s on account %s", ref.ID, ref.From)
 	}
-	return h, id, payee, nil
+	return h, id, false, newProblem(codeNoHold, "there is no hold %s", ref.ID)
 }
 
 func (a *API) putCapture(ctx context.Context, in *struct {
-	HoldPath
+	HoldRef
 	Capture string `path:"capture" maxLength:"64" example:"booking-12:1" doc:"Your id for this capture, which is its idempotency key. Use the same id for a retry, and a new id after a refusal."`
 	Body    captureOrder
 }) (*body[transferAnswer], error) {
@@ -186,7 +203,13 @@ func (a *API) putCapture(ctx context.Context, in *struct {
 		return nil, err
 	}
 	ctx = context.WithoutCancel(ctx)
-	h, hold, payee, err := a.hold(ctx, in.ID)
+	which := client.HoldQuery{Capture: id, Amount: b.Amount}
+	if b.To != "" {
+		if to, err := a.bank.FindAll(ctx, b.To); err == nil { // an error is reported below
+			which.PayTo = to[0]
+		}
+	}
+	h, hold, payee, err := a.hold(ctx, &in.HoldRef, which)
 	switch p := (*Problem)(nil); {
 	case errors.As(err, &p) && p.Code == codeNoHold: // the hold may come yet, and then a copy of this request
 		if r, failed := a.bank.Cancel(ctx, id); failed == nil || r.Outcome == client.Aborted {
@@ -208,7 +231,8 @@ func (a *API) putCapture(ctx context.Context, in *struct {
 	if err != nil {
 		return nil, named(a.settled(ctx, id, err), in.Capture)
 	}
-	q := client.Capture{ID: id, Hold: hold, To: found[0], Amount: b.Amount, Note: noteOf(id, in.Capture, b.Reference, b.Date, b.Metadata)}
+	payer := h.Payer()
+	q := client.Capture{ID: id, Hold: hold, From: payer, To: found[0], Amount: b.Amount, Note: noteOf(id, in.Capture, b.Reference, b.Date, b.Metadata)}
 	from := []client.Account{}
 	if callerOf(ctx).Owner != "" {
 		from = append(from, found[0]) // whoever captures captures for himself
@@ -225,54 +249,60 @@ func (a *API) putCapture(ctx context.Context, in *struct {
 		a.observe(r)
 	}
 	if err == nil && b.Release {
-		_, err = a.bank.ReleaseHold(ctx, hold)
+		_, err = a.bank.ReleaseHoldFrom(ctx, hold, payer)
 	}
 	if err != nil {
 		return nil, named(a.problemOf(ctx, err), in.Capture)
 	}
-	payer, _ := client.ParseAccount(h.From)
 	first := part{From: a.bank.Names(ctx, payer)[payer], To: a.bank.Names(ctx, found[0])[found[0]], Amount: b.Amount, Currency: client.Currency(h.Currency)}
 	out := answerOf(in.Capture, slices.Concat([]part{first}, b.Parts), &r)
 	out.Hold = hold.String()
 	return answer(out)
 }
 
-func (a *API) putRelease(ctx context.Context, in *HoldPath) (*body[holdAnswer], error) {
+func (a *API) putRelease(ctx context.Context, in *HoldRef) (*body[holdAnswer], error) {
 	ctx = context.WithoutCancel(ctx)
-	_, id, payee, err := a.hold(ctx, in.ID)
+	h, id, payee, err := a.hold(ctx, in, client.HoldQuery{})
 	switch {
 	case err != nil:
 		return nil, err
 	case !payee:
 		return nil, newProblem(codeForbidden, "only the payee of a hold can release it")
 	}
-	if _, err := a.bank.ReleaseHold(ctx, id); err != nil {
+	if h, err = a.bank.ReleaseHoldFrom(ctx, id, h.Payer()); err != nil {
 		return nil, named(problemOf(err), in.ID)
 	}
-	return a.holdAnswer(ctx, id, in.ID)
+	return answer(a.told(ctx, []client.HoldInfo{h}, in.ID)[0])
 }
 
-func (a *API) getHold(ctx context.Context, in *HoldPath) (*body[holdAnswer], error) {
-	h, _, _, err := a.hold(ctx, in.ID)
+func (a *API) getHold(ctx context.Context, in *HoldRef) (*body[holdAnswer], error) {
+	h, _, _, err := a.hold(ctx, in, client.HoldQuery{})
 	if err != nil {
 		return nil, err
 	}
 	return answer(a.told(ctx, []client.HoldInfo{h}, in.ID)[0])
 }
 
-func (a *API) eraseHoldText(ctx context.Context, in *HoldPath) (*body[holdAnswer], error) {
-	_, id, _, err := a.hold(ctx, in.ID)
+// eraseHoldText erases the text of every hold with the id, so it accepts an ambiguous id and
+// responds with the first hold. Tokens with an owner cannot use this route.
+func (a *API) eraseHoldText(ctx context.Context, in *HoldRef) (*body[holdAnswer], error) {
+	seen := 0
+	first := func(client.HoldInfo) (bool, error) {
+		seen++
+		return seen == 1, nil
+	}
+	h, id, _, err := a.hold(ctx, in, client.HoldQuery{Visible: first})
 	if err != nil {
 		return nil, err
 	}
 	if _, err := a.bank.EraseText(ctx, id); err != nil {
 		return nil, named(problemOf(err), in.ID)
 	}
-	return a.holdAnswer(ctx, id, in.ID)
+	return a.holdAnswer(ctx, client.HoldQuery{ID: id, From: h.Payer()}, in.ID)
 }
 
-func (a *API) holdAnswer(ctx context.Context, id client.ID, text string) (*body[holdAnswer], error) {
-	h, err := a.bank.FindHold(ctx, id)
+func (a *API) holdAnswer(ctx context.Context, q client.HoldQuery, text string) (*body[holdAnswer], error) {
+	h, err := a.bank.SelectHold(ctx, q)
 	if err != nil {
 		return nil, named(problemOf(err), text)
 	}
@@ -283,9 +313,7 @@ func (a *API) holdAnswer(ctx context.Context, id client.ID, text string) (*body[
 func (a *API) told(ctx context.Context, holds []client.HoldInfo, id string) []holdAnswer {
 	var all []client.Account
 	for _, h := range holds {
-		from, _ := client.ParseAccount(h.From)
-		to, _ := client.ParseAccount(h.To)
-		all = append(all, from, to)
+		all = append(all, h.Payer(), h.Payee())
 	}
 	names, out := a.bank.Names(ctx, all...), make([]holdAnswer, len(holds))
 	for i, h := range holds {

@@ -69,7 +69,7 @@ func (a *API) transferRoutes(api huma.API) {
 	route(api, huma.Operation{
 		OperationID: "cancelTransfer", Method: http.MethodDelete, Path: "/v1/transfers/{id}", Summary: "Cancel a transfer",
 		Description: "Guarantees that no money will ever move under this id, even if a request is still in flight. Returns 409 if the transfer has already committed.",
-	}, []string{codeCommitted, codeBusy, codeUnavailable, codeConfigurations, codeOutcomeUnknown}, a.deleteTransfer)
+	}, []string{codeCommitted, codeNoTransfer, codeBusy, codeUnavailable, codeConfigurations, codeOutcomeUnknown}, a.deleteTransfer)
 	route(api, huma.Operation{
 		OperationID: "eraseTransferText", Method: http.MethodDelete, Path: "/v1/transfers/{id}/text", Summary: "Erase a transfer's reference and metadata",
 		Description: eraseDescription,
@@ -285,7 +285,7 @@ func (a *API) deleteTransfer(ctx context.Context, in *transferPath) (*body[trans
 	}
 	r, err := a.bank.Cancel(context.WithoutCancel(ctx), id)
 	if errors.Is(err, client.ErrCommitted) {
-		if _, none := a.bank.FindHold(ctx, id); none == nil {
+		if _, none := a.bank.SelectHold(ctx, client.HoldQuery{ID: id}); none == nil || errors.Is(none, client.ErrHoldAmbiguous) {
 			err = client.ErrNotFound
 		}
 	}

@@ -2,10 +2,13 @@ package sessiontest
 
 import (
 	"bufio"
+	"context"
 	"fmt"
 	"net"
 	"sync"
 
+	"raftbank/internal/clienthook"
+	"raftbank/internal/ledger"
 	"raftbank/internal/shard"
 	"raftbank/internal/wire"
 )
@@ -45,6 +48,18 @@ func Serve() (bank *Bank, stop func()) {
 			l.Close()
 		}
 	}
+}
+
+// PlantHold sends a hold straight to its payer's server in a bank that Serve serves. It skips the
+// client's check for other holds with the id, so it can make an id ambiguous, as a race does.
+func (b *Bank) PlantHold(ctx context.Context, id [16]byte, from, to, amount uint64) error {
+	home, _ := b.Topology.ShardOf(shard.Account(from))
+	hold := ledger.Transfer{
+		ID: id, Debit: shard.Account(from), Credit: shard.Account(to), Amount: ledger.Amount{Lo: amount},
+		UserData: ledger.MaxHoldEnd, Kind: ledger.KindHold,
+	}
+	_, err := clienthook.Ask(ctx, b.Topology.Cluster(home).Servers[0].Addr, &wire.TransferRequest{Records: []ledger.Record{hold.Record()}})
+	return err
 }
 
 func (b *Bank) serveConn(c net.Conn, mu *sync.Mutex, cluster *shard.Cluster) {

@@ -45,7 +45,7 @@ export async function oneTransfer(main, signal, id) {
     fill(main,
       el("div", {}, el("h1", {}, one ? [amount(one), " from account ", account(one.from), " to account ", account(one.to)] : t.reference ?? "Transfer"), el("p", {}, how())),
       t.parts?.length > 1 && el("section.card", {}, el("h2", {}, "Parts (applied atomically)"), el("table", {}, el("tbody", {}, t.parts.map((p) => el("tr", {}, el("td", {}, account(p.from), " → ", account(p.to)), el("td.n", {}, amount(p))))))),
-      t.hold && el("p.soft", {}, "Captured from hold ", el("code", {}, t.hold)),
+      t.hold && el("p.soft", {}, "Captured from hold ", el("code", {}, t.hold), " on account ", account(t.parts[0].from)),
       noteOf(t).length > 0 && el("section.card", {}, el("h2", {}, "Reference and metadata"), el("table", {}, el("tbody", {}, noteOf(t).map(([k, v]) => el("tr", {}, el("td", {}, k), el("td", {}, v))))),
         el(".line", {}, erase)),
       seen && el("section.card", {}, el("h2", {}, "Client timeline"), clientPicture(seen)),

@@ -1,0 +1,179 @@
+package client
+
+import (
+	"context"
+	"fmt"
+	"math"
+	"slices"
+	"strings"
+	"time"
+
+	"raftbank/internal/ledger"
+	"raftbank/internal/session"
+	"raftbank/internal/shard"
+	"raftbank/internal/wire"
+)
+
+// A hold is stored only on its payer's cluster, and a cluster accepts each id once. An id and a
+// payer therefore identify at most one hold, but an id alone may match one hold per cluster. This
+// file keeps such duplicates rare, and decides which hold a request refers to.
+
+// duplicateCheckTimeout limits how long PlaceHold looks for another hold with the same id when no
+// cluster answers.
+const duplicateCheckTimeout = time.Second
+
+// HoldQuery describes the hold that a request refers to. Only ID is required.
+type HoldQuery struct {
+	ID ID
+	// From is the payer. If it is set, only the payer's cluster is queried, and the id cannot be
+	// ambiguous.
+	From Account
+	// Capture is the id of the capture that the caller is about to send. If that capture was sent
+	// before, it selects the same hold again, even if the id has since become ambiguous.
+	Capture ID
+	// Amount is the amount of that capture, if known. It distinguishes a retry from a new capture
+	// that reuses the id.
+	Amount Amount
+	// PayTo is the account that the capture names as its payee, if any. Without From, an account
+	// other than the hold's own payee requires an answer from every cluster, because the capture
+	// may be meant for a hold on a cluster that is unreachable.
+	PayTo Account
+	// Visible, if set, limits the query to the holds for which it returns true. Other holds affect
+	// neither the result nor the error.
+	Visible func(HoldInfo) (bool, error)
+}
+
+// FindHold returns the hold with an id, whether it is active or has ended.
+// Errors: as those of SelectHold.
+func (c *Client) FindHold(ctx context.Context, id ID) (HoldInfo, error) {
+	return c.SelectHold(ctx, HoldQuery{ID: id})
+}
+
+// SelectHold returns the one hold that matches q, whether it is active or has ended. Without q.From
+// it queries every cluster, but once it has found a hold it waits only briefly for the others.
+// Errors: ErrClosed, ErrNoHold, ErrHoldAmbiguous; ErrUnavailable if a cluster that may have the
+// hold does not answer; the error of q.Visible.
+func (c *Client) SelectHold(ctx context.Context, q HoldQuery) (HoldInfo, error) {
+	found, unanswered := c.holdsWithID(ctx, q.ID, q.From)
+	var holds []HoldInfo
+	for _, h := range found {
+		if q.Visible != nil {
+			if ok, err := q.Visible(h); err != nil {
+				return HoldInfo{}, err
+			} else if !ok {
+				continue
+			}
+		}
+		holds = append(holds, h)
+	}
+	switch {
+	case len(holds) > 1:
+		return c.disambiguate(ctx, &q, holds)
+	case len(holds) == 1 && (unanswered == nil || q.PayTo == 0 || q.PayTo == holds[0].Payee()):
+		return holds[0], nil
+	case unanswered != nil:
+		return HoldInfo{}, unanswered
+	}
+	return HoldInfo{}, &Error{Code: CodeRefused, Reason: ReasonNoHold, ID: q.ID.String(), Phase: "route",
+		Message: fmt.Sprintf("there is no hold %s", q.ID)}
+}
+
+func holdRequest(id ID) *wire.QueryRequest {
+	return &wire.QueryRequest{Kind: wire.QueryHolds, ID: ledger.TransferID(id)}
+}
+
+// holdsWithID returns the holds that have an id and, unless from is zero, that payer. The error is
+// that of a cluster that did not answer: the list may then be incomplete.
+func (c *Client) holdsWithID(ctx context.Context, id ID, from Account) (holds []HoldInfo, unanswered error) {
+	if id.IsZero() { // a query without an id would list an account's holds
+		return nil, nil
+	}
+	if from != 0 {
+		home, ok := c.topology.ShardOf(shard.Account(from))
+		if !ok || from.OfBank() {
+			return nil, nil
+		}
+		page, err := askQuery[holdPage](ctx, c, home, 0, holdRequest(id))
+		return slices.DeleteFunc(page.Holds, func(h HoldInfo) bool { return h.Payer() != from }), err
+	}
+	pages, errs := askClusters(ctx, c, patience, func(int) *wire.QueryRequest { return holdRequest(id) },
+		func(p *holdPage) bool { return len(p.Holds) > 0 })
+	for i := range pages {
+		holds = append(holds, pages[i].Holds...)
+		if unanswered == nil {
+			unanswered = errs[i]
+		}
+	}
+	return holds, unanswered
+}
+
+// disambiguate chooses among several holds with one id. It succeeds only for a capture whose id is
+// already used on the hold's cluster, so its choice never starts a new payment.
+func (c *Client) disambiguate(ctx context.Context, q *HoldQuery, holds []HoldInfo) (HoldInfo, error) {
+	if !q.Capture.IsZero() {
+		if h, ok, err := c.capturedFrom(ctx, q, holds); ok || err != nil {
+			return h, err
+		}
+	}
+	payers, words := make([]Account, len(holds)), make([]string, len(holds))
+	for i := range holds {
+		payers[i] = holds[i].Payer()
+	}
+	names := c.Names(ctx, payers...)
+	for i, payer := range payers {
+		words[i] = names[payer]
+	}
+	return HoldInfo{}, &Error{Code: CodeRefused, Reason: ReasonHoldAmbiguous, ID: q.ID.String(), Phase: "route",
+		Message: fmt.Sprintf("the hold id is ambiguous: accounts %s each have a hold with this id; specify the payer",
+			strings.Join(words, " and "))}
+}
+
+// capturedFrom returns the hold to which q.Capture was first sent; false if it was sent to none.
+func (c *Client) capturedFrom(ctx context.Context, q *HoldQuery, holds []HoldInfo) (first HoldInfo, found bool, err error) {
+	var firstNs int64
+	for _, h := range holds {
+		home, _ := c.topology.ShardOf(shard.Account(h.Payer()))
+		t, err := askQuery[ShardTransfer](ctx, c, home, 0, &wire.QueryRequest{Kind: wire.QueryTransfer, ID: ledger.TransferID(q.Capture)})
+		if err != nil {
+			return HoldInfo{}, false, err
+		}
+		var sentNs int64
+		switch {
+		case t.Hold == h.ID && len(t.Entries) > 0 && (q.Amount.IsZero() || q.Amount == t.Parts[0].Amount):
+			sentNs = t.Entries[0].TimeNs
+		case t.State == string(Aborted) && len(t.Parts) == 0:
+			sentNs = math.MaxInt64 // cancelled or timed out before it arrived: it is refused again
+		default:
+			continue
+		}
+		if !found || sentNs < firstNs {
+			first, firstNs, found = h, sentNs, true
+		}
+	}
+	return first, found, nil
+}
+
+// blockDuplicate reports whether a cluster other than the payer's has a hold with an id. If so, it
+// cancels the id on the payer's cluster, which makes the refusal final even for a copy of the
+// request that is still in flight. That has no effect if the payer's hold already exists.
+// Clusters that do not answer are skipped, so that an outage does not stop holds elsewhere.
+func (c *Client) blockDuplicate(ctx context.Context, id ID, payer Account) (duplicate bool, err error) {
+	home, ok := c.topology.ShardOf(shard.Account(payer))
+	if !ok || len(c.topology.Clusters) == 1 {
+		return false, nil
+	}
+	check, cancel := context.WithTimeout(ctx, duplicateCheckTimeout)
+	defer cancel()
+	pages, _ := askClusters(check, c, patience, func(int) *wire.QueryRequest { return holdRequest(id) },
+		func(*holdPage) bool { return true })
+	for i := range pages {
+		duplicate = duplicate || len(pages[i].Holds) > 0 && c.topology.Clusters[i].Shard != home
+	}
+	if !duplicate {
+		return false, nil
+	}
+	_, err = c.ask(ctx, session.Call{Shard: home, Build: func(h wire.Header) wire.Message {
+		return &wire.CancelRequest{Header: h, IDs: []ledger.TransferID{ledger.TransferID(id)}}
+	}}, "route")
+	return true, err
+}
