@@ -3,19 +3,19 @@ package httpapi
 import (
 	"bytes"
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
-	"mime"
 	"net/http"
 	"reflect"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	"github.com/danielgtaylor/huma/v2"
 	"github.com/danielgtaylor/huma/v2/adapters/humago"
 
 	"raftbank/client"
+	"raftbank/internal/excerpt"
 )
 
 // Bounds of batches.
@@ -24,26 +24,27 @@ const (
 	maxBatchBytes    = 4 << 20
 	maxBatches       = 8 // at once
 	maxUploads       = 64
+	maxUnsentBytes   = 64 << 20 // of answers; beyond it no further batch is started
 	batchReadTimeout = 30 * time.Second
 	maxLinesNamed    = 10 // in the answer to a batch with mistakes
 	linesContentType = "application/x-ndjson"
 )
 
-type batchRequest struct {
-	ContentType string `header:"Content-Type" hidden:"true"`
-	RawBody     []byte `contentType:"application/x-ndjson"`
-}
+// batchAnswer is written by a function, so that its memory is accounted for until it has been sent.
+type batchAnswer struct{ Body func(huma.Context) }
 
-type batchAnswer struct {
-	ContentType string `header:"Content-Type" hidden:"true"`
-	Body        []byte
+// batchEndpoint serves batches.
+type batchEndpoint struct {
+	*API
+	unsentBytes atomic.Int64 // of answers that their callers have not read yet
 }
 
 func (a *API) batchRoute(api huma.API) {
 	route(api, huma.Operation{
 		OperationID: "batch", Method: http.MethodPost, Path: "/v1/batches", Summary: "Send a batch of transfers",
 		Description: "Takes up to 10,000 transfers as newline-delimited JSON, each with its own id. The batch is not atomic: each transfer commits or is refused on its own. " +
-			"The response has one line per transfer, in the same order. If any line is invalid or names an unknown account, no transfer is sent. " +
+			"The response has one line per transfer, in the same order. If any line is malformed, no transfer is sent. " +
+			"A line that names an unknown account is refused with no_account. " +
 			"It is always safe to retry the same batch.",
 		MaxBodyBytes: maxBatchBytes, BodyReadTimeout: batchReadTimeout,
 		Middlewares: huma.Middlewares{func(ctx huma.Context, next func(huma.Context)) { // before its bytes take memory
@@ -56,71 +57,89 @@ func (a *API) batchRoute(api huma.API) {
 			defer leave()
 			next(ctx)
 		}},
-	}, []string{codeTooLarge, codeMediaType, codeSlow, codeBusy, codeUnavailable}, a.postBatch)
+	}, []string{codeTooLarge, codeMediaType, codeSlow, codeBusy, codeUnavailable}, (&batchEndpoint{API: a}).post)
 	// The library knows no type for lines of JSON. The documentation shows one line.
 	schemas, op := api.OpenAPI().Components.Schemas, api.OpenAPI().Paths["/v1/batches"].Post
-	op.RequestBody.Content[linesContentType] = &huma.MediaType{Schema: schemas.Schema(reflect.TypeFor[line](), true, "")}
+	op.RequestBody = &huma.RequestBody{Required: true, Content: map[string]*huma.MediaType{
+		linesContentType: {Schema: schemas.Schema(reflect.TypeFor[line](), true, "")}}}
 	op.Responses["200"].Content = map[string]*huma.MediaType{
 		linesContentType: {Schema: schemas.Schema(reflect.TypeFor[transferAnswer](), true, "")}}
 }
 
-func (a *API) postBatch(ctx context.Context, in *batchRequest) (*batchAnswer, error) {
-	switch kind, _, _ := mime.ParseMediaType(in.ContentType); kind {
-	case "", linesContentType, "application/jsonl", "application/json":
-	default:
-		return nil, newProblem(codeMediaType, "send one JSON object per line, with the header Content-Type: %s", linesContentType)
-	}
-	select {
-	case a.batches <- struct{}{}:
-		defer func() { <-a.batches }()
-	default:
-		return nil, newProblem(codeBusy, "too many concurrent batches: the limit is %d; retry later", maxBatches)
-	}
-	lines, ts, err := readBatch(ctx, in.RawBody)
+func (e *batchEndpoint) post(ctx context.Context, in *batchRequest) (*batchAnswer, error) {
+	text, err := in.read()
 	if err != nil {
 		return nil, err
 	}
-	ctx = context.WithoutCancel(ctx)
-	parts := make([][]part, len(lines))
-	for i := range lines {
-		parts[i] = lines[i].Parts
+	select {
+	case e.batches <- struct{}{}:
+		defer func() { <-e.batches }()
+	default:
+		return nil, newProblem(codeBusy, "too many concurrent batches: the limit is %d; retry later", maxBatches)
 	}
-	if err := a.resolve(ctx, ts, parts); isNoAccount(err) {
-		p := invalid("no transfer was sent: %v", err)
-		p.Applied = appliedUnknown // the account may be opened, and a copy of this batch be on its way
-		return nil, p
-	} else if err != nil {
+	if e.unsentBytes.Load() > maxUnsentBytes {
+		return nil, newProblem(codeBusy, "more than %d MiB of batch responses are waiting to be read by their callers; retry later", maxUnsentBytes>>20)
+	}
+	lines, ts, err := readBatch(ctx, text)
+	if err != nil {
+		return nil, err
+	}
+	out, err := e.runBatch(context.WithoutCancel(ctx), lines, ts)
+	if err != nil {
 		return nil, problemOf(err)
 	}
-	results, err := a.bank.TransferBatch(ctx, ts)
+	e.unsentBytes.Add(int64(out.Cap()))
+	return &batchAnswer{Body: func(ctx huma.Context) {
+		defer e.unsentBytes.Add(-int64(out.Cap()))
+		ctx.SetHeader("Content-Type", linesContentType)
+		ctx.SetStatus(http.StatusOK)
+		_, _ = out.WriteTo(ctx.BodyWriter()) // a caller that has gone away sends the batch again
+	}}, nil
+}
+
+// runBatch sends the transfers of a batch and returns one line of JSON for each.
+func (a *API) runBatch(ctx context.Context, lines []line, ts []client.Transfer) (*bytes.Buffer, error) {
+	missing, err := a.resolveLines(ctx, lines, ts)
+	if err != nil {
+		return nil, err
+	}
+	refusals := a.refuseMissing(ctx, lines, ts, missing)
+	var sent []client.Transfer
+	for i := range ts {
+		if refusals[i] == nil {
+			sent = append(sent, ts[i])
+		}
+	}
+	results, err := a.bank.TransferBatch(ctx, sent)
 	if results == nil && err != nil {
-		return nil, problemOf(err)
+		return nil, err
 	}
 	untold := a.recall(ctx, results)
-	var out bytes.Buffer
-	out.Grow(200 * len(results))
-	write := json.NewEncoder(&out)
-	for i := range results {
-		r := &results[i]
+	out := bytes.NewBuffer(make([]byte, 0, 200*len(lines)))
+	for i := range lines {
+		var r *client.Result
+		p := refusals[i]
+		if p != nil {
+			r = resultOf(&ts[i], p)
+		} else if r, results = &results[0], results[1:]; r.Err() != nil {
+			if p = a.problemOf(ctx, r.Err()); untold != nil && r.Kind == "" {
+				*p = *untold
+			}
+		}
 		if r.Outcome != "" {
 			a.observe(*r)
 		}
 		l := answerOf(lines[i].ID, lines[i].Parts, r)
-		if err := r.Err(); err != nil {
-			p := a.problemOf(ctx, err)
-			if untold != nil && r.Kind == "" {
-				*p = *untold
-			}
-			l.Problem = named(p, lines[i].ID)
-			if r.Outcome != client.Aborted {
+		if p != nil {
+			if l.Problem = named(p, l.ID); r.Outcome != client.Aborted {
 				l.Status = client.Unknown // an earlier copy of this line may have moved the money
 			}
 		}
-		if err := write.Encode(l); err != nil {
-			return nil, newProblem(codeInternal, "%v", err)
+		if err := format.Marshal(out, l); err != nil {
+			return nil, err
 		}
 	}
-	return &batchAnswer{ContentType: linesContentType, Body: out.Bytes()}, nil
+	return out, nil
 }
 
 // readBatch reads all lines. It returns them, and the transfers without their accounts.
@@ -136,9 +155,13 @@ func readBatch(ctx context.Context, text []byte) (lines []line, ts []client.Tran
 		if len(ts) == maxLines {
 			return nil, nil, newProblem(codeTooLarge, "a batch can have at most %d transfers; split it into smaller batches", maxLines)
 		}
-		var asked line
+		asked := line{number: number}
 		var id client.ID
-		err := decode(l, &asked)
+		if len(l) > maxBodyBytes {
+			err = fmt.Errorf("the line has %d bytes; the limit is %d", len(l), maxBodyBytes)
+		} else {
+			err = decode(l, &asked)
+		}
 		if err == nil && asked.ID == "" {
 			err = errors.New("id is missing")
 		}
@@ -156,7 +179,7 @@ func readBatch(ctx context.Context, text []byte) (lines []line, ts []client.Tran
 			err = fmt.Errorf("the id is already used in line %d", lineOf[id])
 		}
 		if err != nil {
-			if wrong = append(wrong, fmt.Sprintf("line %d: %v", number, err)); len(wrong) == maxLinesNamed {
+			if wrong = append(wrong, asked.mistake(err.Error())); len(wrong) == maxLinesNamed {
 				break
 			}
 			continue
@@ -167,9 +190,18 @@ func readBatch(ctx context.Context, text []byte) (lines []line, ts []client.Tran
 	}
 	switch {
 	case wrong != nil:
-		return nil, nil, invalid("no transfer was sent: %s", strings.Join(wrong, "; "))
+		return nil, nil, malformedBatch(wrong)
 	case ts == nil:
 		return nil, nil, invalid("the batch contains no transfers")
 	}
 	return lines, ts, nil
+}
+
+// mistake says what is wrong with a line.
+func (l *line) mistake(what string) string {
+	return fmt.Sprintf("line %d: %s", l.number, excerpt.Message(what))
+}
+
+func malformedBatch(mistakes []string) *Problem {
+	return invalid("no transfer was sent: %s", strings.Join(mistakes, "; "))
 }

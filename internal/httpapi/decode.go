@@ -41,10 +41,43 @@ type line struct {
 	Reference string            `json:"reference,omitempty" maxLength:"140"`
 	Date      string            `json:"date,omitempty" pattern:"^([0-9]{4}-[0-9]{2}-[0-9]{2})?$"`
 	Metadata  map[string]string `json:"metadata,omitempty"`
+
+	number int // in the request's body, from 1
+}
+
+// Limits that are enforced before a text is decoded.
+const (
+	// A shorter text cannot take much memory, so ordinary payments are read only once.
+	smallTextBytes = 1024
+	// Every member of metadata takes more than 4 bytes of the note.
+	maxMembers = client.MaxNote / 4
+)
+
+// checkCounts refuses a text at the first element that makes an array or an object too long. It
+// keeps no values, whereas decoding takes about 80 bytes for each "{},". Syntax errors are left to
+// the decoder, which stops at the same place.
+func checkCounts(text []byte) error {
+	d := jsontext.NewDecoder(bytes.NewBuffer(text))
+	for {
+		if _, err := d.ReadToken(); err != nil {
+			return nil
+		}
+		switch kind, length := d.StackIndex(d.StackDepth()); {
+		case kind == '[' && length > client.MaxParts: // parts are the only array of any request
+			return fmt.Errorf("parts: a transfer can have at most %d parts, but this one has more", client.MaxParts)
+		case kind == '{' && length > 2*maxMembers: // names and values count separately
+			return fmt.Errorf("an object has more than %d fields; id, reference, date and metadata may take %d bytes together", maxMembers, client.MaxNote)
+		}
+	}
 }
 
 // decode reads JSON as money wants it: unknown fields and fields that stand twice are errors, and "AMOUNT" is not "amount".
 func decode(text []byte, v any) error {
+	if len(text) > smallTextBytes {
+		if err := checkCounts(text); err != nil {
+			return err
+		}
+	}
 	err := strict.Unmarshal(text, v, strict.RejectUnknownMembers(true))
 	if err == nil && bytes.Contains(text, []byte("null")) {
 		err = noNull(text)
