@@ -232,7 +232,7 @@ func TestMistakes(t *testing.T) {
 		{"cancel order-77", 0, "a different id: use the key shown in the statement"},
 		{"file-transfer " + file("own.csv", "@world,@fees,5,EUR,rent\n"), 2, "own.csv:1: 5 EUR: these accounts use the bank's unnamed currency"},
 		{"file-transfer " + file("comma.csv", "ann:eur;bob:eur;1,50\n"), 2, "comma.csv:1: invalid amount \"1,50\": must be a number, such as 12.50"},
-		{"file-transfer " + file("nobody.csv", "ann:eur,nobody:eur,1\n"), 3, "there is no account nobody:eur; nothing was sent"},
+		{"file-transfer " + file("nobody.csv", "ann:eur,nobody:eur,1\n"), 0, "nobody.csv:1: ann:eur -> nobody:eur: 1: there is no account nobody:eur"},
 		{"balance bob:eur -o table", 0, "balance 4.50"},
 		{"account import " + file("owes.csv", "eve:eur,EUR,-5\n"), 2, "eve:eur owes 5, which exceeds its credit line of 0.00. Nothing was sent"},
 		{"account import " + file("gone.csv", "zed:eur,EUR,5\n99999,,7\n"), 2, "line 2: account 99999 does not exist: this bank holds"},

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"crypto/sha256"
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -64,7 +65,7 @@ func (r *fileRun) findNamed(ctx context.Context) error {
 			texts = append(texts, p.from, p.to)
 		}
 	}
-	found, err := r.bank.FindAll(ctx, texts...)
+	found, unfound, err := findEach(ctx, r.bank, texts)
 	var bad []badLine
 	for i := range r.payments {
 		if err != nil {
@@ -75,7 +76,11 @@ func (r *fileRun) findNamed(ctx context.Context) error {
 		var wrong error
 		if p.named {
 			t.From, t.To, found = found[0], found[1], found[2:]
-			if t.Currency, err = r.bank.CurrencyOf(ctx, t.From, t.To); err == nil {
+			if wrong = cmp.Or(unfound[p.from], unfound[p.to]); errors.Is(wrong, client.ErrNoAccount) {
+				err = r.markMissing(ctx, p, wrong)
+				continue
+			}
+			if t.Currency, err = r.bank.CurrencyOf(ctx, t.From, t.To); err == nil && wrong == nil {
 				t.Amount, wrong = r.app.parseMoney(p.amount, t.Currency)
 			}
 			code = t.Currency
@@ -258,7 +263,7 @@ func (r *fileRun) takeKnown(p *payment, known *client.Known) string {
 			how += " on " + when
 		}
 		is := p.amount
-		if p.named {
+		if p.named && !p.missing() {
 			is = r.app.money(p.transfer.Amount.String(), p.transfer.Currency)
 		}
 		return fmt.Sprintf("was %s, %s; now it is %s", was, how, transferText(p.from, p.to, is))

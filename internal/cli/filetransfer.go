@@ -37,7 +37,7 @@ func newFileTransferCmd(a *App) *cobra.Command {
 			"numbers. Use - to read standard input, which requires --batch. Blank lines, comments (# and //), header "+
 			"rows and trailing columns of notes are ignored, so spreadsheet exports work as they are. A column that "+
 			"names a currency must match the accounts' currency. If any line is invalid, the invalid lines are listed "+
-			"and nothing is sent.\n\n"+
+			"and nothing is sent. A line whose account does not exist is refused, and the other lines are sent.\n\n"+
 			"The result is the same as running the lines one at a time. A line waits for the outcomes of earlier "+
 			"lines that involve the account it pays from, and continues even if one of those outcomes is unknown. "+
 			"Independent lines run in parallel.\n\n"+
@@ -265,7 +265,10 @@ func (r *fileRun) sendPart(ctx context.Context, from, to int) int {
 
 // send carries out a line. It runs on many goroutines and touches only what is the line's.
 func (r *fileRun) send(ctx context.Context, p *payment) client.Result {
-	if p.refusal != nil {
+	switch {
+	case p.missing():
+		return r.refuseMissing(ctx, p)
+	case p.refusal != nil:
 		return p.refusal.result()
 	}
 	result, err := r.bank.Transfer(ctx, p.transfer)
@@ -286,9 +289,12 @@ func (r *fileRun) told(p *payment, result client.Result) report.Transfer {
 // answer counts one line's outcome.
 func (r *fileRun) answer(p *payment, result client.Result) {
 	var t report.Transfer
-	if p.refusal != nil {
+	switch {
+	case p.missing():
+		t = p.missingTransfer(result)
+	case p.refusal != nil:
 		t = p.refusedTransfer(p.transfer.ID, p.refusal)
-	} else {
+	default:
 		t = r.told(p, result)
 	}
 	if result.Outcome == client.Committed && !result.Already.IsZero() { // by another run of the batch, at the same time
