@@ -1,6 +1,7 @@
 package client
 
 import (
+	"cmp"
 	"context"
 	"log/slog"
 	"strings"
@@ -27,7 +28,8 @@ type Client struct {
 	topology *shard.Topology
 	routes   shard.Map
 	accounts known
-	crash    func() // of the hook
+	crash    func()        // of the hook
+	holdWait time.Duration // for slow clusters, in a search for a hold
 	// ends cancels what dials; ended is closed when the loop has ended.
 	ctx   context.Context
 	ends  context.CancelFunc
@@ -83,6 +85,7 @@ func OpenWith(ctx context.Context, servers string, o Options) (*Client, error) {
 		hook.Topology = t
 	}
 	c := &Client{o: o, token: token, topology: hook.Topology, routes: hook.Topology.Map(), crash: hook.Crash, ended: make(chan struct{}), wake: make(chan struct{}, 1)}
+	c.holdWait = cmp.Or(hook.HoldWait, patience)
 	c.calls.New = func() any { return &call{done: make(chan struct{}, 1)} }
 	c.ctx, c.ends = context.WithCancel(context.Background())
 	l := &loop{c: c, away: map[shard.ServerID]string{}}

@@ -6,7 +6,6 @@ import (
 	"math"
 	"slices"
 	"strings"
-	"time"
 
 	"raftbank/internal/ledger"
 	"raftbank/internal/session"
@@ -17,10 +16,6 @@ import (
 // A hold is stored only on its payer's cluster, and a cluster accepts each id once. An id and a
 // payer therefore identify at most one hold, but an id alone may match one hold per cluster. This
 // file keeps such duplicates rare, and decides which hold a request refers to.
-
-// duplicateCheckTimeout limits how long PlaceHold looks for another hold with the same id when no
-// cluster answers.
-const duplicateCheckTimeout = time.Second
 
 // HoldQuery describes the hold that a request refers to. Only ID is required.
 type HoldQuery struct {
@@ -96,7 +91,7 @@ func (c *Client) holdsWithID(ctx context.Context, id ID, from Account) (holds []
 		page, err := askQuery[holdPage](ctx, c, home, 0, holdRequest(id))
 		return slices.DeleteFunc(page.Holds, func(h HoldInfo) bool { return h.Payer() != from }), err
 	}
-	pages, errs := askClusters(ctx, c, patience, func(int) *wire.QueryRequest { return holdRequest(id) },
+	pages, errs := askClusters(ctx, c, c.holdWait, func(int) *wire.QueryRequest { return holdRequest(id) },
 		func(p *holdPage) bool { return len(p.Holds) > 0 })
 	for i := range pages {
 		holds = append(holds, pages[i].Holds...)
@@ -162,9 +157,9 @@ func (c *Client) blockDuplicate(ctx context.Context, id ID, payer Account) (dupl
 	if !ok || len(c.topology.Clusters) == 1 {
 		return false, nil
 	}
-	check, cancel := context.WithTimeout(ctx, duplicateCheckTimeout)
+	check, cancel := context.WithTimeout(ctx, 3*c.holdWait) // in case no cluster answers
 	defer cancel()
-	pages, _ := askClusters(check, c, patience, func(int) *wire.QueryRequest { return holdRequest(id) },
+	pages, _ := askClusters(check, c, c.holdWait, func(int) *wire.QueryRequest { return holdRequest(id) },
 		func(*holdPage) bool { return true })
 	for i := range pages {
 		duplicate = duplicate || len(pages[i].Holds) > 0 && c.topology.Clusters[i].Shard != home

@@ -3,15 +3,18 @@ package cli
 import (
 	"strings"
 	"testing"
+	"time"
 
 	"raftbank/client"
+	"raftbank/internal/clienthook"
 	"raftbank/lab/sessiontest"
 )
 
 func TestHoldIDOnTwoClusters(t *testing.T) {
 	served, stop := sessiontest.Serve()
 	t.Cleanup(stop)
-	c, err := client.Open(t.Context(), served.Topology.Clusters[0].Servers[0].Addr)
+	hook := clienthook.Hook{Topology: served.Topology, HoldWait: time.Minute}
+	c, err := client.OpenWith(clienthook.With(t.Context(), hook), "", client.Options{})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -2,6 +2,7 @@ package clienthook
 
 import (
 	"context"
+	"time"
 
 	"raftbank/internal/shard"
 )
@@ -14,6 +15,9 @@ type Hook struct {
 	// Crash ends the process; it must not return. Required with CrashPoint. If the caller has just been given an outcome,
 	// it is called 100 ms later, so that it can be said.
 	Crash func()
+	// HoldWait is how long a search for a hold waits for slow clusters; 0: the default. Tests on real
+	// clocks raise it, so that a busy machine does not look like an outage.
+	HoldWait time.Duration
 }
 
 type key struct{}

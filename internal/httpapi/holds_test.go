@@ -4,15 +4,18 @@ import (
 	"context"
 	"strings"
 	"testing"
+	"time"
 
 	"raftbank/client"
+	"raftbank/internal/clienthook"
 	"raftbank/lab/sessiontest"
 )
 
 // clientOf opens another client of a served bank.
 func clientOf(t *testing.T, bank *sessiontest.Bank) *client.Client {
 	t.Helper()
-	c, err := client.Open(t.Context(), bank.Topology.Clusters[0].Servers[0].Addr)
+	hook := clienthook.Hook{Topology: bank.Topology, HoldWait: time.Minute}
+	c, err := client.OpenWith(clienthook.With(t.Context(), hook), "", client.Options{})
 	if err != nil {
 		t.Fatal(err)
 	}
