@@ -248,7 +248,7 @@ type Settings struct {
 func (c *Client) ChangeAccount(ctx context.Context, a Account, v Settings) error {
 	state, ok := accountStates[v.State]
 	if !ok {
-		return &Error{Code: CodeUsage, Phase: "change", Message: fmt.Sprintf("invalid account state %q: must be open, no_debits, no_credits, frozen or closed", v.State)}
+		return &Error{Code: CodeUsage, Phase: "change", Message: fmt.Sprintf("invalid account state %.100q: must be open, no_debits, no_credits, frozen or closed", v.State)}
 	}
 	s, ok := c.topology.ShardOf(shard.Account(a))
 	if !ok {
@@ -299,7 +299,7 @@ func (c *Client) FindAll(ctx context.Context, texts ...string) ([]Account, error
 			out[i] = Account(own)
 		case strings.HasPrefix(text, "@"):
 			return nil, &Error{Code: CodeRefused, Reason: ReasonNoAccount, Phase: "route",
-				Message: fmt.Sprintf("bank-owned account %s does not exist; this bank has %s", text, strings.Join(c.topology.BankNames(), ", "))}
+				Message: fmt.Sprintf("bank-owned account %.100s does not exist; this bank has %s", text, strings.Join(c.topology.BankNames(), ", "))}
 		case err == nil:
 			out[i] = number
 		default:
@@ -330,7 +330,7 @@ func (c *Client) FindAll(ctx context.Context, texts ...string) ([]Account, error
 		if out[i] == 0 {
 			a, ok := found[text]
 			if !ok {
-				return nil, &Error{Code: CodeRefused, Reason: ReasonNoAccount, Phase: "route", Message: fmt.Sprintf("there is no account %s", text),
+				return nil, &Error{Code: CodeRefused, Reason: ReasonNoAccount, Phase: "route", Message: fmt.Sprintf("there is no account %.100s", text),
 					Hint: "open it: raftbank account open " + text + " --currency CODE"}
 			}
 			out[i] = a
@@ -475,8 +475,18 @@ type AccountQuery struct {
 }
 
 // Accounts lists accounts in the order of their names. next is the After of the next page; "": there is none.
+// It remembers Owner and Prefix, which apply to the next page unless that call sets them itself.
 // Errors: ErrClosed; *Error, unavailable if one of the clusters that may have some does not answer.
 func (c *Client) Accounts(ctx context.Context, q AccountQuery) (infos []AccountInfo, next string, err error) {
+	if err := q.resume(); err != nil {
+		return nil, "", err
+	}
+	infos, last, err := c.accountsAfter(ctx, q)
+	return infos, q.cursorAt(last), err
+}
+
+// accountsAfter is Accounts with plain names for q.After and next.
+func (c *Client) accountsAfter(ctx context.Context, q AccountQuery) (infos []AccountInfo, next string, err error) {
 	if q.Limit <= 0 || q.Limit > 256 {
 		q.Limit = 256
 	}

@@ -128,7 +128,7 @@ func (c *Client) position(text string) (p position, err error) {
 			}
 		}
 		if len(p.bank) != 2*len(ID{}) || len(p.rows) != len(c.topology.Clusters) {
-			return p, &Error{Code: CodeRefused, Phase: "read", Message: fmt.Sprintf("invalid event position %q: use one that an earlier request returned", text)}
+			return p, &Error{Code: CodeRefused, Phase: "read", Message: fmt.Sprintf("invalid event position %.100q: use one that an earlier request returned", text)}
 		}
 		return p, nil
 	}

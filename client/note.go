@@ -39,7 +39,7 @@ func (n *Note) text() (string, error) {
 	}
 	if n.Date != "" {
 		if _, err := time.Parse(time.DateOnly, n.Date); err != nil {
-			return "", badNote("invalid value date %q: use the form 2026-12-31", n.Date)
+			return "", badNote("invalid value date %.100q: use the form 2026-12-31", n.Date)
 		}
 	}
 	var b strings.Builder

@@ -30,7 +30,7 @@ func TextID(kind, owner, text string) (ID, error) {
 	const allowed = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789._-:@"
 	if text == "" || len(text) > MaxTextID || strings.Trim(text, allowed) != "" {
 		return ID{}, &Error{Code: CodeUsage, Phase: "route",
-			Message: fmt.Sprintf("invalid id %q: must be a ULID, a UUID, or 1 to %d letters, digits and . _ - : @", text, MaxTextID)}
+			Message: fmt.Sprintf("invalid id %.100q: must be a ULID, a UUID, or 1 to %d letters, digits and . _ - : @", text, MaxTextID)}
 	}
 	sum := sha256.Sum256([]byte("raftbank " + kind + " " + owner + " " + text))
 	return ID(sum[:16]), nil

@@ -197,7 +197,7 @@ func TestAccountsOfAnOwner(t *testing.T) {
 				for _, i := range infos {
 					names = append(names, i.Name)
 				}
-				q.After = next
+				q = client.AccountQuery{After: next, Limit: limit} // the cursor keeps the filters
 			}
 			if got := strings.Join(names, " "); got != x.want {
 				t.Errorf("%+v: %q, want %q", q, got, x.want)

@@ -115,11 +115,7 @@ func (a *App) endOf(forHow, until string) (time.Time, error) {
 	case (forHow == "") == (until == ""):
 		return time.Time{}, usageError("specify exactly one of --for and --until, for example --for 7d or --until 2026-12-31")
 	case until != "":
-		end, err := parseTime(until)
-		if len(until) == len(time.DateOnly) {
-			end = end.AddDate(0, 0, 1) // the whole day
-		}
-		return end, err
+		return parseEnd(until)
 	}
 	if days, ok := strings.CutSuffix(forHow, "d"); ok {
 		if n, err := strconv.Atoi(days); err == nil && n > 0 {

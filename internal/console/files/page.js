@@ -84,20 +84,32 @@ export function trouble(e) {
 /** 1234567 as "1,234,567". Amounts are strings of digits of any length. */
 export const digits = (n) => String(n).replace(/\B(?=(\d{3})+$)/g, ",").replace("-", "−");
 
-const iso = new Set(Intl.supportedValuesOf("currency"));
 const own = {}; // digits behind the point, of the bank's configuration
 
 /** Notes what v1/status says of currencies that nobody else knows. */
 export const learn = (decimals) => Object.assign(own, decimals);
 
-// Browsers give them no digits, since nobody uses their coins. ISO 4217 does, and so does the command line.
-const coinless = "AFN ALL AMD COP GYD IDR IRR KPW LAK LBP MGA MMK MNT MUR PKR RSD SOS SYP TZS UZS YER";
+// The standard currencies by decimal places, as in client.Currency.Digits. Browsers disagree about them.
+const standard = {
+  2: `AED AFA AFN ALK ALL AMD ANG AOA AOK AON AOR ARA ARL ARM ARP ARS ATS AUD AWG AZM AZN BAD BAM
+    BAN BBD BDT BEC BEF BEL BGL BGM BGN BGO BMD BND BOB BOL BOP BOV BRB BRC BRE BRL BRN BRR BRZ
+    BSD BTN BUK BWP BYB BYN BZD CAD CDF CHE CHF CHW CLE CNH CNX CNY COP COU CRC CSD CSK CUC CUP
+    CVE CYP CZK DDM DEM DKK DOP DZD ECS ECV EEK EGP ERN ESA ESB ETB EUR FIM FJD FKP FRF GBP GEK
+    GEL GHC GHS GIP GMD GNS GQE GRD GTQ GWE GWP GYD HKD HNL HRD HRK HTG HUF IDR IEP ILP ILR ILS
+    INR IRR ISJ JMD KES KGS KHR KPW KRH KRO KYD KZT LAK LBP LKR LRD LSL LTL LTT LUC LUL LVL LVR
+    MAD MAF MCF MDC MDL MGA MKD MKN MLF MMK MNT MOP MRU MTL MTP MUR MVP MVR MWK MXN MXP MXV MYR
+    MZE MZM MZN NAD NGN NIC NIO NLG NOK NPR NZD PAB PEI PEN PES PGK PHP PKR PLN PLZ PTE QAR RHD
+    ROL RON RSD RUB RUR SAR SBD SCR SDD SDG SDP SEK SGD SHP SIT SKK SLE SOS SRD SRG SSP STN SUR
+    SVC SYP SZL THB TJR TJS TMT TOP TPE TRY TTD TWD TZS UAH UAK UGS USD USN USS UYP UYU UZS VEB
+    VED VEF VES VNN WST XAD XAG XAU XBA XBB XBC XBD XCD XCG XDR XEU XFO XFU XPD XPT XRE XSU XTS
+    XUA XXX YDD YER YUD YUM YUN YUR ZAL ZAR ZMW ZRN ZRZ ZWG ZWL ZWR`,
+  3: `BHD IQD JOD KWD LYD OMR TND`,
+  4: `CLF UYW`,
+};
 
 function places(code) {
   if (code in own) return own[code];
-  if (code === "IQD") return 3;
-  if (iso.has(code) && coinless.includes(code)) return 2;
-  return iso.has(code) ? new Intl.NumberFormat("en", { style: "currency", currency: code }).resolvedOptions().maximumFractionDigits : 0;
+  return Number(Object.keys(standard).find((n) => standard[n].split(/\s+/).includes(code)) ?? 0);
 }
 
 /** An amount of the smallest unit as people write it: 1250 cents are 12.50. Without a currency it is a whole number. */
