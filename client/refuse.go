@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 
+	"raftbank/internal/excerpt"
 	"raftbank/internal/session"
 	"raftbank/internal/shard"
 	"raftbank/internal/wire"
@@ -70,7 +71,7 @@ func refusal(r *session.Result, phase string) *Error {
 	from := fmt.Sprintf("server %s", r.Server)
 	switch r.Reply.Status {
 	case wire.StatusBadRequest:
-		e.Code, e.Message = CodeRefused, from+" refused the request: "+r.Reply.Text
+		e.Code, e.Message = CodeRefused, from+" refused the request: "+excerpt.Message(r.Reply.Text)
 	case wire.StatusWrongShard:
 		e.Code, e.Message = CodeUsage, from+" has a different configuration: "+r.Reply.Text
 		e.Hint = "raftbank config"

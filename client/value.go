@@ -16,7 +16,7 @@ type ID [16]byte
 
 // ParseID reads a ULID (26 characters) or a UUID (with or without dashes).
 func ParseID(text string) (ID, error) {
-	id, err := ledger.ParseTransferID(text)
+	id, err := ledger.ParseTransferID(text[:min(len(text), 100)]) // no id is that long, and the error quotes it
 	return ID(id), err
 }
 
