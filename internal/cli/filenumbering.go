@@ -62,6 +62,7 @@ func (r *fileRun) tryLineNumbers(ctx context.Context, byPlaceFound earlierRuns) 
 		return found, err
 	}
 	// Neither explains everything: the file was edited. Report the numbering that explains more.
+	r.app.tellf("If raftbank 0.1 sent batch %s, its ids depend on line numbers: undo any comments or blank lines that were added or removed since", r.batch.name)
 	if len(found.changed)+found.strays < len(byPlaceFound.changed)+byPlaceFound.strays {
 		return found, nil
 	}

@@ -6,25 +6,33 @@ import (
 	"io"
 	"path/filepath"
 	"slices"
+	"strings"
 
 	"raftbank/internal/legacy"
 	"raftbank/internal/report"
 	"raftbank/internal/restore"
 )
 
-// refuseOldData returns an error that names the migration command if raftbank 0.1 wrote a server's
-// data directory. It runs before the server opens anything, so the directory stays as it is.
+// refuseOldData returns an error if a server's data directory must be migrated first, or belongs to an
+// unfinished restore. It runs before the server opens anything, so the directory stays as it is.
 func (a *App) refuseOldData(dataDir string) error {
+	bank := filepath.Dir(filepath.Clean(dataDir))
+	if unfinished := restore.Unfinished(bank); unfinished != "" { // a server would found a new bank here
+		return usageError("a restore or migration into %s has not finished", bank).
+			hint("if it is no longer running, delete its unfinished output, %s, and run it again", unfinished)
+	}
 	if !legacy.Wrote(dataDir) {
 		return nil
 	}
-	bank := filepath.Dir(filepath.Clean(dataDir))
-	to := bank + "-migrated"
-	if name := filepath.Base(bank); name == "." || name == ".." || name == string(filepath.Separator) {
-		to = filepath.Join(bank, "migrated")
+	if abs, err := filepath.Abs(bank); err == nil && strings.Trim(filepath.Base(bank), ".") == "" {
+		bank = abs
+	}
+	command := fmt.Sprintf("raftbank restore %s --to %s", shellWord(bank), shellWord(bank+"-migrated"))
+	if a.ConfigPath != "" {
+		command += " --config " + shellWord(a.ConfigPath)
 	}
 	return usageError("data directory %s was written by raftbank 0.1 and must be migrated. It is intact: keep it", dataDir).
-		hint("stop all servers, put their data directories in one place, and run: raftbank restore %s --to %s", shellWord(bank), shellWord(to))
+		hint("stop all servers, put their data directories in one place, and run: %s", command)
 }
 
 // migrate creates a bank from the data directories of raftbank 0.1. If some servers' directories are
@@ -33,10 +41,15 @@ func (a *App) migrate(ctx context.Context, paths []string, to, bank string) erro
 	if err := a.loadConfig(); err != nil {
 		return err
 	}
+	a.noteDefaultAddresses()
 	// 0.1 had no tokens. Its key file looks like that of a protected bank of later releases, so only
 	// the format of the data may be taken as proof that the bank was open.
 	open := !slices.ContainsFunc(machinesOf(a.Topology), func(m machine) bool { return !m.local() })
+	var rows uint64
 	confirm := func(old *legacy.Bank) error {
+		for _, c := range a.Topology.Clusters {
+			rows += old.RowCount(c.Shard)
+		}
 		for _, err := range old.Skipped {
 			a.tellf("Skipped %v", err)
 		}
@@ -51,8 +64,9 @@ func (a *App) migrate(ctx context.Context, paths []string, to, bank string) erro
 	return a.makeBank(report.Restored{To: to}, newBankNotes{
 		source: "the data of raftbank 0.1", open: open,
 		more: func(w io.Writer) {
-			_, _ = fmt.Fprintf(w, "\nThe old directories are unchanged. Do not start servers on them again: the two banks would diverge.\n"+
-				"To keep using your commands as they are, move the old data aside and move %s into its place.\n", to)
+			_, _ = fmt.Fprintf(w, "\nThe migration is complete: every balance was recomputed from %s of history.\n"+
+				"The old directories are unchanged. Do not start servers on them again: the two banks would diverge.\n"+
+				"To keep using your commands as they are, move the old data aside and move %s into its place.\n", plural(int(rows), "row"), to)
 		},
 	}, func() (restore.Restored, error) {
 		return restore.Migrate(ctx, restore.MigrateOptions{

@@ -30,16 +30,16 @@ func newRestoreCmd(a *App) *cobra.Command {
 	cmd := a.newCommand("restore DIR", "Create a new bank from a backup or from data directories",
 		"Writes a key, a configuration and a data directory for each server, and prints how to start them. The "+
 			"new bank has the same accounts, statements, holds and ids, but needs new tokens. Anything sent after the "+
-			"backup can be sent again with the same ids, and nothing is applied twice. A hold that has expired in the "+
-			"meantime can no longer be captured.\n\n"+
+			"backup can be sent again with the same ids, and nothing is applied twice. No hold expires during the first 24 "+
+			"hours after the restore, so resend captures within that time.\n\n"+
 			"A backup contains its own configuration. Use --config to give the new bank different addresses or a "+
 			"different number of servers; its clusters, accounts and currencies must stay the same.\n\n"+
 			"If a cluster has permanently lost a majority of its servers, stop all servers and specify the surviving "+
 			"data directories, at least one per cluster. Anything that only the lost servers stored is lost. A lost "+
 			"account that was paid from another cluster is recreated as lost-N:NUMBER. The command shows what would "+
 			"be lost, and continues once you type the bank's id or give it with --bank.\n\n"+
-			"To migrate a bank of raftbank 0.1, stop its servers and specify their data directories. They are not "+
-			"changed.",
+			"To migrate a bank of raftbank 0.1, stop its servers and specify their data directories, at least a "+
+			"majority of each cluster. They are not changed. If the bank has a configuration file, add --config.",
 		func(ctx context.Context, args []string) error {
 			if _, err := backup.Points(args[0]); err == nil && len(args) == 1 {
 				if bank != "" {
@@ -71,6 +71,9 @@ func newRestoreCmd(a *App) *cobra.Command {
 }
 
 func (a *App) runRestore(ctx context.Context, dir, name, to string) error {
+	if _, err := os.Stat(dir); errors.Is(err, fs.ErrNotExist) {
+		return usageError("%s does not exist", dir)
+	}
 	if _, err := backup.Points(dir); errors.Is(err, backup.ErrNone) {
 		return usageError("%s contains no backup and no server data that this user can read", dir)
 	}
@@ -109,11 +112,14 @@ func (a *App) makeBank(v report.Restored, notes newBankNotes, write func() (rest
 	v.Bank, v.ElapsedMs = r.Bank, a.now().Sub(began).Milliseconds()
 	const unchanged = "nothing was created, and the source is unchanged"
 	switch {
-	case err == nil || errors.Is(err, context.Canceled) || errors.As(err, new(*exitError)):
+	case err == nil || errors.As(err, new(*exitError)):
+	case errors.Is(err, context.Canceled):
+		err = failure(codeInterrupted, "interrupted before the new bank was complete").hint("%s; run the command again", unchanged)
 	case errors.As(err, &restore.InputError{}):
 		err = usageError("%v", err).hint(unchanged)
 	case errors.Is(err, fs.ErrExist):
-		err = usageError("--to %s is not empty: name a new or empty directory", v.To)
+		err = usageError("the target directory %s is not empty", v.To).
+			hint("if an earlier run of this command created it, it already contains the new bank. Otherwise choose a new or empty directory with --to")
 	default:
 		err = failure(client.CodeInternal, "%v", err).hint(unchanged)
 	}
@@ -186,14 +192,15 @@ func dataDirs(paths []string) (found []string, without string) {
 }
 
 func dataDirsIn(path string, depth int) (found []string) {
-	if restore.IsDataDir(path) {
-		return []string{path}
-	}
 	entries, _ := os.ReadDir(path) // what cannot be read has none
 	for _, e := range entries {
 		if depth > 0 {
 			found = append(found, dataDirsIn(filepath.Join(path, e.Name()), depth-1)...)
 		}
+	}
+	// A server that was started on the bank's directory by mistake has left its identity there.
+	if len(found) == 0 && restore.IsDataDir(path) {
+		return []string{path}
 	}
 	return found
 }
@@ -203,9 +210,7 @@ func (a *App) restoreLeft(ctx context.Context, paths []string, to, bank string) 
 	if err := a.loadConfig(); err != nil {
 		return err
 	}
-	if a.ConfigPath == "" {
-		a.notef("No --config was given: the new bank's servers will use the default addresses on this machine")
-	}
+	a.noteDefaultAddresses()
 	left, err := restore.OpenLeft(paths, a.Topology)
 	if err != nil {
 		return usageError("%v", err).hint("nothing was changed")
@@ -218,6 +223,13 @@ func (a *App) restoreLeft(ctx context.Context, paths []string, to, bank string) 
 	return a.makeBank(report.Restored{To: to}, newBankNotes{source: "the surviving data", open: left.Open()}, func() (restore.Restored, error) {
 		return left.Restore(ctx, to, a.working("restoring"))
 	})
+}
+
+// noteDefaultAddresses is for data directories, which do not record their servers' addresses.
+func (a *App) noteDefaultAddresses() {
+	if a.ConfigPath == "" {
+		a.notef("No --config was given: the new bank's servers will use the default addresses on this machine")
+	}
 }
 
 // confirmBank checks that the user has named the old bank's id, and asks for it if given is empty.
@@ -278,5 +290,9 @@ func (a *App) leftText(left *restore.Left) {
 			say("  The data of %s ends %s before that of the newest cluster. Anything it accepted after that is lost, except cross-cluster transfers", c.Shard, roughly(short))
 		}
 	}
-	say("Anything that was stored only on the servers not included is lost.")
+	if slices.ContainsFunc(left.Clusters, func(c restore.LeftCluster) bool { return len(c.Without) > 0 }) {
+		say("Anything that was stored only on the servers not included is lost.")
+	} else {
+		say("No server's directory is missing, and the data needs no migration. Servers can run on it as it is.")
+	}
 }

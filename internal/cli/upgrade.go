@@ -13,7 +13,7 @@ import (
 func newUpgradeCmd(a *App) *cobra.Command {
 	cmd := a.newCommand("upgrade", "Show server versions and the next step of an upgrade",
 		"Servers of two consecutive versions can run together, so the bank stays available during a rolling "+
-			"upgrade.\n\n"+
+			"upgrade. The exception is raftbank 0.1: stop its servers and migrate its data with \"raftbank restore\".\n\n"+
 			"First, stop one server and start the new version on the same data directory. When \"raftbank status\" "+
 			"shows it as a follower, continue with the next server. Then restart the client servers, which work with "+
 			"both versions. Finally, run \"raftbank upgrade finish\".\n\n"+

@@ -98,13 +98,13 @@ func (b *Bank) lock(paths []string, t *shard.Topology) (ids []datadir.Identity, 
 			return nil, err
 		}
 		if ids = append(ids, id); id.Bank != ids[0].Bank {
-			return nil, fmt.Errorf("%s belongs to bank %x and %s to bank %x: name the directories of one bank", paths[0], ids[0].Bank, path, id.Bank)
+			return nil, fmt.Errorf("%s belongs to bank %x and %s to bank %x: specify the directories of only one bank", paths[0], ids[0].Bank, path, id.Bank)
 		}
 		if _, c, ok := t.Server(id.Server); !ok || c.Shard != id.Shard {
-			return nil, fmt.Errorf("%s belongs to server %s of %s, which is not in the configuration: name the bank's own with --config", path, id.Server, id.Shard)
+			return nil, fmt.Errorf("%s belongs to server %s of %s, which is not in the configuration: specify the bank's configuration with --config", path, id.Server, id.Shard)
 		}
 		if data := raftlog.Peek(vfs.Default, path); len(data) > 0 && data[0] != entryVersion {
-			return nil, fmt.Errorf("%s was written by a later release than 0.1: name only the directories that 0.1 wrote", path)
+			return nil, fmt.Errorf("%s was written by a later release than 0.1: specify only the directories that 0.1 wrote", path)
 		}
 		b.ID = fmt.Sprintf("%x", id.Bank)
 		f, err := os.Open(filepath.Join(path, lockName))
@@ -116,7 +116,7 @@ func (b *Bank) lock(paths []string, t *shard.Topology) (ids []datadir.Identity, 
 		}
 		b.locks = append(b.locks, f)
 		if err := lockShared(f); err != nil {
-			return nil, datadir.Explain(datadir.ErrLocked, "%s is in use (%v): stop all servers of the bank first", path, err)
+			return nil, datadir.Explain(datadir.ErrLocked, "%s is in use by a running server (%v): stop all servers of the bank first", path, err)
 		}
 	}
 	return ids, nil
@@ -144,7 +144,8 @@ func (b *Bank) checkMajority(c *shard.Cluster, usable map[shard.ServerID]bool) e
 	if 2*len(missing) < len(c.Servers) {
 		return nil
 	}
-	err := fmt.Errorf("%s needs the directories of at least %d of its %d servers, or acknowledged transfers could be lost. Missing or unusable: %s",
+	err := fmt.Errorf("%s needs the directories of at least %d of its %d servers, or acknowledged transfers could be lost. "+
+		"Find the directories of these servers, and specify them too: %s",
 		c.Shard, len(c.Servers)/2+1, len(c.Servers), strings.Join(missing, ", "))
 	return errors.Join(append([]error{err}, b.Skipped...)...)
 }
@@ -161,10 +162,10 @@ func (r *replica) read(ctx context.Context, t *shard.Topology, commit uint64) er
 	}
 	switch g := r.state.genesis; {
 	case g == nil:
-		return fmt.Errorf("%s holds no accounts: %s never opened", r.path, r.state.shard)
+		return fmt.Errorf("%s contains no accounts: %s was never initialized", r.path, r.state.shard)
 	case !g.accounts.Equal(t.Map()) || g.openingBalance != t.OpeningBalance || t.Currency != 0:
 		return fmt.Errorf("%s belongs to a bank with the accounts %s, an opening balance of %d and no currency, and the configuration differs: "+
-			"name the bank's own with --config", r.path, g.accounts, g.openingBalance)
+			"specify the bank's configuration with --config", r.path, g.accounts, g.openingBalance)
 	}
 	return nil
 }

@@ -3,8 +3,10 @@ package restore
 import (
 	"context"
 	"errors"
+	"fmt"
 	"os"
 	"path/filepath"
+	"strings"
 
 	"raftbank/internal/backup"
 	"raftbank/internal/legacy"
@@ -33,6 +35,12 @@ func (e InputError) Unwrap() error { return e.error }
 // It does not change the old directories.
 // Errors: InputError; that of Confirm; those of Restore. Nothing is created then.
 func Migrate(ctx context.Context, o MigrateOptions) (r Restored, err error) {
+	target, _ := filepath.Abs(o.To) // without a working directory, nothing below works either
+	for _, from := range o.From {
+		if source, _ := filepath.Abs(from); strings.HasPrefix(target, source+string(filepath.Separator)) {
+			return r, InputError{fmt.Errorf("the new bank cannot be inside the old data directory %s", from)}
+		}
+	}
 	err = into(o.To, func(to string) (err error) {
 		scratch := filepath.Join(to, "old")
 		old, err := legacy.Open(ctx, o.From, o.Topology, scratch)
@@ -55,7 +63,7 @@ func Migrate(ctx context.Context, o MigrateOptions) (r Restored, err error) {
 		err = b.work()
 		if b.endings != nil && !old.Complete(b.endings) { // this explains a wrong total, too
 			return InputError{errors.New("a transfer between clusters is committed on only one of them: the directories were " +
-				"copied at different times. Stop all servers, and use the directories as they are then")}
+				"copied at different times. Stop all servers, then copy the directories again")}
 		}
 		if err != nil {
 			return err

@@ -68,12 +68,23 @@ func Restore(ctx context.Context, o Options) (r Restored, err error) {
 // restoring is the directory in which a bank is written until it is whole.
 const restoring = ".restoring"
 
+// Unfinished returns the output of a restore into a directory that is still running or was killed, or
+// "" if there is none.
+func Unfinished(dir string) string {
+	path := filepath.Join(dir, restoring)
+	if _, err := os.Stat(path); err != nil {
+		return ""
+	}
+	return path
+}
+
 // into has a bank written, and moves it to a path, which may be an empty directory: whole, or nothing.
 func into(path string, write func(to string) error) (err error) {
 	to := filepath.Join(path, restoring)
 	entries, err := os.ReadDir(path)
+	isNew := errors.Is(err, os.ErrNotExist)
 	switch {
-	case err != nil && !errors.Is(err, os.ErrNotExist):
+	case err != nil && !isNew:
 		return err
 	case len(entries) == 1 && entries[0].Name() == restoring:
 		return fmt.Errorf("another restore is writing to %s, or was killed while doing so. If no restore is running, delete its unfinished output, %s", path, to)
@@ -86,6 +97,9 @@ func into(path string, write func(to string) error) (err error) {
 	defer func() {
 		if err != nil {
 			err = errors.Join(err, os.RemoveAll(to))
+		}
+		if err != nil && isNew { // servers would take an empty directory for that of a new bank
+			_ = os.Remove(path) // it fails if part of the bank was moved there
 		}
 	}()
 	if err := write(to); err != nil {

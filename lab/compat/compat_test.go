@@ -78,7 +78,7 @@ func (r release) superseded(t *testing.T) *regexp.Regexp {
 	return regexp.MustCompile(strings.Join(patterns, "|"))
 }
 
-var migrationCommand = regexp.MustCompile(`raftbank (?:--config \S+ )?(restore (\S+) --to (\S+))`)
+var migrationCommand = regexp.MustCompile(`raftbank (restore (\S+) --to (\S+) --config \S+)`)
 
 // migrateIfNeeded does what a user of raftbank 0.1 does: start a server, run the command that its
 // error names, and move the result into place. The old directories must not change on the way.

@@ -188,6 +188,21 @@ func TestMigrationChecksItsInput(t *testing.T) {
 		b := oldBank(t)
 		b.edit(b.config, replacing("= 1000000", "= 10"))
 		b.expect(2, "an opening balance of 1000000", migrate)
+		if _, err := os.Stat(filepath.Join(b.dir, "new")); err == nil {
+			t.Error("the target exists, and servers would found a new bank in it")
+		}
+	})
+	t.Run("a migration that was killed", func(t *testing.T) {
+		b := newBank(t, current)
+		must(t, os.MkdirAll(filepath.Join(b.dir, "new", ".restoring"), 0o700))
+		b.expect(2, "has not finished", "server 1 --data-dir new/1")
+	})
+	t.Run("a server was started on the bank's directory", func(t *testing.T) {
+		b := oldBank(t)
+		identity := readTree(t, filepath.Join(b.dir, "data"))["1/IDENTITY"]
+		must(t, os.WriteFile(filepath.Join(b.dir, "data", "IDENTITY"), identity, 0o600))
+		b.expect(2, "cannot be inside", "restore data --to data/1/new")
+		b.expect(0, "The migration is complete", migrate)
 	})
 	t.Run("a bank beyond loopback gets keys", func(t *testing.T) {
 		b := oldBank(t)
@@ -232,7 +247,7 @@ func TestFileOfMigratedBank(t *testing.T) {
 
 	// Removing a comment moves the line numbers.
 	b.edit("payroll.txt", replacing("// Two equal lines are two payments.\n", ""))
-	b.expect(2, "nothing was sent", again)
+	b.expect(2, "its ids depend on line numbers", again)
 
 	b.expect(0, `"committed":6,`, "file-transfer payroll.txt --batch new -o json")
 	b.expect(0, `"committed":0,`, "file-transfer payroll.txt --batch new -o json")
