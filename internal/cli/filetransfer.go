@@ -41,7 +41,7 @@ func newFileTransferCmd(a *App) *cobra.Command {
 			"The result is the same as running the lines one at a time. A line waits for the outcomes of earlier "+
 			"lines that involve the account it pays from, and continues even if one of those outcomes is unknown. "+
 			"Independent lines run in parallel.\n\n"+
-			"Running a file again pays nothing twice. Without --batch, a file whose name the bank has seen before is "+
+			"Running a file again under the same batch name pays nothing twice. Without --batch, a file whose name the bank has seen before is "+
 			"refused, and the command prints how to send the remaining lines or pay the whole file again. With "+
 			"--batch, you can run the file repeatedly: finished lines are skipped and lines added at the end are "+
 			"sent. If a line that was already sent has changed, nothing is sent.\n\n"+
