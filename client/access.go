@@ -41,7 +41,11 @@ func (l *loop) turnAway(why string) {
 
 // forbidden says why the client's token does not allow a call; "" if it does. The servers would say the same, each of them.
 func (c *Client) forbidden(k *call) string {
-	if c.token == nil {
+	token := c.token
+	if c.o.credential != nil {
+		token = c.o.credential.current.Load().claims
+	}
+	if token == nil {
 		return ""
 	}
 	if k.asks == nil {
@@ -51,7 +55,7 @@ func (c *Client) forbidden(k *call) string {
 		}
 		k.asks = &wire.TransferRequest{Records: records}
 	}
-	if why := transport.Refusal(c.token.Name, c.token.Rights, k.asks); why != "" {
+	if why := transport.Refusal(token.Name, token.Rights, k.asks); why != "" {
 		return notAuthorised + why
 	}
 	return ""

@@ -33,6 +33,8 @@ type Options struct {
 	// Deprecated: Use the demo's CrashClient command.
 	Crash func()
 
+	// credential replaces Token if it is not nil; see WithCredential.
+	credential *Credential
 	// dial replaces the network in tests.
 	dial dialFunc
 }

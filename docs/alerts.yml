@@ -1,5 +1,5 @@
 # Prometheus alerting rules for raftbank. Configure Prometheus to load this file and to scrape
-# each server at the address given by its --metrics flag:
+# each server and client server at the address given by its --metrics flag:
 #
 #   rule_files: [alerts.yml]
 #   scrape_configs:
@@ -71,3 +71,10 @@ groups:
         labels: {severity: ticket}
         annotations:
           summary: "{{ $labels.shard }} has not been backed up for more than a day. Run raftbank backup, and check why the scheduled backup did not run."
+
+      - alert: RaftbankTokenExpires
+        expr: raftbank_client_token_expiry_timestamp_seconds - time() < 14 * 86400
+        for: 5m
+        labels: {severity: ticket}
+        annotations:
+          summary: "The token of the client server at {{ $labels.instance }} expires in less than 14 days, or has expired. Run raftbank token create and overwrite its token file; no restart is needed. Renew the tokens of applications and backups too."

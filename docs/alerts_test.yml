@@ -113,3 +113,17 @@ tests:
           - exp_labels: {severity: ticket, shard: C1}
             exp_annotations:
               summary: "C1 has not been backed up for more than a day. Run raftbank backup, and check why the scheduled backup did not run."
+
+  - name: a token that expires in 14 days and one hour, and is renewed two hours from now
+    interval: 1m
+    input_series:
+      - {series: 'raftbank_client_token_expiry_timestamp_seconds{instance="a:9110"}', values: "1213200x120 7776000x60"}
+    alert_rule_test:
+      - {eval_time: 1h, alertname: RaftbankTokenExpires}
+      - eval_time: 70m
+        alertname: RaftbankTokenExpires
+        exp_alerts:
+          - exp_labels: {severity: ticket, instance: "a:9110"}
+            exp_annotations:
+              summary: "The token of the client server at a:9110 expires in less than 14 days, or has expired. Run raftbank token create and overwrite its token file; no restart is needed. Renew the tokens of applications and backups too."
+      - {eval_time: 125m, alertname: RaftbankTokenExpires}

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"sync"
 	"time"
 
 	"golang.org/x/term"
@@ -41,6 +42,7 @@ type App struct {
 	screen      io.Writer       // what Out was at first: the terminal, if there is one
 	streams     []*steadyWriter // Out and Err once nobody who reads them can stop this process; nil: they are plain
 	interrupted func() bool     // whether the user has ended the command
+	warnExpiry  *sync.Once      // of the token; nil: no warning
 
 	// Replaced in tests.
 	connect func(clienthook.Hook, client.Options) (bank, error)
@@ -74,7 +76,7 @@ var _ bank = (*client.Client)(nil)
 func NewApp(in io.Reader, out, err io.Writer) *App {
 	a := &App{
 		In: in, Out: out, Err: err, Getenv: os.Getenv, Format: FormatPlain, ids: &shownIDs{}, screen: out,
-		interrupted: func() bool { return false }, now: time.Now,
+		interrupted: func() bool { return false }, now: time.Now, warnExpiry: new(sync.Once),
 		connect: func(h clienthook.Hook, o client.Options) (bank, error) {
 			return client.OpenWith(clienthook.With(context.Background(), h), "", o)
 		},

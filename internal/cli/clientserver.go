@@ -82,7 +82,11 @@ func (a *App) runClient(ctx context.Context, c clientArgs) error {
 	if err != nil {
 		return err
 	}
-	server, stop, err := a.serveClient(portOptions{Host: c.Listen, Port: c.Port, TLS: secure, Token: token})
+	port := portOptions{Host: c.Listen, Port: c.Port, TLS: secure, Token: token}
+	if file := a.TokenFile; file != "" {
+		port.Latest = func() (string, error) { return readTokenFile(file) }
+	}
+	server, stop, err := a.serveClient(port)
 	if err != nil {
 		return err
 	}
@@ -91,7 +95,7 @@ func (a *App) runClient(ctx context.Context, c clientArgs) error {
 		return err
 	}
 	if c.Metrics != "" {
-		url, stop, err := serveMetrics(metricsAddr(c.Metrics, c.Port), server.registry, func() error { return nil })
+		url, stop, err := serveMetrics(metricsAddr(c.Metrics, c.Port), server.registry, server.ready)
 		if err != nil {
 			return err
 		}
@@ -149,6 +153,8 @@ type portOptions struct {
 	TLS   *tls.Config // nil: plain HTTP
 	Token string      // with which it uses the bank; "" for an open bank
 	Trace bool        // record the steps of transfers that arrive over HTTP, which takes time
+	// Latest returns the token that should replace Token, or the same one. nil: it cannot change.
+	Latest func() (string, error)
 }
 
 // serveClient opens the session's client and its port. stop ends both.
@@ -159,23 +165,39 @@ func (a *App) serveClient(o portOptions) (server *clientServer, stop func(), err
 	if err := server.listen(o.Host, o.Port); err != nil {
 		return nil, nil, portError(o.Port, err)
 	}
-	c, done, err := a.openAs(o.Token, clienthook.Hook{})
-	if err != nil {
-		server.close()
-		return nil, nil, err
-	}
-	a.Client = c
-	own, err := a.connect(clienthook.Hook{Topology: a.Topology}, client.Options{Trace: o.Trace, Token: o.Token})
-	if err != nil {
-		done()
-		server.close()
-		return nil, nil, fmt.Errorf("open the bank: %w", err)
-	}
+	options, token := client.Options{}, &ownToken{latest: o.Latest, log: a.Err}
 	if o.Token != "" { // an open bank takes no connection with one
-		server.verify = own.Verify
+		if token.credential, err = client.NewCredential(o.Token); err != nil {
+			server.close()
+			return nil, nil, fmt.Errorf("cannot connect to the bank: %w", err)
+		}
+		options = options.WithCredential(token.credential)
+	}
+	connect := func(trace bool) (bank, error) {
+		options.Trace = trace
+		return a.connect(clienthook.Hook{Topology: a.Topology}, options)
+	}
+	session, err := connect(true)
+	if err != nil {
+		server.close()
+		return nil, nil, fmt.Errorf("cannot connect to the bank: %w", err)
+	}
+	a.Client = session
+	own, err := connect(o.Trace)
+	if err != nil {
+		_ = session.Close()
+		server.close()
+		return nil, nil, fmt.Errorf("cannot connect to the bank: %w", err)
+	}
+	unwatch := func() {}
+	if o.Token != "" {
+		token.verify = own.Verify
+		server.verify, server.ready = token.verifyCaller, token.ready
+		server.registry.MustRegister(token.expiryMetric())
+		unwatch = token.watch()
 	}
 	server.serve(own)
-	return server, func() { server.close(); _ = own.Close(); done() }, nil
+	return server, func() { server.close(); unwatch(); _ = own.Close(); _ = session.Close() }, nil
 }
 
 // portError says why a client server cannot have its port.

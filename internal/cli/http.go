@@ -35,6 +35,7 @@ type clientServer struct {
 	server   *httpapi.Server
 	tls      *tls.Config                               // nil: the port speaks plain HTTP
 	verify   func(token string) (client.Holder, error) // nil: the bank is open
+	ready    func() error                              // why requests cannot be served
 	done     chan struct{}
 }
 
@@ -53,6 +54,7 @@ func newClientServer(recorder *Recorder) *clientServer {
 			Buckets: prometheus.ExponentialBuckets(0.0001, 2, 16),
 		}, []string{"kind"}),
 		console: console.New(time.Now),
+		ready:   func() error { return nil },
 		done:    make(chan struct{}),
 	}
 	s.registry.MustRegister(s.results, s.latency)
@@ -78,7 +80,7 @@ func (s *clientServer) observe(r client.Result) {
 
 // handler serves the bank, and beside it this process's figures.
 func (s *clientServer) handler(bank httpapi.Bank) *httpapi.API {
-	api := httpapi.New(httpapi.Options{Bank: bank, Version: version, Listen: s.listener.Addr(), Verify: s.verify, Observe: s.recorder.Observe})
+	api := httpapi.New(httpapi.Options{Bank: bank, Version: version, Listen: s.listener.Addr(), Verify: s.verify, Ready: s.ready, Observe: s.recorder.Observe})
 	api.HandleFunc("GET /metrics", metricsOf(s.registry).ServeHTTP)
 	api.HandleFunc("GET /performance", func(w http.ResponseWriter, _ *http.Request) {
 		p := s.recorder.Performance()

@@ -213,7 +213,8 @@ func (a *App) serveStarted(ctx context.Context, s startArgs, access *bankAccess,
 
 // serveStartedHTTP opens the HTTP port with a fresh token of its own.
 func (a *App) serveStartedHTTP(s startArgs, access *bankAccess) (stop func(), err error) {
-	token, err := access.ownToken()
+	latest := access.renewing(time.Now)
+	token, err := latest()
 	if err != nil {
 		return nil, err
 	}
@@ -221,7 +222,7 @@ func (a *App) serveStartedHTTP(s startArgs, access *bankAccess) (stop func(), er
 	if access.authority != nil && !s.PlainHTTP {
 		secure = access.authority.ServerTLS()
 	}
-	_, stop, err = a.serveClient(portOptions{Host: s.Listen, Port: s.Port, TLS: secure, Token: token})
+	_, stop, err = a.serveClient(portOptions{Host: s.Listen, Port: s.Port, TLS: secure, Token: token, Latest: latest})
 	return stop, err
 }
 

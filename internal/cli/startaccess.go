@@ -64,11 +64,27 @@ func (a *App) prepareAccess(s startArgs) (*bankAccess, error) {
 }
 
 // ownToken signs a token with all rights, which is never stored. It is "" for an open bank.
-func (b *bankAccess) ownToken() (string, error) {
+func (b *bankAccess) ownToken() (string, error) { return b.ownTokenAt(time.Now()) }
+
+// renewing returns a function that returns an own token, and signs a new one whenever half of the
+// previous one's lifetime has passed. That function is not safe for concurrent use.
+func (b *bankAccess) renewing(now func() time.Time) func() (string, error) {
+	var token string
+	var signed time.Time
+	return func() (_ string, err error) {
+		if at := now().Round(0); token == "" || at.Sub(signed) > ownTokenAge/2 { // by the wall clock, like the expiry
+			signed = at
+			token, err = b.ownTokenAt(at)
+		}
+		return token, err
+	}
+}
+
+func (b *bankAccess) ownTokenAt(now time.Time) (string, error) {
 	if b.authority == nil {
 		return "", nil
 	}
-	now := time.Now().Truncate(time.Second)
+	now = now.Truncate(time.Second)
 	return b.authority.Sign(keys.Token{Name: "start", ID: rand.Text(), Rights: keys.Accounts | keys.Operate, From: now, Until: now.Add(ownTokenAge)})
 }
 

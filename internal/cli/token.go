@@ -22,15 +22,30 @@ import (
 )
 
 // token returns the token for the bank, "" if none is given: from the file of --token-file, else from the variable. The demo's
-// bank wants none.
+// bank wants none. If the token expires soon, the first call prints a warning, also with --quiet:
+// scheduled jobs use that flag, and need the warning most.
 func (a *App) token() (string, error) {
+	token, err := a.readToken()
+	if warning := expiryWarning(token, time.Now()); warning != "" && a.warnExpiry != nil {
+		a.warnExpiry.Do(func() { _, _ = fmt.Fprintln(a.Err, warning) })
+	}
+	return token, err
+}
+
+// readToken is token without the warning.
+func (a *App) readToken() (string, error) {
 	switch {
 	case a.Files != "":
 		return "", nil
 	case a.TokenFile == "":
 		return strings.TrimSpace(a.Getenv(envName("token"))), nil
 	}
-	text, err := os.ReadFile(a.TokenFile)
+	return readTokenFile(a.TokenFile)
+}
+
+// readTokenFile returns the token in the file of --token-file.
+func readTokenFile(path string) (string, error) {
+	text, err := os.ReadFile(path)
 	if err != nil {
 		return "", usageError("--token-file: %v", err)
 	}

@@ -1,0 +1,75 @@
+package client
+
+import (
+	"context"
+	"errors"
+	"io"
+	"testing"
+	"time"
+
+	"raftbank/internal/keys"
+	"raftbank/internal/transport"
+	"raftbank/internal/txn"
+	"raftbank/internal/wire"
+)
+
+func signedToken(t *testing.T, rights keys.Rights) string {
+	t.Helper()
+	text, err := keys.New(&txn.KeyRing{Keys: []txn.Key{{ID: 1}}}).Sign(keys.Token{Name: "app", Rights: rights, From: time.Now(), Until: time.Now().Add(time.Hour)})
+	if err != nil {
+		t.Fatal(err)
+	}
+	return text
+}
+
+func TestCredentialRefused(t *testing.T) {
+	c, err := NewCredential(signedToken(t, keys.Read))
+	if err != nil {
+		t.Fatal(err)
+	}
+	revoked := &transport.RefusedError{Reason: "revoked"}
+	for i, step := range []struct {
+		addr    string
+		err     error
+		refused bool
+	}{
+		{"a", io.EOF, false}, // an outage is no refusal
+		{"a", nil, false},
+		{"b", revoked, false}, // nor is one server's opinion
+		{"a", io.EOF, true},
+		{"b", io.EOF, true},
+		{"b", nil, false},
+	} {
+		c.current.Load().record(step.addr, step.err)
+		if err := c.Refused(); errors.Is(err, ErrUnauthorised) != step.refused {
+			t.Errorf("step %d: %v", i, err)
+		}
+	}
+}
+
+type closeRecorder struct {
+	conn
+	closed bool
+}
+
+func (c *closeRecorder) Close() error { c.closed = true; return nil }
+
+// TestCredentialReplace: the new token's rights apply at once, and old connections end.
+func TestCredentialReplace(t *testing.T) {
+	cred, err := NewCredential(signedToken(t, keys.Read))
+	if err != nil {
+		t.Fatal(err)
+	}
+	c, nc := &Client{o: Options{}.WithCredential(cred)}, &closeRecorder{}
+	if _, _, err := cred.current.Load().dial(t.Context(), "a", func(context.Context, string) (conn, wire.HelloReply, error) {
+		return nc, wire.HelloReply{}, nil
+	}); err != nil {
+		t.Fatal(err)
+	}
+	if err := cred.Replace("nonsense"); !errors.Is(err, ErrUnauthorised) || nc.closed || c.forbidden(&call{}) == "" {
+		t.Errorf("a malformed token: %v, closed %t", err, nc.closed)
+	}
+	if err := cred.Replace(signedToken(t, keys.Accounts)); err != nil || !nc.closed || c.forbidden(&call{}) != "" {
+		t.Errorf("a new token: %v, closed %t, %s", err, nc.closed, c.forbidden(&call{}))
+	}
+}

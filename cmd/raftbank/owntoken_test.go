@@ -1,0 +1,78 @@
+package main
+
+import (
+	"fmt"
+	"io"
+	"net/http"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"raftbank/internal/keys"
+)
+
+// TestOwnTokenOfAClientServer takes a client server through the warning about its token, the
+// token's revocation, and its replacement without a restart.
+func TestOwnTokenOfAClientServer(t *testing.T) {
+	n := newNetwork(t)
+	n.useLoopback()
+	n.want(0, []string{"init"}, "")
+	n.startAll()
+	caller := n.takeToken("caller", "transfer")
+	n.wantTransfer()
+	// renew writes the client server's token file, and returns the line expected in its metrics.
+	renew := func(days string) string {
+		_, text := n.run("token", "create", "http", "--rights", "transfer", "--days", days, "-q")
+		token, err := keys.Unproven(strings.TrimSpace(text))
+		if err == nil {
+			err = os.WriteFile(filepath.Join(n.dir, "client.token"), []byte(text), 0o600)
+		}
+		if err != nil {
+			t.Fatal(err)
+		}
+		return fmt.Sprintf("\nraftbank_client_token_expiry_timestamp_seconds %g\n", float64(token.Until.Unix()))
+	}
+	metric := renew("13")
+	n.want(0, []string{"balance", "1", "-q", "--token-file", "client.token"}, "warning: token http expires at ")
+	addr := n.serveHTTP("--plain-http", "--token-file", "client.token")
+	get := func(path string) string {
+		r, _ := http.NewRequestWithContext(t.Context(), "GET", "http://"+addr+path, nil)
+		r.Header.Set("Authorization", "Bearer "+caller)
+		response, err := http.DefaultClient.Do(r)
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer response.Body.Close()
+		body, _ := io.ReadAll(response.Body)
+		return response.Status + " " + string(body)
+	}
+	log := func(string) string {
+		_, port, _ := strings.Cut(addr, ":")
+		text, _ := os.ReadFile(filepath.Join(n.dir, port+".log"))
+		return string(text)
+	}
+	await := func(read func(string) string, path, want string) {
+		t.Helper()
+		for end, poll := time.Now().Add(wait), time.Tick(50*time.Millisecond); !strings.Contains(read(path), want); <-poll {
+			if time.Now().After(end) {
+				t.Fatalf("%s lacks %q: %s\nlog: %s", path, want, read(path), log(""))
+			}
+		}
+	}
+	await(log, "the log", "warning: token http expires at ")
+	await(get, "/metrics", metric)
+	await(get, "/v1/accounts/1", "200 OK")
+
+	n.want(0, []string{"token", "revoke", "http"}, "revoked")
+	const refusal = "the bank refuses this client server's own token http"
+	await(get, "/readyz", "503 Service Unavailable")
+	await(get, "/v1/accounts/1", refusal)
+	await(log, "the log", refusal)
+	await(get, "/livez", "200 OK")
+
+	await(get, "/metrics", renew("90"))
+	await(get, "/readyz", "200 OK")
+	await(get, "/v1/accounts/1", "200 OK")
+}
