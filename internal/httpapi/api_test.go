@@ -383,3 +383,17 @@ func TestWithRealClient(t *testing.T) {
 		t.Errorf("%d results were told, want 5", results)
 	}
 }
+
+func TestProblemsShortenLongInput(t *testing.T) {
+	long := strings.Repeat("x", 10_000)
+	for _, r := range []*http.Request{
+		request("GET", "/"+long, ""), request("GET", "/v1/status?"+long+"=1", ""),
+		request("PUT", "/v1/transfers/a", `{"`+long+`":1}`),
+		request("PUT", "/v1/transfers/a", `{"parts":[{"from":"1","to":"`+long+`","amount":"5"}]}`),
+		request("POST", "/v1/batches", `{"id":"`+long+`",`+five[1:]),
+	} {
+		if _, text, p := send(t, newAPI(&fake{}), r); p == nil || strings.Contains(text, long[:101]) {
+			t.Errorf("%s %.40s: %d bytes: %.300s", r.Method, r.URL, len(text), text)
+		}
+	}
+}

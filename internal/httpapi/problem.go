@@ -14,6 +14,7 @@ import (
 	"github.com/danielgtaylor/huma/v2"
 
 	"raftbank/client"
+	"raftbank/internal/excerpt"
 )
 
 // Answers to "has this request moved money?".
@@ -138,7 +139,7 @@ func newProblem(code, format string, args ...any) *Problem {
 	if !ok {
 		panic("httpapi: no meaning for the code " + code)
 	}
-	return &Problem{Title: m.Title, Status: m.Status, Code: code, Detail: fmt.Sprintf(format, args...), Applied: m.Applied, Retry: m.Retry}
+	return &Problem{Title: m.Title, Status: m.Status, Code: code, Detail: excerpt.Message(fmt.Sprintf(format, args...)), Applied: m.Applied, Retry: m.Retry}
 }
 
 // forbiddenForAnyToken refuses a request for a reason other than the caller's token.
@@ -168,7 +169,7 @@ func problemOf(err error) *Problem {
 	}
 	p = newProblem(codeOf(e), "%s", e.Message)
 	if e.Detail != "" && (e.Code == client.CodeUnavailable || e.Code == client.CodeUsage) {
-		p.Detail = e.Detail // without "not applied", which is true of this attempt alone: an earlier one may have been
+		p.Detail = excerpt.Message(e.Detail) // without "not applied", which is true of this attempt alone: an earlier one may have been
 	}
 	if e.Code == client.CodeUnauthorised {
 		p.Detail = "the bank rejected the client server's own token, not yours; its operator must replace that token: " + p.Detail
@@ -188,7 +189,7 @@ func (a *API) problemOf(ctx context.Context, err error) *Problem {
 	p := problemOf(err)
 	if e := (*client.Error)(nil); errors.As(err, &e) && p.Account != "" {
 		if name := a.bank.Names(ctx, e.Account)[e.Account]; name != p.Account {
-			p.Detail = e.Naming(name)
+			p.Detail = excerpt.Message(e.Naming(name))
 			p.Account = name
 		}
 	}
