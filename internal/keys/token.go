@@ -147,7 +147,7 @@ func (t *Token) Revoked() error {
 	return fmt.Errorf("%w. Create a new token on a machine that has bank.key: raftbank token create %s --rights %s", ErrRevoked, t.Name, t.Rights)
 }
 
-// Unproven returns name and rights that a token claims, for its holder: only Check proves them.
+// Unproven returns the name, rights and expiry that a token claims, for its holder: only Check proves them.
 // Errors: ErrTooLarge, ErrMalformed.
 func Unproven(token string) (*Token, error) {
 	c, err := read(token)
@@ -158,7 +158,7 @@ func Unproven(token string) (*Token, error) {
 	if err != nil {
 		return nil, again(fmt.Errorf("%w: %w", ErrMalformed, err), c)
 	}
-	return &Token{Name: c.Name, Rights: rights}, nil
+	return &Token{Name: c.Name, Rights: rights, Until: time.Unix(c.Until, 0)}, nil
 }
 
 // read returns what a token says of itself. Nothing of it is proven.
