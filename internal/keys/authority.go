@@ -5,15 +5,16 @@ import (
 	"crypto/ed25519"
 	"crypto/elliptic"
 	"crypto/hkdf"
-	"crypto/rand"
 	"crypto/sha256"
 	"crypto/tls"
 	"crypto/x509"
+	"crypto/x509/pkix"
 	"encoding/base64"
 	"encoding/hex"
 	"errors"
 	"fmt"
 	"math/big"
+	"net"
 	"slices"
 	"time"
 
@@ -81,14 +82,24 @@ func serverKey(secret *[32]byte, bank *txn.BankID) *ecdsa.PrivateKey {
 	}
 }
 
-// certify wraps a key in the certificate that TLS wants. Nobody reads what else stands in it.
+// certify wraps a key in a self-signed certificate. Raftbank's own clients check only the key; the
+// other fields are for TLS libraries. Java requires an issuer, and Firefox refuses two different
+// certificates with the same issuer and serial number, so the name is derived from the key.
 func certify(key *ecdsa.PrivateKey) (tls.Certificate, pin) {
+	public, err := x509.MarshalPKIXPublicKey(key.Public())
+	if err != nil {
+		panic("unreachable: a P-256 key can be encoded: " + err.Error())
+	}
 	template := &x509.Certificate{
+		Subject:      pkix.Name{Organization: []string{"raftbank"}, CommonName: pin(sha256.Sum256(public)).serverName()},
 		SerialNumber: big.NewInt(1), NotBefore: time.Unix(0, 0),
 		NotAfter: time.Date(9999, 12, 31, 23, 59, 59, 0, time.UTC), // never (RFC 5280, 4.1.2.5)
-		DNSNames: []string{"localhost"},
+		DNSNames: []string{"localhost"}, IPAddresses: []net.IP{net.IPv4(127, 0, 0, 1), net.IPv6loopback},
+		ExtKeyUsage: []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth},
 	}
-	der, err := x509.CreateCertificate(rand.Reader, template, template, key.Public(), key)
+	// Without a source of randomness the signature is deterministic (RFC 6979), so every process
+	// with this key presents the same certificate, and callers can keep it in a trust store.
+	der, err := x509.CreateCertificate(nil, template, template, key.Public(), key)
 	if err != nil {
 		panic("unreachable: the certificate's content is fixed: " + err.Error())
 	}

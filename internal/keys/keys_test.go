@@ -1,6 +1,7 @@
 package keys
 
 import (
+	"bufio"
 	"crypto/ed25519"
 	"crypto/tls"
 	"encoding/base64"
@@ -168,8 +169,17 @@ func shake(t *testing.T, client, server *tls.Config) error {
 	defer near.Close()
 	defer far.Close()
 	go func() { _ = tls.Server(far, server).HandshakeContext(t.Context()) }() // the client tells
-	return tls.Client(near, client).HandshakeContext(t.Context())
+	return tls.Client(bufferedConn{near, bufio.NewReader(near)}, client).HandshakeContext(t.Context())
 }
+
+// bufferedConn takes a whole write off a pipe, as a socket would. Otherwise a client that sends an
+// alert before it has read the server's whole message would deadlock with the server.
+type bufferedConn struct {
+	net.Conn
+	r *bufio.Reader
+}
+
+func (c bufferedConn) Read(b []byte) (int, error) { return c.r.Read(b) }
 
 // TestKeysChange follows clients and servers through a change of the bank's key.
 func TestKeysChange(t *testing.T) {
