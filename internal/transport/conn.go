@@ -69,6 +69,7 @@ type Conn struct {
 	quit    chan struct{}        // closed with closing
 	use     use                  // of a client's connection that was accepted
 	written chan struct{}        // closed when the writer has ended
+	watcher sync.WaitGroup       // the goroutine that watches a dialled connection for outages
 
 	mu sync.Mutex
 	// guarded by mu
@@ -120,14 +121,13 @@ func Dial(ctx context.Context, addr string, h wire.Hello) (*Conn, wire.HelloRepl
 	}
 	c := newConn(nc, r, clientQueueBytes)
 	c.kept = keptDialledBufferBytes
-	go c.write()
+	go c.writeAndWatch()
 	return c, *reply, nil
 }
 
 // dial connects, under TLS if config is not nil, and exchanges Hello and HelloReply. A reply with a refusal is an error.
 func dial(ctx context.Context, addr string, h *wire.Hello, config *tls.Config) (nc net.Conn, r *bufio.Reader, reply *wire.HelloReply, err error) {
-	var d net.Dialer
-	raw, err := d.DialContext(ctx, "tcp", addr)
+	raw, err := connectTCP(ctx, addr)
 	if err != nil {
 		return nil, nil, nil, err
 	}
@@ -263,6 +263,7 @@ func (c *Conn) writeSome(write func(b []byte) (int, error)) (more bool, err erro
 // write is the writer goroutine: one write per wake-up, with everything queued until then.
 func (c *Conn) write() {
 	defer close(c.written)
+	defer c.watcher.Wait()
 	defer func() { c.refund(c.charged()) }() // closing is set: nothing is added any more
 	defer c.nc.Close()
 	for {
@@ -314,7 +315,17 @@ func (c *Conn) fail(err error) {
 
 // Receive returns the next message. The connection is of no use after an error.
 // Errors: io.EOF when the other side closed it, those of wire.ReadFrame and of the network.
-func (c *Conn) Receive() (wire.Message, error) { return wire.ReadFrame(c.r) }
+func (c *Conn) Receive() (wire.Message, error) {
+	m, err := wire.ReadFrame(c.r)
+	if err != nil {
+		c.mu.Lock()
+		defer c.mu.Unlock()
+		if errors.Is(c.failure, errUnreachable) {
+			return nil, c.failure
+		}
+	}
+	return m, err
+}
 
 // Close sends what is queued (bounded by 1 s), closes the connection, and returns when its writer
 // has ended. It may be called more than once, and never fails.

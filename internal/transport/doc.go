@@ -15,6 +15,8 @@
 //     what matters; a client is disconnected.
 //   - All client connections together hold a bounded number of bytes. Over it, the one that holds most is disconnected.
 //   - Frames of one connection keep their order.
+//   - On Linux, a dialled connection is dropped when the remote host acknowledges nothing for 2 s,
+//     so that recovery from an outage does not wait for TCP's back-off (outage.go).
 //   - Close returns when no goroutine of the package is left.
 //
 // Read first: Server in server.go, Conn in conn.go.

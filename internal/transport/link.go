@@ -128,7 +128,7 @@ func (l *link) once(ctx context.Context) error {
 	c := newConn(nc, r, l.s.o.QueueBytes)
 	c.delay, c.kept = l.s.delay, keptDialledBufferBytes
 	defer afterFunc(ctx, func() { c.Close() })()
-	go c.write()
+	go c.writeAndWatch()
 	l.conn.Store(c)
 	l.s.o.Logger.Info("connected to peer", "peer", l.to.ID, "addr", l.to.Addr, "event", EventPeerUp)
 	m, err := c.Receive()

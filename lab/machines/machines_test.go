@@ -24,7 +24,11 @@ import (
 	"raftbank/lab/recorder"
 )
 
-var delay = flag.Duration("delay", 2*time.Millisecond, "how long a packet is on its way")
+var (
+	delay   = flag.Duration("delay", 2*time.Millisecond, "how long a packet is on its way")
+	program = flag.String("program", "", "the raftbank binary to test (default: build it)")
+	outage  = flag.Duration("outage", 0, "only measure the recovery from network outages of this length")
+)
 
 const (
 	// inside is the variable of the process that has a network of its own.
@@ -63,14 +67,23 @@ type trial struct {
 func TestMachines(t *testing.T) {
 	r := &trial{t: t, dir: t.TempDir(), servers: map[int]*process.Process{}}
 	var err error
-	r.program, err = process.Build(r.dir, "raftbank")
-	r.must(err)
+	if r.program = *program; r.program == "" {
+		r.program, err = process.Build(r.dir, "raftbank")
+		r.must(err)
+	}
 	r.network, err = newNetwork(r.dir, *delay)
 	r.must(err)
 	defer r.end()
 
 	r.open()
+	if *outage > 0 {
+		r.startPulses()
+		r.outages(*outage)
+		r.endPulses()
+		return
+	}
 	load := r.work()
+	r.outages(shortOutage)
 	r.strike("gone: killed", r.leading(), r.kill, r.start)
 	r.strike("cut off", r.leading(), func(m *machine) { m.cut.Store(true) }, func(m *machine) { m.cut.Store(false) })
 	lost := r.leading()
@@ -80,9 +93,7 @@ func TestMachines(t *testing.T) {
 	}, r.replace)
 	r.strike("gone, after "+lost.name+" was replaced", r.network.machines[lost.number%len(hosts)], r.kill, r.start)
 
-	for _, p := range r.pulse {
-		p.end()
-	}
+	r.endPulses()
 	load.Stop()
 	r.soon("nothing is under way", `"transfers":[]`, "in-doubt", "-o", "json")
 	v := load.Check()
@@ -262,10 +273,20 @@ func (r *trial) work() *recorder.Recorder {
 	opening := linear.Sums{In: ledger.Units(r.topology.OpeningBalance)}
 	load := recorder.New(r.topology, clients, bound, func(shard.Account) (linear.Sums, error) { return opening, nil })
 	load.Run(1)
+	r.startPulses()
+	return load
+}
+
+func (r *trial) startPulses() {
 	for _, c := range r.topology.Clusters {
 		r.pulse = append(r.pulse, newPulse(r.user(), c))
 	}
-	return load
+}
+
+func (r *trial) endPulses() {
+	for _, p := range r.pulse {
+		p.end()
+	}
 }
 
 // end ends what runs.
@@ -288,6 +309,7 @@ type pulse struct {
 	mu sync.Mutex
 	// guarded by mu
 	served  int
+	first   time.Time // of the first answer since the last reset
 	last    time.Time
 	longest time.Duration // between two answers
 }
@@ -305,8 +327,8 @@ func newPulse(c *client.Client, cluster shard.Cluster) *pulse {
 			result, _ := c.Transfer(context.Background(), client.Transfer{ID: client.NewID(), From: from, To: to, Amount: client.Units(1)})
 			if result.Outcome == client.Committed {
 				p.note()
-				from, to = to, from
 			}
+			from, to = to, from // a transfer with an unknown outcome may have moved money too
 		}
 	})
 	return p
@@ -316,6 +338,9 @@ func (p *pulse) note() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	now := time.Now()
+	if p.served == 0 {
+		p.first = now
+	}
 	p.served, p.longest, p.last = p.served+1, max(p.longest, now.Sub(p.last)), now
 }
 

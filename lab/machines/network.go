@@ -36,6 +36,8 @@ type network struct {
 	delay    time.Duration
 	dir      string // for the machines' files
 	machines []*machine
+	// split drops the frames between the bank's machines. The user still reaches each of them.
+	split atomic.Bool
 }
 
 // frame is on its way until it is due.
@@ -166,11 +168,24 @@ func (n *network) deliver(from *machine, frames <-chan frame) {
 		time.Sleep(time.Until(f.due))
 		toAll := f.data[0]&1 == 1
 		for _, m := range n.machines {
+			if n.split.Load() && m != n.user() && from != n.user() {
+				continue
+			}
 			if m != from && !m.cut.Load() && (toAll || int(f.data[5]) == m.number) {
 				_, _ = m.card.Write(f.data) // a network loses what it cannot deliver
 			}
 		}
 	}
+}
+
+// user returns the machine on which the clients run.
+func (n *network) user() *machine { return n.machines[len(hosts)] }
+
+// hold keeps a fault switched on for a duration.
+func hold(fault *atomic.Bool, d time.Duration) {
+	fault.Store(true)
+	time.Sleep(d)
+	fault.Store(false)
 }
 
 // inOwnNetwork runs this program again, in namespaces of its own, and returns its exit code.

@@ -1,0 +1,104 @@
+package transport
+
+import (
+	"context"
+	"errors"
+	"net"
+	"time"
+)
+
+// TCP doubles its retransmission delay up to two minutes, so a connection that survives a network
+// outage may stay silent for that long after the network has recovered. The side that dialled
+// therefore drops a connection whose packets go unacknowledged, and dials again at a steady pace.
+//
+// Acknowledgements come from the remote kernel, so a process that is slow, paused or not reading
+// keeps its connections. TCP_USER_TIMEOUT would also end those, once their receive window is full.
+const (
+	// unreachableAfter is how long packets may go unacknowledged before a connection is dropped.
+	unreachableAfter = 2 * time.Second
+	// outageInterval is the time between checks of a connection, and between attempts to connect.
+	outageInterval = 250 * time.Millisecond
+	// keepAliveInterval is how often an idle connection is probed. This detects an outage in which
+	// only the other side has data to retransmit, such as the response to a request.
+	keepAliveInterval = time.Second
+	// keepAliveProbes is after how many unanswered probes the kernel ends an idle connection.
+	keepAliveProbes = 4
+)
+
+// errUnreachable is why a connection ended whose packets were not acknowledged.
+var errUnreachable = errors.New("the remote host acknowledged no packets for " + unreachableAfter.String())
+
+// connectTCP opens a TCP connection. The first attempt lasts as long as ctx, so a slow network or
+// name server has all that time, and its error is the one returned. While it is pending, short
+// attempts run beside it one at a time, since the kernel repeats a lost SYN only after a second
+// or more.
+func connectTCP(ctx context.Context, addr string) (net.Conn, error) {
+	d := net.Dialer{KeepAliveConfig: net.KeepAliveConfig{
+		Enable: true, Idle: keepAliveInterval, Interval: keepAliveInterval, Count: keepAliveProbes,
+	}}
+	ctx, cancel := context.WithCancel(ctx)
+	retried := make(chan net.Conn, 1)
+	go func() {
+		defer cancel()
+		retried <- retryTCP(ctx, d, addr)
+	}()
+	first, err := d.DialContext(ctx, "tcp", addr)
+	cancel()
+	second := <-retried
+	switch {
+	case second == nil:
+		return first, err
+	case err == nil:
+		first.Close()
+	}
+	return second, nil
+}
+
+// retryTCP makes one attempt to connect in each interval. It returns nil when ctx ends.
+func retryTCP(ctx context.Context, d net.Dialer, addr string) net.Conn {
+	d.Timeout = outageInterval
+	ticker := time.NewTicker(outageInterval)
+	defer ticker.Stop()
+	for {
+		select {
+		case <-ctx.Done():
+			return nil
+		case <-ticker.C:
+		}
+		if nc, err := d.DialContext(ctx, "tcp", addr); err == nil {
+			return nc
+		}
+	}
+}
+
+// writeAndWatch is the writer goroutine of a dialled connection, which is also watched for outages.
+func (c *Conn) writeAndWatch() {
+	if tcp, ok := c.nc.(*net.TCPConn); ok {
+		c.watcher.Go(func() { c.watch(tcp) })
+	}
+	c.write()
+}
+
+// watch fails the connection when its packets go unacknowledged, and returns when it closes. It
+// counts checks rather than time, so a pause of this process is not mistaken for an outage.
+func (c *Conn) watch(tcp *net.TCPConn) {
+	ticker := time.NewTicker(outageInterval)
+	defer ticker.Stop()
+	var waited time.Duration
+	for {
+		select {
+		case <-c.quit:
+			return
+		case <-ticker.C:
+		}
+		silence, err := unacknowledged(tcp)
+		if err != nil {
+			return // closed, or this system does not report it
+		}
+		if waited = min(waited+outageInterval, silence); waited >= unreachableAfter {
+			_ = tcp.SetLinger(0) // discard unsent data, which would otherwise arrive minutes late
+			c.fail(errUnreachable)
+			return
+		}
+	}
+}
