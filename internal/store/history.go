@@ -129,7 +129,7 @@ func (h *History) open(n, blocks uint64) error {
 	if err != nil {
 		return fmt.Errorf("open %s: %w", name, err)
 	}
-	h.files = append(h.files, f)
+	h.files = append(h.files, &historyFile{File: f})
 	head := make([]byte, historyBlock)
 	if _, err := f.ReadAt(head, 0); err != nil && !errors.Is(err, io.EOF) {
 		return fmt.Errorf("read %s: %w", name, err)
@@ -264,7 +264,7 @@ func (h *History) create(n uint64) error {
 	if err != nil {
 		return fmt.Errorf("create %s: %w", name, err)
 	}
-	h.files = append(h.files, f)
+	h.files = append(h.files, &historyFile{File: f})
 	body := binary.LittleEndian.AppendUint64(nil, n)
 	body = binary.LittleEndian.AppendUint64(body, h.fileBlocks)
 	head := make([]byte, historyBlock)
