@@ -32,6 +32,11 @@ const (
 	failureGrace = 2 * time.Second
 )
 
+// pebbleFormat is the on-disk format of the id index. Pebble upgrades a database irreversibly when
+// it opens it with a higher format, which would prevent a rollback. So this is a named format and
+// never FormatNewest, and a release may adopt a higher one only after `upgrade finish`.
+const pebbleFormat = pebble.FormatValueSeparation
+
 // PebbleOptions bound the memory of a table on disk. Zero fields take the defaults.
 type PebbleOptions struct {
 	MemTableBytes int64 // of one memtable, of checkpoints alone; up to four exist. Default 4 MiB
@@ -86,7 +91,7 @@ func pebbleOptions(fsys vfs.FS, o PebbleOptions, failure *pebbleFailure) *pebble
 		MemTableSize: uint64(o.MemTableBytes), MemTableStopWritesThreshold: 4,
 		L0CompactionThreshold: 8, L0StopWritesThreshold: 40,
 		MaxOpenFiles:       200,
-		FormatMajorVersion: pebble.FormatNewest,
+		FormatMajorVersion: pebbleFormat,
 		EventListener: &pebble.EventListener{
 			BackgroundError: func(err error) { failure.note(pebbleError(failure.path, "flush or compact id index", err)) },
 			DataCorruption:  func(info pebble.DataCorruptionInfo) { failure.note(damagedTable(info.Path, info.Details)) },
