@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"io/fs"
 	"slices"
 	"strings"
 
@@ -55,18 +54,6 @@ func Open(fsys vfs.FS, path string, want Identity) (*Dir, error) {
 		return nil, errors.Join(err, lock.Close())
 	}
 	return d, nil
-}
-
-func lockDir(fsys vfs.FS, path string) (io.Closer, error) {
-	lock, err := fsys.Lock(fsys.PathJoin(path, lockName))
-	switch {
-	case err == nil:
-		return lock, nil
-	case isNotExist(err) || errors.Is(err, fs.ErrPermission):
-		return nil, fmt.Errorf("lock data directory %s: %w", path, err)
-	}
-	return nil, Explain(ErrLocked,
-		"data directory %s is in use by another process (%v): stop that server first, or specify another directory with --data-dir", path, err)
 }
 
 // load reads the identity and the members, or gives the directory its identity.
