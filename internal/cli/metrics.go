@@ -56,7 +56,8 @@ func serveMetrics(addr string, r *prometheus.Registry, ready func() error) (url 
 		}
 		_, _ = io.WriteString(w, "ok\n")
 	})
-	server := &http.Server{Handler: mux, ReadHeaderTimeout: 5 * time.Second, IdleTimeout: 2 * time.Minute, MaxHeaderBytes: 16 << 10}
+	server := &http.Server{Handler: mux, ReadHeaderTimeout: 5 * time.Second, IdleTimeout: 2 * time.Minute, MaxHeaderBytes: 16 << 10,
+		ConnState: new(metricsLimit).track}
 	go func() { _ = server.Serve(l) }() // ends with ErrServerClosed
 	return "http://" + l.Addr().String() + "/metrics", func() { _ = server.Close() }, nil
 }

@@ -2,9 +2,13 @@ package node
 
 import "fmt"
 
+// MetricsConnections is how many connections a metrics port keeps open at most.
+const MetricsConnections = 32
+
 const (
-	// ownFiles are for everything but clients: log, history and index, links of peers, and handshakes.
-	ownFiles = 512
+	// ownFiles are for everything but clients: 480 for log, history and index, links of peers and
+	// handshakes, and the rest for the metrics port.
+	ownFiles = 480 + MetricsConnections
 	// mostClients is how many places clients have if the limit of open files allows it, leastClients what a server does not start without.
 	mostClients, leastClients = 1024, 32
 )
