@@ -1,6 +1,9 @@
 package ledger
 
-import "testing"
+import (
+	"reflect"
+	"testing"
+)
 
 // TestManyReplacements: a cluster whose servers were replaced very often goes on.
 func TestManyReplacements(t *testing.T) {
@@ -8,5 +11,9 @@ func TestManyReplacements(t *testing.T) {
 	for i := range uint64(5000) {
 		m.Removed = append(m.Removed, 2<<32|i)
 		s.ChangeMembers(i+1, 1, m)
+	}
+	if got, ok := again(t, s).Members(); !ok || !reflect.DeepEqual(got, m) {
+		t.Errorf("a checkpoint restores voters %v and %d removed members, want %v and %d",
+			got.Voters, len(got.Removed), m.Voters, len(m.Removed))
 	}
 }

@@ -355,10 +355,17 @@ func TestRulesFire(t *testing.T) {
 	}
 }
 
-// TestSizes prints what is larger than the house rules want: what fits a screen, is read in one sitting, or is remembered.
+// maxFileLines is the hard limit on the length of a Go file.
+const maxFileLines = 800
+
+// TestSizes fails for a file over the hard limit. With -v it also lists the files, functions and
+// structs that exceed the sizes recommended in CONTRIBUTING.md.
 func TestSizes(t *testing.T) {
 	all := load(t, "../..", func(string, string) {})
 	for _, f := range all.files {
+		if len(f.lines) > maxFileLines {
+			t.Errorf("%s has %d lines, but the limit is %d: split it", f.path, len(f.lines), maxFileLines)
+		}
 		if len(f.lines) > 500 {
 			all.say(f.Package, "size", "%d lines", len(f.lines))
 		}
@@ -376,5 +383,5 @@ func TestSizes(t *testing.T) {
 			return true
 		})
 	}
-	t.Logf("%d sizes above the house rules (a report, not a failure):\n%s", len(all.problems), strings.Join(all.problems, "\n"))
+	t.Logf("%d sizes above the recommended ones:\n%s", len(all.problems), strings.Join(all.problems, "\n"))
 }
