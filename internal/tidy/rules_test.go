@@ -46,11 +46,13 @@ var layers = map[string]layer{
 	// It reaches the disk through the rooms below, and nothing else of the world.
 	"internal/server": {Pure: true, Own: own("shard", "ledger", "wire", "raftgroup", "replica", "datadir", "raftlog", "store")},
 	"internal/node":   {Own: own("shard", "ledger", "txn", "wire", "api", "raftgroup", "replica", "datadir", "raftlog", "store", "server", "transport", "keys")},
-	"client":          {Own: own("invariant", "shard", "ledger", "txn", "wire", "api", "session", "transport", "clienthook", "keys", "backup", "config")},
+	"client":          {Own: own("invariant", "shard", "ledger", "txn", "wire", "api", "session", "transport", "clienthook", "keys", "backup", "config", "excerpt")},
 	// What tests, the demo and the command line may do with a client, and others may not.
 	"internal/clienthook": {Own: own("shard", "ledger", "txn", "wire", "api", "transport")},
 	// The bank over HTTP, through the public client.
-	"internal/httpapi": {Own: []string{"client"}},
+	"internal/httpapi": {Own: append(own("excerpt"), "client")},
+
+	"internal/excerpt": {Pure: true},
 	// The bank in a browser.
 	"internal/console": {Own: []string{"client"}},
 	// What commands print beside the client's own answers.
@@ -59,7 +61,7 @@ var layers = map[string]layer{
 	"internal/loadtest": {Own: append(own("shard", "ledger", "report", "clienthook", "buildinfo"), "client")},
 	// The page of the deprecated bench --report.
 	"internal/benchpage": {Own: own("report")},
-	"internal/cli": {Own: append(own("benchpage", "buildinfo", "invariant", "planted", "shard", "ledger", "txn", "api", "report", "clienthook", "config", "node", "loadtest", "transport", "wire", "freeport", "httpapi", "console", "keys", "datadir", "backup", "restore", "legacy"),
+	"internal/cli": {Own: append(own("benchpage", "buildinfo", "invariant", "planted", "shard", "ledger", "txn", "api", "report", "clienthook", "config", "node", "loadtest", "transport", "wire", "freeport", "httpapi", "console", "keys", "datadir", "backup", "restore", "legacy", "excerpt"),
 		"client", "examples")},
 	"cmd/raftbank":      {Own: own("cli")},
 	"examples":          {},
