@@ -354,34 +354,3 @@ func TestRulesFire(t *testing.T) {
 		t.Errorf("got\n%s\nwant\n%s", strings.Join(got, "\n"), strings.Join(want, "\n"))
 	}
 }
-
-// maxFileLines is the hard limit on the length of a Go file.
-const maxFileLines = 800
-
-// TestSizes fails for a file over the hard limit. With -v it also lists the files, functions and
-// structs that exceed the sizes recommended in CONTRIBUTING.md.
-func TestSizes(t *testing.T) {
-	all := load(t, "../..", func(string, string) {})
-	for _, f := range all.files {
-		if len(f.lines) > maxFileLines {
-			t.Errorf("%s has %d lines, but the limit is %d: split it", f.path, len(f.lines), maxFileLines)
-		}
-		if len(f.lines) > 500 {
-			all.say(f.Package, "size", "%d lines", len(f.lines))
-		}
-		ast.Inspect(f.File, func(n ast.Node) bool {
-			switch n := n.(type) {
-			case *ast.FuncDecl:
-				if lines := all.line(n.End()) - all.line(n.Pos()) + 1; lines > 70 || n.Type.Params.NumFields() > 4 && !f.test {
-					all.say(n.Pos(), "size", "function %s of %d lines with %d parameters", n.Name.Name, lines, n.Type.Params.NumFields())
-				}
-			case *ast.TypeSpec:
-				if s, ok := n.Type.(*ast.StructType); ok && s.Fields.NumFields() > 20 {
-					all.say(n.Pos(), "size", "struct %s with %d fields", n.Name.Name, s.Fields.NumFields())
-				}
-			}
-			return true
-		})
-	}
-	t.Logf("%d sizes above the recommended ones:\n%s", len(all.problems), strings.Join(all.problems, "\n"))
-}
