@@ -50,8 +50,10 @@ func (p *places) enter(ctx context.Context) (leave func(), full *Problem) {
 // maxConns bounds the connections of the port. A stranger may open one without a token.
 const maxConns = 4096
 
-// crowd closes the connection that has been without a request for longest when there are more than maxConns.
+// crowd closes the connection that has been without a request for longest when there are more than limit.
 type crowd struct {
+	limit int
+
 	mu sync.Mutex
 	// guarded by mu
 	all     map[net.Conn]*list.Element // nil: a request is under way
@@ -59,7 +61,9 @@ type crowd struct {
 	ending  bool
 }
 
-func newCrowd() *crowd { return &crowd{all: map[net.Conn]*list.Element{}} }
+func newCrowd() *crowd {
+	return &crowd{limit: connLimit(openFileLimit()), all: map[net.Conn]*list.Element{}}
+}
 
 // state notes what a connection does. If it is to be active, open says whether it still is open: else its request must not begin, since nobody would
 // get the answer.
@@ -85,7 +89,7 @@ func (c *crowd) state(conn net.Conn, s http.ConnState) (open bool) {
 	case http.StateHijacked, http.StateClosed:
 		delete(c.all, conn)
 	}
-	if len(c.all) > maxConns && c.resting.Len() > 0 {
+	if len(c.all) > c.limit && c.resting.Len() > 0 {
 		oldest := c.resting.Remove(c.resting.Front()).(net.Conn)
 		delete(c.all, oldest)
 		cut(oldest)

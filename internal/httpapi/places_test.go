@@ -64,6 +64,7 @@ func (c *fakeConn) Close() error {
 // TestStrangersDoNotFillThePort: whoever opens connections and keeps them loses the oldest one, and nobody's request is cut off.
 func TestStrangersDoNotFillThePort(t *testing.T) {
 	c := newCrowd()
+	c.limit = maxConns // whatever the open file limit of this machine is
 	busy := &fakeConn{}
 	c.state(busy, http.StateNew)
 	c.state(busy, http.StateActive)
