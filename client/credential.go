@@ -2,8 +2,6 @@ package client
 
 import (
 	"context"
-	"encoding/base64"
-	"encoding/json"
 	"maps"
 	"slices"
 	"strings"
@@ -64,7 +62,6 @@ func (c *Credential) Replace(token string) error {
 	if err != nil {
 		return unauthorised(notAuthorised+err.Error(), "open")
 	}
-	claims.Until = claimedExpiry(token)
 	old := c.current.Swap(&presented{text: token, claims: claims, conns: map[*presentedConn]struct{}{}, answers: map[string]error{}})
 	if old == nil {
 		return nil
@@ -77,16 +74,6 @@ func (c *Credential) Replace(token string) error {
 		nc.Close()
 	}
 	return nil
-}
-
-// claimedExpiry returns the expiry claim of a JSON Web Token that keys.Unproven has accepted.
-func claimedExpiry(token string) time.Time {
-	var claims struct {
-		Until int64 `json:"exp"`
-	}
-	payload, _ := base64.RawURLEncoding.DecodeString(strings.Split(token, ".")[1])
-	_ = json.Unmarshal(payload, &claims) // Unproven has decoded the same text
-	return time.Unix(claims.Until, 0)
 }
 
 // Token returns the current token.

@@ -10,7 +10,7 @@ import (
 	"testing"
 	"time"
 
-	"raftbank/client"
+	"raftbank/internal/keys"
 )
 
 // TestOwnTokenOfAClientServer takes a client server through the warning about its token, the
@@ -25,15 +25,14 @@ func TestOwnTokenOfAClientServer(t *testing.T) {
 	// renew writes the client server's token file, and returns the line expected in its metrics.
 	renew := func(days string) string {
 		_, text := n.run("token", "create", "http", "--rights", "transfer", "--days", days, "-q")
-		token, err := client.NewCredential(text)
+		token, err := keys.Unproven(strings.TrimSpace(text))
 		if err == nil {
 			err = os.WriteFile(filepath.Join(n.dir, "client.token"), []byte(text), 0o600)
 		}
 		if err != nil {
 			t.Fatal(err)
 		}
-		_, until := token.Describe()
-		return fmt.Sprintf("\nraftbank_client_token_expiry_timestamp_seconds %g\n", float64(until.Unix()))
+		return fmt.Sprintf("\nraftbank_client_token_expiry_timestamp_seconds %g\n", float64(token.Until.Unix()))
 	}
 	metric := renew("13")
 	n.want(0, []string{"balance", "1", "-q", "--token-file", "client.token"}, "warning: token http expires at ")

@@ -26,11 +26,7 @@ const (
 // token needs none, because using it fails with an explanation.
 func expiryWarning(token string, now time.Time) string {
 	t, err := keys.Unproven(token)
-	credential, malformed := client.NewCredential(token)
-	if err != nil || malformed != nil {
-		return ""
-	}
-	if _, t.Until = credential.Describe(); !now.Before(t.Until) || t.Until.Sub(now) > expiryNotice {
+	if err != nil || !now.Before(t.Until) || t.Until.Sub(now) > expiryNotice {
 		return ""
 	}
 	return fmt.Sprintf("warning: token %s expires at %s. Replace it with a new one, created on a machine that has bank.key: raftbank token create %s --rights %s",
