@@ -81,7 +81,7 @@ func checkHook(h *clienthook.Hook) error {
 	case h.CrashPoint < 0 || h.CrashPoint > 8:
 		return fmt.Errorf("client: crash point %d: points are 1 to 8 (point 9 is Lie)", h.CrashPoint)
 	case h.CrashPoint > 0 && h.Crash == nil:
-		return errors.New("client: a crash point without Crash")
+		return errors.New("client: Options.CrashPoint requires Options.Crash")
 	case h.Topology == nil:
 		return nil
 	}

@@ -165,7 +165,7 @@ func TestInitOpensABankOnTheNetwork(t *testing.T) {
 	n := newNetwork(t)
 	key := filepath.Join(n.dir, "raftbank-data", "bank.key")
 	n.want(2, []string{"server", "1"}, "bank.key does not exist", "raftbank init --config bank.toml")
-	n.want(0, []string{"init"}, "Made raftbank-data/bank.key", "raftbank server 3 --config bank.toml")
+	n.want(0, []string{"init"}, "Created raftbank-data/bank.key", "raftbank server 3 --config bank.toml")
 	made, err := os.ReadFile(key)
 	if err != nil {
 		t.Fatal(err)
@@ -187,7 +187,7 @@ func TestInitOpensABankOnTheNetwork(t *testing.T) {
 	n.want(2, []string{"init", "--lost-key"}, "is in use by another process")
 	n.kill(1)
 	n.kill(2)
-	n.want(0, []string{"init", "--lost-key"}, "Made raftbank-data/bank.key")
+	n.want(0, []string{"init", "--lost-key"}, "Created raftbank-data/bank.key")
 	n.startAll()
 	n.want(6, []string{"balance", "2"}, "not authorised: ", "raftbank token create")
 	n.takeToken("tester", "accounts")
@@ -231,7 +231,7 @@ func TestDataIsPrivate(t *testing.T) {
 	if err := os.Chmod(old, 0o755); err != nil {
 		t.Fatal(err)
 	}
-	n.want(0, []string{"init"}, "Made")
+	n.want(0, []string{"init"}, "Created")
 	n.takeToken("tester", "transfer")
 	n.startAll()
 	n.wantTransfer()
@@ -360,7 +360,7 @@ func TestSameIDAgain(t *testing.T) {
 	n.wantTransfer()
 	again := []string{"transfer", "3", "4", "1", "--id", "01MA2GQ6S61JXVWSYGMH4PMQBF", "-o", "table"}
 	n.want(0, again, "COMMITTED  3 -> 4: 1")
-	n.want(0, again, "already COMMITTED at ", "nothing moved again")
+	n.want(0, again, "already COMMITTED at ", "this request moved no money")
 }
 
 // TestBankWithKeys: who has no token gets no answer, and who has one may do what it allows. The bank's key changes under way.

@@ -71,7 +71,7 @@ func (n *network) wantPython(token, addr string) {
 func TestHTTPOfABankWithKeys(t *testing.T) {
 	n := newNetwork(t)
 	n.useLoopback()
-	n.want(0, []string{"init"}, "Made")
+	n.want(0, []string{"init"}, "Created")
 	n.startAll()
 	reader := n.takeToken("reader", "read")
 	payer := n.takeToken("payer", "transfer")

@@ -68,11 +68,11 @@ func figuresOf(r *report.Bench) []figure {
 		name := map[string]string{"transfers": "Committed transfers", "reads": "Answered reads"}[sorts[i].what]
 		add(name+" per second over time", "", throughputChart(r, &sorts[i]))
 	}
-	add("Failures per second over time", "refused, unavailable and unknown; what was due and never sent counts when it was due", failureChart(r, sorts))
+	add("Failures per second over time", "refused, unavailable and unknown; requests that were never sent are counted at their scheduled time", failureChart(r, sorts))
 	for i := range sorts {
 		add("Latency of "+sorts[i].what+" over time", "", latencyChart(r, &sorts[i]))
 	}
-	add("Latency distribution", "share that was answered within that time; each step to the right is a tail ten times as thin", distributionChart(r, sorts))
+	add("Latency distribution", "latency by percentile; each step to the right adds a nine", distributionChart(r, sorts))
 	return out
 }
 

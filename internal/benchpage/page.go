@@ -117,7 +117,7 @@ func transferOutcomes(r *report.Bench) []pair {
 	}
 	ps = append(ps, pair{"unavailable", grouped(float64(r.Unavailable))}, pair{"unknown", grouped(float64(r.Unknown))})
 	if r.Config.Queue > 0 {
-		ps = append(ps, pair{"of these shed, the queue being full", grouped(float64(r.Shed))})
+		ps = append(ps, pair{"dropped because the queue was full", grouped(float64(r.Shed))})
 	}
 	if r.Undrained > 0 {
 		ps = append(ps, pair{fmt.Sprintf("of these without an answer %g s after the window", float64(r.Config.DrainMs)/1000), grouped(float64(r.Undrained))})
@@ -157,10 +157,10 @@ func configPairs(c *report.BenchConfig) []pair {
 	}
 	loop, queue := "closed", "no: a closed loop"
 	if c.Rate > 0 {
-		loop, queue = "open, "+trimFloat(c.Rate)+" due per second", "all that is due"
+		loop, queue = "open, "+trimFloat(c.Rate)+" due per second", "unlimited"
 	}
 	if c.Queue > 0 {
-		queue = plural(c.Queue, "request") + " at most, the rest is shed"
+		queue = plural(c.Queue, "request") + " at most; further requests are dropped"
 	}
 	deadline := func(ms int64) string {
 		if ms == 0 {
@@ -170,11 +170,11 @@ func configPairs(c *report.BenchConfig) []pair {
 	}
 	ps := []pair{
 		{"clients", strconv.Itoa(c.Clients)}, {"transfers per request", strconv.Itoa(c.Batch)},
-		{"requests in flight per client", strconv.Itoa(c.InFlight)}, {"loop", loop}, {"waits for a caller", queue},
-		{"deadline of a transfer", deadline(c.DeadlineMs)}, {"wait for answers after the window", deadline(c.DrainMs)}, {"cross-shard", cross},
+		{"requests in flight per client", strconv.Itoa(c.InFlight)}, {"loop", loop}, {"queue limit", queue},
+		{"deadline of a transfer", deadline(c.DeadlineMs)}, {"drain time", deadline(c.DrainMs)}, {"cross-shard", cross},
 		{"reads", strconv.Itoa(c.ReadsPercent) + " %"}, {"Zipf exponent", trimFloat(c.Skew)}, {"hot accounts", strconv.Itoa(c.Hot)},
 		{"shards x replicas", fmt.Sprintf("%d x %d", c.Shards, c.Replicas)}, {"accounts", grouped(float64(c.Accounts))},
-		{"window and warm-up", fmt.Sprintf("%g s, %g s", float64(c.DurationMs)/1000, float64(c.WarmupMs)/1000)},
+		{"duration and warm-up", fmt.Sprintf("%g s, %g s", float64(c.DurationMs)/1000, float64(c.WarmupMs)/1000)},
 		{"seed", strconv.FormatUint(c.Seed, 10)}, {"bank of its own", yesNo(c.Spawned)},
 	}
 	if c.LogSegmentMiB > 0 {

@@ -53,7 +53,7 @@ func benchFigures(r *report.Bench) [][]string {
 	}
 	if r.Config.Queue > 0 && r.Config.ReadsPercent < 100 {
 		n := float64(r.Shed)
-		number("shed by the load's callers", &n, "%.0f", "transfers")
+		number("dropped by the load generator", &n, "%.0f", "transfers")
 	}
 	if r.Undrained > 0 {
 		n := float64(r.Undrained)

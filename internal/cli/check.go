@@ -99,7 +99,7 @@ func (a *App) runCheck(ctx context.Context) error {
 
 // checkTable prints one row per replica for programs, one per cluster for people.
 func (a *App) checkTable(w io.Writer, v client.Check) {
-	t := bankTotal{ok: v.OK, total: v.Total, expected: v.Expected, note: v.Note, moving: "Nothing is on its way."}
+	t := bankTotal{ok: v.OK, total: v.Total, expected: v.Expected, note: v.Note, moving: "No money is in transit."}
 	var rows [][]string
 	for _, sh := range v.Shards {
 		up := 0
@@ -213,9 +213,9 @@ func (a *App) runAudit(ctx context.Context, books string) error {
 
 // auditTable prints one row per cluster and their sum.
 func (a *App) auditTable(w io.Writer, v client.Audit) {
-	t := bankTotal{ok: v.OK, total: v.Total, expected: v.Expected, moving: "Nothing was between clusters."}
+	t := bankTotal{ok: v.OK, total: v.Total, expected: v.Expected, moving: "No money was in transit."}
 	if v.InFlight != "0" {
-		t.moving = thousands(a.ownMoney(v.InFlight)) + " were between clusters."
+		t.moving = thousands(a.ownMoney(v.InFlight)) + " was in transit."
 	}
 	var rows [][]string
 	for _, s := range v.Shards {
@@ -229,7 +229,7 @@ func (a *App) auditTable(w io.Writer, v client.Audit) {
 		a.totalText(w, t)
 		a.otherTotals(w, v.Totals)
 		took := (time.Duration(v.DurationUs) * time.Microsecond).Round(100 * time.Microsecond)
-		_, _ = fmt.Fprintf(w, "  cut %d, taken while transfers ran, in %s and %s\n", v.Epoch, took, plural(v.Retries+1, "attempt"))
+		_, _ = fmt.Fprintf(w, "  cut %d, taken in %s and %s\n", v.Epoch, took, plural(v.Retries+1, "attempt"))
 		return
 	}
 	for _, t := range v.Totals {

@@ -137,7 +137,7 @@ func (d *demo) open(keep string) (end func(), err error) {
 		fate = "kept"
 	}
 	d.printf("%s: 3 clusters of 3 servers. 3,000 accounts hold 10 each\n", d.bold("raftbank "+version+" demo"))
-	d.printf("see it in a browser: http://%s\n", localAddr(port))
+	d.printf("web console: http://%s\n", localAddr(port))
 	d.printf("data in %s, %s. For other terminals:\n  export RAFTBANK_CONFIG=%s\n", bank.dir, fate, bank.config)
 	return end, nil
 }

@@ -143,8 +143,8 @@ func (b *demoBank) await(ctx context.Context, call func(context.Context) error) 
 // awaitLeader waits until a cluster has a leader that a majority sees, and all who see it have what it had committed at first.
 func (b *demoBank) awaitLeader(ctx context.Context, c *shard.Cluster) (leader client.ServerStatus, err error) {
 	if most := b.most(c); 2*most <= len(c.Servers) {
-		return leader, failure(client.CodeRefused, "%s has no majority: %d of %d servers are left", c.Shard, most, len(c.Servers)).
-			hint("bring the others back: Restart %s", c.Shard)
+		return leader, failure(client.CodeRefused, "%s has no majority: only %d of %d servers are running", c.Shard, most, len(c.Servers)).
+			hint("restart the others: Restart %s", c.Shard)
 	}
 	target := uint64(0)
 	err = b.await(ctx, func(ctx context.Context) error {

@@ -109,7 +109,7 @@ func (b *demoBank) serveFault(w http.ResponseWriter, r *http.Request) {
 		text, err = callFault(r.Context(), b, l)
 	}
 	if err != nil {
-		writeJSON(w, http.StatusConflict, map[string]string{"title": "That did not work", "detail": err.Error(), "code": client.CodeRefused, "retry": "no"})
+		writeJSON(w, http.StatusConflict, map[string]string{"title": "The command failed", "detail": err.Error(), "code": client.CodeRefused, "retry": "no"})
 		return
 	}
 	writeJSON(w, http.StatusOK, map[string]string{"text": text})

@@ -206,7 +206,7 @@ func (b *demoBank) lie(ctx context.Context, t client.Transfer) (string, error) {
 	}
 	return fmt.Sprintf("a client lies about transfer %s: two contents under one id\n"+
 		"  each shard voted on one:               %s\n"+
-		"  forged FINISHes and a cancel changed:  %s\n"+
+		"  effect of forged FINISH messages and a cancel:  %s\n"+
 		"  resolved:                              %s (%s). No money moved",
 		t.ID, answersWords(lies.Prepared), answersWords(lies.After), strings.ToUpper(string(r.Outcome)), spaced(string(r.Reason))), nil
 }

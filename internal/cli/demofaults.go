@@ -86,7 +86,7 @@ func (b *demoBank) follow(ctx context.Context, did string, clusters ...shard.Clu
 	begin := time.Now()
 	for _, c := range clusters {
 		if most := b.most(&c); 2*most <= len(c.Servers) {
-			did += fmt.Sprintf("\n  %s: %d of %d servers are left, no majority: it waits until one returns", c.Shard, most, len(c.Servers))
+			did += fmt.Sprintf("\n  %s: %d of %d servers are running; unavailable until a majority is back", c.Shard, most, len(c.Servers))
 			continue
 		}
 		l, err := b.awaitLeader(ctx, &c)
@@ -122,7 +122,7 @@ func (b *demoBank) Partition(ctx context.Context, groups [][]int) (string, error
 		}
 	}
 	if divided == nil {
-		return "partitioned the network. No cluster is divided, but recovery between clusters has to wait", nil
+		return "partitioned the network. No cluster is split, but clusters on different sides cannot reach each other", nil
 	}
 	return b.follow(ctx, "partitioned the network", divided...)
 }

@@ -84,8 +84,8 @@ func TestServerLogForPeople(t *testing.T) {
 	for line := range strings.Lines(out.String()) {
 		got = append(got, strings.TrimSpace(line[len("17:27:31  "):]))
 	}
-	want := []string{"server 1 is waiting for servers 2 and 3 of C1: a new cluster starts once all its servers are up", "leads C1 in term 1", "server 3 is unreachable; still a majority with server 2",
-		"servers 2 and 3 are unreachable: C1 has no majority and is waiting", "server 2 is unreachable; still a majority with server 3", "WARN: odd why=x"}
+	want := []string{"server 1 is waiting for servers 2 and 3 of C1: a new cluster starts once all its servers are up", "leads C1 in term 1", "server 3 is unreachable; the cluster still has a majority with server 2",
+		"servers 2 and 3 are unreachable: C1 has no majority and is waiting", "server 2 is unreachable; the cluster still has a majority with server 3", "WARN: odd why=x"}
 	if fmt.Sprint(got) != fmt.Sprint(want) {
 		t.Errorf("got\n%s\nwant\n%s", strings.Join(got, "\n"), strings.Join(want, "\n"))
 	}
@@ -122,7 +122,7 @@ func TestSameIDAgain(t *testing.T) {
 	b := newFakeBank("")
 	args := []string{"transfer", "1", "2", "3", "--id", fakeID, "-o", "table"}
 	runFake(b, "", nil, args...)
-	if code, out, _ := runFake(b, "", nil, args...); code != exitOK || out != "  already COMMITTED at 2026-05-03 16:03, nothing moved again\n" {
+	if code, out, _ := runFake(b, "", nil, args...); code != exitOK || out != "  already COMMITTED at 2026-05-03 16:03, this request moved no money\n" {
 		t.Errorf("exit %d: %s", code, out)
 	}
 	today := &App{now: func() time.Time { return fakePast.Add(time.Hour) }}

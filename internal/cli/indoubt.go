@@ -35,7 +35,7 @@ func (a *App) inDoubtTable(w io.Writer, v client.InDoubt) {
 	confirmed := a.tellUnconfirmed(v)
 	if len(v.Transfers) == 0 && a.Format == FormatTable {
 		if v.Error == nil && confirmed {
-			_, _ = fmt.Fprintln(w, "  nothing is in doubt: every prepared transfer is finished")
+			_, _ = fmt.Fprintln(w, "  no transfers are in doubt")
 		}
 		return
 	}

@@ -140,7 +140,7 @@ func (a *App) keyText(b *strings.Builder, v *report.Init, i initArgs) {
 	if i.LostKey {
 		what = "a new key for an existing bank"
 	}
-	fmt.Fprintf(b, "Made %s: %s, %s.\nKeep it secret: anyone who can read it has full control of this bank.\n", v.KeyFile, what, v.Bank)
+	fmt.Fprintf(b, "Created %s: %s, %s.\nKeep it secret: anyone who can read it has full control of this bank.\n", v.KeyFile, what, v.Bank)
 	if len(machinesOf(a.Topology)) > 1 {
 		b.WriteString("Every machine needs a copy of it.\n")
 	}

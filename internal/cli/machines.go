@@ -163,7 +163,7 @@ func writeReadable(name string, text []byte) error {
 
 // machinesText tells people what to copy where, and how to start each machine.
 func (a *App) machinesText(b *strings.Builder, v *report.Init, out string) {
-	fmt.Fprintf(b, "Made %s: a new bank, %s, on %s.\nKeep this directory, and keep it secret: anyone who can read bank.key has full control of this bank.\n",
+	fmt.Fprintf(b, "Created %s: a new bank, %s, on %s.\nKeep this directory, and keep it secret: anyone who can read bank.key has full control of this bank.\n",
 		out, v.Bank, plural(len(v.Machines), "machine"))
 	start := func(m machine) string {
 		return fmt.Sprintf("for i in %s; do raftbank server $i --config bank.toml --data-dir $i & done", strings.Trim(fmt.Sprint(m.servers), "[]"))

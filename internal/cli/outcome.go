@@ -77,7 +77,7 @@ func (a *App) printTransfer(t report.Transfer) error {
 // outcomeText tells people a transfer's outcome: who voted, how it ended, and why.
 func (a *App) outcomeText(w io.Writer, t report.Transfer) {
 	if t.Outcome == client.Committed && t.AlreadyNs != 0 {
-		_, _ = fmt.Fprintf(w, "  already %s at %s, nothing moved again\n", a.tint("COMMITTED"), a.clockText(t.AlreadyNs))
+		_, _ = fmt.Fprintf(w, "  already %s at %s, this request moved no money\n", a.tint("COMMITTED"), a.clockText(t.AlreadyNs))
 		return
 	}
 	if votes := votesText(t.Steps); votes != "" {

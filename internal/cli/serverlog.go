@@ -141,7 +141,7 @@ func (l *peopleLog) awayText() string {
 	case 2*len(l.away) >= len(l.cluster.Servers):
 		return gone + ": " + l.cluster.Shard.String() + " has no majority and is waiting"
 	case len(others) == 1:
-		return gone + "; still a majority with server " + others[0]
+		return gone + "; the cluster still has a majority with server " + others[0]
 	}
-	return gone + "; still a majority with servers " + listed(others)
+	return gone + "; the cluster still has a majority with servers " + listed(others)
 }
