@@ -1,9 +1,10 @@
-package clienthook
+package clienthook_test
 
 import (
 	"errors"
 	"testing"
 
+	"raftbank/internal/clienthook"
 	"raftbank/internal/ledger"
 	"raftbank/internal/shard"
 	"raftbank/internal/transport"
@@ -23,7 +24,7 @@ func TestLatePrepare(t *testing.T) {
 	for _, server := range bank.Topology.Servers() {
 		bank.Handle(server.ID, &wire.CancelRequest{IDs: []ledger.TransferID{late.ID()}})
 	}
-	a, err := SendLatePrepare(t.Context(), bank.Topology, late)
+	a, err := clienthook.SendLatePrepare(t.Context(), bank.Topology, late)
 	if err != nil || a.Shard != 2 || a.State != ledger.Aborted || a.Reason != ledger.ReasonCancelled {
 		t.Errorf("late copy: %+v, %v", a, err)
 	}
@@ -33,7 +34,7 @@ func TestLie(t *testing.T) {
 	bank, stop := sessiontest.Serve()
 	defer stop()
 	r := record(2, 1, 1001)
-	report, err := Lie(t.Context(), bank.Topology, r)
+	report, err := clienthook.Lie(t.Context(), bank.Topology, r)
 	if err != nil || len(report.After) != 2 {
 		t.Fatal(report, err)
 	}
@@ -41,7 +42,7 @@ func TestLie(t *testing.T) {
 		t.Errorf("lies in the name of bank %x, not %x", report.Bank, bank.Keys.Bank)
 	}
 	seen := txn.Block{Bank: report.Bank, KeyID: bank.Keys.Keys[0].ID}
-	lie := forged(seen, []shard.ID{1}, []ledger.Record{r}, ledger.FactYes)
+	lie := clienthook.Forged(seen, []shard.ID{1}, []ledger.Record{r}, ledger.FactYes)
 	if err := bank.Keys.Verify(&lie[0]); !errors.Is(err, txn.ErrForged) {
 		t.Errorf("a lie is refused with %v, want %v", err, txn.ErrForged)
 	}
@@ -50,10 +51,10 @@ func TestLie(t *testing.T) {
 			t.Errorf("%s: before %s, after the lies %s, want prepared", report.After[i].Shard, report.Prepared[i].State, report.After[i].State)
 		}
 	}
-	if _, err := Lie(t.Context(), bank.Topology, record(3, 1, 2)); err == nil {
+	if _, err := clienthook.Lie(t.Context(), bank.Topology, record(3, 1, 2)); err == nil {
 		t.Error("a lie within one cluster was taken")
 	}
-	if err := Fault(t.Context(), bank.Topology, 1, transport.Faults{}); err == nil {
+	if err := clienthook.Fault(t.Context(), bank.Topology, 1, transport.Faults{}); err == nil {
 		t.Error("a server without faults took one")
 	}
 }
