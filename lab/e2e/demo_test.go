@@ -61,7 +61,7 @@ func TestLessonsRun(t *testing.T) {
 			t.Fatal(err)
 		}
 		o := command(t, string(text), "demo", "--acts=false")
-		want(t, o, 0, "none lost, none added. No money is in transit.                  OK")
+		want(t, o, 0, "none lost, none added. No money is in transit.                 OK")
 		for _, bad := range []string{"unknown command", "VIOLATION", "FAILED", "panic"} {
 			if strings.Contains(o.Out+o.Err, bad) {
 				t.Errorf("%s says %q\n%s", path, bad, o)
