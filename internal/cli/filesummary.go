@@ -189,7 +189,7 @@ func (r *fileRun) writeRejected(ctx context.Context, refused []*payment, open in
 		switch {
 		case p.refused.Reason == client.ReasonIDConflict:
 			text = "# " + text + "   (another run sent a different version of this line, and may have paid it)"
-		case slices.Contains(untold, p.refused.Reason) && !p.missing(): // whoever mends the line in both files must not pay it twice
+		case slices.Contains(untold, p.refused.Reason) && !p.missing(): // a user who fixes the line in both files must not pay it twice
 			if !silent {
 				_, err := r.bank.Cancel(ctx, p.transfer.ID)
 				silent = err != nil && !errors.Is(err, client.ErrCommitted)

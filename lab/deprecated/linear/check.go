@@ -198,7 +198,8 @@ const (
 	ownTransfers              // all are of this recording: the history is a violation
 )
 
-// whose returns what is known of a history without an order. One transfer of others is enough, whoever was not asked.
+// whose classifies a history that is not linearizable. One transfer by another client is enough to
+// explain it, even if some servers could not be queried.
 func (k *linearCheck) whose(v *Verdict) whose {
 	switch h := historyOf(v); {
 	case k.foreign[h] > 0:
