@@ -27,5 +27,6 @@
 //
 // The kind's rule is written down once more in lab/sim/refbank.go, and clerks.go there draws it.
 //
-// A replica stops at a kind that it does not know. So all servers get the new program before a client sends the first record.
+// A replica stops at a kind that it does not know. A new kind therefore names a format level in the
+// table kinds, and leaders keep it out of the log until their shard has reached that level.
 package ledger

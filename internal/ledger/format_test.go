@@ -42,7 +42,7 @@ func TestUnknownFormats(t *testing.T) {
 		{entryWith(transfer, entryHeaderSize, 200), "unknown command kind 200" + newer},
 		{entryWith(transfer, item+RecordSize-1, 200), "unknown record kind 200" + newer},
 		{entryWith(change, item+4, 200), "unknown change kind 200" + newer},
-		{entryWith(change, item+5, 200), "requires format level 200, but this program supports only up to level 1" + newer},
+		{entryWith(change, item+5, 200), "requires format level 200, but this program supports only up to level 2" + newer},
 		{checkpointOf(2), "the ledger checkpoint has format version 2, but this program reads only versions 4 to 5" + migrate},
 		{checkpointOf(3), "the ledger checkpoint has format version 3, but this program reads only versions 4 to 5" + older},
 		{checkpointOf(6), "the ledger checkpoint has format version 6, but this program reads only versions 4 to 5" + newer},

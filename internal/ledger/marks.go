@@ -24,9 +24,10 @@ type Marks struct {
 
 // Levels.
 const (
-	LevelFirst uint32 = 0 // what version 0.1 reads
+	LevelFirst uint32 = 0 // a shard before its first upgrade
 	LevelMarks uint32 = 1 // 0.2: backups are noted, text can be erased
-	Level             = LevelMarks
+	LevelFacts uint32 = 2 // everything that 0.2.0 cannot read or decides differently; see docs/FORMATS.md
+	Level             = LevelFacts
 )
 
 // NewerError says that a newer program wrote what is read.

@@ -41,6 +41,8 @@ const (
 type rules struct {
 	// check says what is wrong with a record that no state could mend.
 	check func(*Record) Reason
+	// level is the lowest format level whose log may contain the kind. Older programs stop at it.
+	level uint32
 	// alone: an operation of this kind has no other part.
 	alone bool
 	// effect adds what the record does to an account to the account's share in the operation. debit: it is the one that pays.
@@ -135,6 +137,18 @@ func (o Operation) Parts() Operation {
 		n--
 	}
 	return o[:n]
+}
+
+// Level returns the format level that a shard must have reached before its log may contain the
+// operation. Kinds that this program does not know are left to Check.
+func (o Operation) Level() uint32 {
+	level := LevelFirst
+	for i := range o {
+		if o[i].Known() {
+			level = max(level, kinds[o[i].kind()].level)
+		}
+	}
+	return level
 }
 
 // PlacesHold reports whether the operation sets money aside. Its row is what captures name.

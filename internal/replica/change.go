@@ -39,7 +39,7 @@ func (r *Replica) atLevel(c call, level uint32) bool {
 	case !r.Group.OwnTermApplied(): // it may have been raised
 		r.busy(c, "the new leader is still applying its log")
 	default:
-		r.answers.status(c, wire.StatusBadRequest, fmt.Sprintf("%s cannot store this change until the upgrade is finished: raftbank upgrade finish", r.options.Shard))
+		r.answers.status(c, wire.StatusBadRequest, fmt.Sprintf("%s cannot accept this request until the upgrade is finished: raftbank upgrade finish", r.options.Shard))
 	}
 	return false
 }

@@ -13,7 +13,7 @@ import (
 // take takes transfers inside this shard, or PREPAREs of transfers with others. What this shard knows is answered at once, the rest goes
 // into the log. again says that the request may be a copy.
 func (r *Replica) take(c call, cmd ledger.Command, again bool) {
-	if !r.leading(c) || !r.wellFormed(c, &cmd) || !r.room(c, len(cmd.Digests)) {
+	if !r.leading(c) || !r.wellFormed(c, &cmd) || !r.atLevel(c, ledger.Operation(cmd.Records).Level()) || !r.room(c, len(cmd.Digests)) {
 		return
 	}
 	r.Group.Counters[cmd.Kind.String()+"s"] += uint64(cmd.Items())
