@@ -165,7 +165,7 @@ func (a *API) HandleFunc(pattern string, serve func(http.ResponseWriter, *http.R
 		underWay, most := &a.underWay, int64(maxUnderWay)
 		if p != nil || need == open { // a stranger must not hold up the others, neither with a body that does not come nor with an answer that he does not read
 			underWay, most = &a.strangers, maxStrangers
-			_ = http.NewResponseController(w).SetWriteDeadline(time.Now().Add(strangerTimeout)) // short requests have none
+			_ = http.NewResponseController(w).SetWriteDeadline(time.Now().Add(strangerTimeout))
 		}
 		defer underWay.Add(-1)
 		if underWay.Add(1) > most {
@@ -213,7 +213,7 @@ var noStore, noSniff = []string{"no-store"}, []string{"nosniff"}
 func (a *API) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	h := w.Header()
 	h["Cache-Control"], h["X-Content-Type-Options"] = noStore, noSniff
-	if _, arrived := r.Body.(*arrivedBody); !arrived && r.ContentLength != 0 { // Go's server waits for a body also if nobody reads it
+	if r.ContentLength != 0 { // Go's server waits for a body also if nobody reads it
 		_ = http.NewResponseController(w).SetReadDeadline(time.Now().Add(strangerTimeout))
 	}
 	// The library compares media types literally, but case and spaces before parameters do not

@@ -17,6 +17,9 @@ import (
 // waiting stream tries the bank.
 const reconnectDelay = time.Second
 
+// oneLine keeps a text from ending the line that it is written in.
+var oneLine = strings.NewReplacer("\r", " ", "\n", " ")
+
 // fromEventSource reports whether a request for events has both headers that the HTML standard
 // makes an EventSource send. An EventSource never reconnects after a status other than 200. Other
 // clients can act on a 429 or 503, and many of them send the Accept header alone.

@@ -6,7 +6,6 @@ import (
 	"net"
 	"net/http"
 	"net/http/httptest"
-	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -39,15 +38,6 @@ func TestUploadsOfOneToken(t *testing.T) {
 	r := request("POST", "/v1/batches", five, "Authorization: Bearer "+sign("transfer", time.Hour))
 	if _, text, p := send(t, api, r); p == nil || p.Code != codeBusy {
 		t.Errorf("got %s", text)
-	}
-}
-
-// TestCutBeforeItBegan: what a connection has sent before it was cut is not carried out.
-func TestCutBeforeItBegan(t *testing.T) {
-	c := &resumed{Conn: &fakeConn{}, in: strings.NewReader("DELETE")}
-	cut(c)
-	if n, err := c.Read(make([]byte, 9)); n > 0 || err == nil {
-		t.Errorf("%d bytes, %v", n, err)
 	}
 }
 

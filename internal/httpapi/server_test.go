@@ -19,29 +19,6 @@ import (
 	"raftbank/client"
 )
 
-// ports are the same API twice: as it is served, and by Go's server alone.
-type ports struct{ ours, plain string }
-
-func newPorts(t testing.TB) ports {
-	listen := func() net.Listener {
-		l, err := net.Listen("tcp", "127.0.0.1:0")
-		if err != nil {
-			t.Fatal(err)
-		}
-		return l
-	}
-	ours, plain := listen(), listen()
-	s := newAPI(&fake{}).Server(nil)
-	p := &http.Server{Handler: newAPI(&fake{}), DisableGeneralOptionsHandler: true, MaxHeaderBytes: maxHeaderBytes}
-	go func() { _ = s.Serve(ours) }()
-	go func() { _ = p.Serve(plain) }()
-	t.Cleanup(func() {
-		s.Shutdown(context.Background())
-		_ = p.Close()
-	})
-	return ports{ours.Addr().String(), plain.Addr().String()}
-}
-
 // talk sends bytes and returns the answers, without what differs from one moment to the next.
 func talk(t testing.TB, addr string, text []byte) string {
 	c, err := net.Dial("tcp", addr)
@@ -71,72 +48,6 @@ func talk(t testing.TB, addr string, text []byte) string {
 func payment(path, body string, headers ...string) string {
 	head := append([]string{"PUT " + path + " HTTP/1.1", "Host: localhost", "Content-Type: application/json", fmt.Sprint("Content-Length: ", len(body))}, headers...)
 	return strings.Join(head, "\r\n") + "\r\n\r\n" + body
-}
-
-var shortRequests = []string{
-	payment("/v1/transfers/"+idA, five),
-	payment("/v1/transfers/order-4711%3A1", five) + payment("/v1/transfers/order-4712", five),
-	payment("/v1/transfers/"+idA, five) + "GET /readyz HTTP/1.1\r\nHost: localhost\r\n\r\n" + payment("/v1/transfers/"+idB, five),
-	payment("/v1/transfers/"+idA, strings.Replace(five, "5", "0", 1)),
-	payment("/v1/transfers/"+idA, strings.Replace(five, "1001", fmt.Sprint(unlisted), 1)),
-	payment("/v1/transfers/"+idA, five[1:]),
-	payment("/v1/transfers/"+idA, strings.Replace(five, "{", `{"reference":"<&>",`, 1)),
-	payment("/v1/transfers/"+idA+"?dry_run=1", five),
-	payment("/v1/transfers/"+strings.Repeat("a", 65), five),
-	payment("/v1/transfers/"+idA, ""),
-	payment("/v1/transfers/x/../"+idA, five),
-	payment("/v1/transfers/"+idA, five, "Origin: http://evil.example"),
-	payment("/v1/transfers/"+idA, five, "Host: evil.example"),
-	payment("/v1/transfers/"+idA, five, "Content-Length: 7"),
-	payment("/v1/transfers/"+idA, five, "Connection: close") + payment("/v1/transfers/"+idB, five),
-	payment("/v1/transfers/"+idA, five, "Expect: 100-continue"),
-	payment("/v1/transfers/"+idA, five, "X: "+strings.Repeat("x", maxShort)),
-	payment("/v1/transfers/"+idA, five, "X: \x01"),
-	payment("/v1/transfers/"+idA, five, " folded: 1"),
-	strings.Replace(payment("/v1/transfers/"+idA, five), "application/json", "text/plain", 1),
-	strings.Replace(payment("/v1/transfers/"+idA, five), "Host: localhost", "host: evil.example", 1),
-	strings.Replace(payment("/v1/transfers/"+idA, five), "Host: localhost", "Host: a b", 1),
-	strings.Replace(payment("/v1/transfers/"+idA, five), "Host: localhost\r\n", "", 1),
-	strings.Replace(payment("http://localhost/v1/transfers/"+idA, five), "Host: localhost", "Host: a b", 1),
-	strings.Replace(payment("/v1/transfers/"+idA, five), "HTTP/1.1", "HTTP/1.0", 1),
-	strings.Replace(payment("/v1/transfers/"+idA, five), "HTTP/1.1", "HTTP/2.0", 1),
-	payment("/v1/transfers/"+idA, five) + payment("http://evil.example/v1/transfers/"+idB, five),
-	payment("/v1/transfers/"+idA, five) + payment("/v1/transfers/"+idB+" x", five),
-	payment("/v1/transfers/"+idA, five) + strings.Replace(payment("/v1/transfers/"+idB, five), "HTTP/1.1", "HTTP/1.0", 1),
-	payment("/v1/transfers/"+idA, five) + payment("/v1/transfers/"+idB, strings.Replace(five, "5", "0", 1)) + payment("/v1/transfers/"+idB+"%", five),
-	payment("/v1/transfers/"+idA, five) + strings.TrimSuffix(payment("/v1/transfers/"+idB, five), "}"),
-	payment("/v1/holds/booking-12/release", ""),
-	payment("/v1/nothing", five),
-	"PUT /v1/transfers/" + idA + " HTTP/1.1\r\nHost: localhost\r\nContent-Type: application/json\r\nTransfer-Encoding: chunked\r\nContent-Length: 3\r\n\r\n" +
-		fmt.Sprintf("%x\r\n%s\r\n0\r\n\r\n", len(five), five),
-	"PUT /v1/transfers/" + idA + " HTTP/1.1\r\nHost: localhost\r\n",
-	strings.Replace(payment("/v1/transfers/"+idA, five), "\r\nHost", "\n\nHost", 1),
-	payment("/v1/transfers/"+idA, five, "X Y: 1"),
-	"PUT * HTTP/1.1\r\nHost: localhost\r\n\r\n" + payment("/v1/transfers/"+idA, five),
-	"",
-}
-
-// TestShortRequests holds the port to what Go's server answers.
-func TestShortRequests(t *testing.T) {
-	p := newPorts(t)
-	for _, text := range shortRequests {
-		if ours, plain := talk(t, p.ours, []byte(text)), talk(t, p.plain, []byte(text)); ours != plain {
-			t.Errorf("%.300q\n got %s\nwant %s", text, ours, plain)
-		}
-	}
-}
-
-// FuzzShortRequests: whatever a stranger sends, the port answers as Go's server does.
-func FuzzShortRequests(f *testing.F) {
-	for _, text := range shortRequests {
-		f.Add([]byte(text))
-	}
-	p := newPorts(f)
-	f.Fuzz(func(t *testing.T, text []byte) {
-		if ours, plain := talk(t, p.ours, text), talk(t, p.plain, text); ours != plain {
-			t.Errorf("%.300q\n got %s\nwant %s", text, ours, plain)
-		}
-	})
 }
 
 // slow is a bank whose transfers wait for an answer, or fail.
@@ -298,7 +209,6 @@ func TestShutdownDoesNotWaitForEver(t *testing.T) {
 		t.Errorf("got the answer %d", status)
 	}
 	bank.answer <- struct{}{}
-	s.quick.Wait()
 }
 
 // TestPanic: a fault in one request costs its connection alone.
@@ -318,33 +228,6 @@ func TestPanic(t *testing.T) {
 	}
 	s.Shutdown(t.Context())
 	<-ended
-}
-
-// rekeyed writes while it reads, as TLS does when the other side wants new keys.
-type rekeyed struct{ net.Conn }
-
-func (c rekeyed) Read(b []byte) (int, error) {
-	n, err := c.Conn.Read(b)
-	if _, failed := c.Conn.Write(nil); failed != nil {
-		return 0, failed
-	}
-	return n, err
-}
-
-// TestNewKeys: a caller who has rested can ask for new keys, and still gets his answer.
-func TestNewKeys(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		near, far := net.Pipe()
-		go (&front{server: newAPI(instant{}).Server(nil)}).serve(rekeyed{near})
-		for range 2 {
-			_, _ = io.WriteString(far, payment("/v1/transfers/"+idA, five))
-			if status, err := answerOn(far); status != 200 {
-				t.Error(status, err)
-			}
-			<-time.After(strangerTimeout + time.Second) // of the bubble
-		}
-		_ = far.Close()
-	})
 }
 
 // pipes is a listener for connections of a bubble.
@@ -391,7 +274,7 @@ func TestRestingConnectionsAreSmall(t *testing.T) {
 	runtime.ReadMemStats(&before)
 	for range conns {
 		c := dial()
-		_, _ = io.WriteString(c, payment("/"+strings.Repeat("<", maxShort-200), "")) // the answer is six times as long
+		_, _ = io.WriteString(c, payment("/"+strings.Repeat("<", 4000), "")) // the answer is six times as long
 		if status, err := answerOn(c); status != 404 {
 			t.Fatal(status, err)
 		}

@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"github.com/danielgtaylor/huma/v2"
-	"github.com/danielgtaylor/huma/v2/adapters/humago"
 
 	"raftbank/client"
 )
@@ -44,8 +43,6 @@ type step struct {
 // rowCommit is the kind of the row in which a cluster notes that a transfer between clusters is over.
 const rowCommit = "commit"
 
-const maxIDLength = 64
-
 const idForm = "^[A-Za-z0-9._:@-]{1,64}$"
 
 // transferPath names a transfer.
@@ -59,7 +56,7 @@ func (a *API) transferRoutes(api huma.API) {
 		OperationID: "transfer", Method: http.MethodPut, Path: "/v1/transfers/{id}", Summary: "Send a transfer",
 		Description: "Moves money between accounts atomically. If the outcome is unknown, retry the same request with the same id: the money moves at most once.",
 		// The body has a stricter reader (decode.go).
-		SkipValidateBody: true, MaxBodyBytes: maxBodyBytes, BodyReadTimeout: bodyReadTimeout, Middlewares: huma.Middlewares{a.putShort},
+		SkipValidateBody: true, MaxBodyBytes: maxBodyBytes, BodyReadTimeout: bodyReadTimeout,
 	}, append(refusals(), codeIDConflict, codeTooLarge, codeMediaType, codeSlow, codeBusy, codeUnavailable, codeConfigurations, codeOutcomeUnknown), a.putTransfer)
 	route(api, huma.Operation{
 		OperationID: "getTransfer", Method: http.MethodGet, Path: "/v1/transfers/{id}", Summary: "Get a transfer",
@@ -103,27 +100,6 @@ func refusals() (list []string) {
 type transferOrder struct {
 	ID   string `path:"id" maxLength:"64" example:"order-4711:1" doc:"Your id for this transfer, which is its idempotency key: 1 to 64 letters, digits and . _ - : @. Use the same id for a retry, and a new id after a refusal."`
 	Body order
-}
-
-var asJSON = []string{"application/json"}
-
-// putShort answers the plainest form of a transfer without the library, which takes longer over it than everything else here together. What is odd about
-// a request the library tells.
-func (a *API) putShort(ctx huma.Context, next func(huma.Context)) {
-	r, w := humago.Unwrap(ctx)
-	in := transferOrder{ID: r.PathValue("id")}
-	arrived, ok := r.Body.(*arrivedBody)
-	if !ok || len(in.ID) > maxIDLength || r.URL.RawQuery != "" || r.Header.Get("Content-Type") != "application/json" || decode(arrived.text, &in.Body) != nil {
-		next(ctx)
-		return
-	}
-	answer, err := a.putTransfer(r.Context(), &in)
-	if err != nil {
-		problemOf(err).write(w)
-		return
-	}
-	w.Header()["Content-Type"] = asJSON
-	_ = format.Marshal(w, answer.Body) // into memory
 }
 
 func (a *API) putTransfer(ctx context.Context, in *transferOrder) (*body[transferAnswer], error) {
