@@ -34,14 +34,14 @@ var layers = map[string]layer{
 		Outside: []string{"go.etcd.io/raft/v3"}},
 	"internal/session": {Pure: true, Own: own("invariant", "planted", "shard", "ledger", "txn", "wire")},
 
-	"internal/config":    {Own: own("shard")},
+	"internal/config":    {Own: own("shard", "textenc")},
 	"internal/datadir":   {Own: own("shard", "txn")},
 	"internal/raftlog":   {Own: own("invariant", "planted", "datadir")},
 	"internal/store":     {Own: own("invariant", "planted", "shard", "ledger", "wire", "datadir", "raftlog")},
 	"internal/backup":    {Own: own("api")},
 	"internal/restore":   {Own: own("api", "shard", "ledger", "config", "backup", "datadir", "raftlog", "store", "legacy")},
 	"internal/legacy":    {Own: own("shard", "ledger", "datadir", "raftlog", "store")},
-	"internal/keys":      {Own: own("txn")},
+	"internal/keys":      {Own: own("txn", "textenc")},
 	"internal/transport": {Own: own("invariant", "shard", "ledger", "txn", "wire", "keys")},
 	// It reaches the disk through the rooms below, and nothing else of the world.
 	"internal/server": {Pure: true, Own: own("shard", "ledger", "wire", "raftgroup", "replica", "datadir", "raftlog", "store")},
@@ -50,9 +50,10 @@ var layers = map[string]layer{
 	// What tests, the demo and the command line may do with a client, and others may not.
 	"internal/clienthook": {Own: own("shard", "ledger", "txn", "wire", "api", "transport")},
 	// The bank over HTTP, through the public client.
-	"internal/httpapi": {Own: append(own("excerpt"), "client")},
+	"internal/httpapi": {Own: append(own("excerpt", "textenc"), "client")},
 
 	"internal/excerpt": {Pure: true},
+	"internal/textenc": {},
 	// The bank in a browser.
 	"internal/console": {Own: []string{"client"}},
 	// What commands print beside the client's own answers.
@@ -61,7 +62,7 @@ var layers = map[string]layer{
 	"internal/loadtest": {Own: append(own("shard", "ledger", "report", "clienthook", "buildinfo"), "client")},
 	// The page of the deprecated bench --report.
 	"internal/benchpage": {Own: own("report")},
-	"internal/cli": {Own: append(own("benchpage", "buildinfo", "invariant", "planted", "shard", "ledger", "txn", "api", "report", "clienthook", "config", "node", "loadtest", "transport", "wire", "freeport", "httpapi", "console", "keys", "datadir", "backup", "restore", "legacy", "excerpt"),
+	"internal/cli": {Own: append(own("benchpage", "buildinfo", "invariant", "planted", "shard", "ledger", "txn", "api", "report", "clienthook", "config", "node", "loadtest", "transport", "wire", "freeport", "httpapi", "console", "keys", "datadir", "backup", "restore", "legacy", "excerpt", "textenc"),
 		"client", "examples")},
 	"cmd/raftbank":      {Own: own("cli")},
 	"examples":          {},
