@@ -268,8 +268,9 @@ func (g *Group) Propose(data []byte) error {
 }
 
 // TransferLeadership asks the most advanced healthy follower to take over, if this replica leads.
+// It does nothing while a handover is in progress, so it may be called on every tick.
 func (g *Group) TransferLeadership() {
-	if !g.IsLeader() {
+	if !g.IsLeader() || g.node.BasicStatus().LeadTransferee != raft.None {
 		return
 	}
 	var best, match uint64

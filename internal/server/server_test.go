@@ -219,6 +219,27 @@ func TestStopHandsOver(t *testing.T) {
 	}
 }
 
+// TestStopHandsOverAfterQuorumCheck stops a leader whose quorum check has just marked all followers
+// inactive, before their replies to the next heartbeat arrive. One of the offsets hits that moment.
+func TestStopHandsOverAfterQuorumCheck(t *testing.T) {
+	for offset := range raftgroup.ElectionTicks {
+		b := newBank(t, 3)
+		first := b.leader()
+		for range offset {
+			b.tick()
+		}
+		if err := first.server.Tick(); err != nil {
+			t.Fatal(err)
+		}
+		first.server.Stop()
+		for n := 0; !first.ended; n++ {
+			if b.tick(); n > 3 {
+				t.Fatalf("offset %d: leadership is not handed over", offset)
+			}
+		}
+	}
+}
+
 func TestClientsAreToldWhatAStartWaitsFor(t *testing.T) {
 	b := newBank(t, 3)
 	h := b[1]

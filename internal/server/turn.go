@@ -53,6 +53,10 @@ func (s *Server) Tick() error {
 		return nil
 	}
 	s.replica.Tick()
+	if s.ticks.stopping > 0 {
+		// Just after a quorum check no follower counts as active, so the first attempt can find none.
+		s.replica.Group.TransferLeadership()
+	}
 	if s.ticks.idle >= markAfterTicks {
 		return nil
 	}
