@@ -18,6 +18,7 @@ const (
 	ContentIgnored
 	CommitForgotten
 	RefusalForgotten
+	RefusalAsCancel
 	PostedTwice
 	CreditNotPosted
 	ReservationKept
@@ -43,6 +44,7 @@ const (
 	RefusalOfDebit
 	PrecheckOnly
 	DeferralLost
+	DeferralRevived
 	DeferredOnce
 	DeferredForNew
 	StaleRead
@@ -103,6 +105,7 @@ const (
 	RemovedReadmitted
 	ReplacedEarly
 	SilenceLacks
+	LostByStaleLog
 	FollowerTrusts
 	TermsUsedTwice
 	OldTermBelieved
@@ -148,6 +151,7 @@ func All() []Info {
 		{ContentIgnored, "content-ignored", "an id answers with its outcome whatever the content is", ""},
 		{CommitForgotten, "commit-forgotten", "a committed transfer is forgotten 16 rows later", "commit.pml BUG_FORGETC"},
 		{RefusalForgotten, "refusal-forgotten", "a refusal is told and not recorded: the same id can be applied later", ""},
+		{RefusalAsCancel, "refusal-as-cancel", "an id that was refused for a missing account or hold is recorded as cancelled", ""},
 		{PostedTwice, "posted-twice", "a one-shard transfer that comes again is posted again", ""},
 		{CreditNotPosted, "credit-not-posted", "a commit moves the debit and not the credit", ""},
 		{ReservationKept, "reservation-kept", "an abort leaves the reservation where it is", ""},
@@ -173,6 +177,7 @@ func All() []Info {
 		{RefusalOfDebit, "refusal-of-debit", "only pending credits are settled before a refusal: an aborted debit still holds its reservation", "refuse_debit.pml, justify.pml BUG_CREDITS"},
 		{PrecheckOnly, "precheck-only", "the leader looks at the balance before it proposes, and not again at apply", "refuse.pml BUG_PRECHECK"},
 		{DeferralLost, "deferral-lost", "a deferred transfer is not proposed again", ""},
+		{DeferralRevived, "deferral-revived", "a deferred transfer that was reported as not applied is still proposed again", ""},
 		{DeferredOnce, "deferred-once", "a transfer is refused after one deferral, whatever took the money meanwhile", "justify.pml BUG_ONCE"},
 		{DeferredForNew, "deferred-for-new", "a deferred transfer is refused unless something new is pending", "justify.pml BUG_ONLYNEW"},
 		{StaleRead, "stale-read", "a strong read is answered by any replica at once", ""},
@@ -233,6 +238,7 @@ func All() []Info {
 		{RemovedReadmitted, "removed-readmitted", "a member that was removed is taken for one that is not known yet", ""},
 		{ReplacedEarly, "replaced-early", "replace says that it is done when the last change of the membership is proposed", ""},
 		{SilenceLacks, "silence-lacks", "at a start, a server that does not answer counts as one that has lost what was committed", "torn.pml BUG_SILENCE"},
+		{LostByStaleLog, "lost-by-stale-log", "a server that missed a replacement reports a lost majority from its outdated list of voters", ""},
 		{FollowerTrusts, "follower-trusts", "a follower takes what its leader sends, and does not compare it with what it knows as committed", "torn.pml BUG_NOFOLLOW"},
 		{TermsUsedTwice, "terms-used-twice", "a server that starts goes on with the term that its disk has", "torn.pml BUG_TERMS"},
 		{OldTermBelieved, "old-term-believed", "certificates of earlier terms count after a new leader has greeted", "greet.pml BUG_NOFENCE, greet.pml BUG_FORGET"},

@@ -91,3 +91,67 @@ func TestSecondProcessLosesNothing(t *testing.T) {
 		}
 	}
 }
+
+// emptied kills servers, and lets them appear with empty directories at all that still run.
+func (c *cluster) emptied(servers ...shard.ServerID) {
+	for _, s := range servers {
+		c.kill(s)
+	}
+	for _, at := range c.up() {
+		for _, s := range servers {
+			c.members[at].Step(s, &wire.Probe{Shard: 1, Server: s, Incarnation: 7, State: wire.ReplicaEmpty})
+		}
+	}
+}
+
+// change commits a membership change.
+func (c *cluster) change(typ raftpb.ConfChangeType, id uint64) {
+	c.t.Helper()
+	if err := c.members[c.leader()].node.ProposeConfChange(&raftpb.ConfChange{Type: &typ, NodeId: &id}); err != nil {
+		c.t.Fatal(err)
+	}
+	c.tick(5)
+}
+
+// TestTwoOfFiveLostDuringReplacement: while the fifth server is a learner, two disks are a majority
+// of the four voters. Once it votes they are not, even for a replica that missed the promotion.
+func TestTwoOfFiveLostDuringReplacement(t *testing.T) {
+	for _, promoted := range []bool{true, false} {
+		b := newCluster(t, 5).boot()
+		leader := b.leader()
+		next := func(n shard.ServerID) shard.ServerID { return (leader-1+n)%5 + 1 }
+		replaced, stale := next(1), next(2)
+		b.kill(replaced)
+		b.change(raftpb.ConfChangeRemoveNode, RaftID(replaced, 100+uint32(replaced)))
+		b.logs[replaced] = newMemoryLog()
+		b.startAs(replaced, 9)
+		b.change(raftpb.ConfChangeAddLearnerNode, RaftID(replaced, 9))
+		b.cut[stale] = true
+		if promoted {
+			b.change(raftpb.ConfChangeAddNode, RaftID(replaced, 9))
+		}
+		b.emptied(leader, next(3))
+		delete(b.cut, stale)
+		reported := false
+		for range 10 * ElectionTicks {
+			for _, s := range b.up() {
+				reported = reported || b.members[s].members.lost() != nil
+			}
+			b.tick(1)
+		}
+		if reported == promoted || promoted != (b.leader() != 0) {
+			t.Errorf("promoted %v: lost majority reported %v, leader %s", promoted, reported, b.leader())
+		}
+	}
+}
+
+func TestThreeOfFiveLost(t *testing.T) {
+	b := newCluster(t, 5).boot()
+	b.emptied(1, 2, 3)
+	b.tick(5 * ElectionTicks)
+	for _, s := range b.up() {
+		if lost := b.members[s].members.lost(); len(lost) != 3 {
+			t.Errorf("server %s reports %x as lost, want servers 1 to 3", s, lost)
+		}
+	}
+}

@@ -35,10 +35,17 @@ type members struct {
 	questioned map[shard.ServerID]bool
 	// emptied has for servers that came without their data the tick at which they did.
 	emptied map[shard.ServerID]uint64
+	// backed is the tick at which a member last showed that its log is no newer than this replica's.
+	backed map[uint64]uint64
+	// lostLogged says that the current loss of a majority has been logged.
+	lostLogged bool
 }
 
 func newMembers(c *core) *members {
-	m := &members{core: c, heard: map[uint64]uint64{}, met: map[uint64]bool{}, questioned: map[shard.ServerID]bool{}, emptied: map[shard.ServerID]uint64{}}
+	m := &members{
+		core: c, heard: map[uint64]uint64{}, met: map[uint64]bool{}, questioned: map[shard.ServerID]bool{},
+		emptied: map[shard.ServerID]uint64{}, backed: map[uint64]uint64{},
+	}
 	now, ok := c.disk.state.Members()
 	if !ok {
 		now = ledger.Members{Voters: slices.Clone(c.options.Founders)}
@@ -109,43 +116,4 @@ func (g *Group) applyMembers(e *raftpb.Entry) {
 	if slices.Contains(now.Removed, g.id) {
 		g.out.Fail(replacedError(g.options.Server))
 	}
-}
-
-// noteEmptied remembers since when a server comes without the data of its member.
-func (m *members) noteEmptied(p *wire.Probe) {
-	switch _, noted := m.emptied[p.Server]; {
-	case p.State == wire.ReplicaInitialised || m.current.Has(RaftID(p.Server, p.Incarnation)):
-		delete(m.emptied, p.Server)
-	case !noted:
-		m.emptied[p.Server] = m.now
-		if lost := m.lost(); lost != nil {
-			m.out.Event(LevelError, lostError(m.options.Cluster.Shard, lost).Error())
-		}
-	}
-}
-
-// lost returns the voters that have lost their data, if they leave no majority; else nil. Who votes is what the log says to its end: a new voter that took
-// another's place may have been committed without this replica's knowing.
-func (m *members) lost() []uint64 {
-	if len(m.emptied) == 0 {
-		return nil
-	}
-	var lost []uint64
-	newest := uint64(0)
-	voters := votersAt(m.disk.log, m.disk.state, m.options.Founders, m.disk.last())
-	for _, id := range voters {
-		// A member that speaks on has its data: another process bears its server's number.
-		if since, ok := m.emptied[ServerOf(id)]; ok && id != m.id && m.heard[id] <= since+onTheWayTicks {
-			lost = append(lost, id)
-			newest = max(newest, since)
-		}
-	}
-	if n := len(voters); n-len(lost) > n/2 {
-		return nil
-	}
-	// Followers hear nothing of each other. A leader that speaks on has a majority.
-	if leader := m.node.BasicStatus().Lead; leader != m.id && m.heard[leader] > newest+onTheWayTicks {
-		return nil
-	}
-	return lost
 }

@@ -74,6 +74,7 @@ func (g *Group) stepRaft(from shard.ServerID, m *wire.Raft) {
 		// Step's errors concern unknown senders of responses, which speaks has excluded.
 		_ = g.node.Step(msg)
 		g.peers.remember(msg, g.commit())
+		g.members.noteBacking(msg)
 	}
 }
 

@@ -53,6 +53,7 @@ const (
 	faultWipe       fault = "wipe"
 	faultReplace    fault = "replace"
 	faultReturn     fault = "return"
+	faultMissed     fault = "missed-replace"
 	faultSkew       fault = "skew"
 	faultClock      fault = "clock-jump"
 	faultClient     fault = "client-kill"
@@ -124,6 +125,7 @@ func Faults() []FaultInfo {
 		{string(faultWipe), "a disk is emptied", true},
 		{string(faultReplace), "a server whose disk is lost gets an empty one, and is replaced", false},
 		{string(faultReturn), "the directory that a replaced server had before is put back for a while", false},
+		{string(faultMissed), "one of five servers is cut off until a replacement is done, and then two other disks are emptied", false},
 		{string(faultSkew), "servers' clocks differ by up to 10 h, and their ticks by 2 %", false},
 		{string(faultClock), "a server's clock jumps by an hour to ten years, forward or back", true},
 		{string(faultClient), "a client is killed", true},

@@ -26,6 +26,7 @@ type replacing struct {
 	chance  float64
 	servers []*server // in the order in which they began
 	attempt uint64    // that began last
+	absent  *server   // cut off until the first of servers is replaced; nil: none
 }
 
 // drawChance draws how often a fault follows upon another one, and returns the generator, which it has alone.
@@ -57,6 +58,7 @@ func (n *nemesis) replaceLater(s *server) {
 		s.start()
 		if len(r.servers) == 1 {
 			n.askToReplace()
+			n.missReplacement(s)
 		}
 	})
 }
@@ -98,8 +100,10 @@ func (n *nemesis) replaceAnswered(id shard.ID, m wire.Message) {
 	r.servers = slices.Delete(r.servers, at, at+1)
 	s.replacing = false
 	n.returnLater(s)
-	if r.rng.chance(r.chance / 4) {
-		n.breakNext(n.w.server(shard.ServerID(v.Leader)))
+	if leader := n.w.server(shard.ServerID(v.Leader)); r.absent != nil && r.absent.shard == id {
+		n.breakBehind(leader, s)
+	} else if r.rng.chance(r.chance / 4) {
+		n.breakNext(leader)
 	}
 	n.w.recovery("replaced a server")
 	n.w.say(fmt.Sprint(id), "server %d is replaced", v.Server)
@@ -112,6 +116,38 @@ func (n *nemesis) breakNext(leader *server) {
 			n.breakDisk(faultWipe, leader)
 		}
 	})
+}
+
+// missReplacement may cut a third server off while s is replaced. The other three are enough to
+// replace s only in a cluster of five.
+func (n *nemesis) missReplacement(s *server) {
+	r, peers := &n.replacing, n.w.of(s.shard)
+	absent := pick(r.rng, peers)
+	if len(peers) < 5 || !n.w.o.may(faultMissed) || r.absent != nil || absent == s || n.broken(s.shard) > 1 || n.w.now < n.shieldUntil {
+		return
+	}
+	r.absent = absent
+	n.w.struck(faultMissed)
+	n.w.say(absent.name(), "is cut off while %s is replaced", s.name())
+	n.cut(n.fromPeers(absent))
+	n.w.after(10*second, func() {
+		n.mend(n.fromPeers(absent))
+		r.absent = nil
+	})
+}
+
+// breakBehind empties the disks of the leader and of one more server, and reconnects the server that
+// missed the replacement. Three voters still have their data, but by its log only two do.
+func (n *nemesis) breakBehind(leader, replaced *server) {
+	absent := n.replacing.absent
+	n.breakNext(leader)
+	for _, t := range n.w.of(leader.shard) {
+		if t != leader && t != replaced && t != absent {
+			n.breakNext(t)
+			break
+		}
+	}
+	n.mend(n.fromPeers(absent))
 }
 
 // promotionSlack is how many entries a new voter may lack when the entry that makes it one is first applied: what replica
