@@ -23,6 +23,9 @@ import (
 // benchDeadline is the deadline of a transfer, if none is asked for.
 const benchDeadline = 10 * time.Second
 
+// benchLongest is the duration of a run for which only a number of transfers is given.
+const benchLongest = 30 * 24 * time.Hour
+
 // benchArgs are the flags of bench.
 type benchArgs struct {
 	Load     loadtest.Options
@@ -30,6 +33,8 @@ type benchArgs struct {
 	Spawn    bool
 	Bank     benchBankArgs
 	Profile  string // directory for CPU profiles; "" none
+	HTTP     bool   // through a client server in this process
+	Restart  bool   // kill and restart the servers after the load
 	Drawn    bool   // the seed was drawn: it is told before the load
 }
 
@@ -46,19 +51,35 @@ func newBenchCmd(a *App) *cobra.Command {
 	cmd := a.newCommand("bench", "Measure throughput and latency under load",
 		"Without --spawn, the benchmark runs against the configured bank and moves real money between its founding accounts. "+
 			"With --spawn, it starts a temporary bank on free ports and stops it at the end.\n\n"+
+			"The plain workload sends transfers without text. The shop workload sends what an application would: a customer pays a shop and a fee, "+
+			"with named accounts, a text id and a reference. It first opens the accounts bench-user-N:eur and bench-shop-N:eur, "+
+			"and deposits money for the customers from @world.\n\n"+
 			"After the load, it checks that no money was lost and that the replicas agree.\n\n"+
 			"Exit codes: 0 success, 1 a spawned server exited, 4 the spawned bank could not be checked, 7 the check found a violation, "+
 			"130 interrupted (the partial result is printed).",
 		nil)
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
-		for _, name := range []string{"shards", "replicas", "accounts", "server-procs"} {
+		for _, name := range []string{"shards", "replicas", "accounts", "server-procs", "http", "restart"} {
 			if !p.Spawn && cmd.Flags().Changed(name) {
 				return usageError("--%s needs --spawn; without --spawn the benchmark moves real money in the running bank", name)
 			}
 		}
+		switch {
+		case p.HTTP && p.Load.Workload != loadtest.Shop:
+			return usageError("--http needs --workload shop")
+		case p.Restart && p.Profile != "":
+			return usageError("--restart cannot be combined with --profile, because a killed server writes no profile")
+		}
+		if p.Load.Transfers > 0 && !cmd.Flags().Changed("warmup") {
+			p.Load.Warmup = 0
+		}
+		if p.Load.Transfers > 0 && !cmd.Flags().Changed("duration") {
+			p.Load.Duration = benchLongest
+		}
 		return a.runBench(cmd.Context(), p)
 	}
-	cmd.Example = "  raftbank bench --spawn --shards 1 --batch 8190 --in-flight 4\n" +
+	cmd.Example = "  raftbank bench --spawn --workload shop --batch 1000 --in-flight 4 --transfers 5000000\n" +
+		"  raftbank bench --spawn --shards 1 --batch 8190 --in-flight 4\n" +
 		"  raftbank bench --spawn --cross 100 --clients 16 -o json >cross.json\n" +
 		"  raftbank bench --spawn --clients 64 --rate 5000"
 	cmd.Annotations = map[string]string{needsNoConfig: ""} // with --spawn it brings its own
@@ -66,12 +87,19 @@ func newBenchCmd(a *App) *cobra.Command {
 	loadFlags(f, &p)
 	f.BoolVar(&p.Spawn, "spawn", false, "start a temporary bank and measure it instead of the running one")
 	bankFlags(f, &p.Bank)
+	f.BoolVar(&p.HTTP, "http", false, "with --spawn and --workload shop: use the HTTP API instead of the Go client")
+	f.BoolVar(&p.Restart, "restart", false, "with --spawn: after the load, kill all servers and measure the time until the bank serves again")
 	f.StringVar(&p.Profile, "profile", "", "write CPU profiles of the client and the spawned servers to `DIR`")
 	return cmd
 }
 
 // loadFlags defines the flags that describe a load.
 func loadFlags(f *pflag.FlagSet, p *benchArgs) {
+	f.StringVar((*string)(&p.Load.Workload), "workload", string(loadtest.Plain), "send transfers of this `KIND`: plain or shop")
+	f.StringVar((*string)(&p.Load.IDs), "ids", "", "use ids of this `FORM`: ordered, uuid or text (default: text for shop, otherwise ordered)")
+	f.IntVar(&p.Load.Customers, "customers", 0, "with --workload shop: use `N` customers, and one shop for every 100 (default: 10000)")
+	f.IntVar(&p.Load.Transfers, "transfers", 0, "stop after `N` transfers, without a warm-up; --duration, if given, limits the time")
+	f.IntVar(&p.Load.Stretch, "stretch", loadtest.DefaultStretch, "report the rate separately for every `N` committed transfers")
 	f.IntVar(&p.Load.Clients, "clients", p.Load.Clients, "run `N` independent clients, each with its own connections")
 	f.IntVar(&p.Load.Batch, "batch", p.Load.Batch, "send `N` transfers per request, at most 8190")
 	f.IntVar(&p.Load.InFlight, "in-flight", p.Load.InFlight, "keep `N` requests in flight per client")
@@ -172,8 +200,13 @@ func (a *App) measure(ctx context.Context, p benchArgs, t *shard.Topology, own *
 		return nil, err
 	}
 	defer bank.Close()
-	bank.Processes = own.pids()
-	measured, err := loadtest.Run(ctx, bank, t, p.Load, a.benchProgress)
+	bank.Processes, bank.Dirs = own.pids(), own.dataDirs()
+	target, stop, err := a.benchTarget(ctx, p, bank, t)
+	if err != nil {
+		return nil, err
+	}
+	defer stop()
+	measured, err := loadtest.Run(ctx, target, t, p.Load, a.benchProgress)
 	a.progress("")
 	if err != nil {
 		return nil, err
@@ -184,12 +217,18 @@ func (a *App) measure(ctx context.Context, p benchArgs, t *shard.Topology, own *
 	result := measured.Result()
 	result.System = "raftbank"
 	result.Config = loadtest.ConfigOf(t, p.Load, p.Deadline)
+	result.Config.HTTP = p.HTTP
 	result.Versions = loadtest.Versions(version)
 	if v, err := bank.Versions(ctx); err == nil && v != "" {
 		result.Versions["servers"] = v
 	}
 	if own != nil {
 		result.Config.Spawned, result.Config.ServerProcs, result.Config.LogSegmentMiB = true, serverProcs(p.Bank), benchSegmentMiB
+	}
+	if p.Restart && ctx.Err() == nil && own.died() == nil {
+		if result.RestartMs, err = own.timeRestart(ctx); err != nil {
+			a.notef("the restart was not measured: %v", err)
+		}
 	}
 	a.benchCheck(ctx, bank.Check, &result, own.died)
 	return &result, nil
@@ -215,7 +254,11 @@ func startProfile(name string) (stop func(), err error) {
 
 // benchProgress shows how far a load is.
 func (a *App) benchProgress(p loadtest.Progress) {
-	share := fmt.Sprintf("%3.0f%%", min(100, 100*p.Elapsed.Seconds()/p.Whole.Seconds()))
+	done := p.Elapsed.Seconds() / p.Whole.Seconds()
+	if p.Transfers > 0 {
+		done = max(done, float64(p.Committed)/float64(p.Transfers))
+	}
+	share := fmt.Sprintf("%3.0f%%", min(100, 100*done))
 	if p.Phase == loadtest.Draining {
 		share = fmt.Sprintf("for %.0f s at most", max(0, p.Left.Seconds()))
 	}

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"raftbank/internal/loadtest"
 	"raftbank/internal/report"
 )
 
@@ -27,10 +28,31 @@ func (a *App) benchTables(w io.Writer, r *report.Bench) {
 		if len(r.Aborted) > 0 {
 			_, _ = fmt.Fprintf(w, "refused: %s\n", reasonsText(r.Aborted))
 		}
+		if len(r.Causes) > 0 {
+			_, _ = fmt.Fprintf(w, "no answer: %s; the first: %s\n", reasonsText(r.Causes), r.FirstFailure)
+		}
+		if len(r.Stretches) > 1 {
+			a.grid(w, "#committed #per_second #failed >slowest_ms >server_cpu_us >peak_mib", "", stretchRows(r.Stretches))
+		}
 	} else {
 		a.grid(w, strings.Replace(kindColumns, " ", " #tps ", 1), "", rows)
 	}
 	a.grid(w, "figure >value unit", "", benchFigures(r))
+}
+
+// stretchRows returns a row for each stretch of a run.
+func stretchRows(stretches []report.BenchStretch) (rows [][]string) {
+	for _, s := range stretches {
+		cpu, peak := "", ""
+		if s.ServerCPUUs != nil {
+			cpu = fmt.Sprintf("%.2f", *s.ServerCPUUs)
+		}
+		if s.PeakRSSBytes != nil {
+			peak = fmt.Sprint(*s.PeakRSSBytes >> 20)
+		}
+		rows = append(rows, []string{fmt.Sprint(s.Committed), fmt.Sprintf("%.0f", s.TPS), fmt.Sprint(s.Failed), fmt.Sprint(s.MaxUs / 1000), cpu, peak})
+	}
+	return rows
 }
 
 // benchFigures lists what a result has beside throughput and latency.
@@ -68,12 +90,30 @@ func benchFigures(r *report.Bench) [][]string {
 	number("syncs per transfer", r.SyncsPerTransfer, "%.4f", "")
 	rows = append(rows, []string{"conservation", verdict(r.ConservationOK, "ok", "violation"), r.CheckNote})
 	rows = append(rows, []string{"replicas' hashes", verdict(r.HashesOK, "ok", "violation"), r.CheckNote})
+	if r.PeakRSSBytes != nil {
+		mib("peak resident, largest server", r.PeakRSSBytes)
+	}
+	if r.StoredBytesPerTransfer != nil {
+		number("stored per transfer", r.StoredBytesPerTransfer, "%.0f", "bytes")
+	}
+	if r.RestartMs != nil {
+		number("restart of all servers", r.RestartMs, "%.0f", "ms")
+	}
 	return rows
 }
 
 // loadText says a configuration in words.
 func loadText(c *report.BenchConfig) string {
 	text := fmt.Sprintf("%s, batches of %d, %d in flight each", plural(c.Clients, "client"), c.Batch, c.InFlight)
+	if c.Workload == string(loadtest.Shop) {
+		text += ", shop workload with " + plural(c.Customers, "customer")
+	}
+	if c.IDs != "" && c.IDs != string(loadtest.OrderedIDs) {
+		text += ", " + c.IDs + " ids"
+	}
+	if c.HTTP {
+		text += ", over HTTP"
+	}
 	if c.Rate > 0 {
 		text += fmt.Sprintf(", target rate %g/s", c.Rate)
 	}

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"path/filepath"
 	"runtime"
+	"time"
 
 	"raftbank/client"
 	"raftbank/internal/clienthook"
@@ -29,14 +30,8 @@ func (a *App) spawnBank(ctx context.Context, p benchArgs, t *shard.Topology) (b 
 		}
 		return args
 	}
-	c, err := client.Open(clienthook.Topology(t), "")
-	if err != nil {
-		return b, end, err
-	}
-	defer c.Close()
-	b.client = c
 	a.notef("starting %s", plural(len(t.Servers()), "server"))
-	return b, end, b.startAll(ctx)
+	return b, end, b.startAndAwait(ctx)
 }
 
 // benchSegmentMiB is the size of the log's files in a bank of the bench: large loads fill the default every 50,000 transfers.
@@ -67,6 +62,68 @@ func benchTopology(b benchBankArgs) (*shard.Topology, error) {
 		return nil, failure(client.CodeInternal, "%v", err)
 	}
 	return loadtest.Topology(b.Shards, b.Accounts, ports), nil
+}
+
+// benchTarget prepares a bank for the workload, and returns what the load is sent to. With --http
+// that is a client server in this process, on a free loopback port, until stop is called.
+func (a *App) benchTarget(ctx context.Context, p benchArgs, bank *loadtest.Bank, t *shard.Topology) (target loadtest.Target, stop func(), err error) {
+	if p.Load.Workload == loadtest.Shop {
+		if err := bank.OpenShop(ctx, p.Load); err != nil {
+			return nil, nil, err
+		}
+	}
+	if !p.HTTP {
+		return bank, func() {}, nil
+	}
+	c, err := client.OpenWith(clienthook.Topology(t), "", client.Options{Deadline: p.Deadline})
+	if err != nil {
+		return nil, nil, err
+	}
+	server := newClientServer(NewRecorder())
+	if err := server.listen("127.0.0.1", 0); err != nil {
+		_ = c.Close()
+		return nil, nil, failure(client.CodeInternal, "cannot start the HTTP server: %v", err)
+	}
+	server.serve(c)
+	return &loadtest.HTTP{Bank: bank, URL: "http://" + server.addr}, func() { server.close(); _ = c.Close() }, nil
+}
+
+// timeRestart kills all servers, starts them again, and returns the milliseconds until every
+// cluster serves.
+func (b *demoBank) timeRestart(ctx context.Context) (*float64, error) {
+	for _, s := range b.topology.Servers() {
+		if err := b.sup.kill(int(s.ID)); err != nil {
+			return nil, err
+		}
+	}
+	began := time.Now()
+	if err := b.startAndAwait(ctx); err != nil {
+		return nil, err
+	}
+	ms := time.Since(began).Seconds() * 1000
+	return &ms, nil
+}
+
+// startAndAwait is startAll with a client of its own.
+func (b *demoBank) startAndAwait(ctx context.Context) error {
+	c, err := client.Open(clienthook.Topology(b.topology), "")
+	if err != nil {
+		return err
+	}
+	defer c.Close()
+	b.client = c
+	return b.startAll(ctx)
+}
+
+// dataDirs returns the servers' data directories; none if b is nil.
+func (b *demoBank) dataDirs() (dirs []string) {
+	if b == nil {
+		return nil
+	}
+	for _, server := range b.topology.Servers() {
+		dirs = append(dirs, filepath.Join(b.dir, fmt.Sprint(int(server.ID))))
+	}
+	return dirs
 }
 
 // pids returns the servers' processes; of no bank, none.

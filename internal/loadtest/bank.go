@@ -4,7 +4,9 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io/fs"
 	"maps"
+	"path/filepath"
 	"time"
 
 	"raftbank/client"
@@ -22,6 +24,8 @@ type Bank struct {
 	// Processes are the servers' processes, if they run on this machine and are known: the kernel then
 	// answers at once what a loaded server answers late. Set before the first use.
 	Processes []int
+	// Dirs are the servers' data directories, if they are known. Set before the first use.
+	Dirs []string
 }
 
 // statusTries is how often servers are asked for their figures: a saturated one answers late.
@@ -30,7 +34,7 @@ const statusTries = 8
 // OpenBank returns a bank as a target for a load. Close it. An open bank needs no token.
 // Errors: those of client.Open.
 func OpenBank(t *shard.Topology, token string, o Options, deadline time.Duration) (*Bank, error) {
-	control, err := client.OpenWith(clienthook.Topology(t), "", client.Options{Token: token})
+	control, err := client.OpenWith(clienthook.Topology(t), "", client.Options{Token: token, Deadline: deadline})
 	if err != nil {
 		return nil, err
 	}
@@ -70,7 +74,26 @@ func (b *Bank) Usage(ctx context.Context) (map[string]uint64, error) {
 	if localErr == nil {
 		maps.Copy(out, local)
 	}
+	if len(b.Dirs) > 0 {
+		out[UsageStored] = StoredBytes(b.Dirs...)
+	}
 	return out, err
+}
+
+// StoredBytes returns the size of all files in some directories. It skips files that it cannot
+// read, because a running server deletes files at any time.
+func StoredBytes(dirs ...string) (sum uint64) {
+	for _, dir := range dirs {
+		_ = filepath.WalkDir(dir, func(_ string, e fs.DirEntry, err error) error {
+			if err == nil && e.Type().IsRegular() {
+				if info, err := e.Info(); err == nil {
+					sum += uint64(info.Size())
+				}
+			}
+			return nil
+		})
+	}
+	return sum
 }
 
 func (b *Bank) counters(ctx context.Context) (map[string]uint64, error) {
@@ -110,6 +133,11 @@ func SumUsage(all []map[string]uint64) map[string]uint64 {
 		}
 		if known {
 			out[name] = sum
+		}
+	}
+	if _, known := out[UsageRSS]; known {
+		for _, one := range all {
+			out[UsagePeak] = max(out[UsagePeak], one[UsageRSS])
 		}
 	}
 	return out

@@ -12,5 +12,8 @@
 // It imports the public client alone, as any user's program would. What must not happen here: a figure
 // that was not measured shown as 0; it is nil instead.
 //
+// There are two workloads: plain transfers between founding accounts (draw.go), and the payments of
+// a shop, which have names, text ids, a reference and a fee (shop.go).
+//
 // Read first: Options, Target, Run.
 package loadtest

@@ -13,10 +13,17 @@ type accounts struct {
 	total  uint64
 	zipfs  []*zipf // by cluster; nil: uniform
 	o      Options
+	ids    *idSource
+
+	customers, shops []party // of the shop workload
 }
 
 func newAccounts(t *shard.Topology, o Options) *accounts {
-	a := &accounts{o: o}
+	a := &accounts{o: o, ids: newIDSource(o.ids())}
+	if o.Workload == Shop {
+		customers, shops := ShopAccounts(o)
+		a.customers, a.shops = partiesOf(t, customers), partiesOf(t, shops)
+	}
 	for i := range t.Clusters {
 		r := t.Clusters[i].Range
 		a.ranges = append(a.ranges, r)
@@ -55,11 +62,11 @@ func (g *Generator) Account() client.Account {
 	return g.in(g.cluster())
 }
 
-// Fill draws transfers, without ids.
+// Fill draws transfers of the plain workload. Ordered ids are left to the target.
 func (g *Generator) Fill(ts []client.Transfer) {
 	for i := range ts {
 		from, to := g.pair()
-		ts[i] = client.Transfer{From: from, To: to, Amount: client.Units(1 + g.rng.Uint64N(maxAmount))}
+		ts[i] = client.Transfer{ID: g.a.ids.id(), From: from, To: to, Amount: client.Units(1 + g.rng.Uint64N(maxAmount))}
 	}
 }
 

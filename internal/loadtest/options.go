@@ -1,6 +1,7 @@
 package loadtest
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"time"
@@ -33,6 +34,44 @@ type Options struct {
 	// ends as unavailable, and what is open as the target says, unknown as a rule. 0: 10 s.
 	Drain time.Duration
 	Seed  uint64
+
+	Workload  Workload // "": Plain
+	IDs       IDs      // "": text ids for Shop, else ordered ones
+	Customers int      // of Shop; 0: DefaultCustomers
+	// Transfers ends a closed loop without warm-up when this many have been sent and answered, if
+	// that is before Duration; 0: only Duration ends it.
+	Transfers int
+	Stretch   int // committed transfers per stretch of the result; 0: DefaultStretch
+}
+
+func (o *Options) customers() int { return cmp.Or(o.Customers, DefaultCustomers) }
+
+func (o *Options) ids() IDs {
+	if o.Workload == Shop {
+		return cmp.Or(o.IDs, TextIDs)
+	}
+	return cmp.Or(o.IDs, OrderedIDs)
+}
+
+// validateWorkload reports what is wrong with the kind and the number of transfers.
+func (o *Options) validateWorkload() error {
+	switch ids := o.ids(); {
+	case o.Workload != "" && o.Workload != Plain && o.Workload != Shop:
+		return fmt.Errorf("invalid workload %.100q: must be plain or shop", o.Workload)
+	case ids != OrderedIDs && ids != UUIDs && ids != TextIDs:
+		return fmt.Errorf("invalid ids %.100q: must be ordered, uuid or text", ids)
+	case o.Workload == Shop && (o.Cross != AsPairsFall || o.Skew != 0 || o.Hot != 0 || o.Reads != 0):
+		return errors.New("the shop workload cannot be combined with cross, skew, hot or reads")
+	case o.Workload != Shop && o.Customers != 0:
+		return errors.New("customers needs the shop workload")
+	case o.Customers < 0 || o.Customers > maxCustomers:
+		return fmt.Errorf("invalid customers %d: must be from 1 to %d", o.Customers, maxCustomers)
+	case o.Transfers < 0 || o.Stretch < 0:
+		return fmt.Errorf("invalid transfers %d or stretch %d: must not be negative", o.Transfers, o.Stretch)
+	case o.Transfers > 0 && (o.Rate != 0 || o.Warmup != 0 || o.Reads == 100):
+		return errors.New("a number of transfers cannot be combined with a rate, a warm-up or 100 percent reads")
+	}
+	return nil
 }
 
 // defaultDrain is that of Options that name none.
@@ -64,6 +103,7 @@ func (o *Options) Validate(t *shard.Topology) error {
 	}
 	errs := []error{
 		atLeast("clients", o.Clients), atLeast("batch", o.Batch), atLeast("in-flight", o.InFlight), percent("reads", o.Reads),
+		o.validateWorkload(),
 	}
 	if o.Cross != AsPairsFall {
 		errs = append(errs, percent("cross", o.Cross))

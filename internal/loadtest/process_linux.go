@@ -123,6 +123,13 @@ func addMemoryAndDisk(m map[string]uint64, pid string) {
 	if pages, ok := residentPages(pid); ok {
 		m[UsageRSS] += pages * uint64(os.Getpagesize())
 	}
+	status, _ := os.ReadFile(filepath.Join("/proc", pid, "status")) // empty if the process has ended
+	for line := range bytes.Lines(status) {
+		var kiB uint64
+		if _, err := fmt.Sscanf(string(line), "VmHWM: %d kB", &kiB); err == nil {
+			m[UsagePeak] = max(m[UsagePeak], kiB<<10)
+		}
+	}
 	b, err := os.ReadFile(filepath.Join("/proc", pid, "io"))
 	if err != nil {
 		return // of another user, or gone: what is left is a lower bound

@@ -41,6 +41,9 @@ func newWindow(start time.Time, o *Options) window {
 	w := window{start: start, from: start.Add(o.Warmup), open: o.Rate > 0}
 	w.to = w.from.Add(o.Duration)
 	w.slice = max(minSlice, (o.Duration+maxSlices-1)/maxSlices)
+	if o.Transfers > 0 { // its length is not known in advance; the stretches divide it
+		w.slice = o.Duration
+	}
 	return w
 }
 

@@ -24,6 +24,10 @@ func ConfigOf(t *shard.Topology, o Options, deadline time.Duration) report.Bench
 		Clients: o.Clients, Batch: o.Batch, InFlight: o.InFlight, DurationMs: o.Duration.Milliseconds(), WarmupMs: o.Warmup.Milliseconds(),
 		Skew: o.Skew, Hot: o.Hot, ReadsPercent: o.Reads, Rate: o.Rate, Queue: o.Queue, DrainMs: cmp.Or(o.Drain, defaultDrain).Milliseconds(), Seed: o.Seed, DeadlineMs: deadline.Milliseconds(),
 		Shards: len(t.Clusters), OpeningBalance: t.OpeningBalance,
+		Workload: string(cmp.Or(o.Workload, Plain)), IDs: string(o.ids()), Transfers: o.Transfers,
+	}
+	if o.Workload == Shop {
+		c.Customers = o.customers()
 	}
 	if o.Cross != AsPairsFall {
 		cross := o.Cross
@@ -76,6 +80,8 @@ func (m *Measured) Result() report.Bench {
 	out.ReadDistribution = distributionOf(m.recorder.kinds[kindRead].latency)
 	m.usage(&out, inWindow)
 	m.timeline(&out)
+	out.Stretches = m.stretches.report(m.recorder.w.from, m.before)
+	out.Causes, out.FirstFailure = m.stretches.causes, m.stretches.firstFailure
 	return out
 }
 
@@ -96,19 +102,19 @@ func perSecond(n int, d time.Duration) float64 { return float64(n) / d.Seconds()
 // usage fills in what servers and client used, per committed transfer.
 func (m *Measured) usage(out *report.Bench, committed int) {
 	per := func(before, after map[string]uint64, name string) *float64 {
-		a, okA := before[name]
-		b, okB := after[name]
-		if !okA || !okB || b < a || committed == 0 {
-			return nil
-		}
-		v := float64(b-a) / float64(committed)
-		return &v
+		return perTransfer(before, after, name, committed)
 	}
 	out.CPUUsPerTransfer.Servers = per(m.before, m.after, UsageCPU)
 	out.CPUUsPerTransfer.Client = per(m.own[0], m.own[1], UsageCPU)
 	out.DiskBytesPerTransfer = per(m.before, m.after, UsageDisk)
 	out.LogBytesPerTransfer = per(m.before, m.after, UsageLog)
 	out.SyncsPerTransfer = per(m.before, m.after, UsageSync)
+	out.StoredBytesPerTransfer = per(m.before, m.after, UsageStored)
+	samples := []map[string]uint64{m.before, m.after}
+	for _, s := range m.stretches.ended {
+		samples = append(samples, s.usage)
+	}
+	out.PeakRSSBytes = peakOf(samples...)
 	if rss, ok := m.after[UsageRSS]; ok {
 		out.RSSBytes = &rss
 	}

@@ -3,9 +3,11 @@ package loadtest
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"runtime"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"raftbank/client"
@@ -28,6 +30,7 @@ type Progress struct {
 	TPS            float64       // since the last one
 	Phase          Phase
 	Left           time.Duration // of the drain, at most
+	Transfers      int           // Options.Transfers
 }
 
 // Phase is what a run is doing.
@@ -47,6 +50,7 @@ func (p Phase) String() string { return [...]string{"warm-up", "measuring", "dra
 type Measured struct {
 	started       time.Time
 	recorder      *recorder
+	stretches     *stretches
 	before, after map[string]uint64 // servers' usage at the ends of the window
 	own           [2]map[string]uint64
 	load          *float64 // load average before
@@ -66,6 +70,8 @@ type run struct {
 	sleep     func(time.Duration)
 	progress  func(Progress) // may be nil
 	unsent    *unsent        // of an open loop: what no caller took
+	stretches *stretches
+	taken     atomic.Int64 // transfers that slots have taken of Options.Transfers
 
 	ctx  context.Context
 	stop context.CancelCauseFunc
@@ -93,7 +99,16 @@ func (r *run) run(ctx context.Context, t *shard.Topology) (*Measured, error) {
 	if err != nil {
 		return nil, err
 	}
-	m := &Measured{started: time.Now(), load: loadAverage()}
+	if _, ok := sessions[0].(Payer); o.Workload == Shop && !ok {
+		return nil, fmt.Errorf("the shop workload on this system: %w", errors.ErrUnsupported)
+	}
+	drawn := newAccounts(t, o)
+	r.stretches = &stretches{length: cmp.Or(o.Stretch, DefaultStretch), causes: map[string]int{}, sample: func() map[string]uint64 {
+		usage, _ := target.Usage(ctx) // what is missing is reported as not measured
+		return usage
+	}}
+	defer r.stretches.sampling.Wait()
+	m := &Measured{started: time.Now(), load: loadAverage(), stretches: r.stretches}
 	r.w = newWindow(m.started, &o)
 	r.ctx, r.stop = context.WithCancelCause(ctx)
 	defer r.stop(nil)
@@ -102,7 +117,7 @@ func (r *run) run(ctx context.Context, t *shard.Topology) (*Measured, error) {
 	for range min(o.Clients*o.InFlight, 2*runtime.GOMAXPROCS(0)) {
 		r.recorders = append(r.recorders, newRecorder(&r.w))
 	}
-	done := r.slots(sessions, newAccounts(t, o))
+	done := r.slots(sessions, drawn)
 	if err := r.watch(ctx, m, done); err != nil {
 		return nil, err
 	}
@@ -198,7 +213,7 @@ func (r *run) next() (time.Time, bool) {
 
 // slot sends one request after the other.
 func (r *run) slot(s Session, rec *recorder, g *Generator) error {
-	batch := make([]client.Transfer, r.o.Batch)
+	draw := r.requests(s, g)
 	for {
 		due, ok := r.next()
 		if !ok {
@@ -210,9 +225,13 @@ func (r *run) slot(s Session, rec *recorder, g *Generator) error {
 			}
 			continue
 		}
-		g.Fill(batch)
+		n := r.take()
+		if n == 0 {
+			return nil
+		}
+		send := draw(n)
 		sent := time.Now()
-		tally, err := s.Transfer(r.sending, batch)
+		tally, err := send()
 		cut := r.sending.Err() != nil
 		switch {
 		case err != nil && cut && r.ctx.Err() == nil:
@@ -221,7 +240,42 @@ func (r *run) slot(s Session, rec *recorder, g *Generator) error {
 			return err
 		case r.ctx.Err() == nil: // else the outcomes are of the run's end, not of the system
 			rec.transfers(due, sent, &tally, cut)
+			if end := time.Now(); r.w.counts(due, end) {
+				r.stretches.add(due, end, &tally)
+			}
 		}
+	}
+}
+
+// take returns the size of the next request; 0 once Options.Transfers have been sent.
+func (r *run) take() int {
+	if r.o.Transfers == 0 {
+		return r.o.Batch
+	}
+	before := r.taken.Add(int64(r.o.Batch)) - int64(r.o.Batch)
+	return int(min(max(int64(r.o.Transfers)-before, 0), int64(r.o.Batch)))
+}
+
+// request sends transfers that have been drawn. Drawing them is not part of their latency.
+type request func() (client.Tally, error)
+
+// requests returns a function that draws a slot's next request, of n transfers.
+func (r *run) requests(s Session, g *Generator) func(n int) request {
+	if r.o.Workload == Shop {
+		batch := make([]Payment, r.o.Batch)
+		send := func() (client.Tally, error) { return s.(Payer).Pay(r.sending, batch) }
+		return func(n int) request {
+			batch = batch[:n]
+			g.FillPayments(batch)
+			return send
+		}
+	}
+	batch := make([]client.Transfer, r.o.Batch)
+	send := func() (client.Tally, error) { return s.Transfer(r.sending, batch) }
+	return func(n int) request {
+		batch = batch[:n]
+		g.Fill(batch)
+		return send
 	}
 }
 
@@ -242,6 +296,10 @@ func (r *run) watch(ctx context.Context, m *Measured, done <-chan struct{}) erro
 		select {
 		case <-done:
 			done = nil // a slow open loop is done before its window
+			if now := time.Now(); r.o.Transfers > 0 && r.ctx.Err() == nil && now.Before(r.w.to) {
+				r.w.to = now
+				r.sample(ctx, m, &m.after, 1)
+			}
 		case <-stopped:
 			stopped, stoppedAt = nil, time.Now() // the slots end now
 		case <-begins.C:
@@ -258,6 +316,7 @@ func (r *run) watch(ctx context.Context, m *Measured, done <-chan struct{}) erro
 				r.progress(Progress{
 					Elapsed: now.Sub(m.started), Whole: r.w.to.Sub(m.started), Committed: n,
 					TPS: float64(n-last) / now.Sub(lastAt).Seconds(), Phase: r.w.phase(now), Left: drainEnd.Sub(now),
+					Transfers: r.o.Transfers,
 				})
 				last, lastAt = n, now
 			}

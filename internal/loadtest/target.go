@@ -33,6 +33,9 @@ const (
 	UsageDisk = "disk_bytes" // bytes written, by the kernel's account
 	UsageLog  = "log_bytes"  // bytes given to the log
 	UsageSync = "log_syncs"  // fsync and fdatasync calls
+
+	UsageStored = "stored_bytes"   // size of the data directories
+	UsagePeak   = "peak_rss_bytes" // the most resident memory of any one server; not a sum
 )
 
 // usageNames lists what a result shows.

@@ -22,6 +22,9 @@ type Bench struct {
 	LatencyUs   LatencyUs         `json:"latency_us"`
 	Kinds       []KindPerformance `json:"kinds"` // intra, cross, read
 
+	Causes       map[string]int `json:"causes"`                  // of sent transfers that ended as unavailable or unknown
+	FirstFailure string         `json:"first_failure,omitempty"` // the explanation of the first of them
+
 	CPUUsPerTransfer     BenchCPU `json:"cpu_us_per_transfer"`
 	RSSBytes             *uint64  `json:"rss_bytes"` // of all servers together, at the end of the window
 	ClientRSSBytes       *uint64  `json:"client_rss_bytes"`
@@ -29,10 +32,15 @@ type Bench struct {
 	LogBytesPerTransfer  *float64 `json:"log_bytes_per_transfer"`  // given to the raft logs
 	SyncsPerTransfer     *float64 `json:"syncs_per_transfer"`      // fsync and fdatasync of all servers
 
+	PeakRSSBytes           *uint64  `json:"peak_rss_bytes"`            // of the largest server
+	StoredBytesPerTransfer *float64 `json:"stored_bytes_per_transfer"` // growth of all data directories
+	RestartMs              *float64 `json:"restart_ms"`                // from killing all servers until the bank serves again
+
 	ConservationOK *bool  `json:"conservation_ok"`
 	HashesOK       *bool  `json:"hashes_ok"`
 	CheckNote      string `json:"check_note,omitempty"`
 
+	Stretches    []BenchStretch  `json:"stretches"`
 	Timeline     []BenchSlice    `json:"timeline"`
 	Distribution []BenchQuantile `json:"distribution"` // of transfers
 	// ReadDistribution is that of reads.
@@ -57,6 +65,12 @@ type BenchConfig struct {
 	DrainMs      int64   `json:"drain_ms"` // after the window, in which what was due in it may still be answered
 	Seed         uint64  `json:"seed"`
 	DeadlineMs   int64   `json:"deadline_ms"`
+
+	Workload  string `json:"workload"`  // plain or shop
+	IDs       string `json:"ids"`       // ordered, uuid or text
+	Customers int    `json:"customers"` // of the shop workload
+	Transfers int    `json:"transfers"` // after which the run ends; 0: only the duration ends it
+	HTTP      bool   `json:"http"`      // through the HTTP API instead of the Go client
 
 	Shards         int    `json:"shards"`
 	Replicas       int    `json:"replicas"`
@@ -95,6 +109,16 @@ type BenchSlice struct {
 	ReadsFailed int   `json:"reads_failed"`
 	ReadP50Us   int64 `json:"read_p50_us"`
 	ReadP99Us   int64 `json:"read_p99_us"`
+}
+
+// BenchStretch is a part of the measured window in which a fixed number of transfers committed.
+type BenchStretch struct {
+	Committed    int      `json:"committed"` // at its end, since the window began
+	TPS          float64  `json:"tps"`
+	Failed       int      `json:"failed"`
+	MaxUs        int64    `json:"max_us"`         // latency of the slowest request
+	ServerCPUUs  *float64 `json:"server_cpu_us"`  // per transfer, of all servers
+	PeakRSSBytes *uint64  `json:"peak_rss_bytes"` // of the largest server
 }
 
 // BenchQuantile is one point of the latency distribution.
