@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"log/slog"
-	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -64,7 +63,7 @@ func OpenWith(ctx context.Context, servers string, o Options) (*Client, error) {
 		o.Logger = slog.New(slog.DiscardHandler)
 	}
 	var token *keys.Token
-	if o.Token = strings.TrimSpace(o.Token); o.Token != "" {
+	if o.Token = keys.Clean(o.Token); o.Token != "" {
 		var err error
 		if token, err = keys.Unproven(o.Token); err != nil {
 			return nil, unauthorised(notAuthorised+err.Error(), "open")

@@ -4,7 +4,6 @@ import (
 	"context"
 	"maps"
 	"slices"
-	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -57,7 +56,7 @@ func (o Options) WithCredential(c *Credential) Options {
 // after any lost connection. Only the token's form is checked here; Client.Verify checks the rest.
 // Errors: ErrUnauthorised if the text is not a token; the previous token then stays in use.
 func (c *Credential) Replace(token string) error {
-	token = strings.TrimSpace(token)
+	token = keys.Clean(token)
 	claims, err := keys.Unproven(token)
 	if err != nil {
 		return unauthorised(notAuthorised+err.Error(), "open")

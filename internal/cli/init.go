@@ -66,6 +66,9 @@ func (a *App) runInit(i initArgs) (err error) {
 	case i.Clusters != 0:
 		return usageError("--clusters needs --hosts")
 	}
+	if err := a.checkNewBank(); err != nil && !i.LostKey {
+		return err
+	}
 	var v report.Init
 	machines := len(i.Hosts) > 0 || !keyAlone && len(machinesOf(a.Topology)) > 1
 	if !machines && i.Out != "" {

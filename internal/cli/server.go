@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -128,6 +129,12 @@ func (a *App) runServer(ctx context.Context, s serverArgs) error {
 	}
 	if err := a.refuseOldData(s.DataDir); err != nil {
 		return err
+	}
+	if err := a.checkNewBank(); err != nil && isEmptyDir(s.DataDir) {
+		if !exists(cmp.Or(s.KeyFile, node.KeyFileOf(s.DataDir))) {
+			return err
+		}
+		s.Logger.Warn(err.Error()) // the server may be a replacement in an existing bank
 	}
 	if s.KeyFile != "" {
 		keys.DataDir = s.DataDir // it does not lie beside the key file

@@ -1,8 +1,6 @@
 package cli
 
 import (
-	"bufio"
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -14,10 +12,12 @@ import (
 	"syscall"
 
 	"github.com/peterh/liner"
+
+	"raftbank/internal/textenc"
 )
 
 // shellLineMaxBytes bounds one line of a script.
-const shellLineMaxBytes = 1 << 20
+const shellLineMaxBytes = 64 << 10
 
 // shell runs the App's commands line by line.
 type shell struct {
@@ -39,22 +39,16 @@ func (s *shell) run(ctx context.Context) int {
 // runScript echoes and runs every line. A line that fails does not end it, unless stopOnError. The
 // end of ctx ends it, also while it waits for a line that never comes.
 func (s *shell) runScript(ctx context.Context) int {
-	scanner := bufio.NewScanner(s.app.In)
-	scanner.Buffer(nil, shellLineMaxBytes)
+	lines := textenc.NewLines(s.app.In, shellLineMaxBytes)
 	for {
-		text, err := readUntil(ctx, func() (string, error) {
-			if scanner.Scan() {
-				return scanner.Text(), nil
-			}
-			return "", cmp.Or(scanner.Err(), io.EOF)
-		})
+		text, err := readUntil(ctx, lines.Next)
 		switch {
 		case ctx.Err() != nil:
 			return exitInterrupted
 		case err == io.EOF:
 			return exitOK
 		case err != nil:
-			return s.app.report(usageError("read commands: %v", err))
+			return s.app.report(usageError("cannot read the script: %v. The rest of the script was not run", err))
 		}
 		s.echo(text)
 		code, leave := s.runLine(ctx, text)

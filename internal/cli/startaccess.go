@@ -7,7 +7,6 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/cockroachdb/pebble/v2/vfs"
@@ -46,6 +45,9 @@ func (a *App) prepareAccess(s startArgs) (*bankAccess, error) {
 	access := &bankAccess{keyFile: node.KeyFileOf(first)}
 	ring, err := datadir.KeyFile(vfs.Default, access.keyFile, "")
 	if access.isNew = node.NoKey(err); access.isNew {
+		if err := a.checkNewBank(); err != nil {
+			return nil, err
+		}
 		if exposed == "" {
 			return access, nil
 		}
@@ -100,8 +102,8 @@ func (b *bankAccess) firstToken() (file string, until time.Time, err error) {
 	if err != nil {
 		return "", until, fmt.Errorf("create the first token: %w", err)
 	}
-	text, _ := os.ReadFile(file) // an unreadable file fails the check below
-	t, invalid := b.authority.Check(strings.TrimSpace(string(text)), time.Now())
+	text, _ := readTokenFile(file) // an unreadable file fails the check below
+	t, invalid := b.authority.Check(text, time.Now())
 	if invalid != nil || slices.ContainsFunc(issued, func(n node.TokenNote) bool { return n.ID == t.ID && n.Revoked }) {
 		return "", until, nil
 	}

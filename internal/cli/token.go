@@ -19,6 +19,7 @@ import (
 	"raftbank/internal/keys"
 	"raftbank/internal/node"
 	"raftbank/internal/report"
+	"raftbank/internal/textenc"
 )
 
 // token returns the token for the bank, "" if none is given: from the file of --token-file, else from the variable. The demo's
@@ -38,14 +39,17 @@ func (a *App) readToken() (string, error) {
 	case a.Files != "":
 		return "", nil
 	case a.TokenFile == "":
-		return strings.TrimSpace(a.Getenv(envName("token"))), nil
+		return keys.Clean(a.Getenv(envName("token"))), nil
 	}
 	return readTokenFile(a.TokenFile)
 }
 
+// tokenFileMaxBytes leaves ample space for white space around a token.
+const tokenFileMaxBytes = 64 << 10
+
 // readTokenFile returns the token in the file of --token-file.
 func readTokenFile(path string) (string, error) {
-	text, err := os.ReadFile(path)
+	text, err := textenc.ReadFile(path, tokenFileMaxBytes)
 	if err != nil {
 		return "", usageError("--token-file: %v", err)
 	}

@@ -13,6 +13,7 @@ import (
 	"github.com/pelletier/go-toml/v2"
 
 	"raftbank/internal/shard"
+	"raftbank/internal/textenc"
 )
 
 // maxFileBytes bounds a configuration file: 1,024 clusters of 5 servers need less than a third.
@@ -61,10 +62,8 @@ func read(path string) ([]byte, error) {
 		return nil, fmt.Errorf("cannot read the configuration: %w", err)
 	case info.IsDir():
 		return nil, fmt.Errorf("cannot read the configuration: %s is a directory, not a TOML file", path)
-	case info.Size() > maxFileBytes:
-		return nil, fmt.Errorf("cannot read the configuration: %s is too large: %d bytes, the limit is %d", path, info.Size(), maxFileBytes)
 	}
-	data, err := os.ReadFile(path)
+	data, err := textenc.ReadFile(path, maxFileBytes)
 	if err != nil {
 		return nil, fmt.Errorf("cannot read the configuration: %w", err)
 	}

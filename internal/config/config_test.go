@@ -58,13 +58,13 @@ func TestLoad(t *testing.T) {
 	}
 	missing := filepath.Join(dir, "missing.toml")
 	large := filepath.Join(dir, "large.toml")
-	if err := os.WriteFile(large, make([]byte, maxFileBytes+1), 0o600); err != nil {
+	if err := os.WriteFile(large, []byte(strings.Repeat("#", maxFileBytes+1)), 0o600); err != nil {
 		t.Fatal(err)
 	}
 	for path, want := range map[string]string{
 		missing: "cannot read the configuration: stat " + missing,
 		dir:     "cannot read the configuration: " + dir + " is a directory, not a TOML file",
-		large:   "cannot read the configuration: " + large + " is too large: 1048577 bytes, the limit is 1048576",
+		large:   "cannot read the configuration: " + large + " is too long: the limit is 1048576 bytes",
 	} {
 		if _, _, err := Load(path); err == nil || !strings.HasPrefix(err.Error(), want) {
 			t.Errorf("%v, want %s", err, want)

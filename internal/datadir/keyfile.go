@@ -11,6 +11,7 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 	"github.com/pelletier/go-toml/v2"
 
+	"raftbank/internal/textenc"
 	"raftbank/internal/txn"
 )
 
@@ -119,6 +120,10 @@ func readKeyFile(fsys vfs.FS, path string) (*txn.KeyRing, error) {
 func decodeKeyFile(path string, raw []byte) (*txn.KeyRing, error) {
 	bad := func(what string, args ...any) (*txn.KeyRing, error) {
 		return nil, keyFileError(path, fmt.Sprintf(what, args...), "copy it from another server of this bank")
+	}
+	raw, err := textenc.Decode(raw)
+	if err != nil {
+		return bad("is corrupt (%v)", err)
 	}
 	if len(bytes.TrimSpace(raw)) == 0 {
 		return bad("is empty")

@@ -11,6 +11,8 @@ import (
 	"regexp"
 	"strings"
 	"time"
+
+	"raftbank/internal/textenc"
 )
 
 // Errors of tokens. Their texts, and those around them, say what to do.
@@ -159,6 +161,16 @@ func Unproven(token string) (*Token, error) {
 		return nil, again(fmt.Errorf("%w: %w", ErrMalformed, err), c)
 	}
 	return &Token{Name: c.Name, Rights: rights, Until: time.Unix(c.Until, 0)}, nil
+}
+
+// Clean returns the token in a text that was read from a file or copied from one: decoded, and
+// without a byte-order mark or surrounding white space. Text that cannot be decoded is only
+// trimmed, and is refused when it is used.
+func Clean(text string) string {
+	if decoded, err := textenc.DecodeUnicode([]byte(text)); err == nil {
+		text = string(decoded)
+	}
+	return strings.TrimSpace(text)
 }
 
 // read returns what a token says of itself. Nothing of it is proven.

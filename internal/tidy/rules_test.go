@@ -35,7 +35,7 @@ var layers = map[string]layer{
 	"internal/session": {Pure: true, Own: own("invariant", "planted", "shard", "ledger", "txn", "wire")},
 
 	"internal/config":    {Own: own("shard", "textenc")},
-	"internal/datadir":   {Own: own("shard", "txn")},
+	"internal/datadir":   {Own: own("textenc", "shard", "txn")},
 	"internal/raftlog":   {Own: own("invariant", "planted", "datadir")},
 	"internal/store":     {Own: own("invariant", "planted", "shard", "ledger", "wire", "datadir", "raftlog")},
 	"internal/backup":    {Own: own("api")},

@@ -1,0 +1,20 @@
+package cli
+
+import "os"
+
+// checkNewBank refuses a configuration that a new bank must not be created with. It is not applied
+// to existing banks, which keep the currency that they were created with.
+func (a *App) checkNewBank() error {
+	code := a.Topology.Currency.String()
+	if code == "" || a.isCurrency(code) {
+		return nil
+	}
+	return usageError("%s: unknown currency %q; the currency cannot be changed after the bank is created", a.ConfigPath, code).
+		hint("use an ISO 4217 code such as EUR, or define your own currency with a line such as %s = 2 under [decimals]", code)
+}
+
+// isEmptyDir reports whether a directory is missing or has no entries.
+func isEmptyDir(path string) bool {
+	entries, _ := os.ReadDir(path)
+	return len(entries) == 0
+}
