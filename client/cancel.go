@@ -21,9 +21,29 @@ const (
 // has promised that.
 // Errors: ErrCommitted; ErrUnknownOutcome if a cluster has not promised: cancel again; ErrClosed.
 func (c *Client) Cancel(ctx context.Context, id ID) (Result, error) {
+	return c.cancel(ctx, id, ledger.ReasonCancelled)
+}
+
+// Refuse is Cancel for the id of a request that was not sent because an account or a hold does not
+// exist. why is ReasonNoAccount or ReasonNoHold. If the id was unused, everything that is sent under
+// it later is refused for that reason, even after the account has been opened. In a bank whose
+// upgrade from 0.2.0 is not finished, the recorded reason is ReasonCancelled.
+// Errors: as those of Cancel.
+func (c *Client) Refuse(ctx context.Context, id ID, why Reason) (Result, error) {
+	switch why {
+	case ReasonNoAccount:
+		return c.cancel(ctx, id, ledger.ReasonNoAccount)
+	case ReasonNoHold:
+		return c.cancel(ctx, id, ledger.ReasonNoHold)
+	}
+	return Result{}, &Error{Code: CodeUsage, Message: fmt.Sprintf("an id can be refused only for %s or %s, not for %q", ReasonNoAccount, ReasonNoHold, why)}
+}
+
+func (c *Client) cancel(ctx context.Context, id ID, why ledger.Reason) (Result, error) {
 	start := time.Now()
+	begin := func(e *session.Engine, id ledger.TransferID) session.OpID { return e.Refuse(id, why) }
 	for try := 1; ; try++ {
-		res, err := c.settle(ctx, (*session.Engine).Cancel, id)
+		res, err := c.settle(ctx, begin, id)
 		// Of a payment that was found only its own clusters have said that it is aborted. If the id was given to two, another
 		// cluster may know the second one, or get it yet.
 		if err == nil && res.Outcome == Aborted && res.Transfer.From != 0 {

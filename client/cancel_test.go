@@ -51,3 +51,30 @@ func TestCancelForGood(t *testing.T) {
 		}
 	})
 }
+
+// TestRefuseKeepsFirstAnswer: the reason that used up an id is the answer to everything sent later.
+func TestRefuseKeepsFirstAnswer(t *testing.T) {
+	inBubble(t, Options{}, func(t *testing.T, n *network, c *Client) {
+		for _, first := range []Reason{ReasonNoAccount, ReasonNoHold, ReasonCancelled} {
+			id := NewID()
+			r, err := c.Refuse(t.Context(), id, first)
+			if first == ReasonCancelled {
+				apiError(t, err, CodeUsage)
+				r, err = c.Cancel(t.Context(), id)
+			}
+			if err != nil || r.Reason != first {
+				t.Fatalf("%s: %+v, %v", first, r, err)
+			}
+			within, _ := c.Transfer(t.Context(), Transfer{ID: id, From: 1, To: 2, Amount: Units(1)})
+			across, _ := c.Transfer(t.Context(), Transfer{ID: id, From: 1, To: 12, Amount: Units(1)})
+			resolved, _ := c.Resolve(t.Context(), id)
+			cancelled, _ := c.Cancel(t.Context(), id)
+			refused, _ := c.Refuse(t.Context(), id, ReasonNoAccount)
+			for i, r := range []Result{within, across, resolved, cancelled, refused} {
+				if r.Outcome != Aborted || r.Reason != first || strings.Contains(r.Why(), "account 0") {
+					t.Errorf("%s, answer %d: %s, %s: %s", first, i, r.Outcome, r.Reason, r.Why())
+				}
+			}
+		}
+	})
+}

@@ -60,6 +60,9 @@ func (r *Result) reason(account func(Account) string, amount func(Amount) string
 		}
 		return fmt.Sprintf("%s has %s available, %s requested", about, amount(r.Available), amount(asked))
 	case ReasonNoAccount:
+		if r.Account == 0 && (r.Kind != "" || r.Transfer.From == r.Transfer.To) { // the bank answered from what Refuse recorded
+			return "an account did not exist when this id was first used; another attempt needs a new id"
+		}
 		return fmt.Sprintf("%s does not exist", about)
 	case ReasonSameAccount:
 		t := &r.Transfer

@@ -25,6 +25,7 @@ const (
 	ChangeLevel  ChangeKind = 4 // level 4 (marks.go)
 	ChangeBackup ChangeKind = 5 // cut 4, time 8
 	ChangeErase  ChangeKind = 6 // id 16 (erase.go)
+	ChangeRefuse ChangeKind = 7 // id 16, reason 1 (refuseid.go)
 )
 
 // MaxChangeBytes bounds a Change.
@@ -39,7 +40,7 @@ func (c Change) Kind() ChangeKind {
 }
 
 // Known reports whether this program knows the kind. A replica that meets another one stops, as with records.
-func (c Change) Known() bool { return c.Kind() >= ChangeRevoke && c.Kind() <= ChangeErase }
+func (c Change) Known() bool { return c.Kind() >= ChangeRevoke && c.Kind() <= ChangeRefuse }
 
 func (s *State) applyChange(c Change) Result {
 	r := reader{b: c, off: 1}
@@ -59,6 +60,8 @@ func (s *State) applyChange(c Change) Result {
 		return s.noteBackup(&r)
 	case ChangeErase:
 		return s.erase(&r)
+	case ChangeRefuse:
+		return s.refuseID(c)
 	}
 	panic("unreachable: change kind")
 }

@@ -198,14 +198,14 @@ func (s *State) applyPoison(p *Poison) Result {
 }
 
 // applyCancel is applyPoison for every content of the id; a known id answers its outcome.
-func (s *State) applyCancel(id TransferID) Result {
+func (s *State) applyCancel(id TransferID, reason Reason) Result {
 	if s.genesis == nil || id.IsZero() {
 		return Result{Code: ResultNoEffect}
 	}
 	if row, ok := s.known(id); ok && !(planted.On(planted.CancelOverVote) && s.plantedDropVote(id)) {
 		return s.answerRow(row, true)
 	}
-	s.row = Row{Kind: RowTombstone, State: Aborted, Reason: ReasonCancelled, Epoch: s.audit.epoch, Wildcard: true}
+	s.row = Row{Kind: RowTombstone, State: Aborted, Reason: reason, Epoch: s.audit.epoch, Wildcard: true}
 	s.record(Operation{Transfer{ID: id}.Record()}, false)
 	return s.outcome(&s.row)
 }

@@ -66,8 +66,11 @@ func (v Backup) Change() Change {
 
 // Level returns from which level on a shard's log may hold the change.
 func (c Change) Level() uint32 {
-	if c.Kind() == ChangeBackup || c.Kind() == ChangeErase {
+	switch c.Kind() {
+	case ChangeBackup, ChangeErase:
 		return LevelMarks
+	case ChangeRefuse:
+		return LevelFacts
 	}
 	return LevelFirst // the change of the level itself, too: whoever does not know it must stop
 }

@@ -149,7 +149,7 @@ func (s *State) applyCommand(c *Command, results []Result) []Result {
 		}
 	case CmdCancel:
 		for i := range c.Cancels {
-			results = s.answer(results, s.applyCancel(c.Cancels[i]))
+			results = s.answer(results, s.applyCancel(c.Cancels[i], ReasonCancelled))
 		}
 	case CmdBarrier, CmdVoid, CmdRelease, CmdAllocate:
 		for _, n := range c.Numbers {

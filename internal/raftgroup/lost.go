@@ -46,7 +46,7 @@ func (m *members) noteBacking(msg *raftpb.Message) {
 func (m *members) logLost() {
 	lost := m.lost()
 	if lost != nil && !m.lostLogged {
-		m.out.Event(LevelError, lostError(m.options.Cluster.Shard, lost).Error())
+		m.out.Event(LevelError, lostError(m.options.Cluster.Shard, lost).Error(), EventKey, EventLostMajority)
 	}
 	m.lostLogged = lost != nil
 }

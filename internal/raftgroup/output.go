@@ -29,6 +29,7 @@ const EventKey = "event"
 const (
 	EventWaiting        = "waiting"           // a starting server cannot join its cluster yet
 	EventWaitingForPeer = "waiting_for_peers" // the same, because some of its peers have not answered
+	EventLostMajority   = "lost_majority"
 	EventJoined         = "joined"
 	EventElected        = "elected"
 	EventFollowing      = "following"

@@ -120,7 +120,7 @@ func (r *Replica) collect(c call, number uint32) {
 		r.busy(c, "too many audits are being settled")
 	default:
 		invariant.Sometimes("replica: settled what an audit's cut found prepared")
-		r.settle(settleAudit, c, ids, func(*txn.Settlement) { r.answerSnapshot(c, number) })
+		r.settle(ids, &settler{kind: settleAudit, call: c, done: func(*txn.Settlement) { r.answerSnapshot(c, number) }})
 	}
 }
 

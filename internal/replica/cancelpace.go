@@ -3,7 +3,7 @@ package replica
 import (
 	"fmt"
 
-	"raftbank/internal/wire"
+	"raftbank/internal/ledger"
 )
 
 const (
@@ -22,9 +22,10 @@ type cancelPace struct {
 }
 
 // mayCancel answers BUSY if too many ids were cancelled that nobody knows. Nobody gets more than is left for others.
-func (r *Replica) mayCancel(c call, m *wire.CancelRequest) bool {
+// It also answers BUSY until the other shards have answered this leader's greeting.
+func (r *Replica) mayCancel(c call, ids []ledger.TransferID) bool {
 	unknown, p := 0, &r.cancels
-	for _, id := range m.IDs {
+	for _, id := range ids {
 		if _, known := r.state.Lookup(id); !known {
 			unknown++
 		}
@@ -38,5 +39,9 @@ func (r *Replica) mayCancel(c call, m *wire.CancelRequest) bool {
 	}
 	p.had[c.conn] += unknown
 	p.left -= unknown
+	if why := r.waitsForGreetings(); why != "" {
+		r.busy(c, why)
+		return false
+	}
 	return true
 }

@@ -8,6 +8,7 @@ import (
 	"raftbank/internal/planted"
 	"raftbank/internal/shard"
 	"raftbank/internal/txn"
+	"raftbank/internal/wire"
 )
 
 // A transfer that lacks funds is not refused while others are prepared on its account: they may end so that the money is there. It is
@@ -15,6 +16,9 @@ import (
 
 // maxDeferrals bounds how often a transfer is deferred. Each time others have taken the money that it was waiting for.
 const maxDeferrals = 16
+
+// deferTicks is how long a deferred transfer waits for other shards, in ticks of 50 ms.
+const deferTicks = wire.DeferMs / 50
 
 // deferral is a transfer that waits.
 type deferral struct {
@@ -40,7 +44,17 @@ func (r *Replica) deferItem(op ledger.Operation, digest *ledger.Digest, account 
 		d.digest = []ledger.Digest{*digest}
 	}
 	prepared := r.plantedCredits(r.state.PreparedOn(account), account)
-	r.settle(settleDeferral, w.call, prepared, func(s *txn.Settlement) { r.proposeAgain(d, s) })
+	r.settle(prepared, &settler{
+		kind: settleDeferral, call: w.call, patience: deferTicks,
+		done: func(s *txn.Settlement) { r.proposeAgain(d, s) }, giveUp: func() { r.dropDeferral(d) },
+	})
+}
+
+// dropDeferral reports that this copy of the transfer was not applied and never will be. The id
+// stays unused.
+func (r *Replica) dropDeferral(d *deferral) {
+	invariant.Sometimes("replica: gave up a deferred transfer")
+	r.answers.result(d.waiter.call, d.waiter.item, &ledger.Result{Code: ledger.ResultDefer, Reason: ledger.ReasonTimedOut, Account: d.account})
 }
 
 // proposeAgain proposes a deferred transfer once more. One that was surely short may be refused now, whatever is prepared: it is marked

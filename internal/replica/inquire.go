@@ -125,11 +125,7 @@ func (r *Replica) cancel(c call, m *wire.CancelRequest) {
 		r.answers.status(c, wire.StatusBadRequest, "a transfer id is zero")
 		return
 	}
-	if !r.leading(c) || !r.room(c, 0) || !r.mayCancel(c, m) {
-		return
-	}
-	if why := r.waitsForGreetings(); why != "" {
-		r.busy(c, why)
+	if !r.leading(c) || !r.room(c, 0) || !r.mayCancel(c, m.IDs) {
 		return
 	}
 	if n := len(m.IDs); n > 0 {

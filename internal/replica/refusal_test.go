@@ -161,3 +161,30 @@ func TestDroppedReproposalOfTheFunded(t *testing.T) {
 	}
 	wantNoSureRefusal(t, b.replies[n])
 }
+
+// TestDeferralIsBounded: while another shard is unreachable, deferred transfers are given up. They
+// leave the queue and are not applied later.
+func TestDeferralIsBounded(t *testing.T) {
+	b := newBank(t).boot()
+	lead := b.replicas[b.leader(1)]
+	b.prepare(1, record(1, 3, 1003, 10))
+	b.noInquiries()
+	n := b.call(b.leader(1), &wire.TransferRequest{Records: []ledger.Record{record(2, 3, 4, 1)}})
+	b.settle()
+	if b.tick(deferTicks - 1); len(b.replies[n]) != 0 {
+		t.Fatalf("given up early: %s", resultText(b.replies[n][0]))
+	}
+	b.tick(giveUpEveryTicks + 1)
+	if r := b.one(n); len(r.Results) != 1 || r.Results[0].Code != ledger.ResultDefer || r.Results[0].Reason != ledger.ReasonTimedOut {
+		t.Fatalf("got %+v, want: deferred, timed out", r)
+	}
+	if len(lead.settling.waits) != 0 {
+		t.Errorf("%d answers still wait", len(lead.settling.waits))
+	}
+	b.drop = nil
+	b.tick(200)
+	if _, known := lead.state.Lookup(id(2)); known {
+		t.Fatal("the transfer was decided after it was given up")
+	}
+	wantResult(t, b.transfer(record(2, 3, 4, 1)), "committed")
+}

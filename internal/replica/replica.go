@@ -156,7 +156,7 @@ func (r *Replica) Tick() {
 	if r.Group.Now()%greetEveryTicks == 0 {
 		r.greet()
 	}
-	r.expireReads()
+	r.expireWaits()
 }
 
 // State returns the applied state, for whoever checks it from outside. It must not be changed.

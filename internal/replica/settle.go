@@ -21,6 +21,9 @@ import (
 // settleReadTicks is for how long a strong read waits for other shards before it is given up.
 const settleReadTicks = 100
 
+// giveUpEveryTicks is how often the leader looks for answers that have waited too long.
+const giveUpEveryTicks = 5
+
 // maxSettles bounds the transfers that reads wait for, counted for each read: one account may have very many.
 const maxSettles = 100_000
 
@@ -43,6 +46,9 @@ type settler struct {
 	call  call
 	since uint64 // tick
 	done  func(*txn.Settlement)
+	// giveUp answers in place of done once the wait has lasted for patience ticks; nil: no limit.
+	giveUp   func()
+	patience uint64
 }
 
 // settling are the answers of a leader that wait for settlements.
@@ -87,15 +93,16 @@ func (s *settling) drop() []call {
 }
 
 // settle lets an answer wait until other shards have said how prepared transfers ended. Only a leader can.
-func (r *Replica) settle(kind settleKind, c call, prepared []ledger.TransferID, done func(*txn.Settlement)) {
+func (r *Replica) settle(prepared []ledger.TransferID, w *settler) {
 	if r.lead.part == nil {
-		r.answers.status(c, wire.StatusNotLeader, "")
+		r.answers.status(w.call, wire.StatusNotLeader, "")
 		return
 	}
 	s := &r.settling
-	s.waits[r.lead.part.Settle(prepared)] = &settler{kind: kind, call: c, since: r.Group.Now(), done: done}
-	s.count[kind]++
-	s.transfers[kind] += len(prepared)
+	w.since = r.Group.Now()
+	s.waits[r.lead.part.Settle(prepared)] = w
+	s.count[w.kind]++
+	s.transfers[w.kind] += len(prepared)
 }
 
 // settlePrepared calls answer once it is known how what is prepared on accounts at this moment ends, or that it was undecided.
@@ -117,22 +124,30 @@ func (r *Replica) settlePrepared(c call, accounts []shard.Account, answer func(*
 		return
 	}
 	invariant.Sometimes("replica: settled what was pending before a strong read")
-	r.settle(settleRead, c, prepared, answer)
+	r.settle(prepared, &settler{kind: settleRead, call: c, done: answer, patience: settleReadTicks, giveUp: func() {
+		r.busy(c, "another shard has not reported the outcome of pending transfers on the account")
+	}})
 }
 
-// expireReads gives up reads that have waited long for other shards. Nobody may be there any more to take
-// the answer, and whoever is asks again.
-func (r *Replica) expireReads() {
-	if r.Group.Now()%(settleReadTicks/5) != 0 || r.settling.count[settleRead] == 0 {
+// expireWaits gives up reads and deferred transfers that have waited too long for other shards.
+// Their callers may be gone, and those that are not will retry.
+func (r *Replica) expireWaits() {
+	if r.Group.Now()%giveUpEveryTicks != 0 || len(r.settling.waits) == 0 {
 		return
 	}
 	gone := map[*txn.Settlement]bool{}
 	for _, s := range r.settling.oldestFirst() {
-		if w := r.settling.waits[s]; w.kind == settleRead && r.Group.Now()-w.since >= settleReadTicks {
-			gone[s] = true
-			r.settling.take(s)
-			r.busy(w.call, "another shard has not reported the outcome of pending transfers on the account")
+		w := r.settling.waits[s]
+		if w.giveUp == nil || r.Group.Now()-w.since < w.patience {
+			continue
 		}
+		w.giveUp()
+		if w.kind == settleDeferral && planted.On(planted.DeferralRevived) {
+			w.giveUp = nil
+			continue
+		}
+		gone[s] = true
+		r.settling.take(s)
 	}
 	r.lead.part.Forget(gone)
 }

@@ -43,7 +43,10 @@ func TestUpgrade(t *testing.T) {
 		change ledger.Change
 		want   string // words of the refusal; "": it is taken
 	}{
-		{backup, "raftbank upgrade finish"}, {ledger.RaiseLevel(ledger.Level), ""}, {ledger.RaiseLevel(ledger.Level), ""}, {backup, ""},
+		{backup, "raftbank upgrade finish"}, {ledger.RaiseLevel(ledger.LevelMarks), ""},
+		{ledger.RefuseID(id(1), ledger.ReasonNoAccount), "raftbank upgrade finish"}, {ledger.RaiseLevel(ledger.Level), ""},
+		{ledger.RefuseID(id(1), ledger.ReasonNoAccount), "waiting for an answer from C2"}, // like any cancel
+		{ledger.RaiseLevel(ledger.Level), ""}, {backup, ""},
 		{ledger.RaiseLevel(ledger.Level + 1), "start the newer raftbank"},
 	} {
 		r := change(x.change)

@@ -21,6 +21,7 @@ const (
 	itemInquireCancel
 	itemStatus
 	itemCancel
+	itemRefuse // a cancel that records a missing account or hold as its reason
 	itemCall
 	itemAudit
 	itemFinish // not an item: marks requests that carry blocks
@@ -151,6 +152,9 @@ func (it *item) group() itemKind {
 	if it.kind == itemInquire && it.reason == ledger.ReasonCancelled {
 		return itemInquireCancel
 	}
+	if it.kind == itemCancel && it.reason.Missing() {
+		return itemRefuse
+	}
 	return it.kind
 }
 
@@ -161,7 +165,7 @@ func batchOf(kind itemKind) int {
 		return 1
 	case itemInquire, itemInquireCancel, itemStatus:
 		return wire.MaxAsked
-	case itemCancel:
+	case itemCancel, itemRefuse:
 		return wire.MaxCancels
 	case itemTransfer, itemPrepare, itemFinish:
 	}
@@ -169,14 +173,16 @@ func batchOf(kind itemKind) int {
 }
 
 // requests cuts items into those of one request each: no more than size, and no more records than a request may have.
+// Operations of different format levels do not share a request, because a shard that has not reached a level refuses the whole request.
 func requests(kind itemKind, items []*item, size int) iter.Seq[[]*item] {
 	return func(yield func([]*item) bool) {
 		for len(items) > 0 {
 			n := min(size, len(items))
 			if kind == itemTransfer || kind == itemPrepare {
-				records := 0
+				records, level := 0, items[0].transfer.coord.Operation().Level()
 				for i, it := range items[:n] {
-					if records += len(it.transfer.coord.Operation()); records > wire.MaxBatch {
+					op := it.transfer.coord.Operation()
+					if records += len(op); records > wire.MaxBatch || op.Level() != level {
 						n = i
 						break
 					}
@@ -260,7 +266,7 @@ func (e *Engine) sendItems(to *serverState, kind itemKind, items []*item) {
 			e.crash.prepareSent(it)
 		case itemInquire, itemInquireCancel:
 			e.stepSent(it, "INQUIRE")
-		case itemStatus, itemCancel, itemCall, itemAudit:
+		case itemStatus, itemCancel, itemRefuse, itemCall, itemAudit:
 		default:
 			panic("unreachable: item kind")
 		}
@@ -321,6 +327,12 @@ func (e *Engine) build(r *request) wire.Message {
 		return &wire.StatusRequest{Header: h, IDs: settleIDs(r.items)}
 	case itemCancel:
 		return &wire.CancelRequest{Header: h, IDs: settleIDs(r.items)}
+	case itemRefuse:
+		m := &wire.ChangeRequest{Header: h}
+		for _, it := range r.items {
+			m.Changes = append(m.Changes, ledger.RefuseID(it.op.settle.id, it.reason))
+		}
+		return m
 	case itemCall:
 		return r.items[0].op.call.Build(h)
 	case itemAudit:

@@ -84,7 +84,7 @@ func (e *Engine) onAnswers(r *request, reply *wire.Reply) {
 		case r.kind == itemStatus:
 			it.closed = true
 			e.onStatus(it, res)
-		case r.kind == itemCancel:
+		case r.kind == itemCancel || r.kind == itemRefuse:
 			// Copies of one question count once: tombstones are counted by shard.
 			if it.closed {
 				invariant.Sometimes("session: a shard answered a CANCEL twice")
@@ -130,6 +130,10 @@ func (e *Engine) itemsDone(r *request, kind itemKind, state ledger.TransferState
 	}
 }
 
+// deferTicks is the time that one more attempt at a deferred transfer can take. With less time left,
+// the attempt would be in flight at the deadline, and the id would have to be used up.
+const deferTicks = wire.DeferMs/10 + 50
+
 // onVote hands a shard's answer to the transfer's coordinator.
 func (e *Engine) onVote(r *request, it *item, res *wire.Result, votes *voteFinder) {
 	t := it.transfer
@@ -145,8 +149,17 @@ func (e *Engine) onVote(r *request, it *item, res *wire.Result, votes *voteFinde
 	}
 	var room [txn.MaxActions]txn.Action
 	e.act(t, t.coord.OnAnswer(room[:0], it.shard.id, &a))
+	dropped := res.Code == ledger.ResultDefer && res.Reason == ledger.ReasonTimedOut && (r.kind == itemTransfer || r.kind == itemPrepare)
+	if dropped {
+		t.coord.Refused()
+	}
 	switch {
 	case t.over || it.group() != r.kind: // it asks something else by now
+	case dropped && !t.coord.MayBeApplied() && e.now+deferTicks >= t.op.since+e.o.DeadlineTicks:
+		e.endTransfer(t, &Result{
+			Decision: txn.DecidedUnavailable, Operation: t.coord.Operation(), Cross: t.coord.Cross(), Shard: it.shard.id, Cause: CauseOther,
+			Detail: fmt.Sprintf("%s cannot tell whether the funds are sufficient: another cluster has not reported the outcome of pending transfers on the account", it.shard.id),
+		})
 	case t.coord.Cross() && a.Vote == nil || res.State == ledger.None && res.Code != ledger.ResultConflict:
 		e.retryLater(it, electionTicks) // no vote came of it
 	default:
@@ -197,6 +210,9 @@ func (e *Engine) onRefusal(r *request, reply *wire.Reply) {
 		case it.group() != r.kind: // it asks something else by now
 		case it.kind == itemCall && it.server != nil:
 			e.complete(it.op, Result{Reply: reply, Server: r.server.id})
+		case final && r.kind == itemRefuse: // before the upgrade is finished, a shard can only cancel
+			it.reason = ledger.ReasonCancelled
+			e.requeue(it)
 		case final:
 			e.refusedForGood(it, r.server, reply)
 		default:

@@ -23,6 +23,7 @@ const maxSettleRounds = 3
 type resolution struct {
 	id       ledger.TransferID
 	cancel   bool
+	why      ledger.Reason // that a cancel records if the id is unused
 	round    int
 	answered []bool        // by position in Engine.shards
 	results  []wire.Result // parallel, if answered
@@ -33,13 +34,21 @@ type resolution struct {
 }
 
 // Resolve finds out what became of a transfer and settles it, by poison where it must.
-func (e *Engine) Resolve(id ledger.TransferID) OpID { return e.beginResolution(id, false) }
+func (e *Engine) Resolve(id ledger.TransferID) OpID {
+	return e.beginResolution(&resolution{id: id, why: ledger.ReasonCancelled})
+}
 
 // Cancel makes sure that a transfer is not applied, unless it already is.
-func (e *Engine) Cancel(id ledger.TransferID) OpID { return e.beginResolution(id, true) }
+func (e *Engine) Cancel(id ledger.TransferID) OpID { return e.Refuse(id, ledger.ReasonCancelled) }
 
-func (e *Engine) beginResolution(id ledger.TransferID, cancel bool) OpID {
-	s := &resolution{id: id, cancel: cancel, answered: make([]bool, len(e.shards)), results: make([]wire.Result, len(e.shards))}
+// Refuse is Cancel, but records why an unused id is used up: ReasonCancelled, or a reason for which
+// Missing is true. Shards below LevelFacts always record ReasonCancelled.
+func (e *Engine) Refuse(id ledger.TransferID, why ledger.Reason) OpID {
+	return e.beginResolution(&resolution{id: id, cancel: true, why: why})
+}
+
+func (e *Engine) beginResolution(s *resolution) OpID {
+	s.answered, s.results = make([]bool, len(e.shards)), make([]wire.Result, len(e.shards))
 	return e.beginOp(&op{kind: opSettle, settle: s}, e.o.DeadlineTicks+e.o.GraceTicks)
 }
 
@@ -164,13 +173,17 @@ func (e *Engine) settleUnseen(o *op) {
 	s := o.settle
 	tombs := 0
 	s.reason = ledger.ReasonCancelled
+	if !slices.ContainsFunc(s.results, func(r wire.Result) bool { return r.State == ledger.Aborted }) {
+		s.reason = s.why
+	}
 	for i := range s.results {
 		if s.results[i].State != ledger.Aborted {
 			continue
 		}
 		tombs++
 		// A wildcard has no digest.
-		if known := s.results[i].Content; known != nil && known.Digest != (ledger.Digest{}) && !s.cancel {
+		known := s.results[i].Content
+		if known != nil && known.Digest != (ledger.Digest{}) && !s.cancel || s.results[i].Reason.Missing() {
 			s.reason = s.results[i].Reason
 		}
 	}
@@ -189,7 +202,7 @@ func (e *Engine) settleUnseen(o *op) {
 			s.tombs = tombs
 		}
 		for _, sh := range e.shards {
-			e.enqueue(&item{op: o, kind: itemCancel, shard: sh})
+			e.enqueue(&item{op: o, kind: itemCancel, shard: sh, reason: s.reason})
 		}
 		e.step(o, Step{Text: "CANCEL to every cluster"})
 	default:

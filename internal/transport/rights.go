@@ -35,6 +35,7 @@ var changeRights = map[ledger.ChangeKind]keys.Rights{
 	ledger.ChangeLevel:  keys.Operate,
 	ledger.ChangeBackup: keys.Operate,
 	ledger.ChangeErase:  keys.Accounts,
+	ledger.ChangeRefuse: keys.Transfer,
 }
 
 // fromBank reports whether an account of the bank itself pays something: that makes money.

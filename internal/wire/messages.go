@@ -21,6 +21,10 @@ const MaxAsked = 1024
 // MaxCancels bounds the ids of a CancelRequest: a shard takes few of those that it does not know.
 const MaxCancels = 100
 
+// DeferMs is how long a leader lets a transfer without sufficient funds wait for other shards. It
+// then answers ResultDefer with ReasonTimedOut, which promises that this copy is never applied.
+const DeferMs = 2000
+
 // Role says what the dialling side of a connection is.
 type Role uint8
 

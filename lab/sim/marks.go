@@ -22,6 +22,7 @@ var marks = []string{
 	"replica: at a start, a majority lacked what was committed",
 	"replica: caught up from a log while it fetched a checkpoint",
 	"replica: ended holds whose time had passed",
+	"replica: gave up a deferred transfer",
 	"replica: lost leadership with a caller's proposal in the log",
 	"replica: lost patience with an audit",
 	"replica: made a learner a voter",

@@ -297,6 +297,8 @@ func (s *refShard) change(c ledger.Change) verdict {
 	case ledger.ChangeLevel: // the simulated bank begins at the newest
 	case ledger.ChangeBackup:
 		s.backup = max(s.backup, le.Uint32(c[1:]))
+	case ledger.ChangeRefuse:
+		return s.cancel(ledger.TransferID(c[1:]), ledger.Reason(c[17]))
 	case ledger.ChangeErase:
 		o := s.ids[ledger.TransferID(c[1:])]
 		if o == nil {

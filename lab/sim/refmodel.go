@@ -146,7 +146,7 @@ func (s *refShard) apply(timeNs int64, c *ledger.Command) []verdict {
 		}
 	case ledger.CmdCancel:
 		for _, id := range c.Cancels {
-			out = append(out, s.cancel(id))
+			out = append(out, s.cancel(id, ledger.ReasonCancelled))
 		}
 	case ledger.CmdAllocate, ledger.CmdBarrier, ledger.CmdVoid, ledger.CmdRelease:
 		for _, n := range c.Numbers {
@@ -363,13 +363,13 @@ func (s *refShard) poison(p *ledger.Poison) verdict {
 	return s.tombstone(p.ID, p.Digest, p.Reason)
 }
 
-func (s *refShard) cancel(id ledger.TransferID) verdict {
+func (s *refShard) cancel(id ledger.TransferID, reason ledger.Reason) verdict {
 	if !s.opened || id.IsZero() {
 		return verdict{code: ledger.ResultNoEffect}
 	}
 	o := s.ids[id]
 	if o == nil {
-		o = &refOutcome{state: ledger.Aborted, reason: ledger.ReasonCancelled, wildcard: true}
+		o = &refOutcome{state: ledger.Aborted, reason: reason, wildcard: true}
 		s.note(id, o)
 	}
 	return o.known(true)

@@ -168,3 +168,10 @@ func (k *checker) promoted(e *raftpb.Entry) {
 		k.w.fail(CheckIdentity, "%s votes from entry %d on, and its log ends with entry %d (%v)", s.name(), e.GetIndex(), last, err)
 	}
 }
+
+// majorityKept: no server reports a lost majority unless the seed damages more than a minority.
+func (k *checker) majorityKept(s *server, e *raftgroup.Event) {
+	if slices.Contains(e.Attrs, any(raftgroup.EventLostMajority)) && !k.w.plan.beyond && !k.w.loss.struck {
+		k.w.fail(CheckIdentity, "%s reports a lost majority, but only a minority of %s is damaged: %s", s.name(), s.shard, e.Text)
+	}
+}

@@ -431,6 +431,7 @@ func (s *server) send(out *replica.Output) {
 	}
 	for i := range out.Events {
 		s.w.say(s.name(), "%s %s", out.Events[i].Text, attrs(out.Events[i].Attrs))
+		s.w.check.majorityKept(s, &out.Events[i])
 	}
 	if out.Alarm != "" {
 		s.alarmed(out.Alarm)

@@ -336,7 +336,7 @@ func (l *workload) submitBatch(c *clientProc, known []*content) {
 func (l *workload) settle(c *clientProc, what kind, id ledger.TransferID) {
 	op := session.OpID(0)
 	if what == askCancel {
-		op = c.driver.Cancel(id)
+		op = c.driver.Refuse(id, pick(l.rng, []ledger.Reason{ledger.ReasonCancelled, ledger.ReasonCancelled, ledger.ReasonNoAccount, ledger.ReasonNoHold}))
 	} else {
 		op = c.driver.Resolve(id)
 	}
