@@ -143,7 +143,8 @@ func (k *known) named(name string) (Account, bool) {
 // Opening says which account is to be opened.
 type Opening struct {
 	// Name has 1 to 64 lower-case letters, digits and . _ -, and parts with a colon between them: user-42:eur. What stands before the first colon is
-	// the owner. All accounts of an owner are on one cluster.
+	// the owner. All accounts of an owner are on one cluster. A name that begins with a digit must
+	// contain a letter or a colon.
 	Name       string
 	Currency   Currency
 	CreditLine Amount // how far the balance may go below zero
@@ -220,6 +221,10 @@ func (c *Client) openSome(ctx context.Context, home shard.ID, openings []Opening
 
 // otherSettings says how the account that is there differs from one that was to be opened.
 func (c *Client) otherSettings(ctx context.Context, res *wire.Result, o *Opening) error {
+	if res.Reason == ledger.ReasonBadName && shard.BeginsWithDigit(o.Name) {
+		return &Error{Code: CodeUsage, Phase: "open", Hint: finishUpgrade,
+			Message: fmt.Sprintf("cannot open account %s: a name may begin with a digit only after the bank's upgrade is finished (%s)", o.Name, finishUpgrade)}
+	}
 	there, err := c.Describe(ctx, Account(res.Account))
 	if err != nil || len(there) != 1 || there[0].Name != o.Name {
 		return refusedChange(res, "account %s already exists with a different currency or credit line", o.Name)

@@ -37,7 +37,7 @@ func newBalanceCmd(a *App) *cobra.Command {
 
 // accountOf finds an account by what a user calls it. Founding accounts are found without asking anybody.
 func (a *App) accountOf(ctx context.Context, c bank, word string) (client.Account, error) {
-	if word == "" || word[0] != '@' && (word[0] < 'a' || word[0] > 'z') {
+	if !shard.IsName(word) {
 		return parseAccount(a.Topology, word)
 	}
 	return find(ctx, c, word)

@@ -13,6 +13,7 @@ import (
 	"raftbank/client"
 	"raftbank/internal/clienthook"
 	"raftbank/internal/report"
+	"raftbank/internal/shard"
 )
 
 // simple reports whether a transfer is one between founding accounts, in a currency of whole numbers: nobody is asked before it is sent.
@@ -22,7 +23,7 @@ func (a *App) simple(t *transferArgs) bool {
 	}
 	for _, word := range []string{t.From, t.To} {
 		account, err := client.ParseAccount(word)
-		if err == nil && account.Opened() || word != "" && (word[0] == '@' || 'a' <= word[0] && word[0] <= 'z') {
+		if err == nil && account.Opened() || shard.IsName(word) {
 			return false
 		}
 	}

@@ -4,6 +4,7 @@ import (
 	"encoding/binary"
 	"strings"
 
+	"raftbank/internal/planted"
 	"raftbank/internal/shard"
 )
 
@@ -31,6 +32,8 @@ func (s *State) openAccount(r *reader) Result {
 	switch {
 	case r.err != nil || shard.CheckName(o.Name) != nil || o.CreditLine.Cmp(MaxAmount) > 0:
 		return Result{Code: ResultNoEffect, Reason: ReasonBadName}
+	case shard.BeginsWithDigit(o.Name) && s.marks.Level < LevelFacts && !planted.On(planted.NameBeforeLevel):
+		return Result{Code: ResultNoEffect, Reason: ReasonBadName} // as a replica of 0.2.0 decides
 	case !o.Currency.Valid():
 		return Result{Code: ResultNoEffect, Reason: ReasonBadCurrency}
 	case home != s.shard:

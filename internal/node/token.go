@@ -10,7 +10,6 @@ import (
 	"io/fs"
 	"os"
 	"slices"
-	"strings"
 	"sync"
 	"time"
 
@@ -47,7 +46,7 @@ func CreateToken(o NewToken) (text string, t keys.Token, err error) {
 	if err != nil {
 		return "", t, err
 	}
-	if o.Owner != "" && (!keys.Transfer.Allow(rights) || shard.CheckName(o.Owner) != nil || strings.Contains(o.Owner, ":")) {
+	if o.Owner != "" && (!keys.Transfer.Allow(rights) || !shard.IsOwner(o.Owner)) {
 		return "", t, fmt.Errorf("invalid token for owner %q: it can have only the rights read and transfer, and the owner must be the part of an account name before the first colon", o.Owner)
 	}
 	from := time.Now().UTC().Truncate(time.Second)

@@ -125,6 +125,10 @@ const (
 	OneClock
 	CapturesUnclaimed
 	NetIgnored
+	NameBeforeLevel
+	DecimalsOverwritten
+	DecimalsForgotten
+	SettingsUnscanned
 )
 
 // Info describes a planted bug.
@@ -258,6 +262,10 @@ func All() []Info {
 		{OneClock, "one-clock", "an entry's time is that of its leader's clock alone", ""},
 		{CapturesUnclaimed, "captures-unclaimed", "what is captured from a hold may be what another capture claims", "hold.pml BUG_NOCLAIM"},
 		{NetIgnored, "net-ignored", "what an account gets in a transfer does not count against what it pays there", "parts.pml BUG_RESERVE, parts.pml BUG_FINISH"},
+		{NameBeforeLevel, "name-before-level", "a name that begins with a digit is accepted before the upgrade is finished", ""},
+		{DecimalsOverwritten, "decimals-overwritten", "a currency's recorded decimal places can be replaced", "decimals.pml BUG_OVERWRITE"},
+		{DecimalsForgotten, "decimals-forgotten", "a checkpoint lacks the recorded decimal places", ""},
+		{SettingsUnscanned, "settings-unscanned", "rows that came with a fetched checkpoint are not searched for past credit lines", ""},
 	}
 }
 

@@ -66,14 +66,15 @@ func SeriesOf(owner string) uint32 {
 // ErrName is wrapped by the errors of CheckName.
 var ErrName = errors.New("invalid account name")
 
-// CheckName says what is wrong with the name of an account that is to be opened. It has 1 to 64 lower-case letters, digits and . _ -, and begins with a
-// letter. It may have parts with a colon between them.
+// CheckName says what is wrong with an account name. A name has 1 to 64 lower-case letters, digits
+// and . _ -, with colons between its segments. It begins with a letter or a digit, and contains a
+// letter or a colon, so that no name is also an account number, an amount or a date.
 func CheckName(name string) error {
 	switch {
 	case name == "" || len(name) > MaxName:
 		return fmt.Errorf("%w: %.100q has %d characters, but must have 1 to %d", ErrName, name, len(name), MaxName)
-	case name[0] < 'a' || name[0] > 'z':
-		return fmt.Errorf("%w: %q must begin with a letter from a to z", ErrName, name)
+	case !isLetter(rune(name[0])) && !BeginsWithDigit(name):
+		return fmt.Errorf("%w: %q must begin with a letter from a to z or a digit", ErrName, name)
 	case name[len(name)-1] == ':' || strings.Contains(name, "::"):
 		return fmt.Errorf("%w: %q must not end with a colon or contain two colons in a row", ErrName, name)
 	}
@@ -82,7 +83,26 @@ func CheckName(name string) error {
 			return fmt.Errorf("%w: %q contains %q; only a to z, 0 to 9 and . _ - : are allowed", ErrName, name, c)
 		}
 	}
+	if !strings.ContainsFunc(name, isLetter) && !strings.Contains(name, ":") {
+		return fmt.Errorf("%w: %q must contain a letter or a colon, so that it is not mistaken for a number", ErrName, name)
+	}
 	return nil
+}
+
+func isLetter(c rune) bool { return 'a' <= c && c <= 'z' }
+
+// BeginsWithDigit reports whether a name is one that raftbank 0.2.0 does not accept.
+func BeginsWithDigit(name string) bool { return name != "" && '0' <= name[0] && name[0] <= '9' }
+
+// IsName reports whether a word that a user typed is meant as a name rather than an account number.
+// A name that begins with a letter or @ may still be invalid.
+func IsName(word string) bool {
+	return word != "" && (word[0] == '@' || isLetter(rune(word[0])) || CheckName(word) == nil)
+}
+
+// IsOwner reports whether a text can be the part of a name before its first colon. It may be all digits.
+func IsOwner(text string) bool {
+	return !strings.Contains(text, ":") && (CheckName(text) == nil || CheckName(text+":0") == nil)
 }
 
 // seriesShard returns which of n shards, in the order of their ids, has a series.

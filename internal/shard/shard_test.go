@@ -57,7 +57,7 @@ func TestNames(t *testing.T) {
 		"user-42:eur": "", "a": "", "a:b:c.d_e-f": "", strings.Repeat("a", 64): "",
 		"":                      `"" has 0 characters, but must have 1 to 64`,
 		strings.Repeat("a", 65): "has 65 characters",
-		"42":                    `"42" must begin with a letter from a to z`,
+		"42":                    `"42" must contain a letter or a colon`,
 		"@world":                "must begin with a letter",
 		"a:":                    "must not end with a colon or contain two colons in a row",
 		"a::b":                  "must not end with a colon or contain two colons in a row",

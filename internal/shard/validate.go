@@ -47,7 +47,7 @@ func (t *Topology) checkBankAccounts() []error {
 	}
 	names := t.BankNames()
 	for i, name := range t.BankAccounts {
-		if own, ok := strings.CutPrefix(name, "@"); !ok || CheckName(own) != nil {
+		if own, ok := strings.CutPrefix(name, "@"); !ok || CheckName(own) != nil || BeginsWithDigit(own) {
 			problems = append(problems, fmt.Errorf("invalid name %q in bank_accounts: must be @ followed by a name, for example @salaries", name))
 		} else if slices.Index(names, name) < len(names)-len(t.BankAccounts)+i {
 			problems = append(problems, fmt.Errorf("account %s in bank_accounts is listed twice or is built in", name))

@@ -22,7 +22,7 @@ export async function accounts(main, signal) {
     more.hidden = !next;
   };
   more.onclick = () => list(next);
-  field.addEventListener("input", () => /^[a-z]|^$/.test(field.value) && list(""));
+  field.addEventListener("input", () => /^[a-z0-9]|^$/.test(field.value) && list(""));
   main.replaceChildren(
     el(".top", {}, el("div", {}, el("h1", {}, "Accounts"), el("p", {}, "Each account belongs to one cluster and is replicated on all of that cluster's servers.")), el("button.main", { onclick: () => dialog.open() }, "Open an account")),
     dialog.element,

@@ -62,12 +62,14 @@ function nowhere(main) {
   main.replaceChildren(el("div", {}, el("h1", {}, "Page not found"), el("p", {}, el("a", { href: "#/" }, "Go to the overview"))));
 }
 
-document.getElementById("find").addEventListener("submit", (e) => {
+document.getElementById("find").addEventListener("submit", async (e) => {
   e.preventDefault();
   const field = e.target.elements.what;
   const what = field.value.replace(/[\s,]/g, "");
   if (!what) return;
-  const id = /^([0-9A-Z]{26}|[0-9a-fA-F-]{32,36})$/.test(what) || what.startsWith("#"); // #order-4711 is a transfer, user-42:eur an account
+  let id = /^([0-9A-Z]{26}|[0-9a-fA-F-]{32,36})$/.test(what) || what.startsWith("#"); // #order-4711 is a transfer, user-42:eur an account
+  // A lower-case UUID can also be an account's name. A # before it always finds the transfer.
+  if (/^[0-9a-f-]{32,36}$/.test(what)) id = !(await get(`v1/accounts?prefix=${what}&limit=1`).then((page) => page.accounts[0]?.name === what, () => false));
   location.hash = id ? `#/transfers/${encodeURIComponent(what.replace(/^#/, ""))}` : `#/accounts/${encodeURIComponent(what)}`;
   field.value = "";
   main.focus();
