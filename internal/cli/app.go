@@ -42,6 +42,7 @@ type App struct {
 	screen      io.Writer       // what Out was at first: the terminal, if there is one
 	streams     []*steadyWriter // Out and Err once nobody who reads them can stop this process; nil: they are plain
 	interrupted func() bool     // whether the user has ended the command
+	hangups     *hangups        // nil: this App does not handle SIGHUP
 	warnExpiry  *sync.Once      // of the token; nil: no warning
 
 	// Replaced in tests.

@@ -2,10 +2,10 @@ package cli
 
 import (
 	"context"
-	"crypto/tls"
 	"errors"
 	"fmt"
 	"syscall"
+	"time"
 
 	"github.com/spf13/cobra"
 
@@ -25,7 +25,7 @@ type clientArgs struct {
 	Listen      string
 	StopOnError bool
 	Serve       bool // no shell: serve the port until told to end
-	PlainHTTP   bool // no TLS, in a bank with keys too
+	TLS         tlsArgs
 	KeyFile     func() string
 	Metrics     string // address
 }
@@ -35,7 +35,7 @@ func newClientCmd(a *App) *cobra.Command {
 	var c clientArgs
 	cmd := a.newCommand("client", "Run the HTTP API, the console and a shell for a running bank",
 		"Runs a client server. Its port serves the HTTP API (documented at /docs), the web console, /metrics and /performance. "+
-			"With --serve it does only that, until Ctrl-C or SIGTERM.\n\nWithout --serve it also runs a shell, with history and completion on a "+
+			"With --serve it does only that, until Ctrl-C or SIGTERM; without a terminal, SIGHUP reloads its token and certificate.\n\nWithout --serve it also runs a shell, with history and completion on a "+
 			"terminal. From a pipe or file it runs one command per line, continues after a failure, and exits at the end of the input. "+
 			"Comments begin with # or //.",
 		nil)
@@ -45,7 +45,8 @@ func newClientCmd(a *App) *cobra.Command {
 	f.IntVar(&c.Port, "port", clientPort, "listen on port `N`")
 	f.StringVar(&c.Listen, "listen", "127.0.0.1", "listen on interface `HOST`; an open bank is served on loopback only")
 	f.BoolVar(&c.Serve, "serve", false, "serve HTTP without a shell, until Ctrl-C or SIGTERM")
-	f.BoolVar(&c.PlainHTTP, "plain-http", false, plainHTTPUsage)
+	f.BoolVar(&c.TLS.PlainHTTP, "plain-http", false, plainHTTPUsage)
+	c.TLS.addCertificateFlags(f)
 	c.KeyFile = a.keyFileFlag(f)
 	f.StringVar(&c.Metrics, "metrics", "", metricsUsage)
 	f.BoolVar(&c.StopOnError, "stop-on-error", false, "stop a script at the first line that fails, and exit with its code")
@@ -70,19 +71,19 @@ func (a *App) runClient(ctx context.Context, c clientArgs) error {
 	if c.Serve {
 		a.steady("text")
 	}
-	authority, err := a.portAuthority(c)
+	certificate, err := c.TLS.certificate()
 	if err != nil {
 		return err
 	}
-	var secure *tls.Config
-	if authority != nil {
-		secure = authority.ServerTLS()
+	authority, err := a.portAuthority(c)
+	if err != nil {
+		return err
 	}
 	token, err := a.token()
 	if err != nil {
 		return err
 	}
-	port := portOptions{Host: c.Listen, Port: c.Port, TLS: secure, Token: token}
+	port := portOptions{Host: c.Listen, Port: c.Port, Certificate: certificate, Authority: authority, Token: token}
 	if file := a.TokenFile; file != "" {
 		port.Latest = func() (string, error) { return readTokenFile(file) }
 	}
@@ -102,7 +103,9 @@ func (a *App) runClient(ctx context.Context, c clientArgs) error {
 		defer stop()
 		a.notef("Metrics on %s", url)
 	}
-	if authority != nil {
+	if certificate != nil {
+		a.notef("The port uses TLS with the certificate %s", certificate)
+	} else if authority != nil {
 		a.notef("The port uses TLS with the bank's key: curl -k --pinnedpubkey %s", authority.Pin())
 	}
 	greeting := fmt.Sprintf("raftbank %s client on port %d: %d clusters, accounts %s", version, c.Port, len(a.Topology.Clusters), a.Topology.Accounts())
@@ -133,15 +136,18 @@ func (a *App) checkAdmitted(ctx context.Context) error {
 	return nil
 }
 
-// portAuthority returns with what the port speaks TLS; nil: it does not. It is the bank's own key, so whoever has a token knows it.
+// portAuthority returns the bank's key, which token holders pin, or nil if the port does not use
+// it. With --tls-cert the key is optional.
 func (a *App) portAuthority(c clientArgs) (*keys.Authority, error) {
-	if token, err := a.token(); err != nil || token == "" || c.PlainHTTP {
+	if token, err := a.token(); err != nil || token == "" || c.TLS.PlainHTTP {
 		return nil, err
 	}
 	authority, err := node.Authority(c.KeyFile())
-	if err != nil {
+	if c.TLS.CertFile != "" && (node.NoKey(err) || node.KeyLost(err)) {
+		return nil, nil
+	} else if err != nil {
 		return nil, usageError("cannot serve TLS without the bank's key: %v", err).
-			hint("give the key file with --key-file FILE, or use --plain-http behind a proxy that terminates TLS")
+			hint("give the key file with --key-file FILE, give your own certificate with --tls-cert and --tls-key, or use --plain-http behind a proxy that terminates TLS")
 	}
 	return authority, nil
 }
@@ -150,9 +156,11 @@ func (a *App) portAuthority(c clientArgs) (*keys.Authority, error) {
 type portOptions struct {
 	Host  string
 	Port  int
-	TLS   *tls.Config // nil: plain HTTP
-	Token string      // with which it uses the bank; "" for an open bank
-	Trace bool        // record the steps of transfers that arrive over HTTP, which takes time
+	Token string // with which it uses the bank; "" for an open bank
+	Trace bool   // record the steps of transfers that arrive over HTTP, which takes time
+	// Without either of these two, the port serves plain HTTP.
+	Certificate *portCertificate
+	Authority   *keys.Authority
 	// Latest returns the token that should replace Token, or the same one. nil: it cannot change.
 	Latest func() (string, error)
 }
@@ -161,7 +169,7 @@ type portOptions struct {
 func (a *App) serveClient(o portOptions) (server *clientServer, stop func(), err error) {
 	a.Recorder = NewRecorder()
 	server = newClientServer(a.Recorder)
-	server.tls = o.TLS
+	server.tls = portTLS(o.Certificate, o.Authority)
 	if err := server.listen(o.Host, o.Port); err != nil {
 		return nil, nil, portError(o.Port, err)
 	}
@@ -189,15 +197,19 @@ func (a *App) serveClient(o portOptions) (server *clientServer, stop func(), err
 		server.close()
 		return nil, nil, fmt.Errorf("cannot connect to the bank: %w", err)
 	}
-	unwatch := func() {}
+	unwatchToken, unwatchCertificate := func() {}, func() {}
 	if o.Token != "" {
 		token.verify = own.Verify
 		server.verify, server.ready = token.verifyCaller, token.ready
 		server.registry.MustRegister(token.expiryMetric())
-		unwatch = token.watch()
+		unwatchToken = token.watch(a)
+	}
+	if c, log := o.Certificate, a.Err; c != nil {
+		server.registry.MustRegister(c.expiryMetric())
+		unwatchCertificate = a.keepReloading(func(now time.Time, asked bool) { c.check(log, now, asked) })
 	}
 	server.serve(own)
-	return server, func() { server.close(); unwatch(); _ = own.Close(); _ = session.Close() }, nil
+	return server, func() { server.close(); unwatchToken(); unwatchCertificate(); _ = own.Close(); _ = session.Close() }, nil
 }
 
 // portError says why a client server cannot have its port.

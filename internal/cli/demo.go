@@ -23,6 +23,7 @@ type demoArgs struct {
 	DataDir     string // "" is a temporary one, removed at the end
 	Acts        bool
 	StopOnError bool
+	TLS         tlsArgs
 }
 
 // demo is one run of the demo.
@@ -59,6 +60,7 @@ func newDemoCmd(a *App) *cobra.Command {
 	f.StringVar(&d.DataDir, "data-dir", "", "`DIR` for the bank's data, which is then kept (default: a temporary directory)")
 	f.BoolVar(&d.Acts, "acts", true, "run the scripted tour; --acts=false goes straight to the shell")
 	f.BoolVar(&d.StopOnError, "stop-on-error", false, "stop a script at the first line that fails, and exit with its code")
+	d.TLS.addCertificateFlags(f)
 	return cmd
 }
 
@@ -67,6 +69,10 @@ func (a *App) runDemo(ctx context.Context, args demoArgs) error {
 	if a.ConfigPath != "" && a.ConfigPath != a.Getenv(envName("config")) {
 		return usageError("the demo uses its own configuration and does not accept --config").hint("to run your own configuration, use: raftbank start --config FILE")
 	}
+	certificate, err := args.TLS.certificate()
+	if err != nil {
+		return err
+	}
 	a.ConfigPath = ""
 	d := &demo{app: a, out: a.Out, begin: time.Now()}
 	if a.Format.json() {
@@ -74,7 +80,7 @@ func (a *App) runDemo(ctx context.Context, args demoArgs) error {
 	} else {
 		a.Format = FormatTable // people look at it, through a pipe too
 	}
-	end, err := d.open(args.DataDir)
+	end, err := d.open(args.DataDir, certificate)
 	defer end()
 	if err == nil && args.Acts {
 		err = d.runActs(ctx)
@@ -97,7 +103,7 @@ func (a *App) runDemo(ctx context.Context, args demoArgs) error {
 
 // open prepares directory, ports, configuration and client server. The function that it returns,
 // with an error too, ends everything that was begun.
-func (d *demo) open(keep string) (end func(), err error) {
+func (d *demo) open(keep string, certificate *portCertificate) (end func(), err error) {
 	var undo []func()
 	end = func() {
 		for i := len(undo) - 1; i >= 0; i-- {
@@ -125,7 +131,7 @@ func (d *demo) open(keep string) (end func(), err error) {
 	}
 	a := d.app
 	a.Files, a.Topology = bank.dir, topology
-	server, stop, err := a.serveClient(portOptions{Host: "127.0.0.1", Port: port, Trace: true})
+	server, stop, err := a.serveClient(portOptions{Host: "127.0.0.1", Port: port, Certificate: certificate, Trace: true})
 	if err != nil {
 		return end, err
 	}
@@ -137,7 +143,11 @@ func (d *demo) open(keep string) (end func(), err error) {
 		fate = "kept"
 	}
 	d.printf("%s: 3 clusters of 3 servers. 3,000 accounts hold 10 each\n", d.bold("raftbank "+version+" demo"))
-	d.printf("web console: http://%s\n", localAddr(port))
+	console := "http://" + localAddr(port)
+	if certificate != nil {
+		console = "https://" + net.JoinHostPort(certificate.host("127.0.0.1"), fmt.Sprint(port))
+	}
+	d.printf("web console: %s\n", console)
 	d.printf("data in %s, %s. For other terminals:\n  export RAFTBANK_CONFIG=%s\n", bank.dir, fate, bank.config)
 	return end, nil
 }

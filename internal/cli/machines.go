@@ -14,6 +14,7 @@ import (
 	"strings"
 
 	"raftbank/internal/config"
+	"raftbank/internal/datadir"
 	"raftbank/internal/node"
 	"raftbank/internal/report"
 	"raftbank/internal/shard"
@@ -117,19 +118,31 @@ func parseHost(text string) (string, error) {
 	return host, nil
 }
 
-// makeMachines writes the files that each machine of a new bank needs into a new directory.
+// makeMachines writes the files that each machine of a new bank needs into a new or empty
+// directory.
 func (a *App) makeMachines(out string) (v report.Init, err error) {
 	if err := os.MkdirAll(filepath.Dir(out), 0o700); err != nil {
 		return v, usageError("init: %v", err)
 	}
-	if err := os.Mkdir(out, 0o700); errors.Is(err, fs.ErrExist) {
-		return v, usageError("%s already exists: nothing was created", out).hint("choose another directory with --out DIR")
+	err = os.Mkdir(out, 0o700)
+	isNew := err == nil
+	if errors.Is(err, fs.ErrExist) {
+		if entries, err := datadir.Contents(out); err != nil || len(entries) > 0 {
+			return v, usageError("%s already exists: nothing was created", out).hint("choose a new or empty directory with --out DIR")
+		}
 	} else if err != nil {
 		return v, usageError("init: %v", err).hint("choose another directory with --out DIR")
 	}
 	defer func() {
-		if err != nil {
-			err = errors.Join(err, os.RemoveAll(out))
+		if err == nil || errors.Is(err, node.ErrHasKey) { // the files are those of another init
+			return
+		}
+		entries, _ := datadir.Contents(out) // what cannot be listed stays
+		for _, e := range entries {
+			err = errors.Join(err, os.Remove(filepath.Join(out, e.Name())))
+		}
+		if isNew {
+			err = errors.Join(err, os.Remove(out))
 		}
 	}()
 	for _, m := range machinesOf(a.Topology) {

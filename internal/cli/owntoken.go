@@ -1,11 +1,9 @@
 package cli
 
 import (
-	"context"
 	"errors"
 	"fmt"
 	"io"
-	"sync"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
@@ -14,13 +12,9 @@ import (
 	"raftbank/internal/keys"
 )
 
-const (
-	// expiryNotice is how long before a token expires the warnings begin. docs/alerts.yml has the
-	// same period.
-	expiryNotice = 14 * day
-	// tokenCheckEvery is how often a client server looks for a new token and for a refusal.
-	tokenCheckEvery = time.Second
-)
+// expiryNotice is how long before a token expires the warnings begin. docs/alerts.yml has the same
+// period.
+const expiryNotice = 14 * day
 
 // expiryWarning returns the warning for a token that expires soon, or "". An expired or malformed
 // token needs none, because using it fails with an explanation.
@@ -68,24 +62,17 @@ func (o *ownToken) verifyCaller(token string) (client.Holder, error) {
 	return holder, err
 }
 
-// watch checks the token regularly until stop is called.
-func (o *ownToken) watch() (stop func()) {
+// watch checks the token regularly, and at a SIGHUP, until stop is called.
+func (o *ownToken) watch(a *App) (stop func()) {
 	if expiryWarning(o.credential.Token(), time.Now()) != "" {
 		o.warned = time.Now() // reading the token has printed the first warning
 	}
-	ctx, cancel := context.WithCancel(context.Background())
-	var wg sync.WaitGroup
-	wg.Go(func() {
-		for ticks := time.Tick(tokenCheckEvery); ; {
-			select {
-			case <-ticks:
-				o.check(time.Now())
-			case <-ctx.Done():
-				return
-			}
+	return a.keepReloading(func(now time.Time, asked bool) {
+		if asked {
+			o.renewalError = "" // the operator wants to know the result
 		}
+		o.check(now)
 	})
-	return func() { cancel(); wg.Wait() }
 }
 
 // check renews the token if it can, and logs each change of its state once.

@@ -2,6 +2,7 @@ package cli
 
 import (
 	"context"
+	"crypto/tls"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -11,6 +12,7 @@ import (
 	"net/http"
 	"slices"
 	"strings"
+	"syscall"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -44,7 +46,7 @@ func newPerformanceCmd(a *App) *cobra.Command {
 			return a.runPerformance(ctx, addr)
 		})
 	cmd.Annotations = map[string]string{needsNoConfig: ""}
-	cmd.Flags().StringVar(&addr, "client", "", "query the client server at `HOST:PORT`; use http://HOST:PORT if it runs with --plain-http")
+	cmd.Flags().StringVar(&addr, "client", "", "query the client server at `HOST:PORT` or at a URL, such as http://HOST:PORT if it runs with --plain-http")
 	return cmd
 }
 
@@ -63,7 +65,9 @@ func (a *App) runPerformance(ctx context.Context, addr string) error {
 	for _, addr := range addrs {
 		one, err := fetchPerformance(ctx, addr, token)
 		if err != nil {
-			last = err
+			if last == nil || !errors.Is(err, syscall.ECONNREFUSED) { // a server that runs has more to say
+				last = err
+			}
 			continue
 		}
 		v.Clients = append(v.Clients, one)
@@ -73,6 +77,10 @@ func (a *App) runPerformance(ctx context.Context, addr string) error {
 	}
 	if errors.Is(last, client.ErrUnauthorised) {
 		return a.answer(&v, &v.Error, failure(client.CodeUnauthorised, "%v", last), nil)
+	}
+	if untrusted := (*tls.CertificateVerificationError)(nil); errors.As(last, &untrusted) {
+		e := failure(client.CodeUnavailable, "the client server has neither this bank's key nor a trusted certificate: %v", untrusted.Err)
+		return a.answer(&v, &v.Error, e.hint("give a name from its certificate with --client HOST:PORT; for a private certificate authority, set SSL_CERT_FILE"), nil)
 	}
 	for errors.Unwrap(last) != nil { // the rest of the text repeats what was asked
 		last = errors.Unwrap(last)
@@ -93,29 +101,46 @@ func (a *App) sessionPerformance(reset bool) error {
 	return a.answer(&v, &v.Error, nil, func(w io.Writer) { a.performanceTables(w, []report.Performance{v}) })
 }
 
-// fetchPerformance asks one client server. In a bank with keys it is known by the token, before it sees that.
+// getFromClientServer sends a GET to the client server at HOST:PORT or at a URL. Before it sends
+// the token over TLS, it verifies the server: by the bank's key that the token names, or else by an
+// ordinary certificate. Like every other command, it connects directly and ignores HTTP_PROXY.
+func getFromClientServer(ctx context.Context, addr, path, token string) (*http.Response, error) {
+	switch {
+	case strings.Contains(addr, "://"):
+	case token == "":
+		addr = "http://" + addr
+	default:
+		addr = "https://" + addr
+	}
+	req, err := http.NewRequestWithContext(ctx, http.MethodGet, strings.TrimSuffix(addr, "/")+path, nil)
+	if err != nil {
+		return nil, err
+	}
+	get := func(config *tls.Config) (*http.Response, error) {
+		return (&http.Transport{TLSClientConfig: config, DisableKeepAlives: true}).RoundTrip(req)
+	}
+	if token == "" {
+		return get(nil)
+	}
+	req.Header.Set("Authorization", "Bearer "+token)
+	if req.URL.Scheme != "https" {
+		return get(nil)
+	}
+	pinned, err := keys.ClientTLS(token)
+	if err != nil {
+		return nil, err
+	}
+	if resp, err := get(pinned); err == nil {
+		return resp, nil
+	}
+	return get(nil) // a proxy may also have refused the pinned key's server name
+}
+
+// fetchPerformance queries one client server.
 func fetchPerformance(ctx context.Context, addr, token string) (v report.Performance, err error) {
 	ctx, cancel := context.WithTimeout(ctx, performanceWait)
 	defer cancel()
-	url, web := addr, &http.Client{}
-	if !strings.Contains(addr, "://") {
-		url = "http://" + addr
-		if token != "" {
-			known, err := keys.ClientTLS(token)
-			if err != nil {
-				return v, err
-			}
-			url, web.Transport = "https://"+addr, &http.Transport{TLSClientConfig: known, DisableKeepAlives: true}
-		}
-	}
-	req, err := http.NewRequestWithContext(ctx, http.MethodGet, url+"/performance", nil)
-	if err != nil {
-		return v, err
-	}
-	if token != "" {
-		req.Header.Set("Authorization", "Bearer "+token)
-	}
-	resp, err := web.Do(req)
+	resp, err := getFromClientServer(ctx, addr, "/performance", token)
 	if err != nil {
 		return v, err
 	}

@@ -32,18 +32,10 @@ func Main(args []string, in io.Reader, out, err io.Writer) int {
 	ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGINT, syscall.SIGTERM)
 	defer stop()
 	context.AfterFunc(ctx, stop)
-	ctx, end := untilHangup(ctx)
+	a.hangups = &hangups{}
+	ctx, end := a.hangups.untilHangup(ctx)
 	defer end()
 	return a.main(ctx, args)
-}
-
-// untilHangup ends a context when the terminal is closed. That is told more than once, and must not end the process while it
-// cleans up: the signal stays caught. Under nohup it stays ignored.
-func untilHangup(ctx context.Context) (context.Context, context.CancelFunc) {
-	if signal.Ignored(syscall.SIGHUP) {
-		return ctx, func() {}
-	}
-	return signal.NotifyContext(ctx, syscall.SIGHUP)
 }
 
 // main runs one command line on the App.
@@ -222,6 +214,10 @@ func (a *App) applyEnv(flags *pflag.FlagSet) error {
 	flags.VisitAll(func(f *pflag.Flag) {
 		value := a.Getenv(envName(f.Name))
 		if f.Changed || f.Name == "help" || f.Name == "version" || failed != nil || value == "" {
+			return
+		}
+		// Kubernetes, for a Service named raftbank, and Docker links set RAFTBANK_PORT to a URL.
+		if f.Name == "port" && (strings.HasPrefix(value, "tcp://") || strings.HasPrefix(value, "udp://")) {
 			return
 		}
 		if err := flags.Set(f.Name, value); err != nil {

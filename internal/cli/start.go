@@ -2,7 +2,6 @@ package cli
 
 import (
 	"context"
-	"crypto/tls"
 	"errors"
 	"io"
 	"net"
@@ -24,11 +23,13 @@ const startLockName = "start.lock"
 
 // startArgs are the arguments of start.
 type startArgs struct {
-	DataDir   string // holds bank.key and one subdirectory per server
-	Listen    string
-	Port      int
-	PlainHTTP bool
-	LogLevel  string
+	DataDir  string // holds bank.key and one subdirectory per server
+	Listen   string
+	Port     int
+	TLS      tlsArgs
+	LogLevel string
+
+	certificate *portCertificate // loaded from TLS; nil: none was given
 }
 
 // newStartCmd builds the command start.
@@ -50,7 +51,8 @@ func newStartCmd(a *App) *cobra.Command {
 	f.StringVar(&s.DataDir, "data-dir", defaultDataDir, "`DIR` for the bank's key and one subdirectory per server")
 	f.StringVar(&s.Listen, "listen", "127.0.0.1", "serve HTTP on interface `HOST`")
 	f.IntVar(&s.Port, "port", clientPort, "serve HTTP on port `N`")
-	f.BoolVar(&s.PlainHTTP, "plain-http", false, plainHTTPUsage)
+	f.BoolVar(&s.TLS.PlainHTTP, "plain-http", false, plainHTTPUsage)
+	s.TLS.addCertificateFlags(f)
 	f.StringVar(&s.LogLevel, "log-level", "warn", "`LEVEL` of the servers' log on stderr: debug, info, warn or error")
 	return cmd
 }
@@ -95,7 +97,7 @@ func (a *App) runStart(ctx context.Context, s startArgs) error {
 }
 
 // configureStart checks the flags and loads the configuration.
-func (a *App) configureStart(s *startArgs) error {
+func (a *App) configureStart(s *startArgs) (err error) {
 	switch {
 	case s.Port < 1 || s.Port > 65535:
 		return usageError("--port must be between 1 and 65535, got %d", s.Port)
@@ -104,6 +106,9 @@ func (a *App) configureStart(s *startArgs) error {
 	}
 	s.Listen = strings.Trim(s.Listen, "[]")
 	if _, err := newLogger(io.Discard, s.LogLevel, "text"); err != nil {
+		return err
+	}
+	if s.certificate, err = s.TLS.certificate(); err != nil {
 		return err
 	}
 	// restore and demo leave the bank's configuration beside its data.
@@ -186,28 +191,18 @@ func (a *App) serveStarted(ctx context.Context, s startArgs, access *bankAccess,
 	if err != nil {
 		return err
 	}
-	defer func() { stop() }()
+	defer stop()
 	if err := a.announce(s, access); err != nil {
 		return err
 	}
 	a.tellSystemd()
 	lost, end := servers.keepRunning(ctx)
 	defer end()
-	renew := time.NewTicker(ownTokenAge - day)
-	defer renew.Stop()
-	for {
-		select {
-		case <-ctx.Done():
-			return nil
-		case err := <-lost:
-			return err
-		case <-renew.C: // the HTTP server's own token is about to expire
-			stop()
-			if stop, err = a.serveStartedHTTP(s, access); err != nil {
-				stop = func() {}
-				return err
-			}
-		}
+	select {
+	case <-ctx.Done():
+		return nil
+	case err := <-lost:
+		return err
 	}
 }
 
@@ -218,11 +213,11 @@ func (a *App) serveStartedHTTP(s startArgs, access *bankAccess) (stop func(), er
 	if err != nil {
 		return nil, err
 	}
-	var secure *tls.Config
-	if access.authority != nil && !s.PlainHTTP {
-		secure = access.authority.ServerTLS()
+	port := portOptions{Host: s.Listen, Port: s.Port, Certificate: s.certificate, Token: token, Latest: latest}
+	if !s.TLS.PlainHTTP {
+		port.Authority = access.authority
 	}
-	_, stop, err = a.serveClient(portOptions{Host: s.Listen, Port: s.Port, TLS: secure, Token: token, Latest: latest})
+	_, stop, err = a.serveClient(port)
 	return stop, err
 }
 

@@ -34,9 +34,12 @@ func (a *App) announce(s startArgs, access *bankAccess) (err error) {
 		if r.TokenFile, r.tokenUntil, err = access.firstToken(); err != nil {
 			return err
 		}
-		if !s.PlainHTTP {
+		if !s.TLS.PlainHTTP && s.certificate == nil {
 			scheme, r.Pin = "https", access.authority.Pin()
 		}
+	}
+	if s.certificate != nil {
+		scheme, host = "https", s.certificate.host(host)
 	}
 	r.URL = scheme + "://" + net.JoinHostPort(host, strconv.Itoa(s.Port))
 	if a.Format.json() {

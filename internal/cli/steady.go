@@ -90,8 +90,10 @@ func (w *steadyWriter) flush(ctx context.Context) {
 	}
 }
 
-// steady lets no reader of this process's output stop it from now on. format is that of the log.
+// steady makes this process a service: from now on, neither a reader of its output nor a SIGHUP
+// without a terminal stops it. format is that of the log.
 func (a *App) steady(format string) {
+	a.becomeService()
 	signal.Ignore(syscall.SIGPIPE) // else a reader that is gone would end the process
 	tell := func(w io.Writer, lost int) {
 		if l, err := newLogger(w, "info", format); err == nil {

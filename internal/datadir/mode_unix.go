@@ -5,6 +5,8 @@ package datadir
 import (
 	"errors"
 	"fmt"
+	"io/fs"
+	"slices"
 	"syscall"
 
 	"github.com/cockroachdb/pebble/v2/vfs"
@@ -36,7 +38,7 @@ func closeToOthers(fsys vfs.FS, path string) error {
 	return nil
 }
 
-// checkPrivate refuses a key file that others can read or write.
+// checkPrivate refuses a key file that other users can read or write.
 func checkPrivate(fsys vfs.FS, path string) error {
 	f, err := fsys.Open(path)
 	if err != nil {
@@ -50,10 +52,25 @@ func checkPrivate(fsys vfs.FS, path string) error {
 	if err != nil {
 		return fmt.Errorf("stat key file %s: %w", path, err)
 	}
-	if mode := info.Mode().Perm(); mode&0o077 != 0 {
-		return keyFileError(path, fmt.Sprintf("is accessible to other users (mode %#o)", mode), "run: chmod 600 "+path)
+	st, ok := info.Sys().(*syscall.Stat_t)
+	if !ok {
+		return nil
 	}
-	return nil
+	groups, _ := syscall.Getgroups() // without them only the primary group counts
+	return checkAccess(path, info.Mode().Perm(), st.Uid, slices.Contains(append(groups, syscall.Getegid()), int(st.Gid)))
+}
+
+// checkAccess allows a key file that only its owner can use. If that owner is root, one of this
+// process's groups may also read it: that is how Kubernetes mounts a secret for a pod's fsGroup.
+func checkAccess(path string, mode fs.FileMode, owner uint32, ownGroup bool) error {
+	if mode&0o077 == 0 || mode&0o077 == 0o040 && owner == 0 && ownGroup {
+		return nil
+	}
+	remedy := "run: chmod 600 " + path
+	if owner == 0 && syscall.Geteuid() != 0 {
+		remedy = fmt.Sprintf("give it mode 0440 and a group of this process, such as %d; in Kubernetes, set defaultMode: 0440 and fsGroup", syscall.Getegid())
+	}
+	return keyFileError(path, fmt.Sprintf("is accessible to other users (mode %#o)", mode), remedy)
 }
 
 // fileNumber tells a file from others on its file system; 0: unknown.

@@ -1,6 +1,7 @@
 package keys
 
 import (
+	"cmp"
 	"crypto/ecdsa"
 	"crypto/ed25519"
 	"crypto/elliptic"
@@ -117,14 +118,20 @@ func (a *Authority) ServerTLS() *tls.Config {
 	return &tls.Config{
 		MinVersion: tls.VersionTLS13, SessionTicketsDisabled: true, DynamicRecordSizingDisabled: true,
 		GetCertificate: func(hello *tls.ClientHelloInfo) (*tls.Certificate, error) {
-			for i := range a.Keys {
-				if pin(a.Keys[i].Servers).serverName() == hello.ServerName {
-					return &a.secret[i].certificate, nil
-				}
-			}
-			return &a.secret[0].certificate, nil
+			return cmp.Or(a.CertificateNamed(hello.ServerName), &a.secret[0].certificate), nil
 		},
 	}
+}
+
+// CertificateNamed returns the certificate that ClientTLS asks for with a server name, or nil if
+// the name belongs to no key of this bank.
+func (a *Authority) CertificateNamed(serverName string) *tls.Certificate {
+	for i := range a.Keys {
+		if pin(a.Keys[i].Servers).serverName() == serverName {
+			return &a.secret[i].certificate
+		}
+	}
+	return nil
 }
 
 // Pin returns by what callers know this process when it speaks ServerTLS, as curl --pinnedpubkey takes it.

@@ -81,7 +81,7 @@ func Unfinished(dir string) string {
 // into has a bank written, and moves it to a path, which may be an empty directory: whole, or nothing.
 func into(path string, write func(to string) error) (err error) {
 	to := filepath.Join(path, restoring)
-	entries, err := os.ReadDir(path)
+	entries, err := datadir.Contents(path)
 	isNew := errors.Is(err, os.ErrNotExist)
 	switch {
 	case err != nil && !isNew:

@@ -1,0 +1,73 @@
+package cli
+
+import (
+	"context"
+	"os"
+	"os/signal"
+	"sync"
+	"sync/atomic"
+	"syscall"
+	"time"
+)
+
+// reloadEvery is how often a client server rereads its token and its certificate.
+const reloadEvery = time.Second
+
+// hangups decides what SIGHUP means. For a command on a terminal it means that the terminal was
+// closed, and the command ends. For a service it is a request to reload.
+type hangups struct{ service atomic.Bool }
+
+// untilHangup returns a context that ends at a SIGHUP, unless the process has become a service. A
+// closing terminal sends the signal more than once, so it stays caught while the process cleans
+// up. Under nohup it stays ignored.
+func (h *hangups) untilHangup(ctx context.Context) (context.Context, context.CancelFunc) {
+	if signal.Ignored(syscall.SIGHUP) {
+		return ctx, func() {}
+	}
+	ctx, cancel := context.WithCancel(ctx)
+	signals := make(chan os.Signal, 1)
+	signal.Notify(signals, syscall.SIGHUP)
+	go func() {
+		for ctx.Err() == nil {
+			select {
+			case <-signals:
+				if !h.service.Load() {
+					cancel()
+				}
+			case <-ctx.Done():
+			}
+		}
+	}()
+	return ctx, func() { cancel(); signal.Stop(signals) }
+}
+
+// becomeService keeps SIGHUP from ending this process, unless it runs on a terminal.
+func (a *App) becomeService() {
+	if a.hangups != nil && !isTerminal(a.In) && !isTerminal(a.Out) && !isTerminal(a.Err) {
+		a.hangups.service.Store(true)
+	}
+}
+
+// keepReloading calls check regularly until stop is called. In a service it also calls it, with
+// asked set, at every SIGHUP.
+func (a *App) keepReloading(check func(now time.Time, asked bool)) (stop func()) {
+	signals := make(chan os.Signal, 1)
+	if a.hangups != nil && a.hangups.service.Load() {
+		signal.Notify(signals, syscall.SIGHUP)
+	}
+	done := make(chan struct{})
+	var wg sync.WaitGroup
+	wg.Go(func() {
+		for ticks := time.Tick(reloadEvery); ; {
+			select {
+			case <-ticks:
+				check(time.Now(), false)
+			case <-signals:
+				check(time.Now(), true)
+			case <-done:
+				return
+			}
+		}
+	})
+	return func() { signal.Stop(signals); close(done); wg.Wait() }
+}

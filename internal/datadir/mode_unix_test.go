@@ -1,0 +1,49 @@
+//go:build unix
+
+package datadir
+
+import (
+	"io/fs"
+	"os"
+	"path/filepath"
+	"testing"
+
+	"github.com/cockroachdb/pebble/v2/vfs"
+)
+
+func TestKeyFileAccess(t *testing.T) {
+	for _, x := range []struct {
+		mode         fs.FileMode
+		owner        uint32
+		ownGroup, ok bool
+	}{
+		{0o600, 1000, false, true},
+		{0o440, 0, true, true},
+		{0o640, 0, true, true},
+		{0o440, 0, false, false},
+		{0o440, 1000, true, false},
+		{0o460, 0, true, false},
+		{0o444, 0, true, false},
+	} {
+		if err := checkAccess("bank.key", x.mode, x.owner, x.ownGroup); (err == nil) != x.ok {
+			t.Errorf("mode %#o, owner %d, own group %t: %v", x.mode, x.owner, x.ownGroup, err)
+		}
+	}
+}
+
+func TestKeyFileMountedAsASecret(t *testing.T) {
+	if os.Geteuid() != 0 {
+		t.Skip("only root can create a file that root owns")
+	}
+	dir := t.TempDir()
+	file, link := filepath.Join(dir, "..data"), filepath.Join(dir, "bank.key")
+	must(t, os.WriteFile(file, encodeKeyFile(testRing()), 0o600))
+	must(t, os.Chmod(file, 0o440))
+	must(t, os.Symlink(file, link))
+	_, err := KeyFile(vfs.Default, link, "")
+	must(t, err)
+	must(t, os.Chown(file, 0, 54321))
+	if _, err := KeyFile(vfs.Default, link, ""); err == nil {
+		t.Error("a key that another group can read was accepted")
+	}
+}
