@@ -65,7 +65,7 @@ func openReplica(path, scratch string, id datadir.Identity) (_ *replica, err err
 	if !ok {
 		return nil, errEmpty
 	}
-	if r.store, err = store.Open(dir, store.Options{}); err != nil {
+	if r.store, err = store.Open(dir, store.Options{WithoutIndex: true}); err != nil {
 		return nil, err
 	}
 	r.closers = append(r.closers, r.store)

@@ -70,6 +70,8 @@ const (
 	PageSkipped
 	FutureBelieved
 	IDGroupOverwritten
+	IDBucketOverwritten
+	IDFilterStale
 	IdsMissing
 	RepairNotWritten
 	SyncRetried
@@ -207,6 +209,8 @@ func All() []Info {
 		{PageSkipped, "page-skipped", "an account changes before the checkpoint under way has saved it", ""},
 		{FutureBelieved, "future-believed", "ids in the table are believed whose rows are not there yet", ""},
 		{IDGroupOverwritten, "id-group-overwritten", "ids go to the table without the others of their group that it holds", ""},
+		{IDBucketOverwritten, "id-bucket-overwritten", "a run of scattered ids replaces its buckets instead of appending to them", ""},
+		{IDFilterStale, "id-filter-stale", "the id filter is not given the ids of runs that are written after it was loaded", ""},
 		{IdsMissing, "ids-missing", "a checkpoint counts ids as written that are in memory only", ""},
 		{RepairNotWritten, "repair-not-written", "what recovery read is synced and not written again", ""},
 		{SyncRetried, "sync-retried", "a sync of the log that failed is tried again, and the process goes on when that says ok", ""},

@@ -43,7 +43,7 @@ func (r *replicaRun) start(fs *dyingFS) {
 	r.dir, err = datadir.Open(fs, testDir, testIdentity())
 	must(r.t, err)
 	must(r.t, r.dir.SetMembers([]uint64{1, 2, 3}))
-	r.store, err = Open(r.dir, Options{Window: 8, CacheBytes: 8192, HistoryBytes: 3 * historyBlock,
+	r.store, err = Open(r.dir, Options{Window: 8, Buckets: smallBuckets, CacheBytes: 8192, HistoryBytes: 3 * historyBlock,
 		Table: func(string) (Table, error) { return dyingTable{r.table, fs}, nil }})
 	must(r.t, err)
 	at := r.store.Last()

@@ -125,6 +125,11 @@ func (t dyingTable) Ingest(r Run) error {
 	return t.MemoryTable.Ingest(r)
 }
 
+func (t dyingTable) Append(r Run) error {
+	t.fs.die()
+	return t.MemoryTable.Append(r)
+}
+
 func (t dyingTable) Flush() error {
 	t.fs.die()
 	return t.MemoryTable.Flush()

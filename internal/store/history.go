@@ -320,12 +320,6 @@ func (h *History) rowError(position uint64, err error) error {
 	return datadir.Damaged(h.path, "contains an invalid history row at position %d (%v)", position, err)
 }
 
-// idAt returns the id of the row at a position below Len.
-func (h *History) idAt(position uint64) ledger.TransferID {
-	in := position % blockRows * ledger.RowSize
-	return ledger.TransferID(h.block(position / blockRows)[in : in+16])
-}
-
 // outcomeAt returns the id of the row at a position below Len, if the row is an outcome.
 func (h *History) outcomeAt(position uint64) (ledger.TransferID, bool) {
 	in := position % blockRows * ledger.RowSize

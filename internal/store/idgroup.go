@@ -10,7 +10,7 @@ import (
 	"raftbank/internal/planted"
 )
 
-// The table holds ids in groups: those that differ in their last byte alone share one key, the id's first bytes behind
+// The table holds ordered ids in groups: those that differ in their last byte alone share one key, the id's first bytes behind
 // indexPrefix. Clients count ids up, so that a group is mostly full, and what the table costs is counted in groups.
 //
 // A group's value is a list of stretches, whose ids ascend and whose positions follow each other: number of ids less one 1,
@@ -96,7 +96,9 @@ type idGroups struct {
 	ids    []windowEntry
 	table  Table
 	stored *idRanges
-	err    error // of the table, at which the run ends
+	// earlier contains further ids of the table that must be preserved: groupState.ranges.
+	earlier idRanges
+	err     error // of the table, at which the run ends
 }
 
 // run is the Run of the groups.
@@ -112,7 +114,7 @@ func (g *idGroups) run(yield func(key, value []byte) bool) {
 		ids = ids[n:]
 		lo, hi := group[0].id, group[0].id
 		lo[lastByte], hi[lastByte] = 0, 0xff
-		if g.stored.mayHoldAny(&lo, &hi) && !planted.On(planted.IDGroupOverwritten) {
+		if (g.stored.mayHoldAny(&lo, &hi) || g.earlier.mayHoldAny(&lo, &hi)) && !planted.On(planted.IDGroupOverwritten) {
 			if value, _, g.err = g.table.Get(key, value[:0]); g.err != nil {
 				return
 			}

@@ -1,6 +1,8 @@
 package store
 
 import (
+	"cmp"
+
 	"raftbank/internal/datadir"
 	"raftbank/internal/invariant"
 	"raftbank/internal/ledger"
@@ -14,8 +16,9 @@ const defaultWindow = 1 << 18
 // implements ledger.Index and belongs to the goroutine that owns the ledger's state.
 //
 // The window is two generations. When the newer one is full it grows old, and is written to the table as one
-// sorted run, once, while the next one fills; only then it is forgotten. So what is in neither was never put or is in
-// the table. The ranges of the ids that were written only spare looking there: their answer is exact whatever the ids are.
+// run, once, while the next one fills; only then it is forgotten. So what is in neither was never put or is in
+// the table: in a group if it is ordered (idgroup.go), or in a bucket if it is scattered (idbucket.go). Most new ids
+// need no read of the table, because they are outside the ranges of the groups and the filter rules out the buckets.
 //
 // A checkpoint does not wait for the window: it notes from which row on ids may be missing in the table, and
 // openIndex reads those from the history.
@@ -34,17 +37,17 @@ type Index struct {
 	// writing is old on its way to the table; nil: it is there.
 	writing *idRun
 	// aside says that runs are written on a goroutine of their own.
-	aside bool
-	// stored are the ranges of everything that is in the table, and indexed is the position of the first row whose
-	// id may not be.
-	stored  idRanges
-	indexed uint64
+	aside  bool
+	state  indexState
+	bucket bucketHash
+	filter idFilter
 
 	puts       uint64 // since the start
 	lookups    uint64 // questions that the table had to answer
 	key, value []byte
-	warmed     uint32        // keeps the compiler from dropping the loads of Warm
-	spare      []windowEntry // where runs are sorted
+	warmed     uint32   // keeps the compiler from dropping the loads of Warm
+	hashes     []uint64 // buffer of Warm
+	buffers    runBuffers
 }
 
 // indexOptions say how to open an index.
@@ -53,18 +56,23 @@ type indexOptions struct {
 	Aside  bool // write runs on a goroutine of their own
 	// Place of Places spreads the replicas of a shard, whose generations would all be full at one position.
 	Place, Places int
+	FilterBytes   int64        // 0: defaultFilterBytes
+	Layout        BucketLayout // if the state has none
 }
 
-// openIndex returns an index over a table that holds all ids of the rows before indexed, and of no others
-// than those within the ranges. The ids of later rows come from the history.
-func openIndex(table Table, h *History, stored idRanges, indexed uint64, o indexOptions) *Index {
-	if o.Window == 0 {
-		o.Window = defaultWindow
-	}
+// openIndex returns an index over a table in the given state. The ids of later rows come from the history.
+func openIndex(table Table, h *History, state indexState, o indexOptions) *Index {
+	o.Window = cmp.Or(o.Window, defaultWindow)
+	state.layout = cmp.Or(state.layout, o.Layout.orDefault())
 	x := &Index{
-		table: table, history: h, hash: ledger.NewIDHash(), stored: stored, indexed: indexed, aside: o.Aside,
-		cur: newGeneration(o.Window), old: newGeneration(o.Window), spare: make([]windowEntry, o.Window),
-		limit: max(1, o.Window-o.Window*o.Place/max(1, o.Places)),
+		table: table, history: h, hash: ledger.NewIDHash(), state: state, aside: o.Aside,
+		cur: newGeneration(o.Window), old: newGeneration(o.Window), limit: o.Window,
+		bucket: newBucketHash(h.dir.Identity()),
+		filter: idFilter{layout: state.layout, maxBlocks: int(cmp.Or(o.FilterBytes, defaultFilterBytes) / int64(blockBytes))},
+	}
+	x.filter.extend(state.scattered)
+	if state.indexed == 0 { // later runs keep their bounds across a restart, so that their receipts match
+		x.limit = max(1, o.Window-o.Window*o.Place/max(1, o.Places))
 	}
 	opened := false
 	defer func() {
@@ -72,7 +80,7 @@ func openIndex(table Table, h *History, stored idRanges, indexed uint64, o index
 			_ = x.close()
 		}
 	}()
-	for position := indexed; position < h.Len(); position++ {
+	for position := state.indexed; position < h.Len(); position++ {
 		if id, ok := h.outcomeAt(position); ok {
 			x.Put(id, position)
 		}
@@ -83,11 +91,19 @@ func openIndex(table Table, h *History, stored idRanges, indexed uint64, o index
 
 // Warm implements ledger.Index.
 func (x *Index) Warm(records []ledger.Record) {
+	x.hashes = x.hashes[:0]
 	for i := range records {
+		if i > 0 && records[i-1].Linked() { // a later record of the same operation
+			continue
+		}
 		id := records[i].ID()
 		hash := x.hash.Of(&id)
 		x.warmed += x.cur.warm(hash) + x.old.warm(hash)
+		if x.state.scattered > 0 {
+			x.hashes = append(x.hashes, x.bucket.of(&id))
+		}
 	}
+	x.warmed += x.filter.warm(x.hashes)
 }
 
 // Get implements ledger.Index.
@@ -98,33 +114,73 @@ func (x *Index) Get(id ledger.TransferID) (uint64, bool) {
 			return g.entries[n-1].position, true
 		}
 	}
-	if !x.stored.mayHoldAny(&id, &id) {
+	if x.state.ordered.mayHoldAny(&id, &id) {
+		if position, ok := x.findInGroups(&id); ok {
+			return position, true
+		}
+	}
+	if x.state.scattered == 0 {
 		return 0, false
 	}
-	return x.look(&id)
+	return x.findInBuckets(&id)
 }
 
-// look asks the table.
-func (x *Index) look(id *ledger.TransferID) (uint64, bool) {
+// read returns the value of x.key, which is empty if the table has none. It is good until the next read.
+func (x *Index) read() []byte {
 	x.lookups++
-	x.key = groupKey(x.key[:0], id)
-	value, ok, err := x.table.Get(x.key, x.value[:0])
-	x.value = value
-	var position uint64
-	if err == nil && ok {
-		position, ok, err = findInGroup(value, id)
-	}
+	var err error
+	x.value, _, err = x.table.Get(x.key, x.value[:0])
+	panicIfFailed(err)
+	return x.value
+}
+
+// panicIfFailed turns an error of the table into the panic that stops the server.
+func panicIfFailed(err error) {
 	if err != nil {
 		panic(&datadir.ReadError{Err: err})
 	}
-	if !ok {
-		return 0, false
+}
+
+func (x *Index) findInGroups(id *ledger.TransferID) (uint64, bool) {
+	x.key = groupKey(x.key[:0], id)
+	position, ok, err := findInGroup(x.read(), id)
+	panicIfFailed(err)
+	return position, ok && x.confirms(position, id)
+}
+
+func (x *Index) findInBuckets(id *ledger.TransferID) (uint64, bool) {
+	hash := x.bucket.of(id)
+	for tier := len(x.filter.tiers) - 1; tier >= 0; tier-- {
+		if !x.filter.mayHold(tier, hash) {
+			continue
+		}
+		panicIfFailed(x.filter.maintain(x.table, &x.state, tier, hash))
+		x.key = bucketKey(x.key[:0], tier, x.state.layout.bucket(tier, hash))
+		value := x.read()
+		panicIfFailed(checkBucket(value))
+		for want := fingerprint(hash); len(value) > 0; value = value[entryBytes:] {
+			if got, position := firstEntry(value); got == want && x.confirms(position, id) {
+				if tier < len(x.filter.tiers)-1 {
+					invariant.Sometimes("storage: found an id in an older tier of buckets")
+				}
+				return position, true
+			}
+		}
 	}
-	if !planted.On(planted.FutureBelieved) && (position >= x.history.Len() || x.history.idAt(position) != *id) {
+	return 0, false
+}
+
+// confirms reports whether the history has the outcome of an id at a position that the table gave.
+func (x *Index) confirms(position uint64, id *ledger.TransferID) bool {
+	if planted.On(planted.FutureBelieved) {
+		return true
+	}
+	if position >= x.history.Len() {
 		invariant.Sometimes("storage: an id in the index was of a row that is not there yet")
-		return 0, false
+		return false
 	}
-	return position, true
+	got, outcome := x.history.outcomeAt(position)
+	return outcome && got == *id
 }
 
 // Put implements ledger.Index.
@@ -144,7 +200,8 @@ func (x *Index) rotate() {
 	x.take()
 	x.old.empty()
 	x.cur, x.old, x.limit = x.old, x.cur, cap(x.cur.entries)
-	x.writing = &idRun{ids: x.old.entries, sorted: x.spare, ranges: x.stored.clone(), done: make(chan struct{})}
+	x.writing = &idRun{ids: x.old.entries, hash: x.bucket, buffers: &x.buffers, state: x.state, done: make(chan struct{})}
+	x.writing.state.ordered = x.state.ordered.clone()
 	if x.aside {
 		go x.writing.write(x.table)
 		return
@@ -155,20 +212,25 @@ func (x *Index) rotate() {
 
 // take waits for the run that is being written, if there is one, and notes that it is in the table.
 func (x *Index) take() {
-	if err := x.close(); err != nil {
-		panic(&datadir.ReadError{Err: err})
-	}
+	panicIfFailed(x.wait())
 	if w := x.writing; w != nil {
-		x.stored, x.indexed = w.ranges, w.ids[len(w.ids)-1].position+1
-		x.writing = nil
+		x.state, x.writing = w.state, nil
+		x.filter.extend(x.state.scattered)
+		x.filter.add(&w.buckets)
 	}
 }
 
-// close waits until nothing is written any more.
-func (x *Index) close() error {
+// wait returns once nothing is being written.
+func (x *Index) wait() error {
 	if x.writing == nil {
 		return nil
 	}
 	<-x.writing.done
 	return x.writing.err
+}
+
+// close waits until nothing is being written, and frees the filter.
+func (x *Index) close() error {
+	x.filter.close()
+	return x.wait()
 }

@@ -36,6 +36,9 @@ var idKinds = map[string]func(rng *rand.Rand, n int) ledger.TransferID{
 	"one millisecond":        func(rng *rand.Rand, _ int) ledger.TransferID { return testID(77<<16, rng.Uint64()) },
 }
 
+// smallBuckets has tiers of 64, 256, 1024 ... ids.
+var smallBuckets = BucketLayout{Bits: 3, FillBits: 3}
+
 func testID(hi, lo uint64) (id ledger.TransferID) {
 	binary.BigEndian.PutUint64(id[:], hi)
 	binary.BigEndian.PutUint64(id[8:], lo)
@@ -80,7 +83,7 @@ func TestIndexKeepsEveryID(t *testing.T) {
 			}
 			h, err := openHistory(mustDir(t, vfs.NewMem()), "/h", historyEnd{}, Options{CacheBytes: 1 << 20})
 			must(t, err)
-			x := openIndex(table, h, idRanges{}, 0, indexOptions{Window: 64, Aside: onDisk, Place: 1, Places: 3})
+			x := openIndex(table, h, indexState{}, indexOptions{Layout: smallBuckets, Window: 64, Aside: onDisk, Place: 1, Places: 3})
 			seen := map[ledger.TransferID]uint64{}
 			var order []ledger.TransferID
 			for n := range unlessRace(2000, 300) {
@@ -102,10 +105,10 @@ func TestIndexKeepsEveryID(t *testing.T) {
 					}
 				}
 			}
-			must(t, x.close())
 			x.take()
-			if x.indexed < uint64(len(order))-128 {
-				t.Errorf("%s: of %d rows only those before %d are in the table", name, len(order), x.indexed)
+			must(t, x.close())
+			if x.state.indexed < uint64(len(order))-128 {
+				t.Errorf("%s: of %d rows only those before %d are in the table", name, len(order), x.state.indexed)
 			}
 			if table.keys > len(order) {
 				t.Errorf("%s: %d keys were written for %d ids", name, table.keys, len(order))

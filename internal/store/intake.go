@@ -116,7 +116,7 @@ func (in *Intake) open() error {
 		if err := removeGeneration(d, generation); err != nil {
 			return err
 		}
-		end, ids = historyEnd{}, idsAtCheckpoint{}
+		end, ids = historyEnd{}, indexState{}
 	}
 	o := in.options()
 	if in.next, err = openTables(d, generation, o); err != nil {
@@ -131,22 +131,28 @@ func (in *Intake) open() error {
 }
 
 // openNext opens the parts of the next generation. A block of its history that cannot be verified is damage.
-func (in *Intake) openNext(end historyEnd, ids idsAtCheckpoint, o Options) (err error) {
+func (in *Intake) openNext(end historyEnd, ids indexState, o Options) (err error) {
 	defer catchReadError(&err)
 	return in.next.openParts(end, ids, o)
 }
 
-// readProgress reads PROGRESS: rows 8, of which the ids before 8 are in the table, ranges.
-func (in *Intake) readProgress(name string) (end historyEnd, ids idsAtCheckpoint, err error) {
+// readProgress reads PROGRESS: rows 8, groupState.indexed 8, groupState.ranges, indexState.appendTo.
+// 0.2.0 does not write the last part, and starts the download again if it finds it.
+func (in *Intake) readProgress(name string) (end historyEnd, ids indexState, err error) {
 	body, err := in.store.dir.Read(name, progressMagic)
 	if err != nil {
 		return end, ids, err
 	}
 	r := datadir.FieldsOf(body)
-	end.rows, ids.indexed = r.Uint64(), r.Uint64()
-	ids.stored, err = decodeRanges(&r)
-	if err != nil || !r.Complete() || end.rows%blockRows != 0 || ids.indexed > end.rows {
-		return historyEnd{}, idsAtCheckpoint{}, datadir.Damaged(in.store.dir.File(name), "cannot be decoded")
+	var groups groupState
+	end.rows, groups.indexed = r.Uint64(), r.Uint64()
+	groups.ranges, err = decodeRanges(&r)
+	ids = adoptGroups(groups)
+	if err == nil && r.Len() > 0 {
+		ids, err = decodeIndexState(&r, groups)
+	}
+	if err != nil || !r.Complete() || end.rows%blockRows != 0 || max(ids.indexed, groups.indexed) > end.rows {
+		return historyEnd{}, indexState{}, datadir.Damaged(in.store.dir.File(name), "cannot be decoded")
 	}
 	return end, ids, nil
 }
@@ -332,10 +338,11 @@ func (in *Intake) save() error {
 	if err := in.sync(); err != nil {
 		return err
 	}
-	x := in.next.index
+	ids := &in.next.index.state
+	groups := ids.groupsAt(rows)
 	body := binary.LittleEndian.AppendUint64(nil, rows)
-	body = binary.LittleEndian.AppendUint64(body, min(rows, x.indexed))
-	body = x.stored.appendTo(body)
+	body = binary.LittleEndian.AppendUint64(body, groups.indexed)
+	body = ids.appendTo(groups.ranges.appendTo(body), rows)
 	if err := in.store.dir.Write(in.next.inDir(progressName), progressMagic, body); err != nil {
 		return err
 	}
@@ -373,7 +380,7 @@ func (in *Intake) Install(segment uint64) (ok bool, err error) {
 	m, n := &in.target, in.next
 	c := Checkpoint{raftlog.Start{Index: m.Index, Term: m.Term, Segment: segment}, m.Rows}
 	var b Batch
-	b.Set(checkpointKey, n.encode(c, n.history.end().tail, in.head))
+	n.setCheckpoint(&b, c, n.history.end().tail, in.head)
 	if err := n.table.Apply(b); err != nil {
 		return false, err
 	}

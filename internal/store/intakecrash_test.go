@@ -66,7 +66,7 @@ func rowsKept(r *fetchRun) uint64 {
 			r.t.Fatalf("PROGRESS counts %d rows: %v", end.rows, err)
 		}
 	}
-	x := openIndex(r.tables[clone.PathJoin(path, indexName)].Flushed(), h, ids.stored, ids.indexed, indexOptions{Window: 8})
+	x := openIndex(r.tables[clone.PathJoin(path, indexName)].Flushed(), h, ids, indexOptions{Window: 8})
 	for position := range end.rows {
 		id, outcome := h.outcomeAt(position)
 		if !outcome {

@@ -1,6 +1,7 @@
 package store
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -101,6 +102,8 @@ func pebbleOptions(fsys vfs.FS, o PebbleOptions, failure *pebbleFailure) *pebble
 		// A new id that lies among old ones is a miss: the filter spares reading a block for it.
 		options.Levels[i].FilterPolicy = bloom.FilterPolicy(10)
 	}
+	// Loading the id filter scans every bucket, which must not trigger compactions.
+	options.Experimental.ReadSamplingMultiplier = -1
 	// Ids do not compress.
 	options.ApplyCompressionSettings(func() pebble.DBCompressionSettings { return pebble.DBCompressionNone })
 	return options
@@ -157,6 +160,21 @@ func (t *pebbleTable) get(r pebble.Reader, key, into []byte) ([]byte, bool, erro
 	return into, true, closer.Close()
 }
 
+// Scan implements Table. It waits for none of pebble's goroutines.
+func (t *pebbleTable) Scan(from, to []byte, each func(key, value []byte) error) error {
+	it, err := t.db.NewIter(&pebble.IterOptions{LowerBound: from, UpperBound: to})
+	if err != nil {
+		return pebbleError(t.path, "read id index", err)
+	}
+	for ok := it.First(); ok && err == nil; ok = it.Next() {
+		var value []byte
+		if value, err = it.ValueAndErr(); err == nil {
+			err = each(it.Key(), value)
+		}
+	}
+	return pebbleError(t.path, "read id index", cmp.Or(it.Close(), err))
+}
+
 // pebbleView is a pebble table as it was.
 type pebbleView struct {
 	table    *pebbleTable
@@ -196,11 +214,19 @@ func (t *pebbleTable) Apply(b Batch) error {
 }
 
 // Ingest implements Table. One run is written at a time.
-func (t *pebbleTable) Ingest(r Run) error {
+func (t *pebbleTable) Ingest(r Run) error { return t.ingest(r, (*sstable.Writer).Set) }
+
+// Append implements Table. Pebble's default merge operator concatenates values.
+func (t *pebbleTable) Append(r Run) error { return t.ingest(r, (*sstable.Writer).Merge) }
+
+// addFunc adds a key with its value to a sorted table.
+type addFunc func(w *sstable.Writer, key, value []byte) error
+
+func (t *pebbleTable) ingest(r Run, add addFunc) error {
 	if err := t.Health(); err != nil {
 		return err
 	}
-	if err := t.writeRun(r); err != nil { // a file of our own, from the beginning: nothing is damaged
+	if err := t.writeRun(r, add); err != nil { // a file of our own, from the beginning: nothing is damaged
 		return stoppingError(t.path, "write a sorted run for the id index", err)
 	}
 	// Ingest removes the file's first name.
@@ -208,7 +234,7 @@ func (t *pebbleTable) Ingest(r Run) error {
 }
 
 // writeRun makes a sorted table of a run, and syncs it.
-func (t *pebbleTable) writeRun(r Run) error {
+func (t *pebbleTable) writeRun(r Run, add addFunc) error {
 	f, err := t.options.FS.Create(t.run, vfs.WriteCategoryUnspecified)
 	if err != nil {
 		return err
@@ -217,7 +243,7 @@ func (t *pebbleTable) writeRun(r Run) error {
 	w := sstable.NewWriter(objstorageprovider.NewFileWritable(f), t.options.MakeWriterOptions(0, t.db.TableFormat()))
 	n := 0
 	for key, value := range r {
-		if err := w.Set(key, value); err != nil {
+		if err := add(w, key, value); err != nil {
 			return errors.Join(err, w.Close())
 		}
 		if n++; n%runYield == 0 {

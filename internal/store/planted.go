@@ -7,12 +7,12 @@ import (
 // What hooks of package planted need. A normal build drops all of it but plantedIndexed, of which the
 // field remains.
 
-// plantedIndexed returns the first row whose id may not be in the table.
-func (x *Index) plantedIndexed(rows uint64) uint64 {
+// plantedIndexed returns the first of that many rows whose id may not be in the table.
+func (s *indexState) plantedIndexed(rows uint64) uint64 {
 	if planted.On(planted.IdsMissing) {
 		return rows
 	}
-	return x.indexed
+	return min(rows, s.indexed)
 }
 
 // plantedKeep counts the full blocks behind the checkpoint's end as history.

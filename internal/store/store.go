@@ -39,6 +39,13 @@ type Options struct {
 	Pebble PebbleOptions
 	// Window is how many ids each of two generations holds in memory, in all 90 bytes each. Default 262,144.
 	Window int
+	// FilterBytes limits the memory of the filter of scattered ids, which takes 2 to 3.5 bytes per id
+	// until it reaches the limit. Default 128 MiB.
+	FilterBytes int64
+	// Buckets is the layout of a new index. An existing one keeps its own.
+	Buckets BucketLayout
+	// WithoutIndex opens the store for Head and RawRows only, and leaves the id index as it is.
+	WithoutIndex bool
 	// Place of Places spreads the work of a shard's replicas, which put the same ids at the same time.
 	Place, Places int
 	// CacheBytes is the memory for blocks of history that were read. Default 4 MiB.
@@ -131,51 +138,51 @@ func (s *Store) open(o Options) (err error) {
 	if err := s.checkDurable(); err != nil {
 		return err
 	}
-	return s.openParts(v.end, v.ids, o)
+	ids, err := s.readIndexState(&v)
+	if err != nil {
+		return err
+	}
+	return s.openParts(v.end, ids, o)
 }
 
 // openParts opens history and index as a checkpoint has them.
-func (s *Store) openParts(end historyEnd, ids idsAtCheckpoint, o Options) (err error) {
+func (s *Store) openParts(end historyEnd, ids indexState, o Options) (err error) {
 	if o.CacheBytes == 0 {
 		o.CacheBytes = defaultCacheBytes
 	}
 	s.history, err = openHistory(s.dir, s.path, end, o)
-	if err != nil {
+	if err != nil || o.WithoutIndex {
 		return err
 	}
-	s.index = openIndex(s.table, s.history, ids.stored, ids.indexed,
-		indexOptions{Window: o.Window, Aside: o.Table == nil, Place: o.Place, Places: o.Places})
+	s.index = openIndex(s.table, s.history, ids, indexOptions{
+		Window: o.Window, Aside: o.Table == nil, Place: o.Place, Places: o.Places, FilterBytes: o.FilterBytes, Layout: o.Buckets,
+	})
 	return nil
 }
 
-// idsAtCheckpoint is what a checkpoint says of the table's ids: the ranges of those that count, and the first row
-// whose id may be missing.
-type idsAtCheckpoint struct {
-	stored  idRanges
-	indexed uint64
-}
-
 // encode returns the checkpoint's value, little endian: version 1, identity 28, index, term, rows,
-// segment of the log, first row whose id may not be in the table 8 each; as uvarint-counted bytes the rows behind the last
-// full block and the ledger's head; the ranges of ids; CRC32C over all of it 4.
+// segment of the log, groupState.indexed 8 each; as uvarint-counted bytes the rows behind the last
+// full block and the ledger's head; groupState.ranges; CRC32C over all of it 4.
 func (s *Store) encode(c Checkpoint, tail, head []byte) []byte {
 	b := append(make([]byte, 0, 8192+len(head)), byte(checkpointVersion+ledger.SavedLevel(head)))
 	b = s.dir.Identity().AppendTo(b)
-	for _, v := range []uint64{c.Index, c.Term, c.Rows, c.Segment, min(c.Rows, s.index.plantedIndexed(c.Rows))} {
+	groups := s.index.state.groupsAt(c.Rows)
+	for _, v := range []uint64{c.Index, c.Term, c.Rows, c.Segment, groups.indexed} {
 		b = binary.LittleEndian.AppendUint64(b, v)
 	}
 	b = append(binary.AppendUvarint(b, uint64(len(tail))), tail...)
 	b = append(binary.AppendUvarint(b, uint64(len(head))), head...)
-	b = s.index.stored.appendTo(b)
+	b = groups.ranges.appendTo(b)
 	return binary.LittleEndian.AppendUint32(b, datadir.Checksum(0, b))
 }
 
 // checkpointValue is what encode wrote.
 type checkpointValue struct {
-	at   Checkpoint
-	end  historyEnd
-	head []byte
-	ids  idsAtCheckpoint
+	at     Checkpoint
+	end    historyEnd
+	head   []byte
+	groups groupState
+	sum    uint32
 }
 
 // checkpoint reads the checkpoint of a table; false: it has none.
@@ -207,13 +214,14 @@ func (s *Store) decode(b []byte) (v checkpointValue, err error) {
 			return v, err
 		}
 	}
-	for _, n := range []*uint64{&v.at.Index, &v.at.Term, &v.at.Rows, &v.at.Segment, &v.ids.indexed} {
+	for _, n := range []*uint64{&v.at.Index, &v.at.Term, &v.at.Rows, &v.at.Segment, &v.groups.indexed} {
 		*n = r.Uint64()
 	}
 	v.end = historyEnd{rows: v.at.Rows, tail: r.Bytes(r.Uvarint())}
 	v.head = r.Bytes(r.Uvarint())
-	v.ids.stored, err = decodeRanges(&r)
-	if err != nil || !r.Complete() || v.at.Index == 0 || v.ids.indexed > v.at.Rows {
+	v.sum = checkpointSum(b)
+	v.groups.ranges, err = decodeRanges(&r)
+	if err != nil || !r.Complete() || v.at.Index == 0 || v.groups.indexed > v.at.Rows {
 		return bad("cannot be decoded")
 	}
 	return v, nil
@@ -303,7 +311,7 @@ func (s *Store) Step(n int) *Job {
 		s.job.batch.Set(pageKey(nil, p.Number), p.Data)
 		s.job.bytes += uint64(len(p.Data))
 	}
-	s.job.batch.Set(checkpointKey, s.encode(c, s.end.tail, f.Head()))
+	s.setCheckpoint(&s.job.batch, c, s.end.tail, f.Head())
 	return s.job
 }
 
@@ -320,7 +328,7 @@ func (s *Store) Health() error { return errors.Join(s.table.Health(), s.back.err
 func (s *Store) Figures() map[string]uint64 {
 	return map[string]uint64{
 		"history_bytes": s.history.written, "index_puts": s.index.puts, "index_lookups": s.index.lookups,
-		"checkpoint_index": s.last.Index,
+		"checkpoint_index": s.last.Index, "index_filter_bytes": uint64(s.index.filter.usedBlocks * blockBytes),
 	}
 }
 

@@ -59,7 +59,7 @@ func (r *storeRun) start() {
 	if r.dir, err = datadir.Open(r.fs, testDir, testIdentity()); err != nil {
 		r.t.Fatal(err)
 	}
-	o := Options{Window: 8, CacheBytes: 8192, HistoryBytes: 3 * historyBlock, Pebble: PebbleOptions{MemTableBytes: 64 << 10}}
+	o := Options{Window: 8, Buckets: smallBuckets, CacheBytes: 8192, HistoryBytes: 3 * historyBlock, Pebble: PebbleOptions{MemTableBytes: 64 << 10}}
 	if r.table != nil {
 		o.Table = func(string) (Table, error) { return r.table, nil }
 	}

@@ -20,6 +20,11 @@ type Table interface {
 	// Ingest makes a sorted run visible at once, and is durable when it returns: earlier than batches that were
 	// applied before it. Its keys are in no such batch.
 	Ingest(r Run) error
+	// Append is Ingest, but each value is appended to the value that its key already has.
+	Append(r Run) error
+	// Scan calls each for every key from from up to but excluding to, in ascending order, until it
+	// returns an error. Key and value are good until each returns.
+	Scan(from, to []byte, each func(key, value []byte) error) error
 	// Flush returns once everything that was applied before is durable.
 	Flush() error
 	// View returns the table as it is now. It must be closed before the table.
@@ -91,6 +96,32 @@ func (t *MemoryTable) Ingest(r Run) error {
 	for key, value := range r {
 		value = bytes.Clone(value)
 		t.durable[string(key)], t.live[string(key)] = value, value
+	}
+	return nil
+}
+
+// Append implements Table.
+func (t *MemoryTable) Append(r Run) error {
+	for key, value := range r {
+		value = slices.Concat(t.live[string(key)], value)
+		t.durable[string(key)], t.live[string(key)] = value, value
+	}
+	return nil
+}
+
+// Scan implements Table.
+func (t *MemoryTable) Scan(from, to []byte, each func(key, value []byte) error) error {
+	var keys []string
+	for key := range t.live { // order does not show: sorted below
+		if key >= string(from) && key < string(to) {
+			keys = append(keys, key)
+		}
+	}
+	slices.Sort(keys)
+	for _, key := range keys {
+		if err := each([]byte(key), t.live[key]); err != nil {
+			return err
+		}
 	}
 	return nil
 }

@@ -352,7 +352,7 @@ func TestDamageWhileARunIsWritten(t *testing.T) {
 		must(t, err)
 		func() {
 			defer catchReadError(&err)
-			openIndex(table, again, idRanges{}, 0, indexOptions{Window: 16, Aside: true})
+			openIndex(table, again, indexState{}, indexOptions{Window: 16, Aside: true})
 		}()
 		if !errors.Is(err, datadir.ErrDamaged) {
 			t.Errorf("block %d: %v", block, err)

@@ -23,13 +23,18 @@ func (t table) Apply(b store.Batch) error {
 }
 
 // Ingest implements store.Table.
-func (t table) Ingest(r store.Run) error {
+func (t table) Ingest(r store.Run) error { return t.ingest(r, t.MemoryTable.Ingest) }
+
+// Append implements store.Table.
+func (t table) Append(r store.Run) error { return t.ingest(r, t.MemoryTable.Append) }
+
+func (t table) ingest(r store.Run, write func(store.Run) error) error {
 	t.disk.step()
 	t.disk.note(opIngest, t.path, 0, t.Pending())
 	if t.disk.syncFails() {
 		return fmt.Errorf("sync a run of the table: %w", errIO)
 	}
-	return t.MemoryTable.Ingest(r)
+	return write(r)
 }
 
 // Flush implements store.Table.
