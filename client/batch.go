@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"slices"
-	"sync"
 	"time"
 
 	"raftbank/internal/ledger"
@@ -34,10 +33,11 @@ type Other struct {
 // batch is the transfers of one call and what became of them. The loop owns it until the call is done.
 type batch struct {
 	c       *Client
-	records []ledger.Record // with their ids; the engine's
-	ended   []bool          // parallel to records
-	results []Result        // parallel, if the caller wants one of each
-	tally   Tally           // if it does not
+	records []ledger.Record    // with their ids; the engine's
+	ops     []ledger.Operation // instead of records, if a transfer may have several
+	ended   []bool             // parallel to them
+	results []Result           // parallel, if the caller wants one of each
+	tally   Tally              // if it does not
 }
 
 // TransferBatch carries out transfers as one call and returns their results in the same order when
@@ -56,7 +56,7 @@ func (c *Client) TransferBatch(ctx context.Context, ts []Transfer) ([]Result, er
 	if err := b.do(ctx); err != nil {
 		return nil, err
 	}
-	b.recognise(ctx, ts)
+	b.recognise(ctx, func(at int) bool { return !ts[at].ID.IsZero() })
 	for i := range b.results {
 		if b.results[i].Outcome != Committed {
 			return b.results, b.failed(i, &b.results[i])
@@ -78,10 +78,10 @@ func (c *Client) TransferMany(ctx context.Context, ts []Transfer) (Tally, error)
 	if err := b.do(ctx); err != nil {
 		return Tally{}, err
 	}
-	b.recognise(ctx, ts)
+	b.recognise(ctx, func(at int) bool { return !ts[at].ID.IsZero() })
 	b.tally.Others = slices.DeleteFunc(b.tally.Others, func(o Other) bool {
 		if o.Result.Outcome == Committed {
-			b.count(o.Result.Kind, 1, o.Result.Latency)
+			b.tally.count(o.Result.Kind, 1, o.Result.Latency)
 		}
 		return o.Result.Outcome == Committed
 	})
@@ -92,55 +92,32 @@ func (c *Client) TransferMany(ctx context.Context, ts []Transfer) (Tally, error)
 	return b.tally, b.failed(b.tally.Others[0].Index, &b.tally.Others[0].Result)
 }
 
-// mixedAtOnce bounds the transfers of a batch that are carried out by themselves.
-const mixedAtOnce = 1024
-
-// transferMixed carries out transfers of which some have several parts, text, or a currency that is to be looked up: those go by themselves, at
-// the same time.
-func (c *Client) transferMixed(ctx context.Context, ts []Transfer) ([]Result, error) {
-	results, errs := make([]Result, len(ts)), make([]error, len(ts))
-	var plain []Transfer
-	var places []int
-	var wg sync.WaitGroup
-	room := make(chan struct{}, mixedAtOnce)
-	for i := range ts {
-		if ts[i].plain() {
-			plain, places = append(plain, ts[i]), append(places, i)
-			continue
-		}
-		room <- struct{}{}
-		wg.Go(func() {
-			results[i], errs[i] = c.Transfer(ctx, ts[i])
-			<-room
-		})
-	}
-	some, err := c.TransferBatch(ctx, plain)
-	wg.Wait()
-	if some == nil && err != nil {
-		for _, at := range places {
-			results[at], errs[at] = Result{Transfer: ts[at], err: err}, err
-		}
-	}
-	for i := range some {
-		results[places[i]], errs[places[i]] = some[i], some[i].Err()
-	}
-	for i, err := range errs {
-		if err != nil {
-			return results, fmt.Errorf("transfer %d of %d: %w", i+1, len(ts), err)
-		}
-	}
-	return results, nil
-}
-
 func tallyOf(results []Result) (t Tally) {
 	for i := range results {
 		if r := &results[i]; r.Outcome == Committed {
-			t.Committed = append(t.Committed, Commits{r.Kind, 1, r.Latency})
+			t.count(r.Kind, 1, r.Latency)
 		} else {
 			t.Others = append(t.Others, Other{i, *r})
 		}
 	}
 	return t
+}
+
+// operation returns the records of the transfer at a place.
+func (b *batch) operation(at int) ledger.Operation {
+	if b.ops != nil {
+		return b.ops[at]
+	}
+	return b.records[at : at+1]
+}
+
+// transfer returns the transfer at a place for its result. It is empty in a batch of operations,
+// whose caller still has the transfers.
+func (b *batch) transfer(at uint32) Transfer {
+	if b.ops != nil {
+		return Transfer{}
+	}
+	return transferOf(b.records[at : at+1])
 }
 
 func (c *Client) newBatch(ts []Transfer) *batch {
@@ -154,27 +131,32 @@ func (c *Client) newBatch(ts []Transfer) *batch {
 
 // failed is the error of a batch of which this is the first transfer that did not commit.
 func (b *batch) failed(at int, r *Result) error {
-	return fmt.Errorf("transfer %d of %d: %w", at+1, len(b.records), r.Err())
+	return fmt.Errorf("transfer %d of %d: %w", at+1, len(b.ended), r.Err())
 }
 
 func (b *batch) do(ctx context.Context) error {
-	if len(b.records) == 0 {
+	if len(b.ended) == 0 {
 		return nil
 	}
-	_, err := b.c.do(ctx, &call{batch: b, begin: func(e *session.Engine, _ *call) session.OpID { return e.TransferBatch(b.records) }})
+	_, err := b.c.do(ctx, &call{batch: b, begin: func(e *session.Engine, _ *call) session.OpID {
+		if b.ops != nil {
+			return e.TransferOperations(b.ops)
+		}
+		return e.TransferBatch(b.records)
+	}})
 	return err
 }
 
 // committed takes transfers that committed together.
 func (b *batch) committed(c *session.Committed, latency time.Duration) {
 	if b.results == nil {
-		b.count(kindWhen(c.Cross), int(c.Count), latency)
+		b.tally.count(kindWhen(c.Cross), int(c.Count), latency)
 	}
 	for i := range c.Count {
 		at := c.Place(i)
 		b.ended[at] = true
 		if b.results != nil {
-			b.results[at] = Result{Transfer: transferOf(b.records[at : at+1]), Kind: kindWhen(c.Cross), Outcome: Committed, Latency: latency}
+			b.results[at] = Result{Transfer: b.transfer(at), Kind: kindWhen(c.Cross), Outcome: Committed, Latency: latency}
 		}
 	}
 }
@@ -183,12 +165,12 @@ func (b *batch) committed(c *session.Committed, latency time.Duration) {
 func (b *batch) answer(at uint32, r *session.Result, latency time.Duration) {
 	b.ended[at] = true
 	if b.results == nil && r.Decision == txn.DecidedCommitted {
-		b.count(kindWhen(r.Cross), 1, latency)
+		b.tally.count(kindWhen(r.Cross), 1, latency)
 		return
 	}
 	res := Result{}
 	b.c.fill(&res, r)
-	res.Transfer, res.Latency = transferOf(b.records[at:at+1]), latency
+	res.Transfer, res.Latency = b.transfer(at), latency
 	if b.results != nil {
 		b.results[at] = res
 	} else {
@@ -204,21 +186,21 @@ func kindWhen(cross bool) Kind {
 }
 
 // count counts transfers that committed.
-func (b *batch) count(k Kind, n int, latency time.Duration) {
-	if last := len(b.tally.Committed) - 1; last >= 0 {
-		if c := &b.tally.Committed[last]; c.Kind == k && c.Latency == latency {
+func (t *Tally) count(k Kind, n int, latency time.Duration) {
+	if last := len(t.Committed) - 1; last >= 0 {
+		if c := &t.Committed[last]; c.Kind == k && c.Latency == latency {
 			c.Count += n
 			return
 		}
 	}
-	b.tally.Committed = append(b.tally.Committed, Commits{Kind: k, Count: n, Latency: latency})
+	t.Committed = append(t.Committed, Commits{Kind: k, Count: n, Latency: latency})
 }
 
 // end ends what is open with one result.
 func (b *batch) end(r *session.Result, latency time.Duration) {
-	for at := range b.records {
+	for at := range b.ended {
 		if !b.ended[at] {
-			r.Operation = b.records[at : at+1]
+			r.Operation = b.operation(at)
 			b.answer(uint32(at), r, latency)
 		}
 	}

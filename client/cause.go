@@ -14,6 +14,7 @@ const (
 	CauseNotServing         Cause = "not_serving"         // the server answers, but is not ready for requests
 	CauseOtherConfiguration Cause = "other_configuration" // the client's configuration is not the bank's
 	CauseUnauthorised       Cause = "unauthorised"        // the token is missing, invalid, or lacks a right
+	CauseOverloaded         Cause = "overloaded"          // a cluster is too busy to take the request in time
 )
 
 // causes has the public code of each cause of the engine.
@@ -22,4 +23,5 @@ var causes = [...]Cause{
 	session.CauseUnreachable:        CauseUnreachable,
 	session.CauseOtherConfiguration: CauseOtherConfiguration,
 	session.CauseUnauthorised:       CauseUnauthorised,
+	session.CauseOverloaded:         CauseOverloaded,
 }

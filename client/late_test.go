@@ -16,7 +16,7 @@ func TestMixedClosedErrs(t *testing.T) {
 	inBubble(t, Options{}, func(t *testing.T, n *network, c *Client) {
 		mustTransfer(t, c, 13, 14, 1)
 		var ts []Transfer
-		for range mixedAtOnce + 5 {
+		for range chunkTransfers*chunksAtOnce + 5 {
 			ts = append(ts, Transfer{From: 13, To: 14, Amount: Units(1), Note: Note{Reference: "y"}})
 		}
 		ts = append(ts, Transfer{From: 3, To: 4, Amount: Units(1)})

@@ -153,15 +153,15 @@ func (c *Client) recognise(ctx context.Context, op ledger.Operation, res *Result
 	c.correct(op, answers, 0, err, res)
 }
 
-// recognise is Client.recognise for the transfers of a batch.
-func (b *batch) recognise(ctx context.Context, ts []Transfer) {
+// recognise is Client.recognise for the transfers of a batch whose ids the caller has chosen.
+func (b *batch) recognise(ctx context.Context, chosen func(at int) bool) {
 	type conflict struct {
 		at  int
 		res *Result
 	}
 	var taken []conflict
 	note := func(at int, res *Result) {
-		if res.Reason == ReasonIDConflict && !ts[at].ID.IsZero() {
+		if res.Reason == ReasonIDConflict && chosen(at) {
 			taken = append(taken, conflict{at, res})
 		}
 	}
@@ -174,11 +174,11 @@ func (b *batch) recognise(ctx context.Context, ts []Transfer) {
 	for some := range slices.Chunk(taken, lookUpIDs) {
 		ids := make([]ledger.TransferID, len(some))
 		for n, x := range some {
-			ids[n] = b.records[x.at].ID()
+			ids[n] = b.operation(x.at).ID()
 		}
 		answers, err := b.c.askAll(ctx, len(ids), func(h wire.Header) wire.Message { return &wire.StatusRequest{Header: h, IDs: ids} })
 		for n, x := range some {
-			b.c.correct(b.records[x.at:x.at+1], answers, n, err, x.res)
+			b.c.correct(b.operation(x.at), answers, n, err, x.res)
 		}
 	}
 }

@@ -213,7 +213,7 @@ func (l *loop) begin(k *call) {
 	k.number = k.begin(l.driver.Engine, k)
 	outcomes := 1
 	if k.batch != nil {
-		outcomes = len(k.batch.records)
+		outcomes = len(k.batch.ended)
 	}
 	l.driver.Await(k.number, outcomes, k)
 }

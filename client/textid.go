@@ -32,7 +32,11 @@ func TextID(kind, owner, text string) (ID, error) {
 		return ID{}, &Error{Code: CodeUsage, Phase: "route",
 			Message: fmt.Sprintf("invalid id %.100q: must be a ULID, a UUID, or 1 to %d letters, digits and . _ - : @", text, MaxTextID)}
 	}
-	sum := sha256.Sum256([]byte("raftbank " + kind + " " + owner + " " + text))
+	hashed := make([]byte, 0, 192) // on the stack
+	for _, s := range [...]string{"raftbank ", kind, " ", owner, " ", text} {
+		hashed = append(hashed, s...)
+	}
+	sum := sha256.Sum256(hashed)
 	return ID(sum[:16]), nil
 }
 

@@ -73,7 +73,7 @@ func TestMixedClosed(t *testing.T) {
 		for range 5 {
 			ts = append(ts, Transfer{From: 1, To: 2, Amount: Units(1), Note: Note{Reference: "x"}})
 		}
-		for range mixedAtOnce + 1 {
+		for range chunkTransfers*chunksAtOnce + 1 {
 			ts = append(ts, Transfer{From: 13, To: 14, Amount: Units(1), Note: Note{Reference: "y"}})
 		}
 		ts = append(ts, Transfer{From: 3, To: 4, Amount: Units(1)})

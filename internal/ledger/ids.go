@@ -15,6 +15,14 @@ type TransferID [16]byte
 // ErrBadID is wrapped by every error of ParseTransferID.
 var ErrBadID = errors.New("invalid transfer id")
 
+// badID is an error of ParseTransferID. Its message is formatted only on demand, because every text
+// id is first tried as a ULID or a UUID.
+type badID struct{ text, why string }
+
+func (e *badID) Error() string { return fmt.Sprintf("%v: %q %s", ErrBadID, e.text, e.why) }
+
+func (e *badID) Unwrap() error { return ErrBadID }
+
 // String returns the 26-character ULID text.
 func (id TransferID) String() string { return ulid.ULID(id).String() }
 
@@ -31,7 +39,7 @@ func ParseTransferID(s string) (TransferID, error) {
 	case ulid.EncodedSize:
 		u, err := ulid.ParseStrict(s)
 		if err != nil || s[0] > '7' {
-			return TransferID{}, fmt.Errorf("%w: %q is not a ULID", ErrBadID, s)
+			return TransferID{}, &badID{s, "is not a ULID"}
 		}
 		return nonZero(TransferID(u), s)
 	case 36, 32:
@@ -42,17 +50,17 @@ func ParseTransferID(s string) (TransferID, error) {
 		var id TransferID
 		raw, err := hex.DecodeString(digits)
 		if err != nil || len(raw) != len(id) {
-			return TransferID{}, fmt.Errorf("%w: %q is not a UUID", ErrBadID, s)
+			return TransferID{}, &badID{s, "is not a UUID"}
 		}
 		copy(id[:], raw)
 		return nonZero(id, s)
 	}
-	return TransferID{}, fmt.Errorf("%w: %q must be a ULID (26 characters) or a UUID", ErrBadID, s)
+	return TransferID{}, &badID{s, "must be a ULID (26 characters) or a UUID"}
 }
 
 func nonZero(id TransferID, text string) (TransferID, error) {
 	if id.IsZero() {
-		return TransferID{}, fmt.Errorf("%w: %q is zero", ErrBadID, text)
+		return TransferID{}, &badID{text, "is zero"}
 	}
 	return id, nil
 }

@@ -10,6 +10,7 @@ const (
 	CauseUnreachable              // the one server that was asked is not connected
 	CauseOtherConfiguration       // the servers' configuration differs from the client's
 	CauseUnauthorised             // the servers refuse the client's token
+	CauseOverloaded               // the transfer waited behind others, or a server was busy
 )
 
 // unfit reports whether connecting again cannot help.

@@ -18,7 +18,7 @@ type Options struct {
 	DeadlineTicks uint64          // of a transfer, then it is poisoned: default 300 (3 s)
 	GraceTicks    uint64          // how long poison may take: default 100 (1 s)
 	AnswerTicks   uint64          // silence after which another replica is asked: default 50 (500 ms)
-	BusyTicks     uint64          // how long a transfer waits for a server that has too much: default 25 (250 ms)
+	BusyTicks     uint64          // how long a transfer waits under overload: default 25 (250 ms)
 	AuditTicks    uint64          // how long an audit may try: default 1000 (10 s)
 	MaxInFlight   int             // operations in flight; more wait in a queue: default 65536
 	Trace         bool            // emit steps
@@ -113,6 +113,7 @@ type Engine struct {
 	ops      Table[*op]
 	inFlight int
 	waiting  []pending // over MaxInFlight, oldest first
+	load     load
 
 	requests  Table[*request]
 	timers    map[uint64][]timer
@@ -252,6 +253,7 @@ func (e *Engine) Abandon(id OpID) {
 // Tick advances the engine's clock by 10 ms.
 func (e *Engine) Tick() {
 	e.now++
+	e.tickLoad()
 	due := e.timers[e.now]
 	delete(e.timers, e.now)
 	for _, t := range due {

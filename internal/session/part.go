@@ -98,6 +98,7 @@ func (e *Engine) partCommitted(r *request, reply *wire.Reply) bool {
 	}
 	e.out.Committed = append(e.out.Committed, Committed{Op: p.op.id, First: p.first, Count: uint32(len(p.records)), Places: p.places})
 	e.inFlight -= len(p.records)
+	e.load.served += len(p.records)
 	p.op.leave(p)
 	e.closed(p.op, len(p.records))
 	e.pace(r.server.shard, e.now-r.sent)

@@ -272,6 +272,8 @@ func (e *Engine) why(id shard.ID) (shard.ID, Cause, string) {
 		return id, unfit.cause, unfit.lastError
 	case up == 0:
 		return id, CauseNoServer, e.o.Topology.Cluster(id).Silence()
+	case sh.busy && sh.text != "":
+		return id, CauseOverloaded, fmt.Sprintf("%s is unavailable: %s", id, sh.text)
 	case sh.text != "":
 		return id, CauseOther, fmt.Sprintf("%s is unavailable: %s", id, sh.text)
 	case sh.doubtful && sh.refusals > 0:
@@ -312,7 +314,7 @@ func (e *Engine) refusedBy(s *serverState, r *wire.Reply) {
 		sh.doubtful = true
 		sh.holdUntil = e.now + electionTicks
 	case wire.StatusBusy:
-		sh.busy = true
+		sh.busy, e.load.busy = true, true
 		e.shrink(sh, busyTicks)
 		sh.text = fmt.Sprintf("server %s is busy: %s", s.id, r.Text)
 		sh.holdUntil = e.now + min(uint64(1)<<min(sh.refusals, 5), 20)

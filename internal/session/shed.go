@@ -6,19 +6,19 @@ import (
 	"raftbank/internal/wire"
 )
 
-// Overload is answered early: a transfer that a busy server refuses, or that waits behind too many others, ends as
-// surely not applied after BusyTicks. What is accepted is then not much older than what the servers hold, and
-// a caller learns soon that there is too much.
+// Under overload (overload.go), a transfer that a busy server refuses, or that waits behind too many
+// others, ends as surely not applied after BusyTicks. This keeps the latency of accepted transfers
+// low, and callers learn early that there is too much. Otherwise a transfer waits until its deadline.
 //
 // So that what is too much waits here, where it can be given up, and not in sockets, each shard has a window: how many
-// transfers may be without an answer. It shrinks when answers take long and grows when they do not. Answers that take
-// very long, or BUSY, make the shard crowded. As long as it is, the window is kept so small that answers take little
+// transfers may be without an answer. It shrinks on BUSY, and when answers take long while the backlog grows, or a large part of the deadline; otherwise
+// it grows. Under overload, a full window or a cut makes the shard crowded. As long as it is, the window is kept so small that answers take little
 // longer than they usually do, and if the oldest transfer has waited for long, the newest go first: not all can be
 // served in time, and those that have waited already are the ones to give up.
 
 // Bounds of a window.
 const (
-	slowTicks   = 20  // answers that take longer make a shard crowded: 200 ms
+	slowTicks   = 20  // answers that take longer are slow: 200 ms
 	busyTicks   = 10  // between two cuts because of BUSY
 	leastFlying = 512 // the window is never smaller
 	leastCrowd  = 256 // of a crowded shard: enough to keep it busy, if answers take long for another reason than a queue
@@ -43,6 +43,7 @@ type pacing struct {
 	begun   uint64 // tick at which the present stretch began
 	ticks   uint64 // that its answers took
 	answers uint64
+	last    uint64 // ticks that the last answer took
 	// The quickest answers of the present stretch of quickTicks and of the one before it, in ticks; quickest of all
 	// answers, it shows what the way and the disk take, even if most wait in a queue.
 	quick, quickBefore, quickBegun uint64
@@ -85,14 +86,16 @@ func (e *Engine) pace(sh *shardState, took uint64) {
 	if sh.full {
 		p.fullTick = e.now
 	}
-	p.crowded = p.crowded && e.now < p.fullTick+calmTicks
-	if took > slowTicks {
+	p.crowded = p.crowded && e.now < p.fullTick+calmTicks && e.overloaded()
+	slow := took > slowTicks && (e.overloaded() || e.load.grown > 0 || took > e.o.DeadlineTicks/4)
+	p.last = took
+	if slow {
 		e.shrink(sh, took)
 	}
 	p.note(e.now, took)
 	mean, ok := p.mean(e.now, took)
 	switch {
-	case !p.crowded && sh.full && took <= slowTicks:
+	case !p.crowded && sh.full && !slow:
 		sh.window = min(sh.window+max(sh.window/8, leastFlying), e.o.MaxInFlight)
 	case ok && p.crowded:
 		e.steer(sh, mean)
@@ -120,7 +123,7 @@ func (e *Engine) shrink(sh *shardState, ticks uint64) {
 		sh.cutTick = e.now
 		sh.window = max(min(sh.window, sh.flying)*3/4, least)
 	}
-	sh.pacing.crowded, sh.pacing.fullTick = true, e.now
+	sh.pacing.crowded, sh.pacing.fullTick = e.overloaded(), e.now
 }
 
 // sendTransfers sends as many of a shard's transfers as its window has room for, and reports whether there were any.
@@ -128,7 +131,7 @@ func (e *Engine) sendTransfers(sh *shardState, to *serverState) bool {
 	n := len(sh.transfers)
 	take := max(min(n, sh.window-sh.flying), 0)
 	from, size := 0, wire.MaxBatch
-	if n > 0 && sh.pacing.crowded {
+	if n > 0 && sh.pacing.crowded && e.overloaded() {
 		size = max(sh.window/4, 1) // a window holds several requests, so that they can take turns
 		if e.late(sh.transfers[0]) {
 			from = n - take // the newest first
@@ -171,6 +174,7 @@ func (r *request) lands() {
 func (e *Engine) shedWaiting(sh *shardState) {
 	for _, it := range sh.transfers {
 		if it.kind == itemTransfer && !it.done() {
+			e.noteWaiting(it.transfer, sh.pacing.last)
 			if e.shed(it.transfer); !it.done() {
 				return
 			}
@@ -190,14 +194,15 @@ func (sh *shardState) forgetEnded() {
 // this rule is shed by it too, so that nothing waits for no end.
 func (sh *shardState) outnumbered(o *op) bool { return len(sh.transfers)-o.live > sh.window }
 
-// shed ends a transfer that has waited for too long, if nothing of it can have been appended.
+// shed ends a transfer that has waited for too long under overload, if nothing of it can have been appended.
 func (e *Engine) shed(t *transfer) {
-	if t.coord.MayBeApplied() || e.now-t.op.since < e.o.BusyTicks {
+	if !e.overloaded() || t.coord.MayBeApplied() || e.now-t.op.since < e.o.BusyTicks {
 		return
 	}
 	for _, p := range t.coord.Participants() {
 		sh := e.shardBy(p)
 		if sh.busy || !t.coord.Cross() && sh.full && sh.outnumbered(t.op) {
+			e.overload()
 			e.giveUp(t)
 			return
 		}

@@ -16,6 +16,9 @@ const shedBatch = 1000
 type slowServer struct {
 	e        *Engine
 	takes    int
+	busy     bool   // it refuses every request
+	soonest  uint64 // tick at which the first transfer was refused for overload
+	room     int    // negative if the last request was larger than what was left
 	queue    []*wire.TransferRequest
 	waiting  int // transfers in the queue
 	begun    map[OpID]uint64
@@ -42,10 +45,14 @@ func (s *slowServer) submit(tick uint64, n int) {
 
 func (s *slowServer) tick(tick uint64) {
 	if tick%16 == 0 {
-		for room := s.takes; room > 0 && len(s.queue) > 0; s.queue = s.queue[1:] {
+		for s.room = min(s.room, 0) + s.takes; s.room > 0 && len(s.queue) > 0; s.queue = s.queue[1:] {
 			m := s.queue[0]
-			room -= len(m.Records)
+			s.room -= len(m.Records)
 			s.waiting -= len(m.Records)
+			if s.busy {
+				s.e.StepReply(1, &wire.Reply{Request: m.Request, Status: wire.StatusBusy, Leader: 1})
+				continue
+			}
 			run := wire.Run{Count: uint32(len(m.Records))}
 			s.e.StepReply(1, &wire.Reply{Request: m.Request, Status: wire.StatusOK, Leader: 1, Committed: []wire.Run{run}})
 		}
@@ -66,6 +73,9 @@ func (s *slowServer) tick(tick uint64) {
 	}
 	for _, d := range out.Dones {
 		s.outcomes[d.Result.Decision]++
+		if s.soonest == 0 && d.Result.Cause == CauseOverloaded {
+			s.soonest = tick
+		}
 	}
 	if tick > 500 {
 		s.most = max(s.most, s.waiting)

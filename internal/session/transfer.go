@@ -76,6 +76,17 @@ func (e *Engine) TransferBatch(records []ledger.Record) OpID {
 	return o.id
 }
 
+// TransferOperations is TransferBatch for transfers that may have several records.
+func (e *Engine) TransferOperations(ops []ledger.Operation) OpID {
+	o := &op{kind: opTransfer, size: len(ops), live: len(ops)}
+	e.addOp(o)
+	for i, records := range ops {
+		e.begin(o, uint32(i), records)
+	}
+	e.armTransfers(o)
+	return o.id
+}
+
 // begin begins one transfer of an operation.
 func (e *Engine) begin(o *op, place uint32, records ledger.Operation) {
 	t := o.transferAt(place)
@@ -164,6 +175,9 @@ func (e *Engine) decided(t *transfer) {
 		return
 	}
 	e.crashOnDecision(&t.coord, d)
+	if d == txn.DecidedCommitted || d == txn.DecidedAborted {
+		e.load.served++
+	}
 	if d == txn.DecidedCommitted && t.op.size > 0 && t.coord.Explanation().TimeNs == 0 {
 		e.committed(t)
 		return
@@ -293,7 +307,7 @@ func (e *Engine) unreachedTransfer(t *transfer) {
 func (e *Engine) blameTransfer(t *transfer) (shard.ID, Cause, string) {
 	parts := t.coord.Participants()
 	if !t.admitted {
-		return parts[0], CauseOther, fmt.Sprintf("this client has reached its limit of %d transfers in flight", e.inFlight)
+		return parts[0], CauseOverloaded, fmt.Sprintf("this client has reached its limit of %d transfers in flight", e.inFlight)
 	}
 	for _, p := range parts {
 		if sh := e.shardBy(p); sh.busy || e.target(sh) == nil || sh.doubtful {
@@ -301,7 +315,7 @@ func (e *Engine) blameTransfer(t *transfer) (shard.ID, Cause, string) {
 		}
 	}
 	if sh := e.shardBy(parts[0]); sh.full && !t.coord.MayBeApplied() {
-		return sh.id, CauseOther, fmt.Sprintf("%s is slow, and %d transfers of this client are waiting for it", sh.id, sh.flying)
+		return sh.id, CauseOverloaded, fmt.Sprintf("%s is slow, and %d transfers of this client are waiting for it", sh.id, sh.flying+len(sh.transfers))
 	}
 	p, ok := t.coord.Silent()
 	if !ok {

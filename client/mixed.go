@@ -1,0 +1,116 @@
+package client
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"sync"
+	"time"
+
+	"raftbank/internal/ledger"
+)
+
+// Transfers that are not plain are sent in chunks. Each chunk has its own deadline, so a large
+// batch may take longer than one.
+const (
+	chunkTransfers = 1024
+	chunksAtOnce   = 2
+)
+
+// usualTextRecords is how many records an id and a short reference take.
+const usualTextRecords = 2
+
+// transferMixed carries out transfers of which some have several parts, text, or a currency that
+// has to be looked up.
+func (c *Client) transferMixed(ctx context.Context, ts []Transfer) ([]Result, error) {
+	results := make([]Result, len(ts))
+	var plain []Transfer
+	var plainAt, othersAt []int
+	for i := range ts {
+		if ts[i].plain() {
+			plain, plainAt = append(plain, ts[i]), append(plainAt, i)
+		} else {
+			results[i].Transfer, othersAt = ts[i], append(othersAt, i)
+		}
+	}
+	var wg sync.WaitGroup
+	room := make(chan struct{}, chunksAtOnce)
+	for places := range slices.Chunk(othersAt, chunkTransfers) {
+		room <- struct{}{}
+		wg.Go(func() {
+			c.transferChunk(ctx, results, places)
+			<-room
+		})
+	}
+	some, err := c.TransferBatch(ctx, plain)
+	for i, at := range plainAt {
+		if some == nil {
+			results[at] = Result{Transfer: ts[at], err: err}
+		} else {
+			results[at] = some[i]
+		}
+	}
+	wg.Wait()
+	for i := range results {
+		if err := results[i].Err(); err != nil {
+			return results, fmt.Errorf("transfer %d of %d: %w", i+1, len(ts), err)
+		}
+	}
+	return results, nil
+}
+
+// transferChunk carries out the transfers of the results at some places, and completes those results.
+func (c *Client) transferChunk(ctx context.Context, results []Result, places []int) {
+	var alone sync.WaitGroup
+	defer alone.Wait()
+	b := &batch{c: c, ops: make([]ledger.Operation, 0, len(places))}
+	sent, drawn := make([]*Result, 0, len(places)), make([]bool, 0, len(places))
+	for _, at := range places {
+		res := &results[at]
+		t := &res.Transfer
+		if c.needsLookup(t) { // it must not hold up the others, if its cluster is down
+			alone.Go(func() { *res, _ = c.Transfer(ctx, *t) }) // the result has the error
+			continue
+		}
+		draws := t.ID.IsZero()
+		if draws {
+			t.ID = NewID()
+		}
+		op, err := c.operation(ctx, make(ledger.Operation, 0, 1+len(t.And)+usualTextRecords), t, ledger.KindTransfer)
+		if err != nil {
+			_ = unsent(res, t, err) // the result keeps it
+			continue
+		}
+		b.ops, sent, drawn = append(b.ops, op), append(sent, res), append(drawn, draws)
+	}
+	b.ended, b.results = make([]bool, len(sent)), make([]Result, len(sent))
+	if err := b.do(ctx); err != nil {
+		for _, res := range sent {
+			res.err = err
+		}
+		return
+	}
+	b.recognise(ctx, func(at int) bool { return !drawn[at] })
+	for i, res := range sent {
+		b.results[i].Transfer = res.Transfer
+		if *res = b.results[i]; drawn[i] {
+			res.Already = time.Time{} // an earlier copy of this very call, if any, decided it
+		}
+	}
+}
+
+// needsLookup reports whether a cluster has to be asked for the currency of one of a transfer's parts.
+func (c *Client) needsLookup(t *Transfer) bool {
+	unknown := func(p Part) bool {
+		a := p.From // the account that currencyOf looks at
+		if a == 0 || a.OfBank() {
+			a = p.To
+		}
+		if p.Currency != "" || !a.Opened() {
+			return false
+		}
+		_, known := c.accounts.of(a)
+		return !known
+	}
+	return unknown(Part{From: t.From, To: t.To, Currency: t.Currency}) || slices.ContainsFunc(t.And, unknown)
+}
