@@ -3,9 +3,12 @@ package client
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"math/big"
 	"slices"
+	"strconv"
+	"strings"
 
 	"raftbank/internal/shard"
 	"raftbank/internal/wire"
@@ -33,6 +36,82 @@ func (c *Client) Closing(ctx context.Context, epoch uint32, each func([]AccountI
 		}
 	}
 	return each(own.accounts(c))
+}
+
+// ClosingPage is Closing for callers that keep no state between requests. It returns the next
+// accounts of the same list, at most limit, and the cursor to pass as after for the following page.
+// The first page is after "", and the last page returns "".
+// Errors: ErrClosed; *Error: usage for an invalid cursor or limit, refused if the audit is not
+// known, unavailable.
+func (c *Client) ClosingPage(ctx context.Context, epoch uint32, after string, limit int) (accounts []AccountInfo, next string, err error) {
+	if limit < 1 {
+		return nil, "", &Error{Code: CodeUsage, Phase: "read", Message: fmt.Sprintf("invalid limit %d: must be at least 1", limit)}
+	}
+	// A cursor is CLUSTER.POSITION. After the last cluster, the position is AUDIT.N and counts the
+	// bank's own accounts that have been returned.
+	clusters, start := c.topology.Clusters, fmt.Sprint(epoch)
+	index, position, _ := strings.Cut(cmp.Or(after, "0."+start), ".")
+	i, err := strconv.Atoi(index)
+	if err != nil || i < 0 || i > len(clusters) || !strings.HasPrefix(position+".", start+".") {
+		return nil, "", badClosingCursor(after, epoch)
+	}
+	for i < len(clusters) {
+		if len(accounts) == limit {
+			return accounts, fmt.Sprintf("%d.%s", i, position), nil
+		}
+		q := wire.QueryRequest{Kind: wire.QueryClosing, Limit: uint32(min(closingPage, limit-len(accounts))), Cursor: position}
+		page, err := askQuery[accountPage](ctx, c, clusters[i].Shard, 0, &q)
+		if errors.Is(err, ErrRefused) && position != start { // either the audit or the position is unknown
+			q.Limit, q.Cursor = 1, start
+			if _, err = askQuery[accountPage](ctx, c, clusters[i].Shard, 0, &q); err == nil {
+				err = badClosingCursor(after, epoch)
+			}
+		}
+		if err != nil {
+			return nil, "", err
+		}
+		accounts = append(accounts, slices.DeleteFunc(page.Accounts, bankSums{}.take)...)
+		if position = page.Next; position == "" {
+			i, position = i+1, start
+		}
+	}
+	own, err := c.closingOfBank(ctx, epoch)
+	if err != nil {
+		return nil, "", err
+	}
+	from, err := strconv.Atoi(cmp.Or(strings.TrimPrefix(position[len(start):], "."), "0"))
+	if err != nil || from < 0 || from > len(own) {
+		return nil, "", badClosingCursor(after, epoch)
+	}
+	to := from + min(len(own)-from, limit-len(accounts))
+	if to < len(own) {
+		next = fmt.Sprintf("%d.%s.%d", i, start, to)
+	}
+	return append(accounts, own[from:to]...), next, nil
+}
+
+func badClosingCursor(text string, epoch uint32) error {
+	return &Error{Code: CodeUsage, Phase: "read",
+		Message: fmt.Sprintf("invalid cursor %.100q: pass the value that the previous page of audit %d returned, unchanged", text, epoch)}
+}
+
+// closingOfBank returns the bank's own accounts at an audit's cut, added up over all clusters.
+func (c *Client) closingOfBank(ctx context.Context, epoch uint32) ([]AccountInfo, error) {
+	own := bankSums{}
+	for i := range c.topology.Clusters {
+		q := wire.QueryRequest{Kind: wire.QueryClosing, Limit: closingPage, Cursor: fmt.Sprint(epoch), Text: wire.BankOnly}
+		for q.Cursor != "" {
+			page, err := askQuery[accountPage](ctx, c, c.topology.Clusters[i].Shard, 0, &q)
+			if err != nil {
+				return nil, err
+			}
+			q.Cursor = page.Next
+			for _, a := range page.Accounts {
+				own.take(a)
+			}
+		}
+	}
+	return own.accounts(c), nil
 }
 
 // BankAccount returns one of the bank's own accounts: its balance in each currency, added up over all clusters as they have it now. An audit has it

@@ -4,9 +4,13 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
+	"sync"
 	"time"
 
+	"raftbank/internal/ledger"
+	"raftbank/internal/shard"
 	"raftbank/internal/wire"
 )
 
@@ -26,6 +30,7 @@ type Event struct {
 	Amount   Amount
 	Parts    []Part
 	Note     Note
+	Hold     ID // of a capture; zero for other transfers, and from servers of version 0.2
 }
 
 // Events are what happened between two positions.
@@ -78,9 +83,12 @@ func (c *Client) Events(ctx context.Context, after string) (Events, error) {
 		if errs[i] != nil {
 			continue
 		}
+		if out.Silent, err = c.completeCaptures(ctx, &told[i], out.Silent); err != nil {
+			return Events{Next: after}, err
+		}
 		for _, row := range told[i].Entries {
 			p.rows[i] = fmt.Sprint(row.Row + 1)
-			e := Event{After: p.String(), Cluster: clusters[i].Shard.String(), Time: time.Unix(0, row.TimeNs).UTC()}
+			e := Event{After: p.String(), Cluster: clusters[i].Shard.String(), Time: time.Unix(0, row.TimeNs).UTC(), Hold: row.Hold}
 			if err := errors.Join(e.ID.UnmarshalText([]byte(row.ID)), e.From.UnmarshalText([]byte(row.From)),
 				e.To.UnmarshalText([]byte(row.To)), e.Amount.UnmarshalText([]byte(row.Amount))); err != nil {
 				return out, &Error{Code: CodeInternal, Phase: "read", Message: fmt.Sprintf("row %d of %s: %v", row.Row, e.Cluster, err)}
@@ -99,9 +107,74 @@ func (c *Client) Events(ctx context.Context, after string) (Events, error) {
 
 // eventPage is api.Events with the types of this package.
 type eventPage struct {
-	Bank    string  `json:"bank"`
-	Next    uint64  `json:"next"`
-	Entries []Entry `json:"entries"`
+	Bank    string     `json:"bank"`
+	Next    uint64     `json:"next"`
+	Entries []eventRow `json:"entries"`
+}
+
+// eventRow is api.Event with the types of this package.
+type eventRow struct {
+	Entry
+	Capture bool `json:"capture"`
+	Hold    ID   `json:"hold"`
+}
+
+// capturesAtOnce is how many captures of a page are looked up concurrently.
+const capturesAtOnce = 16
+
+// completeCaptures fills in the holds that only the payer's cluster knows. If that cluster does not
+// answer, it is added to silent and the page ends before the capture, so that no event is delivered
+// without its hold.
+func (c *Client) completeCaptures(ctx context.Context, page *eventPage, silent []string) ([]string, error) {
+	var lacking []int
+	for i := range page.Entries {
+		if page.Entries[i].Capture && page.Entries[i].Hold == (ID{}) {
+			lacking = append(lacking, i)
+		}
+	}
+	for group := range slices.Chunk(lacking, capturesAtOnce) {
+		clusters, errs := make([]string, len(group)), make([]error, len(group))
+		var wg sync.WaitGroup
+		for j, i := range group {
+			wg.Go(func() { clusters[j], errs[j] = c.findHoldOf(ctx, &page.Entries[i], silent) })
+		}
+		wg.Wait()
+		for j, err := range errs {
+			if err == nil {
+				continue
+			}
+			if !errors.Is(err, ErrUnavailable) {
+				return silent, err
+			}
+			page.Next, page.Entries = page.Entries[group[j]].Row, page.Entries[:group[j]]
+			if !slices.Contains(silent, clusters[j]) {
+				silent = append(silent, clusters[j])
+			}
+			return silent, nil
+		}
+	}
+	return silent, nil
+}
+
+// findHoldOf asks the payer's cluster for the hold of a capture, and returns that cluster's name.
+func (c *Client) findHoldOf(ctx context.Context, row *eventRow, silent []string) (cluster string, err error) {
+	var id ID
+	var payer Account
+	if err := errors.Join(id.UnmarshalText([]byte(row.ID)), payer.UnmarshalText([]byte(row.From))); err != nil {
+		return "", &Error{Code: CodeInternal, Phase: "read", Message: fmt.Sprintf("row %d: %v", row.Row, err)}
+	}
+	home, known := c.topology.ShardOf(shard.Account(payer))
+	if !known {
+		return "", nil // the configuration lacks the payer, so there is no cluster to ask
+	}
+	if slices.Contains(silent, home.String()) {
+		return home.String(), ErrUnavailable
+	}
+	found, err := askQuery[struct {
+		Hold ID `json:"hold"`
+	}](ctx, c, home, 0, &wire.QueryRequest{Kind: wire.QueryTransfer, ID: ledger.TransferID(id)})
+	row.Hold = found.Hold
+	return home.String(), err
 }
 
 // position is how far somebody has read: a row of each cluster's history, in the order of the configuration.

@@ -110,7 +110,14 @@ type ShardTransfer struct {
 type Events struct {
 	Bank    string  `json:"bank"`    // the bank's id, in hex
 	Next    uint64  `json:"next"`    // the row from which to ask on
-	Entries []Entry `json:"entries"` // the rows that committed transfers, oldest first
+	Entries []Event `json:"entries"` // the rows that committed transfers, oldest first
+}
+
+// Event is a row that committed a transfer.
+type Event struct {
+	Entry
+	Capture bool   `json:"capture,omitempty"`
+	Hold    string `json:"hold,omitempty"` // the id of a capture's hold, if this is the payer's shard
 }
 
 // Entry is one row of a server's datastore.

@@ -306,7 +306,12 @@ const maxClosingRows = 1 << 18
 type ClosingPlace struct {
 	Slot int     // place of an account
 	Rest *Cursor // in the middle of its rows, with its posted sums as they were before the ones that were read; nil: from its newest on
+	// BankOnly skips the accounts of customers.
+	BankOnly bool
 }
+
+// maxSkippedSlots bounds the accounts that one call of Closing examines with BankOnly.
+const maxSkippedSlots = 1 << 14
 
 // Closing returns up to n accounts with what they had at a number's cut, from a place on. It goes on at next, unless that is nil. If ok is false, the cut
 // is not known or the place does not fit. No transfer that the cut contains may be in P any more (PreparedBefore).
@@ -317,10 +322,16 @@ func (s *State) Closing(number uint32, from ClosingPlace, n int) (list []Named, 
 	if c == nil {
 		return nil, nil, false
 	}
-	read := 0
+	read, slots := 0, n
+	if from.BankOnly {
+		slots = maxSkippedSlots
+	}
 	for i := from.Slot; i < s.accounts.count; i++ {
-		if i-from.Slot == n {
-			return list, &ClosingPlace{Slot: i}, true
+		if i-from.Slot == slots || len(list) == n {
+			return list, &ClosingPlace{Slot: i, BankOnly: from.BankOnly}, true
+		}
+		if from.BankOnly && !s.accounts.id(i).OfBank() {
+			continue
 		}
 		a := Named{Number: s.accounts.id(i), Account: s.accounts.slot(i).Account}
 		opened := uint64(0)
@@ -340,7 +351,7 @@ func (s *State) Closing(number uint32, from ClosingPlace, n int) (list []Named, 
 		}
 		for r := (Row{}); before > c.Rows; read++ {
 			if read == maxClosingRows {
-				return list, &ClosingPlace{i, &Cursor{Account: a.Number, Currency: a.Currency, Row: before, Sums: a.Sums}}, true
+				return list, &ClosingPlace{i, &Cursor{Account: a.Number, Currency: a.Currency, Row: before, Sums: a.Sums}, from.BankOnly}, true
 			}
 			at, fits := s.rowOf(a.Number, before, &r)
 			if !fits {

@@ -38,6 +38,7 @@ func closingCursor(m *wire.QueryRequest) (number uint32, from ledger.ClosingPlac
 			from.Rest, err = ledger.ParseCursor(rest)
 		}
 	}
+	from.BankOnly = m.Text == wire.BankOnly
 	return uint32(n), from, err
 }
 

@@ -31,7 +31,7 @@ func (v *View) Events(m *wire.QueryRequest) (*api.Events, error) {
 		return nil, fmt.Errorf("row %q does not exist in the history", m.Cursor)
 	}
 	bank := v.State.Genesis().Bank
-	e := &api.Events{Bank: hex.EncodeToString(bank[:]), Next: first + uint64(n), Entries: []api.Entry{}}
+	e := &api.Events{Bank: hex.EncodeToString(bank[:]), Next: first + uint64(n), Entries: []api.Event{}}
 	rows := v.State.Rows(first, n)
 	for i := range rows {
 		row := &rows[i]
@@ -42,7 +42,8 @@ func (v *View) Events(m *wire.QueryRequest) (*api.Events, error) {
 		if shards, _ := v.State.Participants(op); shards[0] != v.State.Shard() {
 			continue
 		}
-		told := entryOf(row)
+		content := ledger.TransferOf(&row.Record)
+		told := api.Event{Entry: entryOf(row), Capture: content.Kind == ledger.KindCapture, Hold: v.holdOf(&content)}
 		told.Text = v.State.TextOf(row)
 		if parts := op.Parts(); len(parts) > 1 {
 			told.Parts = partsOf(parts)
