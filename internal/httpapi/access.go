@@ -44,6 +44,7 @@ var forOwners = map[string]bool{
 	"PUT /v1/holds/{id}/captures/{capture}": true,
 	"POST /v1/batches":                      true,
 	"GET /v1/events":                        true,
+	"GET /v1/events/page":                   true,
 }
 
 // rights has every route of the port. What is not in it cannot be registered.
@@ -82,9 +83,11 @@ var rights = map[string]right{
 	"DELETE /v1/transfers/{id}/text":        accounts,
 	"POST /v1/batches":                      transfer,
 	"GET /v1/events":                        read,
+	"GET /v1/events/page":                   read,
 	"GET /v1/status":                        read,
 	"POST /v1/audits":                       operate,
 	"GET /v1/audits/{audit}/accounts":       operate,
+	"GET /v1/audits/{audit}/balances":       operate,
 }
 
 // admit finds out who sends a request and whether they may; no Problem: they may, until the token ends. In an open bank it is nobody.

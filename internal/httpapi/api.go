@@ -7,7 +7,6 @@ import (
 	"net/http"
 	"net/url"
 	"reflect"
-	"slices"
 	"strings"
 	"sync/atomic"
 	"time"
@@ -45,6 +44,7 @@ type Bank interface {
 	Status(ctx context.Context) (client.Status, error)
 	Audit(ctx context.Context) (client.Audit, error)
 	Closing(ctx context.Context, epoch uint32, each func([]client.AccountInfo) error) error
+	ClosingPage(ctx context.Context, epoch uint32, after string, limit int) (accounts []client.AccountInfo, next string, err error)
 	Events(ctx context.Context, after string) (client.Events, error)
 
 	Decimals() map[client.Currency]int
@@ -108,7 +108,7 @@ func New(o Options) *API {
 		a.local = tcp.IP.IsLoopback()
 	}
 	config := huma.DefaultConfig("raftbank", o.Version)
-	config.Info.Description = about
+	config.Components.Schemas = huma.NewMapRegistry(schemaPrefix, schemaName)
 	config.CreateHooks = nil                     // they put a $schema into every answer
 	config.DocsPath, config.SchemasPath = "", "" // its page loads from the internet; documentation.go has our own
 	config.OpenAPIPath = ""
@@ -142,12 +142,9 @@ func New(o Options) *API {
 	return a
 }
 
-// route registers one request with its problems. One that has a body says how large it may be.
+// route registers one request with the problems that it has beyond the common ones (see answers). One that has a body says how large it may be.
 func route[I, O any](api huma.API, op huma.Operation, codes []string, serve func(context.Context, *I) (*O, error)) {
-	if op.Method != http.MethodGet {
-		codes = append(slices.Clip(codes), codePrecondition)
-	}
-	op.Responses = answers(api, codes...)
+	op.Responses = answers(api, &op, codes)
 	op.Middlewares = append(op.Middlewares, func(ctx huma.Context, next func(huma.Context)) {
 		r, w := humago.Unwrap(ctx)
 		if p := unread(r, op.MaxBodyBytes > 0); p != nil {

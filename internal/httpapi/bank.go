@@ -3,15 +3,10 @@ package httpapi
 import (
 	"cmp"
 	"context"
-	"encoding/json"
 	"fmt"
-	"io"
 	"net/http"
-	"reflect"
-	"time"
 
 	"github.com/danielgtaylor/huma/v2"
-	"github.com/danielgtaylor/huma/v2/adapters/humago"
 
 	"raftbank/client"
 )
@@ -37,55 +32,7 @@ func (a *API) bankRoutes(api huma.API) {
 		Description: "Adds up all accounts at one consistent point in time, while transfers continue. 'ok' is true if the books balance in every currency. " +
 			"All responses of the bank are delayed by about one round trip.",
 	}, []string{codeBusy, codeUnavailable, codeConfigurations}, a.postAudit)
-	route(api, huma.Operation{
-		OperationID: "getClosing", Method: http.MethodGet, Path: "/v1/audits/{audit}/accounts", Summary: "List the closing balances of an audit",
-		Description: "Returns every account's balance at the time of an audit, as newline-delimited JSON, while transfers continue. " +
-			"If the connection breaks, the list is incomplete. The last 16 audits are available.",
-	}, []string{codeBusy, codeUnavailable, codeConfigurations}, a.getClosing)
-	schemas, op := api.OpenAPI().Components.Schemas, api.OpenAPI().Paths["/v1/audits/{audit}/accounts"].Get
-	op.Responses["200"].Content = map[string]*huma.MediaType{linesContentType: {Schema: schemas.Schema(reflect.TypeFor[closedAccount](), true, "")}}
-}
-
-// closedAccount is an account of a closing.
-type closedAccount struct {
-	Account    string              `json:"account" doc:"The account number."`
-	Name       string              `json:"name,omitempty"`
-	Currency   string              `json:"currency,omitempty"`
-	Balance    string              `json:"balance" doc:"The balance at the time of the audit. The balances of each currency add up to zero."`
-	CreditLine string              `json:"credit_line,omitempty" doc:"The current credit line, not that at the time of the audit."`
-	State      client.AccountState `json:"state" doc:"The current state, not that at the time of the audit."`
-}
-
-func (a *API) getClosing(ctx context.Context, in *struct {
-	Audit uint32 `path:"audit" doc:"The audit's number: 'epoch' in the response to POST /v1/audits."`
-}) (*body[func(huma.Context)], error) {
-	return answer(func(c huma.Context) {
-		r, w := humago.Unwrap(c)
-		lines, begun := json.NewEncoder(w), false
-		err := a.bank.Closing(ctx, in.Audit, func(accounts []client.AccountInfo) error {
-			if !begun {
-				w.Header().Set("Content-Type", linesContentType)
-				begun = true
-			}
-			if r.Method == http.MethodHead {
-				return io.EOF // the headers are known: do not read the remaining accounts
-			}
-			_ = http.NewResponseController(w).SetWriteDeadline(time.Now().Add(answerTimeout)) // a book may take long
-			for _, x := range accounts {
-				if err := lines.Encode(closedAccount{x.Account, x.Name, x.Currency, x.Balance, x.CreditLine, x.State}); err != nil {
-					return err
-				}
-			}
-			return nil
-		})
-		switch {
-		case begun && r.Method == http.MethodHead:
-		case err != nil && begun:
-			panic(http.ErrAbortHandler) // half a book must not look like a whole one
-		case err != nil:
-			problemOf(err).write(w)
-		}
-	})
+	a.closingRoutes(api)
 }
 
 func (a *API) getStatus(ctx context.Context, _ *struct{}) (*body[statusAnswer], error) {

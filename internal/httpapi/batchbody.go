@@ -49,5 +49,5 @@ func (in *batchRequest) read() ([]byte, error) {
 	case "", linesContentType, "application/jsonl", "application/json":
 		return body.Bytes(), nil
 	}
-	return nil, newProblem(codeMediaType, "send one JSON object per line, with the header Content-Type: %s", linesContentType)
+	return nil, newProblem(codeMediaType, "send the batch with the header Content-Type: %s, or one transfer per line as %s", jsonContentType, linesContentType)
 }

@@ -42,10 +42,10 @@ type batchEndpoint struct {
 func (a *API) batchRoute(api huma.API) {
 	route(api, huma.Operation{
 		OperationID: "batch", Method: http.MethodPost, Path: "/v1/batches", Summary: "Send a batch of transfers",
-		Description: "Takes up to 10,000 transfers as newline-delimited JSON, each with its own id. The batch is not atomic: each transfer commits or is refused on its own. " +
-			"The response has one line per transfer, in the same order. If any line is malformed, no transfer is sent. " +
-			"A line that names an unknown account is refused with no_account. " +
-			"It is always safe to retry the same batch.",
+		Description: "Sends up to 10,000 transfers, each with its own id. The batch is not atomic: each transfer commits or is refused on its own, " +
+			"so status 200 does not mean that all have committed. If any transfer is malformed, none is sent. " +
+			"A transfer that names an unknown account is refused with no_account. It is always safe to retry the same batch. " +
+			"The body can also be newline-delimited JSON (application/x-ndjson) with one BatchTransfer per line; the response then has one Transfer per line.",
 		MaxBodyBytes: maxBatchBytes, BodyReadTimeout: batchReadTimeout,
 		Middlewares: huma.Middlewares{func(ctx huma.Context, next func(huma.Context)) { // before its bytes take memory
 			leave, full := a.uploads.enter(ctx.Context())
@@ -58,12 +58,11 @@ func (a *API) batchRoute(api huma.API) {
 			next(ctx)
 		}},
 	}, []string{codeTooLarge, codeMediaType, codeSlow, codeBusy, codeUnavailable}, (&batchEndpoint{API: a}).post)
-	// The library knows no type for lines of JSON. The documentation shows one line.
 	schemas, op := api.OpenAPI().Components.Schemas, api.OpenAPI().Paths["/v1/batches"].Post
 	op.RequestBody = &huma.RequestBody{Required: true, Content: map[string]*huma.MediaType{
-		linesContentType: {Schema: schemas.Schema(reflect.TypeFor[line](), true, "")}}}
+		jsonContentType: {Schema: schemas.Schema(reflect.TypeFor[batchDocument](), true, "")}}}
 	op.Responses["200"].Content = map[string]*huma.MediaType{
-		linesContentType: {Schema: schemas.Schema(reflect.TypeFor[transferAnswer](), true, "")}}
+		jsonContentType: {Schema: schemas.Schema(reflect.TypeFor[batchResults](), true, "")}}
 }
 
 func (e *batchEndpoint) post(ctx context.Context, in *batchRequest) (*batchAnswer, error) {
@@ -84,6 +83,7 @@ func (e *batchEndpoint) post(ctx context.Context, in *batchRequest) (*batchAnswe
 	if err != nil {
 		return nil, err
 	}
+	form := lines[0].form
 	out, err := e.runBatch(context.WithoutCancel(ctx), lines, ts)
 	if err != nil {
 		return nil, problemOf(err)
@@ -91,13 +91,13 @@ func (e *batchEndpoint) post(ctx context.Context, in *batchRequest) (*batchAnswe
 	e.unsentBytes.Add(int64(out.Cap()))
 	return &batchAnswer{Body: func(ctx huma.Context) {
 		defer e.unsentBytes.Add(-int64(out.Cap()))
-		ctx.SetHeader("Content-Type", linesContentType)
+		ctx.SetHeader("Content-Type", form.contentType)
 		ctx.SetStatus(http.StatusOK)
 		_, _ = out.WriteTo(ctx.BodyWriter()) // a caller that has gone away sends the batch again
 	}}, nil
 }
 
-// runBatch sends the transfers of a batch and returns one line of JSON for each.
+// runBatch sends the transfers of a batch and returns the body of the response.
 func (a *API) runBatch(ctx context.Context, lines []line, ts []client.Transfer) (*bytes.Buffer, error) {
 	missing, err := a.resolveLines(ctx, lines, ts)
 	if err != nil {
@@ -115,8 +115,17 @@ func (a *API) runBatch(ctx context.Context, lines []line, ts []client.Transfer) 
 		return nil, err
 	}
 	untold := a.recall(ctx, results)
-	out := bytes.NewBuffer(make([]byte, 0, 200*len(lines)))
+	all := make([]*client.Result, len(results))
+	for i := range results {
+		all[i] = &results[i]
+	}
+	a.restoreText(ctx, all...)
+	form, out := lines[0].form, bytes.NewBuffer(make([]byte, 0, 200*len(lines)))
+	out.WriteString(form.open)
 	for i := range lines {
+		if i > 0 {
+			out.WriteString(form.separator)
+		}
 		var r *client.Result
 		p := refusals[i]
 		if p != nil {
@@ -139,67 +148,70 @@ func (a *API) runBatch(ctx context.Context, lines []line, ts []client.Transfer) 
 			return nil, err
 		}
 	}
+	out.WriteString(form.end)
 	return out, nil
 }
 
-// readBatch reads all lines. It returns them, and the transfers without their accounts.
-// Errors: *Problem, which names the first lines that are wrong.
+// readBatch reads a batch in either form. It returns its lines, at least one, and the transfers
+// without their accounts. Errors: *Problem, which names the first transfers that are wrong.
 func readBatch(ctx context.Context, text []byte) (lines []line, ts []client.Transfer, err error) {
 	var wrong []string
-	lineOf := map[client.ID]int{}
-	number := 0
-	for l := range bytes.Lines(text) {
-		if number++; len(bytes.TrimSpace(l)) == 0 {
-			continue
+	form, positions, tooMany := formOf(text), map[client.ID]int{}, false
+	err = form.each(text, func(item []byte, position int) bool {
+		if tooMany = len(ts) == maxLines; tooMany {
+			return false
 		}
-		if len(ts) == maxLines {
-			return nil, nil, newProblem(codeTooLarge, "a batch can have at most %d transfers; split it into smaller batches", maxLines)
-		}
-		asked := line{number: number}
-		var id client.ID
-		if len(l) > maxBodyBytes {
-			err = fmt.Errorf("the line has %d bytes; the limit is %d", len(l), maxBodyBytes)
-		} else {
-			err = decode(l, &asked)
-		}
-		if err == nil && asked.ID == "" {
-			err = errors.New("id is missing")
-		}
-		if p := (*Problem)(nil); err == nil && errors.As(checkParts(asked.Parts), &p) {
-			err = errors.New(p.Detail)
-		}
-		if err == nil {
-			id, err = client.TextID(kindTransfer, callerOf(ctx).Owner, asked.ID)
-		}
-		note := noteOf(id, asked.ID, asked.Reference, asked.Date, asked.Metadata)
-		if err == nil {
-			err = note.Check()
-		}
-		if err == nil && lineOf[id] != 0 {
-			err = fmt.Errorf("the id is already used in line %d", lineOf[id])
+		var l line
+		t, err := l.read(ctx, item)
+		l.form, l.position = form, position // not before: decoding null clears the whole line
+		if earlier, used := positions[t.ID]; err == nil && used {
+			err = fmt.Errorf("the id is already used in "+form.place, earlier)
 		}
 		if err != nil {
-			if wrong = append(wrong, asked.mistake(err.Error())); len(wrong) == maxLinesNamed {
-				break
-			}
-			continue
+			wrong = append(wrong, l.mistake(err.Error()))
+			return len(wrong) < maxLinesNamed
 		}
-		lineOf[id] = number
-		lines = append(lines, asked)
-		ts = append(ts, client.Transfer{ID: id, Note: note})
-	}
+		positions[t.ID] = position
+		lines, ts = append(lines, l), append(ts, t)
+		return true
+	})
 	switch {
+	case tooMany:
+		return nil, nil, newProblem(codeTooLarge, "a batch can have at most %d transfers; split it into smaller batches", maxLines)
 	case wrong != nil:
 		return nil, nil, malformedBatch(wrong)
+	case err != nil:
+		return nil, nil, err
 	case ts == nil:
 		return nil, nil, invalid("the batch contains no transfers")
 	}
 	return lines, ts, nil
 }
 
+// read decodes and checks one transfer of a batch, and returns it without its accounts.
+func (l *line) read(ctx context.Context, text []byte) (t client.Transfer, err error) {
+	if len(text) > maxBodyBytes {
+		return t, fmt.Errorf("the transfer has %d bytes; the limit is %d", len(text), maxBodyBytes)
+	}
+	if err := decode(text, l); err != nil {
+		return t, err
+	}
+	if l.ID == "" {
+		return t, errors.New("id is missing")
+	}
+	if p := (*Problem)(nil); errors.As(checkParts(l.Parts), &p) {
+		return t, errors.New(p.Detail)
+	}
+	if t.ID, err = client.TextID(kindTransfer, callerOf(ctx).Owner, l.ID); err != nil {
+		return t, err
+	}
+	t.Note = noteOf(t.ID, l.ID, l.Reference, l.Date, l.Metadata)
+	return t, t.Note.Check()
+}
+
 // mistake says what is wrong with a line.
 func (l *line) mistake(what string) string {
-	return fmt.Sprintf("line %d: %s", l.number, excerpt.Message(what))
+	return fmt.Sprintf(l.form.place+": %s", l.position, excerpt.Message(what))
 }
 
 func malformedBatch(mistakes []string) *Problem {

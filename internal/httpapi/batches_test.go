@@ -102,7 +102,7 @@ func TestLimitsWhileReading(t *testing.T) {
 	}
 	api := newAPI(&fake{})
 	for _, x := range []struct{ method, path, body, detail string }{
-		{"POST", "/v1/batches", `{"id":"a",` + parts(maxBatchBytes), "line 1: the line has"},
+		{"POST", "/v1/batches", `{"id":"a",` + parts(maxBatchBytes), "line 1: the transfer has"},
 		{"POST", "/v1/batches", strings.Repeat(`{"id":"a",`+parts(maxBodyBytes), 10), "at most 16 parts"},
 		{"POST", "/v1/batches", strings.Repeat(`{"metadata":{`+keys.String()+`"":""}}`+"\n", 10), "more than 256 fields"},
 		{"POST", "/v1/batches", strings.Repeat(" ", 4*maxBatchBytes), "too large"},

@@ -42,7 +42,8 @@ type line struct {
 	Date      string            `json:"date,omitempty" pattern:"^([0-9]{4}-[0-9]{2}-[0-9]{2})?$"`
 	Metadata  map[string]string `json:"metadata,omitempty"`
 
-	number int // in the request's body, from 1
+	form     *batchForm
+	position int // in the request's body
 }
 
 // Limits that are enforced before a text is decoded.
@@ -82,6 +83,11 @@ func decode(text []byte, v any) error {
 	if err == nil && bytes.Contains(text, []byte("null")) {
 		err = noNull(text)
 	}
+	return explain(err)
+}
+
+// explain rewords an error of the JSON library, and names the place of the mistake.
+func explain(err error) error {
 	var wrong *strict.SemanticError
 	var syntax *jsontext.SyntacticError
 	at := ""
@@ -126,6 +132,9 @@ func noNull(text []byte) error {
 		}
 		if err != nil {
 			return err
+		}
+		if token.Kind() == 'n' && d.StackDepth() == 0 {
+			return errors.New("must be an object, not null")
 		}
 		if token.Kind() == 'n' {
 			return fmt.Errorf("%s: must not be null; omit the field instead", strings.ReplaceAll(strings.Trim(string(d.StackPointer()), "/"), "/", "."))

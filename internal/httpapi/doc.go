@@ -11,5 +11,11 @@
 //     a token; an open one serves this machine alone.
 //   - Every problem has its code, status and advice from one table (problem.go).
 //
+// To add a route: register it with route, give it a right (access.go), a tag and an example
+// (examples.go), and name its types (schemas.go). Fields with the usual names get their patterns,
+// values and descriptions from fields.go. It returns one JSON value; a list takes after and limit
+// and returns next. Then run "go test ./internal/httpapi -run OpenAPI -rewrite", which names what
+// is missing and updates docs/openapi.json, and call the route in both drivers of lab/clients.
+//
 // Read first: New in api.go, then transfers.go.
 package httpapi

@@ -2,6 +2,7 @@ package httpapi
 
 import (
 	"bytes"
+	"cmp"
 	_ "embed"
 	"encoding/json"
 	"fmt"
@@ -14,15 +15,6 @@ import (
 	"github.com/danielgtaylor/huma/v2"
 )
 
-// about introduces the API in its documentation.
-const about = `raftbank is a replicated ledger of accounts, transfers and holds. Every transfer and hold has an id that you choose, ` +
-	`and it is always safe to retry a request with the same id. ` +
-	`Only an error with "applied": "no" guarantees that the request moved no money. Account numbers and amounts are strings, and amounts are in minor units, such as cents. ` +
-	`Unknown fields and query parameters are rejected. Times are in RFC 3339 format and are returned in UTC.`
-
-// bearer is the name of tokens in the description.
-const bearer = "token"
-
 //go:embed docs.html
 var docsText string
 
@@ -31,8 +23,9 @@ var docsPage = template.Must(template.New("docs").Parse(docsText))
 // documented is what the page shows of one request.
 type documented struct {
 	*huma.Operation
-	Right        right
-	Sent, Answer []field
+	Right             right
+	Sent, Answer      []field
+	Request, Response string // of its example
 }
 
 // field is one value that is sent or answered.
@@ -42,38 +35,18 @@ type field struct{ Name, Type, Doc string }
 func (a *API) document(api huma.API) {
 	doc := api.OpenAPI()
 	schemas := doc.Components.Schemas
-	doc.Components.SecuritySchemes = map[string]*huma.SecurityScheme{bearer: {Type: "http", Scheme: "bearer", BearerFormat: "JWT",
-		Description: "A token created with 'raftbank token create'. An open bank does not use tokens."}}
-	for _, code := range codes() {
-		s := schemas.Map()["Problem"].Properties["code"]
-		s.Enum = append(s.Enum, code)
-	}
 	var list []documented
-	for _, path := range slices.Sorted(maps.Keys(doc.Paths)) {
-		p := doc.Paths[path]
-		for _, op := range []*huma.Operation{p.Get, p.Put, p.Patch, p.Post, p.Delete} {
-			if op == nil {
-				continue
-			}
-			for _, in := range op.Parameters {
-				if in.Name == "id" || in.Name == "capture" { // TextID checks it, with better words than a pattern has
-					in.Schema.Pattern = idForm
-				}
-			}
-			need := rights[op.Method+" "+op.Path]
-			op.Security = []map[string][]string{{bearer: {string(need)}}}
-			if a.verify == nil {
-				op.Security = append(op.Security, map[string][]string{}) // or nothing
-			}
-			d := documented{Operation: op, Right: need, Answer: contentFields(schemas, op.Responses["200"].Content, false)}
-			for _, in := range op.Parameters {
-				d.Sent = append(d.Sent, field{in.Name, in.In, in.Description + bounds(in.Schema, in.Required && in.In != "path")})
-			}
-			if op.RequestBody != nil {
-				d.Sent = append(d.Sent, contentFields(schemas, op.RequestBody.Content, true)...)
-			}
-			list = append(list, d)
+	for _, op := range a.describe(doc) {
+		x := examples[op.OperationID]
+		d := documented{Operation: op, Right: rights[op.Method+" "+op.Path], Answer: contentFields(schemas, op.Responses["200"].Content, false),
+			Request: indented(x.request), Response: indented(x.response)}
+		for _, in := range op.Parameters {
+			d.Sent = append(d.Sent, field{in.Name, in.In, in.Description + bounds(in.Schema, in.Required && in.In != "path")})
 		}
+		if op.RequestBody != nil {
+			d.Sent = append(d.Sent, contentFields(schemas, op.RequestBody.Content, true)...)
+		}
+		list = append(list, d)
 	}
 	text, err := json.Marshal(doc)
 	if err != nil {
@@ -93,6 +66,15 @@ func (a *API) document(api huma.API) {
 		w.Header().Set("Content-Security-Policy", "default-src 'none'; style-src 'unsafe-inline'")
 		_, _ = w.Write(page.Bytes())
 	})
+}
+
+// indented formats an example for people. A stream stays as it is.
+func indented(text string) string {
+	var out bytes.Buffer
+	if strings.HasSuffix(text, "\n") || json.Indent(&out, []byte(text), "", "  ") != nil {
+		return text
+	}
+	return out.String()
 }
 
 func contentFields(schemas huma.Registry, content map[string]*huma.MediaType, sent bool) []field {
@@ -115,10 +97,13 @@ func schemaFields(schemas huma.Registry, s *huma.Schema, at string, sent bool) (
 		if v.Items != nil {
 			here, inner = here+"[]", v.Items
 		}
+		if inner.Ref != "" {
+			inner = schemas.SchemaFromRef(inner.Ref)
+		}
 		if below := schemaFields(schemas, inner, here, sent); below != nil && name != "problem" {
 			list = append(list, below...)
 		} else {
-			list = append(list, field{here, inner.Type, v.Description + bounds(inner, sent && slices.Contains(s.Required, name))})
+			list = append(list, field{here, inner.Type, cmp.Or(v.Description, inner.Description) + bounds(inner, sent && slices.Contains(s.Required, name))})
 		}
 	}
 	return list

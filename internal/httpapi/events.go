@@ -7,7 +7,6 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
-	"reflect"
 	"strings"
 	"time"
 
@@ -24,23 +23,46 @@ const (
 	pageWait     = 30 * time.Second       // for the first event of a page
 	streamWait   = 15 * time.Second       // then a stream says that it is alive
 	writeTimeout = 10 * time.Second       // for a reader who does not read
+	maxCatchUp   = 16                     // reads that a page makes without waiting, to skip rows that have no events
 	streamType   = "text/event-stream"
 )
 
-// eventsRequest says where to go on.
-type eventsRequest struct {
-	After  string   `query:"after" maxLength:"2000" doc:"The position to resume from: the 'after' of an event or the 'next' of a page. Use 'now' for new events only. Omit it to start at the bank's first event."`
-	Types  []string `query:"types" enum:"committed" doc:"Return only events of these types."`
-	Last   string   `header:"Last-Event-ID" maxLength:"2000" doc:"The position that an EventSource sends when it reconnects. It takes precedence over 'after'."`
-	Accept string   `header:"Accept" hidden:"true"`
+// EventFilter says which events are wanted.
+type EventFilter struct {
+	After string   `query:"after" maxLength:"2000" example:"now" doc:"The position to resume from: the 'after' of an event or the 'next' of a page. Use 'now' for new events only. Omit it to start at the bank's first event."`
+	Types []string `query:"types" enum:"committed" minItems:"1" doc:"Return only events of these types."`
+}
 
+// eventsRequest asks for the stream, or with its Accept header for a page.
+type eventsRequest struct {
+	EventFilter
+	Limit int    `query:"limit" minimum:"1" maximum:"1000" doc:"End the response after this many events. Without it, the stream never ends."`
+	Last  string `header:"Last-Event-ID" maxLength:"2000" doc:"The position that an EventSource sends when it reconnects. It takes precedence over 'after'."`
+
+	contentType       string // "": the caller refuses both
 	head, eventSource bool
 }
 
 // Resolve implements huma.Resolver.
 func (in *eventsRequest) Resolve(c huma.Context) []error {
 	r, _ := humago.Unwrap(c)
+	in.contentType = negotiate(r, streamType, jsonContentType)
 	in.head, in.eventSource = r.Method == http.MethodHead, fromEventSource(r)
+	return nil
+}
+
+// eventPageRequest asks for a page.
+type eventPageRequest struct {
+	EventFilter
+	Limit int `query:"limit" default:"1000" minimum:"1" maximum:"1000" doc:"The maximum number of events per page."`
+	Wait  int `query:"wait" default:"0" minimum:"0" maximum:"30" doc:"How many seconds to wait for the first event if there is none yet. Keep it below your HTTP client's timeout."`
+
+	head bool
+}
+
+// Resolve implements huma.Resolver.
+func (in *eventPageRequest) Resolve(c huma.Context) []error {
+	in.head = c.Method() == http.MethodHead
 	return nil
 }
 
@@ -60,66 +82,70 @@ type eventsAnswer struct {
 
 func (a *API) eventRoute(api huma.API) {
 	route(api, huma.Operation{
-		OperationID: "getEvents", Method: http.MethodGet, Path: "/v1/events", Summary: "Read events",
-		Description: "Streams committed transfers as server-sent events. After a disconnect, resume from the last position. With 'Accept: application/json' " +
-			"it returns one page instead, and waits up to 30 seconds for the first event.",
-	}, []string{codeOtherBank, codeBusy, codeUnavailable, codeConfigurations}, a.getEvents)
-	schemas, op := api.OpenAPI().Components.Schemas, api.OpenAPI().Paths["/v1/events"].Get
-	op.Responses["200"].Content = map[string]*huma.MediaType{
-		"application/json": {Schema: schemas.Schema(reflect.TypeFor[eventsAnswer](), true, "")},
-		streamType:         {Schema: &huma.Schema{Type: huma.TypeString}},
+		OperationID: "listEvents", Method: http.MethodGet, Path: "/v1/events/page", Summary: "Get a page of events",
+		Description: "Returns the committed transfers after a position. The feed has no end, so every page has a 'next', even an empty one.",
+	}, []string{codeOtherBank, codeConfigurations}, a.listEvents)
+	route(api, huma.Operation{
+		OperationID: "getEvents", Method: http.MethodGet, Path: "/v1/events", Summary: "Stream events",
+		Description: "Streams committed transfers as server-sent events, whose data is an Event. After a disconnect, resume from the last position. " +
+			"Generated clients usually wait for the end of a response, so use listEvents with them, or set 'limit'. " +
+			"If the Accept header prefers application/json, the response is an EventPage instead, as from listEvents with wait=30.",
+	}, []string{codeNotAcceptable, codeOtherBank, codeConfigurations}, a.getEvents)
+	api.OpenAPI().Paths["/v1/events"].Get.Responses["200"].Content = streamContent(streamType)
+}
+
+func (a *API) listEvents(ctx context.Context, in *eventPageRequest) (*body[eventsAnswer], error) {
+	leave, full := a.readers.enter(ctx)
+	if full != nil {
+		return nil, full
 	}
+	defer leave()
+	wait := time.Duration(in.Wait) * time.Second
+	if in.head {
+		wait = 0
+	}
+	page, err := a.awaitEvents(ctx, in.After, in.Limit, wait)
+	for after, reads := in.After, 1; err == nil && len(page.Events) == 0 && page.Next != after && reads < maxCatchUp; reads++ {
+		after = page.Next
+		page, err = a.awaitEvents(ctx, after, in.Limit, 0)
+	}
+	if err != nil {
+		return nil, eventsProblem(err)
+	}
+	return answer(page)
 }
 
 func (a *API) getEvents(ctx context.Context, in *eventsRequest) (*body[func(huma.Context)], error) {
-	leave, p := a.readers.enter(ctx)
-	if p != nil {
-		return answer(func(c huma.Context) {
-			r, w := humago.Unwrap(c)
-			p.reject(w, r)
-		})
-	}
-	page := strings.Contains(in.Accept, "application/json") && !strings.Contains(in.Accept, streamType)
-	wait := time.Duration(0) // a stream begins at once
-	if page && !in.head {
-		wait = pageWait
-	}
-	var first client.Events
-	var events []event
-	var err error
-	after, end := cmp.Or(in.Last, in.After), time.Now().Add(wait)
-	for {
-		first, err = a.awaitEvents(ctx, after, time.Until(end))
-		if err == nil {
-			events, err = a.eventsOf(ctx, &first)
-		}
-		if err != nil && in.eventSource && eventsProblem(err).temporary() {
-			return answer(func(c huma.Context) {
-				defer leave()
-				_, w := humago.Unwrap(c)
-				a.streamAfterOutage(ctx, w, after, err)
-			})
-		}
-		if err != nil {
-			leave()
-			return nil, eventsProblem(err)
-		}
-		if len(events) > 0 || !time.Now().Before(end) || ctx.Err() != nil {
-			break
-		}
-		after = first.Next // what happened was not for this reader
+	if in.contentType == "" {
+		return nil, newProblem(codeNotAcceptable, "the Accept header refuses both %s and %s; allow one of them", streamType, jsonContentType)
 	}
 	return answer(func(c huma.Context) {
-		defer leave()
-		_, w := humago.Unwrap(c)
-		if page {
-			w.Header().Set("Content-Type", "application/json")
-			_ = json.NewEncoder(w).Encode(eventsAnswer{Events: events, Next: first.Next, Silent: first.Silent})
+		r, w := humago.Unwrap(c)
+		leave, full := a.readers.enter(ctx)
+		if full != nil {
+			full.reject(w, r)
 			return
 		}
-		w.Header().Set("Content-Type", streamType)
-		if !in.head {
-			a.stream(ctx, w, first)
+		defer leave()
+		wait := time.Duration(0) // a stream begins at once
+		if in.contentType == jsonContentType && !in.head {
+			wait = pageWait
+		}
+		after := cmp.Or(in.Last, in.After)
+		first, err := a.awaitEvents(ctx, after, in.Limit, wait)
+		switch {
+		case err != nil && in.eventSource && eventsProblem(err).temporary():
+			a.streamAfterOutage(ctx, w, in, err)
+		case err != nil:
+			eventsProblem(err).write(w)
+		case in.contentType == jsonContentType:
+			w.Header().Set("Content-Type", jsonContentType)
+			_ = json.NewEncoder(w).Encode(first) // the caller may have gone away
+		default:
+			w.Header().Set("Content-Type", streamType)
+			if !in.head {
+				a.stream(ctx, w, first, in.Limit)
+			}
 		}
 	})
 }
@@ -131,24 +157,37 @@ func eventsProblem(err error) *Problem {
 	return problemOf(err)
 }
 
-// awaitEvents asks until something has happened, or the time is over.
-func (a *API) awaitEvents(ctx context.Context, after string, wait time.Duration) (client.Events, error) {
-	for end := time.Now().Add(wait); ; {
+// awaitEvents reads until there are events that the caller may see, or the time is over. It returns
+// at most limit events, unless limit is 0.
+func (a *API) awaitEvents(ctx context.Context, after string, limit int, wait time.Duration) (page eventsAnswer, err error) {
+	for end := time.Now().Add(wait); ; after = page.Next {
 		e, err := a.bank.Events(ctx, after)
-		if err != nil || len(e.Events) > 0 || !time.Now().Before(end) {
-			return e, err
+		if err != nil {
+			return page, err
 		}
-		after = e.Next
+		page = eventsAnswer{Next: e.Next, Silent: e.Silent}
+		if page.Events, err = a.eventsOf(ctx, &e, limit); err != nil {
+			return page, err
+		}
+		if n := len(page.Events); n > 0 && n == limit {
+			page.Next = page.Events[n-1].After
+		}
+		if len(page.Events) > 0 || !time.Now().Before(end) || ctx.Err() != nil {
+			return page, nil
+		}
+		if len(e.Events) > 0 {
+			continue // they were for other owners, and more may follow
+		}
 		select {
 		case <-time.After(eventsPause):
 		case <-ctx.Done():
-			return e, nil
+			return page, nil
 		}
 	}
 }
 
-// eventsOf tells the events that the caller may see, with the names of their accounts.
-func (a *API) eventsOf(ctx context.Context, e *client.Events) ([]event, error) {
+// eventsOf tells the events that the caller may see, with the names of their accounts: at most limit, unless that is 0.
+func (a *API) eventsOf(ctx context.Context, e *client.Events, limit int) ([]event, error) {
 	list, all := []event{}, []client.Part(nil)
 	for _, x := range e.Events {
 		all = append(all, x.Parts...)
@@ -165,19 +204,22 @@ func (a *API) eventsOf(ctx context.Context, e *client.Events) ([]event, error) {
 		list = append(list, event{Type: string(client.Committed), After: x.After, Transfer: transferAnswer{
 			ID: x.Note.SentID(callerOf(ctx).Owner, x.ID.String()), Key: x.ID, Status: client.Committed, CommittedAt: x.Time, Parts: a.partsOf(ctx, parts),
 			Reference: x.Note.Reference, Date: x.Note.Date, Metadata: x.Note.Metadata}})
+		if x.Hold != (client.ID{}) {
+			list[len(list)-1].Transfer.Hold = x.Hold.String()
+		}
+		if len(list) == limit {
+			break
+		}
 	}
 	return list, nil
 }
 
-// stream sends events until the reader goes away.
-func (a *API) stream(ctx context.Context, w http.ResponseWriter, e client.Events) {
+// stream sends events, starting with a page, until the reader goes away or limit events have been
+// sent. A limit of 0 is none.
+func (a *API) stream(ctx context.Context, w http.ResponseWriter, e eventsAnswer, limit int) {
 	for {
 		var text strings.Builder
-		events, err := a.eventsOf(ctx, &e)
-		if err != nil { // whoever connects again goes on here
-			return
-		}
-		for _, x := range events {
+		for _, x := range e.Events {
 			data, err := json.Marshal(x)
 			if err != nil {
 				return
@@ -192,7 +234,12 @@ func (a *API) stream(ctx context.Context, w http.ResponseWriter, e client.Events
 		if flushText(w, text.String()) != nil || ctx.Err() != nil {
 			return
 		}
-		next, err := a.awaitEvents(ctx, e.Next, streamWait)
+		if limit > 0 {
+			if limit -= len(e.Events); limit == 0 {
+				return
+			}
+		}
+		next, err := a.awaitEvents(ctx, e.Next, limit, streamWait)
 		if err != nil { // whoever connects again is told why
 			return
 		}

@@ -63,8 +63,8 @@ func flushText(w http.ResponseWriter, text string) error {
 // streamAfterOutage keeps a stream open while the bank is unavailable, starting with the error
 // that showed it, and then sends the events after a position. Any other error ends the stream, and
 // the next connection gets it as a status.
-func (a *API) streamAfterOutage(ctx context.Context, w http.ResponseWriter, after string, err error) {
-	var first client.Events
+func (a *API) streamAfterOutage(ctx context.Context, w http.ResponseWriter, in *eventsRequest, err error) {
+	var first eventsAnswer
 	for err != nil {
 		if p := eventsProblem(err); !p.temporary() || p.writeRetry(w) != nil || errors.Is(err, client.ErrClosed) {
 			return
@@ -74,7 +74,7 @@ func (a *API) streamAfterOutage(ctx context.Context, w http.ResponseWriter, afte
 		case <-ctx.Done():
 			return
 		}
-		first, err = a.bank.Events(ctx, after)
+		first, err = a.awaitEvents(ctx, cmp.Or(in.Last, in.After), in.Limit, 0)
 	}
-	a.stream(ctx, w, first)
+	a.stream(ctx, w, first, in.Limit)
 }

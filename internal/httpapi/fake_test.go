@@ -217,6 +217,10 @@ func (b *fake) Closing(_ context.Context, epoch uint32, each func([]client.Accou
 	return cmp.Or(each([]client.AccountInfo{{Account: "1", Balance: "7", State: client.AccountOpen}}), b.err)
 }
 
+func (b *fake) ClosingPage(context.Context, uint32, string, int) ([]client.AccountInfo, string, error) {
+	return nil, "", b.err
+}
+
 func (b *fake) Events(_ context.Context, after string) (client.Events, error) {
 	select {
 	case <-b.ended:

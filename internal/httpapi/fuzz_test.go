@@ -35,7 +35,7 @@ func FuzzOrder(f *testing.F) {
 // FuzzBatch: a batch is read whole or not at all.
 func FuzzBatch(f *testing.F) {
 	one := `{"id":"` + idA + `",` + five[1:]
-	for _, s := range []string{one, one + "\n" + strings.Replace(one, "AB", "AC", 1) + "\r\n", one + one, "\n", one + "\n" + one} {
+	for _, s := range []string{one, one + "\n" + strings.Replace(one, "AB", "AC", 1) + "\r\n", one + one, "\n", one + "\n" + one, listed(one), listed(one, one), listed(one) + one} {
 		f.Add([]byte(s))
 	}
 	f.Fuzz(func(t *testing.T, text []byte) {
@@ -51,6 +51,13 @@ func FuzzBatch(f *testing.F) {
 			if len(bytes.TrimSpace(l)) > 0 {
 				lines++
 			}
+		}
+		if names[0].form == documentForm {
+			var whole batchDocument
+			if err := json.Unmarshal(text, &whole); err != nil {
+				t.Fatalf("%q: %v", text, err)
+			}
+			lines = len(whole.Transfers)
 		}
 		if len(names) != len(ts) || len(ts) != lines {
 			t.Fatalf("%q: %d names, %d transfers, %d lines", text, len(names), len(ts), lines)

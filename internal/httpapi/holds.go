@@ -255,6 +255,7 @@ func (a *API) putCapture(ctx context.Context, in *struct {
 		return nil, named(a.problemOf(ctx, err), in.Capture)
 	}
 	first := part{From: a.bank.Names(ctx, payer)[payer], To: a.bank.Names(ctx, found[0])[found[0]], Amount: b.Amount, Currency: client.Currency(h.Currency)}
+	a.restoreText(ctx, &r)
 	out := answerOf(in.Capture, slices.Concat([]part{first}, b.Parts), &r)
 	out.Hold = hold.String()
 	return answer(out)

@@ -7,7 +7,6 @@ import (
 	"maps"
 	"net/http"
 	"slices"
-	"strconv"
 	"strings"
 	"sync"
 
@@ -41,6 +40,8 @@ const (
 	codeNoHold          = "hold_not_found"
 	codeHoldAmbiguous   = "hold_ambiguous"
 	codeNoTransfer      = "transfer_not_found"
+	codeNoAudit         = "audit_not_found"
+	codeNotAcceptable   = "not_acceptable"
 	codeMethod          = "method_not_allowed"
 	codeSlow            = "request_too_slow"
 	codeCommitted       = "committed"
@@ -55,6 +56,7 @@ const (
 	codeConfigurations  = "configurations_differ"
 	codeMoneyIsMissing  = "violation"
 	codeIDConflict      = string(client.ReasonIDConflict)
+	jsonContentType     = "application/json"
 	problemContentType  = "application/problem+json"
 	retryAfterSeconds   = "1"
 	maxProblemsInDetail = 5
@@ -78,7 +80,9 @@ var meanings = map[string]meaning{
 	codeNoAccount:      {404, "Account not found", appliedNo, retryNo},
 	codeNoHold:         {404, "Hold not found", appliedUnknown, retryNo},
 	codeNoTransfer:     {404, "Transfer not found", appliedUnknown, retryNo},
+	codeNoAudit:        {404, "Audit not found", appliedNo, retryNo},
 	codeMethod:         {405, "Method not allowed", appliedNo, retryNo},
+	codeNotAcceptable:  {406, "No acceptable media type", appliedNo, retryNo},
 	codeSlow:           {408, "The request did not arrive in time", appliedUnknown, retrySame},
 	codeIDConflict:     {409, "The id was already used for a different transfer", appliedNo, retryNo},
 	codeHoldAmbiguous:  {409, "More than one hold has this id", appliedUnknown, retryNo},
@@ -283,24 +287,6 @@ var speakOurWay = sync.OnceFunc(func() {
 		return newProblem(code, "%s", text)
 	}
 })
-
-// answers documents the problems that a request can meet, beside those that all can.
-func answers(api huma.API, codes ...string) map[string]*huma.Response {
-	schema := api.OpenAPI().Components.Schemas.Schema(problemType, true, "")
-	out := map[string]*huma.Response{}
-	for _, code := range slices.Sorted(slices.Values(append(codes, codeInvalid, codeUnauthorized, codeForbidden, codeInternal))) {
-		status := strconv.Itoa(meanings[code].Status)
-		r := out[status]
-		if r == nil {
-			r = &huma.Response{Content: map[string]*huma.MediaType{problemContentType: {Schema: schema}}}
-			out[status] = r
-		} else {
-			r.Description += ", "
-		}
-		r.Description += code
-	}
-	return out
-}
 
 // codes returns every code, sorted.
 func codes() []string { return slices.Sorted(maps.Keys(meanings)) }

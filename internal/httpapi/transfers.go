@@ -131,6 +131,7 @@ func (a *API) putTransfer(ctx context.Context, in *transferOrder) (*body[transfe
 	if err != nil {
 		return nil, named(a.problemOf(ctx, err), in.ID)
 	}
+	a.restoreText(ctx, &r)
 	return answer(answerOf(in.ID, in.Body.Parts, &r))
 }
 
@@ -366,11 +367,9 @@ func named(p *Problem, id string) *Problem {
 }
 
 // answerOf tells how a transfer ended, with the parts as they were sent. The same request again gets the same answer, so there is nothing of this
-// moment in it.
+// moment in it. The caller has passed r to restoreText.
 func answerOf(id string, parts []part, r *client.Result) transferAnswer {
-	out := transferAnswer{ID: id, Key: r.Transfer.ID, Status: r.Outcome, Reason: r.Reason, Parts: parts}
-	if note := &r.Transfer.Note; r.Already.IsZero() { // else the text that came first is kept, which may be another one
-		out.Reference, out.Date, out.Metadata = note.Reference, note.Date, note.Metadata
-	}
-	return out
+	note := &r.Transfer.Note
+	return transferAnswer{ID: id, Key: r.Transfer.ID, Status: r.Outcome, Reason: r.Reason, Parts: parts,
+		Reference: note.Reference, Date: note.Date, Metadata: note.Metadata}
 }

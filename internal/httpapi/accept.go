@@ -1,0 +1,52 @@
+package httpapi
+
+import (
+	"cmp"
+	"mime"
+	"net/http"
+	"slices"
+	"strconv"
+	"strings"
+)
+
+// preference is how much a caller wants a media type.
+type preference struct {
+	quality     float64 // 0: not acceptable
+	specificity int     // of the range that matched: 0 none, 1 */*, 2 type/*, 3 type/subtype
+}
+
+// unmentioned is below the smallest quality that a header can state, but is no refusal.
+const unmentioned = 0.0001
+
+// negotiate returns the offered media type that the request's Accept header prefers (RFC 9110,
+// 12.5.1). Between equal qualities the more specific range wins, and then the earlier offer, which
+// is also the result if the header mentions none. It returns "" if all are refused with q=0.
+func negotiate(r *http.Request, offers ...string) (best string) {
+	header := strings.Join(r.Header.Values("Accept"), ",")
+	var top preference
+	for _, offer := range offers {
+		p := preferenceFor(header, offer)
+		if p.quality > 0 && cmp.Or(cmp.Compare(p.quality, top.quality), cmp.Compare(p.specificity, top.specificity)) > 0 {
+			best, top = offer, p
+		}
+	}
+	return best
+}
+
+// preferenceFor evaluates the most specific range that matches. Malformed ranges are ignored.
+func preferenceFor(header, offer string) preference {
+	family, _, _ := strings.Cut(offer, "/")
+	ranges := []string{"*/*", family + "/*", offer}
+	p := preference{quality: unmentioned}
+	for item := range strings.SplitSeq(header, ",") {
+		name, parameters, err := mime.ParseMediaType(item)
+		if err != nil {
+			continue
+		}
+		q, err := strconv.ParseFloat(cmp.Or(parameters["q"], "1"), 64)
+		if specificity := slices.Index(ranges, name) + 1; err == nil && q >= 0 && q <= 1 && specificity > p.specificity {
+			p = preference{q, specificity}
+		}
+	}
+	return p
+}

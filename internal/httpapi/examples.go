@@ -1,0 +1,69 @@
+package httpapi
+
+// example is an operation's tag, and one request body with its response. The examples of
+// parameters are in their struct tags.
+type example struct{ tag, request, response string }
+
+// Pieces that several examples share.
+const (
+	exampleAccount = `"account":"412000000000001","name":"user-42:eur","currency":"EUR","held":"0","pending_in":"0","pending_out":"0","state":"open"`
+	exampleParts   = `"parts":[{"from":"user-42:eur","to":"shop:eur","amount":"1250","currency":"EUR"}]`
+	examplePayment = `"id":"order-4711:1","key":"5D2M7Q0XW3T9H4RZK8B6N1VCEA","status":"committed",` + exampleParts
+	exampleText    = `"reference":"Order 4711","metadata":{"channel":"web"}`
+	exampleStep    = `"committed_at":"2026-05-03T12:00:00Z","steps":[{"time":"2026-05-03T12:00:00Z","cluster":"C2","row":17,"index":31,"position":0,"term":1,` +
+		`"kind":"intra","id":"5D2M7Q0XW3T9H4RZK8B6N1VCEA","from":"412000000000001","to":"530000000000001","amount":"1250","currency":"EUR","outcome":"committed"}]`
+	exampleHold = `"id":"booking-12","key":"2H6YB9S4FJ0P7WQ3D8KXT5M1GR","from":"user-42:eur","to":"hotel:eur","currency":"EUR","amount":"8000",` +
+		`"reserved":"0","expires_at":"2026-05-10T12:00:00Z"`
+	exampleActiveHold = `{` + exampleHold + `,"status":"held","captured":"0","rest":"8000","reference":"Room 12"}`
+	examplePosition   = `8f3a1c5e9b7d40268f3a1c5e9b7d4026.4.18.2`
+	exampleEvent      = `{"type":"committed","after":"` + examplePosition + `","transfer":{` + examplePayment + `,"committed_at":"2026-05-03T12:00:00Z",` + exampleText + `}}`
+	exampleClosing    = `{"account":"412000000000001","name":"user-42:eur","currency":"EUR","balance":"8750","credit_line":"0","state":"open"}`
+	exampleTotals     = `"totals":[{"currency":"EUR","customers":"10000","bank":"-10000"}]`
+)
+
+// examples has every operation, by its id.
+var examples = map[string]example{
+	"openAccount": {"accounts", `{"currency":"EUR"}`,
+		`{` + exampleAccount + `,"balance":"0","available":"0","credit_line":"0","version":0,"server":4,"applied":12}`},
+	"changeAccount": {"accounts", `{"version":0,"credit_line":"5000"}`,
+		`{` + exampleAccount + `,"balance":"8750","available":"13750","credit_line":"5000","version":1,"server":4,"applied":35}`},
+	"getAccount": {"accounts", "",
+		`{` + exampleAccount + `,"balance":"8750","available":"8750","credit_line":"0","version":0,"server":4,"applied":31}`},
+	"listAccounts": {"accounts", "",
+		`{"accounts":[{` + exampleAccount + `,"balance":"8750","available":"8750","credit_line":"0","version":0}],"next":"user-42:eur"}`},
+	"listEntries": {"accounts", "",
+		`{"account":"412000000000001","entries":[{"time":"2026-05-03T12:00:00Z","id":"order-4711:1","counterparty":"shop:eur","amount":"-1250",` +
+			`"result":"posted","balance":"8750","available":"8750",` + exampleText + `,"index":31,"term":1,"row":17}]}`},
+
+	"transfer":          {"transfers", `{` + exampleParts + `,` + exampleText + `}`, `{` + examplePayment + `,` + exampleText + `}`},
+	"getTransfer":       {"transfers", "", `{` + examplePayment + `,` + exampleText + `,` + exampleStep + `}`},
+	"cancelTransfer":    {"transfers", "", `{"id":"order-4711:1","key":"5D2M7Q0XW3T9H4RZK8B6N1VCEA","status":"aborted","reason":"cancelled"}`},
+	"eraseTransferText": {"transfers", "", `{` + examplePayment + `,` + exampleStep + `}`},
+	"batch": {"transfers",
+		`{"transfers":[{"id":"order-4711:1",` + exampleParts + `},{"id":"order-4712:1","parts":[{"from":"user-42:eur","to":"shop:eur","amount":"99900"}]}]}`,
+		`{"results":[{` + examplePayment + `},{"id":"order-4712:1","key":"7A1C9XK4M2E8Q5ZT0W6HB3RNDF","status":"aborted","reason":"insufficient_funds",` +
+			`"parts":[{"from":"user-42:eur","to":"shop:eur","amount":"99900"}],"problem":{"title":"Insufficient funds","status":422,` +
+			`"code":"insufficient_funds","applied":"no","retry":"new_id","id":"order-4712:1","account":"user-42:eur","available":"8750"}}]}`},
+
+	"hold": {"holds", `{"from":"user-42:eur","to":"hotel:eur","amount":"8000","expires_at":"2026-05-10T12:00:00Z","reference":"Room 12"}`, exampleActiveHold},
+	"capture": {"holds", `{"amount":"6200","release_rest":true}`,
+		`{"id":"booking-12:1","key":"0T4N8RB2VX6K1JC9G5WZ3QH7YM","status":"committed","hold":"2H6YB9S4FJ0P7WQ3D8KXT5M1GR",` +
+			`"parts":[{"from":"user-42:eur","to":"hotel:eur","amount":"6200","currency":"EUR"}]}`},
+	"releaseHold":   {"holds", "", `{` + exampleHold + `,"status":"ended","captured":"6200","rest":"1800","reference":"Room 12"}`},
+	"getHold":       {"holds", "", exampleActiveHold},
+	"eraseHoldText": {"holds", "", `{` + exampleHold + `,"status":"ended","captured":"6200","rest":"1800"}`},
+	"listHolds":     {"holds", "", `{"holds":[` + exampleActiveHold + `]}`},
+
+	"listEvents": {"events", "", `{"events":[` + exampleEvent + `],"next":"` + examplePosition + `"}`},
+	"getEvents":  {"streams", "", "id: " + examplePosition + "\ndata: " + exampleEvent + "\n\n"},
+
+	"audit": {"audits", "", `{"ok":true,"epoch":7,"total":"10000","expected":"10000","posted":"10000","in_flight":"0",` + exampleTotals + `,` +
+		`"accounts":3,"unfinished":0,"retries":0,"duration_us":2100,` +
+		`"shards":[{"shard":1,"cluster":"C1","server":1,"accounts":3,` + exampleTotals + `,"unfinished":0,"cut_index":40,"cut_rows":22,` +
+		`"total":"10000","opened":"10000","posted":"10000","in":"0","out":"0"}]}`},
+	"listClosingBalances": {"audits", "", `{"accounts":[` + exampleClosing + `],"next":"1.7.1"}`},
+	"getClosing":          {"streams", "", exampleClosing + "\n"},
+
+	"getStatus": {"status", "", `{"any_server_may_stop":false,"problems":[],"shards":[{"shard":1,"cluster":"C1","first_account":"1","last_account":"1000","leader":1,` +
+		`"servers":[{"server":1,"addr":"127.0.0.1:9001","shard":1,"role":"leader","leader":1,"term":1,"commit":40,"applied":40,"prepared":0,"hash":"9c41e07b5a2d6f13","up":true}]}]}`},
+}

@@ -1,0 +1,160 @@
+package httpapi
+
+// Patterns of the OpenAPI document, in the syntax that ECMAScript and RE2 share. They describe what
+// the handlers check with better error messages.
+const (
+	nameText     = `[a-z][a-z0-9._-]*(:[a-z0-9._-]+)*`
+	accountText  = `@?` + nameText + `|[0-9]{1,20}`
+	currencyText = `[A-Z][A-Z0-9]{0,3}`
+	nameForm     = `^` + nameText + `$`
+	accountForm  = `^(` + accountText + `)$`
+	currencyForm = `^(` + currencyText + `)?$` // founding accounts can have no currency
+	positiveForm = `^[1-9][0-9]*$`
+	unsignedForm = `^(0|[1-9][0-9]*)$`
+	signedForm   = `^-?(0|[1-9][0-9]*)$`
+	dateForm     = `^([0-9]{4}-(0[1-9]|1[0-2])-(0[1-9]|[12][0-9]|3[01]))?$`
+	keyForm      = `^[0-9A-HJKMNP-TV-Z]{26}$`
+)
+
+// fieldRule is what the document says about a JSON field, in addition to its struct tags.
+type fieldRule struct {
+	doc     string // if the field has no doc tag
+	pattern string
+	values  *valueSet
+}
+
+// lookUpField returns the rule for a field of a schema.
+func lookUpField(schema, name string) fieldRule {
+	if rule, ok := fieldRules[schema+"."+name]; ok {
+		return rule
+	}
+	return fieldRules[name]
+}
+
+// parameterPatterns has the patterns of parameters, by "operation.name" or by name alone.
+var parameterPatterns = map[string]string{
+	"id":                  idForm,
+	"capture":             idForm,
+	"account":             accountForm,
+	"openAccount.account": nameForm,
+	"from":                accountForm, // unless it is a time
+	"currency":            `^` + currencyText + `$`,
+}
+
+// fieldRules has the fields by "Schema.name", or by name alone for all other schemas. A new type
+// that uses the usual names gets their descriptions, patterns and values.
+var fieldRules = map[string]fieldRule{
+	"account":     {doc: "The account number."},
+	"name":        {doc: "The account name. Founding accounts have none."},
+	"currency":    {doc: "The currency code, such as EUR.", pattern: currencyForm},
+	"state":       {values: accountStates},
+	"version":     {doc: "Increases with each change of the credit line or state."},
+	"amount":      {pattern: positiveForm},
+	"balance":     {doc: "Posted credits minus posted debits, in minor units.", pattern: signedForm},
+	"available":   {doc: "What the account can spend: balance - held - pending_out + credit_line.", pattern: signedForm},
+	"held":        {doc: "The amount set aside by active holds.", pattern: unsignedForm},
+	"pending_in":  {doc: "The amount of incoming cross-cluster transfers that are in progress.", pattern: unsignedForm},
+	"pending_out": {doc: "The amount reserved by outgoing cross-cluster transfers that are in progress.", pattern: unsignedForm},
+	"credit_line": {doc: "How far the balance may go below zero, in minor units.", pattern: unsignedForm},
+	"from":        {doc: "The name or number of the payer's account.", pattern: accountForm},
+	"to":          {doc: "The name or number of the payee's account.", pattern: accountForm},
+	"key":         {pattern: keyForm},
+	"parts":       {doc: "The movements of money. They are applied atomically: all or none."},
+	"reference":   {doc: "Free text shown in statements, such as an order number."},
+	"date":        {doc: "The value date, as YYYY-MM-DD. It is stored but does not affect when the money moves.", pattern: dateForm},
+	"reason":      {values: abortReasons},
+	"expires_at":  {doc: "When the uncaptured amount becomes available again."},
+	"cluster":     {doc: "The cluster's name, such as C1."},
+	"shard":       {doc: "The cluster's number."},
+	"server":      {doc: "The server's number."},
+	"term":        {doc: "The Raft term."},
+	"index":       {doc: "The index of the entry in the cluster's Raft log."},
+	"row":         {doc: "The number of the row in the cluster's history, from 0."},
+	"leader":      {doc: "The number of the cluster's leader, or null if none is known."},
+	"totals":      {doc: "The totals by currency."},
+	"unfinished":  {doc: "How many cross-cluster transfers were in progress at the time of the audit. The totals include them."},
+
+	"BatchTransfer.id":  {pattern: idForm},
+	"CaptureRequest.to": {pattern: `^(` + accountText + `)?$`},
+	"Transfer.status":   {values: transferStates},
+	"Hold.status":       {values: holdStates},
+	"Hold.captured":     {pattern: unsignedForm},
+	"Hold.reserved":     {pattern: unsignedForm},
+	"Hold.rest":         {pattern: unsignedForm},
+	"Event.type":        {values: eventTypes},
+	"Event.transfer":    {doc: "The transfer that committed."},
+	"Problem.code":      {values: problemCodes},
+	"Problem.applied":   {values: appliedAnswers},
+	"Problem.retry":     {values: retryAnswers},
+
+	"StatementEntry.id":           {doc: "The id of the transfer or hold, or its key if another owner sent it. The opening has none."},
+	"StatementEntry.counterparty": {doc: "The other account."},
+	"StatementEntry.amount":       {doc: "The amount in minor units, negative if the account pays.", pattern: signedForm},
+	"StatementEntry.result":       {values: entryResults},
+	"StatementEntry.balance":      {doc: "The balance after this entry.", pattern: signedForm},
+	"StatementEntry.available":    {doc: "The available amount after this entry.", pattern: signedForm},
+
+	"TransferStep.time":     {doc: "When the row was written, by the bank's clock."},
+	"TransferStep.id":       {doc: "The transfer's key. It is empty in a row that only stores text."},
+	"TransferStep.from":     {doc: "The number of the payer's account. It is empty if the row moves no money."},
+	"TransferStep.to":       {doc: "The number of the payee's account. It is empty if the row moves no money."},
+	"TransferStep.amount":   {doc: "The amount in minor units. It is empty if the row moves no money."},
+	"TransferStep.kind":     {values: stepKinds},
+	"TransferStep.outcome":  {values: stepOutcomes},
+	"TransferStep.position": {doc: "The position of the row within its log entry."},
+	"TransferStep.later":    {doc: "True if the row continues the transfer of the row before it."},
+	"TransferStep.epoch":    {doc: "The number of the last audit before the row."},
+
+	"Audit.ok":          {doc: "True if the books balance in every currency."},
+	"Audit.epoch":       {doc: "The audit's number, with which its closing balances are read."},
+	"Audit.total":       {doc: "What the customers hold in the currency of the founding accounts.", pattern: signedForm},
+	"Audit.expected":    {doc: "What the customers should hold in that currency, according to the bank's own accounts.", pattern: signedForm},
+	"Audit.posted":      {doc: "The share of total that is posted to accounts.", pattern: signedForm},
+	"Audit.in_flight":   {doc: "total - posted: the money that was moving between clusters.", pattern: signedForm},
+	"Audit.accounts":    {doc: "How many accounts were added up."},
+	"Audit.retries":     {doc: "How many attempts had to be repeated."},
+	"Audit.duration_us": {doc: "How long the audit took, in microseconds."},
+	"Audit.shards":      {doc: "The share of each cluster."},
+	"Audit.error":       {doc: "Present if the books do not balance."},
+
+	"ClusterAudit.accounts":  {doc: "How many accounts the cluster has."},
+	"ClusterAudit.total":     {doc: "What the cluster's customers hold in the currency of the founding accounts.", pattern: signedForm},
+	"ClusterAudit.opened":    {doc: "What the cluster's founding accounts were created with.", pattern: signedForm},
+	"ClusterAudit.posted":    {doc: "The share of total that is posted to accounts.", pattern: signedForm},
+	"ClusterAudit.in":        {doc: "The credits in total that were in progress between clusters.", pattern: signedForm},
+	"ClusterAudit.out":       {doc: "The debits in total that were in progress between clusters.", pattern: signedForm},
+	"ClusterAudit.cut_index": {doc: "The index in the cluster's Raft log at which the audit was taken."},
+	"ClusterAudit.cut_rows":  {doc: "How many rows the cluster's history had at that index."},
+
+	"CurrencyTotal.customers": {doc: "The sum of the customers' balances.", pattern: signedForm},
+	"CurrencyTotal.bank":      {doc: "The sum of the bank's own accounts. Over all clusters, customers + bank is zero.", pattern: signedForm},
+	"CurrencyTotal.in":        {doc: "The credits in customers that were in progress between clusters.", pattern: signedForm},
+	"CurrencyTotal.out":       {doc: "The debits in customers that were in progress between clusters.", pattern: signedForm},
+
+	"BankStatus.shards":           {doc: "The clusters."},
+	"BankStatus.error":            {doc: "Present if no server of some cluster responded."},
+	"ClusterStatus.first_account": {doc: "The number of the cluster's first founding account."},
+	"ClusterStatus.last_account":  {doc: "The number of the cluster's last founding account."},
+	"ClusterStatus.servers":       {doc: "The cluster's servers."},
+
+	"ServerStatus.addr":      {doc: "The server's host and port."},
+	"ServerStatus.role":      {values: serverRoles},
+	"ServerStatus.commit":    {doc: "The index of the last log entry that the server knows to be committed."},
+	"ServerStatus.applied":   {doc: "The index of the last log entry that the server has applied."},
+	"ServerStatus.prepared":  {doc: "How many cross-cluster transfers are in progress."},
+	"ServerStatus.hash":      {doc: "The hash of the server's state at applied."},
+	"ServerStatus.up":        {doc: "True if the server responds and is ready."},
+	"ServerStatus.note":      {doc: "Why the server is not serving."},
+	"ServerStatus.version":   {doc: "The version of the server's program."},
+	"ServerStatus.backup_ns": {doc: "When the bank's last backup was taken, in Unix nanoseconds."},
+	"ServerStatus.level":     {doc: "The format level of the cluster's data."},
+	"ServerStatus.max_level": {doc: "The highest format level that the server's program supports."},
+	"ServerStatus.counters":  {doc: "Counters since the process started, by name."},
+
+	"BankError.code":      {doc: "The kind of failure, such as unavailable or violation."},
+	"BankError.message":   {doc: "A description for people. The wording can change."},
+	"BankError.phase":     {doc: "The step that failed."},
+	"BankError.retryable": {doc: "True if the same request may succeed later."},
+	"BankError.hint":      {doc: "A command that an operator can run next."},
+	"BankError.id":        {doc: "The key of the transfer concerned."},
+}

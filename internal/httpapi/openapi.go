@@ -1,0 +1,141 @@
+package httpapi
+
+import (
+	"cmp"
+	"encoding/json"
+	"maps"
+	"net/http"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/danielgtaylor/huma/v2"
+)
+
+// about introduces the API in its documentation.
+const about = `raftbank is a replicated ledger of accounts, transfers and holds. Every transfer and hold has an id that you choose, ` +
+	`and it is always safe to retry a request with the same id. ` +
+	`Only an error with "applied": "no" guarantees that the request moved no money. Account numbers and amounts are strings, and amounts are in minor units, such as cents. ` +
+	`Unknown fields and query parameters are rejected. Responses can gain fields and values in later versions. Times are in RFC 3339 format and are returned in UTC.`
+
+// bearer is the name of tokens in the description.
+const bearer = "token"
+
+// tags are the groups of operations. Generators make a class or a module of each.
+var tags = []*huma.Tag{
+	{Name: "accounts", Description: "Accounts, their balances and their statements."},
+	{Name: "transfers", Description: "Payments, one at a time or in batches."},
+	{Name: "holds", Description: "Money that is set aside to be paid later."},
+	{Name: "events", Description: "The feed of committed transfers."},
+	{Name: "audits", Description: "Consistent totals and closing balances."},
+	{Name: "status", Description: "The health of the bank."},
+	{Name: "streams", Description: "Responses that are read while they arrive. Each has a paged JSON equivalent, which suits generated clients better."},
+}
+
+// describe completes the OpenAPI document that the library has derived from the routes, and returns
+// its operations in the order of the tags. It does not change what is validated.
+func (a *API) describe(doc *huma.OpenAPI) (list []*huma.Operation) {
+	doc.Info.Description = about
+	doc.Info.License = &huma.License{Name: "Apache-2.0", Identifier: "Apache-2.0"}
+	doc.Servers = []*huma.Server{{URL: "..", Description: "The client server that serves this document, under any path prefix."}}
+	doc.Tags = tags
+	doc.Components.SecuritySchemes = map[string]*huma.SecurityScheme{bearer: {Type: "http", Scheme: "bearer", BearerFormat: "JWT",
+		Description: "A token created with 'raftbank token create'. An open bank does not use tokens."}}
+	describeSchemas(doc.Components.Schemas)
+	for _, path := range slices.Sorted(maps.Keys(doc.Paths)) {
+		p := doc.Paths[path]
+		for _, op := range []*huma.Operation{p.Put, p.Post, p.Get, p.Patch, p.Delete} {
+			if op == nil {
+				continue
+			}
+			op.Security = []map[string][]string{{bearer: {string(rights[op.Method+" "+op.Path])}}}
+			if a.verify == nil {
+				op.Security = append(op.Security, map[string][]string{}) // or nothing
+			}
+			describeParameters(op)
+			addExample(op)
+			list = append(list, op)
+		}
+	}
+	place := func(op *huma.Operation) int {
+		return slices.IndexFunc(tags, func(t *huma.Tag) bool { return slices.Contains(op.Tags, t.Name) })
+	}
+	slices.SortStableFunc(list, func(a, b *huma.Operation) int { return place(a) - place(b) })
+	return list
+}
+
+func describeParameters(op *huma.Operation) {
+	for _, in := range op.Parameters {
+		s := *in.Schema // the library validates with the original
+		if s.Type == huma.TypeString && s.Format == "" {
+			s.Pattern = cmp.Or(s.Pattern, parameterPatterns[op.OperationID+"."+in.Name], parameterPatterns[in.Name])
+		}
+		if len(s.Examples) > 0 {
+			in.Example = s.Examples[0]
+		}
+		s.Description, s.Examples = "", nil // the parameter has both
+		describeInteger(&s)
+		in.Schema = &s
+	}
+}
+
+// addExample gives an operation its tag and its example.
+func addExample(op *huma.Operation) {
+	x, ok := examples[op.OperationID]
+	if !ok {
+		return // TestOpenAPIConventions reports it
+	}
+	op.Tags = []string{x.tag}
+	if op.RequestBody != nil {
+		op.RequestBody.Content[jsonContentType].Example = json.RawMessage(x.request)
+	}
+	for kind, m := range op.Responses["200"].Content {
+		if m.Example = x.response; kind == jsonContentType {
+			m.Example = json.RawMessage(x.response)
+		}
+	}
+}
+
+// streamContent describes a response that is not one JSON value. It has no schema of its items,
+// because generated clients would take the first item for the whole response.
+func streamContent(contentType string) map[string]*huma.MediaType {
+	return map[string]*huma.MediaType{contentType: {Schema: &huma.Schema{Type: huma.TypeString, Format: "binary"}}}
+}
+
+// answers documents the errors of an operation: those given, and those that any request can get.
+func answers(api huma.API, op *huma.Operation, codes []string) map[string]*huma.Response {
+	codes = slices.Concat(codes, []string{codeInvalid, codeUnauthorized, codeForbidden, codeBusy, codeInternal, codeUnavailable})
+	if op.Method != http.MethodGet {
+		codes = append(codes, codePrecondition)
+	}
+	if op.MaxBodyBytes > 0 {
+		codes = append(codes, codeSlow, codeTooLarge, codeMediaType)
+	}
+	if strings.Contains(op.Path, "{") { // a parameter such as ".." changes the path
+		codes = append(codes, codeNoRoute)
+	}
+	schema := api.OpenAPI().Components.Schemas.Schema(problemType, true, "")
+	text := &huma.Schema{Type: huma.TypeString}
+	out := map[string]*huma.Response{}
+	for _, code := range slices.Compact(slices.Sorted(slices.Values(codes))) {
+		p := newProblem(code, "")
+		r := out[strconv.Itoa(p.Status)]
+		if r == nil {
+			r = &huma.Response{Content: map[string]*huma.MediaType{problemContentType: {Schema: schema}}, Headers: map[string]*huma.Header{}}
+			out[strconv.Itoa(p.Status)] = r
+		} else {
+			r.Description += ", "
+		}
+		r.Description += code
+		if p.GetHeaders().Get("Retry-After") != "" {
+			r.Headers["Retry-After"] = &huma.Header{Description: "Seconds to wait before retrying.", Required: true, Schema: &huma.Schema{Type: huma.TypeInteger}}
+		}
+		if p.GetHeaders().Get("WWW-Authenticate") != "" {
+			r.Headers["WWW-Authenticate"] = &huma.Header{Description: "The Bearer challenge, if the caller's token is the cause.",
+				Required: p.Status == http.StatusUnauthorized, Schema: text}
+		}
+	}
+	// Go's server refuses these before any handler runs.
+	out["431"] = &huma.Response{Description: "The request headers are too large.", Content: map[string]*huma.MediaType{"text/plain": {Schema: text}}}
+	return out
+}

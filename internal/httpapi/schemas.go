@@ -1,0 +1,136 @@
+package httpapi
+
+import (
+	"cmp"
+	"math"
+	"reflect"
+	"strings"
+
+	"github.com/danielgtaylor/huma/v2"
+
+	"raftbank/client"
+)
+
+const schemaPrefix = "#/components/schemas/"
+
+// schemaNames has the name and the description of each Go type in the OpenAPI document. The name
+// becomes a class in callers' programs: a request body ends in Request, and a page in Page.
+var schemaNames = map[reflect.Type]struct{ name, doc string }{
+	reflect.TypeFor[opening]():             {"OpenAccountRequest", "The settings of a new account."},
+	reflect.TypeFor[settings]():            {"ChangeAccountRequest", "The settings to change. Omitted settings keep their values."},
+	reflect.TypeFor[accountAnswer]():       {"Account", "An account with its balances and settings."},
+	reflect.TypeFor[client.AccountInfo]():  {"AccountSummary", "An account in a list."},
+	reflect.TypeFor[accountsAnswer]():      {"AccountPage", "A page of accounts."},
+	reflect.TypeFor[entry]():               {"StatementEntry", "One change of an account."},
+	reflect.TypeFor[entriesAnswer]():       {"StatementPage", "A page of an account's statement."},
+	reflect.TypeFor[order]():               {"TransferRequest", "A transfer to send."},
+	reflect.TypeFor[part]():                {"TransferPart", "One movement of money within a transfer."},
+	reflect.TypeFor[transferAnswer]():      {"Transfer", "A transfer and its outcome."},
+	reflect.TypeFor[step]():                {"TransferStep", "One row that a cluster has recorded about a transfer."},
+	reflect.TypeFor[batchDocument]():       {"BatchRequest", "Independent transfers to send together."},
+	reflect.TypeFor[line]():                {"BatchTransfer", "A transfer in a batch."},
+	reflect.TypeFor[batchResults]():        {"BatchResponse", "The outcomes of the transfers of a batch."},
+	reflect.TypeFor[holdOrder]():           {"HoldRequest", "A hold to place."},
+	reflect.TypeFor[captureOrder]():        {"CaptureRequest", "A payment from a hold."},
+	reflect.TypeFor[holdAnswer]():          {"Hold", "Money that is set aside for a payee."},
+	reflect.TypeFor[holdsAnswer]():         {"HoldPage", "A page of holds."},
+	reflect.TypeFor[event]():               {"Event", "Something that happened in the bank."},
+	reflect.TypeFor[eventsAnswer]():        {"EventPage", "A page of the event feed."},
+	reflect.TypeFor[client.Audit]():        {"Audit", "The totals of all accounts at one consistent point in time."},
+	reflect.TypeFor[client.ShardAudit]():   {"ClusterAudit", "One cluster's share of an audit."},
+	reflect.TypeFor[client.Total]():        {"CurrencyTotal", "The sum of all balances in one currency."},
+	reflect.TypeFor[closedAccount]():       {"ClosingBalance", "An account's balance at the time of an audit."},
+	reflect.TypeFor[closingAnswer]():       {"ClosingBalancePage", "A page of the closing balances of an audit."},
+	reflect.TypeFor[statusAnswer]():        {"BankStatus", "The state of all clusters and servers."},
+	reflect.TypeFor[client.ShardStatus]():  {"ClusterStatus", "The state of one cluster."},
+	reflect.TypeFor[client.ServerStatus](): {"ServerStatus", "The state of one server."},
+	reflect.TypeFor[client.Error]():        {"BankError", "Why a status is incomplete, or why an audit has failed."},
+	reflect.TypeFor[Problem]():             {"Problem", "An error (RFC 9457)."},
+}
+
+// schemaName is the library's hook for the names of schemas.
+func schemaName(t reflect.Type, hint string) string {
+	for t.Kind() == reflect.Pointer {
+		t = t.Elem()
+	}
+	return cmp.Or(schemaNames[t].name, huma.DefaultSchemaNamer(t, hint))
+}
+
+// valueSet is a list of string values. The document has it as a schema, from which generators make
+// constants. Requests refer to that schema. In a response the field is a plain string that lists
+// the values as x-extensible-enum, because generated enums reject values that are added later.
+type valueSet struct {
+	name, doc string
+	values    []string
+	final     bool // no value will ever be added, so responses refer to the schema too
+}
+
+// The value sets.
+var (
+	accountStates  = &valueSet{name: "AccountState", doc: "What an account allows.", values: strings.Fields("open no_debits no_credits frozen closed")}
+	transferStates = &valueSet{name: "TransferStatus", doc: "The outcome of a transfer.", values: strings.Fields("committed aborted in-doubt unknown")}
+	holdStates     = &valueSet{name: "HoldStatus", doc: "Whether a hold is active.", values: strings.Fields("held ended")}
+	abortReasons   = &valueSet{name: "AbortReason", doc: "Why a transfer was aborted.", values: append(refusals(), codeIDConflict)}
+	entryResults   = &valueSet{name: "StatementEntryResult", doc: "What a statement entry did.", values: strings.Fields("opening posted reserved announced released held hold_ended")}
+	stepKinds      = &valueSet{name: "TransferStepKind", doc: "What a cluster recorded.", values: strings.Fields("intra prepare commit abort tombstone erase")}
+	stepOutcomes   = &valueSet{name: "TransferStepOutcome", doc: "A cluster's vote or decision.", values: strings.Fields("committed yes no aborted")}
+	eventTypes     = &valueSet{name: "EventType", doc: "What an event reports.", values: strings.Fields("committed")}
+	serverRoles    = &valueSet{name: "ServerRole", doc: "A server's role in its cluster.", values: strings.Fields("leader follower candidate unknown")}
+	problemCodes   = &valueSet{name: "ProblemCode", doc: "Identifies an error.", values: codes()}
+	appliedAnswers = &valueSet{name: "ProblemApplied", doc: "Whether a failed request moved money.", values: []string{appliedNo, appliedYes, appliedUnknown}, final: true}
+	retryAnswers   = &valueSet{name: "ProblemRetry", doc: "What to do after an error.", values: []string{retrySame, retryNew, retryNo}, final: true}
+)
+
+// describeSchemas completes the schemas that the library has derived from the Go types.
+func describeSchemas(registry huma.Registry) {
+	all := registry.Map()
+	for t, named := range schemaNames {
+		s := registry.Schema(t, false, "")
+		s.Description = named.doc
+		request := s.AdditionalProperties == false
+		for name, p := range s.Properties {
+			f := lookUpField(named.name, name)
+			p.Description = cmp.Or(p.Description, f.doc)
+			p.Pattern = cmp.Or(f.pattern, p.Pattern)
+			if f.pattern != "" {
+				p.MinLength = nil // the pattern decides
+			}
+			p.Nullable = p.Nullable && !request // decode refuses null
+			describeInteger(p)
+			switch {
+			case name == "metadata" && p.Type == huma.TypeObject:
+				s.Properties[name] = &huma.Schema{Ref: schemaPrefix + "Metadata"}
+			case f.values != nil:
+				s.Properties[name] = f.values.describe(all, p, request)
+			}
+		}
+	}
+	all["Metadata"] = &huma.Schema{Type: huma.TypeObject, AdditionalProperties: &huma.Schema{Type: huma.TypeString},
+		Description: "Your own string keys and values. The id, reference, date and metadata together may take up to 1,024 bytes as JSON."}
+}
+
+// describe adds the set to the schemas, and returns the schema of a field that has these values.
+func (v *valueSet) describe(all map[string]*huma.Schema, field *huma.Schema, request bool) *huma.Schema {
+	set := &huma.Schema{Type: huma.TypeString, Description: v.doc}
+	for _, value := range v.values {
+		set.Enum = append(set.Enum, value)
+	}
+	all[v.name] = set
+	if request || v.final {
+		return &huma.Schema{Ref: schemaPrefix + v.name, Description: field.Description}
+	}
+	return &huma.Schema{Type: huma.TypeString, Extensions: map[string]any{"x-extensible-enum": v.values},
+		Description: cmp.Or(field.Description, v.doc) + " Known values (" + v.name + "): " + strings.Join(v.values, ", ") + ". Later versions may add values."}
+}
+
+// describeInteger corrects the library's formats: a uint32 does not fit into an int32, and a small
+// number such as a limit should not need a 64-bit type.
+func describeInteger(s *huma.Schema) {
+	switch {
+	case s.Type != huma.TypeInteger:
+	case s.Maximum != nil && *s.Maximum <= math.MaxInt32:
+		s.Format = "int32"
+	case s.Format == "int32" && s.Minimum != nil:
+		s.Format, s.Maximum = "int64", new(float64(math.MaxUint32))
+	}
+}
