@@ -89,6 +89,10 @@ small reach cancel.pml -DPATIENT -DSAMEP -DRESOLVE -DREACH7
 full  pass cancel.pml -DPATIENT -DRULEOUT
 small fail cancel.pml -DPATIENT -DRULEOUT -DBUG_ONECONTENT
 small reach cancel.pml -DPATIENT -DRULEOUT -DREACH9
+small pass reason.pml
+small fail reason.pml -DBUG_OWNREASON
+small fail reason.pml -DBUG_ASCANCEL
+small reach reason.pml -DREACH1
 small pass read.pml -DNT=1 -DNRD=2
 small pass read.pml -DNT=2 -DNRD=1
 small pass read.pml -DNT=2 -DNRD=2 -DINTRA
