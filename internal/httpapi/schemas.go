@@ -119,7 +119,9 @@ func (v *valueSet) describe(all map[string]*huma.Schema, field *huma.Schema, req
 	if request || v.final {
 		return &huma.Schema{Ref: schemaPrefix + v.name, Description: field.Description}
 	}
-	return &huma.Schema{Type: huma.TypeString, Extensions: map[string]any{"x-extensible-enum": v.values},
+	// The library drops a schema to which nothing refers.
+	known := map[string]any{"x-extensible-enum": v.values, "x-known-values": &huma.Schema{Ref: schemaPrefix + v.name}}
+	return &huma.Schema{Type: huma.TypeString, Extensions: known,
 		Description: cmp.Or(field.Description, v.doc) + " Known values (" + v.name + "): " + strings.Join(v.values, ", ") + ". Later versions may add values."}
 }
 
