@@ -59,7 +59,9 @@ func (s *State) applyFinishVotes(c *FinishVotes, results []Result) []Result {
 	var last decision
 	x := s.prepared.search(c.First)
 	for i := range uint64(c.Count) {
-		if i%warmAhead == 0 {
+		// A vote with several parts or text has several rows, so it is a run of its own. Warming
+		// the votes after a short run would repeat that work for each of them.
+		if i%warmAhead == 0 && uint64(c.Count)-i >= warmAhead/4 {
 			s.warmVotes(x)
 		}
 		votes := s.prepared.votes
@@ -88,7 +90,7 @@ func (s *State) finishVote(at ref, vote int, f *Finish, last *decision) Result {
 	s.single[0] = n.record
 	op := Operation(s.single[:])
 	if n.record.Linked() {
-		op = s.operationAt(n.position)
+		op = s.preparedParts(n)
 	}
 	participants, known := s.Participants(op)
 	invariant.Check(known, "the participants of a prepared transfer are known")
@@ -116,6 +118,20 @@ func (s *State) finishVote(at ref, vote int, f *Finish, last *decision) Result {
 		s.conclude(at, vote, op, Aborted, f.Reason, epoch)
 	}
 	return s.outcome(&s.row)
+}
+
+// preparedParts returns the parts of a prepared operation, without its text. They are valid until
+// the next call.
+func (s *State) preparedParts(n *node) Operation {
+	op := append(s.prepared.parts[:0], n.record)
+	r := &s.prepared.row
+	for p := n.position + 1; p < s.history.Len(); p++ {
+		if s.history.Read(p, r); !r.Later || r.Record.kind() == KindText {
+			break
+		}
+		op = append(op, r.Record)
+	}
+	return op
 }
 
 // conclude takes a transfer out of P, and writes the row that says how it ended. vote is as in preparedSet.remove.

@@ -48,6 +48,10 @@ type preparedSet struct {
 	free  []ref
 	votes []vote // by position
 	left  int    // how many of votes have left P
+
+	// Memory for State.preparedParts.
+	parts [MaxParts]Record
+	row   Row
 }
 
 func newPreparedSet() preparedSet {
