@@ -15,6 +15,7 @@ type Row struct {
 	Figure, Unit string
 	Shards       int
 	Options      loadtest.Options
+	HTTP         bool // through the HTTP API
 	// Restart is how many transfers a replica has when it is killed and started again; 0: a load.
 	Restart int
 	// Spread marks the row with one hot account: it is divided by the same load without it.
@@ -44,6 +45,9 @@ const (
 	restartTransfers      = 20_000_000
 	restartTransfersQuick = 200_000
 )
+
+// idsTransfers is the length of the runs that compare the forms of ids.
+const idsTransfers = 5_000_000
 
 // Standard returns the standard table: the loads by which versions are compared. quick shortens every
 // window, for a look.
@@ -76,6 +80,22 @@ func Standard(quick bool, seed uint64) []Row {
 	if quick {
 		rows[9].Restart, rows[9].Load = restartTransfersQuick, "one shard, a replica with 200,000 transfers killed and started"
 	}
+	for _, ids := range []loadtest.IDs{loadtest.OrderedIDs, loadtest.UUIDs, loadtest.TextIDs} {
+		r := row("ids-"+string(ids), "one shard, batches of 1000, "+string(ids)+" ids", tps, unitRate, 1, loadtest.Options{Clients: 1, Batch: 1000, InFlight: 4, IDs: ids})
+		if !quick {
+			r.Options.Transfers, r.Options.Warmup, r.Options.Duration = idsTransfers, 0, 10*time.Minute
+		}
+		rows = append(rows, r)
+	}
+	shop := func(name, load string, batch, inFlight int) {
+		r := row(name, "shop payments, three shards, "+load, tps, unitRate, 3,
+			loadtest.Options{Workload: loadtest.Shop, Clients: 1, Batch: batch, InFlight: inFlight, Cross: loadtest.AsPairsFall})
+		viaHTTP := r
+		viaHTTP.Name, viaHTTP.Load, viaHTTP.HTTP = name+"-http", r.Load+", over HTTP", true
+		rows = append(rows, r, viaHTTP)
+	}
+	shop("shop", "batches of 1000", 1000, 4)
+	shop("shop-singles", "64 callers, 1 in flight each", 1, 64)
 	return rows
 }
 
@@ -153,5 +173,11 @@ func (r *Row) Args() []string {
 	flag("reads", o.Reads, 0)
 	flag("rate", o.Rate, 0.0)
 	flag("queue", o.Queue, 0)
+	flag("workload", string(o.Workload), "")
+	flag("ids", string(o.IDs), "")
+	flag("transfers", o.Transfers, 0)
+	if r.HTTP {
+		args = append(args, "--http")
+	}
 	return args
 }

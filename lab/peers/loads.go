@@ -18,6 +18,20 @@ import (
 // raftbankName is the system that the others are compared with.
 const raftbankName = "raftbank"
 
+// Other ways to run raftbank, for the shop workload.
+const (
+	raftbankHTTP     = "raftbank-http"
+	raftbankOneShard = "raftbank-1-shard" // three servers, like PostgreSQL with two standbys
+)
+
+// isRaftbank reports whether a system is raftbank, in any way.
+func isRaftbank(system string) bool {
+	return system == raftbankName || system == raftbankHTTP || system == raftbankOneShard
+}
+
+// shopShards is the number of shards with which raftbank runs the shop workload: the default.
+const shopShards = 3
+
 // startBound is how long a system may take to serve.
 const startBound = 30 * time.Second
 
@@ -44,6 +58,7 @@ type load struct {
 	shapes     map[string]shape
 	shards     int
 	cross      int
+	workload   loadtest.Workload
 	chosen     map[string]int // of a system with several numbers of clients, the one that all of its runs have
 }
 
@@ -74,6 +89,12 @@ const (
 var peers = map[string]starter{pgSingle: startPostgres, pgSync: startPostgresSync, pgTwo: startPostgresTwo, etcdName: startEtcd}
 
 var loads = []load{
+	{name: "shop", text: "shop payments in batches of 1000", shards: 1, cross: loadtest.AsPairsFall, workload: loadtest.Shop,
+		systems: []string{raftbankName, raftbankHTTP, raftbankOneShard, pgSync}, shape: alone(1, 1000, 4),
+		shapes: map[string]shape{pgSync: tried(1000, 1, 2, 4, 8)}},
+	{name: "shop-singles", text: "shop payments from 64 callers, one in flight each", shards: 1, cross: loadtest.AsPairsFall, workload: loadtest.Shop,
+		systems: []string{raftbankName, raftbankHTTP, raftbankOneShard, pgSync}, shape: alone(1, 1, 64),
+		shapes: map[string]shape{pgSync: alone(64, 1, 1)}},
 	{name: "one", text: "one client, one transfer in flight", shards: 1,
 		systems: []string{raftbankName, pgSync, pgSingle, etcdName}, shape: alone(1, 1, 1)},
 	{name: "clients", text: "64 clients, one transfer in flight each", shards: 1,
@@ -106,14 +127,17 @@ func (l *load) options(o *options, system string) loadtest.Options {
 	if n, ok := l.chosen[system]; ok {
 		clients = n
 	}
-	return loadtest.Options{Clients: clients, Batch: s.batch, InFlight: s.inFlight, Cross: l.cross,
+	return loadtest.Options{Clients: clients, Batch: s.batch, InFlight: s.inFlight, Cross: l.cross, Workload: l.workload,
 		Warmup: o.warmup, Duration: o.duration, Seed: o.seed}
 }
 
 // measure puts a load on one system that runs for this alone, and adds the run to the table.
 func measure(ctx context.Context, o *options, dir string, l *load, name string, out *bench.Suite) error {
-	if name == raftbankName {
-		row := bench.Row{Shards: l.shards, Accounts: o.accounts, Options: l.options(o, name)}
+	if isRaftbank(name) {
+		row := bench.Row{Shards: l.shards, Accounts: o.accounts, Options: l.options(o, name), HTTP: name == raftbankHTTP}
+		if l.workload == loadtest.Shop && name != raftbankOneShard {
+			row.Shards = shopShards
+		}
 		r, err := bench.Measure(ctx, o.raftbank, row.Args())
 		if err == nil {
 			l.add(out, name, "3 replicas per shard, fdatasync on a majority before every answer", r)

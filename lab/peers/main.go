@@ -42,8 +42,8 @@ func main() {
 	}
 	o := &options{}
 	flag.StringVar(&o.postgres, "postgres", "", "directory of PostgreSQL's programs (default: looked for)")
-	flag.StringVar(&o.systems, "systems", "", "only these peers, separated by commas: postgres-sync, postgres, postgres-2pc, etcd")
-	flag.StringVar(&o.loads, "loads", "", "only these loads, separated by commas: one, clients, many, batches, cross-one, cross-many")
+	flag.StringVar(&o.systems, "systems", "", "only these peers, separated by commas: postgres-sync, postgres, postgres-2pc, etcd, raftbank-http, raftbank-1-shard")
+	flag.StringVar(&o.loads, "loads", "", "only these loads, separated by commas: shop, shop-singles, one, clients, many, batches, cross-one, cross-many")
 	flag.IntVar(&o.runs, "runs", 1, "runs of every load on every system, in turn; medians are shown")
 	flag.DurationVar(&o.duration, "duration", 10*time.Second, "measured window")
 	flag.DurationVar(&o.warmup, "warmup", 3*time.Second, "load before it")

@@ -31,13 +31,13 @@ func TestLoadsAreValid(t *testing.T) {
 			if err := load.Validate(bank); err != nil {
 				t.Errorf("load %s on %s: %v", l.name, name, err)
 			}
-			if _, ok := peers[name]; !ok && name != raftbankName {
+			if _, ok := peers[name]; !ok && !isRaftbank(name) {
 				t.Errorf("load %s: no system %s", l.name, name)
 			}
-			if name != raftbankName && load.InFlight != 1 {
+			if !isRaftbank(name) && load.InFlight != 1 {
 				t.Errorf("load %s on %s: a connection carries one request at a time", l.name, name)
 			}
-			if n := len(l.shapeOf(name).clients); name == raftbankName && n != 1 {
+			if n := len(l.shapeOf(name).clients); isRaftbank(name) && n != 1 {
 				t.Errorf("load %s has %d numbers of clients for raftbank, which are not tried", l.name, n)
 			}
 		}
@@ -103,6 +103,21 @@ func TestPostgresBatches(t *testing.T) {
 	tally, err := s.Transfer(t.Context(), []client.Transfer{{From: 1, To: 2, Amount: client.Units(5)}, all, all, {From: 4, To: 1, Amount: client.Units(opening)}})
 	if err != nil || len(tally.Others) != 1 || tally.Others[0].Index != 2 || tally.Others[0].Result.Outcome != client.Aborted {
 		t.Errorf("got %+v, %v; want the third refused", tally, err)
+	}
+	// A duplicate moves nothing, and an overdraft does not affect the rest of its batch.
+	payment := func(id string, amount uint64) loadtest.Payment {
+		return loadtest.Payment{ID: id, Customer: "bench-user-1:eur", Shop: "bench-shop-1:eur", Amount: amount, Fee: 1}
+	}
+	for _, test := range []struct {
+		batch   []loadtest.Payment
+		refused int
+	}{
+		{[]loadtest.Payment{payment("a", 5), payment("b", 5)}, 0},
+		{[]loadtest.Payment{payment("a", 5), payment("c", opening), payment("d", 5)}, 1},
+	} {
+		if tally, err := s.(loadtest.Payer).Pay(t.Context(), test.batch); err != nil || len(tally.Others) != test.refused {
+			t.Errorf("got %+v, %v; want %d refused", tally, err, test.refused)
+		}
 	}
 	if ok, err := p.check(t.Context()); !ok || err != nil {
 		t.Errorf("money is conserved: %t, %v", ok, err)

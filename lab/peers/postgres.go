@@ -99,6 +99,7 @@ type postgres struct {
 	servers    []*process.Process
 	accounts   uint64
 	text       string
+	numbers    map[string]int64 // of the shop workload's accounts, by name
 }
 
 // findPostgres returns the directory of PostgreSQL's programs.
@@ -227,6 +228,9 @@ func (p *postgres) primary(ctx context.Context, accounts shard.Range, settings .
 	if _, err := c.Exec(ctx, schema); err != nil {
 		return fmt.Errorf("make the tables: %w", err)
 	}
+	if err := p.openShop(ctx, c); err != nil {
+		return fmt.Errorf("open the shop: %w", err)
+	}
 	fill := fmt.Sprintf("INSERT INTO accounts SELECT n, %d FROM generate_series(%d, %d) n", int64(loadtest.Opening), accounts.First, accounts.Last)
 	for _, statement := range []string{fill, "VACUUM ANALYZE", "CHECKPOINT"} {
 		if _, err := c.Exec(ctx, statement); err != nil {
@@ -323,7 +327,12 @@ func (p *postgres) sum(ctx context.Context, n int) (bool, error) {
 	return sum == int64(p.accounts)*loadtest.Opening, nil
 }
 
-func (p *postgres) check(ctx context.Context) (bool, error) { return p.sum(ctx, 1) }
+func (p *postgres) check(ctx context.Context) (bool, error) {
+	if ok, err := p.checkShop(ctx); !ok {
+		return false, err
+	}
+	return p.sum(ctx, 1)
+}
 
 // unprivileged is the user to run PostgreSQL as, which refuses to run as root: nil if this process is
 // not root's, else the user postgres, or nobody.

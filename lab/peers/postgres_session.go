@@ -41,15 +41,18 @@ func again(state string) bool {
 type pgSession struct {
 	conn *pgx.Conn
 	busy chan struct{} // holds one token
+
+	numbers map[string]int64 // see postgres; read only
+	feeRow  int64
 }
 
 // Connect implements load.Target.
-func (p *postgres) Connect(ctx context.Context, _ int) (loadtest.Session, error) {
+func (p *postgres) Connect(ctx context.Context, n int) (loadtest.Session, error) {
 	c, err := p.connect(ctx, 0)
 	if err != nil {
 		return nil, err
 	}
-	s := &pgSession{conn: c, busy: make(chan struct{}, 1)}
+	s := &pgSession{conn: c, busy: make(chan struct{}, 1), numbers: p.numbers, feeRow: int64(-1 - n%feeRows)}
 	s.busy <- struct{}{}
 	return s, nil
 }
