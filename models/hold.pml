@@ -11,6 +11,10 @@
  *      prepared on the hold is deferred (PROTOCOL.md, section 8).  Captures go side by side.
  *   c. Release and expiry move the rest back, in one entry, and only while nothing is prepared on the hold.  A release waits, expiry passes by.
  *   d. Once its time has passed a hold takes no new capture.
+ *   e. The entry that captures the last of a hold ends it.  This applies from a format level on, which is raised at any instant (-DRAISE) or
+ *      from the start; the leader releases a hold that was already empty then.
+ *   f. -DEXTEND: an extension names an absolute time, and may arrive late or twice.  It never moves the expiry back, and is refused once
+ *      the expiry has passed.
  *
  * Checked: neither the account nor the hold falls below zero; no capture commits after release or expiry; a refusal for lack of funds, or
  *   of the hold's rest, was true at an instant of the request, counting as taken only what was committed or undecided then; nothing
@@ -19,10 +23,13 @@
  *   balance is the opening one less what was committed.  No run is endless, so that end always comes.
  *
  * Left out: the payee's account, currencies, credits from elsewhere (justify.pml has them), the 16 rounds of section 8 (a request goes on), who
- *   may capture.  Time is one step at any instant: "the end has passed".
+ *   may capture.  Time is one step at any instant: "the end has passed"; with EXTEND, one for each of three expiries.
+ *
+ * Also checked: an empty hold ends without a release or expiry; a hold that was past its expiry never takes a capture again; a hold never
+ *   expires before a time to which an extension was confirmed.
  *
  * Run: spin -a OPTIONS hold.pml; gcc -O2 -DSAFETY -DNOFAIR -DCOLLAPSE -o pan pan.c; ./pan -m10000 -w22
- *   -DNK=2 -DNPAY=0 -DREADER    345,055 states,  4 s
+ *   -DNK=2 -DNPAY=0 -DREADER    345,559 states,  4 s
  *   -DNK=1 -DNPAY=1 -DREADER    416,305 states,  4 s
  *   -DNK=2 -DNPAY=1           2,865,945 states, 22 s
  *   -DNK=3 -DNPAY=0           4,171,015 states, 32 s
@@ -32,6 +39,9 @@
  *         -DBUG_RESTATONCE  a capture that finds too little is refused at once, though a prepared one may yet abort
  *         -DBUG_NOCLAIM     captures look at the rest and ignore what is prepared
  *         -DBUG_LATE        captures are taken until the hold's end is in the log
+ *         -DBUG_EMPTYSTAYS  a hold stays after all of it is captured
+ *         -DBUG_REVIVE      a hold can be extended after its expiry (with EXTEND)
+ *         -DBUG_SHORTEN     a late extension moves the expiry back (with EXTEND)
  */
 #define NONE 0
 #define P 1
@@ -55,6 +65,16 @@ short bal, res;         /* the account without its hold: posted, reserved by pay
 short rest, claim;      /* the hold: posted, reserved by captures */
 byte hold;              /* NONE, P: open, A: over */
 bit late;               /* its time has passed */
+#ifdef RAISE
+bit raised, sweep;      /* the format level is raised; the leader has found the hold empty then */
+#else
+#define raised true
+#define sweep false
+#endif
+#ifdef EXTEND
+byte now, expiry = 1, promised = 1;     /* promised: the latest expiry that a caller was told */
+bit waslate;
+#endif
 byte watched, low;      /* requests under way, and those that were truly short at an instant of theirs */
 byte waits[N+2];        /* what a settlement waits for */
 short sum[N+1];         /* what could be spent at the DEFER, and what has been freed by what was pending there */
@@ -139,6 +159,10 @@ inline finish(t) { d_step {
   :: else -> skip
   fi;
 #endif
+#ifndef BUG_EMPTYSTAYS
+  if :: t < NK && here[t]==C && raised && !rest -> hold = A :: else -> skip fi;
+#endif
+  assert(!(raised && hold==P && !rest) || sweep);
   assert(FREE >= 0 && res >= 0 && rest >= claim && claim >= 0);
   b0 = 0; r0 = 0; h0 = 0; c0 = 0; k = 0 } }
 
@@ -182,6 +206,9 @@ proctype Request(byte t) {
              :: t==PLACE -> bal = bal-HOLD; rest = HOLD; hold = P
              :: t >= NK && t < N -> here[t] = P; res = res+want[t]
              :: t < NK -> here[t] = P; claim = claim+want[t];
+#ifdef EXTEND
+                assert(!waslate);
+#endif
                 assert(!late)                                        /* or a hold could be kept for ever */
              fi;
              look(); goto done
@@ -208,7 +235,15 @@ done:
 /* Release, or expiry. */
 proctype End() {
   if
+#ifdef EXTEND
+  :: do
+     :: atomic { hold==P && now < 3 -> now++; late = (now >= expiry); waslate = waslate | late; assert(!late || now >= promised) }
+     :: late || hold==A -> break
+     od
+#else
   :: atomic { hold==P -> late = 1 }
+  :: atomic { hold==A }
+#endif
   :: true                                                            /* a release before its time */
   fi;
   if
@@ -222,6 +257,34 @@ proctype End() {
   :: atomic { hold==A }
   fi
 }
+
+#ifdef RAISE
+/* The upgrade, and the leader's release of a hold that was empty before it. */
+proctype Raise() {
+  atomic { raised = 1; sweep = (hold==P && !rest) };
+  atomic { if :: sweep -> assert(!claim && !rest); hold = A; sweep = 0 :: else -> skip fi }
+}
+#endif
+
+#ifdef EXTEND
+#ifdef BUG_REVIVE
+#define EXTENSIBLE (hold==P)
+#else
+#define EXTENSIBLE (hold==P && !late)
+#endif
+#ifdef BUG_SHORTEN
+#define MOVES true
+#else
+#define MOVES (to > expiry)
+#endif
+proctype Extend(byte to) {
+  atomic { hold!=NONE ->
+    if
+    :: EXTENSIBLE && MOVES -> expiry = to; late = (now >= expiry); promised = (to > promised -> to : promised)
+    :: else -> skip
+    fi }
+}
+#endif
 
 #ifdef READER
 /* A strong read of the account and its hold: the sums at its point, and what was changed by what was pending there. */
@@ -286,6 +349,12 @@ init { byte i, kind; atomic {
   :: else -> break
   od;
   i = 0; kind = 0; run Request(PLACE); run End(); run Quiet();
+#ifdef RAISE
+  run Raise();
+#endif
+#ifdef EXTEND
+  run Extend(2); run Extend(3);
+#endif
 #ifdef READER
   run Read()
 #endif

@@ -171,7 +171,9 @@ func (b *bank) commits(op Operation, row uint64) {
 			return
 		case KindCapture:
 			h := b.byRow(r.Debit, r.UserData-1)
-			h.Rest, _ = h.Rest.Sub(r.Amount)
+			if h.Rest, _ = h.Rest.Sub(r.Amount); h.Rest.IsZero() && b.shards[1].Marks().Level >= LevelFacts {
+				delete(b.holds, h.ID)
+			}
 		}
 		b.of(r.Debit, r.Currency).Sub(b.of(r.Debit, r.Currency), r.Amount.Big())
 		b.of(r.Credit, r.Currency).Add(b.of(r.Credit, r.Currency), r.Amount.Big())

@@ -247,6 +247,7 @@ func Restore(id shard.ID, h History, x Index, c Saved) (*State, error) {
 		s.decodeMarks(r)
 	}
 	s.restorePrepared(r, rows)
+	s.scheduleEmptyHolds()
 	if r.err == nil && s.accounts.hash() != hash {
 		r.fail(fmt.Sprintf("the accounts have state hash %016x, not %016x", s.accounts.hash(), hash))
 	}

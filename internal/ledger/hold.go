@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/tidwall/btree"
+
 	"raftbank/internal/invariant"
 	"raftbank/internal/planted"
 	"raftbank/internal/shard"
@@ -17,6 +19,7 @@ import (
 //   - A capture (KindCapture) is a transfer whose money comes out of the hold. Several may be under way, also to other shards.
 //   - Its end gives back what is left. Whoever asks for it (KindRelease) waits for captures that are prepared; the leader that finds its time
 //     passed (KindExpire) comes again.
+//   - It also ends when all of it is captured, and its expiry can be extended (holdend.go).
 //
 // A hold is known by its id, and by the row that placed it: the row is what captures name.
 
@@ -55,12 +58,14 @@ type holdList struct {
 // holdTable is every hold that has not ended.
 type holdTable struct {
 	// chunks never move, so that a hold costs the same however many there are. The first of all holds is unused.
-	chunks [][]hold
-	free   []holdRef
-	hash   IDHash
-	byID   holdIndex
-	byRow  holdIndex
-	due    []dueHold // a heap: none ends before the one at (i-1)/2
+	chunks  [][]hold
+	free    []holdRef
+	hash    IDHash
+	byID    holdIndex
+	byRow   holdIndex
+	due     []dueHold // a heap: none ends before the one at (i-1)/2
+	byPayee *btree.BTreeG[payeeHold]
+	emptied holdRef // the hold whose rest the current item has captured
 }
 
 // dueHold says when a hold ends.
@@ -70,7 +75,7 @@ type dueHold struct {
 }
 
 func newHoldTable() holdTable {
-	return holdTable{chunks: [][]hold{make([]hold, 1)}, hash: NewIDHash(), byID: newHoldIndex(), byRow: newHoldIndex()}
+	return holdTable{chunks: [][]hold{make([]hold, 1)}, hash: NewIDHash(), byID: newHoldIndex(), byRow: newHoldIndex(), byPayee: newPayeeIndex()}
 }
 
 // Len, Less, Swap, Push and Pop implement heap.Interface for due.
@@ -199,13 +204,13 @@ func (s *State) pastEnd(end, timeNs int64) bool { return timeNs/1e9 >= max(end, 
 
 func (h *hold) reserve(amount Amount) { h.Reserved = mustAdd(h.Reserved, amount) }
 
-// take takes what was captured out of the hold.
-func (h *hold) take(amount Amount) { h.Rest = mustSub(h.Rest, amount) }
+func (h *hold) unreserve(amount Amount) { h.Reserved = mustSub(h.Reserved, amount) }
 
-func (h *hold) finish(amount Amount, commit bool) {
-	h.Reserved = mustSub(h.Reserved, amount)
-	if commit {
-		h.take(amount)
+// take takes what a share has captured out of its hold.
+func (t *holdTable) take(e *effect) {
+	h := t.of(e)
+	if h.Rest = mustSub(h.Rest, e.captured); h.Rest.IsZero() {
+		t.emptied = e.at
 	}
 }
 
@@ -218,6 +223,7 @@ func (t *holdTable) add(h *Hold, slot int, own *holdList) {
 	own.count++
 	t.byID.put(t.hashOf(h.ID), at)
 	t.byRow.put(hashRow(h.Row), at)
+	t.byPayee.Set(payeeHold{h.Payee, h.Row})
 	t.due = append(doubled(t.due), dueHold{h.End, at})
 	heap.Fix(t, len(t.due)-1)
 }
@@ -272,6 +278,7 @@ func (t *holdTable) remove(at holdRef, own *holdList) {
 	h := t.get(at)
 	t.byID.remove(t.hashOf(h.ID), at)
 	t.byRow.remove(hashRow(h.Row), at)
+	t.byPayee.Delete(payeeHold{h.Payee, h.Row})
 	heap.Remove(t, int(h.due))
 	h.ended = true
 	own.count--
@@ -300,7 +307,8 @@ func (s *State) placeHold(slot int, r *Record) {
 }
 
 // endHold gives back what is left of a hold. Its id has been in the table until now; from here on the row that says so stands for it.
-func (s *State) endHold(r *Record) Result {
+// withExpiry selects the form of that row: see endHasExpiry.
+func (s *State) endHold(r *Record, withExpiry bool) Result {
 	at := s.holds.find(r.ID())
 	if at == 0 {
 		if s.readEnd(r.ID()) {
@@ -321,13 +329,16 @@ func (s *State) endHold(r *Record) Result {
 	slot := int(h.slot)
 	s.accounts.touch(slot)
 	a := s.accounts.slot(slot)
-	end := Transfer{ID: h.ID, Debit: h.Payer, Credit: h.Payee, Amount: h.Rest, UserData: h.Row + 1, Currency: h.Currency, Kind: r.kind()}.Record()
+	end := Transfer{ID: h.ID, Debit: h.Payer, Credit: h.Payee, Amount: h.Rest, UserData: h.Row + 1, Currency: h.Currency, Kind: r.kind()}
+	if withExpiry {
+		end.UserData, end.Code = uint64(h.End), endHasExpiry
+	}
 	s.row = Row{Kind: RowHoldEnd, State: Committed, Epoch: s.audit.epoch, Prev: h.Row + 1}
 	s.plan.effects = append(s.plan.effects[:0], effect{slot: slot})
 	s.plan.first[0] = [2]int8{1, 0}
 	a.Held = mustSub(a.Held, h.Rest)
 	s.holds.remove(at, &s.accounts.side(slot).holds)
-	s.record(Operation{end}, true)
+	s.record(Operation{end.Record()}, true)
 	s.accounts.changed(slot)
 	return s.outcome(&s.row)
 }
@@ -352,10 +363,14 @@ func (s *State) EndedHold(id TransferID) (Hold, bool) {
 	if !s.readEnd(id) {
 		return Hold{}, false
 	}
-	rest, placed := s.row.Record.amount(), s.row.Prev-1
+	last, placed := TransferOf(&s.row.Record), s.row.Prev-1
 	s.history.Read(placed, &s.row)
 	r := &s.row.Record
-	return Hold{ID: id, Row: placed, Payer: r.Debit(), Payee: r.Credit(), Amount: r.amount(), Rest: rest, End: int64(r.data()), Currency: r.currency()}, true
+	h := Hold{ID: id, Row: placed, Payer: r.Debit(), Payee: r.Credit(), Amount: r.amount(), Rest: last.Amount, End: int64(r.data()), Currency: r.currency()}
+	if last.Code == endHasExpiry {
+		h.End = int64(last.UserData)
+	}
+	return h, true
 }
 
 // HoldsOf returns the holds of an account that have not ended, the newest first: n at most, of those that were placed before a row.
@@ -374,14 +389,17 @@ func (s *State) HoldsOf(a shard.Account, before uint64, n int) []Hold {
 }
 
 // DueHolds returns up to n records that end holds whose time has passed, but for those from which something is captured now.
+// It also releases the holds that scheduleEmptyHolds has found.
 func (s *State) DueHolds(timeNs int64, n int) []Record {
 	var due []Record
 	var look func(i int)
 	look = func(i int) { // at a hold, and at those that end no earlier
-		if i >= len(s.holds.due) || len(due) == n || !s.pastEnd(s.holds.due[i].end, timeNs) {
+		if i >= len(s.holds.due) || len(due) == n || s.holds.due[i].end != 0 && !s.pastEnd(s.holds.due[i].end, timeNs) {
 			return
 		}
-		if h := s.holds.get(s.holds.due[i].at); h.Reserved.IsZero() {
+		if h := s.holds.get(s.holds.due[i].at); s.holds.due[i].end == 0 {
+			due = append(due, Transfer{ID: h.ID, Debit: h.Payer, Kind: KindRelease}.Record())
+		} else if h.Reserved.IsZero() {
 			due = append(due, Transfer{ID: h.ID, Debit: h.Payer, Kind: KindExpire}.Record())
 		}
 		look(2*i + 1)

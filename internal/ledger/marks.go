@@ -98,6 +98,7 @@ func (s *State) raiseLevel(r *reader) Result {
 		return Result{Code: ResultNoEffect, Reason: ReasonSettings}
 	}
 	s.marks.Level = max(s.marks.Level, level)
+	s.scheduleEmptyHolds()
 	return Result{Code: ResultChanged}
 }
 

@@ -155,7 +155,10 @@ func (s *State) submit(op Operation, digest *Digest, settled shard.Account) Resu
 		return Result{Code: ResultNoEffect, Reason: reason}
 	}
 	if op.EndsHold() {
-		return s.endHold(&op[0])
+		return s.endHold(&op[0], s.marks.Level >= LevelFacts)
+	}
+	if op[0].kind() == KindExtend {
+		return s.extendHold(&op[0])
 	}
 	if row, ok := s.known(op.ID()); ok && !row.plantedAgain(digest != nil) {
 		return s.answerContent(row, op, digest)
@@ -228,7 +231,7 @@ func (s *State) postPlain(op Operation) bool {
 	s.history.Append(&s.row)
 	s.ids.Put(r.ID(), position)
 	if r.kind() == KindCapture {
-		s.holds.of(&out).take(amount)
+		s.holds.take(&out)
 		payer.Held = mustSub(payer.Held, amount)
 	}
 	payer.DebitsPosted, payer.last = wideAdd(payer.DebitsPosted, amount), position+1
@@ -338,7 +341,7 @@ func (s *State) post(op Operation) {
 			s.placeHold(e.slot, &op[0])
 		}
 		if !e.captured.IsZero() {
-			s.holds.of(e).take(e.captured)
+			s.holds.take(e)
 			a.capture(e.captured)
 		}
 		s.accounts.changed(e.slot)
@@ -401,8 +404,9 @@ func (s *State) leave(at ref, vote int, commit bool) {
 		a := s.accounts.slot(e.slot)
 		a.finish(e.debit, e.amount, commit)
 		if !e.captured.IsZero() {
-			s.holds.of(e).finish(e.captured, commit)
+			s.holds.of(e).unreserve(e.captured)
 			if commit {
+				s.holds.take(e)
 				a.capture(e.captured)
 			}
 		}
@@ -495,7 +499,7 @@ func (s *State) TextOf(r *Row) string {
 
 // firstRow returns the first row of an operation on this shard, given any: behind it stand its other parts, and its text.
 func (s *State) firstRow(r *Row) *Row {
-	for r.Later || r.Kind == RowCommit || r.Kind == RowAbort || r.Kind == RowHoldEnd {
+	for r.Later || r.Kind == RowCommit || r.Kind == RowAbort || r.Kind == RowHoldEnd || r.Kind == RowExtend {
 		before := r.Position - 1
 		if !r.Later {
 			before = r.Prev - 1

@@ -35,6 +35,7 @@ const (
 	KindCapture  Kind = 3
 	KindRelease  Kind = 4
 	KindExpire   Kind = 5
+	KindExtend   Kind = 6 // holdend.go
 )
 
 // rules are all that is special about a kind of record. What is common to all is in operation.go and finish.go.
@@ -57,6 +58,7 @@ var kinds = [...]rules{
 	KindCapture:  {check: checkTransfer, effect: captures},
 	KindRelease:  {check: checkEnd, effect: nothing, alone: true},
 	KindExpire:   {check: checkEnd, effect: nothing, alone: true},
+	KindExtend:   {check: checkExtend, effect: nothing, alone: true, level: LevelFacts},
 }
 
 // ID returns the operation's id.
@@ -156,6 +158,9 @@ func (o Operation) PlacesHold() bool { return o[0].kind() == KindHold }
 
 // EndsHold reports whether the operation ends a hold. It bears the hold's id, so what is known under that says nothing of it.
 func (o Operation) EndsHold() bool { return o[0].kind() == KindRelease || o[0].kind() == KindExpire }
+
+// ChangesHold reports whether the operation ends or extends a hold, and so bears an id that is taken.
+func (o Operation) ChangesHold() bool { return o.EndsHold() || o[0].kind() == KindExtend }
 
 // Digest returns the SHA-256 of the operation's parts. Text is no part of it, so that it can be erased.
 func (o Operation) Digest() Digest { return DigestOf(o...) }

@@ -130,7 +130,11 @@ func (p *Replay) carryOut(rows []Row) error {
 		s.eraseText(r.Record)
 		s.endErasing()
 	case r.Kind == RowHoldEnd:
-		s.endHold(&r.Record)
+		s.endHold(&r.Record, TransferOf(&r.Record).Code == endHasExpiry)
+	case r.Kind == RowExtend:
+		s.marks.HoldsUntil = math.MaxInt64 // as in submit
+		s.extendHold(&r.Record)
+		s.marks.HoldsUntil = 0
 	case r.Kind == RowCommit || r.Kind == RowAbort:
 		at := s.prepared.at(op.ID())
 		if at == 0 || !op.Same(p.operation(&s.prepared.nodes[at])) {

@@ -105,7 +105,7 @@ func (r *Row) Decode(b []byte) error {
 	switch {
 	case r.Kind < RowGenesis:
 		return errRow
-	case r.Kind > RowErase:
+	case r.Kind > RowExtend:
 		return unknownKind("row kind", uint8(r.Kind))
 	case flags >= rowFlagsEnd:
 		return unknownKind("row flags", flags)

@@ -105,6 +105,7 @@ func (s *State) begin(index, term uint64) {
 		s.noteTerm(EntryID{Index: index, Term: term})
 	}
 	s.index, s.term = index, term
+	s.holds.emptied = 0 // a replay may have left it set
 }
 
 func (s *State) end(data []byte, results []Result) {
@@ -219,6 +220,9 @@ func (s *State) warmVotes(x int) {
 
 // answer appends the result of the current item and goes on to the next.
 func (s *State) answer(results []Result, r Result) []Result {
+	if s.holds.emptied != 0 {
+		s.endEmptied()
+	}
 	s.item++
 	return append(results, r)
 }
@@ -321,7 +325,7 @@ func (s *State) linkRow(r *Row, part int) {
 // Outcome reports whether the row is the last word on an id. A hold's is the row of its end.
 func (r *Row) Outcome() bool {
 	switch r.Kind {
-	case RowGenesis, RowHold, RowOpen, RowSet, RowErase:
+	case RowGenesis, RowHold, RowOpen, RowSet, RowErase, RowExtend:
 		return false
 	case RowIntra, RowPrepare, RowCommit, RowAbort, RowTombstone, RowHoldEnd:
 	}
@@ -337,7 +341,7 @@ func (r *Row) moves() bool {
 		return r.State == Prepared
 	case RowCommit, RowAbort, RowHold, RowHoldEnd, RowOpen:
 		return true
-	case RowGenesis, RowTombstone, RowSet, RowErase:
+	case RowGenesis, RowTombstone, RowSet, RowErase, RowExtend:
 	}
 	return false
 }

@@ -84,7 +84,7 @@ func (s Sums) before(r *Row, e *effect) (Sums, bool) {
 		take(&s.Held, r.Record.amount())
 	case RowHoldEnd:
 		give(&s.Held, r.Record.amount())
-	case RowGenesis, RowTombstone, RowOpen, RowSet, RowErase:
+	case RowGenesis, RowTombstone, RowOpen, RowSet, RowErase, RowExtend:
 		ok = false
 	}
 	return s, ok

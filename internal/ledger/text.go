@@ -66,6 +66,7 @@ var rowKindNames = [...]string{
 	RowGenesis: "genesis", RowIntra: "intra", RowPrepare: "prepare",
 	RowCommit: "commit", RowAbort: "abort", RowTombstone: "tombstone",
 	RowHold: "hold", RowHoldEnd: "hold-end", RowOpen: "open", RowSet: "set", RowErase: "erase",
+	RowExtend: "hold-extend",
 }
 
 // String returns the kind as PrintDatastore shows it, for example "prepare".

@@ -266,6 +266,7 @@ const (
 	RowOpen    // an account is opened
 	RowSet     // its credit line or state is changed
 	RowErase   // text is erased
+	RowExtend  // the expiry of a hold is moved to a later time
 )
 
 // Row is one line of history: a record of an operation, or a state change of one. An operation of several records has as many rows, which follow each

@@ -51,7 +51,7 @@ func (l *loop) run(ctx context.Context, ticks <-chan time.Time) (err error) {
 	}()
 	done := ctx.Done()
 	for {
-		step, err := l.server.Next(time.Now().UnixNano())
+		step, err := l.server.Next(l.node.clock.read())
 		if err != nil {
 			return err
 		}
@@ -106,6 +106,9 @@ func (l *loop) wait(done *<-chan struct{}, ticks <-chan time.Time, busy bool) er
 	case <-ticks:
 		if err := l.server.Tick(); err != nil {
 			return err
+		}
+		if err := l.node.clock.save(l.server.ClockOffset()); err != nil {
+			l.node.o.Logger.Warn("cannot save the clock offset; a restart during a clock jump would follow the jump", "err", err)
 		}
 		in.resume()
 		l.watch.tick()

@@ -130,6 +130,8 @@ func (m *Monitor) Collect(to chan<- prometheus.Metric) {
 	s.gauge("prepared_transfers", "Cross-shard transfers that are prepared but not yet finished.", float64(f.Prepared))
 	s.gauge("oldest_prepared_seconds", "Time since the leader first saw the oldest prepared transfer; 0 on followers.", float64(f.OldestMs)/1000)
 	s.gauge("due_holds", "Holds that are past their expiry time but have not ended yet, counted up to 8192.", float64(f.DueHolds))
+	s.gauge("time_ahead_seconds", "How far the cluster's time is ahead of its servers' clocks; 0 up to 5 s, and on followers.", float64(f.TimeAheadNs)/1e9)
+	s.gauge("clock_jump_seconds", "How far the server's wall clock has jumped without being followed yet; negative for a jump back.", float64(f.ClockJumpNs)/1e9)
 	s.gauge("last_backup_timestamp_seconds", "Unix time of the bank's last backup, or 0 if there is none.", float64(f.Marks.Backup.TimeNs)/1e9)
 	s.gauge("format_level", "Format level of the cluster's log. It is raised by raftbank upgrade finish.", float64(f.Marks.Level))
 	s.counter("log_written_bytes_total", "Bytes written to the log.", float64(f.written))

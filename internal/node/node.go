@@ -77,6 +77,7 @@ type node struct {
 	keys      *txn.KeyRing
 	authority *keys.Authority // nil: the bank is open
 	dir       *datadir.Dir
+	clock     *hostClock
 	net       *transport.Server
 	front     *front
 	server    *server.Server
@@ -106,6 +107,7 @@ func (n *node) serverOptions(ctx context.Context) server.Options {
 	m := n.o.Storage
 	return server.Options{
 		Dir: n.dir, Force: n.o.ForceBootstrap, Replace: n.o.Replace, Random: drawNumber(),
+		Clock:  server.ClockOptions{OffsetNs: n.clock.load()},
 		Store:  store.Options{Pebble: store.PebbleOptions{CacheBytes: m.IndexBytes}, Window: m.IndexWindow, CacheBytes: m.HistoryBytes},
 		Log:    raftlog.Options{SegmentBytes: m.SegmentSize, MemoryBytes: m.LogBytes},
 		Keeper: store.KeeperOptions{EveryBytes: m.CheckpointSize, MaxLogBytes: m.MaxLogSize},
@@ -137,6 +139,7 @@ func (n *node) open(fs vfs.FS) error {
 	}); err != nil {
 		return err
 	}
+	n.clock = newHostClock(fs, n.dir.File(clockFile))
 	return n.listen(listen)
 }
 

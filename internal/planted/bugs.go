@@ -127,6 +127,12 @@ const (
 	OneClock
 	CapturesUnclaimed
 	NetIgnored
+	JumpFollowed
+	RestartTrustsJump
+	EmptyHoldStays
+	EmptyHoldEndsUnraised
+	LateExtension
+	ExtensionShortens
 	NameBeforeLevel
 	DecimalsOverwritten
 	DecimalsForgotten
@@ -266,6 +272,12 @@ func All() []Info {
 		{OneClock, "one-clock", "an entry's time is that of its leader's clock alone", ""},
 		{CapturesUnclaimed, "captures-unclaimed", "what is captured from a hold may be what another capture claims", "hold.pml BUG_NOCLAIM"},
 		{NetIgnored, "net-ignored", "what an account gets in a transfer does not count against what it pays there", "parts.pml BUG_RESERVE, parts.pml BUG_FINISH"},
+		{JumpFollowed, "jump-followed", "a server follows every jump of its wall clock at once", ""},
+		{RestartTrustsJump, "restart-trusts-jump", "a server that restarts during a clock jump ignores the offset that it saved", ""},
+		{EmptyHoldStays, "empty-hold-stays", "a hold stays active after all of it is captured", "hold.pml BUG_EMPTYSTAYS"},
+		{EmptyHoldEndsUnraised, "empty-hold-ends-unraised", "an emptied hold ends before the format level is raised", ""},
+		{LateExtension, "late-extension", "a hold can be extended after its expiry", "hold.pml BUG_REVIVE"},
+		{ExtensionShortens, "extension-shortens", "a delayed extension moves a hold's expiry back", "hold.pml BUG_SHORTEN"},
 		{NameBeforeLevel, "name-before-level", "a name that begins with a digit is accepted before the upgrade is finished", ""},
 		{DecimalsOverwritten, "decimals-overwritten", "a currency's recorded decimal places can be replaced", "decimals.pml BUG_OVERWRITE"},
 		{DecimalsForgotten, "decimals-forgotten", "a checkpoint lacks the recorded decimal places", ""},

@@ -22,6 +22,8 @@ type Figures struct {
 	Ends       []Ends
 	Counters   map[string]uint64
 	Marks      ledger.Marks
+	// TimeAheadNs and ClockJumpNs are those of api.ServerStatus.
+	TimeAheadNs, ClockJumpNs int64
 }
 
 // Ends says how many transfers and holds have ended in one way that this replica has applied since its start.
@@ -40,6 +42,7 @@ func (r *Replica) Figures() *Figures {
 	f := &Figures{
 		Status: r.Group.Status(), NotServing: r.Group.NotServing(), Alarms: r.Group.Alarms(), Peers: r.Group.Peers(), Prepared: r.state.PreparedCount(),
 		DueHolds: len(r.state.DueHolds(r.Group.Time(), maxExpiring)), Counters: r.counters(), Marks: r.state.Marks(),
+		TimeAheadNs: r.timeAheadNs(), ClockJumpNs: r.jumpNs,
 	}
 	f.Applied, _ = r.state.Applied()
 	f.Queued, f.Bytes = r.queue.size()

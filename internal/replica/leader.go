@@ -1,6 +1,8 @@
 package replica
 
 import (
+	"cmp"
+
 	"fmt"
 
 	"raftbank/internal/invariant"
@@ -65,7 +67,7 @@ func (r *Replica) found() {
 	}
 	r.lead.founded = true
 	r.queue.add(ledger.Command{Kind: ledger.CmdGenesis, Genesis: r.genesis()}, nobody(1), 256)
-	r.queue.add(ledger.Command{Kind: ledger.CmdChange, Changes: []ledger.Change{ledger.RaiseLevel(ledger.Level)}}, nobody(1), 64)
+	r.queue.add(ledger.Command{Kind: ledger.CmdChange, Changes: []ledger.Change{ledger.RaiseLevel(cmp.Or(r.options.FoundingLevel, ledger.Level))}}, nobody(1), 64)
 }
 
 // stepDown answers everybody who waits: what was proposed may still be committed (LOST), the rest

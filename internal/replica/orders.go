@@ -49,7 +49,7 @@ func (r *Replica) take(c call, cmd ledger.Command, again bool) {
 
 // answeredAtOnce answers a transfer that this shard knows, or may not vote on yet. It returns false for one that goes into the log.
 func (r *Replica) answeredAtOnce(op ledger.Operation, digest *ledger.Digest, w waiter, again bool) bool {
-	if again && !op.EndsHold() {
+	if again && !op.ChangesHold() {
 		if o, known := r.state.Lookup(op.ID()); known && !plantedOpen(&o) {
 			res := recorded(&o, op.Digest())
 			if res.State == ledger.Prepared || digest == nil && res.State == ledger.Committed {

@@ -258,7 +258,7 @@ func (r *Replica) workOf(m wire.Message) int {
 			_, rows, _ := view.EventRows(r.state, m)
 			return jsonWork + rowsWork*rows
 		}
-		if list := m.Kind == wire.QueryAccounts || m.Kind == wire.QueryHolds || m.Kind == wire.QueryClosing; list {
+		if list := m.Kind == wire.QueryAccounts || m.Kind == wire.QueryHolds || m.Kind == wire.QueryHoldsFor || m.Kind == wire.QueryClosing; list {
 			rows := 0
 			if cut, known := r.state.Cut(view.CutOf(m)); known && m.Kind == wire.QueryClosing {
 				rows = int(min(r.state.RowCount()-cut.Rows, maxCutRows)) / cutRowsWork

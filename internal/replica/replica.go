@@ -58,6 +58,9 @@ type Options struct {
 	Timing  txn.Timing // zero: txn.DefaultTiming
 	Debug   bool       // emit an event for every PREPARE, vote and FINISH
 	Version string     // of the program, for status
+	// FoundingLevel is the format level at which a new bank is founded; 0: the newest. The simulator
+	// sets it to test upgrades.
+	FoundingLevel uint32
 	// Alarm, Source and Intake are those of raftgroup.Options.
 	Alarm  string
 	Source raftgroup.Source
@@ -83,6 +86,7 @@ type Replica struct {
 	state   *ledger.State
 	out     *Output // gathered for the next turn
 	timeNs  int64   // last stamp, never decreasing
+	jumpNs  int64   // of the wall clock, not followed yet
 	scratch scratch
 
 	lead      leadership
@@ -169,7 +173,7 @@ func (r *Replica) HasWork() bool {
 		(r.lead.part != nil && r.lead.part.HasEffects())
 }
 
-// Turn coalesces everything stepped since the last one. nowNs is the wall clock in Unix
+// Turn coalesces everything stepped since the last one. nowNs is the server's time in Unix
 // nanoseconds. See the package comment for what must follow.
 func (r *Replica) Turn(nowNs int64) Output {
 	r.timeNs = max(r.timeNs, nowNs)

@@ -58,6 +58,7 @@ type Options struct {
 	Replace bool
 	// Random is any number, another one at each start.
 	Random uint64
+	Clock  ClockOptions
 	// What the host decides about the parts. The server adds what follows from directory and topology.
 	Store   store.Options
 	Log     raftlog.Options
@@ -71,7 +72,8 @@ type Server struct {
 	o       Options
 	cluster *shard.Cluster
 	next    part
-	nowNs   int64
+	clock   steadyClock
+	nowNs   int64 // by clock
 	out     replica.Output
 	events  []raftgroup.Event // of the server itself, for the next output
 
@@ -108,7 +110,7 @@ func New(o Options) (*Server, error) {
 	if !ok {
 		return nil, fmt.Errorf("the configuration has no server %s", o.Replica.Server)
 	}
-	s := &Server{o: o, cluster: cluster, next: (*Server).start}
+	s := &Server{o: o, cluster: cluster, next: (*Server).start, clock: newSteadyClock(o.Clock)}
 	s.members, _ = o.Dir.Members()
 	// The replicas of a shard do the same work at other moments.
 	place := slices.IndexFunc(cluster.Servers, func(p shard.Server) bool { return p.ID == o.Replica.Server })
@@ -117,10 +119,10 @@ func New(o Options) (*Server, error) {
 	return s, nil
 }
 
-// Next carries out the next part of the life and says what the host does then. nowNs is the wall clock in
-// Unix nanoseconds. After an error the process must end: its text says what to do.
-func (s *Server) Next(nowNs int64) (Step, error) {
-	s.nowNs = nowNs
+// Next carries out the next part of the life and says what the host does then.
+// After an error the process must end: its text says what to do.
+func (s *Server) Next(now Reading) (Step, error) {
+	s.nowNs = s.clock.read(now)
 	return s.next(s)
 }
 

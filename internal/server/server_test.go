@@ -122,7 +122,7 @@ func (b bank) leader() *host {
 // live carries out steps until the server waits.
 func (h *host) live(send func(raftgroup.Send)) {
 	for h.waiting = false; !h.waiting && !h.ended; {
-		step, err := h.server.Next(1)
+		step, err := h.server.Next(Reading{WallNs: 1})
 		if err != nil {
 			h.t.Fatal(err)
 		}
@@ -280,7 +280,7 @@ func TestFatalOutputSendsNothing(t *testing.T) {
 	if err != nil || len(step.Output.Sends) > 0 {
 		t.Errorf("got %+v, %v", step.Output, err)
 	}
-	if _, err := s.Next(1); err != failure {
+	if _, err := s.Next(Reading{WallNs: 1}); err != failure {
 		t.Errorf("got %v, want %v", err, failure)
 	}
 }

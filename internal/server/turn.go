@@ -82,6 +82,7 @@ func (s *Server) Stop() {
 
 // turn is the first half of a turn of the replica, if it has work.
 func (s *Server) turn() (Step, error) {
+	s.replica.SetClock(s.nowNs, s.clock.ignoredNs())
 	if !s.replica.HasWork() && len(s.events) == 0 {
 		return s.keep()
 	}

@@ -303,13 +303,14 @@ type QueryKind uint8
 
 // Kinds of a QueryRequest: reply body.
 const (
-	QueryStatement QueryKind = 1 // api.History: a page of the statement of Account
-	QueryTransfer  QueryKind = 2 // api.ShardTransfer: what the shard holds under ID
-	QueryEvents    QueryKind = 3 // api.Events: transfers that committed, from the row on whose number is in Cursor; empty: from now on
-	QueryAccounts  QueryKind = 4 // api.Accounts: of Names and Accounts; without them those whose names begin with Text, behind Cursor
-	QueryHolds     QueryKind = 5 // api.Holds: the one of ID; without it those of Account, placed before the row in Cursor
-	QueryClosing   QueryKind = 6 // api.Accounts: all, as an audit's cut found them. Cursor is the audit's number, or an answer's Next
-	QueryRows      QueryKind = 7 // ledger.RowSize bytes for each of Limit rows, fewer if the server has no more. Cursor is the first one's number
+	QueryStatement QueryKind = 1  // api.History: a page of the statement of Account
+	QueryTransfer  QueryKind = 2  // api.ShardTransfer: what the shard holds under ID
+	QueryEvents    QueryKind = 3  // api.Events: transfers that committed, from the row on whose number is in Cursor; empty: from now on
+	QueryAccounts  QueryKind = 4  // api.Accounts: of Names and Accounts; without them those whose names begin with Text, behind Cursor
+	QueryHolds     QueryKind = 5  // api.Holds: the one of ID; without it those of Account, placed before the row in Cursor
+	QueryClosing   QueryKind = 6  // api.Accounts: all, as an audit's cut found them. Cursor is the audit's number, or an answer's Next
+	QueryRows      QueryKind = 7  // ledger.RowSize bytes for each of Limit rows, fewer if the server has no more. Cursor is the first one's number
+	QueryHoldsFor  QueryKind = 20 // api.Holds: those whose payee is Account, placed before the row in Cursor
 )
 
 // QueryRequest asks a shard for rows of its history: linearizably, then the leader answers, or of what the asked

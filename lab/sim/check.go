@@ -194,6 +194,7 @@ func (k *checker) apply(t *shardTruth, e *raftpb.Entry) {
 			return
 		}
 		k.timeIsOfAMajority(t, entry)
+		k.keepsToItsLevel(t, entry)
 		results := t.state.Apply(e.GetIndex(), e.GetTerm(), entry)
 		k.w.noteResults(t.id, e.GetIndex(), results)
 		if slices.ContainsFunc(entry.Commands, func(c ledger.Command) bool { return c.Kind == ledger.CmdBarrier }) {
@@ -208,9 +209,10 @@ func (k *checker) apply(t *shardTruth, e *raftpb.Entry) {
 	rows := t.state.Rows(t.rows, int(t.state.RowCount()-t.rows))
 	t.rows += uint64(len(rows))
 	for i := range rows {
-		if rows[i].Later || rows[i].Kind == ledger.RowOpen || rows[i].Kind == ledger.RowSet || rows[i].Kind == ledger.RowErase {
+		if rows[i].Later || rows[i].Kind == ledger.RowOpen || rows[i].Kind == ledger.RowSet || rows[i].Kind == ledger.RowErase || rows[i].Kind == ledger.RowExtend {
 			continue
 		}
+		k.holdKeepsItsTime(t, &rows[i])
 		k.postedOnce(t, &rows[i])
 		if _, known := t.voted[rows[i].Record.ID()]; !known {
 			t.voted[rows[i].Record.ID()] = rows[i].Index
@@ -221,6 +223,7 @@ func (k *checker) apply(t *shardTruth, e *raftpb.Entry) {
 		k.reconsider(rows[i].Record.ID())
 	}
 	if len(rows) > 0 {
+		k.holdsAreModelled(t)
 		k.noOverdraft(t)
 		k.conservation()
 	}

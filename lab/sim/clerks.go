@@ -19,6 +19,7 @@ import (
 type clerks struct {
 	rng      random
 	share    float64 // of the clients' operations
+	upgrade  upgrade
 	accounts []ledger.Named
 	holds    []heldMoney
 	revoked  map[shard.ID][]string // acknowledged
@@ -47,6 +48,7 @@ func newClerks(w *world) clerks {
 	c := clerks{rng: newRandom(w.o.Seed, "clerks"), revoked: map[shard.ID][]string{}, erased: map[shard.ID][]ledger.TransferID{}}
 	if c.rng.chance(0.5) {
 		c.share = c.rng.Float64() * 0.6
+		c.upgrade = drawUpgrade(w)
 	}
 	return c
 }
@@ -55,6 +57,7 @@ func newClerks(w *world) clerks {
 func (l *workload) clerk(c *clientProc) {
 	k := &l.clerks
 	switch n := k.rng.IntN(100); {
+	case l.raiseLevel(c):
 	case n < 12 || len(k.accounts) < 2:
 		owner := k.rng.IntN(5)
 		o := ledger.Opening{Name: fmt.Sprintf("owner-%d:%d", owner, k.rng.IntN(3)), Currency: clerkCurrencies[owner%2], CreditLine: ledger.Units(uint64(owner % 3 * 10))}
@@ -84,6 +87,9 @@ func (l *workload) clerk(c *clientProc) {
 	case n < 28 && len(k.holds) > 0:
 		// Nobody may end a hold as expired before its time.
 		l.endHold(c, pick(k.rng, k.holds), pick(k.rng, []ledger.Kind{ledger.KindRelease, ledger.KindRelease, ledger.KindExpire}))
+	case n < 36 && len(k.holds) > 0:
+		h := k.recentHold()
+		l.changeHold(c, ledger.Transfer{ID: h.ID, Debit: h.Debit, Kind: ledger.KindExtend, UserData: uint64(l.w.now/second + k.rng.between(1, 20))})
 	default:
 		op := l.drawParts()
 		l.submit(c, l.content(op...))
@@ -99,8 +105,13 @@ func (l *workload) clerk(c *clientProc) {
 
 // endHold asks for the end of a hold.
 func (l *workload) endHold(c *clientProc, h heldMoney, kind ledger.Kind) {
-	home, _ := l.w.topology.ShardOf(h.Debit)
-	r := ledger.Transfer{ID: h.ID, Debit: h.Debit, Kind: kind}.Record()
+	l.changeHold(c, ledger.Transfer{ID: h.ID, Debit: h.Debit, Kind: kind})
+}
+
+// changeHold sends a record that ends or extends a hold.
+func (l *workload) changeHold(c *clientProc, t ledger.Transfer) {
+	home, _ := l.w.topology.ShardOf(t.Debit)
+	r := t.Record()
 	op := c.driver.Call(session.Call{Shard: home, Build: func(hd wire.Header) wire.Message {
 		return &wire.TransferRequest{Header: hd, Again: true, Records: []ledger.Record{r}}
 	}})
@@ -127,9 +138,12 @@ func (l *workload) drawParts() ledger.Operation {
 		pay.Kind, pay.UserData = ledger.KindHold, uint64(l.w.now/second+k.rng.between(1, 20))
 		op = ledger.Operation{pay.Record()}
 	case n < 9 && len(k.holds) > 0:
-		h := pick(k.rng, k.holds)
+		h := k.recentHold()
 		pay = part(h.Debit, h.Credit, h.Currency, 10)
 		pay.Kind, pay.UserData = ledger.KindCapture, h.row+1
+		if k.rng.chance(0.2) {
+			pay.Amount = h.Amount
+		}
 		op = ledger.Operation{pay.Record()}
 		if k.rng.chance(0.3) {
 			op = append(op, part(h.Credit, shard.Fees, h.Currency, 2).Record())
@@ -197,12 +211,7 @@ func (k *clerks) told(c *content, r *session.Result) {
 
 // timeIsOfAMajority: no entry says that it is later than a majority of its shard's clocks have ever said.
 func (k *checker) timeIsOfAMajority(t *shardTruth, e *ledger.Entry) {
-	var latest []int64
-	for _, s := range k.w.of(t.id) {
-		latest = append(latest, k.w.now*1000+s.aheadNs)
-	}
-	slices.Sort(latest)
-	if most := latest[len(latest)-1-len(latest)/2]; e.TimeNs > most {
+	if most := k.majorityTime(t, func(s *server) int64 { return s.aheadNs }); e.TimeNs > most {
 		k.w.fail(CheckModel, "an entry of %s is of %d s, and the clocks of a majority were never beyond %d s", t.id, e.TimeNs/1e9, most/1e9)
 	}
 }
@@ -227,6 +236,7 @@ func (k *checker) clerksAreRight() {
 			if applied, _ := s.machine.State().Applied(); applied != now {
 				continue
 			}
+			k.sameHolds(t, s.machine.State(), s.name())
 			revoked := map[string]bool{}
 			for _, v := range s.machine.State().Revoked() {
 				revoked[v.Token] = true
@@ -250,7 +260,7 @@ func (k *checker) clerksAreRight() {
 		}
 		right := 0 // clocks
 		for _, s := range k.w.of(t.id) {
-			if s.up && s.machine != nil && s.clockNs == 0 && k.w.now-s.serving > second { // its leader has heard it
+			if s.up && s.machine != nil && s.clockNs == 0 && !s.bootedInJump && k.w.now-s.serving > second { // its leader has heard it
 				right++
 			}
 		}

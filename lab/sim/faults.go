@@ -56,6 +56,7 @@ const (
 	faultMissed     fault = "missed-replace"
 	faultSkew       fault = "skew"
 	faultClock      fault = "clock-jump"
+	faultBriefJump  fault = "brief-jump"
 	faultClient     fault = "client-kill"
 	faultCrashPoint fault = "crash-point"
 	faultClientTime fault = "client-clock"
@@ -128,6 +129,7 @@ func Faults() []FaultInfo {
 		{string(faultMissed), "one of five servers is cut off until a replacement is done, and then two other disks are emptied", false},
 		{string(faultSkew), "servers' clocks differ by up to 10 h, and their ticks by 2 %", false},
 		{string(faultClock), "a server's clock jumps by an hour to ten years, forward or back", true},
+		{string(faultBriefJump), "the clocks of one, two or all servers jump by 5 s to a year, forward or back, and return within 3 s", false},
 		{string(faultClient), "a client is killed", true},
 		{string(faultCrashPoint), "a client dies at one of the crash points of a transfer", true},
 		{string(faultClientTime), "clients with wrong clocks make ids of another year", false},

@@ -36,7 +36,7 @@ func (s *refShard) sides(op ledger.Operation) []refSide {
 			a, other := t.Debit, t.Credit
 			if !debit {
 				a, other = other, a
-				if t.Kind == ledger.KindHold || t.Kind == ledger.KindRelease || t.Kind == ledger.KindExpire {
+				if t.Kind == ledger.KindHold || t.Kind == ledger.KindRelease || t.Kind == ledger.KindExpire || t.Kind == ledger.KindExtend {
 					continue
 				}
 			}
@@ -172,6 +172,9 @@ func (s *refShard) submit(op ledger.Operation, cross bool, settled shard.Account
 	if k := ledger.TransferOf(&op[0]).Kind; k == ledger.KindRelease || k == ledger.KindExpire {
 		return s.endHold(op, k == ledger.KindExpire)
 	}
+	if t := ledger.TransferOf(&op[0]); t.Kind == ledger.KindExtend {
+		return s.extendHold(t)
+	}
 	if o := s.ids[op.ID()]; o != nil {
 		return o.known(o.sameOperation(op))
 	}
@@ -209,10 +212,11 @@ func (s *refShard) submit(op ledger.Operation, cross bool, settled shard.Account
 		h.reserve(1)
 		if !cross {
 			h.finish(true)
+			s.endIfEmptied(h)
 		}
 		if h.held.Sign() > 0 {
 			h.account.held.Add(h.account.held, h.held)
-			s.holds[op.ID()] = &refHold{payer: h.account, number: h.number, row: o.row, rest: h.held, reserved: new(big.Int), end: int64(ledger.TransferOf(&op[0]).UserData)}
+			s.holds[op.ID()] = &refHold{id: op.ID(), payer: h.account, number: h.number, row: o.row, rest: h.held, reserved: new(big.Int), end: int64(ledger.TransferOf(&op[0]).UserData)}
 		}
 	}
 	return o.known(true)
@@ -256,6 +260,9 @@ func (s *refShard) release(o *refOutcome, commit bool) {
 	shares, _, _, _ := s.shares(o.op)
 	for _, h := range shares {
 		h.finish(commit)
+		if commit {
+			s.endIfEmptied(h)
+		}
 	}
 }
 
@@ -294,7 +301,8 @@ func (s *refShard) change(c ledger.Change) verdict {
 	switch c.Kind() {
 	case ledger.ChangeRevoke:
 		s.revoked[string(c[9:])] = true
-	case ledger.ChangeLevel: // the simulated bank begins at the newest
+	case ledger.ChangeLevel:
+		s.level = max(s.level, le.Uint32(c[1:]))
 	case ledger.ChangeBackup:
 		s.backup = max(s.backup, le.Uint32(c[1:]))
 	case ledger.ChangeRefuse:

@@ -20,8 +20,9 @@ type refShard struct {
 	holds    map[ledger.TransferID]*refHold
 	revoked  map[string]bool
 	backup   uint32 // the cut of the newest that was noted
-	bank     int    // how many accounts the bank itself has
-	timeNs   int64  // of the newest entry
+	level    uint32
+	bank     int   // how many accounts the bank itself has
+	timeNs   int64 // of the newest entry
 	ids      map[ledger.TransferID]*refOutcome
 	rows     uint64                 // of history
 	votes    map[uint64]*refOutcome // those in P, by the position of the vote's row
@@ -76,6 +77,7 @@ func newRefAccount(c shard.Currency) *refAccount {
 
 // refHold is a hold that has not ended.
 type refHold struct {
+	id             ledger.TransferID
 	payer          *refAccount
 	number         shard.Account
 	row            uint64

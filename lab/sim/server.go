@@ -48,11 +48,8 @@ type server struct {
 	old, current  *diskCopy
 	currentSynced synced
 	synced        synced
-	// clockNs is how far its clock has jumped; notBefore, when it may start.
-	clockNs   int64
-	notBefore int64
-	// aheadNs is how far its clock was ever ahead.
-	aheadNs int64
+	notBefore     int64 // when it may start
+	wallClock
 	// slowSyncUntil and starvedUntil are when its disk and its processor are at their usual speed again.
 	slowSyncUntil, starvedUntil int64
 	process
@@ -183,12 +180,14 @@ func (s *server) open() {
 	p := &s.w.plan
 	s.life, err = life.New(life.Options{
 		Dir: s.dir, Replace: s.replacing, Random: s.rng.Uint64(),
+		Clock:  life.ClockOptions{LastsNs: jumpLastsUs * 1000, OffsetNs: s.offsetNs},
 		Store:  store.Options{Table: s.disk.openTable, Window: p.window, CacheBytes: 4096, HistoryBytes: p.historyBytes},
 		Log:    raftlog.Options{SegmentBytes: p.segmentBytes, MemoryBytes: p.logMemory},
 		Keeper: store.KeeperOptions{EveryBytes: p.checkpointBytes, MaxLogBytes: p.fetches.logBytes},
 		Intake: store.IntakeOptions{ProgressRows: p.fetches.progressRows},
 		Replica: replica.Options{
 			Server: s.id, Topology: s.w.topology, Keys: s.w.keys, Version: "sim", Debug: s.w.story != nil, Limits: p.fetches.limits,
+			FoundingLevel: s.w.load.clerks.upgrade.from,
 		},
 	})
 	if err != nil {
@@ -279,8 +278,8 @@ func (s *server) overhear(inputs []input) {
 func (s *server) live() {
 	s.waiting = false
 	for s.up && !s.waiting && !s.writing && !s.w.stopped {
-		s.aheadNs = max(s.aheadNs, s.skewNs+s.clockNs)
-		step, err := s.life.Next(s.w.now*1000 + s.skewNs + s.clockNs)
+		step, err := s.life.Next(s.readClocks())
+		s.saveClock()
 		if err != nil {
 			s.exit(err)
 			return
@@ -536,6 +535,7 @@ func (s *server) die(power bool, how string) {
 	s.disk.release()
 	if power {
 		s.disk.crash()
+		s.offsetNs = nil
 	}
 	s.w.say(s.name(), "dies (%s, power lost: %v)", how, power)
 	s.w.net.serverDied(s, power)

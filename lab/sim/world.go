@@ -156,6 +156,7 @@ func (w *world) build() {
 	}
 	w.nemesis = newNemesis(w)
 	w.loss = newLoss(w)
+	w.planBriefJumps()
 	if w.plan.beyond {
 		w.struck(faultBeyond)
 	}

@@ -1,0 +1,124 @@
+package sim
+
+import (
+	"slices"
+
+	"raftbank/internal/ledger"
+	life "raftbank/internal/server"
+)
+
+const (
+	// jumpLastsUs is how long a jump must last before a simulated server follows it. It is shorter
+	// than in production so that runs also see lasting jumps being followed.
+	jumpLastsUs = 10 * second
+	// maxBriefUs is the longest that a brief jump lasts, and minQuietUs the least time between two.
+	maxBriefUs = 3 * second
+	minQuietUs = 5 * second
+)
+
+// wallClock is a machine's wall clock, as its distance from true time.
+type wallClock struct {
+	clockNs int64 // of the last lasting jump
+	briefNs int64 // of a jump that is about to be undone
+	// aheadNs is how far the clock was ever ahead, and lastingNs the same without the brief jumps
+	// that the server had to ignore.
+	aheadNs, lastingNs int64
+	// offsetNs is what the server has saved for its next process; a loss of power makes it useless.
+	offsetNs *int64
+	// bootedInJump: the server once started during a brief jump without a saved offset.
+	bootedInJump bool
+}
+
+// readClocks returns what the machine's clocks show.
+func (s *server) readClocks() life.Reading {
+	offNs := s.skewNs + s.clockNs
+	s.aheadNs, s.lastingNs = max(s.aheadNs, offNs+s.briefNs), max(s.lastingNs, offNs)
+	if s.offsetNs == nil && s.briefNs != 0 {
+		s.bootedInJump, s.lastingNs = true, max(s.lastingNs, offNs+s.briefNs)
+	}
+	return life.Reading{WallNs: s.w.now*1000 + offNs + s.briefNs, MonotonicNs: s.w.now * 1000}
+}
+
+// saveClock keeps the server's trusted offset, as package node does in the data directory.
+func (s *server) saveClock() {
+	if s.offsetNs == nil {
+		s.offsetNs = new(int64)
+	}
+	*s.offsetNs = s.life.ClockOffset()
+}
+
+// planBriefJumps lets wall clocks jump and return throughout the safety phase, in half of the seeds.
+func (w *world) planBriefJumps() {
+	rng := newRandom(w.o.Seed, "brief jumps")
+	if !w.o.may(faultBriefJump) || len(w.o.Faults) == 0 && rng.chance(0.5) {
+		return
+	}
+	for at := rng.between(second, minQuietUs); at+maxBriefUs < w.plan.durationUs; at += maxBriefUs + minQuietUs + rng.between(0, 2*second) {
+		w.after(at, func() { w.jumpBriefly(rng) })
+	}
+}
+
+// jumpBriefly moves the clocks of one or two servers of a shard, or of all servers.
+func (w *world) jumpBriefly(rng random) {
+	servers, which := w.servers, "all servers"
+	if n := rng.IntN(3); n > 0 {
+		servers = slices.Clone(w.of(pick(rng, w.servers).shard))
+		rng.Shuffle(len(servers), func(i, j int) { servers[i], servers[j] = servers[j], servers[i] })
+		servers = servers[:min(n, len(servers))]
+		which = []string{"one server", "two servers"}[len(servers)-1]
+	}
+	jumpNs, direction := pick(rng, []int64{5, 60, 3600, 365 * 86400})*1e9, "forward"
+	if rng.chance(0.35) {
+		jumpNs, direction = -jumpNs, "back"
+	}
+	w.struck(faultBriefJump)
+	if slices.ContainsFunc(servers, func(s *server) bool { return len(w.check.truth(s.shard).ref.holds) > 0 }) {
+		w.count("bank", "brief jumps "+direction+" with open holds, "+which, 1)
+	}
+	for _, s := range servers {
+		s.briefNs = jumpNs
+		w.say(s.name(), "its clock jumps by %d s for a moment", jumpNs/1e9)
+	}
+	w.after(rng.between(100*millisecond, maxBriefUs), func() {
+		for _, s := range servers {
+			s.briefNs = 0
+		}
+	})
+}
+
+// majorityTime returns the latest Unix nanosecond that a majority of a shard's clocks have shown,
+// given how far each was ahead.
+func (k *checker) majorityTime(t *shardTruth, aheadNs func(*server) int64) int64 {
+	var latest []int64
+	for _, s := range k.w.of(t.id) {
+		latest = append(latest, k.w.now*1000+aheadNs(s))
+	}
+	slices.Sort(latest)
+	return latest[len(latest)-1-len(latest)/2]
+}
+
+// holdKeepsItsTime: no hold expires, and no hold or capture is refused as too late, before the
+// hold's expiry by the clocks of a majority, with their brief jumps left out.
+func (k *checker) holdKeepsItsTime(t *shardTruth, r *ledger.Row) {
+	record, what, end := ledger.TransferOf(&r.Record), "", int64(0)
+	switch {
+	case r.Kind == ledger.RowHoldEnd && record.Kind == ledger.KindExpire:
+		h, _ := t.state.EndedHold(record.ID)
+		what, end = "the hold expired", h.End
+	case r.Reason != ledger.ReasonNoHold || r.Kind != ledger.RowIntra && r.Kind != ledger.RowPrepare:
+	case record.Kind == ledger.KindHold:
+		what, end = "the hold was refused", int64(record.UserData)
+	case record.Kind == ledger.KindCapture:
+		for _, h := range t.ref.holds { // order does not show: rows are unique
+			if h.row+1 == record.UserData && h.number == record.Debit {
+				what, end = "the capture was refused", h.end
+			}
+		}
+	}
+	if what == "" {
+		return
+	}
+	if now := k.majorityTime(t, func(s *server) int64 { return s.lastingNs }) / 1e9; now < end {
+		k.w.fail(CheckHolds, "%s at %s: %s at %d s, but the expiry is at %d s", record.ID, t.id, what, now, end)
+	}
+}

@@ -1,0 +1,62 @@
+package sim
+
+import (
+	"math"
+	"slices"
+
+	"raftbank/internal/ledger"
+)
+
+// extendHold replays the extension of a hold.
+func (s *refShard) extendHold(t ledger.Transfer) verdict {
+	h := s.holds[t.ID]
+	switch {
+	case h == nil || h.number != t.Debit:
+		return verdict{code: ledger.ResultNoEffect, reason: ledger.ReasonNoHold}
+	case int64(t.UserData) <= h.end:
+		return verdict{code: ledger.ResultChanged}
+	case s.timeNs/1e9 >= h.end:
+		return verdict{code: ledger.ResultNoEffect, reason: ledger.ReasonNoHold}
+	case h.payer.state&ledger.AccountNoDebits != 0:
+		return verdict{code: ledger.ResultNoEffect, reason: ledger.ReasonNoDebits}
+	}
+	h.end = int64(t.UserData)
+	s.rows++
+	return verdict{code: ledger.ResultChanged}
+}
+
+// endIfEmptied ends the hold from which a committed share has captured the last unit.
+func (s *refShard) endIfEmptied(h *refShare) {
+	if h.captured.Sign() > 0 && h.hold.rest.Sign() == 0 && s.level >= ledger.LevelFacts {
+		delete(s.holds, h.hold.id)
+		s.ids[h.hold.id].ended = true
+		s.rows++
+	}
+}
+
+// recentHold picks one of the last holds that were placed, which are mostly still active.
+func (k *clerks) recentHold() heldMoney { return pick(k.rng, k.holds[max(0, len(k.holds)-3):]) }
+
+// holdsAreModelled: after each entry, the shard's active holds are those of the reference, with the
+// same rest and expiry, and each is listed for its payee.
+func (k *checker) holdsAreModelled(t *shardTruth) {
+	for _, placed := range k.w.load.clerks.holds {
+		want := t.ref.holds[placed.ID]
+		got, active := t.state.Hold(placed.ID)
+		listed := slices.Contains(t.state.HoldsFor(placed.Credit, math.MaxUint64, math.MaxInt), got)
+		if active != (want != nil) || active && (got.End != want.end || got.Rest != amountOf(want.rest)) || listed != active {
+			k.w.fail(CheckHolds, "hold %s of %s is %+v (active: %v, listed for its payee: %v), the model says %+v", placed.ID, t.id, got, active, listed, want)
+		}
+	}
+}
+
+// sameHolds: a state that came from a checkpoint or a backup has the holds of the reference.
+func (k *checker) sameHolds(t *shardTruth, state *ledger.State, whose string) {
+	for id := range t.ref.holds { // order does not show, but in the text of a failure
+		want, _ := t.state.Hold(id)
+		if !slices.Contains(state.HoldsFor(want.Payee, math.MaxUint64, math.MaxInt), want) {
+			got, _ := state.Hold(id)
+			k.w.fail(CheckHolds, "%s has hold %s as %+v, the log says %+v", whose, id, got, want)
+		}
+	}
+}

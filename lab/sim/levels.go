@@ -1,0 +1,47 @@
+package sim
+
+import "raftbank/internal/ledger"
+
+// upgrade describes a bank that is founded at the format level of the last release, and whose
+// clusters are raised one by one while it runs. The zero value is a bank founded at the newest level.
+type upgrade struct {
+	from uint32
+	atUs int64 // from when on clerks ask for the newest level
+}
+
+func drawUpgrade(w *world) upgrade {
+	if rng := newRandom(w.o.Seed, "upgrade"); rng.chance(0.4) {
+		return upgrade{from: ledger.LevelMarks, atUs: rng.between(0, w.plan.durationUs*3/4)}
+	}
+	return upgrade{}
+}
+
+// raiseLevel asks a cluster that is still at the old level for the newest one, if it is time. It
+// reports whether it did.
+func (l *workload) raiseLevel(c *clientProc) bool {
+	k := &l.clerks
+	if k.upgrade.from == 0 || l.w.now < k.upgrade.atUs || !k.rng.chance(0.2) {
+		return false
+	}
+	t := pick(k.rng, l.w.check.shards)
+	if t.ref.level == ledger.Level {
+		return false
+	}
+	l.change(c, t.id, ledger.RaiseLevel(ledger.Level))
+	return true
+}
+
+// keepsToItsLevel: a log contains nothing that programs of the shard's format level cannot read. It
+// is called before the entry is applied.
+func (k *checker) keepsToItsLevel(t *shardTruth, e *ledger.Entry) {
+	for i := range e.Commands {
+		c := &e.Commands[i]
+		need := ledger.Operation(c.Records).Level()
+		for _, change := range c.Changes {
+			need = max(need, change.Level())
+		}
+		if need > t.ref.level && t.ref.opened {
+			k.w.fail(CheckModel, "%s is at format level %d, but its log has a command of level %d", t.id, t.ref.level, need)
+		}
+	}
+}
