@@ -33,6 +33,17 @@ func negotiate(r *http.Request, offers ...string) (best string) {
 	return best
 }
 
+// bytesContentType is the media type of a stream for callers that treat it as a file.
+const bytesContentType = "application/octet-stream"
+
+// streamLabel returns the Content-Type of a stream: its own, unless the caller prefers plain bytes.
+func streamLabel(r *http.Request, own string) string {
+	if strings.Contains(r.Header.Get("Accept"), bytesContentType) && negotiate(r, own, bytesContentType) == bytesContentType {
+		return bytesContentType
+	}
+	return own
+}
+
 // preferenceFor evaluates the most specific range that matches. Malformed ranges are ignored.
 func preferenceFor(header, offer string) preference {
 	family, _, _ := strings.Cut(offer, "/")

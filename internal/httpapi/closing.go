@@ -82,7 +82,7 @@ func (a *API) getClosing(ctx context.Context, in *AuditPath) (*body[func(huma.Co
 		lines, begun := json.NewEncoder(w), false
 		err := a.bank.Closing(ctx, in.Audit, func(accounts []client.AccountInfo) error {
 			if !begun {
-				w.Header().Set("Content-Type", linesContentType)
+				w.Header().Set("Content-Type", streamLabel(r, linesContentType))
 				begun = true
 			}
 			if r.Method == http.MethodHead {

@@ -142,7 +142,7 @@ func (a *API) getEvents(ctx context.Context, in *eventsRequest) (*body[func(huma
 			w.Header().Set("Content-Type", jsonContentType)
 			_ = json.NewEncoder(w).Encode(first) // the caller may have gone away
 		default:
-			w.Header().Set("Content-Type", streamType)
+			w.Header().Set("Content-Type", streamLabel(r, streamType))
 			if !in.head {
 				a.stream(ctx, w, first, in.Limit)
 			}

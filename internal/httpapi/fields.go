@@ -3,7 +3,7 @@ package httpapi
 // Patterns of the OpenAPI document, in the syntax that ECMAScript and RE2 share. They describe what
 // the handlers check with better error messages.
 const (
-	nameText     = `[a-z][a-z0-9._-]*(:[a-z0-9._-]+)*`
+	nameText     = `([a-z0-9][a-z0-9._-]*(:[a-z0-9._-]+)+|([0-9][0-9._-]*)?[a-z][a-z0-9._-]*)`
 	accountText  = `@?` + nameText + `|[0-9]{1,20}`
 	currencyText = `[A-Z][A-Z0-9]{0,3}`
 	nameForm     = `^` + nameText + `$`

@@ -169,6 +169,13 @@ func TestNegotiate(t *testing.T) {
 			t.Errorf("Accept: %s: got %q, want %q", header, got, want)
 		}
 	}
+	for header, want := range map[string]string{"application/*": linesContentType, bytesContentType: bytesContentType, bytesContentType + ", " + linesContentType: linesContentType} {
+		w := httptest.NewRecorder()
+		newAPI(&fake{}).ServeHTTP(w, request("GET", "/v1/audits/1/accounts", "", "Accept: "+header))
+		if got := w.Header().Get("Content-Type"); got != want {
+			t.Errorf("a download with Accept: %s is %s, want %s", header, got, want)
+		}
+	}
 	api := newAPI(&fake{events: []client.Events{oneEvent("a")}})
 	if _, text, _ := send(t, api, request("GET", "/v1/events", "", "Accept: application/json, text/event-stream;q=0")); !json.Valid([]byte(text)) {
 		t.Errorf("no page: %s", text)

@@ -90,16 +90,22 @@ func addExample(op *huma.Operation) {
 		op.RequestBody.Content[jsonContentType].Example = json.RawMessage(x.request)
 	}
 	for kind, m := range op.Responses["200"].Content {
-		if m.Example = x.response; kind == jsonContentType {
+		if kind == jsonContentType {
 			m.Example = json.RawMessage(x.response)
+		} else if kind != bytesContentType {
+			m.Example = x.response
 		}
 	}
 }
 
 // streamContent describes a response that is not one JSON value. It has no schema of its items,
-// because generated clients would take the first item for the whole response.
+// because generated clients would take the first item for the whole response. Generators that do
+// not know the stream's own media type return a file for bytesContentType.
 func streamContent(contentType string) map[string]*huma.MediaType {
-	return map[string]*huma.MediaType{contentType: {Schema: &huma.Schema{Type: huma.TypeString, Format: "binary"}}}
+	return map[string]*huma.MediaType{
+		contentType:      {Schema: &huma.Schema{Type: huma.TypeString}},
+		bytesContentType: {Schema: &huma.Schema{Type: huma.TypeString, Format: "binary"}},
+	}
 }
 
 // answers documents the errors of an operation: those given, and those that any request can get.

@@ -94,8 +94,8 @@ func TestOpenAPIConventions(t *testing.T) {
 			continue
 		}
 		content := op.at("responses", "200", "content")
-		if len(content) != 1 || (content[jsonContentType] == nil) != (examples[id].tag == "streams") {
-			t.Errorf("%s must have one media type, which is JSON unless its tag is streams", id)
+		if plain := len(content) == 1 && content[jsonContentType] != nil; plain == (examples[id].tag == "streams") {
+			t.Errorf("%s must either return only JSON, or have the tag streams", id)
 		}
 		for _, m := range []object{content.at(jsonContentType), op.at("requestBody", "content", jsonContentType)} {
 			if m != nil {
