@@ -75,17 +75,18 @@ func (b *Bank) Usage(ctx context.Context) (map[string]uint64, error) {
 		maps.Copy(out, local)
 	}
 	if len(b.Dirs) > 0 {
-		out[UsageStored] = StoredBytes(b.Dirs...)
+		out[UsageStored] = storedBytes(b.Dirs...)
 	}
 	return out, err
 }
 
-// StoredBytes returns the size of all files in some directories. It skips files that it cannot
-// read, because a running server deletes files at any time.
-func StoredBytes(dirs ...string) (sum uint64) {
+// storedBytes returns the size of the history, id index and checkpoints in some data directories.
+// They are in subdirectories; the files at the top are the Raft log, whose size is bounded. It
+// skips files that it cannot read, because a running server deletes files at any time.
+func storedBytes(dirs ...string) (sum uint64) {
 	for _, dir := range dirs {
-		_ = filepath.WalkDir(dir, func(_ string, e fs.DirEntry, err error) error {
-			if err == nil && e.Type().IsRegular() {
+		_ = filepath.WalkDir(dir, func(path string, e fs.DirEntry, err error) error {
+			if err == nil && e.Type().IsRegular() && filepath.Dir(path) != filepath.Clean(dir) {
 				if info, err := e.Info(); err == nil {
 					sum += uint64(info.Size())
 				}

@@ -34,7 +34,7 @@ const (
 	UsageLog  = "log_bytes"  // bytes given to the log
 	UsageSync = "log_syncs"  // fsync and fdatasync calls
 
-	UsageStored = "stored_bytes"   // size of the data directories
+	UsageStored = "stored_bytes"   // size of the stored state, without the log
 	UsagePeak   = "peak_rss_bytes" // the most resident memory of any one server; not a sum
 )
 

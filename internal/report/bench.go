@@ -33,7 +33,7 @@ type Bench struct {
 	SyncsPerTransfer     *float64 `json:"syncs_per_transfer"`      // fsync and fdatasync of all servers
 
 	PeakRSSBytes           *uint64  `json:"peak_rss_bytes"`            // of the largest server
-	StoredBytesPerTransfer *float64 `json:"stored_bytes_per_transfer"` // growth of all data directories
+	StoredBytesPerTransfer *float64 `json:"stored_bytes_per_transfer"` // growth of all servers' data, without the logs
 	RestartMs              *float64 `json:"restart_ms"`                // from killing all servers until the bank serves again
 
 	ConservationOK *bool  `json:"conservation_ok"`
