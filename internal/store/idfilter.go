@@ -1,6 +1,8 @@
 package store
 
 import (
+	"cmp"
+	"sync"
 	"unsafe"
 
 	"raftbank/internal/invariant"
@@ -14,16 +16,17 @@ const (
 	// partition reads 512 KiB.
 	partitionBits = 4
 	// loadEvery spreads the loading of partitions over time: at most one is loaded per this many
-	// lookups in their buckets. Otherwise the first batch after a start would load all of them.
+	// lookups in their buckets. Otherwise one batch could have to wait for all of them.
 	loadEvery = 4
 
 	// A partition is given freshBits per id when it is loaded, and is loaded again when fewer than
 	// crowdedBits remain. Below usefulBits, a Bloom filter is not worth its memory.
-	freshBits   = 28
+	freshBits   = 42
 	crowdedBits = 14
 	usefulBits  = 2
-	// minPartitionBlocks keeps a young partition from being loaded again after every run.
-	minPartitionBlocks = 32
+	// A young partition gets a block per id, up to minPartitionBlocks, so that it is not loaded again
+	// after every few runs.
+	minPartitionBlocks = 128
 
 	blockBytes = int(unsafe.Sizeof(filterBlock{}))
 	blockBits  = 8 * blockBytes
@@ -42,8 +45,9 @@ type idFilter struct {
 	tiers  [][]partition
 	// maxBlocks is the limit on memory, and usedBlocks is what the partitions have allocated.
 	maxBlocks, usedBlocks int
-	due                   uint64   // lookups that found their partition in need of loading
-	members               []uint32 // buffer of load
+	mu                    sync.Mutex // guards usedBlocks while preload is running
+	due                   uint64     // lookups that found their partition in need of loading
+	members               []uint32   // buffer of load
 }
 
 // partition is the filter of some buckets of one tier.
@@ -144,7 +148,7 @@ func (f *idFilter) share(p *partition, total uint64) int {
 
 // size returns how many blocks a partition would get if it were loaded now.
 func (f *idFilter) size(p *partition, total uint64) int {
-	n := max(minPartitionBlocks, p.ids*freshBits/blockBits)
+	n := max(min(p.ids, minPartitionBlocks), p.ids*freshBits/blockBits)
 	n = min(n, f.share(p, total), f.maxBlocks-f.usedBlocks+len(p.blocks))
 	if n*blockBits < p.ids*usefulBits {
 		return 0
@@ -169,44 +173,76 @@ func (f *idFilter) maintain(table Table, s *indexState, tier int, hash uint64) e
 	if f.due++; f.due%loadEvery != 0 {
 		return nil
 	}
-	first := f.layout.bucket(tier, hash) &^ (1<<partitionBits - 1)
-	if err := f.readMembers(table, tier, first, s.indexed); err != nil {
-		return err
-	}
 	if p.loaded {
 		invariant.Sometimes("storage: resized a partition of the id filter")
 	}
 	f.release(p)
-	p.ids, p.loaded = len(f.members), true
-	p.blocks = allocateBlocks(f.size(p, s.scattered))
+	return f.load(table, s, partitionID{tier, f.layout.bucket(tier, hash) >> partitionBits}, &f.members)
+}
+
+// preload loads the first tier, so that a server is at full speed when it starts to serve. Later
+// tiers are loaded on demand, which bounds the time that a start takes.
+func (f *idFilter) preload(table Table, s *indexState, workers int) error {
+	if len(f.tiers) == 0 || f.maxBlocks == 0 {
+		return nil
+	}
+	errs := make([]error, workers)
+	work := func(worker int) {
+		var members []uint32
+		for n := worker; n < len(f.tiers[0]) && errs[worker] == nil; n += workers {
+			errs[worker] = f.load(table, s, partitionID{0, uint32(n)}, &members)
+		}
+	}
+	var others sync.WaitGroup
+	for worker := 1; worker < workers; worker++ {
+		others.Go(func() { work(worker) })
+	}
+	work(0)
+	others.Wait()
+	return cmp.Or(errs...)
+}
+
+// partitionID says which partition of which tier is meant.
+type partitionID struct {
+	tier   int
+	number uint32
+}
+
+// load builds a partition that is not loaded from its buckets. It leaves out the positions from
+// s.indexed on. Those ids are in the window, or were written before a crash and are about to be
+// applied again, and each of them would then be a false positive.
+func (f *idFilter) load(table Table, s *indexState, id partitionID, buffer *[]uint32) error {
+	from, to := bucketKey(nil, id.tier, id.number<<partitionBits), bucketKey(nil, id.tier, (id.number+1)<<partitionBits)
+	*buffer = (*buffer)[:0]
+	err := table.Scan(from, to, func(key, value []byte) error {
+		*buffer = appendMembers(*buffer, bucketOfKey(key), value, s.indexed)
+		return checkBucket(value)
+	})
+	if err != nil {
+		return err
+	}
+	p := partition{ids: len(*buffer), loaded: true}
+	f.mu.Lock()
+	p.blocks = allocateBlocks(f.size(&p, s.scattered))
 	f.usedBlocks += len(p.blocks)
+	f.mu.Unlock()
 	if len(p.blocks) > 0 {
-		for _, m := range f.members {
+		for _, m := range *buffer {
 			p.block(m).set(pattern(m))
 		}
 	}
+	f.tiers[id.tier][id.number] = p
 	return nil
 }
 
-// readMembers reads the partition that begins with a bucket into f.members. It leaves out the
-// positions from indexed on. Those ids are in the window, or were written before a crash and are
-// about to be applied again, and each of them would then be a false positive.
-func (f *idFilter) readMembers(table Table, tier int, first uint32, indexed uint64) error {
-	members := f.members[:0]
-	from, to := bucketKey(nil, tier, first), bucketKey(nil, tier, first+1<<partitionBits)
-	err := table.Scan(from, to, func(key, value []byte) error {
-		if err := checkBucket(value); err != nil {
-			return err
+// appendMembers appends the entries of a bucket whose position is below end.
+func appendMembers(members []uint32, bucket uint32, value []byte, end uint64) []uint32 {
+	for ; len(value) >= entryBytes; value = value[entryBytes:] {
+		if fingerprint, position := firstEntry(value); position < end {
+			members = append(members, member(bucket, fingerprint))
 		}
-		for bucket := bucketOfKey(key); len(value) > 0; value = value[entryBytes:] {
-			if fingerprint, position := firstEntry(value); position < indexed {
-				members = append(members, member(bucket, fingerprint))
-			}
-		}
-		return nil
-	})
-	f.members = members
-	return err
+	}
+	return members
 }
 
 // release frees the memory of a partition, which is then not loaded.

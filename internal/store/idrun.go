@@ -60,6 +60,16 @@ func (r *idRun) write(table Table) {
 	s.scattered += uint64(len(b.hashed))
 }
 
+// ended reports whether write has returned.
+func (r *idRun) ended() bool {
+	select {
+	case <-r.done:
+		return true
+	default:
+		return false
+	}
+}
+
 // split returns the ordered ids, sorted, and leaves the scattered ones in r.buffers.hashed.
 func (r *idRun) split() []windowEntry {
 	b := r.buffers

@@ -2,6 +2,7 @@ package store
 
 import (
 	"cmp"
+	"runtime"
 
 	"raftbank/internal/datadir"
 	"raftbank/internal/invariant"
@@ -11,6 +12,9 @@ import (
 
 // defaultWindow is how many ids a generation of the window holds. Two generations exist.
 const defaultWindow = 1 << 18
+
+// maxPreloadWorkers bounds the goroutines that load the filter at a start.
+const maxPreloadWorkers = 8
 
 // Index is the id index of one replica: a window of the newest ids in memory before a Table. It
 // implements ledger.Index and belongs to the goroutine that owns the ledger's state.
@@ -44,9 +48,10 @@ type Index struct {
 
 	puts       uint64 // since the start
 	lookups    uint64 // questions that the table had to answer
+	waits      uint64 // times that the window was full before the previous run was written
 	key, value []byte
-	warmed     uint32   // keeps the compiler from dropping the loads of Warm
-	hashes     []uint64 // buffer of Warm
+	warmed     uint32      // keeps the compiler from dropping the loads of Warm
+	hashes     [2][]uint64 // buffers of Warm
 	buffers    runBuffers
 }
 
@@ -85,25 +90,31 @@ func openIndex(table Table, h *History, state indexState, o indexOptions) *Index
 			x.Put(id, position)
 		}
 	}
+	workers := 1
+	if o.Aside {
+		workers = min(runtime.GOMAXPROCS(0), maxPreloadWorkers)
+	}
+	panicIfFailed(x.filter.preload(table, &x.state, workers))
 	opened = true
 	return x
 }
 
 // Warm implements ledger.Index.
 func (x *Index) Warm(records []ledger.Record) {
-	x.hashes = x.hashes[:0]
+	// The hashes come first, so that the loops that miss the cache are short and their misses overlap.
+	inWindow, inBuckets := x.hashes[0][:0], x.hashes[1][:0]
 	for i := range records {
 		if i > 0 && records[i-1].Linked() { // a later record of the same operation
 			continue
 		}
 		id := records[i].ID()
-		hash := x.hash.Of(&id)
-		x.warmed += x.cur.warm(hash) + x.old.warm(hash)
+		inWindow = append(inWindow, x.hash.Of(&id))
 		if x.state.scattered > 0 {
-			x.hashes = append(x.hashes, x.bucket.of(&id))
+			inBuckets = append(inBuckets, x.bucket.of(&id))
 		}
 	}
-	x.warmed += x.filter.warm(x.hashes)
+	x.warmed += x.filter.warm(inBuckets) + x.cur.warm(inWindow) + x.old.warm(inWindow)
+	x.hashes = [2][]uint64{inWindow, inBuckets}
 }
 
 // Get implements ledger.Index.
@@ -197,6 +208,9 @@ func (x *Index) Put(id ledger.TransferID, position uint64) {
 
 // rotate makes room: the older generation is forgotten once it is in the table, and the newer one grows old and follows it.
 func (x *Index) rotate() {
+	if x.writing != nil && !x.writing.ended() {
+		x.waits++
+	}
 	x.take()
 	x.old.empty()
 	x.cur, x.old, x.limit = x.old, x.cur, cap(x.cur.entries)

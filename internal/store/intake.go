@@ -93,7 +93,7 @@ func (in *Intake) begin() error {
 	return err
 }
 
-// options are those of the live store, but for the window.
+// options are those of the live store, but with less memory.
 func (in *Intake) options() Options {
 	o := in.store.options
 	o.Window = intakeWindow
@@ -101,6 +101,7 @@ func (in *Intake) options() Options {
 		o.Window = min(w, intakeWindow)
 	}
 	o.CacheBytes = historyBlock
+	o.FilterBytes = 1 // no id is looked up
 	return o
 }
 

@@ -90,7 +90,8 @@ func pebbleOptions(fsys vfs.FS, o PebbleOptions, failure *pebbleFailure) *pebble
 	options := &pebble.Options{
 		FS: markersFS{fsys, failure}, CacheSize: o.CacheBytes, DisableWAL: true, Logger: failure,
 		MemTableSize: uint64(o.MemTableBytes), MemTableStopWritesThreshold: 4,
-		L0CompactionThreshold: 8, L0StopWritesThreshold: 40,
+		L0CompactionThreshold: 16, L0StopWritesThreshold: 40,
+		Merger:             newMerger(),
 		MaxOpenFiles:       200,
 		FormatMajorVersion: pebbleFormat,
 		EventListener: &pebble.EventListener{
@@ -216,7 +217,7 @@ func (t *pebbleTable) Apply(b Batch) error {
 // Ingest implements Table. One run is written at a time.
 func (t *pebbleTable) Ingest(r Run) error { return t.ingest(r, (*sstable.Writer).Set) }
 
-// Append implements Table. Pebble's default merge operator concatenates values.
+// Append implements Table.
 func (t *pebbleTable) Append(r Run) error { return t.ingest(r, (*sstable.Writer).Merge) }
 
 // addFunc adds a key with its value to a sorted table.

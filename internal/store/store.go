@@ -39,7 +39,7 @@ type Options struct {
 	Pebble PebbleOptions
 	// Window is how many ids each of two generations holds in memory, in all 90 bytes each. Default 262,144.
 	Window int
-	// FilterBytes limits the memory of the filter of scattered ids, which takes 2 to 3.5 bytes per id
+	// FilterBytes limits the memory of the filter of scattered ids, which takes 2 to 5 bytes per id
 	// until it reaches the limit. Default 128 MiB.
 	FilterBytes int64
 	// Buckets is the layout of a new index. An existing one keeps its own.
@@ -327,7 +327,7 @@ func (s *Store) Health() error { return errors.Join(s.table.Health(), s.back.err
 // Figures returns what the store has done since it was opened.
 func (s *Store) Figures() map[string]uint64 {
 	return map[string]uint64{
-		"history_bytes": s.history.written, "index_puts": s.index.puts, "index_lookups": s.index.lookups,
+		"history_bytes": s.history.written, "index_puts": s.index.puts, "index_lookups": s.index.lookups, "index_waits": s.index.waits,
 		"checkpoint_index": s.last.Index, "index_filter_bytes": uint64(s.index.filter.usedBlocks * blockBytes),
 	}
 }

@@ -20,7 +20,8 @@ type Table interface {
 	// Ingest makes a sorted run visible at once, and is durable when it returns: earlier than batches that were
 	// applied before it. Its keys are in no such batch.
 	Ingest(r Run) error
-	// Append is Ingest, but each value is appended to the value that its key already has.
+	// Append is Ingest, but each value is added to the value that its key already has. The result is
+	// the concatenation of all of them, in no particular order.
 	Append(r Run) error
 	// Scan calls each for every key from from up to but excluding to, in ascending order, until it
 	// returns an error. Key and value are good until each returns.

@@ -43,8 +43,14 @@ func (g *generation) probe(id *ledger.TransferID, hash uint64) (slot uint64, num
 	}
 }
 
-// warm loads the slot at which a probe begins.
-func (g *generation) warm(hash uint64) uint32 { return g.slots[hash&uint64(len(g.slots)-1)] }
+// warm loads the slots at which the probes for the hashes begin.
+func (g *generation) warm(hashes []uint64) (sum uint32) {
+	slots, mask := g.slots, uint64(len(g.slots)-1)
+	for _, hash := range hashes {
+		sum += slots[hash&mask]
+	}
+	return sum
+}
 
 // add puts an entry into the slot that a probe has returned for its id.
 func (g *generation) add(slot, hash uint64, e windowEntry) {
