@@ -22,6 +22,10 @@ type Hold struct {
 	Currency Currency  // "": that of the accounts
 	End      time.Time // in seconds: then what is left is free again
 	Note     Note
+	// For gives the expiry as a duration from now, if End is zero. A later request with the same id
+	// and the same For is then a retry, although its expiry differs. If End is set as well, it is the
+	// expiry, and For only identifies retries.
+	For time.Duration
 }
 
 // HoldInfo is a hold as its cluster has it.
@@ -53,7 +57,8 @@ func (h HoldInfo) Payee() Account {
 }
 
 // PlaceHold sets money aside: the balance stays, what is available falls. The same again changes nothing.
-// It returns ErrIDConflict if another hold has the id. It can miss a hold on another cluster that is
+// It returns ErrIDConflict if another hold has the id, even if only the expiry or duration differs:
+// use ExtendHold to change that. It can miss a hold on another cluster that is
 // placed at the same moment, or while that cluster is unreachable: see ErrHoldAmbiguous.
 // Errors: as those of Transfer.
 func (c *Client) PlaceHold(ctx context.Context, h Hold) (res Result, err error) {
@@ -62,10 +67,10 @@ func (c *Client) PlaceHold(ctx context.Context, h Hold) (res Result, err error) 
 }
 
 func (c *Client) placeHold(ctx context.Context, h *Hold, res *Result) error {
-	end := h.End.Unix()
-	if end <= 0 || end > ledger.MaxHoldEnd {
-		return &Error{Code: CodeUsage, Phase: "route", Message: fmt.Sprintf("a hold must have an expiry time before the year 10000, got %s", h.End)}
+	if err := h.expiry(); err != nil {
+		return err
 	}
+	end := h.End.Unix()
 	t := Transfer{ID: h.ID, From: h.From, To: h.To, Amount: h.Amount, Currency: h.Currency, UserData: uint64(end), Note: h.Note}
 	if h.From.OfBank() {
 		return unsent(res, &t, &Error{Code: CodeUsage, Phase: "route", Message: "a hold can be placed only on a customer account, not on a bank-owned account"})
@@ -92,14 +97,17 @@ func (c *Client) placeHold(ctx context.Context, h *Hold, res *Result) error {
 		}
 	}
 	err = c.carryOut(ctx, &t, ledger.KindHold, res)
+	if res.Reason == ReasonIDConflict {
+		err = c.placeAgain(ctx, &t, h.For, res)
+	}
 	if err == nil {
 		c.accounts.noteHold(heldAt{t.ID, t.From, t.To, t.Currency.code(), res.row})
 	} else if duplicate && res.Reason == ReasonCancelled {
 		res.Reason, res.Already = ReasonIDConflict, time.Time{}
 		err = res.Err()
-	} else if e := (*Error)(nil); res.Reason == ReasonNoHold && errors.As(err, &e) {
-		e.Message = fmt.Sprintf("the hold's expiry time, %s, had already passed when the request arrived", h.End.UTC().Format(time.RFC3339))
-		e.Detail = ""
+	} else if res.Reason == ReasonNoHold {
+		res.why = c.explainNoHold(ctx, t.ID, t.From, int64(t.UserData))
+		err = res.Err()
 	}
 	return err
 }
@@ -127,6 +135,7 @@ type Capture struct {
 }
 
 // CaptureHold pays out of a hold, all of it or a part, as often as there is something left.
+// The hold ends when nothing is left.
 // Errors: as those of Transfer; ErrNoHold, ErrHoldExceeded, ErrHoldAmbiguous.
 func (c *Client) CaptureHold(ctx context.Context, q Capture) (res Result, err error) {
 	h, ok := c.accounts.hold(q.Hold, q.From)
@@ -141,6 +150,10 @@ func (c *Client) CaptureHold(ctx context.Context, q Capture) (res Result, err er
 	q.To = cmp.Or(q.To, h.to)
 	t := Transfer{ID: q.ID, From: h.from, To: q.To, Amount: q.Amount, Currency: Currency(h.currency.String()), UserData: h.row + 1, And: q.And, Note: q.Note}
 	err = c.carryOut(ctx, &t, ledger.KindCapture, &res)
+	if res.Reason == ReasonNoHold && res.Already.IsZero() {
+		res.why = c.explainNoHold(ctx, q.Hold, h.from, 0)
+		err = res.Err()
+	}
 	return res, err
 }
 
@@ -176,8 +189,9 @@ func (c *Client) ReleaseHoldFrom(ctx context.Context, id ID, from Account) (Hold
 
 // holdPage is api.Holds with the types of this package.
 type holdPage struct {
-	Holds []HoldInfo `json:"holds"`
-	Next  uint64     `json:"next"`
+	Holds  []HoldInfo `json:"holds"`
+	Next   uint64     `json:"next"`
+	TimeNs int64      `json:"time_ns"`
 }
 
 // Holds lists the holds of an account that have not ended, the newest first. before is the next of an earlier page; 0: the first one. next is 0 behind

@@ -20,7 +20,7 @@ const (
 const MaxParts = ledger.MaxParts
 
 func (n *Note) empty() bool {
-	return n.ID == "" && n.Reference == "" && n.Date == "" && len(n.Metadata) == 0
+	return n.ID == "" && n.Reference == "" && n.Date == "" && len(n.Metadata) == 0 && n.HoldSeconds == 0
 }
 
 // Check says what is wrong with a note before anything is sent: it is too long, or has no date. Error: *Error, usage.

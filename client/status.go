@@ -28,6 +28,11 @@ type ServerStatus struct {
 	BackupNs int64  `json:"backup_ns,omitempty"` // when the bank's last backup was taken, by the clock of whoever took it
 	Level    uint32 `json:"level,omitempty"`     // what the shard's log and checkpoints may hold
 	MaxLevel uint32 `json:"max_level,omitempty"` // the newest that the program knows; 0: version 0.1
+	// TimeAheadNs is how far the cluster's time is ahead of its servers' clocks, which happens after
+	// a wrong clock was followed. Only leaders report it, and only above 5 s.
+	TimeAheadNs int64 `json:"time_ahead_ns,omitempty"`
+	// ClockJumpNs is how far the server's wall clock has jumped without being followed yet.
+	ClockJumpNs int64 `json:"clock_jump_ns,omitempty"`
 	// Counters since the process started.
 	Counters map[string]uint64 `json:"counters,omitempty"`
 

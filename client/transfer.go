@@ -88,6 +88,13 @@ func (c *Client) settle(ctx context.Context, do func(*session.Engine, ledger.Tra
 		res.Outcome = NotFound
 		return res, fmt.Errorf("transfer %s: %w", id, ErrNotFound)
 	}
+	if res.Outcome == Committed && len(r.Operation) > 0 && r.Operation.PlacesHold() {
+		h, err := c.SelectHold(ctx, HoldQuery{ID: id, From: res.Transfer.From})
+		if err != nil {
+			return Result{Transfer: Transfer{ID: id}}, err
+		}
+		res.Hold = &h
+	}
 	return res, nil
 }
 

@@ -28,6 +28,8 @@ type Note struct {
 	Reference string            `json:"reference,omitempty"` // shown in statements; at most 140 characters
 	Date      string            `json:"date,omitempty"`      // of value, as 2026-12-31
 	Metadata  map[string]string `json:"metadata,omitempty"`
+	// HoldSeconds is set by PlaceHold: the duration for which a hold was requested.
+	HoldSeconds int64 `json:"hold_seconds,omitempty"`
 }
 
 // Step is one part of a transfer's latency, since the client's initiation.
@@ -68,7 +70,11 @@ type Result struct {
 	Hint    string // with Unavailable: the next command
 	Latency time.Duration
 	Steps   []Step // with Options.Trace
+	// Hold is set by Resolve and Cancel if the id is that of a hold. Outcome is then Committed, which
+	// means that the hold was placed: no money has moved under this id.
+	Hold *HoldInfo
 
+	why string // the reason for a refusal, if more is known than Reason says
 	row uint64 // of a hold that was placed
 	err error  // why nobody was asked
 }

@@ -29,6 +29,8 @@ func (r *Result) WhyIn(account func(Account) string, amount func(Amount) string)
 	switch {
 	case !r.Already.IsZero():
 		return why + "; use a new id to try again"
+	case r.Reason == ReasonIDConflict && r.why != "":
+		return why + ", or use a new id"
 	case r.Reason == ReasonIDConflict:
 		return why + "; use a new id"
 	case r.Reason == ReasonTimedOut:
@@ -52,6 +54,9 @@ func (r *Result) ReasonIn(account func(Account) string, amount func(Amount) stri
 }
 
 func (r *Result) reason(account func(Account) string, amount func(Amount) string) string {
+	if r.why != "" {
+		return r.why
+	}
 	asked, about := r.Transfer.Amount, accountText(account(r.Account))
 	switch r.Reason {
 	case ReasonInsufficientFunds:

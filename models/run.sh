@@ -202,6 +202,11 @@ small fail hold.pml -DNK=1 -DNPAY=1 -DREADER -DBUG_ENDPART
 small fail hold.pml -DNK=2 -DNPAY=0 -DBUG_RESTATONCE
 small fail hold.pml -DNK=2 -DNPAY=0 -DBUG_NOCLAIM
 small fail hold.pml -DNK=1 -DNPAY=0 -DBUG_LATE
+small pass hold.pml -DNK=2 -DNPAY=0 -DRAISE
+small pass hold.pml -DNK=1 -DNPAY=0 -DEXTEND
+small fail hold.pml -DNK=1 -DNPAY=0 -DBUG_EMPTYSTAYS
+small fail hold.pml -DNK=1 -DNPAY=0 -DEXTEND -DBUG_REVIVE
+small fail hold.pml -DNK=1 -DNPAY=0 -DEXTEND -DBUG_SHORTEN
 small reach hold.pml -DNK=2 -DNPAY=0 -DREACH1
 small reach hold.pml -DNK=2 -DNPAY=0 -DREACH2
 small reach hold.pml -DNK=2 -DNPAY=0 -DREACH4

@@ -126,7 +126,7 @@ type Entry struct {
 	Index    uint64 `json:"index"`
 	Position uint32 `json:"position"` // of the row in its entry
 	Term     uint64 `json:"term"`
-	Kind     string `json:"kind"`            // genesis, intra, prepare, commit, abort, tombstone, hold, hold-end, open, set
+	Kind     string `json:"kind"`            // genesis, intra, prepare, commit, abort, tombstone, hold, hold-extend, hold-end, open, set
 	Later    bool   `json:"later,omitempty"` // the row goes on with the transfer of the row before
 	ID       string `json:"id"`
 	From     string `json:"from"`
@@ -183,6 +183,11 @@ type ServerStatus struct {
 	BackupNs int64  `json:"backup_ns,omitempty"` // when the bank's last backup was taken, by the clock of whoever took it
 	Level    uint32 `json:"level,omitempty"`     // what the shard's log and checkpoints may hold
 	MaxLevel uint32 `json:"max_level,omitempty"` // the newest that the program knows; 0: version 0.1
+	// TimeAheadNs is how far the cluster's time is ahead of its servers' clocks, which happens after
+	// a wrong clock was followed. Only leaders report it, and only above 5 s.
+	TimeAheadNs int64 `json:"time_ahead_ns,omitempty"`
+	// ClockJumpNs is how far the server's wall clock has jumped without being followed yet.
+	ClockJumpNs int64 `json:"clock_jump_ns,omitempty"`
 	// Counters since the process started.
 	Counters map[string]uint64 `json:"counters,omitempty"`
 }
@@ -287,17 +292,20 @@ type Hold struct {
 	To       string `json:"to"`
 	Amount   string `json:"amount"`
 	Currency string `json:"currency,omitempty"`
-	Status   string `json:"status"`         // held or ended
-	Rest     string `json:"rest"`           // what is left of it
-	Captured string `json:"captured"`       // what was taken out of it
-	Reserved string `json:"reserved"`       // of the rest: for captures that are under way
-	End      int64  `json:"end"`            // Unix seconds
-	Row      uint64 `json:"row"`            // that placed it: captures name it
-	Text     string `json:"text,omitempty"` // that came with it
+	Status   string `json:"status"`              // held or ended
+	Rest     string `json:"rest"`                // what is left of it
+	Captured string `json:"captured"`            // what was taken out of it
+	Reserved string `json:"reserved"`            // of the rest: for captures that are under way
+	End      int64  `json:"end"`                 // Unix seconds
+	Row      uint64 `json:"row"`                 // that placed it: captures name it
+	Text     string `json:"text,omitempty"`      // that came with it
+	PlacedNs int64  `json:"placed_ns,omitempty"` // when it was placed, by its cluster's time
 }
 
 // Holds are those that were asked for, the newest first.
 type Holds struct {
 	Holds []Hold `json:"holds"`
 	Next  uint64 `json:"next,omitempty"` // ask for holds before this row next; 0: there are none
+	// TimeNs is the time of the cluster's newest entry. Servers of 0.2.0 do not send it.
+	TimeNs int64 `json:"time_ns,omitempty"`
 }

@@ -142,6 +142,9 @@ func (a *App) runStatus(ctx context.Context) error {
 			return
 		}
 		a.statusRows(w, v)
+		for _, note := range clockNotes(v) {
+			a.notef("%s", note)
+		}
 		if v.Error == nil && a.Format == FormatPlain {
 			a.notef("%s", spareText(v)+a.backupText(v.Backup()))
 		}
@@ -211,7 +214,7 @@ func (a *App) statusText(w io.Writer, v client.Status) {
 		rows = append(rows, append(row, index))
 	}
 	a.grid(w, ". >. . . . .index", "index", rows)
-	for _, note := range notes {
+	for _, note := range append(notes, clockNotes(v)...) {
 		_, _ = fmt.Fprintln(w, "  "+note)
 	}
 	if v.Error == nil {

@@ -82,7 +82,7 @@ func (r *Replica) status() *api.ServerStatus {
 		Server: int(r.options.Server), Shard: int(r.options.Shard), Role: v.Role, Term: v.Term, Commit: v.Commit, Applied: applied,
 		Prepared: r.state.PreparedCount(), Hash: view.HashText(r.state.Hash()), Up: true, Note: r.Group.Note(), Version: r.options.Version,
 		BackupNs: r.state.Marks().Backup.TimeNs, Counters: r.counters(),
-		Level: r.state.Marks().Level, MaxLevel: ledger.Level,
+		Level: r.state.Marks().Level, MaxLevel: ledger.Level, TimeAheadNs: r.timeAheadNs(), ClockJumpNs: r.jumpNs,
 	}
 	if own, _, ok := r.options.Topology.Server(r.options.Server); ok {
 		s.Addr = own.Addr

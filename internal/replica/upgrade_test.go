@@ -65,3 +65,18 @@ func TestUpgrade(t *testing.T) {
 		t.Errorf("server %s goes on with a log that it cannot read: %v", leader, b.fatal[leader])
 	}
 }
+
+// TestRecordKindWaitsForItsLevel: a follower of the older release would stop at an extension.
+func TestRecordKindWaitsForItsLevel(t *testing.T) {
+	b := newBank(t)
+	b.oldLogs(1)
+	b.waitLeaders(1)
+	extension := ledger.Transfer{ID: id(1), Debit: 1, UserData: ledger.MaxHoldEnd, Kind: ledger.KindExtend}.Record()
+	for _, level := range []uint32{ledger.LevelMarks, ledger.LevelFacts} {
+		b.ask(b.leader(1), &wire.ChangeRequest{Changes: []ledger.Change{ledger.RaiseLevel(level)}})
+		r := b.ask(b.leader(1), &wire.TransferRequest{Records: []ledger.Record{extension}})
+		if taken := level == ledger.LevelFacts; (r.Status == wire.StatusOK) != taken || strings.Contains(r.Text, "raftbank upgrade finish") == taken {
+			t.Errorf("at level %d: status %d %q", level, r.Status, r.Text)
+		}
+	}
+}

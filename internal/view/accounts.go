@@ -98,15 +98,19 @@ func (v *View) Accounts(m *wire.QueryRequest) *api.Accounts {
 	return out
 }
 
-// Holds returns the hold of an id, ended or not, or those of an account that have not ended.
+// Holds returns the hold of an id, ended or not, or the active holds of a payer or a payee.
 func (v *View) Holds(m *wire.QueryRequest) *api.Holds {
-	out := &api.Holds{Holds: []api.Hold{}}
+	out := &api.Holds{Holds: []api.Hold{}, TimeNs: v.State.TimeNs()}
 	if m.ID.IsZero() {
 		before, err := strconv.ParseUint(m.Cursor, 10, 64)
 		if err != nil {
 			before = v.State.RowCount()
 		}
-		holds := v.State.HoldsOf(m.Account, before, Lines(m)+1)
+		list := v.State.HoldsOf
+		if m.Kind == wire.QueryHoldsFor {
+			list = v.State.HoldsFor
+		}
+		holds := list(m.Account, before, Lines(m)+1)
 		for i := range holds[:min(len(holds), Lines(m))] {
 			out.Holds = append(out.Holds, v.hold(&holds[i], "held"))
 		}
@@ -129,6 +133,6 @@ func (v *View) hold(h *ledger.Hold, status string) api.Hold {
 	return api.Hold{
 		ID: h.ID.String(), From: h.Payer.String(), To: h.Payee.String(), Amount: h.Amount.String(), Currency: h.Currency.String(),
 		Status: status, Rest: h.Rest.String(), Captured: captured.String(), Reserved: h.Reserved.String(), End: h.End, Row: h.Row,
-		Text: v.State.TextOf(&rows[0]),
+		Text: v.State.TextOf(&rows[0]), PlacedNs: rows[0].TimeNs,
 	}
 }

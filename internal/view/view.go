@@ -83,7 +83,7 @@ func (v *View) Query(m *wire.QueryRequest) (any, error) {
 		return v.Events(m)
 	case wire.QueryAccounts:
 		return v.Accounts(m), nil
-	case wire.QueryHolds:
+	case wire.QueryHolds, wire.QueryHoldsFor:
 		return v.Holds(m), nil
 	case wire.QueryClosing:
 		return v.Closing(m)

@@ -19,6 +19,7 @@ import (
 type clerks struct {
 	rng      random
 	share    float64 // of the clients' operations
+	holding  float64 // share of the clerks' payments that are about holds, beyond the usual
 	upgrade  upgrade
 	accounts []ledger.Named
 	holds    []heldMoney
@@ -46,7 +47,10 @@ var clerkCurrencies = func() (all []shard.Currency) {
 
 func newClerks(w *world) clerks {
 	c := clerks{rng: newRandom(w.o.Seed, "clerks"), revoked: map[shard.ID][]string{}, erased: map[shard.ID][]ledger.TransferID{}}
-	if c.rng.chance(0.5) {
+	if slices.Contains(w.o.Faults, string(faultBriefJump)) { // it is about holds
+		c.share, c.holding, c.upgrade = 0.6, 0.7, drawUpgrade(w)
+	} else if c.rng.chance(0.5) {
+		c.holding = pick(c.rng, []float64{0, 0.7})
 		c.share = c.rng.Float64() * 0.6
 		c.upgrade = drawUpgrade(w)
 	}
@@ -127,7 +131,11 @@ func (l *workload) drawParts() ledger.Operation {
 	}
 	pay := part(a.Number, b.Number, a.Currency, 20)
 	var op ledger.Operation
-	switch n := k.rng.IntN(10); {
+	n := k.rng.IntN(10)
+	if k.rng.chance(k.holding) {
+		n = pick(k.rng, []int{0, 6, 6, 7, 7}) // deposit, hold, capture
+	}
+	switch {
 	case n < 3: // money comes from outside
 		op = ledger.Operation{part(shard.World, a.Number, a.Currency, 50).Record()}
 	case n == 3 && a.Currency != b.Currency: // an exchange

@@ -1,0 +1,96 @@
+package client
+
+import (
+	"errors"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+)
+
+func TestHoldDurationIdentifiesARetry(t *testing.T) {
+	inBubble(t, Options{}, func(t *testing.T, _ *network, c *Client) {
+		const week = 7 * 24 * time.Hour
+		start := time.Unix(1_700_000_000, 0) // the time of the test bank
+		for amount, firstAnswer := range map[uint64]error{1: nil, 1 << 40: ErrInsufficientFunds} {
+			h := Hold{ID: NewID(), From: 1, To: 2, Amount: Units(amount), For: week, End: start.Add(week)}
+			first, err := c.PlaceHold(t.Context(), h)
+			wantError(t, "first request", err, firstAnswer)
+			h.End = h.End.Add(time.Hour)
+			retry, err := c.PlaceHold(t.Context(), h)
+			wantError(t, "retry an hour later", err, firstAnswer)
+			if retry.Transfer.UserData != first.Transfer.UserData || retry.Already.IsZero() {
+				t.Errorf("the retry got %+v, want the first answer", retry)
+			}
+			h.For += time.Second
+			_, err = c.PlaceHold(t.Context(), h)
+			wantError(t, "another duration", err, ErrIDConflict)
+		}
+
+		// Version 0.2.0 did not store the duration.
+		h := Hold{ID: NewID(), From: 1, To: 2, Amount: Units(1), End: start.Add(week - 2*time.Second)}
+		_, err := c.PlaceHold(t.Context(), h)
+		wantError(t, "old hold", err, nil)
+		h.For, h.End = week, h.End.Add(time.Hour)
+		_, err = c.PlaceHold(t.Context(), h)
+		wantError(t, "retry of the old hold", err, nil)
+		h.For = 2 * week
+		if _, err = c.PlaceHold(t.Context(), h); !errors.Is(err, ErrIDConflict) || !strings.Contains(err.Error(), "extend") {
+			t.Errorf("the old hold for two weeks: %v", err)
+		}
+	})
+}
+
+// TestRefusalSaysThatTheTimeIsAhead relies on the bubble's clock, which is 23 years behind the test bank's.
+func TestRefusalSaysThatTheTimeIsAhead(t *testing.T) {
+	inBubble(t, Options{}, func(t *testing.T, _ *network, c *Client) {
+		for lasts, want := range map[time.Duration]string{time.Hour: "the bank's time is ahead", -time.Hour: "had already passed"} {
+			r, err := c.PlaceHold(t.Context(), Hold{From: 1, To: 2, Amount: Units(1), End: time.Now().Add(lasts)})
+			if !errors.Is(err, ErrNoHold) || !strings.Contains(err.Error(), want) || !strings.Contains(r.Why(), want) {
+				t.Errorf("a hold for %v: %v, want %q", lasts, err, want)
+			}
+		}
+	})
+}
+
+func TestIncomingHolds(t *testing.T) {
+	inBubble(t, Options{}, func(t *testing.T, n *network, c *Client) {
+		var want []string
+		for i, payer := range []Account{1, 11, 11, 3, 1, 12, 11, 1} {
+			h := Hold{ID: NewID(), From: payer, To: 2, Amount: Units(1), End: time.Unix(1_900_000_000, 0)}
+			if i == 3 {
+				h.To = 4
+			}
+			_, err := c.PlaceHold(t.Context(), h)
+			if i == 4 && err == nil {
+				_, err = c.ReleaseHold(t.Context(), h.ID)
+			} else if i != 3 {
+				want = append(want, h.ID.String())
+			}
+			wantError(t, "hold", err, nil)
+		}
+		slices.Sort(want)
+		for limit := range 8 {
+			var got []string
+			for q, more := (IncomingQuery{Payee: 2, Limit: limit}), true; more; more = q.After != "" {
+				page, next, err := c.IncomingHolds(t.Context(), q)
+				if err != nil || len(page) == 0 || limit > 0 && len(page) > limit {
+					t.Fatalf("%+v: %d holds, %v", q, len(page), err)
+				}
+				for _, h := range page {
+					got = append(got, h.ID)
+				}
+				q.After = next
+			}
+			if slices.Sort(got); !slices.Equal(got, want) {
+				t.Errorf("pages of %d: %v, want %v", limit, got, want)
+			}
+		}
+		if _, _, err := c.IncomingHolds(t.Context(), IncomingQuery{Payee: 2, After: "7"}); err == nil {
+			t.Error("an invalid cursor was accepted")
+		}
+		muteFirstCluster(n, true)
+		_, _, err := c.IncomingHolds(t.Context(), IncomingQuery{Payee: 12})
+		wantError(t, "during an outage", err, ErrUnavailable)
+	})
+}

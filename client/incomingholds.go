@@ -1,0 +1,89 @@
+package client
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"strconv"
+	"strings"
+
+	"raftbank/internal/shard"
+	"raftbank/internal/wire"
+)
+
+// maxIncomingHolds is the largest page of IncomingHolds, and its default size.
+const maxIncomingHolds = 256
+
+// IncomingQuery selects a page of the holds for a payee.
+type IncomingQuery struct {
+	Payee Account
+	After string // the next value of the previous page; "": the first page
+	Limit int    // holds per page; 0 or above 256: 256
+}
+
+// incomingPage is api.Holds with the time by which the lists of several clusters are merged.
+type incomingPage struct {
+	Holds []struct {
+		HoldInfo
+		PlacedNs int64 `json:"placed_ns"`
+	} `json:"holds"`
+	Next uint64 `json:"next"`
+}
+
+// IncomingHolds lists the active holds of which an account is the payee, newest first. next is ""
+// on the last page. A hold that stays active while the pages are read appears exactly once. Holds
+// are stored with their payers, so every cluster must answer; a list is never silently incomplete.
+// Errors: ErrClosed, ErrNoAccount, ErrUnavailable; *Error, usage, for an invalid After; ErrRefused
+// if a cluster's leader runs version 0.2.0.
+func (c *Client) IncomingHolds(ctx context.Context, q IncomingQuery) (holds []HoldInfo, next string, err error) {
+	if _, ok := c.topology.ShardOf(shard.Account(q.Payee)); !ok && !q.Payee.OfBank() {
+		return nil, "", c.noAccount(q.Payee)
+	}
+	before, err := parseIncomingCursor(q.After, len(c.topology.Clusters))
+	if err != nil {
+		return nil, "", err
+	}
+	limit := min(cmp.Or(max(q.Limit, 0), maxIncomingHolds), maxIncomingHolds)
+	pages, errs := askClusters(ctx, c, 0, func(i int) *wire.QueryRequest {
+		return &wire.QueryRequest{Kind: wire.QueryHoldsFor, Account: shard.Account(q.Payee), Limit: uint32(limit), Cursor: before[i]}
+	}, func(*incomingPage) bool { return false })
+	if err := cmp.Or(errs...); err != nil {
+		return nil, "", err
+	}
+	holds = []HoldInfo{}
+	for {
+		newest, more := -1, false
+		for i, p := range pages {
+			more = more || len(p.Holds) > 0 || p.Next != 0
+			if len(p.Holds) > 0 && (newest < 0 || p.Holds[0].PlacedNs > pages[newest].Holds[0].PlacedNs) {
+				newest = i
+			}
+		}
+		switch {
+		case !more:
+			return holds, "", nil
+		case len(holds) == limit || newest < 0:
+			return holds, strings.Join(before, "."), nil
+		}
+		p := &pages[newest]
+		holds, before[newest] = append(holds, p.Holds[0].HoldInfo), strconv.FormatUint(p.Holds[0].Row, 10)
+		p.Holds = p.Holds[1:]
+	}
+}
+
+// parseIncomingCursor returns, for each cluster, the row of its last hold that was listed, or "".
+func parseIncomingCursor(cursor string, clusters int) ([]string, error) {
+	if cursor == "" {
+		return make([]string, clusters), nil
+	}
+	rows := strings.SplitN(cursor, ".", clusters)
+	valid := len(rows) == clusters
+	for _, row := range rows {
+		_, err := strconv.ParseUint(cmp.Or(row, "0"), 10, 64)
+		valid = valid && err == nil
+	}
+	if !valid {
+		return nil, &Error{Code: CodeUsage, Phase: "route", Message: fmt.Sprintf("invalid cursor %.100q: use the next value of the previous page", cursor)}
+	}
+	return rows, nil
+}
