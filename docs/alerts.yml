@@ -65,6 +65,13 @@ groups:
         annotations:
           summary: "The clocks of servers {{ $labels.server }} and {{ $labels.of }} differ by {{ $value | humanizeDuration }}. Check time synchronisation on both machines."
 
+      - alert: RaftbankTimeAhead
+        expr: max by (shard) (raftbank_server_time_ahead_seconds) > 30
+        for: 1m
+        labels: {severity: page}
+        annotations:
+          summary: "The time of {{ $labels.shard }} is {{ $value | humanizeDuration }} ahead of its servers' clocks. Holds expire early and payments are dated in the future. See Clocks in the operations guide."
+
       - alert: RaftbankNoBackup
         expr: time() - max by (shard) (raftbank_server_last_backup_timestamp_seconds) > 26 * 3600
         for: 1h

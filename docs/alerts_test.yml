@@ -16,6 +16,7 @@ tests:
       - {series: 'raftbank_server_log_write_seconds_bucket{server="1", shard="C1", le="0.0512"}', values: "0+100x480"}
       - {series: 'raftbank_server_log_write_seconds_bucket{server="1", shard="C1", le="+Inf"}', values: "0+100x480"}
       - {series: 'raftbank_server_clock_ahead_seconds{server="1", shard="C1", of="2"}', values: "-0.2x480"}
+      - {series: 'raftbank_server_time_ahead_seconds{server="1", shard="C1"}', values: "0x480"}
       - {series: 'raftbank_server_last_backup_timestamp_seconds{server="1", shard="C1"}', values: "0x480"}
     alert_rule_test:
       - {eval_time: 2h, alertname: RaftbankNoLeader}
@@ -27,6 +28,7 @@ tests:
       - {eval_time: 2h, alertname: RaftbankDiskFillsUp}
       - {eval_time: 2h, alertname: RaftbankSlowDisk}
       - {eval_time: 2h, alertname: RaftbankClockOff}
+      - {eval_time: 2h, alertname: RaftbankTimeAhead}
       - {eval_time: 2h, alertname: RaftbankNoBackup}
 
   - name: a cluster without a leader, and a server that is down
@@ -99,6 +101,20 @@ tests:
           - exp_labels: {severity: ticket, server: 1, shard: C1, of: 2}
             exp_annotations:
               summary: "The clocks of servers 1 and 2 differ by 2s. Check time synchronisation on both machines."
+
+  - name: a cluster whose time is an hour ahead, across a change of leader
+    interval: 15s
+    input_series:
+      - {series: 'raftbank_server_time_ahead_seconds{server="1", shard="C1"}', values: "3600x2 0x9"}
+      - {series: 'raftbank_server_time_ahead_seconds{server="2", shard="C1"}', values: "0x2 3600x9"}
+    alert_rule_test:
+      - {eval_time: 30s, alertname: RaftbankTimeAhead}
+      - eval_time: 90s
+        alertname: RaftbankTimeAhead
+        exp_alerts:
+          - exp_labels: {severity: page, shard: C1}
+            exp_annotations:
+              summary: "The time of C1 is 1h 0m 0s ahead of its servers' clocks. Holds expire early and payments are dated in the future. See Clocks in the operations guide."
 
   - name: a backup that is older than a day
     interval: 1m
