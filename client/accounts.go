@@ -66,6 +66,8 @@ func (i *AccountInfo) Number() Account {
 
 // known remembers what never changes: which number and currency an account has, and where a hold is. That a name is not there it does not remember.
 type known struct {
+	limit int // of accounts; 0: maxKnownAccounts
+
 	mu sync.RWMutex
 	// guarded by mu
 	byName   map[string]Account
@@ -88,7 +90,7 @@ const maxKnownAccounts = 1 << 20
 func (k *known) note(infos []AccountInfo) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
-	if k.byName == nil || len(k.byNumber) > maxKnownAccounts {
+	if k.byName == nil || len(k.byNumber) > cmp.Or(k.limit, maxKnownAccounts) {
 		k.byName, k.byNumber = map[string]Account{}, map[Account]named{}
 	}
 	for _, i := range infos {
@@ -458,15 +460,26 @@ func (a Account) OfBank() bool { return shard.Account(a).OfBank() }
 
 // Names returns how people call accounts. It asks each cluster once for those whose names it does not know yet.
 func (c *Client) Names(ctx context.Context, accounts ...Account) map[Account]string {
-	accounts = slices.Compact(slices.Sorted(slices.Values(accounts)))
-	_, _ = c.Describe(ctx, slices.DeleteFunc(slices.Clone(accounts), func(a Account) bool { // if it fails, numbers are shown
-		_, known := c.accounts.of(a)
-		return known || shard.Account(a).Series() == 0
-	})...)
 	names := map[Account]string{}
-	for _, a := range accounts {
-		info, _ := c.accounts.of(a)
+	var unknown []Account
+	for _, a := range slices.Compact(slices.Sorted(slices.Values(accounts))) {
+		info, known := c.accounts.of(a)
 		names[a] = cmp.Or(c.topology.NameOf(shard.Account(a)), info.Name, a.String())
+		if !known && a.Opened() {
+			unknown = append(unknown, a)
+		}
+	}
+	// The cache may be emptied while Describe fills it, so it is only the fallback.
+	infos, err := c.Describe(ctx, unknown...)
+	for i := range infos {
+		a := infos[i].Number()
+		names[a] = cmp.Or(infos[i].Name, names[a])
+	}
+	if err != nil { // some clusters may have answered; the other accounts keep their numbers
+		for _, a := range unknown {
+			info, _ := c.accounts.of(a)
+			names[a] = cmp.Or(info.Name, names[a])
+		}
 	}
 	return names
 }

@@ -84,6 +84,7 @@ func OpenWith(ctx context.Context, servers string, o Options) (*Client, error) {
 		hook.Topology = t
 	}
 	c := &Client{o: o, token: token, topology: hook.Topology, routes: hook.Topology.Map(), crash: hook.Crash, ended: make(chan struct{}), wake: make(chan struct{}, 1)}
+	c.accounts.limit = hook.KnownAccounts
 	c.holdWait = cmp.Or(hook.HoldWait, patience)
 	c.calls.New = func() any { return &call{done: make(chan struct{}, 1)} }
 	c.ctx, c.ends = context.WithCancel(context.Background())

@@ -2,14 +2,17 @@ package cli
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"math"
+	"strings"
 
 	"github.com/spf13/cobra"
 
 	"raftbank/client"
 	"raftbank/internal/report"
+	"raftbank/internal/shard"
 )
 
 // accountStates are the values of --state.
@@ -120,12 +123,26 @@ func newAccountCmd(a *App) *cobra.Command {
 	return group("account", "Open, show, change, list and import accounts", open, show, set, list, load)
 }
 
+// find looks up an account that a command reads or changes. The client's advice to open a missing
+// account suits payments only; here the name is more likely mistyped, or is an id.
 func find(ctx context.Context, c bank, text string) (client.Account, error) {
 	found, err := c.FindAll(ctx, text)
-	if err != nil {
+	if err == nil {
+		return found[0], nil
+	}
+	if !errors.Is(err, client.ErrNoAccount) || strings.HasPrefix(text, "@") {
 		return 0, err
 	}
-	return found[0], nil
+	e := asExit(err)
+	if id, err := client.TextID("transfer", "", text); err == nil {
+		if t, err := c.GetTransfer(ctx, id); err == nil && t.From != "" {
+			return 0, e.hint("that is the id of a transfer; to see it, run: raftbank get-transfer %s", text)
+		}
+		if isHold(ctx, c, text, id) {
+			return 0, e.hint("that is the id of a hold; to see it, run: raftbank hold show %s", text)
+		}
+	}
+	return 0, e.hint("to list the accounts of its owner, run: raftbank account list --owner %s", shard.OwnerOf(text))
 }
 
 // accountDo does something to an account, and shows it as it is then.
@@ -175,34 +192,42 @@ const accountColumns = "name account currency state #balance #available #held #c
 
 // listAccounts prints accounts. given are the flags for the command that goes on.
 func (a *App) listAccounts(ctx context.Context, q client.AccountQuery, given string) error {
-	var v report.Accounts
-	var err error
 	if q.Limit <= 0 {
 		return usageError("--limit must be positive: %d", q.Limit)
 	}
-	left := q.Limit
-	for more := true; more && err == nil; more = v.Next != "" && left > 0 {
-		q.Limit = min(left, 256)
-		list, askErr := ask(ctx, a, func(c bank) (all []client.AccountInfo, err error) {
-			all, v.Next, err = c.Accounts(ctx, q)
-			return all, err
-		})
-		err = askErr
-		v.Accounts = append(v.Accounts, list...)
-		q.After, left = v.Next, left-len(list)
-	}
-	return a.answer(&v, &v.Error, err, func(w io.Writer) {
-		rows := make([][]string, len(v.Accounts))
-		for i, x := range v.Accounts {
-			money := func(n string) string { return a.decimals(n, client.Currency(x.Currency)) }
-			rows[i] = []string{x.Name, x.Account, x.Currency, string(x.State), money(x.Balance), money(x.Available), money(x.Held), money(x.CreditLine)}
-			if a.Format == FormatTable && x.State == client.AccountOpen {
-				rows[i][3] = ""
+	var v report.Accounts
+	return a.export(ctx, &v, &v.Error, func(c bank, e *export) error {
+		for left, more := q.Limit, true; more && e.err == nil; more = v.Next != "" && left > 0 {
+			q.Limit = min(left, 256)
+			page, next, err := c.Accounts(ctx, q)
+			if !e.begun {
+				e.beginWith(&v, "accounts", accountColumns, "account credit_line")
 			}
+			if err != nil {
+				return err
+			}
+			for i := range page {
+				if a.Format.json() {
+					e.item(&page[i])
+				} else {
+					e.row(a.accountRow(&page[i]))
+				}
+			}
+			v.Next, q.After, left = next, next, left-len(page)
 		}
-		a.grid(w, accountColumns, "account credit_line", rows)
-		if v.Next != "" {
+		if e.endTable(); v.Next != "" && !a.Format.json() && e.err == nil {
 			a.notef("next page: %s", a.command("account list%s --after %s", given, v.Next))
 		}
+		return nil
 	})
+}
+
+// accountRow returns the cells of accountColumns.
+func (a *App) accountRow(x *client.AccountInfo) []string {
+	money := func(n string) string { return a.decimals(n, client.Currency(x.Currency)) }
+	state := string(x.State)
+	if a.Format == FormatTable && x.State == client.AccountOpen {
+		state = ""
+	}
+	return []string{x.Name, x.Account, x.Currency, state, money(x.Balance), money(x.Available), money(x.Held), money(x.CreditLine)}
 }

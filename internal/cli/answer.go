@@ -12,6 +12,7 @@ import (
 
 	"raftbank/client"
 	"raftbank/internal/clienthook"
+	"raftbank/internal/safetext"
 	"raftbank/internal/shard"
 )
 
@@ -24,30 +25,40 @@ const (
 	FormatPlain Format = "plain" // for awk: a header line, then fields separated by tabs
 	FormatJSON  Format = "json"  // one value
 	FormatJSONL Format = "jsonl" // one value per line
-	FormatCSV   Format = "csv"   // for spreadsheets
+	FormatCSV   Format = "csv"   // for scripts, and safe to open in a spreadsheet
+	FormatXLSX  Format = "xlsx"  // a workbook for people
 )
 
 // parseFormat reads the value of -o.
 func parseFormat(s string) (Format, error) {
 	switch f := Format(s); f {
-	case FormatTable, FormatPlain, FormatJSON, FormatJSONL, FormatCSV:
+	case FormatTable, FormatPlain, FormatJSON, FormatJSONL, FormatCSV, FormatXLSX:
 		return f, nil
 	}
-	return "", usageError("invalid output format %q: must be table, plain, csv, json or jsonl", s)
+	return "", usageError("invalid output format %q: must be table, plain, csv, xlsx, json or jsonl", s)
 }
 
 // json reports whether the format is for programs that read JSON.
 func (f Format) json() bool { return f == FormatJSON || f == FormatJSONL }
 
-// print writes v as JSON. Lists are never null.
+// print writes v as JSON.
 func (a *App) print(v any) error {
-	fillLists(reflect.ValueOf(v))
-	enc := json.NewEncoder(a.Out)
-	enc.SetEscapeHTML(false) // it is read by people too
-	if err := enc.Encode(v); err != nil {
-		return failure(client.CodeInternal, "cannot write the output: %v", err)
+	if err := encodeJSON(a.Out, v); err != nil {
+		return errOutput(err)
 	}
 	return nil
+}
+
+// encodeJSON writes v and a newline. Lists are never null, and control characters are escaped.
+func encodeJSON(w io.Writer, v any) error {
+	fillLists(reflect.ValueOf(v))
+	enc := json.NewEncoder(safetext.JSONWriter{To: w})
+	enc.SetEscapeHTML(false) // it is read by people too
+	return enc.Encode(v)
+}
+
+func errOutput(err error) error {
+	return failure(client.CodeInternal, "cannot write the output: %v", err)
 }
 
 // fillLists makes nil lists and maps empty ones, as far as they can be set: below a pointer.
@@ -78,14 +89,7 @@ func fillLists(v reflect.Value) {
 // answer prints what a command has found, and returns how the command ends: by err, by an interruption, or well. v is a pointer.
 // field is where v tells a failure to programs. text prints v for people, and as plain rows; nil: there is nothing to show.
 func (a *App) answer(v any, field **client.Error, err error, text func(w io.Writer)) error {
-	end := asExit(err)
-	if a.interrupted() && (end == nil || end.code != exitUsage && end.code != exitViolation && end.code != exitInterrupted) {
-		end = failure(codeInterrupted, "interrupted")
-	}
-	if end != nil {
-		a.advise(end.err)
-		*field = end.err
-	}
+	end := a.ending(field, err)
 	switch {
 	case a.Format.json():
 		err := a.print(v)
@@ -96,11 +100,24 @@ func (a *App) answer(v any, field **client.Error, err error, text func(w io.Writ
 	case text != nil:
 		w := &checkedWriter{to: a.Out}
 		if text(w); w.err != nil && end == nil {
-			return failure(client.CodeInternal, "cannot write the output: %v", w.err)
+			return errOutput(w.err)
 		}
 	}
 	if end == nil {
 		return nil
+	}
+	return end
+}
+
+// ending returns how a command ends, nil for success, and stores a failure in field.
+func (a *App) ending(field **client.Error, err error) *exitError {
+	end := asExit(err)
+	if a.interrupted() && (end == nil || end.code != exitUsage && end.code != exitViolation && end.code != exitInterrupted) {
+		end = failure(codeInterrupted, "interrupted")
+	}
+	if end != nil {
+		a.advise(end.err)
+		*field = end.err
 	}
 	return end
 }

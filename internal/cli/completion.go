@@ -10,7 +10,7 @@ import (
 
 // flagValues are the values of the flags that take one of a few.
 var flagValues = map[string][]string{
-	"output":     {string(FormatTable), string(FormatPlain), string(FormatCSV), string(FormatJSON), string(FormatJSONL)},
+	"output":     {string(FormatTable), string(FormatPlain), string(FormatCSV), string(FormatXLSX), string(FormatJSON), string(FormatJSONL)},
 	"state":      accountStates,
 	"log-level":  {"debug", "info", "warn", "error"},
 	"log-format": {"text", "json"},

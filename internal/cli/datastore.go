@@ -1,10 +1,12 @@
 package cli
 
 import (
+	"cmp"
 	"context"
+	"errors"
 	"fmt"
-	"io"
 	"slices"
+	"strconv"
 
 	"github.com/spf13/cobra"
 
@@ -57,97 +59,137 @@ func (a *App) runDatastore(ctx context.Context, server int, q client.DatastoreQu
 		id, err = a.knownID("transfer", q.ID)
 		q.ID = id.String()
 	}
-	if q.Account != "" && err == nil {
-		var account client.Account
-		account, err = ask(ctx, a, func(c bank) (client.Account, error) { return a.accountOf(ctx, c, q.Account) })
-		q.Account = account.String()
-	}
-	if err == nil {
-		v, err = ask(ctx, a, func(c bank) (client.Datastore, error) {
-			v, err := c.Datastore(ctx, server, q)
-			if err == nil && a.Format == FormatTable {
-				nameEntries(ctx, c, &v)
-			}
-			return v, err
-		})
-	}
 	if err != nil {
 		return a.answer(&v, &v.Error, err, nil)
 	}
-	if !slices.ContainsFunc(v.Servers, func(s client.ServerDatastore) bool { return s.Up }) {
-		err = a.noServerAtAll(v.Error)
-		if s, cluster, ok := a.Topology.Server(shard.ServerID(server)); ok { // it stopped in the middle
-			e := failure(client.CodeUnavailable, "server %s of %s does not answer (%s)", s.ID, cluster.Shard, s.Addr)
-			e.err.Shard, e.err.Phase, e.err.Retryable = int(cluster.Shard), "read", true
-			err = e.hint("start it: raftbank server %s", s.ID)
+	return a.export(ctx, &v, &v.Error, func(c bank, e *export) error {
+		if q.Account != "" {
+			account, err := a.accountOf(ctx, c, q.Account)
+			if err != nil {
+				return err
+			}
+			q.Account = account.String()
 		}
-	}
-	return a.answer(&v, &v.Error, err, func(w io.Writer) { a.datastoreTables(w, v) })
+		first := q
+		first.Limit = pageLimit(q.Limit, 0)
+		newest, err := c.Datastore(ctx, server, first)
+		if v.Error = newest.Error; err != nil {
+			return err
+		}
+		if a.Format == FormatTable {
+			e.begin()
+		} else {
+			e.beginWith(&v, "servers", ">server cluster "+datastoreColumns+" from_name to_name currency", "")
+		}
+		for i, s := range newest.Servers {
+			if a.Format == FormatTable && i > 0 && len(newest.Servers[i-1].Entries) > 0 {
+				e.write([]byte("\n"))
+			}
+			err = cmp.Or(err, e.serverRows(ctx, c, s, q))
+		}
+		if !slices.ContainsFunc(newest.Servers, func(s client.ServerDatastore) bool { return s.Up }) {
+			return a.noDatastore(server, newest.Error)
+		}
+		return err
+	})
 }
 
-// nameEntries puts names in place of numbers.
-func nameEntries(ctx context.Context, c bank, v *client.Datastore) {
-	var texts []*string
-	for i := range v.Servers {
-		for j := range v.Servers[i].Entries {
-			e := &v.Servers[i].Entries[j]
-			texts = append(texts, &e.From, &e.To)
-		}
+// noDatastore reports that none of the servers that were asked has answered in full.
+func (a *App) noDatastore(server int, found *client.Error) error {
+	s, cluster, ok := a.Topology.Server(shard.ServerID(server))
+	if !ok {
+		return a.noServerAtAll(found)
 	}
-	named(ctx, c, texts...)
+	e := failure(client.CodeUnavailable, "server %s of %s does not answer (%s)", s.ID, cluster.Shard, s.Addr)
+	e.err.Shard, e.err.Phase, e.err.Retryable = int(cluster.Shard), "read", true
+	return e.hint("start it: raftbank server %s", s.ID)
 }
 
-// rowsNote says what of a server's rows is shown, and how to see the rest; "" if all are.
-func rowsNote(s client.ServerDatastore) string {
+// rowsNote says which of a server's rows are shown, and how to see the rest; "" if all are.
+func rowsNote(s *client.ServerDatastore, shown int) string {
 	switch {
-	case !s.Up && len(s.Entries) == 0:
+	case !s.Up && shown == 0:
 		return "down"
 	case !s.Up:
-		return fmt.Sprintf("stopped answering: the newest %d of %s (%s)", len(s.Entries), plural(int(s.Total), "row"), s.Note)
+		return fmt.Sprintf("stopped answering: the newest %d of %s (%s)", shown, plural(int(s.Total), "row"), s.Note)
 	case s.Truncated > 0:
-		return fmt.Sprintf("the newest %d of %s (--all shows the rest)", len(s.Entries), plural(int(s.Total), "row"))
+		return fmt.Sprintf("the newest %d of %s (--all shows the rest)", shown, plural(int(s.Total), "row"))
 	case s.Next > 0:
-		return fmt.Sprintf("the newest %d (--all also searches older rows)", len(s.Entries))
+		return fmt.Sprintf("the newest %d (--all also searches older rows)", shown)
 	}
 	return ""
 }
 
-// datastoreTables prints one table per server; plain is one table with the server in front.
-func (a *App) datastoreTables(w io.Writer, v client.Datastore) {
-	const names = "#index >position #term kind id >from >to #amount outcome reason"
-	var all [][]string
-	for i, s := range v.Servers {
-		note := rowsNote(s)
-		if a.Format == FormatTable {
-			if note == "" {
-				note = plural(int(s.Total), "row")
-			}
-			if i > 0 && len(v.Servers[i-1].Entries) > 0 {
-				_, _ = fmt.Fprintln(w)
-			}
-			_, _ = fmt.Fprintf(w, "  server %d of %s: %s\n", s.Server, s.Cluster, a.tint(note))
-		} else if note != "" {
-			a.notef("server %d of %s: %s", s.Server, s.Cluster, note)
+const datastoreColumns = "#index >position #term kind id >from >to #amount outcome reason"
+
+// serverRows prints one server's rows, oldest first. s is the newest page. The table format has one
+// table per server; the other formats have one table for all.
+func (e *export) serverRows(ctx context.Context, c bank, s client.ServerDatastore, q client.DatastoreQuery) error {
+	a := e.app
+	older, shown, err := planPages(ctx, c, &s, q)
+	newest := s.Entries
+	s.Entries = nil
+	switch note := rowsNote(&s, shown); {
+	case a.Format.json():
+		e.beginList(&s, "entries")
+		defer e.endList(&s)
+	case a.Format == FormatTable:
+		e.write(fmt.Appendf(nil, "  server %d of %s: %s\n", s.Server, s.Cluster, a.tint(cmp.Or(note, plural(int(s.Total), "row")))))
+		if shown > 0 {
+			e.table(datastoreColumns, "position id term")
+			defer e.endTable()
 		}
-		var rows [][]string
-		for _, e := range s.Entries {
-			if e.Later && e.From == "" {
-				continue // text that belongs to the row above
-			}
-			row := []string{fmt.Sprint(e.Index), fmt.Sprint(e.Position), fmt.Sprint(e.Term), e.Kind, e.ID, e.From, e.To,
-				a.decimals(e.Amount, client.Currency(e.Currency)), e.Outcome, e.Reason}
-			if a.Format != FormatTable {
-				all = append(all, append([]string{fmt.Sprint(s.Server), s.Cluster}, row...))
-				continue
-			}
-			row[9] = spaced(e.Reason)
-			rows = append(rows, row)
-		}
-		if len(rows) > 0 {
-			a.grid(w, names, "position id term", rows)
-		}
+	case note != "":
+		a.notef("server %d of %s: %s", s.Server, s.Cluster, note)
 	}
-	if a.Format != FormatTable {
-		a.grid(w, ">server cluster "+names, "", all)
+	for next := uint64(0); len(older) > 0 && err == nil && e.err == nil; older = older[1:] {
+		var page client.ServerDatastore
+		if page, err = readPage(ctx, c, s.Server, older[0]); err != nil {
+			break
+		}
+		if len(page.Entries) != older[0].Limit || page.Entries[0].Row < next {
+			err = errors.New("its history has become shorter, as after a restart or a replacement")
+			break
+		}
+		next = page.Entries[len(page.Entries)-1].Row + 1
+		e.entries(ctx, c, &s, page.Entries)
+	}
+	if err != nil {
+		end := failure(client.CodeUnavailable, "the rows of server %d of %s are incomplete: %v", s.Server, s.Cluster, err)
+		end.err.Shard, end.err.Phase, end.err.Retryable = s.Shard, "read", true
+		return end.hint("run the command again")
+	}
+	e.entries(ctx, c, &s, newest)
+	return nil
+}
+
+// entries prints one page of a server's rows.
+func (e *export) entries(ctx context.Context, c bank, s *client.ServerDatastore, entries []client.Entry) {
+	a := e.app
+	if a.Format.json() {
+		for i := range entries {
+			e.item(&entries[i])
+		}
+		return
+	}
+	names := make([][2]string, len(entries))
+	var texts []*string
+	for i := range entries {
+		names[i] = [2]string{entries[i].From, entries[i].To}
+		texts = append(texts, &names[i][0], &names[i][1])
+	}
+	named(ctx, c, texts...)
+	for i := range entries {
+		x := &entries[i]
+		if x.Later && x.From == "" {
+			continue // text that belongs to the row above
+		}
+		row := []string{strconv.Itoa(s.Server), s.Cluster, fmt.Sprint(x.Index), fmt.Sprint(x.Position), fmt.Sprint(x.Term), x.Kind, x.ID, x.From, x.To,
+			a.decimals(x.Amount, client.Currency(x.Currency)), x.Outcome, x.Reason, names[i][0], names[i][1], x.Currency}
+		if a.Format == FormatTable {
+			row = row[2:12]
+			row[5], row[6], row[9] = names[i][0], names[i][1], spaced(x.Reason)
+		}
+		e.row(row)
 	}
 }

@@ -8,6 +8,7 @@ import (
 
 	"raftbank/client"
 	"raftbank/internal/excerpt"
+	"raftbank/internal/safetext"
 )
 
 // Exit codes of every command.
@@ -116,8 +117,21 @@ func (a *App) report(err error) int {
 	if !a.InShell {
 		line = "raftbank: " + line
 	}
-	_, _ = fmt.Fprintln(a.Err, line)
+	_, _ = fmt.Fprintln(a.Err, escapeLines(line))
 	return e.code
+}
+
+// escapeLines escapes the control characters of a message, except for its newlines and tabs.
+func escapeLines(text string) string {
+	var out strings.Builder
+	for {
+		i := strings.IndexAny(text, "\n\t")
+		if i < 0 {
+			return out.String() + safetext.Escape(text)
+		}
+		out.WriteString(safetext.Escape(text[:i]) + text[i:i+1])
+		text = text[i+1:]
+	}
 }
 
 // advise makes an error's next step one that works here, and shortens the input that it repeats.

@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"io"
@@ -11,6 +12,7 @@ import (
 
 	"raftbank/client"
 	"raftbank/internal/report"
+	"raftbank/internal/safetext"
 )
 
 func newGetTransferCmd(a *App) *cobra.Command {
@@ -28,7 +30,8 @@ func newGetTransferCmd(a *App) *cobra.Command {
 type transferRecord struct {
 	client.TransferRecord
 	client.Explain
-	shown report.Transfer // with the names of accounts
+	SentID string          `json:"sent_id,omitempty"` // as in report.Transfer
+	shown  report.Transfer // with the names of accounts
 }
 
 // runGetTransfer prints what the bank knows under an id.
@@ -44,7 +47,8 @@ func (a *App) runGetTransfer(ctx context.Context, word string) error {
 		hold = v.Outcome == client.NotFound && isHold(ctx, c, word, id)
 		return v, err
 	})
-	v.ID = id.String()
+	v.ID, v.SentID = id.String(), sentID(word, id)
+	typed := cmp.Or(v.SentID, v.ID)
 	switch {
 	case err != nil:
 	case v.Error != nil:
@@ -52,8 +56,8 @@ func (a *App) runGetTransfer(ctx context.Context, word string) error {
 	case hold:
 		err = holdInstead(word)
 	case v.Outcome == client.NotFound:
-		err = failure(client.CodeRefused, "no cluster knows transfer %s, but it may still arrive", v.ID).
-			hint("to make sure that it is never applied, run: raftbank cancel %s", v.ID)
+		err = failure(client.CodeRefused, "no cluster knows transfer %s, but it may still arrive", typed).
+			hint("to make sure that it is never applied, run: raftbank cancel %s", typed)
 	}
 	if err != nil {
 		e := asExit(err)
@@ -106,20 +110,17 @@ func (a *App) recordTable(w io.Writer, v transferRecord) {
 			rows = append(rows, []string{"", "bank", "", "", string(v.Kind), p.From, p.To, a.decimals(p.Amount, client.Currency(p.Currency)), string(v.Outcome), string(v.Reason), ""})
 		}
 	} else {
-		line := "  " + strings.ToUpper(string(v.Outcome))
-		if v.From != "" {
-			line += "  " + a.paymentText(&v.shown)
-		}
+		h := headline{verdict: strings.ToUpper(string(v.Outcome)), right: cmp.Or(v.SentID, v.ID)}
 		if v.Reason != "" {
-			line += "  " + spaced(string(v.Reason))
+			h.suffix = "  " + spaced(string(v.Reason))
 		}
-		a.spread(w, line, v.ID)
+		a.paymentLines(w, &v.shown, h)
 		_, _ = fmt.Fprintf(w, "  first seen at %s\n", a.clockText(first))
 		if v.Hold != "" {
 			_, _ = fmt.Fprintf(w, "  paid out of hold %s\n", v.Hold)
 		}
 		if note := client.ParseNote(v.Text); note.Reference != "" {
-			_, _ = fmt.Fprintf(w, "  %s\n", harmless(note.Reference))
+			_, _ = fmt.Fprintf(w, "  %s\n", safetext.Escape(note.Reference))
 		}
 	}
 	for _, e := range v.Events {
@@ -145,6 +146,6 @@ func (a *App) recordTable(w io.Writer, v transferRecord) {
 		a.notef("%s did not answer", serversText(down))
 	}
 	if v.Outcome == client.Undecided {
-		a.notef("the transfer is not finished yet; to settle it, run: %s", a.command("resolve %s", v.ID))
+		a.notef("the transfer is not finished yet; to settle it, run: %s", a.command("resolve %s", cmp.Or(v.SentID, v.ID)))
 	}
 }

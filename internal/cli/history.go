@@ -1,9 +1,9 @@
 package cli
 
 import (
+	"cmp"
 	"context"
 	"fmt"
-	"io"
 	"math"
 	"slices"
 	"strings"
@@ -75,65 +75,94 @@ func givenFlags(cmd *cobra.Command, names ...string) (given string) {
 // wholePeriod is the limit of a statement that is to have all lines of its time.
 const wholePeriod = math.MaxInt
 
-// runHistory prints a page of an account's statement.
-func (a *App) runHistory(ctx context.Context, word string, o client.HistoryOptions, period string) error {
-	var v client.History
+// runHistory prints an account's statement. flags are those for the command that prints the next page.
+func (a *App) runHistory(ctx context.Context, word string, o client.HistoryOptions, flags string) error {
+	v := client.History{Account: word}
 	var err error
-	v.Account = word
 	switch {
 	case o.Limit <= 0:
 		err = usageError("--limit must be positive: %d", o.Limit)
 	case o.Server != 0:
 		err = knownServer(a.Topology, o.Server)
 	}
-	if err == nil {
-		v, err = ask(ctx, a, func(c bank) (client.History, error) { return a.statement(ctx, c, word, o) })
-	}
 	if err != nil {
-		e := asExit(err)
-		if e.code == exitUnavailable && !o.Stale && o.Server == 0 && e.err.Hint == "" {
-			e = e.hint("to read possibly stale data from a replica, run: raftbank history %s --stale", word)
+		return a.answer(&v, &v.Error, err, nil)
+	}
+	return a.export(ctx, &v, &v.Error, func(c bank, e *export) error {
+		err := a.exportStatement(ctx, c, &statement{export: e, word: word, head: &v}, o)
+		if end := asExit(err); end != nil && end.code == exitUnavailable && !e.begun && !o.Stale && o.Server == 0 && end.err.Hint == "" {
+			return end.hint("to read possibly stale data from a replica, run: raftbank history %s --stale", word)
 		}
-		return a.answer(&v, &v.Error, e, nil)
-	}
-	if v.Error != nil { // it broke off
-		err = v.Error
-	}
-	return a.answer(&v, &v.Error, err, func(w io.Writer) { a.historyTable(w, v, word, period) })
+		if e.endTable(); e.begun && v.Next != "" && !a.Format.json() && e.err == nil {
+			a.notef("older lines: %s", a.command("history %s --cursor %s%s", word, v.Next, flags))
+		}
+		return err
+	})
 }
 
-// statement reads as many lines as were asked for, and puts names in place of numbers.
-func (a *App) statement(ctx context.Context, c bank, word string, o client.HistoryOptions) (client.History, error) {
-	account, err := a.accountOf(ctx, c, word)
+// statement is a statement that is being printed.
+type statement struct {
+	*export
+	word string          // the account, as the user typed it
+	head *client.History // the first page without its lines, and with the latest cursor
+	// shown has the ids in the table format, which shows each transfer once. It has two generations,
+	// so that it stays small; the lines of one transfer are close together.
+	shown [2]map[string]bool
+}
+
+// shownIDsMax is the size of one generation of statement.shown.
+const shownIDsMax = 100_000
+
+// exportStatement reads and prints pages until it has o.Limit lines.
+func (a *App) exportStatement(ctx context.Context, c bank, s *statement, o client.HistoryOptions) error {
+	account, err := a.accountOf(ctx, c, s.word)
 	if err != nil {
-		return client.History{Account: word}, err
+		return err
 	}
 	if !account.OfBank() && (o.Cluster != 0 || o.Currency != "") {
-		return client.History{Account: word}, usageError("%s is a customer account: --cluster and --currency apply only to bank-owned accounts", word)
+		return usageError("%s is a customer account: --cluster and --currency apply only to bank-owned accounts", s.word)
 	}
-	limit := o.Limit
-	o.Limit = min(limit, client.MaxHistoryLines)
-	v, err := c.History(ctx, account, o)
-	for err == nil && v.Error == nil && v.Next != "" && len(v.Lines) < limit { // there is more than a page, or it looks for old lines
-		o.Cursor, o.Limit = v.Next, min(limit-len(v.Lines), client.MaxHistoryLines)
-		var more client.History
-		more, err = c.History(ctx, account, o)
-		more.Lines = append(v.Lines, more.Lines...)
-		v = more
+	for left := o.Limit; ; o.Cursor = s.head.Next {
+		o.Limit = min(left, client.MaxHistoryLines)
+		page, err := c.History(ctx, account, o)
+		if !s.begun {
+			*s.head = page
+			s.head.Lines, s.head.Account = nil, cmp.Or(page.Account, s.word)
+		}
+		if err != nil {
+			return err
+		}
+		if !s.begun {
+			s.printHeader()
+		}
+		nameCounterparties(ctx, c, account, page.Lines)
+		for i := range page.Lines {
+			s.printLine(&page.Lines[i])
+		}
+		s.head.Next, left = page.Next, left-len(page.Lines)
+		if page.Error != nil { // the page broke off
+			return page.Error
+		}
+		if page.Next == "" || left <= 0 || s.err != nil {
+			return nil
+		}
 	}
+}
+
+// nameCounterparties puts names in place of numbers.
+func nameCounterparties(ctx context.Context, c bank, account client.Account, lines []client.HistoryLine) {
 	var others []client.Account
-	for i := range v.Lines {
-		others = append(others, counterparties(account, &v.Lines[i])...)
+	for i := range lines {
+		others = append(others, counterparties(account, &lines[i])...)
 	}
 	names := c.Names(ctx, others...)
-	for i := range v.Lines {
+	for i := range lines {
 		var all []string
-		for _, other := range counterparties(account, &v.Lines[i]) {
+		for _, other := range counterparties(account, &lines[i]) {
 			all = append(all, names[other])
 		}
-		v.Lines[i].Counterparty = strings.Join(all, " + ")
+		lines[i].Counterparty = strings.Join(all, " + ")
 	}
-	return v, err
 }
 
 // counterparties returns who paid an account in one transfer, and whom it paid.
@@ -159,46 +188,50 @@ func freshText(f client.Freshness) string {
 		f.Server, f.Role, f.Applied, f.Behind, plural(f.Heard, "replica"))
 }
 
-func (a *App) historyTable(w io.Writer, v client.History, word, period string) {
-	if !v.Strong {
-		a.notef("%s", freshText(v.Freshness))
+func (s *statement) printHeader() {
+	names := "time id >counterparty #amount #pending result reason #balance #available reference value_date"
+	if s.app.Format == FormatTable {
+		names = "time with #amount #balance result reference id"
 	}
-	var rows [][]string
-	money := func(n string) string { return a.decimals(n, client.Currency(v.Currency)) }
+	s.beginWith(s.head, "lines", names, "id")
+	if !s.head.Strong && !s.app.Format.json() {
+		s.app.notef("%s", freshText(s.head.Freshness))
+	}
+}
+
+func (s *statement) printLine(l *client.HistoryLine) {
+	a := s.app
+	if a.Format.json() {
+		s.item(l)
+		return
+	}
+	money := func(n string) string { return a.decimals(n, client.Currency(s.head.Currency)) }
+	note, amount := client.ParseNote(l.Text), money(l.Amount)
 	if a.Format != FormatTable {
-		for _, l := range v.Lines {
-			note := client.ParseNote(l.Text)
-			amount, pending := money(l.Amount), ""
-			if l.Result != client.LinePosted && l.Result != client.LineOpening {
-				amount, pending = "", amount
-			}
-			rows = append(rows, []string{stampText(l.TimeNs), note.SentID("", l.ID), l.Counterparty, amount, pending, l.Result, l.Reason, money(l.Balance), money(l.Available), note.Reference, note.Date})
+		pending := ""
+		if l.Result != client.LinePosted && l.Result != client.LineOpening {
+			amount, pending = "", amount
 		}
-		a.grid(w, "time id >counterparty #amount #pending result reason #balance #available reference value_date", "", rows)
-	} else {
-		ended := map[string]bool{} // transfers whose end stands above
-		for _, l := range v.Lines {
-			if ended[l.ID] && l.ID != "" {
-				continue
-			}
-			ended[l.ID] = true
-			note := client.ParseNote(l.Text)
-			with, result, amount := l.Counterparty, l.Result, money(l.Amount)
-			switch l.Result {
-			case client.LineOpening:
-				with, result, amount = "opening", "", ""
-			case client.LineHeld, client.LineHoldEnded:
-				result = spaced(l.Result)
-			case client.LinePosted:
-				result = ""
-			case client.LineReleased:
-				result = spaced(l.Reason) + ", nothing moved"
-			}
-			rows = append(rows, []string{a.clockText(l.TimeNs), with, amount, money(l.Balance), result, note.Reference, note.SentID("", l.ID)})
-		}
-		a.grid(w, "time with #amount #balance result reference id", "id", rows)
+		s.row([]string{stampText(l.TimeNs), note.SentID("", l.ID), l.Counterparty, amount, pending, l.Result, l.Reason, money(l.Balance), money(l.Available), note.Reference, note.Date})
+		return
 	}
-	if v.Next != "" {
-		a.notef("older lines: %s", a.command("history %s --cursor %s%s", word, v.Next, period))
+	if l.ID != "" && (s.shown[0][l.ID] || s.shown[1][l.ID]) {
+		return
 	}
+	if len(s.shown[0])%shownIDsMax == 0 {
+		s.shown[0], s.shown[1] = map[string]bool{}, s.shown[0]
+	}
+	s.shown[0][l.ID] = true
+	with, result := l.Counterparty, l.Result
+	switch l.Result {
+	case client.LineOpening:
+		with, result, amount = "opening", "", ""
+	case client.LineHeld, client.LineHoldEnded:
+		result = spaced(l.Result)
+	case client.LinePosted:
+		result = ""
+	case client.LineReleased:
+		result = spaced(l.Reason) + ", nothing moved"
+	}
+	s.row([]string{a.clockText(l.TimeNs), with, amount, money(l.Balance), result, note.Reference, note.SentID("", l.ID)})
 }

@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -183,7 +184,7 @@ func (a *App) placeHold(ctx context.Context, args []string, word string, end tim
 	}
 	v = a.paymentOf(ctx, c, r, word)
 	if r.Outcome == client.Committed && a.Format == FormatTable {
-		a.spread(a.Out, "  HELD  "+a.paymentText(&v)+" until "+a.timeText(h.End)+ended, a.ids.note(v.ID))
+		a.paymentLines(a.Out, &v, headline{verdict: "HELD", suffix: " until " + a.timeText(h.End) + ended, right: cmp.Or(v.SentID, a.ids.note(v.ID))})
 		return nil
 	}
 	return a.printTransfer(v)

@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"fmt"
 	"io"
 	"strings"
@@ -58,9 +59,9 @@ func (a *App) printTransfer(t report.Transfer) error {
 	case a.Format != FormatTable:
 		var rows [][]string
 		for _, p := range payments(&t) {
-			rows = append(rows, []string{t.ID, p.From, p.To, a.decimals(p.Amount, client.Currency(p.Currency)), string(t.Kind), string(t.Outcome), string(t.Reason), fmt.Sprint(t.LatencyUs)})
+			rows = append(rows, []string{t.ID, p.From, p.To, a.decimals(p.Amount, client.Currency(p.Currency)), string(t.Kind), string(t.Outcome), string(t.Reason), fmt.Sprint(t.LatencyUs), t.SentID})
 		}
-		a.grid(a.Out, "id >from >to #amount kind outcome reason #latency_us", "", rows)
+		a.grid(a.Out, "id >from >to #amount kind outcome reason #latency_us sent_id", "", rows)
 		if t.Error == nil && t.Detail != "" || t.Outcome == client.Unknown {
 			a.notef("%s", t.Detail)
 		}
@@ -78,20 +79,19 @@ func (a *App) printTransfer(t report.Transfer) error {
 func (a *App) outcomeText(w io.Writer, t report.Transfer) {
 	if t.Outcome == client.Committed && t.AlreadyNs != 0 {
 		_, _ = fmt.Fprintf(w, "  already %s at %s, this request moved no money\n", a.tint("COMMITTED"), a.clockText(t.AlreadyNs))
+		if t.SentID != "" {
+			_, _ = fmt.Fprintf(w, "  id %s\n", t.SentID)
+		}
 		return
 	}
 	if votes := votesText(t.Steps); votes != "" {
 		_, _ = fmt.Fprintf(w, "  %s\n", votes)
 	}
-	left, id := "  "+strings.ToUpper(string(t.Outcome)), t.ID
-	if t.From != "" {
-		left += "  " + a.paymentText(&t)
-	}
-	short := a.ids.note(id)
-	if a.width() < 100 {
+	id := t.ID
+	if short := a.ids.note(id); a.width() < 100 {
 		id = short
 	}
-	a.spread(w, left, id+"  "+ms(float64(t.LatencyUs)))
+	a.paymentLines(w, &t, headline{verdict: strings.ToUpper(string(t.Outcome)), right: cmp.Or(t.SentID, id) + "  " + ms(float64(t.LatencyUs))})
 	switch {
 	case t.Outcome == client.Aborted:
 		_, _ = fmt.Fprintf(w, "  %s. Nothing moved\n", t.Detail)

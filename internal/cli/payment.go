@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"slices"
 	"strings"
 
@@ -62,6 +63,14 @@ func (a *App) knownID(kind, word string) (client.ID, error) {
 		return a.parseID(word)
 	}
 	return a.namedID(kind, word, &client.Note{})
+}
+
+// sentID returns word if it is the user's own text from which id is derived, and otherwise "".
+func sentID(word string, id client.ID) string {
+	if note := (client.Note{ID: word}); word != id.String() && note.SentID("", id.String()) == word {
+		return word
+	}
+	return ""
 }
 
 // named puts the names of accounts in place of their numbers. What is no number stays.
@@ -149,6 +158,7 @@ func (a *App) part(ctx context.Context, c bank, from, to, amount string, code cl
 // paymentOf is transferOf with the names of accounts, and amounts as people write them. id is as the user has written it.
 func (a *App) paymentOf(ctx context.Context, c bank, r client.Result, id string) report.Transfer {
 	v, t := transferOf(r), &r.Transfer
+	v.SentID = sentID(cmp.Or(id, t.Note.ID), t.ID)
 	if t.From == 0 { // a tombstone knows no more than the id
 		return v
 	}
@@ -188,11 +198,35 @@ func payments(t *report.Transfer) []report.Part {
 	return []report.Part{{From: t.From, To: t.To, Amount: t.Amount, Currency: t.Currency}}
 }
 
-// paymentText tells what a transfer moves.
-func (a *App) paymentText(t *report.Transfer) string {
+// headline is the text around a transfer's parts in the table format.
+type headline struct {
+	verdict string // before the parts
+	suffix  string // after them
+	right   string // at the right end
+}
+
+// paymentLines prints what a transfer moves. If that does not fit on one line, each part of the
+// transfer gets its own line.
+func (a *App) paymentLines(w io.Writer, t *report.Transfer, h headline) {
+	verdict, suffix, right := "  "+h.verdict, h.suffix, h.right
 	var parts []string
 	for _, p := range payments(t) {
-		parts = append(parts, transferText(p.From, p.To, a.money(p.Amount, client.Currency(p.Currency))))
+		if p.From != "" { // a tombstone knows no more than the id
+			parts = append(parts, transferText(p.From, p.To, a.money(p.Amount, client.Currency(p.Currency))))
+		}
 	}
-	return strings.Join(parts, ", ")
+	fits := func(left string) bool { return textWidth(left)+2+textWidth(right) <= a.width() }
+	if line := strings.TrimRight(verdict+"  "+strings.Join(parts, ", "), " ") + suffix; fits(line) || len(parts) == 0 {
+		a.spread(w, line, right)
+		return
+	}
+	parts[len(parts)-1] += suffix
+	indent := "    "
+	if first := verdict + "  " + parts[0]; fits(first) {
+		indent, verdict, parts = strings.Repeat(" ", len(verdict)+2), first, parts[1:]
+	}
+	a.spread(w, verdict, right)
+	for _, part := range parts {
+		_, _ = fmt.Fprintln(w, indent+part)
+	}
 }

@@ -89,7 +89,7 @@ func newRootCmd(a *App) *cobra.Command {
 	root.SetVersionTemplate("raftbank {{.Version}}\n")
 	useOwnHelp(root)
 	flags := root.PersistentFlags()
-	flags.StringP("output", "o", "", "output `FORMAT`: table, plain, csv, json or jsonl (default: table on a terminal, otherwise plain)")
+	flags.StringP("output", "o", "", "output `FORMAT`: table, plain, csv, xlsx, json or jsonl (default: table on a terminal, otherwise plain)")
 	flags.StringVar(&a.ConfigPath, "config", a.ConfigPath, "configuration `FILE` (default: 3 clusters of 3 servers on ports 9001-9009)")
 	flags.StringVar(&a.TokenFile, "token-file", a.TokenFile, "read the access token from `FILE` (default: the token in RAFTBANK_TOKEN)")
 	flags.BoolVarP(&a.Quiet, "quiet", "q", a.Quiet, "do not print notes or progress on stderr")
@@ -156,7 +156,7 @@ func (a *App) prepareAll(cmd *cobra.Command) {
 			if err := a.prepare(cmd); err != nil {
 				return err
 			}
-			return run(cmd, unmarkAll(args))
+			return a.runFormatted(cmd, func() error { return run(cmd, unmarkAll(args)) })
 		}
 	}
 }

@@ -89,7 +89,7 @@ func (s *shell) echo(line string) {
 	if line = strings.TrimSpace(line); line != "" && !isComment(line) {
 		line = "> " + line
 	}
-	_, _ = fmt.Fprintln(w, line)
+	_, _ = fmt.Fprintln(w, escapeLines(line))
 }
 
 // runLine runs one line and reports its failure. leave says that the line ends the shell.

@@ -1,17 +1,17 @@
 package cli
 
 import (
-	"encoding/csv"
 	"fmt"
 	"io"
 	"os"
 	"slices"
 	"strconv"
 	"strings"
-	"unicode"
-	"unicode/utf8"
 
+	"github.com/mattn/go-runewidth"
 	"golang.org/x/term"
+
+	"raftbank/internal/safetext"
 )
 
 // usualWidth is the width of a table that goes to no terminal.
@@ -35,59 +35,6 @@ func columns(names string) []column {
 	return cols
 }
 
-// grid prints rows. Programs get all of them, as fields separated by tabs under a heading. People get what fits their terminal:
-// spare names the columns that they can do without, the one they miss least first; where it says id, ids become short.
-func (a *App) grid(w io.Writer, names, spare string, rows [][]string) {
-	cols := columns(names)
-	if a.Format != FormatTable {
-		heading := make([]string, len(cols))
-		for i, c := range cols {
-			heading[i] = c.name
-		}
-		form := plainCell
-		if a.Format == FormatCSV {
-			form = harmless
-		}
-		lines := [][]string{heading}
-		for _, row := range rows {
-			fields := make([]string, len(row))
-			for i, cell := range row {
-				fields[i] = form(cell)
-			}
-			lines = append(lines, fields)
-		}
-		if a.Format == FormatCSV {
-			_ = csv.NewWriter(w).WriteAll(lines) // a reader that went away is told to nobody
-			return
-		}
-		for _, fields := range lines {
-			_, _ = fmt.Fprintln(w, strings.Join(fields, "\t"))
-		}
-		return
-	}
-	for _, line := range a.fit(cols, spare, rows) {
-		_, _ = fmt.Fprintln(w, line)
-	}
-}
-
-// plainCell makes one field of awk's of a cell.
-func plainCell(s string) string {
-	if s == "" {
-		return "-"
-	}
-	return strings.Join(strings.Fields(harmless(s)), "_")
-}
-
-// harmless shows what would steer a terminal, or turn a line round, as a dot. Whoever pays writes references.
-func harmless(s string) string {
-	return strings.Map(func(r rune) rune {
-		if unicode.IsControl(r) || unicode.In(r, unicode.Cf, unicode.Zl, unicode.Zp) {
-			return '·'
-		}
-		return r
-	}, s)
-}
-
 // fit lays rows out for people.
 func (a *App) fit(cols []column, spare string, rows [][]string) []string {
 	shown := make([][]string, len(cols)) // by column, the heading first
@@ -98,7 +45,7 @@ func (a *App) fit(cols []column, spare string, rows [][]string) []string {
 		}
 		used := len(rows) == 0
 		for _, row := range rows {
-			cell := harmless(row[c])
+			cell := safetext.Escape(row[c])
 			if col.number {
 				cell = thousands(cell)
 			}
@@ -123,7 +70,7 @@ func (a *App) fit(cols []column, spare string, rows [][]string) []string {
 	for c, cells := range shown {
 		width := cellWidth(cells)
 		for i, cell := range cells {
-			pad := strings.Repeat(" ", width-utf8.RuneCountInString(cell))
+			pad := strings.Repeat(" ", width-textWidth(cell))
 			if cols[c].right {
 				lines[i] += "  " + pad + a.tint(cell)
 			} else {
@@ -154,9 +101,15 @@ func tableWidth(columns [][]string) int {
 func cellWidth(cells []string) int {
 	width := 0
 	for _, cell := range cells {
-		width = max(width, utf8.RuneCountInString(cell))
+		width = max(width, textWidth(cell))
 	}
 	return width
+}
+
+// textWidth returns how many columns of a terminal a text takes. A Chinese character or an emoji
+// takes two, and a joiner none.
+func textWidth(text string) int {
+	return (&runewidth.Condition{StrictEmojiNeutral: true}).StringWidth(text)
 }
 
 // width returns how many columns the terminal has; elsewhere COLUMNS says so, or it is as usual.
@@ -174,7 +127,7 @@ func (a *App) width() int {
 
 // spread prints a line with a part at its right end.
 func (a *App) spread(w io.Writer, left, right string) {
-	blanks := min(a.width(), 100) - utf8.RuneCountInString(left) - utf8.RuneCountInString(right)
+	blanks := min(a.width(), 100) - textWidth(left) - textWidth(right)
 	for _, word := range []string{"COMMITTED", "ABORTED", "UNAVAILABLE", "UNKNOWN"} {
 		left = strings.Replace(left, word, a.tint(word), 1)
 	}

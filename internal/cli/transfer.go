@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -198,7 +199,7 @@ func (a *App) settle(ctx context.Context, word string, do func(bank, context.Con
 	id, err := a.knownID("transfer", word)
 	t := report.Transfer{ID: word}
 	if err == nil {
-		t.ID = id.String()
+		t.ID, t.SentID = id.String(), sentID(word, id)
 		var r client.Result
 		hold := false
 		r, err = ask(ctx, a, func(c bank) (client.Result, error) {
@@ -206,6 +207,7 @@ func (a *App) settle(ctx context.Context, word string, do func(bank, context.Con
 			r.Transfer.ID = id
 			if r.Outcome != "" && r.Outcome != client.NotFound {
 				t = a.paymentOf(ctx, c, r, "")
+				t.SentID = sentID(word, id)
 			}
 			if r.Transfer.From == 0 {
 				hold = isHold(ctx, c, word, id)
@@ -216,6 +218,9 @@ func (a *App) settle(ctx context.Context, word string, do func(bank, context.Con
 		case r.Outcome != "" && r.Outcome != client.NotFound:
 			if judge != nil {
 				judge(&t, &r)
+			}
+			if t.SentID != "" && t.Error != nil {
+				t.Error.Hint = strings.ReplaceAll(t.Error.Hint, t.ID, t.SentID)
 			}
 			if hold {
 				a.notef("a hold also has the id %s and is not affected; to release it, run: raftbank hold release %s", word, word)
@@ -229,8 +234,9 @@ func (a *App) settle(ctx context.Context, word string, do func(bank, context.Con
 	}
 	e := asExit(err)
 	if errors.Is(err, client.ErrNotFound) {
-		e = failure(client.CodeRefused, "no cluster knows transfer %s: it was never sent, or has not arrived", id).
-			hint("to make sure that it is never applied, run: raftbank cancel %s", id)
+		typed := cmp.Or(t.SentID, t.ID)
+		e = failure(client.CodeRefused, "no cluster knows transfer %s: it was never sent, or has not arrived", typed).
+			hint("to make sure that it is never applied, run: raftbank cancel %s", typed)
 	}
 	if e.err.ID = t.ID; e.code != exitUsage && e.code != exitRefused {
 		t.Outcome = client.Unknown

@@ -18,6 +18,9 @@ type Hook struct {
 	// HoldWait is how long a search for a hold waits for slow clusters; 0: the default. Tests on real
 	// clocks raise it, so that a busy machine does not look like an outage.
 	HoldWait time.Duration
+	// KnownAccounts bounds the accounts whose names the client remembers; 0: the default. Commands
+	// that pass over all accounts once lower it to save memory.
+	KnownAccounts int
 }
 
 type key struct{}

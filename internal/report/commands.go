@@ -27,6 +27,7 @@ type Part struct {
 // Transfer is the outcome of one transfer.
 type Transfer struct {
 	ID        string         `json:"id"`
+	SentID    string         `json:"sent_id,omitempty"` // the user's own id, from which ID is derived
 	From      string         `json:"from"`
 	To        string         `json:"to"`
 	Amount    string         `json:"amount"`

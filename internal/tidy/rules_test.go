@@ -50,10 +50,12 @@ var layers = map[string]layer{
 	// What tests, the demo and the command line may do with a client, and others may not.
 	"internal/clienthook": {Own: own("shard", "ledger", "txn", "wire", "api", "transport")},
 	// The bank over HTTP, through the public client.
-	"internal/httpapi": {Own: append(own("excerpt", "textenc"), "client")},
+	"internal/httpapi": {Own: append(own("safetext", "excerpt", "textenc"), "client")},
 
-	"internal/excerpt": {Pure: true},
-	"internal/textenc": {},
+	"internal/excerpt":  {Pure: true},
+	"internal/safetext": {Pure: true},
+	"internal/workbook": {},
+	"internal/textenc":  {},
 	// The bank in a browser.
 	"internal/console": {Own: []string{"client"}},
 	// What commands print beside the client's own answers.
@@ -62,7 +64,7 @@ var layers = map[string]layer{
 	"internal/loadtest": {Own: append(own("shard", "ledger", "report", "clienthook", "buildinfo"), "client")},
 	// The page of the deprecated bench --report.
 	"internal/benchpage": {Own: own("report")},
-	"internal/cli": {Own: append(own("benchpage", "buildinfo", "invariant", "planted", "shard", "ledger", "txn", "api", "report", "clienthook", "config", "node", "loadtest", "transport", "wire", "freeport", "httpapi", "console", "keys", "datadir", "backup", "restore", "legacy", "excerpt", "textenc"),
+	"internal/cli": {Own: append(own("safetext", "workbook", "benchpage", "buildinfo", "invariant", "planted", "shard", "ledger", "txn", "api", "report", "clienthook", "config", "node", "loadtest", "transport", "wire", "freeport", "httpapi", "console", "keys", "datadir", "backup", "restore", "legacy", "excerpt", "textenc"),
 		"client", "examples")},
 	"cmd/raftbank":      {Own: own("cli")},
 	"examples":          {},
