@@ -83,7 +83,7 @@ func (a *App) runClient(ctx context.Context, c clientArgs) error {
 	if err != nil {
 		return err
 	}
-	port := portOptions{Host: c.Listen, Port: c.Port, Certificate: certificate, Authority: authority, Token: token}
+	port := portOptions{Host: c.Listen, Port: c.Port, Certificate: certificate, Authority: authority, Token: token, LimitMemory: c.Serve}
 	if file := a.TokenFile; file != "" {
 		port.Latest = func() (string, error) { return readTokenFile(file) }
 	}
@@ -158,6 +158,8 @@ type portOptions struct {
 	Port  int
 	Token string // with which it uses the bank; "" for an open bank
 	Trace bool   // record the steps of transfers that arrive over HTTP, which takes time
+	// LimitMemory keeps the process below 1 GiB. A shell needs memory for its commands, so it has no limit.
+	LimitMemory bool
 	// Without either of these two, the port serves plain HTTP.
 	Certificate *portCertificate
 	Authority   *keys.Authority
@@ -170,6 +172,9 @@ func (a *App) serveClient(o portOptions) (server *clientServer, stop func(), err
 	a.Recorder = NewRecorder()
 	server = newClientServer(a.Recorder)
 	server.tls = portTLS(o.Certificate, o.Authority)
+	if o.LimitMemory {
+		server.memoryLog = a.Err
+	}
 	if err := server.listen(o.Host, o.Port); err != nil {
 		return nil, nil, portError(o.Port, err)
 	}

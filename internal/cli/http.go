@@ -5,6 +5,7 @@ import (
 	"crypto/tls"
 	"encoding/json"
 	"fmt"
+	"io"
 	"net"
 	"net/http"
 	"time"
@@ -37,6 +38,8 @@ type clientServer struct {
 	verify   func(token string) (client.Holder, error) // nil: the bank is open
 	ready    func() error                              // why requests cannot be served
 	done     chan struct{}
+	// memoryLog gets the reports of the memory limit. nil: the process has no limit.
+	memoryLog io.Writer
 }
 
 // newClientServer returns a client server that reports what recorder counts; it serves nothing yet.
@@ -90,6 +93,7 @@ func (s *clientServer) handler(bank httpapi.Bank) *httpapi.API {
 	})
 	pages := console.Files()
 	api.HandleFunc("GET /{$}", pages.ServeHTTP)
+	api.HandleFunc("GET /console", pages.ServeHTTP)
 	api.HandleFunc("GET /console/", pages.ServeHTTP)
 	api.HandleFunc("GET /console/live", s.console.Live)
 	api.HandleFunc("GET /console/seen/{id}", s.console.Transfer)
@@ -110,6 +114,9 @@ func (s *clientServer) serve(bank httpapi.Bank) {
 	s.console.Names = bank.Names
 	s.api = s.handler(bank)
 	s.server = s.api.Server(s.tls)
+	if s.memoryLog != nil {
+		s.server.LimitMemory(s.memoryLog)
+	}
 	go func() {
 		defer close(s.done)
 		_ = s.server.Serve(s.listener) // ends with ErrServerClosed

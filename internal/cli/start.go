@@ -213,7 +213,7 @@ func (a *App) serveStartedHTTP(s startArgs, access *bankAccess) (stop func(), er
 	if err != nil {
 		return nil, err
 	}
-	port := portOptions{Host: s.Listen, Port: s.Port, Certificate: s.certificate, Token: token, Latest: latest}
+	port := portOptions{Host: s.Listen, Port: s.Port, Certificate: s.certificate, Token: token, Latest: latest, LimitMemory: true}
 	if !s.TLS.PlainHTTP {
 		port.Authority = access.authority
 	}

@@ -212,8 +212,10 @@ func Files() http.Handler {
 	}
 	serve := http.FileServerFS(files)
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if r.URL.Path == "/console/" {
-			http.Redirect(w, r, "/", http.StatusFound)
+		// The location is relative, to keep the path prefix of a proxy. http.Redirect would make it absolute.
+		if home, ok := map[string]string{"/console": "./", "/console/": "../"}[r.URL.Path]; ok {
+			w.Header().Set("Location", home)
+			w.WriteHeader(http.StatusFound)
 			return
 		}
 		w.Header().Set("Content-Security-Policy", policy)

@@ -51,6 +51,7 @@ var forOwners = map[string]bool{
 var rights = map[string]right{
 	"/":                                     open, // the answer for every other path
 	"GET /{$}":                              open,
+	"GET /console":                          open, // redirects to the console
 	"GET /console/":                         open, // pages; what they show they ask for
 	"GET /console/login":                    read, // tells who is logged in
 	"POST /console/login":                   open,
@@ -94,7 +95,7 @@ var rights = map[string]right{
 func (a *API) admit(r *http.Request, need right) (client.Holder, *Problem) {
 	nobody := client.Holder{}
 	// Nothing that changes something comes from a page of another site: neither a payment with our cookie, nor a login with its token.
-	if err := a.origins.Check(r); err != nil {
+	if err := a.checkOrigin(r); err != nil {
 		return nobody, forbiddenForAnyToken("a page from another origin may not send this request: %v", err)
 	}
 	switch {
@@ -178,6 +179,9 @@ func (a *API) HandleFunc(pattern string, serve func(http.ResponseWriter, *http.R
 			p.reject(w, r)
 			return
 		}
+		if need != open {
+			noteAdmitted(r.Context())
+		}
 		if !holder.Until.IsZero() { // a stream of events ends with its token
 			ctx, cancel := context.WithDeadline(context.WithValue(r.Context(), callerKey{}, holder), holder.Until)
 			defer cancel()
@@ -191,6 +195,14 @@ func (a *API) HandleFunc(pattern string, serve func(http.ResponseWriter, *http.R
 				return
 			}
 			defer leave()
+		}
+		if bytes := pageBytes(r); bytes > 0 {
+			release, full := a.pages.take(r.Context(), bytes)
+			if full != nil {
+				full.write(w)
+				return
+			}
+			defer release()
 		}
 		if a.checkIfMatch(w, r) {
 			serve(w, r)
@@ -225,7 +237,9 @@ func (a *API) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		name, _, _ := strings.Cut(kind[0], ";")
 		kind[0] = strings.ToLower(strings.TrimSpace(name))
 	}
-	if clean := path.Clean(r.URL.Path); clean != r.URL.Path && clean+"/" != r.URL.Path {
+	if p := checkHeaderSize(r); p != nil {
+		p.write(w)
+	} else if clean := path.Clean(r.URL.Path); clean != r.URL.Path && clean+"/" != r.URL.Path {
 		newProblem(codeNoRoute, "the path %s is not in canonical form; use %s", r.URL.Path, clean).write(w) // the mux would send a payment elsewhere
 	} else {
 		a.mux.ServeHTTP(w, r)

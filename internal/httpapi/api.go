@@ -17,20 +17,6 @@ import (
 	"raftbank/client"
 )
 
-// Bounds of the port.
-const (
-	maxUnderWay     = 16_384   // requests at once
-	maxStrangers    = 4096     // likewise, of those who showed no good token
-	maxReads        = 4096     // likewise, of those that only read
-	maxHeaderBytes  = 16 << 10 // of one request
-	maxBodyBytes    = 64 << 10 // of one request, but for batches
-	headerTimeout   = 5 * time.Second
-	idleTimeout     = 2 * time.Minute // of a connection without a request
-	bodyReadTimeout = 5 * time.Second
-	strangerTimeout = 15 * time.Second // to take a request, and likewise its answer: a telephone may be slow
-	answerTimeout   = 2 * time.Minute  // of the others: longer than anything waits. What lasts longer sets its own
-)
-
 // Bank is what the API needs of a client. *client.Client is one.
 type Bank interface {
 	Transfer(ctx context.Context, t client.Transfer) (client.Result, error)
@@ -90,6 +76,9 @@ type API struct {
 	uploads             *places       // of batches, before they are under way
 	readers             *places       // of events
 	reads               *places       // requests that only read
+	pages               *budget       // responses to requests for lists
+	uploadMemory        *budget       // bodies of batches
+	batchMemory         *budget       // likewise, while they are processed, which takes many times their size
 }
 
 var problemType = reflect.TypeFor[Problem]()
@@ -100,7 +89,10 @@ func New(o Options) *API {
 	a := &API{bank: o.Bank, observe: o.Observe, verify: o.Verify, mux: http.NewServeMux(), origins: http.NewCrossOriginProtection(),
 		batches: make(chan struct{}, maxBatches), audits: make(chan struct{}, 1),
 		uploads: newPlaces("batch uploads", maxUploads, maxBatches/2), readers: newPlaces("event readers", maxReaders, maxReaders/4),
-		reads: newPlaces("read requests", maxReads, maxReads/4)}
+		reads:        newPlaces("read requests", maxReads, maxReads/4),
+		pages:        newBudget("list responses", maxPageBytes, maxPageBytes/4, pageTurnWait),
+		uploadMemory: newBudget("batch uploads", maxUploadBytes, maxUploadBytes, 0),
+		batchMemory:  newBudget("processing batches", maxRunningBytes, maxRunningBytes, batchTurnWait)}
 	if a.observe == nil {
 		a.observe = func(client.Result) {}
 	}

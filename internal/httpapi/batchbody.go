@@ -1,8 +1,8 @@
 package httpapi
 
 import (
-	"bytes"
 	"errors"
+	"io"
 	"mime"
 	"net"
 	"net/http"
@@ -13,7 +13,7 @@ import (
 )
 
 // batchRequest is a batch whose body has not been read. The library would read it into a buffer
-// that grows by doubling, which takes up to four times its size.
+// that no budget knows about.
 type batchRequest struct{ ctx huma.Context }
 
 // Resolve implements huma.Resolver.
@@ -22,32 +22,68 @@ func (in *batchRequest) Resolve(ctx huma.Context) []error {
 	return nil
 }
 
-// read returns the body, for which it allocates at most about maxBatchBytes. Errors: *Problem.
-func (in *batchRequest) read() ([]byte, error) {
+// read returns the body, whose memory is taken from a budget until release is called. The caller
+// calls release after an error too. Errors: *Problem.
+func (in *batchRequest) read(memory *budget) (text []byte, release func(), err error) {
 	r, _ := humago.Unwrap(in.ctx)
-	size := r.ContentLength
-	if size < 0 || size > maxBatchBytes {
-		size = maxBatchBytes
-	}
-	body := bytes.NewBuffer(make([]byte, 0, size+bytes.MinRead))
 	_ = in.ctx.SetReadDeadline(time.Now().Add(batchReadTimeout)) // a body in memory has no deadline
-	_, err := body.ReadFrom(http.MaxBytesReader(nil, r.Body, maxBatchBytes))
+	text, release, err = readWithin(memory, r)
 	var large *http.MaxBytesError
 	var network net.Error
+	var full *Problem
 	switch {
+	case errors.As(err, &full):
 	case errors.As(err, &large):
-		return nil, newProblem(codeTooLarge, "the request body is too large: the limit is %d bytes; split it into smaller batches", maxBatchBytes)
+		err = newProblem(codeTooLarge, "the request body is too large: the limit is %d bytes; split it into smaller batches", maxBatchBytes)
 	case errors.As(err, &network) && network.Timeout():
-		return nil, newProblem(codeSlow, "the request body did not arrive within %s; retry the request", batchReadTimeout)
+		err = newProblem(codeSlow, "the request body did not arrive within %s; retry the request, or send smaller batches", batchReadTimeout)
 	case err != nil:
-		return nil, newProblem(codeInternal, "cannot read the request body: %v", err)
-	case body.Len() == 0:
-		return nil, invalid("request body is required")
+		err = newProblem(codeInternal, "cannot read the request body: %v", err)
+	case len(text) == 0:
+		err = invalid("request body is required")
+	default:
+		_ = in.ctx.SetReadDeadline(time.Time{})
+		switch kind, _, _ := mime.ParseMediaType(r.Header.Get("Content-Type")); kind {
+		case "", linesContentType, "application/jsonl", jsonContentType:
+		default:
+			err = newProblem(codeMediaType, "send the batch with the header Content-Type: %s, or one transfer per line as %s", jsonContentType, linesContentType)
+		}
 	}
-	_ = in.ctx.SetReadDeadline(time.Time{})
-	switch kind, _, _ := mime.ParseMediaType(r.Header.Get("Content-Type")); kind {
-	case "", linesContentType, "application/jsonl", "application/json":
-		return body.Bytes(), nil
+	return text, release, err
+}
+
+// readWithin reads a body of up to maxBatchBytes. One of unknown length starts in a small buffer.
+func readWithin(memory *budget, r *http.Request) (text []byte, release func(), err error) {
+	body, release := http.MaxBytesReader(nil, r.Body, maxBatchBytes), func() {}
+	// Many clients read the response only after they have sent the whole body.
+	refuse := func(err error) ([]byte, func(), error) {
+		release()
+		if r.Header.Get("Expect") == "" || text != nil {
+			_, _ = io.Copy(io.Discard, body) // the refusal is the same whether or not this fails
+		}
+		return nil, func() {}, err
 	}
-	return nil, newProblem(codeMediaType, "send the batch with the header Content-Type: %s, or one transfer per line as %s", jsonContentType, linesContentType)
+	size := r.ContentLength
+	if size > maxBatchBytes {
+		return refuse(&http.MaxBytesError{Limit: maxBatchBytes})
+	} else if size <= 0 {
+		size = maxBodyBytes
+	}
+	for ; err == nil; size = min(4*size, maxBatchBytes) {
+		larger, full := memory.take(r.Context(), size)
+		if full != nil {
+			return refuse(full)
+		}
+		text = append(make([]byte, 0, size+1), text...) // the spare byte is for finding the end
+		release()
+		release = larger
+		for n := 0; err == nil && len(text) < cap(text); {
+			n, err = body.Read(text[len(text):cap(text)])
+			text = text[:len(text)+n]
+		}
+	}
+	if err == io.EOF {
+		err = nil
+	}
+	return text, release, err
 }

@@ -21,12 +21,15 @@ import (
 // Bounds of batches.
 const (
 	maxLines         = 10_000
-	maxBatchBytes    = 4 << 20
-	maxBatches       = 8 // at once
+	maxBatchBytes    = 16 << 20 // maxLines transfers with several parts and the longest text
+	maxBatches       = 8        // at once
 	maxUploads       = 64
-	maxUnsentBytes   = 64 << 20 // of answers; beyond it no further batch is started
-	batchReadTimeout = 30 * time.Second
-	maxLinesNamed    = 10 // in the answer to a batch with mistakes
+	maxUploadBytes   = 128 << 20 // of the bodies of all uploads
+	maxRunningBytes  = 20 << 20  // of the bodies of the batches that are being processed
+	maxUnsentBytes   = 64 << 20  // of answers; beyond it no further batch is started
+	batchReadTimeout = time.Minute
+	batchTurnWait    = 30 * time.Second // for a share of maxRunningBytes
+	maxLinesNamed    = 10               // in the answer to a batch with mistakes
 	linesContentType = "application/x-ndjson"
 )
 
@@ -47,16 +50,7 @@ func (a *API) batchRoute(api huma.API) {
 			"A transfer that names an unknown account is refused with no_account. It is always safe to retry the same batch. " +
 			"The body can also be newline-delimited JSON (application/x-ndjson) with one BatchTransfer per line; the response then has one Transfer per line.",
 		MaxBodyBytes: maxBatchBytes, BodyReadTimeout: batchReadTimeout,
-		Middlewares: huma.Middlewares{func(ctx huma.Context, next func(huma.Context)) { // before its bytes take memory
-			leave, full := a.uploads.enter(ctx.Context())
-			if full != nil {
-				_, w := humago.Unwrap(ctx)
-				full.write(w)
-				return
-			}
-			defer leave()
-			next(ctx)
-		}},
+		Middlewares: huma.Middlewares{a.uploads.middleware}, // before its bytes take memory
 	}, []string{codeTooLarge, codeMediaType, codeSlow, codeBusy, codeUnavailable}, (&batchEndpoint{API: a}).post)
 	schemas, op := api.OpenAPI().Components.Schemas, api.OpenAPI().Paths["/v1/batches"].Post
 	op.RequestBody = &huma.RequestBody{Required: true, Content: map[string]*huma.MediaType{
@@ -66,7 +60,8 @@ func (a *API) batchRoute(api huma.API) {
 }
 
 func (e *batchEndpoint) post(ctx context.Context, in *batchRequest) (*batchAnswer, error) {
-	text, err := in.read()
+	text, release, err := in.read(e.uploadMemory)
+	defer release()
 	if err != nil {
 		return nil, err
 	}
@@ -76,6 +71,11 @@ func (e *batchEndpoint) post(ctx context.Context, in *batchRequest) (*batchAnswe
 	default:
 		return nil, newProblem(codeBusy, "too many concurrent batches: the limit is %d; retry later", maxBatches)
 	}
+	done, full := e.batchMemory.take(ctx, int64(len(text)))
+	if full != nil {
+		return nil, full
+	}
+	defer done()
 	if e.unsentBytes.Load() > maxUnsentBytes {
 		return nil, newProblem(codeBusy, "more than %d MiB of batch responses are waiting to be read by their callers; retry later", maxUnsentBytes>>20)
 	}
@@ -91,6 +91,8 @@ func (e *batchEndpoint) post(ctx context.Context, in *batchRequest) (*batchAnswe
 	e.unsentBytes.Add(int64(out.Cap()))
 	return &batchAnswer{Body: func(ctx huma.Context) {
 		defer e.unsentBytes.Add(-int64(out.Cap()))
+		_, w := humago.Unwrap(ctx)
+		_ = http.NewResponseController(w).SetWriteDeadline(time.Now().Add(answerTimeout)) // the upload does not count
 		ctx.SetHeader("Content-Type", form.contentType)
 		ctx.SetStatus(http.StatusOK)
 		_, _ = out.WriteTo(ctx.BodyWriter()) // a caller that has gone away sends the batch again

@@ -105,7 +105,7 @@ func TestLimitsWhileReading(t *testing.T) {
 		{"POST", "/v1/batches", `{"id":"a",` + parts(maxBatchBytes), "line 1: the transfer has"},
 		{"POST", "/v1/batches", strings.Repeat(`{"id":"a",`+parts(maxBodyBytes), 10), "at most 16 parts"},
 		{"POST", "/v1/batches", strings.Repeat(`{"metadata":{`+keys.String()+`"":""}}`+"\n", 10), "more than 256 fields"},
-		{"POST", "/v1/batches", strings.Repeat(" ", 4*maxBatchBytes), "too large"},
+		{"POST", "/v1/batches", strings.Repeat(" ", 2*maxBatchBytes), "too large"},
 		{"PUT", "/v1/transfers/a", "{" + parts(maxBodyBytes), "at most 16 parts"},
 		{"PUT", "/v1/holds/h/captures/c", "{" + parts(maxBodyBytes), "at most 16 parts"},
 	} {

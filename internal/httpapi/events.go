@@ -84,6 +84,7 @@ func (a *API) eventRoute(api huma.API) {
 	route(api, huma.Operation{
 		OperationID: "listEvents", Method: http.MethodGet, Path: "/v1/events/page", Summary: "Get a page of events",
 		Description: "Returns the committed transfers after a position. The feed has no end, so every page has a 'next', even an empty one.",
+		Middlewares: huma.Middlewares{a.readers.middleware},
 	}, []string{codeOtherBank, codeConfigurations}, a.listEvents)
 	route(api, huma.Operation{
 		OperationID: "getEvents", Method: http.MethodGet, Path: "/v1/events", Summary: "Stream events",
@@ -95,11 +96,6 @@ func (a *API) eventRoute(api huma.API) {
 }
 
 func (a *API) listEvents(ctx context.Context, in *eventPageRequest) (*body[eventsAnswer], error) {
-	leave, full := a.readers.enter(ctx)
-	if full != nil {
-		return nil, full
-	}
-	defer leave()
 	wait := time.Duration(in.Wait) * time.Second
 	if in.head {
 		wait = 0

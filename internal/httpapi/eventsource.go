@@ -52,6 +52,7 @@ func (p *Problem) writeRetry(w http.ResponseWriter) error {
 
 // flushText sends a piece of an event stream at once.
 func flushText(w http.ResponseWriter, text string) error {
+	w.Header().Set("X-Accel-Buffering", "no") // else nginx waits until its buffer is full
 	control := http.NewResponseController(w)
 	_ = control.SetWriteDeadline(time.Now().Add(writeTimeout)) // without one, a dead reader is noticed later
 	_, err := io.WriteString(w, text)

@@ -11,6 +11,9 @@ import (
 const (
 	// cookieName makes browsers hold the cookie to this host, and to TLS. On localhost they take plain HTTP for as good.
 	cookieName = "__Host-raftbank"
+	// prefixCookieName is for a console below a path prefix, where other applications on the host must
+	// not get the cookie. Browsers accept a __Host- cookie only for the path /.
+	prefixCookieName = "__Secure-raftbank"
 	// maxLoginBytes bounds a login: a token has 2 KiB at most.
 	maxLoginBytes = 4 << 10
 )
@@ -23,10 +26,21 @@ func tokenOf(r *http.Request) string {
 		}
 		return ""
 	}
-	if c, err := r.Cookie(cookieName); err == nil {
-		return c.Value
+	c, err := r.Cookie(cookieNameAt(consolePath(r)))
+	if err != nil && r.Header[consolePathHeader] == nil { // a link, which does not report the path
+		c, err = r.Cookie(prefixCookieName)
 	}
-	return ""
+	if err != nil {
+		return ""
+	}
+	return c.Value
+}
+
+func cookieNameAt(path string) string {
+	if path == "/" {
+		return cookieName
+	}
+	return prefixCookieName
 }
 
 // loginRoutes let a browser trade a token for a cookie that no page can read.
@@ -44,8 +58,8 @@ func (a *API) loginRoutes() {
 		writeHolder(w, holder)
 	})
 	a.HandleFunc("POST /console/login", a.login)
-	a.HandleFunc("POST /console/logout", func(w http.ResponseWriter, _ *http.Request) {
-		setCookie(w, &http.Cookie{MaxAge: -1})
+	a.HandleFunc("POST /console/logout", func(w http.ResponseWriter, r *http.Request) {
+		setCookie(w, consolePath(r), &http.Cookie{MaxAge: -1})
 		writeHolder(w, client.Holder{})
 	})
 }
@@ -71,12 +85,12 @@ func (a *API) login(w http.ResponseWriter, r *http.Request) {
 		newProblem(codeForbidden, "token %s is restricted to the accounts of %s; the console requires a token without an owner", holder.Name, holder.Owner).write(w)
 		return
 	}
-	setCookie(w, &http.Cookie{Value: asked.Token, Expires: holder.Until})
+	setCookie(w, consolePath(r), &http.Cookie{Value: asked.Token, Expires: holder.Until})
 	writeHolder(w, holder)
 }
 
-func setCookie(w http.ResponseWriter, c *http.Cookie) {
-	c.Name, c.Path, c.Secure, c.HttpOnly, c.SameSite = cookieName, "/", true, true, http.SameSiteStrictMode
+func setCookie(w http.ResponseWriter, path string, c *http.Cookie) {
+	c.Name, c.Path, c.Secure, c.HttpOnly, c.SameSite = cookieNameAt(path), path, true, true, http.SameSiteStrictMode
 	http.SetCookie(w, c)
 }
 

@@ -110,7 +110,7 @@ func streamContent(contentType string) map[string]*huma.MediaType {
 
 // answers documents the errors of an operation: those given, and those that any request can get.
 func answers(api huma.API, op *huma.Operation, codes []string) map[string]*huma.Response {
-	codes = slices.Concat(codes, []string{codeInvalid, codeUnauthorized, codeForbidden, codeBusy, codeInternal, codeUnavailable})
+	codes = slices.Concat(codes, []string{codeInvalid, codeUnauthorized, codeForbidden, codeBusy, codeHeadersTooLarge, codeInternal, codeUnavailable})
 	if op.Method != http.MethodGet {
 		codes = append(codes, codePrecondition)
 	}
@@ -141,7 +141,7 @@ func answers(api huma.API, op *huma.Operation, codes []string) map[string]*huma.
 				Required: p.Status == http.StatusUnauthorized, Schema: text}
 		}
 	}
-	// Go's server refuses these before any handler runs.
-	out["431"] = &huma.Response{Description: "The request headers are too large.", Content: map[string]*huma.MediaType{"text/plain": {Schema: text}}}
+	// Far above the limit, net/http refuses the headers before any handler runs.
+	out["431"].Content["text/plain"] = &huma.MediaType{Schema: text}
 	return out
 }

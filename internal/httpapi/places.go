@@ -7,6 +7,9 @@ import (
 	"net"
 	"net/http"
 	"sync"
+
+	"github.com/danielgtaylor/huma/v2"
+	"github.com/danielgtaylor/huma/v2/adapters/humago"
 )
 
 // places bounds what is under way at once: in all, and with tokens of one name, so that others find a place.
@@ -47,8 +50,17 @@ func (p *places) enter(ctx context.Context) (leave func(), full *Problem) {
 	}, nil
 }
 
-// maxConns bounds the connections of the port. A stranger may open one without a token.
-const maxConns = 4096
+// middleware holds a place until the response has been sent.
+func (p *places) middleware(ctx huma.Context, next func(huma.Context)) {
+	leave, full := p.enter(ctx.Context())
+	if full != nil {
+		_, w := humago.Unwrap(ctx)
+		full.write(w)
+		return
+	}
+	defer leave()
+	next(ctx)
+}
 
 // crowd closes the connection that has been without a request for longest when there are more than limit.
 type crowd struct {
@@ -121,9 +133,12 @@ func speaksHTTP2(conn net.Conn) bool {
 }
 
 // cut closes a connection without the goodbye of TLS. If the other side reads nothing, that takes 5 seconds, and everybody would wait.
-func cut(conn net.Conn) {
+func cut(conn net.Conn) { _ = rawConn(conn).Close() }
+
+// rawConn returns the connection below TLS, or conn itself.
+func rawConn(conn net.Conn) net.Conn {
 	if t, ok := conn.(*tls.Conn); ok {
-		conn = t.NetConn()
+		return t.NetConn()
 	}
-	_ = conn.Close()
+	return conn
 }

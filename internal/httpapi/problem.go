@@ -48,6 +48,7 @@ const (
 	codeOtherBank       = "other_bank"
 	codePrecondition    = "precondition_failed"
 	codeTooLarge        = "request_too_large"
+	codeHeadersTooLarge = "headers_too_large"
 	codeMediaType       = "unsupported_media_type"
 	codeBusy            = "too_many_requests"
 	codeInternal        = "internal"
@@ -73,30 +74,31 @@ type meaning struct {
 // meanings is the one table of problems. Whoever sends a transfer a second time, since he got no answer, may meet any of them, so
 // "no" stands only where every copy of the request gets the same answer.
 var meanings = map[string]meaning{
-	codeInvalid:        {400, "Invalid request", appliedNo, retryNo},
-	codeUnauthorized:   {401, "A valid token is required", appliedUnknown, retryNo},
-	codeForbidden:      {403, "Not allowed", appliedUnknown, retryNo},
-	codeNoRoute:        {404, "Path not found", appliedNo, retryNo},
-	codeNoAccount:      {404, "Account not found", appliedNo, retryNo},
-	codeNoHold:         {404, "Hold not found", appliedUnknown, retryNo},
-	codeNoTransfer:     {404, "Transfer not found", appliedUnknown, retryNo},
-	codeNoAudit:        {404, "Audit not found", appliedNo, retryNo},
-	codeMethod:         {405, "Method not allowed", appliedNo, retryNo},
-	codeNotAcceptable:  {406, "No acceptable media type", appliedNo, retryNo},
-	codeSlow:           {408, "The request did not arrive in time", appliedUnknown, retrySame},
-	codeIDConflict:     {409, "The id was already used for a different transfer", appliedNo, retryNo},
-	codeHoldAmbiguous:  {409, "More than one hold has this id", appliedUnknown, retryNo},
-	codeCommitted:      {409, "The transfer has already committed", appliedYes, retryNo},
-	codeOtherBank:      {410, "The event position belongs to another bank", appliedNo, retryNo},
-	codePrecondition:   {412, "The If-Match condition is not met", appliedUnknown, retryNo},
-	codeTooLarge:       {413, "The request is too large", appliedNo, retryNo},
-	codeMediaType:      {415, "Unsupported content type", appliedNo, retryNo},
-	codeBusy:           {429, "Too many concurrent requests", appliedUnknown, retrySame},
-	codeInternal:       {500, "Internal server error", appliedUnknown, retrySame},
-	codeMoneyIsMissing: {500, "A consistency check failed", appliedUnknown, retryNo},
-	codeConfigurations: {503, "This server's configuration does not match the bank's", appliedUnknown, retrySame},
-	codeUnavailable:    {503, "The service is unavailable", appliedUnknown, retrySame},
-	codeOutcomeUnknown: {504, "The outcome is not known yet", appliedUnknown, retrySame},
+	codeInvalid:         {400, "Invalid request", appliedNo, retryNo},
+	codeUnauthorized:    {401, "A valid token is required", appliedUnknown, retryNo},
+	codeForbidden:       {403, "Not allowed", appliedUnknown, retryNo},
+	codeNoRoute:         {404, "Path not found", appliedNo, retryNo},
+	codeNoAccount:       {404, "Account not found", appliedNo, retryNo},
+	codeNoHold:          {404, "Hold not found", appliedUnknown, retryNo},
+	codeNoTransfer:      {404, "Transfer not found", appliedUnknown, retryNo},
+	codeNoAudit:         {404, "Audit not found", appliedNo, retryNo},
+	codeMethod:          {405, "Method not allowed", appliedNo, retryNo},
+	codeNotAcceptable:   {406, "No acceptable media type", appliedNo, retryNo},
+	codeSlow:            {408, "The request did not arrive in time", appliedUnknown, retrySame},
+	codeIDConflict:      {409, "The id was already used for a different transfer", appliedNo, retryNo},
+	codeHoldAmbiguous:   {409, "More than one hold has this id", appliedUnknown, retryNo},
+	codeCommitted:       {409, "The transfer has already committed", appliedYes, retryNo},
+	codeOtherBank:       {410, "The event position belongs to another bank", appliedNo, retryNo},
+	codePrecondition:    {412, "The If-Match condition is not met", appliedUnknown, retryNo},
+	codeTooLarge:        {413, "The request is too large", appliedNo, retryNo},
+	codeMediaType:       {415, "Unsupported content type", appliedNo, retryNo},
+	codeBusy:            {429, "Too many concurrent requests", appliedUnknown, retrySame},
+	codeHeadersTooLarge: {431, "The request headers are too large", appliedUnknown, retryNo},
+	codeInternal:        {500, "Internal server error", appliedUnknown, retrySame},
+	codeMoneyIsMissing:  {500, "A consistency check failed", appliedUnknown, retryNo},
+	codeConfigurations:  {503, "This server's configuration does not match the bank's", appliedUnknown, retrySame},
+	codeUnavailable:     {503, "The service is unavailable", appliedUnknown, retrySame},
+	codeOutcomeUnknown:  {504, "The outcome is not known yet", appliedUnknown, retrySame},
 
 	string(client.ReasonInsufficientFunds): {422, "Insufficient funds", appliedNo, retryNew},
 	string(client.ReasonNoAccount):         {422, "An account does not exist", appliedNo, retryNew},
@@ -263,9 +265,9 @@ var speakOurWay = sync.OnceFunc(func() {
 		case http.StatusBadRequest, http.StatusUnprocessableEntity:
 			code = codeInvalid
 		case http.StatusRequestEntityTooLarge:
-			code = codeTooLarge
+			return newProblem(codeTooLarge, "the request body is too large: the limit is %d bytes", maxBodyBytes)
 		case http.StatusRequestTimeout:
-			code = codeSlow
+			return newProblem(codeSlow, "the request body did not arrive within %s; retry the request", bodyReadTimeout)
 		}
 		var details []string
 		for _, err := range errs {

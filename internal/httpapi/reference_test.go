@@ -38,7 +38,7 @@ func wantRows(t *testing.T, got, want []string) {
 
 // TestReferenceRoutes compares the routes of docs/HTTP.md, and who may use them, with the code.
 func TestReferenceRoutes(t *testing.T) {
-	undocumented := regexp.MustCompile(`^/$| /(\{\$\}|console/|demo|healthz)`) // the console's, and deprecated ones
+	undocumented := regexp.MustCompile(`^/$| /(\{\$\}|console|demo|healthz)`) // the console's, and deprecated ones
 	var want []string
 	for pattern, need := range rights {
 		if undocumented.MatchString(pattern) {

@@ -14,6 +14,7 @@ import (
 type Server struct {
 	http  *http.Server
 	crowd *crowd
+	guard *memoryGuard // nil: LimitMemory was not called
 }
 
 // Server returns a server for the API. Its port uses TLS if config is not nil.
@@ -29,7 +30,8 @@ func (a *API) Server(config *tls.Config) *Server {
 		ReadHeaderTimeout:            headerTimeout,
 		WriteTimeout:                 answerTimeout,
 		IdleTimeout:                  idleTimeout,
-		MaxHeaderBytes:               maxHeaderBytes,
+		MaxHeaderBytes:               maxReadHeaderBytes,
+		HTTP2:                        &http.HTTP2Config{MaxConcurrentStreams: maxStreams, MaxReadFrameSize: maxFrameBytes},
 		DisableGeneralOptionsHandler: true,
 		ConnState:                    s.crowd.state,
 		ErrorLog:                     log.New(faults{}, "", log.LstdFlags),
@@ -39,6 +41,9 @@ func (a *API) Server(config *tls.Config) *Server {
 
 // Serve answers requests until Shutdown, and then returns http.ErrServerClosed.
 func (s *Server) Serve(l net.Listener) error {
+	if s.guard != nil {
+		l = guardedListener{l, s.guard}
+	}
 	if s.http.TLSConfig != nil {
 		l = tls.NewListener(l, s.http.TLSConfig)
 	}

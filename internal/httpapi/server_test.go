@@ -255,7 +255,11 @@ func TestBodiesThatNeverCome(t *testing.T) {
 			begun := time.Now()
 			_, _ = io.WriteString(far, first+" HTTP/1.1\r\nHost: localhost\r\nContent-Type: application/json\r\nContent-Length: 1\r\n\r\n")
 			_, _ = io.Copy(io.Discard, far)
-			if took := time.Since(begun); took > 2*strangerTimeout {
+			limit := 2 * strangerTimeout
+			if first == "POST /v1/batches" { // in an open bank this caller is admitted
+				limit = batchReadTimeout
+			}
+			if took := time.Since(begun); took > limit {
 				t.Errorf("%s kept its connection for %s", first, took)
 			}
 			_ = far.Close()

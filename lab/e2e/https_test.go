@@ -98,7 +98,7 @@ func runWith(env []string, args ...string) (string, error) {
 // lasting connections and with a new handshake for each payment. No request may fail.
 func TestCertificateRenewedUnderLoad(t *testing.T) {
 	b, ca := newProtectedBank(t), certs.New(t)
-	server := b.serve(b.Ports[0], "", "--tls-cert", ca.CertFile, "--tls-key", ca.KeyFile) // without bank.key
+	server := b.serve(b.Ports[0], "", "--tls-cert", ca.CertFile, "--tls-key", ca.KeyFile, "--key-file", filepath.Join(t.TempDir(), "missing.key"))
 	addr, token := fmt.Sprint("localhost:", b.Ports[0]), b.token("shop")
 	var paid atomic.Int64
 	var callers sync.WaitGroup

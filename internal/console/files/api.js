@@ -10,6 +10,9 @@ export class Problem extends Error {
   }
 }
 
+// Behind a proxy the console may have a path prefix. The server limits the cookie to it.
+const here = { "Raftbank-Console-Path": new URL(".", location.href).pathname };
+
 const unreachable = { title: "No response", detail: "The server is not responding.", code: "no_answer", applied: "unknown", retry: "same_id" };
 
 /**
@@ -21,7 +24,7 @@ export async function call(method, path, { body, signal } = {}) {
   try {
     answer = await fetch(path, {
       method, signal,
-      headers: body === undefined ? {} : { "Content-Type": "application/json" },
+      headers: body === undefined ? here : { ...here, "Content-Type": "application/json" },
       body: body === undefined ? undefined : JSON.stringify(body),
     });
   } catch (e) {

@@ -1,0 +1,88 @@
+package httpapi
+
+import (
+	"context"
+	"io"
+	"net"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"raftbank/client"
+)
+
+func TestBudget(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		b := newBudget("tests", 4<<20, 2<<20, time.Second)
+		take := func(name string, mib int64) (func(), *Problem) {
+			return b.take(context.WithValue(t.Context(), callerKey{}, client.Holder{Name: name}), mib<<20)
+		}
+		refused := make(chan *Problem, 1)
+		wait := func(name string) {
+			go func() { _, p := take(name, 1); refused <- p }()
+			synctest.Wait()
+		}
+		release, _ := take("a", 2)
+		wait("a")
+		start := time.Now()
+		if _, p := take("b", 2); p != nil || time.Since(start) > 0 {
+			t.Errorf("a token waited %s behind another's share: %v", time.Since(start), p)
+		}
+		if p := <-refused; p == nil || !strings.Contains(p.Detail, "the limit per token is 2 MiB") {
+			t.Errorf("beyond a token's share: %v", p)
+		}
+		if _, p := take("c", 1); p == nil || !strings.Contains(p.Detail, "the limit is 4 MiB") {
+			t.Errorf("beyond the total: %v", p)
+		}
+		wait("c")
+		release()
+		if p := <-refused; p != nil || b.takenBytes != 3<<20 || b.waiting.Len() != 0 || len(b.by) != 2 {
+			t.Errorf("after a release: %v, %d bytes are taken by %v", p, b.takenBytes, b.by)
+		}
+	})
+}
+
+// TestGuardClosesTheLeastUsefulConnections pretends that each connection takes 100 MiB.
+func TestGuardClosesTheLeastUsefulConnections(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var log strings.Builder
+		g, accepted := newMemoryGuard(&log), make(pipes, 1)
+		garbage := uint64(0)
+		g.used, g.collect = func() uint64 { return uint64(len(g.conns))*100<<20 + garbage }, func() { garbage = 0 }
+		var conns []*guardedConn
+		connect := func(n int) {
+			for range n {
+				near, far := net.Pipe()
+				go func() { _, _ = io.Copy(io.Discard, far) }()
+				accepted <- near
+				c, _ := guardedListener{accepted, g}.Accept()
+				t.Cleanup(func() { _ = c.Close() })
+				conns = append(conns, c.(*guardedConn))
+				<-time.After(time.Second)
+			}
+		}
+		open := func() (all string) {
+			_, _ = conns[0].Write(make([]byte, checkEveryBytes))
+			for i, c := range conns {
+				if _, err := c.Write([]byte{0}); err == nil {
+					all += string(rune('0' + i))
+				}
+			}
+			return all
+		}
+		connect(5)
+		garbage = 1 << 30
+		if got := open(); got != "01234" || log.Len() > 0 {
+			t.Fatalf("garbage alone left the connections %s open: %s", got, &log)
+		}
+		connect(3)
+		for _, i := range []int{3, 1, 2, 4, 5, 7, 0} {
+			noteAdmitted(context.WithValue(t.Context(), connKey{}, conns[i]))
+			<-time.After(time.Second)
+		}
+		if got := open(); got != "012457" || !strings.Contains(log.String(), "closed 2 of 8") {
+			t.Errorf("the connections %s are open: %s", got, &log)
+		}
+	})
+}
