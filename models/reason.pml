@@ -21,19 +21,19 @@
 byte tomb[2], first;
 bool probe;
 
-inline report(r) {
+inline answer(why) {
 	if
-	:: first == NONE -> first = r
-	:: else -> assert(first == r)
+	:: first == NONE -> first = why
+	:: else -> assert(first == why)
 	fi
 }
 
-inline write(s, r) {
+inline store(at, why) {
 	if
 #ifdef BUG_ASCANCEL
-	:: tomb[s] == NONE -> tomb[s] = CANCELLED
+	:: tomb[at] == NONE -> tomb[at] = CANCELLED
 #else
-	:: tomb[s] == NONE -> tomb[s] = r
+	:: tomb[at] == NONE -> tomb[at] = why
 #endif
 	:: else
 	fi
@@ -42,8 +42,8 @@ inline write(s, r) {
 init {
 	byte client, own, reason, s;
 	for (client : 1 .. 3) {
-		select (own : CANCELLED .. MISSING);
-		select (s : 0 .. 1);
+		if :: own = CANCELLED :: own = MISSING fi;
+		if :: s = 0 :: s = 1 fi;
 		reason = own;
 #ifndef BUG_OWNREASON
 		if
@@ -56,13 +56,13 @@ init {
 		probe = own == CANCELLED && reason == MISSING && (tomb[0] == NONE || tomb[1] == NONE);
 		assert(!probe);
 #endif
-		write(s, reason);
+		store(s, reason);
 		if
 		:: skip /* the client crashes */
-		:: write(1 - s, reason); report(reason)
+		:: store(1 - s, reason); answer(reason)
 		fi
 	}
-	select (s : 0 .. 1);
+	if :: s = 0 :: s = 1 fi;
 	if
 	:: first != NONE -> assert(tomb[s] == first)
 	:: else
