@@ -27,8 +27,7 @@ func TextID(kind, owner, text string) (ID, error) {
 	if err == nil {
 		text = id.String() // in one of several forms
 	}
-	const allowed = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789._-:@"
-	if text == "" || len(text) > MaxTextID || strings.Trim(text, allowed) != "" {
+	if text == "" || len(text) > MaxTextID || strings.ContainsFunc(text, notInTextID) {
 		return ID{}, &Error{Code: CodeUsage, Phase: "route",
 			Message: fmt.Sprintf("invalid id %.100q: must be a ULID, a UUID, or 1 to %d letters, digits and . _ - : @", text, MaxTextID)}
 	}
@@ -48,4 +47,10 @@ func (n *Note) SentID(owner, id string) string {
 		}
 	}
 	return id
+}
+
+// notInTextID reports whether a character is not allowed in the text of an id.
+func notInTextID(c rune) bool {
+	alphanumeric := 'a' <= c && c <= 'z' || 'A' <= c && c <= 'Z' || '0' <= c && c <= '9'
+	return !alphanumeric && !strings.ContainsRune("._-:@", c)
 }

@@ -11,7 +11,7 @@ import (
 )
 
 // ID is the 128-bit id of a transfer. Any value but zero is valid; ids that are ordered by time, as NewID draws
-// them, are the fast ones.
+// them, take the least memory and disk space on the servers.
 type ID [16]byte
 
 // ParseID reads a ULID (26 characters) or a UUID (with or without dashes).
@@ -40,11 +40,20 @@ type Account uint64
 
 // ParseAccount reads a decimal number.
 func ParseAccount(text string) (Account, error) {
-	n, err := strconv.ParseUint(text, 10, 64)
-	if err != nil {
-		return 0, fmt.Errorf("invalid account number %.45q: must be a whole number up to %d", text, uint64(math.MaxUint64))
+	if text != "" && '0' <= text[0] && text[0] <= '9' {
+		if n, err := strconv.ParseUint(text, 10, 64); err == nil {
+			return Account(n), nil
+		}
 	}
-	return Account(n), nil
+	return 0, notANumber(text)
+}
+
+// notANumber is the error of ParseAccount. Its message is formatted only on demand, because callers
+// use ParseAccount to tell every account name from a number.
+type notANumber string
+
+func (e notANumber) Error() string {
+	return fmt.Sprintf("invalid account number %.45q: must be a whole number up to %d", string(e), uint64(math.MaxUint64))
 }
 
 // String returns the decimal number.

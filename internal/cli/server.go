@@ -105,7 +105,7 @@ func (a *App) effectiveStorage(f *pflag.FlagSet, given config.Storage) (config.S
 func storageOf(s config.Storage) node.Storage {
 	return node.Storage{
 		LogBytes: s.LogMemoryMiB << 20, IndexWindow: int(s.IndexWindow), IndexBytes: s.IndexMemoryMiB << 20,
-		HistoryBytes: s.HistoryMemoryMiB << 20, SegmentSize: s.LogSegmentMiB << 20,
+		FilterBytes: s.IndexFilterMiB << 20, HistoryBytes: s.HistoryMemoryMiB << 20, SegmentSize: s.LogSegmentMiB << 20,
 		CheckpointSize: s.CheckpointMiB << 20, MaxLogSize: s.MaxLogMiB << 20,
 	}
 }

@@ -10,6 +10,7 @@ type Storage struct {
 	LogMemoryMiB     int64 `toml:"log_memory_mib"`
 	IndexWindow      int64 `toml:"index_window"`
 	IndexMemoryMiB   int64 `toml:"index_memory_mib"`
+	IndexFilterMiB   int64 `toml:"index_filter_mib"`
 	HistoryMemoryMiB int64 `toml:"history_memory_mib"`
 	LogSegmentMiB    int64 `toml:"log_segment_mib"`
 	CheckpointMiB    int64 `toml:"checkpoint_mib"`
@@ -27,7 +28,7 @@ type StorageField struct {
 
 // DefaultStorage returns what counts where neither file nor flags say anything.
 func DefaultStorage() Storage {
-	return Storage{LogMemoryMiB: 32, IndexWindow: 1 << 18, IndexMemoryMiB: 64, HistoryMemoryMiB: 4,
+	return Storage{LogMemoryMiB: 32, IndexWindow: 1 << 18, IndexMemoryMiB: 64, IndexFilterMiB: 128, HistoryMemoryMiB: 4,
 		LogSegmentMiB: 8, CheckpointMiB: 64, MaxLogMiB: 1024}
 }
 
@@ -37,6 +38,7 @@ func (s *Storage) Fields() []StorageField {
 		{"log_memory_mib", "log-memory", &s.LogMemoryMiB, 1, 1 << 16, "keep the newest `MIB` of log entries in memory"},
 		{"index_window", "index-window", &s.IndexWindow, 1 << 10, 1 << 26, "keep at least this many recent transfer `IDS` in memory"},
 		{"index_memory_mib", "index-memory", &s.IndexMemoryMiB, 1, 1 << 16, "size of the id index cache, in `MIB`"},
+		{"index_filter_mib", "index-filter", &s.IndexFilterMiB, 1, 1 << 16, "use up to `MIB` for the filter that recognizes new text ids and random UUIDs"},
 		{"history_memory_mib", "history-memory", &s.HistoryMemoryMiB, 1, 1 << 16, "size of the history cache, in `MIB`"},
 		{"log_segment_mib", "log-segment", &s.LogSegmentMiB, 1, 1 << 10, "size of each log segment file, in `MIB`"},
 		{"checkpoint_mib", "checkpoint-size", &s.CheckpointMiB, 1, 1 << 20, "write a checkpoint after every `MIB` of log"},

@@ -359,6 +359,9 @@ func (x *accounts) warm(records []Record) {
 	loaded := uint64(0)
 	for i := range records {
 		r := &records[i]
+		if r.kind() == KindText {
+			continue
+		}
 		alone := kinds[r.kind()].alone
 		if at := x.at(r.Debit(), r.currency()); at >= 0 {
 			s := x.slot(at)

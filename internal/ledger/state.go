@@ -122,15 +122,15 @@ func (s *State) applyCommand(c *Command, results []Result) []Result {
 	case CmdGenesis:
 		results = s.answer(results, s.applyGenesis(c.Genesis))
 	case CmdTransfer:
-		for i := 0; i < len(c.Records); {
-			s.warm(c.Records, i)
+		for i, warmed := 0, 0; i < len(c.Records); {
+			warmed = s.warm(c.Records, i, warmed)
 			op, _ := First(c.Records[i:])
 			results = s.answer(results, s.submit(op, nil, c.Settled))
 			i += len(op)
 		}
 	case CmdPrepare:
-		for i, n := 0, 0; i < len(c.Records); n++ {
-			s.warm(c.Records, i)
+		for i, n, warmed := 0, 0, 0; i < len(c.Records); n++ {
+			warmed = s.warm(c.Records, i, warmed)
 			op, _ := First(c.Records[i:])
 			results = s.answer(results, s.submit(op, &c.Digests[n], c.Settled))
 			i += len(op)
@@ -173,11 +173,11 @@ func (s *State) applyCommand(c *Command, results []Result) []Result {
 // warmAhead is how many records are fetched ahead at a time: what they need must still be near when they are applied.
 const warmAhead = 64
 
-// warm fetches ahead what applying the records from i on will need, if it is their turn: it is called with each i, from
-// 0 on. It changes nothing.
-func (s *State) warm(records []Record, i int) {
-	if i%warmAhead != 0 {
-		return
+// warm fetches ahead what applying the records from i on will need, unless that was done for those
+// before warmed. It returns the new value of warmed, and changes nothing.
+func (s *State) warm(records []Record, i, warmed int) int {
+	if i < warmed {
+		return warmed
 	}
 	next := records[i:min(i+warmAhead, len(records))]
 	s.accounts.warm(next)
@@ -190,6 +190,7 @@ func (s *State) warm(records []Record, i int) {
 	if s.holds.byID.used > 0 {
 		s.accounts.warmed += s.holds.warmFor(next)
 	}
+	return i + len(next)
 }
 
 // warmFinishes is warm for transfers that mostly are in P.

@@ -61,6 +61,7 @@ type Storage struct {
 	LogBytes       int64 // of the newest log entries, for followers that are a little behind. Default 32 MiB
 	IndexWindow    int   // newest ids, of which up to twice as many are held, 90 bytes each in all. Default 262,144
 	IndexBytes     int64 // of blocks and filters of the id index that were read. Default 64 MiB
+	FilterBytes    int64 // at most, of the filter of scattered ids. Default 128 MiB
 	HistoryBytes   int64 // of blocks of history that were read. Default 4 MiB
 	SegmentSize    int64 // of a file of the log. Default 8 MiB
 	CheckpointSize int64 // bytes of log from one checkpoint to the next. Default 64 MiB
@@ -107,8 +108,10 @@ func (n *node) serverOptions(ctx context.Context) server.Options {
 	m := n.o.Storage
 	return server.Options{
 		Dir: n.dir, Force: n.o.ForceBootstrap, Replace: n.o.Replace, Random: drawNumber(),
-		Clock:  server.ClockOptions{OffsetNs: n.clock.load()},
-		Store:  store.Options{Pebble: store.PebbleOptions{CacheBytes: m.IndexBytes}, Window: m.IndexWindow, CacheBytes: m.HistoryBytes},
+		Clock: server.ClockOptions{OffsetNs: n.clock.load()},
+		Store: store.Options{
+			Pebble: store.PebbleOptions{CacheBytes: m.IndexBytes}, Window: m.IndexWindow, FilterBytes: m.FilterBytes, CacheBytes: m.HistoryBytes,
+		},
 		Log:    raftlog.Options{SegmentBytes: m.SegmentSize, MemoryBytes: m.LogBytes},
 		Keeper: store.KeeperOptions{EveryBytes: m.CheckpointSize, MaxLogBytes: m.MaxLogSize},
 		Replica: replica.Options{

@@ -292,7 +292,7 @@ func (e *Engine) build(r *request) wire.Message {
 	h := e.header(r.id, r.server.shard.id)
 	switch r.kind {
 	case itemTransfer:
-		m := &wire.TransferRequest{Header: h, Records: make([]ledger.Record, 0, len(r.items))}
+		m := &wire.TransferRequest{Header: h, Records: make([]ledger.Record, 0, r.records())}
 		for _, it := range r.items {
 			c := &it.transfer.coord
 			m.Records = append(m.Records, plantedRetry(c, r.id)...)
@@ -301,7 +301,7 @@ func (e *Engine) build(r *request) wire.Message {
 		return m
 	case itemPrepare:
 		m := &wire.PrepareRequest{
-			Header: h, Records: make([]ledger.Record, 0, len(r.items)),
+			Header: h, Records: make([]ledger.Record, 0, r.records()),
 			Digests: make([]ledger.Digest, len(r.items)),
 		}
 		for i, it := range r.items {
@@ -406,4 +406,12 @@ func (e *Engine) flushDirect() {
 // header of a request to a shard.
 func (e *Engine) header(request uint64, s shard.ID) wire.Header {
 	return wire.Header{Request: request, Shard: s, Epoch: e.routes.Epoch()}
+}
+
+// records returns the number of records in a request of transfers or prepares.
+func (r *request) records() (n int) {
+	for _, it := range r.items {
+		n += len(it.transfer.coord.Operation())
+	}
+	return n
 }

@@ -13,6 +13,21 @@
 //
 // It must not decide anything about money: the ledger does, and store keeps what it is given.
 //
+// # The id index
+//
+// The index maps an id to the position of its row. It is derived from the history, and the row has the last word:
+// an entry counts only if the row at its position is the outcome of that id. Surplus entries, such as those from
+// before a crash, are therefore harmless. A missing entry would let a transfer be paid twice, so every id before
+// indexState.indexed is durable in the table, and a start reads all later ones from the history.
+//
+//	window.go      the newest ids, in memory
+//	idrun.go       writes a full window to the table, and decides which of its ids are ordered and which scattered
+//	idgroup.go     ordered ids (ULIDs, counters), under their own bytes, so that runs do not overlap
+//	idranges.go    rules out the groups for a new id
+//	idbucket.go    scattered ids (hashes of text, random UUIDs), many under one key, appended without a read
+//	idfilter.go    rules out the buckets for a new id; it is loaded from them and never stored
+//	indexstate.go  what a checkpoint records, and how 0.2.0 and this version take over from each other
+//
 // # Files
 //
 // A generation is a directory of the applied state: state, then state-0000000002, ... A checkpoint that is fetched fills the next one.
@@ -21,7 +36,7 @@
 //	CURRENT                  the generation that counts; without it, the first
 //	state*/CHECKPOINT        index of a checkpoint that was durable: the table must hold it, or a later one
 //	state*/PROGRESS          of a checkpoint that is being fetched: rows that are durable, rows whose ids are in the table,
-//	                         ranges of ids (idRanges.appendTo)
+//	                         the state of the index (Intake.readProgress)
 //	state*/ERASING           blocks of history that are written again without their text: number 8, block 4096
 //	state*/history-*.seg     rows of history
 //	state*/index/            the table, a pebble database without a log of its own
@@ -36,11 +51,15 @@
 //
 // The rows behind the last full block stand in the checkpoint. So a torn write harms no row that counts.
 //
-// The table's keys and values:
+// The table's keys and values, with numbers in keys big endian:
 //
 //	"checkpoint"             the last checkpoint (Store.encode)
-//	"a", number, 4 bytes     a page of accounts; the number is big endian
-//	"i", 15 bytes of an id   the positions of up to 256 ids that differ in their last byte alone (idgroup.go)
+//	"checkpoint-index"       which ids of the table count at that checkpoint (Store.setCheckpoint)
+//	"a", number 4            a page of accounts
+//	"i", 15 bytes of an id   a group: the positions of up to 256 ordered ids that differ in their last byte alone
+//	"j", tier 1, bucket 4    a bucket of scattered ids: entries of 8 bytes, little endian, each a fingerprint of 24
+//	                         bits above a position of 40
+//	"j", tier 1, ffffffff, 20 bytes   the receipt of a run that was appended to the buckets; it has no value
 //
 // A file that is missing, short, of another server, or has a wrong checksum or number, is datadir.ErrDamaged or
 // datadir.ErrForeignDir at the start. A block of history is verified when it is read: a wrong one ends the process.

@@ -10,7 +10,7 @@ import (
 )
 
 const (
-	// defaultFilterBytes is enough for 16 bits per id until the first tier is full.
+	// defaultFilterBytes is enough for 14 bits per id until the first tier is full.
 	defaultFilterBytes = 128 << 20
 	// partitionBits is the base 2 logarithm of the number of buckets in a partition. Loading a full
 	// partition reads 512 KiB.
@@ -18,12 +18,14 @@ const (
 	// loadEvery spreads the loading of partitions over time: at most one is loaded per this many
 	// lookups in their buckets. Otherwise one batch could have to wait for all of them.
 	loadEvery = 4
+	// shrinkPerRun is how many partitions may be unloaded after a run because they are too large.
+	shrinkPerRun = 64
 
 	// A partition is given freshBits per id when it is loaded, and is loaded again when fewer than
 	// crowdedBits remain. Below usefulBits, a Bloom filter is not worth its memory.
 	freshBits   = 42
 	crowdedBits = 14
-	usefulBits  = 2
+	usefulBits  = 3
 	// A young partition gets a block per id, up to minPartitionBlocks, so that it is not loaded again
 	// after every few runs.
 	minPartitionBlocks = 128
@@ -143,25 +145,40 @@ func (f *idFilter) add(r *bucketRun) {
 
 // share returns a partition's part of the memory limit in blocks, when all buckets hold total ids.
 func (f *idFilter) share(p *partition, total uint64) int {
-	return int(float64(f.maxBlocks) * float64(p.ids) / float64(total))
+	return int(float64(f.maxBlocks) * float64(p.ids) / float64(total)) // there are no partitions while total is 0
 }
 
-// size returns how many blocks a partition would get if it were loaded now.
+// shrink unloads partitions that exceed their share, which happens as a later tier fills. They are
+// smaller once they have been loaded again.
+func (f *idFilter) shrink(total uint64) {
+	left := shrinkPerRun
+	for _, tier := range f.tiers {
+		for i := 0; i < len(tier) && left > 0; i++ {
+			if p := &tier[i]; len(p.blocks) > f.share(p, total) {
+				f.release(p)
+				left--
+			}
+		}
+	}
+}
+
+// size returns how many blocks a partition would get if it were loaded now. An eighth of its share
+// is left free, so that others can grow before it has to shrink.
 func (f *idFilter) size(p *partition, total uint64) int {
 	n := max(min(p.ids, minPartitionBlocks), p.ids*freshBits/blockBits)
-	n = min(n, f.share(p, total), f.maxBlocks-f.usedBlocks+len(p.blocks))
+	n = min(n, f.share(p, total)*7/8, f.maxBlocks-f.usedBlocks+len(p.blocks))
 	if n*blockBits < p.ids*usefulBits {
 		return 0
 	}
 	return n
 }
 
-// needsLoad reports whether a partition is missing, too small or too large. A change of less than an
+// needsLoad reports whether a partition is missing or too small. Growing it by less than an
 // eighth is not worth the work.
 func (f *idFilter) needsLoad(p *partition, total uint64) bool {
 	have := len(p.blocks)
 	tooSmall := have*blockBits < p.ids*crowdedBits && f.size(p, total) > have+have/8
-	return !p.loaded || tooSmall || f.share(p, total) < have-have/8
+	return !p.loaded || tooSmall
 }
 
 // maintain is called when a lookup had to read the bucket of a hash. It may load that partition.

@@ -231,6 +231,7 @@ func (x *Index) take() {
 		x.state, x.writing = w.state, nil
 		x.filter.extend(x.state.scattered)
 		x.filter.add(&w.buckets)
+		x.filter.shrink(x.state.scattered)
 	}
 }
 

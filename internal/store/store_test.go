@@ -29,7 +29,8 @@ type storeRun struct {
 	job     *Job
 	durable Checkpoint
 	open    []ledger.Record
-	texts   []ledger.TransferID // operations with text
+	texts   []ledger.TransferID      // operations with text
+	drawID  func() ledger.TransferID // nil: ids are random
 }
 
 func storeMap(t *testing.T) shard.Map {
@@ -86,6 +87,9 @@ func (r *storeRun) draw() *ledger.Entry {
 			Debit: shard.Account(1 + r.rng.IntN(200)), Credit: shard.Account(1 + r.rng.IntN(200))}.Record()
 		for i := range 16 {
 			rec[i] = byte(r.rng.Uint32())
+		}
+		if r.drawID != nil {
+			rec.SetID(r.drawID())
 		}
 		records = append(records, rec)
 	}
@@ -151,17 +155,7 @@ func (r *storeRun) check() {
 	if a, b := r.truth.Hash(), r.state.Hash(); a != b {
 		r.t.Fatalf("state hash %x, want %x", b, a)
 	}
-	want, got := r.truth.Rows(0, int(r.truth.RowCount())), r.state.Rows(0, int(r.state.RowCount()))
-	if !slices.Equal(want, got) {
-		r.t.Fatalf("%d rows, want %d, or other ones", len(got), len(want))
-	}
-	for i := range want {
-		a, aOK := r.truth.Lookup(want[i].Record.ID())
-		b, bOK := r.state.Lookup(want[i].Record.ID())
-		if want[i].Kind != ledger.RowGenesis && !want[i].Later && (!bOK || aOK != bOK || !reflect.DeepEqual(a, b)) {
-			r.t.Fatalf("row %d, id %s: %+v %v, want %+v %v", i, want[i].Record.ID(), b, bOK, a, aOK)
-		}
-	}
+	r.checkIDs()
 	for range 200 {
 		var id ledger.TransferID
 		for i := range id {
@@ -176,6 +170,22 @@ func (r *storeRun) check() {
 		got, _, err2 := r.state.Statement(a, 0, nil, 1<<20)
 		if !reflect.DeepEqual(want, got) || err != nil || err2 != nil {
 			r.t.Fatalf("account %d has another statement (%v, %v)", a, err, err2)
+		}
+	}
+}
+
+// checkIDs compares the rows, and what a lookup of each id returns.
+func (r *storeRun) checkIDs() {
+	r.t.Helper()
+	want, got := r.truth.Rows(0, int(r.truth.RowCount())), r.state.Rows(0, int(r.state.RowCount()))
+	if !slices.Equal(want, got) {
+		r.t.Fatalf("%d rows, want %d, or other ones", len(got), len(want))
+	}
+	for i := range want {
+		a, aOK := r.truth.Lookup(want[i].Record.ID())
+		b, bOK := r.state.Lookup(want[i].Record.ID())
+		if want[i].Kind != ledger.RowGenesis && !want[i].Later && (!bOK || aOK != bOK || !reflect.DeepEqual(a, b)) {
+			r.t.Fatalf("row %d, id %s: %+v %v, want %+v %v", i, want[i].Record.ID(), b, bOK, a, aOK)
 		}
 	}
 }

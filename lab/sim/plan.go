@@ -90,7 +90,7 @@ type plan struct {
 	segmentBytes              int64
 	checkpointBytes           int64
 	logMemory, historyBytes   int64
-	window                    int
+	ids                       idPlan
 	fetches                   fetchPlan
 	prepareCrash              float64 // per segment of the log that is made
 
@@ -141,7 +141,7 @@ func drawPlan(o Options, rng random) plan {
 	p.checkpointBytes = pick(rng, []int64{1 << 10, 8 << 10, 64 << 10, 1 << 20})
 	p.logMemory = pick(rng, []int64{1, 8 << 10, 1 << 20})
 	p.historyBytes = pick(rng, []int64{4 << 10, 16 << 10, 1 << 20})
-	p.window = pick(rng, []int{4, 64, 512})
+	p.ids = drawIDs(o, pick(rng, []int{4, 64, 512}))
 	p.fetches = drawFetches(o, p.segmentBytes)
 	if slices.Contains(p.faults, faultDiskCrash) {
 		p.prepareCrash = pick(newRandom(o.Seed, "prepare"), []float64{0, 0.02, 0.2})

@@ -180,8 +180,11 @@ func (s *server) open() {
 	p := &s.w.plan
 	s.life, err = life.New(life.Options{
 		Dir: s.dir, Replace: s.replacing, Random: s.rng.Uint64(),
-		Clock:  life.ClockOptions{LastsNs: jumpLastsUs * 1000, OffsetNs: s.offsetNs},
-		Store:  store.Options{Table: s.disk.openTable, Window: p.window, CacheBytes: 4096, HistoryBytes: p.historyBytes},
+		Clock: life.ClockOptions{LastsNs: jumpLastsUs * 1000, OffsetNs: s.offsetNs},
+		Store: store.Options{
+			Table: s.disk.openTable, Window: p.ids.window, Buckets: p.ids.buckets, FilterBytes: p.ids.filterBytes,
+			CacheBytes: 4096, HistoryBytes: p.historyBytes,
+		},
 		Log:    raftlog.Options{SegmentBytes: p.segmentBytes, MemoryBytes: p.logMemory},
 		Keeper: store.KeeperOptions{EveryBytes: p.checkpointBytes, MaxLogBytes: p.fetches.logBytes},
 		Intake: store.IntakeOptions{ProgressRows: p.fetches.progressRows},

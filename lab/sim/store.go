@@ -6,6 +6,26 @@ import (
 	"raftbank/internal/store"
 )
 
+// idPlan is the shape of the id index, which is small so that a run fills several tiers of buckets
+// and exhausts the memory of the filter.
+type idPlan struct {
+	window      int
+	buckets     store.BucketLayout
+	filterBytes int64
+	scattered   bool // most ids look like hashes instead of timestamps
+}
+
+// drawIDs has a generator of its own, so that the other parts of a plan do not change.
+func drawIDs(o Options, window int) idPlan {
+	rng := newRandom(o.Seed, "ids")
+	return idPlan{
+		window:      window,
+		buckets:     pick(rng, []store.BucketLayout{{Bits: 1, FillBits: 1}, {Bits: 2, FillBits: 3}, {Bits: 6}}),
+		filterBytes: pick(rng, []int64{64, 1 << 10, 1 << 20}),
+		scattered:   o.Seed%4 == 2,
+	}
+}
+
 // table is the id index and the checkpoints of a server: as pebble with its log off, it keeps, when the process
 // ends, some of what was written since the last flush. Its own files are not simulated; that it dies between
 // them is.

@@ -240,6 +240,9 @@ func (l *workload) newID() ledger.TransferID {
 	}
 	binary.BigEndian.PutUint64(id[:], uint64(at)<<8|1)
 	binary.BigEndian.PutUint64(id[8:], l.nextID)
+	if l.w.plan.ids.scattered && l.nextID%4 != 0 { // like the hash of a text id
+		binary.BigEndian.PutUint64(id[:], l.nextID*0x9e3779b97f4a7c15)
+	}
 	return id
 }
 
