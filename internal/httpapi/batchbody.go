@@ -10,6 +10,8 @@ import (
 
 	"github.com/danielgtaylor/huma/v2"
 	"github.com/danielgtaylor/huma/v2/adapters/humago"
+
+	"raftbank/internal/textenc"
 )
 
 // batchRequest is a batch whose body has not been read. The library would read it into a buffer
@@ -37,6 +39,8 @@ func (in *batchRequest) read(memory *budget) (text []byte, release func(), err e
 		err = newProblem(codeTooLarge, "the request body is too large: the limit is %d bytes; split it into smaller batches", maxBatchBytes)
 	case errors.As(err, &network) && network.Timeout():
 		err = newProblem(codeSlow, "the request body did not arrive within %s; retry the request, or send smaller batches", batchReadTimeout)
+	case errors.Is(err, textenc.ErrInvalid), errors.Is(err, textenc.ErrBinary):
+		err = invalid("%v", err)
 	case err != nil:
 		err = newProblem(codeInternal, "cannot read the request body: %v", err)
 	case len(text) == 0:
@@ -52,9 +56,11 @@ func (in *batchRequest) read(memory *budget) (text []byte, release func(), err e
 	return text, release, err
 }
 
-// readWithin reads a body of up to maxBatchBytes. One of unknown length starts in a small buffer.
+// readWithin reads a body of up to maxBatchBytes, both as sent and as UTF-8. One of unknown length
+// starts in a small buffer.
 func readWithin(memory *budget, r *http.Request) (text []byte, release func(), err error) {
 	body, release := http.MaxBytesReader(nil, r.Body, maxBatchBytes), func() {}
+	decoded := http.MaxBytesReader(nil, io.NopCloser(textenc.NewUnicodeReader(body)), maxBatchBytes)
 	// Many clients read the response only after they have sent the whole body.
 	refuse := func(err error) ([]byte, func(), error) {
 		release()
@@ -78,7 +84,7 @@ func readWithin(memory *budget, r *http.Request) (text []byte, release func(), e
 		release()
 		release = larger
 		for n := 0; err == nil && len(text) < cap(text); {
-			n, err = body.Read(text[len(text):cap(text)])
+			n, err = decoded.Read(text[len(text):cap(text)])
 			text = text[:len(text)+n]
 		}
 	}

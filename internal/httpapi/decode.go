@@ -2,7 +2,6 @@ package httpapi
 
 import (
 	"bytes"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
@@ -147,11 +146,11 @@ var kindNames = map[jsontext.Kind]string{'[': "an array", '{': "an object", '0':
 // format is how bodies are read and written.
 var format = huma.Format{
 	Marshal: func(w io.Writer, v any) error {
-		e := json.NewEncoder(w)
+		e := newEncoder(w)
 		e.SetEscapeHTML(false)
 		return e.Encode(v)
 	},
-	Unmarshal: decode,
+	Unmarshal: decodeBody,
 }
 
 // checkParts says what is wrong with parts before anybody is asked.

@@ -14,6 +14,7 @@ import (
 	"github.com/danielgtaylor/huma/v2/adapters/humago"
 
 	"raftbank/client"
+	"raftbank/internal/safetext"
 )
 
 // Bounds of events.
@@ -136,7 +137,7 @@ func (a *API) getEvents(ctx context.Context, in *eventsRequest) (*body[func(huma
 			eventsProblem(err).write(w)
 		case in.contentType == jsonContentType:
 			w.Header().Set("Content-Type", jsonContentType)
-			_ = json.NewEncoder(w).Encode(first) // the caller may have gone away
+			_ = newEncoder(w).Encode(first) // the caller may have gone away
 		default:
 			w.Header().Set("Content-Type", streamLabel(r, streamType))
 			if !in.head {
@@ -220,7 +221,7 @@ func (a *API) stream(ctx context.Context, w http.ResponseWriter, e eventsAnswer,
 			if err != nil {
 				return
 			}
-			fmt.Fprintf(&text, "id: %s\ndata: %s\n\n", x.After, data)
+			fmt.Fprintf(&text, "id: %s\ndata: %s\n\n", x.After, safetext.JSON(data))
 		}
 		for _, cluster := range e.Silent { // a comment, which browsers pass over
 			fmt.Fprintf(&text, ": %s does not answer\n", cluster)

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"raftbank/client"
+	"raftbank/internal/textenc"
 )
 
 const (
@@ -22,7 +23,7 @@ const (
 func tokenOf(r *http.Request) string {
 	if h := r.Header.Get("Authorization"); h != "" {
 		if scheme, token, _ := strings.Cut(h, " "); strings.EqualFold(scheme, "Bearer") {
-			return strings.TrimSpace(token)
+			return cleanToken(token)
 		}
 		return ""
 	}
@@ -72,10 +73,11 @@ func (a *API) login(w http.ResponseWriter, r *http.Request) {
 		invalid("this is an open bank: it does not use tokens").write(w)
 		return
 	}
-	if err := json.NewDecoder(http.MaxBytesReader(w, r.Body, maxLoginBytes)).Decode(&asked); err != nil {
+	if err := json.NewDecoder(textenc.NewUnicodeReader(http.MaxBytesReader(w, r.Body, maxLoginBytes))).Decode(&asked); err != nil {
 		invalid(`the request body must be {"token":"..."}: %v`, err).write(w)
 		return
 	}
+	asked.Token = cleanToken(asked.Token)
 	holder, err := a.verify(asked.Token)
 	if err != nil {
 		refusedToken(err).write(w)

@@ -6,9 +6,16 @@ export function el(name, properties = {}, ...children) {
   const e = document.createElement(tag || "div");
   if (classes.length) e.className = classes.join(" ");
   set(e, properties);
-  e.append(...children.flat().filter((c) => c !== null && c !== undefined && c !== false));
+  e.append(...children.flat().filter((c) => c !== null && c !== undefined && c !== false).map((c) => (typeof c === "string" ? escapeControls(c) : c)));
   return e;
 }
+
+/**
+ * Shows control characters as escapes, so that a reference cannot reverse or hide the text around it. Tabs and newlines are
+ * harmless on a page. The list is that of internal/safetext.
+ */
+const escapeControls = (text) => text.replace(/[\0-\x08\x0b-\x1f\x7f-\x9f\u2028-\u202e\u2066-\u206f\ufeff\ufff9-\ufffb\ufffe\uffff]/g,
+  (c) => `\\u${c.charCodeAt(0).toString(16).padStart(4, "0")}`);
 
 const SVG = "http://www.w3.org/2000/svg";
 
@@ -32,7 +39,7 @@ function set(e, properties) {
 
 /** Changes a text only if it differs, so that nothing flickers and a selection stays. */
 export function tell(e, text) {
-  text = String(text ?? "");
+  text = escapeControls(String(text ?? ""));
   if (e.textContent !== text) e.textContent = text;
 }
 

@@ -1,0 +1,52 @@
+package httpapi
+
+import (
+	"strings"
+	"testing"
+
+	"golang.org/x/text/encoding"
+	"golang.org/x/text/encoding/charmap"
+	"golang.org/x/text/encoding/unicode"
+)
+
+func TestEncodingsOfBodies(t *testing.T) {
+	const fields = `"parts":[{"from":"1","to":"1001","amount":"5"}],"reference":"Café"}`
+	utf16 := unicode.UTF16(unicode.LittleEndian, unicode.UseBOM)
+	for _, route := range []struct {
+		method, path, body string
+		maxBytes           int
+	}{
+		{"PUT", "/v1/transfers/" + idA, "{" + fields, maxBodyBytes},
+		{"POST", "/v1/batches", `{"id":"a",` + fields + "\r\n", maxBatchBytes},
+	} {
+		for _, c := range []struct {
+			enc           encoding.Encoding
+			body, refusal string
+		}{
+			{unicode.UTF8BOM, route.body, ""},
+			{utf16, route.body, ""},
+			{unicode.UTF16(unicode.BigEndian, unicode.IgnoreBOM), route.body, ""},
+			{charmap.Windows1252, route.body, "invalid UTF-8 (byte 0xE9)"},
+			{utf16, route.body + strings.Repeat("語", route.maxBytes/3+1), "the limit is"}, // within it as sent
+		} {
+			body, err := c.enc.NewEncoder().String(c.body)
+			if err != nil {
+				t.Fatal(err)
+			}
+			b := &fake{}
+			_, text, p := send(t, newAPI(b), request(route.method, route.path, body))
+			if c.refusal == "" && (len(b.sent) != 1 || b.sent[0].Note.Reference != "Café") ||
+				c.refusal != "" && (p == nil || b.sent != nil || !strings.Contains(p.Detail, c.refusal)) {
+				t.Errorf("%s in %v: sent %v: %.300s", route.path, c.enc, b.sent, text)
+			}
+		}
+	}
+}
+
+func TestResponsesEscapeControlCharacters(t *testing.T) {
+	body := `{"parts":[{"from":"1","to":"1001","amount":"5"}],"reference":"a` + "\u009b\u202e\u200c" + `b"}`
+	_, text, _ := send(t, newAPI(&fake{}), request("PUT", "/v1/transfers/"+idA, body))
+	if !strings.Contains(text, `a\u009b\u202e`+"\u200cb") {
+		t.Errorf("got %q", text)
+	}
+}
