@@ -15,6 +15,7 @@ const (
 	CauseOtherConfiguration Cause = "other_configuration" // the client's configuration is not the bank's
 	CauseUnauthorised       Cause = "unauthorised"        // the token is missing, invalid, or lacks a right
 	CauseOverloaded         Cause = "overloaded"          // a cluster is too busy to take the request in time
+	CauseOldServer          Cause = "old_server"          // a server runs release 0.1, which this client cannot talk to
 )
 
 // causes has the public code of each cause of the engine.
@@ -24,4 +25,5 @@ var causes = [...]Cause{
 	session.CauseOtherConfiguration: CauseOtherConfiguration,
 	session.CauseUnauthorised:       CauseUnauthorised,
 	session.CauseOverloaded:         CauseOverloaded,
+	session.CauseOldServer:          CauseOldServer,
 }

@@ -12,6 +12,7 @@ import (
 	"raftbank/internal/ledger"
 	"raftbank/internal/session"
 	"raftbank/internal/shard"
+	"raftbank/internal/transport"
 	"raftbank/internal/txn"
 	"raftbank/internal/wire"
 )
@@ -309,6 +310,8 @@ func (c *Client) serve(k *link, addr string, s shard.ID) {
 		}
 	} else if why := turnedAway(err); why != nil {
 		err, cause = why, session.CauseUnauthorised
+	} else if errors.Is(err, transport.ErrOldServer) {
+		cause = session.CauseOldServer
 	}
 	if err != nil {
 		c.post(event{kind: eventDown, link: k, err: err, cause: cause})

@@ -27,6 +27,8 @@ func judge(e *Error) {
 		code, e.Message, e.Hint = CodeUnauthorised, cmp.Or(e.Detail, e.Message), ""
 	case CauseOtherConfiguration:
 		code, e.Hint = CodeUsage, "use the configuration of the bank's servers: --config FILE"
+	case CauseOldServer:
+		code, e.Hint = CodeUsage, "upgrade the servers as docs/UPGRADING.md describes, or use the client of raftbank 0.1"
 	default:
 		return
 	}

@@ -217,7 +217,7 @@ func (r *Result) Err() error {
 // Unfit reports whether the client could not settle the transfer since its topology is not the bank's, or its token not good. Err
 // says more.
 func (r *Result) Unfit() bool {
-	return r.Cause == CauseOtherConfiguration || r.Cause == CauseUnauthorised
+	return r.Cause == CauseOtherConfiguration || r.Cause == CauseUnauthorised || r.Cause == CauseOldServer
 }
 
 func (r *Result) phase() string {

@@ -197,6 +197,8 @@ func (a *App) statusText(w io.Writer, v client.Status) {
 				away = append(away, name+" "+s.Role)
 			case s.Role == "waiting":
 				away = append(away, name+" waiting")
+			case s.Cause == client.CauseOldServer:
+				away = append(away, name+" TOO OLD")
 			default:
 				away = append(away, name+" DOWN"+a.downFor(s.Server))
 			}

@@ -11,10 +11,13 @@ const (
 	CauseOtherConfiguration       // the servers' configuration differs from the client's
 	CauseUnauthorised             // the servers refuse the client's token
 	CauseOverloaded               // the transfer waited behind others, or a server was busy
+	CauseOldServer                // the servers run a release that this client cannot talk to
 )
 
 // unfit reports whether connecting again cannot help.
-func (c Cause) unfit() bool { return c == CauseOtherConfiguration || c == CauseUnauthorised }
+func (c Cause) unfit() bool {
+	return c == CauseOtherConfiguration || c == CauseUnauthorised || c == CauseOldServer
+}
 
 // StepKind identifies a Step. Step.Text describes it to people.
 type StepKind uint8

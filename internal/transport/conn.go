@@ -100,7 +100,7 @@ func newConn(nc net.Conn, r *bufio.Reader, bound int) *Conn {
 // Dial connects to the server at addr as a client and introduces itself with h. The connection
 // takes requests afterwards. With a token in h it is under TLS. The server first proves that it is of the token's bank,
 // and only then sees the token. ctx bounds connecting and the handshake, which also have a bound of 5 s.
-// Errors: those of the network, of keys.ClientTLS, *RefusedError.
+// Errors: those of the network, of keys.ClientTLS, *RefusedError, ErrOldServer.
 func Dial(ctx context.Context, addr string, h wire.Hello) (*Conn, wire.HelloReply, error) {
 	ctx, cancel := context.WithTimeout(ctx, handshakeTimeout)
 	defer cancel()
@@ -115,6 +115,8 @@ func Dial(ctx context.Context, addr string, h wire.Hello) (*Conn, wire.HelloRepl
 	nc, r, reply, err := dial(ctx, addr, &h, config)
 	if isOpenBank(err) {
 		err = &RefusedError{takesNoToken}
+	} else if isOldServer(ctx, addr, err) {
+		err = ErrOldServer
 	}
 	if err != nil {
 		return nil, wire.HelloReply{}, err
