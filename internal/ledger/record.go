@@ -267,7 +267,7 @@ func Route(ids []shard.ID, m shard.Map, op Operation) (parts []shard.ID, no Reas
 	switch {
 	case len(ids) > MaxShards:
 		return ids, ReasonTooManyShards, 0
-	case len(op) > 1 && len(ids) > 1 && payersApart(m, op):
+	case len(op) > 1 && len(ids) > 1 && !onePayer(op) && payersApart(m, op):
 		return ids, ReasonPayersApart, 0
 	}
 	return ids, ReasonNone, 0
@@ -294,6 +294,17 @@ func home(m shard.Map, op Operation, part int, debit bool) (shard.ID, bool) {
 		}
 	}
 	return m.First(), true
+}
+
+// onePayer reports whether all parts debit the same account, as in a payment with a fee. Only an
+// account that is debited can pay, so the payers are not apart, and no nets need to be computed.
+func onePayer(op Operation) bool {
+	for i := range op {
+		if op[i].Debit() != op[0].Debit() {
+			return false
+		}
+	}
+	return true
 }
 
 // payersApart reports whether customers on several shards pay. Whoever is captured from pays, whatever he gets in the same operation.
