@@ -88,7 +88,7 @@ func New(o Options) *API {
 	speakOurWay()
 	a := &API{bank: o.Bank, observe: o.Observe, verify: o.Verify, mux: http.NewServeMux(), origins: http.NewCrossOriginProtection(),
 		batches: make(chan struct{}, maxBatches), audits: make(chan struct{}, 1),
-		uploads: newPlaces("batch uploads", maxUploads, maxBatches/2), readers: newPlaces("event readers", maxReaders, maxReaders/4),
+		uploads: newPlaces("batch uploads", maxUploads, maxUploads/4), readers: newPlaces("event readers", maxReaders, maxReaders/4),
 		reads:        newPlaces("read requests", maxReads, maxReads/4),
 		pages:        newBudget("list responses", maxPageBytes, maxPageBytes/4, pageTurnWait),
 		uploadMemory: newBudget("batch uploads", maxUploadBytes, maxUploadBytes, 0),

@@ -245,9 +245,7 @@ func TestUnlistedAccount(t *testing.T) {
 func TestBounds(t *testing.T) {
 	b := &fake{wait: make(chan struct{})}
 	api := newAPI(b)
-	for range maxBatches {
-		api.batches <- struct{}{}
-	}
+	api.uploads.taken = maxUploads
 	api.audits <- struct{}{}
 	for _, r := range []*http.Request{request("POST", "/v1/batches", `{"id":"`+idA+`",`+five[1:]), request("POST", "/v1/audits", "")} {
 		if _, text, p := send(t, api, r); p == nil || p.Code != codeBusy {

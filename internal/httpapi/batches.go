@@ -22,13 +22,13 @@ import (
 const (
 	maxLines         = 10_000
 	maxBatchBytes    = 16 << 20 // maxLines transfers with several parts and the longest text
-	maxBatches       = 8        // at once
+	maxBatches       = 8        // at once; further uploads wait for their turn
 	maxUploads       = 64
 	maxUploadBytes   = 128 << 20 // of the bodies of all uploads
 	maxRunningBytes  = 20 << 20  // of the bodies of the batches that are being processed
 	maxUnsentBytes   = 64 << 20  // of answers; beyond it no further batch is started
 	batchReadTimeout = time.Minute
-	batchTurnWait    = 30 * time.Second // for a share of maxRunningBytes
+	batchTurnWait    = 30 * time.Second // for one of maxBatches, and a share of maxRunningBytes
 	maxLinesNamed    = 10               // in the answer to a batch with mistakes
 	linesContentType = "application/x-ndjson"
 )
@@ -65,13 +65,15 @@ func (e *batchEndpoint) post(ctx context.Context, in *batchRequest) (*batchAnswe
 	if err != nil {
 		return nil, err
 	}
+	turn, cancel := context.WithTimeout(ctx, batchTurnWait)
+	defer cancel()
 	select {
 	case e.batches <- struct{}{}:
 		defer func() { <-e.batches }()
-	default:
-		return nil, newProblem(codeBusy, "too many concurrent batches: the limit is %d; retry later", maxBatches)
+	case <-turn.Done():
+		return nil, newProblem(codeBusy, "too many concurrent batches: the limit is %d, and this one did not get its turn within %s; retry later", maxBatches, batchTurnWait)
 	}
-	done, full := e.batchMemory.take(ctx, int64(len(text)))
+	done, full := e.batchMemory.take(turn, int64(len(text)))
 	if full != nil {
 		return nil, full
 	}

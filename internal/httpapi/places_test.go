@@ -124,7 +124,7 @@ func TestBatchesOfOneToken(t *testing.T) {
 			_, _, p := send(t, api, request("POST", "/v1/batches", `{"id":"`+idA+`",`+five[1:], "Authorization: Bearer "+token))
 			return p
 		}
-		for range maxBatches {
+		for range maxUploads {
 			go post("greedy")
 		}
 		synctest.Wait()
@@ -136,4 +136,33 @@ func TestBatchesOfOneToken(t *testing.T) {
 			t.Errorf("one token has all places: %v", p)
 		}
 	})
+}
+
+// TestBatchesWaitForTheirTurn sends more batches than are processed at once. They are refused only
+// if their turn does not come.
+func TestBatchesWaitForTheirTurn(t *testing.T) {
+	const extra = 3
+	for stall, wantRefused := range map[time.Duration]int{time.Second: 0, batchTurnWait + time.Second: extra} {
+		synctest.Test(t, func(t *testing.T) {
+			b := waitingBatches{wait: make(chan struct{})}
+			api := New(Options{Bank: b, Listen: loopback})
+			problems := make(chan *Problem)
+			for range maxBatches + extra {
+				go func() {
+					_, _, p := send(t, api, request("POST", "/v1/batches", `{"id":"`+idA+`",`+five[1:]))
+					problems <- p
+				}()
+			}
+			time.AfterFunc(stall, func() { close(b.wait) })
+			refused := 0
+			for range maxBatches + extra {
+				if p := <-problems; p != nil {
+					refused++
+				}
+			}
+			if refused != wantRefused {
+				t.Errorf("after a stall of %s, %d batches were refused, want %d", stall, refused, wantRefused)
+			}
+		})
+	}
 }
