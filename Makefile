@@ -1,6 +1,6 @@
 # What a person needs; CI is .ci/run.
 
-.PHONY: build deb test race lint fuzz e2e upgrade compat compat-record planted models demo bench ci chaos console screenshots
+.PHONY: build deb test race lint fuzz e2e upgrade compat compat-record planted models demo bench ci chaos console clients screenshots
 
 build:
 	go build -ldflags "-X 'raftbank/internal/buildinfo.linked=$$(packaging/commit.sh)'" -o raftbank ./cmd/raftbank
@@ -39,6 +39,10 @@ compat-record:
 # Presses every button of the console in Chromium.
 console:
 	go test -tags browser -count=1 -timeout 10m ./lab/browser
+
+# The HTTP API through generated clients, and schemathesis.
+clients:
+	go test -tags clients -count=1 -timeout 10m ./lab/clients
 
 # The documents' pictures of the console.
 screenshots:

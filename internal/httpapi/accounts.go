@@ -20,7 +20,7 @@ type AccountPath struct {
 // opening says which account is wanted.
 type opening struct {
 	_          struct{}         `additionalProperties:"false"`
-	Currency   *client.Currency `json:"currency" minLength:"1" maxLength:"4" example:"EUR" doc:"The account's currency. It cannot be changed later."`
+	Currency   *client.Currency `json:"currency" minLength:"1" maxLength:"4" example:"EUR" doc:"The account's currency: an ISO 4217 code, or one that the bank has defined. It cannot be changed later."`
 	CreditLine client.Amount    `json:"credit_line,omitempty" pattern:"^[0-9]+$" maxLength:"39" example:"0" doc:"How far the balance may go below zero, in minor units. The default is 0."`
 }
 
@@ -173,7 +173,7 @@ func (a *API) getAccount(ctx context.Context, in *struct {
 	}
 	then, err := a.bank.BalanceThen(ctx, account, in.At)
 	if err != nil {
-		return nil, readProblem(err)
+		return nil, a.historyProblem(ctx, account, err)
 	}
 	out := accountAnswer{Account: account, At: in.At, Balance: then.Balance, Available: then.Available}
 	if now := time.Now(); in.At.After(now) { // nobody knows what comes until then
@@ -235,6 +235,17 @@ func readProblem(err error) *Problem {
 	return problemOf(err)
 }
 
+// historyProblem is readProblem for a statement. Servers refuse an unknown account number there
+// like any other bad request, so a second read tells the two apart.
+func (a *API) historyProblem(ctx context.Context, account client.Account, err error) *Problem {
+	if errors.Is(err, client.ErrRefused) && !account.OfBank() {
+		if _, missing := a.bank.Balance(ctx, account); isNoAccount(missing) {
+			err = missing
+		}
+	}
+	return readProblem(err)
+}
+
 func (a *API) getEntries(ctx context.Context, in *entriesRequest) (*body[entriesAnswer], error) {
 	if !in.From.IsZero() && !in.To.IsZero() && !in.From.Before(in.To) {
 		return nil, invalid("query.from: must be earlier than query.to")
@@ -249,7 +260,7 @@ func (a *API) getEntries(ctx context.Context, in *entriesRequest) (*body[entries
 		err = h.Error
 	}
 	if err != nil {
-		return nil, readProblem(err)
+		return nil, a.historyProblem(ctx, account, err)
 	}
 	var all []client.Part
 	others := make([]client.Account, len(h.Lines))

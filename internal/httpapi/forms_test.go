@@ -258,3 +258,12 @@ func TestRetryReturnsStoredText(t *testing.T) {
 		t.Errorf("the erased reference is back: %+v", got)
 	}
 }
+
+func TestUnknownAccountNumberIs404(t *testing.T) {
+	api := newAPI(clienttest.Open(t))
+	for _, path := range []string{"", "?at=2026-01-01T00:00:00Z", "/entries"} {
+		if _, text, p := send(t, api, request("GET", "/v1/accounts/412000000000001"+path, "")); p == nil || p.Code != codeNoAccount {
+			t.Errorf("%q: %s", path, text)
+		}
+	}
+}

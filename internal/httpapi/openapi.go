@@ -103,7 +103,7 @@ func addExample(op *huma.Operation) {
 // not know the stream's own media type return a file for bytesContentType.
 func streamContent(contentType string) map[string]*huma.MediaType {
 	return map[string]*huma.MediaType{
-		contentType:      {Schema: &huma.Schema{Type: huma.TypeString}},
+		contentType:      {Schema: &huma.Schema{Description: "Text that is read line by line."}},
 		bytesContentType: {Schema: &huma.Schema{Type: huma.TypeString, Format: "binary"}},
 	}
 }
