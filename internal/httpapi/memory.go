@@ -19,8 +19,10 @@ import (
 // program's code, and for what is allocated between two checks.
 const (
 	safeBytes     = 576 << 20 // with no more than this left after a collection, nothing is closed
-	collectBytes  = 640 << 20 // the garbage collector's soft limit
 	overloadBytes = 704 << 20 // all traffic waits for a collection
+	// collectBytes is the garbage collector's soft limit. It is well above overloadBytes, because a
+	// process whose live memory reaches the soft limit does little else than collect.
+	collectBytes = 800 << 20
 
 	checkEveryBytes = 64 << 10 // of traffic
 	acceptBytes     = 4 << 10  // the traffic that a new connection counts as

@@ -230,7 +230,7 @@ func (c *capped) floods(ctx context.Context) {
 		c.t.Errorf("16 batches of %d MiB got the refusal %v", len(heavy)>>20, text)
 	}
 	c.launch(ctx, crowd{8000, 20, "PUT", "/v1/transfers/no", strings.Repeat(" ", 64<<10-1), 1})
-	// Each of these headers takes about 20 times its size.
+	// Each of these headers takes about 20 times its size, which is over 2 GiB in all.
 	head := "GET /livez HTTP/1.1\r\n" + lines(20_000, func(i int) string { return strconv.FormatInt(int64(i), 36) + ":" })
 	var wg sync.WaitGroup
 	for range 50 {
