@@ -41,10 +41,12 @@ func (a *App) runGetTransfer(ctx context.Context, word string) error {
 	if err != nil {
 		return a.answer(&v, &v.Error, err, nil)
 	}
-	hold := false
+	hold := ""
 	v, err = ask(ctx, a, func(c bank) (transferRecord, error) {
 		v, err := lookAtTransfer(ctx, c, id)
-		hold = v.Outcome == client.NotFound && isHold(ctx, c, word, id)
+		if v.Outcome == client.NotFound {
+			hold = holdStatus(ctx, c, word, id)
+		}
 		return v, err
 	})
 	v.ID, v.SentID = id.String(), sentID(word, id)
@@ -53,8 +55,8 @@ func (a *App) runGetTransfer(ctx context.Context, word string) error {
 	case err != nil:
 	case v.Error != nil:
 		err = v.Error
-	case hold:
-		err = holdInstead(word)
+	case hold != "":
+		err = holdInstead(word, hold)
 	case v.Outcome == client.NotFound:
 		err = failure(client.CodeRefused, "no cluster knows transfer %s, but it may still arrive", typed).
 			hint("to make sure that it is never applied, run: raftbank cancel %s", typed)
@@ -75,6 +77,16 @@ func lookAtTransfer(ctx context.Context, c bank, id client.ID) (v transferRecord
 	wg.Go(func() { v.Explain, _ = c.Explain(ctx, id) }) // a closed client shows at the other question
 	v.TransferRecord, err = c.GetTransfer(ctx, id)
 	wg.Wait()
+	for _, s := range v.Shards {
+		for _, e := range s.Entries { // as in resolve: placing a hold commits no payment
+			switch e.Kind {
+			case "hold":
+				v.Outcome = "held"
+			case "hold-end":
+				v.Outcome = "ended"
+			}
+		}
+	}
 	code := ""
 	for _, s := range v.Servers {
 		for _, e := range s.Entries {

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"math"
 	"slices"
 	"strconv"
 	"strings"
@@ -21,31 +22,33 @@ import (
 func newHoldCmd(a *App) *cobra.Command {
 	var id, forHow, until string
 	var note client.Note
-	cmd := a.newCommand("hold X Y AMT", "Place, capture, release and inspect holds",
+	cmd := a.newCommand("hold X Y AMT", "Place, capture, release, extend and list holds",
 		"\"raftbank hold X Y AMT\" sets aside AMT in account X for a later payment to account Y. The balance of X "+
 			"does not change, but its available amount decreases, so the held money cannot be spent on anything else. "+
 			"When the hold expires, whatever has not been captured becomes available again.\n\n"+
 			"Exactly one of --for and --until is required. An account can have up to 1,024 active holds. Repeating "+
-			"the command with the same --id does not place a second hold, and an id that another hold has is refused.\n\n"+
-			"Use \"raftbank hold capture ID AMT\" to pay from the hold, and \"raftbank hold release ID\" to end it early. "+
+			"the command with the same --id does not place a second hold, and an id that another hold has is refused, "+
+			"even if only the duration differs.\n\n"+
+			"Use \"raftbank hold capture ID AMT\" to pay from the hold, \"raftbank hold release ID\" to end it early, "+
+			"and \"raftbank hold extend ID\" to make it last longer. "+
 			"Exit codes are the same as for \"raftbank transfer\".",
 		func(ctx context.Context, args []string) error {
-			end, err := a.endOf(forHow, until)
+			end, lasts, err := a.endOf(forHow, until)
 			if err != nil {
 				return err
 			}
-			return a.placeHold(ctx, args, id, end, forHow != "", note)
+			return a.placeHold(ctx, args, id, client.Hold{End: end, For: lasts, Note: note})
 		})
 	cmd.Example = "  raftbank hold user-42:eur hotel:eur 80.00 --for 7d --id booking-12"
 	cmd.Flags().StringVar(&id, "id", "", "`ID` of the hold: 1 to 64 letters, digits and . _ - : @ (default: a generated id)")
-	cmd.Flags().StringVar(&forHow, "for", "", "expire after `DURATION`, such as 12h or 7d")
-	cmd.Flags().StringVar(&until, "until", "", "expire at `TIME`, such as 2026-12-31T18:00:00Z; a date means the end of that day")
+	expiryFlags(cmd, &forHow, &until)
 	noteFlags(cmd.Flags(), &note)
 
 	var o captureOptions
 	capture := a.newCommand("capture ID AMT [ACCOUNT]", "Pay all or part of a hold",
 		"Pays AMT from the hold ID to the payee of the hold, or to ACCOUNT if it is given. You can capture a hold "+
-			"repeatedly until nothing is left, even if the payer's account has been frozen since the hold was placed.\n\n"+
+			"repeatedly until nothing is left, even if the payer's account has been frozen since the hold was placed. "+
+			"The hold ends when nothing is left.\n\n"+
 			"Further parts, such as a fee, can follow, each introduced by a +. Either the capture and all of these "+
 			"parts take effect, or none does.\n\n"+
 			"Exit codes are the same as for \"raftbank transfer\". With --release-rest, exit code 5 can also mean that "+
@@ -91,10 +94,15 @@ func newHoldCmd(a *App) *cobra.Command {
 	payerFlag(release, &payer)
 	payerFlag(show, &payer)
 
-	cmd.AddCommand(capture, release, show,
-		a.newCommand("list ACCOUNT", "List an account's active holds",
-			"Holds are listed newest first. Holds that have ended are omitted.",
-			func(ctx context.Context, args []string) error { return a.listHolds(ctx, args[0]) }))
+	var incoming bool
+	list := a.newCommand("list ACCOUNT", "List an account's active holds",
+		"Lists the holds of which ACCOUNT is the payer or, with --incoming, the payee. Holds are listed newest first. "+
+			"Holds that have ended are omitted.",
+		func(ctx context.Context, args []string) error { return a.listHolds(ctx, args[0], incoming) })
+	list.Flags().BoolVar(&incoming, "incoming", false, "list the holds placed for ACCOUNT; every cluster must be available")
+	list.Example = "  raftbank hold list user-42:eur\n  raftbank hold list hotel:eur --incoming"
+
+	cmd.AddCommand(capture, release, newHoldExtendCmd(a), show, list)
 	return cmd
 }
 
@@ -110,24 +118,30 @@ func payerFlag(cmd *cobra.Command, payer *string) {
 	cmd.Flags().StringVar(payer, "from", "", "the payer's `ACCOUNT`; required only if holds of several payers have this id")
 }
 
-// endOf returns when a hold ends.
-func (a *App) endOf(forHow, until string) (time.Time, error) {
+func expiryFlags(cmd *cobra.Command, forHow, until *string) {
+	cmd.Flags().StringVar(forHow, "for", "", "expire after `DURATION`, such as 12h or 7d")
+	cmd.Flags().StringVar(until, "until", "", "expire at `TIME`, such as 2026-12-31T18:00:00Z; a date means the end of that day")
+}
+
+// endOf returns when a hold ends, and its duration if it is given by one.
+func (a *App) endOf(forHow, until string) (end time.Time, lasts time.Duration, err error) {
+	const day = 24 * time.Hour
 	switch {
 	case (forHow == "") == (until == ""):
-		return time.Time{}, usageError("specify exactly one of --for and --until, for example --for 7d or --until 2026-12-31")
+		return end, 0, usageError("specify exactly one of --for and --until, for example --for 7d or --until 2026-12-31")
 	case until != "":
-		return parseEnd(until)
+		end, err = parseEnd(until)
+		return end, 0, err
 	}
 	if days, ok := strings.CutSuffix(forHow, "d"); ok {
 		if n, err := strconv.Atoi(days); err == nil && n > 0 {
-			return a.now().AddDate(0, 0, n), nil
+			return a.now().AddDate(0, 0, n), min(time.Duration(n), math.MaxInt64/day) * day, nil
 		}
 	}
-	d, err := time.ParseDuration(forHow)
-	if err != nil || d <= 0 {
-		return time.Time{}, usageError("invalid --for %s: must be a positive duration, such as 12h or 7d", forHow)
+	if lasts, err = time.ParseDuration(forHow); err != nil || lasts <= 0 {
+		return end, 0, usageError("invalid --for %s: must be a positive duration, such as 12h or 7d", forHow)
 	}
-	return a.now().Add(d), nil
+	return a.now().Add(lasts), lasts, nil
 }
 
 // parseTime reads a date or a time. A date is its beginning, here.
@@ -143,14 +157,13 @@ func parseTime(text string) (time.Time, error) {
 	return time.Time{}, usageError("invalid time %q: use the format 2026-12-31 or 2026-12-31T18:00:00Z", text)
 }
 
-func (a *App) placeHold(ctx context.Context, args []string, word string, end time.Time, relative bool, note client.Note) error {
+func (a *App) placeHold(ctx context.Context, args []string, word string, h client.Hold) error {
 	v := report.Transfer{ID: word, From: args[0], To: args[1], Amount: args[2]}
 	c, done, err := a.open(clienthook.Hook{})
 	if err != nil {
 		return err
 	}
 	defer done()
-	h := client.Hold{End: end, Note: note}
 	p := client.Part{}
 	if h.ID, err = a.namedID("hold", word, &h.Note); err == nil {
 		p, err = a.part(ctx, c, args[0], args[1], args[2], "")
@@ -158,24 +171,11 @@ func (a *App) placeHold(ctx context.Context, args []string, word string, end tim
 	if err != nil {
 		return a.answer(&v, &v.Error, unsent(err, word, "hold show"), nil)
 	}
-	ended := ""
-	none := word == ""
-	if !none { // the same command again is to find the hold, though it is later now
-		there, err := c.SelectHold(ctx, client.HoldQuery{ID: h.ID, From: p.From})
-		if none = errors.Is(err, client.ErrNoHold); err == nil {
-			if relative {
-				h.End = time.Unix(there.End, 0)
-			}
-			if there.Status != "held" {
-				ended = ". It has ended"
-			}
-		} else if !none && relative { // it may be there, with another end
+	if !h.End.After(a.now()) { // valid only as a retry
+		if _, err := c.SelectHold(ctx, client.HoldQuery{ID: h.ID, From: p.From}); errors.Is(err, client.ErrNoHold) {
+			err = usageError("the hold's expiry time, %s, is in the past", a.timeText(h.End))
 			return a.answer(&v, &v.Error, unsent(err, word, "hold show"), nil)
 		}
-	}
-	if none && !h.End.After(a.now()) {
-		err = usageError("the hold's expiry time, %s, is in the past", a.timeText(h.End))
-		return a.answer(&v, &v.Error, unsent(err, word, "hold show"), nil)
 	}
 	h.From, h.To, h.Amount, h.Currency = p.From, p.To, p.Amount, p.Currency
 	r, err := c.PlaceHold(ctx, h)
@@ -184,10 +184,40 @@ func (a *App) placeHold(ctx context.Context, args []string, word string, end tim
 	}
 	v = a.paymentOf(ctx, c, r, word)
 	if r.Outcome == client.Committed && a.Format == FormatTable {
-		a.paymentLines(a.Out, &v, headline{verdict: "HELD", suffix: " until " + a.timeText(h.End) + ended, right: cmp.Or(v.SentID, a.ids.note(v.ID))})
+		end, ended := int64(r.Transfer.UserData), ""
+		if !r.Already.IsZero() { // it may have been extended, or have ended, since the first request
+			if now, err := c.SelectHold(ctx, client.HoldQuery{ID: h.ID, From: h.From}); err == nil {
+				if end = now.End; now.Status != "held" {
+					ended = ". It has ended"
+				}
+			}
+		}
+		a.paymentLines(a.Out, &v, headline{verdict: "HELD", suffix: " until " + a.timeText(time.Unix(end, 0)) + ended, right: cmp.Or(v.SentID, a.ids.note(v.ID))})
 		return nil
 	}
 	return a.printTransfer(v)
+}
+
+// printResolvedHold prints the result of resolving an id that is a hold's. Its outcome is the hold's
+// status, because "committed" would mean that money has moved.
+func (a *App) printResolvedHold(t report.Transfer, h *client.HoldInfo) error {
+	money := func(n string) string { return a.money(n, client.Currency(h.Currency)) }
+	t.Outcome = client.Outcome(h.Status)
+	t.Detail = fmt.Sprintf("this is a hold, not a payment: %s was captured, and %s is held until %s", money(h.Captured), money(h.Rest), a.timeText(time.Unix(h.End, 0)))
+	if h.Status != "held" {
+		t.Detail = fmt.Sprintf("this is a hold that has ended: %s was captured, and %s was returned", money(h.Captured), money(h.Rest))
+	}
+	if t.Error != nil { // of cancel
+		t.Error.Message = "cannot cancel: " + t.Detail
+		if h.Status == "held" {
+			t.Error.Hint = "to end it, run: raftbank hold release " + t.ID
+		}
+	}
+	if err := a.printTransfer(t); err != nil || a.Format != FormatTable {
+		return err
+	}
+	_, _ = fmt.Fprintf(a.Out, "  %s\n", t.Detail)
+	return nil
 }
 
 func (a *App) captureHold(ctx context.Context, args []string, o captureOptions) error {
@@ -287,10 +317,13 @@ func asTyped(err error, word, payer string) error {
 	return failure(client.CodeRefused, "there is no hold %s", word)
 }
 
-func (a *App) listHolds(ctx context.Context, word string) error {
+func (a *App) listHolds(ctx context.Context, word string, incoming bool) error {
 	v := report.Holds{Account: word}
 	holds, err := ask(ctx, a, func(c bank) (all []client.HoldInfo, err error) {
 		account, err := find(ctx, c, word)
+		if err == nil && incoming {
+			return incomingHolds(ctx, c, account)
+		}
 		if err == nil && account.OfBank() {
 			err = usageError("%s is a bank-owned account: only customer accounts can have holds", word)
 		}
@@ -307,11 +340,30 @@ func (a *App) listHolds(ctx context.Context, word string) error {
 	}
 	return a.answer(&v, &v.Error, nil, func(w io.Writer) {
 		if len(holds) == 0 && a.Format == FormatTable {
-			_, _ = fmt.Fprintf(w, "  %s has no active holds\n", word)
+			text := word + " has no active holds"
+			if incoming {
+				text = "there are no active holds for " + word
+			}
+			_, _ = fmt.Fprintln(w, "  "+text)
 			return
 		}
 		a.holdTable(w, holds)
 	})
+}
+
+// incomingHolds returns all active holds for a payee, with the names of their accounts.
+func incomingHolds(ctx context.Context, c bank, payee client.Account) ([]client.HoldInfo, error) {
+	all := []client.HoldInfo{}
+	for q := (client.IncomingQuery{Payee: payee}); ; {
+		page, next, err := c.IncomingHolds(ctx, q)
+		if err != nil {
+			return nil, err
+		}
+		nameHolds(ctx, c, page)
+		if all, q.After = append(all, page...), next; next == "" {
+			return all, nil
+		}
+	}
 }
 
 // nameHolds puts names in place of numbers.

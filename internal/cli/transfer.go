@@ -167,7 +167,8 @@ func newResolveCmd(a *App) *cobra.Command {
 			"command forces a decision.\n\n"+
 			"If no cluster knows the id, the transfer could still arrive later. Run \"raftbank cancel ID\" before you "+
 			"repeat the payment under a new id.\n\n"+
-			"Exit codes: 0 committed; 3 aborted, or no cluster knows the id; 4 unavailable; 5 the outcome is still "+
+			"Given the key of a hold, the command reports \"held\" or \"ended\", since placing a hold moves no money.\n\n"+
+			"Exit codes: 0 committed, or a hold that was placed; 3 aborted, or no cluster knows the id; 4 unavailable; 5 the outcome is still "+
 			"unknown, so try again later.",
 		func(ctx context.Context, args []string) error { return a.settle(ctx, args[0], bank.Resolve, nil) })
 }
@@ -201,7 +202,7 @@ func (a *App) settle(ctx context.Context, word string, do func(bank, context.Con
 	if err == nil {
 		t.ID, t.SentID = id.String(), sentID(word, id)
 		var r client.Result
-		hold := false
+		hold := ""
 		r, err = ask(ctx, a, func(c bank) (client.Result, error) {
 			r, err := do(c, ctx, id)
 			r.Transfer.ID = id
@@ -210,7 +211,7 @@ func (a *App) settle(ctx context.Context, word string, do func(bank, context.Con
 				t.SentID = sentID(word, id)
 			}
 			if r.Transfer.From == 0 {
-				hold = isHold(ctx, c, word, id)
+				hold = holdStatus(ctx, c, word, id)
 			}
 			return r, err
 		})
@@ -222,14 +223,17 @@ func (a *App) settle(ctx context.Context, word string, do func(bank, context.Con
 			if t.SentID != "" && t.Error != nil {
 				t.Error.Hint = strings.ReplaceAll(t.Error.Hint, t.ID, t.SentID)
 			}
-			if hold {
+			if r.Hold != nil {
+				return a.printResolvedHold(t, r.Hold)
+			}
+			if hold != "" {
 				a.notef("a hold also has the id %s and is not affected; to release it, run: raftbank hold release %s", word, word)
 			} else if _, text := client.ParseID(word); text != nil && r.Transfer.From == 0 && r.Outcome == client.Aborted {
 				a.notef("no transfer with the id %s was found. A transfer sent with an owner-restricted token has a different id: use the key shown in the statement", word)
 			}
 			return a.printTransfer(t)
-		case hold:
-			return a.answer(&t, &t.Error, holdInstead(word), nil)
+		case hold != "":
+			return a.answer(&t, &t.Error, holdInstead(word, hold), nil)
 		}
 	}
 	e := asExit(err)
@@ -245,16 +249,25 @@ func (a *App) settle(ctx context.Context, word string, do func(bank, context.Con
 }
 
 // holdInstead says that an id is not a transfer's.
-func holdInstead(word string) *exitError {
-	return failure(client.CodeRefused, "%s is the id of a hold, not of a transfer", word).hint("to see the hold, run: raftbank hold show %s", word)
+func holdInstead(word, status string) *exitError {
+	return failure(client.CodeRefused, "%s is the id of a hold, not of a transfer; the hold's status is %s", word, status).hint("to see the hold, run: raftbank hold show %s", word)
 }
 
-// isHold reports whether a text that was taken for the id of a transfer is that of a hold.
-func isHold(ctx context.Context, c bank, word string, id client.ID) bool {
+// holdStatus returns the status of the hold whose id is a text that was taken for a transfer's id,
+// or "" if there is none.
+func holdStatus(ctx context.Context, c bank, word string, id client.ID) string {
 	other, err := client.HoldID(word)
 	if err != nil || other == id {
-		return false
+		return ""
 	}
-	_, err = c.SelectHold(ctx, client.HoldQuery{ID: other})
-	return err == nil || errors.Is(err, client.ErrHoldAmbiguous)
+	h, err := c.SelectHold(ctx, client.HoldQuery{ID: other})
+	if errors.Is(err, client.ErrHoldAmbiguous) {
+		return "ambiguous"
+	}
+	return h.Status
+}
+
+// isHold reports whether holdStatus finds a hold.
+func isHold(ctx context.Context, c bank, word string, id client.ID) bool {
+	return holdStatus(ctx, c, word, id) != ""
 }

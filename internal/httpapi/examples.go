@@ -49,10 +49,12 @@ var examples = map[string]example{
 	"capture": {"holds", `{"amount":"6200","release_rest":true}`,
 		`{"id":"booking-12:1","key":"0T4N8RB2VX6K1JC9G5WZ3QH7YM","status":"committed","hold":"2H6YB9S4FJ0P7WQ3D8KXT5M1GR",` +
 			`"parts":[{"from":"user-42:eur","to":"hotel:eur","amount":"6200","currency":"EUR"}]}`},
-	"releaseHold":   {"holds", "", `{` + exampleHold + `,"status":"ended","captured":"6200","rest":"1800","reference":"Room 12"}`},
-	"getHold":       {"holds", "", exampleActiveHold},
-	"eraseHoldText": {"holds", "", `{` + exampleHold + `,"status":"ended","captured":"6200","rest":"1800"}`},
-	"listHolds":     {"holds", "", `{"holds":[` + exampleActiveHold + `]}`},
+	"releaseHold":       {"holds", "", `{` + exampleHold + `,"status":"ended","captured":"6200","rest":"1800","reference":"Room 12"}`},
+	"getHold":           {"holds", "", exampleActiveHold},
+	"eraseHoldText":     {"holds", "", `{` + exampleHold + `,"status":"ended","captured":"6200","rest":"1800"}`},
+	"extendHold":        {"holds", `{"expires_at":"2026-05-10T12:00:00Z"}`, exampleActiveHold},
+	"listIncomingHolds": {"holds", "", `{"holds":[` + exampleActiveHold + `]}`},
+	"listHolds":         {"holds", "", `{"holds":[` + exampleActiveHold + `]}`},
 
 	"listEvents": {"events", "", `{"events":[` + exampleEvent + `],"next":"` + examplePosition + `"}`},
 	"getEvents":  {"streams", "", "id: " + examplePosition + "\ndata: " + exampleEvent + "\n\n"},

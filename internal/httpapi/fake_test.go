@@ -193,6 +193,15 @@ func (b *fake) Holds(context.Context, client.Account, uint64) ([]client.HoldInfo
 	return []client.HoldInfo{h}, 0, err
 }
 
+func (b *fake) IncomingHolds(context.Context, client.IncomingQuery) ([]client.HoldInfo, string, error) {
+	h, err := b.fakeHold()
+	return []client.HoldInfo{h}, "", err
+}
+
+func (b *fake) ExtendHold(context.Context, client.Extension) (client.HoldInfo, error) {
+	return b.fakeHold()
+}
+
 func (b *fake) PlaceHold(ctx context.Context, h client.Hold) (client.Result, error) {
 	return b.Transfer(ctx, client.Transfer{ID: h.ID, From: h.From, To: h.To, Amount: h.Amount})
 }

@@ -20,6 +20,8 @@ type holdBank interface {
 	ReleaseHoldFrom(ctx context.Context, id client.ID, from client.Account) (client.HoldInfo, error)
 	SelectHold(ctx context.Context, q client.HoldQuery) (client.HoldInfo, error)
 	Holds(ctx context.Context, a client.Account, before uint64) (holds []client.HoldInfo, next uint64, err error)
+	IncomingHolds(ctx context.Context, q client.IncomingQuery) (holds []client.HoldInfo, next string, err error)
+	ExtendHold(ctx context.Context, q client.Extension) (client.HoldInfo, error)
 }
 
 // holdOrder sets money aside.
@@ -88,7 +90,7 @@ func (a *API) holdRoutes(api huma.API) {
 	place.Description = "Sets money aside for a payee. The payer's available amount decreases and its balance is unchanged. If the outcome is unknown, retry with the same id."
 	route(api, place, append(refusals(), codeIDConflict, codeTooLarge, codeMediaType, codeSlow, codeBusy, codeUnavailable, codeConfigurations, codeOutcomeUnknown), a.putHold)
 	capture.OperationID, capture.Method, capture.Path, capture.Summary = "capture", http.MethodPut, "/v1/holds/{id}/captures/{capture}", "Capture a hold"
-	capture.Description = "Pays all or part of the held amount. A hold can be captured several times. A token with an owner can capture only holds of which that owner is the payee. " +
+	capture.Description = "Pays all or part of the held amount. A hold can be captured several times, and ends when nothing is left. A token with an owner can capture only holds of which that owner is the payee. " +
 		"A capture is a transfer, so GET /v1/transfers/{capture} returns it."
 	route(api, capture, append(refusals(), codeNoHold, codeHoldAmbiguous, codeIDConflict, codeTooLarge, codeMediaType, codeSlow, codeBusy, codeUnavailable, codeConfigurations, codeOutcomeUnknown), a.putCapture)
 	route(api, huma.Operation{
@@ -107,6 +109,8 @@ func (a *API) holdRoutes(api huma.API) {
 		OperationID: "listHolds", Method: http.MethodGet, Path: "/v1/accounts/{account}/holds", Summary: "List an account's holds",
 		Description: "Lists the active holds of which the account is the payer.",
 	}, []string{codeNoAccount, codeBusy, codeUnavailable, codeConfigurations}, a.listHolds)
+	a.incomingHoldsRoute(api)
+	a.extendHoldRoute(api)
 }
 
 func (a *API) putHold(ctx context.Context, in *struct {

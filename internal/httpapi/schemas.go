@@ -32,6 +32,7 @@ var schemaNames = map[reflect.Type]struct{ name, doc string }{
 	reflect.TypeFor[batchResults]():        {"BatchResponse", "The outcomes of the transfers of a batch."},
 	reflect.TypeFor[holdOrder]():           {"HoldRequest", "A hold to place."},
 	reflect.TypeFor[captureOrder]():        {"CaptureRequest", "A payment from a hold."},
+	reflect.TypeFor[holdExtension]():       {"HoldExtensionRequest", "A later expiry for a hold."},
 	reflect.TypeFor[holdAnswer]():          {"Hold", "Money that is set aside for a payee."},
 	reflect.TypeFor[holdsAnswer]():         {"HoldPage", "A page of holds."},
 	reflect.TypeFor[event]():               {"Event", "Something that happened in the bank."},

@@ -1,6 +1,7 @@
 // Accounts: find one, see what it has and how that came about, and move money.
 
 import { call, get, newID, pay, Problem } from "./api.js";
+import { holdLists } from "./holds.js";
 import { account, cents, clock, day, digits, el, every, money, rows, shortID, state, tell } from "./page.js";
 
 export async function accounts(main, signal) {
@@ -89,10 +90,12 @@ export async function oneAccount(main, signal, n) {
   const body = el("tbody");
   const older = el("button", { hidden: true }, "Older entries");
   const dialog = payDialog(n, signal, () => look());
+  const holds = holdLists(path, signal);
   main.replaceChildren(
     el(".top", {}, el("div", {}, el("h1", {}, `Account ${n}`), from), el("button.main", { onclick: () => dialog.open() }, "New transfer")),
     dialog.element,
     el("section.figures", {}, balance.card, available.card, held.card, out.card, inward.card),
+    ...holds.elements,
     el("section.card", {}, el("h2", {}, "Statement"), el("table", {}, el("thead", {}, el("tr", {}, el("th", {}, "Time"), el("th.wide", {}, "Transfer"), el("th", {}, "Details"),
       el("th.n", {}, "Amount"), el("th.n", {}, "Balance"))), body), older),
   );
@@ -125,7 +128,7 @@ export async function oneAccount(main, signal, n) {
     next = page.next ?? "";
     show();
   };
-  await every(2000, signal, look);
+  await Promise.all([every(2000, signal, look), every(2000, signal, holds.look)]);
 }
 
 /** One line of a statement. */

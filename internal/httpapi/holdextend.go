@@ -1,0 +1,53 @@
+package httpapi
+
+import (
+	"context"
+	"net/http"
+	"time"
+
+	"github.com/danielgtaylor/huma/v2"
+
+	"raftbank/client"
+)
+
+// holdExtension moves the expiry of a hold.
+type holdExtension struct {
+	_         struct{}  `additionalProperties:"false"`
+	ExpiresAt time.Time `json:"expires_at" doc:"The new expiry. It must not be earlier than the current one."`
+}
+
+func (a *API) extendHoldRoute(api huma.API) {
+	route(api, huma.Operation{
+		OperationID: "extendHold", Method: http.MethodPut, Path: "/v1/holds/{id}/expiry", Summary: "Extend a hold",
+		Description: "Makes an active hold expire later. Repeating the request changes nothing. A hold that has ended or expired cannot be extended. " +
+			"A token with an owner can extend only holds of which that owner is the payer.",
+		SkipValidateBody: true, MaxBodyBytes: maxBodyBytes, BodyReadTimeout: bodyReadTimeout,
+	}, []string{
+		codeNoHold, codeHoldAmbiguous, string(client.ReasonNoHold), string(client.ReasonNoDebits),
+		codeTooLarge, codeMediaType, codeSlow, codeBusy, codeUnavailable, codeConfigurations, codeOutcomeUnknown,
+	}, a.putExpiry)
+}
+
+func (a *API) putExpiry(ctx context.Context, in *struct {
+	HoldRef
+	Body holdExtension
+}) (*body[holdAnswer], error) {
+	if in.Body.ExpiresAt.IsZero() {
+		return nil, invalid("an extension requires expires_at")
+	}
+	ctx = context.WithoutCancel(ctx)
+	h, id, _, err := a.hold(ctx, &in.HoldRef, client.HoldQuery{})
+	if err != nil {
+		return nil, err
+	}
+	switch payer, err := a.sees(ctx, h.Payer()); {
+	case err != nil:
+		return nil, problemOf(err)
+	case !payer: // the payee could otherwise block the payer's money indefinitely
+		return nil, newProblem(codeForbidden, "only the payer of a hold can extend it")
+	}
+	if h, err = a.bank.ExtendHold(ctx, client.Extension{Hold: id, From: h.Payer(), End: in.Body.ExpiresAt}); err != nil {
+		return nil, named(a.problemOf(ctx, err), in.ID)
+	}
+	return answer(a.told(ctx, []client.HoldInfo{h}, in.ID)[0])
+}

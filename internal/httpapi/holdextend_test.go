@@ -1,0 +1,48 @@
+package httpapi
+
+import (
+	"strings"
+	"testing"
+
+	"raftbank/lab/sessiontest"
+)
+
+func TestOwnersExtendAndListHolds(t *testing.T) {
+	bank, stop := sessiontest.Serve()
+	t.Cleanup(stop)
+	c := numberedOwners{clientOf(t, bank)}
+	const rest, later = `"amount":"8","expires_at":"2100-01-01T00:00:00Z"}`, `{"expires_at":"2101-01-01T00:00:00Z"}`
+	for _, step := range []struct {
+		owner, line, body string
+		status            int
+		text              string
+	}{
+		{"", "PUT /v1/holds/" + idA, `{"from":"1","to":"2",` + rest, 200, ""},
+		{"owner1001", "PUT /v1/holds/b", `{"from":"1001","to":"2",` + rest, 200, ""},
+		{"owner1003", "PUT /v1/holds/c", `{"from":"1003","to":"3",` + rest, 200, ""},
+		{"owner2", "GET /v1/accounts/2/incoming-holds?limit=1", "", 200, `"from":"1","to":"2"`},
+		{"owner2", "GET /v1/accounts/2/incoming-holds?after=1.", "", 200, `"from":"1001","to":"2"`},
+		{"owner2", "GET /v1/accounts/2/incoming-holds?after=1", "", 400, "invalid cursor"},
+		{"owner1", "GET /v1/accounts/1/incoming-holds", "", 200, `{"holds":[]}`},
+		{"owner2", "GET /v1/accounts/3/incoming-holds", "", 404, codeNoAccount},
+		{"owner2", "PUT /v1/holds/" + idA + "/expiry", later, 403, "only the payer"},
+		{"owner3", "PUT /v1/holds/" + idA + "/expiry", later, 404, codeNoHold},
+		{"owner1", "PUT /v1/holds/" + idA + "/expiry", later, 200, `"expires_at":"2101-01-01T00:00:00Z"`},
+		{"owner1", "PUT /v1/holds/" + idA + "/expiry", later, 200, `"expires_at":"2101-01-01T00:00:00Z"`},
+		{"owner1", "PUT /v1/holds/" + idA + "/expiry", `{"expires_at":"2099-01-01T00:00:00Z"}`, 400, "already lasts"},
+		{"owner1", "PUT /v1/holds/" + idA + "/expiry", `{}`, 400, "requires expires_at"},
+		{"", "PUT /v1/holds/" + idA, `{"from":"1","to":"2",` + rest, 200, `"expires_at":"2101-01-01T00:00:00Z"`},
+		{"owner2", "PUT /v1/holds/" + idA + "/release", "", 200, `"status":"ended"`},
+		{"owner1", "PUT /v1/holds/" + idA + "/expiry", `{"expires_at":"2102-01-01T00:00:00Z"}`, 422, `"code":"no_hold"`},
+	} {
+		api, headers := newAPI(c), []string(nil)
+		if step.owner != "" {
+			api, headers = as(c, step.owner), []string{"Authorization: Bearer x"}
+		}
+		method, path, _ := strings.Cut(step.line, " ")
+		status, text, _ := send(t, api, request(method, path, step.body, headers...))
+		if status != step.status || !strings.Contains(text, step.text) || strings.Contains(text, `"from":"1003"`) && step.owner != "owner1003" {
+			t.Fatalf("%s %s: got %d %s, want %d with %s", step.owner, step.line, status, text, step.status, step.text)
+		}
+	}
+}
