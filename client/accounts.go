@@ -153,7 +153,8 @@ type Opening struct {
 }
 
 // OpenAccount opens an account, or finds the one that has been opened with the same settings: so it can be repeated.
-// Errors: ErrClosed; *Error: usage for what is no name, ErrOtherSettings, unavailable.
+// The first account in a currency records its decimal places (see DecimalPlaces), which needs the first cluster.
+// Errors: ErrClosed; *Error: usage for what is no name or if [decimals] contradicts the bank, ErrOtherSettings, unavailable.
 func (c *Client) OpenAccount(ctx context.Context, o Opening) (Account, error) {
 	accounts, err := c.OpenAccounts(ctx, o)
 	if len(accounts) == 0 {
@@ -173,17 +174,22 @@ func (c *Client) OpenAccounts(ctx context.Context, openings ...Opening) ([]Accou
 		if err := shard.CheckName(o.Name); err != nil {
 			return nil, &Error{Code: CodeUsage, Phase: "open", Message: err.Error()}
 		}
-		if err := c.checkCurrency(o.Currency); err != nil {
-			return nil, err
-		}
 		home := c.homeOf(o.Name)
 		byShard[home] = append(byShard[home], i)
+	}
+	entries, err := c.currenciesOf(ctx, openings)
+	if err != nil {
+		return nil, err
 	}
 	accounts, errs := make([]Account, len(openings)), make([]error, len(openings))
 	var wg sync.WaitGroup
 	for home, places := range byShard {
 		wg.Go(func() {
 			for some := range slices.Chunk(places, opensAtOnce) {
+				if err := c.recordCurrencies(ctx, home, entries); err != nil {
+					errs[some[0]] = err
+					return
+				}
 				c.openSome(ctx, home, openings, some, accounts, errs)
 			}
 		})

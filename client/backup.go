@@ -74,8 +74,13 @@ func (c *Client) Backup(ctx context.Context, dir string, o BackupOptions) (Backu
 	case a.Error != nil:
 		return Backup{}, a.Error
 	}
+	decimals, topology, err := c.decimalsForBackup(ctx) // after the cut, so that it has every currency before it
+	if err != nil {
+		return Backup{}, err
+	}
 	p := backup.Point{
-		Format: backup.Format, Raftbank: o.Version, Bank: bank, Open: c.token == nil, Time: now, Cut: a.Epoch, Configuration: config.Format(c.topology),
+		Format: backup.Format, Raftbank: o.Version, Bank: bank, Open: c.token == nil, Time: now, Cut: a.Epoch, Configuration: config.Format(&topology),
+		Decimals: decimals,
 	}
 	for _, s := range a.Shards {
 		if s.CutRows == 0 {

@@ -27,6 +27,7 @@ type Client struct {
 	topology *shard.Topology
 	routes   shard.Map
 	accounts known
+	decimals decimalsCache
 	crash    func()        // of the hook
 	holdWait time.Duration // for slow clusters, in a search for a hold
 	// ends cancels what dials; ended is closed when the loop has ended.
@@ -76,7 +77,8 @@ func OpenWith(ctx context.Context, servers string, o Options) (*Client, error) {
 	if err := checkHook(&hook); err != nil {
 		return nil, err
 	}
-	if hook.Topology == nil {
+	own := hook.Topology != nil
+	if !own {
 		t, err := o.discover(ctx, servers)
 		if err != nil {
 			return nil, err
@@ -85,6 +87,7 @@ func OpenWith(ctx context.Context, servers string, o Options) (*Client, error) {
 	}
 	c := &Client{o: o, token: token, topology: hook.Topology, routes: hook.Topology.Map(), crash: hook.Crash, ended: make(chan struct{}), wake: make(chan struct{}, 1)}
 	c.accounts.limit = hook.KnownAccounts
+	c.decimals.init(c.topology, own)
 	c.holdWait = cmp.Or(hook.HoldWait, patience)
 	c.calls.New = func() any { return &call{done: make(chan struct{}, 1)} }
 	c.ctx, c.ends = context.WithCancel(context.Background())

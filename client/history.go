@@ -46,6 +46,10 @@ type HistoryLine struct {
 	Index        uint64 `json:"index"`
 	Term         uint64 `json:"term"`
 	Row          uint64 `json:"row"` // number of the row in the cluster's history, from 0
+	// CreditLine and State are those that the account had then. They are absent for the bank's own
+	// accounts, and if the server does not know them yet: Available then counts the current credit line.
+	CreditLine string `json:"credit_line,omitempty"`
+	State      string `json:"state,omitempty"`
 }
 
 // Freshness says how new an answer is.
@@ -95,6 +99,8 @@ type HistoryOptions struct {
 
 	// Deprecated: Set Stale and Server directly.
 	ReadOptions
+
+	settingsAt string // wire.QueryRequest.Text
 }
 
 // History reads a page of an account's statement: every change of its sums, newest first, with the running balance
@@ -135,6 +141,7 @@ func (c *Client) historyPage(ctx context.Context, cluster *shard.Cluster, a Acco
 	page := func(server shard.ServerID, limit int, cursor string) (History, error) {
 		return askQuery[History](ctx, c, cluster.Shard, server, &wire.QueryRequest{
 			Kind: wire.QueryStatement, Account: shard.Account(a), Limit: uint32(limit), Cursor: cursor, Currency: o.Currency.code(),
+			Text: o.settingsAt,
 		})
 	}
 	servers := []shard.ServerID{shard.ServerID(o.Server)} // 0: the leader
@@ -233,11 +240,13 @@ func (c *Client) historyBetween(ctx context.Context, cluster *shard.Cluster, a A
 	}
 }
 
-// BalanceThen returns the statement's newest line at a time, with the account's balance then. Before its first line the account was not there, and
+// BalanceThen returns the statement's newest line at a time, with the account's balance then. Available, CreditLine
+// and State are those of that time, even if the settings were changed after the line. Before its first line the account was not there, and
 // the line is zero.
 // Errors: as those of History.
 func (c *Client) BalanceThen(ctx context.Context, a Account, at time.Time) (HistoryLine, error) {
 	o := HistoryOptions{Limit: 1, To: at.Add(1)}
+	o.settingsAt = fmt.Sprint(at.Sub(time.Unix(0, 0)).Nanoseconds()) // unlike UnixNano, this saturates
 	for {
 		h, err := c.History(ctx, a, o)
 		if err == nil && h.Error != nil {
@@ -249,7 +258,7 @@ func (c *Client) BalanceThen(ctx context.Context, a Account, at time.Time) (Hist
 		case len(h.Lines) > 0:
 			return h.Lines[0], nil
 		case h.Next == "":
-			return HistoryLine{Balance: "0", Available: "0"}, nil
+			return HistoryLine{Balance: "0", Available: "0", CreditLine: "0"}, nil
 		}
 		o.Cursor = h.Next
 	}

@@ -33,6 +33,8 @@ type ServerStatus struct {
 	TimeAheadNs int64 `json:"time_ahead_ns,omitempty"`
 	// ClockJumpNs is how far the server's wall clock has jumped without being followed yet.
 	ClockJumpNs int64 `json:"clock_jump_ns,omitempty"`
+	// DecimalsRecorded says that the shard's log has a table of decimal places.
+	DecimalsRecorded bool `json:"decimals_recorded,omitempty"`
 	// Counters since the process started.
 	Counters map[string]uint64 `json:"counters,omitempty"`
 

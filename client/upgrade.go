@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"raftbank/internal/ledger"
+	"raftbank/internal/shard"
 )
 
 // Upgrade says how far the bank is on its way to a newer version. Servers of neighbouring versions work together. What only the newer one can read has a
@@ -20,6 +21,8 @@ type Upgrade struct {
 	Behind   []string       `json:"behind"`         // clusters that do not use it yet, as far as they answer
 	Next     string         `json:"next,omitempty"` // what to do; absent: the upgrade is finished
 	Error    *Error         `json:"error,omitempty"`
+	// Decimals are the decimal places of each currency, if FinishUpgrade has just recorded them.
+	Decimals map[Currency]int `json:"decimals,omitempty"`
 }
 
 // VersionInUse is a version of raftbank with the servers that run it.
@@ -49,7 +52,9 @@ func (s *Status) Upgrade() Upgrade {
 	}
 	for _, cluster := range s.Shards {
 		// A follower may not have applied yet what raised it.
-		if !slices.ContainsFunc(cluster.Servers, func(s ServerStatus) bool { return s.Level == u.Level }) {
+		if !slices.ContainsFunc(cluster.Servers, func(s ServerStatus) bool {
+			return s.Level == u.Level && (s.DecimalsRecorded || u.Level < ledger.LevelFacts)
+		}) {
 			u.Behind = append(u.Behind, cluster.Cluster)
 		}
 	}
@@ -87,15 +92,37 @@ func (c *Client) Upgrade(ctx context.Context) (Upgrade, error) {
 
 // FinishUpgrade lets every cluster use what a new version has brought. Every server must answer, and run the new version. From then on no older one can read the
 // bank's logs. Once more changes nothing; after an interruption it goes on.
+//
+// The upgrade from 0.2.0 also records the decimal places of the bank's currencies. If the configurations
+// disagree about them, nothing is changed and the usage error lists them: decide with FinishUpgradeWith.
 // Errors: ErrClosed, *Error: it names the servers that are old or silent, or the clusters that cannot be told yet.
 func (c *Client) FinishUpgrade(ctx context.Context) (Upgrade, error) {
+	return c.FinishUpgradeWith(ctx, UpgradeOptions{})
+}
+
+// UpgradeOptions are an operator's decisions for an upgrade.
+type UpgradeOptions struct {
+	// Decimals gives the decimal places, 0 to 18, of some currencies. They take precedence over all
+	// configurations and are recorded permanently.
+	Decimals map[Currency]int
+}
+
+// FinishUpgradeWith is FinishUpgrade with options.
+func (c *Client) FinishUpgradeWith(ctx context.Context, o UpgradeOptions) (Upgrade, error) {
+	chosen := map[string]int{}
+	for code, digits := range o.Decimals {
+		chosen[string(code)] = digits
+	}
+	if _, err := shard.ParseDigits(chosen); err != nil {
+		return Upgrade{}, &Error{Code: CodeUsage, Phase: "upgrade", Message: err.Error()}
+	}
 	u, err := c.Upgrade(ctx)
 	switch {
 	case err != nil:
 		return u, err
 	case u.Error != nil && u.Error.unfit():
 		return u, u.Error
-	case u.Next == "":
+	case u.Next == "" && len(chosen) == 0:
 		return u, nil
 	case len(u.Old) > 0:
 		return u, &Error{Code: CodeRefused, Phase: "upgrade", Hint: u.Next,
@@ -104,12 +131,28 @@ func (c *Client) FinishUpgrade(ctx context.Context) (Upgrade, error) {
 		return u, &Error{Code: CodeUnavailable, Phase: "upgrade", Retryable: true, Hint: u.Next,
 			Message: fmt.Sprintf("no answer from %s: every server must confirm that it runs the new version", serverNames(u.Silent))}
 	}
+	var table map[string]int
+	if u.Level >= ledger.LevelFacts {
+		if table, err = c.tableToConfirm(ctx, chosen); err != nil {
+			return u, err
+		}
+	}
 	if lack, err := c.changeAll(ctx, ledger.RaiseLevel(u.Level)); err != nil {
 		if e := (*Error)(nil); len(lack) > 0 && errors.As(err, &e) {
 			return u, &Error{Code: e.Code, Cause: e.Cause, Phase: "upgrade", Retryable: true, Hint: finishUpgrade,
 				Message: fmt.Sprintf("the upgrade is not finished, because it has not reached %s: %s", strings.Join(lack, " and "), e.Message)}
 		}
 		return u, err
+	}
+	if table != nil {
+		if err := c.confirmDecimals(ctx, table); err != nil {
+			return u, err
+		}
+		u.Decimals = map[Currency]int{}
+		for code, digits := range table {
+			u.Decimals[Currency(code)] = digits
+		}
+		delete(u.Decimals, "") // the unnamed currency
 	}
 	u.Behind, u.Next = nil, ""
 	return u, nil

@@ -193,6 +193,11 @@ small fail greet.pml -DNT=1 -DBUG_BLOCK
 small reach greet.pml -DROLL=1 -DNT=1 -DREACH1
 small reach greet.pml -DROLL=1 -DNT=1 -DREACH2
 small reach greet.pml -DROLL=1 -DNT=1 -DREACH3
+small pass decimals.pml
+small fail decimals.pml -DBUG_OVERWRITE
+small fail decimals.pml -DBUG_HOMEONLY
+small fail decimals.pml -DBUG_OPENFIRST
+small fail decimals.pml -DBUG_STALE
 small pass hold.pml -DNK=2 -DNPAY=0 -DREADER
 small pass hold.pml -DNK=1 -DNPAY=1 -DREADER
 full  pass hold.pml -DNK=2 -DNPAY=1

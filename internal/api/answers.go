@@ -54,6 +54,10 @@ type HistoryLine struct {
 	Index        uint64 `json:"index"`
 	Term         uint64 `json:"term"`
 	Row          uint64 `json:"row"` // number of the row in the cluster's history, from 0
+	// CreditLine and State are those that the account had then. They are absent for the bank's own
+	// accounts, and if the server does not know them yet: Available then counts the current credit line.
+	CreditLine string `json:"credit_line,omitempty"`
+	State      string `json:"state,omitempty"`
 }
 
 // Freshness says how new an answer is.
@@ -188,6 +192,8 @@ type ServerStatus struct {
 	TimeAheadNs int64 `json:"time_ahead_ns,omitempty"`
 	// ClockJumpNs is how far the server's wall clock has jumped without being followed yet.
 	ClockJumpNs int64 `json:"clock_jump_ns,omitempty"`
+	// DecimalsRecorded says that the shard's log has a table of decimal places.
+	DecimalsRecorded bool `json:"decimals_recorded,omitempty"`
 	// Counters since the process started.
 	Counters map[string]uint64 `json:"counters,omitempty"`
 }

@@ -28,6 +28,8 @@ type Point struct {
 	Shards   []Shard   `json:"shards"`
 	// Configuration is the bank's, as the file that config writes.
 	Configuration string `json:"configuration"`
+	// Decimals are the decimal places that the bank had recorded, by currency; nil: it kept no table yet.
+	Decimals map[string]int `json:"decimals,omitzero"`
 }
 
 // Shard is a cluster's part of a Point.

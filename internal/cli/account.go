@@ -23,10 +23,11 @@ func newAccountCmd(a *App) *cobra.Command {
 	var open *cobra.Command
 	open = a.newCommand("open NAME", "Open an account",
 		"NAME has 1 to 64 characters: lower-case letters, digits, dots, underscores and hyphens, with colons as "+
-			"separators, as in user-42:eur. The text before the first colon is the owner. All accounts of one owner "+
+			"separators, as in user-42:eur. A name that begins with a digit must contain a letter or a colon. The text before the first colon is the owner. All accounts of one owner "+
 			"are on the same cluster. A name cannot be erased later, so do not put personal data in it.\n\n"+
 			"The currency is an ISO 4217 code, or one defined under [decimals] in the configuration. It cannot be "+
-			"changed later.\n\n"+
+			"changed later. The first account in a currency fixes the currency's decimal places for the whole bank. A withdrawn "+
+			"currency, such as HRK, is accepted with a warning.\n\n"+
 			"The command is idempotent: if the account already exists with the same settings, it succeeds and shows "+
 			"the account.",
 		func(ctx context.Context, args []string) error {
@@ -44,7 +45,11 @@ func newAccountCmd(a *App) *cobra.Command {
 						return 0, err
 					}
 				}
-				return c.OpenAccount(ctx, o)
+				account, err := c.OpenAccount(ctx, o)
+				if err == nil {
+					a.warnWithdrawn(o.Currency)
+				}
+				return account, err
 			})
 		})
 	open.Example = "  raftbank account open user-42:eur --currency EUR"

@@ -39,6 +39,7 @@ type App struct {
 	InShell  bool      // advice speaks the shell's language: "Resolve ID", not "raftbank resolve ID"
 
 	ids         *shownIDs
+	known       *bankDecimals   // of the running command; nil: the bank is not asked for decimal places
 	screen      io.Writer       // what Out was at first: the terminal, if there is one
 	streams     []*steadyWriter // Out and Err once nobody who reads them can stop this process; nil: they are plain
 	interrupted func() bool     // whether the user has ended the command
@@ -64,7 +65,8 @@ type bank interface {
 	CheckConservation(ctx context.Context) (client.Check, error)
 	Replace(ctx context.Context, q client.ReplaceRequest) (client.ReplaceReply, error)
 	Upgrade(ctx context.Context) (client.Upgrade, error)
-	FinishUpgrade(ctx context.Context) (client.Upgrade, error)
+	FinishUpgradeWith(ctx context.Context, o client.UpgradeOptions) (client.Upgrade, error)
+	DecimalPlaces(ctx context.Context, code client.Currency) (int, error)
 	RevokeToken(ctx context.Context, id string, until time.Time) error
 	Backup(ctx context.Context, dir string, o client.BackupOptions) (client.Backup, error)
 	Close() error

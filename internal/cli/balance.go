@@ -71,6 +71,7 @@ func (a *App) balanceThen(ctx context.Context, word, text string) error {
 			}
 			then, err := c.BalanceThen(ctx, account, at)
 			v.Currency, v.Balance, v.Available = string(code), then.Balance, then.Available
+			v.CreditLine, v.State = then.CreditLine, then.State
 			return struct{}{}, err
 		})
 	}
@@ -80,10 +81,18 @@ func (a *App) balanceThen(ctx context.Context, word, text string) error {
 	return a.answer(&v, &v.Error, nil, func(w io.Writer) {
 		code := client.Currency(v.Currency)
 		if a.Format == FormatTable {
-			_, _ = fmt.Fprintf(w, "  %s on %s: balance %s\n", word, a.clockText(shown.UnixNano()), a.money(v.Balance, code))
+			text := a.money(v.Balance, code)
+			if v.CreditLine != "" && v.CreditLine != "0" {
+				text += fmt.Sprintf(", %s available with a credit line of %s", thousands(a.decimals(v.Available, code)), thousands(a.decimals(v.CreditLine, code)))
+			}
+			_, _ = fmt.Fprintf(w, "  %s on %s: balance %s\n", word, a.clockText(shown.UnixNano()), text)
 			return
 		}
-		a.grid(w, "account at currency #balance #available", "", [][]string{{word, v.At, v.Currency, a.decimals(v.Balance, code), a.decimals(v.Available, code)}})
+		if v.CreditLine == "" {
+			a.notef("the server does not know the credit line of that time yet, so available counts the current one")
+		}
+		a.grid(w, "account at currency #balance #available #credit_line state", "",
+			[][]string{{word, v.At, v.Currency, a.decimals(v.Balance, code), a.decimals(v.Available, code), a.decimals(v.CreditLine, code), v.State}})
 	})
 }
 

@@ -105,8 +105,18 @@ func (a *App) importAccounts(ctx context.Context, path string) error {
 		in = f
 	}
 	book, err := a.readBook(in)
+	if cause := a.placesError(); cause != nil {
+		return a.answer(&v, &v.Error, cause, nil)
+	}
 	if err != nil {
 		return a.answer(&v, &v.Error, usageError("%s: %v. Nothing was sent", path, err), nil)
+	}
+	warned := map[client.Currency]bool{}
+	for i := range book {
+		if code := book[i].opening.Currency; !warned[code] {
+			warned[code] = true
+			a.warnWithdrawn(code)
+		}
 	}
 	began := a.now()
 	_, err = ask(ctx, a, func(c bank) (struct{}, error) {

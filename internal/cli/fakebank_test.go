@@ -42,6 +42,12 @@ func newFakeBank(scenario string) *fakeBank {
 
 func (b *fakeBank) Close() error { return nil }
 
+// DecimalPlaces knows the standard currencies.
+func (b *fakeBank) DecimalPlaces(_ context.Context, code client.Currency) (int, error) {
+	digits, _ := code.Digits()
+	return digits, nil
+}
+
 // FindAll knows no names.
 func (b *fakeBank) FindAll(_ context.Context, texts ...string) (found []client.Account, err error) {
 	for _, text := range texts {
@@ -449,7 +455,7 @@ func (b *fakeBank) Upgrade(ctx context.Context) (client.Upgrade, error) {
 	return s.Upgrade(), err
 }
 
-func (b *fakeBank) FinishUpgrade(ctx context.Context) (client.Upgrade, error) {
+func (b *fakeBank) FinishUpgradeWith(ctx context.Context, _ client.UpgradeOptions) (client.Upgrade, error) {
 	u, err := b.Upgrade(ctx)
 	if len(u.Old) > 0 {
 		err = &client.Error{Code: client.CodeRefused, Message: "an older version runs on some servers", Hint: u.Next}

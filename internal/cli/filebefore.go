@@ -94,6 +94,9 @@ func (r *fileRun) findNamed(ctx context.Context) error {
 			bad = append(bad, badLine{p.number, wrong.Error()})
 		}
 	}
+	if err == nil && len(bad) > 0 {
+		err = r.app.placesError()
+	}
 	switch {
 	case err != nil:
 		e := asExit(err)

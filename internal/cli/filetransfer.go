@@ -161,7 +161,7 @@ func (r *fileRun) read() error {
 	}
 	r.file, r.batch, r.v.Total, r.payments = file, newBatch(f.Batch), len(file.lines), make([]payment, len(file.lines))
 	r.v.Batch = r.batch.name
-	cents := a.digits(client.Currency(a.Topology.Currency.String())) > 0
+	cents := !a.wholeUnits()
 	for i, line := range file.lines {
 		if line.named = line.named || cents; line.named {
 			r.payments[i] = payment{txLine: line, transfer: client.Transfer{ID: r.batch.id(line.place)}}

@@ -2,34 +2,12 @@ package cli
 
 import (
 	"fmt"
-	"slices"
 	"strings"
 
 	"raftbank/client"
-	"raftbank/internal/shard"
 )
 
 // The bank counts in the smallest unit of a currency. People write 12.50: so do the command line, tables and CSV. JSON has the smallest unit.
-
-// digits returns how many digits people write behind the point. What neither the configuration nor ISO 4217 knows has none.
-func (a *App) digits(code client.Currency) int { return digitsOf(a.Topology, code) }
-
-func digitsOf(t *shard.Topology, code client.Currency) int {
-	for _, d := range t.AllDecimals() {
-		if d.Currency.String() == string(code) {
-			return int(d.Digits)
-		}
-	}
-	digits, _ := code.Digits()
-	return digits
-}
-
-// isCurrency reports whether ISO 4217 or the configuration knows a currency. Other words in capitals are notes.
-func (a *App) isCurrency(code string) bool {
-	_, standard := client.Currency(code).Digits()
-	return standard ||
-		slices.ContainsFunc(a.Topology.Decimals, func(d shard.Decimals) bool { return d.Currency.String() == code })
-}
 
 // decimals writes an amount as people do: 1250 cents are 12.50.
 func (a *App) decimals(amount string, code client.Currency) string {
@@ -48,9 +26,12 @@ func (a *App) money(amount string, code client.Currency) string {
 	return strings.TrimSpace(thousands(a.decimals(amount, code)) + " " + string(code))
 }
 
-// parseMoney reads an amount as people write it. Error: usage.
+// parseMoney reads an amount as people write it. Errors: usage; those of client.DecimalPlaces.
 func (a *App) parseMoney(text string, code client.Currency) (client.Amount, error) {
-	n := a.digits(code)
+	n, err := a.places(code)
+	if err != nil {
+		return client.Amount{}, err
+	}
 	whole, cents, point := strings.Cut(text, ".")
 	switch {
 	case point && n == 0:

@@ -19,7 +19,7 @@ import (
 
 // simple reports whether a transfer is one between founding accounts, in a currency of whole numbers: nobody is asked before it is sent.
 func (a *App) simple(t *transferArgs) bool {
-	if a.digits(client.Currency(a.Topology.Currency.String())) > 0 {
+	if !a.wholeUnits() {
 		return false
 	}
 	for _, word := range []string{t.From, t.To} {

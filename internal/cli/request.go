@@ -59,7 +59,8 @@ type refusal struct {
 
 // decide turns a request into a transfer, or says why the ledger refuses it. Only what no server
 // could answer otherwise is decided here: accounts that no shard has, amounts that are not
-// positive or too large, and an account paying itself.
+// positive or too large, and an account paying itself. The amount is taken as minor units: see
+// App.wholeUnits.
 func (r request) decide(t *shard.Topology) (client.Transfer, *refusal) {
 	var accounts [2]client.Account
 	for i, word := range []string{r.from, r.to} {
@@ -72,7 +73,7 @@ func (r request) decide(t *shard.Topology) (client.Transfer, *refusal) {
 	if r.amount == "0" || strings.HasPrefix(r.amount, "-") {
 		return client.Transfer{}, &refusal{client.ReasonBadAmount, "amount must be positive: " + r.amount}
 	}
-	amount, err := client.ParseAmount(r.amount + strings.Repeat("0", digitsOf(t, client.Currency(t.Currency.String()))))
+	amount, err := client.ParseAmount(r.amount)
 	if err != nil {
 		return client.Transfer{}, &refusal{client.ReasonBadAmount,
 			fmt.Sprintf("amount %s exceeds the maximum of 2^96-1", r.amount)}

@@ -14,6 +14,7 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"raftbank/client"
 	"raftbank/internal/config"
 )
 
@@ -105,6 +106,7 @@ func newRootCmd(a *App) *cobra.Command {
 		var bad *pflag.InvalidValueError
 		if errors.As(err, &bad) {
 			kind := strings.Replace(bad.GetFlag().Value.Type(), "stringToString", "KEY=VALUE", 1)
+			kind = strings.Replace(kind, "stringToInt", "KEY=NUMBER", 1)
 			message = fmt.Sprintf("--%s: invalid %s value %q", bad.GetFlag().Name, kind, unmark(bad.GetValue()))
 		}
 		return usageError("%s", unmark(message)).hint("see: %s --help", cmd.CommandPath())
@@ -192,6 +194,7 @@ func (a *App) prepare(cmd *cobra.Command) error {
 	if _, ok := cmd.Annotations[needsNoConfig]; ok {
 		return nil
 	}
+	a.known = &bankDecimals{byCode: map[client.Currency]decimalPlaces{}}
 	return a.loadConfig()
 }
 

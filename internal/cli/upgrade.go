@@ -4,6 +4,9 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"maps"
+	"slices"
+	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -19,13 +22,26 @@ func newUpgradeCmd(a *App) *cobra.Command {
 			"both versions. Finally, run \"raftbank upgrade finish\".\n\n"+
 			"Until you run \"raftbank upgrade finish\", you can roll back by starting the previous version again.",
 		func(ctx context.Context, _ []string) error { return a.runUpgrade(ctx, bank.Upgrade) })
-	cmd.AddCommand(a.newCommand("finish", "Enable the new version's format on every cluster",
+	var decimals map[string]int
+	finish := a.newCommand("finish", "Enable the new version's format on every cluster",
 		"Raises the format level of every cluster. After this you cannot roll back: the previous version refuses "+
 			"to start on the servers' data directories.\n\n"+
 			"Every server must be reachable and run the new version. Otherwise the command changes nothing, lists the "+
 			"servers concerned, and exits with code 3 (a server runs an older version) or 4 (a server does not "+
-			"respond). It is safe to run the command again, for example after an interruption.",
-		func(ctx context.Context, _ []string) error { return a.runUpgrade(ctx, bank.FinishUpgrade) }))
+			"respond). It is safe to run the command again, for example after an interruption.\n\n"+
+			"The upgrade from 0.2.0 also records the decimal places of every currency, permanently. If the [decimals] "+
+			"tables of the servers and of this command disagree, it changes nothing, lists the currencies, and exits "+
+			"with code 2. Decide them with --decimals.",
+		func(ctx context.Context, _ []string) error {
+			o := client.UpgradeOptions{Decimals: map[client.Currency]int{}}
+			for code, digits := range decimals {
+				o.Decimals[client.Currency(code)] = digits
+			}
+			return a.runUpgrade(ctx, func(c bank, ctx context.Context) (client.Upgrade, error) { return c.FinishUpgradeWith(ctx, o) })
+		})
+	finish.Flags().StringToIntVar(&decimals, "decimals", nil, "record these decimal places, as comma-separated `CODE=N` pairs, whatever the configurations say")
+	finish.Example = "  raftbank upgrade finish\n  raftbank upgrade finish --decimals COP=0,BTC=8"
+	cmd.AddCommand(finish)
 	return cmd
 }
 
@@ -44,6 +60,13 @@ func (a *App) runUpgrade(ctx context.Context, call func(bank, context.Context) (
 			rows = append(rows, []string{"no answer", "", intRanges(u.Silent)})
 		}
 		a.grid(w, "version #level servers", "", rows)
+		var recorded []string
+		for _, code := range slices.Sorted(maps.Keys(u.Decimals)) {
+			recorded = append(recorded, fmt.Sprintf("%s = %d", code, u.Decimals[code]))
+		}
+		if len(recorded) > 0 {
+			a.notef("Recorded decimal places: %s", strings.Join(recorded, ", "))
+		}
 		switch {
 		case err != nil:
 		case u.Next != "":

@@ -41,7 +41,7 @@ type fileServer struct {
 }
 
 // MaxDecimals is the most digits behind the point that a currency can have.
-const MaxDecimals = 18
+const MaxDecimals = shard.MaxDigits
 
 // Load reads and validates the file at path; "" stands for the compiled-in bank.
 func Load(path string) (*shard.Topology, Storage, error) {

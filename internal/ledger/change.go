@@ -26,6 +26,9 @@ const (
 	ChangeBackup ChangeKind = 5 // cut 4, time 8
 	ChangeErase  ChangeKind = 6 // id 16 (erase.go)
 	ChangeRefuse ChangeKind = 7 // id 16, reason 1 (refuseid.go)
+
+	ChangeConfirmDecimals ChangeKind = 8 // any number of: currency 4, digits 1 (decimals.go)
+	ChangeAddDecimals     ChangeKind = 9 // currency 4, digits 1
 )
 
 // MaxChangeBytes bounds a Change.
@@ -40,7 +43,7 @@ func (c Change) Kind() ChangeKind {
 }
 
 // Known reports whether this program knows the kind. A replica that meets another one stops, as with records.
-func (c Change) Known() bool { return c.Kind() >= ChangeRevoke && c.Kind() <= ChangeRefuse }
+func (c Change) Known() bool { return c.Kind() >= ChangeRevoke && c.Kind() <= ChangeAddDecimals }
 
 func (s *State) applyChange(c Change) Result {
 	r := reader{b: c, off: 1}
@@ -60,6 +63,8 @@ func (s *State) applyChange(c Change) Result {
 		return s.noteBackup(&r)
 	case ChangeErase:
 		return s.erase(&r)
+	case ChangeConfirmDecimals, ChangeAddDecimals:
+		return s.recordDecimals(&r, c.Kind() == ChangeConfirmDecimals)
 	case ChangeRefuse:
 		return s.refuseID(c)
 	}

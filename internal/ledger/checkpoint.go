@@ -168,7 +168,7 @@ func (f *Frozen) Head() []byte {
 
 // appendHead encodes, little endian: magic 7, version 1, shard 4, index 8, term 8, time 8, rows 8, state hash of the
 // accounts 8, CRC 4, chain 32, number of hash points 4, hash points, genesis flag 1, genesis, number of accounts 4, members, terms and witnesses, revoked tokens, audits, and
-// marks from LevelMarks on. The transfers in P follow.
+// marks from LevelMarks on, decimal places from LevelFacts on. The transfers in P follow.
 func (s *State) appendHead(b []byte, rows uint64) []byte {
 	invariant.Check(s.marks.Level >= LevelMarks || s.marks == Marks{}, "without a level there are no marks")
 	b = append(append(b, checkpointMagic...), byte(checkpointVersion+s.marks.Level))
@@ -189,6 +189,9 @@ func (s *State) appendHead(b []byte, rows uint64) []byte {
 	b = s.audit.appendTo(b)
 	if s.marks.Level >= LevelMarks {
 		b = s.marks.appendTo(b)
+	}
+	if s.marks.Level >= LevelFacts {
+		b = s.decimals.appendTo(b)
 	}
 	return b
 }
@@ -245,6 +248,9 @@ func Restore(id shard.ID, h History, x Index, c Saved) (*State, error) {
 	s.decodeAudit(r)
 	if level >= LevelMarks {
 		s.decodeMarks(r)
+	}
+	if level >= LevelFacts {
+		s.decimals.decode(r)
 	}
 	s.restorePrepared(r, rows)
 	s.scheduleEmptyHolds()

@@ -110,6 +110,7 @@ func (s *State) setAccount(r *reader) Result {
 	s.row = Row{Kind: RowSet, State: Committed, Epoch: s.audit.epoch}
 	t := Transfer{Credit: v.Account, Amount: v.CreditLine, UserData: uint64(a.Version), Currency: a.Currency, Code: uint16(v.State)}
 	s.record(Operation{t.Record()}, false)
+	s.settings.Put(SettingsKey{v.Account, a.Version}, s.row.Position)
 	return Result{Code: ResultChanged, Account: v.Account, Index: s.index}
 }
 

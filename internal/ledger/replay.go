@@ -123,8 +123,8 @@ func (p *Replay) carryOut(rows []Row) error {
 		}
 		s.open(o, t.Credit)
 	case r.Kind == RowSet:
-		t := TransferOf(&r.Record)
-		v := Settings{Account: t.Credit, Version: uint32(t.UserData) - 1, CreditLine: t.Amount, State: AccountState(t.Code)}
+		v := settingsOf(&r.Record)
+		v.Version--
 		s.setAccount(&reader{b: v.Change(), off: 1})
 	case r.Kind == RowErase:
 		s.eraseText(r.Record)

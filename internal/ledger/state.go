@@ -29,6 +29,8 @@ type State struct {
 	witnesses []Witness
 	revoked   []Revocation // by token
 	marks     Marks
+	decimals  decimalsTable
+	settings  SettingsIndex
 	erased    []uint64 // positions of text that the entry erases
 
 	// pairs are the participant sets that Participants has returned, pair is the last one.
@@ -58,7 +60,7 @@ func New(id shard.ID) *State {
 func NewOn(id shard.ID, h History, x Index) *State {
 	return &State{
 		shard: id, accounts: newAccounts(), prepared: newPreparedSet(), holds: newHoldTable(), history: h, ids: x,
-		pairs: map[[2]shard.ID][]shard.ID{},
+		pairs: map[[2]shard.ID][]shard.ID{}, settings: memorySettings{},
 	}
 }
 

@@ -97,7 +97,10 @@ type StatementLine struct {
 	Debit   bool      // Amount left the account
 	Amount  Amount    // net, with what was captured from a hold
 	Opening bool      // the account began with After
-	After   Account   // as it was when this row had changed it; its settings are those of now
+	After   Account   // as it was when this row had changed it
+	// SettingsKnown is false for the bank's own accounts, and while the SettingsIndex is incomplete.
+	// After then has the current credit line and state.
+	SettingsKnown bool
 }
 
 // Cursor says where a statement goes on. Rows before it never change, so it is good for ever, on every replica of
@@ -113,6 +116,13 @@ type Cursor struct {
 // accounts alone. Next is where the following page begins; nil: there is none. It reads n rows.
 // Errors: ErrCursor, ErrStatement; no lines and no error for an account that is not here.
 func (s *State) Statement(a shard.Account, c shard.Currency, from *Cursor, n int) (lines []StatementLine, next *Cursor, err error) {
+	lines, next, err = s.statement(a, c, from, n)
+	s.useSettingsOfThen(a, lines)
+	return lines, next, err
+}
+
+// statement is Statement with the account's current settings in every line.
+func (s *State) statement(a shard.Account, c shard.Currency, from *Cursor, n int) (lines []StatementLine, next *Cursor, err error) {
 	i, ok := s.accounts.find(a, c)
 	if !ok {
 		return nil, nil, nil

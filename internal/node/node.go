@@ -116,8 +116,9 @@ func (n *node) serverOptions(ctx context.Context) server.Options {
 		Keeper: store.KeeperOptions{EveryBytes: m.CheckpointSize, MaxLogBytes: m.MaxLogSize},
 		Replica: replica.Options{
 			Server: n.o.Server, Topology: n.o.Topology, Keys: n.keys, Version: n.o.Version,
-			Debug:        n.o.Logger.Enabled(ctx, slog.LevelDebug),
-			MoreCounters: n.counters, Unsent: n.net.Unsent,
+			Debug:            n.o.Logger.Enabled(ctx, slog.LevelDebug),
+			FoundingDecimals: foundingDecimals(n.o.Topology),
+			MoreCounters:     n.counters, Unsent: n.net.Unsent,
 			Limits: replica.Limits{SilentTicks: int(n.o.SilentAfter / tickInterval)},
 		},
 	}

@@ -84,6 +84,7 @@ func (r *Replica) status() *api.ServerStatus {
 		BackupNs: r.state.Marks().Backup.TimeNs, Counters: r.counters(),
 		Level: r.state.Marks().Level, MaxLevel: ledger.Level, TimeAheadNs: r.timeAheadNs(), ClockJumpNs: r.jumpNs,
 	}
+	_, s.DecimalsRecorded = r.state.Decimals()
 	if own, _, ok := r.options.Topology.Server(r.options.Server); ok {
 		s.Addr = own.Addr
 	}
@@ -101,6 +102,10 @@ func (r *Replica) query(c call, m *wire.QueryRequest) {
 	answer := func() {
 		if m.Kind == wire.QueryRows {
 			r.answerRows(c, m)
+			return
+		}
+		if m.Kind == wire.QueryDecimals {
+			r.tell(c, r.decimals(m), nil)
 			return
 		}
 		v, err := r.view().Query(m)

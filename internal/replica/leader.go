@@ -1,8 +1,6 @@
 package replica
 
 import (
-	"cmp"
-
 	"fmt"
 
 	"raftbank/internal/invariant"
@@ -67,7 +65,8 @@ func (r *Replica) found() {
 	}
 	r.lead.founded = true
 	r.queue.add(ledger.Command{Kind: ledger.CmdGenesis, Genesis: r.genesis()}, nobody(1), 256)
-	r.queue.add(ledger.Command{Kind: ledger.CmdChange, Changes: []ledger.Change{ledger.RaiseLevel(cmp.Or(r.options.FoundingLevel, ledger.Level))}}, nobody(1), 64)
+	changes := r.foundingChanges()
+	r.queue.add(ledger.Command{Kind: ledger.CmdChange, Changes: changes}, nobody(len(changes)), len(changes)*ledger.MaxChangeBytes)
 }
 
 // stepDown answers everybody who waits: what was proposed may still be committed (LOST), the rest

@@ -251,6 +251,9 @@ func (r *Replica) workOf(m wire.Message) int {
 		if m.Kind == wire.QueryStatement {
 			return jsonWork + lineWork*view.Lines(m)
 		}
+		if m.Kind == wire.QueryDecimals {
+			return r.decimalsWork(m)
+		}
 		if m.Kind == wire.QueryRows {
 			return askWork + min(int(m.Limit), maxRawRows)/rawRowsWork
 		}

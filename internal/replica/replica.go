@@ -61,6 +61,8 @@ type Options struct {
 	// FoundingLevel is the format level at which a new bank is founded; 0: the newest. The simulator
 	// sets it to test upgrades.
 	FoundingLevel uint32
+	// FoundingDecimals are the decimal places that a new bank records. They include the founding currency.
+	FoundingDecimals []shard.Decimals
 	// Alarm, Source and Intake are those of raftgroup.Options.
 	Alarm  string
 	Source raftgroup.Source

@@ -235,12 +235,15 @@ type Holds struct {
 
 // BalanceThen is what an account had at a time.
 type BalanceThen struct {
-	Account   string        `json:"account"`
-	At        string        `json:"at"` // RFC 3339
-	Currency  string        `json:"currency,omitempty"`
-	Balance   string        `json:"balance"`
-	Available string        `json:"available"`
-	Error     *client.Error `json:"error,omitempty"`
+	Account   string `json:"account"`
+	At        string `json:"at"` // RFC 3339
+	Currency  string `json:"currency,omitempty"`
+	Balance   string `json:"balance"`
+	Available string `json:"available"`
+	// CreditLine and State are absent if the server does not know them yet.
+	CreditLine string        `json:"credit_line,omitempty"`
+	State      string        `json:"state,omitempty"`
+	Error      *client.Error `json:"error,omitempty"`
 }
 
 // Backup is a backup that was taken.

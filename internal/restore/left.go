@@ -60,6 +60,21 @@ type member struct {
 	state *ledger.State
 }
 
+// recordedDecimals returns the decimal places that any of the clusters has recorded, or nil if none
+// has a table. The first cluster has them all, unless it has lost the end of its log.
+func recordedDecimals(t *shard.Topology, found map[shard.ID]*member) (all map[string]int) {
+	var table []shard.Decimals
+	for _, c := range slices.Backward(t.Clusters) { // the first one takes precedence
+		if m := found[c.Shard]; m != nil {
+			if entries, confirmed := m.state.Decimals(); confirmed {
+				table = append(table, entries...)
+				all = shard.DigitsByCode(table)
+			}
+		}
+	}
+	return all
+}
+
 // OpenLeft reads the data directories that are left of a bank, whose servers have all stopped. It changes in them no more than a start would.
 // Errors: a cluster has none; one is of another bank, in use or damaged; the configuration is another one.
 func OpenLeft(paths []string, t *shard.Topology) (l *Left, err error) {
@@ -107,6 +122,7 @@ func OpenLeft(paths []string, t *shard.Topology) (l *Left, err error) {
 			_ = other.close() // likewise
 		}
 	}
+	l.books.point.Decimals = recordedDecimals(t, found)
 	for _, k := range known { // else a majority that was put back, and has elected since, would win over what it had forgotten
 		if best := found[k.shard]; !best.has(k.entry) {
 			return nil, fmt.Errorf("%s records entry %d of %s as committed, but %s lacks it despite having a later term: one of them was restored from an "+

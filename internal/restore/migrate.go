@@ -57,6 +57,9 @@ func Migrate(ctx context.Context, o MigrateOptions) (r Restored, err error) {
 				return old.Rows(ctx, shard.ID(id), from, to, each)
 			},
 		}
+		if o.Topology.Currency == 0 { // 0.1 knew only the unnamed currency, in whole units
+			b.point.Decimals = map[string]int{"": 0}
+		}
 		for _, c := range o.Topology.Clusters {
 			b.point.Shards = append(b.point.Shards, backup.Shard{Shard: int(c.Shard), Rows: old.RowCount(c.Shard)})
 		}

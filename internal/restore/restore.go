@@ -237,6 +237,9 @@ func (b *books) server(path string, id datadir.Identity, g ledger.Genesis, s *ba
 		return err
 	}
 	state.SetMarks(b.marks)
+	if err := b.restoreDecimals(state); err != nil {
+		return err
+	}
 	if err := checkpoint(st); err != nil {
 		return err
 	}
@@ -245,6 +248,22 @@ func (b *books) server(path string, id datadir.Identity, g ledger.Genesis, s *ba
 		return err
 	}
 	return log.Close()
+}
+
+// restoreDecimals gives a shard the decimal places that the old bank had recorded. If it had none,
+// the operator confirms them with `upgrade finish`.
+func (b *books) restoreDecimals(state *ledger.State) error {
+	if b.point.Decimals == nil {
+		return nil
+	}
+	table, err := shard.ParseDigits(b.point.Decimals)
+	if err != nil {
+		return fmt.Errorf("the recorded decimal places are damaged: %w", err)
+	}
+	if !state.RestoreDecimals(table) {
+		return fmt.Errorf("the backup has decimal places for %d currencies, but a bank can have at most %d", len(table), ledger.MaxCurrencies)
+	}
+	return nil
 }
 
 // checkpoint makes the state durable.

@@ -53,6 +53,7 @@ func (s *Server) Tick() error {
 		return nil
 	}
 	s.replica.Tick()
+	s.store.Tick()
 	if s.ticks.stopping > 0 {
 		// Just after a quorum check no follower counts as active, so the first attempt can find none.
 		s.replica.Group.TransferLeadership()

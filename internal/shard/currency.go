@@ -5,6 +5,7 @@ import (
 	"encoding/binary"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 )
 
@@ -63,4 +64,31 @@ func (t *Topology) AllDecimals() []Decimals {
 		}
 	}
 	return t.Decimals
+}
+
+// MaxDigits is the most decimal places that a currency can have.
+const MaxDigits = 18
+
+// DigitsByCode returns a table of decimal places by currency code. It is never nil.
+func DigitsByCode(table []Decimals) map[string]int {
+	digits := make(map[string]int, len(table))
+	for _, d := range table {
+		digits[d.Currency.String()] = int(d.Digits)
+	}
+	return digits
+}
+
+// ParseDigits is the inverse of DigitsByCode. The table is sorted by code.
+func ParseDigits(digits map[string]int) (table []Decimals, err error) {
+	for _, code := range slices.Sorted(maps.Keys(digits)) {
+		c, err := ParseCurrency(code)
+		if err != nil {
+			return nil, err
+		}
+		if n := digits[code]; n < 0 || n > MaxDigits {
+			return nil, fmt.Errorf("%s has %d decimal places: must be between 0 and %d", code, n, MaxDigits)
+		}
+		table = append(table, Decimals{Currency: c, Digits: uint8(digits[code])})
+	}
+	return table, nil
 }

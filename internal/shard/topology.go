@@ -42,7 +42,8 @@ type Topology struct {
 	OpeningBalance uint64    // minor units with which every founding account opens
 	Currency       Currency  // of the founding accounts
 	BankAccounts   []string  // names of further accounts of the bank itself, beside @world, @fees and @fx
-	// Decimals says how many digits people write behind the point, for currencies that ISO 4217 does not know. It may differ between servers.
+	// Decimals says how many digits people write behind the point, for currencies that ISO 4217 does not know. It may
+	// differ between servers; what the bank has recorded in its logs takes precedence.
 	Decimals []Decimals
 }
 

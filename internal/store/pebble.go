@@ -17,6 +17,7 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 
 	"raftbank/internal/datadir"
+	"raftbank/internal/ledger"
 )
 
 // Default sizes in bytes of a pebble table's memory.
@@ -32,11 +33,6 @@ const (
 	// failureGrace is how long a call may go on once something has failed: it may wait for what never succeeds.
 	failureGrace = 2 * time.Second
 )
-
-// pebbleFormat is the on-disk format of the id index. Pebble upgrades a database irreversibly when
-// it opens it with a higher format, which would prevent a rollback. So this is a named format and
-// never FormatNewest, and a release may adopt a higher one only after `upgrade finish`.
-const pebbleFormat = pebble.FormatValueSeparation
 
 // PebbleOptions bound the memory of a table on disk. Zero fields take the defaults.
 type PebbleOptions struct {
@@ -93,7 +89,7 @@ func pebbleOptions(fsys vfs.FS, o PebbleOptions, failure *pebbleFailure) *pebble
 		L0CompactionThreshold: 16, L0StopWritesThreshold: 40,
 		Merger:             newMerger(),
 		MaxOpenFiles:       200,
-		FormatMajorVersion: pebbleFormat,
+		FormatMajorVersion: pebbleFormats[ledger.LevelFirst], // a table that has a higher one keeps it
 		EventListener: &pebble.EventListener{
 			BackgroundError: func(err error) { failure.note(pebbleError(failure.path, "flush or compact id index", err)) },
 			DataCorruption:  func(info pebble.DataCorruptionInfo) { failure.note(damagedTable(info.Path, info.Details)) },

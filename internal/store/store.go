@@ -78,6 +78,7 @@ type Store struct {
 	pinned     *pinned // what other replicas fetch; nil: none does
 	history    *History
 	index      *Index
+	settings   settingsIndex
 	state      *ledger.State
 	back       writeBack
 	last       Checkpoint
@@ -235,7 +236,7 @@ func (s *Store) State(id shard.ID) (*ledger.State, error) {
 	invariant.Check(s.state == nil, "a store has one state")
 	if s.last.Index == 0 {
 		s.state = ledger.NewOn(id, s.history, s.index)
-		return s.state, nil
+		return s.state, s.settings.open(s.table, s.path, s.state)
 	}
 	var err error
 	s.state, err = ledger.Restore(id, s.history, s.index, ledger.Saved{Head: s.head, Page: func(number uint32) ([]byte, error) {
@@ -254,7 +255,7 @@ func (s *Store) State(id shard.ID) (*ledger.State, error) {
 	if index, term := s.state.Applied(); index != s.last.Index || term != s.last.Term {
 		return nil, datadir.Damaged(s.path, "contains a checkpoint whose header and ledger state disagree on the log position")
 	}
-	return s.state, nil
+	return s.state, s.settings.open(s.table, s.path, s.state)
 }
 
 func (s *Store) page(from View, number uint32) ([]byte, error) {
@@ -311,18 +312,21 @@ func (s *Store) Step(n int) *Job {
 		s.job.batch.Set(pageKey(nil, p.Number), p.Data)
 		s.job.bytes += uint64(len(p.Data))
 	}
-	s.setCheckpoint(&s.job.batch, c, s.end.tail, f.Head())
+	s.settings.save(&s.job.batch, c.Rows)
+	head := f.Head()
+	s.job.level = ledger.SavedLevel(head)
+	s.setCheckpoint(&s.job.batch, c, s.end.tail, head)
 	return s.job
 }
 
 // Done takes note of a Job whose Run has returned nil: its checkpoint is durable.
 func (s *Store) Done(j *Job) {
 	invariant.Check(j == s.job, "the job is the one under way")
-	s.job, s.last = nil, j.to
+	s.job, s.last, s.settings.saving = nil, j.to, nil
 }
 
 // Health returns the error that has stopped work in the background, if one has.
-func (s *Store) Health() error { return errors.Join(s.table.Health(), s.back.err) }
+func (s *Store) Health() error { return errors.Join(s.table.Health(), s.back.err, s.settings.err) }
 
 // Figures returns what the store has done since it was opened.
 func (s *Store) Figures() map[string]uint64 {
@@ -355,6 +359,7 @@ type Job struct {
 	names bool
 	batch Batch
 	bytes uint64 // of accounts
+	level uint32 // the format level of the checkpoint
 	to    Checkpoint
 }
 
@@ -373,6 +378,11 @@ func (j *Job) Run() error {
 	}
 	if err := j.store.table.Flush(); err != nil {
 		return err
+	}
+	if t, ok := j.store.table.(leveledTable); ok {
+		if err := t.raiseFormat(j.level); err != nil {
+			return err
+		}
 	}
 	// Before anybody relies on it.
 	body := binary.LittleEndian.AppendUint64(nil, j.to.Index)

@@ -45,13 +45,14 @@ var layers = map[string]layer{
 	"internal/transport": {Own: own("invariant", "shard", "ledger", "txn", "wire", "keys")},
 	// It reaches the disk through the rooms below, and nothing else of the world.
 	"internal/server": {Pure: true, Own: own("shard", "ledger", "wire", "raftgroup", "replica", "datadir", "raftlog", "store")},
-	"internal/node":   {Own: own("shard", "ledger", "txn", "wire", "api", "raftgroup", "replica", "datadir", "raftlog", "store", "server", "transport", "keys")},
-	"client":          {Own: own("invariant", "shard", "ledger", "txn", "wire", "api", "session", "transport", "clienthook", "keys", "backup", "config", "excerpt")},
+	"internal/node":   {Own: own("iso4217", "shard", "ledger", "txn", "wire", "api", "raftgroup", "replica", "datadir", "raftlog", "store", "server", "transport", "keys")},
+	"client":          {Own: own("iso4217", "invariant", "shard", "ledger", "txn", "wire", "api", "session", "transport", "clienthook", "keys", "backup", "config", "excerpt")},
 	// What tests, the demo and the command line may do with a client, and others may not.
 	"internal/clienthook": {Own: own("shard", "ledger", "txn", "wire", "api", "transport")},
 	// The bank over HTTP, through the public client.
 	"internal/httpapi": {Own: append(own("safetext", "excerpt", "textenc"), "client")},
 
+	"internal/iso4217":  {},
 	"internal/excerpt":  {Pure: true},
 	"internal/safetext": {Pure: true},
 	"internal/workbook": {},

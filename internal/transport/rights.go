@@ -35,7 +35,10 @@ var changeRights = map[ledger.ChangeKind]keys.Rights{
 	ledger.ChangeLevel:  keys.Operate,
 	ledger.ChangeBackup: keys.Operate,
 	ledger.ChangeErase:  keys.Accounts,
-	ledger.ChangeRefuse: keys.Transfer,
+
+	ledger.ChangeConfirmDecimals: keys.Operate,
+	ledger.ChangeAddDecimals:     keys.Accounts,
+	ledger.ChangeRefuse:          keys.Transfer,
 }
 
 // fromBank reports whether an account of the bank itself pays something: that makes money.

@@ -132,6 +132,20 @@ func (v *View) Statement(m *wire.QueryRequest) (*api.History, error) {
 	if err != nil {
 		return nil, err
 	}
+	if m.Text != "" {
+		at, err := strconv.ParseInt(m.Text, 10, 64)
+		if err != nil {
+			return nil, fmt.Errorf("invalid time %.40q: must be Unix nanoseconds", m.Text)
+		}
+		then, known := v.State.SettingsAt(m.Account, at)
+		if !known {
+			then.Settings = ledger.Settings{Version: now.Version, CreditLine: now.CreditLine, State: now.State}
+		}
+		for i := range lines {
+			lines[i].After.Use(then.Settings)
+			lines[i].SettingsKnown = known
+		}
+	}
 	h := &api.History{
 		Account: m.Account.String(), Shard: int(s), Cluster: s.String(), Freshness: v.freshness(m.Strong),
 		Name: v.State.NameOf(m.Account), Currency: now.Currency.String(), Held: now.Held.String(),
@@ -161,6 +175,9 @@ func (v *View) historyLine(l *ledger.StatementLine) api.HistoryLine {
 	out := api.HistoryLine{
 		TimeNs: row.TimeNs, Index: row.Index, Term: raftgroup.Elections(row.Term), Row: row.Position,
 		Balance: l.After.Balance().String(), Available: availableOf(&l.After),
+	}
+	if l.SettingsKnown {
+		out.CreditLine, out.State = l.After.CreditLine.String(), stateNames[l.After.State]
 	}
 	if l.Opening {
 		out.Result, out.Amount = api.LineOpening, l.After.Balance().String()

@@ -310,6 +310,7 @@ const (
 	QueryHolds     QueryKind = 5  // api.Holds: the one of ID; without it those of Account, placed before the row in Cursor
 	QueryClosing   QueryKind = 6  // api.Accounts: all, as an audit's cut found them. Cursor is the audit's number, or an answer's Next
 	QueryRows      QueryKind = 7  // ledger.RowSize bytes for each of Limit rows, fewer if the server has no more. Cursor is the first one's number
+	QueryDecimals  QueryKind = 8  // api.Decimals; with the currencies in use if Limit is not 0
 	QueryHoldsFor  QueryKind = 20 // api.Holds: those whose payee is Account, placed before the row in Cursor
 )
 
@@ -327,7 +328,9 @@ type QueryRequest struct {
 	Currency shard.Currency
 	Names    []string        // QueryAccounts
 	Accounts []shard.Account // QueryAccounts
-	Text     string          // QueryAccounts
+	// Text is a prefix for QueryAccounts. For QueryStatement it may be a time in Unix nanoseconds: all
+	// lines then count the account's settings at that time.
+	Text string
 }
 
 // AdminRequest asks one server something rare; Body and the reply's Body are JSON of the types in

@@ -17,6 +17,7 @@ func (k *checker) statementsAreRight() {
 				continue // beyond what is promised
 			}
 			s.do(func() { // as in a turn: a damaged block that nobody has read until now ends the server
+				k.pastSettingsAreRight(t, s)
 				for _, a := range k.w.load.accounts {
 					if m := t.model[a]; m != nil {
 						k.statementIsRight(t, s, a, m)

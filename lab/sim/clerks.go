@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 
 	"raftbank/internal/ledger"
 	"raftbank/internal/session"
@@ -62,9 +63,14 @@ func (l *workload) clerk(c *clientProc) {
 	k := &l.clerks
 	switch n := k.rng.IntN(100); {
 	case l.raiseLevel(c):
+	case n >= 97:
+		l.recordDecimals(c)
 	case n < 12 || len(k.accounts) < 2:
 		owner := k.rng.IntN(5)
 		o := ledger.Opening{Name: fmt.Sprintf("owner-%d:%d", owner, k.rng.IntN(3)), Currency: clerkCurrencies[owner%2], CreditLine: ledger.Units(uint64(owner % 3 * 10))}
+		if owner == 4 {
+			o.Name = strings.TrimPrefix(o.Name, "owner-") // allowed from ledger.LevelFacts on
+		}
 		home, _ := l.w.topology.ShardOf(shard.InSeries(shard.SeriesOf(shard.OwnerOf(o.Name)), 1))
 		l.change(c, home, o.Change())
 	case n < 18:
@@ -245,6 +251,7 @@ func (k *checker) clerksAreRight() {
 				continue
 			}
 			k.sameHolds(t, s.machine.State(), s.name())
+			k.factsAreRight(t, s)
 			revoked := map[string]bool{}
 			for _, v := range s.machine.State().Revoked() {
 				revoked[v.Token] = true

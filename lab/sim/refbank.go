@@ -303,6 +303,8 @@ func (s *refShard) change(c ledger.Change) verdict {
 		s.revoked[string(c[9:])] = true
 	case ledger.ChangeLevel:
 		s.level = max(s.level, le.Uint32(c[1:]))
+	case ledger.ChangeConfirmDecimals, ledger.ChangeAddDecimals:
+		return s.recordDecimals(c)
 	case ledger.ChangeBackup:
 		s.backup = max(s.backup, le.Uint32(c[1:]))
 	case ledger.ChangeRefuse:
@@ -317,6 +319,9 @@ func (s *refShard) change(c ledger.Change) verdict {
 		}
 	case ledger.ChangeOpen:
 		currency, line, name := shard.Currency(le.Uint32(c[1:])), amount(c[5:]), string(c[21:])
+		if name[0] <= '9' && s.level < ledger.LevelFacts {
+			return verdict{code: ledger.ResultNoEffect, reason: ledger.ReasonBadName}
+		}
 		series := shard.SeriesOf(shard.OwnerOf(name))
 		if home, _ := s.smap.Shard(shard.InSeries(series, 1)); home != s.id {
 			return verdict{code: ledger.ResultNoEffect, reason: ledger.ReasonNoAccount}
@@ -349,6 +354,7 @@ func (s *refShard) change(c ledger.Change) verdict {
 			return verdict{code: ledger.ResultConflict, reason: ledger.ReasonNotEmpty}
 		}
 		a.line, a.state, a.version = line, state, version+1
+		a.changes = append(a.changes, refSettings{s.rows, amountOf(line), state})
 		s.rows++
 	}
 	return verdict{code: ledger.ResultChanged}

@@ -19,7 +19,8 @@ type refShard struct {
 	given    map[uint32]uint64 // the last number of each series
 	holds    map[ledger.TransferID]*refHold
 	revoked  map[string]bool
-	backup   uint32 // the cut of the newest that was noted
+	decimals map[string]int // nil until a table is confirmed
+	backup   uint32         // the cut of the newest that was noted
 	level    uint32
 	bank     int   // how many accounts the bank itself has
 	timeNs   int64 // of the newest entry
@@ -65,6 +66,7 @@ type refAccount struct {
 	currency                          shard.Currency
 	state                             ledger.AccountState
 	version                           uint32
+	changes                           []refSettings
 	bank                              bool
 }
 

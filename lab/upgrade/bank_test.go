@@ -11,8 +11,10 @@ import (
 	"raftbank/client"
 	"raftbank/internal/clienthook"
 	"raftbank/internal/freeport"
+	"raftbank/internal/ledger"
 	"raftbank/internal/node"
 	"raftbank/internal/shard"
+	"raftbank/internal/wire"
 	"raftbank/lab/process"
 )
 
@@ -28,11 +30,20 @@ type bank struct {
 	ended    chan error
 }
 
-func openBank(t *testing.T, dir string) *bank {
+// openBank starts the servers. decimals are their [decimals] tables, if they have any.
+func openBank(t *testing.T, dir string, decimals ...table) *bank {
+	t.Helper()
+	return openBankIn(t, dir, "", decimals...)
+}
+
+// openBankIn is openBank with a currency for the founding accounts.
+func openBankIn(t *testing.T, dir, currency string, decimals ...table) *bank {
 	t.Helper()
 	ports, err := freeport.Take(2)
 	must(t, err)
 	b := &bank{t: t, topology: &shard.Topology{OpeningBalance: 100}, ended: make(chan error, len(ports))}
+	b.topology.Currency, err = shard.ParseCurrency(currency)
+	must(t, err)
 	for i, port := range ports {
 		first := shard.Account(10*i + 1)
 		b.topology.Clusters = append(b.topology.Clusters, shard.Cluster{Shard: shard.ID(i + 1), Range: shard.Range{First: first, Last: first + 9},
@@ -40,9 +51,13 @@ func openBank(t *testing.T, dir string) *bank {
 	}
 	ctx, cancel := context.WithCancel(context.Background())
 	b.stop = cancel
-	for _, s := range b.topology.Servers() {
+	for i, s := range b.topology.Servers() {
+		own := b.topology
+		if i < len(decimals) {
+			own = b.with(decimals[i])
+		}
 		go func() {
-			b.ended <- node.Run(ctx, node.Options{Server: s.ID, Topology: b.topology, DataDir: filepath.Join(dir, s.ID.String()),
+			b.ended <- node.Run(ctx, node.Options{Server: s.ID, Topology: own, DataDir: filepath.Join(dir, s.ID.String()),
 				Logger: slog.New(slog.DiscardHandler), Storage: node.Storage{SegmentSize: 16 << 10, CheckpointSize: 64 << 10}})
 		}()
 	}
@@ -70,6 +85,16 @@ func (b *bank) await(what string, done func(client.Status) bool) {
 	})
 	must(b.t, gone)
 	must(b.t, err)
+}
+
+// change sends a change to a cluster, past the client.
+func (b *bank) change(s shard.ID, c ledger.Change) {
+	b.t.Helper()
+	b.await("the change is applied", func(client.Status) bool {
+		reply, err := clienthook.Ask(context.Background(), b.topology.Cluster(s).Servers[0].Addr,
+			&wire.ChangeRequest{Header: wire.Header{Request: 1, Shard: s, Epoch: shard.MapEpoch}, Changes: []ledger.Change{c}})
+		return err == nil && reply.Status == wire.StatusOK && reply.Results[0].Code == ledger.ResultChanged
+	})
 }
 
 // close ends the servers. Once more does nothing.

@@ -122,6 +122,9 @@ func look(t *testing.T, dir string, about *facts) *facts {
 		h, err := b.History(ctx, a, client.HistoryOptions{})
 		must(t, err)
 		h.Freshness, h.Next = client.Freshness{}, ""
+		for i := range h.Lines { // 0.2.0 did not report them; see TestAvailableAtAnEarlierMoment
+			h.Lines[i].CreditLine, h.Lines[i].State = "", ""
+		}
 		f.Statements = append(f.Statements, h)
 	}
 	for _, h := range about.Holds {
