@@ -135,11 +135,13 @@ func (k *known) of(a Account) (named, bool) {
 	return i, ok
 }
 
-func (k *known) named(name string) (Account, bool) {
+// fill sets the account of each name that is cached, and zero for the others.
+func (k *known) fill(accounts []Account, names []string) {
 	k.mu.RLock()
 	defer k.mu.RUnlock()
-	a, ok := k.byName[name]
-	return a, ok
+	for i, name := range names {
+		accounts[i] = k.byName[name]
+	}
 }
 
 // Opening says which account is to be opened.
@@ -304,7 +306,11 @@ func (c *Client) Find(ctx context.Context, text string) (Account, error) {
 func (c *Client) FindAll(ctx context.Context, texts ...string) ([]Account, error) {
 	out := make([]Account, len(texts))
 	names, wanted := map[shard.ID][]string{}, map[string]bool{}
+	c.accounts.fill(out, texts)
 	for i, text := range texts {
+		if out[i] != 0 {
+			continue
+		}
 		own, ofBank := c.topology.BankAccount(text)
 		number, err := ParseAccount(text)
 		switch {
@@ -319,9 +325,7 @@ func (c *Client) FindAll(ctx context.Context, texts ...string) ([]Account, error
 			if bad := shard.CheckName(text); bad != nil {
 				return nil, &Error{Code: CodeUsage, Phase: "route", Message: bad.Error()}
 			}
-			if a, ok := c.accounts.named(text); ok {
-				out[i] = a
-			} else if !wanted[text] {
+			if !wanted[text] {
 				home := c.homeOf(text)
 				names[home], wanted[text] = append(names[home], text), true
 			}
