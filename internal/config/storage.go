@@ -28,7 +28,7 @@ type StorageField struct {
 
 // DefaultStorage returns what counts where neither file nor flags say anything.
 func DefaultStorage() Storage {
-	return Storage{LogMemoryMiB: 32, IndexWindow: 1 << 18, IndexMemoryMiB: 64, IndexFilterMiB: 128, HistoryMemoryMiB: 4,
+	return Storage{LogMemoryMiB: 32, IndexWindow: 1 << 18, IndexMemoryMiB: 32, IndexFilterMiB: 128, HistoryMemoryMiB: 4,
 		LogSegmentMiB: 8, CheckpointMiB: 64, MaxLogMiB: 1024}
 }
 

@@ -2,6 +2,7 @@ package store
 
 import (
 	"cmp"
+	"slices"
 	"sync"
 	"unsafe"
 
@@ -24,7 +25,7 @@ const (
 	// A partition is given freshBits per id when it is loaded, and is loaded again when fewer than
 	// crowdedBits remain. Below usefulBits, a Bloom filter is not worth its memory.
 	freshBits   = 42
-	crowdedBits = 14
+	crowdedBits = 20
 	usefulBits  = 3
 	// A young partition gets a block per id, up to minPartitionBlocks, so that it is not loaded again
 	// after every few runs.
@@ -50,6 +51,7 @@ type idFilter struct {
 	mu                    sync.Mutex // guards usedBlocks while preload is running
 	due                   uint64     // lookups that found their partition in need of loading
 	members               []uint32   // buffer of load
+	warmed                uint64     // keeps the compiler from dropping the loads of add
 }
 
 // partition is the filter of some buckets of one tier.
@@ -135,10 +137,17 @@ func (f *idFilter) add(r *bucketRun) {
 	if planted.On(planted.IDFilterStale) {
 		return
 	}
-	for _, e := range r.ids {
-		p, m := f.locate(r.tier, e.hash)
-		if p.ids++; len(p.blocks) > 0 {
-			p.block(m).set(pattern(m))
+	for ids := range slices.Chunk(r.ids, 64) {
+		for _, e := range ids { // as in warm
+			if p, m := f.locate(r.tier, e.hash); len(p.blocks) > 0 {
+				f.warmed += p.block(m)[0]
+			}
+		}
+		for _, e := range ids {
+			p, m := f.locate(r.tier, e.hash)
+			if p.ids++; len(p.blocks) > 0 {
+				p.block(m).set(pattern(m))
+			}
 		}
 	}
 }

@@ -123,7 +123,7 @@ func TestGroupOfTheReleaseIsKept(t *testing.T) {
 	r := newStoreRun(t, vfs.NewMem(), NewMemoryTable(), 1)
 	counted := uint64(0)
 	r.drawID = func() ledger.TransferID {
-		if r.durable.Rows < 100 && r.rng.IntN(20) > 0 {
+		if r.durable.Rows < 400 && r.rng.IntN(40) > 0 {
 			return testID(r.rng.Uint64(), 1)
 		}
 		counted++
@@ -132,7 +132,7 @@ func TestGroupOfTheReleaseIsKept(t *testing.T) {
 	for turn, start := range []func(){r.startReleased, r.start, r.startReleased} {
 		start()
 		r.checkIDs()
-		for r.durable.Rows < uint64(100+200*turn) {
+		for r.durable.Rows < uint64(400+200*turn) {
 			must(t, r.step())
 		}
 		must(t, errors.Join(r.store.Close(), r.dir.Close()))
