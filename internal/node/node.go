@@ -60,7 +60,7 @@ type Options struct {
 type Storage struct {
 	LogBytes       int64 // of the newest log entries, for followers that are a little behind. Default 32 MiB
 	IndexWindow    int   // newest ids, of which up to twice as many are held, 90 bytes each in all. Default 262,144
-	IndexBytes     int64 // of blocks and filters of the id index that were read. Default 64 MiB
+	IndexBytes     int64 // of blocks and filters of the id index that were read. Default 32 MiB
 	FilterBytes    int64 // at most, of the filter of scattered ids. Default 128 MiB
 	HistoryBytes   int64 // of blocks of history that were read. Default 4 MiB
 	SegmentSize    int64 // of a file of the log. Default 8 MiB

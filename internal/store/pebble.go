@@ -23,7 +23,7 @@ import (
 // Default sizes in bytes of a pebble table's memory.
 const (
 	defaultMemTableBytes   = 4 << 20
-	defaultTableCacheBytes = 64 << 20
+	defaultTableCacheBytes = 32 << 20
 	// runBytesPerSync is after how much of a run the kernel is told to write it: the sync at its end must not be long,
 	// since the log's wait for the same disk.
 	runBytesPerSync = 512 << 10
@@ -37,7 +37,7 @@ const (
 // PebbleOptions bound the memory of a table on disk. Zero fields take the defaults.
 type PebbleOptions struct {
 	MemTableBytes int64 // of one memtable, of checkpoints alone; up to four exist. Default 4 MiB
-	CacheBytes    int64 // of blocks and filters. Default 64 MiB
+	CacheBytes    int64 // of blocks and filters. Default 32 MiB
 }
 
 // pebbleTable is a Table in a pebble database without its write-ahead log: the raft log is ours already.
