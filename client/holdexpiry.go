@@ -47,7 +47,7 @@ func (c *Client) placeAgain(ctx context.Context, t *Transfer, lasts time.Duratio
 	first, err := askQuery[ShardTransfer](ctx, c, home, 0, &wire.QueryRequest{Kind: wire.QueryTransfer, ID: ledger.TransferID(t.ID)})
 	switch {
 	case err != nil && lasts > 0:
-		*res = Result{Transfer: *t, Outcome: Unknown, Shard: int(home), Detail: "the id is already in use, possibly by this same hold: " + err.Error()}
+		*res = Result{Transfer: *t, Outcome: Unavailable, Shard: int(home), Detail: "the id is already in use, possibly by this same hold: " + err.Error()}
 		return res.Err()
 	case err != nil || len(first.Parts) != 1 || len(first.Entries) == 0 || first.UserData == t.UserData ||
 		first.Parts[0].From != t.From || first.Parts[0].To != t.To || first.Parts[0].Amount != t.Amount:

@@ -6,6 +6,9 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"raftbank/internal/shard"
+	"raftbank/internal/wire"
 )
 
 func TestHoldDurationIdentifiesARetry(t *testing.T) {
@@ -38,6 +41,27 @@ func TestHoldDurationIdentifiesARetry(t *testing.T) {
 		if _, err = c.PlaceHold(t.Context(), h); !errors.Is(err, ErrIDConflict) || !strings.Contains(err.Error(), "extend") {
 			t.Errorf("the old hold for two weeks: %v", err)
 		}
+	})
+}
+
+// TestHoldRetryThatCannotBeChecked: a retry must not be called a conflict because the first request
+// cannot be read.
+func TestHoldRetryThatCannotBeChecked(t *testing.T) {
+	inBubble(t, Options{}, func(t *testing.T, n *network, c *Client) {
+		h := Hold{ID: NewID(), From: 1, To: 2, Amount: Units(1), For: time.Hour, End: time.Unix(1_900_000_000, 0)}
+		_, err := c.PlaceHold(t.Context(), h)
+		wantError(t, "first request", err, nil)
+		n.set(func() {
+			n.twist = func(_ shard.ServerID, r *wire.Reply) error {
+				if len(r.Body) > 0 { // of a query
+					r.Status, r.Body = wire.StatusBusy, nil
+				}
+				return nil
+			}
+		})
+		h.End = h.End.Add(time.Minute)
+		_, err = c.PlaceHold(t.Context(), h)
+		wantError(t, "retry", err, ErrUnavailable)
 	})
 }
 

@@ -384,22 +384,6 @@ func TestRefusedLineTakenOut(t *testing.T) {
 	}
 }
 
-// deafHolds does not know whether there is a hold.
-type deafHolds struct{ staysOpen }
-
-func (deafHolds) SelectHold(context.Context, client.HoldQuery) (client.HoldInfo, error) {
-	return client.HoldInfo{}, noServer(1)
-}
-
-// TestHoldAgainInTheDark: the end of a hold follows from the moment. If nobody knows whether it is there, it must not be asked for with another one.
-func TestHoldAgainInTheDark(t *testing.T) {
-	c := staysOpen{newBank(t)}
-	runFake(c, "", nil, strings.Fields("hold 1 2 3 --for 99999d --id booking")...)
-	if code, out, errs := runFake(deafHolds{c}, "", nil, strings.Fields("hold 1 2 3 --for 99998d --id booking")...); code != exitUnavailable {
-		t.Errorf("exit %d, want %d\n%s%s", code, exitUnavailable, out, errs)
-	}
-}
-
 // TestDigitsOfISO: everybody who is told amounts in the smallest unit means the one of ISO 4217.
 func TestDigitsOfISO(t *testing.T) {
 	for code, want := range map[client.Currency]int{"COP": 2, "IDR": 2, "IQD": 3, "JPY": 0, "KWD": 3, "EUR": 2, "XXL": 0, "XCG": 2, "DEM": 2} {

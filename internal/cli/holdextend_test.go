@@ -31,13 +31,13 @@ func TestHoldFromPlacementToEnd(t *testing.T) {
 		code int
 		text string
 	}{
-		{"hold 1 1002 8 --id a --for 9000d", exitOK, "committed"},
-		{"hold 1 1002 8 --id a --for 18000d", exitRefused, "different duration"},
+		{"hold 1 1002 8 --id a --for 29000d", exitOK, "committed"},
+		{"hold 1 1002 8 --id a --for 58000d", exitRefused, "different duration"},
 		{"hold extend a --until 2200-01-01T00:00:00Z -o csv", exitOK, "held,2200-01-01T00:00:00Z"},
 		{"hold extend a --until 2200-01-01T00:00:00Z -o csv", exitOK, "held,2200-01-01T00:00:00Z"},
 		{"hold extend a --for 1d", exitUsage, "already lasts until 2200"},
 		{"hold extend b --for 1d", exitRefused, "there is no hold b"},
-		{"hold 1 1002 8 --id a --for 9000d", exitOK, "committed"},
+		{"hold 1 1002 8 --id a --for 29000d", exitOK, "committed"},
 		{"resolve " + key.String() + " -o csv", exitOK, ",held,"},
 		{"resolve a", exitRefused, "status is held"},
 		{"cancel " + key.String(), exitRefused, "raftbank hold release"},

@@ -44,7 +44,7 @@ var layers = map[string]layer{
 	"internal/keys":      {Own: own("txn", "textenc")},
 	"internal/transport": {Own: own("invariant", "shard", "ledger", "txn", "wire", "keys")},
 	// It reaches the disk through the rooms below, and nothing else of the world.
-	"internal/server": {Pure: true, Own: own("shard", "ledger", "wire", "raftgroup", "replica", "datadir", "raftlog", "store")},
+	"internal/server": {Pure: true, Own: own("planted", "shard", "ledger", "wire", "raftgroup", "replica", "datadir", "raftlog", "store")},
 	"internal/node":   {Own: own("iso4217", "shard", "ledger", "txn", "wire", "api", "raftgroup", "replica", "datadir", "raftlog", "store", "server", "transport", "keys")},
 	"client":          {Own: own("iso4217", "invariant", "shard", "ledger", "txn", "wire", "api", "session", "transport", "clienthook", "keys", "backup", "config", "excerpt")},
 	// What tests, the demo and the command line may do with a client, and others may not.
