@@ -31,6 +31,7 @@ const (
 
 // forOwners are the routes that a token with an owner can use: they hold it to the owner's accounts.
 var forOwners = map[string]bool{
+	"GET /v1/currencies/{currency}":             true,
 	"GET /v1/accounts":                          true,
 	"GET /v1/accounts/{account}":                true,
 	"GET /v1/accounts/{account}/entries":        true,
@@ -89,6 +90,7 @@ var rights = map[string]right{
 	"POST /v1/batches":                          transfer,
 	"GET /v1/events":                            read,
 	"GET /v1/events/page":                       read,
+	"GET /v1/currencies/{currency}":             read,
 	"GET /v1/status":                            read,
 	"POST /v1/audits":                           operate,
 	"GET /v1/audits/{audit}/accounts":           operate,

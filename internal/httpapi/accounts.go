@@ -37,7 +37,7 @@ type accountAnswer struct {
 	Account    client.Account      `json:"account" doc:"The account number."`
 	Name       string              `json:"name,omitempty" doc:"The account name. Founding accounts have none."`
 	Currency   client.Currency     `json:"currency,omitempty"`
-	At         time.Time           `json:"at,omitzero" doc:"Present if the request had ?at=TIME. The only amounts returned are then balance and available."`
+	At         time.Time           `json:"at,omitzero" doc:"Present if the request had ?at=TIME. The response then has the balance, available, credit_line and state of that time. If credit_line is absent, the server does not know it yet, and available counts the current one."`
 	Balance    string              `json:"balance,omitempty" doc:"Posted credits minus posted debits. It can be negative if the account has a credit line."`
 	Available  string              `json:"available,omitempty" doc:"What the account can spend: balance - held - pending_out + credit_line."`
 	Held       *client.Amount      `json:"held,omitempty" doc:"The amount set aside by active holds."`
@@ -176,6 +176,9 @@ func (a *API) getAccount(ctx context.Context, in *struct {
 		return nil, a.historyProblem(ctx, account, err)
 	}
 	out := accountAnswer{Account: account, At: in.At, Balance: then.Balance, Available: then.Available}
+	if line, err := client.ParseAmount(then.CreditLine); err == nil {
+		out.CreditLine, out.State = &line, client.AccountState(then.State)
+	}
 	if now := time.Now(); in.At.After(now) { // nobody knows what comes until then
 		out.At = now.UTC()
 	}

@@ -34,6 +34,7 @@ type Bank interface {
 	Events(ctx context.Context, after string) (client.Events, error)
 
 	Decimals() map[client.Currency]int
+	DecimalPlaces(ctx context.Context, code client.Currency) (int, error)
 	FindAll(ctx context.Context, texts ...string) ([]client.Account, error)
 	Names(ctx context.Context, accounts ...client.Account) map[client.Account]string
 	CurrencyOf(ctx context.Context, accounts ...client.Account) (client.Currency, error)

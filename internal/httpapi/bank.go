@@ -18,7 +18,7 @@ const maxLag = 10_000
 type statusAnswer struct {
 	AnyMayStop bool                    `json:"any_server_may_stop" doc:"True if any single server can be stopped now without making an account unavailable."`
 	Problems   []string                `json:"problems" nullable:"false" doc:"Descriptions of current problems. Empty if the bank is healthy."`
-	Decimals   map[client.Currency]int `json:"decimals,omitempty" doc:"The number of decimal places of each configured currency that is not in ISO 4217."`
+	Decimals   map[client.Currency]int `json:"decimals,omitempty" doc:"The number of decimal places of each currency that is not in ISO 4217, or that this bank counts differently. It can be 10 s old; to convert an amount, use GET /v1/currencies/{currency}."`
 	client.Status
 }
 
@@ -33,6 +33,7 @@ func (a *API) bankRoutes(api huma.API) {
 			"All responses of the bank are delayed by about one round trip.",
 	}, []string{codeBusy, codeUnavailable, codeConfigurations}, a.postAudit)
 	a.closingRoutes(api)
+	a.currencyRoutes(api)
 }
 
 func (a *API) getStatus(ctx context.Context, _ *struct{}) (*body[statusAnswer], error) {

@@ -29,6 +29,7 @@ var examples = map[string]example{
 		`{` + exampleAccount + `,"balance":"8750","available":"13750","credit_line":"5000","version":1,"server":4,"applied":35}`},
 	"getAccount": {"accounts", "",
 		`{` + exampleAccount + `,"balance":"8750","available":"8750","credit_line":"0","version":0,"server":4,"applied":31}`},
+	"getCurrency": {"accounts", "", `{"currency":"EUR","decimal_places":2,"withdrawn":false}`},
 	"listAccounts": {"accounts", "",
 		`{"accounts":[{` + exampleAccount + `,"balance":"8750","available":"8750","credit_line":"0","version":0}],"next":"user-42:eur"}`},
 	"listEntries": {"accounts", "",

@@ -142,6 +142,8 @@ func (b *fake) OwnerOf(ctx context.Context, a client.Account) (string, error) {
 	return owner, nil
 }
 
+func (b *fake) DecimalPlaces(context.Context, client.Currency) (int, error) { return 2, b.err }
+
 func (b *fake) Decimals() map[client.Currency]int { return nil }
 
 func (b *fake) CurrencyOf(context.Context, ...client.Account) (client.Currency, error) {

@@ -39,6 +39,7 @@ const (
 	codeNoAccount       = "account_not_found"
 	codeNoHold          = "hold_not_found"
 	codeHoldAmbiguous   = "hold_ambiguous"
+	codeNoCurrency      = "currency_not_found"
 	codeNoTransfer      = "transfer_not_found"
 	codeNoAudit         = "audit_not_found"
 	codeNotAcceptable   = "not_acceptable"
@@ -80,6 +81,7 @@ var meanings = map[string]meaning{
 	codeNoRoute:         {404, "Path not found", appliedNo, retryNo},
 	codeNoAccount:       {404, "Account not found", appliedNo, retryNo},
 	codeNoHold:          {404, "Hold not found", appliedUnknown, retryNo},
+	codeNoCurrency:      {404, "Currency not found", appliedNo, retryNo},
 	codeNoTransfer:      {404, "Transfer not found", appliedUnknown, retryNo},
 	codeNoAudit:         {404, "Audit not found", appliedNo, retryNo},
 	codeMethod:          {405, "Method not allowed", appliedNo, retryNo},

@@ -21,6 +21,7 @@ var schemaNames = map[reflect.Type]struct{ name, doc string }{
 	reflect.TypeFor[accountAnswer]():       {"Account", "An account with its balances and settings."},
 	reflect.TypeFor[client.AccountInfo]():  {"AccountSummary", "An account in a list."},
 	reflect.TypeFor[accountsAnswer]():      {"AccountPage", "A page of accounts."},
+	reflect.TypeFor[currencyAnswer]():      {"Currency", "How the bank writes the amounts of a currency."},
 	reflect.TypeFor[entry]():               {"StatementEntry", "One change of an account."},
 	reflect.TypeFor[entriesAnswer]():       {"StatementPage", "A page of an account's statement."},
 	reflect.TypeFor[order]():               {"TransferRequest", "A transfer to send."},

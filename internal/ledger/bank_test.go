@@ -281,6 +281,10 @@ func (b *bank) check() {
 				if err != nil {
 					b.t.Fatalf("statement of %d: %v", s.accounts.id(i), err)
 				}
+				if from == nil && len(lines) > 0 && !a.Bank { // its settings may have changed since its newest line
+					now, _ := s.SettingsBefore(s.accounts.id(i), s.RowCount())
+					lines[0].After.Use(now.Settings)
+				}
 				if from == nil && len(lines) > 0 && lines[0].After != a.Account {
 					b.t.Fatalf("account %d is %+v, its newest line says %+v", s.accounts.id(i), a.Account, lines[0].After)
 				}

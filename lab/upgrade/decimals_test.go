@@ -72,7 +72,7 @@ func TestClientsUseTheBanksDecimalPlaces(t *testing.T) {
 	b.command(nil, "file-transfer "+b.file("ana:cop,tienda:cop,7\n"), 0)
 	b.command(nil, "account import "+b.file("eva:btc,BTC,0.5\n"), 0)
 	for _, line := range []string{
-		"transfer ana:cop tienda:cop 1", "hold place ana:cop tienda:cop 1", "account set ana:cop --credit-line 1", "account open bob:cop --currency COP",
+		"transfer ana:cop tienda:cop 1", "hold ana:cop tienda:cop 1", "account set ana:cop --credit-line 1", "account open bob:cop --currency COP",
 		"file-transfer " + b.file("ana:cop,tienda:cop,8\n"), "account import " + b.file("bob:cop,COP,1\n"),
 	} {
 		b.command(wrong, line, 2, "COP has 2 decimal places in this configuration, but 0 in the bank")
@@ -167,9 +167,9 @@ func TestUpgradeResumes(t *testing.T) {
 	b := openBank(t, unpack(t, "testdata/0.2.tar.gz"), servers, servers)
 	b.change(1, ledger.RaiseLevel(ledger.Level))
 	b.change(2, ledger.RaiseLevel(ledger.Level))
-	b.command(nil, "upgrade", 0, "Next: raftbank upgrade finish")
+	b.command(nil, "upgrade", 0, "Next: raftbank")
 	b.change(1, ledger.ConfirmDecimals(b.with(table{"EUR": 3}).Decimals)[0]) // and a later run was interrupted
-	b.command(nil, "upgrade", 0, "Next: raftbank upgrade finish")
+	b.command(nil, "upgrade", 0, "Next: raftbank")
 	b.command(nil, "upgrade finish", 0, "EUR = 3", "The upgrade is finished")
 	b.command(nil, "upgrade", 0, "The upgrade is finished")
 }

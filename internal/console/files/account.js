@@ -2,7 +2,7 @@
 
 import { call, get, newID, pay, Problem } from "./api.js";
 import { holdLists } from "./holds.js";
-import { account, cents, clock, day, digits, el, every, money, rows, shortID, state, tell } from "./page.js";
+import { account, cents, clock, day, digits, el, every, learn, money, rows, shortID, state, tell } from "./page.js";
 
 export async function accounts(main, signal) {
   const status = await get("v1/status", signal);
@@ -161,6 +161,7 @@ export function payDialog(from, signal, done) {
     try {
       const customer = part.from.startsWith("@") ? part.to : part.from;
       const { currency } = customer.startsWith("@") ? {} : await get(`v1/accounts/${encodeURIComponent(customer)}`, signal);
+      if (currency) learn({ [currency]: (await get(`v1/currencies/${currency}`, signal)).decimal_places }); // never pay by a guess
       const amount = cents(part.amount, currency);
       if (amount === null) throw new Problem({ title: `${part.amount} is not a valid amount: use a format like ${money("1250", currency)}`, applied: "no" });
       part.amount = amount;

@@ -19,7 +19,7 @@ const pages = [
 
 const main = document.getElementById("main");
 let leave = new AbortController();
-let learnt = false; // how the bank writes its amounts: before any page shows one, or takes one
+let learnt = -Infinity; // when the bank's decimal places were read. Currencies can be added at any time
 
 async function go() {
   leave.abort();
@@ -34,8 +34,10 @@ async function go() {
   const [page, match] = pages.map(([form, page]) => [page, path.match(form)]).find(([, match]) => match) ?? [nowhere, [path]];
   main.replaceChildren();
   try {
-    if (!learnt) learn((await get("v1/status", here.signal)).decimals);
-    learnt = true;
+    if (performance.now() - learnt > 10_000) {
+      learn((await get("v1/status", here.signal)).decimals);
+      learnt = performance.now();
+    }
     await page(main, here.signal, ...match.slice(1));
   } catch (e) {
     fail(e, here);
