@@ -87,6 +87,7 @@ var layers = map[string]layer{
 	"lab/recorder":    {},
 	"lab/cli":         {},
 	"lab/process":     {},
+	"lab/certs":       {},
 	"lab/e2e":         {},
 	"lab/chaos":       {},
 	"lab/upgrade":     {},

@@ -63,8 +63,9 @@ func TestHTTPLimits(t *testing.T) {
 		stop()
 		c.settle()
 		c.expect(200, "committed", "PUT", "/v1/transfers/after-"+step.name, "{"+payment+"}")
-		t.Logf("%s took %s; the peak so far is %d MiB", step.name, time.Since(start).Round(time.Second), c.peakKiB()>>10)
-		if guarded := strings.Contains(c.server.Log(), "HTTP connections because"); guarded != (step.name == "floods") {
+		t.Logf("%s took %s; so far the process has used %d s of CPU and up to %d MiB",
+			step.name, time.Since(start).Round(time.Second), c.metric("process_cpu_seconds_total"), c.peakKiB()>>10)
+		if guarded := c.guarded(); guarded != (step.name == "floods") {
 			t.Errorf("after %s, connections were closed for lack of memory: %t", step.name, guarded)
 		}
 	}
@@ -164,8 +165,8 @@ func (c *capped) counts(ctx context.Context) {
 		{crowd{10_000, 20, "GET", statement, "", 0}, 4096, "read requests: the limit is 4096"},
 		{crowd{10_000, 0, "GET", "/docs", "", 0}, 4096, "requests: the limit is 4096"},
 		{crowd{16_000, 20, "PUT", "/v1/transfers/no", "{", 1}, 8192, "requests: the limit is 8192"},
-		{crowd{200, 1, "POST", "/v1/batches", "{", 1}, 4, "batch uploads for token app-0: the limit per token is 4"},
-		{crowd{80, 20, "POST", "/v1/batches", "{", 1}, 64, "batch uploads: the limit is 64"},
+		{crowd{200, 1, "POST", "/v1/batches", "{", 1}, 16, "batch uploads for token app-0: the limit per token is 16"},
+		{crowd{320, 20, "POST", "/v1/batches", "{", 1}, 64, "batch uploads: the limit is 64"},
 	} {
 		ctx, stop := context.WithCancel(ctx)
 		c.admits(ctx, x.crowd, x.limit, x.refusal)
@@ -229,19 +230,22 @@ func (c *capped) floods(ctx context.Context) {
 	if text := batches.refusal.Load(); text == nil || !strings.Contains(*text, "batch uploads: the limit is 128 MiB") {
 		c.t.Errorf("16 batches of %d MiB got the refusal %v", len(heavy)>>20, text)
 	}
-	c.launch(ctx, crowd{8000, 20, "PUT", "/v1/transfers/no", strings.Repeat(" ", 64<<10-1), 1})
-	// Each of these headers takes about 20 times its size, which is over 2 GiB in all.
+	c.launch(ctx, crowd{2000, 20, "PUT", "/v1/transfers/no", strings.Repeat(" ", 64<<10-1), 1})
+	// Each of these headers takes about 20 times its size, which is over 1 GiB in all.
 	head := "GET /livez HTTP/1.1\r\n" + lines(20_000, func(i int) string { return strconv.FormatInt(int64(i), 36) + ":" })
 	var wg sync.WaitGroup
 	for range 50 {
 		wg.Go(func() {
-			for range 20 {
+			for i := 0; i < 12 || i < 100 && !c.guarded() && c.server.Running(); i++ {
 				_, _ = c.http1(ctx, head) // the server may close it at any time
 			}
 		})
 	}
 	wg.Wait()
 }
+
+// guarded reports whether the server has closed connections for lack of memory.
+func (c *capped) guarded() bool { return strings.Contains(c.server.Log(), "HTTP connections because") }
 
 // outcome counts what has become of a crowd.
 type outcome struct {
