@@ -117,6 +117,9 @@ func TestOpenAPIConventions(t *testing.T) {
 		if s["description"] == nil {
 			t.Errorf("the schema %s needs an entry in schemaNames", name)
 		}
+		if strings.HasSuffix(name, "Response") || strings.HasSuffix(name, "Params") {
+			t.Errorf("the schema %s needs another name: oapi-codegen makes types with this ending for each operation", name)
+		}
 		for field := range s.at("properties") {
 			p := s.at("properties", field)
 			_, nullable := p["type"].([]any)

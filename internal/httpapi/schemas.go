@@ -30,7 +30,7 @@ var schemaNames = map[reflect.Type]struct{ name, doc string }{
 	reflect.TypeFor[step]():                {"TransferStep", "One row that a cluster has recorded about a transfer."},
 	reflect.TypeFor[batchDocument]():       {"BatchRequest", "Independent transfers to send together."},
 	reflect.TypeFor[line]():                {"BatchTransfer", "A transfer in a batch."},
-	reflect.TypeFor[batchResults]():        {"BatchResponse", "The outcomes of the transfers of a batch."},
+	reflect.TypeFor[batchResults]():        {"BatchResult", "The outcomes of the transfers of a batch."},
 	reflect.TypeFor[holdOrder]():           {"HoldRequest", "A hold to place."},
 	reflect.TypeFor[captureOrder]():        {"CaptureRequest", "A payment from a hold."},
 	reflect.TypeFor[holdExtension]():       {"HoldExtensionRequest", "A later expiry for a hold."},
