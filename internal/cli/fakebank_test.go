@@ -236,6 +236,10 @@ func (b *fakeBank) Resolve(_ context.Context, id client.ID) (client.Result, erro
 	return b.apply(t), nil
 }
 
+func (b *fakeBank) Refuse(_ context.Context, id client.ID, why client.Reason) (client.Result, error) {
+	return client.Result{Transfer: client.Transfer{ID: id}, Outcome: client.Aborted, Reason: why}, nil
+}
+
 func (b *fakeBank) Cancel(ctx context.Context, id client.ID) (client.Result, error) {
 	if b.scenario != "empty" {
 		return b.Resolve(ctx, id)

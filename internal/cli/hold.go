@@ -167,6 +167,7 @@ func (a *App) placeHold(ctx context.Context, args []string, word string, h clien
 	p := client.Part{}
 	if h.ID, err = a.namedID("hold", word, &h.Note); err == nil {
 		p, err = a.part(ctx, c, args[0], args[1], args[2], "")
+		err = refuseID(ctx, c, h.ID, word, err)
 	}
 	if err != nil {
 		return a.answer(&v, &v.Error, unsent(err, word, "hold show"), nil)
@@ -242,7 +243,7 @@ func (a *App) captureHold(ctx context.Context, args []string, o captureOptions) 
 	var h client.HoldInfo
 	if err == nil {
 		h, err = c.SelectHold(ctx, client.HoldQuery{ID: q.Hold, From: q.From, Capture: q.ID, PayTo: q.To})
-		q.From, err = h.Payer(), asTyped(err, args[0], o.payer)
+		q.From = h.Payer()
 	}
 	if err == nil {
 		q.Amount, err = a.parseMoney(args[1], client.Currency(h.Currency))
@@ -253,6 +254,7 @@ func (a *App) captureHold(ctx context.Context, args []string, o captureOptions) 
 		q.And = append(q.And, p)
 	}
 	if err != nil {
+		err = asTyped(refuseID(ctx, c, q.ID, word, err), args[0], o.payer)
 		return a.answer(&v, &v.Error, unsent(err, word, "resolve"), nil)
 	}
 	r, err := c.CaptureHold(ctx, q)

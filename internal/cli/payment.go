@@ -106,7 +106,7 @@ func (a *App) runPayment(ctx context.Context, t transferArgs) error {
 	for ; len(words) > 0; words = words[4:] {
 		p, err := a.part(ctx, c, words[1], words[2], words[3], client.Currency(t.Currency))
 		if err != nil {
-			if errors.Is(err, client.ErrUnavailable) {
+			if err = refuseID(ctx, c, transfer.ID, t.ID, err); errors.Is(err, client.ErrUnavailable) {
 				v.Outcome = client.Unavailable
 			}
 			return a.answer(&v, &v.Error, unsent(err, t.ID, "resolve"), nil)
@@ -123,6 +123,25 @@ func (a *App) runPayment(ctx context.Context, t transferArgs) error {
 	}
 	a.Recorder.Observe(result)
 	return a.printTransfer(a.paymentOf(ctx, c, result, t.ID))
+}
+
+// refuseID uses up an id that the user chose, if err says that an account or hold does not exist.
+// As after any other refusal, repeating the command then never moves money. word is the id as typed.
+func refuseID(ctx context.Context, c bank, id client.ID, word string, err error) error {
+	var e *client.Error
+	if word == "" || !errors.As(err, &e) || e.Reason != client.ReasonNoAccount && e.Reason != client.ReasonNoHold {
+		return err
+	}
+	switch r, failed := c.Refuse(ctx, id, e.Reason); {
+	case errors.Is(failed, client.ErrCommitted):
+		conflict := client.Result{Transfer: client.Transfer{ID: id}, Outcome: client.Aborted, Reason: client.ReasonIDConflict}
+		return conflict.Err()
+	case r.Outcome != client.Aborted:
+		return failed
+	}
+	refused := *e
+	refused.Hint = strings.TrimPrefix(e.Hint+"; another attempt needs a new --id", "; ")
+	return &refused
 }
 
 // unsent says of an error that came before anything was sent that an earlier attempt under the same id may have been applied. look tells about it.

@@ -23,6 +23,7 @@ type Bank interface {
 	TransferBatch(ctx context.Context, ts []client.Transfer) ([]client.Result, error)
 	LookUp(ctx context.Context, ts []client.Transfer) ([]client.Known, error)
 	Cancel(ctx context.Context, id client.ID) (client.Result, error)
+	Refuse(ctx context.Context, id client.ID, why client.Reason) (client.Result, error)
 	EraseText(ctx context.Context, ids ...client.ID) (unknown []client.ID, err error)
 	GetTransfer(ctx context.Context, id client.ID) (client.TransferRecord, error)
 	Balance(ctx context.Context, a client.Account) (client.AccountBalance, error)

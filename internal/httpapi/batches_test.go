@@ -88,7 +88,7 @@ func TestMissingAccountWhileAClusterIsDown(t *testing.T) {
 
 type cannotCancel struct{ *fake }
 
-func (cannotCancel) Cancel(context.Context, client.ID) (client.Result, error) {
+func (cannotCancel) Refuse(context.Context, client.ID, client.Reason) (client.Result, error) {
 	return client.Result{Outcome: client.Unknown}, client.ErrUnknownOutcome
 }
 

@@ -77,6 +77,10 @@ func (b *fake) LookUp(_ context.Context, ts []client.Transfer) ([]client.Known, 
 	return b.known, nil
 }
 
+func (b *fake) Refuse(_ context.Context, id client.ID, why client.Reason) (client.Result, error) {
+	return client.Result{Transfer: client.Transfer{ID: id}, Outcome: client.Aborted, Reason: why}, b.err
+}
+
 func (b *fake) Cancel(_ context.Context, id client.ID) (client.Result, error) {
 	return client.Result{Transfer: client.Transfer{ID: id}, Outcome: client.Aborted, Reason: client.ReasonCancelled}, b.err
 }

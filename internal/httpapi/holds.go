@@ -216,7 +216,7 @@ func (a *API) putCapture(ctx context.Context, in *struct {
 	h, hold, payee, err := a.hold(ctx, &in.HoldRef, which)
 	switch p := (*Problem)(nil); {
 	case errors.As(err, &p) && p.Code == codeNoHold: // the hold may come yet, and then a copy of this request
-		if r, failed := a.bank.Cancel(ctx, id); failed == nil || r.Outcome == client.Aborted {
+		if r, failed := a.bank.Refuse(ctx, id, client.ReasonNoHold); failed == nil || r.Outcome == client.Aborted {
 			p = newProblem(string(client.ReasonNoHold), "%s", p.Detail)
 		}
 		return nil, named(p, in.Capture)

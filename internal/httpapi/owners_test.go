@@ -190,7 +190,7 @@ func TestDeleteByKey(t *testing.T) {
 // unsettled is a bank that cannot promise that an id is used up.
 type unsettled struct{ *fake }
 
-func (unsettled) Cancel(_ context.Context, id client.ID) (client.Result, error) {
+func (unsettled) Refuse(_ context.Context, id client.ID, _ client.Reason) (client.Result, error) {
 	return client.Result{Transfer: client.Transfer{ID: id}, Outcome: client.Unknown}, client.ErrUnknownOutcome
 }
 

@@ -187,7 +187,7 @@ func (a *API) resolve(ctx context.Context, ts []client.Transfer, parts [][]part)
 // may be opened one day, and a copy of the request be on its way.
 func (a *API) settled(ctx context.Context, id client.ID, err error) *Problem {
 	if isNoAccount(err) {
-		if r, failed := a.bank.Cancel(ctx, id); errors.Is(failed, client.ErrCommitted) {
+		if r, failed := a.bank.Refuse(ctx, id, client.ReasonNoAccount); errors.Is(failed, client.ErrCommitted) {
 			return problemOf(client.ErrIDConflict) // what has moved was another payment
 		} else if failed != nil && r.Outcome != client.Aborted {
 			return problemOf(failed)
