@@ -9,7 +9,7 @@ import (
 )
 
 // TransferID is the client-given 128-bit id of a transfer. Any value but zero is valid; ids that
-// are ordered by time (ULIDs) are the fast ones.
+// are ordered by time (ULIDs) take the least room in the id index.
 type TransferID [16]byte
 
 // ErrBadID is wrapped by every error of ParseTransferID.

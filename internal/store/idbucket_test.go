@@ -183,6 +183,21 @@ func TestBucketsSurviveCompaction(t *testing.T) {
 	}
 }
 
+// TestCheckpointKeysSortBeforeIDs keeps the files of checkpoints from overlapping those of ids, which
+// Pebble would then have to rewrite after every few checkpoints.
+func TestCheckpointKeysSortBeforeIDs(t *testing.T) {
+	r := newStoreRun(t, vfs.NewMem(), NewMemoryTable(), 1)
+	r.start()
+	for r.job == nil {
+		must(t, r.step())
+	}
+	for _, p := range r.job.batch {
+		if p.Key[0] >= min(indexPrefix, bucketPrefix) {
+			t.Errorf("a checkpoint writes the key %q", p.Key)
+		}
+	}
+}
+
 func TestSortByBucket(t *testing.T) {
 	rng := testRNG(1)
 	from := make([]hashedID, 3000)

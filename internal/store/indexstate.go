@@ -5,6 +5,7 @@ import (
 	"errors"
 
 	"raftbank/internal/datadir"
+	"raftbank/internal/ledger"
 )
 
 // indexStateKey holds the indexState that belongs to the checkpoint. It is written in the same batch.
@@ -111,6 +112,9 @@ func (s *Store) readIndexState(v *checkpointValue) (indexState, error) {
 	n := len(b) - 4
 	if n < 4 || datadir.Checksum(0, b[:n]) != binary.LittleEndian.Uint32(b[n:]) {
 		return indexState{}, datadir.Damaged(s.path, "contains a state of the id index that does not match its checksum")
+	}
+	if n > 4 && b[4] > indexStateVersion {
+		return indexState{}, formatError(s.path, ledger.FormatError{What: "id index", Version: uint32(b[4]), Oldest: 1, Newest: indexStateVersion})
 	}
 	r := datadir.FieldsOf(b[4:n])
 	state, err := decodeIndexState(&r, v.groups)

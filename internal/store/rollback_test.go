@@ -2,6 +2,7 @@ package store
 
 import (
 	"bytes"
+	"encoding/binary"
 	"errors"
 	"slices"
 	"testing"
@@ -157,6 +158,12 @@ func TestDamagedIndexState(t *testing.T) {
 				t.Fatalf("state %x: %v", bad, err)
 			}
 		}
+	}
+	newer := slices.Clone(good[:len(good)-4])
+	newer[4]++
+	must(t, r.table.Apply(Batch{{indexStateKey, binary.LittleEndian.AppendUint32(newer, datadir.Checksum(0, newer))}}))
+	if _, err := Open(r.dir, r.store.options); !errors.Is(err, datadir.ErrNewerFormat) {
+		t.Errorf("a newer version: %v", err)
 	}
 }
 

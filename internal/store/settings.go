@@ -15,7 +15,10 @@ import (
 const scanRowsPerTick = 8192
 
 // settingsPrefix begins the keys of the settings index. Earlier releases never read these keys.
-const settingsPrefix = 's'
+//
+// It sorts before the ids, like every key of a checkpoint. Otherwise each checkpoint's file would span
+// all ids, and Pebble would rewrite them when it compacts that file.
+const settingsPrefix = 'b'
 
 // settingsScannedKey has the number of rows whose changes of settings are all in the table.
 var settingsScannedKey = []byte{settingsPrefix}
