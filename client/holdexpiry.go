@@ -2,6 +2,7 @@ package client
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"time"
 
@@ -162,7 +163,7 @@ func (c *Client) sendExtension(ctx context.Context, id ID, payer Account, end ti
 	r, err := c.ask(ctx, session.Call{Shard: home, Build: func(h wire.Header) wire.Message {
 		return &wire.TransferRequest{Header: h, Records: []ledger.Record{record}}
 	}}, "extend")
-	if e, ok := err.(*Error); ok && e.Code == CodeUnavailable {
+	if e := (*Error)(nil); errors.As(err, &e) && e.Code == CodeUnavailable {
 		e.Code, e.Message = CodeUnknown, "the hold may or may not have been extended; repeat the request: "+e.Message
 	}
 	if err != nil {

@@ -3,6 +3,7 @@ package client
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"strconv"
 	"strings"
@@ -48,6 +49,9 @@ func (c *Client) IncomingHolds(ctx context.Context, q IncomingQuery) (holds []Ho
 		return &wire.QueryRequest{Kind: wire.QueryHoldsFor, Account: shard.Account(q.Payee), Limit: uint32(limit), Cursor: before[i]}
 	}, func(*incomingPage) bool { return false })
 	if err := cmp.Or(errs...); err != nil {
+		if e := (*Error)(nil); errors.As(err, &e) && e.Code == CodeRefused { // it does not know the query
+			e.Message = "cannot list the holds for a payee until all servers are upgraded (raftbank upgrade): " + e.Message
+		}
 		return nil, "", err
 	}
 	holds = []HoldInfo{}

@@ -180,7 +180,7 @@ func (a *App) placeHold(ctx context.Context, args []string, word string, h clien
 	}
 	h.From, h.To, h.Amount, h.Currency = p.From, p.To, p.Amount, p.Currency
 	r, err := c.PlaceHold(ctx, h)
-	if r.Outcome == "" {
+	if r.Outcome == "" || r.Outcome == client.Unavailable && word != "" && h.For > 0 {
 		return a.answer(&v, &v.Error, unsent(err, word, "hold show"), nil)
 	}
 	v = a.paymentOf(ctx, c, r, word)
