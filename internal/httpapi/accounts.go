@@ -85,7 +85,7 @@ type entriesRequest struct {
 	From     time.Time `query:"from" doc:"Return only entries at or after this time."`
 	To       time.Time `query:"to" doc:"Return only entries before this time."`
 	Cluster  int       `query:"cluster" minimum:"1" doc:"Only for the bank's own accounts, which have one statement per cluster and currency: the cluster's number."`
-	Currency string    `query:"currency" minLength:"1" maxLength:"4" doc:"Only for the bank's own accounts: the currency of the statement."`
+	Currency string    `query:"currency" minLength:"1" maxLength:"4" doc:"Only for the bank's own accounts: the currency of the statement, such as EUR. It is ignored for other accounts."`
 }
 
 func (a *API) accountRoutes(api huma.API) {

@@ -28,7 +28,7 @@ type part struct {
 	_        struct{}        `additionalProperties:"false"`
 	From     string          `json:"from" minLength:"1" maxLength:"64" example:"user-42:eur" doc:"The name or number of the payer's account."`
 	To       string          `json:"to" minLength:"1" maxLength:"64" example:"shop:eur" doc:"The name or number of the payee's account."`
-	Amount   client.Amount   `json:"amount" pattern:"^[1-9][0-9]*$" maxLength:"39" example:"1250" doc:"A positive whole number in the currency's minor unit: 1250 is 12.50 EUR."`
+	Amount   client.Amount   `json:"amount" pattern:"^[1-9][0-9]*$" maxLength:"39" example:"1250" doc:"A positive whole number in the currency's minor unit: 1250 is 12.50 EUR. The bank refuses amounts above 2^96 - 1."`
 	Currency client.Currency `json:"currency,omitempty" maxLength:"4" example:"EUR" doc:"Defaults to the currency of the customer account. Set it when both accounts are the bank's own."`
 }
 
@@ -114,7 +114,7 @@ func explain(err error) error {
 		}
 	}
 	if strings.HasSuffix(at, "amount") || strings.HasSuffix(at, "credit_line") {
-		err = errors.New("must be a whole number of minor units in quotes, such as \"1250\"")
+		err = errors.New("must be a whole number of minor units in quotes, such as \"1250\", and below 2^127")
 	}
 	if at = strings.ReplaceAll(strings.Trim(at, "/"), "/", "."); at != "" {
 		return fmt.Errorf("%s: %w", at, err)
