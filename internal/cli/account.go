@@ -115,15 +115,21 @@ func newAccountCmd(a *App) *cobra.Command {
 	list.Flag("limit").DefValue = "0" // the text says it
 	list.Example = "  raftbank account list --owner user-42"
 
-	load := a.newCommand("import FILE", "Open and fund accounts from a CSV file",
-		"FILE has the columns name, currency and balance, optionally followed by credit line and state. The "+
-			"header row is optional. Use - to read standard input. If any line is invalid, nothing is sent.\n\n"+
+	var file tableArgs
+	load := a.newCommand("import FILE", "Open and fund accounts from a CSV file or workbook",
+		"FILE is a CSV file or an .xlsx workbook with the columns name, currency and balance, and optionally credit line and "+
+			"state. The header says which is which; without one, they must be in this order. Use - to read standard input. If any "+
+			"line is invalid, or an unknown column could hold money, nothing is sent.\n\n"+
 			"\"raftbank audit --accounts FILE\" writes this format, so you can use the two commands to move accounts to "+
 			"another bank. Holds are not moved.\n\n"+
 			"Balances are paid in from @world, and the accounts must not have received money in any other way. If the "+
 			"import is interrupted, run it again: existing accounts are found by name, and each balance is paid in "+
 			"only once.",
-		func(ctx context.Context, args []string) error { return a.importAccounts(ctx, args[0]) })
+		func(ctx context.Context, args []string) error {
+			file.File = args[0]
+			return a.importAccounts(ctx, file)
+		})
+	file.addFlags(load.Flags(), "name, currency, balance, credit_line, state")
 	load.Example = "  raftbank account import accounts.csv"
 	return group("account", "Open, show, change, list and import accounts", open, show, set, list, load)
 }

@@ -14,7 +14,6 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"slices"
 	"strings"
 	"syscall"
 	"time"
@@ -330,27 +329,17 @@ func addOnError(cmd *cobra.Command) {
 	})
 }
 
-// skipLines reports the lines that --on-error=skip leaves out, and removes them from the file. As
-// in version 0.1.0, these are all lines that are not three integers, so a line that was skipped
-// then is not paid now. Skipped lines keep their places: fixing one changes no other line's id.
-func (r *fileRun) skipLines(file *txFile) {
-	skipped := file.bad
-	for i := len(file.lines) - 1; i >= 0; i-- {
-		if !file.lines[i].named {
-			continue
-		}
-		skipped = append(skipped, badLine{file.lines[i].number, "--on-error=skip sends only founding accounts and whole amounts"})
-		for j := range file.servers {
-			if s := &file.servers[j]; s.before > i {
-				s.before--
-			}
-		}
+// skipLines reports the lines that --on-error=skip leaves out. As in version 0.1.0, these are all
+// lines that are not three integers, so a line that was skipped then is not paid now. Skipped lines
+// keep their places: fixing one changes no other line's id.
+func (r *fileRun) skipLines() {
+	skipped := &r.file.Problems
+	r.v.Skipped = skipped.Count
+	for _, text := range problemLines(r.args.File, skipped.First) {
+		r.app.notef("%s (skipped)", text)
 	}
-	file.lines = slices.DeleteFunc(file.lines, func(l txLine) bool { return l.named })
-	slices.SortFunc(skipped, func(a, b badLine) int { return a.number - b.number })
-	r.v.Skipped = len(skipped)
-	for _, b := range skipped {
-		r.app.notef("%s:%d: %s (skipped)", r.args.File, b.number, b.what)
+	if more := skipped.Count - len(skipped.First); more > 0 {
+		r.app.notef("%s skipped", plural(more, "more line"))
 	}
 }
 

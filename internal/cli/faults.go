@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"raftbank/client"
+	"raftbank/internal/payfile"
 	"raftbank/internal/shard"
 )
 
@@ -104,7 +105,7 @@ func changeServers(ctx context.Context, f Faults, l shellLine, in serverState) (
 	for _, word := range l.args {
 		var servers []int
 		cluster, ok := parseCluster(word)
-		n, err := parseServer(word)
+		n, err := payfile.ParseServer(word)
 		switch {
 		case ok && in == serverAny:
 			n, err = f.Leader(ctx, cluster)
@@ -169,7 +170,7 @@ func parseGroups(text string) ([][]int, error) {
 	for part := range strings.SplitSeq(text, "|") {
 		var group []int
 		for _, word := range strings.FieldsFunc(part, func(c rune) bool { return strings.ContainsRune(", \t", c) }) {
-			n, err := parseServer(word)
+			n, err := payfile.ParseServer(word)
 			if err != nil {
 				return nil, usageError("not a server number: %q", word).hint(example)
 			}

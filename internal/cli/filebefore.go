@@ -3,13 +3,11 @@ package cli
 import (
 	"cmp"
 	"context"
-	"crypto/sha256"
-	"errors"
 	"fmt"
+	"iter"
 	"maps"
 	"slices"
 	"strconv"
-	"strings"
 	"sync"
 	"time"
 
@@ -19,9 +17,6 @@ import (
 	"raftbank/internal/report"
 )
 
-// lookUpLines is how many lines are looked up at once.
-const lookUpLines = 8192
-
 // linesBehind is how many places behind the last line are looked up too. What was sent there says that lines were taken out, and that others have moved.
 const linesBehind = 1000
 
@@ -30,7 +25,7 @@ const linesBehind = 1000
 //
 // An id is made of the name and the transfer's place among the transfers. Comments, blank lines and headings move no place,
 // and lines at the end are new. Two equal lines have two places: both are paid, as meant. If a line was edited, inserted,
-// removed or moved, its place, or those behind it, belong to other transfers than before. lookBefore finds that before
+// removed or moved, its place, or those behind it, belong to other transfers than before. check finds that before
 // anything is sent. Ids that are made of the content could not tell an edited line from a new one: who
 // corrects 100 to 150 after the payment would pay 250.
 type batch struct {
@@ -50,79 +45,37 @@ func newBatch(name string) batch {
 // a batch that is named by a ULID the first 48 bits are the ULID's time, so that the ids of batches
 // are ordered by time as the ledger likes them.
 func (b batch) id(place int) client.ID {
-	sum := sha256.Sum256([]byte("raftbank file-transfer 1\x00" + b.name + "\x00" + strconv.Itoa(place)))
-	id := client.ID(sum[:16])
-	copy(id[:6], b.time)
-	return id
+	return b.hash("raftbank file-transfer 1\x00", strconv.Itoa(place))
 }
 
-// findNamed finds the accounts of lines that name them, and reads their amounts in the currencies of the accounts. A line that names another currency is
-// not sent: 1.50 USD are not 1.50 EUR.
-func (r *fileRun) findNamed(ctx context.Context) error {
-	var texts []string
-	for i := range r.payments {
-		if p := &r.payments[i]; p.named {
-			texts = append(texts, p.from, p.to)
+// check checks every line against the bank and finds out what earlier runs of the batch did, before
+// anything is sent. A line that has an outcome is not sent again. If a line's id belongs to a different
+// transfer, the file was changed in a part that is already paid, and nothing may be sent: all later
+// lines may have moved.
+func (r *fileRun) check(ctx context.Context) error {
+	var number numbering
+	var unasked, err error
+	if r.v.Total > 0 {
+		if number, unasked, err = r.chooseNumbering(ctx); err != nil {
+			return err
 		}
 	}
-	found, unfound, err := findEach(ctx, r.bank, texts)
-	var bad []badLine
-	for i := range r.payments {
-		if err != nil {
-			break
-		}
-		p := &r.payments[i]
-		t, code := &p.transfer, client.Currency(r.app.Topology.Currency.String())
-		var wrong error
-		if p.named {
-			t.From, t.To, found = found[0], found[1], found[2:]
-			if wrong = cmp.Or(unfound[p.from], unfound[p.to]); errors.Is(wrong, client.ErrNoAccount) {
-				err = r.markMissing(ctx, p, wrong)
-				continue
-			}
-			if t.Currency, err = r.bank.CurrencyOf(ctx, t.From, t.To); err == nil && wrong == nil {
-				t.Amount, wrong = r.app.parseMoney(p.amount, t.Currency)
-			}
-			code = t.Currency
-		}
-		for other := range strings.FieldsSeq(p.currencies) {
-			if (p.named || code != "") && other != string(code) && r.app.isCurrency(other) {
-				wrong = fmt.Errorf("%s %s: these accounts use %s", p.amount, other, orBank(code))
-			}
-		}
-		if wrong != nil {
-			bad = append(bad, badLine{p.number, wrong.Error()})
-		}
-	}
-	if err == nil && len(bad) > 0 {
-		err = r.app.placesError()
+	err = r.makePlan(ctx, number, unasked)
+	if err == nil && r.plan.unasked == nil && r.plan.bad.Count == 0 && !r.plan.matches() && r.numberingsDiffer() {
+		err = r.tryLineNumbers(ctx)
 	}
 	switch {
+	case ctx.Err() != nil:
+		return failure(codeInterrupted, "interrupted while looking up batch %s; nothing was sent", r.batch.name)
 	case err != nil:
 		e := asExit(err)
 		e.err.Message += "; nothing was sent"
 		return e
-	case bad != nil:
-		r.nameLines(bad)
-		return usageError("%s in %s; nothing was sent", plural(len(bad), "bad line"), r.args.File)
-	}
-	return nil
-}
-
-// lookBefore finds out what earlier runs of the batch did, before anything is sent. A line that has an
-// outcome is not sent again. If a line's id belongs to a different transfer, the file was changed in a
-// part that is already paid, and nothing may be sent: all later lines may have moved.
-func (r *fileRun) lookBefore(ctx context.Context) error {
-	found, err := r.lookUp(ctx, byPlace)
-	if err == nil && !found.matches() && r.numberingsDiffer() {
-		found, err = r.tryLineNumbers(ctx, found)
-	}
-	if ctx.Err() != nil {
-		return failure(codeInterrupted, "interrupted while looking up batch %s; nothing was sent", r.batch.name)
-	}
-	if err != nil {
-		e := asExit(err)
-		if !r.args.Unchanged || e.code != exitUnavailable {
+	case r.plan.bad.Count > 0:
+		return r.badLines(&r.plan.bad)
+	case r.plan.unasked != nil:
+		e := asExit(r.plan.unasked)
+		if !r.args.Unchanged || e.code != exitUnavailable || r.file.HasIDs {
 			return r.cannotAsk(e)
 		}
 		if r.numberingsDiffer() && r.maybeMigrated(ctx) {
@@ -133,71 +86,120 @@ func (r *fileRun) lookBefore(ctx context.Context) error {
 		}
 		// With the same ids as before, nothing is applied twice.
 	}
-	if len(found.changed) > 0 {
-		r.nameLines(found.changed)
-		return usageError("%s differs from what batch %s sent in %s; nothing was sent", r.args.File, r.batch.name, plural(len(found.changed), "line")).
-			hint("restore the original lines in their original order, and add new lines at the end. To pay the whole file as new payments, run: %s", r.anew())
+	n := r.plan.changed.Count
+	if n == 0 {
+		return nil
 	}
-	return r.ranBefore(found.gone)
+	r.v.BadLines = problemLines(r.args.File, r.plan.changed.First)
+	if r.numbering == byGlobalID {
+		return usageError("%s of %s: the bank already has another transfer with that id; nothing was sent", plural(n, "line"), r.args.File).
+			hint("give new payments new ids, or omit --global-ids if the ids only number the rows")
+	}
+	restore := "restore the original lines in their original order, and add new lines at the end"
+	if r.numbering == byBatchID {
+		restore = "restore the original lines, and give new lines new ids"
+	}
+	return usageError("%s differs from what batch %s sent in %s; nothing was sent", r.args.File, r.batch.name, plural(n, "line")).
+		hint("%s. To pay the whole file as new payments, run: %s", restore, r.anew())
 }
 
-// earlierRuns is what the bank knows of a batch that the file does not explain.
-type earlierRuns struct {
-	changed []badLine // lines whose id belongs to a different transfer
-	strays  int       // transfers of the batch that no line has the id of
-	gone    int       // those of the strays that were not refused
+// lookUp notes the outcomes that the bank has for lines.
+func (r *fileRun) lookUp(ctx context.Context, lines []*payment) error {
+	known, err := r.bank.LookUp(ctx, transfersOf(lines))
+	if err != nil {
+		return err
+	}
+	// A transfer with a reference or date is recorded differently from the same one without, and
+	// raftbank 0.2.0 sent neither. Such a line goes on as it was first sent.
+	err = r.lookUpInstead(ctx, lines, known, func(p *payment, k *client.Known) (client.Transfer, bool) {
+		t := p.transfer
+		t.Note = client.Note{}
+		if p.Reference+p.Date+p.transfer.Note.ID == "" {
+			t.Note.Reference = " " // any text is the same record
+			return t, k.Other != nil && k.Other.Outcome != ""
+		}
+		return t, k.Other != nil
+	}, func(k *client.Known) bool { return k.Other == nil })
+	if err == nil && r.args.GlobalIDs && r.numbering != byGlobalID {
+		// The batch goes on by position, but a line may have been paid under its bank-wide id.
+		err = r.lookUpInstead(ctx, lines, known, func(p *payment, k *client.Known) (client.Transfer, bool) {
+			t := p.transfer
+			t.ID, _ = client.TransferID(p.ID) // identify has checked it
+			t.Note.ID = p.ID
+			return t, k.Other == nil && k.Result.Outcome == ""
+		}, func(k *client.Known) bool { return k.Other != nil || k.Result.Outcome != "" })
+	}
+	if err != nil {
+		return err
+	}
+	for i, p := range lines {
+		if was := r.takeKnown(p, &known[i]); was != "" {
+			r.plan.changed.Add(p.Line, was)
+		}
+	}
+	return nil
 }
 
-// matches reports whether everything that the batch has sent is in the file.
-func (e earlierRuns) matches() bool { return len(e.changed) == 0 && e.strays == 0 }
+// lookUpInstead looks up another form of some lines. A line takes that form if the answer is accepted.
+func (r *fileRun) lookUpInstead(ctx context.Context, lines []*payment, known []client.Known,
+	form func(*payment, *client.Known) (client.Transfer, bool), accept func(*client.Known) bool) error {
+	var transfers []client.Transfer
+	var index []int
+	for i, p := range lines {
+		if t, ok := form(p, &known[i]); ok {
+			transfers, index = append(transfers, t), append(index, i)
+		}
+	}
+	if len(transfers) == 0 {
+		return nil
+	}
+	again, err := r.bank.LookUp(ctx, transfers)
+	for n := range again {
+		if i := index[n]; accept(&again[n]) {
+			lines[i].transfer, known[i] = transfers[n], again[n]
+		}
+	}
+	return err
+}
 
-// lookUp gives the lines their ids by a numbering, and notes the outcomes that the bank has for them.
-func (r *fileRun) lookUp(ctx context.Context, number numbering) (found earlierRuns, err error) {
-	r.v.AlreadyCommitted, r.v.AlreadyAborted = 0, 0
-	for i := range r.payments {
-		p := &r.payments[i]
-		p.transfer.ID, p.before, p.refused = r.batch.id(number(&p.txLine)), time.Time{}, nil
+func transfersOf(lines []*payment) []client.Transfer {
+	transfers := make([]client.Transfer, len(lines))
+	for i, p := range lines {
+		transfers[i] = p.transfer
 	}
-	for part := range slices.Chunk(r.payments, lookUpLines) {
-		transfers := make([]client.Transfer, len(part))
-		for i := range part {
-			transfers[i] = part[i].transfer
-		}
+	return transfers
+}
+
+// lookUpGaps counts the transfers that the batch has sent under numbers that no line has.
+func (r *fileRun) lookUpGaps(ctx context.Context, numbers iter.Seq[int]) error {
+	var transfers []client.Transfer
+	ask := func() error {
 		known, err := r.bank.LookUp(ctx, transfers)
-		if err != nil {
-			return found, err
-		}
-		for i := range part {
-			if was := r.takeKnown(&part[i], &known[i]); was != "" {
-				found.changed = append(found.changed, badLine{part[i].number, was})
-			}
-		}
-	}
-	for part := range slices.Chunk(r.unusedNumbers(number), lookUpLines) {
-		transfers := make([]client.Transfer, len(part))
-		for i, n := range part {
-			transfers[i].ID = r.batch.id(n)
-		}
-		known, err := r.bank.LookUp(ctx, transfers)
-		if err != nil {
-			return found, err
-		}
 		for i := range known {
 			if other := known[i].Other; other != nil {
-				if found.strays++; other.Outcome != client.Aborted {
-					found.gone++
+				if r.plan.strays++; other.Outcome != client.Aborted {
+					r.plan.gone++
 				}
 			}
 		}
+		transfers = transfers[:0]
+		return err
 	}
-	return found, nil
+	for n := range numbers {
+		if transfers = append(transfers, client.Transfer{ID: r.batch.id(n)}); len(transfers) == windowLines {
+			if err := ask(); err != nil {
+				return err
+			}
+		}
+	}
+	return ask()
 }
 
 // cannotAsk says that a cluster did not tell what it knows of the batch.
 func (r *fileRun) cannotAsk(e *exitError) error {
 	r.v.AlreadyCommitted, r.v.AlreadyAborted = 0, 0 // they were not all counted
 	e.err.Message = fmt.Sprintf("nothing was sent, because part of batch %s may already have been paid and this cannot be checked: %s", r.batch.name, e.err.Message)
-	if e.code != exitUnavailable {
+	if e.code != exitUnavailable || r.file.HasIDs { // without the bank's answer the ids are not known
 		return e
 	}
 	next := fmt.Sprintf("if %s is new or unchanged since its last run, you can send it anyway: %s --unchanged", r.args.File, r.again())
@@ -210,25 +212,17 @@ func (r *fileRun) cannotAsk(e *exitError) error {
 // ranBefore stops a file that was run before, if no --batch says what is meant: to go on, or to pay once more. The two cannot be
 // told apart. Next month's payroll may be this month's with one line more at the end, and then the new line alone would be paid.
 // With --rejected a file whose lines are all done is asked what was refused: nothing is paid by that.
-//
-// gone is how many lines the batch has sent behind the end of the file.
-func (r *fileRun) ranBefore(gone int) error {
-	open, last := 0, time.Time{}
-	for i := range r.payments {
-		p := &r.payments[i]
-		if p.before.After(last) {
-			last = p.before
-		}
-		if p.before.IsZero() && p.refusal == nil {
-			open++
-		}
+func (r *fileRun) ranBefore() error {
+	open, gone, last := r.plan.open, r.plan.gone, r.plan.last
+	if last.IsZero() {
+		last = r.marked
 	}
 	if gone > 0 && open+r.v.AlreadyAborted > 0 { // a line that stands where a refused one stood would count as refused
 		return usageError("batch %s sent %s beyond the end of %s: lines have been removed, so others would be paid again; nothing was sent",
 			r.batch.name, plural(gone, "line"), r.args.File).
 			hint("restore the original lines, including refused ones, and add new lines at the end. To pay the whole file as new payments, run: %s", r.anew())
 	}
-	if r.args.Batch != "" || r.args.Unchanged || last.IsZero() || r.args.Rejected != "" && open == 0 {
+	if r.args.Batch != "" || r.numbering == byGlobalID || r.args.Unchanged || last.IsZero() || r.args.Rejected != "" && open == 0 {
 		return nil
 	}
 	when := client.Result{Already: last}
@@ -265,11 +259,11 @@ func (r *fileRun) takeKnown(p *payment, known *client.Known) string {
 		if when := other.When(); when != "" {
 			how += " on " + when
 		}
-		is := p.amount
+		is := p.Amount.String()
 		if p.named && !p.missing() {
 			is = r.app.money(p.transfer.Amount.String(), p.transfer.Currency)
 		}
-		return fmt.Sprintf("was %s, %s; now it is %s", was, how, transferText(p.from, p.to, is))
+		return fmt.Sprintf("was %s, %s; now it is %s", was, how, transferText(p.From, p.To, is))
 	}
 	switch known.Result.Outcome {
 	case client.Committed:
@@ -282,34 +276,38 @@ func (r *fileRun) takeKnown(p *payment, known *client.Known) string {
 		return ""
 	}
 	p.before = known.Result.Already
+	if r.plan.done++; p.before.After(r.plan.last) {
+		r.plan.last = p.before
+	}
 	return ""
 }
 
-// tellBefore says what is new, and prints the lines that are not.
+// tellBefore says how many lines are new.
 func (r *fileRun) tellBefore() {
 	done, refused := r.v.AlreadyCommitted, r.v.AlreadyAborted
 	if done+refused == 0 {
 		return
 	}
-	text := fmt.Sprintf("%s new, %s already done", count(len(r.payments)-done-refused), count(done))
+	text := fmt.Sprintf("%s new, %s already done", count(r.v.Total-done-refused), count(done))
 	if refused > 0 {
 		text += fmt.Sprintf(", %s previously refused", count(refused))
 	}
 	r.app.notef("%s", text)
-	for i := range r.payments {
-		p := &r.payments[i]
-		if p.before.IsZero() || r.app.Format != FormatJSONL {
-			continue
-		}
-		t := report.Transfer{ID: p.transfer.ID.String(), From: p.from, To: p.to, Amount: p.amount, Outcome: client.Committed, AlreadyNs: p.before.UnixNano()}
-		if p.named { // in the smallest unit, as when it was sent
-			t.Amount, t.Currency = p.transfer.Amount.String(), string(p.transfer.Currency)
-		}
-		if p.refused != nil {
-			t.Outcome, t.Reason, t.Detail = client.Aborted, p.refused.Reason, p.refused.Detail
-		}
-		r.printLine(p, t)
+}
+
+// printBefore prints a line that an earlier run has finished.
+func (r *fileRun) printBefore(p *payment) {
+	if r.app.Format != FormatJSONL {
+		return
 	}
+	t := report.Transfer{ID: p.transfer.ID.String(), From: p.From, To: p.To, Amount: p.Amount.String(), Outcome: client.Committed, AlreadyNs: p.before.UnixNano()}
+	if p.named { // in the smallest unit, as when it was sent
+		t.Amount, t.Currency = p.transfer.Amount.String(), string(p.transfer.Currency)
+	}
+	if p.refused != nil {
+		t.Outcome, t.Reason, t.Detail = client.Aborted, p.refused.Reason, p.refused.Detail
+	}
+	r.printLine(p, t)
 }
 
 // Bounds of the search for payers that can pay all their lines.
@@ -321,15 +319,15 @@ const (
 
 // findSolvent looks for accounts that pay many lines, as an employer does, and hold enough for all of them. Whichever of these lines
 // comes first, none is refused: they need not wait for each other.
-func (r *fileRun) findSolvent(ctx context.Context) {
+func (r *fileRun) findSolvent(ctx context.Context, lines []*payment) {
 	type spending struct {
 		lines int
 		sum   client.Amount
 		huge  bool // the sum is no amount
 	}
 	all := map[client.Account]spending{}
-	for i := range r.payments {
-		if p := &r.payments[i]; p.before.IsZero() && p.refusal == nil {
+	for _, p := range lines {
+		if p.refusal == nil {
 			s := all[p.transfer.From]
 			sum, ok := s.sum.Add(p.transfer.Amount)
 			all[p.transfer.From] = spending{s.lines + 1, sum, s.huge || !ok}

@@ -62,7 +62,9 @@ func (r *fileRun) markMissing(ctx context.Context, p *payment, why error) (err e
 	p.transfer, p.refusal = client.Transfer{ID: p.transfer.ID}, &refusal{client.ReasonNoAccount, why.Error()}
 	if other != 0 && !other.OfBank() {
 		if p.transfer.Currency, err = r.bank.CurrencyOf(ctx, other); err == nil {
-			p.transfer.Amount, _ = r.app.parseMoney(p.amount, p.transfer.Currency) // else it is reported as typed
+			if places, unknown := r.app.places(p.transfer.Currency); unknown == nil && !p.Amount.Negative() {
+				p.transfer.Amount, _ = p.Amount.MinorUnits(p.transfer.Currency, places) // else it is reported as typed
+			}
 		}
 	}
 	return err
@@ -85,10 +87,10 @@ func (r *fileRun) refuseMissing(ctx context.Context, p *payment) client.Result {
 
 // missingTransfer is what is printed of a result of refuseMissing.
 func (p *payment) missingTransfer(result client.Result) report.Transfer {
-	t := p.refusedTransfer(p.transfer.ID, p.refusal)
+	t := p.request().refusedTransfer(p.transfer.ID, p.refusal)
 	if result.Reason != client.ReasonNoAccount {
 		t = transferOf(result)
-		t.From, t.To, t.Amount = p.from, p.to, p.amount
+		t.From, t.To, t.Amount = p.From, p.To, p.Amount.String()
 	}
 	if !p.transfer.Amount.IsZero() {
 		t.Amount, t.Currency = p.transfer.Amount.String(), string(p.transfer.Currency)

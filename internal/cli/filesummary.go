@@ -15,7 +15,9 @@ import (
 	"time"
 
 	"raftbank/client"
+	"raftbank/internal/payfile"
 	"raftbank/internal/report"
+	"raftbank/internal/spool"
 )
 
 // Lines that were refused and are named: to people with the summary, to programs on stderr.
@@ -24,8 +26,41 @@ const (
 	refusedNamed = 10
 )
 
-// finish prints the summary and says how the run ended.
-func (r *fileRun) finish(ctx context.Context, answered int, elapsed time.Duration) error {
+// refusedLines are the lines that this run or an earlier one refused.
+type refusedLines struct {
+	count int
+	first []payment   // that people are shown
+	all   spool.Spool // for --rejected
+}
+
+// noteRefused adds the refused lines of a finished window to the summary.
+func (r *fileRun) noteRefused(window []payment) error {
+	for i := range window {
+		p := &window[i]
+		if p.refused == nil {
+			continue
+		}
+		if r.refused.count++; len(r.refused.first) < refusedShown {
+			r.refused.first = append(r.refused.first, *p)
+		}
+		if len(r.v.Refused) < linesListed {
+			r.v.Refused = append(r.v.Refused, r.refusedLine(p, p.why()))
+		}
+		if r.rejected != nil {
+			if err := r.refused.all.Add(p.append(nil)); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+func (r *fileRun) refusedLine(p *payment, why string) string {
+	return fmt.Sprintf("%s:%d: %s: %s", r.args.File, p.Line, transferText(p.From, p.To, p.Amount.String()), why)
+}
+
+// finish prints the summary and says how the run ended. stopped is the error that ended it early.
+func (r *fileRun) finish(ctx context.Context, elapsed time.Duration, stopped error) error {
 	v, p := &r.v, r.rec.Performance()
 	v.Committed, v.Aborted, v.Unavailable, v.Unknown = p.Total.Committed, p.Total.Aborted, p.Total.Unavailable, p.Total.Unknown
 	v.ElapsedMs, v.LatencyUs, v.Kinds = elapsed.Milliseconds(), p.Total.LatencyUs, p.Kinds
@@ -33,25 +68,19 @@ func (r *fileRun) finish(ctx context.Context, answered int, elapsed time.Duratio
 		v.Kinds[i].TPS = perSecond(k.Committed+sum(k.Aborted), elapsed)
 	}
 	v.TPS = perSecond(v.Committed+sum(v.Aborted), elapsed)
-	var refused []*payment
-	for i := range r.payments {
-		if p := &r.payments[i]; p.refused != nil {
-			refused = append(refused, p)
-			if len(v.Refused) < linesListed {
-				v.Refused = append(v.Refused, fmt.Sprintf("%s:%d: %s: %s", r.args.File, p.number, transferText(p.from, p.to, p.amount), p.why()))
-			}
-		}
+	end := r.ending()
+	if stopped != nil {
+		end = failure(client.CodeInternal, "stopped after %d of %d lines: %v", r.answered(), v.Total, stopped).hint("to resume, run: %s", r.again())
 	}
-	end := r.ending(answered)
-	if err := r.writeRejected(ctx, refused, len(r.payments)-answered+v.Unavailable+v.Unknown); err != nil {
+	if err := r.writeRejected(ctx, v.Total-r.answered()+v.Unavailable+v.Unknown); err != nil {
 		end = failure(client.CodeInternal, "cannot write %s: %v", r.args.Rejected, err).hint("to write it again, run: %s --rejected FILE", r.again())
 	}
 	return r.app.answer(v, &v.Error, end, func(w io.Writer) {
 		if r.app.Format == FormatTable {
-			r.text(w, refused)
+			r.text(w)
 			return
 		}
-		r.rows(w, len(refused))
+		r.rows(w, r.refused.count)
 	})
 }
 
@@ -61,7 +90,7 @@ func (p *payment) why() string {
 }
 
 // text tells people how the file went, and names the first refused lines.
-func (r *fileRun) text(w io.Writer, refused []*payment) {
+func (r *fileRun) text(w io.Writer) {
 	v := &r.v
 	fresh := v.Total - v.AlreadyCommitted - v.AlreadyAborted
 	if fresh == 0 && v.Total > 0 {
@@ -79,25 +108,25 @@ func (r *fileRun) text(w io.Writer, refused []*payment) {
 		_, _ = fmt.Fprintf(w, "%s, %.2f s, %s/s\n", line, float64(v.ElapsedMs)/1000, count(int(v.TPS)))
 	}
 	var rows [][]string
-	for _, p := range refused[:min(len(refused), refusedShown)] {
+	for _, p := range r.refused.first {
 		why := spaced(string(p.refused.Reason))
 		if p.refused.Available != "" {
 			why += ", " + r.app.money(p.refused.Available, client.Currency(p.refused.Currency)) + " available"
 		}
-		rows = append(rows, []string{"line", fmt.Sprint(p.number), p.from + " -> " + p.to, p.amount, why})
+		rows = append(rows, []string{"line", fmt.Sprint(p.Line), p.From + " -> " + p.To, p.Amount.String(), why})
 	}
 	r.app.grid(w, ". #. >. #. .", "", rows)
 	switch {
-	case len(refused) == 0:
+	case r.refused.count == 0:
 	case r.rejected != nil:
-		_, _ = fmt.Fprintf(w, "  All %s were written to %s. Fix them, then run:\n  %s\n", count(len(refused)), r.args.Rejected, r.runRejected())
+		_, _ = fmt.Fprintf(w, "  All %s were written to %s. Fix them, then run:\n  %s\n", count(r.refused.count), r.args.Rejected, r.runRejected())
 	default:
-		command := r.app.command("file-transfer %s", shellWord(r.args.File))
-		if r.args.Batch != "" {
+		command := r.app.command("file-transfer %s%s", shellWord(r.args.File), r.args.flags())
+		if r.args.Batch != "" || r.args.GlobalIDs {
 			command = r.again()
 		}
 		what := "to write them to a file for a retry"
-		if more := len(refused) - refusedShown; more > 0 {
+		if more := r.refused.count - refusedShown; more > 0 {
 			what = "and " + count(more) + " more; to write them all to a file"
 		}
 		_, _ = fmt.Fprintf(w, "  ... %s: %s --rejected FILE\n", what, command)
@@ -161,30 +190,40 @@ func (r *fileRun) openRejected() error {
 
 // writeRejected writes what was refused as a file of transfers with the reasons as comments. What has no outcome yet may have been
 // paid: it is settled under its own id, by running the old file again, and must not stand in a new one.
-func (r *fileRun) writeRejected(ctx context.Context, refused []*payment, open int) error {
+func (r *fileRun) writeRejected(ctx context.Context, open int) error {
 	if r.rejected == nil {
 		return nil
 	}
-	if len(refused) == 0 {
+	if r.refused.count == 0 {
 		return errors.Join(r.rejected.Close(), os.Remove(r.rejected.Name()))
 	}
 	w := bufio.NewWriter(r.rejected)
 	tell := func(format string, args ...any) { _, _ = fmt.Fprintf(w, format+"\n", args...) } // Flush has the error
-	tell("# %s from %s, refused in batch %s. No money was moved for them.", plural(len(refused), "transfer"), r.args.File, r.batch.name)
+	tell("# %s from %s, refused in batch %s. No money was moved for them.", plural(r.refused.count, "transfer"), r.args.File, r.batch.name)
 	tell("# Fix them, then run this file with the command below. Repeating that command pays nothing twice:")
 	tell("#   %s", r.runRejected())
 	if open > 0 {
 		tell("# Not listed here: %s more that may or may not have been paid. To finish those, run the original file again:", count(open))
 		tell("#   %s", r.again())
 	}
+	// Lines are copied as they are if they mean the same without the rest of the file.
+	asTable := r.file.Columns != nil || r.file.Sheet != "" || len(r.file.Skipped) > 0 || r.args.DecimalMark != ""
+	if asTable {
+		tell("%s", payfile.Header)
+	}
 	silent := false // a cluster: it would keep each line waiting
-	for _, p := range refused {
-		set, text, paid := "", strings.TrimSpace(p.text), false
-		if p.set != "" {
-			set = ", set " + p.set
+	for p, err := range spooled(&r.refused.all) {
+		if err != nil {
+			return errors.Join(err, r.rejected.Close())
 		}
-		if row, err := parseRow(stripComment(text)); err != nil || row.set != "" || row.live != nil { // of a course file, the transfer alone
-			text = fmt.Sprintf("(%s, %s, %s)", p.from, p.to, p.amount)
+		set, text, paid := "", p.Text, false
+		if p.Set != "" {
+			set = ", set " + p.Set
+		}
+		if asTable {
+			text = p.Row()
+		} else if text == "" || strings.Contains(text, "\n") { // of a course file, the transfer alone
+			text = fmt.Sprintf("(%s, %s, %s)", p.From, p.To, strings.TrimSpace(p.Amount.String()+" "+p.Amount.Currencies))
 		}
 		switch {
 		case p.refused.Reason == client.ReasonIDConflict:
@@ -201,7 +240,7 @@ func (r *fileRun) writeRejected(ctx context.Context, refused []*payment, open in
 				text = "# " + text + "   (fix it in the original file: batch " + r.batch.name + " can still pay it)"
 			}
 		}
-		tell("\n# line %d%s: %s\n%s", p.number, set, p.why(), text)
+		tell("\n# line %d%s: %s\n%s", p.Line, set, p.why(), text)
 	}
 	return errors.Join(w.Flush(), r.rejected.Sync(), r.rejected.Close())
 }

@@ -7,20 +7,20 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
 
 	"raftbank/client"
 	"raftbank/internal/clienthook"
-	"raftbank/internal/excerpt"
+	"raftbank/internal/payfile"
 	"raftbank/internal/report"
 )
 
 // fileTransferArgs are the arguments of file-transfer.
 type fileTransferArgs struct {
-	File        string // "-" is standard input
+	tableArgs
+	GlobalIDs   bool   // the id column holds bank-wide ids
 	Batch       string // "": the file's own name, for a file that was not run before
 	Unchanged   bool   // send the file though a cluster cannot be asked what earlier runs did
 	Concurrency int    // transfers in flight
@@ -33,22 +33,24 @@ type fileTransferArgs struct {
 func newFileTransferCmd(a *App) *cobra.Command {
 	var f fileTransferArgs
 	cmd := a.newCommand("file-transfer FILE", "Run the transfers in a file",
-		"FILE contains one transfer per line, written as (x,y,amt), x,y,amt or x y amt. Accounts are names or "+
-			"numbers. Use - to read standard input, which requires --batch. Blank lines, comments (# and //), header "+
-			"rows and trailing columns of notes are ignored, so spreadsheet exports work as they are. A column that "+
-			"names a currency must match the accounts' currency. If any line is invalid, the invalid lines are listed "+
-			"and nothing is sent. A line whose account does not exist is refused, and the other lines are sent.\n\n"+
+		"FILE is a table of transfers: CSV in any common encoding and with any common separator, or an .xlsx workbook. Use - to read "+
+			"standard input, which requires --batch. The header says which columns hold the payer, the payee and the amount, and "+
+			"optionally the currency, reference, date and id. Common words of the major European languages are understood; "+
+			"--columns settles the rest. Without a header, each line is x,y,amt or (x,y,amt) or x y amt. Accounts are names or numbers.\n\n"+
+			"The whole file is checked first. If any line is invalid or has two readings, those lines are listed and nothing is sent. "+
+			"A line whose account does not exist is refused, and the other lines are sent. Use --dry-run to see what would be paid.\n\n"+
 			"The result is the same as running the lines one at a time. A line waits for the outcomes of earlier "+
 			"lines that involve the account it pays from, and continues even if one of those outcomes is unknown. "+
 			"Independent lines run in parallel.\n\n"+
 			"Running a file again under the same batch name pays nothing twice. Without --batch, a file whose name the bank has seen before is "+
 			"refused, and the command prints how to send the remaining lines or pay the whole file again. With "+
 			"--batch, you can run the file repeatedly: finished lines are skipped and lines added at the end are "+
-			"sent. If a line that was already sent has changed, nothing is sent.\n\n"+
+			"sent. If a line that was already sent has changed, nothing is sent. With an id column, lines are recognised by their ids, so they "+
+			"can also be sorted, inserted and removed.\n\n"+
 			"A refused transfer stays refused within its batch. Use --rejected to write the refused transfers to a "+
 			"file that you can fix and run.\n\n"+
 			"Course files with the columns Set Number, Transactions and Live Servers are also accepted. In the demo's "+
-			"shell, servers fail (F(n3)) and recover (R(n3)) as the file specifies. Elsewhere, those lines are "+
+			"shell, servers fail (F(n3)) and recover (R(n3)) as the file specifies, and balance queries are answered. Elsewhere, those lines are "+
 			"counted and skipped.\n\n"+
 			"Exit codes, in order of precedence: 2 the file is invalid or was refused, and nothing was sent; 130 "+
 			"interrupted; 5 an outcome is unknown; 6 the token does not permit some lines (the others are sent); 4 a "+
@@ -57,8 +59,12 @@ func newFileTransferCmd(a *App) *cobra.Command {
 			f.File, f.SkipBad = args[0], skipsBadLines(ctx)
 			return a.runFileTransfer(ctx, f)
 		})
-	cmd.Example = "  raftbank file-transfer transactions.txt\n  raftbank file-transfer transactions.txt --batch payday-7 -o json"
+	cmd.Example = "  raftbank file-transfer payroll.xlsx --dry-run\n  raftbank file-transfer transactions.txt --batch payday-7 -o json\n" +
+		"  raftbank file-transfer export.csv --columns from=B,to=A,amount=Net"
 	flags := cmd.Flags()
+	f.addFlags(flags, "from, to, amount, currency, reference, date, id")
+	flags.StringVar(&f.DateOrder, "date-order", "", "the `ORDER` of day and month, dmy or mdy (needed only if no date in the file shows it)")
+	flags.BoolVar(&f.GlobalIDs, "global-ids", false, "treat the id column like transfer --id: an id is paid once in the whole bank, not once per batch")
 	flags.StringVar(&f.Batch, "batch", "", "batch `NAME`; the same name resumes the file, and a new name pays it again (default: the file's name, valid for one run)")
 	flags.BoolVar(&f.Unchanged, "unchanged", false, "send the file even if a cluster cannot be checked for earlier runs; use only if the file is new or unchanged since its last run")
 	flags.IntVar(&f.Concurrency, "concurrency", 256, "keep at most `N` transfers in flight, from 1 to 65536")
@@ -68,124 +74,121 @@ func newFileTransferCmd(a *App) *cobra.Command {
 	return cmd
 }
 
-// payment is one transfer of a file in a run.
-type payment struct {
-	txLine
-	transfer client.Transfer
-	refusal  *refusal  // by the rules, before any server is asked; nil: ask the bank
-	before   time.Time // when an earlier run had its outcome; zero: it has none
-	refused  *report.Transfer
-}
-
-// fileRun is one run of a file of transfers.
+// fileRun is one run of a file of transfers. It passes over the file three times, a window at a
+// time: payfile reads it, makePlan checks it against the bank, and sendAll pays it.
 type fileRun struct {
-	app      *App
-	args     fileTransferArgs
-	batch    batch
-	file     *txFile
-	payments []payment
-	bank     bank
-	rec      *Recorder               // this file's own figures
-	v        report.FileTransfer     // the summary, as far as it is known
-	denied   *client.Error           // what the token does not allow; nil: nothing
-	rejected *os.File                // of --rejected; nil: none
-	solvent  map[client.Account]bool // payers that can pay all their lines, in any order
-	sent     int
-	began    time.Time
+	app       *App
+	args      fileTransferArgs
+	batch     batch
+	file      *payfile.Payments
+	bank      bank
+	numbering numbering
+	marked    time.Time // when the batch recorded its numbering; zero: it has not
+	alias     string    // what the file calls the bank's unnamed currency
+	plan      plan
+	rec       *Recorder           // this file's own figures
+	v         report.FileTransfer // the summary, as far as it is known
+	denied    *client.Error       // what the token does not allow; nil: nothing
+	rejected  *os.File            // of --rejected; nil: none
+	refused   refusedLines
+	solvent   map[client.Account]bool // payers that can pay all their lines of the window, in any order
+	sent      int
+	began     time.Time
 }
 
 // runFileTransfer carries out a file of transfers and prints the summary.
 func (a *App) runFileTransfer(ctx context.Context, f fileTransferArgs) error {
 	r := &fileRun{app: a, args: f, rec: NewRecorder(), v: report.FileTransfer{Batch: f.Batch}}
-	if err := r.read(); err != nil {
+	defer r.close()
+	if err := r.read(ctx); err != nil {
 		return r.nothingSent(err)
 	}
-	c, done, err := a.open(clienthook.Hook{})
+	c, done, err := a.open(clienthook.Hook{KnownAccounts: tableAccounts})
 	if err != nil {
 		return r.nothingSent(err)
 	}
 	defer done()
 	r.bank = c
-	if err := r.findNamed(ctx); err != nil {
+	if err := r.check(ctx); err != nil {
 		return r.nothingSent(err)
 	}
-	if err := r.lookBefore(ctx); err != nil {
-		return r.nothingSent(err)
+	if err = r.ranBefore(); f.DryRun {
+		return r.finishDryRun(err)
 	}
-	if err := r.openRejected(); err != nil {
+	if err == nil {
+		err = r.openRejected()
+	}
+	if err == nil {
+		err = r.markNumbering(ctx)
+	}
+	if err != nil {
 		return r.nothingSent(err)
 	}
 	r.tellBefore()
-	if !f.Unordered {
-		r.findSolvent(ctx)
-	}
 	r.began = a.now()
-	answered := r.sendAll(ctx)
+	err = r.sendAll(ctx)
 	elapsed := a.now().Sub(r.began)
 	a.progress("")
-	return r.finish(ctx, answered, elapsed)
+	return r.finish(ctx, elapsed, err)
 }
 
-// read reads the file and gives every transfer its id.
-func (r *fileRun) read() error {
+func (r *fileRun) close() {
+	if r.file != nil {
+		r.file.Close()
+	}
+	r.plan.lines.Close()
+	r.refused.all.Close()
+}
+
+// read reads the whole file, and says how it was understood.
+func (r *fileRun) read(ctx context.Context) (err error) {
 	a, f := r.app, r.args
 	if f.Concurrency < 1 || f.Concurrency > 1<<16 {
 		return usageError("--concurrency must be between 1 and 65536, not %d", f.Concurrency)
 	}
 	if f.Batch == "" {
-		name, err := a.ownName(f.File)
-		if err != nil {
+		if f.Batch, err = a.ownName(f.File); err != nil {
 			return err
 		}
-		f.Batch = name
 	}
-	var in io.Reader = a.In
-	if f.File != "-" {
-		file, err := os.Open(a.locate(f.File))
-		if err != nil {
-			return usageError("%v", err)
-		}
-		defer file.Close()
-		in = file
-	}
-	file, err := readTransactions(in)
+	err = a.readTable(&f.tableArgs, func(in io.Reader, o payfile.Options) (err error) {
+		o.PlainOnly = f.SkipBad
+		r.file, err = payfile.ReadPayments(ctx, in, o)
+		return err
+	})
 	if err != nil {
-		return usageError("cannot read %s: %v", f.File, err)
+		return err
 	}
+	file := r.file
+	r.v.Reading = a.explainTable(f.File, &file.Summary, "transfer")
 	if f.SkipBad {
-		r.skipLines(file)
-	} else if len(file.bad) > 0 {
-		r.nameLines(file.bad)
-		return usageError("%s in %s; nothing was sent", plural(len(file.bad), "bad line"), f.File).
-			hint("fix them, or put # before lines that are not transfers")
+		r.skipLines()
+	} else if file.Problems.Count > 0 {
+		return r.badLines(&file.Problems).hint("fix them, or put # before lines that are not transfers")
 	}
-	r.file, r.batch, r.v.Total, r.payments = file, newBatch(f.Batch), len(file.lines), make([]payment, len(file.lines))
-	r.v.Batch = r.batch.name
-	cents := !a.wholeUnits()
-	for i, line := range file.lines {
-		if line.named = line.named || cents; line.named {
-			r.payments[i] = payment{txLine: line, transfer: client.Transfer{ID: r.batch.id(line.place)}}
-			continue
-		}
-		t, why := line.decide(a.Topology)
-		t.ID = r.batch.id(line.place)
-		r.payments[i] = payment{txLine: line, transfer: t, refusal: why}
+	if f.GlobalIDs && !file.HasIDs && file.Entries > 0 {
+		return usageError("--global-ids needs an id column, and %s has none; nothing was sent", f.File).hint("name it with --columns id=COLUMN")
+	}
+	r.batch = newBatch(f.Batch)
+	r.v.Batch, r.v.Total = r.batch.name, file.Entries
+	if a.Faults == nil {
+		r.v.ServerLines, r.v.QueryLines = file.ServerLines, file.Queries
 	}
 	if !a.Format.json() {
-		for _, h := range file.headings {
-			a.notef("%s:%d: skipped header row: %s", f.File, h.number, quote(strings.TrimSpace(h.text)))
-		}
-		if len(file.lines)+len(file.servers) == 0 {
+		if file.Entries+file.ServerLines+file.Queries == 0 {
 			a.tellf("%s has no transfers", f.File)
 		}
-		if n := len(file.servers); n > 0 && a.Faults == nil {
+		if n := r.v.ServerLines; n > 0 {
 			a.notef("skipped %s with server failures or recoveries: these run only in the shell of raftbank demo", plural(n, "line"))
+		}
+		if n := r.v.QueryLines; n > 0 {
+			a.notef("skipped %s with balance queries: these are answered only in the shell of raftbank demo", plural(n, "line"))
 		}
 	}
 	if a.Format != FormatTable {
 		a.notef("batch %s", r.batch.name)
 	}
-	return nil
+	return a.confirmGuess(ctx, &f.tableArgs, &file.Summary)
 }
 
 // locate finds a file of transfers. One that is not where the user stands may be the demo's own.
@@ -200,67 +203,78 @@ func (a *App) locate(name string) string {
 	return own
 }
 
-// linesShown bounds the bad lines that people see. More are no mistakes in a file, but another file.
-const linesShown = 50
-
-// linesListed bounds the lines and the ids of one kind that the summary lists in JSON.
-const linesListed = 1000
-
-// nameLines puts lines into the summary, as file:line: what.
-func (r *fileRun) nameLines(lines []badLine) {
-	for _, b := range lines[:min(len(lines), linesListed)] {
-		r.v.BadLines = append(r.v.BadLines, fmt.Sprintf("%s:%d: %s", r.args.File, b.number, excerpt.Message(b.what)))
-	}
+// badLines puts lines into the summary, and returns the error that counts them.
+func (r *fileRun) badLines(bad *payfile.Problems) *exitError {
+	r.v.BadLines = problemLines(r.args.File, bad.First)
+	return usageError("%s in %s; nothing was sent", plural(bad.Count, "bad line"), r.args.File)
 }
 
 // nothingSent prints a summary that says why nothing was sent, and names the lines that are to blame.
 func (r *fileRun) nothingSent(err error) error {
-	if !r.app.Format.json() {
-		for _, text := range r.v.BadLines[:min(len(r.v.BadLines), linesShown)] {
-			r.app.tellf("%s", text)
-		}
-		if more := len(r.v.BadLines) - linesShown; more > 0 {
-			r.app.tellf("more lines are not shown; for a longer list, run: %s", r.again()+" -o json")
-		}
-	}
+	r.app.tellBadLines(r.v.BadLines)
 	return r.app.answer(&r.v, &r.v.Error, err, nil)
 }
 
-// sendAll sends what has no outcome yet, and returns how many transfers have one then. In the demo the servers fail and
-// recover where a course file says so: between the answers to the transfers above and the sending of those below.
-func (r *fileRun) sendAll(ctx context.Context) (answered int) {
-	from := 0
-	if r.app.Faults == nil {
-		r.v.ServerLines = len(r.file.servers)
-	} else {
-		for _, s := range r.file.servers {
-			answered += r.sendPart(ctx, from, s.before)
-			from = s.before
-			if ctx.Err() == nil {
-				r.changeServers(ctx, s)
+// sendAll sends what has no outcome yet. A window is finished before the next begins. In the demo,
+// a course file's steps run between the answers to the transfers above and the sending of those below.
+// Error: a temporary file failed.
+func (r *fileRun) sendAll(ctx context.Context) error {
+	refusedBefore := 0
+	for window, err := range windows(spooled(&r.plan.lines), max(windowLines, r.args.Concurrency)) {
+		if err != nil {
+			return err
+		}
+		if ctx.Err() != nil && refusedBefore == r.v.AlreadyAborted {
+			break // else the summary still needs the lines that earlier runs refused
+		}
+		var open []*payment
+		for i := range window {
+			p := &window[i]
+			if p.Step != nil && r.app.Faults != nil {
+				r.sendPart(ctx, open)
+				if open = nil; ctx.Err() == nil {
+					r.runStep(ctx, p.Line, p.Step)
+				}
+			}
+			switch {
+			case p.Place == 0:
+			case p.before.IsZero():
+				open = append(open, p)
+			default:
+				if r.printBefore(p); p.refused != nil {
+					refusedBefore++
+				}
 			}
 		}
-	}
-	return answered + r.sendPart(ctx, from, len(r.payments))
-}
-
-// sendPart sends those lines from one up to but without another that have no outcome yet, and returns how many lines have one
-// or were answered.
-func (r *fileRun) sendPart(ctx context.Context, from, to int) int {
-	var jobs []job
-	var lines []*payment
-	for i := from; i < to; i++ {
-		p := &r.payments[i]
-		if p.before.IsZero() {
-			jobs, lines = append(jobs, r.job(p)), append(lines, p)
+		r.sendPart(ctx, open)
+		if err := r.noteRefused(window); err != nil {
+			return err
 		}
 	}
+	return nil
+}
+
+// sendPart sends lines, and waits for their answers.
+func (r *fileRun) sendPart(ctx context.Context, lines []*payment) {
+	if ctx.Err() != nil {
+		return
+	}
+	if !r.args.Unordered {
+		r.findSolvent(ctx, lines)
+	}
+	jobs := make([]job, len(lines))
+	var accounts []client.Account
+	for i, p := range lines {
+		if jobs[i] = r.job(p); p.named && p.refusal == nil {
+			accounts = append(accounts, p.transfer.From, p.transfer.To)
+		}
+	}
+	r.bank.Names(ctx, accounts...) // fills the client's cache, so that no answer has to ask for a name
 	// An interruption stops the sending; what is under way keeps its own deadline.
 	patient := context.WithoutCancel(ctx)
-	answered := runSchedule(ctx, newSchedule(jobs, r.args.Unordered), r.args.Concurrency,
+	runSchedule(ctx, newSchedule(jobs, r.args.Unordered), r.args.Concurrency,
 		func(i int) client.Result { return r.send(patient, lines[i]) },
 		func(i int, result client.Result) { r.answer(lines[i], result) })
-	return to - from - len(lines) + answered
 }
 
 // send carries out a line. It runs on many goroutines and touches only what is the line's.
@@ -293,8 +307,8 @@ func (r *fileRun) answer(p *payment, result client.Result) {
 	case p.missing():
 		t = p.missingTransfer(result)
 	case p.refusal != nil:
-		t = p.refusedTransfer(p.transfer.ID, p.refusal)
-	default:
+		t = p.request().refusedTransfer(p.transfer.ID, p.refusal)
+	case result.Outcome != client.Committed || r.app.Format == FormatJSONL:
 		t = r.told(p, result)
 	}
 	if result.Outcome == client.Committed && !result.Already.IsZero() { // by another run of the batch, at the same time
@@ -326,7 +340,7 @@ func (r *fileRun) answer(p *payment, result client.Result) {
 // showProgress says how far a file is that takes its time.
 func (r *fileRun) showProgress() {
 	if took := r.app.now().Sub(r.began); took > time.Second {
-		r.app.progress(fmt.Sprintf("%s of %s, %s/s", count(r.sent), plural(len(r.payments), "line"), count(int(perSecond(r.sent, took)))))
+		r.app.progress(fmt.Sprintf("%s of %s, %s", count(r.answered()), plural(r.v.Total, "line"), rate(r.sent, took)))
 	}
 }
 
@@ -334,31 +348,49 @@ func (r *fileRun) showProgress() {
 func (r *fileRun) printLine(p *payment, t report.Transfer) {
 	r.app.progress("")
 	_ = r.app.print(&struct { // a reader that went away shows at the summary
-		Line int `json:"line"`
+		Line   int    `json:"line"`
+		LineID string `json:"line_id,omitempty"`
 		report.Transfer
-	}{p.number, t})
+	}{p.Line, p.ID, t})
+}
+
+// runStep carries out a step of a course file.
+func (r *fileRun) runStep(ctx context.Context, line int, s *payfile.Step) {
+	if r.changeServers(ctx, line, s); s.Balance == "" {
+		return
+	}
+	var b client.AccountBalance
+	account, err := find(ctx, r.bank, s.Balance)
+	if err == nil {
+		b, err = r.bank.Balance(ctx, account)
+	}
+	if err != nil {
+		r.app.tellf("%s:%d: balance of %s: %v", r.args.File, line, s.Balance, err)
+		return
+	}
+	r.app.tellf("%s:%d: balance of %s: %s", r.args.File, line, s.Balance, r.app.money(b.Balance, b.Currency))
 }
 
 // changeServers carries out what a line says of servers. Those that return come first, so that no majority is lost on the way.
-func (r *fileRun) changeServers(ctx context.Context, s serverLine) {
+func (r *fileRun) changeServers(ctx context.Context, line int, s *payfile.Step) {
 	f := r.app.Faults
-	back, gone := []int{s.returns}, []int{s.fails}
-	if s.live != nil {
+	back, gone := []int{s.Returns}, []int{s.Fails}
+	if s.Live != nil {
 		for _, c := range r.app.Topology.Clusters {
 			dead, _ := f.Servers(c.Shard, serverDead) // the cluster exists
 			for _, server := range c.Servers {
 				n := int(server.ID)
 				switch runs := !slices.Contains(dead, n); {
-				case slices.Contains(s.live, n) && !runs:
+				case slices.Contains(s.Live, n) && !runs:
 					back = append(back, n)
-				case !slices.Contains(s.live, n) && runs:
+				case !slices.Contains(s.Live, n) && runs:
 					gone = append(gone, n)
 				}
 			}
 		}
-		for _, n := range s.live {
+		for _, n := range s.Live {
 			if err := knownServer(r.app.Topology, n); err != nil {
-				r.app.notef("%s:%d: %v", r.args.File, s.number, err)
+				r.app.notef("%s:%d: %v", r.args.File, line, err)
 			}
 		}
 	}
@@ -372,18 +404,21 @@ func (r *fileRun) changeServers(ctx context.Context, s serverLine) {
 			if err != nil {
 				text = err.Error()
 			}
-			r.app.notef("%s:%d: %s", r.args.File, s.number, text)
+			r.app.notef("%s:%d: %s", r.args.File, line, text)
 		}
 	}
 }
 
+// answered counts the lines that this run or an earlier one has an answer for.
+func (r *fileRun) answered() int { return r.sent + r.plan.done }
+
 // ending gives the run its exit code; nil is success.
-func (r *fileRun) ending(answered int) error {
-	v := &r.v
+func (r *fileRun) ending() error {
+	v, answered := &r.v, r.answered()
 	var e *exitError
 	switch refused := sum(v.Aborted) + v.AlreadyAborted; {
-	case answered < len(r.payments):
-		e = failure(codeInterrupted, "interrupted after %d of %d lines; resuming applies nothing twice", answered, len(r.payments)).
+	case answered < r.v.Total:
+		e = failure(codeInterrupted, "interrupted after %d of %d lines; resuming applies nothing twice", answered, r.v.Total).
 			hint("to resume, run: %s", r.again())
 	case v.Unknown > 0:
 		e = failure(client.CodeUnknown, "%s unknown", plural(v.Unknown, "outcome")).hint("to finish the batch without paying anything twice, run: %s", r.again())
@@ -406,7 +441,10 @@ func (r *fileRun) again() string { return r.runAs(r.batch.name) }
 
 // runAs returns the command that runs the same file under a batch's name.
 func (r *fileRun) runAs(batch string) string {
-	line := fmt.Sprintf("file-transfer %s --batch %s", shellWord(r.args.File), shellWord(batch))
+	line := fmt.Sprintf("file-transfer %s --batch %s", shellWord(r.args.File), shellWord(batch)) + r.args.flags()
+	if r.args.GlobalIDs {
+		line += " --global-ids"
+	}
 	if r.args.Unordered {
 		line += " --unordered"
 	}

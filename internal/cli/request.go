@@ -15,8 +15,6 @@ import (
 // request is one transfer as it was typed: three integers, of any size and sign.
 type request struct {
 	from, to, amount string
-	named            bool   // or names of accounts, or an amount with digits behind the point: only the bank knows what they are
-	currencies       string // that columns of a file may name, with spaces between them
 }
 
 // errNotInteger is wrapped by parseRequest's errors.

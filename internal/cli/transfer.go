@@ -13,6 +13,7 @@ import (
 
 	"raftbank/client"
 	"raftbank/internal/clienthook"
+	"raftbank/internal/payfile"
 	"raftbank/internal/report"
 )
 
@@ -45,16 +46,16 @@ func newTransferCmd(a *App) *cobra.Command {
 			"unknown. After an unknown outcome, repeat the command with the same --id, or run \"raftbank resolve ID\".",
 		func(ctx context.Context, args []string) error {
 			if len(args) == 1 {
-				row, err := parseRow(args[0])
-				if err == nil && (row.payment == nil || row.set != "" || row.live != nil) {
-					err = fmt.Errorf("expected three fields (payer,payee,amount), got %s", quote(args[0]))
-				}
+				p, err := payfile.ParseLine(args[0], payfile.Options{IsCurrency: a.isCurrency})
 				if err != nil {
 					return usageError("transfer: %v", err)
 				}
-				args = []string{row.payment.from, row.payment.to, row.payment.amount}
-				for code := range strings.FieldsSeq(row.payment.currencies) {
-					if t.Currency == "" && a.isCurrency(code) && (row.payment.named || a.Topology.Currency != 0) {
+				args = []string{p.From, p.To, p.Amount.String()}
+				for code := range strings.FieldsSeq(p.Amount.Currencies) {
+					if !a.isCurrency(code) {
+						return usageError("transfer: give the currency as a code such as EUR, not as %s", code)
+					}
+					if t.Currency == "" && (!p.Founding() || !p.Integer || a.Topology.Currency != 0) {
 						t.Currency = code
 					}
 				}

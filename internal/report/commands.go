@@ -77,6 +77,13 @@ type FileTransfer struct {
 	BadLines    []string          `json:"bad_lines,omitempty"`     // file:line: what; nothing was sent, or not these
 	Refused     []string          `json:"refused_lines,omitempty"` // file:line: payer -> payee: amount: why, the first ones
 	Error       *client.Error     `json:"error,omitempty"`
+
+	Reading
+	QueryLines int `json:"query_lines,omitempty"` // balance queries that were left out: only the demo answers them
+	// With --dry-run.
+	DryRun  bool              `json:"dry_run,omitempty"`
+	Preview []PlannedTransfer `json:"preview,omitempty"`
+	Totals  []CurrencyTotal   `json:"totals,omitempty"` // of the lines that would be sent
 }
 
 // KindPerformance is the figures of one kind of transfer.
@@ -211,6 +218,13 @@ type Import struct {
 	New       int           `json:"new"`      // of them: by this run
 	ElapsedMs int64         `json:"elapsed_ms"`
 	Error     *client.Error `json:"error,omitempty"`
+
+	Reading
+	BadLines []string `json:"bad_lines,omitempty"` // file:line: what; nothing was sent
+	// With --dry-run.
+	DryRun  bool             `json:"dry_run,omitempty"`
+	Preview []PlannedAccount `json:"preview,omitempty"`
+	Totals  []CurrencyTotal  `json:"totals,omitempty"` // of the balances
 }
 
 // Hold is money that is set aside.

@@ -52,7 +52,11 @@ var layers = map[string]layer{
 	// The bank over HTTP, through the public client.
 	"internal/httpapi": {Own: append(own("safetext", "excerpt", "textenc"), "client")},
 
-	"internal/iso4217":  {},
+	"internal/iso4217": {},
+	// Tables of payments and accounts, and the temporary storage that they are read into.
+	"internal/payfile": {Own: append(own("shard", "spool", "textenc"), "client")},
+	"internal/spool":   {},
+
 	"internal/excerpt":  {Pure: true},
 	"internal/safetext": {Pure: true},
 	"internal/workbook": {},
@@ -65,7 +69,7 @@ var layers = map[string]layer{
 	"internal/loadtest": {Own: append(own("shard", "ledger", "report", "clienthook", "buildinfo"), "client")},
 	// The page of the deprecated bench --report.
 	"internal/benchpage": {Own: own("report")},
-	"internal/cli": {Own: append(own("safetext", "workbook", "benchpage", "buildinfo", "invariant", "planted", "shard", "ledger", "txn", "api", "report", "clienthook", "config", "node", "loadtest", "transport", "wire", "freeport", "httpapi", "console", "keys", "datadir", "backup", "restore", "legacy", "excerpt", "textenc"),
+	"internal/cli": {Own: append(own("payfile", "spool", "safetext", "workbook", "benchpage", "buildinfo", "invariant", "planted", "shard", "ledger", "txn", "api", "report", "clienthook", "config", "node", "loadtest", "transport", "wire", "freeport", "httpapi", "console", "keys", "datadir", "backup", "restore", "legacy", "excerpt", "textenc"),
 		"client", "examples")},
 	"cmd/raftbank":      {Own: own("cli")},
 	"examples":          {},

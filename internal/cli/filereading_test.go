@@ -1,0 +1,100 @@
+package cli
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+
+	"raftbank/client"
+)
+
+// fileStep runs a command on a file. Afterwards, bob:eur has the balance paid, in cents.
+type fileStep struct {
+	command, text string
+	code          int
+	says, paid    string
+}
+
+func runFileSteps(t *testing.T, c *client.Client, steps []fileStep) {
+	t.Helper()
+	for _, s := range steps {
+		code, out := runLine(t, c, strings.Replace(s.command, "FILE", newFile(t, "pay.csv", s.text), 1))
+		bob, _ := c.Find(t.Context(), "bob:eur")
+		b, err := c.Balance(t.Context(), bob)
+		if code != s.code || !strings.Contains(strings.Join(strings.Fields(out), " "), s.says) || err != nil || b.Balance != s.paid {
+			t.Fatalf("%s on %q: exit %d, balance %s, %v; want %d, %s and %q\n%s", s.command, s.text, code, b.Balance, err, s.code, s.paid, s.says, out)
+		}
+	}
+}
+
+func bankOfAnnAndBob(t *testing.T) *client.Client {
+	c := newBank(t)
+	runFileSteps(t, c, []fileStep{{"account import FILE", "Konto;Währung;Saldo\nann:eur;EUR;1.000,00\nbob:eur;EUR;0\n", 0, `2 accounts: name "Konto" (A)`, "0"}})
+	return c
+}
+
+func TestFilesAreReadByTheirHeaders(t *testing.T) {
+	const german = "Empfänger;Auftraggeber;Betrag;Verwendungszweck;Datum;Abteilung\nbob:eur;ann:eur;12,50;Order 4711;31.01.2026;IT\n"
+	rest := newFile(t, "rest.csv", "")
+	runFileSteps(t, bankOfAnnAndBob(t), []fileStep{
+		{"file-transfer FILE --dry-run -o table", german, 0, "total: 12.50 EUR in 1 transfer", "0"},
+		{"file-transfer FILE --dry-run -o json", german, 0, `"totals":[{"currency":"EUR","lines":1,"amount":"1250"}]`, "0"},
+		{"file-transfer FILE", german, 0, `payer "Auftraggeber" (B), payee "Empfänger" (A), amount "Betrag" (C), reference "Verwendungszweck" (D), date "Datum" (E); ignored: "Abteilung" (F)`, "1250"},
+		{"history bob:eur -o json", "", 0, "Order 4711", "1250"},
+		{"file-transfer FILE --batch a", "from,to,amount_cents\nann:eur,bob:eur,50\n", 0, "in cents", "1300"},
+		{"file-transfer FILE --batch b", "from,to,amount,currency\nann:eur,bob:eur,1,usd\n", 2, "1 USD: these accounts use EUR", "1300"},
+		{"file-transfer FILE --batch b", "from;to;amount\nann:eur;bob:eur;1.000\n", 2, `pay.csv:2: column C ("amount"): invalid amount "1.000"`, "1300"},
+		{"file-transfer FILE --batch b -q -o json", "x,y,z\nann:eur,bob:eur,1\n", 0, `column A ("x") pays column B ("y")`, "1400"},
+		{"file-transfer FILE --batch c --rejected " + rest, "to;amount_cents;from;note\nbob:eur;100;cy:eur;\"=a;b\"\n", 0, "no account cy:eur", "1400"},
+		{"account import FILE --dry-run", "cy:eur,EUR,5\n", 0, "total: 5.00 EUR in 1 account", "1400"},
+		{"account import FILE", "cy:eur,EUR,5\n", 0, "accounts deposits elapsed_ms 1 1", "1400"},
+		{"file-transfer " + rest, "", 0, "1 transfer", "1500"},
+		{"history bob:eur -o json", "", 0, `"=a;b`, "1500"},
+	})
+}
+
+func TestIDColumn(t *testing.T) {
+	const header, one, two = "id,from,to,amount\n", "1,ann:eur,bob:eur,1\n", "2,ann:eur,bob:eur,2\n"
+	runFileSteps(t, bankOfAnnAndBob(t), []fileStep{
+		{"file-transfer FILE --batch jan", header + one, 0, "", "100"},
+		{"file-transfer FILE --batch jan", header + two + one, 0, "1 new, 1 already done", "300"},
+		{"file-transfer FILE --batch feb", header + one + two, 0, "", "600"},
+		{"file-transfer FILE --batch jan", header + "1,ann:eur,bob:eur,9\n", 2, "differs from what batch jan sent", "600"},
+		{"file-transfer FILE --batch jan --columns id=", header + one, 2, "was started with an id column", "600"},
+		{"file-transfer FILE --batch jan --global-ids", header + one, 2, "was started with an id column", "600"},
+		{"transfer ann:eur bob:eur 1 --id 1", "", 0, "", "700"},
+		{"file-transfer FILE --batch mar --global-ids", header + one + two, 0, "1 new, 1 already done", "900"},
+		{"file-transfer FILE --batch apr --global-ids", header + one + two, 0, "0 new, 2 already done", "900"},
+		{"file-transfer FILE", header + one, 0, "", "1000"},
+		{"file-transfer FILE", header + two, 2, "was run before", "1000"},
+	})
+}
+
+// raftbank 0.2.0 sent a file's lines by their position and without their references.
+func TestFilePartlyPaidWithoutItsColumns(t *testing.T) {
+	const file = "from,to,amount,reference,id\nann:eur,bob:eur,1,rent,a\nann:eur,bob:eur,2,gas,b\n"
+	for _, flags := range []string{"", " --global-ids", " --columns id="} {
+		runFileSteps(t, bankOfAnnAndBob(t), []fileStep{
+			{"file-transfer FILE", "ann:eur,bob:eur,1\n", 0, "", "100"},
+			{"file-transfer FILE" + flags, file, 2, "1 committed, 1 left", "100"},
+			{"file-transfer FILE --batch pay.csv" + flags, file, 0, "1 new, 1 already done", "300"},
+			{"file-transfer FILE --batch pay.csv" + flags, file, 0, "0 new, 2 already done", "300"},
+			{"file-transfer FILE --batch pay.csv", "ann:eur,bob:eur,1\nann:eur,bob:eur,2\n", 0, "0 new, 2 already done", "300"},
+			{"file-transfer FILE --batch pay.csv", "creditor,debtor,amount\nann:eur,bob:eur,1\n", 2, "differs", "300"},
+		})
+	}
+}
+
+// Lines keep their order across windows, and a bad line in the last window stops the first.
+func TestFileOfSeveralWindows(t *testing.T) {
+	text := strings.Repeat("1,2,10\n2,1,10\n", windowLines/2+3)
+	b := newFakeBank("")
+	if code, _, errs := runFake(b, text+"1,2,0.5\n", nil, "file-transfer", "-", "--batch", "x"); code != exitUsage || len(b.sent) > 0 {
+		t.Fatalf("exit %d, %d sent\n%s", code, len(b.sent), errs)
+	}
+	for _, want := range []string{`"committed":%d,`, `"already_committed":%d,`} {
+		if _, out, _ := runFake(b, text, nil, "file-transfer", "-", "--batch", "x", "-o", "json"); !strings.Contains(out, fmt.Sprintf(want, windowLines+6)) {
+			t.Errorf("want %s in %s", want, out)
+		}
+	}
+}

@@ -1,0 +1,20 @@
+// Package payfile reads tables of payments and of accounts as people and spreadsheets save them.
+// docs/FILES.md describes the accepted forms for users.
+//
+// ReadPayments and ReadAccounts read their input once, to the end, and keep the result in a spool.
+// The caller can therefore check a whole file before it acts on the first line, in constant memory.
+// The package does not talk to a bank: it does not know which accounts exist or which currency they
+// have, so an Amount is converted to minor units only when the caller supplies the currency.
+//
+// Invariants:
+//
+//   - Every row is an entry, a Problem, a comment, blank, or listed in Summary.Skipped.
+//   - A value with two readings is a Problem. Nothing is guessed from how likely a reading is.
+//   - Payment.Place counts as raftbank 0.2.0 did for every file that it accepted, because transfer
+//     ids are derived from it.
+//
+// Read table.go first. It takes rows from text.go or workbook.go. top.go finds the header, header.go
+// works out what the columns mean with the vocabulary in words.go, and row.go checks the shape of
+// each row below it. payments.go and accounts.go turn rows into
+// entries; freeform.go handles lines that have no header, including course files.
+package payfile

@@ -1,0 +1,341 @@
+package payfile
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/xuri/excelize/v2"
+)
+
+// role is what a column is used for.
+type role uint8
+
+const (
+	roleNone role = iota
+	roleFrom
+	roleTo
+	roleAmount
+	roleName
+	roleCurrency
+	roleBalance
+	roleCreditLine
+	roleState
+	roleReference
+	roleDate
+	roleID
+	roleCount
+)
+
+// roleKeys are the names of the roles in --columns.
+var roleKeys = [roleCount]string{"ignore", "from", "to", "amount", "name", "currency", "balance", "credit_line", "state", "reference", "date", "id"}
+
+func (r role) String() string {
+	return cmp.Or(map[role]string{roleFrom: "payer", roleTo: "payee", roleCreditLine: "credit line"}[r], roleKeys[r])
+}
+
+func (r role) isAccount() bool { return r == roleFrom || r == roleTo || r == roleName }
+func (r role) isMoney() bool   { return r == roleAmount || r == roleBalance || r == roleCreditLine }
+
+// kind describes a kind of table.
+type kind struct {
+	roles    []role // the first three are the columns of a file without a header
+	money    role
+	classify func(h heading, sample string) (role, int)
+	example  string // of --columns
+}
+
+var (
+	paymentKind = &kind{[]role{roleFrom, roleTo, roleAmount, roleCurrency, roleReference, roleDate, roleID}, roleAmount, paymentRole, "from=A,to=B,amount=C"}
+	accountKind = &kind{[]role{roleName, roleCurrency, roleBalance, roleCreditLine, roleState}, roleBalance, accountRole, "name=A,currency=B,balance=C"}
+)
+
+// column is one column of a table.
+type column struct {
+	heading
+	role   role
+	chosen bool // by the user, with --columns
+	guess  bool // its role follows from its position or from a header that is only partly known
+	used   bool // it has a value in some row
+	blamed bool // it has been reported for holding money
+}
+
+// layout says what the columns of a table are.
+type layout struct {
+	columns   []column
+	index     [roleCount]int // of the column with each role; -1: none
+	separator byte
+	header    []cell // nil: the table has none
+}
+
+func columnLetter(i int) string {
+	name, _ := excelize.ColumnNumberToName(i + 1)
+	return cmp.Or(name, strconv.Itoa(i+1))
+}
+
+// label names a column in a message.
+func (l *layout) label(i int) string {
+	if i < len(l.columns) && l.columns[i].text != "" {
+		return fmt.Sprintf("column %s (%s)", columnLetter(i), quote(l.columns[i].text))
+	}
+	return "column " + columnLetter(i)
+}
+
+func (l *layout) assign(i int, r role) { l.columns[i].role, l.index[r] = r, i }
+
+// positional reports whether the first three columns are those of a file without a header.
+func (l *layout) positional(k *kind) bool {
+	return l.index[k.roles[0]] == 0 && l.index[k.roles[1]] == 1 && l.index[k.roles[2]] == 2
+}
+
+// newLayout works out the columns from the user's choices, then from the header, then by position.
+// header is nil if there is none. sample is the first row of data.
+func (t *table) newLayout(header, sample []cell) (*layout, error) {
+	l := &layout{header: header, columns: make([]column, len(header))}
+	if header == nil {
+		l.columns = make([]column, max(len(sample), len(t.kind.roles)))
+	}
+	for i, c := range header {
+		l.columns[i].heading = t.options.readHeading(c.text)
+	}
+	for r := range l.index {
+		l.index[r] = -1
+	}
+	settled, err := t.applyChoices(l)
+	if err != nil {
+		return nil, err
+	}
+	for _, r := range t.kind.roles {
+		if !settled[r] {
+			if err := t.assignByHeader(l, r, sample); err != nil {
+				return nil, err
+			}
+		}
+	}
+	t.dropLonePreposition(l)
+	if err := t.assignByPosition(l, settled); err != nil {
+		return nil, err
+	}
+	for i, c := range l.columns {
+		if c.role.isMoney() && c.has(multiplierWord) {
+			return nil, fmt.Errorf("%s holds scaled amounts, such as thousands: write the full amounts, and rename the column", l.label(i))
+		}
+	}
+	return l, nil
+}
+
+// applyChoices applies --columns, and returns the roles that it settles.
+func (t *table) applyChoices(l *layout) (settled [roleCount]bool, err error) {
+	for _, choice := range t.choices {
+		if settled[choice.role] = true; choice.column == "" {
+			continue
+		}
+		i, err := l.find(choice.column)
+		if err != nil {
+			return settled, fmt.Errorf("--columns %s=%s: %w", roleKeys[choice.role], choice.column, err)
+		}
+		if l.columns[i].chosen {
+			return settled, fmt.Errorf("--columns names %s twice", l.label(i))
+		}
+		l.assign(i, choice.role)
+		l.columns[i].chosen = true
+	}
+	return settled, nil
+}
+
+// find returns the column with a header, a letter or a number.
+func (l *layout) find(name string) (int, error) {
+	var named []int
+	for i, c := range l.columns {
+		if fold(c.text) == fold(name) {
+			named = append(named, i)
+		}
+	}
+	n, err := strconv.Atoi(name)
+	if err != nil {
+		n, _ = excelize.ColumnNameToNumber(name)
+	}
+	exists := n >= 1 && n <= len(l.columns)
+	switch {
+	case len(named) > 1, len(named) == 1 && exists && n-1 != named[0] && l.columns[named[0]].text != name:
+		return 0, fmt.Errorf("this can mean several columns; give its number, from 1 to %d", len(l.columns))
+	case len(named) == 1:
+		return named[0], nil
+	case exists:
+		return n - 1, nil
+	}
+	return 0, fmt.Errorf("there is no such column; give a header, or a letter from A to %s", columnLetter(len(l.columns)-1))
+}
+
+// assignByHeader gives a role to the column whose header fits best. Between a party's name and its
+// account, the first row of data decides.
+func (t *table) assignByHeader(l *layout, r role, sample []cell) error {
+	best, tied, bestScore, bestRank := -1, -1, 0, 0
+	for i, c := range l.columns {
+		value := at(sample, i).text
+		named, rank := t.kind.classify(c.heading, value)
+		if named != r || c.chosen || c.role != roleNone {
+			continue
+		}
+		score := rank
+		if _, err := parseAccount(at(sample, i)); r.isAccount() && err == nil && rank > rankGuess {
+			if score += 10; r == roleName && strings.Contains(value, ":") {
+				score += 2
+			}
+		}
+		if score > bestScore {
+			best, tied, bestScore, bestRank = i, -1, score, rank
+		} else if score == bestScore {
+			tied = i
+		}
+	}
+	switch {
+	case best < 0:
+		return nil
+	case tied >= 0 && r != roleReference && r != roleDate && r != roleCurrency:
+		return fmt.Errorf("both %s and %s could be the %s: choose one with --columns %s=%s",
+			l.label(best), l.label(tied), r, roleKeys[r], columnLetter(best))
+	}
+	l.assign(best, r)
+	l.columns[best].guess = bestRank == rankGuess && (r.isAccount() || r.isMoney())
+	return nil
+}
+
+// dropLonePreposition takes a role away from a header such as "a" unless the other direction is named
+// too: in "a,b,c" it is only a letter.
+func (t *table) dropLonePreposition(l *layout) {
+	for _, pair := range [][2]role{{roleFrom, roleTo}, {roleTo, roleFrom}} {
+		i := l.index[pair[0]]
+		if i >= 0 && l.index[pair[1]] < 0 && !l.columns[i].chosen && !l.columns[i].has(payerWord|payerHint|payerParty|payeeWord|payeeHint|payeeParty) {
+			l.columns[i].role, l.index[pair[0]] = roleNone, -1
+		}
+	}
+}
+
+// assignByPosition gives the required roles that no header names to the columns that are left.
+func (t *table) assignByPosition(l *layout, settled [roleCount]bool) error {
+	var missing []role
+	var free []int
+	inPlace := true
+	for i, r := range t.kind.roles[:3] {
+		switch {
+		case l.index[r] >= 0:
+			inPlace = inPlace && l.index[r] == i
+		case r == roleCurrency && (settled[r] || l.header != nil && l.index[roleBalance] >= 0 && (l.index[roleBalance] != 2 || l.columns[1].senses != unknownWord)):
+			// The balances have to name their currencies.
+		default:
+			missing = append(missing, r)
+			inPlace = inPlace && i < len(l.columns) && l.columns[i].role == roleNone && !l.columns[i].chosen && !l.columns[i].isCounter()
+		}
+	}
+	for i, c := range l.columns {
+		if c.role == roleNone && !c.chosen && c.text != "" && !c.isCounter() && !c.has(dateWord|otherWord|noteWord|referenceWord) {
+			free = append(free, i)
+		}
+	}
+	for n, r := range missing {
+		i := slices.Index(t.kind.roles, r)
+		if !inPlace {
+			if len(free) != len(missing) {
+				return fmt.Errorf("no header says which column is the %s: name the columns, as in --columns %s", r, t.kind.example)
+			}
+			i = free[n]
+		}
+		l.assign(i, r)
+		l.columns[i].guess = l.header != nil
+	}
+	if l.header == nil && len(t.choices) == 0 && t.kind == accountKind {
+		l.assign(3, roleCreditLine)
+		l.assign(4, roleState)
+	}
+	return nil
+}
+
+// isCounter reports whether a header is that of row numbers or similar, which are never accounts.
+func (h heading) isCounter() bool {
+	return h.text == "#" || h.has(numberWord|idWord) && !h.has(accountWord) && (!h.has(unknownWord) || h.has(payeeParty))
+}
+
+// namesColumns reports whether cells are a header that names the required columns by itself.
+func (t *table) namesColumns(cells []cell) bool {
+	if filled(cells) < 2 || len(cells) > maxColumns || slices.ContainsFunc(cells, isValue) {
+		return false
+	}
+	var found [roleCount]bool
+	for _, c := range cells {
+		if r, rank := t.kind.classify(t.options.readHeading(c.text), ""); rank > 0 {
+			found[r] = true
+		}
+	}
+	return found[roleFrom] && found[roleTo] && found[roleAmount] || found[roleName] && found[roleBalance]
+}
+
+// isValue reports whether a cell is clearly data: a number, or an account name such as anna:eur.
+func isValue(c cell) bool {
+	return isNumber(c.text) || strings.ContainsAny(c.text, ":@") && isAccount(strings.ToLower(c.text)) || knownError.MatchString(c.text)
+}
+
+// choice is one entry of --columns.
+type choice struct {
+	role   role
+	column string // "": the table has no such column
+}
+
+func parseChoices(k *kind, entries []string) (choices []choice, err error) {
+	for _, entry := range entries {
+		key, name, ok := strings.Cut(entry, "=")
+		key = strings.ReplaceAll(strings.ToLower(strings.TrimSpace(key)), "-", "_")
+		r := role(slices.Index(roleKeys[:], cmp.Or(map[string]string{"payer": "from", "payee": "to"}[key], key)))
+		switch name = strings.TrimSpace(name); {
+		case !ok || r != roleNone && !slices.Contains(k.roles, r):
+			var keys []string
+			for _, r := range k.roles {
+				keys = append(keys, roleKeys[r])
+			}
+			return nil, fmt.Errorf("invalid --columns entry %s: must be KEY=COLUMN, where KEY is %s or ignore", quote(entry), strings.Join(keys, ", "))
+		case r != roleNone && slices.ContainsFunc(choices, func(c choice) bool { return c.role == r }):
+			return nil, fmt.Errorf("--columns gives %s more than once", key)
+		case name == "" && (r.isAccount() || r == k.money):
+			return nil, fmt.Errorf("--columns %s= needs a column", key)
+		}
+		choices = append(choices, choice{r, name})
+	}
+	return choices, nil
+}
+
+// describe fills in what the summary says about the columns.
+func (l *layout) describe(k *kind, s *Summary) {
+	var guessed, fix []string
+	for _, r := range k.roles {
+		i := l.index[r]
+		if i < 0 || l.header == nil && !l.columns[i].chosen && !l.columns[i].used {
+			continue
+		}
+		c := Column{Role: r.String(), Letter: columnLetter(i), Header: l.columns[i].text}
+		if r.isMoney() {
+			c.Unit = l.columns[i].unit.String()
+		}
+		if s.Columns = append(s.Columns, c); l.columns[i].guess {
+			guessed = append(guessed, r.String())
+		}
+		if l.columns[i].guess || slices.Contains(k.roles[:3], r) {
+			fix = append(fix, roleKeys[r]+"="+c.Letter)
+		}
+	}
+	for i, c := range l.columns {
+		if c.role == roleNone && (c.used || c.text != "") {
+			s.Ignored = append(s.Ignored, Column{Letter: columnLetter(i), Header: c.text})
+		}
+	}
+	if guessed == nil {
+		return
+	}
+	reading := fmt.Sprintf("%s is read as the name and %s as the balance", l.label(max(l.index[roleName], 0)), l.label(l.index[k.money]))
+	if k == paymentKind {
+		reading = fmt.Sprintf("%s pays %s the amount in %s", l.label(l.index[roleFrom]), l.label(l.index[roleTo]), l.label(l.index[roleAmount]))
+	}
+	s.Guess = fmt.Sprintf("the header does not clearly name the %s, so %s. To confirm or change this, pass --columns %s",
+		strings.Join(guessed, " or the "), reading, strings.Join(fix, ","))
+}

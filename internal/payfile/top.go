@@ -1,0 +1,202 @@
+package payfile
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"regexp"
+	"slices"
+	"strings"
+)
+
+// readTop reads the rows in which the header can be: up to the first one that is clearly an entry, or
+// up to the row after a header that names its columns.
+func (t *table) readTop() (top []row, err error) {
+	for len(top) < maxTopRows {
+		r, err := t.next()
+		if errors.Is(err, io.EOF) {
+			break
+		}
+		if err != nil {
+			return nil, err
+		}
+		if m := sepLine.FindStringSubmatch(r.text); m != nil {
+			t.separator = m[1][0]
+			continue
+		}
+		top = append(top, r)
+		if cells, _ := t.headerCells(r); t.namesColumns(cells) || t.isEntry(r) {
+			break
+		}
+	}
+	return top, nil
+}
+
+var sepLine = regexp.MustCompile(`(?i)^"?sep=([\t;,|:~^])"?[\t;,]*$`)
+
+// isEntry reports whether a row is valid in a file without a header.
+func (t *table) isEntry(r row) bool {
+	if t.kind == paymentKind {
+		_, err := (&freeform{options: t.options}).read(r)
+		return err == nil
+	}
+	cells, _ := t.cellsOf(r)
+	code := at(cells, 1).text
+	return isAccount(at(cells, 0).text) && (code == "" || t.options.isCurrency(code)) && isNumber(at(cells, 2).text)
+}
+
+// headerCells splits a row that may be a header. Spaces separate its cells only if each word names a
+// column, or if there are three words in lower case.
+func (t *table) headerCells(r row) ([]cell, byte) {
+	if body := stripComment(r.text); r.cells == nil && strings.HasSuffix(body, " ") && t.namesColumnsIn(body) {
+		r.text = body
+	}
+	cells, separator := t.cellsOf(r)
+	if len(cells) > 1 || r.cells != nil {
+		return cells, separator
+	}
+	words, _ := split(r.text, ' ')
+	named := 0
+	for _, word := range words {
+		if _, rank := t.kind.classify(t.options.readHeading(word.text), ""); rank > 0 {
+			named++
+		}
+	}
+	if len(words) >= 3 && named == len(words) || len(words) == 3 && !hasDigit(r.text) && (named > 1 || r.text == strings.ToLower(r.text)) {
+		return words, ' '
+	}
+	return cells, separator
+}
+
+func (t *table) namesColumnsIn(text string) bool {
+	cells, _ := t.headerCells(row{text: strings.TrimSpace(text)})
+	return t.namesColumns(cells)
+}
+
+// findHeader returns the index of the header among the top rows, or -1. A header that names its
+// columns is the last of them. Any other is the last row of words above the first row with values.
+func (t *table) findHeader(top []row) (index int, cells []cell) {
+	if len(top) > 0 {
+		if cells, _ := t.headerCells(top[len(top)-1]); t.namesColumns(cells) {
+			return len(top) - 1, cells
+		}
+	}
+	index = -1
+	for i, r := range top {
+		words, _ := t.headerCells(r)
+		values := slices.ContainsFunc(words, isValue) || courseCall.MatchString(r.text)
+		if values && filled(words) >= 3 || t.isEntry(r) {
+			break
+		}
+		if !values && filled(words) >= 3 && len(words) <= maxColumns && filled(words) >= filled(cells) {
+			index, cells = i, words
+		} else if !values && isCourseHeader(words) {
+			index, cells = i, words
+		}
+	}
+	return index, cells
+}
+
+// readHeader finds the header and the titles above it, and sets the layout.
+func (t *table) readHeader() error {
+	top, err := t.readTop()
+	if err != nil || len(top) == 0 {
+		return err
+	}
+	index, header := t.findHeader(top)
+	if index >= 0 && commentAt(header[0].text) && header[0].text != "#" && !header[0].quoted {
+		return &Problem{top[index].line, "this comment looks like a header, which would change how the lines are read: remove the # or the whole line"}
+	}
+	titles := max(index, 0)
+	for index < 0 && titles < len(top) && !hasDigit(top[titles].text) && !t.isDamagedEntry(top[titles]) && !t.isEntry(top[titles]) {
+		titles++
+	}
+	for _, r := range top[:titles] {
+		t.readTitle(r)
+	}
+	t.queue = top[max(titles, index+1):]
+	if index >= 0 && t.kind == paymentKind && (isCourseHeader(header) || len(t.queue) > 0 && !t.namesColumns(header) && courseCall.MatchString(t.queue[0].text)) {
+		t.courseHeader = header
+		return nil
+	}
+	if index < 0 && (len(t.queue) == 0 || t.kind == paymentKind && len(t.choices) == 0) {
+		return nil
+	}
+	first := top[max(index, titles)]
+	sample, separator := t.headerCells(first)
+	if index >= 0 {
+		if sample, err = t.sample(header, separator); err != nil {
+			return err
+		}
+	} else if separator == ' ' {
+		sample, _ = split(first.text, ' ')
+	}
+	if t.layout, err = t.newLayout(header, sample); err != nil {
+		return &Problem{first.line, err.Error()}
+	}
+	t.layout.separator = separator
+	return nil
+}
+
+// sample returns the cells of the first row below a header, and leaves that row to be read.
+func (t *table) sample(header []cell, separator byte) ([]cell, error) {
+	if len(t.queue) == 0 {
+		// Until the layout is known, a first column that is no account may begin with #.
+		t.layout = &layout{columns: []column{{}}}
+		t.layout.columns[0].role, _ = t.kind.classify(t.options.readHeading(header[0].text), "")
+		r, err := t.next()
+		if errors.Is(err, io.EOF) {
+			return nil, nil
+		}
+		if err != nil {
+			return nil, err
+		}
+		t.queue = []row{r}
+	}
+	if r := t.queue[0]; r.cells != nil {
+		return r.cells, nil
+	}
+	cells, _ := split(t.queue[0].text, separator) // the error is reported when the row is read
+	return cells, nil
+}
+
+// isDamagedEntry reports whether a row above the table looks like an entry with a fault.
+func (t *table) isDamagedEntry(r row) bool {
+	cells, separator := t.cellsOf(r)
+	if separator == ' ' && r.cells == nil {
+		cells, _ = split(r.text, ' ')
+	}
+	first, second := at(cells, 0), at(cells, 1)
+	return spreadsheetError(first.text) != nil || strings.HasPrefix(first.text, "(") || courseCall.MatchString(r.text) ||
+		isAccount(first.text) && isValue(first) && len(cells) >= 3 && (separator != ' ' || len(cells) == 3) && filled(cells) > 1 ||
+		isAccount(first.text) && isAccount(second.text) && (separator != ' ' || isValue(first) && isValue(second)) ||
+		!hasDigit(r.text) && isValue(first)
+}
+
+// readTitle skips a row above the header. What it says about the amounts is not lost.
+func (t *table) readTitle(r row) {
+	if t.isDamagedEntry(r) {
+		_, err := (&freeform{options: t.options}).read(r)
+		if err == nil || t.kind != paymentKind {
+			err = fmt.Errorf("%s looks like an entry, but is incomplete or above the header", quote(r.text))
+		}
+		t.summary.Problems.Add(r.line, err.Error())
+		return
+	}
+	t.skip(r, "title")
+	for _, word := range wordOrSign.FindAllString(r.text, -1) {
+		u, _ := t.options.unitOf(word, false)
+		if u.isScaled() || len(word) > 3 && vocabulary[fold(word)] == multiplierWord {
+			t.titleScale = &Problem{r.line, fmt.Sprintf("the title mentions %s, but the header of the amounts does not: "+
+				"put the unit in that header, as in amount_cents, or remove it from the title", quote(word))}
+		} else if !strings.Contains(r.text, ":"+word) {
+			t.titleUnit = t.titleUnit.and(u)
+		}
+	}
+}
+
+func (t *table) skip(r row, what string) {
+	if len(t.summary.Skipped) < maxSkipped {
+		t.summary.Skipped = append(t.summary.Skipped, Problem{r.line, what + " " + quote(strings.Trim(r.text, separators+" "))})
+	}
+}

@@ -1,0 +1,41 @@
+package report
+
+import "raftbank/client"
+
+// Reading says how a file of payments or accounts was understood.
+type Reading struct {
+	Understood  string   `json:"understood,omitempty"` // one line for people
+	Ignored     []string `json:"ignored,omitempty"`    // columns and sheets
+	SkippedRows []string `json:"skipped_rows,omitempty"`
+	Warning     string   `json:"warning,omitempty"` // the header leaves the role of a column open
+}
+
+// CurrencyTotal is the sum of a file's lines in one currency.
+type CurrencyTotal struct {
+	Currency string `json:"currency"`
+	Lines    int    `json:"lines"`
+	Amount   string `json:"amount"` // in minor units
+}
+
+// PlannedTransfer is a line of a payment file as it would be paid.
+type PlannedTransfer struct {
+	Line      int    `json:"line"`
+	From      string `json:"from"`
+	To        string `json:"to"`
+	Amount    string `json:"amount,omitempty"` // in minor units; absent if it has no valid one
+	Currency  string `json:"currency,omitempty"`
+	Reference string `json:"reference,omitempty"`
+	Date      string `json:"date,omitempty"`
+	LineID    string `json:"line_id,omitempty"`
+	Status    string `json:"status"` // new, paid_before, refused_before, or the reason why it would be refused
+}
+
+// PlannedAccount is a line of a file of accounts as it would be imported. Amounts are in minor units.
+type PlannedAccount struct {
+	Line       int                 `json:"line"`
+	Name       string              `json:"name"`
+	Currency   string              `json:"currency,omitempty"`
+	Balance    string              `json:"balance"`
+	CreditLine string              `json:"credit_line"`
+	State      client.AccountState `json:"state"`
+}
