@@ -42,6 +42,8 @@ type HoldInfo struct {
 	End      int64  `json:"end"`            // Unix seconds
 	Row      uint64 `json:"row"`            // that placed it
 	Text     string `json:"text,omitempty"` // that came with it: ParseNote reads it
+	// PlacedNs is when it was placed, in Unix nanoseconds by its cluster's time. Servers of 0.2.0 do not send it.
+	PlacedNs int64 `json:"placed_ns,omitempty"`
 }
 
 // Payer returns the number of the account whose money is held.

@@ -22,15 +22,6 @@ type IncomingQuery struct {
 	Limit int    // holds per page; 0 or above 256: 256
 }
 
-// incomingPage is api.Holds with the time by which the lists of several clusters are merged.
-type incomingPage struct {
-	Holds []struct {
-		HoldInfo
-		PlacedNs int64 `json:"placed_ns"`
-	} `json:"holds"`
-	Next uint64 `json:"next"`
-}
-
 // IncomingHolds lists the active holds of which an account is the payee, newest first. next is ""
 // on the last page. A hold that stays active while the pages are read appears exactly once. Holds
 // are stored with their payers, so every cluster must answer; a list is never silently incomplete.
@@ -47,7 +38,7 @@ func (c *Client) IncomingHolds(ctx context.Context, q IncomingQuery) (holds []Ho
 	limit := min(cmp.Or(max(q.Limit, 0), maxIncomingHolds), maxIncomingHolds)
 	pages, errs := askClusters(ctx, c, 0, func(i int) *wire.QueryRequest {
 		return &wire.QueryRequest{Kind: wire.QueryHoldsFor, Account: shard.Account(q.Payee), Limit: uint32(limit), Cursor: before[i]}
-	}, func(*incomingPage) bool { return false })
+	}, func(*holdPage) bool { return false })
 	if err := cmp.Or(errs...); err != nil {
 		if e := (*Error)(nil); errors.As(err, &e) && e.Code == CodeRefused { // it does not know the query
 			e.Message = "cannot list the holds for a payee until all servers are upgraded (raftbank upgrade): " + e.Message
@@ -70,7 +61,7 @@ func (c *Client) IncomingHolds(ctx context.Context, q IncomingQuery) (holds []Ho
 			return holds, strings.Join(before, "."), nil
 		}
 		p := &pages[newest]
-		holds, before[newest] = append(holds, p.Holds[0].HoldInfo), strconv.FormatUint(p.Holds[0].Row, 10)
+		holds, before[newest] = append(holds, p.Holds[0]), strconv.FormatUint(p.Holds[0].Row, 10)
 		p.Holds = p.Holds[1:]
 	}
 }
