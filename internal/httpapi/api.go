@@ -93,7 +93,7 @@ func New(o Options) *API {
 		uploads: newPlaces("batch uploads", maxUploads, maxUploads/4), readers: newPlaces("event readers", maxReaders, maxReaders/4),
 		reads:        newPlaces("read requests", maxReads, maxReads/4),
 		pages:        newBudget("list responses", maxPageBytes, maxPageBytes/4, pageTurnWait),
-		uploadMemory: newBudget("batch uploads", maxUploadBytes, maxUploadBytes, 0),
+		uploadMemory: newBudget("batch uploads", maxUploadBytes, maxUploadBytes/2, 0),
 		batchMemory:  newBudget("processing batches", maxRunningBytes, maxRunningBytes, batchTurnWait)}
 	if a.observe == nil {
 		a.observe = func(client.Result) {}

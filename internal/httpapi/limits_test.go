@@ -52,7 +52,8 @@ func TestReferenceLimits(t *testing.T) {
 		count("Concurrent event readers", a.readers),
 		row("| Concurrent audits | %d |", cap(a.audits)),
 		row("| Lists being built or sent | %d MiB; %d MiB per token name |", a.pages.mostBytes>>20, a.pages.ofOneBytes>>20),
-		row("| Batches being uploaded or processed | %d and %d MiB; %d per token name |", a.uploads.most, a.uploadMemory.mostBytes>>20, a.uploads.ofOne),
+		row("| Batches being uploaded or processed | %d and %d MiB; %d and %d MiB per token name |",
+			a.uploads.most, a.uploadMemory.mostBytes>>20, a.uploads.ofOne, a.uploadMemory.ofOneBytes>>20),
 		row("| Batches being processed | %d and %d MiB |", cap(a.batches), a.batchMemory.mostBytes>>20),
 		row("| Batch responses that have not been read | %d MiB |", maxUnsentBytes>>20),
 	})
