@@ -25,6 +25,10 @@ type ShardAudit struct {
 	CutIndex   uint64  `json:"cut_index"`  // raft index of the cut
 	CutRows    uint64  `json:"cut_rows"`   // rows of history before it
 
+	// AccountsByCurrency splits Accounts by currency; "" is the bank's unnamed one. Servers of
+	// release 0.2.0 do not report it.
+	AccountsByCurrency map[string]uint64 `json:"accounts_by_currency,omitempty"`
+
 	// Sums in the currency of the founding accounts. Total is Posted + In - Out, and Opened is the
 	// sum of the opening balances.
 	//

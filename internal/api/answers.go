@@ -259,6 +259,8 @@ type ShardAudit struct {
 	Unfinished int     `json:"unfinished"` // transfers that were under way between clusters at the cut, and are contained
 	CutIndex   uint64  `json:"cut_index"`  // raft index of the cut
 	CutRows    uint64  `json:"cut_rows"`   // rows of history before it
+
+	AccountsByCurrency map[string]uint64 `json:"accounts_by_currency,omitempty"`
 }
 
 // Total is what accounts in one currency hold together, at one cluster or at all.

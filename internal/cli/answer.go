@@ -185,6 +185,9 @@ func missing(s client.Status) (texts []string) {
 	for _, c := range s.Shards {
 		var away []int
 		for _, server := range c.Servers {
+			if server.Cause == client.CauseOldServer {
+				return nil // the command's error explains it
+			}
 			if !server.Up {
 				away = append(away, server.Server)
 			}

@@ -211,6 +211,23 @@ func (a *App) runAudit(ctx context.Context, books string) error {
 	return a.answer(&v, &v.Error, err, func(w io.Writer) { a.auditTable(w, v) })
 }
 
+// accountsIn returns how many customer accounts the clusters have in a currency. It returns "" if a
+// cluster has several currencies and its server is too old to count them separately.
+func accountsIn(currency string, shards ...client.ShardAudit) string {
+	var n uint64
+	for _, s := range shards {
+		switch {
+		case s.AccountsByCurrency != nil:
+			n += s.AccountsByCurrency[currency]
+		case len(s.Totals) > 1:
+			return ""
+		case len(s.Totals) == 1 && s.Totals[0].Currency == currency:
+			n += s.Accounts
+		}
+	}
+	return fmt.Sprint(n)
+}
+
 // auditTable prints one row per cluster and their sum.
 func (a *App) auditTable(w io.Writer, v client.Audit) {
 	t := bankTotal{ok: v.OK, total: v.Total, expected: v.Expected, moving: "No money was in transit."}
@@ -221,7 +238,7 @@ func (a *App) auditTable(w io.Writer, v client.Audit) {
 	for _, s := range v.Shards {
 		for _, t := range s.Totals {
 			money := func(n string) string { return a.decimals(n, client.Currency(t.Currency)) }
-			rows = append(rows, []string{s.Cluster, t.Currency, fmt.Sprint(s.Accounts), money(t.Customers), money(t.Bank), money(t.In), money(t.Out), fmt.Sprint(s.Unfinished), fmt.Sprint(s.CutIndex)})
+			rows = append(rows, []string{s.Cluster, t.Currency, accountsIn(t.Currency, s), money(t.Customers), money(t.Bank), money(t.In), money(t.Out), fmt.Sprint(s.Unfinished), fmt.Sprint(s.CutIndex)})
 		}
 		t.rows = append(t.rows, [3]string{s.Cluster, a.own(s.Totals).Customers, "cut at entry " + count(s.CutIndex)})
 	}
@@ -234,7 +251,7 @@ func (a *App) auditTable(w io.Writer, v client.Audit) {
 	}
 	for _, t := range v.Totals {
 		money := func(n string) string { return a.decimals(n, client.Currency(t.Currency)) }
-		rows = append(rows, []string{"all", t.Currency, fmt.Sprint(v.Accounts), money(t.Customers), money(t.Bank), money(t.In), money(t.Out), fmt.Sprint(v.Unfinished), ""})
+		rows = append(rows, []string{"all", t.Currency, accountsIn(t.Currency, v.Shards...), money(t.Customers), money(t.Bank), money(t.In), money(t.Out), fmt.Sprint(v.Unfinished), ""})
 	}
 	a.grid(w, "cluster currency #accounts #customers #bank #in #out #unfinished #cut", "", rows)
 }

@@ -190,3 +190,16 @@ func TestExportThatBreaksOffSaysSo(t *testing.T) {
 		}
 	}
 }
+
+func TestAuditCountsAccountsByCurrency(t *testing.T) {
+	c := newBank(t)
+	for _, name := range []string{"ann:eur", "bob:eur", "ann:usd"} {
+		mustRun(t, c, "account", "open", name, "--currency", strings.ToUpper(name[4:]))
+	}
+	out := mustRun(t, c, "audit", "-o", "csv")
+	for _, want := range []string{"\nall,,3000,", "\nall,EUR,2,", "\nall,USD,1,"} {
+		if !strings.Contains(out, want) {
+			t.Errorf("want %q:\n%s", want, out)
+		}
+	}
+}

@@ -116,6 +116,9 @@ func (a *App) runServer(ctx context.Context, s serverArgs) error {
 	if err != nil {
 		return err
 	}
+	if err := checkFoundingMemory(cluster.Range); err != nil {
+		return err
+	}
 	if s.SilentAfter <= 0 {
 		return usageError("--silent-after must be positive: %v", s.SilentAfter)
 	}

@@ -76,17 +76,20 @@ func Parse(data []byte, name string) (*shard.Topology, Storage, error) {
 	if len(data) > maxFileBytes {
 		return nil, Storage{}, fmt.Errorf("%s: file is too large: %d bytes, the limit is %d", name, len(data), maxFileBytes)
 	}
+	if err := checkKeyCount(data); err != nil {
+		return nil, Storage{}, fmt.Errorf("%s: %w", name, err)
+	}
 	f := file{Storage: DefaultStorage()}
 	dec := toml.NewDecoder(bytes.NewReader(data))
 	dec.DisallowUnknownFields()
 	if err := dec.Decode(&f); err != nil {
-		return nil, Storage{}, syntaxError(err, name)
+		return nil, Storage{}, syntaxError(err, name, data)
 	}
 	t, problems := f.topology()
 	if len(problems) == 0 {
 		problems = lines(t.Validate())
 	}
-	problems = append(problems, f.Storage.problems()...)
+	problems = firstProblems(append(problems, f.Storage.problems()...))
 	if len(problems) > 0 {
 		for i := range problems {
 			problems[i] = fmt.Errorf("%s: %w", name, problems[i])
@@ -154,7 +157,7 @@ func parseRange(s string) (shard.Range, error) {
 }
 
 // syntaxError gives the reader's errors the form name:line: what.
-func syntaxError(err error, name string) error {
+func syntaxError(err error, name string, data []byte) error {
 	var missing *toml.StrictMissingError
 	if errors.As(err, &missing) {
 		var all []error
@@ -162,12 +165,18 @@ func syntaxError(err error, name string) error {
 			line, _ := missing.Errors[i].Position()
 			all = append(all, fmt.Errorf("%s:%d: unknown key %q", name, line, strings.Join(missing.Errors[i].Key(), ".")))
 		}
-		return errors.Join(all...)
+		return errors.Join(firstProblems(all)...)
 	}
 	var decode *toml.DecodeError
 	if errors.As(err, &decode) {
 		line, _ := decode.Position()
 		key, text := strings.Join(decode.Key(), "."), strings.TrimPrefix(decode.Error(), "toml: ")
+		// Text copied from a web page or a word processor has these, and the reader names only their first byte.
+		if all := strings.Split(string(data), "\n"); 0 < line && line <= len(all) {
+			if code, _, _ := strings.Cut(all[line-1], "#"); strings.ContainsAny(code, "\u00a0“”„‘’") {
+				return fmt.Errorf("%s:%d: the line contains a no-break space or typographic quotes; use plain spaces and \"", name, line)
+			}
+		}
 		// The reader speaks of Go types here.
 		mistyped := strings.Contains(text, "cannot decode") || strings.Contains(text, "cannot be stored")
 		switch want := wanted[key]; {

@@ -215,7 +215,9 @@ func (s *State) PreparedBefore(number uint32) []TransferID {
 type Snapshot struct {
 	Cut      Cut
 	Accounts uint64 // of customers
-	Totals   []Total
+	// AccountsByCurrency splits Accounts by currency.
+	AccountsByCurrency map[shard.Currency]uint64
+	Totals             []Total
 	// Unfinished is how many transfers were under way between shards: contained, and finished here after the cut.
 	Unfinished int
 }
@@ -268,6 +270,12 @@ func (s *State) Snapshot(number uint32) (Snapshot, bool) {
 	}
 	now, later := s.sums(), totals{}
 	n := Snapshot{Cut: *c, Accounts: uint64(s.accounts.customers())}
+	n.AccountsByCurrency = map[shard.Currency]uint64{}
+	for _, a := range s.accounts.all {
+		if !a.Bank {
+			n.AccountsByCurrency[a.Currency]++
+		}
+	}
 	var r Row
 	for i := c.Rows; i < s.history.Len(); i++ {
 		s.history.Read(i, &r)

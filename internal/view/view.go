@@ -212,9 +212,14 @@ func partsOf(op ledger.Operation) []api.Part {
 // Audit is the shard's part of an audit.
 func (v *View) Audit(n *ledger.Snapshot) *api.ShardAudit {
 	s := v.State.Shard()
+	accounts := map[string]uint64{}
+	for _, t := range n.Totals {
+		accounts[t.Currency.String()] = n.AccountsByCurrency[t.Currency]
+	}
 	return &api.ShardAudit{
 		Shard: int(s), Cluster: s.String(), Server: int(v.Server),
 		Accounts: n.Accounts, Totals: totalsOf(n.Totals), Unfinished: n.Unfinished, CutIndex: n.Cut.Index, CutRows: n.Cut.Rows,
+		AccountsByCurrency: accounts,
 	}
 }
 
