@@ -46,7 +46,7 @@ func newInitCmd(a *App) *cobra.Command {
 	f := cmd.Flags()
 	f.StringSliceVar(&i.Hosts, "hosts", nil, "comma-separated `NAMES` or addresses of 1, 3 or 5 machines; server N listens on port 9000 + N, and all other settings of --config are kept")
 	f.IntVar(&i.Clusters, "clusters", 0, "with --hosts, create `N` clusters of 1,000 accounts each (default: as in the configuration, normally 3)")
-	f.StringVar(&i.Out, "out", "", "new `DIR` for the files that each machine needs (default: raftbank-machines)")
+	f.StringVar(&i.Out, "out", "", "new or empty `DIR` for the files that each machine needs (default: raftbank-machines)")
 	f.StringVar(&i.KeyFile, "key-file", "", "create only the key, in this `FILE` (default: bank.key next to the data directories)")
 	f.StringVar(&i.DataDir, "data-dir", "", "data `DIR` of one server; those of the others are next to it (default: ./raftbank-data/ID)")
 	f.BoolVar(&i.LostKey, "lost-key", false, "create a new key for the existing data directories after every copy of the key was lost; stop all servers first")
