@@ -72,7 +72,7 @@ func TestClientsUseTheBanksDecimalPlaces(t *testing.T) {
 	b.command(nil, "file-transfer "+b.file("ana:cop,tienda:cop,7\n"), 0)
 	b.command(nil, "account import "+b.file("eva:btc,BTC,0.5\n"), 0)
 	for _, line := range []string{
-		"transfer ana:cop tienda:cop 1", "hold ana:cop tienda:cop 1", "account set ana:cop --credit-line 1", "account open bob:cop --currency COP",
+		"transfer ana:cop tienda:cop 1", "hold ana:cop tienda:cop 1 --for 1h", "account set ana:cop --credit-line 1", "account open bob:cop --currency COP",
 		"file-transfer " + b.file("ana:cop,tienda:cop,8\n"), "account import " + b.file("bob:cop,COP,1\n"),
 	} {
 		b.command(wrong, line, 2, "COP has 2 decimal places in this configuration, but 0 in the bank")
