@@ -220,7 +220,11 @@ func (a *App) open(h clienthook.Hook) (bank, func(), error) {
 	if a.Client != nil && h.CrashPoint == 0 {
 		return a.Client, func() {}, nil
 	}
-	token, err := a.token()
+	readToken := a.token
+	if a.known != nil {
+		readToken = a.known.token
+	}
+	token, err := readToken()
 	if err != nil {
 		return nil, nil, err
 	}

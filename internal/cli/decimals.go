@@ -16,10 +16,17 @@ import (
 // converted deep inside parsers and printers, so the bank is asked on first use. The client's
 // deadline bounds the wait.
 type bankDecimals struct {
+	// token reads the token once for all clients of the command, because --token-file may be a pipe.
+	token func() (string, error)
+
 	mu sync.Mutex
 	// guarded by mu
 	byCode map[client.Currency]decimalPlaces
 	table  map[client.Currency]int // nil until isCurrency needs it
+}
+
+func (a *App) newBankDecimals() *bankDecimals {
+	return &bankDecimals{token: sync.OnceValues(a.token), byCode: map[client.Currency]decimalPlaces{}}
 }
 
 // decimalPlaces is a result of client.DecimalPlaces.
@@ -75,11 +82,17 @@ func digitsOf(t *shard.Topology, code client.Currency) int {
 	return digits
 }
 
+// isConfiguredCurrency reports whether ISO 4217 or the configuration knows a currency.
+func (a *App) isConfiguredCurrency(code string) bool {
+	_, standard := client.Currency(code).Digits()
+	_, listed := shard.DigitsByCode(a.Topology.Decimals)[code]
+	return standard || listed
+}
+
 // isCurrency reports whether ISO 4217, the configuration or the bank knows a currency. Other words
 // in capitals are notes.
 func (a *App) isCurrency(code string) bool {
-	_, standard := client.Currency(code).Digits()
-	if _, listed := shard.DigitsByCode(a.Topology.Decimals)[code]; standard || listed {
+	if a.isConfiguredCurrency(code) {
 		return true
 	}
 	if _, err := client.ParseCurrency(code); err != nil || code == "" || a.known == nil {

@@ -6,7 +6,7 @@ import "os"
 // to existing banks, which keep the currency that they were created with.
 func (a *App) checkNewBank() error {
 	code := a.Topology.Currency.String()
-	if code == "" || a.isCurrency(code) {
+	if code == "" || a.isConfiguredCurrency(code) {
 		return nil
 	}
 	return usageError("%s: unknown currency %q; the currency cannot be changed after the bank is created", a.ConfigPath, code).

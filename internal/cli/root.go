@@ -14,7 +14,6 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
-	"raftbank/client"
 	"raftbank/internal/config"
 )
 
@@ -194,7 +193,7 @@ func (a *App) prepare(cmd *cobra.Command) error {
 	if _, ok := cmd.Annotations[needsNoConfig]; ok {
 		return nil
 	}
-	a.known = &bankDecimals{byCode: map[client.Currency]decimalPlaces{}}
+	a.known = a.newBankDecimals()
 	return a.loadConfig()
 }
 
