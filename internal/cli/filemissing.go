@@ -73,7 +73,7 @@ func (r *fileRun) markMissing(ctx context.Context, p *payment, why error) (err e
 // refuseMissing uses up the id of a line whose account does not exist. Otherwise a user who opens
 // the account and pays the line separately would pay it again by resuming the batch.
 func (r *fileRun) refuseMissing(ctx context.Context, p *payment) client.Result {
-	result, err := r.bank.Cancel(ctx, p.transfer.ID)
+	result, err := r.bank.Refuse(ctx, p.transfer.ID, client.ReasonNoAccount)
 	switch {
 	case err == nil:
 		return p.refusal.result()

@@ -300,8 +300,9 @@ func (o *Options) amountOf(c cell) (Amount, error) {
 	// Text such as 1.000 or 1.500 is never how a sheet stores a number, so it keeps its two readings.
 	isText := strings.Contains(c.text, ".") && strings.HasSuffix(c.text, "0") && len(c.text)-strings.Index(c.text, ".") == 4
 	point := *o
-	if point.DecimalMark = '.'; isText || o.DecimalMark == ',' && c.shown == c.text && len(c.text)-strings.Index(c.text, ".") == 4 {
-		return o.parseAmount(c.text)
+	if point.DecimalMark = '.'; isText && o.DecimalMark != '.' {
+		point.DecimalMark = 0
+		return point.parseAmount(c.text)
 	}
 	a, err := point.parseAmount(c.text)
 	if err != nil || c.shown == c.text || stored == 0 {

@@ -185,10 +185,10 @@ func (f *freeform) readCourseRow(s string) (p Payment, err error) {
 	}
 	malformed, set := len(calls) > 1 || len(calls)+len(lists) == 0, ""
 	for _, word := range strings.FieldsFunc(rest, func(r rune) bool { return strings.ContainsRune("\t;,\" \u00a0", r) }) {
-		if number, ok := integer(strings.TrimSuffix(word, ".0")); ok && set == "" {
-			set = number
-		} else if f.header == nil || filled(f.header) <= 3 || hasDigit(word) { // else it is in a column of notes
-			malformed = true
+		if a, err := f.options.parseAmount(strings.TrimSuffix(word, ".0")); err == nil && set == "" && allDigits(a.Number) && a.Currencies == "" {
+			set = a.Number
+		} else if !malformed && (filled(f.header) <= 3 || hasDigit(word)) { // else it is in a column of notes
+			return p, fmt.Errorf("%s is not a set number, a transaction or a list of servers, in %s", quote(word), quote(s))
 		}
 	}
 	if malformed {

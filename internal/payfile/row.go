@@ -71,7 +71,7 @@ func isSentence(text string) bool {
 func (t *table) isFreeform(r row, cells []cell) bool {
 	l := t.layout
 	aligned := l.separator == '\t' && len(l.header) == 3 && at(cells, 1).text == "" && filled(cells) == 3
-	return aligned || !isAccount(at(cells, 0).text) && t.isEntry(r) && (filled(cells) < 3 || courseCall.MatchString(r.text)) && at(cells, 0).text != ""
+	return aligned || !isAccount(at(cells, 0).text) && t.isEntry(r) && (filled(cells) < 3 || strings.HasPrefix(cells[0].text, "(") || courseCall.MatchString(r.text)) && at(cells, 0).text != ""
 }
 
 // splitRow splits a row and removes its comment. In a column of free text, # and // are ordinary
@@ -136,7 +136,7 @@ func (l *layout) blame(i int, err error) error {
 // readUnits takes a row of units directly below the header, such as ",,EUR".
 func (t *table) readUnits(cells []cell) bool {
 	l := t.layout
-	if t.started || l.header == nil || at(cells, l.index[t.kind.roles[0]]).text != "" || slices.ContainsFunc(cells, isValue) {
+	if t.started || l.header == nil || isAccount(at(cells, l.index[t.kind.roles[0]]).text) || slices.ContainsFunc(cells, isValue) {
 		return false
 	}
 	if _, ok := t.options.unitsOf(at(cells, l.index[t.kind.money]).text); !ok {
@@ -164,7 +164,7 @@ func (t *table) checkShape(cells []cell) error {
 				"or put it in quotes. Pass --decimal-mark=. if they are two cells", whole, tail))
 		}
 	}
-	if l.separator == ' ' && len(cells) != len(l.columns) && l.header != nil && (len(cells) > len(l.columns) || l.columns[len(cells)].role != roleReference) {
+	if l.separator == ' ' && len(cells) != len(l.columns) && l.header != nil && (len(cells) > len(l.columns) || l.columns[len(cells)].role != roleReference && l.columns[len(cells)].role != roleCurrency) {
 		return fmt.Errorf("the line has %d values, but the header has %d: separate the columns with commas or tabs", len(cells), len(l.columns))
 	}
 	for i, c := range cells {
@@ -238,7 +238,8 @@ func (t *table) amount(cells []cell, r role) (Amount, error) {
 		case c.text == "" || col.chosen && col.role == roleNone:
 		case col.role == roleCurrency || col.role == roleNone && col.has(currencyWord):
 			u, ok := t.options.unitsOf(c.text)
-			if !ok {
+			// "Unit" and "Business unit" may well be something else.
+			if !ok && col.role == roleCurrency && (col.chosen || col.guess || !col.has(unknownWord) && !unitHeaders[fold(col.text)]) {
 				return a, l.blame(j, fmt.Errorf("unknown currency %s: must be an ISO 4217 code or be defined under [decimals] in the configuration", quote(c.text)))
 			}
 			a = a.with(u)

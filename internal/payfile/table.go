@@ -234,7 +234,7 @@ func (t *table) next() (row, error) {
 			return r, err
 		}
 		text := clean(r.text)
-		blank := strings.Trim(text, "\t;,|\" \x1a") == "" || strings.HasPrefix(text, "```") && !strings.ContainsAny(text, separators+" ")
+		blank := strings.Trim(text, "\t;,|\" -\x1a") == "" || strings.HasPrefix(text, "```") && !strings.ContainsAny(text, separators+" ")
 		if !blank && (!commentAt(text) || t.hidesRow(r)) {
 			return r, nil
 		}
@@ -252,7 +252,8 @@ func (t *table) hidesRow(r row) bool {
 		return true
 	case t.layout == nil && !t.started && t.namesColumns(cells):
 		l, err := t.newLayout(cells, nil)
-		return err == nil && (!l.positional(t.kind) || l.columns[2].unit.isScaled()) // else it changes nothing
+		return err == nil && !slices.ContainsFunc(l.columns, func(c column) bool { return c.guess }) &&
+			(!l.positional(t.kind) || l.columns[2].unit.isScaled()) // else it changes nothing
 	case t.layout == nil:
 		return false
 	}

@@ -155,9 +155,13 @@ func split(s string, separator byte) ([]cell, error) {
 		}
 		return cells, nil
 	}
+	padding := " \t"
+	if separator == '\t' {
+		padding = " "
+	}
 	for more := true; more; {
 		var c cell
-		if s = strings.TrimLeft(s, " "); strings.HasPrefix(s, `"`) {
+		if s = strings.TrimLeft(s, padding); strings.HasPrefix(s, `"`) {
 			end := closingQuote(s)
 			if end < 0 {
 				return nil, errQuote

@@ -92,9 +92,21 @@ func (t *table) findHeader(top []row) (index int, cells []cell) {
 			index, cells = i, words
 		} else if !values && isCourseHeader(words) {
 			index, cells = i, words
+		} else if !values && filled(words) == 2 && at(words, 1).text != "" && words[0].text != "" && len(t.directions(words)) == 2 {
+			index, cells = i, []cell{words[0], words[1], {text: roleKeys[roleAmount]}} // the amounts have no header
 		}
 	}
 	return index, cells
+}
+
+// directions returns which of some cells name the payer (<) and the payee (>), in their order.
+func (t *table) directions(cells []cell) (order string) {
+	for _, c := range cells {
+		if r, rank := t.kind.classify(t.options.readHeading(c.text), ""); rank > rankPartial {
+			order += map[role]string{roleFrom: "<", roleTo: ">"}[r]
+		}
+	}
+	return order
 }
 
 // readHeader finds the header and the titles above it, and sets the layout.
@@ -112,6 +124,9 @@ func (t *table) readHeader() error {
 		titles++
 	}
 	for _, r := range top[:titles] {
+		if words, _ := split(strings.Map(spaceForSeparator, r.text), ' '); index < 0 && t.directions(words) == "><" {
+			return &Problem{r.line, "this line names the payee before the payer, but cannot be read as a header: separate its columns as in the lines below"}
+		}
 		t.readTitle(r)
 	}
 	t.queue = top[max(titles, index+1):]
@@ -136,6 +151,13 @@ func (t *table) readHeader() error {
 	}
 	t.layout.separator = separator
 	return nil
+}
+
+func spaceForSeparator(r rune) rune {
+	if strings.ContainsRune(separators, r) {
+		return ' '
+	}
+	return r
 }
 
 // sample returns the cells of the first row below a header, and leaves that row to be read.

@@ -103,6 +103,8 @@ var phrases = strings.NewReplacer("end to end", "", "endtoend", "", "credit line
 	"value date", "date", "date de valeur", "date", "fecha valor", "date", "data valuta", "date", "valutadatum", "date",
 	"cost center", "kostenstelle", "cost centre", "kostenstelle")
 
+var unitHeaders = setOf("unit einheit")
+
 var totalWords = setOf("total totals subtotal sum summe gesamt gesamtsumme gesamtbetrag zwischensumme endsumme insgesamt ergebnis gesamtergebnis " +
 	"totale totaal totalt totaux somme suma soma razem celkem summa yhteensa итого")
 
@@ -236,6 +238,10 @@ func paymentRole(h heading, sample string) (role, int) {
 	}
 	switch {
 	case h.has(otherWord) && !h.has(accountWord), h.has(balanceWord | limitWord | stateWord):
+		// "Payee bank" is used only for want of a better column, but then never as the payer.
+		if h.has(payer) != h.has(payee) && !h.has(amountWord|amountHint) {
+			return map[bool]role{true: roleFrom, false: roleTo}[h.has(payer)], rankGuess
+		}
 	case h.has(dateWord) && known, fold(h.text) == "valuta" && hasDigit(sample):
 		return roleDate, rankSure
 	case h.has(dateWord):
