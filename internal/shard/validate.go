@@ -43,7 +43,7 @@ func (t *Topology) Validate() error {
 func (t *Topology) checkBankAccounts() []error {
 	var problems []error
 	if n := len(t.BankAccounts); n > MaxBankAccounts {
-		problems = append(problems, fmt.Errorf("too many bank_accounts: %d, the limit is %d", n, MaxBankAccounts))
+		return []error{fmt.Errorf("too many bank_accounts: %d, the limit is %d", n, MaxBankAccounts)}
 	}
 	names := t.BankNames()
 	for i, name := range t.BankAccounts {

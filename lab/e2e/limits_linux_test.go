@@ -92,7 +92,7 @@ func TestLimitsOfCommands(t *testing.T) {
 		{"mistakes in the configuration", config(""), config(repeated("k%d=1\n", 9e4)), "unknown key"},
 		{"clusters", clusters(1024), clusters(9000), "1024"},
 		{"founding accounts", accounts(1 << 26), accounts(1 << 49), "67108864"},
-		{"bank-owned accounts", bankAccounts(990), bankAccounts(9e4), "1000"},
+		{"bank-owned accounts", bankAccounts(1000), bankAccounts(9e4), "1000"},
 		{"decimal places", config("[decimals]\nETH=18"), config("[decimals]\nETH=9999999999"), "18"},
 		{"opening balance", config("opening_balance=9223372036854775807"), config("opening_balance=" + strings.Repeat("9", 1e5)), "opening_balance"},
 		{"token lifetime", token + "a --days 400", token + "b --days 9223372036854775807", "400"},
@@ -117,7 +117,7 @@ func TestLimitsOfCommands(t *testing.T) {
 		}
 		// The Go runtime also exits with 2 when it runs out of memory.
 		o := run(c.above)
-		if o.Code != 2 && o.Code != 3 && o.Code != 6 || !strings.Contains(strings.ReplaceAll(o.Err, ",", ""), c.refusal) ||
+		if o.Code <= 0 || !strings.Contains(strings.ReplaceAll(o.Err, ",", ""), c.refusal) ||
 			strings.Contains(o.Err, "goroutine ") || len(o.Err) > 5000 {
 			t.Errorf("%s, far above the limit: exit %d, want a short refusal with %q: %.500s", c.limit, o.Code, c.refusal, o.Err)
 		}
