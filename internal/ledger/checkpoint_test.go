@@ -87,6 +87,7 @@ func restoreFrom(t failer, s *State, rows uint64, c Saved) *State {
 	if err != nil {
 		t.Fatalf("restore: %v", err)
 	}
+	restored.IndexSettings(0, int(rows)) // as a store does
 	return restored
 }
 

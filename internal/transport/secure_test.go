@@ -160,7 +160,7 @@ func TestEveryRequestNeedsItsRight(t *testing.T) {
 		}
 	}
 	// Written down a second time: who changes the table changes this too.
-	if want := map[keys.Rights]int{keys.Read: 8, keys.Transfer: 13, keys.Accounts: 18, keys.Operate: 15}; !reflect.DeepEqual(allowed, want) {
+	if want := map[keys.Rights]int{keys.Read: 8, keys.Transfer: 14, keys.Accounts: 20, keys.Operate: 16}; !reflect.DeepEqual(allowed, want) {
 		t.Errorf("requests that each right allows: %v, want %v", allowed, want)
 	}
 }
