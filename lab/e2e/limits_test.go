@@ -162,9 +162,7 @@ func (c *capped) counts(ctx context.Context) {
 		{crowd{200, 1, "GET", "/v1/events?after=now", "", 0}, 16, "event readers for token app-0: the limit per token is 16"},
 		{crowd{320, 20, "GET", "/v1/events?after=now", "", 0}, 64, "event readers: the limit is 64"},
 		{crowd{3000, 1, "GET", statement, "", 0}, 1024, "read requests for token app-0: the limit per token is 1024"},
-		{crowd{10_000, 20, "GET", statement, "", 0}, 4096, "read requests: the limit is 4096"},
 		{crowd{10_000, 0, "GET", "/docs", "", 0}, 4096, "requests: the limit is 4096"},
-		{crowd{16_000, 20, "PUT", "/v1/transfers/no", "{", 1}, 8192, "requests: the limit is 8192"},
 		{crowd{200, 1, "POST", "/v1/batches", "{", 1}, 16, "batch uploads for token app-0: the limit per token is 16"},
 		{crowd{320, 20, "POST", "/v1/batches", "{", 1}, 64, "batch uploads: the limit is 64"},
 	} {
@@ -173,6 +171,9 @@ func (c *capped) counts(ctx context.Context) {
 		stop()
 		c.settle()
 	}
+	// The reads stay, and take half of the places for requests.
+	c.admits(ctx, crowd{10_000, 20, "GET", statement, "", 0}, 4096, "read requests: the limit is 4096")
+	c.admits(ctx, crowd{10_000, 20, "PUT", "/v1/transfers/no", "{", 1}, 8192-4096, "requests: the limit is 8192")
 }
 
 // waits tries the limits that take 10 to 15 s to show.
@@ -227,7 +228,7 @@ func (c *capped) floods(ctx context.Context) {
 	c.launch(ctx, crowd{200, 20, "GET", "/v1/accounts/2/entries?limit=1000", "", 0})
 	batches := c.launch(ctx, crowd{16, 16, "POST", "/v1/batches", heavy, 0})
 	c.await("batches are refused, and others answered", func() (bool, string) { return batches.ended.Load() > 8, "" })
-	if text := batches.refusal.Load(); text == nil || !strings.Contains(*text, "batch uploads: the limit is 128 MiB") {
+	if text := fmt.Sprint(batches.refusal.Load()); !strings.Contains(text, "batch uploads: the limit is 128 MiB") {
 		c.t.Errorf("16 batches of %d MiB got the refusal %v", len(heavy)>>20, text)
 	}
 	c.launch(ctx, crowd{2000, 20, "PUT", "/v1/transfers/no", strings.Repeat(" ", 64<<10-1), 1})
@@ -250,7 +251,7 @@ func (c *capped) guarded() bool { return strings.Contains(c.server.Log(), "HTTP 
 // outcome counts what has become of a crowd.
 type outcome struct {
 	ended, refused atomic.Int64 // requests with a status or an error; those with 429
-	refusal        atomic.Pointer[string]
+	refusal        atomic.Value // the body of the first 429
 }
 
 // launch sends a crowd's requests, which stay open until ctx ends.
@@ -284,7 +285,7 @@ func (c *capped) launch(ctx context.Context, x crowd) *outcome {
 			}
 			if a, err := conn.RoundTrip(r); err == nil && a.StatusCode == 429 {
 				if bytes, err := io.ReadAll(a.Body); err == nil {
-					o.refusal.Store(new(string(bytes)))
+					o.refusal.CompareAndSwap(nil, string(bytes))
 				}
 				o.refused.Add(1)
 			}
@@ -301,10 +302,10 @@ func (c *capped) admits(ctx context.Context, x crowd, limit int, refusal string)
 		ends -= limit
 	}
 	c.await(refusal, func() (bool, string) { return int(o.ended.Load()) >= ends, fmt.Sprint(o.ended.Load(), " ended") })
-	admitted, text := x.n-int(o.refused.Load()), o.refusal.Load()
+	admitted, text := x.n-int(o.refused.Load()), fmt.Sprint(o.refusal.Load())
 	c.t.Logf("%d of %d admitted: %s", admitted, x.n, refusal)
-	if admitted < limit || text == nil || !strings.Contains(*text, refusal) {
-		c.t.Errorf("%d of %d requests were admitted, want %d and the refusal %q", admitted, x.n, limit, refusal)
+	if admitted < limit || !strings.Contains(text, refusal) {
+		c.t.Errorf("%d of %d requests were admitted and the first refusal is %s; want %d and %q", admitted, x.n, text, limit, refusal)
 	}
 }
 
