@@ -38,7 +38,6 @@ var parameterPatterns = map[string]string{
 	"account":             accountForm,
 	"openAccount.account": nameForm,
 	"from":                accountForm, // unless it is a time
-	"currency":            `^` + currencyText + `$`,
 }
 
 // fieldRules has the fields by "Schema.name", or by name alone for all other schemas. A new type

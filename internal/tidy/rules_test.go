@@ -97,6 +97,7 @@ var layers = map[string]layer{
 	"lab/upgrade":     {},
 	"lab/compat":      {},
 	"lab/browser":     {},
+	"lab/clients":     {},
 	"lab/machines":    {},
 	"lab/packages":    {},
 	"lab/install":     {},

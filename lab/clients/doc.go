@@ -1,0 +1,15 @@
+// Package clients tests the HTTP API through programs that are generated from docs/openapi.json:
+//
+//	go test -tags clients ./lab/clients
+//
+// It needs Python 3.11 or later and Node.js 20 or later, and installs pinned generators, linters
+// and schemathesis into a temporary directory. To keep them between runs, add -tools DIR.
+//
+// For each language, the test generates a client, lints and type-checks the example of
+// examples/clients and the driver in testdata, and runs both against a protected bank of real
+// processes. A proxy in between fails the test if the driver leaves out an operation, loses
+// responses to test the example's retries, and plays a later version with new fields and values.
+// Schemathesis then sends generated requests, and compares the responses with the document.
+//
+// Read first: TestClients.
+package clients

@@ -1,0 +1,134 @@
+"""Calls every operation through the generated client: python drive.py URL"""
+
+import datetime
+import json
+import os
+import sys
+from typing import TypeVar
+
+from raftbank_client import AuthenticatedClient
+from raftbank_client import models as m
+from raftbank_client.api.accounts import (
+    change_account,
+    get_account,
+    get_currency,
+    list_accounts,
+    list_entries,
+    open_account,
+)
+from raftbank_client.api.audits import audit, list_closing_balances
+from raftbank_client.api.events import list_events
+from raftbank_client.api.holds import (
+    capture,
+    erase_hold_text,
+    extend_hold,
+    get_hold,
+    hold,
+    list_holds,
+    list_incoming_holds,
+    release_hold,
+)
+from raftbank_client.api.status import get_status
+from raftbank_client.api.streams import get_closing, get_events
+from raftbank_client.api.transfers import batch, cancel_transfer, erase_transfer_text, get_transfer, transfer
+from raftbank_client.types import UNSET, File, Unset
+
+bank = AuthenticatedClient(base_url=sys.argv[1], token=os.environ["RAFTBANK_TOKEN"], raise_on_unexpected_status=True)
+ANN, BOB = "py-ann:eur", "py-bob:eur"
+T = TypeVar("T")
+
+
+def expect(kind: type[T], value: object) -> T:
+    assert isinstance(value, kind), f"expected {kind.__name__}, got {value!r}"
+    return value
+
+
+def part(payer: str, payee: str, amount: int) -> list[m.TransferPart]:
+    return [m.TransferPart(from_=payer, to=payee, amount=str(amount))]
+
+
+def accounts() -> None:
+    for name in ANN, BOB:
+        opened = expect(m.Account, open_account.sync(name, client=bank, body=m.OpenAccountRequest(currency="EUR")))
+    change = m.ChangeAccountRequest(version=expect(int, opened.version), state=m.AccountState.NO_DEBITS)
+    assert expect(m.Account, change_account.sync(BOB, client=bank, body=change)).state == m.AccountState.NO_DEBITS
+    assert expect(m.Currency, get_currency.sync("JPY", client=bank)).decimal_places == 0
+    first = expect(m.AccountPage, list_accounts.sync(client=bank, prefix="py-", limit=1))
+    second = expect(m.AccountPage, list_accounts.sync(client=bank, after=first.next_))
+    assert [a.name for a in first.accounts + second.accounts] == [ANN, BOB]
+    assert expect(m.Problem, get_account.sync("nobody", client=bank)).code == m.ProblemCode.ACCOUNT_NOT_FOUND
+
+
+def transfers() -> None:
+    metadata = m.Metadata.from_dict({"channel": "web"})
+    deposit = m.TransferRequest(parts=part("@world", ANN, 5000), reference="Zoë's deposit", metadata=metadata)
+    for _ in range(2):
+        sent = expect(m.Transfer, transfer.sync("py:1", client=bank, body=deposit))
+        assert (sent.status, sent.reference, sent.metadata) == (m.TransferStatus.COMMITTED, deposit.reference, metadata)
+    assert expect(m.Transfer, get_transfer.sync("py:1", client=bank)).steps
+    assert expect(m.Transfer, erase_transfer_text.sync("py:1", client=bank)).reference is UNSET
+    assert expect(m.Transfer, cancel_transfer.sync("py:2", client=bank)).reason == m.AbortReason.CANCELLED
+    refused = expect(m.Problem, transfer.sync("py:3", client=bank, body=m.TransferRequest(parts=part(ANN, BOB, 9999))))
+    assert (refused.code, refused.retry) == (m.ProblemCode.INSUFFICIENT_FUNDS, m.ProblemRetry.NEW_ID)
+
+    lines = [m.BatchTransfer(id=f"py-batch:{i}", parts=part(ANN, BOB if i else "nobody", 1)) for i in range(201)]
+    results = expect(m.BatchResult, batch.sync(client=bank, body=m.BatchRequest(transfers=lines))).results
+    assert [r.id for r in results] == [line.id for line in lines]
+    assert [r.status for r in results] == ["aborted"] + ["committed"] * 200
+    assert expect(m.Problem, results[0].problem).code == m.ProblemCode.NO_ACCOUNT
+    assert expect(m.Account, get_account.sync(ANN, client=bank)).balance == "4800"
+    since = datetime.datetime(2020, 1, 1, tzinfo=datetime.UTC)
+    assert len(expect(m.StatementPage, list_entries.sync(ANN, client=bank, from_=since, limit=7)).entries) == 7
+
+    future = expect(m.Transfer, get_transfer.sync("future", client=bank))
+    assert (future.status, expect(m.Problem, future.problem).code) == ("scheduled", "new_code")
+
+
+def holds() -> str:
+    end = datetime.datetime.now(datetime.UTC).replace(microsecond=0) + datetime.timedelta(hours=1)
+    request = m.HoldRequest(from_=ANN, to=BOB, amount="100", expires_at=end, reference="Room 12")
+    placed = expect(m.Hold, hold.sync("py-hold", client=bank, body=request))
+    assert expect(m.HoldPage, list_holds.sync(ANN, client=bank)).holds == [placed]
+    assert expect(m.HoldPage, list_incoming_holds.sync(BOB, client=bank, limit=5)).holds == [placed]
+    later = m.HoldExtensionRequest(expires_at=end + datetime.timedelta(hours=1))
+    assert expect(m.Hold, extend_hold.sync("py-hold", client=bank, body=later)).expires_at == later.expires_at
+    paid = expect(m.Transfer, capture.sync("py-hold", "py-capture", client=bank, body=m.CaptureRequest(amount="60")))
+    assert paid.hold == placed.key
+    assert expect(m.Hold, release_hold.sync("py-hold", client=bank)).status == m.HoldStatus.ENDED
+    assert expect(m.Hold, get_hold.sync("py-hold", client=bank)).captured == "60"
+    assert expect(m.Hold, erase_hold_text.sync("py-hold", client=bank)).reference is UNSET
+    return placed.key
+
+
+def events(after: str, hold_key: str) -> None:
+    stream = expect(File, get_events.sync(client=bank, after=after, limit=3))
+    assert stream.payload.read().count(b"\ndata: ") == 3
+    seen: dict[str, m.Transfer] = {}
+    while len(seen) < 201:  # the batch and the capture
+        page = expect(m.EventPage, list_events.sync(client=bank, after=after, limit=50, wait=30))
+        assert 0 < len(page.events) <= 50
+        seen |= {e.transfer.id: e.transfer for e in page.events if e.transfer.id.startswith("py-")}
+        after = page.next_
+    assert seen["py-capture"].hold == hold_key
+
+
+def audits() -> None:
+    result = expect(m.Audit, audit.sync(client=bank))
+    assert result.ok
+    balances: list[m.ClosingBalance] = []
+    after: str | Unset = ""
+    while not isinstance(after, Unset):
+        page = expect(m.ClosingBalancePage, list_closing_balances.sync(result.epoch, client=bank, after=after))
+        balances += page.accounts
+        after = page.next_
+    assert len(balances) > 3000 and sum(int(a.balance) for a in balances) == 0
+    download = expect(File, get_closing.sync(result.epoch, client=bank))
+    assert [json.loads(line) for line in download.payload] == [a.to_dict() for a in balances]
+    assert len(expect(m.BankStatus, get_status.sync(client=bank)).shards) == 3
+
+
+start = expect(m.EventPage, list_events.sync(client=bank, after="now")).next_
+accounts()
+transfers()
+events(start, holds())
+audits()

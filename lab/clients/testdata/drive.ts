@@ -1,0 +1,119 @@
+// Calls every operation through the generated client: node dist/drive.js URL
+import assert from "node:assert/strict";
+import createClient from "openapi-fetch";
+import type { components, paths } from "./raftbank.js";
+
+type Schemas = components["schemas"];
+
+const bank = createClient<paths>({
+  baseUrl: process.argv[2],
+  headers: { Authorization: `Bearer ${process.env.RAFTBANK_TOKEN ?? ""}` },
+});
+const [ann, bob] = ["ts-ann:eur", "ts-bob:eur"];
+
+async function ok<T>(call: Promise<{ data?: T; error?: unknown }>): Promise<T> {
+  const { data, error } = await call;
+  assert(data !== undefined, JSON.stringify(error));
+  return data;
+}
+
+async function fails(call: Promise<{ error?: Schemas["Problem"] | string }>, code: Schemas["ProblemCode"]) {
+  const { error } = await call;
+  assert.equal(typeof error === "object" && error.code, code);
+}
+
+const part = (from: string, to: string, amount: number) => [{ from, to, amount: String(amount) }];
+const byAccount = (account: string) => ({ params: { path: { account } } });
+const byID = (id: string) => ({ params: { path: { id } } });
+
+async function accounts() {
+  for (const name of [ann, bob]) {
+    await ok(bank.PUT("/v1/accounts/{account}", { ...byAccount(name), body: { currency: "EUR" } }));
+  }
+  const changed = await ok(bank.PATCH("/v1/accounts/{account}", { ...byAccount(bob), body: { version: 0, state: "no_debits" } }));
+  assert.equal(changed.state, "no_debits");
+  assert.equal((await ok(bank.GET("/v1/currencies/{currency}", { params: { path: { currency: "JPY" } } }))).decimal_places, 0);
+  const first = await ok(bank.GET("/v1/accounts", { params: { query: { prefix: "ts-", limit: 1 } } }));
+  const second = await ok(bank.GET("/v1/accounts", { params: { query: { after: first.next } } }));
+  assert.deepEqual([...first.accounts, ...second.accounts].map((a) => a.name), [ann, bob]);
+  await fails(bank.GET("/v1/accounts/{account}", byAccount("nobody")), "account_not_found");
+}
+
+async function transfers() {
+  const body = { parts: part("@world", ann, 5000), reference: "Zoë's deposit", metadata: { channel: "web" } };
+  const sent = await ok(bank.PUT("/v1/transfers/{id}", { ...byID("ts:1"), body }));
+  assert.deepEqual([sent.status, sent.reference, sent.metadata], ["committed", body.reference, body.metadata]);
+  assert.deepEqual(await ok(bank.PUT("/v1/transfers/{id}", { ...byID("ts:1"), body })), sent);
+  assert((await ok(bank.GET("/v1/transfers/{id}", byID("ts:1")))).steps?.length);
+  assert.equal((await ok(bank.DELETE("/v1/transfers/{id}/text", byID("ts:1")))).reference, undefined);
+  assert.equal((await ok(bank.DELETE("/v1/transfers/{id}", byID("ts:2")))).reason, "cancelled");
+  await fails(bank.PUT("/v1/transfers/{id}", { ...byID("ts:3"), body: { parts: part(ann, bob, 9999) } }), "insufficient_funds");
+
+  const lines = Array.from({ length: 201 }, (_, i) => ({ id: `ts-batch:${String(i)}`, parts: part(ann, i ? bob : "nobody", 1) }));
+  const { results } = await ok(bank.POST("/v1/batches", { body: { transfers: lines } }));
+  assert.deepEqual(results.map((r) => [r.id, r.status]), lines.map((l, i) => [l.id, i ? "committed" : "aborted"]));
+  assert.equal(results[0]?.problem?.code, "no_account");
+  assert.equal((await ok(bank.GET("/v1/accounts/{account}", byAccount(ann)))).balance, "4800");
+  const query = { from: "2020-01-01T00:00:00+01:00", limit: 7 };
+  const statement = await ok(bank.GET("/v1/accounts/{account}/entries", { params: { path: { account: ann }, query } }));
+  assert.equal(statement.entries.length, 7);
+
+  const future = await ok(bank.GET("/v1/transfers/{id}", byID("future")));
+  assert(future.status === "scheduled" && future.problem?.code === "new_code"); // does not compile with closed enums
+}
+
+async function holds(): Promise<string> {
+  const hold = byID("ts-hold");
+  const inHours = (n: number) => new Date(Date.now() + n * 3_600_000).toISOString();
+  const placed = await ok(bank.PUT("/v1/holds/{id}", { ...hold, body: { from: ann, to: bob, amount: "100", expires_at: inHours(1), reference: "Room 12" } }));
+  assert.deepEqual((await ok(bank.GET("/v1/accounts/{account}/holds", byAccount(ann)))).holds, [placed]);
+  assert.deepEqual((await ok(bank.GET("/v1/accounts/{account}/incoming-holds", byAccount(bob)))).holds, [placed]);
+  const extended = await ok(bank.PUT("/v1/holds/{id}/expiry", { ...hold, body: { expires_at: inHours(2) } }));
+  assert(extended.expires_at > placed.expires_at);
+  const path = { id: "ts-hold", capture: "ts-capture" };
+  const paid = await ok(bank.PUT("/v1/holds/{id}/captures/{capture}", { params: { path }, body: { amount: "60" } }));
+  assert.equal(paid.hold, placed.key);
+  assert.equal((await ok(bank.PUT("/v1/holds/{id}/release", hold))).status, "ended");
+  assert.equal((await ok(bank.GET("/v1/holds/{id}", hold))).captured, "60");
+  assert.equal((await ok(bank.DELETE("/v1/holds/{id}/text", hold))).reference, undefined);
+  return placed.key;
+}
+
+async function events(after: string, holdKey: string) {
+  const stream = await ok(bank.GET("/v1/events", { params: { query: { after, limit: 3 } }, parseAs: "text" }));
+  assert.equal(stream.match(/^data: /gm)?.length, 3);
+  const seen = new Map<string, Schemas["Transfer"]>();
+  while (seen.size < 201) { // the batch and the capture
+    const page = await ok(bank.GET("/v1/events/page", { params: { query: { after, types: ["committed"], limit: 50, wait: 30 } } }));
+    assert(page.events.length > 0 && page.events.length <= 50);
+    for (const { transfer } of page.events.filter((e) => e.transfer.id.startsWith("ts-"))) {
+      seen.set(transfer.id, transfer);
+    }
+    after = page.next;
+  }
+  assert.equal(seen.get("ts-capture")?.hold, holdKey);
+}
+
+async function audits() {
+  const audit = await ok(bank.POST("/v1/audits"));
+  assert(audit.ok);
+  const path = { audit: audit.epoch };
+  const balances: Schemas["ClosingBalance"][] = [];
+  let after: string | undefined;
+  do {
+    const page = await ok(bank.GET("/v1/audits/{audit}/balances", { params: { path, query: { after } } }));
+    balances.push(...page.accounts);
+    after = page.next;
+  } while (after);
+  assert(balances.length > 3000);
+  assert.equal(balances.reduce((sum, a) => sum + BigInt(a.balance), 0n), 0n);
+  const download = await ok(bank.GET("/v1/audits/{audit}/accounts", { params: { path }, parseAs: "text" }));
+  assert.equal(download, balances.map((a) => JSON.stringify(a) + "\n").join(""));
+  assert.equal((await ok(bank.GET("/v1/status"))).shards.length, 3);
+}
+
+const { next: start } = await ok(bank.GET("/v1/events/page", { params: { query: { after: "now" } } }));
+await accounts();
+await transfers();
+await events(start, await holds());
+await audits();

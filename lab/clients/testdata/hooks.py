@@ -1,0 +1,55 @@
+"""Extends schemathesis for this API."""
+
+import re
+
+import schemathesis
+
+# The rules that the document states in words, because JSON Schema cannot express them.
+BEYOND_THE_SCHEMA = re.compile(
+    "|".join(
+        [
+            r"invalid (\w+ )?(cursor|position)",  # only values that the server has returned
+            r"the id is already used in",
+            r"unknown currency",
+            r"take \d+ bytes together",
+            r"invalid value date \S+-02-29",
+        ]
+    )
+)
+
+
+@schemathesis.check
+def valid_requests_are_accepted(ctx, response, case):
+    """A request that matches the document gets 400 only for one of those rules."""
+    if response.status_code == 400 and case.meta is not None and case.meta.generation.mode.is_positive:
+        detail = response.json()["detail"]
+        too_large = any(int(digits) >= 2**127 for digits in re.findall(r"'(\d{39})'", str(case.body)))
+        assert too_large or BEYOND_THE_SCHEMA.search(detail), f"the document allows this request: {detail}"
+
+
+def use_real_accounts(value):
+    """Replaces the accounts of most movements, so that they get past no_account."""
+    if len(value.get("from", "")) % 4:
+        value.update({"from": "user-42:eur", "to": "shop:eur", "amount": value["amount"][:3]})
+        value.pop("currency", None)
+    for key in "parts", "transfers":
+        for item in value.get(key, []):
+            use_real_accounts(item)
+
+
+@schemathesis.hook
+def before_call(ctx, case, kwargs):
+    """Helps valid requests to succeed, and avoids waiting for events. Invalid values stay as they are."""
+    if case.meta is not None and case.meta.generation.mode.is_positive and isinstance(case.body, dict):
+        use_real_accounts(case.body)
+    operation = case.operation.definition.raw["operationId"]
+    query = case.query if isinstance(case.query, dict) else {}
+    if operation == "listEvents" and str(query.get("wait")) in map(str, range(1, 31)):
+        query["wait"] = 0
+    if operation == "getEvents":
+        if "limit" not in query or str(query["limit"]) in map(str, range(2, 1001)):
+            query["limit"] = 1
+        for values, name in (query, "after"), (case.headers or {}, "Last-Event-ID"):
+            if re.fullmatch(r"now|[0-9a-f]{32}\..*", str(values.get(name))):  # it may be the end of the feed
+                del values[name]
+        case.query = query
