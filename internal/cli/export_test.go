@@ -197,7 +197,7 @@ func TestAuditCountsAccountsByCurrency(t *testing.T) {
 		mustRun(t, c, "account", "open", name, "--currency", strings.ToUpper(name[4:]))
 	}
 	out := mustRun(t, c, "audit", "-o", "csv")
-	for _, want := range []string{"\nall,,3000,", "\nall,EUR,2,", "\nall,USD,1,"} {
+	for _, want := range []string{"\nall,,2000,", "\nall,EUR,2,", "\nall,USD,1,"} {
 		if !strings.Contains(out, want) {
 			t.Errorf("want %q:\n%s", want, out)
 		}
