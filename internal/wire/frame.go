@@ -38,7 +38,7 @@ const HeaderBytes = 10
 const prefixBytes = 8
 
 // firstReadBytes is how much is allocated on the word of a length alone: a stranger cannot have memory reserved by naming a
-// size. The rest is allocated once these bytes are there.
+// size. The buffer grows as the bytes arrive.
 const firstReadBytes = 64 << 10
 
 // castagnoli is read-only after its construction.
@@ -105,12 +105,16 @@ func readFrame(r *bufio.Reader, maxBytes, firstBytes int) (Message, error) {
 	return decode(Type(body[1]), body[2:])
 }
 
-// readBody reads size bytes, the first of them before it allocates room for the others.
+// growthFactor bounds a frame's buffer to a multiple of the bytes that have arrived.
+const growthFactor = 4
+
+// readBody reads size bytes. It allocates first bytes, and more only as they arrive.
 func readBody(r *bufio.Reader, size, first int) ([]byte, error) {
 	body := make([]byte, min(size, first))
 	read, err := io.ReadFull(r, body)
-	if err == nil && size > read {
-		body = append(make([]byte, 0, size), body...)[:size]
+	for err == nil && size > read {
+		next := min(size, growthFactor*read)
+		body = append(make([]byte, 0, next), body...)[:next]
 		var n int
 		n, err = io.ReadFull(r, body[read:])
 		read += n

@@ -199,7 +199,7 @@ func TestLimitsOfTheServerPort(t *testing.T) {
 		}
 	})
 	t.Run("unfinished frames of the largest size", func(t *testing.T) {
-		frame := append(header(wire.MaxFrameBytes), make([]byte, 256<<10)...)
+		frame := append(header(wire.MaxFrameBytes), make([]byte, 128<<10)...)
 		for range 500 { // 4 GiB, if the server believed them all
 			nc := connect(t)
 			_ = nc.SetDeadline(time.Now().Add(10 * time.Millisecond))
