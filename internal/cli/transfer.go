@@ -189,7 +189,7 @@ func newCancelCmd(a *App) *cobra.Command {
 					t.Error = &client.Error{Code: client.CodeRefused, Message: "too late to cancel: the transfer is committed", ID: t.ID}
 				case client.Unknown:
 					if !r.Unfit() {
-						t.Error.Hint = "cancel it again: raftbank cancel " + t.ID
+						t.Error.Hint = "cancel it again: raftbank cancel " + cmp.Or(t.SentID, t.ID)
 					}
 				}
 			})
@@ -218,11 +218,11 @@ func (a *App) settle(ctx context.Context, word string, do func(bank, context.Con
 		})
 		switch {
 		case r.Outcome != "" && r.Outcome != client.NotFound:
+			if t.SentID != "" && r.Outcome == client.Unknown && !r.Unfit() {
+				t.Error.Hint = "to find out, run: raftbank resolve " + t.SentID
+			}
 			if judge != nil {
 				judge(&t, &r)
-			}
-			if t.SentID != "" && t.Error != nil {
-				t.Error.Hint = strings.ReplaceAll(t.Error.Hint, t.ID, t.SentID)
 			}
 			if r.Hold != nil {
 				return a.printResolvedHold(t, r.Hold)
