@@ -17,7 +17,7 @@ import (
 )
 
 // shellLineMaxBytes bounds one line of a script.
-const shellLineMaxBytes = 64 << 10
+const shellLineMaxBytes = 1 << 20
 
 // shell runs the App's commands line by line.
 type shell struct {

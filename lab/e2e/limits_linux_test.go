@@ -86,7 +86,7 @@ func TestLimitsOfCommands(t *testing.T) {
 		{"statement lines", "$0 history 1 --limit 9223372036854775807", "$0 history 1 --limit 99999999999999999999", "--limit"},
 		{"history rows", "$0 datastore --limit 9223372036854775807", "$0 datastore --limit 99999999999999999999", "--limit"},
 		{"listed accounts", "$0 account list --limit 9223372036854775807", "$0 account list --limit 99999999999999999999", "--limit"},
-		{"script line", shell + " <" + file("#"+x(65535)+"\nVersion\n"), endless + shell, "line 1 is too long: the limit is 65536"},
+		{"script line", shell + " <" + file("#"+x(1<<20-1)+"\nVersion\n"), endless + shell, "line 1 is too long: the limit is 1048576"},
 		{"configuration", config("#" + x(1<<20-1)), endless + "$0 config --config /dev/stdin", "1048576"},
 		{"nesting in the configuration", config(`bank_accounts=["@a"]`), config("bank_accounts=" + strings.Repeat("[", 1e6)), "file"},
 		{"mistakes in the configuration", config(""), config(repeated("k%d=1\n", 9e4)), "unknown key"},
