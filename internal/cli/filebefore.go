@@ -361,10 +361,11 @@ func (r *fileRun) job(p *payment) (j job) {
 	if p.refusal != nil { // it touches none
 		return j
 	}
-	if !r.solvent[p.transfer.From] {
+	// The bank's own accounts have no floor, so no line depends on what they hold.
+	if !r.solvent[p.transfer.From] && !p.transfer.From.OfBank() {
 		j.from = p.transfer.From
 	}
-	if !r.solvent[p.transfer.To] {
+	if !r.solvent[p.transfer.To] && !p.transfer.To.OfBank() {
 		j.to = p.transfer.To
 	}
 	return j

@@ -98,3 +98,10 @@ func TestFileOfSeveralWindows(t *testing.T) {
 		}
 	}
 }
+
+func TestLinesDoNotWaitForTheBanksOwnAccounts(t *testing.T) {
+	p := &payment{transfer: client.Transfer{From: client.World, To: 7}}
+	if got := (&fileRun{}).job(p); got != (job{to: 7}) {
+		t.Errorf("the line waits for %+v, want only its payee", got)
+	}
+}
