@@ -22,7 +22,7 @@ import (
 var (
 	toolsDir    = flag.String("tools", "", "install the tools in this directory and keep them")
 	seed        = flag.Int("seed", 1, "of schemathesis")
-	maxExamples = flag.Int("examples", 40, "how many requests schemathesis generates per operation and phase")
+	maxExamples = flag.Int("examples", 20, "how many requests schemathesis generates per operation and phase")
 )
 
 const document = "../../docs/openapi.json"

@@ -11,6 +11,8 @@ BEYOND_THE_SCHEMA = re.compile(
             r"invalid (\w+ )?(cursor|position)",  # only values that the server has returned
             r"the id is already used in",
             r"unknown currency",
+            r"must be earlier than",
+            r"the hold already lasts until",
             r"take \d+ bytes together",
             r"invalid value date \S+-02-29",
         ]
@@ -20,8 +22,13 @@ BEYOND_THE_SCHEMA = re.compile(
 
 @schemathesis.check
 def valid_requests_are_accepted(ctx, response, case):
-    """A request that matches the document gets 400 only for one of those rules."""
-    if response.status_code == 400 and case.meta is not None and case.meta.generation.mode.is_positive:
+    """A request that matches the document gets 400 only for one of those rules.
+
+    This applies to the examples and the boundary values. Random combinations also meet rules that
+    depend on the bank's state, such as the kind of an account.
+    """
+    systematic = case.meta is not None and case.meta.phase.name in ("examples", "coverage")
+    if response.status_code == 400 and systematic and case.meta.generation.mode.is_positive:
         detail = response.json()["detail"]
         too_large = any(int(digits) >= 2**127 for digits in re.findall(r"'(\d{39})'", str(case.body)))
         assert too_large or BEYOND_THE_SCHEMA.search(detail), f"the document allows this request: {detail}"
