@@ -61,7 +61,7 @@ func TestSavedOnWindows(t *testing.T) {
 }
 
 func TestScriptStopsAtLongLine(t *testing.T) {
-	s, out, notes := scriptShell("Transfer 1 2 1\n" + strings.Repeat("x", 1e6) + "\nTransfer 1 2 1\n")
+	s, out, notes := scriptShell("Transfer 1 2 1\n" + strings.Repeat("x", 2e6) + "\nTransfer 1 2 1\n")
 	code := s.run(t.Context())
 	if sent := s.app.Client.(*fakeBank).sent; code != exitUsage || len(sent) != 1 || out.Len() > 1000 ||
 		!strings.Contains(notes.String(), "line 2 is too long: the limit is 1048576 bytes") {

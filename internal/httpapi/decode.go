@@ -146,11 +146,19 @@ var kindNames = map[jsontext.Kind]string{'[': "an array", '{': "an object", '0':
 // format is how bodies are read and written.
 var format = huma.Format{
 	Marshal: func(w io.Writer, v any) error {
-		e := newEncoder(w)
+		e := newEncoder(lossyWriter{w})
 		e.SetEscapeHTML(false)
 		return e.Encode(v)
 	},
 	Unmarshal: decodeBody,
+}
+
+// lossyWriter ignores write errors. They mean that the caller has disconnected, and huma would panic.
+type lossyWriter struct{ to io.Writer }
+
+func (w lossyWriter) Write(p []byte) (int, error) {
+	_, _ = w.to.Write(p)
+	return len(p), nil
 }
 
 // checkParts says what is wrong with parts before anybody is asked.
