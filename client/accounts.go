@@ -235,6 +235,9 @@ func (c *Client) otherSettings(ctx context.Context, res *wire.Result, o *Opening
 		return &Error{Code: CodeUsage, Phase: "open", Hint: finishUpgrade,
 			Message: fmt.Sprintf("cannot open account %s: a name may begin with a digit only after the bank's upgrade is finished (%s)", o.Name, finishUpgrade)}
 	}
+	if res.Reason == ledger.ReasonFull {
+		return refusedChange(res, "cannot open account %s: %s has reached the limit of %d accounts", o.Name, c.homeOf(o.Name), shard.MaxAccounts)
+	}
 	there, err := c.Describe(ctx, Account(res.Account))
 	if err != nil || len(there) != 1 || there[0].Name != o.Name {
 		return refusedChange(res, "account %s already exists with a different currency or credit line", o.Name)
