@@ -119,6 +119,9 @@ func (a *App) runServer(ctx context.Context, s serverArgs) error {
 	if err := checkFoundingMemory(cluster.Range); err != nil {
 		return err
 	}
+	memory := memoryLimit()
+	limitGarbage(memory)
+	s.MaxPrepared = preparedLimit(memory)
 	if s.SilentAfter <= 0 {
 		return usageError("--silent-after must be positive: %v", s.SilentAfter)
 	}

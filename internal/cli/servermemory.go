@@ -4,6 +4,7 @@ import (
 	"os"
 	"reflect"
 	"regexp"
+	"runtime/debug"
 	"strconv"
 
 	"raftbank/internal/ledger"
@@ -25,6 +26,26 @@ func memoryLimit() (limit uint64) {
 		}
 	}
 	return limit
+}
+
+// limitGarbage makes the garbage collector keep the process within three quarters of its memory
+// limit, unless GOMEMLIMIT is set. By default the heap grows to twice the live data, so a server
+// would run out of memory with half of it unused. The last quarter is for fragmentation and for
+// what is allocated during a collection.
+func limitGarbage(limit uint64) {
+	if limit != 0 && os.Getenv("GOMEMLIMIT") == "" {
+		debug.SetMemoryLimit(int64(limit / 4 * 3))
+	}
+}
+
+// preparedLimit returns how many prepared transfers a server with a memory limit may accept, or 0
+// if the default fits. They pile up while another cluster is down, which must not end this one too.
+func preparedLimit(limit uint64) int {
+	const bytesEach = 4 << 10 // a plain one takes up to 1.7 KiB; the rest is for accounts and caches
+	if limit/bytesEach >= 1_000_000 {
+		return 0
+	}
+	return int(limit / bytesEach)
 }
 
 // checkFoundingMemory refuses to start a server whose founding accounts alone exceed its memory

@@ -54,6 +54,10 @@ type Options struct {
 	Ready func(addr string)
 	// Monitor lets others look at the running server. May be nil.
 	Monitor *Monitor
+
+	// MaxPrepared is how many transfers may be prepared before this server, as leader, refuses
+	// more. 0 selects the default of replica.Limits.
+	MaxPrepared int
 }
 
 // Storage bounds what a server holds in memory, whatever the history's length, and its log on disk. Zero fields take the defaults.
@@ -119,7 +123,7 @@ func (n *node) serverOptions(ctx context.Context) server.Options {
 			Debug:            n.o.Logger.Enabled(ctx, slog.LevelDebug),
 			FoundingDecimals: foundingDecimals(n.o.Topology),
 			MoreCounters:     n.counters, Unsent: n.net.Unsent,
-			Limits: replica.Limits{SilentTicks: int(n.o.SilentAfter / tickInterval)},
+			Limits: replica.Limits{Prepared: n.o.MaxPrepared, SilentTicks: int(n.o.SilentAfter / tickInterval)},
 		},
 	}
 }

@@ -22,22 +22,31 @@ import (
 
 // cappedBank starts a bank of one server. The server, and every command that is run through the
 // bank's Program, can allocate 1 GiB.
-func cappedBank(t *testing.T) *bank {
+func cappedBank(t *testing.T) *bank { return cappedClusters(t, 1) }
+
+// cappedClusters is cappedBank with n clusters, each of one server and 100 accounts.
+func cappedClusters(t *testing.T, n int, serverFlags ...string) *bank {
 	if os.Getenv("E2E_RACE") != "" {
 		t.Skip("the race detector needs more memory than the cap allows")
 	}
 	dir := t.TempDir()
 	program := filepath.Join(dir, "raftbank")
-	ports, err := freeport.Take(1)
+	ports, err := freeport.Take(n)
 	b := &bank{t: t}
 	b.must(err)
 	b.must(os.WriteFile(program, fmt.Appendf(nil, "#!/bin/sh\nulimit -d 1048576 && exec '%s' \"$@\"\n", binary), 0o700))
-	b.Bank, err = process.NewBank(program, dir, &shard.Topology{OpeningBalance: 1 << 40, Clusters: []shard.Cluster{
-		{Shard: 1, Range: shard.Range{First: 1, Last: 100}, Servers: []shard.Server{{ID: 1, Addr: fmt.Sprintf("127.0.0.1:%d", ports[0])}}}}})
+	topology := &shard.Topology{OpeningBalance: 1 << 40}
+	for i, port := range ports {
+		first := shard.Account(100*i + 1)
+		topology.Clusters = append(topology.Clusters, shard.Cluster{Shard: shard.ID(i + 1), Range: shard.Range{First: first, Last: first + 99},
+			Servers: []shard.Server{{ID: shard.ServerID(i + 1), Addr: fmt.Sprintf("127.0.0.1:%d", port)}}})
+	}
+	b.Bank, err = process.NewBank(program, dir, topology)
 	b.must(err)
 	t.Cleanup(func() { b.must(b.Close()) })
-	b.must(b.Start(1))
-	b.serving(1)
+	b.Flags = serverFlags
+	b.must(b.Start(b.All()...))
+	b.serving(b.All()...)
 	return b
 }
 
