@@ -116,7 +116,7 @@ var meanings = map[string]meaning{
 	string(client.ReasonBadParts):          {422, "The parts cannot be combined in one transfer", appliedNo, retryNew},
 	string(client.ReasonTooManyShards):     {422, "The accounts are on more than two clusters", appliedNo, retryNew},
 	string(client.ReasonPayersApart):       {422, "The paying accounts are on different clusters", appliedNo, retryNew},
-	string(client.ReasonFull):              {422, "The account has too many active holds", appliedNo, retryNew},
+	string(client.ReasonFull):              {422, "The limit on active holds or accounts is reached", appliedNo, retryNew},
 	string(client.ReasonNoHold):            {422, "The hold has ended or does not exist", appliedNo, retryNew},
 	string(client.ReasonHoldExceeded):      {422, "The capture exceeds the amount still held", appliedNo, retryNew},
 

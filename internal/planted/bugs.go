@@ -163,7 +163,7 @@ func All() []Info {
 		{ContentIgnored, "content-ignored", "an id answers with its outcome whatever the content is", ""},
 		{CommitForgotten, "commit-forgotten", "a committed transfer is forgotten 16 rows later", "commit.pml BUG_FORGETC"},
 		{RefusalForgotten, "refusal-forgotten", "a refusal is told and not recorded: the same id can be applied later", ""},
-		{RefusalAsCancel, "refusal-as-cancel", "an id that was refused for a missing account or hold is recorded as cancelled", ""},
+		{RefusalAsCancel, "refusal-as-cancel", "an id that was refused for a missing account or hold is recorded as cancelled", "reason.pml BUG_ASCANCEL"},
 		{PostedTwice, "posted-twice", "a one-shard transfer that comes again is posted again", ""},
 		{CreditNotPosted, "credit-not-posted", "a commit moves the debit and not the credit", ""},
 		{ReservationKept, "reservation-kept", "an abort leaves the reservation where it is", ""},

@@ -70,18 +70,22 @@ func TestEveryBugHasAHook(t *testing.T) {
 // heldByTests are the faulty variants that no simulation meets often enough, since they need several rare faults at once. A test holds the line
 // that each of them would break.
 var heldByTests = map[string]string{
-	"cancel.pml BUG_ONECONTENT": "TestCancelForGood",
-	"torn.pml BUG_LEARNER":      "TestReplacedServerLacksNothing",
-	"torn.pml BUG_CUT":          "TestCutLogStillTells",
-	"greet.pml BUG_COMMITS":     "TestWitness",
-	"greet.pml BUG_STALE":       "TestDeposedLeaderAnswersNoGreeting",
-	"greet.pml BUG_FOUND":       "TestEmptyClusterAsksTheOthers",
-	"hold.pml BUG_ENDPART":      "TestBank",
-	"parts.pml BUG_STEPS":       "TestBank",
-	"parts.pml BUG_READ":        "TestStrongReadSettlesAllParts",
-	"payers.pml BUG_MARKALL":    "TestRefusalNamesOnePayer",
-	"payers.pml BUG_SUM":        "TestRefusalNamesOnePayer",
-	"sides.pml BUG_APART":       "TestPayersAreOnOneShard",
+	"cancel.pml BUG_ONECONTENT":  "TestCancelForGood",
+	"reason.pml BUG_OWNREASON":   "TestRefuseKeepsFirstAnswer",
+	"decimals.pml BUG_HOMEONLY":  "TestDecimalsPrecedeAccounts",
+	"decimals.pml BUG_OPENFIRST": "TestDecimalsPrecedeAccounts",
+	"decimals.pml BUG_STALE":     "TestMissingDecimalsNeedTheFirstLeader",
+	"torn.pml BUG_LEARNER":       "TestReplacedServerLacksNothing",
+	"torn.pml BUG_CUT":           "TestCutLogStillTells",
+	"greet.pml BUG_COMMITS":      "TestWitness",
+	"greet.pml BUG_STALE":        "TestDeposedLeaderAnswersNoGreeting",
+	"greet.pml BUG_FOUND":        "TestEmptyClusterAsksTheOthers",
+	"hold.pml BUG_ENDPART":       "TestBank",
+	"parts.pml BUG_STEPS":        "TestBank",
+	"parts.pml BUG_READ":         "TestStrongReadSettlesAllParts",
+	"payers.pml BUG_MARKALL":     "TestRefusalNamesOnePayer",
+	"payers.pml BUG_SUM":         "TestRefusalNamesOnePayer",
+	"sides.pml BUG_APART":        "TestPayersAreOnOneShard",
 }
 
 // TestEveryFaultyModelIsPlanted: each faulty variant of the models is among the bugs, or a test holds its line.

@@ -353,6 +353,11 @@ func (b *Bank) query(to shard.ServerID, s shard.ID, m *wire.QueryRequest, reply 
 			m.Limit = pageLines
 		}
 	}
+	if m.Kind == wire.QueryDecimals {
+		recorded, confirmed := b.states[s].Decimals()
+		answer(reply)(api.Decimals{Confirmed: confirmed, Recorded: shard.DigitsByCode(recorded)}, nil)
+		return
+	}
 	if m.Kind == wire.QueryRows {
 		first, _ := strconv.ParseUint(m.Cursor, 10, 64)
 		reply.Body = b.states[s].RawRows(first, int(m.Limit))

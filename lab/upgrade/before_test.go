@@ -10,7 +10,7 @@ import (
 )
 
 // before is the commit of the version from which people upgrade to this one. Each release moves it.
-const before = "66c6d4ef691021856d39e883c5cf800f430d823d"
+const before = "8c4924efb01d57bb22836e75ceebadab56de82c1"
 
 // buildBefore builds the program of the version before. A clone without its history asks where it came from. Error: the commit cannot be had, or not built.
 func buildBefore(dir string) (string, error) {

@@ -132,6 +132,7 @@ func look(t *testing.T, dir string, about *facts) *facts {
 		must(t, err)
 		info, err := b.FindHold(ctx, id)
 		must(t, err)
+		info.PlacedNs = 0 // 0.2.0 did not report it
 		f.Holds = append(f.Holds, info)
 	}
 	for _, x := range about.Transfers {

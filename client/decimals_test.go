@@ -1,0 +1,67 @@
+package client
+
+import (
+	"errors"
+	"fmt"
+	"testing"
+
+	"raftbank/internal/ledger"
+	"raftbank/internal/shard"
+	"raftbank/internal/wire"
+)
+
+// confirmDecimals gives both clusters an empty table of decimal places.
+func (n *network) confirmDecimals() {
+	n.set(func() {
+		for _, leader := range n.bank.Leaders {
+			n.bank.Handle(leader, &wire.ChangeRequest{Changes: append([]ledger.Change{ledger.RaiseLevel(ledger.Level)}, ledger.ConfirmDecimals(nil)...)})
+		}
+	})
+}
+
+// TestDecimalsPrecedeAccounts checks after every request that C2 has a currency's entry only if C1
+// has it, and an account in that currency only if it has the entry.
+func TestDecimalsPrecedeAccounts(t *testing.T) {
+	inBubble(t, Options{}, func(t *testing.T, n *network, c *Client) {
+		n.confirmDecimals()
+		name := "a:eur"
+		for i := 0; c.homeOf(name) != 2; i++ {
+			name = fmt.Sprintf("a%d:eur", i)
+		}
+		founding, opened := n.bank.State(2).Customers(), false
+		n.set(func() {
+			n.twist = func(shard.ServerID, *wire.Reply) error {
+				first, _ := n.bank.State(1).Decimals()
+				home, _ := n.bank.State(2).Decimals()
+				if opened = n.bank.State(2).Customers() > founding; len(home) > len(first) || opened && len(home) == 0 {
+					t.Errorf("C1 has %v, C2 has %v, the account is open: %t", first, home, opened)
+				}
+				return nil
+			}
+		})
+		_, err := c.OpenAccount(t.Context(), Opening{Name: name, Currency: "EUR"})
+		n.set(func() {
+			if err != nil || !opened {
+				t.Errorf("the account is open: %t, %v", opened, err)
+			}
+		})
+	})
+}
+
+// TestMissingDecimalsNeedTheFirstLeader: that another replica has no entry proves nothing.
+func TestMissingDecimalsNeedTheFirstLeader(t *testing.T) {
+	inBubble(t, Options{}, func(t *testing.T, n *network, c *Client) {
+		n.confirmDecimals()
+		n.set(func() {
+			n.bank.Handle(n.bank.Leaders[1], &wire.ChangeRequest{Changes: []ledger.Change{ledger.AddDecimals(shard.Decimals{Currency: Currency("COP").code()})}})
+			n.mute[1], n.mute[2], n.mute[3] = true, true, true
+		})
+		if digits, err := c.DecimalPlaces(t.Context(), "COP"); !errors.Is(err, ErrUnavailable) {
+			t.Errorf("with only C2: %d, %v", digits, err)
+		}
+		n.set(func() { clear(n.mute) })
+		if digits, err := c.DecimalPlaces(t.Context(), "COP"); digits != 0 || err != nil {
+			t.Errorf("got %d, %v, want the recorded 0", digits, err)
+		}
+	})
+}
