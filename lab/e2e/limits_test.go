@@ -199,12 +199,11 @@ func (c *capped) waits(ctx context.Context) {
 
 // connections opens many more than the limit. Only the oldest may be closed.
 func (c *capped) connections(ctx context.Context) {
-	var all []net.Conn
 	for i := range 9000 {
 		conn, err := net.Dial("tcp", c.addr)
 		c.must(err)
 		context.AfterFunc(ctx, func() { _ = conn.Close() })
-		if all = append(all, conn); i%1000 == 999 {
+		if i%1000 == 999 {
 			c.web.CloseIdleConnections() // the next connection is accepted after all earlier ones
 			c.expect(200, "ok", "GET", "/livez", "")
 		}
