@@ -138,7 +138,8 @@ func (b *bank) pacesCancellations() {
 	}
 	took := time.Since(start)
 	b.t.Logf("%d of 10000 cancellations accepted in %s", accepted, took)
-	if accepted > 1000*(int(took.Seconds())+2) {
+	// The server counts ticks, and catches up on those that a busy machine delayed.
+	if accepted > 1000*(int(took.Seconds())+5) {
 		b.t.Errorf("%d cancellations were accepted in %s", accepted, took)
 	}
 }
