@@ -57,6 +57,7 @@ func (c *Client) TransferBatch(ctx context.Context, ts []Transfer) ([]Result, er
 		return nil, err
 	}
 	b.recognise(ctx, func(at int) bool { return !ts[at].ID.IsZero() })
+	b.completeRefusals(ctx)
 	for i := range b.results {
 		if b.results[i].Outcome != Committed {
 			return b.results, b.failed(i, &b.results[i])
@@ -79,6 +80,7 @@ func (c *Client) TransferMany(ctx context.Context, ts []Transfer) (Tally, error)
 		return Tally{}, err
 	}
 	b.recognise(ctx, func(at int) bool { return !ts[at].ID.IsZero() })
+	b.completeRefusals(ctx)
 	b.tally.Others = slices.DeleteFunc(b.tally.Others, func(o Other) bool {
 		if o.Result.Outcome == Committed {
 			b.tally.count(o.Result.Kind, 1, o.Result.Latency)
@@ -101,6 +103,16 @@ func tallyOf(results []Result) (t Tally) {
 		}
 	}
 	return t
+}
+
+// each calls visit for every result that the batch keeps, with the transfer's position.
+func (b *batch) each(visit func(at int, res *Result)) {
+	for i := range b.results {
+		visit(i, &b.results[i])
+	}
+	for i := range b.tally.Others {
+		visit(b.tally.Others[i].Index, &b.tally.Others[i].Result)
+	}
 }
 
 // operation returns the records of the transfer at a place.

@@ -160,17 +160,11 @@ func (b *batch) recognise(ctx context.Context, chosen func(at int) bool) {
 		res *Result
 	}
 	var taken []conflict
-	note := func(at int, res *Result) {
+	b.each(func(at int, res *Result) {
 		if res.Reason == ReasonIDConflict && chosen(at) {
 			taken = append(taken, conflict{at, res})
 		}
-	}
-	for i := range b.results {
-		note(i, &b.results[i])
-	}
-	for i := range b.tally.Others {
-		note(b.tally.Others[i].Index, &b.tally.Others[i].Result)
-	}
+	})
 	for some := range slices.Chunk(taken, lookUpIDs) {
 		ids := make([]ledger.TransferID, len(some))
 		for n, x := range some {

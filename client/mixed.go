@@ -91,6 +91,7 @@ func (c *Client) transferChunk(ctx context.Context, results []Result, places []i
 		return
 	}
 	b.recognise(ctx, func(at int) bool { return !drawn[at] })
+	b.completeRefusals(ctx)
 	for i, res := range sent {
 		b.results[i].Transfer = res.Transfer
 		if *res = b.results[i]; drawn[i] {

@@ -46,6 +46,7 @@ func (c *Client) carryOut(ctx context.Context, t *Transfer, kind ledger.Kind, re
 	} else if res.Reason == ReasonIDConflict {
 		c.recognise(ctx, op, res)
 	}
+	c.completeRefusal(ctx, op, res)
 	if !k.abandoned {
 		*k = call{done: k.done}
 		c.calls.Put(k)
@@ -88,6 +89,7 @@ func (c *Client) settle(ctx context.Context, do func(*session.Engine, ledger.Tra
 		res.Outcome = NotFound
 		return res, fmt.Errorf("transfer %s: %w", id, ErrNotFound)
 	}
+	c.completeRefusal(ctx, r.Operation, &res)
 	if res.Outcome == Committed && len(r.Operation) > 0 && r.Operation.PlacesHold() {
 		h, err := c.SelectHold(ctx, HoldQuery{ID: id, From: res.Transfer.From})
 		if err != nil {
@@ -189,7 +191,7 @@ func (r *Result) Err() error {
 	}
 	e := &Error{
 		Shard: r.Shard, Phase: r.phase(), ID: r.Transfer.ID.String(), Cause: r.Cause, Detail: r.Detail,
-		Reason: r.Reason, Account: r.Account, Available: r.Available, Asked: r.Transfer.Amount,
+		Reason: r.Reason, Account: r.subject(), Available: r.Available, Asked: r.Transfer.Amount,
 	}
 	switch r.Outcome {
 	case Aborted:

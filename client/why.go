@@ -27,7 +27,7 @@ func (r *Result) Why() string { return r.WhyIn(Account.String, Amount.String) }
 func (r *Result) WhyIn(account func(Account) string, amount func(Amount) string) string {
 	why := r.ReasonIn(account, amount)
 	switch {
-	case !r.Already.IsZero():
+	case !r.Already.IsZero(), r.refusedUnsent():
 		return why + "; use a new id to try again"
 	case r.Reason == ReasonIDConflict && r.why != "":
 		return why + ", or use a new id"
@@ -53,29 +53,47 @@ func (r *Result) ReasonIn(account func(Account) string, amount func(Amount) stri
 	return fmt.Sprintf("refused on %s, when only %s was available", when, amount(r.Available))
 }
 
+// refusedUnsent reports whether the bank answered from what Refuse recorded, which names no account.
+func (r *Result) refusedUnsent() bool {
+	return r.Reason == ReasonNoAccount && r.Account == 0 && (r.Kind != "" || r.Transfer.From == r.Transfer.To)
+}
+
+// subject returns the account that a refusal is about, or 0 if it is not known.
+func (r *Result) subject() Account {
+	if r.Reason != ReasonSameAccount {
+		return r.Account
+	}
+	t := &r.Transfer
+	if i := slices.IndexFunc(t.And, func(p Part) bool { return p.From == p.To }); i >= 0 && t.From != t.To {
+		return t.And[i].From
+	}
+	return t.From
+}
+
 func (r *Result) reason(account func(Account) string, amount func(Amount) string) string {
 	if r.why != "" {
 		return r.why
 	}
-	asked, about := r.Transfer.Amount, accountText(account(r.Account))
+	asked, about := r.Transfer.Amount, "an account"
+	if a := r.subject(); a != 0 || r.Reason == ReasonNoAccount { // the caller may have named account 0
+		about = accountText(account(a))
+	}
 	switch r.Reason {
 	case ReasonInsufficientFunds:
+		if r.Account == 0 {
+			return "the payer has insufficient funds"
+		}
 		if len(r.Transfer.And) > 0 {
 			return fmt.Sprintf("%s has insufficient funds: %s available", about, amount(r.Available))
 		}
 		return fmt.Sprintf("%s has %s available, %s requested", about, amount(r.Available), amount(asked))
 	case ReasonNoAccount:
-		if r.Account == 0 && (r.Kind != "" || r.Transfer.From == r.Transfer.To) { // the bank answered from what Refuse recorded
-			return "an account did not exist when this id was first used; another attempt needs a new id"
+		if r.refusedUnsent() {
+			return "an account did not exist when this id was first used"
 		}
 		return fmt.Sprintf("%s does not exist", about)
 	case ReasonSameAccount:
-		t := &r.Transfer
-		same := t.From
-		if i := slices.IndexFunc(t.And, func(p Part) bool { return p.From == p.To }); i >= 0 && t.From != t.To {
-			same = t.And[i].From
-		}
-		return fmt.Sprintf("%s cannot pay itself", accountText(account(same)))
+		return fmt.Sprintf("%s cannot pay itself", about)
 	case ReasonBadAmount:
 		if asked.IsZero() || slices.ContainsFunc(r.Transfer.And, func(p Part) bool { return p.Amount.IsZero() }) {
 			return "amount must be positive: 0"
@@ -107,6 +125,9 @@ func (r *Result) reason(account func(Account) string, amount func(Amount) string
 	case ReasonNoHold:
 		return "the hold does not exist or has ended"
 	case ReasonHoldExceeded:
+		if r.Account == 0 && r.Available.IsZero() { // the payer's shard did not answer
+			return "the capture is larger than what is left of the hold"
+		}
 		return fmt.Sprintf("the hold has %s left, %s requested", amount(r.Available), amount(asked))
 	case ReasonIDConflict:
 		return "this id belongs to another transfer"

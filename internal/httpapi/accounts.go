@@ -160,7 +160,7 @@ func (a *API) patchAccount(ctx context.Context, in *struct {
 
 func (a *API) getAccount(ctx context.Context, in *struct {
 	AccountPath
-	At time.Time `query:"at" doc:"Return the balance at this time, by the bank's clock."`
+	At time.Time `query:"at" doc:"Return the balance at this time, by the bank's clock. That clock can lag yours by about 50 ms, so the balance can include a payment sent just after this time."`
 }) (*body[accountAnswer], error) {
 	account, err := a.account(ctx, in.Account)
 	switch {

@@ -60,7 +60,7 @@ func (a *API) getStatus(ctx context.Context, _ *struct{}) (*body[statusAnswer], 
 			}
 		}
 		if c.Leader == nil {
-			out.Problems = append(out.Problems, fmt.Sprintf("%s has no leader: accounts %s to %s cannot be used", c.Cluster, c.First, c.Last))
+			out.Problems = append(out.Problems, fmt.Sprintf("%s has no leader: its named accounts and accounts %s to %s cannot be used", c.Cluster, c.First, c.Last))
 		}
 		out.AnyMayStop = out.AnyMayStop && c.Leader != nil && able > len(c.Servers)/2+1
 	}

@@ -46,7 +46,9 @@ func (a *API) batchRoute(api huma.API) {
 	route(api, huma.Operation{
 		OperationID: "batch", Method: http.MethodPost, Path: "/v1/batches", Summary: "Send a batch of transfers",
 		Description: "Sends up to 10,000 transfers, each with its own id. The batch is not atomic: each transfer commits or is refused on its own, " +
-			"so status 200 does not mean that all have committed. If any transfer is malformed, none is sent. " +
+			"so status 200 does not mean that all have committed. " +
+			"The whole batch is refused, and nothing is sent, if a transfer is malformed, an id is repeated, the token may not pay from one of the accounts, " +
+			"or a name cannot be looked up because its cluster is unreachable. " +
 			"A transfer that names an unknown account is refused with no_account. It is always safe to retry the same batch. " +
 			"The body can also be newline-delimited JSON (application/x-ndjson) with one BatchTransfer per line; the response then has one Transfer per line.",
 		MaxBodyBytes: maxBatchBytes, BodyReadTimeout: batchReadTimeout,

@@ -13,13 +13,14 @@ import (
 // holdExtension moves the expiry of a hold.
 type holdExtension struct {
 	_         struct{}  `additionalProperties:"false"`
-	ExpiresAt time.Time `json:"expires_at" doc:"The new expiry. It must not be earlier than the current one."`
+	ExpiresAt time.Time `json:"expires_at" doc:"The new expiry, rounded down to the second. It must not be earlier than the current one."`
 }
 
 func (a *API) extendHoldRoute(api huma.API) {
 	route(api, huma.Operation{
 		OperationID: "extendHold", Method: http.MethodPut, Path: "/v1/holds/{id}/expiry", Summary: "Extend a hold",
-		Description: "Makes an active hold expire later. Repeating the request changes nothing. A hold that has ended or expired cannot be extended. " +
+		Description: "Makes an active hold expire later. Repeating the request changes nothing. A hold that has ended or expired cannot be extended, " +
+			"but a request for the expiry that it already has returns 200 with its status, which can be ended. " +
 			"A token with an owner can extend only holds of which that owner is the payer.",
 		SkipValidateBody: true, MaxBodyBytes: maxBodyBytes, BodyReadTimeout: bodyReadTimeout,
 	}, []string{

@@ -30,7 +30,7 @@ type holdOrder struct {
 	From      string            `json:"from" minLength:"1" maxLength:"64" example:"user-42:eur" doc:"The payer: the account whose money is set aside."`
 	To        string            `json:"to" minLength:"1" maxLength:"64" example:"hotel:eur" doc:"The payee. Captures pay this account unless they name another."`
 	Amount    client.Amount     `json:"amount" pattern:"^[1-9][0-9]*$" maxLength:"39" example:"8000" doc:"The amount to set aside, in minor units."`
-	ExpiresAt time.Time         `json:"expires_at" doc:"When the uncaptured amount becomes available again. A retry must send the same time."`
+	ExpiresAt time.Time         `json:"expires_at" doc:"When the uncaptured amount becomes available again, rounded down to the second. A retry must send the same time."`
 	Reference string            `json:"reference,omitempty" maxLength:"140"`
 	Date      string            `json:"date,omitempty" pattern:"^([0-9]{4}-[0-9]{2}-[0-9]{2})?$"`
 	Metadata  map[string]string `json:"metadata,omitempty"`
@@ -87,7 +87,8 @@ func (a *API) holdRoutes(api huma.API) {
 	sent := huma.Operation{SkipValidateBody: true, MaxBodyBytes: maxBodyBytes, BodyReadTimeout: bodyReadTimeout}
 	place, capture := sent, sent
 	place.OperationID, place.Method, place.Path, place.Summary = "hold", http.MethodPut, "/v1/holds/{id}", "Place a hold"
-	place.Description = "Sets money aside for a payee. The payer's available amount decreases and its balance is unchanged. If the outcome is unknown, retry with the same id."
+	place.Description = "Sets money aside for a payee. The payer's available amount decreases and its balance is unchanged. " +
+		"A hold for a payee that is closed or does not allow credits is accepted; only a capture to that payee is refused. If the outcome is unknown, retry with the same id."
 	route(api, place, append(refusals(), codeIDConflict, codeTooLarge, codeMediaType, codeSlow, codeBusy, codeUnavailable, codeConfigurations, codeOutcomeUnknown), a.putHold)
 	capture.OperationID, capture.Method, capture.Path, capture.Summary = "capture", http.MethodPut, "/v1/holds/{id}/captures/{capture}", "Capture a hold"
 	capture.Description = "Pays all or part of the held amount. A hold can be captured several times, and ends when nothing is left. A token with an owner can capture only holds of which that owner is the payee. " +

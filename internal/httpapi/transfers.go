@@ -188,7 +188,9 @@ func (a *API) resolve(ctx context.Context, ts []client.Transfer, parts [][]part)
 func (a *API) settled(ctx context.Context, id client.ID, err error) *Problem {
 	if isNoAccount(err) {
 		if r, failed := a.bank.Refuse(ctx, id, client.ReasonNoAccount); errors.Is(failed, client.ErrCommitted) {
-			return problemOf(client.ErrIDConflict) // what has moved was another payment
+			// What has moved was another payment.
+			conflict := client.Result{Transfer: client.Transfer{ID: id}, Outcome: client.Aborted, Reason: client.ReasonIDConflict}
+			return problemOf(conflict.Err())
 		} else if failed != nil && r.Outcome != client.Aborted {
 			return problemOf(failed)
 		}

@@ -35,6 +35,7 @@ func TestUnderTLS(t *testing.T) {
 		{"peers that do not belong", TestPeersThatDoNotBelong},
 		{"dialler without key", TestDiallerWithoutKey},
 		{"peers' messages only", TestPeerMaySendPeersMessagesOnly},
+		{"leaving during the handshake", TestLeavingDuringHandshakeIsNoWarning},
 		{"client asks", TestClientAsksAndIsAnswered},
 		{"close sends the rest", TestCloseSendsWhatIsQueued},
 		{"client that does not read", TestClientThatDoesNotRead},

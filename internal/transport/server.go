@@ -277,6 +277,8 @@ func (s *Server) serve(ctx context.Context, nc net.Conn) {
 	case ctx.Err() != nil:
 	case errors.Is(err, io.EOF):
 		// Somebody looked whether the port is open.
+	case wentAway(err): // a command may exit while some of its connections are still being set up
+		s.o.Logger.Debug("connection closed during the handshake", "remote", nc.RemoteAddr().String(), "err", err)
 	case errors.Is(err, errSilent): // strangers could fill the log
 		s.o.Logger.Debug("connection refused", "remote", nc.RemoteAddr().String(), "err", err)
 	case err != nil:
@@ -286,6 +288,15 @@ func (s *Server) serve(ctx context.Context, nc net.Conn) {
 	default:
 		s.serveClient(ctx, in, r, token)
 	}
+}
+
+// wentAway reports whether a handshake failed only because the other side closed the connection.
+func wentAway(err error) bool {
+	if refused := (*RefusedError)(nil); errors.As(err, &refused) {
+		return false
+	}
+	return errors.Is(err, io.ErrUnexpectedEOF) || errors.Is(err, syscall.ECONNRESET) ||
+		errors.Is(err, syscall.ECONNABORTED) || errors.Is(err, syscall.EPIPE)
 }
 
 // servePeer reads another server's link. One that hangs half-open after a crash ends when TCP finds out.

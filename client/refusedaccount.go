@@ -1,0 +1,94 @@
+package client
+
+import (
+	"context"
+	"slices"
+	"sync"
+	"time"
+
+	"raftbank/internal/ledger"
+	"raftbank/internal/session"
+	"raftbank/internal/wire"
+)
+
+// refusalLookupTimeout bounds the search for the accounts of refusals. Their outcome is already
+// known, so a cluster that is down must not delay it for long.
+const refusalLookupTimeout = time.Second
+
+// refusedOperation is an operation and its result, which lacks the account that caused the refusal.
+type refusedOperation struct {
+	op  ledger.Operation
+	res *Result
+}
+
+// lacksAccount reports whether a cluster may know more about a refusal. Only the cluster that
+// refused a transfer stores the account; the other one stores the reason, and may answer a retry
+// first. For insufficient funds, the coordinator has already waited for the payer's cluster.
+func (r *Result) lacksAccount() bool {
+	if r.Outcome != Aborted || r.Kind != Cross || r.Account != 0 {
+		return false
+	}
+	switch r.Reason {
+	case ReasonNoAccount, ReasonOverflow, ReasonAccountClosed, ReasonBadCurrency, ReasonNoDebits, ReasonNoCredits,
+		ReasonFull, ReasonHoldExceeded:
+		return true
+	}
+	return false
+}
+
+// completeRefusal adds the account to one refusal that lacks it, if its cluster answers in time.
+func (c *Client) completeRefusal(ctx context.Context, op ledger.Operation, res *Result) {
+	if res.lacksAccount() {
+		c.findRefusedAccounts(ctx, []refusedOperation{{op, res}})
+	}
+}
+
+// completeRefusals is completeRefusal for all transfers of a batch.
+func (b *batch) completeRefusals(ctx context.Context) {
+	var refused []refusedOperation
+	b.each(func(at int, res *Result) {
+		if res.lacksAccount() {
+			refused = append(refused, refusedOperation{b.operation(at), res})
+		}
+	})
+	for some := range slices.Chunk(refused, lookUpIDs) {
+		if !b.c.findRefusedAccounts(ctx, some) {
+			return // do not wait for the same cluster again
+		}
+	}
+}
+
+// findRefusedAccounts asks the clusters of refused operations for the accounts, and changes no
+// outcome. It reports whether all of those clusters answered.
+func (c *Client) findRefusedAccounts(ctx context.Context, refused []refusedOperation) bool {
+	ctx, cancel := context.WithTimeout(ctx, refusalLookupTimeout)
+	defer cancel()
+	ids := make([]ledger.TransferID, len(refused))
+	for n, x := range refused {
+		ids[n] = x.op.ID()
+	}
+	query := func(h wire.Header) wire.Message { return &wire.StatusRequest{Header: h, IDs: ids} }
+	clusters := c.topology.Clusters
+	answers, silent := make([][]wire.Result, len(clusters)), make([]bool, len(clusters))
+	var wg sync.WaitGroup
+	for i := range clusters {
+		answers[i] = make([]wire.Result, len(ids)) // a cluster that does not answer knows nothing
+		s := clusters[i].Shard
+		if !slices.ContainsFunc(refused, func(x refusedOperation) bool { return c.takesPart(x.op, s) }) {
+			continue
+		}
+		wg.Go(func() {
+			r, err := c.ask(ctx, session.Call{Shard: s, Build: query}, "read")
+			if silent[i] = err != nil || len(r.Reply.Results) != len(ids); !silent[i] {
+				answers[i] = r.Reply.Results
+			}
+		})
+	}
+	wg.Wait()
+	for n, x := range refused {
+		if stored := c.outcomeIn(x.op, answers, n); stored.Reason == x.res.Reason {
+			x.res.Account, x.res.Available = stored.Account, stored.Available
+		}
+	}
+	return !slices.Contains(silent, true)
+}

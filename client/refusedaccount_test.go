@@ -1,0 +1,50 @@
+package client
+
+import (
+	"strings"
+	"testing"
+	"time"
+)
+
+// TestRetriedRefusalNamesAccount retries in both directions, so that in one of them the cluster
+// that knows only the reason answers first.
+func TestRetriedRefusalNamesAccount(t *testing.T) {
+	inBubble(t, Options{}, func(t *testing.T, n *network, c *Client) {
+		for _, x := range []Transfer{{From: 1, To: 12}, {From: 11, To: 2}, {From: 3, To: 14, Note: Note{Reference: "a"}}, {From: 13, To: 4, Note: Note{Reference: "b"}}} {
+			x.ID, x.Amount = NewID(), Units(1)
+			if err := c.ChangeAccount(t.Context(), x.To, Settings{State: AccountNoCredits}); err != nil {
+				t.Fatal(err)
+			}
+			first, _ := c.Transfer(t.Context(), x)
+			<-time.After(time.Second) // of the bubble's clock: both clusters have the outcome
+			again, _ := c.Transfer(t.Context(), x)
+			resolved, _ := c.Resolve(t.Context(), x.ID)
+			batch, _ := c.TransferBatch(t.Context(), []Transfer{x})
+			tally, _ := c.TransferMany(t.Context(), []Transfer{x})
+			for i, r := range []Result{first, again, resolved, batch[0], tally.Others[0].Result} {
+				if r.Reason != ReasonNoCredits || r.Account != x.To {
+					t.Errorf("%s -> %s, answer %d: account %s: %s", x.From, x.To, i, r.Account, r.Why())
+				}
+			}
+		}
+	})
+}
+
+func TestRefusalWithoutAccount(t *testing.T) {
+	for _, reason := range []Reason{ReasonInsufficientFunds, ReasonNoAccount, ReasonOverflow, ReasonAccountClosed,
+		ReasonBadCurrency, ReasonNoDebits, ReasonNoCredits, ReasonFull, ReasonHoldExceeded} {
+		for _, already := range []time.Time{{}, time.Unix(1, 0)} {
+			r := Result{Transfer: Transfer{From: 1, To: 12, Amount: Units(1)}, Kind: Cross, Outcome: Aborted, Reason: reason, Already: already}
+			advice := 0
+			if !already.IsZero() || reason == ReasonNoAccount {
+				advice = 1
+			}
+			if why := r.Why(); strings.Contains(why, " 0 ") || strings.Count(why, "new id") != advice {
+				t.Errorf("%s: %s", reason, why)
+			}
+			if why := r.ReasonIn(Account.String, Amount.String); strings.Contains(why, "new id") {
+				t.Errorf("%s: the reason alone has advice: %s", reason, why)
+			}
+		}
+	}
+}

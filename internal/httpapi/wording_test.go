@@ -1,0 +1,44 @@
+package httpapi
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+
+	"raftbank/client"
+	"raftbank/lab/sessiontest"
+)
+
+func TestRefusalWording(t *testing.T) {
+	bank, stop := sessiontest.Serve()
+	t.Cleanup(stop)
+	api := newAPI(clientOf(t, bank))
+	open := func(name string) {
+		if _, text, p := send(t, api, request("PUT", "/v1/accounts/"+name, `{"currency":"EUR"}`)); p != nil {
+			t.Fatal(text)
+		}
+	}
+	pay := func(id, from, to string, status int, detail string) {
+		t.Helper()
+		order := fmt.Sprintf(`{"parts":[{"from":%q,"to":%q,"amount":"1"}]}`, from, to)
+		got, text, p := send(t, api, request("PUT", "/v1/transfers/"+id, order))
+		if got != status || p != nil && (!strings.Contains(p.Detail, detail) || strings.Count(p.Detail, "new id") > 1) {
+			t.Errorf("%s, %s -> %s: got %d %s, want %d and %q", id, from, to, got, text, status, detail)
+		}
+	}
+	open("emma:eur")
+	pay("a", "@world", "emma:eur", 200, "")
+	pay("a", "@world", "bob:eur", 409, "this id belongs to another transfer; use a new id")
+	pay("b", "emma:eur", "bob:eur", 422, "bob:eur")
+	open("bob:eur")
+	pay("b", "emma:eur", "bob:eur", 422, "first used; use a new id to try again")
+	pay("c", "emma:eur", "emma:eur", 422, "emma:eur cannot pay itself")
+}
+
+func TestLeaderlessClusterAffectsNamedAccounts(t *testing.T) {
+	status := client.Status{Shards: []client.ShardStatus{{Cluster: "C2", First: "1001", Last: "2000"}}}
+	const want = "C2 has no leader: its named accounts and accounts 1001 to 2000 cannot be used"
+	if _, text, _ := send(t, newAPI(&fake{status: status}), request("GET", "/v1/status", "")); !strings.Contains(text, want) {
+		t.Errorf("got %s, want %q", text, want)
+	}
+}
