@@ -295,7 +295,7 @@ func wentAway(err error) bool {
 	if refused := (*RefusedError)(nil); errors.As(err, &refused) {
 		return false
 	}
-	return errors.Is(err, io.ErrUnexpectedEOF) || errors.Is(err, syscall.ECONNRESET) ||
+	return errors.Is(err, io.ErrUnexpectedEOF) || errors.Is(err, wire.ErrTruncated) || errors.Is(err, syscall.ECONNRESET) ||
 		errors.Is(err, syscall.ECONNABORTED) || errors.Is(err, syscall.EPIPE)
 }
 
