@@ -99,7 +99,7 @@ func (r *fileRun) check(ctx context.Context) error {
 	if r.numbering == byBatchID {
 		restore = "restore the original lines, and give new lines new ids"
 	}
-	if r.file.Columns != nil && r.numbering == byPlace {
+	if r.file.Columns != nil && r.file.Sheet == "" && r.args.From == "" && r.numbering == byPlace {
 		restore += ". If the file is unchanged, raftbank 0.2.0 may have paid it without regard to its header: check those payments"
 	}
 	return usageError("%s differs from what batch %s sent in %s; nothing was sent", r.args.File, r.batch.name, plural(n, "line")).

@@ -52,16 +52,26 @@ func (a *App) printTotals(w io.Writer, totals []report.CurrencyTotal, thing stri
 
 // preview adds a checked line to what --dry-run shows.
 func (r *fileRun) preview(p *payment) {
-	status := "new"
+	status, refused := "new", p.refusal
+	if refused == nil && p.before.IsZero() {
+		if p.transfer.Amount.IsZero() {
+			refused = &refusal{client.ReasonBadAmount, "amount must be positive: 0"}
+		} else if p.transfer.From == p.transfer.To {
+			refused = &refusal{client.ReasonSameAccount, p.From + " cannot pay itself"}
+		}
+		if refused != nil {
+			r.plan.invalid++
+		}
+	}
 	switch {
 	case p.refused != nil:
 		status = "refused_before"
 	case !p.before.IsZero():
 		status = "paid_before"
-	case p.refusal != nil:
-		status = string(p.refusal.reason)
+	case refused != nil:
+		status = string(refused.reason)
 		if len(r.plan.willRefuse) < linesListed {
-			r.plan.willRefuse = append(r.plan.willRefuse, r.refusedLine(p, p.refusal.sentence))
+			r.plan.willRefuse = append(r.plan.willRefuse, r.refusedLine(p, refused.sentence))
 		}
 	default:
 		r.plan.totals.add(r.currency(p), p.transfer.Amount.Big())
@@ -89,7 +99,7 @@ func (r *fileRun) finishDryRun(end error) error {
 		if done := v.AlreadyCommitted + v.AlreadyAborted; done > 0 {
 			notes = append(notes, fmt.Sprintf("not in the total: %s from earlier runs of batch %s", plural(done, "line"), v.Batch))
 		}
-		if n := v.Total - v.AlreadyCommitted - v.AlreadyAborted - r.plan.open; n > 0 {
+		if n := v.Total - v.AlreadyCommitted - v.AlreadyAborted - r.plan.open + r.plan.invalid; n > 0 {
 			notes = append(notes, fmt.Sprintf("not in the total: %s that would be refused", plural(n, "line")))
 			notes = append(notes, v.Refused[:min(len(v.Refused), refusedNamed)]...)
 		}

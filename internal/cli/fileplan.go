@@ -52,6 +52,7 @@ type plan struct {
 	first      []report.PlannedTransfer
 	totals     currencyTotals
 	willRefuse []string
+	invalid    int // open lines that the bank is certain to refuse
 }
 
 // matches reports whether everything that the batch has sent is in the file.

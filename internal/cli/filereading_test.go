@@ -5,6 +5,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/xuri/excelize/v2"
+
 	"raftbank/client"
 )
 
@@ -50,6 +52,39 @@ func TestFilesAreReadByTheirHeaders(t *testing.T) {
 		{"account import FILE", "cy:eur,EUR,5\n", 0, "accounts deposits elapsed_ms 1 1", "1400"},
 		{"file-transfer " + rest, "", 0, "1 transfer", "1500"},
 		{"history bob:eur -o json", "", 0, `"=a;b`, "1500"},
+	})
+}
+
+func TestPayerFromTheCommandLine(t *testing.T) {
+	const file = "payee;amount\nbob:eur;2,00\n"
+	runFileSteps(t, bankOfAnnAndBob(t), []fileStep{
+		{"file-transfer FILE", file, 2, "--from ACCOUNT", "0"},
+		{"file-transfer FILE --from ann:eur --dry-run -o table", file + "bob:eur;0,00\n", 0, "1 line that would be refused", "0"},
+		{"file-transfer FILE --from ann:eur", file, 0, "", "200"},
+		{"file-transfer FILE --from ann:eur", file + "bob:eur;1\n", 2, "--batch pay.csv --from ann:eur", "200"},
+		{"file-transfer FILE --from @world --batch pay.csv", file, 2, "differs from what batch pay.csv sent", "200"},
+		{"transfer ann:eur bob:eur 1.200,00", "", 2, "use a decimal point and no thousands separator", "200"},
+	})
+}
+
+func TestEachSheetHasItsOwnBatch(t *testing.T) {
+	book := excelize.NewFile()
+	for i, sheet := range []string{"May", "June"} {
+		_, _ = book.NewSheet(sheet)
+		_ = book.SetSheetRow(sheet, "A1", &[]any{"from", "to", "amount"})
+		_ = book.SetSheetRow(sheet, "A2", &[]any{"ann:eur", "bob:eur", i + 1})
+	}
+	data, err := book.WriteToBuffer()
+	if err != nil {
+		t.Fatal(err)
+	}
+	file := data.String()
+	runFileSteps(t, bankOfAnnAndBob(t), []fileStep{
+		{"file-transfer FILE --sheet May", file, 0, "", "100"},
+		{"file-transfer FILE --sheet June", file, 0, "", "300"},
+		{"file-transfer FILE --sheet 2", file, 2, "pay.csv was run before", "300"},
+		{"file-transfer FILE --sheet 3", file, 2, "pay.csv:June was run before", "300"},
+		{"file-transfer FILE --sheet JUNE", file, 2, "pay.csv:June was run before", "300"},
 	})
 }
 

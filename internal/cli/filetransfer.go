@@ -60,9 +60,10 @@ func newFileTransferCmd(a *App) *cobra.Command {
 			return a.runFileTransfer(ctx, f)
 		})
 	cmd.Example = "  raftbank file-transfer payroll.xlsx --dry-run\n  raftbank file-transfer transactions.txt --batch payday-7 -o json\n" +
-		"  raftbank file-transfer export.csv --columns from=B,to=A,amount=Net"
+		"  raftbank file-transfer export.csv --columns from=B,to=A,amount=Net\n  raftbank file-transfer salaries.csv --from shop:eur"
 	flags := cmd.Flags()
 	f.addFlags(flags, "from, to, amount, currency, reference, date, id")
+	flags.StringVar(&f.From, "from", "", "the `ACCOUNT` that pays every line, for a file without a payer column")
 	flags.StringVar(&f.DateOrder, "date-order", "", "the `ORDER` of day and month, dmy or mdy (needed only if no date in the file shows it)")
 	flags.BoolVar(&f.GlobalIDs, "global-ids", false, "treat the id column like transfer --id: an id is paid once in the whole bank, not once per batch")
 	flags.StringVar(&f.Batch, "batch", "", "batch `NAME`; the same name resumes the file, and a new name pays it again (default: the file's name, valid for one run)")
@@ -168,6 +169,9 @@ func (r *fileRun) read(ctx context.Context) (err error) {
 	}
 	if f.GlobalIDs && !file.HasIDs && file.Entries > 0 {
 		return usageError("--global-ids needs an id column, and %s has none; nothing was sent", f.File).hint("name it with --columns id=COLUMN")
+	}
+	if r.args.Batch == "" && file.Sheet != "" && !file.SheetIsDefault {
+		f.Batch += ":" + file.Sheet
 	}
 	r.batch = newBatch(f.Batch)
 	r.v.Batch, r.v.Total = r.batch.name, file.Entries

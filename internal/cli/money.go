@@ -34,6 +34,11 @@ func (a *App) parseMoney(text string, code client.Currency) (client.Amount, erro
 	}
 	whole, cents, point := strings.Cut(text, ".")
 	switch {
+	case strings.ContainsAny(text, ",' ") && strings.Trim(text, "0123456789.,' ") == "" || strings.Count(text, ".") > 1:
+		if n == 0 {
+			return client.Amount{}, usageError("invalid amount %q: use digits only, with no thousands separator; %s has no decimal places", text, orBank(code))
+		}
+		return client.Amount{}, usageError("invalid amount %q: use a decimal point and no thousands separator, as in %s", text, "1200."+strings.Repeat("0", n))
 	case point && n == 0:
 		return client.Amount{}, usageError("invalid amount %q: %s has no decimal places", text, orBank(code))
 	case point && (len(cents) == 0 || len(cents) > n):

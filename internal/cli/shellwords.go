@@ -23,7 +23,7 @@ type shellCommand struct {
 func shellCommands() []*shellCommand {
 	return []*shellCommand{
 		{name: "Transfer", aliases: "send pay", args: "X Y AMT", help: "move AMT from account X to Y; short: (X,Y,AMT)", argv: []string{"transfer"}},
-		{name: "FileTransfer", aliases: "file-transfer load", args: "FILE", help: "run the transfers in a file", argv: []string{"file-transfer"}},
+		{name: "FileTransfer", aliases: "file-transfer load", args: "FILE [--from X]", help: "run the transfers in a file", argv: []string{"file-transfer"}},
 		{name: "PrintBalance", aliases: "balance", args: "ID", help: "show an account on every replica of its cluster", argv: []string{"balance"}},
 		{name: "PrintDatastore", aliases: "datastore log", args: "[N]", help: "show what each server, or server N, has committed", argv: []string{"datastore"}},
 		{name: "History", aliases: "statement", args: "ID [N]", help: "show the newest N lines of an account's statement", argv: []string{"history"}},

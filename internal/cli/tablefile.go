@@ -33,12 +33,13 @@ type tableArgs struct {
 	Sheet       string
 	DecimalMark string
 	DateOrder   string
+	From        string // the payer of every line; "": the file names the payers
 	DryRun      bool
 }
 
 func (t *tableArgs) addFlags(f *pflag.FlagSet, keys string) {
 	f.StringSliceVar(&t.Columns, "columns", nil, "`KEY=COLUMN` pairs that say what the columns are; KEY is "+keys+" or ignore, and COLUMN is a header, a letter, a number, or empty for none")
-	f.StringVar(&t.Sheet, "sheet", "", "read the sheet `NAME` of a workbook that has several")
+	f.StringVar(&t.Sheet, "sheet", "", "read the sheet with this `NAME` or number from a workbook that has several")
 	f.StringVar(&t.DecimalMark, "decimal-mark", "", "the `CHARACTER` before the cents, . or , (needed only for amounts such as 1,234)")
 	f.BoolVar(&t.DryRun, "dry-run", false, "check the file, show its first lines and the total per currency, and change nothing")
 }
@@ -51,7 +52,7 @@ func (t *tableArgs) flags() (line string) {
 		}
 		line += " --columns " + shellWord(c)
 	}
-	for _, f := range [][2]string{{"sheet", t.Sheet}, {"decimal-mark", t.DecimalMark}, {"date-order", t.DateOrder}} {
+	for _, f := range [][2]string{{"from", t.From}, {"sheet", t.Sheet}, {"decimal-mark", t.DecimalMark}, {"date-order", t.DateOrder}} {
 		if f[1] != "" {
 			line += " --" + f[0] + " " + shellWord(f[1])
 		}
@@ -61,7 +62,7 @@ func (t *tableArgs) flags() (line string) {
 
 // readTable opens the file and has read read it, with progress.
 func (a *App) readTable(t *tableArgs, read func(io.Reader, payfile.Options) error) error {
-	o := payfile.Options{Columns: t.Columns, Sheet: t.Sheet, DateOrder: payfile.DateOrder(t.DateOrder)}
+	o := payfile.Options{Columns: t.Columns, Sheet: t.Sheet, From: t.From, Unitless: a.Topology.Currency == 0, DateOrder: payfile.DateOrder(t.DateOrder)}
 	o.IsCurrency = func(code string) bool { return code == a.Topology.Currency.String() || a.isCurrency(code) }
 	switch t.DecimalMark {
 	case "":
@@ -139,6 +140,9 @@ func (a *App) explainTable(file string, s *payfile.Summary, thing string) (v rep
 		for _, p := range s.Skipped {
 			a.notef("%s:%d: skipped %s", file, p.Line, p.Text)
 		}
+	}
+	if s.EncodingWarning != "" {
+		a.tellf("warning: %s: %s", file, s.EncodingWarning)
 	}
 	if v.Warning = s.Guess; s.Guess != "" {
 		a.tellf("warning: %s: %s", file, s.Guess)

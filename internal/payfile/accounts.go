@@ -100,7 +100,7 @@ var states = func() map[string]client.AccountState {
 	all := map[string]client.AccountState{"": client.AccountOpen}
 	for state, words := range map[client.AccountState]string{
 		client.AccountOpen: "open active offen aktiv ouvert actif abierta aperto", client.AccountNoDebits: "no_debits", client.AccountNoCredits: "no_credits",
-		client.AccountFrozen: "frozen eingefroren gele congelada congelato", client.AccountClosed: "closed geschlossen ferme cerrada chiuso",
+		client.AccountFrozen: "frozen blocked gesperrt bloque bloqueada bloccato geblokkeerd eingefroren gele congelada congelato", client.AccountClosed: "closed geschlossen ferme cerrada chiuso",
 	} {
 		for word := range strings.FieldsSeq(words) {
 			all[word] = state

@@ -142,7 +142,8 @@ var scaleWords = map[string]unit{
 	"cent": {Cents, ""}, "cents": {Cents, ""}, "ct": {Cents, ""}, "cts": {Cents, ""}, "¢": {Cents, ""}, "centimes": {Cents, ""}, "centen": {Cents, ""},
 	"centesimi": {Cents, ""}, "centimos": {Cents, ""}, "centavos": {Cents, ""}, "hundredths": {Cents, ""}, "pennies": {Cents, ""},
 	"eurocent": {Cents, "EUR"}, "eurocents": {Cents, "EUR"}, "pence": {Cents, "GBP"}, "gbx": {Cents, "GBP"}, "rappen": {Cents, "CHF"}, "rp": {Cents, "CHF"},
-	"ore": {Cents, "kr"}, "grosze": {Cents, "PLN"}, "groszy": {Cents, "PLN"}, "groszach": {Cents, "PLN"},
+	"ore": {Cents, "kr"}, "gr": {Cents, "PLN"}, "grosz": {Cents, "PLN"}, "halere": {Cents, "CZK"}, "haleru": {Cents, "CZK"},
+	"kopecks": {Cents, ""}, "коп": {Cents, ""}, "bani": {Cents, "RON"}, "paise": {Cents, "INR"}, "grosze": {Cents, "PLN"}, "groszy": {Cents, "PLN"}, "groszach": {Cents, "PLN"},
 }
 
 // unitOf reads one word as a unit. sure says that the word is known to be a unit, so that any

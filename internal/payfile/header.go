@@ -55,11 +55,13 @@ var (
 // column is one column of a table.
 type column struct {
 	heading
-	role   role
-	chosen bool // by the user, with --columns
-	guess  bool // its role follows from its position or from a header that is only partly known
-	used   bool // it has a value in some row
-	blamed bool // it has been reported for holding money
+	role    role
+	chosen  bool // by the user, with --columns
+	guess   bool // its role follows from its position or from a header that is only partly known
+	used    bool // it has a value in some row
+	blamed  bool // it has been reported for holding money
+	signs   signs
+	numeric bool // it is ignored, and its first value is a number
 }
 
 // layout says what the columns of a table are.
@@ -104,6 +106,14 @@ func (t *table) newLayout(header, sample []cell) (*layout, error) {
 		l.index[r] = -1
 	}
 	settled, err := t.applyChoices(l)
+	if err != nil {
+		return nil, err
+	}
+	if t.kind == accountKind {
+		err = l.checkDebts()
+	} else if !settled[roleAmount] {
+		err = l.checkVAT()
+	}
 	if err != nil {
 		return nil, err
 	}
@@ -195,8 +205,8 @@ func (t *table) assignByHeader(l *layout, r role, sample []cell) error {
 	case best < 0:
 		return nil
 	case tied >= 0 && r != roleReference && r != roleDate && r != roleCurrency:
-		return fmt.Errorf("both %s and %s could be the %s: choose one with --columns %s=%s",
-			l.label(best), l.label(tied), r, roleKeys[r], columnLetter(best))
+		return fmt.Errorf("both %s and %s could be the %s: choose one with %s",
+			l.label(best), l.label(tied), r, l.offer(r, []int{best, tied}))
 	}
 	l.assign(best, r)
 	l.columns[best].guess = bestRank == rankGuess && (r.isAccount() || r.isMoney())
@@ -214,6 +224,8 @@ func (t *table) dropLonePreposition(l *layout) {
 	}
 }
 
+const passFrom = "if one account pays every line, pass --from ACCOUNT"
+
 // assignByPosition gives the required roles that no header names to the columns that are left.
 func (t *table) assignByPosition(l *layout, settled [roleCount]bool) error {
 	var missing []role
@@ -223,6 +235,8 @@ func (t *table) assignByPosition(l *layout, settled [roleCount]bool) error {
 		switch {
 		case l.index[r] >= 0:
 			inPlace = inPlace && l.index[r] == i
+		case r == roleFrom && t.options.From != "":
+			inPlace = false
 		case r == roleCurrency && (settled[r] || l.header != nil && l.index[roleBalance] >= 0 && (l.index[roleBalance] != 2 || l.columns[1].senses != unknownWord)):
 			// The balances have to name their currencies.
 		default:
@@ -238,10 +252,21 @@ func (t *table) assignByPosition(l *layout, settled [roleCount]bool) error {
 	for n, r := range missing {
 		i := slices.Index(t.kind.roles, r)
 		if !inPlace {
+			if payable := l.where(heading.looksPayable); len(missing) == 1 && r.isMoney() && len(payable) > 0 && !slices.Equal(free, payable) {
+				return fmt.Errorf("no header clearly names the %s: choose it with %s", r, l.offer(r, payable))
+			}
+			if len(free) != len(missing) && r == roleFrom && len(missing) == 1 {
+				return fmt.Errorf("no header says which column is the payer: %s, or name the column with --columns from=COLUMN", passFrom)
+			}
 			if len(free) != len(missing) {
 				return fmt.Errorf("no header says which column is the %s: name the columns, as in --columns %s", r, t.kind.example)
 			}
 			i = free[n]
+		}
+		if r.isMoney() {
+			if err := l.checkGuessedMoney(t.kind, i); err != nil {
+				return err
+			}
 		}
 		l.assign(i, r)
 		l.columns[i].guess = l.header != nil
@@ -269,7 +294,7 @@ func (t *table) namesColumns(cells []cell) bool {
 			found[r] = true
 		}
 	}
-	return found[roleFrom] && found[roleTo] && found[roleAmount] || found[roleName] && found[roleBalance]
+	return (found[roleFrom] || t.options.From != "") && found[roleTo] && found[roleAmount] || found[roleName] && found[roleBalance]
 }
 
 // isValue reports whether a cell is clearly data: a number, or an account name such as anna:eur.
@@ -334,7 +359,11 @@ func (l *layout) describe(k *kind, s *Summary) {
 	}
 	reading := fmt.Sprintf("%s is read as the name and %s as the balance", l.label(max(l.index[roleName], 0)), l.label(l.index[k.money]))
 	if k == paymentKind {
-		reading = fmt.Sprintf("%s pays %s the amount in %s", l.label(l.index[roleFrom]), l.label(l.index[roleTo]), l.label(l.index[roleAmount]))
+		payer := "the account of --from"
+		if l.index[roleFrom] >= 0 {
+			payer = l.label(l.index[roleFrom])
+		}
+		reading = fmt.Sprintf("%s pays %s the amount in %s", payer, l.label(l.index[roleTo]), l.label(l.index[roleAmount]))
 	}
 	s.Guess = fmt.Sprintf("the header does not clearly name the %s, so %s. To confirm or change this, pass --columns %s",
 		strings.Join(guessed, " or the "), reading, strings.Join(fix, ","))

@@ -54,6 +54,7 @@ type Payments struct {
 	amountLabel string
 	entries     spool.Spool
 	dates       dates
+	spans       spans
 }
 
 // Close removes the temporary files.
@@ -108,8 +109,8 @@ func (r *paymentReader) readRow(line row, cells []cell) (err error) {
 	} else if p, err = r.free.read(line); err != nil {
 		if cells, _ := t.cellsOf(line); len(cells) >= 3 && isTotalLabel(cells[0]) && cells[1].text == "" {
 			if total, bad := t.options.amountOf(cells[2]); bad == nil {
-				if err = t.totals.check(total); err == nil {
-					t.skip(line, "total")
+				if err = t.totals.check(total, "above"); err == nil {
+					t.skipTotal(line, total)
 				}
 			}
 		}
@@ -144,6 +145,10 @@ func (r *paymentReader) addTransfer(p *Payment) error {
 			return errors.New("--on-error=skip sends only founding accounts and whole amounts")
 		}
 	}
+	if o := r.table.options; o.From != "" && p.From != o.From {
+		return o.otherPayer(p.From)
+	}
+	r.table.hasUnits = r.table.hasUnits || !p.Integer || !p.Founding()
 	r.Entries++
 	p.Place = r.Entries + r.Problems.Count
 	r.LastPlace, r.LastLine = p.Place, p.Line
@@ -172,7 +177,14 @@ func (p *Payment) Founding() bool { return isFounding(p.From) && isFounding(p.To
 func (r *paymentReader) readCells(line row, cells []cell) (p Payment, err error) {
 	l := r.table.layout
 	get := func(role role) cell { return at(cells, l.index[role]) }
-	if p.From, err = parseAccount(get(roleFrom)); err != nil {
+	payer := get(roleFrom)
+	if payer.text == "" {
+		payer = cell{text: r.table.options.From}
+	}
+	if p.From, err = parseAccount(payer); err != nil {
+		if i := l.index[roleFrom]; l.columns[i].guess {
+			err = fmt.Errorf("%w; %s and --columns ignore=%s", err, passFrom, columnLetter(i))
+		}
 		return p, l.blame(l.index[roleFrom], err)
 	}
 	if p.To, err = parseAccount(get(roleTo)); err != nil {
@@ -224,6 +236,7 @@ func oneLine(text string) string {
 // finish makes the checks that need the whole file.
 func (r *paymentReader) finish() error {
 	l := r.table.layout
+	r.spans = r.table.remarks.spans
 	if l != nil {
 		r.amountLabel = l.label(l.index[roleAmount])
 	}
@@ -262,7 +275,7 @@ func (f *Payments) All() iter.Seq2[Payment, error] {
 			var p Payment
 			if err == nil {
 				p = ParsePayment(fields)
-				p.Date = f.dates.choose(p.Date)
+				p.Date, p.Amount = f.dates.choose(p.Date), f.spans.apply(p.Line, p.Amount)
 			}
 			if !yield(p, err) {
 				return

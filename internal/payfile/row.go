@@ -20,6 +20,9 @@ func (t *table) prepare(r row) (cells []cell, skip bool, err error) {
 	if r.hidden {
 		return nil, false, errors.New("the row is hidden or filtered out, so it is unclear whether it counts: show it or delete it")
 	}
+	if r.struck {
+		return nil, false, errors.New("the row has struck-through text, so it is unclear whether it counts: delete the row or remove the strikethrough")
+	}
 	if l == nil {
 		if t.courseHeader != nil && !hasDigit(r.text) {
 			cells, _ = t.headerCells(r)
@@ -36,7 +39,7 @@ func (t *table) prepare(r row) (cells []cell, skip bool, err error) {
 		if err := spreadsheetError(first); err != nil {
 			return nil, false, l.blame(0, err)
 		}
-		return nil, false, fmt.Errorf("%s can be a value or the start of a comment: put it in quotes, or put a space after # for a comment", quote(first))
+		return nil, false, fmt.Errorf("%s can be a value or the start of a comment: remove the # if the line counts, or begin the line with // if it does not", quote(first))
 	}
 	if t.readUnits(cells) {
 		return nil, true, nil
@@ -44,14 +47,20 @@ func (t *table) prepare(r row) (cells []cell, skip bool, err error) {
 	if isTotal, err := t.readTotal(r, cells); isTotal {
 		return nil, true, err
 	}
-	if filled(cells) == 1 && t.started && isSentence(cells[0].text) && len(t.footers) < maxSkipped {
+	if t.started && len(t.footers) < maxSkipped && !(filled(cells) > 1 && t.hasAccounts(cells)) && t.isFooter(r, cells) {
 		t.footers = append(t.footers, r)
 		return nil, true, nil
 	}
 	if t.kind == paymentKind && r.cells == nil && l.positional(t.kind) && t.isFreeform(r, cells) {
 		return nil, false, nil
 	}
-	return cells, false, t.checkShape(cells)
+	if filled(cells) == 1 && isNumber(at(cells, l.index[t.kind.money]).text) {
+		return nil, false, errors.New("the row has an amount but no account: fill it in, or write Total in the first column if it is the sum of the lines above")
+	}
+	if err := t.checkShape(cells); err != nil {
+		return nil, false, err
+	}
+	return cells, false, t.checkIgnored(r.line, cells)
 }
 
 func sameCells(a, b []cell) bool {
@@ -63,7 +72,7 @@ func sameCells(a, b []cell) bool {
 func isSentence(text string) bool {
 	first, _ := utf8.DecodeRuneInString(text)
 	words := strings.Fields(text)
-	return unicode.IsUpper(first) && len(words) > 1 && !slices.ContainsFunc(words, func(w string) bool { return isValue(cell{text: w}) && !isNumber(w) })
+	return unicode.IsUpper(first) && len(words) > 1 && !slices.ContainsFunc(words, func(w string) bool { return isValue(cell{text: w}) && !isNumber(w) && !clockTime.MatchString(w) })
 }
 
 // isFreeform reports whether a line below a header is written in another form than the header: in
@@ -176,6 +185,9 @@ func (t *table) checkShape(cells []cell) error {
 			col := &l.columns[i]
 			if col.used = true; col.role == roleNone && !col.blamed && t.couldBeMoney(col, c.text) {
 				col.blamed = true
+				if money := l.index[t.kind.money]; col.looksPayable() {
+					return l.blame(i, fmt.Errorf("this column could be the %s too: choose one with %s", t.kind.money, l.offer(t.kind.money, []int{money, i})))
+				}
 				return l.blame(i, fmt.Errorf("the column is unknown, and %s could be money: leave it out with --columns ignore=%s, or say what it is, as in --columns %s=%[2]s",
 					quote(c.text), columnLetter(i), roleKeys[map[*kind]role{paymentKind: roleAmount, accountKind: roleCreditLine}[t.kind]]))
 			}
@@ -252,14 +264,6 @@ func (t *table) amount(cells []cell, r role) (Amount, error) {
 	return t.withTitle(a), nil
 }
 
-// withTitle applies the currency of the titles to an amount that has none.
-func (t *table) withTitle(a Amount) Amount {
-	if a.Currencies == "" {
-		a.Currencies = t.titleUnit.currencies
-	}
-	return a
-}
-
 // unitInNote returns the unit that a cell of free text consists of, if any. anyCode also admits rare
 // currency codes, if they are in capitals.
 func (o *Options) unitInNote(text string, anyCode bool) unit {
@@ -272,6 +276,9 @@ type totals struct {
 	all, sinceLast big.Int
 	byCurrency     map[string]*big.Int
 	entries        int
+	unscaled       bool // some amount is not in cents or minor units
+	lastTotal      int  // its line
+	entriesAtTotal int
 	scratch        big.Int
 }
 
@@ -287,6 +294,7 @@ func (s *totals) value(a Amount) *big.Int {
 func (s *totals) add(a Amount) {
 	n := s.value(a)
 	s.entries++
+	s.unscaled = s.unscaled || a.Scale == Major
 	s.all.Add(&s.all, n)
 	s.sinceLast.Add(&s.sinceLast, n)
 	if s.byCurrency == nil {
@@ -302,7 +310,7 @@ func (s *totals) add(a Amount) {
 
 // check returns an error unless a total is the sum of all entries, of those since the last total, or
 // of those in its currency.
-func (s *totals) check(a Amount) error {
+func (s *totals) check(a Amount, where string) error {
 	defer s.sinceLast.SetInt64(0)
 	for _, number := range []string{a.Number, strings.Replace(a.Number, ".", "", 1)} {
 		n, own := s.value(Amount{Number: number}), s.byCurrency[a.Currencies]
@@ -314,8 +322,8 @@ func (s *totals) check(a Amount) error {
 		}
 	}
 	sum := new(big.Rat).SetFrac(&s.all, big.NewInt(1e18)).FloatString(totalDecimals)
-	return fmt.Errorf("the total is %s, but the lines above it add up to %s: correct the lines or the total, or delete this row",
-		a.Number, strings.TrimSuffix(strings.TrimRight(sum, "0"), "."))
+	return fmt.Errorf("the total is %s, but the lines %s it add up to %s: correct the lines or the total, or delete this row",
+		a.Number, where, strings.TrimSuffix(strings.TrimRight(sum, "0"), "."))
 }
 
 // isTotalLabel reports whether a cell says "Total", "Summe:" or "Grand total".
@@ -327,9 +335,7 @@ func isTotalLabel(c cell) bool {
 // readTotal recognises a row of totals and checks its sum. Such a row has no valid accounts, and it has
 // either a label or nothing but the sum.
 func (t *table) readTotal(r row, cells []cell) (isTotal bool, err error) {
-	l := t.layout
-	first := at(cells, l.index[t.kind.roles[0]])
-	if t.kind == accountKind && isAccount(first.text) || t.kind == paymentKind && isAccount(first.text) && isAccount(at(cells, l.index[roleTo]).text) {
+	if t.hasAccounts(cells) {
 		return false, nil
 	}
 	labelled := slices.ContainsFunc(cells, isTotalLabel) && !slices.ContainsFunc(cells, func(c cell) bool { return isValue(c) && !isNumber(c.text) })
@@ -338,16 +344,46 @@ func (t *table) readTotal(r row, cells []cell) (isTotal bool, err error) {
 	}
 	a, err := t.amount(cells, t.kind.money)
 	if err == nil && t.summary.Problems.Count == 0 { // else the sum lacks the bad lines
-		err = t.totals.check(a)
+		err = t.totals.check(a, "above")
 	}
-	if labelled && errors.Is(err, errEmpty) { // a formula without a stored value
+	if labelled && errors.Is(err, errEmpty) { // the sum is in another column, or a formula has no stored value
 		err = nil
+		for _, c := range t.claimsIn(t.withoutIgnoredNumbers(r, cells)) {
+			err = errors.Join(err, t.checkClaim(c, "above"))
+		}
 	}
 	if err != nil {
 		return labelled, err
 	}
-	t.skip(r, "total")
+	t.skipTotal(r, a)
 	return true, nil
+}
+
+// withoutIgnoredNumbers blanks a row of totals whose sums belong to ignored columns of numbers.
+func (t *table) withoutIgnoredNumbers(r row, cells []cell) row {
+	for i, c := range t.layout.columns {
+		if c.role == roleNone && c.numeric && isNumber(at(cells, i).text) {
+			return row{}
+		}
+	}
+	return r
+}
+
+// skipTotal skips a row of totals. Its unit applies to the lines that it adds up.
+func (t *table) skipTotal(r row, sum Amount) {
+	t.skip(r, "total")
+	first := t.totals.lastTotal
+	if t.totals.entries == t.totals.entriesAtTotal { // a grand total
+		first = 0
+	}
+	t.totals.lastTotal, t.totals.entriesAtTotal = r.line, t.totals.entries
+	text := sum.String()
+	for cells, _ := t.cellsOf(r); len(cells) > 0; cells = cells[1:] {
+		if isTotalLabel(cells[0]) {
+			text += " " + cells[0].text
+		}
+	}
+	t.remarks.spans.add(first, r.line, t.currenciesIn(r.line, "total", text).and(unit{currencies: sum.Currencies}))
 }
 
 // isAccount reports whether a text is an integer or has the form of an account name.

@@ -30,6 +30,11 @@ type Options struct {
 	Sheet       string // of a workbook; "": the only one with a table
 	DecimalMark byte   // '.' or ','; 0: each amount has to show it
 	DateOrder   DateOrder
+	// From is the payer of every payment. A file that names another one is refused; "": the file says.
+	From string
+	// Unitless says that the founding accounts have no named currency, so that a comment may call their
+	// unit anything.
+	Unitless bool
 	// IsCurrency recognises the bank's own codes, in addition to those of ISO 4217; nil: it has none.
 	IsCurrency func(code string) bool
 	// PlainOnly makes a Problem of every payment that is not three integers on one line.
@@ -77,14 +82,18 @@ type Column struct {
 
 // Summary says how a file was understood.
 type Summary struct {
-	Entries     int // payments or accounts
-	Sheet       string
-	OtherSheets []string // that have content and were not read
-	Columns     []Column // nil: the file has no header, and is read by position
-	Ignored     []Column
-	Guess       string    // a warning if the header leaves a column's role open; else ""
-	Skipped     []Problem // the first titles, totals and footers
-	Problems    Problems
+	Entries int // payments or accounts
+	Sheet   string
+	// SheetIsDefault is set if Sheet is the first visible sheet with a table.
+	SheetIsDefault bool
+	// EncodingWarning is set if the text seems to have been decoded wrongly.
+	EncodingWarning string
+	OtherSheets     []string // that have content and were not read
+	Columns         []Column // nil: the file has no header, and is read by position
+	Ignored         []Column
+	Guess           string    // a warning if the header leaves a column's role open; else ""
+	Skipped         []Problem // the first titles, totals and footers
+	Problems        Problems
 }
 
 // table reads the rows of a file up to its header, and splits those below it.
@@ -100,8 +109,9 @@ type table struct {
 	separator    byte    // of a sep= line; 0: none
 	layout       *layout // nil: each line is read on its own, see freeform.go
 	courseHeader []cell
-	titleUnit    unit     // the currencies that titles mention
-	titleScale   *Problem // a title mentions cents or thousands
+	remarks      remarks
+	top          []row // the titles
+	hasUnits     bool  // some entry is not a whole amount between founding accounts
 	from1904     bool
 	started      bool  // a row below the header has been read
 	footers      []row // text that is a footer unless entries follow it
@@ -140,13 +150,9 @@ func (t *table) read(ctx context.Context, entry func(r row, cells []cell) error)
 			t.summary.Problems.Add(r.line, err.Error())
 		}
 	}
-	for _, footer := range t.footers {
-		t.skip(footer, "footer")
-	}
-	if l := t.layout; t.titleScale != nil && (l == nil || !l.columns[l.index[t.kind.money]].unit.isScaled()) {
-		t.summary.Problems.Add(t.titleScale.Line, t.titleScale.Text)
-	}
+	t.finishRemarks()
 	if t.layout != nil {
+		t.checkSigns()
 		t.layout.describe(t.kind, t.summary)
 	}
 	return nil
@@ -164,7 +170,12 @@ func stored(err error) error {
 
 // openTable recognises the format of a file and reads it up to its header. Call close afterwards.
 func openTable(ctx context.Context, in io.Reader, k *kind, o *Options, s *Summary) (_ *table, err error) {
-	t := &table{kind: k, options: o, summary: s, close: func() {}}
+	t := &table{kind: k, options: o, summary: s, close: func() {}, hasUnits: k == accountKind}
+	if o.From != "" {
+		if o.From, err = parseAccount(cell{text: o.From}); err != nil {
+			return nil, fmt.Errorf("--from: %w", err)
+		}
+	}
 	if t.choices, err = parseChoices(k, o.Columns); err != nil {
 		return nil, err
 	}
@@ -181,7 +192,15 @@ func openTable(ctx context.Context, in io.Reader, k *kind, o *Options, s *Summar
 	if strings.HasPrefix(string(head), "PK\x03\x04") {
 		err = t.openSheet(raw)
 	} else if err = otherFormat(strings.TrimPrefix(string(head), "\ufeff")); err == nil {
-		t.source = (&textRows{in: bufio.NewReader(textenc.NewReader(raw)), singleLines: o.PlainOnly}).next
+		decoded := textenc.NewReader(raw)
+		rows := &textRows{in: bufio.NewReader(decoded), singleLines: o.PlainOnly}
+		t.source = func() (row, error) {
+			r, err := rows.next()
+			if decoded.Encoding() == textenc.Windows1252 {
+				t.checkEncoding(r)
+			}
+			return r, err
+		}
 		if o.Sheet != "" {
 			err = errors.New("--sheet was given, but this is a text file, not a workbook")
 		}
@@ -214,8 +233,14 @@ func (t *table) openSheet(in io.Reader) error {
 	if t.summary.Sheet, t.summary.OtherSheets, err = w.chooseSheet(t); err != nil {
 		return err
 	}
+	t.remarks.title = t.currenciesIn(1, "sheet's name", t.summary.Sheet)
+	struck, err := w.struckRows(t.summary.Sheet)
+	if err != nil {
+		return damaged(err)
+	}
 	rows, err := w.rows(t.summary.Sheet)
 	if err == nil {
+		rows.struck = struck
 		t.source, t.close = rows.next, func() { rows.close(); w.close() }
 	}
 	return err
@@ -238,6 +263,9 @@ func (t *table) next() (row, error) {
 		if !blank && (!commentAt(text) || t.hidesRow(r)) {
 			return r, nil
 		}
+		if !blank {
+			t.readComment(r.line, text)
+		}
 	}
 }
 
@@ -258,7 +286,7 @@ func (t *table) hidesRow(r row) bool {
 		return false
 	}
 	leading := t.layout.columns[0].role
-	return !leading.isAccount() && !leading.isMoney() && len(cells) >= 3 && !strings.HasPrefix(text, "# ") && text[0] == '#' && hasDigit(text)
+	return !leading.isAccount() && !leading.isMoney() && len(cells) >= 3 && (!strings.HasPrefix(text, "# ") || allDigits(strings.TrimLeft(first, "# "))) && text[0] == '#' && hasDigit(text)
 }
 
 func (u unit) isScaled() bool { return u.scale != Major }

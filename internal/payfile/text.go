@@ -24,6 +24,7 @@ type row struct {
 	text   string // of a sheet: the cells, joined by tabs
 	cells  []cell // of a sheet; nil for text, which is split once the separator is known
 	hidden bool
+	struck bool // some value is struck through
 }
 
 // cell is a value without its quotes and surrounding spaces.

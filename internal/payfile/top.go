@@ -92,11 +92,21 @@ func (t *table) findHeader(top []row) (index int, cells []cell) {
 			index, cells = i, words
 		} else if !values && isCourseHeader(words) {
 			index, cells = i, words
+		} else if !values && filled(words) == 2 && index < 0 && t.namesPayeeAndAmount(words) {
+			index, cells = i, words
 		} else if !values && filled(words) == 2 && at(words, 1).text != "" && words[0].text != "" && len(t.directions(words)) == 2 {
 			index, cells = i, []cell{words[0], words[1], {text: roleKeys[roleAmount]}} // the amounts have no header
 		}
 	}
 	return index, cells
+}
+
+// namesPayeeAndAmount reports whether two cells can be the header of a file that has no payer column.
+func (t *table) namesPayeeAndAmount(cells []cell) bool {
+	return t.kind == paymentKind && (t.options.From != "" || t.directions(cells) == ">") && slices.ContainsFunc(cells, func(c cell) bool {
+		r, _ := paymentRole(t.options.readHeading(c.text), "")
+		return r == roleAmount
+	})
 }
 
 // directions returns which of some cells name the payer (<) and the payee (>), in their order.
@@ -133,6 +143,9 @@ func (t *table) readHeader() error {
 	if index >= 0 && t.kind == paymentKind && (isCourseHeader(header) || len(t.queue) > 0 && !t.namesColumns(header) && courseCall.MatchString(t.queue[0].text)) {
 		t.courseHeader = header
 		return nil
+	}
+	if index < 0 && len(t.queue) > 0 && t.options.From != "" && len(t.choices) == 0 && !t.isEntry(t.queue[0]) {
+		return &Problem{t.queue[0].line, "with --from, the file needs a header, or its columns have to be named, as in --columns to=A,amount=B"}
 	}
 	if index < 0 && (len(t.queue) == 0 || t.kind == paymentKind && len(t.choices) == 0) {
 		return nil
@@ -206,15 +219,17 @@ func (t *table) readTitle(r row) {
 		return
 	}
 	t.skip(r, "title")
-	for _, word := range wordOrSign.FindAllString(r.text, -1) {
-		u, _ := t.options.unitOf(word, false)
-		if u.isScaled() || len(word) > 3 && vocabulary[fold(word)] == multiplierWord {
-			t.titleScale = &Problem{r.line, fmt.Sprintf("the title mentions %s, but the header of the amounts does not: "+
-				"put the unit in that header, as in amount_cents, or remove it from the title", quote(word))}
-		} else if !strings.Contains(r.text, ":"+word) {
-			t.titleUnit = t.titleUnit.and(u)
+	t.top = append(t.top, r)
+	t.remarks.title = t.remarks.title.and(t.currenciesIn(r.line, "title", r.text))
+	if cells, _ := t.cellsOf(r); t.options.From != "" && t.directions(cells) == "<" && isValue(at(cells, 1)) {
+		if payer, err := parseAccount(cells[1]); err == nil && payer != t.options.From {
+			t.summary.Problems.Add(r.line, t.options.otherPayer(payer).Error())
 		}
 	}
+}
+
+func (o *Options) otherPayer(payer string) error {
+	return fmt.Errorf("the file names the payer %s, but --from gives %s: correct one of them", payer, o.From)
 }
 
 func (t *table) skip(r row, what string) {

@@ -88,7 +88,8 @@ var vocabulary = func() map[string]sense {
 		fillerWord: `of the in for by s der des die du d l la le del della di en em w pay paid payment transfer transaction txn tx trx
 			zahlung zahlungs uberweisung uberweisungs buchung buchungs ausfuhrung ausfuhrungs paiement virement payer ordre pago pagar pagamento
 			bonifico betaling przelewu instd instr instructed reqd requested exctn execution booking due inf info information party customer
-			opening initial anfangs start eroffnungs current end units iso ausgezahlt`,
+			opening initial anfangs start eroffnungs current end units iso ausgezahlt
+			othr pmt esecuzione ejecucion execucao uitvoering uitvoerings realizacji wykonania`,
 	} {
 		for word := range strings.FieldsSeq(words) {
 			all[word] |= s
@@ -141,6 +142,7 @@ var (
 // heading is what the text of one header cell says.
 type heading struct {
 	text   string
+	words  string // of the text, folded and separated by spaces
 	senses sense
 	unit   unit
 }
@@ -165,6 +167,7 @@ func (o *Options) readHeading(text string) heading {
 			words = append(words, folded)
 		}
 	}
+	h.words = strings.Join(wordOrSign.FindAllString(fold(camelCase.ReplaceAllString(text, "$1 $2")), -1), " ")
 	for word := range strings.FieldsSeq(phrases.Replace(strings.Join(words, " "))) {
 		h.senses |= senseOf(word, &h.unit)
 	}
@@ -245,7 +248,7 @@ func paymentRole(h heading, sample string) (role, int) {
 	case h.has(dateWord) && known, fold(h.text) == "valuta" && hasDigit(sample):
 		return roleDate, rankSure
 	case h.has(dateWord):
-	case h.has(amountWord):
+	case h.has(amountWord) && !(h.has(currencyWord) && (strings.Contains(h.text, "@") || commonCodes[sample])): // not Amt/@Ccy
 		return roleAmount, rank(rankSure)
 	case h.has(currencyWord):
 		return roleCurrency, rank(rankSure)

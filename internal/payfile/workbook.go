@@ -173,11 +173,12 @@ func checkXML(part *zip.File) error {
 // content, or the only one of those that has a header.
 func (w *workbook) chooseSheet(t *table) (name string, others []string, err error) {
 	all := w.file.GetSheetList()
-	if wanted := t.options.Sheet; wanted != "" {
-		if i := slices.IndexFunc(all, func(s string) bool { return strings.EqualFold(s, wanted) }); i >= 0 {
-			return all[i], nil, nil
-		}
-		return "", nil, fmt.Errorf("the workbook has no sheet %s; its sheets are %q", quote(wanted), all)
+	wanted := slices.IndexFunc(all, func(s string) bool { return strings.EqualFold(s, t.options.Sheet) })
+	if n, _ := strconv.Atoi(t.options.Sheet); wanted < 0 && n >= 1 && n <= len(all) {
+		wanted = n - 1
+	}
+	if wanted < 0 && t.options.Sheet != "" {
+		return "", nil, fmt.Errorf("the workbook has no sheet %s; its sheets are %q", quote(t.options.Sheet), all)
 	}
 	var used, tables []string
 	for _, sheet := range all {
@@ -204,6 +205,9 @@ func (w *workbook) chooseSheet(t *table) (name string, others []string, err erro
 	if len(tables) == 0 {
 		tables = used
 	}
+	if t.summary.SheetIsDefault = wanted < 0 || slices.Index(tables, all[wanted]) == 0; wanted >= 0 {
+		return all[wanted], nil, nil
+	}
 	switch len(tables) {
 	case 0:
 		return "", nil, fmt.Errorf("the workbook has no visible sheet with content; its sheets are %q", all)
@@ -217,6 +221,7 @@ func (w *workbook) chooseSheet(t *table) (name string, others []string, err erro
 type sheetRows struct {
 	stored, shown *excelize.Rows
 	line          int
+	struck        map[int]bool // by line
 }
 
 func (w *workbook) rows(sheet string) (*sheetRows, error) {
@@ -242,7 +247,7 @@ func (s *sheetRows) next() (row, error) {
 		return row{}, io.EOF
 	}
 	s.line++
-	r := row{line: s.line, hidden: s.stored.GetRowOpts().Hidden}
+	r := row{line: s.line, hidden: s.stored.GetRowOpts().Hidden, struck: s.struck[s.line]}
 	stored, err := s.stored.Columns(excelize.Options{RawCellValue: true})
 	shown, errShown := s.shown.Columns()
 	if err = errors.Join(err, errShown); err != nil {

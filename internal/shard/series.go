@@ -78,8 +78,8 @@ func CheckName(name string) error {
 	case name[len(name)-1] == ':' || strings.Contains(name, "::"):
 		return fmt.Errorf("%w: %q must not end with a colon or contain two colons in a row", ErrName, name)
 	}
-	for _, c := range []byte(name) {
-		if (c < 'a' || c > 'z') && (c < '0' || c > '9') && !strings.ContainsRune(".:_-", rune(c)) {
+	for _, c := range name {
+		if (c < 'a' || c > 'z') && (c < '0' || c > '9') && !strings.ContainsRune(".:_-", c) {
 			return fmt.Errorf("%w: %q contains %q; only a to z, 0 to 9 and . _ - : are allowed", ErrName, name, c)
 		}
 	}

@@ -1,0 +1,225 @@
+package payfile
+
+// This file reads what the text around a table says about it: units, totals and numbers of rows.
+
+import (
+	"fmt"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+	"unicode"
+)
+
+// remarks is what titles, footers, comments and totals have said so far.
+type remarks struct {
+	title        unit     // the currencies of titles and of the sheet's name
+	scale        *Problem // one of them, a footer or a total mentions cents or thousands
+	comment      unit     // the currencies of the last comment that has any; they apply below it
+	commentUsed  bool
+	commentScale *Problem
+	spans        spans
+}
+
+// span gives a currency to lines that were read before the footer or total that names it.
+type span struct {
+	first, last int
+	unit        unit
+}
+
+type spans []span
+
+// maxSpans bounds the changes of currency between subtotals.
+const maxSpans = 1000
+
+func (s *spans) add(first, last int, u unit) {
+	switch n := len(*s); {
+	case u.currencies == "":
+	case n > 0 && (*s)[n-1].unit == u && (*s)[n-1].last >= first:
+		(*s)[n-1] = span{min(first, (*s)[n-1].first), last, u}
+	case n < maxSpans:
+		*s = append(*s, span{first, last, u})
+	}
+}
+
+// apply gives an amount without a currency those of the spans that contain its line.
+func (s spans) apply(line int, a Amount) Amount {
+	if a.Currencies == "" {
+		for _, x := range s {
+			if x.first <= line && line <= x.last {
+				a = a.with(x.unit)
+			}
+		}
+	}
+	return a
+}
+
+// mentions returns the currencies that a text mentions, and a problem if it mentions cents or thousands.
+func (t *table) mentions(line int, what, text string) (all unit, scale *Problem) {
+	for _, word := range wordOrSign.FindAllString(text, -1) {
+		u, _ := t.options.unitOf(word, false)
+		if u.isScaled() || len(word) > 3 && vocabulary[fold(word)] == multiplierWord {
+			scale = &Problem{line, fmt.Sprintf("the %s mentions %s, but the header of the amounts does not: "+
+				"put the unit in that header, as in %s_cents, or write full amounts and remove it from the %[1]s", what, quote(word), roleKeys[t.kind.money])}
+		} else if !strings.Contains(text, ":"+word) {
+			all = all.and(u)
+		}
+	}
+	return all, scale
+}
+
+// currenciesIn is mentions for a text that is always about the table.
+func (t *table) currenciesIn(line int, what, text string) unit {
+	u, scale := t.mentions(line, what, text)
+	if scale != nil {
+		t.remarks.scale = scale
+	}
+	return u
+}
+
+var (
+	aboutAmounts = regexp.MustCompile(`\b(amounts?|values|figures|balances|currency|betrage?|betraege|werte|angaben|salden|wahrung|montants?|devise|importes?|importi|bedragen|kwoty|waluta)\b|^\W*(in|en) \S+$`)
+	// quotedSum matches a sum such as 12.50 EUR, which says nothing about other amounts.
+	quotedSum = regexp.MustCompile(`\d ?(\pL+|\p{Sc})|\p{Sc} ?\d|\S+\.(csv|xlsx|txt|tsv)\S*`)
+	// rejectedNote matches the reason that --rejected writes above a line.
+	rejectedNote = regexp.MustCompile(`^# line \d`)
+)
+
+// readComment takes note of a comment such as "# amounts in cents". Other comments can say anything.
+func (t *table) readComment(line int, text string) {
+	if len(text) > 200 || rejectedNote.MatchString(text) || !aboutAmounts.MatchString(fold(text)) {
+		return
+	}
+	u, scale := t.mentions(line, "comment", quotedSum.ReplaceAllString(text, " "))
+	if scale != nil {
+		t.remarks.commentScale = scale
+	}
+	if u.currencies != "" {
+		t.remarks.comment, t.remarks.commentUsed = u, false
+	}
+}
+
+// withTitle applies the currency of the titles and comments to an amount that has none.
+func (t *table) withTitle(a Amount) Amount {
+	if t.remarks.commentUsed = true; a.Currencies == "" {
+		a.Currencies = t.remarks.title.and(t.remarks.comment).currencies
+	}
+	return a
+}
+
+// claim is a total or a number of rows that a text states, as in "Count: 2".
+type claim struct {
+	line    int
+	amount  Amount
+	isCount bool
+}
+
+var (
+	labelledNumber = regexp.MustCompile(`(\pL[\pL\p{Sc} .()]*)([:=;,|\t" ]*)(?:[A-Z]{3} |\p{Sc} ?)?(-?\d+(?:[.,' \x{a0}]\d+)*)`)
+	countWords     = setOf("anzahl count number nombre numero aantal liczba pocet antal")
+	entryWords     = setOf("payments transfers transactions records rows lines entries items accounts zahlungen uberweisungen buchungen datensatze zeilen posten " +
+		"positionen konten virements paiements lignes pagos pagamenti betalingen przelewow")
+	claimFillers = setOf("grand control batch all aller de di record")
+)
+
+// claimsIn returns the totals and counts in a row. Labels with other words, such as "Total hours", are
+// about something else.
+func (t *table) claimsIn(r row) (claims []claim) {
+	for _, m := range labelledNumber.FindAllStringSubmatch(r.text, -1) {
+		var total, count, entries, other bool
+		for _, word := range wordOrSign.FindAllString(m[1], -1) {
+			w := fold(word)
+			_, isUnit := t.options.unitOf(word, false)
+			total, count, entries = total || totalWords[w] || w == "kontrollsumme", count || countWords[w], entries || entryWords[w]
+			other = other || !(isUnit || totalWords[w] || w == "kontrollsumme" || countWords[w] || entryWords[w] || claimFillers[w] || vocabulary[w]&(fillerWord|amountWord) != 0)
+		}
+		a, err := t.options.parseAmount(m[3])
+		isYear := m[2] == "" && len(m[3]) == 4 && strings.HasPrefix(m[3], "20")
+		if count && !entries && !total && !slices.Contains([]string{"anzahl", "count", "aantal", "antal", "record count"}, strings.TrimSpace(fold(m[1]))) {
+			continue // "Batch number 7"
+		}
+		if err == nil && !other && !isYear && (total || count) {
+			claims = append(claims, claim{r.line, a, count || entries && m[3] == strconv.Itoa(t.totals.entries)})
+		}
+	}
+	return claims
+}
+
+// checkClaim compares a claim with the entries that have been read.
+func (t *table) checkClaim(c claim, where string) error {
+	switch n := strconv.Itoa(t.totals.entries); {
+	case t.summary.Problems.Count > 0: // the bad lines were not counted
+	case !c.isCount:
+		return t.totals.check(c.amount, where)
+	case strings.Replace(c.amount.Number, ".", "", 1) != n:
+		return fmt.Errorf("this row counts %s entries, but the table has %s: add the missing lines, or correct or delete this row", c.amount.Number, n)
+	}
+	return nil
+}
+
+var (
+	clockTime   = regexp.MustCompile(`^\(?([\d-]+T)?\d\d?:\d\d(:\d\d)?\S{0,6}$`)
+	footerWords = setOf("erstellt erzeugt exportiert gedruckt stand seite datum wahrung generated created exported printed page date currency " +
+		"genere cree edite imprime generado creado pagina generato creato stampato aangemaakt wygenerowano strona")
+)
+
+// isFooter reports whether a row below the entries is prose, or a label with its value.
+func (t *table) isFooter(r row, cells []cell) bool {
+	if filled(cells) == 1 && isSentence(cells[0].text) {
+		return true
+	}
+	l, values := t.layout, withoutEmpty(cells)
+	if len(values) == 0 || t.hasAccounts(cells) || slices.ContainsFunc(values, func(c cell) bool { return isValue(c) && !isNumber(c.text) && !clockTime.MatchString(c.text) }) {
+		return false
+	}
+	words := strings.FieldsFunc(fold(values[0].text), func(r rune) bool { return !unicode.IsLetter(r) })
+	return len(t.claimsIn(r)) > 0 || len(words) > 0 && footerWords[words[0]] && (len(values) <= 2 || !isNumber(at(cells, l.index[t.kind.money]).text))
+}
+
+// hasAccounts reports whether a row has the accounts that an entry needs.
+func (t *table) hasAccounts(cells []cell) bool {
+	has := func(r role) bool { return isAccount(at(cells, t.layout.index[r]).text) }
+	if t.kind == accountKind {
+		return has(roleName)
+	}
+	return has(roleTo) && (has(roleFrom) || t.options.From != "" && at(cells, t.layout.index[roleFrom]).text == "")
+}
+
+// finishRemarks reads the footers, and makes the checks that need all entries.
+func (t *table) finishRemarks() {
+	m := &t.remarks
+	check := func(claims []claim, where string) {
+		for _, c := range claims {
+			if err := t.checkClaim(c, where); err != nil {
+				t.summary.Problems.Add(c.line, err.Error())
+			}
+		}
+	}
+	for _, r := range t.top {
+		check(t.claimsIn(r), "below")
+	}
+	for _, r := range t.footers {
+		t.skip(r, "footer")
+		check(t.claimsIn(r), "above")
+		m.spans.add(0, r.line, t.currenciesIn(r.line, "footer", r.text))
+	}
+	if !m.commentUsed {
+		m.spans.add(0, 1<<31-1, m.comment)
+	}
+	if m.scale == nil && (t.hasUnits || !t.options.Unitless) {
+		m.scale = m.commentScale
+	}
+	if m.scale != nil && t.totals.unscaled {
+		t.summary.Problems.Add(m.scale.Line, m.scale.Text)
+	}
+}
+
+// centralEuropean matches what Polish and Czech words become when Windows-1250 is read as Windows-1252.
+var centralEuropean = regexp.MustCompile(`[a-ln-zA-Zó]³|\pL[¹¿¥¯]|[£¯]\pL\pL|\pLñ([^\pL]|$)|ì\pL|øí`)
+
+// checkEncoding warns once if a row that is not Unicode seems to be in another code page than Windows-1252.
+func (t *table) checkEncoding(r row) {
+	if t.summary.EncodingWarning == "" && centralEuropean.MatchString(r.text) {
+		t.summary.EncodingWarning = fmt.Sprintf("line %d was read as Windows-1252, but looks like Windows-1250, so some letters are wrong: save the file as CSV UTF-8 or .xlsx", r.line)
+	}
+}
