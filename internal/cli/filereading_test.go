@@ -67,7 +67,7 @@ func TestPayerFromTheCommandLine(t *testing.T) {
 	})
 }
 
-func TestEachSheetHasItsOwnBatch(t *testing.T) {
+func TestAnotherSheetNeedsItsOwnBatch(t *testing.T) {
 	book := excelize.NewFile()
 	for i, sheet := range []string{"May", "June"} {
 		_, _ = book.NewSheet(sheet)
@@ -81,10 +81,9 @@ func TestEachSheetHasItsOwnBatch(t *testing.T) {
 	file := data.String()
 	runFileSteps(t, bankOfAnnAndBob(t), []fileStep{
 		{"file-transfer FILE --sheet May", file, 0, "", "100"},
-		{"file-transfer FILE --sheet June", file, 0, "", "300"},
+		{"file-transfer FILE --sheet June", file, 2, "", "100"},
+		{"file-transfer FILE --sheet 3 --batch june", file, 0, "", "300"},
 		{"file-transfer FILE --sheet 2", file, 2, "pay.csv was run before", "300"},
-		{"file-transfer FILE --sheet 3", file, 2, "pay.csv:June was run before", "300"},
-		{"file-transfer FILE --sheet JUNE", file, 2, "pay.csv:June was run before", "300"},
 	})
 }
 

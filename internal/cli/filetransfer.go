@@ -170,9 +170,6 @@ func (r *fileRun) read(ctx context.Context) (err error) {
 	if f.GlobalIDs && !file.HasIDs && file.Entries > 0 {
 		return usageError("--global-ids needs an id column, and %s has none; nothing was sent", f.File).hint("name it with --columns id=COLUMN")
 	}
-	if r.args.Batch == "" && file.Sheet != "" && !file.SheetIsDefault {
-		f.Batch += ":" + file.Sheet
-	}
 	r.batch = newBatch(f.Batch)
 	r.v.Batch, r.v.Total = r.batch.name, file.Entries
 	if a.Faults == nil {

@@ -84,8 +84,6 @@ type Column struct {
 type Summary struct {
 	Entries int // payments or accounts
 	Sheet   string
-	// SheetIsDefault is set if Sheet is the first visible sheet with a table.
-	SheetIsDefault bool
 	// EncodingWarning is set if the text seems to have been decoded wrongly.
 	EncodingWarning string
 	OtherSheets     []string // that have content and were not read

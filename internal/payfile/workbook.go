@@ -205,7 +205,7 @@ func (w *workbook) chooseSheet(t *table) (name string, others []string, err erro
 	if len(tables) == 0 {
 		tables = used
 	}
-	if t.summary.SheetIsDefault = wanted < 0 || slices.Index(tables, all[wanted]) == 0; wanted >= 0 {
+	if wanted >= 0 {
 		return all[wanted], nil, nil
 	}
 	switch len(tables) {
