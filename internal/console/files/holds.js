@@ -55,7 +55,7 @@ function extendDialog(signal, done) {
   const field = el("input", { type: "datetime-local", name: "until", required: true });
   const result = el("p", { role: "status" });
   const form = el("form", { method: "dialog" }, el("h2", {}, "Extend the hold"), el("label", {}, "New expiry", field), result,
-    el(".line", {}, el("button.main", {}, "Set expiry"), el("button", { type: "button", onclick: () => dialog.close() }, "Close")));
+    el(".line", {}, el("button.main", {}, "Set expiry"), el("button", { type: "button", onclick: () => dialog.close() }, "Keep expiry")));
   const dialog = el("dialog", {}, form);
   let hold;
   form.addEventListener("submit", async (e) => {
