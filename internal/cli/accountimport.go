@@ -19,7 +19,8 @@ import (
 // importedAtOnce is how many lines of a book are carried out together.
 const importedAtOnce = 10_000
 
-// lookedAt is of how many accounts an import asks first whether they have money already. Whoever takes the wrong book takes it whole.
+// lookedAt is how many accounts an import checks for existing balances before it starts. A sample is
+// enough, because importing the wrong file affects all of its accounts.
 const lookedAt = 500
 
 // bookLine is an account of a book that is taken over.
