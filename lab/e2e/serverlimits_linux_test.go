@@ -138,8 +138,7 @@ func (b *bank) pacesCancellations() {
 	}
 	took := time.Since(start)
 	b.t.Logf("%d of 10000 cancellations accepted in %s", accepted, took)
-	// The server counts ticks, and catches up on those that a busy machine delayed.
-	if accepted > 1000*(int(took.Seconds())+5) {
+	if accepted > 1000*(int(took.Seconds())+2) {
 		b.t.Errorf("%d cancellations were accepted in %s", accepted, took)
 	}
 }
