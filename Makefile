@@ -3,7 +3,7 @@
 .PHONY: build deb test race lint fuzz e2e upgrade compat compat-record planted models demo bench ci chaos console clients screenshots
 
 build:
-	go build -ldflags "-X 'raftbank/internal/buildinfo.linked=$$(packaging/commit.sh)'" -o raftbank ./cmd/raftbank
+	go build -ldflags "-X 'raftbank/internal/support/buildinfo.linked=$$(packaging/commit.sh)'" -o raftbank ./cmd/raftbank
 
 # The Debian package, into this directory.
 deb:
@@ -17,7 +17,7 @@ race:
 
 lint:
 	go vet ./...
-	go test -count=1 ./internal/tidy
+	go test -count=1 ./lab/tidy
 
 fuzz:
 	go test -run '^$$' -fuzz '^$(NAME)$$' -fuzztime 60s $(PKG)

@@ -4,11 +4,11 @@ import (
 	"errors"
 	"fmt"
 
-	"raftbank/internal/keys"
-	"raftbank/internal/session"
-	"raftbank/internal/transport"
-	"raftbank/internal/txn"
-	"raftbank/internal/wire"
+	"raftbank/internal/client/session"
+	"raftbank/internal/core/txn"
+	"raftbank/internal/core/wire"
+	"raftbank/internal/network/keys"
+	"raftbank/internal/network/transport"
 )
 
 // notAuthorised begins the text of everything that a client may not do, or not without another token.

@@ -4,9 +4,9 @@ import (
 	"strings"
 	"testing"
 
-	"raftbank/internal/ledger"
-	"raftbank/internal/shard"
-	"raftbank/internal/wire"
+	"raftbank/internal/core/ledger"
+	"raftbank/internal/core/shard"
+	"raftbank/internal/core/wire"
 )
 
 func TestAFullClusterNamesItsAccountLimit(t *testing.T) {

@@ -4,7 +4,7 @@ import (
 	"reflect"
 	"testing"
 
-	"raftbank/internal/api"
+	"raftbank/internal/core/api"
 )
 
 // TestAnswersHaveTheServersFields: the public types are written out, so that their documentation shows every field. What a server

@@ -8,9 +8,9 @@ import (
 	"sync"
 	"time"
 
-	"raftbank/internal/session"
-	"raftbank/internal/shard"
-	"raftbank/internal/wire"
+	"raftbank/internal/client/session"
+	"raftbank/internal/core/shard"
+	"raftbank/internal/core/wire"
 )
 
 // surveyTicks is how long a server may take to answer a question that is put to every server.

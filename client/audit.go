@@ -7,8 +7,8 @@ import (
 	"math/big"
 	"time"
 
-	"raftbank/internal/session"
-	"raftbank/internal/wire"
+	"raftbank/internal/client/session"
+	"raftbank/internal/core/wire"
 )
 
 // phaseAudit names an audit in errors.

@@ -11,13 +11,13 @@ import (
 	"sync/atomic"
 	"time"
 
-	"raftbank/internal/api"
-	"raftbank/internal/backup"
-	"raftbank/internal/config"
-	"raftbank/internal/ledger"
-	"raftbank/internal/session"
-	"raftbank/internal/shard"
-	"raftbank/internal/wire"
+	"raftbank/internal/client/session"
+	"raftbank/internal/core/api"
+	"raftbank/internal/core/ledger"
+	"raftbank/internal/core/shard"
+	"raftbank/internal/core/wire"
+	"raftbank/internal/storage/backup"
+	"raftbank/internal/support/config"
 )
 
 // phaseBackup names a backup in errors.

@@ -5,7 +5,7 @@ import (
 	"errors"
 	"testing"
 
-	"raftbank/internal/backup"
+	"raftbank/internal/storage/backup"
 )
 
 // TestInterruptedBackup ends a backup when one cluster is not copied, and another one is: that is no backup.

@@ -6,10 +6,10 @@ import (
 	"fmt"
 	"sync"
 
-	"raftbank/internal/ledger"
-	"raftbank/internal/session"
-	"raftbank/internal/shard"
-	"raftbank/internal/wire"
+	"raftbank/internal/client/session"
+	"raftbank/internal/core/ledger"
+	"raftbank/internal/core/shard"
+	"raftbank/internal/core/wire"
 )
 
 // AccountBalance is one account as a server answered it.

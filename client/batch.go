@@ -6,9 +6,9 @@ import (
 	"slices"
 	"time"
 
-	"raftbank/internal/ledger"
-	"raftbank/internal/session"
-	"raftbank/internal/txn"
+	"raftbank/internal/client/session"
+	"raftbank/internal/core/ledger"
+	"raftbank/internal/core/txn"
 )
 
 // Tally is what became of many transfers: how many committed and when, and a result for each other one.

@@ -6,9 +6,9 @@ import (
 	"fmt"
 	"time"
 
-	"raftbank/internal/ledger"
-	"raftbank/internal/session"
-	"raftbank/internal/wire"
+	"raftbank/internal/client/session"
+	"raftbank/internal/core/ledger"
+	"raftbank/internal/core/wire"
 )
 
 // Clusters hear within milliseconds that a payment is aborted. Until then they cannot promise that its id is used up.

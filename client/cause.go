@@ -1,6 +1,6 @@
 package client
 
-import "raftbank/internal/session"
+import "raftbank/internal/client/session"
 
 // Cause identifies why a request got no answer, more precisely than Error.Code does. Test it
 // instead of the message, whose wording may change. It is empty for causes that have no code, and

@@ -5,8 +5,8 @@ import (
 	"strings"
 	"testing"
 
-	"raftbank/internal/session"
-	"raftbank/internal/wire"
+	"raftbank/internal/client/session"
+	"raftbank/internal/core/wire"
 )
 
 // TestWordsDecideNothing: an error is classified by its cause, whatever its text says. A text may

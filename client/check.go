@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"time"
 
-	"raftbank/internal/wire"
+	"raftbank/internal/core/wire"
 )
 
 // HashAt is a state hash at an index.

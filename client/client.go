@@ -8,10 +8,10 @@ import (
 	"sync/atomic"
 	"time"
 
-	"raftbank/internal/clienthook"
-	"raftbank/internal/keys"
-	"raftbank/internal/session"
-	"raftbank/internal/shard"
+	"raftbank/internal/client/clienthook"
+	"raftbank/internal/client/session"
+	"raftbank/internal/core/shard"
+	"raftbank/internal/network/keys"
 )
 
 // tick is the engine's unit of time.

@@ -11,9 +11,9 @@ import (
 	"testing/synctest"
 	"time"
 
-	"raftbank/internal/clienthook"
-	"raftbank/internal/shard"
-	"raftbank/internal/wire"
+	"raftbank/internal/client/clienthook"
+	"raftbank/internal/core/shard"
+	"raftbank/internal/core/wire"
 )
 
 // inBubble runs a test with a fake clock, a network and a client that it closes.

@@ -10,8 +10,8 @@ import (
 	"strconv"
 	"strings"
 
-	"raftbank/internal/shard"
-	"raftbank/internal/wire"
+	"raftbank/internal/core/shard"
+	"raftbank/internal/core/wire"
 )
 
 // closingPage is how many accounts a cluster tells at once.

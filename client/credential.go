@@ -8,8 +8,8 @@ import (
 	"sync/atomic"
 	"time"
 
-	"raftbank/internal/keys"
-	"raftbank/internal/wire"
+	"raftbank/internal/core/wire"
+	"raftbank/internal/network/keys"
 )
 
 // Credential is a token that can be replaced while clients use it, for programs that run longer

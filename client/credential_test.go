@@ -7,10 +7,10 @@ import (
 	"testing"
 	"time"
 
-	"raftbank/internal/keys"
-	"raftbank/internal/transport"
-	"raftbank/internal/txn"
-	"raftbank/internal/wire"
+	"raftbank/internal/core/txn"
+	"raftbank/internal/core/wire"
+	"raftbank/internal/network/keys"
+	"raftbank/internal/network/transport"
 )
 
 func signedToken(t *testing.T, rights keys.Rights) string {

@@ -3,8 +3,8 @@ package client
 import (
 	"slices"
 
-	"raftbank/internal/iso4217"
-	"raftbank/internal/shard"
+	"raftbank/internal/core/shard"
+	"raftbank/internal/text/iso4217"
 )
 
 // Currency is the code of a currency: 1 to 4 capital letters and digits, for example EUR. The founding accounts of a bank whose configuration

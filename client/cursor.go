@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"raftbank/internal/shard"
+	"raftbank/internal/core/shard"
 )
 
 // A cursor is the servers' position followed by the filters of the request, so that a caller who

@@ -8,8 +8,8 @@ import (
 	"testing"
 	"time"
 
-	"raftbank/internal/shard"
-	"raftbank/internal/wire"
+	"raftbank/internal/core/shard"
+	"raftbank/internal/core/wire"
 )
 
 func TestStatementCursorKeepsItsFilters(t *testing.T) {

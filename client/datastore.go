@@ -6,8 +6,8 @@ import (
 	"fmt"
 	"slices"
 
-	"raftbank/internal/shard"
-	"raftbank/internal/wire"
+	"raftbank/internal/core/shard"
+	"raftbank/internal/core/wire"
 )
 
 // maxPages bounds how many replies one server's datastore may take.

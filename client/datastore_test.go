@@ -6,8 +6,8 @@ import (
 	"strings"
 	"testing"
 
-	"raftbank/internal/shard"
-	"raftbank/internal/wire"
+	"raftbank/internal/core/shard"
+	"raftbank/internal/core/wire"
 )
 
 // page is what a server with six rows answers to its n-th question about them, two rows at a time.

@@ -9,10 +9,10 @@ import (
 	"sync"
 	"time"
 
-	"raftbank/internal/api"
-	"raftbank/internal/session"
-	"raftbank/internal/shard"
-	"raftbank/internal/wire"
+	"raftbank/internal/client/session"
+	"raftbank/internal/core/api"
+	"raftbank/internal/core/shard"
+	"raftbank/internal/core/wire"
 )
 
 // This file finds out how many decimal places a currency has (docs/PROTOCOL.md, "Decimal places").

@@ -5,9 +5,9 @@ import (
 	"fmt"
 	"testing"
 
-	"raftbank/internal/ledger"
-	"raftbank/internal/shard"
-	"raftbank/internal/wire"
+	"raftbank/internal/core/ledger"
+	"raftbank/internal/core/shard"
+	"raftbank/internal/core/wire"
 )
 
 // confirmDecimals gives both clusters an empty table of decimal places.

@@ -12,11 +12,11 @@ import (
 	"slices"
 	"sync"
 
-	"raftbank/internal/clienthook"
-	"raftbank/internal/ledger"
-	"raftbank/internal/shard"
-	"raftbank/internal/transport"
-	"raftbank/internal/wire"
+	"raftbank/internal/client/clienthook"
+	"raftbank/internal/core/ledger"
+	"raftbank/internal/core/shard"
+	"raftbank/internal/core/wire"
+	"raftbank/internal/network/transport"
 )
 
 // Topology says which servers hold which accounts.

@@ -4,8 +4,8 @@ import (
 	"context"
 	"crypto/rand"
 
-	"raftbank/internal/transport"
-	"raftbank/internal/wire"
+	"raftbank/internal/core/wire"
+	"raftbank/internal/network/transport"
 )
 
 // dialWith returns what connects over the network with a token; "": without one.

@@ -7,8 +7,8 @@ import (
 	"strings"
 	"sync"
 
-	"raftbank/internal/ledger"
-	"raftbank/internal/session"
+	"raftbank/internal/client/session"
+	"raftbank/internal/core/ledger"
 )
 
 // erasedAtOnce is how many texts a cluster erases in one entry of its log.

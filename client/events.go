@@ -9,9 +9,9 @@ import (
 	"sync"
 	"time"
 
-	"raftbank/internal/ledger"
-	"raftbank/internal/shard"
-	"raftbank/internal/wire"
+	"raftbank/internal/core/ledger"
+	"raftbank/internal/core/shard"
+	"raftbank/internal/core/wire"
 )
 
 // Now is the position behind all that has happened.

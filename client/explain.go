@@ -5,8 +5,8 @@ import (
 	"context"
 	"slices"
 
-	"raftbank/internal/api"
-	"raftbank/internal/wire"
+	"raftbank/internal/core/api"
+	"raftbank/internal/core/wire"
 )
 
 // ServerExplain is what one server knows of a transfer.

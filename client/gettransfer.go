@@ -7,9 +7,9 @@ import (
 	"fmt"
 	"slices"
 
-	"raftbank/internal/ledger"
-	"raftbank/internal/shard"
-	"raftbank/internal/wire"
+	"raftbank/internal/core/ledger"
+	"raftbank/internal/core/shard"
+	"raftbank/internal/core/wire"
 )
 
 // ShardTransfer is what one shard knows under a transfer's id.

@@ -9,9 +9,9 @@ import (
 	"sync"
 	"time"
 
-	"raftbank/internal/session"
-	"raftbank/internal/shard"
-	"raftbank/internal/wire"
+	"raftbank/internal/client/session"
+	"raftbank/internal/core/shard"
+	"raftbank/internal/core/wire"
 )
 
 // Bounds of a History call's lines.

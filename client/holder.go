@@ -7,8 +7,8 @@ import (
 	"sync"
 	"time"
 
-	"raftbank/internal/keys"
-	"raftbank/internal/wire"
+	"raftbank/internal/core/wire"
+	"raftbank/internal/network/keys"
 )
 
 const (

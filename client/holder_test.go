@@ -8,9 +8,9 @@ import (
 	"testing/synctest"
 	"time"
 
-	"raftbank/internal/keys"
-	"raftbank/internal/txn"
-	"raftbank/internal/wire"
+	"raftbank/internal/core/txn"
+	"raftbank/internal/core/wire"
+	"raftbank/internal/network/keys"
 )
 
 // TestVerify follows the bank's keys while they change, and while servers are down.

@@ -6,10 +6,10 @@ import (
 	"fmt"
 	"time"
 
-	"raftbank/internal/ledger"
-	"raftbank/internal/session"
-	"raftbank/internal/shard"
-	"raftbank/internal/wire"
+	"raftbank/internal/client/session"
+	"raftbank/internal/core/ledger"
+	"raftbank/internal/core/shard"
+	"raftbank/internal/core/wire"
 )
 
 // durationSlack is the allowance for slow requests and unequal clocks when the duration of a hold

@@ -8,10 +8,10 @@ import (
 	"strconv"
 	"time"
 
-	"raftbank/internal/ledger"
-	"raftbank/internal/session"
-	"raftbank/internal/shard"
-	"raftbank/internal/wire"
+	"raftbank/internal/client/session"
+	"raftbank/internal/core/ledger"
+	"raftbank/internal/core/shard"
+	"raftbank/internal/core/wire"
 )
 
 // Hold asks to set a customer's money aside for somebody else, until an end.

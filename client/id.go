@@ -6,7 +6,7 @@ import (
 
 	"github.com/oklog/ulid/v2"
 
-	"raftbank/internal/ledger"
+	"raftbank/internal/core/ledger"
 )
 
 // ids draws ULIDs that ascend even within a millisecond: there each is the last one plus one.

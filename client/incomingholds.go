@@ -8,8 +8,8 @@ import (
 	"strconv"
 	"strings"
 
-	"raftbank/internal/shard"
-	"raftbank/internal/wire"
+	"raftbank/internal/core/shard"
+	"raftbank/internal/core/wire"
 )
 
 // maxIncomingHolds is the largest page of IncomingHolds, and its default size.

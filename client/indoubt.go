@@ -3,7 +3,7 @@ package client
 import (
 	"context"
 
-	"raftbank/internal/wire"
+	"raftbank/internal/core/wire"
 )
 
 // InDoubtTransfer is a prepared transfer that is not finished at a shard.

@@ -7,8 +7,8 @@ import (
 	"testing/synctest"
 	"time"
 
-	"raftbank/internal/clienthook"
-	"raftbank/internal/wire"
+	"raftbank/internal/client/clienthook"
+	"raftbank/internal/core/wire"
 )
 
 // TestMixedClosedErrs closes a client in the middle of a batch, and asks every result for its error.

@@ -8,10 +8,10 @@ import (
 	"slices"
 	"sync"
 
-	"raftbank/internal/ledger"
-	"raftbank/internal/session"
-	"raftbank/internal/shard"
-	"raftbank/internal/wire"
+	"raftbank/internal/client/session"
+	"raftbank/internal/core/ledger"
+	"raftbank/internal/core/shard"
+	"raftbank/internal/core/wire"
 )
 
 // lookUpIDs is how many ids a question has at most: a server looks them up between two transfers, perhaps on its disk.

@@ -3,7 +3,7 @@ package client
 import (
 	"testing"
 
-	"raftbank/internal/shard"
+	"raftbank/internal/core/shard"
 )
 
 // A transfer to an account that does not exist is refused without stopping its batch.

@@ -7,7 +7,7 @@ import (
 	"sync"
 	"time"
 
-	"raftbank/internal/ledger"
+	"raftbank/internal/core/ledger"
 )
 
 // Transfers that are not plain are sent in chunks. Each chunk has its own deadline, so a large

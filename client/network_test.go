@@ -8,10 +8,10 @@ import (
 	"sync"
 	"testing"
 
-	"raftbank/internal/clienthook"
-	"raftbank/internal/ledger"
-	"raftbank/internal/shard"
-	"raftbank/internal/wire"
+	"raftbank/internal/client/clienthook"
+	"raftbank/internal/core/ledger"
+	"raftbank/internal/core/shard"
+	"raftbank/internal/core/wire"
 	"raftbank/lab/sessiontest"
 )
 

@@ -7,7 +7,7 @@ import (
 	"time"
 	"unicode/utf8"
 
-	"raftbank/internal/ledger"
+	"raftbank/internal/core/ledger"
 )
 
 // Bounds of a Note.

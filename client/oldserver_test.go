@@ -9,8 +9,8 @@ import (
 	"sync"
 	"testing"
 
-	"raftbank/internal/clienthook"
-	"raftbank/internal/shard"
+	"raftbank/internal/client/clienthook"
+	"raftbank/internal/core/shard"
 )
 
 // TestOldServerIsNotReportedAsDown imitates release 0.1.0, which hangs up on every frame of another

@@ -8,8 +8,8 @@ import (
 	"strings"
 	"time"
 
-	"raftbank/internal/clienthook"
-	"raftbank/internal/shard"
+	"raftbank/internal/client/clienthook"
+	"raftbank/internal/core/shard"
 )
 
 // Options configure a Client. The zero value of a field takes its default.

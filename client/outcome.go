@@ -1,6 +1,6 @@
 package client
 
-import "raftbank/internal/ledger"
+import "raftbank/internal/core/ledger"
 
 // Outcome is how a transfer ended.
 type Outcome string

@@ -9,11 +9,11 @@ import (
 	"strings"
 	"sync"
 
-	"raftbank/internal/api"
-	"raftbank/internal/ledger"
-	"raftbank/internal/session"
-	"raftbank/internal/shard"
-	"raftbank/internal/wire"
+	"raftbank/internal/client/session"
+	"raftbank/internal/core/api"
+	"raftbank/internal/core/ledger"
+	"raftbank/internal/core/shard"
+	"raftbank/internal/core/wire"
 )
 
 // This file writes decimal places to the bank's logs: a currency's before its first account is

@@ -4,10 +4,10 @@ import (
 	"cmp"
 	"fmt"
 
-	"raftbank/internal/excerpt"
-	"raftbank/internal/session"
-	"raftbank/internal/shard"
-	"raftbank/internal/wire"
+	"raftbank/internal/client/session"
+	"raftbank/internal/core/shard"
+	"raftbank/internal/core/wire"
+	"raftbank/internal/text/excerpt"
 )
 
 // unavailable says that a cluster or a server did not answer a question, and what to do.

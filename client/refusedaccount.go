@@ -6,9 +6,9 @@ import (
 	"sync"
 	"time"
 
-	"raftbank/internal/ledger"
-	"raftbank/internal/session"
-	"raftbank/internal/wire"
+	"raftbank/internal/client/session"
+	"raftbank/internal/core/ledger"
+	"raftbank/internal/core/wire"
 )
 
 // refusalLookupTimeout bounds the search for the accounts of refusals. Their outcome is already

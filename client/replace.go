@@ -5,8 +5,8 @@ import (
 	"errors"
 	"fmt"
 
-	"raftbank/internal/shard"
-	"raftbank/internal/wire"
+	"raftbank/internal/core/shard"
+	"raftbank/internal/core/wire"
 )
 
 // ReplaceRequest asks for the next step of replacing a server whose directory is lost.

@@ -8,9 +8,9 @@ import (
 	"sync"
 	"time"
 
-	"raftbank/internal/ledger"
-	"raftbank/internal/session"
-	"raftbank/internal/wire"
+	"raftbank/internal/client/session"
+	"raftbank/internal/core/ledger"
+	"raftbank/internal/core/wire"
 )
 
 // RevokeToken ends a token before its time, by its id. Every cluster keeps the order in its log, and refuses the token from then on.

@@ -7,10 +7,10 @@ import (
 	"slices"
 	"strings"
 
-	"raftbank/internal/ledger"
-	"raftbank/internal/session"
-	"raftbank/internal/shard"
-	"raftbank/internal/wire"
+	"raftbank/internal/client/session"
+	"raftbank/internal/core/ledger"
+	"raftbank/internal/core/shard"
+	"raftbank/internal/core/wire"
 )
 
 // A hold is stored only on its payer's cluster, and a cluster accepts each id once. An id and a

@@ -5,8 +5,8 @@ import (
 	"testing"
 	"time"
 
-	"raftbank/internal/ledger"
-	"raftbank/internal/shard"
+	"raftbank/internal/core/ledger"
+	"raftbank/internal/core/shard"
 )
 
 // twoHolds returns holds with one id whose payers are on different clusters.

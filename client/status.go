@@ -6,8 +6,8 @@ import (
 	"errors"
 	"time"
 
-	"raftbank/internal/shard"
-	"raftbank/internal/wire"
+	"raftbank/internal/core/shard"
+	"raftbank/internal/core/wire"
 )
 
 // ServerStatus is one server's view of itself.

@@ -8,9 +8,9 @@ import (
 	"testing"
 	"time"
 
-	"raftbank/internal/ledger"
-	"raftbank/internal/shard"
-	"raftbank/internal/wire"
+	"raftbank/internal/core/ledger"
+	"raftbank/internal/core/shard"
+	"raftbank/internal/core/wire"
 	"raftbank/lab/sessiontest"
 )
 

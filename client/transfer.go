@@ -7,10 +7,10 @@ import (
 	"slices"
 	"time"
 
-	"raftbank/internal/ledger"
-	"raftbank/internal/session"
-	"raftbank/internal/shard"
-	"raftbank/internal/txn"
+	"raftbank/internal/client/session"
+	"raftbank/internal/core/ledger"
+	"raftbank/internal/core/shard"
+	"raftbank/internal/core/txn"
 )
 
 // Transfer carries out one transfer and returns its outcome. The error is nil if and only if the money moved; the Result

@@ -7,8 +7,8 @@ import (
 	"slices"
 	"strings"
 
-	"raftbank/internal/ledger"
-	"raftbank/internal/shard"
+	"raftbank/internal/core/ledger"
+	"raftbank/internal/core/shard"
 )
 
 // Upgrade says how far the bank is on its way to a newer version. Servers of neighbouring versions work together. What only the newer one can read has a

@@ -6,8 +6,8 @@ import (
 	"math/big"
 	"strconv"
 
-	"raftbank/internal/ledger"
-	"raftbank/internal/shard"
+	"raftbank/internal/core/ledger"
+	"raftbank/internal/core/shard"
 )
 
 // ID is the 128-bit id of a transfer. Any value but zero is valid; ids that are ordered by time, as NewID draws

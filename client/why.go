@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"raftbank/internal/ledger"
+	"raftbank/internal/core/ledger"
 )
 
 // alreadyTime is how the moment of an earlier decision is told.

@@ -15,7 +15,7 @@ commit=${COMMIT:-$(packaging/commit.sh)}
 # Without cgo the programs are static. The other flags make the bytes the same for a clone, with or
 # without tags, and for an archive.
 CGO_ENABLED=0 go build -trimpath -buildvcs=false -tags packaged \
-  -ldflags="-s -X 'raftbank/internal/buildinfo.linked=$commit'" -o "$out/usr/bin/" $programs
+  -ldflags="-s -X 'raftbank/internal/support/buildinfo.linked=$commit'" -o "$out/usr/bin/" $programs
 
 contains='{{with .Module}}{{if not .Main}}{{.Path}} {{.Version}} {{.Dir}}{{end}}{{end}}'
 {

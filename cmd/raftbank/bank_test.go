@@ -11,7 +11,7 @@ import (
 	"testing"
 	"time"
 
-	"raftbank/internal/freeport"
+	"raftbank/internal/support/freeport"
 )
 
 // wait bounds what a test waits for; only a failing test reaches it.

@@ -12,8 +12,8 @@ import (
 	"testing"
 	"time"
 
-	"raftbank/internal/freeport"
-	"raftbank/internal/keys"
+	"raftbank/internal/network/keys"
+	"raftbank/internal/support/freeport"
 )
 
 // serveHTTP starts a client server with the present token, on every interface, and returns its address when it serves.

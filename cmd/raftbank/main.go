@@ -4,7 +4,7 @@ package main
 import (
 	"os"
 
-	"raftbank/internal/cli"
+	"raftbank/internal/frontend/cli"
 )
 
 func main() {

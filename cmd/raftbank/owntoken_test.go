@@ -10,7 +10,7 @@ import (
 	"testing"
 	"time"
 
-	"raftbank/internal/keys"
+	"raftbank/internal/network/keys"
 )
 
 // TestOwnTokenOfAClientServer takes a client server through the warning about its token, the

@@ -14,7 +14,7 @@ import (
 	"testing"
 	"time"
 
-	"raftbank/internal/freeport"
+	"raftbank/internal/support/freeport"
 )
 
 // started is a running raftbank start.

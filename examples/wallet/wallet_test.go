@@ -14,7 +14,7 @@ import (
 	"testing"
 
 	"raftbank/client"
-	"raftbank/internal/httpapi"
+	"raftbank/internal/frontend/httpapi"
 	"raftbank/lab/clienttest"
 )
 

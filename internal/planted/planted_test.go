@@ -91,7 +91,7 @@ var heldByTests = map[string]string{
 // TestEveryFaultyModelIsPlanted: each faulty variant of the models is among the bugs, or a test holds its line.
 func TestEveryFaultyModelIsPlanted(t *testing.T) {
 	tests := map[string]bool{}
-	for _, dir := range []string{"../replica", "../raftgroup", "../ledger", "../../client"} {
+	for _, dir := range []string{"../server/replica", "../server/raftgroup", "../core/ledger", "../../client"} {
 		names, _ := filepath.Glob(dir + "/*_test.go")
 		for _, name := range names {
 			text, err := os.ReadFile(name)

@@ -9,7 +9,7 @@ import (
 	"os"
 	"slices"
 
-	"raftbank/internal/report"
+	"raftbank/internal/frontend/report"
 )
 
 // fewestRuns is how many runs of each side it takes to call one better: three lie all on one side of three others by chance in one

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"raftbank/internal/report"
+	"raftbank/internal/frontend/report"
 )
 
 // table is a table with a row, as it is read from a file.

@@ -13,7 +13,7 @@ import (
 	"slices"
 	"strings"
 
-	"raftbank/internal/report"
+	"raftbank/internal/frontend/report"
 )
 
 // sameWithin is the relative difference up to which neither side is called better.

@@ -9,7 +9,7 @@ import (
 	"testing"
 
 	"raftbank/client"
-	"raftbank/internal/report"
+	"raftbank/internal/frontend/report"
 )
 
 func sample() *report.Bench {

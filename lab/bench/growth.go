@@ -4,8 +4,8 @@ import (
 	"fmt"
 	"time"
 
-	"raftbank/internal/loadtest"
-	"raftbank/internal/report"
+	"raftbank/internal/bench/loadtest"
+	"raftbank/internal/frontend/report"
 )
 
 // Windows is into how many windows the long run of the growth table is cut.

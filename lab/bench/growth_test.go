@@ -3,9 +3,9 @@ package bench
 import (
 	"testing"
 
-	"raftbank/internal/loadtest"
-	"raftbank/internal/report"
-	"raftbank/internal/shard"
+	"raftbank/internal/bench/loadtest"
+	"raftbank/internal/core/shard"
+	"raftbank/internal/frontend/report"
 )
 
 func testTopology(shards int, accounts uint64) *shard.Topology {

@@ -8,7 +8,7 @@ import (
 	"os/exec"
 	"time"
 
-	"raftbank/internal/report"
+	"raftbank/internal/frontend/report"
 	"raftbank/lab/process"
 )
 

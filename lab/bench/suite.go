@@ -5,8 +5,8 @@ import (
 	"slices"
 	"time"
 
-	"raftbank/internal/loadtest"
-	"raftbank/internal/report"
+	"raftbank/internal/bench/loadtest"
+	"raftbank/internal/frontend/report"
 )
 
 // Row is a load of the standard table, with the bank it wants.

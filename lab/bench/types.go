@@ -1,7 +1,7 @@
 package bench
 
 import (
-	"raftbank/internal/report"
+	"raftbank/internal/frontend/report"
 )
 
 // Suite is the standard table.

@@ -21,7 +21,7 @@ import (
 
 	"github.com/chromedp/chromedp"
 
-	"raftbank/internal/freeport"
+	"raftbank/internal/support/freeport"
 	"raftbank/lab/certs"
 	"raftbank/lab/process"
 )

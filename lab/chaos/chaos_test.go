@@ -18,10 +18,10 @@ import (
 	"time"
 
 	"raftbank/client"
-	"raftbank/internal/clienthook"
-	"raftbank/internal/ledger"
+	"raftbank/internal/client/clienthook"
+	"raftbank/internal/core/ledger"
+	"raftbank/internal/core/shard"
 	"raftbank/internal/planted"
-	"raftbank/internal/shard"
 	"raftbank/lab/linear"
 	"raftbank/lab/process"
 	"raftbank/lab/recorder"

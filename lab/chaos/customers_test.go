@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"raftbank/client"
-	"raftbank/internal/clienthook"
+	"raftbank/internal/client/clienthook"
 	"raftbank/lab/process"
 )
 

@@ -17,9 +17,9 @@ import (
 	"time"
 
 	"raftbank/client"
-	"raftbank/internal/clienthook"
-	"raftbank/internal/shard"
-	"raftbank/internal/transport"
+	"raftbank/internal/client/clienthook"
+	"raftbank/internal/core/shard"
+	"raftbank/internal/network/transport"
 	"raftbank/lab/process"
 )
 

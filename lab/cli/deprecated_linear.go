@@ -9,8 +9,8 @@ import (
 	"github.com/spf13/pflag"
 
 	"raftbank/client"
-	"raftbank/internal/clienthook"
-	"raftbank/internal/config"
+	"raftbank/internal/client/clienthook"
+	"raftbank/internal/support/config"
 	"raftbank/lab/deprecated/linear"
 )
 

@@ -15,7 +15,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"raftbank/client"
-	"raftbank/internal/report"
+	"raftbank/internal/frontend/report"
 	"raftbank/lab/bench"
 )
 

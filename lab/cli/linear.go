@@ -8,9 +8,9 @@ import (
 	"time"
 
 	"raftbank/client"
-	"raftbank/internal/clienthook"
-	"raftbank/internal/config"
-	"raftbank/internal/shard"
+	"raftbank/internal/client/clienthook"
+	"raftbank/internal/core/shard"
+	"raftbank/internal/support/config"
 	"raftbank/lab/linear"
 	"raftbank/lab/recorder"
 )

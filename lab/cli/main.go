@@ -10,7 +10,7 @@ import (
 	"strings"
 	"syscall"
 
-	"raftbank/internal/buildinfo"
+	"raftbank/internal/support/buildinfo"
 )
 
 // command is one command of raftlab.

@@ -7,8 +7,8 @@ import (
 	"os"
 	"time"
 
-	"raftbank/internal/freeport"
-	"raftbank/internal/loadtest"
+	"raftbank/internal/bench/loadtest"
+	"raftbank/internal/support/freeport"
 	"raftbank/lab/bench"
 	"raftbank/lab/process"
 )

@@ -9,7 +9,7 @@ import (
 	"slices"
 	"strings"
 
-	"raftbank/internal/loadtest"
+	"raftbank/internal/bench/loadtest"
 	"raftbank/lab/bench"
 	"raftbank/lab/process"
 )

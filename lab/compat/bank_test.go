@@ -19,7 +19,7 @@ import (
 	"testing"
 	"time"
 
-	"raftbank/internal/freeport"
+	"raftbank/internal/support/freeport"
 	"raftbank/lab/process"
 )
 

@@ -11,7 +11,7 @@ import (
 	"strings"
 	"testing"
 
-	"raftbank/internal/legacy"
+	"raftbank/internal/storage/legacy"
 )
 
 // TestScripts runs every release's scripts with this version, on the data that the release stored.

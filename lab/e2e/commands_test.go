@@ -13,7 +13,7 @@ import (
 	"testing"
 
 	"raftbank/client"
-	"raftbank/internal/report"
+	"raftbank/internal/frontend/report"
 	"raftbank/lab/process"
 )
 

@@ -14,7 +14,7 @@ import (
 	"testing"
 
 	"raftbank/client"
-	"raftbank/internal/freeport"
+	"raftbank/internal/support/freeport"
 	"raftbank/lab/process"
 )
 

@@ -14,9 +14,9 @@ import (
 	"time"
 
 	"raftbank/client"
-	"raftbank/internal/freeport"
-	"raftbank/internal/shard"
-	"raftbank/internal/wire"
+	"raftbank/internal/core/shard"
+	"raftbank/internal/core/wire"
+	"raftbank/internal/support/freeport"
 	"raftbank/lab/process"
 )
 

@@ -18,7 +18,7 @@ import (
 	"testing"
 	"time"
 
-	"raftbank/internal/keys"
+	"raftbank/internal/network/keys"
 	"raftbank/lab/process"
 )
 
@@ -38,7 +38,7 @@ type capped struct {
 }
 
 // TestHTTPLimits tries the limits of docs/HTTP.md just below and far above, and then all at once.
-// The timeouts of a minute or more are left to the tests of internal/httpapi.
+// The timeouts of a minute or more are left to the tests of internal/frontend/httpapi.
 func TestHTTPLimits(t *testing.T) {
 	if os.Getenv("E2E_RACE") != "" {
 		t.Skip("the race detector multiplies the memory")

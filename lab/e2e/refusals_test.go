@@ -11,7 +11,7 @@ import (
 	"syscall"
 	"testing"
 
-	"raftbank/internal/freeport"
+	"raftbank/internal/support/freeport"
 	"raftbank/lab/process"
 )
 

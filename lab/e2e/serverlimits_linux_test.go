@@ -15,10 +15,10 @@ import (
 	"time"
 
 	"raftbank/client"
-	"raftbank/internal/freeport"
-	"raftbank/internal/ledger"
-	"raftbank/internal/node"
-	"raftbank/internal/wire"
+	"raftbank/internal/core/ledger"
+	"raftbank/internal/core/wire"
+	"raftbank/internal/server/daemon"
+	"raftbank/internal/support/freeport"
 	"raftbank/lab/process"
 )
 
@@ -168,7 +168,7 @@ func (b *bank) boundsMetricsConnections(addr string) {
 		return err == nil && r.StatusCode == http.StatusOK
 	}
 	var all []net.Conn
-	for i := range 30 * node.MetricsConnections {
+	for i := range 30 * daemon.MetricsConnections {
 		nc, err := net.Dial("tcp", addr)
 		b.must(err)
 		defer func() { _ = nc.Close() }()
@@ -182,7 +182,7 @@ func (b *bank) boundsMetricsConnections(addr string) {
 			open++
 		}
 	}
-	if open != node.MetricsConnections {
-		b.t.Errorf("%d metrics connections stayed open, want %d", open, node.MetricsConnections)
+	if open != daemon.MetricsConnections {
+		b.t.Errorf("%d metrics connections stayed open, want %d", open, daemon.MetricsConnections)
 	}
 }

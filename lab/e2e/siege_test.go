@@ -19,10 +19,10 @@ import (
 	"testing"
 	"time"
 
-	"raftbank/internal/ledger"
-	"raftbank/internal/report"
-	"raftbank/internal/shard"
-	"raftbank/internal/wire"
+	"raftbank/internal/core/ledger"
+	"raftbank/internal/core/shard"
+	"raftbank/internal/core/wire"
+	"raftbank/internal/frontend/report"
 )
 
 var siegeFor = flag.Duration("siege", 1500*time.Millisecond, "how long each attack of TestSiege lasts; from 5s on with the full bounds")

@@ -10,7 +10,7 @@ import (
 	"testing"
 	"time"
 
-	"raftbank/internal/freeport"
+	"raftbank/internal/support/freeport"
 	"raftbank/lab/process"
 )
 
@@ -37,7 +37,7 @@ func fromClone(u user, version string) {
 	u.want(dir, "raftbank --version", "raftbank "+version+"\n")
 	u.want(dir, "raftlab version", "raftlab "+version+"\n")
 	// The other kinds of build need only this much of the program, which is much quicker to build.
-	write(u.t, filepath.Join(dir, "main.go"), `package main; import "raftbank/internal/buildinfo"; func main() { print(buildinfo.Version()) }`)
+	write(u.t, filepath.Join(dir, "main.go"), `package main; import "raftbank/internal/support/buildinfo"; func main() { print(buildinfo.Version()) }`)
 	const probe = "mkdir probe; cp ../main.go probe; go build $flags -o ../version ./probe; ../version 2>&1"
 	u.want(dir, "git -C raftbank archive --prefix=archive/ HEAD | tar -x; cd archive; flags=; "+probe, version+"\n")
 	u.want(dir, "cd raftbank; flags=-buildvcs=true; "+probe, version+".dirty\n")

@@ -47,7 +47,7 @@ func newOrigin(t *testing.T) user {
 		git -c safe.directory="$PWD" ls-files -z --cached --others --exclude-standard |
 			tar -c --null --ignore-failed-read -T - | tar -x -C "$HOST/raftbank.git"
 		cd "$HOST/raftbank.git"
-		sed -i 's/^const base = .*/const base = "0.2.1-dev"/' internal/buildinfo/version.go # also in a release
+		sed -i 's/^const base = .*/const base = "0.2.1-dev"/' internal/support/buildinfo/version.go # also in a release
 		git add -A
 		GIT_COMMITTER_DATE=2026-01-04T09:30:00Z git commit -q -m earlier
 		echo "0.2.1-dev.20260104093000.g$(git rev-parse HEAD | cut -c 1-7)" >../earlier

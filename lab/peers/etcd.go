@@ -19,9 +19,9 @@ import (
 	"go.uber.org/zap"
 
 	"raftbank/client"
-	"raftbank/internal/freeport"
-	"raftbank/internal/loadtest"
-	"raftbank/internal/shard"
+	"raftbank/internal/bench/loadtest"
+	"raftbank/internal/core/shard"
+	"raftbank/internal/support/freeport"
 	"raftbank/lab/process"
 )
 

@@ -9,9 +9,9 @@ import (
 	"slices"
 	"time"
 
-	"raftbank/internal/loadtest"
-	"raftbank/internal/report"
-	"raftbank/internal/shard"
+	"raftbank/internal/bench/loadtest"
+	"raftbank/internal/core/shard"
+	"raftbank/internal/frontend/report"
 	"raftbank/lab/bench"
 )
 

@@ -16,7 +16,7 @@ import (
 
 	"go.etcd.io/etcd/server/v3/etcdmain"
 
-	"raftbank/internal/loadtest"
+	"raftbank/internal/bench/loadtest"
 	"raftbank/lab/bench"
 	"raftbank/lab/process"
 )

@@ -9,7 +9,7 @@ import (
 	"github.com/jackc/pgx/v5/pgconn"
 
 	"raftbank/client"
-	"raftbank/internal/loadtest"
+	"raftbank/internal/bench/loadtest"
 )
 
 func sampleOptions() *options {

@@ -15,9 +15,9 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
-	"raftbank/internal/freeport"
-	"raftbank/internal/loadtest"
-	"raftbank/internal/shard"
+	"raftbank/internal/bench/loadtest"
+	"raftbank/internal/core/shard"
+	"raftbank/internal/support/freeport"
 	"raftbank/lab/process"
 )
 

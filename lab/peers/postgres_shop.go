@@ -9,7 +9,7 @@ import (
 	"github.com/jackc/pgx/v5"
 
 	"raftbank/client"
-	"raftbank/internal/loadtest"
+	"raftbank/internal/bench/loadtest"
 )
 
 // feeRows is the number of rows over which the fee account is spread, so that it is not a lock

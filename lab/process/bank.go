@@ -13,10 +13,10 @@ import (
 	"time"
 
 	"raftbank/client"
-	"raftbank/internal/clienthook"
-	"raftbank/internal/config"
-	"raftbank/internal/freeport"
-	"raftbank/internal/shard"
+	"raftbank/internal/client/clienthook"
+	"raftbank/internal/core/shard"
+	"raftbank/internal/support/config"
+	"raftbank/internal/support/freeport"
 )
 
 // Bounds of waits. They are generous: a loaded machine is no failure, a bank that hangs is.

@@ -9,8 +9,8 @@ import (
 	"time"
 
 	"raftbank/client"
-	"raftbank/internal/ledger"
-	"raftbank/internal/shard"
+	"raftbank/internal/core/ledger"
+	"raftbank/internal/core/shard"
 	"raftbank/lab/linear"
 )
 

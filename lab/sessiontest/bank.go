@@ -3,12 +3,12 @@ package sessiontest
 import (
 	"strconv"
 
-	"raftbank/internal/api"
-	"raftbank/internal/ledger"
-	"raftbank/internal/shard"
-	"raftbank/internal/txn"
-	"raftbank/internal/view"
-	"raftbank/internal/wire"
+	"raftbank/internal/core/api"
+	"raftbank/internal/core/ledger"
+	"raftbank/internal/core/shard"
+	"raftbank/internal/core/txn"
+	"raftbank/internal/core/wire"
+	"raftbank/internal/server/view"
 )
 
 // Bank is all the servers of a topology.

@@ -7,10 +7,10 @@ import (
 	"net"
 	"sync"
 
-	"raftbank/internal/clienthook"
-	"raftbank/internal/ledger"
-	"raftbank/internal/shard"
-	"raftbank/internal/wire"
+	"raftbank/internal/client/clienthook"
+	"raftbank/internal/core/ledger"
+	"raftbank/internal/core/shard"
+	"raftbank/internal/core/wire"
 )
 
 // Serve serves a small bank on free ports of this machine, until stop is called: two clusters of one server each, with

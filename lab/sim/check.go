@@ -11,9 +11,9 @@ import (
 
 	"go.etcd.io/raft/v3/raftpb"
 
-	"raftbank/internal/ledger"
-	"raftbank/internal/shard"
-	"raftbank/internal/txn"
+	"raftbank/internal/core/ledger"
+	"raftbank/internal/core/shard"
+	"raftbank/internal/core/txn"
 )
 
 // checker knows what every shard has committed, what every client was told, and what must hold.

@@ -3,10 +3,10 @@ package sim
 import (
 	"encoding/json"
 
-	"raftbank/internal/api"
-	"raftbank/internal/invariant"
-	"raftbank/internal/ledger"
-	"raftbank/internal/shard"
+	"raftbank/internal/core/api"
+	"raftbank/internal/core/ledger"
+	"raftbank/internal/core/shard"
+	"raftbank/internal/support/invariant"
 )
 
 // backupsAreRight takes a backup as of the last audit that was proven, and restores it: the totals must be those of the audit. The whole history must

@@ -4,8 +4,8 @@ import (
 	"fmt"
 	"strings"
 
-	"raftbank/internal/ledger"
-	"raftbank/internal/txn"
+	"raftbank/internal/core/ledger"
+	"raftbank/internal/core/txn"
 )
 
 // settled reports whether the healed bank has come to rest.

@@ -1,8 +1,8 @@
 package sim
 
 import (
-	"raftbank/internal/ledger"
-	"raftbank/internal/txn"
+	"raftbank/internal/core/ledger"
+	"raftbank/internal/core/txn"
 	"raftbank/lab/linear"
 )
 

@@ -3,7 +3,7 @@ package sim
 import (
 	"math/big"
 
-	"raftbank/internal/ledger"
+	"raftbank/internal/core/ledger"
 )
 
 // postedOnce: an id is posted at most once at a shard, and what it ended as stays.

@@ -1,7 +1,7 @@
 package sim
 
 import (
-	"raftbank/internal/shard"
+	"raftbank/internal/core/shard"
 )
 
 // A strong read of one or several accounts shows the shard as it is at one instant. So of two reads of a shard the later

@@ -3,8 +3,8 @@ package sim
 import (
 	"sort"
 
-	"raftbank/internal/ledger"
-	"raftbank/internal/shard"
+	"raftbank/internal/core/ledger"
+	"raftbank/internal/core/shard"
 )
 
 // spendable is what an account can truly spend from a time on: everything decided counts, whether its

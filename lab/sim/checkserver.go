@@ -1,10 +1,10 @@
 package sim
 
 import (
-	"raftbank/internal/ledger"
-	"raftbank/internal/shard"
-	"raftbank/internal/txn"
-	"raftbank/internal/wire"
+	"raftbank/internal/core/ledger"
+	"raftbank/internal/core/shard"
+	"raftbank/internal/core/txn"
+	"raftbank/internal/core/wire"
 
 	"go.etcd.io/raft/v3/raftpb"
 )

@@ -1,6 +1,6 @@
 package sim
 
-import "raftbank/internal/ledger"
+import "raftbank/internal/core/ledger"
 
 // sessionsAreRight: within one client, which keeps what it was told through its own restarts, reads of an account never go back.
 // That they show the client's own writes is a part of what readsAreRight demands: they show what anybody was told.

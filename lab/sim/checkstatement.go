@@ -1,8 +1,8 @@
 package sim
 
 import (
-	"raftbank/internal/ledger"
-	"raftbank/internal/shard"
+	"raftbank/internal/core/ledger"
+	"raftbank/internal/core/shard"
 )
 
 // statementsAreRight: on every replica that is at the end of its shard's log, from its own disk, the statement of every

@@ -6,11 +6,11 @@ import (
 	"slices"
 	"strings"
 
-	"raftbank/internal/ledger"
-	"raftbank/internal/session"
-	"raftbank/internal/shard"
-	"raftbank/internal/txn"
-	"raftbank/internal/wire"
+	"raftbank/internal/client/session"
+	"raftbank/internal/core/ledger"
+	"raftbank/internal/core/shard"
+	"raftbank/internal/core/txn"
+	"raftbank/internal/core/wire"
 )
 
 // In half of the seeds some clients are clerks: they open accounts, change them, pay with fees, exchange, hold money and capture it, revoke

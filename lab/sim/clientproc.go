@@ -3,10 +3,10 @@ package sim
 import (
 	"fmt"
 
-	"raftbank/internal/session"
-	"raftbank/internal/shard"
-	"raftbank/internal/txn"
-	"raftbank/internal/wire"
+	"raftbank/internal/client/session"
+	"raftbank/internal/core/shard"
+	"raftbank/internal/core/txn"
+	"raftbank/internal/core/wire"
 )
 
 const clientTickUs = 10 * millisecond

@@ -3,8 +3,8 @@ package sim
 import (
 	"slices"
 
-	"raftbank/internal/ledger"
-	life "raftbank/internal/server"
+	"raftbank/internal/core/ledger"
+	"raftbank/internal/server/eventloop"
 )
 
 const (
@@ -30,21 +30,21 @@ type wallClock struct {
 }
 
 // readClocks returns what the machine's clocks show.
-func (s *server) readClocks() life.Reading {
+func (s *server) readClocks() eventloop.Reading {
 	offNs := s.skewNs + s.clockNs
 	s.aheadNs, s.lastingNs = max(s.aheadNs, offNs+s.briefNs), max(s.lastingNs, offNs)
 	if s.offsetNs == nil && s.briefNs != 0 {
 		s.bootedInJump, s.lastingNs = true, max(s.lastingNs, offNs+s.briefNs)
 	}
-	return life.Reading{WallNs: s.w.now*1000 + offNs + s.briefNs, MonotonicNs: s.w.now * 1000}
+	return eventloop.Reading{WallNs: s.w.now*1000 + offNs + s.briefNs, MonotonicNs: s.w.now * 1000}
 }
 
-// saveClock keeps the server's trusted offset, as package node does in the data directory.
+// saveClock keeps the server's trusted offset, as package daemon does in the data directory.
 func (s *server) saveClock() {
 	if s.offsetNs == nil {
 		s.offsetNs = new(int64)
 	}
-	*s.offsetNs = s.life.ClockOffset()
+	*s.offsetNs = s.eventloop.ClockOffset()
 }
 
 // planBriefJumps lets wall clocks jump and return throughout the safety phase, in half of the seeds.

@@ -11,7 +11,7 @@ import (
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 
-	"raftbank/internal/store"
+	"raftbank/internal/storage/store"
 )
 
 // sectorBytes is what a disk writes whole or not at all.

@@ -11,7 +11,7 @@ import (
 	"strconv"
 	"strings"
 
-	"raftbank/internal/store"
+	"raftbank/internal/storage/store"
 )
 
 // wipe empties the disk, as a new one in place of a broken one.

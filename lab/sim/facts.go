@@ -4,8 +4,8 @@ import (
 	"encoding/binary"
 	"maps"
 
-	"raftbank/internal/ledger"
-	"raftbank/internal/shard"
+	"raftbank/internal/core/ledger"
+	"raftbank/internal/core/shard"
 )
 
 // recordDecimals asks a cluster to record a currency's decimal places, whatever its format level is.

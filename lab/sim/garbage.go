@@ -6,9 +6,9 @@ import (
 	"encoding/binary"
 	"hash/crc32"
 
-	"raftbank/internal/ledger"
-	"raftbank/internal/shard"
-	"raftbank/internal/wire"
+	"raftbank/internal/core/ledger"
+	"raftbank/internal/core/shard"
+	"raftbank/internal/core/wire"
 )
 
 // Bytes of a frame before its body: length, checksum, version, type.

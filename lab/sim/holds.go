@@ -4,7 +4,7 @@ import (
 	"math"
 	"slices"
 
-	"raftbank/internal/ledger"
+	"raftbank/internal/core/ledger"
 )
 
 // extendHold replays the extension of a hold.

@@ -3,8 +3,8 @@ package sim
 import (
 	"bytes"
 
-	"raftbank/internal/replica"
-	"raftbank/internal/wire"
+	"raftbank/internal/core/wire"
+	"raftbank/internal/server/replica"
 )
 
 // fetchPlan is how replicas fetch checkpoints, and when they have to.

@@ -1,6 +1,6 @@
 package sim
 
-import "raftbank/internal/ledger"
+import "raftbank/internal/core/ledger"
 
 // upgrade describes a bank that is founded at the format level of the last release, and whose
 // clusters are raised one by one while it runs. The zero value is a bank founded at the newest level.

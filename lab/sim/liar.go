@@ -4,10 +4,10 @@ import (
 	"math"
 	"slices"
 
-	"raftbank/internal/ledger"
-	"raftbank/internal/shard"
-	"raftbank/internal/txn"
-	"raftbank/internal/wire"
+	"raftbank/internal/core/ledger"
+	"raftbank/internal/core/shard"
+	"raftbank/internal/core/txn"
+	"raftbank/internal/core/wire"
 )
 
 // liarConn is the connection of strangers. Nobody reads what comes back.

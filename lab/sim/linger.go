@@ -3,7 +3,7 @@ package sim
 import (
 	"slices"
 
-	"raftbank/internal/shard"
+	"raftbank/internal/core/shard"
 )
 
 // trouble is what a server may be in while the rest of its shard is healthy. The zero value: none.

@@ -4,10 +4,10 @@ import (
 	"errors"
 	"slices"
 
-	"raftbank/internal/ledger"
-	"raftbank/internal/raftgroup"
-	"raftbank/internal/replica"
-	"raftbank/internal/shard"
+	"raftbank/internal/core/ledger"
+	"raftbank/internal/core/shard"
+	"raftbank/internal/server/raftgroup"
+	"raftbank/internal/server/replica"
 )
 
 // In some seeds more is lost than a shard can bear. The directories of a majority are put back to earlier moments, or those of the whole bank to

@@ -9,8 +9,8 @@ import (
 	"strings"
 	"testing"
 
-	"raftbank/internal/invariant"
-	"raftbank/internal/ledger"
+	"raftbank/internal/core/ledger"
+	"raftbank/internal/support/invariant"
 )
 
 // guards are lines that no leader of this program reaches, sound or with a planted bug: a commit is a FINISH of votes by their rows, and

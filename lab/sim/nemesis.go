@@ -1,7 +1,7 @@
 package sim
 
 import (
-	"raftbank/internal/shard"
+	"raftbank/internal/core/shard"
 )
 
 // nemesis causes faults and ends them.

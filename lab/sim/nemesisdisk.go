@@ -1,7 +1,7 @@
 package sim
 
 import (
-	"raftbank/internal/shard"
+	"raftbank/internal/core/shard"
 )
 
 // failDisk lets a disk fail for a moment, without damage to what it holds.

@@ -6,8 +6,8 @@ import (
 	"maps"
 	"slices"
 
-	"raftbank/internal/shard"
-	"raftbank/internal/wire"
+	"raftbank/internal/core/shard"
+	"raftbank/internal/core/wire"
 )
 
 // network carries messages. Between servers every message may be lost, doubled, delayed, overtaken

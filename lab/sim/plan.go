@@ -6,8 +6,8 @@ import (
 	"slices"
 	"strings"
 
+	"raftbank/internal/core/shard"
 	"raftbank/internal/planted"
-	"raftbank/internal/shard"
 )
 
 // Options of one run. Zero sizes are drawn from the seed.

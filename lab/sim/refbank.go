@@ -4,8 +4,8 @@ import (
 	"encoding/binary"
 	"math/big"
 
-	"raftbank/internal/ledger"
-	"raftbank/internal/shard"
+	"raftbank/internal/core/ledger"
+	"raftbank/internal/core/shard"
 )
 
 // What an operation does to accounts, written down once more: by its records, side by side, with big numbers.

@@ -4,8 +4,8 @@ import (
 	"math/big"
 	"slices"
 
-	"raftbank/internal/ledger"
-	"raftbank/internal/shard"
+	"raftbank/internal/core/ledger"
+	"raftbank/internal/core/shard"
 )
 
 // refShard is the transition table of docs/PROTOCOL.md, section 4, written down once more as naively as

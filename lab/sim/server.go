@@ -4,14 +4,14 @@ import (
 	"errors"
 	"fmt"
 
-	"raftbank/internal/datadir"
-	"raftbank/internal/raftgroup"
-	"raftbank/internal/raftlog"
-	"raftbank/internal/replica"
-	life "raftbank/internal/server"
-	"raftbank/internal/shard"
-	"raftbank/internal/store"
-	"raftbank/internal/wire"
+	"raftbank/internal/core/shard"
+	"raftbank/internal/core/wire"
+	"raftbank/internal/server/eventloop"
+	"raftbank/internal/server/raftgroup"
+	"raftbank/internal/server/replica"
+	"raftbank/internal/storage/datadir"
+	"raftbank/internal/storage/raftlog"
+	"raftbank/internal/storage/store"
 )
 
 const (
@@ -20,10 +20,10 @@ const (
 )
 
 // input is one thing that arrived at a process.
-type input = life.Input
+type input = eventloop.Input
 
 // server is one server process, its disk, and what is left of them after a crash. It carries out the steps of a
-// life, as package node does, without goroutines.
+// life, as package daemon does, without goroutines.
 type server struct {
 	w     *world
 	id    shard.ServerID
@@ -58,7 +58,7 @@ type server struct {
 // process is what dies with a crash.
 type process struct {
 	dir  *datadir.Dir
-	life *life.Server
+	life *eventloop.Server
 	// What life holds at present, for the checkers. former is nil once the server serves, the others before.
 	former  *raftgroup.Former
 	log     *raftlog.Log
@@ -178,9 +178,9 @@ func (s *server) open() {
 		return
 	}
 	p := &s.w.plan
-	s.life, err = life.New(life.Options{
+	s.life, err = eventloop.New(eventloop.Options{
 		Dir: s.dir, Replace: s.replacing, Random: s.rng.Uint64(),
-		Clock: life.ClockOptions{LastsNs: jumpLastsUs * 1000, OffsetNs: s.offsetNs},
+		Clock: eventloop.ClockOptions{LastsNs: jumpLastsUs * 1000, OffsetNs: s.offsetNs},
 		Store: store.Options{
 			Table: s.disk.openTable, Window: p.ids.window, Buckets: p.ids.buckets, FilterBytes: p.ids.filterBytes,
 			CacheBytes: 4096, HistoryBytes: p.historyBytes,
@@ -248,21 +248,21 @@ func (s *server) handOver() error {
 	s.inbox = nil
 	if s.tickDue {
 		s.tickDue = false
-		if err := s.life.Tick(); err != nil {
+		if err := s.eventloop.Tick(); err != nil {
 			return err
 		}
 	}
 	if s.saved {
 		s.saved = false
 		s.w.count("bank", "checkpoints", 1)
-		if err := s.life.Saved(nil); err != nil {
+		if err := s.eventloop.Saved(nil); err != nil {
 			return err
 		}
 	}
 	if s.former != nil {
 		s.overhear(inputs)
 	}
-	s.life.Take(inputs)
+	s.eventloop.Take(inputs)
 	return nil
 }
 
@@ -281,7 +281,7 @@ func (s *server) overhear(inputs []input) {
 func (s *server) live() {
 	s.waiting = false
 	for s.up && !s.waiting && !s.writing && !s.w.stopped {
-		step, err := s.life.Next(s.readClocks())
+		step, err := s.eventloop.Next(s.readClocks())
 		s.saveClock()
 		if err != nil {
 			s.exit(err)
@@ -304,29 +304,29 @@ func (s *server) pass() {
 	}
 }
 
-func (s *server) carryOut(step *life.Step) error {
+func (s *server) carryOut(step *eventloop.Step) error {
 	switch step.Do {
-	case life.Wait:
+	case eventloop.Wait:
 		s.waiting = true
 		if step.Busy || len(s.inbox) > 0 || s.tickDue || s.saved {
 			s.wake()
 		}
-	case life.Send:
+	case eventloop.Send:
 		s.send(step.Output)
-	case life.Write:
+	case eventloop.Write:
 		return s.write(step.Output)
-	case life.Save:
+	case eventloop.Save:
 		s.save(step.Checkpoint)
-	case life.Prepare:
+	case eventloop.Prepare:
 		s.prepare(step.Segment)
-	case life.Opened:
+	case eventloop.Opened:
 		return s.opened()
-	case life.Serve:
+	case eventloop.Serve:
 		s.serves()
-	case life.Install:
+	case eventloop.Install:
 		s.installs()
-	case life.Stop:
-		if err := s.life.Close(); err != nil {
+	case eventloop.Stop:
+		if err := s.eventloop.Close(); err != nil {
 			return err
 		}
 		s.die(false, "stopped")
@@ -360,7 +360,7 @@ func (s *server) written() {
 
 // opened compares what was opened with what the disk had confirmed.
 func (s *server) opened() error {
-	s.log, s.store = s.life.Log(), s.life.Store()
+	s.log, s.store = s.eventloop.Log(), s.eventloop.Store()
 	s.disk.opened()
 	hs, _, err := s.log.InitialState()
 	s.w.check.recovered(s, hs)
@@ -375,10 +375,10 @@ func (s *server) serves() {
 	} else {
 		s.w.recovery("installed a checkpoint of another replica")
 	}
-	if s.machine == nil && s.life.Replica() != nil {
+	if s.machine == nil && s.eventloop.Replica() != nil {
 		s.serving = s.w.now
 	}
-	s.machine, s.intake = s.life.Replica(), s.life.Intake()
+	s.machine, s.intake = s.eventloop.Replica(), s.eventloop.Intake()
 	if alarm := s.machine.Group.Alarm(); alarm != "" {
 		s.alarmed(alarm)
 	}
@@ -429,7 +429,7 @@ func (s *server) send(out *replica.Output) {
 	if s.machine != nil {
 		s.w.check.observe(s)
 	} else {
-		s.former = s.life.Former()
+		s.former = s.eventloop.Former()
 	}
 	for i := range out.Events {
 		s.w.say(s.name(), "%s %s", out.Events[i].Text, attrs(out.Events[i].Attrs))
@@ -523,7 +523,7 @@ func (s *server) stop() {
 	}
 	s.w.say(s.name(), "stops in an orderly way")
 	s.stopping = true
-	s.life.Stop()
+	s.eventloop.Stop()
 	s.wake()
 }
 

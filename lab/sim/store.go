@@ -3,7 +3,7 @@ package sim
 import (
 	"fmt"
 
-	"raftbank/internal/store"
+	"raftbank/internal/storage/store"
 )
 
 // idPlan is the shape of the id index, which is small so that a run fills several tiers of buckets

@@ -3,9 +3,9 @@ package sim
 import (
 	"slices"
 
-	"raftbank/internal/ledger"
-	"raftbank/internal/shard"
-	"raftbank/internal/wire"
+	"raftbank/internal/core/ledger"
+	"raftbank/internal/core/shard"
+	"raftbank/internal/core/wire"
 )
 
 // crowd lets clients meet on two accounts of a shard within a short time. Each account has a transfer with another

@@ -3,10 +3,10 @@ package sim
 import (
 	"fmt"
 
-	"raftbank/internal/ledger"
-	"raftbank/internal/session"
-	"raftbank/internal/shard"
-	"raftbank/internal/txn"
+	"raftbank/internal/client/session"
+	"raftbank/internal/core/ledger"
+	"raftbank/internal/core/shard"
+	"raftbank/internal/core/txn"
 )
 
 // lastUs bounds the last transfers: a client's deadline, and a little more.

@@ -11,11 +11,11 @@ import (
 	"runtime/debug"
 	"strings"
 
-	"raftbank/internal/invariant"
-	"raftbank/internal/ledger"
+	"raftbank/internal/core/ledger"
+	"raftbank/internal/core/shard"
+	"raftbank/internal/core/txn"
 	"raftbank/internal/planted"
-	"raftbank/internal/shard"
-	"raftbank/internal/txn"
+	"raftbank/internal/support/invariant"
 )
 
 // event is something that happens at a simulated time.

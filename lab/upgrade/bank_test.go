@@ -9,12 +9,12 @@ import (
 	"time"
 
 	"raftbank/client"
-	"raftbank/internal/clienthook"
-	"raftbank/internal/freeport"
-	"raftbank/internal/ledger"
-	"raftbank/internal/node"
-	"raftbank/internal/shard"
-	"raftbank/internal/wire"
+	"raftbank/internal/client/clienthook"
+	"raftbank/internal/core/ledger"
+	"raftbank/internal/core/shard"
+	"raftbank/internal/core/wire"
+	"raftbank/internal/server/daemon"
+	"raftbank/internal/support/freeport"
 	"raftbank/lab/process"
 )
 
@@ -57,8 +57,8 @@ func openBankIn(t *testing.T, dir, currency string, decimals ...table) *bank {
 			own = b.with(decimals[i])
 		}
 		go func() {
-			b.ended <- node.Run(ctx, node.Options{Server: s.ID, Topology: own, DataDir: filepath.Join(dir, s.ID.String()),
-				Logger: slog.New(slog.DiscardHandler), Storage: node.Storage{SegmentSize: 16 << 10, CheckpointSize: 64 << 10}})
+			b.ended <- daemon.Run(ctx, daemon.Options{Server: s.ID, Topology: own, DataDir: filepath.Join(dir, s.ID.String()),
+				Logger: slog.New(slog.DiscardHandler), Storage: daemon.Storage{SegmentSize: 16 << 10, CheckpointSize: 64 << 10}})
 		}()
 	}
 	t.Cleanup(b.close)

@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"raftbank/client"
-	"raftbank/internal/clienthook"
+	"raftbank/internal/client/clienthook"
 )
 
 // farEnd is when holds end that are still there when the directory is read.

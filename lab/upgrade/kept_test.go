@@ -18,10 +18,10 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 
 	"raftbank/client"
-	"raftbank/internal/datadir"
-	"raftbank/internal/ledger"
-	"raftbank/internal/shard"
-	"raftbank/internal/store"
+	"raftbank/internal/core/ledger"
+	"raftbank/internal/core/shard"
+	"raftbank/internal/storage/datadir"
+	"raftbank/internal/storage/store"
 )
 
 var keep = flag.String("keep", "", "make testdata/NAME.tar.gz: data directories as this version writes them")

@@ -13,9 +13,9 @@ import (
 	"time"
 
 	"raftbank/client"
-	"raftbank/internal/clienthook"
-	"raftbank/internal/ledger"
-	"raftbank/internal/shard"
+	"raftbank/internal/client/clienthook"
+	"raftbank/internal/core/ledger"
+	"raftbank/internal/core/shard"
 	"raftbank/lab/linear"
 	"raftbank/lab/process"
 	"raftbank/lab/recorder"

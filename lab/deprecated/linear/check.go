@@ -8,7 +8,7 @@ import (
 	"sync"
 
 	"raftbank/client"
-	"raftbank/internal/shard"
+	"raftbank/internal/core/shard"
 )
 
 // linearCheck checks histories as they come and adds up what is said of them.

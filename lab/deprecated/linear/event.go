@@ -9,8 +9,8 @@ import (
 	"io"
 	"strconv"
 
-	"raftbank/internal/ledger"
-	"raftbank/internal/shard"
+	"raftbank/internal/core/ledger"
+	"raftbank/internal/core/shard"
 )
 
 // Kinds of events.

@@ -10,7 +10,7 @@ import (
 
 	"pgregory.net/rapid"
 
-	"raftbank/internal/ledger"
+	"raftbank/internal/core/ledger"
 )
 
 func units(in, out uint64) Sums { return Sums{In: ledger.Units(in), Out: ledger.Units(out)} }

@@ -11,8 +11,8 @@ import (
 	"time"
 
 	"raftbank/client"
-	"raftbank/internal/ledger"
-	"raftbank/internal/shard"
+	"raftbank/internal/core/ledger"
+	"raftbank/internal/core/shard"
 )
 
 const (

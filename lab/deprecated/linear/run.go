@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"raftbank/client"
-	"raftbank/internal/shard"
+	"raftbank/internal/core/shard"
 )
 
 // Options say what to record or to read. The first fields are the flags of the same names.

@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"slices"
 
-	"raftbank/internal/shard"
+	"raftbank/internal/core/shard"
 )
 
 // session is what one client must see of one account from now on.

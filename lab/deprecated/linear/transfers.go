@@ -3,8 +3,8 @@ package linear
 import (
 	"fmt"
 
-	"raftbank/internal/ledger"
-	"raftbank/internal/shard"
+	"raftbank/internal/core/ledger"
+	"raftbank/internal/core/shard"
 )
 
 // Transfer is one recorded transfer, with everything that the recording tells of it.

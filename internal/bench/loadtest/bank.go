@@ -1,0 +1,202 @@
+package loadtest
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"maps"
+	"path/filepath"
+	"time"
+
+	"raftbank/client"
+	"raftbank/internal/client/clienthook"
+	"raftbank/internal/core/shard"
+)
+
+// Bank is a running raftbank as a Target.
+type Bank struct {
+	topology *shard.Topology
+	token    string
+	deadline time.Duration
+	inFlight int
+	control  *client.Client // asks for figures, beside the load
+	// Processes are the servers' processes, if they run on this machine and are known: the kernel then
+	// answers at once what a loaded server answers late. Set before the first use.
+	Processes []int
+	// Dirs are the servers' data directories, if they are known. Set before the first use.
+	Dirs []string
+}
+
+// statusTries is how often servers are asked for their figures: a saturated one answers late.
+const statusTries = 8
+
+// OpenBank returns a bank as a target for a load. Close it. An open bank needs no token.
+// Errors: those of client.Open.
+func OpenBank(t *shard.Topology, token string, o Options, deadline time.Duration) (*Bank, error) {
+	control, err := client.OpenWith(clienthook.Topology(t), "", client.Options{Token: token, Deadline: deadline})
+	if err != nil {
+		return nil, err
+	}
+	return &Bank{topology: t, token: token, deadline: deadline, inFlight: o.Batch * o.InFlight, control: control}, nil
+}
+
+// Close ends the connections for figures; sessions are closed by Run.
+func (b *Bank) Close() error { return b.control.Close() }
+
+// Connect implements Target. It reads a balance of every cluster, so that the connections stand and the
+// leaders are known.
+func (b *Bank) Connect(ctx context.Context, _ int) (Session, error) {
+	c, err := client.OpenWith(clienthook.Topology(b.topology), "", client.Options{Token: b.token, Deadline: b.deadline, MaxInFlight: b.inFlight + 64})
+	if err != nil {
+		return nil, err
+	}
+	for i := range b.topology.Clusters {
+		if _, err := c.Balance(ctx, client.Account(b.topology.Clusters[i].Range.First)); err != nil {
+			return nil, errors.Join(err, c.Close())
+		}
+	}
+	return &bankSession{c}, nil
+}
+
+// Usage implements Target from the counters of status, and from the kernel for processes that are known.
+// Servers that do not answer are an error: half of a bank's CPU time would look like a fast bank.
+func (b *Bank) Usage(ctx context.Context) (map[string]uint64, error) {
+	var local map[string]uint64
+	var localErr error
+	if len(b.Processes) > 0 {
+		local, localErr = ProcessUsage(b.Processes...)
+	}
+	out, err := b.counters(ctx)
+	if out == nil {
+		out = map[string]uint64{}
+	}
+	if localErr == nil {
+		maps.Copy(out, local)
+	}
+	if len(b.Dirs) > 0 {
+		out[UsageStored] = storedBytes(b.Dirs...)
+	}
+	return out, err
+}
+
+// storedBytes returns the size of the history, id index and checkpoints in some data directories.
+// They are in subdirectories; the files at the top are the Raft log, whose size is bounded. It
+// skips files that it cannot read, because a running server deletes files at any time.
+func storedBytes(dirs ...string) (sum uint64) {
+	for _, dir := range dirs {
+		_ = filepath.WalkDir(dir, func(path string, e fs.DirEntry, err error) error {
+			if err == nil && e.Type().IsRegular() && filepath.Dir(path) != filepath.Clean(dir) {
+				if info, err := e.Info(); err == nil {
+					sum += uint64(info.Size())
+				}
+			}
+			return nil
+		})
+	}
+	return sum
+}
+
+func (b *Bank) counters(ctx context.Context) (map[string]uint64, error) {
+	var last error
+	for range statusTries {
+		status, err := b.control.Status(ctx)
+		if err != nil {
+			return nil, err
+		}
+		var all []map[string]uint64
+		last = nil
+		for _, c := range status.Shards {
+			for i := range c.Servers {
+				if s := &c.Servers[i]; !s.Up && last == nil {
+					last = fmt.Errorf("server %d did not report its metrics: %s", s.Server, s.Note)
+				}
+				all = append(all, c.Servers[i].Counters)
+			}
+		}
+		if last == nil || ctx.Err() != nil {
+			return SumUsage(all), last
+		}
+	}
+	return nil, last
+}
+
+// SumUsage adds the figures of several servers. A figure that one of them lacks is left out.
+func SumUsage(all []map[string]uint64) map[string]uint64 {
+	out := map[string]uint64{}
+	for _, name := range usageNames {
+		var sum uint64
+		known := len(all) > 0
+		for _, one := range all {
+			n, ok := one[name]
+			known = known && ok
+			sum += n
+		}
+		if known {
+			out[name] = sum
+		}
+	}
+	if _, known := out[UsageRSS]; known {
+		for _, one := range all {
+			out[UsagePeak] = max(out[UsagePeak], one[UsageRSS])
+		}
+	}
+	return out
+}
+
+// Check asks whether money was conserved and replicas agree.
+func (b *Bank) Check(ctx context.Context) (client.Check, error) {
+	return b.control.CheckConservation(ctx)
+}
+
+// Versions returns the program versions that servers report, joined; "" if none does.
+func (b *Bank) Versions(ctx context.Context) (string, error) {
+	status, err := b.control.Status(ctx)
+	if err != nil {
+		return "", err
+	}
+	text := ""
+	for _, c := range status.Shards {
+		for i := range c.Servers {
+			if v := c.Servers[i].Version; v != "" && v != text {
+				if text != "" {
+					return text + " and " + v, nil
+				}
+				text = v
+			}
+		}
+	}
+	return text, nil
+}
+
+type bankSession struct{ c *client.Client }
+
+// Transfer implements Session. One transfer takes the way that a caller with one transfer would.
+func (s *bankSession) Transfer(ctx context.Context, ts []client.Transfer) (client.Tally, error) {
+	if len(ts) > 1 {
+		tally, err := s.c.TransferMany(ctx, ts)
+		return tally, ending(err)
+	}
+	r, err := s.c.Transfer(ctx, ts[0])
+	if err == nil {
+		return client.Tally{Committed: []client.Commits{{Kind: r.Kind, Count: 1, Latency: r.Latency}}}, nil
+	}
+	return client.Tally{Others: []client.Other{{Result: r}}}, ending(err)
+}
+
+// ending leaves of an error what ends a run: that a transfer did not commit is an outcome like others.
+func ending(err error) error {
+	if errors.Is(err, client.ErrClosed) || errors.Is(err, client.ErrUnauthorised) {
+		return err
+	}
+	return nil
+}
+
+// Read implements Session.
+func (s *bankSession) Read(ctx context.Context, a client.Account) error {
+	_, err := s.c.Balance(ctx, a)
+	return err
+}
+
+// Close implements Session.
+func (s *bankSession) Close() error { return s.c.Close() }

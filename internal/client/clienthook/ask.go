@@ -1,0 +1,90 @@
+package clienthook
+
+import (
+	"context"
+	"crypto/rand"
+	"encoding/json"
+	"fmt"
+	"time"
+
+	"raftbank/internal/core/shard"
+	"raftbank/internal/core/wire"
+	"raftbank/internal/network/transport"
+)
+
+// Bounds of a request that goes past the client.
+const (
+	askBound = 5 * time.Second
+	askPause = 50 * time.Millisecond // before the servers of a shard are asked again who leads
+)
+
+// Ask sends one request over a connection of its own and returns the reply.
+func Ask(ctx context.Context, addr string, m wire.Message) (*wire.Reply, error) {
+	ctx, cancel := context.WithTimeout(ctx, askBound)
+	defer cancel()
+	var h wire.Hello
+	rand.Read(h.Nonce[:])
+	c, _, err := transport.Dial(ctx, addr, h)
+	if err != nil {
+		return nil, err
+	}
+	stop := context.AfterFunc(ctx, func() { c.Close() })
+	defer stop()
+	defer c.Close()
+	if err := c.Send(m); err != nil {
+		return nil, err
+	}
+	for {
+		got, err := c.Receive()
+		if err != nil {
+			return nil, fmt.Errorf("server at %s: %w", addr, err)
+		}
+		if reply, ok := got.(*wire.Reply); ok && reply.Request == wire.HeaderOf(m).Request {
+			return reply, nil
+		}
+	}
+}
+
+// askLeader sends a request to whoever leads a shard.
+func askLeader(ctx context.Context, t *shard.Topology, s shard.ID, build func(wire.Header) wire.Message) (*wire.Reply, error) {
+	ctx, cancel := context.WithTimeout(ctx, askBound)
+	defer cancel()
+	var last error
+	for ctx.Err() == nil {
+		for _, server := range t.Cluster(s).Servers {
+			reply, err := Ask(ctx, server.Addr, build(wire.Header{Request: 1, Shard: s, Epoch: shard.MapEpoch}))
+			switch {
+			case err != nil:
+				last = err
+			case reply.Status == wire.StatusOK:
+				return reply, nil
+			default:
+				last = fmt.Errorf("server %s refused the request: status %d %s", server.ID, reply.Status, reply.Text)
+			}
+		}
+		select {
+		case <-ctx.Done():
+		case <-time.After(askPause):
+		}
+	}
+	return nil, fmt.Errorf("%s: %w", s, last)
+}
+
+// Fault sets the faults of a server's transport. Servers refuse it without --allow-faults.
+func Fault(ctx context.Context, t *shard.Topology, s shard.ServerID, f transport.Faults) error {
+	server, cluster, ok := t.Server(s)
+	if !ok {
+		return fmt.Errorf("this bank has no server %s", s)
+	}
+	body, err := json.Marshal(f)
+	if err != nil {
+		return err
+	}
+	reply, err := Ask(ctx, server.Addr, &wire.AdminRequest{
+		Header: wire.Header{Request: 1, Shard: cluster.Shard, Epoch: shard.MapEpoch}, Kind: wire.AdminFault, Body: body,
+	})
+	if err == nil && reply.Status != wire.StatusOK {
+		err = fmt.Errorf("server %s refused the request: %s", s, reply.Text)
+	}
+	return err
+}

@@ -1,0 +1,40 @@
+package clienthook
+
+import (
+	"context"
+	"time"
+
+	"raftbank/internal/core/shard"
+)
+
+// Hook changes how client.Open opens a client.
+type Hook struct {
+	Topology *shard.Topology // the bank's configuration; nil: the servers tell it
+	// CrashPoint makes Crash be called at one crash point of docs/PROTOCOL.md, section 11 (1 to 8; point 9 is Lie); 0: never.
+	CrashPoint int
+	// Crash ends the process; it must not return. Required with CrashPoint. If the caller has just been given an outcome,
+	// it is called 100 ms later, so that it can be said.
+	Crash func()
+	// HoldWait is how long a search for a hold waits for slow clusters; 0: the default. Tests on real
+	// clocks raise it, so that a busy machine does not look like an outage.
+	HoldWait time.Duration
+	// KnownAccounts bounds the accounts whose names the client remembers; 0: the default. Commands
+	// that pass over all accounts once lower it to save memory.
+	KnownAccounts int
+}
+
+type key struct{}
+
+// With returns a context with which client.Open takes the hook.
+func With(ctx context.Context, h Hook) context.Context { return context.WithValue(ctx, key{}, h) }
+
+// Topology returns a context with which client.Open asks no server for the configuration.
+func Topology(t *shard.Topology) context.Context {
+	return With(context.Background(), Hook{Topology: t})
+}
+
+// Of returns a context's hook; the zero value if it has none.
+func Of(ctx context.Context) Hook {
+	h, _ := ctx.Value(key{}).(Hook)
+	return h
+}

@@ -1,0 +1,71 @@
+package session
+
+import (
+	"encoding/binary"
+	"testing"
+
+	"raftbank/internal/core/ledger"
+	"raftbank/internal/core/shard"
+	"raftbank/internal/core/wire"
+)
+
+// BenchmarkRoad is what a transfer costs its client's engine, by how it comes: in a batch of 4096 or alone, 256 of them
+// between two flushes; within a shard or between two. What the servers do is not measured.
+func BenchmarkRoad(b *testing.B) {
+	for _, x := range []struct {
+		name   string
+		credit uint64 // of the first transfer
+		batch  bool
+	}{{"intra/batch", 2, true}, {"intra/single", 2, false}, {"cross/batch", 11, true}, {"cross/single", 11, false}} {
+		b.Run(x.name, func(b *testing.B) { benchRoad(b, x.credit, x.batch) })
+	}
+}
+
+func benchRoad(b *testing.B, credit uint64, batch bool) {
+	c := &crossBench{b: b, e: warm(New(Options{Topology: smallBank()}))}
+	for id := shard.ServerID(1); id <= 6; id++ {
+		c.e.ConnUp(id)
+	}
+	c.flush()
+	size := 256
+	if batch {
+		size = benchBatch
+	}
+	b.ReportAllocs()
+	b.ResetTimer()
+	for range b.N {
+		b.StopTimer()
+		records := make([]ledger.Record, size)
+		for i := range records {
+			c.last++
+			records[i] = record(ledger.TransferID{}, 1+c.last%9, credit+c.last%9, 1)
+			binary.BigEndian.PutUint64(records[i][8:], c.last)
+		}
+		b.StartTimer()
+		if batch {
+			c.e.TransferBatch(records)
+		} else {
+			for i := range records {
+				c.e.Transfer(records[i : i+1 : i+1])
+			}
+		}
+		c.flush()
+		c.answer()
+		c.flush()
+		c.e.Tick()
+	}
+	b.StopTimer()
+	c.e.Drain()
+	c.flush()
+	c.answer()
+	if want := b.N * size; c.ended != want || c.e.InFlight() > 0 {
+		b.Fatalf("%d of %d committed, %d in flight", c.ended, want, c.e.InFlight())
+	}
+	b.ReportMetric(float64(b.Elapsed().Nanoseconds())/float64(b.N*size), "ns/transfer")
+}
+
+// commit lets every transfer of a request commit.
+func (a *benchServer) commit(m *wire.TransferRequest, reply *wire.Reply) {
+	a.runs = append(a.runs[:0], wire.Run{Count: uint32(len(m.Records))})
+	reply.Committed = a.runs
+}

@@ -1,0 +1,82 @@
+package session
+
+import (
+	"strings"
+	"testing"
+
+	"raftbank/internal/core/ledger"
+	"raftbank/internal/core/wire"
+)
+
+// TestTwoAnswersOfOneShardAreOneTombstone: a CANCEL that was slow goes out again, and both copies
+// are answered. The other cluster has no tombstone yet: the transfer could still be applied there.
+func TestTwoAnswersOfOneShardAreOneTombstone(t *testing.T) {
+	w := newWorld(t, Options{})
+	w.ups(1, 4)
+	w.ops[w.e.Cancel(w.id("a"))] = "a"
+	w.flush()
+	w.arrive()
+	w.answer()
+	w.flush() // CANCEL to both
+	for range 120 {
+		w.e.Tick()
+		w.flush()
+	}
+	w.arrive(1)
+	if len(w.replies) < 2 {
+		t.Fatalf("want a copy of CANCEL, got %d replies\n%s", len(w.replies), w.out.String())
+	}
+	w.answer(1)
+	w.flush()
+	if strings.Contains(w.out.String(), "done a") {
+		t.Fatalf("cancelled without a tombstone in C2:\n%s", w.out.String())
+	}
+	w.run()
+	if !strings.Contains(w.out.String(), "done a aborted cancelled") {
+		t.Errorf("not cancelled in the end:\n%s", w.out.String())
+	}
+}
+
+// answerSent answers every request that is in flight with reply, instead of asking the bank.
+func (w *world) answerSent(reply wire.Reply) {
+	for _, f := range w.sent {
+		r := reply
+		r.Request = wire.HeaderOf(f.m).Request
+		w.e.StepReply(f.to, &r)
+	}
+	w.sent = nil
+}
+
+func TestRefuseCancelsBeforeTheUpgrade(t *testing.T) {
+	w := newWorld(t, Options{})
+	w.ups(1, 4)
+	w.ops[w.e.Refuse(w.id("a"), ledger.ReasonNoAccount)] = "a"
+	w.flush()
+	w.arrive()
+	w.answer()
+	w.flush()
+	w.answerSent(wire.Reply{Status: wire.StatusBadRequest})
+	w.live(50)
+	if o, _ := w.bank.State(2).Lookup(w.id("a")); o.Reason != ledger.ReasonCancelled || !strings.Contains(w.out.String(), "done a aborted no_account") {
+		t.Errorf("C2 recorded %s:\n%s", o.Reason, w.out.String())
+	}
+}
+
+// TestDroppedDeferral: a transfer that its shard has stopped deferring is sent again if there is
+// time. Otherwise it is reported as not applied, and its id stays unused.
+func TestDroppedDeferral(t *testing.T) {
+	for deadline, want := range map[uint64]string{300: "done a unavailable", 1000: "done a committed"} {
+		w := newWorld(t, Options{DeadlineTicks: deadline, AnswerTicks: 1000})
+		w.ups(1, 4)
+		w.ops[w.e.Transfer(ledger.Operation{record(w.id("a"), 1, 2, 1)})] = "a"
+		w.flush()
+		for range wire.DeferMs / 10 {
+			w.e.Tick()
+		}
+		w.answerSent(wire.Reply{Status: wire.StatusOK, Results: []wire.Result{{Code: ledger.ResultDefer, Reason: ledger.ReasonTimedOut}}})
+		w.live(200)
+		if out := w.out.String(); !strings.Contains(out, want) || strings.Contains(out, "INQUIRE") {
+			t.Errorf("deadline %d: want %q without an inquiry:\n%s", deadline, want, out)
+		}
+	}
+}

@@ -1,0 +1,233 @@
+package session
+
+import (
+	"slices"
+	"testing"
+
+	"raftbank/internal/core/ledger"
+	"raftbank/internal/core/txn"
+	"raftbank/internal/core/wire"
+)
+
+// shedBatch is the transfers of a batch in these tests.
+const shedBatch = 1000
+
+// slowServer answers whole requests every 16 ticks, until it has done so many transfers.
+type slowServer struct {
+	e        *Engine
+	takes    int
+	busy     bool   // it refuses every request
+	soonest  uint64 // tick at which the first transfer was refused for overload
+	room     int    // negative if the last request was larger than what was left
+	queue    []*wire.TransferRequest
+	waiting  int // transfers in the queue
+	begun    map[OpID]uint64
+	outcomes map[txn.Decision]int
+	slowest  uint64 // ticks that a commit took
+	most     int    // transfers that were on their way at once, after the first 500 ticks
+}
+
+func newSlowServer(takes int) *slowServer {
+	e := warm(New(Options{Topology: smallBank()}))
+	for _, s := range e.servers {
+		e.ConnUp(s.id)
+	}
+	return &slowServer{e: e, takes: takes, begun: map[OpID]uint64{}, outcomes: map[txn.Decision]int{}}
+}
+
+func (s *slowServer) submit(tick uint64, n int) {
+	records := make([]ledger.Record, n)
+	for i := range records {
+		records[i] = record(ledger.TransferID{1, byte(tick), byte(tick >> 8), byte(i), byte(i >> 8), byte(i >> 16)}, 1, 2, 1)
+	}
+	s.begun[s.e.TransferBatch(records)] = tick
+}
+
+func (s *slowServer) tick(tick uint64) {
+	if tick%16 == 0 {
+		for s.room = min(s.room, 0) + s.takes; s.room > 0 && len(s.queue) > 0; s.queue = s.queue[1:] {
+			m := s.queue[0]
+			s.room -= len(m.Records)
+			s.waiting -= len(m.Records)
+			if s.busy {
+				s.e.StepReply(1, &wire.Reply{Request: m.Request, Status: wire.StatusBusy, Leader: 1})
+				continue
+			}
+			run := wire.Run{Count: uint32(len(m.Records))}
+			s.e.StepReply(1, &wire.Reply{Request: m.Request, Status: wire.StatusOK, Leader: 1, Committed: []wire.Run{run}})
+		}
+		s.e.StepReply(1, &wire.Reply{Status: wire.StatusOK, Leader: 1})
+	}
+	out := s.e.Flush()
+	for _, send := range out.Sends {
+		for _, m := range send.Messages {
+			if m, ok := m.(*wire.TransferRequest); ok {
+				s.queue = append(s.queue, m)
+				s.waiting += len(m.Records)
+			}
+		}
+	}
+	for _, c := range out.Committed {
+		s.outcomes[txn.DecidedCommitted] += int(c.Count)
+		s.slowest = max(s.slowest, tick-s.begun[c.Op])
+	}
+	for _, d := range out.Dones {
+		s.outcomes[d.Result.Decision]++
+		if s.soonest == 0 && d.Result.Cause == CauseOverloaded {
+			s.soonest = tick
+		}
+	}
+	if tick > 500 {
+		s.most = max(s.most, s.waiting)
+	}
+	s.e.Tick()
+}
+
+// TestOverloadIsShed puts more on a slow server than it can take: what flies stays bounded, what waits for too long ends
+// as surely not applied, and what is accepted has not waited for long. With less load everything commits.
+func TestOverloadIsShed(t *testing.T) {
+	for _, test := range []struct {
+		name  string
+		every uint64 // ticks between batches
+		sheds bool
+	}{{"overload", 1, true}, {"load", 8, false}} {
+		t.Run(test.name, func(t *testing.T) {
+			s := newSlowServer(4 * shedBatch)
+			for tick := uint64(0); tick < 3000; tick++ {
+				if tick < 2000 && tick%test.every == 0 {
+					s.submit(tick, shedBatch)
+				}
+				s.tick(tick)
+			}
+			if n := s.e.InFlight(); n != 0 {
+				t.Errorf("%d operations never ended", n)
+			}
+			shed := s.outcomes[txn.DecidedUnavailable] > 0
+			if shed != test.sheds || s.outcomes[txn.DecidedUnknown]+s.outcomes[txn.DecidedAborted] > 0 {
+				t.Errorf("outcomes %v", s.outcomes)
+			}
+			if n := s.outcomes[txn.DecidedCommitted]; n < 200*shedBatch {
+				t.Errorf("only %d transfers committed", n)
+			}
+			if s.slowest > 150 || s.most > 20*shedBatch {
+				t.Errorf("the slowest commit took %d ticks, and up to %d transfers were on their way", s.slowest, s.most)
+			}
+		})
+	}
+}
+
+// TestCrowd puts four times on a server what it answers, in small batches after a light load: once the queue that
+// the window was too wide for is gone, what is accepted is answered about as soon as ever, and the server is kept busy.
+func TestCrowd(t *testing.T) {
+	const (
+		size  = 50
+		ticks = 2000
+		takes = 8 // batches' worth of transfers that the server answers per tick
+	)
+	e := warm(New(Options{Topology: smallBank()}))
+	for _, s := range e.servers {
+		e.ConnUp(s.id)
+	}
+	begun := map[OpID]uint64{}
+	var queue []*wire.TransferRequest
+	var late []uint64 // ticks that commits took after the first 500 ticks
+	n, room := 0, 0
+	for tick := uint64(0); tick < ticks; tick++ {
+		batches := 4 * takes
+		if tick < 100 {
+			batches = 1
+		}
+		for range batches {
+			records := make([]ledger.Record, size)
+			for i := range records {
+				records[i] = record(ledger.TransferID{2, byte(n), byte(n >> 8), byte(n >> 16), byte(i)}, 1, 2, 1)
+			}
+			n++
+			begun[e.TransferBatch(records)] = tick
+		}
+		for room += takes * size; len(queue) > 0 && room >= len(queue[0].Records); queue = queue[1:] {
+			count := len(queue[0].Records)
+			room -= count
+			e.StepReply(1, &wire.Reply{Request: queue[0].Request, Status: wire.StatusOK, Leader: 1, Committed: []wire.Run{{Count: uint32(count)}}})
+		}
+		if len(queue) == 0 {
+			room = 0
+		}
+		out := e.Flush()
+		for _, send := range out.Sends {
+			for _, m := range send.Messages {
+				if m, ok := m.(*wire.TransferRequest); ok {
+					queue = append(queue, m)
+				}
+			}
+		}
+		for _, c := range out.Committed {
+			for range c.Count {
+				if tick >= 500 {
+					late = append(late, tick-begun[c.Op])
+				}
+			}
+		}
+		e.Tick()
+	}
+	slices.Sort(late)
+	if len(late) < size*takes*(ticks-500)*9/10 {
+		t.Fatalf("%d transfers were accepted, of %d that the server could take", len(late), size*takes*(ticks-500))
+	}
+	if p50, p99 := late[len(late)/2], late[len(late)*99/100]; p50 > 5 || p99 > e.o.BusyTicks+2 {
+		t.Errorf("accepted transfers took %d ticks, 99 %% of them %d", p50, p99)
+	}
+	if waiting := e.InFlight(); waiting > 4*takes*int(e.o.BusyTicks+2) {
+		t.Errorf("%d batches wait", waiting)
+	}
+}
+
+// TestABulkLoadIsNotShed: a batch much larger than the window waits for nobody but itself.
+func TestABulkLoadIsNotShed(t *testing.T) {
+	s := newSlowServer(4 * wire.MaxBatch)
+	s.submit(0, 16*wire.MaxBatch)
+	for tick := range uint64(300) {
+		s.tick(tick)
+	}
+	if n := s.outcomes[txn.DecidedCommitted]; n != 16*wire.MaxBatch {
+		t.Errorf("outcomes %v, want all %d committed", s.outcomes, 16*wire.MaxBatch)
+	}
+}
+
+// TestRequestsAreBoundedInRecords: a server refuses a request with too many records as a whole, however few transfers they are.
+func TestRequestsAreBoundedInRecords(t *testing.T) {
+	const transfers = 700
+	for _, payee := range []uint64{2, 11} {
+		s := newSlowServer(0)
+		for i := range transfers {
+			var op ledger.Operation
+			for range ledger.MaxParts {
+				op = append(op, record(ledger.TransferID{1, byte(i), byte(i >> 8)}, 1, payee, 1))
+			}
+			s.e.Transfer(ledger.Link(op...).WithText("rent"))
+		}
+		sent := map[ledger.TransferID]bool{}
+		for _, send := range s.e.Flush().Sends {
+			for _, m := range send.Messages {
+				var records []ledger.Record
+				switch m := m.(type) {
+				case *wire.TransferRequest:
+					records = m.Records
+				case *wire.PrepareRequest:
+					records = m.Records
+				}
+				if len(records) > wire.MaxBatch {
+					t.Errorf("to account %d: a request with %d records", payee, len(records))
+				}
+				for len(records) > 0 {
+					var op ledger.Operation
+					op, records = ledger.First(records)
+					sent[op.ID()] = true
+				}
+			}
+		}
+		if len(sent) != transfers {
+			t.Errorf("to account %d: %d of %d transfers were sent", payee, len(sent), transfers)
+		}
+	}
+}

@@ -1,0 +1,464 @@
+package ledger
+
+import (
+	"cmp"
+	"encoding/binary"
+	"maps"
+	"math/big"
+	"slices"
+
+	"raftbank/internal/core/shard"
+	"raftbank/internal/support/invariant"
+)
+
+// Stage is how an audit's number stands at a shard (docs/PROTOCOL.md, section 9).
+type Stage uint8
+
+// Stages of a number that cut the log here. Withholding is the only one that changes.
+const (
+	StageWithholding Stage = 1 + iota // from BARRIER on nothing is disclosed that depends on a later entry
+	StageReleased                     // RELEASE ended the withholding
+	StageVoid                         // VOID, a higher number or a FINISH did: the audit proves nothing
+)
+
+// Cut is where an audit's number cuts this shard's log. Votes before it have lower epochs, votes
+// after it have this one or a higher one. But for Stage it never changes.
+type Cut struct {
+	Number uint32
+	Stage  Stage
+	Index  uint64 // raft index of the entry that took it
+	Term   uint64
+	Item   uint32 // position in the entry
+	Rows   uint64 // rows of history before the cut
+}
+
+// keptCuts bounds the cuts that a shard remembers.
+const keptCuts = 16
+
+// audit is what a shard knows of audits. It allocates nothing per transfer: what a cut contains is
+// worked out from the history when somebody asks.
+type audit struct {
+	// allocated is the highest number given out; of the first shard alone.
+	allocated uint32
+	// epoch is the number of the newest cut: every vote carries it.
+	epoch uint32
+	// cuts are the newest ones, by number. Only the last may be withholding.
+	cuts []Cut
+}
+
+// newest returns the last cut, nil before the first.
+func (a *audit) newest() *Cut {
+	if len(a.cuts) == 0 {
+		return nil
+	}
+	return &a.cuts[len(a.cuts)-1]
+}
+
+// find returns the cut of a number, nil if it was never taken here or is forgotten.
+func (a *audit) find(number uint32) *Cut {
+	i, ok := slices.BinarySearchFunc(a.cuts, number, func(c Cut, n uint32) int { return cmp.Compare(c.Number, n) })
+	if !ok {
+		return nil
+	}
+	return &a.cuts[i]
+}
+
+// hash stands for the audit's part in the state hash; 0 as long as there was no audit.
+func (a *audit) hash() uint64 {
+	if a.allocated == 0 && len(a.cuts) == 0 {
+		return 0
+	}
+	h := fold(uint64(a.allocated)^mixK0, mixK1)
+	for i := range a.cuts {
+		c := &a.cuts[i]
+		h = fold(h^uint64(c.Number), uint64(c.Stage)^mixK2)
+		h = fold(h^c.Index, uint64(c.Item)^mixK3) ^ fold(c.Rows^mixK4, mixK5)
+	}
+	return h
+}
+
+func (s *State) applyAudit(kind CommandKind, number uint32) Result {
+	switch kind {
+	case CmdAllocate:
+		return s.applyAllocate()
+	case CmdBarrier:
+		return s.applyBarrier(number)
+	case CmdVoid:
+		return s.endWithholding(number, StageVoid)
+	case CmdRelease:
+		return s.endWithholding(number, StageReleased)
+	}
+	panic("unreachable: audit command")
+}
+
+// applyAllocate gives out the next number. Only the first shard does, so that numbers are unique.
+func (s *State) applyAllocate() Result {
+	number := max(s.audit.allocated, s.audit.epoch) + 1
+	if !s.allocates() || number == 0 {
+		return Result{Code: ResultNoEffect}
+	}
+	s.audit.allocated = number
+	return Result{Code: ResultAllocated, Epoch: number, Index: s.index}
+}
+
+// allocates reports whether this is the shard that gives out the numbers.
+func (s *State) allocates() bool { return s.genesis != nil && s.shard == FirstShard(&s.genesis.Map) }
+
+// FirstShard returns the shard whose log gives out the audits' numbers: the lowest id.
+func FirstShard(m *shard.Map) shard.ID {
+	var first shard.ID
+	for _, p := range m.Assignments() {
+		if first == 0 || p.Shard < first {
+			first = p.Shard
+		}
+	}
+	return first
+}
+
+// applyBarrier cuts the log: from here on the shard withholds. A number that is not above the epoch
+// comes too late: transfers after the cut that it would need may have been disclosed.
+func (s *State) applyBarrier(number uint32) Result {
+	switch {
+	case s.genesis == nil || number == 0:
+		return Result{Code: ResultNoEffect}
+	case number <= s.audit.epoch:
+		return s.auditResult(number)
+	case s.allocates() && number > s.audit.allocated:
+		return Result{Code: ResultNoEffect}
+	}
+	s.advance(number, StageWithholding)
+	return s.auditResult(number)
+}
+
+// endWithholding is VOID, before the audit was proven, and RELEASE, after it.
+func (s *State) endWithholding(number uint32, stage Stage) Result {
+	if number == 0 || number > s.audit.epoch {
+		return Result{Code: ResultNoEffect}
+	}
+	if number == s.Withholding() {
+		s.audit.newest().Stage = stage
+	}
+	return s.auditResult(number)
+}
+
+// advance takes a cut. What was withheld for a lower number is void: its audit can no longer be
+// confirmed here.
+func (s *State) advance(number uint32, stage Stage) {
+	a := &s.audit
+	invariant.Check(number > a.epoch, "the audit epoch grows")
+	if c := a.newest(); c != nil && c.Stage == StageWithholding {
+		invariant.Sometimes("ledger: a higher number voided an audit")
+		c.Stage = StageVoid
+	}
+	if len(a.cuts) == keptCuts {
+		a.cuts = a.cuts[:copy(a.cuts, a.cuts[1:])]
+	}
+	a.cuts = append(a.cuts, Cut{
+		Number: number, Stage: stage, Index: s.index, Term: s.term, Item: s.item, Rows: s.history.Len(),
+	})
+	a.epoch = number
+}
+
+// auditResult says how a number that is not above the epoch stands.
+func (s *State) auditResult(number uint32) Result {
+	r := Result{Code: ResultVoid, Epoch: number}
+	c := s.audit.find(number)
+	if c == nil {
+		return r
+	}
+	r.Index = c.Index
+	switch c.Stage {
+	case StageWithholding:
+		r.Code = ResultWithholding
+	case StageReleased:
+		r.Code = ResultReleased
+	case StageVoid:
+	}
+	return r
+}
+
+// Epoch returns the number of the newest cut, which every vote carries; 0 before the first.
+func (s *State) Epoch() uint32 { return s.audit.epoch }
+
+// Withholding returns the number for which the shard withholds, 0 if it does not: what depends on
+// an entry after that number's BARRIER must not leave any replica (docs/PROTOCOL.md, section 9).
+func (s *State) Withholding() uint32 {
+	if c := s.audit.newest(); c != nil && c.Stage == StageWithholding {
+		return c.Number
+	}
+	return 0
+}
+
+// Cut returns the cut of a number; false if it was never taken here or is forgotten.
+func (s *State) Cut(number uint32) (Cut, bool) {
+	c := s.audit.find(number)
+	if c == nil {
+		return Cut{}, false
+	}
+	return *c, true
+}
+
+// PreparedBefore returns the transfers in P whose votes stand before a number's cut, in vote order.
+func (s *State) PreparedBefore(number uint32) []TransferID {
+	var ids []TransferID
+	for n := range s.prepared.all {
+		if n.epoch >= number {
+			break // epochs grow with the votes
+		}
+		ids = append(ids, n.record.ID())
+	}
+	return ids
+}
+
+// Snapshot is this shard's part of a snapshot, which contains exactly the transfers with a commit
+// epoch below the number.
+type Snapshot struct {
+	Cut      Cut
+	Accounts uint64 // of customers
+	// AccountsByCurrency splits Accounts by currency.
+	AccountsByCurrency map[shard.Currency]uint64
+	Totals             []Total
+	// Unfinished is how many transfers were under way between shards: contained, and finished here after the cut.
+	Unfinished int
+}
+
+// Total is what all accounts of a shard in one currency hold together. Over all shards, customers and bank add up to zero.
+type Total struct {
+	Currency  shard.Currency
+	Customers *big.Int
+	Bank      *big.Int // the part of the bank's own accounts
+	// In and Out are the customers' sides of transfers that were under way at the cut. Customers has them in it.
+	In, Out *big.Int
+}
+
+// sums adds up what comes in and leaves.
+type sums struct{ in, out wideSum }
+
+func (s *sums) add(debit bool, a Amount) {
+	if debit {
+		s.out.add(a)
+	} else {
+		s.in.add(a)
+	}
+}
+
+func (s *sums) big() *big.Int {
+	n := s.in.big()
+	return n.Sub(n, s.out.big())
+}
+
+// totals are sums by currency: of customers, of the bank, and of what was under way.
+type totals map[shard.Currency]*[3]sums
+
+func (t totals) of(c shard.Currency) *[3]sums {
+	if t[c] == nil {
+		t[c] = &[3]sums{}
+	}
+	return t[c]
+}
+
+// class is 1 for the bank's own accounts, else 0.
+func class(bank bool) int { return int(flag(bank)) }
+
+// Snapshot works out this shard's part of a number's snapshot: the accounts as they are, less what
+// came after the cut. It is complete once no contained transfer is in P (PreparedBefore). It reads
+// every account and every row since the cut.
+func (s *State) Snapshot(number uint32) (Snapshot, bool) {
+	c := s.audit.find(number)
+	if c == nil {
+		return Snapshot{}, false
+	}
+	now, later := s.sums(), totals{}
+	n := Snapshot{Cut: *c, Accounts: uint64(s.accounts.customers())}
+	n.AccountsByCurrency = map[shard.Currency]uint64{}
+	for _, a := range s.accounts.all {
+		if !a.Bank {
+			n.AccountsByCurrency[a.Currency]++
+		}
+	}
+	var r Row
+	for i := c.Rows; i < s.history.Len(); i++ {
+		s.history.Read(i, &r)
+		if r.State != Committed || r.Kind != RowIntra && r.Kind != RowCommit || r.Record.kind() == KindText {
+			continue
+		}
+		contained := r.Kind == RowCommit && r.Epoch < number
+		if contained && !r.Later {
+			n.Unfinished++
+		}
+		sums := later.of(r.Record.currency())
+		for side, a := range r.Record.Accounts() {
+			switch here := s.sideHere(&r, side == 0); {
+			case !here:
+			case !contained:
+				sums[class(a.OfBank())].add(side == 0, r.Record.amount())
+			case !a.OfBank():
+				sums[2].add(side == 0, r.Record.amount())
+			}
+		}
+	}
+	for _, currency := range slices.Sorted(maps.Keys(now)) {
+		t, after := now[currency], later.of(currency)
+		total := Total{Currency: currency, Customers: t[0].big(), Bank: t[1].big(), In: after[2].in.big(), Out: after[2].out.big()}
+		total.Customers.Sub(total.Customers, after[0].big())
+		total.Bank.Sub(total.Bank, after[1].big())
+		n.Totals = append(n.Totals, total)
+	}
+	return n, true
+}
+
+// maxClosingRows bounds the rows that a page of Closing reads: the server does nothing else meanwhile.
+const maxClosingRows = 1 << 18
+
+// ClosingPlace says where Closing goes on.
+type ClosingPlace struct {
+	Slot int     // place of an account
+	Rest *Cursor // in the middle of its rows, with its posted sums as they were before the ones that were read; nil: from its newest on
+	// BankOnly skips the accounts of customers.
+	BankOnly bool
+}
+
+// maxSkippedSlots bounds the accounts that one call of Closing examines with BankOnly.
+const maxSkippedSlots = 1 << 14
+
+// Closing returns up to n accounts with what they had at a number's cut, from a place on. It goes on at next, unless that is nil. If ok is false, the cut
+// is not known or the place does not fit. No transfer that the cut contains may be in P any more (PreparedBefore).
+//
+// It takes back what the rows after the cut say, but for transfers that the cut contains.
+func (s *State) Closing(number uint32, from ClosingPlace, n int) (list []Named, next *ClosingPlace, ok bool) {
+	c := s.audit.find(number)
+	if c == nil {
+		return nil, nil, false
+	}
+	read, slots := 0, n
+	if from.BankOnly {
+		slots = maxSkippedSlots
+	}
+	for i := from.Slot; i < s.accounts.count; i++ {
+		if i-from.Slot == slots || len(list) == n {
+			return list, &ClosingPlace{Slot: i, BankOnly: from.BankOnly}, true
+		}
+		if from.BankOnly && !s.accounts.id(i).OfBank() {
+			continue
+		}
+		a := Named{Number: s.accounts.id(i), Account: s.accounts.slot(i).Account}
+		opened := uint64(0)
+		if i >= s.accounts.founding {
+			later := &s.accounts.later[i-s.accounts.founding]
+			a.Name, opened = later.name, later.opened
+		}
+		if opened >= c.Rows {
+			continue
+		}
+		before, used := s.accounts.slot(i).last, false
+		if rest := from.Rest; rest != nil && i == from.Slot {
+			if rest.Account != a.Number || rest.Currency != a.Currency {
+				return nil, nil, false
+			}
+			before, a.Sums, used = rest.Row, rest.Sums, true
+		}
+		for r := (Row{}); before > c.Rows; read++ {
+			if read == maxClosingRows {
+				return list, &ClosingPlace{i, &Cursor{Account: a.Number, Currency: a.Currency, Row: before, Sums: a.Sums}, from.BankOnly}, true
+			}
+			at, fits := s.rowOf(a.Number, before, &r)
+			if !fits {
+				return nil, nil, false
+			}
+			_, e := s.share(a.Number, a.Currency, &r)
+			later := r.Kind == RowIntra || r.Kind == RowCommit && r.Epoch >= number
+			used = used || !later
+			if posted, _ := a.side(e.debit); later {
+				enough, more := false, false
+				*posted, enough = posted.Sub(e.amount)
+				if a.DebitsPosted, more = a.DebitsPosted.Sub(e.captured); !enough || !more { // anybody can write a cursor
+					return nil, nil, false
+				}
+			}
+			before = at
+		}
+		if !a.Bank || used || before > 0 { // the bank's part may have been made after the cut
+			list = append(list, a)
+		}
+	}
+	return list, nil, true
+}
+
+// sideHere reports whether a side of a row's record happened on this shard.
+func (s *State) sideHere(r *Row, debit bool) bool {
+	a := r.Record.Debit()
+	if !debit {
+		a = r.Record.Credit()
+	}
+	if !a.OfBank() {
+		_, here := s.accounts.find(a, 0)
+		return here
+	}
+	op, part := s.operationOf(r)
+	id, _ := home(s.genesis.Map, op, part, debit)
+	return id == s.shard
+}
+
+// Totals returns what all accounts of this shard hold together now, by currency.
+func (s *State) Totals() []Total {
+	var all []Total
+	now := s.sums()
+	for _, currency := range slices.Sorted(maps.Keys(now)) {
+		t := now[currency]
+		all = append(all, Total{Currency: currency, Customers: t[0].big(), Bank: t[1].big()})
+	}
+	return all
+}
+
+// sums adds up all accounts as they are.
+func (s *State) sums() totals {
+	t := totals{}
+	for _, a := range s.accounts.all {
+		sums := &t.of(a.Currency)[class(a.Bank)]
+		sums.in.add(a.CreditsPosted)
+		sums.out.add(a.DebitsPosted)
+	}
+	return t
+}
+
+// cutSize is the size in bytes of an encoded cut.
+const cutSize = 4 + 1 + 8 + 8 + 4 + 8
+
+// appendTo encodes allocated 4, number of cuts 4, cuts.
+func (a *audit) appendTo(b []byte) []byte {
+	b = binary.LittleEndian.AppendUint32(b, a.allocated)
+	b = binary.LittleEndian.AppendUint32(b, uint32(len(a.cuts)))
+	for i := range a.cuts {
+		c := &a.cuts[i]
+		b = binary.LittleEndian.AppendUint32(b, c.Number)
+		b = append(b, byte(c.Stage))
+		b = binary.LittleEndian.AppendUint64(b, c.Index)
+		b = binary.LittleEndian.AppendUint64(b, c.Term)
+		b = binary.LittleEndian.AppendUint32(b, c.Item)
+		b = binary.LittleEndian.AppendUint64(b, c.Rows)
+	}
+	return b
+}
+
+// decodeAudit reads the audit's part.
+func (s *State) decodeAudit(r *reader) {
+	a := &s.audit
+	a.allocated = r.u32()
+	n := r.count(cutSize)
+	if n > keptCuts || n > 0 && s.genesis == nil || a.allocated != 0 && !s.allocates() {
+		r.fail("invalid audit state")
+		return
+	}
+	var last Cut
+	for i := range n {
+		c := Cut{Number: r.u32(), Stage: Stage(r.u8()), Index: r.u64(), Term: r.u64(), Item: r.u32(), Rows: r.u64()}
+		inOrder := c.Number > last.Number && c.Rows >= last.Rows && c.Rows > 0 && c.Term >= last.Term && c.Term <= s.term &&
+			(c.Index > last.Index || c.Index == last.Index && c.Item > last.Item) && c.Index <= s.index
+		known := c.Stage == StageReleased || c.Stage == StageVoid || c.Stage == StageWithholding && i == n-1
+		if !inOrder || !known {
+			r.fail("audits are out of order")
+			return
+		}
+		a.cuts, a.epoch, last = append(a.cuts, c), c.Number, c
+	}
+}

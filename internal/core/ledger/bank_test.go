@@ -1,0 +1,457 @@
+package ledger
+
+import (
+	"bytes"
+	"fmt"
+	"math/big"
+	"slices"
+	"testing"
+
+	"pgregory.net/rapid"
+
+	"raftbank/internal/core/shard"
+)
+
+// bank is three shards and what they must come to, worked out from the operations' records alone, with maps and big integers.
+type bank struct {
+	t        failer
+	shards   map[shard.ID]*machine
+	now      int64 // Unix seconds
+	names    []Named
+	balance  map[TransferID]*big.Int // by numberKey
+	line     map[shard.Account]*big.Int
+	state    map[shard.Account]AccountState
+	currency map[shard.Account]shard.Currency
+	holds    map[TransferID]*Hold
+	placed   []TransferID
+	last     uint64 // id
+	until    int64  // no hold ends before, as in a restored bank
+	pending  []sent
+	cuts     []cutBooks
+	between  func() // happens between the votes of two shards; nil: nothing
+}
+
+// sent is an operation that every participant has voted for, and that is not finished.
+type sent struct {
+	op     Operation
+	parts  []shard.ID
+	epochs []uint32 // of the votes
+}
+
+func newBank(t failer) *bank {
+	b := &bank{
+		t: t, shards: map[shard.ID]*machine{}, now: 1000, balance: map[TransferID]*big.Int{}, line: map[shard.Account]*big.Int{},
+		state: map[shard.Account]AccountState{}, currency: map[shard.Account]shard.Currency{}, holds: map[TransferID]*Hold{},
+	}
+	for id := shard.ID(1); id <= 3; id++ {
+		b.shards[id] = open(id, 20)
+		for a := shard.Account(id)*10 - 9; a <= shard.Account(id)*10; a++ {
+			b.of(a, 0).SetInt64(20)
+			b.of(shard.World, 0).Sub(b.of(shard.World, 0), big.NewInt(20))
+		}
+	}
+	return b
+}
+
+func (b *bank) of(a shard.Account, c shard.Currency) *big.Int {
+	key := numberKey(a, c)
+	if b.balance[key] == nil {
+		b.balance[key] = new(big.Int)
+	}
+	return b.balance[key]
+}
+
+func (b *bank) do(id shard.ID, c Command) Result {
+	m := b.shards[id]
+	rs := m.Apply(m.next, 1, &Entry{Proposer: 1 << 32, Seq: m.next, TimeNs: b.now * 1e9, Commands: []Command{c}})
+	m.next++
+	return rs[0]
+}
+
+// erase blanks a text. Whoever asks for the operation gets none, and no other text changes.
+func (b *bank) erase(id TransferID) {
+	texts := func(s *State) (all []string) {
+		for _, r := range s.Rows(0, int(s.RowCount())) {
+			if !r.Later && r.Kind != RowErase && r.Record.ID() != id {
+				all = append(all, s.TextOf(&r))
+			}
+		}
+		return all
+	}
+	for home := shard.ID(1); home <= 3; home++ {
+		s := b.shards[home].State
+		before := texts(s)
+		o, known := s.Lookup(id)
+		got := b.do(home, Command{Kind: CmdChange, Changes: []Change{EraseText(id)}})
+		after, _ := s.Lookup(id)
+		if known != (got.Code == ResultChanged) || after.Operation().Text() != "" || after.State != o.State || !slices.Equal(texts(s), before) {
+			b.t.Fatalf("%s without its text: %+v, %+v, want %+v", id, got, after, o)
+		}
+	}
+}
+
+func (b *bank) past(end int64) bool { return max(end, b.until) <= b.now }
+
+// held returns what is set aside of an account.
+func (b *bank) held(a shard.Account) *big.Int {
+	sum := new(big.Int)
+	for _, h := range b.holds {
+		if h.Payer == a {
+			sum.Add(sum, h.Rest.Big())
+		}
+	}
+	return sum
+}
+
+// want says whether an operation must be carried out, if nothing else is under way. An account counts with its net.
+func (b *bank) want(op Operation) bool {
+	net, captured := map[shard.Account]*big.Int{}, map[shard.Account]bool{}
+	for i := range op.Parts() {
+		r := TransferOf(&op[i])
+		if r.Kind == KindHold && b.past(int64(r.UserData)) {
+			return false
+		}
+		for side, a := range op[i].Accounts() {
+			if side == 1 && r.Kind == KindHold || a.OfBank() {
+				continue
+			}
+			if c, known := b.currency[a]; a >= 100 && !known || c != r.Currency {
+				return false
+			}
+			if net[a] == nil {
+				net[a] = new(big.Int)
+			}
+			switch amount := r.Amount.Big(); {
+			case side == 1:
+				net[a].Add(net[a], amount)
+			case r.Kind == KindCapture:
+				captured[a] = true
+				h := b.byRow(a, r.UserData-1)
+				if h == nil || b.past(h.End) || r.Amount.Cmp(h.Rest) > 0 {
+					return false
+				}
+			default:
+				net[a].Sub(net[a], amount)
+			}
+		}
+	}
+	for a, n := range net {
+		state := b.state[a]
+		if state == AccountClosed || n.Sign() < 0 && state&AccountNoDebits != 0 || n.Sign() > 0 && state&AccountNoCredits != 0 {
+			return false
+		}
+		left := new(big.Int).Add(b.of(a, b.currency[a]), n)
+		if left.Sub(left, b.held(a)); b.line[a] != nil {
+			left.Add(left, b.line[a])
+		}
+		if n.Sign() < 0 && left.Sign() < 0 {
+			return false
+		}
+	}
+	return true
+}
+
+func (b *bank) byRow(payer shard.Account, row uint64) *Hold {
+	for _, h := range b.holds {
+		if h.Payer == payer && h.Row == row {
+			return h
+		}
+	}
+	return nil
+}
+
+// commits does to the reference what the records say.
+func (b *bank) commits(op Operation, row uint64) {
+	for i := range op.Parts() {
+		r := TransferOf(&op[i])
+		switch r.Kind {
+		case KindHold:
+			b.holds[r.ID] = &Hold{ID: r.ID, Row: row, Payer: r.Debit, Payee: r.Credit, Amount: r.Amount, Rest: r.Amount, End: int64(r.UserData), Currency: r.Currency}
+			b.placed = append(b.placed, r.ID)
+			return
+		case KindCapture:
+			h := b.byRow(r.Debit, r.UserData-1)
+			if h.Rest, _ = h.Rest.Sub(r.Amount); h.Rest.IsZero() && b.shards[1].Marks().Level >= LevelFacts {
+				delete(b.holds, h.ID)
+			}
+		}
+		b.of(r.Debit, r.Currency).Sub(b.of(r.Debit, r.Currency), r.Amount.Big())
+		b.of(r.Credit, r.Currency).Add(b.of(r.Credit, r.Currency), r.Amount.Big())
+	}
+}
+
+// finishAll ends everything that is under way, as its votes say.
+func (b *bank) finishAll() {
+	for _, p := range b.pending {
+		b.finish(p)
+	}
+	b.pending = nil
+}
+
+func (b *bank) finish(p sent) {
+	for i, id := range p.parts {
+		other := p.parts[1-i]
+		f := Finish{ID: p.op.ID(), Digest: p.op.Digest(), Commit: true, Facts: []ShardFact{{Shard: other, Fact: FactYes, Epoch: p.epochs[1-i]}}}
+		if got := b.do(id, Command{Kind: CmdFinish, Finishes: []Finish{f}}); got.State != Committed {
+			b.t.Fatalf("finish on %s: %+v", id, got)
+		}
+	}
+	b.commits(p.op, 0)
+}
+
+// submit sends an operation the way a client does.
+func (b *bank) submit(op Operation, later bool) {
+	b.t.Helper()
+	parts, no, _ := Route(nil, testMap(), op)
+	if Check(op) != ReasonNone || no != ReasonNone {
+		return
+	}
+	alone, want := len(b.pending) == 0, b.want(op)
+	votes := make([]Result, len(parts))
+	for i, id := range parts {
+		if i == 1 && b.between != nil {
+			b.between()
+		}
+		c := Command{Kind: CmdTransfer, Records: op}
+		if len(parts) > 1 {
+			c.Kind, c.Digests = CmdPrepare, []Digest{op.Digest()}
+		}
+		if votes[i] = b.do(id, c); votes[i].Code == ResultDefer {
+			if alone {
+				b.t.Fatalf("deferred, though nothing is under way: %+v", votes[i])
+			}
+			b.finishAll()
+			want = b.want(op)
+			c.Settled, alone = votes[i].Account, true
+			votes[i] = b.do(id, c)
+		}
+		if votes[i].Code != ResultState {
+			b.t.Fatalf("%v on %s: %+v", op, id, votes[i])
+		}
+	}
+	yes := !slices.ContainsFunc(votes, func(r Result) bool { return r.State == Aborted })
+	if alone && yes != want {
+		b.t.Fatalf("%v: %+v, want %t", op, votes, want)
+	}
+	switch {
+	case len(parts) == 1 && yes:
+		b.commits(op, votes[0].Row)
+	case yes && later:
+		b.pending = append(b.pending, sent{op, parts, epochsOf(votes)})
+	case yes:
+		b.finish(sent{op, parts, epochsOf(votes)})
+	default:
+		for i, id := range parts {
+			if votes[i].State == Prepared {
+				f := Finish{ID: op.ID(), Digest: op.Digest(), Reason: votes[1-i].Reason, Facts: []ShardFact{{Shard: parts[1-i], Fact: FactAborted}}}
+				if got := b.do(id, Command{Kind: CmdFinish, Finishes: []Finish{f}}); got.State != Aborted {
+					b.t.Fatalf("abort: %+v", got)
+				}
+			}
+		}
+	}
+}
+
+// check compares every account with the reference, and the shards with what their checkpoints and statements say.
+func (b *bank) check() {
+	b.t.Helper()
+	b.finishAll()
+	b.checkCuts()
+	b.replay()
+	zero := map[shard.Currency]*big.Int{}
+	parts := map[TransferID]*big.Int{}
+	for id := shard.ID(1); id <= 3; id++ {
+		s := b.shards[id].State
+		for i, a := range s.accounts.all {
+			key := numberKey(s.accounts.id(i), a.Currency)
+			if parts[key] == nil {
+				parts[key] = new(big.Int)
+			}
+			parts[key].Add(parts[key], a.Balance())
+			if zero[a.Currency] == nil {
+				zero[a.Currency] = new(big.Int)
+			}
+			zero[a.Currency].Add(zero[a.Currency], a.Balance())
+			if held := b.held(s.accounts.id(i)); held.Cmp(a.Held.Big()) != 0 || a.DebitsPending != (Amount{}) || a.CreditsPending != (Amount{}) {
+				b.t.Fatalf("account %d holds %s, want %s: %+v", s.accounts.id(i), a.Held, held, a.Account)
+			}
+			var from *Cursor
+			for more := true; more; more = from != nil {
+				lines, next, err := s.Statement(s.accounts.id(i), a.Currency, from, 3)
+				if err != nil {
+					b.t.Fatalf("statement of %d: %v", s.accounts.id(i), err)
+				}
+				if from == nil && len(lines) > 0 && !a.Bank { // its settings may have changed since its newest line
+					now, _ := s.SettingsBefore(s.accounts.id(i), s.RowCount())
+					lines[0].After.Use(now.Settings)
+				}
+				if from == nil && len(lines) > 0 && lines[0].After != a.Account {
+					b.t.Fatalf("account %d is %+v, its newest line says %+v", s.accounts.id(i), a.Account, lines[0].After)
+				}
+				from = next
+			}
+		}
+		for i, d := range s.holds.due {
+			if h := s.holds.get(d.at); h.due != int32(i) || h.End != d.end || i > 0 && s.holds.due[(i-1)/2].end > d.end {
+				b.t.Fatalf("%s: hold %s stands at the wrong place of those that end", id, h.ID)
+			}
+		}
+		if len(s.holds.due) != s.holds.byID.used {
+			b.t.Fatalf("%s: of %d holds %d end", id, s.holds.byID.used, len(s.holds.due))
+		}
+		for i, a := range s.accounts.all { // anybody can write a cursor: it may be wrong, but must not break anything
+			row := 1 + (b.last*31+uint64(i))%s.RowCount()
+			c := Cursor{Account: s.accounts.id(i), Currency: a.Currency, Row: row, Sums: Sums{Held: Units(1000), DebitsPosted: Units(1000), CreditsPosted: Units(1000)}}
+			lines, _, _ := s.Statement(c.Account, c.Currency, &c, 3)
+			for _, l := range lines {
+				s.TextOf(&l.Row)
+			}
+		}
+		if back := again(b.t, s); !bytes.Equal(everything(back), everything(s)) || back.Hash() != s.Hash() {
+			b.t.Fatalf("%s comes back from a checkpoint as another state", id)
+		}
+	}
+	for key, want := range b.balance {
+		if got := parts[key]; want.Sign() != 0 && (got == nil || got.Cmp(want) != 0) {
+			b.t.Fatalf("account %x has %v, want %s", key, got, want)
+		}
+	}
+	for c, sum := range zero {
+		if sum.Sign() != 0 {
+			b.t.Fatalf("all accounts in %q together are %s", c, sum)
+		}
+	}
+}
+
+// TestBank draws all kinds of operations, some of which are under way for a while, and lets the shards and the reference carry them out.
+func TestBank(t *testing.T) {
+	rapid.Check(t, func(t *rapid.T) {
+		b := newBank(t)
+		pick := func(n int) int { return rapid.IntRange(0, n-1).Draw(t, "pick") }
+		if pick(3) == 0 {
+			b.until = b.now + int64(pick(300))
+			for _, m := range b.shards {
+				m.SetMarks(Marks{Level: Level, HoldsUntil: b.until})
+			}
+		}
+		b.between = func() {
+			switch pick(12) {
+			case 0:
+				b.cut()
+			case 1:
+				b.swap()
+			}
+		}
+		eur, _ := shard.ParseCurrency("EUR")
+		names := []string{"ann", "ann:a", "ann:b", "bob", "shop:a", "hotel", "x-1", "y_2:z"}
+		account := func() (shard.Account, shard.Currency) {
+			switch n := pick(10); {
+			case n < 5 && len(b.names) > 0:
+				a := b.names[pick(len(b.names))]
+				return a.Number, a.Currency
+			case n < 8:
+				return []shard.Account{1, 2, 11, 12, 21}[pick(5)], 0
+			}
+			return shard.World + shard.Account(pick(3)), []shard.Currency{0, eur}[pick(2)]
+		}
+		for range rapid.IntRange(1, 60).Draw(t, "steps") {
+			b.last++
+			switch n := pick(16); {
+			case n < 3:
+				o := Opening{Name: names[pick(len(names))], Currency: []shard.Currency{0, eur}[pick(2)], CreditLine: Units(uint64(pick(2) * 5))}
+				home, _ := testMap().Shard(shard.InSeries(shard.SeriesOf(shard.OwnerOf(o.Name)), 1))
+				got := b.do(home, Command{Kind: CmdChange, Changes: []Change{o.Change()}})
+				i := slices.IndexFunc(b.names, func(n Named) bool { return n.Name == o.Name })
+				switch {
+				case i >= 0 && (got.Account != b.names[i].Number || (got.Code == ResultChanged) != (b.names[i].Currency == o.Currency && b.names[i].CreditLine == o.CreditLine)):
+					t.Fatalf("%+v again: %+v, want %+v", o, got, b.names[i])
+				case i < 0 && got.Code != ResultChanged:
+					t.Fatalf("%+v: %+v", o, got)
+				case i < 0:
+					b.names = append(b.names, Named{Name: o.Name, Number: got.Account, Account: Account{Currency: o.Currency, CreditLine: o.CreditLine}})
+					b.currency[got.Account], b.line[got.Account] = o.Currency, o.CreditLine.Big()
+				}
+			case n == 3 && len(b.names) > 0:
+				if pick(3) == 0 {
+					b.finishAll()
+				}
+				a := b.names[pick(len(b.names))]
+				home, _ := testMap().Shard(a.Number)
+				now, _ := b.shards[home].Account(a.Number)
+				v := Settings{Account: a.Number, Version: now.Version, CreditLine: Units(uint64(pick(3) * 3)), State: []AccountState{0, 0, AccountNoDebits, AccountNoCredits, AccountClosed}[pick(5)]}
+				for range 2 {
+					if got := b.do(home, Command{Kind: CmdChange, Changes: []Change{v.Change()}}); got.Code == ResultChanged {
+						b.line[a.Number], b.state[a.Number] = v.CreditLine.Big(), v.State
+					} else if now.State != AccountClosed && v.State != AccountClosed {
+						t.Fatalf("%+v: %+v", v, got)
+					}
+				}
+			case n == 4 && len(b.placed) > 0:
+				if pick(3) == 0 {
+					b.finishAll()
+				}
+				id := b.placed[pick(len(b.placed))]
+				kind := []Kind{KindRelease, KindExpire}[pick(2)]
+				h := b.holds[id]
+				if h == nil {
+					continue
+				}
+				home, _ := testMap().Shard(h.Payer)
+				got := b.do(home, Command{Kind: CmdTransfer, Records: []Record{Transfer{ID: id, Debit: h.Payer, Kind: kind}.Record()}})
+				if ends := kind == KindRelease || b.past(h.End); got.Code == ResultDefer && len(b.pending) > 0 {
+					continue
+				} else if ends != (got.State == Committed) {
+					t.Fatalf("%d of %+v at %d: %+v", kind, h, b.now, got)
+				} else if ends {
+					delete(b.holds, id)
+				}
+			case n == 5 && pick(3) == 0:
+				b.erase(testID(uint64(pick(int(b.last))) + 1))
+			case n == 5:
+				b.now += int64(pick(50))
+			case n == 6 && pick(2) == 0:
+				b.cut()
+			case n == 6 && pick(2) == 0:
+				b.swap()
+			case n == 6:
+				b.check()
+			case n < 9:
+				a, c := account()
+				payee, _ := account()
+				op := Operation{Transfer{ID: testID(b.last), Debit: a, Credit: payee, Amount: Units(uint64(pick(12) + 1)),
+					UserData: uint64(b.now + int64(pick(60))), Currency: c, Kind: KindHold}.Record()}
+				if pick(3) == 0 {
+					op = op.WithText(fmt.Sprintf("hold %d%*s.", b.last, pick(200), ""))
+				}
+				b.submit(op, false)
+			default:
+				var op Operation
+				for range 1 + pick(2)*pick(3) {
+					from, c := account()
+					to, _ := account()
+					p := Transfer{ID: testID(b.last), Debit: from, Credit: to, Amount: Units(uint64(pick(12) + 1)), Currency: c}
+					if len(b.placed) > 0 && pick(3) == 0 {
+						if h := b.holds[b.placed[pick(len(b.placed))]]; h != nil {
+							p.Debit, p.Currency, p.UserData, p.Kind = h.Payer, h.Currency, h.Row+1, KindCapture
+						}
+					}
+					op = append(op, p.Record())
+				}
+				if pick(4) == 0 {
+					op = op.WithText(fmt.Sprintf("payment %d%*s.", b.last, pick(200), ""))
+				}
+				b.submit(Link(op...), pick(3) == 0)
+			}
+		}
+		b.rescue(pick)
+		b.check()
+	})
+}
+
+// numberKey names an account; the bank's own are one for each currency.
+func numberKey(a shard.Account, c shard.Currency) TransferID {
+	if !a.OfBank() {
+		c = 0
+	}
+	return ourKey(a, c)
+}

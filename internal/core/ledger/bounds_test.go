@@ -1,0 +1,73 @@
+package ledger
+
+import (
+	"testing"
+
+	"raftbank/internal/core/shard"
+)
+
+// TestRefusedPaymentLeavesNoAccount: whoever may pay could else make an account of the bank for every currency that he thinks of.
+func TestRefusedPaymentLeavesNoAccount(t *testing.T) {
+	m := open(1, 20)
+	before := m.accounts.count
+	xyz, _ := shard.ParseCurrency("XYZ")
+	pay := func(id uint64, from shard.Account, c shard.Currency) Result {
+		return m.do(Command{Kind: CmdTransfer, Records: []Record{edit(testRecord(id, from, shard.Fees, 1), func(t *Transfer) { t.Currency = c })}})
+	}
+	if r := pay(1, 1, xyz); r.Reason != ReasonBadCurrency || r.State != Aborted || m.accounts.count != before {
+		t.Errorf("in a currency that the payer has not: %+v, %d accounts more", r, m.accounts.count-before)
+	}
+	if r := pay(2, 1, 0xff000001); r.Reason != ReasonBadCurrency || r.Code != ResultNoEffect {
+		t.Errorf("in what is no currency: %+v", r)
+	}
+	if r := pay(3, shard.World, xyz); r.State != Committed || m.accounts.count != before+2 {
+		t.Errorf("from @world: %+v, %d accounts more", r, m.accounts.count-before)
+	}
+}
+
+// TestHoldsOfOneAccount are bounded, and one that ends makes room.
+func TestHoldsOfOneAccount(t *testing.T) {
+	m := open(1, 1<<40)
+	hold := func(id uint64) Result {
+		return m.do(Command{Kind: CmdTransfer, Records: []Record{Transfer{ID: testID(id), Debit: 1, Credit: 2, Amount: Units(1), UserData: MaxHoldEnd, Kind: KindHold}.Record()}})
+	}
+	for id := range uint64(MaxHolds) {
+		if r := hold(id + 1); r.State != Committed {
+			t.Fatalf("hold %d: %+v", id, r)
+		}
+	}
+	if r := hold(MaxHolds + 1); r.Reason != ReasonFull || r.Account != 1 {
+		t.Errorf("one more: %+v", r)
+	}
+	m.State = again(t, m.State)
+	m.do(Command{Kind: CmdTransfer, Records: []Record{Transfer{ID: testID(7), Debit: 1, Kind: KindRelease}.Record()}})
+	if r := hold(MaxHolds + 2); r.State != Committed {
+		t.Errorf("after one has ended: %+v", r)
+	}
+	if r := hold(MaxHolds + 3); r.Reason != ReasonFull {
+		t.Errorf("one more again: %+v", r)
+	}
+}
+
+// TestPreparedOnBankAccount: a statement of @fees settles what is under way, whatever the currency is.
+func TestPreparedOnBankAccount(t *testing.T) {
+	m := open(1, 20)
+	eur, _ := shard.ParseCurrency("EUR")
+	name := "a"
+	for home := shard.ID(0); home != 1; name += "a" {
+		home, _ = testMap().Shard(shard.InSeries(shard.SeriesOf(name+"a"), 1))
+	}
+	a := m.do(Command{Kind: CmdChange, Changes: []Change{Opening{Name: name, Currency: eur, CreditLine: Units(9)}.Change()}}).Account
+	op := parts(1, a, shard.Fees, shard.Exchange, 11)
+	op[0] = edit(op[0], func(t *Transfer) { t.Currency, t.Amount = eur, Units(3) })
+	op = Link(op...)
+	if r := m.do(Command{Kind: CmdPrepare, Records: op, Digests: []Digest{op.Digest()}}); r.State != Prepared {
+		t.Fatalf("%+v", r)
+	}
+	if ids := m.PreparedOn(shard.Fees); len(ids) != 1 {
+		t.Errorf("prepared on @fees: %v", ids)
+	}
+	if r := m.do(Command{Kind: CmdChange, Changes: []Change{Settings{Account: a, State: AccountClosed}.Change()}}); r.Reason != ReasonNotEmpty {
+		t.Errorf("closed while something is under way: %+v", r)
+	}
+}

@@ -1,0 +1,236 @@
+package ledger
+
+import (
+	"slices"
+
+	"raftbank/internal/core/shard"
+	"raftbank/internal/planted"
+	"raftbank/internal/support/invariant"
+)
+
+// applyFinish moves a prepared transfer to its outcome, or notes an abort that this shard hears of
+// before it has voted. Facts come verified; whether they suffice is checked here, against what
+// this shard has stored.
+func (s *State) applyFinish(f *Finish) Result {
+	if s.genesis == nil || f.ID.IsZero() {
+		return Result{Code: ResultNoEffect}
+	}
+	if at := s.prepared.at(f.ID); at != 0 {
+		return s.finishPrepared(at, f)
+	}
+	if row, ok := s.known(f.ID); ok {
+		return s.answerRow(row, s.matches(row, &f.Digest))
+	}
+	if f.Commit {
+		invariant.Sometimes("ledger: finish(commit) of an unknown transfer")
+		return Result{Code: ResultUnknownHere}
+	}
+	// This shard has not voted, so an abort is always safe; it needs an ABORTED all the same.
+	aborted := slices.ContainsFunc(f.Facts, func(x ShardFact) bool { return x.Fact == FactAborted && !s.outdated(&x) })
+	if !aborted {
+		return Result{Code: ResultNoEffect}
+	}
+	s.noteFacts(f.Facts)
+	invariant.Sometimes("ledger: tombstone by finish(abort)")
+	return s.tombstone(f.ID, f.Digest, f.Reason)
+}
+
+func (s *State) finishPrepared(at ref, f *Finish) Result {
+	if s.prepared.nodes[at].digest != f.Digest && !planted.On(planted.OtherContentFinished) {
+		return s.answerRow(nil, false)
+	}
+	return s.finishVote(at, -1, f, &decision{})
+}
+
+// decision is what facts have decided for a transfer: the same for the next one with the same participants and vote epoch.
+type decision struct {
+	participants []shard.ID
+	own, epoch   uint32
+	ok           bool
+}
+
+func (d *decision) holdsFor(participants []shard.ID, own uint32) bool {
+	return len(d.participants) == len(participants) && d.own == own && &d.participants[0] == &participants[0]
+}
+
+// applyFinishVotes commits what is still in P of votes that follow each other.
+func (s *State) applyFinishVotes(c *FinishVotes, results []Result) []Result {
+	f := Finish{Commit: true, Facts: c.Facts}
+	var last decision
+	x := s.prepared.search(c.First)
+	for i := range uint64(c.Count) {
+		// A vote with several parts or text has several rows, so it is a run of its own. Warming
+		// the votes after a short run would repeat that work for each of them.
+		if i%warmAhead == 0 && uint64(c.Count)-i >= warmAhead/4 {
+			s.warmVotes(x)
+		}
+		votes := s.prepared.votes
+		if x == len(votes) || votes[x].position != c.First+i || votes[x].at == 0 {
+			invariant.Sometimes("ledger: finish of a vote that has left P")
+			if x < len(votes) && votes[x].position == c.First+i {
+				x++
+			}
+			results = s.answer(results, Result{Code: ResultNoEffect})
+			continue
+		}
+		results = s.answer(results, s.finishVote(votes[x].at, x, &f, &last))
+		x++
+	}
+	return results
+}
+
+// Finished returns the prepared transfers that the last applied entry finished, and those that it could not finish since its facts
+// did not suffice.
+func (s *State) Finished() (done, insufficient []TransferID) { return s.finished, s.insufficient }
+
+// finishVote gives a transfer in P its outcome, if the facts suffice. vote is as in preparedSet.remove.
+// last is what f decided for another transfer, if it did, and becomes what it decides for this one.
+func (s *State) finishVote(at ref, vote int, f *Finish, last *decision) Result {
+	n := &s.prepared.nodes[at]
+	s.single[0] = n.record
+	op := Operation(s.single[:])
+	if n.record.Linked() {
+		op = s.preparedParts(n)
+	}
+	participants, known := s.Participants(op)
+	invariant.Check(known, "the participants of a prepared transfer are known")
+	if !last.holdsFor(participants, n.epoch) {
+		*last = decision{participants: participants, own: n.epoch}
+		if last.epoch, last.ok = s.decides(f, participants, n.epoch); last.ok {
+			s.noteFacts(f.Facts)
+		}
+	}
+	epoch := last.epoch
+	if !last.ok {
+		invariant.Sometimes("ledger: finish with insufficient facts")
+		s.insufficient = append(s.insufficient, n.record.ID())
+		return Result{Code: ResultNoEffect, State: Prepared, Epoch: n.epoch}
+	}
+	if f.Commit && epoch > s.audit.epoch {
+		// Another shard disclosed a vote from beyond its cut, so that audit is void. The cut is taken here
+		// all the same: no row before a cut has its epoch.
+		invariant.Sometimes("ledger: a FINISH advanced the audit epoch")
+		s.advance(epoch, StageVoid)
+	}
+	if f.Commit {
+		s.conclude(at, vote, op, Committed, ReasonNone, epoch)
+	} else {
+		s.conclude(at, vote, op, Aborted, f.Reason, epoch)
+	}
+	return s.outcome(&s.row)
+}
+
+// preparedParts returns the parts of a prepared operation, without its text. They are valid until
+// the next call.
+func (s *State) preparedParts(n *node) Operation {
+	op := append(s.prepared.parts[:0], n.record)
+	r := &s.prepared.row
+	for p := n.position + 1; p < s.history.Len(); p++ {
+		if s.history.Read(p, r); !r.Later || r.Record.kind() == KindText {
+			break
+		}
+		op = append(op, r.Record)
+	}
+	return op
+}
+
+// conclude takes a transfer out of P, and writes the row that says how it ended. vote is as in preparedSet.remove.
+func (s *State) conclude(at ref, vote int, op Operation, state TransferState, reason Reason, epoch uint32) {
+	n := &s.prepared.nodes[at]
+	s.row = Row{Kind: RowAbort, State: state, Reason: reason, Epoch: epoch, Digest: n.digest, Prev: n.position + 1}
+	if n.record.Linked() {
+		s.row.Digest = Digest{}
+	}
+	if state == Committed {
+		s.row.Kind = RowCommit
+	}
+	s.finished = append(s.finished, n.record.ID())
+	if n.plain {
+		s.plan.effects = append(s.plan.effects[:0], effect{slot: int(n.slot)})
+		s.plan.first[0] = [2]int8{}
+		s.plan.first[0][n.side] = 1
+	} else {
+		s.locate(op)
+	}
+	s.leave(at, vote, state == Committed)
+	s.record(op.Parts(), true)
+}
+
+// decides reports whether the facts suffice for what f wants, and the commit epoch: the highest
+// vote epoch. Facts of shards outside the participants count for nothing: a bystander that wrote a
+// tombstone must not be able to undo a vote.
+func (s *State) decides(f *Finish, participants []shard.ID, ownEpoch uint32) (epoch uint32, ok bool) {
+	epoch = ownEpoch
+	var two [2]bool // as mostly
+	voted := append(two[:0], make([]bool, len(participants))...)
+	committed, aborted := false, false
+	for k := range f.Facts {
+		fact := &f.Facts[k]
+		if s.outdated(fact) {
+			invariant.Sometimes("ledger: ignored a fact that was certified in an earlier term")
+			continue
+		}
+		i, found := slices.BinarySearch(participants, fact.Shard)
+		if !found {
+			aborted = aborted || planted.On(planted.BystanderBelieved) && fact.Fact == FactAborted
+			invariant.Sometimes("ledger: ignored a bystander's fact")
+			continue
+		}
+		switch fact.Fact {
+		case FactYes:
+			voted[i] = true
+			epoch = max(epoch, fact.Epoch)
+		case FactCommitted:
+			voted[i], committed = true, true
+			epoch = max(epoch, fact.Epoch)
+		case FactAborted:
+			aborted = true
+		}
+	}
+	if !f.Commit {
+		return ownEpoch, aborted || planted.On(planted.UnilateralAbort)
+	}
+	if i, found := slices.BinarySearch(participants, s.shard); found {
+		voted[i] = true // being in P is this shard's own YES
+	}
+	if planted.On(planted.AuditLocalCut) {
+		epoch = ownEpoch
+	}
+	return epoch, committed || !slices.Contains(voted, false)
+}
+
+// applyPoison makes sure that this shard never votes yes on a content it has not voted on.
+func (s *State) applyPoison(p *Poison) Result {
+	if s.genesis == nil || p.ID.IsZero() {
+		return Result{Code: ResultNoEffect}
+	}
+	if row, ok := s.known(p.ID); ok {
+		if planted.On(planted.PoisonObeyed) && row.State == Prepared {
+			return s.finishPrepared(s.prepared.at(p.ID), s.plantedAbort(p))
+		}
+		return s.answerRow(row, s.matches(row, &p.Digest))
+	}
+	return s.tombstone(p.ID, p.Digest, p.Reason)
+}
+
+// applyCancel is applyPoison for every content of the id; a known id answers its outcome.
+func (s *State) applyCancel(id TransferID, reason Reason) Result {
+	if s.genesis == nil || id.IsZero() {
+		return Result{Code: ResultNoEffect}
+	}
+	if row, ok := s.known(id); ok && !(planted.On(planted.CancelOverVote) && s.plantedDropVote(id)) {
+		return s.answerRow(row, true)
+	}
+	s.row = Row{Kind: RowTombstone, State: Aborted, Reason: reason, Epoch: s.audit.epoch, Wildcard: true}
+	s.record(Operation{Transfer{ID: id}.Record()}, false)
+	return s.outcome(&s.row)
+}
+
+func (s *State) tombstone(id TransferID, digest Digest, reason Reason) Result {
+	s.row = Row{Kind: RowTombstone, State: Aborted, Reason: reason, Epoch: s.audit.epoch, Digest: digest}
+	if planted.On(planted.NoTombstone) {
+		return s.outcome(&s.row)
+	}
+	s.record(Operation{Transfer{ID: id}.Record()}, false)
+	return s.outcome(&s.row)
+}

@@ -1,0 +1,111 @@
+package ledger
+
+import (
+	"fmt"
+	"slices"
+
+	"raftbank/internal/core/shard"
+)
+
+// Lost is an operation that another shard has committed, and whose side this one has lost.
+type Lost struct {
+	Operation Operation
+	Epoch     uint32 // of the commit
+}
+
+// LostBy returns what one shard has committed with another, of which that one has lost its side. If that one refused it, the refusal stands behind
+// what its majority knew, for else nobody could have committed: it counts for nothing.
+func LostBy(of, by *State) (lost []Lost) {
+	for from := uint64(0); from < by.RowCount(); from += 1024 {
+		for _, row := range by.Rows(from, 1024) {
+			if row.Later || row.Kind != RowCommit {
+				continue
+			}
+			op := by.operationAt(row.Prev - 1) // the vote has the text, too
+			if shards, _ := by.Participants(op); !slices.Contains(shards, of.shard) {
+				continue
+			}
+			o, known := of.Lookup(op.ID())
+			if !known || o.State == Aborted || o.State == Prepared && !o.Operation().Same(op) {
+				lost = append(lost, Lost{Operation: slices.Clone(op), Epoch: row.Epoch})
+			}
+		}
+	}
+	return lost
+}
+
+// Lose says, before the first row, what the shard has lost. End carries it out again.
+func (p *Replay) Lose(lost []Lost) {
+	p.lost, p.isLost = lost, make(map[TransferID]bool, len(lost))
+	for _, l := range lost {
+		p.isLost[l.Operation.ID()] = true
+	}
+}
+
+// refusedInVain takes a refusal back: the id is free.
+func refusedInVain(rows []Row) {
+	for i := range rows {
+		if r := &rows[i]; r.State == Aborted {
+			r.State, r.Reason, r.Account, r.Available = None, ReasonRestored, 0, Amount{}
+		}
+	}
+}
+
+// again carries out this shard's side of a transfer that it has lost: by the rules if they allow it, else all the same. An account that is lost, too, is
+// opened again.
+func (p *Replay) again(l Lost) error {
+	p.openLost(l.Operation)
+	if p.submit(l.Operation, &Row{State: Prepared, Epoch: l.Epoch}) != nil {
+		return p.force(l.Operation, l.Epoch)
+	}
+	delete(p.linked, l.Operation.ID())
+	p.state.conclude(p.state.prepared.at(l.Operation.ID()), -1, l.Operation, Committed, ReasonNone, l.Epoch)
+	return nil
+}
+
+// force carries out what the rules do not allow: what a customer has paid may leave him below his floor, and comes out of his balance, not out of a hold.
+func (p *Replay) force(op Operation, epoch uint32) error {
+	s := p.state
+	_, _, no := s.locate(op)
+	if no.reason != ReasonNone {
+		return fmt.Errorf("%s cannot be replayed: account %s, %s", op.ID(), no.account, no.reason)
+	}
+	s.makeParts()
+	s.row = Row{Kind: RowIntra, State: Committed, Reason: ReasonRestored, Epoch: epoch}
+	s.record(op, true)
+	for i := range s.plan.effects {
+		e := s.plan.effects[i].withoutHold()
+		a := s.accounts.slot(e.slot)
+		posted, _ := a.side(e.debit)
+		*posted = mustAdd(*posted, e.amount)
+		a.Lowered = a.belowFloor()
+		s.accounts.changed(e.slot)
+	}
+	return nil
+}
+
+// withoutHold is an effect in which nothing comes out of a hold.
+func (e effect) withoutHold() effect {
+	e.move(true, e.captured)
+	e.captured = Amount{}
+	return e
+}
+
+// openLost opens the accounts of an operation that this shard has lost, under names that tell so: the number is known, and the name is not.
+func (p *Replay) openLost(op Operation) {
+	s := p.state
+	for i := range op.Parts() {
+		for side, a := range op[i].Accounts() {
+			if _, here, known := s.place(op, i, side == 0, a); !here || known || a.OfBank() || a.Series() == 0 {
+				continue
+			}
+			for n := 1; ; n++ {
+				name := fmt.Sprintf("lost-%d:%s", n, a)
+				if _, taken := s.accounts.names.Get(name); !taken && shard.SeriesOf(shard.OwnerOf(name)) == a.Series() {
+					s.open(Opening{Name: name, Currency: op[i].currency()}, a)
+					break
+				}
+			}
+		}
+	}
+}

@@ -1,0 +1,353 @@
+package ledger
+
+import (
+	"crypto/sha256"
+	"encoding/binary"
+
+	"raftbank/internal/core/shard"
+)
+
+// RecordSize is the size in bytes of a Record.
+const RecordSize = 64
+
+// Record is one part of an operation in its canonical form: what clients send, what the log holds and what digests cover.
+// Only this package looks inside; everybody else knows an operation's id, its digest, the shards that take part, and how it ended.
+//
+// Every part debits one account and credits another with the same amount. So all kinds have one layout, little endian: id 16,
+// debit 8, credit 8, amount 16 (low word first), what the kind needs 8, currency 4, code 2, flags 1, kind 1. Text is the exception
+// (note.go).
+type Record [RecordSize]byte
+
+// Flags modify a record.
+type Flags uint8
+
+// FlagLinked says that the next record belongs to the same operation.
+const FlagLinked Flags = 1
+
+// Kind says what a record does. The numbers are wire and log format.
+type Kind uint8
+
+// Kinds of records, each in a file of its own.
+const (
+	KindTransfer Kind = 0 // transfer.go
+	KindText     Kind = 1 // note.go
+	KindHold     Kind = 2 // hold.go, with the next three
+	KindCapture  Kind = 3
+	KindRelease  Kind = 4
+	KindExpire   Kind = 5
+	KindExtend   Kind = 6 // holdend.go
+)
+
+// rules are all that is special about a kind of record. What is common to all is in operation.go and finish.go.
+type rules struct {
+	// check says what is wrong with a record that no state could mend.
+	check func(*Record) Reason
+	// level is the lowest format level whose log may contain the kind. Older programs stop at it.
+	level uint32
+	// alone: an operation of this kind has no other part.
+	alone bool
+	// effect adds what the record does to an account to the account's share in the operation. debit: it is the one that pays.
+	effect func(e *effect, r *Record, debit bool)
+}
+
+// kinds holds the rules by Kind.
+var kinds = [...]rules{
+	KindTransfer: {check: checkTransfer, effect: transfers},
+	KindText:     {},
+	KindHold:     {check: checkHold, effect: holds, alone: true},
+	KindCapture:  {check: checkTransfer, effect: captures},
+	KindRelease:  {check: checkEnd, effect: nothing, alone: true},
+	KindExpire:   {check: checkEnd, effect: nothing, alone: true},
+	KindExtend:   {check: checkExtend, effect: nothing, alone: true, level: LevelFacts},
+}
+
+// ID returns the operation's id.
+func (r *Record) ID() TransferID { return TransferID(r[:16]) }
+
+// SetID gives the operation another id.
+func (r *Record) SetID(id TransferID) { copy(r[:], id[:]) }
+
+// Linked reports whether the next record belongs to the same operation.
+func (r *Record) Linked() bool { return Flags(r[62])&FlagLinked != 0 }
+func (r *Record) kind() Kind   { return Kind(r[63]) }
+
+// Debit returns the account that pays. It may be of another shard, as may the other one.
+func (r *Record) Debit() shard.Account { return shard.Account(binary.LittleEndian.Uint64(r[16:])) }
+
+// Credit returns the account that is paid.
+func (r *Record) Credit() shard.Account { return shard.Account(binary.LittleEndian.Uint64(r[24:])) }
+
+// Accounts returns the debit account and the credit account. Text has none.
+func (r *Record) Accounts() [2]shard.Account {
+	if r.kind() == KindText {
+		return [2]shard.Account{}
+	}
+	return [2]shard.Account{r.Debit(), r.Credit()}
+}
+
+func (r *Record) amount() Amount {
+	return Amount{Lo: binary.LittleEndian.Uint64(r[32:]), Hi: binary.LittleEndian.Uint64(r[40:])}
+}
+
+// data is what the kind needs.
+func (r *Record) data() uint64 { return binary.LittleEndian.Uint64(r[48:]) }
+
+func (r *Record) currency() shard.Currency {
+	return shard.Currency(binary.LittleEndian.Uint32(r[56:]))
+}
+
+// Known reports whether this program knows the kind. A replica that meets another one stops: it cannot tell what the others did.
+func (r *Record) Known() bool { return int(r.kind()) < len(kinds) }
+
+// Touches reports whether a record names an account.
+func (r *Record) Touches(a shard.Account) bool {
+	return r.kind() != KindText && (r.Debit() == a || r.Credit() == a)
+}
+
+// Operation is what one id stands for: 1 to MaxParts records that happen together or not at all, and behind them text. All but the last are
+// flagged as linked, and all but text bear the id.
+type Operation []Record
+
+// MaxParts is the most parts of an operation, text not counted.
+const MaxParts = 16
+
+// First takes the first operation off some records.
+func First(records []Record) (op Operation, rest []Record) {
+	n := 1
+	for n < len(records) && records[n-1].Linked() {
+		n++
+	}
+	return records[:n:n], records[n:]
+}
+
+// Operations counts the operations of some records.
+func Operations(records []Record) int {
+	n := len(records)
+	for i := range n - 1 {
+		n -= int(records[i][62] & byte(FlagLinked))
+	}
+	return n
+}
+
+// ID returns the operation's id.
+func (o Operation) ID() TransferID { return o[0].ID() }
+
+// Parts returns the operation without its text.
+func (o Operation) Parts() Operation {
+	n := len(o)
+	for n > 1 && o[n-1].kind() == KindText {
+		n--
+	}
+	return o[:n]
+}
+
+// Level returns the format level that a shard must have reached before its log may contain the
+// operation. Kinds that this program does not know are left to Check.
+func (o Operation) Level() uint32 {
+	level := LevelFirst
+	for i := range o {
+		if o[i].Known() {
+			level = max(level, kinds[o[i].kind()].level)
+		}
+	}
+	return level
+}
+
+// PlacesHold reports whether the operation sets money aside. Its row is what captures name.
+func (o Operation) PlacesHold() bool { return o[0].kind() == KindHold }
+
+// EndsHold reports whether the operation ends a hold. It bears the hold's id, so what is known under that says nothing of it.
+func (o Operation) EndsHold() bool { return o[0].kind() == KindRelease || o[0].kind() == KindExpire }
+
+// ChangesHold reports whether the operation ends or extends a hold, and so bears an id that is taken.
+func (o Operation) ChangesHold() bool { return o.EndsHold() || o[0].kind() == KindExtend }
+
+// Digest returns the SHA-256 of the operation's parts. Text is no part of it, so that it can be erased.
+func (o Operation) Digest() Digest { return DigestOf(o...) }
+
+// Same reports whether two operations have the same parts.
+func (o Operation) Same(other Operation) bool {
+	a, b := o.Parts(), other.Parts()
+	if len(a) != len(b) {
+		return false
+	}
+	for i := range a {
+		if a[i] != b[i] {
+			return false
+		}
+	}
+	return true
+}
+
+// Check checks what needs no state. An operation that fails is refused before the log and leaves no trace. ReasonNone: it is well-formed.
+func Check(op Operation) Reason {
+	if len(op) == 1 {
+		return checkPart(&op[0], false)
+	}
+	parts, captures := op.Parts(), 0
+	if len(parts) > MaxParts || len(op)-len(parts) > maxTextRecords {
+		return ReasonBadParts
+	}
+	for i := range op {
+		r := &op[i]
+		switch {
+		case r.Known() && r.kind() == KindText && i >= len(parts):
+			if Flags(r[62])&^FlagLinked != 0 || r.Linked() != (i < len(op)-1) {
+				return ReasonBadFlags
+			}
+			continue
+		case i > 0 && r.ID() != op.ID():
+			return ReasonBadID
+		}
+		if reason := checkPart(r, i < len(op)-1); reason != ReasonNone {
+			return reason
+		}
+		if r.kind() == KindCapture {
+			captures++
+		}
+		if len(parts) > 1 && kinds[r.kind()].alone || captures > 1 {
+			return ReasonBadParts
+		}
+	}
+	return ReasonNone
+}
+
+func checkPart(r *Record, linked bool) Reason {
+	switch {
+	case r.ID().IsZero():
+		return ReasonBadID
+	case !r.Known() || r.kind() == KindText || Flags(r[62])&^FlagLinked != 0 || r.Linked() != linked:
+		return ReasonBadFlags
+	}
+	return kinds[r.kind()].check(r)
+}
+
+// MaxShards is the most shards that take part in an operation.
+const MaxShards = 2
+
+// Route says which shards take part in an operation, sorted, appended to ids, which is empty. A reason says why nobody can carry it out,
+// and the account that it is about, if there is one. It needs no state: a number of a series exists for Route whether it was given out or not.
+//
+// All customers who pay are on one shard: so the other one never lacks funds, and two operations cannot refuse each other across
+// shards. (What somebody pays is his net.)
+func Route(ids []shard.ID, m shard.Map, op Operation) (parts []shard.ID, no Reason, account shard.Account) {
+	if len(op) == 1 && op[0].kind() == KindTransfer { // as nearly always
+		from, ok := m.Shard(op[0].Debit())
+		to, also := m.Shard(op[0].Credit())
+		switch {
+		case ok && also && from == to:
+			return append(ids, from), ReasonNone, 0
+		case ok && also:
+			return append(ids, min(from, to), max(from, to)), ReasonNone, 0
+		}
+	}
+	op = op.Parts()
+	for i := range op {
+		if !op[i].Known() {
+			return ids, ReasonBadFlags, 0
+		}
+		for side, a := range op[i].Accounts() {
+			alone := side == 1 && kinds[op[i].kind()].alone // it is named at most, and nothing happens to it
+			id, ok := home(m, op, i, side == 0)
+			switch {
+			case !ok && (!alone || a != 0):
+				return ids, ReasonNoAccount, a
+			case alone:
+			case len(ids) == 0 || id > ids[len(ids)-1]:
+				ids = append(ids, id)
+			case id < ids[0]:
+				ids = append(ids, 0)
+				copy(ids[1:], ids)
+				ids[0] = id
+			case id != ids[0] && id != ids[len(ids)-1]:
+				return ids, ReasonTooManyShards, 0
+			}
+		}
+	}
+	switch {
+	case len(ids) > MaxShards:
+		return ids, ReasonTooManyShards, 0
+	case len(op) > 1 && len(ids) > 1 && !onePayer(op) && payersApart(m, op):
+		return ids, ReasonPayersApart, 0
+	}
+	return ids, ReasonNone, 0
+}
+
+// home returns the shard where a side of a part happens. The bank's own accounts are on all shards: theirs is the one of the part's other side,
+// or if that is the bank's too, of the operation's first customer.
+func home(m shard.Map, op Operation, part int, debit bool) (shard.ID, bool) {
+	a, other := op[part].Debit(), op[part].Credit()
+	if !debit {
+		a, other = other, a
+	}
+	if !a.OfBank() {
+		return m.Shard(a)
+	}
+	if !other.OfBank() {
+		return m.Shard(other)
+	}
+	for i := range op {
+		for _, a := range op[i].Accounts() {
+			if id, ok := m.Shard(a); ok {
+				return id, true
+			}
+		}
+	}
+	return m.First(), true
+}
+
+// onePayer reports whether all parts debit the same account, as in a payment with a fee. Only an
+// account that is debited can pay, so the payers are not apart, and no nets need to be computed.
+func onePayer(op Operation) bool {
+	for i := range op {
+		if op[i].Debit() != op[0].Debit() {
+			return false
+		}
+	}
+	return true
+}
+
+// payersApart reports whether customers on several shards pay. Whoever is captured from pays, whatever he gets in the same operation.
+func payersApart(m shard.Map, op Operation) bool {
+	var at shard.ID
+	for i := range op {
+		for _, a := range op[i].Accounts() {
+			id, ok := m.Shard(a)
+			if !ok || id == at {
+				continue
+			}
+			if e := op.net(a); !e.captured.IsZero() || e.debit && !e.amount.IsZero() {
+				if at != 0 {
+					return true
+				}
+				at = id
+			}
+		}
+	}
+	return false
+}
+
+// net returns what an operation does to an account that is not the bank's.
+func (o Operation) net(a shard.Account) (e effect) {
+	for i := range o.Parts() {
+		for side, b := range o[i].Accounts() {
+			if a == b {
+				kinds[o[i].kind()].effect(&e, &o[i], side == 0)
+			}
+		}
+	}
+	return e
+}
+
+// DigestOf returns the digest of an operation: the SHA-256 of its parts.
+func DigestOf(records ...Record) Digest {
+	if len(records) == 1 {
+		return sha256.Sum256(records[0][:])
+	}
+	h := sha256.New()
+	parts := Operation(records).Parts()
+	for i := range parts {
+		h.Write(parts[i][:])
+	}
+	return Digest(h.Sum(nil))
+}

@@ -1,0 +1,317 @@
+package ledger
+
+import (
+	"errors"
+	"fmt"
+	"math"
+
+	"raftbank/internal/core/shard"
+	"raftbank/internal/planted"
+	"raftbank/internal/support/invariant"
+)
+
+// Replay works out the state of a shard from its rows of history, by the functions that have made them. Each row that comes out must be the one
+// that went in: so a row that was changed, or is missing, is noticed, and a balance is proven by everything that led to it.
+//
+// It rests on one rule: whatever changes an account leaves a row.
+type Replay struct {
+	state   *State
+	genesis Genesis
+	rows    replayedRows
+	// linked are the operations in P that have several parts: a history that is not kept cannot tell them.
+	linked map[TransferID]Operation
+	lost   []Lost // what End carries out again
+	isLost map[TransferID]bool
+}
+
+// replayedRows is the history of a replay.
+type replayedRows struct {
+	History
+	want []Row // of the operation that is carried out
+	err  error
+}
+
+// Append compares a row with the one that the history has there.
+func (h *replayedRows) Append(r *Row) uint64 {
+	if len(h.want) == 0 || *r != h.want[0] {
+		if h.err == nil {
+			h.err = fmt.Errorf("row %d does not match the result of replaying the rows before it", h.Len())
+		}
+	} else {
+		h.want = h.want[1:]
+	}
+	return h.History.Append(r)
+}
+
+// forgottenRows is a history that keeps nothing but its length.
+type forgottenRows uint64
+
+func (h *forgottenRows) Append(*Row) uint64 { *h++; return uint64(*h) - 1 }
+func (h *forgottenRows) Len() uint64        { return uint64(*h) }
+func (h *forgottenRows) EraseText([]uint64) {}
+func (h *forgottenRows) Read(position uint64, _ *Row) {
+	invariant.Fail("row %d of a history that is not kept", position)
+}
+func (h *forgottenRows) Raw(b []byte, position uint64, _ int) []byte {
+	h.Read(position, nil)
+	return b
+}
+
+// forgottenIDs is an index that keeps nothing: a history has each id once.
+type forgottenIDs struct{}
+
+func (forgottenIDs) Warm([]Record)                 {}
+func (forgottenIDs) Get(TransferID) (uint64, bool) { return 0, false }
+func (forgottenIDs) Put(TransferID, uint64)        {}
+
+// NewReplay begins with an empty state, which takes the rows over. Without one only the accounts are worked out, and nothing is kept of the rows.
+// g says how the shard was opened; its bank and members may be others than they were.
+func NewReplay(s *State, g Genesis) *Replay {
+	if s == nil {
+		s = NewOn(g.Shard, new(forgottenRows), forgottenIDs{})
+	}
+	p := &Replay{state: s, genesis: g, linked: map[TransferID]Operation{}}
+	p.rows.History = s.history
+	s.history = &p.rows
+	return p
+}
+
+// Add carries out the operation of some rows: one and those that go on with it. Positions are those at which the rows stand.
+// Error: the rows do not follow from those before.
+func (p *Replay) Add(rows []Row) (err error) {
+	s, r := p.state, &rows[0]
+	defer func() {
+		if failure := recover(); failure != nil { // a sum that cannot be, and the like
+			err = fmt.Errorf("row %d cannot be replayed: %v", r.Position, failure)
+		}
+	}()
+	if r.Later || r.Index < s.index || r.Term < s.term || (s.genesis == nil) != (r.Kind == RowGenesis) {
+		return fmt.Errorf("row %d is out of sequence", r.Position)
+	}
+	s.index, s.term, s.item, s.timeNs = r.Index, r.Term, r.Item, r.TimeNs
+	s.finished = s.finished[:0]
+	if p.isLost[r.Record.ID()] {
+		refusedInVain(rows)
+	}
+	p.rows.want, p.rows.err = rows, nil
+	if r.Kind != RowCommit && r.Kind != RowAbort {
+		s.audit.epoch = max(s.audit.epoch, r.Epoch)
+	}
+	if err := p.carryOut(rows); err != nil {
+		return fmt.Errorf("row %d: %w", r.Position, err)
+	}
+	if p.rows.err == nil && len(p.rows.want) > 0 {
+		return fmt.Errorf("row %d is unexpected: replaying the history does not produce it", p.rows.want[0].Position)
+	}
+	return p.rows.err
+}
+
+func (p *Replay) carryOut(rows []Row) error {
+	s, r := p.state, &rows[0]
+	op := make(Operation, len(rows))
+	for i := range rows {
+		op[i] = rows[i].Record
+	}
+	switch {
+	case r.Kind == RowGenesis:
+		s.applyGenesis(&p.genesis)
+	case r.Kind == RowOpen:
+		t := TransferOf(&r.Record)
+		o := Opening{Name: op.Text(), Currency: t.Currency, CreditLine: t.Amount}
+		if _, taken := s.accounts.names.Get(o.Name); taken || shard.CheckName(o.Name) != nil || t.Credit.Series() != shard.SeriesOf(shard.OwnerOf(o.Name)) {
+			return fmt.Errorf("cannot open account %s with the name %q", t.Credit, o.Name)
+		}
+		s.open(o, t.Credit)
+	case r.Kind == RowSet:
+		v := settingsOf(&r.Record)
+		v.Version--
+		s.setAccount(&reader{b: v.Change(), off: 1})
+	case r.Kind == RowErase:
+		s.eraseText(r.Record)
+		s.endErasing()
+	case r.Kind == RowHoldEnd:
+		s.endHold(&r.Record, TransferOf(&r.Record).Code == endHasExpiry)
+	case r.Kind == RowExtend:
+		s.marks.HoldsUntil = math.MaxInt64 // as in submit
+		s.extendHold(&r.Record)
+		s.marks.HoldsUntil = 0
+	case r.Kind == RowCommit || r.Kind == RowAbort:
+		at := s.prepared.at(op.ID())
+		if at == 0 || !op.Same(p.operation(&s.prepared.nodes[at])) {
+			return fmt.Errorf("it finishes a transfer that was not prepared: %s", op.ID())
+		}
+		delete(p.linked, op.ID())
+		s.audit.epoch = max(s.audit.epoch, r.Epoch)
+		s.conclude(at, -1, op, r.State, r.Reason, r.Epoch)
+	case r.State == Aborted || r.State == None: // no account has changed
+		for i := range rows {
+			s.history.Append(&rows[i])
+		}
+		if r.Outcome() {
+			s.ids.Put(op.ID(), r.Position)
+		}
+	case r.Kind == RowIntra && r.Reason == ReasonRestored:
+		return p.force(op, r.Epoch)
+	default:
+		return p.submit(op, r)
+	}
+	return nil
+}
+
+// submit posts or prepares what the shard has once accepted.
+func (p *Replay) submit(op Operation, r *Row) error {
+	s := p.state
+	mine, _, no := s.locate(op)
+	if no.reason == ReasonNone {
+		s.marks.HoldsUntil = math.MaxInt64 // a restored bank has let holds last longer, and its rows do not say how long
+		no = s.refuse()
+		s.marks.HoldsUntil = 0
+	}
+	if no.reason != ReasonNone || mine == 0 {
+		return fmt.Errorf("%s was accepted, but should have been refused: account %s, %s", op.ID(), no.account, no.reason)
+	}
+	s.makeParts()
+	s.row = Row{Kind: RowIntra, Epoch: r.Epoch}
+	if r.State != Prepared {
+		s.post(op)
+		return nil
+	}
+	s.row.Kind = RowPrepare
+	digest := op.Digest()
+	if len(op) == 1 {
+		s.row.Digest = digest
+	} else {
+		p.linked[op.ID()] = op.Parts()
+	}
+	s.prepare(op, &digest)
+	return nil
+}
+
+// Vote is a transfer that was prepared when the rows ended.
+type Vote struct {
+	ID     TransferID
+	Digest Digest
+	Epoch  uint32
+	Shards []shard.ID // that take part
+}
+
+// Votes returns what is prepared, in the order of the votes.
+func (p *Replay) Votes() (votes []Vote) {
+	for n := range p.state.prepared.all {
+		shards, _ := p.state.Participants(p.operation(n))
+		votes = append(votes, Vote{ID: n.record.ID(), Digest: n.digest, Epoch: n.epoch, Shards: shards})
+	}
+	return votes
+}
+
+func (p *Replay) operation(n *node) Operation {
+	if n.record.Linked() {
+		return p.linked[n.record.ID()]
+	}
+	return Operation{n.record}
+}
+
+// Commit is what a shard's rows say of a transfer that it has committed.
+type Commit struct {
+	Digest Digest
+	Epoch  uint32
+}
+
+// Endings says how what was prepared ends, for each shard of a bank whose histories all end at one cut. A transfer is committed if all who take part
+// have voted for it: then it was decided. committed looks for a transfer in the rows of a shard where it is prepared no more.
+func Endings(votes map[shard.ID][]Vote, committed func(shard.ID, TransferID) (Commit, bool)) map[shard.ID][]Ending {
+	type at struct {
+		shard shard.ID
+		id    TransferID
+	}
+	voted := map[at]Commit{}
+	for id, list := range votes { // order does not show: a map is filled
+		for _, v := range list {
+			voted[at{id, v.ID}] = Commit{v.Digest, v.Epoch}
+		}
+	}
+	endings := map[shard.ID][]Ending{}
+	for id, list := range votes { // order does not show: as above
+		for _, v := range list {
+			e := Ending{ID: v.ID, Commit: true, Epoch: v.Epoch}
+			for _, other := range v.Shards {
+				c, ok := voted[at{other, v.ID}]
+				if !ok {
+					c, ok = committed(other, v.ID)
+				}
+				e.Commit, e.Epoch = e.Commit && ok && c.Digest == v.Digest, max(e.Epoch, c.Epoch)
+			}
+			e.Commit = e.Commit && !planted.On(planted.VotesLeftOut) || planted.On(planted.LoneVoteKept)
+			endings[id] = append(endings[id], e)
+		}
+	}
+	return endings
+}
+
+// Ending says what becomes of a transfer that was prepared.
+type Ending struct {
+	ID TransferID
+	// Epoch is that of the commit, if it is committed. Else the shard forgets it: whoever sends it again, under the same id, is served.
+	Commit bool
+	Epoch  uint32
+}
+
+// End ends what is prepared, carries out again what was lost, and cuts the log for an audit's number. All that is one entry behind the last row. The state
+// is that of a shard which nobody has greeted yet, and whose membership is the founding one.
+// Error: a transfer is not prepared, or one is left.
+func (p *Replay) End(number uint32, endings []Ending) error {
+	s := p.state
+	s.history = p.rows.History
+	if s.genesis == nil {
+		return errors.New("the history has no rows")
+	}
+	s.index++
+	s.terms = nil
+	s.noteTerm(EntryID{Index: s.index, Term: s.term})
+	s.audit.epoch = number - 1 // of the rows that follow: none of any shard has a higher one
+	for i, e := range endings {
+		at := s.prepared.at(e.ID)
+		if at == 0 || e.Epoch >= number {
+			return fmt.Errorf("transfer %s is not prepared before cut %d", e.ID, number)
+		}
+		s.item = uint32(i)
+		op, epoch := p.operation(&s.prepared.nodes[at]), s.prepared.nodes[at].epoch
+		if e.Commit {
+			s.conclude(at, -1, op, Committed, ReasonNone, e.Epoch)
+		} else {
+			s.conclude(at, -1, op, None, ReasonRestored, epoch)
+		}
+	}
+	if n := s.PreparedCount(); n > 0 {
+		return fmt.Errorf("%d transfers are still prepared", n)
+	}
+	for _, l := range p.lost {
+		s.item++
+		if err := p.again(l); err != nil {
+			return err
+		}
+	}
+	s.item++
+	s.audit.cuts = []Cut{{Number: number, Stage: StageReleased, Index: s.index, Term: s.term, Item: s.item, Rows: s.history.Len()}}
+	s.audit.epoch = number
+	if s.allocates() {
+		s.audit.allocated = number
+	}
+	s.end(nil, nil)
+	return nil
+}
+
+// State returns the state that the rows have led to.
+func (p *Replay) State() *State { return p.state }
+
+// SetMarks gives a restored shard its marks.
+func (s *State) SetMarks(m Marks) { s.marks = m }
+
+// LastNumber returns the highest number that was given out in any series.
+func (s *State) LastNumber() uint64 {
+	last := s.marks.NumbersFrom
+	for series := range s.accounts.opened {
+		last = max(last, s.accounts.given(uint32(series)))
+	}
+	return last
+}

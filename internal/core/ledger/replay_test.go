@@ -1,0 +1,246 @@
+package ledger
+
+import (
+	"bytes"
+	"fmt"
+	"math/big"
+	"strings"
+	"testing"
+
+	"raftbank/internal/core/shard"
+)
+
+// onceIndex notices an id that is put twice, which the index on disk does not take.
+type onceIndex struct {
+	memoryIndex
+	t failer
+}
+
+func (x *onceIndex) Put(id TransferID, position uint64) {
+	if _, twice := x.Get(id); twice {
+		x.t.Fatalf("id %s is put twice", id)
+	}
+	x.memoryIndex.Put(id, position)
+}
+
+// replayed works out a shard from its first rows.
+func replayed(t failer, s *State, rows uint64, lost ...Lost) *Replay {
+	t.Helper()
+	g := *s.genesis
+	g.Bank[0]++ // a restored bank is another one
+	p := NewReplay(NewOn(s.shard, &memoryHistory{}, &onceIndex{memoryIndex{NewIDTable()}, t}), g)
+	p.Lose(lost)
+	rest := make([]Row, rows)
+	for i := range rest {
+		if err := rest[i].Decode(s.RawRows(uint64(i), 1)); err != nil {
+			t.Fatalf("%s, row %d: %v", s.shard, i, err)
+		}
+		rest[i].Position = uint64(i)
+	}
+	for len(rest) > 0 {
+		n := 1
+		for n < len(rest) && rest[n].Later {
+			n++
+		}
+		if err := p.Add(rest[:n]); err != nil {
+			t.Fatalf("%s: %v", s.shard, err)
+		}
+		rest = rest[n:]
+	}
+	return p
+}
+
+func slotsOf(s *State) (b []byte) {
+	for i := range s.accounts.count {
+		b = s.accounts.appendSlot(b, i, &s.holds)
+	}
+	return b
+}
+
+// replay works every shard out from its rows, and the whole bank at each cut, as a restore does.
+func (b *bank) replay() {
+	b.t.Helper()
+	for id := shard.ID(1); id <= 3; id++ {
+		s := b.shards[id].State
+		if p := replayed(b.t, s, s.RowCount()); !bytes.Equal(slotsOf(p.state), slotsOf(s)) {
+			b.t.Fatalf("the rows of %s lead to other accounts", id)
+		}
+	}
+	for _, c := range b.cuts {
+		shards, votes := map[shard.ID]*Replay{}, map[shard.ID][]Vote{}
+		for id := shard.ID(1); id <= 3; id++ {
+			cut, _ := b.shards[id].Cut(c.number)
+			shards[id] = replayed(b.t, b.shards[id].State, cut.Rows)
+			votes[id] = shards[id].Votes()
+		}
+		endings := Endings(votes, func(id shard.ID, transfer TransferID) (Commit, bool) {
+			o, _ := shards[id].state.Lookup(transfer)
+			return Commit{o.Digest, o.CommitEpoch}, o.State == Committed
+		})
+		restored := cutBooks{balance: map[TransferID]*big.Int{}}
+		for id, p := range shards {
+			if err := p.End(c.number, endings[id]); err != nil {
+				b.t.Fatalf("cut %d of %s: %v", c.number, id, err)
+			}
+			for i, a := range p.state.accounts.all {
+				sum := restored.of(numberKey(p.state.accounts.id(i), a.Currency))
+				sum.Add(sum, a.Balance())
+			}
+			if back := again(b.t, p.state); !bytes.Equal(everything(back), everything(p.state)) {
+				b.t.Fatalf("%s, restored at cut %d, comes back from a checkpoint as another state", id, c.number)
+			}
+			was, _ := b.shards[id].Snapshot(c.number)
+			is, _ := p.state.Snapshot(c.number)
+			if w, i := totalsText(was.Totals), totalsText(is.Totals); w != i {
+				b.t.Fatalf("cut %d of %s: restored are %s, were %s", c.number, id, i, w)
+			}
+		}
+		for key := range restored.balance {
+			if want := c.of(key); want.Cmp(restored.of(key)) != 0 {
+				b.t.Fatalf("cut %d: account %x is restored with %s, had %s", c.number, key, restored.of(key), want)
+			}
+		}
+	}
+}
+
+// totalsText leaves out currencies that came later.
+func totalsText(totals []Total) (text string) {
+	for _, t := range totals {
+		if t.Customers.Sign() != 0 || t.Bank.Sign() != 0 {
+			text += fmt.Sprintf("%s %s %s; ", t.Currency, t.Customers, t.Bank)
+		}
+	}
+	return text
+}
+
+// TestReplayNotices changes each row of a history, or leaves it out.
+func TestReplayNotices(t *testing.T) {
+	m := open(1, 20)
+	m.transfer(testRecord(1, 1, 2, 5))
+	m.transfer(testRecord(2, 2, 3, 25))
+	m.transfer(testRecord(3, 3, 1, 100)) // refused
+	m.prepare(testRecord(4, 1, 12, 5))
+	m.finish(testRecord(4, 1, 12, 5), true, ShardFact{Shard: 2, Fact: FactYes})
+	m.cancel(testID(5))
+	m.transfer(testRecord(6, 1, 2, 1))
+	rows := m.Rows(0, int(m.RowCount()))
+	run := func(rows []Row) error {
+		p := NewReplay(nil, *testGenesis(1, 20))
+		for i := range rows {
+			if err := p.Add(rows[i : i+1]); err != nil {
+				return err
+			}
+		}
+		return nil
+	}
+	if err := run(rows); err != nil {
+		t.Fatal(err)
+	}
+	for i := range rows {
+		if rows[i].State == Aborted {
+			continue // it has changed no account
+		}
+		for name, change := range map[string]func(*Row){
+			"amount": func(r *Row) {
+				r.Record = edit(r.Record, func(t *Transfer) { t.Amount.Lo++ })
+				r.Digest = DigestOf(r.Record)
+			},
+			"payer": func(r *Row) { r.Record = edit(r.Record, func(t *Transfer) { t.Debit++ }) },
+			"link":  func(r *Row) { r.PrevOf[0]++ },
+		} {
+			other := append([]Row(nil), rows...)
+			change(&other[i])
+			if err := run(other); err == nil || !strings.Contains(err.Error(), "row") {
+				t.Errorf("row %d with another %s: %v", i, name, err)
+			}
+		}
+		if i < len(rows)-1 { // a history may end anywhere
+			if err := run(append(append([]Row(nil), rows[:i]...), rows[i+1:]...)); err == nil {
+				t.Errorf("nobody missed row %d", i)
+			}
+		}
+	}
+}
+
+// TestLostSide carries out again what another shard has committed: a payment into an account that is lost, too, and one by a customer who has spent
+// his money since.
+func TestLostSide(t *testing.T) {
+	m := open(2, 20)
+	m.transfer(testRecord(1, 11, 12, 20))
+	lost := shard.InSeries(shard.Series/2, 7)
+	if home, _ := testMap().Shard(lost); home != 2 {
+		t.Fatalf("account %s is of %s", lost, home)
+	}
+	in, out := Operation{testRecord(2, 1, lost, 5)}, Operation{testRecord(3, 11, 1, 3)}
+	p := replayed(t, m.State, m.RowCount(), Lost{in, 0}, Lost{out, 0})
+	if err := p.End(1, nil); err != nil {
+		t.Fatal(err)
+	}
+	s := p.state
+	name := s.NameOf(lost)
+	if a, _ := s.Account(lost); a.Balance().Int64() != 5 || !strings.HasPrefix(name, "lost-") {
+		t.Errorf("%q has %s", name, a.Balance())
+	}
+	if a, _ := s.Account(11); a.Balance().Int64() != -3 || !a.Lowered || a.Spendable() != (Amount{}) {
+		t.Errorf("account 11 is %+v", a)
+	}
+	if o, _ := s.Lookup(testID(3)); o.State != Committed {
+		t.Errorf("the payment is %s", o.State)
+	}
+	if lines, _, err := s.Statement(11, 0, nil, 9); err != nil || len(lines) != 3 {
+		t.Errorf("%d lines, %v", len(lines), err)
+	}
+	if back := again(t, s); !bytes.Equal(everything(back), everything(s)) {
+		t.Error("a checkpoint gives another state")
+	}
+	if again := replayed(t, s, s.RowCount()); !bytes.Equal(slotsOf(again.state), slotsOf(s)) {
+		t.Error("a backup of the restored bank leads to other accounts")
+	}
+}
+
+// TestLostBehindASplit rescues a shard from a server that was cut off before its majority was lost: it had refused what the majority then accepted. The
+// majority had also captured money from a hold.
+func TestLostBehindASplit(t *testing.T) {
+	left, by := open(1, 20), open(2, 20)
+	hold := Transfer{ID: testID(1), Debit: 1, Credit: 11, Amount: Units(15), UserData: 1000, Kind: KindHold}.Record()
+	row := left.transfer(hold).Row
+	capture := Operation{Transfer{ID: testID(2), Debit: 1, Credit: 11, Amount: Units(10), UserData: row + 1, Kind: KindCapture}.Record()}
+	sent := []Operation{capture, {testRecord(3, 2, 11, 5)}, {testRecord(4, 3, 11, 5)}, {testRecord(5, 12, 4, 5)}}
+	left.cancel(testID(3))
+	left.prepare(testRecord(4, 3, 11, 6)) // other content
+	left.prepare(testRecord(5, 12, 4, 5))
+	for _, op := range sent {
+		by.prepare(op[0])
+		if r := by.finish(op[0], true, ShardFact{Shard: 1, Fact: FactYes}); r.State != Committed {
+			t.Fatalf("%+v", r)
+		}
+	}
+	lost := LostBy(left.State, by.State)
+	if len(lost) != 3 || len(LostBy(by.State, left.State)) != 0 {
+		t.Fatalf("%+v", lost)
+	}
+	p, other := replayed(t, left.State, left.RowCount(), lost...), replayed(t, by.State, by.RowCount())
+	endings := Endings(map[shard.ID][]Vote{1: p.Votes(), 2: other.Votes()}, func(id shard.ID, transfer TransferID) (Commit, bool) {
+		o, _ := map[shard.ID]*Replay{1: p, 2: other}[id].state.Lookup(transfer)
+		return Commit{o.Digest, o.CommitEpoch}, o.State == Committed
+	})
+	if err := p.End(1, endings[1]); err != nil {
+		t.Fatal(err)
+	}
+	s := p.state
+	wantAccount(t, s, 1, 10, 5, 0, 0)
+	wantAccount(t, s, 2, 15, 15, 0, 0)
+	wantAccount(t, s, 3, 15, 15, 0, 0)
+	wantAccount(t, s, 4, 25, 25, 0, 0)
+	for _, op := range sent {
+		if o, _ := s.Lookup(op.ID()); o.State != Committed || !o.Operation().Same(op) {
+			t.Errorf("%s is %+v", op.ID(), o)
+		}
+	}
+	if back := again(t, s); !bytes.Equal(everything(back), everything(s)) {
+		t.Error("a checkpoint gives another state")
+	}
+	if again := replayed(t, s, s.RowCount()); !bytes.Equal(slotsOf(again.state), slotsOf(s)) {
+		t.Error("a backup of the restored bank leads to other accounts")
+	}
+}

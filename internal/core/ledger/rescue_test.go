@@ -1,0 +1,80 @@
+package ledger
+
+import (
+	"bytes"
+	"math/big"
+
+	"raftbank/internal/core/shard"
+)
+
+// rescue makes a bank of what is left when each shard has lost its newest rows: as many as pick says. One may have been cut off before, and have
+// cancelled what the others then carried out. Every transfer must be whole or gone, and every account must follow from its rows.
+func (b *bank) rescue(pick func(n int) int) {
+	b.t.Helper()
+	left, lost, number := map[shard.ID]*machine{}, map[shard.ID][]Lost{}, uint32(0)
+	for id := shard.ID(1); id <= 3; id++ {
+		s := b.shards[id].State
+		rows := uint64(pick(int(s.RowCount()))) + 1
+		for next := s.Rows(rows, 1); len(next) > 0 && next[0].Later; next = s.Rows(rows, 1) {
+			rows++
+		}
+		p := replayed(b.t, s, rows)
+		p.state.history = p.rows.History
+		m := &machine{State: p.state, next: p.state.index + 1}
+		for range pick(3) {
+			m.cancel(testID(uint64(pick(int(b.last))) + 1))
+		}
+		left[id], number = m, max(number, m.Epoch()+1)
+	}
+	pairs := func(shards func(shard.ID) *State, f func(of, by shard.ID, lost []Lost)) {
+		for of := shard.ID(1); of <= 3; of++ {
+			for by := shard.ID(1); by <= 3; by++ {
+				if of != by {
+					f(of, by, LostBy(shards(of), shards(by)))
+				}
+			}
+		}
+	}
+	pairs(func(id shard.ID) *State { return left[id].State }, func(of, _ shard.ID, l []Lost) { lost[of] = append(lost[of], l...) })
+	saved, votes := map[shard.ID]*Replay{}, map[shard.ID][]Vote{}
+	for id := shard.ID(1); id <= 3; id++ {
+		saved[id] = replayed(b.t, left[id].State, left[id].RowCount(), lost[id]...)
+		votes[id] = saved[id].Votes()
+	}
+	endings := Endings(votes, func(id shard.ID, transfer TransferID) (Commit, bool) {
+		o, _ := saved[id].state.Lookup(transfer)
+		return Commit{o.Digest, o.CommitEpoch}, o.State == Committed
+	})
+	sums := map[shard.Currency]*big.Int{}
+	for id := shard.ID(1); id <= 3; id++ {
+		if err := saved[id].End(number, endings[id]); err != nil {
+			b.t.Fatalf("%s: %v", id, err)
+		}
+		s := saved[id].state
+		for i, a := range s.accounts.all {
+			if sums[a.Currency] == nil {
+				sums[a.Currency] = new(big.Int)
+			}
+			sums[a.Currency].Add(sums[a.Currency], a.Balance())
+			if _, _, err := s.Statement(s.accounts.id(i), a.Currency, nil, int(s.RowCount())+1); err != nil {
+				b.t.Fatalf("statement of %d: %v", s.accounts.id(i), err)
+			}
+		}
+		if back := again(b.t, s); !bytes.Equal(everything(back), everything(s)) {
+			b.t.Fatalf("%s comes back from a checkpoint as another state", id)
+		}
+		if p := replayed(b.t, s, s.RowCount()); !bytes.Equal(slotsOf(p.state), slotsOf(s)) {
+			b.t.Fatalf("a backup of %s leads to other accounts", id)
+		}
+	}
+	for currency, sum := range sums {
+		if sum.Sign() != 0 {
+			b.t.Fatalf("all accounts in %q together are %s", currency, sum)
+		}
+	}
+	pairs(func(id shard.ID) *State { return saved[id].state }, func(of, by shard.ID, l []Lost) {
+		if len(l) > 0 {
+			b.t.Fatalf("%s has committed what %s has not: %+v", by, of, l)
+		}
+	})
+}

@@ -1,0 +1,131 @@
+package ledger
+
+import "raftbank/internal/core/shard"
+
+// Every change of an account's credit line or state leaves a row of kind RowSet with the account's
+// new version. These rows are not linked to the account's other rows, so an index finds them. The
+// index is derived from the rows alone and Apply never reads it. It therefore needs no format
+// level, and can be built for the history that an earlier release wrote.
+
+// SettingsKey names one version of an account's settings.
+type SettingsKey struct {
+	Account shard.Account
+	Version uint32
+}
+
+// SettingsIndex finds the rows that changed accounts' settings. It is called like History.
+type SettingsIndex interface {
+	// Get returns the position of the row that created a version; false: it is not indexed yet.
+	Get(SettingsKey) (position uint64, ok bool)
+	// Put notes that position. It may be called more than once for a row.
+	Put(key SettingsKey, position uint64)
+}
+
+// memorySettings is the index of a state that has no store.
+type memorySettings map[SettingsKey]uint64
+
+func (m memorySettings) Get(key SettingsKey) (uint64, bool) { p, ok := m[key]; return p, ok }
+func (m memorySettings) Put(key SettingsKey, p uint64)      { m[key] = p }
+
+// UseSettingsIndex replaces the index in memory. It must be called before the state applies an entry.
+func (s *State) UseSettingsIndex(x SettingsIndex) { s.settings = x }
+
+// SettingsChanged reports whether the settings of any account were ever changed.
+func (s *State) SettingsChanged() bool {
+	for _, a := range s.accounts.all {
+		if a.Version > 0 {
+			return true
+		}
+	}
+	return false
+}
+
+// IndexSettings adds the changes in n rows, from a position on, to the index.
+func (s *State) IndexSettings(from uint64, n int) {
+	for raw := s.RawRows(from, n); len(raw) > 0; raw, from = raw[RowSize:], from+1 {
+		if RowKind(raw[rowKindOffset]) == RowSet {
+			v := settingsOf((*Record)(raw))
+			s.settings.Put(SettingsKey{v.Account, v.Version}, from)
+		}
+	}
+}
+
+// rowKindOffset is where an encoded row has its kind.
+const rowKindOffset = 96
+
+// settingsOf reads the record of a RowSet. Version is the one that the row created.
+func settingsOf(r *Record) Settings {
+	t := TransferOf(r)
+	return Settings{Account: t.Credit, Version: uint32(t.UserData), CreditLine: t.Amount, State: AccountState(t.Code)}
+}
+
+// PastSettings are an account's settings at an earlier moment.
+type PastSettings struct {
+	Settings
+	// Since is the position of the row that made the change; 0 for the settings at the opening.
+	Since uint64
+}
+
+// SettingsBefore returns the settings of a customer's account as the rows before a position left
+// them. ok is false if the shard has no such account, or while the index is incomplete.
+func (s *State) SettingsBefore(a shard.Account, position uint64) (v PastSettings, ok bool) {
+	return s.settingsAfter(a, func(r *Row) bool { return r.Position < position })
+}
+
+// SettingsAt is SettingsBefore for a time in Unix nanoseconds. Changes at that very time count.
+func (s *State) SettingsAt(a shard.Account, timeNs int64) (v PastSettings, ok bool) {
+	return s.settingsAfter(a, func(r *Row) bool { return r.TimeNs <= timeNs })
+}
+
+// settingsAfter returns the result of the newest change that counts, by a binary search over the
+// account's versions. If a change counts, all earlier ones must.
+func (s *State) settingsAfter(a shard.Account, counts func(*Row) bool) (v PastSettings, ok bool) {
+	slot, ok := s.accounts.find(a, 0)
+	if !ok || a.OfBank() {
+		return v, false
+	}
+	now := s.accounts.slot(slot)
+	if now.Version == 0 {
+		return PastSettings{Settings: Settings{Account: a, CreditLine: now.CreditLine}}, true
+	}
+	var row Row
+	for lo, hi := uint32(0), now.Version; lo < hi; {
+		mid := hi - (hi-lo)/2
+		position, ok := s.settings.Get(SettingsKey{a, mid})
+		if !ok {
+			return PastSettings{}, false
+		}
+		if s.history.Read(position, &row); counts(&row) {
+			lo, v = mid, PastSettings{settingsOf(&row.Record), position}
+		} else {
+			hi = mid - 1
+		}
+	}
+	if v.Account = a; v.Version == 0 && slot >= s.accounts.founding {
+		s.history.Read(s.accounts.later[slot-s.accounts.founding].opened, &row)
+		v.CreditLine = row.Record.amount()
+	}
+	return v, true
+}
+
+// Use gives a copy of an account the settings of an earlier moment.
+func (a *Account) Use(v Settings) {
+	a.CreditLine, a.State, a.Version = v.CreditLine, v.State, v.Version
+	a.Lowered = a.belowFloor()
+}
+
+// useSettingsOfThen gives each line of a statement, newest first, the settings at its row.
+func (s *State) useSettingsOfThen(a shard.Account, lines []StatementLine) {
+	var then PastSettings
+	known := false
+	for i := range lines {
+		l := &lines[i]
+		if !known || then.Since > l.Row.Position {
+			if then, known = s.SettingsBefore(a, l.Row.Position); !known {
+				return
+			}
+		}
+		l.After.Use(then.Settings)
+		l.SettingsKnown = true
+	}
+}

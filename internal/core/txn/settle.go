@@ -1,0 +1,138 @@
+package txn
+
+import (
+	"slices"
+
+	"raftbank/internal/core/ledger"
+	"raftbank/internal/core/shard"
+	"raftbank/internal/planted"
+)
+
+// Settlement waits until other shards have said how prepared transfers ended. It is over once each of them is finished here, or was
+// undecided at some instant after the settlement began.
+type Settlement struct {
+	Transfers []ledger.TransferID
+	// Undecided are those of them that were found undecided before they were finished. The others are finished.
+	Undecided []ledger.TransferID
+	// Seq grows from one settlement of a participant to the next.
+	Seq uint64
+
+	asks uint64 // number of the first inquiry that was sent after it began
+	left int    // transfers that it still waits for
+}
+
+// Settle begins a settlement of those of the transfers that are prepared. It comes out of Effects.Settled.
+func (p *Participant) Settle(ids []ledger.TransferID) *Settlement {
+	p.settlements++
+	s := &Settlement{Transfers: ids, Seq: p.settlements, asks: p.nextSeq}
+	for _, id := range ids {
+		t := p.pending.get(id)
+		if t == nil {
+			continue
+		}
+		s.left++
+		if !t.settles {
+			p.settling, t.settles = append(p.settling, id), true
+		}
+		t.settlements = append(t.settlements, s)
+		t.askedAt, p.asksNow = 0, true
+	}
+	if s.left == 0 {
+		p.settled = append(p.settled, s)
+	}
+	return s
+}
+
+// release tells a settlement that it need not wait for one of its transfers any more.
+func (p *Participant) release(s *Settlement) {
+	if s.left--; s.left == 0 {
+		p.settled = append(p.settled, s)
+	}
+}
+
+// Forget ends settlements that nobody waits for any more: they will not come out of Effects.Settled. Thousands may wait for one transfer, so they are
+// forgotten together.
+func (p *Participant) Forget(gone map[*Settlement]bool) {
+	isGone := func(s *Settlement) bool { return gone[s] }
+	p.settled = slices.DeleteFunc(p.settled, isGone)
+	seen := map[ledger.TransferID]bool{}
+	for s := range gone { // order does not show
+		for _, id := range s.Transfers {
+			if t := p.pending.get(id); t != nil && !seen[id] {
+				seen[id], t.settlements = true, slices.DeleteFunc(t.settlements, isGone)
+			}
+		}
+	}
+}
+
+// Undecided takes a linearizable NONE of another shard for a transfer of inquiry seq.
+func (p *Participant) Undecided(seq uint64, id ledger.TransferID) {
+	t := p.pending.get(id)
+	if t == nil {
+		return
+	}
+	t.settlements = slices.DeleteFunc(t.settlements, func(s *Settlement) bool {
+		if !t.tells(s, seq) {
+			return false
+		}
+		s.Undecided = append(s.Undecided, id)
+		p.release(s)
+		return true
+	})
+}
+
+// tells reports whether the answer to inquiry seq tells a settlement something: one that was asked for before the settlement began
+// says nothing of the time since.
+func (t *pending) tells(s *Settlement, seq uint64) bool {
+	if planted.On(planted.ReadAsksAlone) && s != t.settlements[len(t.settlements)-1] {
+		return false
+	}
+	return seq >= s.asks || planted.On(planted.EarlyNone)
+}
+
+// Inquired returns the ids of inquiry seq by item, and the shard that was asked.
+func (p *Participant) Inquired(seq uint64) (ids []ledger.TransferID, from shard.ID, ok bool) {
+	a, ok := p.sent[seq]
+	if !ok {
+		return nil, 0, false
+	}
+	return a.ids, a.shard, true
+}
+
+// Reask makes the transfers of inquiry seq be asked about again: the asked server was no leader.
+func (p *Participant) Reask(seq uint64) {
+	a, ok := p.sent[seq]
+	if !ok {
+		return
+	}
+	delete(p.sent, seq)
+	for _, id := range a.ids {
+		if t := p.pending.get(id); t != nil {
+			t.askedAt, p.asksNow = 0, true
+			p.again = append(p.again, id)
+		}
+	}
+}
+
+// askSettling asks at once about every transfer that a settlement waits for. Without a new one it looks at them once a tick.
+func (p *Participant) askSettling() {
+	if !p.asksNow && p.askedAt == p.now {
+		return
+	}
+	p.asksNow, p.askedAt = false, p.now
+	kept := p.settling[:0]
+	for _, id := range p.settling {
+		t := p.pending.get(id)
+		if t == nil {
+			continue
+		}
+		if t.settles = len(t.settlements) > 0; !t.settles {
+			continue
+		}
+		kept = append(kept, id)
+		if !t.proposed && (t.askedAt == 0 || p.now-t.askedAt >= p.timing.SettleTicks) {
+			p.ask(t, false)
+		}
+	}
+	p.settling = kept
+}

@@ -1,0 +1,238 @@
+package wire
+
+import (
+	"encoding/binary"
+	"fmt"
+	"reflect"
+
+	"raftbank/internal/core/ledger"
+)
+
+// maxTextBytes is where a text is cut.
+const maxTextBytes = 64 << 10
+
+func appendU32(b []byte, n uint32) []byte { return binary.LittleEndian.AppendUint32(b, n) }
+func appendU64(b []byte, n uint64) []byte { return binary.LittleEndian.AppendUint64(b, n) }
+
+// appendFields appends what pointers point to. Numbers and truth values are little endian, in their own size. What has no fixed
+// length stands behind its length in 4 bytes. What may be missing stands behind a truth value. Structs go field by field.
+func appendFields(b []byte, fields ...any) []byte {
+	for _, f := range fields {
+		b = appendValue(b, reflect.ValueOf(f).Elem())
+	}
+	return b
+}
+
+func appendValue(b []byte, v reflect.Value) []byte {
+	switch v.Kind() {
+	case reflect.Bool:
+		if v.Bool() {
+			return append(b, 1)
+		}
+		return append(b, 0)
+	case reflect.Uint8:
+		return append(b, byte(v.Uint()))
+	case reflect.Uint32:
+		return appendU32(b, uint32(v.Uint()))
+	case reflect.Uint64:
+		return appendU64(b, v.Uint())
+	case reflect.Int64:
+		return appendU64(b, uint64(v.Int()))
+	case reflect.String:
+		return appendText(b, v.String())
+	case reflect.Array:
+		return append(b, v.Bytes()...)
+	case reflect.Slice:
+		b = appendU32(b, uint32(v.Len()))
+		if v.Type().Elem().Kind() == reflect.Uint8 {
+			return append(b, v.Bytes()...)
+		}
+		if records, ok := v.Addr().Interface().(*[]ledger.Record); ok { // a batch has thousands
+			for i := range *records {
+				b = append(b, (*records)[i][:]...)
+			}
+			return b
+		}
+		for i := range v.Len() {
+			b = appendValue(b, v.Index(i))
+		}
+		return b
+	case reflect.Pointer:
+		if v.IsNil() {
+			return append(b, 0)
+		}
+		return appendValue(append(b, 1), v.Elem())
+	case reflect.Struct:
+		for i := range v.NumField() {
+			b = appendValue(b, v.Field(i))
+		}
+		return b
+	}
+	panic("unreachable: a message has a field of type " + v.Type().String())
+}
+
+func appendText(b []byte, s string) []byte {
+	s = s[:min(len(s), maxTextBytes)]
+	return append(appendU32(b, uint32(len(s))), s...)
+}
+
+// least returns the size of the shortest encoding of a type.
+func least(t reflect.Type) int {
+	switch t.Kind() {
+	case reflect.Struct:
+		n := 0
+		for i := range t.NumField() {
+			n += least(t.Field(i).Type)
+		}
+		return n
+	case reflect.Slice, reflect.String:
+		return 4
+	case reflect.Pointer:
+		return 1
+	}
+	return int(t.Size())
+}
+
+// reader takes fields off the front of a payload. After the first error every field reads as zero
+// and every list as empty, so that callers check once, at the end.
+type reader struct {
+	rest []byte
+	err  error
+}
+
+// fields reads what appendFields wrote.
+func (r *reader) fields(fields ...any) {
+	for _, f := range fields {
+		r.value(reflect.ValueOf(f).Elem())
+	}
+}
+
+func (r *reader) value(v reflect.Value) {
+	switch v.Kind() {
+	case reflect.Bool:
+		v.SetBool(r.bool())
+	case reflect.Uint8:
+		v.SetUint(uint64(r.u8()))
+	case reflect.Uint32:
+		v.SetUint(uint64(r.u32()))
+	case reflect.Uint64:
+		v.SetUint(r.u64())
+	case reflect.Int64:
+		v.SetInt(int64(r.u64()))
+	case reflect.String:
+		v.SetString(r.text())
+	case reflect.Array:
+		copy(v.Bytes(), r.take(v.Len()))
+	case reflect.Slice:
+		of := v.Type()
+		if of.Elem().Kind() == reflect.Uint8 {
+			v.SetBytes(r.bytes())
+		} else if records, ok := v.Addr().Interface().(*[]ledger.Record); ok {
+			*records = list[ledger.Record](r, r.count(ledger.RecordSize, MaxBatch))
+		} else if n := r.count(1, MaxBatch); n > 0 && r.has(n, least(of.Elem())) {
+			v.Set(reflect.MakeSlice(of, n, n))
+			for i := range n {
+				r.value(v.Index(i))
+			}
+		}
+	case reflect.Pointer:
+		if r.bool() {
+			v.Set(reflect.New(v.Type().Elem()))
+			r.value(v.Elem())
+		}
+	case reflect.Struct:
+		for i := range v.NumField() {
+			r.value(v.Field(i))
+		}
+	default:
+		panic("unreachable: a message has a field of type " + v.Type().String())
+	}
+}
+
+// take returns the next n bytes, or nil after an error.
+func (r *reader) take(n int) []byte {
+	if r.err != nil {
+		return nil
+	}
+	if len(r.rest) < n {
+		r.err = fmt.Errorf("%w: a field needs %d bytes, but %d are left", ErrTruncated, n, len(r.rest))
+		return nil
+	}
+	v := r.rest[:n:n]
+	r.rest = r.rest[n:]
+	return v
+}
+
+func (r *reader) u8() uint8 {
+	if v := r.take(1); v != nil {
+		return v[0]
+	}
+	return 0
+}
+
+func (r *reader) u32() uint32 {
+	if v := r.take(4); v != nil {
+		return binary.LittleEndian.Uint32(v)
+	}
+	return 0
+}
+
+func (r *reader) u64() uint64 {
+	if v := r.take(8); v != nil {
+		return binary.LittleEndian.Uint64(v)
+	}
+	return 0
+}
+
+func (r *reader) bool() bool {
+	v := r.u8()
+	if v > 1 && r.err == nil {
+		r.err = fmt.Errorf("%w: invalid boolean %d", ErrMalformed, v)
+	}
+	return v == 1
+}
+
+// count reads the length of a list whose elements take at least size bytes each.
+func (r *reader) count(size, bound int) int {
+	n := int(r.u32())
+	if n > bound {
+		r.err = fmt.Errorf("%w: list of %d, at most %d are allowed", ErrTooLarge, n, bound)
+	}
+	if !r.has(n, size) {
+		return 0
+	}
+	return n
+}
+
+// has reports whether n elements of at least size bytes can follow: what the payload cannot hold is refused before
+// anything is allocated.
+func (r *reader) has(n, size int) bool {
+	if r.err == nil && n*size > len(r.rest) {
+		r.err = fmt.Errorf("%w: a list of %d needs %d bytes, but %d are left", ErrTruncated, n, n*size, len(r.rest))
+	}
+	return r.err == nil
+}
+
+// bytes reads a byte string that shares memory with the payload; nil if it is empty.
+func (r *reader) bytes() []byte {
+	if n := r.count(1, MaxFrameBytes); n > 0 {
+		return r.take(n)
+	}
+	return nil
+}
+
+func (r *reader) text() string { return string(r.take(r.count(1, maxTextBytes))) }
+
+// list reads a list of arrays, each as it stands in memory.
+func list[T ledger.Record | ledger.Digest](r *reader, n int) []T {
+	if n == 0 {
+		return nil
+	}
+	out := make([]T, n)
+	for i := range out {
+		if v := r.take(len(out[i])); v != nil {
+			out[i] = T(v)
+		}
+	}
+	return out
+}

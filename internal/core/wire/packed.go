@@ -1,0 +1,175 @@
+package wire
+
+import (
+	"encoding/binary"
+	"fmt"
+
+	"raftbank/internal/core/ledger"
+	"raftbank/internal/core/shard"
+	"raftbank/internal/core/txn"
+)
+
+// packed is a message whose encoding is not that of its fields in their order (codec.go).
+type packed interface {
+	Message
+	appendTo(b []byte) []byte
+	decode(r *reader)
+}
+
+const (
+	// blockBytes is the size of a block without votes.
+	blockBytes = 16 + 4 + 4 + txn.StampSize + 4 + 32
+	// resultBytes is the size of a result without content.
+	resultBytes = 4 + 3*1 + 8 + 16 + 4 + 3*8 + 1
+	// maxRaftMessages bounds Raft.Messages.
+	maxRaftMessages = 16 << 10
+)
+
+func (m *Raft) appendTo(b []byte) []byte {
+	b = appendU64(appendU64(appendU64(appendU32(b, uint32(m.Shard)), m.From), m.To), uint64(m.TimeNs))
+	b = appendU32(b, uint32(len(m.Messages)))
+	for i, v := range m.Messages {
+		b = append(appendU32(b, uint32(m.Size(i))), v...)
+		if m.Data == nil {
+			continue
+		}
+		for _, part := range m.Data[i] {
+			b = append(b, part...)
+		}
+	}
+	return b
+}
+
+func (m *Raft) decode(r *reader) {
+	m.Shard, m.From, m.To, m.TimeNs = shard.ID(r.u32()), r.u64(), r.u64(), int64(r.u64())
+	if n := r.count(4, maxRaftMessages); n > 0 {
+		m.Messages = make([][]byte, n)
+	}
+	for i := range m.Messages {
+		m.Messages[i] = r.bytes()
+	}
+}
+
+func (m *PrepareRequest) appendTo(b []byte) []byte {
+	b = appendU32(appendFields(b, &m.Header, &m.Again, &m.Records), uint32(len(m.Digests)))
+	for i := range m.Digests {
+		b = append(b, m.Digests[i][:]...)
+	}
+	return b
+}
+
+func (m *PrepareRequest) decode(r *reader) {
+	r.fields(&m.Header, &m.Again, &m.Records)
+	m.Digests = list[ledger.Digest](r, r.count(len(ledger.Digest{}), MaxBatch))
+}
+
+func (m *FinishRequest) appendTo(b []byte) []byte {
+	return appendBlocks(appendFields(b, &m.Header), m.Blocks)
+}
+
+func (m *FinishRequest) decode(r *reader) {
+	r.fields(&m.Header)
+	m.Blocks = r.blocks()
+}
+
+func (m *Reply) appendTo(b []byte) []byte {
+	b = appendFields(b, &m.Request, &m.Status, &m.Leader, &m.Text, &m.Committed, &m.Voted)
+	b = appendBlocks(appendResults(b, m.Results), m.Blocks)
+	return appendFields(b, &m.Balances, &m.Term, &m.Applied, &m.Role, &m.Body)
+}
+
+func (m *Reply) decode(r *reader) {
+	r.fields(&m.Request, &m.Status, &m.Leader, &m.Text, &m.Committed, &m.Voted)
+	r.checkRuns(m.Committed)
+	r.checkRuns(m.Voted)
+	m.Results, m.Blocks = r.results(), r.blocks()
+	r.fields(&m.Balances, &m.Term, &m.Applied, &m.Role, &m.Body)
+}
+
+// appendResults appends results field by field: a hold has one each.
+func appendResults(b []byte, results []Result) []byte {
+	b = appendU32(b, uint32(len(results)))
+	for i := range results {
+		v := &results[i]
+		b = append(appendU32(b, v.Item), byte(v.Code), byte(v.State), byte(v.Reason))
+		b = appendU64(appendU64(appendU64(b, uint64(v.Account)), v.Available.Lo), v.Available.Hi)
+		b = appendU64(appendU64(appendU64(appendU32(b, v.Epoch), v.Index), v.Row), uint64(v.TimeNs))
+		if v.Content == nil {
+			b = append(b, 0)
+			continue
+		}
+		b = appendFields(append(b, 1), v.Content)
+	}
+	return b
+}
+
+func (r *reader) results() []Result {
+	n := r.count(resultBytes, MaxBatch)
+	if n == 0 {
+		return nil
+	}
+	out := make([]Result, n)
+	for i := range out {
+		b := r.take(resultBytes - 1)
+		if b == nil {
+			return nil
+		}
+		v, le := &out[i], binary.LittleEndian
+		v.Item, v.Code, v.State, v.Reason = le.Uint32(b), ledger.ResultCode(b[4]), ledger.TransferState(b[5]), ledger.Reason(b[6])
+		v.Account, v.Available = shard.Account(le.Uint64(b[7:])), ledger.Amount{Lo: le.Uint64(b[15:]), Hi: le.Uint64(b[23:])}
+		v.Epoch, v.Index, v.Row, v.TimeNs = le.Uint32(b[31:]), le.Uint64(b[35:]), le.Uint64(b[43:]), int64(le.Uint64(b[51:]))
+		if r.bool() {
+			v.Content = &Content{}
+			r.fields(v.Content)
+		}
+	}
+	return out
+}
+
+// checkRuns refuses runs of a batch's items that are empty, overlap or are out of order.
+func (r *reader) checkRuns(runs []Run) {
+	end := uint64(0)
+	for _, v := range runs {
+		next := uint64(v.First) + uint64(v.Count)
+		if r.err == nil && (v.Count == 0 || uint64(v.First) < end || next > MaxBatch) {
+			r.err = fmt.Errorf("%w: run of %d items from %d on, after %d", ErrMalformed, v.Count, v.First, end)
+		}
+		end = next
+	}
+}
+
+// appendBlocks appends certificates: the MAC stands before the votes, of which there are thousands.
+func appendBlocks(b []byte, blocks []txn.Block) []byte {
+	b = appendU32(b, uint32(len(blocks)))
+	for i := range blocks {
+		k := &blocks[i]
+		b = appendFields(b, &k.Bank, &k.Shard, &k.KeyID, &k.Stamp, &k.MAC)
+		b = appendU32(b, uint32(len(k.Votes)))
+		for j := range k.Votes {
+			b = txn.AppendVote(b, &k.Votes[j])
+		}
+	}
+	return b
+}
+
+func (r *reader) blocks() []txn.Block {
+	n := r.count(blockBytes, MaxFrameBytes/blockBytes)
+	if n == 0 {
+		return nil
+	}
+	out := make([]txn.Block, n)
+	for i := range out {
+		k := &out[i]
+		r.fields(&k.Bank, &k.Shard, &k.KeyID, &k.Stamp, &k.MAC)
+		n := r.count(txn.VoteSize, MaxFrameBytes/txn.VoteSize)
+		if n == 0 {
+			continue
+		}
+		k.Votes = make([]txn.Vote, n)
+		rest := r.take(n * txn.VoteSize)
+		for j := range k.Votes {
+			k.Votes[j], rest, _ = txn.DecodeVote(rest) // count has checked that n whole votes are there
+		}
+	}
+	return out
+}

@@ -1,0 +1,71 @@
+package wire
+
+import "raftbank/internal/core/txn"
+
+// itemBytes is about the memory of one thing that a message names.
+const itemBytes = 80
+
+// Items returns how many things a message names, in lists or in a text: for estimates of what it costs.
+func Items(m Message) int {
+	switch m := m.(type) {
+	case *TransferRequest:
+		return len(m.Records)
+	case *PrepareRequest:
+		return len(m.Records)
+	case *FinishRequest:
+		return blockItems(m.Blocks)
+	case *AuditRequest:
+		return blockItems(m.Blocks)
+	case *InquireRequest:
+		n := len(m.Items)
+		for i := range m.Items {
+			n += len(m.Items[i].Participants) / (itemBytes / 4)
+		}
+		return n
+	case *StatusRequest:
+		return len(m.IDs)
+	case *ChangeRequest:
+		n := len(m.Changes)
+		for _, c := range m.Changes {
+			n += len(c) / itemBytes
+		}
+		return n
+	case *CancelRequest:
+		return len(m.IDs)
+	case *BalanceRequest:
+		return len(m.Accounts)
+	case *QueryRequest:
+		n := (len(m.Cursor)+len(m.Text))/itemBytes + len(m.Names) + len(m.Accounts)
+		for _, name := range m.Names {
+			n += len(name) / itemBytes
+		}
+		return n
+	case *AdminRequest:
+		return (len(m.Kind) + len(m.Body)) / itemBytes
+	case *Reply:
+		return len(m.Committed) + len(m.Voted) + len(m.Results) + len(m.Balances) + len(m.Body)/itemBytes + blockItems(m.Blocks)
+	}
+	return 0
+}
+
+func blockItems(blocks []txn.Block) int {
+	n := len(blocks)
+	for i := range blocks {
+		n += len(blocks[i].Votes)
+	}
+	return n
+}
+
+// MemoryOf estimates the memory of a message that waits.
+func MemoryOf(m Message) int {
+	n := 128 + itemBytes*Items(m)
+	switch m := m.(type) {
+	case *Raft:
+		for _, part := range m.Messages {
+			n += len(part)
+		}
+	case *CheckpointPart:
+		n += len(m.Data)
+	}
+	return n
+}

@@ -1,0 +1,39 @@
+package wire
+
+import (
+	"strings"
+	"testing"
+
+	"raftbank/internal/core/ledger"
+	"raftbank/internal/core/shard"
+	"raftbank/internal/core/txn"
+)
+
+// TestMemoryOf: whatever makes a message large counts, or a queue that is bounded by bytes would hold any number of them.
+func TestMemoryOf(t *testing.T) {
+	const large = 1 << 20
+	bytes, text := make([]byte, large), strings.Repeat("x", large)
+	for _, m := range []Message{
+		&Raft{Messages: [][]byte{bytes}},
+		&CheckpointPart{Data: bytes},
+		&TransferRequest{Records: make([]ledger.Record, large/ledger.RecordSize)},
+		&PrepareRequest{Records: make([]ledger.Record, large/ledger.RecordSize)},
+		&ChangeRequest{Changes: []ledger.Change{bytes}},
+		&FinishRequest{Blocks: []txn.Block{{Votes: make([]txn.Vote, large/txn.VoteSize)}}},
+		&InquireRequest{Items: []Inquiry{{Participants: make([]shard.ID, large/4)}}},
+		&StatusRequest{IDs: make([]ledger.TransferID, large/16)},
+		&CancelRequest{IDs: make([]ledger.TransferID, large/16)},
+		&BalanceRequest{Accounts: make([]shard.Account, large/8)},
+		&AuditRequest{Blocks: []txn.Block{{Votes: make([]txn.Vote, large/txn.VoteSize)}}},
+		&QueryRequest{Cursor: text},
+		&QueryRequest{Names: []string{text}},
+		&QueryRequest{Accounts: make([]shard.Account, large/8)},
+		&QueryRequest{Text: text},
+		&AdminRequest{Kind: text},
+		&AdminRequest{Body: bytes},
+	} {
+		if n := MemoryOf(m); n < large {
+			t.Errorf("a %s message with %d bytes counts as %d", TypeOf(m), large, n)
+		}
+	}
+}

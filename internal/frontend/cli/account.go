@@ -1,0 +1,244 @@
+package cli
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"math"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"raftbank/client"
+	"raftbank/internal/core/shard"
+	"raftbank/internal/frontend/report"
+)
+
+// accountStates are the values of --state.
+var accountStates = []string{string(client.AccountOpen), string(client.AccountNoDebits), string(client.AccountNoCredits), string(client.AccountFrozen), string(client.AccountClosed)}
+
+func newAccountCmd(a *App) *cobra.Command {
+	var currency, line string
+	var open *cobra.Command
+	open = a.newCommand("open NAME", "Open an account",
+		"NAME has 1 to 64 characters: lower-case letters, digits, dots, underscores and hyphens, with colons as "+
+			"separators, as in user-42:eur. A name that begins with a digit must contain a letter or a colon. The text before the first colon is the owner. All accounts of one owner "+
+			"are on the same cluster. A name cannot be erased later, so do not put personal data in it.\n\n"+
+			"The currency is an ISO 4217 code, or one defined under [decimals] in the configuration. It cannot be "+
+			"changed later. The first account in a currency fixes the currency's decimal places for the whole bank. A withdrawn "+
+			"currency, such as HRK, is accepted with a warning.\n\n"+
+			"The command is idempotent: if the account already exists with the same settings, it succeeds and shows "+
+			"the account.",
+		func(ctx context.Context, args []string) error {
+			return a.accountDo(ctx, args[0], func(c bank) (client.Account, error) {
+				o := client.Opening{Name: args[0], Currency: client.Currency(currency)}
+				if !open.Flags().Changed("currency") {
+					if o.Currency = client.Currency(a.Topology.Currency.String()); o.Currency == "" {
+						return 0, usageError("--currency is required, for example --currency EUR; it cannot be changed later").
+							hint("to use the unnamed currency of the founding accounts, pass --currency ''")
+					}
+				}
+				var err error
+				if line != "" {
+					if o.CreditLine, err = a.parseMoney(line, o.Currency); err != nil {
+						return 0, err
+					}
+				}
+				account, err := c.OpenAccount(ctx, o)
+				if err == nil {
+					a.warnWithdrawn(o.Currency)
+				}
+				return account, err
+			})
+		})
+	open.Example = "  raftbank account open user-42:eur --currency EUR"
+	open.Flags().StringVar(&currency, "currency", "", "currency `CODE`, such as EUR; required unless the configuration sets a currency")
+	open.Flags().StringVar(&line, "credit-line", "", "let the balance go below zero by up to `AMT` (default: 0)")
+
+	show := a.newCommand("show ACCOUNT", "Show an account's balance, credit line and state",
+		"ACCOUNT is a name or a number. The available amount is the balance plus the credit line, minus what is "+
+			"held or reserved for unfinished transfers.",
+		func(ctx context.Context, args []string) error {
+			return a.accountDo(ctx, args[0], func(c bank) (client.Account, error) { return find(ctx, c, args[0]) })
+		})
+
+	var state, newLine string
+	set := a.newCommand("set ACCOUNT", "Change an account's credit line or state",
+		"The credit line may be set lower than the amount the account currently owes. The account then cannot pay "+
+			"until its balance is back within the limit.\n\n"+
+			"The state determines what the account allows: open (everything), no_debits (no outgoing payments), "+
+			"no_credits (no incoming payments), frozen (neither) or closed. An account can be closed only when its "+
+			"balance is zero and nothing is held or pending. Closing is permanent.",
+		func(ctx context.Context, args []string) error {
+			if state == "" && newLine == "" {
+				return usageError("nothing to change: specify --state or --credit-line")
+			}
+			return a.accountDo(ctx, args[0], func(c bank) (client.Account, error) {
+				account, err := find(ctx, c, args[0])
+				if err != nil || account.OfBank() {
+					return account, err
+				}
+				now, err := c.Balance(ctx, account)
+				s := client.Settings{Version: now.Version, CreditLine: now.CreditLine, State: now.State}
+				if err == nil && newLine != "" {
+					s.CreditLine, err = a.parseMoney(newLine, now.Currency)
+				}
+				if state != "" {
+					s.State = client.AccountState(state)
+				}
+				if err != nil {
+					return account, err
+				}
+				return account, c.ChangeAccount(ctx, account, s)
+			})
+		})
+	set.Flags().StringVar(&state, "state", "", "new `STATE`: open, no_debits, no_credits, frozen or closed")
+	set.Flags().StringVar(&newLine, "credit-line", "", "let the balance go below zero by up to `AMT`")
+	set.Example = "  raftbank account set user-42:eur --credit-line 500 --state no_credits"
+
+	var q client.AccountQuery
+	var list *cobra.Command
+	list = a.newCommand("list", "List named accounts, sorted by name",
+		"Founding accounts have only a number and are not listed. If there are more accounts than the limit, the "+
+			"command for the next page is printed on stderr.",
+		func(ctx context.Context, _ []string) error {
+			if a.Format != FormatTable && !list.Flags().Changed("limit") {
+				q.Limit = math.MaxInt
+			}
+			return a.listAccounts(ctx, q, givenFlags(list, "owner", "prefix", "limit", "output"))
+		})
+	list.Flags().StringVar(&q.Owner, "owner", "", "list only the accounts of `OWNER`")
+	list.Flags().StringVar(&q.Prefix, "prefix", "", "list only accounts whose names begin with `TEXT`")
+	list.Flags().StringVar(&q.After, "after", "", "start after the account `NAME`, or at the cursor printed with the previous page")
+	list.Flags().IntVar(&q.Limit, "limit", 100, "list at most `N` accounts (default: 100 in table format, otherwise all)")
+	list.Flag("limit").DefValue = "0" // the text says it
+	list.Example = "  raftbank account list --owner user-42"
+
+	var file tableArgs
+	load := a.newCommand("import FILE", "Open and fund accounts from a CSV file or workbook",
+		"FILE is a CSV file or an .xlsx workbook with the columns name, currency and balance, and optionally credit line and "+
+			"state. The header says which is which; without one, they must be in this order. Use - to read standard input. If any "+
+			"line is invalid, or an unknown column could hold money, nothing is sent.\n\n"+
+			"\"raftbank audit --accounts FILE\" writes this format, so you can use the two commands to move accounts to "+
+			"another bank. Holds are not moved.\n\n"+
+			"Balances are paid in from @world, and the accounts must not have received money in any other way. If the "+
+			"import is interrupted, run it again: existing accounts are found by name, and each balance is paid in "+
+			"only once.",
+		func(ctx context.Context, args []string) error {
+			file.File = args[0]
+			return a.importAccounts(ctx, file)
+		})
+	file.addFlags(load.Flags(), "name, currency, balance, credit_line, state")
+	load.Example = "  raftbank account import accounts.csv"
+	return group("account", "Open, show, change, list and import accounts", open, show, set, list, load)
+}
+
+// find looks up an account that a command reads or changes. The client's advice to open a missing
+// account suits payments only; here the name is more likely mistyped, or is an id.
+func find(ctx context.Context, c bank, text string) (client.Account, error) {
+	found, err := c.FindAll(ctx, text)
+	if err == nil {
+		return found[0], nil
+	}
+	if !errors.Is(err, client.ErrNoAccount) || strings.HasPrefix(text, "@") {
+		return 0, err
+	}
+	e := asExit(err)
+	if id, err := client.TextID("transfer", "", text); err == nil {
+		if t, err := c.GetTransfer(ctx, id); err == nil && t.From != "" {
+			return 0, e.hint("that is the id of a transfer; to see it, run: raftbank get-transfer %s", text)
+		}
+		if isHold(ctx, c, text, id) {
+			return 0, e.hint("that is the id of a hold; to see it, run: raftbank hold show %s", text)
+		}
+	}
+	return 0, e.hint("to list the accounts of its owner, run: raftbank account list --owner %s", shard.OwnerOf(text))
+}
+
+// accountDo does something to an account, and shows it as it is then.
+func (a *App) accountDo(ctx context.Context, word string, do func(bank) (client.Account, error)) error {
+	v := client.Balance{Account: word}
+	now, err := ask(ctx, a, func(c bank) (client.AccountBalance, error) {
+		account, err := do(c)
+		if err != nil {
+			return client.AccountBalance{}, err
+		}
+		if account.OfBank() {
+			return client.AccountBalance{}, failure(client.CodeUsage, "%s is a bank-owned account and has no settings", word).hint("to see its balance, run: raftbank balance %s", word)
+		}
+		return c.Balance(ctx, account)
+	})
+	if err != nil {
+		return a.answer(&v, &v.Error, err, nil)
+	}
+	r := report.Account{AccountBalance: now}
+	return a.answer(&r, &r.Error, nil, func(w io.Writer) {
+		money := func(n string) string { return a.decimals(n, now.Currency) }
+		if a.Format != FormatTable {
+			a.grid(w, accountColumns, "", [][]string{{now.Name, now.Account.String(), string(now.Currency), string(now.State), money(now.Balance),
+				money(now.Available.String()), money(now.Held.String()), money(now.CreditLine.String())}})
+			return
+		}
+		name := now.Account.String()
+		if now.Name != "" {
+			name = fmt.Sprintf("%s, number %s", now.Name, now.Account)
+		}
+		_, _ = fmt.Fprintf(w, "  %s: balance %s, %s available\n", name, a.money(now.Balance, now.Currency), thousands(money(now.Available.String())))
+		for _, x := range []struct {
+			n    client.Amount
+			text string
+		}{{now.Held, "is held"}, {now.PendingOut, "is pending out"}, {now.PendingIn, "is pending in"}, {now.CreditLine, "is the credit line"}} {
+			if !x.n.IsZero() {
+				_, _ = fmt.Fprintf(w, "  %s %s\n", thousands(money(x.n.String())), x.text)
+			}
+		}
+		if now.State != client.AccountOpen {
+			_, _ = fmt.Fprintf(w, "  state: %s\n", spaced(string(now.State)))
+		}
+	})
+}
+
+const accountColumns = "name account currency state #balance #available #held #credit_line"
+
+// listAccounts prints accounts. given are the flags for the command that goes on.
+func (a *App) listAccounts(ctx context.Context, q client.AccountQuery, given string) error {
+	if q.Limit <= 0 {
+		return usageError("--limit must be positive: %d", q.Limit)
+	}
+	var v report.Accounts
+	return a.export(ctx, &v, &v.Error, func(c bank, e *export) error {
+		for left, more := q.Limit, true; more && e.err == nil; more = v.Next != "" && left > 0 {
+			q.Limit = min(left, 256)
+			page, next, err := c.Accounts(ctx, q)
+			if !e.begun {
+				e.beginWith(&v, "accounts", accountColumns, "account credit_line")
+			}
+			if err != nil {
+				return err
+			}
+			for i := range page {
+				if a.Format.json() {
+					e.item(&page[i])
+				} else {
+					e.row(a.accountRow(&page[i]))
+				}
+			}
+			v.Next, q.After, left = next, next, left-len(page)
+		}
+		if e.endTable(); v.Next != "" && !a.Format.json() && e.err == nil {
+			a.notef("next page: %s", a.command("account list%s --after %s", given, v.Next))
+		}
+		return nil
+	})
+}
+
+// accountRow returns the cells of accountColumns.
+func (a *App) accountRow(x *client.AccountInfo) []string {
+	money := func(n string) string { return a.decimals(n, client.Currency(x.Currency)) }
+	state := string(x.State)
+	if a.Format == FormatTable && x.State == client.AccountOpen {
+		state = ""
+	}
+	return []string{x.Name, x.Account, x.Currency, state, money(x.Balance), money(x.Available), money(x.Held), money(x.CreditLine)}
+}

@@ -1,0 +1,127 @@
+package cli
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"os"
+	"sync"
+	"time"
+
+	"golang.org/x/term"
+
+	"raftbank/client"
+	"raftbank/internal/client/clienthook"
+	"raftbank/internal/core/shard"
+	"raftbank/internal/frontend/httpapi"
+	"raftbank/internal/support/config"
+)
+
+// App carries what the commands of one process share. The shell and the demo run the same commands
+// on their own App.
+type App struct {
+	In       io.Reader
+	Out, Err io.Writer
+	Getenv   func(string) string // environment, replaceable in tests
+
+	Format     Format // how data is printed
+	Quiet      bool   // no notes and no progress on Err
+	NoColor    bool
+	ConfigPath string          // file of the configuration; "" means the default bank
+	TokenFile  string          // file with the token for the bank; "": see token
+	Topology   *shard.Topology // the configuration; loaded before a command runs
+	Storage    config.Storage  // likewise; zero: the defaults
+
+	Client   bank      // the shell's client; nil: each command opens its own and closes it
+	Recorder *Recorder // counts transfers of a session; nil in one-shot commands
+	Faults   Faults    // nil outside the demo
+	Files    string    // directory of the demo's own files of transfers; "" outside
+	InShell  bool      // advice speaks the shell's language: "Resolve ID", not "raftbank resolve ID"
+
+	ids         *shownIDs
+	known       *bankDecimals   // of the running command; nil: the bank is not asked for decimal places
+	screen      io.Writer       // what Out was at first: the terminal, if there is one
+	streams     []*steadyWriter // Out and Err once nobody who reads them can stop this process; nil: they are plain
+	interrupted func() bool     // whether the user has ended the command
+	hangups     *hangups        // nil: this App does not handle SIGHUP
+	warnExpiry  *sync.Once      // of the token; nil: no warning
+
+	// Replaced in tests.
+	connect func(clienthook.Hook, client.Options) (bank, error)
+	now     func() time.Time
+}
+
+// bank is what the commands need of a client. *client.Client is one; tests have a fake.
+type bank interface {
+	httpapi.Bank
+	Describe(ctx context.Context, accounts ...client.Account) ([]client.AccountInfo, error)
+	OpenAccounts(ctx context.Context, openings ...client.Opening) ([]client.Account, error)
+	Replicas(ctx context.Context, a client.Account) (client.Balance, error)
+	Resolve(ctx context.Context, id client.ID) (client.Result, error)
+	Datastore(ctx context.Context, server int, q client.DatastoreQuery) (client.Datastore, error)
+	Explain(ctx context.Context, id client.ID) (client.Explain, error)
+	Verify(token string) (client.Holder, error)
+	InDoubt(ctx context.Context) (client.InDoubt, error)
+	CheckConservation(ctx context.Context) (client.Check, error)
+	Replace(ctx context.Context, q client.ReplaceRequest) (client.ReplaceReply, error)
+	Upgrade(ctx context.Context) (client.Upgrade, error)
+	FinishUpgradeWith(ctx context.Context, o client.UpgradeOptions) (client.Upgrade, error)
+	DecimalPlaces(ctx context.Context, code client.Currency) (int, error)
+	RevokeToken(ctx context.Context, id string, until time.Time) error
+	Backup(ctx context.Context, dir string, o client.BackupOptions) (client.Backup, error)
+	Close() error
+}
+
+var _ bank = (*client.Client)(nil)
+
+// NewApp returns an App on the given streams with the process's environment. Its Format is plain
+// until a flag or a terminal says otherwise.
+func NewApp(in io.Reader, out, err io.Writer) *App {
+	a := &App{
+		In: in, Out: out, Err: err, Getenv: os.Getenv, Format: FormatPlain, ids: &shownIDs{}, screen: out,
+		interrupted: func() bool { return false }, now: time.Now, warnExpiry: new(sync.Once),
+		connect: func(h clienthook.Hook, o client.Options) (bank, error) {
+			return client.OpenWith(clienthook.With(context.Background(), h), "", o)
+		},
+	}
+	if isTerminal(out) {
+		a.ids.file = cacheFile("ids")
+	}
+	return a
+}
+
+// notef writes a line for people on Err, unless --quiet.
+func (a *App) notef(format string, args ...any) {
+	if !a.Quiet {
+		a.tellf(format, args...)
+	}
+}
+
+// tellf writes a line for people on Err, also with --quiet: a payment that is not made, for example.
+func (a *App) tellf(format string, args ...any) {
+	_, _ = fmt.Fprintln(a.Err, a.localCommands(fmt.Sprintf(format, args...)))
+}
+
+// progress shows in one line of a terminal how far a command is; "" takes the line away. Elsewhere, and among data on the same
+// screen, nothing is shown.
+func (a *App) progress(text string) {
+	if !a.Quiet && isTerminal(a.Err) && !(a.Format.json() && isTerminal(a.Out)) {
+		_, _ = fmt.Fprint(a.Err, "\r\x1b[K"+text)
+	}
+}
+
+// endLine leaves the line on which a terminal shows ^C.
+func (a *App) endLine() {
+	if isTerminal(a.Err) {
+		_, _ = fmt.Fprintln(a.Err)
+	}
+}
+
+// isTerminal reports whether a stream is a terminal.
+func isTerminal(stream any) bool {
+	if s, ok := stream.(*steadyWriter); ok {
+		stream = s.to
+	}
+	f, ok := stream.(*os.File)
+	return ok && term.IsTerminal(int(f.Fd()))
+}

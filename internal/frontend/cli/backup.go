@@ -1,0 +1,186 @@
+package cli
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"raftbank/client"
+	"raftbank/internal/frontend/report"
+	"raftbank/internal/storage/backup"
+	"raftbank/internal/storage/restore"
+)
+
+func newBackupCmd(a *App) *cobra.Command {
+	cmd := a.newCommand("backup DIR", "Back up the bank to a directory",
+		"Takes a consistent backup of all clusters while the bank keeps running. An audit fixes the point in "+
+			"time, and the history up to that point is copied from followers. On a protected bank, the token needs "+
+			"the operate right.\n\n"+
+			"Backups are incremental: a backup into the same directory copies only what is new, and every earlier "+
+			"backup there remains usable. If the command is interrupted, run it again to resume.\n\n"+
+			"The files contain customer data, but no keys. To use a backup, run \"raftbank restore\".",
+		func(ctx context.Context, args []string) error { return a.runBackup(ctx, args[0]) })
+	cmd.Example = "  raftbank backup /backups/bank\n  raftbank backup verify /backups/bank"
+	var point string
+	verify := a.newCommand("verify DIR", "Check that a backup is complete and consistent",
+		"Recomputes every balance from the rows of the backup, and compares the totals with those of the audit "+
+			"that was recorded with it. No running bank is needed.\n\n"+
+			"Exit code 7 means that the backup is damaged or that a file is missing.",
+		func(ctx context.Context, args []string) error { return a.verifyBackup(ctx, args[0], point) })
+	list := a.newCommand("list DIR", "List the backups in a directory",
+		"Each backup is named after the time at which it was taken. Pass that name to --point of \"raftbank backup "+
+			"verify\" or \"raftbank restore\". No running bank is needed.",
+		func(_ context.Context, args []string) error { return a.listBackups(args[0]) })
+	pointFlag(verify, &point)
+	for _, c := range []*cobra.Command{verify, list} {
+		c.Annotations = map[string]string{needsNoConfig: ""}
+	}
+	cmd.AddCommand(verify, list)
+	return cmd
+}
+
+func pointFlag(cmd *cobra.Command, point *string) {
+	cmd.Flags().StringVar(point, "point", "", "use the backup taken at `TIME`, as shown by backup list; a unique prefix is enough (default: the newest)")
+}
+
+func (a *App) runBackup(ctx context.Context, dir string) error {
+	v, began := report.Backup{}, a.now()
+	taken, err := ask(ctx, a, func(c bank) (client.Backup, error) {
+		return c.Backup(ctx, dir, client.BackupOptions{Version: version, Progress: func(done, of uint64) {
+			a.progress(fmt.Sprintf("%s of %s", count(done), plural(int(of), "row")))
+		}})
+	})
+	a.progress("")
+	v.Backup, v.ElapsedMs = taken, a.now().Sub(began).Milliseconds()
+	return a.answer(&v, &v.Error, err, func(w io.Writer) {
+		if err != nil {
+			return
+		}
+		if a.Format != FormatTable {
+			a.grid(w, "point #rows #new_rows #bytes #elapsed_ms", "", [][]string{{v.Point, fmt.Sprint(v.Rows), fmt.Sprint(v.New), fmt.Sprint(v.Bytes), fmt.Sprint(v.ElapsedMs)}})
+			return
+		}
+		a.spread(w, fmt.Sprintf("  backup %s at audit cut %d: %s, %s new", v.Point, v.Cut, plural(int(v.Rows), "row"), count(v.New)), "OK")
+		_, _ = fmt.Fprintf(w, "  %s written in %s\n", sizeText(v.Bytes), roughly(time.Duration(v.ElapsedMs)*time.Millisecond))
+		if !v.Noted {
+			a.notef("the backup succeeded, but not every cluster could record its time, so status and metrics may show an earlier backup")
+		}
+	})
+}
+
+// sizeText is a number of bytes for people.
+func sizeText(n int64) string {
+	switch {
+	case n < 10_000:
+		return fmt.Sprintf("%d bytes", n)
+	case n < 10_000_000:
+		return fmt.Sprintf("%d kB", n/1000)
+	}
+	return fmt.Sprintf("%s MB", count(uint64(n/1_000_000)))
+}
+
+// pointsOf returns the backups of a directory: one at least.
+func pointsOf(dir string) ([]backup.Point, error) {
+	points, err := backup.Points(dir)
+	if errors.Is(err, backup.ErrNone) {
+		return nil, usageError("%v", err).hint("to create one, run: raftbank backup %s", shellWord(dir))
+	}
+	if err != nil {
+		return nil, failure(client.CodeInternal, "%v", err)
+	}
+	return points, nil
+}
+
+// pointOf finds a backup by the beginning of its name; "": the newest.
+func pointOf(dir, name string) (*backup.Point, error) {
+	points, err := pointsOf(dir)
+	if err != nil {
+		return nil, err
+	}
+	other := func(p backup.Point) bool { return p.Bank != points[0].Bank }
+	if name == "" && slices.ContainsFunc(points, other) { // their cuts cannot be compared
+		return nil, usageError("%s contains backups of several banks: select one with --point", dir).hint("to list the backups, run: raftbank backup list %s", shellWord(dir))
+	}
+	var found []string
+	var p *backup.Point
+	for i := range points {
+		if strings.HasPrefix(points[i].Name(), name) {
+			p, found = &points[i], append(found, points[i].Name())
+		}
+	}
+	switch {
+	case p == nil:
+		return nil, usageError("%s contains no backup that matches %s", dir, name).hint("to list the backups, run: raftbank backup list %s", shellWord(dir))
+	case name != "" && len(found) > 1:
+		return nil, usageError("ambiguous --point: %d backups begin with %s: %s", len(found), name, strings.Join(found, ", "))
+	}
+	return p, nil
+}
+
+// earlier says what may help if a backup is not good.
+func earlier(dir string) string {
+	return fmt.Sprintf("try an earlier backup with --point; to list the backups, run: raftbank backup list %s", shellWord(dir))
+}
+
+func (a *App) listBackups(dir string) error {
+	points, err := pointsOf(dir)
+	if err != nil {
+		return err
+	}
+	v := report.Backups{Dir: dir}
+	for i := range points {
+		p := &points[i]
+		v.Points = append(v.Points, report.BackupPoint{Point: p.Name(), Time: p.Time, Bank: p.Bank, Cut: p.Cut, Rows: p.Rows()})
+	}
+	return a.answer(&v, &v.Error, nil, func(w io.Writer) {
+		var rows [][]string
+		for _, p := range v.Points {
+			rows = append(rows, []string{p.Point, fmt.Sprint(p.Rows), fmt.Sprint(p.Cut), p.Bank})
+		}
+		a.grid(w, "point #rows #cut bank", "bank", rows)
+	})
+}
+
+// working shows how far a restore is.
+func (a *App) working(doing string) restore.Progress {
+	var mu sync.Mutex
+	var last time.Time // guarded by mu
+	return func(done, of uint64) {
+		mu.Lock()
+		defer mu.Unlock()
+		if now := a.now(); now.Sub(last) > time.Second {
+			last = now
+			a.progress(fmt.Sprintf("%s: %d%%", doing, 100*done/max(of, 1)))
+		}
+	}
+}
+
+func (a *App) verifyBackup(ctx context.Context, dir, name string) error {
+	p, err := pointOf(dir, name)
+	if err != nil {
+		return err
+	}
+	v, began := report.Verified{Point: p.Name(), Rows: p.Rows()}, a.now()
+	err = restore.Verify(ctx, dir, p, a.working("verifying"))
+	a.progress("")
+	if err != nil && !errors.Is(err, context.Canceled) {
+		err = failure(client.CodeViolation, "backup %s failed verification: %v", p.Name(), err).hint("%s", earlier(dir))
+	}
+	v.OK, v.ElapsedMs = err == nil, a.now().Sub(began).Milliseconds()
+	return a.answer(&v, &v.Error, err, func(w io.Writer) {
+		switch {
+		case err != nil:
+		case a.Format != FormatTable:
+			a.grid(w, "point #rows #elapsed_ms", "", [][]string{{v.Point, fmt.Sprint(v.Rows), fmt.Sprint(v.ElapsedMs)}})
+		default:
+			a.spread(w, fmt.Sprintf("  %s: %s verified, totals match the audit", v.Point, plural(int(v.Rows), "row")), "OK")
+		}
+	})
+}

@@ -1,0 +1,214 @@
+package cli
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"io"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"raftbank/client"
+	"raftbank/internal/core/shard"
+	"raftbank/internal/frontend/report"
+)
+
+func newBalanceCmd(a *App) *cobra.Command {
+	var at string
+	cmd := a.newCommand("balance ACCOUNT", "Show an account's balance and each replica's view of it",
+		"ACCOUNT is a name or a number. The balance comes from a strong (linearizable) read, and is followed by "+
+			"what each replica of the account's cluster has applied.\n\n"+
+			"If a majority of the cluster is unreachable, a strong read is impossible. The command then shows the "+
+			"balance on the most up-to-date replica, marks it as stale, and exits with code 4.\n\n"+
+			"For a bank-owned account such as @fees, it shows the sum over all clusters for each currency. This sum "+
+			"is not a consistent snapshot while transfers are running; use \"raftbank audit --accounts FILE\" for that.",
+		func(ctx context.Context, args []string) error {
+			if at != "" {
+				return a.balanceThen(ctx, args[0], at)
+			}
+			return a.runBalance(ctx, args[0])
+		})
+	cmd.Flags().StringVar(&at, "at", "", "show the balance at `TIME`, such as 2026-12-31T18:00:00Z; a date means the end of that day")
+	cmd.Example = "  raftbank balance user-42:eur\n  raftbank balance user-42:eur --at 2026-12-31"
+	return cmd
+}
+
+// accountOf finds an account by what a user calls it. Founding accounts are found without asking anybody.
+func (a *App) accountOf(ctx context.Context, c bank, word string) (client.Account, error) {
+	if !shard.IsName(word) {
+		return parseAccount(a.Topology, word)
+	}
+	return find(ctx, c, word)
+}
+
+// balanceThen prints what an account had at a time.
+func (a *App) balanceThen(ctx context.Context, word, text string) error {
+	v := report.BalanceThen{Account: word}
+	at, err := parseEnd(text)
+	if len(text) == len(time.DateOnly) {
+		at = at.Add(-1) // the last instant of the day
+	}
+	shown := at
+	if now := a.now(); at.After(now) { // nobody knows what comes until then
+		shown = now
+	}
+	if err == nil {
+		v.At = shown.UTC().Format(time.RFC3339Nano)
+		_, err = ask(ctx, a, func(c bank) (struct{}, error) {
+			account, err := a.accountOf(ctx, c, word)
+			if err == nil && account.OfBank() {
+				err = usageError("--at is not supported for %s: a bank-owned account has a separate share on each cluster", word).
+					hint("to see one share, run: raftbank history %s --cluster 1 --to TIME", word)
+			}
+			if err != nil {
+				return struct{}{}, err
+			}
+			code, err := c.CurrencyOf(ctx, account)
+			if err != nil {
+				return struct{}{}, err
+			}
+			then, err := c.BalanceThen(ctx, account, at)
+			v.Currency, v.Balance, v.Available = string(code), then.Balance, then.Available
+			v.CreditLine, v.State = then.CreditLine, then.State
+			return struct{}{}, err
+		})
+	}
+	if err != nil {
+		return a.answer(&v, &v.Error, err, nil)
+	}
+	return a.answer(&v, &v.Error, nil, func(w io.Writer) {
+		code := client.Currency(v.Currency)
+		if a.Format == FormatTable {
+			text := a.money(v.Balance, code)
+			if v.CreditLine != "" && v.CreditLine != "0" {
+				text += fmt.Sprintf(", %s available with a credit line of %s", thousands(a.decimals(v.Available, code)), thousands(a.decimals(v.CreditLine, code)))
+			}
+			_, _ = fmt.Fprintf(w, "  %s on %s: balance %s\n", word, a.clockText(shown.UnixNano()), text)
+			return
+		}
+		if v.CreditLine == "" {
+			a.notef("the server does not know the credit line of that time yet, so available counts the current one")
+		}
+		a.grid(w, "account at currency #balance #available #credit_line state", "",
+			[][]string{{word, v.At, v.Currency, a.decimals(v.Balance, code), a.decimals(v.Available, code), a.decimals(v.CreditLine, code), v.State}})
+	})
+}
+
+// bankBalance prints what an account of the bank itself has, in each currency.
+func (a *App) bankBalance(ctx context.Context, word string) error {
+	var v report.Accounts
+	list, err := ask(ctx, a, func(c bank) ([]client.AccountInfo, error) {
+		account, err := find(ctx, c, word)
+		if err != nil {
+			return nil, err
+		}
+		return c.BankAccount(ctx, account)
+	})
+	if v.Accounts = list; err != nil {
+		return a.answer(&v, &v.Error, err, nil)
+	}
+	return a.answer(&v, &v.Error, nil, func(w io.Writer) {
+		rows := [][]string{}
+		for _, x := range list {
+			rows = append(rows, []string{word, x.Currency, a.decimals(x.Balance, client.Currency(x.Currency))})
+		}
+		a.grid(w, "account currency #balance", "", rows)
+		a.notef("this sum over all clusters is not a consistent snapshot; for exact balances, run: %s", a.command("audit --accounts FILE"))
+	})
+}
+
+// runBalance prints an account on every replica of its cluster.
+func (a *App) runBalance(ctx context.Context, word string) error {
+	if strings.HasPrefix(word, "@") {
+		return a.bankBalance(ctx, word)
+	}
+	v, err := ask(ctx, a, func(c bank) (client.Balance, error) {
+		account, err := a.accountOf(ctx, c, word)
+		if err != nil {
+			return client.Balance{Account: word}, err
+		}
+		return c.Replicas(ctx, account)
+	})
+	if v.Account == "" {
+		v.Account = word
+	}
+	if err == nil && !v.Strong {
+		e := failure(client.CodeUnavailable, "a majority of %s is unreachable: the balance is from the most up-to-date replica and may be stale", v.Cluster)
+		e.err.Shard, e.err.Phase, e.err.Retryable = v.Shard, "read", true
+		err = e.hint("to see which servers are down, run: raftbank status")
+	}
+	if e := asExit(err); e != nil && e.code != exitUnavailable || v.Replicas == nil {
+		return a.answer(&v, &v.Error, err, nil)
+	}
+	return a.answer(&v, &v.Error, err, func(w io.Writer) { a.balanceTable(w, v) })
+}
+
+// balanceTable prints the strong read and the replicas. In plain the first row is the read itself,
+// with role strong or stale.
+func (a *App) balanceTable(w io.Writer, v client.Balance) {
+	how := "strong"
+	if !v.Strong {
+		how = "stale"
+	}
+	var rows [][]string
+	money := func(n string) string { return a.decimals(n, client.Currency(v.Currency)) }
+	name := cmp.Or(v.Name, v.Account)
+	if a.Format != FormatTable {
+		rows = append(rows, []string{name, v.Cluster, "", how, "", "", "", money(v.Balance), money(v.Available), money(v.PendingIn), money(v.PendingOut)})
+	} else if v.Balance == "" {
+		_, _ = fmt.Fprintf(w, "  account %s on %s: no answer\n", name, v.Cluster)
+	} else {
+		text := balanceText(money(v.Balance), money(v.Available), money(v.PendingIn), !v.Strong)
+		if v.Held != "0" && v.Held != "" {
+			text += fmt.Sprintf(", %s held", thousands(money(v.Held)))
+		}
+		_, _ = fmt.Fprintf(w, "  account %s on %s: %s\n", name, v.Cluster, text)
+	}
+	for _, r := range v.Replicas {
+		row := []string{name, v.Cluster, fmt.Sprint(r.Server), "down", "", "", "", "", "", "", ""}
+		if r.Up {
+			row = append(row[:3], r.Role, fmt.Sprint(r.Term), fmt.Sprint(r.Applied), fmt.Sprint(r.Behind), money(r.Balance), money(r.Available), money(r.PendingIn), money(r.PendingOut))
+		}
+		if a.Format == FormatTable {
+			row[0], row[1] = "", "" // said above
+		}
+		rows = append(rows, row)
+	}
+	a.grid(w, "account cluster >server role #term #applied #behind #balance #available #pending_in #pending_out", "applied term behind", rows)
+}
+
+// balanceText tells an account in a few words: what it has, and what is not as simple as that.
+func balanceText(balance, available, pendingIn string, stale bool) string {
+	text := "balance " + thousands(balance)
+	if available != balance {
+		text += fmt.Sprintf(", %s available", thousands(available))
+	}
+	if strings.Trim(pendingIn, "0.") != "" {
+		text += fmt.Sprintf(", %s pending in", thousands(pendingIn))
+	}
+	if stale {
+		text += " (stale: read from one replica)"
+	}
+	return text
+}
+
+// parseAccount reads the account of a command. Errors: usage if it is not an integer, refused if no
+// shard has it.
+func parseAccount(t *shard.Topology, word string) (client.Account, error) {
+	canonical, ok := integer(word)
+	if !ok {
+		return 0, usageError("invalid account %q: must be an account number or a lower-case name", word)
+	}
+	account, ok := accountOf(t, canonical)
+	if !ok {
+		return 0, failure(client.CodeRefused, "%s", noAccount(t, canonical))
+	}
+	return account, nil
+}
+
+// noAccount says that no shard has an account.
+func noAccount(t *shard.Topology, account string) string {
+	return fmt.Sprintf("account %s does not exist: this bank holds %s", account, t.Accounts())
+}

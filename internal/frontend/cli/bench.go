@@ -1,0 +1,266 @@
+package cli
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"math/rand/v2"
+	"os"
+	"path/filepath"
+	"runtime/pprof"
+	"time"
+
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+
+	"raftbank/client"
+	"raftbank/internal/bench/loadtest"
+	"raftbank/internal/core/shard"
+	"raftbank/internal/frontend/report"
+)
+
+// benchDeadline is the deadline of a transfer, if none is asked for.
+const benchDeadline = 10 * time.Second
+
+// benchLongest is the duration of a run for which only a number of transfers is given.
+const benchLongest = 30 * 24 * time.Hour
+
+// benchArgs are the flags of bench.
+type benchArgs struct {
+	Load     loadtest.Options
+	Deadline time.Duration
+	Spawn    bool
+	Bank     benchBankArgs
+	Profile  string // directory for CPU profiles; "" none
+	HTTP     bool   // through a client server in this process
+	Restart  bool   // kill and restart the servers after the load
+	Drawn    bool   // the seed was drawn: it is told before the load
+}
+
+// benchBankArgs say what bank --spawn makes.
+type benchBankArgs struct {
+	Shards, Replicas int
+	Accounts         uint64
+	DataDir          string // kept; "" is a temporary one, removed at the end
+	ServerProcs      int    // GOMAXPROCS of a server; 0: chosen by the number of cores
+}
+
+func newBenchCmd(a *App) *cobra.Command {
+	p := benchArgs{Load: loadtest.Options{Clients: 1, Batch: 1, InFlight: 1, Cross: loadtest.AsPairsFall, Warmup: 2 * time.Second, Duration: 10 * time.Second}}
+	cmd := a.newCommand("bench", "Measure throughput and latency under load",
+		"Without --spawn, the benchmark runs against the configured bank and moves real money between its founding accounts. "+
+			"With --spawn, it starts a temporary bank on free ports and stops it at the end.\n\n"+
+			"The plain workload sends transfers without text. The shop workload sends what an application would: a customer pays a shop and a fee, "+
+			"with named accounts, a text id and a reference. It first opens the accounts bench-user-N:eur and bench-shop-N:eur, "+
+			"and deposits money for the customers from @world.\n\n"+
+			"After the load, it checks that no money was lost and that the replicas agree.\n\n"+
+			"Exit codes: 0 success, 1 a spawned server exited, 4 the spawned bank could not be checked, 7 the check found a violation, "+
+			"130 interrupted (the partial result is printed).",
+		nil)
+	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
+		for _, name := range []string{"shards", "replicas", "accounts", "server-procs", "http", "restart"} {
+			if !p.Spawn && cmd.Flags().Changed(name) {
+				return usageError("--%s needs --spawn; without --spawn the benchmark moves real money in the running bank", name)
+			}
+		}
+		switch {
+		case p.HTTP && p.Load.Workload != loadtest.Shop:
+			return usageError("--http needs --workload shop")
+		case p.Restart && p.Profile != "":
+			return usageError("--restart cannot be combined with --profile, because a killed server writes no profile")
+		}
+		if p.Load.Transfers > 0 && !cmd.Flags().Changed("warmup") {
+			p.Load.Warmup = 0
+		}
+		if p.Load.Transfers > 0 && !cmd.Flags().Changed("duration") {
+			p.Load.Duration = benchLongest
+		}
+		return a.runBench(cmd.Context(), p)
+	}
+	cmd.Example = "  raftbank bench --spawn --workload shop --batch 1000 --in-flight 4 --transfers 5000000\n" +
+		"  raftbank bench --spawn --shards 1 --batch 8190 --in-flight 4\n" +
+		"  raftbank bench --spawn --cross 100 --clients 16 -o json >cross.json\n" +
+		"  raftbank bench --spawn --clients 64 --rate 5000"
+	cmd.Annotations = map[string]string{needsNoConfig: ""} // with --spawn it brings its own
+	f := cmd.Flags()
+	loadFlags(f, &p)
+	f.BoolVar(&p.Spawn, "spawn", false, "start a temporary bank and measure it instead of the running one")
+	bankFlags(f, &p.Bank)
+	f.BoolVar(&p.HTTP, "http", false, "with --spawn and --workload shop: use the HTTP API instead of the Go client")
+	f.BoolVar(&p.Restart, "restart", false, "with --spawn: after the load, kill all servers and measure the time until the bank serves again")
+	f.StringVar(&p.Profile, "profile", "", "write CPU profiles of the client and the spawned servers to `DIR`")
+	return cmd
+}
+
+// loadFlags defines the flags that describe a load.
+func loadFlags(f *pflag.FlagSet, p *benchArgs) {
+	f.StringVar((*string)(&p.Load.Workload), "workload", string(loadtest.Plain), "send transfers of this `KIND`: plain or shop")
+	f.StringVar((*string)(&p.Load.IDs), "ids", "", "use ids of this `FORM`: ordered, uuid or text (default: text for shop, otherwise ordered)")
+	f.IntVar(&p.Load.Customers, "customers", 0, "with --workload shop: use `N` customers, and one shop for every 100 (default: 10000)")
+	f.IntVar(&p.Load.Transfers, "transfers", 0, "stop after `N` transfers, without a warm-up; --duration, if given, limits the time")
+	f.IntVar(&p.Load.Stretch, "stretch", loadtest.DefaultStretch, "report the rate separately for every `N` committed transfers")
+	f.IntVar(&p.Load.Clients, "clients", p.Load.Clients, "run `N` independent clients, each with its own connections")
+	f.IntVar(&p.Load.Batch, "batch", p.Load.Batch, "send `N` transfers per request, at most 8190")
+	f.IntVar(&p.Load.InFlight, "in-flight", p.Load.InFlight, "keep `N` requests in flight per client")
+	f.DurationVar(&p.Load.Duration, "duration", p.Load.Duration, "measure for `DURATION`")
+	f.DurationVar(&p.Load.Warmup, "warmup", p.Load.Warmup, "run the load for `DURATION` before measuring")
+	f.IntVar(&p.Load.Cross, "cross", p.Load.Cross, "`PERCENT` of transfers that cross shards (default: whatever uniformly random pairs of accounts give)")
+	f.Float64Var(&p.Load.Skew, "skew", 0, "choose accounts from a Zipf distribution with this `EXPONENT`, 0 to 5 (default: uniform)")
+	f.IntVar(&p.Load.Hot, "hot", 0, "make every transfer involve one of `N` hot accounts (default: none)")
+	f.IntVar(&p.Load.Reads, "reads", 0, "`PERCENT` of requests that are linearizable reads of one balance")
+	f.Float64Var(&p.Load.Rate, "rate", 0, "open loop: start `N` transfers per second, without waiting for replies (default: closed loop)")
+	f.IntVar(&p.Load.Queue, "queue", 0, "with --rate: queue at most `N` requests while all clients are busy, and count further ones as unavailable (default: no limit)")
+	f.Uint64Var(&p.Load.Seed, "seed", 0, "`SEED` for choosing accounts and amounts (default: random)")
+	f.DurationVar(&p.Deadline, "deadline", benchDeadline, "wait at most `DURATION` for a transfer, then count its outcome as unknown")
+}
+
+// bankFlags defines the flags that describe a spawned bank.
+func bankFlags(f *pflag.FlagSet, b *benchBankArgs) {
+	f.IntVar(&b.Shards, "shards", 3, "with --spawn: start `N` shards")
+	f.IntVar(&b.Replicas, "replicas", 3, "with --spawn: start `N` replicas per shard: 1, 3 or 5")
+	f.Uint64Var(&b.Accounts, "accounts", 3000, "with --spawn: create `N` accounts")
+	f.StringVar(&b.DataDir, "data-dir", "", "with --spawn: store the data in `DIR` and keep it (default: a temporary directory)")
+	f.IntVar(&b.ServerProcs, "server-procs", 0, "with --spawn: set GOMAXPROCS of each server to `N` (default: 1 if there are more servers than cores)")
+}
+
+// runBench runs one load and prints its result.
+func (a *App) runBench(ctx context.Context, p benchArgs) error {
+	if p.Load.Seed == 0 {
+		p.Load.Seed, p.Drawn = uint64(rand.Uint32()), true
+	}
+	if !p.Spawn {
+		if err := a.loadConfig(); err != nil {
+			return err
+		}
+	}
+	result, err := a.benchOnce(ctx, p)
+	if err != nil {
+		return asExit(err)
+	}
+	if result.Error != nil {
+		err = result.Error
+	}
+	keepBenchResult(ctx, result)
+	return a.answer(result, &result.Error, err, func(w io.Writer) { a.benchTables(w, result) })
+}
+
+// benchOnce runs one load on a running or a spawned bank.
+func (a *App) benchOnce(ctx context.Context, p benchArgs) (result *report.Bench, err error) {
+	topology := a.Topology
+	if p.Spawn {
+		if topology, err = benchTopology(p.Bank); err != nil {
+			return nil, err
+		}
+	}
+	if err := p.Load.Validate(topology); err != nil {
+		return nil, usageError("%v", err)
+	}
+	if p.Load.Drain = p.Deadline; p.Deadline <= 0 { // what was due last has its whole time too
+		return nil, usageError("invalid --deadline %s: must be positive", p.Deadline)
+	}
+	if p.Drawn {
+		a.notef("seed %d", p.Load.Seed)
+	}
+	var own *demoBank
+	if p.Spawn {
+		var end func()
+		own, end, err = a.spawnBank(ctx, p, topology)
+		defer end()
+		if err != nil {
+			return nil, err
+		}
+	}
+	if p.Profile != "" {
+		stop, err := startProfile(filepath.Join(p.Profile, "client.pprof"))
+		if err != nil {
+			return nil, err
+		}
+		defer stop()
+	}
+	result, err = a.measure(ctx, p, topology, own)
+	if err != nil {
+		return nil, errors.Join(own.died(), err)
+	}
+	return result, nil
+}
+
+// measure puts the load on a bank that runs, and checks the bank afterwards; what makes the result a failure
+// is its Error. own is nil if its servers are not this process's.
+func (a *App) measure(ctx context.Context, p benchArgs, t *shard.Topology, own *demoBank) (*report.Bench, error) {
+	token := ""
+	if own == nil {
+		var err error
+		if token, err = a.token(); err != nil {
+			return nil, err
+		}
+	}
+	bank, err := loadtest.OpenBank(t, token, p.Load, p.Deadline)
+	if err != nil {
+		return nil, err
+	}
+	defer bank.Close()
+	bank.Processes, bank.Dirs = own.pids(), own.dataDirs()
+	target, stop, err := a.benchTarget(ctx, p, bank, t)
+	if err != nil {
+		return nil, err
+	}
+	defer stop()
+	measured, err := loadtest.Run(ctx, target, t, p.Load, a.benchProgress)
+	a.progress("")
+	if err != nil {
+		return nil, err
+	}
+	if measured.UsageError != nil {
+		a.notef("some server metrics are missing: %v", measured.UsageError)
+	}
+	result := measured.Result()
+	result.System = "raftbank"
+	result.Config = loadtest.ConfigOf(t, p.Load, p.Deadline)
+	result.Config.HTTP = p.HTTP
+	result.Versions = loadtest.Versions(version)
+	if v, err := bank.Versions(ctx); err == nil && v != "" {
+		result.Versions["servers"] = v
+	}
+	if own != nil {
+		result.Config.Spawned, result.Config.ServerProcs, result.Config.LogSegmentMiB = true, serverProcs(p.Bank), benchSegmentMiB
+	}
+	if p.Restart && ctx.Err() == nil && own.died() == nil {
+		if result.RestartMs, err = own.timeRestart(ctx); err != nil {
+			a.notef("the restart was not measured: %v", err)
+		}
+	}
+	a.benchCheck(ctx, bank.Check, &result, own.died)
+	return &result, nil
+}
+
+// startProfile profiles this process into a file until the function that it returns is called.
+func startProfile(name string) (stop func(), err error) {
+	if err := os.MkdirAll(filepath.Dir(name), 0o755); err != nil {
+		return nil, usageError("cannot create the profile directory: %v", err)
+	}
+	f, err := os.Create(name)
+	if err != nil {
+		return nil, usageError("cannot create the profile: %v", err)
+	}
+	if err := pprof.StartCPUProfile(f); err != nil {
+		return nil, errors.Join(failure(client.CodeInternal, "cannot start the CPU profile: %v", err), f.Close())
+	}
+	return func() {
+		pprof.StopCPUProfile()
+		_ = f.Close() // what is lost is a part of the profile
+	}, nil
+}
+
+// benchProgress shows how far a load is.
+func (a *App) benchProgress(p loadtest.Progress) {
+	done := p.Elapsed.Seconds() / p.Whole.Seconds()
+	if p.Transfers > 0 {
+		done = max(done, float64(p.Committed)/float64(p.Transfers))
+	}
+	share := fmt.Sprintf("%3.0f%%", min(100, 100*done))
+	if p.Phase == loadtest.Draining {
+		share = fmt.Sprintf("for %.0f s at most", max(0, p.Left.Seconds()))
+	}
+	a.progress(fmt.Sprintf("%-9s %s  %s committed, %s/s", p.Phase, share, count(p.Committed), count(int(p.TPS))))
+}

@@ -1,0 +1,140 @@
+package cli
+
+import (
+	"context"
+	"fmt"
+	"path/filepath"
+	"runtime"
+	"time"
+
+	"raftbank/client"
+	"raftbank/internal/bench/loadtest"
+	"raftbank/internal/client/clienthook"
+	"raftbank/internal/core/shard"
+	"raftbank/internal/support/freeport"
+)
+
+// spawnBank starts a bank of its own for a load. end stops it.
+func (a *App) spawnBank(ctx context.Context, p benchArgs, t *shard.Topology) (b *demoBank, end func(), err error) {
+	b, end, err = makeBank(p.Bank.DataDir, t)
+	if err != nil {
+		return nil, end, err
+	}
+	if n := serverProcs(p.Bank); n > 0 && a.Getenv("GOMAXPROCS") == "" {
+		b.sup.env = append(b.sup.env, fmt.Sprintf("GOMAXPROCS=%d", n))
+	}
+	b.sup.args = func(n int) []string {
+		args := append(b.serverArgs(n), "--log-segment", fmt.Sprint(benchSegmentMiB))
+		if p.Profile != "" {
+			args = append(args, "--cpu-profile", filepath.Join(p.Profile, fmt.Sprintf("server-%d.pprof", n)))
+		}
+		return args
+	}
+	a.notef("starting %s", plural(len(t.Servers()), "server"))
+	return b, end, b.startAndAwait(ctx)
+}
+
+// benchSegmentMiB is the size of the log's files in a bank of the bench: large loads fill the default every 50,000 transfers.
+const benchSegmentMiB = 64
+
+// serverProcs returns GOMAXPROCS of every server: if they outnumber the cores, more threads per server
+// only take turns.
+func serverProcs(b benchBankArgs) int {
+	if b.ServerProcs == 0 && b.Shards*b.Replicas > runtime.NumCPU() {
+		return 1
+	}
+	return b.ServerProcs
+}
+
+// benchTopology returns a bank on free ports of this machine, with accounts dealt evenly.
+func benchTopology(b benchBankArgs) (*shard.Topology, error) {
+	if b.ServerProcs < 0 {
+		return nil, usageError("invalid --server-procs %d: must be positive, or 0 for the default", b.ServerProcs)
+	}
+	if b.Shards < 1 || b.Shards > shard.MaxClusters || (b.Replicas != 1 && b.Replicas != 3 && b.Replicas != 5) {
+		return nil, usageError("invalid --shards %d or --replicas %d: a bank has 1 to %d shards with 1, 3 or 5 replicas each", b.Shards, b.Replicas, shard.MaxClusters)
+	}
+	if b.Accounts < uint64(2*b.Shards) || b.Accounts > shard.MaxAccounts {
+		return nil, usageError("invalid --accounts %d: must be at least 2 per shard and at most %d", b.Accounts, shard.MaxAccounts)
+	}
+	ports, err := freeport.Take(b.Shards * b.Replicas)
+	if err != nil {
+		return nil, failure(client.CodeInternal, "%v", err)
+	}
+	return loadtest.Topology(b.Shards, b.Accounts, ports), nil
+}
+
+// benchTarget prepares a bank for the workload, and returns what the load is sent to. With --http
+// that is a client server in this process, on a free loopback port, until stop is called.
+func (a *App) benchTarget(ctx context.Context, p benchArgs, bank *loadtest.Bank, t *shard.Topology) (target loadtest.Target, stop func(), err error) {
+	if p.Load.Workload == loadtest.Shop {
+		if err := bank.OpenShop(ctx, p.Load); err != nil {
+			return nil, nil, err
+		}
+	}
+	if !p.HTTP {
+		return bank, func() {}, nil
+	}
+	c, err := client.OpenWith(clienthook.Topology(t), "", client.Options{Deadline: p.Deadline})
+	if err != nil {
+		return nil, nil, err
+	}
+	server := newClientServer(NewRecorder())
+	if err := server.listen("127.0.0.1", 0); err != nil {
+		_ = c.Close()
+		return nil, nil, failure(client.CodeInternal, "cannot start the HTTP server: %v", err)
+	}
+	server.serve(c)
+	return &loadtest.HTTP{Bank: bank, URL: "http://" + server.addr}, func() { server.close(); _ = c.Close() }, nil
+}
+
+// timeRestart kills all servers, starts them again, and returns the milliseconds until every
+// cluster serves.
+func (b *demoBank) timeRestart(ctx context.Context) (*float64, error) {
+	for _, s := range b.topology.Servers() {
+		if err := b.sup.kill(int(s.ID)); err != nil {
+			return nil, err
+		}
+	}
+	began := time.Now()
+	if err := b.startAndAwait(ctx); err != nil {
+		return nil, err
+	}
+	ms := time.Since(began).Seconds() * 1000
+	return &ms, nil
+}
+
+// startAndAwait is startAll with a client of its own.
+func (b *demoBank) startAndAwait(ctx context.Context) error {
+	c, err := client.Open(clienthook.Topology(b.topology), "")
+	if err != nil {
+		return err
+	}
+	defer c.Close()
+	b.client = c
+	return b.startAll(ctx)
+}
+
+// dataDirs returns the servers' data directories; none if b is nil.
+func (b *demoBank) dataDirs() (dirs []string) {
+	if b == nil {
+		return nil
+	}
+	for _, server := range b.topology.Servers() {
+		dirs = append(dirs, filepath.Join(b.dir, fmt.Sprint(int(server.ID))))
+	}
+	return dirs
+}
+
+// pids returns the servers' processes; of no bank, none.
+func (b *demoBank) pids() (pids []int) {
+	if b == nil {
+		return nil
+	}
+	for _, server := range b.topology.Servers() {
+		if c, err := b.sup.child(int(server.ID)); err == nil {
+			pids = append(pids, c.cmd.Process.Pid)
+		}
+	}
+	return pids
+}

@@ -1,0 +1,225 @@
+package cli
+
+import (
+	"context"
+	"errors"
+	"io"
+	"strings"
+	"testing"
+	"testing/synctest"
+
+	"raftbank/client"
+	"raftbank/internal/frontend/report"
+)
+
+func TestBenchRefuses(t *testing.T) {
+	for _, test := range []struct{ args, want string }{
+		{"bench --spawn --batch 0", "invalid batch 0: must be at least 1"},
+		{"bench --spawn --shards 0", "a bank has 1 to 1024 shards"},
+		{"bench --spawn --replicas 2", "1, 3 or 5 replicas"},
+		{"bench --spawn --accounts 5", "--accounts 5: must be at least 2 per shard"},
+		{"bench --spawn --shards 1 --cross 5", "no transfers between shards"},
+		{"bench --spawn --shards 1 --rate Inf", "invalid rate +Inf: must be 0.001 to"},
+		{"bench --spawn --shards 1 --rate NaN", "invalid rate NaN: must be 0.001 to"},
+		{"bench --spawn --shards 1 --skew NaN", "invalid skew NaN: must be from 0"},
+		{"bench --spawn --deadline 0s", "--deadline 0s: must be positive"},
+		{"bench --config no-such-file.toml", "no-such-file.toml"},
+		{"bench --spawn --server-procs -1", "--server-procs -1: must be positive"},
+	} {
+		code, out, errs := runFake(nil, "", nil, strings.Fields(test.args)...)
+		if code != exitUsage || out != "" || strings.Count(errs, test.want) != 1 || strings.Contains(errs, "building") {
+			t.Errorf("%s: exit %d\n%s%swant %q", test.args, code, out, errs, test.want)
+		}
+	}
+}
+
+func TestBenchTopology(t *testing.T) {
+	got, err := benchTopology(benchBankArgs{Shards: 3, Replicas: 3, Accounts: 10})
+	if err != nil {
+		t.Fatal(err)
+	}
+	if err := got.Validate(); err != nil {
+		t.Error(err)
+	}
+	if a, n := got.Accounts(), len(got.Servers()); a != "1-10" || n != 9 || got.Clusters[0].Range.Len() != 4 {
+		t.Errorf("accounts %s, %d servers, the first shard holds %s", a, n, got.Clusters[0].Range)
+	}
+	if got := serverProcs(benchBankArgs{Shards: 1000, Replicas: 3}); got != 1 {
+		t.Errorf("3000 servers get GOMAXPROCS %d each, want 1", got)
+	}
+	if got := serverProcs(benchBankArgs{Shards: 1000, Replicas: 3, ServerProcs: 4}); got != 4 {
+		t.Errorf("GOMAXPROCS is %d, want the 4 that were asked for", got)
+	}
+}
+
+func benchSample() *report.Bench {
+	cpu, syncs, ok := 7.8, 0.25, true
+	rss := uint64(300 << 20)
+	cross := 100
+	return &report.Bench{
+		System: "raftbank", Seconds: 10, Committed: 12_345, Aborted: map[string]int{"insufficient_funds": 2}, TPS: 1234.5,
+		LatencyUs: report.LatencyUs{Mean: 812.5, P50: 790, P95: 1200, P99: 2500, P999: 4000, Max: 9000},
+		Kinds: []report.KindPerformance{{Kind: "cross", Committed: 12_345, Aborted: map[string]int{"insufficient_funds": 2}, TPS: 1234.5,
+			LatencyUs: report.LatencyUs{Mean: 812.5, P50: 790, P95: 1200, P99: 2500, P999: 4000, Max: 9000}}},
+		Config: report.BenchConfig{Clients: 1, Batch: 1, InFlight: 1, CrossPercent: &cross, Rate: 2000, ReadsPercent: 5, Hot: 1,
+			Shards: 2, Replicas: 3, Accounts: 3000, Seed: 7},
+		CPUUsPerTransfer: report.BenchCPU{Servers: &cpu}, RSSBytes: &rss, SyncsPerTransfer: &syncs, ConservationOK: &ok,
+	}
+}
+
+func TestBenchTables(t *testing.T) {
+	var out strings.Builder
+	a := NewApp(nil, &out, &out)
+	a.Format, a.NoColor = FormatTable, true
+	a.benchTables(&out, benchSample())
+	const want = `raftbank: 1 client, batches of 1, 1 in flight each, target rate 2000/s, 100 % cross-shard, 1 hot account, 5 % reads; 2 shards x 3 replicas, 3,000 accounts; seed 7
+  kind   per second  committed  refused    mean     p50     p95     p99     max
+  cross       1,234     12,345        2  0.8 ms  0.8 ms  1.2 ms  2.5 ms  9.0 ms
+1,234 transfers/s over 10 s; 12,345 committed, 0 unavailable, 0 unknown
+refused: 2 insufficient funds
+  figure                              value  unit
+  CPU per transfer, servers            7.80  us
+  CPU per transfer, client     not measured  us
+  resident, servers                     300  MiB
+  resident, client             not measured  MiB
+  log per transfer             not measured  bytes
+  disk per transfer            not measured  bytes
+  syncs per transfer                 0.2500
+  conservation                           ok
+  replicas' hashes           not comparable
+`
+	if out.String() != want {
+		t.Errorf("got\n%swant\n%s", out.String(), want)
+	}
+}
+
+func TestBenchVerdict(t *testing.T) {
+	ok, bad := true, false
+	died := errors.New("server 2 ended during the run: signal: killed")
+	for _, test := range []struct {
+		conservation, hashes *bool
+		note                 string
+		spawned              bool
+		died                 error
+		code                 int
+		want                 string
+	}{
+		{&ok, &ok, "", true, nil, exitOK, ""},
+		{nil, nil, "not comparable while transfers run", false, nil, exitOK, ""}, // others may use a running bank
+		{&ok, &ok, "1 servers do not answer and were not checked", false, nil, exitOK, ""},
+		{&bad, &ok, "servers 1 and 2 differ", true, nil, exitViolation, "servers 1 and 2 differ"},
+		{&ok, &bad, "servers 1 and 2 differ", false, died, exitViolation, "servers 1 and 2 differ"},
+		{&ok, &ok, "1 servers do not answer and were not checked", true, died, exitInternal, "server 2 ended"},
+		{&ok, &ok, "1 servers do not answer and were not checked", true, nil, exitUnavailable, "do not answer"},
+		{nil, nil, "not comparable while transfers run", true, nil, exitUnavailable, "not comparable while"},
+		{&ok, nil, "", true, nil, exitUnavailable, "not all replicas"},
+	} {
+		r := &report.Bench{ConservationOK: test.conservation, HashesOK: test.hashes, CheckNote: test.note}
+		r.Config.Spawned, r.Config.Replicas = test.spawned, 3
+		e := verdictOf(r, test.died)
+		switch {
+		case e == nil && test.code != exitOK:
+			t.Errorf("%+v: no failure", test)
+		case e != nil && (exitCodes[e.Code] != test.code || !strings.Contains(e.Message, test.want)):
+			t.Errorf("%+v: got %v", test, e)
+		}
+	}
+	alone := &report.Bench{ConservationOK: &ok, Config: report.BenchConfig{Spawned: true, Replicas: 1}}
+	if e := verdictOf(alone, nil); e != nil {
+		t.Errorf("one replica has nobody to be compared with: %v", e)
+	}
+}
+
+// TestBenchCheckAsksAgain has a bank that needs two looks, and one of whose servers died.
+func TestBenchCheckAsksAgain(t *testing.T) {
+	ok := true
+	whole := client.Check{OK: &ok, Shards: []client.ShardCheck{{HashesOK: &ok}}}
+	var errs strings.Builder
+	a := NewApp(nil, io.Discard, &errs)
+	looks := 0
+	ask := func(context.Context) (client.Check, error) {
+		if looks++; looks < 2 {
+			return client.Check{OK: &ok, Note: "1 servers do not answer and were not checked", Shards: whole.Shards}, nil
+		}
+		return whole, nil
+	}
+	r := &report.Bench{Config: report.BenchConfig{Spawned: true, Replicas: 3}}
+	if a.benchCheck(t.Context(), ask, r, func() error { return nil }); looks != 2 || r.Error != nil || !*r.HashesOK {
+		t.Errorf("%d looks, %+v", looks, r)
+	}
+	if !strings.Contains(errs.String(), "checking that no money was lost") {
+		t.Errorf("the check said %q", errs.String())
+	}
+	looks = 0
+	if a.benchCheck(t.Context(), ask, r, func() error { return errors.New("server 3 ended") }); looks != 1 || r.Error == nil {
+		t.Errorf("%d looks at a bank with a dead server, %v", looks, r.Error)
+	}
+	ask = func(context.Context) (client.Check, error) { return client.Check{}, errors.New("closed") }
+	if a.benchCheck(t.Context(), ask, r, func() error { return nil }); r.Error == nil || !strings.Contains(r.CheckNote, "closed") {
+		t.Errorf("a check that failed: %+v", r)
+	}
+}
+
+// TestBenchCheckKeepsWhatItFound has a bank whose money is all there and whose replicas cannot all be compared, until the time
+// for looking is over in the middle of a look.
+func TestBenchCheckKeepsWhatItFound(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		ok, looks := true, 0
+		ask := func(ctx context.Context) (client.Check, error) {
+			if looks++; looks < 3 {
+				return client.Check{OK: &ok, Shards: []client.ShardCheck{{}}}, nil
+			}
+			<-ctx.Done()
+			return client.Check{}, ctx.Err()
+		}
+		r := &report.Bench{Config: report.BenchConfig{Spawned: true, Replicas: 3}}
+		NewApp(nil, io.Discard, io.Discard).benchCheck(t.Context(), ask, r, func() error { return nil })
+		if looks != 3 || r.ConservationOK == nil || !*r.ConservationOK || r.CheckNote != "" {
+			t.Errorf("after %d looks: conservation %v, note %q", looks, r.ConservationOK, r.CheckNote)
+		}
+		if r.Error == nil || r.Error.Code != client.CodeUnavailable || !strings.Contains(r.Error.Message, "not all replicas could be compared") {
+			t.Errorf("got %v", r.Error)
+		}
+	})
+}
+
+func TestSupervisorTellsTheEnd(t *testing.T) {
+	s := &supervisor{executable: "/bin/sh", logs: t.TempDir(), args: func(int) []string { return []string{"-c", "echo last; read x; kill -9 $$"} }}
+	if how, _ := s.end(1); how != "" {
+		t.Error("a server that was never started has ended")
+	}
+	if err := s.start(1); err != nil {
+		t.Skip(err) // no shell here
+	}
+	if how, _ := s.end(1); how != "" {
+		t.Error("a server that runs has ended")
+	}
+	c, err := s.child(1)
+	if err != nil {
+		t.Fatal(err)
+	}
+	s.stopAll()
+	<-c.done
+	if how, at := s.end(1); at.IsZero() || !strings.Contains(how, "killed") {
+		t.Errorf("%q at %s", how, at)
+	}
+}
+
+func TestInterruptedBench(t *testing.T) {
+	ctx, cancel := context.WithCancel(t.Context())
+	cancel()
+	a := NewApp(nil, io.Discard, io.Discard)
+	r := &report.Bench{Seconds: 1.25, Config: report.BenchConfig{Spawned: true, DurationMs: 10_000}}
+	a.benchCheck(ctx, nil, r, func() error { return nil })
+	if r.Error == nil || exitCodes[r.Error.Code] != exitInterrupted || !strings.Contains(r.Error.Message, "after 1.2 s of 10.0 s; the result is partial") {
+		t.Errorf("got %v", r.Error)
+	}
+	ctx, cancel = context.WithCancel(t.Context())
+	ask := func(context.Context) (client.Check, error) {
+		cancel()
+		return client.Check{Note: "not comparable"}, nil
+	}
+	if a.benchCheck(ctx, ask, r, func() error { return nil }); r.Error == nil || r.Error.Code != codeInterrupted {
+		t.Errorf("interrupted in the check: %v", r.Error)
+	}
+}

@@ -1,0 +1,196 @@
+package cli
+
+import (
+	"bytes"
+	"crypto/sha256"
+	"crypto/tls"
+	"crypto/x509"
+	"encoding/pem"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"strings"
+	"sync/atomic"
+	"time"
+
+	"github.com/prometheus/client_golang/prometheus"
+	"github.com/spf13/pflag"
+
+	"raftbank/internal/network/keys"
+)
+
+// tlsArgs are the flags that choose how the HTTP port is encrypted.
+type tlsArgs struct {
+	CertFile, KeyFile string
+	PlainHTTP         bool
+}
+
+func (t *tlsArgs) addCertificateFlags(f *pflag.FlagSet) {
+	f.StringVar(&t.CertFile, "tls-cert", "", "serve HTTPS with the PEM certificate chain in `FILE`, which is reloaded when it changes")
+	f.StringVar(&t.KeyFile, "tls-key", "", "PEM `FILE` with the private key of --tls-cert")
+}
+
+// certificate loads the certificate that the flags name. It returns nil if they name none.
+func (t *tlsArgs) certificate() (*portCertificate, error) {
+	switch {
+	case t.CertFile == "" && t.KeyFile == "":
+		return nil, nil
+	case t.CertFile == "" || t.KeyFile == "":
+		return nil, usageError("--tls-cert and --tls-key must be given together").hint("if one file contains both, give it to both flags")
+	case t.PlainHTTP:
+		return nil, usageError("--plain-http cannot be used with --tls-cert: use only one of them")
+	}
+	c := &portCertificate{certFile: t.CertFile, keyFile: t.KeyFile}
+	pair, digest, err := c.read()
+	if err != nil {
+		return nil, usageError("cannot use --tls-cert %s with --tls-key %s: %v", t.CertFile, t.KeyFile, err)
+	}
+	c.current.Store(pair)
+	c.loaded, c.seen = digest, digest
+	return c, nil
+}
+
+// portCertificate is the operator's own certificate for the HTTP port. It follows its files, and
+// keeps the previous pair for as long as they do not contain a usable one.
+type portCertificate struct {
+	certFile, keyFile string
+	current           atomic.Pointer[tls.Certificate]
+
+	// Owned by the goroutine that calls check.
+	loaded, seen [sha256.Size]byte // digests of the files: in use, and at the last check
+	failure      string            // the last one that was logged
+	warned       time.Time         // of the expiry
+}
+
+// portTLS returns the TLS configuration of the HTTP port, or nil for plain HTTP. Either argument
+// may be nil. With both, the bank's certificate goes only to callers that ask for it by name, as
+// raftbank's commands do.
+func portTLS(own *portCertificate, bank *keys.Authority) *tls.Config {
+	switch {
+	case own == nil && bank == nil:
+		return nil
+	case own == nil:
+		return bank.ServerTLS()
+	}
+	return &tls.Config{MinVersion: tls.VersionTLS12, GetCertificate: func(hello *tls.ClientHelloInfo) (*tls.Certificate, error) {
+		if bank != nil {
+			if pinned := bank.CertificateNamed(hello.ServerName); pinned != nil {
+				return pinned, nil
+			}
+		}
+		return own.current.Load(), nil
+	}}
+}
+
+// read parses both files. The digest identifies their content, whether or not it is usable.
+func (c *portCertificate) read() (_ *tls.Certificate, digest [sha256.Size]byte, err error) {
+	chain, err := os.ReadFile(c.certFile)
+	if err != nil {
+		return nil, digest, err
+	}
+	key, err := os.ReadFile(c.keyFile)
+	if err != nil {
+		return nil, digest, err
+	}
+	if digest = sha256.Sum256(append(chain[:len(chain):len(chain)], key...)); digest == c.loaded {
+		return c.current.Load(), digest, nil
+	}
+	// The library skips an incomplete block, and would serve the chain without its intermediate.
+	if !completePEM(chain) {
+		return nil, digest, errors.New("the certificate file contains an incomplete PEM block")
+	}
+	pair, err := tls.X509KeyPair(chain, key)
+	return &pair, digest, err
+}
+
+// completePEM reports whether every PEM block that begins in a text can be decoded.
+func completePEM(text []byte) bool {
+	blocks, rest := 0, text
+	for {
+		var block *pem.Block
+		if block, rest = pem.Decode(rest); block == nil {
+			return blocks == bytes.Count(text, []byte("-----BEGIN")) && !bytes.HasPrefix(bytes.TrimSpace(rest), []byte("-"))
+		}
+		blocks++
+	}
+}
+
+// check switches to a renewed certificate, and logs each change of state once. Files are written
+// in several steps, so they must be the same at two checks in a row, unless the operator has asked
+// for a reload.
+func (c *portCertificate) check(log io.Writer, now time.Time, asked bool) {
+	logf := func(format string, args ...any) { _, _ = fmt.Fprintf(log, format+"\n", args...) }
+	pair, digest, err := c.read()
+	settled := asked || digest == c.seen
+	c.seen = digest
+	if err == nil && digest != c.loaded && validAt(c.leaf(), now) == nil {
+		err = validAt(pair.Leaf, now)
+	}
+	switch {
+	case !settled:
+	case err != nil:
+		if asked || err.Error() != c.failure {
+			logf("warning: cannot load the TLS certificate in %s and %s, so the previous one stays in use: %v", c.certFile, c.keyFile, err)
+		}
+		c.failure = err.Error()
+	case digest != c.loaded:
+		c.current.Store(pair)
+		c.loaded, c.failure, c.warned = digest, "", time.Time{}
+		logf("Loaded a new TLS certificate %s", c)
+	default:
+		c.failure = ""
+	}
+	if err := validAt(c.leaf(), now); err != nil && now.Sub(c.warned) >= day {
+		c.warned = now
+		logf("warning: callers will reject the TLS certificate in %s: %v. Replace it; no restart is needed", c.certFile, err)
+	}
+}
+
+func validAt(leaf *x509.Certificate, now time.Time) error {
+	switch {
+	case now.After(leaf.NotAfter):
+		return fmt.Errorf("the certificate expired at %s", leaf.NotAfter.UTC().Format(time.RFC3339))
+	case now.Before(leaf.NotBefore):
+		return fmt.Errorf("the certificate is not valid until %s", leaf.NotBefore.UTC().Format(time.RFC3339))
+	}
+	return nil
+}
+
+func (c *portCertificate) leaf() *x509.Certificate { return c.current.Load().Leaf }
+
+// names returns the host names and addresses for which the certificate is valid.
+func (c *portCertificate) names() []string {
+	leaf := c.leaf()
+	names := append([]string(nil), leaf.DNSNames...)
+	for _, ip := range leaf.IPAddresses {
+		names = append(names, ip.String())
+	}
+	return names
+}
+
+// String describes the certificate in use.
+func (c *portCertificate) String() string {
+	return fmt.Sprintf("for [%s], valid until %s", strings.Join(c.names(), " "), c.leaf().NotAfter.UTC().Format(time.RFC3339))
+}
+
+// host returns the host to show in URLs: the given one if the certificate is valid for it, or else
+// one for which it is.
+func (c *portCertificate) host(listening string) string {
+	if c.leaf().VerifyHostname(listening) != nil {
+		for _, name := range c.names() {
+			if !strings.Contains(name, "*") {
+				return name
+			}
+		}
+	}
+	return listening
+}
+
+// expiryMetric exports when the certificate in use expires.
+func (c *portCertificate) expiryMetric() prometheus.Collector {
+	return prometheus.NewGaugeFunc(prometheus.GaugeOpts{
+		Name: "raftbank_client_certificate_expiry_timestamp_seconds",
+		Help: "When the certificate given with --tls-cert expires, in seconds since the Unix epoch.",
+	}, func() float64 { return float64(c.leaf().NotAfter.Unix()) })
+}

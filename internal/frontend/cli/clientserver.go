@@ -1,0 +1,236 @@
+package cli
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"syscall"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"raftbank/client"
+	"raftbank/internal/client/clienthook"
+	"raftbank/internal/network/keys"
+	"raftbank/internal/server/daemon"
+)
+
+// plainHTTPUsage describes the flag --plain-http of client and start.
+const plainHTTPUsage = "serve a protected bank without TLS, for use behind a proxy that terminates TLS; tokens are still required"
+
+// clientArgs are the arguments of client.
+type clientArgs struct {
+	Second      bool
+	Port        int
+	Listen      string
+	StopOnError bool
+	Serve       bool // no shell: serve the port until told to end
+	TLS         tlsArgs
+	KeyFile     func() string
+	Metrics     string // address
+}
+
+// newClientCmd builds the command client.
+func newClientCmd(a *App) *cobra.Command {
+	var c clientArgs
+	cmd := a.newCommand("client", "Run the HTTP API, the console and a shell for a running bank",
+		"Runs a client server. Its port serves the HTTP API (documented at /docs), the web console, /metrics and /performance. "+
+			"With --serve it does only that, until Ctrl-C or SIGTERM; without a terminal, SIGHUP reloads its token and certificate.\n\nWithout --serve it also runs a shell, with history and completion on a "+
+			"terminal. From a pipe or file it runs one command per line, continues after a failure, and exits at the end of the input. "+
+			"Comments begin with # or //.",
+		nil)
+	cmd.Example = "  raftbank client\n  raftbank client --second < examples/conflict.txt\n  raftbank client --serve --port 9100"
+	f := cmd.Flags()
+	f.BoolVar(&c.Second, "second", false, "listen on port 8999, as a second client server")
+	f.IntVar(&c.Port, "port", clientPort, "listen on port `N`")
+	f.StringVar(&c.Listen, "listen", "127.0.0.1", "listen on interface `HOST`; an open bank is served on loopback only")
+	f.BoolVar(&c.Serve, "serve", false, "serve HTTP without a shell, until Ctrl-C or SIGTERM")
+	f.BoolVar(&c.TLS.PlainHTTP, "plain-http", false, plainHTTPUsage)
+	c.TLS.addCertificateFlags(f)
+	c.KeyFile = a.keyFileFlag(f)
+	f.StringVar(&c.Metrics, "metrics", "", metricsUsage)
+	f.BoolVar(&c.StopOnError, "stop-on-error", false, "stop a script at the first line that fails, and exit with its code")
+	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
+		switch given := f.Changed("port"); {
+		case c.Port < 1 || c.Port > 65535:
+			return usageError("--port must be between 1 and 65535, got %d", c.Port)
+		case given && c.Second:
+			return usageError("--port %d conflicts with --second (port %d): use only one of them", c.Port, secondClientPort)
+		case c.Serve && c.StopOnError:
+			return usageError("--stop-on-error cannot be used with --serve, which runs no script")
+		case c.Second:
+			c.Port = secondClientPort
+		}
+		return a.runClient(cmd.Context(), c)
+	}
+	return cmd
+}
+
+// runClient serves the port and runs the shell.
+func (a *App) runClient(ctx context.Context, c clientArgs) error {
+	if c.Serve {
+		a.steady("text")
+	}
+	certificate, err := c.TLS.certificate()
+	if err != nil {
+		return err
+	}
+	authority, err := a.portAuthority(c)
+	if err != nil {
+		return err
+	}
+	token, err := a.token()
+	if err != nil {
+		return err
+	}
+	port := portOptions{Host: c.Listen, Port: c.Port, Certificate: certificate, Authority: authority, Token: token, LimitMemory: c.Serve}
+	if file := a.TokenFile; file != "" {
+		port.Latest = func() (string, error) { return readTokenFile(file) }
+	}
+	server, stop, err := a.serveClient(port)
+	if err != nil {
+		return err
+	}
+	defer stop()
+	if err := a.checkAdmitted(ctx); err != nil { // a silent server delays it, and must not delay who uses the port
+		return err
+	}
+	if c.Metrics != "" {
+		url, stop, err := serveMetrics(metricsAddr(c.Metrics, c.Port), server.registry, server.ready)
+		if err != nil {
+			return err
+		}
+		defer stop()
+		a.notef("Metrics on %s", url)
+	}
+	if certificate != nil {
+		a.notef("The port uses TLS with the certificate %s", certificate)
+	} else if authority != nil {
+		a.notef("The port uses TLS with the bank's key: curl -k --pinnedpubkey %s", authority.Pin())
+	}
+	greeting := fmt.Sprintf("raftbank %s client on port %d: %d clusters, accounts %s", version, c.Port, len(a.Topology.Clusters), a.Topology.Accounts())
+	if c.Serve {
+		a.notef("%s. It serves the bank over HTTP until Ctrl-C: see /docs", greeting)
+		a.tellSystemd()
+		<-ctx.Done()
+		return nil
+	}
+	a.notef("%s. Type help for the commands", greeting)
+	if code := (&shell{app: a, stopOnError: c.StopOnError}).run(ctx); code != exitOK {
+		return told(code)
+	}
+	return nil
+}
+
+// checkAdmitted fails if a server refuses this program's token, or asks for one that it does not have: nothing would work. Servers that
+// are down may come up later.
+func (a *App) checkAdmitted(ctx context.Context) error {
+	c, done, err := a.open(clienthook.Hook{})
+	if err != nil {
+		return err
+	}
+	defer done()
+	if s, err := c.Status(ctx); err == nil && s.Error != nil && s.Error.Code == client.CodeUnauthorised {
+		return withError(s.Error)
+	}
+	return nil
+}
+
+// portAuthority returns the bank's key, which token holders pin, or nil if the port does not use
+// it. With --tls-cert the key is optional.
+func (a *App) portAuthority(c clientArgs) (*keys.Authority, error) {
+	if token, err := a.token(); err != nil || token == "" || c.TLS.PlainHTTP {
+		return nil, err
+	}
+	authority, err := daemon.Authority(c.KeyFile())
+	if c.TLS.CertFile != "" && (daemon.NoKey(err) || daemon.KeyLost(err)) {
+		return nil, nil
+	} else if err != nil {
+		return nil, usageError("cannot serve TLS without the bank's key: %v", err).
+			hint("give the key file with --key-file FILE, give your own certificate with --tls-cert and --tls-key, or use --plain-http behind a proxy that terminates TLS")
+	}
+	return authority, nil
+}
+
+// portOptions say how a client server serves HTTP.
+type portOptions struct {
+	Host  string
+	Port  int
+	Token string // with which it uses the bank; "" for an open bank
+	Trace bool   // record the steps of transfers that arrive over HTTP, which takes time
+	// LimitMemory keeps the process below 1 GiB. A shell needs memory for its commands, so it has no limit.
+	LimitMemory bool
+	// Without either of these two, the port serves plain HTTP.
+	Certificate *portCertificate
+	Authority   *keys.Authority
+	// Latest returns the token that should replace Token, or the same one. nil: it cannot change.
+	Latest func() (string, error)
+}
+
+// serveClient opens the session's client and its port. stop ends both.
+func (a *App) serveClient(o portOptions) (server *clientServer, stop func(), err error) {
+	a.Recorder = NewRecorder()
+	server = newClientServer(a.Recorder)
+	server.tls = portTLS(o.Certificate, o.Authority)
+	if o.LimitMemory {
+		server.memoryLog = a.Err
+	}
+	if err := server.listen(o.Host, o.Port); err != nil {
+		return nil, nil, portError(o.Port, err)
+	}
+	options, token := client.Options{}, &ownToken{latest: o.Latest, log: a.Err}
+	if o.Token != "" { // an open bank takes no connection with one
+		if token.credential, err = client.NewCredential(o.Token); err != nil {
+			server.close()
+			return nil, nil, fmt.Errorf("cannot connect to the bank: %w", err)
+		}
+		options = options.WithCredential(token.credential)
+	}
+	connect := func(trace bool) (bank, error) {
+		options.Trace = trace
+		return a.connect(clienthook.Hook{Topology: a.Topology}, options)
+	}
+	session, err := connect(true)
+	if err != nil {
+		server.close()
+		return nil, nil, fmt.Errorf("cannot connect to the bank: %w", err)
+	}
+	a.Client = session
+	own, err := connect(o.Trace)
+	if err != nil {
+		_ = session.Close()
+		server.close()
+		return nil, nil, fmt.Errorf("cannot connect to the bank: %w", err)
+	}
+	unwatchToken, unwatchCertificate := func() {}, func() {}
+	if o.Token != "" {
+		token.verify = own.Verify
+		server.verify, server.ready = token.verifyCaller, token.ready
+		server.registry.MustRegister(token.expiryMetric())
+		unwatchToken = token.watch(a)
+	}
+	if c, log := o.Certificate, a.Err; c != nil {
+		server.registry.MustRegister(c.expiryMetric())
+		unwatchCertificate = a.keepReloading(func(now time.Time, asked bool) { c.check(log, now, asked) })
+	}
+	server.serve(own)
+	return server, func() { server.close(); unwatchToken(); unwatchCertificate(); _ = own.Close(); _ = session.Close() }, nil
+}
+
+// portError says why a client server cannot have its port.
+func portError(port int, err error) error {
+	switch {
+	case !errors.Is(err, syscall.EADDRINUSE):
+		return usageError("the client server cannot listen: %v", err).hint("--listen must be an address of this machine")
+	case port == clientPort:
+		return usageError("port %d is in use, perhaps by another client server. Start this one with --second (port %d) or --port N", port, secondClientPort)
+	}
+	return usageError("port %d is in use. Start this one on another: raftbank client --port N", port)
+}
+
+// told is the failure of a line that has told it already: only its exit code is left to return.
+func told(code int) error {
+	e := failure(client.CodeInternal, "a command failed")
+	e.code, e.printed = code, true
+	return e
+}

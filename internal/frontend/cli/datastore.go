@@ -1,0 +1,195 @@
+package cli
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strconv"
+
+	"github.com/spf13/cobra"
+
+	"raftbank/client"
+	"raftbank/internal/core/shard"
+)
+
+func newDatastoreCmd(a *App) *cobra.Command {
+	var q client.DatastoreQuery
+	var server int
+	var all bool
+	var cmd *cobra.Command
+	cmd = a.newCommand("datastore", "Show the newest committed history rows on each server",
+		"There is one row for each operation and for each change of its state, including transfers that were "+
+			"refused. The kinds of row are genesis, intra (a single-shard transfer), prepare, commit, abort, "+
+			"tombstone, hold, hold-end, open, set and erase.\n\n"+
+			"Each server reports its own copy, so you can use this command to compare replicas. For an account "+
+			"statement, use \"raftbank history\".",
+		func(ctx context.Context, _ []string) error {
+			switch {
+			case all && cmd.Flags().Changed("limit"):
+				return usageError("--all and --limit %d cannot be used together", q.Limit)
+			case all:
+				q.Limit = 0
+			case q.Limit <= 0:
+				return usageError("--limit must be positive: %d", q.Limit).hint("to show all rows, use --all")
+			}
+			return a.runDatastore(ctx, server, q)
+		})
+	cmd.Example = "  raftbank datastore --server 3 --limit 10\n  raftbank datastore --id 01J9ZQ6X3K4M8N2P5R7T9V1W3Y"
+	f := cmd.Flags()
+	f.IntVar(&server, "server", 0, "query only server `N` (default: all servers)")
+	f.BoolVar(&all, "all", false, "show all rows")
+	f.IntVar(&q.Limit, "limit", 50, "show the newest `N` rows per server")
+	f.Uint64Var(&q.From, "from", 0, "show only rows at or after log `INDEX`")
+	f.StringVar(&q.ID, "id", "", "show only the rows of transfer `ID`")
+	f.StringVar(&q.Account, "account", "", "show only rows that involve `ACCOUNT`")
+	return cmd
+}
+
+// runDatastore prints what servers have committed; server 0: all of them.
+func (a *App) runDatastore(ctx context.Context, server int, q client.DatastoreQuery) error {
+	var v client.Datastore
+	var err error
+	if server != 0 {
+		err = knownServer(a.Topology, server)
+	}
+	if q.ID != "" && err == nil {
+		var id client.ID
+		id, err = a.knownID("transfer", q.ID)
+		q.ID = id.String()
+	}
+	if err != nil {
+		return a.answer(&v, &v.Error, err, nil)
+	}
+	return a.export(ctx, &v, &v.Error, func(c bank, e *export) error {
+		if q.Account != "" {
+			account, err := a.accountOf(ctx, c, q.Account)
+			if err != nil {
+				return err
+			}
+			q.Account = account.String()
+		}
+		first := q
+		first.Limit = pageLimit(q.Limit, 0)
+		newest, err := c.Datastore(ctx, server, first)
+		if v.Error = newest.Error; err != nil {
+			return err
+		}
+		if a.Format == FormatTable {
+			e.begin()
+		} else {
+			e.beginWith(&v, "servers", ">server cluster "+datastoreColumns+" from_name to_name currency", "")
+		}
+		for i, s := range newest.Servers {
+			if a.Format == FormatTable && i > 0 && len(newest.Servers[i-1].Entries) > 0 {
+				e.write([]byte("\n"))
+			}
+			err = cmp.Or(err, e.serverRows(ctx, c, s, q))
+		}
+		if !slices.ContainsFunc(newest.Servers, func(s client.ServerDatastore) bool { return s.Up }) {
+			return a.noDatastore(server, newest.Error)
+		}
+		return err
+	})
+}
+
+// noDatastore reports that none of the servers that were asked has answered in full.
+func (a *App) noDatastore(server int, found *client.Error) error {
+	s, cluster, ok := a.Topology.Server(shard.ServerID(server))
+	if !ok {
+		return a.noServerAtAll(found)
+	}
+	e := failure(client.CodeUnavailable, "server %s of %s does not answer (%s)", s.ID, cluster.Shard, s.Addr)
+	e.err.Shard, e.err.Phase, e.err.Retryable = int(cluster.Shard), "read", true
+	return e.hint("start it: raftbank server %s", s.ID)
+}
+
+// rowsNote says which of a server's rows are shown, and how to see the rest; "" if all are.
+func rowsNote(s *client.ServerDatastore, shown int) string {
+	switch {
+	case !s.Up && shown == 0:
+		return "down"
+	case !s.Up:
+		return fmt.Sprintf("stopped answering: the newest %d of %s (%s)", shown, plural(int(s.Total), "row"), s.Note)
+	case s.Truncated > 0:
+		return fmt.Sprintf("the newest %d of %s (--all shows the rest)", shown, plural(int(s.Total), "row"))
+	case s.Next > 0:
+		return fmt.Sprintf("the newest %d (--all also searches older rows)", shown)
+	}
+	return ""
+}
+
+const datastoreColumns = "#index >position #term kind id >from >to #amount outcome reason"
+
+// serverRows prints one server's rows, oldest first. s is the newest page. The table format has one
+// table per server; the other formats have one table for all.
+func (e *export) serverRows(ctx context.Context, c bank, s client.ServerDatastore, q client.DatastoreQuery) error {
+	a := e.app
+	older, shown, err := planPages(ctx, c, &s, q)
+	newest := s.Entries
+	s.Entries = nil
+	switch note := rowsNote(&s, shown); {
+	case a.Format.json():
+		e.beginList(&s, "entries")
+		defer e.endList(&s)
+	case a.Format == FormatTable:
+		e.write(fmt.Appendf(nil, "  server %d of %s: %s\n", s.Server, s.Cluster, a.tint(cmp.Or(note, plural(int(s.Total), "row")))))
+		if shown > 0 {
+			e.table(datastoreColumns, "position id term")
+			defer e.endTable()
+		}
+	case note != "":
+		a.notef("server %d of %s: %s", s.Server, s.Cluster, note)
+	}
+	for next := uint64(0); len(older) > 0 && err == nil && e.err == nil; older = older[1:] {
+		var page client.ServerDatastore
+		if page, err = readPage(ctx, c, s.Server, older[0]); err != nil {
+			break
+		}
+		if len(page.Entries) != older[0].Limit || page.Entries[0].Row < next {
+			err = errors.New("its history has become shorter, as after a restart or a replacement")
+			break
+		}
+		next = page.Entries[len(page.Entries)-1].Row + 1
+		e.entries(ctx, c, &s, page.Entries)
+	}
+	if err != nil {
+		end := failure(client.CodeUnavailable, "the rows of server %d of %s are incomplete: %v", s.Server, s.Cluster, err)
+		end.err.Shard, end.err.Phase, end.err.Retryable = s.Shard, "read", true
+		return end.hint("run the command again")
+	}
+	e.entries(ctx, c, &s, newest)
+	return nil
+}
+
+// entries prints one page of a server's rows.
+func (e *export) entries(ctx context.Context, c bank, s *client.ServerDatastore, entries []client.Entry) {
+	a := e.app
+	if a.Format.json() {
+		for i := range entries {
+			e.item(&entries[i])
+		}
+		return
+	}
+	names := make([][2]string, len(entries))
+	var texts []*string
+	for i := range entries {
+		names[i] = [2]string{entries[i].From, entries[i].To}
+		texts = append(texts, &names[i][0], &names[i][1])
+	}
+	named(ctx, c, texts...)
+	for i := range entries {
+		x := &entries[i]
+		if x.Later && x.From == "" {
+			continue // text that belongs to the row above
+		}
+		row := []string{strconv.Itoa(s.Server), s.Cluster, fmt.Sprint(x.Index), fmt.Sprint(x.Position), fmt.Sprint(x.Term), x.Kind, x.ID, x.From, x.To,
+			a.decimals(x.Amount, client.Currency(x.Currency)), x.Outcome, x.Reason, names[i][0], names[i][1], x.Currency}
+		if a.Format == FormatTable {
+			row = row[2:12]
+			row[5], row[6], row[9] = names[i][0], names[i][1], spaced(x.Reason)
+		}
+		e.row(row)
+	}
+}

@@ -1,0 +1,138 @@
+package cli
+
+import (
+	"context"
+	"errors"
+	"maps"
+	"slices"
+	"sync"
+
+	"raftbank/client"
+	"raftbank/internal/client/clienthook"
+	"raftbank/internal/core/shard"
+)
+
+// bankDecimals is what one command has learned from the bank about decimal places. Amounts are
+// converted deep inside parsers and printers, so the bank is asked on first use. The client's
+// deadline bounds the wait.
+type bankDecimals struct {
+	// token reads the token once for all clients of the command, because --token-file may be a pipe.
+	token func() (string, error)
+
+	mu sync.Mutex
+	// guarded by mu
+	byCode map[client.Currency]decimalPlaces
+	table  map[client.Currency]int // nil until isCurrency needs it
+}
+
+func (a *App) newBankDecimals() *bankDecimals {
+	return &bankDecimals{token: sync.OnceValues(a.token), byCode: map[client.Currency]decimalPlaces{}}
+}
+
+// decimalPlaces is a result of client.DecimalPlaces.
+type decimalPlaces struct {
+	digits int
+	err    error
+}
+
+// places returns a currency's decimal places. With an error, they are good only for display.
+func (a *App) places(code client.Currency) (int, error) {
+	local := digitsOf(a.Topology, code)
+	if a.known == nil || code == "" { // the unnamed currency counts in whole units
+		return local, nil
+	}
+	a.known.mu.Lock()
+	defer a.known.mu.Unlock()
+	p, ok := a.known.byCode[code]
+	if !ok {
+		p.digits = local
+		if c, done, err := a.open(clienthook.Hook{}); err != nil {
+			p.err = err
+		} else {
+			p.digits, p.err = c.DecimalPlaces(context.Background(), code)
+			done()
+		}
+		a.known.byCode[code] = p
+	}
+	if e, ok := p.err.(*client.Error); ok { // callers reword it
+		own := *e
+		return p.digits, &own
+	}
+	return p.digits, p.err
+}
+
+// digits returns a currency's decimal places for display. Amounts that are sent go through parseMoney.
+func (a *App) digits(code client.Currency) int {
+	digits, _ := a.places(code) // the best value known
+	return digits
+}
+
+// wholeUnits reports whether amounts of the founding accounts can be sent as they are typed.
+func (a *App) wholeUnits() bool {
+	digits, err := a.places(client.Currency(a.Topology.Currency.String()))
+	return digits == 0 && err == nil
+}
+
+// digitsOf returns a currency's decimal places according to a configuration and ISO 4217 alone.
+func digitsOf(t *shard.Topology, code client.Currency) int {
+	if digits, ok := shard.DigitsByCode(t.AllDecimals())[string(code)]; ok {
+		return digits
+	}
+	digits, _ := code.Digits()
+	return digits
+}
+
+// isConfiguredCurrency reports whether ISO 4217 or the configuration knows a currency.
+func (a *App) isConfiguredCurrency(code string) bool {
+	_, standard := client.Currency(code).Digits()
+	_, listed := shard.DigitsByCode(a.Topology.Decimals)[code]
+	return standard || listed
+}
+
+// isCurrency reports whether ISO 4217, the configuration or the bank knows a currency. Other words
+// in capitals are notes.
+func (a *App) isCurrency(code string) bool {
+	if a.isConfiguredCurrency(code) {
+		return true
+	}
+	if _, err := client.ParseCurrency(code); err != nil || code == "" || a.known == nil {
+		return false
+	}
+	a.known.mu.Lock()
+	defer a.known.mu.Unlock()
+	if a.known.table == nil {
+		a.known.table = map[client.Currency]int{}
+		if c, done, err := a.open(clienthook.Hook{}); err == nil {
+			a.known.table = c.Decimals()
+			done()
+		}
+	}
+	_, ok := a.known.table[client.Currency(code)]
+	return ok
+}
+
+// warnWithdrawn warns about a new account in a currency that is no longer issued. It stays allowed,
+// because earlier releases allowed it and old books need it.
+func (a *App) warnWithdrawn(code client.Currency) {
+	if _, listed := shard.DigitsByCode(a.Topology.Decimals)[string(code)]; code.Withdrawn() && !listed {
+		a.notef("warning: %s has been withdrawn from ISO 4217, and an account's currency cannot be changed. "+
+			"To use it without this warning, list it under [decimals] in the configuration", code)
+	}
+}
+
+// placesError returns why some currency's amounts could not be converted, if the reason is not the
+// user's input: the tables disagree, or the bank cannot be asked. Commands that read files report it
+// once, instead of a bad line for each amount.
+func (a *App) placesError() error {
+	if a.known == nil {
+		return nil
+	}
+	a.known.mu.Lock()
+	defer a.known.mu.Unlock()
+	for _, code := range slices.Sorted(maps.Keys(a.known.byCode)) {
+		if err := a.known.byCode[code].err; err != nil && !errors.Is(err, client.ErrRefused) {
+			return err
+		}
+	}
+	return nil
+}

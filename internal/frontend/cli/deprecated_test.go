@@ -1,0 +1,104 @@
+package cli
+
+import (
+	"encoding/json"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"raftbank/client"
+	"raftbank/internal/frontend/report"
+)
+
+// sharedClient is like staysOpen, but keeps the methods that the interface bank lacks.
+type sharedClient struct{ *client.Client }
+
+func (sharedClient) Close() error { return nil }
+
+func TestGetTransferStale(t *testing.T) {
+	c := sharedClient{newBank(t)}
+	const id = "01J9ZQ6X3K4M8N2P5R7T9V1W3B"
+	for _, test := range []struct {
+		line string
+		env  map[string]string
+		code int
+		want string
+	}{
+		{"transfer 1 2 3 --id " + id, nil, exitOK, "committed"},
+		{"get-transfer --stale " + id, nil, exitOK, "cluster\tserver\tapplied\tbehind\tkind\tindex\tterm\ttime\tepoch\tfrom\tto\tamount\toutcome\treason\n" +
+			"bank\t-\t-\t-\tintra\t-\t-\t-\t-\t1\t2\t3\tcommitted\t-\n"},
+		{"get-transfer -o json " + id, map[string]string{"RAFTBANK_STALE": "true"}, exitOK, `"strong":false`},
+		{"get-transfer -o json --server 2 " + id, nil, exitRefused, `"outcome":"not-found"`},
+		{"get-transfer -o json --server 77 " + id, nil, exitUsage, `"code":"usage"`},
+	} {
+		if code, out, errs := runFake(c, "", test.env, strings.Fields(test.line)...); code != test.code || !strings.Contains(out, test.want) {
+			t.Errorf("%s: exit %d\n%s%swant exit %d and %q", test.line, code, out, errs, test.code, test.want)
+		}
+	}
+}
+
+// TestOnErrorSkip: bad lines are left out, and fixing one later pays that line alone.
+func TestOnErrorSkip(t *testing.T) {
+	c := sharedClient{newBank(t)}
+	send := func(text string, flags ...string) (code int, v report.FileTransfer) {
+		t.Helper()
+		code, out, errs := runFake(c, text, nil, append([]string{"file-transfer", "-", "--batch", "b", "-o", "json"}, flags...)...)
+		if err := json.Unmarshal([]byte(out), &v); err != nil {
+			t.Fatalf("%v\n%s%s", err, out, errs)
+		}
+		return code, v
+	}
+	const broken = "1 2 1\n3 4\n5 6 1\n7 x 1\n7 8 1.5\n"
+	for _, flag := range []string{"--on-error=stop", "--on-error=ignore"} {
+		if code, v := send(broken, flag); code != exitUsage || v.Committed != 0 {
+			t.Errorf("%s: exit %d, %+v", flag, code, v)
+		}
+	}
+	if code, v := send(broken, "--on-error=skip"); code != exitOK || v.Total != 2 || v.Committed != 2 || v.Skipped != 3 {
+		t.Errorf("skip: exit %d, %+v", code, v)
+	}
+	if code, v := send("1 2 1\n3 4 1\n5 6 1\n"); code != exitOK || v.Committed != 1 || v.AlreadyCommitted != 2 {
+		t.Errorf("after the fix: exit %d, %+v", code, v)
+	}
+}
+
+func TestMovedCommandsNameRaftlab(t *testing.T) {
+	t.Setenv("PATH", t.TempDir())
+	for _, line := range []string{"sim --seeds 1", "check linearizability", "bench suite --quick", "bench compare a b", "bench peers"} {
+		code, out, errs := runFake(nil, "", nil, strings.Fields(line)...)
+		if code != exitUsage || out != "" || !strings.Contains(errs, "has moved to raftlab, which is not installed") || !strings.Contains(errs, "go install ./cmd/raftlab") {
+			t.Errorf("%s: exit %d\n%s%s", line, code, out, errs)
+		}
+	}
+}
+
+func TestDeprecatedNamesAreHidden(t *testing.T) {
+	for command, names := range map[string][]string{
+		"": {"\n  sim "}, "check": {"\n  linearizability "}, "bench": {"\n  suite ", "\n  compare ", "\n  peers ", "--json", "--report"},
+		"get-transfer": {"--stale", "--server"}, "file-transfer": {"--on-error"}, "server": {"--replace"}, "transfer": {"--late-prepare"},
+	} {
+		code, out, _ := runFake(nil, "", nil, strings.Fields(command+" --help")...)
+		for _, name := range names {
+			if code != exitOK || strings.Contains(out, name) {
+				t.Errorf("%s --help: exit %d, or it shows %q", command, code, name)
+			}
+		}
+	}
+}
+
+// TestBenchChecksItsFilesFirst: a file that cannot be written stops the run before any load, and
+// the check leaves other files as they were.
+func TestBenchChecksItsFilesFirst(t *testing.T) {
+	kept, absent := newFile(t, "kept.json", "old"), filepath.Join(t.TempDir(), "new.json")
+	for _, file := range []string{kept, absent} {
+		code, _, errs := runFake(nil, "", nil, "bench", "--spawn", "--json", file, "--report", filepath.Join(absent, "page.html"))
+		if code != exitUsage || !strings.Contains(errs, "Nothing was measured") {
+			t.Errorf("exit %d\n%s", code, errs)
+		}
+	}
+	text, _ := os.ReadFile(kept)
+	if _, err := os.Stat(absent); string(text) != "old" || err == nil {
+		t.Errorf("the existing file has %q; the new one: %v", text, err)
+	}
+}

@@ -1,0 +1,88 @@
+package cli
+
+import (
+	"crypto/rand"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/cockroachdb/pebble/v2/vfs"
+	"golang.org/x/text/encoding"
+	"golang.org/x/text/encoding/charmap"
+	"golang.org/x/text/encoding/unicode"
+	"golang.org/x/text/encoding/unicode/utf32"
+
+	"raftbank/client"
+	"raftbank/internal/server/daemon"
+	"raftbank/internal/storage/datadir"
+)
+
+// TestSavedOnWindows reads each kind of text file in the encodings of Notepad and PowerShell.
+func TestSavedOnWindows(t *testing.T) {
+	keyFile := filepath.Join(t.TempDir(), "bank.key")
+	ring, _, err := datadir.NewKeyFile(vfs.Default, keyFile, "", false, rand.Reader)
+	if err != nil {
+		t.Fatal(err)
+	}
+	key, _ := os.ReadFile(keyFile)
+	token, _, err := daemon.CreateToken(daemon.NewToken{KeyFile: keyFile, Name: "shop", Rights: []string{"read"}, Age: day})
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, enc := range []encoding.Encoding{unicode.UTF8BOM, charmap.Windows1252, unicode.UTF16(unicode.LittleEndian, unicode.UseBOM),
+		unicode.UTF16(unicode.BigEndian, unicode.IgnoreBOM), utf32.UTF32(utf32.LittleEndian, utf32.UseBOM)} {
+		saved := func(text string) string {
+			data, err := enc.NewEncoder().String(strings.ReplaceAll(text, "\n", "\r\n"))
+			if err != nil {
+				t.Fatal(err)
+			}
+			return data
+		}
+		s, _, notes := scriptShell(saved("Transfer 3 1003 4 --reference Café\nTransfer 5 6 1\n"))
+		s.run(t.Context())
+		if sent := s.app.Client.(*fakeBank).sent; len(sent) != 2 || sent[0].Note.Reference != "Café" {
+			t.Errorf("%v: the script sent %+v: %s", enc, sent, notes)
+		}
+		config := newFile(t, "bank.toml", saved("opening_balance = 77 # Zürich\n"))
+		if _, out, errs := runFake(nil, "", nil, "config", "--config", config); !strings.Contains(out, "opening_balance = 77") {
+			t.Errorf("%v: configuration: %s%s", enc, out, errs)
+		}
+		if got, err := datadir.KeyFile(vfs.Default, newFile(t, "bank.key", saved(string(key))), ""); err != nil || got.Bank != ring.Bank {
+			t.Errorf("%v: key file: %v", enc, err)
+		}
+		if got, err := readTokenFile(newFile(t, "token", saved(token+"\n"))); err != nil || got != token {
+			t.Errorf("%v: token file: %q, %v", enc, got, err)
+		}
+		if c, err := client.NewCredential(saved(token + "\n")); err != nil || c.Token() != token {
+			t.Errorf("%v: token of a Go program: %v", enc, err)
+		}
+	}
+}
+
+func TestScriptStopsAtLongLine(t *testing.T) {
+	s, out, notes := scriptShell("Transfer 1 2 1\n" + strings.Repeat("x", 2e6) + "\nTransfer 1 2 1\n")
+	code := s.run(t.Context())
+	if sent := s.app.Client.(*fakeBank).sent; code != exitUsage || len(sent) != 1 || out.Len() > 1000 ||
+		!strings.Contains(notes.String(), "line 2 is too long: the limit is 1048576 bytes") {
+		t.Errorf("exit %d after %d transfers: %.200s", code, len(sent), notes)
+	}
+}
+
+func TestNewBankNeedsKnownCurrency(t *testing.T) {
+	dir := t.TempDir()
+	config := newFile(t, "bank.toml", "currency = \"EURO\"\n")
+	for _, args := range [][]string{{"init", "--key-file", filepath.Join(dir, "bank.key")}, {"server", "1", "--data-dir", filepath.Join(dir, "1")}} {
+		code, _, errs := runFake(nil, "", nil, append(args, "--config", config)...)
+		if code != exitUsage || !strings.Contains(errs, `unknown currency "EURO"`) || !isEmptyDir(dir) {
+			t.Fatalf("%s: exit %d: %s", args[0], code, errs)
+		}
+	}
+	if code, _, errs := runFake(newFakeBank(""), "", nil, "status", "--config", config); code != exitOK {
+		t.Errorf("an existing bank is refused: %s", errs)
+	}
+	config = newFile(t, "bank.toml", "currency = \"EURO\"\n[decimals]\nEURO = 2\n")
+	if code, _, errs := runFake(nil, "", nil, "init", "--key-file", filepath.Join(dir, "bank.key"), "--config", config); code != exitOK {
+		t.Errorf("a defined currency is refused: %s", errs)
+	}
+}

@@ -1,0 +1,141 @@
+package cli
+
+import (
+	"bufio"
+	"bytes"
+	"cmp"
+	"context"
+
+	"raftbank/client"
+	"raftbank/internal/client/clienthook"
+)
+
+// exportKnownAccounts bounds the account names that the client of an export remembers.
+const exportKnownAccounts = 1 << 16
+
+// export prints a result page by page, in memory that does not grow with the result. In JSON it
+// prints the same value that answer would, with its lists written item by item.
+type export struct {
+	app     *App
+	out     *bufio.Writer
+	waited  func()     // ends the notes about what the command waits for
+	begun   bool       // the first page has arrived
+	rows    *rowWriter // the open table, in formats other than JSON
+	lists   []string   // keys of the open JSON lists, the outermost first
+	follows bool       // the innermost list has an item
+	err     error      // the first failure to write
+}
+
+// export runs a command that prints through an export, and returns how the command ends. v points
+// to the result without its list, and field to its error. A failure after the first page leaves
+// what was printed in place, as a complete JSON value or workbook.
+func (a *App) export(ctx context.Context, v any, field **client.Error, run func(bank, *export) error) error {
+	c, done, err := a.open(clienthook.Hook{KnownAccounts: exportKnownAccounts})
+	if err != nil {
+		return a.answer(v, field, err, nil)
+	}
+	defer done()
+	e := &export{app: a, out: bufio.NewWriterSize(a.Out, 64<<10), waited: a.tellWaiting(ctx, c)}
+	err = run(c, e)
+	if e.waited(); !e.begun {
+		return a.answer(v, field, err, nil)
+	}
+	end := a.ending(field, err)
+	if len(e.lists) > 0 {
+		e.endList(v)
+		e.write([]byte("\n"))
+	}
+	e.endTable()
+	switch {
+	case e.err != nil:
+		return errOutput(e.err)
+	case end != nil:
+		end.printed = a.Format.json()
+		return end
+	}
+	return nil
+}
+
+// begin must be called once the first page has arrived, before anything is printed.
+func (e *export) begin() {
+	e.waited()
+	e.begun = true
+}
+
+// beginWith begins a result that is one list: in JSON the list of v called key, otherwise a table.
+func (e *export) beginWith(v any, key, names, spare string) {
+	if e.begin(); e.app.Format.json() {
+		e.beginList(v, key)
+	} else {
+		e.table(names, spare)
+	}
+}
+
+// table ends the open table, if any, and begins one; see newRows.
+func (e *export) table(names, spare string) {
+	e.endTable()
+	rows := e.app.newRows(e.out, names, spare)
+	e.rows = &rows
+}
+
+func (e *export) row(cells []string) { e.err = cmp.Or(e.err, e.rows.write(cells)) }
+
+// endTable prints everything that is buffered, so that a note can follow it.
+func (e *export) endTable() {
+	if e.rows != nil {
+		e.err = cmp.Or(e.err, e.rows.close())
+	}
+	e.rows, e.err = nil, cmp.Or(e.err, e.out.Flush())
+}
+
+// beginList prints the JSON of v up to the start of its empty list called key. Inside another list,
+// v is the next item.
+func (e *export) beginList(v any, key string) {
+	head, _ := e.split(v, key)
+	e.separate()
+	e.write(head)
+	e.lists, e.follows = append(e.lists, key), false
+}
+
+// item prints the next item of the innermost list.
+func (e *export) item(v any) {
+	e.separate()
+	e.write(e.encode(v))
+}
+
+// endList prints the JSON of v from the end of the innermost list, which must be empty in v.
+func (e *export) endList(v any) {
+	last := len(e.lists) - 1
+	_, tail := e.split(v, e.lists[last])
+	e.write(tail)
+	e.lists, e.follows = e.lists[:last], true
+}
+
+// split cuts the JSON of v between the brackets of an empty list. The pattern cannot occur inside
+// a string, where quotes are escaped.
+func (e *export) split(v any, key string) (head, tail []byte) {
+	text, list := e.encode(v), `"`+key+`":[]`
+	at := bytes.Index(text, []byte(list))
+	if at < 0 {
+		panic("unreachable: the result has no empty list " + key)
+	}
+	return text[:at+len(list)-1], text[at+len(list)-1:]
+}
+
+func (e *export) encode(v any) []byte {
+	var text bytes.Buffer
+	e.err = cmp.Or(e.err, encodeJSON(&text, v))
+	return bytes.TrimSuffix(text.Bytes(), []byte("\n"))
+}
+
+func (e *export) separate() {
+	if e.follows {
+		e.write([]byte(","))
+	}
+	e.follows = true
+}
+
+func (e *export) write(text []byte) {
+	_, err := e.out.Write(text)
+	e.err = cmp.Or(e.err, err)
+}

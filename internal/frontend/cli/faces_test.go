@@ -1,0 +1,242 @@
+package cli
+
+import (
+	"bytes"
+	"context"
+	"fmt"
+	"log/slog"
+	"net"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+	"unicode/utf8"
+
+	"raftbank/client"
+	"raftbank/internal/client/clienthook"
+	"raftbank/internal/core/shard"
+	"raftbank/internal/server/daemon"
+)
+
+// TestTablesFitTheTerminal: 8 of 11 tables were wider than 80 columns. A wider terminal gets more.
+func TestTablesFitTheTerminal(t *testing.T) {
+	for _, line := range []string{"transfer 1 1002 3", "transfer 1 2 99", "file-transfer testdata/files/good.txt --batch x", "balance 1", "history 3",
+		"get-transfer " + fakeID, "datastore --server 3", "status", "check conservation", "audit", "in-doubt"} {
+		args := append(strings.Fields(line), "-o", "table")
+		_, narrow, _ := runFake(newFakeBank(""), "", nil, args...)
+		_, wide, _ := runFake(newFakeBank(""), "", map[string]string{"COLUMNS": "200"}, args...)
+		for l := range strings.SplitSeq(narrow, "\n") {
+			if n := utf8.RuneCountInString(l); n > 80 && !strings.Contains(l, "raftbank file-transfer") { // a command is not cut
+				t.Errorf("%s: %d columns: %s", line, n, l)
+			}
+		}
+		if strings.Contains(narrow, "…") && !strings.Contains(line, "file") && !strings.Contains(wide, fakeID[:10]) && !strings.Contains(wide, "01") {
+			t.Errorf("%s: no whole id on a wide terminal:\n%s", line, wide)
+		}
+	}
+}
+
+// TestShortIDs: every command takes the end of an id that was just shown, if it names one.
+func TestShortIDs(t *testing.T) {
+	s, out, notes := scriptShell("History 3\nGetTransfer …9V1W3Y\nresolve ...9v1w3y\nCancel 9V1W3Z\nGetTransfer …ABCDEF\nGetTransfer V1W3\n")
+	s.app.Format = FormatTable
+	s.app.ids.shorten([]string{"01J9ZQ6X3K4M8N2P5R7T9AV1W3", "01J9ZQ6X3K4M8N2P5R7T9BV1W3"})
+	s.run(context.Background())
+	if n := strings.Count(out.String(), "COMMITTED  3 -> 1003: 4"); n != 3 {
+		t.Errorf("%d of 3 short ids were understood:\n%s%s", n, out, notes)
+	}
+	for _, want := range []string{"No recently shown id ends with ABCDEF", "2 recently shown ids end with V1W3"} {
+		if !strings.Contains(notes.String(), want) {
+			t.Errorf("notes lack %q:\n%s", want, notes)
+		}
+	}
+	cells := []string{"01J9ZQ6X3K4M8N2P5R7TX9V1W3", "01J9ZQ6X3K4M8N2P5R7TZ9V1W3", "", "01J9ZQ6X3K4M8N2P5R7TX9V1W3"}
+	if (&shownIDs{}).shorten(cells); cells[0] == cells[1] || cells[0] != cells[3] || cells[2] != "" {
+		t.Errorf("short ids do not tell apart what differs: %q", cells)
+	}
+}
+
+// TestServerLogForPeople: a fact is told once, in a short line; details are not.
+func TestServerLogForPeople(t *testing.T) {
+	var out bytes.Buffer
+	level, err := newLogger(&out, "info", "")
+	if err != nil {
+		t.Fatal(err)
+	}
+	c := shard.DefaultTopology().Clusters[0]
+	l := peopleLogger(&out, level.Handler(), c.Servers[0], &c, true).With("node", 1)
+	for range 3 {
+		l.Info("server 1 is waiting for servers 2 and 3 of C1", daemon.EventKey, daemon.EventWaitingForPeer)
+	}
+	l.Info("any words", daemon.EventKey, daemon.EventPeerDown, "peer", 2, "err", "refused") // not away: it is waited for
+	l.Info("any words", daemon.EventKey, daemon.EventPeerUp, "peer", 2)
+	l.Info("any words", daemon.EventKey, daemon.EventJoined, "members", "1, 2, 3")
+	l.Info("bank opened", "index", 2)
+	l.Info("any words", daemon.EventKey, daemon.EventElected, "term", 1)
+	l.Info("a query waits for a slot") // a detail, whatever words it has
+	l.Info("any words", daemon.EventKey, daemon.EventPeerDown, "peer", 7, "err", "refused")
+	l.Info("any words", daemon.EventKey, daemon.EventPeerDown, "peer", 3, "err", "refused")
+	l.Info("any words", daemon.EventKey, daemon.EventPeerDown, "peer", 3, "err", "timeout")
+	l.Info("any words", daemon.EventKey, daemon.EventPeerDown, "peer", 2, "err", "refused")
+	l.Info("any words", daemon.EventKey, daemon.EventPeerUp, "peer", 3)
+	l.Warn("odd", "why", "x")
+	var got []string
+	for line := range strings.Lines(out.String()) {
+		got = append(got, strings.TrimSpace(line[len("17:27:31  "):]))
+	}
+	want := []string{"server 1 is waiting for servers 2 and 3 of C1: a new cluster starts once all its servers are up", "leads C1 in term 1", "server 3 is unreachable; the cluster still has a majority with server 2",
+		"servers 2 and 3 are unreachable: C1 has no majority and is waiting", "server 2 is unreachable; the cluster still has a majority with server 3", "WARN: odd why=x"}
+	if fmt.Sprint(got) != fmt.Sprint(want) {
+		t.Errorf("got\n%s\nwant\n%s", strings.Join(got, "\n"), strings.Join(want, "\n"))
+	}
+	if l.Enabled(context.Background(), slog.LevelDebug) {
+		t.Error("details are asked for")
+	}
+}
+
+// TestStatusOfWaitingServers: they were shown as down.
+func TestStatusOfWaitingServers(t *testing.T) {
+	_, out, _ := runFake(newFakeBank("waiting"), "", nil, "status", "-o", "table")
+	for _, want := range []string{"1 waiting, 2 waiting, 3 waiting", "server 1 is waiting for servers 7 and 8 of C1"} {
+		if !strings.Contains(out, want) {
+			t.Errorf("%q is not in\n%s", want, out)
+		}
+	}
+	if _, out, _ = runFake(newFakeBank("waiting"), "", nil, "status"); !strings.Contains(out, "9001\twaiting") || !strings.Contains(out, "7_and_8") {
+		t.Errorf("plain:\n%s", out)
+	}
+}
+
+// TestCheckDoesNotAlarm: of a bank that is well, "total 9,975 expected 10,000" read like a loss.
+func TestCheckDoesNotAlarm(t *testing.T) {
+	for _, line := range []string{"check conservation", "audit"} {
+		_, out, _ := runFake(newFakeBank(""), "", nil, append(strings.Fields(line), "-o", "table")...)
+		if strings.Contains(out, "expected") || !strings.Contains(out, "none lost, none added") || !strings.Contains(out, " OK\n") {
+			t.Errorf("%s:\n%s", line, out)
+		}
+	}
+}
+
+// TestSameIDAgain: it looked like a new transfer.
+func TestSameIDAgain(t *testing.T) {
+	b := newFakeBank("")
+	args := []string{"transfer", "1", "2", "3", "--id", fakeID, "-o", "table"}
+	runFake(b, "", nil, args...)
+	if code, out, _ := runFake(b, "", nil, args...); code != exitOK || out != "  already COMMITTED at 2026-05-03 16:03, this request moved no money\n" {
+		t.Errorf("exit %d: %s", code, out)
+	}
+	today := &App{now: func() time.Time { return fakePast.Add(time.Hour) }}
+	if got := today.clockText(fakePast.UnixNano()); got != "16:03:07" {
+		t.Errorf("today at %s", got)
+	}
+}
+
+// TestNobodyVotesWithinAShard: its refusal was shown as a vote.
+func TestNobodyVotesWithinAShard(t *testing.T) {
+	for to, want := range map[string]string{"2": "refused: insufficient_funds", "1002": "voted NO: insufficient_funds"} {
+		if _, out, _ := runFake(newFakeBank(""), "", nil, "transfer", "1", to, "99", "-o", "json"); !strings.Contains(out, want) {
+			t.Errorf("to %s: no %q in %s", to, want, out)
+		}
+	}
+	if _, out, _ := runFake(newFakeBank(""), "", nil, "transfer", "1", "1002", "99", "-o", "table"); !strings.Contains(out, "C1 voted NO after 3.0 ms") {
+		t.Errorf("between shards:\n%s", out)
+	}
+}
+
+// interruptingBank is interrupted while it is asked.
+type interruptingBank struct {
+	*fakeBank
+	interrupt context.CancelFunc
+}
+
+func (b interruptingBank) Datastore(ctx context.Context, n int, q client.DatastoreQuery) (client.Datastore, error) {
+	b.interrupt()
+	return b.fakeBank.Datastore(ctx, n, q)
+}
+
+func (b interruptingBank) CheckConservation(ctx context.Context) (client.Check, error) {
+	b.interrupt()
+	b.scenario = "busy"
+	return b.fakeBank.CheckConservation(ctx)
+}
+
+func (b interruptingBank) Replicas(ctx context.Context, a client.Account) (client.Balance, error) {
+	b.interrupt()
+	b.scenario = "minority"
+	return b.fakeBank.Replicas(ctx, a)
+}
+
+func (b interruptingBank) Transfer(_ context.Context, t client.Transfer) (client.Result, error) {
+	b.interrupt()
+	return client.Result{Transfer: t, Kind: client.Intra, Outcome: client.Unknown, Shard: 1}, nil
+}
+
+// TestInterruptedCommands: some ended with 4 and a wrong reason.
+func TestInterruptedCommands(t *testing.T) {
+	for _, line := range []string{"datastore --all", "check conservation", "balance 1", "transfer 1 2 3", "check conservation -o json"} {
+		ctx, cancel := context.WithCancel(t.Context())
+		a := NewApp(strings.NewReader(""), &bytes.Buffer{}, &bytes.Buffer{})
+		a.Getenv = func(string) string { return "" }
+		a.connect = func(clienthook.Hook, client.Options) (bank, error) {
+			return interruptingBank{newFakeBank(""), cancel}, nil
+		}
+		if code := a.main(ctx, strings.Fields(line)); code != exitInterrupted {
+			t.Errorf("%s: exit %d, want %d", line, code, exitInterrupted)
+		}
+	}
+}
+
+// TestTakenPortsHaveAWayOut: whoever had given --second was told to give --second.
+func TestTakenPortsHaveAWayOut(t *testing.T) {
+	l, err := net.Listen("tcp", localAddr(0))
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer l.Close()
+	port := l.Addr().(*net.TCPAddr).Port
+	if code, _, errs := runFake(newFakeBank(""), "", nil, "client", "--port", fmt.Sprint(port)); code != exitUsage ||
+		!strings.Contains(errs, "raftbank client --port N") || strings.Contains(errs, "--second") {
+		t.Errorf("exit %d: %s", code, errs)
+	}
+}
+
+// slowBank answers after two seconds.
+type slowBank struct{ *fakeBank }
+
+func (b slowBank) Replicas(ctx context.Context, a client.Account) (client.Balance, error) {
+	<-time.After(2 * time.Second) // of synctest: no test waits
+	return b.fakeBank.Replicas(ctx, a)
+}
+
+// TestWaitingIsSaid: without a majority a command was silent for three seconds.
+func TestWaitingIsSaid(t *testing.T) {
+	for scenario, want := range map[string]string{"minority": "waiting for a majority of C1: servers 1 and 2 do not answer\n", "": ""} {
+		synctest.Test(t, func(t *testing.T) {
+			_, _, errs := runFake(slowBank{newFakeBank(scenario)}, "", nil, "balance", "1")
+			if said, _, _ := strings.Cut(errs, "raftbank: "); said != want {
+				t.Errorf("%s: said %q, want %q", scenario, said, want)
+			}
+		})
+	}
+}
+
+// TestAdviceWorksWhereItIsGiven: in the demo, a dead cluster's user was told to start servers by hand.
+func TestAdviceWorksWhereItIsGiven(t *testing.T) {
+	for _, c := range []struct {
+		faults Faults
+		want   string
+	}{{nil, "Start one: raftbank server 1"}, {&fakeFaults{}, "Restart its servers: Restart C1"}} {
+		s, _, notes := scriptShell("PrintBalance 1\nTransfer 1 2 1 --id " + fakeID + "\nHistory 1 --limit x\n")
+		s.app.Client, s.app.Faults = newFakeBank("down"), c.faults
+		s.run(context.Background())
+		for _, want := range []string{c.want, "If you used this id before, check its outcome: Resolve " + fakeID, "See: History --help"} {
+			if !strings.Contains(notes.String(), want) {
+				t.Errorf("no %q in\n%s", want, notes)
+			}
+		}
+	}
+	a := &App{ConfigPath: "my bank.toml", Getenv: func(string) string { return "" }}
+	if got := a.command("resolve ID"); got != "raftbank --config 'my bank.toml' resolve ID" {
+		t.Errorf("with a configuration: %s", got)
+	}
+}

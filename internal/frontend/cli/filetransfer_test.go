@@ -1,0 +1,257 @@
+package cli
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"maps"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+
+	"pgregory.net/rapid"
+
+	"raftbank/client"
+	"raftbank/internal/client/clienthook"
+)
+
+// drawLines draws a file over few accounts, so that many lines depend on each other.
+func drawLines(t *rapid.T) string {
+	var b strings.Builder
+	account := rapid.IntRange(1, 6)
+	for range rapid.IntRange(0, 60).Draw(t, "lines") {
+		fmt.Fprintf(&b, "%d %d %d\n", account.Draw(t, "from"), account.Draw(t, "to"), rapid.IntRange(-1, 12).Draw(t, "amount"))
+	}
+	return b.String()
+}
+
+// The scheduler has the same outcomes and balances as running the lines one by one.
+func TestFileTransferEqualsOneByOne(t *testing.T) {
+	rapid.Check(t, func(t *rapid.T) {
+		file := drawLines(t)
+		concurrency := rapid.IntRange(2, 32).Draw(t, "concurrency")
+		one, many := newFakeBank(""), newFakeBank("")
+		for b, n := range map[*fakeBank]int{one: 1, many: concurrency} {
+			args := []string{"file-transfer", "-", "--batch", "x", "--concurrency", fmt.Sprint(n), "-o", "json"}
+			if code, out, errs := runFake(b, file, nil, args...); code != exitOK {
+				t.Fatalf("exit %d: %s%s", code, out, errs)
+			}
+		}
+		if !maps.Equal(one.balances, many.balances) {
+			t.Fatalf("balances one by one %v, in parallel %v", one.balances, many.balances)
+		}
+		for id, r := range one.seen {
+			if got := many.seen[id]; got.Outcome != r.Outcome || got.Reason != r.Reason || got.Available != r.Available {
+				t.Fatalf("transfer %s: one by one %v %v, in parallel %v %v", id, r.Outcome, r.Reason, got.Outcome, got.Reason)
+			}
+		}
+	})
+}
+
+// A line that spends from an account is in flight together with no other that touches it, and comes in its order. There
+// are never more in flight than the concurrency allows.
+func TestScheduleKeepsOrder(t *testing.T) {
+	rapid.Check(t, func(t *rapid.T) {
+		account := rapid.IntRange(1, 8)
+		jobs := make([]job, rapid.IntRange(0, 80).Draw(t, "jobs"))
+		for i := range jobs {
+			jobs[i] = job{from: client.Account(account.Draw(t, "from")), to: client.Account(account.Draw(t, "to"))}
+		}
+		concurrency := rapid.IntRange(1, 16).Draw(t, "concurrency")
+		s := newSchedule(jobs, false)
+		answered := make([]bool, len(jobs))
+		var flying []int
+		for {
+			for len(flying) < concurrency {
+				i, ok := s.take()
+				if !ok {
+					break
+				}
+				for before := range i {
+					a, b := jobs[before], jobs[i]
+					if !answered[before] && (a.from == b.from || a.from == b.to || a.to == b.from) {
+						t.Fatalf("line %d %v was sent before the answer of line %d %v", i, b, before, a)
+					}
+				}
+				flying = append(flying, i)
+			}
+			if len(flying) == 0 {
+				break
+			}
+			at := rapid.IntRange(0, len(flying)-1).Draw(t, "answer")
+			answered[flying[at]] = true
+			s.answered(flying[at])
+			flying = slices.Delete(flying, at, at+1)
+		}
+		if slices.Contains(answered, false) {
+			t.Fatalf("lines were left: %v", answered)
+		}
+	})
+}
+
+// Lines that pay into one account do not wait for each other. One that spends from it waits for all of them, and those
+// behind it wait for that one.
+func TestScheduleOfOnePayee(t *testing.T) {
+	jobs := []job{{from: 1, to: 9}, {from: 2, to: 9}, {from: 3, to: 9}, {from: 9, to: 4}, {from: 5, to: 9}, {from: 6, to: 9}}
+	s := newSchedule(jobs, false)
+	all := func() (lines []int) {
+		for i, ok := s.take(); ok; i, ok = s.take() {
+			lines = append(lines, i)
+		}
+		return lines
+	}
+	for _, want := range [][]int{{0, 1, 2}, {3}, {4, 5}} {
+		got := all()
+		if !slices.Equal(got, want) {
+			t.Fatalf("lines %v go together, want %v", got, want)
+		}
+		for _, i := range got {
+			s.answered(i)
+		}
+	}
+}
+
+// An employer's payments do not wait for each other if its account holds enough for all of them; else they do, for which of
+// them are refused depends on their order.
+func TestPayrollRunsInParallel(t *testing.T) {
+	for _, x := range []struct{ amount, together int }{{1, 10}, {2, 1}} { // the account holds 10
+		b := newFakeBank("")
+		var file strings.Builder
+		for i := range 10 {
+			fmt.Fprintf(&file, "1 %d %d\n", i+2, x.amount)
+		}
+		var mu sync.Mutex
+		flying, arrived := 0, make(chan struct{})
+		b.gate = func(client.Transfer) {
+			mu.Lock()
+			if flying++; flying == x.together {
+				close(arrived)
+			}
+			mu.Unlock()
+			<-arrived
+		}
+		if code, _, errs := runFake(b, file.String(), nil, "file-transfer", "-", "--batch", "x"); code != exitOK || b.peak != x.together {
+			t.Errorf("amounts of %d: exit %d, %d in flight at most, want %d\n%s", x.amount, code, b.peak, x.together, errs)
+		}
+	}
+}
+
+// Lines that share no account are in flight together.
+func TestScheduleRunsInParallel(t *testing.T) {
+	const lines = 8
+	b := newFakeBank("")
+	arrived, proceed := make(chan struct{}, lines), make(chan struct{})
+	b.gate = func(client.Transfer) { arrived <- struct{}{}; <-proceed }
+	var file strings.Builder
+	for i := range lines {
+		fmt.Fprintf(&file, "%d %d 1\n", 2*i+1, 2*i+2)
+	}
+	done := make(chan int)
+	go func() {
+		code, _, _ := runFake(b, file.String(), nil, "file-transfer", "-", "--batch", "x")
+		done <- code
+	}()
+	for range lines {
+		<-arrived
+	}
+	close(proceed)
+	if code := <-done; code != exitOK || b.peak != lines {
+		t.Fatalf("exit %d, %d in flight at most, want %d", code, b.peak, lines)
+	}
+}
+
+// An interruption stops the sending, waits for what is in flight and says how to go on; running
+// that command applies every line once.
+func TestFileTransferInterrupted(t *testing.T) {
+	b := newFakeBank("")
+	ctx, cancel := context.WithCancel(context.Background())
+	b.gate = func(tr client.Transfer) {
+		if tr.Amount == client.Units(3) { // the third line
+			cancel()
+		}
+	}
+	const file = "1 2 1\n1 2 2\n1 2 3\n1 2 4\n"
+	var out, errs bytes.Buffer
+	a := NewApp(strings.NewReader(file), &out, &errs)
+	a.Getenv = func(string) string { return "" }
+	a.connect = func(clienthook.Hook, client.Options) (bank, error) { return b, nil }
+	code := a.main(ctx, []string{"file-transfer", "-", "--batch", "x", "--concurrency", "1"})
+	if code != exitInterrupted || len(b.sent) != 3 {
+		t.Fatalf("exit %d after %d lines, want %d after 3\n%s", code, len(b.sent), exitInterrupted, errs.String())
+	}
+	for _, want := range []string{"interrupted after 3 of 4 lines", "raftbank file-transfer - --batch x"} {
+		if !strings.Contains(errs.String(), want) {
+			t.Errorf("stderr lacks %q:\n%s", want, errs.String())
+		}
+	}
+	b.gate = nil
+	if code, _, errs := runFake(b, file, nil, "file-transfer", "-", "--batch", "x"); code != exitOK {
+		t.Fatalf("exit %d: %s", code, errs)
+	}
+	if b.balances[1] != 0 || b.balances[2] != 20 {
+		t.Errorf("balances %d and %d after going on, want 0 and 20", b.balances[1], b.balances[2])
+	}
+}
+
+// What has no outcome may have been paid. So it does not stand in the file of --rejected, which is run under new ids; the file
+// says how many such lines there are, and how they are settled.
+func TestRejectedWithOpenLines(t *testing.T) {
+	b := newFakeBank("unknown")
+	path := filepath.Join(t.TempDir(), "again.txt")
+	code, _, errs := runFake(b, "1,2,3\n7,7,1 # who?\n", nil, "file-transfer", "-", "--batch", "may", "--rejected", path)
+	if code != exitUnknown {
+		t.Fatalf("exit %d, want %d\n%s", code, exitUnknown, errs)
+	}
+	text, err := os.ReadFile(path)
+	const want = `# 1 transfer from -, refused in batch may. No money was moved for them.
+# Fix them, then run this file with the command below. Repeating that command pays nothing twice:
+#   raftbank file-transfer PATH --batch may-again
+# Not listed here: 1 more that may or may not have been paid. To finish those, run the original file again:
+#   raftbank file-transfer - --batch may
+
+# line 2: account 7 cannot pay itself
+7,7,1 # who?
+`
+	if got := strings.ReplaceAll(string(text), path, "PATH"); err != nil || got != want {
+		t.Errorf("%v\n%s\nwant\n%s", err, got, want)
+	}
+	b.scenario = ""
+	if code, _, errs := runFake(b, "1,2,3\n", nil, "file-transfer", "-", "--batch", "june", "--rejected", path+"2"); code != exitOK {
+		t.Errorf("exit %d: %s", code, errs)
+	}
+	if _, err := os.Stat(path + "2"); !errors.Is(err, fs.ErrNotExist) {
+		t.Errorf("nothing was refused, and there is a file: %v", err)
+	}
+}
+
+func TestNextAttempt(t *testing.T) {
+	for name, want := range map[string]string{
+		"may": "may-again", "may-again": "may-again-2", "may-again-2": "may-again-3", "2026-05": "2026-05-again", "a-against": "a-against-again",
+	} {
+		if got := nextAttempt(name); got != want {
+			t.Errorf("after %s comes %s, want %s", name, got, want)
+		}
+	}
+}
+
+func TestBatchIDs(t *testing.T) {
+	named, again := newBatch("payday"), newBatch("payday")
+	if named.id(7) != again.id(7) || named.id(7) == named.id(8) || named.id(7) == newBatch("payday-2").id(7) {
+		t.Error("ids must depend on the name and the line, and on nothing else")
+	}
+	drawn := newBatch("01j9zq6x3k4m8n2p5r7t9v1w3y")
+	if drawn.name != "01J9ZQ6X3K4M8N2P5R7T9V1W3Y" {
+		t.Errorf("batch is called %s", drawn.name)
+	}
+	if got := drawn.id(1).String(); got[:9] != "01J9ZQ6X3" {
+		t.Errorf("id %s does not begin with the batch's time", got)
+	}
+	if drawn.id(1) == drawn.id(2) {
+		t.Error("two lines have the same id")
+	}
+}

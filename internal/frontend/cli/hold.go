@@ -1,0 +1,394 @@
+package cli
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"math"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"raftbank/client"
+	"raftbank/internal/client/clienthook"
+	"raftbank/internal/frontend/report"
+)
+
+func newHoldCmd(a *App) *cobra.Command {
+	var id, forHow, until string
+	var note client.Note
+	cmd := a.newCommand("hold X Y AMT", "Place, capture, release, extend and list holds",
+		"\"raftbank hold X Y AMT\" sets aside AMT in account X for a later payment to account Y. The balance of X "+
+			"does not change, but its available amount decreases, so the held money cannot be spent on anything else. "+
+			"When the hold expires, whatever has not been captured becomes available again.\n\n"+
+			"Exactly one of --for and --until is required. An account can have up to 1,024 active holds. Repeating "+
+			"the command with the same --id does not place a second hold, and an id that another hold has is refused, "+
+			"even if only the duration differs.\n\n"+
+			"Use \"raftbank hold capture ID AMT\" to pay from the hold, \"raftbank hold release ID\" to end it early, "+
+			"and \"raftbank hold extend ID\" to make it last longer. "+
+			"Exit codes are the same as for \"raftbank transfer\".",
+		func(ctx context.Context, args []string) error {
+			end, lasts, err := a.endOf(forHow, until)
+			if err != nil {
+				return err
+			}
+			return a.placeHold(ctx, args, id, client.Hold{End: end, For: lasts, Note: note})
+		})
+	cmd.Example = "  raftbank hold user-42:eur hotel:eur 80.00 --for 7d --id booking-12"
+	cmd.Flags().StringVar(&id, "id", "", "`ID` of the hold: 1 to 64 letters, digits and . _ - : @ (default: a generated id)")
+	expiryFlags(cmd, &forHow, &until)
+	noteFlags(cmd.Flags(), &note)
+
+	var o captureOptions
+	capture := a.newCommand("capture ID AMT [ACCOUNT]", "Pay all or part of a hold",
+		"Pays AMT from the hold ID to the payee of the hold, or to ACCOUNT if it is given. You can capture a hold "+
+			"repeatedly until nothing is left, even if the payer's account has been frozen since the hold was placed. "+
+			"The hold ends when nothing is left.\n\n"+
+			"Further parts, such as a fee, can follow, each introduced by a +. Either the capture and all of these "+
+			"parts take effect, or none does.\n\n"+
+			"Exit codes are the same as for \"raftbank transfer\". With --release-rest, exit code 5 can also mean that "+
+			"the capture committed but the release failed. In that case, do not capture again: run \"raftbank hold "+
+			"release ID\".",
+		func(ctx context.Context, args []string) error {
+			return a.captureHold(ctx, args, o)
+		})
+	capture.Use += " [+ X Y AMT]..."
+	capture.Args = func(_ *cobra.Command, args []string) error {
+		own := slices.Index(append(slices.Clone(args), "+"), "+")
+		switch rest := args[own:]; {
+		case own < 2:
+			return fmt.Errorf("missing %s", strings.Join([]string{"ID", "AMT"}[own:], " "))
+		case own > 3:
+			return fmt.Errorf("too many arguments: unexpected %q", strings.Join(args[3:own], " "))
+		default:
+			return afterPlus(rest)
+		}
+	}
+	capture.Example = "  raftbank hold capture booking-12 62.00 --release-rest\n  raftbank hold capture booking-12 62.00 + hotel:eur @fees 1.30"
+	capture.Flags().StringVar(&o.id, "id", "", "`ID` of the capture; reuse it to retry safely (default: a generated id)")
+	capture.Flags().BoolVar(&o.release, "release-rest", false, "release the remainder of the hold after the capture")
+	noteFlags(capture.Flags(), &o.note)
+	payerFlag(capture, &o.payer)
+
+	var payer string
+	release := a.newCommand("release ID", "End a hold and make the remainder available again",
+		"The release waits for any captures that are in progress.",
+		func(ctx context.Context, args []string) error {
+			return a.showHold(ctx, args[0], payer, func(c bank, q client.HoldQuery) (client.HoldInfo, error) {
+				return c.ReleaseHoldFrom(ctx, q.ID, q.From)
+			})
+		})
+	show := a.newCommand("show ID", "Show a hold",
+		"Shows the payer and payee, the original amount, how much has been captured, how much is left, and when "+
+			"the hold expires.",
+		func(ctx context.Context, args []string) error {
+			return a.showHold(ctx, args[0], payer, func(c bank, q client.HoldQuery) (client.HoldInfo, error) {
+				return c.SelectHold(ctx, q)
+			})
+		})
+	payerFlag(release, &payer)
+	payerFlag(show, &payer)
+
+	var incoming bool
+	list := a.newCommand("list ACCOUNT", "List an account's active holds",
+		"Lists the holds of which ACCOUNT is the payer or, with --incoming, the payee. Holds are listed newest first. "+
+			"Holds that have ended are omitted.",
+		func(ctx context.Context, args []string) error { return a.listHolds(ctx, args[0], incoming) })
+	list.Flags().BoolVar(&incoming, "incoming", false, "list the holds placed for ACCOUNT; every cluster must be available")
+	list.Example = "  raftbank hold list user-42:eur\n  raftbank hold list hotel:eur --incoming"
+
+	cmd.AddCommand(capture, release, newHoldExtendCmd(a), show, list)
+	return cmd
+}
+
+// captureOptions are the flags of "hold capture".
+type captureOptions struct {
+	id      string
+	payer   string
+	release bool
+	note    client.Note
+}
+
+func payerFlag(cmd *cobra.Command, payer *string) {
+	cmd.Flags().StringVar(payer, "from", "", "the payer's `ACCOUNT`; required only if holds of several payers have this id")
+}
+
+func expiryFlags(cmd *cobra.Command, forHow, until *string) {
+	cmd.Flags().StringVar(forHow, "for", "", "expire after `DURATION`, such as 12h or 7d")
+	cmd.Flags().StringVar(until, "until", "", "expire at `TIME`, such as 2026-12-31T18:00:00Z; a date means the end of that day")
+}
+
+// endOf returns when a hold ends, and its duration if it is given by one.
+func (a *App) endOf(forHow, until string) (end time.Time, lasts time.Duration, err error) {
+	const day = 24 * time.Hour
+	switch {
+	case (forHow == "") == (until == ""):
+		return end, 0, usageError("specify exactly one of --for and --until, for example --for 7d or --until 2026-12-31")
+	case until != "":
+		end, err = parseEnd(until)
+		return end, 0, err
+	}
+	if days, ok := strings.CutSuffix(forHow, "d"); ok {
+		if n, err := strconv.Atoi(days); err == nil && n > 0 {
+			return a.now().AddDate(0, 0, n), min(time.Duration(n), math.MaxInt64/day) * day, nil
+		}
+	}
+	if lasts, err = time.ParseDuration(forHow); err != nil || lasts <= 0 {
+		return end, 0, usageError("invalid --for %s: must be a positive duration, such as 12h or 7d", forHow)
+	}
+	return a.now().Add(lasts), lasts, nil
+}
+
+// parseTime reads a date or a time. A date is its beginning, here.
+func parseTime(text string) (time.Time, error) {
+	if t, err := time.Parse(time.RFC3339, text); err == nil {
+		return t, nil
+	}
+	for _, form := range []string{time.DateOnly, "2006-01-02T15:04", "2006-01-02 15:04", time.DateTime} {
+		if t, err := time.ParseInLocation(form, text, time.Local); err == nil {
+			return t, nil
+		}
+	}
+	return time.Time{}, usageError("invalid time %q: use the format 2026-12-31 or 2026-12-31T18:00:00Z", text)
+}
+
+func (a *App) placeHold(ctx context.Context, args []string, word string, h client.Hold) error {
+	v := report.Transfer{ID: word, From: args[0], To: args[1], Amount: args[2]}
+	c, done, err := a.open(clienthook.Hook{})
+	if err != nil {
+		return err
+	}
+	defer done()
+	p := client.Part{}
+	if h.ID, err = a.namedID("hold", word, &h.Note); err == nil {
+		p, err = a.part(ctx, c, args[0], args[1], args[2], "")
+		err = refuseID(ctx, c, h.ID, word, err)
+	}
+	if err != nil {
+		return a.answer(&v, &v.Error, unsent(err, word, "hold show"), nil)
+	}
+	if !h.End.After(a.now()) { // valid only as a retry
+		if _, err := c.SelectHold(ctx, client.HoldQuery{ID: h.ID, From: p.From}); errors.Is(err, client.ErrNoHold) {
+			err = usageError("the hold's expiry time, %s, is in the past", a.timeText(h.End))
+			return a.answer(&v, &v.Error, unsent(err, word, "hold show"), nil)
+		}
+	}
+	h.From, h.To, h.Amount, h.Currency = p.From, p.To, p.Amount, p.Currency
+	r, err := c.PlaceHold(ctx, h)
+	if r.Outcome == "" || r.Outcome == client.Unavailable && word != "" && h.For > 0 {
+		return a.answer(&v, &v.Error, unsent(err, word, "hold show"), nil)
+	}
+	v = a.paymentOf(ctx, c, r, word)
+	if r.Outcome == client.Committed && a.Format == FormatTable {
+		end, ended := int64(r.Transfer.UserData), ""
+		if !r.Already.IsZero() { // it may have been extended, or have ended, since the first request
+			if now, err := c.SelectHold(ctx, client.HoldQuery{ID: h.ID, From: h.From}); err == nil {
+				if end = now.End; now.Status != "held" {
+					ended = ". It has ended"
+				}
+			}
+		}
+		a.paymentLines(a.Out, &v, headline{verdict: "HELD", suffix: " until " + a.timeText(time.Unix(end, 0)) + ended, right: cmp.Or(v.SentID, a.ids.note(v.ID))})
+		return nil
+	}
+	return a.printTransfer(v)
+}
+
+// printResolvedHold prints the result of resolving an id that is a hold's. Its outcome is the hold's
+// status, because "committed" would mean that money has moved.
+func (a *App) printResolvedHold(t report.Transfer, h *client.HoldInfo) error {
+	money := func(n string) string { return a.money(n, client.Currency(h.Currency)) }
+	t.Outcome = client.Outcome(h.Status)
+	t.Detail = fmt.Sprintf("this is a hold, not a payment: %s was captured, and %s is held until %s", money(h.Captured), money(h.Rest), a.timeText(time.Unix(h.End, 0)))
+	if h.Status != "held" {
+		t.Detail = fmt.Sprintf("this is a hold that has ended: %s was captured, and %s was returned", money(h.Captured), money(h.Rest))
+	}
+	if t.Error != nil { // of cancel
+		t.Error.Message = "cannot cancel: " + t.Detail
+		if h.Status == "held" {
+			t.Error.Hint = "to end it, run: raftbank hold release " + t.ID
+		}
+	}
+	if err := a.printTransfer(t); err != nil || a.Format != FormatTable {
+		return err
+	}
+	_, _ = fmt.Fprintf(a.Out, "  %s\n", t.Detail)
+	return nil
+}
+
+func (a *App) captureHold(ctx context.Context, args []string, o captureOptions) error {
+	word := o.id
+	v := report.Transfer{ID: word, Amount: args[1]}
+	c, done, err := a.open(clienthook.Hook{})
+	if err != nil {
+		return err
+	}
+	defer done()
+	q := client.Capture{Note: o.note}
+	if q.Hold, err = a.knownID("hold", args[0]); err == nil {
+		q.ID, err = a.namedID("transfer", word, &q.Note)
+	}
+	if err == nil && o.payer != "" {
+		q.From, err = find(ctx, c, o.payer)
+	}
+	also := slices.Index(append(slices.Clone(args), "+"), "+")
+	if err == nil && also > 2 {
+		q.To, err = find(ctx, c, args[2])
+	}
+	var h client.HoldInfo
+	if err == nil {
+		h, err = c.SelectHold(ctx, client.HoldQuery{ID: q.Hold, From: q.From, Capture: q.ID, PayTo: q.To})
+		q.From = h.Payer()
+	}
+	if err == nil {
+		q.Amount, err = a.parseMoney(args[1], client.Currency(h.Currency))
+	}
+	for words := args[also:]; err == nil && len(words) > 0; words = words[4:] {
+		var p client.Part
+		p, err = a.part(ctx, c, words[1], words[2], words[3], "")
+		q.And = append(q.And, p)
+	}
+	if err != nil {
+		err = asTyped(refuseID(ctx, c, q.ID, word, err), args[0], o.payer)
+		return a.answer(&v, &v.Error, unsent(err, word, "resolve"), nil)
+	}
+	r, err := c.CaptureHold(ctx, q)
+	if r.Outcome == "" {
+		return a.answer(&v, &v.Error, unsent(err, word, "resolve"), nil)
+	}
+	a.Recorder.Observe(r)
+	if err := a.printTransfer(a.paymentOf(ctx, c, r, word)); err != nil || !o.release {
+		return err
+	}
+	if _, err = c.ReleaseHoldFrom(ctx, q.Hold, q.From); err != nil { // not its code: unavailable would say that nothing was paid, and to try again
+		which := args[0]
+		if o.payer != "" {
+			which += " --from " + o.payer
+		}
+		e := failure(client.CodeUnknown, "the payment is committed, but the remainder may still be held: %v", err).
+			hint("Do not pay again; run: raftbank hold release %s", which)
+		e.printed = a.Format.json() // the outcome is the one value
+		if e.printed {
+			a.tellf("%s. %s", e.err.Message, e.err.Hint)
+		}
+		return e
+	}
+	return nil
+}
+
+// showHold does something with a hold, and shows it.
+func (a *App) showHold(ctx context.Context, word, payer string, do func(bank, client.HoldQuery) (client.HoldInfo, error)) error {
+	v := report.Hold{HoldInfo: client.HoldInfo{ID: word}}
+	id, err := a.knownID("hold", word)
+	if err == nil {
+		v.HoldInfo, err = ask(ctx, a, func(c bank) (client.HoldInfo, error) {
+			q := client.HoldQuery{ID: id}
+			if payer != "" {
+				var err error
+				if q.From, err = find(ctx, c, payer); err != nil {
+					return client.HoldInfo{}, err
+				}
+			}
+			h, err := do(c, q)
+			all := []client.HoldInfo{h}
+			nameHolds(ctx, c, all)
+			return all[0], err
+		})
+	}
+	if err = asTyped(err, word, payer); err != nil {
+		return a.answer(&v, &v.Error, err, nil)
+	}
+	return a.answer(&v, &v.Error, nil, func(w io.Writer) { a.holdTable(w, []client.HoldInfo{v.HoldInfo}) })
+}
+
+// asTyped words the failure to find one hold in terms of the user's arguments.
+func asTyped(err error, word, payer string) error {
+	switch {
+	case errors.Is(err, client.ErrHoldAmbiguous):
+		return failure(client.CodeRefused, "%v with --from ACCOUNT", err)
+	case !errors.Is(err, client.ErrNoHold):
+		return err
+	case payer != "":
+		return failure(client.CodeRefused, "there is no hold %s on account %s", word, payer)
+	}
+	return failure(client.CodeRefused, "there is no hold %s", word)
+}
+
+func (a *App) listHolds(ctx context.Context, word string, incoming bool) error {
+	v := report.Holds{Account: word}
+	holds, err := ask(ctx, a, func(c bank) (all []client.HoldInfo, err error) {
+		account, err := find(ctx, c, word)
+		if err == nil && incoming {
+			return incomingHolds(ctx, c, account)
+		}
+		if err == nil && account.OfBank() {
+			err = usageError("%s is a bank-owned account: only customer accounts can have holds", word)
+		}
+		for more := true; more && err == nil; more = v.Next != 0 {
+			var page []client.HoldInfo
+			page, v.Next, err = c.Holds(ctx, account, v.Next)
+			all = append(all, page...)
+		}
+		nameHolds(ctx, c, all)
+		return all, err
+	})
+	if v.Holds = holds; err != nil {
+		return a.answer(&v, &v.Error, err, nil)
+	}
+	return a.answer(&v, &v.Error, nil, func(w io.Writer) {
+		if len(holds) == 0 && a.Format == FormatTable {
+			text := word + " has no active holds"
+			if incoming {
+				text = "there are no active holds for " + word
+			}
+			_, _ = fmt.Fprintln(w, "  "+text)
+			return
+		}
+		a.holdTable(w, holds)
+	})
+}
+
+// incomingHolds returns all active holds for a payee, with the names of their accounts.
+func incomingHolds(ctx context.Context, c bank, payee client.Account) ([]client.HoldInfo, error) {
+	all := []client.HoldInfo{}
+	for q := (client.IncomingQuery{Payee: payee}); ; {
+		page, next, err := c.IncomingHolds(ctx, q)
+		if err != nil {
+			return nil, err
+		}
+		nameHolds(ctx, c, page)
+		if all, q.After = append(all, page...), next; next == "" {
+			return all, nil
+		}
+	}
+}
+
+// nameHolds puts names in place of numbers.
+func nameHolds(ctx context.Context, c bank, holds []client.HoldInfo) {
+	var texts []*string
+	for i := range holds {
+		texts = append(texts, &holds[i].From, &holds[i].To)
+	}
+	named(ctx, c, texts...)
+}
+
+func (a *App) holdTable(w io.Writer, holds []client.HoldInfo) {
+	rows := make([][]string, len(holds))
+	for i, h := range holds {
+		money := func(n string) string { return a.decimals(n, client.Currency(h.Currency)) }
+		end := time.Unix(h.End, 0).UTC().Format(time.RFC3339)
+		if a.Format == FormatTable {
+			end = a.timeText(time.Unix(h.End, 0))
+			if h.Status == "held" { // it says something of those that have ended
+				h.Status = ""
+			}
+		}
+		rows[i] = []string{h.From, h.To, money(h.Amount), money(h.Captured), money(h.Rest), h.Currency, h.Status, end, h.ID}
+	}
+	a.grid(w, "from to #amount #captured #rest currency status until id", "id currency", rows)
+}

@@ -1,0 +1,47 @@
+package cli
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"raftbank/client"
+	"raftbank/internal/client/clienthook"
+	"raftbank/lab/sessiontest"
+)
+
+func TestHoldIDOnTwoClusters(t *testing.T) {
+	served, stop := sessiontest.Serve()
+	t.Cleanup(stop)
+	hook := clienthook.Hook{Topology: served.Topology, HoldWait: time.Minute}
+	c, err := client.OpenWith(clienthook.With(t.Context(), hook), "", client.Options{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { _ = c.Close() })
+	run := func(line string, wantCode int, wantText string) {
+		t.Helper()
+		if code, text := runLine(t, c, line); code != wantCode || !strings.Contains(text, wantText) {
+			t.Fatalf("%s: exit %d, want %d and %q in:\n%s", line, code, wantCode, wantText, text)
+		}
+	}
+	run("hold 1 2 1 --for 99999d --id one", exitOK, "committed")
+	run("hold 1001 1002 1 --for 99999d --id one", exitRefused, "id_conflict")
+
+	run("hold 1 2 8 --for 99999d --id two", exitOK, "committed")
+	run("hold capture two 1 --id early", exitOK, "")
+	id, _ := client.HoldID("two")
+	if err := served.PlantHold(t.Context(), id, 1001, 1002, 8); err != nil {
+		t.Fatal(err)
+	}
+	for _, line := range []string{"hold show two", "hold release two", "hold capture two 1", "hold capture two 1 2"} {
+		run(line, exitRefused, "accounts 1 and 1001 each have a hold with this id; specify the payer with --from ACCOUNT")
+	}
+	run("hold 1 2 8 --for 99999d --id two", exitOK, "committed")
+	run("hold capture two 1 --id early", exitOK, "")
+	run("hold show two --from 3", exitRefused, "there is no hold two on account 3")
+	run("hold capture two 3 --from 1001 --release-rest", exitOK, "")
+	run("hold show two --from 1001 -o csv", exitOK, "1001,1002,8,3,5,,ended")
+	run("hold show two --from 1 -o csv", exitOK, "1,2,8,1,7,,held")
+	run("hold release two --from 1 -o csv", exitOK, "1,2,8,1,7,,ended")
+}

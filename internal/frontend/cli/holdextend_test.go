@@ -1,0 +1,65 @@
+package cli
+
+import (
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"raftbank/client"
+	"raftbank/internal/client/clienthook"
+	"raftbank/internal/core/ledger"
+	"raftbank/internal/core/wire"
+	"raftbank/lab/sessiontest"
+)
+
+func TestHoldFromPlacementToEnd(t *testing.T) {
+	served, stop := sessiontest.Serve()
+	t.Cleanup(stop)
+	raise := &wire.ChangeRequest{Changes: []ledger.Change{ledger.RaiseLevel(ledger.Level)}}
+	if _, err := clienthook.Ask(t.Context(), served.Topology.Clusters[0].Servers[0].Addr, raise); err != nil {
+		t.Fatal(err)
+	}
+	c, err := client.OpenWith(clienthook.With(t.Context(), clienthook.Hook{Topology: served.Topology, HoldWait: time.Minute}), "", client.Options{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { _ = c.Close() })
+	key, _ := client.HoldID("a")
+	for _, step := range []struct {
+		line string
+		code int
+		text string
+	}{
+		{"hold 1 1002 8 --id a --for 29000d", exitOK, "committed"},
+		{"hold 1 1002 8 --id a --for 58000d", exitRefused, "different duration"},
+		{"hold extend a --until 2200-01-01T00:00:00Z -o csv", exitOK, "held,2200-01-01T00:00:00Z"},
+		{"hold extend a --until 2200-01-01T00:00:00Z -o csv", exitOK, "held,2200-01-01T00:00:00Z"},
+		{"hold extend a --for 1d", exitUsage, "already lasts until 2200"},
+		{"hold extend b --for 1d", exitRefused, "there is no hold b"},
+		{"hold 1 1002 8 --id a --for 29000d", exitOK, "committed"},
+		{"resolve " + key.String() + " -o csv", exitOK, ",held,"},
+		{"resolve a", exitRefused, "status is held"},
+		{"cancel " + key.String(), exitRefused, "raftbank hold release"},
+		{"hold list 1002 --incoming -o csv", exitOK, "1,1002,8,0,8,,held"},
+		{"hold capture a 8 3 --id c --release-rest", exitOK, "committed"},
+		{"hold capture a 8 3 --id c", exitOK, "committed"},
+		{"hold capture a 1 3", exitRefused, "all of it was captured"},
+		{"hold release a -o csv", exitOK, "1,1002,8,8,0,,ended,2200-01-01T00:00:00Z"},
+		{"hold extend a --until 2201-01-01", exitRefused, "cannot extend"},
+		{"resolve " + key.String() + " -o csv", exitOK, ",ended,"},
+	} {
+		if code, text := runLine(t, c, step.line); code != step.code || !strings.Contains(text, step.text) {
+			t.Fatalf("%s: exit %d, want %d and %q in:\n%s", step.line, code, step.code, step.text, text)
+		}
+	}
+}
+
+func TestStatusReportsClocks(t *testing.T) {
+	got := clockNotes(client.Status{Shards: []client.ShardStatus{{Cluster: "C1", Servers: []client.ServerStatus{
+		{Server: 1, Up: true, Role: "leader", TimeAheadNs: int64(time.Hour)}, {Server: 2, Up: true, ClockJumpNs: -2e9}, {Server: 3, Up: true},
+	}}}})
+	if !slices.EqualFunc(got, []string{"The time of C1 is 1h0m0s ahead", "The wall clock of server 2 has jumped back by 2s"}, strings.HasPrefix) {
+		t.Errorf("got %q", got)
+	}
+}

@@ -1,0 +1,138 @@
+package cli
+
+import (
+	"context"
+	"crypto/tls"
+	"encoding/json"
+	"fmt"
+	"io"
+	"net"
+	"net/http"
+	"time"
+
+	"github.com/prometheus/client_golang/prometheus"
+
+	"raftbank/client"
+	"raftbank/internal/frontend/console"
+	"raftbank/internal/frontend/httpapi"
+)
+
+// Ports of the client servers.
+const (
+	clientPort       = 9000
+	secondClientPort = 8999
+)
+
+// clientServer is the port of a client: the bank over HTTP, metrics, and the session's figures.
+type clientServer struct {
+	listener net.Listener
+	addr     string
+	recorder *Recorder
+	registry *prometheus.Registry
+	results  *prometheus.CounterVec
+	latency  *prometheus.HistogramVec
+	console  *console.Console
+	api      *httpapi.API
+	server   *httpapi.Server
+	tls      *tls.Config                               // nil: the port speaks plain HTTP
+	verify   func(token string) (client.Holder, error) // nil: the bank is open
+	ready    func() error                              // why requests cannot be served
+	done     chan struct{}
+	// memoryLog gets the reports of the memory limit. nil: the process has no limit.
+	memoryLog io.Writer
+}
+
+// newClientServer returns a client server that reports what recorder counts; it serves nothing yet.
+func newClientServer(recorder *Recorder) *clientServer {
+	s := &clientServer{
+		recorder: recorder,
+		registry: newRegistry(),
+		results: prometheus.NewCounterVec(prometheus.CounterOpts{
+			Name: "raftbank_transfers_total",
+			Help: "Transfers by kind, outcome and reason of an abort.",
+		}, []string{"kind", "outcome", "reason"}),
+		latency: prometheus.NewHistogramVec(prometheus.HistogramOpts{
+			Name:    "raftbank_transfer_seconds",
+			Help:    "Latency of answered transfers, from the client's request to the response.",
+			Buckets: prometheus.ExponentialBuckets(0.0001, 2, 16),
+		}, []string{"kind"}),
+		console: console.New(time.Now),
+		ready:   func() error { return nil },
+		done:    make(chan struct{}),
+	}
+	s.registry.MustRegister(s.results, s.latency)
+	recorder.Also = s.observe
+	return s
+}
+
+// observe counts one result for /metrics and the console.
+func (s *clientServer) observe(r client.Result) {
+	s.console.Observe(r)
+	kind, reason := kindRefused, ""
+	if r.Kind != "" {
+		kind = string(r.Kind)
+	}
+	if r.Outcome == client.Aborted {
+		reason = string(r.Reason)
+	}
+	s.results.WithLabelValues(kind, string(r.Outcome), reason).Inc()
+	if r.Kind != "" && (r.Outcome == client.Committed || r.Outcome == client.Aborted) {
+		s.latency.WithLabelValues(kind).Observe(r.Latency.Seconds())
+	}
+}
+
+// handler serves the bank, and beside it this process's figures.
+func (s *clientServer) handler(bank httpapi.Bank) *httpapi.API {
+	api := httpapi.New(httpapi.Options{Bank: bank, Version: version, Listen: s.listener.Addr(), Verify: s.verify, Ready: s.ready, Observe: s.recorder.Observe})
+	api.HandleFunc("GET /metrics", metricsOf(s.registry).ServeHTTP)
+	api.HandleFunc("GET /performance", func(w http.ResponseWriter, _ *http.Request) {
+		p := s.recorder.Performance()
+		p.Client = s.addr
+		w.Header().Set("Content-Type", "application/json")
+		_ = json.NewEncoder(w).Encode(p) // a reader that went away is no error of ours
+	})
+	pages := console.Files()
+	api.HandleFunc("GET /{$}", pages.ServeHTTP)
+	api.HandleFunc("GET /console", pages.ServeHTTP)
+	api.HandleFunc("GET /console/", pages.ServeHTTP)
+	api.HandleFunc("GET /console/live", s.console.Live)
+	api.HandleFunc("GET /console/seen/{id}", s.console.Transfer)
+	return api
+}
+
+// listen takes host:port. Who connects waits until serve. Error: the port is taken.
+func (s *clientServer) listen(host string, port int) (err error) {
+	if s.listener, err = net.Listen("tcp", net.JoinHostPort(host, fmt.Sprint(port))); err != nil {
+		return err
+	}
+	s.addr = s.listener.Addr().String()
+	return nil
+}
+
+// serve answers until close.
+func (s *clientServer) serve(bank httpapi.Bank) {
+	s.console.Names = bank.Names
+	s.api = s.handler(bank)
+	s.server = s.api.Server(s.tls)
+	if s.memoryLog != nil {
+		s.server.LimitMemory(s.memoryLog)
+	}
+	go func() {
+		defer close(s.done)
+		_ = s.server.Serve(s.listener) // ends with ErrServerClosed
+	}()
+}
+
+// close stops serving and waits for the listener's goroutine.
+func (s *clientServer) close() {
+	if s.server == nil {
+		if s.listener != nil {
+			_ = s.listener.Close()
+		}
+		return
+	}
+	ctx, cancel := context.WithTimeout(context.Background(), time.Second)
+	defer cancel()
+	s.server.Shutdown(ctx)
+	<-s.done
+}

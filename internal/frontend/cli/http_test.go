@@ -1,0 +1,173 @@
+package cli
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"strings"
+	"testing"
+	"time"
+
+	"raftbank/client"
+	"raftbank/internal/client/clienthook"
+	"raftbank/internal/frontend/report"
+	"raftbank/internal/support/freeport"
+)
+
+func TestClientServerHandlers(t *testing.T) {
+	r := NewRecorder()
+	s := newClientServer(r)
+	if err := s.listen("127.0.0.1", 0); err != nil {
+		t.Fatal(err)
+	}
+	s.serve(newFakeBank(""))
+	defer s.close()
+	r.Observe(client.Result{Kind: client.Cross, Outcome: client.Committed, Latency: 2 * time.Millisecond})
+	r.Observe(client.Result{Kind: client.Intra, Outcome: client.Unknown, Latency: 3 * time.Second})
+
+	get := func(path string) (int, string) {
+		t.Helper()
+		resp, err := http.Get("http://" + s.addr + path)
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer resp.Body.Close()
+		b, err := io.ReadAll(resp.Body)
+		if err != nil {
+			t.Fatal(err)
+		}
+		return resp.StatusCode, string(b)
+	}
+	for _, path := range []string{"/livez", "/readyz"} {
+		if code, body := get(path); code != 200 || body != "ok\n" {
+			t.Errorf("%s: %d %q", path, code, body)
+		}
+	}
+	if code, body := get("/v1/accounts/3"); code != 200 || !strings.Contains(body, `"available":"10"`) {
+		t.Errorf("an account: %d %q", code, body)
+	}
+	_, body := get("/metrics")
+	for _, want := range []string{
+		`raftbank_transfers_total{kind="cross",outcome="committed",reason=""} 1`,
+		`raftbank_transfers_total{kind="intra",outcome="unknown",reason=""} 1`,
+		`raftbank_transfer_seconds_count{kind="cross"} 1`,
+		`raftbank_build_info{version="` + version + `"} 1`,
+	} {
+		if !strings.Contains(body, want) {
+			t.Errorf("/metrics lacks %s", want)
+		}
+	}
+	_, body = get("/performance")
+	var p report.Performance
+	if err := json.Unmarshal([]byte(body), &p); err != nil {
+		t.Fatalf("/performance: %v in %s", err, body)
+	}
+	if p.Total.Committed != 1 || p.Total.Unknown != 1 || !p.Reachable {
+		t.Errorf("/performance: %+v", p)
+	}
+	if code, _ := get("/nothing"); code != 404 {
+		t.Errorf("/nothing: %d, want 404", code)
+	}
+}
+
+func TestClientServerPortInUse(t *testing.T) {
+	first, second := newClientServer(NewRecorder()), newClientServer(NewRecorder())
+	if err := first.listen("127.0.0.1", 0); err != nil {
+		t.Fatal(err)
+	}
+	defer first.close()
+	var port int
+	if _, p, ok := strings.Cut(first.addr, ":"); ok {
+		for _, c := range p {
+			port = port*10 + int(c-'0')
+		}
+	}
+	if err := second.listen("127.0.0.1", port); err == nil {
+		second.close()
+		t.Error("two client servers share a port")
+	}
+	second.close() // of one that never started
+}
+
+// slowStatus is a bank with a silent server: its state takes time, in which the port has to be served.
+type slowStatus struct {
+	*fakeBank
+	url string
+	err error
+}
+
+func (b *slowStatus) Status(ctx context.Context) (client.Status, error) {
+	resp, err := http.Get(b.url)
+	if b.err = err; err == nil {
+		_ = resp.Body.Close()
+	}
+	return b.fakeBank.Status(ctx)
+}
+
+// TestServe runs a client server without a shell until its context ends.
+func TestServe(t *testing.T) {
+	var out, errs bytes.Buffer
+	a := NewApp(strings.NewReader(""), &out, &errs)
+	a.Getenv = func(string) string { return "" }
+	ctx, stop := context.WithCancel(t.Context())
+	free, err := freeport.Take(1)
+	if err != nil {
+		t.Fatal(err)
+	}
+	port := free[0]
+	b := &slowStatus{fakeBank: newFakeBank(""), url: fmt.Sprintf("http://127.0.0.1:%d/livez", port), err: errors.New("not asked")}
+	a.connect = func(clienthook.Hook, client.Options) (bank, error) {
+		stop() // as a signal would, once it serves
+		return b, nil
+	}
+	if code := a.main(ctx, []string{"client", "--serve", "--port", fmt.Sprint(port), "--metrics", "127.0.0.1:0"}); code != 0 {
+		t.Errorf("exit %d", code)
+	}
+	if b.err != nil {
+		t.Errorf("not served while the bank is asked: %v", b.err)
+	}
+	for _, want := range []string{fmt.Sprintf("client on port %d", port), "Metrics on http://127.0.0.1:"} {
+		if !strings.Contains(errs.String(), want) {
+			t.Errorf("stderr lacks %q:\n%s", want, errs.String())
+		}
+	}
+}
+
+func TestServeMetrics(t *testing.T) {
+	for given, want := range map[string]string{
+		"127.0.0.1": "127.0.0.1:9101", "127.0.0.1:7": "127.0.0.1:7", "::1": "[::1]:9101", "[::1]": "[::1]:9101", "[::1]:7": "[::1]:7", "a.example": "a.example:9101",
+	} {
+		if got := metricsAddr(given, 9001); got != want {
+			t.Errorf("%s: %s, want %s", given, got, want)
+		}
+	}
+	var wrong error
+	url, stop, err := serveMetrics("127.0.0.1:0", newRegistry(), func() error { return wrong })
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer stop()
+	get := func(path, want string, status int) {
+		t.Helper()
+		resp, err := http.Get(strings.Replace(url, "/metrics", path, 1))
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer resp.Body.Close()
+		if b, _ := io.ReadAll(resp.Body); resp.StatusCode != status || !strings.Contains(string(b), want) {
+			t.Errorf("%s: %d %q, want %d %q", path, resp.StatusCode, b, status, want)
+		}
+	}
+	get("/metrics", `raftbank_build_info{version="`+version+`"} 1`, 200)
+	get("/readyz", "ok\n", 200)
+	wrong = errors.New("hears no leader")
+	get("/readyz", "hears no leader", 503)
+	get("/livez", "ok\n", 200)
+	if _, _, err := serveMetrics(strings.Trim(strings.TrimSuffix(url, "/metrics"), "htp:/"), newRegistry(), nil); asExit(err) == nil || asExit(err).code != exitUsage {
+		t.Errorf("a port that is taken: %v", err)
+	}
+}

@@ -1,0 +1,191 @@
+package cli
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"io"
+	"path/filepath"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"raftbank/client"
+	"raftbank/internal/frontend/report"
+	"raftbank/internal/server/daemon"
+)
+
+// defaultDataDir is where servers keep their directories.
+const defaultDataDir = "raftbank-data"
+
+// initArgs are the arguments of init. The key file is where a server with these flags looks for it.
+type initArgs struct {
+	Hosts            []string
+	Clusters         int
+	Out              string
+	KeyFile, DataDir string
+	LostKey          bool
+}
+
+func newInitCmd(a *App) *cobra.Command {
+	var i initArgs
+	var cmd *cobra.Command
+	cmd = a.newCommand("init", "Create the key and deployment files of a protected bank",
+		"Run it once, on one machine, and follow the steps that it prints. It never overwrites existing files.\n\n"+
+			"With --hosts, or a configuration that names several machines, it creates a directory with bank.toml, bank.key and systemd units. "+
+			"Each machine gets a copy. With --hosts, each machine runs one server of every cluster, so the bank survives the loss of one "+
+			"machine out of three, or two out of five. Otherwise init creates only the key file.\n\n"+
+			"A bank that listens only on loopback needs no init: its first server creates the key, and clients need no token.",
+		func(context.Context, []string) error {
+			if cmd.Flags().Changed("clusters") && i.Clusters < 1 {
+				return usageError("--clusters must be at least 1, got %d", i.Clusters)
+			}
+			return a.runInit(i)
+		})
+	cmd.Example = "  raftbank init --hosts a.example,b.example,c.example\n  raftbank init --config bank.toml"
+	f := cmd.Flags()
+	f.StringSliceVar(&i.Hosts, "hosts", nil, "comma-separated `NAMES` or addresses of 1, 3 or 5 machines; server N listens on port 9000 + N, and all other settings of --config are kept")
+	f.IntVar(&i.Clusters, "clusters", 0, "with --hosts, create `N` clusters of 1,000 accounts each (default: as in the configuration, normally 3)")
+	f.StringVar(&i.Out, "out", "", "new or empty `DIR` for the files that each machine needs (default: raftbank-machines)")
+	f.StringVar(&i.KeyFile, "key-file", "", "create only the key, in this `FILE` (default: bank.key next to the data directories)")
+	f.StringVar(&i.DataDir, "data-dir", "", "data `DIR` of one server; those of the others are next to it (default: ./raftbank-data/ID)")
+	f.BoolVar(&i.LostKey, "lost-key", false, "create a new key for the existing data directories after every copy of the key was lost; stop all servers first")
+	return cmd
+}
+
+// runInit makes the files of a new bank and says what comes next.
+func (a *App) runInit(i initArgs) (err error) {
+	keyAlone := i.KeyFile != "" || i.DataDir != "" || i.LostKey
+	switch {
+	case len(i.Hosts) > 0 && keyAlone:
+		return usageError("--hosts creates a new directory and cannot be used with --key-file, --data-dir or --lost-key")
+	case len(i.Hosts) > 0:
+		if err := a.place(i.Hosts, i.Clusters); err != nil {
+			return err
+		}
+	case i.Clusters != 0:
+		return usageError("--clusters needs --hosts")
+	}
+	if err := a.checkNewBank(); err != nil && !i.LostKey {
+		return err
+	}
+	var v report.Init
+	machines := len(i.Hosts) > 0 || !keyAlone && len(machinesOf(a.Topology)) > 1
+	if !machines && i.Out != "" {
+		return usageError("--out applies only to a bank on several machines: name them with --hosts").hint("to put the key elsewhere, use --key-file FILE")
+	}
+	i.Out = cmp.Or(i.Out, "raftbank-machines")
+	if machines {
+		v, err = a.makeMachines(i.Out)
+	} else {
+		v, err = a.makeKey(i)
+	}
+	if err != nil {
+		return err
+	}
+	if a.Format.json() {
+		return a.print(&v)
+	}
+	var b strings.Builder
+	if v.Machines != nil {
+		a.machinesText(&b, &v, i.Out)
+		firstSteps(&b, v.KeyFile, filepath.Join(i.Out, "bank.toml"), "admin.token")
+	} else {
+		a.keyText(&b, &v, i)
+	}
+	_, err = io.WriteString(a.Out, b.String())
+	return err
+}
+
+// makeKey makes the key file alone.
+func (a *App) makeKey(i initArgs) (report.Init, error) {
+	keyFile := i.KeyFile
+	if keyFile == "" {
+		keyFile = daemon.KeyFileOf(i.serverDir("ID"))
+	}
+	bank, err := daemon.Init(daemon.InitOptions{KeyFile: keyFile, DataDir: i.DataDir, LostKey: i.LostKey})
+	if err != nil {
+		return report.Init{}, a.keyFailure(err, "init: "+err.Error(), i)
+	}
+	v := report.Init{Bank: bank, KeyFile: keyFile}
+	for _, s := range a.Topology.Servers() {
+		dir := ""
+		if i.DataDir != "" {
+			dir = i.serverDir(s.ID.String())
+		}
+		v.Servers = append(v.Servers, report.InitServer{Server: int(s.ID), Addr: s.Addr,
+			Command: i.withFlags("raftbank server "+s.ID.String(), a.ConfigPath, dir)})
+	}
+	return v, nil
+}
+
+// serverDir returns the data directory of a server.
+func (i initArgs) serverDir(id string) string {
+	if i.DataDir == "" {
+		return filepath.Join(defaultDataDir, id)
+	}
+	return filepath.Join(filepath.Dir(filepath.Clean(i.DataDir)), id)
+}
+
+// withFlags adds to a command the flags that this one was given.
+func (i initArgs) withFlags(line, config, dataDir string) string {
+	for _, f := range [][2]string{{"config", config}, {"data-dir", dataDir}, {"key-file", i.KeyFile}} {
+		if f[1] != "" {
+			line += " --" + f[0] + " " + shellWord(f[1])
+		}
+	}
+	return line
+}
+
+// keyText tells people which key was made, and how to start each server.
+func (a *App) keyText(b *strings.Builder, v *report.Init, i initArgs) {
+	what := "a new bank"
+	if i.LostKey {
+		what = "a new key for an existing bank"
+	}
+	fmt.Fprintf(b, "Created %s: %s, %s.\nKeep it secret: anyone who can read it has full control of this bank.\n", v.KeyFile, what, v.Bank)
+	if len(machinesOf(a.Topology)) > 1 {
+		b.WriteString("Every machine needs a copy of it.\n")
+	}
+	b.WriteString("\nThen start the servers, in any order:\n")
+	for _, s := range v.Servers {
+		fmt.Fprintln(b, "  "+s.Command)
+	}
+	keyFile := v.KeyFile
+	if keyFile == a.usualKeyFile() {
+		keyFile = ""
+	}
+	firstSteps(b, keyFile, a.ConfigPath, "admin.token")
+	if a.ConfigPath == "" {
+		b.WriteString("\nThese servers are reachable only from this machine. For several machines: raftbank init --hosts NAME,NAME,NAME\n")
+	}
+}
+
+// firstSteps says how to make the first token, and to use the bank with it. An empty file is where commands look for it.
+func firstSteps(b *strings.Builder, keyFile, config, token string) {
+	if keyFile != "" {
+		keyFile = " --key-file " + shellWord(keyFile)
+	}
+	if config != "" {
+		config = "RAFTBANK_CONFIG=" + shellWord(config) + " "
+	}
+	fmt.Fprintf(b, "\nClients need a token. Create the first one on this machine:\n  umask 077\n"+
+		"  raftbank token create admin --rights accounts,operate%s > %s\n"+
+		"  export %sRAFTBANK_TOKEN_FILE=%s\n  raftbank status --wait\n", keyFile, token, config, token)
+}
+
+// keyFailure says how to get a key file, if that is what err is about.
+func (a *App) keyFailure(err error, text string, i initArgs) *exitError {
+	command := i.withFlags("raftbank init", a.ConfigPath, i.DataDir)
+	switch {
+	case daemon.NoKey(err):
+		return usageError("%s", text).hint("For a new bank, create it once for all servers: %s", command)
+	case daemon.KeyLost(err):
+		return usageError("%s", text).hint("No data was changed. If no copy is left anywhere, stop all servers of the bank and run: %s --lost-key", command)
+	case daemon.HasKey(err):
+		return usageError("%s", text).hint("Start the bank's servers with it, or create the key of another bank elsewhere with --key-file FILE")
+	case daemon.BadDirectory(err):
+		return usageError("%s", text)
+	}
+	return failure(client.CodeInternal, "%s", text).hint("Nothing was created. Choose another location with --key-file FILE")
+}

@@ -1,0 +1,174 @@
+package cli
+
+import (
+	"bytes"
+	"context"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"runtime"
+	"strings"
+	"testing"
+
+	"raftbank/client"
+	"raftbank/internal/core/shard"
+	"raftbank/internal/support/config"
+)
+
+// TestInitHosts: each machine has one server of every cluster, and the configuration says what the given one said.
+func TestInitHosts(t *testing.T) {
+	dir := t.TempDir()
+	out, given := filepath.Join(dir, "new", "bank"), filepath.Join(dir, "given.toml")
+	if err := os.WriteFile(given, []byte("opening_balance = 7\ncurrency = \"EUR\"\n[storage]\nmax_log_mib = 9\n"), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	args := []string{"init", "--hosts", "A.example,[FD00:0::1],10.0.0.3", "--clusters", "2", "--config", given, "--out", out}
+	code, text, errs := runFake(nil, "", nil, args...)
+	for _, want := range []string{
+		"/bank.* root@a.example:/etc/raftbank/\n", "/bank.* 'root@[fd00::1]:/etc/raftbank/'\n",
+		"  ssh root@a.example systemctl enable --now raftbank@1 raftbank@4\n", "  ssh root@fd00::1 systemctl enable --now raftbank@2 raftbank@5\n",
+		"ports 9001 to 9006", "--key-file " + out + "/bank.key > admin.token\n",
+	} {
+		if runtime.GOOS != "windows" && (code != exitOK || !strings.Contains(text, want)) {
+			t.Errorf("exit %d, no %q: %s%s", code, want, text, errs)
+		}
+	}
+	topology, storage, err := config.Load(filepath.Join(out, "bank.toml"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	if c := topology.Clusters[1]; topology.OpeningBalance != 7 || topology.Currency.String() != "EUR" || storage.MaxLogMiB != 9 ||
+		len(topology.Clusters) != 2 || c.Range.String() != "1001-2000" || c.Servers[1].Addr != "[fd00::1]:9005" {
+		t.Errorf("%+v, %+v", topology, storage)
+	}
+	for name, mode := range map[string]fs.FileMode{"bank.key": 0o600, "bank.toml": 0o644, "raftbank@.service": 0o644} {
+		info, err := os.Stat(filepath.Join(out, name))
+		if err != nil || runtime.GOOS != "windows" && info.Mode() != mode {
+			t.Errorf("%s: %v, %v", name, info, err)
+		}
+	}
+	key, err := os.ReadFile(filepath.Join(out, "bank.key"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	// A configuration that names several machines is as good.
+	code, text, errs = runFake(nil, "", nil, "init", "--config", filepath.Join(out, "bank.toml"), "--out", out+"-again", "-o", "json")
+	if code != exitOK || !strings.Contains(text, `{"host":"fd00::1","servers":[2,5]}`) {
+		t.Errorf("from a configuration: exit %d, %s%s", code, text, errs)
+	}
+	if code, _, errs = runFake(nil, "", nil, args...); code != exitUsage || !strings.Contains(errs, "already exists: nothing was created") {
+		t.Errorf("again: exit %d, %s", code, errs)
+	}
+	if now, err := os.ReadFile(filepath.Join(out, "bank.key")); err != nil || !bytes.Equal(now, key) {
+		t.Errorf("the key has changed: %v", err)
+	}
+}
+
+// TestInitRefusesHosts: what cannot be a bank makes nothing, and says why.
+func TestInitRefusesHosts(t *testing.T) {
+	out := filepath.Join(t.TempDir(), "bank")
+	for flags, want := range map[string]string{
+		"--hosts=a,b":                     "2 machines: give 3 or 5",
+		"--hosts=a,b,c,d":                 "4 machines: give 3 or 5",
+		"--hosts=a:9001,b,c":              "a:9001 has a port: give only the host, because server N listens on port 9000 + N",
+		"--hosts=[::2]:1,b,c":             "[::2]:1 has a port",
+		"--hosts=localhost,b,c":           "name every machine as the others reach it",
+		"--hosts=0.0.0.0,b,c":             "other machines cannot connect to 0.0.0.0",
+		"--hosts=fe80::1%eth0,b,c":        "other machines cannot connect to fe80::1%eth0",
+		"--hosts=b,B,c":                   "B is listed twice",
+		"--hosts=../a,b,c":                `"../a" is not a valid host name`,
+		"--hosts=-oProxyCommand=x,b,c":    "is not a valid host name",
+		"--hosts=a,b,c --clusters=2000":   "--clusters 2000: must be between 1 and 1024",
+		"--hosts=a,b,c --key-file=k":      "cannot be used with --key-file",
+		"--clusters=3":                    "--clusters needs --hosts",
+		"":                                "--out applies only to a bank on several machines",
+		"--hosts=a,b,c --config=no.toml ": "no.toml",
+	} {
+		code, _, errs := runFake(nil, "", nil, append([]string{"init", "--out", out}, strings.Fields(flags)...)...)
+		if code != exitUsage || !strings.Contains(errs, want) {
+			t.Errorf("%s: exit %d, %s; want %q", flags, code, errs, want)
+		}
+	}
+	if _, err := os.Stat(out); err == nil {
+		t.Error("something was made")
+	}
+}
+
+// TestInitNamesKey: a token must not be made with another bank's key, which lies beside the configuration.
+func TestInitNamesKey(t *testing.T) {
+	file := newFile(t, "bank.toml", config.Format(shard.DefaultTopology()))
+	dir := filepath.Dir(file)
+	t.Chdir(t.TempDir())
+	for _, want := range []string{"--rights accounts,operate >", "--rights accounts,operate --key-file " + filepath.Join("raftbank-data", "bank.key")} {
+		if code, out, errs := runFake(nil, "", nil, "init", "--config", file); code != exitOK || !strings.Contains(out, want) {
+			t.Errorf("exit %d, want %q: %s%s", code, want, out, errs)
+		}
+		if err := os.Rename(filepath.Join("raftbank-data", "bank.key"), filepath.Join(dir, "bank.key")); err != nil {
+			t.Fatal(err)
+		}
+	}
+}
+
+// onMachines is a fake bank with one server of every cluster on each of three machines.
+func onMachines() *fakeBank {
+	b := newFakeBank("")
+	b.topology.Place("a.example", "b.example", "c.example")
+	return b
+}
+
+// TestSpare: whether a machine may be stopped follows from who could vote and hold the log at once.
+func TestSpare(t *testing.T) {
+	const now = "Any one machine may be stopped now: "
+	for _, c := range []struct {
+		want   string
+		change func(of func(server int) *client.ServerStatus)
+	}{
+		{"yes", func(func(int) *client.ServerStatus) {}},
+		{"yes", func(of func(int) *client.ServerStatus) { of(2).Applied, of(3).Note = 300, "its disk is nearly full" }},
+		{"no, it needs server 3", func(of func(int) *client.ServerStatus) { of(3).Up = false }},
+		{"no, it needs servers 3 and 6", func(of func(int) *client.ServerStatus) { of(3).Up, of(6).Role = false, "learner" }},
+		{"no, it needs server 2", func(of func(int) *client.ServerStatus) { of(2).Applied = 100 }},
+		{"no, it needs server 4", func(of func(int) *client.ServerStatus) { of(5).Role, of(5).Term = "leader", 3 }}, // 4 led before
+		{"no, it needs server 8", func(of func(int) *client.ServerStatus) { of(8).Leader = nil }},
+		{"no, C1 and C3 have no leader and it needs server 5", func(of func(int) *client.ServerStatus) { of(1).Up, of(5).Up, of(7).Role = false, false, "candidate" }},
+		{"no, C3 has no leader", func(of func(int) *client.ServerStatus) { of(7).Role = "candidate" }},
+		{"no, C1 has none to spare", func(of func(int) *client.ServerStatus) { of(2).Addr = "a.example:9002" }},
+	} {
+		v, err := onMachines().Status(context.Background())
+		if err != nil {
+			t.Fatal(err)
+		}
+		c.change(func(server int) *client.ServerStatus { return &v.Shards[(server-1)/3].Servers[(server-1)%3] })
+		if got := spareText(v); got != now+c.want {
+			t.Errorf("%s, want %s", got, c.want)
+		}
+	}
+}
+
+// recovering is a bank whose server 3 comes back at the third look.
+type recovering struct {
+	*fakeBank
+	looks int
+}
+
+func (b *recovering) Status(ctx context.Context) (client.Status, error) {
+	b.looks++
+	v, err := b.fakeBank.Status(ctx)
+	v.Shards[0].Servers[2].Up = b.looks > 2
+	return v, err
+}
+
+// TestStatusWaits: status --wait ends when a machine may be stopped again, at once if there is never one to spare, and with its time.
+func TestStatusWaits(t *testing.T) {
+	alone := newFakeBank("")
+	alone.topology.Place("a.example")
+	for want, b := range map[string]bank{"may be stopped now: yes": &recovering{fakeBank: onMachines()}, "may be stopped now": alone} {
+		if code, out, errs := runFake(b, "", nil, "status", "--wait", "-o", "table"); code != exitOK || !strings.Contains(out, want) {
+			t.Errorf("exit %d, want %q: %s%s", code, want, out, errs)
+		}
+	}
+	code, _, errs := runFake(newFakeBank("minority"), "", nil, "status", "--wait=300ms")
+	if code != exitUnavailable || !strings.Contains(errs, "waited for 300ms. Any one server may be stopped now: no, C1 has no leader") {
+		t.Errorf("no time: exit %d, %s", code, errs)
+	}
+}

@@ -1,0 +1,76 @@
+package cli
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"raftbank/internal/frontend/report"
+	"raftbank/internal/storage/legacy"
+	"raftbank/internal/storage/restore"
+)
+
+// refuseOldData returns an error if a server's data directory must be migrated first, or belongs to an
+// unfinished restore. It runs before the server opens anything, so the directory stays as it is.
+func (a *App) refuseOldData(dataDir string) error {
+	bank := filepath.Dir(filepath.Clean(dataDir))
+	if unfinished := restore.Unfinished(bank); unfinished != "" { // a server would found a new bank here
+		return usageError("a restore or migration into %s has not finished", bank).
+			hint("if it is no longer running, delete its unfinished output, %s, and run it again", unfinished)
+	}
+	if !legacy.Wrote(dataDir) {
+		return nil
+	}
+	if abs, err := filepath.Abs(bank); err == nil && strings.Trim(filepath.Base(bank), ".") == "" {
+		bank = abs
+	}
+	command := fmt.Sprintf("raftbank restore %s --to %s", shellWord(bank), shellWord(bank+"-migrated"))
+	if a.ConfigPath != "" {
+		command += " --config " + shellWord(a.ConfigPath)
+	}
+	return usageError("data directory %s was written by raftbank 0.1 and must be migrated. It is intact: keep it", dataDir).
+		hint("stop all servers, put their data directories in one place, and run: %s", command)
+}
+
+// migrate creates a bank from the data directories of raftbank 0.1. If some servers' directories are
+// missing, the user confirms with the bank's id.
+func (a *App) migrate(ctx context.Context, paths []string, to, bank string) error {
+	if err := a.loadConfig(); err != nil {
+		return err
+	}
+	a.noteDefaultAddresses()
+	// 0.1 had no tokens. Its key file looks like that of a protected bank of later releases, so only
+	// the format of the data may be taken as proof that the bank was open.
+	open := !slices.ContainsFunc(machinesOf(a.Topology), func(m machine) bool { return !m.local() })
+	var rows uint64
+	confirm := func(old *legacy.Bank) error {
+		for _, c := range a.Topology.Clusters {
+			rows += old.RowCount(c.Shard)
+		}
+		for _, err := range old.Skipped {
+			a.tellf("Skipped %v", err)
+		}
+		if len(old.Missing) == 0 && bank == "" {
+			return nil
+		}
+		for _, server := range old.Missing {
+			a.tellf("Server %s of bank %s has no usable directory. The rest of its cluster is a majority, which has every acknowledged transfer.", server, old.ID)
+		}
+		return a.confirmBank(ctx, old.ID, bank, to)
+	}
+	return a.makeBank(report.Restored{To: to}, newBankNotes{
+		source: "the data of raftbank 0.1", open: open,
+		more: func(w io.Writer) {
+			_, _ = fmt.Fprintf(w, "\nThe migration is complete: every balance was recomputed from %s of history.\n"+
+				"The old directories are unchanged. Do not start servers on them again: the two banks would diverge.\n"+
+				"To keep using your commands as they are, move the old data aside and move %s into its place.\n", plural(int(rows), "row"), to)
+		},
+	}, func() (restore.Restored, error) {
+		return restore.Migrate(ctx, restore.MigrateOptions{
+			From: paths, To: to, Topology: a.Topology, Open: open, Confirm: confirm, Progress: a.working("migrating"),
+		})
+	})
+}

@@ -1,0 +1,161 @@
+package cli
+
+import (
+	"cmp"
+	"fmt"
+	"io"
+	"strings"
+
+	"raftbank/client"
+	"raftbank/internal/frontend/report"
+)
+
+// transferOf turns a result into what is printed.
+func transferOf(r client.Result) report.Transfer {
+	t := report.Transfer{ID: r.Transfer.ID.String(), Kind: r.Kind, Outcome: r.Outcome, Detail: r.Detail, LatencyUs: r.Latency.Microseconds()}
+	if r.Transfer.From != 0 { // a tombstone knows no more than the id
+		t.From, t.To, t.Amount = r.Transfer.From.String(), r.Transfer.To.String(), r.Transfer.Amount.String()
+	}
+	t.Steps = foldSteps(r.Steps)
+	if !r.Already.IsZero() {
+		t.AlreadyNs = r.Already.UnixNano()
+	}
+	switch r.Outcome {
+	case client.Committed:
+		if when := r.When(); when != "" {
+			t.Detail = "already committed on " + when + "; this command moved nothing"
+		}
+		return t
+	case client.Aborted:
+		t.Reason, t.Detail = r.Reason, r.Why()
+		if !r.Available.IsZero() || r.Reason == client.ReasonInsufficientFunds {
+			t.Available = r.Available.String()
+		}
+		t.Error = &client.Error{Code: client.CodeRefused, Message: t.Detail, ID: t.ID, Detail: r.ReasonIn(client.Account.String, client.Amount.String)}
+		return t
+	}
+	t.Error = asExit(r.Err()).err
+	if r.Outcome == client.Unknown && !r.Unfit() {
+		t.Error.Message, t.Error.Hint = "outcome unknown: the transfer may or may not have been applied", "to find out, run: raftbank resolve "+t.ID
+	}
+	return t
+}
+
+// printTransfer writes one outcome and returns the error that goes with it.
+func (a *App) printTransfer(t report.Transfer) error {
+	var end *exitError
+	if t.Error != nil {
+		a.advise(t.Error)
+		end = withError(t.Error)
+		if a.interrupted() && end.code != exitRefused { // its outcome is told as far as it is known
+			end.code = exitInterrupted
+		}
+	}
+	switch {
+	case a.Format.json():
+		if err := a.print(&t); err != nil { // the exit code says what became of the money, all the same
+			a.tellf("%v. Transfer %s: %s", err, t.ID, t.Outcome)
+		}
+	case a.Format != FormatTable:
+		var rows [][]string
+		for _, p := range payments(&t) {
+			rows = append(rows, []string{t.ID, p.From, p.To, a.decimals(p.Amount, client.Currency(p.Currency)), string(t.Kind), string(t.Outcome), string(t.Reason), fmt.Sprint(t.LatencyUs), t.SentID})
+		}
+		a.grid(a.Out, "id >from >to #amount kind outcome reason #latency_us sent_id", "", rows)
+		if t.Error == nil && t.Detail != "" || t.Outcome == client.Unknown {
+			a.notef("%s", t.Detail)
+		}
+	default:
+		a.outcomeText(a.Out, t)
+	}
+	if end == nil {
+		return nil
+	}
+	end.printed = a.Format.json() || a.Format == FormatTable && t.Outcome == client.Aborted
+	return end
+}
+
+// outcomeText tells people a transfer's outcome: who voted, how it ended, and why.
+func (a *App) outcomeText(w io.Writer, t report.Transfer) {
+	if t.Outcome == client.Committed && t.AlreadyNs != 0 {
+		_, _ = fmt.Fprintf(w, "  already %s at %s, this request moved no money\n", a.tint("COMMITTED"), a.clockText(t.AlreadyNs))
+		if t.SentID != "" {
+			_, _ = fmt.Fprintf(w, "  id %s\n", t.SentID)
+		}
+		return
+	}
+	if votes := votesText(t.Steps); votes != "" {
+		_, _ = fmt.Fprintf(w, "  %s\n", votes)
+	}
+	id := t.ID
+	if short := a.ids.note(id); a.width() < 100 {
+		id = short
+	}
+	a.paymentLines(w, &t, headline{verdict: strings.ToUpper(string(t.Outcome)), right: cmp.Or(t.SentID, id) + "  " + ms(float64(t.LatencyUs))})
+	switch {
+	case t.Outcome == client.Aborted:
+		_, _ = fmt.Fprintf(w, "  %s. Nothing moved\n", t.Detail)
+	case t.Outcome == client.Unknown && t.Detail != "":
+		_, _ = fmt.Fprintf(w, "  %s\n", t.Detail)
+	}
+}
+
+// transferText tells a transfer in a few words.
+func transferText(from, to, amount string) string { return from + " -> " + to + ": " + amount }
+
+// votes words the steps that are votes. The reason for a NO follows with the outcome.
+var votes = map[client.StepKind]string{client.StepVotedYes: "voted YES", client.StepVotedNo: "voted NO"}
+
+// votesText says how the shards voted and when: "C2 voted YES after 2.0 ms, C1 after 2.2 ms".
+func votesText(steps []report.Step) string {
+	var parts []string
+	last := ""
+	for _, s := range steps {
+		vote, ok := votes[client.StepKind(s.Kind)]
+		if !ok {
+			continue
+		}
+		text := s.Actor + " " + vote
+		if vote == last {
+			text = s.Actor
+		}
+		last = vote
+		parts = append(parts, text+" after "+ms(float64(s.AtUs)))
+	}
+	return strings.Join(parts, ", ")
+}
+
+// stepsShown bounds how many steps of one sort in a row are listed: a client that retries for
+// seconds has more to do than to say.
+const stepsShown = 3
+
+// foldSteps keeps of many steps of one sort in a row, whichever server they went to, the first ones and says
+// how many followed, until when.
+func foldSteps(steps []client.Step) []report.Step {
+	sort := func(s client.Step) client.Step {
+		if s.At = 0; s.Kind == client.StepSent {
+			s.Text = "" // it names the server
+		}
+		return s
+	}
+	var folded []report.Step
+	for i := 0; i < len(steps); {
+		end := i + 1
+		for end < len(steps) && sort(steps[end]) == sort(steps[i]) {
+			end++
+		}
+		shown := end
+		if end-i > stepsShown+1 {
+			shown = i + stepsShown
+		}
+		for _, s := range steps[i:shown] {
+			folded = append(folded, report.Step{AtUs: s.At.Microseconds(), Actor: s.Actor, Text: s.Text, Kind: string(s.Kind)})
+		}
+		if more := end - shown; more > 0 {
+			folded = append(folded, report.Step{AtUs: steps[end-1].At.Microseconds(), Actor: steps[i].Actor, Times: more,
+				Text: fmt.Sprintf("repeated %d more times", more)})
+		}
+		i = end
+	}
+	return folded
+}

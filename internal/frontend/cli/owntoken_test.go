@@ -1,0 +1,75 @@
+package cli
+
+import (
+	"bytes"
+	"strings"
+	"testing"
+	"time"
+
+	"raftbank/client"
+	"raftbank/internal/core/txn"
+	"raftbank/internal/network/keys"
+)
+
+// TestOwnTokenWarnsAndRenews follows a client server's log through the life of its token.
+func TestOwnTokenWarnsAndRenews(t *testing.T) {
+	authority, start := keys.New(&txn.KeyRing{Keys: []txn.Key{{ID: 1}}}), time.Now()
+	sign := func(days time.Duration, owner string) string {
+		text, err := authority.Sign(keys.Token{Name: "http", Rights: keys.Read, Owner: owner, From: start, Until: start.Add(days * day)})
+		if err != nil {
+			t.Fatal(err)
+		}
+		return text
+	}
+	first, second := sign(90, ""), sign(180, "")
+	credential, err := client.NewCredential(first)
+	if err != nil {
+		t.Fatal(err)
+	}
+	var log bytes.Buffer
+	var file string
+	own := &ownToken{credential: credential, log: &log, latest: func() (string, error) { return file, nil },
+		verify: func(token string) (client.Holder, error) {
+			k, err := authority.Check(token, start)
+			if err != nil {
+				return client.Holder{}, &client.Error{Code: client.CodeUnauthorised, Message: err.Error()}
+			}
+			return client.Holder{Name: k.Name, Owner: k.Owner}, nil
+		}}
+	for i, step := range []struct {
+		day               time.Duration
+		file, inUse, logs string
+	}{
+		{75, first, first, ""},
+		{76, first, first, "warning: token http expires at "},
+		{76, first, first, ""},
+		{77, first, first, "warning: token http expires at "},
+		{77, "", first, "the token file is empty"},
+		{77, "", first, ""},
+		{77, second[:len(second)-4], first, "the previous one stays in use"},
+		{77, sign(180, "emma"), first, "create one without --owner"},
+		{77, second, second, "Loaded a new token: http"},
+		{80, second, second, ""},
+	} {
+		log.Reset()
+		file = step.file
+		own.check(start.Add(step.day * day))
+		if got := log.String(); !strings.Contains(got, step.logs) || step.logs == "" && got != "" || credential.Token() != step.inUse {
+			t.Errorf("step %d: logged %q, want %q; right token in use: %t", i, got, step.logs, credential.Token() == step.inUse)
+		}
+	}
+}
+
+func TestStartRenewsItsToken(t *testing.T) {
+	access, now := &bankAccess{authority: keys.New(&txn.KeyRing{Keys: []txn.Key{{ID: 1}}})}, time.Now()
+	latest := access.renewing(func() time.Time { return now })
+	first, _ := latest()
+	now = now.Add(day)
+	if same, err := latest(); err != nil || same != first {
+		t.Errorf("renewed after a day: %v", err)
+	}
+	now = now.Add(ownTokenAge - expiryNotice)
+	if next, err := latest(); err != nil || next == first {
+		t.Errorf("not renewed before the expiry: %v", err)
+	}
+}

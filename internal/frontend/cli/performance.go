@@ -1,0 +1,242 @@
+package cli
+
+import (
+	"context"
+	"crypto/tls"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"maps"
+	"net"
+	"net/http"
+	"slices"
+	"strings"
+	"syscall"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"raftbank/client"
+	"raftbank/internal/frontend/report"
+	"raftbank/internal/network/keys"
+)
+
+// performanceWait bounds the wait for a client server on this machine.
+const performanceWait = 3 * time.Second
+
+func newPerformanceCmd(a *App) *cobra.Command {
+	var addr string
+	cmd := a.newCommand("performance [reset]", "Show throughput and latency measured by client servers",
+		"The measurements cover the time since each client server was started or last reset. This command "+
+			"generates no load; use \"raftbank bench\" for that.\n\n"+
+			"By default it queries the client servers at 127.0.0.1:9000 and 127.0.0.1:8999. A protected bank requires "+
+			"a token with the read right.\n\n"+
+			"In the interactive shell it shows the measurements of the current session, and \"Performance reset\" "+
+			"clears them. Resetting is possible only in the shell.",
+		func(ctx context.Context, args []string) error {
+			switch reset := len(args) > 0; {
+			case reset && !strings.EqualFold(args[0], "reset"):
+				return usageError("performance: unexpected argument %q; the only valid argument is reset", args[0])
+			case a.Recorder != nil && addr == "":
+				return a.sessionPerformance(reset)
+			case reset:
+				return usageError("measurements can be reset only from the client server's own shell").hint("in that shell, run: Performance reset")
+			}
+			return a.runPerformance(ctx, addr)
+		})
+	cmd.Annotations = map[string]string{needsNoConfig: ""}
+	cmd.Flags().StringVar(&addr, "client", "", "query the client server at `HOST:PORT` or at a URL, such as http://HOST:PORT if it runs with --plain-http")
+	return cmd
+}
+
+// runPerformance prints the figures of the running client servers.
+func (a *App) runPerformance(ctx context.Context, addr string) error {
+	addrs := []string{addr}
+	if addr == "" {
+		addrs = []string{localAddr(clientPort), localAddr(secondClientPort)}
+	}
+	token, err := a.token()
+	if err != nil {
+		return err
+	}
+	var v report.Performances
+	var last error
+	for _, addr := range addrs {
+		one, err := fetchPerformance(ctx, addr, token)
+		if err != nil {
+			if last == nil || !errors.Is(err, syscall.ECONNREFUSED) { // a server that runs has more to say
+				last = err
+			}
+			continue
+		}
+		v.Clients = append(v.Clients, one)
+	}
+	if len(v.Clients) > 0 {
+		return a.answer(&v, &v.Error, nil, func(w io.Writer) { a.performanceTables(w, v.Clients) })
+	}
+	if errors.Is(last, client.ErrUnauthorised) {
+		return a.answer(&v, &v.Error, failure(client.CodeUnauthorised, "%v", last), nil)
+	}
+	if untrusted := (*tls.CertificateVerificationError)(nil); errors.As(last, &untrusted) {
+		e := failure(client.CodeUnavailable, "the client server has neither this bank's key nor a trusted certificate: %v", untrusted.Err)
+		return a.answer(&v, &v.Error, e.hint("give a name from its certificate with --client HOST:PORT; for a private certificate authority, set SSL_CERT_FILE"), nil)
+	}
+	for errors.Unwrap(last) != nil { // the rest of the text repeats what was asked
+		last = errors.Unwrap(last)
+	}
+	return a.answer(&v, &v.Error, failure(client.CodeUnavailable, "no client server answers (%s): %v", strings.Join(addrs, ", "), last).
+		hint("start one: raftbank client"), nil)
+}
+
+func localAddr(port int) string { return net.JoinHostPort("127.0.0.1", fmt.Sprint(port)) }
+
+// sessionPerformance prints, and with reset forgets, the figures of this session.
+func (a *App) sessionPerformance(reset bool) error {
+	v := a.Recorder.Performance()
+	if reset {
+		a.Recorder.Reset()
+		a.notef("session measurements reset; the previous values were:")
+	}
+	return a.answer(&v, &v.Error, nil, func(w io.Writer) { a.performanceTables(w, []report.Performance{v}) })
+}
+
+// getFromClientServer sends a GET to the client server at HOST:PORT or at a URL. Before it sends
+// the token over TLS, it verifies the server: by the bank's key that the token names, or else by an
+// ordinary certificate. Like every other command, it connects directly and ignores HTTP_PROXY.
+func getFromClientServer(ctx context.Context, addr, path, token string) (*http.Response, error) {
+	switch {
+	case strings.Contains(addr, "://"):
+	case token == "":
+		addr = "http://" + addr
+	default:
+		addr = "https://" + addr
+	}
+	req, err := http.NewRequestWithContext(ctx, http.MethodGet, strings.TrimSuffix(addr, "/")+path, nil)
+	if err != nil {
+		return nil, err
+	}
+	get := func(config *tls.Config) (*http.Response, error) {
+		return (&http.Transport{TLSClientConfig: config, DisableKeepAlives: true}).RoundTrip(req)
+	}
+	if token == "" {
+		return get(nil)
+	}
+	req.Header.Set("Authorization", "Bearer "+token)
+	if req.URL.Scheme != "https" {
+		return get(nil)
+	}
+	pinned, err := keys.ClientTLS(token)
+	if err != nil {
+		return nil, err
+	}
+	if resp, err := get(pinned); err == nil {
+		return resp, nil
+	}
+	return get(nil) // a proxy may also have refused the pinned key's server name
+}
+
+// fetchPerformance queries one client server.
+func fetchPerformance(ctx context.Context, addr, token string) (v report.Performance, err error) {
+	ctx, cancel := context.WithTimeout(ctx, performanceWait)
+	defer cancel()
+	resp, err := getFromClientServer(ctx, addr, "/performance", token)
+	if err != nil {
+		return v, err
+	}
+	defer resp.Body.Close()
+	problem := struct{ Detail string }{"this bank requires a token: use --token-file FILE or set RAFTBANK_TOKEN"}
+	switch resp.StatusCode {
+	case http.StatusOK:
+	case http.StatusUnauthorized, http.StatusForbidden, http.StatusBadRequest: // the last one: it speaks TLS, and no token was given
+		_ = json.NewDecoder(io.LimitReader(resp.Body, 1<<20)).Decode(&problem)
+		return v, &client.Error{Code: client.CodeUnauthorised, Message: "not authorised: " + problem.Detail}
+	default:
+		return v, fmt.Errorf("%s returned %s: check that it is a raftbank client server", addr, resp.Status)
+	}
+	if err := json.NewDecoder(io.LimitReader(resp.Body, 1<<20)).Decode(&v); err != nil {
+		return v, fmt.Errorf("%s: %w", addr, err)
+	}
+	v.Reachable = true
+	return v, nil
+}
+
+// kindColumns are the figures of one kind of transfer, as programs get them.
+const kindColumns = "kind #committed #aborted #unavailable #unknown #mean_us #p50_us #p95_us #p99_us #p999_us #max_us"
+
+// kindRow has the cells of kindColumns.
+func kindRow(k report.KindPerformance) []string {
+	row := []string{k.Kind, fmt.Sprint(k.Committed), fmt.Sprint(sum(k.Aborted)), fmt.Sprint(k.Unavailable), fmt.Sprint(k.Unknown)}
+	l := k.LatencyUs
+	return append(row, latencyCells(l, func(us float64) string { return fmt.Sprintf("%.0f", us) }, l.P50, l.P95, l.P99, l.P999, l.Max)...)
+}
+
+// latencyCells prints the mean and other figures of latencies; nothing if none was measured: what the rules refuse on the spot takes
+// no time.
+func latencyCells(l report.LatencyUs, text func(us float64) string, figures ...int64) []string {
+	cells := make([]string, len(figures)+1)
+	if l != (report.LatencyUs{}) {
+		cells[0] = text(l.Mean)
+		for i, us := range figures {
+			cells[i+1] = text(float64(us))
+		}
+	}
+	return cells
+}
+
+// kindWords names kinds of transfers for people.
+var kindWords = map[string]string{string(client.Intra): "intra", string(client.Cross): "cross"}
+
+// performanceTables prints the figures of client servers or of this session.
+func (a *App) performanceTables(w io.Writer, clients []report.Performance) {
+	var rows [][]string
+	for _, p := range clients {
+		var shown [][]string
+		for _, k := range append(slices.Clone(p.Kinds), p.Total) {
+			row := kindRow(k)
+			rows = append(rows, append([]string{p.Client, p.Loop, fmt.Sprintf("%.1f", k.TPS)}, row...))
+			if word := kindWords[k.Kind]; word != "" {
+				shown = append(shown, peopleRow(word, k))
+			}
+		}
+		if a.Format != FormatTable {
+			continue
+		}
+		if len(clients) > 1 || p.Client != "session" {
+			_, _ = fmt.Fprintf(w, "  %s\n", p.Client)
+		}
+		a.grid(w, "kind #committed #refused #no_answer >mean >p50 >p95 >p99 >max", "mean max", shown)
+		answered := p.Total.Committed + sum(p.Total.Aborted)
+		_, _ = fmt.Fprintf(w, "  %s answered in %s (closed loop)\n", count(answered), roughly(time.Duration(p.BusyMs)*time.Millisecond))
+		if len(p.Total.Aborted) > 0 {
+			_, _ = fmt.Fprintf(w, "  refused: %s\n", reasonsText(p.Total.Aborted))
+		}
+	}
+	if a.Format != FormatTable {
+		a.grid(w, "client loop #tps "+kindColumns, "", rows)
+	}
+}
+
+// peopleRow prints the figures of one kind for people, in milliseconds. What has no answer seldom happens, and is a column only then.
+func peopleRow(word string, k report.KindPerformance) []string {
+	silent, l := "", k.LatencyUs
+	if n := k.Unavailable + k.Unknown; n > 0 {
+		silent = fmt.Sprint(n)
+	}
+	row := []string{word, fmt.Sprint(k.Committed), fmt.Sprint(sum(k.Aborted)), silent}
+	return append(row, latencyCells(l, ms, l.P50, l.P95, l.P99, l.Max)...)
+}
+
+// reasonsText lists why transfers aborted, the most frequent reason first.
+func reasonsText(aborted map[string]int) string {
+	reasons := slices.SortedFunc(maps.Keys(aborted), func(x, y string) int {
+		if aborted[x] != aborted[y] {
+			return aborted[y] - aborted[x]
+		}
+		return strings.Compare(x, y)
+	})
+	for i, r := range reasons {
+		reasons[i] = count(aborted[r]) + " " + spaced(r)
+	}
+	return strings.Join(reasons, ", ")
+}

@@ -1,0 +1,101 @@
+package cli
+
+import (
+	"sync"
+	"time"
+
+	"raftbank/client"
+	"raftbank/internal/bench/loadtest"
+	"raftbank/internal/frontend/report"
+)
+
+// kindRefused is the kind of what the rules refuse before a server is asked.
+const kindRefused = "refused"
+
+// Recorder counts the transfers of a session: outcomes per kind, latencies, and the time in which
+// at least one transfer was in flight. It is safe for concurrent use.
+type Recorder struct {
+	// Now is the clock. Set before the first use.
+	Now func() time.Time
+	// Also is told every result that is observed; nil: nobody. Set before the first use.
+	Also func(client.Result)
+
+	// mu guards everything below.
+	mu    sync.Mutex
+	since time.Time
+	kinds map[client.Kind]*loadtest.Figures // the empty kind is what never reached a server
+	busy  time.Duration
+	until time.Time // up to which busy counts
+}
+
+// NewRecorder returns a Recorder whose session starts now.
+func NewRecorder() *Recorder {
+	r := &Recorder{Now: time.Now}
+	r.Reset()
+	return r
+}
+
+// Reset forgets what was counted and starts anew.
+func (r *Recorder) Reset() {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.since, r.until, r.busy = r.Now(), time.Time{}, 0
+	r.kinds = map[client.Kind]*loadtest.Figures{"": loadtest.NewFigures(), client.Intra: loadtest.NewFigures(), client.Cross: loadtest.NewFigures()}
+}
+
+// Observe counts one result, at the moment of its answer.
+func (r *Recorder) Observe(res client.Result) {
+	if r == nil {
+		return
+	}
+	r.count(res)
+	if r.Also != nil {
+		r.Also(res)
+	}
+}
+
+func (r *Recorder) count(res client.Result) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if res.Kind != "" { // else it took no time worth measuring
+		end := r.Now()
+		begin := end.Add(-res.Latency)
+		if begin.Before(r.until) {
+			begin = r.until
+		}
+		r.busy += max(end.Sub(begin), 0)
+		r.until = end
+	}
+	r.kinds[res.Kind].Add(res.Outcome, res.Reason, 1, res.Latency)
+}
+
+// Performance returns the figures since the last Reset. Throughput counts answered transfers, refusals
+// included, per second of busy time.
+func (r *Recorder) Performance() report.Performance {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	p := report.Performance{Client: "session", Loop: "closed", SinceMs: r.Now().Sub(r.since).Milliseconds(), BusyMs: r.busy.Milliseconds(), Reachable: true}
+	total := loadtest.NewFigures()
+	show := func(f *loadtest.Figures, name string) report.KindPerformance {
+		k := f.Performance(name)
+		k.TPS = perSecond(f.Answered(), r.busy)
+		return k
+	}
+	for _, kind := range []client.Kind{client.Intra, client.Cross} {
+		total.Merge(r.kinds[kind])
+		p.Kinds = append(p.Kinds, show(r.kinds[kind], string(kind)))
+	}
+	if refused := r.kinds[""]; refused.Answered() > 0 {
+		total.Merge(refused)
+		p.Kinds = append(p.Kinds, refused.Performance(kindRefused))
+	}
+	p.Total = show(total, "total")
+	return p
+}
+
+func perSecond(n int, elapsed time.Duration) float64 {
+	if elapsed <= 0 {
+		return 0
+	}
+	return float64(n) / elapsed.Seconds()
+}

@@ -1,0 +1,226 @@
+package cli
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"math/rand/v2"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"raftbank/client"
+	"raftbank/internal/client/clienthook"
+	"raftbank/internal/core/shard"
+	"raftbank/internal/frontend/report"
+)
+
+const (
+	// replaceEvery is how often the next step is asked for.
+	replaceEvery = 200 * time.Millisecond
+	// replaceQuietly is how many of the first answers may say that a server is not there yet. One that is alive is soon known to be.
+	replaceQuietly = 5
+)
+
+// replaceArgs are the arguments of replace: a server, or a host with all of its servers.
+type replaceArgs struct {
+	Server, Host string // as typed; one of them is ""
+	Force        bool
+	Timeout      time.Duration
+}
+
+func newReplaceCmd(a *App) *cobra.Command {
+	var r replaceArgs
+	cmd := a.newCommand("replace [SERVER]", "Replace a server or machine that has lost its data",
+		"Use this command when a server's data directory is lost or damaged. Keep a damaged directory: move it "+
+			"aside instead of deleting it. Start the server with a new, empty directory, and then run this command.\n\n"+
+			"The server's old incarnation is removed from its cluster. The new one joins as a learner, receives a "+
+			"checkpoint and the log, and becomes a voting member when it has caught up. The cluster stays available "+
+			"as long as a majority of its servers is running. If the command is interrupted, run it again to resume.\n\n"+
+			"To replace a whole machine, give the new machine the old one's host name, configuration and key file, "+
+			"start its servers, and use --host. The servers are replaced one at a time, and the command then reports "+
+			"whether any one machine may be stopped.\n\n"+
+			"Exit code 3 means that the cluster refused: the server is still running with its data, another "+
+			"replacement is in progress, or the remaining servers are not a majority. Exit code 4 means that the "+
+			"cluster has no leader or the timeout expired.",
+		func(ctx context.Context, args []string) error {
+			r.Server = strings.Join(args, "")
+			return a.runReplace(ctx, r)
+		})
+	cmd.Example = "  raftbank replace 3\n  raftbank replace --host c.example"
+	cmd.Flags().StringVar(&r.Host, "host", "", "replace all servers on the machine `NAME`, one at a time")
+	cmd.Flags().BoolVar(&r.Force, "force", false, "replace a server even if it is still a working member")
+	cmd.Flags().DurationVar(&r.Timeout, "timeout", 10*time.Minute, "stop waiting for a server after `DURATION`; completed steps are not undone")
+	return cmd
+}
+
+// runReplace replaces one server, or those of a machine.
+func (a *App) runReplace(ctx context.Context, r replaceArgs) error {
+	servers, err := r.servers(a.Topology)
+	if err != nil {
+		return err
+	}
+	c, done, err := a.open(clienthook.Hook{})
+	if err != nil {
+		return err
+	}
+	defer done()
+	var all []client.ReplaceReply
+	for _, n := range servers {
+		reply, err := a.replaceServer(ctx, c, n, r)
+		if err != nil {
+			return err
+		}
+		all = append(all, reply)
+		if !a.Format.json() {
+			_, _ = fmt.Fprintf(a.Out, "server %d: %s\n", n, a.replacedText(reply))
+		}
+	}
+	switch {
+	case r.Host == "" && a.Format.json():
+		return a.print(&all[0])
+	case r.Host == "":
+		return nil
+	case a.Format.json():
+		return a.print(&report.Replaced{Host: r.Host, Servers: all})
+	}
+	v, err := c.Status(ctx)
+	if err == nil && v.Error == nil {
+		_, err = fmt.Fprintln(a.Out, spareText(v))
+	}
+	return err
+}
+
+// servers lists the servers that are to be replaced.
+func (r replaceArgs) servers(t *shard.Topology) ([]int, error) {
+	if (r.Server == "") == (r.Host == "") {
+		return nil, usageError("specify either a server number or --host NAME").hint("for example: raftbank replace 3")
+	}
+	if r.Host == "" {
+		n, err := strconv.ParseUint(r.Server, 10, 32)
+		if err != nil || n == 0 {
+			return nil, usageError("invalid server number %q", r.Server).hint("for example: raftbank replace 3")
+		}
+		return []int{int(n)}, nil
+	}
+	var hosts []string
+	for _, m := range machinesOf(t) {
+		if m.host == strings.ToLower(strings.Trim(r.Host, "[]")) {
+			return m.servers, nil
+		}
+		hosts = append(hosts, m.host)
+	}
+	return nil, usageError("unknown machine %s: the configuration lists %s", r.Host, listed(hosts))
+}
+
+// replaceServer takes one step after the other, and tells of each, until the server takes part. One of a machine may never have been lost.
+func (a *App) replaceServer(ctx context.Context, c bank, n int, args replaceArgs) (client.ReplaceReply, error) {
+	ctx, cancel := context.WithTimeout(ctx, args.Timeout)
+	defer cancel()
+	ticker := time.NewTicker(replaceEvery)
+	defer ticker.Stop()
+	q := client.ReplaceRequest{Server: n, Attempt: rand.Uint64(), Force: args.Force}
+	var last, doing string
+	for asked := 1; ; asked++ {
+		r, err := c.Replace(ctx, q)
+		var e *client.Error
+		switch {
+		case ctx.Err() != nil:
+		case errors.As(err, &e) && e.Retryable:
+			doing = e.Message
+		case args.Host != "" && e != nil && e.Code == client.CodeRefused && takesPart(ctx, c, n):
+			return client.ReplaceReply{Server: n, Phase: client.ReplacePromoted, Percent: 100}, nil
+		case err != nil:
+			return r, asExit(err)
+		case r.Phase == client.ReplacePromoted:
+			return r, nil
+		case asked <= replaceQuietly && (r.Phase == client.ReplaceWaiting || r.Phase == client.ReplaceLearner && r.Percent == 100):
+		default:
+			if r.Phase == client.ReplaceStreaming {
+				if err := tooOld(ctx, c, n); err != nil {
+					return r, err
+				}
+			}
+			doing = fmt.Sprintf("server %d: %s", n, phaseText(r))
+		}
+		if doing != last {
+			a.notef("%s", doing)
+			last = doing
+		}
+		select {
+		case <-ctx.Done():
+			if errors.Is(ctx.Err(), context.DeadlineExceeded) {
+				what := args.Server
+				if args.Host != "" {
+					what = "--host " + args.Host
+				}
+				return r, failure(client.CodeUnavailable, "the replacement timed out; last status: %s", cmp.Or(last, "waiting for server "+strconv.Itoa(n))).
+					hint("to resume, run: raftbank replace %s", what)
+			}
+			return r, asExit(ctx.Err())
+		case <-ticker.C:
+		}
+	}
+}
+
+// takesPart reports whether a server leads or follows: such a one is not lost.
+func takesPart(ctx context.Context, c bank, n int) bool {
+	s, _ := stateOf(ctx, c, n)
+	return s.Up && s.Leader != nil && (s.Role == "leader" || s.Role == "follower")
+}
+
+// tooOld says that a server's program cannot read what its cluster has. Version 0.1 does not notice, and fetches that for ever.
+func tooOld(ctx context.Context, c bank, n int) error {
+	s, level := stateOf(ctx, c, n)
+	if !s.Up || s.MaxLevel >= level {
+		return nil
+	}
+	return failure(client.CodeRefused, "server %d runs raftbank %s, which cannot read the format that this bank has used since its last upgrade", n, s.Version).
+		hint("start the newer raftbank on the same data directory, then run: raftbank replace %d", n)
+}
+
+// stateOf returns what a server says of itself, if it answers, and the level that its cluster uses.
+func stateOf(ctx context.Context, c bank, n int) (s client.ServerStatus, level uint32) {
+	v, _ := c.Status(ctx) // whoever is silent has said nothing
+	for _, cluster := range v.Shards {
+		i := slices.IndexFunc(cluster.Servers, func(s client.ServerStatus) bool { return s.Server == n })
+		if i < 0 {
+			continue
+		}
+		for _, other := range cluster.Servers {
+			level = max(level, other.Level)
+		}
+		return cluster.Servers[i], level
+	}
+	return s, 0
+}
+
+// replacedText is the result line of a replacement. Plain and CSV output keep the words of version
+// 0.2.0, which scripts may match.
+func (a *App) replacedText(r client.ReplaceReply) string {
+	if a.Format != FormatTable && r.Phase == client.ReplacePromoted {
+		return "it takes part"
+	}
+	return phaseText(r)
+}
+
+// phaseText says how far a replacement is.
+func phaseText(r client.ReplaceReply) string {
+	switch r.Phase {
+	case client.ReplaceWaiting:
+		return "waiting for it to be started with an empty data directory"
+	case client.ReplaceRemoved:
+		return "old member removed; waiting for the new process"
+	case client.ReplaceLearner:
+		return fmt.Sprintf("catching up as a learner, %d%% of the log", r.Percent)
+	case client.ReplaceStreaming:
+		return fmt.Sprintf("receiving a checkpoint, %d%%", r.Percent)
+	case client.ReplacePromoted:
+		return "voting member"
+	}
+	return r.Phase
+}

@@ -1,0 +1,99 @@
+package cli
+
+import (
+	"context"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"raftbank/client"
+	"raftbank/internal/support/config"
+)
+
+// TestReplace follows a replacement to its end, and tells a refusal, a wrong number and the end of its time.
+func TestReplace(t *testing.T) {
+	b := newFakeBank("")
+	b.replaced = -replaceQuietly // it waits for a while
+	code, out, errs := runFake(b, "", nil, "replace", "3")
+	if code != exitOK || out != "server 3: it takes part\n" {
+		t.Errorf("exit %d, %q", code, out)
+	}
+	for _, want := range []string{"to be started with an empty data directory", "removed", "receiving a checkpoint, 60%", "learner, 80% of the log"} {
+		if !strings.Contains(errs, want) {
+			t.Errorf("progress lacks %q: %s", want, errs)
+		}
+	}
+	if code, out, _ = runFake(b, "", nil, "replace", "3", "-o", "json"); code != exitOK || !strings.Contains(out, `"phase":"promoted"`) {
+		t.Errorf("json: exit %d, %q", code, out)
+	}
+	if _, out, _ = runFake(newFakeBank(""), "", nil, "replace", "3", "-o", "table"); out != "server 3: voting member\n" {
+		t.Errorf("table: %q", out)
+	}
+	if len(b.attempts) != 2 {
+		t.Errorf("two commands, and %d attempts: each draws a number, and keeps it", len(b.attempts))
+	}
+	if code, _, errs = runFake(b, "", nil, "replace", "9"); code != exitRefused || !strings.Contains(errs, "nothing to replace") || strings.Contains(errs, "waiting") {
+		t.Errorf("a refusal: exit %d, %q", code, errs)
+	}
+	if code, _, errs = runFake(b, "", nil, "replace", "x"); code != exitUsage {
+		t.Errorf("no number: exit %d, %q", code, errs)
+	}
+	b.replaced = 0
+	if code, _, errs = runFake(b, "", nil, "replace", "3", "--timeout", "1ms"); code != exitUnavailable || !strings.Contains(errs, "raftbank replace 3") {
+		t.Errorf("no time: exit %d, %q", code, errs)
+	}
+}
+
+// upgraded is a bank whose clusters use what only the newer program reads. Server 3 runs the older one.
+type upgraded struct{ *fakeBank }
+
+func (b upgraded) Status(ctx context.Context) (client.Status, error) {
+	v, err := b.fakeBank.Status(ctx)
+	v.Shards[0].Servers[0].Level = 1
+	return v, err
+}
+
+// TestReplaceTooOld: a program of version 0.1 fetches for ever what it cannot read.
+func TestReplaceTooOld(t *testing.T) {
+	code, _, errs := runFake(upgraded{newFakeBank("upgrade")}, "", nil, "replace", "3")
+	if code != exitRefused || !strings.Contains(errs, "server 3 runs raftbank 0.1.0, which cannot read") {
+		t.Errorf("exit %d, %s", code, errs)
+	}
+	if code, _, errs = runFake(newFakeBank("upgrade"), "", nil, "replace", "3"); code != exitOK {
+		t.Errorf("before upgrade finish: exit %d, %s", code, errs)
+	}
+}
+
+// TestReplaceHost: all servers of a machine are replaced, one after the other.
+func TestReplaceHost(t *testing.T) {
+	b := onMachines()
+	file := filepath.Join(t.TempDir(), "bank.toml")
+	if err := os.WriteFile(file, []byte(config.Format(b.topology)), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	code, out, errs := runFake(b, "", nil, "replace", "--host", "C.example", "--config", file)
+	want := "server 3: it takes part\nserver 6: it takes part\nserver 9: it takes part\nAny one machine may be stopped now: yes\n"
+	if code != exitOK || out != want || !strings.Contains(errs, "server 3: receiving a checkpoint, 60%") {
+		t.Errorf("exit %d, %s%s", code, out, errs)
+	}
+	code, out, errs = runFake(b, "", nil, "replace", "--host", "c.example", "--config", file, "-o", "json")
+	if code != exitOK || strings.Count(out, `"phase":"promoted"`) != 3 {
+		t.Errorf("json: exit %d, %s%s", code, out, errs)
+	}
+	for line, want := range map[string]string{
+		"--host d.example":   "unknown machine d.example: the configuration lists a.example, b.example and c.example",
+		"":                   "specify either a server number or --host NAME",
+		"3 --host c.example": "specify either a server number or --host NAME",
+	} {
+		code, _, errs = runFake(b, "", nil, append([]string{"replace", "--config", file}, strings.Fields(line)...)...)
+		if code != exitUsage || !strings.Contains(errs, want) {
+			t.Errorf("%q: exit %d, %s", line, code, errs)
+		}
+	}
+	b.replaced = 0
+	if code, _, errs = runFake(b, "", nil, "replace", "--host", "c.example", "--config", file, "--timeout", "1ms"); code != exitUnavailable ||
+		!strings.Contains(errs, "replace --host c.example") {
+		t.Errorf("no time: exit %d, %q", code, errs)
+	}
+}

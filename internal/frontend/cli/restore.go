@@ -1,0 +1,298 @@
+package cli
+
+import (
+	"bufio"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"raftbank/client"
+	"raftbank/internal/core/ledger"
+	"raftbank/internal/core/shard"
+	"raftbank/internal/frontend/report"
+	"raftbank/internal/storage/backup"
+	"raftbank/internal/storage/legacy"
+	"raftbank/internal/storage/restore"
+	"raftbank/internal/support/config"
+)
+
+func newRestoreCmd(a *App) *cobra.Command {
+	var point, to, bank string
+	cmd := a.newCommand("restore DIR", "Create a new bank from a backup or from data directories",
+		"Writes a key, a configuration and a data directory for each server, and prints how to start them. The "+
+			"new bank has the same accounts, statements, holds and ids, but needs new tokens. Anything sent after the "+
+			"backup can be sent again with the same ids, and nothing is applied twice. No hold expires during the first 24 "+
+			"hours after the restore, so resend captures within that time.\n\n"+
+			"A backup contains its own configuration. Use --config to give the new bank different addresses or a "+
+			"different number of servers; its clusters, accounts and currencies must stay the same.\n\n"+
+			"If a cluster has permanently lost a majority of its servers, stop all servers and specify the surviving "+
+			"data directories, at least one per cluster. Anything that only the lost servers stored is lost. A lost "+
+			"account that was paid from another cluster is recreated as lost-N:NUMBER. The command shows what would "+
+			"be lost, and continues once you type the bank's id or give it with --bank.\n\n"+
+			"To migrate a bank of raftbank 0.1, stop its servers and specify their data directories, at least a "+
+			"majority of each cluster. They are not changed. If the bank has a configuration file, add --config.",
+		func(ctx context.Context, args []string) error {
+			if _, err := backup.Points(args[0]); err == nil && len(args) == 1 {
+				if bank != "" {
+					return usageError("--bank applies only to data directories, but %s contains backups", args[0]).hint("to select a backup, use --point TIME")
+				}
+				return a.runRestore(ctx, args[0], point, to)
+			}
+			left, without := dataDirs(args)
+			switch {
+			case len(left) > 0 && without == "" && point != "":
+				return usageError("--point applies only to backups: data directories are always restored to their latest state")
+			case without == "" && slices.ContainsFunc(left, legacy.Wrote):
+				return a.migrate(ctx, left, to, bank)
+			case len(left) > 0 && without == "":
+				return a.restoreLeft(ctx, left, to, bank)
+			case len(args) > 1:
+				return usageError("%s contains no readable server data: specify either one backup directory or only data directories", without)
+			}
+			return a.runRestore(ctx, args[0], point, to)
+		})
+	cmd.Use, cmd.Args = "restore DIR...", cobra.MinimumNArgs(1)
+	cmd.Example = "  raftbank restore /backups/bank\n  raftbank restore /backups/bank --point 2026-12-24 --to /var/lib/raftbank\n" +
+		"  raftbank restore raftbank-data --to new-bank"
+	pointFlag(cmd, &point)
+	cmd.Flags().StringVar(&to, "to", defaultDataDir, "create the new bank in `DIR`, which must be empty or not exist")
+	cmd.Flags().StringVar(&bank, "bank", "", "when restoring from data directories, confirm with the old bank's `ID` instead of at the prompt")
+	cmd.Annotations = map[string]string{needsNoConfig: ""}
+	return cmd
+}
+
+func (a *App) runRestore(ctx context.Context, dir, name, to string) error {
+	if _, err := os.Stat(dir); errors.Is(err, fs.ErrNotExist) {
+		return usageError("%s does not exist", dir)
+	}
+	if _, err := backup.Points(dir); errors.Is(err, backup.ErrNone) {
+		return usageError("%s contains no backup and no server data that this user can read", dir)
+	}
+	p, err := pointOf(dir, name)
+	if err != nil {
+		return err
+	}
+	var other *shard.Topology
+	if a.ConfigPath != "" {
+		if err := a.loadConfig(); err != nil {
+			return asExit(err).hint("a backup has its own configuration: omit --config and unset %s", envName("config"))
+		}
+		other = a.Topology
+	}
+	return a.makeBank(report.Restored{Point: p.Name(), To: to}, newBankNotes{source: "backup " + p.Name(), open: p.Open}, func() (restore.Restored, error) {
+		r, err := restore.Restore(ctx, restore.Options{From: dir, Point: p, To: to, Topology: other, Progress: a.working("restoring")})
+		if err != nil && !errors.Is(err, context.Canceled) {
+			err = fmt.Errorf("%w. If the backup is damaged, %s", err, earlier(dir))
+		}
+		return r, err
+	})
+}
+
+// newBankNotes is what the user is told about a new bank.
+type newBankNotes struct {
+	source string          // what it was created from
+	open   bool            // it needs no tokens
+	more   func(io.Writer) // writes further advice; may be nil
+}
+
+// makeBank has a new bank written, and says how to start it.
+func (a *App) makeBank(v report.Restored, notes newBankNotes, write func() (restore.Restored, error)) error {
+	began := a.now()
+	r, err := write()
+	a.progress("")
+	v.Bank, v.ElapsedMs = r.Bank, a.now().Sub(began).Milliseconds()
+	const unchanged = "nothing was created, and the source is unchanged"
+	switch {
+	case err == nil || errors.As(err, new(*exitError)):
+	case errors.Is(err, context.Canceled):
+		err = failure(codeInterrupted, "interrupted before the new bank was complete").hint("%s; run the command again", unchanged)
+	case errors.As(err, &restore.InputError{}):
+		err = usageError("%v", err).hint(unchanged)
+	case errors.Is(err, fs.ErrExist):
+		err = usageError("the target directory %s is not empty", v.To).
+			hint("if an earlier run of this command created it, it already contains the new bank. Otherwise choose a new or empty directory with --to")
+	default:
+		err = failure(client.CodeInternal, "%v", err).hint(unchanged)
+	}
+	return a.answer(&v, &v.Error, err, func(w io.Writer) {
+		if err != nil {
+			return
+		}
+		if a.Format == FormatTable {
+			a.spread(w, fmt.Sprintf("  Created a new bank in %s from %s in %s", v.To, notes.source, roughly(time.Duration(v.ElapsedMs)*time.Millisecond)), "OK")
+		} else {
+			a.grid(w, "point bank to #elapsed_ms", "", [][]string{{v.Point, v.Bank, v.To, fmt.Sprint(v.ElapsedMs)}})
+			w = a.Err // people read what comes next, also if the data goes elsewhere
+		}
+		var b strings.Builder
+		a.restoredText(&b, r.Topology, v.To)
+		if !notes.open {
+			firstSteps(&b, filepath.Join(v.To, "bank.key"), filepath.Join(v.To, "bank.toml"), "restored.token") // the old bank may still need its own
+			fmt.Fprintf(&b, "\nThe bank has a new key. From now on, use the files in %s instead of those in raftbank-machines.\n", v.To)
+		}
+		b.WriteString("Use a new directory for this bank's backups.\n")
+		if notes.more != nil {
+			notes.more(&b)
+		}
+		_, _ = io.WriteString(w, b.String())
+	})
+}
+
+// takeOver lets a machine take its part of a restored bank from standard input. What an earlier run has kept gets a number.
+const takeOver = `systemctl stop "raftbank@*"; cd /var/lib && mkdir -p raftbank && mv -T --backup=numbered raftbank raftbank.old && ` +
+	`mkdir -m 700 raftbank && cd raftbank && tar xo && mv bank.* /etc/raftbank/ && chown -R raftbank: .`
+
+// restoredText says how to start the servers of a restored bank.
+func (a *App) restoredText(w io.Writer, t *shard.Topology, to string) {
+	if machines := machinesOf(t); !machines[0].local() {
+		_, _ = fmt.Fprintln(w, "\nInstall raftbank on each machine. Then copy each machine's data to it with the commands below.\nThey stop the old bank and keep its data in /var/lib/raftbank.old:")
+		_, _ = fmt.Fprintf(w, "  take='%s'\n", takeOver)
+		for _, m := range machines {
+			_, _ = fmt.Fprintf(w, "  tar c -C %s bank.key bank.toml %s | ssh root@%s \"$take\"\n", shellWord(to), strings.Trim(fmt.Sprint(m.servers), "[]"), m.host)
+		}
+		_, _ = fmt.Fprintln(w, "\nThen start the servers:")
+		for _, m := range machines {
+			_, _ = fmt.Fprintln(w, "  "+m.start())
+		}
+		return
+	}
+	flag := ""
+	if config.Format(t) != config.Format(shard.DefaultTopology()) {
+		flag = " --config " + shellWord(filepath.Join(to, "bank.toml"))
+	}
+	_, _ = fmt.Fprintf(w, "\nRun the whole bank with \"raftbank start --data-dir %s\", or start the servers one by one:\n", shellWord(to))
+	for _, s := range t.Servers() {
+		line := "raftbank server " + s.ID.String() + flag
+		if to != defaultDataDir {
+			line += " --data-dir " + shellWord(filepath.Join(to, s.ID.String()))
+		}
+		_, _ = fmt.Fprintln(w, "  "+line)
+	}
+}
+
+// dataDirs returns the servers' data directories that some paths are, or have: perhaps in a directory for each machine. without is a path that has
+// none; "": all have.
+func dataDirs(paths []string) (found []string, without string) {
+	for _, path := range paths {
+		inner := dataDirsIn(path, 2)
+		if found = append(found, inner...); len(inner) == 0 {
+			without = path
+		}
+	}
+	return found, without
+}
+
+func dataDirsIn(path string, depth int) (found []string) {
+	entries, _ := os.ReadDir(path) // what cannot be read has none
+	for _, e := range entries {
+		if depth > 0 {
+			found = append(found, dataDirsIn(filepath.Join(path, e.Name()), depth-1)...)
+		}
+	}
+	// A server that was started on the bank's directory by mistake has left its identity there.
+	if len(found) == 0 && restore.IsDataDir(path) {
+		return []string{path}
+	}
+	return found
+}
+
+// restoreLeft makes a bank of the data directories that are left.
+func (a *App) restoreLeft(ctx context.Context, paths []string, to, bank string) error {
+	if err := a.loadConfig(); err != nil {
+		return err
+	}
+	a.noteDefaultAddresses()
+	left, err := restore.OpenLeft(paths, a.Topology)
+	if err != nil {
+		return usageError("%v", err).hint("nothing was changed")
+	}
+	defer func() { _ = left.Close() }() // they were only read
+	a.leftText(left)
+	if err := a.confirmBank(ctx, left.Bank(), bank, to); err != nil {
+		return err
+	}
+	return a.makeBank(report.Restored{To: to}, newBankNotes{source: "the surviving data", open: left.Open()}, func() (restore.Restored, error) {
+		return left.Restore(ctx, to, a.working("restoring"))
+	})
+}
+
+// noteDefaultAddresses is for data directories, which do not record their servers' addresses.
+func (a *App) noteDefaultAddresses() {
+	if a.ConfigPath == "" {
+		a.notef("No --config was given: the new bank's servers will use the default addresses on this machine")
+	}
+}
+
+// confirmBank checks that the user has named the old bank's id, and asks for it if given is empty.
+func (a *App) confirmBank(ctx context.Context, id, given, to string) error {
+	if given == "" {
+		_, _ = fmt.Fprintf(a.Err, "To create a new bank from this in %s, type the old bank's id: ", to)
+		line, _ := readUntil(ctx, func() (string, error) { return bufio.NewReader(a.In).ReadString('\n') })
+		given = strings.TrimSpace(line)
+	}
+	if given != id {
+		return usageError("%q is not the bank's id, %s: nothing was created", given, id).hint("confirm with --bank %s", id)
+	}
+	return nil
+}
+
+// maxListed bounds the transfers that are told one by one.
+const maxListed = 20
+
+// leftText says what becomes of transfers between clusters, which may be many, and then what counts.
+func (a *App) leftText(left *restore.Left) {
+	say := func(format string, args ...any) { _, _ = fmt.Fprintf(a.Err, format+"\n", args...) }
+	for i, t := range left.OneSided {
+		if i == maxListed {
+			say("  ... and %s more", count(len(left.OneSided)-maxListed))
+			break
+		}
+		for _, p := range ledger.Operation.Parts(t.Operation) {
+			pay := ledger.TransferOf(&p)
+			say("  %s  %s -> %s: %s  committed on %s but lost on %s, where it will be applied again",
+				pay.ID, left.Name(pay.Debit), left.Name(pay.Credit), a.money(pay.Amount.String(), client.Currency(pay.Currency.String())), t.By, t.Again)
+		}
+	}
+	say("Bank %s", left.Bank())
+	for _, err := range left.LeftOut {
+		say("  Skipped: %v", err)
+	}
+	var newest time.Time
+	for _, c := range left.Clusters {
+		if c.Time.After(newest) {
+			newest = c.Time
+		}
+	}
+	for _, c := range left.Clusters {
+		missing := ""
+		if len(c.Without) > 0 {
+			missing = ". Servers not included: " + listed(c.Without)
+		}
+		say("  %s: server %s is the most up to date, with entry %s written at %s%s", c.Shard, c.Server, count(c.Index), a.clockText(c.Time.UnixNano()), missing)
+	}
+	if n := len(left.OneSided); n > 0 {
+		say("  %s will be applied again, as listed above", plural(n, "transfer"))
+	}
+	if left.Undecided > 0 {
+		say("  %s unfinished. Those for which all clusters voted yes will be committed; the others are dropped and can be sent again", plural(left.Undecided, "transfer"))
+	}
+	for _, c := range left.Clusters {
+		if short := newest.Sub(c.Time); short > time.Second && len(c.Without) > 0 {
+			say("  The data of %s ends %s before that of the newest cluster. Anything it accepted after that is lost, except cross-cluster transfers", c.Shard, roughly(short))
+		}
+	}
+	if slices.ContainsFunc(left.Clusters, func(c restore.LeftCluster) bool { return len(c.Without) > 0 }) {
+		say("Anything that was stored only on the servers not included is lost.")
+	} else {
+		say("No server's directory is missing, and the data needs no migration. Servers can run on it as it is.")
+	}
+}

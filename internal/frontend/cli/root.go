@@ -1,0 +1,282 @@
+package cli
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"os/signal"
+	"slices"
+	"strings"
+	"sync"
+	"syscall"
+
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+
+	"raftbank/internal/support/config"
+)
+
+// needsNoConfig marks commands that work without a configuration.
+const needsNoConfig = "needs-no-config"
+
+// negativeMark stands before a negative number on the command line, so that pflag does not take it
+// for a flag. No argument can hold it: the system ends arguments at NUL.
+const negativeMark = "\x00"
+
+// Main runs the command line and returns the exit code. The first interrupt ends the command in
+// order; a second one ends the process.
+func Main(args []string, in io.Reader, out, err io.Writer) int {
+	keepPrivate()
+	a := NewApp(in, out, err)
+	ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGINT, syscall.SIGTERM)
+	defer stop()
+	context.AfterFunc(ctx, stop)
+	a.hangups = &hangups{}
+	ctx, end := a.hangups.untilHangup(ctx)
+	defer end()
+	return a.main(ctx, args)
+}
+
+// main runs one command line on the App.
+func (a *App) main(ctx context.Context, args []string) int {
+	// The format comes first, so that an error of the flags is told in it.
+	a.Format = a.formatOf(args)
+	var line sync.Once
+	a.interrupted = func() bool {
+		if !errors.Is(ctx.Err(), context.Canceled) {
+			return false
+		}
+		line.Do(a.endLine)
+		return true
+	}
+	root := newRootCmd(a)
+	root.SetArgs(markNegatives(args))
+	root.SetIn(a.In)
+	root.SetOut(a.Out)
+	root.SetErr(a.Err)
+	code := a.lastReport(root.ExecuteContext(ctx))
+	a.ids.save()
+	return code
+}
+
+// newRootCmd builds the tree of commands.
+func newRootCmd(a *App) *cobra.Command {
+	root := &cobra.Command{
+		Use:   "raftbank",
+		Short: "A replicated, sharded ledger for accounts and payments",
+		Long: "raftbank is a replicated, sharded ledger for accounts and payments. " +
+			"Run \"raftbank start\" for a bank on this machine, or \"raftbank demo\" to watch one survive crashes.\n\n" +
+			"Any flag can also be set by an environment variable: --data-dir is RAFTBANK_DATA_DIR.\n\n" +
+			"Exit codes: 0 success, 1 internal error, 2 invalid usage, 3 refused by the ledger, 4 unavailable, " +
+			"5 outcome unknown, 6 not authorised, 7 a check found a violation, 130 interrupted.",
+		Version:       version,
+		SilenceErrors: true, SilenceUsage: true,
+		SuggestionsMinimumDistance: 2,
+		Annotations:                map[string]string{needsNoConfig: ""},
+		Args:                       cobra.ArbitraryArgs,
+		RunE: func(cmd *cobra.Command, args []string) error {
+			if len(args) == 0 {
+				return cmd.Help()
+			}
+			e := usageError("unknown command %q", unmark(args[0]))
+			if s := cmd.SuggestionsFor(args[0]); len(s) > 0 {
+				return e.hint("did you mean: raftbank %s", s[0])
+			}
+			return e.hint("see: raftbank --help")
+		},
+	}
+	root.SetVersionTemplate("raftbank {{.Version}}\n")
+	useOwnHelp(root)
+	flags := root.PersistentFlags()
+	flags.StringP("output", "o", "", "output `FORMAT`: table, plain, csv, xlsx, json or jsonl (default: table on a terminal, otherwise plain)")
+	flags.StringVar(&a.ConfigPath, "config", a.ConfigPath, "configuration `FILE` (default: 3 clusters of 3 servers on ports 9001-9009)")
+	flags.StringVar(&a.TokenFile, "token-file", a.TokenFile, "read the access token from `FILE` (default: the token in RAFTBANK_TOKEN)")
+	flags.BoolVarP(&a.Quiet, "quiet", "q", a.Quiet, "do not print notes or progress on stderr")
+	flags.BoolVar(&a.NoColor, "no-color", a.NoColor, "disable colours; setting NO_COLOR does the same")
+	root.AddCommand(
+		newTransferCmd(a), newAccountCmd(a), newHoldCmd(a), newFileTransferCmd(a), newBalanceCmd(a), newHistoryCmd(a), newGetTransferCmd(a), newEraseCmd(a), newDatastoreCmd(a),
+		newPerformanceCmd(a), newStatusCmd(a), newResolveCmd(a), newCancelCmd(a), newInDoubtCmd(a),
+		newAuditCmd(a), newCheckCmd(a), newReplaceCmd(a), newUpgradeCmd(a), newBackupCmd(a), newRestoreCmd(a), newBenchCmd(a), newConfigCmd(a), newVersionCmd(a),
+		newStartCmd(a), newInitCmd(a), newTokenCmd(a), newKeyCmd(a), newServerCmd(a), newClientCmd(a), newDemoCmd(a),
+	)
+	root.SetFlagErrorFunc(func(cmd *cobra.Command, err error) error {
+		message := err.Error()
+		var bad *pflag.InvalidValueError
+		if errors.As(err, &bad) {
+			kind := strings.Replace(bad.GetFlag().Value.Type(), "stringToString", "KEY=VALUE", 1)
+			kind = strings.Replace(kind, "stringToInt", "KEY=NUMBER", 1)
+			message = fmt.Sprintf("--%s: invalid %s value %q", bad.GetFlag().Name, kind, unmark(bad.GetValue()))
+		}
+		return usageError("%s", unmark(message)).hint("see: %s --help", cmd.CommandPath())
+	})
+	a.addDeprecated(root)
+	a.prepareAll(root)
+	return root
+}
+
+// newCommand makes a command. use names its arguments, the optional ones in brackets.
+func (a *App) newCommand(use, short, more string, run func(ctx context.Context, args []string) error) *cobra.Command {
+	names := strings.Fields(use)[1:]
+	needed := len(slices.DeleteFunc(slices.Clone(names), func(name string) bool { return name[0] == '[' }))
+	if more != "" {
+		more = short + ".\n\n" + more
+	}
+	return &cobra.Command{
+		Use: use, Short: short, Long: more,
+		Args: func(_ *cobra.Command, args []string) error {
+			switch {
+			case len(args) < needed:
+				return fmt.Errorf("missing %s", strings.Join(names[len(args):needed], " "))
+			case len(args) > len(names):
+				return fmt.Errorf("too many arguments: unexpected %q", strings.Join(args[len(names):], " "))
+			}
+			return nil
+		},
+		RunE: func(cmd *cobra.Command, args []string) error { return run(cmd.Context(), args) },
+	}
+}
+
+// prepareAll wraps every command: negative numbers lose their mark, errors get the exit code of
+// wrong usage, and the environment and the configuration are read before a command runs.
+func (a *App) prepareAll(cmd *cobra.Command) {
+	for _, c := range cmd.Commands() {
+		a.prepareAll(c)
+	}
+	prepareCompletion(cmd)
+	if check := cmd.Args; check != nil {
+		cmd.Args = func(cmd *cobra.Command, args []string) error {
+			if err := check(cmd, unmarkAll(args)); err != nil {
+				return usageError("%s: %v", cmd.Name(), err).hint("usage: %s", cmd.UseLine())
+			}
+			return nil
+		}
+	}
+	if run := cmd.RunE; run != nil {
+		cmd.RunE = func(cmd *cobra.Command, args []string) error {
+			if err := a.prepare(cmd); err != nil {
+				return err
+			}
+			return a.runFormatted(cmd, func() error { return run(cmd, unmarkAll(args)) })
+		}
+	}
+}
+
+// neverEmpty are flags without which a command does something else: it pays once more, or shows everybody's accounts. A script whose variable is empty
+// must not get that.
+var neverEmpty = []string{"id", "batch", "owner", "account", "at", "from", "to"}
+
+// prepare reads the environment, the output format and the configuration.
+func (a *App) prepare(cmd *cobra.Command) error {
+	if err := a.applyEnv(cmd.Flags()); err != nil {
+		return err
+	}
+	var err error
+	cmd.Flags().Visit(func(f *pflag.Flag) {
+		if f.Value.String() == "" && slices.Contains(neverEmpty, f.Name) {
+			err = usageError("--%s is empty", f.Name)
+		}
+	})
+	if err != nil {
+		return err
+	}
+	if o := cmd.Flag("output").Value.String(); o != "" {
+		format, err := parseFormat(o)
+		if err != nil {
+			return err
+		}
+		a.Format = format
+	}
+	if a.Getenv("NO_COLOR") != "" || !isTerminal(a.screen) {
+		a.NoColor = true
+	}
+	if _, ok := cmd.Annotations[needsNoConfig]; ok {
+		return nil
+	}
+	a.known = a.newBankDecimals()
+	return a.loadConfig()
+}
+
+// loadConfig reads the configuration, if that was not done.
+func (a *App) loadConfig() error {
+	if a.Topology != nil {
+		return nil
+	}
+	topology, storage, err := config.Load(a.ConfigPath)
+	if err != nil {
+		return usageError("%v", err).hint("see \"Configuration\" in docs/CLI.md")
+	}
+	a.Topology, a.Storage = topology, storage
+	return nil
+}
+
+// applyEnv gives every flag that the command line left alone the value of its variable.
+func (a *App) applyEnv(flags *pflag.FlagSet) error {
+	var failed error
+	flags.VisitAll(func(f *pflag.Flag) {
+		value := a.Getenv(envName(f.Name))
+		if f.Changed || f.Name == "help" || f.Name == "version" || failed != nil || value == "" {
+			return
+		}
+		// Kubernetes, for a Service named raftbank, and Docker links set RAFTBANK_PORT to a URL.
+		if f.Name == "port" && (strings.HasPrefix(value, "tcp://") || strings.HasPrefix(value, "udp://")) {
+			return
+		}
+		if err := flags.Set(f.Name, value); err != nil {
+			failed = usageError("environment variable %s: invalid %s value %q", envName(f.Name), f.Value.Type(), value)
+		}
+	})
+	return failed
+}
+
+// envName returns the environment variable of a flag: data-dir is RAFTBANK_DATA_DIR.
+func envName(flag string) string {
+	return "RAFTBANK_" + strings.ToUpper(strings.ReplaceAll(flag, "-", "_"))
+}
+
+// formatOf finds the output format before the flags are parsed. A wrong one is told later.
+func (a *App) formatOf(args []string) Format {
+	value := a.Getenv(envName("output"))
+	for i, arg := range args {
+		switch {
+		case (arg == "-o" || arg == "--output") && i+1 < len(args):
+			value = args[i+1]
+		case strings.HasPrefix(arg, "--output="):
+			value = strings.TrimPrefix(arg, "--output=")
+		case strings.HasPrefix(arg, "-o"):
+			value = strings.TrimPrefix(strings.TrimPrefix(arg, "-o"), "=")
+		}
+	}
+	if f, err := parseFormat(value); err == nil {
+		return f
+	}
+	if isTerminal(a.screen) {
+		return FormatTable
+	}
+	return FormatPlain
+}
+
+// markNegatives marks the arguments that are negative numbers, or begin with one, but for the values of flags.
+func markNegatives(args []string) []string {
+	marked := slices.Clone(args)
+	for i, arg := range args {
+		value := i > 0 && strings.HasPrefix(args[i-1], "-")
+		if !value && len(arg) >= 2 && arg[0] == '-' && (arg[1] == '.' || '0' <= arg[1] && arg[1] <= '9') {
+			marked[i] = negativeMark + arg
+		}
+	}
+	return marked
+}
+
+// unmark takes the mark out of an argument or a message that quotes one.
+func unmark(s string) string {
+	return strings.ReplaceAll(strings.ReplaceAll(s, negativeMark, ""), `\x00`, "")
+}
+
+func unmarkAll(args []string) []string {
+	out := make([]string, len(args))
+	for i, arg := range args {
+		out[i] = strings.TrimPrefix(arg, negativeMark)
+	}
+	return out
+}

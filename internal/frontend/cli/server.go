@@ -1,0 +1,275 @@
+package cli
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"net"
+	"os"
+	"path/filepath"
+	"runtime/pprof"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/prometheus/client_golang/prometheus"
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+
+	"raftbank/client"
+	"raftbank/internal/core/shard"
+	"raftbank/internal/network/transport"
+	"raftbank/internal/planted"
+	"raftbank/internal/server/daemon"
+	"raftbank/internal/support/config"
+)
+
+// serverArgs are the arguments of server.
+type serverArgs struct {
+	ID, Port            string // as typed; Port may be ""
+	LogLevel, LogFormat string
+	ExitWithStdin       bool // end at once when standard input closes: a child of the demo
+	CPUProfile          string
+	Metrics             string // address
+	daemon.Options             // flags fill in what they are about
+}
+
+// newServerCmd builds the command server.
+func newServerCmd(a *App) *cobra.Command {
+	var s serverArgs
+	cmd := a.newCommand("server ID [PORT]", "Run one server of the bank",
+		"Runs server ID of the configuration (see raftbank config) as one replica of its cluster's shard. PORT, if given, must "+
+			"match the configuration. To run all servers with one command, use raftbank start.\n\n"+
+			"On Ctrl-C or SIGTERM the server hands over leadership and exits. A second signal stops it immediately, which loses no data.", nil)
+	cmd.Example = "  raftbank server 1\n  raftbank server 8 9008 --data-dir /var/lib/raftbank/8"
+	f := cmd.Flags()
+	var storage config.Storage
+	addStorageFlags(f, &storage)
+	cmd.RunE = func(cmd *cobra.Command, args []string) error {
+		s.ID, s.Port = args[0], strings.Join(args[1:], "")
+		effective, err := a.effectiveStorage(f, storage)
+		if err != nil {
+			return err
+		}
+		s.Storage = storageOf(effective)
+		s.Replace, _ = f.GetBool("replace") // see addDeprecated
+		return a.runServer(cmd.Context(), s)
+	}
+	f.StringVar(&s.DataDir, "data-dir", "", "`DIR` for this server's data (default: ./raftbank-data/ID)")
+	f.StringVar(&s.Listen, "listen", "", "listen on interface `HOST`, for example 0.0.0.0 (default: the host in the configuration)")
+	f.StringVar(&s.KeyFile, "key-file", "", "`FILE` with the bank's key (default: bank.key next to the data directory)")
+	f.StringVar(&s.LogLevel, "log-level", "info", "log `LEVEL`: debug, info, warn or error")
+	f.StringVar(&s.LogFormat, "log-format", "", "log `FORMAT`: text or json (default: short lines on a terminal, otherwise text)")
+	f.StringVar(&s.Metrics, "metrics", "", metricsUsage)
+	f.BoolVar(&s.AllowFaults, "allow-faults", false, "let clients inject network faults into this server; for the demo and tests only")
+	f.BoolVar(&s.ForceBootstrap, "force-bootstrap", false, "create a new cluster even if some of its servers do not answer; if one of those has data, this can lose an existing bank")
+	f.BoolVar(&s.ExitWithStdin, "exit-with-stdin", false, "exit when standard input closes")
+	f.StringVar(&s.CPUProfile, "cpu-profile", "", "write a CPU profile of the whole run to this file")
+	f.DurationVar(&s.SilentAfter, "silent-after", 30*time.Second, "treat a server as down after this `DURATION` without a message")
+	for _, name := range []string{"silent-after", "exit-with-stdin", "cpu-profile"} {
+		_ = f.MarkHidden(name) // it is defined above
+	}
+	return cmd
+}
+
+// addStorageFlags defines a flag for each value of a server's storage.
+func addStorageFlags(f *pflag.FlagSet, s *config.Storage) {
+	*s = config.DefaultStorage()
+	for _, v := range s.Fields() {
+		f.Int64Var(v.Value, v.Flag, *v.Value, v.Meaning)
+	}
+}
+
+// effectiveStorage takes the values from the flags that were given, and the others from the configuration.
+func (a *App) effectiveStorage(f *pflag.FlagSet, given config.Storage) (config.Storage, error) {
+	s := a.Storage
+	if s == (config.Storage{}) { // the topology did not come from a file
+		s = config.DefaultStorage()
+	}
+	values := given.Fields()
+	for i, v := range s.Fields() {
+		if f.Changed(v.Flag) {
+			*v.Value = *values[i].Value
+		}
+		if err := v.Check("--" + v.Flag); err != nil {
+			return s, usageError("%v", err)
+		}
+	}
+	return s, nil
+}
+
+// storageOf gives a server's storage the form of its node.
+func storageOf(s config.Storage) daemon.Storage {
+	return daemon.Storage{
+		LogBytes: s.LogMemoryMiB << 20, IndexWindow: int(s.IndexWindow), IndexBytes: s.IndexMemoryMiB << 20,
+		FilterBytes: s.IndexFilterMiB << 20, HistoryBytes: s.HistoryMemoryMiB << 20, SegmentSize: s.LogSegmentMiB << 20,
+		CheckpointSize: s.CheckpointMiB << 20, MaxLogSize: s.MaxLogMiB << 20,
+	}
+}
+
+// runServer runs a server until it is told to end or cannot go on.
+func (a *App) runServer(ctx context.Context, s serverArgs) error {
+	me, cluster, err := a.findServer(s.ID, s.Port)
+	if err != nil {
+		return err
+	}
+	if err := checkFoundingMemory(cluster.Range); err != nil {
+		return err
+	}
+	memory := memoryLimit()
+	limitGarbage(memory)
+	s.MaxPrepared = preparedLimit(memory)
+	if s.SilentAfter <= 0 {
+		return usageError("--silent-after must be positive: %v", s.SilentAfter)
+	}
+	a.steady(s.LogFormat)
+	if s.Logger, err = newLogger(a.Err, s.LogLevel, s.LogFormat); err != nil {
+		return err
+	}
+	keys := initArgs{KeyFile: s.KeyFile, DataDir: s.DataDir}
+	if s.DataDir == "" {
+		s.DataDir = filepath.Join(defaultDataDir, me.ID.String())
+	}
+	if err := a.refuseOldData(s.DataDir); err != nil {
+		return err
+	}
+	if err := a.checkNewBank(); err != nil && isEmptyDir(s.DataDir) {
+		if !exists(cmp.Or(s.KeyFile, daemon.KeyFileOf(s.DataDir))) {
+			return err
+		}
+		s.Logger.Warn(err.Error()) // the server may be a replacement in an existing bank
+	}
+	if s.KeyFile != "" {
+		keys.DataDir = s.DataDir // it does not lie beside the key file
+	}
+	if s.LogFormat == "" && isTerminal(a.Err) {
+		_, err := os.Stat(s.DataDir)
+		s.Logger = peopleLogger(a.Err, s.Logger.Handler(), me, cluster, errors.Is(err, fs.ErrNotExist))
+	}
+	context.AfterFunc(ctx, func() { a.interrupted() }) // leaves the line with ^C
+	if s.CPUProfile != "" {
+		stopProfile, err := startProfile(s.CPUProfile)
+		if err != nil {
+			return err
+		}
+		defer stopProfile()
+	}
+	if s.ExitWithStdin {
+		go exitWith(a.In)
+	}
+	if planted.Built { // never in a program that is meant to be used: see package planted
+		bug, _ := planted.Named(a.Getenv(envName("planted")))
+		planted.Plant(bug.Bug)
+	}
+	shows := ""
+	if s.Metrics != "" {
+		url, stop, err := s.showMetrics(me, cluster.Shard)
+		if err != nil {
+			return err
+		}
+		defer stop()
+		shows = ". Metrics on " + url
+	}
+	s.Server, s.Topology, s.Version = me.ID, a.Topology, version
+	s.Ready = func(addr string) {
+		_, _ = fmt.Fprintf(a.Out, "server %s of %s, accounts %s, on %s. Data in %s%s\n", me.ID, cluster.Shard, cluster.Range, addr, s.DataDir, shows)
+		a.tellSystemd()
+	}
+	err = daemon.Run(ctx, s.Options)
+	if daemon.Emptied(err) { // it takes no part until somebody replaces it
+		s.Logger.Warn(err.Error())
+		s.Replace, s.Ready = true, nil
+		err = daemon.Run(ctx, s.Options)
+	}
+	if daemon.NoKey(err) || daemon.KeyLost(err) {
+		return a.keyFailure(err, fmt.Sprintf("server %s: %v", me.ID, err), keys)
+	}
+	return serverFailure(me, err)
+}
+
+// showMetrics serves the server's metrics until stop.
+func (s *serverArgs) showMetrics(me shard.Server, cluster shard.ID) (url string, stop func(), err error) {
+	_, text, err := net.SplitHostPort(me.Addr)
+	if err != nil {
+		return "", nil, err
+	}
+	port, err := strconv.Atoi(text)
+	if err != nil {
+		return "", nil, err
+	}
+	s.Monitor = daemon.NewMonitor()
+	r := newRegistry()
+	prometheus.WrapRegistererWith(prometheus.Labels{"server": me.ID.String(), "shard": cluster.String()}, r).MustRegister(s.Monitor)
+	return serveMetrics(metricsAddr(s.Metrics, port), r, s.Monitor.Ready)
+}
+
+// findServer returns the server that the arguments name.
+func (a *App) findServer(id, port string) (shard.Server, *shard.Cluster, error) {
+	n, err := strconv.ParseUint(id, 10, 32)
+	if err != nil {
+		return shard.Server{}, nil, usageError("not a server number: %q", id).hint("for example: raftbank server 1")
+	}
+	me, cluster, ok := a.Topology.Server(shard.ServerID(n))
+	if !ok {
+		return shard.Server{}, nil, usageError("the configuration has no server %d: its servers are %s", n, serverNumbers(a.Topology)).
+			hint("show it with: raftbank config")
+	}
+	_, want, err := net.SplitHostPort(me.Addr)
+	if err != nil {
+		return shard.Server{}, nil, usageError("address of server %d: %v", n, err)
+	}
+	if port != "" && port != want {
+		return shard.Server{}, nil, usageError("server %d has port %s in the configuration, not %s", n, want, port)
+	}
+	return me, cluster, nil
+}
+
+// serverNumbers lists the servers of a topology, cluster by cluster.
+func serverNumbers(t *shard.Topology) string {
+	var parts []string
+	for _, c := range t.Clusters {
+		var ids []string
+		for _, s := range c.Servers {
+			ids = append(ids, s.ID.String())
+		}
+		parts = append(parts, fmt.Sprintf("%s (%s)", strings.Join(ids, ", "), c.Shard))
+	}
+	return strings.Join(parts, ", ")
+}
+
+// exitWith ends the process when the stream does. Nothing needs cleaning up: a server may end at
+// any instruction.
+func exitWith(in io.Reader) {
+	_, _ = io.Copy(io.Discard, in)
+	pprof.StopCPUProfile() // does nothing if there is none
+	os.Exit(exitOK)
+}
+
+// serverFailure adds to a fatal error what it means for the data and what to do next.
+func serverFailure(me shard.Server, err error) error {
+	if err == nil || errors.Is(err, context.Canceled) {
+		return nil
+	}
+	text := fmt.Sprintf("server %s: %v", me.ID, err)
+	switch {
+	case errors.Is(err, transport.ErrPortInUse):
+		return usageError("%s", text).hint("check whether this server is already running: raftbank status. No data was changed")
+	case errors.Is(err, transport.ErrListen):
+		return usageError("%s", text).
+			hint("the address in the configuration, or in --listen, must belong to this machine. No data was changed")
+	case daemon.BadDirectory(err):
+		return usageError("%s", text).hint("no data was changed")
+	case daemon.Gone(err):
+		return failure(client.CodeInternal, "%s", text).hint("acknowledged transfers are stored on a majority of the servers; the cluster continues without this one")
+	case daemon.Lost(err):
+		return failure(client.CodeInternal, "%s", text).hint("the data of the other servers is unchanged, and the other clusters continue")
+	case daemon.Refused(err):
+		return failure(client.CodeInternal, "%s", text).
+			hint("this server has not voted or acknowledged anything; its cluster continues without it if a majority is running")
+	}
+	return failure(client.CodeInternal, "%s", text).
+		hint("acknowledged transfers are stored on a majority of the servers. Fix the cause, then start the server again")
+}

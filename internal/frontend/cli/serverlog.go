@@ -1,0 +1,147 @@
+package cli
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"log/slog"
+	"slices"
+	"sync"
+	"time"
+
+	"raftbank/internal/core/shard"
+	"raftbank/internal/server/daemon"
+)
+
+// newLogger builds the server's log for machines.
+func newLogger(w io.Writer, level, format string) (*slog.Logger, error) {
+	var l slog.Level
+	if err := l.UnmarshalText([]byte(level)); err != nil {
+		return nil, usageError("--log-level must be debug, info, warn or error, got %q", level)
+	}
+	o := &slog.HandlerOptions{Level: l}
+	switch format {
+	case "text", "":
+		return slog.New(slog.NewTextHandler(w, o)), nil
+	case "json":
+		return slog.New(slog.NewJSONHandler(w, o)), nil
+	}
+	return nil, usageError("--log-format must be text or json, got %q", format)
+}
+
+// peopleLog tells who sits before a server's terminal what happens to it: short lines, each fact once. Warnings and errors come as the
+// log has them. Everything else is detail, which --log-format text shows.
+type peopleLog struct {
+	slog.Handler // says what level is wanted
+	to           io.Writer
+	me           shard.ServerID
+	cluster      *shard.Cluster
+	isNew        bool // the server has no data yet
+
+	mu sync.Mutex // guards what follows
+	// told has the last line about each subject.
+	told   map[string]string
+	formed bool     // until then a silent server is waited for, not away
+	away   []string // servers
+}
+
+func peopleLogger(to io.Writer, level slog.Handler, me shard.Server, cluster *shard.Cluster, isNew bool) *slog.Logger {
+	return slog.New(&peopleLog{Handler: level, to: to, me: me.ID, cluster: cluster, isNew: isNew, told: map[string]string{}})
+}
+
+// WithAttrs keeps the handler: the attributes of all lines say which server it is, and the first line on the terminal does.
+func (l *peopleLog) WithAttrs([]slog.Attr) slog.Handler { return l }
+
+// Handle implements slog.Handler.
+func (l *peopleLog) Handle(_ context.Context, r slog.Record) error {
+	values := map[string]string{}
+	details := ""
+	r.Attrs(func(a slog.Attr) bool {
+		values[a.Key] = a.Value.String()
+		details += fmt.Sprintf(" %s=%s", a.Key, a.Value)
+		return true
+	})
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	subject, text := l.fact(r.Message, values)
+	if r.Level >= slog.LevelWarn {
+		subject, text = r.Message, r.Level.String()+": "+r.Message+details
+	}
+	if text == "" || l.told[subject] == text {
+		return nil
+	}
+	l.told[subject] = text
+	_, err := fmt.Fprintf(l.to, "%s  %s\n", r.Time.Format(time.TimeOnly), text)
+	return err
+}
+
+// fact words a message for people, and says what it is about. Of a detail the text is empty.
+func (l *peopleLog) fact(message string, values map[string]string) (subject, text string) {
+	switch values[daemon.EventKey] {
+	case daemon.EventWaitingForPeer:
+		if l.isNew {
+			message += ": a new cluster starts once all its servers are up"
+		}
+		return "start", message
+	case daemon.EventWaiting:
+		return "start", message
+	case daemon.EventJoined:
+		l.formed = true
+		return "away", l.awayText()
+	case daemon.EventElected:
+		return "leader", fmt.Sprintf("leads %s in term %s", l.cluster.Shard, values["term"])
+	case daemon.EventFollowing:
+		return "leader", fmt.Sprintf("follows server %s in term %s", values["leader"], values["term"])
+	case daemon.EventDeposed:
+		return "leader", "is no longer the leader"
+	case daemon.EventPeerDown:
+		if l.ours(values["peer"]) && !slices.Contains(l.away, values["peer"]) {
+			l.away = append(l.away, values["peer"])
+		}
+		return "away", l.awayText()
+	case daemon.EventPeerUp:
+		l.away = slices.DeleteFunc(l.away, func(id string) bool { return id == values["peer"] })
+		return "away", l.awayText()
+	case daemon.EventFetching:
+		return "fetch", "is too far behind and is fetching a checkpoint from server " + values["from"]
+	case daemon.EventStopping:
+		return "end", "stopping"
+	}
+	return "", ""
+}
+
+// ours reports whether a server is of this cluster: the links to others are needed seldom.
+func (l *peopleLog) ours(id string) bool {
+	return slices.ContainsFunc(l.cluster.Servers, func(s shard.Server) bool { return s.ID.String() == id })
+}
+
+// awayText says which servers of the cluster are away, and whether the others suffice.
+func (l *peopleLog) awayText() string {
+	if !l.formed {
+		return ""
+	}
+	if len(l.away) == 0 {
+		if l.told["away"] == "" {
+			return ""
+		}
+		return "all servers of " + l.cluster.Shard.String() + " are up"
+	}
+	var others []string
+	for _, s := range l.cluster.Servers {
+		if id := s.ID.String(); s.ID != l.me && !slices.Contains(l.away, id) {
+			others = append(others, id)
+		}
+	}
+	slices.Sort(l.away)
+	gone := "server " + listed(l.away) + " is unreachable"
+	if len(l.away) > 1 {
+		gone = "servers " + listed(l.away) + " are unreachable"
+	}
+	switch {
+	case 2*len(l.away) >= len(l.cluster.Servers):
+		return gone + ": " + l.cluster.Shard.String() + " has no majority and is waiting"
+	case len(others) == 1:
+		return gone + "; the cluster still has a majority with server " + others[0]
+	}
+	return gone + "; the cluster still has a majority with servers " + listed(others)
+}

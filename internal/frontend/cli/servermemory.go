@@ -1,0 +1,60 @@
+package cli
+
+import (
+	"os"
+	"reflect"
+	"regexp"
+	"runtime/debug"
+	"strconv"
+
+	"raftbank/internal/core/ledger"
+	"raftbank/internal/core/shard"
+)
+
+// memoryLimit returns the smallest memory limit, in bytes, that Linux sets for this process or its
+// container. It returns 0 if none is known.
+func memoryLimit() (limit uint64) {
+	for path, pattern := range map[string]string{
+		"/proc/self/limits":         `Max data size +(\d+)`,
+		"/sys/fs/cgroup/memory.max": `^(\d+)`,
+	} {
+		text, _ := os.ReadFile(path) // other systems have no such file
+		if m := regexp.MustCompile(pattern).FindSubmatch(text); m != nil {
+			if n, err := strconv.ParseUint(string(m[1]), 10, 64); err == nil && (limit == 0 || n < limit) {
+				limit = n
+			}
+		}
+	}
+	return limit
+}
+
+// limitGarbage makes the garbage collector keep the process within three quarters of its memory
+// limit, unless GOMEMLIMIT is set. By default the heap grows to twice the live data, so a server
+// would run out of memory with half of it unused. The last quarter is for fragmentation and for
+// what is allocated during a collection.
+func limitGarbage(limit uint64) {
+	if limit != 0 && os.Getenv("GOMEMLIMIT") == "" {
+		debug.SetMemoryLimit(int64(limit / 4 * 3))
+	}
+}
+
+// preparedLimit returns how many prepared transfers a server with a memory limit may accept, or 0
+// if the default fits. They pile up while another cluster is down, which must not end this one too.
+func preparedLimit(limit uint64) int {
+	const bytesEach = 4 << 10 // a plain one takes up to 1.7 KiB; the rest is for accounts and caches
+	if limit/bytesEach >= 1_000_000 {
+		return 0
+	}
+	return int(limit / bytesEach)
+}
+
+// checkFoundingMemory refuses to start a server whose founding accounts alone exceed its memory
+// limit. It would create the bank and then run out of memory at every start.
+func checkFoundingMemory(accounts shard.Range) error {
+	need, limit := accounts.Len()*uint64(reflect.TypeFor[ledger.Account]().Size()), memoryLimit()
+	if limit == 0 || need <= limit {
+		return nil
+	}
+	return usageError("the %s founding accounts of this server need more than %s MiB of memory, but the process is limited to %s MiB",
+		count(accounts.Len()), count(need>>20), count(limit>>20)).hint("raise the memory limit, or configure a new bank with fewer accounts per cluster")
+}

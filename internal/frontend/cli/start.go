@@ -1,0 +1,228 @@
+package cli
+
+import (
+	"context"
+	"errors"
+	"io"
+	"net"
+	"os"
+	"path/filepath"
+	"strconv"
+	"strings"
+	"syscall"
+	"time"
+
+	"github.com/cockroachdb/pebble/v2/vfs"
+	"github.com/spf13/cobra"
+
+	"raftbank/internal/storage/datadir"
+)
+
+// startLockName is the file in the data directory that a running start keeps locked.
+const startLockName = "start.lock"
+
+// startArgs are the arguments of start.
+type startArgs struct {
+	DataDir  string // holds bank.key and one subdirectory per server
+	Listen   string
+	Port     int
+	TLS      tlsArgs
+	LogLevel string
+
+	certificate *portCertificate // loaded from TLS; nil: none was given
+}
+
+// newStartCmd builds the command start.
+func newStartCmd(a *App) *cobra.Command {
+	var s startArgs
+	cmd := a.newCommand("start", "Run a bank on this machine, with HTTP API and console",
+		"Starts every server of the bank as a child process and serves the HTTP API and the web console until Ctrl-C or SIGTERM. "+
+			"The data is kept, and the next start continues with it. A server that crashes is restarted.\n\n"+
+			"The configuration is the file given with --config, or else bank.toml in the data directory, or else the default: "+
+			"nine servers on ports 9001-9009. All of its servers must be on this machine.\n\n"+
+			"On a loopback address, a new bank is open: requests need no token. With any other --listen address, a new bank is "+
+			"protected: it uses TLS and requires tokens, and the first token is written to admin.token in the data directory. "+
+			"An existing open bank is never served beyond loopback.",
+		func(ctx context.Context, _ []string) error { return a.runStart(ctx, s) })
+	cmd.Example = "  raftbank start\n  raftbank start --data-dir /srv/bank --port 8080\n  raftbank start --listen 0.0.0.0"
+	// The default configuration depends on --data-dir.
+	cmd.Annotations = map[string]string{needsNoConfig: ""}
+	f := cmd.Flags()
+	f.StringVar(&s.DataDir, "data-dir", defaultDataDir, "`DIR` for the bank's key and one subdirectory per server")
+	f.StringVar(&s.Listen, "listen", "127.0.0.1", "serve HTTP on interface `HOST`")
+	f.IntVar(&s.Port, "port", clientPort, "serve HTTP on port `N`")
+	f.BoolVar(&s.TLS.PlainHTTP, "plain-http", false, plainHTTPUsage)
+	s.TLS.addCertificateFlags(f)
+	f.StringVar(&s.LogLevel, "log-level", "warn", "`LEVEL` of the servers' log on stderr: debug, info, warn or error")
+	return cmd
+}
+
+// runStart runs the bank until ctx ends or the bank cannot continue.
+func (a *App) runStart(ctx context.Context, s startArgs) error {
+	if err := a.configureStart(&s); err != nil {
+		return err
+	}
+	// The servers would refuse too, but by then this process would have written to the directory.
+	for _, server := range a.Topology.Servers() {
+		if err := a.refuseOldData(filepath.Join(s.DataDir, server.ID.String())); err != nil {
+			return err
+		}
+	}
+	lock, err := a.claim(s)
+	if err != nil {
+		return err
+	}
+	defer func() { _ = lock.Close() }()
+	access, err := a.prepareAccess(s)
+	if err != nil {
+		return err
+	}
+	a.steady("text")
+	servers, err := newLocalBank(a, s)
+	if err != nil {
+		return err
+	}
+	defer servers.sup.stopAll()
+	err = servers.start(ctx, access)
+	if err == nil {
+		err = a.serveStarted(ctx, s, access, servers)
+	}
+	if ctx.Err() == nil {
+		return err
+	}
+	a.interrupted() // ends the line that shows ^C
+	servers.sup.stopAll()
+	a.notef("Stopped. The data remains in %s", s.DataDir)
+	return nil
+}
+
+// configureStart checks the flags and loads the configuration.
+func (a *App) configureStart(s *startArgs) (err error) {
+	switch {
+	case s.Port < 1 || s.Port > 65535:
+		return usageError("--port must be between 1 and 65535, got %d", s.Port)
+	case s.DataDir == "":
+		return usageError("--data-dir is empty")
+	}
+	s.Listen = strings.Trim(s.Listen, "[]")
+	if _, err := newLogger(io.Discard, s.LogLevel, "text"); err != nil {
+		return err
+	}
+	if s.certificate, err = s.TLS.certificate(); err != nil {
+		return err
+	}
+	// restore and demo leave the bank's configuration beside its data.
+	if own := filepath.Join(s.DataDir, "bank.toml"); a.ConfigPath == "" && exists(own) {
+		a.ConfigPath = own
+	}
+	return a.loadConfig()
+}
+
+// claim locks the data directory and checks that every port is free. An existing directory is
+// locked first, because a second start finds the ports taken too. A new one is created last, so
+// that a failed start leaves nothing behind.
+func (a *App) claim(s startArgs) (io.Closer, error) {
+	if !exists(s.DataDir) {
+		if err := a.checkPorts(s); err != nil {
+			return nil, err
+		}
+		return lockBank(s.DataDir)
+	}
+	lock, err := lockBank(s.DataDir)
+	if err != nil {
+		return nil, err
+	}
+	if err := a.checkPorts(s); err != nil {
+		_ = lock.Close()
+		return nil, err
+	}
+	return lock, nil
+}
+
+// lockBank creates the data directory if necessary and locks it against another start.
+func lockBank(dir string) (io.Closer, error) {
+	var file *os.File
+	err := datadir.MakeDir(vfs.Default, dir)
+	if err == nil {
+		file, err = os.OpenFile(filepath.Join(dir, startLockName), os.O_RDWR|os.O_CREATE, 0o600)
+	}
+	if err != nil {
+		return nil, usageError("cannot use data directory %s: %v", dir, err).hint("choose a writable directory with --data-dir DIR")
+	}
+	if lockedByOther(file) {
+		_ = file.Close()
+		return nil, usageError("data directory %s is in use by another raftbank start", dir).
+			hint("stop that process first, or choose another directory with --data-dir DIR")
+	}
+	return file, nil
+}
+
+// checkPorts reports the first address of the bank on which this machine cannot listen.
+func (a *App) checkPorts(s startArgs) error {
+	var held []net.Listener // until the end, so that a port that is named twice is noticed
+	defer func() {
+		for _, l := range held {
+			_ = l.Close()
+		}
+	}()
+	for _, server := range a.Topology.Servers() {
+		l, err := net.Listen("tcp", server.Addr)
+		if errors.Is(err, syscall.EADDRINUSE) {
+			return usageError("address %s of server %s is already in use", server.Addr, server.ID).
+				hint("stop the bank or program that uses it, or give this bank other ports with --config FILE")
+		} else if err != nil {
+			return usageError("server %s cannot listen on %s: %v", server.ID, server.Addr, err).
+				hint("this command runs all servers on this machine; for a bank on several machines, use: raftbank server ID")
+		}
+		held = append(held, l)
+	}
+	l, err := net.Listen("tcp", net.JoinHostPort(s.Listen, strconv.Itoa(s.Port)))
+	if errors.Is(err, syscall.EADDRINUSE) {
+		return usageError("HTTP port %d is already in use", s.Port).hint("choose another with --port N")
+	} else if err != nil {
+		return usageError("cannot serve HTTP: %v", err).hint("--listen takes an address of this machine, without a port")
+	}
+	return l.Close()
+}
+
+// serveStarted serves HTTP and keeps the servers running until ctx ends or a cluster is lost.
+func (a *App) serveStarted(ctx context.Context, s startArgs, access *bankAccess, servers *localBank) error {
+	stop, err := a.serveStartedHTTP(s, access)
+	if err != nil {
+		return err
+	}
+	defer stop()
+	if err := a.announce(s, access); err != nil {
+		return err
+	}
+	a.tellSystemd()
+	lost, end := servers.keepRunning(ctx)
+	defer end()
+	select {
+	case <-ctx.Done():
+		return nil
+	case err := <-lost:
+		return err
+	}
+}
+
+// serveStartedHTTP opens the HTTP port with a fresh token of its own.
+func (a *App) serveStartedHTTP(s startArgs, access *bankAccess) (stop func(), err error) {
+	latest := access.renewing(time.Now)
+	token, err := latest()
+	if err != nil {
+		return nil, err
+	}
+	port := portOptions{Host: s.Listen, Port: s.Port, Certificate: s.certificate, Token: token, Latest: latest, LimitMemory: true}
+	if !s.TLS.PlainHTTP {
+		port.Authority = access.authority
+	}
+	_, stop, err = a.serveClient(port)
+	return stop, err
+}
+
+// exists reports whether a file or directory can be found at path.
+func exists(path string) bool {
+	_, err := os.Stat(path)
+	return err == nil
+}

@@ -1,0 +1,326 @@
+package cli
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"raftbank/client"
+	"raftbank/internal/client/clienthook"
+)
+
+// watchEvery is the time between two looks of status --watch.
+const watchEvery = time.Second
+
+func newStatusCmd(a *App) *cobra.Command {
+	var watch bool
+	var wait time.Duration
+	cmd := a.newCommand("status", "Show each cluster's leader and which servers are down",
+		"For each cluster, shows the leader, its term and log index, and the state of the other servers. It then "+
+			"reports whether any one machine can be stopped now without making a cluster unavailable, and when the "+
+			"last backup was taken. If all servers run on one machine, it reports this for any one server instead.\n\n"+
+			"Use --wait between the steps of a rolling restart. It waits until any one machine can be stopped, for up "+
+			"to 10 minutes. To set another limit, write it with an equals sign: --wait=1h. If the bank is too small "+
+			"ever to tolerate the loss of a machine, the wait ends once all servers are up to date.\n\n"+
+			"The exit code is 0 even if some servers are down. It is 4 if no server answers or if --wait times out.",
+		func(ctx context.Context, _ []string) error {
+			if wait != 0 {
+				if err := a.waitForSpare(ctx, wait); err != nil {
+					return err
+				}
+			}
+			if watch {
+				return a.watchStatus(ctx)
+			}
+			return a.runStatus(ctx)
+		})
+	cmd.Flags().BoolVarP(&watch, "watch", "w", false, "refresh every second until interrupted")
+	cmd.Flags().DurationVar(&wait, "wait", 0, "wait up to `DURATION` until any one machine can be stopped")
+	cmd.Flag("wait").NoOptDefVal = "10m"
+	cmd.Example = "  raftbank status\n  raftbank status --wait=1h"
+	return cmd
+}
+
+// waitForSpare returns once any one machine may be stopped, or all take part and there is none to spare. It fails if that takes longer than most.
+func (a *App) waitForSpare(ctx context.Context, most time.Duration) error {
+	c, done, err := a.open(clienthook.Hook{})
+	if err != nil {
+		return err
+	}
+	defer done()
+	defer a.progress("")
+	ctx, cancel := context.WithTimeout(ctx, most)
+	defer cancel()
+	for last := ""; ; {
+		v, err := c.Status(ctx)
+		switch said, settled := spare(v); {
+		case errors.Is(ctx.Err(), context.DeadlineExceeded):
+			return failure(client.CodeUnavailable, "waited for %s. %s", most, cmp.Or(last, "No server has answered")).
+				hint("to see which servers are down, run: raftbank status")
+		case ctx.Err() != nil:
+			return ctx.Err()
+		case v.Error != nil && v.Error.Code == client.CodeUnauthorised:
+			return v.Error
+		case err == nil && v.Error == nil && settled:
+			return nil
+		default:
+			if a.progress(said); said != last && !isTerminal(a.Err) { // in a script it must not look like a hang
+				a.notef("waiting. %s", strings.TrimSpace(said))
+			}
+			last = said
+		}
+		select {
+		case <-ctx.Done():
+		case <-time.After(replaceEvery):
+		}
+	}
+}
+
+// watchStatus prints the state of every server again and again until ctx ends, which is then success.
+func (a *App) watchStatus(ctx context.Context) error {
+	if a.Format == FormatJSON {
+		return usageError("--watch cannot be used with -o json, which prints a single value").hint("use -o jsonl")
+	}
+	out := a.Out
+	for ctx.Err() == nil {
+		var screen bytes.Buffer
+		a.Out = &screen
+		err := a.runStatus(ctx)
+		a.Out = out
+		if ctx.Err() != nil && screen.Len() == 0 {
+			break
+		}
+		if isTerminal(out) && a.Format == FormatTable { // each look takes the place of the one before
+			_, _ = fmt.Fprint(out, "\x1b[H\x1b[2J")
+		}
+		_, _ = out.Write(screen.Bytes())
+		if err != nil && ctx.Err() == nil {
+			a.report(err)
+		}
+		select {
+		case <-ctx.Done():
+		case <-time.After(watchEvery):
+		}
+	}
+	return nil
+}
+
+// runStatus prints the state of every server.
+func (a *App) runStatus(ctx context.Context) error {
+	c, done, err := a.open(clienthook.Hook{})
+	if err != nil {
+		return err
+	}
+	defer done()
+	v, err := c.Status(ctx)
+	if v.Error != nil && v.Error.Code == client.CodeUnauthorised { // nothing is known then, also not who is down
+		return v.Error
+	}
+	up := false
+	for i := range v.Shards {
+		for j := range v.Shards[i].Servers {
+			s := &v.Shards[i].Servers[j]
+			if s.Cause == client.CauseNotServing {
+				s.Role, s.Note = "waiting", s.Detail
+			}
+			up = up || s.Up || s.Role == "waiting"
+		}
+	}
+	if err == nil && !up {
+		err = a.noServerAtAll(v.Error)
+	}
+	return a.answer(&v, &v.Error, err, func(w io.Writer) {
+		if a.Format == FormatTable {
+			a.statusText(w, v)
+			return
+		}
+		a.statusRows(w, v)
+		for _, note := range clockNotes(v) {
+			a.notef("%s", note)
+		}
+		if v.Error == nil && a.Format == FormatPlain {
+			a.notef("%s", spareText(v)+a.backupText(v.Backup()))
+		}
+	})
+}
+
+// statusRows prints one row per server.
+func (a *App) statusRows(w io.Writer, v client.Status) {
+	var rows [][]string
+	for _, sh := range v.Shards {
+		for _, s := range sh.Servers {
+			row := []string{sh.Cluster, sh.First + "-" + sh.Last, fmt.Sprint(s.Server), s.Addr}
+			switch {
+			case s.Up:
+				row = append(row, s.Role, fmt.Sprint(s.Term), fmt.Sprint(s.Commit), fmt.Sprint(s.Applied), fmt.Sprint(s.Prepared), s.Note)
+			case s.Role == "waiting":
+				row = append(row, s.Role, "", "", "", "", s.Note)
+			default:
+				row = append(row, "down", "", "", "", "", s.Detail)
+			}
+			rows = append(rows, row)
+		}
+	}
+	a.grid(w, "cluster accounts >server addr role #term #commit #applied #prepared note", "", rows)
+}
+
+// statusText prints one line per cluster: who leads, who follows, who does not; then what servers say, and what may still fail.
+func (a *App) statusText(w io.Writer, v client.Status) {
+	var rows [][]string
+	var notes []string
+	for _, sh := range v.Shards {
+		leader, term, index := sh.LeadingServer(), "", ""
+		row := []string{sh.Cluster, sh.First + "-" + sh.Last, "no leader", "", ""}
+		if leader != nil {
+			term, index = fmt.Sprintf(", term %d", leader.Term), "entry "+count(leader.Commit)
+			row[2] = fmt.Sprintf("server %d leads%s", leader.Server, term)
+		}
+		var follow, away []string
+		for _, s := range sh.Servers {
+			name := fmt.Sprint(s.Server)
+			switch {
+			case leader != nil && s.Server == leader.Server:
+			case s.Up && s.Role == "follower" && lacks(s, leader) > 0:
+				away = append(away, name+" is "+count(lacks(s, leader))+" entries behind")
+			case s.Up && s.Role == "follower":
+				follow = append(follow, name)
+			case s.Up && s.Role == "leader": // cut off, and does not know it yet
+				away = append(away, fmt.Sprintf("%s in term %d", name, s.Term))
+			case s.Up:
+				away = append(away, name+" "+s.Role)
+			case s.Role == "waiting":
+				away = append(away, name+" waiting")
+			case s.Cause == client.CauseOldServer:
+				away = append(away, name+" TOO OLD")
+			default:
+				away = append(away, name+" DOWN"+a.downFor(s.Server))
+			}
+			if s.Note != "" && (s.Up || s.Role == "waiting") {
+				notes = append(notes, s.Detail)
+			}
+		}
+		if len(follow) > 0 {
+			row[3] = strings.Join(follow, ", ") + " follow"
+			if len(follow) == 1 {
+				row[3] += "s"
+			}
+		}
+		row[4] = strings.Join(away, ", ")
+		rows = append(rows, append(row, index))
+	}
+	a.grid(w, ". >. . . . .index", "index", rows)
+	for _, note := range append(notes, clockNotes(v)...) {
+		_, _ = fmt.Fprintln(w, "  "+note)
+	}
+	if v.Error == nil {
+		if u := v.Upgrade(); u.Next != "" {
+			_, _ = fmt.Fprintln(w, "  An upgrade is in progress. For the next step, run: "+a.command("upgrade"))
+		} else if len(u.Versions) > 1 {
+			_, _ = fmt.Fprintln(w, "  The servers run different versions. For details, run: "+a.command("upgrade"))
+		}
+		_, _ = fmt.Fprintln(w, "  "+spareText(v)+a.backupText(v.Backup()))
+	}
+}
+
+// backupText says when the last backup was taken. A bank that has none may be one to play with.
+func (a *App) backupText(last time.Time) string {
+	if token, _ := a.token(); last.IsZero() && token == "" { // a bank to play with, as a rule
+		return ""
+	}
+	if last.IsZero() {
+		return ". No backup yet"
+	}
+	return ". Last backup: " + a.clockText(last.UnixNano())
+}
+
+// downFor says how long a server of the demo has been down.
+func (a *App) downFor(server int) string {
+	if a.Faults == nil {
+		return ""
+	}
+	since := a.Faults.DownSince(server)
+	if down := a.now().Sub(since); !since.IsZero() && down >= time.Second {
+		return fmt.Sprintf(" for %.0f s", down.Seconds())
+	}
+	return ""
+}
+
+// mostBehind is how many entries a follower may lack and still be of use at once. Under load the answers of one look lie apart.
+const mostBehind = 1000
+
+// lacks returns how many entries a follower is behind, if that is too many.
+func lacks(s client.ServerStatus, leader *client.ServerStatus) uint64 {
+	if leader == nil || s.Applied+mostBehind >= leader.Commit {
+		return 0
+	}
+	return leader.Commit - s.Applied
+}
+
+// spareText is the text of spare.
+func spareText(v client.Status) string {
+	text, _ := spare(v)
+	return text
+}
+
+// spare says whether the bank serves all accounts whichever machine is stopped now, or why not. Where all servers run on one
+// machine, each of them counts as one. settled: waiting cannot change the answer, since no cluster lacks a leader or a server that it needs.
+func spare(v client.Status) (text string, settled bool) {
+	hosts := map[string]bool{}
+	host := func(s client.ServerStatus) string { return s.Addr[:strings.LastIndexByte(s.Addr, ':')] }
+	for _, sh := range v.Shards {
+		for _, s := range sh.Servers {
+			hosts[host(s)] = true
+		}
+	}
+	what := "machine"
+	if len(hosts) == 1 {
+		what, host = "server", func(s client.ServerStatus) string { return s.Addr }
+	}
+	var leaderless, why []string
+	var needed []int // servers
+	for _, sh := range v.Shards {
+		leader := sh.LeadingServer()
+		if leader == nil {
+			leaderless = append(leaderless, sh.Cluster)
+			continue
+		}
+		var away []int
+		most, on := 0, map[string]int{} // servers that take part, by machine
+		for _, s := range sh.Servers {
+			if s.Server != leader.Server && (!s.Up || s.Role != "follower" || s.Leader == nil || lacks(s, leader) > 0) {
+				away = append(away, s.Server)
+				continue
+			}
+			on[host(s)]++
+			most = max(most, on[host(s)])
+		}
+		switch left := len(sh.Servers) - len(away) - most; {
+		case 2*left > len(sh.Servers):
+		case len(away) > 0:
+			needed = append(needed, away...)
+		default:
+			why = append(why, sh.Cluster+" has none to spare")
+		}
+	}
+	switch len(leaderless) {
+	case 0:
+	case 1:
+		why = append(why, leaderless[0]+" has no leader")
+	default:
+		why = append(why, listed(leaderless)+" have no leader")
+	}
+	if len(needed) > 0 {
+		why = append(why, "it needs "+serversText(needed))
+	}
+	if len(why) > 0 {
+		return fmt.Sprintf("Any one %s may be stopped now: no, %s", what, listed(why)), len(leaderless)+len(needed) == 0
+	}
+	return fmt.Sprintf("Any one %s may be stopped now: yes", what), true
+}

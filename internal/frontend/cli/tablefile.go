@@ -1,0 +1,194 @@
+package cli
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"strings"
+	"time"
+
+	"github.com/spf13/pflag"
+
+	"raftbank/internal/frontend/report"
+	"raftbank/internal/text/excerpt"
+	"raftbank/internal/text/payfile"
+)
+
+// Limits on the lines that a summary names.
+const (
+	linesShown   = 50   // bad lines, for people
+	linesListed  = 1000 // lines and ids of one kind, in JSON
+	previewLines = 10   // of --dry-run
+)
+
+// tableAccounts bounds the names that the client caches while it works through a file.
+const tableAccounts = 1 << 16
+
+// tableArgs are the arguments that file-transfer and account import share.
+type tableArgs struct {
+	File        string // "-" is standard input
+	Columns     []string
+	Sheet       string
+	DecimalMark string
+	DateOrder   string
+	From        string // the payer of every line; "": the file names the payers
+	DryRun      bool
+}
+
+func (t *tableArgs) addFlags(f *pflag.FlagSet, keys string) {
+	f.StringSliceVar(&t.Columns, "columns", nil, "`KEY=COLUMN` pairs that say what the columns are; KEY is "+keys+" or ignore, and COLUMN is a header, a letter, a number, or empty for none")
+	f.StringVar(&t.Sheet, "sheet", "", "read the sheet with this `NAME` or number from a workbook that has several")
+	f.StringVar(&t.DecimalMark, "decimal-mark", "", "the `CHARACTER` before the cents, . or , (needed only for amounts such as 1,234)")
+	f.BoolVar(&t.DryRun, "dry-run", false, "check the file, show its first lines and the total per currency, and change nothing")
+}
+
+// flags returns the flags with which the file is read in the same way again.
+func (t *tableArgs) flags() (line string) {
+	for _, c := range t.Columns {
+		if strings.ContainsAny(c, `,"`) {
+			c = `"` + strings.ReplaceAll(c, `"`, `""`) + `"`
+		}
+		line += " --columns " + shellWord(c)
+	}
+	for _, f := range [][2]string{{"from", t.From}, {"sheet", t.Sheet}, {"decimal-mark", t.DecimalMark}, {"date-order", t.DateOrder}} {
+		if f[1] != "" {
+			line += " --" + f[0] + " " + shellWord(f[1])
+		}
+	}
+	return line
+}
+
+// readTable opens the file and has read read it, with progress.
+func (a *App) readTable(t *tableArgs, read func(io.Reader, payfile.Options) error) error {
+	o := payfile.Options{Columns: t.Columns, Sheet: t.Sheet, From: t.From, Unitless: a.Topology.Currency == 0, DateOrder: payfile.DateOrder(t.DateOrder)}
+	o.IsCurrency = func(code string) bool { return code == a.Topology.Currency.String() || a.isCurrency(code) }
+	switch t.DecimalMark {
+	case "":
+	case ".", ",":
+		o.DecimalMark = t.DecimalMark[0]
+	default:
+		return usageError("invalid --decimal-mark %q: must be . or ,", t.DecimalMark)
+	}
+	if o.DateOrder != "" && o.DateOrder != payfile.DayFirst && o.DateOrder != payfile.MonthFirst {
+		return usageError("invalid --date-order %q: must be dmy or mdy", t.DateOrder)
+	}
+	o.Progress = func(line int) { a.progress("reading line " + count(line)) }
+	in := a.In
+	if t.File != "-" {
+		file, err := os.Open(a.locate(t.File))
+		if err != nil {
+			return usageError("%v", err)
+		}
+		defer func() { _ = file.Close() }()
+		in = file
+	}
+	err := read(in, o)
+	a.progress("")
+	switch {
+	case errors.Is(err, context.Canceled):
+		return failure(codeInterrupted, "interrupted while reading %s; nothing was sent", t.File)
+	case err != nil:
+		return usageError("cannot read %s: %v. Nothing was sent", t.File, err)
+	}
+	return nil
+}
+
+// explainTable says how a file was understood. The warning about an unclear header is printed in
+// every format, even with --quiet.
+func (a *App) explainTable(file string, s *payfile.Summary, thing string) (v report.Reading) {
+	name := func(c payfile.Column) string {
+		if c.Header == "" {
+			return "column " + c.Letter
+		}
+		return fmt.Sprintf("%s (%s)", quote(c.Header), c.Letter)
+	}
+	var used []string
+	for _, c := range s.Columns {
+		text := c.Role + " " + name(c)
+		if c.Unit != "" {
+			text += " in " + c.Unit
+		}
+		used = append(used, text)
+	}
+	for _, c := range s.Ignored {
+		v.Ignored = append(v.Ignored, name(c))
+	}
+	for _, sheet := range s.OtherSheets {
+		v.Ignored = append(v.Ignored, "sheet "+quote(sheet))
+	}
+	if len(used)+len(v.Ignored) > 0 {
+		if v.Understood = plural(s.Entries, thing); s.Problems.Count > 0 {
+			v.Understood = "read as " + thing + "s"
+		}
+		if s.Sheet != "" {
+			v.Understood += " on sheet " + quote(s.Sheet)
+		}
+		if len(used) > 0 {
+			v.Understood += ": " + strings.Join(used, ", ")
+		}
+		if len(v.Ignored) > 0 {
+			v.Understood += "; ignored: " + strings.Join(v.Ignored, ", ")
+		}
+	}
+	v.SkippedRows = problemLines(file, s.Skipped)
+	if !a.Format.json() {
+		if v.Understood != "" {
+			a.notef("%s: %s", file, v.Understood)
+		}
+		for _, p := range s.Skipped {
+			a.notef("%s:%d: skipped %s", file, p.Line, p.Text)
+		}
+	}
+	if s.EncodingWarning != "" {
+		a.tellf("warning: %s: %s", file, s.EncodingWarning)
+	}
+	if v.Warning = s.Guess; s.Guess != "" {
+		a.tellf("warning: %s: %s", file, s.Guess)
+	}
+	return v
+}
+
+// confirmGuess asks a user at a terminal whether an unclear header was read correctly.
+func (a *App) confirmGuess(ctx context.Context, t *tableArgs, s *payfile.Summary) error {
+	if s.Guess == "" || t.DryRun || t.File == "-" || !isTerminal(a.In) || !isTerminal(a.Err) {
+		return nil
+	}
+	_, _ = fmt.Fprint(a.Err, "Is that correct? [y/N] ")
+	answer, _ := readUntil(ctx, func() (line string, err error) {
+		// One byte at a time, so that nothing is taken from the shell's next command.
+		for b := make([]byte, 1); err == nil && b[0] != '\n' && b[0] != '\r'; line += string(b) {
+			_, err = a.In.Read(b)
+		}
+		return line, err
+	})
+	if answer = strings.ToLower(strings.TrimSpace(answer)); answer != "y" && answer != "yes" {
+		return usageError("the columns of %s were not confirmed; nothing was sent", t.File).hint("name them with --columns")
+	}
+	return nil
+}
+
+// problemLines formats problems as file:line: text.
+func problemLines(file string, problems []payfile.Problem) (lines []string) {
+	for _, p := range problems {
+		lines = append(lines, fmt.Sprintf("%s:%d: %s", file, p.Line, excerpt.Message(p.Text)))
+	}
+	return lines
+}
+
+// tellBadLines prints the first bad lines, unless they are part of the JSON output.
+func (a *App) tellBadLines(lines []string) {
+	if a.Format.json() {
+		return
+	}
+	for _, text := range lines[:min(len(lines), linesShown)] {
+		a.tellf("%s", text)
+	}
+	if len(lines) > linesShown {
+		a.tellf("more lines are not shown; for a longer list, add --dry-run -o json")
+	}
+}
+
+// rate formats how many things were done per second.
+func rate(n int, took time.Duration) string { return count(int(perSecond(n, took))) + "/s" }

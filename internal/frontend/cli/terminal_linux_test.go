@@ -1,0 +1,46 @@
+package cli
+
+import (
+	"fmt"
+	"io"
+	"strings"
+	"testing"
+	"time"
+
+	"raftbank/client"
+	"raftbank/internal/client/clienthook"
+	"raftbank/lab/process"
+)
+
+// TestProgressIsNoData runs a file on a terminal: as JSON the progress stood between the lines, and its rate was nonsense at first.
+func TestProgressIsNoData(t *testing.T) {
+	var file strings.Builder
+	for i := range 500 {
+		fmt.Fprintf(&file, "%d %d 1\n", 2*i+1, 2*i+2)
+	}
+	for format, shown := range map[string]bool{"jsonl": false, "table": true} {
+		user, program, err := process.Terminal()
+		if err != nil {
+			t.Skip(err)
+		}
+		a := NewApp(strings.NewReader(file.String()), program, program)
+		a.Getenv = func(string) string { return "" }
+		a.ids.file = ""
+		b := newFakeBank("")
+		a.connect = func(clienthook.Hook, client.Options) (bank, error) { return b, nil }
+		begin, looks := a.now(), 0
+		a.now = func() time.Time { looks++; return begin.Add(time.Duration(looks) * time.Second) }
+		read := make(chan string)
+		go func() {
+			text, _ := io.ReadAll(user) // ends with an error, as terminals do
+			read <- string(text)
+		}()
+		code := a.main(t.Context(), []string{"file-transfer", "-", "--batch", "x", "-o", format})
+		_ = program.Close()
+		text := <-read
+		_ = user.Close()
+		if code != exitOK || strings.Contains(text, "of 500 lines") != shown || strings.Contains(text, "\x1b[K") && !shown {
+			t.Errorf("%s: exit %d\n%q", format, code, text)
+		}
+	}
+}

@@ -1,0 +1,264 @@
+package cli
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"io"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+
+	"raftbank/client"
+	"raftbank/internal/client/clienthook"
+	"raftbank/internal/frontend/report"
+	"raftbank/internal/network/keys"
+	"raftbank/internal/server/daemon"
+	"raftbank/internal/text/textenc"
+)
+
+// token returns the token for the bank, "" if none is given: from the file of --token-file, else from the variable. The demo's
+// bank wants none. If the token expires soon, the first call prints a warning, also with --quiet:
+// scheduled jobs use that flag, and need the warning most.
+func (a *App) token() (string, error) {
+	token, err := a.readToken()
+	if warning := expiryWarning(token, time.Now()); warning != "" && a.warnExpiry != nil {
+		a.warnExpiry.Do(func() { _, _ = fmt.Fprintln(a.Err, warning) })
+	}
+	return token, err
+}
+
+// readToken is token without the warning.
+func (a *App) readToken() (string, error) {
+	switch {
+	case a.Files != "":
+		return "", nil
+	case a.TokenFile == "":
+		return keys.Clean(a.Getenv(envName("token"))), nil
+	}
+	return readTokenFile(a.TokenFile)
+}
+
+// tokenFileMaxBytes leaves ample space for white space around a token.
+const tokenFileMaxBytes = 64 << 10
+
+// readTokenFile returns the token in the file of --token-file.
+func readTokenFile(path string) (string, error) {
+	text, err := textenc.ReadFile(path, tokenFileMaxBytes)
+	if err != nil {
+		return "", usageError("--token-file: %v", err)
+	}
+	return strings.TrimSpace(string(text)), nil
+}
+
+// group makes a command that only has others below it.
+func group(name, short string, commands ...*cobra.Command) *cobra.Command {
+	var there []string
+	for _, c := range commands {
+		there = append(there, fmt.Sprintf("raftbank %s %s", name, c.Name()))
+	}
+	g := &cobra.Command{Use: name, Short: short, Args: cobra.ArbitraryArgs, RunE: func(_ *cobra.Command, args []string) error {
+		if len(args) == 0 {
+			return usageError("%s needs a subcommand", name).hint("available commands: %s", strings.Join(there, ", "))
+		}
+		return usageError("%s %s: unknown command", name, strings.Join(args, " ")).hint("available commands: %s", strings.Join(there, ", "))
+	}}
+	g.Annotations = map[string]string{onlyGroups: "true"}
+	g.AddCommand(commands...)
+	return g
+}
+
+// keyFileFlag adds the flag that names the key file. The function that it returns gives the file.
+func (a *App) keyFileFlag(f *pflag.FlagSet) func() string {
+	given := f.String("key-file", "", "`FILE` with the bank's key (default: bank.key next to the configuration if it exists, otherwise ./raftbank-data/bank.key)")
+	return func() string {
+		return cmp.Or(*given, a.usualKeyFile())
+	}
+}
+
+// usualKeyFile is where commands look for the key.
+func (a *App) usualKeyFile() string {
+	if beside := filepath.Join(filepath.Dir(a.ConfigPath), "bank.key"); a.ConfigPath != "" {
+		if _, err := os.Stat(beside); err == nil {
+			return beside
+		}
+	}
+	return daemon.KeyFileOf(initArgs{}.serverDir("ID"))
+}
+
+// day is the unit of a token's age.
+const day = 24 * time.Hour
+
+func newTokenCmd(a *App) *cobra.Command {
+	var rights []string
+	var owner string
+	var days int
+	var keyFile, listFile, revokeFile func() string
+	create := a.newCommand("create NAME", "Create a token with the bank's key file",
+		"The token is printed on standard output. Anyone who has it can use its rights until it expires, so keep it in a file that others cannot "+
+			"read. Commands take it from --token-file FILE or the variable RAFTBANK_TOKEN, and Go programs from client.Options.\n\n"+
+			"The rights are:\n\n- read: read accounts, statements, transfers and status\n- transfer: read, and move customers' money\n"+
+			"- accounts: transfer, and also open and change accounts and create money\n- operate: read, and also audit, back up and replace servers",
+		func(_ context.Context, args []string) error {
+			text, t, err := daemon.CreateToken(daemon.NewToken{KeyFile: keyFile(), Name: args[0], Rights: rights, Owner: owner, Age: time.Duration(days) * day})
+			if err != nil {
+				return a.keyUseFailure(err, keyFile())
+			}
+			if !a.Format.json() {
+				whose := ""
+				if t.Owner != "" {
+					whose = ", only for the accounts of " + t.Owner
+				}
+				a.notef("token %s: %s%s, until %s", t.Name, t.Rights, whose, t.Until.Format(time.DateOnly))
+				_, err := fmt.Fprintln(a.Out, text)
+				return err
+			}
+			return a.print(&report.Token{Token: text, Name: t.Name, Rights: t.Rights.Names(), Owner: t.Owner, ID: t.ID,
+				From: t.From.Format(time.RFC3339), Until: t.Until.Format(time.RFC3339)})
+		})
+	create.Example = "  umask 077    # only you can read the file\n  raftbank token create shop --rights transfer > shop.token\n  raftbank balance 5 --token-file shop.token"
+	create.Flags().StringSliceVar(&rights, "rights", nil, "comma-separated `RIGHTS`: read, transfer, accounts, operate (required)")
+	create.Flags().StringVar(&owner, "owner", "", "limit the token to HTTP and to the accounts of `OWNER` (user-42 owns user-42:eur); only with the rights read and transfer")
+	create.Flags().IntVar(&days, "days", 90, "the token expires after `N` days, at most 400")
+	keyFile = a.keyFileFlag(create.Flags())
+
+	list := a.newCommand("list", "List the tokens created with this key file",
+		"Only tokens created with this copy of the key file are listed. They are recorded next to it, without their signatures.",
+		func(context.Context, []string) error {
+			all, err := daemon.Tokens(listFile())
+			if err != nil {
+				return a.keyUseFailure(err, listFile())
+			}
+			var v report.Tokens
+			for _, t := range all {
+				state := "good"
+				switch {
+				case t.Revoked:
+					state = "revoked"
+				case !a.now().Before(t.Until):
+					state = "expired"
+				}
+				v.Tokens = append(v.Tokens, report.Token{Name: t.Name, Rights: t.Rights.Names(), Owner: t.Owner, ID: t.ID,
+					From: t.From.Format(time.RFC3339), Until: t.Until.Format(time.RFC3339), State: state})
+			}
+			if a.Format.json() {
+				return a.print(&v)
+			}
+			var rows [][]string
+			for _, t := range v.Tokens {
+				rows = append(rows, []string{t.Name, strings.Join(t.Rights, ","), t.Owner, t.State, t.From, t.Until, t.ID})
+			}
+			a.grid(a.Out, "name rights owner state from until id", "from", rows)
+			return nil
+		})
+	listFile = a.keyFileFlag(list.Flags())
+
+	revoke := a.newCommand("revoke NAME", "Revoke a token before it expires",
+		"Run it where the token was created. NAME is a name or id from raftbank token list; a name revokes all valid tokens with that name.\n\n"+
+			"Every cluster records the revocation in its log. Servers refuse the token from then on, and client servers within 10 seconds. "+
+			"If a cluster cannot be reached, the command names it and exits with 4; run it again.",
+		func(ctx context.Context, args []string) error { return a.runRevoke(ctx, revokeFile(), args[0]) })
+	revokeFile = a.keyFileFlag(revoke.Flags())
+	g := group("token", "Create, list and revoke access tokens", create, list, revoke)
+	g.Annotations[needsNoConfig] = ""
+	for _, c := range []*cobra.Command{create, list} {
+		c.Annotations = map[string]string{needsNoConfig: ""}
+	}
+	return g
+}
+
+// runRevoke revokes every token of a name that is good, or the one of an id.
+func (a *App) runRevoke(ctx context.Context, keyFile, name string) error {
+	all, err := daemon.Tokens(keyFile)
+	if err != nil {
+		return a.keyUseFailure(err, keyFile)
+	}
+	mine := slices.DeleteFunc(all, func(t daemon.TokenNote) bool { return t.ID != name && t.Name != name || !a.now().Before(t.Until) })
+	if len(mine) == 0 {
+		return usageError("no valid token %s was created with this key file", name).hint("see raftbank token list; if it was created on another machine, revoke it there")
+	}
+	token, err := daemon.ShortToken(keyFile, "token-revoke", keys.Operate)
+	if err != nil {
+		return a.keyUseFailure(err, keyFile)
+	}
+	c, done, err := a.openAs(token, clienthook.Hook{})
+	if err != nil {
+		return err
+	}
+	defer done()
+	var v report.Tokens
+	for _, t := range mine {
+		if err := c.RevokeToken(ctx, t.ID, t.Until); err != nil {
+			return asExit(err)
+		}
+		if err := daemon.NoteRevoked(keyFile, t); err != nil {
+			return failure(client.CodeInternal, "token revoke: the token was revoked, but the local list was not updated: %v", err)
+		}
+		v.Tokens = append(v.Tokens, report.Token{Name: t.Name, Rights: t.Rights.Names(), ID: t.ID,
+			From: t.From.Format(time.RFC3339), Until: t.Until.Format(time.RFC3339), State: "revoked"})
+		if !a.Format.json() {
+			_, _ = fmt.Fprintf(a.Out, "revoked: token %s (%s), id %s\n", t.Name, t.Rights, t.ID)
+		}
+	}
+	if a.Format.json() {
+		return a.print(&v)
+	}
+	return nil
+}
+
+// keyUseFailure says why a key file cannot be used.
+func (a *App) keyUseFailure(err error, keyFile string) *exitError {
+	if daemon.NoKey(err) || daemon.KeyLost(err) {
+		return usageError("%v", err).hint("give the key file with --key-file FILE, or create one for a new bank with: raftbank init")
+	}
+	return usageError("%v", err)
+}
+
+func newKeyCmd(a *App) *cobra.Command {
+	var keyFile func() string
+	change := a.newCommand("change", "Rotate the bank's key in three steps, without downtime",
+		"Each run applies the next step to the key file and prints what to do before the following one. The command refuses to continue "+
+			"while a running server has different keys from the file. The third step invalidates the old key and every token signed with it.",
+		func(ctx context.Context, _ []string) error {
+			step, silent, err := daemon.ChangeKey(ctx, keyFile(), a.Topology)
+			if err != nil {
+				return a.keyUseFailure(err, keyFile())
+			}
+			v := report.KeyChange{KeyFile: keyFile(), Step: int(step)}
+			for _, id := range silent {
+				v.Silent = append(v.Silent, int(id))
+			}
+			if a.Format.json() {
+				return a.print(&v)
+			}
+			if len(v.Silent) > 0 {
+				a.notef("no answer from %s: copy the key file there before the next start", serversText(v.Silent))
+			}
+			a.keyChangeText(a.Out, &v, step)
+			return nil
+		})
+	keyFile = a.keyFileFlag(change.Flags())
+	return group("key", "Rotate the bank's key", change)
+}
+
+// keyChangeText says what a step did, and what comes next.
+func (a *App) keyChangeText(w io.Writer, v *report.KeyChange, step daemon.KeyStep) {
+	did := map[daemon.KeyStep]string{
+		daemon.KeyAdded:   "a new key is accepted; the old one still signs",
+		daemon.KeyUsed:    "the new key signs; the old one is still accepted",
+		daemon.KeyDropped: "the old key is gone, and the tokens that it signed are no longer valid",
+	}[step]
+	_, _ = fmt.Fprintf(w, "Step %d of 3: %s.\nCopy %s to every machine, and restart the servers one by one.\n", step, did, v.KeyFile)
+	again := "raftbank key change --key-file " + shellWord(v.KeyFile)
+	switch step {
+	case daemon.KeyAdded:
+		_, _ = fmt.Fprintln(w, "Then: "+again)
+	case daemon.KeyUsed:
+		_, _ = fmt.Fprintln(w, "Then give every client a new token (raftbank token create). When no old token is in use any more: "+again)
+	}
+}

@@ -1,0 +1,274 @@
+package cli
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"raftbank/client"
+	"raftbank/internal/client/clienthook"
+	"raftbank/internal/frontend/report"
+	"raftbank/internal/text/payfile"
+)
+
+// crashWait bounds the wait for a crash point that lies behind the outcome.
+const crashWait = time.Second
+
+// transferArgs are the arguments of transfer, as typed: what is wrong with them is an outcome.
+type transferArgs struct {
+	From, To, Amount string
+	Also             []string // further payments, each with a + and three words
+	ID               string   // "" draws one
+	Currency         string   // where no customer's account says it
+	Note             client.Note
+	CrashPoint       int // hidden: kill this process at a crash point of docs/PROTOCOL.md, section 11
+}
+
+func newTransferCmd(a *App) *cobra.Command {
+	var t transferArgs
+	cmd := a.newCommand("transfer X Y AMT", "Transfer AMT from account X to account Y",
+		"X and Y are account names or numbers. AMT is a decimal amount in the accounts' currency, such as 12.50. "+
+			"You can also give a transfer as a single argument: '(X,Y,AMT)'.\n\n"+
+			"A transfer can have up to 16 parts, separated by +. Either all parts take effect or none does. Use this "+
+			"to charge a fee, or to exchange currencies through @fx. The parts can involve at most two clusters, and "+
+			"all paying customer accounts must be on the same one.\n\n"+
+			"The id is the idempotency key. Repeating a transfer with the same id returns the first outcome, even if "+
+			"that was a refusal, and never moves money twice. A new attempt after a refusal therefore needs a new id. "+
+			"Never use one id for two different transfers: the second is aborted with id_conflict only by clusters "+
+			"that know the first, so if they involve different clusters, both are applied.\n\n"+
+			"Exit codes: 0 committed; 3 aborted; 4 unavailable (this attempt was definitely not applied); 5 outcome "+
+			"unknown. After an unknown outcome, repeat the command with the same --id, or run \"raftbank resolve ID\".",
+		func(ctx context.Context, args []string) error {
+			if len(args) == 1 {
+				p, err := payfile.ParseLine(args[0], payfile.Options{IsCurrency: a.isCurrency})
+				if err != nil {
+					return usageError("transfer: %v", err)
+				}
+				args = []string{p.From, p.To, p.Amount.String()}
+				for code := range strings.FieldsSeq(p.Amount.Currencies) {
+					if !a.isCurrency(code) {
+						return usageError("transfer: give the currency as a code such as EUR, not as %s", code)
+					}
+					if t.Currency == "" && (!p.Founding() || !p.Integer || a.Topology.Currency != 0) {
+						t.Currency = code
+					}
+				}
+			}
+			t.From, t.To, t.Amount, t.Also = args[0], args[1], args[2], args[3:]
+			return a.runTransfer(ctx, t)
+		})
+	cmd.Use += " [+ X Y AMT]..."
+	cmd.Args = func(_ *cobra.Command, args []string) error {
+		switch {
+		case len(args) == 1 && strings.ContainsAny(args[0], "(, "):
+			return nil
+		case len(args) < 3:
+			return fmt.Errorf("missing %s", strings.Join([]string{"X", "Y", "AMT"}[len(args):], " "))
+		}
+		return afterPlus(args[3:])
+	}
+	cmd.Example = "  raftbank transfer 3 1003 4\n" +
+		"  raftbank transfer alice:eur shop:eur 12.50 --id order-7 --reference Books\n" +
+		"  raftbank transfer alice:eur shop:eur 12.50 + shop:eur @fees 0.25\n" +
+		"  raftbank transfer alice:eur @fx 10.00 + @fx alice:usd 11.00"
+	cmd.Flags().StringVar(&t.ID, "id", "", "`ID` of the transfer: 1 to 64 letters, digits and . _ - : @ (default: a generated id)")
+	cmd.Flags().StringVar(&t.Currency, "currency", "", "currency `CODE`; needed only if both accounts are bank-owned")
+	noteFlags(cmd.Flags(), &t.Note)
+	cmd.Flags().IntVar(&t.CrashPoint, "crash-point", 0, "kill this client at a crash point of docs/PROTOCOL.md, section 11")
+	_ = cmd.Flags().MarkHidden("crash-point") // the flag exists, so this cannot fail
+	return cmd
+}
+
+// afterPlus checks further payments: each is a + and X Y AMT.
+func afterPlus(args []string) error {
+	for i := 0; i < len(args); i += 4 {
+		if args[i] != "+" {
+			return fmt.Errorf("too many arguments: unexpected %q; separate the parts of a transfer with +", strings.Join(args[i:], " "))
+		}
+		if len(args) < i+4 {
+			return fmt.Errorf("incomplete part %q: + must be followed by X Y AMT", strings.Join(args[i:], " "))
+		}
+	}
+	return nil
+}
+
+// runTransfer carries out one transfer and prints its outcome.
+func (a *App) runTransfer(ctx context.Context, t transferArgs) error {
+	if !a.simple(&t) {
+		return a.runPayment(ctx, t)
+	}
+	id := client.NewID()
+	var err error
+	if t.ID != "" {
+		id, err = a.parseID(t.ID)
+	}
+	r, wrong := parseRequest(t.From, t.To, t.Amount)
+	if err == nil && wrong != nil {
+		err = usageError("%v", wrong).hint("usage: raftbank transfer X Y AMT")
+	}
+	if err != nil {
+		v := report.Transfer{From: t.From, To: t.To, Amount: t.Amount}
+		return a.answer(&v, &v.Error, err, nil)
+	}
+	transfer, why := r.decide(a.Topology)
+	if why != nil {
+		a.Recorder.Observe(why.result())
+		return a.printTransfer(r.refusedTransfer(id, why))
+	}
+	transfer.ID = id
+	c, done, err := a.open(clienthook.Hook{CrashPoint: t.CrashPoint, Crash: killSelf})
+	if err != nil {
+		return err
+	}
+	defer done()
+	told := a.tellWaiting(ctx, c)
+	result, err := c.Transfer(ctx, transfer)
+	told()
+	if result.Outcome == "" {
+		return err
+	}
+	a.Recorder.Observe(result)
+	shown := transferOf(result)
+	if t.ID != "" && result.Outcome == client.Unavailable {
+		// Of a given id only this attempt is known not to be applied.
+		shown.Error.Message = attemptNotApplied(shown.Error)
+		shown.Error.Hint = "if you used this id before, check its outcome: raftbank resolve " + shown.ID
+	}
+	err = a.printTransfer(shown)
+	if t.CrashPoint != 0 { // the outcome is told; now the crash may come, if the point was reached
+		select {
+		case <-time.After(crashWait):
+		case <-ctx.Done():
+		}
+	}
+	return err
+}
+
+// killSelf ends this process as kill -9 would: nothing is flushed, no deferred call runs.
+func killSelf() {
+	self, err := os.FindProcess(os.Getpid())
+	if err == nil {
+		err = self.Kill()
+	}
+	if err != nil {
+		panic("crash point: cannot kill this process: " + err.Error())
+	}
+	select {} // the kill arrives
+}
+
+func newResolveCmd(a *App) *cobra.Command {
+	return a.newCommand("resolve ID", "Determine the outcome of a transfer",
+		"Use this after a transfer has ended with an unknown outcome. If the transfer is still undecided, the "+
+			"command forces a decision.\n\n"+
+			"If no cluster knows the id, the transfer could still arrive later. Run \"raftbank cancel ID\" before you "+
+			"repeat the payment under a new id.\n\n"+
+			"Given the key of a hold, the command reports \"held\" or \"ended\", since placing a hold moves no money.\n\n"+
+			"Exit codes: 0 committed, or a hold that was placed; 3 aborted, or no cluster knows the id; 4 unavailable; 5 the outcome is still "+
+			"unknown, so try again later.",
+		func(ctx context.Context, args []string) error { return a.settle(ctx, args[0], bank.Resolve, nil) })
+}
+
+func newCancelCmd(a *App) *cobra.Command {
+	return a.newCommand("cancel ID", "Prevent a transfer from ever being applied",
+		"This works even if no cluster has seen the id yet. It does not reverse a transfer that has already "+
+			"committed.\n\n"+
+			"Exit codes: 0 every cluster has confirmed that no money will ever move under this id; 3 the transfer has "+
+			"already committed; 5 a cluster has not confirmed the cancellation, so run the command again later.",
+		func(ctx context.Context, args []string) error {
+			return a.settle(ctx, args[0], bank.Cancel, func(t *report.Transfer, r *client.Result) {
+				switch t.Outcome {
+				case client.Aborted: // as was asked for
+					t.Error = nil
+				case client.Committed:
+					t.Error = &client.Error{Code: client.CodeRefused, Message: "too late to cancel: the transfer is committed", ID: t.ID}
+				case client.Unknown:
+					if !r.Unfit() {
+						t.Error.Hint = "cancel it again: raftbank cancel " + cmp.Or(t.SentID, t.ID)
+					}
+				}
+			})
+		})
+}
+
+// settle runs Resolve or Cancel on an id, and prints the outcome as judge sees it.
+func (a *App) settle(ctx context.Context, word string, do func(bank, context.Context, client.ID) (client.Result, error), judge func(*report.Transfer, *client.Result)) error {
+	id, err := a.knownID("transfer", word)
+	t := report.Transfer{ID: word}
+	if err == nil {
+		t.ID, t.SentID = id.String(), sentID(word, id)
+		var r client.Result
+		hold := ""
+		r, err = ask(ctx, a, func(c bank) (client.Result, error) {
+			r, err := do(c, ctx, id)
+			r.Transfer.ID = id
+			if r.Outcome != "" && r.Outcome != client.NotFound {
+				t = a.paymentOf(ctx, c, r, "")
+				t.SentID = sentID(word, id)
+			}
+			if r.Transfer.From == 0 {
+				hold = holdStatus(ctx, c, word, id)
+			}
+			return r, err
+		})
+		switch {
+		case r.Outcome != "" && r.Outcome != client.NotFound:
+			if t.SentID != "" && r.Outcome == client.Unknown && !r.Unfit() {
+				t.Error.Hint = "to find out, run: raftbank resolve " + t.SentID
+			}
+			if judge != nil {
+				judge(&t, &r)
+			}
+			if r.Hold != nil {
+				return a.printResolvedHold(t, r.Hold)
+			}
+			if hold != "" {
+				a.notef("a hold also has the id %s and is not affected; to release it, run: raftbank hold release %s", word, word)
+			} else if _, text := client.ParseID(word); text != nil && r.Transfer.From == 0 && r.Outcome == client.Aborted {
+				a.notef("no transfer with the id %s was found. A transfer sent with an owner-restricted token has a different id: use the key shown in the statement", word)
+			}
+			return a.printTransfer(t)
+		case hold != "":
+			return a.answer(&t, &t.Error, holdInstead(word, hold), nil)
+		}
+	}
+	e := asExit(err)
+	if errors.Is(err, client.ErrNotFound) {
+		typed := cmp.Or(t.SentID, t.ID)
+		e = failure(client.CodeRefused, "no cluster knows transfer %s: it was never sent, or has not arrived", typed).
+			hint("to make sure that it is never applied, run: raftbank cancel %s", typed)
+	}
+	if e.err.ID = t.ID; e.code != exitUsage && e.code != exitRefused {
+		t.Outcome = client.Unknown
+	}
+	return a.answer(&t, &t.Error, e, nil)
+}
+
+// holdInstead says that an id is not a transfer's.
+func holdInstead(word, status string) *exitError {
+	return failure(client.CodeRefused, "%s is the id of a hold, not of a transfer; the hold's status is %s", word, status).hint("to see the hold, run: raftbank hold show %s", word)
+}
+
+// holdStatus returns the status of the hold whose id is a text that was taken for a transfer's id,
+// or "" if there is none.
+func holdStatus(ctx context.Context, c bank, word string, id client.ID) string {
+	other, err := client.HoldID(word)
+	if err != nil || other == id {
+		return ""
+	}
+	h, err := c.SelectHold(ctx, client.HoldQuery{ID: other})
+	if errors.Is(err, client.ErrHoldAmbiguous) {
+		return "ambiguous"
+	}
+	return h.Status
+}
+
+// isHold reports whether holdStatus finds a hold.
+func isHold(ctx context.Context, c bank, word string, id client.ID) bool {
+	return holdStatus(ctx, c, word, id) != ""
+}

@@ -1,0 +1,56 @@
+package cli
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"runtime"
+
+	"github.com/spf13/cobra"
+
+	"raftbank/internal/frontend/report"
+	"raftbank/internal/support/buildinfo"
+	"raftbank/internal/support/config"
+)
+
+// version is this program's version.
+var version = buildinfo.Version()
+
+func newVersionCmd(a *App) *cobra.Command {
+	cmd := a.newCommand("version", "Print the version", "", func(context.Context, []string) error {
+		v := report.Version{Version: version, Go: runtime.Version(), Platform: runtime.GOOS + "/" + runtime.GOARCH, Revision: buildinfo.Revision()}
+		if a.Format.json() {
+			return a.print(&v)
+		}
+		_, _ = fmt.Fprintf(a.Out, "raftbank %s (%s, %s)\n", v.Version, v.Go, v.Platform)
+		return nil
+	})
+	cmd.Annotations = map[string]string{needsNoConfig: ""}
+	return cmd
+}
+
+func newConfigCmd(a *App) *cobra.Command {
+	return a.newCommand("config", "Print the effective configuration, as TOML that --config reads", "", func(context.Context, []string) error {
+		if a.Format.json() {
+			v := a.configuration()
+			return a.print(&v)
+		}
+		_, _ = io.WriteString(a.Out, config.Format(a.Topology))
+		if a.Storage != (config.Storage{}) {
+			_, _ = io.WriteString(a.Out, config.FormatStorage(a.Storage))
+		}
+		return nil
+	})
+}
+
+func (a *App) configuration() report.Config {
+	v := report.Config{OpeningBalance: fmt.Sprint(a.Topology.OpeningBalance), Total: a.Topology.Total().String()}
+	for _, c := range a.Topology.Clusters {
+		cluster := report.ConfigCluster{Shard: int(c.Shard), Cluster: c.Shard.String(), First: c.Range.First.String(), Last: c.Range.Last.String()}
+		for _, s := range c.Servers {
+			cluster.Servers = append(cluster.Servers, report.ConfigServer{Server: int(s.ID), Addr: s.Addr})
+		}
+		v.Clusters = append(v.Clusters, cluster)
+	}
+	return v
+}

@@ -1,0 +1,81 @@
+package cli
+
+import (
+	"io"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"raftbank/internal/text/workbook"
+)
+
+// withoutTable lists the commands that print no table, and so cannot write a workbook.
+var withoutTable = []string{"client", "config", "demo", "init", "key change", "replace", "server", "start", "token create", "token revoke", "version"}
+
+// paying lists the commands whose exit code reports what became of the money, even if their output
+// cannot be written.
+var paying = []string{"transfer", "resolve", "cancel", "hold", "hold capture"}
+
+// workbookOutput is a command's Out with -o xlsx. Tables go to the workbook, and any other text
+// goes to stderr, where it cannot damage the file.
+type workbookOutput struct {
+	io.Writer
+	book *workbook.Writer
+}
+
+// runFormatted runs a command, and with -o xlsx collects its tables in a workbook on Out.
+func (a *App) runFormatted(cmd *cobra.Command, run func() error) error {
+	if a.Format != FormatXLSX || !cmd.HasParent() {
+		return run()
+	}
+	name := strings.TrimPrefix(cmd.CommandPath(), cmd.Root().Name()+" ")
+	if err := a.checkWorkbook(cmd, name); err != nil {
+		return err
+	}
+	out := a.Out
+	book := workbook.NewWriter(out, name)
+	a.Out = &workbookOutput{Writer: a.Err, book: book}
+	err := run()
+	a.Out = out
+	if err != nil && book.Sheets() == 0 {
+		return err
+	}
+	switch failed := book.Close(); {
+	case failed != nil && err == nil && !slices.Contains(paying, name):
+		return errOutput(failed)
+	case failed != nil && slices.Contains(paying, name):
+		a.tellf("%v", errOutput(failed))
+	case failed == nil:
+		if n := book.LongNumbers(); n > 0 {
+			a.tellf("the workbook stores %s as text, because spreadsheets keep only 15 digits; sums leave such cells out", plural(n, "number"))
+		}
+		if n := book.Sheets(); n > 1 {
+			a.notef("the workbook has %d sheets", n)
+		}
+	}
+	return err
+}
+
+// checkWorkbook refuses -o xlsx where it cannot work, before the command does anything.
+func (a *App) checkWorkbook(cmd *cobra.Command, name string) error {
+	flag := func(name string) string {
+		if f := cmd.Flag(name); f != nil && f.Changed {
+			return f.Value.String()
+		}
+		return ""
+	}
+	switch {
+	case slices.Contains(withoutTable, name):
+		return usageError("-o xlsx is not available for %s, which prints no table", name).hint("use -o plain or -o json")
+	case a.InShell:
+		return usageError("-o xlsx is not available in the shell").hint("run the command outside the shell, and redirect its output to a file")
+	case flag("watch") == "true":
+		return usageError("--watch cannot be used with -o xlsx, which writes a single workbook").hint("use -o jsonl")
+	case name == "audit" && flag("accounts") == "-":
+		return usageError("--accounts - writes CSV to stdout and cannot be used with -o xlsx").hint("give --accounts a file name")
+	case isTerminal(a.Out):
+		return usageError("-o xlsx writes a binary file, which a terminal cannot show").hint("redirect the output by adding: > %s.xlsx", cmd.Name())
+	}
+	return nil
+}

@@ -1,0 +1,239 @@
+package httpapi
+
+import (
+	"cmp"
+	"net"
+	"net/http"
+	"net/http/httptest"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"raftbank/client"
+	"raftbank/internal/core/txn"
+	"raftbank/internal/network/keys"
+)
+
+// others are the routes that the program adds to the port.
+var others = []string{"GET /{$}", "GET /metrics", "GET /performance",
+	"GET /console", "GET /console/", "GET /console/live", "GET /console/seen/{id}", "GET /demo", "POST /demo/faults"}
+
+// TestEveryRouteHasARight: a route without one cannot be registered, and the table has no other.
+func TestEveryRouteHasARight(t *testing.T) {
+	api := newAPI(&fake{})
+	for _, pattern := range others {
+		api.HandleFunc(pattern, func(http.ResponseWriter, *http.Request) {})
+	}
+	for pattern := range rights {
+		method, path, ok := strings.Cut(pattern, " ")
+		if !ok {
+			method, path = "GET", "/nowhere"
+		}
+		if _, got := api.mux.Handler(request(method, strings.TrimSuffix(path, "{$}"), "")); got != pattern {
+			t.Errorf("%s is in the table, and %q serves it", pattern, got)
+		}
+	}
+	defer func() {
+		if recover() == nil {
+			t.Error("a route without a right was registered")
+		}
+	}()
+	api.HandleFunc("GET /v1/secrets", func(http.ResponseWriter, *http.Request) {})
+}
+
+// TestWhoMayAsk: an open bank serves only this machine, by a name that is its own, and no page of another site.
+func TestWhoMayAsk(t *testing.T) {
+	for _, x := range []struct {
+		listen  string
+		headers []string
+		path    string
+		want    int
+	}{
+		{"127.0.0.1", nil, "/v1/accounts/1", 200},
+		{"::1", []string{"Host: [::1]:9000"}, "/v1/accounts/1", 200},
+		{"127.0.0.1", []string{"Host: 127.0.0.1"}, "/v1/accounts/1", 200},
+		{"127.0.0.1", []string{"Host: LOCALHOST"}, "/v1/accounts/1", 200},
+		{"127.0.0.1", []string{"Host: evil.example:9000"}, "/v1/accounts/1", 403},
+		{"127.0.0.1", []string{"Host: localhost.evil.example"}, "/v1/accounts/1", 403},
+		{"127.0.0.1", []string{"Host: 10.0.0.1:9000"}, "/v1/accounts/1", 403},
+		{"127.0.0.1", []string{"Host: evil.example"}, "/livez", 200},
+		{"0.0.0.0", nil, "/v1/accounts/1", 403},
+		{"::", nil, "/v1/accounts/1", 403},
+		{"10.0.0.1", nil, "/v1/accounts/1", 403},
+		{"0.0.0.0", nil, "/readyz", 200},
+		{"0.0.0.0", nil, "/docs", 200},
+	} {
+		api := New(Options{Bank: &fake{}, Listen: &net.TCPAddr{IP: net.ParseIP(x.listen)}})
+		if got, text, _ := send(t, api, request("GET", x.path, "", x.headers...)); got != x.want {
+			t.Errorf("on %s, %v, %s: %d %s", x.listen, x.headers, x.path, got, text)
+		}
+	}
+	b := &fake{}
+	for _, h := range []string{"Sec-Fetch-Site: cross-site", "Origin: http://evil.example"} {
+		if _, text, p := send(t, newAPI(b), request("POST", "/v1/batches", `{"id":"`+idA+`",`+five[1:], h)); p == nil || p.Code != codeForbidden || b.sent != nil {
+			t.Errorf("%s: %s", h, text)
+		}
+	}
+}
+
+// withKeys is the API of a bank with keys, with all routes of the program. sign makes tokens, and foreign those of another bank.
+func withKeys(t *testing.T, b Bank) (api *API, sign, foreign func(rights string, age time.Duration) string) {
+	t.Helper()
+	authority := func(bank byte) (*keys.Authority, func(string, time.Duration) string) {
+		a := keys.New(&txn.KeyRing{Bank: txn.BankID{bank}, Keys: []txn.Key{{ID: 1, Secret: [32]byte{bank}}}})
+		return a, func(rights string, age time.Duration) string {
+			r, err := keys.ParseRights(rights)
+			if err != nil {
+				t.Fatal(err)
+			}
+			until := time.Now().Add(age)
+			text, err := a.Sign(keys.Token{Name: "tester", Rights: r, From: until.Add(-48 * time.Hour), Until: until})
+			if err != nil {
+				t.Fatal(err)
+			}
+			return text
+		}
+	}
+	own, sign := authority(1)
+	_, foreign = authority(2)
+	verify := func(token string) (client.Holder, error) {
+		k, err := own.Check(token, time.Now())
+		if err != nil {
+			return client.Holder{}, &client.Error{Code: client.CodeUnauthorised, Message: err.Error()}
+		}
+		return client.Holder{Name: k.Name, Rights: k.Rights.Names(), Until: k.Until}, nil
+	}
+	api = New(Options{Bank: b, Listen: &net.TCPAddr{IP: net.IPv4zero}, Verify: verify})
+	for _, pattern := range others {
+		api.HandleFunc(pattern, func(http.ResponseWriter, *http.Request) {})
+	}
+	return api, sign, foreign
+}
+
+// TestEveryRouteAsksForAToken sends every route what must not open it, and then what does.
+func TestEveryRouteAsksForAToken(t *testing.T) {
+	b := &fake{}
+	api, sign, foreign := withKeys(t, b)
+	// A right that each one lacks; nothing lacks "read".
+	without := map[right]string{transfer: "operate", operate: "accounts"}
+	for pattern, need := range rights {
+		method, path, _ := strings.Cut(pattern, " ")
+		if need == open {
+			continue
+		}
+		path = strings.NewReplacer("{id}", idA, "{account}", "1").Replace(path)
+		for _, x := range []struct {
+			header, code, detail string
+		}{
+			{"", codeUnauthorized, "this bank requires a token"},
+			{"Basic dTpw", codeUnauthorized, "this bank requires a token"},
+			{"Bearer", codeUnauthorized, "this bank requires a token"},
+			{"Bearer eyJ", codeUnauthorized, "not a valid raftbank token"},
+			{"Bearer " + sign("accounts", time.Hour) + "A", codeUnauthorized, "signature is invalid"},
+			{"Bearer " + sign("accounts", -time.Hour), codeUnauthorized, "has expired"},
+			{"Bearer " + sign("accounts", 72*time.Hour), codeUnauthorized, "not valid yet"},
+			{"Bearer " + foreign("accounts", time.Hour), codeUnauthorized, "belongs to another bank"},
+			{"Bearer " + sign(cmp.Or(without[need], "read"), time.Hour), codeForbidden, "requires the right " + string(need)},
+		} {
+			if need == read && x.code == codeForbidden {
+				continue
+			}
+			r := request(method, path, "", "Authorization: "+x.header)
+			status, text, p := send(t, api, r)
+			if p == nil || p.Code != x.code || !strings.Contains(p.Detail, x.detail) || !strings.Contains(p.Detail, "raftbank token create") && x.detail != "not valid yet" {
+				t.Errorf("%s with %q: %d %s", pattern, x.header, status, text)
+			}
+		}
+		if pattern == "GET /v1/events" { // it would wait for events
+			continue
+		}
+		if _, text, p := send(t, api, request(method, path, "", "Authorization: bearer "+sign(string(need), time.Hour))); p != nil && (p.Status == 401 || p.Status == 403) {
+			t.Errorf("%s with the right %s: %s", pattern, need, text)
+		}
+	}
+	if b.sent != nil {
+		t.Errorf("money moved: %v", b.sent)
+	}
+	_, text, _ := send(t, api, request("GET", "/v1/openapi.json", ""))
+	for _, want := range []string{`"securitySchemes":{"token":{`, `"scheme":"bearer"`, `"security":[{"token":["transfer"]}]`} {
+		if !strings.Contains(text, want) {
+			t.Errorf("the description lacks %s", want)
+		}
+	}
+	if status, _, _ := send(t, api, request("GET", "/livez", "")); status != 200 {
+		t.Errorf("/livez: %d", status)
+	}
+}
+
+// TestLogin trades a token for a cookie, which opens as much as the token, and nothing for other sites.
+func TestLogin(t *testing.T) {
+	b := &fake{}
+	api, sign, foreign := withKeys(t, b)
+	login := func(token string, headers ...string) (*http.Cookie, *httptest.ResponseRecorder) {
+		w := httptest.NewRecorder()
+		api.ServeHTTP(w, request("POST", "/console/login", `{"token":"`+token+`"}`, headers...))
+		for _, c := range w.Result().Cookies() {
+			return c, w
+		}
+		return nil, w
+	}
+	for _, x := range []struct {
+		token, header string
+		want          int
+	}{
+		{"", "", 401}, {"eyJ", "", 401}, {foreign("read", time.Hour), "", 401}, {sign("read", -time.Hour), "", 401},
+		{strings.Repeat("a", maxLoginBytes), "", 400},
+		{sign("read", time.Hour), "Origin: https://evil.example", 403}, // it would see what the user does next
+		{sign("read", time.Hour), "Sec-Fetch-Site: same-site", 403},
+	} {
+		if c, w := login(x.token, cmp.Or(x.header, "X: y")); c != nil || w.Code != x.want {
+			t.Errorf("%.20q, %s: %d, cookie %v", x.token, x.header, w.Code, c)
+		}
+	}
+	c, w := login(sign("transfer", time.Hour))
+	if c == nil || c.Name != "__Host-raftbank" || !c.HttpOnly || !c.Secure || c.SameSite != http.SameSiteStrictMode || c.Path != "/" || c.Domain != "" ||
+		time.Until(c.Expires) > time.Hour || time.Until(c.Expires) < 59*time.Minute {
+		t.Fatalf("%d, cookie %+v: %s", w.Code, c, w.Body)
+	}
+	cookie := "Cookie: " + c.Name + "=" + c.Value
+	if _, text, _ := send(t, api, request("GET", "/console/login", "", cookie)); !strings.Contains(text, `"name":"tester","rights":["read","transfer"]`) {
+		t.Errorf("who is logged in: %s", text)
+	}
+	for _, x := range []struct {
+		method, path, body, header string
+		want                       int
+	}{
+		{"GET", "/v1/accounts/1", "", "X: y", 200},
+		{"GET", "/v1/accounts/1", "", "Authorization: Bearer eyJ", 401}, // what a program says counts alone
+		{"POST", "/v1/audits", "", "X: y", 403},
+		{"PUT", "/v1/transfers/" + idA, five, "Origin: https://evil.example", 403},
+		{"PUT", "/v1/transfers/" + idA, five, "Sec-Fetch-Site: cross-site", 403},
+		{"PUT", "/v1/transfers/" + idA, five, "Sec-Fetch-Site: same-site", 403},
+		{"PUT", "/v1/transfers/" + idA, five, "Sec-Fetch-Site: same-origin", 200},
+	} {
+		if got, text, _ := send(t, api, request(x.method, x.path, x.body, cookie, x.header)); got != x.want {
+			t.Errorf("%s %s, %s: %d %s", x.method, x.path, x.header, got, text)
+		}
+	}
+	if len(b.sent) != 1 {
+		t.Errorf("%d transfers, want 1", len(b.sent))
+	}
+	w = httptest.NewRecorder()
+	api.ServeHTTP(w, request("POST", "/console/logout", "", cookie))
+	if c := w.Result().Cookies(); len(c) != 1 || c[0].MaxAge >= 0 || c[0].Value != "" || c[0].Name != cookieName {
+		t.Errorf("after the logout: %v", c)
+	}
+}
+
+// TestStreamEndsWithItsToken: whoever reads events would read them for ever.
+func TestStreamEndsWithItsToken(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		api, sign, _ := withKeys(t, &fake{})
+		start := time.Now()
+		send(t, api, request("GET", "/v1/events", "", "Authorization: Bearer "+sign("read", time.Minute)))
+		if took := time.Since(start); took != time.Minute {
+			t.Errorf("it ended after %s, and the token after a minute", took)
+		}
+	})
+}

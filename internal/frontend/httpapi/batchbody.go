@@ -1,0 +1,95 @@
+package httpapi
+
+import (
+	"errors"
+	"io"
+	"mime"
+	"net"
+	"net/http"
+	"time"
+
+	"github.com/danielgtaylor/huma/v2"
+	"github.com/danielgtaylor/huma/v2/adapters/humago"
+
+	"raftbank/internal/text/textenc"
+)
+
+// batchRequest is a batch whose body has not been read. The library would read it into a buffer
+// that no budget knows about.
+type batchRequest struct{ ctx huma.Context }
+
+// Resolve implements huma.Resolver.
+func (in *batchRequest) Resolve(ctx huma.Context) []error {
+	in.ctx = ctx
+	return nil
+}
+
+// read returns the body, whose memory is taken from a budget until release is called. The caller
+// calls release after an error too. Errors: *Problem.
+func (in *batchRequest) read(memory *budget) (text []byte, release func(), err error) {
+	r, _ := humago.Unwrap(in.ctx)
+	_ = in.ctx.SetReadDeadline(time.Now().Add(batchReadTimeout)) // a body in memory has no deadline
+	text, release, err = readWithin(memory, r)
+	var large *http.MaxBytesError
+	var network net.Error
+	var full *Problem
+	switch {
+	case errors.As(err, &full):
+	case errors.As(err, &large):
+		err = newProblem(codeTooLarge, "the request body is too large: the limit is %d bytes; split it into smaller batches", maxBatchBytes)
+	case errors.As(err, &network) && network.Timeout():
+		err = newProblem(codeSlow, "the request body did not arrive within %s; retry the request, or send smaller batches", batchReadTimeout)
+	case errors.Is(err, textenc.ErrInvalid), errors.Is(err, textenc.ErrBinary):
+		err = invalid("%v", err)
+	case err != nil:
+		err = newProblem(codeInternal, "cannot read the request body: %v", err)
+	case len(text) == 0:
+		err = invalid("request body is required")
+	default:
+		_ = in.ctx.SetReadDeadline(time.Time{})
+		switch kind, _, _ := mime.ParseMediaType(r.Header.Get("Content-Type")); kind {
+		case "", linesContentType, "application/jsonl", jsonContentType:
+		default:
+			err = newProblem(codeMediaType, "send the batch with the header Content-Type: %s, or one transfer per line as %s", jsonContentType, linesContentType)
+		}
+	}
+	return text, release, err
+}
+
+// readWithin reads a body of up to maxBatchBytes, both as sent and as UTF-8. One of unknown length
+// starts in a small buffer.
+func readWithin(memory *budget, r *http.Request) (text []byte, release func(), err error) {
+	body, release := http.MaxBytesReader(nil, r.Body, maxBatchBytes), func() {}
+	decoded := http.MaxBytesReader(nil, io.NopCloser(textenc.NewUnicodeReader(body)), maxBatchBytes)
+	// Many clients read the response only after they have sent the whole body.
+	refuse := func(err error) ([]byte, func(), error) {
+		release()
+		if r.Header.Get("Expect") == "" || text != nil {
+			_, _ = io.Copy(io.Discard, body) // the refusal is the same whether or not this fails
+		}
+		return nil, func() {}, err
+	}
+	size := r.ContentLength
+	if size > maxBatchBytes {
+		return refuse(&http.MaxBytesError{Limit: maxBatchBytes})
+	} else if size <= 0 {
+		size = maxBodyBytes
+	}
+	for ; err == nil; size = min(4*size, maxBatchBytes) {
+		larger, full := memory.take(r.Context(), size)
+		if full != nil {
+			return refuse(full)
+		}
+		text = append(make([]byte, 0, size+1), text...) // the spare byte is for finding the end
+		release()
+		release = larger
+		for n := 0; err == nil && len(text) < cap(text); {
+			n, err = decoded.Read(text[len(text):cap(text)])
+			text = text[:len(text)+n]
+		}
+	}
+	if err == io.EOF {
+		err = nil
+	}
+	return text, release, err
+}

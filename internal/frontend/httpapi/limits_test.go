@@ -1,0 +1,175 @@
+package httpapi
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"net"
+	"net/http"
+	"net/http/httptest"
+	"os"
+	"regexp"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"raftbank/client"
+	"raftbank/internal/core/ledger"
+	"raftbank/internal/core/shard"
+)
+
+// TestReferenceLimits compares the table of limits in docs/HTTP.md with the code.
+func TestReferenceLimits(t *testing.T) {
+	page, err := os.ReadFile("../../../docs/HTTP.md")
+	if err != nil {
+		t.Fatal(err)
+	}
+	_, section, _ := strings.Cut(string(page), "\n## Limits\n")
+	section, _, _ = strings.Cut(section, "\n#")
+	section = regexp.MustCompile(`(\d),(\d{3})`).ReplaceAllString(section, "$1$2")
+	a, row := newAPI(&fake{}), fmt.Sprintf
+	count := func(name string, p *places) string {
+		return row("| %s | %d; %d per token name |", name, p.most, p.ofOne)
+	}
+	wantRows(t, regexp.MustCompile(`(?m)^\| [^|]+ \| [^|]*\d[^|]* \|`).FindAllString(section, -1), []string{
+		row("| Parts in a transfer | %d |", client.MaxParts),
+		row("| Id or account name | %d characters |", shard.MaxName),
+		row("| Reference | %d characters |", client.MaxReference),
+		row("| Id, reference, date and metadata together, as JSON | %d bytes |", client.MaxNote),
+		row("| Active holds of an account | %d |", ledger.MaxHolds),
+		row("| URL and headers | %d KiB |", maxHeaderBytes>>10),
+		row("| Request body, or one transfer of a batch | %d KiB |", maxBodyBytes>>10),
+		row("| Batch | %d transfers and %d MiB |", maxLines, maxBatchBytes>>20),
+		row("| Time to send the headers | %.0f s |", headerTimeout.Seconds()),
+		row("| Time to send a body | %.0f s; %.0f s for a batch |", bodyReadTimeout.Seconds(), batchReadTimeout.Seconds()),
+		row("| Time to read a response | %.0f s; %.0f s without a token; %.0f s for each piece of an event stream |", answerTimeout.Seconds(), strangerTimeout.Seconds(), writeTimeout.Seconds()),
+		row("| Time without a request on a connection | %.0f s |", idleTimeout.Seconds()),
+		row("| Open connections | %d |", maxConns),
+		row("| Concurrent requests on one HTTP/2 connection | %d |", maxStreams),
+		row("| Concurrent requests | %d, and %d more without a token |", maxUnderWay, maxStrangers),
+		count("Concurrent read requests", a.reads),
+		count("Concurrent event readers", a.readers),
+		row("| Concurrent audits | %d |", cap(a.audits)),
+		row("| Lists being built or sent | %d MiB; %d MiB per token name |", a.pages.mostBytes>>20, a.pages.ofOneBytes>>20),
+		row("| Batches being uploaded or processed | %d and %d MiB; %d and %d MiB per token name |",
+			a.uploads.most, a.uploadMemory.mostBytes>>20, a.uploads.ofOne, a.uploadMemory.ofOneBytes>>20),
+		row("| Batches being processed | %d and %d MiB |", cap(a.batches), a.batchMemory.mostBytes>>20),
+		row("| Batch responses that have not been read | %d MiB |", maxUnsentBytes>>20),
+	})
+}
+
+// TestBatchSizes sends bodies around each size at which the buffer grows, with and without a length.
+func TestBatchSizes(t *testing.T) {
+	api, line := newAPI(instant{}), batchLine("a", "1", "2")
+	for _, size := range []int{maxBodyBytes, maxBodyBytes + 1, maxBodyBytes + 2, maxBatchBytes, maxBatchBytes + 1} {
+		body := strings.Repeat(" ", size-len(line)-1) + "\n" + line
+		for _, length := range []int64{int64(size), -1} {
+			r, w := request("POST", "/v1/batches", body), httptest.NewRecorder()
+			r.ContentLength = length
+			api.ServeHTTP(w, r)
+			want := `"committed"`
+			if size > maxBatchBytes {
+				want = fmt.Sprint("the limit is ", maxBatchBytes)
+			}
+			if !strings.Contains(w.Body.String(), want) || api.uploadMemory.takenBytes+api.batchMemory.takenBytes != 0 {
+				t.Errorf("%d bytes, Content-Length %d: %.200s; %d bytes stay taken", size, length, w.Body, api.uploadMemory.takenBytes)
+			}
+		}
+	}
+}
+
+// timedOut is a body that does not arrive.
+type timedOut struct{}
+
+func (timedOut) Read([]byte) (int, error) { return 0, os.ErrDeadlineExceeded }
+
+func TestRefusalsNameTheirLimit(t *testing.T) {
+	late := func(r *http.Request) *http.Request { r.Body = io.NopCloser(timedOut{}); return r }
+	for want, r := range map[string]*http.Request{
+		"the limit is 32768": request("GET", "/v1/status", "", "Cookie: "+strings.Repeat("c", maxHeaderBytes)),
+		"the limit is 65536": request("PUT", "/v1/transfers/a", strings.Repeat(" ", maxBodyBytes)+five),
+		"within 15s":         late(request("PUT", "/v1/transfers/a", five)),
+		"within 1m0s":        late(request("POST", "/v1/batches", five)),
+	} {
+		if _, text, _ := send(t, newAPI(&fake{}), r); !strings.Contains(text, want) {
+			t.Errorf("want %q: %s", want, text)
+		}
+	}
+}
+
+// TestUnreadPagesAreBounded: a caller that does not read its pages must not get more and more.
+func TestUnreadPagesAreBounded(t *testing.T) {
+	for path, most := range map[string]int{"/v1/accounts/1/entries?limit=1000": maxPageBytes / (1000 * 4 << 10), "/v1/events/page": maxReaders} {
+		synctest.Test(t, func(t *testing.T) {
+			api, slow := newAPI(quiet{&fake{}}), stalled{wait: make(chan struct{})}
+			for range most {
+				go api.ServeHTTP(slow, request("GET", path, ""))
+				synctest.Wait()
+			}
+			if _, text, p := send(t, api, request("GET", path, "")); p == nil || p.Code != codeBusy {
+				t.Errorf("%s after %d unread ones: %.200s", path, most, text)
+			}
+			close(slow.wait)
+			<-time.After(time.Second)
+			if status, text, _ := send(t, api, request("GET", path, "")); status != 200 {
+				t.Errorf("%s after they were read: %.200s", path, text)
+			}
+		})
+	}
+}
+
+// quiet is a bank without events.
+type quiet struct{ *fake }
+
+func (quiet) Events(context.Context, string) (client.Events, error) { return client.Events{}, nil }
+
+func TestEventStreamIsNotBuffered(t *testing.T) {
+	ctx, cancel := context.WithCancel(t.Context())
+	cancel()
+	w := httptest.NewRecorder()
+	newAPI(quiet{&fake{}}).ServeHTTP(w, request("GET", "/v1/events", "").WithContext(ctx))
+	if got := w.Result().Header.Get("X-Accel-Buffering"); got != "no" {
+		t.Errorf("X-Accel-Buffering: %q", got)
+	}
+}
+
+// TestTimeLimits checks when the server gives up on callers that stop sending or reading.
+func TestTimeLimits(t *testing.T) {
+	const head = " HTTP/1.1\r\nHost: localhost\r\nContent-Type: application/json\r\n"
+	for _, x := range []struct {
+		request string
+		reads   bool
+		limit   time.Duration
+	}{
+		{"GET /livez" + head, true, headerTimeout},
+		{"GET /livez" + head + "\r\n", true, idleTimeout},
+		{"PUT /v1/transfers/a" + head + "Content-Length: 9\r\n\r\n", true, bodyReadTimeout},
+		{"POST /v1/batches" + head + "Content-Length: 9\r\n\r\n", true, batchReadTimeout},
+		{"GET /docs" + head + "\r\n", false, strangerTimeout},
+		{"GET /v1/status" + head + "\r\n", false, answerTimeout},
+		{"GET /v1/events" + head + "\r\n", false, writeTimeout},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			s, l := newAPI(quiet{&fake{}}).Server(nil), make(pipes)
+			closed := make(chan time.Time, 1)
+			s.http.ConnState = func(_ net.Conn, state http.ConnState) {
+				if state == http.StateClosed {
+					closed <- time.Now()
+				}
+			}
+			go func() { _ = s.Serve(l) }()
+			defer s.Shutdown(t.Context())
+			near, far := net.Pipe()
+			l <- near
+			start := time.Now()
+			_, _ = io.WriteString(far, x.request)
+			if x.reads {
+				_, _ = io.Copy(io.Discard, far)
+			}
+			if took := (<-closed).Sub(start); took < x.limit || took > x.limit+time.Second {
+				t.Errorf("%q was closed after %s, want %s", x.request, took, x.limit)
+			}
+		})
+	}
+}

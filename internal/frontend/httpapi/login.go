@@ -1,0 +1,102 @@
+package httpapi
+
+import (
+	"encoding/json"
+	"net/http"
+	"strings"
+
+	"raftbank/client"
+	"raftbank/internal/text/textenc"
+)
+
+const (
+	// cookieName makes browsers hold the cookie to this host, and to TLS. On localhost they take plain HTTP for as good.
+	cookieName = "__Host-raftbank"
+	// prefixCookieName is for a console below a path prefix, where other applications on the host must
+	// not get the cookie. Browsers accept a __Host- cookie only for the path /.
+	prefixCookieName = "__Secure-raftbank"
+	// maxLoginBytes bounds a login: a token has 2 KiB at most.
+	maxLoginBytes = 4 << 10
+)
+
+// tokenOf returns the token that comes with a request; "": none does. Programs send it themselves, browsers in the cookie of login.
+func tokenOf(r *http.Request) string {
+	if h := r.Header.Get("Authorization"); h != "" {
+		if scheme, token, _ := strings.Cut(h, " "); strings.EqualFold(scheme, "Bearer") {
+			return cleanToken(token)
+		}
+		return ""
+	}
+	c, err := r.Cookie(cookieNameAt(consolePath(r)))
+	if err != nil && r.Header[consolePathHeader] == nil { // a link, which does not report the path
+		c, err = r.Cookie(prefixCookieName)
+	}
+	if err != nil {
+		return ""
+	}
+	return c.Value
+}
+
+func cookieNameAt(path string) string {
+	if path == "/" {
+		return cookieName
+	}
+	return prefixCookieName
+}
+
+// loginRoutes let a browser trade a token for a cookie that no page can read.
+func (a *API) loginRoutes() {
+	a.HandleFunc("GET /console/login", func(w http.ResponseWriter, r *http.Request) {
+		if a.verify == nil {
+			writeHolder(w, client.Holder{})
+			return
+		}
+		holder, err := a.verify(tokenOf(r))
+		if err != nil { // it ended a moment ago
+			refusedToken(err).write(w)
+			return
+		}
+		writeHolder(w, holder)
+	})
+	a.HandleFunc("POST /console/login", a.login)
+	a.HandleFunc("POST /console/logout", func(w http.ResponseWriter, r *http.Request) {
+		setCookie(w, consolePath(r), &http.Cookie{MaxAge: -1})
+		writeHolder(w, client.Holder{})
+	})
+}
+
+func (a *API) login(w http.ResponseWriter, r *http.Request) {
+	var asked struct {
+		Token string `json:"token"`
+	}
+	if a.verify == nil {
+		invalid("this is an open bank: it does not use tokens").write(w)
+		return
+	}
+	if err := json.NewDecoder(textenc.NewUnicodeReader(http.MaxBytesReader(w, r.Body, maxLoginBytes))).Decode(&asked); err != nil {
+		invalid(`the request body must be {"token":"..."}: %v`, err).write(w)
+		return
+	}
+	asked.Token = cleanToken(asked.Token)
+	holder, err := a.verify(asked.Token)
+	if err != nil {
+		refusedToken(err).write(w)
+		return
+	}
+	if holder.Owner != "" {
+		newProblem(codeForbidden, "token %s is restricted to the accounts of %s; the console requires a token without an owner", holder.Name, holder.Owner).write(w)
+		return
+	}
+	setCookie(w, consolePath(r), &http.Cookie{Value: asked.Token, Expires: holder.Until})
+	writeHolder(w, holder)
+}
+
+func setCookie(w http.ResponseWriter, path string, c *http.Cookie) {
+	c.Name, c.Path, c.Secure, c.HttpOnly, c.SameSite = cookieNameAt(path), path, true, true, http.SameSiteStrictMode
+	http.SetCookie(w, c)
+}
+
+func writeHolder(w http.ResponseWriter, h client.Holder) {
+	w.Header().Set("Content-Type", "application/json")
+	_ = json.NewEncoder(w).Encode(h) // a reader who went away is no error of ours
+}

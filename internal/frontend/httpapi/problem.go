@@ -1,0 +1,296 @@
+package httpapi
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"net/http"
+	"slices"
+	"strings"
+	"sync"
+
+	"github.com/danielgtaylor/huma/v2"
+
+	"raftbank/client"
+	"raftbank/internal/text/excerpt"
+)
+
+// Answers to "has this request moved money?".
+const (
+	appliedNo      = "no"      // it has not, and never will
+	appliedYes     = "yes"     // it is too late to stop it
+	appliedUnknown = "unknown" // perhaps when it was sent before: the same request again tells
+)
+
+// What to do next.
+const (
+	retrySame = "same_id" // send the same request again, with the same id
+	retryNew  = "new_id"  // this id is used up for good: a new attempt takes a new one
+	retryNo   = "no"      // the same request will fail again
+)
+
+// Codes of problems that have no client.Reason.
+const (
+	codeInvalid         = "invalid_request"
+	codeUnauthorized    = "unauthorized"
+	codeForbidden       = "forbidden"
+	codeNoRoute         = "no_such_path"
+	codeNoAccount       = "account_not_found"
+	codeNoHold          = "hold_not_found"
+	codeHoldAmbiguous   = "hold_ambiguous"
+	codeNoCurrency      = "currency_not_found"
+	codeNoTransfer      = "transfer_not_found"
+	codeNoAudit         = "audit_not_found"
+	codeNotAcceptable   = "not_acceptable"
+	codeMethod          = "method_not_allowed"
+	codeSlow            = "request_too_slow"
+	codeCommitted       = "committed"
+	codeOtherBank       = "other_bank"
+	codePrecondition    = "precondition_failed"
+	codeTooLarge        = "request_too_large"
+	codeHeadersTooLarge = "headers_too_large"
+	codeMediaType       = "unsupported_media_type"
+	codeBusy            = "too_many_requests"
+	codeInternal        = "internal"
+	codeUnavailable     = "unavailable"
+	codeOutcomeUnknown  = "outcome_unknown"
+	codeConfigurations  = "configurations_differ"
+	codeMoneyIsMissing  = "violation"
+	codeIDConflict      = string(client.ReasonIDConflict)
+	jsonContentType     = "application/json"
+	problemContentType  = "application/problem+json"
+	retryAfterSeconds   = "1"
+	maxProblemsInDetail = 5
+)
+
+// meaning is what all problems of one code have in common.
+type meaning struct {
+	Status  int
+	Title   string
+	Applied string
+	Retry   string
+}
+
+// meanings is the one table of problems. Whoever sends a transfer a second time, since he got no answer, may meet any of them, so
+// "no" stands only where every copy of the request gets the same answer.
+var meanings = map[string]meaning{
+	codeInvalid:         {400, "Invalid request", appliedNo, retryNo},
+	codeUnauthorized:    {401, "A valid token is required", appliedUnknown, retryNo},
+	codeForbidden:       {403, "Not allowed", appliedUnknown, retryNo},
+	codeNoRoute:         {404, "Path not found", appliedNo, retryNo},
+	codeNoAccount:       {404, "Account not found", appliedNo, retryNo},
+	codeNoHold:          {404, "Hold not found", appliedUnknown, retryNo},
+	codeNoCurrency:      {404, "Currency not found", appliedNo, retryNo},
+	codeNoTransfer:      {404, "Transfer not found", appliedUnknown, retryNo},
+	codeNoAudit:         {404, "Audit not found", appliedNo, retryNo},
+	codeMethod:          {405, "Method not allowed", appliedNo, retryNo},
+	codeNotAcceptable:   {406, "No acceptable media type", appliedNo, retryNo},
+	codeSlow:            {408, "The request did not arrive in time", appliedUnknown, retrySame},
+	codeIDConflict:      {409, "The id was already used for a different transfer", appliedNo, retryNo},
+	codeHoldAmbiguous:   {409, "More than one hold has this id", appliedUnknown, retryNo},
+	codeCommitted:       {409, "The transfer has already committed", appliedYes, retryNo},
+	codeOtherBank:       {410, "The event position belongs to another bank", appliedNo, retryNo},
+	codePrecondition:    {412, "The If-Match condition is not met", appliedUnknown, retryNo},
+	codeTooLarge:        {413, "The request is too large", appliedNo, retryNo},
+	codeMediaType:       {415, "Unsupported content type", appliedNo, retryNo},
+	codeBusy:            {429, "Too many concurrent requests", appliedUnknown, retrySame},
+	codeHeadersTooLarge: {431, "The request headers are too large", appliedUnknown, retryNo},
+	codeInternal:        {500, "Internal server error", appliedUnknown, retrySame},
+	codeMoneyIsMissing:  {500, "A consistency check failed", appliedUnknown, retryNo},
+	codeConfigurations:  {503, "This server's configuration does not match the bank's", appliedUnknown, retrySame},
+	codeUnavailable:     {503, "The service is unavailable", appliedUnknown, retrySame},
+	codeOutcomeUnknown:  {504, "The outcome is not known yet", appliedUnknown, retrySame},
+
+	string(client.ReasonInsufficientFunds): {422, "Insufficient funds", appliedNo, retryNew},
+	string(client.ReasonNoAccount):         {422, "An account does not exist", appliedNo, retryNew},
+	string(client.ReasonAccountClosed):     {422, "An account is closed", appliedNo, retryNew},
+	string(client.ReasonSameAccount):       {422, "An account cannot pay itself", appliedNo, retryNew},
+	string(client.ReasonBadAmount):         {422, "Invalid amount", appliedNo, retryNew},
+	string(client.ReasonOverflow):          {422, "The payee's balance would exceed the maximum", appliedNo, retryNew},
+	string(client.ReasonCancelled):         {422, "The transfer was cancelled", appliedNo, retryNew},
+	string(client.ReasonTimedOut):          {422, "The transfer timed out and was aborted", appliedNo, retryNew},
+	string(client.ReasonBadCurrency):       {422, "An account has a different currency", appliedNo, retryNew},
+	string(client.ReasonNoDebits):          {422, "The account does not allow outgoing payments", appliedNo, retryNew},
+	string(client.ReasonNoCredits):         {422, "The account does not allow incoming payments", appliedNo, retryNew},
+	string(client.ReasonBadParts):          {422, "The parts cannot be combined in one transfer", appliedNo, retryNew},
+	string(client.ReasonTooManyShards):     {422, "The accounts are on more than two clusters", appliedNo, retryNew},
+	string(client.ReasonPayersApart):       {422, "The paying accounts are on different clusters", appliedNo, retryNew},
+	string(client.ReasonFull):              {422, "The limit on active holds or accounts is reached", appliedNo, retryNew},
+	string(client.ReasonNoHold):            {422, "The hold has ended or does not exist", appliedNo, retryNew},
+	string(client.ReasonHoldExceeded):      {422, "The capture exceeds the amount still held", appliedNo, retryNew},
+
+	string(client.ReasonOtherSettings): {409, "The account has different settings or a different version", appliedNo, retryNo},
+	string(client.ReasonNotEmpty):      {409, "The account is not empty", appliedNo, retryNo},
+}
+
+// Problem is an error as RFC 9457 has it.
+type Problem struct {
+	Title   string `json:"title" doc:"A short description of the code. The wording can change."`
+	Status  int    `json:"status" doc:"The HTTP status code."`
+	Code    string `json:"code" doc:"Identifies the error. Codes never change."`
+	Detail  string `json:"detail,omitempty" doc:"A description of this occurrence, for people. The wording can change."`
+	Applied string `json:"applied" enum:"no,yes,unknown" doc:"Whether the request moved money. no: it did not and never will. yes: the transfer has committed. unknown: this request, or an earlier copy of it, may have been applied."`
+	Retry   string `json:"retry" enum:"same_id,new_id,no" doc:"What to do next. same_id: retry the same request. new_id: the refusal is final, and another attempt needs a new id. no: the request will fail again until you fix the cause."`
+	ID      string `json:"id,omitempty" doc:"The id of the transfer or hold, as you sent it."`
+	// Numbers of the moment at which a transfer was refused.
+	Account   string `json:"account,omitempty" doc:"The account that caused the refusal."`
+	Available string `json:"available,omitempty" doc:"With insufficient_funds, the amount that the account had available when the transfer was refused."`
+
+	allow    string // methods that a path has
+	anyToken bool   // a 403 that the caller would get with any other token too
+}
+
+// newProblem makes the problem of a code.
+func newProblem(code, format string, args ...any) *Problem {
+	m, ok := meanings[code]
+	if !ok {
+		panic("httpapi: no meaning for the code " + code)
+	}
+	return &Problem{Title: m.Title, Status: m.Status, Code: code, Detail: excerpt.Message(fmt.Sprintf(format, args...)), Applied: m.Applied, Retry: m.Retry}
+}
+
+// forbiddenForAnyToken refuses a request for a reason other than the caller's token.
+func forbiddenForAnyToken(format string, args ...any) *Problem {
+	p := newProblem(codeForbidden, format, args...)
+	p.anyToken = true
+	return p
+}
+
+// invalid says what is wrong with a request.
+func invalid(format string, args ...any) *Problem { return newProblem(codeInvalid, format, args...) }
+
+// problemOf tells an error of the client in the terms of HTTP.
+func problemOf(err error) *Problem {
+	e, p := (*client.Error)(nil), (*Problem)(nil)
+	switch {
+	case errors.As(err, &p):
+		return p
+	case errors.Is(err, client.ErrNotFound):
+		return newProblem(codeNoTransfer, "%v. If you sent it and got no response, retry with the same id", err)
+	case errors.Is(err, client.ErrCommitted):
+		return newProblem(codeCommitted, "%v", err)
+	case errors.Is(err, client.ErrClosed):
+		return newProblem(codeUnavailable, "this server is shutting down; retry the request")
+	case !errors.As(err, &e):
+		return newProblem(codeInternal, "%v", err)
+	}
+	p = newProblem(codeOf(e), "%s", e.Message)
+	if e.Detail != "" && (e.Code == client.CodeUnavailable || e.Code == client.CodeUsage) {
+		p.Detail = excerpt.Message(e.Detail) // without "not applied", which is true of this attempt alone: an earlier one may have been
+	}
+	if e.Code == client.CodeUnauthorised {
+		p.Detail = "the bank rejected the client server's own token, not yours; its operator must replace that token: " + p.Detail
+		p.anyToken = true
+	}
+	switch {
+	case e.Reason == client.ReasonInsufficientFunds && e.Account != 0:
+		p.Account, p.Available = e.Account.String(), e.Available.String()
+	case e.Account != 0:
+		p.Account = e.Account.String()
+	}
+	return p
+}
+
+// problemOf is the function of that name, with the account's name instead of its number.
+func (a *API) problemOf(ctx context.Context, err error) *Problem {
+	p := problemOf(err)
+	if e := (*client.Error)(nil); errors.As(err, &e) && p.Account != "" {
+		if name := a.bank.Names(ctx, e.Account)[e.Account]; name != p.Account {
+			p.Detail = excerpt.Message(e.Naming(name))
+			p.Account = name
+		}
+	}
+	return p
+}
+
+// codeOf gives the client's codes their names here.
+func codeOf(e *client.Error) string {
+	switch e.Code {
+	case client.CodeUnavailable:
+		return codeUnavailable
+	case client.CodeUnknown:
+		return codeOutcomeUnknown
+	case client.CodeUsage:
+		if e.OtherConfiguration() {
+			return codeConfigurations
+		}
+		return codeInvalid
+	case client.CodeUnauthorised:
+		return codeForbidden // it is about this server's own token
+	case client.CodeViolation:
+		return codeMoneyIsMissing
+	case client.CodeRefused:
+		if e.Reason == "" {
+			return codeInvalid
+		}
+		if _, ok := meanings[string(e.Reason)]; ok {
+			return string(e.Reason)
+		}
+	}
+	return codeInternal
+}
+
+// Error implements error.
+func (p *Problem) Error() string { return p.Code + ": " + p.Detail }
+
+// GetStatus implements huma.StatusError.
+func (p *Problem) GetStatus() int { return p.Status }
+
+// ContentType implements huma.ContentTypeFilter.
+func (p *Problem) ContentType(string) string { return problemContentType }
+
+// GetHeaders implements huma.HeadersError.
+func (p *Problem) GetHeaders() http.Header {
+	h := http.Header{}
+	if p.Retry == retrySame && p.Status != http.StatusInternalServerError {
+		h.Set("Retry-After", retryAfterSeconds)
+	}
+	if p.allow != "" {
+		h.Set("Allow", p.allow)
+	}
+	if p.Status == http.StatusUnauthorized {
+		h.Set("WWW-Authenticate", "Bearer")
+	}
+	if p.Status == http.StatusForbidden && !p.anyToken { // RFC 6750, section 3
+		h.Set("WWW-Authenticate", `Bearer error="insufficient_scope"`)
+	}
+	return h
+}
+
+// speakOurWay makes the library answer its own errors as problems. It has one place for that, for the whole process.
+var speakOurWay = sync.OnceFunc(func() {
+	huma.DefaultArrayNullable = false
+	huma.NewError = func(status int, text string, errs ...error) huma.StatusError {
+		code := codeInternal
+		switch status {
+		case http.StatusBadRequest, http.StatusUnprocessableEntity:
+			code = codeInvalid
+		case http.StatusRequestEntityTooLarge:
+			return newProblem(codeTooLarge, "the request body is too large: the limit is %d bytes", maxBodyBytes)
+		case http.StatusRequestTimeout:
+			return newProblem(codeSlow, "the request body did not arrive within %s; retry the request", bodyReadTimeout)
+		}
+		var details []string
+		for _, err := range errs {
+			d := (*huma.ErrorDetail)(nil)
+			if !errors.As(err, &d) {
+				continue // a reader who went away, for example
+			}
+			if strings.HasPrefix(d.Message, huma.ErrUnknownContentType.Error()) {
+				return newProblem(codeMediaType, "send the body as JSON, with the header Content-Type: application/json")
+			}
+			if strings.HasPrefix(d.Message, "invalid date/time") {
+				d.Message = "must be an RFC 3339 time such as 2026-12-19T21:00:00Z; in a URL, write the + of a time zone offset as %2B"
+			}
+			details = append(details, strings.TrimPrefix(d.Location+": "+d.Message, "body: "))
+		}
+		if len(details) > 0 {
+			text = strings.Join(details[:min(len(details), maxProblemsInDetail)], "; ")
+		}
+		return newProblem(code, "%s", text)
+	}
+})
+
+// codes returns every code, sorted.
+func codes() []string { return slices.Sorted(maps.Keys(meanings)) }

@@ -1,0 +1,211 @@
+package keys
+
+import (
+	"bytes"
+	"crypto/ed25519"
+	"encoding/base64"
+	"encoding/hex"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"regexp"
+	"strings"
+	"time"
+
+	"raftbank/internal/text/textenc"
+)
+
+// Errors of tokens. Their texts, and those around them, say what to do.
+var (
+	ErrTooLarge  = errors.New("the token is too large")
+	ErrMalformed = errors.New("this is not a valid raftbank token")
+	ErrForeign   = errors.New("the token belongs to another bank")
+	ErrOldKey    = errors.New("the token was signed with a key that the bank no longer has")
+	ErrForged    = errors.New("the token's signature is invalid: the token was modified or truncated")
+	ErrEarly     = errors.New("the token is not valid yet")
+	ErrExpired   = errors.New("the token has expired")
+	ErrRevoked   = errors.New("the token was revoked")
+)
+
+const (
+	// MaxAge is the longest time for which a token is good.
+	MaxAge = 400 * 24 * time.Hour
+	// MaxTokenBytes bounds a token: a longer one is not read.
+	MaxTokenBytes = 2048
+	// skew is by how much the clocks of two machines may differ when a new token is used.
+	skew = time.Minute
+	// header begins every token: {"alg":"EdDSA","typ":"JWT"}.
+	header = "eyJhbGciOiJFZERTQSIsInR5cCI6IkpXVCJ9."
+)
+
+// Token says who somebody is, and what they may do.
+type Token struct {
+	Name   string    `json:"name"` // 1 to 64 letters, digits and . _ @ -
+	ID     string    `json:"id"`   // drawn for this token
+	Rights Rights    `json:"rights"`
+	From   time.Time `json:"from"`            // in seconds
+	Until  time.Time `json:"until"`           // likewise, at most MaxAge later
+	Owner  string    `json:"owner,omitempty"` // whose accounts alone it is for; "": all
+}
+
+// claims are a token's content, as it is signed.
+type claims struct {
+	Bank    string   `json:"iss"`
+	Name    string   `json:"sub"`
+	ID      string   `json:"jti"`
+	From    int64    `json:"nbf"`
+	Until   int64    `json:"exp"`
+	Rights  []string `json:"rights"`
+	Servers string   `json:"servers"`
+	Owner   string   `json:"owner,omitempty"`
+}
+
+var nameForm = regexp.MustCompile(`^[A-Za-z0-9._@-]{1,64}$`)
+
+// Validate reports what is wrong with a token that is to be made, or was read.
+func (t *Token) Validate() error {
+	switch {
+	case !nameForm.MatchString(t.Name):
+		return fmt.Errorf("invalid token name %q: must be 1 to 64 letters, digits or the characters . _ @ -", t.Name)
+	case t.Rights == 0:
+		return errors.New("a token needs at least one right: read, transfer, accounts or operate")
+	case !t.From.Before(t.Until) || t.Until.Sub(t.From) > MaxAge:
+		return fmt.Errorf("a token's lifetime must be positive and at most %d days", MaxAge/(24*time.Hour))
+	}
+	return nil
+}
+
+// Sign returns the token as text, signed with the bank's first key.
+// Errors: those of Validate.
+func (a *Authority) Sign(t Token) (string, error) {
+	if err := t.Validate(); err != nil {
+		return "", err
+	}
+	payload, err := json.Marshal(claims{
+		Bank: hex.EncodeToString(a.Bank[:]), Name: t.Name, ID: t.ID, From: t.From.Unix(), Until: t.Until.Unix(),
+		Rights: t.Rights.Names(), Servers: pin(a.Keys[0].Servers).String(), Owner: t.Owner,
+	})
+	if err != nil {
+		panic("unreachable: texts and numbers always marshal: " + err.Error())
+	}
+	return sign(a.secret[0].tokens, header, payload), nil
+}
+
+// sign makes a JWS in its compact form (RFC 7515). head has its dot.
+func sign(key ed25519.PrivateKey, head string, payload []byte) string {
+	text := head + base64.RawURLEncoding.EncodeToString(payload)
+	return text + "." + base64.RawURLEncoding.EncodeToString(ed25519.Sign(key, []byte(text)))
+}
+
+// Check returns what a token says, if the bank made it and it is good now.
+// Errors: those above, each with the next step.
+func (v *Verifier) Check(token string, now time.Time) (*Token, error) {
+	c, err := read(token)
+	if err != nil {
+		return nil, again(err, c)
+	}
+	if err := v.verify(token, c); err != nil {
+		return nil, again(err, c)
+	}
+	rights, err := ParseRights(c.Rights...)
+	t := &Token{Name: c.Name, ID: c.ID, Rights: rights, From: time.Unix(c.From, 0), Until: time.Unix(c.Until, 0), Owner: c.Owner}
+	if err == nil {
+		err = t.Validate()
+	}
+	switch {
+	case err != nil:
+		return nil, again(fmt.Errorf("%w: %w", ErrMalformed, err), c)
+	case now.Add(skew).Before(t.From):
+		return nil, fmt.Errorf("%w: it is valid from %s, but the time on this machine is %s. Check the clocks of this machine and of the one that created the token",
+			ErrEarly, t.From.UTC().Format(time.RFC3339), now.UTC().Format(time.RFC3339))
+	case !now.Before(t.Until):
+		return nil, again(fmt.Errorf("%w at %s", ErrExpired, t.Until.UTC().Format(time.RFC3339)), c)
+	}
+	return t, nil
+}
+
+// verify checks the signature, and says what is wrong if no key of the bank made it.
+func (v *Verifier) verify(token string, c *claims) error {
+	dot := strings.LastIndexByte(token, '.')
+	signature, err := base64.RawURLEncoding.Strict().DecodeString(token[dot+1:])
+	known := false
+	for i := range v.Keys {
+		if err == nil && ed25519.Verify(v.Keys[i].Tokens[:], []byte(token[:dot]), signature) {
+			return nil
+		}
+		known = known || pin(v.Keys[i].Servers).String() == c.Servers
+	}
+	switch {
+	case c.Bank != hex.EncodeToString(v.Bank[:]):
+		return ErrForeign
+	case !known:
+		return ErrOldKey
+	}
+	return ErrForged
+}
+
+// Revoked returns the error of a token that was revoked.
+func (t *Token) Revoked() error {
+	return fmt.Errorf("%w. Create a new token on a machine that has bank.key: raftbank token create %s --rights %s", ErrRevoked, t.Name, t.Rights)
+}
+
+// Unproven returns the name, rights and expiry that a token claims, for its holder: only Check proves them.
+// Errors: ErrTooLarge, ErrMalformed.
+func Unproven(token string) (*Token, error) {
+	c, err := read(token)
+	if err != nil {
+		return nil, again(err, c)
+	}
+	rights, err := ParseRights(c.Rights...)
+	if err != nil {
+		return nil, again(fmt.Errorf("%w: %w", ErrMalformed, err), c)
+	}
+	return &Token{Name: c.Name, Rights: rights, Until: time.Unix(c.Until, 0)}, nil
+}
+
+// Clean returns the token in a text that was read from a file or copied from one: decoded, and
+// without a byte-order mark or surrounding white space. Text that cannot be decoded is only
+// trimmed, and is refused when it is used.
+func Clean(text string) string {
+	if decoded, err := textenc.DecodeUnicode([]byte(text)); err == nil {
+		text = string(decoded)
+	}
+	return strings.TrimSpace(text)
+}
+
+// read returns what a token says of itself. Nothing of it is proven.
+// Errors: ErrTooLarge, ErrMalformed.
+func read(token string) (*claims, error) {
+	if len(token) > MaxTokenBytes {
+		return nil, fmt.Errorf("%w: %d bytes, the limit is %d", ErrTooLarge, len(token), MaxTokenBytes)
+	}
+	payload, _, ok := strings.Cut(strings.TrimPrefix(token, header), ".")
+	if !ok || !strings.HasPrefix(token, header) || strings.ContainsAny(token, "\r\n") { // which Go's decoder leaves out
+		return nil, ErrMalformed
+	}
+	b, err := base64.RawURLEncoding.Strict().DecodeString(payload)
+	if err != nil {
+		return nil, ErrMalformed
+	}
+	d := json.NewDecoder(bytes.NewReader(b))
+	d.DisallowUnknownFields()
+	c := &claims{}
+	if err := d.Decode(c); err != nil || d.InputOffset() != int64(len(b)) {
+		return nil, fmt.Errorf("%w, or it was created by a newer version", ErrMalformed)
+	}
+	return c, nil
+}
+
+// again adds to an error how to get a token that is good.
+func again(err error, c *claims) error {
+	name, rights := "NAME", "RIGHTS"
+	if c != nil && nameForm.MatchString(c.Name) {
+		name = c.Name
+	}
+	if c != nil {
+		if r, err := ParseRights(c.Rights...); err == nil && r != 0 {
+			rights = r.String()
+		}
+	}
+	return fmt.Errorf("%w. Create a new token on a machine that has bank.key: raftbank token create %s --rights %s", err, name, rights)
+}

@@ -1,0 +1,31 @@
+package transport
+
+import (
+	"bufio"
+	"context"
+	"errors"
+	"io"
+	"syscall"
+	"time"
+
+	"raftbank/internal/core/wire"
+)
+
+// ErrOldServer reports a server of release 0.1.0, which no later client can talk to.
+var ErrOldServer = errors.New("the server runs raftbank 0.1, which is too old for this client")
+
+// isOldServer reports whether a handshake failed with cause because the server runs release 0.1.0.
+// It connects once more, but only if the server hung up without answering.
+func isOldServer(ctx context.Context, addr string, cause error) bool {
+	if !errors.Is(cause, io.EOF) && !errors.Is(cause, syscall.ECONNRESET) {
+		return false
+	}
+	nc, err := connectTCP(ctx, addr)
+	if err != nil {
+		return false
+	}
+	defer nc.Close()
+	defer context.AfterFunc(ctx, func() { nc.SetDeadline(time.Unix(1, 0)) })()
+	_, err = nc.Write(wire.FirstHello())
+	return err == nil && wire.IsFirstReply(bufio.NewReader(nc))
+}

@@ -1,0 +1,341 @@
+package transport
+
+import (
+	"bufio"
+	"crypto/tls"
+	"errors"
+	"log/slog"
+	"net"
+	"reflect"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"raftbank/internal/core/ledger"
+	"raftbank/internal/core/shard"
+	"raftbank/internal/core/txn"
+	"raftbank/internal/core/wire"
+	"raftbank/internal/network/keys"
+)
+
+// underTLS says that the tests' servers have an authority.
+var underTLS bool
+
+// TestUnderTLS repeats the tests of connections for a bank with keys.
+func TestUnderTLS(t *testing.T) {
+	underTLS = true
+	defer func() { underTLS = false }()
+	for _, c := range []struct {
+		name string
+		test func(*testing.T)
+	}{
+		{"peers keep order", TestPeersKeepOrder},
+		{"peer comes back", TestPeerComesBack},
+		{"peers that do not belong", TestPeersThatDoNotBelong},
+		{"dialler without key", TestDiallerWithoutKey},
+		{"peers' messages only", TestPeerMaySendPeersMessagesOnly},
+		{"leaving during the handshake", TestLeavingDuringHandshakeIsNoWarning},
+		{"client asks", TestClientAsksAndIsAnswered},
+		{"close sends the rest", TestCloseSendsWhatIsQueued},
+		{"client that does not read", TestClientThatDoesNotRead},
+		{"silent clients make room", TestSilentClientsMakeRoom},
+	} {
+		t.Run(c.name, c.test)
+	}
+}
+
+// token makes a token that is good until some time from now, or ended that long ago.
+func token(t testing.TB, a *keys.Authority, r keys.Rights, end time.Duration) string {
+	t.Helper()
+	until := time.Now().Add(end)
+	text, err := a.Sign(keys.Token{Name: "tester", ID: "1", Rights: r, From: until.Add(-2 * time.Hour), Until: until})
+	if err != nil {
+		t.Fatal(err)
+	}
+	return text
+}
+
+// requests returns one request of every kind that there is.
+func requests() (all []wire.Message) {
+	for i := range 256 {
+		if m := wire.New(wire.Type(i)); m != nil && wire.TypeOf(m) != wire.TypeAdmin && wire.TypeOf(m) != wire.TypeChange && wire.HeaderOf(m) != nil {
+			all = append(all, m)
+		}
+	}
+	for kind := range adminRights {
+		all = append(all, &wire.AdminRequest{Kind: kind})
+	}
+	all = append(all, &wire.QueryRequest{Kind: wire.QueryClosing})
+	for kind := range changeRights {
+		all = append(all, &wire.ChangeRequest{Changes: []ledger.Change{{byte(kind)}}})
+	}
+	// Money out of nothing, in any part of a transfer.
+	payment := ledger.Transfer{ID: ledger.TransferID{1}, Debit: 1, Credit: 2, Amount: ledger.Units(1)}
+	deposit := ledger.Transfer{ID: ledger.TransferID{1}, Debit: shard.World, Credit: 2, Amount: ledger.Units(1)}
+	made := []ledger.Record{payment.Record(), deposit.Record()}
+	all = append(all, &wire.TransferRequest{Records: made}, &wire.PrepareRequest{Records: made, Digests: []ledger.Digest{{}}})
+	return append(all, &wire.AdminRequest{Kind: "unheard-of"}, &wire.ChangeRequest{}, &wire.ChangeRequest{Changes: []ledger.Change{{0xff}}})
+}
+
+// shown connects past what a client of ours refuses by itself, and shows any token. The answer may be a refusal.
+func shown(t *testing.T, s *testServer, token string) (net.Conn, *bufio.Reader, *wire.HelloReply) {
+	t.Helper()
+	nc, err := tls.Dial("tcp", s.Addr(), &tls.Config{InsecureSkipVerify: true})
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { nc.Close() })
+	nc.SetDeadline(time.Now().Add(wait))
+	send(t, nc, &wire.Hello{Role: wire.RoleClient, Token: token})
+	r := bufio.NewReader(nc)
+	m, err := wire.ReadFrame(r)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return nc, r, m.(*wire.HelloReply)
+}
+
+// TestEveryRequestNeedsItsRight tries all requests with every right, and with tokens that are none.
+func TestEveryRequestNeedsItsRight(t *testing.T) {
+	own := keys.New(testKeys)
+	s := start(t, 1, func(o *Options) { o.Authority = own })
+	foreign := keys.New(&txn.KeyRing{Bank: txn.BankID{9}, Keys: testKeys.Keys})
+	owned, err := own.Sign(keys.Token{Name: "a", Rights: keys.Transfer, From: time.Now(), Until: time.Now().Add(time.Hour), Owner: "b"})
+	if err != nil {
+		t.Fatal(err)
+	}
+	lost, err := own.Sign(keys.Token{Name: "lost", ID: "stolen", Rights: keys.Operate, From: time.Now(), Until: time.Now().Add(time.Hour)})
+	if err != nil {
+		t.Fatal(err)
+	}
+	s.Revoke([]string{"older", "stolen"})
+	for _, c := range []struct{ name, token, want string }{
+		{"none", "", "raftbank token create"},
+		{"garbage", "x", "raftbank token create"},
+		{"expired", token(t, own, keys.Accounts|keys.Operate, -time.Hour), "has expired"},
+		{"foreign", token(t, foreign, keys.Accounts|keys.Operate, time.Hour), "belongs to another bank"},
+		{"with an owner", owned, "is restricted to the accounts of b"},
+		{"revoked", lost, "was revoked. Create a new token"},
+	} {
+		for _, m := range requests() {
+			nc, _, reply := shown(t, s, c.token)
+			if !strings.Contains(reply.Refuse, c.want) || !reflect.DeepEqual(reply, &wire.HelloReply{Refuse: reply.Refuse}) {
+				t.Fatalf("%s: got %+v, want a refusal with %q and nothing else", c.name, reply, c.want)
+			}
+			_, _ = nc.Write(wire.Append(nil, m)) // the server may have closed already
+			wantClosed(t, nc)
+		}
+	}
+	if len(s.in) > 0 {
+		t.Fatalf("a request came through without a token: %+v", <-s.in)
+	}
+	allowed := map[keys.Rights]int{}
+	for _, right := range []keys.Rights{keys.Read, keys.Transfer, keys.Accounts, keys.Operate} {
+		nc, r, reply := shown(t, s, token(t, own, right, time.Hour))
+		if reply.Refuse != "" {
+			t.Fatal(reply.Refuse)
+		}
+		for i, m := range requests() {
+			wire.HeaderOf(m).Request = uint64(i)
+			why := Refusal("tester", right, m)
+			send(t, nc, m)
+			if why == "" {
+				allowed[right]++
+				if a := s.in.next(t); !reflect.DeepEqual(a.m, m) {
+					t.Fatalf("%s: got %+v, want %+v", right, a.m, m)
+				}
+				continue
+			}
+			want := &wire.Reply{Request: uint64(i), Status: wire.StatusBadRequest, Text: why}
+			if got, err := wire.ReadFrame(r); err != nil || !reflect.DeepEqual(got, want) {
+				t.Fatalf("%s: got %+v, %v, want %+v", right, got, err, want)
+			}
+			if len(s.in) > 0 {
+				t.Fatalf("%s: a request came through that was refused: %+v", right, <-s.in)
+			}
+		}
+		nc.Close()
+		for a := s.in.next(t); !a.closed; a = s.in.next(t) {
+			t.Fatalf("%s: got %+v", right, a)
+		}
+	}
+	// Written down a second time: who changes the table changes this too.
+	if want := map[keys.Rights]int{keys.Read: 8, keys.Transfer: 14, keys.Accounts: 20, keys.Operate: 16}; !reflect.DeepEqual(allowed, want) {
+		t.Errorf("requests that each right allows: %v, want %v", allowed, want)
+	}
+}
+
+// TestClientKnowsTheServer: a token is never shown to a server that does not hold the bank's key.
+func TestClientKnowsTheServer(t *testing.T) {
+	own := keys.New(testKeys)
+	stranger := start(t, 1, func(o *Options) {
+		o.Authority = keys.New(&txn.KeyRing{Bank: testKeys.Bank, Keys: []txn.Key{{ID: 7, Secret: [32]byte{9}}}})
+	})
+	if _, _, err := Dial(t.Context(), stranger.Addr(), wire.Hello{Token: token(t, own, keys.Read, time.Hour)}); !errors.Is(err, keys.ErrStranger) {
+		t.Errorf("got %v, want %v", err, keys.ErrStranger)
+	}
+	s := start(t, 1, func(o *Options) { o.Authority = own })
+	text := token(t, own, keys.Read, time.Hour)
+	c, reply, err := Dial(t.Context(), s.Addr(), wire.Hello{Token: text})
+	if err != nil {
+		t.Fatal(err)
+	}
+	c.Close()
+	verifier := keys.Verifier{Bank: reply.Bank, Keys: reply.Keys} // as a process in front of the bank has it
+	if _, err := verifier.Check(text, time.Now()); err != nil {
+		t.Errorf("what a server told does not verify its token: %v", err)
+	}
+	if a := s.in.next(t); !a.closed {
+		t.Fatalf("got %+v", a)
+	}
+	if _, _, err := Dial(t.Context(), s.Addr(), wire.Hello{}); !errors.Is(err, ErrRefused) || !strings.Contains(err.Error(), noToken) {
+		t.Errorf("without a token: got %v", err)
+	}
+	if len(s.in)+len(stranger.in) > 0 {
+		t.Error("something came through")
+	}
+}
+
+// TestTokenForAnOpenBank: it looked like an outage to the client, and like a huge frame to the server.
+func TestTokenForAnOpenBank(t *testing.T) {
+	s := start(t, 1, nil)
+	_, _, err := Dial(t.Context(), s.Addr(), wire.Hello{Token: token(t, keys.New(testKeys), keys.Read, time.Hour)})
+	if !errors.Is(err, ErrRefused) || !strings.Contains(err.Error(), takesNoToken) {
+		t.Errorf("got %v, want %q", err, takesNoToken)
+	}
+	s.log.await(t, "the client uses TLS, as clients with a token do, but "+takesNoToken)
+	dialClient(t, s) // without one
+}
+
+// TestTokenEndsInMidConnection: a connection lasts no longer than its token.
+func TestTokenEndsInMidConnection(t *testing.T) {
+	own := keys.New(testKeys)
+	s := start(t, 1, func(o *Options) { o.Authority = own })
+	until := time.Now().Truncate(time.Second).Add(2 * time.Second) // tokens count in seconds
+	text, err := own.Sign(keys.Token{Name: "short", Rights: keys.Read, From: until.Add(-time.Minute), Until: until})
+	if err != nil {
+		t.Fatal(err)
+	}
+	c, _, err := Dial(t.Context(), s.Addr(), wire.Hello{Token: text})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer c.Close()
+	if m, err := c.Receive(); err == nil {
+		t.Fatalf("got %+v", m)
+	}
+	if time.Now().Before(until) {
+		t.Error("the connection ended before its token")
+	}
+}
+
+// TestRevokedInMidConnection: a connection is of no use any more once its token is revoked.
+func TestRevokedInMidConnection(t *testing.T) {
+	own := keys.New(testKeys)
+	s := start(t, 1, func(o *Options) { o.Authority = own })
+	text, err := own.Sign(keys.Token{Name: "lost", ID: "stolen", Rights: keys.Read, From: time.Now(), Until: time.Now().Add(time.Hour)})
+	if err != nil {
+		t.Fatal(err)
+	}
+	c, reply, err := Dial(t.Context(), s.Addr(), wire.Hello{Token: text})
+	if err != nil || reply.Revoked != nil {
+		t.Fatal(reply.Revoked, err)
+	}
+	defer c.Close()
+	s.Revoke([]string{"stolen"})
+	if err := c.Send(&wire.StatusRequest{}); err != nil {
+		t.Fatal(err)
+	}
+	if m, err := c.Receive(); err == nil {
+		t.Errorf("got %+v", m)
+	}
+	if a := s.in.next(t); !a.closed {
+		t.Errorf("a request came through: %+v", a)
+	}
+	other, reply, err := Dial(t.Context(), s.Addr(), wire.Hello{Token: token(t, own, keys.Read, time.Hour)})
+	if err != nil || !slices.Equal(reply.Revoked, []string{"stolen"}) {
+		t.Fatalf("told %q, %v", reply.Revoked, err)
+	}
+	other.Close()
+}
+
+// TestSealedFrames writes frames of all sizes both ways at once.
+func TestSealedFrames(t *testing.T) {
+	underTLS = true
+	defer func() { underTLS = false }()
+	s := start(t, 1, nil)
+	c := dialClient(t, s)
+	sizes := []int{0, 1, 1000, 16 << 10, 16<<10 + 1, keptBufferBytes, 1 << 20, 7 << 20}
+	var want []wire.Message
+	for i, size := range slices.Concat(sizes, sizes) {
+		m := &wire.AdminRequest{Header: wire.Header{Request: uint64(i)}, Kind: wire.AdminStatus}
+		if size > 0 {
+			m.Body = make([]byte, size)
+			m.Body[size-1] = byte(i)
+		}
+		want = append(want, m)
+	}
+	go func() {
+		for _, m := range want {
+			if err := c.Send(m); err != nil {
+				t.Error(err)
+			}
+		}
+	}()
+	for _, m := range want {
+		a := s.in.next(t)
+		if !reflect.DeepEqual(a.m, m) {
+			t.Fatalf("request %d is another one", wire.HeaderOf(m).Request)
+		}
+		answer := &wire.Reply{Request: wire.HeaderOf(m).Request, Status: wire.StatusOK, Body: m.(*wire.AdminRequest).Body}
+		s.Send(Envelope{Conn: a.conn, Message: answer})
+		if got, err := c.Receive(); err != nil || !reflect.DeepEqual(got, answer) {
+			t.Fatalf("answer %d is another one: %v", answer.Request, err)
+		}
+	}
+}
+
+// BenchmarkRoundTrip is a request and its answer, of the size that one transfer has. Twice that is what a transfer waits for.
+func BenchmarkRoundTrip(b *testing.B) {
+	for _, secure := range []bool{false, true} {
+		b.Run(map[bool]string{false: "open", true: "tls"}[secure], func(b *testing.B) {
+			o := Options{Server: 1, Shard: 1, Keys: testKeys, Listen: "127.0.0.1:0", Logger: slog.New(slog.DiscardHandler)}
+			h := wire.Hello{}
+			if secure {
+				o.Authority = keys.New(testKeys)
+				h.Token = token(b, o.Authority, keys.Read, time.Hour)
+			}
+			s, err := Listen(o)
+			if err != nil {
+				b.Fatal(err)
+			}
+			defer s.Close()
+			s.Serve(echo{s})
+			c, _, err := Dial(b.Context(), s.Addr(), h)
+			if err != nil {
+				b.Fatal(err)
+			}
+			defer c.Close()
+			ask := &wire.StatusRequest{IDs: make([]ledger.TransferID, 4)}
+			b.ReportAllocs()
+			for b.Loop() {
+				if err := c.Send(ask); err != nil {
+					b.Fatal(err)
+				}
+				if _, err := c.Receive(); err != nil {
+					b.Fatal(err)
+				}
+			}
+		})
+	}
+}
+
+// echo answers every request.
+type echo struct{ s *Server }
+
+func (echo) Peer(shard.ServerID, wire.Message) {}
+func (echo) ClientClosed(uint64)               {}
+func (e echo) Client(conn uint64, m wire.Message) {
+	e.s.Send(Envelope{Conn: conn, Message: &wire.Reply{Request: wire.HeaderOf(m).Request, Status: wire.StatusOK}})
+}

@@ -1,9 +1,0 @@
-//go:build !linux
-
-package node
-
-// processFigures adds nothing: only Linux is asked for a process's own figures.
-func processFigures(map[string]uint64) {}
-
-// fileLimit returns 0: how many files the process may have open is not known.
-func fileLimit() uint64 { return 0 }

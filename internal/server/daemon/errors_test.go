@@ -1,0 +1,30 @@
+package daemon
+
+import (
+	"fmt"
+	"testing"
+
+	"raftbank/internal/core/ledger"
+	"raftbank/internal/storage/datadir"
+)
+
+// TestBadDirectory checks that data in another version's format counts as a wrong directory, which
+// is left untouched, and that damage does not.
+func TestBadDirectory(t *testing.T) {
+	_, oldEntry := ledger.DecodeEntry([]byte{1})
+	for _, c := range []struct {
+		err  error
+		want bool
+	}{
+		{datadir.ErrOlderFormat, true},
+		{datadir.ErrNewerFormat, true},
+		{oldEntry, true},
+		{ledger.NewerError{Level: ledger.Level + 1}, true},
+		{datadir.ErrDamaged, false},
+		{ledger.ErrBadEntry, false},
+	} {
+		if got := BadDirectory(fmt.Errorf("server 1: %w", c.err)); got != c.want {
+			t.Errorf("BadDirectory(%v) = %v, want %v", c.err, got, c.want)
+		}
+	}
+}

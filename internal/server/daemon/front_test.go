@@ -1,0 +1,159 @@
+package daemon
+
+import (
+	"reflect"
+	"runtime"
+	"testing"
+
+	"raftbank/internal/core/ledger"
+	"raftbank/internal/core/shard"
+	"raftbank/internal/core/wire"
+	"raftbank/internal/network/transport"
+)
+
+func TestInboxIsBounded(t *testing.T) {
+	b := newInbox()
+	half := &wire.AdminRequest{Body: make([]byte, clientInboxBytes/2)}
+	if !b.putClient(1, half) || b.putClient(2, half) {
+		t.Error("want room for the first request and none for the second")
+	}
+	small := &wire.AdminRequest{Body: make([]byte, ownBytes/2)}
+	for conn := uint64(1); conn <= 1024; conn++ {
+		if !b.putClient(conn+2, small) {
+			t.Fatalf("a small request of connection %d finds no room", conn)
+		}
+	}
+	// A peer waits, and goes on when the loop has taken what was there.
+	large := &wire.Raft{Messages: [][]byte{make([]byte, peerInboxBytes)}}
+	b.putPeer(2, large)
+	done := make(chan struct{})
+	go func() {
+		defer close(done)
+		b.putPeer(2, large)
+	}()
+	if got := b.take(); len(got) < 1000 {
+		t.Fatalf("took %d inputs", len(got))
+	}
+	<-done
+	go func() { b.close() }()
+	b.putPeer(2, large) // returns because of close
+	b.putPeer(2, large)
+}
+
+// TestInboxTakesFewQuestionsOfAConnection: who asks more waits until the loop has taken them, and who was refused until the next tick.
+// Its transfers and other connections do not.
+func TestInboxTakesFewQuestionsOfAConnection(t *testing.T) {
+	b := newInbox()
+	ask := func(conn uint64, n int) <-chan struct{} {
+		done := make(chan struct{})
+		go func() {
+			defer close(done)
+			for range n {
+				b.putClient(conn, &wire.StatusRequest{})
+			}
+		}()
+		return done
+	}
+	count := func(conn uint64) (n int) {
+		for _, in := range b.take() {
+			if in.Conn == conn {
+				n++
+			}
+		}
+		return n
+	}
+	many := ask(1, 3*maxQuestions)
+	<-ask(2, 1)
+	if !b.putClient(1, &wire.TransferRequest{}) {
+		t.Error("no room for a transfer")
+	}
+	total := 0
+	for total < 3*maxQuestions+1 {
+		n := count(1)
+		if n > maxQuestions+1 {
+			t.Fatalf("the loop gets %d requests of one connection at a time", n)
+		}
+		total += n
+		runtime.Gosched()
+	}
+	<-many
+
+	b.pause([]uint64{1})
+	waits := ask(1, 1)
+	<-ask(2, 1)
+	if n := count(1); n != 0 {
+		t.Errorf("%d questions of a connection that is paused", n)
+	}
+	b.resume()
+	<-waits
+	if n := count(1); n != 1 {
+		t.Errorf("%d questions after the pause, want 1", n)
+	}
+	b.pause([]uint64{1})
+	waits = ask(1, 1)
+	b.close()
+	<-waits
+}
+
+func TestFrontAnswersWhatNeedsNoReplica(t *testing.T) {
+	var replies []*wire.Reply
+	net := &replyNet{replies: &replies}
+	f := newFront(net, "server 1 waits to hear from server 2 of C1")
+	ask := func(m wire.Message) *wire.Reply {
+		replies = nil
+		f.Client(3, m)
+		if len(replies) == 0 {
+			return nil
+		}
+		return replies[0]
+	}
+	header := wire.Header{Request: 9}
+	got := ask(&wire.TransferRequest{Header: header})
+	want := &wire.Reply{Request: 9, Status: wire.StatusNotReady, Text: "server 1 waits to hear from server 2 of C1"}
+	if !reflect.DeepEqual(got, want) {
+		t.Errorf("before the replica runs: %+v", got)
+	}
+	f.open()
+	if got := ask(&wire.TransferRequest{Header: header}); got != nil {
+		t.Errorf("answered without the replica: %+v", got)
+	}
+	records := make([]ledger.Record, wire.MaxBatch)
+	for conn := uint64(4); f.inbox.putClient(conn, &wire.TransferRequest{Records: records}); conn++ {
+	}
+	got = ask(&wire.TransferRequest{Header: header, Records: records})
+	if got.Request != 9 || got.Status != wire.StatusBusy {
+		t.Errorf("over the bound: %+v", got)
+	}
+
+	fault := &wire.AdminRequest{Header: header, Kind: wire.AdminFault, Body: []byte(`{"block":[2,3],"delay_ms":5}`)}
+	got = ask(fault)
+	if got.Status != wire.StatusOK || string(got.Body) != string(fault.Body) {
+		t.Errorf("fault: %+v, body %s", got, got.Body)
+	}
+	if want := (transport.Faults{Block: []shard.ServerID{2, 3}, DelayMs: 5}); !reflect.DeepEqual(net.faults, want) {
+		t.Errorf("faults %+v, want %+v", net.faults, want)
+	}
+	for _, body := range []string{"", `{"block":[0]}`, `{"drop_percent":101}`, `{"block_in":[0]}`, `{"reset_percent":-1}`} {
+		fault.Body = []byte(body)
+		if got := ask(fault); got.Status != wire.StatusBadRequest || got.Text == "" {
+			t.Errorf("fault %q: %+v", body, got)
+		}
+	}
+}
+
+// replyNet keeps the replies that are sent, and the faults that are set.
+type replyNet struct {
+	faults  transport.Faults
+	replies *[]*wire.Reply
+}
+
+func (n *replyNet) SetFaults(f transport.Faults) error {
+	n.faults = f
+	return f.Validate()
+}
+
+func (n *replyNet) Send(es ...transport.Envelope) {
+	for _, e := range es {
+		*n.replies = append(*n.replies, e.Message.(*wire.Reply))
+	}
+}

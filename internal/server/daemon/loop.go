@@ -1,0 +1,182 @@
+package daemon
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"runtime"
+	"time"
+
+	"github.com/cockroachdb/pebble/v2/vfs"
+
+	"raftbank/internal/network/transport"
+	"raftbank/internal/server/eventloop"
+	"raftbank/internal/server/replica"
+	"raftbank/internal/storage/datadir"
+	"raftbank/internal/storage/store"
+)
+
+// saveTimeout bounds how long the end of a server waits for a checkpoint under way. It is lost then, and the one
+// before it counts.
+const saveTimeout = 5 * time.Second
+
+// loop carries out the steps of a server's life. Its goroutine alone touches the server.
+type loop struct {
+	node      *node
+	server    *eventloop.Server
+	watch     *watch        // nil until the server serves
+	saved     chan error    // results of checkpoints, capacity 1
+	saving    bool          // one is under way
+	busy      chan struct{} // closed
+	disk      vfs.DiskUsage // at the last look
+	envelopes []transport.Envelope
+}
+
+func newLoop(n *node) *loop {
+	l := &loop{node: n, server: n.server, saved: make(chan error, 1), busy: make(chan struct{})}
+	close(l.busy)
+	return l
+}
+
+// run goes on until ctx has ended and leadership is handed over, or something fails. ticks is a
+// ticker's channel: it holds one tick at most, so that after a pause of the process the replica's
+// time goes on where it stood.
+func (l *loop) run(ctx context.Context, ticks <-chan time.Time) (err error) {
+	defer func() {
+		if v := recover(); v != nil {
+			readFailure(v, &err)
+		}
+		l.waitForCheckpoint()
+	}()
+	done := ctx.Done()
+	for {
+		step, err := l.server.Next(l.node.clock.read())
+		if err != nil {
+			return err
+		}
+		switch step.Do {
+		case eventloop.Wait:
+			l.node.front.open()
+			if err := l.wait(&done, ticks, step.Busy); err != nil {
+				return err
+			}
+		case eventloop.Send:
+			l.send(step.Output)
+		case eventloop.Write:
+			o, began := step.Output, time.Now()
+			if err := l.server.Log().Append(o.HardState, o.Entries, o.Sync); err != nil {
+				return fmt.Errorf("append to the log: %w", err)
+			}
+			if o.Sync {
+				l.node.o.Monitor.wrote(began)
+			}
+		case eventloop.Save:
+			l.saving = true
+			go func(job *store.Job) { l.saved <- job.Run() }(step.Checkpoint)
+		case eventloop.Prepare:
+			go step.Segment.Run()
+		case eventloop.Serve:
+			if l.watch == nil {
+				l.watch = l.node.newWatch()
+			}
+		case eventloop.Opened, eventloop.Install:
+		case eventloop.Stop:
+			return nil
+		default:
+			panic("unreachable: what a step wants done")
+		}
+	}
+}
+
+// wait waits until something has arrived, and hands over all that is there. While the server is busy it takes only
+// what is there already.
+func (l *loop) wait(done *<-chan struct{}, ticks <-chan time.Time, busy bool) error {
+	var work <-chan struct{}
+	if busy {
+		work = l.busy
+	}
+	in := l.node.front.inbox
+	select {
+	case <-*done:
+		*done = nil
+		l.node.net.StopAccepting()
+		l.node.o.Logger.Info("stopping", EventKey, EventStopping)
+		l.server.Stop()
+	case <-ticks:
+		if err := l.server.Tick(); err != nil {
+			return err
+		}
+		if err := l.node.clock.save(l.server.ClockOffset()); err != nil {
+			l.node.o.Logger.Warn("cannot save the clock offset; a restart during a clock jump would follow the jump", "err", err)
+		}
+		in.resume()
+		l.watch.tick()
+		l.node.o.Monitor.tick(l.figures)
+	case err := <-l.saved:
+		l.saving = false
+		if err := l.server.Saved(err); err != nil {
+			return err
+		}
+	case seen := <-l.watch.results():
+		if err := l.watch.judge(seen.lost); err != nil {
+			return err
+		}
+		if l.disk = seen.disk; l.disk.TotalBytes > 0 {
+			l.server.Replica().Group.SetDisk(l.disk.AvailBytes, l.disk.TotalBytes)
+		}
+	case <-in.ready:
+		// Other connections that have something to read go first: one write to the log then covers theirs too.
+		runtime.Gosched()
+	case <-work:
+	}
+	l.server.Take(in.take())
+	return nil
+}
+
+// send logs an output's events and sends its messages.
+func (l *loop) send(out *replica.Output) {
+	for i := range out.Events {
+		e := &out.Events[i]
+		l.node.o.Logger.Log(context.Background(), slog.Level(e.Level), e.Text, e.Attrs...)
+	}
+	if out.Revoked != nil {
+		l.node.net.Revoke(out.Revoked)
+	}
+	if len(out.Pause) > 0 {
+		l.node.front.inbox.pause(out.Pause)
+	}
+	if len(out.Sends) > 0 {
+		es := l.envelopes[:0]
+		for i := range out.Sends {
+			s := &out.Sends[i]
+			es = append(es, transport.Envelope{Server: s.Server, Conn: s.Conn, Message: s.Message})
+		}
+		l.node.net.Send(es...)
+		clear(es)
+		l.envelopes = es
+	}
+}
+
+// waitForCheckpoint returns once no checkpoint is being saved: the files may be closed then. One that does not end,
+// since the disk has failed, is left to the end of the process.
+func (l *loop) waitForCheckpoint() {
+	if !l.saving {
+		return
+	}
+	timer := time.NewTimer(saveTimeout)
+	defer timer.Stop()
+	select {
+	case <-l.saved:
+	case <-timer.C:
+	}
+}
+
+// readFailure turns the panic of a failed read into the error with which the process ends.
+func readFailure(v any, err *error) {
+	failure, ok := v.(*datadir.ReadError)
+	if !ok {
+		panic(v)
+	}
+	*err = errors.Join(*err, failure.Err)
+}

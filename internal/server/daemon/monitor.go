@@ -1,0 +1,187 @@
+package daemon
+
+import (
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/cockroachdb/pebble/v2/vfs"
+	"github.com/prometheus/client_golang/prometheus"
+
+	"raftbank/internal/core/shard"
+	"raftbank/internal/server/replica"
+)
+
+// lookTimeout is how long somebody who looks at a server waits for its loop. It answers at each tick.
+const lookTimeout = 2 * time.Second
+
+// Monitor shows a running server to other goroutines, and to Prometheus as a Collector. The loop answers when it is asked: nobody who does not
+// look costs anything.
+type Monitor struct {
+	asked  chan chan *figures
+	writes prometheus.Histogram
+}
+
+// figures are what a server shows. They are a copy.
+type figures struct {
+	*replica.Figures // nil until the server takes part
+	server           shard.ServerID
+	disk             vfs.DiskUsage // zero: not known
+	written          uint64        // bytes of log
+	checkpoint       uint64        // index
+}
+
+// NewMonitor returns a monitor for Options.Monitor of one server.
+func NewMonitor() *Monitor {
+	return &Monitor{asked: make(chan chan *figures), writes: prometheus.NewHistogram(prometheus.HistogramOpts{
+		Name:    "raftbank_server_log_write_seconds",
+		Help:    "Time taken to write to the log and sync it to disk.",
+		Buckets: prometheus.ExponentialBuckets(0.0001, 2, 16),
+	})}
+}
+
+// look asks the loop; nil: it does not answer.
+func (m *Monitor) look() *figures {
+	answer, timeout := make(chan *figures, 1), time.After(lookTimeout)
+	select {
+	case m.asked <- answer:
+	case <-timeout:
+		return nil
+	}
+	select {
+	case f := <-answer:
+		return f
+	case <-timeout:
+		return nil
+	}
+}
+
+// tick answers those who ask. The loop's goroutine calls it.
+func (m *Monitor) tick(take func() *figures) {
+	for m != nil {
+		select {
+		case answer := <-m.asked:
+			answer <- take()
+		default:
+			return
+		}
+	}
+}
+
+// wrote notes how long a write that was synced has taken.
+func (m *Monitor) wrote(since time.Time) {
+	if m != nil {
+		m.writes.Observe(time.Since(since).Seconds())
+	}
+}
+
+// Ready returns nil if the server takes part in its cluster, or says why not.
+func (m *Monitor) Ready() error { return m.look().ready() }
+
+func (f *figures) ready() error {
+	switch {
+	case f == nil:
+		return fmt.Errorf("the server has not responded for %v: it is still reading its log, or its disk is stalled", lookTimeout)
+	case f.Figures == nil:
+		return errors.New("the server is waiting for other servers of its cluster: see its log")
+	case f.NotServing != "":
+		return fmt.Errorf("server %s: %s", f.server, f.NotServing)
+	}
+	return nil
+}
+
+// figures returns what the server shows now.
+func (l *loop) figures() *figures {
+	n := l.node
+	f := &figures{server: n.me.ID, disk: l.disk}
+	if r := l.server.Replica(); r != nil {
+		f.Figures, f.written, f.checkpoint = r.Figures(), l.server.Log().Written().Bytes, l.server.Store().Last().Index
+		f.Counters["clients_dropped"], f.Counters["clients_displaced"] = n.net.Dropped(), n.net.Displaced()
+	}
+	return f
+}
+
+// Describe implements prometheus.Collector. It tells nothing: what there is to show depends on the server's state.
+func (m *Monitor) Describe(chan<- *prometheus.Desc) {}
+
+// Collect implements prometheus.Collector.
+func (m *Monitor) Collect(to chan<- prometheus.Metric) {
+	m.writes.Collect(to)
+	f, s := m.look(), sheet{to}
+	s.gauge("serving", "1 if the server is participating in its cluster. If 0, /readyz gives the reason.", flag(f.ready() == nil))
+	if f == nil {
+		return
+	}
+	if f.disk.TotalBytes > 0 {
+		s.gauge("disk_size_bytes", "Total size of the disk that stores the server's data.", float64(f.disk.TotalBytes))
+		s.gauge("disk_free_bytes", "Free space on the disk that stores the server's data. New transfers are rejected below 5%.", float64(f.disk.AvailBytes))
+	}
+	if f.Figures == nil {
+		return
+	}
+	s.gauge("leads", "1 if the server is the leader of its cluster.", flag(f.RoleText() == "leader"))
+	s.gauge("has_leader", "1 if the server knows the current leader of its cluster.", flag(f.Leader != 0))
+	s.gauge("term", "Current Raft term, as seen by this server.", float64(f.Term))
+	s.gauge("commit_index", "Index of the latest log entry that the server knows to be committed.", float64(f.Commit))
+	s.gauge("applied_index", "Index of the latest log entry that the server has applied.", float64(f.Applied))
+	s.gauge("checkpoint_index", "Index of the latest log entry included in the server's checkpoint.", float64(f.checkpoint))
+	s.gauge("queue_items", "Transfers and other items that are queued for the log or being replicated; 0 on followers.", float64(f.Queued))
+	s.gauge("queue_bytes", "Bytes that are queued for the log or being replicated.", float64(f.Bytes))
+	s.gauge("prepared_transfers", "Cross-shard transfers that are prepared but not yet finished.", float64(f.Prepared))
+	s.gauge("oldest_prepared_seconds", "Time since the leader first saw the oldest prepared transfer; 0 on followers.", float64(f.OldestMs)/1000)
+	s.gauge("due_holds", "Holds that are past their expiry time but have not ended yet, counted up to 8192.", float64(f.DueHolds))
+	s.gauge("time_ahead_seconds", "How far the cluster's time is ahead of its servers' clocks; 0 up to 5 s, and on followers.", float64(f.TimeAheadNs)/1e9)
+	s.gauge("clock_jump_seconds", "How far the server's wall clock has jumped without being followed yet; negative for a jump back.", float64(f.ClockJumpNs)/1e9)
+	s.gauge("last_backup_timestamp_seconds", "Unix time of the bank's last backup, or 0 if there is none.", float64(f.Marks.Backup.TimeNs)/1e9)
+	s.gauge("format_level", "Format level of the cluster's log. It is raised by raftbank upgrade finish.", float64(f.Marks.Level))
+	s.counter("log_written_bytes_total", "Bytes written to the log.", float64(f.written))
+	for name, raised := range f.Alarms {
+		s.gauge("alarm", "1 if the alarm is raised. Run raftbank status for recovery steps.", flag(raised), "alarm", name)
+	}
+	for name, n := range f.Counters {
+		s.counter("events_total", "Events since the server started. These are the counters shown by raftbank status -o json.", float64(n), "event", name)
+	}
+	for _, p := range f.Peers {
+		if f.RoleText() == "leader" {
+			s.gauge("follower_behind_entries", "Committed log entries that a follower has not acknowledged. Reported only by leaders.", float64(p.Behind), "follower", p.Server.String())
+		}
+		if p.Heard {
+			s.gauge("clock_ahead_seconds", "How far this server's clock is ahead of another server's. Followers measure only against their leader.", float64(p.AheadNs)/1e9, "of", p.Server.String())
+		}
+	}
+	for _, e := range f.Ends {
+		kind := "intra"
+		if e.Cross {
+			kind = "cross"
+		}
+		s.counter("transfers_total", "Transfers and holds applied since the server started, by kind, outcome and abort reason. Every replica of a cluster counts each of them.",
+			float64(e.Count), "kind", kind, "outcome", e.Outcome, "reason", e.Reason)
+	}
+}
+
+// sheet is where metrics are written.
+type sheet struct{ to chan<- prometheus.Metric }
+
+// gauge shows a value. labels alternate names and values.
+func (s sheet) gauge(name, help string, value float64, labels ...string) {
+	s.show(prometheus.GaugeValue, name, help, value, labels)
+}
+
+func (s sheet) counter(name, help string, value float64, labels ...string) {
+	s.show(prometheus.CounterValue, name, help, value, labels)
+}
+
+func (s sheet) show(kind prometheus.ValueType, name, help string, value float64, labels []string) {
+	var names, values []string
+	for i := 0; i < len(labels); i += 2 {
+		names, values = append(names, labels[i]), append(values, labels[i+1])
+	}
+	s.to <- prometheus.MustNewConstMetric(prometheus.NewDesc("raftbank_server_"+name, help, names, nil), kind, value, values...)
+}
+
+func flag(b bool) float64 {
+	if b {
+		return 1
+	}
+	return 0
+}

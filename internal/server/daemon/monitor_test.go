@@ -1,0 +1,131 @@
+package daemon
+
+import (
+	"fmt"
+	"maps"
+	"os"
+	"regexp"
+	"slices"
+	"strings"
+	"sync/atomic"
+	"testing"
+
+	"github.com/cockroachdb/pebble/v2/vfs"
+	"github.com/prometheus/client_golang/prometheus"
+
+	"raftbank/internal/core/ledger"
+	"raftbank/internal/core/shard"
+	"raftbank/internal/core/wire"
+)
+
+// fullDisk says that its disk is nearly full, if it is told to.
+type fullDisk struct {
+	vfs.FS
+	full *atomic.Bool
+}
+
+func (d fullDisk) GetDiskUsage(path string) (vfs.DiskUsage, error) {
+	if d.full.Load() {
+		return vfs.DiskUsage{AvailBytes: 1 << 20, TotalBytes: 1 << 30}, nil
+	}
+	return vfs.DiskUsage{AvailBytes: 1 << 30, TotalBytes: 1 << 30}, nil
+}
+
+// values returns what a server shows, by name and labels.
+func values(t *testing.T, m *Monitor) map[string]float64 {
+	t.Helper()
+	r := prometheus.NewPedanticRegistry()
+	r.MustRegister(m)
+	families, err := r.Gather()
+	if err != nil {
+		t.Fatal(err)
+	}
+	all := map[string]float64{}
+	for _, f := range families {
+		for _, v := range f.Metric {
+			name := f.GetName()
+			for _, l := range v.Label {
+				name += " " + l.GetValue()
+			}
+			all[name] = v.GetGauge().GetValue() + v.GetCounter().GetValue() + float64(v.GetHistogram().GetSampleCount())
+		}
+	}
+	return all
+}
+
+// TestMetrics looks at a running bank: what alerts and documents name is there, and a full disk is noticed.
+func TestMetrics(t *testing.T) {
+	t.Parallel()
+	c := newCluster(t)
+	c.monitors = map[shard.ServerID]*Monitor{}
+	for _, s := range c.topology.Clusters[0].Servers {
+		c.monitors[s.ID] = NewMonitor()
+		c.start(s.ID)
+	}
+	leader := c.transfer(1, 10)
+	var shown map[string]float64
+	c.waitFor("the disk and the followers to be seen", func() (bool, string) {
+		shown = values(t, c.monitors[leader])
+		clocks := 0
+		for name := range shown {
+			if strings.HasPrefix(name, "raftbank_server_clock_ahead_seconds ") {
+				clocks++
+			}
+		}
+		return clocks == 2 && shown["raftbank_server_disk_size_bytes"] > 0, ""
+	})
+	for name, want := range map[string]float64{
+		"raftbank_server_serving": 1, "raftbank_server_leads": 1, "raftbank_server_has_leader": 1, "raftbank_server_alarm lost_data": 0,
+		"raftbank_server_transfers_total intra committed ": 1, "raftbank_server_disk_free_bytes": 1 << 30, "raftbank_server_events_total transfers": 1,
+	} {
+		if got, ok := shown[name]; !ok || got != want {
+			t.Errorf("%s: %v, want %v", name, got, want)
+		}
+	}
+	if shown["raftbank_server_log_write_seconds"] == 0 || shown["raftbank_server_commit_index"] == 0 {
+		t.Errorf("no write is shown: %v", shown)
+	}
+	for _, page := range []string{"alerts.yml", "alerts_test.yml", "CLI.md"} {
+		text, err := os.ReadFile("../../../docs/" + page)
+		if err != nil {
+			t.Fatal(err)
+		}
+		named := regexp.MustCompile(`raftbank_server_[a-z_]+`).FindAllString(string(text), -1)
+		if len(named) < 8 {
+			t.Errorf("%s names %d metrics of servers", page, len(named))
+		}
+		for _, name := range named {
+			name = strings.TrimSuffix(name, "_bucket")
+			if !slices.ContainsFunc(slices.Collect(maps.Keys(shown)), func(s string) bool { return s == name || strings.HasPrefix(s, name+" ") }) {
+				t.Errorf("%s names %s, which a running server does not have", page, name)
+			}
+		}
+	}
+
+	for _, p := range c.running {
+		p.full.Store(true)
+	}
+	next := uint16(0)
+	c.waitFor("transfers to be refused", func() (bool, string) {
+		record := ledger.Transfer{ID: ledger.TransferID{2, byte(next >> 8), byte(next)}, Debit: 1, Credit: 2, Amount: ledger.Units(1)}.Record()
+		next++
+		reply, err := c.ask(leader, &wire.TransferRequest{Records: []ledger.Record{record}})
+		return err == nil && reply.Status == wire.StatusBusy && strings.Contains(reply.Text, "has only 1 of 1024 MiB free"), ""
+	})
+	c.waitFor("the alarm, while the server serves on", func() (bool, string) {
+		v := values(t, c.monitors[leader])
+		return v["raftbank_server_alarm disk_nearly_full"] == 1 && v["raftbank_server_serving"] == 1, fmt.Sprint(v)
+	})
+}
+
+// TestMonitorOfNobody: a server that does not answer is not ready, and says nothing else.
+func TestMonitorOfNobody(t *testing.T) {
+	t.Parallel()
+	m := NewMonitor()
+	if err := m.Ready(); err == nil || !strings.Contains(err.Error(), "has not responded for 2s") {
+		t.Error(err)
+	}
+	if v := values(t, m); len(v) != 2 || v["raftbank_server_serving"] != 0 {
+		t.Errorf("%v", v)
+	}
+}

@@ -1,0 +1,6 @@
+//go:build race
+
+package daemon
+
+// underRace says that the race detector looks.
+const underRace = true

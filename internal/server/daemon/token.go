@@ -1,0 +1,215 @@
+package daemon
+
+import (
+	"bytes"
+	"context"
+	"crypto/rand"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/cockroachdb/pebble/v2/vfs"
+
+	"raftbank/internal/core/shard"
+	"raftbank/internal/core/txn"
+	"raftbank/internal/core/wire"
+	"raftbank/internal/network/keys"
+	"raftbank/internal/network/transport"
+	"raftbank/internal/storage/datadir"
+)
+
+// NewToken says which token to make.
+type NewToken struct {
+	KeyFile string
+	Name    string
+	Rights  []string
+	Owner   string        // whose accounts alone it is for; "": all
+	Age     time.Duration // how long it is good
+}
+
+// CreateToken makes a token with the bank's key, and notes it in the list beside the key file.
+// Errors: datadir.ErrKeyFile, ErrNoKey, ErrKeyLost; those of keys.Authority.Sign.
+func CreateToken(o NewToken) (text string, t keys.Token, err error) {
+	ring, err := datadir.KeyFile(vfs.Default, o.KeyFile, "")
+	if err != nil {
+		return "", t, err
+	}
+	if ring.Open {
+		return "", t, fmt.Errorf("%w: %s is the key of an open bank, which does not use tokens. To create a protected bank, run raftbank init", datadir.ErrKeyFile, o.KeyFile)
+	}
+	rights, err := keys.ParseRights(o.Rights...)
+	if err != nil {
+		return "", t, err
+	}
+	if o.Owner != "" && (!keys.Transfer.Allow(rights) || !shard.IsOwner(o.Owner)) {
+		return "", t, fmt.Errorf("invalid token for owner %q: it can have only the rights read and transfer, and the owner must be the part of an account name before the first colon", o.Owner)
+	}
+	from := time.Now().UTC().Truncate(time.Second)
+	t = keys.Token{Name: o.Name, ID: rand.Text(), Rights: rights, Owner: o.Owner, From: from, Until: from.Add(o.Age)}
+	if text, err = keys.New(ring).Sign(t); err != nil {
+		return "", t, err
+	}
+	return text, t, note(tokenList(o.KeyFile), TokenNote{Token: t, Key: ring.Keys[0].ID})
+}
+
+// ShortToken returns a token for one command that runs where the key file lies, which may do everything anyway.
+// Errors: datadir.ErrKeyFile, ErrNoKey, ErrKeyLost.
+func ShortToken(keyFile, name string, rights keys.Rights) (string, error) {
+	ring, err := datadir.KeyFile(vfs.Default, keyFile, "")
+	if err != nil || ring.Open {
+		return "", err
+	}
+	now := time.Now()
+	return keys.New(ring).Sign(keys.Token{Name: name, ID: rand.Text(), Rights: rights, From: now, Until: now.Add(time.Minute)})
+}
+
+// TokenNote is a line of the list of tokens.
+type TokenNote struct {
+	keys.Token
+	Key     txn.KeyID `json:"key"`               // by which it was signed
+	Revoked bool      `json:"revoked,omitempty"` // a later line about the same token
+}
+
+// NoteRevoked notes that a token was revoked.
+func NoteRevoked(keyFile string, t TokenNote) error {
+	t.Revoked = true
+	return note(tokenList(keyFile), t)
+}
+
+// Authority returns what the bank's key file is good for. Errors: datadir.ErrKeyFile, ErrNoKey, ErrKeyLost.
+func Authority(keyFile string) (*keys.Authority, error) {
+	ring, err := datadir.KeyFile(vfs.Default, keyFile, "")
+	if err != nil {
+		return nil, err
+	}
+	return keys.New(ring), nil
+}
+
+// tokenList is where the tokens that were made with a key file are noted, without what proves them. Nothing depends on it.
+func tokenList(keyFile string) string { return keyFile + ".tokens" }
+
+func note(list string, t TokenNote) error {
+	line, err := json.Marshal(t)
+	if err != nil {
+		return fmt.Errorf("record the token: %w", err)
+	}
+	f, err := os.OpenFile(list, os.O_WRONLY|os.O_APPEND|os.O_CREATE, 0o600)
+	if err != nil {
+		return fmt.Errorf("record the token: %w", err)
+	}
+	_, err = f.Write(append(line, '\n'))
+	if err = errors.Join(err, f.Close()); err != nil {
+		return fmt.Errorf("record the token in %s: %w", list, err)
+	}
+	return nil
+}
+
+// Tokens returns the tokens that were made where a key file lies, oldest first. Those of a key that the file has no more are marked as
+// revoked: nobody takes them.
+func Tokens(keyFile string) ([]TokenNote, error) {
+	ring, err := datadir.KeyFile(vfs.Default, keyFile, "")
+	if err != nil {
+		return nil, err
+	}
+	raw, err := os.ReadFile(tokenList(keyFile))
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil, nil
+	}
+	if err != nil {
+		return nil, err
+	}
+	var all []TokenNote
+	for line := range bytes.Lines(raw) {
+		var t TokenNote
+		if err := json.Unmarshal(line, &t); err != nil {
+			return nil, fmt.Errorf("%s: %w", tokenList(keyFile), err)
+		}
+		if i := slices.IndexFunc(all, func(o TokenNote) bool { return o.ID == t.ID }); i >= 0 {
+			all[i] = t
+			continue
+		}
+		t.Revoked = t.Revoked || !slices.ContainsFunc(ring.Keys, func(k txn.Key) bool { return k.ID == t.Key })
+		all = append(all, t)
+	}
+	return all, nil
+}
+
+// KeyStep is a step of changing a bank's key. Between two of them every server takes the file as it is then.
+type KeyStep int
+
+// The steps. After the last one the file has one key again.
+const (
+	KeyAdded   KeyStep = 1 // a new key is accepted, the old one still signs
+	KeyUsed    KeyStep = 2 // the new key signs, the old one is still accepted
+	KeyDropped KeyStep = 3 // the old key is gone, and every token that was made with it
+)
+
+// nextKeys returns the keys after the next step. draw fills a secret.
+func nextKeys(old []txn.Key, draw func([]byte)) ([]txn.Key, KeyStep) {
+	newest := slices.MaxFunc(old, func(a, b txn.Key) int { return int(int64(a.ID) - int64(b.ID)) })
+	switch {
+	case len(old) == 1:
+		k := txn.Key{ID: newest.ID + 1}
+		draw(k.Secret[:])
+		return []txn.Key{newest, k}, KeyAdded
+	case old[0].ID != newest.ID:
+		rest := slices.DeleteFunc(slices.Clone(old), func(k txn.Key) bool { return k.ID == newest.ID })
+		return append([]txn.Key{newest}, rest...), KeyUsed
+	}
+	return []txn.Key{newest}, KeyDropped
+}
+
+// ErrOtherKeys says that a running server has not taken the key file as it is.
+var ErrOtherKeys = errors.New("is running with keys that differ from the key file")
+
+// ChangeKey takes the next step of changing the bank's key in a key file. It refuses while a running server has not taken the
+// file as it is: the others would turn that server away. silent are the servers that did not answer.
+// Errors: ErrOtherKeys, datadir.ErrKeyFile, ErrNoKey, ErrKeyLost; those of the disk.
+func ChangeKey(ctx context.Context, keyFile string, t *shard.Topology) (step KeyStep, silent []shard.ServerID, err error) {
+	ring, err := datadir.KeyFile(vfs.Default, keyFile, "")
+	if err != nil {
+		return 0, nil, err
+	}
+	token, err := ShortToken(keyFile, "key-change", keys.Read)
+	if err != nil {
+		return 0, nil, err
+	}
+	if silent, err = compareKeys(ctx, ring, t.Servers(), token); err != nil {
+		return 0, silent, err
+	}
+	ring.Keys, step = nextKeys(ring.Keys, func(b []byte) { rand.Read(b) })
+	return step, silent, datadir.ReplaceKeyFile(vfs.Default, keyFile, ring)
+}
+
+// compareKeys asks every server for the numbers of its keys.
+func compareKeys(ctx context.Context, ring *txn.KeyRing, servers []shard.Server, token string) (silent []shard.ServerID, err error) {
+	errs := make([]error, len(servers))
+	var wg sync.WaitGroup
+	for i, s := range servers {
+		wg.Go(func() {
+			c, hello, err := transport.Dial(ctx, s.Addr, wire.Hello{Token: token})
+			if err == nil {
+				c.Close()
+			}
+			if errors.Is(err, transport.ErrRefused) || errors.Is(err, keys.ErrStranger) || err == nil && !slices.EqualFunc(hello.Keys, ring.Keys, func(a txn.PublicKey, b txn.Key) bool { return a.ID == b.ID }) {
+				err = ErrOtherKeys
+			}
+			errs[i] = err
+		})
+	}
+	wg.Wait()
+	for i, s := range servers {
+		switch {
+		case errors.Is(errs[i], ErrOtherKeys):
+			return nil, fmt.Errorf("server %s %w: copy the key file to its machine and restart it", s.ID, ErrOtherKeys)
+		case errs[i] != nil:
+			silent = append(silent, s.ID)
+		}
+	}
+	return silent, nil
+}

@@ -1,0 +1,93 @@
+package eventloop
+
+import (
+	"cmp"
+
+	"raftbank/internal/planted"
+)
+
+// Reading is one look at the host's two clocks.
+type Reading struct {
+	WallNs int64 // Unix nanoseconds; may be set to anything at any time
+	// MonotonicNs counts from an arbitrary start and is never set. If it stops while the machine is
+	// suspended, the resume looks like a jump of the wall clock, and the server's time lags until
+	// that jump has lasted.
+	MonotonicNs int64
+}
+
+// ClockOptions configure how a server treats jumps of its wall clock.
+type ClockOptions struct {
+	// LastsNs is how long a jump must last before the server follows it. Default: one minute.
+	LastsNs int64
+	// OffsetNs is the last result of ClockOffset in an earlier process with the same monotonic clock,
+	// or nil. Without it, a server that starts during a jump cannot know that there is one.
+	OffsetNs *int64
+}
+
+const (
+	defaultLastsNs = 60e9
+	// ClockToleranceNs is the largest step of the wall clock that is followed at once. It is also
+	// how far ClockOffset may move before the host should save it again.
+	ClockToleranceNs = 250e6
+	// maxGapNs is the most that the time between two readings counts. The wall clock may have been
+	// anywhere while the process was stalled.
+	maxGapNs = 1e9
+)
+
+// steadyClock derives the server's time from the monotonic clock and a trusted offset to the wall
+// clock. The log's time never decreases, so following a wrong clock forward for even one entry
+// would expire holds and misdate payments until real time has caught up.
+type steadyClock struct {
+	lastsNs  int64
+	started  bool
+	last     Reading
+	offsetNs int64 // trusted wall clock minus monotonic clock
+	// jumpNs is the part of the wall clock's distance from the trusted offset that every reading of
+	// the last lastedNs has shown. 0: the clocks agree.
+	jumpNs, lastedNs int64
+	// agreedNs is how long this process has seen the wall clock agree with the offset. Until it
+	// reaches lastsNs, the offset itself may stem from a jump.
+	agreedNs int64
+}
+
+func newSteadyClock(o ClockOptions) steadyClock {
+	c := steadyClock{lastsNs: cmp.Or(o.LastsNs, defaultLastsNs)}
+	if o.OffsetNs != nil && !planted.On(planted.RestartTrustsJump) {
+		c.started, c.offsetNs = true, *o.OffsetNs
+	}
+	return c
+}
+
+// read takes a reading and returns the server's time in Unix nanoseconds.
+func (c *steadyClock) read(r Reading) int64 {
+	if !c.started || planted.On(planted.JumpFollowed) {
+		c.started, c.offsetNs = true, r.WallNs-r.MonotonicNs
+	}
+	passedNs := min(r.MonotonicNs-c.last.MonotonicNs, maxGapNs)
+	c.last = r
+	switch away := r.WallNs - r.MonotonicNs - c.offsetNs; {
+	case max(away, -away) <= ClockToleranceNs:
+		c.offsetNs, c.jumpNs, c.lastedNs = c.offsetNs+away, 0, 0
+		c.agreedNs += passedNs
+	case c.jumpNs == 0 || away > 0 != (c.jumpNs > 0):
+		c.jumpNs, c.lastedNs = away, 0
+	case away > 0:
+		c.jumpNs, c.lastedNs = min(c.jumpNs, away), c.lastedNs+passedNs
+	default:
+		c.jumpNs, c.lastedNs = max(c.jumpNs, away), c.lastedNs+passedNs
+	}
+	if c.lastedNs >= c.lastsNs {
+		c.offsetNs, c.jumpNs, c.lastedNs, c.agreedNs = c.offsetNs+c.jumpNs, 0, 0, c.lastsNs
+	}
+	if c.agreedNs < c.lastsNs {
+		return min(r.WallNs, r.MonotonicNs+c.offsetNs) // a time that is too early does no lasting harm
+	}
+	return r.MonotonicNs + c.offsetNs
+}
+
+// ignoredNs returns how far the wall clock is ahead of the trusted offset; negative if it is behind.
+func (c *steadyClock) ignoredNs() int64 { return c.last.WallNs - c.last.MonotonicNs - c.offsetNs }
+
+// ClockOffset returns the trusted difference between the wall clock and the monotonic clock, for
+// ClockOptions.OffsetNs of the next process. It is valid after the first call of Next.
+func (s *Server) ClockOffset() int64 { return s.clock.offsetNs }

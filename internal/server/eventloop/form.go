@@ -1,0 +1,207 @@
+package eventloop
+
+import (
+	"fmt"
+	"strings"
+
+	"raftbank/internal/core/wire"
+	"raftbank/internal/server/raftgroup"
+	"raftbank/internal/server/replica"
+	"raftbank/internal/storage/store"
+)
+
+// waitingEveryTicks is how often the log names the servers that a start waits for: 2 s.
+const waitingEveryTicks = 40
+
+// start opens what the directory of a member holds.
+func (s *Server) start() (Step, error) {
+	if s.members == nil {
+		return s.probe()
+	}
+	if err := s.open(); err != nil {
+		return Step{}, err
+	}
+	s.next = (*Server).probe
+	return Step{Do: Opened}, nil
+}
+
+// probe begins to ask the other servers what they are.
+func (s *Server) probe() (Step, error) {
+	id := s.o.Dir.Identity()
+	o := raftgroup.FormerOptions{
+		Self:    wire.Probe{Shard: id.Shard, Server: id.Server, Incarnation: id.Incarnation, State: wire.ReplicaEmpty},
+		Members: s.members, Force: s.o.Force, State: s.state,
+	}
+	switch {
+	case s.members != nil:
+		o.Self.State, o.Log = wire.ReplicaInitialised, s.log
+	case s.o.Replace:
+		o.Self.State = wire.ReplicaJoining
+	}
+	for _, p := range s.cluster.Servers {
+		if p.ID != id.Server {
+			o.Peers = append(o.Peers, p.ID)
+		}
+	}
+	for _, c := range s.o.Replica.Topology.Clusters {
+		if c.Shard != id.Shard {
+			o.Others = append(o.Others, c)
+		}
+	}
+	s.former = raftgroup.NewFormer(o)
+	return s.form()
+}
+
+// form sends what forms the group.
+func (s *Server) form() (Step, error) {
+	s.out = replica.Output{Sends: append(s.former.Sends(), s.answers...)}
+	s.answers = nil
+	return s.tell((*Server).join)
+}
+
+// join goes on once this server may take part in its group.
+func (s *Server) join() (Step, error) {
+	if err := s.former.Refused(); err != nil {
+		return Step{}, err
+	}
+	if s.ticks.stopping > 0 {
+		return Step{Do: Stop}, nil
+	}
+	members, ok := s.former.Done()
+	if !ok {
+		s.next = (*Server).form
+		return Step{Do: Wait}, nil
+	}
+	if alarm := s.former.Alarm(); alarm != "" {
+		if err := s.o.Dir.SetAlarm(alarm); err != nil {
+			return Step{}, err
+		}
+	}
+	if s.members != nil {
+		return s.begin()
+	}
+	// Before anything is appended: from now on the directory is known to have been part of a group.
+	if err := s.o.Dir.SetMembers(members); err != nil {
+		return Step{}, err
+	}
+	s.members = members
+	s.tellFormed()
+	if err := s.open(); err != nil {
+		return Step{}, err
+	}
+	s.next = (*Server).begin
+	return Step{Do: Opened}, nil
+}
+
+// begin writes a term that nobody has used, if the group needs one.
+func (s *Server) begin() (Step, error) {
+	hs := s.former.Begin(s.log, s.o.Random)
+	if hs == nil {
+		return s.serve()
+	}
+	s.out = replica.Output{HardState: hs, Sync: true}
+	s.next = (*Server).serve
+	return Step{Do: Write, Output: &s.out}, nil
+}
+
+// serve puts a replica on the state that the disk has. After an install it follows the one before it.
+func (s *Server) serve() (Step, error) {
+	alarm, err := s.o.Dir.Alarm()
+	if err != nil {
+		return Step{}, err
+	}
+	if alarm != "" {
+		s.event(raftgroup.LevelError, "the data directory contains an alarm: this server refuses all requests", "alarm", alarm)
+	}
+	s.intake = s.store.NewIntake(s.o.Intake)
+	o := s.o.Replica
+	o.Shard, o.Incarnation, o.Members = s.cluster.Shard, s.o.Dir.Identity().Incarnation, s.members
+	o.Log, o.State, o.Alarm, o.Source, o.Intake = s.log, s.state, alarm, s.store, s.intake
+	r, err := replica.New(o)
+	if err != nil {
+		return Step{}, err
+	}
+	if s.replica != nil {
+		r.Succeed(s.replica)
+	}
+	s.replica, s.state, s.former = r, nil, nil
+	s.keeper = store.NewKeeper(s.store, s.log, s.o.Keeper)
+	if c := s.store.Last(); c.Index > 0 {
+		s.event(raftgroup.LevelInfo, "checkpoint restored", "index", c.Index, "term", raftgroup.Elections(c.Term), "rows", c.Rows)
+		r.Group.Checkpointed(c.Index, c.Term)
+	}
+	s.next = (*Server).turn
+	return Step{Do: Serve}, nil
+}
+
+// tellFormed tells of a group that was formed, or joined.
+func (s *Server) tellFormed() {
+	if s.o.Replace {
+		s.event(raftgroup.LevelInfo, "joined the cluster as a new incarnation", "incarnation", s.o.Dir.Identity().Incarnation,
+			raftgroup.EventKey, raftgroup.EventJoined)
+		return
+	}
+	var names []string
+	for _, id := range s.members {
+		names = append(names, raftgroup.ServerOf(id).String())
+	}
+	s.event(raftgroup.LevelInfo, "cluster formed", "members", strings.Join(names, ", "), raftgroup.EventKey, raftgroup.EventJoined)
+	if missing := len(s.cluster.Servers) - len(s.members); missing > 0 {
+		s.event(raftgroup.LevelWarn, "cluster formed by force: if a server that is not a member has a log of this shard, "+
+			"two conflicting logs now exist, and only one of them can be used", "missing", missing)
+	}
+}
+
+// waiting says what a start waits for, to the log and to clients.
+func (s *Server) waiting() wire.Notice {
+	me, cluster := s.o.Replica.Server, s.cluster.Shard
+	say := func(format string, args ...any) wire.Notice {
+		return wire.Notice{Server: me, Detail: fmt.Sprintf(format, args...)}
+	}
+	if s.o.Replace && s.members == nil {
+		if lost := s.former.Lost(); lost != nil {
+			return say("cannot join its cluster: %v", lost)
+		}
+		return say("has an empty data directory, but %s already has a log: restore its directory, or run raftbank replace %s", cluster, me)
+	}
+	if peers := s.former.WaitingFor(); len(peers) > 0 {
+		return wire.Notice{Code: wire.NoticeWaiting, Server: me, Peers: namesOf(peers), Cluster: cluster.String()}
+	}
+	if clusters := s.former.WaitingForClusters(); len(clusters) > 0 {
+		return say("is waiting for %s: %s is new, and starts once they confirm that they have no record of it", strings.Join(namesOf(clusters), ", "), cluster)
+	}
+	return say("is joining the other servers of %s", cluster)
+}
+
+// logWaiting logs what a start waits for.
+func (s *Server) logWaiting() {
+	notice, event := s.waiting(), raftgroup.EventWaiting
+	if notice.Code == wire.NoticeWaiting {
+		event = raftgroup.EventWaitingForPeer
+	}
+	s.event(raftgroup.LevelInfo, notice.String(), raftgroup.EventKey, event)
+}
+
+func namesOf[T fmt.Stringer](ids []T) []string {
+	var names []string
+	for _, id := range ids {
+		names = append(names, id.String())
+	}
+	return names
+}
+
+// stepForming takes what arrives before the server serves.
+func (s *Server) stepForming(in *Input) {
+	if in.Peer != 0 {
+		s.former.Step(in.Peer, in.Message)
+		return
+	}
+	if in.Message == nil {
+		return
+	}
+	if h := wire.HeaderOf(in.Message); h != nil {
+		s.answers = append(s.answers, raftgroup.Send{Conn: in.Conn, Message: &wire.Reply{
+			Request: h.Request, Status: wire.StatusNotReady, Text: s.waiting().Encode(),
+		}})
+	}
+}

@@ -1,0 +1,297 @@
+package eventloop
+
+import (
+	"bufio"
+	"bytes"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/cockroachdb/pebble/v2/vfs"
+
+	"raftbank/internal/core/ledger"
+	"raftbank/internal/core/shard"
+	"raftbank/internal/core/txn"
+	"raftbank/internal/core/wire"
+	"raftbank/internal/server/raftgroup"
+	"raftbank/internal/server/replica"
+	"raftbank/internal/storage/datadir"
+	"raftbank/internal/storage/store"
+)
+
+// host carries out the steps of one server, and writes them down.
+type host struct {
+	t       *testing.T
+	server  *Server
+	inbox   []Input
+	waiting bool // for input
+	due     bool // to go on without any
+	ended   bool
+	steps   []string
+}
+
+// bank is a cluster of servers in memory, whose messages arrive at once.
+type bank map[shard.ServerID]*host
+
+func newBank(t *testing.T, servers int) bank {
+	top := &shard.Topology{OpeningBalance: 100, Clusters: []shard.Cluster{{Shard: 1, Range: shard.Range{First: 1, Last: 9}}}}
+	for id := range shard.ServerID(servers) {
+		top.Clusters[0].Servers = append(top.Clusters[0].Servers, shard.Server{ID: id + 1, Addr: fmt.Sprintf("127.0.0.1:%d", 9001+id)})
+	}
+	keys := &txn.KeyRing{Bank: txn.BankID{1}, Keys: []txn.Key{{ID: 1, Secret: [32]byte{7}}}}
+	b := bank{}
+	for _, s := range top.Clusters[0].Servers {
+		dir, err := datadir.Open(vfs.NewMem(), "data", datadir.Identity{Bank: keys.Bank, Shard: 1, Server: s.ID, Incarnation: 5})
+		if err != nil {
+			t.Fatal(err)
+		}
+		table := store.NewMemoryTable()
+		v, err := New(Options{
+			Dir: dir, Random: 3,
+			Store:   store.Options{Table: func(string) (store.Table, error) { return table, nil }},
+			Replica: replica.Options{Server: s.ID, Topology: top, Keys: keys},
+		})
+		if err != nil {
+			t.Fatal(err)
+		}
+		b[s.ID] = &host{t: t, server: v}
+	}
+	return b
+}
+
+// run lets every server live until all wait and nothing is on its way.
+func (b bank) run() {
+	for moved := true; moved; {
+		moved = false
+		for id := range shard.ServerID(len(b)) {
+			h := b[id+1]
+			if h.ended || h.waiting && !h.due && len(h.inbox) == 0 {
+				continue
+			}
+			moved = true
+			if h.waiting {
+				h.server.Take(h.inbox)
+				h.inbox = nil
+			}
+			h.live(func(s raftgroup.Send) {
+				if to := b[s.Server]; to != nil && !to.ended {
+					to.inbox = append(to.inbox, Input{Peer: id + 1, Message: received(h.t, s.Message)})
+				}
+			})
+		}
+	}
+}
+
+// received returns a message as it arrives: the sender may use its memory again.
+func received(t *testing.T, m wire.Message) wire.Message {
+	m, err := wire.ReadFrame(bufio.NewReader(bytes.NewReader(wire.Append(nil, m))))
+	if err != nil {
+		t.Fatal(err)
+	}
+	return m
+}
+
+func (b bank) tick() {
+	for _, h := range b {
+		if !h.ended {
+			if err := h.server.Tick(); err != nil {
+				h.t.Fatal(err)
+			}
+			h.due = true
+		}
+	}
+	b.run()
+}
+
+// leader ticks until a server leads.
+func (b bank) leader() *host {
+	b.run()
+	for range 1000 {
+		b.tick()
+		for _, h := range b {
+			if r := h.server.Replica(); !h.ended && r != nil && r.Group.IsLeader() && !r.Group.Replaying() && r.State().Genesis() != nil {
+				return h
+			}
+		}
+	}
+	panic("nobody leads")
+}
+
+// live carries out steps until the server waits.
+func (h *host) live(send func(raftgroup.Send)) {
+	for h.waiting = false; !h.waiting && !h.ended; {
+		step, err := h.server.Next(Reading{WallNs: 1})
+		if err != nil {
+			h.t.Fatal(err)
+		}
+		switch step.Do {
+		case Wait:
+			h.waiting, h.due = true, step.Busy
+		case Send:
+			for _, s := range step.Output.Sends {
+				if s.Server == 0 {
+					h.note("answer %d", s.Conn)
+				}
+				send(s)
+			}
+		case Write:
+			o := step.Output
+			h.note("write %d, sync %v", len(o.Entries), o.Sync)
+			if err := h.server.Log().Append(o.HardState, o.Entries, o.Sync); err != nil {
+				h.t.Fatal(err)
+			}
+		case Save:
+			if err := h.server.Saved(step.Checkpoint.Run()); err != nil {
+				h.t.Fatal(err)
+			}
+		case Prepare:
+			step.Segment.Run()
+		case Opened:
+			h.note("opened")
+		case Serve:
+			h.note("serve")
+		case Stop:
+			h.note("stop")
+			h.ended = true
+		default:
+			h.t.Fatalf("step %d", step.Do)
+		}
+	}
+}
+
+func (h *host) note(format string, args ...any) {
+	h.steps = append(h.steps, fmt.Sprintf(format, args...))
+}
+
+func (h *host) want(want ...string) {
+	h.t.Helper()
+	if !slices.Equal(h.steps, want) {
+		h.t.Errorf("got\n  %s\nwant\n  %s", strings.Join(h.steps, "\n  "), strings.Join(want, "\n  "))
+	}
+	h.steps = nil
+}
+
+// TestLife follows a server that is alone: it founds its group, serves a transfer, whose answer comes after the write, and stops.
+func TestLife(t *testing.T) {
+	b := newBank(t, 1)
+	h := b[1]
+	h.live(func(raftgroup.Send) {})
+	h.want("opened", "write 0, sync true", "serve")
+	b.leader()
+	h.steps = nil
+	record := ledger.Transfer{ID: ledger.TransferID{1}, Debit: 1, Credit: 2, Amount: ledger.Units(1)}.Record()
+	h.inbox = []Input{{Conn: 7, Message: &wire.TransferRequest{
+		Header: wire.Header{Request: 1, Shard: 1, Epoch: shard.MapEpoch}, Records: []ledger.Record{record},
+	}}}
+	b.run()
+	h.want("write 1, sync true", "answer 7", "write 0, sync false")
+	h.server.Stop()
+	h.due = true
+	b.run()
+	h.want("stop")
+}
+
+// TestStopHandsOver: a leader stops once another one leads, or after a while if there is none.
+func TestStopHandsOver(t *testing.T) {
+	b := newBank(t, 3)
+	first := b.leader()
+	first.server.Stop()
+	for n := 0; !first.ended; n++ {
+		if b.tick(); n > 5 {
+			t.Fatal("leadership is not handed over")
+		}
+	}
+	last := b.leader()
+	for _, h := range b {
+		if h != last {
+			h.ended = true
+		}
+	}
+	last.server.Stop()
+	n := 0
+	for ; !last.ended && last.server.Replica().Group.IsLeader(); n++ {
+		b.tick()
+	}
+	if n < raftgroup.ElectionTicks || n > handoverTicks {
+		t.Errorf("stopped after %d ticks", n)
+	}
+}
+
+// TestStopHandsOverAfterQuorumCheck stops a leader whose quorum check has just marked all followers
+// inactive, before their replies to the next heartbeat arrive. One of the offsets hits that moment.
+func TestStopHandsOverAfterQuorumCheck(t *testing.T) {
+	for offset := range raftgroup.ElectionTicks {
+		b := newBank(t, 3)
+		first := b.leader()
+		for range offset {
+			b.tick()
+		}
+		if err := first.server.Tick(); err != nil {
+			t.Fatal(err)
+		}
+		first.server.Stop()
+		for n := 0; !first.ended; n++ {
+			if b.tick(); n > 3 {
+				t.Fatalf("offset %d: leadership is not handed over", offset)
+			}
+		}
+	}
+}
+
+func TestClientsAreToldWhatAStartWaitsFor(t *testing.T) {
+	b := newBank(t, 3)
+	h := b[1]
+	h.live(func(raftgroup.Send) {})
+	h.server.Take([]Input{{Conn: 7, Message: &wire.StatusRequest{Header: wire.Header{Request: 9}}}})
+	var got *wire.Reply
+	h.live(func(s raftgroup.Send) {
+		if s.Conn == 7 {
+			got = s.Message.(*wire.Reply)
+		}
+	})
+	if got == nil || got.Request != 9 || got.Status != wire.StatusNotReady || got.Text != "server 1 waits to hear from server 2, 3 of C1" {
+		t.Errorf("got %+v", got)
+	}
+}
+
+func TestIdleLogGetsOneMark(t *testing.T) {
+	b := newBank(t, 1)
+	b.leader()
+	log := b[1].server.Log()
+	for range markAfterTicks {
+		b.tick()
+	}
+	before := log.Written()
+	for range 3 * markAfterTicks {
+		b.tick()
+	}
+	if log.Written() != before || b[1].server.ticks.idle != markAfterTicks {
+		t.Errorf("an idle log goes on writing: %+v, then %+v", before, log.Written())
+	}
+}
+
+func TestFatalOutputSendsNothing(t *testing.T) {
+	s := newBank(t, 1)[1].server
+	failure := errors.New("the configuration disagrees with GENESIS")
+	s.out = replica.Output{Sends: []raftgroup.Send{{Server: 2}}, Fatal: failure}
+	step, err := s.tell((*Server).write)
+	if err != nil || len(step.Output.Sends) > 0 {
+		t.Errorf("got %+v, %v", step.Output, err)
+	}
+	if _, err := s.Next(Reading{WallNs: 1}); err != failure {
+		t.Errorf("got %v, want %v", err, failure)
+	}
+}
+
+func TestAlarmIsKeptBeforeItIsTold(t *testing.T) {
+	s := newBank(t, 1)[1].server
+	s.out = replica.Output{Sends: []raftgroup.Send{{Server: 2}}, Alarm: "lost data"}
+	if _, err := s.tell((*Server).write); err != nil {
+		t.Fatal(err)
+	}
+	if text, err := s.o.Dir.Alarm(); text != "lost data" || err != nil {
+		t.Errorf("the directory keeps %q, %v", text, err)
+	}
+}

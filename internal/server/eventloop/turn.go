@@ -1,0 +1,192 @@
+package eventloop
+
+import (
+	"fmt"
+
+	"raftbank/internal/core/shard"
+	"raftbank/internal/core/wire"
+	"raftbank/internal/server/raftgroup"
+	"raftbank/internal/server/replica"
+)
+
+const (
+	// markAfterTicks without a write, the log gets its idle mark: 200 ms.
+	markAfterTicks = 4
+	// handoverTicks bound the search for another leader at the end: 2 s.
+	handoverTicks = 40
+)
+
+// Input is one thing that has arrived.
+type Input struct {
+	Peer    shard.ServerID // 0: from a client
+	Conn    uint64
+	Message wire.Message // nil: the client's connection has closed
+}
+
+// Take steps in what has arrived, while the server waits.
+func (s *Server) Take(inputs []Input) {
+	for i := range inputs {
+		in := &inputs[i]
+		switch {
+		case s.replica == nil:
+			s.stepForming(in)
+		case in.Peer != 0:
+			s.replica.StepPeer(in.Peer, in.Message)
+		case in.Message == nil:
+			s.replica.CloseConn(in.Conn)
+		default:
+			s.replica.StepClient(in.Conn, in.Message)
+		}
+	}
+}
+
+// Tick advances the server's time by 50 ms, while it waits. Errors: as of Next.
+func (s *Server) Tick() error {
+	if s.ticks.stopping > 0 {
+		s.ticks.stopping++
+	}
+	if s.replica == nil {
+		s.former.Tick()
+		if s.ticks.forming++; s.ticks.forming%waitingEveryTicks == 0 {
+			s.logWaiting()
+		}
+		return nil
+	}
+	s.replica.Tick()
+	s.store.Tick()
+	if s.ticks.stopping > 0 {
+		// Just after a quorum check no follower counts as active, so the first attempt can find none.
+		s.replica.Group.TransferLeadership()
+	}
+	if s.ticks.idle >= markAfterTicks {
+		return nil
+	}
+	if s.ticks.idle++; s.ticks.idle < markAfterTicks {
+		return nil
+	}
+	if err := s.log.Mark(); err != nil {
+		return fmt.Errorf("mark the idle log: %w", err)
+	}
+	return nil
+}
+
+// Stop begins an orderly end, while the server waits: it hands over leadership and then stops.
+func (s *Server) Stop() {
+	if s.ticks.stopping > 0 {
+		return
+	}
+	s.ticks.stopping = 1
+	if s.replica != nil {
+		s.replica.Group.TransferLeadership()
+	}
+}
+
+// turn is the first half of a turn of the replica, if it has work.
+func (s *Server) turn() (Step, error) {
+	s.replica.SetClock(s.nowNs, s.clock.ignoredNs())
+	if !s.replica.HasWork() && len(s.events) == 0 {
+		return s.keep()
+	}
+	s.out = s.replica.Turn(s.nowNs)
+	return s.tell((*Server).write)
+}
+
+func (s *Server) write() (Step, error) {
+	if s.out.HardState == nil && len(s.out.Entries) == 0 {
+		return s.persisted()
+	}
+	s.ticks.idle = 0
+	s.next = (*Server).persisted
+	return Step{Do: Write, Output: &s.out}, nil
+}
+
+// persisted is the second half of the turn.
+func (s *Server) persisted() (Step, error) {
+	s.out = s.replica.Persisted()
+	return s.tell((*Server).keep)
+}
+
+// keep goes on with a checkpoint.
+func (s *Server) keep() (Step, error) {
+	job, err := s.keeper.Step(s.replica.Group.Needless())
+	if err != nil {
+		return Step{}, fmt.Errorf("checkpoint: %w", err)
+	}
+	if job == nil {
+		return s.prepare()
+	}
+	s.saving, s.next = job, (*Server).prepare
+	return Step{Do: Save, Checkpoint: job}, nil
+}
+
+// Saved takes the result of the Checkpoint that Save has run, while the server waits. Errors: as of Next.
+func (s *Server) Saved(err error) error {
+	if err != nil {
+		return fmt.Errorf("checkpoint: %w", err)
+	}
+	c := s.keeper.Done(s.saving)
+	s.saving = nil
+	s.replica.Group.Checkpointed(c.Index, c.Term)
+	return nil
+}
+
+// prepare makes the log's next segment in time.
+func (s *Server) prepare() (Step, error) {
+	segment, err := s.log.Prepare()
+	if err != nil {
+		return Step{}, err
+	}
+	if segment == nil {
+		return s.rest()
+	}
+	s.next = (*Server).rest
+	return Step{Do: Prepare, Segment: segment}, nil
+}
+
+// rest ends a round of the loop.
+func (s *Server) rest() (Step, error) {
+	// The files of a checkpoint that is being saved must stay open.
+	if s.fetched && s.saving == nil {
+		s.fetched = false
+		if s.replica.Group.StillBehind() {
+			s.next = (*Server).install
+			return Step{Do: Install}, nil
+		}
+	}
+	busy := s.replica.HasWork()
+	if s.ticks.stopping > handoverTicks ||
+		s.ticks.stopping > 0 && !busy && (len(s.cluster.Servers) == 1 || !s.replica.Group.IsLeader()) {
+		return Step{Do: Stop}, nil
+	}
+	s.out = replica.Output{} // nothing keeps its messages alive
+	s.next = (*Server).turn
+	return Step{Do: Wait, Busy: busy}, nil
+}
+
+// install puts the checkpoint that was fetched on disk. From the moment at which it counts, nothing of the replica
+// counts any more. A crash before it leaves the old state, and one after it comes back with the checkpoint.
+func (s *Server) install() (Step, error) {
+	ok, err := s.intake.Install(s.log.SegmentFor(s.intake.Target().Index))
+	if err != nil {
+		return Step{}, fmt.Errorf("install a checkpoint: %w", err)
+	}
+	if !ok {
+		s.event(raftgroup.LevelWarn, "the fetched checkpoint is inconsistent; fetching it again")
+		s.replica.Group.FetchAgain()
+		return s.rest()
+	}
+	s.out = s.replica.Retire()
+	return s.tell((*Server).reopen)
+}
+
+// reopen opens the directory anew, behind the installed checkpoint.
+func (s *Server) reopen() (Step, error) {
+	if err := s.Close(); err != nil {
+		return Step{}, fmt.Errorf("close the state before the checkpoint: %w", err)
+	}
+	if err := s.open(); err != nil {
+		return Step{}, err
+	}
+	s.next = (*Server).serve
+	return Step{Do: Opened}, nil
+}

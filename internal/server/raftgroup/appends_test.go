@@ -1,0 +1,87 @@
+package raftgroup
+
+import (
+	"slices"
+	"testing"
+
+	"go.etcd.io/raft/v3/raftpb"
+
+	"raftbank/internal/core/shard"
+	"raftbank/internal/core/wire"
+)
+
+// entriesTo counts the entries that leave for a server in one turn.
+func (c *cluster) entriesTo(from *member, to shard.ServerID) (n int) {
+	c.t.Helper()
+	from.Turn(from.apply)
+	out := from.output.Take()
+	if err := c.logs[from.options.Server].Append(out.HardState, out.Entries); err != nil {
+		c.t.Fatal(err)
+	}
+	from.Persisted(from.apply)
+	for _, s := range append(out.Sends, from.output.Take().Sends...) {
+		if m, ok := s.Message.(*wire.Raft); ok && s.Server == to {
+			for _, data := range m.Data {
+				n += len(data)
+			}
+		}
+	}
+	return n
+}
+
+// TestPausedFollower: a follower that was paused answers all heartbeats of that time at once, and gets what it lacks once, not once for each.
+func TestPausedFollower(t *testing.T) {
+	b := newCluster(t, 3).boot()
+	paused := b.leader()
+	id := b.members[paused].id
+	b.kill(paused)
+	b.waitLeader()
+	const entries = 20
+	for range entries {
+		b.commit()
+	}
+	leader := b.members[b.leader()]
+	answer, _ := encodeRaft(&raftpb.Message{Type: raftpb.MsgHeartbeatResp.Enum(), From: &id, To: &leader.id, Term: new(leader.Term())})
+	frame := &wire.Raft{Shard: 1, From: id, To: leader.id, Messages: slices.Repeat([][]byte{answer}, 1000)}
+	for tick := range 3 { // what was sent may be lost, and leaves again
+		leader.Tick()
+		for turn, want := range []int{entries, 0} {
+			leader.Step(paused, frame)
+			if n := b.entriesTo(leader, paused); n != want {
+				t.Errorf("tick %d, turn %d: %d entries were sent to a follower that lacks %d; want %d", tick, turn, n, entries, want)
+			}
+		}
+	}
+	b.start(paused)
+	b.tick(3)
+	b.wantWhole()
+}
+
+// TestFollowerFarBehind: what a follower lacks leaves in parts that a link can hold.
+func TestFollowerFarBehind(t *testing.T) {
+	b := newCluster(t, 3).boot()
+	behind := b.leader()%3 + 1
+	b.kill(behind)
+	for range inflightBytes>>20 + 8 {
+		if err := b.members[b.leader()].Propose(make([]byte, 1<<20)); err != nil {
+			t.Fatal(err)
+		}
+		b.settle()
+	}
+	most := 0
+	b.drop = func(l letter) bool {
+		size := 0
+		if m, ok := l.m.(*wire.Raft); ok {
+			for i := range m.Messages {
+				size += m.Size(i)
+			}
+		}
+		most = max(most, size)
+		return size > wire.MaxFrameBytes // there is nobody here who would split it
+	}
+	b.start(behind)
+	b.tick(3)
+	if most <= wire.MaxFrameBytes || most > inflightBytes+2<<20 {
+		t.Errorf("%d bytes left for one follower in one turn; want %d, and a message at most", most, inflightBytes)
+	}
+}

@@ -1,0 +1,90 @@
+package raftgroup
+
+import (
+	"fmt"
+
+	"raftbank/internal/core/shard"
+	"raftbank/internal/core/wire"
+)
+
+// Disks fill up. A server whose disk is nearly full tells the others of its shard. Their leader takes nothing new once it cannot do without such
+// a server, so that what is under way still finds room. If only a minority is short of room, the cluster goes on as ever: a server whose disk is
+// full ends, and the others do not need it.
+
+// scarceBytes free are enough on any disk, a twentieth of it on a smaller one.
+const scarceBytes = 2 << 30
+
+// disks is what a replica knows of its shard's disks.
+type disks struct {
+	own  string                    // what is free here, if that is too little; else ""
+	told map[shard.ServerID]scarce // by the others
+}
+
+// scarce is the word of a server that its disk is nearly full.
+type scarce struct {
+	text string
+	at   uint64 // tick
+}
+
+// SetDisk tells how many bytes are free of the disk with this server's data.
+func (g *Group) SetDisk(free, size uint64) {
+	text := ""
+	if free < min(size/20, scarceBytes) {
+		text = fmt.Sprintf("server %s has only %d of %d MiB free on its disk: free some space", g.options.Server, free>>20, size>>20)
+	}
+	before := g.disks.own
+	g.disks.own = text
+	switch {
+	case before == "" && text != "":
+		g.out.Event(LevelWarn, "the disk is nearly full", "free_mib", free>>20, "size_mib", size>>20)
+		g.tellDisk()
+	case before != "" && text == "":
+		g.out.Event(LevelWarn, "the disk has enough free space again", "free_mib", free>>20, "size_mib", size>>20)
+	}
+}
+
+// tellDisk tells the others that this server's disk is nearly full. As with an alarm, a reply that nobody asked for needs no message of its own.
+// It is said again with each checkpoint, and forgotten once it was not.
+func (g *Group) tellDisk() {
+	if g.disks.own != "" {
+		g.members.tell(&wire.Reply{Status: wire.StatusBusy, Text: g.disks.own})
+	}
+	for id, said := range g.disks.told { // order does not show: each is looked at alone
+		if g.now-said.at > 2*checkpointEveryTicks {
+			delete(g.disks.told, id)
+		}
+	}
+}
+
+// stepDisk takes another server's word that its disk is nearly full.
+func (g *Group) stepDisk(from shard.ServerID, m *wire.Reply) {
+	if !g.has(from) {
+		g.Counters["bad_messages"]++
+		return
+	}
+	g.disks.told[from] = scarce{text: m.Text, at: g.now}
+}
+
+// NoRoom says whose disk is nearly full, if this leader needs that server for its majority; else "".
+func (g *Group) NoRoom() string {
+	if g.disks.own == "" && len(g.disks.told) == 0 {
+		return ""
+	}
+	why, fit := "", 0
+	for _, id := range g.members.current.Voters {
+		text := g.disks.told[ServerOf(id)].text
+		if id == g.id {
+			text = g.disks.own
+		}
+		switch {
+		case text != "":
+			why = text
+		case g.members.alive(id):
+			fit++
+		}
+	}
+	if why == "" || fit > len(g.members.current.Voters)/2 {
+		return ""
+	}
+	return why + ". Until then, new transfers are refused"
+}

@@ -1,0 +1,94 @@
+package raftgroup
+
+import (
+	"errors"
+	"fmt"
+	"strings"
+
+	"raftbank/internal/core/ledger"
+	"raftbank/internal/core/shard"
+	"raftbank/internal/core/wire"
+	"raftbank/internal/support/invariant"
+)
+
+// Why a server must not take part; the texts say what to do.
+var (
+	// ErrEmptied: the directory is empty, but the group exists.
+	ErrEmptied = errors.New("data directory is empty")
+	// ErrRolledBack: the directory holds less than this server once acknowledged.
+	ErrRolledBack = errors.New("data directory was rolled back")
+	// ErrReplaced: another incarnation of this server has taken its place.
+	ErrReplaced = errors.New("server was replaced")
+	// ErrGone: every directory of the cluster is empty, but other clusters know its log.
+	ErrGone = errors.New("all data of the cluster is gone")
+	// ErrLost: a majority of a cluster's servers has lost its data. Nobody can tell then what was committed, so none may
+	// be replaced.
+	ErrLost = errors.New("a majority has lost its data")
+	// ErrForeign: the peers serve another shard under this server's number.
+	ErrForeign = errors.New("configurations disagree")
+)
+
+func lostError(id shard.ID, lost []uint64) error {
+	names := make([]string, len(lost))
+	for i, member := range lost {
+		names[i] = ServerOf(member).String()
+	}
+	return fmt.Errorf("%s: %w (servers %s), which raftbank replace cannot repair. Restore the lost data directories, or copies that are "+
+		"newer than the remaining ones. If there are none, stop all servers of the bank and create a new bank from the "+
+		"remaining directories or from a backup: raftbank restore", id, ErrLost, strings.Join(names, ", "))
+}
+
+func lostClusterError(self *wire.Probe, other shard.ID, w *ledger.Witness) error {
+	what := "its earlier leaders"
+	if w.Newest.Index > 0 {
+		what = fmt.Sprintf("entry %d of its log", w.Newest.Index)
+	}
+	return fmt.Errorf("%w: its servers have empty data directories, but %s has a record of %s, so it cannot start as a new cluster. "+
+		"If --data-dir is wrong, start the servers of %s with the correct one. Otherwise restore recent copies of their directories, "+
+		"or create a new bank from a backup: raftbank restore", ErrGone, other, what, self.Shard)
+}
+
+func replacedError(s shard.ServerID) error {
+	return fmt.Errorf("%w: its data directory belongs to an incarnation that is no longer a member of the cluster. "+
+		"Move the directory aside and keep it, start the server with a new directory, and run: raftbank replace %s", ErrReplaced, s)
+}
+
+func rolledBackError(self, witness shard.ServerID, term, index uint64) error {
+	return fmt.Errorf("%w: it lacks log entries that it acknowledged to server %s (term %d, index %d). "+
+		"The server must not vote with this directory. Restore a newer copy; if there is none, move the directory aside and keep it, "+
+		"start the server with a new directory, and run: raftbank replace %s",
+		ErrRolledBack, witness, Elections(term), index, self)
+}
+
+// verdictError turns a peer's verdict into the error that a person reads; nil if the verdict is OK.
+func verdictError(self *wire.Probe, r *wire.ProbeReply) error {
+	if len(r.Lost) > 0 && self.State == wire.ReplicaEmpty {
+		return lostError(self.Shard, r.Lost)
+	}
+	switch r.Verdict {
+	case wire.VerdictReplaced:
+		return replacedError(self.Server)
+	case wire.VerdictStranger:
+		if self.State == wire.ReplicaJoining {
+			return nil
+		}
+		if self.State == wire.ReplicaInitialised {
+			return fmt.Errorf("%w: its data directory and that of server %s belong to separately created instances of %s. "+
+				"One of them was created with --force-bootstrap: use the one that has the bank's data", ErrForeign, r.Server, self.Shard)
+		}
+		invariant.Sometimes("replica: refused an emptied directory")
+		return fmt.Errorf("%w, but %s already has a log (term %d, according to server %s). "+
+			"Nothing is lost while a majority of the cluster has its data. Stop this server, restore its directory, and start it again; "+
+			"if the directory is lost, run: raftbank replace %s",
+			ErrEmptied, self.Shard, Elections(r.Term), r.Server, self.Server)
+	case wire.VerdictRolledBack:
+		if self.Term >= r.RememberedTerm && self.LastIndex >= r.RememberedIndex {
+			return nil // a late answer to a probe of long ago: this directory holds what was acknowledged
+		}
+		return rolledBackError(self.Server, r.Server, r.RememberedTerm, r.RememberedIndex)
+	case wire.VerdictForeign:
+		return fmt.Errorf("%w: server %s does not list this server as a member of %s. Use the same configuration on both",
+			ErrForeign, r.Server, self.Shard)
+	}
+	return nil
+}

@@ -1,0 +1,165 @@
+package raftgroup
+
+import (
+	"slices"
+	"testing"
+
+	"go.etcd.io/raft/v3/raftpb"
+
+	"raftbank/internal/core/ledger"
+	"raftbank/internal/core/shard"
+	"raftbank/internal/core/wire"
+)
+
+// known gives a Former a log whose last entry is known as committed.
+func known(last uint64, term uint64) func(*FormerOptions) {
+	return func(o *FormerOptions) {
+		l := newMemoryLog()
+		var entries []*raftpb.Entry
+		for i := range last {
+			entries = append(entries, &raftpb.Entry{Index: new(i + 1), Term: &term})
+		}
+		if err := l.Append(&raftpb.HardState{Term: &term, Commit: &last}, entries); err != nil {
+			panic(err)
+		}
+		o.Log = l
+	}
+}
+
+func TestStartAsksForWhatIsKnown(t *testing.T) {
+	for name, c := range map[string]struct {
+		second, third uint64 // entries of the others; 0: the server is silent
+		want          bool
+	}{
+		"all whole":            {9, 9, false},
+		"one behind":           {9, 5, false},
+		"two behind":           {5, 6, true},
+		"one behind, a silent": {5, 0, false},
+		"both silent":          {0, 0, false},
+	} {
+		t.Run(name, func(t *testing.T) {
+			fs := forming{1: former(1, 11, founding, known(9, 3))}
+			if c.second > 0 {
+				fs[2] = former(2, 12, founding, known(c.second, 3))
+			}
+			if c.third > 0 {
+				fs[3] = former(3, 13, founding, known(c.third, 3))
+			}
+			fs.tick(verdictTicks + 1)
+			if _, ok := fs[1].Done(); !ok {
+				t.Fatal("does not begin")
+			}
+			if got := fs[1].Alarm(); (got != "") != c.want {
+				t.Errorf("alarm %q, want one: %v", got, c.want)
+			}
+			if hs := fs[1].Begin(fs[1].options.Log, 5); hs.GetTerm() <= 3 || Elections(hs.GetTerm()) != 3 || hs.GetCommit() != 9 {
+				t.Errorf("begins with %v", hs)
+			}
+		})
+	}
+}
+
+// TestReplacedServerLacksNothing: a server that has taken the place of one that could vote on an entry does not count.
+func TestReplacedServerLacksNothing(t *testing.T) {
+	fs := forming{
+		1: former(1, 11, founding, known(9, 3)),
+		2: former(2, 12, founding, known(5, 3)),
+		3: former(3, 99, founding, known(5, 3)), // server 3 voted as incarnation 13
+	}
+	fs.tick(verdictTicks + 1)
+	if got := fs[1].Alarm(); got != "" {
+		t.Errorf("alarm %q", got)
+	}
+}
+
+// others makes an empty former ask cluster 2, which servers 4 to 6 hold.
+func others(o *FormerOptions) {
+	o.Others = []shard.Cluster{{Shard: 2, Servers: []shard.Server{{ID: 4}, {ID: 5}, {ID: 6}}}}
+}
+
+func TestEmptyClusterAsksTheOthers(t *testing.T) {
+	empty := func() *wire.GreetReply { return &wire.GreetReply{Shard: 2, State: wire.GreetEmpty} }
+	answer := func(w ledger.Witness) *wire.GreetReply {
+		return &wire.GreetReply{Shard: 2, State: wire.GreetAnswered, Witness: w}
+	}
+	for name, c := range map[string]struct {
+		replies map[shard.ServerID]*wire.GreetReply
+		opens   bool
+		refused bool
+	}{
+		"silence":                {nil, false, false},
+		"one is empty":           {map[shard.ServerID]*wire.GreetReply{4: empty()}, false, false},
+		"a majority is empty":    {map[shard.ServerID]*wire.GreetReply{4: empty(), 6: empty()}, true, false},
+		"its leader knows us":    {map[shard.ServerID]*wire.GreetReply{5: answer(ledger.Witness{Shard: 1, GreetedIn: 7})}, false, true},
+		"it knows an entry":      {map[shard.ServerID]*wire.GreetReply{5: answer(ledger.Witness{Shard: 1, Newest: ledger.EntryID{Index: 3, Term: 1}})}, false, true},
+		"its leader does not":    {map[shard.ServerID]*wire.GreetReply{5: answer(ledger.Witness{Shard: 1})}, true, false},
+		"one that leads no more": {map[shard.ServerID]*wire.GreetReply{5: {Shard: 2, State: wire.GreetNotLeader, Leader: 6}}, false, false},
+	} {
+		t.Run(name, func(t *testing.T) {
+			fs := forming{1: former(1, 11, nil, others), 2: former(2, 12, nil, others), 3: former(3, 13, nil, others)}
+			for range 2 * lossTicks {
+				for from, m := range c.replies {
+					for _, f := range fs {
+						f.Step(from, m)
+					}
+				}
+				fs.tick(1)
+			}
+			for s, f := range fs {
+				_, opens := f.Done()
+				if opens != c.opens || (f.Refused() != nil) != c.refused {
+					t.Errorf("server %s: opens %v, refused %v", s, opens, f.Refused())
+				}
+				if w := f.WaitingForClusters(); !c.opens && !c.refused && !slices.Equal(w, []shard.ID{2}) {
+					t.Errorf("server %s waits for %v, want C2", s, w)
+				}
+			}
+		})
+	}
+}
+
+// TestForceDoesNotOverrideAClusterThatRemembers: --force-bootstrap is for others that are silent.
+func TestForceDoesNotOverrideAClusterThatRemembers(t *testing.T) {
+	for name, knows := range map[string]bool{"silent": false, "remembers": true} {
+		force := func(o *FormerOptions) { others(o); o.Force = true }
+		fs := forming{1: former(1, 11, nil, force)}
+		for range forceTicks + lossTicks + 5 {
+			if knows {
+				fs[1].Step(5, &wire.GreetReply{Shard: 2, State: wire.GreetAnswered, Witness: ledger.Witness{Shard: 1, GreetedIn: 7}})
+			}
+			fs.tick(1)
+		}
+		if _, opens := fs[1].Done(); opens == knows || (fs[1].Refused() != nil) != knows {
+			t.Errorf("%s: opens %v, refused %v", name, opens, fs[1].Refused())
+		}
+	}
+}
+
+// TestCutLogStillTells: where the log is cut, the applied state still knows the terms.
+func TestCutLogStillTells(t *testing.T) {
+	l, s := newMemoryLog(), ledger.New(1)
+	var entries []*raftpb.Entry
+	for i := range uint64(20) {
+		term := 3 + i/10
+		entries = append(entries, &raftpb.Entry{Index: new(i + 1), Term: &term})
+		s.Skip(i+1, term)
+	}
+	if err := l.Append(nil, entries); err != nil {
+		t.Fatal(err)
+	}
+	if err := l.Compact(15); err != nil {
+		t.Fatal(err)
+	}
+	h := evidence{l, s}
+	for _, c := range []struct {
+		entry ledger.EntryID
+		lacks bool
+	}{
+		{ledger.EntryID{Index: 5, Term: 3}, false}, {ledger.EntryID{Index: 5, Term: 4}, true}, {ledger.EntryID{Index: 12, Term: 3}, true},
+		{ledger.EntryID{Index: 20, Term: 4}, false}, {ledger.EntryID{Index: 21, Term: 4}, true}, {ledger.EntryID{}, false},
+	} {
+		if got := h.lacks(c.entry); got != c.lacks {
+			t.Errorf("entry %+v: lacks it: %v", c.entry, got)
+		}
+	}
+}

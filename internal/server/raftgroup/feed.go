@@ -1,0 +1,138 @@
+package raftgroup
+
+import (
+	"maps"
+	"slices"
+
+	"go.etcd.io/raft/v3"
+	"go.etcd.io/raft/v3/tracker"
+
+	"raftbank/internal/core/wire"
+)
+
+// Source reads a checkpoint that other replicas fetch; store.Store is one. Errors are fatal.
+type Source interface {
+	// Pin keeps the newest checkpoint readable until Unpin; false: there is none.
+	Pin() (wire.Manifest, bool, error)
+	// Part reads about max bytes from a position on; false: there is no such part.
+	Part(kind wire.PartKind, position uint64, max int) (data []byte, ok bool, err error)
+	// Unpin ends Pin.
+	Unpin() error
+}
+
+const (
+	// pinTicks without a question, a checkpoint is not kept any longer: 10 s.
+	pinTicks = 200
+	// snapshotTicks without a question, raft is told that its snapshot message was lost: 2 s.
+	snapshotTicks = 40
+)
+
+// feeder is what a replica holds for those that fetch its checkpoint.
+type feeder struct {
+	*core
+	pinned wire.Manifest
+	pins   bool
+	usedAt uint64                         // tick of the last question
+	asks   map[uint64]*wire.CheckpointAsk // unanswered, by raft id
+	budget int                            // bytes that may leave in this tick
+	// askedAt is the tick of a member's last question; pausedAt that at which raft was seen to wait for it.
+	askedAt, pausedAt map[uint64]uint64
+	percent           map[uint64]int // of the checkpoint that a member has
+}
+
+func newFeeder(c *core) *feeder {
+	return &feeder{core: c, asks: map[uint64]*wire.CheckpointAsk{}, askedAt: map[uint64]uint64{}, pausedAt: map[uint64]uint64{}, percent: map[uint64]int{}}
+}
+
+// pin returns the checkpoint that others may fetch. One that nobody asks for any more gives way to the newest.
+func (f *feeder) pin() (wire.Manifest, bool) {
+	if f.options.Source == nil {
+		return wire.Manifest{}, false
+	}
+	if f.pins && f.now-f.usedAt > snapshotTicks {
+		f.unpin()
+	}
+	if !f.pins {
+		var err error
+		f.pinned, f.pins, err = f.options.Source.Pin()
+		f.out.Fail(err)
+		f.usedAt = f.now
+	}
+	return f.pinned, f.pins
+}
+
+func (f *feeder) unpin() {
+	f.out.Fail(f.options.Source.Unpin())
+	f.pins = false
+}
+
+// stepAsk takes a question for a part of this replica's checkpoint.
+func (g *Group) stepAsk(m *wire.CheckpointAsk) {
+	if g.disk.lacks(m.Known) {
+		reply := g.answer(m.From)
+		reply.Lacks = m.Known
+		g.send(m.From, reply)
+		return
+	}
+	f := g.feeder
+	if _, ok := f.pin(); ok {
+		f.askedAt[m.From], f.usedAt = f.now, f.now
+		f.asks[m.From] = m
+		f.serve()
+	}
+}
+
+// serve answers questions while there is budget; the rest waits for the next tick.
+func (f *feeder) serve() {
+	for _, id := range slices.Sorted(maps.Keys(f.asks)) {
+		if f.budget <= 0 || !f.pins {
+			return
+		}
+		m := f.asks[id]
+		delete(f.asks, id)
+		p := &wire.CheckpointPart{Shard: f.options.Cluster.Shard, From: f.id, Manifest: f.pinned, Kind: wire.PartNone}
+		if m.Index == f.pinned.Index {
+			f.percent[id] = percentOf(&f.pinned, m)
+			data, ok, err := f.options.Source.Part(m.Kind, m.Position, f.options.PartBytes)
+			if err != nil {
+				f.out.Fail(err)
+				return
+			}
+			if ok {
+				p.Kind, p.Position, p.Data, p.Sum = m.Kind, m.Position, data, wire.SumPart(data)
+				f.budget -= len(data)
+				f.Counters["snapshot_parts_sent"]++
+			}
+		}
+		f.send(id, p)
+	}
+}
+
+func (f *feeder) tick() {
+	f.budget = f.options.PartsPerTick
+	f.serve()
+	if f.pins && f.now-f.usedAt > pinTicks {
+		f.unpin()
+	}
+	if !f.IsLeader() || f.now%askTicks != 0 {
+		return
+	}
+	var lost []uint64
+	f.node.WithProgress(func(id uint64, _ raft.ProgressType, pr tracker.Progress) {
+		since, paused := f.pausedAt[id]
+		switch {
+		case pr.State != tracker.StateSnapshot:
+			delete(f.pausedAt, id)
+		case !paused:
+			f.pausedAt[id] = f.now
+		case f.now-max(since, f.askedAt[id]) > snapshotTicks:
+			lost = append(lost, id)
+		}
+	})
+	slices.Sort(lost)
+	for _, id := range lost {
+		// It does not fetch, or does so from another replica: raft tries again.
+		delete(f.pausedAt, id)
+		f.node.ReportSnapshot(id, raft.SnapshotFailure)
+	}
+}

@@ -1,0 +1,191 @@
+package raftgroup
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"go.etcd.io/raft/v3"
+	"go.etcd.io/raft/v3/raftpb"
+	"google.golang.org/protobuf/proto"
+
+	"raftbank/internal/core/ledger"
+	"raftbank/internal/core/shard"
+	"raftbank/internal/core/wire"
+	"raftbank/internal/planted"
+	"raftbank/internal/support/invariant"
+)
+
+// What a Former finds out about lost data, before its replica votes (docs/PROTOCOL.md, section 10).
+
+// votersAt returns who could vote when the entry at an index was committed: the membership of the checkpoint with the changes behind it.
+func votersAt(log raft.Storage, s State, founding []uint64, index uint64) []uint64 {
+	voters := slices.Clone(founding)
+	if m, ok := s.Members(); ok {
+		voters = m.Voters
+	}
+	for from, _ := s.Applied(); from < index; {
+		entries, err := log.Entries(from+1, index+1, 64<<20)
+		if err != nil || len(entries) == 0 {
+			return nil // then nobody's loss is sure
+		}
+		for _, e := range entries {
+			if e.GetType() == raftpb.EntryConfChange {
+				voters = changed(voters, e)
+			}
+		}
+		from = entries[len(entries)-1].GetIndex()
+	}
+	return voters
+}
+
+// changed returns voters after an entry that changes the membership.
+func changed(voters []uint64, e *raftpb.Entry) []uint64 {
+	var cc raftpb.ConfChange
+	if proto.Unmarshal(e.GetData(), &cc) != nil {
+		return nil
+	}
+	voters = slices.DeleteFunc(voters, func(id uint64) bool { return id == cc.GetNodeId() })
+	if cc.GetType() == raftpb.ConfChangeAddNode {
+		voters = append(voters, cc.GetNodeId())
+	}
+	return voters
+}
+
+// decideKnown raises the alarm if a majority of those who could have committed an entry lacks it.
+func (f *Former) decideKnown() {
+	known := f.options.Self.Known
+	var lacking []string
+	for _, p := range f.options.Peers {
+		if f.lacks(p, known) {
+			lacking = append(lacking, p.String())
+		}
+	}
+	if len(lacking) > 0 && len(lacking) > len(f.voters)/2 {
+		invariant.Sometimes("replica: at a start, a majority lacked what was committed")
+		f.alarm = lostText(f.options.Self.Shard, fmt.Sprintf("server %s has committed entry %d of term %d, but a majority of %s does not have it (server %s)",
+			f.options.Self.Server, known.Index, Elections(known.Term), f.options.Self.Shard, strings.Join(lacking, " and server ")))
+	}
+}
+
+// lacks reports whether a peer that could have committed an entry says that it lacks it. Silence says nothing.
+func (f *Former) lacks(p shard.ServerID, e ledger.EntryID) bool {
+	r := f.replies[p]
+	if r == nil || e.Index == 0 {
+		return planted.On(planted.SilenceLacks) && f.ticks >= verdictTicks && e.Index > 0
+	}
+	return r.Lacks == e && slices.Contains(f.voters, RaftID(r.Server, r.Incarnation))
+}
+
+// Begin returns what must be written to the log, durably, before the replica begins: a term that nobody has used; nil: nothing. A majority
+// that follows a leader without this server shows that no term can come twice. random is any number.
+func (f *Former) Begin(log raft.Storage, random uint64) *raftpb.HardState {
+	following := map[[2]uint64]int{}
+	for _, r := range f.replies { // order does not show: numbers are counted
+		if r.Lead != 0 {
+			following[[2]uint64{r.Lead, r.Term}]++
+		}
+	}
+	for _, n := range following { // order does not show: at most one is a majority
+		if n > (len(f.options.Peers)+1)/2 {
+			return nil
+		}
+	}
+	self := f.self()
+	voter := f.empty() && !f.joining() || slices.Contains(f.voters, self)
+	if !voter || planted.On(planted.TermsUsedTwice) {
+		return nil
+	}
+	hs, _, err := log.InitialState()
+	invariant.Check(err == nil, "an open log has an initial state")
+	return &raftpb.HardState{Term: new(freshTerm(highest(f.term, hs.GetTerm()), random)), Vote: new(uint64(0)), Commit: new(hs.GetCommit())}
+}
+
+// greet asks the other clusters whether they know this one.
+func (f *Former) greet() {
+	for i := range f.options.Others {
+		c := &f.options.Others[i]
+		a := f.others[c.Shard]
+		if a.stranger {
+			continue
+		}
+		for _, s := range c.Servers {
+			if a.leader == 0 || a.leader == s.ID {
+				f.sends = append(f.sends, Send{Server: s.ID, Message: &wire.Greet{Shard: f.options.Self.Shard}})
+			}
+		}
+		a.leader = 0 // one that does not answer must not be believed for ever
+	}
+}
+
+// greeted takes another cluster's answer.
+func (f *Former) greeted(from shard.ServerID, m *wire.GreetReply) {
+	a := f.others[m.Shard]
+	c := slices.IndexFunc(f.options.Others, func(c shard.Cluster) bool {
+		return c.Shard == m.Shard && slices.ContainsFunc(c.Servers, func(s shard.Server) bool { return s.ID == from })
+	})
+	if a == nil || c < 0 || m.Term != 0 {
+		return
+	}
+	delete(a.empty, from)
+	switch m.State {
+	case wire.GreetEmpty:
+		a.empty[from] = true
+	case wire.GreetNotLeader:
+		a.leader = m.Leader
+	case wire.GreetAnswered:
+		a.leader = from
+		if a.stranger = m.Witness.GreetedIn == 0 && m.Witness.Newest.Index == 0; !a.stranger && a.knows == nil {
+			a.knows = &m.Witness
+			f.askAgain()
+		}
+	}
+	f.decide()
+}
+
+// askAgain forgets which peers were empty: the cluster may have been founded since they said so.
+func (f *Former) askAgain() {
+	// order does not show: entries are only deleted
+	maps.DeleteFunc(f.replies, func(_ shard.ServerID, r *wire.ProbeReply) bool { return r.State != wire.ReplicaInitialised })
+}
+
+// WaitingForClusters lists the other clusters whose answer an empty one waits for before it opens, since they may know it. One does not
+// if its leader says so, or if a majority of its servers is empty, too.
+func (f *Former) WaitingForClusters() []shard.ID {
+	if !f.founding() || f.members != nil {
+		return nil
+	}
+	var w []shard.ID
+	for i := range f.options.Others {
+		c := &f.options.Others[i]
+		a := f.others[c.Shard]
+		if !a.stranger && (a.knows != nil || len(a.empty) <= len(c.Servers)/2) {
+			w = append(w, c.Shard)
+		}
+	}
+	return w
+}
+
+// decideLost refuses to found a cluster that another one knows, if all its directories are empty: ready says that nobody else is waited
+// for. It returns true if one knows it.
+func (f *Former) decideLost(ready bool) bool {
+	for i := range f.options.Others {
+		other := f.options.Others[i].Shard
+		w := f.others[other].knows
+		if w == nil {
+			continue
+		}
+		switch {
+		case !ready:
+			f.lostAt = 0
+		case f.lostAt == 0:
+			f.lostAt = f.ticks
+		case f.ticks-f.lostAt >= lossTicks:
+			invariant.Sometimes("replica: refused to found a cluster that another one knows")
+			f.refused = lostClusterError(&f.options.Self, other, w)
+		}
+		return true
+	}
+	return false
+}

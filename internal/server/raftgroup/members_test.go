@@ -1,0 +1,169 @@
+package raftgroup
+
+import (
+	"errors"
+	"slices"
+	"strings"
+	"testing"
+
+	"go.etcd.io/raft/v3/raftpb"
+
+	"raftbank/internal/core/ledger"
+	"raftbank/internal/core/shard"
+	"raftbank/internal/core/wire"
+)
+
+// TestRemovedMemberStops: a server that is removed while it runs stops and says why, also if it was cut off when it was
+// removed; what it sends counts no more, and it does not start again.
+func TestRemovedMemberStops(t *testing.T) {
+	for _, cut := range []bool{false, true} {
+		b := newCluster(t, 3).boot()
+		leader := b.leader()
+		gone := leader%3 + 1
+		b.cut[gone] = cut
+		r := b.members[leader]
+		id, voter := r.members.of(gone)
+		if !voter {
+			t.Fatalf("server %s is no voter", gone)
+		}
+		r.replacement.change(raftpb.ConfChangeRemoveNode, id)
+		b.tick(3)
+		if r.members.current.Has(id) || !slices.Contains(r.members.current.Removed, id) {
+			t.Fatalf("members %v, removed %v", r.members.all, r.members.current.Removed)
+		}
+		b.cut[gone] = false
+		b.tick(40)
+		if !errors.Is(b.fatal[gone], ErrReplaced) {
+			t.Errorf("cut off %v: the removed server ended with %v", cut, b.fatal[gone])
+		}
+		f := NewFormer(FormerOptions{Self: *b.asProbe(gone), Peers: []shard.ServerID{leader}, Members: b.founders(), Log: b.logs[gone], State: ledger.New(1)})
+		for _, s := range f.Sends() {
+			for _, m := range b.answer(leader, gone, s.Message) {
+				f.Step(leader, m)
+			}
+		}
+		if !errors.Is(f.Refused(), ErrReplaced) {
+			t.Errorf("a removed server is let in: %v", f.Refused())
+		}
+	}
+}
+
+func (b *cluster) asProbe(s shard.ServerID) *wire.Probe {
+	return &wire.Probe{Shard: 1, Server: s, Incarnation: 100 + uint32(s), State: wire.ReplicaInitialised, Term: 1 << 20, LastIndex: 1 << 20}
+}
+
+// TestReplaceNeedsAMajority: nothing is removed if those that remain alive would be no majority, nor a server that speaks.
+func TestReplaceNeedsAMajority(t *testing.T) {
+	b := newCluster(t, 3).boot()
+	leader := b.leader()
+	lost, other := leader%3+1, (leader+1)%3+1
+	r := b.members[leader]
+	b.tick(2)
+	id, _ := r.members.of(lost)
+	if err := r.replacement.keepsQuorum(id); err != nil {
+		t.Errorf("with both others alive: %v", err)
+	}
+	otherID, _ := r.members.of(other)
+	delete(r.members.heard, otherID)
+	if err := r.replacement.keepsQuorum(id); err == nil || !strings.Contains(err.Error(), "would not form a majority") {
+		t.Errorf("with nobody else alive: %v", err)
+	}
+	b.tick(2)
+	// A process that waits, while the member speaks: two say that they are this server.
+	b.kill(lost)
+	join := b.asProbe(lost)
+	join.State, join.Incarnation = wire.ReplicaJoining, 7
+	b.start(lost)
+	var refused error
+	for range 60 {
+		r.Step(lost, join)
+		if _, _, refused = r.replacement.step(attempt{server: lost}, false); refused != nil {
+			break
+		}
+		b.tick(1)
+	}
+	if refused == nil || !strings.Contains(refused.Error(), "two processes") {
+		t.Errorf("a server that speaks: %v", refused)
+	}
+	if _, voter := r.members.of(lost); !voter {
+		t.Error("it was removed")
+	}
+	b.kill(lost)
+	for range 60 {
+		r.Step(lost, join)
+		if _, _, err := r.replacement.step(attempt{server: lost}, false); err != nil && !strings.Contains(err.Error(), "two processes") {
+			t.Fatal(err)
+		}
+		b.tick(1)
+	}
+	if got, voter := r.members.of(lost); got != RaftID(lost, 7) || voter {
+		t.Errorf("member %x, voter %v; want the new incarnation as a learner", got, voter)
+	}
+}
+
+// TestReplacedAndLostAgain: the answer that a replacement is done stands for the member that was made a voter. A new attempt,
+// begun when that one has just died, hears nothing of done, however late the dead one's messages come.
+func TestReplacedAndLostAgain(t *testing.T) {
+	for _, late := range []bool{false, true} {
+		b := newCluster(t, 3).boot()
+		leader := b.leader()
+		lost := leader%3 + 1
+		r := b.members[leader]
+		r.options.Founders = nil // as if none were a founding member: all have been replaced before
+		ask := func(number uint64) string {
+			phase, _, err := r.replacement.step(attempt{lost, number}, false)
+			if err != nil {
+				t.Fatal(err)
+			}
+			return phase
+		}
+		for i := 0; ask(1) != Promoted; i++ {
+			if i > 3*aliveTicks {
+				t.Fatalf("server %s takes part, and counts as %q", lost, ask(1))
+			}
+			b.tick(1)
+		}
+		var said []wire.Message
+		b.drop = func(l letter) bool {
+			if l.from == lost && l.to == leader {
+				said = append(said, l.m)
+			}
+			return false
+		}
+		b.commit()
+		b.drop = nil
+		if b.kill(lost); len(said) == 0 {
+			t.Fatal("nothing was heard of the server")
+		}
+		for range 2 * aliveTicks {
+			if late {
+				r.Step(lost, b.copied(said[len(said)-1]))
+			}
+			if ask(1); ask(2) == Promoted {
+				t.Fatal("a server that died after its replacement counts as replaced once more")
+			}
+			b.tick(1)
+		}
+		if late {
+			continue
+		}
+		for _, attempt := range []uint64{1, 2} {
+			if got := ask(attempt); got != Waiting {
+				t.Errorf("attempt %d, of a server that has been silent for long: %q; want %q", attempt, got, Waiting)
+			}
+		}
+	}
+}
+
+// TestAttemptsAreForgotten: attempts that nobody goes on with are not kept.
+func TestAttemptsAreForgotten(t *testing.T) {
+	b := newCluster(t, 3).boot()
+	r := b.members[b.leader()]
+	for n := range uint64(100) {
+		r.now = n * joinerTicks
+		r.replacement.asks(attempt{server: 2, number: n})
+	}
+	if n := len(r.replacement.questions); n > 2 {
+		t.Errorf("%d attempts are kept", n)
+	}
+}

@@ -1,0 +1,160 @@
+package raftgroup
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+
+	"go.etcd.io/raft/v3"
+	"go.etcd.io/raft/v3/raftpb"
+
+	"raftbank/internal/core/shard"
+	"raftbank/internal/core/wire"
+	"raftbank/internal/planted"
+)
+
+// errHandsOver says that another server is about to lead.
+var errHandsOver = errors.New("leadership is being handed over")
+
+// early reports whether a raft message may leave before this turn's write: it promises nothing
+// that the write could lose. Everything else waits, above all votes and acknowledgements.
+func early(t raftpb.MessageType) bool {
+	return t == raftpb.MsgApp || t == raftpb.MsgHeartbeat || planted.On(planted.AckBeforeSync)
+}
+
+// sendRaft sends the chosen messages, grouped by receiver, in their order.
+func (g *Group) sendRaft(ms []*raftpb.Message, chosen func(*raftpb.Message) bool) {
+	var frames []*wire.Raft // few: one for each other member at most
+	for _, m := range ms {
+		if !chosen(m) {
+			continue
+		}
+		i := slices.IndexFunc(frames, func(f *wire.Raft) bool { return f.To == m.GetTo() })
+		if i < 0 {
+			i = len(frames)
+			frames = append(frames, &wire.Raft{Shard: g.options.Cluster.Shard, From: g.id, To: m.GetTo(), TimeNs: g.clocks[g.options.Server]})
+			g.send(m.GetTo(), frames[i])
+		}
+		head, data := encodeRaft(m)
+		frames[i].Messages = append(frames[i].Messages, head)
+		frames[i].Data = append(frames[i].Data, data)
+	}
+}
+
+// stepRaft takes raft messages of a peer. Those for or from another incarnation are refused.
+func (g *Group) stepRaft(from shard.ServerID, m *wire.Raft) {
+	if m.To != g.id {
+		g.Counters["wrong_incarnation"]++
+		return
+	}
+	if !g.speaks(from, m.Shard, m.From) || g.alarm != "" {
+		return
+	}
+	g.members.heard[m.From] = g.now
+	g.clocks[from] = m.TimeNs
+	for _, data := range m.Messages {
+		msg, err := decodeRaft(data, m.From, m.To)
+		if err != nil || raft.IsLocalMsg(msg.GetType()) || !peerMaySend(msg) {
+			g.Counters["bad_messages"]++
+			continue
+		}
+		plantedVote(msg)
+		if g.contradicts(msg) {
+			return
+		}
+		if msg.GetType() == raftpb.MsgSnap && g.fetcher.offered(msg) {
+			continue
+		}
+		if msg.GetType() == raftpb.MsgHeartbeat && msg.GetCommit() > g.disk.last() {
+			// A leader lets this replica commit no more than it has acknowledged: the directory was rolled back, and the leader is
+			// the first to tell.
+			g.out.Fail(rolledBackError(g.options.Server, from, msg.GetTerm(), msg.GetCommit()))
+			return
+		}
+		// Step's errors concern unknown senders of responses, which speaks has excluded.
+		_ = g.node.Step(msg)
+		g.peers.remember(msg, g.commit())
+		g.members.noteBacking(msg)
+	}
+}
+
+// plantedVote turns a refusal to vote into a vote.
+func plantedVote(m *raftpb.Message) {
+	if planted.On(planted.RefusedVoteCounts) && (m.GetType() == raftpb.MsgVoteResp || m.GetType() == raftpb.MsgPreVoteResp) {
+		m.Reject = nil
+	}
+}
+
+// peerMaySend keeps out message types that replicas of this program never send each other, and
+// contexts that the library would read without checking their length.
+func peerMaySend(m *raftpb.Message) bool {
+	switch m.GetType() {
+	case raftpb.MsgApp, raftpb.MsgAppResp, raftpb.MsgVote, raftpb.MsgVoteResp, raftpb.MsgPreVote,
+		raftpb.MsgPreVoteResp, raftpb.MsgTimeoutNow:
+		return true
+	case raftpb.MsgSnap:
+		_, ok := manifestOf(m)
+		return ok
+	case raftpb.MsgHeartbeat, raftpb.MsgHeartbeatResp:
+		return len(m.GetContext()) == 0 || len(m.GetContext()) == 8
+	}
+	return false
+}
+
+// tellRole lets the log follow elections.
+func (g *Group) tellRole(soft *raft.SoftState) {
+	if soft == nil {
+		return
+	}
+	term := Elections(g.Term())
+	switch soft.RaftState {
+	case raft.StatePreCandidate, raft.StateCandidate:
+		g.out.Event(LevelInfo, "requesting votes", "term", term, "pre_vote", soft.RaftState == raft.StatePreCandidate)
+	case raft.StateFollower:
+		if soft.Lead != raft.None {
+			g.out.Event(LevelInfo, "following leader", "leader", uint64(ServerOf(soft.Lead)), "term", term, EventKey, EventFollowing)
+		}
+	case raft.StateLeader:
+		g.Counters["elections"]++
+		g.out.Event(LevelInfo, "elected leader", "term", term, EventKey, EventElected)
+	}
+}
+
+// raftStorage is the log as raft sees it: its configuration is that of the applied state, its snapshots are manifests.
+type raftStorage struct {
+	raft.Storage
+	g *Group
+}
+
+// InitialState implements raft.Storage.
+func (s raftStorage) InitialState() (*raftpb.HardState, *raftpb.ConfState, error) {
+	hs, _, err := s.Storage.InitialState()
+	return hs, s.g.members.confState(), err
+}
+
+// Snapshot implements raft.Storage.
+func (s raftStorage) Snapshot() (*raftpb.Snapshot, error) {
+	m, ok := s.g.feeder.pin()
+	if !ok {
+		return nil, raft.ErrSnapshotTemporarilyUnavailable
+	}
+	return &raftpb.Snapshot{Data: m.AppendTo(nil), Metadata: &raftpb.SnapshotMetadata{
+		Index: &m.Index, Term: &m.Term, ConfState: s.g.members.confState(),
+	}}, nil
+}
+
+// quietLogger drops the raft library's log; the group's events tell what matters. Its panics stay.
+type quietLogger struct{}
+
+func (quietLogger) Debug(...any)              {}
+func (quietLogger) Debugf(string, ...any)     {}
+func (quietLogger) Error(...any)              {}
+func (quietLogger) Errorf(string, ...any)     {}
+func (quietLogger) Info(...any)               {}
+func (quietLogger) Infof(string, ...any)      {}
+func (quietLogger) Warning(...any)            {}
+func (quietLogger) Warningf(string, ...any)   {}
+func (quietLogger) Fatal(v ...any)            { panic(fmt.Sprint(v...)) }
+func (quietLogger) Fatalf(f string, v ...any) { panic(fmt.Sprintf(f, v...)) }
+func (quietLogger) Panic(v ...any)            { panic(fmt.Sprint(v...)) }
+func (quietLogger) Panicf(f string, v ...any) { panic(fmt.Sprintf(f, v...)) }

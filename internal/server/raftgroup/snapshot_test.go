@@ -1,0 +1,216 @@
+package raftgroup
+
+import (
+	"slices"
+	"testing"
+
+	"raftbank/internal/core/shard"
+	"raftbank/internal/core/wire"
+)
+
+// fakeSource offers a checkpoint whose parts are single bytes.
+type fakeSource struct {
+	manifest wire.Manifest
+	pins     int
+}
+
+func (s *fakeSource) Pin() (wire.Manifest, bool, error) {
+	s.pins++
+	return s.manifest, true, nil
+}
+
+func (s *fakeSource) Part(kind wire.PartKind, position uint64, _ int) ([]byte, bool, error) {
+	if kind != wire.PartHead || position >= s.manifest.HeadBytes {
+		return nil, false, nil
+	}
+	return []byte{byte(position)}, true, nil
+}
+
+func (s *fakeSource) Unpin() error { return nil }
+
+// fakeIntake takes a head alone.
+type fakeIntake struct {
+	target wire.Manifest
+	head   []byte
+	drops  int
+}
+
+func (i *fakeIntake) Aim(m wire.Manifest) (bool, error) {
+	if m != i.target {
+		i.target, i.head = m, nil
+	}
+	return true, nil
+}
+
+func (i *fakeIntake) Work(int) error { return nil }
+
+func (i *fakeIntake) Wants() (wire.PartKind, uint64) {
+	if i.Complete() {
+		return wire.PartNone, 0
+	}
+	return wire.PartHead, uint64(len(i.head))
+}
+
+func (i *fakeIntake) Take(p *wire.CheckpointPart) (bool, error) {
+	if p.Position != uint64(len(i.head)) || wire.SumPart(p.Data) != p.Sum {
+		return false, nil
+	}
+	i.head = append(i.head, p.Data...)
+	return true, nil
+}
+
+func (i *fakeIntake) Complete() bool         { return uint64(len(i.head)) == i.target.HeadBytes }
+func (i *fakeIntake) Done() (uint64, uint64) { return uint64(len(i.head)), i.target.HeadBytes }
+
+func (i *fakeIntake) Drop() error {
+	i.drops++
+	return nil
+}
+
+// behind returns a bank whose first shard's leader has cut its log beyond a follower that comes back.
+func behind(t *testing.T) (b *cluster, leader, follower shard.ServerID, source *fakeSource, intake *fakeIntake) {
+	b = newCluster(t, 3).boot()
+	leader = b.leader()
+	follower = leader%3 + 1
+	b.kill(follower)
+	for range 20 {
+		b.commit()
+	}
+	r := b.members[leader]
+	index, term := r.state.Applied()
+	source = &fakeSource{manifest: wire.Manifest{Index: index, Term: term, HeadBytes: 5}}
+	r.options.Source = source
+	if err := b.logs[leader].Compact(index); err != nil {
+		t.Fatal(err)
+	}
+	intake = &fakeIntake{}
+	b.start(follower)
+	b.members[follower].options.Intake = intake
+	return b, leader, follower, source, intake
+}
+
+// TestFetchesByParts: a follower whose next entry is gone asks for one part after the other, and says so when it has all;
+// copies and damaged parts change nothing. The leader cuts no further meanwhile.
+func TestFetchesByParts(t *testing.T) {
+	b, leader, follower, source, intake := behind(t)
+	copies, damaged := 0, false
+	b.drop = func(l letter) bool {
+		m, ok := l.m.(*wire.CheckpointPart)
+		if !ok {
+			return false
+		}
+		if copies < 3 {
+			copies++
+			b.bus = append(b.bus, l)
+		}
+		if m.Position == 2 && !damaged {
+			damaged = true
+			m.Sum++
+		}
+		return false
+	}
+	b.members[leader].Checkpointed(source.manifest.Index+100, source.manifest.Term)
+	for range 200 {
+		b.tick(1)
+		if r := b.members[leader]; r.feeder.pins {
+			if all, live := r.Needless(); all > source.manifest.Index || live > source.manifest.Index {
+				t.Fatalf("the log may be cut up to %d, %d; the checkpoint that is fetched ends at %d", all, live, source.manifest.Index)
+			}
+		}
+	}
+	if !slices.Equal(b.installs, []shard.ServerID{follower}) || !slices.Equal(intake.head, []byte{0, 1, 2, 3, 4}) || !damaged {
+		t.Fatalf("installed by %v, with %v", b.installs, intake.head)
+	}
+	if b.members[leader].Counters["snapshot_parts_sent"] == 0 || b.members[follower].Counters["snapshot_parts_taken"] != 5 {
+		t.Errorf("parts taken: %d", b.members[follower].Counters["snapshot_parts_taken"])
+	}
+}
+
+// TestSnapshotMessageLost: nobody asks, so raft sends its message again.
+func TestSnapshotMessageLost(t *testing.T) {
+	b, _, _, _, intake := behind(t)
+	asks := 0
+	b.drop = func(l letter) bool {
+		if _, ok := l.m.(*wire.CheckpointAsk); ok {
+			asks++
+			return true
+		}
+		return false
+	}
+	b.tick(30)
+	first := asks
+	if first == 0 {
+		t.Fatal("nothing was asked for")
+	}
+	b.tick(400)
+	if asks < first+20 {
+		t.Errorf("asked %d times in 20 s after %d times", asks-first, first)
+	}
+	b.drop = nil
+	b.tick(60)
+	if !intake.Complete() {
+		t.Error("not fetched when questions arrive again")
+	}
+}
+
+// TestSilentMemberDoesNotCount: the log may be cut without a member that has told nothing for Limits.SilentTicks, and not
+// before.
+func TestSilentMemberDoesNotCount(t *testing.T) {
+	b := newCluster(t, 3)
+	b.silent = 50
+	b.boot()
+	leader := b.leader()
+	silent := leader%3 + 1
+	for _, s := range b.shard.Servers {
+		b.members[s.ID].Checkpointed(uint64(10+s.ID), 1)
+	}
+	b.tick(1)
+	least := 11
+	if all, live := b.members[leader].Needless(); all != uint64(least) || live != uint64(least) {
+		t.Fatalf("%d, %d; want %d", all, live, least)
+	}
+	b.kill(silent)
+	for _, s := range b.shard.Servers {
+		if s.ID != silent {
+			b.members[s.ID].Checkpointed(100, 1)
+		}
+	}
+	b.tick(45)
+	if _, live := b.members[leader].Needless(); live != uint64(10+silent) {
+		t.Errorf("%d after 45 ticks; want %d", live, 10+silent)
+	}
+	b.tick(10)
+	if all, live := b.members[leader].Needless(); all != uint64(10+silent) || live != 100 {
+		t.Errorf("%d, %d after 55 ticks; want %d, 100", all, live, 10+silent)
+	}
+}
+
+// TestCheckpointOfAnotherTerm: a leader that was deposed and does not know it hears how far a member's checkpoint reaches. It
+// pins another entry there, which that checkpoint does not acknowledge; where the entries are the same, it does.
+func TestCheckpointOfAnotherTerm(t *testing.T) {
+	for _, same := range []bool{false, true} {
+		b := newCluster(t, 3).boot()
+		old := b.leader()
+		other := old%3 + 1
+		b.cut[old] = true
+		if err := b.members[old].Propose([]byte("alone")); err != nil {
+			t.Fatal(err)
+		}
+		b.settle()
+		last, err := b.logs[old].LastIndex()
+		if err != nil {
+			t.Fatal(err)
+		}
+		term, _ := b.logs[old].Term(last)
+		if !same {
+			term++
+		}
+		b.members[old].Step(other, &wire.Checkpoint{
+			Shard: 1, From: RaftID(other, 100+uint32(other)), Index: last, Term: term,
+		})
+		b.settle()
+		if commit := b.members[old].commit(); (commit == last) != same {
+			t.Errorf("same entry: %t; entry %d, commit %d", same, last, commit)
+		}
+	}
+}

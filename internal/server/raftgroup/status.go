@@ -1,0 +1,118 @@
+package raftgroup
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+
+	"go.etcd.io/raft/v3"
+
+	"raftbank/internal/core/ledger"
+	"raftbank/internal/core/shard"
+)
+
+// Status is what a replica believes of its group.
+type Status struct {
+	Role   raft.StateType
+	Leader shard.ServerID // 0: none is known
+	Term   uint64         // as people see it
+	Commit uint64
+}
+
+// Status returns it.
+func (g *Group) Status() Status {
+	st := g.node.BasicStatus()
+	s := Status{Role: st.RaftState, Leader: ServerOf(st.Lead), Term: Elections(st.GetTerm()), Commit: st.GetCommit()}
+	if g.alarm != "" {
+		s.Role, s.Leader = raft.StateFollower, 0 // it leads nobody, and follows nobody
+	}
+	return s
+}
+
+// RoleText names the role as users see it.
+func (s Status) RoleText() string {
+	switch s.Role {
+	case raft.StateLeader:
+		return "leader"
+	case raft.StateFollower:
+		return "follower"
+	}
+	return "candidate"
+}
+
+// Peer is what a replica knows of another member.
+type Peer struct {
+	Server shard.ServerID
+	// Behind is how many committed entries it has not acknowledged. Only a leader knows.
+	Behind uint64
+	// AheadNs is how far this server's clock is ahead of its clock. Heard is false if that is not known: followers hear their leader alone.
+	AheadNs int64
+	Heard   bool
+}
+
+// Peers returns what this replica knows of the other members.
+func (g *Group) Peers() []Peer {
+	var peers []Peer
+	for _, id := range g.members.all {
+		if id == g.id {
+			continue
+		}
+		p := Peer{Server: ServerOf(id)}
+		if g.IsLeader() {
+			p.Behind = g.commit() - min(g.commit(), g.progress(id).Match)
+		}
+		if at, ok := g.members.heard[id]; ok && g.now-at <= 2*HeartbeatTicks { // what it said earlier is too old to be compared
+			p.Heard, p.AheadNs = true, g.clocks[g.options.Server]-g.clocks[p.Server]
+		}
+		peers = append(peers, p)
+	}
+	return peers
+}
+
+// Alarms says of each alarm whether it is raised here.
+func (g *Group) Alarms() map[string]bool {
+	return map[string]bool{
+		"lost_data":        g.alarm != "" || g.members.lost() != nil,
+		"states_differ":    len(g.states.differs) > 0,
+		"disk_nearly_full": g.disks.own != "",
+	}
+}
+
+// Members returns who takes part, as of the last applied entry.
+func (g *Group) Members() ledger.Members { return g.members.current }
+
+// ReplaysTo returns the index up to which the log was known as committed when this process started.
+func (g *Group) ReplaysTo() uint64 { return g.startCommit }
+
+// Replaying reports whether the replica is still applying what was committed before it started.
+func (g *Group) Replaying() bool { return g.disk.known().Index < g.startCommit }
+
+// NotServing says why this replica takes no part in its group, "" if it does.
+func (g *Group) NotServing() string {
+	lost := g.members.lost()
+	switch {
+	case g.alarm != "":
+		return g.alarm
+	case lost != nil:
+		return lostError(g.options.Cluster.Shard, lost).Error()
+	case g.Replaying():
+		return fmt.Sprintf("is replaying its log: %d of %d entries", g.disk.known().Index, g.startCommit)
+	case g.fetcher.active:
+		have, of := g.options.Intake.Done()
+		return fmt.Sprintf("is far behind and is fetching a checkpoint from server %s (%d%% done)", ServerOf(g.fetcher.from), 100*have/max(1, of))
+	case g.Leader() == 0:
+		return "has no contact with a leader"
+	}
+	return ""
+}
+
+// Note says what is wrong with this replica, "" if nothing.
+func (g *Group) Note() string {
+	if text := g.NotServing(); text != "" {
+		return text
+	}
+	if len(g.states.differs) > 0 {
+		return g.differsText(slices.Min(slices.Collect(maps.Keys(g.states.differs)))) // order does not show
+	}
+	return g.disks.own
+}

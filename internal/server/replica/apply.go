@@ -1,0 +1,192 @@
+package replica
+
+import (
+	"errors"
+	"fmt"
+
+	"raftbank/internal/core/ledger"
+	"raftbank/internal/core/shard"
+	"raftbank/internal/core/txn"
+	"raftbank/internal/server/raftgroup"
+)
+
+// apply applies a committed entry and answers those who wait for it.
+func (r *Replica) apply(e raftgroup.Entry) {
+	entry := &r.scratch.entry
+	if err := entry.Decode(e.Data); err != nil {
+		if errors.Is(err, ledger.ErrFormat) { // it says which version wrote the entry, and what to do
+			r.out.Fail(fmt.Errorf("cannot apply entry %d of %s: %w", e.Index, r.options.Shard, err))
+			return
+		}
+		r.out.Fail(fmt.Errorf("entry %d of %s cannot be read: %w. No later entry was applied. "+
+			"Keep the data directory, and check whether a newer version of raftbank wrote it", e.Index, r.options.Shard, err))
+		return
+	}
+	opened := r.state.Genesis() != nil
+	r.plantedTwice(e.Index, entry)
+	results := r.state.ApplyEncoded(e.Index, e.Term, entry, e.Data)
+	if g := r.state.Genesis(); !opened && g != nil {
+		r.checkGenesis(g)
+		r.out.Event(raftgroup.LevelInfo, "bank opened", "index", e.Index, "term", raftgroup.Elections(e.Term))
+	}
+	r.audits.see(r.Group.Now(), r.state.Withholding() != 0)
+	var waiters []waiter
+	if p := r.queue.take(e.Term, entry.Seq); p != nil {
+		waiters = p.waiters
+	}
+	replayed := e.Index <= r.Group.ReplaysTo() // an earlier process has counted it
+	rest, items := results, r.scratch.items[:0]
+	for i := range entry.Commands {
+		c := &entry.Commands[i]
+		items = append(items, c.Items())
+		r.follow(e.Index, c, rest[:items[i]])
+		if !replayed {
+			r.countEnds(c.Kind, rest[:items[i]])
+		}
+		rest = rest[items[i]:]
+		if c.Kind == ledger.CmdChange {
+			r.tellRevoked()
+		}
+	}
+	r.scratch.items = items
+	r.followFinished(e.Index)
+	// Answers come last: what a deferral finds prepared, the participant must know, and all of the entry is applied.
+	for i := 0; i < len(entry.Commands) && waiters != nil; i++ {
+		c := &entry.Commands[i]
+		r.deliver(c, results[:items[i]], waitersFor(&waiters, items[i]))
+		results = results[items[i]:]
+	}
+}
+
+// followFinished tells the leader's participant and the log which transfers are prepared no more.
+func (r *Replica) followFinished(index uint64) {
+	done, insufficient := r.state.Finished()
+	if r.lead.part != nil {
+		for _, id := range done {
+			r.lead.part.Finished(id)
+		}
+		for _, id := range insufficient {
+			r.lead.part.Insufficient(id)
+		}
+	}
+	if r.options.Debug {
+		for _, id := range done {
+			o, _ := r.state.Lookup(id)
+			r.out.Event(raftgroup.LevelDebug, "finish", "txn", id.String(), "index", index, "state", o.State.String(), "reason", o.Reason.String())
+		}
+	}
+}
+
+// follow tells the participant what is prepared now, and the log what has happened.
+func (r *Replica) follow(index uint64, c *ledger.Command, results []ledger.Result) {
+	records := c.Records
+	for i := range results {
+		res := &results[i]
+		switch {
+		case c.Kind == ledger.CmdPrepare:
+			op, others := ledger.First(records)
+			records = others
+			if r.lead.part != nil && res.Code == ledger.ResultState && res.State == ledger.Prepared {
+				r.lead.part.Voted(op, &c.Digests[i], res.Row)
+			}
+			if r.options.Debug {
+				r.out.Event(raftgroup.LevelDebug, "vote", "txn", op.ID().String(), "index", index,
+					"deferred", res.Code == ledger.ResultDefer, "state", res.State.String(), "reason", res.Reason.String())
+			}
+		case res.Code == ledger.ResultUnknownHere:
+			r.Group.Counters["unknown_here"]++
+		case c.Kind == ledger.CmdBarrier && res.Code == ledger.ResultWithholding && res.Index == index:
+			r.Group.Counters["audit_barriers"]++
+			r.out.Event(raftgroup.LevelInfo, "audit: withholding replies", "number", res.Epoch, "index", index)
+		case c.Kind == ledger.CmdVoid && res.Code == ledger.ResultVoid:
+			r.Group.Counters["audit_voids"]++
+			r.out.Event(raftgroup.LevelInfo, "audit: void", "number", res.Epoch, "index", index)
+		case c.Kind == ledger.CmdRelease && res.Code == ledger.ResultReleased:
+			r.out.Event(raftgroup.LevelInfo, "audit: released", "number", res.Epoch, "index", index)
+		}
+	}
+}
+
+// deliver answers those who wait for a command's items.
+func (r *Replica) deliver(c *ledger.Command, results []ledger.Result, waiters []waiter) {
+	at, rest := 0, c.Records
+	for _, w := range plantedSwapped(waiters) {
+		for i := range int(w.count) {
+			op := ledger.Operation(nil)
+			if len(rest) > 0 {
+				op, rest = ledger.First(rest)
+			}
+			if w.some {
+				r.answer(c, at+i, op, &results[at+i], w.at(i))
+			}
+		}
+		at += int(w.count)
+	}
+}
+
+// at returns the waiter for the i-th of the items.
+func (w waiter) at(i int) waiter {
+	w.item, w.count = w.item+uint32(i), 1
+	return w
+}
+
+// answer answers who waits for item i of a command. op is the item, if it is an operation.
+func (r *Replica) answer(c *ledger.Command, i int, op ledger.Operation, res *ledger.Result, w waiter) {
+	switch c.Kind {
+	case ledger.CmdTransfer:
+		r.answerTransfer(op, nil, res, w)
+	case ledger.CmdPrepare:
+		r.answerTransfer(op, &c.Digests[i], res, w)
+	case ledger.CmdPoison:
+		r.answers.result(w.call, w.item, res)
+		r.certify(w.call, c.Poisons[i].ID, c.Poisons[i].Digest, res, w.parts)
+	case ledger.CmdCancel, ledger.CmdChange:
+		r.answers.result(w.call, w.item, res)
+	case ledger.CmdBarrier, ledger.CmdVoid, ledger.CmdRelease, ledger.CmdAllocate:
+		r.answers.audit(w.call, res)
+		if res.Code == ledger.ResultAllocated {
+			r.answers.vote(w.call, nil, txn.Vote{Fact: ledger.FactNumber, Epoch: res.Epoch})
+		}
+	case ledger.CmdGreet:
+		r.answerGreet(shard.ServerID(w.call.server), c.Greetings[i].Shard, w.call.request)
+	case ledger.CmdFinish, ledger.CmdFinishVotes, ledger.CmdGenesis:
+		panic("unreachable: nobody waits for it")
+	}
+}
+
+// answerTransfer answers a transfer, or a PREPARE if it has a digest, with what this shard holds for it.
+func (r *Replica) answerTransfer(op ledger.Operation, digest *ledger.Digest, res *ledger.Result, w waiter) {
+	switch {
+	case res.Code == ledger.ResultDefer:
+		r.deferItem(op, digest, res.Account, w)
+		return
+	case res.Code == ledger.ResultState && res.State == ledger.Committed && digest == nil && res.TimeNs == 0 && !op.PlacesHold(): // else it had committed before
+		r.answers.committed(w.call, w.item)
+	case res.Code == ledger.ResultState && res.State == ledger.Prepared && res.TimeNs == 0: // else it had voted before
+		r.answers.voted(w.call, w.item)
+	default:
+		r.answers.result(w.call, w.item, res)
+	}
+	if digest != nil {
+		r.certify(w.call, op.ID(), *digest, res, r.participants(op))
+	}
+}
+
+// certify adds the fact that a result for (id, digest) states, if it states one.
+func (r *Replica) certify(c call, id ledger.TransferID, d ledger.Digest, res *ledger.Result, parts []shard.ID) {
+	v := txn.Vote{ID: id, Digest: d, Epoch: res.Epoch}
+	switch {
+	case res.Code == ledger.ResultConflict:
+		// The id is taken for ever by other content: this content can never be voted on here.
+		v.Fact, v.Reason = ledger.FactAborted, ledger.ReasonIDConflict
+	case res.Code != ledger.ResultState || res.State == ledger.None:
+		return
+	case res.State == ledger.Prepared:
+		v.Fact = ledger.FactYes
+	case res.State == ledger.Committed:
+		v.Fact = ledger.FactCommitted
+	case res.State == ledger.Aborted:
+		v.Fact, v.Reason = ledger.FactAborted, res.Reason
+	}
+	r.answers.vote(c, parts, v)
+}

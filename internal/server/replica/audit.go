@@ -1,0 +1,169 @@
+package replica
+
+import (
+	"fmt"
+
+	"raftbank/internal/core/ledger"
+	"raftbank/internal/core/txn"
+	"raftbank/internal/core/wire"
+	"raftbank/internal/planted"
+	"raftbank/internal/server/view"
+	"raftbank/internal/support/invariant"
+)
+
+// auditPatienceTicks is for how long a leader lets its shard withhold before it logs VOID: 500 ms.
+const auditPatienceTicks = 10
+
+// maxCollects bounds the audits whose transfers a leader settles at a time.
+const maxCollects = 16
+
+// maxCutRows bounds the rows that one answer about a cut reads: more, and the cut is too old.
+const maxCutRows = 1 << 18
+
+// patience is a leader's clock on the number for which its shard withholds.
+type patience struct {
+	number uint32
+	since  uint64 // tick
+}
+
+// audit serves the steps of an audit (docs/PROTOCOL.md, section 9). What they are answered says nothing of
+// any entry after a BARRIER, so these answers are never withheld.
+func (r *Replica) audit(c call, m *wire.AuditRequest) {
+	if !r.leading(c) || !r.room(c, 0) {
+		return
+	}
+	kind := ledger.CommandKind(0)
+	switch m.Step {
+	case wire.AuditAllocate:
+		if !r.audits.turn(c.conn, r.Group.Now()) {
+			r.answers.audit(c, &ledger.Result{Code: ledger.ResultDefer})
+			return
+		}
+		kind, m.Number = ledger.CmdAllocate, 0
+	case wire.AuditBarrier:
+		if m.Number > r.state.Epoch() && r.audits.busy(r.Group.Now()) {
+			// It would void the audit that runs, or leave callers no time between two.
+			r.answers.audit(c, &ledger.Result{Code: ledger.ResultDefer})
+			return
+		}
+		kind = ledger.CmdBarrier
+	case wire.AuditRelease:
+		kind = ledger.CmdRelease
+	case wire.AuditVoid:
+		kind = ledger.CmdVoid
+	case wire.AuditConfirm, wire.AuditCollect:
+		if planted.On(planted.AuditStaleConfirm) && m.Step == wire.AuditConfirm {
+			r.readAuditStep(c, m)
+			return
+		}
+		if r.roomToRead(c) {
+			r.reads.add(c, func() { r.readAuditStep(c, m) })
+		}
+		return
+	default:
+		r.answers.status(c, wire.StatusBadRequest, fmt.Sprintf("unknown audit step %d", m.Step))
+		return
+	}
+	if kind != ledger.CmdAllocate {
+		if why := r.badNumber(m); why != "" {
+			r.answers.status(c, wire.StatusBadRequest, why)
+			return
+		}
+	}
+	r.queue.add(ledger.Command{Kind: kind, Numbers: []uint32{m.Number}}, []waiter{one(c, 0)}, 64)
+}
+
+// badNumber says why a number was not given out to this client; "": it was. With any number a client could push the shards'
+// epochs to their end, after which no audit were possible, or end the audit of somebody else.
+func (r *Replica) badNumber(m *wire.AuditRequest) string {
+	for i := range m.Blocks {
+		b := &m.Blocks[i]
+		if b.Shard == ledger.FirstShard(&r.smap) && len(b.Votes) == 1 && b.Votes[0].Fact == ledger.FactNumber &&
+			b.Votes[0].Epoch == m.Number && m.Number != 0 && r.options.Keys.Verify(b) == nil {
+			return ""
+		}
+	}
+	return fmt.Sprintf("the request has no certificate from %s for audit number %d", ledger.FirstShard(&r.smap), m.Number)
+}
+
+// readAuditStep serves CONFIRM and COLLECT at a read point that is applied.
+func (r *Replica) readAuditStep(c call, m *wire.AuditRequest) {
+	cut, known := r.state.Cut(m.Number)
+	res := ledger.Result{Code: ledger.ResultVoid, Epoch: m.Number, Index: cut.Index}
+	switch {
+	case m.Number > r.state.Epoch() && r.audits.busy(r.Group.Now()):
+		res.Code = ledger.ResultDefer // a BARRIER would be refused
+	case m.Number > r.state.Epoch():
+		res.Code = ledger.ResultNoEffect // no BARRIER yet
+	case !known || r.state.RowCount()-cut.Rows > maxCutRows:
+	case m.Step == wire.AuditCollect:
+		r.collect(c, m.Number)
+		return
+	case cut.Stage == ledger.StageWithholding || planted.On(planted.AuditVoidIgnored):
+		res.Code = ledger.ResultWithholding
+	case cut.Stage == ledger.StageReleased:
+		res.Code = ledger.ResultReleased
+	}
+	r.answers.audit(c, &res)
+}
+
+// collect answers with this shard's part of a snapshot, after it has settled the transfers that voted before
+// the cut: those that are decided are finished here, and their commit epoch says whether they are contained.
+// All shards are past their cuts by now, so one that has not voted will vote with this number or a higher one:
+// the transfer is not contained, whatever becomes of it, and is not waited for.
+func (r *Replica) collect(c call, number uint32) {
+	ids := r.state.PreparedBefore(number)
+	switch {
+	case len(ids) == 0 || planted.On(planted.AuditUnsettled):
+		r.answerSnapshot(c, number)
+	case r.settling.count[settleAudit] >= maxCollects:
+		r.busy(c, "too many audits are being settled")
+	default:
+		invariant.Sometimes("replica: settled what an audit's cut found prepared")
+		r.settle(ids, &settler{kind: settleAudit, call: c, done: func(*txn.Settlement) { r.answerSnapshot(c, number) }})
+	}
+}
+
+func (r *Replica) answerSnapshot(c call, number uint32) {
+	cut, known := r.state.Cut(number)
+	if !known || r.state.RowCount()-cut.Rows > maxCutRows { // settling may have taken long
+		r.answers.audit(c, &ledger.Result{Code: ledger.ResultVoid, Epoch: number})
+		return
+	}
+	n, _ := r.state.Snapshot(number)
+	r.answers.audit(c, &ledger.Result{Code: ledger.ResultReleased, Epoch: number, Index: n.Cut.Index})
+	r.answers.ok(c).Body = view.Encode(r.view().Audit(&n))
+}
+
+// losePatience logs VOID if this leader's shard has withheld for too long. Nothing is disclosed before it is
+// applied: a leader that just gave up might be deposed, and the next one confirm what is no longer withheld.
+func (r *Replica) losePatience() {
+	number, p := r.state.Withholding(), &r.lead.patience
+	switch {
+	case r.lead.part == nil || number == 0:
+	case p.number != number:
+		*p = patience{number: number, since: r.Group.Now()}
+	case r.Group.Now()-p.since >= auditPatienceTicks && !planted.On(planted.AuditNoPatience):
+		p.since = r.Group.Now() // once more if this one is lost
+		r.giveUpAudit(number)
+	}
+	r.plantedPatience()
+}
+
+func (r *Replica) giveUpAudit(number uint32) {
+	invariant.Sometimes("replica: lost patience with an audit")
+	if planted.On(planted.AuditVoidUnlogged) {
+		r.release()
+		return
+	}
+	r.queue.add(ledger.Command{Kind: ledger.CmdVoid, Numbers: []uint32{number}}, nobody(1), 64)
+}
+
+// roomToWithhold answers BUSY if too much is withheld already. Nothing of the request has been taken then.
+func (r *Replica) roomToWithhold(c call) bool {
+	if r.withheld.bytes <= r.options.Limits.WithheldBytes {
+		return true
+	}
+	r.busy(c, "too many replies are waiting for an audit to finish")
+	return false
+}

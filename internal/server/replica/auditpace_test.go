@@ -1,0 +1,96 @@
+package replica
+
+import (
+	"testing"
+
+	"raftbank/internal/core/ledger"
+	"raftbank/internal/core/shard"
+	"raftbank/internal/core/wire"
+)
+
+// auditorOn takes steps of audits over a connection of its own.
+type auditorOn struct {
+	b    *bank
+	conn uint64
+}
+
+func (a auditorOn) step(s shard.ID, m wire.AuditRequest) *wire.Reply {
+	a.b.t.Helper()
+	a.b.nextCall++
+	m.Header = wire.Header{Request: a.b.nextCall, Shard: s, Epoch: 1}
+	a.b.replicas[a.b.leader(s)].StepClient(a.conn, a.b.copied(&m))
+	a.b.settle()
+	return a.b.one(m.Request)
+}
+
+// begin lets every shard withhold for a new number, if it gets one.
+func (a auditorOn) begin() (uint32, bool) {
+	r := a.step(1, wire.AuditRequest{Step: wire.AuditAllocate})
+	if len(r.Results) != 1 || r.Results[0].Code != ledger.ResultAllocated {
+		return 0, false
+	}
+	for _, s := range all {
+		if b := a.step(s, wire.AuditRequest{Step: wire.AuditBarrier, Number: r.Results[0].Epoch, Blocks: r.Blocks}); b.Results[0].Code != ledger.ResultWithholding {
+			return 0, false
+		}
+	}
+	return r.Results[0].Epoch, true
+}
+
+// TestAuditsLeaveTimeForOthers: clients begin audits all the time and never end them. The shards withhold for a tenth of the time at most,
+// and an honest auditor gets its turn.
+func TestAuditsLeaveTimeForOthers(t *testing.T) {
+	b := newBank(t).boot()
+	const ticks = 1200
+	withheld, begun, honest := map[shard.ID]int{}, 0, 0
+	for range ticks {
+		for conn := uint64(1); conn <= 3; conn++ {
+			if _, ok := (auditorOn{b, conn}).begin(); ok {
+				begun++
+			}
+		}
+		if number, ok := (auditorOn{b, 9}).begin(); ok {
+			honest++
+			_, cert := b.allocateFrom(number)
+			for _, s := range all {
+				if r := b.auditStep(s, wire.AuditConfirm, number); r.Results[0].Code != ledger.ResultWithholding {
+					t.Errorf("%s does not confirm: %s", s, r.Results[0].Code)
+				}
+				b.auditStep(s, wire.AuditRelease, number, cert)
+			}
+		}
+		for _, s := range all {
+			if b.replicas[b.leader(s)].state.Withholding() != 0 {
+				withheld[s]++
+			}
+		}
+		b.tick(1)
+	}
+	for _, s := range all {
+		if withheld[s] > ticks/10+auditPatienceTicks {
+			t.Errorf("%s withheld in %d of %d ticks", s, withheld[s], ticks)
+		}
+	}
+	if begun == 0 || honest < 2 {
+		t.Errorf("%d audits begun, %d of the honest auditor: want some of both", begun, honest)
+	}
+}
+
+// TestNobodyEndsAnothersAudit: VOID and RELEASE need the certificate that the auditor got with its number, and a higher number does
+// not void the audit that runs.
+func TestNobodyEndsAnothersAudit(t *testing.T) {
+	b := newBank(t).boot()
+	old, oldCert := b.allocate()
+	b.tick(auditPatienceTicks) // given up: the next one is given out
+	number := b.barrier(all...)
+	for _, step := range []wire.AuditStep{wire.AuditVoid, wire.AuditRelease} {
+		if r := b.auditStep(2, step, number, oldCert); r.Status != wire.StatusBadRequest {
+			t.Errorf("step %d with the certificate of number %d: status %d, want BAD_REQUEST", step, old, r.Status)
+		}
+	}
+	_, higher := b.allocateFrom(number + 1)
+	b.wantAudit(b.auditStep(2, wire.AuditBarrier, number+1, higher), ledger.ResultDefer)
+	for _, s := range all {
+		b.wantAudit(b.auditStep(s, wire.AuditConfirm, number), ledger.ResultWithholding)
+	}
+}

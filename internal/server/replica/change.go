@@ -1,0 +1,60 @@
+package replica
+
+import (
+	"fmt"
+
+	"raftbank/internal/core/ledger"
+	"raftbank/internal/core/wire"
+)
+
+// maxChanges bounds the changes of one request.
+const maxChanges = 1024
+
+// change takes what moves no money into the log. It may come twice.
+func (r *Replica) change(c call, m *wire.ChangeRequest) {
+	bytes, opens, level := 0, false, ledger.LevelFirst
+	var refused []ledger.TransferID
+	for i, change := range m.Changes {
+		if err := change.Check(); err != nil {
+			r.answers.status(c, wire.StatusBadRequest, fmt.Sprintf("change %d: %v", i, err))
+			return
+		}
+		bytes, opens = bytes+len(change)+64, opens || change.Kind() == ledger.ChangeOpen
+		level = max(level, change.Level())
+		if id, _, ok := change.Refused(); ok {
+			refused = append(refused, id)
+		}
+	}
+	if len(m.Changes) == 0 || len(m.Changes) > maxChanges {
+		r.answers.status(c, wire.StatusBadRequest, fmt.Sprintf("%d changes in one request: must be 1 to %d", len(m.Changes), maxChanges))
+		return
+	}
+	if !r.leading(c) || !r.open(c) || !r.atLevel(c, level) || !r.room(c, 0) || opens && !r.roomOnDisk(c) {
+		return
+	}
+	if refused != nil && !r.mayCancel(c, refused) {
+		return
+	}
+	r.queue.add(ledger.Command{Kind: ledger.CmdChange, Changes: m.Changes}, []waiter{{call: c, count: uint32(len(m.Changes)), some: true}}, bytes)
+}
+
+// atLevel refuses what the shard's log may not hold yet.
+func (r *Replica) atLevel(c call, level uint32) bool {
+	switch {
+	case r.state.Marks().Level >= level:
+		return true
+	case !r.Group.OwnTermApplied(): // it may have been raised
+		r.busy(c, "the new leader is still applying its log")
+	default:
+		r.answers.status(c, wire.StatusBadRequest, fmt.Sprintf("%s cannot accept this request until the upgrade is finished: raftbank upgrade finish", r.options.Shard))
+	}
+	return false
+}
+
+// tellRevoked tells the server which tokens are good no more.
+func (r *Replica) tellRevoked() {
+	r.out.Revoked = nil
+	for _, v := range r.state.Revoked() {
+		r.out.Revoked = append(r.out.Revoked, v.Token)
+	}
+}

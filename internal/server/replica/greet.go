@@ -1,0 +1,135 @@
+package replica
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"raftbank/internal/core/ledger"
+	"raftbank/internal/core/shard"
+	"raftbank/internal/core/wire"
+	"raftbank/internal/planted"
+	"raftbank/internal/server/raftgroup"
+	"raftbank/internal/support/invariant"
+)
+
+// A new leader greets every other shard: this is what we know of your log, what do you know of ours? The answer comes out of the other shard's log, and
+// from then on certificates of earlier terms have no effect there. Whoever lacks an entry that the other one knows has lost data. Until a shard has
+// answered, this one writes no vote and no tombstone for transfers with it: they would hide what was lost. All else goes on, and every
+// leader answers at once, so shards never wait for each other in a circle. models/greet.pml searches this.
+
+// greetEveryTicks is how often a shard that does not answer is asked again: 100 ms.
+const greetEveryTicks = 2
+
+// greet asks the shards that have not answered.
+func (r *Replica) greet() {
+	for _, id := range slices.Sorted(maps.Keys(r.lead.ungreeted)) {
+		r.greetShard(id)
+	}
+}
+
+func (r *Replica) greetShard(id shard.ID) {
+	r.tellShard(id, &wire.Greet{Shard: r.options.Shard, Term: r.lead.term, Known: r.state.Witness(id).Newest})
+}
+
+// greeted reports whether another shard has answered this leader.
+func (r *Replica) greeted(id shard.ID) bool { return !r.lead.ungreeted[id] }
+
+// greetedAll reports whether all of some shards have.
+func (r *Replica) greetedAll(ids []shard.ID) bool {
+	return len(r.lead.ungreeted) == 0 || !slices.ContainsFunc(ids, func(id shard.ID) bool { return r.lead.ungreeted[id] })
+}
+
+// mayVote reports whether this leader may vote on a transfer between some shards.
+func (r *Replica) mayVote(parts []shard.ID) bool {
+	return r.greetedAll(parts) || planted.On(planted.VotesUngreeted)
+}
+
+// mayPoison reports whether this leader may write a tombstone for a transfer between some shards.
+func (r *Replica) mayPoison(parts ...shard.ID) bool {
+	return r.greetedAll(parts) || planted.On(planted.TombstonesUngreeted)
+}
+
+// stepGreet takes the question of another shard's leader, or of a server whose cluster has no log yet.
+func (r *Replica) stepGreet(from shard.ServerID, m *wire.Greet) {
+	_, c, ok := r.options.Topology.Server(from)
+	if !ok || c.Shard != m.Shard || m.Shard == r.options.Shard {
+		r.Group.Counters["bad_messages"]++
+		return
+	}
+	r.followLeadership()
+	if r.lead.part == nil || planted.On(planted.GreetedFirst) && len(r.lead.ungreeted) > 0 {
+		r.out.Send(from, &wire.GreetReply{
+			Shard: r.options.Shard, Term: m.Term, State: wire.GreetNotLeader, Leader: r.Group.Leader()})
+		return
+	}
+	r.reads.add(call{}, func() { r.takeGreeting(from, m) })
+}
+
+// takeGreeting notes a greeting at a read point that is applied: before the answer, this shard must hold what the asker's knows of it.
+func (r *Replica) takeGreeting(from shard.ServerID, m *wire.Greet) {
+	if r.lead.part == nil || r.lostTo(m.Shard, m.Known) {
+		return // it is asked again
+	}
+	g := ledger.Greeting{Shard: m.Shard, Term: m.Term}
+	r.queue.add(ledger.Command{Kind: ledger.CmdGreet, Greetings: []ledger.Greeting{g}}, []waiter{one(call{server: uint32(from), request: m.Term}, 0)}, 64)
+}
+
+// answerGreet tells another shard what the log says of it. It tells nothing of any transfer, so no audit withholds it.
+func (r *Replica) answerGreet(to shard.ServerID, of shard.ID, term uint64) {
+	r.out.Send(to, &wire.GreetReply{
+		Shard: r.options.Shard, Term: term, State: wire.GreetAnswered, Witness: r.state.Witness(of)})
+}
+
+// stepGreetReply takes an answer. Whether this shard has the entry that it names is read linearizably: a leader that was deposed and does
+// not know it lacks entries that nobody has lost.
+func (r *Replica) stepGreetReply(from shard.ServerID, m *wire.GreetReply) {
+	_, c, ok := r.options.Topology.Server(from)
+	if !ok || c.Shard != m.Shard || r.lead.part == nil || m.Term != r.lead.term || r.greeted(m.Shard) {
+		return
+	}
+	switch {
+	case m.State == wire.GreetNotLeader && m.Leader != 0 && m.Leader != from:
+		r.guess[m.Shard] = m.Leader
+		r.greetShard(m.Shard)
+	case m.State != wire.GreetAnswered:
+	case m.Witness.GreetedIn > r.lead.term:
+		// A later leader was there: of disks that were put back since. This one goes on above it.
+		r.Group.Adopt(m.Witness.GreetedIn)
+	case planted.On(planted.StaleJudge):
+		r.judgeWitness(m.Shard, m.Witness.Newest)
+	default:
+		r.reads.add(call{}, func() { r.judgeWitness(m.Shard, m.Witness.Newest) })
+	}
+}
+
+// judgeWitness compares what another shard knows with the applied state, which holds all that was committed.
+func (r *Replica) judgeWitness(other shard.ID, e ledger.EntryID) {
+	if r.lead.part != nil && !r.greeted(other) && !r.lostTo(other, e) {
+		delete(r.lead.ungreeted, other)
+	}
+}
+
+// lostTo raises the alarm if the applied state lacks an entry of this shard's log that another shard knows.
+func (r *Replica) lostTo(other shard.ID, e ledger.EntryID) bool {
+	if applied, _ := r.state.Applied(); e.Index <= applied && !r.Group.Lacks(e) {
+		return false
+	}
+	invariant.Sometimes("replica: another shard knows an entry that this one has lost")
+	r.Group.Raise(fmt.Sprintf("%s has finished transfers based on entry %d of term %d of %s, but that entry is missing from the log",
+		other, e.Index, raftgroup.Elections(e.Term), r.options.Shard))
+	return true
+}
+
+// waitsForGreetings names the shards that have not answered; "": all have.
+func (r *Replica) waitsForGreetings() string {
+	if len(r.lead.ungreeted) == 0 || planted.On(planted.TombstonesUngreeted) {
+		return ""
+	}
+	var names []string
+	for _, id := range slices.Sorted(maps.Keys(r.lead.ungreeted)) {
+		names = append(names, id.String())
+	}
+	return fmt.Sprintf("the new leader of %s is waiting for an answer from %s", r.options.Shard, strings.Join(names, ", "))
+}

@@ -1,0 +1,135 @@
+package replica
+
+import (
+	"fmt"
+	"slices"
+
+	"raftbank/internal/core/ledger"
+	"raftbank/internal/core/wire"
+	"raftbank/internal/planted"
+)
+
+// What others ask about transfers: shards and clients inquire, ask for outcomes, and cancel.
+
+// answerKnown answers an item of an inquiry if this replica knows its id. Outcomes and votes are permanent, so
+// any replica may.
+func (r *Replica) answerKnown(c call, m *wire.InquireRequest, i int) bool {
+	q := &m.Items[i]
+	o, known := r.state.Lookup(q.ID)
+	if !known || planted.On(planted.PoisonObeyed) && m.Poison {
+		return false
+	}
+	res := recorded(&o, q.Digest)
+	r.answers.result(c, uint32(i), res)
+	r.certify(c, q.ID, q.Digest, res, q.Participants)
+	return true
+}
+
+// badInquiry says what is wrong with an inquiry, before any item is taken: a status refuses every open item of
+// a request, so none may wait in a queue when one is refused.
+func (r *Replica) badInquiry(m *wire.InquireRequest) string {
+	if len(m.Items) > wire.MaxBatch {
+		return fmt.Sprintf("%d inquiries in one request: at most %d", len(m.Items), wire.MaxBatch)
+	}
+	for i := range m.Items {
+		q := &m.Items[i]
+		switch {
+		case m.Poison && q.ID.IsZero():
+			return "a transfer id is zero"
+		case m.Poison && !slices.Contains(q.Participants, r.options.Shard):
+			return fmt.Sprintf("transfer %s: %s is not a participant", q.ID, r.options.Shard)
+		}
+	}
+	return ""
+}
+
+// inquire tells what this shard knows of transfers. With poison, what it does not know can never be voted on here.
+func (r *Replica) inquire(c call, m *wire.InquireRequest) {
+	if text := r.badInquiry(m); text != "" {
+		r.answers.status(c, wire.StatusBadRequest, text)
+		return
+	}
+	r.followLeadership()
+	var open []int // items that this replica does not know
+	for i := range m.Items {
+		if !r.answerKnown(c, m, i) {
+			open = append(open, i)
+		}
+	}
+	none := func() {
+		for _, i := range open {
+			if !r.answerKnown(c, m, i) {
+				r.answers.result(c, uint32(i), &ledger.Result{Code: ledger.ResultState, State: ledger.None})
+			}
+		}
+	}
+	switch {
+	case len(open) == 0:
+	case planted.On(planted.StaleNone) && !m.Poison:
+		none()
+	case !r.leading(c): // only a linearizable "none" means anything
+	case m.Poison:
+		r.poison(c, m, open)
+	case r.roomToRead(c):
+		r.reads.add(c, none)
+	}
+}
+
+// poison writes tombstones for some items of an inquiry.
+func (r *Replica) poison(c call, m *wire.InquireRequest, open []int) {
+	reason := m.Reason
+	if reason != ledger.ReasonCancelled {
+		reason = ledger.ReasonTimedOut
+	}
+	cmd := ledger.Command{Kind: ledger.CmdPoison}
+	var ws []waiter
+	for _, i := range open {
+		q, w := &m.Items[i], one(c, uint32(i))
+		if !r.mayPoison(q.Participants...) {
+			r.answers.result(c, w.item, &ledger.Result{Code: ledger.ResultDefer})
+			continue
+		}
+		w.parts = q.Participants
+		cmd.Poisons, ws = append(cmd.Poisons, ledger.Poison{ID: q.ID, Digest: q.Digest, Reason: reason}), append(ws, w)
+	}
+	if len(ws) > 0 && r.room(c, 0) {
+		r.Group.Counters["poisons"] += uint64(len(ws))
+		r.queue.add(cmd, ws, 64*len(ws))
+	}
+}
+
+func (r *Replica) outcomes(c call, m *wire.StatusRequest) {
+	if r.leading(c) && r.roomToRead(c) {
+		r.reads.add(c, func() {
+			r.answers.ok(c)
+			for i, id := range m.IDs {
+				r.answerStatus(c, uint32(i), id)
+			}
+		})
+	}
+}
+
+// answerStatus tells how a transfer ended, and its content.
+func (r *Replica) answerStatus(c call, item uint32, id ledger.TransferID) {
+	reply := r.answers.ok(c)
+	res := wire.Result{Item: item, Code: ledger.ResultState}
+	if o, ok := r.state.Lookup(id); ok {
+		res = wireResult(item, stateOf(&o))
+		res.Content = wire.ContentOf(&o)
+	}
+	reply.Results = append(reply.Results, res)
+}
+
+func (r *Replica) cancel(c call, m *wire.CancelRequest) {
+	if slices.ContainsFunc(m.IDs, ledger.TransferID.IsZero) {
+		r.answers.status(c, wire.StatusBadRequest, "a transfer id is zero")
+		return
+	}
+	if !r.leading(c) || !r.room(c, 0) || !r.mayCancel(c, m.IDs) {
+		return
+	}
+	if n := len(m.IDs); n > 0 {
+		ws := []waiter{{call: c, count: uint32(n), some: true}}
+		r.queue.add(ledger.Command{Kind: ledger.CmdCancel, Cancels: slices.Clone(m.IDs)}, ws, 16*n)
+	}
+}

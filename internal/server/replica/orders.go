@@ -1,0 +1,131 @@
+package replica
+
+import (
+	"fmt"
+	"slices"
+
+	"raftbank/internal/core/ledger"
+	"raftbank/internal/core/shard"
+	"raftbank/internal/core/wire"
+	"raftbank/internal/planted"
+)
+
+// take takes transfers inside this shard, or PREPAREs of transfers with others. What this shard knows is answered at once, the rest goes
+// into the log. again says that the request may be a copy.
+func (r *Replica) take(c call, cmd ledger.Command, again bool) {
+	if !r.leading(c) || !r.wellFormed(c, &cmd) || !r.atLevel(c, ledger.Operation(cmd.Records).Level()) || !r.room(c, len(cmd.Digests)) {
+		return
+	}
+	r.Group.Counters[cmd.Kind.String()+"s"] += uint64(cmd.Items())
+	records, digests := cmd.Records[:0], cmd.Digests[:0] // that go into the log
+	var ws []waiter
+	for item, rest := uint32(0), cmd.Records; len(rest) > 0; item++ {
+		op, others := ledger.First(rest)
+		rest = others
+		var digest *ledger.Digest // nil: a transfer inside this shard
+		if cmd.Digests != nil {
+			digest = &cmd.Digests[item]
+		}
+		w := one(c, item)
+		if r.answeredAtOnce(op, digest, w, again) {
+			continue
+		}
+		records = append(records, op...)
+		if digest != nil {
+			digests = append(digests, *digest)
+		}
+		if n := len(ws); n > 0 && ws[n-1].item+ws[n-1].count == item {
+			ws[n-1].count++
+		} else {
+			ws = append(ws, w)
+		}
+	}
+	if len(records) > 0 && r.roomOnDisk(c) {
+		cmd.Records, cmd.Digests = slices.Clip(records), slices.Clip(digests)
+		cmd.Settled = plantedSettled(records)
+		r.queue.add(cmd, ws, len(records)*ledger.RecordSize+len(digests)*len(ledger.Digest{}))
+	}
+}
+
+// answeredAtOnce answers a transfer that this shard knows, or may not vote on yet. It returns false for one that goes into the log.
+func (r *Replica) answeredAtOnce(op ledger.Operation, digest *ledger.Digest, w waiter, again bool) bool {
+	if again && !op.ChangesHold() {
+		if o, known := r.state.Lookup(op.ID()); known && !plantedOpen(&o) {
+			res := recorded(&o, op.Digest())
+			if res.State == ledger.Prepared || digest == nil && res.State == ledger.Committed {
+				res.TimeNs = 0 // perhaps by an earlier copy of this very call: to its caller it is new
+			}
+			r.answerTransfer(op, digest, res, w)
+			return true
+		}
+	}
+	if digest != nil && !r.mayVote(r.participants(op)) {
+		r.answers.result(w.call, w.item, &ledger.Result{Code: ledger.ResultDefer}) // not voted: the caller asks again
+		return true
+	}
+	return r.plantedTaken(op, digest, w)
+}
+
+// wellFormed checks every record before any is taken, so that a request is refused as a whole.
+func (r *Replica) wellFormed(c call, cmd *ledger.Command) bool {
+	cross := cmd.Kind == ledger.CmdPrepare
+	if len(cmd.Records) > wire.MaxBatch || cross && len(cmd.Digests) != ledger.Operations(cmd.Records) {
+		r.answers.status(c, wire.StatusBadRequest, fmt.Sprintf("%d records and %d digests in one request: the limit is %d, and a PREPARE needs one digest per operation",
+			len(cmd.Records), len(cmd.Digests), wire.MaxBatch))
+		return false
+	}
+	var buffer [ledger.MaxShards + 1]shard.ID
+	for i, rest := 0, cmd.Records; len(rest) > 0; i++ {
+		op, others := ledger.First(rest)
+		rest = others
+		status, why := wire.StatusBadRequest, ""
+		reason, parts := ledger.Check(op), []shard.ID(nil)
+		if reason == ledger.ReasonNone {
+			parts, reason, _ = ledger.Route(buffer[:0], r.smap, op)
+		}
+		switch {
+		case reason != ledger.ReasonNone: // refused before the log, without a trace
+			why = reason.String()
+		case !slices.Contains(parts, r.options.Shard) || len(parts) > 1 != cross:
+			status, why = wire.StatusWrongShard, fmt.Sprintf("it belongs to shards %v, but this is %s", parts, r.options.Shard)
+		case cross && op.Digest() != cmd.Digests[i]:
+			why = "digest does not match its record"
+		default:
+			continue
+		}
+		r.answers.status(c, status, fmt.Sprintf("transfer %s: %s", op.ID(), why))
+		return false
+	}
+	return true
+}
+
+// participants returns the shards that take part in an operation, sorted. The caller must not change them.
+func (r *Replica) participants(op ledger.Operation) []shard.ID {
+	parts, _ := r.state.Participants(op)
+	return parts
+}
+
+// recorded answers from what the shard knows of an id: outcomes are permanent, so no log entry is needed. digest is that of the
+// content that is asked about.
+func recorded(o *ledger.Outcome, digest ledger.Digest) *ledger.Result {
+	own := o.Digest
+	if o.HasRecord {
+		own = o.Operation().Digest()
+	}
+	if !o.Wildcard && own != digest && !planted.On(planted.ContentIgnored) {
+		return &ledger.Result{Code: ledger.ResultConflict, Reason: ledger.ReasonIDConflict, Index: o.Index}
+	}
+	return stateOf(o)
+}
+
+// stateOf is what is known of a transfer, as a result.
+func stateOf(o *ledger.Outcome) *ledger.Result {
+	epoch := o.VoteEpoch
+	if o.State == ledger.Committed {
+		epoch = o.CommitEpoch
+	}
+	return &ledger.Result{
+		Code: ledger.ResultState, State: o.State, Reason: o.Reason, Account: o.Account, Available: o.Available,
+		Epoch: epoch, Index: o.Index, Row: o.VotePos, TimeNs: o.TimeNs,
+	}
+}

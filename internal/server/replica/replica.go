@@ -1,0 +1,228 @@
+package replica
+
+import (
+	"cmp"
+	"maps"
+
+	"go.etcd.io/raft/v3"
+
+	"raftbank/internal/core/ledger"
+	"raftbank/internal/core/shard"
+	"raftbank/internal/core/txn"
+	"raftbank/internal/server/raftgroup"
+)
+
+// Limits bound what a replica keeps for its callers; above them: BUSY. Zero fields take the defaults.
+type Limits struct {
+	Prepared      int // prepared transfers per shard, default 1,000,000
+	InflightBytes int // proposed and not yet applied, default 16 MiB
+	Deferred      int // deferred transfers, default 100,000
+	WithheldBytes int // replies withheld for an audit, default 32 MiB; the leader gives the audit up, too
+	PartBytes     int // as in raftgroup.Options, with the next two
+	PartsPerTick  int
+	SilentTicks   int
+}
+
+// Limits that nobody sets.
+const (
+	// lateBytes that were proposed are BUSY too if the oldest has been on its way for lateNs.
+	lateBytes = 256 << 10
+	lateNs    = 200_000_000
+	// maxQuestionBytes is for questions that no turn had room for yet.
+	maxQuestionBytes = 16 << 20
+	// maxReads wait at a time, and inquiries, those that settle included.
+	maxReads = 100_000
+	// entryBytes is the size at which a proposal is closed.
+	entryBytes = 1 << 20
+)
+
+func (l *Limits) setDefaults() {
+	l.Prepared = cmp.Or(l.Prepared, 1_000_000)
+	l.InflightBytes = cmp.Or(l.InflightBytes, 16<<20)
+	l.Deferred = cmp.Or(l.Deferred, 100_000)
+	l.WithheldBytes = cmp.Or(l.WithheldBytes, 32<<20)
+}
+
+// Options configure a Replica.
+type Options struct {
+	Server      shard.ServerID
+	Shard       shard.ID
+	Incarnation uint32   // of the data directory
+	Members     []uint64 // founding raft ids, sorted; entries of raft have changed them since
+	Topology    *shard.Topology
+	Keys        *txn.KeyRing
+	Log         raft.Storage
+	// State is what a checkpoint restored; nil: nothing was applied yet.
+	State   *ledger.State
+	Limits  Limits
+	Timing  txn.Timing // zero: txn.DefaultTiming
+	Debug   bool       // emit an event for every PREPARE, vote and FINISH
+	Version string     // of the program, for status
+	// FoundingLevel is the format level at which a new bank is founded; 0: the newest. The simulator
+	// sets it to test upgrades.
+	FoundingLevel uint32
+	// FoundingDecimals are the decimal places that a new bank records. They include the founding currency.
+	FoundingDecimals []shard.Decimals
+	// Alarm, Source and Intake are those of raftgroup.Options.
+	Alarm  string
+	Source raftgroup.Source
+	Intake raftgroup.Intake
+	// Unsent returns how many bytes of answers to a client's connection have not left; nil: never any.
+	Unsent func(conn uint64) int
+	// MoreCounters returns counters of the caller that status shows beside the replica's; nil: none.
+	MoreCounters func() map[string]uint64
+}
+
+// Output is what a turn wants done.
+type Output = raftgroup.Output
+
+// Send is a message that leaves.
+type Send = raftgroup.Send
+
+// Replica is one replica of one shard. One goroutine owns it.
+type Replica struct {
+	// Group is the consensus with the shard's other replicas.
+	Group   *raftgroup.Group
+	options Options
+	smap    shard.Map
+	state   *ledger.State
+	out     *Output // gathered for the next turn
+	timeNs  int64   // last stamp, never decreasing
+	jumpNs  int64   // of the wall clock, not followed yet
+	scratch scratch
+
+	lead      leadership
+	queue     queue
+	questions questions
+	reads     reads
+	answers   answers
+	withheld  withheld
+	audits    auditPace
+	cancels   cancelPace
+	shownAt   uint64 // index at the last look of showLife
+	settling  settling
+	ends      [2]tally // of transfers within the shard, and with others
+	// guess is the believed leader of each other shard.
+	guess map[shard.ID]shard.ServerID
+}
+
+// scratch is memory that every entry uses again: entries are large, and memory that was never used is dear.
+type scratch struct {
+	entry   ledger.Entry // the last one applied
+	encoded []byte       // the last one proposed
+	items   []int        // of each command of the last one applied
+}
+
+// New returns a replica over a log, with nothing applied but what Options.State holds: committed entries after that
+// come out of its first turns. Errors: those of raftgroup.New.
+func New(o Options) (*Replica, error) {
+	o.Timing = cmp.Or(o.Timing, txn.DefaultTiming)
+	o.Limits.setDefaults()
+	r := &Replica{options: o, smap: o.Topology.Map(), state: o.State, out: &Output{}, guess: map[shard.ID]shard.ServerID{}}
+	if r.state == nil {
+		r.state = ledger.New(o.Shard)
+	}
+	r.questions.init()
+	r.answers.init()
+	r.settling.init()
+	if g := r.state.Genesis(); g != nil {
+		r.checkGenesis(g)
+	}
+	r.tellRevoked()
+	var err error
+	r.Group, err = raftgroup.New(raftgroup.Options{
+		Server: o.Server, Cluster: o.Topology.Cluster(o.Shard), Incarnation: o.Incarnation, Founders: o.Members,
+		Log: o.Log, State: r.state, Alarm: o.Alarm, Source: o.Source, Intake: o.Intake,
+		PartBytes: o.Limits.PartBytes, PartsPerTick: o.Limits.PartsPerTick, SilentTicks: o.Limits.SilentTicks,
+	}, r.out)
+	if err != nil {
+		return nil, err
+	}
+	return r, nil
+}
+
+// Tick advances all timers by one tick.
+func (r *Replica) Tick() {
+	r.Group.Tick()
+	applied, _ := r.state.Applied()
+	r.questions.tick(r.Group.Now(), applied)
+	if r.Group.Alarm() != "" {
+		r.followLeadership()
+		return
+	}
+	if r.lead.part != nil {
+		r.lead.part.Tick()
+	}
+	r.audits.see(r.Group.Now(), r.state.Withholding() != 0)
+	r.losePatience()
+	r.expireHolds()
+	if r.Group.Now()%lifeTicks == 0 {
+		r.showLife()
+	}
+	if r.Group.Now()%greetEveryTicks == 0 {
+		r.greet()
+	}
+	r.expireWaits()
+}
+
+// State returns the applied state, for whoever checks it from outside. It must not be changed.
+func (r *Replica) State() *ledger.State { return r.state }
+
+// HasWork reports whether a turn would do anything.
+func (r *Replica) HasWork() bool {
+	return r.Group.HasWork() || r.leadershipChanged() || r.queue.waitingToPropose() || r.questions.waits() ||
+		len(r.answers.order) > 0 || (len(r.reads.fresh) > 0 && (r.lead.part == nil || r.Group.OwnTermApplied())) ||
+		(r.lead.part != nil && r.lead.part.HasEffects())
+}
+
+// Turn coalesces everything stepped since the last one. nowNs is the server's time in Unix
+// nanoseconds. See the package comment for what must follow.
+func (r *Replica) Turn(nowNs int64) Output {
+	r.timeNs = max(r.timeNs, nowNs)
+	r.Group.SetClock(nowNs)
+	r.followLeadership()
+	r.drainParticipant()
+	r.answerQuestions()
+	r.propose()
+	r.issueReads()
+	r.Group.Turn(r.apply)
+	r.serveReads()
+	return r.gather()
+}
+
+// Persisted ends the turn after its write.
+func (r *Replica) Persisted() Output {
+	r.Group.Persisted(r.apply)
+	r.followLeadership()
+	r.found()
+	r.serveReads()
+	return r.gather()
+}
+
+// gather returns what is to be done, with the answers of this turn.
+func (r *Replica) gather() Output {
+	r.flushAnswers()
+	return r.out.Take()
+}
+
+// CloseConn forgets a client's connection: answers to it are dropped.
+func (r *Replica) CloseConn(conn uint64) {
+	r.questions.close(conn)
+	r.audits.close(conn)
+	r.answers.closed[conn] = true
+	r.withheld.close(conn)
+}
+
+// Retire ends a replica whose successor begins behind a checkpoint that was fetched: whoever waits is told to ask
+// again.
+func (r *Replica) Retire() Output {
+	r.stepDown()
+	return r.gather()
+}
+
+// Succeed takes over what a retired replica of the same process remembers of the others.
+func (r *Replica) Succeed(old *Replica) {
+	r.Group.Succeed(old.Group)
+	r.timeNs, r.guess, r.questions, r.audits, r.ends = old.timeNs, maps.Clone(old.guess), old.questions, old.audits, old.ends
+	r.withheld = old.withheld // they leave once the state behind the checkpoint knows the end of the audit
+}

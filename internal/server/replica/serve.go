@@ -1,0 +1,162 @@
+package replica
+
+import (
+	"fmt"
+
+	"raftbank/internal/core/ledger"
+	"raftbank/internal/core/shard"
+	"raftbank/internal/core/wire"
+)
+
+// StepPeer takes a message of another server. The transport has authenticated the sender.
+func (r *Replica) StepPeer(from shard.ServerID, m wire.Message) {
+	if r.Group.Alarm() != "" && wire.TypeOf(m) != wire.TypeProbe && wire.TypeOf(m) != wire.TypeInquire {
+		return
+	}
+	if r.Group.Step(from, m) {
+		return
+	}
+	switch m := m.(type) {
+	case *wire.Greet:
+		r.stepGreet(from, m)
+	case *wire.GreetReply:
+		r.stepGreetReply(from, m)
+	case *wire.InquireRequest:
+		c := call{server: uint32(from), request: m.Request}
+		if r.admit(c, &m.Header) {
+			r.inquire(c, m)
+		}
+	case *wire.Reply:
+		r.stepInquiryReply(from, m)
+	default:
+		r.Group.Counters["bad_messages"]++
+	}
+}
+
+// StepClient takes a request of a client's connection. Questions wait for their turn.
+func (r *Replica) StepClient(conn uint64, m wire.Message) {
+	switch m.(type) {
+	case *wire.TransferRequest, *wire.PrepareRequest, *wire.FinishRequest, *wire.ChangeRequest:
+		r.serve(conn, m)
+	case *wire.InquireRequest, *wire.StatusRequest, *wire.CancelRequest, *wire.BalanceRequest, *wire.AuditRequest,
+		*wire.QueryRequest, *wire.AdminRequest:
+		r.lineUp(conn, m)
+	default:
+		r.Group.Counters["bad_messages"]++
+	}
+}
+
+// serve serves a client's request, if this replica can.
+func (r *Replica) serve(conn uint64, m wire.Message) {
+	h := wire.HeaderOf(m)
+	c := call{conn: conn, request: h.Request}
+	if m, ok := m.(*wire.AdminRequest); ok {
+		r.admin(c, m) // in every state, and whatever shard it names
+		return
+	}
+	if !r.admit(c, h) {
+		return
+	}
+	switch m := m.(type) {
+	case *wire.TransferRequest:
+		r.take(c, ledger.Command{Kind: ledger.CmdTransfer, Records: m.Records}, m.Again)
+	case *wire.PrepareRequest:
+		r.take(c, ledger.Command{Kind: ledger.CmdPrepare, Records: m.Records, Digests: m.Digests}, m.Again)
+	case *wire.FinishRequest:
+		r.finish(c, m)
+	case *wire.ChangeRequest:
+		r.change(c, m)
+	case *wire.InquireRequest:
+		r.inquire(c, m)
+	case *wire.StatusRequest:
+		r.outcomes(c, m)
+	case *wire.CancelRequest:
+		r.cancel(c, m)
+	case *wire.BalanceRequest:
+		r.balances(c, m)
+	case *wire.AuditRequest:
+		r.audit(c, m)
+	case *wire.QueryRequest:
+		r.query(c, m)
+	default:
+		panic("unreachable: StepClient knows every request")
+	}
+}
+
+// admit answers requests that this replica cannot serve at all.
+func (r *Replica) admit(c call, h *wire.Header) bool {
+	switch {
+	case h.Shard != r.options.Shard || h.Epoch != r.smap.Epoch():
+		r.answers.status(c, wire.StatusWrongShard, fmt.Sprintf("server %s serves %s at map epoch %d, not %s at epoch %d",
+			r.options.Server, r.options.Shard, r.smap.Epoch(), h.Shard, h.Epoch))
+	case r.Group.Alarm() != "":
+		r.answers.status(c, wire.StatusNotReady, r.Group.Alarm())
+	case r.Group.Replaying():
+		r.answers.status(c, wire.StatusNotReady, wire.Notice{Server: r.options.Server, Detail: r.Group.Note()}.Encode())
+	default:
+		return r.roomToWithhold(c)
+	}
+	return false
+}
+
+// leading answers NOT_LEADER unless this replica leads, and BUSY for the moment in which what it proposes could come before GENESIS.
+func (r *Replica) leading(c call) bool {
+	r.followLeadership()
+	switch {
+	case r.lead.part == nil:
+		r.answers.status(c, wire.StatusNotLeader, "")
+	case !r.lead.founded && r.state.Genesis() == nil:
+		r.busy(c, r.options.Shard.String()+" is still initializing")
+	default:
+		return true
+	}
+	return false
+}
+
+// room answers BUSY over a bound. Nothing of the request has been taken then.
+func (r *Replica) room(c call, prepares int) bool {
+	l := &r.options.Limits
+	switch {
+	case r.queue.bytes > l.InflightBytes:
+		r.busy(c, "too much data is waiting to be committed")
+	case r.late():
+		r.busy(c, "log entries are taking too long to commit")
+	case prepares > 0 && r.state.PreparedCount()+r.queue.prepares+prepares > l.Prepared:
+		r.busy(c, "too many prepared transfers")
+	default:
+		return true
+	}
+	return false
+}
+
+// roomOnDisk answers BUSY while disks of the shard are nearly full. What ends transfers does not ask, nor do reads.
+func (r *Replica) roomOnDisk(c call) bool {
+	full := r.Group.NoRoom()
+	if full != "" {
+		r.busy(c, full)
+	}
+	return full == ""
+}
+
+// late reports whether the log is behind by more than a stall of the disk explains.
+func (r *Replica) late() bool {
+	if r.queue.bytes < lateBytes {
+		return false
+	}
+	oldest := r.queue.oldest()
+	return oldest != nil && r.timeNs-oldest.sinceNs >= lateNs
+}
+
+func (r *Replica) busy(c call, why string) {
+	r.Group.Counters["busy"]++
+	r.answers.status(c, wire.StatusBusy, why)
+}
+
+// open answers NOT_READY before the bank is open: its accounts exist by the map, and must not be reported as missing.
+func (r *Replica) open(c call) bool {
+	if r.state.Genesis() == nil {
+		r.answers.status(c, wire.StatusNotReady, r.options.Shard.String()+" is not initialized yet")
+		return false
+	}
+	return true
+}

@@ -1,0 +1,212 @@
+package view
+
+import (
+	"fmt"
+	"slices"
+	"sort"
+	"strconv"
+
+	"raftbank/internal/core/api"
+	"raftbank/internal/core/ledger"
+	"raftbank/internal/core/shard"
+	"raftbank/internal/core/wire"
+	"raftbank/internal/server/raftgroup"
+)
+
+// Datastore returns the newest rows that match, within the bounds of one request; Next tells where the next
+// one goes on.
+func (v *View) Datastore(q *api.DatastoreQuery) (*api.ServerDatastore, error) {
+	s := v.State.Shard()
+	d := &api.ServerDatastore{Server: int(v.Server), Shard: int(s), Cluster: s.String(), Up: true, Entries: []api.Entry{}}
+	limit := q.Limit
+	if limit <= 0 || limit > MaxRows {
+		limit = MaxRows
+	}
+	// The rows asked for are [lo, hi) of the history, which is in index order.
+	hi := v.State.RowCount()
+	lo := uint64(sort.Search(int(hi), func(i int) bool { return v.State.Rows(uint64(i), 1)[0].Index >= q.From }))
+	if q.Before > 0 {
+		hi = min(hi, q.Before)
+	}
+	lo = min(lo, hi)
+	account, err := parseAccount(q.Account)
+	switch {
+	case err != nil:
+		return nil, err
+	case q.ID != "":
+		id, err := ledger.ParseTransferID(q.ID)
+		if err != nil {
+			return nil, err
+		}
+		rows := v.State.RowsOf(id)
+		for i := len(rows) - 1; i >= 0; i-- {
+			if row := &rows[i]; row.Position >= lo && row.Position < hi {
+				take(d, row, account)
+			}
+		}
+	case account != 0:
+		v.search(d, account, lo, hi, limit)
+	case hi > lo:
+		// The others are counted without a look at them.
+		from := hi - min(hi-lo, uint64(limit))
+		rows := v.State.Rows(from, int(hi-from))
+		for i := len(rows) - 1; i >= 0; i-- {
+			take(d, &rows[i], 0)
+		}
+		d.Total, d.FirstIndex = hi-lo, v.State.Rows(lo, 1)[0].Index
+		if from > lo {
+			d.Truncated, d.Next = from-lo, from
+		}
+	}
+	slices.Reverse(d.Entries)
+	return d, nil
+}
+
+// search looks through a part of the history for an account, newest first, within the bounds of one request.
+func (v *View) search(d *api.ServerDatastore, account shard.Account, lo, hi uint64, limit int) {
+	stop := hi - min(hi-lo, MaxScanned)
+	const page = 1024
+	for end := hi; end > stop; {
+		from := end - min(end-stop, page)
+		rows := v.State.Rows(from, int(end-from))
+		for i := len(rows) - 1; i >= 0; i-- {
+			if len(d.Entries) == limit {
+				d.Next = rows[i].Position + 1
+				return
+			}
+			take(d, &rows[i], account)
+		}
+		end = from
+	}
+	if stop > lo {
+		d.Next = stop
+	}
+}
+
+// take adds a row if it touches the account; 0: any.
+func take(d *api.ServerDatastore, row *ledger.Row, account shard.Account) {
+	if account == 0 || row.Record.Touches(account) {
+		d.Total++
+		d.FirstIndex = row.Index
+		d.Entries = append(d.Entries, entryOf(row))
+	}
+}
+
+func parseAccount(text string) (shard.Account, error) {
+	if text == "" {
+		return 0, nil
+	}
+	n, err := strconv.ParseUint(text, 10, 64)
+	if err != nil || n == 0 {
+		return 0, fmt.Errorf("account %q is not a positive number", text)
+	}
+	return shard.Account(n), nil
+}
+
+// Lines returns how many lines the answer to a question for a statement has at most.
+func Lines(m *wire.QueryRequest) int {
+	if m.Limit == 0 || m.Limit > MaxLines {
+		return MaxLines
+	}
+	return int(m.Limit)
+}
+
+// Statement returns a page of an account's history, and the account as it is.
+func (v *View) Statement(m *wire.QueryRequest) (*api.History, error) {
+	s := v.State.Shard()
+	now, ok := v.State.Part(m.Account, m.Currency)
+	switch {
+	case !ok && m.Account.OfBank():
+		return nil, fmt.Errorf("on %s the account has no entries in currency %q: choose another currency", s, m.Currency)
+	case !ok:
+		return nil, fmt.Errorf("%s does not hold account %s", s, m.Account)
+	}
+	var from *ledger.Cursor
+	if m.Cursor != "" {
+		var err error
+		if from, err = ledger.ParseCursor(m.Cursor); err != nil {
+			return nil, err
+		}
+	}
+	lines, next, err := v.State.Statement(m.Account, m.Currency, from, Lines(m))
+	if err != nil {
+		return nil, err
+	}
+	if m.Text != "" {
+		at, err := strconv.ParseInt(m.Text, 10, 64)
+		if err != nil {
+			return nil, fmt.Errorf("invalid time %.40q: must be Unix nanoseconds", m.Text)
+		}
+		then, known := v.State.SettingsAt(m.Account, at)
+		if !known {
+			then.Settings = ledger.Settings{Version: now.Version, CreditLine: now.CreditLine, State: now.State}
+		}
+		for i := range lines {
+			lines[i].After.Use(then.Settings)
+			lines[i].SettingsKnown = known
+		}
+	}
+	h := &api.History{
+		Account: m.Account.String(), Shard: int(s), Cluster: s.String(), Freshness: v.freshness(m.Strong),
+		Name: v.State.NameOf(m.Account), Currency: now.Currency.String(), Held: now.Held.String(),
+		Balance: now.Balance().String(), Available: availableOf(&now),
+		PendingIn: now.CreditsPending.String(), PendingOut: now.DebitsPending.String(),
+		Lines: make([]api.HistoryLine, len(lines)),
+	}
+	for i := range lines {
+		h.Lines[i] = v.historyLine(&lines[i])
+	}
+	if next != nil {
+		h.Next = next.String()
+	}
+	return h, nil
+}
+
+// availableOf is what an account can spend. The bank's own accounts have no bound.
+func availableOf(a *ledger.Account) string {
+	if a.Bank {
+		return "unlimited"
+	}
+	return a.Spendable().String()
+}
+
+func (v *View) historyLine(l *ledger.StatementLine) api.HistoryLine {
+	row := &l.Row
+	out := api.HistoryLine{
+		TimeNs: row.TimeNs, Index: row.Index, Term: raftgroup.Elections(row.Term), Row: row.Position,
+		Balance: l.After.Balance().String(), Available: availableOf(&l.After),
+	}
+	if l.SettingsKnown {
+		out.CreditLine, out.State = l.After.CreditLine.String(), stateNames[l.After.State]
+	}
+	if l.Opening {
+		out.Result, out.Amount = api.LineOpening, l.After.Balance().String()
+		return out
+	}
+	t := ledger.TransferOf(&row.Record)
+	out.ID, out.Amount, out.Counterparty, out.Text = t.ID.String(), l.Amount.String(), t.Debit.String(), v.State.TextOf(row)
+	if l.Debit && !l.Amount.IsZero() {
+		out.Amount = "-" + out.Amount
+	}
+	if l.Debit || row.Kind == ledger.RowHoldEnd {
+		out.Counterparty = t.Credit.String()
+	}
+	if len(l.Parts) > 1 {
+		out.Parts = partsOf(l.Parts)
+	}
+	switch {
+	case row.Kind == ledger.RowHold:
+		out.Result = api.LineHeld
+	case row.Kind == ledger.RowHoldEnd:
+		out.Result = api.LineHoldEnded
+	case row.Kind == ledger.RowAbort:
+		out.Result, out.Reason = api.LineReleased, row.Reason.String()
+	case row.Kind != ledger.RowPrepare:
+		out.Result = api.LinePosted
+	case l.Debit:
+		out.Result = api.LineReserved
+	default:
+		out.Result = api.LineAnnounced
+	}
+	return out
+}

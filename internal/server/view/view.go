@@ -1,0 +1,261 @@
+package view
+
+import (
+	"encoding/hex"
+	"encoding/json"
+	"fmt"
+
+	"raftbank/internal/core/api"
+	"raftbank/internal/core/ledger"
+	"raftbank/internal/core/shard"
+	"raftbank/internal/core/wire"
+	"raftbank/internal/server/raftgroup"
+)
+
+// Bounds of the work for one answer: it is made in the server's loop, between transfers, and every row may have to be read from the
+// disk. Who wants more asks again for the rows below, or with the cursor.
+const (
+	MaxRows       = 512    // of a datastore
+	MaxLines      = 256    // of a statement
+	MaxUnfinished = 10_000 // prepared transfers
+	MaxScanned    = 4096   // rows of a datastore that are looked at
+	maxHashes     = 64
+)
+
+// View answers questions about the applied state of one server.
+type View struct {
+	State  *ledger.State
+	Server shard.ServerID
+	Role   string
+	Term   uint64 // as people see it
+	Commit uint64
+	// AgeMs returns for how long a leader has known a prepared transfer; nil: it is not known.
+	AgeMs func(ledger.TransferID) int64
+}
+
+// Encode returns an answer as it travels.
+func Encode(v any) []byte {
+	body, err := json.Marshal(v)
+	if err != nil {
+		panic(fmt.Sprintf("view: marshal %T: %v", v, err))
+	}
+	return body
+}
+
+// Decode reads a question.
+func Decode[T any](body []byte) (v T, err error) {
+	err = json.Unmarshal(body, &v)
+	return v, err
+}
+
+// Admin answers an AdminRequest about the state.
+func (v *View) Admin(m *wire.AdminRequest) (any, error) {
+	switch m.Kind {
+	case wire.AdminDatastore:
+		q, err := Decode[api.DatastoreQuery](m.Body)
+		if err != nil {
+			return nil, err
+		}
+		return v.Datastore(&q)
+	case wire.AdminExplain:
+		q, err := Decode[api.ExplainQuery](m.Body)
+		if err != nil {
+			return nil, err
+		}
+		id, err := ledger.ParseTransferID(q.ID)
+		return v.Transfer(id, false), err
+	case wire.AdminInDoubt:
+		return v.InDoubt(), nil
+	case wire.AdminCheck:
+		return v.Check(), nil
+	}
+	return nil, fmt.Errorf("server %s does not support requests of kind %q", v.Server, m.Kind)
+}
+
+// Query answers a question about the history.
+func (v *View) Query(m *wire.QueryRequest) (any, error) {
+	switch m.Kind {
+	case wire.QueryStatement:
+		return v.Statement(m)
+	case wire.QueryTransfer:
+		return v.Transfer(m.ID, m.Strong), nil
+	case wire.QueryEvents:
+		return v.Events(m)
+	case wire.QueryAccounts:
+		return v.Accounts(m), nil
+	case wire.QueryHolds, wire.QueryHoldsFor:
+		return v.Holds(m), nil
+	case wire.QueryClosing:
+		return v.Closing(m)
+	}
+	return nil, fmt.Errorf("server %s does not support queries of kind %d", v.Server, m.Kind)
+}
+
+func (v *View) applied() uint64 {
+	applied, _ := v.State.Applied()
+	return applied
+}
+
+func (v *View) freshness(strong bool) api.Freshness {
+	return api.Freshness{Server: int(v.Server), Role: v.Role, Strong: strong, Term: v.Term, Applied: v.applied()}
+}
+
+// Transfer tells what the shard knows under an id.
+func (v *View) Transfer(id ledger.TransferID, strong bool) *api.ShardTransfer {
+	s := v.State.Shard()
+	o, _ := v.State.Lookup(id)
+	t := &api.ShardTransfer{
+		Shard: int(s), Cluster: s.String(), Up: true, Freshness: v.freshness(strong),
+		State: o.State.String(), Reason: reasonText(o.Reason), Entries: []api.Entry{},
+	}
+	if o.HasRecord {
+		op, content := o.Operation(), ledger.TransferOf(&o.Record)
+		t.UserData, t.Code, t.Parts = content.UserData, content.Code, partsOf(op.Parts())
+		shards, _ := v.State.Participants(op)
+		for _, s := range shards {
+			t.Participants = append(t.Participants, int(s))
+		}
+		t.Hold = v.holdOf(&content)
+	}
+	rows := v.State.RowsOf(id)
+	if len(rows) > 0 {
+		t.Text = v.State.TextOf(&rows[0])
+	}
+	if o.Digest != (ledger.Digest{}) {
+		t.Digest = hex.EncodeToString(o.Digest[:])
+	}
+	for i := range rows {
+		t.Entries = append(t.Entries, entryOf(&rows[i]))
+	}
+	return t
+}
+
+// holdOf returns the id of the hold that a capture names by its row. "": it is no capture, or the hold is on another shard.
+func (v *View) holdOf(t *ledger.Transfer) string {
+	if t.Kind != ledger.KindCapture || t.UserData == 0 {
+		return ""
+	}
+	for _, row := range v.State.Rows(t.UserData-1, 1) {
+		if row.Kind == ledger.RowHold && row.Record.Debit() == t.Debit { // each shard has rows of its own
+			return row.Record.ID().String()
+		}
+	}
+	return ""
+}
+
+// InDoubt lists what is prepared and not finished.
+func (v *View) InDoubt() *api.ServerInDoubt {
+	s, ids := v.State.Shard(), v.State.Prepared()
+	d := &api.ServerInDoubt{Server: int(v.Server), Shard: int(s), Leader: v.AgeMs != nil, Transfers: []api.InDoubtTransfer{}, Total: len(ids)}
+	for _, id := range ids[:min(len(ids), MaxUnfinished)] {
+		o, _ := v.State.Lookup(id)
+		content := ledger.TransferOf(&o.Record)
+		t := api.InDoubtTransfer{
+			ID: id.String(), Shard: int(s), Cluster: s.String(),
+			From: content.Debit.String(), To: content.Credit.String(), Amount: content.Amount.String(), Currency: content.Currency.String(), Index: o.Index,
+		}
+		parts, _ := v.State.Participants(o.Operation())
+		for _, p := range parts {
+			t.Participants = append(t.Participants, int(p))
+		}
+		if v.AgeMs != nil {
+			t.AgeMs = v.AgeMs(id)
+		}
+		d.Transfers = append(d.Transfers, t)
+	}
+	return d
+}
+
+// Check says what the conservation check compares.
+func (v *View) Check() *api.ServerCheck {
+	_, chain := v.State.Chain()
+	c := &api.ServerCheck{
+		Server: int(v.Server), Shard: int(v.State.Shard()), Up: true, Leader: v.AgeMs != nil,
+		Term: v.Term, Applied: v.applied(), Commit: v.Commit, Prepared: v.State.PreparedCount(),
+		Totals: totalsOf(v.State.Totals()), Negative: v.State.Negative(),
+		Hash: hashAt(ledger.HashPoint{Index: v.applied(), State: v.State.Hash(), Chain: chain}), Hashes: []api.HashAt{},
+	}
+	points := v.State.Hashes()
+	for _, p := range points[max(0, len(points)-maxHashes):] {
+		c.Hashes = append(c.Hashes, hashAt(p))
+	}
+	return c
+}
+
+// HashText is a state's hash as people see it.
+func HashText(h uint64) string { return fmt.Sprintf("%016x", h) }
+
+func hashAt(p ledger.HashPoint) api.HashAt {
+	return api.HashAt{Index: p.Index, State: HashText(p.State), Chain: hex.EncodeToString(p.Chain[:])}
+}
+
+func totalsOf(totals []ledger.Total) []api.Total {
+	out := make([]api.Total, len(totals))
+	for i, t := range totals {
+		out[i] = api.Total{Currency: t.Currency.String(), Customers: t.Customers.String(), Bank: t.Bank.String()}
+		if t.In != nil {
+			out[i].In, out[i].Out = t.In.String(), t.Out.String()
+		}
+	}
+	return out
+}
+
+func partsOf(op ledger.Operation) []api.Part {
+	parts := make([]api.Part, len(op))
+	for i := range op {
+		t := ledger.TransferOf(&op[i])
+		parts[i] = api.Part{From: t.Debit.String(), To: t.Credit.String(), Amount: t.Amount.String(), Currency: t.Currency.String()}
+	}
+	return parts
+}
+
+// Audit is the shard's part of an audit.
+func (v *View) Audit(n *ledger.Snapshot) *api.ShardAudit {
+	s := v.State.Shard()
+	accounts := map[string]uint64{}
+	for _, t := range n.Totals {
+		accounts[t.Currency.String()] = n.AccountsByCurrency[t.Currency]
+	}
+	return &api.ShardAudit{
+		Shard: int(s), Cluster: s.String(), Server: int(v.Server),
+		Accounts: n.Accounts, Totals: totalsOf(n.Totals), Unfinished: n.Unfinished, CutIndex: n.Cut.Index, CutRows: n.Cut.Rows,
+		AccountsByCurrency: accounts,
+	}
+}
+
+func reasonText(r ledger.Reason) string {
+	if r == ledger.ReasonNone {
+		return ""
+	}
+	return r.String()
+}
+
+func entryOf(row *ledger.Row) api.Entry {
+	t := ledger.TransferOf(&row.Record)
+	e := api.Entry{
+		Row: row.Position, Index: row.Index, Position: row.Item, Term: raftgroup.Elections(row.Term), Kind: row.Kind.String(),
+		ID: t.ID.String(), From: t.Debit.String(), To: t.Credit.String(), Amount: t.Amount.String(),
+		TimeNs: row.TimeNs, Epoch: row.Epoch, Later: row.Later, Outcome: "aborted", Reason: reasonText(row.Reason),
+	}
+	switch {
+	case row.Kind == ledger.RowPrepare && row.State == ledger.Prepared:
+		e.Outcome = "yes"
+	case row.Kind == ledger.RowPrepare:
+		e.Outcome = "no"
+	case row.State == ledger.Committed:
+		e.Outcome = "committed"
+	}
+	e.Currency = t.Currency.String()
+	switch {
+	case t.Kind == ledger.KindText:
+		e.ID, e.From, e.To, e.Amount, e.Currency = "", "", "", "", ""
+		e.Text = ledger.Operation{ledger.Record{}, row.Record}.Text()
+	case row.Kind == ledger.RowGenesis:
+		e.ID, e.To = "", "all"
+	case row.Kind == ledger.RowOpen || row.Kind == ledger.RowSet:
+		e.ID, e.From = "", ""
+	case row.Kind == ledger.RowTombstone || row.Kind == ledger.RowErase:
+		e.From, e.To, e.Amount = "", "", ""
+	}
+	return e
+}

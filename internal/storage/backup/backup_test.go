@@ -1,0 +1,150 @@
+package backup
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"raftbank/internal/core/api"
+)
+
+const testBank = "000102030405060708090a0b0c0d0e0f"
+
+func row(n uint64) []byte {
+	return bytes.Repeat([]byte{byte(n), byte(n >> 8), byte(n >> 16), 7}, rowSize/4)
+}
+
+// write adds rows from first up to end.
+func write(t *testing.T, dir string, first, end uint64) {
+	t.Helper()
+	w := NewWriter(dir, testBank, 1, first)
+	for n := first; n < end; n++ {
+		if err := w.Write(row(n)); err != nil {
+			t.Fatal(err)
+		}
+	}
+	for range 2 {
+		if err := w.Close(); err != nil {
+			t.Fatal(err)
+		}
+	}
+}
+
+// readBack reads rows and says how many were right.
+func readBack(dir, bank string, from, to uint64) (n uint64, err error) {
+	err = Read(dir, bank, 1, from, to, func(raw []byte) error {
+		for ; len(raw) > 0; raw = raw[rowSize:] {
+			if !bytes.Equal(raw[:rowSize], row(from+n)) {
+				return fmt.Errorf("row %d is another one", from+n)
+			}
+			n++
+		}
+		return nil
+	})
+	return n, err
+}
+
+func TestRows(t *testing.T) {
+	dir := filepath.Join(t.TempDir(), "a [strange] name*")
+	if err := Make(dir); err != nil {
+		t.Fatal(err)
+	}
+	write(t, dir, 0, 10_000)
+	write(t, dir, 10_000, 10_001)
+	write(t, dir, 5, 20_000) // of a backup that ran at the same time
+	write(t, dir, 30_000, 30_100)
+	if have, err := Have(dir, 1); have != 20_000 || err != nil {
+		t.Errorf("%d rows, %v", have, err)
+	}
+	for _, x := range [][2]uint64{{0, 20_000}, {0, 1}, {9_999, 10_001}, {19_999, 20_000}, {30_050, 30_100}, {7, 7}} {
+		if n, err := readBack(dir, testBank, x[0], x[1]); n != x[1]-x[0] || err != nil {
+			t.Errorf("rows %d to %d: %d, %v", x[0], x[1], n, err)
+		}
+	}
+	if _, err := readBack(dir, testBank, 0, 20_001); err == nil || !strings.Contains(err.Error(), "lacks row 20000 of C1") {
+		t.Errorf("a missing row: %v", err)
+	}
+	if _, err := readBack(dir, strings.Repeat("ff", 16), 0, 9); err == nil || !strings.Contains(err.Error(), "belongs to another bank") {
+		t.Errorf("another bank: %v", err)
+	}
+	mine := errors.New("mine")
+	if err := Read(dir, testBank, 1, 0, 9, func([]byte) error { return mine }); !errors.Is(err, mine) {
+		t.Errorf("%v", err)
+	}
+}
+
+// TestDamagedRows changes and cuts a file at every place: it must never give other rows.
+func TestDamagedRows(t *testing.T) {
+	dir := t.TempDir()
+	write(t, dir, 0, 300)
+	name := filepath.Join(dir, "C1-000000000000-000000000300.rows")
+	good, err := os.ReadFile(name)
+	if err != nil {
+		t.Fatal(err)
+	}
+	try := func(what string, bad []byte) {
+		if err := os.WriteFile(name, bad, 0o600); err != nil {
+			t.Fatal(err)
+		}
+		if n, err := readBack(dir, testBank, 0, 300); err == nil && n != 300 {
+			t.Errorf("%s: nobody noticed, %d rows", what, n)
+		} else if err != nil && strings.Contains(err.Error(), "is another one") {
+			t.Errorf("%s: %v", what, err)
+		}
+	}
+	for i := range good {
+		bad := bytes.Clone(good)
+		bad[i] ^= 0x10
+		try(fmt.Sprintf("byte %d of %d", i, len(good)), bad)
+		try(fmt.Sprintf("cut at byte %d", i), good[:i])
+	}
+}
+
+func TestPoints(t *testing.T) {
+	dir := t.TempDir()
+	if _, err := Points(dir); !errors.Is(err, ErrNone) {
+		t.Errorf("an empty directory: %v", err)
+	}
+	if _, err := Points(filepath.Join(dir, "none")); !errors.Is(err, ErrNone) {
+		t.Errorf("no directory: %v", err)
+	}
+	totals := []api.Total{{Customers: "10", Bank: "-10"}}
+	at := time.Date(2026, 12, 24, 18, 0, 0, 0, time.UTC)
+	for i := range 3 {
+		p := Point{Format: Format, Bank: testBank, Time: at.Add(time.Duration(i) * time.Hour), Cut: uint32(i + 1), Shards: []Shard{{Shard: 1, Rows: 5, Totals: totals}, {Shard: 2, Rows: 6, Totals: totals}}}
+		if err := Add(dir, p); err != nil {
+			t.Fatal(err)
+		}
+	}
+	late := Point{Format: Format, Bank: testBank, Time: at.Add(-time.Hour), Cut: 4, Shards: []Shard{{Shard: 1, Rows: 5, Totals: totals}}}
+	if err := Add(dir, late); err != nil { // the clock was put back
+		t.Fatal(err)
+	}
+	if points, err := Points(dir); err != nil || points[3].Cut != 4 {
+		t.Errorf("the newest backup is another one: %+v, %v", points, err)
+	}
+	if err := os.Remove(filepath.Join(dir, late.Name()+pointSuffix)); err != nil {
+		t.Fatal(err)
+	}
+	write(t, dir, 0, 5)
+	if err := os.WriteFile(filepath.Join(dir, "mine.json"), []byte("{"), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	points, err := Points(dir)
+	if err != nil || len(points) != 3 || points[2].Cut != 3 || points[0].Rows() != 11 || points[0].Name() != "2026-12-24T18-00-00.000Z" {
+		t.Errorf("%+v, %v", points, err)
+	}
+	for text, want := range map[string]string{"{": "damaged", `{"format": 2}`: "newer", `{"format": 1}`: "required fields are missing"} {
+		if err := os.WriteFile(filepath.Join(dir, points[1].Name()+pointSuffix), []byte(text), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		if _, err := Points(dir); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("%s: %v, want %q", text, err, want)
+		}
+	}
+}

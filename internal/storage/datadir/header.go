@@ -1,0 +1,100 @@
+package datadir
+
+import (
+	"encoding/binary"
+	"hash/crc32"
+
+	"raftbank/internal/core/shard"
+	"raftbank/internal/core/txn"
+)
+
+// Identity says whose a data directory is.
+type Identity struct {
+	Bank        txn.BankID
+	Shard       shard.ID
+	Server      shard.ServerID
+	Incarnation uint32 // drawn with the directory, never 0
+}
+
+// formatVersion is the only format that this program writes and reads.
+const formatVersion = 1
+
+// A Magic is the first eight bytes of a file, and says its kind.
+type Magic string
+
+const (
+	identityMagic Magic = "RBANKIDT"
+	membersMagic  Magic = "RBANKMEM"
+	alarmMagic    Magic = "RBANKALM"
+)
+
+const (
+	// IdentitySize is the size of an encoded Identity in bytes.
+	IdentitySize = 16 + 4 + 4 + 4
+	// headerFixedSize is magic, version, identity and the body's length.
+	headerFixedSize = 8 + 4 + IdentitySize + 4
+	// maxBodySize bounds what a header may claim.
+	maxBodySize = maxSmallFile - 1024
+)
+
+// castagnoli is the CRC32C table: constant, and computed once by the standard library.
+var castagnoli = crc32.MakeTable(crc32.Castagnoli)
+
+// Checksum returns the CRC32C of b, which goes on from seed.
+func Checksum(seed uint32, b []byte) uint32 { return crc32.Update(seed, castagnoli, b) }
+
+// AppendTo appends the identity in IdentitySize bytes, little endian.
+func (id Identity) AppendTo(b []byte) []byte {
+	b = append(b, id.Bank[:]...)
+	b = binary.LittleEndian.AppendUint32(b, uint32(id.Shard))
+	b = binary.LittleEndian.AppendUint32(b, uint32(id.Server))
+	return binary.LittleEndian.AppendUint32(b, id.Incarnation)
+}
+
+// DecodeIdentity reads what AppendTo wrote: IdentitySize bytes.
+func DecodeIdentity(b []byte) Identity {
+	return Identity{
+		Bank: txn.BankID(b), Shard: shard.ID(binary.LittleEndian.Uint32(b[16:])),
+		Server: shard.ServerID(binary.LittleEndian.Uint32(b[20:])), Incarnation: binary.LittleEndian.Uint32(b[24:]),
+	}
+}
+
+// Seed starts the checksum of every block in a directory, so that a block of another one is never valid there.
+func (id Identity) Seed() uint32 { return Checksum(0, id.AppendTo(nil)) }
+
+// appendHeader appends magic, version, identity, a small body and the checksum over all of it.
+func appendHeader(b []byte, magic Magic, id Identity, body []byte) []byte {
+	start := len(b)
+	b = append(b, magic...)
+	b = binary.LittleEndian.AppendUint32(b, formatVersion)
+	b = id.AppendTo(b)
+	b = binary.LittleEndian.AppendUint32(b, uint32(len(body)))
+	b = append(b, body...)
+	return binary.LittleEndian.AppendUint32(b, Checksum(0, b[start:]))
+}
+
+// decodeHeader reads what appendHeader wrote, from the start of the file called name.
+// Errors: ErrNewerFormat, ErrDamaged.
+func decodeHeader(name string, raw []byte, magic Magic) (id Identity, body []byte, err error) {
+	if len(raw) < headerFixedSize || Magic(raw[:8]) != magic {
+		return Identity{}, nil, Damaged(name, "does not start with %q", string(magic))
+	}
+	// The version is judged before the checksum: a newer format may keep its checksum elsewhere.
+	version := binary.LittleEndian.Uint32(raw[8:])
+	if version > formatVersion {
+		return Identity{}, nil, Explain(ErrNewerFormat,
+			"%s has format %d, but this raftbank reads format %d: start the newer raftbank that wrote it", name, version, formatVersion)
+	}
+	size := int(binary.LittleEndian.Uint32(raw[headerFixedSize-4:]))
+	if size > maxBodySize || len(raw) < headerFixedSize+size+4 {
+		return Identity{}, nil, Damaged(name, "has an invalid length in its header")
+	}
+	end := headerFixedSize + size
+	if Checksum(0, raw[:end]) != binary.LittleEndian.Uint32(raw[end:]) {
+		return Identity{}, nil, Damaged(name, "has a header whose checksum does not match")
+	}
+	if version != formatVersion {
+		return Identity{}, nil, Damaged(name, "has format %d, which never existed", version)
+	}
+	return DecodeIdentity(raw[12:]), raw[headerFixedSize:end], nil
+}

@@ -1,0 +1,198 @@
+package datadir
+
+import (
+	"bytes"
+	"errors"
+	"math/rand/v2"
+	"os"
+	"reflect"
+	"runtime"
+	"strconv"
+	"strings"
+	"sync"
+	"testing"
+
+	"github.com/cockroachdb/pebble/v2/vfs"
+
+	"raftbank/internal/core/shard"
+	"raftbank/internal/core/txn"
+)
+
+func testRing() *txn.KeyRing {
+	return &txn.KeyRing{Bank: testBank, Keys: []txn.Key{{ID: 2, Secret: [32]byte{1, 2, 3}}, {ID: 1, Secret: [32]byte{4, 5, 6}}}}
+}
+
+func source(seed byte) *rand.ChaCha8 { return rand.NewChaCha8([32]byte{seed}) }
+
+func TestKeyFileRace(t *testing.T) {
+	path := vfs.Default.PathJoin(t.TempDir(), "data", "bank.key")
+	rings := make([]*txn.KeyRing, 9)
+	errs := make([]error, len(rings))
+	var wg sync.WaitGroup
+	for i := range rings {
+		wg.Go(func() {
+			dir := vfs.Default.PathJoin(vfs.Default.PathDir(path), strconv.Itoa(i+1))
+			rings[i], _, errs[i] = NewKeyFile(vfs.Default, path, dir, false, source(byte(i)))
+			if errs[i] != nil {
+				return
+			}
+			// Others may see this directory before they see the key.
+			d, err := Open(vfs.Default, dir, Identity{Bank: rings[i].Bank, Shard: 1, Server: shard.ServerID(i + 1), Incarnation: 7})
+			if errs[i] = err; err == nil {
+				errs[i] = d.Close()
+			}
+		})
+	}
+	wg.Wait()
+	for i := range rings {
+		must(t, errs[i])
+		if !reflect.DeepEqual(rings[i], rings[0]) {
+			t.Fatal("two servers hold different keys")
+		}
+	}
+	names, err := vfs.Default.List(vfs.Default.PathDir(path))
+	if err != nil || len(names) != 1+len(rings) {
+		t.Fatalf("left behind: %v, %v", names, err)
+	}
+	if info, err := os.Stat(path); err != nil || (runtime.GOOS == "linux" && info.Mode().Perm() != 0o600) {
+		t.Fatalf("mode %v, %v", info.Mode(), err)
+	}
+}
+
+func TestKeyFileSurvivesCrash(t *testing.T) {
+	mem := vfs.NewCrashableMem()
+	ring, made, err := NewKeyFile(mem, "/bank/bank.key", "", false, source(1))
+	must(t, err)
+	again, err := KeyFile(mem.CrashClone(vfs.CrashCloneCfg{}), "/bank/bank.key", "")
+	must(t, err)
+	if !made || !reflect.DeepEqual(ring, again) {
+		t.Fatal("another key after a crash")
+	}
+}
+
+func TestKeyFileErrors(t *testing.T) {
+	good := string(encodeKeyFile(testRing()))
+	for _, c := range []struct {
+		name, content string
+		kind          error
+		text          string
+	}{
+		{"newer", "format = 2\nnew = 1\n", ErrNewerFormat, "key file /bank.key has format 2, but this raftbank reads format 1: start the newer raftbank that wrote it"},
+		{"empty", "", ErrKeyFile, "key file /bank.key is empty: copy it from another server of this bank"},
+		{"no keys", good[:strings.Index(good, "[[key]]")], ErrKeyFile, "key file /bank.key contains 0 keys; it must contain 1 to 16: copy it from another server of this bank"},
+		{"other secret", strings.Replace(good, "010203", "010204", 2), ErrKeyFile, "key file /bank.key is corrupt (check does not match bank and keys): copy it from another server of this bank"},
+		{"short secret", strings.Replace(good, `secret = "0102`, `secret = "01`, 1), ErrKeyFile, "key file /bank.key is corrupt (key 2: secret is not 64 hexadecimal digits): copy it from another server of this bank"},
+		{"twice", good + good[strings.LastIndex(good, "[[key]]"):], ErrKeyFile, "key file /bank.key is corrupt (key 1 appears twice): copy it from another server of this bank"},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			mem := vfs.NewMem()
+			overwrite(t, mem, "/bank.key", []byte(c.content))
+			_, _, err := NewKeyFile(mem, "/bank.key", "", false, source(1))
+			if !errors.Is(err, c.kind) || err.Error() != c.text {
+				t.Fatalf("got  %v\nwant %s", err, c.text)
+			}
+		})
+	}
+}
+
+// TestLostKey wants no new key where a directory belongs to a bank, whoever's it is and wherever it lies.
+func TestLostKey(t *testing.T) {
+	const lost = "key file /data/bank.key is missing, but data directory /data/2 already belongs to bank aa0102030405060708090a0b0c0d0ebb: copy the key file from another server of that bank"
+	for _, c := range []struct {
+		name          string
+		path, dataDir string
+		harm          func(t *testing.T, fs vfs.FS)
+		kind          error
+		text          string
+	}{
+		{"own directory", "/data/bank.key", "/data/2", nil, ErrKeyLost, lost},
+		{"another server's beside it", "/data/bank.key", "/data/3", nil, ErrKeyLost, lost},
+		{"own directory elsewhere", "/etc/bank.key", "/data/2", nil, ErrKeyLost, strings.Replace(lost, "/data/bank.key", "/etc/bank.key", 1)},
+		{"without its identity", "/data/bank.key", "/data/2", func(t *testing.T, fs vfs.FS) { must(t, fs.Remove("/data/2/"+identityName)) },
+			ErrKeyLost, strings.Replace(lost, "bank aa0102030405060708090a0b0c0d0ebb", "an unknown bank (its IDENTITY file is damaged)", 1)},
+		{"nothing there", "/etc/bank.key", "/etc/2", nil, ErrNoKey, "key file /etc/bank.key does not exist: all servers of a bank use the same key file, so copy it from another server"},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			mem := vfs.NewMem()
+			d := mustDir(t, mem)
+			must(t, d.SetMembers([]uint64{1}))
+			must(t, d.Close())
+			if c.harm != nil {
+				c.harm(t, mem)
+			}
+			_, err := KeyFile(mem, c.path, c.dataDir)
+			if !errors.Is(err, c.kind) || !errors.Is(err, ErrKeyFile) || err.Error() != c.text {
+				t.Errorf("got  %v\nwant %s", err, c.text)
+			}
+			_, made, err := NewKeyFile(mem, c.path, c.dataDir, false, source(1))
+			if c.kind == ErrNoKey {
+				must(t, err)
+			} else if made || !errors.Is(err, ErrKeyLost) {
+				t.Errorf("made %v, %v", made, err)
+			}
+		})
+	}
+}
+
+func TestRenewKeyFile(t *testing.T) {
+	mem := vfs.NewMem()
+	if _, err := RenewKeyFile(mem, "/data/bank.key", "", source(1)); !errors.Is(err, ErrKeyFile) {
+		t.Fatalf("without a directory: %v", err)
+	}
+	d := mustDir(t, mem)
+	if _, err := RenewKeyFile(mem, "/data/bank.key", "", source(1)); !errors.Is(err, ErrLocked) {
+		t.Fatalf("while a server runs: %v", err)
+	}
+	must(t, d.Close())
+	ring, err := RenewKeyFile(mem, "/data/bank.key", "", source(1))
+	must(t, err)
+	if ring.Bank != testBank {
+		t.Fatalf("the key is of bank %x", ring.Bank)
+	}
+	must(t, mustDir(t, mem).Close())
+	if _, err := RenewKeyFile(mem, "/data/bank.key", "", source(2)); !errors.Is(err, ErrKeyFile) {
+		t.Fatalf("over a key that is there: %v", err)
+	}
+	other := testIdentity()
+	other.Bank[0]++
+	d, err = Open(mem, "/data/5", other)
+	must(t, err)
+	must(t, d.Close())
+	must(t, mem.Remove("/data/bank.key"))
+	if _, err := RenewKeyFile(mem, "/data/bank.key", "", source(2)); !errors.Is(err, ErrForeignDir) {
+		t.Fatalf("directories of two banks: %v", err)
+	}
+}
+
+func TestKeyFileOpenToOthers(t *testing.T) {
+	if runtime.GOOS != "linux" {
+		t.Skip("file modes are a matter of unix")
+	}
+	path := vfs.Default.PathJoin(t.TempDir(), "bank.key")
+	must(t, os.WriteFile(path, encodeKeyFile(testRing()), 0o600))
+	must(t, os.Chmod(path, 0o644))
+	_, err := KeyFile(vfs.Default, path, "")
+	if want := "key file " + path + " is accessible to other users (mode 0644): run: chmod 600 " + path; err == nil || err.Error() != want {
+		t.Fatalf("got %v", err)
+	}
+	must(t, os.Chmod(path, 0o600))
+	ring, err := KeyFile(vfs.Default, path, "")
+	must(t, err)
+	if !reflect.DeepEqual(ring, testRing()) {
+		t.Fatalf("%+v", ring)
+	}
+}
+
+// TestKeyFileBitFlips flips every bit behind the comment: the same keys or a refusal.
+func TestKeyFileBitFlips(t *testing.T) {
+	good := encodeKeyFile(testRing())
+	for i := bytes.Index(good, []byte("format")); i < len(good); i++ {
+		for bit := range 8 {
+			good[i] ^= 1 << bit
+			if ring, err := decodeKeyFile("bank.key", good); err == nil && !reflect.DeepEqual(ring, testRing()) {
+				t.Fatalf("byte %d bit %d: other keys", i, bit)
+			}
+			good[i] ^= 1 << bit
+		}
+	}
+}

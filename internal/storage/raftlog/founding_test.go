@@ -1,0 +1,77 @@
+package raftlog
+
+import (
+	"errors"
+	"strings"
+	"testing"
+
+	"github.com/cockroachdb/pebble/v2/vfs"
+	"github.com/cockroachdb/pebble/v2/vfs/errorfs"
+
+	"raftbank/internal/storage/datadir"
+)
+
+// TestMembersFileLostThoughLogIsThere: without its members a directory would pass for a new one, and a new group could form.
+func TestMembersFileLostThoughLogIsThere(t *testing.T) {
+	mem := vfs.NewMem()
+	d := mustDir(t, mem)
+	must(t, mustLog(t, d, 4096).Close())
+	must(t, d.Close())
+	must(t, mem.Remove(testDir+"/"+"MEMBERS"))
+	if _, err := datadir.Open(mem, testDir, testIdentity()); !errors.Is(err, datadir.ErrDamaged) || !strings.Contains(err.Error(), "MEMBERS") {
+		t.Fatalf("got %v", err)
+	}
+}
+
+// TestLogNeedsMembers: no log is made before the founding members are on disk.
+func TestLogNeedsMembers(t *testing.T) {
+	if _, err := Open(mustDir(t, vfs.NewMem()), Options{}); err == nil || !strings.Contains(err.Error(), "SetMembers") {
+		t.Fatalf("got %v", err)
+	}
+}
+
+// TestFoundingCrash crashes before every operation of the first start, with nothing, some or all of the
+// unsynced data kept. The directory must open, with the identity once OpenDir has returned.
+func TestFoundingCrash(t *testing.T) {
+	for _, percent := range []int{0, 50, 100} {
+		mem := vfs.NewCrashableMem()
+		founded, withMembers := false, false
+		crashes := 0
+		fsys := errorfs.Wrap(mem, errorfs.InjectorFunc(func(errorfs.Op) error {
+			crashes++
+			clone := mem.CrashClone(vfs.CrashCloneCfg{UnsyncedDataPercent: percent, RNG: testRNG(crashes)})
+			want := testIdentity()
+			want.Incarnation = 99
+			d, err := datadir.Open(clone, testDir, want)
+			must(t, err)
+			if founded && d.Identity().Incarnation != 77 {
+				t.Fatalf("incarnation %d after it was founded", d.Identity().Incarnation)
+			}
+			if _, ok := d.Members(); withMembers && !ok {
+				t.Fatal("members lost")
+			}
+			must(t, mustLog(t, d, 4096).Close())
+			return nil
+		}))
+		d := mustDir(t, fsys)
+		founded = true
+		must(t, d.SetMembers([]uint64{7}))
+		withMembers = true
+		must(t, mustLog(t, d, 4096).Close())
+		if crashes < 20 {
+			t.Fatalf("%d crash points only", crashes)
+		}
+	}
+}
+
+func TestIdentityMissingThoughLogIsThere(t *testing.T) {
+	mem := vfs.NewMem()
+	d := mustDir(t, mem)
+	must(t, mustLog(t, d, 4096).Close())
+	must(t, d.Close())
+	must(t, mem.Remove(testDir+"/"+"IDENTITY"))
+	_, err := datadir.Open(mem, testDir, testIdentity())
+	if !errors.Is(err, datadir.ErrDamaged) || !strings.Contains(err.Error(), "IDENTITY is damaged: it is missing, although MEMBERS exists") {
+		t.Fatalf("got %v", err)
+	}
+}

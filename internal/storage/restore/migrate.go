@@ -1,0 +1,77 @@
+package restore
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+
+	"raftbank/internal/core/shard"
+	"raftbank/internal/storage/backup"
+	"raftbank/internal/storage/legacy"
+)
+
+// MigrateOptions say which bank of raftbank 0.1 is migrated, and where to.
+type MigrateOptions struct {
+	From     []string        // data directories
+	To       string          // as in Options
+	Topology *shard.Topology // the old bank's
+	// Open makes the new bank usable without tokens, as every bank of 0.1 was.
+	Open bool
+	// Confirm is called once the directories have been read. An error stops the migration.
+	Confirm  func(*legacy.Bank) error
+	Progress Progress
+}
+
+// InputError is returned by Migrate if the directories or the configuration cannot be used as given.
+type InputError struct{ error }
+
+// Unwrap returns the cause.
+func (e InputError) Unwrap() error { return e.error }
+
+// Migrate writes the data directories of a new bank with the whole history of a bank of raftbank 0.1.
+// It does not change the old directories.
+// Errors: InputError; that of Confirm; those of Restore. Nothing is created then.
+func Migrate(ctx context.Context, o MigrateOptions) (r Restored, err error) {
+	target, _ := filepath.Abs(o.To) // without a working directory, nothing below works either
+	for _, from := range o.From {
+		if source, _ := filepath.Abs(from); strings.HasPrefix(target, source+string(filepath.Separator)) {
+			return r, InputError{fmt.Errorf("the new bank cannot be inside the old data directory %s", from)}
+		}
+	}
+	err = into(o.To, func(to string) (err error) {
+		scratch := filepath.Join(to, "old")
+		old, err := legacy.Open(ctx, o.From, o.Topology, scratch)
+		if err != nil {
+			return InputError{err}
+		}
+		defer func() { err = errors.Join(err, old.Close(), os.RemoveAll(scratch)) }()
+		if err := o.Confirm(old); err != nil {
+			return err
+		}
+		b := &books{
+			topology: o.Topology, progress: o.Progress, point: &backup.Point{Bank: old.ID, Open: o.Open, Cut: old.Audits() + 1},
+			rows: func(id int, from, to uint64, each func(raw []byte) error) error {
+				return old.Rows(ctx, shard.ID(id), from, to, each)
+			},
+		}
+		if o.Topology.Currency == 0 { // 0.1 knew only the unnamed currency, in whole units
+			b.point.Decimals = map[string]int{"": 0}
+		}
+		for _, c := range o.Topology.Clusters {
+			b.point.Shards = append(b.point.Shards, backup.Shard{Shard: int(c.Shard), Rows: old.RowCount(c.Shard)})
+		}
+		err = b.work()
+		if b.endings != nil && !old.Complete(b.endings) { // this explains a wrong total, too
+			return InputError{errors.New("a transfer between clusters is committed on only one of them: the directories were " +
+				"copied at different times. Stop all servers, then copy the directories again")}
+		}
+		if err != nil {
+			return err
+		}
+		return b.write(to, &r)
+	})
+	return r, err
+}

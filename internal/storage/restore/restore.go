@@ -1,0 +1,285 @@
+package restore
+
+import (
+	"cmp"
+	"context"
+	"crypto/rand"
+	"encoding/binary"
+	"encoding/hex"
+	"errors"
+	"fmt"
+	"io/fs"
+	mrand "math/rand/v2"
+	"os"
+	"path/filepath"
+	"slices"
+	"time"
+
+	"github.com/cockroachdb/pebble/v2/vfs"
+
+	"raftbank/internal/core/ledger"
+	"raftbank/internal/core/shard"
+	"raftbank/internal/storage/backup"
+	"raftbank/internal/storage/datadir"
+	"raftbank/internal/storage/raftlog"
+	"raftbank/internal/storage/store"
+	"raftbank/internal/support/config"
+)
+
+// Options say what is restored, and where.
+type Options struct {
+	From  string // directory of backups
+	Point *backup.Point
+	// To is made, or empty: it gets bank.key, bank.toml, and a data directory for each server, named by its number.
+	To string
+	// Topology may give the servers other addresses, and clusters other numbers of servers. Nil: as it was.
+	Topology *shard.Topology
+	Progress Progress
+}
+
+// Restored says what was made.
+type Restored struct {
+	Bank     string // id
+	Topology *shard.Topology
+}
+
+// Restore writes the data directories of a new bank, with everything that a backup holds. Every balance is worked out and checked on the way.
+// Errors: To has something in it; the configuration has other clusters; those of Verify; those of the disk; the end of ctx. Then nothing is made.
+func Restore(ctx context.Context, o Options) (r Restored, err error) {
+	err = into(o.To, func(to string) error {
+		b, err := open(ctx, o.From, o.Point, o.Progress)
+		if err != nil {
+			return err
+		}
+		if o.Topology != nil {
+			if err := sameBooks(b.topology, o.Topology); err != nil {
+				return err
+			}
+			b.topology = o.Topology
+		}
+		if err := b.work(); err != nil {
+			return err
+		}
+		return b.write(to, &r)
+	})
+	return r, err
+}
+
+// restoring is the directory in which a bank is written until it is whole.
+const restoring = ".restoring"
+
+// Unfinished returns the output of a restore into a directory that is still running or was killed, or
+// "" if there is none.
+func Unfinished(dir string) string {
+	path := filepath.Join(dir, restoring)
+	if _, err := os.Stat(path); err != nil {
+		return ""
+	}
+	return path
+}
+
+// into has a bank written, and moves it to a path, which may be an empty directory: whole, or nothing.
+func into(path string, write func(to string) error) (err error) {
+	to := filepath.Join(path, restoring)
+	entries, err := datadir.Contents(path)
+	isNew := errors.Is(err, os.ErrNotExist)
+	switch {
+	case err != nil && !isNew:
+		return err
+	case len(entries) == 1 && entries[0].Name() == restoring:
+		return fmt.Errorf("another restore is writing to %s, or was killed while doing so. If no restore is running, delete its unfinished output, %s", path, to)
+	case len(entries) > 0:
+		return fmt.Errorf("%w: %s must be empty or not exist", fs.ErrExist, path)
+	}
+	if err := errors.Join(os.MkdirAll(path, 0o700), os.Mkdir(to, 0o700)); err != nil {
+		return err
+	}
+	defer func() {
+		if err != nil {
+			err = errors.Join(err, os.RemoveAll(to))
+		}
+		if err != nil && isNew { // servers would take an empty directory for that of a new bank
+			_ = os.Remove(path) // it fails if part of the bank was moved there
+		}
+	}()
+	if err := write(to); err != nil {
+		return err
+	}
+	if entries, err = os.ReadDir(to); err != nil {
+		return err
+	}
+	for _, e := range entries { // by name: the servers come before bank.key, without which none starts
+		if err := os.Rename(filepath.Join(to, e.Name()), filepath.Join(path, e.Name())); err != nil {
+			return err
+		}
+	}
+	return errors.Join(os.Remove(to), datadir.SyncDir(vfs.Default, path), datadir.MakeDir(vfs.Default, filepath.Clean(path))) // it syncs the parents that it may read
+}
+
+// sameBooks checks that another configuration has the same clusters and money.
+func sameBooks(was, is *shard.Topology) error {
+	const remedy = "a restored bank must keep its clusters, accounts and currencies; only the addresses and the number of servers may change"
+	switch {
+	case !was.Map().Equal(is.Map()):
+		return fmt.Errorf("the clusters in the configuration (%s) differ from those in the backup (%s): %s", is.Map(), was.Map(), remedy)
+	case was.OpeningBalance != is.OpeningBalance || was.Currency != is.Currency || !slices.Equal(was.BankNames(), is.BankNames()):
+		return fmt.Errorf("the opening balance, currency or bank-owned accounts in the configuration differ from those in the backup: %s", remedy)
+	case slices.ContainsFunc(was.Decimals, func(d shard.Decimals) bool { return !slices.Contains(is.Decimals, d) }):
+		return fmt.Errorf("[decimals] in the configuration differs from the backup, which would change the meaning of amounts: %s", remedy)
+	}
+	return nil
+}
+
+// mark gives the new bank its marks. Its accounts are numbered by the time, and a series has room for 10^12 numbers: a clock that is far off must not
+// begin them.
+func (b *books) mark(now time.Time) error {
+	behind := time.Unix(0, b.newest).After(now) // this machine's clock, or the bank's was ahead
+	if behind {
+		now = time.Unix(0, b.newest)
+	}
+	since := now.Sub(numbersSince)
+	if since <= 0 || since > 30*365*24*time.Hour {
+		return fmt.Errorf("this machine's clock shows %s, but new account numbers are derived from the time: correct the clock and run the command again", now.UTC().Format(time.DateTime))
+	}
+	from := max(b.last, uint64(since.Milliseconds()))
+	if behind || from == b.last { // the time does not keep this bank apart from another one that is restored from the same backup
+		from += uint64(mrand.N(clockGap).Milliseconds())
+	}
+	b.marks = ledger.Marks{Level: ledger.Level, HoldsUntil: now.Add(holdsLast).Unix(), NumbersFrom: from}
+	return nil
+}
+
+// write makes key, configuration and data directories.
+func (b *books) write(to string, r *Restored) error {
+	if err := b.mark(time.Now()); err != nil {
+		return err
+	}
+	b.done.Store(0)
+	b.of = 0
+	for _, s := range b.point.Shards {
+		b.of += s.Rows * uint64(len(b.topology.Cluster(shard.ID(s.Shard)).Servers))
+	}
+	r.Topology = b.topology
+	keyFile := filepath.Join(to, "bank.key")
+	ring, _, err := datadir.NewKeyFile(vfs.Default, keyFile, "", b.point.Open, rand.Reader)
+	if err != nil {
+		return err
+	}
+	r.Bank = hex.EncodeToString(ring.Bank[:])
+	name := filepath.Join(to, "bank.toml") // every user may read it, though this process makes other files private
+	f, err := os.OpenFile(name, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
+	if err != nil {
+		return err
+	}
+	_, err = f.WriteString(config.Format(r.Topology))
+	if err := errors.Join(err, f.Chmod(0o644), f.Sync(), f.Close()); err != nil {
+		return err
+	}
+	for i := range b.point.Shards {
+		s := &b.point.Shards[i]
+		cluster := r.Topology.Cluster(shard.ID(s.Shard))
+		ids, members := make([]datadir.Identity, len(cluster.Servers)), make([]uint64, len(cluster.Servers))
+		for j, server := range cluster.Servers {
+			ids[j] = datadir.Identity{Bank: ring.Bank, Shard: cluster.Shard, Server: server.ID, Incarnation: incarnation()}
+			members[j] = uint64(server.ID)<<32 | uint64(ids[j].Incarnation)
+		}
+		genesis := b.genesis(s, ring.Bank, members)
+		if err := each(len(ids), func(j int) error { return b.server(filepath.Join(to, ids[j].Server.String()), ids[j], genesis, s) }); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// incarnation draws a number for a new directory; 0 means none.
+func incarnation() uint32 {
+	var b [4]byte
+	for binary.LittleEndian.Uint32(b[:]) == 0 {
+		rand.Read(b[:]) // never fails
+	}
+	return binary.LittleEndian.Uint32(b[:])
+}
+
+// numbersSince is the beginning of time for account numbers. What a restored bank opens is numbered from the milliseconds since then. No bank opens
+// accounts that fast, so two banks that are restored from one backup never give out the same number.
+var numbersSince = time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC)
+
+// clockGap is in how much time the beginning is drawn if the clock gives none.
+const clockGap = 30 * 24 * time.Hour
+
+// holdsLast is how long holds stay open in a restored bank at least, for captures that are sent again.
+const holdsLast = 24 * time.Hour
+
+// server writes one server's data directory: history, ids and a checkpoint, and a log that goes on behind it.
+func (b *books) server(path string, id datadir.Identity, g ledger.Genesis, s *backup.Shard) (err error) {
+	d, err := datadir.Open(vfs.Default, path, id)
+	if err != nil {
+		return err
+	}
+	defer func() { err = cmp.Or(err, d.Close()) }()
+	if err := d.SetMembers(g.Members); err != nil {
+		return err
+	}
+	st, err := store.Open(d, store.Options{})
+	if err != nil {
+		return err
+	}
+	defer func() { err = cmp.Or(err, st.Close()) }()
+	state, err := st.State(g.Shard)
+	if err != nil {
+		return err
+	}
+	r := ledger.NewReplay(state, g)
+	if err := b.replay(r, s); err != nil {
+		return err
+	}
+	if err := b.end(r, s); err != nil {
+		return err
+	}
+	state.SetMarks(b.marks)
+	if err := b.restoreDecimals(state); err != nil {
+		return err
+	}
+	if err := checkpoint(st); err != nil {
+		return err
+	}
+	log, err := raftlog.Open(d, raftlog.Options{Voters: g.Members, Start: st.Last().Start})
+	if err != nil {
+		return err
+	}
+	return log.Close()
+}
+
+// restoreDecimals gives a shard the decimal places that the old bank had recorded. If it had none,
+// the operator confirms them with `upgrade finish`.
+func (b *books) restoreDecimals(state *ledger.State) error {
+	if b.point.Decimals == nil {
+		return nil
+	}
+	table, err := shard.ParseDigits(b.point.Decimals)
+	if err != nil {
+		return fmt.Errorf("the recorded decimal places are damaged: %w", err)
+	}
+	if !state.RestoreDecimals(table) {
+		return fmt.Errorf("the backup has decimal places for %d currencies, but a bank can have at most %d", len(table), ledger.MaxCurrencies)
+	}
+	return nil
+}
+
+// checkpoint makes the state durable.
+func checkpoint(st *store.Store) error {
+	if err := st.Begin(1); err != nil {
+		return err
+	}
+	for {
+		job := st.Step(1 << 10)
+		if job == nil {
+			continue
+		}
+		if err := job.Run(); err != nil {
+			return err
+		}
+		st.Done(job)
+		return nil
+	}
+}

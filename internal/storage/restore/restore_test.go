@@ -1,0 +1,111 @@
+package restore
+
+import (
+	"errors"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/cockroachdb/pebble/v2/vfs"
+	"go.etcd.io/raft/v3/raftpb"
+
+	"raftbank/internal/core/shard"
+	"raftbank/internal/storage/backup"
+	"raftbank/internal/storage/datadir"
+	"raftbank/internal/storage/raftlog"
+)
+
+// TestWrongClock: a number that the clock of a restore makes must lie in its series.
+func TestWrongClock(t *testing.T) {
+	b := &books{point: &backup.Point{}}
+	for _, now := range []time.Time{time.Unix(0, 0), time.Date(2025, 6, 1, 0, 0, 0, 0, time.UTC), time.Date(2099, 1, 1, 0, 0, 0, 0, time.UTC)} {
+		if b.mark(now) == nil {
+			t.Errorf("at %s accounts are numbered from %d", now, b.marks.NumbersFrom)
+		}
+	}
+	newest := time.Date(2026, 12, 24, 0, 0, 0, 0, time.UTC)
+	b.newest = newest.UnixNano()
+	b.point.Time = newest.AddDate(40, 0, 0) // by the clock of whoever took the backup
+	begun := map[uint64]bool{}
+	for range 3 { // three banks from one backup, on a machine whose clock is behind
+		if err := b.mark(time.Unix(0, 0)); err != nil || b.marks.NumbersFrom < uint64(newest.Sub(numbersSince).Milliseconds()) {
+			t.Errorf("%v, from %d", err, b.marks.NumbersFrom)
+		}
+		if b.marks.HoldsUntil != newest.Add(holdsLast).Unix() {
+			t.Errorf("holds stay open until %d", b.marks.HoldsUntil)
+		}
+		begun[b.marks.NumbersFrom] = true
+	}
+	if len(begun) != 3 {
+		t.Errorf("they number their accounts from %v", begun)
+	}
+	if err := b.mark(newest.Add(time.Hour)); err != nil || shard.InSeries(7, b.marks.NumbersFrom+1).Series() != 7 || b.marks.HoldsUntil != newest.Add(time.Hour+holdsLast).Unix() {
+		t.Errorf("%v, %+v", err, b.marks)
+	}
+}
+
+// TestDecimalsStay: 12 points of a bank that writes 12.50 are not 12 hundredths of one.
+func TestDecimalsStay(t *testing.T) {
+	points, err := shard.ParseCurrency("PTS")
+	if err != nil {
+		t.Fatal(err)
+	}
+	was := shard.DefaultTopology()
+	was.Decimals = []shard.Decimals{{Currency: points, Digits: 2}}
+	if sameBooks(was, shard.DefaultTopology()) == nil {
+		t.Error("a bank was restored without the digits of its currency")
+	}
+}
+
+// TestLeftAndPutBack: two of three servers were put back to an earlier moment and have elected since. What the third one knows is not thrown away.
+func TestLeftAndPutBack(t *testing.T) {
+	members, paths := []uint64{1<<32 | 7, 3<<32 | 7}, []string(nil)
+	for _, x := range []struct {
+		server shard.ServerID
+		terms  []uint64
+	}{{1, []uint64{1, 9}}, {3, []uint64{1, 1, 1}}} {
+		path := filepath.Join(t.TempDir(), x.server.String())
+		d, err := datadir.Open(vfs.Default, path, datadir.Identity{Bank: [16]byte{1}, Shard: 1, Server: x.server, Incarnation: 7})
+		if err != nil {
+			t.Fatal(err)
+		}
+		if err := d.SetMembers(members); err != nil {
+			t.Fatal(err)
+		}
+		l, err := raftlog.Open(d, raftlog.Options{Voters: members})
+		if err != nil {
+			t.Fatal(err)
+		}
+		var entries []*raftpb.Entry
+		for i, term := range x.terms {
+			entries = append(entries, &raftpb.Entry{Index: new(uint64(i + 1)), Term: new(term)})
+		}
+		n := len(x.terms)
+		err = l.Append(&raftpb.HardState{Term: new(x.terms[n-1]), Vote: new(uint64(0)), Commit: new(uint64(n))}, entries, true)
+		if err := errors.Join(err, l.Close(), d.Close()); err != nil {
+			t.Fatal(err)
+		}
+		paths = append(paths, path)
+	}
+	if _, err := OpenLeft(paths, shard.DefaultTopology()); err == nil || !strings.Contains(err.Error(), "records entry 3 of C1 as committed") {
+		t.Errorf("a majority that was put back: %v", err)
+	}
+}
+
+// TestParentNotReadable: whoever may write a directory may restore into it.
+func TestParentNotReadable(t *testing.T) {
+	if os.Getuid() == 0 {
+		t.Skip("root reads everything")
+	}
+	parent := t.TempDir()
+	path := filepath.Join(parent, "bank")
+	if err := errors.Join(os.Mkdir(path, 0o700), os.Chmod(parent, 0o311)); err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { _ = os.Chmod(parent, 0o700) })
+	if err := into(path, func(to string) error { return os.WriteFile(filepath.Join(to, "bank.key"), nil, 0o600) }); err != nil {
+		t.Error(err)
+	}
+}

@@ -1,0 +1,100 @@
+package store
+
+import (
+	"encoding/binary"
+	"errors"
+	"fmt"
+	"io/fs"
+	"slices"
+
+	"raftbank/internal/core/ledger"
+	"raftbank/internal/storage/datadir"
+	"raftbank/internal/support/invariant"
+)
+
+const erasingMagic datadir.Magic = "RBANKERA"
+
+const (
+	erasingName = "ERASING"
+	// erasingBlocks is how many blocks ERASING holds at most: a small file's room.
+	erasingBlocks = 15
+	erasingSize   = 8 + historyBlock // number of the block, the block
+)
+
+// EraseText implements ledger.History. Blocks that are in files already are written again. ERASING has them meanwhile, so that the next start mends a torn
+// write. It panics as Append does.
+func (h *History) EraseText(positions []uint64) {
+	slices.Sort(positions)
+	var blocks []byte
+	for len(positions) > 0 {
+		n := positions[0] / blockRows
+		block, changed := h.block(n), false
+		for ; len(positions) > 0 && positions[0]/blockRows == n; positions = positions[1:] {
+			changed = ledger.EraseRow(block[positions[0]%blockRows*ledger.RowSize:][:ledger.RowSize]) || changed
+		}
+		if changed && n < h.rows/blockRows { // else it has no checksum yet
+			binary.LittleEndian.PutUint32(block[trailerOffset+8:], h.sum(block))
+			if n < h.firstWaiting() {
+				blocks = append(binary.LittleEndian.AppendUint64(blocks, n), block...)
+			}
+		}
+		if len(blocks) == erasingBlocks*erasingSize || len(positions) == 0 {
+			if err := h.rewrite(blocks); err != nil {
+				panic(&datadir.ReadError{Err: err})
+			}
+			blocks = blocks[:0]
+		}
+	}
+}
+
+// erasing returns the name of ERASING in the data directory.
+func (h *History) erasing() string { return h.fs.PathJoin(h.fs.PathBase(h.path), erasingName) }
+
+func (h *History) rewrite(blocks []byte) error {
+	if len(blocks) == 0 {
+		return nil
+	}
+	if err := h.dir.Write(h.erasing(), erasingMagic, blocks); err != nil {
+		return err
+	}
+	return h.writeAgain(blocks)
+}
+
+// writeAgain writes blocks in place and makes them durable.
+func (h *History) writeAgain(blocks []byte) error {
+	for ; len(blocks) >= erasingSize; blocks = blocks[erasingSize:] {
+		n := binary.LittleEndian.Uint64(blocks)
+		f := h.files[n/h.fileBlocks]
+		_, err := f.WriteAt(blocks[8:erasingSize], int64(1+n%h.fileBlocks)*historyBlock)
+		if err == nil {
+			err = f.SyncData()
+		}
+		if err != nil {
+			return fmt.Errorf("rewrite %s: %w (this server must stop)", historyFiles.Name(n/h.fileBlocks), err)
+		}
+	}
+	return nil
+}
+
+// endErasing ends what a crash has interrupted. Blocks behind the checkpoint do not count: the log leads to them, and to the erasure, again.
+func (h *History) endErasing() error {
+	blocks, err := h.dir.Read(h.erasing(), erasingMagic)
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil
+	}
+	if err != nil {
+		return err
+	}
+	for ; len(blocks) >= erasingSize; blocks = blocks[erasingSize:] {
+		if binary.LittleEndian.Uint64(blocks) < h.rows/blockRows {
+			invariant.Sometimes("storage: ended an erasure that was interrupted")
+			if err := h.writeAgain(blocks[:erasingSize]); err != nil {
+				return err
+			}
+		}
+	}
+	if err := h.fs.Remove(h.dir.File(h.erasing())); err != nil {
+		return fmt.Errorf("remove %s: %w", h.dir.File(h.erasing()), err)
+	}
+	return datadir.SyncDir(h.fs, h.path)
+}

@@ -1,0 +1,97 @@
+package store
+
+import (
+	"bytes"
+	"encoding/binary"
+	"errors"
+	"regexp"
+	"strings"
+	"testing"
+
+	"github.com/cockroachdb/pebble/v2/vfs"
+
+	"raftbank/internal/core/ledger"
+	"raftbank/internal/storage/datadir"
+)
+
+// mustBeFormatError wants an error of the given kind that contains want, and that neither calls the
+// data damaged nor advises discarding it.
+func mustBeFormatError(t *testing.T, err, kind error, want string) {
+	t.Helper()
+	if !errors.Is(err, kind) || errors.Is(err, datadir.ErrDamaged) {
+		t.Fatalf("got %v, want %v", err, kind)
+	}
+	text := err.Error()
+	if !strings.Contains(text, want) || !strings.Contains(text, testDir) || !strings.Contains(text, "Keep the data as it is") {
+		t.Errorf("%q does not contain %q, the directory and the advice to keep it", text, want)
+	}
+	if word := regexp.MustCompile(`damage|empty|move|replace`).FindString(text); word != "" {
+		t.Errorf("%q contains %q", text, word)
+	}
+}
+
+// checkpointed returns a running store with a durable checkpoint that covers several blocks of history.
+func checkpointed(t *testing.T) *storeRun {
+	r := newStoreRun(t, vfs.NewMem(), NewMemoryTable(), 1)
+	r.start()
+	for r.durable.Rows < 4*blockRows || r.store.Busy() {
+		must(t, r.step())
+	}
+	return r
+}
+
+// TestUnknownCheckpointFormat changes the version of the store's checkpoint, and of the ledger's
+// inside it. Open refuses the first, and State the second.
+func TestUnknownCheckpointFormat(t *testing.T) {
+	for _, c := range []struct {
+		behind  string // the version is the byte that follows
+		version byte
+		kind    error
+		want    string
+	}{
+		{"", 1, datadir.ErrOlderFormat, "the checkpoint has format version 1, but this program reads only versions 2 to 4: it was written by an older"},
+		{"", 5, datadir.ErrNewerFormat, "the checkpoint has format version 5, but this program reads only versions 2 to 4: it was written by a newer"},
+		{"RBCHECK", 2, datadir.ErrOlderFormat, "the ledger checkpoint has format version 2, but this program reads only versions 4 to 6: it was written by raftbank 0.1"},
+		{"RBCHECK", 7, datadir.ErrNewerFormat, "the ledger checkpoint has format version 7, but this program reads only versions 4 to 6: it was written by a newer"},
+	} {
+		r := checkpointed(t)
+		must(t, r.store.Close())
+		value, _, err := r.table.Get(checkpointKey, nil)
+		must(t, err)
+		value = bytes.Clone(value[:len(value)-4])
+		value[bytes.Index(value, []byte(c.behind))+len(c.behind)] = c.version
+		must(t, r.table.Apply(Batch{{checkpointKey, binary.LittleEndian.AppendUint32(value, datadir.Checksum(0, value))}}))
+
+		s, err := Open(r.dir, Options{Table: func(string) (Table, error) { return r.table, nil }})
+		if c.behind != "" {
+			must(t, err)
+			_, err = s.State(1)
+			must(t, s.Close())
+		}
+		mustBeFormatError(t, err, c.kind, c.want)
+	}
+}
+
+// TestUnknownRowFormat reads a row of an unknown kind from an intact block of the history.
+func TestUnknownRowFormat(t *testing.T) {
+	h := checkpointed(t).store.history
+	const kindOffset = 96
+	h.block(0)[ledger.RowSize+kindOffset] = 200 // in the cache, which is behind the checksum
+	read := func() (err error) {
+		defer catchReadError(&err)
+		h.Read(1, new(ledger.Row))
+		return nil
+	}
+	mustBeFormatError(t, read(), datadir.ErrNewerFormat, "unknown row kind 200")
+}
+
+// TestUnknownIndexFormat opens an id index whose format is too old, or too new, for pebble.
+func TestUnknownIndexFormat(t *testing.T) {
+	for _, version := range []string{"001", "999"} {
+		mem := vfs.NewMem()
+		must(t, mem.MkdirAll(testDir, 0o700))
+		overwrite(t, mem, testDir+"/marker.format-version.000001."+version, nil)
+		_, err := OpenPebble(mem, testDir, PebbleOptions{})
+		mustBeFormatError(t, err, datadir.ErrNewerFormat, "format that this program does not support")
+	}
+}

@@ -1,0 +1,154 @@
+package store
+
+import (
+	"encoding/binary"
+	"errors"
+	"fmt"
+	"io/fs"
+	"slices"
+
+	"github.com/cockroachdb/pebble/v2/vfs"
+
+	"raftbank/internal/planted"
+	"raftbank/internal/storage/datadir"
+)
+
+// A generation is a directory with history, id index and checkpoints. A checkpoint that was fetched from another replica
+// makes a new one.
+
+const (
+	// currentName is the file that says which generation of the applied state counts. Without it, it is the first.
+	currentName = "CURRENT"
+	// durableName is the file in a generation that says which checkpoint its table must hold at least. Without it, any.
+	durableName = "CHECKPOINT"
+
+	currentMagic datadir.Magic = "RBANKCUR"
+	durableMagic datadir.Magic = "RBANKCKP"
+)
+
+const firstName = "state" // the directory of the first generation
+
+var laterNames = datadir.Series{Prefix: "state-"}
+
+func generationName(generation uint64) string {
+	if generation == 1 {
+		return firstName
+	}
+	return laterNames.Name(generation)
+}
+
+// generations lists those that are there, ascending.
+func generations(d *datadir.Dir) ([]uint64, error) {
+	gens, err := laterNames.In(d.FS(), d.Path())
+	if _, missing := d.FS().Stat(d.File(firstName)); missing == nil {
+		gens = slices.Insert(gens, 0, 1)
+	}
+	return gens, err
+}
+
+// readNumber reads a file whose body is one number; 0: there is no such file.
+func readNumber(d *datadir.Dir, name string, magic datadir.Magic) (uint64, error) {
+	body, err := d.Read(name, magic)
+	if errors.Is(err, fs.ErrNotExist) {
+		return 0, nil
+	}
+	if err != nil {
+		return 0, err
+	}
+	if len(body) != 8 || binary.LittleEndian.Uint64(body) == 0 {
+		return 0, datadir.Damaged(d.File(name), "has invalid content")
+	}
+	return binary.LittleEndian.Uint64(body), nil
+}
+
+// currentGeneration reads CURRENT, and checks that the directory it names is there.
+func currentGeneration(d *datadir.Dir) (uint64, error) {
+	gens, err := generations(d)
+	if err != nil {
+		return 0, err
+	}
+	current, err := readNumber(d, currentName, currentMagic)
+	switch {
+	case err != nil:
+		return 0, err
+	case current == 0 && len(gens) > 0 && gens[0] != 1:
+		return 0, datadir.Damaged(d.File(currentName), "is missing, although %s exists", generationName(gens[0]))
+	case current == 0:
+		return 1, nil
+	case !slices.Contains(gens, current):
+		return 0, datadir.Damaged(d.File(generationName(current)), "is missing, although %s refers to it", currentName)
+	}
+	return current, nil
+}
+
+// setCurrent lets a generation count from now on, durably.
+func setCurrent(d *datadir.Dir, generation uint64) error {
+	body := binary.LittleEndian.AppendUint64(nil, generation)
+	if planted.On(planted.SnapshotUnsynced) {
+		return plantedCurrent(d.FS(), d.File(currentName), d.Header(currentMagic, body))
+	}
+	return d.Write(currentName, currentMagic, body)
+}
+
+// plantedCurrent writes a file without a sync.
+func plantedCurrent(fsys vfs.FS, name string, data []byte) error {
+	f, err := fsys.Create(name, vfs.WriteCategoryUnspecified)
+	if err != nil {
+		return err
+	}
+	_, err = f.Write(data)
+	return errors.Join(err, f.Close())
+}
+
+// removeOlder removes the generations before the current one.
+func removeOlder(d *datadir.Dir, current uint64) error {
+	gens, err := generations(d)
+	if err != nil {
+		return err
+	}
+	for _, g := range gens {
+		if g >= current {
+			break
+		}
+		if err := removeGeneration(d, g); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func removeGeneration(d *datadir.Dir, generation uint64) error {
+	name := d.File(generationName(generation))
+	if err := d.FS().RemoveAll(name); err != nil {
+		return fmt.Errorf("remove %s: %w", name, err)
+	}
+	return d.Sync()
+}
+
+// checkDurable refuses a table that has lost the checkpoint that was once durable, or fell back to an earlier one: pebble
+// takes a MANIFEST that ends early for one that was being written. The log might no longer hold what is missing.
+func (s *Store) checkDurable() error {
+	index := s.dir.FS().PathJoin(s.path, indexName)
+	durable, err := readNumber(s.dir, s.inDir(durableName), durableMagic)
+	if err != nil {
+		return err
+	}
+	if s.last.Index > 0 {
+		if s.last.Index < durable {
+			return datadir.Damaged(index, "contains a checkpoint at index %d, but %s records one at index %d", s.last.Index, durableName, durable)
+		}
+		return nil
+	}
+	if durable > 0 {
+		return datadir.Damaged(index, "contains no checkpoint, but %s records one at index %d", durableName, durable)
+	}
+	if s.generation > 1 {
+		return datadir.Damaged(index, "contains no checkpoint, although %s refers to this generation, which was created from one", currentName)
+	}
+	segments, err := datadir.Segments.In(s.dir.FS(), s.dir.Path())
+	if len(segments) > 0 && segments[0] > 1 {
+		return datadir.Damaged(index, "contains no checkpoint, but the raft log begins with %s: "+
+			"either the checkpoint or the earlier segments are missing", datadir.Segments.Name(segments[0]))
+	}
+	return err
+}

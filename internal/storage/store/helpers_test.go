@@ -1,0 +1,98 @@
+package store
+
+import (
+	"bytes"
+	"fmt"
+	"io"
+	"math/rand/v2"
+	"testing"
+
+	"github.com/cockroachdb/pebble/v2/vfs"
+	"go.etcd.io/raft/v3/raftpb"
+
+	"raftbank/internal/core/txn"
+	"raftbank/internal/storage/datadir"
+	"raftbank/internal/storage/raftlog"
+)
+
+const testDir = "/data/2"
+
+func testIdentity() datadir.Identity {
+	return datadir.Identity{Bank: txn.BankID{0xaa, 1, 2, 3}, Shard: 1, Server: 2, Incarnation: 77}
+}
+
+func testRNG(seed int) *rand.Rand { return rand.New(rand.NewPCG(uint64(seed), 1)) }
+
+func ent(index, term uint64, data string) *raftpb.Entry {
+	return &raftpb.Entry{Index: new(index), Term: new(term), Data: []byte(data)}
+}
+
+func hard(term, vote, commit uint64) *raftpb.HardState {
+	return &raftpb.HardState{Term: new(term), Vote: new(vote), Commit: new(commit)}
+}
+
+func show(e *raftpb.Entry) string {
+	return fmt.Sprintf("%d/%d/%q", e.GetIndex(), e.GetTerm(), e.GetData())
+}
+
+func mustDir(tb testing.TB, fsys vfs.FS) *datadir.Dir {
+	tb.Helper()
+	d, err := datadir.Open(fsys, testDir, testIdentity())
+	must(tb, err)
+	return d
+}
+
+// openLog opens a log, in a directory with founding members, which it must have.
+func openLog(d *datadir.Dir, o raftlog.Options) (*raftlog.Log, error) {
+	if _, ok := d.Members(); !ok {
+		if err := d.SetMembers([]uint64{1, 2, 3}); err != nil {
+			return nil, err
+		}
+	}
+	return raftlog.Open(d, o)
+}
+
+func mustLog(tb testing.TB, d *datadir.Dir) *raftlog.Log {
+	tb.Helper()
+	l, err := openLog(d, raftlog.Options{SegmentBytes: 4096, Voters: []uint64{1, 2, 3}})
+	must(tb, err)
+	return l
+}
+
+// otherFS is a file system that can be replaced under an open directory.
+type otherFS struct{ vfs.FS }
+
+func must(tb testing.TB, err error) {
+	tb.Helper()
+	if err != nil {
+		tb.Fatal(err)
+	}
+}
+
+func readAll(tb testing.TB, fsys vfs.FS, name string) []byte {
+	tb.Helper()
+	f, err := fsys.Open(name)
+	must(tb, err)
+	raw, err := io.ReadAll(f)
+	must(tb, err)
+	must(tb, f.Close())
+	return raw
+}
+
+func overwrite(tb testing.TB, fsys vfs.FS, name string, data []byte) {
+	tb.Helper()
+	f, err := fsys.Create(name, vfs.WriteCategoryUnspecified)
+	must(tb, err)
+	_, err = f.Write(bytes.Clone(data)) // vfs may change what it is given
+	must(tb, err)
+	must(tb, f.Sync())
+	must(tb, f.Close())
+}
+
+// unlessRace returns n, or what the race detector leaves time for.
+func unlessRace(n, race int) int {
+	if underRace {
+		return race
+	}
+	return n
+}

@@ -1,0 +1,371 @@
+package store
+
+import (
+	"encoding/binary"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"slices"
+
+	"github.com/cockroachdb/pebble/v2/vfs"
+
+	"raftbank/internal/core/ledger"
+	"raftbank/internal/planted"
+	"raftbank/internal/storage/datadir"
+	"raftbank/internal/support/invariant"
+)
+
+const (
+	historyMagic datadir.Magic = "RBANKHIS"
+	// historyBlock is what is written and verified as a whole.
+	historyBlock = 4096
+	// blockRows rows fill a block but for its trailer: number 8, CRC32C 4.
+	blockRows     = 31
+	trailerOffset = blockRows * ledger.RowSize
+
+	// defaultHistoryBytes is the size of a history file: two million rows.
+	defaultHistoryBytes = 256 << 20
+	// writeBehind is how many bytes of full blocks wait to be written together.
+	writeBehind = 256 << 10
+)
+
+// History is the history of one replica on disk: rows of 128 bytes in blocks of 31, in files of fixed
+// size. It implements ledger.History and belongs to the goroutine that owns the ledger's state, but for what
+// a Job does.
+//
+// Only full blocks are written, and none is written again once a checkpoint relies on it, but by EraseText: the rows behind the last
+// full block are part of the checkpoint. So a torn write can harm no row that counts. What lies behind the
+// checkpoint's length is never read; it is overwritten.
+//
+// A block that cannot be read or verified panics with a *datadir.ReadError: nothing may be answered after it.
+type History struct {
+	fs         vfs.FS
+	path       string
+	dir        *datadir.Dir
+	seed       uint32 // of the blocks' checksums
+	fileBlocks uint64
+
+	rows uint64
+	// buf holds the full blocks that are not written, and behind them the block that is being filled. Its blocks are used again
+	// without being cleared: every row is written whole, and what follows the trailer stays zero.
+	buf []byte
+
+	files []vfs.File // by number
+	// synced is how many of them were there when a Job took what must be synced: all but the last of these are full and durable.
+	synced  int
+	cache   []cachedBlock // block n can lie in one place only, so that finding it is one look
+	written uint64
+}
+
+// cachedBlock is a verified block.
+type cachedBlock struct {
+	next uint64 // its number plus 1; 0: none
+	data []byte
+}
+
+// catchReadError is deferred: it turns the panic of a failed read into an error.
+func catchReadError(err *error) {
+	v := recover()
+	if v == nil {
+		return
+	}
+	failure, ok := v.(*datadir.ReadError)
+	if !ok {
+		panic(v)
+	}
+	*err = failure.Err
+}
+
+// historyEnd is where a checkpoint says that the history ends: its length, and the rows behind the last
+// full block.
+type historyEnd struct {
+	rows uint64
+	tail []byte
+}
+
+// openHistory opens the history in a directory, as long as a checkpoint says. What lies behind is forgotten.
+// Errors: datadir.ErrDamaged, datadir.ErrForeignDir.
+func openHistory(d *datadir.Dir, path string, end historyEnd, o Options) (*History, error) {
+	if o.HistoryBytes == 0 {
+		o.HistoryBytes = defaultHistoryBytes
+	}
+	h := &History{
+		fs: d.FS(), path: path, dir: d, seed: d.Identity().Seed(), rows: end.rows, fileBlocks: max(1, uint64(o.HistoryBytes)/historyBlock),
+		cache: make([]cachedBlock, max(1, o.CacheBytes/historyBlock)), buf: make([]byte, historyBlock),
+	}
+	if uint64(len(end.tail)) != end.rows%blockRows*ledger.RowSize {
+		return nil, datadir.Damaged(path, "has a last block of %d bytes, which does not match its %d rows", len(end.tail), end.rows)
+	}
+	copy(h.tail(), end.tail)
+	if err := datadir.MakeDir(h.fs, path); err != nil {
+		return nil, err
+	}
+	blocks := end.rows / blockRows
+	for n := uint64(0); n*h.fileBlocks < blocks; n++ {
+		if err := h.open(n, blocks-n*h.fileBlocks); err != nil {
+			return nil, errors.Join(err, h.Close())
+		}
+	}
+	h.synced = len(h.files)
+	if err := h.endErasing(); err != nil {
+		return nil, errors.Join(err, h.Close())
+	}
+	if planted.On(planted.HistoryKept) {
+		return h, h.plantedKeep()
+	}
+	return h, h.forgetLater()
+}
+
+var historyFiles = datadir.Series{Prefix: "history-", Suffix: ".seg"}
+
+// open opens a file that must hold that many blocks, or be full.
+func (h *History) open(n, blocks uint64) error {
+	name := h.fs.PathJoin(h.path, historyFiles.Name(n))
+	if _, err := h.fs.Stat(name); errors.Is(err, fs.ErrNotExist) { // opening would make it
+		return datadir.Damaged(name, "is missing, but the checkpoint depends on it")
+	}
+	f, err := h.fs.OpenReadWrite(name, vfs.WriteCategoryUnspecified)
+	if err != nil {
+		return fmt.Errorf("open %s: %w", name, err)
+	}
+	h.files = append(h.files, &historyFile{File: f})
+	head := make([]byte, historyBlock)
+	if _, err := f.ReadAt(head, 0); err != nil && !errors.Is(err, io.EOF) {
+		return fmt.Errorf("read %s: %w", name, err)
+	}
+	body, err := h.dir.CheckHeader(name, head, historyMagic)
+	if err != nil {
+		return err
+	}
+	if len(body) != 16 || binary.LittleEndian.Uint64(body) != n || binary.LittleEndian.Uint64(body[8:]) == 0 {
+		return datadir.Damaged(name, "has an invalid header")
+	}
+	if size := binary.LittleEndian.Uint64(body[8:]); n > 0 && size != h.fileBlocks {
+		return datadir.Damaged(name, "has a capacity of %d blocks, not %d", size, h.fileBlocks)
+	} else if n == 0 {
+		h.fileBlocks = size // the size with which the history began counts for ever
+	}
+	blocks = min(blocks, h.fileBlocks)
+	info, err := f.Stat()
+	if err != nil {
+		return fmt.Errorf("stat %s: %w", name, err)
+	}
+	if want := int64(1+blocks) * historyBlock; info.Size() < want {
+		return datadir.Damaged(name, "is %d bytes long, but the checkpoint requires %d", info.Size(), want)
+	}
+	return nil
+}
+
+// forgetLater removes the files that lie wholly behind the end: they are made anew when rows reach them.
+func (h *History) forgetLater() error {
+	files, err := historyFiles.In(h.fs, h.path)
+	if err != nil {
+		return err
+	}
+	for _, n := range files {
+		if n < uint64(len(h.files)) {
+			continue
+		}
+		name := historyFiles.Name(n)
+		invariant.Sometimes("storage: removed history behind the checkpoint")
+		if err := h.fs.Remove(h.fs.PathJoin(h.path, name)); err != nil {
+			return fmt.Errorf("remove %s: %w", name, err)
+		}
+	}
+	return nil
+}
+
+// full returns the full blocks that are not written.
+func (h *History) full() []byte { return h.buf[:len(h.buf)-historyBlock] }
+
+// tail returns the block that is being filled.
+func (h *History) tail() []byte { return h.buf[len(h.buf)-historyBlock:] }
+
+// Len returns the number of rows.
+func (h *History) Len() uint64 { return h.rows }
+
+// Append adds a row and returns its position. It panics with a *datadir.ReadError if a write fails: the ledger has no use
+// for a history that has stopped.
+func (h *History) Append(r *ledger.Row) uint64 {
+	at := h.rows % blockRows * ledger.RowSize
+	r.Encode(h.tail()[at : at+ledger.RowSize])
+	if err := h.added(); err != nil {
+		panic(&datadir.ReadError{Err: err})
+	}
+	return h.rows - 1
+}
+
+// appendRaw adds a row in its form on disk.
+func (h *History) appendRaw(row []byte) error {
+	at := h.rows % blockRows * ledger.RowSize
+	copy(h.tail()[at:at+ledger.RowSize], row)
+	return h.added()
+}
+
+// added counts a row. If its block is full, that waits to be written, and the next one begins.
+func (h *History) added() error {
+	h.rows++
+	if h.rows%blockRows != 0 {
+		return nil
+	}
+	tail := h.tail()
+	binary.LittleEndian.PutUint64(tail[trailerOffset:], h.rows/blockRows-1)
+	binary.LittleEndian.PutUint32(tail[trailerOffset+8:], h.sum(tail))
+	h.buf = slices.Grow(h.buf, historyBlock)[:len(h.buf)+historyBlock]
+	if len(h.buf) <= writeBehind {
+		return nil
+	}
+	return h.writeOut()
+}
+
+// Raw implements ledger.History.
+func (h *History) Raw(b []byte, position uint64, n int) []byte {
+	in := position % blockRows
+	n = int(min(uint64(n), blockRows-in, h.rows-position))
+	return append(b, h.block(position / blockRows)[in*ledger.RowSize:][:n*ledger.RowSize]...)
+}
+
+func (h *History) sum(block []byte) uint32 {
+	return datadir.Checksum(h.seed, block[:trailerOffset+8])
+}
+
+// firstWaiting returns the number of the first block that is not written.
+func (h *History) firstWaiting() uint64 {
+	return h.rows/blockRows - uint64(len(h.full())/historyBlock)
+}
+
+// writeOut gives all full blocks to the files. They are not synced.
+func (h *History) writeOut() error {
+	full, first := h.full(), h.firstWaiting()
+	done := 0
+	for done < len(full) {
+		block := first + uint64(done/historyBlock)
+		n, in := block/h.fileBlocks, block%h.fileBlocks
+		if n == uint64(len(h.files)) {
+			if err := h.create(n); err != nil {
+				return err
+			}
+		}
+		take := min(len(full)-done, int(h.fileBlocks-in)*historyBlock) // what follows is the next file's
+		if _, err := h.files[n].WriteAt(full[done:done+take], int64(1+in)*historyBlock); err != nil {
+			return fmt.Errorf("write %s: %w (this server must stop)", historyFiles.Name(n), err)
+		}
+		h.written += uint64(take)
+		done += take
+	}
+	h.buf = h.buf[:copy(h.buf, h.buf[done:])]
+	return nil
+}
+
+func (h *History) create(n uint64) error {
+	name := h.fs.PathJoin(h.path, historyFiles.Name(n))
+	f, err := h.fs.Create(name, vfs.WriteCategoryUnspecified)
+	if err != nil {
+		return fmt.Errorf("create %s: %w", name, err)
+	}
+	h.files = append(h.files, &historyFile{File: f})
+	body := binary.LittleEndian.AppendUint64(nil, n)
+	body = binary.LittleEndian.AppendUint64(body, h.fileBlocks)
+	head := make([]byte, historyBlock)
+	copy(head, h.dir.Header(historyMagic, body))
+	if _, err := f.WriteAt(head, 0); err != nil {
+		return fmt.Errorf("write %s: %w", name, err)
+	}
+	return nil
+}
+
+// end returns where the history ends now, for a checkpoint. Full blocks must have been written out.
+func (h *History) end() historyEnd {
+	invariant.Check(len(h.full()) == 0, "a checkpoint's history is written out")
+	return historyEnd{rows: h.rows, tail: slices.Clone(h.tail()[:h.rows%blockRows*ledger.RowSize])}
+}
+
+// last returns the file that is being written, and its length; nil: there is none.
+func (h *History) last() (f vfs.File, length int64) {
+	n := len(h.files)
+	if n == 0 {
+		return nil, 0
+	}
+	blocks := h.firstWaiting() - uint64(n-1)*h.fileBlocks
+	return h.files[n-1], int64(1+blocks) * historyBlock
+}
+
+// takeUnsynced returns what must be synced to make everything written so far durable. The caller does it, on
+// whatever goroutine.
+func (h *History) takeUnsynced() (files []vfs.File, names bool) {
+	files, names = slices.Clone(h.files[max(0, h.synced-1):]), len(h.files) > h.synced
+	h.synced = len(h.files)
+	return files, names
+}
+
+// Read copies the row at a position below Len into r.
+func (h *History) Read(position uint64, r *ledger.Row) {
+	if position >= h.rows {
+		invariant.Fail("row %d of a history of %d", position, h.rows)
+	}
+	block, in := position/blockRows, position%blockRows*ledger.RowSize
+	if err := r.Decode(h.block(block)[in : in+ledger.RowSize]); err != nil {
+		panic(&datadir.ReadError{Err: h.rowError(position, err)})
+	}
+	r.Position = position
+}
+
+// rowError explains why a row cannot be decoded. Its block has passed the checksum, so content that
+// this version does not know is another version's, and not damage.
+func (h *History) rowError(position uint64, err error) error {
+	if errors.Is(err, ledger.ErrFormat) {
+		return formatError(fmt.Sprintf("row %d of the history in %s", position, h.path), err)
+	}
+	return datadir.Damaged(h.path, "contains an invalid history row at position %d (%v)", position, err)
+}
+
+// outcomeAt returns the id of the row at a position below Len, if the row is an outcome.
+func (h *History) outcomeAt(position uint64) (ledger.TransferID, bool) {
+	in := position % blockRows * ledger.RowSize
+	return ledger.RowOutcome(h.block(position / blockRows)[in : in+ledger.RowSize])
+}
+
+// block returns a block, good until the next call of any method.
+func (h *History) block(n uint64) []byte {
+	if n == h.rows/blockRows {
+		return h.tail()
+	}
+	if first := h.firstWaiting(); n >= first {
+		return h.buf[(n-first)*historyBlock:][:historyBlock]
+	}
+	c := &h.cache[n%uint64(len(h.cache))]
+	if c.next != n+1 {
+		if c.data == nil {
+			c.data = make([]byte, historyBlock)
+		}
+		c.next = 0
+		if err := h.load(n, c.data); err != nil {
+			panic(&datadir.ReadError{Err: err})
+		}
+		c.next = n + 1
+	}
+	return c.data
+}
+
+func (h *History) load(n uint64, data []byte) error {
+	file, in := n/h.fileBlocks, n%h.fileBlocks
+	if _, err := h.files[file].ReadAt(data, int64(1+in)*historyBlock); err != nil {
+		return fmt.Errorf("read %s, block %d: %w (this server must stop)", historyFiles.Name(file), in, err)
+	}
+	le := binary.LittleEndian
+	if le.Uint64(data[trailerOffset:]) != n || le.Uint32(data[trailerOffset+8:]) != h.sum(data) {
+		return datadir.Damaged(h.fs.PathJoin(h.path, historyFiles.Name(file)), "has a wrong checksum or block number in block %d", in)
+	}
+	return nil
+}
+
+// Close closes the files. What no checkpoint has made durable is lost, and comes again from the log.
+func (h *History) Close() error {
+	var err error
+	for i := range h.files {
+		err = errors.Join(err, h.files[i].Close())
+	}
+	h.files = nil
+	return err
+}

@@ -1,0 +1,264 @@
+package store
+
+import (
+	"encoding/hex"
+	"errors"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/cockroachdb/pebble/v2/vfs"
+
+	"raftbank/internal/core/ledger"
+	"raftbank/internal/storage/datadir"
+)
+
+// indexRun is an index over a table that counts its reads.
+type indexRun struct {
+	t       *testing.T
+	table   *readCounter
+	history *History
+	options indexOptions
+	index   *Index
+	ids     []ledger.TransferID // by position
+}
+
+type readCounter struct {
+	Table
+	gets int
+}
+
+func (c *readCounter) Get(key, into []byte) ([]byte, bool, error) {
+	c.gets++
+	return c.Table.Get(key, into)
+}
+
+func newIndexRun(t *testing.T, table Table, o indexOptions) *indexRun {
+	h, err := openHistory(mustDir(t, vfs.NewMem()), "/h", historyEnd{}, Options{CacheBytes: 1 << 20})
+	must(t, err)
+	r := &indexRun{t: t, table: &readCounter{Table: table}, history: h, options: o}
+	r.index = openIndex(r.table, h, indexState{}, o)
+	t.Cleanup(func() { must(t, errors.Join(r.index.close(), table.Close(), h.Close())) })
+	return r
+}
+
+// reopen starts the index again, from a state that a checkpoint recorded.
+func (r *indexRun) reopen(s indexState) {
+	must(r.t, r.index.close())
+	r.index = openIndex(r.table, r.history, s, r.options)
+}
+
+// pay adds n new ids, as the ledger does.
+func (r *indexRun) pay(n int, kind string) {
+	r.t.Helper()
+	rng := testRNG(len(r.ids))
+	for range n {
+		id := idKinds[kind](rng, len(r.ids))
+		if at, ok := r.index.Get(id); ok {
+			r.t.Fatalf("a new id is found at %d", at)
+		}
+		row := ledger.Row{Kind: ledger.RowIntra, State: ledger.Committed, Record: ledger.Transfer{ID: id, Amount: ledger.Units(1)}.Record()}
+		r.index.Put(id, r.history.Append(&row))
+		r.ids = append(r.ids, id)
+	}
+}
+
+// check looks up every step-th id.
+func (r *indexRun) check(step int) {
+	r.t.Helper()
+	for want := 0; want < len(r.ids); want += step {
+		if at, ok := r.index.Get(r.ids[want]); !ok || at != uint64(want) {
+			r.t.Fatalf("the id of row %d is at %d, %v", want, at, ok)
+		}
+	}
+}
+
+// TestNewIDsSeldomReadTheTable counts the reads of both the apply loop and the writer, with ordered
+// and scattered ids in one index, before and after a restart.
+func TestNewIDsSeldomReadTheTable(t *testing.T) {
+	r := newIndexRun(t, NewMemoryTable(), indexOptions{Window: 1024, Layout: BucketLayout{Bits: 5, FillBits: 12}})
+	for round := range 3 {
+		r.table.gets = 0
+		for range 10 {
+			r.pay(500, "random")
+			r.pay(500, "ordered")
+		}
+		if r.table.gets > 100 {
+			t.Errorf("round %d: %d reads for 10,000 new ids", round, r.table.gets)
+		}
+		r.reopen(r.index.state)
+	}
+	r.check(7)
+}
+
+func TestOrderedIDsNeedNoFilter(t *testing.T) {
+	r := newIndexRun(t, NewMemoryTable(), indexOptions{Window: 256})
+	r.pay(3000, "counted")
+	if s := r.index.state; s.scattered != 0 || len(r.index.filter.tiers) != 0 || s.groups.indexed != s.indexed || s.indexed == 0 {
+		t.Errorf("state %+v with %d tiers", s, len(r.index.filter.tiers))
+	}
+}
+
+// TestFilterStaysWithinItsLimit fills several tiers. With less memory there are more reads, and the
+// answers are the same.
+func TestFilterStaysWithinItsLimit(t *testing.T) {
+	reads := 0
+	for _, limit := range []int64{1 << 20, 16 << 10, 1 << 10} {
+		r := newIndexRun(t, NewMemoryTable(), indexOptions{Window: 128, FilterBytes: limit, Layout: BucketLayout{Bits: 4, FillBits: 6}})
+		for range 50 {
+			r.pay(240, "random")
+			blocks := 0
+			for _, p := range slices.Concat(r.index.filter.tiers...) {
+				blocks += len(p.blocks)
+			}
+			if blocks != r.index.filter.usedBlocks || int64(blocks*blockBytes) > limit {
+				t.Fatalf("limit %d: %d blocks are allocated, %d counted", limit, blocks, r.index.filter.usedBlocks)
+			}
+		}
+		if r.table.gets <= reads || len(r.index.filter.tiers) != 3 {
+			t.Errorf("limit %d: %d reads after %d with more memory; %d tiers", limit, r.table.gets, reads, len(r.index.filter.tiers))
+		}
+		if limit == 16<<10 && r.table.gets > len(r.ids)/6 {
+			t.Errorf("%d reads for %d ids, although the filter has 9 bits for each", r.table.gets, len(r.ids))
+		}
+		reads = r.table.gets
+		r.check(5)
+	}
+}
+
+// TestRepeatedRunsAreWrittenOnce restarts from one checkpoint again and again, like a crashing server.
+func TestRepeatedRunsAreWrittenOnce(t *testing.T) {
+	table := NewMemoryTable()
+	r := newIndexRun(t, table, indexOptions{Window: 16, Place: 1, Places: 3, Layout: smallBuckets})
+	r.pay(100, "random")
+	checkpoint := r.index.state
+	r.pay(200, "random")
+	for range 3 {
+		r.reopen(checkpoint)
+		r.check(1)
+	}
+	entries := 0
+	must(t, table.Scan([]byte{bucketPrefix}, []byte{bucketPrefix + 1}, func(_, value []byte) error {
+		entries += len(value) / entryBytes
+		return nil
+	}))
+	if uint64(entries) != r.index.state.indexed {
+		t.Errorf("the buckets have %d entries for %d ids", entries, r.index.state.indexed)
+	}
+}
+
+// TestOtherRunAtTheSamePosition gives rows behind the checkpoint other ids than they had before the
+// crash. The receipts of the lost runs must not be taken for those of the new ones.
+func TestOtherRunAtTheSamePosition(t *testing.T) {
+	table := NewMemoryTable()
+	o := indexOptions{Window: 16, Layout: smallBuckets}
+	lost := newIndexRun(t, table, o)
+	lost.pay(100, "random")
+	r := newIndexRun(t, table, o)
+	r.pay(1, "random")
+	r.pay(99, "random") // from another seed
+	r.check(1)
+	for _, id := range lost.ids[1:] {
+		if at, ok := r.index.Get(id); ok {
+			t.Fatalf("an id of a lost row is found at %d", at)
+		}
+	}
+}
+
+// TestBucketsSurviveCompaction also checks the name of the merge operator, without which 0.2.0
+// could not open the database.
+func TestBucketsSurviveCompaction(t *testing.T) {
+	mem := vfs.NewMem()
+	table, err := OpenPebble(mem, "/i", PebbleOptions{})
+	must(t, err)
+	r := newIndexRun(t, table, indexOptions{Window: 64, Layout: BucketLayout{Bits: 6, FillBits: 4}})
+	for range 3 {
+		r.pay(700, "random")
+		must(t, table.(*pebbleTable).db.Compact(t.Context(), []byte{0}, []byte{0xff}, false))
+		r.reopen(r.index.state)
+		r.check(3)
+	}
+	r.options.Aside = true // several goroutines load the filter
+	x := openIndex(table, r.history, r.index.state, r.options)
+	if at, ok := x.Get(r.ids[5]); !ok || at != 5 || slices.ContainsFunc(x.filter.tiers[0], func(p partition) bool { return !p.loaded }) {
+		t.Errorf("after a start, an id is at %d, %v, or the first tier is not loaded", at, ok)
+	}
+	must(t, x.close())
+	if name := table.(*pebbleTable).options.Merger.Name; name != "pebble.concatenate" {
+		t.Errorf("the merge operator is named %q", name)
+	}
+}
+
+// TestCheckpointKeysSortBeforeIDs keeps the files of checkpoints from overlapping those of ids, which
+// Pebble would then have to rewrite after every few checkpoints.
+func TestCheckpointKeysSortBeforeIDs(t *testing.T) {
+	r := newStoreRun(t, vfs.NewMem(), NewMemoryTable(), 1)
+	r.start()
+	for r.job == nil {
+		must(t, r.step())
+	}
+	for _, p := range r.job.batch {
+		if p.Key[0] >= min(indexPrefix, bucketPrefix) {
+			t.Errorf("a checkpoint writes the key %q", p.Key)
+		}
+	}
+}
+
+func TestSortByBucket(t *testing.T) {
+	rng := testRNG(1)
+	from := make([]hashedID, 3000)
+	for i := range from {
+		from[i] = hashedID{hash: rng.Uint64() >> rng.IntN(20), position: uint64(i)}
+	}
+	for _, bits := range []int{1, 14, 16, 22} {
+		got, want := make([]hashedID, len(from)), slices.Clone(from)
+		sortByBucket(got, from, bits)
+		slices.SortStableFunc(want, func(a, b hashedID) int { return int(a.hash>>(64-bits)) - int(b.hash>>(64-bits)) })
+		if !slices.Equal(got, want) {
+			t.Errorf("%d bits: the ids are out of order", bits)
+		}
+	}
+}
+
+// TestBucketFormat spells out what is stored. If the hash changed, stored ids would not be found.
+func TestBucketFormat(t *testing.T) {
+	table := NewMemoryTable()
+	r := newIndexRun(t, table, indexOptions{Window: 2})
+	r.pay(3, "random")
+	var got []string
+	must(t, table.Scan(nil, []byte{0xff}, func(key, value []byte) error {
+		got = append(got, hex.EncodeToString(key)+"="+hex.EncodeToString(value))
+		return nil
+	}))
+	got = append(got, hex.EncodeToString(r.index.state.appendTo(nil, 3)))
+	want := []string{
+		"6a000000055f=0000000000dcb153",
+		"6a000000280e=0100000000f7518a",
+		"6a00ffffffff0000000000000000000000022b056767ae4b784e=",
+		"010e0c0200000000000000020000000000000000",
+	}
+	if !slices.Equal(got, want) {
+		t.Errorf("got\n%s", strings.Join(got, "\n"))
+	}
+}
+
+func TestTruncatedBucketIsDamage(t *testing.T) {
+	table := NewMemoryTable()
+	r := newIndexRun(t, table, indexOptions{Window: 4, Layout: smallBuckets})
+	r.pay(20, "random")
+	key := bucketKey(nil, 0, smallBuckets.bucket(0, r.index.bucket.of(&r.ids[0])))
+	must(t, table.Append(func(yield func(key, value []byte) bool) { yield(key, []byte{1}) }))
+	for name, read := range map[string]func(){
+		"lookup": func() { r.index.Get(r.ids[0]) },
+		"start":  func() { openIndex(table, r.history, r.index.state, r.options) },
+	} {
+		var err error
+		func() {
+			defer catchReadError(&err)
+			read()
+		}()
+		if !errors.Is(err, datadir.ErrDamaged) {
+			t.Errorf("%s: %v", name, err)
+		}
+	}
+}

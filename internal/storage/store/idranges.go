@@ -1,0 +1,137 @@
+package store
+
+import (
+	"encoding/binary"
+	"errors"
+	"slices"
+	"sort"
+
+	"raftbank/internal/core/ledger"
+	"raftbank/internal/storage/datadir"
+)
+
+// maxRanges bounds an idRanges.
+const maxRanges = 64
+
+// idRange is a run of ids, ends included.
+type idRange struct {
+	lo, hi ledger.TransferID
+}
+
+// idRanges is a superset of a set of ids, as few disjoint ranges: what lies in none of them is surely not in the
+// set. It keeps the widest gaps, so that ids ordered by time cost nothing even if some client's clock is
+// years ahead: its ids get a range of their own.
+type idRanges struct {
+	ranges []idRange // ascending
+	// narrowest is the width of the narrowest gap between two ranges once there are maxRanges.
+	narrowest uint64
+}
+
+// high is the part of an id by which gaps are measured.
+func high(id *ledger.TransferID) uint64 { return binary.BigEndian.Uint64(id[:8]) }
+
+func less(a, b *ledger.TransferID) bool {
+	if x, y := high(a), high(b); x != y {
+		return x < y
+	}
+	return binary.BigEndian.Uint64(a[8:]) < binary.BigEndian.Uint64(b[8:])
+}
+
+// clone returns a copy that shares nothing.
+func (x *idRanges) clone() idRanges {
+	return idRanges{ranges: slices.Clone(x.ranges), narrowest: x.narrowest}
+}
+
+// place returns the first range that does not end before id.
+func (x *idRanges) place(id *ledger.TransferID) int {
+	if n := len(x.ranges); n == 0 || less(&x.ranges[n-1].hi, id) {
+		return n // as mostly, if ids are ordered by time
+	}
+	return sort.Search(len(x.ranges), func(i int) bool { return !less(&x.ranges[i].hi, id) })
+}
+
+// mayHoldAny reports whether the set may hold an id from lo to hi.
+func (x *idRanges) mayHoldAny(lo, hi *ledger.TransferID) bool {
+	i := x.place(lo)
+	return i < len(x.ranges) && !less(hi, &x.ranges[i].lo)
+}
+
+// cover puts all ids from lo to hi into the set.
+func (x *idRanges) cover(lo, hi ledger.TransferID) {
+	from := x.place(&lo)
+	to := from
+	for to < len(x.ranges) && !less(&hi, &x.ranges[to].lo) {
+		to++
+	}
+	if from < to { // the ranges between are taken in
+		if less(&x.ranges[from].lo, &lo) {
+			lo = x.ranges[from].lo
+		}
+		if less(&hi, &x.ranges[to-1].hi) {
+			hi = x.ranges[to-1].hi
+		}
+	} else if from > 0 && len(x.ranges) == maxRanges && high(&lo)-high(&x.ranges[from-1].hi) <= x.narrowest {
+		// No two ranges are nearer to each other than this one is to the range before it.
+		x.ranges[from-1].hi = hi
+		if from < maxRanges {
+			x.narrowest = min(x.narrowest, x.gap(from))
+		}
+		return
+	}
+	x.ranges = slices.Replace(x.ranges, from, to, idRange{lo, hi})
+	x.merge()
+}
+
+// gap returns the width of the gap before range i.
+func (x *idRanges) gap(i int) uint64 { return high(&x.ranges[i].lo) - high(&x.ranges[i-1].hi) }
+
+// merge joins two ranges if there is one too many, and measures the gaps.
+func (x *idRanges) merge() {
+	if len(x.ranges) < maxRanges {
+		return
+	}
+	at := 1
+	for i := range x.ranges[1:] {
+		if x.gap(i+1) < x.gap(at) {
+			at = i + 1
+		}
+	}
+	x.narrowest = x.gap(at)
+	if len(x.ranges) > maxRanges {
+		x.ranges[at-1].hi = x.ranges[at].hi
+		x.ranges = slices.Delete(x.ranges, at, at+1)
+		x.merge()
+	}
+}
+
+// appendTo encodes number of ranges 1, ranges.
+func (x *idRanges) appendTo(b []byte) []byte {
+	b = append(b, byte(len(x.ranges)))
+	for i := range x.ranges {
+		b = append(append(b, x.ranges[i].lo[:]...), x.ranges[i].hi[:]...)
+	}
+	return b
+}
+
+var errRanges = errors.New("invalid id ranges")
+
+// decodeRanges reads what appendTo wrote.
+func decodeRanges(r *datadir.Fields) (x idRanges, err error) {
+	n := int(r.Byte())
+	if n > maxRanges {
+		return x, errRanges
+	}
+	for i := range n {
+		raw := r.Bytes(32)
+		if raw == nil {
+			return x, errRanges
+		}
+		v := idRange{lo: ledger.TransferID(raw[:16]), hi: ledger.TransferID(raw[16:])}
+		if less(&v.hi, &v.lo) || i > 0 && !less(&x.ranges[i-1].hi, &v.lo) {
+			return x, errRanges
+		}
+		x.ranges = append(x.ranges, v)
+	}
+	x.merge()
+	return x, nil
+}

@@ -1,0 +1,130 @@
+package store
+
+import (
+	"encoding/binary"
+	"errors"
+
+	"raftbank/internal/core/ledger"
+	"raftbank/internal/storage/datadir"
+)
+
+// indexStateKey holds the indexState that belongs to the checkpoint. It is written in the same batch.
+var indexStateKey = []byte("checkpoint-index")
+
+// indexStateVersion is the first byte of an encoded indexState.
+const indexStateVersion = 1
+
+// maxAdoptedWidth is the part of all possible ids, as a sum of differences between high halves, that
+// the ranges of 0.2.0 may span without the index being rebuilt: 1/256.
+const maxAdoptedWidth = 1 << 56
+
+// indexState says which of the table's ids count. The table may hold more, from before a crash.
+type indexState struct {
+	// indexed is the position of the first row whose id may be missing from the table.
+	indexed uint64
+	// ordered contains every id before indexed that is not in a bucket. Those ids are in groups.
+	ordered idRanges
+	// scattered is the number of ids in buckets.
+	scattered uint64
+	layout    BucketLayout // zero until the index has been opened
+
+	groups groupState
+}
+
+// groupState is the index as 0.2.0 sees it. That version knows only groups, and keeping its view
+// true is what makes a rollback safe: it reads the ids from indexed on out of the history again.
+type groupState struct {
+	// indexed is the position of the first row whose id may not be in a group.
+	indexed uint64
+	// ranges contains, together with indexState.ordered, every id in a group that counts. Such a
+	// group must be read before it is written.
+	ranges idRanges
+}
+
+// groupsAt returns what a checkpoint with that many rows records for 0.2.0.
+func (s *indexState) groupsAt(rows uint64) groupState {
+	g := groupState{indexed: min(rows, s.groups.indexed), ranges: s.groups.ranges.clone()}
+	for _, r := range s.ordered.ranges {
+		g.ranges.cover(r.lo, r.hi)
+	}
+	return g
+}
+
+// adoptGroups returns the state of an index that only 0.2.0 has written. If it put scattered ids
+// into groups, its ranges are so wide that every new id would have to be looked up there. Then all
+// ids are read from the history again, and the scattered ones are put into buckets.
+func adoptGroups(g groupState) indexState {
+	width := uint64(0)
+	for i := range g.ranges.ranges {
+		width += high(&g.ranges.ranges[i].hi) - high(&g.ranges.ranges[i].lo)
+	}
+	if width > maxAdoptedWidth {
+		return indexState{groups: g}
+	}
+	return indexState{indexed: g.indexed, ordered: g.ranges.clone(), groups: g}
+}
+
+// appendTo encodes the state, without groups, for a checkpoint with that many rows: version 1, the
+// layout 2, indexed 8, scattered 8, the ranges.
+func (s *indexState) appendTo(b []byte, rows uint64) []byte {
+	b = append(b, indexStateVersion, s.layout.Bits, s.layout.FillBits)
+	b = binary.LittleEndian.AppendUint64(b, s.plantedIndexed(rows))
+	b = binary.LittleEndian.AppendUint64(b, s.scattered)
+	return s.ordered.appendTo(b)
+}
+
+var errIndexState = errors.New("invalid state of the id index")
+
+// decodeIndexState reads what appendTo wrote, which must be all that is left in r.
+func decodeIndexState(r *datadir.Fields, g groupState) (indexState, error) {
+	s := indexState{groups: g}
+	version := r.Byte()
+	s.layout.Bits, s.layout.FillBits = r.Byte(), r.Byte()
+	s.indexed, s.scattered = r.Uint64(), r.Uint64()
+	var err error
+	s.ordered, err = decodeRanges(r)
+	if err != nil || !r.Complete() || version != indexStateVersion || !s.layout.valid() || s.scattered >= 1<<positionBits {
+		return indexState{}, errIndexState
+	}
+	return s, nil
+}
+
+// checkpointSum returns the checksum at the end of a checkpoint's value.
+func checkpointSum(checkpoint []byte) uint32 {
+	return binary.LittleEndian.Uint32(checkpoint[len(checkpoint)-4:])
+}
+
+// setCheckpoint adds a checkpoint to a batch, with the state of the index. The value of that state is
+// the checksum of the checkpoint 4, indexState.appendTo, and a CRC32C of both 4.
+func (s *Store) setCheckpoint(b *Batch, c Checkpoint, tail, head []byte) {
+	checkpoint := s.encode(c, tail, head)
+	state := s.index.state.appendTo(binary.LittleEndian.AppendUint32(nil, checkpointSum(checkpoint)), c.Rows)
+	b.Set(indexStateKey, binary.LittleEndian.AppendUint32(state, datadir.Checksum(0, state)))
+	b.Set(checkpointKey, checkpoint)
+}
+
+// readIndexState returns the state of the index for the table's checkpoint.
+func (s *Store) readIndexState(v *checkpointValue) (indexState, error) {
+	b, ok, err := s.table.Get(indexStateKey, nil)
+	if err != nil || !ok {
+		return adoptGroups(v.groups), err
+	}
+	n := len(b) - 4
+	if n < 4 || datadir.Checksum(0, b[:n]) != binary.LittleEndian.Uint32(b[n:]) {
+		return indexState{}, datadir.Damaged(s.path, "contains a state of the id index that does not match its checksum")
+	}
+	if n > 4 && b[4] > indexStateVersion {
+		return indexState{}, formatError(s.path, ledger.FormatError{What: "id index", Version: uint32(b[4]), Oldest: 1, Newest: indexStateVersion})
+	}
+	r := datadir.FieldsOf(b[4:n])
+	state, err := decodeIndexState(&r, v.groups)
+	if binary.LittleEndian.Uint32(b) != v.sum {
+		// 0.2.0 wrote the checkpoint after a rollback. The buckets are as they were left, and the
+		// groups hold what that version says.
+		state.indexed = min(state.indexed, v.groups.indexed)
+	}
+	if err != nil || state.indexed > v.at.Rows {
+		return indexState{}, datadir.Damaged(s.path, "contains a state of the id index that cannot be decoded")
+	}
+	return state, nil
+}

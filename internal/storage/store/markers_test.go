@@ -1,0 +1,129 @@
+package store
+
+import (
+	"errors"
+	"strings"
+	"sync/atomic"
+	"syscall"
+	"testing"
+
+	"github.com/cockroachdb/pebble/v2/vfs"
+	"github.com/cockroachdb/pebble/v2/vfs/atomicfs"
+
+	"raftbank/internal/storage/datadir"
+)
+
+// unsyncedFS refuses the n-th sync of a directory, and those after it.
+type unsyncedFS struct {
+	vfs.FS
+	dir  string
+	left atomic.Int64
+}
+
+func (u *unsyncedFS) OpenDir(name string) (vfs.File, error) {
+	f, err := u.FS.OpenDir(name)
+	if name == u.dir {
+		f = unsyncedDir{f, u}
+	}
+	return f, err
+}
+
+type unsyncedDir struct {
+	vfs.File
+	fs *unsyncedFS
+}
+
+func (d unsyncedDir) Sync() error {
+	if d.fs.left.Add(-1) <= 0 {
+		return syscall.EIO
+	}
+	return d.File.Sync()
+}
+
+// TestDirectoryOfATableCannotBeSynced refuses every sync of a table's directory in turn, whoever wants it: pebble's
+// opening, a marker, a flush, a run. The call that needs it returns with the cause, and nothing panics.
+func TestDirectoryOfATableCannotBeSynced(t *testing.T) {
+	refused := 0
+	for n := int64(1); ; n++ {
+		fs := &unsyncedFS{FS: vfs.NewMem(), dir: "/t"}
+		fs.left.Store(n)
+		err := useTable(fs)
+		if fs.left.Load() > 0 {
+			must(t, err)
+			break
+		}
+		if refused++; !errors.Is(err, syscall.EIO) || errors.Is(err, datadir.ErrDamaged) || !strings.Contains(err.Error(), "/t") {
+			t.Errorf("sync %d: %v", n, err)
+		}
+	}
+	if refused < 6 {
+		t.Errorf("only %d syncs", refused)
+	}
+}
+
+// useTable opens a table twice, and writes to it.
+func useTable(fs vfs.FS) error {
+	for range 2 {
+		table, err := OpenPebble(fs, "/t", PebbleOptions{})
+		if err != nil {
+			return err
+		}
+		err = errors.Join(table.Apply(bigBatch(1)), table.Flush(), table.Ingest(oneRun), table.Health(), table.Close())
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// TestMarkerCannotBeSynced moves a marker as pebble does when it begins a new MANIFEST.
+func TestMarkerCannotBeSynced(t *testing.T) {
+	fs := &unsyncedFS{FS: vfs.NewMem(), dir: "/t"}
+	fs.left.Store(2) // the first is that of what is before the marker
+	must(t, fs.MkdirAll("/t", 0o755))
+	p := &pebbleTable{path: "/t", failure: newPebbleFailure("/t")}
+	marker, _, err := atomicfs.LocateMarker(markersFS{fs, p.failure}, "/t", "manifest")
+	must(t, err)
+	if err := p.call("test", func() error { return marker.Move("MANIFEST-000001") }); !errors.Is(err, syscall.EIO) || !errors.Is(p.Health(), syscall.EIO) {
+		t.Error(err)
+	}
+}
+
+// TestMarkersAreNeverLost follows the order of a table's names: what a marker follows is synced before it is created, and a
+// marker is removed only once the one that follows it is.
+func TestMarkersAreNeverLost(t *testing.T) {
+	var unsynced []string // names that were created since the last sync
+	created, removed := 0, 0
+	fs := &imagesFS{FS: vfs.NewMem()}
+	fs.before = func(op, name string) {
+		marker := strings.HasPrefix(name, "/t/marker.")
+		switch {
+		case op == "sync" && name == "/t":
+			unsynced = nil
+			return
+		case marker && op == "create":
+			created++
+		case marker && op == "remove":
+			removed++
+		case op == "create" || op == "rename" || op == "link":
+			unsynced = append(unsynced, name)
+			return
+		default:
+			return
+		}
+		for _, other := range unsynced {
+			if op == "create" && strings.Contains(other, "MANIFEST") || op == "remove" && strings.HasPrefix(other, "/t/marker.") {
+				t.Errorf("%s %s while %s is not durable", op, name, other)
+			}
+		}
+		if op == "create" {
+			unsynced = append(unsynced, name)
+		}
+	}
+	for range 3 {
+		must(t, useTable(fs))
+	}
+	if created < 6 || removed < 5 {
+		t.Errorf("%d markers were created and %d removed", created, removed)
+	}
+}

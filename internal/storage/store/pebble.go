@@ -1,0 +1,325 @@
+package store
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"runtime"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/cockroachdb/pebble/v2"
+	"github.com/cockroachdb/pebble/v2/bloom"
+	"github.com/cockroachdb/pebble/v2/objstorage/objstorageprovider"
+	"github.com/cockroachdb/pebble/v2/sstable"
+	"github.com/cockroachdb/pebble/v2/vfs"
+
+	"raftbank/internal/core/ledger"
+	"raftbank/internal/storage/datadir"
+)
+
+// Default sizes in bytes of a pebble table's memory.
+const (
+	defaultMemTableBytes   = 4 << 20
+	defaultTableCacheBytes = 32 << 20
+	// runBytesPerSync is after how much of a run the kernel is told to write it: the sync at its end must not be long,
+	// since the log's wait for the same disk.
+	runBytesPerSync = 512 << 10
+	// runYield is how many keys of a run are written before others may use the processor.
+	runYield = 512
+	runName  = "run.tmp"
+	// failureGrace is how long a call may go on once something has failed: it may wait for what never succeeds.
+	failureGrace = 2 * time.Second
+)
+
+// PebbleOptions bound the memory of a table on disk. Zero fields take the defaults.
+type PebbleOptions struct {
+	MemTableBytes int64 // of one memtable, of checkpoints alone; up to four exist. Default 4 MiB
+	CacheBytes    int64 // of blocks and filters. Default 32 MiB
+}
+
+// pebbleTable is a Table in a pebble database without its write-ahead log: the raft log is ours already.
+//
+// What pebble's own goroutines cannot write they try again for ever, and writers wait meanwhile. So whatever may wait for them
+// goes through call, which gives up soon after the first failure.
+type pebbleTable struct {
+	db      *pebble.DB
+	options *pebble.Options
+	path    string
+	run     string // the file of a run in the making
+	failure *pebbleFailure
+	grace   time.Duration // failureGrace
+
+	use    sync.RWMutex // read-locked by calls, also of callers that have given up
+	closed bool         // guarded by use
+}
+
+// OpenPebble opens or makes a table in a directory of its own. Errors: those of the disk, and datadir.ErrDamaged.
+func OpenPebble(fsys vfs.FS, path string, o PebbleOptions) (Table, error) {
+	if o.MemTableBytes == 0 {
+		o.MemTableBytes = defaultMemTableBytes
+	}
+	if o.CacheBytes == 0 {
+		o.CacheBytes = defaultTableCacheBytes
+	}
+	if err := datadir.MakeDir(fsys, path); err != nil {
+		return nil, err
+	}
+	if err := checkPebbleNames(fsys, path); err != nil {
+		return nil, err
+	}
+	t := &pebbleTable{path: path, run: fsys.PathJoin(path, runName), failure: newPebbleFailure(path), grace: failureGrace}
+	t.options = pebbleOptions(fsys, o, t.failure)
+	err := t.call("open id index", func() (err error) {
+		t.db, err = pebble.Open(path, t.options)
+		return openError(path, err)
+	})
+	if err != nil {
+		return nil, err
+	}
+	return t, nil
+}
+
+func pebbleOptions(fsys vfs.FS, o PebbleOptions, failure *pebbleFailure) *pebble.Options {
+	options := &pebble.Options{
+		FS: markersFS{fsys, failure}, CacheSize: o.CacheBytes, DisableWAL: true, Logger: failure,
+		MemTableSize: uint64(o.MemTableBytes), MemTableStopWritesThreshold: 4,
+		L0CompactionThreshold: 16, L0StopWritesThreshold: 40,
+		Merger:             newMerger(),
+		MaxOpenFiles:       200,
+		FormatMajorVersion: pebbleFormats[ledger.LevelFirst], // a table that has a higher one keeps it
+		EventListener: &pebble.EventListener{
+			BackgroundError: func(err error) { failure.note(pebbleError(failure.path, "flush or compact id index", err)) },
+			DataCorruption:  func(info pebble.DataCorruptionInfo) { failure.note(damagedTable(info.Path, info.Details)) },
+		},
+	}
+	for i := range options.Levels {
+		// A new id that lies among old ones is a miss: the filter spares reading a block for it.
+		options.Levels[i].FilterPolicy = bloom.FilterPolicy(10)
+	}
+	// Loading the id filter scans every bucket, which must not trigger compactions.
+	options.Experimental.ReadSamplingMultiplier = -1
+	// Ids do not compress.
+	options.ApplyCompressionSettings(func() pebble.DBCompressionSettings { return pebble.DBCompressionNone })
+	return options
+}
+
+// call runs what may wait for pebble's own goroutines, unless something has failed already.
+func (t *pebbleTable) call(doing string, f func() error) error {
+	if err := t.Health(); err != nil {
+		return err
+	}
+	return t.await(doing, func() error {
+		t.use.RLock()
+		defer t.use.RUnlock()
+		if t.closed {
+			return pebble.ErrClosed
+		}
+		return f()
+	})
+}
+
+// await returns once f has ended, or has not ended soon after a failure.
+func (t *pebbleTable) await(doing string, f func() error) error {
+	done := make(chan error, 1)
+	go func() { done <- f() }()
+	select {
+	case err := <-done:
+		return pebbleError(t.path, doing, err)
+	case <-t.failure.seen:
+	}
+	select {
+	case err := <-done:
+		return pebbleError(t.path, doing, err)
+	case <-t.failure.fatal:
+	case <-time.After(t.grace):
+	}
+	return t.Health()
+}
+
+// Health implements Table.
+func (t *pebbleTable) Health() error { return t.failure.get() }
+
+// Get implements Table. It waits for none of pebble's goroutines.
+func (t *pebbleTable) Get(key, into []byte) ([]byte, bool, error) { return t.get(t.db, key, into) }
+
+func (t *pebbleTable) get(r pebble.Reader, key, into []byte) ([]byte, bool, error) {
+	v, closer, err := r.Get(key)
+	if errors.Is(err, pebble.ErrNotFound) {
+		return into, false, nil
+	}
+	if err != nil {
+		return into, false, pebbleError(t.path, "read id index", err)
+	}
+	into = append(into, v...)
+	return into, true, closer.Close()
+}
+
+// Scan implements Table. It waits for none of pebble's goroutines.
+func (t *pebbleTable) Scan(from, to []byte, each func(key, value []byte) error) error {
+	it, err := t.db.NewIter(&pebble.IterOptions{LowerBound: from, UpperBound: to})
+	if err != nil {
+		return pebbleError(t.path, "read id index", err)
+	}
+	for ok := it.First(); ok && err == nil; ok = it.Next() {
+		var value []byte
+		if value, err = it.ValueAndErr(); err == nil {
+			err = each(it.Key(), value)
+		}
+	}
+	return pebbleError(t.path, "read id index", cmp.Or(it.Close(), err))
+}
+
+// pebbleView is a pebble table as it was.
+type pebbleView struct {
+	table    *pebbleTable
+	snapshot *pebble.Snapshot
+}
+
+// View implements Table.
+func (t *pebbleTable) View() (View, error) {
+	made := make(chan *pebble.Snapshot, 1)
+	if err := t.call("take a snapshot of the id index", func() error { made <- t.db.NewSnapshot(); return nil }); err != nil {
+		return nil, err
+	}
+	return pebbleView{t, <-made}, nil
+}
+
+// Get implements View.
+func (v pebbleView) Get(key, into []byte) ([]byte, bool, error) {
+	return v.table.get(v.snapshot, key, into)
+}
+
+// Close implements View.
+func (v pebbleView) Close() error {
+	return v.table.await("close a snapshot of the id index", v.snapshot.Close)
+}
+
+// Apply implements Table.
+func (t *pebbleTable) Apply(b Batch) error {
+	return t.call("write id index", func() error {
+		batch := t.db.NewBatch()
+		for _, p := range b {
+			if err := batch.Set(p.Key, p.Value, nil); err != nil {
+				return errors.Join(err, batch.Close())
+			}
+		}
+		return errors.Join(batch.Commit(pebble.NoSync), batch.Close())
+	})
+}
+
+// Ingest implements Table. One run is written at a time.
+func (t *pebbleTable) Ingest(r Run) error { return t.ingest(r, (*sstable.Writer).Set) }
+
+// Append implements Table.
+func (t *pebbleTable) Append(r Run) error { return t.ingest(r, (*sstable.Writer).Merge) }
+
+// addFunc adds a key with its value to a sorted table.
+type addFunc func(w *sstable.Writer, key, value []byte) error
+
+func (t *pebbleTable) ingest(r Run, add addFunc) error {
+	if err := t.Health(); err != nil {
+		return err
+	}
+	if err := t.writeRun(r, add); err != nil { // a file of our own, from the beginning: nothing is damaged
+		return stoppingError(t.path, "write a sorted run for the id index", err)
+	}
+	// Ingest removes the file's first name.
+	return t.call("ingest a sorted run into the id index", func() error { return t.db.Ingest(context.Background(), []string{t.run}) })
+}
+
+// writeRun makes a sorted table of a run, and syncs it.
+func (t *pebbleTable) writeRun(r Run, add addFunc) error {
+	f, err := t.options.FS.Create(t.run, vfs.WriteCategoryUnspecified)
+	if err != nil {
+		return err
+	}
+	f = vfs.NewSyncingFile(f, vfs.SyncingFileOptions{BytesPerSync: runBytesPerSync})
+	w := sstable.NewWriter(objstorageprovider.NewFileWritable(f), t.options.MakeWriterOptions(0, t.db.TableFormat()))
+	n := 0
+	for key, value := range r {
+		if err := add(w, key, value); err != nil {
+			return errors.Join(err, w.Close())
+		}
+		if n++; n%runYield == 0 {
+			runtime.Gosched()
+		}
+	}
+	return w.Close()
+}
+
+// Flush implements Table.
+func (t *pebbleTable) Flush() error { return t.call("flush id index", t.db.Flush) }
+
+// Close implements Table. What still waits after a failure is left to the end of the process, and pebble open: a write that goes on must
+// not find it closed.
+func (t *pebbleTable) Close() error {
+	return t.await("close id index", func() error {
+		t.use.Lock()
+		defer t.use.Unlock()
+		t.closed = true
+		return t.db.Close()
+	})
+}
+
+// markersFS makes names durable in their order: pebble creates a manifest and then the marker that points to it, and makes both names
+// durable together. A file system that keeps the second and not the first would leave a table that cannot be opened. Pebble also removes
+// the marker before a new one without a sync between.
+//
+// A directory that cannot be synced is the end, noted as a failure: pebble's markers panic at it, on whatever goroutine.
+type markersFS struct {
+	vfs.FS
+	failure *pebbleFailure
+}
+
+// Create implements vfs.FS.
+func (f markersFS) Create(name string, c vfs.DiskWriteCategory) (vfs.File, error) {
+	if err := f.syncBefore(name); err != nil {
+		return nil, err
+	}
+	return f.FS.Create(name, c)
+}
+
+// Remove implements vfs.FS.
+func (f markersFS) Remove(name string) error {
+	if err := f.syncBefore(name); err != nil {
+		return err
+	}
+	return f.FS.Remove(name)
+}
+
+func (f markersFS) syncBefore(name string) error {
+	if !strings.HasPrefix(f.PathBase(name), "marker.") {
+		return nil
+	}
+	return datadir.SyncDir(f, f.PathDir(name))
+}
+
+// OpenDir implements vfs.FS.
+func (f markersFS) OpenDir(name string) (vfs.File, error) {
+	d, err := f.FS.OpenDir(name)
+	if err != nil {
+		return nil, err
+	}
+	return markersDir{d, name, f.failure}, nil
+}
+
+// Unwrap implements vfs.FS.
+func (f markersFS) Unwrap() vfs.FS { return f.FS }
+
+// markersDir is a directory whose Sync returns only if it has succeeded.
+type markersDir struct {
+	vfs.File
+	path    string
+	failure *pebbleFailure
+}
+
+// Sync implements vfs.File.
+func (d markersDir) Sync() error {
+	if err := d.File.Sync(); err != nil {
+		d.failure.Fatalf("%s", fmt.Errorf("sync directory %s: %w", d.path, err))
+	}
+	return nil
+}

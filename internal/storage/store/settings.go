@@ -1,0 +1,102 @@
+package store
+
+import (
+	"cmp"
+	"encoding/binary"
+	"maps"
+	"slices"
+
+	"raftbank/internal/core/ledger"
+	"raftbank/internal/planted"
+	"raftbank/internal/storage/datadir"
+)
+
+// scanRowsPerTick is how much history a tick searches for changes of settings: 1 MiB.
+const scanRowsPerTick = 8192
+
+// settingsPrefix begins the keys of the settings index. Earlier releases never read these keys.
+//
+// It sorts before the ids, like every key of a checkpoint. Otherwise each checkpoint's file would span
+// all ids, and Pebble would rewrite them when it compacts that file.
+const settingsPrefix = 'b'
+
+// settingsScannedKey has the number of rows whose changes of settings are all in the table.
+var settingsScannedKey = []byte{settingsPrefix}
+
+// settingsIndex is the ledger.SettingsIndex of a store. New entries reach the table with the next
+// checkpoint; after a crash, replaying the log adds them again.
+//
+// Rows that this store did not apply itself, because an earlier release wrote them or because they
+// came with another replica's checkpoint, are scanned once in the background.
+type settingsIndex struct {
+	table Table
+	path  string
+	// unsaved is not in the table yet, and saving is on its way there.
+	unsaved, saving map[ledger.SettingsKey]uint64
+	// The rows from next up to end have yet to be scanned.
+	next, end uint64
+	err       error // the first failure to read the table
+}
+
+// open attaches the index to a state that was just restored.
+func (x *settingsIndex) open(table Table, path string, state *ledger.State) error {
+	*x = settingsIndex{table: table, path: path, unsaved: map[ledger.SettingsKey]uint64{}}
+	state.UseSettingsIndex(x)
+	if state.SettingsChanged() && !planted.On(planted.SettingsUnscanned) {
+		x.next, _ = x.number(settingsScannedKey)
+		x.end = state.RowCount()
+	}
+	return x.err
+}
+
+func settingsKey(k ledger.SettingsKey) []byte {
+	return binary.BigEndian.AppendUint32(binary.BigEndian.AppendUint64([]byte{settingsPrefix}, uint64(k.Account)), k.Version)
+}
+
+// number reads a value of the table. A failure stops the server by way of Store.Health.
+func (x *settingsIndex) number(key []byte) (uint64, bool) {
+	value, ok, err := x.table.Get(key, nil)
+	if err == nil && ok && len(value) != 8 {
+		err = datadir.Damaged(x.path, "contains an invalid entry in the index of account settings")
+	}
+	if x.err = cmp.Or(x.err, err); err != nil || !ok {
+		return 0, false
+	}
+	return binary.LittleEndian.Uint64(value), true
+}
+
+// Get implements ledger.SettingsIndex.
+func (x *settingsIndex) Get(k ledger.SettingsKey) (uint64, bool) {
+	if position, ok := x.unsaved[k]; ok {
+		return position, true
+	}
+	if position, ok := x.saving[k]; ok {
+		return position, true
+	}
+	return x.number(settingsKey(k))
+}
+
+// Put implements ledger.SettingsIndex.
+func (x *settingsIndex) Put(k ledger.SettingsKey, position uint64) { x.unsaved[k] = position }
+
+// save adds the new entries to the batch of a checkpoint that has a number of rows.
+func (x *settingsIndex) save(b *Batch, rows uint64) {
+	x.saving, x.unsaved = x.unsaved, map[ledger.SettingsKey]uint64{}
+	for _, k := range slices.SortedFunc(maps.Keys(x.saving), func(a, b ledger.SettingsKey) int { return cmp.Compare(x.saving[a], x.saving[b]) }) {
+		b.Set(settingsKey(k), binary.LittleEndian.AppendUint64(nil, x.saving[k]))
+	}
+	if x.next < x.end {
+		rows = x.next
+	}
+	b.Set(settingsScannedKey, binary.LittleEndian.AppendUint64(nil, rows))
+}
+
+// Tick scans a part of the history that the index of account settings lacks, if there is one. It
+// must be called after State, and fails like History.Read.
+func (s *Store) Tick() {
+	if x := &s.settings; x.next < x.end {
+		n := min(x.end-x.next, scanRowsPerTick)
+		s.state.IndexSettings(x.next, int(n))
+		x.next += n
+	}
+}

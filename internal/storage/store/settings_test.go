@@ -1,0 +1,81 @@
+package store
+
+import (
+	"testing"
+
+	"github.com/cockroachdb/pebble/v2"
+	"github.com/cockroachdb/pebble/v2/vfs"
+
+	"raftbank/internal/core/ledger"
+)
+
+// change applies one change to the store's state.
+func (r *storeRun) change(c ledger.Change) {
+	r.entries = append(r.entries, &ledger.Entry{Commands: []ledger.Command{{Kind: ledger.CmdChange, Changes: []ledger.Change{c}}}})
+	r.state.Apply(uint64(len(r.entries)), 1, r.entries[len(r.entries)-1])
+}
+
+// saveAndRestart makes a checkpoint and opens the store again.
+func (r *storeRun) saveAndRestart() {
+	must(r.t, r.store.Begin(1))
+	job := r.store.Step(1 << 10)
+	must(r.t, job.Run())
+	r.store.Done(job)
+	must(r.t, r.store.Close())
+	must(r.t, r.dir.Close())
+	r.start()
+}
+
+func TestSettingsIndexSurvivesRestarts(t *testing.T) {
+	r := newStoreRun(t, vfs.NewMem(), NewMemoryTable(), 1)
+	r.start()
+	defer func() { must(t, r.store.Close()); must(t, r.dir.Close()) }()
+	indexed := func(when string, want bool) {
+		t.Helper()
+		if v, ok := r.state.SettingsBefore(1, r.state.RowCount()); ok != want || ok && v.CreditLine != ledger.Units(7) {
+			t.Fatalf("%s: %+v, indexed: %t, want %t", when, v, ok, want)
+		}
+	}
+	r.change(ledger.Settings{Account: 1, CreditLine: ledger.Units(7)}.Change())
+	r.saveAndRestart()
+	indexed("after a restart", true)
+
+	// What 0.2.0 leaves behind has no keys of this index.
+	delete(r.table.live, string(settingsKey(ledger.SettingsKey{Account: 1, Version: 1})))
+	delete(r.table.live, string(settingsScannedKey))
+	must(t, r.store.settings.open(r.table, r.store.path, r.state))
+	indexed("before the scan", false)
+	r.change(ledger.RaiseLevel(ledger.Level))
+	r.saveAndRestart() // this checkpoint must not claim that the scan is done
+	r.store.Tick()
+	indexed("after the scan", true)
+	r.change(ledger.RaiseLevel(ledger.Level))
+	r.saveAndRestart()
+	indexed("after the next restart", true)
+	if x := r.store.settings; x.next != x.end {
+		t.Errorf("rows %d to %d are scanned again", x.next, x.end)
+	}
+}
+
+// TestPebbleFormatFollowsTheLevel pretends that the previous level had an older Pebble format.
+func TestPebbleFormatFollowsTheLevel(t *testing.T) {
+	const older = pebble.FormatColumnarBlocks
+	released := pebbleFormats
+	defer func() { pebbleFormats = released }()
+	for level := range ledger.Level {
+		pebbleFormats[level] = older
+	}
+	r := newStoreRun(t, vfs.NewMem(), nil, 1)
+	r.entries[0].Commands[1].Changes[0] = ledger.RaiseLevel(ledger.Level - 1)
+	r.start()
+	defer func() { must(t, r.store.Close()); must(t, r.dir.Close()) }()
+	r.saveAndRestart()
+	if got := r.store.table.(*pebbleTable).db.FormatMajorVersion(); got != older {
+		t.Errorf("before upgrade finish: format %d, want %d", got, older)
+	}
+	r.change(ledger.RaiseLevel(ledger.Level))
+	r.saveAndRestart()
+	if got := r.store.table.(*pebbleTable).db.FormatMajorVersion(); got != released[ledger.Level] {
+		t.Errorf("after upgrade finish: format %d, want %d", got, released[ledger.Level])
+	}
+}

@@ -1,0 +1,419 @@
+package store
+
+import (
+	"encoding/binary"
+	"errors"
+	"fmt"
+
+	"github.com/cockroachdb/pebble/v2/vfs"
+
+	"raftbank/internal/core/ledger"
+	"raftbank/internal/core/shard"
+	"raftbank/internal/planted"
+	"raftbank/internal/storage/datadir"
+	"raftbank/internal/storage/raftlog"
+	"raftbank/internal/support/invariant"
+)
+
+const (
+	indexName = "index" // in a generation's directory, of the table
+	// checkpointVersion is the first byte of the checkpoint's value at the shard's first level; it grows with the level.
+	checkpointVersion = 2
+	newestCheckpoint  = checkpointVersion + ledger.Level
+	defaultCacheBytes = 4 << 20
+)
+
+// Keys of the table beside those of ids.
+var checkpointKey = []byte("checkpoint")
+
+const pagePrefix = 'a'
+
+func pageKey(b []byte, number uint32) []byte {
+	return binary.BigEndian.AppendUint32(append(b, pagePrefix), number)
+}
+
+// Options bound a store's memory and files. Zero fields take the defaults.
+type Options struct {
+	// Table opens what keeps index and checkpoints under a path; nil: a pebble database, with Pebble.
+	Table  func(path string) (Table, error)
+	Pebble PebbleOptions
+	// Window is how many ids each of two generations holds in memory, in all 90 bytes each. Default 262,144.
+	Window int
+	// FilterBytes limits the memory of the filter of scattered ids, which takes 2 to 5 bytes per id
+	// until it reaches the limit. Default 128 MiB.
+	FilterBytes int64
+	// Buckets is the layout of a new index. An existing one keeps its own.
+	Buckets BucketLayout
+	// WithoutIndex opens the store for Head and RawRows only, and leaves the id index as it is.
+	WithoutIndex bool
+	// Place of Places spreads the work of a shard's replicas, which put the same ids at the same time.
+	Place, Places int
+	// CacheBytes is the memory for blocks of history that were read. Default 4 MiB.
+	CacheBytes int64
+	// HistoryBytes is the size of a history file. Default 256 MiB.
+	HistoryBytes int64
+}
+
+// Checkpoint says up to where the store's last durable checkpoint reaches. The zero value says that
+// there is none.
+type Checkpoint struct {
+	raftlog.Start
+	Rows uint64 // of history
+}
+
+// Store is the applied state of one replica on disk: history, id index and checkpoints. It belongs to the
+// goroutine that owns the replica, but for Job.Run.
+//
+// A checkpoint at index i is made in this order, which crashes dictate: the history is synced as far as i;
+// one batch takes the accounts that changed, what is in P, the hashes, from which row on ids may be missing in the
+// table, and i itself; the table is flushed; CHECKPOINT is written; only then may the log be cut. No other batch holds an applied index. So
+// whatever a crash leaves, the table's newest checkpoint has its history, and with it its ids; and a table that comes
+// back with less than CHECKPOINT says is damaged.
+type Store struct {
+	dir        *datadir.Dir
+	options    Options
+	generation uint64
+	path       string // of the generation
+	table      Table
+	pinned     *pinned // what other replicas fetch; nil: none does
+	history    *History
+	index      *Index
+	settings   settingsIndex
+	state      *ledger.State
+	back       writeBack
+	last       Checkpoint
+	head       []byte // of the checkpoint that was read; nil once the state is made
+
+	// Of the checkpoint under way.
+	frozen  *ledger.Frozen
+	end     historyEnd
+	segment uint64 // of the log
+	job     *Job
+}
+
+// Open opens the applied state of a directory, as its last checkpoint has it. Of several generations the one that
+// CURRENT names counts; older ones are removed.
+// Errors: datadir.ErrDamaged, datadir.ErrForeignDir, datadir.ErrNewerFormat, datadir.ErrOlderFormat, those of the disk.
+func Open(d *datadir.Dir, o Options) (*Store, error) {
+	generation, err := currentGeneration(d)
+	if err != nil {
+		return nil, err
+	}
+	if err := removeOlder(d, generation); err != nil {
+		return nil, err
+	}
+	s, err := openTables(d, generation, o)
+	if err != nil {
+		return nil, err
+	}
+	s.options = o
+	if err := s.open(o); err != nil {
+		return nil, errors.Join(err, s.Close())
+	}
+	return s, nil
+}
+
+// openTables opens or makes the directory of a generation, and its table.
+func openTables(d *datadir.Dir, generation uint64, o Options) (*Store, error) {
+	s := &Store{dir: d, path: d.File(generationName(generation)), generation: generation}
+	if err := datadir.MakeDir(d.FS(), s.path); err != nil {
+		return nil, err
+	}
+	open := o.Table
+	if open == nil {
+		open = func(path string) (Table, error) { return OpenPebble(d.FS(), path, o.Pebble) }
+	}
+	var err error
+	s.table, err = open(d.FS().PathJoin(s.path, indexName))
+	return s, err
+}
+
+// open reads the checkpoint and what stands in the window. A block of history that cannot be verified is damage.
+func (s *Store) open(o Options) (err error) {
+	defer catchReadError(&err)
+	v, _, err := s.checkpoint(s.table)
+	if err != nil {
+		return err
+	}
+	s.last, s.head = v.at, v.head
+	if err := s.checkDurable(); err != nil {
+		return err
+	}
+	ids, err := s.readIndexState(&v)
+	if err != nil {
+		return err
+	}
+	return s.openParts(v.end, ids, o)
+}
+
+// openParts opens history and index as a checkpoint has them.
+func (s *Store) openParts(end historyEnd, ids indexState, o Options) (err error) {
+	if o.CacheBytes == 0 {
+		o.CacheBytes = defaultCacheBytes
+	}
+	s.history, err = openHistory(s.dir, s.path, end, o)
+	if err != nil || o.WithoutIndex {
+		return err
+	}
+	s.index = openIndex(s.table, s.history, ids, indexOptions{
+		Window: o.Window, Aside: o.Table == nil, Place: o.Place, Places: o.Places, FilterBytes: o.FilterBytes, Layout: o.Buckets,
+	})
+	return nil
+}
+
+// encode returns the checkpoint's value, little endian: version 1, identity 28, index, term, rows,
+// segment of the log, groupState.indexed 8 each; as uvarint-counted bytes the rows behind the last
+// full block and the ledger's head; groupState.ranges; CRC32C over all of it 4.
+func (s *Store) encode(c Checkpoint, tail, head []byte) []byte {
+	b := append(make([]byte, 0, 8192+len(head)), byte(checkpointVersion+ledger.SavedLevel(head)))
+	b = s.dir.Identity().AppendTo(b)
+	groups := s.index.state.groupsAt(c.Rows)
+	for _, v := range []uint64{c.Index, c.Term, c.Rows, c.Segment, groups.indexed} {
+		b = binary.LittleEndian.AppendUint64(b, v)
+	}
+	b = append(binary.AppendUvarint(b, uint64(len(tail))), tail...)
+	b = append(binary.AppendUvarint(b, uint64(len(head))), head...)
+	b = groups.ranges.appendTo(b)
+	return binary.LittleEndian.AppendUint32(b, datadir.Checksum(0, b))
+}
+
+// checkpointValue is what encode wrote.
+type checkpointValue struct {
+	at     Checkpoint
+	end    historyEnd
+	head   []byte
+	groups groupState
+	sum    uint32
+}
+
+// checkpoint reads the checkpoint of a table; false: it has none.
+func (s *Store) checkpoint(from View) (v checkpointValue, ok bool, err error) {
+	value, ok, err := from.Get(checkpointKey, nil)
+	if err == nil && ok {
+		v, err = s.decode(value)
+	}
+	return v, ok, err
+}
+
+// decode reads what encode wrote.
+func (s *Store) decode(b []byte) (v checkpointValue, err error) {
+	bad := func(what string) (checkpointValue, error) {
+		return checkpointValue{}, datadir.Damaged(s.path, "contains a checkpoint that %s", what)
+	}
+	if len(b) < 5 {
+		return bad("is too short")
+	}
+	if version := uint32(b[0]); version < checkpointVersion || version > newestCheckpoint {
+		return v, formatError(s.path, ledger.FormatError{What: "checkpoint", Version: version, Oldest: checkpointVersion, Newest: newestCheckpoint})
+	}
+	if n := len(b) - 4; datadir.Checksum(0, b[:n]) != binary.LittleEndian.Uint32(b[n:]) {
+		return bad("does not match its checksum")
+	}
+	r := datadir.FieldsOf(b[1 : len(b)-4])
+	if id := r.Bytes(datadir.IdentitySize); id != nil {
+		if err := s.dir.Belongs(s.path, datadir.DecodeIdentity(id)); err != nil {
+			return v, err
+		}
+	}
+	for _, n := range []*uint64{&v.at.Index, &v.at.Term, &v.at.Rows, &v.at.Segment, &v.groups.indexed} {
+		*n = r.Uint64()
+	}
+	v.end = historyEnd{rows: v.at.Rows, tail: r.Bytes(r.Uvarint())}
+	v.head = r.Bytes(r.Uvarint())
+	v.sum = checkpointSum(b)
+	v.groups.ranges, err = decodeRanges(&r)
+	if err != nil || !r.Complete() || v.at.Index == 0 || v.groups.indexed > v.at.Rows {
+		return bad("cannot be decoded")
+	}
+	return v, nil
+}
+
+// State returns the shard's state as of the last checkpoint, or an empty one. It comes once; from then on
+// the store follows it. The format of the ledger's checkpoint is checked here and not in Open, which
+// must also succeed on a directory that is being migrated.
+// Errors: datadir.ErrDamaged, datadir.ErrNewerFormat, datadir.ErrOlderFormat, those of the disk.
+func (s *Store) State(id shard.ID) (*ledger.State, error) {
+	invariant.Check(s.state == nil, "a store has one state")
+	if s.last.Index == 0 {
+		s.state = ledger.NewOn(id, s.history, s.index)
+		return s.state, s.settings.open(s.table, s.path, s.state)
+	}
+	var err error
+	s.state, err = ledger.Restore(id, s.history, s.index, ledger.Saved{Head: s.head, Page: func(number uint32) ([]byte, error) {
+		return s.page(s.table, number)
+	}})
+	if errors.As(err, new(ledger.FormatError)) {
+		return nil, formatError(s.path, err)
+	}
+	if errors.Is(err, ledger.ErrBadState) {
+		return nil, datadir.Damaged(s.path, "contains an inconsistent checkpoint at index %d (%v)", s.last.Index, err)
+	}
+	s.head = nil
+	if err != nil {
+		return nil, err
+	}
+	if index, term := s.state.Applied(); index != s.last.Index || term != s.last.Term {
+		return nil, datadir.Damaged(s.path, "contains a checkpoint whose header and ledger state disagree on the log position")
+	}
+	return s.state, s.settings.open(s.table, s.path, s.state)
+}
+
+func (s *Store) page(from View, number uint32) ([]byte, error) {
+	data, ok, err := from.Get(pageKey(nil, number), nil)
+	if err == nil && !ok {
+		err = datadir.Damaged(s.path, "is missing page %d of the accounts", number)
+	}
+	return data, err
+}
+
+// inDir returns the name that a file of the generation has in the data directory.
+func (s *Store) inDir(name string) string {
+	return s.dir.FS().PathJoin(generationName(s.generation), name)
+}
+
+// Last returns the last durable checkpoint.
+func (s *Store) Last() Checkpoint { return s.last }
+
+// Busy reports whether a checkpoint is under way.
+func (s *Store) Busy() bool { return s.frozen != nil || s.job != nil }
+
+// Begin begins a checkpoint of the state as it is. segment is the number of the log segment that holds the
+// last applied entry. One at a time.
+func (s *Store) Begin(segment uint64) error {
+	invariant.Check(!s.Busy(), "one checkpoint at a time")
+	if err := s.history.writeOut(); err != nil {
+		return err
+	}
+	s.end, s.segment = s.history.end(), segment
+	s.frozen = s.state.Freeze()
+	return nil
+}
+
+// Step goes on with the checkpoint by about n pages of accounts. Once everything is gathered it returns the Job that
+// remains, once.
+func (s *Store) Step(n int) *Job {
+	if s.options.Table == nil {
+		if f, offset := s.history.last(); f != nil {
+			s.back.step(s.history.written, f, offset)
+		}
+	}
+	if s.frozen == nil {
+		return nil
+	}
+	if !s.frozen.Step(n) {
+		return nil
+	}
+	f := s.frozen
+	s.frozen = nil
+	c := Checkpoint{raftlog.Start{Index: f.Index, Term: f.Term, Segment: s.segment}, f.Rows}
+	s.job = &Job{store: s, to: c}
+	s.job.files, s.job.names = s.history.takeUnsynced()
+	for _, p := range f.Pages() {
+		s.job.batch.Set(pageKey(nil, p.Number), p.Data)
+		s.job.bytes += uint64(len(p.Data))
+	}
+	s.settings.save(&s.job.batch, c.Rows)
+	head := f.Head()
+	s.job.level = ledger.SavedLevel(head)
+	s.setCheckpoint(&s.job.batch, c, s.end.tail, head)
+	return s.job
+}
+
+// Done takes note of a Job whose Run has returned nil: its checkpoint is durable.
+func (s *Store) Done(j *Job) {
+	invariant.Check(j == s.job, "the job is the one under way")
+	s.job, s.last, s.settings.saving = nil, j.to, nil
+}
+
+// Health returns the error that has stopped work in the background, if one has.
+func (s *Store) Health() error { return errors.Join(s.table.Health(), s.back.err, s.settings.err) }
+
+// Figures returns what the store has done since it was opened.
+func (s *Store) Figures() map[string]uint64 {
+	return map[string]uint64{
+		"history_bytes": s.history.written, "index_puts": s.index.puts, "index_lookups": s.index.lookups, "index_waits": s.index.waits,
+		"checkpoint_index": s.last.Index, "index_filter_bytes": uint64(s.index.filter.usedBlocks * blockBytes),
+	}
+}
+
+// Close closes the files. A Job must have returned.
+func (s *Store) Close() error {
+	err := s.Unpin()
+	if s.index != nil {
+		err = errors.Join(err, s.index.close())
+	}
+	err = errors.Join(err, s.back.wait())
+	if s.history != nil {
+		err = errors.Join(err, s.history.Close())
+	}
+	if s.table != nil {
+		err = errors.Join(err, s.table.Close())
+	}
+	return err
+}
+
+// Job is the part of a checkpoint that waits for the disk. It may run on any goroutine.
+type Job struct {
+	store *Store // of which it uses only what never changes
+	files []vfs.File
+	names bool
+	batch Batch
+	bytes uint64 // of accounts
+	level uint32 // the format level of the checkpoint
+	to    Checkpoint
+}
+
+// Run makes the checkpoint durable. After an error nothing is known of the disk, and the process must end.
+func (j *Job) Run() error {
+	if err := j.syncFiles(); err != nil {
+		return err
+	}
+	if planted.On(planted.CheckpointTorn) {
+		if err := j.store.table.Apply(j.batch[len(j.batch)-1:]); err != nil {
+			return err
+		}
+	}
+	if err := j.store.table.Apply(j.batch); err != nil || planted.On(planted.CheckpointUnflushed) {
+		return err
+	}
+	if err := j.store.table.Flush(); err != nil {
+		return err
+	}
+	if t, ok := j.store.table.(leveledTable); ok {
+		if err := t.raiseFormat(j.level); err != nil {
+			return err
+		}
+	}
+	// Before anybody relies on it.
+	body := binary.LittleEndian.AppendUint64(nil, j.to.Index)
+	return j.store.dir.Write(j.store.inDir(durableName), durableMagic, body)
+}
+
+func (j *Job) syncFiles() error {
+	for _, f := range j.files {
+		if planted.On(planted.HistoryUnsynced) {
+			break
+		}
+		if err := f.SyncData(); err != nil {
+			return fmt.Errorf("sync the history in %s: %w (this server must stop)", j.store.path, err)
+		}
+	}
+	if j.names {
+		if err := datadir.SyncDir(j.store.dir.FS(), j.store.path); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// Checkpoint returns where the job's checkpoint reaches.
+func (j *Job) Checkpoint() Checkpoint { return j.to }
+
+// Files returns the files that the store counts on, but for those that its table removes by itself.
+func (s *Store) Files() []datadir.Watched {
+	files := []datadir.Watched{{Name: s.dir.FS().PathJoin(s.path, indexName), Open: true}}
+	for n := range s.history.files {
+		files = append(files, datadir.Watched{Name: s.dir.FS().PathJoin(s.path, historyFiles.Name(uint64(n))), Open: true})
+	}
+	return files
+}

@@ -1,0 +1,244 @@
+package config
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"maps"
+	"os"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/pelletier/go-toml/v2"
+
+	"raftbank/internal/core/shard"
+	"raftbank/internal/text/textenc"
+)
+
+// maxFileBytes bounds a configuration file: 1,024 clusters of 5 servers need less than a third.
+const maxFileBytes = 1 << 20
+
+// file is the TOML form of a topology.
+type file struct {
+	OpeningBalance *uint64        `toml:"opening_balance"`
+	Currency       string         `toml:"currency"`
+	BankAccounts   []string       `toml:"bank_accounts"`
+	Decimals       map[string]int `toml:"decimals"`
+	Clusters       []fileCluster  `toml:"cluster"`
+	Storage        Storage        `toml:"storage"`
+}
+
+type fileCluster struct {
+	Shard    uint32       `toml:"shard"`
+	Accounts string       `toml:"accounts"`
+	Servers  []fileServer `toml:"server"`
+}
+
+type fileServer struct {
+	ID   uint32 `toml:"id"`
+	Addr string `toml:"addr"`
+}
+
+// MaxDecimals is the most digits behind the point that a currency can have.
+const MaxDecimals = shard.MaxDigits
+
+// Load reads and validates the file at path; "" stands for the compiled-in bank.
+func Load(path string) (*shard.Topology, Storage, error) {
+	if path == "" {
+		return shard.DefaultTopology(), DefaultStorage(), nil
+	}
+	data, err := read(path)
+	if err != nil {
+		return nil, Storage{}, err
+	}
+	return Parse(data, path)
+}
+
+func read(path string) ([]byte, error) {
+	info, err := os.Stat(path)
+	switch {
+	case err != nil:
+		return nil, fmt.Errorf("cannot read the configuration: %w", err)
+	case info.IsDir():
+		return nil, fmt.Errorf("cannot read the configuration: %s is a directory, not a TOML file", path)
+	}
+	data, err := textenc.ReadFile(path, maxFileBytes)
+	if err != nil {
+		return nil, fmt.Errorf("cannot read the configuration: %w", err)
+	}
+	return data, nil
+}
+
+// Parse reads and validates a configuration; name stands for it in errors. Every problem is
+// reported, one line each, beginning with the name.
+func Parse(data []byte, name string) (*shard.Topology, Storage, error) {
+	if len(data) > maxFileBytes {
+		return nil, Storage{}, fmt.Errorf("%s: file is too large: %d bytes, the limit is %d", name, len(data), maxFileBytes)
+	}
+	if err := checkKeyCount(data); err != nil {
+		return nil, Storage{}, fmt.Errorf("%s: %w", name, err)
+	}
+	f := file{Storage: DefaultStorage()}
+	dec := toml.NewDecoder(bytes.NewReader(data))
+	dec.DisallowUnknownFields()
+	if err := dec.Decode(&f); err != nil {
+		return nil, Storage{}, syntaxError(err, name, data)
+	}
+	t, problems := f.topology()
+	if len(problems) == 0 {
+		problems = lines(t.Validate())
+	}
+	problems = firstProblems(append(problems, f.Storage.problems()...))
+	if len(problems) > 0 {
+		for i := range problems {
+			problems[i] = fmt.Errorf("%s: %w", name, problems[i])
+		}
+		return nil, Storage{}, errors.Join(problems...)
+	}
+	return t, f.Storage, nil
+}
+
+// topology converts, takes what is left out from the default, and sorts.
+func (f *file) topology() (*shard.Topology, []error) {
+	t := shard.DefaultTopology()
+	if f.OpeningBalance != nil {
+		t.OpeningBalance = *f.OpeningBalance
+	}
+	var problems []error
+	currency, err := shard.ParseCurrency(f.Currency)
+	if err != nil {
+		problems = append(problems, fmt.Errorf("currency: %w", err))
+	}
+	t.Currency = currency
+	if len(f.BankAccounts) > 0 { // an empty list is none
+		t.BankAccounts = f.BankAccounts
+	}
+	for _, code := range slices.Sorted(maps.Keys(f.Decimals)) {
+		c, err := shard.ParseCurrency(code)
+		if n := f.Decimals[code]; err == nil && (n < 0 || n > MaxDecimals) {
+			err = fmt.Errorf("%s has %d decimal places: must be between 0 and %d", code, n, MaxDecimals)
+		}
+		if err != nil {
+			problems = append(problems, fmt.Errorf("decimals: %w", err))
+			continue
+		}
+		t.Decimals = append(t.Decimals, shard.Decimals{Currency: c, Digits: uint8(f.Decimals[code])})
+	}
+	if f.Clusters == nil {
+		return t, problems
+	}
+	t.Clusters = nil
+	for i, c := range f.Clusters {
+		r, err := parseRange(c.Accounts)
+		if err != nil {
+			problems = append(problems, fmt.Errorf("cluster %d (shard %d): %w", i+1, c.Shard, err))
+		}
+		cluster := shard.Cluster{Shard: shard.ID(c.Shard), Range: r}
+		for _, s := range c.Servers {
+			cluster.Servers = append(cluster.Servers, shard.Server{ID: shard.ServerID(s.ID), Addr: s.Addr})
+		}
+		slices.SortStableFunc(cluster.Servers, func(a, b shard.Server) int { return int(a.ID) - int(b.ID) })
+		t.Clusters = append(t.Clusters, cluster)
+	}
+	slices.SortStableFunc(t.Clusters, func(a, b shard.Cluster) int { return int(a.Shard) - int(b.Shard) })
+	return t, problems
+}
+
+// parseRange reads "FIRST-LAST".
+func parseRange(s string) (shard.Range, error) {
+	first, last, ok := strings.Cut(s, "-")
+	a, errA := strconv.ParseUint(strings.TrimSpace(first), 10, 64)
+	b, errB := strconv.ParseUint(strings.TrimSpace(last), 10, 64)
+	if !ok || errA != nil || errB != nil {
+		return shard.Range{}, fmt.Errorf("accounts = %q: must have the form \"FIRST-LAST\", for example \"1-1000\"", s)
+	}
+	return shard.Range{First: shard.Account(a), Last: shard.Account(b)}, nil
+}
+
+// syntaxError gives the reader's errors the form name:line: what.
+func syntaxError(err error, name string, data []byte) error {
+	var missing *toml.StrictMissingError
+	if errors.As(err, &missing) {
+		var all []error
+		for i := range missing.Errors {
+			line, _ := missing.Errors[i].Position()
+			all = append(all, fmt.Errorf("%s:%d: unknown key %q", name, line, strings.Join(missing.Errors[i].Key(), ".")))
+		}
+		return errors.Join(firstProblems(all)...)
+	}
+	var decode *toml.DecodeError
+	if errors.As(err, &decode) {
+		line, _ := decode.Position()
+		key, text := strings.Join(decode.Key(), "."), strings.TrimPrefix(decode.Error(), "toml: ")
+		// Text copied from a web page or a word processor has these, and the reader names only their first byte.
+		if all := strings.Split(string(data), "\n"); 0 < line && line <= len(all) {
+			if code, _, _ := strings.Cut(all[line-1], "#"); strings.ContainsAny(code, "\u00a0“”„‘’") {
+				return fmt.Errorf("%s:%d: the line contains a no-break space or typographic quotes; use plain spaces and \"", name, line)
+			}
+		}
+		// The reader speaks of Go types here.
+		mistyped := strings.Contains(text, "cannot decode") || strings.Contains(text, "cannot be stored")
+		switch want := wanted[key]; {
+		case want != "" && mistyped:
+			return fmt.Errorf("%s:%d: %s: expected %s", name, line, key, want)
+		case mistyped && strings.HasPrefix(key, "storage."):
+			return fmt.Errorf("%s:%d: %s: expected a whole number", name, line, key)
+		case key != "":
+			return fmt.Errorf("%s:%d: %s: %s", name, line, key, text)
+		}
+		return fmt.Errorf("%s:%d: %s", name, line, text)
+	}
+	return fmt.Errorf("%s: %w", name, err)
+}
+
+// wanted says what a key's value must look like.
+var wanted = map[string]string{
+	"opening_balance":     "a whole number of minor units, 0 or more",
+	"storage":             "a [storage] table",
+	"currency":            `a string, for example "EUR"`,
+	"bank_accounts":       `a list of names, for example ["@salaries"]`,
+	"decimals":            "a [decimals] table with the decimal places of each currency, for example BTC = 8",
+	"cluster":             "[[cluster]] tables",
+	"cluster.shard":       "a number from 1 to 4294967295",
+	"cluster.accounts":    `a string of the form "FIRST-LAST", for example "1-1000"`,
+	"cluster.server":      "[[cluster.server]] tables",
+	"cluster.server.id":   "a number from 1 to 4294967295",
+	"cluster.server.addr": `a string of the form "host:port", for example "127.0.0.1:9001"`,
+}
+
+// lines takes a joined error apart.
+func lines(err error) []error {
+	if joined, ok := err.(interface{ Unwrap() []error }); ok {
+		return slices.Clone(joined.Unwrap())
+	}
+	if err != nil {
+		return []error{err}
+	}
+	return nil
+}
+
+// Format returns the topology as TOML that Parse reads back.
+func Format(t *shard.Topology) string {
+	var b strings.Builder
+	fmt.Fprintf(&b, "opening_balance = %d\n", t.OpeningBalance)
+	if t.Currency != 0 {
+		fmt.Fprintf(&b, "currency = %q\n", t.Currency)
+	}
+	if len(t.BankAccounts) > 0 {
+		fmt.Fprintf(&b, "bank_accounts = [%s]\n", `"`+strings.Join(t.BankAccounts, `", "`)+`"`)
+	}
+	if len(t.Decimals) > 0 {
+		b.WriteString("\n[decimals]\n")
+	}
+	for _, d := range t.Decimals {
+		fmt.Fprintf(&b, "%s = %d\n", d.Currency, d.Digits)
+	}
+	for _, c := range t.Clusters {
+		fmt.Fprintf(&b, "\n[[cluster]]\nshard = %d\naccounts = \"%s\"\n", c.Shard, c.Range)
+		for _, s := range c.Servers {
+			fmt.Fprintf(&b, "  [[cluster.server]]\n  id = %d\n  addr = %q\n", s.ID, s.Addr)
+		}
+	}
+	return b.String()
+}

@@ -1,0 +1,168 @@
+package payfile
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"iter"
+	"strings"
+
+	"raftbank/client"
+	"raftbank/internal/text/spool"
+)
+
+// Account is one line of a file of accounts.
+type Account struct {
+	Line       int
+	Name       string // or an integer without leading zeros
+	Currency   client.Currency
+	Balance    Amount
+	CreditLine Amount // its Number is "0" if the file gives none
+	State      client.AccountState
+}
+
+// Accounts is a file of accounts that has been read.
+type Accounts struct {
+	Summary
+	entries spool.Spool
+}
+
+// Close removes the temporary files.
+func (f *Accounts) Close() { f.entries.Close() }
+
+// ReadAccounts reads a file of accounts to its end. check is called for each account, and its error
+// becomes a problem of the line. @world is left out: its balance follows from the others. The caller
+// must call Close. Errors: as those of ReadPayments.
+func ReadAccounts(ctx context.Context, in io.Reader, o Options, check func(Account) error) (*Accounts, error) {
+	f := &Accounts{}
+	t, err := openTable(ctx, in, accountKind, &o, &f.Summary)
+	if err != nil {
+		return nil, err
+	}
+	defer t.close()
+	var names unique
+	defer names.close()
+	var record spool.Record
+	err = t.read(ctx, func(r row, cells []cell) error {
+		if at(cells, t.layout.index[roleName]).text == "@world" {
+			if balance, err := t.amount(cells, roleBalance); err == nil {
+				t.totals.add(balance)
+			}
+			return nil
+		}
+		a, err := t.readAccount(cells)
+		if a.Line = r.line; err == nil {
+			err = check(a)
+		}
+		if err != nil {
+			return err
+		}
+		f.Entries++
+		t.totals.add(a.Balance)
+		key := a.Name
+		if strings.HasPrefix(key, "@") { // the bank's own accounts have a balance in each currency
+			key += ":" + string(a.Currency)
+		}
+		record = a.CreditLine.append(a.Balance.append(record[:0].Uint(uint64(a.Line)).Text(a.Name, string(a.Currency), string(a.State))))
+		return stored(errors.Join(names.add(key, a.Line), f.entries.Add(record)))
+	})
+	if err == nil {
+		err = names.repeats(func(line, first int) {
+			f.Problems.Add(line, fmt.Sprintf("the account already appears on line %d", first))
+		})
+	}
+	if err != nil {
+		f.Close()
+		return nil, err
+	}
+	return f, nil
+}
+
+// All yields the accounts in the order of the file. An error, of a temporary file, ends the sequence.
+func (f *Accounts) All() iter.Seq2[Account, error] {
+	return func(yield func(Account, error) bool) {
+		for r, err := range f.entries.All() {
+			var a Account
+			if err == nil {
+				a = Account{Line: int(r.Uint()), Name: r.Text(), Currency: client.Currency(r.Text()), State: client.AccountState(r.Text()),
+					Balance: parseStoredAmount(r), CreditLine: parseStoredAmount(r)}
+			}
+			if !yield(a, err) {
+				return
+			}
+		}
+	}
+}
+
+var states = func() map[string]client.AccountState {
+	all := map[string]client.AccountState{"": client.AccountOpen}
+	for state, words := range map[client.AccountState]string{
+		client.AccountOpen: "open active offen aktiv ouvert actif abierta aperto", client.AccountNoDebits: "no_debits", client.AccountNoCredits: "no_credits",
+		client.AccountFrozen: "frozen blocked gesperrt bloque bloqueada bloccato geblokkeerd eingefroren gele congelada congelato", client.AccountClosed: "closed geschlossen ferme cerrada chiuso",
+	} {
+		for word := range strings.FieldsSeq(words) {
+			all[word] = state
+		}
+	}
+	return all
+}()
+
+func (t *table) readAccount(cells []cell) (a Account, err error) {
+	l := t.layout
+	get := func(r role) cell { return at(cells, l.index[r]) }
+	if l.header == nil && len(cells) < 3 && len(t.choices) == 0 {
+		return a, fmt.Errorf("the line has %d fields: expected name, currency and balance, optionally followed by credit line and state", len(cells))
+	}
+	if a.Name, err = parseAccount(get(roleName)); err != nil {
+		return a, l.blame(l.index[roleName], err)
+	}
+	if a.Balance, err = t.amount(cells, roleBalance); err != nil {
+		return a, err
+	}
+	if a.Currency, err = currencyOf(a.Balance); err != nil {
+		return a, l.blame(max(l.index[roleCurrency], 0), err)
+	}
+	if a.Currency == "" && l.index[roleCurrency] < 0 && !allDigits(a.Name) {
+		return a, errors.New("the account has no currency: add a column named currency, or name it in the header, as in \"balance (EUR)\"")
+	}
+	if a.CreditLine.Number = "0"; get(roleCreditLine).text != "" {
+		if a.CreditLine, err = t.amount(cells, roleCreditLine); err != nil {
+			return a, err
+		}
+		switch {
+		case a.CreditLine.Negative():
+			err = errors.New("the credit line must not be negative")
+		case a.CreditLine.Scale == Major && a.Balance.Scale != Major && strings.Trim(a.CreditLine.Number, "0.") != "":
+			err = errors.New("the balance is in cents or minor units, but the credit line has no unit: use the same unit in both headers")
+		default:
+			err = a.CreditLine.CheckCurrency(a.Currency)
+		}
+		if err != nil {
+			return a, l.blame(l.index[roleCreditLine], err)
+		}
+	}
+	state := get(roleState).text
+	if a.State = states[strings.NewReplacer(" ", "_", "-", "_").Replace(fold(state))]; a.State == "" {
+		return a, l.blame(l.index[roleState], fmt.Errorf("invalid state %s: must be one of open, no_debits, no_credits, frozen, closed", quote(state)))
+	}
+	return a, nil
+}
+
+// currencyOf returns the one currency that a balance names, or "" if it names none.
+func currencyOf(balance Amount) (client.Currency, error) {
+	code := ""
+	for mark := range strings.FieldsSeq(balance.Currencies) {
+		if meaning := cmp.Or(symbols[mark], mark); code == "" && !strings.Contains(meaning, " ") {
+			code = meaning
+		}
+	}
+	if code == "" && balance.Currencies != "" {
+		return "", fmt.Errorf("%s can mean several currencies: give the ISO 4217 code in a column named currency", balance.Currencies)
+	}
+	if balance.CheckCurrency(client.Currency(code)) != nil {
+		return "", fmt.Errorf("the line and its header name different currencies: %s", balance.Currencies)
+	}
+	return client.Currency(code), nil
+}

@@ -1,0 +1,338 @@
+package payfile
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"iter"
+	"slices"
+	"strings"
+	"unicode"
+
+	"golang.org/x/text/unicode/norm"
+
+	"raftbank/client"
+	"raftbank/internal/text/spool"
+)
+
+// Payment is one line of a payment file: a transfer, a step of a course file, or both.
+type Payment struct {
+	Line int // in the file, from 1
+	// Place is the position among the transfers, from 1, or 0 if the line has only a Step. A line with
+	// a problem has a place too, so fixing it moves no other line.
+	Place     int
+	From, To  string // names, or integers without leading zeros
+	Amount    Amount
+	Integer   bool // the amount's cell holds nothing but an integer
+	Reference string
+	Date      string // as 2026-12-31
+	ID        string // as the file has it
+	Set       string // of a course file
+	Text      string // the line itself, if it has the form payer, payee, amount and no header applies
+	Step      *Step  // comes before the transfer; nil: none
+}
+
+// Key returns the ID in a form that survives a spreadsheet, which saves 007 as 7.
+func (p *Payment) Key() string {
+	if number, ok := integer(strings.TrimSuffix(p.ID, ".0")); ok {
+		return number
+	}
+	return p.ID
+}
+
+// Payments is a payment file that has been read.
+type Payments struct {
+	Summary
+	HasIDs      bool // every payment has an ID, and no two have the same Key
+	ServerLines int  // of a course file, that start or stop servers
+	Queries     int  // of a course file, that ask for a balance
+	// LastPlace and LastLine are those of the last transfer. They are equal only if every transfer's
+	// place is its line.
+	LastPlace, LastLine int
+
+	amountLabel string
+	entries     spool.Spool
+	dates       dates
+	spans       spans
+}
+
+// Close removes the temporary files.
+func (f *Payments) Close() { f.entries.Close() }
+
+// BlameAmount adds the amount's column to an error about an amount, if the file has a header.
+func (f *Payments) BlameAmount(err error) error {
+	if err == nil || f.amountLabel == "" {
+		return err
+	}
+	return fmt.Errorf("%s: %w", f.amountLabel, err)
+}
+
+// paymentReader is the state of ReadPayments.
+type paymentReader struct {
+	*Payments
+	table     *table
+	free      freeform
+	ids       unique
+	withoutID Problems
+	record    spool.Record
+}
+
+// ReadPayments reads a payment file to its end. Lines that cannot be read are in Summary.Problems.
+// The caller must call Close. Errors: invalid options, an unsupported or damaged file, a *Problem
+// that prevents reading on, a failure of the input or of a temporary file, or the context's error.
+func ReadPayments(ctx context.Context, in io.Reader, o Options) (*Payments, error) {
+	f := &Payments{}
+	t, err := openTable(ctx, in, paymentKind, &o, &f.Summary)
+	if err != nil {
+		return nil, err
+	}
+	defer t.close()
+	f.dates = dates{given: o.DateOrder, from1904: t.from1904, seen: map[DateOrder]int{}}
+	r := &paymentReader{Payments: f, table: t, free: freeform{options: &o, header: t.courseHeader}}
+	defer r.ids.close()
+	if err = t.read(ctx, r.readRow); err == nil {
+		err = r.finish()
+	}
+	if err != nil {
+		f.Close()
+		return nil, err
+	}
+	return f, nil
+}
+
+func (r *paymentReader) readRow(line row, cells []cell) (err error) {
+	var p Payment
+	t := r.table
+	if cells != nil {
+		p, err = r.readCells(line, cells)
+	} else if p, err = r.free.read(line); err != nil {
+		if cells, _ := t.cellsOf(line); len(cells) >= 3 && isTotalLabel(cells[0]) && cells[1].text == "" {
+			if total, bad := t.options.amountOf(cells[2]); bad == nil {
+				if err = t.totals.check(total, "above"); err == nil {
+					t.skipTotal(line, total)
+				}
+			}
+		}
+		return err
+	} else if p.From != "" {
+		if t.layout != nil {
+			p.Text, p.Amount = "", p.Amount.with(t.layout.columns[2].unit)
+		}
+		p.Amount = t.withTitle(p.Amount)
+	}
+	if err != nil {
+		return err
+	}
+	if p.Line = line.line; p.From != "" {
+		if err := r.addTransfer(&p); err != nil {
+			return err
+		}
+	}
+	if p.Step.ChangesServers() {
+		r.ServerLines++
+	}
+	if p.Step != nil && p.Step.Balance != "" {
+		r.Queries++
+	}
+	r.record = p.Append(r.record[:0])
+	return stored(r.entries.Add(r.record))
+}
+
+func (r *paymentReader) addTransfer(p *Payment) error {
+	if r.table.options.PlainOnly {
+		if !p.Founding() || !p.Integer || p.Amount.Scale != Major {
+			return errors.New("--on-error=skip sends only founding accounts and whole amounts")
+		}
+	}
+	if o := r.table.options; o.From != "" && p.From != o.From {
+		return o.otherPayer(p.From)
+	}
+	r.table.hasUnits = r.table.hasUnits || !p.Integer || !p.Founding()
+	r.Entries++
+	p.Place = r.Entries + r.Problems.Count
+	r.LastPlace, r.LastLine = p.Place, p.Line
+	r.table.totals.add(p.Amount)
+	if p.ID != "" {
+		r.HasIDs = true
+		return stored(r.ids.add(p.Key(), p.Line))
+	}
+	if l := r.table.layout; l != nil && l.index[roleID] >= 0 {
+		r.withoutID.Add(p.Line, "")
+	}
+	return nil
+}
+
+// isFounding reports whether an account is an integer that is not the number of a named account.
+func isFounding(text string) bool {
+	_, number := integer(text)
+	account, err := client.ParseAccount(text)
+	return number && (err != nil || !account.Opened())
+}
+
+// Founding reports whether both accounts are integers, and neither is that of a named account.
+func (p *Payment) Founding() bool { return isFounding(p.From) && isFounding(p.To) }
+
+// readCells reads a row of a table with a layout.
+func (r *paymentReader) readCells(line row, cells []cell) (p Payment, err error) {
+	l := r.table.layout
+	get := func(role role) cell { return at(cells, l.index[role]) }
+	payer := get(roleFrom)
+	if payer.text == "" {
+		payer = cell{text: r.table.options.From}
+	}
+	if p.From, err = parseAccount(payer); err != nil {
+		if i := l.index[roleFrom]; l.columns[i].guess {
+			err = fmt.Errorf("%w; %s and --columns ignore=%s", err, passFrom, columnLetter(i))
+		}
+		return p, l.blame(l.index[roleFrom], err)
+	}
+	if p.To, err = parseAccount(get(roleTo)); err != nil {
+		return p, l.blame(l.index[roleTo], err)
+	}
+	if p.Amount, err = r.table.amount(cells, roleAmount); err != nil {
+		return p, err
+	}
+	_, p.Integer = integer(get(roleAmount).text)
+	if p.Date, err = r.dates.read(get(roleDate), line.line); err != nil {
+		return p, l.blame(l.index[roleDate], err)
+	}
+	if p.ID = get(roleID).text; p.ID == "NOTPROVIDED" { // ISO 20022 requires an EndToEndId
+		p.ID = ""
+	}
+	if err = spreadsheetError(p.ID); err != nil && knownError.MatchString(p.ID) {
+		return p, l.blame(l.index[roleID], err)
+	}
+	if scientific.MatchString(p.ID) {
+		return p, l.blame(l.index[roleID], fmt.Errorf("a spreadsheet has turned the id into %s: format the column as text", p.ID))
+	}
+	reference := get(roleReference)
+	if p.Reference = reference.text; reference.shown != "" && !scientific.MatchString(reference.shown) {
+		p.Reference = reference.shown
+	}
+	if i := l.index[roleReference]; i >= 0 && i == len(l.columns)-1 && line.cells == nil && len(cells) > i+1 {
+		for _, c := range withoutEmpty(cells[i+1:]) { // the text has separators and no quotes
+			p.Reference += string(l.separator) + " " + c.text
+		}
+	}
+	if p.Reference = oneLine(p.Reference); len(p.Reference) > client.MaxReference {
+		if err := (&client.Note{Reference: p.Reference}).Check(); err != nil {
+			return p, l.blame(l.index[roleReference], fmt.Errorf("%w; shorten it, or leave the column out with --columns reference=", err))
+		}
+	}
+	return p, nil
+}
+
+// oneLine replaces line breaks and other control characters with spaces, and composes accents.
+func oneLine(text string) string {
+	return norm.NFC.String(strings.Map(func(r rune) rune {
+		if unicode.IsControl(r) || r == '\u00a0' {
+			return ' '
+		}
+		return r
+	}, text))
+}
+
+// finish makes the checks that need the whole file.
+func (r *paymentReader) finish() error {
+	l := r.table.layout
+	r.spans = r.table.remarks.spans
+	if l != nil {
+		r.amountLabel = l.label(l.index[roleAmount])
+	}
+	if p := r.dates.problem(); p != nil {
+		r.Problems.Add(p.Line, l.label(l.index[roleDate])+": "+p.Text)
+	}
+	for i := range r.free.notes {
+		if l == nil {
+			r.Ignored = append(r.Ignored, Column{Letter: columnLetter(i + 3)})
+		}
+	}
+	for i, c := range r.table.courseHeader {
+		if h := fold(c.text); h != "" && !slices.ContainsFunc([]string{"set", "transaction", "live"}, func(w string) bool { return strings.Contains(h, w) }) {
+			r.Ignored = append(r.Ignored, Column{Letter: columnLetter(i), Header: c.text})
+		}
+	}
+	if !r.HasIDs {
+		return nil
+	}
+	const otherwise = "give each line an id of its own, or leave the column out with --columns id="
+	label := l.label(l.index[roleID])
+	for _, p := range r.withoutID.First {
+		r.Problems.Add(p.Line, label+": the id is empty: "+otherwise)
+	}
+	r.Problems.Count += r.withoutID.Count - len(r.withoutID.First)
+	return r.ids.repeats(func(line, first int) {
+		r.Problems.Add(line, fmt.Sprintf("%s: line %d has the same id: %s", label, first, otherwise))
+	})
+}
+
+// All yields the lines in the order of the file. It can be called several times. An error, of a
+// temporary file, ends the sequence.
+func (f *Payments) All() iter.Seq2[Payment, error] {
+	return func(yield func(Payment, error) bool) {
+		for fields, err := range f.entries.All() {
+			var p Payment
+			if err == nil {
+				p = ParsePayment(fields)
+				p.Date, p.Amount = f.dates.choose(p.Date), f.spans.apply(p.Line, p.Amount)
+			}
+			if !yield(p, err) {
+				return
+			}
+		}
+	}
+}
+
+// Append appends the payment to a record of a spool.
+func (p *Payment) Append(r spool.Record) spool.Record {
+	r = p.Amount.append(r).Uint(uint64(p.Line), uint64(p.Place)).Text(p.From, p.To, p.Reference, p.Date, p.ID, p.Set, p.Text).Bool(p.Integer, p.Step != nil)
+	if s := p.Step; s != nil {
+		r = r.Uint(uint64(s.Fails), uint64(s.Returns)).Text(s.Balance).Bool(s.Live != nil).Uint(uint64(len(s.Live)))
+		for _, n := range s.Live {
+			r = r.Uint(uint64(n))
+		}
+	}
+	return r
+}
+
+// ParsePayment reads what Append wrote.
+func ParsePayment(f *spool.Fields) Payment {
+	p := Payment{Amount: parseStoredAmount(f), Line: int(f.Uint()), Place: int(f.Uint()), From: f.Text(), To: f.Text(),
+		Reference: f.Text(), Date: f.Text(), ID: f.Text(), Set: f.Text(), Text: f.Text(), Integer: f.Bool()}
+	if f.Bool() {
+		p.Step = &Step{Fails: int(f.Uint()), Returns: int(f.Uint()), Balance: f.Text()}
+		if f.Bool() {
+			p.Step.Live = []int{}
+		}
+		for range f.Uint() {
+			p.Step.Live = append(p.Step.Live, int(f.Uint()))
+		}
+	}
+	return p
+}
+
+func (a Amount) append(r spool.Record) spool.Record {
+	return r.Text(a.Number, a.Currencies).Uint(uint64(a.Scale)).Bool(a.Unsure)
+}
+
+func parseStoredAmount(f *spool.Fields) Amount {
+	return Amount{Number: f.Text(), Currencies: f.Text(), Scale: Scale(f.Uint()), Unsure: f.Bool()}
+}
+
+// Header is the header of a file whose lines come from Payment.Row.
+const Header = "from,to,amount,currency,reference,date,id"
+
+// Row returns the payment as a line of CSV that reads back the same below Header.
+func (p *Payment) Row() string {
+	cells := []string{p.From, p.To, p.Amount.String(), p.Amount.Currencies, p.Reference, p.Date, p.ID}
+	for i, text := range cells {
+		if i >= 4 && strings.IndexAny(text, "=+-@") == 0 { // a spreadsheet would take it for a formula
+			text = "'" + text
+		}
+		if cells[i] = text; strings.ContainsAny(text, separators+"\"#/\n") {
+			cells[i] = `"` + strings.ReplaceAll(text, `"`, `""`) + `"`
+		}
+	}
+	return strings.Join(cells, ",")
+}

@@ -1,0 +1,308 @@
+package payfile
+
+import (
+	"bufio"
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"slices"
+	"strings"
+
+	"raftbank/client"
+	"raftbank/internal/text/textenc"
+)
+
+// Limits of a table.
+const (
+	MaxEntries  = 100_000_000
+	MaxProblems = 1000 // that a Summary lists
+	maxSkipped  = 20   // that a Summary lists
+	maxTopRows  = 100  // in which the header is looked for
+	maxColumns  = 1024
+)
+
+// Options settle what a file leaves open. The zero value is valid.
+type Options struct {
+	// Columns has entries such as "from=A", "amount=Betrag", "date=" (none) and "ignore=4".
+	Columns     []string
+	Sheet       string // of a workbook; "": the only one with a table
+	DecimalMark byte   // '.' or ','; 0: each amount has to show it
+	DateOrder   DateOrder
+	// From is the payer of every payment. A file that names another one is refused; "": the file says.
+	From string
+	// Unitless says that the founding accounts have no named currency, so that a comment may call their
+	// unit anything.
+	Unitless bool
+	// IsCurrency recognises the bank's own codes, in addition to those of ISO 4217; nil: it has none.
+	IsCurrency func(code string) bool
+	// PlainOnly makes a Problem of every payment that is not three integers on one line.
+	PlainOnly bool
+	// Progress is called now and then with the number of the line that is being read; nil: never.
+	Progress func(line int)
+}
+
+func (o *Options) isCurrency(code string) bool {
+	_, standard := client.Currency(code).Digits()
+	return standard || o.IsCurrency != nil && o.IsCurrency(code)
+}
+
+// Problem is what is wrong with a line. As an error, it means that reading could not continue.
+type Problem struct {
+	Line int
+	Text string
+}
+
+// Error returns the line and the text.
+func (p *Problem) Error() string { return fmt.Sprintf("line %d: %s", p.Line, p.Text) }
+
+// Problems counts problems, and keeps the first MaxProblems of them in the order of their lines.
+type Problems struct {
+	Count int
+	First []Problem
+}
+
+// Add notes a problem.
+func (p *Problems) Add(line int, text string) {
+	p.Count++
+	i, _ := slices.BinarySearchFunc(p.First, line+1, func(x Problem, line int) int { return x.Line - line })
+	if i < MaxProblems {
+		p.First = slices.Insert(p.First[:min(len(p.First), MaxProblems-1)], i, Problem{line, text})
+	}
+}
+
+// Column describes a column for the user.
+type Column struct {
+	Role   string // "": it is ignored
+	Letter string
+	Header string
+	Unit   string // that its header gives
+}
+
+// Summary says how a file was understood.
+type Summary struct {
+	Entries int // payments or accounts
+	Sheet   string
+	// EncodingWarning is set if the text seems to have been decoded wrongly.
+	EncodingWarning string
+	OtherSheets     []string // that have content and were not read
+	Columns         []Column // nil: the file has no header, and is read by position
+	Ignored         []Column
+	Guess           string    // a warning if the header leaves a column's role open; else ""
+	Skipped         []Problem // the first titles, totals and footers
+	Problems        Problems
+}
+
+// table reads the rows of a file up to its header, and splits those below it.
+type table struct {
+	kind    *kind
+	options *Options
+	choices []choice
+	source  func() (row, error)
+	summary *Summary
+	close   func()
+
+	queue        []row   // rows that were read ahead
+	separator    byte    // of a sep= line; 0: none
+	layout       *layout // nil: each line is read on its own, see freeform.go
+	courseHeader []cell
+	remarks      remarks
+	top          []row // the titles
+	hasUnits     bool  // some entry is not a whole amount between founding accounts
+	from1904     bool
+	started      bool  // a row below the header has been read
+	footers      []row // text that is a footer unless entries follow it
+	totals       totals
+}
+
+// read calls entry for each row that should hold an entry, and notes the errors of entry as problems.
+// cells is nil if the row has to be read on its own.
+func (t *table) read(ctx context.Context, entry func(r row, cells []cell) error) error {
+	for n := 1; ; n++ {
+		r, err := t.next()
+		if errors.Is(err, io.EOF) {
+			break
+		}
+		if err != nil {
+			return err
+		}
+		if n%4096 == 0 && t.options.Progress != nil {
+			t.options.Progress(r.line)
+		}
+		if n > MaxEntries {
+			return &Problem{r.line, fmt.Sprintf("the file has more than %d rows: split it", MaxEntries)}
+		}
+		cells, skip, err := t.prepare(r)
+		if err == nil && !skip {
+			for _, footer := range t.footers {
+				t.summary.Problems.Add(footer.line, "expected a row of the table, got "+quote(footer.text))
+			}
+			t.footers = nil
+			err = entry(r, cells)
+		}
+		if failed := (*storageError)(nil); errors.As(err, &failed) || ctx.Err() != nil {
+			return cmp.Or(ctx.Err(), err)
+		}
+		if t.started = true; err != nil {
+			t.summary.Problems.Add(r.line, err.Error())
+		}
+	}
+	t.finishRemarks()
+	if t.layout != nil {
+		t.checkSigns()
+		t.layout.describe(t.kind, t.summary)
+	}
+	return nil
+}
+
+// storageError is a failure to keep an entry, as opposed to a fault of the entry.
+type storageError struct{ error }
+
+func stored(err error) error {
+	if err == nil {
+		return nil
+	}
+	return &storageError{err}
+}
+
+// openTable recognises the format of a file and reads it up to its header. Call close afterwards.
+func openTable(ctx context.Context, in io.Reader, k *kind, o *Options, s *Summary) (_ *table, err error) {
+	t := &table{kind: k, options: o, summary: s, close: func() {}, hasUnits: k == accountKind}
+	if o.From != "" {
+		if o.From, err = parseAccount(cell{text: o.From}); err != nil {
+			return nil, fmt.Errorf("--from: %w", err)
+		}
+	}
+	if t.choices, err = parseChoices(k, o.Columns); err != nil {
+		return nil, err
+	}
+	defer func() {
+		if err != nil {
+			t.close()
+		}
+	}()
+	raw := bufio.NewReader(interruptible{ctx.Err, in})
+	head, err := raw.Peek(8)
+	if err != nil && !errors.Is(err, io.EOF) {
+		return nil, err
+	}
+	if strings.HasPrefix(string(head), "PK\x03\x04") {
+		err = t.openSheet(raw)
+	} else if err = otherFormat(strings.TrimPrefix(string(head), "\ufeff")); err == nil {
+		decoded := textenc.NewReader(raw)
+		rows := &textRows{in: bufio.NewReader(decoded), singleLines: o.PlainOnly}
+		t.source = func() (row, error) {
+			r, err := rows.next()
+			if decoded.Encoding() == textenc.Windows1252 {
+				t.checkEncoding(r)
+			}
+			return r, err
+		}
+		if o.Sheet != "" {
+			err = errors.New("--sheet was given, but this is a text file, not a workbook")
+		}
+	}
+	if err != nil {
+		return nil, err
+	}
+	return t, t.readHeader()
+}
+
+// interruptible is a reader that fails once the command has been interrupted.
+type interruptible struct {
+	interrupted func() error
+	io.Reader
+}
+
+func (r interruptible) Read(b []byte) (int, error) {
+	if err := r.interrupted(); err != nil {
+		return 0, err
+	}
+	return r.Reader.Read(b)
+}
+
+func (t *table) openSheet(in io.Reader) error {
+	w, err := openWorkbook(in)
+	if err != nil {
+		return err
+	}
+	t.close, t.from1904 = w.close, w.uses1904()
+	if t.summary.Sheet, t.summary.OtherSheets, err = w.chooseSheet(t); err != nil {
+		return err
+	}
+	t.remarks.title = t.currenciesIn(1, "sheet's name", t.summary.Sheet)
+	struck, err := w.struckRows(t.summary.Sheet)
+	if err != nil {
+		return damaged(err)
+	}
+	rows, err := w.rows(t.summary.Sheet)
+	if err == nil {
+		rows.struck = struck
+		t.source, t.close = rows.next, func() { rows.close(); w.close() }
+	}
+	return err
+}
+
+// next returns the next row that is neither blank nor a comment.
+func (t *table) next() (row, error) {
+	if len(t.queue) > 0 {
+		r := t.queue[0]
+		t.queue = t.queue[1:]
+		return r, nil
+	}
+	for {
+		r, err := t.source()
+		if err != nil {
+			return r, err
+		}
+		text := clean(r.text)
+		blank := strings.Trim(text, "\t;,|\" -\x1a") == "" || strings.HasPrefix(text, "```") && !strings.ContainsAny(text, separators+" ")
+		if !blank && (!commentAt(text) || t.hidesRow(r)) {
+			return r, nil
+		}
+		if !blank {
+			t.readComment(r.line, text)
+		}
+	}
+}
+
+// hidesRow reports whether a line that begins like a comment may be something else: a spreadsheet
+// error, a header, or a value such as #1001 in a first column of free text.
+func (t *table) hidesRow(r row) bool {
+	text := clean(r.text)
+	cells, _ := t.cellsOf(r)
+	first := at(withoutEmpty(cells), 0).text
+	switch {
+	case knownError.MatchString(text), len(cells) >= 3 && anyError.MatchString(first) && hasDigit(text):
+		return true
+	case t.layout == nil && !t.started && t.namesColumns(cells):
+		l, err := t.newLayout(cells, nil)
+		return err == nil && !slices.ContainsFunc(l.columns, func(c column) bool { return c.guess }) &&
+			(!l.positional(t.kind) || l.columns[2].unit.isScaled()) // else it changes nothing
+	case t.layout == nil:
+		return false
+	}
+	leading := t.layout.columns[0].role
+	return !leading.isAccount() && !leading.isMoney() && len(cells) >= 3 && (!strings.HasPrefix(text, "# ") || allDigits(strings.TrimLeft(first, "# "))) && text[0] == '#' && hasDigit(text)
+}
+
+func (u unit) isScaled() bool { return u.scale != Major }
+
+// cellsOf splits a row whose separator may not be known yet. A whole line in one cell, as a
+// spreadsheet saves a file that it did not split, is split again.
+func (t *table) cellsOf(r row) (cells []cell, separator byte) {
+	cells, separator = r.cells, t.separator
+	if cells == nil && separator != 0 {
+		cells, _ = split(r.text, separator)
+	}
+	if cells == nil {
+		cells, separator = splitAny(r.text)
+	}
+	if filled(cells) == 1 && cells[0].text != "" {
+		if inner, with := splitAny(cells[0].text); filled(inner) >= 3 {
+			return inner, with
+		}
+	}
+	return cells, separator
+}

@@ -1,0 +1,57 @@
+package payfile
+
+import (
+	"cmp"
+	"crypto/sha256"
+	"encoding/binary"
+	"slices"
+
+	"raftbank/internal/text/spool"
+)
+
+// unique finds repeated keys without holding all keys in memory. It spreads their hashes over
+// several spools, and sorts one at a time.
+type unique struct {
+	parts  [64]spool.Spool
+	record spool.Record
+}
+
+func (u *unique) add(key string, line int) error {
+	sum := sha256.Sum256([]byte(key))
+	part := &u.parts[int(sum[31])%len(u.parts)]
+	part.Random = true
+	u.record = u.record[:0].Uint(binary.BigEndian.Uint64(sum[:]), binary.BigEndian.Uint64(sum[8:]), uint64(line))
+	return part.Add(u.record)
+}
+
+// repeats calls found for every line whose key is also on an earlier line, in no particular order.
+func (u *unique) repeats(found func(line, first int)) error {
+	var keys [][3]uint64 // hash, hash, line
+	for i := range u.parts {
+		keys = keys[:0]
+		for f, err := range u.parts[i].All() {
+			if err != nil {
+				return err
+			}
+			keys = append(keys, [3]uint64{f.Uint(), f.Uint(), f.Uint()})
+		}
+		slices.SortFunc(keys, func(a, b [3]uint64) int {
+			return cmp.Or(cmp.Compare(a[0], b[0]), cmp.Compare(a[1], b[1]), cmp.Compare(a[2], b[2]))
+		})
+		first := 0
+		for j, key := range keys {
+			if key[0] != keys[first][0] || key[1] != keys[first][1] {
+				first = j
+			} else if j > first {
+				found(int(key[2]), int(keys[first][2]))
+			}
+		}
+	}
+	return nil
+}
+
+func (u *unique) close() {
+	for i := range u.parts {
+		u.parts[i].Close()
+	}
+}

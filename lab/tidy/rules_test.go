@@ -1,0 +1,124 @@
+package tidy
+
+import "strings"
+
+// layer says what a package may import.
+type layer struct {
+	// Pure packages do no I/O, read no clock, draw no randomness, start no goroutine and take no lock.
+	Pure bool
+	// Ordered packages may do I/O, but walk no map where the order could show, as pure ones.
+	Ordered bool
+	// Own lists the packages of this module that it may import, as directories.
+	Own []string
+	// Outside lists prefixes of third-party imports. Only pure packages are held to it.
+	Outside []string
+	// Allow lists imports that a pure package may have all the same.
+	Allow []string
+}
+
+// layers is the picture of docs/ARCHITECTURE.md: arrows point inward only. Tests are free.
+var layers = map[string]layer{
+	"internal/support/invariant": {Pure: true, Allow: []string{"sync/atomic"}}, // the register of reached lines
+	"internal/planted":           {Pure: true},                                 // the bug of a process is state, in builds with the tag alone
+	"internal/core/api":          {Pure: true},
+	"internal/core/shard":        {Pure: true, Own: own("support/invariant")},
+	"internal/core/ledger": {Pure: true, Own: own("support/invariant", "planted", "core/shard"), Outside: []string{"github.com/oklog/ulid/", "github.com/tidwall/btree"},
+		// The seed keeps clients from choosing ids that collide; no result depends on it.
+		Allow: []string{"hash/maphash"}},
+	"internal/core/txn":  {Pure: true, Own: own("support/invariant", "planted", "core/shard", "core/ledger")},
+	"internal/core/wire": {Pure: true, Own: own("support/invariant", "planted", "core/shard", "core/ledger", "core/txn")},
+	"internal/server/raftgroup": {Pure: true, Own: own("support/invariant", "planted", "core/shard", "core/ledger", "core/wire"),
+		Outside: []string{"go.etcd.io/raft/v3", "google.golang.org/protobuf/proto"}},
+	"internal/server/view": {Pure: true, Own: own("core/shard", "core/ledger", "core/wire", "core/api", "server/raftgroup")},
+	"internal/server/replica": {Pure: true, Own: own("support/invariant", "planted", "core/shard", "core/ledger", "core/txn", "core/wire", "core/api", "server/raftgroup", "server/view"),
+		Outside: []string{"go.etcd.io/raft/v3"}},
+	"internal/client/session": {Pure: true, Own: own("support/invariant", "planted", "core/shard", "core/ledger", "core/txn", "core/wire")},
+
+	"internal/support/config":    {Own: own("core/shard", "text/textenc")},
+	"internal/storage/datadir":   {Own: own("text/textenc", "core/shard", "core/txn")},
+	"internal/storage/raftlog":   {Own: own("support/invariant", "planted", "storage/datadir")},
+	"internal/storage/store":     {Own: own("support/invariant", "planted", "core/shard", "core/ledger", "core/wire", "storage/datadir", "storage/raftlog")},
+	"internal/storage/backup":    {Own: own("core/api")},
+	"internal/storage/restore":   {Own: own("core/api", "core/shard", "core/ledger", "support/config", "storage/backup", "storage/datadir", "storage/raftlog", "storage/store", "storage/legacy")},
+	"internal/storage/legacy":    {Own: own("core/shard", "core/ledger", "storage/datadir", "storage/raftlog", "storage/store")},
+	"internal/network/keys":      {Own: own("core/txn", "text/textenc")},
+	"internal/network/transport": {Own: own("support/invariant", "core/shard", "core/ledger", "core/txn", "core/wire", "network/keys")},
+	// It reaches the disk through the rooms below, and nothing else of the world.
+	"internal/server/eventloop": {Pure: true, Own: own("planted", "core/shard", "core/ledger", "core/wire", "server/raftgroup", "server/replica", "storage/datadir", "storage/raftlog", "storage/store")},
+	"internal/server/daemon":    {Own: own("text/iso4217", "core/shard", "core/ledger", "core/txn", "core/wire", "core/api", "server/raftgroup", "server/replica", "storage/datadir", "storage/raftlog", "storage/store", "server/eventloop", "network/transport", "network/keys")},
+	"client":                    {Own: own("text/iso4217", "support/invariant", "core/shard", "core/ledger", "core/txn", "core/wire", "core/api", "client/session", "network/transport", "client/clienthook", "network/keys", "storage/backup", "support/config", "text/excerpt")},
+	// What tests, the demo and the command line may do with a client, and others may not.
+	"internal/client/clienthook": {Own: own("core/shard", "core/ledger", "core/txn", "core/wire", "core/api", "network/transport")},
+	// The bank over HTTP, through the public client.
+	"internal/frontend/httpapi": {Own: append(own("text/safetext", "text/excerpt", "text/textenc"), "client")},
+
+	"internal/text/iso4217": {},
+	// Tables of payments and accounts, and the temporary storage that they are read into.
+	"internal/text/payfile": {Own: append(own("core/shard", "text/spool", "text/textenc"), "client")},
+	"internal/text/spool":   {},
+
+	"internal/text/excerpt":  {Pure: true},
+	"internal/text/safetext": {Pure: true},
+	"internal/text/workbook": {},
+	"internal/text/textenc":  {},
+	// The bank in a browser.
+	"internal/frontend/console": {Own: []string{"client"}},
+	// What commands print beside the client's own answers.
+	"internal/frontend/report": {Own: []string{"client"}},
+	// Load and its measurement, through the public client.
+	"internal/bench/loadtest": {Own: append(own("core/shard", "core/ledger", "frontend/report", "client/clienthook", "support/buildinfo"), "client")},
+	// The page of the deprecated bench --report.
+	"internal/bench/benchpage": {Own: own("frontend/report")},
+	"internal/frontend/cli": {Own: append(own("text/payfile", "text/spool", "text/safetext", "text/workbook", "bench/benchpage", "support/buildinfo", "support/invariant", "planted", "core/shard", "core/ledger", "core/txn", "core/api", "frontend/report", "client/clienthook", "support/config", "server/daemon", "bench/loadtest", "network/transport", "core/wire", "support/freeport", "frontend/httpapi", "frontend/console", "network/keys", "storage/datadir", "storage/backup", "storage/restore", "storage/legacy", "text/excerpt", "text/textenc"),
+		"client", "examples")},
+	"cmd/raftbank":              {Own: own("frontend/cli")},
+	"examples":                  {},
+	"examples/wallet":           {Own: []string{"client"}},
+	"examples/gen":              {Own: own("core/shard", "core/ledger", "support/config", "frontend/cli")},
+	"lab/tidy":                  {},
+	"internal/support/freeport": {},
+
+	// The version of this build.
+	"internal/support/buildinfo": {},
+
+	// The laboratory may import the whole product; nothing of the product imports it. The search is Porcupine's: it starts
+	// goroutines and looks at the time, its verdict does not depend on either.
+	"lab/linear":      {Pure: true, Own: []string{"client"}, Outside: []string{"github.com/anishathalye/porcupine"}},
+	"lab/sessiontest": {},
+	"lab/clienttest":  {},
+	"lab/sim":         {Ordered: true},
+	"lab/bench":       {},
+	"lab/recorder":    {},
+	"lab/cli":         {},
+	"lab/process":     {},
+	"lab/certs":       {},
+	"lab/e2e":         {},
+	"lab/chaos":       {},
+	"lab/upgrade":     {},
+	"lab/compat":      {},
+	"lab/browser":     {},
+	"lab/clients":     {},
+	"lab/machines":    {},
+	"lab/packages":    {},
+	"lab/install":     {},
+	"cmd/raftlab":     {},
+
+	"lab/deprecated/linear": {},
+}
+
+// isLab reports whether a directory belongs to the laboratory.
+func isLab(dir string) bool { return strings.HasPrefix(dir, "lab/") || dir == "cmd/raftlab" }
+
+func own(names ...string) []string {
+	dirs := make([]string, len(names))
+	for i, n := range names {
+		dirs[i] = "internal/" + n
+	}
+	return dirs
+}
+
+// impure lists what a pure package must not import. An entry stands for everything below it too.
+var impure = []string{
+	"time", "os", "net", "sync", "context", "log", "math/rand", "crypto/rand", "hash/maphash",
+	"syscall", "unsafe", "runtime", "embed",
+}

@@ -1,0 +1,356 @@
+package tidy
+
+import (
+	"fmt"
+	"go/ast"
+	"go/parser"
+	"go/token"
+	"io/fs"
+	"os"
+	"path"
+	"path/filepath"
+	"reflect"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+	"testing"
+)
+
+// file is one parsed source file.
+type file struct {
+	*ast.File
+	path, dir string // relative to the root, with slashes
+	test      bool
+	lines     []string
+}
+
+// tree is a module's source, and what is wrong with it: "file:line: rule: what".
+type tree struct {
+	root     string
+	fset     *token.FileSet
+	files    []*file
+	dirs     []string // with Go files
+	problems []string
+}
+
+// load parses every Go file of the module at root, but for testdata, hidden directories and other modules, and calls document with
+// every Markdown file.
+func load(t *testing.T, root string, document func(name, text string)) *tree {
+	t.Helper()
+	all := &tree{root: root, fset: token.NewFileSet()}
+	err := filepath.WalkDir(root, func(name string, d fs.DirEntry, err error) error {
+		if err != nil {
+			return err
+		}
+		if d.IsDir() {
+			_, notModule := os.Stat(filepath.Join(name, "go.mod"))
+			if name != root && (d.Name() == "testdata" || strings.HasPrefix(d.Name(), ".") || notModule == nil) {
+				return filepath.SkipDir
+			}
+			return nil
+		}
+		rel, err := filepath.Rel(root, name)
+		if err != nil || path.Ext(name) != ".go" && path.Ext(name) != ".md" {
+			return err
+		}
+		text, err := os.ReadFile(name)
+		if err != nil {
+			return err
+		}
+		if rel = filepath.ToSlash(rel); path.Ext(name) == ".md" {
+			document(rel, string(text))
+			return nil
+		}
+		f, err := parser.ParseFile(all.fset, rel, text, parser.ParseComments|parser.SkipObjectResolution)
+		if err != nil {
+			return err
+		}
+		all.files = append(all.files, &file{f, rel, path.Dir(rel), strings.HasSuffix(rel, "_test.go"), strings.Split(string(text), "\n")})
+		if dir := path.Dir(rel); !slices.Contains(all.dirs, dir) {
+			all.dirs = append(all.dirs, dir)
+		}
+		return nil
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	return all
+}
+
+func (t *tree) line(pos token.Pos) int { return t.fset.Position(pos).Line }
+
+// say notes a problem at a position.
+func (t *tree) say(pos token.Pos, rule, format string, args ...any) {
+	p := t.fset.Position(pos)
+	t.problems = append(t.problems, fmt.Sprintf("%s:%d: %s: %s", p.Filename, p.Line, rule, fmt.Sprintf(format, args...)))
+}
+
+// check holds a tree to every rule.
+func check(t *testing.T, root, commandLine string) *tree {
+	t.Helper()
+	documents := map[string]string{}
+	all := load(t, root, func(name, text string) { documents[name] = text })
+	for _, dir := range all.dirs {
+		l, known := layers[dir]
+		if !known {
+			all.problems = append(all.problems, dir+": table: say in lab/tidy/rules_test.go what it may import")
+		}
+		documented := false
+		for _, f := range all.files {
+			if f.dir == dir && !f.test {
+				documented = documented || f.Doc != nil && (path.Base(f.path) == "doc.go" || f.Name.Name == "main")
+				all.imports(f, l)
+				all.docstrings(f)
+			}
+		}
+		if !documented && slices.ContainsFunc(all.files, func(f *file) bool { return f.dir == dir && !f.test }) {
+			all.problems = append(all.problems, dir+": doc: has no doc.go with a package comment")
+		}
+	}
+	for _, f := range all.files {
+		all.words(f)
+	}
+	all.mapOrder(t)
+	for name, text := range documents {
+		all.links(name, text)
+	}
+	if commandLine == "" {
+		commandLine = documents["docs/CLI.md"] + documents["docs/COMMANDS.md"]
+	}
+	all.commands(commandLine)
+	slices.Sort(all.problems)
+	return all
+}
+
+// imports checks the arrows between packages, and the purity of a pure one.
+func (t *tree) imports(f *file, l layer) {
+	for _, spec := range f.Imports {
+		name, _ := strconv.Unquote(spec.Path.Value)
+		dir, inside := strings.CutPrefix(name, "raftbank/")
+		first, _, _ := strings.Cut(name, "/")
+		under := func(s string) bool { return name == s || strings.HasPrefix(name, s+"/") }
+		switch {
+		case inside && isLab(f.dir):
+		case inside && isLab(dir), inside && !slices.Contains(l.Own, dir):
+			t.say(spec.Pos(), "dependency", "%s must not import %s", f.dir, dir)
+		case inside || !l.Pure:
+		case strings.Contains(first, ".") && !slices.ContainsFunc(l.Outside, func(s string) bool { return strings.HasPrefix(name, s) }):
+			t.say(spec.Pos(), "dependency", "%s is pure and must not import %s", f.dir, name)
+		case slices.ContainsFunc(impure, under) && !slices.Contains(l.Allow, name):
+			t.say(spec.Pos(), "purity", "%s is pure and must not import %s", f.dir, name)
+		}
+	}
+	ast.Inspect(f.File, func(n ast.Node) bool {
+		switch n.(type) {
+		case *ast.GoStmt, *ast.SelectStmt:
+			if l.Pure {
+				t.say(n.Pos(), "purity", "%s is pure and must neither start a goroutine nor select", f.dir)
+			}
+		}
+		return true
+	})
+}
+
+// docstrings checks that every exported name says what it means. A comment on a group documents its members.
+func (t *tree) docstrings(f *file) {
+	want := func(name *ast.Ident, docs ...*ast.CommentGroup) {
+		if name.IsExported() && f.Name.Name != "main" && !slices.ContainsFunc(docs, func(d *ast.CommentGroup) bool { return d != nil }) {
+			t.say(name.Pos(), "doc", "exported %s has no docstring", name.Name)
+		}
+	}
+	for _, d := range f.Decls {
+		switch d := d.(type) {
+		case *ast.FuncDecl:
+			if d.Recv == nil || regexp.MustCompile(`^\*?[A-Z]`).MatchString(typeText(d.Recv.List[0].Type)) {
+				want(d.Name, d.Doc)
+			}
+		case *ast.GenDecl:
+			for _, s := range d.Specs {
+				switch s := s.(type) {
+				case *ast.TypeSpec:
+					want(s.Name, d.Doc, s.Doc, s.Comment)
+				case *ast.ValueSpec:
+					for _, n := range s.Names {
+						want(n, d.Doc, s.Doc, s.Comment)
+					}
+				}
+			}
+		}
+	}
+}
+
+// typeText is the beginning of a receiver's type.
+func typeText(e ast.Expr) string {
+	switch x := e.(type) {
+	case *ast.StarExpr:
+		return typeText(x.X)
+	case *ast.IndexExpr:
+		return typeText(x.X)
+	case *ast.Ident:
+		return x.Name
+	}
+	return ""
+}
+
+// unfinished matches the marks of work that is left to do, emptyName package names that say nothing.
+var (
+	unfinished = regexp.MustCompile(`\b(TO` + `DO|FIX` + `ME|XXX|HACK)\b`)
+	emptyName  = regexp.MustCompile(`^(utils?|common|manager|helpers?|misc|base)(_test)?$`)
+)
+
+// maxFileLines is where a file is one that nobody reads in one sitting.
+const maxFileLines = 800
+
+// words checks names, comments and lengths, and that tests wait for what they need instead of sleeping.
+func (t *tree) words(f *file) {
+	if emptyName.MatchString(f.Name.Name) {
+		t.say(f.Name.Pos(), "name", "package %s does not say what is inside", f.Name.Name)
+	}
+	if len(f.lines) > maxFileLines {
+		t.say(f.Name.Pos(), "size", "has %d lines; split it", len(f.lines))
+	}
+	for _, g := range f.Comments {
+		for _, c := range g.List {
+			if m := unfinished.FindString(c.Text); m != "" {
+				t.say(c.Pos(), "unfinished", "%s: do it, or say in the documents what is missing", m)
+			}
+		}
+	}
+	ast.Inspect(f.File, func(n ast.Node) bool {
+		if s, ok := n.(*ast.SelectorExpr); ok && f.test && s.Sel.Name == "Sleep" {
+			t.say(s.Pos(), "sleep", "wait for the condition, or use ticks or testing/synctest")
+		}
+		return true
+	})
+}
+
+var (
+	link     = regexp.MustCompile(`\]\(([^)\s#]+)[^)\s]*\)`)
+	testName = regexp.MustCompile(`\b((?:Test|Fuzz|Example)[A-Z][A-Za-z0-9]+)(\.\.\.)?`)
+	place    = regexp.MustCompile("`([a-z/]+\\.go)`: `(\\w+)`")
+)
+
+// links checks that what a document points to is there: files, tests by name (dots stand for the rest of a name), and functions that
+// are named behind their file.
+func (t *tree) links(name, text string) {
+	say := func(i int, what string) {
+		t.problems = append(t.problems, fmt.Sprintf("%s:%d: link: nothing is at %s", name, i+1, what))
+	}
+	for i, line := range strings.Split(text, "\n") {
+		for _, m := range link.FindAllStringSubmatch(line, -1) {
+			if _, err := os.Stat(filepath.Join(t.root, path.Dir(name), m[1])); err != nil && !strings.Contains(m[1], "://") {
+				say(i, m[1])
+			}
+		}
+		for _, m := range testName.FindAllStringSubmatch(line, -1) {
+			if !slices.ContainsFunc(t.files, func(f *file) bool {
+				return f.test && slices.ContainsFunc(f.lines, func(l string) bool {
+					return strings.HasPrefix(l, "func "+m[1]) && (m[2] != "" || strings.HasPrefix(l, "func "+m[1]+"("))
+				})
+			}) {
+				say(i, m[0])
+			}
+		}
+		for _, m := range place.FindAllStringSubmatch(line, -1) {
+			if !slices.ContainsFunc(t.files, func(f *file) bool { return f.path == m[1] && f.declares(m[2]) }) {
+				say(i, m[0])
+			}
+		}
+	}
+}
+
+// declares reports whether a file has a function or method of a name.
+func (f *file) declares(name string) bool {
+	return slices.ContainsFunc(f.Decls, func(d ast.Decl) bool {
+		fn, ok := d.(*ast.FuncDecl)
+		return ok && fn.Name.Name == name
+	})
+}
+
+// commands checks that a document names, in backquotes, every command and flag of the command line and every JSON field of servers'
+// answers. Files named deprecated*.go are exempt: what they keep alive is hidden from the manual.
+func (t *tree) commands(document string) {
+	named := map[string]bool{}
+	for _, span := range regexp.MustCompile("`[^`\n]+`").FindAllString(document, -1) {
+		for _, word := range regexp.MustCompile(`[A-Za-z0-9_-]+`).FindAllString(span, -1) {
+			named[strings.TrimLeft(word, "-")] = true
+		}
+	}
+	want := func(pos token.Pos, e ast.Expr) {
+		if l, ok := e.(*ast.BasicLit); ok && l.Kind == token.STRING {
+			s, _ := strconv.Unquote(l.Value)
+			if words := strings.Fields(s); len(words) > 0 && !named[words[0]] {
+				t.say(pos, "command", "%s is in neither docs/COMMANDS.md nor docs/CLI.md", words[0])
+			}
+		}
+	}
+	flag := regexp.MustCompile(`^(String|Bool|Int|Uint|Float|Duration)[A-Za-z0-9]*(Var)?P?$`)
+	for _, f := range t.files {
+		if f.test || f.dir != "internal/frontend/cli" && f.dir != "internal/core/api" || strings.HasPrefix(path.Base(f.path), "deprecated") {
+			continue
+		}
+		ast.Inspect(f.File, func(n ast.Node) bool {
+			switch n := n.(type) {
+			case *ast.KeyValueExpr:
+				if key, ok := n.Key.(*ast.Ident); ok && key.Name == "Use" {
+					want(n.Pos(), n.Value)
+				}
+			case *ast.CallExpr: // fs.StringVar(&x, "name", ...) defines a flag
+				sel, ok := n.Fun.(*ast.SelectorExpr)
+				at := 0
+				if ok && strings.Contains(sel.Sel.Name, "Var") {
+					at = 1
+				}
+				if ok && flag.MatchString(sel.Sel.Name) && len(n.Args) >= at+3 {
+					want(n.Pos(), n.Args[at])
+				}
+			case *ast.Field:
+				if n.Tag != nil && f.dir == "internal/core/api" {
+					tag, _ := strconv.Unquote(n.Tag.Value)
+					name, _, _ := strings.Cut(reflect.StructTag(tag).Get("json"), ",")
+					if name != "" && name != "-" && !named[name] {
+						t.say(n.Pos(), "command", "field %s is not in docs/CLI.md", name)
+					}
+				}
+			}
+			return true
+		})
+	}
+}
+
+// TestRepository holds this repository to every rule.
+func TestRepository(t *testing.T) {
+	for _, p := range check(t, "../..", "").problems {
+		t.Error(p)
+	}
+}
+
+// TestRulesFire shows that each rule finds exactly what is planted for it: where a comment says "want" with the rule.
+func TestRulesFire(t *testing.T) {
+	all := check(t, "testdata/planted", "`raftbank known --known-flag` gives `known_field`; secret")
+	want := []string{
+		"internal/core/shard: doc", "internal/stray: doc", "internal/util: doc", "internal/stray: table", "internal/util: table",
+		"internal/util/util.go:1: name", "guide.md:2: link", "guide.md:3: link", "guide.md:3: link", "guide.md:4: link",
+		// A mark beside these would be their docstring.
+		"internal/core/shard/bad.go:24: doc", "internal/core/shard/bad.go:33: doc",
+	}
+	for _, f := range all.files {
+		for i, line := range f.lines {
+			_, rules, _ := strings.Cut(line, "// want ")
+			for _, rule := range strings.Fields(rules) {
+				want = append(want, fmt.Sprintf("%s:%d: %s", f.path, i+1, rule))
+			}
+		}
+	}
+	var got []string
+	for _, p := range all.problems {
+		parts := strings.SplitN(p, ": ", 3)
+		got = append(got, parts[0]+": "+parts[1])
+	}
+	slices.Sort(want)
+	slices.Sort(got)
+	if !slices.Equal(got, want) {
+		t.Errorf("got\n%s\nwant\n%s", strings.Join(got, "\n"), strings.Join(want, "\n"))
+	}
+}
