@@ -54,7 +54,7 @@ chaos:
 
 # Plants every bug in turn and looks for the first seed that catches it; CI replays what this writes.
 planted:
-	go run -tags planted ./cmd/raftlab planted --record lab/sim/testdata/planted.txt
+	go run ./cmd/raftlab planted --record lab/sim/testdata/planted.txt
 
 models:
 	models/run.sh

@@ -21,8 +21,9 @@ import (
 	"raftbank/internal/client/clienthook"
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
-	"raftbank/internal/planted"
 	"raftbank/lab/linear"
+	"raftbank/lab/planted"
+	"raftbank/lab/planted/overlay"
 	"raftbank/lab/process"
 	"raftbank/lab/recorder"
 )
@@ -142,17 +143,19 @@ func (r *run) check(what string, err error) {
 
 // build builds the program, with the planted bug if one is named, and prepares its bank.
 func (r *run) build(dir string) {
-	tags, env := "", []string(nil)
+	var flags, env []string
 	if *plant != "" {
 		bug, ok := planted.Named(*plant)
 		if !ok {
 			r.t.Fatalf("no planted bug is called %q", *plant)
 		}
-		tags, env = "planted", []string{"RAFTBANK_PLANTED=" + *plant}
+		mutated, err := overlay.Write("../..", r.t.TempDir())
+		r.must(err)
+		flags, env = []string{"-overlay", mutated}, []string{"RAFTBANK_PLANTED=" + *plant}
 		r.t.Logf("planted: %s (in the clients too: %v)", bug.What, planted.Plant(bug.Bug))
 	}
 	var err error
-	r.program, err = process.Build(dir, "raftbank", "-tags", tags)
+	r.program, err = process.Build(dir, "raftbank", flags...)
 	r.must(err)
 	r.bank, err = process.NewBank(r.program, dir, nil)
 	r.must(err)

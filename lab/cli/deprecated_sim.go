@@ -12,7 +12,7 @@ import (
 
 	"github.com/spf13/pflag"
 
-	"raftbank/internal/planted"
+	"raftbank/lab/planted"
 	"raftbank/lab/sim"
 )
 

@@ -11,6 +11,7 @@ import (
 	"syscall"
 
 	"raftbank/internal/support/buildinfo"
+	"raftbank/lab/planted"
 )
 
 // command is one command of raftlab.
@@ -34,6 +35,13 @@ func Main(args []string, in io.Reader, out, err io.Writer) int {
 	defer stop()
 	context.AfterFunc(ctx, stop)
 	a := &App{In: in, Out: out, Err: err}
+	if !planted.Built && plantsBugs(args) {
+		code, err := a.runWithPlantedBugs(ctx, args)
+		if err != nil {
+			return a.report(err)
+		}
+		return code
+	}
 	return a.report(a.run(ctx, args))
 }
 

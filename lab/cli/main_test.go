@@ -9,7 +9,7 @@ import (
 	"strings"
 	"testing"
 
-	"raftbank/internal/planted"
+	"raftbank/lab/planted"
 	"raftbank/lab/sim"
 )
 
@@ -39,7 +39,7 @@ func TestUsage(t *testing.T) {
 		"sim --faults=":                         "the list is empty",
 		"sim --faults none,kill":                `unknown fault "none": want none alone`,
 		"sim --twice 1 --trace":                 "cannot be combined",
-		"planted --bugs nope":                   map[bool]string{false: "-tags planted", true: "unknown planted bug"}[planted.Built],
+		"planted --bugs nope":                   map[bool]string{false: "built without planted bugs", true: "unknown planted bug"}[planted.Built],
 		"bench suite --rows one,nothing":        `unknown row "nothing" in --rows. Choose from: batches, shards`,
 		"bench suite --runs 0":                  "--runs 0",
 		"bench compare a.json":                  "usage: raftlab bench compare [flags] A.json B.json",

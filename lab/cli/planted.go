@@ -10,8 +10,8 @@ import (
 	"strings"
 	"time"
 
-	"raftbank/internal/planted"
 	"raftbank/lab/bench"
+	"raftbank/lab/planted"
 	"raftbank/lab/sim"
 )
 
@@ -29,8 +29,8 @@ type plantedArgs struct {
 func plantedCommand() command {
 	return command{name: "planted", about: "Plant known bugs and check that the simulator catches them",
 		more: "For each bug, the command searches for the first seed that catches it. When\n" +
-			"all bugs are planted, every checker must also catch at least one. raftlab must\n" +
-			"be built with -tags planted.\n\n" +
+			"all bugs are planted, every checker must also catch at least one. Run it in a\n" +
+			"checkout of raftbank: it builds the source there with the bugs applied.\n\n" +
 			"Exit codes: 0 every bug was caught, 7 a bug survived or a checker caught none.",
 		define: func(a *App, f *flag.FlagSet) func(context.Context, []string) error {
 			var p plantedArgs

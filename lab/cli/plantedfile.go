@@ -8,7 +8,7 @@ import (
 	"strconv"
 	"strings"
 
-	"raftbank/internal/planted"
+	"raftbank/lab/planted"
 )
 
 // catchHeader heads the file of known catching seeds.

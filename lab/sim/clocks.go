@@ -44,7 +44,7 @@ func (s *server) saveClock() {
 	if s.offsetNs == nil {
 		s.offsetNs = new(int64)
 	}
-	*s.offsetNs = s.eventloop.ClockOffset()
+	*s.offsetNs = s.life.ClockOffset()
 }
 
 // planBriefJumps lets wall clocks jump and return throughout the safety phase, in half of the seeds.

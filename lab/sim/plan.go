@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"raftbank/internal/core/shard"
-	"raftbank/internal/planted"
+	"raftbank/lab/planted"
 )
 
 // Options of one run. Zero sizes are drawn from the seed.
@@ -60,7 +60,7 @@ func (o Options) Validate() error {
 	case planted.Built:
 		return fmt.Errorf("unknown planted bug %q", o.Planted)
 	default:
-		return errors.New("this binary was built without planted bugs: build one with `go build -tags planted ./cmd/raftlab`")
+		return errors.New("this binary was built without planted bugs: see \"Planted bugs\" in docs/TESTING.md")
 	}
 }
 

@@ -248,21 +248,21 @@ func (s *server) handOver() error {
 	s.inbox = nil
 	if s.tickDue {
 		s.tickDue = false
-		if err := s.eventloop.Tick(); err != nil {
+		if err := s.life.Tick(); err != nil {
 			return err
 		}
 	}
 	if s.saved {
 		s.saved = false
 		s.w.count("bank", "checkpoints", 1)
-		if err := s.eventloop.Saved(nil); err != nil {
+		if err := s.life.Saved(nil); err != nil {
 			return err
 		}
 	}
 	if s.former != nil {
 		s.overhear(inputs)
 	}
-	s.eventloop.Take(inputs)
+	s.life.Take(inputs)
 	return nil
 }
 
@@ -281,7 +281,7 @@ func (s *server) overhear(inputs []input) {
 func (s *server) live() {
 	s.waiting = false
 	for s.up && !s.waiting && !s.writing && !s.w.stopped {
-		step, err := s.eventloop.Next(s.readClocks())
+		step, err := s.life.Next(s.readClocks())
 		s.saveClock()
 		if err != nil {
 			s.exit(err)
@@ -326,7 +326,7 @@ func (s *server) carryOut(step *eventloop.Step) error {
 	case eventloop.Install:
 		s.installs()
 	case eventloop.Stop:
-		if err := s.eventloop.Close(); err != nil {
+		if err := s.life.Close(); err != nil {
 			return err
 		}
 		s.die(false, "stopped")
@@ -360,7 +360,7 @@ func (s *server) written() {
 
 // opened compares what was opened with what the disk had confirmed.
 func (s *server) opened() error {
-	s.log, s.store = s.eventloop.Log(), s.eventloop.Store()
+	s.log, s.store = s.life.Log(), s.life.Store()
 	s.disk.opened()
 	hs, _, err := s.log.InitialState()
 	s.w.check.recovered(s, hs)
@@ -375,10 +375,10 @@ func (s *server) serves() {
 	} else {
 		s.w.recovery("installed a checkpoint of another replica")
 	}
-	if s.machine == nil && s.eventloop.Replica() != nil {
+	if s.machine == nil && s.life.Replica() != nil {
 		s.serving = s.w.now
 	}
-	s.machine, s.intake = s.eventloop.Replica(), s.eventloop.Intake()
+	s.machine, s.intake = s.life.Replica(), s.life.Intake()
 	if alarm := s.machine.Group.Alarm(); alarm != "" {
 		s.alarmed(alarm)
 	}
@@ -429,7 +429,7 @@ func (s *server) send(out *replica.Output) {
 	if s.machine != nil {
 		s.w.check.observe(s)
 	} else {
-		s.former = s.eventloop.Former()
+		s.former = s.life.Former()
 	}
 	for i := range out.Events {
 		s.w.say(s.name(), "%s %s", out.Events[i].Text, attrs(out.Events[i].Attrs))
@@ -523,7 +523,7 @@ func (s *server) stop() {
 	}
 	s.w.say(s.name(), "stops in an orderly way")
 	s.stopping = true
-	s.eventloop.Stop()
+	s.life.Stop()
 	s.wake()
 }
 

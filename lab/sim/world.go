@@ -14,8 +14,8 @@ import (
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/txn"
-	"raftbank/internal/planted"
 	"raftbank/internal/support/invariant"
+	"raftbank/lab/planted"
 )
 
 // event is something that happens at a simulated time.

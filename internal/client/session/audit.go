@@ -8,7 +8,6 @@ import (
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/txn"
 	"raftbank/internal/core/wire"
-	"raftbank/internal/planted"
 	"raftbank/internal/support/invariant"
 )
 
@@ -139,9 +138,6 @@ func (e *Engine) onAudit(it *item, reply *wire.Reply) {
 	case auditVoid:
 		e.nextNumber(o)
 	default:
-		if planted.On(planted.AuditEarlyConfirm) && a.phase == auditBarrier {
-			a.phase = auditConfirm
-		}
 		e.askAudit(o, a.phase+1)
 	}
 }

@@ -6,9 +6,7 @@ import (
 
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
-	"raftbank/internal/core/txn"
 	"raftbank/internal/core/wire"
-	"raftbank/internal/planted"
 )
 
 // itemKind says what an item asks. Items of one kind and reason share requests.
@@ -295,7 +293,7 @@ func (e *Engine) build(r *request) wire.Message {
 		m := &wire.TransferRequest{Header: h, Records: make([]ledger.Record, 0, r.records())}
 		for _, it := range r.items {
 			c := &it.transfer.coord
-			m.Records = append(m.Records, plantedRetry(c, r.id)...)
+			m.Records = append(m.Records, c.Operation()...)
 			m.Again = m.Again || c.MayBeApplied()
 		}
 		return m
@@ -306,12 +304,9 @@ func (e *Engine) build(r *request) wire.Message {
 		}
 		for i, it := range r.items {
 			c := &it.transfer.coord
-			op := plantedRetry(c, r.id)
+			op := c.Operation()
 			m.Records, m.Digests[i] = append(m.Records, op...), c.Digest()
 			m.Again = m.Again || it.sent
-			if planted.On(planted.RetryNewID) {
-				m.Digests[i] = op.Digest()
-			}
 		}
 		return m
 	case itemInquire, itemInquireCancel:
@@ -339,18 +334,6 @@ func (e *Engine) build(r *request) wire.Message {
 		return r.items[0].op.audit.request(h)
 	}
 	panic("unreachable: item kind")
-}
-
-// plantedRetry returns what is sent of a transfer: the transfer, unless copies get ids of their own.
-func plantedRetry(c *txn.Coordinator, request uint64) ledger.Operation {
-	if !planted.On(planted.RetryNewID) || !c.MayBeApplied() {
-		return c.Operation()
-	}
-	op := slices.Clone(c.Operation())
-	for i := range op.Parts() {
-		op[i][0] ^= byte(request)
-	}
-	return op
 }
 
 func settleIDs(items []*item) []ledger.TransferID {

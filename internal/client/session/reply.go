@@ -8,7 +8,6 @@ import (
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/txn"
 	"raftbank/internal/core/wire"
-	"raftbank/internal/planted"
 	"raftbank/internal/support/invariant"
 )
 
@@ -89,7 +88,7 @@ func (e *Engine) onAnswers(r *request, reply *wire.Reply) {
 			if it.closed {
 				invariant.Sometimes("session: a shard answered a CANCEL twice")
 			}
-			if !it.closed || planted.On(planted.TombstoneTwice) {
+			if !it.closed {
 				it.closed = true
 				e.onCancelled(it, res)
 			}

@@ -6,7 +6,6 @@ import (
 
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/wire"
-	"raftbank/internal/planted"
 )
 
 // Bounds of routing, in ticks unless said otherwise.
@@ -178,11 +177,6 @@ func (e *Engine) connLost(r *request) {
 	if r.kind == itemCall && r.items[0].server != nil {
 		e.failCall(r.items[0])
 		return
-	}
-	for _, it := range r.items {
-		if planted.On(planted.BreakAsRefusal) && it != nil && (r.kind == itemTransfer || r.kind == itemPrepare) {
-			it.transfer.coord.Refused()
-		}
 	}
 	e.resend(r)
 }

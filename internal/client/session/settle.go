@@ -6,7 +6,6 @@ import (
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/txn"
 	"raftbank/internal/core/wire"
-	"raftbank/internal/planted"
 	"raftbank/internal/support/invariant"
 )
 
@@ -97,9 +96,6 @@ func (e *Engine) onStatus(it *item, res *wire.Result) {
 // impatient goes on without the shards that are silent, if another one knows the transfer.
 func (e *Engine) impatient(o *op) {
 	s := o.settle
-	if s != nil && !s.cancel && planted.On(planted.SomeAnswers) {
-		e.plantedSomeAnswers(o)
-	}
 	if s == nil || o.over || s.found != nil || s.wildcard || len(s.contents()) == 0 {
 		return
 	}
@@ -188,19 +184,13 @@ func (e *Engine) settleUnseen(o *op) {
 		}
 	}
 	switch {
-	case tombs == len(s.results),
-		planted.On(planted.AnyTombstone) && s.cancel && tombs > 0,
-		planted.On(planted.LoneTombstone) && !s.cancel && tombs > 0,
-		planted.On(planted.StatusOnly) && s.cancel:
+	case tombs == len(s.results):
 		e.complete(o, Result{Decision: txn.DecidedAborted, Reason: s.reason, Operation: ledger.Operation{ledger.Transfer{ID: s.id}.Record()}})
 	case s.cancel || tombs > 0:
 		// A tombstone binds its shard alone. Its content is not known, and so not whether the shard is a
 		// participant at all: a stranger may have had it written at a bystander. So a tombstone, or a
 		// cancel that stopped half-way, is completed on every shard by whoever finds it.
 		s.wildcard, s.tombs = true, 0
-		if planted.On(planted.TombstoneTwice) {
-			s.tombs = tombs
-		}
 		for _, sh := range e.shards {
 			e.enqueue(&item{op: o, kind: itemCancel, shard: sh, reason: s.reason})
 		}
@@ -219,7 +209,7 @@ func (e *Engine) onCancelled(it *item, res *wire.Result) {
 	}
 	e.step(o, Step{Actor: it.shard.id, Text: res.State.String()})
 	if res.State == ledger.Aborted {
-		if s.tombs++; s.tombs == len(e.shards) || planted.On(planted.SomeShards) {
+		if s.tombs++; s.tombs == len(e.shards) {
 			e.complete(o, Result{
 				Decision: txn.DecidedAborted, Reason: s.reason, Operation: ledger.Operation{ledger.Transfer{ID: s.id}.Record()},
 			})
@@ -280,24 +270,4 @@ func (e *Engine) resolutionTimeout(o *op) {
 	res := Result{Decision: txn.DecidedUnknown, Operation: ledger.Operation{ledger.Transfer{ID: s.id}.Record()}}
 	res.Shard, res.Cause, res.Detail = e.blame(o)
 	e.complete(o, res)
-}
-
-// plantedSomeAnswers ends a resolve by what the shards show that have answered.
-func (e *Engine) plantedSomeAnswers(o *op) {
-	s, tombs, answers := o.settle, 0, 0
-	for i, ok := range s.answered {
-		if ok {
-			answers++
-		}
-		if ok && s.results[i].State == ledger.Aborted {
-			tombs++
-		}
-	}
-	switch {
-	case o.over || s.found != nil || s.wildcard || len(s.contents()) > 0 || answers == 0:
-	case tombs == answers:
-		e.complete(o, Result{Decision: txn.DecidedAborted, Reason: ledger.ReasonCancelled, Operation: ledger.Operation{ledger.Transfer{ID: s.id}.Record()}})
-	case tombs == 0:
-		e.complete(o, Result{Decision: txn.DecidedUnavailable, NotFound: true, Operation: ledger.Operation{ledger.Transfer{ID: s.id}.Record()}})
-	}
 }

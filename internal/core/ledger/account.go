@@ -8,7 +8,6 @@ import (
 	"github.com/tidwall/btree"
 
 	"raftbank/internal/core/shard"
-	"raftbank/internal/planted"
 	"raftbank/internal/support/invariant"
 )
 
@@ -384,7 +383,7 @@ func (x *accounts) warm(records []Record) {
 func (x *accounts) changed(i int) {
 	s := x.slot(i)
 	if below := s.belowFloor(); below != s.Lowered {
-		if below && !planted.On(planted.FloorUnchecked) {
+		if below {
 			invariant.Fail("account %d is below its floor: %+v", x.id(i), s.Account)
 		}
 		s.Lowered = false

@@ -4,8 +4,6 @@ import (
 	"encoding/binary"
 	"slices"
 	"strings"
-
-	"raftbank/internal/planted"
 )
 
 // Change is what one shard is told to do that moves no money. Everybody else carries it as bytes. It may come twice: the second time
@@ -117,12 +115,8 @@ func (s *State) Revoked() []Revocation { return s.revoked }
 
 // appendRevoked encodes number 4, and for each until 8, length of the id 1, id.
 func (s *State) appendRevoked(b []byte) []byte {
-	revoked := s.revoked
-	if planted.On(planted.RevocationForgotten) {
-		revoked = nil
-	}
-	b = binary.LittleEndian.AppendUint32(b, uint32(len(revoked)))
-	for _, v := range revoked {
+	b = binary.LittleEndian.AppendUint32(b, uint32(len(s.revoked)))
+	for _, v := range s.revoked {
 		b = binary.LittleEndian.AppendUint64(b, uint64(v.Until))
 		b = append(append(b, byte(len(v.Token))), v.Token...)
 	}

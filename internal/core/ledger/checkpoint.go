@@ -6,7 +6,6 @@ import (
 	"fmt"
 
 	"raftbank/internal/core/shard"
-	"raftbank/internal/planted"
 	"raftbank/internal/support/invariant"
 )
 
@@ -32,7 +31,7 @@ func (x *accounts) touch(i int) {
 }
 
 func (x *accounts) soil(p int) {
-	if x.pages[p] == pageFrozen && !planted.On(planted.PageSkipped) {
+	if x.pages[p] == pageFrozen {
 		x.frozen.save(p)
 	}
 	x.pages[p] = pageDirty

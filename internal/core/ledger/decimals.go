@@ -6,7 +6,6 @@ import (
 	"slices"
 
 	"raftbank/internal/core/shard"
-	"raftbank/internal/planted"
 )
 
 // The ledger counts in minor units and never uses decimal places. It keeps them so that all clients
@@ -75,8 +74,6 @@ func (s *State) recordDecimals(r *reader, confirm bool) Result {
 		switch {
 		case r.err != nil:
 			return Result{Code: ResultNoEffect, Reason: ReasonBadCurrency}
-		case known && planted.On(planted.DecimalsOverwritten):
-			entries[at] = d
 		case known && entries[at] != d:
 			return Result{Code: ResultConflict, Reason: ReasonSettings}
 		case !known && len(entries) == MaxCurrencies:
@@ -102,9 +99,6 @@ func (s *State) RestoreDecimals(table []shard.Decimals) bool {
 
 // appendTo encodes confirmed 1, number of entries 4, entries.
 func (t decimalsTable) appendTo(b []byte) []byte {
-	if planted.On(planted.DecimalsForgotten) {
-		t.entries = nil
-	}
 	b = binary.LittleEndian.AppendUint32(append(b, flag(t.confirmed)), uint32(len(t.entries)))
 	for _, d := range t.entries {
 		b = appendDecimals(b, d)

@@ -4,7 +4,6 @@ import (
 	"slices"
 
 	"raftbank/internal/core/shard"
-	"raftbank/internal/planted"
 	"raftbank/internal/support/invariant"
 )
 
@@ -36,7 +35,7 @@ func (s *State) applyFinish(f *Finish) Result {
 }
 
 func (s *State) finishPrepared(at ref, f *Finish) Result {
-	if s.prepared.nodes[at].digest != f.Digest && !planted.On(planted.OtherContentFinished) {
+	if s.prepared.nodes[at].digest != f.Digest {
 		return s.answerRow(nil, false)
 	}
 	return s.finishVote(at, -1, f, &decision{})
@@ -172,7 +171,6 @@ func (s *State) decides(f *Finish, participants []shard.ID, ownEpoch uint32) (ep
 		}
 		i, found := slices.BinarySearch(participants, fact.Shard)
 		if !found {
-			aborted = aborted || planted.On(planted.BystanderBelieved) && fact.Fact == FactAborted
 			invariant.Sometimes("ledger: ignored a bystander's fact")
 			continue
 		}
@@ -188,13 +186,10 @@ func (s *State) decides(f *Finish, participants []shard.ID, ownEpoch uint32) (ep
 		}
 	}
 	if !f.Commit {
-		return ownEpoch, aborted || planted.On(planted.UnilateralAbort)
+		return ownEpoch, aborted
 	}
 	if i, found := slices.BinarySearch(participants, s.shard); found {
 		voted[i] = true // being in P is this shard's own YES
-	}
-	if planted.On(planted.AuditLocalCut) {
-		epoch = ownEpoch
 	}
 	return epoch, committed || !slices.Contains(voted, false)
 }
@@ -205,9 +200,6 @@ func (s *State) applyPoison(p *Poison) Result {
 		return Result{Code: ResultNoEffect}
 	}
 	if row, ok := s.known(p.ID); ok {
-		if planted.On(planted.PoisonObeyed) && row.State == Prepared {
-			return s.finishPrepared(s.prepared.at(p.ID), s.plantedAbort(p))
-		}
 		return s.answerRow(row, s.matches(row, &p.Digest))
 	}
 	return s.tombstone(p.ID, p.Digest, p.Reason)
@@ -218,7 +210,7 @@ func (s *State) applyCancel(id TransferID, reason Reason) Result {
 	if s.genesis == nil || id.IsZero() {
 		return Result{Code: ResultNoEffect}
 	}
-	if row, ok := s.known(id); ok && !(planted.On(planted.CancelOverVote) && s.plantedDropVote(id)) {
+	if row, ok := s.known(id); ok {
 		return s.answerRow(row, true)
 	}
 	s.row = Row{Kind: RowTombstone, State: Aborted, Reason: reason, Epoch: s.audit.epoch, Wildcard: true}
@@ -228,9 +220,6 @@ func (s *State) applyCancel(id TransferID, reason Reason) Result {
 
 func (s *State) tombstone(id TransferID, digest Digest, reason Reason) Result {
 	s.row = Row{Kind: RowTombstone, State: Aborted, Reason: reason, Epoch: s.audit.epoch, Digest: digest}
-	if planted.On(planted.NoTombstone) {
-		return s.outcome(&s.row)
-	}
 	s.record(Operation{Transfer{ID: id}.Record()}, false)
 	return s.outcome(&s.row)
 }

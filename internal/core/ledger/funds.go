@@ -42,7 +42,7 @@ func (f *Funds) Short() bool {
 	if f.need.debit {
 		need = wideAdd(need, f.need.amount)
 	}
-	return f.need.captured.Cmp(f.rest) > 0 || need.Cmp(f.account.debitable()) > 0
+	return f.need.captured.Cmp(f.rest) > 0 || need.Cmp(f.account.Spendable()) > 0
 }
 
 // Finish takes a prepared operation out of what is pending on an account, and posts it if it was committed.

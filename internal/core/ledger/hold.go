@@ -9,7 +9,6 @@ import (
 	"github.com/tidwall/btree"
 
 	"raftbank/internal/core/shard"
-	"raftbank/internal/planted"
 	"raftbank/internal/support/invariant"
 )
 
@@ -186,13 +185,10 @@ func (s *State) refuseCapture(e *effect) refusal {
 	if e.at == 0 || h.slot != int32(e.slot) {
 		return refusal{reason: ReasonNoHold}
 	}
-	if s.pastEnd(h.End, s.timeNs) && !planted.On(planted.LateCapture) {
+	if s.pastEnd(h.End, s.timeNs) {
 		return refusal{reason: ReasonNoHold}
 	}
 	left := mustSub(h.Rest, h.Reserved)
-	if planted.On(planted.CapturesUnclaimed) {
-		left = h.Rest
-	}
 	if e.captured.Cmp(left) > 0 {
 		return refusal{reason: ReasonHoldExceeded, available: left}
 	}
@@ -320,9 +316,9 @@ func (s *State) endHold(r *Record, withExpiry bool) Result {
 	switch {
 	case h.Payer != r.Debit():
 		return Result{Code: ResultConflict, State: Aborted, Reason: ReasonIDConflict}
-	case r.kind() == KindExpire && !s.pastEnd(h.End, s.timeNs) && !planted.On(planted.EarlyExpiry):
+	case r.kind() == KindExpire && !s.pastEnd(h.End, s.timeNs):
 		return Result{Code: ResultNoEffect}
-	case !h.Reserved.IsZero() && !planted.On(planted.HoldEndsBusy):
+	case !h.Reserved.IsZero():
 		invariant.Sometimes("ledger: the end of a hold waited for a capture")
 		return Result{Code: ResultDefer, Reason: ReasonHoldExceeded, Account: h.Payer}
 	}

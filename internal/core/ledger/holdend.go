@@ -3,7 +3,6 @@ package ledger
 import (
 	"container/heap"
 
-	"raftbank/internal/planted"
 	"raftbank/internal/support/invariant"
 )
 
@@ -30,9 +29,9 @@ func (s *State) extendHold(r *Record) Result {
 	switch {
 	case at == 0 || h.Payer != r.Debit():
 		return Result{Code: ResultNoEffect, Reason: ReasonNoHold}
-	case end == h.End || end < h.End && !planted.On(planted.ExtensionShortens):
+	case end == h.End || end < h.End:
 		return Result{Code: ResultChanged}
-	case s.pastEnd(h.End, s.timeNs) && !planted.On(planted.LateExtension):
+	case s.pastEnd(h.End, s.timeNs):
 		return Result{Code: ResultNoEffect, Reason: ReasonNoHold}
 	}
 	// An extension sets the money aside for longer, which needs the same permission as a new hold.
@@ -57,7 +56,7 @@ func (s *State) extendHold(r *Record) Result {
 func (s *State) endEmptied() {
 	h := s.holds.get(s.holds.emptied)
 	s.holds.emptied = 0
-	if s.marks.Level >= LevelFacts && !planted.On(planted.EmptyHoldStays) || planted.On(planted.EmptyHoldEndsUnraised) {
+	if s.marks.Level >= LevelFacts {
 		r := Transfer{ID: h.ID, Debit: h.Payer, Kind: KindRelease}.Record()
 		s.endHold(&r, s.marks.Level >= LevelFacts)
 	}

@@ -3,8 +3,6 @@ package ledger
 import (
 	"encoding/binary"
 	"fmt"
-
-	"raftbank/internal/planted"
 )
 
 // Marks are what a shard keeps of the bank as a whole.
@@ -116,12 +114,8 @@ func (s *State) noteBackup(r *reader) Result {
 // appendTo encodes level 4, cut 4, time 8, numbers 8, holds 8.
 func (m *Marks) appendTo(b []byte) []byte {
 	b = binary.LittleEndian.AppendUint32(b, m.Level)
-	backup := m.Backup
-	if planted.On(planted.BackupForgotten) {
-		backup = Backup{}
-	}
-	b = binary.LittleEndian.AppendUint32(b, backup.Cut)
-	b = binary.LittleEndian.AppendUint64(b, uint64(backup.TimeNs))
+	b = binary.LittleEndian.AppendUint32(b, m.Backup.Cut)
+	b = binary.LittleEndian.AppendUint64(b, uint64(m.Backup.TimeNs))
 	b = binary.LittleEndian.AppendUint64(b, m.NumbersFrom)
 	return binary.LittleEndian.AppendUint64(b, uint64(m.HoldsUntil))
 }

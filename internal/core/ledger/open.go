@@ -5,7 +5,6 @@ import (
 	"strings"
 
 	"raftbank/internal/core/shard"
-	"raftbank/internal/planted"
 )
 
 // Opening says which account is to be opened.
@@ -32,7 +31,7 @@ func (s *State) openAccount(r *reader) Result {
 	switch {
 	case r.err != nil || shard.CheckName(o.Name) != nil || o.CreditLine.Cmp(MaxAmount) > 0:
 		return Result{Code: ResultNoEffect, Reason: ReasonBadName}
-	case shard.BeginsWithDigit(o.Name) && s.marks.Level < LevelFacts && !planted.On(planted.NameBeforeLevel):
+	case shard.BeginsWithDigit(o.Name) && s.marks.Level < LevelFacts:
 		return Result{Code: ResultNoEffect, Reason: ReasonBadName} // as a replica of 0.2.0 decides
 	case !o.Currency.Valid():
 		return Result{Code: ResultNoEffect, Reason: ReasonBadCurrency}

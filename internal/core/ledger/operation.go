@@ -4,7 +4,6 @@ import (
 	"slices"
 
 	"raftbank/internal/core/shard"
-	"raftbank/internal/planted"
 	"raftbank/internal/support/invariant"
 )
 
@@ -30,8 +29,6 @@ type effect struct {
 func (e *effect) move(debit bool, amount Amount) {
 	if e.debit == debit || e.amount.IsZero() {
 		e.debit, e.amount = debit, wideAdd(e.amount, amount)
-	} else if planted.On(planted.NetIgnored) {
-		e.debit = true
 	} else if less, ok := e.amount.Sub(amount); ok {
 		e.amount = less
 	} else {
@@ -115,7 +112,7 @@ func (s *State) place(op Operation, part int, debit bool, a shard.Account) (at i
 	if !ok || int(a-shard.World) >= s.genesis.BankAccounts {
 		return 0, false, false
 	}
-	if id != s.shard && !planted.On(planted.BankSideByTable) {
+	if id != s.shard {
 		return 0, false, true
 	}
 	if at, ok = s.accounts.find(a, currency); !ok {
@@ -160,7 +157,7 @@ func (s *State) submit(op Operation, digest *Digest, settled shard.Account) Resu
 	if op[0].kind() == KindExtend {
 		return s.extendHold(&op[0])
 	}
-	if row, ok := s.known(op.ID()); ok && !row.plantedAgain(digest != nil) {
+	if row, ok := s.known(op.ID()); ok {
 		return s.answerContent(row, op, digest)
 	}
 	if digest == nil && s.postPlain(op) {
@@ -173,14 +170,14 @@ func (s *State) submit(op Operation, digest *Digest, settled shard.Account) Resu
 	if no.reason == ReasonNone {
 		no = s.refuse()
 	}
-	if no.waits() && settled != no.account && s.busy(no.account) && !planted.On(planted.RefusedAtOnce) {
+	if no.waits() && settled != no.account && s.busy(no.account) {
 		// What is prepared may yet free or bring funds: refusing at once could be false (section 8).
 		invariant.Sometimes("ledger: deferred a refusal")
 		return Result{Code: ResultDefer, Reason: no.reason, Account: no.account, Available: no.available}
 	}
 	s.row = Row{Kind: RowIntra, Epoch: s.audit.epoch}
 	if digest != nil {
-		s.row.Kind, s.row.Epoch = RowPrepare, s.plantedEpoch()
+		s.row.Kind, s.row.Epoch = RowPrepare, s.audit.epoch
 		if len(op) == 1 {
 			s.row.Digest = *digest
 		}
@@ -188,9 +185,7 @@ func (s *State) submit(op Operation, digest *Digest, settled shard.Account) Resu
 	switch {
 	case no.reason != ReasonNone:
 		s.row.State, s.row.Reason, s.row.Account, s.row.Available = Aborted, no.reason, no.account, no.available
-		if !planted.On(planted.RefusalForgotten) {
-			s.record(op, false)
-		}
+		s.record(op, false)
 	case digest != nil:
 		s.makeParts()
 		s.prepare(op, digest)
@@ -218,7 +213,7 @@ func (s *State) postPlain(op Operation) bool {
 		return false
 	}
 	out := effect{slot: from, captured: amount, hold: r.data()}
-	if captures := r.kind() == KindCapture; captures && s.refuseCapture(&out).reason != ReasonNone || !captures && amount.Cmp(payer.debitable()) > 0 {
+	if captures := r.kind() == KindCapture; captures && s.refuseCapture(&out).reason != ReasonNone || !captures && amount.Cmp(payer.Spendable()) > 0 {
 		return false
 	}
 	x.touch(from)
@@ -319,7 +314,7 @@ func (s *State) short(e *effect, a *slot) refusal {
 	if need == (Amount{}) {
 		return refusal{}
 	}
-	if available := a.debitable(); need.Cmp(available) > 0 && !planted.On(planted.FloorUnchecked) {
+	if available := a.Spendable(); need.Cmp(available) > 0 {
 		return refusal{reason: ReasonInsufficientFunds, account: s.accounts.id(e.slot), available: available}
 	}
 	return refusal{}
@@ -392,7 +387,6 @@ func (s *State) leave(at ref, vote int, commit bool) {
 		s.accounts.touch(slot)
 		account := s.accounts.slot(slot)
 		account.finish(debit, amount, commit)
-		account.plantedFinish(debit, amount, commit)
 		s.prepared.remove(at, vote, &s.accounts)
 		s.accounts.changed(slot)
 		return
@@ -428,7 +422,7 @@ func (s *State) answerContent(row *Row, op Operation, digest *Digest) Result {
 }
 
 func (s *State) answerRow(row *Row, same bool) Result {
-	if same || planted.On(planted.ContentIgnored) && row != nil {
+	if same {
 		res := s.outcome(row)
 		res.TimeNs = row.TimeNs
 		if row.State == Aborted && row.Record.Linked() && res.Account == 0 {

@@ -6,7 +6,6 @@ import (
 	"slices"
 
 	"raftbank/internal/core/shard"
-	"raftbank/internal/planted"
 )
 
 // Shard returns the shard whose state this is.
@@ -29,9 +28,6 @@ func (s *State) Lookup(id TransferID) (Outcome, bool) {
 	}
 	var r Row
 	s.readOutcome(position, &r)
-	if planted.On(planted.CommitForgotten) && s.plantedForgotten(&r, position) {
-		return Outcome{}, false
-	}
 	position = r.Position
 	o := Outcome{
 		State: r.State, Reason: r.Reason, Wildcard: r.Wildcard,

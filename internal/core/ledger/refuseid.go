@@ -1,7 +1,5 @@
 package ledger
 
-import "raftbank/internal/planted"
-
 // A request that names a missing account or hold cannot be turned into records, so no shard can
 // refuse it. The client uses up its id as for a cancel, with a wildcard tombstone on every shard.
 // The tombstone keeps the reason, so that a retry gets the first answer even after the account has
@@ -28,9 +26,6 @@ func (s *State) refuseID(c Change) Result {
 	id, reason, ok := c.Refused()
 	if !ok {
 		return Result{Code: ResultNoEffect}
-	}
-	if planted.On(planted.RefusalAsCancel) {
-		reason = ReasonCancelled
 	}
 	return s.applyCancel(id, reason)
 }

@@ -6,7 +6,6 @@ import (
 	"math"
 
 	"raftbank/internal/core/shard"
-	"raftbank/internal/planted"
 	"raftbank/internal/support/invariant"
 )
 
@@ -241,7 +240,6 @@ func Endings(votes map[shard.ID][]Vote, committed func(shard.ID, TransferID) (Co
 				}
 				e.Commit, e.Epoch = e.Commit && ok && c.Digest == v.Digest, max(e.Epoch, c.Epoch)
 			}
-			e.Commit = e.Commit && !planted.On(planted.VotesLeftOut) || planted.On(planted.LoneVoteKept)
 			endings[id] = append(endings[id], e)
 		}
 	}

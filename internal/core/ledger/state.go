@@ -4,7 +4,6 @@ import (
 	"slices"
 
 	"raftbank/internal/core/shard"
-	"raftbank/internal/planted"
 	"raftbank/internal/support/invariant"
 )
 
@@ -111,9 +110,7 @@ func (s *State) begin(index, term uint64) {
 }
 
 func (s *State) end(data []byte, results []Result) {
-	if !planted.On(planted.ChainNotExtended) || len(data) > 0 {
-		s.chain.extend(s.index, s.term, data, results)
-	}
+	s.chain.extend(s.index, s.term, data, results)
 	if s.index%pointEvery == 0 {
 		s.chain.note(s.index, s.Hash())
 	}
@@ -274,9 +271,6 @@ func (s *State) known(id TransferID) (*Row, bool) {
 		return nil, false
 	}
 	s.readOutcome(position, &s.row)
-	if planted.On(planted.CommitForgotten) && s.plantedForgotten(&s.row, position) {
-		return nil, false
-	}
 	invariant.Check(s.row.Record.ID() == id, "the index points at the row of another transfer")
 	return &s.row, true
 }

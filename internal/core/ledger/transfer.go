@@ -4,7 +4,6 @@ import (
 	"encoding/binary"
 
 	"raftbank/internal/core/shard"
-	"raftbank/internal/planted"
 )
 
 // Transfer is the readable form of a record that moves money: amount minor units from Debit to Credit.
@@ -58,7 +57,7 @@ func Link(records ...Record) Operation {
 func checkTransfer(r *Record) Reason {
 	amount, debit, credit := r.amount(), r.Debit(), r.Credit()
 	switch {
-	case amount.IsZero() || amount.Cmp(MaxMoved) > 0 && (amount.Cmp(MaxAmount) > 0 || !planted.On(planted.AmountsUnbounded)):
+	case amount.IsZero() || amount.Cmp(MaxMoved) > 0:
 		return ReasonBadAmount
 	case debit == 0 || credit == 0:
 		return ReasonNoAccount

@@ -6,7 +6,6 @@ import (
 	"slices"
 
 	"raftbank/internal/core/shard"
-	"raftbank/internal/planted"
 )
 
 // EntryID names one entry of a shard's raft log. Terms are never used twice, not even after disks were put back to an
@@ -93,7 +92,7 @@ func (s *State) applyGreeting(g *Greeting) Result {
 // outdated reports whether a fact was certified before the newest leader of its shard has greeted this one: that shard may have
 // lost since what made it true.
 func (s *State) outdated(f *ShardFact) bool {
-	return f.Signed < s.GreetedIn(f.Shard) && !planted.On(planted.OldTermBelieved)
+	return f.Signed < s.GreetedIn(f.Shard)
 }
 
 // noteFacts remembers the entries by which a transfer is finished.

@@ -9,7 +9,6 @@ import (
 
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
-	"raftbank/internal/planted"
 )
 
 // BankID names the bank; drawn when its key file is made.
@@ -86,7 +85,7 @@ func (r *KeyRing) Sign(s shard.ID, at Stamp, votes []Vote) Block {
 // Verify checks that a server of this bank stated the block.
 // Errors: ErrForeignBank, ErrUnknownKey, ErrForged.
 func (r *KeyRing) Verify(b *Block) error {
-	if b.Bank != r.Bank && !planted.On(planted.ForeignBankAccepted) {
+	if b.Bank != r.Bank {
 		return ErrForeignBank
 	}
 	for i := range r.Keys {
@@ -97,9 +96,6 @@ func (r *KeyRing) Verify(b *Block) error {
 		if !hmac.Equal(want[:], b.MAC[:]) {
 			return ErrForged
 		}
-		return nil
-	}
-	if planted.On(planted.UnknownKeyAccepted) {
 		return nil
 	}
 	return ErrUnknownKey

@@ -5,7 +5,6 @@ import (
 
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
-	"raftbank/internal/planted"
 )
 
 // Decision is how a transfer stands for its coordinator.
@@ -259,9 +258,6 @@ func (c *Coordinator) GiveUp(actions []Action) []Action {
 	case c.refusedForGood():
 		return c.decide(actions, DecidedAborted)
 	case c.MayBeApplied():
-		if planted.On(planted.TimeoutAsFailure) {
-			return c.decide(actions, DecidedAborted)
-		}
 		return c.decide(actions, DecidedUnknown)
 	}
 	return c.decide(actions, DecidedUnavailable)
@@ -318,7 +314,7 @@ func (c *Coordinator) OnAnswer(actions []Action, from shard.ID, a *Answer) []Act
 	if c.refusedForGood() {
 		return c.decide(actions, DecidedAborted)
 	}
-	if _, silent := c.Silent(); silent && !planted.On(planted.EarlyAck) {
+	if _, silent := c.Silent(); silent {
 		return actions
 	}
 	if c.before == c.count {

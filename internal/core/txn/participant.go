@@ -5,7 +5,6 @@ import (
 
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
-	"raftbank/internal/planted"
 	"raftbank/internal/support/invariant"
 )
 
@@ -19,8 +18,8 @@ type Inquiry struct {
 // concernedBy reports whether a shard's fact counts for a transfer: it is about the same content, and the shard takes part. A
 // bystander's certificate must not undo a vote.
 func (q *Inquiry) concernedBy(from shard.ID, v *Vote) bool {
-	same := v.Digest == q.Digest || planted.On(planted.OtherContentFinished)
-	return same && (slices.Contains(q.Participants, from) || planted.On(planted.BystanderBelieved))
+	same := v.Digest == q.Digest
+	return same && slices.Contains(q.Participants, from)
 }
 
 // Ask is an inquiry that the participant wants sent to another shard.
@@ -152,9 +151,6 @@ func NewParticipant(o ParticipantOptions) *Participant {
 		o, _ := p.state.Lookup(id)
 		p.Voted(o.Operation(), &o.Digest, o.VotePos)
 	}
-	if planted.On(planted.RecoveryForgets) {
-		p.pending = newPendingSet()
-	}
 	return p
 }
 
@@ -211,8 +207,8 @@ func (p *Participant) Facts(blocks []Block) {
 // believes reports whether a server of the bank has signed a block, and not before the newest leader of its shard that has greeted
 // this one.
 func (p *Participant) believes(b *Block) bool {
-	recent := b.Stamp.Term >= p.state.GreetedIn(b.Shard) || planted.On(planted.OldTermBelieved)
-	return recent && (p.keys.Verify(b) == nil || planted.On(planted.CertificateUnverified))
+	recent := b.Stamp.Term >= p.state.GreetedIn(b.Shard)
+	return recent && p.keys.Verify(b) == nil
 }
 
 // concerns reports whether a block could change anything here, so that copies cost no MAC. What this shard itself has certified
@@ -310,7 +306,6 @@ func (p *Participant) propose(t *pending, commit bool) {
 	t.proposed = true
 	if commit {
 		p.commitVote(t)
-		p.plantedProposed(t)
 		return
 	}
 	p.finishes = append(p.finishes, ledger.Finish{
@@ -323,7 +318,6 @@ func (p *Participant) propose(t *pending, commit bool) {
 func (p *Participant) commitVote(t *pending) {
 	if last := len(p.votes) - 1; last >= 0 && slices.EqualFunc(p.votes[last].Facts, t.facts, sayTheSame) {
 		v := &p.votes[last]
-		plantedGap(v, t.position)
 		if t.position == v.First+uint64(v.Count) && v.Count < ledger.MaxVotes {
 			for i := range v.Facts {
 				if t.facts[i].Entry.Index > v.Facts[i].Entry.Index {
@@ -411,9 +405,7 @@ func (p *Participant) Tick() {
 // askInTime asks plainly, or with poison once t2 has passed.
 func (p *Participant) askInTime(t *pending) {
 	poison := p.now-t.since >= p.timing.PoisonTicks
-	if !p.plantedSilence(t, poison) {
-		p.ask(t, poison)
-	}
+	p.ask(t, poison)
 }
 
 const (

@@ -5,7 +5,6 @@ import (
 
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
-	"raftbank/internal/planted"
 )
 
 // Settlement waits until other shards have said how prepared transfers ended. It is over once each of them is finished here, or was
@@ -84,10 +83,7 @@ func (p *Participant) Undecided(seq uint64, id ledger.TransferID) {
 // tells reports whether the answer to inquiry seq tells a settlement something: one that was asked for before the settlement began
 // says nothing of the time since.
 func (t *pending) tells(s *Settlement, seq uint64) bool {
-	if planted.On(planted.ReadAsksAlone) && s != t.settlements[len(t.settlements)-1] {
-		return false
-	}
-	return seq >= s.asks || planted.On(planted.EarlyNone)
+	return seq >= s.asks
 }
 
 // Inquired returns the ids of inquiry seq by item, and the shard that was asked.

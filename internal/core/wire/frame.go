@@ -8,8 +8,6 @@ import (
 	"hash/crc32"
 	"io"
 	"reflect"
-
-	"raftbank/internal/planted"
 )
 
 // Errors of decoding. All of them mean that the connection cannot be read any further, because
@@ -95,7 +93,7 @@ func readFrame(r *bufio.Reader, maxBytes, firstBytes int) (Message, error) {
 	if err != nil {
 		return nil, err
 	}
-	if sum := crc32.Checksum(body, castagnoli); sum != binary.LittleEndian.Uint32(prefix[4:]) && !planted.On(planted.FrameUnchecked) {
+	if sum := crc32.Checksum(body, castagnoli); sum != binary.LittleEndian.Uint32(prefix[4:]) {
 		return nil, fmt.Errorf("%w: frame of %d bytes", ErrChecksum, size)
 	}
 	// A newer program that dials learns from the answer which version to speak (docs/FORMATS.md).

@@ -22,7 +22,6 @@ import (
 	"raftbank/client"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/network/transport"
-	"raftbank/internal/planted"
 	"raftbank/internal/server/daemon"
 	"raftbank/internal/support/config"
 )
@@ -159,10 +158,6 @@ func (a *App) runServer(ctx context.Context, s serverArgs) error {
 	}
 	if s.ExitWithStdin {
 		go exitWith(a.In)
-	}
-	if planted.Built { // never in a program that is meant to be used: see package planted
-		bug, _ := planted.Named(a.Getenv(envName("planted")))
-		planted.Plant(bug.Bug)
 	}
 	shows := ""
 	if s.Metrics != "" {

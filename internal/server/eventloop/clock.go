@@ -2,8 +2,6 @@ package eventloop
 
 import (
 	"cmp"
-
-	"raftbank/internal/planted"
 )
 
 // Reading is one look at the host's two clocks.
@@ -52,7 +50,7 @@ type steadyClock struct {
 
 func newSteadyClock(o ClockOptions) steadyClock {
 	c := steadyClock{lastsNs: cmp.Or(o.LastsNs, defaultLastsNs)}
-	if o.OffsetNs != nil && !planted.On(planted.RestartTrustsJump) {
+	if o.OffsetNs != nil {
 		c.started, c.offsetNs = true, *o.OffsetNs
 	}
 	return c
@@ -60,7 +58,7 @@ func newSteadyClock(o ClockOptions) steadyClock {
 
 // read takes a reading and returns the server's time in Unix nanoseconds.
 func (c *steadyClock) read(r Reading) int64 {
-	if !c.started || planted.On(planted.JumpFollowed) {
+	if !c.started {
 		c.started, c.offsetNs = true, r.WallNs-r.MonotonicNs
 	}
 	passedNs := min(r.MonotonicNs-c.last.MonotonicNs, maxGapNs)

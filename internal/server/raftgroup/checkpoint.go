@@ -8,7 +8,6 @@ import (
 
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/wire"
-	"raftbank/internal/planted"
 )
 
 // checkpointEveryTicks is how often a replica tells the others how far its checkpoint reaches, and a hash of its state: 2 s.
@@ -82,7 +81,7 @@ func (g *Group) acknowledge(m *wire.Checkpoint) {
 	if !g.IsLeader() || m.Index > g.disk.last() || g.progress(m.From).Match >= m.Index {
 		return
 	}
-	if term, err := g.disk.log.Term(m.Index); err != nil || term != m.Term && !planted.On(planted.CheckpointTermUnchecked) {
+	if term, err := g.disk.log.Term(m.Index); err != nil || term != m.Term {
 		return
 	}
 	// Step's errors concern unknown senders, which speaks has excluded.

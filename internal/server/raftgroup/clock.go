@@ -2,8 +2,6 @@ package raftgroup
 
 import (
 	"slices"
-
-	"raftbank/internal/planted"
 )
 
 // SetClock tells what this server's wall clock says, in Unix nanoseconds.
@@ -12,9 +10,6 @@ func (g *Group) SetClock(ns int64) { g.clocks[g.options.Server] = ns }
 // Time returns the latest instant that the clocks of a majority have passed, as far as this server has heard, in Unix nanoseconds; 0: it has not
 // heard enough. So no single clock can move it.
 func (g *Group) Time() int64 {
-	if planted.On(planted.OneClock) {
-		return g.clocks[g.options.Server]
-	}
 	n := len(g.options.Cluster.Servers)
 	if len(g.clocks) <= n/2 {
 		return 0

@@ -8,7 +8,6 @@ import (
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/wire"
-	"raftbank/internal/planted"
 	"raftbank/internal/support/invariant"
 )
 
@@ -24,7 +23,7 @@ const alarmEveryTicks = 20
 // until all is applied that is known as committed: they are sent again.
 func (g *Group) contradicts(m *raftpb.Message) bool {
 	st := g.node.BasicStatus()
-	if m.GetTerm() < st.GetTerm() || planted.On(planted.FollowerTrusts) {
+	if m.GetTerm() < st.GetTerm() {
 		return false
 	}
 	var named []ledger.EntryID // by the message, in their order

@@ -13,7 +13,6 @@ import (
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/wire"
-	"raftbank/internal/planted"
 	"raftbank/internal/support/invariant"
 )
 
@@ -73,7 +72,7 @@ func (f *Former) decideKnown() {
 func (f *Former) lacks(p shard.ServerID, e ledger.EntryID) bool {
 	r := f.replies[p]
 	if r == nil || e.Index == 0 {
-		return planted.On(planted.SilenceLacks) && f.ticks >= verdictTicks && e.Index > 0
+		return false
 	}
 	return r.Lacks == e && slices.Contains(f.voters, RaftID(r.Server, r.Incarnation))
 }
@@ -94,7 +93,7 @@ func (f *Former) Begin(log raft.Storage, random uint64) *raftpb.HardState {
 	}
 	self := f.self()
 	voter := f.empty() && !f.joining() || slices.Contains(f.voters, self)
-	if !voter || planted.On(planted.TermsUsedTwice) {
+	if !voter {
 		return nil
 	}
 	hs, _, err := log.InitialState()

@@ -11,7 +11,6 @@ import (
 
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/wire"
-	"raftbank/internal/planted"
 )
 
 // Timing in ticks of the caller (50 ms on a server).
@@ -45,9 +44,6 @@ type Options struct {
 
 // RaftID makes the raft id of a server's incarnation.
 func RaftID(s shard.ServerID, incarnation uint32) uint64 {
-	if planted.On(planted.EmptiedAccepted) {
-		incarnation = 1
-	}
 	return uint64(s)<<32 | uint64(incarnation)
 }
 

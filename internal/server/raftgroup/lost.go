@@ -6,7 +6,6 @@ import (
 	"go.etcd.io/raft/v3/raftpb"
 
 	"raftbank/internal/core/wire"
-	"raftbank/internal/planted"
 )
 
 // noteEmptied records when a server first appeared without the data of its member.
@@ -79,7 +78,7 @@ func (m *members) lost() []uint64 {
 		return nil
 	}
 	mayKnowMore := func(id uint64) bool { return m.backed[id] <= newest+onTheWayTicks }
-	if slices.ContainsFunc(others, mayKnowMore) && !planted.On(planted.LostByStaleLog) {
+	if slices.ContainsFunc(others, mayKnowMore) {
 		return nil
 	}
 	// Followers do not hear from each other, but a leader that is still sending has a majority.

@@ -10,7 +10,6 @@ import (
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/wire"
-	"raftbank/internal/planted"
 )
 
 const (
@@ -65,7 +64,7 @@ func (m *members) takes(id uint64) bool { return m.current.Has(id) || m.met[id] 
 
 // gone reports whether a raft id was a member and is none any more. It never becomes one again.
 func (m *members) gone(id uint64) bool {
-	return slices.Contains(m.current.Removed, id) && !planted.On(planted.RemovedReadmitted)
+	return slices.Contains(m.current.Removed, id)
 }
 
 // of returns the raft id of a server's member, 0 if there is none.

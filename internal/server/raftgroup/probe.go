@@ -8,7 +8,6 @@ import (
 
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/wire"
-	"raftbank/internal/planted"
 	"raftbank/internal/support/invariant"
 )
 
@@ -46,7 +45,7 @@ func (p *peerMemory) rolledBack(id uint64, m *wire.Probe) bool {
 	known := p.seen[id]
 	less := m.State == wire.ReplicaInitialised && (m.Term < known.term || m.LastIndex < known.index) ||
 		m.State == wire.ReplicaEmpty && known != acknowledged{}
-	return less && !planted.On(planted.RolledBackAccepted) && !planted.On(planted.EmptiedAccepted)
+	return less
 }
 
 // remember notes what a raft message proves about its sender's disk. Pre-votes prove nothing: they

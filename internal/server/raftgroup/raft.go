@@ -10,7 +10,6 @@ import (
 
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/wire"
-	"raftbank/internal/planted"
 )
 
 // errHandsOver says that another server is about to lead.
@@ -19,7 +18,7 @@ var errHandsOver = errors.New("leadership is being handed over")
 // early reports whether a raft message may leave before this turn's write: it promises nothing
 // that the write could lose. Everything else waits, above all votes and acknowledgements.
 func early(t raftpb.MessageType) bool {
-	return t == raftpb.MsgApp || t == raftpb.MsgHeartbeat || planted.On(planted.AckBeforeSync)
+	return t == raftpb.MsgApp || t == raftpb.MsgHeartbeat
 }
 
 // sendRaft sends the chosen messages, grouped by receiver, in their order.
@@ -58,7 +57,6 @@ func (g *Group) stepRaft(from shard.ServerID, m *wire.Raft) {
 			g.Counters["bad_messages"]++
 			continue
 		}
-		plantedVote(msg)
 		if g.contradicts(msg) {
 			return
 		}
@@ -75,13 +73,6 @@ func (g *Group) stepRaft(from shard.ServerID, m *wire.Raft) {
 		_ = g.node.Step(msg)
 		g.peers.remember(msg, g.commit())
 		g.members.noteBacking(msg)
-	}
-}
-
-// plantedVote turns a refusal to vote into a vote.
-func plantedVote(m *raftpb.Message) {
-	if planted.On(planted.RefusedVoteCounts) && (m.GetType() == raftpb.MsgVoteResp || m.GetType() == raftpb.MsgPreVoteResp) {
-		m.Reject = nil
 	}
 }
 

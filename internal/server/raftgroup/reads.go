@@ -5,8 +5,6 @@ import (
 	"slices"
 
 	"go.etcd.io/raft/v3"
-
-	"raftbank/internal/planted"
 )
 
 // readRetryTicks without an answer, a read point is asked for again.
@@ -30,9 +28,6 @@ type readPoints struct {
 
 // ReadPoint asks for a read point. Only a leader may ask, and only once OwnTermApplied.
 func (g *Group) ReadPoint() *ReadPoint {
-	if planted.On(planted.NoReadIndex) {
-		return &ReadPoint{known: true}
-	}
 	p := &ReadPoint{}
 	g.reads.waiting = append(g.reads.waiting, p)
 	g.reads.ask(p)
@@ -44,9 +39,6 @@ func (g *Group) Passed(p *ReadPoint) bool { return p.known && p.index <= g.disk.
 
 func (q *readPoints) ask(p *ReadPoint) {
 	q.next++
-	if planted.On(planted.ReadContextReused) {
-		q.next = 0
-	}
 	p.issued, p.contexts = q.now, append(p.contexts, q.next)
 	ctx := binary.LittleEndian.AppendUint64(nil, q.next)
 	q.node.ReadIndex(binary.LittleEndian.AppendUint64(ctx, q.Term()))

@@ -11,7 +11,6 @@ import (
 
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/wire"
-	"raftbank/internal/planted"
 	"raftbank/internal/support/invariant"
 )
 
@@ -310,21 +309,18 @@ func (r *replacement) change(typ raftpb.ConfChangeType, id uint64) {
 // promote makes a learner a voter once it has caught up, and says how far it is.
 func (r *replacement) promote(id uint64) (phase string, percent int) {
 	pr, commit := r.progress(id), r.commit()
-	if pr.State == tracker.StateSnapshot && !planted.On(planted.LearnerPromotedEarly) {
+	if pr.State == tracker.StateSnapshot {
 		return Streaming, r.feeder.percent[id]
 	}
 	if commit > 0 {
 		percent = int(100 * min(pr.Match, commit) / commit)
 	}
 	caughtUp := pr.State == tracker.StateReplicate && pr.Match+mayLack >= commit && r.members.alive(id)
-	if !caughtUp && !planted.On(planted.LearnerPromotedEarly) {
+	if !caughtUp {
 		return Learner, percent
 	}
 	invariant.Sometimes("replica: made a learner a voter")
 	r.change(raftpb.ConfChangeAddNode, id)
-	if planted.On(planted.ReplacedEarly) {
-		return Promoted, percent
-	}
 	return Learner, percent
 }
 

@@ -194,7 +194,7 @@ func tells(m *wire.Reply) bool {
 // the items that are then still open.
 func (r *Replica) withhold(c call, m *wire.Reply) bool {
 	h, number := &r.withheld, r.state.Withholding()
-	if number == 0 || !tells(m) && !h.calls[c] || r.plantedLeak(c, m) {
+	if number == 0 || !tells(m) && !h.calls[c] {
 		return false
 	}
 	if h.calls == nil {

@@ -23,7 +23,6 @@ func (r *Replica) apply(e raftgroup.Entry) {
 		return
 	}
 	opened := r.state.Genesis() != nil
-	r.plantedTwice(e.Index, entry)
 	results := r.state.ApplyEncoded(e.Index, e.Term, entry, e.Data)
 	if g := r.state.Genesis(); !opened && g != nil {
 		r.checkGenesis(g)
@@ -110,7 +109,7 @@ func (r *Replica) follow(index uint64, c *ledger.Command, results []ledger.Resul
 // deliver answers those who wait for a command's items.
 func (r *Replica) deliver(c *ledger.Command, results []ledger.Result, waiters []waiter) {
 	at, rest := 0, c.Records
-	for _, w := range plantedSwapped(waiters) {
+	for _, w := range waiters {
 		for i := range int(w.count) {
 			op := ledger.Operation(nil)
 			if len(rest) > 0 {

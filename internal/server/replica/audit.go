@@ -6,7 +6,6 @@ import (
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/txn"
 	"raftbank/internal/core/wire"
-	"raftbank/internal/planted"
 	"raftbank/internal/server/view"
 	"raftbank/internal/support/invariant"
 )
@@ -52,10 +51,6 @@ func (r *Replica) audit(c call, m *wire.AuditRequest) {
 	case wire.AuditVoid:
 		kind = ledger.CmdVoid
 	case wire.AuditConfirm, wire.AuditCollect:
-		if planted.On(planted.AuditStaleConfirm) && m.Step == wire.AuditConfirm {
-			r.readAuditStep(c, m)
-			return
-		}
 		if r.roomToRead(c) {
 			r.reads.add(c, func() { r.readAuditStep(c, m) })
 		}
@@ -99,7 +94,7 @@ func (r *Replica) readAuditStep(c call, m *wire.AuditRequest) {
 	case m.Step == wire.AuditCollect:
 		r.collect(c, m.Number)
 		return
-	case cut.Stage == ledger.StageWithholding || planted.On(planted.AuditVoidIgnored):
+	case cut.Stage == ledger.StageWithholding:
 		res.Code = ledger.ResultWithholding
 	case cut.Stage == ledger.StageReleased:
 		res.Code = ledger.ResultReleased
@@ -114,7 +109,7 @@ func (r *Replica) readAuditStep(c call, m *wire.AuditRequest) {
 func (r *Replica) collect(c call, number uint32) {
 	ids := r.state.PreparedBefore(number)
 	switch {
-	case len(ids) == 0 || planted.On(planted.AuditUnsettled):
+	case len(ids) == 0:
 		r.answerSnapshot(c, number)
 	case r.settling.count[settleAudit] >= maxCollects:
 		r.busy(c, "too many audits are being settled")
@@ -143,19 +138,14 @@ func (r *Replica) losePatience() {
 	case r.lead.part == nil || number == 0:
 	case p.number != number:
 		*p = patience{number: number, since: r.Group.Now()}
-	case r.Group.Now()-p.since >= auditPatienceTicks && !planted.On(planted.AuditNoPatience):
+	case r.Group.Now()-p.since >= auditPatienceTicks:
 		p.since = r.Group.Now() // once more if this one is lost
 		r.giveUpAudit(number)
 	}
-	r.plantedPatience()
 }
 
 func (r *Replica) giveUpAudit(number uint32) {
 	invariant.Sometimes("replica: lost patience with an audit")
-	if planted.On(planted.AuditVoidUnlogged) {
-		r.release()
-		return
-	}
 	r.queue.add(ledger.Command{Kind: ledger.CmdVoid, Numbers: []uint32{number}}, nobody(1), 64)
 }
 

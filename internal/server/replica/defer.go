@@ -7,7 +7,6 @@ import (
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/txn"
 	"raftbank/internal/core/wire"
-	"raftbank/internal/planted"
 	"raftbank/internal/support/invariant"
 )
 
@@ -43,7 +42,7 @@ func (r *Replica) deferItem(op ledger.Operation, digest *ledger.Digest, account 
 	if digest != nil {
 		d.digest = []ledger.Digest{*digest}
 	}
-	prepared := r.plantedCredits(r.state.PreparedOn(account), account)
+	prepared := r.state.PreparedOn(account)
 	r.settle(prepared, &settler{
 		kind: settleDeferral, call: w.call, patience: deferTicks,
 		done: func(s *txn.Settlement) { r.proposeAgain(d, s) }, giveUp: func() { r.dropDeferral(d) },
@@ -72,9 +71,7 @@ func (r *Replica) proposeAgain(d *deferral, s *txn.Settlement) {
 		invariant.Sometimes("replica: proposed a deferred transfer again, funded")
 	}
 	d.waiter.deferrals++
-	if !planted.On(planted.DeferralLost) {
-		r.queue.add(c, []waiter{d.waiter}, 64+ledger.RecordSize*len(d.op))
-	}
+	r.queue.add(c, []waiter{d.waiter}, 64+ledger.RecordSize*len(d.op))
 }
 
 // surelyShort reports whether the account lacked the money at the instant of the deferral, even with all counted in that was decided
@@ -83,5 +80,5 @@ func (r *Replica) surelyShort(d *deferral, s *txn.Settlement) bool {
 	for o := range r.finished(s) {
 		d.funds.Finish(o.Operation(), o.State)
 	}
-	return d.funds.Short() || r.plantedRefusal(d, s)
+	return d.funds.Short()
 }

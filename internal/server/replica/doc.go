@@ -25,5 +25,4 @@
 //   - greet.go: what a new leader asks the other shards before it votes
 //   - audit.go, auditpace.go: the steps of an audit, and how often there may be one
 //   - questions.go: in which order clients' questions are answered
-//   - planted.go: what planted bugs do (package planted). A rule calls it last; in a normal build it does nothing
 package replica

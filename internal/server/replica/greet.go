@@ -9,7 +9,6 @@ import (
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/wire"
-	"raftbank/internal/planted"
 	"raftbank/internal/server/raftgroup"
 	"raftbank/internal/support/invariant"
 )
@@ -43,12 +42,12 @@ func (r *Replica) greetedAll(ids []shard.ID) bool {
 
 // mayVote reports whether this leader may vote on a transfer between some shards.
 func (r *Replica) mayVote(parts []shard.ID) bool {
-	return r.greetedAll(parts) || planted.On(planted.VotesUngreeted)
+	return r.greetedAll(parts)
 }
 
 // mayPoison reports whether this leader may write a tombstone for a transfer between some shards.
 func (r *Replica) mayPoison(parts ...shard.ID) bool {
-	return r.greetedAll(parts) || planted.On(planted.TombstonesUngreeted)
+	return r.greetedAll(parts)
 }
 
 // stepGreet takes the question of another shard's leader, or of a server whose cluster has no log yet.
@@ -59,7 +58,7 @@ func (r *Replica) stepGreet(from shard.ServerID, m *wire.Greet) {
 		return
 	}
 	r.followLeadership()
-	if r.lead.part == nil || planted.On(planted.GreetedFirst) && len(r.lead.ungreeted) > 0 {
+	if r.lead.part == nil {
 		r.out.Send(from, &wire.GreetReply{
 			Shard: r.options.Shard, Term: m.Term, State: wire.GreetNotLeader, Leader: r.Group.Leader()})
 		return
@@ -97,8 +96,6 @@ func (r *Replica) stepGreetReply(from shard.ServerID, m *wire.GreetReply) {
 	case m.Witness.GreetedIn > r.lead.term:
 		// A later leader was there: of disks that were put back since. This one goes on above it.
 		r.Group.Adopt(m.Witness.GreetedIn)
-	case planted.On(planted.StaleJudge):
-		r.judgeWitness(m.Shard, m.Witness.Newest)
 	default:
 		r.reads.add(call{}, func() { r.judgeWitness(m.Shard, m.Witness.Newest) })
 	}
@@ -124,7 +121,7 @@ func (r *Replica) lostTo(other shard.ID, e ledger.EntryID) bool {
 
 // waitsForGreetings names the shards that have not answered; "": all have.
 func (r *Replica) waitsForGreetings() string {
-	if len(r.lead.ungreeted) == 0 || planted.On(planted.TombstonesUngreeted) {
+	if len(r.lead.ungreeted) == 0 {
 		return ""
 	}
 	var names []string

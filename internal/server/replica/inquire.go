@@ -6,7 +6,6 @@ import (
 
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/wire"
-	"raftbank/internal/planted"
 )
 
 // What others ask about transfers: shards and clients inquire, ask for outcomes, and cancel.
@@ -16,7 +15,7 @@ import (
 func (r *Replica) answerKnown(c call, m *wire.InquireRequest, i int) bool {
 	q := &m.Items[i]
 	o, known := r.state.Lookup(q.ID)
-	if !known || planted.On(planted.PoisonObeyed) && m.Poison {
+	if !known {
 		return false
 	}
 	res := recorded(&o, q.Digest)
@@ -65,8 +64,6 @@ func (r *Replica) inquire(c call, m *wire.InquireRequest) {
 	}
 	switch {
 	case len(open) == 0:
-	case planted.On(planted.StaleNone) && !m.Poison:
-		none()
 	case !r.leading(c): // only a linearizable "none" means anything
 	case m.Poison:
 		r.poison(c, m, open)

@@ -78,7 +78,7 @@ func (r *Replica) stepDown() {
 	r.lead = leadership{}
 	for _, c := range r.queue.drop(true) {
 		invariant.Sometimes("replica: lost leadership with a caller's proposal in the log")
-		r.answers.status(c, plantedLost(), "")
+		r.answers.status(c, wire.StatusLost, "")
 	}
 	r.notLeading()
 	for _, c := range r.settling.drop() {

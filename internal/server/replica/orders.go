@@ -7,7 +7,6 @@ import (
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/wire"
-	"raftbank/internal/planted"
 )
 
 // take takes transfers inside this shard, or PREPAREs of transfers with others. What this shard knows is answered at once, the rest goes
@@ -42,7 +41,6 @@ func (r *Replica) take(c call, cmd ledger.Command, again bool) {
 	}
 	if len(records) > 0 && r.roomOnDisk(c) {
 		cmd.Records, cmd.Digests = slices.Clip(records), slices.Clip(digests)
-		cmd.Settled = plantedSettled(records)
 		r.queue.add(cmd, ws, len(records)*ledger.RecordSize+len(digests)*len(ledger.Digest{}))
 	}
 }
@@ -50,7 +48,7 @@ func (r *Replica) take(c call, cmd ledger.Command, again bool) {
 // answeredAtOnce answers a transfer that this shard knows, or may not vote on yet. It returns false for one that goes into the log.
 func (r *Replica) answeredAtOnce(op ledger.Operation, digest *ledger.Digest, w waiter, again bool) bool {
 	if again && !op.ChangesHold() {
-		if o, known := r.state.Lookup(op.ID()); known && !plantedOpen(&o) {
+		if o, known := r.state.Lookup(op.ID()); known {
 			res := recorded(&o, op.Digest())
 			if res.State == ledger.Prepared || digest == nil && res.State == ledger.Committed {
 				res.TimeNs = 0 // perhaps by an earlier copy of this very call: to its caller it is new
@@ -63,7 +61,7 @@ func (r *Replica) answeredAtOnce(op ledger.Operation, digest *ledger.Digest, w w
 		r.answers.result(w.call, w.item, &ledger.Result{Code: ledger.ResultDefer}) // not voted: the caller asks again
 		return true
 	}
-	return r.plantedTaken(op, digest, w)
+	return false
 }
 
 // wellFormed checks every record before any is taken, so that a request is refused as a whole.
@@ -112,7 +110,7 @@ func recorded(o *ledger.Outcome, digest ledger.Digest) *ledger.Result {
 	if o.HasRecord {
 		own = o.Operation().Digest()
 	}
-	if !o.Wildcard && own != digest && !planted.On(planted.ContentIgnored) {
+	if !o.Wildcard && own != digest {
 		return &ledger.Result{Code: ledger.ResultConflict, Reason: ledger.ReasonIDConflict, Index: o.Index}
 	}
 	return stateOf(o)

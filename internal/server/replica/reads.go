@@ -7,7 +7,6 @@ import (
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/txn"
 	"raftbank/internal/core/wire"
-	"raftbank/internal/planted"
 	"raftbank/internal/server/raftgroup"
 	"raftbank/internal/support/invariant"
 )
@@ -103,7 +102,7 @@ func (r *Replica) balances(c call, m *wire.BalanceRequest) {
 		r.answers.status(c, wire.StatusBadRequest, "a bank-owned account has one balance per currency: query the account instead of a single balance")
 		return
 	}
-	if !m.Strong || planted.On(planted.StaleRead) {
+	if !m.Strong {
 		r.answerView(c, r.viewOf(m.Accounts))
 		return
 	}
@@ -135,9 +134,6 @@ func (r *Replica) readAccounts(c call, accounts []shard.Account) {
 		for i, a := range accounts { // one may be named often
 			view.balances[i] = view.balances[view.first[a]]
 		}
-		if planted.On(planted.ReadAtEnd) {
-			view = r.viewOf(accounts)
-		}
 		r.answerView(c, view)
 	})
 }
@@ -147,9 +143,6 @@ func (r *Replica) leaveOut(v *accountView, undecided []ledger.TransferID) {
 	for _, id := range undecided {
 		if o, _ := r.state.Lookup(id); o.State == ledger.Committed {
 			invariant.Sometimes("replica: a strong read left out what was undecided and is posted by now")
-			if planted.On(planted.ReadPerTransfer) {
-				v.finish(&o)
-			}
 		}
 	}
 }

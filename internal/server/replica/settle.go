@@ -11,7 +11,6 @@ import (
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/txn"
 	"raftbank/internal/core/wire"
-	"raftbank/internal/planted"
 	"raftbank/internal/support/invariant"
 )
 
@@ -119,7 +118,7 @@ func (r *Replica) settlePrepared(c call, accounts []shard.Account, answer func(*
 	}
 	slices.SortFunc(prepared, func(a, b ledger.TransferID) int { return bytes.Compare(a[:], b[:]) })
 	prepared = slices.Compact(prepared) // a transfer may touch two of the accounts
-	if len(prepared) == 0 || planted.On(planted.ReadUnsettled) {
+	if len(prepared) == 0 {
 		answer(&txn.Settlement{})
 		return
 	}
@@ -142,10 +141,6 @@ func (r *Replica) expireWaits() {
 			continue
 		}
 		w.giveUp()
-		if w.kind == settleDeferral && planted.On(planted.DeferralRevived) {
-			w.giveUp = nil
-			continue
-		}
 		gone[s] = true
 		r.settling.take(s)
 	}
@@ -170,9 +165,6 @@ func (r *Replica) finished(s *txn.Settlement) iter.Seq[ledger.Outcome] {
 // endOf returns how a transfer ended that is finished here.
 func (r *Replica) endOf(id ledger.TransferID) ledger.Outcome {
 	o, ok := r.state.Lookup(id)
-	if planted.On(planted.ReadFromInquiry) && o.State == ledger.Prepared {
-		o.State = ledger.Committed
-	}
 	invariant.Check(ok && o.State != ledger.Prepared, "what was settled and not undecided is finished")
 	return o
 }

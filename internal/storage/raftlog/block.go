@@ -7,7 +7,6 @@ import (
 
 	"go.etcd.io/raft/v3/raftpb"
 
-	"raftbank/internal/planted"
 	"raftbank/internal/storage/datadir"
 )
 
@@ -61,7 +60,7 @@ func finishBlock(b []byte, seed uint32, m blockMeta) {
 
 // ofSegment reports whether a block was written to the segment of that number, and not to the one that the file was before.
 func ofSegment(raw []byte, segment uint64) bool {
-	return binary.LittleEndian.Uint64(raw[8:]) == segment || planted.On(planted.OldBlocksBelieved)
+	return binary.LittleEndian.Uint64(raw[8:]) == segment
 }
 
 // blockLength returns what the header at the start of raw says of the payload's length, if it is one of that
@@ -91,7 +90,7 @@ func decodeBlock(raw []byte, seed uint32, segment uint64) (m blockMeta, payload 
 	if intact && !known {
 		return blockMeta{}, nil, false, fmt.Errorf("%w (block kind %d)", errUnknownFormat, kind)
 	}
-	if !known || !intact && !planted.On(planted.BlockUnchecked) {
+	if !known || !intact {
 		return blockMeta{}, nil, false, nil
 	}
 	m = blockMeta{kind: blockKind(kind), segment: segment, number: le.Uint64(raw[16:]), syncedEnd: int64(le.Uint64(raw[24:]))}

@@ -7,7 +7,6 @@ import (
 
 	"go.etcd.io/raft/v3/raftpb"
 
-	"raftbank/internal/planted"
 	"raftbank/internal/storage/datadir"
 )
 
@@ -228,7 +227,6 @@ func (l *Log) Append(hs *raftpb.HardState, entries []*raftpb.Entry, sync bool) e
 	if err := l.usable(); err != nil {
 		return err
 	}
-	sync = sync && !planted.On(planted.EntriesUnsynced) && !(planted.On(planted.VoteUnsynced) && len(entries) == 0)
 	state := l.hs
 	if hs != nil {
 		state = hardStateOf(hs)
@@ -373,9 +371,6 @@ func (l *Log) putBlock(b []byte, kind blockKind, sync bool) error {
 
 func (l *Log) sync() error {
 	err := l.segment.file.SyncData()
-	if planted.On(planted.SyncRetried) && err != nil {
-		err = l.segment.file.SyncData()
-	}
 	if err != nil {
 		return l.fail("sync", err)
 	}

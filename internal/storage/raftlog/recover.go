@@ -8,7 +8,6 @@ import (
 
 	"go.etcd.io/raft/v3/raftpb"
 
-	"raftbank/internal/planted"
 	"raftbank/internal/storage/datadir"
 	"raftbank/internal/support/invariant"
 )
@@ -137,13 +136,6 @@ func (s *scanner) segment(image int, img segmentImage, v *segmentView) error {
 	if err := s.judgeTail(img, v); err != nil {
 		return err
 	}
-	if planted.On(planted.TailKept) {
-		var err error
-		if s.end, err = plantedTail(v, s.end); err != nil {
-			return err
-		}
-		return s.addRepair(image, v, proven, s.end, 0)
-	}
 	return s.addRepair(image, v, proven, off, v.size-off)
 }
 
@@ -205,7 +197,7 @@ func (s *scanner) judgeTail(img segmentImage, v *segmentView) error {
 		if err != nil {
 			return err
 		}
-		if !ok || m.number < s.next || planted.On(planted.DamageCut) {
+		if !ok || m.number < s.next {
 			continue
 		}
 		if m.number == s.next || m.syncedEnd > s.end {

@@ -7,7 +7,6 @@ import (
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 
-	"raftbank/internal/planted"
 	"raftbank/internal/storage/datadir"
 	"raftbank/internal/support/invariant"
 )
@@ -75,10 +74,8 @@ func fillSegment(d *datadir.Dir, name string, number uint64, capacity int64) err
 // reuseSegment makes a new segment out of a file that was one.
 func reuseSegment(d *datadir.Dir, old string, number uint64, capacity int64) error {
 	// From here on the file must not come back under its former name: its header says what it is now.
-	if !planted.On(planted.ReuseUnsynced) {
-		if err := d.Sync(); err != nil {
-			return err
-		}
+	if err := d.Sync(); err != nil {
+		return err
 	}
 	f, err := d.FS().OpenReadWrite(old, vfs.WriteCategoryUnspecified)
 	if err != nil {

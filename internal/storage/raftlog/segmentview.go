@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"io"
 
-	"raftbank/internal/planted"
 	"raftbank/internal/storage/datadir"
 )
 
@@ -131,7 +130,7 @@ func (r *repair) write(d *datadir.Dir, number uint64) error {
 	if err != nil {
 		return err
 	}
-	if len(r.data) > 0 && !planted.On(planted.RepairNotWritten) {
+	if len(r.data) > 0 {
 		_, err = seg.file.WriteAt(r.data, r.offset)
 	}
 	zeros := make([]byte, min(r.zeros, viewBytes))

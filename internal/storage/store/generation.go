@@ -7,9 +7,6 @@ import (
 	"io/fs"
 	"slices"
 
-	"github.com/cockroachdb/pebble/v2/vfs"
-
-	"raftbank/internal/planted"
 	"raftbank/internal/storage/datadir"
 )
 
@@ -84,20 +81,7 @@ func currentGeneration(d *datadir.Dir) (uint64, error) {
 // setCurrent lets a generation count from now on, durably.
 func setCurrent(d *datadir.Dir, generation uint64) error {
 	body := binary.LittleEndian.AppendUint64(nil, generation)
-	if planted.On(planted.SnapshotUnsynced) {
-		return plantedCurrent(d.FS(), d.File(currentName), d.Header(currentMagic, body))
-	}
 	return d.Write(currentName, currentMagic, body)
-}
-
-// plantedCurrent writes a file without a sync.
-func plantedCurrent(fsys vfs.FS, name string, data []byte) error {
-	f, err := fsys.Create(name, vfs.WriteCategoryUnspecified)
-	if err != nil {
-		return err
-	}
-	_, err = f.Write(data)
-	return errors.Join(err, f.Close())
 }
 
 // removeOlder removes the generations before the current one.

@@ -11,7 +11,6 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 
 	"raftbank/internal/core/ledger"
-	"raftbank/internal/planted"
 	"raftbank/internal/storage/datadir"
 	"raftbank/internal/support/invariant"
 )
@@ -110,9 +109,6 @@ func openHistory(d *datadir.Dir, path string, end historyEnd, o Options) (*Histo
 	h.synced = len(h.files)
 	if err := h.endErasing(); err != nil {
 		return nil, errors.Join(err, h.Close())
-	}
-	if planted.On(planted.HistoryKept) {
-		return h, h.plantedKeep()
 	}
 	return h, h.forgetLater()
 }

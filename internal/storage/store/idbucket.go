@@ -8,7 +8,6 @@ import (
 	"slices"
 
 	"raftbank/internal/core/ledger"
-	"raftbank/internal/planted"
 	"raftbank/internal/storage/datadir"
 	"raftbank/internal/support/invariant"
 )
@@ -166,11 +165,7 @@ func (r *bucketRun) write(table Table) error {
 		invariant.Sometimes("storage: skipped a run of ids that was written before a restart")
 		return nil
 	}
-	appendRun := table.Append
-	if planted.On(planted.IDBucketOverwritten) {
-		appendRun = table.Ingest
-	}
-	return appendRun(func(yield func(key, value []byte) bool) {
+	return table.Append(func(yield func(key, value []byte) bool) {
 		if r.buckets(yield) {
 			yield(receipt, nil)
 		}

@@ -6,7 +6,6 @@ import (
 	"sync"
 	"unsafe"
 
-	"raftbank/internal/planted"
 	"raftbank/internal/support/invariant"
 )
 
@@ -134,9 +133,6 @@ func (f *idFilter) warm(hashes []uint64) (sum uint32) {
 
 // add takes note of a run that is now in the table.
 func (f *idFilter) add(r *bucketRun) {
-	if planted.On(planted.IDFilterStale) {
-		return
-	}
 	for ids := range slices.Chunk(r.ids, 64) {
 		for _, e := range ids { // as in warm
 			if p, m := f.locate(r.tier, e.hash); len(p.blocks) > 0 {

@@ -6,7 +6,6 @@ import (
 	"slices"
 
 	"raftbank/internal/core/ledger"
-	"raftbank/internal/planted"
 	"raftbank/internal/storage/datadir"
 )
 
@@ -114,7 +113,7 @@ func (g *idGroups) run(yield func(key, value []byte) bool) {
 		ids = ids[n:]
 		lo, hi := group[0].id, group[0].id
 		lo[lastByte], hi[lastByte] = 0, 0xff
-		if (g.stored.mayHoldAny(&lo, &hi) || g.earlier.mayHoldAny(&lo, &hi)) && !planted.On(planted.IDGroupOverwritten) {
+		if g.stored.mayHoldAny(&lo, &hi) || g.earlier.mayHoldAny(&lo, &hi) {
 			if value, _, g.err = g.table.Get(key, value[:0]); g.err != nil {
 				return
 			}

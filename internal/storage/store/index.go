@@ -5,7 +5,6 @@ import (
 	"runtime"
 
 	"raftbank/internal/core/ledger"
-	"raftbank/internal/planted"
 	"raftbank/internal/storage/datadir"
 	"raftbank/internal/support/invariant"
 )
@@ -183,9 +182,6 @@ func (x *Index) findInBuckets(id *ledger.TransferID) (uint64, bool) {
 
 // confirms reports whether the history has the outcome of an id at a position that the table gave.
 func (x *Index) confirms(position uint64, id *ledger.TransferID) bool {
-	if planted.On(planted.FutureBelieved) {
-		return true
-	}
 	if position >= x.history.Len() {
 		invariant.Sometimes("storage: an id in the index was of a row that is not there yet")
 		return false

@@ -68,7 +68,7 @@ func adoptGroups(g groupState) indexState {
 // layout 2, indexed 8, scattered 8, the ranges.
 func (s *indexState) appendTo(b []byte, rows uint64) []byte {
 	b = append(b, indexStateVersion, s.layout.Bits, s.layout.FillBits)
-	b = binary.LittleEndian.AppendUint64(b, s.plantedIndexed(rows))
+	b = binary.LittleEndian.AppendUint64(b, min(rows, s.indexed))
 	b = binary.LittleEndian.AppendUint64(b, s.scattered)
 	return s.ordered.appendTo(b)
 }

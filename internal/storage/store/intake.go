@@ -8,7 +8,6 @@ import (
 
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/wire"
-	"raftbank/internal/planted"
 	"raftbank/internal/storage/datadir"
 	"raftbank/internal/storage/raftlog"
 	"raftbank/internal/support/invariant"
@@ -265,7 +264,7 @@ func (in *Intake) Take(p *wire.CheckpointPart) (ok bool, err error) {
 	if kind == wire.PartNone || p.Kind != kind || p.Position != position || p.Manifest != in.target || len(p.Data) == 0 {
 		return false, nil
 	}
-	if wire.SumPart(p.Data) != p.Sum && !planted.On(planted.SnapshotUnchecked) {
+	if wire.SumPart(p.Data) != p.Sum {
 		invariant.Sometimes("storage: refused a damaged part of a checkpoint")
 		return false, nil
 	}
@@ -300,7 +299,7 @@ func (in *Intake) takeRows(raw []byte) (bool, error) {
 	}
 	in.index = last
 	for rest := raw; len(rest) > 0; rest = rest[ledger.RowSize:] {
-		if erased := ledger.ErasedBy(rest[:ledger.RowSize]); erased != nil && !planted.On(planted.ErasedComesBack) { // some rows may be from before
+		if erased := ledger.ErasedBy(rest[:ledger.RowSize]); erased != nil { // some rows may be from before
 			h.EraseText(erased)
 		}
 		position := h.Len()

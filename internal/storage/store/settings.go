@@ -7,7 +7,6 @@ import (
 	"slices"
 
 	"raftbank/internal/core/ledger"
-	"raftbank/internal/planted"
 	"raftbank/internal/storage/datadir"
 )
 
@@ -42,7 +41,7 @@ type settingsIndex struct {
 func (x *settingsIndex) open(table Table, path string, state *ledger.State) error {
 	*x = settingsIndex{table: table, path: path, unsaved: map[ledger.SettingsKey]uint64{}}
 	state.UseSettingsIndex(x)
-	if state.SettingsChanged() && !planted.On(planted.SettingsUnscanned) {
+	if state.SettingsChanged() {
 		x.next, _ = x.number(settingsScannedKey)
 		x.end = state.RowCount()
 	}

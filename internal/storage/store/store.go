@@ -9,7 +9,6 @@ import (
 
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
-	"raftbank/internal/planted"
 	"raftbank/internal/storage/datadir"
 	"raftbank/internal/storage/raftlog"
 	"raftbank/internal/support/invariant"
@@ -368,12 +367,7 @@ func (j *Job) Run() error {
 	if err := j.syncFiles(); err != nil {
 		return err
 	}
-	if planted.On(planted.CheckpointTorn) {
-		if err := j.store.table.Apply(j.batch[len(j.batch)-1:]); err != nil {
-			return err
-		}
-	}
-	if err := j.store.table.Apply(j.batch); err != nil || planted.On(planted.CheckpointUnflushed) {
+	if err := j.store.table.Apply(j.batch); err != nil {
 		return err
 	}
 	if err := j.store.table.Flush(); err != nil {
@@ -391,9 +385,6 @@ func (j *Job) Run() error {
 
 func (j *Job) syncFiles() error {
 	for _, f := range j.files {
-		if planted.On(planted.HistoryUnsynced) {
-			break
-		}
 		if err := f.SyncData(); err != nil {
 			return fmt.Errorf("sync the history in %s: %w (this server must stop)", j.store.path, err)
 		}

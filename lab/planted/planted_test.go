@@ -7,6 +7,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"raftbank/lab/planted/overlay"
 )
 
 func TestNamesAreUnique(t *testing.T) {
@@ -28,30 +30,20 @@ func TestNamesAreUnique(t *testing.T) {
 	}
 }
 
-// TestPlant shows that a build without the tag cannot plant anything, and that one with it plants one bug at a time.
-func TestPlant(t *testing.T) {
-	defer Plant(None)
-	for _, b := range All() {
-		if Plant(b.Bug) != Built {
-			t.Fatalf("Plant(%s) in a build with planted bugs: %v", b.Name, Built)
-		}
-		for _, other := range All() {
-			if want := Built && other.Bug == b.Bug; On(other.Bug) != want {
-				t.Errorf("%s planted: On(%s) = %v, want %v", b.Name, other.Name, !want, want)
-			}
-		}
+// TestEveryBugHasAMutation checks that every mutation still applies to the source, and that every
+// listed bug is used by one.
+func TestEveryBugHasAMutation(t *testing.T) {
+	files, err := overlay.Apply("../..")
+	if err != nil {
+		t.Fatal(err)
 	}
-}
-
-// TestEveryBugHasAHook keeps the list equal to the hooks in the source.
-func TestEveryBugHasAHook(t *testing.T) {
 	hook := regexp.MustCompile(`planted\.On\(planted\.(\w+)\)`)
 	hooked := map[string]int{}
-	source(t, "..", ".go", func(text string) {
+	for _, text := range files {
 		for _, m := range hook.FindAllStringSubmatch(text, -1) {
 			hooked[m[1]]++
 		}
-	})
+	}
 	constants, err := os.ReadFile("bugs.go")
 	if err != nil {
 		t.Fatal(err)
@@ -62,7 +54,7 @@ func TestEveryBugHasAHook(t *testing.T) {
 	}
 	for _, m := range listed {
 		if hooked[m[1]] == 0 {
-			t.Errorf("%s has no hook", m[1])
+			t.Errorf("%s has no mutation", m[1])
 		}
 	}
 }
@@ -91,7 +83,7 @@ var heldByTests = map[string]string{
 // TestEveryFaultyModelIsPlanted: each faulty variant of the models is among the bugs, or a test holds its line.
 func TestEveryFaultyModelIsPlanted(t *testing.T) {
 	tests := map[string]bool{}
-	for _, dir := range []string{"../server/replica", "../server/raftgroup", "../core/ledger", "../../client"} {
+	for _, dir := range []string{"../../internal/server/replica", "../../internal/server/raftgroup", "../../internal/core/ledger", "../../client"} {
 		names, _ := filepath.Glob(dir + "/*_test.go")
 		for _, name := range names {
 			text, err := os.ReadFile(name)
@@ -140,20 +132,5 @@ func TestEveryFaultyModelIsPlanted(t *testing.T) {
 	}
 	if !slices.Contains(planted, "refuse_debit.pml") {
 		t.Error("refuse_debit.pml without -DFIXED is not planted")
-	}
-}
-
-func source(t *testing.T, root, ext string, f func(text string)) {
-	t.Helper()
-	err := filepath.WalkDir(root, func(path string, _ os.DirEntry, err error) error {
-		if err != nil || !strings.HasSuffix(path, ext) || strings.HasSuffix(path, "_test.go") {
-			return err
-		}
-		text, err := os.ReadFile(path)
-		f(string(text))
-		return err
-	})
-	if err != nil {
-		t.Fatal(err)
 	}
 }
