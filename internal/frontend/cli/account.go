@@ -12,7 +12,10 @@ import (
 
 	"raftbank/client"
 	"raftbank/internal/core/shard"
+	"raftbank/internal/frontend/cli/exit"
+	"raftbank/internal/frontend/cli/output"
 	"raftbank/internal/frontend/report"
+	"raftbank/internal/text/human"
 )
 
 // accountStates are the values of --state.
@@ -35,8 +38,8 @@ func newAccountCmd(a *App) *cobra.Command {
 				o := client.Opening{Name: args[0], Currency: client.Currency(currency)}
 				if !open.Flags().Changed("currency") {
 					if o.Currency = client.Currency(a.Topology.Currency.String()); o.Currency == "" {
-						return 0, usageError("--currency is required, for example --currency EUR; it cannot be changed later").
-							hint("to use the unnamed currency of the founding accounts, pass --currency ''")
+						return 0, exit.Usagef("--currency is required, for example --currency EUR; it cannot be changed later").
+							Hint("to use the unnamed currency of the founding accounts, pass --currency ''")
 					}
 				}
 				var err error
@@ -72,7 +75,7 @@ func newAccountCmd(a *App) *cobra.Command {
 			"balance is zero and nothing is held or pending. Closing is permanent.",
 		func(ctx context.Context, args []string) error {
 			if state == "" && newLine == "" {
-				return usageError("nothing to change: specify --state or --credit-line")
+				return exit.Usagef("nothing to change: specify --state or --credit-line")
 			}
 			return a.accountDo(ctx, args[0], func(c bank) (client.Account, error) {
 				account, err := find(ctx, c, args[0])
@@ -103,7 +106,7 @@ func newAccountCmd(a *App) *cobra.Command {
 		"Founding accounts have only a number and are not listed. If there are more accounts than the limit, the "+
 			"command for the next page is printed on stderr.",
 		func(ctx context.Context, _ []string) error {
-			if a.Format != FormatTable && !list.Flags().Changed("limit") {
+			if a.Format != output.Table && !list.Flags().Changed("limit") {
 				q.Limit = math.MaxInt
 			}
 			return a.listAccounts(ctx, q, givenFlags(list, "owner", "prefix", "limit", "output"))
@@ -144,16 +147,16 @@ func find(ctx context.Context, c bank, text string) (client.Account, error) {
 	if !errors.Is(err, client.ErrNoAccount) || strings.HasPrefix(text, "@") {
 		return 0, err
 	}
-	e := asExit(err)
+	e := exit.From(err)
 	if id, err := client.TextID("transfer", "", text); err == nil {
 		if t, err := c.GetTransfer(ctx, id); err == nil && t.From != "" {
-			return 0, e.hint("that is the id of a transfer; to see it, run: raftbank get-transfer %s", text)
+			return 0, e.Hint("that is the id of a transfer; to see it, run: raftbank get-transfer %s", text)
 		}
 		if isHold(ctx, c, text, id) {
-			return 0, e.hint("that is the id of a hold; to see it, run: raftbank hold show %s", text)
+			return 0, e.Hint("that is the id of a hold; to see it, run: raftbank hold show %s", text)
 		}
 	}
-	return 0, e.hint("to list the accounts of its owner, run: raftbank account list --owner %s", shard.OwnerOf(text))
+	return 0, e.Hint("to list the accounts of its owner, run: raftbank account list --owner %s", shard.OwnerOf(text))
 }
 
 // accountDo does something to an account, and shows it as it is then.
@@ -165,7 +168,7 @@ func (a *App) accountDo(ctx context.Context, word string, do func(bank) (client.
 			return client.AccountBalance{}, err
 		}
 		if account.OfBank() {
-			return client.AccountBalance{}, failure(client.CodeUsage, "%s is a bank-owned account and has no settings", word).hint("to see its balance, run: raftbank balance %s", word)
+			return client.AccountBalance{}, exit.Errorf(client.CodeUsage, "%s is a bank-owned account and has no settings", word).Hint("to see its balance, run: raftbank balance %s", word)
 		}
 		return c.Balance(ctx, account)
 	})
@@ -175,7 +178,7 @@ func (a *App) accountDo(ctx context.Context, word string, do func(bank) (client.
 	r := report.Account{AccountBalance: now}
 	return a.answer(&r, &r.Error, nil, func(w io.Writer) {
 		money := func(n string) string { return a.decimals(n, now.Currency) }
-		if a.Format != FormatTable {
+		if a.Format != output.Table {
 			a.grid(w, accountColumns, "", [][]string{{now.Name, now.Account.String(), string(now.Currency), string(now.State), money(now.Balance),
 				money(now.Available.String()), money(now.Held.String()), money(now.CreditLine.String())}})
 			return
@@ -184,17 +187,17 @@ func (a *App) accountDo(ctx context.Context, word string, do func(bank) (client.
 		if now.Name != "" {
 			name = fmt.Sprintf("%s, number %s", now.Name, now.Account)
 		}
-		_, _ = fmt.Fprintf(w, "  %s: balance %s, %s available\n", name, a.money(now.Balance, now.Currency), thousands(money(now.Available.String())))
+		_, _ = fmt.Fprintf(w, "  %s: balance %s, %s available\n", name, a.money(now.Balance, now.Currency), human.Thousands(money(now.Available.String())))
 		for _, x := range []struct {
 			n    client.Amount
 			text string
 		}{{now.Held, "is held"}, {now.PendingOut, "is pending out"}, {now.PendingIn, "is pending in"}, {now.CreditLine, "is the credit line"}} {
 			if !x.n.IsZero() {
-				_, _ = fmt.Fprintf(w, "  %s %s\n", thousands(money(x.n.String())), x.text)
+				_, _ = fmt.Fprintf(w, "  %s %s\n", human.Thousands(money(x.n.String())), x.text)
 			}
 		}
 		if now.State != client.AccountOpen {
-			_, _ = fmt.Fprintf(w, "  state: %s\n", spaced(string(now.State)))
+			_, _ = fmt.Fprintf(w, "  state: %s\n", human.Words(string(now.State)))
 		}
 	})
 }
@@ -204,7 +207,7 @@ const accountColumns = "name account currency state #balance #available #held #c
 // listAccounts prints accounts. given are the flags for the command that goes on.
 func (a *App) listAccounts(ctx context.Context, q client.AccountQuery, given string) error {
 	if q.Limit <= 0 {
-		return usageError("--limit must be positive: %d", q.Limit)
+		return exit.Usagef("--limit must be positive: %d", q.Limit)
 	}
 	var v report.Accounts
 	return a.export(ctx, &v, &v.Error, func(c bank, e *export) error {
@@ -218,7 +221,7 @@ func (a *App) listAccounts(ctx context.Context, q client.AccountQuery, given str
 				return err
 			}
 			for i := range page {
-				if a.Format.json() {
+				if a.Format.IsJSON() {
 					e.item(&page[i])
 				} else {
 					e.row(a.accountRow(&page[i]))
@@ -226,7 +229,7 @@ func (a *App) listAccounts(ctx context.Context, q client.AccountQuery, given str
 			}
 			v.Next, q.After, left = next, next, left-len(page)
 		}
-		if e.endTable(); v.Next != "" && !a.Format.json() && e.err == nil {
+		if e.endTable(); v.Next != "" && !a.Format.IsJSON() && e.err == nil {
 			a.notef("next page: %s", a.command("account list%s --after %s", given, v.Next))
 		}
 		return nil
@@ -237,7 +240,7 @@ func (a *App) listAccounts(ctx context.Context, q client.AccountQuery, given str
 func (a *App) accountRow(x *client.AccountInfo) []string {
 	money := func(n string) string { return a.decimals(n, client.Currency(x.Currency)) }
 	state := string(x.State)
-	if a.Format == FormatTable && x.State == client.AccountOpen {
+	if a.Format == output.Table && x.State == client.AccountOpen {
 		state = ""
 	}
 	return []string{x.Name, x.Account, x.Currency, state, money(x.Balance), money(x.Available), money(x.Held), money(x.CreditLine)}

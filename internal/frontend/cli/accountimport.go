@@ -12,7 +12,12 @@ import (
 	"raftbank/client"
 	"raftbank/internal/client/clienthook"
 	"raftbank/internal/core/shard"
+	"raftbank/internal/frontend/cli/exit"
+	"raftbank/internal/frontend/cli/output"
+	"raftbank/internal/frontend/cli/payrun"
+	"raftbank/internal/frontend/cli/precheck"
 	"raftbank/internal/frontend/report"
+	"raftbank/internal/text/human"
 	"raftbank/internal/text/payfile"
 )
 
@@ -44,14 +49,14 @@ func (l *bookLine) name() string {
 
 // readBook reads and checks a whole file of accounts, and fills in what a dry run shows.
 func (a *App) readBook(ctx context.Context, t *tableArgs, v *report.Import) (book *payfile.Accounts, err error) {
-	totals := currencyTotals{}
+	totals := payrun.Totals{}
 	var first []report.PlannedAccount
 	check := func(x payfile.Account) error {
 		l, err := a.bookLine(x)
 		if err != nil {
 			return err
 		}
-		if totals.add(x.Currency, l.stated); len(first) < previewLines {
+		if totals.Add(x.Currency, l.stated); len(first) < payrun.PreviewLines {
 			first = append(first, report.PlannedAccount{Line: x.Line, Name: x.Name, Currency: string(x.Currency), Balance: l.stated.String(),
 				CreditLine: l.opening.CreditLine.String(), State: x.State})
 		}
@@ -67,20 +72,20 @@ func (a *App) readBook(ctx context.Context, t *tableArgs, v *report.Import) (boo
 	v.Reading = a.explainTable(t.File, &book.Summary, "account")
 	switch bad := &book.Problems; {
 	case bad.Count == 1:
-		v.BadLines = problemLines(t.File, bad.First)
-		return book, usageError("%s: %v. Nothing was sent", t.File, &bad.First[0])
+		v.BadLines = payrun.ProblemLines(t.File, bad.First)
+		return book, exit.Usagef("%s: %v. Nothing was sent", t.File, &bad.First[0])
 	case bad.Count > 1:
-		v.BadLines = problemLines(t.File, bad.First)
+		v.BadLines = payrun.ProblemLines(t.File, bad.First)
 		a.tellBadLines(v.BadLines)
-		return book, usageError("%s in %s; nothing was sent", plural(bad.Count, "bad line"), t.File)
+		return book, exit.Usagef("%s in %s; nothing was sent", human.Plural(bad.Count, "bad line"), t.File)
 	case book.Entries == 0:
-		return book, usageError("%s: the file contains no accounts. Nothing was sent", t.File)
+		return book, exit.Usagef("%s: the file contains no accounts. Nothing was sent", t.File)
 	}
-	for _, total := range totals.list() {
+	for _, total := range totals.List() {
 		a.warnWithdrawn(client.Currency(total.Currency))
 	}
 	if t.DryRun {
-		v.DryRun, v.Preview, v.Totals = true, first, totals.list()
+		v.DryRun, v.Preview, v.Totals = true, first, totals.List()
 	}
 	return book, a.confirmGuess(ctx, t, &book.Summary)
 }
@@ -120,7 +125,7 @@ func (a *App) importAll(ctx context.Context, book *payfile.Accounts, v *report.I
 			return err
 		}
 		lines = lines[:0]
-		a.progress(fmt.Sprintf("%s of %s", count(v.Accounts), plural(book.Entries, "account")))
+		a.progress(fmt.Sprintf("%s of %s", human.Count(v.Accounts), human.Plural(book.Entries, "account")))
 	}
 	return nil
 }
@@ -142,15 +147,15 @@ func (a *App) importAccounts(ctx context.Context, t tableArgs) error {
 	err = a.importAll(ctx, book, &v)
 	a.progress("")
 	v.ElapsedMs = a.now().Sub(began).Milliseconds()
-	if e := asExit(err); e != nil && e.err.Hint == "" && e.code != exitUsage && e.code != exitRefused {
-		err = e.hint("run the same command again; no balance is paid in twice")
+	if e := exit.From(err); e != nil && e.Err.Hint == "" && e.Code != exit.Usage && e.Code != exit.Refused {
+		err = e.Hint("run the same command again; no balance is paid in twice")
 	}
 	return a.answer(&v, &v.Error, err, func(w io.Writer) {
-		if a.Format != FormatTable {
+		if a.Format != output.Table {
 			a.grid(w, "#accounts #deposits #elapsed_ms", "", [][]string{{fmt.Sprint(v.Accounts), fmt.Sprint(v.Deposits), fmt.Sprint(v.ElapsedMs)}})
 			return
 		}
-		_, _ = fmt.Fprintf(w, "  %s imported and %s paid in (%s)\n", plural(v.Accounts, "account"), plural(v.New, "balance"), roughly(time.Duration(v.ElapsedMs)*time.Millisecond))
+		_, _ = fmt.Fprintf(w, "  %s imported and %s paid in (%s)\n", human.Plural(v.Accounts, "account"), human.Plural(v.New, "balance"), human.Duration(time.Duration(v.ElapsedMs)*time.Millisecond))
 	})
 }
 
@@ -210,14 +215,14 @@ func (a *App) importSome(ctx context.Context, c bank, lines []bookLine, v *repor
 			}
 		case refused != nil:
 		case r.Reason == client.ReasonIDConflict:
-			refused = failure(client.CodeRefused, "line %d: %s was already imported with a different opening balance", of[i].number, name)
+			refused = exit.Errorf(client.CodeRefused, "line %d: %s was already imported with a different opening balance", of[i].number, name)
 		case r.Outcome == client.Aborted:
 			t := &deposits[i]
 			code := of[i].opening.Currency
 			text := func(x client.Account) string { return map[bool]string{true: name, false: "@world"}[x == of[i].account] }
 			money := func(n client.Amount) string { return a.money(n.String(), code) }
-			refused = failure(client.CodeRefused, "line %d: %s", of[i].number, r.WhyIn(text, money)).
-				hint("remove the line and run the import again. Then fix the account and pay in its balance manually: raftbank transfer %s %s %s", text(t.From), text(t.To), a.decimals(t.Amount.String(), code))
+			refused = exit.Errorf(client.CodeRefused, "line %d: %s", of[i].number, r.WhyIn(text, money)).
+				Hint("remove the line and run the import again. Then fix the account and pay in its balance manually: raftbank transfer %s %s %s", text(t.From), text(t.To), a.decimals(t.Amount.String(), code))
 		}
 	}
 	if refused != nil {
@@ -262,8 +267,8 @@ func (a *App) untouched(ctx context.Context, c bank, deposits []client.Transfer,
 	known, err := c.LookUp(ctx, again)
 	for i, k := range known {
 		if l := lines[i]; k.Result.Outcome != client.Committed && k.Other == nil {
-			return failure(client.CodeRefused, "line %d: %s already has a balance of %s that did not come from an import", l.number, l.opening.Name, has[l.account]).
-				hint("import only into a bank where these accounts have no money yet")
+			return exit.Errorf(client.CodeRefused, "line %d: %s already has a balance of %s that did not come from an import", l.number, l.opening.Name, has[l.account]).
+				Hint("import only into a bank where these accounts have no money yet")
 		}
 	}
 	return err
@@ -285,9 +290,9 @@ func (a *App) bookLine(x payfile.Account) (l bookLine, err error) {
 	o, founding := &l.opening, client.Currency(a.Topology.Currency.String())
 	if own, ok := a.Topology.BankAccount(o.Name); ok {
 		l.account = client.Account(own)
-	} else if number, ok := integer(o.Name); ok {
-		if l.account, ok = accountOf(a.Topology, number); !ok || l.account.Opened() {
-			return l, errors.New(noAccount(a.Topology, number))
+	} else if number, ok := precheck.Integer(o.Name); ok {
+		if l.account, ok = precheck.Account(a.Topology, number); !ok || l.account.Opened() {
+			return l, errors.New(precheck.NoAccount(a.Topology, number))
 		}
 		if o.Currency != founding {
 			return l, fmt.Errorf("account %s uses %s, not %s", number, orBank(founding), orBank(o.Currency))

@@ -3,87 +3,29 @@ package cli
 import (
 	"cmp"
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
-	"reflect"
 	"time"
 
 	"raftbank/client"
 	"raftbank/internal/client/clienthook"
 	"raftbank/internal/core/shard"
-	"raftbank/internal/text/safetext"
+	"raftbank/internal/frontend/cli/exit"
+	"raftbank/internal/frontend/cli/output"
+	"raftbank/internal/text/human"
 )
-
-// Format is how data is printed.
-type Format string
-
-// The formats of -o.
-const (
-	FormatTable Format = "table" // for people; the default on a terminal
-	FormatPlain Format = "plain" // for awk: a header line, then fields separated by tabs
-	FormatJSON  Format = "json"  // one value
-	FormatJSONL Format = "jsonl" // one value per line
-	FormatCSV   Format = "csv"   // for scripts, and safe to open in a spreadsheet
-	FormatXLSX  Format = "xlsx"  // a workbook for people
-)
-
-// parseFormat reads the value of -o.
-func parseFormat(s string) (Format, error) {
-	switch f := Format(s); f {
-	case FormatTable, FormatPlain, FormatJSON, FormatJSONL, FormatCSV, FormatXLSX:
-		return f, nil
-	}
-	return "", usageError("invalid output format %q: must be table, plain, csv, xlsx, json or jsonl", s)
-}
-
-// json reports whether the format is for programs that read JSON.
-func (f Format) json() bool { return f == FormatJSON || f == FormatJSONL }
 
 // print writes v as JSON.
 func (a *App) print(v any) error {
-	if err := encodeJSON(a.Out, v); err != nil {
+	if err := output.WriteJSON(a.Out, v); err != nil {
 		return errOutput(err)
 	}
 	return nil
 }
 
-// encodeJSON writes v and a newline. Lists are never null, and control characters are escaped.
-func encodeJSON(w io.Writer, v any) error {
-	fillLists(reflect.ValueOf(v))
-	enc := json.NewEncoder(safetext.JSONWriter{To: w})
-	enc.SetEscapeHTML(false) // it is read by people too
-	return enc.Encode(v)
-}
-
 func errOutput(err error) error {
-	return failure(client.CodeInternal, "cannot write the output: %v", err)
-}
-
-// fillLists makes nil lists and maps empty ones, as far as they can be set: below a pointer.
-func fillLists(v reflect.Value) {
-	switch v.Kind() {
-	case reflect.Pointer, reflect.Interface:
-		if !v.IsNil() {
-			fillLists(v.Elem())
-		}
-	case reflect.Struct:
-		for i := range v.NumField() {
-			fillLists(v.Field(i))
-		}
-	case reflect.Slice:
-		if v.IsNil() && v.CanSet() {
-			v.Set(reflect.MakeSlice(v.Type(), 0, 0))
-		}
-		for i := range v.Len() {
-			fillLists(v.Index(i))
-		}
-	case reflect.Map:
-		if v.IsNil() && v.CanSet() {
-			v.Set(reflect.MakeMap(v.Type()))
-		}
-	}
+	return exit.Errorf(client.CodeInternal, "cannot write the output: %v", err)
 }
 
 // answer prints what a command has found, and returns how the command ends: by err, by an interruption, or well. v is a pointer.
@@ -91,12 +33,12 @@ func fillLists(v reflect.Value) {
 func (a *App) answer(v any, field **client.Error, err error, text func(w io.Writer)) error {
 	end := a.ending(field, err)
 	switch {
-	case a.Format.json():
+	case a.Format.IsJSON():
 		err := a.print(v)
 		if end == nil {
 			return err
 		}
-		end.printed = err == nil
+		end.Printed = err == nil
 	case text != nil:
 		w := &checkedWriter{to: a.Out}
 		if text(w); w.err != nil && end == nil {
@@ -110,14 +52,14 @@ func (a *App) answer(v any, field **client.Error, err error, text func(w io.Writ
 }
 
 // ending returns how a command ends, nil for success, and stores a failure in field.
-func (a *App) ending(field **client.Error, err error) *exitError {
-	end := asExit(err)
-	if a.interrupted() && (end == nil || end.code != exitUsage && end.code != exitViolation && end.code != exitInterrupted) {
-		end = failure(codeInterrupted, "interrupted")
+func (a *App) ending(field **client.Error, err error) *exit.Error {
+	end := exit.From(err)
+	if a.interrupted() && (end == nil || end.Code != exit.Usage && end.Code != exit.Violation && end.Code != exit.Interrupted) {
+		end = exit.Errorf(exit.CodeInterrupted, "interrupted")
 	}
 	if end != nil {
-		a.advise(end.err)
-		*field = end.err
+		a.advise(end.Err)
+		*field = end.Err
 	}
 	return end
 }
@@ -154,7 +96,7 @@ const (
 
 // tellWaiting says whom a command waits for, if its answer does not come soon. The function that it returns ends that.
 func (a *App) tellWaiting(ctx context.Context, c bank) (end func()) {
-	if a.Quiet || a.Format.json() {
+	if a.Quiet || a.Format.IsJSON() {
 		return func() {}
 	}
 	ctx, cancel := context.WithCancel(ctx)
@@ -211,7 +153,7 @@ func serversText(ns []int) string {
 	if len(ns) == 1 {
 		return fmt.Sprintf("server %d", ns[0])
 	}
-	return "servers " + numbers(ns)
+	return "servers " + human.Numbers(ns)
 }
 
 // open returns the client to use and what to call when done with it. The shell's client stays open. One that is
@@ -251,7 +193,7 @@ func serverList(t *shard.Topology) string {
 	for _, s := range t.Servers() {
 		ids = append(ids, int(s.ID))
 	}
-	return intRanges(ids)
+	return human.Ranges(ids)
 }
 
 // knownServer checks that the configuration has a server.
@@ -261,5 +203,5 @@ func knownServer(t *shard.Topology, n int) error {
 			return nil
 		}
 	}
-	return usageError("server %d does not exist: the configured servers are %s", n, serverList(t))
+	return exit.Usagef("server %d does not exist: the configured servers are %s", n, serverList(t))
 }

@@ -13,6 +13,8 @@ import (
 	"raftbank/client"
 	"raftbank/internal/client/clienthook"
 	"raftbank/internal/core/shard"
+	"raftbank/internal/frontend/cli/output"
+	"raftbank/internal/frontend/cli/sandbox"
 	"raftbank/internal/frontend/httpapi"
 	"raftbank/internal/support/config"
 )
@@ -24,19 +26,19 @@ type App struct {
 	Out, Err io.Writer
 	Getenv   func(string) string // environment, replaceable in tests
 
-	Format     Format // how data is printed
-	Quiet      bool   // no notes and no progress on Err
+	Format     output.Format // how data is printed
+	Quiet      bool          // no notes and no progress on Err
 	NoColor    bool
 	ConfigPath string          // file of the configuration; "" means the default bank
 	TokenFile  string          // file with the token for the bank; "": see token
 	Topology   *shard.Topology // the configuration; loaded before a command runs
 	Storage    config.Storage  // likewise; zero: the defaults
 
-	Client   bank      // the shell's client; nil: each command opens its own and closes it
-	Recorder *Recorder // counts transfers of a session; nil in one-shot commands
-	Faults   Faults    // nil outside the demo
-	Files    string    // directory of the demo's own files of transfers; "" outside
-	InShell  bool      // advice speaks the shell's language: "Resolve ID", not "raftbank resolve ID"
+	Client   bank           // the shell's client; nil: each command opens its own and closes it
+	Recorder *Recorder      // counts transfers of a session; nil in one-shot commands
+	Faults   sandbox.Faults // nil outside the demo
+	Files    string         // directory of the demo's own files of transfers; "" outside
+	InShell  bool           // advice speaks the shell's language: "Resolve ID", not "raftbank resolve ID"
 
 	ids         *shownIDs
 	known       *bankDecimals   // of the running command; nil: the bank is not asked for decimal places
@@ -78,7 +80,7 @@ var _ bank = (*client.Client)(nil)
 // until a flag or a terminal says otherwise.
 func NewApp(in io.Reader, out, err io.Writer) *App {
 	a := &App{
-		In: in, Out: out, Err: err, Getenv: os.Getenv, Format: FormatPlain, ids: &shownIDs{}, screen: out,
+		In: in, Out: out, Err: err, Getenv: os.Getenv, Format: output.Plain, ids: &shownIDs{}, screen: out,
 		interrupted: func() bool { return false }, now: time.Now, warnExpiry: new(sync.Once),
 		connect: func(h clienthook.Hook, o client.Options) (bank, error) {
 			return client.OpenWith(clienthook.With(context.Background(), h), "", o)
@@ -105,7 +107,7 @@ func (a *App) tellf(format string, args ...any) {
 // progress shows in one line of a terminal how far a command is; "" takes the line away. Elsewhere, and among data on the same
 // screen, nothing is shown.
 func (a *App) progress(text string) {
-	if !a.Quiet && isTerminal(a.Err) && !(a.Format.json() && isTerminal(a.Out)) {
+	if !a.Quiet && isTerminal(a.Err) && !(a.Format.IsJSON() && isTerminal(a.Out)) {
 		_, _ = fmt.Fprint(a.Err, "\r\x1b[K"+text)
 	}
 }

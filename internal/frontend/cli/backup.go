@@ -13,9 +13,13 @@ import (
 	"github.com/spf13/cobra"
 
 	"raftbank/client"
+	"raftbank/internal/frontend/cli/exit"
+	"raftbank/internal/frontend/cli/output"
 	"raftbank/internal/frontend/report"
 	"raftbank/internal/storage/backup"
 	"raftbank/internal/storage/restore"
+	"raftbank/internal/text/human"
+	"raftbank/internal/text/safetext"
 )
 
 func newBackupCmd(a *App) *cobra.Command {
@@ -54,7 +58,7 @@ func (a *App) runBackup(ctx context.Context, dir string) error {
 	v, began := report.Backup{}, a.now()
 	taken, err := ask(ctx, a, func(c bank) (client.Backup, error) {
 		return c.Backup(ctx, dir, client.BackupOptions{Version: version, Progress: func(done, of uint64) {
-			a.progress(fmt.Sprintf("%s of %s", count(done), plural(int(of), "row")))
+			a.progress(fmt.Sprintf("%s of %s", human.Count(done), human.Plural(int(of), "row")))
 		}})
 	})
 	a.progress("")
@@ -63,12 +67,12 @@ func (a *App) runBackup(ctx context.Context, dir string) error {
 		if err != nil {
 			return
 		}
-		if a.Format != FormatTable {
+		if a.Format != output.Table {
 			a.grid(w, "point #rows #new_rows #bytes #elapsed_ms", "", [][]string{{v.Point, fmt.Sprint(v.Rows), fmt.Sprint(v.New), fmt.Sprint(v.Bytes), fmt.Sprint(v.ElapsedMs)}})
 			return
 		}
-		a.spread(w, fmt.Sprintf("  backup %s at audit cut %d: %s, %s new", v.Point, v.Cut, plural(int(v.Rows), "row"), count(v.New)), "OK")
-		_, _ = fmt.Fprintf(w, "  %s written in %s\n", sizeText(v.Bytes), roughly(time.Duration(v.ElapsedMs)*time.Millisecond))
+		a.style().Spread(w, fmt.Sprintf("  backup %s at audit cut %d: %s, %s new", v.Point, v.Cut, human.Plural(int(v.Rows), "row"), human.Count(v.New)), "OK")
+		_, _ = fmt.Fprintf(w, "  %s written in %s\n", sizeText(v.Bytes), human.Duration(time.Duration(v.ElapsedMs)*time.Millisecond))
 		if !v.Noted {
 			a.notef("the backup succeeded, but not every cluster could record its time, so status and metrics may show an earlier backup")
 		}
@@ -83,17 +87,17 @@ func sizeText(n int64) string {
 	case n < 10_000_000:
 		return fmt.Sprintf("%d kB", n/1000)
 	}
-	return fmt.Sprintf("%s MB", count(uint64(n/1_000_000)))
+	return fmt.Sprintf("%s MB", human.Count(uint64(n/1_000_000)))
 }
 
 // pointsOf returns the backups of a directory: one at least.
 func pointsOf(dir string) ([]backup.Point, error) {
 	points, err := backup.Points(dir)
 	if errors.Is(err, backup.ErrNone) {
-		return nil, usageError("%v", err).hint("to create one, run: raftbank backup %s", shellWord(dir))
+		return nil, exit.Usagef("%v", err).Hint("to create one, run: raftbank backup %s", safetext.ShellWord(dir))
 	}
 	if err != nil {
-		return nil, failure(client.CodeInternal, "%v", err)
+		return nil, exit.Errorf(client.CodeInternal, "%v", err)
 	}
 	return points, nil
 }
@@ -106,7 +110,7 @@ func pointOf(dir, name string) (*backup.Point, error) {
 	}
 	other := func(p backup.Point) bool { return p.Bank != points[0].Bank }
 	if name == "" && slices.ContainsFunc(points, other) { // their cuts cannot be compared
-		return nil, usageError("%s contains backups of several banks: select one with --point", dir).hint("to list the backups, run: raftbank backup list %s", shellWord(dir))
+		return nil, exit.Usagef("%s contains backups of several banks: select one with --point", dir).Hint("to list the backups, run: raftbank backup list %s", safetext.ShellWord(dir))
 	}
 	var found []string
 	var p *backup.Point
@@ -117,16 +121,16 @@ func pointOf(dir, name string) (*backup.Point, error) {
 	}
 	switch {
 	case p == nil:
-		return nil, usageError("%s contains no backup that matches %s", dir, name).hint("to list the backups, run: raftbank backup list %s", shellWord(dir))
+		return nil, exit.Usagef("%s contains no backup that matches %s", dir, name).Hint("to list the backups, run: raftbank backup list %s", safetext.ShellWord(dir))
 	case name != "" && len(found) > 1:
-		return nil, usageError("ambiguous --point: %d backups begin with %s: %s", len(found), name, strings.Join(found, ", "))
+		return nil, exit.Usagef("ambiguous --point: %d backups begin with %s: %s", len(found), name, strings.Join(found, ", "))
 	}
 	return p, nil
 }
 
 // earlier says what may help if a backup is not good.
 func earlier(dir string) string {
-	return fmt.Sprintf("try an earlier backup with --point; to list the backups, run: raftbank backup list %s", shellWord(dir))
+	return fmt.Sprintf("try an earlier backup with --point; to list the backups, run: raftbank backup list %s", safetext.ShellWord(dir))
 }
 
 func (a *App) listBackups(dir string) error {
@@ -171,16 +175,16 @@ func (a *App) verifyBackup(ctx context.Context, dir, name string) error {
 	err = restore.Verify(ctx, dir, p, a.working("verifying"))
 	a.progress("")
 	if err != nil && !errors.Is(err, context.Canceled) {
-		err = failure(client.CodeViolation, "backup %s failed verification: %v", p.Name(), err).hint("%s", earlier(dir))
+		err = exit.Errorf(client.CodeViolation, "backup %s failed verification: %v", p.Name(), err).Hint("%s", earlier(dir))
 	}
 	v.OK, v.ElapsedMs = err == nil, a.now().Sub(began).Milliseconds()
 	return a.answer(&v, &v.Error, err, func(w io.Writer) {
 		switch {
 		case err != nil:
-		case a.Format != FormatTable:
+		case a.Format != output.Table:
 			a.grid(w, "point #rows #elapsed_ms", "", [][]string{{v.Point, fmt.Sprint(v.Rows), fmt.Sprint(v.ElapsedMs)}})
 		default:
-			a.spread(w, fmt.Sprintf("  %s: %s verified, totals match the audit", v.Point, plural(int(v.Rows), "row")), "OK")
+			a.style().Spread(w, fmt.Sprintf("  %s: %s verified, totals match the audit", v.Point, human.Plural(int(v.Rows), "row")), "OK")
 		}
 	})
 }

@@ -12,7 +12,11 @@ import (
 
 	"raftbank/client"
 	"raftbank/internal/core/shard"
+	"raftbank/internal/frontend/cli/exit"
+	"raftbank/internal/frontend/cli/output"
+	"raftbank/internal/frontend/cli/precheck"
 	"raftbank/internal/frontend/report"
+	"raftbank/internal/text/human"
 )
 
 func newBalanceCmd(a *App) *cobra.Command {
@@ -59,8 +63,8 @@ func (a *App) balanceThen(ctx context.Context, word, text string) error {
 		_, err = ask(ctx, a, func(c bank) (struct{}, error) {
 			account, err := a.accountOf(ctx, c, word)
 			if err == nil && account.OfBank() {
-				err = usageError("--at is not supported for %s: a bank-owned account has a separate share on each cluster", word).
-					hint("to see one share, run: raftbank history %s --cluster 1 --to TIME", word)
+				err = exit.Usagef("--at is not supported for %s: a bank-owned account has a separate share on each cluster", word).
+					Hint("to see one share, run: raftbank history %s --cluster 1 --to TIME", word)
 			}
 			if err != nil {
 				return struct{}{}, err
@@ -80,10 +84,10 @@ func (a *App) balanceThen(ctx context.Context, word, text string) error {
 	}
 	return a.answer(&v, &v.Error, nil, func(w io.Writer) {
 		code := client.Currency(v.Currency)
-		if a.Format == FormatTable {
+		if a.Format == output.Table {
 			text := a.money(v.Balance, code)
 			if v.CreditLine != "" && v.CreditLine != "0" {
-				text += fmt.Sprintf(", %s available with a credit line of %s", thousands(a.decimals(v.Available, code)), thousands(a.decimals(v.CreditLine, code)))
+				text += fmt.Sprintf(", %s available with a credit line of %s", human.Thousands(a.decimals(v.Available, code)), human.Thousands(a.decimals(v.CreditLine, code)))
 			}
 			_, _ = fmt.Fprintf(w, "  %s on %s: balance %s\n", word, a.clockText(shown.UnixNano()), text)
 			return
@@ -135,11 +139,11 @@ func (a *App) runBalance(ctx context.Context, word string) error {
 		v.Account = word
 	}
 	if err == nil && !v.Strong {
-		e := failure(client.CodeUnavailable, "a majority of %s is unreachable: the balance is from the most up-to-date replica and may be stale", v.Cluster)
-		e.err.Shard, e.err.Phase, e.err.Retryable = v.Shard, "read", true
-		err = e.hint("to see which servers are down, run: raftbank status")
+		e := exit.Errorf(client.CodeUnavailable, "a majority of %s is unreachable: the balance is from the most up-to-date replica and may be stale", v.Cluster)
+		e.Err.Shard, e.Err.Phase, e.Err.Retryable = v.Shard, "read", true
+		err = e.Hint("to see which servers are down, run: raftbank status")
 	}
-	if e := asExit(err); e != nil && e.code != exitUnavailable || v.Replicas == nil {
+	if e := exit.From(err); e != nil && e.Code != exit.Unavailable || v.Replicas == nil {
 		return a.answer(&v, &v.Error, err, nil)
 	}
 	return a.answer(&v, &v.Error, err, func(w io.Writer) { a.balanceTable(w, v) })
@@ -155,14 +159,14 @@ func (a *App) balanceTable(w io.Writer, v client.Balance) {
 	var rows [][]string
 	money := func(n string) string { return a.decimals(n, client.Currency(v.Currency)) }
 	name := cmp.Or(v.Name, v.Account)
-	if a.Format != FormatTable {
+	if a.Format != output.Table {
 		rows = append(rows, []string{name, v.Cluster, "", how, "", "", "", money(v.Balance), money(v.Available), money(v.PendingIn), money(v.PendingOut)})
 	} else if v.Balance == "" {
 		_, _ = fmt.Fprintf(w, "  account %s on %s: no answer\n", name, v.Cluster)
 	} else {
 		text := balanceText(money(v.Balance), money(v.Available), money(v.PendingIn), !v.Strong)
 		if v.Held != "0" && v.Held != "" {
-			text += fmt.Sprintf(", %s held", thousands(money(v.Held)))
+			text += fmt.Sprintf(", %s held", human.Thousands(money(v.Held)))
 		}
 		_, _ = fmt.Fprintf(w, "  account %s on %s: %s\n", name, v.Cluster, text)
 	}
@@ -171,7 +175,7 @@ func (a *App) balanceTable(w io.Writer, v client.Balance) {
 		if r.Up {
 			row = append(row[:3], r.Role, fmt.Sprint(r.Term), fmt.Sprint(r.Applied), fmt.Sprint(r.Behind), money(r.Balance), money(r.Available), money(r.PendingIn), money(r.PendingOut))
 		}
-		if a.Format == FormatTable {
+		if a.Format == output.Table {
 			row[0], row[1] = "", "" // said above
 		}
 		rows = append(rows, row)
@@ -181,12 +185,12 @@ func (a *App) balanceTable(w io.Writer, v client.Balance) {
 
 // balanceText tells an account in a few words: what it has, and what is not as simple as that.
 func balanceText(balance, available, pendingIn string, stale bool) string {
-	text := "balance " + thousands(balance)
+	text := "balance " + human.Thousands(balance)
 	if available != balance {
-		text += fmt.Sprintf(", %s available", thousands(available))
+		text += fmt.Sprintf(", %s available", human.Thousands(available))
 	}
 	if strings.Trim(pendingIn, "0.") != "" {
-		text += fmt.Sprintf(", %s pending in", thousands(pendingIn))
+		text += fmt.Sprintf(", %s pending in", human.Thousands(pendingIn))
 	}
 	if stale {
 		text += " (stale: read from one replica)"
@@ -197,18 +201,13 @@ func balanceText(balance, available, pendingIn string, stale bool) string {
 // parseAccount reads the account of a command. Errors: usage if it is not an integer, refused if no
 // shard has it.
 func parseAccount(t *shard.Topology, word string) (client.Account, error) {
-	canonical, ok := integer(word)
+	canonical, ok := precheck.Integer(word)
 	if !ok {
-		return 0, usageError("invalid account %q: must be an account number or a lower-case name", word)
+		return 0, exit.Usagef("invalid account %q: must be an account number or a lower-case name", word)
 	}
-	account, ok := accountOf(t, canonical)
+	account, ok := precheck.Account(t, canonical)
 	if !ok {
-		return 0, failure(client.CodeRefused, "%s", noAccount(t, canonical))
+		return 0, exit.Errorf(client.CodeRefused, "%s", precheck.NoAccount(t, canonical))
 	}
 	return account, nil
-}
-
-// noAccount says that no shard has an account.
-func noAccount(t *shard.Topology, account string) string {
-	return fmt.Sprintf("account %s does not exist: this bank holds %s", account, t.Accounts())
 }

@@ -12,6 +12,8 @@ import (
 	"raftbank/client"
 	"raftbank/internal/client/clienthook"
 	"raftbank/internal/core/shard"
+	"raftbank/internal/frontend/cli/exit"
+	"raftbank/internal/frontend/cli/shell"
 	"raftbank/lab/sessiontest"
 )
 
@@ -34,7 +36,7 @@ func newBank(t *testing.T) *client.Client {
 // runLine runs a line as a user types it, on a wide screen, and returns the exit code and all that it prints.
 func runLine(t *testing.T, c bank, line string) (code int, text string) {
 	t.Helper()
-	args, err := splitWords(line)
+	args, err := shell.SplitWords(line)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -288,7 +290,7 @@ func TestTextIsNoRow(t *testing.T) {
 // TestBookToStdout: what is there can be imported, so that the totals stand elsewhere.
 func TestBookToStdout(t *testing.T) {
 	code, out, errs := runFake(staysOpen{newBank(t)}, "", nil, "audit", "--accounts", "-", "-o", "csv")
-	if code != exitOK || !strings.HasPrefix(out, "name,currency,") || strings.Contains(out, "cluster,") || !strings.Contains(errs, "cluster,currency,") {
+	if code != exit.OK || !strings.HasPrefix(out, "name,currency,") || strings.Contains(out, "cluster,") || !strings.Contains(errs, "cluster,currency,") {
 		t.Errorf("exit %d\n%.200s...\n%s", code, out, errs)
 	}
 }
@@ -304,7 +306,7 @@ func TestHalfBook(t *testing.T) {
 	dir := t.TempDir()
 	code, _, errs := runFake(brokenBook{staysOpen{newBank(t)}}, "", nil, "audit", "--accounts", filepath.Join(dir, "book.csv"))
 	left, err := os.ReadDir(dir)
-	if code != exitUnavailable || err != nil || len(left) != 0 {
+	if code != exit.Unavailable || err != nil || len(left) != 0 {
 		t.Errorf("exit %d, left %v, %v: %s", code, left, err, errs)
 	}
 }
@@ -318,11 +320,11 @@ func (noRelease) ReleaseHoldFrom(context.Context, client.ID, client.Account) (cl
 // TestCaptureWithoutRelease: exit 4 said that nothing was paid, and who tried again paid twice.
 func TestCaptureWithoutRelease(t *testing.T) {
 	c := noRelease{staysOpen{newBank(t)}}
-	if code, out, errs := runFake(c, "", nil, strings.Fields("hold 1 2 8 --until 2099-01-01 --id booking")...); code != exitOK {
+	if code, out, errs := runFake(c, "", nil, strings.Fields("hold 1 2 8 --until 2099-01-01 --id booking")...); code != exit.OK {
 		t.Fatalf("exit %d\n%s%s", code, out, errs)
 	}
 	code, out, errs := runFake(c, "", nil, "hold", "capture", "booking", "3", "--release-rest")
-	if code != exitUnknown || !strings.Contains(errs, "the payment is committed") {
+	if code != exit.Unknown || !strings.Contains(errs, "the payment is committed") {
 		t.Errorf("exit %d\n%s%s", code, out, errs)
 	}
 }
@@ -336,11 +338,11 @@ func TestOtherFormOfAnID(t *testing.T) {
 			t.Fatal(err)
 		}
 		for _, form := range []string{word, id.String()} {
-			if code, text := runLine(t, c, "transfer 3 "+to+" 1 --id "+form); code != exitOK {
+			if code, text := runLine(t, c, "transfer 3 "+to+" 1 --id "+form); code != exit.OK {
 				t.Errorf("--id %s: exit %d\n%s", form, code, text)
 			}
 		}
-		if code, text := runLine(t, c, "transfer 3 "+to+" 2 --id "+id.String()); code != exitRefused {
+		if code, text := runLine(t, c, "transfer 3 "+to+" 2 --id "+id.String()); code != exit.Refused {
 			t.Errorf("another payment under the id: exit %d\n%s", code, text)
 		}
 	}
@@ -360,7 +362,7 @@ func TestLineTakenOut(t *testing.T) {
 		if i == 2 {
 			line += " --batch pay.csv"
 		}
-		if code, out := runLine(t, c, line); i > 0 && (code != exitUsage || !strings.Contains(out, "lines have been removed")) {
+		if code, out := runLine(t, c, line); i > 0 && (code != exit.Usage || !strings.Contains(out, "lines have been removed")) {
 			t.Errorf("%s: exit %d\n%s", line, code, out)
 		}
 	}
@@ -378,7 +380,7 @@ func TestRefusedLineTakenOut(t *testing.T) {
 			t.Fatal(err)
 		}
 		code, out := runLine(t, c, fmt.Sprintf("file-transfer %s --batch may --rejected %s/rest%d.csv", path, dir, i))
-		if i == 1 && (code != exitUsage || !strings.Contains(out, "lines have been removed")) {
+		if i == 1 && (code != exit.Usage || !strings.Contains(out, "lines have been removed")) {
 			t.Errorf("exit %d\n%s", code, out)
 		}
 	}

@@ -5,6 +5,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"raftbank/internal/frontend/cli/exit"
 )
 
 // A file that is run twice without a --batch pays once. The second run says so, and how to go on: its commands do what they say.
@@ -24,22 +26,22 @@ func TestFileNamesItsBatch(t *testing.T) {
 		return errs
 	}
 	const june = "1,9,3\n2,9,3\n"
-	run(june, exitOK, "batch payroll.csv\n", 6, path)
-	errs := run(june, exitUsage, "payroll.csv was run before, on 2026-05-03 at 16:03 UTC: 2 committed; nothing was sent. To pay it again, run: ", 6, path)
+	run(june, exit.OK, "batch payroll.csv\n", 6, path)
+	errs := run(june, exit.Usage, "payroll.csv was run before, on 2026-05-03 at 16:03 UTC: 2 committed; nothing was sent. To pay it again, run: ", 6, path)
 	_, again, _ := strings.Cut(errs, "again, run: raftbank file-transfer ")
-	run(june, exitOK, "", 12, strings.Fields(again)...)
-	run(june, exitOK, "0 new, 2 already done", 12, strings.Fields(again)...)
+	run(june, exit.OK, "", 12, strings.Fields(again)...)
+	run(june, exit.OK, "0 new, 2 already done", 12, strings.Fields(again)...)
 
 	// One line more: the same month's, or the next month's payroll with somebody new.
-	run(june+"3,9,1\n", exitUsage, "2 committed, 1 left; nothing was sent now. To send the remaining lines, run: ", 12, path)
-	run(june+"3,9,1\n", exitOK, "1 new, 2 already done", 13, path, "--batch", "payroll.csv")
-	run("1,9,4\n2,9,3\n", exitUsage, path+":1: was 1 -> 9: 3, committed on ", 13, path)
+	run(june+"3,9,1\n", exit.Usage, "2 committed, 1 left; nothing was sent now. To send the remaining lines, run: ", 12, path)
+	run(june+"3,9,1\n", exit.OK, "1 new, 2 already done", 13, path, "--batch", "payroll.csv")
+	run("1,9,4\n2,9,3\n", exit.Usage, path+":1: was 1 -> 9: 3, committed on ", 13, path)
 
 	link := filepath.Join(dir, "latest.csv")
 	if err := os.Symlink(path, link); err == nil { // not every system lets everybody
-		run(june, exitUsage, "payroll.csv was run before", 13, link)
+		run(june, exit.Usage, "payroll.csv was run before", 13, link)
 	}
-	run(june, exitUsage, "standard input has no file name", 13, "-")
+	run(june, exit.Usage, "standard input has no file name", 13, "-")
 }
 
 // With --unchanged a file is sent though a cluster does not say what it knows, and under its old ids: nothing is paid twice.
@@ -50,12 +52,12 @@ func TestFileUnchanged(t *testing.T) {
 		t.Fatal(err)
 	}
 	code, _, errs := runFake(b, "", nil, "file-transfer", path)
-	if want := "you can send it anyway: raftbank file-transfer " + path + " --batch may.csv --unchanged\n"; code != exitUnavailable ||
+	if want := "you can send it anyway: raftbank file-transfer " + path + " --batch may.csv --unchanged\n"; code != exit.Unavailable ||
 		!strings.HasSuffix(errs, want) || len(b.sent) != 0 {
-		t.Fatalf("exit %d, %d sent; want %d, none and %q\n%s", code, len(b.sent), exitUnavailable, want, errs)
+		t.Fatalf("exit %d, %d sent; want %d, none and %q\n%s", code, len(b.sent), exit.Unavailable, want, errs)
 	}
 	for range 2 {
-		if code, _, errs := runFake(b, "", nil, "file-transfer", path, "--unchanged"); code != exitOK || b.credited[9] != 3 {
+		if code, _, errs := runFake(b, "", nil, "file-transfer", path, "--unchanged"); code != exit.OK || b.credited[9] != 3 {
 			t.Fatalf("exit %d, account 9 got %d, want 3\n%s", code, b.credited[9], errs)
 		}
 	}

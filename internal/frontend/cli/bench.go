@@ -17,7 +17,10 @@ import (
 	"raftbank/client"
 	"raftbank/internal/bench/loadtest"
 	"raftbank/internal/core/shard"
+	"raftbank/internal/frontend/cli/exit"
+	"raftbank/internal/frontend/cli/sandbox"
 	"raftbank/internal/frontend/report"
+	"raftbank/internal/text/human"
 )
 
 // benchDeadline is the deadline of a transfer, if none is asked for.
@@ -61,14 +64,14 @@ func newBenchCmd(a *App) *cobra.Command {
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		for _, name := range []string{"shards", "replicas", "accounts", "server-procs", "http", "restart"} {
 			if !p.Spawn && cmd.Flags().Changed(name) {
-				return usageError("--%s needs --spawn; without --spawn the benchmark moves real money in the running bank", name)
+				return exit.Usagef("--%s needs --spawn; without --spawn the benchmark moves real money in the running bank", name)
 			}
 		}
 		switch {
 		case p.HTTP && p.Load.Workload != loadtest.Shop:
-			return usageError("--http needs --workload shop")
+			return exit.Usagef("--http needs --workload shop")
 		case p.Restart && p.Profile != "":
-			return usageError("--restart cannot be combined with --profile, because a killed server writes no profile")
+			return exit.Usagef("--restart cannot be combined with --profile, because a killed server writes no profile")
 		}
 		if p.Load.Transfers > 0 && !cmd.Flags().Changed("warmup") {
 			p.Load.Warmup = 0
@@ -136,7 +139,7 @@ func (a *App) runBench(ctx context.Context, p benchArgs) error {
 	}
 	result, err := a.benchOnce(ctx, p)
 	if err != nil {
-		return asExit(err)
+		return exit.From(err)
 	}
 	if result.Error != nil {
 		err = result.Error
@@ -154,15 +157,15 @@ func (a *App) benchOnce(ctx context.Context, p benchArgs) (result *report.Bench,
 		}
 	}
 	if err := p.Load.Validate(topology); err != nil {
-		return nil, usageError("%v", err)
+		return nil, exit.Usagef("%v", err)
 	}
 	if p.Load.Drain = p.Deadline; p.Deadline <= 0 { // what was due last has its whole time too
-		return nil, usageError("invalid --deadline %s: must be positive", p.Deadline)
+		return nil, exit.Usagef("invalid --deadline %s: must be positive", p.Deadline)
 	}
 	if p.Drawn {
 		a.notef("seed %d", p.Load.Seed)
 	}
-	var own *demoBank
+	var own *sandbox.Bank
 	if p.Spawn {
 		var end func()
 		own, end, err = a.spawnBank(ctx, p, topology)
@@ -180,14 +183,14 @@ func (a *App) benchOnce(ctx context.Context, p benchArgs) (result *report.Bench,
 	}
 	result, err = a.measure(ctx, p, topology, own)
 	if err != nil {
-		return nil, errors.Join(own.died(), err)
+		return nil, errors.Join(own.Died(), err)
 	}
 	return result, nil
 }
 
 // measure puts the load on a bank that runs, and checks the bank afterwards; what makes the result a failure
 // is its Error. own is nil if its servers are not this process's.
-func (a *App) measure(ctx context.Context, p benchArgs, t *shard.Topology, own *demoBank) (*report.Bench, error) {
+func (a *App) measure(ctx context.Context, p benchArgs, t *shard.Topology, own *sandbox.Bank) (*report.Bench, error) {
 	token := ""
 	if own == nil {
 		var err error
@@ -200,7 +203,7 @@ func (a *App) measure(ctx context.Context, p benchArgs, t *shard.Topology, own *
 		return nil, err
 	}
 	defer bank.Close()
-	bank.Processes, bank.Dirs = own.pids(), own.dataDirs()
+	bank.Processes, bank.Dirs = own.PIDs(), own.DataDirs()
 	target, stop, err := a.benchTarget(ctx, p, bank, t)
 	if err != nil {
 		return nil, err
@@ -225,26 +228,26 @@ func (a *App) measure(ctx context.Context, p benchArgs, t *shard.Topology, own *
 	if own != nil {
 		result.Config.Spawned, result.Config.ServerProcs, result.Config.LogSegmentMiB = true, serverProcs(p.Bank), benchSegmentMiB
 	}
-	if p.Restart && ctx.Err() == nil && own.died() == nil {
-		if result.RestartMs, err = own.timeRestart(ctx); err != nil {
+	if p.Restart && ctx.Err() == nil && own.Died() == nil {
+		if result.RestartMs, err = timeRestart(ctx, own); err != nil {
 			a.notef("the restart was not measured: %v", err)
 		}
 	}
-	a.benchCheck(ctx, bank.Check, &result, own.died)
+	a.benchCheck(ctx, bank.Check, &result, own.Died)
 	return &result, nil
 }
 
 // startProfile profiles this process into a file until the function that it returns is called.
 func startProfile(name string) (stop func(), err error) {
 	if err := os.MkdirAll(filepath.Dir(name), 0o755); err != nil {
-		return nil, usageError("cannot create the profile directory: %v", err)
+		return nil, exit.Usagef("cannot create the profile directory: %v", err)
 	}
 	f, err := os.Create(name)
 	if err != nil {
-		return nil, usageError("cannot create the profile: %v", err)
+		return nil, exit.Usagef("cannot create the profile: %v", err)
 	}
 	if err := pprof.StartCPUProfile(f); err != nil {
-		return nil, errors.Join(failure(client.CodeInternal, "cannot start the CPU profile: %v", err), f.Close())
+		return nil, errors.Join(exit.Errorf(client.CodeInternal, "cannot start the CPU profile: %v", err), f.Close())
 	}
 	return func() {
 		pprof.StopCPUProfile()
@@ -262,5 +265,5 @@ func (a *App) benchProgress(p loadtest.Progress) {
 	if p.Phase == loadtest.Draining {
 		share = fmt.Sprintf("for %.0f s at most", max(0, p.Left.Seconds()))
 	}
-	a.progress(fmt.Sprintf("%-9s %s  %s committed, %s/s", p.Phase, share, count(p.Committed), count(int(p.TPS))))
+	a.progress(fmt.Sprintf("%-9s %s  %s committed, %s/s", p.Phase, share, human.Count(p.Committed), human.Count(int(p.TPS))))
 }

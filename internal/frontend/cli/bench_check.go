@@ -6,6 +6,7 @@ import (
 
 	"raftbank/client"
 	"raftbank/internal/bench/loadtest"
+	"raftbank/internal/frontend/cli/exit"
 	"raftbank/internal/frontend/report"
 )
 
@@ -84,16 +85,16 @@ func incomplete(r *report.Bench) string {
 func verdictOf(r *report.Bench, died error) *client.Error {
 	switch {
 	case proven(r):
-		return failure(client.CodeViolation, "the check after the load failed: %s", r.CheckNote).hint("for details, run: raftbank check conservation").err
+		return exit.Errorf(client.CodeViolation, "the check after the load failed: %s", r.CheckNote).Hint("for details, run: raftbank check conservation").Err
 	case died != nil:
-		return failure(client.CodeInternal, "the result is invalid because a server exited during the run: %v", died).
-			hint("run it again with --data-dir DIR to keep the server's log").err
+		return exit.Errorf(client.CodeInternal, "the result is invalid because a server exited during the run: %v", died).
+			Hint("run it again with --data-dir DIR to keep the server's log").Err
 	case r.CheckNote == noteInterrupted:
-		return failure(codeInterrupted, "interrupted after %.1f s of %.1f s; the result is partial, and the bank was not checked",
-			r.Seconds, float64(r.Config.DurationMs)/1000).err
+		return exit.Errorf(exit.CodeInterrupted, "interrupted after %.1f s of %.1f s; the result is partial, and the bank was not checked",
+			r.Seconds, float64(r.Config.DurationMs)/1000).Err
 	case r.Config.Spawned && incomplete(r) != "":
-		return failure(client.CodeUnavailable, "the bank was not checked after the load: %s", incomplete(r)).
-			hint("run it again with a shorter --duration, so that the replicas catch up sooner").err
+		return exit.Errorf(client.CodeUnavailable, "the bank was not checked after the load: %s", incomplete(r)).
+			Hint("run it again with a shorter --duration, so that the replicas catch up sooner").Err
 	}
 	return nil
 }

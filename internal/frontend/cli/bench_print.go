@@ -7,7 +7,9 @@ import (
 	"strings"
 
 	"raftbank/internal/bench/loadtest"
+	"raftbank/internal/frontend/cli/output"
 	"raftbank/internal/frontend/report"
+	"raftbank/internal/text/human"
 )
 
 // benchTables prints a result for people, or one row per figure for programs.
@@ -15,16 +17,16 @@ func (a *App) benchTables(w io.Writer, r *report.Bench) {
 	var rows [][]string
 	for _, k := range r.Kinds {
 		row := kindRow(k)
-		if a.Format == FormatTable {
+		if a.Format == output.Table {
 			row = peopleRow(k.Kind, k)
 		}
 		rows = append(rows, slices.Insert(row, 1, fmt.Sprintf("%.0f", k.TPS)))
 	}
-	if a.Format == FormatTable {
+	if a.Format == output.Table {
 		_, _ = fmt.Fprintf(w, "%s: %s\n", r.System, loadText(&r.Config))
 		a.grid(w, "kind #per_second #committed #refused #no_answer >mean >p50 >p95 >p99 >max", "mean max", rows)
 		_, _ = fmt.Fprintf(w, "%s transfers/s over %.3g s; %s committed, %s unavailable, %s unknown\n",
-			count(int(r.TPS)), r.Seconds, count(r.Committed), count(r.Unavailable), count(r.Unknown))
+			human.Count(int(r.TPS)), r.Seconds, human.Count(r.Committed), human.Count(r.Unavailable), human.Count(r.Unknown))
 		if len(r.Aborted) > 0 {
 			_, _ = fmt.Fprintf(w, "refused: %s\n", reasonsText(r.Aborted))
 		}
@@ -104,9 +106,9 @@ func benchFigures(r *report.Bench) [][]string {
 
 // loadText says a configuration in words.
 func loadText(c *report.BenchConfig) string {
-	text := fmt.Sprintf("%s, batches of %d, %d in flight each", plural(c.Clients, "client"), c.Batch, c.InFlight)
+	text := fmt.Sprintf("%s, batches of %d, %d in flight each", human.Plural(c.Clients, "client"), c.Batch, c.InFlight)
 	if c.Workload == string(loadtest.Shop) {
-		text += ", shop workload with " + plural(c.Customers, "customer")
+		text += ", shop workload with " + human.Plural(c.Customers, "customer")
 	}
 	if c.IDs != "" && c.IDs != string(loadtest.OrderedIDs) {
 		text += ", " + c.IDs + " ids"
@@ -122,13 +124,13 @@ func loadText(c *report.BenchConfig) string {
 	}
 	switch {
 	case c.Hot > 0:
-		text += fmt.Sprintf(", %s", plural(c.Hot, "hot account"))
+		text += fmt.Sprintf(", %s", human.Plural(c.Hot, "hot account"))
 	case c.Skew > 0:
 		text += fmt.Sprintf(", Zipf %g", c.Skew)
 	}
 	if c.ReadsPercent > 0 {
 		text += fmt.Sprintf(", %d %% reads", c.ReadsPercent)
 	}
-	return fmt.Sprintf("%s; %s x %s, %s accounts; seed %d", text, plural(c.Shards, "shard"), plural(c.Replicas, "replica"),
-		count(c.Accounts), c.Seed)
+	return fmt.Sprintf("%s; %s x %s, %s accounts; seed %d", text, human.Plural(c.Shards, "shard"), human.Plural(c.Replicas, "replica"),
+		human.Count(c.Accounts), c.Seed)
 }

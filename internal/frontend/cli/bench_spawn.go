@@ -11,27 +11,31 @@ import (
 	"raftbank/internal/bench/loadtest"
 	"raftbank/internal/client/clienthook"
 	"raftbank/internal/core/shard"
+	"raftbank/internal/frontend/cli/exit"
+	"raftbank/internal/frontend/cli/sandbox"
 	"raftbank/internal/support/freeport"
+	"raftbank/internal/text/human"
 )
 
 // spawnBank starts a bank of its own for a load. end stops it.
-func (a *App) spawnBank(ctx context.Context, p benchArgs, t *shard.Topology) (b *demoBank, end func(), err error) {
-	b, end, err = makeBank(p.Bank.DataDir, t)
+func (a *App) spawnBank(ctx context.Context, p benchArgs, t *shard.Topology) (b *sandbox.Bank, end func(), err error) {
+	b, end, err = sandbox.New(p.Bank.DataDir, t)
 	if err != nil {
 		return nil, end, err
 	}
 	if n := serverProcs(p.Bank); n > 0 && a.Getenv("GOMAXPROCS") == "" {
-		b.sup.env = append(b.sup.env, fmt.Sprintf("GOMAXPROCS=%d", n))
+		b.Processes.Env = append(b.Processes.Env, fmt.Sprintf("GOMAXPROCS=%d", n))
 	}
-	b.sup.args = func(n int) []string {
-		args := append(b.serverArgs(n), "--log-segment", fmt.Sprint(benchSegmentMiB))
+	usualArgs := b.Processes.Args
+	b.Processes.Args = func(n int) []string {
+		args := append(usualArgs(n), "--log-segment", fmt.Sprint(benchSegmentMiB))
 		if p.Profile != "" {
 			args = append(args, "--cpu-profile", filepath.Join(p.Profile, fmt.Sprintf("server-%d.pprof", n)))
 		}
 		return args
 	}
-	a.notef("starting %s", plural(len(t.Servers()), "server"))
-	return b, end, b.startAndAwait(ctx)
+	a.notef("starting %s", human.Plural(len(t.Servers()), "server"))
+	return b, end, startAndAwait(ctx, b)
 }
 
 // benchSegmentMiB is the size of the log's files in a bank of the bench: large loads fill the default every 50,000 transfers.
@@ -49,17 +53,17 @@ func serverProcs(b benchBankArgs) int {
 // benchTopology returns a bank on free ports of this machine, with accounts dealt evenly.
 func benchTopology(b benchBankArgs) (*shard.Topology, error) {
 	if b.ServerProcs < 0 {
-		return nil, usageError("invalid --server-procs %d: must be positive, or 0 for the default", b.ServerProcs)
+		return nil, exit.Usagef("invalid --server-procs %d: must be positive, or 0 for the default", b.ServerProcs)
 	}
 	if b.Shards < 1 || b.Shards > shard.MaxClusters || (b.Replicas != 1 && b.Replicas != 3 && b.Replicas != 5) {
-		return nil, usageError("invalid --shards %d or --replicas %d: a bank has 1 to %d shards with 1, 3 or 5 replicas each", b.Shards, b.Replicas, shard.MaxClusters)
+		return nil, exit.Usagef("invalid --shards %d or --replicas %d: a bank has 1 to %d shards with 1, 3 or 5 replicas each", b.Shards, b.Replicas, shard.MaxClusters)
 	}
 	if b.Accounts < uint64(2*b.Shards) || b.Accounts > shard.MaxAccounts {
-		return nil, usageError("invalid --accounts %d: must be at least 2 per shard and at most %d", b.Accounts, shard.MaxAccounts)
+		return nil, exit.Usagef("invalid --accounts %d: must be at least 2 per shard and at most %d", b.Accounts, shard.MaxAccounts)
 	}
 	ports, err := freeport.Take(b.Shards * b.Replicas)
 	if err != nil {
-		return nil, failure(client.CodeInternal, "%v", err)
+		return nil, exit.Errorf(client.CodeInternal, "%v", err)
 	}
 	return loadtest.Topology(b.Shards, b.Accounts, ports), nil
 }
@@ -82,7 +86,7 @@ func (a *App) benchTarget(ctx context.Context, p benchArgs, bank *loadtest.Bank,
 	server := newClientServer(NewRecorder())
 	if err := server.listen("127.0.0.1", 0); err != nil {
 		_ = c.Close()
-		return nil, nil, failure(client.CodeInternal, "cannot start the HTTP server: %v", err)
+		return nil, nil, exit.Errorf(client.CodeInternal, "cannot start the HTTP server: %v", err)
 	}
 	server.serve(c)
 	return &loadtest.HTTP{Bank: bank, URL: "http://" + server.addr}, func() { server.close(); _ = c.Close() }, nil
@@ -90,51 +94,27 @@ func (a *App) benchTarget(ctx context.Context, p benchArgs, bank *loadtest.Bank,
 
 // timeRestart kills all servers, starts them again, and returns the milliseconds until every
 // cluster serves.
-func (b *demoBank) timeRestart(ctx context.Context) (*float64, error) {
-	for _, s := range b.topology.Servers() {
-		if err := b.sup.kill(int(s.ID)); err != nil {
+func timeRestart(ctx context.Context, b *sandbox.Bank) (*float64, error) {
+	for _, s := range b.Topology.Servers() {
+		if err := b.Processes.Kill(int(s.ID)); err != nil {
 			return nil, err
 		}
 	}
 	began := time.Now()
-	if err := b.startAndAwait(ctx); err != nil {
+	if err := startAndAwait(ctx, b); err != nil {
 		return nil, err
 	}
 	ms := time.Since(began).Seconds() * 1000
 	return &ms, nil
 }
 
-// startAndAwait is startAll with a client of its own.
-func (b *demoBank) startAndAwait(ctx context.Context) error {
-	c, err := client.Open(clienthook.Topology(b.topology), "")
+// startAndAwait starts a bank and waits for it with a temporary client.
+func startAndAwait(ctx context.Context, b *sandbox.Bank) error {
+	c, err := client.Open(clienthook.Topology(b.Topology), "")
 	if err != nil {
 		return err
 	}
 	defer c.Close()
-	b.client = c
-	return b.startAll(ctx)
-}
-
-// dataDirs returns the servers' data directories; none if b is nil.
-func (b *demoBank) dataDirs() (dirs []string) {
-	if b == nil {
-		return nil
-	}
-	for _, server := range b.topology.Servers() {
-		dirs = append(dirs, filepath.Join(b.dir, fmt.Sprint(int(server.ID))))
-	}
-	return dirs
-}
-
-// pids returns the servers' processes; of no bank, none.
-func (b *demoBank) pids() (pids []int) {
-	if b == nil {
-		return nil
-	}
-	for _, server := range b.topology.Servers() {
-		if c, err := b.sup.child(int(server.ID)); err == nil {
-			pids = append(pids, c.cmd.Process.Pid)
-		}
-	}
-	return pids
+	b.Client = c
+	return b.Start(ctx)
 }

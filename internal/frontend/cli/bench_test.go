@@ -9,6 +9,8 @@ import (
 	"testing/synctest"
 
 	"raftbank/client"
+	"raftbank/internal/frontend/cli/exit"
+	"raftbank/internal/frontend/cli/output"
 	"raftbank/internal/frontend/report"
 )
 
@@ -27,7 +29,7 @@ func TestBenchRefuses(t *testing.T) {
 		{"bench --spawn --server-procs -1", "--server-procs -1: must be positive"},
 	} {
 		code, out, errs := runFake(nil, "", nil, strings.Fields(test.args)...)
-		if code != exitUsage || out != "" || strings.Count(errs, test.want) != 1 || strings.Contains(errs, "building") {
+		if code != exit.Usage || out != "" || strings.Count(errs, test.want) != 1 || strings.Contains(errs, "building") {
 			t.Errorf("%s: exit %d\n%s%swant %q", test.args, code, out, errs, test.want)
 		}
 	}
@@ -70,7 +72,7 @@ func benchSample() *report.Bench {
 func TestBenchTables(t *testing.T) {
 	var out strings.Builder
 	a := NewApp(nil, &out, &out)
-	a.Format, a.NoColor = FormatTable, true
+	a.Format, a.NoColor = output.Table, true
 	a.benchTables(&out, benchSample())
 	const want = `raftbank: 1 client, batches of 1, 1 in flight each, target rate 2000/s, 100 % cross-shard, 1 hot account, 5 % reads; 2 shards x 3 replicas, 3,000 accounts; seed 7
   kind   per second  committed  refused    mean     p50     p95     p99     max
@@ -104,23 +106,23 @@ func TestBenchVerdict(t *testing.T) {
 		code                 int
 		want                 string
 	}{
-		{&ok, &ok, "", true, nil, exitOK, ""},
-		{nil, nil, "not comparable while transfers run", false, nil, exitOK, ""}, // others may use a running bank
-		{&ok, &ok, "1 servers do not answer and were not checked", false, nil, exitOK, ""},
-		{&bad, &ok, "servers 1 and 2 differ", true, nil, exitViolation, "servers 1 and 2 differ"},
-		{&ok, &bad, "servers 1 and 2 differ", false, died, exitViolation, "servers 1 and 2 differ"},
-		{&ok, &ok, "1 servers do not answer and were not checked", true, died, exitInternal, "server 2 ended"},
-		{&ok, &ok, "1 servers do not answer and were not checked", true, nil, exitUnavailable, "do not answer"},
-		{nil, nil, "not comparable while transfers run", true, nil, exitUnavailable, "not comparable while"},
-		{&ok, nil, "", true, nil, exitUnavailable, "not all replicas"},
+		{&ok, &ok, "", true, nil, exit.OK, ""},
+		{nil, nil, "not comparable while transfers run", false, nil, exit.OK, ""}, // others may use a running bank
+		{&ok, &ok, "1 servers do not answer and were not checked", false, nil, exit.OK, ""},
+		{&bad, &ok, "servers 1 and 2 differ", true, nil, exit.Violation, "servers 1 and 2 differ"},
+		{&ok, &bad, "servers 1 and 2 differ", false, died, exit.Violation, "servers 1 and 2 differ"},
+		{&ok, &ok, "1 servers do not answer and were not checked", true, died, exit.Internal, "server 2 ended"},
+		{&ok, &ok, "1 servers do not answer and were not checked", true, nil, exit.Unavailable, "do not answer"},
+		{nil, nil, "not comparable while transfers run", true, nil, exit.Unavailable, "not comparable while"},
+		{&ok, nil, "", true, nil, exit.Unavailable, "not all replicas"},
 	} {
 		r := &report.Bench{ConservationOK: test.conservation, HashesOK: test.hashes, CheckNote: test.note}
 		r.Config.Spawned, r.Config.Replicas = test.spawned, 3
 		e := verdictOf(r, test.died)
 		switch {
-		case e == nil && test.code != exitOK:
+		case e == nil && test.code != exit.OK:
 			t.Errorf("%+v: no failure", test)
-		case e != nil && (exitCodes[e.Code] != test.code || !strings.Contains(e.Message, test.want)):
+		case e != nil && (exit.Wrap(e).Code != test.code || !strings.Contains(e.Message, test.want)):
 			t.Errorf("%+v: got %v", test, e)
 		}
 	}
@@ -183,35 +185,13 @@ func TestBenchCheckKeepsWhatItFound(t *testing.T) {
 	})
 }
 
-func TestSupervisorTellsTheEnd(t *testing.T) {
-	s := &supervisor{executable: "/bin/sh", logs: t.TempDir(), args: func(int) []string { return []string{"-c", "echo last; read x; kill -9 $$"} }}
-	if how, _ := s.end(1); how != "" {
-		t.Error("a server that was never started has ended")
-	}
-	if err := s.start(1); err != nil {
-		t.Skip(err) // no shell here
-	}
-	if how, _ := s.end(1); how != "" {
-		t.Error("a server that runs has ended")
-	}
-	c, err := s.child(1)
-	if err != nil {
-		t.Fatal(err)
-	}
-	s.stopAll()
-	<-c.done
-	if how, at := s.end(1); at.IsZero() || !strings.Contains(how, "killed") {
-		t.Errorf("%q at %s", how, at)
-	}
-}
-
 func TestInterruptedBench(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
 	a := NewApp(nil, io.Discard, io.Discard)
 	r := &report.Bench{Seconds: 1.25, Config: report.BenchConfig{Spawned: true, DurationMs: 10_000}}
 	a.benchCheck(ctx, nil, r, func() error { return nil })
-	if r.Error == nil || exitCodes[r.Error.Code] != exitInterrupted || !strings.Contains(r.Error.Message, "after 1.2 s of 10.0 s; the result is partial") {
+	if r.Error == nil || exit.Wrap(r.Error).Code != exit.Interrupted || !strings.Contains(r.Error.Message, "after 1.2 s of 10.0 s; the result is partial") {
 		t.Errorf("got %v", r.Error)
 	}
 	ctx, cancel = context.WithCancel(t.Context())
@@ -219,7 +199,7 @@ func TestInterruptedBench(t *testing.T) {
 		cancel()
 		return client.Check{Note: "not comparable"}, nil
 	}
-	if a.benchCheck(ctx, ask, r, func() error { return nil }); r.Error == nil || r.Error.Code != codeInterrupted {
+	if a.benchCheck(ctx, ask, r, func() error { return nil }); r.Error == nil || r.Error.Code != exit.CodeInterrupted {
 		t.Errorf("interrupted in the check: %v", r.Error)
 	}
 }

@@ -11,6 +11,7 @@ import (
 	"path/filepath"
 
 	"raftbank/client"
+	"raftbank/internal/frontend/cli/exit"
 )
 
 // A book is every account as CSV: audit --accounts writes one, account import takes one over.
@@ -42,11 +43,11 @@ func (a *App) newBook(path string) (out io.Writer, done func(whole bool) error, 
 		return a.Out, func(bool) error { return nil }, nil
 	}
 	if _, err := os.Lstat(path); err == nil {
-		return nil, nil, usageError("--accounts: %s already exists", path).hint("choose a different file name")
+		return nil, nil, exit.Usagef("--accounts: %s already exists", path).Hint("choose a different file name")
 	}
 	f, err := os.CreateTemp(filepath.Dir(path), filepath.Base(path)+".*.part")
 	if err != nil {
-		return nil, nil, usageError("--accounts: %v", err)
+		return nil, nil, exit.Usagef("--accounts: %v", err)
 	}
 	return f, func(whole bool) error {
 		err := errors.Join(f.Sync(), f.Close())

@@ -17,6 +17,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/spf13/pflag"
 
+	"raftbank/internal/frontend/cli/exit"
 	"raftbank/internal/network/keys"
 )
 
@@ -37,14 +38,14 @@ func (t *tlsArgs) certificate() (*portCertificate, error) {
 	case t.CertFile == "" && t.KeyFile == "":
 		return nil, nil
 	case t.CertFile == "" || t.KeyFile == "":
-		return nil, usageError("--tls-cert and --tls-key must be given together").hint("if one file contains both, give it to both flags")
+		return nil, exit.Usagef("--tls-cert and --tls-key must be given together").Hint("if one file contains both, give it to both flags")
 	case t.PlainHTTP:
-		return nil, usageError("--plain-http cannot be used with --tls-cert: use only one of them")
+		return nil, exit.Usagef("--plain-http cannot be used with --tls-cert: use only one of them")
 	}
 	c := &portCertificate{certFile: t.CertFile, keyFile: t.KeyFile}
 	pair, digest, err := c.read()
 	if err != nil {
-		return nil, usageError("cannot use --tls-cert %s with --tls-key %s: %v", t.CertFile, t.KeyFile, err)
+		return nil, exit.Usagef("cannot use --tls-cert %s with --tls-key %s: %v", t.CertFile, t.KeyFile, err)
 	}
 	c.current.Store(pair)
 	c.loaded, c.seen = digest, digest

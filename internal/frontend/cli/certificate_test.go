@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"raftbank/internal/frontend/cli/exit"
 	"raftbank/lab/certs"
 )
 
@@ -74,7 +75,7 @@ func TestCertificateFlags(t *testing.T) {
 			"does not match":         {"--tls-cert", ca.RootFile, "--tls-key", ca.KeyFile},
 			"--plain-http":           {"--tls-cert", ca.CertFile, "--tls-key", ca.KeyFile, "--plain-http"},
 		} {
-			if code, _, errs := runFake(nil, "", nil, append([]string{command}, flags...)...); code != exitUsage || !strings.Contains(errs, want) {
+			if code, _, errs := runFake(nil, "", nil, append([]string{command}, flags...)...); code != exit.Usage || !strings.Contains(errs, want) {
 				t.Errorf("%s %v: exit %d, %s", command, flags, code, errs)
 			}
 		}
@@ -86,7 +87,7 @@ func TestInitOnANewVolume(t *testing.T) {
 	if err := os.Mkdir(filepath.Join(volume, "lost+found"), 0o700); err != nil {
 		t.Fatal(err)
 	}
-	for _, want := range []int{exitOK, exitUsage} {
+	for _, want := range []int{exit.OK, exit.Usage} {
 		if code, _, errs := runFake(nil, "", nil, "init", "--hosts", "a.example", "--out", volume); code != want || !exists(filepath.Join(volume, "bank.key")) {
 			t.Errorf("exit %d, want %d and a key: %s", code, want, errs)
 		}

@@ -10,6 +10,9 @@ import (
 	"github.com/spf13/cobra"
 
 	"raftbank/client"
+	"raftbank/internal/frontend/cli/exit"
+	"raftbank/internal/frontend/cli/output"
+	"raftbank/internal/text/human"
 )
 
 func newCheckCmd(a *App) *cobra.Command {
@@ -20,9 +23,9 @@ func newCheckCmd(a *App) *cobra.Command {
 		Args:  cobra.ArbitraryArgs,
 		RunE: func(_ *cobra.Command, args []string) error {
 			if len(args) > 0 {
-				return usageError("unknown check %q", args[0]).hint(there)
+				return exit.Usagef("unknown check %q", args[0]).Hint(there)
 			}
-			return usageError("missing the name of the check").hint(there)
+			return exit.Usagef("missing the name of the check").Hint(there)
 		},
 	}
 	check.AddCommand(a.newCommand("conservation", "Check that replicas agree and that no money was lost",
@@ -64,17 +67,17 @@ func (a *App) totalText(w io.Writer, t bankTotal) {
 	case *t.ok:
 		word, verdict = "none lost, none added. "+t.moving, "OK"
 	default:
-		word, verdict = "expected "+thousands(a.ownMoney(t.expected)), "VIOLATION"
+		word, verdict = "expected "+human.Thousands(a.ownMoney(t.expected)), "VIOLATION"
 	}
 	var rows [][]string
 	for _, row := range append(t.rows, [3]string{"all", a.ownMoney(t.total), word}) {
 		rows = append(rows, row[:])
 	}
-	lines := a.fit(columns(". #. ."), "", rows)
+	lines := a.style().Lines(". #. .", rows)
 	for _, line := range lines[:len(lines)-1] {
 		_, _ = fmt.Fprintln(w, line)
 	}
-	a.spread(w, lines[len(lines)-1], verdict)
+	a.style().Spread(w, lines[len(lines)-1], verdict)
 }
 
 // judged is the failure that a check of the whole bank found; nil: none.
@@ -123,7 +126,7 @@ func (a *App) checkTable(w io.Writer, v client.Check) {
 		}
 		t.rows = append(t.rows, [3]string{sh.Cluster, a.own(sh.Totals).Customers, text})
 	}
-	if a.Format == FormatTable {
+	if a.Format == output.Table {
 		a.totalText(w, t)
 		a.otherTotals(w, v.Totals)
 		return
@@ -166,7 +169,7 @@ func numberWord(n int) string {
 	if words := []string{"no replicas", "one replica", "two replicas", "three replicas", "four replicas", "five replicas"}; n < len(words) {
 		return words[n]
 	}
-	return plural(n, "replica")
+	return human.Plural(n, "replica")
 }
 
 // verdict words a three-valued answer.
@@ -232,7 +235,7 @@ func accountsIn(currency string, shards ...client.ShardAudit) string {
 func (a *App) auditTable(w io.Writer, v client.Audit) {
 	t := bankTotal{ok: v.OK, total: v.Total, expected: v.Expected, moving: "No money was in transit."}
 	if v.InFlight != "0" {
-		t.moving = thousands(a.ownMoney(v.InFlight)) + " was in transit."
+		t.moving = human.Thousands(a.ownMoney(v.InFlight)) + " was in transit."
 	}
 	var rows [][]string
 	for _, s := range v.Shards {
@@ -240,13 +243,13 @@ func (a *App) auditTable(w io.Writer, v client.Audit) {
 			money := func(n string) string { return a.decimals(n, client.Currency(t.Currency)) }
 			rows = append(rows, []string{s.Cluster, t.Currency, accountsIn(t.Currency, s), money(t.Customers), money(t.Bank), money(t.In), money(t.Out), fmt.Sprint(s.Unfinished), fmt.Sprint(s.CutIndex)})
 		}
-		t.rows = append(t.rows, [3]string{s.Cluster, a.own(s.Totals).Customers, "cut at entry " + count(s.CutIndex)})
+		t.rows = append(t.rows, [3]string{s.Cluster, a.own(s.Totals).Customers, "cut at entry " + human.Count(s.CutIndex)})
 	}
-	if a.Format == FormatTable {
+	if a.Format == output.Table {
 		a.totalText(w, t)
 		a.otherTotals(w, v.Totals)
 		took := (time.Duration(v.DurationUs) * time.Microsecond).Round(100 * time.Microsecond)
-		_, _ = fmt.Fprintf(w, "  cut %d, taken in %s and %s\n", v.Epoch, took, plural(v.Retries+1, "attempt"))
+		_, _ = fmt.Fprintf(w, "  cut %d, taken in %s and %s\n", v.Epoch, took, human.Plural(v.Retries+1, "attempt"))
 		return
 	}
 	for _, t := range v.Totals {

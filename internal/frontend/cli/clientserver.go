@@ -11,6 +11,7 @@ import (
 
 	"raftbank/client"
 	"raftbank/internal/client/clienthook"
+	"raftbank/internal/frontend/cli/exit"
 	"raftbank/internal/network/keys"
 	"raftbank/internal/server/daemon"
 )
@@ -53,11 +54,11 @@ func newClientCmd(a *App) *cobra.Command {
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		switch given := f.Changed("port"); {
 		case c.Port < 1 || c.Port > 65535:
-			return usageError("--port must be between 1 and 65535, got %d", c.Port)
+			return exit.Usagef("--port must be between 1 and 65535, got %d", c.Port)
 		case given && c.Second:
-			return usageError("--port %d conflicts with --second (port %d): use only one of them", c.Port, secondClientPort)
+			return exit.Usagef("--port %d conflicts with --second (port %d): use only one of them", c.Port, secondClientPort)
 		case c.Serve && c.StopOnError:
-			return usageError("--stop-on-error cannot be used with --serve, which runs no script")
+			return exit.Usagef("--stop-on-error cannot be used with --serve, which runs no script")
 		case c.Second:
 			c.Port = secondClientPort
 		}
@@ -116,8 +117,8 @@ func (a *App) runClient(ctx context.Context, c clientArgs) error {
 		return nil
 	}
 	a.notef("%s. Type help for the commands", greeting)
-	if code := (&shell{app: a, stopOnError: c.StopOnError}).run(ctx); code != exitOK {
-		return told(code)
+	if code := a.runShell(ctx, c.StopOnError); code != exit.OK {
+		return exit.Reported(code)
 	}
 	return nil
 }
@@ -131,7 +132,7 @@ func (a *App) checkAdmitted(ctx context.Context) error {
 	}
 	defer done()
 	if s, err := c.Status(ctx); err == nil && s.Error != nil && s.Error.Code == client.CodeUnauthorised {
-		return withError(s.Error)
+		return exit.Wrap(s.Error)
 	}
 	return nil
 }
@@ -146,8 +147,8 @@ func (a *App) portAuthority(c clientArgs) (*keys.Authority, error) {
 	if c.TLS.CertFile != "" && (daemon.NoKey(err) || daemon.KeyLost(err)) {
 		return nil, nil
 	} else if err != nil {
-		return nil, usageError("cannot serve TLS without the bank's key: %v", err).
-			hint("give the key file with --key-file FILE, give your own certificate with --tls-cert and --tls-key, or use --plain-http behind a proxy that terminates TLS")
+		return nil, exit.Usagef("cannot serve TLS without the bank's key: %v", err).
+			Hint("give the key file with --key-file FILE, give your own certificate with --tls-cert and --tls-key, or use --plain-http behind a proxy that terminates TLS")
 	}
 	return authority, nil
 }
@@ -221,16 +222,9 @@ func (a *App) serveClient(o portOptions) (server *clientServer, stop func(), err
 func portError(port int, err error) error {
 	switch {
 	case !errors.Is(err, syscall.EADDRINUSE):
-		return usageError("the client server cannot listen: %v", err).hint("--listen must be an address of this machine")
+		return exit.Usagef("the client server cannot listen: %v", err).Hint("--listen must be an address of this machine")
 	case port == clientPort:
-		return usageError("port %d is in use, perhaps by another client server. Start this one with --second (port %d) or --port N", port, secondClientPort)
+		return exit.Usagef("port %d is in use, perhaps by another client server. Start this one with --second (port %d) or --port N", port, secondClientPort)
 	}
-	return usageError("port %d is in use. Start this one on another: raftbank client --port N", port)
-}
-
-// told is the failure of a line that has told it already: only its exit code is left to return.
-func told(code int) error {
-	e := failure(client.CodeInternal, "a command failed")
-	e.code, e.printed = code, true
-	return e
+	return exit.Usagef("port %d is in use. Start this one on another: raftbank client --port N", port)
 }

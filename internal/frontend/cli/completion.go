@@ -6,11 +6,13 @@ import (
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
+
+	"raftbank/internal/frontend/cli/output"
 )
 
 // flagValues are the values of the flags that take one of a few.
 var flagValues = map[string][]string{
-	"output":     {string(FormatTable), string(FormatPlain), string(FormatCSV), string(FormatXLSX), string(FormatJSON), string(FormatJSONL)},
+	"output":     {string(output.Table), string(output.Plain), string(output.CSV), string(output.XLSX), string(output.JSON), string(output.JSONL)},
 	"state":      accountStates,
 	"log-level":  {"debug", "info", "warn", "error"},
 	"log-format": {"text", "json"},

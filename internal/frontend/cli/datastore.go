@@ -12,6 +12,9 @@ import (
 
 	"raftbank/client"
 	"raftbank/internal/core/shard"
+	"raftbank/internal/frontend/cli/exit"
+	"raftbank/internal/frontend/cli/output"
+	"raftbank/internal/text/human"
 )
 
 func newDatastoreCmd(a *App) *cobra.Command {
@@ -28,11 +31,11 @@ func newDatastoreCmd(a *App) *cobra.Command {
 		func(ctx context.Context, _ []string) error {
 			switch {
 			case all && cmd.Flags().Changed("limit"):
-				return usageError("--all and --limit %d cannot be used together", q.Limit)
+				return exit.Usagef("--all and --limit %d cannot be used together", q.Limit)
 			case all:
 				q.Limit = 0
 			case q.Limit <= 0:
-				return usageError("--limit must be positive: %d", q.Limit).hint("to show all rows, use --all")
+				return exit.Usagef("--limit must be positive: %d", q.Limit).Hint("to show all rows, use --all")
 			}
 			return a.runDatastore(ctx, server, q)
 		})
@@ -76,13 +79,13 @@ func (a *App) runDatastore(ctx context.Context, server int, q client.DatastoreQu
 		if v.Error = newest.Error; err != nil {
 			return err
 		}
-		if a.Format == FormatTable {
+		if a.Format == output.Table {
 			e.begin()
 		} else {
 			e.beginWith(&v, "servers", ">server cluster "+datastoreColumns+" from_name to_name currency", "")
 		}
 		for i, s := range newest.Servers {
-			if a.Format == FormatTable && i > 0 && len(newest.Servers[i-1].Entries) > 0 {
+			if a.Format == output.Table && i > 0 && len(newest.Servers[i-1].Entries) > 0 {
 				e.write([]byte("\n"))
 			}
 			err = cmp.Or(err, e.serverRows(ctx, c, s, q))
@@ -100,9 +103,9 @@ func (a *App) noDatastore(server int, found *client.Error) error {
 	if !ok {
 		return a.noServerAtAll(found)
 	}
-	e := failure(client.CodeUnavailable, "server %s of %s does not answer (%s)", s.ID, cluster.Shard, s.Addr)
-	e.err.Shard, e.err.Phase, e.err.Retryable = int(cluster.Shard), "read", true
-	return e.hint("start it: raftbank server %s", s.ID)
+	e := exit.Errorf(client.CodeUnavailable, "server %s of %s does not answer (%s)", s.ID, cluster.Shard, s.Addr)
+	e.Err.Shard, e.Err.Phase, e.Err.Retryable = int(cluster.Shard), "read", true
+	return e.Hint("start it: raftbank server %s", s.ID)
 }
 
 // rowsNote says which of a server's rows are shown, and how to see the rest; "" if all are.
@@ -111,9 +114,9 @@ func rowsNote(s *client.ServerDatastore, shown int) string {
 	case !s.Up && shown == 0:
 		return "down"
 	case !s.Up:
-		return fmt.Sprintf("stopped answering: the newest %d of %s (%s)", shown, plural(int(s.Total), "row"), s.Note)
+		return fmt.Sprintf("stopped answering: the newest %d of %s (%s)", shown, human.Plural(int(s.Total), "row"), s.Note)
 	case s.Truncated > 0:
-		return fmt.Sprintf("the newest %d of %s (--all shows the rest)", shown, plural(int(s.Total), "row"))
+		return fmt.Sprintf("the newest %d of %s (--all shows the rest)", shown, human.Plural(int(s.Total), "row"))
 	case s.Next > 0:
 		return fmt.Sprintf("the newest %d (--all also searches older rows)", shown)
 	}
@@ -130,11 +133,11 @@ func (e *export) serverRows(ctx context.Context, c bank, s client.ServerDatastor
 	newest := s.Entries
 	s.Entries = nil
 	switch note := rowsNote(&s, shown); {
-	case a.Format.json():
+	case a.Format.IsJSON():
 		e.beginList(&s, "entries")
 		defer e.endList(&s)
-	case a.Format == FormatTable:
-		e.write(fmt.Appendf(nil, "  server %d of %s: %s\n", s.Server, s.Cluster, a.tint(cmp.Or(note, plural(int(s.Total), "row")))))
+	case a.Format == output.Table:
+		e.write(fmt.Appendf(nil, "  server %d of %s: %s\n", s.Server, s.Cluster, a.style().Color(cmp.Or(note, human.Plural(int(s.Total), "row")))))
 		if shown > 0 {
 			e.table(datastoreColumns, "position id term")
 			defer e.endTable()
@@ -155,9 +158,9 @@ func (e *export) serverRows(ctx context.Context, c bank, s client.ServerDatastor
 		e.entries(ctx, c, &s, page.Entries)
 	}
 	if err != nil {
-		end := failure(client.CodeUnavailable, "the rows of server %d of %s are incomplete: %v", s.Server, s.Cluster, err)
-		end.err.Shard, end.err.Phase, end.err.Retryable = s.Shard, "read", true
-		return end.hint("run the command again")
+		end := exit.Errorf(client.CodeUnavailable, "the rows of server %d of %s are incomplete: %v", s.Server, s.Cluster, err)
+		end.Err.Shard, end.Err.Phase, end.Err.Retryable = s.Shard, "read", true
+		return end.Hint("run the command again")
 	}
 	e.entries(ctx, c, &s, newest)
 	return nil
@@ -166,7 +169,7 @@ func (e *export) serverRows(ctx context.Context, c bank, s client.ServerDatastor
 // entries prints one page of a server's rows.
 func (e *export) entries(ctx context.Context, c bank, s *client.ServerDatastore, entries []client.Entry) {
 	a := e.app
-	if a.Format.json() {
+	if a.Format.IsJSON() {
 		for i := range entries {
 			e.item(&entries[i])
 		}
@@ -186,9 +189,9 @@ func (e *export) entries(ctx context.Context, c bank, s *client.ServerDatastore,
 		}
 		row := []string{strconv.Itoa(s.Server), s.Cluster, fmt.Sprint(x.Index), fmt.Sprint(x.Position), fmt.Sprint(x.Term), x.Kind, x.ID, x.From, x.To,
 			a.decimals(x.Amount, client.Currency(x.Currency)), x.Outcome, x.Reason, names[i][0], names[i][1], x.Currency}
-		if a.Format == FormatTable {
+		if a.Format == output.Table {
 			row = row[2:12]
-			row[5], row[6], row[9] = names[i][0], names[i][1], spaced(x.Reason)
+			row[5], row[6], row[9] = names[i][0], names[i][1], human.Words(x.Reason)
 		}
 		e.row(row)
 	}

@@ -23,8 +23,11 @@ import (
 
 	"raftbank/client"
 	"raftbank/internal/bench/benchpage"
+	"raftbank/internal/frontend/cli/exit"
+	"raftbank/internal/frontend/cli/payrun"
 	"raftbank/internal/frontend/report"
 	"raftbank/internal/support/config"
+	"raftbank/internal/text/human"
 )
 
 // addDeprecated adds the commands and flags that only scripts written for earlier releases use.
@@ -84,15 +87,15 @@ func (a *App) movedCommand(words ...string) *cobra.Command {
 func (a *App) forward(ctx context.Context, words, args []string) error {
 	self, err := os.Executable()
 	if err != nil {
-		return failure(client.CodeInternal, "cannot find the path of this program: %v", err)
+		return exit.Errorf(client.CodeInternal, "cannot find the path of this program: %v", err)
 	}
 	raftlab, err := exec.LookPath(filepath.Join(filepath.Dir(self), "raftlab"))
 	if err != nil {
 		raftlab, err = exec.LookPath("raftlab")
 	}
 	if err != nil {
-		return usageError("%s has moved to raftlab, which is not installed in %s or on PATH", strings.Join(words, " "), filepath.Dir(self)).
-			hint("install the raftbank package, which includes it, or run this in the source directory: go install ./cmd/raftlab")
+		return exit.Usagef("%s has moved to raftlab, which is not installed in %s or on PATH", strings.Join(words, " "), filepath.Dir(self)).
+			Hint("install the raftbank package, which includes it, or run this in the source directory: go install ./cmd/raftlab")
 	}
 	// The settings of a shell session come first, so that the line's own flags override them.
 	argv := append(append([]string{raftlab, "deprecated"}, words...), "--raftbank="+self, "--output="+string(a.Format))
@@ -130,8 +133,8 @@ func (a *App) forward(ctx context.Context, words, args []string) error {
 	}
 	var ended *exec.ExitError
 	if errors.As(err, &ended) && ended.Exited() {
-		e := failure(client.CodeInternal, "raftlab: %v", err)
-		e.code, e.printed = ended.ExitCode(), true
+		e := exit.Errorf(client.CodeInternal, "raftlab: %v", err)
+		e.Code, e.Printed = ended.ExitCode(), true
 		return e
 	}
 	if err != nil {
@@ -160,7 +163,7 @@ func (a *App) addBenchFiles(cmd *cobra.Command) {
 	})
 	around(cmd, func(ctx context.Context, _ []string, run func(context.Context) error) error {
 		if err := errors.Join(checkWritable(jsonFile), checkWritable(pageFile)); err != nil {
-			return usageError("cannot write the result: %v", err).hint("nothing was measured; choose a file in a writable directory")
+			return exit.Usagef("cannot write the result: %v", err).Hint("nothing was measured; choose a file in a writable directory")
 		}
 		var result *report.Bench
 		failed := run(context.WithValue(ctx, benchResultKey{}, &result))
@@ -175,8 +178,8 @@ func (a *App) addBenchFiles(cmd *cobra.Command) {
 		if failed != nil {
 			return failed
 		}
-		e := usageError("cannot write the result: %v", err)
-		e.printed = true
+		e := exit.Usagef("cannot write the result: %v", err)
+		e.Printed = true
 		return e
 	})
 }
@@ -269,12 +272,12 @@ func (a *App) runStaleTransfer(ctx context.Context, word string, server int) err
 		for _, s := range v.Shards {
 			asked = append(asked, s.Server)
 		}
-		err = failure(client.CodeRefused, "transfer %s was not found on %s, which may be behind", v.ID, serversText(asked)).
-			hint("ask the leaders: raftbank get-transfer %s", v.ID)
+		err = exit.Errorf(client.CodeRefused, "transfer %s was not found on %s, which may be behind", v.ID, serversText(asked)).
+			Hint("ask the leaders: raftbank get-transfer %s", v.ID)
 	}
 	if err != nil {
-		e := asExit(err)
-		e.err.ID, err = v.ID, e
+		e := exit.From(err)
+		e.Err.ID, err = v.ID, e
 		if v.From == "" {
 			return a.answer(&v, &v.Error, err, nil)
 		}
@@ -325,7 +328,7 @@ func addOnError(cmd *cobra.Command) {
 		case "skip":
 			return run(context.WithValue(ctx, skipKey{}, true))
 		}
-		return usageError("invalid --on-error %q: must be stop or skip", onError)
+		return exit.Usagef("invalid --on-error %q: must be stop or skip", onError)
 	})
 }
 
@@ -335,11 +338,11 @@ func addOnError(cmd *cobra.Command) {
 func (r *fileRun) skipLines() {
 	skipped := &r.file.Problems
 	r.v.Skipped = skipped.Count
-	for _, text := range problemLines(r.args.File, skipped.First) {
+	for _, text := range payrun.ProblemLines(r.args.File, skipped.First) {
 		r.app.notef("%s (skipped)", text)
 	}
 	if more := skipped.Count - len(skipped.First); more > 0 {
-		r.app.notef("%s skipped", plural(more, "more line"))
+		r.app.notef("%s skipped", human.Plural(more, "more line"))
 	}
 }
 

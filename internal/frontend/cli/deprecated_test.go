@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"raftbank/client"
+	"raftbank/internal/frontend/cli/exit"
 	"raftbank/internal/frontend/report"
 )
 
@@ -25,12 +26,12 @@ func TestGetTransferStale(t *testing.T) {
 		code int
 		want string
 	}{
-		{"transfer 1 2 3 --id " + id, nil, exitOK, "committed"},
-		{"get-transfer --stale " + id, nil, exitOK, "cluster\tserver\tapplied\tbehind\tkind\tindex\tterm\ttime\tepoch\tfrom\tto\tamount\toutcome\treason\n" +
+		{"transfer 1 2 3 --id " + id, nil, exit.OK, "committed"},
+		{"get-transfer --stale " + id, nil, exit.OK, "cluster\tserver\tapplied\tbehind\tkind\tindex\tterm\ttime\tepoch\tfrom\tto\tamount\toutcome\treason\n" +
 			"bank\t-\t-\t-\tintra\t-\t-\t-\t-\t1\t2\t3\tcommitted\t-\n"},
-		{"get-transfer -o json " + id, map[string]string{"RAFTBANK_STALE": "true"}, exitOK, `"strong":false`},
-		{"get-transfer -o json --server 2 " + id, nil, exitRefused, `"outcome":"not-found"`},
-		{"get-transfer -o json --server 77 " + id, nil, exitUsage, `"code":"usage"`},
+		{"get-transfer -o json " + id, map[string]string{"RAFTBANK_STALE": "true"}, exit.OK, `"strong":false`},
+		{"get-transfer -o json --server 2 " + id, nil, exit.Refused, `"outcome":"not-found"`},
+		{"get-transfer -o json --server 77 " + id, nil, exit.Usage, `"code":"usage"`},
 	} {
 		if code, out, errs := runFake(c, "", test.env, strings.Fields(test.line)...); code != test.code || !strings.Contains(out, test.want) {
 			t.Errorf("%s: exit %d\n%s%swant exit %d and %q", test.line, code, out, errs, test.code, test.want)
@@ -51,14 +52,14 @@ func TestOnErrorSkip(t *testing.T) {
 	}
 	const broken = "1 2 1\n3 4\n5 6 1\n7 x 1\n7 8 1.5\n"
 	for _, flag := range []string{"--on-error=stop", "--on-error=ignore"} {
-		if code, v := send(broken, flag); code != exitUsage || v.Committed != 0 {
+		if code, v := send(broken, flag); code != exit.Usage || v.Committed != 0 {
 			t.Errorf("%s: exit %d, %+v", flag, code, v)
 		}
 	}
-	if code, v := send(broken, "--on-error=skip"); code != exitOK || v.Total != 2 || v.Committed != 2 || v.Skipped != 3 {
+	if code, v := send(broken, "--on-error=skip"); code != exit.OK || v.Total != 2 || v.Committed != 2 || v.Skipped != 3 {
 		t.Errorf("skip: exit %d, %+v", code, v)
 	}
-	if code, v := send("1 2 1\n3 4 1\n5 6 1\n"); code != exitOK || v.Committed != 1 || v.AlreadyCommitted != 2 {
+	if code, v := send("1 2 1\n3 4 1\n5 6 1\n"); code != exit.OK || v.Committed != 1 || v.AlreadyCommitted != 2 {
 		t.Errorf("after the fix: exit %d, %+v", code, v)
 	}
 }
@@ -67,7 +68,7 @@ func TestMovedCommandsNameRaftlab(t *testing.T) {
 	t.Setenv("PATH", t.TempDir())
 	for _, line := range []string{"sim --seeds 1", "check linearizability", "bench suite --quick", "bench compare a b", "bench peers"} {
 		code, out, errs := runFake(nil, "", nil, strings.Fields(line)...)
-		if code != exitUsage || out != "" || !strings.Contains(errs, "has moved to raftlab, which is not installed") || !strings.Contains(errs, "go install ./cmd/raftlab") {
+		if code != exit.Usage || out != "" || !strings.Contains(errs, "has moved to raftlab, which is not installed") || !strings.Contains(errs, "go install ./cmd/raftlab") {
 			t.Errorf("%s: exit %d\n%s%s", line, code, out, errs)
 		}
 	}
@@ -80,7 +81,7 @@ func TestDeprecatedNamesAreHidden(t *testing.T) {
 	} {
 		code, out, _ := runFake(nil, "", nil, strings.Fields(command+" --help")...)
 		for _, name := range names {
-			if code != exitOK || strings.Contains(out, name) {
+			if code != exit.OK || strings.Contains(out, name) {
 				t.Errorf("%s --help: exit %d, or it shows %q", command, code, name)
 			}
 		}
@@ -93,7 +94,7 @@ func TestBenchChecksItsFilesFirst(t *testing.T) {
 	kept, absent := newFile(t, "kept.json", "old"), filepath.Join(t.TempDir(), "new.json")
 	for _, file := range []string{kept, absent} {
 		code, _, errs := runFake(nil, "", nil, "bench", "--spawn", "--json", file, "--report", filepath.Join(absent, "page.html"))
-		if code != exitUsage || !strings.Contains(errs, "Nothing was measured") {
+		if code != exit.Usage || !strings.Contains(errs, "Nothing was measured") {
 			t.Errorf("exit %d\n%s", code, errs)
 		}
 	}

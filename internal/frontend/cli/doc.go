@@ -1,18 +1,28 @@
-// Package cli is the command line of raftbank: a file for each command, the shell, and the demo.
+// Package cli defines the commands of raftbank, one file per command. Its subpackages do the larger
+// jobs, and none of them imports it:
 //
-// A command asks the bank (ask), and gives what it has found to answer, which prints it in the App's Format: all of it as one JSON
-// value, or text for people and plain rows. Rows go through grid, which fits them to the terminal. Data goes to Out, notes and
-// progress to Err. The shell and the demo run the same commands.
+//   - exit: exit codes, and the error that carries one
+//   - output: tables and JSON in the format of -o
+//   - shell: the interactive shell and scripts
+//   - precheck: checks of a transfer that need no server
+//   - payrun: running a payment file
+//   - deploy: the files that init writes
+//   - supervisor: starting and watching server processes
+//   - sandbox: a throwaway bank with injected faults
+//   - demo: the demo's tour
 //
-// A new operation is a file with its command, a line in newRootCmd and one in shellCommands, and its name in tasks. Help texts
-// need no line breaks: help.go wraps them. TestCommandReference generates docs/COMMANDS.md from them.
+// A command queries the bank with ask, and passes the result to answer, which prints it in the
+// App's format: as one JSON value, or as text and rows. Data goes to Out, and notes and progress go
+// to Err. The shell and the demo run the same commands.
 //
-// Advice is written as for the system's command line ("raftbank resolve ID"); localCommands gives it the form that works where it
-// is read.
+// To add a command, add its file, a line in newRootCmd and in the shell's list of commands, and its
+// name in tasks. Help texts need no line breaks. TestCommandReference generates docs/COMMANDS.md
+// from them. Write advice as it is typed on the system's command line ("raftbank resolve ID");
+// localCommands translates it for the shell.
 //
-// Invariants: a command never hides an outcome that it does not know: unknown stays unknown, with the id and the command that
-// settles it. With JSON output a run prints exactly one value on Out, failures too (jsonl: one value per line). Nothing here
+// Invariants: an unknown outcome is always reported as unknown, with the id and the command that
+// resolves it. With -o json, a run prints exactly one value on Out, even if it fails. No code here
 // decides anything about money.
 //
-// Read first: App in app.go, answer in answer.go, then balance.go as an example.
+// Read first: App in app.go, answer in answer.go, and balance.go as an example.
 package cli

@@ -14,6 +14,7 @@ import (
 	"golang.org/x/text/encoding/unicode/utf32"
 
 	"raftbank/client"
+	"raftbank/internal/frontend/cli/exit"
 	"raftbank/internal/server/daemon"
 	"raftbank/internal/storage/datadir"
 )
@@ -40,8 +41,8 @@ func TestSavedOnWindows(t *testing.T) {
 			return data
 		}
 		s, _, notes := scriptShell(saved("Transfer 3 1003 4 --reference Café\nTransfer 5 6 1\n"))
-		s.run(t.Context())
-		if sent := s.app.Client.(*fakeBank).sent; len(sent) != 2 || sent[0].Note.Reference != "Café" {
+		s.runShell(t.Context(), false)
+		if sent := s.Client.(*fakeBank).sent; len(sent) != 2 || sent[0].Note.Reference != "Café" {
 			t.Errorf("%v: the script sent %+v: %s", enc, sent, notes)
 		}
 		config := newFile(t, "bank.toml", saved("opening_balance = 77 # Zürich\n"))
@@ -62,8 +63,8 @@ func TestSavedOnWindows(t *testing.T) {
 
 func TestScriptStopsAtLongLine(t *testing.T) {
 	s, out, notes := scriptShell("Transfer 1 2 1\n" + strings.Repeat("x", 2e6) + "\nTransfer 1 2 1\n")
-	code := s.run(t.Context())
-	if sent := s.app.Client.(*fakeBank).sent; code != exitUsage || len(sent) != 1 || out.Len() > 1000 ||
+	code := s.runShell(t.Context(), false)
+	if sent := s.Client.(*fakeBank).sent; code != exit.Usage || len(sent) != 1 || out.Len() > 1000 ||
 		!strings.Contains(notes.String(), "line 2 is too long: the limit is 1048576 bytes") {
 		t.Errorf("exit %d after %d transfers: %.200s", code, len(sent), notes)
 	}
@@ -74,15 +75,15 @@ func TestNewBankNeedsKnownCurrency(t *testing.T) {
 	config := newFile(t, "bank.toml", "currency = \"EURO\"\n")
 	for _, args := range [][]string{{"init", "--key-file", filepath.Join(dir, "bank.key")}, {"server", "1", "--data-dir", filepath.Join(dir, "1")}} {
 		code, _, errs := runFake(nil, "", nil, append(args, "--config", config)...)
-		if code != exitUsage || !strings.Contains(errs, `unknown currency "EURO"`) || !isEmptyDir(dir) {
+		if code != exit.Usage || !strings.Contains(errs, `unknown currency "EURO"`) || !isEmptyDir(dir) {
 			t.Fatalf("%s: exit %d: %s", args[0], code, errs)
 		}
 	}
-	if code, _, errs := runFake(newFakeBank(""), "", nil, "status", "--config", config); code != exitOK {
+	if code, _, errs := runFake(newFakeBank(""), "", nil, "status", "--config", config); code != exit.OK {
 		t.Errorf("an existing bank is refused: %s", errs)
 	}
 	config = newFile(t, "bank.toml", "currency = \"EURO\"\n[decimals]\nEURO = 2\n")
-	if code, _, errs := runFake(nil, "", nil, "init", "--key-file", filepath.Join(dir, "bank.key"), "--config", config); code != exitOK {
+	if code, _, errs := runFake(nil, "", nil, "init", "--key-file", filepath.Join(dir, "bank.key"), "--config", config); code != exit.OK {
 		t.Errorf("a defined currency is refused: %s", errs)
 	}
 }

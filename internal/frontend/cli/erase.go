@@ -9,7 +9,10 @@ import (
 	"github.com/spf13/cobra"
 
 	"raftbank/client"
+	"raftbank/internal/frontend/cli/exit"
+	"raftbank/internal/frontend/cli/output"
 	"raftbank/internal/frontend/report"
+	"raftbank/internal/text/human"
 )
 
 func newEraseCmd(a *App) *cobra.Command {
@@ -31,7 +34,7 @@ func newEraseCmd(a *App) *cobra.Command {
 
 func (a *App) erase(ctx context.Context, words []string, account string) error {
 	if (len(words) == 0) == (account == "") {
-		return usageError("specify either the ids to erase or --account ACCOUNT")
+		return exit.Usagef("specify either the ids to erase or --account ACCOUNT")
 	}
 	ids := make([][2]client.ID, len(words)) // a text names a transfer, or a hold
 	for i, word := range words {
@@ -58,7 +61,7 @@ func (a *App) erase(ctx context.Context, words []string, account string) error {
 		}
 		for i, pair := range ids {
 			if slices.Contains(unknown, pair[0]) && slices.Contains(unknown, pair[1]) {
-				err = failure(client.CodeRefused, "there is no transfer or hold %s", words[i])
+				err = exit.Errorf(client.CodeRefused, "there is no transfer or hold %s", words[i])
 				continue
 			}
 			n++
@@ -66,10 +69,10 @@ func (a *App) erase(ctx context.Context, words []string, account string) error {
 		return n, err
 	})
 	return a.answer(&v, &v.Error, err, func(w io.Writer) {
-		if a.Format != FormatTable {
+		if a.Format != output.Table {
 			a.grid(w, "#erased", "", [][]string{{fmt.Sprint(v.Erased)}})
 		} else if v.Erased > 0 || err == nil {
-			_, _ = fmt.Fprintf(w, "erased the text of %s\n", plural(v.Erased, "operation"))
+			_, _ = fmt.Fprintf(w, "erased the text of %s\n", human.Plural(v.Erased, "operation"))
 		}
 	})
 }

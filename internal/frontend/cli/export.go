@@ -8,6 +8,7 @@ import (
 
 	"raftbank/client"
 	"raftbank/internal/client/clienthook"
+	"raftbank/internal/frontend/cli/output"
 )
 
 // exportKnownAccounts bounds the account names that the client of an export remembers.
@@ -18,12 +19,12 @@ const exportKnownAccounts = 1 << 16
 type export struct {
 	app     *App
 	out     *bufio.Writer
-	waited  func()     // ends the notes about what the command waits for
-	begun   bool       // the first page has arrived
-	rows    *rowWriter // the open table, in formats other than JSON
-	lists   []string   // keys of the open JSON lists, the outermost first
-	follows bool       // the innermost list has an item
-	err     error      // the first failure to write
+	waited  func()       // ends the notes about what the command waits for
+	begun   bool         // the first page has arrived
+	rows    *output.Rows // the open table, in formats other than JSON
+	lists   []string     // keys of the open JSON lists, the outermost first
+	follows bool         // the innermost list has an item
+	err     error        // the first failure to write
 }
 
 // export runs a command that prints through an export, and returns how the command ends. v points
@@ -50,7 +51,7 @@ func (a *App) export(ctx context.Context, v any, field **client.Error, run func(
 	case e.err != nil:
 		return errOutput(e.err)
 	case end != nil:
-		end.printed = a.Format.json()
+		end.Printed = a.Format.IsJSON()
 		return end
 	}
 	return nil
@@ -64,26 +65,26 @@ func (e *export) begin() {
 
 // beginWith begins a result that is one list: in JSON the list of v called key, otherwise a table.
 func (e *export) beginWith(v any, key, names, spare string) {
-	if e.begin(); e.app.Format.json() {
+	if e.begin(); e.app.Format.IsJSON() {
 		e.beginList(v, key)
 	} else {
 		e.table(names, spare)
 	}
 }
 
-// table ends the open table, if any, and begins one; see newRows.
+// table ends the open table, if any, and begins one; see output.Style.NewRows.
 func (e *export) table(names, spare string) {
 	e.endTable()
-	rows := e.app.newRows(e.out, names, spare)
+	rows := e.app.style().NewRows(e.out, names, spare)
 	e.rows = &rows
 }
 
-func (e *export) row(cells []string) { e.err = cmp.Or(e.err, e.rows.write(cells)) }
+func (e *export) row(cells []string) { e.err = cmp.Or(e.err, e.rows.Write(cells)) }
 
 // endTable prints everything that is buffered, so that a note can follow it.
 func (e *export) endTable() {
 	if e.rows != nil {
-		e.err = cmp.Or(e.err, e.rows.close())
+		e.err = cmp.Or(e.err, e.rows.Close())
 	}
 	e.rows, e.err = nil, cmp.Or(e.err, e.out.Flush())
 }
@@ -124,7 +125,7 @@ func (e *export) split(v any, key string) (head, tail []byte) {
 
 func (e *export) encode(v any) []byte {
 	var text bytes.Buffer
-	e.err = cmp.Or(e.err, encodeJSON(&text, v))
+	e.err = cmp.Or(e.err, output.WriteJSON(&text, v))
 	return bytes.TrimSuffix(text.Bytes(), []byte("\n"))
 }
 

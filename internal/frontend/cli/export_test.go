@@ -15,13 +15,14 @@ import (
 
 	"raftbank/client"
 	"raftbank/internal/client/clienthook"
+	"raftbank/internal/frontend/cli/exit"
 )
 
 // mustRun runs a command that must succeed, and returns its stdout.
 func mustRun(t *testing.T, c bank, args ...string) string {
 	t.Helper()
 	code, out, errs := runFake(staysOpen{c}, "", map[string]string{"COLUMNS": "200"}, args...)
-	if code != exitOK {
+	if code != exit.OK {
 		t.Fatalf("%q: exit %d: %s", args, code, errs)
 	}
 	return out
@@ -88,7 +89,7 @@ func TestWorkbookHasTheColumnsOfCSV(t *testing.T) {
 		}
 	}
 	for _, line := range []string{"version", "token create x --rights read", "status --watch", "audit --accounts -"} {
-		if code, out, errs := runFake(nil, "", nil, strings.Fields(line+" -o xlsx")...); code != exitUsage || out != "" || !strings.Contains(errs, "-o xlsx") {
+		if code, out, errs := runFake(nil, "", nil, strings.Fields(line+" -o xlsx")...); code != exit.Usage || out != "" || !strings.Contains(errs, "-o xlsx") {
 			t.Errorf("%s: exit %d: %q, %s", line, code, out, errs)
 		}
 	}
@@ -174,7 +175,7 @@ func TestDatastoreIsPrintedPageByPage(t *testing.T) {
 		var got client.Datastore
 		err := json.Unmarshal(b.out.Bytes(), &got)
 		want, _ := long.Datastore(t.Context(), 1, q)
-		if code != exitOK || err != nil || b.unbounded || !b.printedEarly || !reflect.DeepEqual(got, want) {
+		if code != exit.OK || err != nil || b.unbounded || !b.printedEarly || !reflect.DeepEqual(got, want) {
 			t.Errorf("%s: exit %d, %v, unbounded %t, printed early %t: %.300s", flags, code, err, b.unbounded, b.printedEarly, b.out)
 		}
 	}
@@ -185,7 +186,7 @@ func TestExportThatBreaksOffSaysSo(t *testing.T) {
 		b := &pagedBank{staysOpen: staysOpen{longHistory{newFakeBank("")}}, failAt: 4}
 		code := b.run(t, line+" -o json")
 		var got struct{ Error *client.Error }
-		if err := json.Unmarshal(b.out.Bytes(), &got); code != exitUnavailable || err != nil || got.Error == nil || !b.printedEarly {
+		if err := json.Unmarshal(b.out.Bytes(), &got); code != exit.Unavailable || err != nil || got.Error == nil || !b.printedEarly {
 			t.Errorf("%s: exit %d, %v, printed early %t", line, code, err, b.printedEarly)
 		}
 	}

@@ -15,6 +15,9 @@ import (
 	"raftbank/client"
 	"raftbank/internal/client/clienthook"
 	"raftbank/internal/core/shard"
+	"raftbank/internal/frontend/cli/exit"
+	"raftbank/internal/frontend/cli/output"
+	"raftbank/internal/frontend/cli/sandbox"
 	"raftbank/internal/server/daemon"
 )
 
@@ -39,9 +42,9 @@ func TestTablesFitTheTerminal(t *testing.T) {
 // TestShortIDs: every command takes the end of an id that was just shown, if it names one.
 func TestShortIDs(t *testing.T) {
 	s, out, notes := scriptShell("History 3\nGetTransfer …9V1W3Y\nresolve ...9v1w3y\nCancel 9V1W3Z\nGetTransfer …ABCDEF\nGetTransfer V1W3\n")
-	s.app.Format = FormatTable
-	s.app.ids.shorten([]string{"01J9ZQ6X3K4M8N2P5R7T9AV1W3", "01J9ZQ6X3K4M8N2P5R7T9BV1W3"})
-	s.run(context.Background())
+	s.Format = output.Table
+	s.ids.shorten([]string{"01J9ZQ6X3K4M8N2P5R7T9AV1W3", "01J9ZQ6X3K4M8N2P5R7T9BV1W3"})
+	s.runShell(context.Background(), false)
 	if n := strings.Count(out.String(), "COMMITTED  3 -> 1003: 4"); n != 3 {
 		t.Errorf("%d of 3 short ids were understood:\n%s%s", n, out, notes)
 	}
@@ -122,7 +125,7 @@ func TestSameIDAgain(t *testing.T) {
 	b := newFakeBank("")
 	args := []string{"transfer", "1", "2", "3", "--id", fakeID, "-o", "table"}
 	runFake(b, "", nil, args...)
-	if code, out, _ := runFake(b, "", nil, args...); code != exitOK || out != "  already COMMITTED at 2026-05-03 16:03, this request moved no money\n" {
+	if code, out, _ := runFake(b, "", nil, args...); code != exit.OK || out != "  already COMMITTED at 2026-05-03 16:03, this request moved no money\n" {
 		t.Errorf("exit %d: %s", code, out)
 	}
 	today := &App{now: func() time.Time { return fakePast.Add(time.Hour) }}
@@ -180,8 +183,8 @@ func TestInterruptedCommands(t *testing.T) {
 		a.connect = func(clienthook.Hook, client.Options) (bank, error) {
 			return interruptingBank{newFakeBank(""), cancel}, nil
 		}
-		if code := a.main(ctx, strings.Fields(line)); code != exitInterrupted {
-			t.Errorf("%s: exit %d, want %d", line, code, exitInterrupted)
+		if code := a.main(ctx, strings.Fields(line)); code != exit.Interrupted {
+			t.Errorf("%s: exit %d, want %d", line, code, exit.Interrupted)
 		}
 	}
 }
@@ -194,7 +197,7 @@ func TestTakenPortsHaveAWayOut(t *testing.T) {
 	}
 	defer l.Close()
 	port := l.Addr().(*net.TCPAddr).Port
-	if code, _, errs := runFake(newFakeBank(""), "", nil, "client", "--port", fmt.Sprint(port)); code != exitUsage ||
+	if code, _, errs := runFake(newFakeBank(""), "", nil, "client", "--port", fmt.Sprint(port)); code != exit.Usage ||
 		!strings.Contains(errs, "raftbank client --port N") || strings.Contains(errs, "--second") {
 		t.Errorf("exit %d: %s", code, errs)
 	}
@@ -223,12 +226,12 @@ func TestWaitingIsSaid(t *testing.T) {
 // TestAdviceWorksWhereItIsGiven: in the demo, a dead cluster's user was told to start servers by hand.
 func TestAdviceWorksWhereItIsGiven(t *testing.T) {
 	for _, c := range []struct {
-		faults Faults
+		faults sandbox.Faults
 		want   string
 	}{{nil, "Start one: raftbank server 1"}, {&fakeFaults{}, "Restart its servers: Restart C1"}} {
 		s, _, notes := scriptShell("PrintBalance 1\nTransfer 1 2 1 --id " + fakeID + "\nHistory 1 --limit x\n")
-		s.app.Client, s.app.Faults = newFakeBank("down"), c.faults
-		s.run(context.Background())
+		s.Client, s.Faults = newFakeBank("down"), c.faults
+		s.runShell(context.Background(), false)
 		for _, want := range []string{c.want, "If you used this id before, check its outcome: Resolve " + fakeID, "See: History --help"} {
 			if !strings.Contains(notes.String(), want) {
 				t.Errorf("no %q in\n%s", want, notes)

@@ -8,6 +8,8 @@ import (
 	"github.com/xuri/excelize/v2"
 
 	"raftbank/client"
+	"raftbank/internal/frontend/cli/exit"
+	"raftbank/internal/frontend/cli/payrun"
 )
 
 // fileStep runs a command on a file. Afterwards, bob:eur has the balance paid, in cents.
@@ -121,21 +123,14 @@ func TestFilePartlyPaidWithoutItsColumns(t *testing.T) {
 
 // Lines keep their order across windows, and a bad line in the last window stops the first.
 func TestFileOfSeveralWindows(t *testing.T) {
-	text := strings.Repeat("1,2,10\n2,1,10\n", windowLines/2+3)
+	text := strings.Repeat("1,2,10\n2,1,10\n", payrun.WindowLines/2+3)
 	b := newFakeBank("")
-	if code, _, errs := runFake(b, text+"1,2,0.5\n", nil, "file-transfer", "-", "--batch", "x"); code != exitUsage || len(b.sent) > 0 {
+	if code, _, errs := runFake(b, text+"1,2,0.5\n", nil, "file-transfer", "-", "--batch", "x"); code != exit.Usage || len(b.sent) > 0 {
 		t.Fatalf("exit %d, %d sent\n%s", code, len(b.sent), errs)
 	}
 	for _, want := range []string{`"committed":%d,`, `"already_committed":%d,`} {
-		if _, out, _ := runFake(b, text, nil, "file-transfer", "-", "--batch", "x", "-o", "json"); !strings.Contains(out, fmt.Sprintf(want, windowLines+6)) {
+		if _, out, _ := runFake(b, text, nil, "file-transfer", "-", "--batch", "x", "-o", "json"); !strings.Contains(out, fmt.Sprintf(want, payrun.WindowLines+6)) {
 			t.Errorf("want %s in %s", want, out)
 		}
-	}
-}
-
-func TestLinesDoNotWaitForTheBanksOwnAccounts(t *testing.T) {
-	p := &payment{transfer: client.Transfer{From: client.World, To: 7}}
-	if got := (&fileRun{}).job(p); got != (job{to: 7}) {
-		t.Errorf("the line waits for %+v, want only its payee", got)
 	}
 }

@@ -9,7 +9,6 @@ import (
 	"maps"
 	"os"
 	"path/filepath"
-	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -18,6 +17,7 @@ import (
 
 	"raftbank/client"
 	"raftbank/internal/client/clienthook"
+	"raftbank/internal/frontend/cli/exit"
 )
 
 // drawLines draws a file over few accounts, so that many lines depend on each other.
@@ -38,7 +38,7 @@ func TestFileTransferEqualsOneByOne(t *testing.T) {
 		one, many := newFakeBank(""), newFakeBank("")
 		for b, n := range map[*fakeBank]int{one: 1, many: concurrency} {
 			args := []string{"file-transfer", "-", "--batch", "x", "--concurrency", fmt.Sprint(n), "-o", "json"}
-			if code, out, errs := runFake(b, file, nil, args...); code != exitOK {
+			if code, out, errs := runFake(b, file, nil, args...); code != exit.OK {
 				t.Fatalf("exit %d: %s%s", code, out, errs)
 			}
 		}
@@ -51,69 +51,6 @@ func TestFileTransferEqualsOneByOne(t *testing.T) {
 			}
 		}
 	})
-}
-
-// A line that spends from an account is in flight together with no other that touches it, and comes in its order. There
-// are never more in flight than the concurrency allows.
-func TestScheduleKeepsOrder(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
-		account := rapid.IntRange(1, 8)
-		jobs := make([]job, rapid.IntRange(0, 80).Draw(t, "jobs"))
-		for i := range jobs {
-			jobs[i] = job{from: client.Account(account.Draw(t, "from")), to: client.Account(account.Draw(t, "to"))}
-		}
-		concurrency := rapid.IntRange(1, 16).Draw(t, "concurrency")
-		s := newSchedule(jobs, false)
-		answered := make([]bool, len(jobs))
-		var flying []int
-		for {
-			for len(flying) < concurrency {
-				i, ok := s.take()
-				if !ok {
-					break
-				}
-				for before := range i {
-					a, b := jobs[before], jobs[i]
-					if !answered[before] && (a.from == b.from || a.from == b.to || a.to == b.from) {
-						t.Fatalf("line %d %v was sent before the answer of line %d %v", i, b, before, a)
-					}
-				}
-				flying = append(flying, i)
-			}
-			if len(flying) == 0 {
-				break
-			}
-			at := rapid.IntRange(0, len(flying)-1).Draw(t, "answer")
-			answered[flying[at]] = true
-			s.answered(flying[at])
-			flying = slices.Delete(flying, at, at+1)
-		}
-		if slices.Contains(answered, false) {
-			t.Fatalf("lines were left: %v", answered)
-		}
-	})
-}
-
-// Lines that pay into one account do not wait for each other. One that spends from it waits for all of them, and those
-// behind it wait for that one.
-func TestScheduleOfOnePayee(t *testing.T) {
-	jobs := []job{{from: 1, to: 9}, {from: 2, to: 9}, {from: 3, to: 9}, {from: 9, to: 4}, {from: 5, to: 9}, {from: 6, to: 9}}
-	s := newSchedule(jobs, false)
-	all := func() (lines []int) {
-		for i, ok := s.take(); ok; i, ok = s.take() {
-			lines = append(lines, i)
-		}
-		return lines
-	}
-	for _, want := range [][]int{{0, 1, 2}, {3}, {4, 5}} {
-		got := all()
-		if !slices.Equal(got, want) {
-			t.Fatalf("lines %v go together, want %v", got, want)
-		}
-		for _, i := range got {
-			s.answered(i)
-		}
-	}
 }
 
 // An employer's payments do not wait for each other if its account holds enough for all of them; else they do, for which of
@@ -135,7 +72,7 @@ func TestPayrollRunsInParallel(t *testing.T) {
 			mu.Unlock()
 			<-arrived
 		}
-		if code, _, errs := runFake(b, file.String(), nil, "file-transfer", "-", "--batch", "x"); code != exitOK || b.peak != x.together {
+		if code, _, errs := runFake(b, file.String(), nil, "file-transfer", "-", "--batch", "x"); code != exit.OK || b.peak != x.together {
 			t.Errorf("amounts of %d: exit %d, %d in flight at most, want %d\n%s", x.amount, code, b.peak, x.together, errs)
 		}
 	}
@@ -160,7 +97,7 @@ func TestScheduleRunsInParallel(t *testing.T) {
 		<-arrived
 	}
 	close(proceed)
-	if code := <-done; code != exitOK || b.peak != lines {
+	if code := <-done; code != exit.OK || b.peak != lines {
 		t.Fatalf("exit %d, %d in flight at most, want %d", code, b.peak, lines)
 	}
 }
@@ -181,8 +118,8 @@ func TestFileTransferInterrupted(t *testing.T) {
 	a.Getenv = func(string) string { return "" }
 	a.connect = func(clienthook.Hook, client.Options) (bank, error) { return b, nil }
 	code := a.main(ctx, []string{"file-transfer", "-", "--batch", "x", "--concurrency", "1"})
-	if code != exitInterrupted || len(b.sent) != 3 {
-		t.Fatalf("exit %d after %d lines, want %d after 3\n%s", code, len(b.sent), exitInterrupted, errs.String())
+	if code != exit.Interrupted || len(b.sent) != 3 {
+		t.Fatalf("exit %d after %d lines, want %d after 3\n%s", code, len(b.sent), exit.Interrupted, errs.String())
 	}
 	for _, want := range []string{"interrupted after 3 of 4 lines", "raftbank file-transfer - --batch x"} {
 		if !strings.Contains(errs.String(), want) {
@@ -190,7 +127,7 @@ func TestFileTransferInterrupted(t *testing.T) {
 		}
 	}
 	b.gate = nil
-	if code, _, errs := runFake(b, file, nil, "file-transfer", "-", "--batch", "x"); code != exitOK {
+	if code, _, errs := runFake(b, file, nil, "file-transfer", "-", "--batch", "x"); code != exit.OK {
 		t.Fatalf("exit %d: %s", code, errs)
 	}
 	if b.balances[1] != 0 || b.balances[2] != 20 {
@@ -204,8 +141,8 @@ func TestRejectedWithOpenLines(t *testing.T) {
 	b := newFakeBank("unknown")
 	path := filepath.Join(t.TempDir(), "again.txt")
 	code, _, errs := runFake(b, "1,2,3\n7,7,1 # who?\n", nil, "file-transfer", "-", "--batch", "may", "--rejected", path)
-	if code != exitUnknown {
-		t.Fatalf("exit %d, want %d\n%s", code, exitUnknown, errs)
+	if code != exit.Unknown {
+		t.Fatalf("exit %d, want %d\n%s", code, exit.Unknown, errs)
 	}
 	text, err := os.ReadFile(path)
 	const want = `# 1 transfer from -, refused in batch may. No money was moved for them.
@@ -221,37 +158,10 @@ func TestRejectedWithOpenLines(t *testing.T) {
 		t.Errorf("%v\n%s\nwant\n%s", err, got, want)
 	}
 	b.scenario = ""
-	if code, _, errs := runFake(b, "1,2,3\n", nil, "file-transfer", "-", "--batch", "june", "--rejected", path+"2"); code != exitOK {
+	if code, _, errs := runFake(b, "1,2,3\n", nil, "file-transfer", "-", "--batch", "june", "--rejected", path+"2"); code != exit.OK {
 		t.Errorf("exit %d: %s", code, errs)
 	}
 	if _, err := os.Stat(path + "2"); !errors.Is(err, fs.ErrNotExist) {
 		t.Errorf("nothing was refused, and there is a file: %v", err)
-	}
-}
-
-func TestNextAttempt(t *testing.T) {
-	for name, want := range map[string]string{
-		"may": "may-again", "may-again": "may-again-2", "may-again-2": "may-again-3", "2026-05": "2026-05-again", "a-against": "a-against-again",
-	} {
-		if got := nextAttempt(name); got != want {
-			t.Errorf("after %s comes %s, want %s", name, got, want)
-		}
-	}
-}
-
-func TestBatchIDs(t *testing.T) {
-	named, again := newBatch("payday"), newBatch("payday")
-	if named.id(7) != again.id(7) || named.id(7) == named.id(8) || named.id(7) == newBatch("payday-2").id(7) {
-		t.Error("ids must depend on the name and the line, and on nothing else")
-	}
-	drawn := newBatch("01j9zq6x3k4m8n2p5r7t9v1w3y")
-	if drawn.name != "01J9ZQ6X3K4M8N2P5R7T9V1W3Y" {
-		t.Errorf("batch is called %s", drawn.name)
-	}
-	if got := drawn.id(1).String(); got[:9] != "01J9ZQ6X3" {
-		t.Errorf("id %s does not begin with the batch's time", got)
-	}
-	if drawn.id(1) == drawn.id(2) {
-		t.Error("two lines have the same id")
 	}
 }

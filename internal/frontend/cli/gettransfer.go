@@ -11,7 +11,10 @@ import (
 	"github.com/spf13/cobra"
 
 	"raftbank/client"
+	"raftbank/internal/frontend/cli/exit"
+	"raftbank/internal/frontend/cli/output"
 	"raftbank/internal/frontend/report"
+	"raftbank/internal/text/human"
 	"raftbank/internal/text/safetext"
 )
 
@@ -58,12 +61,12 @@ func (a *App) runGetTransfer(ctx context.Context, word string) error {
 	case hold != "":
 		err = holdInstead(word, hold)
 	case v.Outcome == client.NotFound:
-		err = failure(client.CodeRefused, "no cluster knows transfer %s, but it may still arrive", typed).
-			hint("to make sure that it is never applied, run: raftbank cancel %s", typed)
+		err = exit.Errorf(client.CodeRefused, "no cluster knows transfer %s, but it may still arrive", typed).
+			Hint("to make sure that it is never applied, run: raftbank cancel %s", typed)
 	}
 	if err != nil {
-		e := asExit(err)
-		e.err.ID, err = v.ID, e
+		e := exit.From(err)
+		e.Err.ID, err = v.ID, e
 	}
 	if len(v.Events) == 0 {
 		return a.answer(&v, &v.Error, err, nil)
@@ -117,14 +120,14 @@ func lookAtTransfer(ctx context.Context, c bank, id client.ID) (v transferRecord
 func (a *App) recordTable(w io.Writer, v transferRecord) {
 	var rows [][]string
 	first := v.Events[0].TimeNs
-	if a.Format != FormatTable {
+	if a.Format != output.Table {
 		for _, p := range payments(&v.shown) {
 			rows = append(rows, []string{"", "bank", "", "", string(v.Kind), p.From, p.To, a.decimals(p.Amount, client.Currency(p.Currency)), string(v.Outcome), string(v.Reason), ""})
 		}
 	} else {
 		h := headline{verdict: strings.ToUpper(string(v.Outcome)), right: cmp.Or(v.SentID, v.ID)}
 		if v.Reason != "" {
-			h.suffix = "  " + spaced(string(v.Reason))
+			h.suffix = "  " + human.Words(string(v.Reason))
 		}
 		a.paymentLines(w, &v.shown, h)
 		_, _ = fmt.Fprintf(w, "  first seen at %s\n", a.clockText(first))
@@ -137,10 +140,10 @@ func (a *App) recordTable(w io.Writer, v transferRecord) {
 	}
 	for _, e := range v.Events {
 		after := fmt.Sprint((e.TimeNs - first) / 1000)
-		if a.Format == FormatTable {
-			after = ms(float64(e.TimeNs-first) / 1000)
+		if a.Format == output.Table {
+			after = human.Millis(float64(e.TimeNs-first) / 1000)
 		}
-		rows = append(rows, []string{after, e.Cluster, fmt.Sprint(e.Index), fmt.Sprint(e.Term), e.Kind, "", "", "", e.Outcome, e.Reason, intRanges(e.Servers)})
+		rows = append(rows, []string{after, e.Cluster, fmt.Sprint(e.Index), fmt.Sprint(e.Term), e.Kind, "", "", "", e.Outcome, e.Reason, human.Ranges(e.Servers)})
 	}
 	a.grid(w, ">after_us cluster #index #term kind >from >to #amount outcome reason servers", "term", rows)
 	for _, s := range v.Shards {

@@ -15,6 +15,7 @@ import (
 
 	"raftbank/client"
 	"raftbank/internal/client/clienthook"
+	"raftbank/internal/frontend/cli/exit"
 )
 
 // runFake runs one command line on a fake bank and returns the exit code and both streams.
@@ -34,7 +35,7 @@ func runFake(b bank, stdin string, env map[string]string, args ...string) (code 
 
 // TestUnwritableOutput: a payment that nobody can read about in JSON ended with exit 1, and said nothing.
 func TestUnwritableOutput(t *testing.T) {
-	for line, want := range map[string]int{"transfer 1 2 3": exitOK, "transfer 1 2 99": exitRefused, "balance 9999": exitRefused} {
+	for line, want := range map[string]int{"transfer 1 2 3": exit.OK, "transfer 1 2 99": exit.Refused, "balance 9999": exit.Refused} {
 		var errs bytes.Buffer
 		a := NewApp(strings.NewReader(""), &failingWriter{fails: 9}, &errs)
 		a.Getenv = func(string) string { return "" }

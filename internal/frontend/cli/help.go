@@ -8,6 +8,8 @@ import (
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
+
+	"raftbank/internal/text/wrap"
 )
 
 // commandGroup is a heading of the help page and the commands below it.
@@ -53,7 +55,7 @@ func groupsOf(cmd *cobra.Command) (groups []commandGroup) {
 // useOwnHelp replaces cobra's help pages, which do not wrap their lines.
 func useOwnHelp(root *cobra.Command) {
 	root.SetHelpFunc(func(cmd *cobra.Command, _ []string) {
-		_, _ = io.WriteString(cmd.OutOrStdout(), wrapText(description(cmd), helpWidth)+"\n"+usagePage(cmd))
+		_, _ = io.WriteString(cmd.OutOrStdout(), wrap.Text(description(cmd), wrap.Width)+"\n"+usagePage(cmd))
 	})
 	root.SetUsageFunc(func(cmd *cobra.Command) error {
 		_, err := io.WriteString(cmd.OutOrStderr(), usagePage(cmd))
@@ -77,9 +79,9 @@ func usagePage(cmd *cobra.Command) string {
 			sections = append(sections, title+":\n"+body)
 		}
 	}
-	add("Usage", wrapCommands("  "+strings.Join(usageLines(cmd), "\n  ")))
-	add("Aliases", wrapCommands("  "+strings.Join(cmd.Aliases, ", ")))
-	add("Examples", wrapCommands(cmd.Example))
+	add("Usage", wrap.Commands("  "+strings.Join(usageLines(cmd), "\n  ")))
+	add("Aliases", wrap.Commands("  "+strings.Join(cmd.Aliases, ", ")))
+	add("Examples", wrap.Commands(cmd.Example))
 	nameWidth := 0
 	groups := groupsOf(cmd)
 	for _, g := range groups {
@@ -88,16 +90,16 @@ func usagePage(cmd *cobra.Command) string {
 		}
 	}
 	for _, g := range groups {
-		var rows []helpRow
+		var rows []wrap.Row
 		for _, c := range g.commands {
-			rows = append(rows, helpRow{fmt.Sprintf("%-*s", nameWidth, c.Name()), c.Short})
+			rows = append(rows, wrap.Row{Term: fmt.Sprintf("%-*s", nameWidth, c.Name()), Text: c.Short})
 		}
-		add(g.title, twoColumns(rows))
+		add(g.title, wrap.Columns(rows))
 	}
-	add("Flags", twoColumns(flagRows(cmd.LocalFlags())))
-	add("Global flags", twoColumns(flagRows(cmd.InheritedFlags())))
+	add("Flags", wrap.Columns(flagRows(cmd.LocalFlags())))
+	add("Global flags", wrap.Columns(flagRows(cmd.InheritedFlags())))
 	if len(groups) > 0 {
-		sections = append(sections, wrapText(fmt.Sprintf("Run \"%s COMMAND --help\" for details of a command.", cmd.CommandPath()), helpWidth))
+		sections = append(sections, wrap.Text(fmt.Sprintf("Run \"%s COMMAND --help\" for details of a command.", cmd.CommandPath()), wrap.Width))
 	}
 	return strings.Join(sections, "\n")
 }
@@ -118,7 +120,7 @@ func usageLines(cmd *cobra.Command) (lines []string) {
 const onlyGroups = "only-groups"
 
 // flagRows describes the visible flags of a set, with their defaults.
-func flagRows(flags *pflag.FlagSet) (rows []helpRow) {
+func flagRows(flags *pflag.FlagSet) (rows []wrap.Row) {
 	flags.VisitAll(func(f *pflag.Flag) {
 		if f.Hidden || f.Deprecated != "" {
 			return
@@ -138,7 +140,7 @@ func flagRows(flags *pflag.FlagSet) (rows []helpRow) {
 		if !slices.Contains([]string{"", "0", "0s", "false", "[]"}, f.DefValue) && !strings.Contains(text, "(default") {
 			text += " (default: " + f.DefValue + ")"
 		}
-		rows = append(rows, helpRow{name, text})
+		rows = append(rows, wrap.Row{Term: name, Text: text})
 	})
 	return rows
 }

@@ -8,6 +8,10 @@ import (
 	"unicode/utf8"
 
 	"github.com/spf13/cobra"
+
+	"raftbank/internal/frontend/cli/exit"
+	"raftbank/internal/frontend/cli/shell"
+	"raftbank/internal/text/wrap"
 )
 
 // fullTree returns the commands, with those that cobra adds when it runs.
@@ -34,7 +38,7 @@ func TestHelpFits80Columns(t *testing.T) {
 			return
 		}
 		code, out, errs := runFake(nil, "", nil, append(strings.Fields(cmd.CommandPath())[1:], "--help")...)
-		if code != exitOK || !strings.Contains(out, "Usage:\n  "+cmd.CommandPath()) {
+		if code != exit.OK || !strings.Contains(out, "Usage:\n  "+cmd.CommandPath()) {
 			t.Errorf("%s --help: exit %d\n%s%s", cmd.CommandPath(), code, out, errs)
 		}
 		wantFits(t, cmd.CommandPath(), out)
@@ -43,9 +47,7 @@ func TestHelpFits80Columns(t *testing.T) {
 		}
 	}
 	visit(fullTree())
-	var shell strings.Builder
-	printShellHelp(&shell, true)
-	wantFits(t, "the shell's help", shell.String())
+	wantFits(t, "the shell's help", shell.Help(true))
 }
 
 func TestHelpGroupsCommandsByTask(t *testing.T) {
@@ -82,11 +84,11 @@ func TestHelpOmitsWhatIsHidden(t *testing.T) {
 func TestWrapping(t *testing.T) {
 	long := strings.Repeat("x", 50)
 	for _, c := range []struct{ got, want string }{
-		{wrapText("one\ntwo three four\n\n- five six seven\n- eight\n  kept   as is\nnine", 13),
+		{wrap.Text("one\ntwo three four\n\n- five six seven\n- eight\n  kept   as is\nnine", 13),
 			"one two three\nfour\n\n- five six\n  seven\n- eight\n  kept   as is\nnine\n"},
-		{wrapCommands("  run " + long + ` --text "a quoted value stays whole" # why`),
+		{wrap.Commands("  run " + long + ` --text "a quoted value stays whole" # why`),
 			"  # why\n  run " + long + " --text \\\n    \"a quoted value stays whole\"\n"},
-		{twoColumns([]helpRow{{"a", long + " " + long}, {long, "b"}}),
+		{wrap.Columns([]wrap.Row{{Term: "a", Text: long + " " + long}, {Term: long, Text: "b"}}),
 			"  a  " + long + "\n     " + long + "\n  " + long + "\n     b\n"},
 	} {
 		if c.got != c.want {

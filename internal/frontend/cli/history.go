@@ -11,6 +11,10 @@ import (
 	"github.com/spf13/cobra"
 
 	"raftbank/client"
+	"raftbank/internal/frontend/cli/exit"
+	"raftbank/internal/frontend/cli/output"
+	"raftbank/internal/text/human"
+	"raftbank/internal/text/safetext"
 )
 
 func newHistoryCmd(a *App) *cobra.Command {
@@ -65,7 +69,7 @@ func givenFlags(cmd *cobra.Command, names ...string) (given string) {
 		if f := cmd.Flag(name); f != nil && f.Changed {
 			given += " --" + name
 			if f.NoOptDefVal == "" {
-				given += " " + shellWord(f.Value.String())
+				given += " " + safetext.ShellWord(f.Value.String())
 			}
 		}
 	}
@@ -81,7 +85,7 @@ func (a *App) runHistory(ctx context.Context, word string, o client.HistoryOptio
 	var err error
 	switch {
 	case o.Limit <= 0:
-		err = usageError("--limit must be positive: %d", o.Limit)
+		err = exit.Usagef("--limit must be positive: %d", o.Limit)
 	case o.Server != 0:
 		err = knownServer(a.Topology, o.Server)
 	}
@@ -90,10 +94,10 @@ func (a *App) runHistory(ctx context.Context, word string, o client.HistoryOptio
 	}
 	return a.export(ctx, &v, &v.Error, func(c bank, e *export) error {
 		err := a.exportStatement(ctx, c, &statement{export: e, word: word, head: &v}, o)
-		if end := asExit(err); end != nil && end.code == exitUnavailable && !e.begun && !o.Stale && o.Server == 0 && end.err.Hint == "" {
-			return end.hint("to read possibly stale data from a replica, run: raftbank history %s --stale", word)
+		if end := exit.From(err); end != nil && end.Code == exit.Unavailable && !e.begun && !o.Stale && o.Server == 0 && end.Err.Hint == "" {
+			return end.Hint("to read possibly stale data from a replica, run: raftbank history %s --stale", word)
 		}
-		if e.endTable(); e.begun && v.Next != "" && !a.Format.json() && e.err == nil {
+		if e.endTable(); e.begun && v.Next != "" && !a.Format.IsJSON() && e.err == nil {
 			a.notef("older lines: %s", a.command("history %s --cursor %s%s", word, v.Next, flags))
 		}
 		return err
@@ -120,7 +124,7 @@ func (a *App) exportStatement(ctx context.Context, c bank, s *statement, o clien
 		return err
 	}
 	if !account.OfBank() && (o.Cluster != 0 || o.Currency != "") {
-		return usageError("%s is a customer account: --cluster and --currency apply only to bank-owned accounts", s.word)
+		return exit.Usagef("%s is a customer account: --cluster and --currency apply only to bank-owned accounts", s.word)
 	}
 	for left := o.Limit; ; o.Cursor = s.head.Next {
 		o.Limit = min(left, client.MaxHistoryLines)
@@ -185,29 +189,29 @@ func counterparties(account client.Account, l *client.HistoryLine) (others []cli
 // freshText says who answered a read that was not strong, and how new the answer is.
 func freshText(f client.Freshness) string {
 	return fmt.Sprintf("stale read from server %d (%s) at index %d, %d behind the most up-to-date of %s that answered",
-		f.Server, f.Role, f.Applied, f.Behind, plural(f.Heard, "replica"))
+		f.Server, f.Role, f.Applied, f.Behind, human.Plural(f.Heard, "replica"))
 }
 
 func (s *statement) printHeader() {
 	names := "time id >counterparty #amount #pending result reason #balance #available reference value_date"
-	if s.app.Format == FormatTable {
+	if s.app.Format == output.Table {
 		names = "time with #amount #balance result reference id"
 	}
 	s.beginWith(s.head, "lines", names, "id")
-	if !s.head.Strong && !s.app.Format.json() {
+	if !s.head.Strong && !s.app.Format.IsJSON() {
 		s.app.notef("%s", freshText(s.head.Freshness))
 	}
 }
 
 func (s *statement) printLine(l *client.HistoryLine) {
 	a := s.app
-	if a.Format.json() {
+	if a.Format.IsJSON() {
 		s.item(l)
 		return
 	}
 	money := func(n string) string { return a.decimals(n, client.Currency(s.head.Currency)) }
 	note, amount := client.ParseNote(l.Text), money(l.Amount)
-	if a.Format != FormatTable {
+	if a.Format != output.Table {
 		pending := ""
 		if l.Result != client.LinePosted && l.Result != client.LineOpening {
 			amount, pending = "", amount
@@ -227,11 +231,11 @@ func (s *statement) printLine(l *client.HistoryLine) {
 	case client.LineOpening:
 		with, result, amount = "opening", "", ""
 	case client.LineHeld, client.LineHoldEnded:
-		result = spaced(l.Result)
+		result = human.Words(l.Result)
 	case client.LinePosted:
 		result = ""
 	case client.LineReleased:
-		result = spaced(l.Reason) + ", nothing moved"
+		result = human.Words(l.Reason) + ", nothing moved"
 	}
 	s.row([]string{a.clockText(l.TimeNs), with, amount, money(l.Balance), result, note.Reference, note.SentID("", l.ID)})
 }

@@ -16,6 +16,8 @@ import (
 
 	"raftbank/client"
 	"raftbank/internal/client/clienthook"
+	"raftbank/internal/frontend/cli/exit"
+	"raftbank/internal/frontend/cli/output"
 	"raftbank/internal/frontend/report"
 )
 
@@ -128,7 +130,7 @@ func (a *App) endOf(forHow, until string) (end time.Time, lasts time.Duration, e
 	const day = 24 * time.Hour
 	switch {
 	case (forHow == "") == (until == ""):
-		return end, 0, usageError("specify exactly one of --for and --until, for example --for 7d or --until 2026-12-31")
+		return end, 0, exit.Usagef("specify exactly one of --for and --until, for example --for 7d or --until 2026-12-31")
 	case until != "":
 		end, err = parseEnd(until)
 		return end, 0, err
@@ -139,7 +141,7 @@ func (a *App) endOf(forHow, until string) (end time.Time, lasts time.Duration, e
 		}
 	}
 	if lasts, err = time.ParseDuration(forHow); err != nil || lasts <= 0 {
-		return end, 0, usageError("invalid --for %s: must be a positive duration, such as 12h or 7d", forHow)
+		return end, 0, exit.Usagef("invalid --for %s: must be a positive duration, such as 12h or 7d", forHow)
 	}
 	return a.now().Add(lasts), lasts, nil
 }
@@ -154,7 +156,7 @@ func parseTime(text string) (time.Time, error) {
 			return t, nil
 		}
 	}
-	return time.Time{}, usageError("invalid time %q: use the format 2026-12-31 or 2026-12-31T18:00:00Z", text)
+	return time.Time{}, exit.Usagef("invalid time %q: use the format 2026-12-31 or 2026-12-31T18:00:00Z", text)
 }
 
 func (a *App) placeHold(ctx context.Context, args []string, word string, h client.Hold) error {
@@ -174,7 +176,7 @@ func (a *App) placeHold(ctx context.Context, args []string, word string, h clien
 	}
 	if !h.End.After(a.now()) { // valid only as a retry
 		if _, err := c.SelectHold(ctx, client.HoldQuery{ID: h.ID, From: p.From}); errors.Is(err, client.ErrNoHold) {
-			err = usageError("the hold's expiry time, %s, is in the past", a.timeText(h.End))
+			err = exit.Usagef("the hold's expiry time, %s, is in the past", a.timeText(h.End))
 			return a.answer(&v, &v.Error, unsent(err, word, "hold show"), nil)
 		}
 	}
@@ -184,7 +186,7 @@ func (a *App) placeHold(ctx context.Context, args []string, word string, h clien
 		return a.answer(&v, &v.Error, unsent(err, word, "hold show"), nil)
 	}
 	v = a.paymentOf(ctx, c, r, word)
-	if r.Outcome == client.Committed && a.Format == FormatTable {
+	if r.Outcome == client.Committed && a.Format == output.Table {
 		end, ended := int64(r.Transfer.UserData), ""
 		if !r.Already.IsZero() { // it may have been extended, or have ended, since the first request
 			if now, err := c.SelectHold(ctx, client.HoldQuery{ID: h.ID, From: h.From}); err == nil {
@@ -214,7 +216,7 @@ func (a *App) printResolvedHold(t report.Transfer, h *client.HoldInfo) error {
 			t.Error.Hint = "to end it, run: raftbank hold release " + t.ID
 		}
 	}
-	if err := a.printTransfer(t); err != nil || a.Format != FormatTable {
+	if err := a.printTransfer(t); err != nil || a.Format != output.Table {
 		return err
 	}
 	_, _ = fmt.Fprintf(a.Out, "  %s\n", t.Detail)
@@ -270,11 +272,11 @@ func (a *App) captureHold(ctx context.Context, args []string, o captureOptions) 
 		if o.payer != "" {
 			which += " --from " + o.payer
 		}
-		e := failure(client.CodeUnknown, "the payment is committed, but the remainder may still be held: %v", err).
-			hint("Do not pay again; run: raftbank hold release %s", which)
-		e.printed = a.Format.json() // the outcome is the one value
-		if e.printed {
-			a.tellf("%s. %s", e.err.Message, e.err.Hint)
+		e := exit.Errorf(client.CodeUnknown, "the payment is committed, but the remainder may still be held: %v", err).
+			Hint("Do not pay again; run: raftbank hold release %s", which)
+		e.Printed = a.Format.IsJSON() // the outcome is the one value
+		if e.Printed {
+			a.tellf("%s. %s", e.Err.Message, e.Err.Hint)
 		}
 		return e
 	}
@@ -310,13 +312,13 @@ func (a *App) showHold(ctx context.Context, word, payer string, do func(bank, cl
 func asTyped(err error, word, payer string) error {
 	switch {
 	case errors.Is(err, client.ErrHoldAmbiguous):
-		return failure(client.CodeRefused, "%v with --from ACCOUNT", err)
+		return exit.Errorf(client.CodeRefused, "%v with --from ACCOUNT", err)
 	case !errors.Is(err, client.ErrNoHold):
 		return err
 	case payer != "":
-		return failure(client.CodeRefused, "there is no hold %s on account %s", word, payer)
+		return exit.Errorf(client.CodeRefused, "there is no hold %s on account %s", word, payer)
 	}
-	return failure(client.CodeRefused, "there is no hold %s", word)
+	return exit.Errorf(client.CodeRefused, "there is no hold %s", word)
 }
 
 func (a *App) listHolds(ctx context.Context, word string, incoming bool) error {
@@ -327,7 +329,7 @@ func (a *App) listHolds(ctx context.Context, word string, incoming bool) error {
 			return incomingHolds(ctx, c, account)
 		}
 		if err == nil && account.OfBank() {
-			err = usageError("%s is a bank-owned account: only customer accounts can have holds", word)
+			err = exit.Usagef("%s is a bank-owned account: only customer accounts can have holds", word)
 		}
 		for more := true; more && err == nil; more = v.Next != 0 {
 			var page []client.HoldInfo
@@ -341,7 +343,7 @@ func (a *App) listHolds(ctx context.Context, word string, incoming bool) error {
 		return a.answer(&v, &v.Error, err, nil)
 	}
 	return a.answer(&v, &v.Error, nil, func(w io.Writer) {
-		if len(holds) == 0 && a.Format == FormatTable {
+		if len(holds) == 0 && a.Format == output.Table {
 			text := word + " has no active holds"
 			if incoming {
 				text = "there are no active holds for " + word
@@ -382,7 +384,7 @@ func (a *App) holdTable(w io.Writer, holds []client.HoldInfo) {
 	for i, h := range holds {
 		money := func(n string) string { return a.decimals(n, client.Currency(h.Currency)) }
 		end := time.Unix(h.End, 0).UTC().Format(time.RFC3339)
-		if a.Format == FormatTable {
+		if a.Format == output.Table {
 			end = a.timeText(time.Unix(h.End, 0))
 			if h.Status == "held" { // it says something of those that have ended
 				h.Status = ""

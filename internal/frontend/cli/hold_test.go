@@ -7,6 +7,7 @@ import (
 
 	"raftbank/client"
 	"raftbank/internal/client/clienthook"
+	"raftbank/internal/frontend/cli/exit"
 	"raftbank/lab/sessiontest"
 )
 
@@ -25,23 +26,23 @@ func TestHoldIDOnTwoClusters(t *testing.T) {
 			t.Fatalf("%s: exit %d, want %d and %q in:\n%s", line, code, wantCode, wantText, text)
 		}
 	}
-	run("hold 1 2 1 --for 99999d --id one", exitOK, "committed")
-	run("hold 1001 1002 1 --for 99999d --id one", exitRefused, "id_conflict")
+	run("hold 1 2 1 --for 99999d --id one", exit.OK, "committed")
+	run("hold 1001 1002 1 --for 99999d --id one", exit.Refused, "id_conflict")
 
-	run("hold 1 2 8 --for 99999d --id two", exitOK, "committed")
-	run("hold capture two 1 --id early", exitOK, "")
+	run("hold 1 2 8 --for 99999d --id two", exit.OK, "committed")
+	run("hold capture two 1 --id early", exit.OK, "")
 	id, _ := client.HoldID("two")
 	if err := served.PlantHold(t.Context(), id, 1001, 1002, 8); err != nil {
 		t.Fatal(err)
 	}
 	for _, line := range []string{"hold show two", "hold release two", "hold capture two 1", "hold capture two 1 2"} {
-		run(line, exitRefused, "accounts 1 and 1001 each have a hold with this id; specify the payer with --from ACCOUNT")
+		run(line, exit.Refused, "accounts 1 and 1001 each have a hold with this id; specify the payer with --from ACCOUNT")
 	}
-	run("hold 1 2 8 --for 99999d --id two", exitOK, "committed")
-	run("hold capture two 1 --id early", exitOK, "")
-	run("hold show two --from 3", exitRefused, "there is no hold two on account 3")
-	run("hold capture two 3 --from 1001 --release-rest", exitOK, "")
-	run("hold show two --from 1001 -o csv", exitOK, "1001,1002,8,3,5,,ended")
-	run("hold show two --from 1 -o csv", exitOK, "1,2,8,1,7,,held")
-	run("hold release two --from 1 -o csv", exitOK, "1,2,8,1,7,,ended")
+	run("hold 1 2 8 --for 99999d --id two", exit.OK, "committed")
+	run("hold capture two 1 --id early", exit.OK, "")
+	run("hold show two --from 3", exit.Refused, "there is no hold two on account 3")
+	run("hold capture two 3 --from 1001 --release-rest", exit.OK, "")
+	run("hold show two --from 1001 -o csv", exit.OK, "1001,1002,8,3,5,,ended")
+	run("hold show two --from 1 -o csv", exit.OK, "1,2,8,1,7,,held")
+	run("hold release two --from 1 -o csv", exit.OK, "1,2,8,1,7,,ended")
 }

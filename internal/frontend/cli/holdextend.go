@@ -7,6 +7,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"raftbank/client"
+	"raftbank/internal/frontend/cli/exit"
 )
 
 func newHoldExtendCmd(a *App) *cobra.Command {
@@ -25,7 +26,7 @@ func newHoldExtendCmd(a *App) *cobra.Command {
 			return a.showHold(ctx, args[0], payer, func(c bank, q client.HoldQuery) (client.HoldInfo, error) {
 				h, err := c.ExtendHold(ctx, client.Extension{Hold: q.ID, From: q.From, End: end})
 				if h.ID != "" && errors.Is(err, client.ErrNoHold) { // it exists, but has ended
-					return h, failure(client.CodeRefused, "%v", err)
+					return h, exit.Errorf(client.CodeRefused, "%v", err)
 				}
 				return h, err
 			})

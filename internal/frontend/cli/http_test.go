@@ -14,6 +14,7 @@ import (
 
 	"raftbank/client"
 	"raftbank/internal/client/clienthook"
+	"raftbank/internal/frontend/cli/exit"
 	"raftbank/internal/frontend/report"
 	"raftbank/internal/support/freeport"
 )
@@ -167,7 +168,7 @@ func TestServeMetrics(t *testing.T) {
 	wrong = errors.New("hears no leader")
 	get("/readyz", "hears no leader", 503)
 	get("/livez", "ok\n", 200)
-	if _, _, err := serveMetrics(strings.Trim(strings.TrimSuffix(url, "/metrics"), "htp:/"), newRegistry(), nil); asExit(err) == nil || asExit(err).code != exitUsage {
+	if _, _, err := serveMetrics(strings.Trim(strings.TrimSuffix(url, "/metrics"), "htp:/"), newRegistry(), nil); exit.From(err) == nil || exit.From(err).Code != exit.Usage {
 		t.Errorf("a port that is taken: %v", err)
 	}
 }

@@ -8,6 +8,8 @@ import (
 	"strings"
 
 	"raftbank/client"
+	"raftbank/internal/frontend/cli/exit"
+	"raftbank/internal/text/human"
 )
 
 // Bounds of short ids.
@@ -98,16 +100,16 @@ func (a *App) parseID(word string) (client.ID, error) {
 	}
 	end, short := endOfID(word)
 	if !short {
-		return id, usageError("%v", err)
+		return id, exit.Usagef("%v", err)
 	}
 	switch found := a.ids.find(end); len(found) {
 	case 0:
-		return id, usageError("%v. No recently shown id ends with %s", err, end)
+		return id, exit.Usagef("%v. No recently shown id ends with %s", err, end)
 	case 1:
 		return client.ParseID(found[0])
 	default:
-		return id, usageError("ambiguous id: %s end with %s", plural(len(found), "recently shown id"), end).
-			hint("type more of the id, for example %s", fmt.Sprint(found[0][10:]))
+		return id, exit.Usagef("ambiguous id: %s end with %s", human.Plural(len(found), "recently shown id"), end).
+			Hint("type more of the id, for example %s", fmt.Sprint(found[0][10:]))
 	}
 }
 

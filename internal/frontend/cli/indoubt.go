@@ -9,6 +9,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"raftbank/client"
+	"raftbank/internal/frontend/cli/output"
+	"raftbank/internal/text/human"
 )
 
 func newInDoubtCmd(a *App) *cobra.Command {
@@ -33,7 +35,7 @@ func newInDoubtCmd(a *App) *cobra.Command {
 
 func (a *App) inDoubtTable(w io.Writer, v client.InDoubt) {
 	confirmed := a.tellUnconfirmed(v)
-	if len(v.Transfers) == 0 && a.Format == FormatTable {
+	if len(v.Transfers) == 0 && a.Format == output.Table {
 		if v.Error == nil && confirmed {
 			_, _ = fmt.Fprintln(w, "  no transfers are in doubt")
 		}
@@ -67,7 +69,7 @@ func (a *App) tellUnconfirmed(v client.InDoubt) (confirmed bool) {
 			confirmed = false
 		}
 		if more := sh.Total - rows[sh.Shard]; more > 0 {
-			a.notef("%s: %s not listed", sh.Cluster, plural(more, "more transfer"))
+			a.notef("%s: %s not listed", sh.Cluster, human.Plural(more, "more transfer"))
 		}
 	}
 	return confirmed

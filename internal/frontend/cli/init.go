@@ -11,8 +11,11 @@ import (
 	"github.com/spf13/cobra"
 
 	"raftbank/client"
+	"raftbank/internal/frontend/cli/deploy"
+	"raftbank/internal/frontend/cli/exit"
 	"raftbank/internal/frontend/report"
 	"raftbank/internal/server/daemon"
+	"raftbank/internal/text/safetext"
 )
 
 // defaultDataDir is where servers keep their directories.
@@ -38,7 +41,7 @@ func newInitCmd(a *App) *cobra.Command {
 			"A bank that listens only on loopback needs no init: its first server creates the key, and clients need no token.",
 		func(context.Context, []string) error {
 			if cmd.Flags().Changed("clusters") && i.Clusters < 1 {
-				return usageError("--clusters must be at least 1, got %d", i.Clusters)
+				return exit.Usagef("--clusters must be at least 1, got %d", i.Clusters)
 			}
 			return a.runInit(i)
 		})
@@ -58,37 +61,37 @@ func (a *App) runInit(i initArgs) (err error) {
 	keyAlone := i.KeyFile != "" || i.DataDir != "" || i.LostKey
 	switch {
 	case len(i.Hosts) > 0 && keyAlone:
-		return usageError("--hosts creates a new directory and cannot be used with --key-file, --data-dir or --lost-key")
+		return exit.Usagef("--hosts creates a new directory and cannot be used with --key-file, --data-dir or --lost-key")
 	case len(i.Hosts) > 0:
-		if err := a.place(i.Hosts, i.Clusters); err != nil {
+		if a.Topology, err = deploy.Place(a.Topology, i.Hosts, i.Clusters); err != nil {
 			return err
 		}
 	case i.Clusters != 0:
-		return usageError("--clusters needs --hosts")
+		return exit.Usagef("--clusters needs --hosts")
 	}
 	if err := a.checkNewBank(); err != nil && !i.LostKey {
 		return err
 	}
 	var v report.Init
-	machines := len(i.Hosts) > 0 || !keyAlone && len(machinesOf(a.Topology)) > 1
+	machines := len(i.Hosts) > 0 || !keyAlone && len(deploy.Machines(a.Topology)) > 1
 	if !machines && i.Out != "" {
-		return usageError("--out applies only to a bank on several machines: name them with --hosts").hint("to put the key elsewhere, use --key-file FILE")
+		return exit.Usagef("--out applies only to a bank on several machines: name them with --hosts").Hint("to put the key elsewhere, use --key-file FILE")
 	}
 	i.Out = cmp.Or(i.Out, "raftbank-machines")
 	if machines {
-		v, err = a.makeMachines(i.Out)
+		v, err = deploy.Write(i.Out, a.Topology, a.Storage)
 	} else {
 		v, err = a.makeKey(i)
 	}
 	if err != nil {
 		return err
 	}
-	if a.Format.json() {
+	if a.Format.IsJSON() {
 		return a.print(&v)
 	}
 	var b strings.Builder
 	if v.Machines != nil {
-		a.machinesText(&b, &v, i.Out)
+		deploy.Instructions(&b, a.Topology, &v, i.Out)
 		firstSteps(&b, v.KeyFile, filepath.Join(i.Out, "bank.toml"), "admin.token")
 	} else {
 		a.keyText(&b, &v, i)
@@ -131,7 +134,7 @@ func (i initArgs) serverDir(id string) string {
 func (i initArgs) withFlags(line, config, dataDir string) string {
 	for _, f := range [][2]string{{"config", config}, {"data-dir", dataDir}, {"key-file", i.KeyFile}} {
 		if f[1] != "" {
-			line += " --" + f[0] + " " + shellWord(f[1])
+			line += " --" + f[0] + " " + safetext.ShellWord(f[1])
 		}
 	}
 	return line
@@ -144,7 +147,7 @@ func (a *App) keyText(b *strings.Builder, v *report.Init, i initArgs) {
 		what = "a new key for an existing bank"
 	}
 	fmt.Fprintf(b, "Created %s: %s, %s.\nKeep it secret: anyone who can read it has full control of this bank.\n", v.KeyFile, what, v.Bank)
-	if len(machinesOf(a.Topology)) > 1 {
+	if len(deploy.Machines(a.Topology)) > 1 {
 		b.WriteString("Every machine needs a copy of it.\n")
 	}
 	b.WriteString("\nThen start the servers, in any order:\n")
@@ -164,10 +167,10 @@ func (a *App) keyText(b *strings.Builder, v *report.Init, i initArgs) {
 // firstSteps says how to make the first token, and to use the bank with it. An empty file is where commands look for it.
 func firstSteps(b *strings.Builder, keyFile, config, token string) {
 	if keyFile != "" {
-		keyFile = " --key-file " + shellWord(keyFile)
+		keyFile = " --key-file " + safetext.ShellWord(keyFile)
 	}
 	if config != "" {
-		config = "RAFTBANK_CONFIG=" + shellWord(config) + " "
+		config = "RAFTBANK_CONFIG=" + safetext.ShellWord(config) + " "
 	}
 	fmt.Fprintf(b, "\nClients need a token. Create the first one on this machine:\n  umask 077\n"+
 		"  raftbank token create admin --rights accounts,operate%s > %s\n"+
@@ -175,17 +178,17 @@ func firstSteps(b *strings.Builder, keyFile, config, token string) {
 }
 
 // keyFailure says how to get a key file, if that is what err is about.
-func (a *App) keyFailure(err error, text string, i initArgs) *exitError {
+func (a *App) keyFailure(err error, text string, i initArgs) *exit.Error {
 	command := i.withFlags("raftbank init", a.ConfigPath, i.DataDir)
 	switch {
 	case daemon.NoKey(err):
-		return usageError("%s", text).hint("For a new bank, create it once for all servers: %s", command)
+		return exit.Usagef("%s", text).Hint("For a new bank, create it once for all servers: %s", command)
 	case daemon.KeyLost(err):
-		return usageError("%s", text).hint("No data was changed. If no copy is left anywhere, stop all servers of the bank and run: %s --lost-key", command)
+		return exit.Usagef("%s", text).Hint("No data was changed. If no copy is left anywhere, stop all servers of the bank and run: %s --lost-key", command)
 	case daemon.HasKey(err):
-		return usageError("%s", text).hint("Start the bank's servers with it, or create the key of another bank elsewhere with --key-file FILE")
+		return exit.Usagef("%s", text).Hint("Start the bank's servers with it, or create the key of another bank elsewhere with --key-file FILE")
 	case daemon.BadDirectory(err):
-		return usageError("%s", text)
+		return exit.Usagef("%s", text)
 	}
-	return failure(client.CodeInternal, "%s", text).hint("Nothing was created. Choose another location with --key-file FILE")
+	return exit.Errorf(client.CodeInternal, "%s", text).Hint("Nothing was created. Choose another location with --key-file FILE")
 }

@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"raftbank/internal/core/shard"
+	"raftbank/internal/frontend/cli/exit"
 )
 
 // A bank that was founded with a code that raftbank 0.2.0 did not know counts it in whole units.
@@ -23,7 +24,7 @@ func TestErrorsShortenLongInput(t *testing.T) {
 	for _, line := range []string{"LONG", "balance LONG", "balance @LONG", "balance 1 --at LONG", "balance 1 -o LONG", "balance 1 --LONG",
 		"transfer 1 2 LONG", "transfer 1 2 3 --id LONG", "account open a --currency LONG", "history 1 --cursor LONG", "history 1 --limit LONG",
 		"get-transfer LONG", "file-transfer LONG", "file-transfer " + newFile(t, "long.csv", "1,2,"+long[:4000])} {
-		if code, text := runLine(t, c, strings.ReplaceAll(line, "LONG", long)); code == exitOK || strings.Contains(text, long[:101]) {
+		if code, text := runLine(t, c, strings.ReplaceAll(line, "LONG", long)); code == exit.OK || strings.Contains(text, long[:101]) {
 			t.Errorf("%s: exit %d and %d bytes: %.300s", line, code, len(text), text)
 		}
 	}

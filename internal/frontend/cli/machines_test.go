@@ -12,6 +12,7 @@ import (
 
 	"raftbank/client"
 	"raftbank/internal/core/shard"
+	"raftbank/internal/frontend/cli/exit"
 	"raftbank/internal/support/config"
 )
 
@@ -29,7 +30,7 @@ func TestInitHosts(t *testing.T) {
 		"  ssh root@a.example systemctl enable --now raftbank@1 raftbank@4\n", "  ssh root@fd00::1 systemctl enable --now raftbank@2 raftbank@5\n",
 		"ports 9001 to 9006", "--key-file " + out + "/bank.key > admin.token\n",
 	} {
-		if runtime.GOOS != "windows" && (code != exitOK || !strings.Contains(text, want)) {
+		if runtime.GOOS != "windows" && (code != exit.OK || !strings.Contains(text, want)) {
 			t.Errorf("exit %d, no %q: %s%s", code, want, text, errs)
 		}
 	}
@@ -53,10 +54,10 @@ func TestInitHosts(t *testing.T) {
 	}
 	// A configuration that names several machines is as good.
 	code, text, errs = runFake(nil, "", nil, "init", "--config", filepath.Join(out, "bank.toml"), "--out", out+"-again", "-o", "json")
-	if code != exitOK || !strings.Contains(text, `{"host":"fd00::1","servers":[2,5]}`) {
+	if code != exit.OK || !strings.Contains(text, `{"host":"fd00::1","servers":[2,5]}`) {
 		t.Errorf("from a configuration: exit %d, %s%s", code, text, errs)
 	}
-	if code, _, errs = runFake(nil, "", nil, args...); code != exitUsage || !strings.Contains(errs, "already exists: nothing was created") {
+	if code, _, errs = runFake(nil, "", nil, args...); code != exit.Usage || !strings.Contains(errs, "already exists: nothing was created") {
 		t.Errorf("again: exit %d, %s", code, errs)
 	}
 	if now, err := os.ReadFile(filepath.Join(out, "bank.key")); err != nil || !bytes.Equal(now, key) {
@@ -85,7 +86,7 @@ func TestInitRefusesHosts(t *testing.T) {
 		"--hosts=a,b,c --config=no.toml ": "no.toml",
 	} {
 		code, _, errs := runFake(nil, "", nil, append([]string{"init", "--out", out}, strings.Fields(flags)...)...)
-		if code != exitUsage || !strings.Contains(errs, want) {
+		if code != exit.Usage || !strings.Contains(errs, want) {
 			t.Errorf("%s: exit %d, %s; want %q", flags, code, errs, want)
 		}
 	}
@@ -100,7 +101,7 @@ func TestInitNamesKey(t *testing.T) {
 	dir := filepath.Dir(file)
 	t.Chdir(t.TempDir())
 	for _, want := range []string{"--rights accounts,operate >", "--rights accounts,operate --key-file " + filepath.Join("raftbank-data", "bank.key")} {
-		if code, out, errs := runFake(nil, "", nil, "init", "--config", file); code != exitOK || !strings.Contains(out, want) {
+		if code, out, errs := runFake(nil, "", nil, "init", "--config", file); code != exit.OK || !strings.Contains(out, want) {
 			t.Errorf("exit %d, want %q: %s%s", code, want, out, errs)
 		}
 		if err := os.Rename(filepath.Join("raftbank-data", "bank.key"), filepath.Join(dir, "bank.key")); err != nil {
@@ -163,12 +164,12 @@ func TestStatusWaits(t *testing.T) {
 	alone := newFakeBank("")
 	alone.topology.Place("a.example")
 	for want, b := range map[string]bank{"may be stopped now: yes": &recovering{fakeBank: onMachines()}, "may be stopped now": alone} {
-		if code, out, errs := runFake(b, "", nil, "status", "--wait", "-o", "table"); code != exitOK || !strings.Contains(out, want) {
+		if code, out, errs := runFake(b, "", nil, "status", "--wait", "-o", "table"); code != exit.OK || !strings.Contains(out, want) {
 			t.Errorf("exit %d, want %q: %s%s", code, want, out, errs)
 		}
 	}
 	code, _, errs := runFake(newFakeBank("minority"), "", nil, "status", "--wait=300ms")
-	if code != exitUnavailable || !strings.Contains(errs, "waited for 300ms. Any one server may be stopped now: no, C1 has no leader") {
+	if code != exit.Unavailable || !strings.Contains(errs, "waited for 300ms. Any one server may be stopped now: no, C1 has no leader") {
 		t.Errorf("no time: exit %d, %s", code, errs)
 	}
 }

@@ -11,6 +11,8 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/prometheus/client_golang/prometheus/collectors"
 	"github.com/prometheus/client_golang/prometheus/promhttp"
+
+	"raftbank/internal/frontend/cli/exit"
 )
 
 const (
@@ -44,7 +46,7 @@ func metricsAddr(addr string, port int) string {
 func serveMetrics(addr string, r *prometheus.Registry, ready func() error) (url string, stop func(), err error) {
 	l, err := net.Listen("tcp", addr)
 	if err != nil {
-		return "", nil, usageError("--metrics %s: %v", addr, err).hint("give another address: --metrics HOST:PORT")
+		return "", nil, exit.Usagef("--metrics %s: %v", addr, err).Hint("give another address: --metrics HOST:PORT")
 	}
 	mux := http.NewServeMux()
 	mux.Handle("GET /metrics", metricsOf(r))

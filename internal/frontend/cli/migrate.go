@@ -8,9 +8,13 @@ import (
 	"slices"
 	"strings"
 
+	"raftbank/internal/frontend/cli/deploy"
+	"raftbank/internal/frontend/cli/exit"
 	"raftbank/internal/frontend/report"
 	"raftbank/internal/storage/legacy"
 	"raftbank/internal/storage/restore"
+	"raftbank/internal/text/human"
+	"raftbank/internal/text/safetext"
 )
 
 // refuseOldData returns an error if a server's data directory must be migrated first, or belongs to an
@@ -18,8 +22,8 @@ import (
 func (a *App) refuseOldData(dataDir string) error {
 	bank := filepath.Dir(filepath.Clean(dataDir))
 	if unfinished := restore.Unfinished(bank); unfinished != "" { // a server would found a new bank here
-		return usageError("a restore or migration into %s has not finished", bank).
-			hint("if it is no longer running, delete its unfinished output, %s, and run it again", unfinished)
+		return exit.Usagef("a restore or migration into %s has not finished", bank).
+			Hint("if it is no longer running, delete its unfinished output, %s, and run it again", unfinished)
 	}
 	if !legacy.Wrote(dataDir) {
 		return nil
@@ -27,12 +31,12 @@ func (a *App) refuseOldData(dataDir string) error {
 	if abs, err := filepath.Abs(bank); err == nil && strings.Trim(filepath.Base(bank), ".") == "" {
 		bank = abs
 	}
-	command := fmt.Sprintf("raftbank restore %s --to %s", shellWord(bank), shellWord(bank+"-migrated"))
+	command := fmt.Sprintf("raftbank restore %s --to %s", safetext.ShellWord(bank), safetext.ShellWord(bank+"-migrated"))
 	if a.ConfigPath != "" {
-		command += " --config " + shellWord(a.ConfigPath)
+		command += " --config " + safetext.ShellWord(a.ConfigPath)
 	}
-	return usageError("data directory %s was written by raftbank 0.1 and must be migrated. It is intact: keep it", dataDir).
-		hint("stop all servers, put their data directories in one place, and run: %s", command)
+	return exit.Usagef("data directory %s was written by raftbank 0.1 and must be migrated. It is intact: keep it", dataDir).
+		Hint("stop all servers, put their data directories in one place, and run: %s", command)
 }
 
 // migrate creates a bank from the data directories of raftbank 0.1. If some servers' directories are
@@ -44,7 +48,7 @@ func (a *App) migrate(ctx context.Context, paths []string, to, bank string) erro
 	a.noteDefaultAddresses()
 	// 0.1 had no tokens. Its key file looks like that of a protected bank of later releases, so only
 	// the format of the data may be taken as proof that the bank was open.
-	open := !slices.ContainsFunc(machinesOf(a.Topology), func(m machine) bool { return !m.local() })
+	open := !slices.ContainsFunc(deploy.Machines(a.Topology), func(m deploy.Machine) bool { return !m.Local() })
 	var rows uint64
 	confirm := func(old *legacy.Bank) error {
 		for _, c := range a.Topology.Clusters {
@@ -66,7 +70,7 @@ func (a *App) migrate(ctx context.Context, paths []string, to, bank string) erro
 		more: func(w io.Writer) {
 			_, _ = fmt.Fprintf(w, "\nThe migration is complete: every balance was recomputed from %s of history.\n"+
 				"The old directories are unchanged. Do not start servers on them again: the two banks would diverge.\n"+
-				"To keep using your commands as they are, move the old data aside and move %s into its place.\n", plural(int(rows), "row"), to)
+				"To keep using your commands as they are, move the old data aside and move %s into its place.\n", human.Plural(int(rows), "row"), to)
 		},
 	}, func() (restore.Restored, error) {
 		return restore.Migrate(ctx, restore.MigrateOptions{

@@ -5,6 +5,8 @@ import (
 	"strings"
 
 	"raftbank/client"
+	"raftbank/internal/frontend/cli/exit"
+	"raftbank/internal/text/human"
 )
 
 // The bank counts in the smallest unit of a currency. People write 12.50: so do the command line, tables and CSV. JSON has the smallest unit.
@@ -23,7 +25,7 @@ func (a *App) decimals(amount string, code client.Currency) string {
 
 // money is decimals with the currency's name.
 func (a *App) money(amount string, code client.Currency) string {
-	return strings.TrimSpace(thousands(a.decimals(amount, code)) + " " + string(code))
+	return strings.TrimSpace(human.Thousands(a.decimals(amount, code)) + " " + string(code))
 }
 
 // parseMoney reads an amount as people write it. Errors: usage; those of client.DecimalPlaces.
@@ -36,19 +38,19 @@ func (a *App) parseMoney(text string, code client.Currency) (client.Amount, erro
 	switch {
 	case strings.ContainsAny(text, ",' ") && strings.Trim(text, "0123456789.,' ") == "" || strings.Count(text, ".") > 1:
 		if n == 0 {
-			return client.Amount{}, usageError("invalid amount %q: use digits only, with no thousands separator; %s has no decimal places", text, orBank(code))
+			return client.Amount{}, exit.Usagef("invalid amount %q: use digits only, with no thousands separator; %s has no decimal places", text, orBank(code))
 		}
-		return client.Amount{}, usageError("invalid amount %q: use a decimal point and no thousands separator, as in %s", text, "1200."+strings.Repeat("0", n))
+		return client.Amount{}, exit.Usagef("invalid amount %q: use a decimal point and no thousands separator, as in %s", text, "1200."+strings.Repeat("0", n))
 	case point && n == 0:
-		return client.Amount{}, usageError("invalid amount %q: %s has no decimal places", text, orBank(code))
+		return client.Amount{}, exit.Usagef("invalid amount %q: %s has no decimal places", text, orBank(code))
 	case point && (len(cents) == 0 || len(cents) > n):
-		return client.Amount{}, usageError("invalid amount %q: %s has %d decimal places", text, code, n)
+		return client.Amount{}, exit.Usagef("invalid amount %q: %s has %d decimal places", text, code, n)
 	case whole == "" || strings.Trim(whole+cents, "0123456789") != "":
-		return client.Amount{}, usageError("invalid amount %q: must be a positive number, such as %s", text, a.decimals("1250", code))
+		return client.Amount{}, exit.Usagef("invalid amount %q: must be a positive number, such as %s", text, a.decimals("1250", code))
 	}
 	amount, err := client.ParseAmount(whole + cents + strings.Repeat("0", n-len(cents)))
 	if err != nil {
-		return amount, usageError("invalid amount %q: %v", text, err)
+		return amount, exit.Usagef("invalid amount %q: %v", text, err)
 	}
 	return amount, nil
 }

@@ -13,7 +13,7 @@ func TestNeedrestartSkipsEveryUnit(t *testing.T) {
 		t.Fatal(err)
 	}
 	rule := regexp.MustCompile(`\{qr\((.*)\)\} = 0;`).FindSubmatch(conf)
-	units, err := os.ReadDir("systemd")
+	units, err := os.ReadDir("deploy/systemd")
 	if rule == nil || err != nil || len(units) == 0 {
 		t.Fatalf("rule %q, units %v: %v", rule, units, err)
 	}

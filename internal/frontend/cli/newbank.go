@@ -1,6 +1,10 @@
 package cli
 
-import "os"
+import (
+	"os"
+
+	"raftbank/internal/frontend/cli/exit"
+)
 
 // checkNewBank refuses a configuration that a new bank must not be created with. It is not applied
 // to existing banks, which keep the currency that they were created with.
@@ -9,8 +13,8 @@ func (a *App) checkNewBank() error {
 	if code == "" || a.isConfiguredCurrency(code) {
 		return nil
 	}
-	return usageError("%s: unknown currency %q; the currency cannot be changed after the bank is created", a.ConfigPath, code).
-		hint("use an ISO 4217 code such as EUR, or define your own currency with a line such as %s = 2 under [decimals]", code)
+	return exit.Usagef("%s: unknown currency %q; the currency cannot be changed after the bank is created", a.ConfigPath, code).
+		Hint("use an ISO 4217 code such as EUR, or define your own currency with a line such as %s = 2 under [decimals]", code)
 }
 
 // isEmptyDir reports whether a directory is missing or has no entries.

@@ -7,7 +7,10 @@ import (
 	"strings"
 
 	"raftbank/client"
+	"raftbank/internal/frontend/cli/exit"
+	"raftbank/internal/frontend/cli/output"
 	"raftbank/internal/frontend/report"
+	"raftbank/internal/text/human"
 )
 
 // transferOf turns a result into what is printed.
@@ -34,7 +37,7 @@ func transferOf(r client.Result) report.Transfer {
 		t.Error = &client.Error{Code: client.CodeRefused, Message: t.Detail, ID: t.ID, Detail: r.ReasonIn(client.Account.String, client.Amount.String)}
 		return t
 	}
-	t.Error = asExit(r.Err()).err
+	t.Error = exit.From(r.Err()).Err
 	if r.Outcome == client.Unknown && !r.Unfit() {
 		t.Error.Message, t.Error.Hint = "outcome unknown: the transfer may or may not have been applied", "to find out, run: raftbank resolve "+t.ID
 	}
@@ -43,20 +46,20 @@ func transferOf(r client.Result) report.Transfer {
 
 // printTransfer writes one outcome and returns the error that goes with it.
 func (a *App) printTransfer(t report.Transfer) error {
-	var end *exitError
+	var end *exit.Error
 	if t.Error != nil {
 		a.advise(t.Error)
-		end = withError(t.Error)
-		if a.interrupted() && end.code != exitRefused { // its outcome is told as far as it is known
-			end.code = exitInterrupted
+		end = exit.Wrap(t.Error)
+		if a.interrupted() && end.Code != exit.Refused { // its outcome is told as far as it is known
+			end.Code = exit.Interrupted
 		}
 	}
 	switch {
-	case a.Format.json():
+	case a.Format.IsJSON():
 		if err := a.print(&t); err != nil { // the exit code says what became of the money, all the same
 			a.tellf("%v. Transfer %s: %s", err, t.ID, t.Outcome)
 		}
-	case a.Format != FormatTable:
+	case a.Format != output.Table:
 		var rows [][]string
 		for _, p := range payments(&t) {
 			rows = append(rows, []string{t.ID, p.From, p.To, a.decimals(p.Amount, client.Currency(p.Currency)), string(t.Kind), string(t.Outcome), string(t.Reason), fmt.Sprint(t.LatencyUs), t.SentID})
@@ -71,14 +74,14 @@ func (a *App) printTransfer(t report.Transfer) error {
 	if end == nil {
 		return nil
 	}
-	end.printed = a.Format.json() || a.Format == FormatTable && t.Outcome == client.Aborted
+	end.Printed = a.Format.IsJSON() || a.Format == output.Table && t.Outcome == client.Aborted
 	return end
 }
 
 // outcomeText tells people a transfer's outcome: who voted, how it ended, and why.
 func (a *App) outcomeText(w io.Writer, t report.Transfer) {
 	if t.Outcome == client.Committed && t.AlreadyNs != 0 {
-		_, _ = fmt.Fprintf(w, "  already %s at %s, this request moved no money\n", a.tint("COMMITTED"), a.clockText(t.AlreadyNs))
+		_, _ = fmt.Fprintf(w, "  already %s at %s, this request moved no money\n", a.style().Color("COMMITTED"), a.clockText(t.AlreadyNs))
 		if t.SentID != "" {
 			_, _ = fmt.Fprintf(w, "  id %s\n", t.SentID)
 		}
@@ -91,7 +94,7 @@ func (a *App) outcomeText(w io.Writer, t report.Transfer) {
 	if short := a.ids.note(id); a.width() < 100 {
 		id = short
 	}
-	a.paymentLines(w, &t, headline{verdict: strings.ToUpper(string(t.Outcome)), right: cmp.Or(t.SentID, id) + "  " + ms(float64(t.LatencyUs))})
+	a.paymentLines(w, &t, headline{verdict: strings.ToUpper(string(t.Outcome)), right: cmp.Or(t.SentID, id) + "  " + human.Millis(float64(t.LatencyUs))})
 	switch {
 	case t.Outcome == client.Aborted:
 		_, _ = fmt.Fprintf(w, "  %s. Nothing moved\n", t.Detail)
@@ -99,9 +102,6 @@ func (a *App) outcomeText(w io.Writer, t report.Transfer) {
 		_, _ = fmt.Fprintf(w, "  %s\n", t.Detail)
 	}
 }
-
-// transferText tells a transfer in a few words.
-func transferText(from, to, amount string) string { return from + " -> " + to + ": " + amount }
 
 // votes words the steps that are votes. The reason for a NO follows with the outcome.
 var votes = map[client.StepKind]string{client.StepVotedYes: "voted YES", client.StepVotedNo: "voted NO"}
@@ -120,7 +120,7 @@ func votesText(steps []report.Step) string {
 			text = s.Actor
 		}
 		last = vote
-		parts = append(parts, text+" after "+ms(float64(s.AtUs)))
+		parts = append(parts, text+" after "+human.Millis(float64(s.AtUs)))
 	}
 	return strings.Join(parts, ", ")
 }

@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"raftbank/client"
+	"raftbank/internal/frontend/cli/output"
 )
 
 // TestCommandsShowTheUsersID also checks that each answer fits a terminal of 80 columns.
@@ -31,7 +32,7 @@ func TestCommandsShowTheUsersID(t *testing.T) {
 			t.Errorf("%s: want %q:\n%s%s", x.line, x.want, out, errs)
 		}
 		for line := range strings.Lines(out) {
-			if !strings.Contains(x.line, "-o ") && textWidth(strings.TrimSuffix(line, "\n")) > usualWidth {
+			if !strings.Contains(x.line, "-o ") && output.TextWidth(strings.TrimSuffix(line, "\n")) > output.DefaultWidth {
 				t.Errorf("%s: a line is wider than the terminal:\n%s", x.line, out)
 			}
 		}

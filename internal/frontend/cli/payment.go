@@ -14,7 +14,11 @@ import (
 	"raftbank/client"
 	"raftbank/internal/client/clienthook"
 	"raftbank/internal/core/shard"
+	"raftbank/internal/frontend/cli/exit"
+	"raftbank/internal/frontend/cli/output"
 	"raftbank/internal/frontend/report"
+	"raftbank/internal/text/human"
+	"raftbank/internal/text/safetext"
 )
 
 // simple reports whether a transfer is one between founding accounts, in a currency of whole numbers: nobody is asked before it is sent.
@@ -57,7 +61,7 @@ func (a *App) namedID(kind, word string, n *client.Note) (client.ID, error) {
 // knownID reads the id of a transfer or hold that was sent before. The end of one that was just shown needs no dots.
 func (a *App) knownID(kind, word string) (client.ID, error) {
 	if word == "" {
-		return client.ID{}, usageError("the id is empty")
+		return client.ID{}, exit.Usagef("the id is empty")
 	}
 	if end, short := endOfID(word); short && strings.Trim(end, "0123456789") != "" && len(a.ids.find(end)) > 0 { // a number is rather the user's own id
 		return a.parseID(word)
@@ -149,9 +153,9 @@ func unsent(err error, id, look string) error {
 	if id == "" || !errors.Is(err, client.ErrUnavailable) {
 		return err
 	}
-	e := asExit(err)
-	e.err.Message = attemptNotApplied(e.err)
-	return e.hint("if you used this id before, check its outcome: raftbank %s %s", look, shellWord(id))
+	e := exit.From(err)
+	e.Err.Message = attemptNotApplied(e.Err)
+	return e.Hint("if you used this id before, check its outcome: raftbank %s %s", look, safetext.ShellWord(id))
 }
 
 // attemptNotApplied words an error for a user who gave the id: an earlier attempt may have been applied.
@@ -231,12 +235,12 @@ func (a *App) paymentLines(w io.Writer, t *report.Transfer, h headline) {
 	var parts []string
 	for _, p := range payments(t) {
 		if p.From != "" { // a tombstone knows no more than the id
-			parts = append(parts, transferText(p.From, p.To, a.money(p.Amount, client.Currency(p.Currency))))
+			parts = append(parts, human.Transfer(p.From, p.To, a.money(p.Amount, client.Currency(p.Currency))))
 		}
 	}
-	fits := func(left string) bool { return textWidth(left)+2+textWidth(right) <= a.width() }
+	fits := func(left string) bool { return output.TextWidth(left)+2+output.TextWidth(right) <= a.width() }
 	if line := strings.TrimRight(verdict+"  "+strings.Join(parts, ", "), " ") + suffix; fits(line) || len(parts) == 0 {
-		a.spread(w, line, right)
+		a.style().Spread(w, line, right)
 		return
 	}
 	parts[len(parts)-1] += suffix
@@ -244,7 +248,7 @@ func (a *App) paymentLines(w io.Writer, t *report.Transfer, h headline) {
 	if first := verdict + "  " + parts[0]; fits(first) {
 		indent, verdict, parts = strings.Repeat(" ", len(verdict)+2), first, parts[1:]
 	}
-	a.spread(w, verdict, right)
+	a.style().Spread(w, verdict, right)
 	for _, part := range parts {
 		_, _ = fmt.Fprintln(w, indent+part)
 	}

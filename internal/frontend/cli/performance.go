@@ -18,8 +18,11 @@ import (
 	"github.com/spf13/cobra"
 
 	"raftbank/client"
+	"raftbank/internal/frontend/cli/exit"
+	"raftbank/internal/frontend/cli/output"
 	"raftbank/internal/frontend/report"
 	"raftbank/internal/network/keys"
+	"raftbank/internal/text/human"
 )
 
 // performanceWait bounds the wait for a client server on this machine.
@@ -37,11 +40,11 @@ func newPerformanceCmd(a *App) *cobra.Command {
 		func(ctx context.Context, args []string) error {
 			switch reset := len(args) > 0; {
 			case reset && !strings.EqualFold(args[0], "reset"):
-				return usageError("performance: unexpected argument %q; the only valid argument is reset", args[0])
+				return exit.Usagef("performance: unexpected argument %q; the only valid argument is reset", args[0])
 			case a.Recorder != nil && addr == "":
 				return a.sessionPerformance(reset)
 			case reset:
-				return usageError("measurements can be reset only from the client server's own shell").hint("in that shell, run: Performance reset")
+				return exit.Usagef("measurements can be reset only from the client server's own shell").Hint("in that shell, run: Performance reset")
 			}
 			return a.runPerformance(ctx, addr)
 		})
@@ -76,17 +79,17 @@ func (a *App) runPerformance(ctx context.Context, addr string) error {
 		return a.answer(&v, &v.Error, nil, func(w io.Writer) { a.performanceTables(w, v.Clients) })
 	}
 	if errors.Is(last, client.ErrUnauthorised) {
-		return a.answer(&v, &v.Error, failure(client.CodeUnauthorised, "%v", last), nil)
+		return a.answer(&v, &v.Error, exit.Errorf(client.CodeUnauthorised, "%v", last), nil)
 	}
 	if untrusted := (*tls.CertificateVerificationError)(nil); errors.As(last, &untrusted) {
-		e := failure(client.CodeUnavailable, "the client server has neither this bank's key nor a trusted certificate: %v", untrusted.Err)
-		return a.answer(&v, &v.Error, e.hint("give a name from its certificate with --client HOST:PORT; for a private certificate authority, set SSL_CERT_FILE"), nil)
+		e := exit.Errorf(client.CodeUnavailable, "the client server has neither this bank's key nor a trusted certificate: %v", untrusted.Err)
+		return a.answer(&v, &v.Error, e.Hint("give a name from its certificate with --client HOST:PORT; for a private certificate authority, set SSL_CERT_FILE"), nil)
 	}
 	for errors.Unwrap(last) != nil { // the rest of the text repeats what was asked
 		last = errors.Unwrap(last)
 	}
-	return a.answer(&v, &v.Error, failure(client.CodeUnavailable, "no client server answers (%s): %v", strings.Join(addrs, ", "), last).
-		hint("start one: raftbank client"), nil)
+	return a.answer(&v, &v.Error, exit.Errorf(client.CodeUnavailable, "no client server answers (%s): %v", strings.Join(addrs, ", "), last).
+		Hint("start one: raftbank client"), nil)
 }
 
 func localAddr(port int) string { return net.JoinHostPort("127.0.0.1", fmt.Sprint(port)) }
@@ -199,7 +202,7 @@ func (a *App) performanceTables(w io.Writer, clients []report.Performance) {
 				shown = append(shown, peopleRow(word, k))
 			}
 		}
-		if a.Format != FormatTable {
+		if a.Format != output.Table {
 			continue
 		}
 		if len(clients) > 1 || p.Client != "session" {
@@ -207,12 +210,12 @@ func (a *App) performanceTables(w io.Writer, clients []report.Performance) {
 		}
 		a.grid(w, "kind #committed #refused #no_answer >mean >p50 >p95 >p99 >max", "mean max", shown)
 		answered := p.Total.Committed + sum(p.Total.Aborted)
-		_, _ = fmt.Fprintf(w, "  %s answered in %s (closed loop)\n", count(answered), roughly(time.Duration(p.BusyMs)*time.Millisecond))
+		_, _ = fmt.Fprintf(w, "  %s answered in %s (closed loop)\n", human.Count(answered), human.Duration(time.Duration(p.BusyMs)*time.Millisecond))
 		if len(p.Total.Aborted) > 0 {
 			_, _ = fmt.Fprintf(w, "  refused: %s\n", reasonsText(p.Total.Aborted))
 		}
 	}
-	if a.Format != FormatTable {
+	if a.Format != output.Table {
 		a.grid(w, "client loop #tps "+kindColumns, "", rows)
 	}
 }
@@ -224,7 +227,7 @@ func peopleRow(word string, k report.KindPerformance) []string {
 		silent = fmt.Sprint(n)
 	}
 	row := []string{word, fmt.Sprint(k.Committed), fmt.Sprint(sum(k.Aborted)), silent}
-	return append(row, latencyCells(l, ms, l.P50, l.P95, l.P99, l.Max)...)
+	return append(row, latencyCells(l, human.Millis, l.P50, l.P95, l.P99, l.Max)...)
 }
 
 // reasonsText lists why transfers aborted, the most frequent reason first.
@@ -236,7 +239,7 @@ func reasonsText(aborted map[string]int) string {
 		return strings.Compare(x, y)
 	})
 	for i, r := range reasons {
-		reasons[i] = count(aborted[r]) + " " + spaced(r)
+		reasons[i] = human.Count(aborted[r]) + " " + human.Words(r)
 	}
 	return strings.Join(reasons, ", ")
 }

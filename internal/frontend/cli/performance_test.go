@@ -11,6 +11,7 @@ import (
 
 	"raftbank/client"
 	"raftbank/internal/client/clienthook"
+	"raftbank/internal/frontend/cli/exit"
 	"raftbank/internal/frontend/report"
 )
 
@@ -43,7 +44,7 @@ func TestPerformanceAsksAClientServer(t *testing.T) {
   1,000 answered in 310 ms (closed loop)
   refused: 50 insufficient funds, 1 timed out
 `
-	if code != exitOK || out != table {
+	if code != exit.OK || out != table {
 		t.Errorf("exit %d\n%s%swant\n%s", code, out, errs, table)
 	}
 
@@ -52,13 +53,13 @@ func TestPerformanceAsksAClientServer(t *testing.T) {
 		"127.0.0.1:9000\tclosed\t2100.0\tintra\t668\t32\t0\t0\t1400\t1200\t3000\t5100\t7000\t9000\n" +
 		"127.0.0.1:9000\tclosed\t1100.0\tcross\t281\t19\t0\t2\t2300\t2000\t4400\t7900\t9000\t12000\n" +
 		"127.0.0.1:9000\tclosed\t3200.0\ttotal\t949\t51\t0\t2\t1400\t1200\t3000\t5100\t7000\t9000\n"
-	if code != exitOK || out != plain {
+	if code != exit.OK || out != plain {
 		t.Errorf("exit %d\n%swant\n%s", code, out, plain)
 	}
 
 	code, out, _ = runFake(nil, "", nil, "performance", "--client", addr, "-o", "json")
 	var v report.Performances
-	if err := json.Unmarshal([]byte(out), &v); err != nil || code != exitOK {
+	if err := json.Unmarshal([]byte(out), &v); err != nil || code != exit.OK {
 		t.Fatalf("exit %d, %v: %s", code, err, out)
 	}
 	if len(v.Clients) != 1 || v.Clients[0].Total.Committed != 949 {
@@ -70,13 +71,13 @@ func TestPerformanceWithoutAClientServer(t *testing.T) {
 	server := httptest.NewServer(http.NotFoundHandler())
 	addr := strings.TrimPrefix(server.URL, "http://")
 	code, _, errs := runFake(nil, "", nil, "performance", "--client", addr)
-	if code != exitUnavailable || !strings.Contains(errs, "404 Not Found: check that it is a raftbank client server") {
+	if code != exit.Unavailable || !strings.Contains(errs, "404 Not Found: check that it is a raftbank client server") {
 		t.Errorf("another server: exit %d, %s", code, errs)
 	}
 	server.Close()
 	code, out, _ := runFake(nil, "", nil, "performance", "--client", addr, "-o", "json")
 	var v report.Performances
-	if err := json.Unmarshal([]byte(out), &v); err != nil || code != exitUnavailable || v.Error == nil || v.Clients == nil {
+	if err := json.Unmarshal([]byte(out), &v); err != nil || code != exit.Unavailable || v.Error == nil || v.Clients == nil {
 		t.Errorf("no server: exit %d, %v: %s", code, err, out)
 	}
 }
@@ -89,7 +90,7 @@ func TestStatusWatchUntilInterrupted(t *testing.T) {
 	a := NewApp(strings.NewReader(""), &out, &bytes.Buffer{})
 	a.Getenv = func(string) string { return "" }
 	a.connect = func(clienthook.Hook, client.Options) (bank, error) { return &endingBank{fakeBank: b, end: cancel}, nil }
-	if code := a.main(ctx, []string{"status", "--watch", "-o", "jsonl"}); code != exitOK {
+	if code := a.main(ctx, []string{"status", "--watch", "-o", "jsonl"}); code != exit.OK {
 		t.Errorf("exit %d", code)
 	}
 	if n := strings.Count(out.String(), "\n"); n != 1 {

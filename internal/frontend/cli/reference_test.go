@@ -10,6 +10,8 @@ import (
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
+
+	"raftbank/internal/text/wrap"
 )
 
 const (
@@ -60,15 +62,15 @@ func commandReference(root *cobra.Command) string {
 // writeCommand renders a command and its subcommands.
 func writeCommand(b *strings.Builder, cmd *cobra.Command) {
 	fmt.Fprintf(b, "\n### %s\n\n```text\n%s\n```\n\n", cmd.CommandPath(), strings.Join(usageLines(cmd), "\n"))
-	var last textBlock
-	for _, block := range blocksOf(description(cmd)) {
-		if block.verbatim != last.verbatim && block.text != "" && last.text != "" {
+	var last wrap.Block
+	for _, block := range wrap.Blocks(description(cmd)) {
+		if block.Verbatim != last.Verbatim && block.Body != "" && last.Body != "" {
 			b.WriteString("\n") // Markdown wants a blank line around indented code
 		}
-		if last = block; block.verbatim {
-			b.WriteString("    " + block.text + "\n")
+		if last = block; block.Verbatim {
+			b.WriteString("    " + block.Body + "\n")
 		} else {
-			b.WriteString(wrapText(markdown(block.text), 120))
+			b.WriteString(wrap.Text(markdown(block.Body), 120))
 		}
 	}
 	if len(cmd.Aliases) > 0 {
@@ -95,7 +97,7 @@ func writeFlagTable(b *strings.Builder, flags *pflag.FlagSet) {
 			b.WriteString("\n| Flag | Meaning |\n|---|---|\n")
 		}
 		cell := strings.NewReplacer("|", `\|`, "\n", " ").Replace
-		fmt.Fprintf(b, "| `%s` | %s |\n", cell(strings.TrimSpace(r.term)), cell(markdown(r.text)))
+		fmt.Fprintf(b, "| `%s` | %s |\n", cell(strings.TrimSpace(r.Term)), cell(markdown(r.Text)))
 	}
 }
 

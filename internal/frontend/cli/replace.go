@@ -16,7 +16,11 @@ import (
 	"raftbank/client"
 	"raftbank/internal/client/clienthook"
 	"raftbank/internal/core/shard"
+	"raftbank/internal/frontend/cli/deploy"
+	"raftbank/internal/frontend/cli/exit"
+	"raftbank/internal/frontend/cli/output"
 	"raftbank/internal/frontend/report"
+	"raftbank/internal/text/human"
 )
 
 const (
@@ -76,16 +80,16 @@ func (a *App) runReplace(ctx context.Context, r replaceArgs) error {
 			return err
 		}
 		all = append(all, reply)
-		if !a.Format.json() {
+		if !a.Format.IsJSON() {
 			_, _ = fmt.Fprintf(a.Out, "server %d: %s\n", n, a.replacedText(reply))
 		}
 	}
 	switch {
-	case r.Host == "" && a.Format.json():
+	case r.Host == "" && a.Format.IsJSON():
 		return a.print(&all[0])
 	case r.Host == "":
 		return nil
-	case a.Format.json():
+	case a.Format.IsJSON():
 		return a.print(&report.Replaced{Host: r.Host, Servers: all})
 	}
 	v, err := c.Status(ctx)
@@ -98,23 +102,23 @@ func (a *App) runReplace(ctx context.Context, r replaceArgs) error {
 // servers lists the servers that are to be replaced.
 func (r replaceArgs) servers(t *shard.Topology) ([]int, error) {
 	if (r.Server == "") == (r.Host == "") {
-		return nil, usageError("specify either a server number or --host NAME").hint("for example: raftbank replace 3")
+		return nil, exit.Usagef("specify either a server number or --host NAME").Hint("for example: raftbank replace 3")
 	}
 	if r.Host == "" {
 		n, err := strconv.ParseUint(r.Server, 10, 32)
 		if err != nil || n == 0 {
-			return nil, usageError("invalid server number %q", r.Server).hint("for example: raftbank replace 3")
+			return nil, exit.Usagef("invalid server number %q", r.Server).Hint("for example: raftbank replace 3")
 		}
 		return []int{int(n)}, nil
 	}
 	var hosts []string
-	for _, m := range machinesOf(t) {
-		if m.host == strings.ToLower(strings.Trim(r.Host, "[]")) {
-			return m.servers, nil
+	for _, m := range deploy.Machines(t) {
+		if m.Host == strings.ToLower(strings.Trim(r.Host, "[]")) {
+			return m.Servers, nil
 		}
-		hosts = append(hosts, m.host)
+		hosts = append(hosts, m.Host)
 	}
-	return nil, usageError("unknown machine %s: the configuration lists %s", r.Host, listed(hosts))
+	return nil, exit.Usagef("unknown machine %s: the configuration lists %s", r.Host, human.List(hosts))
 }
 
 // replaceServer takes one step after the other, and tells of each, until the server takes part. One of a machine may never have been lost.
@@ -135,7 +139,7 @@ func (a *App) replaceServer(ctx context.Context, c bank, n int, args replaceArgs
 		case args.Host != "" && e != nil && e.Code == client.CodeRefused && takesPart(ctx, c, n):
 			return client.ReplaceReply{Server: n, Phase: client.ReplacePromoted, Percent: 100}, nil
 		case err != nil:
-			return r, asExit(err)
+			return r, exit.From(err)
 		case r.Phase == client.ReplacePromoted:
 			return r, nil
 		case asked <= replaceQuietly && (r.Phase == client.ReplaceWaiting || r.Phase == client.ReplaceLearner && r.Percent == 100):
@@ -158,10 +162,10 @@ func (a *App) replaceServer(ctx context.Context, c bank, n int, args replaceArgs
 				if args.Host != "" {
 					what = "--host " + args.Host
 				}
-				return r, failure(client.CodeUnavailable, "the replacement timed out; last status: %s", cmp.Or(last, "waiting for server "+strconv.Itoa(n))).
-					hint("to resume, run: raftbank replace %s", what)
+				return r, exit.Errorf(client.CodeUnavailable, "the replacement timed out; last status: %s", cmp.Or(last, "waiting for server "+strconv.Itoa(n))).
+					Hint("to resume, run: raftbank replace %s", what)
 			}
-			return r, asExit(ctx.Err())
+			return r, exit.From(ctx.Err())
 		case <-ticker.C:
 		}
 	}
@@ -179,8 +183,8 @@ func tooOld(ctx context.Context, c bank, n int) error {
 	if !s.Up || s.MaxLevel >= level {
 		return nil
 	}
-	return failure(client.CodeRefused, "server %d runs raftbank %s, which cannot read the format that this bank has used since its last upgrade", n, s.Version).
-		hint("start the newer raftbank on the same data directory, then run: raftbank replace %d", n)
+	return exit.Errorf(client.CodeRefused, "server %d runs raftbank %s, which cannot read the format that this bank has used since its last upgrade", n, s.Version).
+		Hint("start the newer raftbank on the same data directory, then run: raftbank replace %d", n)
 }
 
 // stateOf returns what a server says of itself, if it answers, and the level that its cluster uses.
@@ -202,7 +206,7 @@ func stateOf(ctx context.Context, c bank, n int) (s client.ServerStatus, level u
 // replacedText is the result line of a replacement. Plain and CSV output keep the words of version
 // 0.2.0, which scripts may match.
 func (a *App) replacedText(r client.ReplaceReply) string {
-	if a.Format != FormatTable && r.Phase == client.ReplacePromoted {
+	if a.Format != output.Table && r.Phase == client.ReplacePromoted {
 		return "it takes part"
 	}
 	return phaseText(r)

@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"raftbank/client"
+	"raftbank/internal/frontend/cli/exit"
 	"raftbank/internal/support/config"
 )
 
@@ -16,7 +17,7 @@ func TestReplace(t *testing.T) {
 	b := newFakeBank("")
 	b.replaced = -replaceQuietly // it waits for a while
 	code, out, errs := runFake(b, "", nil, "replace", "3")
-	if code != exitOK || out != "server 3: it takes part\n" {
+	if code != exit.OK || out != "server 3: it takes part\n" {
 		t.Errorf("exit %d, %q", code, out)
 	}
 	for _, want := range []string{"to be started with an empty data directory", "removed", "receiving a checkpoint, 60%", "learner, 80% of the log"} {
@@ -24,7 +25,7 @@ func TestReplace(t *testing.T) {
 			t.Errorf("progress lacks %q: %s", want, errs)
 		}
 	}
-	if code, out, _ = runFake(b, "", nil, "replace", "3", "-o", "json"); code != exitOK || !strings.Contains(out, `"phase":"promoted"`) {
+	if code, out, _ = runFake(b, "", nil, "replace", "3", "-o", "json"); code != exit.OK || !strings.Contains(out, `"phase":"promoted"`) {
 		t.Errorf("json: exit %d, %q", code, out)
 	}
 	if _, out, _ = runFake(newFakeBank(""), "", nil, "replace", "3", "-o", "table"); out != "server 3: voting member\n" {
@@ -33,14 +34,14 @@ func TestReplace(t *testing.T) {
 	if len(b.attempts) != 2 {
 		t.Errorf("two commands, and %d attempts: each draws a number, and keeps it", len(b.attempts))
 	}
-	if code, _, errs = runFake(b, "", nil, "replace", "9"); code != exitRefused || !strings.Contains(errs, "nothing to replace") || strings.Contains(errs, "waiting") {
+	if code, _, errs = runFake(b, "", nil, "replace", "9"); code != exit.Refused || !strings.Contains(errs, "nothing to replace") || strings.Contains(errs, "waiting") {
 		t.Errorf("a refusal: exit %d, %q", code, errs)
 	}
-	if code, _, errs = runFake(b, "", nil, "replace", "x"); code != exitUsage {
+	if code, _, errs = runFake(b, "", nil, "replace", "x"); code != exit.Usage {
 		t.Errorf("no number: exit %d, %q", code, errs)
 	}
 	b.replaced = 0
-	if code, _, errs = runFake(b, "", nil, "replace", "3", "--timeout", "1ms"); code != exitUnavailable || !strings.Contains(errs, "raftbank replace 3") {
+	if code, _, errs = runFake(b, "", nil, "replace", "3", "--timeout", "1ms"); code != exit.Unavailable || !strings.Contains(errs, "raftbank replace 3") {
 		t.Errorf("no time: exit %d, %q", code, errs)
 	}
 }
@@ -57,10 +58,10 @@ func (b upgraded) Status(ctx context.Context) (client.Status, error) {
 // TestReplaceTooOld: a program of version 0.1 fetches for ever what it cannot read.
 func TestReplaceTooOld(t *testing.T) {
 	code, _, errs := runFake(upgraded{newFakeBank("upgrade")}, "", nil, "replace", "3")
-	if code != exitRefused || !strings.Contains(errs, "server 3 runs raftbank 0.1.0, which cannot read") {
+	if code != exit.Refused || !strings.Contains(errs, "server 3 runs raftbank 0.1.0, which cannot read") {
 		t.Errorf("exit %d, %s", code, errs)
 	}
-	if code, _, errs = runFake(newFakeBank("upgrade"), "", nil, "replace", "3"); code != exitOK {
+	if code, _, errs = runFake(newFakeBank("upgrade"), "", nil, "replace", "3"); code != exit.OK {
 		t.Errorf("before upgrade finish: exit %d, %s", code, errs)
 	}
 }
@@ -74,11 +75,11 @@ func TestReplaceHost(t *testing.T) {
 	}
 	code, out, errs := runFake(b, "", nil, "replace", "--host", "C.example", "--config", file)
 	want := "server 3: it takes part\nserver 6: it takes part\nserver 9: it takes part\nAny one machine may be stopped now: yes\n"
-	if code != exitOK || out != want || !strings.Contains(errs, "server 3: receiving a checkpoint, 60%") {
+	if code != exit.OK || out != want || !strings.Contains(errs, "server 3: receiving a checkpoint, 60%") {
 		t.Errorf("exit %d, %s%s", code, out, errs)
 	}
 	code, out, errs = runFake(b, "", nil, "replace", "--host", "c.example", "--config", file, "-o", "json")
-	if code != exitOK || strings.Count(out, `"phase":"promoted"`) != 3 {
+	if code != exit.OK || strings.Count(out, `"phase":"promoted"`) != 3 {
 		t.Errorf("json: exit %d, %s%s", code, out, errs)
 	}
 	for line, want := range map[string]string{
@@ -87,12 +88,12 @@ func TestReplaceHost(t *testing.T) {
 		"3 --host c.example": "specify either a server number or --host NAME",
 	} {
 		code, _, errs = runFake(b, "", nil, append([]string{"replace", "--config", file}, strings.Fields(line)...)...)
-		if code != exitUsage || !strings.Contains(errs, want) {
+		if code != exit.Usage || !strings.Contains(errs, want) {
 			t.Errorf("%q: exit %d, %s", line, code, errs)
 		}
 	}
 	b.replaced = 0
-	if code, _, errs = runFake(b, "", nil, "replace", "--host", "c.example", "--config", file, "--timeout", "1ms"); code != exitUnavailable ||
+	if code, _, errs = runFake(b, "", nil, "replace", "--host", "c.example", "--config", file, "--timeout", "1ms"); code != exit.Unavailable ||
 		!strings.Contains(errs, "replace --host c.example") {
 		t.Errorf("no time: exit %d, %q", code, errs)
 	}

@@ -18,11 +18,17 @@ import (
 	"raftbank/client"
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
+	"raftbank/internal/frontend/cli/deploy"
+	"raftbank/internal/frontend/cli/exit"
+	"raftbank/internal/frontend/cli/output"
+	"raftbank/internal/frontend/cli/shell"
 	"raftbank/internal/frontend/report"
 	"raftbank/internal/storage/backup"
 	"raftbank/internal/storage/legacy"
 	"raftbank/internal/storage/restore"
 	"raftbank/internal/support/config"
+	"raftbank/internal/text/human"
+	"raftbank/internal/text/safetext"
 )
 
 func newRestoreCmd(a *App) *cobra.Command {
@@ -43,20 +49,20 @@ func newRestoreCmd(a *App) *cobra.Command {
 		func(ctx context.Context, args []string) error {
 			if _, err := backup.Points(args[0]); err == nil && len(args) == 1 {
 				if bank != "" {
-					return usageError("--bank applies only to data directories, but %s contains backups", args[0]).hint("to select a backup, use --point TIME")
+					return exit.Usagef("--bank applies only to data directories, but %s contains backups", args[0]).Hint("to select a backup, use --point TIME")
 				}
 				return a.runRestore(ctx, args[0], point, to)
 			}
 			left, without := dataDirs(args)
 			switch {
 			case len(left) > 0 && without == "" && point != "":
-				return usageError("--point applies only to backups: data directories are always restored to their latest state")
+				return exit.Usagef("--point applies only to backups: data directories are always restored to their latest state")
 			case without == "" && slices.ContainsFunc(left, legacy.Wrote):
 				return a.migrate(ctx, left, to, bank)
 			case len(left) > 0 && without == "":
 				return a.restoreLeft(ctx, left, to, bank)
 			case len(args) > 1:
-				return usageError("%s contains no readable server data: specify either one backup directory or only data directories", without)
+				return exit.Usagef("%s contains no readable server data: specify either one backup directory or only data directories", without)
 			}
 			return a.runRestore(ctx, args[0], point, to)
 		})
@@ -72,10 +78,10 @@ func newRestoreCmd(a *App) *cobra.Command {
 
 func (a *App) runRestore(ctx context.Context, dir, name, to string) error {
 	if _, err := os.Stat(dir); errors.Is(err, fs.ErrNotExist) {
-		return usageError("%s does not exist", dir)
+		return exit.Usagef("%s does not exist", dir)
 	}
 	if _, err := backup.Points(dir); errors.Is(err, backup.ErrNone) {
-		return usageError("%s contains no backup and no server data that this user can read", dir)
+		return exit.Usagef("%s contains no backup and no server data that this user can read", dir)
 	}
 	p, err := pointOf(dir, name)
 	if err != nil {
@@ -84,7 +90,7 @@ func (a *App) runRestore(ctx context.Context, dir, name, to string) error {
 	var other *shard.Topology
 	if a.ConfigPath != "" {
 		if err := a.loadConfig(); err != nil {
-			return asExit(err).hint("a backup has its own configuration: omit --config and unset %s", envName("config"))
+			return exit.From(err).Hint("a backup has its own configuration: omit --config and unset %s", envName("config"))
 		}
 		other = a.Topology
 	}
@@ -112,23 +118,23 @@ func (a *App) makeBank(v report.Restored, notes newBankNotes, write func() (rest
 	v.Bank, v.ElapsedMs = r.Bank, a.now().Sub(began).Milliseconds()
 	const unchanged = "nothing was created, and the source is unchanged"
 	switch {
-	case err == nil || errors.As(err, new(*exitError)):
+	case err == nil || errors.As(err, new(*exit.Error)):
 	case errors.Is(err, context.Canceled):
-		err = failure(codeInterrupted, "interrupted before the new bank was complete").hint("%s; run the command again", unchanged)
+		err = exit.Errorf(exit.CodeInterrupted, "interrupted before the new bank was complete").Hint("%s; run the command again", unchanged)
 	case errors.As(err, &restore.InputError{}):
-		err = usageError("%v", err).hint(unchanged)
+		err = exit.Usagef("%v", err).Hint(unchanged)
 	case errors.Is(err, fs.ErrExist):
-		err = usageError("the target directory %s is not empty", v.To).
-			hint("if an earlier run of this command created it, it already contains the new bank. Otherwise choose a new or empty directory with --to")
+		err = exit.Usagef("the target directory %s is not empty", v.To).
+			Hint("if an earlier run of this command created it, it already contains the new bank. Otherwise choose a new or empty directory with --to")
 	default:
-		err = failure(client.CodeInternal, "%v", err).hint(unchanged)
+		err = exit.Errorf(client.CodeInternal, "%v", err).Hint(unchanged)
 	}
 	return a.answer(&v, &v.Error, err, func(w io.Writer) {
 		if err != nil {
 			return
 		}
-		if a.Format == FormatTable {
-			a.spread(w, fmt.Sprintf("  Created a new bank in %s from %s in %s", v.To, notes.source, roughly(time.Duration(v.ElapsedMs)*time.Millisecond)), "OK")
+		if a.Format == output.Table {
+			a.style().Spread(w, fmt.Sprintf("  Created a new bank in %s from %s in %s", v.To, notes.source, human.Duration(time.Duration(v.ElapsedMs)*time.Millisecond)), "OK")
 		} else {
 			a.grid(w, "point bank to #elapsed_ms", "", [][]string{{v.Point, v.Bank, v.To, fmt.Sprint(v.ElapsedMs)}})
 			w = a.Err // people read what comes next, also if the data goes elsewhere
@@ -153,27 +159,27 @@ const takeOver = `systemctl stop "raftbank@*"; cd /var/lib && mkdir -p raftbank 
 
 // restoredText says how to start the servers of a restored bank.
 func (a *App) restoredText(w io.Writer, t *shard.Topology, to string) {
-	if machines := machinesOf(t); !machines[0].local() {
+	if machines := deploy.Machines(t); !machines[0].Local() {
 		_, _ = fmt.Fprintln(w, "\nInstall raftbank on each machine. Then copy each machine's data to it with the commands below.\nThey stop the old bank and keep its data in /var/lib/raftbank.old:")
 		_, _ = fmt.Fprintf(w, "  take='%s'\n", takeOver)
 		for _, m := range machines {
-			_, _ = fmt.Fprintf(w, "  tar c -C %s bank.key bank.toml %s | ssh root@%s \"$take\"\n", shellWord(to), strings.Trim(fmt.Sprint(m.servers), "[]"), m.host)
+			_, _ = fmt.Fprintf(w, "  tar c -C %s bank.key bank.toml %s | ssh root@%s \"$take\"\n", safetext.ShellWord(to), strings.Trim(fmt.Sprint(m.Servers), "[]"), m.Host)
 		}
 		_, _ = fmt.Fprintln(w, "\nThen start the servers:")
 		for _, m := range machines {
-			_, _ = fmt.Fprintln(w, "  "+m.start())
+			_, _ = fmt.Fprintln(w, "  "+m.StartCommand())
 		}
 		return
 	}
 	flag := ""
 	if config.Format(t) != config.Format(shard.DefaultTopology()) {
-		flag = " --config " + shellWord(filepath.Join(to, "bank.toml"))
+		flag = " --config " + safetext.ShellWord(filepath.Join(to, "bank.toml"))
 	}
-	_, _ = fmt.Fprintf(w, "\nRun the whole bank with \"raftbank start --data-dir %s\", or start the servers one by one:\n", shellWord(to))
+	_, _ = fmt.Fprintf(w, "\nRun the whole bank with \"raftbank start --data-dir %s\", or start the servers one by one:\n", safetext.ShellWord(to))
 	for _, s := range t.Servers() {
 		line := "raftbank server " + s.ID.String() + flag
 		if to != defaultDataDir {
-			line += " --data-dir " + shellWord(filepath.Join(to, s.ID.String()))
+			line += " --data-dir " + safetext.ShellWord(filepath.Join(to, s.ID.String()))
 		}
 		_, _ = fmt.Fprintln(w, "  "+line)
 	}
@@ -213,7 +219,7 @@ func (a *App) restoreLeft(ctx context.Context, paths []string, to, bank string) 
 	a.noteDefaultAddresses()
 	left, err := restore.OpenLeft(paths, a.Topology)
 	if err != nil {
-		return usageError("%v", err).hint("nothing was changed")
+		return exit.Usagef("%v", err).Hint("nothing was changed")
 	}
 	defer func() { _ = left.Close() }() // they were only read
 	a.leftText(left)
@@ -236,11 +242,11 @@ func (a *App) noteDefaultAddresses() {
 func (a *App) confirmBank(ctx context.Context, id, given, to string) error {
 	if given == "" {
 		_, _ = fmt.Fprintf(a.Err, "To create a new bank from this in %s, type the old bank's id: ", to)
-		line, _ := readUntil(ctx, func() (string, error) { return bufio.NewReader(a.In).ReadString('\n') })
+		line, _ := shell.ReadLine(ctx, func() (string, error) { return bufio.NewReader(a.In).ReadString('\n') })
 		given = strings.TrimSpace(line)
 	}
 	if given != id {
-		return usageError("%q is not the bank's id, %s: nothing was created", given, id).hint("confirm with --bank %s", id)
+		return exit.Usagef("%q is not the bank's id, %s: nothing was created", given, id).Hint("confirm with --bank %s", id)
 	}
 	return nil
 }
@@ -253,7 +259,7 @@ func (a *App) leftText(left *restore.Left) {
 	say := func(format string, args ...any) { _, _ = fmt.Fprintf(a.Err, format+"\n", args...) }
 	for i, t := range left.OneSided {
 		if i == maxListed {
-			say("  ... and %s more", count(len(left.OneSided)-maxListed))
+			say("  ... and %s more", human.Count(len(left.OneSided)-maxListed))
 			break
 		}
 		for _, p := range ledger.Operation.Parts(t.Operation) {
@@ -275,19 +281,19 @@ func (a *App) leftText(left *restore.Left) {
 	for _, c := range left.Clusters {
 		missing := ""
 		if len(c.Without) > 0 {
-			missing = ". Servers not included: " + listed(c.Without)
+			missing = ". Servers not included: " + human.List(c.Without)
 		}
-		say("  %s: server %s is the most up to date, with entry %s written at %s%s", c.Shard, c.Server, count(c.Index), a.clockText(c.Time.UnixNano()), missing)
+		say("  %s: server %s is the most up to date, with entry %s written at %s%s", c.Shard, c.Server, human.Count(c.Index), a.clockText(c.Time.UnixNano()), missing)
 	}
 	if n := len(left.OneSided); n > 0 {
-		say("  %s will be applied again, as listed above", plural(n, "transfer"))
+		say("  %s will be applied again, as listed above", human.Plural(n, "transfer"))
 	}
 	if left.Undecided > 0 {
-		say("  %s unfinished. Those for which all clusters voted yes will be committed; the others are dropped and can be sent again", plural(left.Undecided, "transfer"))
+		say("  %s unfinished. Those for which all clusters voted yes will be committed; the others are dropped and can be sent again", human.Plural(left.Undecided, "transfer"))
 	}
 	for _, c := range left.Clusters {
 		if short := newest.Sub(c.Time); short > time.Second && len(c.Without) > 0 {
-			say("  The data of %s ends %s before that of the newest cluster. Anything it accepted after that is lost, except cross-cluster transfers", c.Shard, roughly(short))
+			say("  The data of %s ends %s before that of the newest cluster. Anything it accepted after that is lost, except cross-cluster transfers", c.Shard, human.Duration(short))
 		}
 	}
 	if slices.ContainsFunc(left.Clusters, func(c restore.LeftCluster) bool { return len(c.Without) > 0 }) {

@@ -14,6 +14,8 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"raftbank/internal/frontend/cli/exit"
+	"raftbank/internal/frontend/cli/output"
 	"raftbank/internal/support/config"
 )
 
@@ -79,11 +81,11 @@ func newRootCmd(a *App) *cobra.Command {
 			if len(args) == 0 {
 				return cmd.Help()
 			}
-			e := usageError("unknown command %q", unmark(args[0]))
+			e := exit.Usagef("unknown command %q", unmark(args[0]))
 			if s := cmd.SuggestionsFor(args[0]); len(s) > 0 {
-				return e.hint("did you mean: raftbank %s", s[0])
+				return e.Hint("did you mean: raftbank %s", s[0])
 			}
-			return e.hint("see: raftbank --help")
+			return e.Hint("see: raftbank --help")
 		},
 	}
 	root.SetVersionTemplate("raftbank {{.Version}}\n")
@@ -108,7 +110,7 @@ func newRootCmd(a *App) *cobra.Command {
 			kind = strings.Replace(kind, "stringToInt", "KEY=NUMBER", 1)
 			message = fmt.Sprintf("--%s: invalid %s value %q", bad.GetFlag().Name, kind, unmark(bad.GetValue()))
 		}
-		return usageError("%s", unmark(message)).hint("see: %s --help", cmd.CommandPath())
+		return exit.Usagef("%s", unmark(message)).Hint("see: %s --help", cmd.CommandPath())
 	})
 	a.addDeprecated(root)
 	a.prepareAll(root)
@@ -147,7 +149,7 @@ func (a *App) prepareAll(cmd *cobra.Command) {
 	if check := cmd.Args; check != nil {
 		cmd.Args = func(cmd *cobra.Command, args []string) error {
 			if err := check(cmd, unmarkAll(args)); err != nil {
-				return usageError("%s: %v", cmd.Name(), err).hint("usage: %s", cmd.UseLine())
+				return exit.Usagef("%s: %v", cmd.Name(), err).Hint("usage: %s", cmd.UseLine())
 			}
 			return nil
 		}
@@ -174,14 +176,14 @@ func (a *App) prepare(cmd *cobra.Command) error {
 	var err error
 	cmd.Flags().Visit(func(f *pflag.Flag) {
 		if f.Value.String() == "" && slices.Contains(neverEmpty, f.Name) {
-			err = usageError("--%s is empty", f.Name)
+			err = exit.Usagef("--%s is empty", f.Name)
 		}
 	})
 	if err != nil {
 		return err
 	}
 	if o := cmd.Flag("output").Value.String(); o != "" {
-		format, err := parseFormat(o)
+		format, err := output.ParseFormat(o)
 		if err != nil {
 			return err
 		}
@@ -204,7 +206,7 @@ func (a *App) loadConfig() error {
 	}
 	topology, storage, err := config.Load(a.ConfigPath)
 	if err != nil {
-		return usageError("%v", err).hint("see \"Configuration\" in docs/CLI.md")
+		return exit.Usagef("%v", err).Hint("see \"Configuration\" in docs/CLI.md")
 	}
 	a.Topology, a.Storage = topology, storage
 	return nil
@@ -223,7 +225,7 @@ func (a *App) applyEnv(flags *pflag.FlagSet) error {
 			return
 		}
 		if err := flags.Set(f.Name, value); err != nil {
-			failed = usageError("environment variable %s: invalid %s value %q", envName(f.Name), f.Value.Type(), value)
+			failed = exit.Usagef("environment variable %s: invalid %s value %q", envName(f.Name), f.Value.Type(), value)
 		}
 	})
 	return failed
@@ -235,7 +237,7 @@ func envName(flag string) string {
 }
 
 // formatOf finds the output format before the flags are parsed. A wrong one is told later.
-func (a *App) formatOf(args []string) Format {
+func (a *App) formatOf(args []string) output.Format {
 	value := a.Getenv(envName("output"))
 	for i, arg := range args {
 		switch {
@@ -247,13 +249,13 @@ func (a *App) formatOf(args []string) Format {
 			value = strings.TrimPrefix(strings.TrimPrefix(arg, "-o"), "=")
 		}
 	}
-	if f, err := parseFormat(value); err == nil {
+	if f, err := output.ParseFormat(value); err == nil {
 		return f
 	}
 	if isTerminal(a.screen) {
-		return FormatTable
+		return output.Table
 	}
-	return FormatPlain
+	return output.Plain
 }
 
 // markNegatives marks the arguments that are negative numbers, or begin with one, but for the values of flags.

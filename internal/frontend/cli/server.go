@@ -21,6 +21,7 @@ import (
 
 	"raftbank/client"
 	"raftbank/internal/core/shard"
+	"raftbank/internal/frontend/cli/exit"
 	"raftbank/internal/network/transport"
 	"raftbank/internal/server/daemon"
 	"raftbank/internal/support/config"
@@ -94,7 +95,7 @@ func (a *App) effectiveStorage(f *pflag.FlagSet, given config.Storage) (config.S
 			*v.Value = *values[i].Value
 		}
 		if err := v.Check("--" + v.Flag); err != nil {
-			return s, usageError("%v", err)
+			return s, exit.Usagef("%v", err)
 		}
 	}
 	return s, nil
@@ -122,7 +123,7 @@ func (a *App) runServer(ctx context.Context, s serverArgs) error {
 	limitGarbage(memory)
 	s.MaxPrepared = preparedLimit(memory)
 	if s.SilentAfter <= 0 {
-		return usageError("--silent-after must be positive: %v", s.SilentAfter)
+		return exit.Usagef("--silent-after must be positive: %v", s.SilentAfter)
 	}
 	a.steady(s.LogFormat)
 	if s.Logger, err = newLogger(a.Err, s.LogLevel, s.LogFormat); err != nil {
@@ -205,34 +206,21 @@ func (s *serverArgs) showMetrics(me shard.Server, cluster shard.ID) (url string,
 func (a *App) findServer(id, port string) (shard.Server, *shard.Cluster, error) {
 	n, err := strconv.ParseUint(id, 10, 32)
 	if err != nil {
-		return shard.Server{}, nil, usageError("not a server number: %q", id).hint("for example: raftbank server 1")
+		return shard.Server{}, nil, exit.Usagef("not a server number: %q", id).Hint("for example: raftbank server 1")
 	}
 	me, cluster, ok := a.Topology.Server(shard.ServerID(n))
 	if !ok {
-		return shard.Server{}, nil, usageError("the configuration has no server %d: its servers are %s", n, serverNumbers(a.Topology)).
-			hint("show it with: raftbank config")
+		return shard.Server{}, nil, exit.Usagef("the configuration has no server %d: its servers are %s", n, config.ServerNumbers(a.Topology)).
+			Hint("show it with: raftbank config")
 	}
 	_, want, err := net.SplitHostPort(me.Addr)
 	if err != nil {
-		return shard.Server{}, nil, usageError("address of server %d: %v", n, err)
+		return shard.Server{}, nil, exit.Usagef("address of server %d: %v", n, err)
 	}
 	if port != "" && port != want {
-		return shard.Server{}, nil, usageError("server %d has port %s in the configuration, not %s", n, want, port)
+		return shard.Server{}, nil, exit.Usagef("server %d has port %s in the configuration, not %s", n, want, port)
 	}
 	return me, cluster, nil
-}
-
-// serverNumbers lists the servers of a topology, cluster by cluster.
-func serverNumbers(t *shard.Topology) string {
-	var parts []string
-	for _, c := range t.Clusters {
-		var ids []string
-		for _, s := range c.Servers {
-			ids = append(ids, s.ID.String())
-		}
-		parts = append(parts, fmt.Sprintf("%s (%s)", strings.Join(ids, ", "), c.Shard))
-	}
-	return strings.Join(parts, ", ")
 }
 
 // exitWith ends the process when the stream does. Nothing needs cleaning up: a server may end at
@@ -240,7 +228,7 @@ func serverNumbers(t *shard.Topology) string {
 func exitWith(in io.Reader) {
 	_, _ = io.Copy(io.Discard, in)
 	pprof.StopCPUProfile() // does nothing if there is none
-	os.Exit(exitOK)
+	os.Exit(exit.OK)
 }
 
 // serverFailure adds to a fatal error what it means for the data and what to do next.
@@ -251,20 +239,20 @@ func serverFailure(me shard.Server, err error) error {
 	text := fmt.Sprintf("server %s: %v", me.ID, err)
 	switch {
 	case errors.Is(err, transport.ErrPortInUse):
-		return usageError("%s", text).hint("check whether this server is already running: raftbank status. No data was changed")
+		return exit.Usagef("%s", text).Hint("check whether this server is already running: raftbank status. No data was changed")
 	case errors.Is(err, transport.ErrListen):
-		return usageError("%s", text).
-			hint("the address in the configuration, or in --listen, must belong to this machine. No data was changed")
+		return exit.Usagef("%s", text).
+			Hint("the address in the configuration, or in --listen, must belong to this machine. No data was changed")
 	case daemon.BadDirectory(err):
-		return usageError("%s", text).hint("no data was changed")
+		return exit.Usagef("%s", text).Hint("no data was changed")
 	case daemon.Gone(err):
-		return failure(client.CodeInternal, "%s", text).hint("acknowledged transfers are stored on a majority of the servers; the cluster continues without this one")
+		return exit.Errorf(client.CodeInternal, "%s", text).Hint("acknowledged transfers are stored on a majority of the servers; the cluster continues without this one")
 	case daemon.Lost(err):
-		return failure(client.CodeInternal, "%s", text).hint("the data of the other servers is unchanged, and the other clusters continue")
+		return exit.Errorf(client.CodeInternal, "%s", text).Hint("the data of the other servers is unchanged, and the other clusters continue")
 	case daemon.Refused(err):
-		return failure(client.CodeInternal, "%s", text).
-			hint("this server has not voted or acknowledged anything; its cluster continues without it if a majority is running")
+		return exit.Errorf(client.CodeInternal, "%s", text).
+			Hint("this server has not voted or acknowledged anything; its cluster continues without it if a majority is running")
 	}
-	return failure(client.CodeInternal, "%s", text).
-		hint("acknowledged transfers are stored on a majority of the servers. Fix the cause, then start the server again")
+	return exit.Errorf(client.CodeInternal, "%s", text).
+		Hint("acknowledged transfers are stored on a majority of the servers. Fix the cause, then start the server again")
 }

@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"raftbank/internal/core/shard"
+	"raftbank/internal/frontend/cli/exit"
 	"raftbank/internal/network/transport"
 	"raftbank/internal/server/raftgroup"
 	"raftbank/internal/storage/datadir"
@@ -23,8 +24,8 @@ func TestFindServer(t *testing.T) {
 		{"-1", "", `not a server number: "-1"`},
 	} {
 		_, _, err := a.findServer(c.id, c.port)
-		var e *exitError
-		if !errors.As(err, &e) || e.code != exitUsage || e.err.Message != c.want {
+		var e *exit.Error
+		if !errors.As(err, &e) || e.Code != exit.Usage || e.Err.Message != c.want {
 			t.Errorf("server %s %s: %v, want %q", c.id, c.port, err, c.want)
 		}
 	}
@@ -38,7 +39,7 @@ func TestFindServer(t *testing.T) {
 func TestNewLogger(t *testing.T) {
 	var out bytes.Buffer
 	for _, c := range []struct{ level, format string }{{"loud", "text"}, {"info", "xml"}} {
-		if _, err := newLogger(&out, c.level, c.format); asExit(err) == nil || asExit(err).code != exitUsage {
+		if _, err := newLogger(&out, c.level, c.format); exit.From(err) == nil || exit.From(err).Code != exit.Usage {
 			t.Errorf("%+v: %v, want a usage error", c, err)
 		}
 	}
@@ -60,13 +61,13 @@ func TestServerFailure(t *testing.T) {
 		code int
 		text string
 	}{
-		{fmt.Errorf("x: %w", datadir.ErrForeignDir), exitUsage, "server 2: x: data directory is foreign"},
-		{fmt.Errorf("%w, but", raftgroup.ErrEmptied), exitInternal, "server 2: data directory is empty, but"},
-		{transport.ErrPortInUse, exitUsage, "server 2: port is in use"},
-		{errors.New("fsync: input/output error"), exitInternal, "server 2: fsync: input/output error"},
+		{fmt.Errorf("x: %w", datadir.ErrForeignDir), exit.Usage, "server 2: x: data directory is foreign"},
+		{fmt.Errorf("%w, but", raftgroup.ErrEmptied), exit.Internal, "server 2: data directory is empty, but"},
+		{transport.ErrPortInUse, exit.Usage, "server 2: port is in use"},
+		{errors.New("fsync: input/output error"), exit.Internal, "server 2: fsync: input/output error"},
 	} {
-		e := asExit(serverFailure(me, c.err))
-		if e == nil || e.code != c.code || e.err.Message != c.text || e.err.Hint == "" {
+		e := exit.From(serverFailure(me, c.err))
+		if e == nil || e.Code != c.code || e.Err.Message != c.text || e.Err.Hint == "" {
 			t.Errorf("%v: %+v", c.err, e)
 		}
 	}

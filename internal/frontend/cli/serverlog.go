@@ -10,14 +10,16 @@ import (
 	"time"
 
 	"raftbank/internal/core/shard"
+	"raftbank/internal/frontend/cli/exit"
 	"raftbank/internal/server/daemon"
+	"raftbank/internal/text/human"
 )
 
 // newLogger builds the server's log for machines.
 func newLogger(w io.Writer, level, format string) (*slog.Logger, error) {
 	var l slog.Level
 	if err := l.UnmarshalText([]byte(level)); err != nil {
-		return nil, usageError("--log-level must be debug, info, warn or error, got %q", level)
+		return nil, exit.Usagef("--log-level must be debug, info, warn or error, got %q", level)
 	}
 	o := &slog.HandlerOptions{Level: l}
 	switch format {
@@ -26,7 +28,7 @@ func newLogger(w io.Writer, level, format string) (*slog.Logger, error) {
 	case "json":
 		return slog.New(slog.NewJSONHandler(w, o)), nil
 	}
-	return nil, usageError("--log-format must be text or json, got %q", format)
+	return nil, exit.Usagef("--log-format must be text or json, got %q", format)
 }
 
 // peopleLog tells who sits before a server's terminal what happens to it: short lines, each fact once. Warnings and errors come as the
@@ -133,9 +135,9 @@ func (l *peopleLog) awayText() string {
 		}
 	}
 	slices.Sort(l.away)
-	gone := "server " + listed(l.away) + " is unreachable"
+	gone := "server " + human.List(l.away) + " is unreachable"
 	if len(l.away) > 1 {
-		gone = "servers " + listed(l.away) + " are unreachable"
+		gone = "servers " + human.List(l.away) + " are unreachable"
 	}
 	switch {
 	case 2*len(l.away) >= len(l.cluster.Servers):
@@ -143,5 +145,5 @@ func (l *peopleLog) awayText() string {
 	case len(others) == 1:
 		return gone + "; the cluster still has a majority with server " + others[0]
 	}
-	return gone + "; the cluster still has a majority with servers " + listed(others)
+	return gone + "; the cluster still has a majority with servers " + human.List(others)
 }

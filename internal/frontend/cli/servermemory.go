@@ -9,6 +9,8 @@ import (
 
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
+	"raftbank/internal/frontend/cli/exit"
+	"raftbank/internal/text/human"
 )
 
 // memoryLimit returns the smallest memory limit, in bytes, that Linux sets for this process or its
@@ -55,6 +57,6 @@ func checkFoundingMemory(accounts shard.Range) error {
 	if limit == 0 || need <= limit {
 		return nil
 	}
-	return usageError("the %s founding accounts of this server need more than %s MiB of memory, but the process is limited to %s MiB",
-		count(accounts.Len()), count(need>>20), count(limit>>20)).hint("raise the memory limit, or configure a new bank with fewer accounts per cluster")
+	return exit.Usagef("the %s founding accounts of this server need more than %s MiB of memory, but the process is limited to %s MiB",
+		human.Count(accounts.Len()), human.Count(need>>20), human.Count(limit>>20)).Hint("raise the memory limit, or configure a new bank with fewer accounts per cluster")
 }

@@ -11,19 +11,22 @@ import (
 	"time"
 
 	"raftbank/client"
-	"raftbank/examples"
 	"raftbank/internal/core/shard"
+	"raftbank/internal/frontend/cli/exit"
+	"raftbank/internal/frontend/cli/output"
+	"raftbank/internal/frontend/cli/sandbox"
+	"raftbank/internal/frontend/cli/supervisor"
 	"raftbank/internal/frontend/report"
 )
 
-// scriptShell returns a shell on a fake bank with its output streams.
-func scriptShell(script string) (s *shell, out, notes *bytes.Buffer) {
+// scriptShell returns an App on a fake bank with its output streams.
+func scriptShell(script string) (a *App, out, notes *bytes.Buffer) {
 	out, notes = &bytes.Buffer{}, &bytes.Buffer{}
-	a := NewApp(strings.NewReader(script), out, notes)
+	a = NewApp(strings.NewReader(script), out, notes)
 	b := newFakeBank("")
 	a.Getenv = func(string) string { return "" }
 	a.Client, a.Topology, a.Recorder = b, b.topology, NewRecorder()
-	return &shell{app: a}, out, notes
+	return a, out, notes
 }
 
 func TestScriptEchoesAndGoesOnAfterFailures(t *testing.T) {
@@ -38,7 +41,7 @@ Kill 3
 exit
 Transfer 1 2 1
 `)
-	if code := s.run(context.Background()); code != exitOK {
+	if code := s.runShell(context.Background(), false); code != exit.OK {
 		t.Errorf("exit code %d, want 0", code)
 	}
 	for _, want := range []string{"# first\n", "> Transfer 1 2 3\n", "> (1,2,999)\n", "> PrintBalance 1\n", "> exit\n"} {
@@ -51,10 +54,10 @@ Transfer 1 2 1
 			t.Errorf("errors lack %q:\n%s", want, notes)
 		}
 	}
-	if n := len(s.app.Client.(*fakeBank).sent); n != 2 {
+	if n := len(s.Client.(*fakeBank).sent); n != 2 {
 		t.Errorf("%d transfers sent, want 2: nothing runs after exit", n)
 	}
-	if p := s.app.Recorder.Performance(); p.Total.Committed != 1 {
+	if p := s.Recorder.Performance(); p.Total.Committed != 1 {
 		t.Errorf("recorded: %+v", p.Total)
 	}
 }
@@ -64,18 +67,17 @@ func TestScriptStopsOnError(t *testing.T) {
 		line string
 		want int
 	}{
-		{"nonsense", exitUsage},
-		{"(1,2,999)", exitRefused},
-		{"Heal", exitUsage},
-		{"(1,2,1)", exitOK},
+		{"nonsense", exit.Usage},
+		{"(1,2,999)", exit.Refused},
+		{"Heal", exit.Usage},
+		{"(1,2,1)", exit.OK},
 	} {
 		s, _, _ := scriptShell(c.line + "\n(3,4,1)\n")
-		s.stopOnError = true
-		if code := s.run(context.Background()); code != c.want {
+		if code := s.runShell(context.Background(), true); code != c.want {
 			t.Errorf("%s: exit code %d, want %d", c.line, code, c.want)
 		}
-		sent := len(s.app.Client.(*fakeBank).sent)
-		if c.want != exitOK && sent > 1 {
+		sent := len(s.Client.(*fakeBank).sent)
+		if c.want != exit.OK && sent > 1 {
 			t.Errorf("%s: went on after the failure", c.line)
 		}
 	}
@@ -85,34 +87,34 @@ func TestScriptEndsWhileItWaitsForALine(t *testing.T) {
 	s, out, _ := scriptShell("")
 	in, lines := io.Pipe() // stays open: no end of input ever comes
 	defer lines.Close()
-	s.app.In = in
+	s.In = in
 	ctx, interrupt := context.WithCancel(context.Background())
 	go func() {
 		_, _ = io.WriteString(lines, "# one\n")
 		interrupt()
 	}()
-	if code := s.run(ctx); code != exitInterrupted {
-		t.Errorf("an interrupted script ends with %d, want %d; it printed %q", code, exitInterrupted, out)
+	if code := s.runShell(ctx, false); code != exit.Interrupted {
+		t.Errorf("an interrupted script ends with %d, want %d; it printed %q", code, exit.Interrupted, out)
 	}
 }
 
 func TestScriptLineFlagsHoldForTheLine(t *testing.T) {
 	s, out, _ := scriptShell("transfer 1 2 1 -o json\nPerformance\n")
-	s.run(context.Background())
+	s.runShell(context.Background(), false)
 	lines := strings.SplitN(out.String(), "\n", 4)
 	var v report.Transfer
 	if err := json.Unmarshal([]byte(lines[1]), &v); err != nil || v.Outcome != client.Committed {
 		t.Errorf("line with -o json: %v\n%s", err, out)
 	}
-	if s.app.Format != FormatPlain {
-		t.Errorf("the session's format became %s", s.app.Format)
+	if s.Format != output.Plain {
+		t.Errorf("the session's format became %s", s.Format)
 	}
 }
 
 func TestScriptInJSONPrintsValuesAlone(t *testing.T) {
 	s, out, notes := scriptShell("# note\ntransfer 1 2 1\nnonsense\n")
-	s.app.Format = FormatJSON
-	s.run(context.Background())
+	s.Format = output.JSON
+	s.runShell(context.Background(), false)
 	for _, line := range strings.Split(strings.TrimSpace(out.String()), "\n") {
 		if !json.Valid([]byte(line)) {
 			t.Errorf("not JSON: %q", line)
@@ -125,41 +127,15 @@ func TestScriptInJSONPrintsValuesAlone(t *testing.T) {
 
 func TestPerformanceReset(t *testing.T) {
 	s, _, _ := scriptShell("transfer 1 2 1\nperformance RESET\n")
-	s.run(context.Background())
-	if p := s.app.Recorder.Performance(); p.Total.Committed != 0 {
+	s.runShell(context.Background(), false)
+	if p := s.Recorder.Performance(); p.Total.Committed != 0 {
 		t.Errorf("after reset: %+v", p.Total)
-	}
-}
-
-func TestShellHelp(t *testing.T) {
-	for _, faults := range []bool{false, true} {
-		var out bytes.Buffer
-		printShellHelp(&out, faults)
-		if strings.Contains(out.String(), "Kill N") != faults {
-			t.Errorf("faults %v:\n%s", faults, out.String())
-		}
-	}
-}
-
-func TestShellCompletion(t *testing.T) {
-	s, _, _ := scriptShell("")
-	if _, got, _ := s.complete("pri", 3); len(got) != 2 || got[0] != "printBalance " {
-		t.Errorf("pri completes to %q", got)
-	}
-	if _, got, _ := s.complete("printb", 6); len(got) != 1 || got[0] != "PrintBalance " {
-		t.Errorf("printb completes to %q", got)
-	}
-	if _, got, _ := s.complete("kil", 3); len(got) != 0 {
-		t.Errorf("kil completes to %q outside the demo", got)
-	}
-	if head, got, _ := s.complete("FileTransfer shell_te", 21); head != "FileTransfer " || len(got) != 1 || got[0] != "shell_test.go" {
-		t.Errorf("file completes to %q %q", head, got)
 	}
 }
 
 // fakeFaults notes what it is asked for.
 type fakeFaults struct {
-	Faults
+	sandbox.Faults
 	calls []string
 }
 
@@ -180,9 +156,9 @@ func (f *fakeFaults) CrashClient(_ context.Context, point int, args []string) (s
 	return f.note("crash %d %v", point, args)
 }
 func (f *fakeFaults) Leader(_ context.Context, id shard.ID) (int, error) { return int(id)*3 - 1, nil }
-func (f *fakeFaults) Servers(id shard.ID, in serverState) ([]int, error) {
+func (f *fakeFaults) Servers(id shard.ID, in ...supervisor.State) ([]int, error) {
 	first := int(id)*3 - 2
-	if in == serverAny {
+	if len(in) == 0 {
 		return []int{first, first + 1, first + 2}, nil
 	}
 	return []int{first, first + 2}, nil
@@ -209,8 +185,8 @@ CrashClient 2 7
 Partition 1
 `)
 	f := &fakeFaults{}
-	s.app.Faults = f
-	s.run(context.Background())
+	s.Faults = f
+	s.runShell(context.Background(), false)
 	want := []string{
 		"kill 3", "kill 5", "restart 3", "restart 1", "restart 3", "pause 4", "resume 7", "resume 9",
 		"partition [[1 2] [3]]", "partition [[2] [1 3]]", "heal", "kill 3", "restart 3", "restart 4", "crash 4 []", "crash 2 [7 2007 5]",
@@ -220,24 +196,5 @@ Partition 1
 	}
 	if n := strings.Count(notes.String(), "xample"); n != 5 {
 		t.Errorf("%d errors with an example, want 5:\n%s", n, notes)
-	}
-}
-
-// Every line of every lesson is one that the shell knows.
-func TestLessonsParse(t *testing.T) {
-	dir, err := examples.Files.ReadDir("lessons")
-	if err != nil || len(dir) != 6 {
-		t.Fatalf("%d lessons: %v", len(dir), err)
-	}
-	for _, entry := range dir {
-		b, err := examples.Files.ReadFile("lessons/" + entry.Name())
-		if err != nil {
-			t.Fatal(err)
-		}
-		for i, line := range strings.Split(string(b), "\n") {
-			if _, err := parseShellLine(line); err != nil {
-				t.Errorf("%s:%d: %v", entry.Name(), i+1, err)
-			}
-		}
 	}
 }

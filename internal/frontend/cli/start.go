@@ -15,6 +15,9 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 	"github.com/spf13/cobra"
 
+	"raftbank/internal/client/clienthook"
+	"raftbank/internal/frontend/cli/exit"
+	"raftbank/internal/frontend/cli/supervisor"
 	"raftbank/internal/storage/datadir"
 )
 
@@ -78,12 +81,15 @@ func (a *App) runStart(ctx context.Context, s startArgs) error {
 		return err
 	}
 	a.steady("text")
-	servers, err := newLocalBank(a, s)
+	servers, err := supervisor.NewBank(supervisor.BankOptions{
+		Topology: a.Topology, ConfigPath: a.ConfigPath, DataDir: s.DataDir, LogLevel: s.LogLevel,
+		Log: a.Err, Notef: a.notef, Warnf: a.tellf,
+	})
 	if err != nil {
 		return err
 	}
-	defer servers.sup.stopAll()
-	err = servers.start(ctx, access)
+	defer servers.Stop()
+	err = a.startServers(ctx, servers, access)
 	if err == nil {
 		err = a.serveStarted(ctx, s, access, servers)
 	}
@@ -91,18 +97,32 @@ func (a *App) runStart(ctx context.Context, s startArgs) error {
 		return err
 	}
 	a.interrupted() // ends the line that shows ^C
-	servers.sup.stopAll()
+	servers.Stop()
 	a.notef("Stopped. The data remains in %s", s.DataDir)
 	return nil
+}
+
+// startServers starts the servers and waits until the bank is ready.
+func (a *App) startServers(ctx context.Context, servers *supervisor.Bank, access *bankAccess) error {
+	token, err := access.ownToken()
+	if err != nil {
+		return err
+	}
+	c, done, err := a.openAs(token, clienthook.Hook{})
+	if err != nil {
+		return err
+	}
+	defer done()
+	return servers.Start(ctx, c)
 }
 
 // configureStart checks the flags and loads the configuration.
 func (a *App) configureStart(s *startArgs) (err error) {
 	switch {
 	case s.Port < 1 || s.Port > 65535:
-		return usageError("--port must be between 1 and 65535, got %d", s.Port)
+		return exit.Usagef("--port must be between 1 and 65535, got %d", s.Port)
 	case s.DataDir == "":
-		return usageError("--data-dir is empty")
+		return exit.Usagef("--data-dir is empty")
 	}
 	s.Listen = strings.Trim(s.Listen, "[]")
 	if _, err := newLogger(io.Discard, s.LogLevel, "text"); err != nil {
@@ -147,12 +167,12 @@ func lockBank(dir string) (io.Closer, error) {
 		file, err = os.OpenFile(filepath.Join(dir, startLockName), os.O_RDWR|os.O_CREATE, 0o600)
 	}
 	if err != nil {
-		return nil, usageError("cannot use data directory %s: %v", dir, err).hint("choose a writable directory with --data-dir DIR")
+		return nil, exit.Usagef("cannot use data directory %s: %v", dir, err).Hint("choose a writable directory with --data-dir DIR")
 	}
 	if lockedByOther(file) {
 		_ = file.Close()
-		return nil, usageError("data directory %s is in use by another raftbank start", dir).
-			hint("stop that process first, or choose another directory with --data-dir DIR")
+		return nil, exit.Usagef("data directory %s is in use by another raftbank start", dir).
+			Hint("stop that process first, or choose another directory with --data-dir DIR")
 	}
 	return file, nil
 }
@@ -168,25 +188,25 @@ func (a *App) checkPorts(s startArgs) error {
 	for _, server := range a.Topology.Servers() {
 		l, err := net.Listen("tcp", server.Addr)
 		if errors.Is(err, syscall.EADDRINUSE) {
-			return usageError("address %s of server %s is already in use", server.Addr, server.ID).
-				hint("stop the bank or program that uses it, or give this bank other ports with --config FILE")
+			return exit.Usagef("address %s of server %s is already in use", server.Addr, server.ID).
+				Hint("stop the bank or program that uses it, or give this bank other ports with --config FILE")
 		} else if err != nil {
-			return usageError("server %s cannot listen on %s: %v", server.ID, server.Addr, err).
-				hint("this command runs all servers on this machine; for a bank on several machines, use: raftbank server ID")
+			return exit.Usagef("server %s cannot listen on %s: %v", server.ID, server.Addr, err).
+				Hint("this command runs all servers on this machine; for a bank on several machines, use: raftbank server ID")
 		}
 		held = append(held, l)
 	}
 	l, err := net.Listen("tcp", net.JoinHostPort(s.Listen, strconv.Itoa(s.Port)))
 	if errors.Is(err, syscall.EADDRINUSE) {
-		return usageError("HTTP port %d is already in use", s.Port).hint("choose another with --port N")
+		return exit.Usagef("HTTP port %d is already in use", s.Port).Hint("choose another with --port N")
 	} else if err != nil {
-		return usageError("cannot serve HTTP: %v", err).hint("--listen takes an address of this machine, without a port")
+		return exit.Usagef("cannot serve HTTP: %v", err).Hint("--listen takes an address of this machine, without a port")
 	}
 	return l.Close()
 }
 
 // serveStarted serves HTTP and keeps the servers running until ctx ends or a cluster is lost.
-func (a *App) serveStarted(ctx context.Context, s startArgs, access *bankAccess, servers *localBank) error {
+func (a *App) serveStarted(ctx context.Context, s startArgs, access *bankAccess, servers *supervisor.Bank) error {
 	stop, err := a.serveStartedHTTP(s, access)
 	if err != nil {
 		return err
@@ -196,7 +216,7 @@ func (a *App) serveStarted(ctx context.Context, s startArgs, access *bankAccess,
 		return err
 	}
 	a.tellSystemd()
-	lost, end := servers.keepRunning(ctx)
+	lost, end := servers.KeepRunning(ctx)
 	defer end()
 	select {
 	case <-ctx.Done():

@@ -11,6 +11,8 @@ import (
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 
+	"raftbank/internal/frontend/cli/deploy"
+	"raftbank/internal/frontend/cli/exit"
 	"raftbank/internal/network/keys"
 	"raftbank/internal/server/daemon"
 	"raftbank/internal/storage/datadir"
@@ -36,9 +38,9 @@ type bankAccess struct {
 // key; a new open bank gets its key from its servers.
 func (a *App) prepareAccess(s startArgs) (*bankAccess, error) {
 	exposed := ""
-	for _, m := range append(machinesOf(a.Topology), machine{host: s.Listen}) {
-		if !m.local() {
-			exposed = fmt.Sprintf("%q", m.host)
+	for _, m := range append(deploy.Machines(a.Topology), deploy.Machine{Host: s.Listen}) {
+		if !m.Local() {
+			exposed = fmt.Sprintf("%q", m.Host)
 		}
 	}
 	first := filepath.Join(s.DataDir, a.Topology.Servers()[0].ID.String())
@@ -59,8 +61,8 @@ func (a *App) prepareAccess(s startArgs) (*bankAccess, error) {
 	case !ring.Open:
 		access.authority = keys.New(ring)
 	case exposed != "":
-		return nil, usageError("cannot listen on %s: the bank in %s is open, so anyone who reaches it could move money without a token", exposed, s.DataDir).
-			hint("to protect this bank, delete the line \"open = true\" from %s and start again. For a new protected bank, use another --data-dir", access.keyFile)
+		return nil, exit.Usagef("cannot listen on %s: the bank in %s is open, so anyone who reaches it could move money without a token", exposed, s.DataDir).
+			Hint("to protect this bank, delete the line \"open = true\" from %s and start again. For a new protected bank, use another --data-dir", access.keyFile)
 	}
 	return access, nil
 }

@@ -9,6 +9,10 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"raftbank/internal/frontend/cli/output"
+	"raftbank/internal/text/human"
+	"raftbank/internal/text/safetext"
 )
 
 // startReport is what start prints in JSON once the bank is ready.
@@ -42,9 +46,9 @@ func (a *App) announce(s startArgs, access *bankAccess) (err error) {
 		scheme, host = "https", s.certificate.host(host)
 	}
 	r.URL = scheme + "://" + net.JoinHostPort(host, strconv.Itoa(s.Port))
-	if a.Format.json() {
+	if a.Format.IsJSON() {
 		err = a.print(&r)
-		a.Format = FormatPlain // the one JSON value is printed, so a later failure goes to stderr
+		a.Format = output.Plain // the one JSON value is printed, so a later failure goes to stderr
 		return err
 	}
 	_, err = io.WriteString(a.Out, a.banner(&r, access))
@@ -61,16 +65,16 @@ func (a *App) banner(r *startReport, access *bankAccess) string {
 	if access.isNew {
 		state = "new"
 	}
-	line("  Data:     %s (%s bank, %s)", r.DataDir, state, plural(len(a.Topology.Servers()), "server"))
+	line("  Data:     %s (%s bank, %s)", r.DataDir, state, human.Plural(len(a.Topology.Servers()), "server"))
 	curl, status := "curl ", "raftbank status"
 	if r.Config != "" {
-		status += " --config " + shellWord(r.Config)
+		status += " --config " + safetext.ShellWord(r.Config)
 	}
 	if r.Pin != "" {
 		curl += "-k --pinnedpubkey '" + r.Pin + "' \\\n    "
 	}
 	if r.Protected {
-		file := shellWord(cmp.Or(r.TokenFile, "my.token"))
+		file := safetext.ShellWord(cmp.Or(r.TokenFile, "my.token"))
 		curl += "-H \"Authorization: Bearer $(cat " + file + ")\" \\\n    "
 		status += " --token-file " + file
 	}
@@ -81,7 +85,7 @@ func (a *App) banner(r *startReport, access *bankAccess) string {
 		line("  Token:    %s (all rights, expires %s)", r.TokenFile, r.tokenUntil.Format(time.DateOnly))
 	default:
 		line("  Access:   requests need a token\n\nIf you have no token, create one:")
-		line("  (umask 077; raftbank token create me --rights accounts,operate \\\n    --key-file %s > my.token)", shellWord(access.keyFile))
+		line("  (umask 077; raftbank token create me --rights accounts,operate \\\n    --key-file %s > my.token)", safetext.ShellWord(access.keyFile))
 	}
 	accounts := a.Topology.Clusters[0].Range
 	line("\nRead an account:\n  %s%s", curl, urlWord(r.URL+"/v1/accounts/"+accounts.First.String()))

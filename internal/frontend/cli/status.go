@@ -14,6 +14,9 @@ import (
 
 	"raftbank/client"
 	"raftbank/internal/client/clienthook"
+	"raftbank/internal/frontend/cli/exit"
+	"raftbank/internal/frontend/cli/output"
+	"raftbank/internal/text/human"
 )
 
 // watchEvery is the time between two looks of status --watch.
@@ -62,8 +65,8 @@ func (a *App) waitForSpare(ctx context.Context, most time.Duration) error {
 		v, err := c.Status(ctx)
 		switch said, settled := spare(v); {
 		case errors.Is(ctx.Err(), context.DeadlineExceeded):
-			return failure(client.CodeUnavailable, "waited for %s. %s", most, cmp.Or(last, "No server has answered")).
-				hint("to see which servers are down, run: raftbank status")
+			return exit.Errorf(client.CodeUnavailable, "waited for %s. %s", most, cmp.Or(last, "No server has answered")).
+				Hint("to see which servers are down, run: raftbank status")
 		case ctx.Err() != nil:
 			return ctx.Err()
 		case v.Error != nil && v.Error.Code == client.CodeUnauthorised:
@@ -85,8 +88,8 @@ func (a *App) waitForSpare(ctx context.Context, most time.Duration) error {
 
 // watchStatus prints the state of every server again and again until ctx ends, which is then success.
 func (a *App) watchStatus(ctx context.Context) error {
-	if a.Format == FormatJSON {
-		return usageError("--watch cannot be used with -o json, which prints a single value").hint("use -o jsonl")
+	if a.Format == output.JSON {
+		return exit.Usagef("--watch cannot be used with -o json, which prints a single value").Hint("use -o jsonl")
 	}
 	out := a.Out
 	for ctx.Err() == nil {
@@ -97,7 +100,7 @@ func (a *App) watchStatus(ctx context.Context) error {
 		if ctx.Err() != nil && screen.Len() == 0 {
 			break
 		}
-		if isTerminal(out) && a.Format == FormatTable { // each look takes the place of the one before
+		if isTerminal(out) && a.Format == output.Table { // each look takes the place of the one before
 			_, _ = fmt.Fprint(out, "\x1b[H\x1b[2J")
 		}
 		_, _ = out.Write(screen.Bytes())
@@ -137,7 +140,7 @@ func (a *App) runStatus(ctx context.Context) error {
 		err = a.noServerAtAll(v.Error)
 	}
 	return a.answer(&v, &v.Error, err, func(w io.Writer) {
-		if a.Format == FormatTable {
+		if a.Format == output.Table {
 			a.statusText(w, v)
 			return
 		}
@@ -145,7 +148,7 @@ func (a *App) runStatus(ctx context.Context) error {
 		for _, note := range clockNotes(v) {
 			a.notef("%s", note)
 		}
-		if v.Error == nil && a.Format == FormatPlain {
+		if v.Error == nil && a.Format == output.Plain {
 			a.notef("%s", spareText(v)+a.backupText(v.Backup()))
 		}
 	})
@@ -179,7 +182,7 @@ func (a *App) statusText(w io.Writer, v client.Status) {
 		leader, term, index := sh.LeadingServer(), "", ""
 		row := []string{sh.Cluster, sh.First + "-" + sh.Last, "no leader", "", ""}
 		if leader != nil {
-			term, index = fmt.Sprintf(", term %d", leader.Term), "entry "+count(leader.Commit)
+			term, index = fmt.Sprintf(", term %d", leader.Term), "entry "+human.Count(leader.Commit)
 			row[2] = fmt.Sprintf("server %d leads%s", leader.Server, term)
 		}
 		var follow, away []string
@@ -188,7 +191,7 @@ func (a *App) statusText(w io.Writer, v client.Status) {
 			switch {
 			case leader != nil && s.Server == leader.Server:
 			case s.Up && s.Role == "follower" && lacks(s, leader) > 0:
-				away = append(away, name+" is "+count(lacks(s, leader))+" entries behind")
+				away = append(away, name+" is "+human.Count(lacks(s, leader))+" entries behind")
 			case s.Up && s.Role == "follower":
 				follow = append(follow, name)
 			case s.Up && s.Role == "leader": // cut off, and does not know it yet
@@ -314,13 +317,13 @@ func spare(v client.Status) (text string, settled bool) {
 	case 1:
 		why = append(why, leaderless[0]+" has no leader")
 	default:
-		why = append(why, listed(leaderless)+" have no leader")
+		why = append(why, human.List(leaderless)+" have no leader")
 	}
 	if len(needed) > 0 {
 		why = append(why, "it needs "+serversText(needed))
 	}
 	if len(why) > 0 {
-		return fmt.Sprintf("Any one %s may be stopped now: no, %s", what, listed(why)), len(leaderless)+len(needed) == 0
+		return fmt.Sprintf("Any one %s may be stopped now: no, %s", what, human.List(why)), len(leaderless)+len(needed) == 0
 	}
 	return fmt.Sprintf("Any one %s may be stopped now: yes", what), true
 }

@@ -7,21 +7,20 @@ import (
 	"io"
 	"os"
 	"strings"
-	"time"
 
 	"github.com/spf13/pflag"
 
+	"raftbank/internal/frontend/cli/exit"
+	"raftbank/internal/frontend/cli/payrun"
+	"raftbank/internal/frontend/cli/shell"
 	"raftbank/internal/frontend/report"
-	"raftbank/internal/text/excerpt"
+	"raftbank/internal/text/human"
 	"raftbank/internal/text/payfile"
+	"raftbank/internal/text/safetext"
 )
 
-// Limits on the lines that a summary names.
-const (
-	linesShown   = 50   // bad lines, for people
-	linesListed  = 1000 // lines and ids of one kind, in JSON
-	previewLines = 10   // of --dry-run
-)
+// linesShown is how many invalid lines are listed on stderr.
+const linesShown = 50
 
 // tableAccounts bounds the names that the client caches while it works through a file.
 const tableAccounts = 1 << 16
@@ -50,11 +49,11 @@ func (t *tableArgs) flags() (line string) {
 		if strings.ContainsAny(c, `,"`) {
 			c = `"` + strings.ReplaceAll(c, `"`, `""`) + `"`
 		}
-		line += " --columns " + shellWord(c)
+		line += " --columns " + safetext.ShellWord(c)
 	}
 	for _, f := range [][2]string{{"from", t.From}, {"sheet", t.Sheet}, {"decimal-mark", t.DecimalMark}, {"date-order", t.DateOrder}} {
 		if f[1] != "" {
-			line += " --" + f[0] + " " + shellWord(f[1])
+			line += " --" + f[0] + " " + safetext.ShellWord(f[1])
 		}
 	}
 	return line
@@ -69,17 +68,17 @@ func (a *App) readTable(t *tableArgs, read func(io.Reader, payfile.Options) erro
 	case ".", ",":
 		o.DecimalMark = t.DecimalMark[0]
 	default:
-		return usageError("invalid --decimal-mark %q: must be . or ,", t.DecimalMark)
+		return exit.Usagef("invalid --decimal-mark %q: must be . or ,", t.DecimalMark)
 	}
 	if o.DateOrder != "" && o.DateOrder != payfile.DayFirst && o.DateOrder != payfile.MonthFirst {
-		return usageError("invalid --date-order %q: must be dmy or mdy", t.DateOrder)
+		return exit.Usagef("invalid --date-order %q: must be dmy or mdy", t.DateOrder)
 	}
-	o.Progress = func(line int) { a.progress("reading line " + count(line)) }
+	o.Progress = func(line int) { a.progress("reading line " + human.Count(line)) }
 	in := a.In
 	if t.File != "-" {
 		file, err := os.Open(a.locate(t.File))
 		if err != nil {
-			return usageError("%v", err)
+			return exit.Usagef("%v", err)
 		}
 		defer func() { _ = file.Close() }()
 		in = file
@@ -88,9 +87,9 @@ func (a *App) readTable(t *tableArgs, read func(io.Reader, payfile.Options) erro
 	a.progress("")
 	switch {
 	case errors.Is(err, context.Canceled):
-		return failure(codeInterrupted, "interrupted while reading %s; nothing was sent", t.File)
+		return exit.Errorf(exit.CodeInterrupted, "interrupted while reading %s; nothing was sent", t.File)
 	case err != nil:
-		return usageError("cannot read %s: %v. Nothing was sent", t.File, err)
+		return exit.Usagef("cannot read %s: %v. Nothing was sent", t.File, err)
 	}
 	return nil
 }
@@ -102,7 +101,7 @@ func (a *App) explainTable(file string, s *payfile.Summary, thing string) (v rep
 		if c.Header == "" {
 			return "column " + c.Letter
 		}
-		return fmt.Sprintf("%s (%s)", quote(c.Header), c.Letter)
+		return fmt.Sprintf("%s (%s)", human.Quote(c.Header), c.Letter)
 	}
 	var used []string
 	for _, c := range s.Columns {
@@ -116,14 +115,14 @@ func (a *App) explainTable(file string, s *payfile.Summary, thing string) (v rep
 		v.Ignored = append(v.Ignored, name(c))
 	}
 	for _, sheet := range s.OtherSheets {
-		v.Ignored = append(v.Ignored, "sheet "+quote(sheet))
+		v.Ignored = append(v.Ignored, "sheet "+human.Quote(sheet))
 	}
 	if len(used)+len(v.Ignored) > 0 {
-		if v.Understood = plural(s.Entries, thing); s.Problems.Count > 0 {
+		if v.Understood = human.Plural(s.Entries, thing); s.Problems.Count > 0 {
 			v.Understood = "read as " + thing + "s"
 		}
 		if s.Sheet != "" {
-			v.Understood += " on sheet " + quote(s.Sheet)
+			v.Understood += " on sheet " + human.Quote(s.Sheet)
 		}
 		if len(used) > 0 {
 			v.Understood += ": " + strings.Join(used, ", ")
@@ -132,8 +131,8 @@ func (a *App) explainTable(file string, s *payfile.Summary, thing string) (v rep
 			v.Understood += "; ignored: " + strings.Join(v.Ignored, ", ")
 		}
 	}
-	v.SkippedRows = problemLines(file, s.Skipped)
-	if !a.Format.json() {
+	v.SkippedRows = payrun.ProblemLines(file, s.Skipped)
+	if !a.Format.IsJSON() {
 		if v.Understood != "" {
 			a.notef("%s: %s", file, v.Understood)
 		}
@@ -156,7 +155,7 @@ func (a *App) confirmGuess(ctx context.Context, t *tableArgs, s *payfile.Summary
 		return nil
 	}
 	_, _ = fmt.Fprint(a.Err, "Is that correct? [y/N] ")
-	answer, _ := readUntil(ctx, func() (line string, err error) {
+	answer, _ := shell.ReadLine(ctx, func() (line string, err error) {
 		// One byte at a time, so that nothing is taken from the shell's next command.
 		for b := make([]byte, 1); err == nil && b[0] != '\n' && b[0] != '\r'; line += string(b) {
 			_, err = a.In.Read(b)
@@ -164,22 +163,14 @@ func (a *App) confirmGuess(ctx context.Context, t *tableArgs, s *payfile.Summary
 		return line, err
 	})
 	if answer = strings.ToLower(strings.TrimSpace(answer)); answer != "y" && answer != "yes" {
-		return usageError("the columns of %s were not confirmed; nothing was sent", t.File).hint("name them with --columns")
+		return exit.Usagef("the columns of %s were not confirmed; nothing was sent", t.File).Hint("name them with --columns")
 	}
 	return nil
 }
 
-// problemLines formats problems as file:line: text.
-func problemLines(file string, problems []payfile.Problem) (lines []string) {
-	for _, p := range problems {
-		lines = append(lines, fmt.Sprintf("%s:%d: %s", file, p.Line, excerpt.Message(p.Text)))
-	}
-	return lines
-}
-
 // tellBadLines prints the first bad lines, unless they are part of the JSON output.
 func (a *App) tellBadLines(lines []string) {
-	if a.Format.json() {
+	if a.Format.IsJSON() {
 		return
 	}
 	for _, text := range lines[:min(len(lines), linesShown)] {
@@ -189,6 +180,3 @@ func (a *App) tellBadLines(lines []string) {
 		a.tellf("more lines are not shown; for a longer list, add --dry-run -o json")
 	}
 }
-
-// rate formats how many things were done per second.
-func rate(n int, took time.Duration) string { return count(int(perSecond(n, took))) + "/s" }

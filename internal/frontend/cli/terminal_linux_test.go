@@ -9,6 +9,7 @@ import (
 
 	"raftbank/client"
 	"raftbank/internal/client/clienthook"
+	"raftbank/internal/frontend/cli/exit"
 	"raftbank/lab/process"
 )
 
@@ -39,7 +40,7 @@ func TestProgressIsNoData(t *testing.T) {
 		_ = program.Close()
 		text := <-read
 		_ = user.Close()
-		if code != exitOK || strings.Contains(text, "of 500 lines") != shown || strings.Contains(text, "\x1b[K") && !shown {
+		if code != exit.OK || strings.Contains(text, "of 500 lines") != shown || strings.Contains(text, "\x1b[K") && !shown {
 			t.Errorf("%s: exit %d\n%q", format, code, text)
 		}
 	}

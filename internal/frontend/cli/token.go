@@ -16,9 +16,11 @@ import (
 
 	"raftbank/client"
 	"raftbank/internal/client/clienthook"
+	"raftbank/internal/frontend/cli/exit"
 	"raftbank/internal/frontend/report"
 	"raftbank/internal/network/keys"
 	"raftbank/internal/server/daemon"
+	"raftbank/internal/text/safetext"
 	"raftbank/internal/text/textenc"
 )
 
@@ -51,7 +53,7 @@ const tokenFileMaxBytes = 64 << 10
 func readTokenFile(path string) (string, error) {
 	text, err := textenc.ReadFile(path, tokenFileMaxBytes)
 	if err != nil {
-		return "", usageError("--token-file: %v", err)
+		return "", exit.Usagef("--token-file: %v", err)
 	}
 	return strings.TrimSpace(string(text)), nil
 }
@@ -64,9 +66,9 @@ func group(name, short string, commands ...*cobra.Command) *cobra.Command {
 	}
 	g := &cobra.Command{Use: name, Short: short, Args: cobra.ArbitraryArgs, RunE: func(_ *cobra.Command, args []string) error {
 		if len(args) == 0 {
-			return usageError("%s needs a subcommand", name).hint("available commands: %s", strings.Join(there, ", "))
+			return exit.Usagef("%s needs a subcommand", name).Hint("available commands: %s", strings.Join(there, ", "))
 		}
-		return usageError("%s %s: unknown command", name, strings.Join(args, " ")).hint("available commands: %s", strings.Join(there, ", "))
+		return exit.Usagef("%s %s: unknown command", name, strings.Join(args, " ")).Hint("available commands: %s", strings.Join(there, ", "))
 	}}
 	g.Annotations = map[string]string{onlyGroups: "true"}
 	g.AddCommand(commands...)
@@ -109,7 +111,7 @@ func newTokenCmd(a *App) *cobra.Command {
 			if err != nil {
 				return a.keyUseFailure(err, keyFile())
 			}
-			if !a.Format.json() {
+			if !a.Format.IsJSON() {
 				whose := ""
 				if t.Owner != "" {
 					whose = ", only for the accounts of " + t.Owner
@@ -146,7 +148,7 @@ func newTokenCmd(a *App) *cobra.Command {
 				v.Tokens = append(v.Tokens, report.Token{Name: t.Name, Rights: t.Rights.Names(), Owner: t.Owner, ID: t.ID,
 					From: t.From.Format(time.RFC3339), Until: t.Until.Format(time.RFC3339), State: state})
 			}
-			if a.Format.json() {
+			if a.Format.IsJSON() {
 				return a.print(&v)
 			}
 			var rows [][]string
@@ -180,7 +182,7 @@ func (a *App) runRevoke(ctx context.Context, keyFile, name string) error {
 	}
 	mine := slices.DeleteFunc(all, func(t daemon.TokenNote) bool { return t.ID != name && t.Name != name || !a.now().Before(t.Until) })
 	if len(mine) == 0 {
-		return usageError("no valid token %s was created with this key file", name).hint("see raftbank token list; if it was created on another machine, revoke it there")
+		return exit.Usagef("no valid token %s was created with this key file", name).Hint("see raftbank token list; if it was created on another machine, revoke it there")
 	}
 	token, err := daemon.ShortToken(keyFile, "token-revoke", keys.Operate)
 	if err != nil {
@@ -194,29 +196,29 @@ func (a *App) runRevoke(ctx context.Context, keyFile, name string) error {
 	var v report.Tokens
 	for _, t := range mine {
 		if err := c.RevokeToken(ctx, t.ID, t.Until); err != nil {
-			return asExit(err)
+			return exit.From(err)
 		}
 		if err := daemon.NoteRevoked(keyFile, t); err != nil {
-			return failure(client.CodeInternal, "token revoke: the token was revoked, but the local list was not updated: %v", err)
+			return exit.Errorf(client.CodeInternal, "token revoke: the token was revoked, but the local list was not updated: %v", err)
 		}
 		v.Tokens = append(v.Tokens, report.Token{Name: t.Name, Rights: t.Rights.Names(), ID: t.ID,
 			From: t.From.Format(time.RFC3339), Until: t.Until.Format(time.RFC3339), State: "revoked"})
-		if !a.Format.json() {
+		if !a.Format.IsJSON() {
 			_, _ = fmt.Fprintf(a.Out, "revoked: token %s (%s), id %s\n", t.Name, t.Rights, t.ID)
 		}
 	}
-	if a.Format.json() {
+	if a.Format.IsJSON() {
 		return a.print(&v)
 	}
 	return nil
 }
 
 // keyUseFailure says why a key file cannot be used.
-func (a *App) keyUseFailure(err error, keyFile string) *exitError {
+func (a *App) keyUseFailure(err error, keyFile string) *exit.Error {
 	if daemon.NoKey(err) || daemon.KeyLost(err) {
-		return usageError("%v", err).hint("give the key file with --key-file FILE, or create one for a new bank with: raftbank init")
+		return exit.Usagef("%v", err).Hint("give the key file with --key-file FILE, or create one for a new bank with: raftbank init")
 	}
-	return usageError("%v", err)
+	return exit.Usagef("%v", err)
 }
 
 func newKeyCmd(a *App) *cobra.Command {
@@ -233,7 +235,7 @@ func newKeyCmd(a *App) *cobra.Command {
 			for _, id := range silent {
 				v.Silent = append(v.Silent, int(id))
 			}
-			if a.Format.json() {
+			if a.Format.IsJSON() {
 				return a.print(&v)
 			}
 			if len(v.Silent) > 0 {
@@ -254,7 +256,7 @@ func (a *App) keyChangeText(w io.Writer, v *report.KeyChange, step daemon.KeySte
 		daemon.KeyDropped: "the old key is gone, and the tokens that it signed are no longer valid",
 	}[step]
 	_, _ = fmt.Fprintf(w, "Step %d of 3: %s.\nCopy %s to every machine, and restart the servers one by one.\n", step, did, v.KeyFile)
-	again := "raftbank key change --key-file " + shellWord(v.KeyFile)
+	again := "raftbank key change --key-file " + safetext.ShellWord(v.KeyFile)
 	switch step {
 	case daemon.KeyAdded:
 		_, _ = fmt.Fprintln(w, "Then: "+again)

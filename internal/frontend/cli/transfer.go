@@ -13,6 +13,8 @@ import (
 
 	"raftbank/client"
 	"raftbank/internal/client/clienthook"
+	"raftbank/internal/frontend/cli/exit"
+	"raftbank/internal/frontend/cli/precheck"
 	"raftbank/internal/frontend/report"
 	"raftbank/internal/text/payfile"
 )
@@ -48,12 +50,12 @@ func newTransferCmd(a *App) *cobra.Command {
 			if len(args) == 1 {
 				p, err := payfile.ParseLine(args[0], payfile.Options{IsCurrency: a.isCurrency})
 				if err != nil {
-					return usageError("transfer: %v", err)
+					return exit.Usagef("transfer: %v", err)
 				}
 				args = []string{p.From, p.To, p.Amount.String()}
 				for code := range strings.FieldsSeq(p.Amount.Currencies) {
 					if !a.isCurrency(code) {
-						return usageError("transfer: give the currency as a code such as EUR, not as %s", code)
+						return exit.Usagef("transfer: give the currency as a code such as EUR, not as %s", code)
 					}
 					if t.Currency == "" && (!p.Founding() || !p.Integer || a.Topology.Currency != 0) {
 						t.Currency = code
@@ -108,18 +110,18 @@ func (a *App) runTransfer(ctx context.Context, t transferArgs) error {
 	if t.ID != "" {
 		id, err = a.parseID(t.ID)
 	}
-	r, wrong := parseRequest(t.From, t.To, t.Amount)
+	r, wrong := precheck.Parse(t.From, t.To, t.Amount)
 	if err == nil && wrong != nil {
-		err = usageError("%v", wrong).hint("usage: raftbank transfer X Y AMT")
+		err = exit.Usagef("%v", wrong).Hint("usage: raftbank transfer X Y AMT")
 	}
 	if err != nil {
 		v := report.Transfer{From: t.From, To: t.To, Amount: t.Amount}
 		return a.answer(&v, &v.Error, err, nil)
 	}
-	transfer, why := r.decide(a.Topology)
+	transfer, why := r.Check(a.Topology)
 	if why != nil {
-		a.Recorder.Observe(why.result())
-		return a.printTransfer(r.refusedTransfer(id, why))
+		a.Recorder.Observe(why.Result())
+		return a.printTransfer(r.Refused(id, why))
 	}
 	transfer.ID = id
 	c, done, err := a.open(clienthook.Hook{CrashPoint: t.CrashPoint, Crash: killSelf})
@@ -237,21 +239,21 @@ func (a *App) settle(ctx context.Context, word string, do func(bank, context.Con
 			return a.answer(&t, &t.Error, holdInstead(word, hold), nil)
 		}
 	}
-	e := asExit(err)
+	e := exit.From(err)
 	if errors.Is(err, client.ErrNotFound) {
 		typed := cmp.Or(t.SentID, t.ID)
-		e = failure(client.CodeRefused, "no cluster knows transfer %s: it was never sent, or has not arrived", typed).
-			hint("to make sure that it is never applied, run: raftbank cancel %s", typed)
+		e = exit.Errorf(client.CodeRefused, "no cluster knows transfer %s: it was never sent, or has not arrived", typed).
+			Hint("to make sure that it is never applied, run: raftbank cancel %s", typed)
 	}
-	if e.err.ID = t.ID; e.code != exitUsage && e.code != exitRefused {
+	if e.Err.ID = t.ID; e.Code != exit.Usage && e.Code != exit.Refused {
 		t.Outcome = client.Unknown
 	}
 	return a.answer(&t, &t.Error, e, nil)
 }
 
 // holdInstead says that an id is not a transfer's.
-func holdInstead(word, status string) *exitError {
-	return failure(client.CodeRefused, "%s is the id of a hold, not of a transfer; the hold's status is %s", word, status).hint("to see the hold, run: raftbank hold show %s", word)
+func holdInstead(word, status string) *exit.Error {
+	return exit.Errorf(client.CodeRefused, "%s is the id of a hold, not of a transfer; the hold's status is %s", word, status).Hint("to see the hold, run: raftbank hold show %s", word)
 }
 
 // holdStatus returns the status of the hold whose id is a text that was taken for a transfer's id,

@@ -11,6 +11,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"raftbank/client"
+	"raftbank/internal/text/human"
 )
 
 func newUpgradeCmd(a *App) *cobra.Command {
@@ -54,10 +55,10 @@ func (a *App) runUpgrade(ctx context.Context, call func(bank, context.Context) (
 	return a.answer(&u, &u.Error, err, func(w io.Writer) {
 		var rows [][]string
 		for _, v := range u.Versions {
-			rows = append(rows, []string{v.Version, fmt.Sprint(v.Level), intRanges(v.Servers)})
+			rows = append(rows, []string{v.Version, fmt.Sprint(v.Level), human.Ranges(v.Servers)})
 		}
 		if len(u.Silent) > 0 {
-			rows = append(rows, []string{"no answer", "", intRanges(u.Silent)})
+			rows = append(rows, []string{"no answer", "", human.Ranges(u.Silent)})
 		}
 		a.grid(w, "version #level servers", "", rows)
 		var recorded []string

@@ -19,7 +19,7 @@ var version = buildinfo.Version()
 func newVersionCmd(a *App) *cobra.Command {
 	cmd := a.newCommand("version", "Print the version", "", func(context.Context, []string) error {
 		v := report.Version{Version: version, Go: runtime.Version(), Platform: runtime.GOOS + "/" + runtime.GOARCH, Revision: buildinfo.Revision()}
-		if a.Format.json() {
+		if a.Format.IsJSON() {
 			return a.print(&v)
 		}
 		_, _ = fmt.Fprintf(a.Out, "raftbank %s (%s, %s)\n", v.Version, v.Go, v.Platform)
@@ -31,7 +31,7 @@ func newVersionCmd(a *App) *cobra.Command {
 
 func newConfigCmd(a *App) *cobra.Command {
 	return a.newCommand("config", "Print the effective configuration, as TOML that --config reads", "", func(context.Context, []string) error {
-		if a.Format.json() {
+		if a.Format.IsJSON() {
 			v := a.configuration()
 			return a.print(&v)
 		}

@@ -7,6 +7,9 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"raftbank/internal/frontend/cli/exit"
+	"raftbank/internal/frontend/cli/output"
+	"raftbank/internal/text/human"
 	"raftbank/internal/text/workbook"
 )
 
@@ -26,7 +29,7 @@ type workbookOutput struct {
 
 // runFormatted runs a command, and with -o xlsx collects its tables in a workbook on Out.
 func (a *App) runFormatted(cmd *cobra.Command, run func() error) error {
-	if a.Format != FormatXLSX || !cmd.HasParent() {
+	if a.Format != output.XLSX || !cmd.HasParent() {
 		return run()
 	}
 	name := strings.TrimPrefix(cmd.CommandPath(), cmd.Root().Name()+" ")
@@ -48,7 +51,7 @@ func (a *App) runFormatted(cmd *cobra.Command, run func() error) error {
 		a.tellf("%v", errOutput(failed))
 	case failed == nil:
 		if n := book.LongNumbers(); n > 0 {
-			a.tellf("the workbook stores %s as text, because spreadsheets keep only 15 digits; sums leave such cells out", plural(n, "number"))
+			a.tellf("the workbook stores %s as text, because spreadsheets keep only 15 digits; sums leave such cells out", human.Plural(n, "number"))
 		}
 		if n := book.Sheets(); n > 1 {
 			a.notef("the workbook has %d sheets", n)
@@ -67,15 +70,15 @@ func (a *App) checkWorkbook(cmd *cobra.Command, name string) error {
 	}
 	switch {
 	case slices.Contains(withoutTable, name):
-		return usageError("-o xlsx is not available for %s, which prints no table", name).hint("use -o plain or -o json")
+		return exit.Usagef("-o xlsx is not available for %s, which prints no table", name).Hint("use -o plain or -o json")
 	case a.InShell:
-		return usageError("-o xlsx is not available in the shell").hint("run the command outside the shell, and redirect its output to a file")
+		return exit.Usagef("-o xlsx is not available in the shell").Hint("run the command outside the shell, and redirect its output to a file")
 	case flag("watch") == "true":
-		return usageError("--watch cannot be used with -o xlsx, which writes a single workbook").hint("use -o jsonl")
+		return exit.Usagef("--watch cannot be used with -o xlsx, which writes a single workbook").Hint("use -o jsonl")
 	case name == "audit" && flag("accounts") == "-":
-		return usageError("--accounts - writes CSV to stdout and cannot be used with -o xlsx").hint("give --accounts a file name")
+		return exit.Usagef("--accounts - writes CSV to stdout and cannot be used with -o xlsx").Hint("give --accounts a file name")
 	case isTerminal(a.Out):
-		return usageError("-o xlsx writes a binary file, which a terminal cannot show").hint("redirect the output by adding: > %s.xlsx", cmd.Name())
+		return exit.Usagef("-o xlsx writes a binary file, which a terminal cannot show").Hint("redirect the output by adding: > %s.xlsx", cmd.Name())
 	}
 	return nil
 }

@@ -1,0 +1,143 @@
+package demo
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"os"
+	"path/filepath"
+	"strings"
+	"time"
+
+	"raftbank/client"
+	"raftbank/examples"
+	"raftbank/internal/frontend/cli/exit"
+	"raftbank/internal/frontend/cli/sandbox"
+	"raftbank/internal/text/safetext"
+)
+
+// Options describe what the demo runs on.
+type Options struct {
+	Bank   *sandbox.Bank
+	Client Client
+	Out    io.Writer
+	Color  bool // headings are bold
+	// Exec runs a line of the shell with its output on Out, and returns the exit code.
+	Exec func(ctx context.Context, line string) int
+	// LastID returns the transfer id that Exec printed last.
+	LastID func() string
+	// Observe receives the result of every transfer of the tour's background load.
+	Observe func(client.Result)
+}
+
+// Client is the part of *client.Client that the demo needs.
+type Client interface {
+	Transfer(context.Context, client.Transfer) (client.Result, error)
+	LookUp(context.Context, []client.Transfer) ([]client.Known, error)
+}
+
+// Demo is one run of the demo.
+type Demo struct {
+	Options
+	Report
+	Began time.Time
+}
+
+// Report is the demo's result in JSON.
+type Report struct {
+	OK           bool          `json:"ok"`
+	Acknowledged int           `json:"acknowledged"` // transfers that were answered while the leader failed
+	Lost         int           `json:"lost"`         // of those; must be 0
+	FailoverMs   int64         `json:"failover_ms"`  // from the kill to the first transfer on that cluster
+	Failures     []string      `json:"failures"`     // the checks that failed
+	Error        *client.Error `json:"error,omitempty"`
+}
+
+// transfersFile is the example payment file that the tour runs.
+const transfersFile = "transactions.txt"
+
+// WriteExamples copies the example payment files into the bank's directory.
+func WriteExamples(dir string) error {
+	for _, name := range []string{transfersFile, "conflict.txt"} {
+		text, err := examples.Files.ReadFile(name)
+		if err == nil {
+			err = sandbox.WriteFile(filepath.Join(dir, name), text)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// Tour starts the bank and runs the seven acts. Checks that fail are added to Failures.
+func (d *Demo) Tour(ctx context.Context) error {
+	d.heading("[1/7] Start")
+	if err := d.Start(ctx); err != nil {
+		return err
+	}
+	d.heading("[2/7] Transfers: within a cluster, across clusters, and with insufficient funds")
+	d.run(ctx, "Transfer 1 2 1", exit.OK)
+	d.run(ctx, "Transfer 3 1003 4", exit.OK)
+	crossed := d.LastID()
+	d.run(ctx, "Transfer 5 6 99", exit.Refused)
+	d.run(ctx, "GetTransfer "+crossed, exit.OK)
+	d.heading("[3/7] A file of a thousand transfers")
+	own := transfersFile
+	if _, err := os.Stat(own); err == nil { // the current directory has another file with this name
+		own = safetext.ShellWord(filepath.Join(d.Bank.Dir, own))
+	}
+	d.run(ctx, "FileTransfer "+own+" --batch demo-"+d.Began.Format("150405"), exit.OK) // leaves the file's default batch to the user
+	d.heading("[4/7] kill -9 the leader of " + killedCluster.String() + " while transfers run")
+	if err := d.killLeader(ctx); err != nil {
+		return err
+	}
+	d.heading("[5/7] Kill the coordinator after all shards voted YES, before it sends the outcome")
+	d.run(ctx, "CrashClient 4 7 2007 5", exit.OK)
+	d.heading("[6/7] What a server has committed")
+	d.run(ctx, "PrintDatastore 3 --limit 3", exit.OK)
+	d.heading("[7/7] Is all the money there, and do all servers agree?")
+	d.run(ctx, "Check", exit.OK)
+	d.printf("\nDone in %.1f s. Try:  Kill 5   Partition 4|5,6   CrashClient 2   help\n", time.Since(d.Began).Seconds())
+	return nil
+}
+
+// Start starts the servers and prints the leaders.
+func (d *Demo) Start(ctx context.Context) error {
+	if err := d.Bank.Start(ctx); err != nil {
+		return err
+	}
+	d.run(ctx, "Leaders", exit.OK)
+	return nil
+}
+
+// run runs a line of the shell, and records a failure if its exit code is not want.
+func (d *Demo) run(ctx context.Context, line string, want int) {
+	if ctx.Err() != nil {
+		return
+	}
+	shown, _, _ := strings.Cut(line, " --batch") // the batch name would only distract
+	d.printf("> %s\n", shown)
+	if code := d.Exec(ctx, line); code != want && ctx.Err() == nil {
+		d.fail("%s exited with code %d", line, code)
+	}
+}
+
+// fail records and prints a failed check.
+func (d *Demo) fail(format string, args ...any) {
+	text := fmt.Sprintf(format, args...)
+	d.Failures = append(d.Failures, text)
+	d.printf("  FAILED: %s\n", text)
+}
+
+func (d *Demo) printf(format string, args ...any) { _, _ = fmt.Fprintf(d.Out, format, args...) }
+
+func (d *Demo) heading(text string) { d.printf("\n%s\n", d.Bold(text)) }
+
+// Bold formats a heading.
+func (d *Demo) Bold(s string) string {
+	if !d.Color {
+		return s
+	}
+	return "\x1b[1m" + s + "\x1b[0m"
+}

@@ -1,0 +1,36 @@
+package cli
+
+import (
+	"fmt"
+	"testing"
+	"time"
+
+	"raftbank/client"
+	"raftbank/internal/frontend/report"
+)
+
+func TestLeaderOfIsTheNewest(t *testing.T) {
+	c := client.ShardStatus{Servers: []client.ServerStatus{
+		{Server: 1, Up: true, Role: "leader", Term: 2}, // cut off, does not know yet
+		{Server: 2, Up: true, Role: "leader", Term: 3},
+		{Server: 3, Role: "leader", Term: 9}, // down: its last words do not count
+	}}
+	if l := c.LeadingServer(); l == nil || l.Server != 2 {
+		t.Errorf("leader %+v, want server 2", l)
+	}
+	if l := (client.ShardStatus{}).LeadingServer(); l != nil {
+		t.Errorf("leader of nobody: %+v", l)
+	}
+}
+
+func TestFoldSteps(t *testing.T) {
+	var steps []client.Step
+	for i := range 9 {
+		steps = append(steps, client.Step{At: time.Duration(i) * time.Millisecond, Actor: "client", Kind: client.StepSent, To: "C2", Text: fmt.Sprint("to server ", 4+i%2)})
+	}
+	steps = append(steps, client.Step{At: 9500 * time.Microsecond, Actor: "C2", Text: "committed"})
+	folded := foldSteps(steps)
+	if len(folded) != 5 || folded[3] != (report.Step{AtUs: 8000, Actor: "client", Text: "repeated 6 more times", Times: 6}) {
+		t.Errorf("got %+v", folded)
+	}
+}

@@ -1,0 +1,137 @@
+package output
+
+import (
+	"bufio"
+	"encoding/csv"
+	"fmt"
+	"io"
+	"slices"
+	"strings"
+
+	"raftbank/internal/text/safetext"
+	"raftbank/internal/text/workbook"
+)
+
+// alignedRowsMax is how many rows of the table format are aligned together. A longer table is
+// printed in blocks, each with a header.
+const alignedRowsMax = 10_000
+
+// accountColumnNames are the columns whose cells name accounts.
+var accountColumnNames = []string{"account", "name", "from", "to", "counterparty", "from_name", "to_name"}
+
+// Rows prints one table row by row, in memory that does not grow with the table.
+type Rows struct {
+	// Write prints or buffers a row, which it may keep or change. It returns the first write error.
+	Write func(row []string) error
+	// Close prints what is buffered. It returns the first write error.
+	Close func() error
+}
+
+// Print prints a whole table; see NewRows. The caller learns of write errors through w.
+func (s Style) Print(w io.Writer, columns, optional string, rows [][]string) {
+	out := s.NewRows(w, columns, optional)
+	for _, row := range rows {
+		_ = out.Write(slices.Clone(row))
+	}
+	_ = out.Close()
+}
+
+// NewRows begins a table. columns lists the column names, separated by spaces. The prefix "#" marks
+// a number, ">" a right-aligned column, and "." a column without a header.
+//
+// The table format shows what fits the terminal: optional lists the columns that it may drop, the
+// least useful first. The column id is shortened instead. All other formats have every column.
+func (s Style) NewRows(w io.Writer, columns, optional string) Rows {
+	cols := parseColumns(columns)
+	if s.Workbook != nil {
+		return sheetRows(s.Workbook, cols)
+	}
+	buffered := bufio.NewWriter(w)
+	if s.Format == Table {
+		return s.alignedRows(buffered, cols, optional)
+	}
+	header := make([]string, len(cols))
+	for i, c := range cols {
+		header[i] = c.name
+	}
+	rows := Rows{Close: buffered.Flush, Write: func(row []string) error {
+		for i, cell := range row {
+			row[i] = plainCell(cell)
+		}
+		_, err := buffered.WriteString(strings.Join(row, "\t") + "\n")
+		return err
+	}}
+	if s.Format == CSV {
+		out := csv.NewWriter(buffered) // it uses the same buffer
+		rows.Write = func(row []string) error {
+			for i, cell := range row {
+				row[i] = s.csvCell(cols[i], cell)
+			}
+			return out.Write(row)
+		}
+	}
+	_ = rows.Write(header) // the buffer keeps the error
+	return rows
+}
+
+// plainCell turns a cell into one field for awk.
+func plainCell(s string) string {
+	if s == "" {
+		return "-"
+	}
+	return strings.Join(strings.Fields(safetext.Escape(s)), "_")
+}
+
+// csvCell protects a cell against spreadsheets. Negative amounts and the bank's own accounts also
+// begin with a formula's sign, but users do not choose them, and scripts rely on their form.
+func (s Style) csvCell(col column, cell string) string {
+	if col.right && strings.Trim(strings.TrimPrefix(cell, "-"), "0123456789.") == "" {
+		return cell
+	}
+	if strings.HasPrefix(cell, "@") && slices.Contains(accountColumnNames, col.name) {
+		first, _, _ := strings.Cut(cell, " + ") // a statement lists all counterparties in one cell
+		if s.IsBankAccount(first) {
+			return cell
+		}
+	}
+	return safetext.CSVCell(cell)
+}
+
+func (s Style) alignedRows(w *bufio.Writer, cols []column, optional string) Rows {
+	var rows [][]string
+	flush := func() error {
+		for _, line := range s.fit(cols, optional, rows) {
+			_, _ = fmt.Fprintln(w, line) // Flush returns the error
+		}
+		rows = nil
+		return w.Flush()
+	}
+	return Rows{Close: flush, Write: func(row []string) (err error) {
+		if len(rows) == alignedRowsMax {
+			err = flush()
+		}
+		rows = append(rows, row)
+		return err
+	}}
+}
+
+func sheetRows(book *workbook.Writer, cols []column) Rows {
+	header := make([]workbook.Column, len(cols))
+	for i, c := range cols {
+		header[i].Name = c.name
+		switch {
+		case slices.Contains(accountColumnNames, c.name): // an account number is not a quantity
+		case c.right:
+			header[i].Kind = workbook.Number
+		case slices.Contains([]string{"time", "at", "until", "date", "value_date"}, c.name):
+			header[i].Kind = workbook.Time
+		}
+	}
+	book.Table(header)
+	return Rows{Close: func() error { return nil }, Write: func(row []string) error {
+		for i, cell := range row {
+			row[i] = safetext.Escape(cell)
+		}
+		return book.Row(row)
+	}}
+}

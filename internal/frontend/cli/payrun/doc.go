@@ -1,0 +1,9 @@
+// Package payrun pays the transfers of a payment file, each at most once however often the file is
+// run.
+//
+// Package payfile has read the file before. A run passes over it twice, one window of lines at a
+// time, so its memory does not grow with the file. Call these methods in order: Check, CheckRerun,
+// and then either Preview, or Begin, Send and WriteRejected.
+//
+// Read first: batch in batch.go, which explains how lines get their ids.
+package payrun

@@ -1,0 +1,267 @@
+package payrun
+
+import (
+	"context"
+	"fmt"
+	"iter"
+
+	"raftbank/client"
+	"raftbank/internal/frontend/cli/exit"
+	"raftbank/internal/text/human"
+)
+
+// placesAfterEnd is how many places after the last line are also looked up. A transfer in one of
+// them shows that lines were removed, and that others have moved.
+const placesAfterEnd = 1000
+
+// Check checks every line against the bank, and finds out what earlier runs of the batch did. It
+// sends nothing. A line that already has an outcome will not be sent again. If a line's id belongs
+// to a different transfer, the file was changed in a part that is already paid. Check then fails,
+// because all later lines may have moved.
+func (r *Run) Check(ctx context.Context) error {
+	var number numbering
+	var lookUpErr, err error
+	if r.summary.Total > 0 {
+		if number, lookUpErr, err = r.chooseNumbering(ctx); err != nil {
+			return err
+		}
+	}
+	err = r.makePlan(ctx, number, lookUpErr)
+	if err == nil && r.plan.lookUpErr == nil && r.plan.bad.Count == 0 && !r.plan.matches() && r.numberingsDiffer() {
+		err = r.tryLineNumbers(ctx)
+	}
+	switch {
+	case ctx.Err() != nil:
+		return exit.Errorf(exit.CodeInterrupted, "interrupted while looking up batch %s; nothing was sent", r.batch.name)
+	case err != nil:
+		e := exit.From(err)
+		e.Err.Message += "; nothing was sent"
+		return e
+	case r.plan.bad.Count > 0:
+		return BadLines(r.o.Name, &r.plan.bad, r.summary)
+	case r.plan.lookUpErr != nil:
+		e := exit.From(r.plan.lookUpErr)
+		if !r.o.Unchanged || e.Code != exit.Unavailable || r.file.HasIDs {
+			return r.lookUpFailed(e)
+		}
+		if r.numberingsDiffer() && r.maybeMigrated(ctx) {
+			r.summary.AlreadyCommitted, r.summary.AlreadyAborted = 0, 0
+			e.Err.Message = fmt.Sprintf("nothing was sent: raftbank 0.1 may have sent batch %s with other ids, and that cannot be checked: %s",
+				r.batch.name, e.Err.Message)
+			return e
+		}
+		// With the same ids as before, nothing is applied twice.
+	}
+	n := r.plan.changed.Count
+	if n == 0 {
+		return nil
+	}
+	r.summary.BadLines = ProblemLines(r.o.Name, r.plan.changed.First)
+	if r.numbering == byGlobalID {
+		return exit.Usagef("%s of %s: the bank already has another transfer with that id; nothing was sent", human.Plural(n, "line"), r.o.Name).
+			Hint("give new payments new ids, or omit --global-ids if the ids only number the rows")
+	}
+	restore := "restore the original lines in their original order, and add new lines at the end"
+	if r.numbering == byBatchID {
+		restore = "restore the original lines, and give new lines new ids"
+	}
+	if r.file.Columns != nil && r.file.Sheet == "" && !r.o.PayerGiven && r.numbering == byPlace {
+		restore += ". If the file is unchanged, raftbank 0.2.0 may have paid it without regard to its header: check those payments"
+	}
+	return exit.Usagef("%s differs from what batch %s sent in %s; nothing was sent", r.o.Name, r.batch.name, human.Plural(n, "line")).
+		Hint("%s. To pay the whole file as new payments, run: %s", restore, r.newBatchCommand())
+}
+
+// lookUp records the outcomes that the bank already has for lines.
+func (r *Run) lookUp(ctx context.Context, lines []*line) error {
+	known, err := r.bank.LookUp(ctx, transfersOf(lines))
+	if err != nil {
+		return err
+	}
+	// A transfer with a reference or date is recorded differently from the same one without, and
+	// raftbank 0.2.0 sent neither. Such a line is resumed in the form in which it was first sent.
+	err = r.lookUpInstead(ctx, lines, known, func(p *line, k *client.Known) (client.Transfer, bool) {
+		t := p.transfer
+		t.Note = client.Note{}
+		if p.Reference+p.Date+p.transfer.Note.ID == "" {
+			t.Note.Reference = " " // any text is the same record
+			return t, k.Other != nil && k.Other.Outcome != ""
+		}
+		return t, k.Other != nil
+	}, func(k *client.Known) bool { return k.Other == nil })
+	if err == nil && r.o.GlobalIDs && r.numbering != byGlobalID {
+		// The batch is numbered by position, but a line may have been paid under its bank-wide id.
+		err = r.lookUpInstead(ctx, lines, known, func(p *line, k *client.Known) (client.Transfer, bool) {
+			t := p.transfer
+			t.ID, _ = client.TransferID(p.ID) // identify has checked it
+			t.Note.ID = p.ID
+			return t, k.Other == nil && k.Result.Outcome == ""
+		}, func(k *client.Known) bool { return k.Other != nil || k.Result.Outcome != "" })
+	}
+	if err != nil {
+		return err
+	}
+	for i, p := range lines {
+		if was := r.applyKnown(p, &known[i]); was != "" {
+			r.plan.changed.Add(p.Line, was)
+		}
+	}
+	return nil
+}
+
+// lookUpInstead looks up another form of some lines. A line takes that form if the answer is accepted.
+func (r *Run) lookUpInstead(ctx context.Context, lines []*line, known []client.Known,
+	form func(*line, *client.Known) (client.Transfer, bool), accept func(*client.Known) bool) error {
+	var transfers []client.Transfer
+	var index []int
+	for i, p := range lines {
+		if t, ok := form(p, &known[i]); ok {
+			transfers, index = append(transfers, t), append(index, i)
+		}
+	}
+	if len(transfers) == 0 {
+		return nil
+	}
+	again, err := r.bank.LookUp(ctx, transfers)
+	for n := range again {
+		if i := index[n]; accept(&again[n]) {
+			lines[i].transfer, known[i] = transfers[n], again[n]
+		}
+	}
+	return err
+}
+
+func transfersOf(lines []*line) []client.Transfer {
+	transfers := make([]client.Transfer, len(lines))
+	for i, p := range lines {
+		transfers[i] = p.transfer
+	}
+	return transfers
+}
+
+// lookUpGaps counts the transfers that the batch has sent under numbers that no line has.
+func (r *Run) lookUpGaps(ctx context.Context, numbers iter.Seq[int]) error {
+	var transfers []client.Transfer
+	ask := func() error {
+		known, err := r.bank.LookUp(ctx, transfers)
+		for i := range known {
+			if other := known[i].Other; other != nil {
+				if r.plan.unmatched++; other.Outcome != client.Aborted {
+					r.plan.removed++
+				}
+			}
+		}
+		transfers = transfers[:0]
+		return err
+	}
+	for n := range numbers {
+		if transfers = append(transfers, client.Transfer{ID: r.batch.id(n)}); len(transfers) == WindowLines {
+			if err := ask(); err != nil {
+				return err
+			}
+		}
+	}
+	return ask()
+}
+
+// lookUpFailed returns the error for a batch whose earlier runs could not be looked up.
+func (r *Run) lookUpFailed(e *exit.Error) error {
+	r.summary.AlreadyCommitted, r.summary.AlreadyAborted = 0, 0 // they were not all counted
+	e.Err.Message = fmt.Sprintf("nothing was sent, because part of batch %s may already have been paid and this cannot be checked: %s", r.batch.name, e.Err.Message)
+	if e.Code != exit.Unavailable || r.file.HasIDs { // without the bank's answer the ids are not known
+		return e
+	}
+	next := fmt.Sprintf("if %s is new or unchanged since its last run, you can send it anyway: %s --unchanged", r.o.Name, r.resumeCommand())
+	if e.Err.Hint != "" {
+		next = e.Err.Hint + ". Alternatively, " + next
+	}
+	return e.Hint("%s", next)
+}
+
+// CheckRerun refuses a file that was run before, unless the user named the batch. Resuming cannot
+// be distinguished from paying again: next month's payroll may be this month's with one more line,
+// and only that line would be paid. Options.Rejected is allowed for a file whose lines are all
+// finished, because that pays nothing. Call it after Check.
+func (r *Run) CheckRerun() error {
+	open, removed, last := r.plan.open, r.plan.removed, r.plan.last
+	if last.IsZero() {
+		last = r.marked
+	}
+	if removed > 0 && open+r.summary.AlreadyAborted > 0 { // a line in the place of a refused one would count as refused
+		return exit.Usagef("batch %s sent %s beyond the end of %s: lines have been removed, so others would be paid again; nothing was sent",
+			r.batch.name, human.Plural(removed, "line"), r.o.Name).
+			Hint("restore the original lines, including refused ones, and add new lines at the end. To pay the whole file as new payments, run: %s", r.newBatchCommand())
+	}
+	if r.o.BatchGiven || r.numbering == byGlobalID || r.o.Unchanged || last.IsZero() || r.o.Rejected != "" && open == 0 {
+		return nil
+	}
+	when := client.Result{Already: last}
+	text := fmt.Sprintf("%s was run before, on %s: %s committed", r.batch.name, when.When(), human.Count(r.summary.AlreadyCommitted))
+	if r.summary.AlreadyAborted > 0 {
+		text += fmt.Sprintf(", %s refused", human.Count(r.summary.AlreadyAborted))
+	}
+	if open == 0 {
+		return exit.Usagef("%s; nothing was sent", text).Hint("to pay it again, run: %s", r.newBatchCommand())
+	}
+	return exit.Usagef("%s, %s left; nothing was sent now", text, human.Count(open)).
+		Hint("to send the remaining lines, run: %s. To pay the whole file again, run: %s", r.resumeCommand(), r.newBatchCommand())
+}
+
+// newBatchCommand returns the command that pays the file under a new batch name.
+func (r *Run) newBatchCommand() string {
+	return r.host.Command(r.batch.name + "@" + r.o.Now().UTC().Format("2006-01-02T15:04:05"))
+}
+
+// applyKnown records what the bank knows under a line's id. If that is a different transfer, it
+// returns a description of the difference.
+func (r *Run) applyKnown(p *line, known *client.Known) string {
+	if other := known.Other; other != nil {
+		was, how := "another transfer", "not finished"
+		if t := other.Transfer; t.From != 0 {
+			was = human.Transfer(t.From.String(), t.To.String(), t.Amount.String())
+			if p.named || t.Currency != "" {
+				names := r.bank.Names(context.Background(), t.From, t.To)
+				was = human.Transfer(names[t.From], names[t.To], r.host.Money(t.Amount.String(), t.Currency))
+			}
+		}
+		if other.Outcome != "" {
+			how = string(other.Outcome)
+		}
+		if when := other.When(); when != "" {
+			how += " on " + when
+		}
+		is := p.Amount.String()
+		if p.named && !p.missing() {
+			is = r.host.Money(p.transfer.Amount.String(), p.transfer.Currency)
+		}
+		return fmt.Sprintf("was %s, %s; now it is %s", was, how, human.Transfer(p.From, p.To, is))
+	}
+	switch known.Result.Outcome {
+	case client.Committed:
+		r.summary.AlreadyCommitted++
+	case client.Aborted:
+		r.summary.AlreadyAborted++
+		t := r.host.Describe(known.Result, p.named)
+		p.refused = &t
+	default:
+		return ""
+	}
+	p.finishedAt = known.Result.Already
+	if r.plan.done++; p.finishedAt.After(r.plan.last) {
+		r.plan.last = p.finishedAt
+	}
+	return ""
+}
+
+// noteEarlierRuns reports how many lines are new, if earlier runs have finished some.
+func (r *Run) noteEarlierRuns() {
+	done, refused := r.summary.AlreadyCommitted, r.summary.AlreadyAborted
+	if done+refused == 0 {
+		return
+	}
+	text := fmt.Sprintf("%s new, %s already done", human.Count(r.summary.Total-done-refused), human.Count(done))
+	if refused > 0 {
+		text += fmt.Sprintf(", %s previously refused", human.Count(refused))
+	}
+	r.host.Notef("%s", text)
+}

@@ -1,0 +1,202 @@
+package payrun
+
+import (
+	"context"
+	"errors"
+	"iter"
+	"slices"
+
+	"raftbank/client"
+	"raftbank/internal/core/shard"
+	"raftbank/internal/frontend/cli/exit"
+	"raftbank/internal/storage/legacy"
+	"raftbank/internal/text/human"
+)
+
+// numbering says what the ids of a batch's transfers are derived from. A batch keeps the numbering
+// with which it was started; with another, its lines would be paid again.
+//
+// A batch that uses an id column records this in the bank before it pays: it cancels a marker id.
+// The other two numberings are not recorded. They need not be: either is safe to continue with if it
+// explains every transfer that the batch has sent, because each remaining line is then paid once.
+type numbering uint8
+
+const (
+	byPlace      numbering = iota // the position among the file's transfers
+	byLineNumber                  // counts comments and blank lines too; raftbank 0.1 used it
+	byBatchID                     // the id column and the batch's name
+	byGlobalID                    // the id column alone, like transfer --id
+)
+
+func (n numbering) usesColumn() bool { return n == byBatchID || n == byGlobalID }
+
+func (n numbering) of(p *line) int {
+	if n == byLineNumber {
+		return p.Line
+	}
+	return p.Place
+}
+
+// identify gives a line its id. Error: its id column has no valid bank-wide id.
+func (r *Run) identify(p *line) (err error) {
+	t := &p.transfer
+	if r.o.GlobalIDs {
+		if t.ID, err = client.TransferID(p.ID); err != nil {
+			return err
+		}
+	}
+	switch r.numbering {
+	case byGlobalID:
+		if _, notID := client.ParseID(p.ID); notID != nil {
+			t.Note.ID = p.ID
+		}
+	case byBatchID:
+		t.ID = r.batch.keyID(p.Key())
+	default:
+		t.ID = r.batch.id(r.numbering.of(p))
+	}
+	return nil
+}
+
+// wantedNumbering is the numbering of a new batch.
+func (r *Run) wantedNumbering() numbering {
+	switch {
+	case r.o.GlobalIDs:
+		return byGlobalID
+	case r.file.HasIDs:
+		return byBatchID
+	}
+	return byPlace
+}
+
+// chooseNumbering returns the numbering with which the batch was started, or that of a new batch.
+// lookUpErr is a failed look-up. err means that the file or the flags do not match the batch.
+func (r *Run) chooseNumbering(ctx context.Context) (n numbering, lookUpErr, err error) {
+	n = r.wantedNumbering()
+	markers, lookUpErr := r.probe(ctx, r.batch.marker(byBatchID), r.batch.marker(byGlobalID))
+	if lookUpErr != nil {
+		return n, lookUpErr, nil
+	}
+	for i, started := range []numbering{byBatchID, byGlobalID} {
+		switch {
+		case markers[i].Result.Outcome == "":
+		case started == n:
+			r.marked = markers[i].Result.Already
+			return n, nil, nil
+		default:
+			how := map[numbering]string{byBatchID: "with an id column and without --global-ids", byGlobalID: "with an id column and --global-ids"}[started]
+			return n, nil, exit.Usagef("batch %s was started %s, so its lines would now get other ids and be paid again; nothing was sent", r.batch.name, how).
+				Hint("run it in the same way again. To pay the whole file as new payments, run: %s", r.newBatchCommand())
+		}
+	}
+	if !n.usesColumn() {
+		return n, nil, nil
+	}
+	// raftbank 0.2.0 ignored id columns, and a user may have added one since the last run.
+	for from := 1; from <= r.file.LastLine+placesAfterEnd; from += WindowLines {
+		var ids []client.ID
+		for place := from; place < from+WindowLines && place <= r.file.LastLine+placesAfterEnd; place++ {
+			ids = append(ids, r.batch.id(place))
+		}
+		known, lookUpErr := r.probe(ctx, ids...)
+		if lookUpErr != nil {
+			return n, lookUpErr, nil
+		}
+		if slices.ContainsFunc(known, func(k client.Known) bool { return k.Other != nil || k.Result.Outcome != "" }) {
+			r.host.Warnf("batch %s was started without the id column, so its lines are still identified by their position", r.batch.name)
+			return byPlace, nil, nil
+		}
+		r.host.Progress("looking for earlier runs, line " + human.Count(from))
+	}
+	return n, nil, nil
+}
+
+// probe looks up ids that no line has. A transfer under one is reported as Other, and a cancellation
+// as an aborted Result. For that the probe needs an account: any will do, since every cluster records
+// a cancellation.
+func (r *Run) probe(ctx context.Context, ids ...client.ID) ([]client.Known, error) {
+	anyAccount := client.Account(shard.InSeries(1, 1))
+	transfers := make([]client.Transfer, len(ids))
+	for i, id := range ids {
+		transfers[i] = client.Transfer{ID: id, From: client.World, To: anyAccount, Currency: "XXX"}
+	}
+	return r.bank.LookUp(ctx, transfers)
+}
+
+// markNumbering records that the batch uses its id column, before the first line is sent.
+func (r *Run) markNumbering(ctx context.Context) error {
+	if !r.numbering.usesColumn() || !r.marked.IsZero() {
+		return nil
+	}
+	// A token that may pay but not cancel continues without the marker, which only guards against a
+	// later run with other flags.
+	if _, err := r.bank.Cancel(ctx, r.batch.marker(r.numbering)); err != nil && !errors.Is(err, client.ErrUnauthorised) {
+		e := exit.Errorf(client.CodeUnavailable, "cannot start batch %s: not every cluster answers; nothing was sent", r.batch.name)
+		e.Err.Retryable = true
+		return e.Hint("to retry, run: %s", r.resumeCommand())
+	}
+	return nil
+}
+
+// gapFinder lists the numbers that an earlier run may have used, by place or by line number, and that
+// no line has under the current numbering.
+type gapFinder struct {
+	places int // up to here every number may have been used
+	last   int // number of the last line so far
+}
+
+// before yields the unused numbers up to the last of some lines.
+func (g *gapFinder) before(n numbering, lines []*line) iter.Seq[int] {
+	return func(yield func(int) bool) {
+		for _, p := range lines {
+			if n.usesColumn() {
+				return
+			}
+			for g.last++; g.last < n.of(p); g.last++ {
+				if g.last <= g.places && !yield(g.last) {
+					return
+				}
+			}
+			if n == byPlace && p.Line > g.places && !yield(p.Line) {
+				return
+			}
+		}
+	}
+}
+
+// rest yields the unused numbers after the last line.
+func (g *gapFinder) rest(n numbering) iter.Seq[int] {
+	return func(yield func(int) bool) {
+		for g.last++; g.last <= g.places && !n.usesColumn() && yield(g.last); g.last++ {
+		}
+	}
+}
+
+// numberingsDiffer reports whether the file's ids differ between byPlace and byLineNumber.
+func (r *Run) numberingsDiffer() bool {
+	return !r.numbering.usesColumn() && r.file.LastLine != r.file.LastPlace
+}
+
+// tryLineNumbers is called when numbering by place does not explain what a batch has sent. It
+// switches to line numbers if the batch is one of raftbank 0.1.
+func (r *Run) tryLineNumbers(ctx context.Context) error {
+	if !r.maybeMigrated(ctx) {
+		return nil
+	}
+	unexplained := r.plan.changed.Count + r.plan.unmatched
+	if err := r.makePlan(ctx, byLineNumber, nil); err != nil || r.plan.lookUpErr != nil || r.plan.matches() {
+		return err
+	}
+	// Neither explains everything: the file was edited. Report the numbering that explains more.
+	r.host.Warnf("If raftbank 0.1 sent batch %s, its ids depend on line numbers: undo any comments or blank lines that were added or removed since", r.batch.name)
+	if r.plan.changed.Count+r.plan.unmatched < unexplained {
+		return nil
+	}
+	return r.makePlan(ctx, byPlace, nil)
+}
+
+// maybeMigrated reports whether the bank was migrated from raftbank 0.1, or no cluster answers.
+func (r *Run) maybeMigrated(ctx context.Context) bool {
+	marker, _ := r.bank.GetTransfer(ctx, client.ID(legacy.Marker)) // after an error no cluster is up
+	return !slices.ContainsFunc(marker.Shards, func(s client.ShardTransfer) bool { return s.Up && s.State == "none" })
+}

@@ -1,0 +1,107 @@
+package payrun
+
+import (
+	"slices"
+	"testing"
+
+	"pgregory.net/rapid"
+
+	"raftbank/client"
+)
+
+// A line that spends from an account is in flight together with no other that touches it, and comes in its order. There
+// are never more in flight than the concurrency allows.
+func TestScheduleKeepsOrder(t *testing.T) {
+	rapid.Check(t, func(t *rapid.T) {
+		account := rapid.IntRange(1, 8)
+		jobs := make([]job, rapid.IntRange(0, 80).Draw(t, "jobs"))
+		for i := range jobs {
+			jobs[i] = job{from: client.Account(account.Draw(t, "from")), to: client.Account(account.Draw(t, "to"))}
+		}
+		concurrency := rapid.IntRange(1, 16).Draw(t, "concurrency")
+		s := newSchedule(jobs, false)
+		answered := make([]bool, len(jobs))
+		var flying []int
+		for {
+			for len(flying) < concurrency {
+				i, ok := s.take()
+				if !ok {
+					break
+				}
+				for before := range i {
+					a, b := jobs[before], jobs[i]
+					if !answered[before] && (a.from == b.from || a.from == b.to || a.to == b.from) {
+						t.Fatalf("line %d %v was sent before the answer of line %d %v", i, b, before, a)
+					}
+				}
+				flying = append(flying, i)
+			}
+			if len(flying) == 0 {
+				break
+			}
+			at := rapid.IntRange(0, len(flying)-1).Draw(t, "answer")
+			answered[flying[at]] = true
+			s.answered(flying[at])
+			flying = slices.Delete(flying, at, at+1)
+		}
+		if slices.Contains(answered, false) {
+			t.Fatalf("lines were left: %v", answered)
+		}
+	})
+}
+
+// Lines that pay into one account do not wait for each other. One that spends from it waits for all of them, and those
+// behind it wait for that one.
+func TestScheduleOfOnePayee(t *testing.T) {
+	jobs := []job{{from: 1, to: 9}, {from: 2, to: 9}, {from: 3, to: 9}, {from: 9, to: 4}, {from: 5, to: 9}, {from: 6, to: 9}}
+	s := newSchedule(jobs, false)
+	all := func() (lines []int) {
+		for i, ok := s.take(); ok; i, ok = s.take() {
+			lines = append(lines, i)
+		}
+		return lines
+	}
+	for _, want := range [][]int{{0, 1, 2}, {3}, {4, 5}} {
+		got := all()
+		if !slices.Equal(got, want) {
+			t.Fatalf("lines %v go together, want %v", got, want)
+		}
+		for _, i := range got {
+			s.answered(i)
+		}
+	}
+}
+
+func TestNextAttempt(t *testing.T) {
+	for name, want := range map[string]string{
+		"may": "may-again", "may-again": "may-again-2", "may-again-2": "may-again-3", "2026-05": "2026-05-again", "a-against": "a-against-again",
+	} {
+		if got := NextAttempt(name); got != want {
+			t.Errorf("after %s comes %s, want %s", name, got, want)
+		}
+	}
+}
+
+func TestBatchIDs(t *testing.T) {
+	named, again := newBatch("payday"), newBatch("payday")
+	if named.id(7) != again.id(7) || named.id(7) == named.id(8) || named.id(7) == newBatch("payday-2").id(7) {
+		t.Error("ids must depend on the name and the line, and on nothing else")
+	}
+	drawn := newBatch("01j9zq6x3k4m8n2p5r7t9v1w3y")
+	if drawn.name != "01J9ZQ6X3K4M8N2P5R7T9V1W3Y" {
+		t.Errorf("batch is called %s", drawn.name)
+	}
+	if got := drawn.id(1).String(); got[:9] != "01J9ZQ6X3" {
+		t.Errorf("id %s does not begin with the batch's time", got)
+	}
+	if drawn.id(1) == drawn.id(2) {
+		t.Error("two lines have the same id")
+	}
+}
+
+func TestLinesDoNotWaitForTheBanksOwnAccounts(t *testing.T) {
+	p := &line{transfer: client.Transfer{From: client.World, To: 7}}
+	if got := (&Run{}).job(p); got != (job{to: 7}) {
+		t.Errorf("the line waits for %+v, want only its payee", got)
+	}
+}

@@ -1,0 +1,279 @@
+package payrun
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"iter"
+	"time"
+
+	"raftbank/client"
+	"raftbank/internal/frontend/cli/exit"
+	"raftbank/internal/frontend/cli/precheck"
+	"raftbank/internal/frontend/report"
+	"raftbank/internal/text/human"
+	"raftbank/internal/text/payfile"
+	"raftbank/internal/text/spool"
+)
+
+// WindowLines and windowBytes limit a window, which is the part of a file that is in memory.
+const (
+	WindowLines = 16384
+	windowBytes = 8 << 20 // of the lines' free text
+)
+
+// line is one line of a file, with its state in a run.
+type line struct {
+	payfile.Payment
+	named      bool // its accounts and their currency were looked up in the bank
+	transfer   client.Transfer
+	refusal    *precheck.Refusal // set if the line is refused without contacting a server
+	finishedAt time.Time         // when an earlier run got its outcome; zero if none did
+	refused    *report.Transfer
+}
+
+// request returns the transfer as the file states it.
+func (p *line) request() precheck.Request {
+	return precheck.Request{From: p.From, To: p.To, Amount: p.Amount.String()}
+}
+
+// plan is a file after every line has been checked against the bank.
+type plan struct {
+	lines     spool.Spool // of lines
+	bad       payfile.Problems
+	changed   payfile.Problems // lines whose id belongs to a different transfer
+	unmatched int              // transfers of the batch whose ids no line has
+	removed   int              // the unmatched transfers that were not refused
+	done      int              // lines that have an outcome from an earlier run
+	open      int              // lines that the bank has yet to decide
+	last      time.Time        // of the newest outcome of an earlier run
+	lookUpErr error            // why the earlier runs could not be looked up; nil if they were
+
+	// For --dry-run.
+	first      []report.PlannedTransfer
+	totals     Totals
+	willRefuse []string
+	invalid    int // open lines that the bank is certain to refuse
+}
+
+// matches reports whether everything that the batch has sent is in the file.
+func (p *plan) matches() bool { return p.changed.Count == 0 && p.unmatched == 0 }
+
+// windows groups lines into slices of at most size lines. A slice is valid until the next is yielded.
+func windows(lines iter.Seq2[line, error], size int) iter.Seq2[[]line, error] {
+	return func(yield func([]line, error) bool) {
+		var window []line
+		bytes := 0
+		for p, err := range lines {
+			if err != nil {
+				yield(nil, exit.Errorf(client.CodeInternal, "%v", err))
+				return
+			}
+			window = append(window, p)
+			if bytes += len(p.Text) + len(p.ID) + len(p.From) + len(p.To) + len(p.Amount.Number); len(window) == size || bytes > windowBytes {
+				if !yield(window, nil) {
+					return
+				}
+				window, bytes = window[:0], 0
+			}
+		}
+		if len(window) > 0 {
+			yield(window, nil)
+		}
+	}
+}
+
+// makePlan checks every line, gives it an id by a numbering, and looks up what earlier runs did. If
+// lookUpErr says that an earlier look-up failed, it only checks the lines.
+func (r *Run) makePlan(ctx context.Context, number numbering, lookUpErr error) error {
+	r.plan.lines.Close()
+	r.plan, r.numbering = plan{totals: Totals{}, lookUpErr: lookUpErr}, number
+	r.summary.AlreadyCommitted, r.summary.AlreadyAborted = 0, 0
+	defer r.host.Progress("")
+	var record spool.Record
+	checked, gaps := 0, gapFinder{places: r.file.LastPlace + placesAfterEnd}
+	for window, err := range windows(r.fileLines, WindowLines) {
+		if err = cmp.Or(err, ctx.Err()); err != nil {
+			return err
+		}
+		var transfers []*line
+		for i := range window {
+			if window[i].Place > 0 {
+				transfers = append(transfers, &window[i])
+			}
+		}
+		if err := r.resolve(ctx, transfers); err != nil {
+			return err
+		}
+		if r.plan.lookUpErr == nil && r.plan.bad.Count == 0 {
+			r.plan.lookUpErr = cmp.Or(r.lookUp(ctx, transfers), r.lookUpGaps(ctx, gaps.before(number, transfers)))
+		}
+		for _, p := range transfers {
+			if p.finishedAt.IsZero() && p.refusal == nil {
+				r.plan.open++
+			}
+			if r.o.DryRun {
+				r.preview(p)
+			}
+		}
+		for i := range window {
+			if !r.o.DryRun {
+				record = window[i].append(record[:0])
+				if err := r.plan.lines.Add(record); err != nil {
+					return exit.Errorf(client.CodeInternal, "%v", err)
+				}
+			}
+		}
+		if checked += len(transfers); checked < r.summary.Total {
+			r.host.Progress(fmt.Sprintf("checked %s of %s", human.Count(checked), human.Plural(r.summary.Total, "line")))
+		}
+	}
+	if r.plan.lookUpErr == nil && r.plan.bad.Count == 0 && checked > 0 {
+		r.plan.lookUpErr = r.lookUpGaps(ctx, gaps.rest(number))
+	}
+	return nil
+}
+
+// fileLines yields the lines as they were read.
+func (r *Run) fileLines(yield func(line, error) bool) {
+	for p, err := range r.file.All() {
+		if !yield(line{Payment: p}, err) {
+			return
+		}
+	}
+}
+
+// resolve turns lines into transfers: it finds their accounts, and parses their amounts in the
+// accounts' currency. It adds lines that cannot be paid as written to plan.bad, and fails only if a
+// request to the bank does.
+func (r *Run) resolve(ctx context.Context, lines []*line) error {
+	var texts []string
+	whole := r.wholeUnits()
+	for _, p := range lines {
+		if p.named = !whole || !p.Integer || p.Amount.Scale != payfile.Major || !p.Founding(); p.named {
+			texts = append(texts, p.From, p.To)
+		}
+	}
+	found, notFound, err := findEach(ctx, r.bank, texts)
+	if err != nil {
+		return err
+	}
+	for _, p := range lines {
+		var invalid error
+		if p.named {
+			p.transfer.From, p.transfer.To, found = found[0], found[1], found[2:]
+			if invalid, err = r.resolveNamed(ctx, p, cmp.Or(notFound[p.From], notFound[p.To])); err != nil {
+				return err
+			}
+		} else {
+			p.transfer, p.refusal = p.request().Check(r.o.Topology)
+			invalid = r.checkFounding(p)
+		}
+		p.transfer.Note = client.Note{Reference: p.Reference, Date: p.Date}
+		if invalid = cmp.Or(invalid, r.identify(p)); invalid != nil {
+			r.plan.bad.Add(p.Line, invalid.Error())
+		}
+	}
+	return nil
+}
+
+// resolveNamed sets a line's currency and amount. invalid is an error in the line, and err is a
+// failed request to the bank.
+func (r *Run) resolveNamed(ctx context.Context, p *line, notFound error) (invalid, err error) {
+	t := &p.transfer
+	if errors.Is(notFound, client.ErrNoAccount) {
+		return nil, r.markMissing(ctx, p, notFound)
+	}
+	if t.Currency, err = r.bank.CurrencyOf(ctx, t.From, t.To); err != nil || notFound != nil {
+		return notFound, err
+	}
+	places, err := r.host.Places(t.Currency)
+	if err != nil {
+		return nil, err
+	}
+	if p.Amount.Negative() {
+		return fmt.Errorf("invalid amount %q: must be positive; to pay in the other direction, swap the payer and the payee", p.Amount.Number), nil
+	}
+	t.Amount, invalid = p.Amount.MinorUnits(t.Currency, places)
+	return r.file.BlameAmount(cmp.Or(p.Amount.CheckCurrency(t.Currency), invalid)), nil
+}
+
+// checkFounding checks the currency of a line between founding accounts. If the bank has not named
+// their currency, the file may call it anything, as long as it uses one name.
+func (r *Run) checkFounding(p *line) error {
+	if code := r.currency(p); code != "" || p.Amount.Currencies == "" {
+		return p.Amount.CheckCurrency(code)
+	}
+	if r.alias == "" {
+		r.alias = p.Amount.Currencies
+		r.host.Warnf("warning: %s:%d: these accounts use the bank's unnamed currency, which is taken to be %s", r.o.Name, p.Line, r.alias)
+	}
+	if p.Amount.Currencies != r.alias {
+		return fmt.Errorf("%s %s: these accounts have one currency, which an earlier line calls %s", p.Amount, p.Amount.Currencies, r.alias)
+	}
+	return nil
+}
+
+// currency returns the currency in which a line is paid.
+func (r *Run) currency(p *line) client.Currency {
+	if p.named {
+		return p.transfer.Currency
+	}
+	return client.Currency(r.o.Topology.Currency.String())
+}
+
+// append appends the line to a spool record.
+func (p *line) append(r spool.Record) spool.Record {
+	t := &p.transfer
+	r = p.Append(r).Text(string(t.ID[:]), string(t.Currency), t.Note.ID, t.Note.Reference, t.Note.Date).
+		Uint(uint64(t.From), uint64(t.To), uint64(t.Amount.Hi), t.Amount.Lo).Bool(p.named)
+	if r = r.Bool(!p.finishedAt.IsZero()); !p.finishedAt.IsZero() {
+		r = r.Uint(uint64(p.finishedAt.UnixNano()))
+	}
+	if r = r.Bool(p.refusal != nil); p.refusal != nil {
+		r = r.Text(string(p.refusal.Reason), p.refusal.Message)
+	}
+	if r = r.Bool(p.refused != nil); p.refused != nil {
+		text, _ := json.Marshal(p.refused) // it has only strings and numbers
+		r = r.Text(string(text), p.why())
+	}
+	return r
+}
+
+// spooled yields the lines that append wrote to a spool.
+func spooled(s *spool.Spool) iter.Seq2[line, error] {
+	return func(yield func(line, error) bool) {
+		for f, err := range s.All() {
+			if err != nil {
+				yield(line{}, err)
+				return
+			}
+			p := line{Payment: payfile.ParsePayment(f)}
+			t := &p.transfer
+			t.ID, t.Currency, t.Note = client.ID(f.Bytes()), client.Currency(f.Text()), client.Note{ID: f.Text(), Reference: f.Text(), Date: f.Text()}
+			t.From, t.To, t.Amount.Hi, t.Amount.Lo, p.named = client.Account(f.Uint()), client.Account(f.Uint()), f.Uint(), f.Uint(), f.Bool()
+			if f.Bool() {
+				p.finishedAt = time.Unix(0, int64(f.Uint()))
+			}
+			if f.Bool() {
+				p.refusal = &precheck.Refusal{Reason: client.Reason(f.Text()), Message: f.Text()}
+			}
+			if f.Bool() {
+				p.refused = &report.Transfer{}
+				err = json.Unmarshal(f.Bytes(), p.refused)
+				p.refused.Error = &client.Error{Detail: f.Text()}
+			}
+			if !yield(p, err) {
+				return
+			}
+		}
+	}
+}
+
+// wholeUnits reports whether the founding accounts' currency has no decimal places.
+func (r *Run) wholeUnits() bool {
+	places, err := r.host.Places(client.Currency(r.o.Topology.Currency.String()))
+	return places == 0 && err == nil
+}

@@ -1,0 +1,154 @@
+package payrun
+
+import (
+	"bufio"
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"slices"
+	"strings"
+
+	"raftbank/client"
+	"raftbank/internal/frontend/cli/exit"
+	"raftbank/internal/frontend/report"
+	"raftbank/internal/text/human"
+	"raftbank/internal/text/payfile"
+	"raftbank/internal/text/spool"
+)
+
+const (
+	maxListed       = 1000 // lines or ids in one list of the summary
+	maxFirstRefused = 5    // of Result.FirstRefused
+)
+
+// RefusedLine is a line that was refused.
+type RefusedLine struct {
+	payfile.Payment
+	Outcome *report.Transfer
+}
+
+// refusedLines are the lines that this run or an earlier one refused.
+type refusedLines struct {
+	count int
+	first []RefusedLine
+	all   spool.Spool // for --rejected
+}
+
+// noteRefused adds the refused lines of a finished window to the summary.
+func (r *Run) noteRefused(window []line) error {
+	for i := range window {
+		p := &window[i]
+		if p.refused == nil {
+			continue
+		}
+		if r.refused.count++; len(r.refused.first) < maxFirstRefused {
+			r.refused.first = append(r.refused.first, RefusedLine{p.Payment, p.refused})
+		}
+		if len(r.summary.Refused) < maxListed {
+			r.summary.Refused = append(r.summary.Refused, r.refusedLine(p, p.why()))
+		}
+		if r.rejected != nil {
+			if err := r.refused.all.Add(p.append(nil)); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+func (r *Run) refusedLine(p *line, why string) string {
+	return fmt.Sprintf("%s:%d: %s: %s", r.o.Name, p.Line, human.Transfer(p.From, p.To, p.Amount.String()), why)
+}
+
+// why returns the reason for the refusal without the advice to use a new id, because the retry has
+// one.
+func (p *line) why() string {
+	return cmp.Or(p.refused.Error.Detail, p.refused.Detail)
+}
+
+// openRejected creates the file for refused lines before anything is sent, so that a failure to
+// create it is not found too late. A file with content is never replaced, because it may have
+// transfers that were not retried.
+func (r *Run) openRejected() error {
+	name := r.o.Rejected
+	if name == "" {
+		return nil
+	}
+	if info, err := os.Stat(name); err == nil && info.Mode().IsRegular() && info.Size() == 0 {
+		_ = os.Remove(name) // left by a run that was killed
+	}
+	f, err := os.OpenFile(name, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
+	switch {
+	case errors.Is(err, fs.ErrExist):
+		return exit.Usagef("%s already exists and may contain transfers that have not been retried; nothing was sent", name).
+			Hint("choose a different file name, or move the existing file")
+	case err != nil:
+		return exit.Usagef("%v; nothing was sent", err)
+	}
+	r.rejected = f
+	return nil
+}
+
+// WriteRejected writes the refused lines as a payment file, with the reasons as comments. open is
+// the number of lines without an outcome. Those may have been paid, so they are left out: running
+// the original file again finishes them under their own ids.
+func (r *Run) WriteRejected(ctx context.Context, open int) error {
+	if r.rejected == nil {
+		return nil
+	}
+	if r.refused.count == 0 {
+		return errors.Join(r.rejected.Close(), os.Remove(r.rejected.Name()))
+	}
+	w := bufio.NewWriter(r.rejected)
+	printf := func(format string, args ...any) { _, _ = fmt.Fprintf(w, format+"\n", args...) } // Flush has the error
+	printf("# %s from %s, refused in batch %s. No money was moved for them.", human.Plural(r.refused.count, "transfer"), r.o.Name, r.batch.name)
+	printf("# Fix them, then run this file with the command below. Repeating that command pays nothing twice:")
+	printf("#   %s", r.host.RejectedCommand())
+	if open > 0 {
+		printf("# Not listed here: %s more that may or may not have been paid. To finish those, run the original file again:", human.Count(open))
+		printf("#   %s", r.resumeCommand())
+	}
+	// Lines are copied as they are if they mean the same without the rest of the file.
+	asTable := r.file.Columns != nil || r.file.Sheet != "" || len(r.file.Skipped) > 0 || r.o.DecimalMarkGiven
+	if asTable {
+		printf("%s", payfile.Header)
+	}
+	unreachable := false // a cluster did not answer, and would delay every further line
+	for p, err := range spooled(&r.refused.all) {
+		if err != nil {
+			return errors.Join(err, r.rejected.Close())
+		}
+		set, text, paid := "", p.Text, false
+		if p.Set != "" {
+			set = ", set " + p.Set
+		}
+		if asTable {
+			text = p.Row()
+		} else if text == "" || strings.Contains(text, "\n") { // a course file: write only the transfer
+			text = fmt.Sprintf("(%s, %s, %s)", p.From, p.To, strings.TrimSpace(p.Amount.String()+" "+p.Amount.Currencies))
+		}
+		switch {
+		case p.refused.Reason == client.ReasonIDConflict:
+			text = "# " + text + "   (another run sent a different version of this line, and may have paid it)"
+		case slices.Contains(refusedLocally, p.refused.Reason) && !p.missing(): // a user who fixes the line in both files must not pay it twice
+			if !unreachable {
+				_, err := r.bank.Cancel(ctx, p.transfer.ID)
+				unreachable = err != nil && !errors.Is(err, client.ErrCommitted)
+				paid = errors.Is(err, client.ErrCommitted)
+			}
+			if paid {
+				text = "# " + text + "   (another run has fixed and paid it)"
+			} else if unreachable {
+				text = "# " + text + "   (fix it in the original file: batch " + r.batch.name + " can still pay it)"
+			}
+		}
+		printf("\n# line %d%s: %s\n%s", p.Line, set, p.why(), text)
+	}
+	return errors.Join(w.Flush(), r.rejected.Sync(), r.rejected.Close())
+}
+
+// refusedLocally lists the reasons for which a line is refused without the bank learning its id.
+var refusedLocally = []client.Reason{client.ReasonNoAccount, client.ReasonBadAmount, client.ReasonSameAccount}

@@ -1,0 +1,154 @@
+package payrun
+
+import (
+	"context"
+	"fmt"
+	"os"
+	"time"
+
+	"raftbank/client"
+	"raftbank/internal/core/shard"
+	"raftbank/internal/frontend/cli/exit"
+	"raftbank/internal/frontend/report"
+	"raftbank/internal/text/excerpt"
+	"raftbank/internal/text/human"
+	"raftbank/internal/text/payfile"
+)
+
+// Bank is the part of *client.Client that a run needs.
+type Bank interface {
+	Transfer(context.Context, client.Transfer) (client.Result, error)
+	LookUp(context.Context, []client.Transfer) ([]client.Known, error)
+	GetTransfer(context.Context, client.ID) (client.TransferRecord, error)
+	Cancel(context.Context, client.ID) (client.Result, error)
+	Refuse(context.Context, client.ID, client.Reason) (client.Result, error)
+	Balance(context.Context, client.Account) (client.AccountBalance, error)
+	FindAll(context.Context, ...string) ([]client.Account, error)
+	Names(context.Context, ...client.Account) map[client.Account]string
+	CurrencyOf(context.Context, ...client.Account) (client.Currency, error)
+}
+
+// Host is the command that runs the file. It prints messages, and knows how the user writes amounts
+// and commands.
+type Host interface {
+	// Notef prints a note that --quiet suppresses, and Warnf one that it does not.
+	Notef(format string, args ...any)
+	Warnf(format string, args ...any)
+	// Progress replaces the progress line. An empty text removes it.
+	Progress(text string)
+	// Places returns the decimal places of a currency.
+	Places(client.Currency) (int, error)
+	// Money formats an amount that is given in minor units.
+	Money(amount string, code client.Currency) string
+	// Describe returns the report of a result, with account names if names is true.
+	Describe(result client.Result, names bool) report.Transfer
+	// Observe receives the result of each line that this run decides.
+	Observe(client.Result)
+	// Command returns the command that runs the same file under a batch name.
+	Command(batch string) string
+	// RejectedCommand returns the command that runs the file of refused lines.
+	RejectedCommand() string
+}
+
+// Options are the settings of a run.
+type Options struct {
+	Topology *shard.Topology
+	Now      func() time.Time
+	Name     string // of the file, for messages
+	Batch    string // as BatchName returns it
+
+	BatchGiven       bool // the user chose Batch, and so may run the file again
+	PayerGiven       bool // the payer came from a flag, not from the file
+	DecimalMarkGiven bool // the decimal mark came from a flag
+
+	DryRun      bool
+	GlobalIDs   bool   // the id column has bank-wide ids
+	Unchanged   bool   // send the file even if a cluster cannot be checked for earlier runs
+	Unordered   bool   // do not preserve the order of lines that share an account
+	Concurrency int    // transfers in flight
+	Rejected    string // the file for refused lines; "": none
+
+	// OnLine, if set, receives the outcome of every line, including those of earlier runs.
+	OnLine func(*payfile.Payment, report.Transfer)
+	// OnStep, if set, carries out a step of a course file, such as a server failure.
+	OnStep func(ctx context.Context, lineNumber int, step *payfile.Step)
+}
+
+// Run is one run of a payment file.
+type Run struct {
+	o       Options
+	host    Host
+	bank    Bank
+	file    *payfile.Payments
+	summary *report.FileTransfer
+
+	batch     batch
+	numbering numbering
+	marked    time.Time // when the batch recorded its numbering; zero if it has not
+	alias     string    // what the file calls the bank's unnamed currency
+	plan      plan
+
+	solvent  map[client.Account]bool // payers that can pay all their lines of the window
+	began    time.Time
+	sent     int
+	denied   *client.Error // the last line that the token did not permit
+	rejected *os.File      // nil without Options.Rejected
+	refused  refusedLines
+}
+
+// New prepares a run. The run records in summary what earlier runs did, and which lines are
+// invalid, refused or unknown. The caller counts the other outcomes through Host.Observe.
+func New(file *payfile.Payments, bank Bank, host Host, summary *report.FileTransfer, o Options) *Run {
+	return &Run{o: o, host: host, bank: bank, file: file, summary: summary, batch: newBatch(o.Batch)}
+}
+
+// Close removes the run's temporary files.
+func (r *Run) Close() {
+	r.plan.lines.Close()
+	r.refused.all.Close()
+}
+
+// Begin does what must succeed before the first line is sent. After an error, nothing was sent.
+func (r *Run) Begin(ctx context.Context) error {
+	if err := r.openRejected(); err != nil {
+		return err
+	}
+	if err := r.markNumbering(ctx); err != nil {
+		return err
+	}
+	r.noteEarlierRuns()
+	return nil
+}
+
+// Result is what a run has done, beyond what it records in the summary.
+type Result struct {
+	Sent     int // lines that this run has an answer for
+	Answered int // lines that this run or an earlier one has an answer for
+	Refused  int // lines that this run or an earlier one refused
+	// FirstRefused has the first few of the refused lines.
+	FirstRefused []RefusedLine
+	// Denied is the error of a line that the token did not permit, or nil.
+	Denied *client.Error
+}
+
+// Result returns what the run has done so far.
+func (r *Run) Result() Result {
+	return Result{Sent: r.sent, Answered: r.sent + r.plan.done, Refused: r.refused.count, FirstRefused: r.refused.first, Denied: r.denied}
+}
+
+// resumeCommand returns the command that runs the same file under the same batch name.
+func (r *Run) resumeCommand() string { return r.host.Command(r.batch.name) }
+
+// ProblemLines formats problems as "file:line: text".
+func ProblemLines(file string, problems []payfile.Problem) (lines []string) {
+	for _, p := range problems {
+		lines = append(lines, fmt.Sprintf("%s:%d: %s", file, p.Line, excerpt.Message(p.Text)))
+	}
+	return lines
+}
+
+// BadLines lists a file's invalid lines in the summary, and returns the error that counts them.
+func BadLines(name string, bad *payfile.Problems, summary *report.FileTransfer) *exit.Error {
+	summary.BadLines = ProblemLines(name, bad.First)
+	return exit.Usagef("%s in %s; nothing was sent", human.Plural(bad.Count, "bad line"), name)
+}

@@ -1,0 +1,212 @@
+package payrun
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"sync"
+	"time"
+
+	"raftbank/client"
+	"raftbank/internal/frontend/report"
+	"raftbank/internal/text/human"
+)
+
+// Send sends every line that has no outcome yet, one window at a time. The progress line measures
+// its rate from began. A step of a course file runs after the lines above it are answered, and
+// before the lines below it are sent. Send stops early if ctx ends, and fails only if a temporary
+// file does.
+func (r *Run) Send(ctx context.Context, began time.Time) error {
+	defer r.host.Progress("")
+	r.began = began
+	refusedBefore := 0
+	for window, err := range windows(spooled(&r.plan.lines), max(WindowLines, r.o.Concurrency)) {
+		if err != nil {
+			return err
+		}
+		if ctx.Err() != nil && refusedBefore == r.summary.AlreadyAborted {
+			break // otherwise the summary still needs the lines that earlier runs refused
+		}
+		var open []*line
+		for i := range window {
+			p := &window[i]
+			if p.Step != nil && r.o.OnStep != nil {
+				r.sendLines(ctx, open)
+				if open = nil; ctx.Err() == nil {
+					r.o.OnStep(ctx, p.Line, p.Step)
+				}
+			}
+			switch {
+			case p.Place == 0:
+			case p.finishedAt.IsZero():
+				open = append(open, p)
+			default:
+				if r.reportEarlier(p); p.refused != nil {
+					refusedBefore++
+				}
+			}
+		}
+		r.sendLines(ctx, open)
+		if err := r.noteRefused(window); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// sendLines sends lines and waits for their answers.
+func (r *Run) sendLines(ctx context.Context, lines []*line) {
+	if ctx.Err() != nil {
+		return
+	}
+	if !r.o.Unordered {
+		r.findSolvent(ctx, lines)
+	}
+	jobs := make([]job, len(lines))
+	var accounts []client.Account
+	for i, p := range lines {
+		if jobs[i] = r.job(p); p.named && p.refusal == nil {
+			accounts = append(accounts, p.transfer.From, p.transfer.To)
+		}
+	}
+	r.bank.Names(ctx, accounts...) // fills the client's cache, so that no answer has to ask for a name
+	// An interruption stops the sending, but transfers in flight keep their own deadlines.
+	uninterrupted := context.WithoutCancel(ctx)
+	runSchedule(ctx, newSchedule(jobs, r.o.Unordered), r.o.Concurrency,
+		func(i int) client.Result { return r.send(uninterrupted, lines[i]) },
+		func(i int, result client.Result) { r.record(lines[i], result) })
+}
+
+// send sends one line. It runs on many goroutines, and changes no shared state.
+func (r *Run) send(ctx context.Context, p *line) client.Result {
+	switch {
+	case p.missing():
+		return r.refuseMissing(ctx, p)
+	case p.refusal != nil:
+		return p.refusal.Result()
+	}
+	result, err := r.bank.Transfer(ctx, p.transfer)
+	if result.Outcome == "" { // the client was closed, so the outcome is unknown
+		return client.Result{Transfer: p.transfer, Outcome: client.Unknown, Detail: err.Error()}
+	}
+	return result
+}
+
+// record records the outcome of one line.
+func (r *Run) record(p *line, result client.Result) {
+	var t report.Transfer
+	switch {
+	case p.missing():
+		t = r.describeMissing(p, result)
+	case p.refusal != nil:
+		t = p.request().Refused(p.transfer.ID, p.refusal)
+	case result.Outcome != client.Committed || r.o.OnLine != nil:
+		t = r.host.Describe(result, p.named)
+	}
+	if result.Outcome == client.Committed && !result.Already.IsZero() { // by a concurrent run of the batch
+		r.summary.AlreadyCommitted++
+	} else {
+		r.host.Observe(result)
+	}
+	if t.Error != nil && t.Error.Code == client.CodeUnauthorised {
+		r.denied = t.Error
+	}
+	t.Steps = nil // too much detail for a whole file
+	switch t.Outcome {
+	case client.Unknown:
+		if len(r.summary.Unknowns) < maxListed {
+			r.summary.Unknowns = append(r.summary.Unknowns, t.ID)
+		}
+	case client.Aborted:
+		p.refused = &t
+	}
+	if r.o.OnLine != nil {
+		r.o.OnLine(&p.Payment, t)
+	}
+	if r.sent++; r.sent%100 == 0 {
+		r.showProgress()
+	}
+}
+
+// showProgress updates the progress line once the run has taken a second.
+func (r *Run) showProgress() {
+	if took := r.o.Now().Sub(r.began); took > time.Second {
+		r.host.Progress(fmt.Sprintf("%s of %s, %s/s", human.Count(r.sent+r.plan.done), human.Plural(r.summary.Total, "line"), human.Count(int(float64(r.sent)/took.Seconds()))))
+	}
+}
+
+// reportEarlier passes a line that an earlier run finished to OnLine.
+func (r *Run) reportEarlier(p *line) {
+	if r.o.OnLine == nil {
+		return
+	}
+	t := report.Transfer{ID: p.transfer.ID.String(), From: p.From, To: p.To, Amount: p.Amount.String(), Outcome: client.Committed, AlreadyNs: p.finishedAt.UnixNano()}
+	if p.named { // in minor units, as when it was sent
+		t.Amount, t.Currency = p.transfer.Amount.String(), string(p.transfer.Currency)
+	}
+	if p.refused != nil {
+		t.Outcome, t.Reason, t.Detail = client.Aborted, p.refused.Reason, p.refused.Detail
+	}
+	r.o.OnLine(&p.Payment, t)
+}
+
+// Limits of findSolvent.
+const (
+	solventLines  = 8  // a payer with fewer lines does not wait long anyway
+	solventPayers = 64 // the most balances that are read per window
+	solventWait   = 500 * time.Millisecond
+)
+
+// findSolvent finds accounts that pay many lines, as an employer does, and have enough money for
+// all of them. None of those lines can be refused in any order, so they need not wait for each
+// other.
+func (r *Run) findSolvent(ctx context.Context, lines []*line) {
+	type spending struct {
+		lines    int
+		sum      client.Amount
+		overflow bool // the sum overflows
+	}
+	all := map[client.Account]spending{}
+	for _, p := range lines {
+		if p.refusal == nil {
+			s := all[p.transfer.From]
+			sum, ok := s.sum.Add(p.transfer.Amount)
+			all[p.transfer.From] = spending{s.lines + 1, sum, s.overflow || !ok}
+		}
+	}
+	maps.DeleteFunc(all, func(_ client.Account, s spending) bool { return s.lines < solventLines || s.overflow })
+	payers := slices.SortedFunc(maps.Keys(all), func(a, b client.Account) int {
+		return cmp.Or(all[b].lines-all[a].lines, cmp.Compare(a, b))
+	})
+	ctx, cancel := context.WithTimeout(ctx, solventWait)
+	defer cancel()
+	r.solvent = map[client.Account]bool{}
+	var mu sync.Mutex
+	var wg sync.WaitGroup
+	for _, a := range payers[:min(len(payers), solventPayers)] {
+		wg.Go(func() {
+			b, err := r.bank.Balance(ctx, a)
+			mu.Lock()
+			defer mu.Unlock()
+			r.solvent[a] = err == nil && b.Available.Cmp(all[a].sum) >= 0 // the lines will report any error
+		})
+	}
+	wg.Wait()
+}
+
+// job returns the accounts on which a line's order depends.
+func (r *Run) job(p *line) (j job) {
+	if p.refusal != nil { // it changes no account
+		return j
+	}
+	// The bank's own accounts can go negative, so no line depends on their balances.
+	if !r.solvent[p.transfer.From] && !p.transfer.From.OfBank() {
+		j.from = p.transfer.From
+	}
+	if !r.solvent[p.transfer.To] && !p.transfer.To.OfBank() {
+		j.to = p.transfer.To
+	}
+	return j
+}

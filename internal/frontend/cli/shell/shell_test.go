@@ -1,0 +1,162 @@
+package shell
+
+import (
+	"errors"
+	"reflect"
+	"slices"
+	"strings"
+	"testing"
+
+	"raftbank/examples"
+	"raftbank/internal/frontend/cli/exit"
+)
+
+func TestParseShellLine(t *testing.T) {
+	for _, c := range []struct {
+		line string
+		want string // argv, joined; "" asks for nothing
+	}{
+		{"", ""},
+		{"   ", ""},
+		{"# a comment", ""},
+		{"// another", ""},
+		{"Transfer 1 2 3", "transfer 1 2 3"},
+		{"tRaNsFeR\t1  2 3", "transfer 1 2 3"},
+		{"transfer 1 2 3 # why not", "transfer 1 2 3"},
+		{"transfer 1 2 -4", "transfer 1 2 -4"},
+		{"(1,2,3)", "transfer 1 2 3"},
+		{"  ( 1 , 2 , 3 )  // comment", "transfer 1 2 3"},
+		{"Transfer(1,2,3)", "transfer 1 2 3"},
+		{"Transfer (1,2,3)", "transfer 1 2 3"},
+		{"(1,2,3) # it's one", "transfer 1 2 3"},
+		{"(1, 2, 3) -o json // as data", "transfer 1 2 3 -o json"},
+		{"Transfer(1,2,3) --id X", "transfer 1 2 3 --id X"},
+		{"(1,2)", "transfer 1 2"},
+		{"()", "transfer"},
+		{"transfer 1 2 3 -o json", "transfer 1 2 3 -o json"},
+		{"FileTransfer 'my file.txt' --batch x", "file-transfer|my file.txt|--batch|x"},
+		{`filetransfer "a#b"`, "file-transfer a#b"},
+		{"PrintBalance 7", "balance 7"},
+		{"PrintBalance(7)", "balance 7"},
+		{"balance 7", "balance 7"},
+		{"PrintDatastore", "datastore"},
+		{"printdatastore 3", "datastore --server 3"},
+		{"PrintDatastore 3 --limit 5", "datastore --server 3 --limit 5"},
+		{"PrintDatastore --all", "datastore --all"},
+		{"History 7", "history 7"},
+		{"history 7 20", "history 7 --limit 20"},
+		{"History(7, 20)", "history 7 --limit 20"},
+		{"History 7 --stale", "history 7 --stale"},
+		{"GetTransfer X", "get-transfer X"},
+		{"Replace 3", "replace 3"},
+		{"Leaders", "status"},
+		{"Status", "status"},
+		{"leader", "status"}, // as students type it
+		{"explain X", "get-transfer X"},
+		{"check", "check conservation"},
+		{"Check Conservation -o json", "check conservation -o json"},
+		{"Check --quiet", "check conservation --quiet"},
+		{"InDoubt", "in-doubt"},
+		{"performance reset", "performance reset"},
+	} {
+		line, err := Parse(c.line)
+		if err != nil {
+			t.Errorf("%q: %v", c.line, err)
+			continue
+		}
+		var got []string
+		if line.Name != "" {
+			got = line.Argv("plain")
+			at := slices.Index(got, "-o") // the session's format comes before the line's own words
+			got = slices.Delete(got, at, at+2)
+		}
+		want := strings.Fields(c.want)
+		if strings.Contains(c.want, "|") {
+			want = strings.Split(c.want, "|")
+		}
+		if len(got)+len(want) > 0 && !reflect.DeepEqual(got, want) {
+			t.Errorf("%q: %q, want %q", c.line, got, want)
+		}
+	}
+}
+
+func TestParseShellLineRefuses(t *testing.T) {
+	for _, c := range []struct{ line, message, hint string }{
+		{"Trasnfer 1 2 3", `unknown command "Trasnfer"`, "did you mean Transfer?"},
+		{"printbal 1", `unknown command "printbal"`, "did you mean PrintBalance?"},
+		{"leade", `unknown command "leade"`, "did you mean Leaders?"},
+		{"kil 3", `unknown command "kil"`, "did you mean Kill?"},
+		{"1 2 3", `unknown command "1"`, "(X,Y,AMT)"},
+		{"abracadabra", `unknown command "abracadabra"`, "all commands: help"},
+		{"FileTransfer 'x", "unterminated quote", "close it"},
+	} {
+		_, err := Parse(c.line)
+		var e *exit.Error
+		if !errors.As(err, &e) {
+			t.Errorf("%q: %v, want a usage error", c.line, err)
+			continue
+		}
+		if e.Code != exit.Usage || !strings.Contains(e.Err.Message, c.message) || !strings.Contains(e.Err.Hint, c.hint) {
+			t.Errorf("%q: %d %q, hint %q", c.line, e.Code, e.Err.Message, e.Err.Hint)
+		}
+	}
+}
+
+func FuzzParseShellLine(f *testing.F) {
+	for _, s := range []string{"Transfer 1 2 3", "(1,2,3)", "x'y", "Kill(3)", "# no", "Partition 1,2|3", "(", ")", "Transfer('1,2'"} {
+		f.Add(s)
+	}
+	f.Fuzz(func(t *testing.T, s string) {
+		line, err := Parse(s)
+		if err != nil || line.Name == "" {
+			return
+		}
+		if want := findCommand(line.Name).oneShot; want != "" && line.Argv("plain")[0] != want {
+			t.Fatalf("%q: command lost", s)
+		}
+	})
+}
+
+func TestShellHelp(t *testing.T) {
+	for _, faults := range []bool{false, true} {
+		out := Help(faults)
+		if strings.Contains(out, "Kill N") != faults {
+			t.Errorf("faults %v:\n%s", faults, out)
+		}
+	}
+}
+
+func TestShellCompletion(t *testing.T) {
+	s := &Shell{}
+	if _, got, _ := s.complete("pri", 3); len(got) != 2 || got[0] != "printBalance " {
+		t.Errorf("pri completes to %q", got)
+	}
+	if _, got, _ := s.complete("printb", 6); len(got) != 1 || got[0] != "PrintBalance " {
+		t.Errorf("printb completes to %q", got)
+	}
+	if _, got, _ := s.complete("kil", 3); len(got) != 0 {
+		t.Errorf("kil completes to %q outside the demo", got)
+	}
+	if head, got, _ := s.complete("FileTransfer shell_te", 21); head != "FileTransfer " || len(got) != 1 || got[0] != "shell_test.go" {
+		t.Errorf("file completes to %q %q", head, got)
+	}
+}
+
+// Every line of every lesson is one that the shell knows.
+func TestLessonsParse(t *testing.T) {
+	dir, err := examples.Files.ReadDir("lessons")
+	if err != nil || len(dir) != 6 {
+		t.Fatalf("%d lessons: %v", len(dir), err)
+	}
+	for _, entry := range dir {
+		b, err := examples.Files.ReadFile("lessons/" + entry.Name())
+		if err != nil {
+			t.Fatal(err)
+		}
+		for i, line := range strings.Split(string(b), "\n") {
+			if _, err := Parse(line); err != nil {
+				t.Errorf("%s:%d: %v", entry.Name(), i+1, err)
+			}
+		}
+	}
+}

@@ -1,0 +1,252 @@
+package supervisor
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"fmt"
+	"io"
+	"os"
+	"path/filepath"
+	"strconv"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"raftbank/client"
+	"raftbank/internal/core/shard"
+	"raftbank/internal/frontend/cli/exit"
+)
+
+const (
+	startPoll = 25 * time.Millisecond // between two checks of a starting bank
+	// startPatience is how long Start waits before it says what it is waiting for, and how long it
+	// waits for the remaining servers once every cluster answers.
+	startPatience = 10 * time.Second
+
+	firstRestartDelay = 250 * time.Millisecond // doubles with every crash in a row
+	maxRestartDelay   = 16 * time.Second
+	// stableAfter is how long a server must run for its earlier crashes to be forgotten.
+	stableAfter = time.Minute
+	// maxFailures is how often in a row a server may exit with an error before it stays down.
+	maxFailures = 3
+)
+
+// BankOptions describe a bank whose servers all run on this machine.
+type BankOptions struct {
+	Topology   *shard.Topology
+	ConfigPath string // "": the default configuration
+	DataDir    string // has one subdirectory per server
+	LogLevel   string
+	// Log receives the servers' logs. It must be safe for concurrent use.
+	Log io.Writer
+	// Notef reports progress, and Warnf reports servers that were restarted or stay down.
+	Notef, Warnf func(format string, args ...any)
+}
+
+// Client is what a Bank needs to find out whether its servers are ready.
+type Client interface {
+	Balance(context.Context, client.Account) (client.AccountBalance, error)
+	Status(context.Context) (client.Status, error)
+}
+
+// Bank runs all servers of a bank, and restarts those that exit.
+type Bank struct {
+	o   BankOptions
+	sup *Supervisor
+	// stdout has what the latest process of each server printed. It may be read once that process
+	// has ended.
+	stdout map[int]*bytes.Buffer
+}
+
+// NewBank prepares the servers without starting them.
+func NewBank(o BankOptions) (*Bank, error) {
+	executable, err := os.Executable()
+	if err != nil {
+		return nil, fmt.Errorf("find the raftbank Executable: %w", err)
+	}
+	b := &Bank{o: o, stdout: map[int]*bytes.Buffer{}}
+	for _, server := range o.Topology.Servers() {
+		b.stdout[int(server.ID)] = &bytes.Buffer{}
+	}
+	b.sup = &Supervisor{
+		Executable: executable,
+		// Only this process may tell systemd that the service is ready.
+		Env: EnvironWithout(EnvironWithout(os.Environ(), "RAFTBANK_"), "NOTIFY_SOCKET="),
+		Args: func(n int) []string {
+			return []string{"server", strconv.Itoa(n), "--config=" + o.ConfigPath, "--data-dir=" + b.serverDir(n),
+				"--log-level=" + o.LogLevel, "--output=jsonl", "--exit-with-stdin"}
+		},
+		Output: func(n int) (stdout, stderr io.Writer) {
+			b.stdout[n].Reset()
+			return b.stdout[n], o.Log
+		},
+	}
+	return b, nil
+}
+
+func (b *Bank) serverDir(n int) string { return filepath.Join(b.o.DataDir, strconv.Itoa(n)) }
+
+// Start starts every server and waits until the bank is ready. There is no deadline, because a large
+// bank may take long to replay its log. It fails as soon as a server exits.
+func (b *Bank) Start(ctx context.Context, c Client) error {
+	for _, s := range b.o.Topology.Servers() {
+		if err := b.sup.Start(int(s.ID)); err != nil {
+			return err
+		}
+	}
+	if err := b.await(ctx, func(ctx context.Context) error { return b.clustersAnswer(ctx, c) }); err != nil {
+		return err
+	}
+	// A server that is about to refuse its directory should fail the start. One that waits to be
+	// replaced should not: the replacement needs a running bank.
+	deadline := time.Now().Add(startPatience)
+	return b.await(ctx, func(ctx context.Context) error {
+		err := allServersJoined(ctx, c)
+		if err != nil && time.Now().After(deadline) {
+			b.o.Warnf("Continuing without all servers: %v", err)
+			return nil
+		}
+		return err
+	})
+}
+
+// await repeats check until it succeeds, a server exits, or ctx ends.
+func (b *Bank) await(ctx context.Context, check func(context.Context) error) error {
+	for began, noted := time.Now(), false; ; {
+		one, cancel := context.WithTimeout(ctx, time.Second)
+		err := check(one)
+		cancel()
+		for _, s := range b.o.Topology.Servers() {
+			if how, _ := b.sup.Ended(int(s.ID)); how != "" {
+				cause, _ := b.exitCause(int(s.ID))
+				return cause
+			}
+		}
+		if err == nil {
+			return nil
+		}
+		if !noted && time.Since(began) > startPatience {
+			b.o.Notef("Still waiting for the servers: %v", err)
+			noted = true
+		}
+		if !pause(ctx, startPoll) {
+			return ctx.Err()
+		}
+	}
+}
+
+// clustersAnswer reads one account of every cluster, which needs a leader and a majority.
+func (b *Bank) clustersAnswer(ctx context.Context, c Client) error {
+	for _, cluster := range b.o.Topology.Clusters {
+		if _, err := c.Balance(ctx, client.Account(cluster.Range.First)); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// allServersJoined names a server that is not yet a working member of its cluster.
+func allServersJoined(ctx context.Context, c Client) error {
+	status, err := c.Status(ctx)
+	if err != nil {
+		return err
+	}
+	for _, cluster := range status.Shards {
+		for _, s := range cluster.Servers {
+			if !s.Up || s.Applied == 0 {
+				return fmt.Errorf("server %d has not joined its cluster (%s)", s.Server, s.Note)
+			}
+		}
+	}
+	return nil
+}
+
+// exitCause returns why the ended process of server n exited. reported is true if the server gave
+// the reason itself, and false if it was killed or crashed.
+func (b *Bank) exitCause(n int) (cause *exit.Error, reported bool) {
+	for line := range bytes.Lines(b.stdout[n].Bytes()) {
+		var failed struct{ Error *client.Error }
+		if json.Unmarshal(line, &failed) == nil && failed.Error != nil {
+			return exit.Wrap(failed.Error), true
+		}
+	}
+	how, _ := b.sup.Ended(n)
+	return exit.Errorf(client.CodeInternal, "server %d exited unexpectedly (%s)", n, how), false
+}
+
+// KeepRunning restarts servers that exit, until end is called. lost delivers an error when so many
+// servers of a cluster stay down that it has no majority.
+func (b *Bank) KeepRunning(ctx context.Context) (lost <-chan error, end func()) {
+	ctx, cancel := context.WithCancel(ctx)
+	failures := make(chan error, len(b.o.Topology.Servers()))
+	var watchers sync.WaitGroup
+	for _, cluster := range b.o.Topology.Clusters {
+		var down atomic.Int32
+		for _, s := range cluster.Servers {
+			watchers.Go(func() {
+				cause := b.watch(ctx, s.ID)
+				switch {
+				case cause == nil:
+				case 2*int(down.Add(1)) >= len(cluster.Servers):
+					failures <- exit.Errorf(client.CodeInternal, "stopping, because cluster %s has lost its majority: %v", cluster.Shard, cause)
+				default:
+					b.o.Warnf("Server %s stays down, and cluster %s continues without it: %v", s.ID, cluster.Shard, cause)
+				}
+			})
+		}
+	}
+	return failures, func() { cancel(); watchers.Wait() }
+}
+
+// watch restarts one server whenever it exits. It returns nil when ctx ends, or the reason why the
+// server has to stay down.
+func (b *Bank) watch(ctx context.Context, id shard.ServerID) error {
+	n, delay, failures := int(id), firstRestartDelay, 0
+	for {
+		began := time.Now()
+		select {
+		case <-ctx.Done():
+			return nil
+		case <-b.sup.exited(n):
+		}
+		if time.Since(began) > stableAfter {
+			delay, failures = firstRestartDelay, 0
+		}
+		// A service manager signals all processes at once, and a server may be faster than this one.
+		if !pause(ctx, firstRestartDelay) {
+			return nil
+		}
+		cause, reported := b.exitCause(n)
+		if reported {
+			failures++
+		}
+		if failures == maxFailures {
+			return cause
+		}
+		if !pause(ctx, delay-firstRestartDelay) {
+			return nil
+		}
+		// Servers that restart without their data would create a new, empty bank.
+		if files, _ := os.ReadDir(b.serverDir(n)); len(files) == 0 {
+			return fmt.Errorf("data directory %s is missing or empty", b.serverDir(n))
+		}
+		if err := b.sup.Start(n); err != nil {
+			return err
+		}
+		b.o.Warnf("Restarted server %d: %v", n, cause)
+		delay = min(2*delay, maxRestartDelay)
+	}
+}
+
+// pause waits for d, and reports false if ctx ends first.
+func pause(ctx context.Context, d time.Duration) bool {
+	select {
+	case <-ctx.Done():
+	case <-time.After(d):
+	}
+	return ctx.Err() == nil
+}
+
+// Stop stops every server and waits for it.
+func (b *Bank) Stop() { b.sup.StopAll() }

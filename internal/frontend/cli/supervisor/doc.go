@@ -1,0 +1,5 @@
+// Package supervisor starts server processes and watches them.
+//
+// Supervisor starts, kills and pauses single processes. Bank uses one to keep all servers of a bank
+// running, for "raftbank start". No child process outlives its parent.
+package supervisor

@@ -1,0 +1,30 @@
+package human
+
+import (
+	"testing"
+	"time"
+)
+
+func TestThousands(t *testing.T) {
+	for in, want := range map[string]string{
+		"": "", "0": "0", "999": "999", "1204": "1,204", "-30000": "-30,000", "1234567": "1,234,567", "1.5": "1.5", "-": "-", "x1234": "x1234",
+	} {
+		if got := Thousands(in); got != want {
+			t.Errorf("Thousands(%q) = %q, want %q", in, got, want)
+		}
+	}
+}
+
+func TestListsAndDurations(t *testing.T) {
+	for _, c := range []struct{ got, want string }{
+		{Numbers([]int{4}), "4"},
+		{Numbers([]int{4, 5, 6}), "4, 5 and 6"},
+		{Duration(640 * time.Millisecond), "640 ms"},
+		{Duration(1234 * time.Millisecond), "1.2 s"},
+		{Ranges([]int{1, 2, 3, 5, 7, 8}), "1-3,5,7,8"},
+	} {
+		if c.got != c.want {
+			t.Errorf("%q, want %q", c.got, c.want)
+		}
+	}
+}
