@@ -26,6 +26,9 @@ func (a *App) spawnBank(ctx context.Context, p benchArgs, t *shard.Topology) (b 
 	if n := serverProcs(p.Bank); n > 0 && a.Getenv("GOMAXPROCS") == "" {
 		b.Processes.Env = append(b.Processes.Env, fmt.Sprintf("GOMAXPROCS=%d", n))
 	}
+	if p.Bank.DataDir != "" || p.Restart {
+		b.Patience = benchReplayTimeout
+	}
 	usualArgs := b.Processes.Args
 	b.Processes.Args = func(n int) []string {
 		args := append(usualArgs(n), "--log-segment", fmt.Sprint(benchSegmentMiB))
@@ -37,6 +40,10 @@ func (a *App) spawnBank(ctx context.Context, p benchArgs, t *shard.Topology) (b 
 	a.notef("starting %s", human.Plural(len(t.Servers()), "server"))
 	return b, end, startAndAwait(ctx, b)
 }
+
+// benchReplayTimeout limits the wait for servers that start with data. They all replay their logs and
+// load their id filters at once, on the same cores.
+const benchReplayTimeout = 2 * time.Minute
 
 // benchSegmentMiB is the size of the log's files in a bank of the bench: large loads fill the default every 50,000 transfers.
 const benchSegmentMiB = 64

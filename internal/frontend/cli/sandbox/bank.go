@@ -2,6 +2,7 @@ package sandbox
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"fmt"
 	"os"
@@ -35,6 +36,8 @@ type Bank struct {
 	Processes  *supervisor.Supervisor
 	// Client is how the bank's state is observed. Set it before Start.
 	Client Client
+	// Patience replaces Timeout in Await if it is not zero.
+	Patience time.Duration
 
 	running func(n int) bool // whether server n is running and not paused; replaced in tests
 
@@ -139,7 +142,7 @@ func (b *Bank) Died() error {
 
 // Await repeats a call until it succeeds, it returns the error of Died, or Timeout has passed.
 func (b *Bank) Await(ctx context.Context, call func(context.Context) error) error {
-	ctx, cancel := context.WithTimeout(ctx, Timeout)
+	ctx, cancel := context.WithTimeout(ctx, cmp.Or(b.Patience, Timeout))
 	defer cancel()
 	for {
 		one, done := context.WithTimeout(ctx, time.Second)
