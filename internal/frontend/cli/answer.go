@@ -176,7 +176,7 @@ func (a *App) open(h clienthook.Hook) (bank, func(), error) {
 // openAs opens a client with a token.
 func (a *App) openAs(token string, h clienthook.Hook) (bank, func(), error) {
 	h.Topology = a.Topology
-	c, err := a.connect(h, client.Options{Trace: true, Token: token})
+	c, err := a.connect(h, client.Options{Trace: !h.NoSteps, Token: token})
 	if err != nil {
 		return nil, nil, fmt.Errorf("cannot connect to the bank: %w", err)
 	}

@@ -121,7 +121,7 @@ func (a *App) runFileTransfer(ctx context.Context, f fileTransferArgs) error {
 	if err != nil {
 		return r.nothingSent(err)
 	}
-	c, done, err := a.open(clienthook.Hook{KnownAccounts: tableAccounts})
+	c, done, err := a.open(clienthook.Hook{KnownAccounts: tableAccounts, NoSteps: true})
 	if err != nil {
 		return r.nothingSent(err)
 	}

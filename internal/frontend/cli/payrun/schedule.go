@@ -98,16 +98,25 @@ func runSchedule(ctx context.Context, s *schedule, concurrency int, send func(i 
 		line   int
 		result client.Result
 	}
-	answers := make(chan answeredLine, concurrency)
-	inFlight, count := 0, 0
+	lines, answers := make(chan int, concurrency), make(chan answeredLine, concurrency)
+	defer close(lines)
+	// Workers are reused, because a new goroutine for each line would have to grow its stack again.
+	workers, inFlight, count := 0, 0, 0
 	for {
 		for inFlight < concurrency && ctx.Err() == nil {
 			i, ok := s.take()
 			if !ok {
 				break
 			}
-			inFlight++
-			go func() { answers <- answeredLine{i, send(i)} }()
+			if inFlight++; inFlight > workers {
+				workers++
+				go func() {
+					for i := range lines {
+						answers <- answeredLine{i, send(i)}
+					}
+				}()
+			}
+			lines <- i
 		}
 		if inFlight == 0 {
 			return count
