@@ -112,8 +112,8 @@ func isOf(content *wire.Content, op ledger.Operation) bool {
 }
 
 func (c *Client) takesPart(op ledger.Operation, s shard.ID) bool {
-	parts, _, _ := ledger.Route(nil, c.routes, op)
-	return slices.Contains(parts, s)
+	route, _ := ledger.Route(c.routes, op)
+	return route.Has(s)
 }
 
 // outcomeIn applies the rule of docs/PROTOCOL.md, section 3, to what the participants of a record know: one abort aborts,

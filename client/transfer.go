@@ -161,12 +161,11 @@ func decidedAt(ns int64) time.Time {
 }
 
 func (c *Client) kindOf(op ledger.Operation) Kind {
-	var room [ledger.MaxShards + 1]shard.ID
-	parts, no, _ := ledger.Route(room[:0], c.routes, op)
-	if no != ledger.ReasonNone {
+	route, no := ledger.Route(c.routes, op)
+	if no != ledger.ReasonNone || route.RefusalAt(ledger.LevelFirst) != ledger.ReasonNone {
 		return ""
 	}
-	return kindWhen(len(parts) > 1)
+	return kindWhen(route.Cross())
 }
 
 func outcomeOf(d txn.Decision) Outcome {

@@ -268,9 +268,9 @@ func (b *Bank) settle(s shard.ID, a shard.Account) { b.settleAll(s, b.states[s].
 func (b *Bank) settleAll(s shard.ID, ids []ledger.TransferID) {
 	for _, id := range ids {
 		o, _ := b.states[s].Lookup(id)
-		parts, _ := b.states[s].Participants(o.Operation())
+		route, _ := b.states[s].Route(o.Operation())
 		var blocks []txn.Block
-		for _, other := range parts {
+		for _, other := range route.Shards() {
 			held, _ := b.states[other].Lookup(id)
 			v := txn.Vote{ID: id, Digest: o.Digest, Epoch: max(held.VoteEpoch, held.CommitEpoch)}
 			switch {
@@ -294,9 +294,9 @@ func (b *Bank) Recover() {
 		s := b.Topology.Clusters[i].Shard
 		for _, id := range b.states[s].Prepared() {
 			o, _ := b.states[s].Lookup(id)
-			parts, _ := b.states[s].Participants(o.Operation())
+			route, _ := b.states[s].Route(o.Operation())
 			var blocks []txn.Block
-			for _, other := range parts {
+			for _, other := range route.Shards() {
 				if other == s {
 					continue
 				}

@@ -31,11 +31,11 @@ func SendLatePrepare(ctx context.Context, t *shard.Topology, r ledger.Record) (S
 }
 
 func crossParts(t *shard.Topology, r *ledger.Record) ([]shard.ID, error) {
-	parts, _, _ := ledger.Route(nil, t.Map(), ledger.Operation{*r})
-	if len(parts) < 2 {
+	route, _ := ledger.Route(t.Map(), ledger.Operation{*r})
+	if !route.Cross() {
 		return nil, errors.New("the accounts are not on two clusters")
 	}
-	return parts, nil
+	return route.Shards(), nil
 }
 
 func prepareAt(ctx context.Context, t *shard.Topology, s shard.ID, r ledger.Record) (ShardAnswer, error) {

@@ -105,9 +105,8 @@ type Call struct {
 type Engine struct {
 	o       Options
 	routes  shard.Map
-	shards  []*shardState                  // sorted by id
-	servers []*serverState                 // sorted by id
-	parts   [ledger.MaxShards + 1]shard.ID // memory for the participants of one transfer
+	shards  []*shardState  // sorted by id
+	servers []*serverState // sorted by id
 
 	now      uint64
 	ops      Table[*op]

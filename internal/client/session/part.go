@@ -37,7 +37,8 @@ func (e *Engine) sendParts(o *op, records []ledger.Record) (others []uint32) {
 	}
 	near := 0 // the last record's shard
 	for i := range records {
-		ids, no, _ := ledger.Route(e.parts[:0], e.routes, records[i:i+1])
+		route, no := ledger.Route(e.routes, records[i:i+1])
+		ids := route.Shards()
 		inside := no == ledger.ReasonNone && len(ids) == 1
 		if inside && e.shards[near].id != ids[0] {
 			near = slices.Index(e.shards, e.shardBy(ids[0]))

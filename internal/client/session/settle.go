@@ -128,8 +128,8 @@ func (e *Engine) settle(o *op) {
 		reason = ledger.ReasonCancelled
 	}
 	for i := range records {
-		if parts, no, _ := ledger.Route(nil, e.routes, records[i]); no == ledger.ReasonNone {
-			s.found = append(s.found, &transfer{op: o, admitted: true, coord: *txn.NewRecovery(records[i], parts, reason)})
+		if route, no := ledger.Route(e.routes, records[i]); no == ledger.ReasonNone && route.RefusalAt(ledger.LevelFirst) == ledger.ReasonNone {
+			s.found = append(s.found, &transfer{op: o, admitted: true, coord: *txn.NewRecovery(records[i], route.Shards(), reason)})
 		}
 	}
 	if len(s.found) > 1 {

@@ -16,8 +16,8 @@ import (
 type transfer struct {
 	op    *op
 	coord txn.Coordinator
-	items [ledger.MaxShards]item // by participant
-	place uint32                 // in its operation
+	items [2]item // by participant
+	place uint32  // in its operation
 
 	admitted bool
 	told     bool // the caller has the answer; only the protocol goes on
@@ -90,15 +90,18 @@ func (e *Engine) TransferOperations(ops []ledger.Operation) OpID {
 // begin begins one transfer of an operation.
 func (e *Engine) begin(o *op, place uint32, records ledger.Operation) {
 	t := o.transferAt(place)
-	reason, about, parts := ledger.Check(records), shard.Account(0), []shard.ID(nil)
+	reason, route := ledger.Check(records), ledger.Routing{}
 	if reason == ledger.ReasonNone {
-		parts, reason, about = ledger.Route(e.parts[:0], e.routes, records)
+		route, reason = ledger.Route(e.routes, records)
+	}
+	if reason == ledger.ReasonNone {
+		reason = route.RefusalAt(ledger.LevelFirst)
 	}
 	if reason != ledger.ReasonNone {
-		e.endTransfer(t, &Result{Decision: txn.DecidedAborted, Operation: records, Reason: reason, Explanation: txn.Explanation{Account: about}})
+		e.endTransfer(t, &Result{Decision: txn.DecidedAborted, Operation: records, Reason: reason, Explanation: txn.Explanation{Account: route.Unknown()}})
 		return
 	}
-	t.coord.Init(records, parts...)
+	t.coord.Init(records, route.Shards()...)
 	e.admitTransfer(t)
 }
 

@@ -15,7 +15,7 @@ func TestGenesis(t *testing.T) {
 		t.Errorf("before genesis: %+v, hash %x", s.Genesis(), s.Hash())
 	}
 	cross := testRecord(1, 1, 11, 1)
-	if _, ok := s.Participants(Operation{cross}); ok {
+	if _, no := s.Route(Operation{cross}); no == ReasonNone {
 		t.Error("participants before genesis")
 	}
 	m := &machine{State: s, next: 1}
@@ -214,14 +214,13 @@ func TestRowsAndLookups(t *testing.T) {
 		"[C1]":    testRecord(1, 1, 2, 1),
 		"[C1 C3]": testRecord(1, 21, 1, 1),
 	} {
-		ids, ok := m.Participants(Operation{r})
-		if !ok || len(ids) != len(slices.Compact(ids)) || text(ids) != want {
-			t.Errorf("participants %v %t, want %s", ids, ok, want)
+		if route, no := m.Route(Operation{r}); no != ReasonNone || text(route.Shards()) != want {
+			t.Errorf("participants %v (%s), want %s", route.Shards(), no, want)
 		}
 	}
 	r := testRecord(1, 1, 99, 1)
-	if ids, ok := m.Participants(Operation{r}); ok || text(ids) != "[C1]" {
-		t.Errorf("participants with an unknown account: %v %t", ids, ok)
+	if route, no := m.Route(Operation{r}); no != ReasonNoAccount || text(route.Shards()) != "[C1]" {
+		t.Errorf("participants with an unknown account: %v (%s)", route.Shards(), no)
 	}
 }
 

@@ -395,8 +395,8 @@ func (s *State) sideHere(r *Row, debit bool) bool {
 		return here
 	}
 	op, part := s.operationOf(r)
-	id, _ := home(s.genesis.Map, op, part, debit)
-	return id == s.shard
+	route, _ := s.Route(op)
+	return route.Side(part, debit) == s.shard
 }
 
 // Totals returns what all accounts of this shard hold together now, by currency.

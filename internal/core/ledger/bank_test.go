@@ -202,8 +202,9 @@ func (b *bank) finish(p sent) {
 // submit sends an operation the way a client does.
 func (b *bank) submit(op Operation, later bool) {
 	b.t.Helper()
-	parts, no, _ := Route(nil, testMap(), op)
-	if Check(op) != ReasonNone || no != ReasonNone {
+	route, no := Route(testMap(), op)
+	parts := route.Shards()
+	if Check(op) != ReasonNone || no != ReasonNone || route.Level() > LevelFirst {
 		return
 	}
 	alone, want := len(b.pending) == 0, b.want(op)

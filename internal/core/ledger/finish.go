@@ -41,15 +41,16 @@ func (s *State) finishPrepared(at ref, f *Finish) Result {
 	return s.finishVote(at, -1, f, &decision{})
 }
 
-// decision is what facts have decided for a transfer: the same for the next one with the same participants and vote epoch.
+// decision is what the facts of a FINISH decided for one operation. It also holds for the next one
+// with the same participants and vote epoch.
 type decision struct {
-	participants []shard.ID
-	own, epoch   uint32
-	ok           bool
+	route      Routing
+	own, epoch uint32
+	ok         bool
 }
 
-func (d *decision) holdsFor(participants []shard.ID, own uint32) bool {
-	return len(d.participants) == len(participants) && d.own == own && &d.participants[0] == &participants[0]
+func (d *decision) holdsFor(route *Routing, own uint32) bool {
+	return d.own == own && slices.Equal(d.route.Shards(), route.Shards())
 }
 
 // applyFinishVotes commits what is still in P of votes that follow each other.
@@ -91,11 +92,11 @@ func (s *State) finishVote(at ref, vote int, f *Finish, last *decision) Result {
 	if n.record.Linked() {
 		op = s.preparedParts(n)
 	}
-	participants, known := s.Participants(op)
-	invariant.Check(known, "the participants of a prepared transfer are known")
-	if !last.holdsFor(participants, n.epoch) {
-		*last = decision{participants: participants, own: n.epoch}
-		if last.epoch, last.ok = s.decides(f, participants, n.epoch); last.ok {
+	route, unroutable := s.Route(op)
+	invariant.Check(unroutable == ReasonNone, "the participants of a prepared transfer are known")
+	if !last.holdsFor(&route, n.epoch) {
+		last.route, last.own = route, n.epoch
+		if last.epoch, last.ok = s.decides(f, route.Shards(), n.epoch); last.ok {
 			s.noteFacts(f.Facts)
 		}
 	}
@@ -160,8 +161,8 @@ func (s *State) conclude(at ref, vote int, op Operation, state TransferState, re
 // tombstone must not be able to undo a vote.
 func (s *State) decides(f *Finish, participants []shard.ID, ownEpoch uint32) (epoch uint32, ok bool) {
 	epoch = ownEpoch
-	var two [2]bool // as mostly
-	voted := append(two[:0], make([]bool, len(participants))...)
+	var memory [MaxShards]bool
+	voted := memory[:len(participants)]
 	committed, aborted := false, false
 	for k := range f.Facts {
 		fact := &f.Facts[k]

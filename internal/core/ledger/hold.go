@@ -115,19 +115,6 @@ func checkEnd(r *Record) Reason {
 	return ReasonNone
 }
 
-// nothing is what the end of a hold posts.
-func nothing(*effect, *Record, bool) {}
-
-func holds(e *effect, r *Record, _ bool) { e.held, e.hold = r.amount(), r.data() }
-
-func captures(e *effect, r *Record, debit bool) {
-	if !debit {
-		e.move(false, r.amount())
-		return
-	}
-	e.captured, e.hold = r.amount(), r.data()
-}
-
 const chunkHolds = 1 << 10
 
 // get returns a hold. For 0 that is nobody's.

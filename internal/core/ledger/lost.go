@@ -22,7 +22,7 @@ func LostBy(of, by *State) (lost []Lost) {
 				continue
 			}
 			op := by.operationAt(row.Prev - 1) // the vote has the text, too
-			if shards, _ := by.Participants(op); !slices.Contains(shards, of.shard) {
+			if route, _ := by.Route(op); !route.Has(of.shard) {
 				continue
 			}
 			o, known := of.Lookup(op.ID())
@@ -34,11 +34,16 @@ func LostBy(of, by *State) (lost []Lost) {
 	return lost
 }
 
-// Lose says, before the first row, what the shard has lost. End carries it out again.
+// Lose says, before the first row, what the shard has lost. End carries it out again. Several
+// participants may report the same operation: it is carried out once.
 func (p *Replay) Lose(lost []Lost) {
-	p.lost, p.isLost = lost, make(map[TransferID]bool, len(lost))
+	p.lost, p.isLost = nil, make(map[TransferID]bool, len(lost))
+	listed := make(map[Digest]bool, len(lost))
 	for _, l := range lost {
-		p.isLost[l.Operation.ID()] = true
+		if digest := l.Operation.Digest(); !listed[digest] {
+			listed[digest], p.isLost[l.Operation.ID()] = true, true
+			p.lost = append(p.lost, l)
+		}
 	}
 }
 
@@ -94,9 +99,10 @@ func (e effect) withoutHold() effect {
 // openLost opens the accounts of an operation that this shard has lost, under names that tell so: the number is known, and the name is not.
 func (p *Replay) openLost(op Operation) {
 	s := p.state
+	route, _ := s.Route(op)
 	for i := range op.Parts() {
 		for side, a := range op[i].Accounts() {
-			if _, here, known := s.place(op, i, side == 0, a); !here || known || a.OfBank() || a.Series() == 0 {
+			if _, known := s.accounts.find(a, 0); known || route.Side(i, side == 0) != s.shard || a.OfBank() || a.Series() == 0 {
 				continue
 			}
 			for n := 1; ; n++ {

@@ -25,6 +25,18 @@ type effect struct {
 	at       holdRef // likewise, once somebody has looked
 }
 
+// add adds what a record does to the account. debit says that the record debits it.
+func (e *effect) add(r *Record, debit bool) {
+	switch kind := r.kind(); {
+	case kind == KindTransfer || kind == KindCapture && !debit:
+		e.move(debit, r.amount())
+	case kind == KindCapture:
+		e.captured, e.hold = r.amount(), r.data()
+	case kind == KindHold:
+		e.held, e.hold = r.amount(), r.data()
+	}
+}
+
 // move adds an amount that leaves or comes in.
 func (e *effect) move(debit bool, amount Amount) {
 	if e.debit == debit || e.amount.IsZero() {
@@ -58,6 +70,7 @@ type freshPart struct {
 func (s *State) locate(op Operation) (mine, others int, no refusal) {
 	p := &s.plan
 	p.effects, p.fresh = p.effects[:0], p.fresh[:0]
+	route, _ := s.Route(op)
 	for i := range op {
 		r := &op[i]
 		if r.kind() == KindText {
@@ -69,7 +82,7 @@ func (s *State) locate(op Operation) (mine, others int, no refusal) {
 			if side == 1 && rule.alone {
 				break
 			}
-			at, here, known := s.place(op, i, side == 0, a)
+			at, here, known := s.place(a, r.currency(), route.Side(i, side == 0))
 			if here {
 				mine++
 			} else if known {
@@ -92,23 +105,21 @@ func (s *State) locate(op Operation) (mine, others int, no refusal) {
 				p.effects = append(p.effects, effect{slot: at})
 				p.first[i][side] = int8(n + 1)
 			}
-			rule.effect(&p.effects[n], r, side == 0)
+			p.effects[n].add(r, side == 0)
 		}
 	}
 	return mine, others, no
 }
 
 // place finds the account of a side. here: it is this shard's, and if it is known, at that place.
-func (s *State) place(op Operation, part int, debit bool, a shard.Account) (at int, here, known bool) {
-	currency := op[part].currency()
+func (s *State) place(a shard.Account, currency shard.Currency, id shard.ID) (at int, here, known bool) {
+	ok := id != 0
 	if !a.OfBank() {
 		if at, ok := s.accounts.find(a, currency); ok {
 			return at, true, true
 		}
-		id, ok := s.genesis.Map.Shard(a)
 		return 0, ok && id == s.shard, ok && id != s.shard
 	}
-	id, ok := home(s.genesis.Map, op, part, debit)
 	if !ok || int(a-shard.World) >= s.genesis.BankAccounts {
 		return 0, false, false
 	}
@@ -162,6 +173,10 @@ func (s *State) submit(op Operation, digest *Digest, settled shard.Account) Resu
 	}
 	if digest == nil && s.postPlain(op) {
 		return s.outcome(&s.row)
+	}
+	route, _ := s.Route(op)
+	if reason := route.RefusalAt(s.marks.Level); reason != ReasonNone {
+		return Result{Code: ResultNoEffect, Reason: reason}
 	}
 	mine, others, no := s.locate(op)
 	if digest == nil && others > 0 || digest != nil && (mine == 0 || others == 0 && no.reason != ReasonNoAccount) {

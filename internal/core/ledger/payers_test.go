@@ -54,8 +54,8 @@ func TestPayersAreOnOneShard(t *testing.T) {
 		{parts(1, 1, 11, 1, 21), ReasonTooManyShards},
 		{parts(1, shard.World, 1, shard.World, 11), ReasonNone},
 	} {
-		if _, got, _ := Route(nil, testMap(), x.op); got != x.want {
-			t.Errorf("%v: %s, want %s", x.op, got, x.want)
+		if route, _ := Route(testMap(), x.op); route.RefusalAt(LevelMarks) != x.want {
+			t.Errorf("%v: %s, want %s", x.op, route.RefusalAt(LevelMarks), x.want)
 		}
 	}
 }

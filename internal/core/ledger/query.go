@@ -99,28 +99,6 @@ func (s *State) Customers() int { return s.accounts.customers() }
 
 func (x *accounts) customers() int { return x.founding + x.names.Len() }
 
-// Participants returns the shards that take part in an operation, sorted, by the map of GENESIS.
-// ok is false if there is none that could, or before GENESIS. The caller must not change them: operations of the same shards share one slice.
-func (s *State) Participants(op Operation) (ids []shard.ID, ok bool) {
-	if s.genesis == nil {
-		return nil, false
-	}
-	var room [MaxShards + 1]shard.ID
-	found, no, _ := Route(room[:0], s.genesis.Map, op)
-	if no != ReasonNone {
-		return slices.Clone(found), false
-	}
-	pair := [2]shard.ID{found[0], found[len(found)-1]}
-	if s.pairIDs == nil || s.pair != pair {
-		s.pair, s.pairIDs = pair, s.pairs[pair]
-		if s.pairIDs == nil {
-			s.pairIDs = slices.Compact([]shard.ID{pair[0], pair[1]})
-			s.pairs[pair] = s.pairIDs
-		}
-	}
-	return s.pairIDs, true
-}
-
 // PreparedCount returns how many transfers are in P.
 func (s *State) PreparedCount() int { return s.prepared.byID.Len() }
 

@@ -46,19 +46,17 @@ type rules struct {
 	level uint32
 	// alone: an operation of this kind has no other part.
 	alone bool
-	// effect adds what the record does to an account to the account's share in the operation. debit: it is the one that pays.
-	effect func(e *effect, r *Record, debit bool)
 }
 
 // kinds holds the rules by Kind.
 var kinds = [...]rules{
-	KindTransfer: {check: checkTransfer, effect: transfers},
+	KindTransfer: {check: checkTransfer},
 	KindText:     {},
-	KindHold:     {check: checkHold, effect: holds, alone: true},
-	KindCapture:  {check: checkTransfer, effect: captures},
-	KindRelease:  {check: checkEnd, effect: nothing, alone: true},
-	KindExpire:   {check: checkEnd, effect: nothing, alone: true},
-	KindExtend:   {check: checkExtend, effect: nothing, alone: true, level: LevelFacts},
+	KindHold:     {check: checkHold, alone: true},
+	KindCapture:  {check: checkTransfer},
+	KindRelease:  {check: checkEnd, alone: true},
+	KindExpire:   {check: checkEnd, alone: true},
+	KindExtend:   {check: checkExtend, alone: true, level: LevelFacts},
 }
 
 // ID returns the operation's id.
@@ -222,117 +220,12 @@ func checkPart(r *Record, linked bool) Reason {
 	return kinds[r.kind()].check(r)
 }
 
-// MaxShards is the most shards that take part in an operation.
-const MaxShards = 2
-
-// Route says which shards take part in an operation, sorted, appended to ids, which is empty. A reason says why nobody can carry it out,
-// and the account that it is about, if there is one. It needs no state: a number of a series exists for Route whether it was given out or not.
-//
-// All customers who pay are on one shard: so the other one never lacks funds, and two operations cannot refuse each other across
-// shards. (What somebody pays is his net.)
-func Route(ids []shard.ID, m shard.Map, op Operation) (parts []shard.ID, no Reason, account shard.Account) {
-	if len(op) == 1 && op[0].kind() == KindTransfer { // as nearly always
-		from, ok := m.Shard(op[0].Debit())
-		to, also := m.Shard(op[0].Credit())
-		switch {
-		case ok && also && from == to:
-			return append(ids, from), ReasonNone, 0
-		case ok && also:
-			return append(ids, min(from, to), max(from, to)), ReasonNone, 0
-		}
-	}
-	op = op.Parts()
-	for i := range op {
-		if !op[i].Known() {
-			return ids, ReasonBadFlags, 0
-		}
-		for side, a := range op[i].Accounts() {
-			alone := side == 1 && kinds[op[i].kind()].alone // it is named at most, and nothing happens to it
-			id, ok := home(m, op, i, side == 0)
-			switch {
-			case !ok && (!alone || a != 0):
-				return ids, ReasonNoAccount, a
-			case alone:
-			case len(ids) == 0 || id > ids[len(ids)-1]:
-				ids = append(ids, id)
-			case id < ids[0]:
-				ids = append(ids, 0)
-				copy(ids[1:], ids)
-				ids[0] = id
-			case id != ids[0] && id != ids[len(ids)-1]:
-				return ids, ReasonTooManyShards, 0
-			}
-		}
-	}
-	switch {
-	case len(ids) > MaxShards:
-		return ids, ReasonTooManyShards, 0
-	case len(op) > 1 && len(ids) > 1 && !onePayer(op) && payersApart(m, op):
-		return ids, ReasonPayersApart, 0
-	}
-	return ids, ReasonNone, 0
-}
-
-// home returns the shard where a side of a part happens. The bank's own accounts are on all shards: theirs is the one of the part's other side,
-// or if that is the bank's too, of the operation's first customer.
-func home(m shard.Map, op Operation, part int, debit bool) (shard.ID, bool) {
-	a, other := op[part].Debit(), op[part].Credit()
-	if !debit {
-		a, other = other, a
-	}
-	if !a.OfBank() {
-		return m.Shard(a)
-	}
-	if !other.OfBank() {
-		return m.Shard(other)
-	}
-	for i := range op {
-		for _, a := range op[i].Accounts() {
-			if id, ok := m.Shard(a); ok {
-				return id, true
-			}
-		}
-	}
-	return m.First(), true
-}
-
-// onePayer reports whether all parts debit the same account, as in a payment with a fee. Only an
-// account that is debited can pay, so the payers are not apart, and no nets need to be computed.
-func onePayer(op Operation) bool {
-	for i := range op {
-		if op[i].Debit() != op[0].Debit() {
-			return false
-		}
-	}
-	return true
-}
-
-// payersApart reports whether customers on several shards pay. Whoever is captured from pays, whatever he gets in the same operation.
-func payersApart(m shard.Map, op Operation) bool {
-	var at shard.ID
-	for i := range op {
-		for _, a := range op[i].Accounts() {
-			id, ok := m.Shard(a)
-			if !ok || id == at {
-				continue
-			}
-			if e := op.net(a); !e.captured.IsZero() || e.debit && !e.amount.IsZero() {
-				if at != 0 {
-					return true
-				}
-				at = id
-			}
-		}
-	}
-	return false
-}
-
 // net returns what an operation does to an account that is not the bank's.
 func (o Operation) net(a shard.Account) (e effect) {
 	for i := range o.Parts() {
 		for side, b := range o[i].Accounts() {
 			if a == b {
-				kinds[o[i].kind()].effect(&e, &o[i], side == 0)
+				e.add(&o[i], side == 0)
 			}
 		}
 	}

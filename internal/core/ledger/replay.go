@@ -197,8 +197,8 @@ type Vote struct {
 // Votes returns what is prepared, in the order of the votes.
 func (p *Replay) Votes() (votes []Vote) {
 	for n := range p.state.prepared.all {
-		shards, _ := p.state.Participants(p.operation(n))
-		votes = append(votes, Vote{ID: n.record.ID(), Digest: n.digest, Epoch: n.epoch, Shards: shards})
+		route, _ := p.state.Route(p.operation(n))
+		votes = append(votes, Vote{ID: n.record.ID(), Digest: n.digest, Epoch: n.epoch, Shards: route.Shards()})
 	}
 	return votes
 }
@@ -216,8 +216,10 @@ type Commit struct {
 	Epoch  uint32
 }
 
-// Endings says how what was prepared ends, for each shard of a bank whose histories all end at one cut. A transfer is committed if all who take part
-// have voted for it: then it was decided. committed looks for a transfer in the rows of a shard where it is prepared no more.
+// Endings says how the prepared operations end, for each shard of a bank whose histories all end at
+// one cut. An operation commits if all participants voted for it, or if one of them has committed
+// it: a third one may have lost its vote, and carries it out again (Lose). committed looks for an
+// operation in the rows of a shard where it is not prepared.
 func Endings(votes map[shard.ID][]Vote, committed func(shard.ID, TransferID) (Commit, bool)) map[shard.ID][]Ending {
 	type at struct {
 		shard shard.ID
@@ -233,13 +235,16 @@ func Endings(votes map[shard.ID][]Vote, committed func(shard.ID, TransferID) (Co
 	for id, list := range votes { // order does not show: as above
 		for _, v := range list {
 			e := Ending{ID: v.ID, Commit: true, Epoch: v.Epoch}
+			finished := false
 			for _, other := range v.Shards {
 				c, ok := voted[at{other, v.ID}]
 				if !ok {
 					c, ok = committed(other, v.ID)
+					finished = finished || ok && c.Digest == v.Digest
 				}
 				e.Commit, e.Epoch = e.Commit && ok && c.Digest == v.Digest, max(e.Epoch, c.Epoch)
 			}
+			e.Commit = e.Commit || finished
 			endings[id] = append(endings[id], e)
 		}
 	}

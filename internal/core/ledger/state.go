@@ -32,11 +32,6 @@ type State struct {
 	settings  SettingsIndex
 	erased    []uint64 // positions of text that the entry erases
 
-	// pairs are the participant sets that Participants has returned, pair is the last one.
-	pairs   map[[2]shard.ID][]shard.ID
-	pair    [2]shard.ID
-	pairIDs []shard.ID
-
 	plan   plan
 	single [1]Record // room for an operation of one record
 
@@ -59,7 +54,7 @@ func New(id shard.ID) *State {
 func NewOn(id shard.ID, h History, x Index) *State {
 	return &State{
 		shard: id, accounts: newAccounts(), prepared: newPreparedSet(), holds: newHoldTable(), history: h, ids: x,
-		pairs: map[[2]shard.ID][]shard.ID{}, settings: memorySettings{},
+		settings: memorySettings{},
 	}
 }
 

@@ -46,10 +46,11 @@ func (s *State) share(a shard.Account, c shard.Currency, r *Row) (rest Operation
 		return op[first:], op.net(a)
 	}
 	// Of this shard's part of the account alone.
+	route, _ := s.Route(op)
 	for i := range op {
 		for side, b := range op[i].Accounts() {
-			if id, _ := home(s.genesis.Map, op, i, side == 0); a == b && c == op[i].currency() && id == s.shard {
-				kinds[op[i].kind()].effect(&e, &op[i], side == 0)
+			if a == b && c == op[i].currency() && route.Side(i, side == 0) == s.shard {
+				e.add(&op[i], side == 0)
 			}
 		}
 	}

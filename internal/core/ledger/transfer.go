@@ -70,5 +70,3 @@ func checkTransfer(r *Record) Reason {
 	}
 	return ReasonNone
 }
-
-func transfers(e *effect, r *Record, debit bool) { e.move(debit, r.amount()) }

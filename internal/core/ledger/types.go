@@ -39,8 +39,8 @@ const (
 	ReasonNoDebits          Reason = 14 // the account's state lets nothing leave
 	ReasonNoCredits         Reason = 15 // ... or come in
 	ReasonBadParts          Reason = 16 // too many parts, or kinds that do not go together
-	ReasonTooManyShards     Reason = 17 // the accounts are on more than two shards
-	ReasonPayersApart       Reason = 18 // customers on two shards pay
+	ReasonTooManyShards     Reason = 17 // below LevelFacts: the accounts are on more than two shards
+	ReasonPayersApart       Reason = 18 // below LevelFacts: customers on two shards pay
 	ReasonNoHold            Reason = 19 // there is no such hold, or its time has passed
 	ReasonHoldExceeded      Reason = 20 // the hold has less left
 	ReasonBadName           Reason = 21

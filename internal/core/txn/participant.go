@@ -34,8 +34,8 @@ type Ask struct {
 type Ledger interface {
 	// Lookup returns the outcome held for an id.
 	Lookup(id ledger.TransferID) (ledger.Outcome, bool)
-	// Participants returns the shards that take part in an operation, sorted.
-	Participants(op ledger.Operation) ([]shard.ID, bool)
+	// Route reports which shards take part in an operation.
+	Route(op ledger.Operation) (ledger.Routing, ledger.Reason)
 	// Prepared lists the prepared transfers in vote order.
 	Prepared() []ledger.TransferID
 	// VoteAt returns the prepared transfer whose vote stands at a position of history.
@@ -76,6 +76,7 @@ type Participant struct {
 
 	now     uint64
 	pending pendingSet
+	lists   [16][]shard.ID // see sharedList
 	// due holds every pending id once, by the tick of its next inquiry: a queue, since the wait is always the
 	// same. Finished ones are dropped when their turn comes.
 	due dueQueue
@@ -161,13 +162,27 @@ func (p *Participant) Voted(op ledger.Operation, digest *ledger.Digest, position
 	if t == nil {
 		return // known already
 	}
-	parts, ok := p.state.Participants(op)
-	if !ok {
+	route, no := p.state.Route(op)
+	if no != ledger.ReasonNone {
 		panic("txn: prepared transfer without participants")
 	}
+	parts := p.sharedList(route.Shards())
 	t.inquiry = Inquiry{ID: id, Digest: *digest, Participants: parts}
 	t.since, t.position = p.now, position
 	p.due.push(due{id: id, tick: p.now + p.timing.InquireTicks})
+}
+
+// sharedList returns a copy of a list of participants that nothing changes. Operations share the
+// copies that were made most recently, so that a vote rarely allocates.
+func (p *Participant) sharedList(shards []shard.ID) []shard.ID {
+	for _, list := range p.lists {
+		if slices.Equal(list, shards) {
+			return list
+		}
+	}
+	copy(p.lists[1:], p.lists[:])
+	p.lists[0] = append([]shard.ID(nil), shards...)
+	return p.lists[0]
 }
 
 // Finished tells that id has left P.

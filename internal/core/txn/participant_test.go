@@ -37,9 +37,11 @@ func (n preparedLedger) VoteAt(position uint64) (id ledger.TransferID, ok bool) 
 
 func (preparedLedger) GreetedIn(shard.ID) uint64 { return 0 }
 
-func (preparedLedger) Participants(ledger.Operation) ([]shard.ID, bool) {
-	return []shard.ID{1, 2}, true
+func (preparedLedger) Route(ledger.Operation) (ledger.Routing, ledger.Reason) {
+	return ledger.Route(threeShards, ledger.Operation{ledger.Transfer{Debit: 1, Credit: 1001}.Record()})
 }
+
+var threeShards = shard.DefaultTopology().Map()
 
 func leaderOf(n int) *Participant {
 	return NewParticipant(ParticipantOptions{Shard: 1, Term: 1, Keys: ring(), State: preparedLedger(n), Timing: DefaultTiming})

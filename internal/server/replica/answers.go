@@ -123,7 +123,7 @@ func (a *answers) vote(c call, parts []shard.ID, v txn.Vote) {
 			return
 		}
 	}
-	ans.groups = append(ans.groups, voteGroup{parts: parts, votes: []txn.Vote{v}})
+	ans.groups = append(ans.groups, voteGroup{parts: slices.Clone(parts), votes: []txn.Vote{v}})
 }
 
 // flushAnswers signs and sends what the turn gathered.

@@ -167,7 +167,8 @@ func (r *Replica) answerTransfer(op ledger.Operation, digest *ledger.Digest, res
 		r.answers.result(w.call, w.item, res)
 	}
 	if digest != nil {
-		r.certify(w.call, op.ID(), *digest, res, r.participants(op))
+		route, _ := r.state.Route(op)
+		r.certify(w.call, op.ID(), *digest, res, route.Shards())
 	}
 }
 

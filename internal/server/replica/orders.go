@@ -5,7 +5,6 @@ import (
 	"slices"
 
 	"raftbank/internal/core/ledger"
-	"raftbank/internal/core/shard"
 	"raftbank/internal/core/wire"
 )
 
@@ -57,7 +56,7 @@ func (r *Replica) answeredAtOnce(op ledger.Operation, digest *ledger.Digest, w w
 			return true
 		}
 	}
-	if digest != nil && !r.mayVote(r.participants(op)) {
+	if digest != nil && !r.mayVoteOn(op) {
 		r.answers.result(w.call, w.item, &ledger.Result{Code: ledger.ResultDefer}) // not voted: the caller asks again
 		return true
 	}
@@ -72,20 +71,22 @@ func (r *Replica) wellFormed(c call, cmd *ledger.Command) bool {
 			len(cmd.Records), len(cmd.Digests), wire.MaxBatch))
 		return false
 	}
-	var buffer [ledger.MaxShards + 1]shard.ID
 	for i, rest := 0, cmd.Records; len(rest) > 0; i++ {
 		op, others := ledger.First(rest)
 		rest = others
 		status, why := wire.StatusBadRequest, ""
-		reason, parts := ledger.Check(op), []shard.ID(nil)
+		reason, route := ledger.Check(op), ledger.Routing{}
 		if reason == ledger.ReasonNone {
-			parts, reason, _ = ledger.Route(buffer[:0], r.smap, op)
+			route, reason = ledger.Route(r.smap, op)
+		}
+		if reason == ledger.ReasonNone {
+			reason = route.RefusalAt(ledger.LevelFirst)
 		}
 		switch {
 		case reason != ledger.ReasonNone: // refused before the log, without a trace
 			why = reason.String()
-		case !slices.Contains(parts, r.options.Shard) || len(parts) > 1 != cross:
-			status, why = wire.StatusWrongShard, fmt.Sprintf("it belongs to shards %v, but this is %s", parts, r.options.Shard)
+		case !route.Has(r.options.Shard) || route.Cross() != cross:
+			status, why = wire.StatusWrongShard, fmt.Sprintf("it belongs to shards %v, but this is %s", slices.Clone(route.Shards()), r.options.Shard)
 		case cross && op.Digest() != cmd.Digests[i]:
 			why = "digest does not match its record"
 		default:
@@ -97,10 +98,10 @@ func (r *Replica) wellFormed(c call, cmd *ledger.Command) bool {
 	return true
 }
 
-// participants returns the shards that take part in an operation, sorted. The caller must not change them.
-func (r *Replica) participants(op ledger.Operation) []shard.ID {
-	parts, _ := r.state.Participants(op)
-	return parts
+// mayVoteOn reports whether this leader may vote on an operation yet.
+func (r *Replica) mayVoteOn(op ledger.Operation) bool {
+	route, _ := r.state.Route(op)
+	return r.mayVote(route.Shards())
 }
 
 // recorded answers from what the shard knows of an id: outcomes are permanent, so no log entry is needed. digest is that of the

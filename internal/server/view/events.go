@@ -39,7 +39,7 @@ func (v *View) Events(m *wire.QueryRequest) (*api.Events, error) {
 			continue
 		}
 		op := v.State.OperationOf(row)
-		if shards, _ := v.State.Participants(op); shards[0] != v.State.Shard() {
+		if route, _ := v.State.Route(op); route.Shards()[0] != v.State.Shard() {
 			continue
 		}
 		content := ledger.TransferOf(&row.Record)

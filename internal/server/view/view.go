@@ -111,8 +111,8 @@ func (v *View) Transfer(id ledger.TransferID, strong bool) *api.ShardTransfer {
 	if o.HasRecord {
 		op, content := o.Operation(), ledger.TransferOf(&o.Record)
 		t.UserData, t.Code, t.Parts = content.UserData, content.Code, partsOf(op.Parts())
-		shards, _ := v.State.Participants(op)
-		for _, s := range shards {
+		route, _ := v.State.Route(op)
+		for _, s := range route.Shards() {
 			t.Participants = append(t.Participants, int(s))
 		}
 		t.Hold = v.holdOf(&content)
@@ -154,8 +154,8 @@ func (v *View) InDoubt() *api.ServerInDoubt {
 			ID: id.String(), Shard: int(s), Cluster: s.String(),
 			From: content.Debit.String(), To: content.Credit.String(), Amount: content.Amount.String(), Currency: content.Currency.String(), Index: o.Index,
 		}
-		parts, _ := v.State.Participants(o.Operation())
-		for _, p := range parts {
+		route, _ := v.State.Route(o.Operation())
+		for _, p := range route.Shards() {
 			t.Participants = append(t.Participants, int(p))
 		}
 		if v.AgeMs != nil {

@@ -229,22 +229,43 @@ func (m *member) rows(from uint64, n int) (raw []byte, err error) {
 	return m.state.RawRows(from, n), nil
 }
 
-// compare finds what a cluster has lost and another one knows: there the newest entry is on record by which a transfer was finished
-// (ledger.Witness). If it is there, so is everything before it.
+// compare finds the operations that one cluster has committed and another has lost.
 func (l *Left) compare() {
-	for i, by := range l.members {
-		for j, of := range l.members {
-			id := of.state.Shard()
-			if i == j || of.has(by.state.Witness(id).Newest) {
+	type side struct {
+		shard  shard.ID
+		digest ledger.Digest
+	}
+	found, search := map[side]bool{}, l.entriesLost()
+	for _, by := range l.members {
+		l.Undecided += by.state.PreparedCount()
+		for _, of := range l.members {
+			if !search || of == by {
 				continue
 			}
+			id := of.state.Shard()
 			for _, lost := range ledger.LostBy(of.state, by.state) {
-				l.OneSided = append(l.OneSided, OneSided{By: by.state.Shard(), Again: id, Lost: lost})
-				l.books.lost[id] = append(l.books.lost[id], lost)
+				if key := (side{id, lost.Operation.Digest()}); !found[key] {
+					found[key] = true
+					l.OneSided = append(l.OneSided, OneSided{By: by.state.Shard(), Again: id, Lost: lost})
+					l.books.lost[id] = append(l.books.lost[id], lost)
+				}
 			}
 		}
-		l.Undecided += by.state.PreparedCount()
 	}
+}
+
+// entriesLost reports whether a cluster lacks an entry on which another one has relied to finish an
+// operation (ledger.Witness). If so, every pair of clusters must be compared: a cluster that
+// committed on a second one's word has no record of the third one's vote.
+func (l *Left) entriesLost() bool {
+	for _, by := range l.members {
+		for _, of := range l.members {
+			if of != by && !of.has(by.state.Witness(of.state.Shard()).Newest) {
+				return true
+			}
+		}
+	}
+	return false
 }
 
 // has reports whether a member's log has come as far as an entry, and has this one there.

@@ -1,0 +1,187 @@
+package ledger
+
+import (
+	"slices"
+
+	"raftbank/internal/core/shard"
+)
+
+// MaxShards is the most shards that can take part in an operation: one for each side of each part.
+const MaxShards = 2 * MaxParts
+
+// Routing says which shards take part in an operation, and what happens on each. It is a plain
+// value without pointers, so it can be copied and kept.
+type Routing struct {
+	shards [MaxShards]shard.ID // ascending
+	// sides has the debit and the credit side of each part, as an index into shards plus 1.
+	sides   [MaxParts][2]uint8
+	count   uint8  // of shards
+	payers  uint32 // bit i is set if shards[i] is a payer shard
+	unknown shard.Account
+}
+
+// Route reports which shards take part in an operation, which of them pay, and where each side of
+// each part happens. It is the only function that decides this, and it does not allocate.
+//
+// It needs no state, so every number of a series counts as an account, opened or not. The reason is
+// ReasonNoAccount if no shard has one of the accounts (the other sides are still routed), and
+// ReasonBadFlags or ReasonBadParts for some operations that Check refuses.
+func Route(m shard.Map, op Operation) (r Routing, reason Reason) {
+	op = op.Parts()
+	if len(op) > MaxParts {
+		return r, ReasonBadParts
+	}
+	for i := range op {
+		if !op[i].Known() {
+			return r, ReasonBadFlags
+		}
+		accounts := op[i].Accounts()
+		homes := partShards(&m, op, accounts)
+		for side, a := range accounts {
+			// A hold only names its payee, and its end need not even do that.
+			onlyNamed := side == 1 && kinds[op[i].kind()].alone
+			switch {
+			case homes[side] != 0 && !onlyNamed:
+				r.sides[i][side] = r.include(homes[side], i)
+			case homes[side] == 0 && reason == ReasonNone && !(onlyNamed && a == 0):
+				reason, r.unknown = ReasonNoAccount, a
+			}
+		}
+	}
+	for i := range op {
+		// Only an account that some part debits can pay.
+		a, at := op[i].Debit(), r.sides[i][0]
+		if at == 0 || a.OfBank() || r.payers&(1<<(at-1)) != 0 {
+			continue
+		}
+		if len(op) == 1 || op.debitsNet(a) {
+			r.payers |= 1 << (at - 1)
+		}
+	}
+	return r, reason
+}
+
+// partShards returns the shards of a part's debit and credit account, or 0 for an account that no
+// shard has. The bank's own accounts exist on every shard: their side happens where the part's
+// other side does. If both are the bank's, the part happens with the operation's first customer.
+func partShards(m *shard.Map, op Operation, accounts [2]shard.Account) [2]shard.ID {
+	debit, _ := m.Shard(accounts[0])
+	credit, _ := m.Shard(accounts[1])
+	switch bankPays, bankReceives := accounts[0].OfBank(), accounts[1].OfBank(); {
+	case bankPays && bankReceives:
+		debit = firstCustomerShard(m, op)
+		credit = debit
+	case bankPays:
+		debit = credit
+	case bankReceives:
+		credit = debit
+	}
+	return [2]shard.ID{debit, credit}
+}
+
+// firstCustomerShard returns the shard of the first customer that an operation names, or the first
+// shard if it names none.
+func firstCustomerShard(m *shard.Map, op Operation) shard.ID {
+	for i := range op {
+		for _, a := range op[i].Accounts() {
+			if id, ok := m.Shard(a); ok {
+				return id
+			}
+		}
+	}
+	return m.First()
+}
+
+// debitsNet reports whether a customer pays: the net is negative, or a hold is captured, whatever
+// the account receives in the same operation.
+func (o Operation) debitsNet(a shard.Account) bool {
+	e := o.net(a)
+	return !e.captured.IsZero() || e.debit && !e.amount.IsZero()
+}
+
+// include adds a shard to the participants and returns its index plus 1. The sides of the parts up
+// to lastPart keep pointing at their shards.
+func (r *Routing) include(id shard.ID, lastPart int) uint8 {
+	at := uint8(0)
+	for at < r.count && r.shards[at] < id {
+		at++
+	}
+	if at < r.count {
+		if r.shards[at] == id {
+			return at + 1
+		}
+		copy(r.shards[at+1:], r.shards[at:r.count])
+		for i := range lastPart + 1 {
+			for side, index := range r.sides[i] {
+				if index > at {
+					r.sides[i][side]++
+				}
+			}
+		}
+	}
+	r.shards[at] = id
+	r.count++
+	return at + 1
+}
+
+// Shards returns the participants in ascending order. The slice points into r.
+func (r *Routing) Shards() []shard.ID { return r.shards[:r.count:r.count] }
+
+// Has reports whether a shard takes part.
+func (r *Routing) Has(id shard.ID) bool { return slices.Contains(r.Shards(), id) }
+
+// Cross reports whether more than one shard takes part.
+func (r *Routing) Cross() bool { return r.count > 1 }
+
+// Pays reports whether a shard is a payer shard: a customer on it has a negative net, or a hold
+// there is placed or captured. Only payer shards can lack funds. The bank's own accounts never do.
+func (r *Routing) Pays(id shard.ID) bool {
+	i := slices.Index(r.Shards(), id)
+	return i >= 0 && r.payers&(1<<i) != 0
+}
+
+// Side returns the shard on which the debit or the credit side of a part happens. It is 0 for an
+// account that no shard has, and for the payee of a hold.
+func (r *Routing) Side(part int, debit bool) shard.ID {
+	at := r.sides[part][1]
+	if debit {
+		at = r.sides[part][0]
+	}
+	if at == 0 {
+		return 0
+	}
+	return r.shards[at-1]
+}
+
+// Unknown returns the account that ReasonNoAccount from Route is about, otherwise 0.
+func (r *Routing) Unknown() shard.Account { return r.unknown }
+
+// RefusalAt returns why a shard at a format level does not accept the operation, or ReasonNone.
+// Below LevelFacts an operation reaches at most two shards, and only one of them pays. Such a
+// refusal leaves no trace, so the same id can be used after the upgrade.
+func (r *Routing) RefusalAt(level uint32) Reason {
+	switch {
+	case level >= LevelFacts:
+	case r.count > 2:
+		return ReasonTooManyShards
+	case r.payers&(r.payers-1) != 0:
+		return ReasonPayersApart
+	}
+	return ReasonNone
+}
+
+// Level returns the format level that every participant must have reached.
+func (r *Routing) Level() uint32 {
+	if r.RefusalAt(LevelFirst) != ReasonNone {
+		return LevelFacts
+	}
+	return LevelFirst
+}
+
+// Route is the function Route with this shard's map. Before GENESIS no account has a shard.
+func (s *State) Route(op Operation) (Routing, Reason) {
+	if s.genesis == nil {
+		return Routing{}, ReasonNoAccount
+	}
+	return Route(s.genesis.Map, op)
+}
