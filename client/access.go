@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 
+	"raftbank/internal/client/route"
 	"raftbank/internal/client/session"
 	"raftbank/internal/core/txn"
 	"raftbank/internal/core/wire"
@@ -34,7 +35,7 @@ func unauthorised(message, phase string) *Error {
 // turnAway ends every call: clusters share their keys, so what one refuses, all do.
 func (l *loop) turnAway(why string) {
 	for _, s := range l.c.topology.Servers() {
-		l.driver.ConnUnfit(s.ID, session.CauseUnauthorised, why)
+		l.driver.ConnFailed(s.ID, route.CauseUnauthorised, why)
 	}
 	l.driver.Calls(func(op session.OpID, _ *call) { l.driver.Abandon(op) })
 }
@@ -63,7 +64,7 @@ func (c *Client) forbidden(k *call) string {
 
 // refuse ends a call before anything is sent.
 func (k *call) refuse(why string) session.Result {
-	r := session.Result{Decision: txn.DecidedUnavailable, Cause: session.CauseUnauthorised, Detail: why, Operation: k.op}
+	r := session.Result{Decision: txn.DecidedUnavailable, Cause: route.CauseUnauthorised, Detail: why, Operation: k.op}
 	if k.batch != nil {
 		k.batch.end(&r, 0)
 	}

@@ -1,6 +1,6 @@
 package client
 
-import "raftbank/internal/client/session"
+import "raftbank/internal/client/route"
 
 // Cause identifies why a request got no answer, more precisely than Error.Code does. Test it
 // instead of the message, whose wording may change. It is empty for causes that have no code, and
@@ -20,10 +20,10 @@ const (
 
 // causes has the public code of each cause of the engine.
 var causes = [...]Cause{
-	session.CauseNoServer:           CauseNoServer,
-	session.CauseUnreachable:        CauseUnreachable,
-	session.CauseOtherConfiguration: CauseOtherConfiguration,
-	session.CauseUnauthorised:       CauseUnauthorised,
-	session.CauseOverloaded:         CauseOverloaded,
-	session.CauseOldServer:          CauseOldServer,
+	route.CauseNoServer:           CauseNoServer,
+	route.CauseUnreachable:        CauseUnreachable,
+	route.CauseOtherConfiguration: CauseOtherConfiguration,
+	route.CauseUnauthorised:       CauseUnauthorised,
+	route.CauseOverloaded:         CauseOverloaded,
+	route.CauseOldServer:          CauseOldServer,
 }

@@ -9,6 +9,7 @@ import (
 	"runtime"
 	"time"
 
+	"raftbank/internal/client/route"
 	"raftbank/internal/client/session"
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
@@ -58,7 +59,7 @@ type event struct {
 	link    *link
 	message wire.Message
 	err     error
-	cause   session.Cause // of eventDown
+	cause   route.Cause // of eventDown
 }
 
 // call is one caller's operation.
@@ -177,7 +178,7 @@ func (l *loop) step(e *event) {
 	case eventDown:
 		l.c.o.Logger.Debug("connection ended", "node", e.link.server, "err", e.err)
 		l.driver.Down(e.link.server, e.link, e.cause, linkError(e.err))
-		if _, known := l.away[e.link.server]; e.cause == session.CauseUnauthorised {
+		if _, known := l.away[e.link.server]; e.cause == route.CauseUnauthorised {
 			l.away[e.link.server] = e.err.Error()
 		} else if !known {
 			l.away[e.link.server] = ""
@@ -302,16 +303,16 @@ func (c *Client) serve(k *link, addr string, s shard.ID) {
 	ctx, cancel := context.WithTimeout(c.ctx, dialTimeout)
 	nc, hello, err := c.o.dial(ctx, addr)
 	cancel()
-	cause := session.CauseOther
+	cause := route.CauseOther
 	if err == nil {
 		if err = c.compare(&hello, k.server, s, addr); err != nil {
-			cause = session.CauseOtherConfiguration
+			cause = route.CauseOtherConfiguration
 			nc.Close()
 		}
 	} else if why := turnedAway(err); why != nil {
-		err, cause = why, session.CauseUnauthorised
+		err, cause = why, route.CauseUnauthorised
 	} else if errors.Is(err, transport.ErrOldServer) {
-		cause = session.CauseOldServer
+		cause = route.CauseOldServer
 	}
 	if err != nil {
 		c.post(event{kind: eventDown, link: k, err: err, cause: cause})

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"raftbank/internal/client/route"
 	"raftbank/internal/client/session"
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
@@ -77,7 +78,7 @@ func (c *Client) settle(ctx context.Context, do func(*session.Engine, ledger.Tra
 	if err != nil {
 		return Result{Transfer: Transfer{ID: id}}, err
 	}
-	if r.Cause == session.CauseUnauthorised { // nobody was asked: this says nothing of the transfer
+	if r.Cause == route.CauseUnauthorised { // nobody was asked: this says nothing of the transfer
 		return Result{Transfer: Transfer{ID: id}}, &Error{Code: CodeUnauthorised, Cause: CauseUnauthorised, Message: r.Detail, ID: id.String()}
 	}
 	res := Result{}

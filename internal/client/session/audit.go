@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 
+	"raftbank/internal/client/route"
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/txn"
@@ -11,21 +12,21 @@ import (
 	"raftbank/internal/support/invariant"
 )
 
-// auditPhase is where an audit stands.
+// auditPhase is the step that an audit has reached.
 type auditPhase uint8
 
 const (
-	auditAllocate auditPhase = iota // the first shard gives out a number
-	auditReady                      // is every shard able to serve? Before anybody withholds
-	auditBarrier                    // every shard cuts its log and withholds
-	auditConfirm                    // every shard still withholds: the snapshot is proven
-	auditRelease                    // nobody need withhold any more
-	auditCollect                    // every shard's part
-	auditVoid                       // not proven: nobody need withhold any more
+	auditAllocate auditPhase = iota // the first shard assigns a number
+	auditReady                      // check that every shard serves, before any of them pauses
+	auditBarrier                    // every shard cuts its log and pauses
+	auditConfirm                    // every shard is still paused, so the snapshot is consistent
+	auditRelease                    // the shards may resume
+	auditCollect                    // fetch every shard's subtotal
+	auditVoid                       // the attempt has failed, and the shards may resume
 )
 
-// auditSteps are the messages of the phases. The first CONFIRM of a number, before any BARRIER, is a
-// linearizable question that says nothing but that the shard serves.
+// auditSteps are the messages of the phases. The first CONFIRM of a number, before any BARRIER, is
+// a linearizable query that only shows that the shard serves.
 var auditSteps = [...]wire.AuditStep{
 	auditAllocate: wire.AuditAllocate, auditReady: wire.AuditConfirm, auditBarrier: wire.AuditBarrier,
 	auditConfirm: wire.AuditConfirm, auditRelease: wire.AuditRelease, auditCollect: wire.AuditCollect,
@@ -40,29 +41,29 @@ var auditNames = [...]string{
 
 // Pauses between two numbers, in ticks.
 const (
-	auditPause    = 2  // doubled with every number that proved nothing
+	auditPause    = 2  // doubled with every failed attempt
 	maxAuditPause = 50 // 500 ms
 )
 
-// Audit is how an audit ended that was proven.
+// Audit is the result of a successful audit.
 type Audit struct {
 	Number  uint32
-	Retries int      // numbers before it that proved nothing
+	Retries int      // failed attempts before this one
 	Parts   [][]byte // api.ShardAudit as JSON, one per shard in the order of their ids
 }
 
-// audit is one audit under way (docs/PROTOCOL.md, section 9). It is proven once every shard has answered
-// BARRIER, and then every shard has confirmed that it withholds still: at the instant of the last BARRIER
-// nobody had been told of anything beyond the cut.
+// audit is one audit in progress (docs/PROTOCOL.md, section 9). It succeeds once every shard has
+// answered BARRIER and has then confirmed that it is still paused. At the instant of the last
+// BARRIER, no client had then learned of anything beyond the cut.
 type audit struct {
 	phase   auditPhase
 	number  uint32
 	blocks  []txn.Block // the number's certificate
 	retries int
-	waiting bool          // pauses before the next number
-	open    []*shardState // whose answer in this phase is missing
+	waiting bool       // pauses before the next number
+	open    []*cluster // have not answered in this phase
 	parts   map[shard.ID][]byte
-	why     string // the last number proved nothing
+	why     string // the last attempt failed
 }
 
 // Audit takes the total of the whole bank at one cut.
@@ -78,29 +79,29 @@ func (e *Engine) askAudit(o *op, phase auditPhase) {
 	}
 	o.items = nil
 	a.phase, a.waiting = phase, false
-	a.open = slices.Clone(e.shards)
+	a.open = slices.Clone(e.clusters)
 	if phase == auditAllocate {
-		a.open = []*shardState{e.shards[0]}
+		a.open = []*cluster{e.clusters[0]}
 	}
-	for _, sh := range a.open {
-		e.enqueue(&item{op: o, kind: itemAudit, shard: sh})
+	for _, c := range a.open {
+		e.enqueue(&item{op: o, kind: itemAudit, cluster: c})
 	}
 	e.armReach(o)
-	e.step(o, Step{Text: fmt.Sprintf("%s to %s", auditNames[phase], shardNames(a.open))})
+	e.step(o, Step{Text: fmt.Sprintf("%s to %s", auditNames[phase], clusterNames(a.open))})
 }
 
-func shardNames(shards []*shardState) string {
+func clusterNames(clusters []*cluster) string {
 	var s string
-	for i, sh := range shards {
+	for i, c := range clusters {
 		if i > 0 {
 			s += ", "
 		}
-		s += sh.id.String()
+		s += c.id.String()
 	}
 	return s
 }
 
-// auditRequest builds the message of the present phase.
+// request builds the message of the current phase.
 func (a *audit) request(h wire.Header) wire.Message {
 	m := &wire.AuditRequest{Header: h, Step: auditSteps[a.phase], Number: a.number}
 	switch a.phase {
@@ -111,24 +112,24 @@ func (a *audit) request(h wire.Header) wire.Message {
 	return m
 }
 
-// onAudit takes a shard's answer to the present phase.
+// onAudit handles a shard's answer in the current phase.
 func (e *Engine) onAudit(it *item, reply *wire.Reply) {
 	o := it.op
 	if o.over || it.closed {
 		return // a copy, or an answer to an earlier phase
 	}
 	if len(reply.Results) != 1 {
-		e.retryLater(it, electionTicks)
+		e.retryLater(it, route.ElectionTicks)
 		return
 	}
 	it.closed = true
 	a := o.audit
 	res := &reply.Results[0]
-	e.step(o, Step{Actor: it.shard.id, Text: res.Code.String()})
-	if !e.auditAnswer(o, it.shard, res, reply) {
+	e.step(o, Step{Actor: it.cluster.id, Text: res.Code.String()})
+	if !e.auditAnswer(o, it.cluster, res, reply) {
 		return
 	}
-	a.open = slices.DeleteFunc(a.open, func(sh *shardState) bool { return sh == it.shard })
+	a.open = slices.DeleteFunc(a.open, func(c *cluster) bool { return c == it.cluster })
 	if len(a.open) > 0 {
 		return
 	}
@@ -142,8 +143,8 @@ func (e *Engine) onAudit(it *item, reply *wire.Reply) {
 	}
 }
 
-// auditAnswer reports whether the answer lets the phase go on; if not, another has begun.
-func (e *Engine) auditAnswer(o *op, from *shardState, res *wire.Result, reply *wire.Reply) bool {
+// auditAnswer reports whether the phase can continue. If not, it has begun another one.
+func (e *Engine) auditAnswer(o *op, from *cluster, res *wire.Result, reply *wire.Reply) bool {
 	a := o.audit
 	want := ledger.ResultWithholding
 	switch a.phase {
@@ -163,7 +164,7 @@ func (e *Engine) auditAnswer(o *op, from *shardState, res *wire.Result, reply *w
 			return true
 		}
 	case auditRelease, auditVoid:
-		return true // proven or not, nothing hangs on how the withholding ended
+		return true // the result does not depend on how the pause ended
 	case auditBarrier, auditConfirm:
 	}
 	if res.Code == want {
@@ -201,16 +202,16 @@ func (e *Engine) resumeAudit(o *op) {
 func (e *Engine) audited(o *op) {
 	a := o.audit
 	res := &Audit{Number: a.number, Retries: a.retries}
-	for _, sh := range e.shards {
-		res.Parts = append(res.Parts, a.parts[sh.id])
+	for _, c := range e.clusters {
+		res.Parts = append(res.Parts, a.parts[c.id])
 	}
 	e.complete(o, Result{Audit: res})
 }
 
-// blameAudit says what kept an audit from ending.
-func (e *Engine) blameAudit(a *audit) (shard.ID, Cause, string) {
+// blameAudit returns the cluster that kept an audit from ending, and why.
+func (e *Engine) blameAudit(a *audit) (shard.ID, route.Cause, string) {
 	if a.waiting || a.phase == auditVoid {
-		return 0, CauseOther, a.why
+		return 0, route.CauseOther, a.why
 	}
 	s, cause, why := e.blameAny(a.open)
 	if a.phase == auditCollect {

@@ -8,7 +8,7 @@ import (
 	"raftbank/internal/core/wire"
 )
 
-// Crash points of docs/PROTOCOL.md, section 11. Point 9, a client that lies, is no crash.
+// Crash points of docs/PROTOCOL.md, section 11. Point 9, a client that lies, is not a crash.
 const (
 	crashBeforeSend   = 1
 	crashAfterFirst   = 2 // one PREPARE has arrived
@@ -24,20 +24,17 @@ const (
 const crashPatienceTicks = 100
 
 // crash makes a client die at one point of its first transfer. A message counts as arrived when its
-// answer is here, unread: the process may die before its buffers reach the network, and the point
-// would then be another one.
+// reply has been received, which is then dropped. Otherwise the process could die before its
+// buffers reach the network, which would be a different crash point.
 type crash struct {
 	point   int
-	now     bool
-	parts   []shard.ID // of the transfer whose PREPAREs left
+	now     bool       // the point is reached, and nothing more may be sent
+	parts   []shard.ID // of the transfer whose PREPAREs were sent
 	arrived []shard.ID
 	since   uint64 // tick of the first unread answer; 0: none
 	decided bool   // committed, and FINISH goes to one participant alone
-	kept    *shardState
+	kept    *cluster
 }
-
-// holdsSends reports whether nothing more may leave.
-func (c *crash) holdsSends() bool { return c.now }
 
 func (e *Engine) crashOnSubmit() {
 	e.crash.point = e.o.CrashPoint
@@ -46,12 +43,12 @@ func (e *Engine) crashOnSubmit() {
 	}
 }
 
-// holdsItem keeps every PREPARE but the first participant's back.
-func (c *crash) holdsItem(it *item) bool {
+// delaysItem withholds every PREPARE except the first participant's.
+func (c *crash) delaysItem(it *item) bool {
 	if c.point != crashAfterFirst && c.point != crashLateCopy {
 		return false
 	}
-	return it.kind == itemPrepare && it.shard.id != it.transfer.coord.Participants()[0]
+	return it.kind == itemPrepare && it.cluster.id != it.transfer.coord.Participants()[0]
 }
 
 func (c *crash) prepareSent(it *item) {
@@ -63,8 +60,8 @@ func (c *crash) prepareSent(it *item) {
 	}
 }
 
-// holdsReply leaves an answer unread that shows that a PREPARE has arrived.
-func (c *crash) holdsReply(e *Engine, r *request, reply *wire.Reply) bool {
+// dropsReply drops a reply that shows that a PREPARE has arrived.
+func (c *crash) dropsReply(now uint64, r *request, reply *wire.Reply) bool {
 	switch c.point {
 	case crashAfterFirst, crashAfterAll, crashLateCopy, crashIncarnation:
 	default:
@@ -74,9 +71,9 @@ func (c *crash) holdsReply(e *Engine, r *request, reply *wire.Reply) bool {
 		return c.now
 	}
 	if c.since == 0 {
-		c.since = e.now
+		c.since = now
 	}
-	if s := r.server.shard.id; !slices.Contains(c.arrived, s) {
+	if s := r.cluster.id; !slices.Contains(c.arrived, s) {
 		c.arrived = append(c.arrived, s)
 	}
 	if len(c.arrived) >= len(c.parts) {
@@ -105,14 +102,14 @@ func (e *Engine) crashOnDecision(t *txn.Coordinator, d txn.Decision) {
 }
 
 // dropsFinish keeps FINISH from the shards that must not see one.
-func (c *crash) dropsFinish(sh *shardState) bool {
+func (c *crash) dropsFinish(to *cluster) bool {
 	if !c.decided {
 		return c.now
 	}
 	if c.kept == nil {
-		c.kept = sh
+		c.kept = to
 	}
-	return sh != c.kept
+	return to != c.kept
 }
 
 func (c *crash) finishAnswered() {

@@ -1,28 +1,30 @@
 package session
 
 import (
+	"raftbank/internal/client/route"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/wire"
 	"raftbank/internal/support/invariant"
 )
 
-// Host is what a Driver leaves to the process around it. L is a connection, or an attempt at one; C is a call.
-// The methods are called in Flush alone. What they are given is valid until they return.
+// Host is the process around a Driver. L is a connection or an attempt to connect, and C is a call.
+// The methods are called only during Flush, and their arguments are valid until they return.
 type Host[L, C comparable] interface {
-	// Dial begins to connect. Up or Down tells the driver what came of it.
+	// Dial begins to connect. The host reports the result with Driver.Up or Driver.Down.
 	Dial(shard.ServerID) L
-	// Send hands over messages in their order.
+	// Send sends messages in order.
 	Send(L, []wire.Message)
-	// Step tells a part of a call's course.
+	// Step reports an event in a call's timeline.
 	Step(C, *Step)
-	// Committed and Done tell outcomes. After the last one nobody but the host knows the call.
+	// Committed and Done report outcomes. The driver forgets the call after the last one.
 	Committed(c C, r *Committed, last bool)
 	Done(c C, r *Done, last bool)
-	// Crash ends the process. told: somebody was told a result just now.
-	Crash(told bool)
+	// Crash ends the process. The argument says whether this Flush has reported a result.
+	Crash(reported bool)
 }
 
-// Driver drives an engine: it knows which connection is a server's present one, and who waits for which operation.
+// Driver wraps an engine. It tracks each server's current connection, and the call that waits for
+// each operation.
 type Driver[L, C comparable] struct {
 	*Engine
 	host  Host[L, C]
@@ -30,7 +32,7 @@ type Driver[L, C comparable] struct {
 	calls Table[waiting[C]]
 }
 
-// waiting is a call that has yet to be told some outcomes.
+// waiting is a call with outcomes still to be reported.
 type waiting[C comparable] struct {
 	call     C
 	outcomes int
@@ -41,41 +43,42 @@ func NewDriver[L, C comparable](o Options, host Host[L, C]) *Driver[L, C] {
 	return &Driver[L, C]{Engine: New(o), host: host, links: map[shard.ServerID]L{}}
 }
 
-// Await says who is told what becomes of an operation that has just begun. It has one outcome, or one for each transfer
-// of a batch.
+// Await registers the call that waits for a new operation. The operation has one outcome, or one
+// for each transfer of a batch.
 func (d *Driver[L, C]) Await(id OpID, outcomes int, c C) {
 	d.calls.Put(uint64(id), waiting[C]{c, outcomes})
 }
 
-// Calls calls f with every operation that somebody waits for, oldest first.
+// Calls calls f with every operation that a call waits for, oldest first.
 func (d *Driver[L, C]) Calls(f func(OpID, C)) {
 	d.calls.All(func(n uint64, w waiting[C]) { f(OpID(n), w.call) })
 }
 
-// Up says that a connection is made.
+// Up reports that a connection has been established.
 func (d *Driver[L, C]) Up(id shard.ServerID, l L) {
 	if d.links[id] == l {
 		d.ConnUp(id)
 	}
 }
 
-// Down says that a connection has ended, or was not made. cause is CauseOther unless connecting again cannot help.
-func (d *Driver[L, C]) Down(id shard.ServerID, l L, cause Cause, why string) {
+// Down reports that a connection has ended or could not be established. The cause is
+// route.CauseOther unless connecting again cannot help.
+func (d *Driver[L, C]) Down(id shard.ServerID, l L, cause route.Cause, why string) {
 	if d.links[id] != l {
 		return
 	}
 	delete(d.links, id)
-	d.connDown(id, cause, why)
+	d.ConnFailed(id, cause, why)
 }
 
-// Receive takes a message that has come over a connection.
+// Receive handles a message from a connection.
 func (d *Driver[L, C]) Receive(id shard.ServerID, l L, m wire.Message) {
 	if d.links[id] == l {
 		d.StepReply(id, m)
 	}
 }
 
-// Flush lets the host carry out the engine's effects: sends first, for they take longest.
+// Flush has the host carry out the engine's effects. Sends come first, because they take longest.
 func (d *Driver[L, C]) Flush() {
 	out := d.Engine.Flush()
 	for i := range out.Sends {
@@ -95,12 +98,12 @@ func (d *Driver[L, C]) Flush() {
 		c := &out.Committed[i]
 		w := d.calls.Get(uint64(c.Op))
 		invariant.Check(w.outcomes >= int(c.Count), "a transfer of a batch ends once")
-		d.host.Committed(w.call, c, d.tells(c.Op, w, int(c.Count)))
+		d.host.Committed(w.call, c, d.countOutcomes(c.Op, w, int(c.Count)))
 	}
 	for i := range out.Dones {
-		// Nobody waits for the engine's own questions.
+		// The engine's own probes have no caller.
 		if w := d.calls.Get(uint64(out.Dones[i].Op)); w.outcomes > 0 {
-			d.host.Done(w.call, &out.Dones[i], d.tells(out.Dones[i].Op, w, 1))
+			d.host.Done(w.call, &out.Dones[i], d.countOutcomes(out.Dones[i].Op, w, 1))
 		}
 	}
 	if out.Crash {
@@ -108,19 +111,11 @@ func (d *Driver[L, C]) Flush() {
 	}
 }
 
-// tells notes that outcomes are told, and returns whether they are the last ones.
-func (d *Driver[L, C]) tells(id OpID, w waiting[C], outcomes int) (last bool) {
+// countOutcomes counts reported outcomes, and returns whether they are the last ones.
+func (d *Driver[L, C]) countOutcomes(id OpID, w waiting[C], outcomes int) (last bool) {
 	if w.outcomes -= outcomes; w.outcomes == 0 {
 		return d.calls.Remove(uint64(id))
 	}
 	d.calls.Put(uint64(id), w)
 	return false
-}
-
-// Place returns the place in its batch of the transfer n, from 0 to Count-1.
-func (c *Committed) Place(n uint32) uint32 {
-	if c.Places != nil {
-		return c.Places[n]
-	}
-	return c.First + n
 }

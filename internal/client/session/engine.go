@@ -1,22 +1,23 @@
 package session
 
 import (
+	"cmp"
 	"slices"
 
-	"raftbank/internal/core/ledger"
+	"raftbank/internal/client/lane"
+	"raftbank/internal/client/route"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/txn"
-	"raftbank/internal/core/wire"
 )
 
-// OpID names one operation of an engine.
+// OpID identifies one operation of an engine.
 type OpID uint64
 
-// Options configure an Engine. The zero value of a field takes its default. A tick is 10 ms.
+// Options configure an Engine. A zero field takes its default. A tick is 10 ms.
 type Options struct {
-	Topology      *shard.Topology // required, valid
-	DeadlineTicks uint64          // of a transfer, then it is poisoned: default 300 (3 s)
-	GraceTicks    uint64          // how long poison may take: default 100 (1 s)
+	Topology      *shard.Topology // required, and must be valid
+	DeadlineTicks uint64          // after which a transfer is poisoned: default 300 (3 s)
+	GraceTicks    uint64          // how long poisoning may take: default 100 (1 s)
 	AnswerTicks   uint64          // silence after which another replica is asked: default 50 (500 ms)
 	BusyTicks     uint64          // how long a transfer waits under overload: default 25 (250 ms)
 	AuditTicks    uint64          // how long an audit may try: default 1000 (10 s)
@@ -26,186 +27,149 @@ type Options struct {
 }
 
 func (o Options) withDefaults() Options {
-	set := func(v *uint64, n uint64) {
-		if *v == 0 {
-			*v = n
-		}
-	}
-	set(&o.DeadlineTicks, 300)
-	set(&o.GraceTicks, 100)
-	set(&o.AnswerTicks, 50)
-	set(&o.BusyTicks, 25)
-	set(&o.AuditTicks, 1000)
+	o.DeadlineTicks = cmp.Or(o.DeadlineTicks, 300)
+	o.GraceTicks = cmp.Or(o.GraceTicks, 100)
+	o.AnswerTicks = cmp.Or(o.AnswerTicks, 50)
+	o.BusyTicks = cmp.Or(o.BusyTicks, 25)
+	o.AuditTicks = cmp.Or(o.AuditTicks, 1000)
 	if o.MaxInFlight <= 0 {
 		o.MaxInFlight = 65536
 	}
 	return o
 }
 
-// Effects is what Flush wants done. Its slices are valid until the next Flush.
-type Effects struct {
-	Connects  []shard.ServerID // dial these; answer with ConnUp, ConnDown or ConnUnfit
-	Sends     []Send
-	Steps     []Step
-	Committed []Committed // of batches
-	Dones     []Done
-	Crash     bool // end the process, after everything else
-}
-
-// Send hands messages to one server's connection, in order.
-type Send struct {
-	Server   shard.ServerID
-	Messages []wire.Message
-}
-
-// Step is one part of an operation's course; the shell stamps it. Actor 0 is the client.
-type Step struct {
-	Op      OpID
-	Actor   shard.ID
-	Kind    StepKind
-	To      shard.ID // with StepSent
-	Request string   // with StepSent: its name in docs/PROTOCOL.md
-	Text    string
-}
-
-// Done completes an operation, or of a batch the transfer at Place.
-type Done struct {
-	Op     OpID
-	Place  uint32
-	Result Result
-}
-
-// Result is how an operation ended.
-type Result struct {
-	Decision txn.Decision // of a call: DecidedUnavailable if Reply is nil
-	Reason   ledger.Reason
-	txn.Explanation
-	Shard     shard.ID         // with unavailable and unknown: which cluster did not answer
-	Cause     Cause            // with unavailable and unknown
-	Detail    string           // with unavailable and unknown: what was seen
-	LinkError string           // with CauseUnreachable: what ended the last connection, if anything did
-	NotFound  bool             // Resolve: every shard answered and none knows the id
-	Operation ledger.Operation // the transfer; of one that never became known, an empty record with the id
-	Cross     bool
-	Reply     *wire.Reply // of a call
-	Audit     *Audit      // of an audit; nil: it came to nothing, Shard and Detail say why
-	Server    shard.ServerID
-}
-
-// Call is one request whose reply the caller wants as it is.
-type Call struct {
-	Shard  shard.ID       // whose leader is asked, if Server is 0
-	Server shard.ServerID // asked alone, whatever it is
-	Ticks  uint64         // how long to wait: default DeadlineTicks
-	// Build returns the request under the header that it is given. It may be called again.
-	Build func(wire.Header) wire.Message
-}
-
-// Engine is a client's engine. It is not safe for concurrent use.
+// Engine runs the operations of one client. It is not safe for concurrent use.
 type Engine struct {
-	o       Options
-	routes  shard.Map
-	shards  []*shardState  // sorted by id
-	servers []*serverState // sorted by id
+	o         Options
+	placement shard.Map
+	clusters  []*cluster // sorted by id
+	servers   map[shard.ServerID]*route.Server
 
-	now      uint64
+	now      uint64 // tick
 	ops      Table[*op]
-	inFlight int
-	waiting  []pending // over MaxInFlight, oldest first
-	load     load
+	inFlight int       // admitted transfers and other operations
+	waiting  []pending // beyond MaxInFlight, oldest first
+	load     *lane.Load
 
 	requests  Table[*request]
-	timers    map[uint64][]timer
+	timers    map[uint64][]timer // by the tick at which they fire
 	delayed   []delayed
-	direct    []*item // calls to one server, not sent yet
-	finishing int     // FINISH requests without an answer
+	direct    []*item // unsent calls to specific servers
+	finishing int     // unanswered FINISH requests
 	draining  bool
 
-	crash crash
-	out   Effects
-	given Effects // that the last Flush returned
+	crash   crash
+	out     Effects
+	flushed Effects // returned by the last Flush
 }
 
-// pending is a transfer, or another operation, that waits for room.
+// pending is a transfer or another operation that waits to be admitted.
 type pending struct {
 	op       *op
 	transfer *transfer
 }
 
-// opKind tells operations apart.
 type opKind uint8
 
 const (
 	opTransfer opKind = 1 + iota // one transfer, or a batch
-	opSettle
+	opResolve
 	opCall
 	opAudit
 )
 
 // op is one operation of a caller.
 type op struct {
-	id       OpID
-	kind     opKind
-	admitted bool // of a transfer: each has its own
-	over     bool
-	since    uint64 // tick at which it was begun
+	id        OpID
+	kind      opKind
+	admitted  bool // unused for transfers, which are admitted one by one
+	over      bool
+	startTick uint64
 
-	size      int        // transfers of a batch, each of which is told by its place; 0: it is none
-	transfers []transfer // by place
-	parts     []*part    // of a batch: transfers that are on their way as a whole
+	// With opTransfer.
+	size      int        // of a batch; 0 for a single transfer
+	transfers []transfer // by position
+	bulks     []*bulk    // unanswered
 	live      int        // transfers that are not over
-	graceEnds uint64     // tick for which the last timer was armed that ends their grace
+	graceTick uint64     // when the newest timer for the end of a grace period fires
 
-	settle *resolution // opSettle
-	call   *Call       // opCall
-	audit  *audit      // opAudit
-	probes *shardState // a call of the engine's own, to see whether the shard serves
-	items  []*item     // that were asked, but for those of transfers
+	resolution *resolution // with opResolve
+	call       *Call       // with opCall
+	audit      *audit      // with opAudit
+	probes     *cluster    // set if the call is the engine's own probe
+	items      []*item     // all that were queued, except those of transfers
 }
 
 // New returns an engine without connections.
 func New(o Options) *Engine {
-	e := &Engine{o: o.withDefaults(), routes: o.Topology.Map(), timers: map[uint64][]timer{}, now: 1}
-	for i := range o.Topology.Clusters {
-		c := &o.Topology.Clusters[i]
-		sh := &shardState{id: c.Shard, window: e.o.MaxInFlight, doubtful: true}
-		for _, s := range c.Servers {
-			srv := &serverState{id: s.ID, addr: s.Addr, shard: sh}
-			sh.servers = append(sh.servers, srv)
-			e.servers = append(e.servers, srv)
-		}
-		e.shards = append(e.shards, sh)
+	o = o.withDefaults()
+	e := &Engine{
+		o: o, placement: o.Topology.Map(), servers: map[shard.ServerID]*route.Server{},
+		now: 1, load: lane.NewLoad(o.DeadlineTicks), timers: map[uint64][]timer{},
 	}
-	slices.SortFunc(e.shards, func(a, b *shardState) int { return int(a.id) - int(b.id) })
-	slices.SortFunc(e.servers, func(a, b *serverState) int { return int(a.id) - int(b.id) })
+	for i := range o.Topology.Clusters {
+		config := &o.Topology.Clusters[i]
+		c := &cluster{id: config.Shard, route: route.New(config), lane: lane.New[*item](e.load, o.MaxInFlight)}
+		e.clusters = append(e.clusters, c)
+		for _, s := range c.route.Servers() {
+			e.servers[s.ID()] = s
+		}
+	}
+	slices.SortFunc(e.clusters, func(a, b *cluster) int { return cmp.Compare(a.id, b.id) })
 	return e
 }
 
-// Call sends one request to a shard's leader or to one server.
-func (e *Engine) Call(c Call) OpID {
-	ticks := c.Ticks
-	if ticks == 0 {
-		ticks = e.o.DeadlineTicks
-	}
-	return e.beginOp(&op{kind: opCall, call: &c}, ticks)
+// Tick advances the engine's clock by 10 ms.
+func (e *Engine) Tick() {
+	e.now++
+	e.load.Tick(e.now, e.inFlight+len(e.waiting))
+	e.fireTimers()
+	e.requeueDelayed()
+	e.crashTick()
 }
 
-// beginOp begins an operation that is no transfer and may take so many ticks.
-func (e *Engine) beginOp(o *op, ticks uint64) OpID {
+// Abandon answers an operation at once with what is known.
+func (e *Engine) Abandon(id OpID) {
+	switch o := e.ops.Get(uint64(id)); {
+	case o == nil:
+	case o.kind == opTransfer:
+		e.each(o, e.abandonTransfer)
+	default:
+		e.expireOp(o)
+	}
+}
+
+// Drain makes every following Flush send buffered FINISH messages at once.
+func (e *Engine) Drain() { e.draining = true }
+
+// Finishing returns how many FINISH messages are buffered or unanswered.
+func (e *Engine) Finishing() int {
+	n := e.finishing
+	for _, c := range e.clusters {
+		n += c.finishes.Len()
+	}
+	return n
+}
+
+// InFlight returns the number of operations that are not over, including queued ones and probes.
+func (e *Engine) InFlight() int { return e.ops.Len() }
+
+// addOp gives a new operation its id.
+func (e *Engine) addOp(o *op) {
+	o.startTick = e.now
+	o.id = OpID(e.ops.Add(o))
+}
+
+// beginOp begins an operation other than a transfer.
+func (e *Engine) beginOp(o *op, deadlineTicks uint64) OpID {
 	e.addOp(o)
-	e.arm(ticks, timerOp, uint64(o.id))
+	e.arm(deadlineTicks, timerOp, uint64(o.id))
 	e.armReach(o)
 	e.admit(o)
 	return o.id
 }
 
-// addOp numbers an operation that begins.
-func (e *Engine) addOp(o *op) {
-	o.since = e.now
-	o.id = OpID(e.ops.Add(o))
-}
-
-// admit starts an operation that is no transfer, or queues it if too many are in flight.
+// admit starts an operation other than a transfer, or queues it if too many are in flight.
 func (e *Engine) admit(o *op) {
 	if e.inFlight >= e.o.MaxInFlight {
 		e.waiting = append(e.waiting, pending{op: o})
@@ -214,7 +178,7 @@ func (e *Engine) admit(o *op) {
 	o.admitted = true
 	e.inFlight++
 	switch o.kind {
-	case opSettle:
+	case opResolve:
 		e.askStatus(o)
 	case opCall:
 		e.startCall(o)
@@ -238,49 +202,7 @@ func (e *Engine) admitWaiting() {
 	}
 }
 
-// Abandon answers an operation at once with what is known.
-func (e *Engine) Abandon(id OpID) {
-	switch o := e.ops.Get(uint64(id)); {
-	case o == nil:
-	case o.kind == opTransfer:
-		e.each(o, e.abandonTransfer)
-	default:
-		e.expireOp(o)
-	}
-}
-
-// Tick advances the engine's clock by 10 ms.
-func (e *Engine) Tick() {
-	e.now++
-	e.tickLoad()
-	due := e.timers[e.now]
-	delete(e.timers, e.now)
-	for _, t := range due {
-		for n := range uint64(t.count) {
-			e.fire(t.kind, t.id+n)
-		}
-	}
-	e.tickDelayed()
-	e.crashTick()
-}
-
-// Drain makes every following Flush send buffered FINISH messages at once.
-func (e *Engine) Drain() { e.draining = true }
-
-// Finishing returns how many FINISH messages are buffered or not yet answered.
-func (e *Engine) Finishing() int {
-	n := e.finishing
-	for _, sh := range e.shards {
-		n += len(sh.finishes)
-	}
-	return n
-}
-
-// InFlight returns the number of operations that are not over, queued ones and the engine's own
-// included.
-func (e *Engine) InFlight() int { return e.ops.Len() }
-
-// complete ends an operation that is no transfer and tells its caller.
+// complete ends an operation other than a transfer, and reports its result.
 func (e *Engine) complete(o *op, r Result) {
 	o.over, o.items = true, nil
 	e.ops.Remove(uint64(o.id))
@@ -294,39 +216,17 @@ func (e *Engine) complete(o *op, r Result) {
 	e.out.Dones = append(e.out.Dones, Done{Op: o.id, Result: r})
 }
 
-// fail ends an operation that is no transfer without an answer.
+// fail ends a call or an audit that has not been answered.
 func (e *Engine) fail(o *op) {
 	r := Result{Decision: txn.DecidedUnavailable}
 	r.Shard, r.Cause, r.Detail = e.blame(o)
-	if r.Cause == CauseUnreachable {
-		r.LinkError = e.server(o.call.Server).lastError
+	if r.Cause == route.CauseUnreachable {
+		r.LinkError = e.servers[o.call.Server].LinkError()
 	}
 	e.complete(o, r)
 }
 
-// enqueue asks something that is no transfer.
-func (e *Engine) enqueue(it *item) {
-	it.op.items = append(it.op.items, it)
-	e.requeue(it)
-}
-
-// requeue makes an item go out with the next flush to its shard.
-func (e *Engine) requeue(it *item) {
-	if it.queued || it.done() {
-		return
-	}
-	it.queued = true
-	switch {
-	case it.server != nil:
-		e.direct = append(e.direct, it)
-	case it.kind == itemTransfer:
-		it.shard.transfers = append(it.shard.transfers, it)
-	default:
-		it.shard.ready = append(it.shard.ready, it)
-	}
-}
-
-// step records a part of an operation's course.
+// step adds an event to an operation's timeline.
 func (e *Engine) step(o *op, s Step) {
 	if e.o.Trace && o.probes == nil {
 		s.Op = o.id
@@ -334,9 +234,9 @@ func (e *Engine) step(o *op, s Step) {
 	}
 }
 
-// stepOf is step for a transfer. Those of a batch have none, nor has one whose caller has gone.
+// stepOf is step for a transfer. Transfers of a batch and abandoned transfers have no timeline.
 func (e *Engine) stepOf(t *transfer, s Step) {
-	if !t.told && t.op.size == 0 {
+	if !t.reported && t.op.size == 0 {
 		e.step(t.op, s)
 	}
 }

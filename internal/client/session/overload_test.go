@@ -66,7 +66,7 @@ func TestOverloadIsRefusedEarly(t *testing.T) {
 			for tick := range uint64(400) {
 				s.tick(loadTicks + tick)
 			}
-			if s.e.overloaded() {
+			if s.e.load.Overloaded(s.e.now) {
 				t.Error("still overloaded after the load has ended")
 			}
 		})

@@ -2,8 +2,8 @@ package session
 
 import (
 	"fmt"
-	"math"
 
+	"raftbank/internal/client/route"
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/txn"
@@ -11,32 +11,29 @@ import (
 	"raftbank/internal/support/invariant"
 )
 
-// StepReply takes a message from a server. What answers no open request is ignored.
+// StepReply handles a message from a server. One that answers no open request is only a sign of life.
 func (e *Engine) StepReply(from shard.ServerID, m wire.Message) {
-	s := e.server(from)
+	s := e.servers[from]
 	reply, ok := m.(*wire.Reply)
 	if s == nil || !ok {
 		return
 	}
-	e.awake(s)
-	if reply.Request == 0 && reply.Leader == s.id && s.shard.leader == nil {
-		s.shard.leader = s // slow, but it leads
-	}
+	e.heard(s, reply)
 	r := e.requests.Get(reply.Request)
-	if r == nil || r.server != s || e.crash.holdsReply(e, r, reply) {
+	if r == nil || r.server != s || e.crash.dropsReply(e.now, r, reply) {
 		return
 	}
-	if r.part != nil && e.partCommitted(r, reply) {
-		s.text = ""
-		e.served(s)
-		return
-	}
-	e.unfold(r)
 	if reply.Status != wire.StatusOK {
+		e.expand(r)
 		e.onRefusal(r, reply)
 		return
 	}
-	s.text = ""
+	s.Answered()
+	if r.bulk != nil && e.bulkCommitted(r, reply) {
+		e.served(r)
+		return
+	}
+	e.expand(r)
 	switch r.kind {
 	case itemFinish:
 		e.forget(r)
@@ -45,35 +42,24 @@ func (e *Engine) StepReply(from shard.ServerID, m wire.Message) {
 		e.onCallReply(r, reply)
 	case itemAudit:
 		e.forget(r)
-		e.served(s)
+		e.served(r)
 		e.onAudit(r.items[0], reply)
 	case itemInquire, itemInquireCancel:
-		e.onAnswers(r, reply) // any replica may answer: says nothing of who leads
+		e.onAnswers(r, reply) // any replica may answer, so this does not identify the leader
 	default:
-		e.served(s)
+		e.served(r)
 		e.onAnswers(r, reply)
 	}
 }
 
-func (e *Engine) onCallReply(r *request, reply *wire.Reply) {
-	e.forget(r)
-	it := r.items[0]
-	if it.server == nil {
-		e.served(r.server)
-	}
-	if !it.over() {
-		e.complete(it.op, Result{Reply: reply, Server: r.server.id})
-	}
-}
-
-// onAnswers hands the results of a reply to the items they answer.
+// onAnswers passes the results in a reply to the items that they answer.
 func (e *Engine) onAnswers(r *request, reply *wire.Reply) {
 	votes := voteFinder{blocks: reply.Blocks}
-	for _, run := range reply.Committed {
-		e.itemsDone(r, itemTransfer, ledger.Committed, run, &votes)
-	}
-	for _, run := range reply.Voted {
-		e.itemsDone(r, itemPrepare, ledger.Prepared, run, &votes)
+	switch r.kind {
+	case itemTransfer:
+		e.onRuns(r, reply.Committed, ledger.Committed, &votes)
+	case itemPrepare:
+		e.onRuns(r, reply.Voted, ledger.Prepared, &votes)
 	}
 	for i := range reply.Results {
 		res := &reply.Results[i]
@@ -84,7 +70,7 @@ func (e *Engine) onAnswers(r *request, reply *wire.Reply) {
 			it.closed = true
 			e.onStatus(it, res)
 		case r.kind == itemCancel || r.kind == itemRefuse:
-			// Copies of one question count once: tombstones are counted by shard.
+			// Tombstones are counted per shard, so the replies to copies of a request count once.
 			if it.closed {
 				invariant.Sometimes("session: a shard answered a CANCEL twice")
 			}
@@ -100,31 +86,19 @@ func (e *Engine) onAnswers(r *request, reply *wire.Reply) {
 		return
 	}
 	if r.kind == itemTransfer {
-		e.pace(r.server.shard, e.now-r.sent)
+		r.cluster.lane.Answered(e.now, e.now-r.sentTick)
 	}
 	e.forget(r)
 }
 
-// take returns the item that an answer is for; nil: it has one, or was never asked.
-func (r *request) take(n uint32) *item {
-	if int(n) >= len(r.items) || r.items[n] == nil {
-		return nil
-	}
-	it := r.items[n]
-	r.items[n] = nil
-	r.open--
-	return it
-}
-
-// itemsDone hands a run of transfers that committed, or were voted YES on, to their coordinators.
-func (e *Engine) itemsDone(r *request, kind itemKind, state ledger.TransferState, run wire.Run, votes *voteFinder) {
-	if r.kind != kind {
-		return
-	}
+// onRuns handles ranges of items that have all reached the same state.
+func (e *Engine) onRuns(r *request, runs []wire.Run, state ledger.TransferState, votes *voteFinder) {
 	res := wire.Result{Code: ledger.ResultState, State: state}
-	for n := run.First; n-run.First < run.Count && int(n) < len(r.items); n++ {
-		if it := r.take(n); it != nil && !it.over() {
-			e.onVote(r, it, &res, votes)
+	for _, run := range runs {
+		for n := run.First; n-run.First < run.Count && int(n) < len(r.items); n++ {
+			if it := r.take(n); it != nil && !it.over() {
+				e.onVote(r, it, &res, votes)
+			}
 		}
 	}
 }
@@ -133,40 +107,45 @@ func (e *Engine) itemsDone(r *request, kind itemKind, state ledger.TransferState
 // the attempt would be in flight at the deadline, and the id would have to be used up.
 const deferTicks = wire.DeferMs/10 + 50
 
-// onVote hands a shard's answer to the transfer's coordinator.
+// onVote passes a shard's answer to the transfer's coordinator.
 func (e *Engine) onVote(r *request, it *item, res *wire.Result, votes *voteFinder) {
-	t := it.transfer
-	a := txn.Answer{
-		Code: res.Code, State: res.State, Reason: res.Reason,
-		Account: res.Account, Available: res.Available, Row: res.Row, TimeNs: res.TimeNs,
-	}
+	t, from := it.transfer, it.cluster.id
+	a := answerIn(res)
 	if t.coord.Cross() {
-		a.Vote, a.Block = votes.find(it.shard.id, t.coord.Operation().ID(), t.coord.Digest())
+		a.Vote, a.Block = votes.find(from, t.coord.Operation().ID(), t.coord.Digest())
 	}
 	if e.o.Trace {
-		e.stepOf(t, answerStep(it.shard.id, &a, t.coord.Cross()))
+		e.stepOf(t, answerStep(from, &a, t.coord.Cross()))
 	}
-	var room [txn.MaxActions]txn.Action
-	e.act(t, t.coord.OnAnswer(room[:0], it.shard.id, &a))
-	dropped := res.Code == ledger.ResultDefer && res.Reason == ledger.ReasonTimedOut && (r.kind == itemTransfer || r.kind == itemPrepare)
+	var actions [txn.MaxActions]txn.Action
+	e.act(t, t.coord.OnAnswer(actions[:0], from, &a))
+	dropped := res.Code == ledger.ResultDefer && res.Reason == ledger.ReasonTimedOut && r.kind.carriesTransfers()
 	if dropped {
 		t.coord.Refused()
 	}
 	switch {
-	case t.over || it.group() != r.kind: // it asks something else by now
-	case dropped && !t.coord.MayBeApplied() && e.now+deferTicks >= t.op.since+e.o.DeadlineTicks:
+	case t.over || it.requestKind() != r.kind: // the item asks for something else by now
+	case dropped && !t.coord.MayBeApplied() && e.now+deferTicks >= t.op.startTick+e.o.DeadlineTicks:
 		e.endTransfer(t, &Result{
-			Decision: txn.DecidedUnavailable, Operation: t.coord.Operation(), Cross: t.coord.Cross(), Shard: it.shard.id, Cause: CauseOther,
-			Detail: fmt.Sprintf("%s cannot tell whether the funds are sufficient: another cluster has not reported the outcome of pending transfers on the account", it.shard.id),
+			Decision: txn.DecidedUnavailable, Operation: t.coord.Operation(), Cross: t.coord.Cross(), Shard: from, Cause: route.CauseOther,
+			Detail: fmt.Sprintf("%s cannot tell whether the funds are sufficient: another cluster has not reported the outcome of pending transfers on the account", from),
 		})
 	case t.coord.Cross() && a.Vote == nil || res.State == ledger.None && res.Code != ledger.ResultConflict:
-		e.retryLater(it, electionTicks) // no vote came of it
+		e.retryLater(it, route.ElectionTicks) // the shard did not vote
 	default:
 		it.closed = true
 	}
 }
 
-// answerStep says what a shard answered, for the timeline. Shards vote only on transfers between them.
+// answerIn converts a shard's result for a coordinator. The caller adds the vote, if there is one.
+func answerIn(res *wire.Result) txn.Answer {
+	return txn.Answer{
+		Code: res.Code, State: res.State, Reason: res.Reason,
+		Account: res.Account, Available: res.Available, Row: res.Row, TimeNs: res.TimeNs,
+	}
+}
+
+// answerStep describes a shard's answer for the timeline. Shards vote only on cross-shard transfers.
 func answerStep(from shard.ID, a *txn.Answer, cross bool) Step {
 	s := Step{Actor: from, Text: a.State.String()}
 	switch {
@@ -184,36 +163,39 @@ func answerStep(from shard.ID, a *txn.Answer, cross bool) Step {
 	return s
 }
 
-// onRefusal handles a status that holds for every item still open.
+// onRefusal handles a status other than OK, which applies to every open item of the request.
 func (e *Engine) onRefusal(r *request, reply *wire.Reply) {
 	e.forget(r)
-	if reply.Status == wire.StatusBusy && r.kind.asks() {
-		e.askLater(r, reply)
+	if reply.Status == wire.StatusBusy && r.kind.isQuery() {
+		e.retryQuery(r, reply)
 		return
 	}
-	e.refusedBy(r.server, reply)
+	r.server.Refused(e.now, reply)
+	if reply.Status == wire.StatusBusy {
+		r.cluster.lane.Busy(e.now)
+	}
 	if r.kind == itemFinish {
-		e.refinish(r.server.shard, r.chunk)
+		e.resend(r)
 		return
 	}
-	sure := reply.Status != wire.StatusLost && reply.Status <= wire.StatusLost
-	final := reply.Status == wire.StatusWrongShard || reply.Status == wire.StatusBadRequest
+	neverLogged := reply.Status < wire.StatusLost
+	permanent := reply.Status == wire.StatusWrongShard || reply.Status == wire.StatusBadRequest
 	for _, it := range r.items {
 		if it == nil || it.over() {
 			continue
 		}
-		if sure && (r.kind == itemTransfer || r.kind == itemPrepare) {
+		if neverLogged && r.kind.carriesTransfers() {
 			it.transfer.coord.Refused()
 		}
 		switch {
-		case it.group() != r.kind: // it asks something else by now
-		case it.kind == itemCall && it.server != nil:
-			e.complete(it.op, Result{Reply: reply, Server: r.server.id})
-		case final && r.kind == itemRefuse: // before the upgrade is finished, a shard can only cancel
+		case it.requestKind() != r.kind: // the item asks for something else by now
+		case r.direct():
+			e.complete(it.op, Result{Reply: reply, Server: r.server.ID()})
+		case permanent && r.kind == itemRefuse: // until the upgrade is finished, a shard can only cancel
 			it.reason = ledger.ReasonCancelled
 			e.requeue(it)
-		case final:
-			e.refusedForGood(it, r.server, reply)
+		case permanent:
+			e.refusedPermanently(it, r.server.ID(), reply)
 		default:
 			e.requeue(it)
 			if it.transfer != nil {
@@ -223,34 +205,27 @@ func (e *Engine) onRefusal(r *request, reply *wire.Reply) {
 	}
 }
 
-// asks reports whether a request of the kind is a question, whose cost servers bound: that one is too many says nothing of transfers.
-func (k itemKind) asks() bool {
-	return k != itemTransfer && k != itemPrepare && k != itemFinish
-}
-
-// Pauses before a question that a busy server refused is asked again, in ticks.
+// Pauses before a query that a busy server refused is sent again.
 const (
-	askPause    = 2 // doubled each time
-	maxAskPause = 32
+	queryPauseTicks    = 2 // doubled each time
+	maxQueryPauseTicks = 32
 )
 
-// askLater asks what a busy server refused again, after a growing pause. The operation's deadline ends it.
-func (e *Engine) askLater(r *request, reply *wire.Reply) {
-	s := r.server
-	s.text = "is busy: " + reply.Text
-	s.shard.text = fmt.Sprintf("server %s %s", s.id, s.text)
+// retryQuery repeats a query that a busy server refused, until its operation's deadline.
+func (e *Engine) retryQuery(r *request, reply *wire.Reply) {
+	r.server.RefusedQuery(reply.Text)
 	for _, it := range r.items {
 		if it == nil || it.over() {
 			continue
 		}
-		e.retryLater(it, min(uint64(askPause)<<min(it.busy, 8), maxAskPause))
+		e.retryLater(it, min(uint64(queryPauseTicks)<<min(it.busy, 8), maxQueryPauseTicks))
 		it.busy++
 	}
 }
 
-// refusedForGood ends what asking again cannot mend: the server's configuration or version
-// disagrees with the client's.
-func (e *Engine) refusedForGood(it *item, by *serverState, reply *wire.Reply) {
+// refusedPermanently handles a refusal that a retry cannot fix: the server's configuration or
+// version disagrees with the client's.
+func (e *Engine) refusedPermanently(it *item, by shard.ServerID, reply *wire.Reply) {
 	it.closed = true
 	switch it.op.kind {
 	case opTransfer:
@@ -260,98 +235,13 @@ func (e *Engine) refusedForGood(it *item, by *serverState, reply *wire.Reply) {
 		case !t.coord.MayBeApplied():
 			e.giveUp(t)
 		}
-	case opSettle:
-		// The other shards' answers may suffice; if not, the deadline ends it.
+	case opResolve:
+		// The other shards' answers may be enough. If not, the deadline ends the resolution.
 	case opCall:
-		e.complete(it.op, Result{Reply: reply, Server: by.id})
+		e.complete(it.op, Result{Reply: reply, Server: by})
 	case opAudit:
 		e.fail(it.op)
 	default:
 		panic("unreachable: op kind")
 	}
-}
-
-// forget drops a request.
-func (e *Engine) forget(r *request) {
-	if e.requests.Remove(r.id) && r.kind == itemFinish {
-		e.finishing--
-	}
-	r.lands()
-}
-
-// resend queues the open items of a request again. They may be appended by now: a copy is safe
-// because of the ids.
-func (e *Engine) resend(r *request) {
-	if r.kind == itemFinish {
-		e.forget(r)
-		e.refinish(r.server.shard, r.chunk)
-		return
-	}
-	for _, it := range r.items {
-		if it != nil && it.group() == r.kind {
-			e.requeue(it)
-		}
-	}
-}
-
-// voteFinder finds votes in the blocks of a reply. Each block has the order of the items, so if all say YES the next
-// vote of some block is the one wanted. Else a table finds it: to search would take the square of the votes' number.
-type voteFinder struct {
-	blocks []txn.Block
-	next   []int          // by block
-	byID   ledger.IDTable // of the votes, counted through all blocks from 1 on, once made
-	made   bool
-}
-
-func (f *voteFinder) find(s shard.ID, id ledger.TransferID, d ledger.Digest) (*txn.Vote, *txn.Block) {
-	if f.next == nil {
-		f.next = make([]int, len(f.blocks))
-	}
-	for i := range f.blocks {
-		if v := f.at(i, f.next[i], s, &id, &d); v != nil {
-			f.next[i]++
-			return v, &f.blocks[i]
-		}
-	}
-	n := f.place(id)
-	for i := range f.blocks {
-		if n >= len(f.blocks[i].Votes) {
-			n -= len(f.blocks[i].Votes)
-			continue
-		}
-		if v := f.at(i, n, s, &id, &d); v != nil {
-			f.next[i] = n + 1
-			return v, &f.blocks[i]
-		}
-		break
-	}
-	return nil, nil
-}
-
-// at returns the n-th vote of a block if it is the one wanted.
-func (f *voteFinder) at(i, n int, s shard.ID, id *ledger.TransferID, d *ledger.Digest) *txn.Vote {
-	b := &f.blocks[i]
-	if b.Shard != s || n >= len(b.Votes) || b.Votes[n].ID != *id || b.Votes[n].Digest != *d {
-		return nil
-	}
-	return &b.Votes[n]
-}
-
-// place returns where an id's vote stands, counted through all blocks; if it has none, behind them. Of several votes of one id,
-// which no sound server sends, it is the first.
-func (f *voteFinder) place(id ledger.TransferID) int {
-	if !f.made {
-		f.byID, f.made = ledger.NewIDTable(), true
-		n := int32(0)
-		for i := range f.blocks {
-			for k := range f.blocks[i].Votes {
-				n++
-				f.byID.PutNew(f.blocks[i].Votes[k].ID, n)
-			}
-		}
-	}
-	if n := f.byID.Get(id); n > 0 {
-		return int(n) - 1
-	}
-	return math.MaxInt
 }

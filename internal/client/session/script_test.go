@@ -69,8 +69,8 @@ func newWorld(t *testing.T, o Options) *world {
 
 // warm makes an engine believe that every shard was seen to serve.
 func warm(e *Engine) *Engine {
-	for _, sh := range e.shards {
-		sh.doubtful = false
+	for _, c := range e.clusters {
+		c.route.AssumeServing()
 	}
 	return e
 }

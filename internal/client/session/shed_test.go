@@ -4,6 +4,7 @@ import (
 	"slices"
 	"testing"
 
+	"raftbank/internal/client/route"
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/txn"
 	"raftbank/internal/core/wire"
@@ -29,8 +30,8 @@ type slowServer struct {
 
 func newSlowServer(takes int) *slowServer {
 	e := warm(New(Options{Topology: smallBank()}))
-	for _, s := range e.servers {
-		e.ConnUp(s.id)
+	for _, s := range smallBank().Servers() {
+		e.ConnUp(s.ID)
 	}
 	return &slowServer{e: e, takes: takes, begun: map[OpID]uint64{}, outcomes: map[txn.Decision]int{}}
 }
@@ -73,7 +74,7 @@ func (s *slowServer) tick(tick uint64) {
 	}
 	for _, d := range out.Dones {
 		s.outcomes[d.Result.Decision]++
-		if s.soonest == 0 && d.Result.Cause == CauseOverloaded {
+		if s.soonest == 0 && d.Result.Cause == route.CauseOverloaded {
 			s.soonest = tick
 		}
 	}
@@ -125,8 +126,8 @@ func TestCrowd(t *testing.T) {
 		takes = 8 // batches' worth of transfers that the server answers per tick
 	)
 	e := warm(New(Options{Topology: smallBank()}))
-	for _, s := range e.servers {
-		e.ConnUp(s.id)
+	for _, s := range smallBank().Servers() {
+		e.ConnUp(s.ID)
 	}
 	begun := map[OpID]uint64{}
 	var queue []*wire.TransferRequest

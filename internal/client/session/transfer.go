@@ -1,18 +1,16 @@
 package session
 
 import (
-	"fmt"
 	"slices"
 
 	"raftbank/internal/core/ledger"
-	"raftbank/internal/core/shard"
 	"raftbank/internal/core/txn"
 	"raftbank/internal/support/invariant"
 )
 
-// transfer is one transfer on its way: its coordinator decides what is asked, an item for each participant asks it. All
-// transfers go this road, single or in a batch, within a shard or between several. A resolution finishes what it finds in
-// the same way.
+// transfer is one transfer in progress. Its coordinator decides what to ask, and it has one item
+// for each participant. Single transfers, those of a batch, and those that a resolution finds all
+// work this way.
 type transfer struct {
 	op    *op
 	coord txn.Coordinator
@@ -20,29 +18,20 @@ type transfer struct {
 	place uint32  // in its operation
 
 	admitted bool
-	told     bool // the caller has the answer; only the protocol goes on
+	reported bool // the caller has its result, but the protocol may continue
 	over     bool
-	endTick  uint64 // when its grace ends, once it has one
+	endTick  uint64 // when its grace period ends, once that has begun
 }
 
-// Committed tells that transfers of a batch have committed: those at Places, or, if that is nil, Count ones from First on.
-// Places is not the caller's to change.
-type Committed struct {
-	Op           OpID
-	First, Count uint32
-	Places       []uint32
-	Cross        bool // between shards
-}
-
-// single is a transfer that comes alone, in one piece of memory.
+// single lets a transfer outside a batch cost only one allocation.
 type single struct {
 	op        op
 	record    [1]ledger.Record
 	transfers [1]transfer
 }
 
-// Transfer begins a transfer. What needs no shard to refuse is refused here and leaves no trace. Several records are the engine's from now on and
-// must not change.
+// Transfer begins a transfer. One that can be refused without asking a shard is refused here and
+// leaves no trace. If it has several records, the engine keeps them, and they must not change.
 func (e *Engine) Transfer(records ledger.Operation) OpID {
 	s := &single{}
 	if len(records) == 1 {
@@ -57,17 +46,17 @@ func (e *Engine) Transfer(records ledger.Operation) OpID {
 	return o.id
 }
 
-// TransferBatch begins transfers of one record each as one operation: at least one. Each ends as with Transfer, in no particular order: in
-// Effects.Committed, or with a Done that names its place. The operation is over when all have ended. The records are the
-// engine's from now on and must not change.
+// TransferBatch begins one or more transfers of one record each, as one operation. They end in no
+// particular order, either in Effects.Committed or with a Done that gives their position. The
+// operation is over when all have ended. The engine keeps the records, and they must not change.
 func (e *Engine) TransferBatch(records []ledger.Record) OpID {
 	o := &op{kind: opTransfer, size: len(records), live: len(records)}
 	e.addOp(o)
-	others := e.sendParts(o, records)
+	others := e.sendBulks(o, records)
 	for _, i := range others {
 		e.begin(o, i, records[i:i+1:i+1])
 	}
-	if others == nil && o.parts == nil {
+	if others == nil && o.bulks == nil {
 		for i := range records {
 			e.begin(o, uint32(i), records[i:i+1:i+1])
 		}
@@ -90,22 +79,22 @@ func (e *Engine) TransferOperations(ops []ledger.Operation) OpID {
 // begin begins one transfer of an operation.
 func (e *Engine) begin(o *op, place uint32, records ledger.Operation) {
 	t := o.transferAt(place)
-	reason, route := ledger.Check(records), ledger.Routing{}
+	reason, routing := ledger.Check(records), ledger.Routing{}
 	if reason == ledger.ReasonNone {
-		route, reason = ledger.Route(e.routes, records)
+		routing, reason = ledger.Route(e.placement, records)
 	}
 	if reason == ledger.ReasonNone {
-		reason = route.RefusalAt(ledger.LevelFirst)
+		reason = routing.RefusalAt(ledger.LevelFirst)
 	}
 	if reason != ledger.ReasonNone {
-		e.endTransfer(t, &Result{Decision: txn.DecidedAborted, Operation: records, Reason: reason, Explanation: txn.Explanation{Account: route.Unknown()}})
+		e.endTransfer(t, &Result{Decision: txn.DecidedAborted, Operation: records, Reason: reason, Explanation: txn.Explanation{Account: routing.Unknown()}})
 		return
 	}
-	t.coord.Init(records, route.Shards()...)
+	t.coord.Init(records, routing.Shards()...)
 	e.admitTransfer(t)
 }
 
-// transferAt returns the transfer at a place. A batch has memory for them once one of them needs it.
+// transferAt returns the transfer at a position. A batch allocates its transfers on first use.
 func (o *op) transferAt(place uint32) *transfer {
 	if o.transfers == nil {
 		o.transfers = make([]transfer, o.size)
@@ -119,7 +108,7 @@ func (o *op) transferAt(place uint32) *transfer {
 func (e *Engine) armTransfers(o *op) {
 	e.arm(e.o.DeadlineTicks, timerOp, uint64(o.id))
 	e.arm(e.o.BusyTicks, timerBusy, uint64(o.id))
-	if slices.ContainsFunc(e.shards, func(sh *shardState) bool { return !sh.everUp }) {
+	if slices.ContainsFunc(e.clusters, func(c *cluster) bool { return !c.route.Reached() }) {
 		e.arm(reachTicks, timerReach, uint64(o.id))
 	}
 }
@@ -133,8 +122,8 @@ func (e *Engine) admitTransfer(t *transfer) {
 	t.admitted = true
 	e.inFlight++
 	e.crashOnSubmit()
-	var room [txn.MaxActions]txn.Action
-	e.act(t, t.coord.Start(room[:0]))
+	var actions [txn.MaxActions]txn.Action
+	e.act(t, t.coord.Start(actions[:0]))
 }
 
 // act carries out what a transfer's coordinator wants.
@@ -149,7 +138,9 @@ func (e *Engine) act(t *transfer, actions []txn.Action) {
 		case txn.ActInquire:
 			e.ask(t, a, itemInquire)
 		case txn.ActFinish:
-			e.finish(e.shardBy(a.Shard), a.Blocks)
+			if c := e.cluster(a.Shard); !e.crash.dropsFinish(c) {
+				c.finishes.Add(e.now, a.Blocks)
+			}
 		case txn.ActDone:
 			e.decided(t)
 		default:
@@ -158,28 +149,28 @@ func (e *Engine) act(t *transfer, actions []txn.Action) {
 	}
 }
 
-// ask asks a participant. Answers to what it was asked before still count.
+// ask queues a request to a participant. Answers to earlier requests still count.
 func (e *Engine) ask(t *transfer, a *txn.Action, kind itemKind) {
 	it := &t.items[slices.Index(t.coord.Participants(), a.Shard)]
 	if it.kind == itemTransfer {
-		it.queued = false // its place in the list of transfers is void
+		it.queued = false // its entry in the lane no longer counts
 	}
-	it.op, it.transfer, it.shard = t.op, t, e.shardBy(a.Shard)
+	it.op, it.transfer, it.cluster = t.op, t, e.cluster(a.Shard)
 	it.kind, it.reason, it.closed, it.sent = kind, a.Reason, false, false
 	e.requeue(it)
 }
 
-// decided takes a coordinator's decision.
+// decided handles a coordinator's decision.
 func (e *Engine) decided(t *transfer) {
 	d, reason := t.coord.Decision()
-	if t.op.kind == opSettle {
+	if t.op.kind == opResolve {
 		t.over = true
-		e.settled(t.op)
+		e.resolved(t.op)
 		return
 	}
 	e.crashOnDecision(&t.coord, d)
 	if d == txn.DecidedCommitted || d == txn.DecidedAborted {
-		e.load.served++
+		e.load.Served(1)
 	}
 	if d == txn.DecidedCommitted && t.op.size > 0 && t.coord.Explanation().TimeNs == 0 {
 		e.committed(t)
@@ -193,11 +184,11 @@ func (e *Engine) decided(t *transfer) {
 	e.endTransfer(t, &res)
 }
 
-// committed ends a transfer of a batch that committed, with as little as it takes.
+// committed ends a committed transfer of a batch, without building a Result.
 func (e *Engine) committed(t *transfer) {
-	if !t.told {
+	if !t.reported {
 		cross := t.coord.Cross()
-		if n := len(e.out.Committed) - 1; n >= 0 && e.out.Committed[n].follows(t, cross) {
+		if n := len(e.out.Committed) - 1; n >= 0 && e.out.Committed[n].continuedBy(t, cross) {
 			e.out.Committed[n].Count++
 		} else {
 			e.out.Committed = append(e.out.Committed, Committed{Op: t.op.id, First: t.place, Count: 1, Cross: cross})
@@ -206,11 +197,11 @@ func (e *Engine) committed(t *transfer) {
 	e.close(t)
 }
 
-func (c *Committed) follows(t *transfer, cross bool) bool {
+func (c *Committed) continuedBy(t *transfer, cross bool) bool {
 	return c.Places == nil && c.Op == t.op.id && c.First+c.Count == t.place && c.Cross == cross
 }
 
-// resultOf describes a transfer. Without a definite outcome it says who did not answer.
+// resultOf describes a transfer. Without a definite outcome, it says which cluster did not answer.
 func (e *Engine) resultOf(t *transfer, d txn.Decision) Result {
 	res := Result{Decision: d, Operation: t.coord.Operation(), Cross: t.coord.Cross()}
 	if d != txn.DecidedCommitted && d != txn.DecidedAborted {
@@ -219,31 +210,31 @@ func (e *Engine) resultOf(t *transfer, d txn.Decision) Result {
 	return res
 }
 
-// endTransfer ends a transfer and tells its caller.
+// endTransfer ends a transfer and reports its result.
 func (e *Engine) endTransfer(t *transfer, r *Result) {
-	e.tell(t, r)
+	e.report(t, r)
 	e.close(t)
 }
 
-// tell gives the caller of a transfer its result, once.
-func (e *Engine) tell(t *transfer, r *Result) {
-	if !t.told {
-		t.told = true
+// report gives the caller of a transfer its result, once.
+func (e *Engine) report(t *transfer, r *Result) {
+	if !t.reported {
+		t.reported = true
 		e.out.Dones = append(e.out.Dones, Done{Op: t.op.id, Place: t.place, Result: *r})
 	}
 }
 
-// close takes a transfer out of its operation, which is over with its last one.
+// close marks a transfer as over.
 func (e *Engine) close(t *transfer) {
 	t.over = true
 	if t.admitted {
 		e.inFlight--
 	}
-	e.closed(t.op, 1)
+	e.countEnded(t.op, 1)
 }
 
-// closed counts transfers of an operation that are over.
-func (e *Engine) closed(o *op, n int) {
+// countEnded counts n transfers of an operation as over. The operation ends with its last one.
+func (e *Engine) countEnded(o *op, n int) {
 	if o.live -= n; o.live == 0 {
 		o.over = true
 		e.ops.Remove(uint64(o.id))
@@ -252,8 +243,8 @@ func (e *Engine) closed(o *op, n int) {
 
 // each calls f with every transfer of an operation that is not over.
 func (e *Engine) each(o *op, f func(*transfer)) {
-	for _, p := range slices.Clone(o.parts) {
-		e.unfold(p.request)
+	for _, b := range slices.Clone(o.bulks) {
+		e.expand(b.request)
 	}
 	for i := range o.transfers {
 		if t := &o.transfers[i]; t.op != nil && !t.over {
@@ -262,14 +253,14 @@ func (e *Engine) each(o *op, f func(*transfer)) {
 	}
 }
 
-// abandonTransfer answers a transfer at once with what is known. If it may have been applied it goes on without its caller,
-// so that it is finished and not left to recovery.
+// abandonTransfer answers a transfer at once with what is known. If it may have been applied, it
+// continues without its caller, so that it is finished and not left to recovery.
 func (e *Engine) abandonTransfer(t *transfer) {
 	switch {
-	case t.told:
+	case t.reported:
 	case t.coord.MayBeApplied():
 		res := e.resultOf(t, txn.DecidedUnknown)
-		e.tell(t, &res)
+		e.report(t, &res)
 	default:
 		e.giveUp(t)
 	}
@@ -277,52 +268,48 @@ func (e *Engine) abandonTransfer(t *transfer) {
 
 // giveUp ends a transfer with what is known.
 func (e *Engine) giveUp(t *transfer) {
-	var room [txn.MaxActions]txn.Action
-	e.act(t, t.coord.GiveUp(room[:0]))
+	var actions [txn.MaxActions]txn.Action
+	e.act(t, t.coord.GiveUp(actions[:0]))
 }
 
-// expire ends a transfer's wait. What may have been applied is poisoned first.
+// expire ends a transfer's wait. A transfer that may have been applied is poisoned first.
 func (e *Engine) expire(t *transfer) {
 	if t.coord.Settling() && e.now < t.endTick {
-		return // a refusal began the settling before the deadline
+		return // a refusal started the poisoning early, and its grace period is still running
 	}
 	if t.coord.MayBeApplied() && !t.coord.Settling() {
 		e.stepOf(t, Step{Text: "deadline passed: forcing a decision"})
 		invariant.Sometimes("session: poisoned a transfer at its deadline")
 		t.endTick = e.now + e.o.GraceTicks
-		if t.op.graceEnds != t.endTick { // one timer for all that begin now
-			t.op.graceEnds = t.endTick
+		if t.op.graceTick != t.endTick { // one timer for all that expire in this tick
+			t.op.graceTick = t.endTick
 			e.arm(e.o.GraceTicks, timerOp, uint64(t.op.id))
 		}
 	}
-	var room [txn.MaxActions]txn.Action
-	e.act(t, t.coord.Expire(room[:0]))
+	var actions [txn.MaxActions]txn.Action
+	e.act(t, t.coord.Expire(actions[:0]))
 }
 
-// unreachedTransfer ends a transfer that still cannot be sent, since one of its shards was never reached.
-func (e *Engine) unreachedTransfer(t *transfer) {
-	if !t.coord.MayBeApplied() && e.neverUp(t.coord.Participants()) {
+// giveUpIfUnreached ends an unsent transfer if one of its clusters has never been reached.
+func (e *Engine) giveUpIfUnreached(t *transfer) {
+	if !t.coord.MayBeApplied() && e.neverReached(t.coord.Participants()) {
 		e.giveUp(t)
 	}
 }
 
-// blameTransfer names the participant that kept a transfer from ending, and what was seen of it.
-func (e *Engine) blameTransfer(t *transfer) (shard.ID, Cause, string) {
-	parts := t.coord.Participants()
-	if !t.admitted {
-		return parts[0], CauseOverloaded, fmt.Sprintf("this client has reached its limit of %d transfers in flight", e.inFlight)
+// shed gives up a transfer that has waited for BusyTicks under overload, for a busy server or behind
+// a full window, if no copy of it can be in a log. This keeps the latency of accepted transfers low,
+// and callers learn early that they send too much.
+func (e *Engine) shed(t *transfer) {
+	if !e.load.Overloaded(e.now) || t.coord.MayBeApplied() || e.now-t.op.startTick < e.o.BusyTicks {
+		return
 	}
-	for _, p := range parts {
-		if sh := e.shardBy(p); sh.busy || e.target(sh) == nil || sh.doubtful {
-			return e.why(p)
+	for _, id := range t.coord.Participants() {
+		c := e.cluster(id)
+		if c.route.Busy() || !t.coord.Cross() && c.lane.Full() && c.lane.Backlogged(t.op.live) {
+			e.load.MarkOverloaded(e.now)
+			e.giveUp(t)
+			return
 		}
 	}
-	if sh := e.shardBy(parts[0]); sh.full && !t.coord.MayBeApplied() {
-		return sh.id, CauseOverloaded, fmt.Sprintf("%s is slow, and %d transfers of this client are waiting for it", sh.id, sh.flying+len(sh.transfers))
-	}
-	p, ok := t.coord.Silent()
-	if !ok {
-		p = parts[0]
-	}
-	return e.why(p)
 }

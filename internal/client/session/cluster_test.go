@@ -12,11 +12,11 @@ import (
 func TestALoneSilentServerIsNotEnough(t *testing.T) {
 	e := New(Options{Topology: smallBank()})
 	e.Transfer(ledger.Operation{record(nameID("a"), 1, 2, 3)})
-	first := e.shardBy(1).servers
+	first := smallBank().Clusters[0].Servers
 	e.Flush()
-	e.ConnUp(first[0].id)
+	e.ConnUp(first[0].ID)
 	for _, s := range first[1:] {
-		e.ConnDown(s.id, "connection refused")
+		e.ConnDown(s.ID, "connection refused")
 	}
 	if out := e.Flush(); len(out.Sends) != 1 {
 		t.Fatalf("%d sends to the server that is connected, want 1", len(out.Sends))
@@ -29,8 +29,8 @@ func TestALoneSilentServerIsNotEnough(t *testing.T) {
 		}
 	}
 	for _, s := range first[1:] {
-		if !dialled[s.id] {
-			t.Errorf("server %s was not dialled in a second of silence", s.id)
+		if !dialled[s.ID] {
+			t.Errorf("server %s was not dialled in a second of silence", s.ID)
 		}
 	}
 }

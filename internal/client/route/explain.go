@@ -1,0 +1,68 @@
+package route
+
+import "fmt"
+
+// Cause identifies why a request was not answered.
+type Cause uint8
+
+// Causes.
+const (
+	CauseOther              Cause = iota
+	CauseNoServer                 // no server of the cluster is connected
+	CauseUnreachable              // the one server that was asked is not connected
+	CauseOtherConfiguration       // the servers' configuration differs from the client's
+	CauseUnauthorised             // the servers refuse the client's token
+	CauseOverloaded               // the transfer waited behind others, or a server was busy
+	CauseOldServer                // the servers run a release that this client cannot talk to
+)
+
+// permanent reports whether connecting again cannot help.
+func (c Cause) permanent() bool {
+	return c == CauseOtherConfiguration || c == CauseUnauthorised || c == CauseOldServer
+}
+
+// Explain returns why the cluster does not answer, as a cause and as a message for the user.
+func (c *Cluster) Explain() (Cause, string) {
+	id, up := c.config.Shard, 0
+	var incompatible *Server
+	for _, s := range c.servers {
+		if s.up {
+			up++
+		}
+		if s.linkCause.permanent() {
+			incompatible = s
+		}
+	}
+	switch {
+	case up == 0 && incompatible != nil:
+		return incompatible.linkCause, incompatible.linkError
+	case up == 0:
+		return CauseNoServer, c.config.Silence()
+	case c.busy && c.refusal != "":
+		return CauseOverloaded, fmt.Sprintf("%s is unavailable: %s", id, c.refusal)
+	case c.refusal != "":
+		return CauseOther, fmt.Sprintf("%s is unavailable: %s", id, c.refusal)
+	case c.doubtful && c.refusals > 0:
+		return CauseOther, fmt.Sprintf("%s has no leader (%d of %d servers answer)", id, up, len(c.servers))
+	}
+	return CauseOther, fmt.Sprintf("%s did not answer in time (%d of %d servers connected)", id, up, len(c.servers))
+}
+
+// Explain returns why the server does not answer, as a cause and as a message for the user.
+func (s *Server) Explain() (Cause, string) {
+	name := fmt.Sprintf("server %s of %s (%s)", s.id, s.Shard(), s.addr)
+	switch {
+	case s.linkCause.permanent():
+		return s.linkCause, s.linkError
+	case s.up && s.refusal != "":
+		return CauseOther, name + " " + s.refusal
+	case s.up:
+		return CauseOther, name + " did not answer in time"
+	case s.linkError == "":
+		return CauseUnreachable, name + " does not answer"
+	}
+	return CauseUnreachable, name + " does not answer: " + s.linkError
+}
+
+// LinkError returns why the last connection ended. It is empty while the server is connected.
+func (s *Server) LinkError() string { return s.linkError }

@@ -1,0 +1,72 @@
+package session
+
+import (
+	"fmt"
+
+	"raftbank/internal/client/route"
+	"raftbank/internal/core/shard"
+)
+
+// blame returns the cluster that kept an operation other than a transfer from ending, and why.
+func (e *Engine) blame(o *op) (shard.ID, route.Cause, string) {
+	switch {
+	case o.kind == opCall && o.call.Server != 0:
+		s := e.servers[o.call.Server]
+		if s == nil {
+			return 0, route.CauseOther, fmt.Sprintf("this bank has no server %s", o.call.Server)
+		}
+		cause, detail := s.Explain()
+		return s.Shard(), cause, detail
+	case o.kind == opCall:
+		return e.blameCluster(o.call.Shard)
+	case o.kind == opResolve:
+		return e.blameAny(o.resolution.silent(e.clusters))
+	case o.kind == opAudit:
+		return e.blameAudit(o.audit)
+	}
+	panic("unreachable: op kind")
+}
+
+// blameTransfer returns the participant that kept a transfer from ending, and why.
+func (e *Engine) blameTransfer(t *transfer) (shard.ID, route.Cause, string) {
+	participants := t.coord.Participants()
+	if !t.admitted {
+		return participants[0], route.CauseOverloaded, fmt.Sprintf("this client has reached its limit of %d transfers in flight", e.inFlight)
+	}
+	for _, id := range participants {
+		if c := e.cluster(id); c.route.Busy() || !e.canServe(c) {
+			return e.blameCluster(id)
+		}
+	}
+	if c := e.cluster(participants[0]); c.lane.Full() && !t.coord.MayBeApplied() {
+		waiting := c.lane.InFlight() + c.lane.Queued()
+		return c.id, route.CauseOverloaded, fmt.Sprintf("%s is slow, and %d transfers of this client are waiting for it", c.id, waiting)
+	}
+	id, ok := t.coord.Silent()
+	if !ok {
+		id = participants[0]
+	}
+	return e.blameCluster(id)
+}
+
+// blameAny chooses among clusters that have not answered, preferring one with a known problem.
+func (e *Engine) blameAny(silent []*cluster) (shard.ID, route.Cause, string) {
+	for _, c := range silent {
+		if !e.canServe(c) {
+			return e.blameCluster(c.id)
+		}
+	}
+	if len(silent) > 0 {
+		return e.blameCluster(silent[0].id)
+	}
+	return 0, route.CauseOther, "the outcome could not be determined in time"
+}
+
+func (e *Engine) blameCluster(id shard.ID) (shard.ID, route.Cause, string) {
+	c := e.cluster(id)
+	if c == nil {
+		return id, route.CauseOther, "this bank has no such cluster"
+	}
+	cause, detail := c.route.Explain()
+	return id, cause, detail
+}

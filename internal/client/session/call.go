@@ -1,0 +1,85 @@
+package session
+
+import (
+	"cmp"
+	"slices"
+
+	"raftbank/internal/core/ledger"
+	"raftbank/internal/core/shard"
+	"raftbank/internal/core/wire"
+)
+
+// Call is one request whose reply is returned to the caller unchanged.
+type Call struct {
+	Shard  shard.ID       // its leader is asked, unless Server is set
+	Server shard.ServerID // the only server to ask, whatever its role
+	Ticks  uint64         // how long to wait: default DeadlineTicks
+	// Build returns the request with the given header. It is called again for every retry.
+	Build func(wire.Header) wire.Message
+}
+
+// Call sends one request to a shard's leader or to a specific server.
+func (e *Engine) Call(c Call) OpID {
+	return e.beginOp(&op{kind: opCall, call: &c}, cmp.Or(c.Ticks, e.o.DeadlineTicks))
+}
+
+// probe sends a harmless query that only a leader with a majority can answer.
+func (e *Engine) probe(c *cluster) {
+	if c.probing {
+		return
+	}
+	c.probing = true
+	o := &op{kind: opCall, probes: c, call: &Call{Shard: c.id, Build: func(h wire.Header) wire.Message {
+		return &wire.StatusRequest{Header: h, IDs: []ledger.TransferID{{1}}}
+	}}}
+	e.addOp(o)
+	e.arm(e.o.DeadlineTicks, timerOp, uint64(o.id))
+	e.startCall(o) // without admission: the operations in flight may be waiting for the probe
+}
+
+// startCall queues a call, or fails it if the bank has no such server or cluster.
+func (e *Engine) startCall(o *op) {
+	it := &item{op: o, kind: itemCall}
+	if o.call.Server == 0 {
+		it.cluster = e.cluster(o.call.Shard)
+	} else if it.server = e.servers[o.call.Server]; it.server != nil {
+		it.cluster = e.cluster(it.server.Shard())
+	}
+	if it.cluster == nil {
+		e.fail(o)
+		return
+	}
+	e.enqueue(it)
+}
+
+// flushDirect sends the calls to specific servers that are connected.
+func (e *Engine) flushDirect() {
+	e.direct = slices.DeleteFunc(e.direct, func(it *item) bool {
+		switch {
+		case it.over():
+			return true
+		case !it.server.Connected():
+			return false
+		}
+		it.queued = false
+		e.sendItems(it.server, itemCall, []*item{it})
+		return true
+	})
+}
+
+func (e *Engine) onCallReply(r *request, reply *wire.Reply) {
+	e.forget(r)
+	if !r.direct() {
+		e.served(r)
+	}
+	if it := r.items[0]; !it.over() {
+		e.complete(it.op, Result{Reply: reply, Server: r.server.ID()})
+	}
+}
+
+// failCall ends a call to a specific server that cannot be reached.
+func (e *Engine) failCall(it *item) {
+	if !it.over() {
+		e.fail(it.op)
+	}
+}
