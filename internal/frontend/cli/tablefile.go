@@ -140,8 +140,10 @@ func (a *App) explainTable(file string, s *payfile.Summary, thing string) (v rep
 			a.notef("%s:%d: skipped %s", file, p.Line, p.Text)
 		}
 	}
-	if s.EncodingWarning != "" {
-		a.tellf("warning: %s: %s", file, s.EncodingWarning)
+	for _, warning := range []string{s.EncodingWarning, s.NoteWarning} {
+		if warning != "" {
+			a.tellf("warning: %s: %s", file, warning)
+		}
 	}
 	if v.Warning = s.Guess; s.Guess != "" {
 		a.tellf("warning: %s: %s", file, s.Guess)

@@ -21,7 +21,8 @@ var (
 	documentHeader = regexp.MustCompile(`\b(order|bestellung|auftrag|beleg|voucher|document|contract|vertrag|customer|kunde|personal|matricule|period|week|woche)\b`)
 	signHeader     = regexp.MustCompile(`^(s h|h s|d c|c d|dc|sh|dr cr|cr dr|drcr|af bij|bij af|wn ma|sign|signe|signo|segno|sens|znak)( (ind\w*|kz|kennzeichen|flag|code))?$|` +
 		`vorzeichen|soll ?haben|cdt ?dbt|^(debit|debet) (or )?credit( (ind\w*|flag|code))?$|^credit (or )?debit( (ind\w*|flag|code))?$|dare avere|debe haber`)
-	debtHeader = regexp.MustCompile(`\b(soll|debit|debet|dr\b|debt|schuld|deudor|owed|owing)`)
+	quantityHeader = regexp.MustCompile(`^(quantity|menge|anzahl|hours|stunden)$`)
+	debtHeader     = regexp.MustCompile(`\b(soll|debit|debet|dr\b|debt|schuld|deudor|owed|owing)`)
 )
 
 func (h heading) is(pattern *regexp.Regexp) bool { return pattern.MatchString(h.words) }
@@ -89,6 +90,9 @@ func (l *layout) checkGuessedMoney(k *kind, i int) error {
 	payable := l.where(heading.looksPayable)
 	if slices.ContainsFunc(payable, func(j int) bool { return j != i }) {
 		return fmt.Errorf("no header clearly names the %s: choose it with %s", k.money, l.offer(k.money, payable))
+	}
+	if len(l.columns) == 3 && c.is(quantityHeader) {
+		return nil // a ledger of points or hours; no other column could be the amount
 	}
 	known := c.has(dateWord|idWord|numberWord|accountWord|nameWord|referenceWord|noteWord|stateWord) || k == paymentKind && c.has(otherWord) ||
 		c.is(invoiceHeader) || c.is(documentHeader)

@@ -113,3 +113,27 @@ func TestWindows1250GetsAWarning(t *testing.T) {
 		}
 	}
 }
+
+// Version 0.2.0 paid these files correctly, so scripts may depend on them.
+func TestFilesOfTheLastReleaseAreRead(t *testing.T) {
+	long := strings.Repeat("x", 141)
+	for text, want := range map[string]string{
+		"from,to,quantity\n1,2,3":                  "",
+		"from,to,amount,note\n1,2,3," + long:       "(1 in all, the first in line 2)",
+		"from,to,amount,note\n1,2,3," + long[:140]: "",
+	} {
+		f, err := ReadPayments(t.Context(), strings.NewReader(text), Options{})
+		if err != nil {
+			t.Fatalf("%q: %v", text, err)
+		}
+		f.Close()
+		if f.Entries != 1 || f.Problems.Count != 0 || (f.NoteWarning == "") != (want == "") || !strings.HasSuffix(f.NoteWarning, want) {
+			t.Errorf("%q: %d entries, problems %v, warning %q", text, f.Entries, f.Problems, f.NoteWarning)
+		}
+	}
+	for _, text := range []string{"from,to,amount,reference\n1,2,3,", "to,from,amount,note\n1,2,3,"} {
+		if got := said(strings.NewReader(text+long), Options{}); !strings.Contains(got, "the limit is 140") {
+			t.Errorf("%q: got %s, want a refusal", text, got)
+		}
+	}
+}

@@ -75,6 +75,7 @@ type paymentReader struct {
 	free      freeform
 	ids       unique
 	withoutID Problems
+	longNotes Problems
 	record    spool.Record
 }
 
@@ -217,10 +218,23 @@ func (r *paymentReader) readCells(line row, cells []cell) (p Payment, err error)
 	}
 	if p.Reference = oneLine(p.Reference); len(p.Reference) > client.MaxReference {
 		if err := (&client.Note{Reference: p.Reference}).Check(); err != nil {
-			return p, l.blame(l.index[roleReference], fmt.Errorf("%w; shorten it, or leave the column out with --columns reference=", err))
+			p.Reference = ""
+			return p, r.longReference(line.line, err)
 		}
 	}
 	return p, nil
+}
+
+// longReference returns the error for a reference above the limit. Version 0.2.0 paid files with notes
+// of any length after the amount, so such a note is only left out, with a warning.
+func (r *paymentReader) longReference(line int, err error) error {
+	l := r.table.layout
+	i := l.index[roleReference]
+	if c := l.columns[i]; c.chosen || c.has(referenceWord) || !l.positional(paymentKind) {
+		return l.blame(i, fmt.Errorf("%w; shorten it, or leave the column out with --columns reference=", err))
+	}
+	r.longNotes.Add(line, "")
+	return nil
 }
 
 // oneLine replaces line breaks and other control characters with spaces, and composes accents.
@@ -242,6 +256,10 @@ func (r *paymentReader) finish() error {
 	}
 	if p := r.dates.problem(); p != nil {
 		r.Problems.Add(p.Line, l.label(l.index[roleDate])+": "+p.Text)
+	}
+	if long := r.longNotes; long.Count > 0 {
+		r.NoteWarning = fmt.Sprintf("%s: notes above %d characters are not stored as references (%d in all, the first in line %d)",
+			l.label(l.index[roleReference]), client.MaxReference, long.Count, long.First[0].Line)
 	}
 	for i := range r.free.notes {
 		if l == nil {

@@ -86,12 +86,14 @@ type Summary struct {
 	Sheet   string
 	// EncodingWarning is set if the text seems to have been decoded wrongly.
 	EncodingWarning string
-	OtherSheets     []string // that have content and were not read
-	Columns         []Column // nil: the file has no header, and is read by position
-	Ignored         []Column
-	Guess           string    // a warning if the header leaves a column's role open; else ""
-	Skipped         []Problem // the first titles, totals and footers
-	Problems        Problems
+	// NoteWarning is set if notes were too long to be stored as references.
+	NoteWarning string
+	OtherSheets []string // that have content and were not read
+	Columns     []Column // nil: the file has no header, and is read by position
+	Ignored     []Column
+	Guess       string    // a warning if the header leaves a column's role open; else ""
+	Skipped     []Problem // the first titles, totals and footers
+	Problems    Problems
 }
 
 // table reads the rows of a file up to its header, and splits those below it.
