@@ -1,7 +1,6 @@
 package ledger
 
 import (
-	"fmt"
 	"math/big"
 	"slices"
 	"testing"
@@ -66,7 +65,7 @@ func TestGenesis(t *testing.T) {
 
 func TestLargestSums(t *testing.T) {
 	m := open(1, 0)
-	m.accounts.slot(0).CreditsPosted, _ = MaxAmount.Sub(MaxMoved) // after 2^31 payments of the largest amount
+	m.accounts.Edit(0).CreditsPosted, _ = MaxAmount.Sub(MaxMoved) // after 2^31 payments of the largest amount
 	big := edit(testRecord(1, 11, 1, 1), func(t *Transfer) { t.Amount = MaxMoved })
 	m.prepare(big)
 	m.finish(big, true, ShardFact{Shard: 2, Fact: FactYes})
@@ -94,9 +93,9 @@ func TestLargestSums(t *testing.T) {
 // TestDebitOverflow: the debits of an account with much turnover are bounded as well.
 func TestDebitOverflow(t *testing.T) {
 	m := open(1, 10)
-	m.accounts.slot(0).DebitsPosted = MaxAmount
-	m.accounts.slot(0).CreditsPosted = MaxAmount
-	m.accounts.slot(0).CreditLine = Units(5)
+	m.accounts.Edit(0).DebitsPosted = MaxAmount
+	m.accounts.Edit(0).CreditsPosted = MaxAmount
+	m.accounts.Edit(0).CreditLine = Units(5)
 	if got := m.transfer(testRecord(1, 1, 2, 6)); got.Reason != ReasonInsufficientFunds || got.Available != Units(5) {
 		t.Errorf("over the credit line: %+v", got)
 	}
@@ -107,8 +106,8 @@ func TestDebitOverflow(t *testing.T) {
 
 func TestCreditLineAndClosed(t *testing.T) {
 	m := open(1, 10)
-	m.accounts.slot(0).CreditLine = Units(5)
-	m.accounts.changed(0)
+	m.accounts.Edit(0).CreditLine = Units(5)
+	m.accounts.CheckFloor(0)
 	if got := m.transfer(testRecord(1, 1, 2, 15)); got.State != Committed {
 		t.Errorf("to the floor: %+v", got)
 	}
@@ -116,8 +115,8 @@ func TestCreditLineAndClosed(t *testing.T) {
 	if m.Negative() != 0 {
 		t.Error("an account at its floor counts as negative")
 	}
-	m.accounts.slot(2).State = AccountClosed
-	m.accounts.changed(2)
+	m.accounts.Edit(2).State = AccountClosed
+	m.accounts.CheckFloor(2)
 	for id, accounts := range map[uint64][2]shard.Account{2: {3, 2}, 3: {2, 3}} {
 		if got := m.transfer(testRecord(id, accounts[0], accounts[1], 1)); got.Reason != ReasonAccountClosed || got.Account != 3 {
 			t.Errorf("closed: %+v", got)
@@ -138,9 +137,9 @@ func TestCreditLineAndClosed(t *testing.T) {
 // TestLoweredUntilPaid: nothing leaves an account whose credit line was lowered below what is drawn, until enough has come in.
 func TestLoweredUntilPaid(t *testing.T) {
 	m := open(1, 10)
-	a := m.accounts.slot(0)
+	a := m.accounts.Edit(0)
 	a.DebitsPosted, a.Lowered = Units(15), true // 5 below
-	m.accounts.changed(0)
+	m.accounts.CheckFloor(0)
 	for id, step := range []struct {
 		from, to shard.Account
 		amount   uint64
@@ -149,24 +148,6 @@ func TestLoweredUntilPaid(t *testing.T) {
 	}{{2, 1, 4, Committed, true}, {1, 2, 1, Aborted, true}, {2, 1, 2, Committed, false}, {1, 2, 1, Committed, false}} {
 		if got := m.transfer(testRecord(uint64(id)+1, step.from, step.to, step.amount)); got.State != step.state || a.Lowered != step.lowered {
 			t.Errorf("%d from %d to %d: %v, lowered %v; want %v", step.amount, step.from, step.to, got.State, a.Lowered, step)
-		}
-	}
-}
-
-// TestHashSeesEveryField: two states that differ in one field of one account differ in the hash.
-func TestHashSeesEveryField(t *testing.T) {
-	seen := map[uint64]int{}
-	for i, a := range []Account{
-		{}, {Sums: Sums{DebitsPosted: Units(1)}}, {Sums: Sums{DebitsPosted: Amount{Hi: 1}}}, {Sums: Sums{CreditsPosted: Units(1)}}, {Sums: Sums{CreditsPosted: Amount{Hi: 1}}},
-		{Sums: Sums{DebitsPending: Units(1)}}, {Sums: Sums{DebitsPending: Amount{Hi: 1}}}, {Sums: Sums{CreditsPending: Units(1)}}, {Sums: Sums{CreditsPending: Amount{Hi: 1}}},
-		{CreditLine: Units(1)}, {CreditLine: Amount{Hi: 1}}, {Currency: 1}, {State: AccountClosed}, {State: AccountFrozen}, {Bank: true}, {Lowered: true}, {Version: 1}, {Sums: Sums{Held: Units(1)}}, {Sums: Sums{Held: Amount{Hi: 1}}},
-	} {
-		for id := shard.Account(1); id <= 100; id++ {
-			mix := mixAccount(id, &a)
-			if was, twice := seen[mix]; twice {
-				t.Errorf("account kind %d has the mix of kind %d", i, was)
-			}
-			seen[mix] = i
 		}
 	}
 }
@@ -268,8 +249,8 @@ func TestOverdrawnAccountPanics(t *testing.T) {
 			t.Error("an overdrawn account goes unnoticed")
 		}
 	}()
-	m.accounts.slot(0).DebitsPosted = Units(11)
-	m.accounts.changed(0)
+	m.accounts.Edit(0).DebitsPosted = Units(11)
+	m.accounts.CheckFloor(0)
 }
 
 // TestPreparedSetInAnyOrder takes transfers out of the middle and the ends of both lists.
@@ -301,27 +282,6 @@ func TestPreparedSetInAnyOrder(t *testing.T) {
 	}
 	if m.Total().Cmp(big.NewInt(10000)) > 0 {
 		t.Errorf("total %s", m.Total())
-	}
-}
-
-// TestNumbersInAnyOrder: a restored bank opens again what it had lost, in the order in which other clusters name it. No number is given out twice.
-func TestNumbersInAnyOrder(t *testing.T) {
-	x := newAccounts()
-	for i, n := range []uint64{1, 2, 12, 11, 13, 5} {
-		number := shard.InSeries(7, n)
-		if _, ok := x.find(number, 0); ok {
-			t.Errorf("number %d is there before it was opened", n)
-		}
-		x.add(Account{}, laterAccount{number: number, name: fmt.Sprint("a", n)})
-		if at, ok := x.find(number, 0); !ok || at != i || x.id(at) != number {
-			t.Errorf("number %d is at %d, want %d", n, at, i)
-		}
-	}
-	if got := x.given(7); got != 13 {
-		t.Errorf("the last number is %d, want 13", got)
-	}
-	if x.given(6) != 0 || x.given(4095) != 0 {
-		t.Error("a number was given out in a series without accounts")
 	}
 }
 

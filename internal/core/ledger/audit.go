@@ -7,8 +7,11 @@ import (
 	"math/big"
 	"slices"
 
+	"raftbank/internal/core/accounts"
 	"raftbank/internal/core/shard"
+	"raftbank/internal/support/codec"
 	"raftbank/internal/support/invariant"
+	"raftbank/internal/support/mix"
 )
 
 // Stage is how an audit's number stands at a shard (docs/PROTOCOL.md, section 9).
@@ -68,11 +71,11 @@ func (a *audit) hash() uint64 {
 	if a.allocated == 0 && len(a.cuts) == 0 {
 		return 0
 	}
-	h := fold(uint64(a.allocated)^mixK0, mixK1)
+	h := mix.Fold(uint64(a.allocated)^mix.K0, mix.K1)
 	for i := range a.cuts {
 		c := &a.cuts[i]
-		h = fold(h^uint64(c.Number), uint64(c.Stage)^mixK2)
-		h = fold(h^c.Index, uint64(c.Item)^mixK3) ^ fold(c.Rows^mixK4, mixK5)
+		h = mix.Fold(h^uint64(c.Number), uint64(c.Stage)^mix.K2)
+		h = mix.Fold(h^c.Index, uint64(c.Item)^mix.K3) ^ mix.Fold(c.Rows^mix.K4, mix.K5)
 	}
 	return h
 }
@@ -269,9 +272,9 @@ func (s *State) Snapshot(number uint32) (Snapshot, bool) {
 		return Snapshot{}, false
 	}
 	now, later := s.sums(), totals{}
-	n := Snapshot{Cut: *c, Accounts: uint64(s.accounts.customers())}
+	n := Snapshot{Cut: *c, Accounts: uint64(s.accounts.Customers())}
 	n.AccountsByCurrency = map[shard.Currency]uint64{}
-	for _, a := range s.accounts.all {
+	for _, a := range s.accounts.All {
 		if !a.Bank {
 			n.AccountsByCurrency[a.Currency]++
 		}
@@ -334,23 +337,18 @@ func (s *State) Closing(number uint32, from ClosingPlace, n int) (list []Named, 
 	if from.BankOnly {
 		slots = maxSkippedSlots
 	}
-	for i := from.Slot; i < s.accounts.count; i++ {
+	for i := from.Slot; i < s.accounts.Len(); i++ {
 		if i-from.Slot == slots || len(list) == n {
 			return list, &ClosingPlace{Slot: i, BankOnly: from.BankOnly}, true
 		}
-		if from.BankOnly && !s.accounts.id(i).OfBank() {
+		if from.BankOnly && !s.accounts.Number(i).OfBank() {
 			continue
 		}
-		a := Named{Number: s.accounts.id(i), Account: s.accounts.slot(i).Account}
-		opened := uint64(0)
-		if i >= s.accounts.founding {
-			later := &s.accounts.later[i-s.accounts.founding]
-			a.Name, opened = later.name, later.opened
-		}
-		if opened >= c.Rows {
+		a := s.named(i)
+		if s.accounts.Identity(i).OpenedRow >= c.Rows {
 			continue
 		}
-		before, used := s.accounts.slot(i).last, false
+		before, used := s.accounts.At(i).LastRow, false
 		if rest := from.Rest; rest != nil && i == from.Slot {
 			if rest.Account != a.Number || rest.Currency != a.Currency {
 				return nil, nil, false
@@ -368,7 +366,7 @@ func (s *State) Closing(number uint32, from ClosingPlace, n int) (list []Named, 
 			_, e := s.share(a.Number, a.Currency, &r)
 			later := r.Kind == RowIntra || r.Kind == RowCommit && r.Epoch >= number
 			used = used || !later
-			if posted, _ := a.side(e.debit); later {
+			if posted, _ := a.Side(e.debit); later {
 				enough, more := false, false
 				*posted, enough = posted.Sub(e.amount)
 				if a.DebitsPosted, more = a.DebitsPosted.Sub(e.captured); !enough || !more { // anybody can write a cursor
@@ -391,8 +389,7 @@ func (s *State) sideHere(r *Row, debit bool) bool {
 		a = r.Record.Credit()
 	}
 	if !a.OfBank() {
-		_, here := s.accounts.find(a, 0)
-		return here
+		return s.accounts.Find(a, 0) != accounts.NoSlot
 	}
 	op, part := s.operationOf(r)
 	route, _ := s.Route(op)
@@ -413,7 +410,7 @@ func (s *State) Totals() []Total {
 // sums adds up all accounts as they are.
 func (s *State) sums() totals {
 	t := totals{}
-	for _, a := range s.accounts.all {
+	for _, a := range s.accounts.All {
 		sums := &t.of(a.Currency)[class(a.Bank)]
 		sums.in.add(a.CreditsPosted)
 		sums.out.add(a.DebitsPosted)
@@ -441,22 +438,22 @@ func (a *audit) appendTo(b []byte) []byte {
 }
 
 // decodeAudit reads the audit's part.
-func (s *State) decodeAudit(r *reader) {
+func (s *State) decodeAudit(r *codec.Reader) {
 	a := &s.audit
-	a.allocated = r.u32()
-	n := r.count(cutSize)
+	a.allocated = r.Uint32()
+	n := r.Count(cutSize)
 	if n > keptCuts || n > 0 && s.genesis == nil || a.allocated != 0 && !s.allocates() {
-		r.fail("invalid audit state")
+		r.Invalid("invalid audit state")
 		return
 	}
 	var last Cut
 	for i := range n {
-		c := Cut{Number: r.u32(), Stage: Stage(r.u8()), Index: r.u64(), Term: r.u64(), Item: r.u32(), Rows: r.u64()}
+		c := Cut{Number: r.Uint32(), Stage: Stage(r.Byte()), Index: r.Uint64(), Term: r.Uint64(), Item: r.Uint32(), Rows: r.Uint64()}
 		inOrder := c.Number > last.Number && c.Rows >= last.Rows && c.Rows > 0 && c.Term >= last.Term && c.Term <= s.term &&
 			(c.Index > last.Index || c.Index == last.Index && c.Item > last.Item) && c.Index <= s.index
 		known := c.Stage == StageReleased || c.Stage == StageVoid || c.Stage == StageWithholding && i == n-1
 		if !inOrder || !known {
-			r.fail("audits are out of order")
+			r.Invalid("audits are out of order")
 			return
 		}
 		a.cuts, a.epoch, last = append(a.cuts, c), c.Number, c

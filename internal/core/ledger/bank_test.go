@@ -2,6 +2,7 @@ package ledger
 
 import (
 	"bytes"
+	"encoding/binary"
 	"fmt"
 	"math/big"
 	"slices"
@@ -263,8 +264,8 @@ func (b *bank) check() {
 	parts := map[TransferID]*big.Int{}
 	for id := shard.ID(1); id <= 3; id++ {
 		s := b.shards[id].State
-		for i, a := range s.accounts.all {
-			key := numberKey(s.accounts.id(i), a.Currency)
+		for i, a := range s.accounts.All {
+			key := numberKey(s.accounts.Number(i), a.Currency)
 			if parts[key] == nil {
 				parts[key] = new(big.Int)
 			}
@@ -273,21 +274,21 @@ func (b *bank) check() {
 				zero[a.Currency] = new(big.Int)
 			}
 			zero[a.Currency].Add(zero[a.Currency], a.Balance())
-			if held := b.held(s.accounts.id(i)); held.Cmp(a.Held.Big()) != 0 || a.DebitsPending != (Amount{}) || a.CreditsPending != (Amount{}) {
-				b.t.Fatalf("account %d holds %s, want %s: %+v", s.accounts.id(i), a.Held, held, a.Account)
+			if held := b.held(s.accounts.Number(i)); held.Cmp(a.Held.Big()) != 0 || a.DebitsPending != (Amount{}) || a.CreditsPending != (Amount{}) {
+				b.t.Fatalf("account %d holds %s, want %s: %+v", s.accounts.Number(i), a.Held, held, a.Account)
 			}
 			var from *Cursor
 			for more := true; more; more = from != nil {
-				lines, next, err := s.Statement(s.accounts.id(i), a.Currency, from, 3)
+				lines, next, err := s.Statement(s.accounts.Number(i), a.Currency, from, 3)
 				if err != nil {
-					b.t.Fatalf("statement of %d: %v", s.accounts.id(i), err)
+					b.t.Fatalf("statement of %d: %v", s.accounts.Number(i), err)
 				}
 				if from == nil && len(lines) > 0 && !a.Bank { // its settings may have changed since its newest line
-					now, _ := s.SettingsBefore(s.accounts.id(i), s.RowCount())
-					lines[0].After.Use(now.Settings)
+					now, _ := s.SettingsBefore(s.accounts.Number(i), s.RowCount())
+					now.ApplyTo(&lines[0].After)
 				}
 				if from == nil && len(lines) > 0 && lines[0].After != a.Account {
-					b.t.Fatalf("account %d is %+v, its newest line says %+v", s.accounts.id(i), a.Account, lines[0].After)
+					b.t.Fatalf("account %d is %+v, its newest line says %+v", s.accounts.Number(i), a.Account, lines[0].After)
 				}
 				from = next
 			}
@@ -300,9 +301,9 @@ func (b *bank) check() {
 		if len(s.holds.due) != s.holds.byID.used {
 			b.t.Fatalf("%s: of %d holds %d end", id, s.holds.byID.used, len(s.holds.due))
 		}
-		for i, a := range s.accounts.all { // anybody can write a cursor: it may be wrong, but must not break anything
+		for i, a := range s.accounts.All { // anybody can write a cursor: it may be wrong, but must not break anything
 			row := 1 + (b.last*31+uint64(i))%s.RowCount()
-			c := Cursor{Account: s.accounts.id(i), Currency: a.Currency, Row: row, Sums: Sums{Held: Units(1000), DebitsPosted: Units(1000), CreditsPosted: Units(1000)}}
+			c := Cursor{Account: s.accounts.Number(i), Currency: a.Currency, Row: row, Sums: Sums{Held: Units(1000), DebitsPosted: Units(1000), CreditsPosted: Units(1000)}}
 			lines, _, _ := s.Statement(c.Account, c.Currency, &c, 3)
 			for _, l := range lines {
 				s.TextOf(&l.Row)
@@ -454,5 +455,7 @@ func numberKey(a shard.Account, c shard.Currency) TransferID {
 	if !a.OfBank() {
 		c = 0
 	}
-	return ourKey(a, c)
+	key := testID(uint64(a))
+	binary.BigEndian.PutUint32(key[:], uint32(c))
+	return key
 }

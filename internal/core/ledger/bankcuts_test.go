@@ -64,8 +64,8 @@ func (b *bank) swap() {
 		if !bytes.Equal(everything(back), everything(m.State)) || back.Hash() != m.State.Hash() {
 			b.t.Fatalf("%s comes back from a checkpoint as another state", id)
 		}
-		for a := range m.accounts.count {
-			was, is := m.prepared.ids(m.accounts.slot(a).prepared), back.prepared.ids(back.accounts.slot(a).prepared)
+		for a := range m.accounts.Len() {
+			was, is := m.prepared.ids(m.accounts.At(a).Prepared), back.prepared.ids(back.accounts.At(a).Prepared)
 			if !slices.Equal(was, is) {
 				b.t.Fatalf("on the account at place %d %v were prepared, and are %v", a, was, is)
 			}

@@ -9,19 +9,19 @@ import (
 // TestRefusedPaymentLeavesNoAccount: whoever may pay could else make an account of the bank for every currency that he thinks of.
 func TestRefusedPaymentLeavesNoAccount(t *testing.T) {
 	m := open(1, 20)
-	before := m.accounts.count
+	before := m.accounts.Len()
 	xyz, _ := shard.ParseCurrency("XYZ")
 	pay := func(id uint64, from shard.Account, c shard.Currency) Result {
 		return m.do(Command{Kind: CmdTransfer, Records: []Record{edit(testRecord(id, from, shard.Fees, 1), func(t *Transfer) { t.Currency = c })}})
 	}
-	if r := pay(1, 1, xyz); r.Reason != ReasonBadCurrency || r.State != Aborted || m.accounts.count != before {
-		t.Errorf("in a currency that the payer has not: %+v, %d accounts more", r, m.accounts.count-before)
+	if r := pay(1, 1, xyz); r.Reason != ReasonBadCurrency || r.State != Aborted || m.accounts.Len() != before {
+		t.Errorf("in a currency that the payer has not: %+v, %d accounts more", r, m.accounts.Len()-before)
 	}
 	if r := pay(2, 1, 0xff000001); r.Reason != ReasonBadCurrency || r.Code != ResultNoEffect {
 		t.Errorf("in what is no currency: %+v", r)
 	}
-	if r := pay(3, shard.World, xyz); r.State != Committed || m.accounts.count != before+2 {
-		t.Errorf("from @world: %+v, %d accounts more", r, m.accounts.count-before)
+	if r := pay(3, shard.World, xyz); r.State != Committed || m.accounts.Len() != before+2 {
+		t.Errorf("from @world: %+v, %d accounts more", r, m.accounts.Len()-before)
 	}
 }
 

@@ -5,6 +5,8 @@ import (
 	"encoding/binary"
 	"hash"
 	"hash/crc32"
+
+	"raftbank/internal/support/codec"
 )
 
 // HashPoint is what replicas compare: equal index means equal state hash and equal chain.
@@ -90,20 +92,20 @@ func (c *chain) appendTo(b []byte) []byte {
 }
 
 // decode reads what appendTo wrote, of a state that has applied up to an index.
-func (c *chain) decode(r *reader, applied uint64) {
-	c.crc = r.u32()
-	copy(c.sum[:], r.take(32))
-	n := r.count(pointSize)
+func (c *chain) decode(r *codec.Reader, applied uint64) {
+	c.crc = r.Uint32()
+	r.Fill(c.sum[:])
+	n := r.Count(pointSize)
 	if n > keptPoints {
-		r.fail("too many hash points")
+		r.Invalid("too many hash points")
 		return
 	}
 	last := uint64(0)
 	for range n {
-		p := HashPoint{Index: r.u64(), State: r.u64()}
-		copy(p.Chain[:], r.take(32))
+		p := HashPoint{Index: r.Uint64(), State: r.Uint64()}
+		r.Fill(p.Chain[:])
 		if p.Index <= last || p.Index > applied || p.Index%pointEvery != 0 {
-			r.fail("hash points are out of order")
+			r.Invalid("hash points are out of order")
 			return
 		}
 		last = p.Index

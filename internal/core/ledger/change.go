@@ -4,6 +4,8 @@ import (
 	"encoding/binary"
 	"slices"
 	"strings"
+
+	"raftbank/internal/support/codec"
 )
 
 // Change is what one shard is told to do that moves no money. Everybody else carries it as bytes. It may come twice: the second time
@@ -44,25 +46,26 @@ func (c Change) Kind() ChangeKind {
 func (c Change) Known() bool { return c.Kind() >= ChangeRevoke && c.Kind() <= ChangeAddDecimals }
 
 func (s *State) applyChange(c Change) Result {
-	r := reader{b: c, off: 1}
+	r := codec.NewReader(c)
+	r.Byte() // the kind
 	if s.genesis == nil {
 		return Result{Code: ResultNoEffect}
 	}
 	switch c.Kind() {
 	case ChangeRevoke:
-		return s.revoke(&r)
+		return s.revoke(r)
 	case ChangeOpen:
-		return s.openAccount(&r)
+		return s.openAccount(r)
 	case ChangeSet:
-		return s.setAccount(&r)
+		return s.setAccount(r)
 	case ChangeLevel:
-		return s.raiseLevel(&r)
+		return s.raiseLevel(r)
 	case ChangeBackup:
-		return s.noteBackup(&r)
+		return s.noteBackup(r)
 	case ChangeErase:
-		return s.erase(&r)
+		return s.erase(r)
 	case ChangeConfirmDecimals, ChangeAddDecimals:
-		return s.recordDecimals(&r, c.Kind() == ChangeConfirmDecimals)
+		return s.recordDecimals(r, c.Kind() == ChangeConfirmDecimals)
 	case ChangeRefuse:
 		return s.refuseID(c)
 	}
@@ -90,10 +93,10 @@ func (v Revocation) Change() Change {
 func compareRevocations(a, b Revocation) int { return strings.Compare(a.Token, b.Token) }
 
 // revoke notes a revocation. Over the bound, those of tokens that have ended make room.
-func (s *State) revoke(r *reader) Result {
-	v := Revocation{Until: int64(r.u64())}
-	v.Token = string(r.rest())
-	if r.err != nil || v.Token == "" || len(v.Token) > maxTokenID {
+func (s *State) revoke(r *codec.Reader) Result {
+	v := Revocation{Until: int64(r.Uint64())}
+	v.Token = string(r.Rest())
+	if r.Err() != nil || v.Token == "" || len(v.Token) > maxTokenID {
 		return Result{Code: ResultNoEffect, Reason: ReasonBadID}
 	}
 	at, known := slices.BinarySearchFunc(s.revoked, v, compareRevocations)
@@ -123,12 +126,12 @@ func (s *State) appendRevoked(b []byte) []byte {
 	return b
 }
 
-func (s *State) decodeRevoked(r *reader) {
-	for range r.count(8 + 1) {
-		v := Revocation{Until: int64(r.u64())}
-		v.Token = string(r.bytes(int(r.u8())))
+func (s *State) decodeRevoked(r *codec.Reader) {
+	for range r.Count(8 + 1) {
+		v := Revocation{Until: int64(r.Uint64())}
+		v.Token = string(r.Bytes(uint64(r.Byte())))
 		if n := len(s.revoked); n >= MaxRevoked || v.Token == "" || n > 0 && compareRevocations(s.revoked[n-1], v) >= 0 {
-			r.fail("invalid list of revoked tokens")
+			r.Invalid("invalid list of revoked tokens")
 			return
 		}
 		s.revoked = append(s.revoked, v)

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"raftbank/internal/core/shard"
+	"raftbank/internal/support/codec"
 )
 
 // The ledger counts in minor units and never uses decimal places. It keeps them so that all clients
@@ -51,10 +52,10 @@ func appendDecimals(b []byte, d shard.Decimals) []byte {
 	return append(binary.LittleEndian.AppendUint32(b, uint32(d.Currency)), d.Digits)
 }
 
-func (r *reader) decimals() shard.Decimals {
-	d := shard.Decimals{Currency: shard.Currency(r.u32()), Digits: r.u8()}
+func readDecimals(r *codec.Reader) shard.Decimals {
+	d := shard.Decimals{Currency: shard.Currency(r.Uint32()), Digits: r.Byte()}
 	if !d.Currency.Valid() || d.Digits > shard.MaxDigits {
-		r.fail("invalid decimal places")
+		r.Invalid("invalid decimal places")
 	}
 	return d
 }
@@ -63,16 +64,16 @@ func byCurrency(a, b shard.Decimals) int { return cmp.Compare(a.Currency, b.Curr
 
 // recordDecimals adds all entries of a change to the table, or none. The result is ResultConflict
 // if a currency is already recorded with other digits.
-func (s *State) recordDecimals(r *reader, confirm bool) Result {
+func (s *State) recordDecimals(r *codec.Reader, confirm bool) Result {
 	if s.marks.Level < LevelFacts || !confirm && !s.decimals.confirmed {
 		return Result{Code: ResultNoEffect, Reason: ReasonSettings}
 	}
 	entries := slices.Clone(s.decimals.entries)
-	for r.off < len(r.b) {
-		d := r.decimals()
+	for r.Len() > 0 {
+		d := readDecimals(r)
 		at, known := slices.BinarySearchFunc(entries, d, byCurrency)
 		switch {
-		case r.err != nil:
+		case r.Err() != nil:
 			return Result{Code: ResultNoEffect, Reason: ReasonBadCurrency}
 		case known && entries[at] != d:
 			return Result{Code: ResultConflict, Reason: ReasonSettings}
@@ -106,12 +107,12 @@ func (t decimalsTable) appendTo(b []byte) []byte {
 	return b
 }
 
-func (t *decimalsTable) decode(r *reader) {
-	t.confirmed = r.flag()
-	for n := range r.count(decimalsSize) {
-		d := r.decimals()
+func (t *decimalsTable) decode(r *codec.Reader) {
+	t.confirmed = r.Bool()
+	for n := range r.Count(decimalsSize) {
+		d := readDecimals(r)
 		if !t.confirmed || n == MaxCurrencies || n > 0 && byCurrency(t.entries[n-1], d) >= 0 {
-			r.fail("invalid table of decimal places")
+			r.Invalid("invalid table of decimal places")
 			return
 		}
 		t.entries = append(t.entries, d)

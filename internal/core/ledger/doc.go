@@ -1,32 +1,39 @@
-// Package ledger is the replicated state machine of one shard: accounts, reservations, operations
-// and the outcome of every id it ever saw.
+// Package ledger is the replicated state machine of one shard: it decides operations and remembers
+// the outcome of every id.
 //
 // It is deterministic: the same entries in the same order give byte-identical state. It reads no
-// clock, no randomness, no map in range order, and starts no goroutine. Apply never panics on
+// clock, no randomness and no map in range order, and it starts no goroutine. Apply never panics on
 // input that a client can cause: a refusal is a Result, replicated like a success.
 //
 // The transition table of the commit protocol (docs/PROTOCOL.md) is evaluated here, at apply.
 // Certificates are not: a leader verifies them before it proposes, so that replicas do not depend
-// on key files.
+// on key files. Package accounts, below this one, stores, hashes and saves the accounts.
 //
-// Audits cut the log by numbered barriers (audit.go): what a cut contains is worked out from the history
-// when somebody asks.
+// # The path of an operation
 //
-// Read first: State.Apply, then submit in operation.go.
+// An operation is one or more records, each of which debits one account and credits another.
+// State.Apply passes it to submit (decide.go), which calls, in this order:
+//
+//  1. Check (record.go): is it well-formed?
+//  2. Route (route.go): which shards take part, and where does each side happen?
+//  3. postings (effect.go): what is its net effect on each account of this shard?
+//  4. decide (decide.go): does a rule refuse it? This function lists every refusal in order.
+//  5. refuse, post or prepare (post.go): change the accounts and write the rows (rows.go).
+//
+// A prepared operation later gets its outcome in finish.go. Audits cut the log by numbered barriers,
+// and compute what a cut contains from the history (audit.go).
 //
 // # Adding a kind of record
 //
-// An operation is one or more records. Each debits one account and credits another with the same amount (Record). What it does to an account is
-// worked out from all its records as one net amount (effect), and everything else rests on that: votes, finishes, refusals, strong reads and
-// statements. The example is the transfer, in transfer.go.
-//
-//  1. A file of its own holds the kind's rules: what is wrong with a record whatever the accounts hold, and what it adds to an account's effect.
-//     A rule that rests on state stands in short or refuses, in operation.go. Want of money waits, by itself, for what is prepared.
-//  2. record.go numbers the kind and names its functions in the table kinds. Numbers are never used again. Bytes 48 to 55 are the kind's.
-//  3. What clients send of it: client/holds.go is the example. HTTP and the command line call the client.
-//
-// The kind's rule is written down once more in lab/sim/refbank.go, and clerks.go there draws it.
-//
-// A replica stops at a kind that it does not know. A new kind therefore names a format level in the
-// table kinds, and leaders keep it out of the log until their shard has reached that level.
+//  1. Give the kind a number and a row in the table kinds (record.go), with a function that checks
+//     what needs no state. Numbers are never reused. Bytes 48 to 55 of the record belong to the kind.
+//  2. Name a format level in that row. A replica stops at a kind that it does not know, so leaders
+//     keep the kind out of the log until their shard has reached that level.
+//  3. Add a case to effect.add that says what the record does to its accounts. Routing, votes,
+//     commits, strong reads and statements follow from that.
+//  4. Add the rules that depend on state to decide. A refusal for lack of funds is deferred
+//     automatically while operations are prepared on the account.
+//  5. Build the records in package client. HTTP and the command line call the client.
+//  6. State the rule again in the simulator's reference model (lab/sim/refbank.go), and generate
+//     the kind in lab/sim/clerks.go.
 package ledger

@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"raftbank/internal/core/shard"
+	"raftbank/internal/support/codec"
 	"raftbank/internal/support/invariant"
 )
 
@@ -202,17 +203,17 @@ func DecodeEntry(b []byte) (*Entry, error) {
 // then the entry is of no use.
 func (e *Entry) Decode(b []byte) error {
 	e.reset()
-	r := reader{b: b}
-	if v := r.u8(); r.err == nil && v != entryVersion {
+	r := codec.NewReader(b)
+	if v := r.Byte(); r.Err() == nil && v != entryVersion {
 		return FormatError{What: "log entry", Version: uint32(v), Oldest: entryVersion, Newest: entryVersion, migratable: v == entryVersion01}
 	}
-	e.Proposer, e.Seq, e.TimeNs = r.u64(), r.u64(), int64(r.u64())
-	n := r.count(commandHeaderSize)
+	e.Proposer, e.Seq, e.TimeNs = r.Uint64(), r.Uint64(), int64(r.Uint64())
+	n := r.Count(commandHeaderSize)
 	e.Commands = slices.Grow(e.Commands, n)[:n]
 	for i := range e.Commands {
-		e.Commands[i].decode(&r, &e.memory)
+		e.Commands[i].decode(r, &e.memory)
 	}
-	err := r.end()
+	err := r.End()
 	if err == nil || errors.Is(err, ErrFormat) {
 		return err
 	}
@@ -264,147 +265,147 @@ func room[T any](piece *[]T, n int) []T {
 }
 
 // decode reads a command. Its items lie in m.
-func (c *Command) decode(r *reader, m *memory) {
-	*c = Command{Kind: CommandKind(r.u8()), Settled: shard.Account(r.u64())}
+func (c *Command) decode(r *codec.Reader, m *memory) {
+	*c = Command{Kind: CommandKind(r.Byte()), Settled: shard.Account(r.Uint64())}
 	switch c.Kind {
 	case CmdGenesis:
-		if r.count(genesisSize) != 1 {
-			r.fail("a genesis command must have exactly one item")
+		if r.Count(genesisSize) != 1 {
+			r.Invalid("a genesis command must have exactly one item")
 			return
 		}
 		c.Genesis = decodeGenesis(r)
 	case CmdTransfer:
-		c.Records = room(&m.records, r.count(RecordSize))
+		c.Records = room(&m.records, r.Count(RecordSize))
 		for i := range c.Records {
-			r.record(&c.Records[i])
+			readRecord(r, &c.Records[i])
 		}
 	case CmdPrepare:
-		c.Records = room(&m.records, r.count(RecordSize))
+		c.Records = room(&m.records, r.Count(RecordSize))
 		for i := range c.Records {
-			r.record(&c.Records[i])
+			readRecord(r, &c.Records[i])
 		}
-		c.Digests = room(&m.digests, r.count(digestSize))
+		c.Digests = room(&m.digests, r.Count(digestSize))
 		for i := range c.Digests {
-			copy(c.Digests[i][:], r.take(digestSize))
+			r.Fill(c.Digests[i][:])
 		}
 		if len(c.Digests) != Operations(c.Records) {
-			r.fail("a PREPARE must have one digest for each operation")
+			r.Invalid("a PREPARE must have one digest for each operation")
 		}
 	case CmdFinish:
-		c.Finishes = room(&m.finishes, r.count(finishSize))
+		c.Finishes = room(&m.finishes, r.Count(finishSize))
 		for i := range c.Finishes {
 			c.Finishes[i].decode(r, m)
 		}
 	case CmdFinishVotes:
-		c.Votes = room(&m.votes, r.count(finishVotesSize))
+		c.Votes = room(&m.votes, r.Count(finishVotesSize))
 		for i := range c.Votes {
 			c.Votes[i].decode(r, m)
 		}
 	case CmdPoison:
-		c.Poisons = room(&m.poisons, r.count(poisonSize))
+		c.Poisons = room(&m.poisons, r.Count(poisonSize))
 		for i := range c.Poisons {
 			p := &c.Poisons[i]
-			copy(p.ID[:], r.take(16))
-			copy(p.Digest[:], r.take(digestSize))
-			p.Reason = Reason(r.u8())
+			r.Fill(p.ID[:])
+			r.Fill(p.Digest[:])
+			p.Reason = Reason(r.Byte())
 		}
 	case CmdCancel:
-		c.Cancels = room(&m.cancels, r.count(cancelSize))
+		c.Cancels = room(&m.cancels, r.Count(cancelSize))
 		for i := range c.Cancels {
-			copy(c.Cancels[i][:], r.take(16))
+			r.Fill(c.Cancels[i][:])
 		}
 	case CmdBarrier, CmdVoid, CmdRelease, CmdAllocate:
-		c.Numbers = room(&m.numbers, r.count(numberSize))
+		c.Numbers = room(&m.numbers, r.Count(numberSize))
 		for i := range c.Numbers {
-			c.Numbers[i] = r.u32()
+			c.Numbers[i] = r.Uint32()
 			if c.Kind == CmdAllocate && c.Numbers[i] != 0 {
-				r.fail("an allocate command must not contain a number")
+				r.Invalid("an allocate command must not contain a number")
 			}
 		}
 	case CmdGreet:
-		for range r.count(greetingSize) {
-			c.Greetings = append(c.Greetings, Greeting{Shard: shard.ID(r.u32()), Term: r.u64()})
+		for range r.Count(greetingSize) {
+			c.Greetings = append(c.Greetings, Greeting{Shard: shard.ID(r.Uint32()), Term: r.Uint64()})
 		}
 	case CmdChange:
-		for range r.count(changeSize) {
-			change := Change(slices.Clone(r.bytes(int(r.u32()))))
+		for range r.Count(changeSize) {
+			change := Change(slices.Clone(r.Bytes(uint64(r.Uint32()))))
 			if err := change.Check(); err != nil {
-				r.failWith(err)
+				r.Fail(err)
 			}
 			c.Changes = append(c.Changes, change)
 		}
 	case 0:
-		r.fail("command has no kind")
+		r.Invalid("command has no kind")
 	default:
-		r.failWith(unknownKind("command kind", uint8(c.Kind)))
+		r.Fail(unknownKind("command kind", uint8(c.Kind)))
 	}
 }
 
-func (f *Finish) decode(r *reader, m *memory) {
-	copy(f.ID[:], r.take(16))
-	copy(f.Digest[:], r.take(digestSize))
-	f.Commit = r.flag()
-	f.Reason = Reason(r.u8())
+func (f *Finish) decode(r *codec.Reader, m *memory) {
+	r.Fill(f.ID[:])
+	r.Fill(f.Digest[:])
+	f.Commit = r.Bool()
+	f.Reason = Reason(r.Byte())
 	f.Facts = decodeFacts(r, m)
 }
 
-func (f *FinishVotes) decode(r *reader, m *memory) {
-	f.First, f.Count = r.u64(), r.u32()
+func (f *FinishVotes) decode(r *codec.Reader, m *memory) {
+	f.First, f.Count = r.Uint64(), r.Uint32()
 	if f.Count == 0 || f.Count > MaxVotes {
-		r.fail("a finish command has an invalid number of votes")
+		r.Invalid("a finish command has an invalid number of votes")
 	}
 	f.Facts = decodeFacts(r, m)
 }
 
-func (r *reader) record(to *Record) {
-	if copy(to[:], r.take(RecordSize)); !to.Known() {
-		r.failWith(unknownKind("record kind", uint8(to.kind())))
+func readRecord(r *codec.Reader, to *Record) {
+	if r.Fill(to[:]); !to.Known() {
+		r.Fail(unknownKind("record kind", uint8(to.kind())))
 	}
 }
 
-func decodeFacts(r *reader, m *memory) []ShardFact {
-	n := int(r.u16())
-	if !r.has(n, factSize) {
+func decodeFacts(r *codec.Reader, m *memory) []ShardFact {
+	n := int(r.Uint16())
+	if !r.Has(n, factSize) {
 		return nil
 	}
 	facts := room(&m.facts, n)
 	for i := range facts {
-		facts[i] = ShardFact{Shard: shard.ID(r.u32()), Fact: Fact(r.u8()), Epoch: r.u32(), Signed: r.u64(), Entry: r.entryID()}
+		facts[i] = ShardFact{Shard: shard.ID(r.Uint32()), Fact: Fact(r.Byte()), Epoch: r.Uint32(), Signed: r.Uint64(), Entry: readEntryID(r)}
 	}
 	return facts
 }
 
-func decodeGenesis(r *reader) *Genesis {
+func decodeGenesis(r *codec.Reader) *Genesis {
 	g := &Genesis{}
-	copy(g.Bank[:], r.take(16))
-	g.Shard = shard.ID(r.u32())
-	g.OpeningBalance = r.u64()
-	g.Currency, g.BankAccounts = shard.Currency(r.u32()), int(r.u32())
-	epoch, nParts, nMembers := r.u32(), int(r.u32()), int(r.u32())
-	if !r.has(nParts, partSize) {
+	r.Fill(g.Bank[:])
+	g.Shard = shard.ID(r.Uint32())
+	g.OpeningBalance = r.Uint64()
+	g.Currency, g.BankAccounts = shard.Currency(r.Uint32()), int(r.Uint32())
+	epoch, nParts, nMembers := r.Uint32(), int(r.Uint32()), int(r.Uint32())
+	if !r.Has(nParts, partSize) {
 		return g
 	}
 	parts := make([]shard.Assignment, nParts)
 	for i := range parts {
-		parts[i].Shard = shard.ID(r.u32())
-		parts[i].Range = shard.Range{First: shard.Account(r.u64()), Last: shard.Account(r.u64())}
+		parts[i].Shard = shard.ID(r.Uint32())
+		parts[i].Range = shard.Range{First: shard.Account(r.Uint64()), Last: shard.Account(r.Uint64())}
 		if i > 0 && parts[i].Range.First <= parts[i-1].Range.First {
-			r.fail("map is not in account order")
+			r.Invalid("map is not in account order")
 			return g
 		}
 	}
 	m, err := shard.NewMap(epoch, parts)
 	if err != nil {
-		r.fail(err.Error())
+		r.Invalid("%v", err)
 		return g
 	}
 	g.Map = m
-	if !r.has(nMembers, memberSize) || nMembers == 0 {
+	if !r.Has(nMembers, memberSize) || nMembers == 0 {
 		return g
 	}
 	g.Members = make([]uint64, nMembers)
 	for i := range g.Members {
-		g.Members[i] = r.u64()
+		g.Members[i] = r.Uint64()
 	}
 	return g
 }

@@ -1,12 +1,14 @@
 package ledger
 
+import "raftbank/internal/support/codec"
+
 // EraseText returns the change that blanks what an operation has as text, for good. Its money and its id stay. Each shard that takes part has the text.
 func EraseText(id TransferID) Change { return append([]byte{byte(ChangeErase)}, id[:]...) }
 
 // erase blanks the text of an operation. A row says so: whoever takes over rows that are older blanks it too.
-func (s *State) erase(r *reader) Result {
+func (s *State) erase(r *codec.Reader) Result {
 	var id TransferID
-	if copy(id[:], r.bytes(len(id))); r.end() != nil {
+	if r.Fill(id[:]); r.End() != nil {
 		return Result{Code: ResultNoEffect, Reason: ReasonBadID}
 	}
 	known, ok := s.known(id)
@@ -28,8 +30,7 @@ func (s *State) erase(r *reader) Result {
 
 // eraseText writes the row of an erasure. The rest happens at the end of the entry, for all of them together.
 func (s *State) eraseText(r Record) {
-	s.row = Row{Kind: RowErase, State: Committed, Epoch: s.audit.epoch}
-	s.record(Operation{r}, false)
+	s.write(s.newRow(RowErase, Committed, s.audit.epoch), Operation{r}, nil)
 	s.erased = append(s.erased, erasedBy(&r)...)
 }
 

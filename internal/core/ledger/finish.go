@@ -87,11 +87,7 @@ func (s *State) Finished() (done, insufficient []TransferID) { return s.finished
 // last is what f decided for another transfer, if it did, and becomes what it decides for this one.
 func (s *State) finishVote(at ref, vote int, f *Finish, last *decision) Result {
 	n := &s.prepared.nodes[at]
-	s.single[0] = n.record
-	op := Operation(s.single[:])
-	if n.record.Linked() {
-		op = s.preparedParts(n)
-	}
+	op := s.preparedParts(n)
 	route, unroutable := s.Route(op)
 	invariant.Check(unroutable == ReasonNone, "the participants of a prepared transfer are known")
 	if !last.holdsFor(&route, n.epoch) {
@@ -112,48 +108,26 @@ func (s *State) finishVote(at ref, vote int, f *Finish, last *decision) Result {
 		invariant.Sometimes("ledger: a FINISH advanced the audit epoch")
 		s.advance(epoch, StageVoid)
 	}
-	if f.Commit {
-		s.conclude(at, vote, op, Committed, ReasonNone, epoch)
-	} else {
-		s.conclude(at, vote, op, Aborted, f.Reason, epoch)
+	v := preparedOp{at: at, vote: vote, op: op, postings: s.preparedPostings(n, op, &route)}
+	if !f.Commit {
+		return s.conclude(&v, Aborted, f.Reason, epoch)
 	}
-	return s.outcome(&s.row)
+	result := s.conclude(&v, Committed, ReasonNone, epoch)
+	s.endIfEmptied(v.postings)
+	return result
 }
 
 // preparedParts returns the parts of a prepared operation, without its text. They are valid until
-// the next call.
+// the next call, which also invalidates a row from newRow or known.
 func (s *State) preparedParts(n *node) Operation {
-	op := append(s.prepared.parts[:0], n.record)
-	r := &s.prepared.row
-	for p := n.position + 1; p < s.history.Len(); p++ {
+	op, r := append(s.scratch.parts[:0], n.record), &s.scratch.row
+	for p := n.position + 1; op[len(op)-1].Linked() && p < s.history.Len(); p++ {
 		if s.history.Read(p, r); !r.Later || r.Record.kind() == KindText {
 			break
 		}
 		op = append(op, r.Record)
 	}
 	return op
-}
-
-// conclude takes a transfer out of P, and writes the row that says how it ended. vote is as in preparedSet.remove.
-func (s *State) conclude(at ref, vote int, op Operation, state TransferState, reason Reason, epoch uint32) {
-	n := &s.prepared.nodes[at]
-	s.row = Row{Kind: RowAbort, State: state, Reason: reason, Epoch: epoch, Digest: n.digest, Prev: n.position + 1}
-	if n.record.Linked() {
-		s.row.Digest = Digest{}
-	}
-	if state == Committed {
-		s.row.Kind = RowCommit
-	}
-	s.finished = append(s.finished, n.record.ID())
-	if n.plain {
-		s.plan.effects = append(s.plan.effects[:0], effect{slot: int(n.slot)})
-		s.plan.first[0] = [2]int8{}
-		s.plan.first[0][n.side] = 1
-	} else {
-		s.locate(op)
-	}
-	s.leave(at, vote, state == Committed)
-	s.record(op.Parts(), true)
 }
 
 // decides reports whether the facts suffice for what f wants, and the commit epoch: the highest
@@ -214,13 +188,15 @@ func (s *State) applyCancel(id TransferID, reason Reason) Result {
 	if row, ok := s.known(id); ok {
 		return s.answerRow(row, true)
 	}
-	s.row = Row{Kind: RowTombstone, State: Aborted, Reason: reason, Epoch: s.audit.epoch, Wildcard: true}
-	s.record(Operation{Transfer{ID: id}.Record()}, false)
-	return s.outcome(&s.row)
+	row := s.newRow(RowTombstone, Aborted, s.audit.epoch)
+	row.Reason, row.Wildcard = reason, true
+	s.write(row, Operation{Transfer{ID: id}.Record()}, nil)
+	return row.result()
 }
 
 func (s *State) tombstone(id TransferID, digest Digest, reason Reason) Result {
-	s.row = Row{Kind: RowTombstone, State: Aborted, Reason: reason, Epoch: s.audit.epoch, Digest: digest}
-	s.record(Operation{Transfer{ID: id}.Record()}, false)
-	return s.outcome(&s.row)
+	row := s.newRow(RowTombstone, Aborted, s.audit.epoch)
+	row.Reason, row.Digest = reason, digest
+	s.write(row, Operation{Transfer{ID: id}.Record()}, nil)
+	return row.result()
 }

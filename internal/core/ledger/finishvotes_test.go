@@ -5,6 +5,7 @@ import (
 	"slices"
 	"testing"
 
+	"raftbank/internal/core/accounts"
 	"raftbank/internal/core/shard"
 )
 
@@ -90,15 +91,15 @@ func TestFinishVotesIsManyFinishes(t *testing.T) {
 func TestVotesInOrder(t *testing.T) {
 	rng := rand.New(rand.NewPCG(5, 5))
 	p := newPreparedSet()
-	x := newAccounts()
-	x.grow(1)
+	var x accounts.Table
+	x.Add(Account{Bank: true}, accounts.Identity{Number: shard.World})
 	in := map[uint64]TransferID{}
 	position := uint64(0)
 	for range 5000 {
 		if len(in) == 0 || rng.IntN(2) == 0 {
 			position += 1 + uint64(rng.IntN(3))
 			id := testID(position)
-			p.add(node{record: Transfer{ID: id}.Record(), position: position}, 0, &x.slot(0).prepared)
+			p.add(node{record: Transfer{ID: id}.Record(), position: position}, 0, &x.At(0).Prepared)
 			in[position] = id
 			if p.left > len(p.votes)/2 {
 				t.Fatalf("%d of %d places are of votes that have left P", p.left, len(p.votes))
@@ -118,8 +119,8 @@ func TestVotesInOrder(t *testing.T) {
 		}
 		listed = append(listed, n.position)
 	}
-	if len(listed) != len(in) || !slices.IsSorted(listed) || len(p.ids(x.slot(0).prepared)) != len(in) {
-		t.Fatalf("%d votes listed, %d of the account, want %d", len(listed), len(p.ids(x.slot(0).prepared)), len(in))
+	if len(listed) != len(in) || !slices.IsSorted(listed) || len(p.ids(x.At(0).Prepared)) != len(in) {
+		t.Fatalf("%d votes listed, %d of the account, want %d", len(listed), len(p.ids(x.At(0).Prepared)), len(in))
 	}
 	for at := range in { // order does not show: each is looked for
 		if i := p.search(at); p.votes[i].position != at || p.votes[i].at == 0 {

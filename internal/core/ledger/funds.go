@@ -15,11 +15,8 @@ type Funds struct {
 func (s *State) FundsFor(op Operation, a shard.Account) Funds {
 	f := Funds{number: a, need: op.net(a)}
 	f.account, _ = s.Account(a)
-	if f.need.captured != (Amount{}) {
-		if at := s.holds.placedBy(f.need.hold - 1); at != 0 {
-			h := s.holds.get(at)
-			f.rest = mustSub(h.Rest, h.Reserved)
-		}
+	if !f.need.captured.IsZero() {
+		f.rest = s.holds.get(s.holds.placedBy(f.need.holdRow)).unreserved()
 	}
 	return f
 }
@@ -27,29 +24,26 @@ func (s *State) FundsFor(op Operation, a shard.Account) Funds {
 // Finish counts in how a prepared operation ended.
 func (f *Funds) Finish(op Operation, end TransferState) {
 	e := op.net(f.number)
-	f.account.finish(e.debit, e.amount, end == Committed)
-	if e.captured != (Amount{}) && end != Committed && e.hold == f.need.hold {
-		f.rest = mustAdd(f.rest, e.captured) // it is free again
+	f.account.Finish(e.debit, e.amount, end == Committed)
+	if e.captured != (Amount{}) && end != Committed && e.holdRow == f.need.holdRow {
+		f.rest = f.rest.MustAdd(e.captured) // it is free again
 	}
 	if e.captured != (Amount{}) && end == Committed {
-		f.account.capture(e.captured)
+		f.account.Capture(e.captured)
 	}
 }
 
 // Short reports whether the operation lacks funds. One that ends a hold lacks none.
 func (f *Funds) Short() bool {
-	need := f.need.held
-	if f.need.debit {
-		need = wideAdd(need, f.need.amount)
-	}
-	return f.need.captured.Cmp(f.rest) > 0 || need.Cmp(f.account.Spendable()) > 0
+	return f.need.captured.Cmp(f.rest) > 0 || f.need.spends().Cmp(f.account.Spendable()) > 0
 }
 
-// Finish takes a prepared operation out of what is pending on an account, and posts it if it was committed.
-func (s *Sums) Finish(a shard.Account, op Operation, end TransferState) {
-	e := op.net(a)
-	s.finish(e.debit, e.amount, end == Committed)
+// FinishOn takes a prepared operation out of the pending sums of a customer's account, and posts it
+// if it was committed.
+func (o Operation) FinishOn(s *Sums, a shard.Account, end TransferState) {
+	e := o.net(a)
+	s.Finish(e.debit, e.amount, end == Committed)
 	if end == Committed {
-		s.capture(e.captured)
+		s.Capture(e.captured)
 	}
 }

@@ -4,6 +4,7 @@ import (
 	"encoding/binary"
 	"testing"
 
+	"raftbank/internal/core/accounts"
 	"raftbank/internal/core/shard"
 )
 
@@ -87,8 +88,8 @@ func (m *machine) cancel(id TransferID) Result {
 // everything is all that a state holds, for comparing.
 func everything(s *State) []byte {
 	b := s.appendHead(nil, s.RowCount())
-	for i := range s.accounts.count {
-		b = s.accounts.appendSlot(b, i, &s.holds)
+	for i := range s.accounts.Len() {
+		b = s.holds.AppendTo(s.accounts.AppendSlot(b, i), i)
 	}
 	for n := range s.prepared.all {
 		b = n.appendTo(b)
@@ -103,17 +104,20 @@ func everything(s *State) []byte {
 // again returns the state that a checkpoint of s gives.
 func again(t failer, s *State) *State {
 	t.Helper()
-	for p := range s.accounts.pages {
-		s.accounts.pages[p] = pageDirty
-	}
+	dirtyPages(s)
 	f := s.Freeze()
 	for !f.Step(100) {
 	}
 	back := restoreFrom(t, s, f.Rows, pagesOfCheckpoints{}.take(f))
-	for p := range back.accounts.pages {
-		back.accounts.pages[p] = pageDirty // nobody keeps the pages
-	}
+	dirtyPages(back) // the pages are not kept
 	return back
+}
+
+// dirtyPages makes the next checkpoint save every page.
+func dirtyPages(s *State) {
+	for slot := 0; slot < s.accounts.Len(); slot += accounts.PageSlots {
+		s.accounts.Edit(slot)
+	}
 }
 
 // wantAccount checks posted balance, spendable and the pending sums.
@@ -129,3 +133,7 @@ func wantAccount(t *testing.T, s *State, a shard.Account, balance int64, spendab
 			acc.DebitsPending, acc.CreditsPending, balance, spendable, out, in)
 	}
 }
+
+// Sizes in bytes of a founding account in a page: its fields, and those with its last row and its
+// number of holds.
+const accountSize, slotSize = 106, 118

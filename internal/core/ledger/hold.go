@@ -3,13 +3,16 @@ package ledger
 import (
 	"container/heap"
 	"encoding/binary"
-	"fmt"
+	"math"
 	"slices"
 
 	"github.com/tidwall/btree"
 
+	"raftbank/internal/core/accounts"
 	"raftbank/internal/core/shard"
+	"raftbank/internal/support/codec"
 	"raftbank/internal/support/invariant"
+	"raftbank/internal/support/mix"
 )
 
 // A hold sets a customer's money aside for somebody else. It is no transfer in P: it may last for months, and nobody asks how it ends.
@@ -64,7 +67,9 @@ type holdTable struct {
 	byRow   holdIndex
 	due     []dueHold // a heap: none ends before the one at (i-1)/2
 	byPayee *btree.BTreeG[payeeHold]
-	emptied holdRef // the hold whose rest the current item has captured
+	// bySlot has the lists of the accounts' slots, in chunks that are allocated on first use.
+	bySlot []*[chunkHolds]holdList
+	warmed uint64 // see warm.go
 }
 
 // dueHold says when a hold ends.
@@ -153,53 +158,66 @@ func (t *holdTable) hashOf(id TransferID) uint32 { return uint32(t.hash.Of(&id))
 
 // hashRow puts the rows of a group side by side, as IDHash does with ids.
 func hashRow(row uint64) uint32 {
-	return uint32(fold(row/idGroup^mixK0, mixK1))&^(idGroup-1) | uint32(row%idGroup)
+	return uint32(mix.Fold(row/idGroup^mix.K0, mix.K1))&^(idGroup-1) | uint32(row%idGroup)
 }
 
-// of returns the hold from which an account's share is captured. It must be there.
-func (t *holdTable) of(e *effect) *hold {
-	if e.at == 0 {
-		e.at = t.placedBy(e.hold - 1)
-	}
-	invariant.Check(e.at != 0, "a hold stays while something is captured from it")
-	return t.get(e.at)
+// capturedBy returns the hold from which an accepted effect captures.
+func (t *holdTable) capturedBy(e *effect) *hold {
+	at := t.placedBy(e.holdRow)
+	invariant.Check(at != 0, "a hold stays while something is captured from it")
+	return t.get(at)
 }
 
-// refuseCapture says why a hold does not give what is to be captured. The account is the caller's to name.
-func (s *State) refuseCapture(e *effect) refusal {
-	e.at = s.holds.placedBy(e.hold - 1)
-	h := s.holds.get(e.at)
-	if e.at == 0 || h.slot != int32(e.slot) {
-		return refusal{reason: ReasonNoHold}
+// of returns the list of an account's holds.
+func (t *holdTable) of(slot int) holdList {
+	if i := slot / chunkHolds; i < len(t.bySlot) && t.bySlot[i] != nil {
+		return t.bySlot[i][slot%chunkHolds]
 	}
-	if s.pastEnd(h.End, s.timeNs) {
-		return refusal{reason: ReasonNoHold}
-	}
-	left := mustSub(h.Rest, h.Reserved)
-	if e.captured.Cmp(left) > 0 {
-		return refusal{reason: ReasonHoldExceeded, available: left}
-	}
-	return refusal{}
+	return holdList{}
 }
 
-// pastEnd reports whether the end of a hold has passed.
-func (s *State) pastEnd(end, timeNs int64) bool { return timeNs/1e9 >= max(end, s.marks.HoldsUntil) }
-
-func (h *hold) reserve(amount Amount) { h.Reserved = mustAdd(h.Reserved, amount) }
-
-func (h *hold) unreserve(amount Amount) { h.Reserved = mustSub(h.Reserved, amount) }
-
-// take takes what a share has captured out of its hold.
-func (t *holdTable) take(e *effect) {
-	h := t.of(e)
-	if h.Rest = mustSub(h.Rest, e.captured); h.Rest.IsZero() {
-		t.emptied = e.at
+// editList returns the list of an account's holds for writing.
+func (t *holdTable) editList(slot int) *holdList {
+	i := slot / chunkHolds
+	for len(t.bySlot) <= i {
+		t.bySlot = append(t.bySlot, nil)
 	}
+	if t.bySlot[i] == nil {
+		t.bySlot[i] = new([chunkHolds]holdList)
+	}
+	return &t.bySlot[i][slot%chunkHolds]
 }
 
-// add adds a hold to the table, and to those of its account.
-func (t *holdTable) add(h *Hold, slot int, own *holdList) {
-	at := t.grow()
+// noExpiry is a time at which no hold has expired.
+const noExpiry = math.MinInt64
+
+// holdClock returns the Unix second with which expiries are compared: a hold has expired if its End
+// is not after it. A restored bank lets no hold expire before Marks.HoldsUntil.
+func (s *State) holdClock(timeNs int64) int64 {
+	if now := timeNs / 1e9; now >= s.marks.HoldsUntil {
+		return now
+	}
+	return noExpiry
+}
+
+// unreserved returns how much of the hold can still be captured.
+func (h *hold) unreserved() Amount { return h.Rest.MustSub(h.Reserved) }
+
+func (h *hold) reserve(amount Amount)   { h.Reserved = h.Reserved.MustAdd(amount) }
+func (h *hold) unreserve(amount Amount) { h.Reserved = h.Reserved.MustSub(amount) }
+func (h *hold) take(amount Amount)      { h.Rest = h.Rest.MustSub(amount) }
+
+// place adds the hold of a record that was written to a row.
+func (t *holdTable) place(r *Record, row uint64, slot int) {
+	t.add(&Hold{
+		ID: r.ID(), Row: row, Payer: r.Debit(), Payee: r.Credit(), Amount: r.amount(), Rest: r.amount(),
+		End: int64(r.data()), Currency: r.currency(),
+	}, slot)
+}
+
+// add adds a hold to the table, and to the list of its account.
+func (t *holdTable) add(h *Hold, slot int) {
+	at, own := t.grow(), t.editList(slot)
 	p := t.get(at)
 	p.Hold, p.slot, p.next, p.due = *h, int32(slot), own.newest, int32(len(t.due))
 	own.newest = at
@@ -257,8 +275,9 @@ func (t *holdTable) warm(chains []holdRef) (loaded uint64) {
 }
 
 // remove ends a hold.
-func (t *holdTable) remove(at holdRef, own *holdList) {
+func (t *holdTable) remove(at holdRef) {
 	h := t.get(at)
+	own := t.editList(int(h.slot))
 	t.byID.remove(t.hashOf(h.ID), at)
 	t.byRow.remove(hashRow(h.Row), at)
 	t.byPayee.Delete(payeeHold{h.Payee, h.Row})
@@ -279,23 +298,13 @@ func (t *holdTable) remove(at holdRef, own *holdList) {
 	own.ended = 0
 }
 
-// placeHold sets aside what the row just written says.
-func (s *State) placeHold(slot int, r *Record) {
-	a := s.accounts.slot(slot)
-	a.Held = mustAdd(a.Held, r.amount())
-	s.holds.add(&Hold{
-		ID: r.ID(), Row: s.row.Position, Payer: r.Debit(), Payee: r.Credit(), Amount: r.amount(), Rest: r.amount(),
-		End: int64(r.data()), Currency: r.currency(),
-	}, slot, &s.accounts.side(slot).holds)
-}
-
 // endHold gives back what is left of a hold. Its id has been in the table until now; from here on the row that says so stands for it.
 // withExpiry selects the form of that row: see endHasExpiry.
 func (s *State) endHold(r *Record, withExpiry bool) Result {
 	at := s.holds.find(r.ID())
 	if at == 0 {
-		if s.readEnd(r.ID()) {
-			return s.answerRow(&s.row, s.row.Record.Debit() == r.Debit())
+		if row, ok := s.readEnd(r.ID()); ok {
+			return s.answerRow(row, row.Record.Debit() == r.Debit())
 		}
 		return Result{Code: ResultNoEffect, Reason: ReasonNoHold}
 	}
@@ -303,36 +312,36 @@ func (s *State) endHold(r *Record, withExpiry bool) Result {
 	switch {
 	case h.Payer != r.Debit():
 		return Result{Code: ResultConflict, State: Aborted, Reason: ReasonIDConflict}
-	case r.kind() == KindExpire && !s.pastEnd(h.End, s.timeNs):
+	case r.kind() == KindExpire && h.End > s.holdClock(s.timeNs):
 		return Result{Code: ResultNoEffect}
 	case !h.Reserved.IsZero():
 		invariant.Sometimes("ledger: the end of a hold waited for a capture")
 		return Result{Code: ResultDefer, Reason: ReasonHoldExceeded, Account: h.Payer}
 	}
 	slot := int(h.slot)
-	s.accounts.touch(slot)
-	a := s.accounts.slot(slot)
+	a := s.accounts.Edit(slot)
 	end := Transfer{ID: h.ID, Debit: h.Payer, Credit: h.Payee, Amount: h.Rest, UserData: h.Row + 1, Currency: h.Currency, Kind: r.kind()}
 	if withExpiry {
 		end.UserData, end.Code = uint64(h.End), endHasExpiry
 	}
-	s.row = Row{Kind: RowHoldEnd, State: Committed, Epoch: s.audit.epoch, Prev: h.Row + 1}
-	s.plan.effects = append(s.plan.effects[:0], effect{slot: slot})
-	s.plan.first[0] = [2]int8{1, 0}
-	a.Held = mustSub(a.Held, h.Rest)
-	s.holds.remove(at, &s.accounts.side(slot).holds)
-	s.record(Operation{end.Record()}, true)
-	s.accounts.changed(slot)
-	return s.outcome(&s.row)
+	row := s.newRow(RowHoldEnd, Committed, s.audit.epoch)
+	row.Prev = h.Row + 1
+	a.Held = a.Held.MustSub(h.Rest)
+	s.holds.remove(at)
+	s.write(row, Operation{end.Record()}, []posting{{slot: slot, side: 0}})
+	s.accounts.CheckFloor(slot)
+	return row.result()
 }
 
-// readEnd reads the row that ended a hold into s.row.
-func (s *State) readEnd(id TransferID) bool {
+// readEnd returns the row that ended a hold. The row is valid for as long as one from newRow.
+func (s *State) readEnd(id TransferID) (*Row, bool) {
 	position, ok := s.ids.Get(id)
-	if ok {
-		s.history.Read(position, &s.row)
+	if !ok {
+		return nil, false
 	}
-	return ok && s.row.Kind == RowHoldEnd
+	row := &s.scratch.row
+	s.history.Read(position, row)
+	return row, row.Kind == RowHoldEnd
 }
 
 // Hold returns a hold that has not ended.
@@ -343,12 +352,13 @@ func (s *State) Hold(id TransferID) (Hold, bool) {
 
 // EndedHold returns a hold as it was when it ended. Rest is what was given back then.
 func (s *State) EndedHold(id TransferID) (Hold, bool) {
-	if !s.readEnd(id) {
+	row, ok := s.readEnd(id)
+	if !ok {
 		return Hold{}, false
 	}
-	last, placed := TransferOf(&s.row.Record), s.row.Prev-1
-	s.history.Read(placed, &s.row)
-	r := &s.row.Record
+	last, placed := TransferOf(&row.Record), row.Prev-1
+	s.history.Read(placed, row)
+	r := &row.Record
 	h := Hold{ID: id, Row: placed, Payer: r.Debit(), Payee: r.Credit(), Amount: r.amount(), Rest: last.Amount, End: int64(r.data()), Currency: r.currency()}
 	if last.Code == endHasExpiry {
 		h.End = int64(last.UserData)
@@ -358,12 +368,12 @@ func (s *State) EndedHold(id TransferID) (Hold, bool) {
 
 // HoldsOf returns the holds of an account that have not ended, the newest first: n at most, of those that were placed before a row.
 func (s *State) HoldsOf(a shard.Account, before uint64, n int) []Hold {
-	i, ok := s.accounts.find(a, 0)
-	if !ok {
+	slot := s.accounts.Find(a, 0)
+	if slot == accounts.NoSlot {
 		return nil
 	}
 	var out []Hold
-	for at := s.accounts.side(i).holds.newest; at != 0 && len(out) < n; at = s.holds.get(at).next {
+	for at := s.holds.of(slot).newest; at != 0 && len(out) < n; at = s.holds.get(at).next {
 		if h := s.holds.get(at); h.Row < before && !h.ended {
 			out = append(out, h.Hold)
 		}
@@ -377,7 +387,7 @@ func (s *State) DueHolds(timeNs int64, n int) []Record {
 	var due []Record
 	var look func(i int)
 	look = func(i int) { // at a hold, and at those that end no earlier
-		if i >= len(s.holds.due) || len(due) == n || s.holds.due[i].end != 0 && !s.pastEnd(s.holds.due[i].end, timeNs) {
+		if i >= len(s.holds.due) || len(due) == n || s.holds.due[i].end != 0 && s.holds.due[i].end > s.holdClock(timeNs) {
 			return
 		}
 		if h := s.holds.get(s.holds.due[i].at); s.holds.due[i].end == 0 {
@@ -409,10 +419,23 @@ func (h *Hold) appendTo(b []byte) []byte {
 	return append(b, own[:]...)
 }
 
-// appendTo encodes an account's holds: number 4, then each, the newest first.
-func (l *holdList) appendTo(b []byte, t *holdTable) []byte {
-	b = binary.LittleEndian.AppendUint32(b, uint32(l.count))
-	for ref := l.newest; ref != 0; ref = t.get(ref).next {
+// EncodedSize implements accounts.Attachment. It also loads the holds that AppendTo will read.
+func (t *holdTable) EncodedSize(from, to int) (size int) {
+	var chains [accounts.PageSlots]holdRef
+	for slot := from; slot < to; slot++ {
+		own := t.of(slot)
+		size, chains[slot-from] = size+4+int(own.count)*holdSize, own.newest
+	}
+	t.warmed += t.warm(chains[:])
+	return size
+}
+
+// AppendTo implements accounts.Attachment. It encodes the number of an account's holds in 4 bytes,
+// then each hold, newest first.
+func (t *holdTable) AppendTo(b []byte, slot int) []byte {
+	own := t.of(slot)
+	b = binary.LittleEndian.AppendUint32(b, uint32(own.count))
+	for ref := own.newest; ref != 0; ref = t.get(ref).next {
 		if h := t.get(ref); !h.ended {
 			b = h.appendTo(b)
 		}
@@ -420,36 +443,36 @@ func (l *holdList) appendTo(b []byte, t *holdTable) []byte {
 	return b
 }
 
-// decodeHolds reads what holdList.appendTo wrote.
-func (s *State) decodeHolds(r *reader, slot int) {
-	n := r.count(holdSize)
+// decodeHolds reads what holdTable.AppendTo wrote.
+func (s *State) decodeHolds(r *codec.Reader, slot int) {
+	n := r.Count(holdSize)
 	if n == 0 {
 		return
 	}
 	if n > MaxHolds {
-		r.fail(fmt.Sprintf("account %d has %d holds", s.accounts.id(slot), n))
+		r.Invalid("account %d has %d holds", s.accounts.Number(slot), n)
 		return
 	}
-	a := s.accounts.slot(slot)
+	a := s.accounts.At(slot)
 	held, rows := Amount{}, s.history.Len()
 	list := make([]Hold, n)
 	for i := range list {
 		h := &list[i]
-		copy(h.ID[:], r.take(16))
-		h.Row, h.Payee = r.u64(), shard.Account(r.u64())
-		h.Amount, h.Rest, h.Reserved, h.End = r.amount(), r.amount(), r.amount(), int64(r.u64())
-		h.Payer, h.Currency = s.accounts.id(slot), a.Currency
+		r.Fill(h.ID[:])
+		h.Row, h.Payee = r.Uint64(), shard.Account(r.Uint64())
+		h.Amount, h.Rest, h.Reserved, h.End = accounts.ReadAmount(r), accounts.ReadAmount(r), accounts.ReadAmount(r), int64(r.Uint64())
+		h.Payer, h.Currency = s.accounts.Number(slot), a.Currency
 		ok := false
 		if held, ok = held.Add(h.Rest); !ok || h.Row >= rows || h.Reserved.Cmp(h.Rest) > 0 || h.Rest.Cmp(h.Amount) > 0 ||
 			i > 0 && h.Row >= list[i-1].Row || h.ID.IsZero() || s.holds.find(h.ID) != 0 {
-			r.fail(fmt.Sprintf("account %d has an invalid hold", h.Payer))
+			r.Invalid("account %d has an invalid hold", h.Payer)
 		}
 	}
-	if r.err != nil || held != a.Held {
-		r.fail(fmt.Sprintf("the held amount of account %d does not match its holds", s.accounts.id(slot)))
+	if r.Err() != nil || held != a.Held {
+		r.Invalid("the held amount of account %d does not match its holds", s.accounts.Number(slot))
 		return
 	}
 	for i := n - 1; i >= 0; i-- {
-		s.holds.add(&list[i], slot, &s.accounts.side(slot).holds)
+		s.holds.add(&list[i], slot)
 	}
 }

@@ -22,8 +22,8 @@ func checkExtend(r *Record) Reason {
 
 // extendHold moves a hold's expiry to the time in r. The expiry never moves back, so a delayed or
 // repeated request changes nothing. A hold whose expiry has passed stays expired: its payee may
-// already have been refused a capture.
-func (s *State) extendHold(r *Record) Result {
+// already have been refused a capture. now comes from holdClock.
+func (s *State) extendHold(r *Record, now int64) Result {
 	at, end := s.holds.find(r.ID()), int64(r.data())
 	h := s.holds.get(at)
 	switch {
@@ -31,34 +31,40 @@ func (s *State) extendHold(r *Record) Result {
 		return Result{Code: ResultNoEffect, Reason: ReasonNoHold}
 	case end == h.End || end < h.End:
 		return Result{Code: ResultChanged}
-	case s.pastEnd(h.End, s.timeNs):
+	case h.End <= now:
 		return Result{Code: ResultNoEffect, Reason: ReasonNoHold}
 	}
 	// An extension sets the money aside for longer, which needs the same permission as a new hold.
-	if reason := s.accounts.slot(int(h.slot)).State.refuses(&effect{held: h.Amount}); reason != ReasonNone {
-		return Result{Code: ResultNoEffect, Reason: reason, Account: h.Payer}
+	switch state := s.accounts.At(int(h.slot)).State; {
+	case state == AccountClosed:
+		return Result{Code: ResultNoEffect, Reason: ReasonAccountClosed, Account: h.Payer}
+	case state&AccountNoDebits != 0:
+		return Result{Code: ResultNoEffect, Reason: ReasonNoDebits, Account: h.Payer}
 	}
 	invariant.Sometimes("ledger: extended a hold")
-	s.accounts.touch(int(h.slot))
+	s.accounts.Edit(int(h.slot)) // the hold is saved in its account's page
 	h.End = end
 	s.holds.due[h.due].end = s.dueAt(h)
 	heap.Fix(&s.holds, int(h.due))
-	s.row = Row{Kind: RowExtend, State: Committed, Epoch: s.audit.epoch, Prev: h.Row + 1}
-	s.record(Operation{Transfer{
+	row := s.newRow(RowExtend, Committed, s.audit.epoch)
+	row.Prev = h.Row + 1
+	s.write(row, Operation{Transfer{
 		ID: h.ID, Debit: h.Payer, Credit: h.Payee, Amount: h.Rest, UserData: r.data(), Currency: h.Currency, Kind: KindExtend,
-	}.Record()}, false)
-	s.accounts.changed(int(h.slot))
+	}.Record()}, nil)
 	return Result{Code: ResultChanged}
 }
 
-// endEmptied ends the hold whose rest the current item has captured. It runs after the item and not
-// as part of the capture, so a replay finds the end as a row of its own, like a release.
-func (s *State) endEmptied() {
-	h := s.holds.get(s.holds.emptied)
-	s.holds.emptied = 0
-	if s.marks.Level >= LevelFacts {
-		r := Transfer{ID: h.ID, Debit: h.Payer, Kind: KindRelease}.Record()
-		s.endHold(&r, s.marks.Level >= LevelFacts)
+// endIfEmptied ends the hold whose rest a committed operation has captured. It runs after the commit
+// and not as part of it, so a replay finds the end as a row of its own, like a release.
+func (s *State) endIfEmptied(postings []posting) {
+	for i := range postings {
+		if postings[i].captured.IsZero() {
+			continue
+		}
+		if h := s.holds.capturedBy(&postings[i].effect); h.Rest.IsZero() && s.marks.Level >= LevelFacts {
+			r := Transfer{ID: h.ID, Debit: h.Payer, Kind: KindRelease}.Record()
+			s.endHold(&r, s.marks.Level >= LevelFacts)
+		}
 	}
 }
 

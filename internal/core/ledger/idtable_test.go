@@ -49,7 +49,7 @@ func TestIDTableLikeMap(t *testing.T) {
 // TestFindHolds adds, finds and removes holds, in their table and in a map: both always hold the same.
 func TestFindHolds(t *testing.T) {
 	rng := rand.New(rand.NewPCG(1, 1))
-	table, want, account := newHoldTable(), map[TransferID]uint64{}, &holdList{}
+	table, want := newHoldTable(), map[TransferID]uint64{}
 	for row := range uint64(20_000) {
 		id := testID(1 + rng.Uint64N(500))
 		at := table.find(id)
@@ -60,18 +60,18 @@ func TestFindHolds(t *testing.T) {
 			if table.placedBy(want[id]) != at {
 				t.Fatalf("hold %s is not found by its row %d", id, want[id])
 			}
-			table.remove(at, account)
+			table.remove(at)
 			if table.placedBy(want[id]) != 0 {
 				t.Fatalf("hold %s has ended, and is found by its row %d", id, want[id])
 			}
 			delete(want, id)
 		} else {
-			table.add(&Hold{ID: id, Row: row + 1}, 0, account)
+			table.add(&Hold{ID: id, Row: row + 1}, 0)
 			want[id] = row + 1
 		}
 	}
-	if table.byID.used != len(want) || table.byRow.used != len(want) || int(account.count) != len(want) {
-		t.Errorf("%d ids, %d holds of the account, want %d", table.byID.used, account.count, len(want))
+	if table.byID.used != len(want) || table.byRow.used != len(want) || int(table.of(0).count) != len(want) {
+		t.Errorf("%d ids, %d holds of the account, want %d", table.byID.used, table.of(0).count, len(want))
 	}
 	if places := len(table.chunks[0]); len(table.chunks) > 1 || places > 1+2*500+1 {
 		t.Errorf("%d places for 500 holds at most: those of ended ones are not used again", places)

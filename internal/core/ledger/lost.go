@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 
+	"raftbank/internal/core/accounts"
 	"raftbank/internal/core/shard"
 )
 
@@ -64,36 +65,27 @@ func (p *Replay) again(l Lost) error {
 		return p.force(l.Operation, l.Epoch)
 	}
 	delete(p.linked, l.Operation.ID())
-	p.state.conclude(p.state.prepared.at(l.Operation.ID()), -1, l.Operation, Committed, ReasonNone, l.Epoch)
+	p.conclude(p.state.prepared.at(l.Operation.ID()), l.Operation, &Row{State: Committed, Epoch: l.Epoch})
 	return nil
 }
 
 // force carries out what the rules do not allow: what a customer has paid may leave him below his floor, and comes out of his balance, not out of a hold.
 func (p *Replay) force(op Operation, epoch uint32) error {
 	s := p.state
-	_, _, no := s.locate(op)
-	if no.reason != ReasonNone {
+	postings := p.postings(op)
+	if no := s.decide(postings, noExpiry); no.misnames() {
 		return fmt.Errorf("%s cannot be replayed: account %s, %s", op.ID(), no.account, no.reason)
 	}
-	s.makeParts()
-	s.row = Row{Kind: RowIntra, State: Committed, Reason: ReasonRestored, Epoch: epoch}
-	s.record(op, true)
-	for i := range s.plan.effects {
-		e := s.plan.effects[i].withoutHold()
-		a := s.accounts.slot(e.slot)
-		posted, _ := a.side(e.debit)
-		*posted = mustAdd(*posted, e.amount)
-		a.Lowered = a.belowFloor()
-		s.accounts.changed(e.slot)
+	s.addBankShares(postings)
+	row := s.newRow(RowIntra, Committed, epoch)
+	row.Reason = ReasonRestored
+	s.write(row, op, postings)
+	for i := range postings {
+		e, a := postings[i].withoutHold(), s.accounts.Edit(postings[i].slot)
+		a.Post(e.debit, e.amount)
+		a.Lowered = a.BelowFloor()
 	}
 	return nil
-}
-
-// withoutHold is an effect in which nothing comes out of a hold.
-func (e effect) withoutHold() effect {
-	e.move(true, e.captured)
-	e.captured = Amount{}
-	return e
 }
 
 // openLost opens the accounts of an operation that this shard has lost, under names that tell so: the number is known, and the name is not.
@@ -102,12 +94,12 @@ func (p *Replay) openLost(op Operation) {
 	route, _ := s.Route(op)
 	for i := range op.Parts() {
 		for side, a := range op[i].Accounts() {
-			if _, known := s.accounts.find(a, 0); known || route.Side(i, side == 0) != s.shard || a.OfBank() || a.Series() == 0 {
+			if s.accounts.Find(a, 0) != accounts.NoSlot || route.Side(i, side == 0) != s.shard || a.OfBank() || a.Series() == 0 {
 				continue
 			}
 			for n := 1; ; n++ {
 				name := fmt.Sprintf("lost-%d:%s", n, a)
-				if _, taken := s.accounts.names.Get(name); !taken && shard.SeriesOf(shard.OwnerOf(name)) == a.Series() {
+				if s.accounts.FindName(name) == accounts.NoSlot && shard.SeriesOf(shard.OwnerOf(name)) == a.Series() {
 					s.open(Opening{Name: name, Currency: op[i].currency()}, a)
 					break
 				}

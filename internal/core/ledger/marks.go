@@ -3,6 +3,8 @@ package ledger
 import (
 	"encoding/binary"
 	"fmt"
+
+	"raftbank/internal/support/codec"
 )
 
 // Marks are what a shard keeps of the bank as a whole.
@@ -90,9 +92,9 @@ func (c Change) Check() error {
 	return nil
 }
 
-func (s *State) raiseLevel(r *reader) Result {
-	level := r.u32()
-	if r.end() != nil {
+func (s *State) raiseLevel(r *codec.Reader) Result {
+	level := r.Uint32()
+	if r.End() != nil {
 		return Result{Code: ResultNoEffect, Reason: ReasonSettings}
 	}
 	s.marks.Level = max(s.marks.Level, level)
@@ -100,9 +102,9 @@ func (s *State) raiseLevel(r *reader) Result {
 	return Result{Code: ResultChanged}
 }
 
-func (s *State) noteBackup(r *reader) Result {
-	v := Backup{Cut: r.u32(), TimeNs: int64(r.u64())}
-	if r.end() != nil || v.Cut == 0 {
+func (s *State) noteBackup(r *codec.Reader) Result {
+	v := Backup{Cut: r.Uint32(), TimeNs: int64(r.Uint64())}
+	if r.End() != nil || v.Cut == 0 {
 		return Result{Code: ResultNoEffect, Reason: ReasonSettings}
 	}
 	if v.Cut > s.marks.Backup.Cut {
@@ -120,6 +122,6 @@ func (m *Marks) appendTo(b []byte) []byte {
 	return binary.LittleEndian.AppendUint64(b, uint64(m.HoldsUntil))
 }
 
-func (s *State) decodeMarks(r *reader) {
-	s.marks = Marks{Level: r.u32(), Backup: Backup{Cut: r.u32(), TimeNs: int64(r.u64())}, NumbersFrom: r.u64(), HoldsUntil: int64(r.u64())}
+func (s *State) decodeMarks(r *codec.Reader) {
+	s.marks = Marks{Level: r.Uint32(), Backup: Backup{Cut: r.Uint32(), TimeNs: int64(r.Uint64())}, NumbersFrom: r.Uint64(), HoldsUntil: int64(r.Uint64())}
 }

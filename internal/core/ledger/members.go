@@ -4,6 +4,7 @@ import (
 	"encoding/binary"
 	"slices"
 
+	"raftbank/internal/support/codec"
 	"raftbank/internal/support/invariant"
 )
 
@@ -67,18 +68,18 @@ func (s *State) appendMembers(b []byte) []byte {
 	return b
 }
 
-func (s *State) decodeMembers(r *reader) {
-	if !r.flag() {
+func (s *State) decodeMembers(r *codec.Reader) {
+	if !r.Bool() {
 		return
 	}
 	m := &Members{}
 	for _, list := range []*[]uint64{&m.Voters, &m.Learners, &m.Removed} {
-		for range r.count(8) {
-			*list = append(*list, r.u64())
+		for range r.Count(8) {
+			*list = append(*list, r.Uint64())
 		}
 	}
 	if len(m.Voters) == 0 || !slices.IsSorted(m.Voters) || !slices.IsSorted(m.Learners) {
-		r.fail("invalid cluster membership")
+		r.Invalid("invalid cluster membership")
 	}
 	s.members = m
 }

@@ -4,16 +4,12 @@ import (
 	"cmp"
 	"slices"
 
+	"raftbank/internal/core/accounts"
 	"raftbank/internal/support/invariant"
 )
 
 // ref names a node of the prepared set; 0 is none.
-type ref int32
-
-// list is the two ends of an account's doubly linked list of nodes, oldest first.
-type list struct {
-	head, tail ref
-}
+type ref = int32
 
 // links are a node's neighbours in its account's list.
 type links struct {
@@ -48,10 +44,6 @@ type preparedSet struct {
 	free  []ref
 	votes []vote // by position
 	left  int    // how many of votes have left P
-
-	// Memory for State.preparedParts.
-	parts [MaxParts]Record
-	row   Row
 }
 
 func newPreparedSet() preparedSet {
@@ -65,11 +57,11 @@ func (p *preparedSet) find(id TransferID) (position uint64, ok bool) {
 }
 
 // at returns the node of a transfer in P; 0: it is not there.
-func (p *preparedSet) at(id TransferID) ref { return ref(p.byID.Get(id)) }
+func (p *preparedSet) at(id TransferID) ref { return p.byID.Get(id) }
 
 // add puts n at the end of its account's list. head is the node that stands for the operation; 0: n is that, and comes at the end of the set.
 // It returns the operation's head.
-func (p *preparedSet) add(n node, head ref, held *list) ref {
+func (p *preparedSet) add(n node, head ref, held *accounts.List) ref {
 	var at ref
 	if last := len(p.free) - 1; last >= 0 {
 		at, p.free = p.free[last], p.free[:last]
@@ -85,7 +77,7 @@ func (p *preparedSet) add(n node, head ref, held *list) ref {
 		p.nodes[head].next = at
 		return head
 	}
-	twice := p.byID.Put(n.record.ID(), int32(at))
+	twice := p.byID.Put(n.record.ID(), at)
 	invariant.Check(twice == 0, "a transfer is prepared twice")
 	if last := len(p.votes) - 1; last >= 0 {
 		invariant.Check(p.votes[last].position < n.position, "votes stand in history in their order")
@@ -105,11 +97,11 @@ func (p *preparedSet) search(position uint64) int {
 }
 
 // remove takes an operation out of the set, and out of its accounts' lists. vote is its place in votes, negative: it is to be found.
-func (p *preparedSet) remove(at ref, vote int, x *accounts) {
+func (p *preparedSet) remove(at ref, vote int, x *accounts.Table) {
 	n := &p.nodes[at]
 	p.byID.Delete(n.record.ID())
 	for ; at != 0; at = p.nodes[at].next {
-		p.unlink(at, &x.slot(int(p.nodes[at].slot)).prepared)
+		p.unlink(at, &x.At(int(p.nodes[at].slot)).Prepared)
 		p.free = append(p.free, at)
 	}
 	if vote < 0 {
@@ -119,25 +111,25 @@ func (p *preparedSet) remove(at ref, vote int, x *accounts) {
 	p.left++
 }
 
-func (p *preparedSet) link(at ref, l *list) {
-	p.held[at] = links{prev: l.tail}
-	if l.tail == 0 {
-		l.head = at
+func (p *preparedSet) link(at ref, l *accounts.List) {
+	p.held[at] = links{prev: l.Tail}
+	if l.Tail == 0 {
+		l.Head = at
 	} else {
-		p.held[l.tail].next = at
+		p.held[l.Tail].next = at
 	}
-	l.tail = at
+	l.Tail = at
 }
 
-func (p *preparedSet) unlink(at ref, l *list) {
+func (p *preparedSet) unlink(at ref, l *accounts.List) {
 	n := p.held[at]
 	if n.prev == 0 {
-		l.head = n.next
+		l.Head = n.next
 	} else {
 		p.held[n.prev].next = n.next
 	}
 	if n.next == 0 {
-		l.tail = n.prev
+		l.Tail = n.prev
 	} else {
 		p.held[n.next].prev = n.prev
 	}
@@ -153,9 +145,9 @@ func (p *preparedSet) all(yield func(*node) bool) {
 }
 
 // ids returns the ids of an account's list, oldest vote first.
-func (p *preparedSet) ids(l list) []TransferID {
+func (p *preparedSet) ids(l accounts.List) []TransferID {
 	var out []TransferID
-	for at := l.head; at != 0; at = p.held[at].next {
+	for at := l.Head; at != 0; at = p.held[at].next {
 		out = append(out, p.nodes[at].record.ID())
 	}
 	return out

@@ -5,6 +5,7 @@ import (
 	"math/bits"
 	"slices"
 
+	"raftbank/internal/core/accounts"
 	"raftbank/internal/core/shard"
 )
 
@@ -71,33 +72,23 @@ func (s *State) Account(a shard.Account) (Account, bool) {
 
 // Part is Account for a currency, which counts for the bank's own accounts alone.
 func (s *State) Part(a shard.Account, c shard.Currency) (Account, bool) {
-	i, ok := s.accounts.find(a, c)
-	if !ok {
+	i := s.accounts.Find(a, c)
+	if i == accounts.NoSlot {
 		return Account{}, false
 	}
-	return s.accounts.slot(i).Account, true
+	return s.accounts.At(i).Account, true
 }
 
 // Parts returns an account; of the bank's own ones this shard's part in each currency.
 func (s *State) Parts(a shard.Account) (parts []Account) {
-	if !a.OfBank() {
-		if part, ok := s.Part(a, 0); ok {
-			parts = append(parts, part)
-		}
-		return parts
-	}
-	for _, i := range s.accounts.own {
-		if s.accounts.id(int(i)) == a {
-			parts = append(parts, s.accounts.slot(int(i)).Account)
-		}
+	for slot := range s.accounts.FindAll(a) {
+		parts = append(parts, s.accounts.At(slot).Account)
 	}
 	return parts
 }
 
 // Customers returns how many accounts of customers there are.
-func (s *State) Customers() int { return s.accounts.customers() }
-
-func (x *accounts) customers() int { return x.founding + x.names.Len() }
+func (s *State) Customers() int { return s.accounts.Customers() }
 
 // PreparedCount returns how many transfers are in P.
 func (s *State) PreparedCount() int { return s.prepared.byID.Len() }
@@ -130,19 +121,10 @@ func (s *State) VoteAt(position uint64) (TransferID, bool) {
 
 // PreparedOn returns the transfers in P that touch an account, in vote order; of the bank's own accounts by currency.
 func (s *State) PreparedOn(a shard.Account) (ids []TransferID) {
-	if a.OfBank() {
-		for _, i := range s.accounts.own {
-			if s.accounts.id(int(i)) == a {
-				ids = append(ids, s.prepared.ids(s.accounts.slot(int(i)).prepared)...)
-			}
-		}
-		return ids
+	for slot := range s.accounts.FindAll(a) {
+		ids = append(ids, s.prepared.ids(s.accounts.At(slot).Prepared)...)
 	}
-	i, ok := s.accounts.find(a, 0)
-	if !ok {
-		return nil
-	}
-	return s.prepared.ids(s.accounts.slot(i).prepared)
+	return ids
 }
 
 // RowCount returns the number of rows of history.
@@ -189,7 +171,7 @@ func (s *State) RowsOf(id TransferID) []Row {
 
 // Hash returns the state hash: the sum modulo 2^64 of a mix of every account and of what is known of
 // audits.
-func (s *State) Hash() uint64 { return s.accounts.hash() + s.audit.hash() }
+func (s *State) Hash() uint64 { return s.accounts.Hash() + s.audit.hash() }
 
 // Chain returns the CRC32C and the SHA-256 over every applied entry and its results.
 func (s *State) Chain() (crc uint32, sum [32]byte) { return s.chain.crc, s.chain.sum }
@@ -208,8 +190,8 @@ func (s *State) Total() *big.Int {
 // Negative returns how many accounts are below their floor though no credit line was lowered: 0, or the ledger is wrong.
 func (s *State) Negative() int {
 	n := 0
-	for _, a := range s.accounts.all {
-		if a.belowFloor() != a.Lowered {
+	for _, a := range s.accounts.All {
+		if a.BelowFloor() != a.Lowered {
 			n++
 		}
 	}

@@ -38,7 +38,7 @@ const (
 	KindExtend   Kind = 6 // holdend.go
 )
 
-// rules are all that is special about a kind of record. What is common to all is in operation.go and finish.go.
+// rules are all that is special about a kind of record. Its effect on accounts is in effect.go.
 type rules struct {
 	// check says what is wrong with a record that no state could mend.
 	check func(*Record) Reason
@@ -218,18 +218,6 @@ func checkPart(r *Record, linked bool) Reason {
 		return ReasonBadFlags
 	}
 	return kinds[r.kind()].check(r)
-}
-
-// net returns what an operation does to an account that is not the bank's.
-func (o Operation) net(a shard.Account) (e effect) {
-	for i := range o.Parts() {
-		for side, b := range o[i].Accounts() {
-			if a == b {
-				e.add(&o[i], side == 0)
-			}
-		}
-	}
-	return e
 }
 
 // DigestOf returns the digest of an operation: the SHA-256 of its parts.

@@ -3,9 +3,10 @@ package ledger
 import (
 	"errors"
 	"fmt"
-	"math"
 
+	"raftbank/internal/core/accounts"
 	"raftbank/internal/core/shard"
+	"raftbank/internal/support/codec"
 	"raftbank/internal/support/invariant"
 )
 
@@ -117,23 +118,21 @@ func (p *Replay) carryOut(rows []Row) error {
 	case r.Kind == RowOpen:
 		t := TransferOf(&r.Record)
 		o := Opening{Name: op.Text(), Currency: t.Currency, CreditLine: t.Amount}
-		if _, taken := s.accounts.names.Get(o.Name); taken || shard.CheckName(o.Name) != nil || t.Credit.Series() != shard.SeriesOf(shard.OwnerOf(o.Name)) {
+		if s.accounts.FindName(o.Name) != accounts.NoSlot || shard.CheckName(o.Name) != nil || t.Credit.Series() != shard.SeriesOf(shard.OwnerOf(o.Name)) {
 			return fmt.Errorf("cannot open account %s with the name %q", t.Credit, o.Name)
 		}
 		s.open(o, t.Credit)
 	case r.Kind == RowSet:
 		v := settingsOf(&r.Record)
 		v.Version--
-		s.setAccount(&reader{b: v.Change(), off: 1})
+		s.setAccount(codec.NewReader(v.Change()[1:]))
 	case r.Kind == RowErase:
 		s.eraseText(r.Record)
 		s.endErasing()
 	case r.Kind == RowHoldEnd:
 		s.endHold(&r.Record, TransferOf(&r.Record).Code == endHasExpiry)
 	case r.Kind == RowExtend:
-		s.marks.HoldsUntil = math.MaxInt64 // as in submit
-		s.extendHold(&r.Record)
-		s.marks.HoldsUntil = 0
+		s.extendHold(&r.Record, noExpiry) // as in submit
 	case r.Kind == RowCommit || r.Kind == RowAbort:
 		at := s.prepared.at(op.ID())
 		if at == 0 || !op.Same(p.operation(&s.prepared.nodes[at])) {
@@ -141,7 +140,7 @@ func (p *Replay) carryOut(rows []Row) error {
 		}
 		delete(p.linked, op.ID())
 		s.audit.epoch = max(s.audit.epoch, r.Epoch)
-		s.conclude(at, -1, op, r.State, r.Reason, r.Epoch)
+		p.conclude(at, op, r)
 	case r.State == Aborted || r.State == None: // no account has changed
 		for i := range rows {
 			s.history.Append(&rows[i])
@@ -160,30 +159,33 @@ func (p *Replay) carryOut(rows []Row) error {
 // submit posts or prepares what the shard has once accepted.
 func (p *Replay) submit(op Operation, r *Row) error {
 	s := p.state
-	mine, _, no := s.locate(op)
-	if no.reason == ReasonNone {
-		s.marks.HoldsUntil = math.MaxInt64 // a restored bank has let holds last longer, and its rows do not say how long
-		no = s.refuse()
-		s.marks.HoldsUntil = 0
-	}
-	if no.reason != ReasonNone || mine == 0 {
+	postings := p.postings(op)
+	// A restored bank lets holds last longer, and its rows do not say how long.
+	if no := s.decide(postings, noExpiry); no.reason != ReasonNone || len(postings) == 0 {
 		return fmt.Errorf("%s was accepted, but should have been refused: account %s, %s", op.ID(), no.account, no.reason)
 	}
-	s.makeParts()
-	s.row = Row{Kind: RowIntra, Epoch: r.Epoch}
 	if r.State != Prepared {
-		s.post(op)
+		s.post(op, postings, r.Epoch)
 		return nil
 	}
-	s.row.Kind = RowPrepare
-	digest := op.Digest()
-	if len(op) == 1 {
-		s.row.Digest = digest
-	} else {
+	if len(op) > 1 {
 		p.linked[op.ID()] = op.Parts()
 	}
-	s.prepare(op, &digest)
+	digest := op.Digest()
+	s.prepare(op, postings, &digest, r.Epoch)
 	return nil
+}
+
+// postings returns what an operation does on the replayed shard.
+func (p *Replay) postings(op Operation) []posting {
+	route, _ := p.state.Route(op)
+	return p.state.postings(op, &route)
+}
+
+// conclude ends a prepared operation with the state, reason and epoch of a row.
+func (p *Replay) conclude(at ref, op Operation, end *Row) {
+	v := preparedOp{at: at, vote: -1, op: op, postings: p.postings(op)}
+	p.state.conclude(&v, end.State, end.Reason, end.Epoch)
 }
 
 // Vote is a transfer that was prepared when the rows ended.
@@ -280,9 +282,9 @@ func (p *Replay) End(number uint32, endings []Ending) error {
 		s.item = uint32(i)
 		op, epoch := p.operation(&s.prepared.nodes[at]), s.prepared.nodes[at].epoch
 		if e.Commit {
-			s.conclude(at, -1, op, Committed, ReasonNone, e.Epoch)
+			p.conclude(at, op, &Row{State: Committed, Epoch: e.Epoch})
 		} else {
-			s.conclude(at, -1, op, None, ReasonRestored, epoch)
+			p.conclude(at, op, &Row{State: None, Reason: ReasonRestored, Epoch: epoch})
 		}
 	}
 	if n := s.PreparedCount(); n > 0 {
@@ -313,8 +315,8 @@ func (s *State) SetMarks(m Marks) { s.marks = m }
 // LastNumber returns the highest number that was given out in any series.
 func (s *State) LastNumber() uint64 {
 	last := s.marks.NumbersFrom
-	for series := range s.accounts.opened {
-		last = max(last, s.accounts.given(uint32(series)))
+	for series := range uint32(shard.Series) {
+		last = max(last, s.accounts.LastInSeries(series+1))
 	}
 	return last
 }

@@ -51,8 +51,8 @@ func replayed(t failer, s *State, rows uint64, lost ...Lost) *Replay {
 }
 
 func slotsOf(s *State) (b []byte) {
-	for i := range s.accounts.count {
-		b = s.accounts.appendSlot(b, i, &s.holds)
+	for i := range s.accounts.Len() {
+		b = s.holds.AppendTo(s.accounts.AppendSlot(b, i), i)
 	}
 	return b
 }
@@ -82,8 +82,8 @@ func (b *bank) replay() {
 			if err := p.End(c.number, endings[id]); err != nil {
 				b.t.Fatalf("cut %d of %s: %v", c.number, id, err)
 			}
-			for i, a := range p.state.accounts.all {
-				sum := restored.of(numberKey(p.state.accounts.id(i), a.Currency))
+			for i, a := range p.state.accounts.All {
+				sum := restored.of(numberKey(p.state.accounts.Number(i), a.Currency))
 				sum.Add(sum, a.Balance())
 			}
 			if back := again(b.t, p.state); !bytes.Equal(everything(back), everything(p.state)) {

@@ -51,13 +51,13 @@ func (b *bank) rescue(pick func(n int) int) {
 			b.t.Fatalf("%s: %v", id, err)
 		}
 		s := saved[id].state
-		for i, a := range s.accounts.all {
+		for i, a := range s.accounts.All {
 			if sums[a.Currency] == nil {
 				sums[a.Currency] = new(big.Int)
 			}
 			sums[a.Currency].Add(sums[a.Currency], a.Balance())
-			if _, _, err := s.Statement(s.accounts.id(i), a.Currency, nil, int(s.RowCount())+1); err != nil {
-				b.t.Fatalf("statement of %d: %v", s.accounts.id(i), err)
+			if _, _, err := s.Statement(s.accounts.Number(i), a.Currency, nil, int(s.RowCount())+1); err != nil {
+				b.t.Fatalf("statement of %d: %v", s.accounts.Number(i), err)
 			}
 		}
 		if back := again(b.t, s); !bytes.Equal(everything(back), everything(s)) {

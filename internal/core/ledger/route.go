@@ -96,7 +96,7 @@ func firstCustomerShard(m *shard.Map, op Operation) shard.ID {
 // the account receives in the same operation.
 func (o Operation) debitsNet(a shard.Account) bool {
 	e := o.net(a)
-	return !e.captured.IsZero() || e.debit && !e.amount.IsZero()
+	return !e.captured.IsZero() || !e.spends().IsZero()
 }
 
 // include adds a shard to the participants and returns its index plus 1. The sides of the parts up

@@ -1,6 +1,9 @@
 package ledger
 
-import "raftbank/internal/core/shard"
+import (
+	"raftbank/internal/core/accounts"
+	"raftbank/internal/core/shard"
+)
 
 // Every change of an account's credit line or state leaves a row of kind RowSet with the account's
 // new version. These rows are not linked to the account's other rows, so an index finds them. The
@@ -32,7 +35,7 @@ func (s *State) UseSettingsIndex(x SettingsIndex) { s.settings = x }
 
 // SettingsChanged reports whether the settings of any account were ever changed.
 func (s *State) SettingsChanged() bool {
-	for _, a := range s.accounts.all {
+	for _, a := range s.accounts.All {
 		if a.Version > 0 {
 			return true
 		}
@@ -80,11 +83,11 @@ func (s *State) SettingsAt(a shard.Account, timeNs int64) (v PastSettings, ok bo
 // settingsAfter returns the result of the newest change that counts, by a binary search over the
 // account's versions. If a change counts, all earlier ones must.
 func (s *State) settingsAfter(a shard.Account, counts func(*Row) bool) (v PastSettings, ok bool) {
-	slot, ok := s.accounts.find(a, 0)
-	if !ok || a.OfBank() {
+	slot := s.accounts.Find(a, 0)
+	if slot == accounts.NoSlot || a.OfBank() {
 		return v, false
 	}
-	now := s.accounts.slot(slot)
+	now := s.accounts.At(slot)
 	if now.Version == 0 {
 		return PastSettings{Settings: Settings{Account: a, CreditLine: now.CreditLine}}, true
 	}
@@ -101,18 +104,16 @@ func (s *State) settingsAfter(a shard.Account, counts func(*Row) bool) (v PastSe
 			hi = mid - 1
 		}
 	}
-	if v.Account = a; v.Version == 0 && slot >= s.accounts.founding {
-		s.history.Read(s.accounts.later[slot-s.accounts.founding].opened, &row)
+	v.Account = a
+	if id := s.accounts.Identity(slot); v.Version == 0 && id.Name != "" {
+		s.history.Read(id.OpenedRow, &row)
 		v.CreditLine = row.Record.amount()
 	}
 	return v, true
 }
 
-// Use gives a copy of an account the settings of an earlier moment.
-func (a *Account) Use(v Settings) {
-	a.CreditLine, a.State, a.Version = v.CreditLine, v.State, v.Version
-	a.Lowered = a.belowFloor()
-}
+// ApplyTo gives a copy of an account the settings of an earlier moment.
+func (v Settings) ApplyTo(a *Account) { a.Configure(v.CreditLine, v.State, v.Version) }
 
 // useSettingsOfThen gives each line of a statement, newest first, the settings at its row.
 func (s *State) useSettingsOfThen(a shard.Account, lines []StatementLine) {
@@ -125,7 +126,7 @@ func (s *State) useSettingsOfThen(a shard.Account, lines []StatementLine) {
 				return
 			}
 		}
-		l.After.Use(then.Settings)
+		then.ApplyTo(&l.After)
 		l.SettingsKnown = true
 	}
 }

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"hash/crc32"
 
+	"raftbank/internal/core/accounts"
 	"raftbank/internal/core/shard"
 )
 
@@ -57,9 +58,10 @@ func (s *State) share(a shard.Account, c shard.Currency, r *Row) (rest Operation
 	return op[first:], e
 }
 
-// before returns the sums of an account that a row changed into s. e is the account's share in the row's operation.
-func (s Sums) before(r *Row, e *effect) (Sums, bool) {
-	posted, pending := s.side(e.debit)
+// sumsBefore returns the sums of an account that a row changed into s. e is the effect of the row's
+// operation on the account.
+func sumsBefore(s Sums, r *Row, e *effect) (Sums, bool) {
+	posted, pending := s.Side(e.debit)
 	ok := true
 	take := func(from *Amount, amount Amount) {
 		less, enough := from.Sub(amount)
@@ -124,12 +126,12 @@ func (s *State) Statement(a shard.Account, c shard.Currency, from *Cursor, n int
 
 // statement is Statement with the account's current settings in every line.
 func (s *State) statement(a shard.Account, c shard.Currency, from *Cursor, n int) (lines []StatementLine, next *Cursor, err error) {
-	i, ok := s.accounts.find(a, c)
-	if !ok {
+	i := s.accounts.Find(a, c)
+	if i == accounts.NoSlot {
 		return nil, nil, nil
 	}
-	account := s.accounts.slot(i).Account
-	at := Cursor{Account: a, Currency: account.Currency, Row: s.accounts.slot(i).last, Sums: account.Sums}
+	account := s.accounts.At(i).Account
+	at := Cursor{Account: a, Currency: account.Currency, Row: s.accounts.At(i).LastRow, Sums: account.Sums}
 	if from != nil {
 		at = *from
 		if from.Account != a || from.Currency != account.Currency || from.Row > s.history.Len() {
@@ -152,13 +154,13 @@ func (s *State) statement(a shard.Account, c shard.Currency, from *Cursor, n int
 		}
 		op, e := s.share(a, account.Currency, &l.Row)
 		whole := e
-		whole.move(true, wideAdd(e.captured, e.held))
+		whole.move(true, e.captured.WideAdd(e.held))
 		if l.Row.Kind == RowHoldEnd {
 			whole = effect{amount: l.Row.Record.amount()}
 		}
 		l.Parts, l.Debit, l.Amount = op, whole.debit, whole.amount
 		lines = append(lines, l)
-		if at.Sums, ok = at.Sums.before(&l.Row, &e); !ok {
+		if at.Sums, ok = sumsBefore(at.Sums, &l.Row, &e); !ok {
 			return nil, nil, fmt.Errorf("%w: before row %d of %s, account %s would be below zero", ErrStatement, row-1, s.shard, a)
 		}
 		at.Row = before

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"raftbank/internal/core/shard"
+	"raftbank/internal/support/codec"
 )
 
 // EntryID names one entry of a shard's raft log. Terms are never used twice, not even after disks were put back to an
@@ -132,24 +133,24 @@ func (s *State) appendWitnesses(b []byte) []byte {
 	return b
 }
 
-func (s *State) decodeWitnesses(r *reader) {
+func (s *State) decodeWitnesses(r *codec.Reader) {
 	last := EntryID{}
-	for range r.count(16) {
-		e := r.entryID()
+	for range r.Count(16) {
+		e := readEntryID(r)
 		if e.Index <= last.Index || e.Term <= last.Term || e.Index > s.index || e.Term > s.term {
-			r.fail("the terms are out of order")
+			r.Invalid("the terms are out of order")
 			return
 		}
 		last = e
 		s.terms = append(s.terms, e)
 	}
 	if last.Term != s.term {
-		r.fail("the last term is missing")
+		r.Invalid("the last term is missing")
 	}
-	for i := range r.count(witnessSize) {
-		w := Witness{Shard: shard.ID(r.u32()), GreetedIn: r.u64(), Newest: r.entryID()}
+	for i := range r.Count(witnessSize) {
+		w := Witness{Shard: shard.ID(r.Uint32()), GreetedIn: r.Uint64(), Newest: readEntryID(r)}
 		if i > 0 && w.Shard <= s.witnesses[i-1].Shard {
-			r.fail("the recorded positions of other shards are out of order")
+			r.Invalid("the recorded positions of other shards are out of order")
 			return
 		}
 		s.witnesses = append(s.witnesses, w)
@@ -161,4 +162,4 @@ func (e EntryID) appendTo(b []byte) []byte {
 	return binary.LittleEndian.AppendUint64(b, e.Term)
 }
 
-func (r *reader) entryID() EntryID { return EntryID{Index: r.u64(), Term: r.u64()} }
+func readEntryID(r *codec.Reader) EntryID { return EntryID{Index: r.Uint64(), Term: r.Uint64()} }

@@ -154,7 +154,7 @@ func (v *accountView) finish(o *ledger.Outcome) {
 	for i := range op.Parts() {
 		for _, a := range op[i].Accounts() {
 			if at, named := v.first[a]; named && v.balances[at].Exists && !slices.Contains(done, at) { // else it is another shard's
-				v.balances[at].Finish(a, op, o.State)
+				op.FinishOn(&v.balances[at].Sums, a, o.State)
 				done = append(done, at)
 			}
 		}

@@ -142,7 +142,7 @@ func (v *View) Statement(m *wire.QueryRequest) (*api.History, error) {
 			then.Settings = ledger.Settings{Version: now.Version, CreditLine: now.CreditLine, State: now.State}
 		}
 		for i := range lines {
-			lines[i].After.Use(then.Settings)
+			then.ApplyTo(&lines[i].After)
 			lines[i].SettingsKnown = known
 		}
 	}

@@ -1,10 +1,14 @@
-package ledger
+package accounts
 
 import (
+	"encoding/binary"
 	"errors"
 	"fmt"
 	"math/big"
 	"math/bits"
+
+	"raftbank/internal/support/codec"
+	"raftbank/internal/support/invariant"
 )
 
 // Amount is an unsigned 128-bit number of minor units.
@@ -14,10 +18,6 @@ type Amount struct {
 
 // MaxAmount is 2^127-1, the bound of every sum.
 var MaxAmount = Amount{Lo: ^uint64(0), Hi: 1<<63 - 1}
-
-// MaxMoved is 2^96-1, the bound of what one record moves. So the net of an operation fits 128 bits. And payments that nobody can afford
-// cannot fill the payee's account, though they are announced there before the payer is asked.
-var MaxMoved = Amount{Lo: ^uint64(0), Hi: 1<<32 - 1}
 
 // Errors of ParseAmount.
 var (
@@ -57,6 +57,39 @@ func (a Amount) Sub(b Amount) (diff Amount, ok bool) {
 	hi, under := bits.Sub64(a.Hi, b.Hi, borrow)
 	return Amount{Lo: lo, Hi: hi}, under == 0
 }
+
+// WideAdd adds two amounts below 2^127. The sum may exceed MaxAmount.
+func (a Amount) WideAdd(b Amount) Amount {
+	lo, carry := bits.Add64(a.Lo, b.Lo, 0)
+	hi, _ := bits.Add64(a.Hi, b.Hi, carry)
+	return Amount{Lo: lo, Hi: hi}
+}
+
+// MustAdd is Add for a sum that was checked before. It panics if the sum exceeds MaxAmount.
+func (a Amount) MustAdd(b Amount) Amount {
+	sum, ok := a.Add(b)
+	if !ok {
+		invariant.Fail("%s + %s is larger than 2^127-1", a, b)
+	}
+	return sum
+}
+
+// MustSub is Sub for an amount that was added before. It panics if b is larger than a.
+func (a Amount) MustSub(b Amount) Amount {
+	diff, ok := a.Sub(b)
+	if !ok {
+		invariant.Fail("%s - %s is below zero", a, b)
+	}
+	return diff
+}
+
+// AppendTo appends the amount in 16 bytes, little endian.
+func (a Amount) AppendTo(b []byte) []byte {
+	return binary.LittleEndian.AppendUint64(binary.LittleEndian.AppendUint64(b, a.Lo), a.Hi)
+}
+
+// ReadAmount reads what AppendTo wrote.
+func ReadAmount(r *codec.Reader) Amount { return Amount{Lo: r.Uint64(), Hi: r.Uint64()} }
 
 // Big returns a as a big integer, for totals over many accounts.
 func (a Amount) Big() *big.Int {

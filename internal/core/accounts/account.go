@@ -1,0 +1,154 @@
+package accounts
+
+import (
+	"math/big"
+
+	"raftbank/internal/core/shard"
+)
+
+// Account is the state of one account.
+type Account struct {
+	Sums
+	CreditLine Amount // how far the balance may go below zero
+	Currency   shard.Currency
+	Version    uint32 // grows with each change of credit line or state
+	State      State
+	Bank       bool // the bank's own account: it has no floor and is not in the customers' totals
+	// Lowered says that the credit line was lowered below what is drawn. Nothing may be debited
+	// until the balance has recovered.
+	Lowered bool
+}
+
+// State says what an account allows. The zero State allows everything.
+type State uint8
+
+// States of an account.
+const (
+	Open      State = 0
+	NoDebits  State = 1
+	NoCredits State = 2
+	Frozen    State = NoDebits | NoCredits
+	Closed    State = 4 | Frozen // permanent
+)
+
+// Known reports whether the state is one of the constants.
+func (s State) Known() bool { return s <= Frozen || s == Closed }
+
+// Sums are the totals of an account's rows. Each is at most MaxAmount.
+type Sums struct {
+	DebitsPosted   Amount
+	CreditsPosted  Amount
+	DebitsPending  Amount // reserved: the sum of prepared debits
+	CreditsPending Amount // incoming: the sum of prepared credits
+	Held           Amount // what is left of the account's holds
+}
+
+// Side returns the debit sums or the credit sums.
+func (s *Sums) Side(debit bool) (posted, pending *Amount) {
+	if debit {
+		return &s.DebitsPosted, &s.DebitsPending
+	}
+	return &s.CreditsPosted, &s.CreditsPending
+}
+
+// HasRoom reports whether posted + pending + held + amount stays within MaxAmount on one side. If
+// so, no later commit can overflow.
+func (s *Sums) HasRoom(debit bool, amount Amount) bool {
+	posted, pending := s.Side(debit)
+	if posted.Hi|pending.Hi|s.Held.Hi|amount.Hi == 0 {
+		return true // the common case
+	}
+	sum, ok := posted.Add(*pending)
+	if debit && ok {
+		sum, ok = sum.Add(s.Held)
+	}
+	_, fits := sum.Add(amount)
+	return ok && fits
+}
+
+// Post adds an amount to the posted debits or credits.
+func (s *Sums) Post(debit bool, amount Amount) {
+	posted, _ := s.Side(debit)
+	*posted = posted.MustAdd(amount)
+}
+
+// Prepare adds an amount to the pending debits or credits.
+func (s *Sums) Prepare(debit bool, amount Amount) {
+	_, pending := s.Side(debit)
+	*pending = pending.MustAdd(amount)
+}
+
+// Finish undoes Prepare, and posts the amount if commit is set.
+func (s *Sums) Finish(debit bool, amount Amount, commit bool) {
+	posted, pending := s.Side(debit)
+	*pending = pending.MustSub(amount)
+	if commit {
+		*posted = posted.MustAdd(amount)
+	}
+}
+
+// Capture posts a debit that is paid from held money.
+func (s *Sums) Capture(amount Amount) {
+	s.Held, s.DebitsPosted = s.Held.MustSub(amount), s.DebitsPosted.MustAdd(amount)
+}
+
+// headroom returns credits posted + credit line - debits posted - debits pending - held. The last
+// three together are below 2^127 (HasRoom), so every intermediate sum fits 128 bits.
+func (a *Account) headroom() (magnitude Amount, negative bool) {
+	plus := a.CreditsPosted.WideAdd(a.CreditLine)
+	minus := a.DebitsPosted.WideAdd(a.DebitsPending).WideAdd(a.Held)
+	if plus.Cmp(minus) >= 0 {
+		magnitude, _ = plus.Sub(minus)
+		return magnitude, false
+	}
+	magnitude, _ = minus.Sub(plus)
+	return magnitude, true
+}
+
+// Spendable returns what the account may still pay: balance + credit line - reserved - held. It is
+// at most MaxAmount, which is also what the bank's own accounts can pay.
+func (a *Account) Spendable() Amount {
+	magnitude, negative := a.headroom()
+	switch {
+	case a.Bank || !negative && magnitude.Cmp(MaxAmount) > 0:
+		return MaxAmount
+	case negative:
+		return Amount{}
+	}
+	return magnitude
+}
+
+// Balance returns credits posted - debits posted. It can be negative within a credit line, and for
+// the bank's own accounts.
+func (a Account) Balance() *big.Int {
+	n := a.CreditsPosted.Big()
+	return n.Sub(n, a.DebitsPosted.Big())
+}
+
+// BelowFloor reports whether more is drawn than the credit line allows.
+func (a *Account) BelowFloor() bool {
+	_, negative := a.headroom()
+	return negative && !a.Bank
+}
+
+// Configure sets the credit line, the state and their version. The line may be below what is drawn.
+func (a *Account) Configure(creditLine Amount, state State, version uint32) {
+	a.CreditLine, a.State, a.Version = creditLine, state, version
+	a.Lowered = a.BelowFloor()
+}
+
+// flags returns Bank in bit 0 and Lowered in bit 1, as pages and the hash have them.
+func (a *Account) flags() (flags byte) {
+	if a.Bank {
+		flags |= flagBank
+	}
+	if a.Lowered {
+		flags |= flagLowered
+	}
+	return flags
+}
+
+const (
+	flagBank = 1 << iota
+	flagLowered
+)

@@ -1,0 +1,145 @@
+package accounts
+
+import (
+	"iter"
+
+	"github.com/tidwall/btree"
+
+	"raftbank/internal/core/shard"
+)
+
+// Identity is the part of an account that never changes.
+type Identity struct {
+	Number shard.Account
+	// Name and OpenedRow are set for opened accounts only. OpenedRow is the position of the history
+	// row that opened the account.
+	Name      string
+	OpenedRow uint64
+}
+
+// index finds the slots of the accounts that were added after the founding ones.
+type index struct {
+	identities []Identity // in the order of their slots
+	byName     btree.Map[string, int32]
+	bySeries   [][]numberRun
+	bank       map[uint64]int32 // by bankKey
+	bankSlots  []int32          // ascending
+}
+
+// numberRun has the slots of accounts with consecutive numbers. A series has one run, or several if
+// the bank was restored: a restore skips numbers, and opens lost accounts in any order.
+type numberRun struct {
+	first uint64 // position in the series
+	slots []int32
+}
+
+func (r *numberRun) end() uint64 { return r.first + uint64(len(r.slots)) }
+
+// bankKey identifies a share of one of the bank's own accounts, which have one per currency.
+func bankKey(a shard.Account, c shard.Currency) uint64 { return uint64(c)<<32 | uint64(a-shard.World) }
+
+func (x *index) add(slot int, id Identity, c shard.Currency) {
+	x.identities = append(x.identities, id)
+	if id.Name == "" {
+		if x.bank == nil {
+			x.bank = map[uint64]int32{}
+		}
+		x.bank[bankKey(id.Number, c)], x.bankSlots = int32(slot), append(x.bankSlots, int32(slot))
+		return
+	}
+	x.byName.Set(id.Name, int32(slot))
+	series := id.Number.Series()
+	if missing := int(series) + 1 - len(x.bySeries); missing > 0 {
+		x.bySeries = append(x.bySeries, make([][]numberRun, missing)...)
+	}
+	runs, n := x.bySeries[series], uint64(id.Number-shard.InSeries(series, 0))
+	if len(runs) == 0 || n != runs[len(runs)-1].end() {
+		runs = append(runs, numberRun{first: n})
+	}
+	last := &runs[len(runs)-1]
+	last.slots, x.bySeries[series] = append(last.slots, int32(slot)), runs
+}
+
+func (x *index) find(a shard.Account, c shard.Currency) int {
+	if a.OfBank() {
+		if slot, ok := x.bank[bankKey(a, c)]; ok {
+			return int(slot)
+		}
+		return NoSlot
+	}
+	if series := a.Series(); int(series) < len(x.bySeries) {
+		n, runs := uint64(a-shard.InSeries(series, 0)), x.bySeries[series]
+		for i := len(runs) - 1; i >= 0; i-- { // an iterator would take twice as long
+			if at := n - runs[i].first; at < uint64(len(runs[i].slots)) {
+				return int(runs[i].slots[at])
+			}
+		}
+	}
+	return NoSlot
+}
+
+// NoSlot is the slot of an account that the table does not have.
+const NoSlot = -1
+
+// Find returns the slot of an account, or NoSlot. The currency matters only for the bank's own
+// accounts.
+func (t *Table) Find(a shard.Account, c shard.Currency) int {
+	if i := a - t.first; i < shard.Account(t.founding) { // below first, i wraps to a large number
+		return int(i)
+	}
+	return t.index.find(a, c)
+}
+
+// FindName returns the slot of the account with a name, or NoSlot.
+func (t *Table) FindName(name string) int {
+	if slot, ok := t.index.byName.Get(name); ok {
+		return int(slot)
+	}
+	return NoSlot
+}
+
+// FindAll yields the slot of a customer's account, or the slots of one of the bank's own accounts
+// in all its currencies.
+func (t *Table) FindAll(a shard.Account) iter.Seq[int] {
+	return func(yield func(int) bool) {
+		if !a.OfBank() {
+			if slot := t.Find(a, 0); slot != NoSlot {
+				yield(slot)
+			}
+			return
+		}
+		for _, slot := range t.index.bankSlots {
+			if t.Number(int(slot)) == a && !yield(int(slot)) {
+				return
+			}
+		}
+	}
+}
+
+// NamesFrom yields the names from one on, in ascending order, with their slots.
+func (t *Table) NamesFrom(first string) iter.Seq2[string, int] {
+	return func(yield func(string, int) bool) {
+		t.index.byName.Ascend(first, func(name string, slot int32) bool { return yield(name, int(slot)) })
+	}
+}
+
+// Identity returns the number and name of the account in a slot.
+func (t *Table) Identity(slot int) Identity {
+	if slot < t.founding {
+		return Identity{Number: t.first + shard.Account(slot)}
+	}
+	return t.index.identities[slot-t.founding]
+}
+
+// Number returns the number of the account in a slot.
+func (t *Table) Number(slot int) shard.Account { return t.Identity(slot).Number }
+
+// LastInSeries returns the highest position in a series that an account has, or 0.
+func (t *Table) LastInSeries(series uint32) (last uint64) {
+	if int(series) < len(t.index.bySeries) {
+		for _, run := range t.index.bySeries[series] {
+			last = max(last, run.end()-1)
+		}
+	}
+	return last
+}

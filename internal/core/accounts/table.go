@@ -1,0 +1,151 @@
+package accounts
+
+import (
+	"math/bits"
+
+	"raftbank/internal/core/shard"
+	"raftbank/internal/support/invariant"
+)
+
+// Slot is an account together with what every transfer needs of it. It fills two cache lines.
+type Slot struct {
+	Account
+	// Prepared belongs to the caller and is neither hashed nor saved.
+	Prepared List
+	// LastRow is the position plus 1 of the newest history row that changed the account. It is
+	// saved, but not hashed.
+	LastRow uint64
+}
+
+// List holds the ends of a linked list whose nodes the caller stores. 0 means no node.
+type List struct {
+	Head, Tail int32
+}
+
+// MaxSlots is the most accounts of a Table: slots are 31-bit numbers.
+const MaxSlots = 1<<31 - 1
+
+// chunkSlots is how many slots are allocated together. A growing table copies at most one chunk.
+const chunkSlots = 1 << 12
+
+// chunk is a run of slots with their cached hashes.
+type chunk struct {
+	slots  []Slot
+	hashes []uint64
+	stale  []bool // the slot was edited after its hash was computed
+}
+
+// Table holds the accounts of one shard. The founding accounts have the first slots, in the order of
+// their numbers. Opened accounts and the shard's shares of the bank's own accounts follow as they are
+// added. The zero Table is empty. One goroutine owns it.
+type Table struct {
+	first    shard.Account // number of the first founding account
+	founding int           // how many founding accounts there are
+	chunks   []chunk
+	count    int
+	index    index // of the accounts after the founding ones
+
+	hash  uint64  // sum of the cached hashes
+	stale []int32 // slots whose cached hash is out of date
+
+	pages      []pageState
+	checkpoint *Checkpoint // the running one, or nil
+}
+
+// Found adds the founding accounts to an empty table, each with the same balance, and the share of
+// @world that pays for them. It returns the total.
+func (t *Table) Found(numbers shard.Range, balance uint64, c shard.Currency) Amount {
+	t.SetFounding(numbers)
+	t.grow(t.founding)
+	for slot := range t.founding {
+		t.Edit(slot).Account = Account{Sums: Sums{CreditsPosted: Units(balance)}, Currency: c}
+	}
+	var total Amount
+	total.Hi, total.Lo = bits.Mul64(uint64(t.founding), balance)
+	t.Add(Account{Sums: Sums{DebitsPosted: total}, Currency: c, Bank: true}, Identity{Number: shard.World})
+	return total
+}
+
+// SetFounding tells an empty table the numbers of its founding accounts, before RestorePage.
+func (t *Table) SetFounding(numbers shard.Range) {
+	invariant.Check(t.count == 0, "the founding accounts come first")
+	t.first, t.founding = numbers.First, int(numbers.Len())
+}
+
+// Add adds an account that the table does not have yet, and returns its slot.
+func (t *Table) Add(a Account, id Identity) int {
+	if t.count%PageSlots != 0 {
+		t.markDirty(t.count / PageSlots) // a running checkpoint saves the page without the new account
+	}
+	slot := t.grow(1)
+	t.Edit(slot).Account = a
+	t.index.add(slot, id, a.Currency)
+	return slot
+}
+
+// grow adds n empty slots and returns the first. New pages are dirty.
+func (t *Table) grow(n int) int {
+	first := t.count
+	t.count += n
+	for i := max(0, len(t.chunks)-1); i*chunkSlots < t.count; i++ {
+		if i == len(t.chunks) {
+			t.chunks = append(t.chunks, chunk{})
+		}
+		c := &t.chunks[i]
+		have, want := len(c.slots), min(t.count-i*chunkSlots, chunkSlots)
+		if have >= want {
+			continue
+		}
+		size := chunkSlots
+		if i == 0 {
+			size = min(size, max(2*have, want)) // the simulator creates very many small banks
+		}
+		c.slots = append(c.slots, make([]Slot, size-have)...)
+		c.hashes = append(c.hashes, make([]uint64, size-have)...)
+		c.stale = append(c.stale, make([]bool, size-have)...)
+	}
+	for len(t.pages)*PageSlots < t.count {
+		t.pages = append(t.pages, pageDirty)
+	}
+	return first
+}
+
+// Len returns the number of slots.
+func (t *Table) Len() int { return t.count }
+
+// Customers returns the number of accounts that are not the bank's own.
+func (t *Table) Customers() int { return t.founding + t.index.byName.Len() }
+
+// At returns a slot for reading. The pointer is valid until the next Add.
+func (t *Table) At(slot int) *Slot {
+	return &t.chunks[uint(slot)/chunkSlots].slots[uint(slot)%chunkSlots]
+}
+
+// Edit returns a slot for writing. The change must be complete before any call of Hash, Freeze or
+// Checkpoint.Step.
+func (t *Table) Edit(slot int) *Slot {
+	t.markDirty(slot / PageSlots)
+	t.markStale(slot)
+	return t.At(slot)
+}
+
+// CheckFloor ends an edit of an account's sums. It clears Lowered once the balance has recovered,
+// and panics if the edit took the account below its floor.
+func (t *Table) CheckFloor(slot int) {
+	a := t.At(slot)
+	if below := a.BelowFloor(); below != a.Lowered {
+		if below {
+			invariant.Fail("account %d is below its floor: %+v", t.Number(slot), a.Account)
+		}
+		a.Lowered = false
+	}
+}
+
+// All yields every slot in order, for reading.
+func (t *Table) All(yield func(int, *Slot) bool) {
+	for slot := range t.count {
+		if !yield(slot, t.At(slot)) {
+			return
+		}
+	}
+}

@@ -1,0 +1,221 @@
+package ledger
+
+import (
+	"raftbank/internal/core/shard"
+	"raftbank/internal/support/invariant"
+)
+
+// This file writes operations to the history and reads them back.
+
+// newRow returns a row of the current item, to be completed and passed to write. It is valid until
+// the next call of newRow, known or readEnd.
+func (s *State) newRow(kind RowKind, state TransferState, epoch uint32) *Row {
+	r := &s.scratch.row
+	*r = Row{}
+	r.Kind, r.State, r.Epoch = kind, state, epoch
+	r.Index, r.Term, r.Item, r.TimeNs = s.index, s.term, s.item, s.timeNs
+	return r
+}
+
+// write appends one row for each record of an operation. r has what the rows share, and describes
+// the first one afterwards. The rows become the newest ones of the accounts in postings.
+func (s *State) write(r *Row, op Operation, postings []posting) {
+	first, prev, about := s.history.Len(), r.Prev, r.Account
+	for i := range op {
+		r.Position, r.Record, r.Later = first+uint64(i), op[i], i > 0
+		if r.Account = about; len(op) > 1 && !op[i].Touches(about) {
+			r.Account = 0 // another row explains the refusal
+		}
+		if prev != 0 {
+			r.Prev = prev + uint64(i)
+		}
+		r.PrevOf = [2]uint64{}
+		for ; len(postings) > 0 && int(postings[0].part) == i; postings = postings[1:] {
+			a := s.accounts.Edit(postings[0].slot)
+			r.PrevOf[postings[0].side], a.LastRow = a.LastRow, r.Position+1
+		}
+		position := s.history.Append(r)
+		invariant.Check(position == r.Position, "history appends at its end")
+	}
+	if len(op) > 1 {
+		r.Position, r.Record, r.Later, r.Prev, r.Account = first, op[0], false, prev, about
+	}
+	if r.Outcome() {
+		s.ids.Put(op.ID(), first)
+	}
+}
+
+// result returns the answer that a row gives, at first and to every retry.
+func (r *Row) result() Result {
+	return Result{
+		Code: ResultState, State: r.State, Reason: r.Reason,
+		Account: r.Account, Available: r.Available,
+		Epoch: r.Epoch, Index: r.Index, Row: r.Position,
+	}
+}
+
+// Outcome reports whether the row holds the final outcome of an id. For a hold, that is its end.
+func (r *Row) Outcome() bool {
+	switch r.Kind {
+	case RowGenesis, RowHold, RowOpen, RowSet, RowErase, RowExtend:
+		return false
+	case RowIntra, RowPrepare, RowCommit, RowAbort, RowTombstone, RowHoldEnd:
+	}
+	return r.State != Prepared && r.State != None && !r.Later
+}
+
+// moves reports whether the row changed a sum of its accounts.
+func (r *Row) moves() bool {
+	switch r.Kind {
+	case RowIntra:
+		return r.State == Committed
+	case RowPrepare:
+		return r.State == Prepared
+	case RowCommit, RowAbort, RowHold, RowHoldEnd, RowOpen:
+		return true
+	case RowGenesis, RowTombstone, RowSet, RowErase, RowExtend:
+	}
+	return false
+}
+
+// find returns the position of an id's newest row: its vote while it is prepared, else its outcome.
+func (s *State) find(id TransferID) (uint64, bool) {
+	if position, ok := s.prepared.find(id); ok {
+		return position, true
+	}
+	if at := s.holds.find(id); at != 0 {
+		return s.holds.get(at).Row, true
+	}
+	return s.ids.Get(id)
+}
+
+// readOutcome reads the row at a position from find. For the end of a hold it reads the row that
+// placed the hold, because a retry with that id asks whether it was placed.
+func (s *State) readOutcome(position uint64, r *Row) {
+	if s.history.Read(position, r); r.Kind == RowHoldEnd {
+		s.history.Read(r.Prev-1, r)
+	}
+}
+
+// known returns the newest row of an id. The row is valid for as long as one from newRow.
+func (s *State) known(id TransferID) (*Row, bool) {
+	position, ok := s.find(id)
+	if !ok {
+		return nil, false
+	}
+	row := &s.scratch.row
+	s.readOutcome(position, row)
+	invariant.Check(row.Record.ID() == id, "the index points at the row of another transfer")
+	return row, true
+}
+
+// answerContent answers an operation whose id is taken: with the recorded outcome if the content is
+// the same, otherwise with a conflict. digest is nil for an operation of one shard.
+func (s *State) answerContent(row *Row, op Operation, digest *Digest) Result {
+	if row.Kind != RowTombstone && !row.Record.Linked() {
+		return s.answerRow(row, len(op) == 1 && row.Record == op[0])
+	}
+	if digest == nil {
+		own := op.Digest()
+		digest = &own
+	}
+	return s.answerRow(row, s.matches(row, digest))
+}
+
+func (s *State) answerRow(row *Row, same bool) Result {
+	if same {
+		res := row.result()
+		res.TimeNs = row.TimeNs
+		if row.State == Aborted && row.Record.Linked() && res.Account == 0 {
+			res.Account, res.Available = s.explain(row.Position)
+		}
+		return res
+	}
+	invariant.Sometimes("ledger: id conflict")
+	// The row's state belongs to the other content, so it is not reported.
+	return Result{Code: ResultConflict, State: Aborted, Reason: ReasonIDConflict}
+}
+
+// explain returns the account that the refusal of several records is about. It is stored in the
+// rows of the parts that name it.
+func (s *State) explain(position uint64) (shard.Account, Amount) {
+	var r Row
+	for p := position; p < s.history.Len(); p++ {
+		s.history.Read(p, &r)
+		if p > position && !r.Later {
+			break
+		}
+		if r.Account != 0 {
+			return r.Account, r.Available
+		}
+	}
+	return 0, Amount{}
+}
+
+// matches reports whether a row is about the content with this digest.
+func (s *State) matches(r *Row, digest *Digest) bool { return r.Wildcard || s.digestOf(r) == *digest }
+
+// digestOf returns the digest of the operation whose first row is given.
+func (s *State) digestOf(r *Row) Digest {
+	switch {
+	case r.Kind == RowTombstone || r.Digest != (Digest{}):
+		return r.Digest
+	case !r.Record.Linked():
+		return DigestOf(r.Record)
+	}
+	return s.operationAt(r.Position).Digest()
+}
+
+// operationAt reads the operation whose first row is at a position. The rows of a commit or an abort
+// have no text.
+func (s *State) operationAt(position uint64) Operation {
+	var op Operation
+	var r Row
+	for p := position; p < s.history.Len(); p++ {
+		if s.history.Read(p, &r); p > position && !r.Later {
+			break
+		}
+		op = append(op, r.Record)
+	}
+	return op
+}
+
+// OperationOf returns the operation of a row.
+func (s *State) OperationOf(r *Row) Operation {
+	op, _ := s.operationOf(r)
+	return op
+}
+
+// operationOf reads the operation of a row, and returns which of its parts the row is.
+func (s *State) operationOf(r *Row) (op Operation, part int) {
+	if !r.Later && !r.Record.Linked() {
+		return Operation{r.Record}, 0
+	}
+	first := r.Position
+	for before := *r; before.Later; first-- {
+		s.history.Read(first-1, &before)
+	}
+	return s.operationAt(first), int(r.Position - first)
+}
+
+// TextOf returns the text that came with the operation of a row.
+func (s *State) TextOf(r *Row) string {
+	if r = s.firstRow(r); !r.Record.Linked() {
+		return ""
+	}
+	return s.operationAt(r.Position).Text()
+}
+
+// firstRow returns the first row that this shard wrote for the operation of a row. The operation's
+// other parts and its text follow it.
+func (s *State) firstRow(r *Row) *Row {
+	for r.Later || r.Kind == RowCommit || r.Kind == RowAbort || r.Kind == RowHoldEnd || r.Kind == RowExtend {
+		before := r.Position - 1
+		if !r.Later {
+			before = r.Prev - 1
+		}
+		r = &Row{}
+		s.history.Read(before, r)
+	}
+	return r
+}
