@@ -9,6 +9,9 @@
 // Unavailable (surely not applied) or Unknown (ask again: Resolve). A deadline ends the wait, not
 // the transfer.
 //
+// A program that executes other people's requests, such as the HTTP API, applies the rules for
+// owners and retries with Gateway and RefuseMissing.
+//
 // A new operation is a file here, with its types and one method, which gives the engine a call (do) or asks servers (ask.go).
 //
 // Read first: Open, Client.Transfer, Result.

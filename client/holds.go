@@ -3,7 +3,6 @@ package client
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"strconv"
 	"time"
@@ -210,80 +209,4 @@ func (c *Client) Holds(ctx context.Context, a Account, before uint64) (holds []H
 	}
 	page, err := askQuery[holdPage](ctx, c, s, 0, q)
 	return page.Holds, page.Next, err
-}
-
-// unsent makes res that of a transfer that came to nothing before anybody was asked to carry it out.
-func unsent(res *Result, t *Transfer, err error) error {
-	res.Transfer, res.err = *t, err
-	if e := (*Error)(nil); errors.As(err, &e) {
-		e.ID = t.ID.String()
-		switch e.Code {
-		case CodeRefused:
-			res.Outcome, res.Reason, res.Account = Aborted, e.Reason, e.Account
-		case CodeUnavailable:
-			res.Outcome, res.Shard, res.Cause, res.Detail, res.Hint = Unavailable, e.Shard, e.Cause, e.Message, e.Hint
-		}
-	}
-	return err
-}
-
-// operation appends the records of a transfer to op, with the currencies of its accounts, which never change.
-func (c *Client) operation(ctx context.Context, op ledger.Operation, t *Transfer, kind ledger.Kind) (ledger.Operation, error) {
-	if t.plain() {
-		return append(op, c.recordOf(t, kind)), nil
-	}
-	text, err := t.Note.text()
-	if err != nil {
-		return nil, err
-	}
-	if len(t.And) >= ledger.MaxParts {
-		return nil, &Error{Code: CodeUsage, Phase: "route", Message: fmt.Sprintf("the transfer has %d parts; the limit is %d", len(t.And)+1, ledger.MaxParts)}
-	}
-	if t.Currency, err = c.currencyOf(ctx, t.Currency, t.From, t.To); err != nil {
-		return nil, err
-	}
-	first := ledger.Transfer{
-		ID: ledger.TransferID(t.ID), Debit: shard.Account(t.From), Credit: shard.Account(t.To), Amount: ledger.Amount(t.Amount),
-		UserData: t.UserData, Code: t.Code, Currency: t.Currency.code(), Kind: kind,
-	}
-	op = append(op, first.Record())
-	for i := range t.And {
-		p := &t.And[i]
-		currency, err := c.currencyOf(ctx, p.Currency, p.From, p.To)
-		if err != nil {
-			return nil, err
-		}
-		op = append(op, ledger.Transfer{
-			ID: ledger.TransferID(t.ID), Debit: shard.Account(p.From), Credit: shard.Account(p.To), Amount: ledger.Amount(p.Amount), Currency: currency.code(),
-		}.Record())
-	}
-	return ledger.Link(op...).WithText(text), nil
-}
-
-// CurrencyOf returns the currency of the first of some accounts that is a customer's; if none is, that of the founding accounts.
-// Errors: ErrClosed; *Error, unavailable.
-func (c *Client) CurrencyOf(ctx context.Context, accounts ...Account) (Currency, error) {
-	return c.currencyOf(ctx, "", accounts...)
-}
-
-// currencyOf returns a currency that is given, or that of the first account that has one.
-func (c *Client) currencyOf(ctx context.Context, given Currency, accounts ...Account) (Currency, error) {
-	if given != "" {
-		return given, nil
-	}
-	for _, a := range accounts {
-		n := shard.Account(a)
-		if n.OfBank() || a == 0 {
-			continue
-		}
-		if n.Series() == 0 {
-			break
-		}
-		info, err := c.infoOf(ctx, a)
-		if errors.Is(err, ErrNoAccount) {
-			break // its cluster refuses the transfer for good, whatever stands in it
-		}
-		return Currency(info.Currency), err
-	}
-	return Currency(c.topology.Currency.String()), nil
 }

@@ -3,6 +3,7 @@ package client
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"time"
@@ -101,35 +102,19 @@ func (c *Client) settle(ctx context.Context, do func(*session.Engine, ledger.Tra
 	return res, nil
 }
 
-// plain reports whether a transfer is one record, and nothing is to be looked up for it.
-func (t *Transfer) plain() bool {
-	return len(t.And) == 0 && t.Note.empty() && (t.Currency != "" || shard.Account(t.From).Series() == 0 && shard.Account(t.To).Series() == 0)
-}
-
-// recordOf returns the record of a plain transfer.
-func (c *Client) recordOf(t *Transfer, kind ledger.Kind) ledger.Record {
-	currency := c.topology.Currency
-	if t.Currency != "" {
-		currency = t.Currency.code()
+// unsent fills in the result of a transfer that failed before it was sent, and returns err.
+func unsent(res *Result, t *Transfer, err error) error {
+	res.Transfer, res.err = *t, err
+	if e := (*Error)(nil); errors.As(err, &e) {
+		e.ID = t.ID.String()
+		switch e.Code {
+		case CodeRefused:
+			res.Outcome, res.Reason, res.Account = Aborted, e.Reason, e.Account
+		case CodeUnavailable:
+			res.Outcome, res.Shard, res.Cause, res.Detail, res.Hint = Unavailable, e.Shard, e.Cause, e.Message, e.Hint
+		}
 	}
-	return ledger.Transfer{
-		ID: ledger.TransferID(t.ID), Debit: shard.Account(t.From), Credit: shard.Account(t.To), Amount: ledger.Amount(t.Amount),
-		UserData: t.UserData, Code: t.Code, Currency: currency, Kind: kind,
-	}.Record()
-}
-
-func transferOf(op ledger.Operation) Transfer {
-	t := ledger.TransferOf(&op[0])
-	out := Transfer{
-		ID: ID(t.ID), From: Account(t.Debit), To: Account(t.Credit), Amount: Amount(t.Amount), UserData: t.UserData, Code: t.Code,
-		Currency: Currency(t.Currency.String()),
-	}
-	for i := range op.Parts()[1:] {
-		p := ledger.TransferOf(&op[i+1])
-		out.And = append(out.And, Part{From: Account(p.Debit), To: Account(p.Credit), Amount: Amount(p.Amount), Currency: Currency(p.Currency.String())})
-	}
-	out.Note = ParseNote(op.Text())
-	return out
+	return err
 }
 
 // fill makes an empty result what the engine's says. Transfer, Latency and Steps are left to fill in.
@@ -162,11 +147,11 @@ func decidedAt(ns int64) time.Time {
 }
 
 func (c *Client) kindOf(op ledger.Operation) Kind {
-	route, no := ledger.Route(c.routes, op)
-	if no != ledger.ReasonNone || route.RefusalAt(ledger.LevelFirst) != ledger.ReasonNone {
+	routing, no := ledger.Route(c.routes, op)
+	if no != ledger.ReasonNone || routing.RefusalAt(ledger.LevelFirst) != ledger.ReasonNone {
 		return ""
 	}
-	return kindWhen(route.Cross())
+	return kindWhen(routing.Cross())
 }
 
 func outcomeOf(d txn.Decision) Outcome {

@@ -132,16 +132,12 @@ func (a *App) runPayment(ctx context.Context, t transferArgs) error {
 // refuseID uses up an id that the user chose, if err says that an account or hold does not exist.
 // As after any other refusal, repeating the command then never moves money. word is the id as typed.
 func refuseID(ctx context.Context, c bank, id client.ID, word string, err error) error {
-	var e *client.Error
-	if word == "" || !errors.As(err, &e) || e.Reason != client.ReasonNoAccount && e.Reason != client.ReasonNoHold {
+	if word == "" {
 		return err
 	}
-	switch r, failed := c.Refuse(ctx, id, e.Reason); {
-	case errors.Is(failed, client.ErrCommitted):
-		conflict := client.Result{Transfer: client.Transfer{ID: id}, Outcome: client.Aborted, Reason: client.ReasonIDConflict}
-		return conflict.Err()
-	case r.Outcome != client.Aborted:
-		return failed
+	var e *client.Error
+	if err = client.RefuseMissing(ctx, c, id, err); !errors.As(err, &e) || e.Reason != client.ReasonNoAccount && e.Reason != client.ReasonNoHold {
+		return err
 	}
 	refused := *e
 	refused.Hint = strings.TrimPrefix(e.Hint+"; another attempt needs a new --id", "; ")

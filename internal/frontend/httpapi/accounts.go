@@ -277,7 +277,7 @@ func (a *API) getEntries(ctx context.Context, in *entriesRequest) (*body[entries
 		if callerOf(ctx).Owner != "" && !strings.HasPrefix(l.Amount, "-") && (l.Result == client.LineAnnounced || l.Result == client.LineReleased) {
 			continue // what others tried to pay is not his to know, nor why it failed
 		}
-		parts, err := a.touches(ctx, l.Parts)
+		parts, err := a.gateway(ctx).VisibleParts(ctx, l.Parts)
 		if err != nil {
 			return nil, problemOf(err)
 		}

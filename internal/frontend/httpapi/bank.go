@@ -1,18 +1,13 @@
 package httpapi
 
 import (
-	"cmp"
 	"context"
-	"fmt"
 	"net/http"
 
 	"github.com/danielgtaylor/huma/v2"
 
 	"raftbank/client"
 )
-
-// maxLag is how many log entries a server may be behind and still count as one that can take over.
-const maxLag = 10_000
 
 // statusAnswer is the whole bank, and what an operator wants to know of it first.
 type statusAnswer struct {
@@ -41,29 +36,8 @@ func (a *API) getStatus(ctx context.Context, _ *struct{}) (*body[statusAnswer], 
 	if err != nil {
 		return nil, problemOf(err)
 	}
-	out := statusAnswer{AnyMayStop: true, Problems: []string{}, Decimals: a.bank.Decimals(), Status: s}
-	for i := range s.Shards {
-		c := &s.Shards[i]
-		able, newest := 0, uint64(0)
-		for j := range c.Servers {
-			newest = max(newest, c.Servers[j].Commit)
-		}
-		for j := range c.Servers {
-			v := &c.Servers[j]
-			switch {
-			case !v.Up || v.Note != "":
-				out.Problems = append(out.Problems, cmp.Or(v.Note, fmt.Sprintf("server %d of %s does not answer", v.Server, c.Cluster)))
-			case v.Applied+maxLag < newest:
-				out.Problems = append(out.Problems, fmt.Sprintf("server %d of %s is %d entries behind", v.Server, c.Cluster, newest-v.Applied))
-			default:
-				able++
-			}
-		}
-		if c.Leader == nil {
-			out.Problems = append(out.Problems, fmt.Sprintf("%s has no leader: its named accounts and accounts %s to %s cannot be used", c.Cluster, c.First, c.Last))
-		}
-		out.AnyMayStop = out.AnyMayStop && c.Leader != nil && able > len(c.Servers)/2+1
-	}
+	out := statusAnswer{Decimals: a.bank.Decimals(), Status: s}
+	out.Problems, out.AnyMayStop = s.Health()
 	return answer(out)
 }
 

@@ -120,12 +120,12 @@ func (a *API) runBatch(ctx context.Context, lines []line, ts []client.Transfer) 
 	if results == nil && err != nil {
 		return nil, err
 	}
-	untold := a.recall(ctx, results)
+	unconfirmed := a.confirmRefusals(ctx, results)
 	all := make([]*client.Result, len(results))
 	for i := range results {
 		all[i] = &results[i]
 	}
-	a.restoreText(ctx, all...)
+	a.gateway(ctx).RestoreNotes(ctx, all...)
 	form, out := lines[0].form, bytes.NewBuffer(make([]byte, 0, 200*len(lines)))
 	out.WriteString(form.open)
 	for i := range lines {
@@ -137,8 +137,8 @@ func (a *API) runBatch(ctx context.Context, lines []line, ts []client.Transfer) 
 		if p != nil {
 			r = resultOf(&ts[i], p)
 		} else if r, results = &results[0], results[1:]; r.Err() != nil {
-			if p = a.problemOf(ctx, r.Err()); untold != nil && r.Kind == "" {
-				*p = *untold
+			if p = a.problemOf(ctx, r.Err()); unconfirmed != nil && r.Kind == "" {
+				*p = *unconfirmed
 			}
 		}
 		if r.Outcome != "" {

@@ -69,7 +69,7 @@ func (a *API) refuseMissing(ctx context.Context, lines []line, ts []client.Trans
 		if missing[i] == nil {
 			return
 		}
-		p := *a.settled(ctx, ts[i].ID, missing[i])
+		p := *a.refuseUnsent(ctx, ts[i].ID, missing[i])
 		// If the account has just been opened, a copy of this line may be what used the id. Sending
 		// the line finds that out.
 		if p.Code != codeIDConflict || a.resolveLine(ctx, &lines[i], &ts[i]) != nil {

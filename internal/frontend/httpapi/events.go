@@ -191,7 +191,7 @@ func (a *API) eventsOf(ctx context.Context, e *client.Events, limit int) ([]even
 	}
 	a.names(ctx, all) // all at once; below they are known
 	for _, x := range e.Events {
-		parts, err := a.touches(ctx, x.Parts)
+		parts, err := a.gateway(ctx).VisibleParts(ctx, x.Parts)
 		switch {
 		case err != nil:
 			return nil, err

@@ -41,10 +41,10 @@ func (a *API) putExpiry(ctx context.Context, in *struct {
 	if err != nil {
 		return nil, err
 	}
-	switch payer, err := a.sees(ctx, h.Payer()); {
+	switch payer, err := a.gateway(ctx).MayExtend(ctx, h); {
 	case err != nil:
 		return nil, problemOf(err)
-	case !payer: // the payee could otherwise block the payer's money indefinitely
+	case !payer:
 		return nil, newProblem(codeForbidden, "only the payer of a hold can extend it")
 	}
 	if h, err = a.bank.ExtendHold(ctx, client.Extension{Hold: id, From: h.Payer(), End: in.Body.ExpiresAt}); err != nil {

@@ -132,15 +132,15 @@ func (a *API) putHold(ctx context.Context, in *struct {
 		err = a.mayPay(ctx, found[0])
 	}
 	if err != nil {
-		return nil, named(a.settled(ctx, id, err), in.ID)
+		return nil, named(a.refuseUnsent(ctx, id, err), in.ID)
 	}
 	r, err := a.bank.PlaceHold(ctx, client.Hold{ID: id, From: found[0], To: found[1], Amount: b.Amount, End: b.ExpiresAt,
 		Note: noteOf(id, in.ID, b.Reference, b.Date, b.Metadata)})
 	if r.Outcome != "" {
 		a.observe(r)
 	}
-	if unasked(&r) { // another server may have placed it
-		return nil, named(a.settled(ctx, id, err), in.ID)
+	if r.RefusedLocally() { // another server may have placed it
+		return nil, named(a.refuseUnsent(ctx, id, err), in.ID)
 	}
 	if err != nil {
 		return nil, named(a.problemOf(ctx, err), in.ID)
@@ -151,7 +151,7 @@ func (a *API) putHold(ctx context.Context, in *struct {
 // hold finds the hold that a request refers to, among those that the caller may see. q carries what
 // else the request says about it. payee reports whether the caller may capture and release it.
 func (a *API) hold(ctx context.Context, ref *HoldRef, q client.HoldQuery) (h client.HoldInfo, id client.ID, payee bool, err error) {
-	if q.ID, err = idOf(ctx, kindHold, ref.ID); err != nil {
+	if _, err = idOf(ctx, kindHold, ref.ID); err != nil {
 		return h, id, false, err
 	}
 	if ref.From != "" {
@@ -160,25 +160,16 @@ func (a *API) hold(ctx context.Context, ref *HoldRef, q client.HoldQuery) (h cli
 			q.From = found[0]
 		}
 	}
-	if q.Visible == nil {
-		q.Visible = func(h client.HoldInfo) (bool, error) {
-			seen, err := a.touches(ctx, []client.Part{{From: h.Payer(), To: h.Payee()}})
-			return len(seen) > 0, err
-		}
+	g := a.gateway(ctx)
+	if err == nil {
+		h, id, err = g.SelectHold(ctx, ref.ID, q)
 	}
 	if err == nil {
-		h, err = a.bank.SelectHold(ctx, q)
-	}
-	if key, bad := client.ParseID(ref.ID); errors.Is(err, client.ErrNoHold) && bad == nil && key != q.ID {
-		q.ID = key // the payer has placed it, and the payee knows its key
-		h, err = a.bank.SelectHold(ctx, q)
-	}
-	if err == nil {
-		payee, err = a.sees(ctx, h.Payee())
+		payee, err = g.MayCapture(ctx, h)
 	}
 	switch {
 	case err == nil:
-		return h, q.ID, payee, nil
+		return h, id, payee, nil
 	case !errors.Is(err, client.ErrNoHold) && !isNoAccount(err):
 		p := problemOf(err)
 		if p.Code == codeHoldAmbiguous {
@@ -216,8 +207,8 @@ func (a *API) putCapture(ctx context.Context, in *struct {
 	}
 	h, hold, payee, err := a.hold(ctx, &in.HoldRef, which)
 	switch p := (*Problem)(nil); {
-	case errors.As(err, &p) && p.Code == codeNoHold: // the hold may come yet, and then a copy of this request
-		if r, failed := a.bank.Refuse(ctx, id, client.ReasonNoHold); failed == nil || r.Outcome == client.Aborted {
+	case errors.As(err, &p) && p.Code == codeNoHold:
+		if errors.Is(client.RefuseMissing(ctx, a.bank, id, client.ErrNoHold), client.ErrNoHold) {
 			p = newProblem(string(client.ReasonNoHold), "%s", p.Detail)
 		}
 		return nil, named(p, in.Capture)
@@ -234,7 +225,7 @@ func (a *API) putCapture(ctx context.Context, in *struct {
 	}
 	found, err := a.bank.FindAll(ctx, texts...)
 	if err != nil {
-		return nil, named(a.settled(ctx, id, err), in.Capture)
+		return nil, named(a.refuseUnsent(ctx, id, err), in.Capture)
 	}
 	payer := h.Payer()
 	q := client.Capture{ID: id, Hold: hold, From: payer, To: found[0], Amount: b.Amount, Note: noteOf(id, in.Capture, b.Reference, b.Date, b.Metadata)}
@@ -260,7 +251,7 @@ func (a *API) putCapture(ctx context.Context, in *struct {
 		return nil, named(a.problemOf(ctx, err), in.Capture)
 	}
 	first := part{From: a.bank.Names(ctx, payer)[payer], To: a.bank.Names(ctx, found[0])[found[0]], Amount: b.Amount, Currency: client.Currency(h.Currency)}
-	a.restoreText(ctx, &r)
+	a.gateway(ctx).RestoreNotes(ctx, &r)
 	out := answerOf(in.Capture, slices.Concat([]part{first}, b.Parts), &r)
 	out.Hold = hold.String()
 	return answer(out)

@@ -8,9 +8,6 @@ import (
 	"raftbank/client"
 )
 
-// A token may have an owner. It pays then from this owner's accounts alone, and sees them and what touched them. For everything else it is as if it
-// were not there.
-
 // callerKey finds the caller's token in a request's context. An open bank has none.
 type callerKey struct{}
 
@@ -28,36 +25,9 @@ func idOf(ctx context.Context, kind, text string) (client.ID, error) {
 	return id, nil
 }
 
-// sees reports whether the caller may look at an account.
-func (a *API) sees(ctx context.Context, account client.Account) (bool, error) {
-	owner := callerOf(ctx).Owner
-	if owner == "" {
-		return true, nil
-	}
-	own, err := a.bank.OwnerOf(ctx, account)
-	return own == owner && err == nil, err
-}
-
-// touches keeps of the parts of a transfer those that the caller may see.
-func (a *API) touches(ctx context.Context, parts []client.Part) ([]client.Part, error) {
-	if callerOf(ctx).Owner == "" {
-		return parts, nil
-	}
-	var out []client.Part
-	for _, p := range parts {
-		from, err := a.sees(ctx, p.From)
-		to := false
-		if err == nil && !from {
-			to, err = a.sees(ctx, p.To)
-		}
-		if err != nil {
-			return nil, err
-		}
-		if from || to {
-			out = append(out, p)
-		}
-	}
-	return out, nil
+// gateway returns the bank's rules for the caller of a request.
+func (a *API) gateway(ctx context.Context) client.Gateway {
+	return client.Gateway{Bank: a.bank, Owner: callerOf(ctx).Owner}
 }
 
 // account finds an account that the caller may look at, by name or number.
@@ -66,7 +36,7 @@ func (a *API) account(ctx context.Context, text string) (client.Account, error) 
 	if err != nil {
 		return 0, readProblem(err)
 	}
-	switch ok, err := a.sees(ctx, found[0]); {
+	switch ok, err := a.gateway(ctx).Owns(ctx, found[0]); {
 	case err != nil:
 		return 0, readProblem(err)
 	case !ok:
@@ -83,7 +53,7 @@ func (a *API) mayPay(ctx context.Context, from ...client.Account) error {
 			return newProblem(codeForbidden, "token %s has the rights %s, but paying from one of the bank's own accounts, such as @world, requires the right %s",
 				h.Name, strings.Join(h.Rights, ","), accounts)
 		}
-		ok, err := a.sees(ctx, account)
+		ok, err := a.gateway(ctx).Owns(ctx, account)
 		if err != nil && !isNoAccount(err) {
 			return problemOf(err)
 		}

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"net/http"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/danielgtaylor/huma/v2"
@@ -39,9 +38,6 @@ type step struct {
 	Parts  []part  `json:"parts,omitempty" hidden:"true"`
 	Text   *string `json:"text,omitempty" hidden:"true"`
 }
-
-// rowCommit is the kind of the row in which a cluster notes that a transfer between clusters is over.
-const rowCommit = "commit"
 
 const idForm = "^[A-Za-z0-9._:@-]{1,64}$"
 
@@ -115,14 +111,14 @@ func (a *API) putTransfer(ctx context.Context, in *transferOrder) (*body[transfe
 	ctx = context.WithoutCancel(ctx)
 	ts := []client.Transfer{in.Body.transfer(id, in.ID)}
 	if err := a.resolve(ctx, ts, [][]part{in.Body.Parts}); err != nil {
-		return nil, named(a.settled(ctx, id, err), in.ID)
+		return nil, named(a.refuseUnsent(ctx, id, err), in.ID)
 	}
 	r, err := a.bank.Transfer(ctx, ts[0])
-	if unasked(&r) {
+	if r.RefusedLocally() {
 		one := []client.Result{r}
-		untold := a.recall(ctx, one)
-		if r, err = one[0], one[0].Err(); untold != nil {
-			err = untold
+		unconfirmed := a.confirmRefusals(ctx, one)
+		if r, err = one[0], one[0].Err(); unconfirmed != nil {
+			err = unconfirmed
 		}
 	}
 	if r.Outcome != "" {
@@ -131,7 +127,7 @@ func (a *API) putTransfer(ctx context.Context, in *transferOrder) (*body[transfe
 	if err != nil {
 		return nil, named(a.problemOf(ctx, err), in.ID)
 	}
-	a.restoreText(ctx, &r)
+	a.gateway(ctx).RestoreNotes(ctx, &r)
 	return answer(answerOf(in.ID, in.Body.Parts, &r))
 }
 
@@ -183,90 +179,36 @@ func (a *API) resolve(ctx context.Context, ts []client.Transfer, parts [][]part)
 	return nil
 }
 
-// settled is the problem of a transfer whose accounts could not be found. "It will never be applied" is true only once its id is used up: the account
-// may be opened one day, and a copy of the request be on its way.
-func (a *API) settled(ctx context.Context, id client.ID, err error) *Problem {
-	if isNoAccount(err) {
-		if r, failed := a.bank.Refuse(ctx, id, client.ReasonNoAccount); errors.Is(failed, client.ErrCommitted) {
-			// What has moved was another payment.
-			conflict := client.Result{Transfer: client.Transfer{ID: id}, Outcome: client.Aborted, Reason: client.ReasonIDConflict}
-			return problemOf(conflict.Err())
-		} else if failed != nil && r.Outcome != client.Aborted {
-			return problemOf(failed)
-		}
-	}
-	return problemOf(err)
+// refuseUnsent returns the problem of a request that was not sent. If an account does not exist, the
+// id is used up first.
+func (a *API) refuseUnsent(ctx context.Context, id client.ID, err error) *Problem {
+	return problemOf(client.RefuseMissing(ctx, a.bank, id, err))
 }
 
 func isNoAccount(err error) bool { return errors.Is(err, client.ErrNoAccount) }
 
-// unasked reports whether a transfer was refused since this server's configuration lacks an account. Nobody in the bank was asked.
-func unasked(r *client.Result) bool { return r.Outcome == client.Aborted && r.Kind == "" }
-
-// recall asks the bank about the transfers that are unasked, and corrects their results: the configuration may be wrong, and another
-// server may have moved the money already. A problem says that the bank does not tell: then they are unknown.
-func (a *API) recall(ctx context.Context, results []client.Result) *Problem {
-	var ts []client.Transfer
-	var places []int
-	for i := range results {
-		if unasked(&results[i]) {
-			ts, places = append(ts, results[i].Transfer), append(places, i)
-		}
-	}
-	if ts == nil {
+// confirmRefusals calls Gateway.ConfirmRefusals, and returns the problem of the transfers that it
+// could not confirm.
+func (a *API) confirmRefusals(ctx context.Context, results []client.Result) *Problem {
+	err := a.gateway(ctx).ConfirmRefusals(ctx, results)
+	if err == nil {
 		return nil
 	}
-	known, err := a.bank.LookUp(ctx, ts)
-	if err != nil {
-		for i, place := range places {
-			results[place] = client.Result{Transfer: ts[i], Outcome: client.Unknown}
-		}
-		p := problemOf(err)
-		if p.Applied != appliedUnknown { // that would be about the question, not about the transfer
-			p = newProblem(codeUnavailable, "%v", err)
-		}
+	if p := problemOf(err); p.Applied == appliedUnknown { // any other value would describe the lookup, not the transfer
 		return p
 	}
-	for i, place := range places {
-		switch r := &results[place]; {
-		case known[i].Result.Outcome == client.Committed:
-			*r = known[i].Result
-		case known[i].Other != nil:
-			r.Reason = client.ReasonIDConflict
-		}
-	}
-	return nil
+	return newProblem(codeUnavailable, "%v", err)
 }
 
 func (a *API) deleteTransfer(ctx context.Context, in *transferPath) (*body[transferAnswer], error) {
-	id, err := idOf(ctx, kindTransfer, in.ID)
-	if err != nil {
+	if _, err := idOf(ctx, kindTransfer, in.ID); err != nil {
 		return nil, err
 	}
-	if key, bad := client.ParseID(in.ID); bad == nil && key != id { // an owner may mean the key that he was shown, also that of a payment to him
-		sent, err := a.hasSent(ctx, key)
-		if err != nil {
-			return nil, named(problemOf(err), in.ID)
-		}
-		p := (*Problem)(nil)
-		switch before, err := a.getTransfer(ctx, in); {
-		case sent:
-			id = key
-		case errors.As(err, &p) && p.Code != codeNoTransfer:
-			return nil, p
-		case err != nil || before.Body.Key != key:
-		case before.Body.Status == client.Committed:
-			return nil, named(problemOf(client.ErrCommitted), in.ID)
-		default:
-			return nil, named(newProblem(codeForbidden, "transfer %s is not recorded as sent with a token of %s; to cancel your own transfer, use the id that you sent",
-				key, callerOf(ctx).Owner), in.ID)
-		}
-	}
-	r, err := a.bank.Cancel(context.WithoutCancel(ctx), id)
-	if errors.Is(err, client.ErrCommitted) {
-		if _, none := a.bank.SelectHold(ctx, client.HoldQuery{ID: id}); none == nil || errors.Is(none, client.ErrHoldAmbiguous) {
-			err = client.ErrNotFound
-		}
+	r, err := a.gateway(ctx).Cancel(ctx, in.ID)
+	if errors.Is(err, client.ErrNotSender) {
+		key, _ := client.ParseID(in.ID)
+		err = newProblem(codeForbidden, "transfer %s is not recorded as sent with a token of %s; to cancel your own transfer, use the id that you sent",
+			key, callerOf(ctx).Owner)
 	}
 	if err != nil {
 		return nil, named(problemOf(err), in.ID)
@@ -274,75 +216,23 @@ func (a *API) deleteTransfer(ctx context.Context, in *transferPath) (*body[trans
 	return answer(answerOf(in.ID, nil, &r))
 }
 
-// hasSent reports whether the caller's owner has sent a transfer: its text then has what the key was made of.
-func (a *API) hasSent(ctx context.Context, key client.ID) (bool, error) {
-	r, err := a.bank.GetTransfer(ctx, key)
-	note := client.ParseNote(r.Text)
-	sent := err == nil && note.SentID(callerOf(ctx).Owner, key.String()) != key.String()
-	if err == nil && !sent && r.Error != nil { // a silent cluster may know
-		err = r.Error
-	}
-	return sent, err
-}
-
 func (a *API) getTransfer(ctx context.Context, in *transferPath) (*body[transferAnswer], error) {
-	id, err := idOf(ctx, kindTransfer, in.ID)
-	if err != nil {
+	if _, err := idOf(ctx, kindTransfer, in.ID); err != nil {
 		return nil, err
 	}
-	r, err := a.bank.GetTransfer(ctx, id)
-	own := callerOf(ctx).Owner == "" || err == nil && r.Outcome != client.NotFound
-	if other, bad := client.ParseID(in.ID); err == nil && r.Outcome == client.NotFound && bad == nil && other != id {
-		id = other // a statement has shown this key to the owner, and somebody else has sent the transfer
-		r, err = a.bank.GetTransfer(ctx, id)
-	}
-	parts := []client.Part(nil)
-	switch {
-	case err != nil:
-	case r.Error != nil: // a cluster is silent that may know more
-		err = r.Error
-	case r.Outcome == client.NotFound || placesHold(&r):
-		err = client.ErrNotFound
-	default:
-		parts, err = a.touches(ctx, r.Parts)
-		switch {
-		case err != nil || own && len(r.Parts) == 0: // it was cancelled before anybody knew what it moves
-		case callerOf(ctx).Owner != "" && len(parts) == 0, !own && r.Outcome != client.Committed && a.mayPay(ctx, parts[0].From) != nil:
-			err = client.ErrNotFound // what others tried to pay is not his to know
-		}
-	}
+	t, err := a.gateway(ctx).GetTransfer(ctx, in.ID)
 	if err != nil {
 		return nil, named(problemOf(err), in.ID)
 	}
-	note := client.ParseNote(r.Text)
-	out := transferAnswer{ID: in.ID, Key: id, Status: r.Outcome, Reason: r.Reason, Parts: a.partsOf(ctx, parts), Hold: r.Hold, Steps: []step{},
-		Reference: note.Reference, Date: note.Date, Metadata: note.Metadata}
-	for _, s := range r.Shards {
+	out := transferAnswer{ID: in.ID, Key: t.Key, Status: t.Outcome, Reason: t.Reason, CommittedAt: t.CommittedAt, Parts: a.partsOf(ctx, t.Parts), Hold: t.Hold,
+		Reference: t.Note.Reference, Date: t.Note.Date, Metadata: t.Note.Metadata}
+	for _, s := range t.Shards {
 		for _, e := range s.Entries {
-			at := time.Unix(0, e.TimeNs).UTC()
-			// The last vote commits a transfer, not the row that says so later.
-			if out.Status == client.Committed && e.Kind != rowCommit && at.After(out.CommittedAt) {
-				out.CommittedAt = at
-			}
-			if callerOf(ctx).Owner == "" {
-				out.Steps = append(out.Steps, step{Time: at, Cluster: s.Cluster, Entry: e})
-			}
+			out.Steps = append(out.Steps, step{Time: time.Unix(0, e.TimeNs).UTC(), Cluster: s.Cluster, Entry: e})
 		}
 	}
 	slices.SortStableFunc(out.Steps, func(a, b step) int { return a.Time.Compare(b.Time) })
 	return answer(out)
-}
-
-// placesHold reports whether a record is that of a hold. No money has moved by it.
-func placesHold(r *client.TransferRecord) bool {
-	for _, s := range r.Shards {
-		for _, e := range s.Entries {
-			if strings.HasPrefix(e.Kind, "hold") {
-				return true
-			}
-		}
-	}
-	return false
 }
 
 // partsOf tells parts with the names of their accounts.
@@ -369,7 +259,7 @@ func named(p *Problem, id string) *Problem {
 }
 
 // answerOf tells how a transfer ended, with the parts as they were sent. The same request again gets the same answer, so there is nothing of this
-// moment in it. The caller has passed r to restoreText.
+// moment in it. The caller has passed r to RestoreNotes.
 func answerOf(id string, parts []part, r *client.Result) transferAnswer {
 	note := &r.Transfer.Note
 	return transferAnswer{ID: id, Key: r.Transfer.ID, Status: r.Outcome, Reason: r.Reason, Parts: parts,

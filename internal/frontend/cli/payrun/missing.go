@@ -79,16 +79,20 @@ func (r *Run) markMissing(ctx context.Context, p *line, why error) (err error) {
 // refuseMissing uses up the id of a line whose account does not exist. Otherwise a user who opens
 // the account and pays the line separately would pay it again by resuming the batch.
 func (r *Run) refuseMissing(ctx context.Context, p *line) client.Result {
-	result, err := r.bank.Refuse(ctx, p.transfer.ID, client.ReasonNoAccount)
+	err := client.RefuseMissing(ctx, r.bank, p.transfer.ID, client.ErrNoAccount)
 	switch {
-	case err == nil:
+	case errors.Is(err, client.ErrNoAccount):
 		return p.refusal.Result()
-	case errors.Is(err, client.ErrCommitted): // by another run, since this one's look-up
+	case errors.Is(err, client.ErrIDConflict): // committed by another run, since this one's look-up
 		return client.Result{Transfer: p.transfer, Outcome: client.Aborted, Reason: client.ReasonIDConflict}
 	case errors.Is(err, client.ErrUnauthorised):
 		return client.Result{Transfer: p.transfer, Outcome: client.Unavailable, Cause: client.CauseUnauthorised, Detail: err.Error()}
 	}
-	return client.Result{Transfer: p.transfer, Outcome: client.Unknown, Cause: result.Cause, Detail: err.Error()}
+	result := client.Result{Transfer: p.transfer, Outcome: client.Unknown, Detail: err.Error()}
+	if e := (*client.Error)(nil); errors.As(err, &e) {
+		result.Cause = e.Cause
+	}
+	return result
 }
 
 // describeMissing returns the report of a result of refuseMissing.

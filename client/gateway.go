@@ -1,0 +1,225 @@
+package client
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"strings"
+	"time"
+)
+
+// GatewayBank is what a Gateway needs from a client. *Client implements it.
+type GatewayBank interface {
+	OwnerOf(ctx context.Context, a Account) (string, error)
+	GetTransfer(ctx context.Context, id ID) (TransferRecord, error)
+	LookUp(ctx context.Context, ts []Transfer) ([]Known, error)
+	Cancel(ctx context.Context, id ID) (Result, error)
+	SelectHold(ctx context.Context, q HoldQuery) (HoldInfo, error)
+}
+
+// Gateway has the rules for a program that executes other people's requests, as the HTTP API does:
+// what a caller may see and do, and how its retries are answered. It has no state, so a program can
+// make one per request.
+//
+// Callers name transfers and holds by the text that they sent as the id (see TextID), or by the key,
+// which is the ID that the text stands for and that other owners see in their statements.
+type Gateway struct {
+	Bank GatewayBank
+	// Owner restricts the caller to this owner's accounts and to the transfers and holds that involve
+	// them. If it is empty, the caller is not restricted.
+	Owner string
+}
+
+// ErrNotSender means that an owner tried to cancel a transfer that it is not known to have sent.
+var ErrNotSender = errors.New("only the sender of a transfer can cancel it")
+
+// Owns reports whether the caller may see an account and pay from it.
+// Errors: as those of Client.OwnerOf.
+func (g Gateway) Owns(ctx context.Context, a Account) (bool, error) {
+	if g.Owner == "" {
+		return true, nil
+	}
+	owner, err := g.Bank.OwnerOf(ctx, a)
+	return err == nil && owner == g.Owner, err
+}
+
+// VisibleParts returns the parts of a transfer that pay from or to one of the caller's accounts.
+// Errors: as those of Owns.
+func (g Gateway) VisibleParts(ctx context.Context, parts []Part) ([]Part, error) {
+	if g.Owner == "" {
+		return parts, nil
+	}
+	var visible []Part
+	for _, p := range parts {
+		own, err := g.Owns(ctx, p.From)
+		if err == nil && !own {
+			own, err = g.Owns(ctx, p.To)
+		}
+		if err != nil {
+			return nil, err
+		}
+		if own {
+			visible = append(visible, p)
+		}
+	}
+	return visible, nil
+}
+
+// MayCapture reports whether the caller may capture and release a hold, which only its payee may.
+// Errors: as those of Owns.
+func (g Gateway) MayCapture(ctx context.Context, h HoldInfo) (bool, error) {
+	return g.Owns(ctx, h.Payee())
+}
+
+// MayExtend reports whether the caller may extend a hold. Only its payer may, because the payee
+// could otherwise block the payer's money indefinitely.
+// Errors: as those of Owns.
+func (g Gateway) MayExtend(ctx context.Context, h HoldInfo) (bool, error) {
+	return g.Owns(ctx, h.Payer())
+}
+
+// SelectHold is Client.SelectHold for the hold that the caller names by its id or key, which replaces
+// q.ID. It also returns the key. Unless q.Visible is set, only the caller's holds are considered.
+// Errors: as those of Client.SelectHold and TextID.
+func (g Gateway) SelectHold(ctx context.Context, text string, q HoldQuery) (h HoldInfo, key ID, err error) {
+	if q.ID, err = TextID("hold", g.Owner, text); err != nil {
+		return h, key, err
+	}
+	if q.Visible == nil {
+		q.Visible = func(h HoldInfo) (bool, error) {
+			visible, err := g.VisibleParts(ctx, []Part{{From: h.Payer(), To: h.Payee()}})
+			return len(visible) > 0, err
+		}
+	}
+	h, err = g.Bank.SelectHold(ctx, q)
+	if other, ok := asKey(text, q.ID); ok && errors.Is(err, ErrNoHold) {
+		q.ID = other
+		h, err = g.Bank.SelectHold(ctx, q)
+	}
+	return h, q.ID, err
+}
+
+// asKey reads a text as a key, and reports whether that differs from the id that the text stands for.
+func asKey(text string, id ID) (ID, bool) {
+	key, err := ParseID(text)
+	return key, err == nil && key != id
+}
+
+// VisibleTransfer is what a caller may know about a transfer.
+type VisibleTransfer struct {
+	Key         ID
+	Outcome     Outcome // Committed, Aborted or Undecided
+	Reason      Reason
+	CommittedAt time.Time // by the bank's clock, in UTC; zero unless the transfer is committed
+	Parts       []Part    // those that involve the caller's accounts
+	Hold        string    // of a capture: the key of the hold
+	Note        Note
+	Shards      []ShardTransfer // what each cluster recorded; nil if the caller has an owner
+}
+
+// GetTransfer returns the transfer that the caller names by its id or key. An owner sees other
+// owners' transfers only if they involve its accounts, and not their failed attempts to pay it.
+// Errors: ErrNotFound, also if the id is a hold's; ErrUnavailable if a silent cluster may know more;
+// those of TextID; ErrClosed.
+func (g Gateway) GetTransfer(ctx context.Context, text string) (VisibleTransfer, error) {
+	id, err := TextID("transfer", g.Owner, text)
+	if err != nil {
+		return VisibleTransfer{}, err
+	}
+	r, err := g.Bank.GetTransfer(ctx, id)
+	sender := g.Owner == "" || r.Outcome != NotFound
+	if key, ok := asKey(text, id); ok && err == nil && r.Outcome == NotFound {
+		id = key
+		r, err = g.Bank.GetTransfer(ctx, id)
+	}
+	switch {
+	case err != nil:
+		return VisibleTransfer{}, err
+	case r.Error != nil:
+		return VisibleTransfer{}, r.Error
+	case r.Outcome == NotFound || placesHold(&r):
+		return VisibleTransfer{}, ErrNotFound
+	}
+	parts, err := g.VisibleParts(ctx, r.Parts)
+	switch {
+	case err != nil:
+		return VisibleTransfer{}, err
+	case sender && len(r.Parts) == 0: // it was cancelled before any cluster had seen its content
+	case g.Owner != "" && len(parts) == 0:
+		return VisibleTransfer{}, ErrNotFound
+	case !sender && r.Outcome != Committed:
+		if payer, _ := g.Owns(ctx, parts[0].From); !payer {
+			return VisibleTransfer{}, ErrNotFound
+		}
+	}
+	t := VisibleTransfer{Key: id, Outcome: r.Outcome, Reason: r.Reason, CommittedAt: committedAt(&r), Parts: parts, Hold: r.Hold, Note: ParseNote(r.Text)}
+	if g.Owner == "" {
+		t.Shards = r.Shards
+	}
+	return t, nil
+}
+
+// placesHold reports whether the record is that of a hold, which moves no money.
+func placesHold(r *TransferRecord) bool {
+	return slices.ContainsFunc(r.Shards, func(s ShardTransfer) bool {
+		return slices.ContainsFunc(s.Entries, func(e Entry) bool { return strings.HasPrefix(e.Kind, "hold") })
+	})
+}
+
+// committedAt returns the time of the last vote, which is what commits a transfer. Entries of the
+// kind "commit" only record that afterwards.
+func committedAt(r *TransferRecord) (last time.Time) {
+	for _, s := range r.Shards {
+		for _, e := range s.Entries {
+			if at := time.Unix(0, e.TimeNs).UTC(); r.Outcome == Committed && e.Kind != "commit" && at.After(last) {
+				last = at
+			}
+		}
+	}
+	return last
+}
+
+// Cancel is Client.Cancel for the transfer that the caller names by its id or key. Once the transfer
+// is identified, the end of ctx does not interrupt the cancellation.
+// Errors: as those of Client.Cancel and GetTransfer; ErrNotSender; ErrNotFound if the id is a hold's.
+func (g Gateway) Cancel(ctx context.Context, text string) (Result, error) {
+	id, err := g.idToCancel(ctx, text)
+	if err != nil {
+		return Result{}, err
+	}
+	r, err := g.Bank.Cancel(context.WithoutCancel(ctx), id)
+	if errors.Is(err, ErrCommitted) {
+		if _, none := g.Bank.SelectHold(ctx, HoldQuery{ID: id}); none == nil || errors.Is(none, ErrHoldAmbiguous) {
+			err = ErrNotFound
+		}
+	}
+	return r, err
+}
+
+// idToCancel decides whether an owner's text that has the form of a key means that key, or is the
+// owner's own id. Cancelling the wrong one would report success and leave the transfer alive.
+func (g Gateway) idToCancel(ctx context.Context, text string) (ID, error) {
+	id, err := TextID("transfer", g.Owner, text)
+	key, ambiguous := asKey(text, id)
+	if err != nil || !ambiguous {
+		return id, err
+	}
+	r, err := g.Bank.GetTransfer(ctx, key)
+	switch note := ParseNote(r.Text); {
+	case err != nil:
+		return id, err
+	case note.SentID(g.Owner, key.String()) != key.String(): // the note shows that this owner sent it
+		return key, nil
+	case r.Error != nil:
+		return id, r.Error
+	}
+	switch t, err := g.GetTransfer(ctx, text); {
+	case errors.Is(err, ErrNotFound), err == nil && t.Key != key:
+		return id, nil
+	case err != nil:
+		return id, err
+	case t.Outcome == Committed:
+		return id, ErrCommitted
+	}
+	return id, ErrNotSender
+}

@@ -1,0 +1,37 @@
+package client
+
+import (
+	"cmp"
+	"fmt"
+)
+
+// maxLagEntries is how far a server may be behind and still count as able to take over.
+const maxLagEntries = 10_000
+
+// Health describes the bank's current problems, and reports whether any single server can be stopped
+// without making an account unavailable. The list is empty, but not nil, if the bank is healthy.
+func (s *Status) Health() (problems []string, anyServerMayStop bool) {
+	problems, anyServerMayStop = []string{}, true
+	for i := range s.Shards {
+		c := &s.Shards[i]
+		able, newest := 0, uint64(0)
+		for j := range c.Servers {
+			newest = max(newest, c.Servers[j].Commit)
+		}
+		for j := range c.Servers {
+			switch v := &c.Servers[j]; {
+			case !v.Up || v.Note != "":
+				problems = append(problems, cmp.Or(v.Note, fmt.Sprintf("server %d of %s does not answer", v.Server, c.Cluster)))
+			case v.Applied+maxLagEntries < newest:
+				problems = append(problems, fmt.Sprintf("server %d of %s is %d entries behind", v.Server, c.Cluster, newest-v.Applied))
+			default:
+				able++
+			}
+		}
+		if c.Leader == nil {
+			problems = append(problems, fmt.Sprintf("%s has no leader: its named accounts and accounts %s to %s cannot be used", c.Cluster, c.First, c.Last))
+		}
+		anyServerMayStop = anyServerMayStop && c.Leader != nil && able > len(c.Servers)/2+1
+	}
+	return problems, anyServerMayStop
+}

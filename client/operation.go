@@ -1,0 +1,104 @@
+package client
+
+import (
+	"context"
+	"errors"
+	"fmt"
+
+	"raftbank/internal/core/ledger"
+	"raftbank/internal/core/shard"
+)
+
+// operation appends the records of a transfer to op. It looks up the currencies that are not given.
+func (c *Client) operation(ctx context.Context, op ledger.Operation, t *Transfer, kind ledger.Kind) (ledger.Operation, error) {
+	if t.plain() {
+		return append(op, c.recordOf(t, kind)), nil
+	}
+	text, err := t.Note.text()
+	if err != nil {
+		return nil, err
+	}
+	if len(t.And) >= ledger.MaxParts {
+		return nil, &Error{Code: CodeUsage, Phase: "route", Message: fmt.Sprintf("the transfer has %d parts; the limit is %d", len(t.And)+1, ledger.MaxParts)}
+	}
+	if t.Currency, err = c.currencyOf(ctx, t.Currency, t.From, t.To); err != nil {
+		return nil, err
+	}
+	first := ledger.Transfer{
+		ID: ledger.TransferID(t.ID), Debit: shard.Account(t.From), Credit: shard.Account(t.To), Amount: ledger.Amount(t.Amount),
+		UserData: t.UserData, Code: t.Code, Currency: t.Currency.code(), Kind: kind,
+	}
+	op = append(op, first.Record())
+	for i := range t.And {
+		p := &t.And[i]
+		currency, err := c.currencyOf(ctx, p.Currency, p.From, p.To)
+		if err != nil {
+			return nil, err
+		}
+		op = append(op, ledger.Transfer{
+			ID: ledger.TransferID(t.ID), Debit: shard.Account(p.From), Credit: shard.Account(p.To), Amount: ledger.Amount(p.Amount), Currency: currency.code(),
+		}.Record())
+	}
+	return ledger.Link(op...).WithText(text), nil
+}
+
+// CurrencyOf returns the currency of the first customer account among its arguments, or that of the
+// founding accounts if there is none.
+// Errors: ErrClosed; *Error, unavailable.
+func (c *Client) CurrencyOf(ctx context.Context, accounts ...Account) (Currency, error) {
+	return c.currencyOf(ctx, "", accounts...)
+}
+
+// currencyOf returns the given currency, or CurrencyOf the accounts if it is empty.
+func (c *Client) currencyOf(ctx context.Context, given Currency, accounts ...Account) (Currency, error) {
+	if given != "" {
+		return given, nil
+	}
+	for _, a := range accounts {
+		n := shard.Account(a)
+		if n.OfBank() || a == 0 {
+			continue
+		}
+		if n.Series() == 0 {
+			break
+		}
+		info, err := c.infoOf(ctx, a)
+		if errors.Is(err, ErrNoAccount) {
+			break // its cluster refuses the transfer permanently, whatever the currency
+		}
+		return Currency(info.Currency), err
+	}
+	return Currency(c.topology.Currency.String()), nil
+}
+
+// plain reports whether a transfer is one record and needs no lookup.
+func (t *Transfer) plain() bool {
+	return len(t.And) == 0 && t.Note.empty() && (t.Currency != "" || shard.Account(t.From).Series() == 0 && shard.Account(t.To).Series() == 0)
+}
+
+// recordOf returns the record of a plain transfer.
+func (c *Client) recordOf(t *Transfer, kind ledger.Kind) ledger.Record {
+	currency := c.topology.Currency
+	if t.Currency != "" {
+		currency = t.Currency.code()
+	}
+	return ledger.Transfer{
+		ID: ledger.TransferID(t.ID), Debit: shard.Account(t.From), Credit: shard.Account(t.To), Amount: ledger.Amount(t.Amount),
+		UserData: t.UserData, Code: t.Code, Currency: currency, Kind: kind,
+	}.Record()
+}
+
+// transferOf converts records back to a transfer.
+func transferOf(op ledger.Operation) Transfer {
+	t := ledger.TransferOf(&op[0])
+	out := Transfer{
+		ID: ID(t.ID), From: Account(t.Debit), To: Account(t.Credit), Amount: Amount(t.Amount), UserData: t.UserData, Code: t.Code,
+		Currency: Currency(t.Currency.String()),
+	}
+	for i := range op.Parts()[1:] {
+		p := ledger.TransferOf(&op[i+1])
+		out.And = append(out.And, Part{From: Account(p.Debit), To: Account(p.Credit), Amount: Amount(p.Amount), Currency: Currency(p.Currency.String())})
+	}
+	out.Note = ParseNote(op.Text())
+	return out
+}
