@@ -22,6 +22,9 @@ func TestMain(m *testing.M) {
 
 // TestExamplesCompileOutside compiles the examples in a module of somebody else, who cannot import anything internal.
 func TestExamplesCompileOutside(t *testing.T) {
+	if testing.Short() {
+		t.Skip("runs go vet")
+	}
 	here, err := filepath.Abs("..")
 	if err != nil {
 		t.Fatal(err)
@@ -51,7 +54,7 @@ func TestExamplesCompileOutside(t *testing.T) {
 		}
 	}
 	vet := exec.Command("go", "vet", "-mod=mod", "./...")
-	vet.Dir, vet.Env = dir, append(os.Environ(), "GOPROXY=off", "GOWORK=off", "GOFLAGS=-buildvcs=false")
+	vet.Dir, vet.Env = dir, append(os.Environ(), "GOPROXY=off", "GOWORK=off", "GOFLAGS="+os.Getenv("GOFLAGS")+" -buildvcs=false")
 	if out, err := vet.CombinedOutput(); err != nil {
 		t.Errorf("%v\n%s", err, out)
 	}

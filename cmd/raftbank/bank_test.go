@@ -28,6 +28,9 @@ type network struct {
 }
 
 func newNetwork(t *testing.T) *network {
+	if testing.Short() {
+		t.Skip("starts real servers")
+	}
 	t.Parallel()
 	ports, err := freeport.Take(3)
 	if err != nil {

@@ -25,6 +25,9 @@ var allRightsBut = map[string]string{"read": "", "transfer": "operate", "account
 // It does so against the open bank that the page starts, and against a protected bank served as in
 // docs/HTTP.md, where each example must fail without its stated right and succeed with only that.
 func TestGuide(t *testing.T) {
+	if testing.Short() {
+		t.Skip("starts real servers")
+	}
 	if err := exec.Command("curl", "--json", "{}", "--version").Run(); err != nil {
 		t.Skip("needs curl 7.82 or later: ", err)
 	}

@@ -13,6 +13,9 @@ import (
 
 // TestDemoEndsWithItsTerminal: its directory stayed, with 73 MB. The terminal is closed while the servers start, and at the prompt.
 func TestDemoEndsWithItsTerminal(t *testing.T) {
+	if testing.Short() {
+		t.Skip("starts real servers")
+	}
 	for _, until := range []string{"RAFTBANK_CONFIG=", "raftbank> "} {
 		user, program, err := process.Terminal()
 		if err != nil {

@@ -2,10 +2,12 @@ package sim
 
 import (
 	"errors"
+	"flag"
 	"fmt"
 	"io"
 	"os"
 	"os/exec"
+	"runtime/debug"
 	"strconv"
 	"strings"
 	"testing"
@@ -15,9 +17,20 @@ import (
 // shortMs keeps a run of the ordinary tests small.
 const shortMs = 10_000
 
+var regressions = flag.Bool("regressions", false, "run the seeds of testdata/seeds.txt, as CI does")
+
+func TestMain(m *testing.M) {
+	debug.SetGCPercent(800) // as in raftlab: a simulated bank is small and makes much garbage
+	os.Exit(m.Run())
+}
+
+// TestSeeds is a smoke test. CI runs a thousand longer seeds with raftlab sim.
 func TestSeeds(t *testing.T) {
-	totals := Counts{}
-	for seed := range uint64(60) {
+	totals, seeds := Counts{}, uint64(20)
+	if testing.Short() {
+		seeds = 5
+	}
+	for seed := range seeds {
 		r := Run(Options{Seed: seed, DurationMs: shortMs}, nil)
 		totals.Add(r.Counts)
 		if v := r.Violation; v != nil {
@@ -30,13 +43,14 @@ func TestSeeds(t *testing.T) {
 	t.Logf("%+v", totals)
 }
 
-// TestSeedsThatFoundSomething runs the seeds of testdata/seeds.txt.
+// TestSeedsThatFoundSomething runs the seeds of testdata/seeds.txt. Without -regressions it only
+// checks the file's syntax.
 func TestSeedsThatFoundSomething(t *testing.T) {
 	text, err := os.ReadFile("testdata/seeds.txt")
 	if err != nil {
 		t.Fatal(err)
 	}
-	ran := 0
+	listed := 0
 	for line := range strings.Lines(string(text)) {
 		fields := strings.Fields(line)
 		if len(fields) == 0 || fields[0] == "#" {
@@ -46,13 +60,16 @@ func TestSeedsThatFoundSomething(t *testing.T) {
 		if err != nil {
 			t.Fatalf("testdata/seeds.txt: %q: %v", line, err)
 		}
+		listed++
+		if !*regressions {
+			continue
+		}
 		r := Run(o, nil)
 		if v := r.Violation; v != nil {
 			t.Errorf("seed %d: %s at %d ms: %s\nrepeat: %s --trace", o.Seed, v.Check, v.AtMs, v.Text, r.Repeat)
 		}
-		ran++
 	}
-	if ran == 0 {
+	if listed == 0 {
 		t.Error("testdata/seeds.txt names no seed")
 	}
 }

@@ -202,6 +202,9 @@ func TestOpenLoopSheds(t *testing.T) {
 // TestUnsentReads puts ten times as many requests on a system as it takes, of which most are reads, or all: of those that
 // are never sent, shed or late, a read counts as one read without an answer, and a request of transfers as its transfers.
 func TestUnsentReads(t *testing.T) {
+	if testing.Short() {
+		t.Skip("simulates long runs")
+	}
 	for _, reads := range []int{100, 90} {
 		for _, queue := range []int{4, 0} {
 			synctest.Test(t, func(t *testing.T) {
@@ -234,6 +237,9 @@ func TestUnsentReads(t *testing.T) {
 // TestDrainIsBounded puts ten times as much on a system as it takes, and one that answers nothing after the window: all
 // that was due is accounted for, and the run ends with the drain.
 func TestDrainIsBounded(t *testing.T) {
+	if testing.Short() {
+		t.Skip("simulates long runs")
+	}
 	for _, test := range []struct {
 		name  string
 		f     *fakeSystem

@@ -95,6 +95,9 @@ func restoreFrom(t failer, s *State, rows uint64, c Saved) *State {
 // come to the same state, byte for byte, and to the same statements.
 func TestCheckpointPlusTail(t *testing.T) {
 	for seed := range uint64(30) {
+		if testing.Short() && seed > 1 {
+			break
+		}
 		rng := rand.New(rand.NewPCG(seed, 1))
 		entries := drawEntries(t, rng, 600)
 		s, pages := New(1), pagesOfCheckpoints{}
@@ -147,6 +150,9 @@ func TestCheckpointPlusTail(t *testing.T) {
 
 // TestRestoreRefuses changes every byte of a checkpoint, and its history's length.
 func TestRestoreRefuses(t *testing.T) {
+	if testing.Short() {
+		t.Skip("exhaustive")
+	}
 	s := New(1)
 	for i, e := range drawEntries(t, rand.New(rand.NewPCG(3, 3)), 80) {
 		s.Apply(uint64(i)+1, 1, e)

@@ -15,6 +15,8 @@ import (
 
 // TestWrongRequests sends what is refused before the bank is asked.
 func TestWrongRequests(t *testing.T) {
+	b := &fake{}
+	api := newAPI(b)
 	put := "/v1/transfers/" + idA
 	for _, x := range []struct {
 		method, path, body, header string
@@ -82,12 +84,12 @@ func TestWrongRequests(t *testing.T) {
 		{"PUT", "/v1/transfers/../transfers/" + idA, five, "", codeNoRoute, "not in canonical form"},
 	} {
 		t.Run(x.method+" "+x.path[:min(len(x.path), 40)]+" "+x.body[:min(len(x.body), 60)], func(t *testing.T) {
-			b := &fake{}
+			b.sent = nil
 			r := request(x.method, x.path, x.body)
 			if name, value, ok := strings.Cut(x.header, ": "); ok {
 				r.Header.Set(name, value)
 			}
-			_, text, p := send(t, newAPI(b), r)
+			_, text, p := send(t, api, r)
 			if p == nil || p.Code != x.code || !strings.Contains(p.Detail, x.detail) {
 				t.Errorf("want %s with %q, got %s", x.code, x.detail, text)
 			}

@@ -11,6 +11,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
@@ -303,19 +304,29 @@ func send(t *testing.T, api *API, r *http.Request) (int, string, *Problem) {
 	return a.StatusCode, string(text), &p
 }
 
+// parsedDocument is the part of the OpenAPI document that lists the statuses of each operation.
+type parsedDocument struct {
+	Paths map[string]map[string]struct{ Responses map[string]any }
+}
+
+// parsedDocuments caches a *parsedDocument by its text. Parsing takes much longer than a request.
+var parsedDocuments sync.Map
+
 // documentedAt returns the statuses that the description has for a request; nil if it does not have the request.
 func documentedAt(api *API, r *http.Request) (statuses []string) {
 	_, pattern := api.mux.Handler(r)
 	method, path, _ := strings.Cut(pattern, " ")
-	var doc struct {
-		Paths map[string]map[string]struct{ Responses map[string]any }
-	}
 	w := httptest.NewRecorder()
 	api.ServeHTTP(w, httptest.NewRequest("GET", "/v1/openapi.json", nil))
-	if err := json.Unmarshal(w.Body.Bytes(), &doc); err != nil {
-		panic(err)
+	doc, ok := parsedDocuments.Load(w.Body.String())
+	if !ok {
+		doc = &parsedDocument{}
+		if err := json.Unmarshal(w.Body.Bytes(), doc); err != nil {
+			panic(err)
+		}
+		parsedDocuments.Store(w.Body.String(), doc)
 	}
-	for status := range doc.Paths[path][strings.ToLower(method)].Responses {
+	for status := range doc.(*parsedDocument).Paths[path][strings.ToLower(method)].Responses {
 		statuses = append(statuses, status)
 	}
 	return statuses

@@ -51,6 +51,9 @@ type reuseResponse struct {
 // fixes the requests; the scheduler decides their order.
 func TestReusedIDs(t *testing.T) {
 	for seed := range uint64(reuseSeeds) {
+		if testing.Short() && seed > 0 {
+			break
+		}
 		t.Run(fmt.Sprint("seed=", seed), func(t *testing.T) {
 			bank, stop := sessiontest.Serve()
 			t.Cleanup(stop)

@@ -4,12 +4,15 @@ import (
 	"bytes"
 	"context"
 	"errors"
+	"flag"
 	"fmt"
 	"log/slog"
 	"net"
 	"os"
 	"path/filepath"
+	"runtime"
 	"slices"
+	"strconv"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -77,6 +80,9 @@ func newCluster(t *testing.T) *cluster { return newBank(t, 1, 3) }
 
 // newBank returns a bank of clusters with ten accounts each. Its servers are not started.
 func newBank(t *testing.T, clusters, replicas int) *cluster {
+	if testing.Short() {
+		t.Skip("starts real servers")
+	}
 	ports, err := freeport.Take(clusters * replicas)
 	if err != nil {
 		t.Fatal(err)
@@ -422,4 +428,12 @@ func TestRunRefuses(t *testing.T) {
 			}
 		})
 	}
+}
+
+func TestMain(m *testing.M) {
+	// These tests mostly wait for timers, so more of them than there are cores can run at once.
+	if err := flag.Set("test.parallel", strconv.Itoa(max(4, runtime.GOMAXPROCS(0)))); err != nil {
+		panic(err)
+	}
+	os.Exit(m.Run())
 }

@@ -117,6 +117,9 @@ func (r *cutRun) check() {
 // has, and everything after the checkpoint.
 func TestCutAndTrim(t *testing.T) {
 	for seed := range uint64(15) {
+		if testing.Short() && seed > 1 {
+			break
+		}
 		rng := rand.New(rand.NewPCG(seed, 2))
 		mem := vfs.NewCrashableMem()
 		r := &cutRun{t: t, rng: rng, fs: mem, hs: hardState{term: 1, vote: 1}}

@@ -202,6 +202,9 @@ func dieAndComeBack(t *testing.T, d death, did map[string]int) (died bool) {
 // all of what was not flushed. Every restart comes to the same state as a ledger that never died, and the log has all that it
 // had synced.
 func TestCrashAtEveryStep(t *testing.T) {
+	if testing.Short() {
+		t.Skip("exhaustive")
+	}
 	did := map[string]int{}
 	last := unlessRace(math.MaxInt, 30)
 	for at := 1; at <= last; at++ {

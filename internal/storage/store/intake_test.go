@@ -222,6 +222,9 @@ func (r *fetchRun) peekProgress() (uint64, bool) {
 // replica that fetches die at every operation on its disk in turn: it comes back with its old state or with the one
 // that was fetched, whole, and in the end has what a replica has that was never behind.
 func TestFetchCrashAtEveryStep(t *testing.T) {
+	if testing.Short() {
+		t.Skip("exhaustive")
+	}
 	did := map[string]int{}
 	for seed, step := range []int{5, unlessRace(1, 7), 5} {
 		at := 1

@@ -83,6 +83,9 @@ func rowsKept(r *fetchRun) uint64 {
 // TestDropAtEveryStep kills a replica at every step while it removes what it has fetched, on pebble: what remains does not count, or
 // is whole.
 func TestDropAtEveryStep(t *testing.T) {
+	if testing.Short() {
+		t.Skip("exhaustive")
+	}
 	for at := 1; ; at++ {
 		r := newFetchRun(t, 2, true)
 		for r.intake.saved < 6*blockRows {

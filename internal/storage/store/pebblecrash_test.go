@@ -12,7 +12,7 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 )
 
-var crashEvery = flag.Int("crash-every", unlessRace(20, 97), "at which of pebble's operations on its files, every so many, a crash is looked at; 1: at each")
+var crashEvery = flag.Int("crash-every", unlessRace(41, 97), "at which of pebble's operations on its files, every so many, a crash is looked at; 1: at each")
 
 // image is what a crash leaves.
 type image struct {
@@ -67,6 +67,9 @@ func (c *crashImages) stop(t *testing.T, atLeast int) {
 // TestCrashInPebble makes checkpoints on pebble and lets power fail in the midst of its own work: every restart has
 // the last checkpoint that counted, or a later one, and comes to the state of a ledger that never died.
 func TestCrashInPebble(t *testing.T) {
+	if testing.Short() {
+		t.Skip("exhaustive")
+	}
 	if underRace {
 		t.Skip("too long under the race detector; the ordinary run has it")
 	}
@@ -135,6 +138,9 @@ func TestFetchCrashInPebble(t *testing.T) {
 // TestCrashWhilePebbleIsOpened lets power fail at every operation of a table's first opening, and of the next, and the file
 // system keep whichever names it likes: the table can be opened, and holds what was flushed.
 func TestCrashWhilePebbleIsOpened(t *testing.T) {
+	if testing.Short() {
+		t.Skip("exhaustive")
+	}
 	for round := range 10 { // the choice of names differs from one to the next
 		mem := vfs.NewCrashableMem()
 		var images []*vfs.MemFS

@@ -168,10 +168,16 @@ func (r *storeRun) check() {
 	for a := shard.Account(1); a <= 200; a++ {
 		want, _, err := r.truth.Statement(a, 0, nil, 1<<20)
 		got, _, err2 := r.state.Statement(a, 0, nil, 1<<20)
-		if !reflect.DeepEqual(want, got) || err != nil || err2 != nil {
+		if !slices.EqualFunc(want, got, sameLine) || err != nil || err2 != nil {
 			r.t.Fatalf("account %d has another statement (%v, %v)", a, err, err2)
 		}
 	}
+}
+
+// sameLine compares two statement lines. reflect.DeepEqual would dominate the time of the tests.
+func sameLine(a, b ledger.StatementLine) bool {
+	return a.Row == b.Row && slices.Equal(a.Parts, b.Parts) && a.Debit == b.Debit && a.Amount == b.Amount &&
+		a.Opening == b.Opening && a.After == b.After && a.SettingsKnown == b.SettingsKnown
 }
 
 // checkIDs compares the rows, and what a lookup of each id returns.
@@ -193,6 +199,9 @@ func (r *storeRun) checkIDs() {
 // TestPebbleLikeMemory runs the same story on pebble and on the table in memory, with crashes in between: both
 // come to the state of a ledger that never died.
 func TestPebbleLikeMemory(t *testing.T) {
+	if testing.Short() {
+		t.Skip("exhaustive")
+	}
 	for seed := range uint64(unlessRace(3, 1)) {
 		for _, table := range []*MemoryTable{nil, NewMemoryTable()} {
 			t.Run(fmt.Sprintf("seed %d pebble %v", seed, table == nil), func(t *testing.T) {
@@ -230,6 +239,9 @@ func TestPebbleLikeMemory(t *testing.T) {
 // TestTableMetamorphic gives the same batches to pebble and to the table in memory: without a crash they answer
 // alike, and after one pebble holds what the other holds for some number of batches kept.
 func TestTableMetamorphic(t *testing.T) {
+	if testing.Short() {
+		t.Skip("exhaustive")
+	}
 	for seed := range uint64(unlessRace(3, 1)) {
 		rng := rand.New(rand.NewPCG(seed, 9))
 		mem := vfs.NewCrashableMem()

@@ -18,8 +18,9 @@ import (
 	"raftbank/internal/storage/raftlog"
 )
 
-// tableDamageStride is at how many bytes of the files of an applied state one is damaged. 1 takes some minutes.
-var tableDamageStride = flag.Int("table-damage-stride", 1009, "bytes from one damaged byte of the id index to the next")
+// tableDamageStride is at how many bytes of the files of an applied state one is damaged. CI uses 307 in a
+// stage of its own; 1 takes some minutes.
+var tableDamageStride = flag.Int("table-damage-stride", 4001, "bytes from one damaged byte of the id index to the next")
 
 // damagedState is the directory of a closed server as bytes, and what it must come back with.
 type damagedState struct {
@@ -236,6 +237,9 @@ func (d *damagedState) cuts(file string) {
 // flipped bytes, short files, sectors of zeros, missing files. A start then serves everything that was acknowledged, or
 // refuses with words that say what is damaged and what to do. Nothing panics on a goroutine of pebble's.
 func TestDamagedTable(t *testing.T) {
+	if testing.Short() {
+		t.Skip("exhaustive")
+	}
 	if underRace {
 		t.Skip("too long under the race detector; the ordinary run has it")
 	}
