@@ -59,6 +59,9 @@ func (b *bank) file(text string) string {
 }
 
 func TestClientsUseTheBanksDecimalPlaces(t *testing.T) {
+	if testing.Short() {
+		t.Skip("starts real servers")
+	}
 	t.Parallel()
 	right, wrong := table{"COP": 0, "BTC": 8}, table{"COP": 2, "BTC": 2}
 	b := openBank(t, t.TempDir(), right, right)
@@ -108,6 +111,9 @@ func TestClientsUseTheBanksDecimalPlaces(t *testing.T) {
 
 // TestFoundingCurrencyIsNotGuessed: transfers between founding accounts take a path of their own.
 func TestFoundingCurrencyIsNotGuessed(t *testing.T) {
+	if testing.Short() {
+		t.Skip("starts real servers")
+	}
 	t.Parallel()
 	for _, c := range []struct {
 		code   string
@@ -127,6 +133,9 @@ func TestFoundingCurrencyIsNotGuessed(t *testing.T) {
 }
 
 func TestUpgradeConfirmsDecimalPlaces(t *testing.T) {
+	if testing.Short() {
+		t.Skip("starts real servers")
+	}
 	t.Parallel()
 	b := openBank(t, unpack(t, "testdata/0.2.tar.gz"), table{"COP": 0, "BTC": 8}, table{"BTC": 8})
 	const uuid = "550e8400-e29b-41d4-a716-446655440000"
@@ -162,6 +171,9 @@ func TestUpgradeConfirmsDecimalPlaces(t *testing.T) {
 
 // TestUpgradeResumes: the command of 0.2.0 raises the level, but records no decimal places.
 func TestUpgradeResumes(t *testing.T) {
+	if testing.Short() {
+		t.Skip("starts real servers")
+	}
 	t.Parallel()
 	servers := table{"BTC": 8}
 	b := openBank(t, unpack(t, "testdata/0.2.tar.gz"), servers, servers)
@@ -175,6 +187,9 @@ func TestUpgradeResumes(t *testing.T) {
 }
 
 func TestAvailableAtAnEarlierMoment(t *testing.T) {
+	if testing.Short() {
+		t.Skip("starts real servers")
+	}
 	t.Parallel()
 	ctx := context.Background()
 	b := openBank(t, unpack(t, "testdata/0.2.tar.gz"))

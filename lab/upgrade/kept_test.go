@@ -46,6 +46,9 @@ type cluster struct {
 
 // TestKept opens the data directories that earlier versions have written, and compares what they hold.
 func TestKept(t *testing.T) {
+	if testing.Short() {
+		t.Skip("starts real servers")
+	}
 	if *keep != "" {
 		keepDirectory(t, filepath.Join("testdata", *keep))
 	}

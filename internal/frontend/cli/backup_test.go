@@ -55,6 +55,9 @@ func runServers(t *testing.T, topology *shard.Topology, dir string) (stop func()
 
 // TestBackup takes backups of a small bank, restores the first one, and makes yet another bank of what that one leaves.
 func TestBackup(t *testing.T) {
+	if testing.Short() {
+		t.Skip("waits for timers")
+	}
 	served, stop := sessiontest.Serve()
 	t.Cleanup(stop)
 	c := openBank(t, served.Topology)

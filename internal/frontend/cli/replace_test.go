@@ -14,6 +14,9 @@ import (
 
 // TestReplace follows a replacement to its end, and tells a refusal, a wrong number and the end of its time.
 func TestReplace(t *testing.T) {
+	if testing.Short() {
+		t.Skip("waits for timers")
+	}
 	b := newFakeBank("")
 	b.replaced = -replaceQuietly // it waits for a while
 	code, out, errs := runFake(b, "", nil, "replace", "3")
@@ -57,6 +60,9 @@ func (b upgraded) Status(ctx context.Context) (client.Status, error) {
 
 // TestReplaceTooOld: a program of version 0.1 fetches for ever what it cannot read.
 func TestReplaceTooOld(t *testing.T) {
+	if testing.Short() {
+		t.Skip("waits for timers")
+	}
 	code, _, errs := runFake(upgraded{newFakeBank("upgrade")}, "", nil, "replace", "3")
 	if code != exit.Refused || !strings.Contains(errs, "server 3 runs raftbank 0.1.0, which cannot read") {
 		t.Errorf("exit %d, %s", code, errs)
@@ -68,6 +74,9 @@ func TestReplaceTooOld(t *testing.T) {
 
 // TestReplaceHost: all servers of a machine are replaced, one after the other.
 func TestReplaceHost(t *testing.T) {
+	if testing.Short() {
+		t.Skip("waits for timers")
+	}
 	b := onMachines()
 	file := filepath.Join(t.TempDir(), "bank.toml")
 	if err := os.WriteFile(file, []byte(config.Format(b.topology)), 0o600); err != nil {

@@ -11,6 +11,9 @@ import (
 
 // TestExamples runs the programs of examples/http, those whose interpreter is there.
 func TestExamples(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow")
+	}
 	c := clienttest.Open(t)
 	s := httptest.NewServer(newAPI(c))
 	defer s.Close()

@@ -8,6 +8,9 @@ import (
 )
 
 func TestOwnersExtendAndListHolds(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow")
+	}
 	bank, stop := sessiontest.Serve()
 	t.Cleanup(stop)
 	c := numberedOwners{clientOf(t, bank)}

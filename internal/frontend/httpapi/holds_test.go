@@ -31,6 +31,9 @@ func (numberedOwners) OwnerOf(_ context.Context, a client.Account) (string, erro
 }
 
 func TestHoldIDOnTwoClusters(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow")
+	}
 	bank, stop := sessiontest.Serve()
 	t.Cleanup(stop)
 	c := numberedOwners{clientOf(t, bank)}

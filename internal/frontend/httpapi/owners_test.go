@@ -20,6 +20,9 @@ func as(b Bank, owner string) *API {
 
 // TestOwners: a token with an owner pays from his accounts alone, and sees them and what touched them.
 func TestOwners(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow")
+	}
 	order := func(sides ...string) string {
 		var parts []string
 		for i := 0; i < len(sides); i += 2 {

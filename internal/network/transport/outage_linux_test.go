@@ -58,6 +58,9 @@ func dropPackets(t *testing.T, c *net.TCPConn) {
 
 // The connection that is not read has had a full window for longer than the others take to fail.
 func TestOnlyUnreachableHostsAreDropped(t *testing.T) {
+	if testing.Short() {
+		t.Skip("waits for timers")
+	}
 	large := &wire.Reply{Body: make([]byte, 1<<20)}
 	const count = 32
 	unread, reader := watchedPair(t)

@@ -4,7 +4,7 @@ import (
 	"bytes"
 	"context"
 	"errors"
-	"flag"
+	goflag "flag"
 	"fmt"
 	"log/slog"
 	"net"
@@ -432,7 +432,7 @@ func TestRunRefuses(t *testing.T) {
 
 func TestMain(m *testing.M) {
 	// These tests mostly wait for timers, so more of them than there are cores can run at once.
-	if err := flag.Set("test.parallel", strconv.Itoa(max(4, runtime.GOMAXPROCS(0)))); err != nil {
+	if err := goflag.Set("test.parallel", strconv.Itoa(max(4, runtime.GOMAXPROCS(0)))); err != nil {
 		panic(err)
 	}
 	os.Exit(m.Run())

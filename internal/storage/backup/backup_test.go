@@ -80,6 +80,9 @@ func TestRows(t *testing.T) {
 
 // TestDamagedRows changes and cuts a file at every place: it must never give other rows.
 func TestDamagedRows(t *testing.T) {
+	if testing.Short() {
+		t.Skip("exhaustive")
+	}
 	dir := t.TempDir()
 	write(t, dir, 0, 300)
 	name := filepath.Join(dir, "C1-000000000000-000000000300.rows")

@@ -143,6 +143,9 @@ func TestEveryBitFlip(t *testing.T) {
 // TestEveryTruncation cuts every segment file at every byte: a segment is never short after a
 // crash, so it is always damage.
 func TestEveryTruncation(t *testing.T) {
+	if testing.Short() {
+		t.Skip("exhaustive")
+	}
 	d := newDamageLog(t, *damageRecords)
 	for seg, raw := range d.raws {
 		for i := range raw {
