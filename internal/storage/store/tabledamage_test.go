@@ -20,7 +20,7 @@ import (
 
 // tableDamageStride is at how many bytes of the files of an applied state one is damaged. CI uses 307 in a
 // stage of its own; 1 takes some minutes.
-var tableDamageStride = flag.Int("table-damage-stride", 4001, "bytes from one damaged byte of the id index to the next")
+var tableDamageStride = flag.Int("table-damage-stride", 1009, "bytes from one damaged byte of the id index to the next")
 
 // damagedState is the directory of a closed server as bytes, and what it must come back with.
 type damagedState struct {
