@@ -3,7 +3,6 @@ package client
 import (
 	"crypto/sha256"
 	"fmt"
-	"strings"
 )
 
 // MaxTextID is the length of the longest text that names a transfer or a hold.
@@ -27,7 +26,7 @@ func TextID(kind, owner, text string) (ID, error) {
 	if err == nil {
 		text = id.String() // in one of several forms
 	}
-	if text == "" || len(text) > MaxTextID || strings.ContainsFunc(text, notInTextID) {
+	if text == "" || len(text) > MaxTextID || !onlyTextIDCharacters(text) {
 		return ID{}, &Error{Code: CodeUsage, Phase: "route",
 			Message: fmt.Sprintf("invalid id %.100q: must be a ULID, a UUID, or 1 to %d letters, digits and . _ - : @", text, MaxTextID)}
 	}
@@ -49,8 +48,15 @@ func (n *Note) SentID(owner, id string) string {
 	return id
 }
 
-// notInTextID reports whether a character is not allowed in the text of an id.
-func notInTextID(c rune) bool {
-	alphanumeric := 'a' <= c && c <= 'z' || 'A' <= c && c <= 'Z' || '0' <= c && c <= '9'
-	return !alphanumeric && !strings.ContainsRune("._-:@", c)
+// onlyTextIDCharacters reports whether every character of a text is allowed in an id.
+func onlyTextIDCharacters(text string) bool {
+	for i := range len(text) {
+		switch c := text[i]; {
+		case 'a' <= c && c <= 'z', '0' <= c && c <= '9', 'A' <= c && c <= 'Z':
+		case c == '.', c == '_', c == '-', c == ':', c == '@':
+		default:
+			return false
+		}
+	}
+	return true
 }
