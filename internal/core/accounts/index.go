@@ -21,13 +21,20 @@ type Identity struct {
 type index struct {
 	identities []Identity // in the order of their slots
 	byName     btree.Map[string, int32]
-	bySeries   [][]numberRun
+	bySeries   []seriesRuns
 	bank       map[uint64]int32 // by bankKey
 	bankSlots  []int32          // ascending
 }
 
-// numberRun has the slots of accounts with consecutive numbers. A series has one run, or several if
-// the bank was restored: a restore skips numbers, and opens lost accounts in any order.
+// seriesRuns has the accounts of a series. It has one run, or several if the bank was restored: a
+// restore skips numbers, and opens lost accounts in any order. The newest run is stored inline, which
+// saves a cache miss in every lookup.
+type seriesRuns struct {
+	newest numberRun
+	older  []numberRun
+}
+
+// numberRun has the slots of accounts with consecutive numbers.
 type numberRun struct {
 	first uint64 // position in the series
 	slots []int32
@@ -50,14 +57,16 @@ func (x *index) add(slot int, id Identity, c shard.Currency) {
 	x.byName.Set(id.Name, int32(slot))
 	series := id.Number.Series()
 	if missing := int(series) + 1 - len(x.bySeries); missing > 0 {
-		x.bySeries = append(x.bySeries, make([][]numberRun, missing)...)
+		x.bySeries = append(x.bySeries, make([]seriesRuns, missing)...)
 	}
-	runs, n := x.bySeries[series], uint64(id.Number-shard.InSeries(series, 0))
-	if len(runs) == 0 || n != runs[len(runs)-1].end() {
-		runs = append(runs, numberRun{first: n})
+	runs, n := &x.bySeries[series], uint64(id.Number-shard.InSeries(series, 0))
+	if n != runs.newest.end() {
+		if len(runs.newest.slots) > 0 {
+			runs.older = append(runs.older, runs.newest)
+		}
+		runs.newest = numberRun{first: n}
 	}
-	last := &runs[len(runs)-1]
-	last.slots, x.bySeries[series] = append(last.slots, int32(slot)), runs
+	runs.newest.slots = append(runs.newest.slots, int32(slot))
 }
 
 func (x *index) find(a shard.Account, c shard.Currency) int {
@@ -68,11 +77,15 @@ func (x *index) find(a shard.Account, c shard.Currency) int {
 		return NoSlot
 	}
 	if series := a.Series(); int(series) < len(x.bySeries) {
-		n, runs := uint64(a-shard.InSeries(series, 0)), x.bySeries[series]
-		for i := len(runs) - 1; i >= 0; i-- { // an iterator would take twice as long
-			if at := n - runs[i].first; at < uint64(len(runs[i].slots)) {
-				return int(runs[i].slots[at])
+		n, runs := uint64(a-shard.InSeries(series, 0)), &x.bySeries[series]
+		for run, i := &runs.newest, len(runs.older); ; i-- {
+			if at := n - run.first; at < uint64(len(run.slots)) {
+				return int(run.slots[at])
 			}
+			if i == 0 {
+				break
+			}
+			run = &runs.older[i-1]
 		}
 	}
 	return NoSlot
@@ -137,7 +150,11 @@ func (t *Table) Number(slot int) shard.Account { return t.Identity(slot).Number 
 // LastInSeries returns the highest position in a series that an account has, or 0.
 func (t *Table) LastInSeries(series uint32) (last uint64) {
 	if int(series) < len(t.index.bySeries) {
-		for _, run := range t.index.bySeries[series] {
+		runs := &t.index.bySeries[series]
+		if len(runs.newest.slots) > 0 {
+			last = runs.newest.end() - 1
+		}
+		for _, run := range runs.older {
 			last = max(last, run.end()-1)
 		}
 	}

@@ -53,32 +53,6 @@ func (d *decision) holdsFor(route *Routing, own uint32) bool {
 	return d.own == own && slices.Equal(d.route.Shards(), route.Shards())
 }
 
-// applyFinishVotes commits what is still in P of votes that follow each other.
-func (s *State) applyFinishVotes(c *FinishVotes, results []Result) []Result {
-	f := Finish{Commit: true, Facts: c.Facts}
-	var last decision
-	x := s.prepared.search(c.First)
-	for i := range uint64(c.Count) {
-		// A vote with several parts or text has several rows, so it is a run of its own. Warming
-		// the votes after a short run would repeat that work for each of them.
-		if i%warmAhead == 0 && uint64(c.Count)-i >= warmAhead/4 {
-			s.warmVotes(x)
-		}
-		votes := s.prepared.votes
-		if x == len(votes) || votes[x].position != c.First+i || votes[x].at == 0 {
-			invariant.Sometimes("ledger: finish of a vote that has left P")
-			if x < len(votes) && votes[x].position == c.First+i {
-				x++
-			}
-			results = s.answer(results, Result{Code: ResultNoEffect})
-			continue
-		}
-		results = s.answer(results, s.finishVote(votes[x].at, x, &f, &last))
-		x++
-	}
-	return results
-}
-
 // Finished returns the prepared transfers that the last applied entry finished, and those that it could not finish since its facts
 // did not suffice.
 func (s *State) Finished() (done, insufficient []TransferID) { return s.finished, s.insufficient }
@@ -87,7 +61,7 @@ func (s *State) Finished() (done, insufficient []TransferID) { return s.finished
 // last is what f decided for another transfer, if it did, and becomes what it decides for this one.
 func (s *State) finishVote(at ref, vote int, f *Finish, last *decision) Result {
 	n := &s.prepared.nodes[at]
-	op := s.preparedParts(n)
+	op := s.prepared.appendParts(s.scratch.parts[:0], n)
 	route, unroutable := s.Route(op)
 	invariant.Check(unroutable == ReasonNone, "the participants of a prepared transfer are known")
 	if !last.holdsFor(&route, n.epoch) {
@@ -115,19 +89,6 @@ func (s *State) finishVote(at ref, vote int, f *Finish, last *decision) Result {
 	result := s.conclude(&v, Committed, ReasonNone, epoch)
 	s.endIfEmptied(v.postings)
 	return result
-}
-
-// preparedParts returns the parts of a prepared operation, without its text. They are valid until
-// the next call, which also invalidates a row from newRow or known.
-func (s *State) preparedParts(n *node) Operation {
-	op, r := append(s.scratch.parts[:0], n.record), &s.scratch.row
-	for p := n.position + 1; op[len(op)-1].Linked() && p < s.history.Len(); p++ {
-		if s.history.Read(p, r); !r.Later || r.Record.kind() == KindText {
-			break
-		}
-		op = append(op, r.Record)
-	}
-	return op
 }
 
 // decides reports whether the facts suffice for what f wants, and the commit epoch: the highest

@@ -189,3 +189,55 @@ func TestFinishVotesDecidesForEach(t *testing.T) {
 		t.Errorf("%d committed, %d stayed, %d epochs: too few to say anything", committed, stayed, len(epochs))
 	}
 }
+
+// TestFinishVotesOfSeveralParts finishes operations with parts and text in runs that repeat, come in
+// any order and have different facts. Each run must be decided by its own facts, each outcome must
+// have the parts of its vote, and the memory for parts must be reused.
+func TestFinishVotesOfSeveralParts(t *testing.T) {
+	const rounds, perRound, maxParts = 10, 100, 4
+	rng := rand.New(rand.NewPCG(7, 7))
+	s := open(1, 1_000_000)
+	waiting := map[uint64]Operation{} // by the position of the vote
+	for round := range uint64(rounds) {
+		var positions []uint64
+		for n := range uint64(perRound) {
+			var parts []Record
+			for range 1 + rng.IntN(maxParts) {
+				parts = append(parts, testRecord(round*perRound+n+1, 1, shard.Account(11+rng.IntN(10)), uint64(1+rng.IntN(9))))
+			}
+			op := Link(parts...).WithText("Invoice"[:7*rng.IntN(2)])
+			positions, waiting[s.RowCount()] = append(positions, s.RowCount()), op.Parts()
+			s.do(Command{Kind: CmdPrepare, Records: op, Digests: []Digest{op.Digest()}})
+		}
+		for len(waiting) > 0 {
+			runs := make([]FinishVotes, perRound)
+			for i := range runs {
+				at := i // the next vote, as a leader proposes them
+				if rng.IntN(3) == 0 {
+					at = rng.IntN(perRound)
+				}
+				voter := shard.ID(2 + rng.IntN(2)) // 3 is a bystander
+				runs[i] = FinishVotes{First: positions[at], Count: 1, Facts: []ShardFact{{Shard: voter, Fact: FactYes}}}
+			}
+			results := s.Apply(s.next, 1, &Entry{Commands: []Command{{Kind: CmdFinishVotes, Votes: runs}}})
+			s.next++
+			for i, run := range runs {
+				parts, prepared := waiting[run.First]
+				if want := prepared && run.Facts[0].Shard == 2; (results[i].State == Committed) != want {
+					t.Fatalf("round %d, run %d: %+v, want committed: %v", round, i, results[i], want)
+				} else if !want {
+					continue
+				}
+				delete(waiting, run.First)
+				for k, row := range s.Rows(results[i].Row, len(parts)) {
+					if row.Kind != RowCommit || row.Record != parts[k] {
+						t.Fatalf("round %d, run %d: row of part %d is %+v, want %+v", round, i, k, row, parts[k])
+					}
+				}
+			}
+		}
+	}
+	if n := len(s.prepared.later); n > perRound*maxParts {
+		t.Errorf("%d elements for the later parts of %d operations at a time", n, perRound)
+	}
+}

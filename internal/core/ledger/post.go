@@ -100,6 +100,7 @@ func (s *State) prepare(op Operation, postings []posting, digest *Digest, epoch 
 func (s *State) addPrepared(op Operation, postings []posting, n *node) {
 	var head ref
 	n.plain = len(op) == 1 && op[0].kind() == KindTransfer
+	n.later = s.prepared.keepParts(op.Parts()[1:])
 	for i := range postings {
 		p := &postings[i]
 		n.slot, n.side = int32(p.slot), p.side

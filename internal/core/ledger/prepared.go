@@ -22,11 +22,19 @@ type node struct {
 	record   Record
 	digest   Digest
 	epoch    uint32 // of the vote
+	later    ref    // the operation's second part in preparedSet.later; 0: it has one part
 	position uint64 // of the vote's row
 	slot     int32  // the local account
 	side     uint8  // 0: the transfer debits it; 1: credits
 	plain    bool   // one record that only moves money: what it does follows from these fields
 	next     ref
+}
+
+// laterPart is a part of a prepared operation other than its first. Keeping it saves a read of the
+// history when the operation is finished.
+type laterPart struct {
+	record Record
+	next   ref // the operation's next part, or the next free element; 0: none
 }
 
 // vote is a place in the order of votes.
@@ -44,10 +52,13 @@ type preparedSet struct {
 	free  []ref
 	votes []vote // by position
 	left  int    // how many of votes have left P
+
+	later     []laterPart // later[0] is unused
+	freeLater ref
 }
 
 func newPreparedSet() preparedSet {
-	return preparedSet{byID: NewIDTable(), nodes: make([]node, 1), held: make([]links, 1)}
+	return preparedSet{byID: NewIDTable(), nodes: make([]node, 1), held: make([]links, 1), later: make([]laterPart, 1)}
 }
 
 // find returns the position of the vote of a transfer in P.
@@ -90,6 +101,30 @@ func (p *preparedSet) add(n node, head ref, held *accounts.List) ref {
 	return at
 }
 
+// keepParts stores the later parts of an operation until remove, and returns the value for node.later.
+func (p *preparedSet) keepParts(parts []Record) (first ref) {
+	for i := len(parts) - 1; i >= 0; i-- {
+		at := p.freeLater
+		if at == 0 {
+			at = ref(len(p.later))
+			p.later = append(p.later, laterPart{})
+		}
+		part := &p.later[at]
+		p.freeLater = part.next
+		part.record, part.next, first = parts[i], first, at
+	}
+	return first
+}
+
+// appendParts appends the parts of a prepared operation, without its text.
+func (p *preparedSet) appendParts(op Operation, n *node) Operation {
+	op = append(op, n.record)
+	for at := n.later; at != 0; at = p.later[at].next {
+		op = append(op, p.later[at].record)
+	}
+	return op
+}
+
 // search returns where in votes the first one from a position on stands.
 func (p *preparedSet) search(position uint64) int {
 	i, _ := slices.BinarySearchFunc(p.votes, position, func(v vote, position uint64) int { return cmp.Compare(v.position, position) })
@@ -100,6 +135,10 @@ func (p *preparedSet) search(position uint64) int {
 func (p *preparedSet) remove(at ref, vote int, x *accounts.Table) {
 	n := &p.nodes[at]
 	p.byID.Delete(n.record.ID())
+	for part := n.later; part != 0; {
+		next := p.later[part].next
+		p.later[part].next, p.freeLater, part = p.freeLater, part, next
+	}
 	for ; at != 0; at = p.nodes[at].next {
 		p.unlink(at, &x.At(int(p.nodes[at].slot)).Prepared)
 		p.free = append(p.free, at)

@@ -48,7 +48,9 @@ type scratch struct {
 	postings []posting
 	row      Row
 	parts    [MaxParts]Record
-	warmed   uint64 // see warm.go
+	votes    []int    // of applyFinishVotes
+	ahead    []Record // of warmVotes
+	warmed   uint64   // see warm.go
 }
 
 // New returns the state of a shard before its first entry, with history and index in memory.
@@ -140,9 +142,7 @@ func (s *State) applyCommand(c *Command, results []Result) []Result {
 			results = s.answer(results, s.applyFinish(&c.Finishes[i]))
 		}
 	case CmdFinishVotes:
-		for i := range c.Votes {
-			results = s.applyFinishVotes(&c.Votes[i], results)
-		}
+		results = s.applyFinishVotes(c.Votes, results)
 	case CmdPoison:
 		for i := range c.Poisons {
 			results = s.answer(results, s.applyPoison(&c.Poisons[i]))

@@ -33,8 +33,11 @@ func (s *State) warm(records []Record, i, warmed int) int {
 	return i + len(next)
 }
 
-// warmAccounts loads both cache lines of each account that the records change.
+// warmAccounts loads both cache lines of each account that the records change. It finds all slots
+// first, so that a mispredicted branch in the search does not hold up the loads.
 func (s *State) warmAccounts(records []Record) (loaded uint64) {
+	var memory [2 * warmAhead]int
+	slots := memory[:0]
 	for i := range records {
 		r := &records[i]
 		if r.kind() == KindText {
@@ -42,8 +45,7 @@ func (s *State) warmAccounts(records []Record) (loaded uint64) {
 		}
 		alone := kinds[r.kind()].alone
 		if slot := s.accounts.Find(r.Debit(), r.currency()); slot != accounts.NoSlot {
-			a := s.accounts.At(slot)
-			if loaded += a.DebitsPosted.Lo + a.LastRow; alone {
+			if slots = append(slots, slot); alone {
 				loaded += uint64(s.holds.of(slot).newest)
 			}
 		}
@@ -51,9 +53,12 @@ func (s *State) warmAccounts(records []Record) (loaded uint64) {
 			continue // only the payer changes
 		}
 		if slot := s.accounts.Find(r.Credit(), r.currency()); slot != accounts.NoSlot {
-			a := s.accounts.At(slot)
-			loaded += a.CreditsPosted.Lo + a.LastRow
+			slots = append(slots, slot)
 		}
+	}
+	for _, slot := range slots {
+		a := s.accounts.At(slot)
+		loaded += a.DebitsPosted.Lo + a.LastRow
 	}
 	return loaded
 }
@@ -75,10 +80,19 @@ func (s *State) warmFinishes(finishes []Finish, i int) {
 	}
 }
 
-// warmVotes loads what is needed to finish the votes from an index on.
-func (s *State) warmVotes(from int) {
-	for _, v := range s.prepared.votes[from:min(from+warmAhead, len(s.prepared.votes))] {
-		n := &s.prepared.nodes[v.at]
-		s.scratch.warmed += uint64(s.prepared.byID.warm(n.record.ID())) + s.accounts.At(int(n.slot)).LastRow
+// warmVotes loads what is needed to finish the votes at some indexes in preparedSet.votes.
+func (s *State) warmVotes(indexes []int) {
+	p := &s.prepared
+	records := s.scratch.ahead[:0]
+	for _, x := range indexes {
+		if x >= 0 && p.votes[x].at != 0 {
+			first := len(records)
+			records = p.appendParts(records, &p.nodes[p.votes[x].at])
+			Link(records[first:]...) // no text follows the last part here
+		}
 	}
+	for warmed := 0; warmed < len(records); {
+		warmed = s.warm(records, warmed, warmed)
+	}
+	s.scratch.ahead = records
 }
