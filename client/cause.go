@@ -1,11 +1,14 @@
 package client
 
-import "raftbank/internal/client/route"
+import (
+	"raftbank/api"
+	"raftbank/internal/client/route"
+)
 
 // Cause identifies why a request got no answer, more precisely than Error.Code does. Test it
 // instead of the message, whose wording may change. It is empty for causes that have no code, and
 // later versions may add codes.
-type Cause string
+type Cause = api.Cause
 
 // Causes.
 const (

@@ -11,7 +11,7 @@ import (
 	"strings"
 	"time"
 
-	"raftbank/internal/core/api"
+	"raftbank/api"
 )
 
 // Format is the version of a point. From 0.2 on newer programs read older ones.
