@@ -230,6 +230,24 @@ func TestConsole(t *testing.T) {
 	p.press("Older entries")
 	p.shows("opening balance")
 
+	// Three parties on three clusters pay in one transfer. A part that was removed is not sent.
+	p.press("New transfer")
+	for i, payer := range []string{"31", "32", "1031", "2031"} {
+		if i > 0 {
+			p.press("Add part")
+		}
+		for name, text := range map[string]string{"from": payer, "to": "30", "amount": "2"} {
+			p.do("fill "+name, chromedp.SetValue(chromedp.CSS("dialog[open] fieldset:last-child input[name="+name+"]"), text))
+		}
+	}
+	p.do("remove a part", chromedp.Click(chromedp.CSS("dialog[open] fieldset:nth-child(2) button")))
+	p.press("Send")
+	p.do("its parts", chromedp.Click(chromedp.Search("//a[.='View details']")))
+	p.shows("Parts (applied atomically)")
+	if got := []string{p.balance(30), p.balance(31), p.balance(32), p.balance(1031), p.balance(2031)}; fmt.Sprint(got) != "[16 8 10 8 8]" {
+		t.Errorf("after three parties have paid, the balances are %v", got)
+	}
+
 	// A transfer's way, from the list of all that went through this server.
 	p.visit("#/transfers")
 	p.press("New transfer")

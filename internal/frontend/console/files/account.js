@@ -142,30 +142,56 @@ function line(l, currency) {
     el("td.n", {}, moved && !pays ? "+" : "", money(l.amount, currency)), el("td.n", {}, moved ? money(l.balance, currency) : ""));
 }
 
-/** A dialog that moves money from an account, or between any two if from is "". */
+const maxParts = 16;
+
+/** Turns what was typed for a part into what the API takes: the amount in minor units. */
+async function inMinorUnits(part, signal) {
+  const customer = part.from.startsWith("@") ? part.to : part.from;
+  const { currency } = customer.startsWith("@") ? {} : await get(`v1/accounts/${encodeURIComponent(customer)}`, signal);
+  if (currency) learn({ [currency]: (await get(`v1/currencies/${currency}`, signal)).decimal_places }); // never pay by a guess
+  const amount = cents(part.amount, currency);
+  if (amount === null) throw new Problem({ title: `${part.amount} is not a valid amount: use a format like ${money("1250", currency)}`, applied: "no" });
+  return { ...part, amount };
+}
+
+/** A dialog that sends a transfer of one or more parts. The payer is preset to from, which may be "". */
 export function payDialog(from, signal, done) {
   const field = (name, label, value) => el("label", {}, label, el("input", { name, value, autocapitalize: "none", required: true, autocomplete: "off" }));
+  const list = el(".parts");
+  const number = () => {
+    [...list.children].forEach((part, i) => {
+      part.querySelector("legend").textContent = `Part ${i + 1}`;
+    });
+    more.disabled = list.children.length === maxParts;
+  };
+  const addPart = (payer) => {
+    const remove = el("button", { type: "button", onclick: () => {
+      part.remove();
+      number();
+      more.focus();
+    } }, "Remove part");
+    const part = el("fieldset", {}, el("legend"), field("from", "From account", payer), field("to", "To account", ""), field("amount", "Amount", ""), remove);
+    list.append(part);
+    number();
+    part.elements[payer ? "to" : "from"].focus();
+  };
+  const more = el("button", { type: "button", title: "All parts take effect, or none does", onclick: () => addPart(from) }, "Add part");
   const told = el("p", { role: "status" });
   const send = el("button.main", {}, "Send");
-  const form = el("form", { method: "dialog" }, el("h2", {}, "New transfer"), field("from", "From account", from), field("to", "To account", ""), field("amount", "Amount", ""),
-    told, el(".line", {}, send, el("button", { type: "button", onclick: () => dialog.close() }, "Close")));
+  const form = el("form", { method: "dialog" }, el("h2", {}, "New transfer"), list,
+    told, el(".line", {}, send, more, el("button", { type: "button", onclick: () => dialog.close() }, "Close")));
   const dialog = el("dialog", {}, form);
   let attempt = null; // what was sent under which id: the same again, if in doubt
   form.addEventListener("submit", async (e) => {
     e.preventDefault();
-    const part = Object.fromEntries(new FormData(form));
-    const asked = JSON.stringify(part);
+    const typed = [...list.children].map(({ elements: f }) => ({ from: f.from.value, to: f.to.value, amount: f.amount.value }));
+    const asked = JSON.stringify(typed);
     if (attempt?.asked !== asked) attempt = { asked, id: newID() };
     send.disabled = true;
     tell(told, "Sending …");
     try {
-      const customer = part.from.startsWith("@") ? part.to : part.from;
-      const { currency } = customer.startsWith("@") ? {} : await get(`v1/accounts/${encodeURIComponent(customer)}`, signal);
-      if (currency) learn({ [currency]: (await get(`v1/currencies/${currency}`, signal)).decimal_places }); // never pay by a guess
-      const amount = cents(part.amount, currency);
-      if (amount === null) throw new Problem({ title: `${part.amount} is not a valid amount: use a format like ${money("1250", currency)}`, applied: "no" });
-      part.amount = amount;
-      const t = await pay(attempt.id, part, (p) => tell(told, `${p.message} Retrying with the same id, which cannot pay twice.`), signal);
+      const parts = await Promise.all(typed.map((part) => inMinorUnits(part, signal)));
+      const t = await pay(attempt.id, parts, (p) => tell(told, `${p.message} Retrying with the same id, which cannot pay twice.`), signal);
       told.replaceChildren(state("", "Transfer committed. ", el("a", { href: `#/transfers/${t.key}` }, "View details")));
       attempt = null;
     } catch (p) {
@@ -182,10 +208,10 @@ export function payDialog(from, signal, done) {
   return {
     element: dialog,
     open() {
-      form.reset();
+      list.replaceChildren();
       tell(told, "");
       dialog.showModal();
-      form.elements[from ? "to" : "from"].focus();
+      addPart(from);
     },
   };
 }

@@ -52,11 +52,11 @@ export const get = (path, signal) => call("GET", path, { signal });
  * Moves money. In doubt it sends the same request again, which is always right, and tells waiting() so.
  * It gives up after a minute; the transfer can still be asked for by its id then.
  */
-export async function pay(id, part, waiting, signal) {
+export async function pay(id, parts, waiting, signal) {
   const until = Date.now() + 60_000;
   for (let pause = 250; ; pause = Math.min(2 * pause, 4000)) {
     try {
-      return await call("PUT", `v1/transfers/${id}`, { body: { parts: [part] }, signal });
+      return await call("PUT", `v1/transfers/${id}`, { body: { parts }, signal });
     } catch (e) {
       if (!(e instanceof Problem) || e.retry !== "same_id" || Date.now() > until) throw e;
       waiting(e);
