@@ -53,7 +53,7 @@ func TestHoldRetryThatCannotBeChecked(t *testing.T) {
 		wantError(t, "first request", err, nil)
 		n.set(func() {
 			n.twist = func(_ shard.ServerID, r *wire.Reply) error {
-				if len(r.Body) > 0 { // of a query
+				if len(r.Body) > 0 && len(r.Results) == 0 { // of a query
 					r.Status, r.Body = wire.StatusBusy, nil
 				}
 				return nil

@@ -128,7 +128,7 @@ func (c *Client) outcomeIn(op ledger.Operation, answers [][]wire.Result, item in
 		parts++
 		a := &answers[i][item]
 		switch {
-		case a.State == ledger.None, a.Content != nil && !isOf(a.Content, op):
+		case a.StoredState() == ledger.None, a.Content != nil && !isOf(a.Content, op):
 		case a.State == ledger.Aborted:
 			if res.Outcome != Aborted || a.Account != 0 { // the payer's shard knows the numbers
 				res.Outcome, res.Reason, res.Account, res.Available = Aborted, reasonOf(a.Reason), Account(a.Account), Amount(a.Available)

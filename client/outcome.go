@@ -23,7 +23,7 @@ type Kind string
 // Kinds.
 const (
 	Intra Kind = "intra" // both accounts on one shard
-	Cross Kind = "cross" // two shards, two-phase commit
+	Cross Kind = "cross" // several shards, two-phase commit
 )
 
 // Reason says why a transfer was aborted.
@@ -39,16 +39,16 @@ const (
 	ReasonAccountClosed     Reason = "account_closed"
 	ReasonIDConflict        Reason = "id_conflict" // the id belongs to another transfer
 	ReasonCancelled         Reason = "cancelled"
-	ReasonTimedOut          Reason = "timed_out"    // given up before every shard had voted
-	ReasonBadCurrency       Reason = "bad_currency" // an account has another one
-	ReasonNoDebits          Reason = "no_debits"    // the account's state lets nothing leave
-	ReasonNoCredits         Reason = "no_credits"   // ... or come in
-	ReasonBadParts          Reason = "bad_parts"    // movements that cannot be one transfer
-	ReasonTooManyShards     Reason = "too_many_shards"
-	ReasonPayersApart       Reason = "payers_apart"
-	ReasonFull              Reason = "full"          // the account has as many holds as it can have
-	ReasonNoHold            Reason = "no_hold"       // there is none, or it has ended
-	ReasonHoldExceeded      Reason = "hold_exceeded" // it has less left
+	ReasonTimedOut          Reason = "timed_out"       // given up before every shard had voted
+	ReasonBadCurrency       Reason = "bad_currency"    // an account has another one
+	ReasonNoDebits          Reason = "no_debits"       // the account's state lets nothing leave
+	ReasonNoCredits         Reason = "no_credits"      // ... or come in
+	ReasonBadParts          Reason = "bad_parts"       // movements that cannot be one transfer
+	ReasonTooManyShards     Reason = "too_many_shards" // more than two clusters, before FinishUpgrade; the id stays unused
+	ReasonPayersApart       Reason = "payers_apart"    // payers on several clusters, likewise
+	ReasonFull              Reason = "full"            // the account has as many holds as it can have
+	ReasonNoHold            Reason = "no_hold"         // there is none, or it has ended
+	ReasonHoldExceeded      Reason = "hold_exceeded"   // it has less left
 	ReasonOtherSettings     Reason = "other_settings"
 	ReasonNotEmpty          Reason = "not_empty"
 

@@ -11,6 +11,9 @@ import (
 // alreadyTime is how the moment of an earlier decision is told.
 const alreadyTime = "2006-01-02 at 15:04 UTC"
 
+// needsUpgrade ends the refusals of transfers that clusters of version 0.2.0 cannot take part in.
+const needsUpgrade = ", which is possible only after an upgrade: run " + finishUpgrade + ", then send the transfer again; its id is still unused"
+
 // When tells Already in words; empty if this call decided the transfer.
 func (r *Result) When() string {
 	if r.Already.IsZero() {
@@ -117,9 +120,9 @@ func (r *Result) reason(account func(Account) string, amount func(Amount) string
 	case ReasonBadParts:
 		return "these parts cannot be combined in one transfer"
 	case ReasonTooManyShards:
-		return "the accounts are on more than two clusters; a transfer can span at most two"
+		return "the accounts are on more than two clusters" + needsUpgrade
 	case ReasonPayersApart:
-		return "the paying customer accounts are on two clusters; in one transfer they must all be on the same cluster"
+		return "the paying customer accounts are on several clusters" + needsUpgrade
 	case ReasonFull:
 		return fmt.Sprintf("%s has reached the limit of %d active holds", about, ledger.MaxHolds)
 	case ReasonNoHold:

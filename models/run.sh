@@ -230,11 +230,38 @@ small fail payers.pml -DNX=2 -DBUG_MARKALL
 small fail payers.pml -DNX=2 -DBUG_SUM
 small reach payers.pml -DNX=2 -DREACH1
 small reach payers.pml -DNX=2 -DREACH2
-small pass sides.pml
-small pass sides.pml -DWAIT
-small fail sides.pml -DBUG_APART
-small fail sides.pml -DWAIT -DBUG_APART
+small pass order.pml
+small pass order.pml -DTWO -DFORGET
+full  pass order.pml -DRICH
+full  pass order.pml -DFORGET
+full  pass order.pml -DDIE
+full  pass order.pml -DLIE -DTWO
+full  pass order.pml -DNT=3 -DTWO
+full  pass order.pml -DWAIT
+full  pass order.pml -DWOUND
+small fail order.pml -DBUG_PARALLEL
+small fail order.pml -DBUG_DESCEND
+small fail order.pml -DBUG_ONEOLD
+small fail order.pml -DBUG_ONENONE
+small fail order.pml -DBUG_ONEYES
+full  fail order.pml -DWAIT -DBUG_PARALLEL
+small fail order.pml -DWAIT -DBUG_CREDITS
+small reach order.pml -DREACH1
+small reach order.pml -DREACH2
+small reach order.pml -DREACH3
+small pass read3.pml -DNT=1 -DNRD=2 -DONESHARD
+full  pass read3.pml -DNT=1 -DNRD=2
+full  pass read3.pml -DNT=2 -DNRD=2 -DINTRA
+small fail read3.pml -DNT=1 -DNRD=1 -DBUG_ONENONE
+small fail read3.pml -DNT=1 -DNRD=1 -DBUG_POSTED
+full  fail read3.pml -DNT=2 -DNRD=2 -DINTRA -DBUG_CURRENT
+full  fail read3.pml -DNT=2 -DNRD=2 -DINTRA -DONESHARD -DBUG_LATER
+full  fail read3.pml -DNT=2 -DNRD=2 -DINTRA -DONESHARD -DBUG_OWNASK
+full  fail read3.pml -DNT=2 -DNRD=2 -DINTRA -DONESHARD -DBUG_EARLYASK
+full  reach read3.pml -DNT=2 -DNRD=2 -DINTRA -DONESHARD -DREACH1
+full  reach read3.pml -DNT=2 -DNRD=2 -DINTRA -DONESHARD -DREACH2
 small pass restore.pml
+small pass restore.pml -DNS=3
 small fail restore.pml -DBUG_LEFTOUT
 small fail restore.pml -DBUG_LONE
 small fail restore.pml -DBUG_EPOCH

@@ -28,7 +28,7 @@ type customer struct {
 	random *rand.Rand
 	name   string
 	has    map[client.Account]int64
-	all    []client.Account // in euros, euros and dollars
+	all    []client.Account // in euros, euros and dollars; then a courier and a platform, in euros
 	fees   int64
 
 	mu sync.Mutex
@@ -83,6 +83,7 @@ func (r *run) customers() {
 
 func (c *customer) open() {
 	openings := []client.Opening{{Name: c.name + ":eur", Currency: "EUR"}, {Name: c.name + "-shop:eur", Currency: "EUR"}, {Name: c.name + ":usd", Currency: "USD"}}
+	openings = append(openings, client.Opening{Name: c.name + "-courier:eur", Currency: "EUR"}, client.Opening{Name: c.name + "-platform:eur", Currency: "EUR"})
 	for {
 		accounts, err := c.c.OpenAccounts(context.Background(), openings...)
 		if err == nil {
@@ -139,6 +140,7 @@ func (c *customer) move(from, to client.Account, n int64) {
 
 func (c *customer) act() {
 	ctx, id, eur, shop, usd := context.Background(), client.NewID(), c.all[0], c.all[1], c.all[2]
+	courier, platform := c.all[3], c.all[4]
 	amount := int64(10 + c.random.IntN(500))
 	units := func(n int64) client.Amount { return client.Units(uint64(n)) }
 	transfer := func(what string, t client.Transfer, parts ...client.Part) {
@@ -153,7 +155,7 @@ func (c *customer) act() {
 			}
 		}
 	}
-	switch c.random.IntN(5) {
+	switch c.random.IntN(7) {
 	case 0:
 		transfer("deposit", client.Transfer{From: client.World, To: eur, Amount: units(amount), Note: client.Note{Reference: "Card top-up"}})
 	case 1:
@@ -162,6 +164,12 @@ func (c *customer) act() {
 		transfer("refund", client.Transfer{From: shop, To: eur, Amount: units(amount)})
 	case 3:
 		transfer("payment", client.Transfer{From: eur, To: shop, Amount: units(amount)}, client.Part{From: shop, To: client.Fees, Amount: units(1)})
+	case 4:
+		transfer("order", client.Transfer{From: eur, To: shop, Amount: units(amount)},
+			client.Part{From: eur, To: courier, Amount: units(3)}, client.Part{From: eur, To: platform, Amount: units(2)})
+	case 5:
+		transfer("order paid back", client.Transfer{From: shop, To: eur, Amount: units(amount / 2)},
+			client.Part{From: courier, To: eur, Amount: units(3)}, client.Part{From: platform, To: eur, Amount: units(2)})
 	default:
 		hold := client.Hold{ID: id, From: eur, To: shop, Amount: units(amount), End: time.Now().Add(time.Duration(1+c.random.IntN(20)) * time.Second)}
 		if !c.surely("hold", func(c *client.Client) (client.Result, error) { return c.PlaceHold(ctx, hold) }) {

@@ -137,6 +137,12 @@ const (
 	DecimalsOverwritten
 	DecimalsForgotten
 	SettingsUnscanned
+	PayersAtOnce
+	UnaskedNotPoisoned
+	OneNone
+	OneYes
+	LevelUnasked
+	LevelUnchecked
 )
 
 // Info describes a planted bug.
@@ -195,12 +201,12 @@ func All() []Info {
 		{StaleRead, "stale-read", "a strong read is answered by any replica at once", ""},
 		{NoReadIndex, "no-read-index", "whoever believes to lead answers strong reads without asking the others", ""},
 		{ReadContextReused, "read-context-reused", "every ReadIndex attempt of a leadership bears the same context", ""},
-		{ReadUnsettled, "read-unsettled", "a strong read shows what is posted at its read point, and settles nothing", "read.pml BUG_POSTED"},
-		{ReadAtEnd, "read-at-end", "a strong read shows the account as it is when the settlement is over, not as of its read point", "read.pml BUG_CURRENT"},
-		{ReadPerTransfer, "read-per-transfer", "a strong read shows what it found undecided if that is posted by now", "read.pml BUG_LATER"},
+		{ReadUnsettled, "read-unsettled", "a strong read shows what is posted at its read point, and settles nothing", "read.pml BUG_POSTED, read3.pml BUG_POSTED"},
+		{ReadAtEnd, "read-at-end", "a strong read shows the account as it is when the settlement is over, not as of its read point", "read.pml BUG_CURRENT, read3.pml BUG_CURRENT"},
+		{ReadPerTransfer, "read-per-transfer", "a strong read shows what it found undecided if that is posted by now", "read.pml BUG_LATER, read3.pml BUG_LATER"},
 		{ReadFromInquiry, "read-from-inquiry", "a strong read decides each pending transfer from the inquiry, and awaits no FINISH", "read.pml BUG_FIRSTRULE"},
-		{ReadAsksAlone, "read-asks-alone", "an inquiry's NONE counts only for the newest of the reads that wait for it", "read.pml BUG_OWNASK"},
-		{EarlyNone, "early-none", "a NONE counts for a read that began after it was asked for", "read.pml BUG_EARLYASK, audit_total.pml BUG_EARLYNONE"},
+		{ReadAsksAlone, "read-asks-alone", "an inquiry's NONE counts only for the newest of the reads that wait for it", "read.pml BUG_OWNASK, read3.pml BUG_OWNASK"},
+		{EarlyNone, "early-none", "a NONE counts for a read that began after it was asked for", "read.pml BUG_EARLYASK, read3.pml BUG_EARLYASK, audit_total.pml BUG_EARLYNONE"},
 		{StaleNone, "stale-none", "NONE of a replica that does not lead is believed", "read.pml BUG_STALE"},
 		{EmptiedAccepted, "emptied-accepted", "raft ids bear no incarnation, so that a server with an emptied directory is let in", ""},
 		{RolledBackAccepted, "rolled-back-accepted", "a peer whose directory was rolled back is let in", ""},
@@ -282,6 +288,12 @@ func All() []Info {
 		{DecimalsOverwritten, "decimals-overwritten", "a currency's recorded decimal places can be replaced", "decimals.pml BUG_OVERWRITE"},
 		{DecimalsForgotten, "decimals-forgotten", "a checkpoint lacks the recorded decimal places", ""},
 		{SettingsUnscanned, "settings-unscanned", "rows that came with a fetched checkpoint are not searched for past credit lines", ""},
+		{PayersAtOnce, "payers-at-once", "a client asks all payer shards at once", "order.pml BUG_PARALLEL, order.pml BUG_ONEOLD"},
+		{UnaskedNotPoisoned, "unasked-not-poisoned", "at its deadline, a client takes a shard that it has not asked for one that has refused", ""},
+		{OneNone, "one-none", "one None makes a transfer undecided, although a third shard may have refused", "order.pml BUG_ONENONE, read3.pml BUG_ONENONE"},
+		{OneYes, "one-yes", "a shard commits on the YES of one other participant", "order.pml BUG_ONEYES"},
+		{LevelUnasked, "level-unasked", "a client sends a transfer over many shards without asking for their format levels", ""},
+		{LevelUnchecked, "level-unchecked", "a leader proposes a transfer over many shards before the format level is raised", ""},
 	}
 }
 

@@ -77,13 +77,14 @@ var heldByTests = map[string]string{
 	"parts.pml BUG_READ":         "TestStrongReadSettlesAllParts",
 	"payers.pml BUG_MARKALL":     "TestRefusalNamesOnePayer",
 	"payers.pml BUG_SUM":         "TestRefusalNamesOnePayer",
-	"sides.pml BUG_APART":        "TestPayersAreOnOneShard",
+	"order.pml BUG_DESCEND":      "TestCoordinator",
+	"order.pml BUG_CREDITS":      "TestUndecidedTransfersAreNotAwaited",
 }
 
 // TestEveryFaultyModelIsPlanted: each faulty variant of the models is among the bugs, or a test holds its line.
 func TestEveryFaultyModelIsPlanted(t *testing.T) {
 	tests := map[string]bool{}
-	for _, dir := range []string{"../../internal/server/replica", "../../internal/server/raftgroup", "../../internal/core/ledger", "../../client"} {
+	for _, dir := range []string{"../../internal/server/replica", "../../internal/server/raftgroup", "../../internal/core/ledger", "../../internal/core/txn", "../../client"} {
 		names, _ := filepath.Glob(dir + "/*_test.go")
 		for _, name := range names {
 			text, err := os.ReadFile(name)

@@ -157,6 +157,7 @@ func (b *Bank) serve(to shard.ServerID, s shard.ID, m wire.Message, reply *wire.
 	case *wire.AuditRequest:
 		b.audit(to, s, m, reply)
 	case *wire.StatusRequest:
+		reply.SetLevel(b.states[s].Marks().Level)
 		for i, id := range m.IDs {
 			o, _ := b.states[s].Lookup(id)
 			reply.Results = append(reply.Results, wire.Result{

@@ -58,7 +58,7 @@ type point struct {
 
 func newChecker(w *world) *checker {
 	k := &checker{w: w, expected: w.topology.Total(), refusals: refusals{
-		series: map[shard.Account][]spendable{}, effect: map[*content]effect{},
+		series: map[shard.Account][]spendable{}, effect: map[*content][]int64{}, reserved: map[shard.Account][]*content{},
 	}}
 	for _, c := range w.topology.Clusters {
 		t := &shardTruth{
@@ -342,17 +342,17 @@ func (k *checker) row(t *shardTruth, r *ledger.Row) {
 
 // move applies posted times the amount to the sums of the local accounts, and prepared times to what is pending.
 func (t *shardTruth) move(r *ledger.Row, posted, prepared int64) {
-	moved := ledger.TransferOf(&r.Record)
-	amount := moved.Amount.Big()
-	step := func(n *big.Int, times int64) { n.Add(n, new(big.Int).Mul(amount, big.NewInt(times))) }
-	if a := t.model[moved.Debit]; a != nil {
-		step(a.out, posted)
-		step(a.reserved, prepared)
-		a.note(r.Index)
-	}
-	if a := t.model[moved.Credit]; a != nil {
-		step(a.in, posted)
-		step(a.incoming, prepared)
+	for _, n := range netsOf(t.state.OperationOf(r)) {
+		a := t.model[n.account]
+		if a == nil {
+			continue
+		}
+		sum, pending := a.out, a.reserved
+		if n.credit {
+			sum, pending = a.in, a.incoming
+		}
+		sum.Add(sum, new(big.Int).Mul(n.amount.Big(), big.NewInt(posted)))
+		pending.Add(pending, new(big.Int).Mul(n.amount.Big(), big.NewInt(prepared)))
 		a.note(r.Index)
 	}
 }

@@ -86,11 +86,10 @@ func (k *checker) totalsAreRight(a *auditFact) bool {
 		if c.clerk || !k.contains(a, c) {
 			continue
 		}
-		if p, ok := k.w.topology.ShardOf(c.Debit); ok {
-			want[p].Sub(want[p], c.Amount.Big())
-		}
-		if p, ok := k.w.topology.ShardOf(c.Credit); ok {
-			want[p].Add(want[p], c.Amount.Big())
+		for _, n := range c.nets {
+			if p, ok := k.w.topology.ShardOf(n.account); ok {
+				want[p].Add(want[p], n.signed())
+			}
 		}
 	}
 	sum, zero := new(big.Int), map[string]*big.Int{}

@@ -109,6 +109,9 @@ func (k *checker) outcomeStands(c *content) {
 			committed++
 		}
 	}
+	if committed > 0 {
+		k.countSpread(c)
+	}
 	switch {
 	case committed != 0 && committed+prepared != len(c.parts):
 		k.w.fail(CheckAtomicity, "%s is committed on %d of %d participants", c.ID, committed, len(c.parts))

@@ -24,7 +24,7 @@ func (k *checker) accountsAreLinear() {
 			continue
 		}
 		for _, l := range legs[a] {
-			c, amount := l.content, l.content.Amount
+			c, amount := l.content, l.amount
 			op := linear.Op{Call: c.firstAsk, Return: linear.Never, Sums: linear.Sums{Out: amount}}
 			if l.credit {
 				op.Sums = linear.Sums{In: amount}

@@ -2,8 +2,10 @@ package sim
 
 import (
 	"math/big"
+	"slices"
 
 	"raftbank/internal/core/ledger"
+	"raftbank/internal/core/shard"
 )
 
 // postedOnce: an id is posted at most once at a shard, and what it ended as stays.
@@ -38,7 +40,7 @@ func (k *checker) answersAsModelled(t *shardTruth, index uint64, entry *ledger.E
 }
 
 // conservation: the bank holds what it was opened with. What is committed at one shard and still prepared at
-// the other counts as posted there.
+// another counts as posted there.
 func (k *checker) conservation() {
 	sum := new(big.Int)
 	for _, t := range k.shards {
@@ -62,14 +64,12 @@ func (k *checker) addHalf(sum *big.Int, t *shardTruth, id ledger.TransferID) {
 	if c == nil || c.clerk {
 		return
 	}
-	for _, p := range c.parts {
-		if p == t.id || k.truth(p).stateOf(c) != ledger.Committed {
-			continue
-		}
-		if t.model[c.Debit] != nil {
-			sum.Sub(sum, c.Amount.Big())
-		} else {
-			sum.Add(sum, c.Amount.Big())
+	if !slices.ContainsFunc(c.parts, func(p shard.ID) bool { return k.truth(p).stateOf(c) == ledger.Committed }) {
+		return
+	}
+	for _, n := range c.nets {
+		if t.model[n.account] != nil {
+			sum.Add(sum, n.signed())
 		}
 	}
 }

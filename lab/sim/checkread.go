@@ -24,6 +24,7 @@ func (k *checker) readEnds(s *submission, by string, reply *wire.Reply) {
 	for i := range reply.Balances {
 		b := &reply.Balances[i]
 		k.w.say(by, "%s: told +%s -%s on %d at index %d", s.name(), b.CreditsPosted, b.DebitsPosted, b.Account, reply.Applied)
+		k.showsNoFreeMoneyAsReserved(s, by, b, reply.Applied)
 		k.reads = append(k.reads, &readFact{
 			account: b.Account, ask: s, by: by, end: k.w.now, point: reply.Applied,
 			in: b.CreditsPosted, out: b.DebitsPosted,
@@ -48,9 +49,10 @@ func (k *checker) staleIsExact(by string, reply *wire.Reply) {
 type postedLeg struct {
 	content  *content
 	credit   bool
-	voted    uint64 // at which the account's shard voted yes; an intra transfer's is that of its posting
-	index    uint64 // at which the account's shard entered C
-	postedAt int64  // when that index was first applied anywhere
+	amount   ledger.Amount // net
+	voted    uint64        // at which the account's shard voted yes; an intra transfer's is that of its posting
+	index    uint64        // at which the account's shard entered C
+	postedAt int64         // when that index was first applied anywhere
 }
 
 // openAt says whether a leg was pending at a read's point, and posted before its answer: the answer may show
@@ -140,7 +142,7 @@ func (k *checker) explainedWithout(r *readFact, legs []postedLeg, must func(*con
 	var free [2][]uint64
 	for i := range legs {
 		l := &legs[i]
-		side, amount := 0, l.content.Amount.Lo
+		side, amount := 0, l.amount.Lo
 		if l.credit {
 			side = 1
 		}
@@ -201,15 +203,15 @@ func (k *checker) postedLegs() map[shard.Account][]postedLeg {
 		if c.clerk {
 			continue
 		}
-		for _, a := range []shard.Account{c.Debit, c.Credit} {
-			id, ok := k.w.topology.ShardOf(a)
-			if !ok {
+		for _, n := range c.nets {
+			id, ok := k.w.topology.ShardOf(n.account)
+			if !ok || n.amount.IsZero() {
 				continue
 			}
 			t := k.truth(id)
 			if o, ok := t.state.Lookup(c.ID); ok && o.State == ledger.Committed && o.HasRecord && o.Operation().Same(c.op) {
-				legs[a] = append(legs[a], postedLeg{
-					content: c, credit: a == c.Credit, voted: t.voted[c.ID], index: o.Index, postedAt: t.appliedAt[o.Index],
+				legs[n.account] = append(legs[n.account], postedLeg{
+					content: c, credit: n.credit, amount: n.amount, voted: t.voted[c.ID], index: o.Index, postedAt: t.appliedAt[o.Index],
 				})
 			}
 		}

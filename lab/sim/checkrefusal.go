@@ -1,6 +1,8 @@
 package sim
 
 import (
+	"cmp"
+	"slices"
 	"sort"
 
 	"raftbank/internal/core/ledger"
@@ -14,57 +16,51 @@ type spendable struct {
 	units int64
 }
 
-// effect is what a transfer does at present to the spendable sums of its accounts.
-type effect struct {
-	debit, credit int64
-}
-
 // refusals holds every account's spendable sum over time.
 type refusals struct {
 	series map[shard.Account][]spendable
-	effect map[*content]effect
+	// effect is what a transfer does at present to the spendable sum of each account of its nets.
+	effect map[*content][]int64
+	// reserved lists the transfers that have ever lowered an account's spendable sum.
+	reserved map[shard.Account][]*content
 }
 
-// reconsider follows what a new row may have decided, for every content under its id.
+// reconsider follows what a new row may have decided, for every content under its id. A vote
+// reserves until some shard aborts; a credit counts once every participant has voted yes.
 func (k *checker) reconsider(id ledger.TransferID) {
 	for _, c := range k.w.load.byID[id] {
 		if c.clerk {
 			continue
 		}
-		want := k.effectOf(c)
-		have := k.refusals.effect[c]
-		if want == have {
-			continue
+		var yes []shard.ID
+		for _, p := range c.parts {
+			switch k.truth(p).stateOf(c) {
+			case ledger.Prepared, ledger.Committed:
+				yes = append(yes, p)
+			case ledger.Aborted:
+				c.abortedAt = cmp.Or(c.abortedAt, k.w.now)
+			case ledger.None:
+			}
 		}
-		k.refusals.effect[c] = want
-		k.shift(c.Debit, want.debit-have.debit)
-		k.shift(c.Credit, want.credit-have.credit)
-	}
-}
-
-// effectOf: a vote reserves until somebody aborts; a credit counts once every participant has voted yes.
-func (k *checker) effectOf(c *content) effect {
-	amount := int64(c.Amount.Lo)
-	debitShard, _ := k.w.topology.ShardOf(c.Debit)
-	yes, aborted, reserved := 0, false, false
-	for _, p := range c.parts {
-		switch k.truth(p).stateOf(c) {
-		case ledger.Prepared, ledger.Committed:
-			yes++
-			reserved = reserved || p == debitShard
-		case ledger.Aborted:
-			aborted = true
-		case ledger.None:
+		if k.refusals.effect[c] == nil {
+			k.refusals.effect[c] = make([]int64, len(c.nets))
+		}
+		for i, n := range c.nets {
+			home, _ := k.w.topology.ShardOf(n.account)
+			have, want := &k.refusals.effect[c][i], int64(0)
+			switch {
+			case n.credit && len(yes) == len(c.parts):
+				want = int64(n.amount.Lo)
+			case !n.credit && c.abortedAt == 0 && slices.Contains(yes, home):
+				want = -int64(n.amount.Lo)
+			}
+			if want < 0 && *have == 0 {
+				k.refusals.reserved[n.account] = append(k.refusals.reserved[n.account], c)
+			}
+			k.shift(n.account, want-*have)
+			*have = want
 		}
 	}
-	var e effect
-	if reserved && !aborted {
-		e.debit = -amount
-	}
-	if yes == len(c.parts) {
-		e.credit = amount
-	}
-	return e
 }
 
 func (k *checker) shift(a shard.Account, by int64) {
@@ -83,13 +79,20 @@ func (k *checker) shift(a shard.Account, by int64) {
 // transfer was first asked for, with all that was decided counted in (docs/PROTOCOL.md, section 8).
 func (k *checker) refusalIsJustified(t *shardTruth, r *ledger.Row) {
 	c := k.contentOf(t, r)
-	if r.State != ledger.Aborted || r.Reason != ledger.ReasonInsufficientFunds || c == nil || c.clerk || c.Amount.Hi != 0 {
+	if r.State != ledger.Aborted || r.Reason != ledger.ReasonInsufficientFunds || c == nil || c.clerk {
 		return
 	}
-	if least := k.leastSince(c.Debit, c.firstAsk); least >= 0 && uint64(least) >= c.Amount.Lo {
-		k.w.fail(CheckRefusal, "%s was refused %s of account %d, which could spend %d at every instant since %d ms, when it was first asked for",
-			r.Record.ID(), c.Amount, c.Debit, least, c.firstAsk/millisecond)
+	o, _ := t.state.Lookup(c.ID) // names the account if this shard refused, and none if another did
+	for _, n := range c.nets {
+		if n.credit || r.Kind != ledger.RowAbort && n.account != o.Account {
+			continue
+		}
+		if least := k.leastSince(n.account, c.firstAsk); n.amount.Hi != 0 || least < 0 || uint64(least) < n.amount.Lo {
+			return
+		}
 	}
+	k.w.fail(CheckRefusal, "%s was refused for account %d, which could pay at every instant since %d ms, when it was first asked for",
+		operationText(c.op), o.Account, c.firstAsk/millisecond)
 }
 
 // leastSince returns the least that an account could truly spend since a time.

@@ -25,6 +25,7 @@ const (
 	CheckBackup       Check = "backup"
 	CheckSession      Check = "session"
 	CheckRefusal      Check = "refusal"
+	CheckOrder        Check = "order"
 	CheckHolds        Check = "holds"
 	CheckHash         Check = "hash"
 	CheckChain        Check = "chain"
@@ -46,7 +47,7 @@ const (
 func Checks() []Check {
 	return []Check{
 		CheckConservation, CheckFloor, CheckAtomicity, CheckDurable, CheckFailure, CheckAgreement, CheckOnce, CheckPendingAge,
-		CheckReservations, CheckLinear, CheckReads, CheckSnapshot, CheckBackup, CheckSession, CheckRefusal, CheckHolds, CheckHash, CheckReplay, CheckChain,
+		CheckReservations, CheckLinear, CheckReads, CheckSnapshot, CheckBackup, CheckSession, CheckRefusal, CheckOrder, CheckHolds, CheckHash, CheckReplay, CheckChain,
 		CheckLeader, CheckLog, CheckModel, CheckCertificates, CheckRecovery, CheckIdentity, CheckFrames, CheckStop, CheckProgress,
 		CheckPanic, CheckLoss,
 	}

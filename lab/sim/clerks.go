@@ -167,6 +167,9 @@ func (l *workload) drawParts() ledger.Operation {
 	default:
 		op = ledger.Operation{pay.Record()}
 	}
+	if !op.PlacesHold() && k.rng.chance(l.w.plan.spread) {
+		op = append(op, l.sharedParts(id)...)
+	}
 	if k.rng.chance(0.3) {
 		k.texts = append(k.texts, id)
 		return ledger.Link(op...).WithText(fmt.Sprintf("booked at %d", l.w.now))

@@ -90,6 +90,9 @@ func (c *clientProc) Dial(id shard.ServerID) *conn { return c.w.net.dial(c, id) 
 // Send implements session.Host.
 func (c *clientProc) Send(k *conn, ms []wire.Message) {
 	for _, m := range ms {
+		if prepare, ok := m.(*wire.PrepareRequest); ok {
+			c.w.check.asksInOrder(c.name(), prepare)
+		}
 		c.w.net.request(k, m)
 	}
 }
@@ -153,6 +156,14 @@ func (c *clientProc) die(how string) {
 		wait = 0
 	}
 	c.w.after(wait, func() { c.start(0) })
+}
+
+// disarm restarts the client if it is to die at a crash point.
+func (c *clientProc) disarm() {
+	if c.crashPoint != 0 {
+		c.die("so that its successor has no crash point")
+		c.start(0)
+	}
 }
 
 // connected, down and receive hand over what happens to a connection.

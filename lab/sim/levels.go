@@ -37,6 +37,11 @@ func (k *checker) keepsToItsLevel(t *shardTruth, e *ledger.Entry) {
 	for i := range e.Commands {
 		c := &e.Commands[i]
 		need := ledger.Operation(c.Records).Level()
+		for _, digest := range c.Digests {
+			if known := k.w.load.contents[digest]; known != nil && known.oldRefusal() != ledger.ReasonNone {
+				need = max(need, ledger.LevelFacts)
+			}
+		}
 		for _, change := range c.Changes {
 			need = max(need, change.Level())
 		}

@@ -94,9 +94,9 @@ func (l *workload) stranger(s *server, us int64, m wire.Message) {
 // collude lets a bystander write a tombstone for a transfer that is about to begin, and shows its real
 // certificate to the participants while they hold the transfer prepared. It must not undo a vote.
 func (l *workload) collude() {
-	k := l.draw(ledger.TransferID{})
+	k := l.drawAny(ledger.TransferID{})
 	bystander := pick(l.rng, l.w.servers).shard
-	if len(k.parts) != 2 || slices.Contains(k.parts, bystander) {
+	if len(k.parts) < 2 || slices.Contains(k.parts, bystander) {
 		return
 	}
 	l.tombstoneOf(bystander, k, 0)
@@ -146,14 +146,14 @@ func (l *workload) spring(id ledger.TransferID) {
 	}
 }
 
-// tempt shows the participants of a transfer that was just voted on what the other one is said to have done.
+// tempt shows the participants of a transfer that was just voted on what another one is said to have done.
 func (l *workload) tempt(t *shardTruth, r *ledger.Row) {
 	k := l.w.check.contentOf(t, r)
 	if k == nil || !l.w.plan.liars || l.w.calm || !l.rng.chance(0.05) {
 		return
 	}
 	for i, p := range k.parts {
-		b := l.counterfeit(k, k.parts[len(k.parts)-1-i])
+		b := l.counterfeit(k, k.parts[(i+1)%len(k.parts)])
 		for _, s := range l.w.of(p) {
 			l.send(s, l.rng.between(0, 20*millisecond), &wire.FinishRequest{
 				Header: wire.Header{Request: l.rng.Uint64(), Shard: p, Epoch: shard.MapEpoch}, Blocks: []txn.Block{b},

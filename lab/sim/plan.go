@@ -104,6 +104,7 @@ type plan struct {
 	thinkUs      int64 // between a client's operations, on average
 	hot          float64
 	cross        float64
+	spread       float64 // share of the transfers that have several parts, on several shards
 
 	audits float64 // share of a client's operations
 	reads  float64 // share of the others
@@ -118,7 +119,7 @@ type plan struct {
 
 func drawPlan(o Options, rng random) plan {
 	p := plan{
-		shards:       int(rng.between(1, 4)),
+		shards:       pick(rng, []int{1, 2, 3, 3, 3, 3, 4, 5}),
 		replicas:     pick(rng, []int{1, 3, 3, 3, 3, 5}),
 		clients:      int(rng.between(1, 6)),
 		accounts:     int(rng.between(2, 12)),
@@ -149,6 +150,10 @@ func drawPlan(o Options, rng random) plan {
 	p.reads = pick(rng, []float64{0.1, 0.1, 0.2, 0.5})
 	p.many = rng.Float64()
 	p.linger = drawLinger(o)
+	p.spread = pick(rng, []float64{0, 0.05, 0.2, 0.2, 0.4, 0.4, 0.8})
+	if p.shards > 3 {
+		p.replicas = pick(rng, []int{1, 3}) // or the seed would take too long
+	}
 	if o.Shards > 0 {
 		p.shards = o.Shards
 	}

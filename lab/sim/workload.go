@@ -38,8 +38,10 @@ type submission struct {
 	number  uint32          // of an audit
 	change  ledger.Change
 	over    bool // the shard had ended its withholding for that number before the question
-	start   int64
-	floor   uint64 // of a read: the last index that any replica of its shard had applied at the start
+	// belowLevel: a shard of the transfer had not reached ledger.LevelFacts at the start.
+	belowLevel bool
+	start      int64
+	floor      uint64 // of a read: the last index that any replica of its shard had applied at the start
 }
 
 func (s *submission) name() string {
@@ -73,15 +75,20 @@ type content struct {
 	op     ledger.Operation // the same in its canonical form, with its other parts
 	clerk  bool             // in a clerk's currency
 	parts  []shard.ID
-	asks   int  // submissions of exactly this
-	copied bool // a copy of its PREPARE was replayed by a stranger
+	payers []shard.ID // those of parts on which a customer pays
+	nets   []net
+	// abortedAt is when the first of its shards aborted it; 0: none has.
+	abortedAt int64
+	asks      int  // submissions of exactly this
+	copied    bool // a copy of its PREPARE was replayed by a stranger
 	// firstAsk is when it was made, and so not later than its first submission.
 	firstAsk int64
 	// told is the definite outcome that somebody was told first, and by what.
 	told        txn.Decision
 	toldBy      string
 	toldAt      int64
-	unavailable bool // the only submission was answered: surely not applied
+	toldReason  ledger.Reason // of the last answer to a submission
+	unavailable bool          // the only submission was answered: surely not applied
 	// judged: commitEpoch has found the epoch, and whether it is committed.
 	judged, committed bool
 	epoch             uint32
@@ -185,11 +192,11 @@ func (l *workload) operate(c *clientProc) {
 	case n < 10:
 		l.submitBatch(c, known)
 	case n < 76 || len(known) == 0:
-		l.submit(c, l.draw(ledger.TransferID{}))
+		l.submit(c, l.drawAny(ledger.TransferID{}))
 	case n < 85:
 		l.submit(c, known[0]) // the same again
 	case n < 88:
-		l.submit(c, l.draw(known[0].ID)) // other content under a used id
+		l.submit(c, l.drawAny(known[0].ID)) // other content under a used id
 	case n < 91:
 		l.settle(c, askResolve, known[0].ID)
 	case n < 93:
@@ -200,6 +207,8 @@ func (l *workload) operate(c *clientProc) {
 		l.settle(c, askCancel, id)
 	case n < 97:
 		l.race(c)
+	case l.rng.chance(l.w.plan.spread):
+		l.abandon()
 	default:
 		l.crowd()
 	}
@@ -298,6 +307,8 @@ func (l *workload) content(op ...ledger.Record) *content {
 		}
 	}
 	slices.Sort(k.parts)
+	k.nets = netsOf(k.op)
+	k.payers = l.payerShards(k)
 	k.clerk = k.Currency != 0
 	l.contents[digest] = k
 	l.order = append(l.order, k)
@@ -313,7 +324,7 @@ func (l *workload) begun(c *clientProc, op session.OpID, s *submission) {
 
 func (l *workload) submit(c *clientProc, k *content) {
 	k.asks++
-	l.begun(c, c.driver.Transfer(k.op), &submission{kind: askTransfer, content: k, id: k.ID})
+	l.begun(c, c.driver.Transfer(k.op), &submission{kind: askTransfer, content: k, id: k.ID, belowLevel: l.w.check.belowLevel(k)})
 }
 
 // submitBatch submits some transfers as one batch, now and then with one that is known or the same one twice.
@@ -421,6 +432,10 @@ func (l *workload) done(c *clientProc, s *submission, r *session.Result) {
 	case askTransfer:
 		l.w.count("transfer", r.Decision.String(), 1)
 		l.w.say(c.name(), "%s: told %s %s", s.name(), r.Decision, reasonText(r.Reason))
+		if s.content.toldReason = r.Reason; r.Reason == ledger.ReasonTooManyShards || r.Reason == ledger.ReasonPayersApart {
+			l.w.check.refusedForLevel(s, c.name(), r.Reason)
+			return
+		}
 		l.w.check.told(s.content, r.Decision, c.name())
 		l.clerks.told(s.content, r)
 		l.lastDone(s, r)
@@ -492,10 +507,7 @@ func (l *workload) resolveAll() {
 	}
 	l.open = len(l.pending) + 1
 	c := l.w.clients[0]
-	if c.crashPoint != 0 {
-		c.die("so that its successor, which asks, has no crash point")
-		c.start(0)
-	}
+	c.disarm()
 	l.audit(c)
 	l.resolveMore()
 }

@@ -72,7 +72,7 @@ func (l *workload) half(k *content, id shard.ID) {
 
 // race lets clients settle a transfer that one of them is just about to submit, or has just submitted.
 func (l *workload) race(c *clientProc) {
-	k := l.draw(ledger.TransferID{})
+	k := l.drawAny(ledger.TransferID{})
 	within := pick(l.rng, []int64{5, 50, 500, 1500}) * millisecond
 	if l.w.plan.liars && l.rng.chance(0.3) {
 		l.tombstoneOf(pick(l.rng, l.w.topology.Clusters).Shard, k, l.rng.between(0, within))

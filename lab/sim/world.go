@@ -193,6 +193,11 @@ func (w *world) rest() {
 	if !w.until(w.now+settleUs, w.check.settled) {
 		w.fail(CheckProgress, "after everything was resolved: %s", w.check.unsettled())
 	}
+	race := w.load.contend()
+	if !w.until(w.now+settleUs, w.check.settled) {
+		w.fail(CheckProgress, "after a race for the same money: %s", w.check.unsettled())
+	}
+	w.check.oneRivalIsPaid(race)
 	w.load.lastTransfers()
 	if !w.until(w.now+lastUs, w.load.lastEnded) {
 		w.fail(CheckProgress, "%d s after the bank was at rest: %s", lastUs/second, w.load.lastOpen())

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"raftbank/internal/core/ledger"
+	"raftbank/internal/core/txn"
 	"raftbank/internal/core/wire"
 )
 
@@ -115,7 +116,10 @@ func (e *Engine) expand(r *request) {
 	for i := range b.records {
 		t := b.op.transferAt(b.place(i))
 		t.admitted = true
-		t.coord.Init(b.records[i:i+1:i+1], r.cluster.id)
+		routing, _ := ledger.Route(e.placement, b.records[i:i+1])
+		t.coord.Init(b.records[i:i+1:i+1], &routing)
+		var actions [txn.MaxActions]txn.Action
+		t.coord.Start(actions[:0]) // the bulk's request has carried out the action
 		t.coord.Sent()
 		t.items[0] = item{op: b.op, transfer: t, cluster: r.cluster, kind: itemTransfer, sent: true}
 		r.items[i] = &t.items[0]

@@ -23,7 +23,8 @@ func (e *Engine) Call(c Call) OpID {
 	return e.beginOp(&op{kind: opCall, call: &c}, cmp.Or(c.Ticks, e.o.DeadlineTicks))
 }
 
-// probe sends a harmless query that only a leader with a majority can answer.
+// probe sends a harmless query that only a leader with a majority can answer. The reply includes
+// the format level.
 func (e *Engine) probe(c *cluster) {
 	if c.probing {
 		return

@@ -19,6 +19,7 @@ type cluster struct {
 	finishes lane.Finishes
 
 	probing bool
+	level   formatLevel
 	stalled []*request // transfers and PREPAREs that were sent to a silent server, oldest first
 }
 

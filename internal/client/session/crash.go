@@ -28,8 +28,9 @@ const crashPatienceTicks = 100
 // buffers reach the network, which would be a different crash point.
 type crash struct {
 	point   int
-	now     bool       // the point is reached, and nothing more may be sent
-	parts   []shard.ID // of the transfer whose PREPAREs were sent
+	now     bool             // the point is reached, and nothing more may be sent
+	parts   []shard.ID       // of the transfer whose PREPAREs were sent
+	coord   *txn.Coordinator // of that transfer
 	arrived []shard.ID
 	since   uint64 // tick of the first unread answer; 0: none
 	decided bool   // committed, and FINISH goes to one participant alone
@@ -53,7 +54,7 @@ func (c *crash) delaysItem(it *item) bool {
 
 func (c *crash) prepareSent(it *item) {
 	if c.parts == nil {
-		c.parts = it.transfer.coord.Participants()
+		c.coord, c.parts = &it.transfer.coord, it.transfer.coord.Participants()
 		if c.point == crashAfterFirst || c.point == crashLateCopy {
 			c.parts = c.parts[:1]
 		}
@@ -79,7 +80,7 @@ func (c *crash) dropsReply(now uint64, r *request, reply *wire.Reply) bool {
 	if len(c.arrived) >= len(c.parts) {
 		c.now = true
 	}
-	return true
+	return c.now || c.coord == nil || c.coord.AskedAll() // the next payer shard's turn depends on this reply
 }
 
 // crashTick gives up waiting for the other PREPAREs to arrive.

@@ -46,6 +46,7 @@ type Engine struct {
 	servers   map[shard.ServerID]*route.Server
 
 	now      uint64 // tick
+	begun    uint64 // operations so far
 	ops      Table[*op]
 	inFlight int       // admitted transfers and other operations
 	waiting  []pending // beyond MaxInFlight, oldest first
@@ -85,6 +86,7 @@ type op struct {
 	admitted  bool // unused for transfers, which are admitted one by one
 	over      bool
 	startTick uint64
+	serial    uint64 // higher for operations that began later
 
 	// With opTransfer.
 	size      int        // of a batch; 0 for a single transfer
@@ -156,7 +158,8 @@ func (e *Engine) InFlight() int { return e.ops.Len() }
 
 // addOp gives a new operation its id.
 func (e *Engine) addOp(o *op) {
-	o.startTick = e.now
+	e.begun++
+	o.startTick, o.serial = e.now, e.begun
 	o.id = OpID(e.ops.Add(o))
 }
 
@@ -211,6 +214,7 @@ func (e *Engine) complete(o *op, r Result) {
 	}
 	if o.probes != nil {
 		o.probes.probing = false
+		o.probes.noteLevel(o, r.Reply)
 		return
 	}
 	e.out.Dones = append(e.out.Dones, Done{Op: o.id, Result: r})

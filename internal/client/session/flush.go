@@ -111,7 +111,7 @@ func (g *prepareGate) delays(it *item) bool {
 			g.closed = g.closed || !g.e.canServe(c)
 		}
 	}
-	return g.closed
+	return g.closed || g.e.awaitsLevel(it.transfer)
 }
 
 // canServe reports whether a cluster is connected and believed to have a leader.
@@ -144,10 +144,10 @@ func splitRequests(kind itemKind, items []*item, size int) iter.Seq[[]*item] {
 		for len(items) > 0 {
 			n := min(size, len(items))
 			if kind.carriesTransfers() {
-				records, level := 0, items[0].transfer.coord.Operation().Level()
+				records, level := 0, items[0].transfer.coord.Level()
 				for i, it := range items[:n] {
-					op := it.transfer.coord.Operation()
-					if records += len(op); records > wire.MaxBatch || op.Level() != level {
+					c := &it.transfer.coord
+					if records += len(c.Operation()); records > wire.MaxBatch || c.Level() != level {
 						n = i
 						break
 					}

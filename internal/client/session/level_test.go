@@ -1,9 +1,12 @@
 package session
 
 import (
+	"strings"
 	"testing"
 
 	"raftbank/internal/core/ledger"
+	"raftbank/internal/core/shard"
+	"raftbank/internal/core/wire"
 )
 
 // TestLevelsDoNotShareARequest: a shard below a record's level refuses the whole request, which must
@@ -21,5 +24,46 @@ func TestLevelsDoNotShareARequest(t *testing.T) {
 		if ledger.Operation(m.Records).Level() == ledger.LevelFacts && len(m.Records) > 1 {
 			t.Errorf("the extension shares a request with %d transfers", len(m.Records)-1)
 		}
+	}
+}
+
+// payersApart returns a world with all connections up, and a transfer in which both clusters pay.
+func payersApart(t *testing.T, o Options) (*world, ledger.Operation) {
+	w := newWorld(t, o)
+	w.ups(1, 2, 3, 4, 5, 6)
+	return w, ledger.Link(record(w.id("a"), 11, 2, 1), record(w.id("a"), 1, 2, 1))
+}
+
+func (w *world) raise(id shard.ID) {
+	w.bank.Handle(w.bank.Leaders[id], &wire.ChangeRequest{Changes: []ledger.Change{ledger.RaiseLevel(ledger.LevelFacts)}})
+}
+
+// TestTransferWaitsForEveryLevel: until all participants are upgraded no PREPARE is sent, so the
+// same id commits afterwards, through the same engine.
+func TestTransferWaitsForEveryLevel(t *testing.T) {
+	w, op := payersApart(t, Options{})
+	for _, next := range []shard.ID{1, 2} {
+		w.e.Transfer(op)
+		w.live(3)
+		if out := w.out.String(); !strings.Contains(out, "payers_apart") || strings.Contains(out, "PREPARE") {
+			t.Fatalf("before %s is upgraded:\n%s", next, out)
+		}
+		w.out.Reset()
+		w.raise(next)
+	}
+	w.e.Transfer(op)
+	if w.live(5); !strings.Contains(w.out.String(), "committed") {
+		t.Fatalf("after the upgrade:\n%s", &w.out)
+	}
+}
+
+// TestCrashAfterAllPreparesInOrder: that crash point comes after the last payer shard's PREPARE.
+func TestCrashAfterAllPreparesInOrder(t *testing.T) {
+	w, op := payersApart(t, Options{CrashPoint: crashAfterAll})
+	w.raise(1)
+	w.raise(2)
+	w.e.Transfer(op)
+	if w.live(5); w.bank.Prepared() != 2 || !strings.Contains(w.out.String(), "CRASH") || strings.Contains(w.out.String(), "done") {
+		t.Fatalf("%d shards have voted:\n%s", w.bank.Prepared(), &w.out)
 	}
 }

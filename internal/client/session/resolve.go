@@ -92,7 +92,7 @@ func (e *Engine) onStatus(it *item, res *wire.Result) {
 		return // late, or a copy of an answer
 	}
 	s.answered[i], s.results[i] = true, *res
-	e.step(it.op, Step{Actor: it.cluster.id, Text: res.State.String()})
+	e.step(it.op, Step{Actor: it.cluster.id, Text: res.StoredState().String()})
 	if !slices.Contains(s.answered, false) {
 		e.resolve(it.op)
 	}
@@ -133,8 +133,8 @@ func (e *Engine) resolve(o *op) {
 		reason = ledger.ReasonCancelled
 	}
 	for i := range records {
-		if routing, no := ledger.Route(e.placement, records[i]); no == ledger.ReasonNone && routing.RefusalAt(ledger.LevelFirst) == ledger.ReasonNone {
-			s.found = append(s.found, &transfer{op: o, admitted: true, coord: *txn.NewRecovery(records[i], routing.Shards(), reason)})
+		if routing, no := ledger.Route(e.placement, records[i]); no == ledger.ReasonNone {
+			s.found = append(s.found, &transfer{op: o, admitted: true, coord: *txn.NewRecovery(records[i], &routing, reason)})
 		}
 	}
 	if len(s.found) > 1 {

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"raftbank/internal/core/ledger"
+	"raftbank/internal/core/shard"
 	"raftbank/internal/core/txn"
 	"raftbank/internal/support/invariant"
 )
@@ -14,13 +15,27 @@ import (
 type transfer struct {
 	op    *op
 	coord txn.Coordinator
-	items [2]item // by participant
+	items [2]item // of the first two participants
+	more  []item  // of the others
 	place uint32  // in its operation
 
 	admitted bool
 	reported bool // the caller has its result, but the protocol may continue
 	over     bool
 	endTick  uint64 // when its grace period ends, once that has begun
+}
+
+// item returns the transfer's item for one of its participants.
+func (t *transfer) item(id shard.ID) *item {
+	participants := t.coord.Participants()
+	i := slices.Index(participants, id)
+	if i < len(t.items) {
+		return &t.items[i]
+	}
+	if t.more == nil {
+		t.more = make([]item, len(participants)-len(t.items))
+	}
+	return &t.more[i-len(t.items)]
 }
 
 // single lets a transfer outside a batch cost only one allocation.
@@ -83,14 +98,11 @@ func (e *Engine) begin(o *op, place uint32, records ledger.Operation) {
 	if reason == ledger.ReasonNone {
 		routing, reason = ledger.Route(e.placement, records)
 	}
-	if reason == ledger.ReasonNone {
-		reason = routing.RefusalAt(ledger.LevelFirst)
-	}
 	if reason != ledger.ReasonNone {
 		e.endTransfer(t, &Result{Decision: txn.DecidedAborted, Operation: records, Reason: reason, Explanation: txn.Explanation{Account: routing.Unknown()}})
 		return
 	}
-	t.coord.Init(records, routing.Shards()...)
+	t.coord.Init(records, &routing)
 	e.admitTransfer(t)
 }
 
@@ -151,7 +163,7 @@ func (e *Engine) act(t *transfer, actions []txn.Action) {
 
 // ask queues a request to a participant. Answers to earlier requests still count.
 func (e *Engine) ask(t *transfer, a *txn.Action, kind itemKind) {
-	it := &t.items[slices.Index(t.coord.Participants(), a.Shard)]
+	it := t.item(a.Shard)
 	if it.kind == itemTransfer {
 		it.queued = false // its entry in the lane no longer counts
 	}

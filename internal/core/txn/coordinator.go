@@ -80,11 +80,9 @@ const (
 	phaseOver
 )
 
-// maxParts is the most participants of a transfer: it has two accounts.
-const maxParts = 2
-
-// MaxActions is the most that a coordinator wants done at once.
-const MaxActions = 1 + maxParts
+// MaxActions is the most that the coordinator of a transfer between two shards wants done at once.
+// With room for that many, only transfers over more shards make it allocate.
+const MaxActions = 3
 
 // Coordinator is the client's side of one transfer (docs/PROTOCOL.md, sections 3 and 5).
 //
@@ -92,20 +90,18 @@ const MaxActions = 1 + maxParts
 // YES, aborted because one participant entered A. What it adds is the rule for silence: a transfer
 // counts as surely not applied only if every copy of it was refused before any log.
 //
+// Payer shards are asked one after the other in ascending order, and all other participants together
+// with the first. If all payer shards were asked at once, two transfers could each reserve money on
+// one of them and be refused on the other, and neither would be paid (models/order.pml).
+//
 // It is single-threaded and pure. Callers carry out the actions in order, report every copy that
 // leaves with Sent and every sure refusal with Refused, and call Expire at the deadline and again
-// after the grace.
-//
-// A client has as many as it has transfers in flight, so one holds all that it needs: it allocates nothing, and
-// appends what it wants to actions that its caller lends it, MaxActions at most.
+// after the grace. Methods append their actions to a slice that the caller lends them.
 type Coordinator struct {
 	op     ledger.Operation // never changed
 	digest ledger.Digest    // zero for one shard
-	// The participants are sorted, count of them. What is known of one stands at its position.
-	parts  [maxParts]shard.ID
-	blocks [maxParts]*Block // that bear the facts
-	facts  [maxParts]ledger.Fact
-	count  uint8
+	roster roster
+	level  uint32
 	phase  phase
 	// reason of the tombstone that poison writes.
 	reason ledger.Reason
@@ -130,33 +126,33 @@ type Explanation struct {
 }
 
 // NewCoordinator returns the coordinator of a new transfer, or of one that is sent again under its
-// id. The participants are sorted, one or two.
-func NewCoordinator(op ledger.Operation, parts []shard.ID) *Coordinator {
+// id. The routing is that of the operation.
+func NewCoordinator(op ledger.Operation, routing *ledger.Routing) *Coordinator {
 	c := &Coordinator{}
-	c.Init(op, parts...)
+	c.Init(op, routing)
 	return c
 }
 
-// NewRecovery returns the coordinator of a transfer that somebody else began: it asks every
+// NewRecovery returns the coordinator of a transfer that another client began: it asks every
 // participant with poison, so that each vote becomes defined, and finishes what comes out.
-func NewRecovery(op ledger.Operation, parts []shard.ID, reason ledger.Reason) *Coordinator {
-	c := NewCoordinator(op, parts)
+func NewRecovery(op ledger.Operation, routing *ledger.Routing, reason ledger.Reason) *Coordinator {
+	c := NewCoordinator(op, routing)
 	c.recovery, c.reason = true, reason
 	return c
 }
 
-// Init makes a zero coordinator what NewCoordinator returns, for callers that allocate many at once. The operation is
-// not copied and must not change.
-func (c *Coordinator) Init(op ledger.Operation, parts ...shard.ID) {
-	if len(parts) == 0 || len(parts) > maxParts {
-		panic("txn: a transfer has one or two participants")
-	}
-	c.op, c.reason = op, ledger.ReasonTimedOut
-	c.count = uint8(copy(c.parts[:], parts))
+// Init makes a zero coordinator what NewCoordinator returns, for callers that allocate many at
+// once. The operation is not copied and must not change.
+func (c *Coordinator) Init(op ledger.Operation, routing *ledger.Routing) {
+	c.op, c.reason, c.level = op, ledger.ReasonTimedOut, max(op.Level(), routing.Level())
+	c.roster.init(routing)
 	if c.Cross() {
 		c.digest = op.Digest()
 	}
 }
+
+// Level returns the format level that every participant must have reached to accept the transfer.
+func (c *Coordinator) Level() uint32 { return c.level }
 
 // Operation returns the transfer.
 func (c *Coordinator) Operation() ledger.Operation { return c.op }
@@ -174,10 +170,10 @@ func (c *Coordinator) Content() ledger.Digest {
 }
 
 // Participants returns the sorted shards of the transfer. The caller must not change them.
-func (c *Coordinator) Participants() []shard.ID { return c.parts[:c.count] }
+func (c *Coordinator) Participants() []shard.ID { return c.roster.shards() }
 
 // Cross reports whether the transfer has more than one participant.
-func (c *Coordinator) Cross() bool { return c.count > 1 }
+func (c *Coordinator) Cross() bool { return c.roster.count > 1 }
 
 // Decision returns how the transfer stands, and with DecidedAborted why.
 func (c *Coordinator) Decision() (Decision, ledger.Reason) { return c.decision, c.cause }
@@ -187,13 +183,16 @@ func (c *Coordinator) Explanation() *Explanation { return &c.explained }
 
 // Silent returns the first participant whose vote is not known.
 func (c *Coordinator) Silent() (shard.ID, bool) {
-	for i, s := range c.Participants() {
-		if c.facts[i] == ledger.FactNone {
-			return s, true
+	for i, m := range c.roster.members() {
+		if m.fact == ledger.FactNone {
+			return c.Participants()[i], true
 		}
 	}
 	return 0, false
 }
+
+// AskedAll reports whether every participant's turn has come.
+func (c *Coordinator) AskedAll() bool { return c.roster.asked() == int(c.roster.count) }
 
 // MayBeApplied reports whether any copy of the transfer may have reached a log.
 func (c *Coordinator) MayBeApplied() bool { return c.unrefused > 0 || c.recovery }
@@ -212,18 +211,33 @@ func (c *Coordinator) Refused() {
 	c.unrefused--
 }
 
-// Start asks every participant.
+// Start asks the first payer shard and every participant on which no customer pays.
 func (c *Coordinator) Start(actions []Action) []Action {
 	if c.recovery {
 		c.phase = phaseSettle
 		return c.inquire(actions)
 	}
+	return c.ask(actions)
+}
+
+// ask asks the participants whose turn has come. A payer shard's turn comes when all lower ones
+// have answered.
+func (c *Coordinator) ask(actions []Action) []Action {
+	if c.phase != phaseRun {
+		return actions
+	}
 	kind := ActTransfer
 	if c.Cross() {
 		kind = ActPrepare
 	}
-	for _, s := range c.Participants() {
-		actions = append(actions, Action{Kind: kind, Shard: s})
+	members, lowerSilent := c.roster.members(), false
+	for i, s := range c.Participants() {
+		m := &members[i]
+		if !m.asked && !(m.pays && lowerSilent) {
+			m.asked = true
+			actions = append(actions, Action{Kind: kind, Shard: s})
+		}
+		lowerSilent = lowerSilent || m.owesVote()
 	}
 	return actions
 }
@@ -263,10 +277,13 @@ func (c *Coordinator) GiveUp(actions []Action) []Action {
 	return c.decide(actions, DecidedUnavailable)
 }
 
-// inquire poisons the participants without a known vote. A YES already held stays a YES.
+// inquire poisons the participants without a known vote, also those whose turn has not come: an
+// earlier coordinator of the same transfer may have asked them. A YES already held stays a YES.
 func (c *Coordinator) inquire(actions []Action) []Action {
+	members := c.roster.members()
 	for i, s := range c.Participants() {
-		if c.facts[i] == ledger.FactNone {
+		if members[i].fact == ledger.FactNone {
+			members[i].asked = true
 			actions = append(actions, Action{Kind: ActInquire, Shard: s, Reason: c.reason})
 		}
 	}
@@ -286,14 +303,17 @@ func (c *Coordinator) OnAnswer(actions []Action, from shard.ID, a *Answer) []Act
 	if fact == ledger.FactNone {
 		return actions
 	}
-	if fact == ledger.FactYes && c.facts[i] == ledger.FactNone && a.TimeNs != 0 && !c.recovery {
+	m, refused := &c.roster.members()[i], c.refusedForGood()
+	if fact == ledger.FactYes && m.fact == ledger.FactNone && a.TimeNs != 0 && !c.recovery {
 		c.before, c.lastNs = c.before+1, max(c.lastNs, a.TimeNs)
 	}
-	if c.facts[i] != ledger.FactCommitted { // COMMITTED says more than an older YES
-		c.facts[i], c.blocks[i] = fact, a.Block
+	if m.fact != ledger.FactAborted { // a late YES does not replace an outcome
+		m.fact, c.roster.blocks()[i] = fact, a.Block
 	}
-	switch fact {
-	case ledger.FactAborted:
+	switch {
+	case fact == ledger.FactCommitted:
+		return c.committed(actions, a)
+	case fact == ledger.FactAborted && (!refused || a.Account != 0):
 		c.explain(a)
 		if a.Vote != nil {
 			c.cause = a.Vote.Reason
@@ -301,23 +321,19 @@ func (c *Coordinator) OnAnswer(actions []Action, from shard.ID, a *Answer) []Act
 		if a.Code == ledger.ResultConflict {
 			c.cause = ledger.ReasonIDConflict
 		}
-		// Of an old refusal for want of funds the payee's shard knows the reason alone. The payer's was asked too, and
-		// knows the account and what it had.
-		if _, silent := c.Silent(); silent && a.TimeNs != 0 && a.Account == 0 && c.cause == ledger.ReasonInsufficientFunds {
-			return actions
+		// Of an earlier refusal for insufficient funds, only the shard that refused knows the account
+		// and what it had. So the payer shards are asked until that one has answered.
+		if a.TimeNs == 0 || a.Account != 0 || c.cause != ledger.ReasonInsufficientFunds {
+			return c.decide(actions, DecidedAborted)
 		}
-		return c.decide(actions, DecidedAborted)
-	case ledger.FactCommitted:
-		return c.committed(actions, a)
-	case ledger.FactYes, ledger.FactNone:
 	}
-	if c.refusedForGood() {
+	if c.refusedForGood() && !slices.ContainsFunc(c.roster.members(), member.owesVote) {
 		return c.decide(actions, DecidedAborted)
 	}
 	if _, silent := c.Silent(); silent {
-		return actions
+		return c.ask(actions)
 	}
-	if c.before == c.count {
+	if c.before == c.roster.count {
 		return c.committed(actions, &Answer{TimeNs: c.lastNs}) // all votes stood already: that was the decision
 	}
 	return c.decide(actions, DecidedCommitted)
@@ -361,7 +377,7 @@ func (c *Coordinator) explain(a *Answer) {
 }
 
 func (c *Coordinator) tellTime(a *Answer) {
-	if c.recovery || c.phase == phaseRun && c.unrefused <= int(c.count) {
+	if c.recovery || c.phase == phaseRun && c.unrefused <= c.roster.asked() {
 		c.explained.TimeNs = a.TimeNs
 	}
 }
@@ -376,7 +392,7 @@ func (c *Coordinator) committed(actions []Action, a *Answer) []Action {
 
 // refusedForGood reports whether a participant has said ABORTED.
 func (c *Coordinator) refusedForGood() bool {
-	return slices.Contains(c.facts[:c.count], ledger.FactAborted)
+	return slices.ContainsFunc(c.roster.members(), func(m member) bool { return m.fact == ledger.FactAborted })
 }
 
 // decide fixes the decision, tells the caller first, and spreads the certificates.
@@ -386,13 +402,14 @@ func (c *Coordinator) decide(actions []Action, d Decision) []Action {
 	if !c.Cross() || (d != DecidedCommitted && d != DecidedAborted) {
 		return actions
 	}
-	blocks := slices.DeleteFunc(c.blocks[:], func(b *Block) bool { return b == nil }) // nobody reads c.blocks any more
+	blocks := slices.DeleteFunc(c.roster.blocks(), func(b *Block) bool { return b == nil }) // their positions are not needed any more
 	if len(blocks) == 0 {
 		return actions // an abort without certificate: recovery spreads it
 	}
-	for i, s := range c.Participants() {
-		if f := c.facts[i]; f != ledger.FactAborted && f != ledger.FactCommitted {
-			actions = append(actions, Action{Kind: ActFinish, Shard: s, Blocks: blocks})
+	for i, m := range c.roster.members() {
+		// A shard that was never asked has reserved nothing for this coordinator.
+		if m.asked && m.fact != ledger.FactAborted && m.fact != ledger.FactCommitted {
+			actions = append(actions, Action{Kind: ActFinish, Shard: c.Participants()[i], Blocks: blocks})
 		}
 	}
 	return actions

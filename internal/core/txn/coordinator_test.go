@@ -3,6 +3,7 @@ package txn
 import (
 	"fmt"
 	"os"
+	"slices"
 	"strings"
 	"testing"
 
@@ -13,14 +14,27 @@ import (
 	"raftbank/internal/core/shard"
 )
 
-func coordinatorRecord() ledger.Operation {
-	return ledger.Operation{ledger.Transfer{
-		ID: ledger.TransferID{1}, Debit: 1, Credit: 1001, Amount: ledger.Units(5),
-	}.Record()}
+// coordinatorOf returns a coordinator for parts such as "1>1001". Accounts 1, 1001 and 2001 are on
+// shards 1, 2 and 3.
+func coordinatorOf(recovery bool, parts ...string) *Coordinator {
+	var op ledger.Operation
+	for _, part := range parts {
+		t := ledger.Transfer{ID: ledger.TransferID{1}, Amount: ledger.Units(5)}
+		if _, err := fmt.Sscanf(part, "%d>%d", &t.Debit, &t.Credit); err != nil {
+			panic(err)
+		}
+		op = append(op, t.Record())
+	}
+	op = ledger.Link(op...)
+	routing, _ := ledger.Route(threeShards, op)
+	if recovery {
+		return NewRecovery(op, &routing, ledger.ReasonCancelled)
+	}
+	return NewCoordinator(op, &routing)
 }
 
 // answerOf builds what a shard says: yes, no, committed, none, conflict, bare-no (without a
-// certificate), other-content or bystander (certificates that must not count).
+// certificate), old-no (an earlier abort, of which it knows only the reason), other-content or bystander (certificates that must not count).
 func answerOf(c *Coordinator, s shard.ID, what string) *Answer {
 	v := Vote{ID: c.Operation().ID(), Digest: c.Digest()}
 	b := &Block{Shard: s}
@@ -34,6 +48,9 @@ func answerOf(c *Coordinator, s shard.ID, what string) *Answer {
 		a.State, a.Reason = ledger.Aborted, ledger.ReasonInsufficientFunds
 		a.Account, a.Available = 1, ledger.Units(3)
 		v.Fact, v.Reason = ledger.FactAborted, a.Reason
+	case "old-no":
+		a.State, a.Reason, a.TimeNs = ledger.Aborted, ledger.ReasonInsufficientFunds, 7
+		v.Fact, v.Reason = ledger.FactAborted, a.Reason
 	case "bare-no":
 		return &Answer{State: ledger.Aborted, Reason: ledger.ReasonCancelled}
 	case "conflict":
@@ -45,7 +62,7 @@ func answerOf(c *Coordinator, s shard.ID, what string) *Answer {
 	case "other-content":
 		a.State, v.Fact, v.Digest = ledger.Prepared, ledger.FactYes, ledger.Digest{9}
 	case "bystander":
-		a.State, v.Fact, b.Shard = ledger.Aborted, ledger.FactAborted, 3
+		a.State, v.Fact, b.Shard = ledger.Aborted, ledger.FactAborted, 9
 	case "none":
 		return &Answer{State: ledger.None}
 	default:
@@ -76,21 +93,19 @@ func showActions(actions []Action) string {
 	return b.String()
 }
 
-// TestCoordinator runs testdata/coordinator.txt: new [intra|recovery], then sent, refused, expire,
+// TestCoordinator runs testdata/coordinator.txt: new [intra|recovery|parts=(...)], then sent, refused, expire,
 // giveup and "C1 yes" (what a shard says), one a line.
 func TestCoordinator(t *testing.T) {
 	if _, err := os.Stat("testdata/coordinator.txt"); err != nil {
 		t.Fatal(err)
 	}
 	datadriven.RunTest(t, "testdata/coordinator.txt", func(t *testing.T, d *datadriven.TestData) string {
-		parts := []shard.ID{1, 2}
+		parts := []string{"1>1001"}
 		if d.HasArg("intra") {
-			parts = parts[:1]
+			parts = []string{"1>2"}
 		}
-		c := NewCoordinator(coordinatorRecord(), parts)
-		if d.HasArg("recovery") {
-			c = NewRecovery(coordinatorRecord(), parts, ledger.ReasonCancelled)
-		}
+		d.MaybeScanArgs(t, "parts", &parts)
+		c := coordinatorOf(d.HasArg("recovery"), parts...)
 		out := showActions(c.Start(nil))
 		for _, line := range strings.Split(strings.TrimSpace(d.Input), "\n") {
 			f := strings.Fields(line)
@@ -118,17 +133,17 @@ func TestCoordinator(t *testing.T) {
 // success needs a certified YES of every participant or a certified COMMITTED of one.
 func TestCoordinatorAnyOrder(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
-		c := NewCoordinator(coordinatorRecord(), []shard.ID{1, 2})
+		c := coordinatorOf(false, rapid.SampledFrom([][]string{{"1>1001"}, {"1>1001", "1>2001"}, {"1>2", "1001>2", "2001>2"}}).Draw(rt, "parts")...)
 		c.Start(nil)
 		c.Sent()
 		yes := map[shard.ID]bool{}
 		committed := false
 		first := Undecided
 		for range rapid.IntRange(1, 12).Draw(rt, "answers") {
-			s := shard.ID(rapid.IntRange(1, 3).Draw(rt, "shard"))
+			s := shard.ID(rapid.IntRange(1, 4).Draw(rt, "shard"))
 			what := rapid.SampledFrom([]string{
 				"yes", "yes", "no", "committed", "none", "bare-yes", "bare-committed", "bare-no", "other-content",
-				"bystander", "conflict", "expire",
+				"bystander", "conflict", "expire", "old-no",
 			}).Draw(rt, "what")
 			before, _ := c.Decision()
 			switch {
@@ -137,7 +152,7 @@ func TestCoordinatorAnyOrder(t *testing.T) {
 			default:
 				c.OnAnswer(nil, s, answerOf(c, s, what))
 			}
-			if before == Undecided && s <= 2 {
+			if before == Undecided && slices.Contains(c.Participants(), s) {
 				yes[s] = yes[s] || what == "yes"
 				committed = committed || what == "committed"
 			}
@@ -148,7 +163,7 @@ func TestCoordinatorAnyOrder(t *testing.T) {
 			if d != first {
 				rt.Fatalf("the decision changed from %s to %s", first, d)
 			}
-			if d == DecidedCommitted && !committed && !(yes[1] && yes[2]) {
+			if d == DecidedCommitted && !committed && slices.ContainsFunc(c.Participants(), func(s shard.ID) bool { return !yes[s] }) {
 				rt.Fatalf("success without every YES: %v", yes)
 			}
 			if d == DecidedUnavailable {
@@ -161,7 +176,6 @@ func TestCoordinatorAnyOrder(t *testing.T) {
 // TestEarlierDecision: what was decided before the coordinator asked has its time, and what its own copies may have done has
 // none. Of an old refusal only the payer's shard knows the account: its answer is awaited, but for no longer than the deadline.
 func TestEarlierDecision(t *testing.T) {
-	r := ledger.Operation{ledger.Transfer{ID: ledger.TransferID{1}, Debit: 1, Credit: 11, Amount: ledger.Units(5)}.Record()}
 	old := &Answer{State: ledger.Committed, TimeNs: 7}
 	for _, x := range []struct {
 		name    string
@@ -172,7 +186,8 @@ func TestEarlierDecision(t *testing.T) {
 		{"a second copy", func(c *Coordinator) { c.Sent(); c.Sent() }, 0},
 		{"an inquiry", func(c *Coordinator) { c.Sent(); c.Expire(nil) }, 0},
 	} {
-		c := NewCoordinator(r, []shard.ID{1})
+		c := coordinatorOf(false, "1>11")
+		c.Start(nil)
 		x.prepare(c)
 		c.OnAnswer(nil, 1, old)
 		if d, _ := c.Decision(); d != DecidedCommitted || c.Explanation().TimeNs != x.want {
@@ -184,7 +199,8 @@ func TestEarlierDecision(t *testing.T) {
 	payers := refused
 	payers.Account, payers.Available = 1, ledger.Units(3)
 	for _, answered := range []bool{true, false} {
-		c := NewCoordinator(r, []shard.ID{1, 2})
+		c := coordinatorOf(false, "1>1001")
+		c.Start(nil)
 		c.Sent()
 		c.Sent()
 		c.OnAnswer(nil, 2, &refused)

@@ -80,7 +80,7 @@ type Participant struct {
 	// due holds every pending id once, by the tick of its next inquiry: a queue, since the wait is always the
 	// same. Finished ones are dropped when their turn comes.
 	due dueQueue
-	// again holds ids to be looked at with the next tick: a FINISH was not taken, or the asked server did not lead.
+	// again holds ids to be looked at with the next tick: their FINISH was not taken, or had no effect.
 	again []ledger.TransferID
 	// settling holds the transfers that a settlement waits for, in order of arrival.
 	settling []ledger.TransferID
@@ -118,9 +118,9 @@ type askKind struct {
 
 // sentInquiry is remembered for its answers: there may be several.
 type sentInquiry struct {
-	shard shard.ID
-	ids   []ledger.TransferID
-	tick  uint64
+	askKind
+	ids  []ledger.TransferID
+	tick uint64
 }
 
 // ParticipantOptions are what a leader's participant stands on.
@@ -256,20 +256,20 @@ func (p *Participant) fact(b *Block, v *Vote) {
 		p.Ignored++
 		return
 	}
-	for i := range t.facts {
-		if t.facts[i].Shard == from {
-			if v.Fact == ledger.FactCommitted { // stronger than a YES; facts of one shard never contradict
-				t.facts[i] = factOf(b, v)
-			}
-			p.decide(t)
-			return
-		}
+	switch i := t.factFrom(from); {
+	case i < 0:
+		t.facts = append(t.facts, factOf(b, v))
+	case t.facts[i].Fact == ledger.FactYes:
+		// The shard may have finished since, also with an abort if a third one refused.
+		t.facts[i] = factOf(b, v)
 	}
-	t.facts = append(t.facts, factOf(b, v))
-	if v.Fact == ledger.FactAborted {
+	if v.Fact == ledger.FactAborted && !t.proposed {
 		t.reason = v.Reason
 	}
 	p.decide(t)
+	if !t.proposed {
+		p.releaseUndecided(t) // this YES may be the last answer that was missing
+	}
 }
 
 // strayFact handles a certificate about an id that is not prepared here.
@@ -448,25 +448,29 @@ func (p *Participant) forgetSent() {
 	}
 }
 
-// ask queues an inquiry to every participant whose fact is missing.
+// ask queues an inquiry to every other participant. One whose YES is known is asked too: it may
+// know the outcome while the shard that is still missing is down.
 func (p *Participant) ask(t *pending, poison bool) {
 	t.askedAt = p.now
 	if poison {
 		invariant.Sometimes("txn: a participant asks with poison")
 	}
 	for _, s := range t.inquiry.Participants {
-		if s == p.self || slices.ContainsFunc(t.facts, func(f ledger.ShardFact) bool { return f.Shard == s }) {
-			continue
+		if s != p.self {
+			p.askShard(t, askKind{shard: s, poison: poison})
 		}
-		kind := askKind{shard: s, poison: poison}
-		i, ok := p.growing[kind]
-		if !ok || len(p.asks[i].Items) == maxAsk {
-			p.asks = append(p.asks, Ask{Shard: s, Poison: poison})
-			i = len(p.asks) - 1
-			p.growing[kind] = i
-		}
-		p.asks[i].Items = append(p.asks[i].Items, t.inquiry)
 	}
+}
+
+// askShard adds a transfer to the next inquiry of a kind.
+func (p *Participant) askShard(t *pending, kind askKind) {
+	i, ok := p.growing[kind]
+	if !ok || len(p.asks[i].Items) == maxAsk {
+		p.asks = append(p.asks, Ask{Shard: kind.shard, Poison: kind.poison})
+		i = len(p.asks) - 1
+		p.growing[kind] = i
+	}
+	p.asks[i].Items = append(p.asks[i].Items, t.inquiry)
 }
 
 // Effects are what the participant wants done; taking them empties it.
@@ -491,7 +495,7 @@ func (p *Participant) Take() Effects {
 		for j := range a.Items {
 			ids[j] = a.Items[j].ID
 		}
-		p.sent[a.Seq] = &sentInquiry{shard: a.Shard, ids: ids, tick: p.now}
+		p.sent[a.Seq] = &sentInquiry{askKind: askKind{a.Shard, a.Poison}, ids: ids, tick: p.now}
 	}
 	e := Effects{Asks: p.asks, Finishes: p.finishes, Votes: p.votes, Settled: p.settled, Suspects: p.suspects}
 	p.asks, p.finishes, p.votes, p.settled, p.suspects = nil, nil, nil, nil, nil

@@ -102,7 +102,7 @@ func TestManyInquiriesAreForgottenSoon(t *testing.T) {
 			p.Settle(ids)
 			for _, a := range p.Take().Asks {
 				for i := range a.Items {
-					p.Undecided(a.Seq, a.Items[i].ID)
+					p.NotVoted(a.Shard, a.Seq, a.Items[i].ID)
 				}
 			}
 		}

@@ -1,21 +1,32 @@
 package txn
 
 import (
+	"slices"
+
 	"raftbank/internal/core/ledger"
+	"raftbank/internal/core/shard"
 )
 
 // pending is one prepared transfer.
 type pending struct {
-	inquiry     Inquiry
-	position    uint64 // of its vote's row
-	since       uint64 // tick at which this leader learnt of it
-	askedAt     uint64 // tick of the last inquiry; 0: never
-	facts       []ledger.ShardFact
-	first       [1]ledger.ShardFact // room for facts: mostly there is one other shard
+	inquiry  Inquiry
+	position uint64 // of its vote's row
+	since    uint64 // tick at which this leader learnt of it
+	askedAt  uint64 // tick of the last inquiry; 0: never
+	facts    []ledger.ShardFact
+	first    [1]ledger.ShardFact // room for facts: mostly there is one other shard
+	// nones has, for each participant, the newest inquiry that it answered with None. It is nil
+	// until there is such an answer.
+	nones       []uint64
 	reason      ledger.Reason
 	proposed    bool          // a FINISH is on its way through the log
 	settlements []*Settlement // that wait for it
 	settles     bool          // it stands in Participant.settling
+}
+
+// factFrom returns the position in facts of what a shard has certified, or -1.
+func (t *pending) factFrom(s shard.ID) int {
+	return slices.IndexFunc(t.facts, func(f ledger.ShardFact) bool { return f.Shard == s })
 }
 
 // pendingChunk is how many transfers are allocated together.

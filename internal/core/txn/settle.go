@@ -64,24 +64,59 @@ func (p *Participant) Forget(gone map[*Settlement]bool) {
 	}
 }
 
-// Undecided takes a linearizable NONE of another shard for a transfer of inquiry seq.
-func (p *Participant) Undecided(seq uint64, id ledger.TransferID) {
+// NotVoted takes another shard's linearizable None for a transfer of inquiry seq.
+func (p *Participant) NotVoted(from shard.ID, seq uint64, id ledger.TransferID) {
 	t := p.pending.get(id)
-	if t == nil {
+	if t == nil || len(t.settlements) == 0 { // a later settlement cannot use this answer
 		return
 	}
+	if t.nones == nil {
+		t.nones = make([]uint64, len(t.inquiry.Participants))
+	}
+	if i := slices.Index(t.inquiry.Participants, from); i >= 0 {
+		t.nones[i] = max(t.nones[i], seq)
+		p.releaseUndecided(t)
+	}
+}
+
+// releaseUndecided ends the wait of the settlements for which a transfer has proved undecided.
+func (p *Participant) releaseUndecided(t *pending) {
 	t.settlements = slices.DeleteFunc(t.settlements, func(s *Settlement) bool {
-		if !t.tells(s, seq) {
+		if !p.wasUndecided(t, s) {
 			return false
 		}
-		s.Undecided = append(s.Undecided, id)
+		s.Undecided = append(s.Undecided, t.inquiry.ID)
 		p.release(s)
 		return true
 	})
 }
 
-// tells reports whether the answer to inquiry seq tells a settlement something: one that was asked for before the settlement began
-// says nothing of the time since.
+// wasUndecided reports whether a transfer was undecided at some instant after a settlement began.
+// One None does not show that, because a third shard may have refused already. Every other
+// participant must have answered YES or None, and at least one None. The instant is that of the
+// earliest None: the shards that said None had not voted then, and those that said YES never refuse.
+func (p *Participant) wasUndecided(t *pending, s *Settlement) bool {
+	none := false
+	for i, seq := range t.nones {
+		switch from := t.inquiry.Participants[i]; {
+		case from == p.self:
+		case t.tells(s, seq):
+			none = true
+		case !t.votedYes(from):
+			return false
+		}
+	}
+	return none
+}
+
+// votedYes reports whether the last that a shard has certified is its YES.
+func (t *pending) votedYes(s shard.ID) bool {
+	i := t.factFrom(s)
+	return i >= 0 && t.facts[i].Fact == ledger.FactYes
+}
+
+// tells reports whether a None in answer to inquiry seq counts for a settlement. One that was asked
+// for before the settlement began says nothing about the time since.
 func (t *pending) tells(s *Settlement, seq uint64) bool {
 	return seq >= s.asks
 }
@@ -95,7 +130,9 @@ func (p *Participant) Inquired(seq uint64) (ids []ledger.TransferID, from shard.
 	return a.ids, a.shard, true
 }
 
-// Reask makes the transfers of inquiry seq be asked about again: the asked server was no leader.
+// Reask repeats inquiry seq, because the server that got it was not the leader. Only that shard is
+// asked again: otherwise two shards whose leaders are unknown would keep causing each other's
+// inquiries.
 func (p *Participant) Reask(seq uint64) {
 	a, ok := p.sent[seq]
 	if !ok {
@@ -103,9 +140,8 @@ func (p *Participant) Reask(seq uint64) {
 	}
 	delete(p.sent, seq)
 	for _, id := range a.ids {
-		if t := p.pending.get(id); t != nil {
-			t.askedAt, p.asksNow = 0, true
-			p.again = append(p.again, id)
+		if t := p.pending.get(id); t != nil && !t.proposed {
+			p.askShard(t, askKind{shard: a.shard, poison: a.poison})
 		}
 	}
 }

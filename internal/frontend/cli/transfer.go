@@ -38,8 +38,8 @@ func newTransferCmd(a *App) *cobra.Command {
 		"X and Y are account names or numbers. AMT is a decimal amount in the accounts' currency, such as 12.50. "+
 			"You can also give a transfer as a single argument: '(X,Y,AMT)'.\n\n"+
 			"A transfer can have up to 16 parts, separated by +. Either all parts take effect or none does. Use this "+
-			"to charge a fee, or to exchange currencies through @fx. The parts can involve at most two clusters, and "+
-			"all paying customer accounts must be on the same one.\n\n"+
+			"to charge a fee, or to exchange currencies through @fx. The accounts can be on any number of "+
+			"clusters.\n\n"+
 			"The id is the idempotency key. Repeating a transfer with the same id returns the first outcome, even if "+
 			"that was a refusal, and never moves money twice. A new attempt after a refusal therefore needs a new id. "+
 			"Never use one id for two different transfers: the second is aborted with id_conflict only by clusters "+

@@ -98,7 +98,10 @@ func (r *Replica) poison(c call, m *wire.InquireRequest, open []int) {
 func (r *Replica) outcomes(c call, m *wire.StatusRequest) {
 	if r.leading(c) && r.roomToRead(c) {
 		r.reads.add(c, func() {
-			r.answers.ok(c)
+			if !r.open(c) { // its format level is not known yet
+				return
+			}
+			r.answers.ok(c).SetLevel(r.state.Marks().Level)
 			for i, id := range m.IDs {
 				r.answerStatus(c, uint32(i), id)
 			}
@@ -113,6 +116,11 @@ func (r *Replica) answerStatus(c call, item uint32, id ledger.TransferID) {
 	if o, ok := r.state.Lookup(id); ok {
 		res = wireResult(item, stateOf(&o))
 		res.Content = wire.ContentOf(&o)
+		if o.State == ledger.Prepared {
+			if route, _ := r.state.Route(o.Operation()); len(route.Shards()) > 2 {
+				res.HideVote()
+			}
+		}
 	}
 	reply.Results = append(reply.Results, res)
 }

@@ -11,7 +11,7 @@ import (
 // take takes transfers inside this shard, or PREPAREs of transfers with others. What this shard knows is answered at once, the rest goes
 // into the log. again says that the request may be a copy.
 func (r *Replica) take(c call, cmd ledger.Command, again bool) {
-	if !r.leading(c) || !r.wellFormed(c, &cmd) || !r.atLevel(c, ledger.Operation(cmd.Records).Level()) || !r.room(c, len(cmd.Digests)) {
+	if !r.leading(c) || !r.acceptable(c, &cmd) || !r.room(c, len(cmd.Digests)) {
 		return
 	}
 	r.Group.Counters[cmd.Kind.String()+"s"] += uint64(cmd.Items())
@@ -63,14 +63,16 @@ func (r *Replica) answeredAtOnce(op ledger.Operation, digest *ledger.Digest, w w
 	return false
 }
 
-// wellFormed checks every record before any is taken, so that a request is refused as a whole.
-func (r *Replica) wellFormed(c call, cmd *ledger.Command) bool {
+// acceptable checks that every operation is well formed, belongs to this shard, and is allowed at its
+// format level. It does so before any is taken, so that a request is refused as a whole.
+func (r *Replica) acceptable(c call, cmd *ledger.Command) bool {
 	cross := cmd.Kind == ledger.CmdPrepare
 	if len(cmd.Records) > wire.MaxBatch || cross && len(cmd.Digests) != ledger.Operations(cmd.Records) {
 		r.answers.status(c, wire.StatusBadRequest, fmt.Sprintf("%d records and %d digests in one request: the limit is %d, and a PREPARE needs one digest per operation",
 			len(cmd.Records), len(cmd.Digests), wire.MaxBatch))
 		return false
 	}
+	level := ledger.Operation(cmd.Records).Level()
 	for i, rest := 0, cmd.Records; len(rest) > 0; i++ {
 		op, others := ledger.First(rest)
 		rest = others
@@ -78,9 +80,6 @@ func (r *Replica) wellFormed(c call, cmd *ledger.Command) bool {
 		reason, route := ledger.Check(op), ledger.Routing{}
 		if reason == ledger.ReasonNone {
 			route, reason = ledger.Route(r.smap, op)
-		}
-		if reason == ledger.ReasonNone {
-			reason = route.RefusalAt(ledger.LevelFirst)
 		}
 		switch {
 		case reason != ledger.ReasonNone: // refused before the log, without a trace
@@ -90,12 +89,13 @@ func (r *Replica) wellFormed(c call, cmd *ledger.Command) bool {
 		case cross && op.Digest() != cmd.Digests[i]:
 			why = "digest does not match its record"
 		default:
+			level = max(level, route.Level())
 			continue
 		}
 		r.answers.status(c, status, fmt.Sprintf("transfer %s: %s", op.ID(), why))
 		return false
 	}
-	return true
+	return r.atLevel(c, level)
 }
 
 // mayVoteOn reports whether this leader may vote on an operation yet.

@@ -45,7 +45,7 @@ func (r *Replica) stepInquiryReply(from shard.ServerID, m *wire.Reply) {
 		for i := range m.Results {
 			res := &m.Results[i]
 			if res.Code == ledger.ResultState && res.State == ledger.None && int(res.Item) < len(ids) {
-				r.lead.part.Undecided(m.Request, ids[res.Item])
+				r.lead.part.NotVoted(asked, m.Request, ids[res.Item])
 			}
 		}
 		r.lead.part.Facts(m.Blocks)

@@ -1,0 +1,43 @@
+package session
+
+import (
+	"raftbank/internal/core/ledger"
+	"raftbank/internal/core/txn"
+	"raftbank/internal/core/wire"
+)
+
+// formatLevel is what the last probe has shown of a cluster's format level. Levels only rise.
+type formatLevel struct {
+	value uint32
+	probe uint64 // op.serial of that probe
+}
+
+// noteLevel takes the reply to a probe, which is nil if there was none.
+func (c *cluster) noteLevel(probe *op, reply *wire.Reply) {
+	if reply != nil && reply.Status == wire.StatusOK {
+		c.level = formatLevel{value: reply.Level(), probe: probe.serial}
+	}
+}
+
+// awaitsLevel reports whether a transfer's first PREPARE must wait because a participant is not
+// known to have the format level that the transfer needs. If some participants voted and another
+// could not, the id would be used up. A transfer is refused here, without a trace, once a probe that
+// began after it has found a level too low.
+func (e *Engine) awaitsLevel(t *transfer) bool {
+	waits := false
+	for _, id := range t.coord.Participants() {
+		c := e.cluster(id)
+		if c.level.value >= t.coord.Level() {
+			continue
+		}
+		if c.level.probe > t.op.serial {
+			op := t.coord.Operation()
+			routing, _ := ledger.Route(e.placement, op)
+			e.endTransfer(t, &Result{Decision: txn.DecidedAborted, Operation: op, Cross: true, Reason: routing.RefusalAt(c.level.value)})
+			return true
+		}
+		e.probe(c)
+		waits = true
+	}
+	return waits
+}

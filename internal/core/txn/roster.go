@@ -1,0 +1,78 @@
+package txn
+
+import (
+	"raftbank/internal/core/ledger"
+	"raftbank/internal/core/shard"
+)
+
+// member is what a coordinator knows of one participant.
+type member struct {
+	fact  ledger.Fact
+	pays  bool // it is a payer shard
+	asked bool // for its vote, or with poison
+}
+
+// owesVote reports whether the member is a payer shard whose vote is not known.
+func (m member) owesVote() bool { return m.pays && m.fact == ledger.FactNone }
+
+// roster is a coordinator's participants in ascending order. Its three lists are parallel. A client
+// has a roster for every transfer in flight, so one or two participants need no allocation.
+type roster struct {
+	count      uint8
+	twoMembers [2]member
+	twoShards  [2]shard.ID
+	twoBlocks  [2]*Block
+	many       *longRoster // replaces the arrays if there are more than two
+}
+
+type longRoster struct {
+	members []member
+	shards  []shard.ID
+	blocks  []*Block
+}
+
+func (r *roster) init(routing *ledger.Routing) {
+	n := len(routing.Shards())
+	if n == 0 {
+		panic("txn: a transfer without participants")
+	}
+	r.count = uint8(n)
+	if n > len(r.twoShards) {
+		r.many = &longRoster{members: make([]member, n), shards: make([]shard.ID, n), blocks: make([]*Block, n)}
+	}
+	for i, s := range routing.Shards() {
+		r.shards()[i], r.members()[i].pays = s, routing.Pays(s)
+	}
+}
+
+func (r *roster) members() []member {
+	if r.many != nil {
+		return r.many.members
+	}
+	return r.twoMembers[:r.count]
+}
+
+func (r *roster) shards() []shard.ID {
+	if r.many != nil {
+		return r.many.shards
+	}
+	return r.twoShards[:r.count]
+}
+
+// blocks returns the certificates of the members' facts.
+func (r *roster) blocks() []*Block {
+	if r.many != nil {
+		return r.many.blocks
+	}
+	return r.twoBlocks[:r.count]
+}
+
+// asked counts the members that were asked.
+func (r *roster) asked() (n int) {
+	for _, m := range r.members() {
+		if m.asked {
+			n++
+		}
+	}
+	return n
+}

@@ -1,0 +1,39 @@
+package wire
+
+import (
+	"encoding/binary"
+
+	"raftbank/internal/core/ledger"
+)
+
+// This file has what the reply to a StatusRequest says beyond what version 0.2.0 reads of it.
+
+// SetLevel adds the shard's format level to the reply to a StatusRequest.
+func (m *Reply) SetLevel(level uint32) { m.Body = binary.LittleEndian.AppendUint32(nil, level) }
+
+// Level returns the format level in the reply to a StatusRequest. Servers of 0.2.0 report none, and
+// count as ledger.LevelFirst.
+func (m *Reply) Level() uint32 {
+	if len(m.Body) < 4 {
+		return ledger.LevelFirst
+	}
+	return binary.LittleEndian.Uint32(m.Body)
+}
+
+// HideVote makes the result of a StatusRequest say None instead of Prepared. It is for transfers
+// with more than two participants. Clients of 0.2.0 may overlook some of those, and would take the
+// votes of the rest for a commit. They now see a transfer that is not finished, which is true.
+func (r *Result) HideVote() {
+	if r.State == ledger.Prepared {
+		r.State = ledger.None
+	}
+}
+
+// StoredState returns the state in the result of a StatusRequest, and undoes HideVote: a shard that
+// has the records of a transfer has voted on it.
+func (r *Result) StoredState() ledger.TransferState {
+	if r.State == ledger.None && r.Content != nil && len(r.Content.Records) > 0 {
+		return ledger.Prepared
+	}
+	return r.State
+}

@@ -1,0 +1,143 @@
+package replica
+
+import (
+	"strings"
+	"testing"
+
+	"raftbank/internal/core/ledger"
+	"raftbank/internal/core/shard"
+	"raftbank/internal/core/wire"
+	"raftbank/internal/server/raftgroup"
+)
+
+// overThreeShards takes all the money of account 3, and pays it to accounts on C2 and C3.
+func overThreeShards() ledger.Operation {
+	return ledger.Link(record(1, 3, 1003, 6), record(1, 3, 2003, 4))
+}
+
+func (b *bank) cutOff(id shard.ID, cut bool) {
+	for _, s := range b.topology.Cluster(id).Servers {
+		b.cut[s.ID] = cut
+	}
+}
+
+// TestOneNoneIsNotUndecided: C2 has not voted, but C3 has refused, so the reserved money is free.
+// Neither a refusal nor a read may rest on the answer of C2 alone.
+func TestOneNoneIsNotUndecided(t *testing.T) {
+	b := newBank(t).boot()
+	b.prepare(1, overThreeShards()...)
+	b.ask(b.leader(3), &wire.CancelRequest{IDs: []ledger.TransferID{id(1)}})
+	b.noInquiries(2)
+	read := b.call(b.leader(1), &wire.BalanceRequest{Strong: true, Accounts: []shard.Account{3}})
+	pay := b.call(b.leader(1), &wire.TransferRequest{Records: []ledger.Record{record(2, 3, 4, 10)}})
+	if b.tick(10); len(b.replies[read])+len(b.replies[pay]) != 0 {
+		t.Fatalf("answered without C3: %+v, %+v", b.replies[read], b.replies[pay])
+	}
+	b.drop = nil
+	b.tick(6)
+	if reserved := b.one(read).Balances[0].DebitsPending; !reserved.IsZero() {
+		t.Errorf("the read shows %s as reserved", reserved)
+	}
+	wantResult(t, b.one(pay), "committed")
+}
+
+// TestUndecidedTransfersAreNotAwaited: a None and a YES, in either order, show that a transfer is
+// undecided. A refusal then waits neither for its debit nor for its credit.
+func TestUndecidedTransfersAreNotAwaited(t *testing.T) {
+	for _, first := range []shard.ID{2, 3} {
+		b := newBank(t).boot()
+		op := ledger.Link(record(1, 3, 1003, 10), record(1, 2003, 4, 5))
+		b.prepare(1, op...)
+		b.prepare(2, op...)
+		b.noInquiries(first)
+		debited := b.call(b.leader(1), &wire.TransferRequest{Records: []ledger.Record{record(2, 3, 5, 1)}})
+		credited := b.call(b.leader(1), &wire.TransferRequest{Records: []ledger.Record{record(3, 4, 5, 11)}})
+		b.tick(2)
+		b.noInquiries(5 - first)
+		b.tick(6)
+		wantResult(t, b.one(debited), "aborted(insufficient_funds)")
+		wantResult(t, b.one(credited), "aborted(insufficient_funds)")
+	}
+}
+
+// TestOutcomeReplacesYes: C1 has the YES of C2, and C3 is down. C1 learns the outcome from C2.
+func TestOutcomeReplacesYes(t *testing.T) {
+	for _, commits := range []bool{false, true} {
+		b := newBank(t).boot()
+		op := overThreeShards()
+		yes1, yes2 := b.prepare(1, op...).Blocks, b.prepare(2, op...).Blocks
+		want := "0"
+		if !commits {
+			b.ask(b.leader(3), &wire.CancelRequest{IDs: []ledger.TransferID{id(1)}})
+			want = "10"
+		}
+		b.ask(b.leader(2), &wire.FinishRequest{Blocks: append(yes1, b.prepare(3, op...).Blocks...)})
+		b.cutOff(3, true)
+		b.ask(b.leader(1), &wire.FinishRequest{Blocks: yes2})
+		b.tick(2)
+		b.wantBalances(map[shard.Account]string{3: "10 out 10"}) // one YES of two decides nothing
+		b.tick(int(b.timing.InquireTicks) + 5)
+		b.wantBalances(map[shard.Account]string{3: want})
+	}
+}
+
+// TestVotesWaitForEveryGreeting: the answer of one other participant is not enough for a new leader.
+func TestVotesWaitForEveryGreeting(t *testing.T) {
+	b := newBank(t).boot()
+	b.cutOff(3, true)
+	b.kill(b.leader(1))
+	b.waitLeaders(1)
+	wantResult(t, b.prepare(1, record(2, 1, 1001, 1)), "prepared")
+	op := overThreeShards()
+	poison := &wire.InquireRequest{Poison: true, Items: []wire.Inquiry{{ID: op.ID(), Digest: op.Digest(), Participants: []shard.ID{1, 2, 3}}}}
+	for _, m := range []wire.Message{prepareOf(op...), poison} {
+		if r := b.ask(b.leader(1), m); len(r.Results) != 1 || r.Results[0].Code != ledger.ResultDefer || len(r.Blocks) != 0 {
+			t.Errorf("%T before C3 has answered: %+v", m, r)
+		}
+	}
+	b.cutOff(3, false)
+	b.tick(6 * raftgroup.ElectionTicks)
+	wantResult(t, b.prepare(1, op...), "prepared")
+}
+
+// TestManyShardsWaitForTheLevel: a shard that is not upgraded refuses without a trace. If a client
+// has asked an upgraded one regardless, recovery frees the money there.
+func TestManyShardsWaitForTheLevel(t *testing.T) {
+	b := newBank(t)
+	for _, c := range b.topology.Clusters {
+		b.oldLogs(c.Shard)
+	}
+	b.waitLeaders()
+	b.tick(10)
+	b.ask(b.leader(1), &wire.ChangeRequest{Changes: []ledger.Change{ledger.RaiseLevel(ledger.LevelFacts)}})
+	for s, want := range map[shard.ID]uint32{1: ledger.LevelFacts, 2: ledger.LevelFirst} {
+		if got := b.ask(b.leader(s), &wire.StatusRequest{IDs: []ledger.TransferID{id(1)}}).Level(); got != want {
+			t.Errorf("%s reports level %d, want %d", s, got, want)
+		}
+	}
+	for _, op := range []ledger.Operation{overThreeShards(), ledger.Link(record(2, 5, 6, 1), record(2, 1005, 1006, 1))} {
+		if r := b.prepare(2, op...); r.Status != wire.StatusBadRequest || !strings.Contains(r.Text, "raftbank upgrade finish") {
+			t.Errorf("C2 answers %s", resultText(r))
+		}
+		if _, known := b.replicas[b.leader(2)].state.Lookup(op.ID()); known {
+			t.Error("the refusal has used up the id")
+		}
+		wantResult(t, b.prepare(1, op...), "prepared")
+	}
+	b.tick(int(b.timing.PoisonTicks + 2*b.timing.InquireTicks))
+	b.wantBalances(map[shard.Account]string{3: "10", 5: "10"})
+}
+
+// TestStatusShowsOldClientsNoVote: a client of 0.2.0 overlooks the middle one of three participants,
+// and would take the votes of the other two for a commit.
+func TestStatusShowsOldClientsNoVote(t *testing.T) {
+	b := newBank(t).boot()
+	b.prepare(1, overThreeShards()...)
+	b.prepare(1, record(2, 5, 1005, 1))
+	results := b.ask(b.leader(1), &wire.StatusRequest{IDs: []ledger.TransferID{id(1), id(2), id(3)}}).Results
+	for i, want := range [][2]ledger.TransferState{{ledger.None, ledger.Prepared}, {ledger.Prepared, ledger.Prepared}, {ledger.None, ledger.None}} {
+		if got := [2]ledger.TransferState{results[i].State, results[i].StoredState()}; got != want {
+			t.Errorf("transfer %d: old and new clients see %v, want %v", i+1, got, want)
+		}
+	}
+}

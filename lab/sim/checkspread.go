@@ -1,0 +1,91 @@
+package sim
+
+import (
+	"slices"
+
+	"raftbank/internal/core/ledger"
+	"raftbank/internal/core/shard"
+	"raftbank/internal/core/wire"
+)
+
+// belowLevel reports whether one of the content's shards has not reached ledger.LevelFacts.
+func (k *checker) belowLevel(c *content) bool {
+	return slices.ContainsFunc(c.parts, func(id shard.ID) bool { return k.truth(id).ref.level < ledger.LevelFacts })
+}
+
+// asksInOrder checks a PREPARE that an honest client sends. A payer shard is asked only after all
+// lower payer shards have voted, and no shard is asked while another one's level is too low to
+// vote, because that would use up the id.
+func (k *checker) asksInOrder(by string, m *wire.PrepareRequest) {
+	for _, digest := range m.Digests {
+		c := k.w.load.contents[digest]
+		if c == nil || c.oldRefusal() == ledger.ReasonNone {
+			continue
+		}
+		if k.belowLevel(c) {
+			k.w.fail(CheckOrder, "%s asks %s to vote on %s before all of %v are upgraded", by, m.Shard, c.ID, c.parts)
+		}
+		for _, lower := range c.payers[:max(0, slices.Index(c.payers, m.Shard))] {
+			if k.truth(lower).stateOf(c) == ledger.None {
+				k.w.fail(CheckOrder, "%s asks %s to vote on %s before %s has voted", by, m.Shard, c.ID, lower)
+			}
+		}
+	}
+}
+
+// refusedForLevel checks an answer that says that the upgrade is not finished. It is no outcome:
+// the id stays unused, and the same operation may commit later.
+func (k *checker) refusedForLevel(s *submission, by string, reason ledger.Reason) {
+	k.w.count("transfer", "refused until the upgrade is finished", 1)
+	s.content.unavailable = true
+	if reason != s.content.oldRefusal() || !s.belowLevel || k.w.load.clerks.upgrade.from == 0 {
+		k.w.fail(CheckRefusal, "%s was told %s for %s, with participants %v and payers on %v (one was below the level: %t)",
+			by, reason, s.id, s.content.parts, s.content.payers, s.belowLevel)
+	}
+}
+
+// oneRivalIsPaid checks that operations which could each be paid alone did not all refuse each
+// other (docs/PROTOCOL.md, section 8).
+func (k *checker) oneRivalIsPaid(race contention) {
+	if len(race.rivals) == 0 {
+		return
+	}
+	k.w.count("bank", "races for the same money on several shards", 1)
+	for a, before := range race.reservations { // order does not show: a disjunction
+		if slices.ContainsFunc(k.refusals.reserved[a][before:], func(c *content) bool { return !slices.Contains(race.rivals, c) }) {
+			return // a late copy of an earlier transfer came between
+		}
+	}
+	if !slices.ContainsFunc(race.rivals, func(c *content) bool { return c.toldReason != ledger.ReasonInsufficientFunds }) {
+		k.w.fail(CheckOrder, "%d operations that could each be paid alone were all refused, the first of them %s", len(race.rivals), race.rivals[0].ID)
+	}
+}
+
+// showsNoFreeMoneyAsReserved checks that a strong read counts as reserved only what no shard had
+// aborted when the read began.
+func (k *checker) showsNoFreeMoneyAsReserved(s *submission, by string, b *wire.Balance, point uint64) {
+	if b.DebitsPending.IsZero() {
+		return
+	}
+	t, most := k.truth(s.shard), uint64(0)
+	for _, c := range k.refusals.reserved[b.Account] {
+		o, _ := t.state.Lookup(c.ID)
+		if prepared := o.State == ledger.Prepared || o.Index > point; prepared && t.voted[c.ID] <= point && (c.abortedAt == 0 || c.abortedAt >= s.start) {
+			most += c.nets[slices.IndexFunc(c.nets, func(n net) bool { return n.account == b.Account })].amount.Lo
+		}
+	}
+	if b.DebitsPending.Lo > most {
+		k.w.fail(CheckReads, "%s read %s as reserved on account %d at index %d, but only %d was reserved by transfers that were not aborted at %d ms",
+			by, b.DebitsPending, b.Account, point, most, s.start/millisecond)
+	}
+}
+
+// countSpread adds a committed content to the report.
+func (k *checker) countSpread(c *content) {
+	if len(c.parts) > 2 {
+		k.w.count("transfer", "committed on three or more shards", 1)
+	}
+	if len(c.payers) > 1 {
+		k.w.count("transfer", "committed with payers on several shards", 1)
+	}
+}

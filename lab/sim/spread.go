@@ -1,0 +1,220 @@
+package sim
+
+import (
+	"math/big"
+	"slices"
+
+	"raftbank/internal/core/ledger"
+	"raftbank/internal/core/shard"
+	"raftbank/internal/core/wire"
+)
+
+// This file draws operations that are spread over several shards, with payers on any of them.
+
+// net is what all parts of an operation together do to one account.
+type net struct {
+	account shard.Account
+	credit  bool
+	amount  ledger.Amount // may be zero
+}
+
+// signed returns the change of the account's balance.
+func (n *net) signed() *big.Int {
+	if n.credit {
+		return n.amount.Big()
+	}
+	return new(big.Int).Neg(n.amount.Big())
+}
+
+// netsOf adds up an operation for each account that it names. A captured amount counts as a debit.
+func netsOf(op ledger.Operation) []net {
+	var nets []net
+	add := func(a shard.Account, credit bool, amount ledger.Amount) {
+		part := net{a, credit, amount}
+		i := slices.IndexFunc(nets, func(n net) bool { return n.account == a })
+		if i < 0 {
+			nets = append(nets, part)
+			return
+		}
+		sum := new(big.Int).Add(nets[i].signed(), part.signed())
+		nets[i].credit = sum.Sign() > 0
+		nets[i].amount = amountOf(sum.Abs(sum))
+	}
+	for i := range op.Parts() {
+		t := ledger.TransferOf(&op[i])
+		add(t.Debit, false, t.Amount)
+		add(t.Credit, true, t.Amount)
+	}
+	return nets
+}
+
+// payerShards returns the shards on which a customer pays or a hold is captured, ascending.
+func (l *workload) payerShards(k *content) []shard.ID {
+	var payers []shard.ID
+	add := func(a shard.Account) {
+		if id, ok := l.w.topology.ShardOf(a); ok && !a.OfBank() {
+			payers = append(payers, id)
+		}
+	}
+	for _, n := range k.nets {
+		if !n.credit && !n.amount.IsZero() {
+			add(n.account)
+		}
+	}
+	for i := range k.op.Parts() {
+		if t := ledger.TransferOf(&k.op[i]); t.Kind == ledger.KindCapture {
+			add(t.Debit)
+		}
+	}
+	slices.Sort(payers)
+	return slices.Compact(payers)
+}
+
+// oldRefusal returns why shards below ledger.LevelFacts cannot take part in the content, if so.
+func (k *content) oldRefusal() ledger.Reason {
+	switch {
+	case len(k.parts) > 2:
+		return ledger.ReasonTooManyShards
+	case len(k.payers) > 1:
+		return ledger.ReasonPayersApart
+	}
+	return ledger.ReasonNone
+}
+
+// drawAny is draw, but now and then makes an operation of several parts.
+func (l *workload) drawAny(id ledger.TransferID) *content {
+	if !l.rng.chance(l.w.plan.spread) {
+		return l.draw(id)
+	}
+	if id.IsZero() {
+		id = l.newID()
+	}
+	return l.drawSpread(id)
+}
+
+// drawSpread makes an operation with an account on each of several shards, mostly three or more.
+// One account pays all others, or all others pay one, or each part has a direction of its own.
+func (l *workload) drawSpread(id ledger.TransferID) *content {
+	clusters := l.w.topology.Clusters
+	count := len(clusters)
+	if count > 2 && l.rng.chance(0.4) {
+		count = int(l.rng.between(2, int64(count)))
+	}
+	var accounts []shard.Account
+	for _, i := range l.rng.Perm(len(clusters))[:count] {
+		a := l.inside(clusters[i].Range)
+		if l.rng.chance(l.w.plan.hot) {
+			a = clusters[i].Range.First
+		}
+		accounts = append(accounts, a)
+	}
+	for len(accounts) < 3 || len(accounts) < 7 && l.rng.chance(0.2) { // several on one shard
+		accounts = append(accounts, l.account())
+	}
+	var op ledger.Operation
+	towardsFirst := pick(l.rng, []float64{0, 1, 1, 0.5})
+	for i := 1; i < len(accounts); i++ {
+		from, to := accounts[0], accounts[i]
+		if towardsFirst == 0.5 {
+			from = accounts[l.rng.IntN(i)]
+		}
+		for from == to {
+			to = pick(l.rng, l.accounts)
+		}
+		if l.rng.chance(towardsFirst) {
+			from, to = to, from
+		}
+		amount := ledger.Units(uint64(l.rng.between(1, max(1, int64(l.w.plan.opening)/2))))
+		op = append(op, ledger.Transfer{ID: id, Debit: from, Credit: to, Amount: amount}.Record())
+	}
+	return l.content(ledger.Link(op...)...)
+}
+
+// abandon plays a client that dies in the middle of an operation over several shards: one payer
+// shard has its PREPARE, another shard its poison, and the rest have heard nothing. The reserved
+// money is free although those answer None. Others then read and spend it.
+func (l *workload) abandon() {
+	k := l.drawSpread(l.newID())
+	if len(k.parts) < 3 || len(k.payers) == 0 {
+		return
+	}
+	home, refuses := pick(l.rng, k.payers), pick(l.rng, k.parts)
+	l.half(k, home)
+	for _, s := range l.w.of(refuses) {
+		l.stranger(s, l.rng.between(0, 20*millisecond), &wire.InquireRequest{
+			Header: wire.Header{Request: l.rng.Uint64(), Shard: refuses, Epoch: shard.MapEpoch},
+			Poison: true, Reason: ledger.ReasonTimedOut,
+			Items: []wire.Inquiry{{ID: k.ID, Digest: k.op.Digest(), Participants: k.parts}},
+		})
+	}
+	for _, n := range k.nets {
+		if id, _ := l.w.topology.ShardOf(n.account); id != home || n.credit {
+			continue
+		}
+		c := pick(l.rng, l.w.clients)
+		l.soon(c, second, func() { l.read(c, 0, n.account) })
+		account, _ := l.w.check.truth(home).state.Account(n.account)
+		all := ledger.Transfer{ID: l.newID(), Debit: n.account, Credit: l.account(), Amount: account.Spendable()}
+		l.soon(c, second, func() { l.submit(c, l.content(all.Record())) })
+	}
+}
+
+// sharedParts draws parts between clerks' accounts, to be added to an operation. Their payers and
+// payees are on whatever shards their names give.
+func (l *workload) sharedParts(id ledger.TransferID) (parts ledger.Operation) {
+	k := &l.clerks
+	for range k.rng.between(1, 4) {
+		a, b := pick(k.rng, k.accounts), pick(k.rng, k.accounts)
+		t := ledger.Transfer{ID: id, Debit: a.Number, Credit: b.Number, Currency: b.Currency, Amount: ledger.Units(uint64(k.rng.between(1, 5)))}
+		if a.Number == b.Number || a.Currency != b.Currency {
+			t.Debit = shard.Exchange
+		}
+		parts = append(parts, t.Record())
+	}
+	return parts
+}
+
+// contention is a set of operations on a bank at rest that each want all the money of the same
+// accounts on several shards.
+type contention struct {
+	rivals []*content
+	// reservations is how many operations had reserved money on each of the accounts before.
+	reservations map[shard.Account]int
+}
+
+// contend lets up to three clients submit such operations at once.
+func (l *workload) contend() contention {
+	race := contention{reservations: map[shard.Account]int{}}
+	var parts []ledger.Transfer
+	for _, cluster := range l.w.topology.Clusters {
+		from, all := l.richest(cluster.Shard)
+		if all.IsZero() || l.w.check.truth(cluster.Shard).ref.level < ledger.LevelFacts {
+			continue
+		}
+		to := cluster.Range.First
+		if to == from {
+			to++
+		}
+		parts = append(parts, ledger.Transfer{Debit: from, Credit: to, Amount: all})
+		race.reservations[from] = len(l.w.check.refusals.reserved[from])
+	}
+	if len(parts) < 2 || l.w.nemesis.lateLeader() {
+		return contention{}
+	}
+	for i := range 3 {
+		c, id := l.w.clients[i%len(l.w.clients)], l.newID()
+		if !c.up {
+			continue
+		}
+		c.disarm()
+		var op ledger.Operation
+		for _, j := range l.rng.Perm(len(parts))[:l.rng.between(2, int64(len(parts)))] {
+			parts[j].ID = id
+			op = append(op, parts[j].Record())
+		}
+		k := l.content(ledger.Link(op...)...)
+		race.rivals = append(race.rivals, k)
+		l.submit(c, k)
+	}
+	return race
+}
