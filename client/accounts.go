@@ -11,10 +11,58 @@ import (
 	"sync"
 
 	"raftbank/internal/client/session"
+	"raftbank/internal/core/api"
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/wire"
 )
+
+// AccountState says what an account allows.
+type AccountState string
+
+// States of an account.
+const (
+	AccountOpen      AccountState = "open"
+	AccountNoDebits  AccountState = "no_debits"  // nothing leaves
+	AccountNoCredits AccountState = "no_credits" // nothing comes in
+	AccountFrozen    AccountState = "frozen"     // neither
+	AccountClosed    AccountState = "closed"     // for ever; only an account that is zero everywhere can be closed
+)
+
+var accountStates = map[AccountState]ledger.AccountState{
+	AccountOpen: ledger.AccountOpen, AccountNoDebits: ledger.AccountNoDebits, AccountNoCredits: ledger.AccountNoCredits,
+	AccountFrozen: ledger.AccountFrozen, AccountClosed: ledger.AccountClosed,
+}
+
+func stateOf(s ledger.AccountState) AccountState {
+	for name, state := range accountStates {
+		if state == s {
+			return name
+		}
+	}
+	return ""
+}
+
+// AccountInfo is an account as its cluster has it. Amounts are in the smallest unit.
+type AccountInfo struct {
+	Account    string       `json:"account"`        // its number
+	Name       string       `json:"name,omitempty"` // absent: a founding account
+	Currency   string       `json:"currency,omitempty"`
+	State      AccountState `json:"state"`
+	Version    uint32       `json:"version"` // grows with each change of credit line or state
+	Balance    string       `json:"balance"`
+	Available  string       `json:"available"` // balance - held - pending out + credit line
+	Held       string       `json:"held"`
+	PendingIn  string       `json:"pending_in"`
+	PendingOut string       `json:"pending_out"`
+	CreditLine string       `json:"credit_line"`
+}
+
+// Number returns the account's number.
+func (i *AccountInfo) Number() Account {
+	a, _ := ParseAccount(i.Account)
+	return a
+}
 
 // known remembers what never changes: which number and currency an account has, and where a hold is. That a name is not there it does not remember.
 type known struct {
@@ -162,7 +210,7 @@ func (c *Client) openSome(ctx context.Context, home shard.ID, openings []Opening
 	changes := make([]ledger.Change, len(places))
 	for i, at := range places {
 		o := &openings[at]
-		changes[i] = ledger.Opening{Name: o.Name, Currency: currencyCode(o.Currency), CreditLine: ledger.Amount(o.CreditLine)}.Change()
+		changes[i] = ledger.Opening{Name: o.Name, Currency: o.Currency.code(), CreditLine: ledger.Amount(o.CreditLine)}.Change()
 	}
 	results, err := c.changes(ctx, session.Call{Shard: home}, changes)
 	var opened []AccountInfo
@@ -216,7 +264,7 @@ type Settings struct {
 // ChangeAccount changes an account's credit line and state. The same again changes nothing.
 // Errors: ErrClosed; *Error: usage, ErrNoAccount, ErrOtherSettings if the account was changed meanwhile, ErrNotEmpty, unavailable.
 func (c *Client) ChangeAccount(ctx context.Context, a Account, v Settings) error {
-	state, ok := wire.ParseState(v.State)
+	state, ok := accountStates[v.State]
 	if !ok {
 		return &Error{Code: CodeUsage, Phase: "change", Message: fmt.Sprintf("invalid account state %.100q: must be open, no_debits, no_credits, frozen or closed", v.State)}
 	}
@@ -312,14 +360,14 @@ func (c *Client) FindAll(ctx context.Context, texts ...string) ([]Account, error
 }
 
 // learn asks a cluster which accounts have some names. If it has no leader, a replica that has them all will do: a name keeps its account for ever.
-func (c *Client) learn(ctx context.Context, home shard.ID, names []string) (*wire.AccountPage, error) {
+func (c *Client) learn(ctx context.Context, home shard.ID, names []string) (*accountPage, error) {
 	q := &wire.QueryRequest{Kind: wire.QueryAccounts, Names: names}
 	page, err := c.askAccounts(ctx, home, q)
 	if !errors.Is(err, ErrUnavailable) {
 		return page, err
 	}
 	for _, s := range c.topology.Cluster(home).Servers {
-		if page, silent := askQuery[wire.AccountPage](ctx, c, home, s.ID, q); silent == nil && len(page.Accounts) == len(names) {
+		if page, silent := askQuery[accountPage](ctx, c, home, s.ID, q); silent == nil && len(page.Accounts) == len(names) {
 			c.accounts.note(page.Accounts)
 			return &page, nil
 		}
@@ -328,15 +376,26 @@ func (c *Client) learn(ctx context.Context, home shard.ID, names []string) (*wir
 }
 
 // askAccounts asks a cluster for accounts, and remembers them.
-func (c *Client) askAccounts(ctx context.Context, s shard.ID, q *wire.QueryRequest) (*wire.AccountPage, error) {
+func (c *Client) askAccounts(ctx context.Context, s shard.ID, q *wire.QueryRequest) (*accountPage, error) {
 	q.Kind = wire.QueryAccounts
-	page, err := askQuery[wire.AccountPage](ctx, c, s, 0, q)
+	page, err := askQuery[accountPage](ctx, c, s, 0, q)
 	if err != nil {
 		return nil, err
 	}
 	c.accounts.note(page.Accounts)
 	return &page, nil
 }
+
+// accountPage is api.Accounts with the types of this package.
+type accountPage struct {
+	Accounts []AccountInfo `json:"accounts"`
+	Next     string        `json:"next"`
+}
+
+var _ = api.Accounts(struct {
+	Accounts []api.Account `json:"accounts"`
+	Next     string        `json:"next,omitempty"`
+}{})
 
 // Describe returns accounts as they are, in the order of their numbers: name, currency, state and balances. What does not exist is left out.
 // Errors: ErrClosed; *Error, unavailable.
@@ -406,6 +465,12 @@ const (
 	Exchange = Account(shard.Exchange) // between currencies
 )
 
+// Opened reports whether an account was opened by name. Others are founding accounts, or the bank's own.
+func (a Account) Opened() bool { return shard.Account(a).Series() != 0 }
+
+// OfBank reports whether an account is one of the bank's own, such as @world.
+func (a Account) OfBank() bool { return shard.Account(a).OfBank() }
+
 // Names returns how people call accounts. It asks each cluster once for those whose names it does not know yet.
 func (c *Client) Names(ctx context.Context, accounts ...Account) map[Account]string {
 	names := map[Account]string{}
@@ -467,7 +532,7 @@ func (c *Client) accountsAfter(ctx context.Context, q AccountQuery) (infos []Acc
 			clusters = append(clusters, c.topology.Clusters[i].Shard)
 		}
 	}
-	pages, errs := make([]*wire.AccountPage, len(clusters)), make([]error, len(clusters))
+	pages, errs := make([]*accountPage, len(clusters)), make([]error, len(clusters))
 	var wg sync.WaitGroup
 	for i, s := range clusters {
 		wg.Go(func() {

@@ -4,19 +4,24 @@ import (
 	"reflect"
 	"testing"
 
-	"raftbank/internal/core/wire"
+	"raftbank/internal/core/api"
 )
 
-// TestAnswersHaveTheServersFields checks the two answers to which the client adds fields. They cannot
-// embed the server's type, because that would break callers' struct literals.
+// TestAnswersHaveTheServersFields: the public types are written out, so that their documentation shows every field. What a server
+// sends must have a place in them, under the same name and of the same type.
 func TestAnswersHaveTheServersFields(t *testing.T) {
-	for server, client := range map[reflect.Type]reflect.Type{
-		reflect.TypeFor[wire.StatementPage](): reflect.TypeFor[History](),
-		reflect.TypeFor[wire.ServerCheck]():   reflect.TypeFor[ServerCheck](),
+	for _, c := range []struct{ server, client any }{
+		{api.Entry{}, Entry{}}, {api.DatastoreQuery{}, DatastoreQuery{}}, {api.ServerDatastore{}, ServerDatastore{}},
+		{api.Freshness{}, Freshness{}}, {api.History{}, History{}}, {api.HistoryLine{}, HistoryLine{}},
+		{api.HashAt{}, HashAt{}}, {api.InDoubtTransfer{}, InDoubtTransfer{}}, {api.ReplaceReply{}, ReplaceReply{}},
+		{api.ReplaceRequest{}, ReplaceRequest{}}, {api.ServerCheck{}, ServerCheck{}}, {api.ServerStatus{}, ServerStatus{}},
+		{api.ShardAudit{}, ShardAudit{}}, {api.ShardTransfer{}, ShardTransfer{}},
 	} {
-		for f := range server.Fields() {
-			if own, _ := client.FieldByName(f.Name); own.Tag != f.Tag || own.Type != f.Type {
-				t.Errorf("%s.%s is %s %s on the server, but %v %s in the client", client, f.Name, f.Type, f.Tag, own.Type, own.Tag)
+		of := reflect.TypeOf(c.client)
+		for _, f := range reflect.VisibleFields(reflect.TypeOf(c.server)) {
+			own, ok := of.FieldByName(f.Name)
+			if !ok || own.Tag != f.Tag || own.Type.Kind() != f.Type.Kind() || f.Type.PkgPath() == "" && f.Type.Kind() != reflect.Slice && own.Type != f.Type {
+				t.Errorf("%s.%s is %s %s at the server, and %s %s in the client", of, f.Name, f.Type, f.Tag, own.Type, own.Tag)
 			}
 		}
 	}

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"raftbank/internal/client/session"
+	"raftbank/internal/core/api"
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/wire"
@@ -86,7 +87,7 @@ func (c *Client) Backup(ctx context.Context, dir string, o BackupOptions) (Backu
 			return Backup{}, &Error{Code: CodeUsage, Phase: phaseBackup, Shard: s.Shard, Message: fmt.Sprintf("server %d of %s runs a version that does not support backups", s.Server, s.Cluster),
 				Hint: "upgrade every server first: raftbank upgrade"}
 		}
-		p.Shards = append(p.Shards, backup.Shard{Shard: s.Shard, Rows: s.CutRows, Accounts: s.Accounts, Totals: s.Totals})
+		p.Shards = append(p.Shards, backup.Shard{Shard: s.Shard, Rows: s.CutRows, Accounts: s.Accounts, Totals: totalsOfBackup(s.Totals)})
 	}
 	out := Backup{Dir: dir, Point: p.Name(), Time: now, Bank: bank, Cut: a.Epoch, Rows: p.Rows(), Totals: a.Totals}
 	if out.New, out.Bytes, err = c.copyRows(ctx, dir, &p, a.Shards, o.Progress); err != nil {
@@ -98,6 +99,14 @@ func (c *Client) Backup(ctx context.Context, dir string, o BackupOptions) (Backu
 	lack, err := c.changeAll(ctx, ledger.Backup{Cut: a.Epoch, TimeNs: now.UnixNano()}.Change())
 	out.Noted = err == nil && len(lack) == 0 // the backup is as good without
 	return out, nil
+}
+
+func totalsOfBackup(totals []Total) []api.Total {
+	out := make([]api.Total, len(totals))
+	for i, t := range totals {
+		out[i] = api.Total(t)
+	}
+	return out
 }
 
 // bankID asks any server for the bank's id.

@@ -1,14 +1,11 @@
 package client
 
-import (
-	"raftbank/api"
-	"raftbank/internal/client/route"
-)
+import "raftbank/internal/client/route"
 
 // Cause identifies why a request got no answer, more precisely than Error.Code does. Test it
 // instead of the message, whose wording may change. It is empty for causes that have no code, and
 // later versions may add codes.
-type Cause = api.Cause
+type Cause string
 
 // Causes.
 const (

@@ -8,6 +8,13 @@ import (
 	"raftbank/internal/core/wire"
 )
 
+// HashAt is a state hash at an index.
+type HashAt struct {
+	Index uint64 `json:"index"`
+	State string `json:"state"`
+	Chain string `json:"chain"`
+}
+
 // ServerCheck is what a server says for the conservation check.
 type ServerCheck struct {
 	Server   int      `json:"server"`
@@ -270,11 +277,11 @@ func (p *pass) judge(before *pass) Check {
 	out.Totals = totals
 	for i := range totals {
 		if totals[i].Currency == p.currency {
-			out.Total, out.Expected = totals[i].Customers, owed(&totals[i])
+			out.Total, out.Expected = totals[i].Customers, totals[i].owed()
 		}
 	}
 	if exact && wrong != nil && violation == "" {
-		violation = fmt.Sprintf("customer accounts hold %s, but the bank-owned accounts show %s", money(wrong.Customers, wrong.Currency), money(owed(wrong), wrong.Currency))
+		violation = fmt.Sprintf("customer accounts hold %s, but the bank-owned accounts show %s", money(wrong.Customers, wrong.Currency), money(wrong.owed(), wrong.Currency))
 	}
 	switch {
 	case violation != "":

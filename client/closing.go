@@ -25,7 +25,7 @@ func (c *Client) Closing(ctx context.Context, epoch uint32, each func([]AccountI
 	for i := range c.topology.Clusters {
 		q := wire.QueryRequest{Kind: wire.QueryClosing, Limit: closingPage, Cursor: fmt.Sprint(epoch)}
 		for q.Cursor != "" {
-			page, err := askQuery[wire.AccountPage](ctx, c, c.topology.Clusters[i].Shard, 0, &q)
+			page, err := askQuery[accountPage](ctx, c, c.topology.Clusters[i].Shard, 0, &q)
 			if err != nil {
 				return err
 			}
@@ -60,10 +60,10 @@ func (c *Client) ClosingPage(ctx context.Context, epoch uint32, after string, li
 			return accounts, fmt.Sprintf("%d.%s", i, position), nil
 		}
 		q := wire.QueryRequest{Kind: wire.QueryClosing, Limit: uint32(min(closingPage, limit-len(accounts))), Cursor: position}
-		page, err := askQuery[wire.AccountPage](ctx, c, clusters[i].Shard, 0, &q)
+		page, err := askQuery[accountPage](ctx, c, clusters[i].Shard, 0, &q)
 		if errors.Is(err, ErrRefused) && position != start { // either the audit or the position is unknown
 			q.Limit, q.Cursor = 1, start
-			if _, err = askQuery[wire.AccountPage](ctx, c, clusters[i].Shard, 0, &q); err == nil {
+			if _, err = askQuery[accountPage](ctx, c, clusters[i].Shard, 0, &q); err == nil {
 				err = badClosingCursor(after, epoch)
 			}
 		}
@@ -101,7 +101,7 @@ func (c *Client) closingOfBank(ctx context.Context, epoch uint32) ([]AccountInfo
 	for i := range c.topology.Clusters {
 		q := wire.QueryRequest{Kind: wire.QueryClosing, Limit: closingPage, Cursor: fmt.Sprint(epoch), Text: wire.BankOnly}
 		for q.Cursor != "" {
-			page, err := askQuery[wire.AccountPage](ctx, c, c.topology.Clusters[i].Shard, 0, &q)
+			page, err := askQuery[accountPage](ctx, c, c.topology.Clusters[i].Shard, 0, &q)
 			if err != nil {
 				return nil, err
 			}
@@ -120,7 +120,7 @@ func (c *Client) closingOfBank(ctx context.Context, epoch uint32) ([]AccountInfo
 func (c *Client) BankAccount(ctx context.Context, a Account) ([]AccountInfo, error) {
 	own := bankSums{}
 	for i := range c.topology.Clusters {
-		page, err := askQuery[wire.AccountPage](ctx, c, c.topology.Clusters[i].Shard, 0, &wire.QueryRequest{Kind: wire.QueryAccounts, Accounts: []shard.Account{shard.Account(a)}})
+		page, err := askQuery[accountPage](ctx, c, c.topology.Clusters[i].Shard, 0, &wire.QueryRequest{Kind: wire.QueryAccounts, Accounts: []shard.Account{shard.Account(a)}})
 		if err != nil {
 			return nil, err
 		}

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"raftbank/internal/client/session"
+	"raftbank/internal/core/api"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/wire"
 )
@@ -57,7 +58,7 @@ type bankTables struct {
 
 // decimalsAnswer is the answer of one cluster.
 type decimalsAnswer struct {
-	wire.Decimals
+	api.Decimals
 	cluster shard.ID
 	strong  bool
 	err     error
@@ -98,7 +99,7 @@ func (c *Client) decimalPlaces(ctx context.Context, code Currency) (digits int, 
 		return digits, true, t.silent
 	case listed:
 		return configured, true, c.checkOwn(code, configured)
-	case !known && currencyCode(code) != c.topology.Currency:
+	case !known && code.code() != c.topology.Currency:
 		return 0, true, unknownCurrency(CodeRefused, code)
 	}
 	return digits, true, nil
@@ -141,7 +142,7 @@ func (c *Client) loadDecimals(ctx context.Context) map[Currency]int {
 	defer k.mu.Unlock()
 	for code, digits := range k.recorded {
 		_, listed := table[code]
-		if usual, standard := code.Digits(); listed || digits != usual || !standard && currencyCode(code) != c.topology.Currency {
+		if usual, standard := code.Digits(); listed || digits != usual || !standard && code.code() != c.topology.Currency {
 			table[code] = digits
 		}
 	}
@@ -198,7 +199,7 @@ func (c *Client) askDecimals(ctx context.Context, code *Currency) *bankTables {
 			_, recorded = t.recorded[*code]
 		}
 		// Each cluster records the founding currency by itself, so their values must be compared.
-		if t.unconfirmed || recorded && currencyCode(*code) != c.topology.Currency {
+		if t.unconfirmed || recorded && code.code() != c.topology.Currency {
 			return t
 		}
 		if late == nil && (recorded || t.silent == nil || code == nil && len(t.recorded) > 0) {
@@ -211,7 +212,7 @@ func (c *Client) askDecimals(ctx context.Context, code *Currency) *bankTables {
 
 func (c *Client) askClusterDecimals(ctx context.Context, s shard.ID, strong bool) decimalsAnswer {
 	a := decimalsAnswer{cluster: s, strong: strong}
-	a.Decimals, a.err = askFor[wire.Decimals](ctx, c, session.Call{Shard: s, Build: func(h wire.Header) wire.Message {
+	a.Decimals, a.err = askFor[api.Decimals](ctx, c, session.Call{Shard: s, Build: func(h wire.Header) wire.Message {
 		return &wire.QueryRequest{Header: h, Kind: wire.QueryDecimals, Strong: strong}
 	}}, phaseDecimals)
 	return a

@@ -68,6 +68,14 @@ func (r Reason) String() string { return string(r) }
 // Deprecated: Use bytes.Compare(id[:], other[:]).
 func (id ID) Compare(other ID) int { return bytes.Compare(id[:], other[:]) }
 
+// Sub returns a - b. If b is larger than a, ok is false.
+//
+// Deprecated: Subtract the results of Big.
+func (a Amount) Sub(b Amount) (diff Amount, ok bool) {
+	d, ok := ledger.Amount(a).Sub(ledger.Amount(b))
+	return Amount(d), ok
+}
+
 // ReadOptions choose which servers answer a read. The zero value asks the leaders, linearizably.
 //
 // Deprecated: Use HistoryOptions.Stale and HistoryOptions.Server. Explain shows what each server
@@ -258,7 +266,7 @@ func (c *Client) addAuditSums(s *ShardAudit) {
 	t := c.foundingTotal(s.Totals)
 	s.Total, s.In, s.Out, s.Opened = t.Customers, t.In, t.Out, c.opened(s.Shard)
 	posted, _ := new(big.Int).SetString(t.Customers, 10) // foundingTotal returns numbers
-	s.Posted = posted.Sub(posted, inFlight(&t)).String()
+	s.Posted = posted.Sub(posted, t.inFlight()).String()
 }
 
 // addCheckSums fills in the deprecated fields of a cluster's part of the conservation check.

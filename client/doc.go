@@ -12,9 +12,6 @@
 // A program that executes other people's requests, such as the HTTP API, applies the rules for
 // owners and retries with Gateway and RefuseMissing.
 //
-// Types that servers share with the client, such as Amount and AccountInfo, are aliases. Their fields
-// and methods are documented in [raftbank/api], for example by "go doc raftbank/api.AccountInfo".
-//
 // A new operation is a file here, with its types and one method, which gives the engine a call (do) or asks servers (ask.go).
 //
 // Read first: Open, Client.Transfer, Result.

@@ -56,7 +56,7 @@ func (c *Client) Events(ctx context.Context, after string) (Events, error) {
 		wait = c.o.Deadline
 	}
 	told, errs := askClusters(ctx, c, wait, func(i int) *wire.QueryRequest { return &wire.QueryRequest{Kind: wire.QueryEvents, Cursor: p.rows[i]} },
-		func(*wire.EventPage) bool { return after != Now })
+		func(*eventPage) bool { return after != Now })
 	for i := range clusters {
 		name := clusters[i].Shard.String()
 		if e := (*Error)(nil); errs[i] != nil {
@@ -88,13 +88,9 @@ func (c *Client) Events(ctx context.Context, after string) (Events, error) {
 		}
 		for _, row := range told[i].Entries {
 			p.rows[i] = fmt.Sprint(row.Row + 1)
-			e := Event{After: p.String(), Cluster: clusters[i].Shard.String(), Time: time.Unix(0, row.TimeNs).UTC()}
-			err := errors.Join(e.ID.UnmarshalText([]byte(row.ID)), e.From.UnmarshalText([]byte(row.From)),
-				e.To.UnmarshalText([]byte(row.To)), e.Amount.UnmarshalText([]byte(row.Amount)))
-			if err == nil && row.Hold != "" {
-				e.Hold, err = ParseID(row.Hold)
-			}
-			if err != nil {
+			e := Event{After: p.String(), Cluster: clusters[i].Shard.String(), Time: time.Unix(0, row.TimeNs).UTC(), Hold: row.Hold}
+			if err := errors.Join(e.ID.UnmarshalText([]byte(row.ID)), e.From.UnmarshalText([]byte(row.From)),
+				e.To.UnmarshalText([]byte(row.To)), e.Amount.UnmarshalText([]byte(row.Amount))); err != nil {
 				return out, &Error{Code: CodeInternal, Phase: "read", Message: fmt.Sprintf("row %d of %s: %v", row.Row, e.Cluster, err)}
 			}
 			e.Note = ParseNote(row.Text)
@@ -109,16 +105,30 @@ func (c *Client) Events(ctx context.Context, after string) (Events, error) {
 	return out, nil
 }
 
+// eventPage is api.Events with the types of this package.
+type eventPage struct {
+	Bank    string     `json:"bank"`
+	Next    uint64     `json:"next"`
+	Entries []eventRow `json:"entries"`
+}
+
+// eventRow is api.Event with the types of this package.
+type eventRow struct {
+	Entry
+	Capture bool `json:"capture"`
+	Hold    ID   `json:"hold"`
+}
+
 // capturesAtOnce is how many captures of a page are looked up concurrently.
 const capturesAtOnce = 16
 
 // completeCaptures fills in the holds that only the payer's cluster knows. If that cluster does not
 // answer, it is added to silent and the page ends before the capture, so that no event is delivered
 // without its hold.
-func (c *Client) completeCaptures(ctx context.Context, page *wire.EventPage, silent []string) ([]string, error) {
+func (c *Client) completeCaptures(ctx context.Context, page *eventPage, silent []string) ([]string, error) {
 	var lacking []int
 	for i := range page.Entries {
-		if page.Entries[i].Capture && page.Entries[i].Hold == "" {
+		if page.Entries[i].Capture && page.Entries[i].Hold == (ID{}) {
 			lacking = append(lacking, i)
 		}
 	}
@@ -147,7 +157,7 @@ func (c *Client) completeCaptures(ctx context.Context, page *wire.EventPage, sil
 }
 
 // findHoldOf asks the payer's cluster for the hold of a capture, and returns that cluster's name.
-func (c *Client) findHoldOf(ctx context.Context, row *wire.Event, silent []string) (cluster string, err error) {
+func (c *Client) findHoldOf(ctx context.Context, row *eventRow, silent []string) (cluster string, err error) {
 	var id ID
 	var payer Account
 	if err := errors.Join(id.UnmarshalText([]byte(row.ID)), payer.UnmarshalText([]byte(row.From))); err != nil {
@@ -160,7 +170,9 @@ func (c *Client) findHoldOf(ctx context.Context, row *wire.Event, silent []strin
 	if slices.Contains(silent, home.String()) {
 		return home.String(), ErrUnavailable
 	}
-	found, err := askQuery[ShardTransfer](ctx, c, home, 0, &wire.QueryRequest{Kind: wire.QueryTransfer, ID: ledger.TransferID(id)})
+	found, err := askQuery[struct {
+		Hold ID `json:"hold"`
+	}](ctx, c, home, 0, &wire.QueryRequest{Kind: wire.QueryTransfer, ID: ledger.TransferID(id)})
 	row.Hold = found.Hold
 	return home.String(), err
 }

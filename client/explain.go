@@ -5,6 +5,7 @@ import (
 	"context"
 	"slices"
 
+	"raftbank/internal/core/api"
 	"raftbank/internal/core/wire"
 )
 
@@ -42,7 +43,7 @@ type Explain struct {
 // cluster, index and kind, with the servers that have applied it. GetTransfer tells the outcome.
 // Errors: ErrClosed.
 func (c *Client) Explain(ctx context.Context, id ID) (Explain, error) {
-	all, err := survey[ServerExplain](ctx, c, wire.AdminExplain, wire.ExplainQuery{ID: id.String()})
+	all, err := survey[ServerExplain](ctx, c, wire.AdminExplain, api.ExplainQuery{ID: id.String()})
 	out := Explain{}
 	for _, cluster := range all {
 		for _, a := range cluster.servers {

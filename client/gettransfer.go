@@ -12,6 +12,25 @@ import (
 	"raftbank/internal/core/wire"
 )
 
+// ShardTransfer is what one shard knows under a transfer's id.
+type ShardTransfer struct {
+	Shard   int    `json:"shard"`
+	Cluster string `json:"cluster"`
+	Up      bool   `json:"up"` // false: no answer, and nothing below counts
+	Freshness
+	State    string `json:"state"` // none, prepared, committed, aborted
+	Reason   string `json:"reason,omitempty"`
+	UserData uint64 `json:"user_data,omitempty,string"`
+	Code     uint16 `json:"code,omitempty"`
+	Text     string `json:"text,omitempty"`
+	Digest   string `json:"digest,omitempty"` // SHA-256 of the record, in hex: of a transfer between shards, or of a tombstone for one
+	Parts    []Part `json:"parts,omitempty"`  // what it moves; absent: the shard knows no more than the id
+	// Participants are the shards that take part in it.
+	Participants []int   `json:"participants,omitempty"`
+	Hold         string  `json:"hold,omitempty"` // of a capture: the id of the hold. The payer's shard alone knows it
+	Entries      []Entry `json:"entries"`        // oldest first
+}
+
 // TransferRecord is all that the bank knows about one id.
 type TransferRecord struct {
 	ID      string          `json:"id"`

@@ -27,6 +27,36 @@ type Hold struct {
 	For time.Duration
 }
 
+// HoldInfo is a hold as its cluster has it.
+type HoldInfo struct {
+	ID       string `json:"id"`
+	From     string `json:"from"`
+	To       string `json:"to"`
+	Amount   string `json:"amount"`
+	Currency string `json:"currency,omitempty"`
+	Status   string `json:"status"`         // held or ended
+	Rest     string `json:"rest"`           // what is left of it; of one that has ended: what was given back
+	Captured string `json:"captured"`       // what was taken out of it
+	Reserved string `json:"reserved"`       // of the rest: for captures that are under way
+	End      int64  `json:"end"`            // Unix seconds
+	Row      uint64 `json:"row"`            // that placed it
+	Text     string `json:"text,omitempty"` // that came with it: ParseNote reads it
+	// PlacedNs is when it was placed, in Unix nanoseconds by its cluster's time. Servers of 0.2.0 do not send it.
+	PlacedNs int64 `json:"placed_ns,omitempty"`
+}
+
+// Payer returns the number of the account whose money is held.
+func (h HoldInfo) Payer() Account {
+	a, _ := ParseAccount(h.From)
+	return a
+}
+
+// Payee returns the number of the account for which the money is held.
+func (h HoldInfo) Payee() Account {
+	a, _ := ParseAccount(h.To)
+	return a
+}
+
 // PlaceHold sets money aside: the balance stays, what is available falls. The same again changes nothing.
 // It returns ErrIDConflict if another hold has the id, even if only the expiry or duration differs:
 // use ExtendHold to change that. It can miss a hold on another cluster that is
@@ -52,7 +82,7 @@ func (c *Client) placeHold(ctx context.Context, h *Hold, res *Result) error {
 			return unsent(res, &t, err)
 		}
 		own := Currency(payee.Currency)
-		if t.Currency = cmp.Or(t.Currency, own); t.Currency != own && currencyCode(t.Currency) != currencyCode(own) {
+		if t.Currency = cmp.Or(t.Currency, own); t.Currency != own && t.Currency.code() != own.code() {
 			return unsent(res, &t, &Error{Code: CodeRefused, Phase: "route", Reason: ReasonBadCurrency, Account: h.To,
 				Message: fmt.Sprintf("account %s has a different currency: %s", payee.Name, own)})
 		}
@@ -72,7 +102,7 @@ func (c *Client) placeHold(ctx context.Context, h *Hold, res *Result) error {
 		err = c.placeAgain(ctx, &t, h.For, res)
 	}
 	if err == nil {
-		c.accounts.noteHold(heldAt{t.ID, t.From, t.To, currencyCode(t.Currency), res.row})
+		c.accounts.noteHold(heldAt{t.ID, t.From, t.To, t.Currency.code(), res.row})
 	} else if duplicate && res.Reason == ReasonCancelled {
 		res.Reason, res.Already = ReasonIDConflict, time.Time{}
 		err = res.Err()
@@ -115,7 +145,7 @@ func (c *Client) CaptureHold(ctx context.Context, q Capture) (res Result, err er
 		if err != nil {
 			return Result{}, err
 		}
-		h = heldAt{q.Hold, info.Payer(), info.Payee(), currencyCode(Currency(info.Currency)), info.Row}
+		h = heldAt{q.Hold, info.Payer(), info.Payee(), Currency(info.Currency).code(), info.Row}
 		c.accounts.noteHold(h)
 	}
 	q.To = cmp.Or(q.To, h.to)
@@ -158,6 +188,13 @@ func (c *Client) ReleaseHoldFrom(ctx context.Context, id ID, from Account) (Hold
 	return info, err
 }
 
+// holdPage is api.Holds with the types of this package.
+type holdPage struct {
+	Holds  []HoldInfo `json:"holds"`
+	Next   uint64     `json:"next"`
+	TimeNs int64      `json:"time_ns"`
+}
+
 // Holds lists the holds of an account that have not ended, the newest first. before is the next of an earlier page; 0: the first one. next is 0 behind
 // the last page.
 // Errors: ErrClosed, ErrNoAccount; *Error, unavailable.
@@ -170,6 +207,6 @@ func (c *Client) Holds(ctx context.Context, a Account, before uint64) (holds []H
 	if before > 0 {
 		q.Cursor = strconv.FormatUint(before, 10)
 	}
-	page, err := askQuery[wire.HoldPage](ctx, c, s, 0, q)
+	page, err := askQuery[holdPage](ctx, c, s, 0, q)
 	return page.Holds, page.Next, err
 }

@@ -9,31 +9,6 @@ import (
 	"raftbank/internal/core/ledger"
 )
 
-// ID is the 128-bit id of a transfer. Any value but zero is valid; ids that are ordered by time, as NewID draws
-// them, take the least memory and disk space on the servers.
-type ID [16]byte
-
-// ParseID reads a ULID (26 characters) or a UUID (with or without dashes).
-func ParseID(text string) (ID, error) {
-	id, err := ledger.ParseTransferID(text[:min(len(text), 100)]) // no id is that long, and the error quotes it
-	return ID(id), err
-}
-
-// String returns the 26-character ULID text.
-func (id ID) String() string { return ledger.TransferID(id).String() }
-
-// IsZero reports whether the id is unset.
-func (id ID) IsZero() bool { return id == ID{} }
-
-// MarshalText implements encoding.TextMarshaler: JSON has the text of String.
-func (id ID) MarshalText() ([]byte, error) { return []byte(id.String()), nil }
-
-// UnmarshalText implements encoding.TextUnmarshaler.
-func (id *ID) UnmarshalText(text []byte) (err error) {
-	*id, err = ParseID(string(text))
-	return err
-}
-
 // ids draws ULIDs that ascend even within a millisecond: there each is the last one plus one.
 var ids = struct {
 	sync.Mutex

@@ -6,6 +6,20 @@ import (
 	"raftbank/internal/core/wire"
 )
 
+// InDoubtTransfer is a prepared transfer that is not finished at a shard.
+type InDoubtTransfer struct {
+	ID           string `json:"id"`
+	Shard        int    `json:"shard"`
+	Cluster      string `json:"cluster"`
+	From         string `json:"from"`
+	To           string `json:"to"`
+	Amount       string `json:"amount"`
+	Currency     string `json:"currency,omitempty"`
+	Index        uint64 `json:"index"`
+	AgeMs        int64  `json:"age_ms"` // since this leader knows it
+	Participants []int  `json:"participants"`
+}
+
 // InDoubtShard says how far one cluster's part of the list can be relied on.
 type InDoubtShard struct {
 	Shard   int    `json:"shard"`
@@ -13,6 +27,14 @@ type InDoubtShard struct {
 	Leader  *int   `json:"leader"` // the leader whose list it is; null: no leader answered
 	Server  *int   `json:"server"` // whose list it is; null: no server answered
 	Total   int    `json:"total"`  // unfinished transfers there; the list may hold fewer
+}
+
+// serverInDoubt is what one server has prepared and not finished.
+type serverInDoubt struct {
+	Server    int               `json:"server"`
+	Leader    bool              `json:"leader"`
+	Transfers []InDoubtTransfer `json:"transfers"`
+	Total     int               `json:"total"`
 }
 
 // InDoubt is every unfinished cross-shard transfer of the bank.
@@ -26,13 +48,13 @@ type InDoubt struct {
 // the replica that knows most where none leads, and then Shards says so. Error is set if no server of some cluster answers.
 // Errors: ErrClosed.
 func (c *Client) InDoubt(ctx context.Context) (InDoubt, error) {
-	all, err := survey[wire.ServerInDoubt](ctx, c, wire.AdminInDoubt, nil)
+	all, err := survey[serverInDoubt](ctx, c, wire.AdminInDoubt, nil)
 	if err != nil {
 		return InDoubt{}, err
 	}
 	out := InDoubt{Transfers: []InDoubtTransfer{}, Shards: []InDoubtShard{}, Error: silent(all, wire.AdminInDoubt)}
 	for _, cluster := range all {
-		var best *wire.ServerInDoubt
+		var best *serverInDoubt
 		for i := range cluster.servers {
 			v := &cluster.servers[i].value
 			if cluster.servers[i].err != nil {

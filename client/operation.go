@@ -26,7 +26,7 @@ func (c *Client) operation(ctx context.Context, op ledger.Operation, t *Transfer
 	}
 	first := ledger.Transfer{
 		ID: ledger.TransferID(t.ID), Debit: shard.Account(t.From), Credit: shard.Account(t.To), Amount: ledger.Amount(t.Amount),
-		UserData: t.UserData, Code: t.Code, Currency: currencyCode(t.Currency), Kind: kind,
+		UserData: t.UserData, Code: t.Code, Currency: t.Currency.code(), Kind: kind,
 	}
 	op = append(op, first.Record())
 	for i := range t.And {
@@ -36,7 +36,7 @@ func (c *Client) operation(ctx context.Context, op ledger.Operation, t *Transfer
 			return nil, err
 		}
 		op = append(op, ledger.Transfer{
-			ID: ledger.TransferID(t.ID), Debit: shard.Account(p.From), Credit: shard.Account(p.To), Amount: ledger.Amount(p.Amount), Currency: currencyCode(currency),
+			ID: ledger.TransferID(t.ID), Debit: shard.Account(p.From), Credit: shard.Account(p.To), Amount: ledger.Amount(p.Amount), Currency: currency.code(),
 		}.Record())
 	}
 	return ledger.Link(op...).WithText(text), nil
@@ -80,7 +80,7 @@ func (t *Transfer) plain() bool {
 func (c *Client) recordOf(t *Transfer, kind ledger.Kind) ledger.Record {
 	currency := c.topology.Currency
 	if t.Currency != "" {
-		currency = currencyCode(t.Currency)
+		currency = t.Currency.code()
 	}
 	return ledger.Transfer{
 		ID: ledger.TransferID(t.ID), Debit: shard.Account(t.From), Credit: shard.Account(t.To), Amount: ledger.Amount(t.Amount),

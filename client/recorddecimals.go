@@ -10,6 +10,7 @@ import (
 	"sync"
 
 	"raftbank/internal/client/session"
+	"raftbank/internal/core/api"
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/wire"
@@ -65,7 +66,7 @@ func (c *Client) recordCurrency(ctx context.Context, at currencyAt, digits int) 
 	if c.decimals.isStored(at) {
 		return nil
 	}
-	res, err := c.change(ctx, session.Call{Shard: at.cluster}, ledger.AddDecimals(shard.Decimals{Currency: currencyCode(at.code), Digits: uint8(digits)}))
+	res, err := c.change(ctx, session.Call{Shard: at.cluster}, ledger.AddDecimals(shard.Decimals{Currency: at.code.code(), Digits: uint8(digits)}))
 	switch {
 	case err != nil:
 		return err
@@ -81,20 +82,20 @@ func (c *Client) recordCurrency(ctx context.Context, at currencyAt, digits int) 
 }
 
 // serverDecimals asks every server for its tables and for the currencies in use.
-func (c *Client) serverDecimals(ctx context.Context) (map[int]*wire.Decimals, error) {
+func (c *Client) serverDecimals(ctx context.Context) (map[int]*api.Decimals, error) {
 	servers := c.topology.Servers()
-	answers, errs := make([]wire.Decimals, len(servers)), make([]error, len(servers))
+	answers, errs := make([]api.Decimals, len(servers)), make([]error, len(servers))
 	var wg sync.WaitGroup
 	for i, s := range servers {
 		_, cluster, _ := c.topology.Server(s.ID)
 		wg.Go(func() {
-			answers[i], errs[i] = askFor[wire.Decimals](ctx, c, session.Call{Shard: cluster.Shard, Server: s.ID, Build: func(h wire.Header) wire.Message {
+			answers[i], errs[i] = askFor[api.Decimals](ctx, c, session.Call{Shard: cluster.Shard, Server: s.ID, Build: func(h wire.Header) wire.Message {
 				return &wire.QueryRequest{Header: h, Kind: wire.QueryDecimals, Limit: 1}
 			}}, "upgrade")
 		})
 	}
 	wg.Wait()
-	byServer := map[int]*wire.Decimals{}
+	byServer := map[int]*api.Decimals{}
 	for i, s := range servers {
 		if errs[i] != nil {
 			return nil, errs[i]
@@ -150,8 +151,8 @@ func (c *Client) tableToConfirm(ctx context.Context, chosen map[string]int) (map
 // agreedDigits returns the decimal places that all configurations give a currency, or else says how
 // they differ. A client without a table has no opinion, and neither has a table that omits a custom
 // currency.
-func (c *Client) agreedDigits(code Currency, servers map[int]*wire.Decimals) (digits int, problem string) {
-	founding := currencyCode(code) == c.topology.Currency
+func (c *Client) agreedDigits(code Currency, servers map[int]*api.Decimals) (digits int, problem string) {
+	founding := code.code() == c.topology.Currency
 	byDigits := map[int][]int{}
 	for _, id := range slices.Sorted(maps.Keys(servers)) {
 		if n, ok := digitsIn(servers[id].Configured, code); ok || founding {

@@ -9,6 +9,26 @@ import (
 	"raftbank/internal/core/wire"
 )
 
+// ReplaceRequest asks for the next step of replacing a server whose directory is lost.
+type ReplaceRequest struct {
+	Server int `json:"server"`
+	// Attempt is a number that whoever asks draws once, and repeats with every step: done is then said only of a member
+	// that has been alive since the first of them.
+	Attempt uint64 `json:"attempt"`
+	// Force replaces a server that is alive.
+	Force bool `json:"force"`
+}
+
+// ReplaceReply says how far a replacement is.
+type ReplaceReply struct {
+	Server int `json:"server"`
+	// Leader is the server that leads, 0 if it is not known. The others take no step, and name no phase.
+	Leader int    `json:"leader"`
+	Phase  string `json:"phase,omitempty"` // of raftgroup.Replacement
+	// Percent of the checkpoint, or of the log, that the new incarnation has.
+	Percent int `json:"percent"`
+}
+
 // Phases of a replacement, in their order.
 const (
 	ReplaceWaiting   = "waiting"   // for the server's new process

@@ -88,11 +88,11 @@ func (c *Client) holdsWithID(ctx context.Context, id ID, from Account) (holds []
 		if !ok || from.OfBank() {
 			return nil, nil
 		}
-		page, err := askQuery[wire.HoldPage](ctx, c, home, 0, holdRequest(id))
+		page, err := askQuery[holdPage](ctx, c, home, 0, holdRequest(id))
 		return slices.DeleteFunc(page.Holds, func(h HoldInfo) bool { return h.Payer() != from }), err
 	}
 	pages, errs := askClusters(ctx, c, c.holdWait, func(int) *wire.QueryRequest { return holdRequest(id) },
-		func(p *wire.HoldPage) bool { return len(p.Holds) > 0 })
+		func(p *holdPage) bool { return len(p.Holds) > 0 })
 	for i := range pages {
 		holds = append(holds, pages[i].Holds...)
 		if unanswered == nil {
@@ -160,7 +160,7 @@ func (c *Client) blockDuplicate(ctx context.Context, id ID, payer Account) (dupl
 	check, cancel := context.WithTimeout(ctx, 3*c.holdWait) // in case no cluster answers
 	defer cancel()
 	pages, _ := askClusters(check, c, c.holdWait, func(int) *wire.QueryRequest { return holdRequest(id) },
-		func(*wire.HoldPage) bool { return true })
+		func(*holdPage) bool { return true })
 	for i := range pages {
 		duplicate = duplicate || len(pages[i].Holds) > 0 && c.topology.Clusters[i].Shard != home
 	}

@@ -10,8 +10,43 @@ import (
 	"raftbank/internal/core/wire"
 )
 
-// explainStatus fills in why a server does not serve. err is nil if the server has sent its status.
-func explainStatus(s *ServerStatus, err error) {
+// ServerStatus is one server's view of itself.
+type ServerStatus struct {
+	Server   int    `json:"server"`
+	Addr     string `json:"addr"`
+	Shard    int    `json:"shard"`
+	Role     string `json:"role"`
+	Leader   *int   `json:"leader"`
+	Term     uint64 `json:"term"`
+	Commit   uint64 `json:"commit"`
+	Applied  uint64 `json:"applied"`
+	Prepared int    `json:"prepared"`
+	Hash     string `json:"hash"` // state hash at Applied
+	Up       bool   `json:"up"`
+	Note     string `json:"note,omitempty"` // why it is not serving
+	Version  string `json:"version,omitempty"`
+	BackupNs int64  `json:"backup_ns,omitempty"` // when the bank's last backup was taken, by the clock of whoever took it
+	Level    uint32 `json:"level,omitempty"`     // what the shard's log and checkpoints may hold
+	MaxLevel uint32 `json:"max_level,omitempty"` // the newest that the program knows; 0: version 0.1
+	// TimeAheadNs is how far the cluster's time is ahead of its servers' clocks, which happens after
+	// a wrong clock was followed. Only leaders report it, and only above 5 s.
+	TimeAheadNs int64 `json:"time_ahead_ns,omitempty"`
+	// ClockJumpNs is how far the server's wall clock has jumped without being followed yet.
+	ClockJumpNs int64 `json:"clock_jump_ns,omitempty"`
+	// DecimalsRecorded says that the shard's log has a table of decimal places.
+	DecimalsRecorded bool `json:"decimals_recorded,omitempty"`
+	// Counters since the process started.
+	Counters map[string]uint64 `json:"counters,omitempty"`
+
+	// Cause says why the server is not Up: CauseNotServing if it runs but is not ready yet.
+	Cause Cause `json:"-"`
+	// Detail is Note for a list of servers. With CauseUnreachable it is the network error alone;
+	// of a server that runs it is a sentence that names the server once.
+	Detail string `json:"-"`
+}
+
+// explain fills in why a server does not serve. err is nil if the server has sent its status.
+func (s *ServerStatus) explain(err error) {
 	switch e := (*Error)(nil); {
 	case errors.As(err, &e):
 		s.Note, s.Cause, s.Detail = e.Message, e.Cause, cmp.Or(e.note, e.Message)
@@ -58,7 +93,7 @@ func (c *Client) Status(ctx context.Context) (Status, error) {
 			if a.err != nil {
 				s = ServerStatus{Server: int(a.server.ID), Shard: int(cluster.Shard), Role: "unknown"}
 			}
-			explainStatus(&s, a.err)
+			s.explain(a.err)
 			s.Addr = a.server.Addr
 			addZeroCounters(s.Counters)
 			st.Servers = append(st.Servers, s)

@@ -3,7 +3,7 @@ package sim
 import (
 	"encoding/json"
 
-	"raftbank/api"
+	"raftbank/internal/core/api"
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/support/invariant"

@@ -1,9 +1,6 @@
 package tidy
 
-import (
-	"path"
-	"strings"
-)
+import "strings"
 
 // layer says what a package may import.
 type layer struct {
@@ -22,8 +19,7 @@ type layer struct {
 // layers is the picture of docs/ARCHITECTURE.md: arrows point inward only. Tests are free.
 var layers = map[string]layer{
 	"internal/support/invariant": {Pure: true, Allow: []string{"sync/atomic"}}, // the register of reached lines
-	"api":                        {Pure: true, Own: own("core/shard", "core/ledger", "text/iso4217")},
-	"internal/core/api":          {Own: own("../api", "core/wire")},
+	"internal/core/api":          {Pure: true},
 	"internal/core/shard":        {Pure: true, Own: own("support/invariant")},
 	"internal/support/codec":     {Pure: true},
 	"internal/support/mix":       {Pure: true},
@@ -32,11 +28,11 @@ var layers = map[string]layer{
 		// The seed keeps clients from choosing ids that collide; no result depends on it.
 		Allow: []string{"hash/maphash"}},
 	"internal/core/txn":  {Pure: true, Own: own("support/invariant", "core/shard", "core/ledger")},
-	"internal/core/wire": {Pure: true, Own: own("../api", "support/invariant", "core/shard", "core/ledger", "core/txn")},
+	"internal/core/wire": {Pure: true, Own: own("support/invariant", "core/shard", "core/ledger", "core/txn")},
 	"internal/server/raftgroup": {Pure: true, Own: own("support/invariant", "core/shard", "core/ledger", "core/wire"),
 		Outside: []string{"go.etcd.io/raft/v3", "google.golang.org/protobuf/proto"}},
-	"internal/server/view": {Pure: true, Own: own("core/shard", "core/ledger", "core/wire", "../api", "server/raftgroup")},
-	"internal/server/replica": {Pure: true, Own: own("support/invariant", "core/shard", "core/ledger", "core/txn", "core/wire", "../api", "server/raftgroup", "server/view"),
+	"internal/server/view": {Pure: true, Own: own("core/shard", "core/ledger", "core/wire", "core/api", "server/raftgroup")},
+	"internal/server/replica": {Pure: true, Own: own("support/invariant", "core/shard", "core/ledger", "core/txn", "core/wire", "core/api", "server/raftgroup", "server/view"),
 		Outside: []string{"go.etcd.io/raft/v3"}},
 	"internal/client/route":   {Pure: true, Own: own("core/shard", "core/wire")},
 	"internal/client/lane":    {Pure: true, Own: own("core/txn", "core/wire")},
@@ -46,21 +42,21 @@ var layers = map[string]layer{
 	"internal/storage/datadir":   {Own: own("text/textenc", "core/shard", "core/txn")},
 	"internal/storage/raftlog":   {Own: own("support/invariant", "storage/datadir")},
 	"internal/storage/store":     {Own: own("support/invariant", "core/shard", "core/ledger", "core/wire", "storage/datadir", "storage/raftlog")},
-	"internal/storage/backup":    {Own: own("../api")},
-	"internal/storage/restore":   {Own: own("../api", "core/shard", "core/ledger", "support/config", "storage/backup", "storage/datadir", "storage/raftlog", "storage/store", "storage/legacy")},
+	"internal/storage/backup":    {Own: own("core/api")},
+	"internal/storage/restore":   {Own: own("core/api", "core/shard", "core/ledger", "support/config", "storage/backup", "storage/datadir", "storage/raftlog", "storage/store", "storage/legacy")},
 	"internal/storage/legacy":    {Own: own("core/shard", "core/ledger", "storage/datadir", "storage/raftlog", "storage/store")},
 	"internal/network/keys":      {Own: own("core/txn", "text/textenc")},
 	"internal/network/transport": {Own: own("support/invariant", "core/shard", "core/ledger", "core/txn", "core/wire", "network/keys")},
 	// It reaches the disk through the rooms below, and nothing else of the world.
 	"internal/server/eventloop": {Pure: true, Own: own("core/shard", "core/ledger", "core/wire", "server/raftgroup", "server/replica", "storage/datadir", "storage/raftlog", "storage/store")},
-	"internal/server/daemon":    {Own: own("text/iso4217", "core/shard", "core/ledger", "core/txn", "core/wire", "../api", "server/raftgroup", "server/replica", "storage/datadir", "storage/raftlog", "storage/store", "server/eventloop", "network/transport", "network/keys")},
-	"client":                    {Own: own("text/iso4217", "support/invariant", "core/shard", "core/ledger", "core/txn", "core/wire", "../api", "client/route", "client/session", "network/transport", "client/clienthook", "network/keys", "storage/backup", "support/config", "text/excerpt")},
+	"internal/server/daemon":    {Own: own("text/iso4217", "core/shard", "core/ledger", "core/txn", "core/wire", "core/api", "server/raftgroup", "server/replica", "storage/datadir", "storage/raftlog", "storage/store", "server/eventloop", "network/transport", "network/keys")},
+	"client":                    {Own: own("text/iso4217", "support/invariant", "core/shard", "core/ledger", "core/txn", "core/wire", "core/api", "client/route", "client/session", "network/transport", "client/clienthook", "network/keys", "storage/backup", "support/config", "text/excerpt")},
 	// What tests, the demo and the command line may do with a client, and others may not.
-	"internal/client/clienthook": {Own: own("core/shard", "core/ledger", "core/txn", "core/wire", "../api", "network/transport")},
+	"internal/client/clienthook": {Own: own("core/shard", "core/ledger", "core/txn", "core/wire", "core/api", "network/transport")},
 	// The bank over HTTP, through the public client.
 	"internal/frontend/httpapi": {Own: append(own("text/safetext", "text/excerpt", "text/textenc"), "client")},
 
-	"internal/text/iso4217": {Pure: true, Outside: []string{"github.com/bojanz/currency"}},
+	"internal/text/iso4217": {},
 	// Tables of payments and accounts, and the temporary storage that they are read into.
 	"internal/text/payfile": {Own: append(own("core/shard", "text/spool", "text/textenc"), "client")},
 	"internal/text/spool":   {},
@@ -78,7 +74,7 @@ var layers = map[string]layer{
 	// The page of the deprecated bench --report.
 	"internal/bench/benchpage": {Own: own("frontend/report")},
 	"internal/frontend/cli": {Own: append(own("frontend/cli/exit", "frontend/cli/output", "frontend/cli/shell", "frontend/cli/precheck", "frontend/cli/payrun", "frontend/cli/deploy", "frontend/cli/supervisor", "frontend/cli/sandbox", "frontend/cli/demo",
-		"text/human", "text/wrap", "text/payfile", "text/safetext", "text/workbook", "bench/benchpage", "support/buildinfo", "support/invariant", "core/shard", "core/ledger", "core/txn", "../api", "frontend/report", "client/clienthook", "support/config", "server/daemon", "bench/loadtest", "network/transport", "core/wire", "support/freeport", "frontend/httpapi", "frontend/console", "network/keys", "storage/datadir", "storage/backup", "storage/restore", "storage/legacy", "text/excerpt", "text/textenc"),
+		"text/human", "text/wrap", "text/payfile", "text/safetext", "text/workbook", "bench/benchpage", "support/buildinfo", "support/invariant", "core/shard", "core/ledger", "core/txn", "core/api", "frontend/report", "client/clienthook", "support/config", "server/daemon", "bench/loadtest", "network/transport", "core/wire", "support/freeport", "frontend/httpapi", "frontend/console", "network/keys", "storage/datadir", "storage/backup", "storage/restore", "storage/legacy", "text/excerpt", "text/textenc"),
 		"client", "examples")},
 	"internal/frontend/cli/exit":       {Own: []string{"client"}},
 	"internal/frontend/cli/output":     {Own: own("frontend/cli/exit", "text/human", "text/safetext", "text/workbook")},
@@ -136,7 +132,7 @@ func isLab(dir string) bool { return strings.HasPrefix(dir, "lab/") || dir == "c
 func own(names ...string) []string {
 	dirs := make([]string, len(names))
 	for i, n := range names {
-		dirs[i] = path.Join("internal", n)
+		dirs[i] = "internal/" + n
 	}
 	return dirs
 }

@@ -287,7 +287,7 @@ func (t *tree) commands(document string) {
 	}
 	flag := regexp.MustCompile(`^(String|Bool|Int|Uint|Float|Duration)[A-Za-z0-9]*(Var)?P?$`)
 	for _, f := range t.files {
-		if f.test || f.dir != "internal/frontend/cli" && !sendsJSON(f) || strings.HasPrefix(path.Base(f.path), "deprecated") {
+		if f.test || f.dir != "internal/frontend/cli" && f.dir != "internal/core/api" || strings.HasPrefix(path.Base(f.path), "deprecated") {
 			continue
 		}
 		ast.Inspect(f.File, func(n ast.Node) bool {
@@ -306,7 +306,7 @@ func (t *tree) commands(document string) {
 					want(n.Pos(), n.Args[at])
 				}
 			case *ast.Field:
-				if n.Tag != nil && sendsJSON(f) {
+				if n.Tag != nil && f.dir == "internal/core/api" {
 					tag, _ := strconv.Unquote(n.Tag.Value)
 					name, _, _ := strings.Cut(reflect.StructTag(tag).Get("json"), ",")
 					if name != "" && name != "-" && !named[name] {
@@ -318,9 +318,6 @@ func (t *tree) commands(document string) {
 		})
 	}
 }
-
-// sendsJSON reports whether a file defines the JSON that servers send.
-func sendsJSON(f *file) bool { return f.dir == "api" || f.path == "internal/core/wire/bodies.go" }
 
 // TestRepository holds this repository to every rule.
 func TestRepository(t *testing.T) {

@@ -303,15 +303,15 @@ type QueryKind uint8
 
 // Kinds of a QueryRequest: reply body.
 const (
-	QueryStatement QueryKind = 1  // StatementPage: a page of the statement of Account
+	QueryStatement QueryKind = 1  // api.History: a page of the statement of Account
 	QueryTransfer  QueryKind = 2  // api.ShardTransfer: what the shard holds under ID
-	QueryEvents    QueryKind = 3  // EventPage: transfers that committed, from the row on whose number is in Cursor; empty: from now on
-	QueryAccounts  QueryKind = 4  // AccountPage: of Names and Accounts; without them those whose names begin with Text, behind Cursor
-	QueryHolds     QueryKind = 5  // HoldPage: the one of ID; without it those of Account, placed before the row in Cursor
-	QueryClosing   QueryKind = 6  // AccountPage: all, as an audit's cut found them. Cursor is the audit's number, or an answer's Next
+	QueryEvents    QueryKind = 3  // api.Events: transfers that committed, from the row on whose number is in Cursor; empty: from now on
+	QueryAccounts  QueryKind = 4  // api.Accounts: of Names and Accounts; without them those whose names begin with Text, behind Cursor
+	QueryHolds     QueryKind = 5  // api.Holds: the one of ID; without it those of Account, placed before the row in Cursor
+	QueryClosing   QueryKind = 6  // api.Accounts: all, as an audit's cut found them. Cursor is the audit's number, or an answer's Next
 	QueryRows      QueryKind = 7  // ledger.RowSize bytes for each of Limit rows, fewer if the server has no more. Cursor is the first one's number
-	QueryDecimals  QueryKind = 8  // Decimals; with the currencies in use if Limit is not 0
-	QueryHoldsFor  QueryKind = 20 // HoldPage: those whose payee is Account, placed before the row in Cursor
+	QueryDecimals  QueryKind = 8  // api.Decimals; with the currencies in use if Limit is not 0
+	QueryHoldsFor  QueryKind = 20 // api.Holds: those whose payee is Account, placed before the row in Cursor
 )
 
 // QueryRequest asks a shard for rows of its history: linearizably, then the leader answers, or of what the asked
@@ -333,8 +333,8 @@ type QueryRequest struct {
 	Text string
 }
 
-// AdminRequest asks one server something rare; Body and the reply's Body are JSON of the types
-// that the Admin constants name.
+// AdminRequest asks one server something rare; Body and the reply's Body are JSON of the types in
+// package api, named by Kind (see the Admin constants).
 type AdminRequest struct {
 	Header
 	Kind string
@@ -345,9 +345,9 @@ type AdminRequest struct {
 const (
 	AdminStatus    = "status"    // none -> api.ServerStatus
 	AdminDatastore = "datastore" // api.DatastoreQuery -> api.ServerDatastore
-	AdminExplain   = "explain"   // ExplainQuery -> api.ShardTransfer
-	AdminInDoubt   = "in-doubt"  // none -> ServerInDoubt
-	AdminCheck     = "check"     // none -> ServerCheck
+	AdminExplain   = "explain"   // api.ExplainQuery -> api.ServerExplain
+	AdminInDoubt   = "in-doubt"  // none -> api.ServerInDoubt
+	AdminCheck     = "check"     // none -> api.ServerCheck
 	AdminFault     = "fault"     // transport.Faults -> the same; only with --allow-faults
 	AdminReplace   = "replace"   // api.ReplaceRequest -> api.ReplaceReply
 )

@@ -232,7 +232,7 @@ func TestValueSetsAreComplete(t *testing.T) {
 	sets := map[string]*valueSet{"Reason": problemCodes, "Account": accountStates, "Line": entryResults}
 	files, _ := filepath.Glob("../../../client/*.go")
 	checked := 0
-	for _, name := range append(files, "../../../api/accounts.go", "../../../api/history.go") {
+	for _, name := range append(files, "../../core/api/answers.go") {
 		file, err := parser.ParseFile(token.NewFileSet(), name, nil, 0)
 		if err != nil {
 			t.Fatal(err)

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"slices"
 
+	"raftbank/internal/core/api"
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/wire"
@@ -27,9 +28,9 @@ func (r *Replica) foundingChanges() []ledger.Change {
 }
 
 // decimals answers wire.QueryDecimals.
-func (r *Replica) decimals(m *wire.QueryRequest) *wire.Decimals {
+func (r *Replica) decimals(m *wire.QueryRequest) *api.Decimals {
 	recorded, confirmed := r.state.Decimals()
-	out := &wire.Decimals{Confirmed: confirmed, Recorded: shard.DigitsByCode(recorded), Configured: shard.DigitsByCode(r.options.Topology.AllDecimals())}
+	out := &api.Decimals{Confirmed: confirmed, Recorded: shard.DigitsByCode(recorded), Configured: shard.DigitsByCode(r.options.Topology.AllDecimals())}
 	if m.Limit > 0 {
 		for _, t := range r.state.Totals() {
 			out.InUse = append(out.InUse, t.Currency.String())

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"raftbank/api"
+	"raftbank/internal/core/api"
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/wire"
@@ -34,7 +34,7 @@ func (b *bank) pagesOf(a shard.Account, strong bool, n uint32, servers ...shard.
 	m := &wire.QueryRequest{Kind: wire.QueryStatement, Strong: strong, Account: a, Limit: n}
 	var all []api.HistoryLine
 	for i := 0; ; i++ {
-		h := queried[wire.StatementPage](b, servers[i%len(servers)], m)
+		h := queried[api.History](b, servers[i%len(servers)], m)
 		all = append(all, h.Lines...)
 		if m.Cursor = h.Next; h.Next == "" {
 			return all
@@ -87,7 +87,7 @@ func TestStatement(t *testing.T) {
 			t.Errorf("strong: %s", linesText(strong))
 		}
 	}
-	h := queried[wire.StatementPage](b, 2, &wire.QueryRequest{Kind: wire.QueryStatement, Account: 3, Limit: 1})
+	h := queried[api.History](b, 2, &wire.QueryRequest{Kind: wire.QueryStatement, Account: 3, Limit: 1})
 	applied, _ := b.replicas[2].state.Applied()
 	if h.Balance != "7" || h.PendingIn != "9" || h.Applied != applied || h.Server != 2 || h.Strong || h.Cluster != "C1" || h.Account != "3" {
 		t.Errorf("%+v", h)
@@ -101,13 +101,13 @@ func TestStrongStatementSettles(t *testing.T) {
 	rec := record(1, 3, 1003, 4)
 	b.prepare(1, rec)
 	b.prepare(2, rec)
-	stale := queried[wire.StatementPage](b, b.leader(1), &wire.QueryRequest{Kind: wire.QueryStatement, Account: 3})
+	stale := queried[api.History](b, b.leader(1), &wire.QueryRequest{Kind: wire.QueryStatement, Account: 3})
 	if got := linesText(stale.Lines); got != "reserved -4 1003 = 10/6, opening 10  = 10/10" || stale.PendingOut != "4" {
 		t.Errorf("stale: %s", got)
 	}
 	n := b.call(b.leader(1), &wire.QueryRequest{Kind: wire.QueryStatement, Strong: true, Account: 3})
 	b.tick(6)
-	var strong wire.StatementPage
+	var strong api.History
 	if err := json.Unmarshal(b.one(n).Body, &strong); err != nil {
 		t.Fatal(err)
 	}
@@ -159,7 +159,7 @@ func TestQueriesAreRefused(t *testing.T) {
 	b.transfer(record(1, 3, 4, 2))
 	lead := b.leader(1)
 	follower := lead%3 + 1
-	page := queried[wire.StatementPage](b, lead, &wire.QueryRequest{Kind: wire.QueryStatement, Account: 3, Limit: 1})
+	page := queried[api.History](b, lead, &wire.QueryRequest{Kind: wire.QueryStatement, Account: 3, Limit: 1})
 	for _, c := range []struct {
 		name   string
 		server shard.ServerID
@@ -191,7 +191,7 @@ func TestQueriesAreBounded(t *testing.T) {
 	}
 	b.ask(b.leader(1), m)
 	b.tick(6) // a follower hears of the commit with a later message
-	page := queried[wire.StatementPage](b, 2, &wire.QueryRequest{Kind: wire.QueryStatement, Account: 1, Limit: 1 << 30})
+	page := queried[api.History](b, 2, &wire.QueryRequest{Kind: wire.QueryStatement, Account: 1, Limit: 1 << 30})
 	if len(page.Lines) != view.MaxLines || page.Next == "" {
 		t.Errorf("a page of %d lines, next %q", len(page.Lines), page.Next)
 	}

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"raftbank/api"
+	"raftbank/internal/core/api"
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/txn"
@@ -486,17 +486,17 @@ func TestAdmin(t *testing.T) {
 	if d.Total != 2 {
 		t.Errorf("datastore of account 2: %+v", d)
 	}
-	var doubt wire.ServerInDoubt
+	var doubt api.ServerInDoubt
 	b.admin(b.leader(1), wire.AdminInDoubt, nil, &doubt)
 	if len(doubt.Transfers) != 1 || doubt.Transfers[0].ID != id(3).String() || len(doubt.Transfers[0].Participants) != 2 {
 		t.Errorf("in doubt: %+v", doubt)
 	}
 	var ex api.ShardTransfer
-	b.admin(2, wire.AdminExplain, wire.ExplainQuery{ID: id(3).String()}, &ex)
+	b.admin(2, wire.AdminExplain, api.ExplainQuery{ID: id(3).String()}, &ex)
 	if ex.State != "prepared" || len(ex.Entries) != 1 {
 		t.Errorf("explain: %+v", ex)
 	}
-	var check wire.ServerCheck
+	var check api.ServerCheck
 	b.admin(1, wire.AdminCheck, nil, &check)
 	if check.Totals[0].Customers != "10000" || check.Totals[0].Bank != "-10000" || check.Prepared != 1 {
 		t.Errorf("check: %+v", check)

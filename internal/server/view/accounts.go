@@ -6,15 +6,21 @@ import (
 	"strconv"
 	"strings"
 
-	"raftbank/api"
+	"raftbank/internal/core/api"
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/wire"
 )
 
-func accountOf(n *ledger.Named) api.AccountInfo {
+// stateNames are the names of an account's states.
+var stateNames = map[ledger.AccountState]string{
+	ledger.AccountOpen: "open", ledger.AccountNoDebits: "no_debits", ledger.AccountNoCredits: "no_credits",
+	ledger.AccountFrozen: "frozen", ledger.AccountClosed: "closed",
+}
+
+func accountOf(n *ledger.Named) api.Account {
 	a := &n.Account
-	return api.AccountInfo{
-		Account: n.Number.String(), Name: n.Name, Currency: a.Currency.String(), State: wire.StateName(a.State), Version: a.Version,
+	return api.Account{
+		Account: n.Number.String(), Name: n.Name, Currency: a.Currency.String(), State: stateNames[a.State], Version: a.Version,
 		Balance: a.Balance().String(), Available: availableOf(a), Held: a.Held.String(),
 		PendingIn: a.CreditsPending.String(), PendingOut: a.DebitsPending.String(), CreditLine: a.CreditLine.String(),
 	}
@@ -43,7 +49,7 @@ func CutOf(m *wire.QueryRequest) uint32 {
 }
 
 // Closing returns a page of all accounts, with the balances that an audit's cut found. Credit line and state are those of now.
-func (v *View) Closing(m *wire.QueryRequest) (*wire.AccountPage, error) {
+func (v *View) Closing(m *wire.QueryRequest) (*api.Accounts, error) {
 	number, from, err := closingCursor(m)
 	if err != nil {
 		return nil, fmt.Errorf("invalid audit cursor %q", m.Cursor)
@@ -52,10 +58,10 @@ func (v *View) Closing(m *wire.QueryRequest) (*wire.AccountPage, error) {
 	if !ok || len(v.State.PreparedBefore(number)) > 0 {
 		return nil, fmt.Errorf("%s has no completed audit %d: run a new audit", v.State.Shard(), number)
 	}
-	out := &wire.AccountPage{Accounts: []api.AccountInfo{}}
+	out := &api.Accounts{Accounts: []api.Account{}}
 	for i := range list {
 		a := accountOf(&list[i])
-		out.Accounts = append(out.Accounts, api.AccountInfo{Account: a.Account, Name: a.Name, Currency: a.Currency, State: a.State, Balance: a.Balance, CreditLine: a.CreditLine})
+		out.Accounts = append(out.Accounts, api.Account{Account: a.Account, Name: a.Name, Currency: a.Currency, State: a.State, Balance: a.Balance, CreditLine: a.CreditLine})
 	}
 	if next != nil {
 		if out.Next = fmt.Sprintf("%d.%d", number, next.Slot); next.Rest != nil {
@@ -66,8 +72,8 @@ func (v *View) Closing(m *wire.QueryRequest) (*wire.AccountPage, error) {
 }
 
 // Accounts returns accounts by their names and numbers, or those whose names begin with a text, in their order. What is not there is left out.
-func (v *View) Accounts(m *wire.QueryRequest) *wire.AccountPage {
-	out := &wire.AccountPage{Accounts: []api.AccountInfo{}}
+func (v *View) Accounts(m *wire.QueryRequest) *api.Accounts {
+	out := &api.Accounts{Accounts: []api.Account{}}
 	add := func(n ledger.Named) { out.Accounts = append(out.Accounts, accountOf(&n)) }
 	for _, name := range m.Names {
 		if n, ok := v.State.Find(name); ok {
@@ -93,8 +99,8 @@ func (v *View) Accounts(m *wire.QueryRequest) *wire.AccountPage {
 }
 
 // Holds returns the hold of an id, ended or not, or the active holds of a payer or a payee.
-func (v *View) Holds(m *wire.QueryRequest) *wire.HoldPage {
-	out := &wire.HoldPage{Holds: []api.HoldInfo{}, TimeNs: v.State.TimeNs()}
+func (v *View) Holds(m *wire.QueryRequest) *api.Holds {
+	out := &api.Holds{Holds: []api.Hold{}, TimeNs: v.State.TimeNs()}
 	if m.ID.IsZero() {
 		before, err := strconv.ParseUint(m.Cursor, 10, 64)
 		if err != nil {
@@ -121,10 +127,10 @@ func (v *View) Holds(m *wire.QueryRequest) *wire.HoldPage {
 	return out
 }
 
-func (v *View) hold(h *ledger.Hold, status string) api.HoldInfo {
+func (v *View) hold(h *ledger.Hold, status string) api.Hold {
 	captured, _ := h.Amount.Sub(h.Rest)
 	rows := v.State.Rows(h.Row, 1)
-	return api.HoldInfo{
+	return api.Hold{
 		ID: h.ID.String(), From: h.Payer.String(), To: h.Payee.String(), Amount: h.Amount.String(), Currency: h.Currency.String(),
 		Status: status, Rest: h.Rest.String(), Captured: captured.String(), Reserved: h.Reserved.String(), End: h.End, Row: h.Row,
 		Text: v.State.TextOf(&rows[0]), PlacedNs: rows[0].TimeNs,

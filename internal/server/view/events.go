@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"strconv"
 
+	"raftbank/internal/core/api"
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/wire"
 )
@@ -24,13 +25,13 @@ func EventRows(s *ledger.State, m *wire.QueryRequest) (first uint64, n int, ok b
 
 // Events tells which transfers committed, oldest first. Every participant of a transfer has a row that says so. The first one tells
 // it, so that nobody is told twice.
-func (v *View) Events(m *wire.QueryRequest) (*wire.EventPage, error) {
+func (v *View) Events(m *wire.QueryRequest) (*api.Events, error) {
 	first, n, ok := EventRows(v.State, m)
 	if !ok {
 		return nil, fmt.Errorf("row %q does not exist in the history", m.Cursor)
 	}
 	bank := v.State.Genesis().Bank
-	e := &wire.EventPage{Bank: hex.EncodeToString(bank[:]), Next: first + uint64(n), Entries: []wire.Event{}}
+	e := &api.Events{Bank: hex.EncodeToString(bank[:]), Next: first + uint64(n), Entries: []api.Event{}}
 	rows := v.State.Rows(first, n)
 	for i := range rows {
 		row := &rows[i]
@@ -42,7 +43,7 @@ func (v *View) Events(m *wire.QueryRequest) (*wire.EventPage, error) {
 			continue
 		}
 		content := ledger.TransferOf(&row.Record)
-		told := wire.Event{Entry: entryOf(row), Capture: content.Kind == ledger.KindCapture, Hold: v.holdOf(&content)}
+		told := api.Event{Entry: entryOf(row), Capture: content.Kind == ledger.KindCapture, Hold: v.holdOf(&content)}
 		told.Text = v.State.TextOf(row)
 		if parts := op.Parts(); len(parts) > 1 {
 			told.Parts = partsOf(parts)

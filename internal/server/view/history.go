@@ -6,7 +6,7 @@ import (
 	"sort"
 	"strconv"
 
-	"raftbank/api"
+	"raftbank/internal/core/api"
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/wire"
@@ -112,7 +112,7 @@ func Lines(m *wire.QueryRequest) int {
 }
 
 // Statement returns a page of an account's history, and the account as it is.
-func (v *View) Statement(m *wire.QueryRequest) (*wire.StatementPage, error) {
+func (v *View) Statement(m *wire.QueryRequest) (*api.History, error) {
 	s := v.State.Shard()
 	now, ok := v.State.Part(m.Account, m.Currency)
 	switch {
@@ -146,7 +146,7 @@ func (v *View) Statement(m *wire.QueryRequest) (*wire.StatementPage, error) {
 			lines[i].SettingsKnown = known
 		}
 	}
-	h := &wire.StatementPage{
+	h := &api.History{
 		Account: m.Account.String(), Shard: int(s), Cluster: s.String(), Freshness: v.freshness(m.Strong),
 		Name: v.State.NameOf(m.Account), Currency: now.Currency.String(), Held: now.Held.String(),
 		Balance: now.Balance().String(), Available: availableOf(&now),
@@ -177,7 +177,7 @@ func (v *View) historyLine(l *ledger.StatementLine) api.HistoryLine {
 		Balance: l.After.Balance().String(), Available: availableOf(&l.After),
 	}
 	if l.SettingsKnown {
-		out.CreditLine, out.State = l.After.CreditLine.String(), string(wire.StateName(l.After.State))
+		out.CreditLine, out.State = l.After.CreditLine.String(), stateNames[l.After.State]
 	}
 	if l.Opening {
 		out.Result, out.Amount = api.LineOpening, l.After.Balance().String()

@@ -5,7 +5,7 @@ import (
 	"encoding/json"
 	"fmt"
 
-	"raftbank/api"
+	"raftbank/internal/core/api"
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/wire"
@@ -58,7 +58,7 @@ func (v *View) Admin(m *wire.AdminRequest) (any, error) {
 		}
 		return v.Datastore(&q)
 	case wire.AdminExplain:
-		q, err := Decode[wire.ExplainQuery](m.Body)
+		q, err := Decode[api.ExplainQuery](m.Body)
 		if err != nil {
 			return nil, err
 		}
@@ -144,9 +144,9 @@ func (v *View) holdOf(t *ledger.Transfer) string {
 }
 
 // InDoubt lists what is prepared and not finished.
-func (v *View) InDoubt() *wire.ServerInDoubt {
+func (v *View) InDoubt() *api.ServerInDoubt {
 	s, ids := v.State.Shard(), v.State.Prepared()
-	d := &wire.ServerInDoubt{Server: int(v.Server), Shard: int(s), Leader: v.AgeMs != nil, Transfers: []api.InDoubtTransfer{}, Total: len(ids)}
+	d := &api.ServerInDoubt{Server: int(v.Server), Shard: int(s), Leader: v.AgeMs != nil, Transfers: []api.InDoubtTransfer{}, Total: len(ids)}
 	for _, id := range ids[:min(len(ids), MaxUnfinished)] {
 		o, _ := v.State.Lookup(id)
 		content := ledger.TransferOf(&o.Record)
@@ -167,9 +167,9 @@ func (v *View) InDoubt() *wire.ServerInDoubt {
 }
 
 // Check says what the conservation check compares.
-func (v *View) Check() *wire.ServerCheck {
+func (v *View) Check() *api.ServerCheck {
 	_, chain := v.State.Chain()
-	c := &wire.ServerCheck{
+	c := &api.ServerCheck{
 		Server: int(v.Server), Shard: int(v.State.Shard()), Up: true, Leader: v.AgeMs != nil,
 		Term: v.Term, Applied: v.applied(), Commit: v.Commit, Prepared: v.State.PreparedCount(),
 		Totals: totalsOf(v.State.Totals()), Negative: v.State.Negative(),
@@ -204,7 +204,7 @@ func partsOf(op ledger.Operation) []api.Part {
 	parts := make([]api.Part, len(op))
 	for i := range op {
 		t := ledger.TransferOf(&op[i])
-		parts[i] = api.Part{From: api.Account(t.Debit), To: api.Account(t.Credit), Amount: api.Amount(t.Amount), Currency: api.Currency(t.Currency.String())}
+		parts[i] = api.Part{From: t.Debit.String(), To: t.Credit.String(), Amount: t.Amount.String(), Currency: t.Currency.String()}
 	}
 	return parts
 }

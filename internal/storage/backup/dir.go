@@ -11,7 +11,7 @@ import (
 	"strings"
 	"time"
 
-	"raftbank/api"
+	"raftbank/internal/core/api"
 )
 
 // Format is the version of a point. From 0.2 on newer programs read older ones.

@@ -9,7 +9,7 @@ import (
 	"sync"
 	"sync/atomic"
 
-	"raftbank/api"
+	"raftbank/internal/core/api"
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/storage/backup"

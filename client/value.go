@@ -1,0 +1,121 @@
+package client
+
+import (
+	"fmt"
+	"math"
+	"math/big"
+	"strconv"
+
+	"raftbank/internal/core/ledger"
+	"raftbank/internal/core/shard"
+)
+
+// ID is the 128-bit id of a transfer. Any value but zero is valid; ids that are ordered by time, as NewID draws
+// them, take the least memory and disk space on the servers.
+type ID [16]byte
+
+// ParseID reads a ULID (26 characters) or a UUID (with or without dashes).
+func ParseID(text string) (ID, error) {
+	id, err := ledger.ParseTransferID(text[:min(len(text), 100)]) // no id is that long, and the error quotes it
+	return ID(id), err
+}
+
+// String returns the 26-character ULID text.
+func (id ID) String() string { return ledger.TransferID(id).String() }
+
+// IsZero reports whether the id is unset.
+func (id ID) IsZero() bool { return id == ID{} }
+
+// MarshalText implements encoding.TextMarshaler: JSON has the text of String.
+func (id ID) MarshalText() ([]byte, error) { return []byte(id.String()), nil }
+
+// UnmarshalText implements encoding.TextUnmarshaler.
+func (id *ID) UnmarshalText(text []byte) (err error) {
+	*id, err = ParseID(string(text))
+	return err
+}
+
+// Account is the number of an account.
+type Account uint64
+
+// ParseAccount reads a decimal number.
+func ParseAccount(text string) (Account, error) {
+	if text != "" && '0' <= text[0] && text[0] <= '9' {
+		if n, err := strconv.ParseUint(text, 10, 64); err == nil {
+			return Account(n), nil
+		}
+	}
+	return 0, notANumber(text)
+}
+
+// notANumber is the error of ParseAccount. Its message is formatted only on demand, because callers
+// use ParseAccount to tell every account name from a number.
+type notANumber string
+
+func (e notANumber) Error() string {
+	return fmt.Sprintf("invalid account number %.45q: must be a whole number up to %d", string(e), uint64(math.MaxUint64))
+}
+
+// String returns the decimal number.
+func (a Account) String() string { return shard.Account(a).String() }
+
+// MarshalText implements encoding.TextMarshaler: JSON has the number as a string, since many readers of JSON lose digits.
+func (a Account) MarshalText() ([]byte, error) { return strconv.AppendUint(nil, uint64(a), 10), nil }
+
+// UnmarshalText implements encoding.TextUnmarshaler.
+func (a *Account) UnmarshalText(text []byte) (err error) {
+	*a, err = ParseAccount(string(text))
+	return err
+}
+
+// Amount is a number of minor units, from 0 to 2^127-1: Units(1250) are 12.50 of a currency with cents.
+type Amount struct {
+	Lo, Hi uint64 // Hi counts 2^64
+}
+
+// Units returns n minor units.
+func Units(n uint64) Amount { return Amount{Lo: n} }
+
+// ParseAmount reads a decimal integer of minor units.
+func ParseAmount(text string) (Amount, error) {
+	if n, err := strconv.ParseUint(text, 10, 64); err == nil { // nearly all: a big integer takes ten times as long
+		return Units(n), nil
+	}
+	a, err := ledger.ParseAmount(text)
+	return Amount(a), err
+}
+
+// String returns the decimal digits without separators.
+func (a Amount) String() string { return ledger.Amount(a).String() }
+
+// MarshalText implements encoding.TextMarshaler: JSON has the digits as a string.
+func (a Amount) MarshalText() ([]byte, error) {
+	if a.Hi == 0 {
+		return strconv.AppendUint(nil, a.Lo, 10), nil
+	}
+	return []byte(a.String()), nil
+}
+
+// UnmarshalText implements encoding.TextUnmarshaler. It takes what MarshalText writes: 5, not +5 or 05.
+func (a *Amount) UnmarshalText(text []byte) (err error) {
+	if len(text) > 1 && text[0] <= '0' {
+		return ledger.ErrNotInteger
+	}
+	*a, err = ParseAmount(string(text))
+	return err
+}
+
+// IsZero reports whether a is zero.
+func (a Amount) IsZero() bool { return a == Amount{} }
+
+// Cmp returns -1, 0 or 1.
+func (a Amount) Cmp(b Amount) int { return ledger.Amount(a).Cmp(ledger.Amount(b)) }
+
+// Add returns a+b; ok is false if the sum is no amount.
+func (a Amount) Add(b Amount) (sum Amount, ok bool) {
+	n, ok := ledger.Amount(a).Add(ledger.Amount(b))
+	return Amount(n), ok
+}
+
+// Big returns a as a big integer, for sums.
+func (a Amount) Big() *big.Int { return ledger.Amount(a).Big() }
