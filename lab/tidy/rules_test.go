@@ -28,7 +28,7 @@ var layers = map[string]layer{
 		// The seed keeps clients from choosing ids that collide; no result depends on it.
 		Allow: []string{"hash/maphash"}},
 	"internal/core/txn":  {Pure: true, Own: own("support/invariant", "core/shard", "core/ledger")},
-	"internal/core/wire": {Pure: true, Own: own("support/invariant", "core/shard", "core/ledger", "core/txn")},
+	"internal/core/wire": {Pure: true, Own: own("support/codec", "support/invariant", "core/shard", "core/ledger", "core/txn")},
 	"internal/server/raftgroup": {Pure: true, Own: own("support/invariant", "core/shard", "core/ledger", "core/wire"),
 		Outside: []string{"go.etcd.io/raft/v3", "google.golang.org/protobuf/proto"}},
 	"internal/server/view": {Pure: true, Own: own("core/shard", "core/ledger", "core/wire", "core/api", "server/raftgroup")},
@@ -40,11 +40,11 @@ var layers = map[string]layer{
 
 	"internal/support/config":    {Own: own("core/shard", "text/textenc")},
 	"internal/storage/datadir":   {Own: own("text/textenc", "core/shard", "core/txn")},
-	"internal/storage/raftlog":   {Own: own("support/invariant", "storage/datadir")},
-	"internal/storage/store":     {Own: own("support/invariant", "core/shard", "core/ledger", "core/wire", "storage/datadir", "storage/raftlog")},
+	"internal/storage/raftlog":   {Own: own("support/codec", "support/invariant", "storage/datadir")},
+	"internal/storage/store":     {Own: own("support/codec", "support/invariant", "core/shard", "core/ledger", "core/wire", "storage/datadir", "storage/raftlog")},
 	"internal/storage/backup":    {Own: own("core/api")},
 	"internal/storage/restore":   {Own: own("core/api", "core/shard", "core/ledger", "support/config", "storage/backup", "storage/datadir", "storage/raftlog", "storage/store", "storage/legacy")},
-	"internal/storage/legacy":    {Own: own("core/shard", "core/ledger", "storage/datadir", "storage/raftlog", "storage/store")},
+	"internal/storage/legacy":    {Own: own("support/codec", "core/shard", "core/ledger", "storage/datadir", "storage/raftlog", "storage/store")},
 	"internal/network/keys":      {Own: own("core/txn", "text/textenc")},
 	"internal/network/transport": {Own: own("support/invariant", "core/shard", "core/ledger", "core/txn", "core/wire", "network/keys")},
 	// It reaches the disk through the rooms below, and nothing else of the world.

@@ -22,9 +22,9 @@ func (m *Manifest) AppendTo(b []byte) []byte { return appendFields(b, m) }
 
 // DecodeManifest reads what AppendTo wrote; ok is false if b is anything else.
 func DecodeManifest(b []byte) (m Manifest, ok bool) {
-	r := &reader{rest: b}
+	r := newReader(b)
 	r.fields(&m)
-	return m, r.err == nil && len(r.rest) == 0
+	return m, r.End() == nil
 }
 
 // PartKind says what a part of a checkpoint holds.

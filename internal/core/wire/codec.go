@@ -6,6 +6,7 @@ import (
 	"reflect"
 
 	"raftbank/internal/core/ledger"
+	"raftbank/internal/support/codec"
 )
 
 // maxTextBytes is where a text is cut.
@@ -93,12 +94,10 @@ func least(t reflect.Type) int {
 	return int(t.Size())
 }
 
-// reader takes fields off the front of a payload. After the first error every field reads as zero
-// and every list as empty, so that callers check once, at the end.
-type reader struct {
-	rest []byte
-	err  error
-}
+// reader reads the fields of a message.
+type reader struct{ codec.Reader }
+
+func newReader(payload []byte) *reader { return &reader{*codec.NewReader(payload)} }
 
 // fields reads what appendFields wrote.
 func (r *reader) fields(fields ...any) {
@@ -110,33 +109,33 @@ func (r *reader) fields(fields ...any) {
 func (r *reader) value(v reflect.Value) {
 	switch v.Kind() {
 	case reflect.Bool:
-		v.SetBool(r.bool())
+		v.SetBool(r.Bool())
 	case reflect.Uint8:
-		v.SetUint(uint64(r.u8()))
+		v.SetUint(uint64(r.Byte()))
 	case reflect.Uint32:
-		v.SetUint(uint64(r.u32()))
+		v.SetUint(uint64(r.Uint32()))
 	case reflect.Uint64:
-		v.SetUint(r.u64())
+		v.SetUint(r.Uint64())
 	case reflect.Int64:
-		v.SetInt(int64(r.u64()))
+		v.SetInt(int64(r.Uint64()))
 	case reflect.String:
 		v.SetString(r.text())
 	case reflect.Array:
-		copy(v.Bytes(), r.take(v.Len()))
+		r.Fill(v.Bytes())
 	case reflect.Slice:
 		of := v.Type()
 		if of.Elem().Kind() == reflect.Uint8 {
 			v.SetBytes(r.bytes())
 		} else if records, ok := v.Addr().Interface().(*[]ledger.Record); ok {
 			*records = list[ledger.Record](r, r.count(ledger.RecordSize, MaxBatch))
-		} else if n := r.count(1, MaxBatch); n > 0 && r.has(n, least(of.Elem())) {
+		} else if n := r.count(1, MaxBatch); n > 0 && r.Has(n, least(of.Elem())) {
 			v.Set(reflect.MakeSlice(of, n, n))
 			for i := range n {
 				r.value(v.Index(i))
 			}
 		}
 	case reflect.Pointer:
-		if r.bool() {
+		if r.Bool() {
 			v.Set(reflect.New(v.Type().Elem()))
 			r.value(v.Elem())
 		}
@@ -149,79 +148,27 @@ func (r *reader) value(v reflect.Value) {
 	}
 }
 
-// take returns the next n bytes, or nil after an error.
-func (r *reader) take(n int) []byte {
-	if r.err != nil {
-		return nil
-	}
-	if len(r.rest) < n {
-		r.err = fmt.Errorf("%w: a field needs %d bytes, but %d are left", ErrTruncated, n, len(r.rest))
-		return nil
-	}
-	v := r.rest[:n:n]
-	r.rest = r.rest[n:]
-	return v
-}
-
-func (r *reader) u8() uint8 {
-	if v := r.take(1); v != nil {
-		return v[0]
-	}
-	return 0
-}
-
-func (r *reader) u32() uint32 {
-	if v := r.take(4); v != nil {
-		return binary.LittleEndian.Uint32(v)
-	}
-	return 0
-}
-
-func (r *reader) u64() uint64 {
-	if v := r.take(8); v != nil {
-		return binary.LittleEndian.Uint64(v)
-	}
-	return 0
-}
-
-func (r *reader) bool() bool {
-	v := r.u8()
-	if v > 1 && r.err == nil {
-		r.err = fmt.Errorf("%w: invalid boolean %d", ErrMalformed, v)
-	}
-	return v == 1
-}
-
-// count reads the length of a list whose elements take at least size bytes each.
+// count reads the length of a list of at most bound elements, each of at least size bytes.
 func (r *reader) count(size, bound int) int {
-	n := int(r.u32())
+	n := int(r.Uint32())
 	if n > bound {
-		r.err = fmt.Errorf("%w: list of %d, at most %d are allowed", ErrTooLarge, n, bound)
+		r.Fail(fmt.Errorf("%w: list of %d, at most %d are allowed", ErrTooLarge, n, bound))
 	}
-	if !r.has(n, size) {
+	if !r.Has(n, size) {
 		return 0
 	}
 	return n
 }
 
-// has reports whether n elements of at least size bytes can follow: what the payload cannot hold is refused before
-// anything is allocated.
-func (r *reader) has(n, size int) bool {
-	if r.err == nil && n*size > len(r.rest) {
-		r.err = fmt.Errorf("%w: a list of %d needs %d bytes, but %d are left", ErrTruncated, n, n*size, len(r.rest))
-	}
-	return r.err == nil
-}
-
 // bytes reads a byte string that shares memory with the payload; nil if it is empty.
 func (r *reader) bytes() []byte {
 	if n := r.count(1, MaxFrameBytes); n > 0 {
-		return r.take(n)
+		return r.Bytes(uint64(n))
 	}
 	return nil
 }
 
-func (r *reader) text() string { return string(r.take(r.count(1, maxTextBytes))) }
+func (r *reader) text() string { return string(r.Bytes(uint64(r.count(1, maxTextBytes)))) }
 
 // list reads a list of arrays, each as it stands in memory.
 func list[T ledger.Record | ledger.Digest](r *reader, n int) []T {
@@ -230,7 +177,7 @@ func list[T ledger.Record | ledger.Digest](r *reader, n int) []T {
 	}
 	out := make([]T, n)
 	for i := range out {
-		if v := r.take(len(out[i])); v != nil {
+		if v := r.Bytes(uint64(len(out[i]))); v != nil {
 			out[i] = T(v)
 		}
 	}

@@ -8,6 +8,8 @@ import (
 	"hash/crc32"
 	"io"
 	"reflect"
+
+	"raftbank/internal/support/codec"
 )
 
 // Errors of decoding. All of them mean that the connection cannot be read any further, because
@@ -20,13 +22,13 @@ var (
 	// ErrTooLarge says that a frame or a list in it is over its bound.
 	ErrTooLarge = errors.New("wire: too large")
 	// ErrTruncated says that a frame or a field ends early.
-	ErrTruncated = errors.New("wire: truncated")
+	ErrTruncated = codec.ErrTruncated
 	// ErrTrailing says that bytes follow the last field of a message.
-	ErrTrailing = errors.New("wire: bytes after the message")
+	ErrTrailing = codec.ErrTrailing
 	// ErrUnknownType says that no message has this type.
 	ErrUnknownType = errors.New("wire: unknown message type")
 	// ErrMalformed says that a field has a value that no encoder writes.
-	ErrMalformed = errors.New("wire: malformed field")
+	ErrMalformed = codec.ErrMalformed
 )
 
 // HeaderBytes is the size of what stands before a frame's payload: length, checksum, version, type.
@@ -129,17 +131,14 @@ func decode(typ Type, payload []byte) (Message, error) {
 	if !typ.known() {
 		return nil, fmt.Errorf("%w: %d", ErrUnknownType, uint8(typ))
 	}
-	m, r := messages[typ].empty(), reader{rest: payload}
+	m, r := messages[typ].empty(), newReader(payload)
 	if p, ok := m.(packed); ok {
-		p.decode(&r)
+		p.decode(r)
 	} else {
 		r.value(reflect.ValueOf(m).Elem())
 	}
-	if r.err == nil && len(r.rest) > 0 {
-		r.err = fmt.Errorf("%w: %d bytes", ErrTrailing, len(r.rest))
-	}
-	if r.err != nil {
-		return nil, fmt.Errorf("%s message: %w", typ, r.err)
+	if err := r.End(); err != nil {
+		return nil, fmt.Errorf("%s message: %w", typ, err)
 	}
 	return m, nil
 }

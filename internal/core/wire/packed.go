@@ -2,7 +2,6 @@ package wire
 
 import (
 	"encoding/binary"
-	"fmt"
 
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
@@ -41,7 +40,7 @@ func (m *Raft) appendTo(b []byte) []byte {
 }
 
 func (m *Raft) decode(r *reader) {
-	m.Shard, m.From, m.To, m.TimeNs = shard.ID(r.u32()), r.u64(), r.u64(), int64(r.u64())
+	m.Shard, m.From, m.To, m.TimeNs = shard.ID(r.Uint32()), r.Uint64(), r.Uint64(), int64(r.Uint64())
 	if n := r.count(4, maxRaftMessages); n > 0 {
 		m.Messages = make([][]byte, n)
 	}
@@ -110,7 +109,7 @@ func (r *reader) results() []Result {
 	}
 	out := make([]Result, n)
 	for i := range out {
-		b := r.take(resultBytes - 1)
+		b := r.Bytes(resultBytes - 1)
 		if b == nil {
 			return nil
 		}
@@ -118,7 +117,7 @@ func (r *reader) results() []Result {
 		v.Item, v.Code, v.State, v.Reason = le.Uint32(b), ledger.ResultCode(b[4]), ledger.TransferState(b[5]), ledger.Reason(b[6])
 		v.Account, v.Available = shard.Account(le.Uint64(b[7:])), ledger.Amount{Lo: le.Uint64(b[15:]), Hi: le.Uint64(b[23:])}
 		v.Epoch, v.Index, v.Row, v.TimeNs = le.Uint32(b[31:]), le.Uint64(b[35:]), le.Uint64(b[43:]), int64(le.Uint64(b[51:]))
-		if r.bool() {
+		if r.Bool() {
 			v.Content = &Content{}
 			r.fields(v.Content)
 		}
@@ -131,8 +130,8 @@ func (r *reader) checkRuns(runs []Run) {
 	end := uint64(0)
 	for _, v := range runs {
 		next := uint64(v.First) + uint64(v.Count)
-		if r.err == nil && (v.Count == 0 || uint64(v.First) < end || next > MaxBatch) {
-			r.err = fmt.Errorf("%w: run of %d items from %d on, after %d", ErrMalformed, v.Count, v.First, end)
+		if v.Count == 0 || uint64(v.First) < end || next > MaxBatch {
+			r.Invalid("run of %d items from %d on, after %d", v.Count, v.First, end)
 		}
 		end = next
 	}
@@ -166,7 +165,7 @@ func (r *reader) blocks() []txn.Block {
 			continue
 		}
 		k.Votes = make([]txn.Vote, n)
-		rest := r.take(n * txn.VoteSize)
+		rest := r.Bytes(uint64(n) * txn.VoteSize)
 		for j := range k.Votes {
 			k.Votes[j], rest, _ = txn.DecodeVote(rest) // count has checked that n whole votes are there
 		}

@@ -3,7 +3,7 @@ package legacy
 import (
 	"errors"
 
-	"raftbank/internal/storage/datadir"
+	"raftbank/internal/support/codec"
 )
 
 // checkpointMagic begins the ledger's part of a checkpoint. Its last byte is the version.
@@ -21,14 +21,14 @@ const (
 // Layout, little endian: magic 8, shard 4, index 8, term 8, time 8, rows 8, state hash 8, CRC 4,
 // chain 32, hash points, genesis, members, last allocated audit number 4, cuts, prepared transfers.
 func (s *state) loadCheckpoint(head []byte) error {
-	f := &fields{datadir.FieldsOf(head)}
-	if string(f.take(len(checkpointMagic))) != checkpointMagic {
+	f := codec.NewReader(head)
+	if string(f.Bytes(uint64(len(checkpointMagic)))) != checkpointMagic {
 		return errors.New("raftbank 0.1 did not write its checkpoint")
 	}
-	f.take(4 + 8 + 8)
+	f.Bytes(4 + 8 + 8)
 	s.timeNs = int64(f.Uint64())
-	f.take(8 + 8 + 4 + 32)
-	f.Bytes(hashPointSize * uint64(f.uint32()))
+	f.Bytes(8 + 8 + 4 + 32)
+	f.Bytes(hashPointSize * uint64(f.Uint32()))
 	valid := true
 	if f.Byte() == 1 {
 		g := decodeGenesis(f)
@@ -36,15 +36,15 @@ func (s *state) loadCheckpoint(head []byte) error {
 	}
 	if f.Byte() == 1 {
 		for range 3 { // voters, learners, removed members
-			f.Bytes(8 * uint64(f.uint32()))
+			f.Bytes(8 * uint64(f.Uint32()))
 		}
 	}
-	s.allocated = f.uint32()
-	f.repeat(f.uint32(), func() {
-		s.epoch = f.uint32()
-		f.take(cutRestSize)
+	s.allocated = f.Uint32()
+	repeat(f, f.Uint32(), func() {
+		s.epoch = f.Uint32()
+		f.Bytes(cutRestSize)
 	})
-	if !valid || f.Failed() {
+	if !valid || f.Err() != nil {
 		return errors.New("its checkpoint cannot be decoded")
 	}
 	return nil

@@ -1,13 +1,12 @@
 package legacy
 
 import (
-	"encoding/binary"
 	"errors"
 	"fmt"
 
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
-	"raftbank/internal/storage/datadir"
+	"raftbank/internal/support/codec"
 )
 
 // entryVersion is the first byte of every log entry that 0.1 wrote.
@@ -38,22 +37,9 @@ type genesis struct {
 	accounts       shard.Map
 }
 
-// fields reads little-endian fields. After the input has ended it returns zeros.
-type fields struct{ datadir.Fields }
-
-func (f *fields) take(n int) []byte {
-	if b := f.Bytes(uint64(n)); b != nil {
-		return b
-	}
-	return make([]byte, n)
-}
-
-func (f *fields) uint16() uint16 { return binary.LittleEndian.Uint16(f.take(2)) }
-func (f *fields) uint32() uint32 { return binary.LittleEndian.Uint32(f.take(4)) }
-
 // repeat calls read n times, or until the input has ended.
-func (f *fields) repeat(n uint32, read func()) {
-	for ; n > 0 && !f.Failed(); n-- {
+func repeat(f *codec.Reader, n uint32, read func()) {
+	for ; n > 0 && f.Err() == nil; n-- {
 		read()
 	}
 }
@@ -63,56 +49,56 @@ func (f *fields) repeat(n uint32, read func()) {
 // Layout, little endian: version 1, proposer 8, sequence number 8, time 8, number of commands 4;
 // then for each command: kind 1, settled 1, number of items 4, items.
 func decodeEntry(data []byte) (timeNs int64, items []item, err error) {
-	f := &fields{datadir.FieldsOf(data)}
+	f := codec.NewReader(data)
 	if v := f.Byte(); v != entryVersion {
 		return 0, nil, fmt.Errorf("the entry has version %d, so raftbank 0.1 did not write it", v)
 	}
-	f.take(16)
+	f.Bytes(16)
 	timeNs = int64(f.Uint64())
-	f.repeat(f.uint32(), func() {
+	repeat(f, f.Uint32(), func() {
 		kind, settled := ledger.CommandKind(f.Byte()), f.Byte() == 1
-		f.repeat(f.uint32(), func() {
+		repeat(f, f.Uint32(), func() {
 			it := item{kind: kind, settled: settled}
 			if !it.decode(f) {
-				f.Bytes(uint64(f.Len()) + 1) // ends the input
+				f.Fail(errEntry)
 			}
 			items = append(items, it)
 		})
 	})
-	if !f.Complete() {
+	if f.End() != nil {
 		return 0, nil, errEntry
 	}
 	return timeNs, items, nil
 }
 
 // decode reads the fields of the item's kind, and reports whether they are valid.
-func (it *item) decode(f *fields) bool {
+func (it *item) decode(f *codec.Reader) bool {
 	switch it.kind {
 	case ledger.CmdGenesis:
 		it.genesis = decodeGenesis(f)
 		return it.genesis != nil
 	case ledger.CmdTransfer:
-		copy(it.record[:], f.take(ledger.RecordSize))
+		f.Fill(it.record[:])
 	case ledger.CmdPrepare:
-		copy(it.record[:], f.take(ledger.RecordSize))
-		copy(it.digest[:], f.take(32))
+		f.Fill(it.record[:])
+		f.Fill(it.digest[:])
 	case ledger.CmdFinish:
-		copy(it.record[:], f.take(16))
-		copy(it.digest[:], f.take(32))
+		f.Fill(it.record[:16])
+		f.Fill(it.digest[:])
 		it.commit, it.reason = f.Byte() == 1, ledger.Reason(f.Byte())
 		it.facts = decodeFacts(f)
 	case ledger.CmdFinishVotes:
-		it.commit, it.first, it.number = true, f.Uint64(), f.uint32()
+		it.commit, it.first, it.number = true, f.Uint64(), f.Uint32()
 		it.facts = decodeFacts(f)
 		return it.number <= maxVotes
 	case ledger.CmdPoison:
-		copy(it.record[:], f.take(16))
-		copy(it.digest[:], f.take(32))
+		f.Fill(it.record[:16])
+		f.Fill(it.digest[:])
 		it.reason = ledger.Reason(f.Byte())
 	case ledger.CmdCancel:
-		copy(it.record[:], f.take(16))
+		f.Fill(it.record[:16])
 	case ledger.CmdBarrier, ledger.CmdVoid, ledger.CmdRelease, ledger.CmdAllocate:
-		it.number = f.uint32()
+		it.number = f.Uint32()
 	default:
 		return false
 	}
@@ -122,23 +108,23 @@ func (it *item) decode(f *fields) bool {
 // maxVotes is the most votes that one item finishes.
 const maxVotes = 4096
 
-func decodeFacts(f *fields) (facts []ledger.ShardFact) {
-	f.repeat(uint32(f.uint16()), func() {
-		facts = append(facts, ledger.ShardFact{Shard: shard.ID(f.uint32()), Fact: ledger.Fact(f.Byte()), Epoch: f.uint32()})
+func decodeFacts(f *codec.Reader) (facts []ledger.ShardFact) {
+	repeat(f, uint32(f.Uint16()), func() {
+		facts = append(facts, ledger.ShardFact{Shard: shard.ID(f.Uint32()), Fact: ledger.Fact(f.Byte()), Epoch: f.Uint32()})
 	})
 	return facts
 }
 
 // decodeGenesis reads bank 16, shard 4, opening balance 8, version of the map 4, number of shards 4,
 // number of members 4, the shards' ranges and the members. It returns nil if the map is invalid.
-func decodeGenesis(f *fields) *genesis {
-	f.take(16)
-	g := &genesis{shard: shard.ID(f.uint32()), openingBalance: f.Uint64()}
-	version, shards, members := f.uint32(), f.uint32(), f.uint32()
+func decodeGenesis(f *codec.Reader) *genesis {
+	f.Bytes(16)
+	g := &genesis{shard: shard.ID(f.Uint32()), openingBalance: f.Uint64()}
+	version, shards, members := f.Uint32(), f.Uint32(), f.Uint32()
 	var ranges []shard.Assignment
-	f.repeat(shards, func() {
+	repeat(f, shards, func() {
 		ranges = append(ranges, shard.Assignment{
-			Shard: shard.ID(f.uint32()), Range: shard.Range{First: shard.Account(f.Uint64()), Last: shard.Account(f.Uint64())},
+			Shard: shard.ID(f.Uint32()), Range: shard.Range{First: shard.Account(f.Uint64()), Last: shard.Account(f.Uint64())},
 		})
 	})
 	f.Bytes(8 * uint64(members))

@@ -8,6 +8,7 @@ import (
 	"go.etcd.io/raft/v3/raftpb"
 
 	"raftbank/internal/storage/datadir"
+	"raftbank/internal/support/codec"
 )
 
 // blockKind says why a block was written.
@@ -151,7 +152,7 @@ var errPayload = errors.New("content cannot be decoded")
 
 // decodePayload reads what appendPayload wrote. The entries' data is a part of p.
 func decodePayload(p []byte) (hs *hardState, entries []*raftpb.Entry, err error) {
-	r := datadir.FieldsOf(p)
+	r := codec.NewReader(p)
 	switch flags := r.Byte(); flags {
 	case 0:
 	case 1:
@@ -161,17 +162,17 @@ func decodePayload(p []byte) (hs *hardState, entries []*raftpb.Entry, err error)
 	}
 	count := r.Uvarint()
 	// An entry takes at least three bytes, so a count above that is no reason to allocate.
-	if r.Failed() || count > uint64(r.Len()) {
+	if r.Err() != nil || count > uint64(r.Len()) {
 		return nil, nil, fmt.Errorf("%w: too short for its %d entries", errPayload, count)
 	}
 	if count > 0 {
 		first := r.Uvarint()
 		entries = make([]*raftpb.Entry, count)
 		for i := range entries {
-			entries[i] = decodeEntry(&r, first+uint64(i))
+			entries[i] = decodeEntry(r, first+uint64(i))
 		}
 	}
-	if !r.Complete() {
+	if r.End() != nil {
 		return nil, nil, fmt.Errorf("%w: wrong length", errPayload)
 	}
 	return hs, entries, nil
@@ -184,7 +185,7 @@ type entrySlab struct {
 	typ         raftpb.EntryType
 }
 
-func decodeEntry(r *datadir.Fields, index uint64) *raftpb.Entry {
+func decodeEntry(r *codec.Reader, index uint64) *raftpb.Entry {
 	s := &entrySlab{index: index}
 	s.term = r.Uvarint()
 	s.typ = raftpb.EntryType(r.Byte())

@@ -7,7 +7,7 @@ import (
 	"sort"
 
 	"raftbank/internal/core/ledger"
-	"raftbank/internal/storage/datadir"
+	"raftbank/internal/support/codec"
 )
 
 // maxRanges bounds an idRanges.
@@ -116,7 +116,7 @@ func (x *idRanges) appendTo(b []byte) []byte {
 var errRanges = errors.New("invalid id ranges")
 
 // decodeRanges reads what appendTo wrote.
-func decodeRanges(r *datadir.Fields) (x idRanges, err error) {
+func decodeRanges(r *codec.Reader) (x idRanges, err error) {
 	n := int(r.Byte())
 	if n > maxRanges {
 		return x, errRanges

@@ -6,6 +6,7 @@ import (
 
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/storage/datadir"
+	"raftbank/internal/support/codec"
 )
 
 // indexStateKey holds the indexState that belongs to the checkpoint. It is written in the same batch.
@@ -76,14 +77,14 @@ func (s *indexState) appendTo(b []byte, rows uint64) []byte {
 var errIndexState = errors.New("invalid state of the id index")
 
 // decodeIndexState reads what appendTo wrote, which must be all that is left in r.
-func decodeIndexState(r *datadir.Fields, g groupState) (indexState, error) {
+func decodeIndexState(r *codec.Reader, g groupState) (indexState, error) {
 	s := indexState{groups: g}
 	version := r.Byte()
 	s.layout.Bits, s.layout.FillBits = r.Byte(), r.Byte()
 	s.indexed, s.scattered = r.Uint64(), r.Uint64()
 	var err error
 	s.ordered, err = decodeRanges(r)
-	if err != nil || !r.Complete() || version != indexStateVersion || !s.layout.valid() || s.scattered >= 1<<positionBits {
+	if err != nil || r.End() != nil || version != indexStateVersion || !s.layout.valid() || s.scattered >= 1<<positionBits {
 		return indexState{}, errIndexState
 	}
 	return s, nil
@@ -116,8 +117,8 @@ func (s *Store) readIndexState(v *checkpointValue) (indexState, error) {
 	if n > 4 && b[4] > indexStateVersion {
 		return indexState{}, formatError(s.path, ledger.FormatError{What: "id index", Version: uint32(b[4]), Oldest: 1, Newest: indexStateVersion})
 	}
-	r := datadir.FieldsOf(b[4:n])
-	state, err := decodeIndexState(&r, v.groups)
+	r := codec.NewReader(b[4:n])
+	state, err := decodeIndexState(r, v.groups)
 	if binary.LittleEndian.Uint32(b) != v.sum {
 		// 0.2.0 wrote the checkpoint after a rollback. The buckets are as they were left, and the
 		// groups hold what that version says.

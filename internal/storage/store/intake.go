@@ -10,6 +10,7 @@ import (
 	"raftbank/internal/core/wire"
 	"raftbank/internal/storage/datadir"
 	"raftbank/internal/storage/raftlog"
+	"raftbank/internal/support/codec"
 	"raftbank/internal/support/invariant"
 )
 
@@ -143,15 +144,15 @@ func (in *Intake) readProgress(name string) (end historyEnd, ids indexState, err
 	if err != nil {
 		return end, ids, err
 	}
-	r := datadir.FieldsOf(body)
+	r := codec.NewReader(body)
 	var groups groupState
 	end.rows, groups.indexed = r.Uint64(), r.Uint64()
-	groups.ranges, err = decodeRanges(&r)
+	groups.ranges, err = decodeRanges(r)
 	ids = adoptGroups(groups)
 	if err == nil && r.Len() > 0 {
-		ids, err = decodeIndexState(&r, groups)
+		ids, err = decodeIndexState(r, groups)
 	}
-	if err != nil || !r.Complete() || end.rows%blockRows != 0 || max(ids.indexed, groups.indexed) > end.rows {
+	if err != nil || r.End() != nil || end.rows%blockRows != 0 || max(ids.indexed, groups.indexed) > end.rows {
 		return historyEnd{}, indexState{}, datadir.Damaged(in.store.dir.File(name), "cannot be decoded")
 	}
 	return end, ids, nil
@@ -318,14 +319,14 @@ func (in *Intake) takeRows(raw []byte) (bool, error) {
 
 func (in *Intake) takePages(data []byte) (bool, error) {
 	var b Batch
-	r := datadir.FieldsOf(data)
+	r := codec.NewReader(data)
 	n := in.pages
 	for ; r.Len() > 0 && n < in.target.Pages; n++ {
-		if page := r.Bytes(r.Uvarint()); !r.Failed() {
+		if page := r.Bytes(r.Uvarint()); r.Err() == nil {
 			b.Set(pageKey(nil, n), page)
 		}
 	}
-	if r.Failed() || r.Len() > 0 || len(b) == 0 {
+	if r.End() != nil || len(b) == 0 {
 		return false, nil
 	}
 	in.pages = n

@@ -11,6 +11,7 @@ import (
 
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/storage/datadir"
+	"raftbank/internal/support/codec"
 )
 
 // releasedIndex is the id index of 0.2.0 with a window of one id: every id goes into a group.
@@ -173,8 +174,8 @@ func FuzzIndexState(f *testing.F) {
 	s.ordered.cover(testID(1, 1), testID(2, 2))
 	f.Add(s.appendTo(nil, 9))
 	f.Fuzz(func(t *testing.T, b []byte) {
-		r := datadir.FieldsOf(b)
-		if s, err := decodeIndexState(&r, groupState{}); err == nil && !bytes.Equal(s.appendTo(nil, s.indexed), b) {
+		r := codec.NewReader(b)
+		if s, err := decodeIndexState(r, groupState{}); err == nil && !bytes.Equal(s.appendTo(nil, s.indexed), b) {
 			t.Errorf("%x is decoded as %+v", b, s)
 		}
 	})

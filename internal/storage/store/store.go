@@ -11,6 +11,7 @@ import (
 	"raftbank/internal/core/shard"
 	"raftbank/internal/storage/datadir"
 	"raftbank/internal/storage/raftlog"
+	"raftbank/internal/support/codec"
 	"raftbank/internal/support/invariant"
 )
 
@@ -208,7 +209,7 @@ func (s *Store) decode(b []byte) (v checkpointValue, err error) {
 	if n := len(b) - 4; datadir.Checksum(0, b[:n]) != binary.LittleEndian.Uint32(b[n:]) {
 		return bad("does not match its checksum")
 	}
-	r := datadir.FieldsOf(b[1 : len(b)-4])
+	r := codec.NewReader(b[1 : len(b)-4])
 	if id := r.Bytes(datadir.IdentitySize); id != nil {
 		if err := s.dir.Belongs(s.path, datadir.DecodeIdentity(id)); err != nil {
 			return v, err
@@ -220,8 +221,8 @@ func (s *Store) decode(b []byte) (v checkpointValue, err error) {
 	v.end = historyEnd{rows: v.at.Rows, tail: r.Bytes(r.Uvarint())}
 	v.head = r.Bytes(r.Uvarint())
 	v.sum = checkpointSum(b)
-	v.groups.ranges, err = decodeRanges(&r)
-	if err != nil || !r.Complete() || v.at.Index == 0 || v.groups.indexed > v.at.Rows {
+	v.groups.ranges, err = decodeRanges(r)
+	if err != nil || r.End() != nil || v.at.Index == 0 || v.groups.indexed > v.at.Rows {
 		return bad("cannot be decoded")
 	}
 	return v, nil
