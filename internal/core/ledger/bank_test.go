@@ -13,23 +13,25 @@ import (
 	"raftbank/internal/core/shard"
 )
 
-// bank is three shards and what they must come to, worked out from the operations' records alone, with maps and big integers.
+// bank is three or four shards and what they must come to, worked out from the operations' records alone, with maps and big integers.
 type bank struct {
-	t        failer
-	shards   map[shard.ID]*machine
-	now      int64 // Unix seconds
-	names    []Named
-	balance  map[TransferID]*big.Int // by numberKey
-	line     map[shard.Account]*big.Int
-	state    map[shard.Account]AccountState
-	currency map[shard.Account]shard.Currency
-	holds    map[TransferID]*Hold
-	placed   []TransferID
-	last     uint64 // id
-	until    int64  // no hold ends before, as in a restored bank
-	pending  []sent
-	cuts     []cutBooks
-	between  func() // happens between the votes of two shards; nil: nothing
+	t         failer
+	ids       []shard.ID
+	placement shard.Map
+	shards    map[shard.ID]*machine
+	now       int64 // Unix seconds
+	names     []Named
+	balance   map[TransferID]*big.Int // by numberKey
+	line      map[shard.Account]*big.Int
+	state     map[shard.Account]AccountState
+	currency  map[shard.Account]shard.Currency
+	holds     map[TransferID]*Hold
+	placed    []TransferID
+	last      uint64 // id
+	until     int64  // no hold ends before, as in a restored bank
+	pending   []sent
+	cuts      []cutBooks
+	between   func() // happens between the votes of two shards; nil: nothing
 }
 
 // sent is an operation that every participant has voted for, and that is not finished.
@@ -39,13 +41,13 @@ type sent struct {
 	epochs []uint32 // of the votes
 }
 
-func newBank(t failer) *bank {
+func newBank(t failer, shards int) *bank {
 	b := &bank{
-		t: t, shards: map[shard.ID]*machine{}, now: 1000, balance: map[TransferID]*big.Int{}, line: map[shard.Account]*big.Int{},
+		t: t, placement: mapOf(shards), shards: map[shard.ID]*machine{}, now: 1000, balance: map[TransferID]*big.Int{}, line: map[shard.Account]*big.Int{},
 		state: map[shard.Account]AccountState{}, currency: map[shard.Account]shard.Currency{}, holds: map[TransferID]*Hold{},
 	}
-	for id := shard.ID(1); id <= 3; id++ {
-		b.shards[id] = open(id, 20)
+	for id := shard.ID(1); id <= shard.ID(shards); id++ {
+		b.ids, b.shards[id] = append(b.ids, id), openIn(b.placement, id, 20)
 		for a := shard.Account(id)*10 - 9; a <= shard.Account(id)*10; a++ {
 			b.of(a, 0).SetInt64(20)
 			b.of(shard.World, 0).Sub(b.of(shard.World, 0), big.NewInt(20))
@@ -79,7 +81,7 @@ func (b *bank) erase(id TransferID) {
 		}
 		return all
 	}
-	for home := shard.ID(1); home <= 3; home++ {
+	for _, home := range b.ids {
 		s := b.shards[home].State
 		before := texts(s)
 		o, known := s.Lookup(id)
@@ -189,29 +191,61 @@ func (b *bank) finishAll() {
 	b.pending = nil
 }
 
+// finish commits an operation on every participant, with the YES of all others. For every second id,
+// the later participants get only the first one's COMMITTED.
 func (b *bank) finish(p sent) {
+	epoch := slices.Max(p.epochs)
 	for i, id := range p.parts {
-		other := p.parts[1-i]
-		f := Finish{ID: p.op.ID(), Digest: p.op.Digest(), Commit: true, Facts: []ShardFact{{Shard: other, Fact: FactYes, Epoch: p.epochs[1-i]}}}
-		if got := b.do(id, Command{Kind: CmdFinish, Finishes: []Finish{f}}); got.State != Committed {
-			b.t.Fatalf("finish on %s: %+v", id, got)
+		var facts []ShardFact
+		for j, other := range p.parts {
+			if j != i {
+				facts = append(facts, ShardFact{Shard: other, Fact: FactYes, Epoch: p.epochs[j]})
+			}
+		}
+		finish := func(facts ...ShardFact) Result {
+			return b.do(id, Command{Kind: CmdFinish, Finishes: []Finish{{ID: p.op.ID(), Digest: p.op.Digest(), Commit: true, Facts: facts}}})
+		}
+		missing := int(b.last) % len(facts)
+		if got := finish(slices.Delete(slices.Clone(facts), missing, missing+1)...); got.State != Prepared {
+			b.t.Fatalf("finish on %s without the vote of %s: %+v", id, facts[missing].Shard, got)
+		}
+		if i > 0 && p.op.ID()[15]%2 == 0 {
+			facts = []ShardFact{{Shard: p.parts[0], Fact: FactCommitted, Epoch: epoch}}
+		}
+		if got := finish(facts...); got.State != Committed || got.Epoch != epoch {
+			b.t.Fatalf("finish on %s: %+v, want committed in epoch %d", id, got, epoch)
 		}
 	}
 	b.commits(p.op, 0)
 }
 
+// refusedBelowLevel checks that every participant refuses an operation without using up its id.
+func (b *bank) refusedBelowLevel(op Operation, parts []shard.ID, reason Reason) {
+	for _, id := range parts {
+		rows := b.shards[id].RowCount()
+		got := b.do(id, Command{Kind: CmdPrepare, Records: op, Digests: []Digest{op.Digest()}})
+		if got != (Result{Code: ResultNoEffect, Reason: reason}) || b.shards[id].RowCount() != rows {
+			b.t.Fatalf("%v on %s: %+v, want %s and no row", op, id, got, reason)
+		}
+	}
+}
+
 // submit sends an operation the way a client does.
 func (b *bank) submit(op Operation, later bool) {
 	b.t.Helper()
-	route, no := Route(testMap(), op)
+	route, no := Route(b.placement, op)
 	parts := route.Shards()
-	if Check(op) != ReasonNone || no != ReasonNone || route.Level() > LevelFirst {
+	if Check(op) != ReasonNone || no != ReasonNone {
+		return
+	}
+	if reason := route.RefusalAt(b.shards[1].Marks().Level); reason != ReasonNone {
+		b.refusedBelowLevel(op, parts, reason)
 		return
 	}
 	alone, want := len(b.pending) == 0, b.want(op)
 	votes := make([]Result, len(parts))
 	for i, id := range parts {
-		if i == 1 && b.between != nil {
+		if i > 0 && b.between != nil {
 			b.between()
 		}
 		c := Command{Kind: CmdTransfer, Records: op}
@@ -243,9 +277,10 @@ func (b *bank) submit(op Operation, later bool) {
 	case yes:
 		b.finish(sent{op, parts, epochsOf(votes)})
 	default:
+		no := slices.IndexFunc(votes, func(r Result) bool { return r.State == Aborted })
 		for i, id := range parts {
 			if votes[i].State == Prepared {
-				f := Finish{ID: op.ID(), Digest: op.Digest(), Reason: votes[1-i].Reason, Facts: []ShardFact{{Shard: parts[1-i], Fact: FactAborted}}}
+				f := Finish{ID: op.ID(), Digest: op.Digest(), Reason: votes[no].Reason, Facts: []ShardFact{{Shard: parts[no], Fact: FactAborted}}}
 				if got := b.do(id, Command{Kind: CmdFinish, Finishes: []Finish{f}}); got.State != Aborted {
 					b.t.Fatalf("abort: %+v", got)
 				}
@@ -262,7 +297,7 @@ func (b *bank) check() {
 	b.replay()
 	zero := map[shard.Currency]*big.Int{}
 	parts := map[TransferID]*big.Int{}
-	for id := shard.ID(1); id <= 3; id++ {
+	for _, id := range b.ids {
 		s := b.shards[id].State
 		for i, a := range s.accounts.All {
 			key := numberKey(s.accounts.Number(i), a.Currency)
@@ -328,10 +363,10 @@ func (b *bank) check() {
 // TestBank draws all kinds of operations, some of which are under way for a while, and lets the shards and the reference carry them out.
 func TestBank(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		b := newBank(t)
 		pick := func(n int) int { return rapid.IntRange(0, n-1).Draw(t, "pick") }
-		if pick(3) == 0 {
-			b.until = b.now + int64(pick(300))
+		b := newBank(t, 3+pick(2))
+		if pick(3) < 2 {
+			b.until = int64(pick(2)) * (b.now + int64(pick(300)))
 			for _, m := range b.shards {
 				m.SetMarks(Marks{Level: Level, HoldsUntil: b.until})
 			}
@@ -352,7 +387,7 @@ func TestBank(t *testing.T) {
 				a := b.names[pick(len(b.names))]
 				return a.Number, a.Currency
 			case n < 8:
-				return []shard.Account{1, 2, 11, 12, 21}[pick(5)], 0
+				return shard.Account(10*pick(len(b.ids)) + 1 + pick(2)), 0
 			}
 			return shard.World + shard.Account(pick(3)), []shard.Currency{0, eur}[pick(2)]
 		}
@@ -361,7 +396,7 @@ func TestBank(t *testing.T) {
 			switch n := pick(16); {
 			case n < 3:
 				o := Opening{Name: names[pick(len(names))], Currency: []shard.Currency{0, eur}[pick(2)], CreditLine: Units(uint64(pick(2) * 5))}
-				home, _ := testMap().Shard(shard.InSeries(shard.SeriesOf(shard.OwnerOf(o.Name)), 1))
+				home, _ := b.placement.Shard(shard.InSeries(shard.SeriesOf(shard.OwnerOf(o.Name)), 1))
 				got := b.do(home, Command{Kind: CmdChange, Changes: []Change{o.Change()}})
 				i := slices.IndexFunc(b.names, func(n Named) bool { return n.Name == o.Name })
 				switch {
@@ -378,7 +413,7 @@ func TestBank(t *testing.T) {
 					b.finishAll()
 				}
 				a := b.names[pick(len(b.names))]
-				home, _ := testMap().Shard(a.Number)
+				home, _ := b.placement.Shard(a.Number)
 				now, _ := b.shards[home].Account(a.Number)
 				v := Settings{Account: a.Number, Version: now.Version, CreditLine: Units(uint64(pick(3) * 3)), State: []AccountState{0, 0, AccountNoDebits, AccountNoCredits, AccountClosed}[pick(5)]}
 				for range 2 {
@@ -398,7 +433,7 @@ func TestBank(t *testing.T) {
 				if h == nil {
 					continue
 				}
-				home, _ := testMap().Shard(h.Payer)
+				home, _ := b.placement.Shard(h.Payer)
 				got := b.do(home, Command{Kind: CmdTransfer, Records: []Record{Transfer{ID: id, Debit: h.Payer, Kind: kind}.Record()}})
 				if ends := kind == KindRelease || b.past(h.End); got.Code == ResultDefer && len(b.pending) > 0 {
 					continue
@@ -426,6 +461,13 @@ func TestBank(t *testing.T) {
 					op = op.WithText(fmt.Sprintf("hold %d%*s.", b.last, pick(200), ""))
 				}
 				b.submit(op, false)
+			case n < 11: // founding accounts rarely refuse, so most of these commit on several shards
+				var op Operation
+				for i := range 2 + pick(3) {
+					from, to := 10*((i+pick(4))%len(b.ids))+1, 10*pick(len(b.ids))+3
+					op = append(op, testRecord(b.last, shard.Account(from), shard.Account(to), uint64(pick(4)+1)))
+				}
+				b.submit(Link(op...), pick(3) == 0)
 			default:
 				var op Operation
 				for range 1 + pick(2)*pick(3) {

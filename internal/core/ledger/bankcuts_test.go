@@ -24,12 +24,12 @@ func epochsOf(votes []Result) (epochs []uint32) {
 // cut takes an audit's cut on all shards: what has all its votes is contained.
 func (b *bank) cut() {
 	n := b.do(1, Command{Kind: CmdAllocate, Numbers: []uint32{0}}).Epoch
-	for id := shard.ID(1); id <= 3; id++ {
+	for _, id := range b.ids {
 		if r := b.do(id, Command{Kind: CmdBarrier, Numbers: []uint32{n}}); r.Code != ResultWithholding {
 			b.t.Fatalf("barrier %d: %+v", n, r)
 		}
 	}
-	for id := shard.ID(1); id <= 3; id++ {
+	for _, id := range b.ids {
 		b.do(id, Command{Kind: CmdRelease, Numbers: []uint32{n}})
 	}
 	c := cutBooks{number: n, balance: map[TransferID]*big.Int{}}
@@ -58,7 +58,7 @@ func (c *cutBooks) of(key TransferID) *big.Int {
 
 // swap goes on with what a checkpoint gives, whatever is under way.
 func (b *bank) swap() {
-	for id := shard.ID(1); id <= 3; id++ {
+	for _, id := range b.ids {
 		m := b.shards[id]
 		back := again(b.t, m.State)
 		if !bytes.Equal(everything(back), everything(m.State)) || back.Hash() != m.State.Hash() {
@@ -78,7 +78,7 @@ func (b *bank) swap() {
 func (b *bank) checkCuts() {
 	for _, c := range b.cuts {
 		closed, sums := cutBooks{balance: map[TransferID]*big.Int{}}, map[shard.Currency]*big.Int{}
-		for id := shard.ID(1); id <= 3; id++ {
+		for _, id := range b.ids {
 			s := b.shards[id]
 			totals, ok := s.Snapshot(c.number)
 			if !ok || len(s.PreparedBefore(c.number)) > 0 {

@@ -8,13 +8,16 @@ import (
 	"raftbank/internal/core/shard"
 )
 
-// testMap is the map of the tests: C1 1-10, C2 11-20, C3 21-30.
-func testMap() shard.Map {
-	m, err := shard.NewMap(1, []shard.Assignment{
-		{Shard: 1, Range: shard.Range{First: 1, Last: 10}},
-		{Shard: 2, Range: shard.Range{First: 11, Last: 20}},
-		{Shard: 3, Range: shard.Range{First: 21, Last: 30}},
-	})
+// testMap is the map of most tests: C1 1-10, C2 11-20, C3 21-30.
+func testMap() shard.Map { return mapOf(3) }
+
+// mapOf returns a map of n shards with ten accounts each.
+func mapOf(n int) shard.Map {
+	var ranges []shard.Assignment
+	for i := range shard.Account(n) {
+		ranges = append(ranges, shard.Assignment{Shard: shard.ID(i + 1), Range: shard.Range{First: 10*i + 1, Last: 10*i + 10}})
+	}
+	m, err := shard.NewMap(1, ranges)
 	if err != nil {
 		panic(err)
 	}
@@ -50,9 +53,13 @@ type machine struct {
 }
 
 // open returns a shard after GENESIS, every account with the balance.
-func open(id shard.ID, balance uint64) *machine {
-	m := &machine{State: New(id), next: 1}
-	m.do(Command{Kind: CmdGenesis, Genesis: testGenesis(id, balance)})
+func open(id shard.ID, balance uint64) *machine { return openIn(testMap(), id, balance) }
+
+// openIn is open for a bank with another map.
+func openIn(placement shard.Map, id shard.ID, balance uint64) *machine {
+	m, g := &machine{State: New(id), next: 1}, testGenesis(id, balance)
+	g.Map = placement
+	m.do(Command{Kind: CmdGenesis, Genesis: g})
 	return m
 }
 

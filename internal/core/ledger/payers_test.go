@@ -40,26 +40,6 @@ func TestRefusalNamesOnePayer(t *testing.T) {
 	}
 }
 
-// TestPayersAreOnOneShard: if customers on two shards paid, two operations could refuse each other, though one of them could have been carried out.
-func TestPayersAreOnOneShard(t *testing.T) {
-	for _, x := range []struct {
-		op   Operation
-		want Reason
-	}{
-		{parts(1, 1, 11), ReasonNone},
-		{parts(1, 1, 11, 1, 2), ReasonNone},
-		{parts(1, 1, 11, 11, shard.Fees), ReasonNone}, // what comes in pays the fee
-		{parts(1, 1, 11, 11, 12, 11, 13), ReasonPayersApart},
-		{parts(1, 1, 2, 11, 12), ReasonPayersApart},
-		{parts(1, 1, 11, 1, 21), ReasonTooManyShards},
-		{parts(1, shard.World, 1, shard.World, 11), ReasonNone},
-	} {
-		if route, _ := Route(testMap(), x.op); route.RefusalAt(LevelMarks) != x.want {
-			t.Errorf("%v: %s, want %s", x.op, route.RefusalAt(LevelMarks), x.want)
-		}
-	}
-}
-
 // TestPartsDoNotWrap: 16 of the largest parts are still a number, and larger ones, which could come to 2^128 and a little, are refused.
 func TestPartsDoNotWrap(t *testing.T) {
 	m := open(1, 20)

@@ -60,7 +60,7 @@ func slotsOf(s *State) (b []byte) {
 // replay works every shard out from its rows, and the whole bank at each cut, as a restore does.
 func (b *bank) replay() {
 	b.t.Helper()
-	for id := shard.ID(1); id <= 3; id++ {
+	for _, id := range b.ids {
 		s := b.shards[id].State
 		if p := replayed(b.t, s, s.RowCount()); !bytes.Equal(slotsOf(p.state), slotsOf(s)) {
 			b.t.Fatalf("the rows of %s lead to other accounts", id)
@@ -68,7 +68,7 @@ func (b *bank) replay() {
 	}
 	for _, c := range b.cuts {
 		shards, votes := map[shard.ID]*Replay{}, map[shard.ID][]Vote{}
-		for id := shard.ID(1); id <= 3; id++ {
+		for _, id := range b.ids {
 			cut, _ := b.shards[id].Cut(c.number)
 			shards[id] = replayed(b.t, b.shards[id].State, cut.Rows)
 			votes[id] = shards[id].Votes()

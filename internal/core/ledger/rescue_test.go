@@ -12,7 +12,7 @@ import (
 func (b *bank) rescue(pick func(n int) int) {
 	b.t.Helper()
 	left, lost, number := map[shard.ID]*machine{}, map[shard.ID][]Lost{}, uint32(0)
-	for id := shard.ID(1); id <= 3; id++ {
+	for _, id := range b.ids {
 		s := b.shards[id].State
 		rows := uint64(pick(int(s.RowCount()))) + 1
 		for next := s.Rows(rows, 1); len(next) > 0 && next[0].Later; next = s.Rows(rows, 1) {
@@ -27,8 +27,8 @@ func (b *bank) rescue(pick func(n int) int) {
 		left[id], number = m, max(number, m.Epoch()+1)
 	}
 	pairs := func(shards func(shard.ID) *State, f func(of, by shard.ID, lost []Lost)) {
-		for of := shard.ID(1); of <= 3; of++ {
-			for by := shard.ID(1); by <= 3; by++ {
+		for _, of := range b.ids {
+			for _, by := range b.ids {
 				if of != by {
 					f(of, by, LostBy(shards(of), shards(by)))
 				}
@@ -37,7 +37,7 @@ func (b *bank) rescue(pick func(n int) int) {
 	}
 	pairs(func(id shard.ID) *State { return left[id].State }, func(of, _ shard.ID, l []Lost) { lost[of] = append(lost[of], l...) })
 	saved, votes := map[shard.ID]*Replay{}, map[shard.ID][]Vote{}
-	for id := shard.ID(1); id <= 3; id++ {
+	for _, id := range b.ids {
 		saved[id] = replayed(b.t, left[id].State, left[id].RowCount(), lost[id]...)
 		votes[id] = saved[id].Votes()
 	}
@@ -46,7 +46,7 @@ func (b *bank) rescue(pick func(n int) int) {
 		return Commit{o.Digest, o.CommitEpoch}, o.State == Committed
 	})
 	sums := map[shard.Currency]*big.Int{}
-	for id := shard.ID(1); id <= 3; id++ {
+	for _, id := range b.ids {
 		if err := saved[id].End(number, endings[id]); err != nil {
 			b.t.Fatalf("%s: %v", id, err)
 		}

@@ -12,8 +12,11 @@ import (
 
 // TestScripts runs the protocol's stories in testdata/scripts, one command per entry:
 //
-//	open shard=1 balance=10
+//	open shard=1 balance=10 [shards=4]
+//	upgrade
+//	checkpoint
 //	transfer|prepare id=1 debit=1 credit=2 amount=3 [code=1] [settled]
+//	transfer|prepare id=1 parts=(1>11:3,21>@fees:1) [settled]
 //	finish id=1 commit|abort [facts=(2:yes,3:aborted)] [epochs=(4,5)] [code=1]
 //	poison id=1 [code=1]
 //	cancel id=1
@@ -27,14 +30,14 @@ import (
 // finish and poison name the content that the script last sent under the id, with the given code.
 func TestScripts(t *testing.T) {
 	datadriven.Walk(t, "testdata/scripts", func(t *testing.T, path string) {
-		s := &script{records: map[uint64]Record{}}
+		s := &script{records: map[uint64]Operation{}}
 		datadriven.RunTest(t, path, s.run)
 	})
 }
 
 type script struct {
 	m       *machine
-	records map[uint64]Record
+	records map[uint64]Operation
 }
 
 func (s *script) run(t *testing.T, d *datadriven.TestData) string {
@@ -44,9 +47,16 @@ func (s *script) run(t *testing.T, d *datadriven.TestData) string {
 	case "open":
 		d.ScanArgs(t, "shard", &number)
 		d.ScanArgs(t, "balance", &balance)
-		s.m = open(shard.ID(number), balance)
+		shards := 3
+		d.MaybeScanArgs(t, "shards", &shards)
+		s.m = openIn(mapOf(shards), shard.ID(number), balance)
 		g, _ := s.m.Account(shard.World)
 		return fmt.Sprintf("%s opened: users %s, equity %s\n", s.m.Shard(), s.m.Total(), g.Balance())
+	case "upgrade":
+		return show(s.m.do(Command{Kind: CmdChange, Changes: []Change{RaiseLevel(Level)}}))
+	case "checkpoint":
+		s.m.State = again(t, s.m.State)
+		return "restored\n"
 	case "genesis":
 		return show(s.m.do(Command{Kind: CmdGenesis, Genesis: testGenesis(s.m.Shard(), 1000)}))
 	case "transfer", "prepare":
@@ -54,7 +64,7 @@ func (s *script) run(t *testing.T, d *datadriven.TestData) string {
 	case "finish":
 		return s.finish(t, d, s.content(t, d, id))
 	case "poison":
-		return show(s.m.poison(s.content(t, d, id), ReasonTimedOut))
+		return show(s.m.poison(s.content(t, d, id)[0], ReasonTimedOut))
 	case "cancel":
 		return show(s.m.cancel(testID(id)))
 	case "allocate", "barrier", "void", "release":
@@ -99,6 +109,31 @@ func (s *script) audit(number uint32) string {
 }
 
 func (s *script) submit(t *testing.T, d *datadriven.TestData, id uint64) string {
+	op := scanOperation(t, d, id)
+	s.records[id] = op
+	c := Command{Kind: CmdTransfer, Records: op}
+	if d.HasArg("settled") {
+		c.Settled = op[0].Debit()
+	}
+	if d.Cmd == "prepare" {
+		c.Kind, c.Digests = CmdPrepare, []Digest{op.Digest()}
+	}
+	return show(s.m.do(c))
+}
+
+func scanOperation(t *testing.T, d *datadriven.TestData, id uint64) (op Operation) {
+	if arg, ok := d.Arg("parts"); ok {
+		for _, part := range arg.Vals {
+			var debit, credit shard.Account
+			var amount uint64
+			part = strings.ReplaceAll(part, "@fees", shard.Fees.String())
+			if _, err := fmt.Sscanf(part, "%d>%d:%d", &debit, &credit, &amount); err != nil {
+				t.Fatalf("%s: %v", d.Pos, err)
+			}
+			op = append(op, testRecord(id, debit, credit, amount))
+		}
+		return Link(op...)
+	}
 	var debit, credit, code uint64
 	var amount string
 	d.ScanArgs(t, "debit", &debit)
@@ -113,28 +148,21 @@ func (s *script) submit(t *testing.T, d *datadriven.TestData, id uint64) string 
 		}
 	}
 	r := edit(testRecord(id, shard.Account(debit), shard.Account(credit), 0), func(t *Transfer) { t.Code, t.Amount = uint16(code), a })
-	s.records[id] = r
-	c := Command{Kind: CmdTransfer, Records: []Record{r}}
-	if d.HasArg("settled") {
-		c.Settled = shard.Account(debit)
-	}
-	if d.Cmd == "prepare" {
-		c.Kind, c.Digests = CmdPrepare, []Digest{DigestOf(r)}
-	}
-	return show(s.m.do(c))
+	return Operation{r}
 }
 
-func (s *script) content(t *testing.T, d *datadriven.TestData, id uint64) Record {
-	r, ok := s.records[id]
+func (s *script) content(t *testing.T, d *datadriven.TestData, id uint64) Operation {
+	op, ok := s.records[id]
 	if !ok {
-		r = testRecord(id, 1, 11, 1)
+		op = Operation{testRecord(id, 1, 11, 1)}
 	}
 	var code uint64
 	d.MaybeScanArgs(t, "code", &code)
-	return edit(r, func(t *Transfer) { t.Code = uint16(code) })
+	first := edit(op[0], func(t *Transfer) { t.Code = uint16(code) })
+	return Link(append(Operation{first}, op[1:]...)...)
 }
 
-func (s *script) finish(t *testing.T, d *datadriven.TestData, r Record) string {
+func (s *script) finish(t *testing.T, d *datadriven.TestData, op Operation) string {
 	var facts []ShardFact
 	for _, arg := range d.CmdArgs {
 		for i, val := range arg.Vals {
@@ -154,7 +182,8 @@ func (s *script) finish(t *testing.T, d *datadriven.TestData, r Record) string {
 			}
 		}
 	}
-	return show(s.m.finish(r, d.HasArg("commit"), facts...))
+	f := Finish{ID: op.ID(), Digest: op.Digest(), Commit: d.HasArg("commit"), Reason: ReasonTimedOut, Facts: facts}
+	return show(s.m.do(Command{Kind: CmdFinish, Finishes: []Finish{f}}))
 }
 
 func (s *script) rows() string {
