@@ -11,7 +11,6 @@ import (
 	"sync"
 
 	"raftbank/internal/client/session"
-	"raftbank/internal/core/api"
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/wire"
@@ -389,13 +388,8 @@ func (c *Client) askAccounts(ctx context.Context, s shard.ID, q *wire.QueryReque
 // accountPage is api.Accounts with the types of this package.
 type accountPage struct {
 	Accounts []AccountInfo `json:"accounts"`
-	Next     string        `json:"next"`
-}
-
-var _ = api.Accounts(struct {
-	Accounts []api.Account `json:"accounts"`
 	Next     string        `json:"next,omitempty"`
-}{})
+}
 
 // Describe returns accounts as they are, in the order of their numbers: name, currency, state and balances. What does not exist is left out.
 // Errors: ErrClosed; *Error, unavailable.

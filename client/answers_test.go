@@ -1,28 +1,44 @@
 package client
 
 import (
+	"encoding"
 	"reflect"
 	"testing"
 
 	"raftbank/internal/core/api"
 )
 
-// TestAnswersHaveTheServersFields: the public types are written out, so that their documentation shows every field. What a server
-// sends must have a place in them, under the same name and of the same type.
+// TestAnswersHaveTheServersFields checks that the client decodes every field that a server sends,
+// including those of nested types. Package api explains why the types are declared twice.
 func TestAnswersHaveTheServersFields(t *testing.T) {
 	for _, c := range []struct{ server, client any }{
-		{api.Entry{}, Entry{}}, {api.DatastoreQuery{}, DatastoreQuery{}}, {api.ServerDatastore{}, ServerDatastore{}},
-		{api.Freshness{}, Freshness{}}, {api.History{}, History{}}, {api.HistoryLine{}, HistoryLine{}},
-		{api.HashAt{}, HashAt{}}, {api.InDoubtTransfer{}, InDoubtTransfer{}}, {api.ReplaceReply{}, ReplaceReply{}},
-		{api.ReplaceRequest{}, ReplaceRequest{}}, {api.ServerCheck{}, ServerCheck{}}, {api.ServerStatus{}, ServerStatus{}},
-		{api.ShardAudit{}, ShardAudit{}}, {api.ShardTransfer{}, ShardTransfer{}},
+		{api.Accounts{}, accountPage{}}, {api.Holds{}, holdPage{}}, {api.Events{}, eventPage{}}, {api.History{}, History{}},
+		{api.ShardTransfer{}, ShardTransfer{}}, {api.ServerInDoubt{}, serverInDoubt{}}, {api.ShardAudit{}, ShardAudit{}},
+		{api.DatastoreQuery{}, DatastoreQuery{}}, {api.ServerDatastore{}, ServerDatastore{}},
+		{api.ReplaceRequest{}, ReplaceRequest{}}, {api.ReplaceReply{}, ReplaceReply{}},
+		{api.ServerCheck{}, ServerCheck{}}, {api.ServerStatus{}, ServerStatus{}},
 	} {
-		of := reflect.TypeOf(c.client)
-		for _, f := range reflect.VisibleFields(reflect.TypeOf(c.server)) {
-			own, ok := of.FieldByName(f.Name)
-			if !ok || own.Tag != f.Tag || own.Type.Kind() != f.Type.Kind() || f.Type.PkgPath() == "" && f.Type.Kind() != reflect.Slice && own.Type != f.Type {
-				t.Errorf("%s.%s is %s %s at the server, and %s %s in the client", of, f.Name, f.Type, f.Tag, own.Type, own.Tag)
+		server := reflect.TypeOf(c.server)
+		compareJSON(t, server.Name(), server, reflect.TypeOf(c.client))
+	}
+}
+
+// compareJSON reports each part of the server's type that the client's type encodes differently.
+func compareJSON(t *testing.T, path string, server, client reflect.Type) {
+	switch kind := server.Kind(); {
+	case kind == reflect.String && client.Implements(reflect.TypeFor[encoding.TextMarshaler]()):
+	case kind != client.Kind():
+		t.Errorf("%s is %s on the server, but %s in the client", path, server, client)
+	case kind == reflect.Slice || kind == reflect.Map || kind == reflect.Pointer:
+		compareJSON(t, path, server.Elem(), client.Elem())
+	case kind == reflect.Struct:
+		for f := range server.Fields() {
+			own, ok := client.FieldByName(f.Name)
+			if !ok || own.Tag != f.Tag {
+				t.Errorf("%s.%s: the client has no such field with the tag %s", path, f.Name, f.Tag)
+				continue
 			}
+			compareJSON(t, path+"."+f.Name, f.Type, own.Type)
 		}
 	}
 }

@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"math/rand/v2"
 	"sync"
 	"time"
 
@@ -41,6 +42,47 @@ func askFor[T any](ctx context.Context, c *Client, q session.Call, phase string)
 		return v, &Error{Code: CodeInternal, Phase: phase, Message: fmt.Sprintf("server %s returned invalid JSON: %v", r.Server, err)}
 	}
 	return v, nil
+}
+
+// replicaChoice says which servers may answer a read. The zero value means the leader, strongly.
+type replicaChoice struct {
+	Stale  bool // any replica
+	Server int  // only this server, if not 0
+}
+
+// readFrom calls read with each chosen server, in random order, until one is available, and returns
+// that server. It passes 0 for the leader. For a stale read, it also asks all replicas for their
+// status and records in the answer's Freshness how far behind it is.
+func (c *Client) readFrom(ctx context.Context, cluster *shard.Cluster, choice replicaChoice, read func(shard.ServerID) (*Freshness, error)) (from shard.ServerID, err error) {
+	servers := []shard.ServerID{shard.ServerID(choice.Server)}
+	if choice.Stale && choice.Server == 0 {
+		servers = nil
+		for _, i := range rand.Perm(len(cluster.Servers)) {
+			servers = append(servers, cluster.Servers[i].ID)
+		}
+	}
+	var replicas answers[ServerStatus]
+	var wg sync.WaitGroup
+	if choice.Stale || choice.Server != 0 {
+		wg.Go(func() { replicas = surveyCluster[ServerStatus](ctx, c, cluster, wire.AdminStatus, nil) })
+	}
+	var f *Freshness
+	for _, from = range servers {
+		if f, err = read(from); !errors.Is(err, ErrUnavailable) && usageOf(err) == nil {
+			break
+		}
+	}
+	wg.Wait()
+	if err != nil {
+		return from, err
+	}
+	for _, s := range replicas.servers {
+		if s.err == nil {
+			f.Heard++
+			f.Behind = max(f.Behind, max(s.value.Commit, f.Applied)-f.Applied)
+		}
+	}
+	return from, nil
 }
 
 // patience is how long clusters have to answer once another one has, where its answer is enough.

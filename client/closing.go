@@ -21,21 +21,31 @@ const closingPage = 256
 // own ones last. The clusters remember a cut for the 15 audits that follow.
 // Errors: ErrClosed; *Error, refused if the cut is not known, unavailable; the one that each returns.
 func (c *Client) Closing(ctx context.Context, epoch uint32, each func([]AccountInfo) error) error {
+	own, err := c.walkClosing(ctx, epoch, "", each)
+	if err != nil {
+		return err
+	}
+	return each(own)
+}
+
+// walkClosing calls each with every page of customers' accounts at an audit's cut, and returns the
+// bank's own accounts, added up over all clusters. filter is "" or wire.BankOnly.
+func (c *Client) walkClosing(ctx context.Context, epoch uint32, filter string, each func([]AccountInfo) error) ([]AccountInfo, error) {
 	own := bankSums{}
 	for i := range c.topology.Clusters {
-		q := wire.QueryRequest{Kind: wire.QueryClosing, Limit: closingPage, Cursor: fmt.Sprint(epoch)}
+		q := wire.QueryRequest{Kind: wire.QueryClosing, Limit: closingPage, Cursor: fmt.Sprint(epoch), Text: filter}
 		for q.Cursor != "" {
 			page, err := askQuery[accountPage](ctx, c, c.topology.Clusters[i].Shard, 0, &q)
 			if err != nil {
-				return err
+				return nil, err
 			}
 			q.Cursor = page.Next
 			if err := each(slices.DeleteFunc(page.Accounts, own.take)); err != nil {
-				return err
+				return nil, err
 			}
 		}
 	}
-	return each(own.accounts(c))
+	return own.accounts(c), nil
 }
 
 // ClosingPage is Closing for callers that keep no state between requests. It returns the next
@@ -75,7 +85,7 @@ func (c *Client) ClosingPage(ctx context.Context, epoch uint32, after string, li
 			i, position = i+1, start
 		}
 	}
-	own, err := c.closingOfBank(ctx, epoch)
+	own, err := c.walkClosing(ctx, epoch, wire.BankOnly, func([]AccountInfo) error { return nil })
 	if err != nil {
 		return nil, "", err
 	}
@@ -93,25 +103,6 @@ func (c *Client) ClosingPage(ctx context.Context, epoch uint32, after string, li
 func badClosingCursor(text string, epoch uint32) error {
 	return &Error{Code: CodeUsage, Phase: "read",
 		Message: fmt.Sprintf("invalid cursor %.100q: pass the value that the previous page of audit %d returned, unchanged", text, epoch)}
-}
-
-// closingOfBank returns the bank's own accounts at an audit's cut, added up over all clusters.
-func (c *Client) closingOfBank(ctx context.Context, epoch uint32) ([]AccountInfo, error) {
-	own := bankSums{}
-	for i := range c.topology.Clusters {
-		q := wire.QueryRequest{Kind: wire.QueryClosing, Limit: closingPage, Cursor: fmt.Sprint(epoch), Text: wire.BankOnly}
-		for q.Cursor != "" {
-			page, err := askQuery[accountPage](ctx, c, c.topology.Clusters[i].Shard, 0, &q)
-			if err != nil {
-				return nil, err
-			}
-			q.Cursor = page.Next
-			for _, a := range page.Accounts {
-				own.take(a)
-			}
-		}
-	}
-	return own.accounts(c), nil
 }
 
 // BankAccount returns one of the bank's own accounts: its balance in each currency, added up over all clusters as they have it now. An audit has it

@@ -8,7 +8,6 @@ import (
 	"context"
 	"errors"
 	"math/big"
-	"math/rand/v2"
 	"slices"
 	"sync"
 
@@ -140,35 +139,11 @@ func (c *Client) GetTransferWith(ctx context.Context, id ID, o ReadOptions) (Tra
 
 // shardTransfer asks one cluster for a transfer. If that fails, the state returned is "unknown".
 func (c *Client) shardTransfer(ctx context.Context, cluster *shard.Cluster, id ID, o ReadOptions) (t ShardTransfer, err error) {
-	servers := []shard.ServerID{shard.ServerID(o.Server)} // 0: the leader
-	if o.Stale && o.Server == 0 {
-		servers = nil
-		for _, i := range rand.Perm(len(cluster.Servers)) {
-			servers = append(servers, cluster.Servers[i].ID)
-		}
-	}
-	var replicas answers[ServerStatus]
-	var wg sync.WaitGroup
-	if o.Stale || o.Server != 0 {
-		wg.Go(func() { replicas = surveyCluster[ServerStatus](ctx, c, cluster, wire.AdminStatus, nil) })
-	}
-	for _, s := range servers {
-		t, err = askQuery[ShardTransfer](ctx, c, cluster.Shard, s, &wire.QueryRequest{Kind: wire.QueryTransfer, ID: ledger.TransferID(id)})
-		if err == nil {
-			break
-		}
-	}
-	wg.Wait()
-	if err != nil {
-		return ShardTransfer{Shard: int(cluster.Shard), Cluster: cluster.Shard.String(), State: "unknown", Entries: []Entry{}}, err
-	}
-	for _, s := range replicas.servers {
-		if s.err == nil {
-			t.Heard++
-			t.Behind = max(t.Behind, max(s.value.Commit, t.Applied)-t.Applied)
-		}
-	}
-	return t, nil
+	_, err = c.readFrom(ctx, cluster, replicaChoice(o), func(server shard.ServerID) (*Freshness, error) {
+		t, err = c.askTransfer(ctx, cluster.Shard, server, id)
+		return &t.Freshness, err
+	})
+	return t, err
 }
 
 // ShardAnswer is what one shard answered to Lie or SendLatePrepare.

@@ -9,7 +9,6 @@ import (
 	"sync"
 	"time"
 
-	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/wire"
 )
@@ -115,8 +114,8 @@ type eventPage struct {
 // eventRow is api.Event with the types of this package.
 type eventRow struct {
 	Entry
-	Capture bool `json:"capture"`
-	Hold    ID   `json:"hold"`
+	Capture bool `json:"capture,omitempty"`
+	Hold    ID   `json:"hold,omitempty"`
 }
 
 // capturesAtOnce is how many captures of a page are looked up concurrently.
@@ -170,10 +169,12 @@ func (c *Client) findHoldOf(ctx context.Context, row *eventRow, silent []string)
 	if slices.Contains(silent, home.String()) {
 		return home.String(), ErrUnavailable
 	}
-	found, err := askQuery[struct {
-		Hold ID `json:"hold"`
-	}](ctx, c, home, 0, &wire.QueryRequest{Kind: wire.QueryTransfer, ID: ledger.TransferID(id)})
-	row.Hold = found.Hold
+	found, err := c.askTransfer(ctx, home, 0, id)
+	if err == nil && found.Hold != "" {
+		if row.Hold, err = ParseID(found.Hold); err != nil {
+			err = &Error{Code: CodeInternal, Phase: "read", Message: fmt.Sprintf("the hold of capture %s: %v", id, err)}
+		}
+	}
 	return home.String(), err
 }
 

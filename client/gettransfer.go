@@ -67,9 +67,9 @@ func (c *Client) GetTransfer(ctx context.Context, id ID) (TransferRecord, error)
 	all := make(chan told, len(clusters))
 	for i := range clusters {
 		s := clusters[i].Shard
-		out.Shards[i] = ShardTransfer{Shard: int(s), Cluster: s.String(), State: "unknown", Entries: []Entry{}}
+		out.Shards[i] = unanswered(s)
 		go func() {
-			v, err := askQuery[ShardTransfer](ctx, c, s, 0, &wire.QueryRequest{Kind: wire.QueryTransfer, ID: ledger.TransferID(id)})
+			v, err := c.askTransfer(ctx, s, 0, id)
 			all <- told{i, v, err}
 		}()
 	}
@@ -107,6 +107,21 @@ func (c *Client) GetTransfer(ctx context.Context, id ID) (TransferRecord, error)
 		out.Shards = slices.DeleteFunc(out.Shards, func(t ShardTransfer) bool { return !slices.Contains(parts, shard.ID(t.Shard)) })
 	}
 	return out, nil
+}
+
+// askTransfer returns what a shard has recorded under an id. If server is 0, the leader answers
+// strongly. If the request fails, the state is "unknown". Errors: ErrClosed, *Error.
+func (c *Client) askTransfer(ctx context.Context, s shard.ID, server shard.ServerID, id ID) (ShardTransfer, error) {
+	t, err := askQuery[ShardTransfer](ctx, c, s, server, &wire.QueryRequest{Kind: wire.QueryTransfer, ID: ledger.TransferID(id)})
+	if err != nil {
+		t = unanswered(s)
+	}
+	return t, err
+}
+
+// unanswered is the placeholder for a shard that has not answered.
+func unanswered(s shard.ID) ShardTransfer {
+	return ShardTransfer{Shard: int(s), Cluster: s.String(), State: "unknown", Entries: []Entry{}}
 }
 
 // content is a transfer that a shard knows under an id. An id that was used twice may have several.

@@ -5,8 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"math/rand/v2"
-	"sync"
 	"time"
 
 	"raftbank/internal/client/session"
@@ -144,39 +142,15 @@ func (c *Client) historyPage(ctx context.Context, cluster *shard.Cluster, a Acco
 			Text: o.settingsAt,
 		})
 	}
-	servers := []shard.ServerID{shard.ServerID(o.Server)} // 0: the leader
-	if o.Stale && o.Server == 0 {
-		servers = nil
-		for _, i := range rand.Perm(len(cluster.Servers)) {
-			servers = append(servers, cluster.Servers[i].ID)
-		}
-	}
-	stale := o.Stale || o.Server != 0
-	var others answers[ServerStatus]
-	var wg sync.WaitGroup
-	if stale {
-		wg.Go(func() { others = surveyCluster[ServerStatus](ctx, c, cluster, wire.AdminStatus, nil) })
-	}
 	var first History
-	var from shard.ServerID
-	for _, from = range servers { // until one answers
-		first, err = page(from, o.Limit, o.Cursor)
-		e := (*Error)(nil)
-		if err == nil || !errors.As(err, &e) || e.Code != CodeUnavailable && !e.unfit() {
-			break
-		}
-	}
-	wg.Wait()
+	from, err := c.readFrom(ctx, cluster, replicaChoice{o.Stale, o.Server}, func(server shard.ServerID) (_ *Freshness, err error) {
+		first, err = page(server, o.Limit, o.Cursor)
+		return &first.Freshness, err
+	})
 	if err != nil {
 		return out, err
 	}
 	out = first
-	for _, s := range others.servers {
-		if s.err == nil {
-			out.Heard++
-			out.Behind = max(out.Behind, max(s.value.Commit, out.Applied)-out.Applied)
-		}
-	}
 	for out.Next != "" && len(out.Lines) < o.Limit {
 		more, err := page(from, o.Limit-len(out.Lines), out.Next)
 		if err != nil {

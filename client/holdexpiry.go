@@ -45,7 +45,7 @@ func checkExpiry(end time.Time) error {
 // and gets the first answer. Otherwise the conflict stands, with an explanation.
 func (c *Client) placeAgain(ctx context.Context, t *Transfer, lasts time.Duration, res *Result) error {
 	home, _ := c.topology.ShardOf(shard.Account(t.From))
-	first, err := askQuery[ShardTransfer](ctx, c, home, 0, &wire.QueryRequest{Kind: wire.QueryTransfer, ID: ledger.TransferID(t.ID)})
+	first, err := c.askTransfer(ctx, home, 0, t.ID)
 	switch {
 	case err != nil && lasts > 0:
 		*res = Result{Transfer: *t, Outcome: Unavailable, Shard: int(home), Detail: "the id is already in use, possibly by this same hold: " + err.Error()}

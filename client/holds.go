@@ -191,8 +191,8 @@ func (c *Client) ReleaseHoldFrom(ctx context.Context, id ID, from Account) (Hold
 // holdPage is api.Holds with the types of this package.
 type holdPage struct {
 	Holds  []HoldInfo `json:"holds"`
-	Next   uint64     `json:"next"`
-	TimeNs int64      `json:"time_ns"`
+	Next   uint64     `json:"next,omitempty"`
+	TimeNs int64      `json:"time_ns,omitempty"`
 }
 
 // Holds lists the holds of an account that have not ended, the newest first. before is the next of an earlier page; 0: the first one. next is 0 behind

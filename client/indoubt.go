@@ -32,6 +32,7 @@ type InDoubtShard struct {
 // serverInDoubt is what one server has prepared and not finished.
 type serverInDoubt struct {
 	Server    int               `json:"server"`
+	Shard     int               `json:"shard"`
 	Leader    bool              `json:"leader"`
 	Transfers []InDoubtTransfer `json:"transfers"`
 	Total     int               `json:"total"`

@@ -37,7 +37,7 @@ func (c *Client) LookUp(ctx context.Context, ts []Transfer) ([]Known, error) {
 		for i := range part {
 			ids[i] = ledger.TransferID(part[i].ID)
 		}
-		answers, err := c.askAll(ctx, len(ids), func(h wire.Header) wire.Message { return &wire.StatusRequest{Header: h, IDs: ids} })
+		answers, err := c.askStates(ctx, ids)
 		if err != nil {
 			return nil, err
 		}
@@ -55,22 +55,36 @@ func (c *Client) LookUp(ctx context.Context, ts []Transfer) ([]Known, error) {
 	return out, nil
 }
 
-// askAll puts a question about some ids to the leaders of all clusters. It returns their answers by cluster and id.
-func (c *Client) askAll(ctx context.Context, ids int, question func(wire.Header) wire.Message) ([][]wire.Result, error) {
+// askStates returns the state and the records that each cluster's leader has under some ids.
+func (c *Client) askStates(ctx context.Context, ids []ledger.TransferID) ([][]wire.Result, error) {
+	return c.askAll(ctx, len(ids), statusRequest(ids))
+}
+
+func statusRequest(ids []ledger.TransferID) func(wire.Header) wire.Message {
+	return func(h wire.Header) wire.Message { return &wire.StatusRequest{Header: h, IDs: ids} }
+}
+
+// askResults sends a request about some ids to a shard's leader, and returns one result for each id,
+// in their order. Errors: ErrClosed, *Error.
+func (c *Client) askResults(ctx context.Context, s shard.ID, ids int, request func(wire.Header) wire.Message) ([]wire.Result, error) {
+	r, err := c.ask(ctx, session.Call{Shard: s, Build: request}, "read")
+	if err != nil {
+		return nil, err
+	}
+	if len(r.Reply.Results) != ids {
+		return nil, &Error{Code: CodeInternal, Phase: "read",
+			Message: fmt.Sprintf("server %s answered for %d of %d ids", r.Server, len(r.Reply.Results), ids)}
+	}
+	return r.Reply.Results, nil
+}
+
+// askAll is askResults for all clusters at once. It returns their answers by cluster and id.
+func (c *Client) askAll(ctx context.Context, ids int, request func(wire.Header) wire.Message) ([][]wire.Result, error) {
 	clusters := c.topology.Clusters
 	answers, errs := make([][]wire.Result, len(clusters)), make([]error, len(clusters))
 	var wg sync.WaitGroup
 	for i := range clusters {
-		wg.Go(func() {
-			r, err := c.ask(ctx, session.Call{Shard: clusters[i].Shard, Build: question}, "read")
-			if err == nil && len(r.Reply.Results) != ids {
-				err = &Error{Code: CodeInternal, Phase: "read", Message: fmt.Sprintf("server %s answered for %d of %d ids",
-					r.Server, len(r.Reply.Results), ids)}
-			}
-			if errs[i] = err; err == nil {
-				answers[i] = r.Reply.Results // in the order of the ids
-			}
-		})
+		wg.Go(func() { answers[i], errs[i] = c.askResults(ctx, clusters[i].Shard, ids, request) })
 	}
 	wg.Wait()
 	for _, err := range errs {
@@ -149,7 +163,7 @@ func (c *Client) outcomeIn(op ledger.Operation, answers [][]wire.Result, item in
 // the same transfer has two contents: one with text and one without.
 func (c *Client) recognise(ctx context.Context, op ledger.Operation, res *Result) {
 	ids := []ledger.TransferID{op.ID()}
-	answers, err := c.askAll(ctx, 1, func(h wire.Header) wire.Message { return &wire.StatusRequest{Header: h, IDs: ids} })
+	answers, err := c.askStates(ctx, ids)
 	c.correct(op, answers, 0, err, res)
 }
 
@@ -170,7 +184,7 @@ func (b *batch) recognise(ctx context.Context, chosen func(at int) bool) {
 		for n, x := range some {
 			ids[n] = b.operation(x.at).ID()
 		}
-		answers, err := b.c.askAll(ctx, len(ids), func(h wire.Header) wire.Message { return &wire.StatusRequest{Header: h, IDs: ids} })
+		answers, err := b.c.askStates(ctx, ids)
 		for n, x := range some {
 			b.c.correct(b.operation(x.at), answers, n, err, x.res)
 		}

@@ -6,7 +6,6 @@ import (
 	"sync"
 	"time"
 
-	"raftbank/internal/client/session"
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/wire"
 )
@@ -67,7 +66,6 @@ func (c *Client) findRefusedAccounts(ctx context.Context, refused []refusedOpera
 	for n, x := range refused {
 		ids[n] = x.op.ID()
 	}
-	query := func(h wire.Header) wire.Message { return &wire.StatusRequest{Header: h, IDs: ids} }
 	clusters := c.topology.Clusters
 	answers, silent := make([][]wire.Result, len(clusters)), make([]bool, len(clusters))
 	var wg sync.WaitGroup
@@ -78,9 +76,9 @@ func (c *Client) findRefusedAccounts(ctx context.Context, refused []refusedOpera
 			continue
 		}
 		wg.Go(func() {
-			r, err := c.ask(ctx, session.Call{Shard: s, Build: query}, "read")
-			if silent[i] = err != nil || len(r.Reply.Results) != len(ids); !silent[i] {
-				answers[i] = r.Reply.Results
+			results, err := c.askResults(ctx, s, len(ids), statusRequest(ids))
+			if silent[i] = err != nil; !silent[i] {
+				answers[i] = results
 			}
 		})
 	}

@@ -128,7 +128,7 @@ func (c *Client) capturedFrom(ctx context.Context, q *HoldQuery, holds []HoldInf
 	var firstNs int64
 	for _, h := range holds {
 		home, _ := c.topology.ShardOf(shard.Account(h.Payer()))
-		t, err := askQuery[ShardTransfer](ctx, c, home, 0, &wire.QueryRequest{Kind: wire.QueryTransfer, ID: ledger.TransferID(q.Capture)})
+		t, err := c.askTransfer(ctx, home, 0, q.Capture)
 		if err != nil {
 			return HoldInfo{}, false, err
 		}
