@@ -28,20 +28,6 @@ const (
 	AccountClosed    AccountState = "closed"     // for ever; only an account that is zero everywhere can be closed
 )
 
-var accountStates = map[AccountState]ledger.AccountState{
-	AccountOpen: ledger.AccountOpen, AccountNoDebits: ledger.AccountNoDebits, AccountNoCredits: ledger.AccountNoCredits,
-	AccountFrozen: ledger.AccountFrozen, AccountClosed: ledger.AccountClosed,
-}
-
-func stateOf(s ledger.AccountState) AccountState {
-	for name, state := range accountStates {
-		if state == s {
-			return name
-		}
-	}
-	return ""
-}
-
 // AccountInfo is an account as its cluster has it. Amounts are in the smallest unit.
 type AccountInfo struct {
 	Account    string       `json:"account"`        // its number
@@ -263,7 +249,7 @@ type Settings struct {
 // ChangeAccount changes an account's credit line and state. The same again changes nothing.
 // Errors: ErrClosed; *Error: usage, ErrNoAccount, ErrOtherSettings if the account was changed meanwhile, ErrNotEmpty, unavailable.
 func (c *Client) ChangeAccount(ctx context.Context, a Account, v Settings) error {
-	state, ok := accountStates[v.State]
+	state, ok := ledger.ParseAccountState(string(v.State))
 	if !ok {
 		return &Error{Code: CodeUsage, Phase: "change", Message: fmt.Sprintf("invalid account state %.100q: must be open, no_debits, no_credits, frozen or closed", v.State)}
 	}

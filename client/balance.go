@@ -115,7 +115,8 @@ func (c *Client) balance(ctx context.Context, q session.Call, a Account) (Accoun
 	w := &r.Reply.Balances[0]
 	sums := ledger.Account{Sums: w.Sums, CreditLine: w.CreditLine}
 	return AccountBalance{
-		Account: a, Exists: w.Exists, Currency: Currency(w.Currency.String()), State: stateOf(w.State), Version: w.Version, CreditLine: Amount(w.CreditLine),
+		Account: a, Exists: w.Exists, Currency: Currency(w.Currency.String()), State: AccountState(ledger.AccountStateName(w.State)),
+		Version: w.Version, CreditLine: Amount(w.CreditLine),
 		Balance: sums.Balance().String(), Available: Amount(sums.Spendable()), Held: Amount(w.Held),
 		In: Amount(w.CreditsPosted), Out: Amount(w.DebitsPosted),
 		PendingIn: Amount(w.CreditsPending), PendingOut: Amount(w.DebitsPending),

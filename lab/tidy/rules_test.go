@@ -68,7 +68,7 @@ var layers = map[string]layer{
 	// The bank in a browser.
 	"internal/frontend/console": {Own: []string{"client"}},
 	// What commands print beside the client's own answers.
-	"internal/frontend/report": {Own: []string{"client"}},
+	"internal/frontend/report": {Own: append(own("core/api"), "client")},
 	// Load and its measurement, through the public client.
 	"internal/bench/loadtest": {Own: append(own("core/shard", "core/ledger", "frontend/report", "client/clienthook", "support/buildinfo"), "client")},
 	// The page of the deprecated bench --report.

@@ -1,7 +1,7 @@
 package ledger
 
 import (
-	"fmt"
+	"slices"
 	"strconv"
 )
 
@@ -42,14 +42,25 @@ func (r Reason) String() string {
 	return "reason_" + strconv.Itoa(int(r))
 }
 
-// ParseReason reads what String returns for a reason that this version knows.
-func ParseReason(s string) (Reason, error) {
-	for i, name := range reasonNames {
-		if name == s {
-			return Reason(i), nil
-		}
+var accountStateNames = [...]string{
+	AccountOpen: "open", AccountNoDebits: "no_debits", AccountNoCredits: "no_credits", AccountFrozen: "frozen", AccountClosed: "closed",
+}
+
+// AccountStateName returns the public name of an account's state, or "" if the state is unknown.
+func AccountStateName(s AccountState) string {
+	if !s.Known() {
+		return ""
 	}
-	return ReasonNone, fmt.Errorf("unknown reason %q", s)
+	return accountStateNames[s]
+}
+
+// ParseAccountState is the inverse of AccountStateName.
+func ParseAccountState(name string) (s AccountState, ok bool) {
+	i := slices.Index(accountStateNames[:], name)
+	if i < 0 || name == "" {
+		return 0, false
+	}
+	return AccountState(i), true
 }
 
 var stateNames = [...]string{None: "none", Prepared: "prepared", Committed: "committed", Aborted: "aborted"}

@@ -7,15 +7,30 @@ import (
 	"testing"
 )
 
-func TestTexts(t *testing.T) {
-	for r := ReasonNone; r <= ReasonBadID; r++ {
-		got, err := ParseReason(r.String())
-		if err != nil || got != r || r.String() == "" {
-			t.Errorf("reason %d: %q reads as %d, %v", r, r, got, err)
+func TestAccountStateNames(t *testing.T) {
+	names := map[AccountState]string{0: "open", 1: "no_debits", 2: "no_credits", 3: "frozen", 7: "closed"}
+	for i := range 256 {
+		s := AccountState(i)
+		name := AccountStateName(s)
+		if back, ok := ParseAccountState(name); name != names[s] || ok != (name != "") || ok && back != s {
+			t.Errorf("state %d has the name %q, which parses as %d, %t; want the name %q", s, name, back, ok, names[s])
 		}
 	}
-	if _, err := ParseReason("tired"); err == nil || err.Error() != `unknown reason "tired"` {
-		t.Errorf("%v", err)
+	if _, ok := ParseAccountState("Open"); ok {
+		t.Error(`"Open" parses as a state`)
+	}
+}
+
+func TestTexts(t *testing.T) {
+	seen := map[string]bool{"": true}
+	for r, name := range reasonNames {
+		if seen[name] || Reason(r).String() != name {
+			t.Errorf("reason %d has no name of its own: %q", r, name)
+		}
+		seen[name] = true
+	}
+	if len(reasonNames) <= int(ReasonBadID) {
+		t.Errorf("only %d reasons have names", len(reasonNames))
 	}
 	for got, want := range map[string]string{
 		ReasonInsufficientFunds.String(): "insufficient_funds",

@@ -256,8 +256,8 @@ type InquireRequest struct {
 	Items  []Inquiry
 }
 
-// StatusRequest asks a shard, linearizably, for what it holds under ids; the reply's results carry
-// the records.
+// StatusRequest asks a shard, linearizably, for the states and records that it has under many ids.
+// Clients compare the records with their own. QueryTransfer describes one id for display instead.
 type StatusRequest struct {
 	Header
 	IDs []ledger.TransferID
@@ -270,7 +270,8 @@ type CancelRequest struct {
 }
 
 // BalanceRequest reads accounts: strongly (section 7, leader only), or from what the asked replica
-// has applied.
+// has applied. Unlike QueryAccounts, a strong read first settles the transfers that are prepared on
+// the accounts, which needs their other shards.
 type BalanceRequest struct {
 	Header
 	Strong   bool
@@ -345,7 +346,7 @@ type AdminRequest struct {
 const (
 	AdminStatus    = "status"    // none -> api.ServerStatus
 	AdminDatastore = "datastore" // api.DatastoreQuery -> api.ServerDatastore
-	AdminExplain   = "explain"   // api.ExplainQuery -> api.ServerExplain
+	AdminExplain   = "explain"   // api.ExplainQuery -> api.ShardTransfer; unlike QueryTransfer, also during a replay or an alarm
 	AdminInDoubt   = "in-doubt"  // none -> api.ServerInDoubt
 	AdminCheck     = "check"     // none -> api.ServerCheck
 	AdminFault     = "fault"     // transport.Faults -> the same; only with --allow-faults

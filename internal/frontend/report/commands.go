@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"raftbank/client"
+	"raftbank/internal/core/api"
 )
 
 // Step is one part of a transfer's latency, counted from the client's initiation.
@@ -16,13 +17,8 @@ type Step struct {
 	Times int `json:"times,omitempty"`
 }
 
-// Part is one movement of money.
-type Part struct {
-	From     string `json:"from"`
-	To       string `json:"to"`
-	Amount   string `json:"amount"`
-	Currency string `json:"currency,omitempty"`
-}
+// Part is one movement of money. From and To are the names of the accounts, if they have any.
+type Part = api.Part
 
 // Transfer is the outcome of one transfer.
 type Transfer struct {

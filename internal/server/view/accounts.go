@@ -11,16 +11,10 @@ import (
 	"raftbank/internal/core/wire"
 )
 
-// stateNames are the names of an account's states.
-var stateNames = map[ledger.AccountState]string{
-	ledger.AccountOpen: "open", ledger.AccountNoDebits: "no_debits", ledger.AccountNoCredits: "no_credits",
-	ledger.AccountFrozen: "frozen", ledger.AccountClosed: "closed",
-}
-
 func accountOf(n *ledger.Named) api.Account {
 	a := &n.Account
 	return api.Account{
-		Account: n.Number.String(), Name: n.Name, Currency: a.Currency.String(), State: stateNames[a.State], Version: a.Version,
+		Account: n.Number.String(), Name: n.Name, Currency: a.Currency.String(), State: ledger.AccountStateName(a.State), Version: a.Version,
 		Balance: a.Balance().String(), Available: availableOf(a), Held: a.Held.String(),
 		PendingIn: a.CreditsPending.String(), PendingOut: a.DebitsPending.String(), CreditLine: a.CreditLine.String(),
 	}

@@ -177,7 +177,7 @@ func (v *View) historyLine(l *ledger.StatementLine) api.HistoryLine {
 		Balance: l.After.Balance().String(), Available: availableOf(&l.After),
 	}
 	if l.SettingsKnown {
-		out.CreditLine, out.State = l.After.CreditLine.String(), stateNames[l.After.State]
+		out.CreditLine, out.State = l.After.CreditLine.String(), ledger.AccountStateName(l.After.State)
 	}
 	if l.Opening {
 		out.Result, out.Amount = api.LineOpening, l.After.Balance().String()
