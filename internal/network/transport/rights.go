@@ -14,78 +14,38 @@ import (
 const noToken = "this bank requires a token: pass --token-file FILE or set RAFTBANK_TOKEN. " +
 	"Create one on a machine that has bank.key: raftbank token create NAME --rights RIGHTS"
 
-// rights has the right that each request needs. What is not in it is refused.
-var rights = map[wire.Type]keys.Rights{
+// rights has the right that each request needs. A key is a wire.Type or, for the three types that
+// have kinds, a wire.QueryKind, a ledger.ChangeKind or the Kind of a wire.AdminRequest.
+var rights = map[any]keys.Rights{
 	wire.TypeBalance:  keys.Read,
-	wire.TypeQuery:    keys.Read,
 	wire.TypeStatus:   keys.Read,
-	wire.TypeTransfer: keys.Transfer,
-	wire.TypePrepare:  keys.Transfer,
+	wire.TypeTransfer: keys.Transfer, // keys.Accounts if a bank-owned account pays
+	wire.TypePrepare:  keys.Transfer, // likewise
 	wire.TypeFinish:   keys.Transfer,
 	wire.TypeInquire:  keys.Transfer, // may abort a transfer that no shard knows
 	wire.TypeCancel:   keys.Transfer,
 	wire.TypeAudit:    keys.Operate,
-}
 
-// changeRights is the part of the table about ChangeRequest, by the kinds of its changes.
-var changeRights = map[ledger.ChangeKind]keys.Rights{
-	ledger.ChangeRevoke: keys.Operate,
-	ledger.ChangeOpen:   keys.Accounts,
-	ledger.ChangeSet:    keys.Accounts,
-	ledger.ChangeLevel:  keys.Operate,
-	ledger.ChangeBackup: keys.Operate,
-	ledger.ChangeErase:  keys.Accounts,
+	wire.QueryStatement: keys.Read,
+	wire.QueryTransfer:  keys.Read,
+	wire.QueryEvents:    keys.Read,
+	wire.QueryAccounts:  keys.Read,
+	wire.QueryHolds:     keys.Read,
+	wire.QueryHoldsFor:  keys.Read,
+	wire.QueryDecimals:  keys.Read,
+	wire.QueryClosing:   keys.Operate, // may read all that has happened since the audit
+	wire.QueryRows:      keys.Operate, // the whole history, for backups
 
-	ledger.ChangeConfirmDecimals: keys.Operate,
-	ledger.ChangeAddDecimals:     keys.Accounts,
 	ledger.ChangeRefuse:          keys.Transfer,
-}
+	ledger.ChangeOpen:            keys.Accounts,
+	ledger.ChangeSet:             keys.Accounts,
+	ledger.ChangeErase:           keys.Accounts,
+	ledger.ChangeAddDecimals:     keys.Accounts,
+	ledger.ChangeConfirmDecimals: keys.Operate,
+	ledger.ChangeRevoke:          keys.Operate,
+	ledger.ChangeLevel:           keys.Operate,
+	ledger.ChangeBackup:          keys.Operate,
 
-// fromBank reports whether an account of the bank itself pays something: that makes money.
-func fromBank(records []ledger.Record) bool {
-	return slices.ContainsFunc(records, func(r ledger.Record) bool { return r.Accounts()[0].OfBank() })
-}
-
-// rightFor returns the right that a request needs, and what the request is called; ok is false if no right allows it.
-func rightFor(m wire.Message) (need keys.Rights, what string, ok bool) {
-	switch m := m.(type) {
-	case *wire.AdminRequest:
-		need, ok = adminRights[m.Kind]
-		return need, m.Kind, ok
-	case *wire.ChangeRequest:
-		for _, c := range m.Changes {
-			one, known := changeRights[c.Kind()]
-			if !known {
-				return 0, "change", false
-			}
-			need |= one
-		}
-		return need, "change", need != 0
-	}
-	need, ok = rights[wire.TypeOf(m)]
-	what = wire.TypeOf(m).String()
-	switch m := m.(type) {
-	case *wire.QueryRequest:
-		switch m.Kind {
-		case wire.QueryClosing: // it may read all that has happened since the audit
-			return keys.Operate, "closing", true
-		case wire.QueryRows: // the whole history, for backups
-			return keys.Operate, "rows", true
-		}
-	case *wire.TransferRequest:
-		if fromBank(m.Records) {
-			return keys.Accounts, what + " from a bank-owned account", true
-		}
-	case *wire.PrepareRequest:
-		if fromBank(m.Records) {
-			return keys.Accounts, what + " from a bank-owned account", true
-		}
-	}
-	return need, what, ok
-}
-
-// adminRights is the part of the table about AdminRequest, by its kind.
-var adminRights = map[string]keys.Rights{
 	wire.AdminStatus:    keys.Read,
 	wire.AdminDatastore: keys.Read,
 	wire.AdminExplain:   keys.Read,
@@ -93,6 +53,55 @@ var adminRights = map[string]keys.Rights{
 	wire.AdminCheck:     keys.Read,
 	wire.AdminReplace:   keys.Operate,
 	wire.AdminFault:     keys.Operate,
+}
+
+// fromBank reports whether an account of the bank itself pays something: that makes money.
+func fromBank(records []ledger.Record) bool {
+	return slices.ContainsFunc(records, func(r ledger.Record) bool { return r.Accounts()[0].OfBank() })
+}
+
+// rightFor returns the right that a request needs, and the request's name for messages. If no right
+// allows the request, ok is false.
+func rightFor(m wire.Message) (need keys.Rights, what string, ok bool) {
+	what = wire.TypeOf(m).String()
+	var records []ledger.Record
+	switch m := m.(type) {
+	case *wire.AdminRequest:
+		need, ok = rights[m.Kind]
+		return need, m.Kind, ok
+	case *wire.QueryRequest:
+		// An unknown kind passes, so that the replica can tell a newer client that it is not supported.
+		return rights[m.Kind] | keys.Read, queryName(m.Kind), true
+	case *wire.ChangeRequest:
+		for _, c := range m.Changes {
+			one, known := rights[c.Kind()]
+			if !known {
+				return 0, what, false
+			}
+			need |= one
+		}
+		return need, what, need != 0
+	case *wire.TransferRequest:
+		records = m.Records
+	case *wire.PrepareRequest:
+		records = m.Records
+	}
+	if fromBank(records) {
+		return keys.Accounts, what + " from a bank-owned account", true
+	}
+	need, ok = rights[wire.TypeOf(m)]
+	return need, what, ok
+}
+
+// queryName names the queries that need more than the right to read.
+func queryName(kind wire.QueryKind) string {
+	switch kind {
+	case wire.QueryClosing:
+		return "closing"
+	case wire.QueryRows:
+		return "rows"
+	}
+	return "query"
 }
 
 // Refusal says why the holder of a token may not send a request; "" if it may. Clients ask it too, so that they need not try.

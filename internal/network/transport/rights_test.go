@@ -1,0 +1,95 @@
+package transport
+
+import (
+	"go/ast"
+	"go/parser"
+	gotoken "go/token"
+	"path/filepath"
+	"strconv"
+	"strings"
+	"testing"
+
+	"raftbank/internal/core/ledger"
+	"raftbank/internal/core/wire"
+	"raftbank/internal/network/keys"
+)
+
+// The entries of the table for the kinds of AdminRequest and ChangeRequest.
+var adminRights, changeRights = rightsByKind[string](), rightsByKind[ledger.ChangeKind]()
+
+func rightsByKind[K comparable]() map[K]keys.Rights {
+	some := map[K]keys.Rights{}
+	for key, right := range rights {
+		if kind, ok := key.(K); ok {
+			some[kind] = right
+		}
+	}
+	return some
+}
+
+// declaredKinds returns the query and admin kinds that the source of package wire declares, by name.
+func declaredKinds(t *testing.T) map[string]any {
+	t.Helper()
+	kinds := map[string]any{}
+	files, _ := filepath.Glob("../../core/wire/*.go")
+	for _, name := range files {
+		file, err := parser.ParseFile(gotoken.NewFileSet(), name, nil, parser.SkipObjectResolution)
+		if err != nil {
+			t.Fatal(err)
+		}
+		for n := range ast.Preorder(file) {
+			spec, ok := n.(*ast.ValueSpec)
+			if !ok {
+				continue
+			}
+			name := spec.Names[0].Name
+			if !strings.HasPrefix(name, "Query") && !strings.HasPrefix(name, "Admin") {
+				continue
+			}
+			text := spec.Values[0].(*ast.BasicLit).Value
+			if number, err := strconv.Atoi(text); err == nil {
+				kinds[name] = wire.QueryKind(number)
+			} else {
+				kinds[name] = strings.Trim(text, `"`)
+			}
+		}
+	}
+	return kinds
+}
+
+// TestEveryRequestHasARight fails when a request is added without an entry in the table, or when an
+// entry outlives its request.
+func TestEveryRequestHasARight(t *testing.T) {
+	all := declaredKinds(t)
+	for i := range 256 {
+		switch m := wire.New(wire.Type(i)); m.(type) {
+		case nil, *wire.QueryRequest, *wire.ChangeRequest, *wire.AdminRequest:
+		default:
+			if wire.HeaderOf(m) != nil {
+				all["message "+wire.Type(i).String()] = wire.Type(i)
+			}
+		}
+		if c := (ledger.Change{byte(i)}); c.Known() {
+			all["change kind "+strconv.Itoa(i)] = c.Kind()
+		}
+	}
+	for name, key := range all {
+		if rights[key] == 0 {
+			t.Errorf("%s has no entry in the table of rights", name)
+		}
+	}
+	if len(rights) != len(all) {
+		t.Errorf("the table has %d entries for %d requests", len(rights), len(all))
+	}
+}
+
+func TestRightsOfQueries(t *testing.T) {
+	const unknown = wire.QueryKind(255)
+	for kind, want := range map[wire.QueryKind]keys.Rights{
+		wire.QueryStatement: keys.Read, wire.QueryClosing: keys.Operate, wire.QueryRows: keys.Operate, unknown: keys.Read,
+	} {
+		if got, _, ok := rightFor(&wire.QueryRequest{Kind: kind}); !ok || got != want {
+			t.Errorf("query kind %d needs %s (allowed: %t), want %s", kind, got, ok, want)
+		}
+	}
+}
