@@ -1,7 +1,5 @@
 // The console's only way to the bank: the HTTP API that everybody has.
 
-import { signIn } from "./login.js";
-
 /** A problem as the API tells it (RFC 9457), or a request that never got an answer. */
 export class Problem extends Error {
   constructor(fields) {
@@ -12,6 +10,13 @@ export class Problem extends Error {
 
 // Behind a proxy the console may have a path prefix. The server limits the cookie to it.
 const here = { "Raftbank-Console-Path": new URL(".", location.href).pathname };
+
+let signIn = null;
+
+/** Sets the function that obtains a token when a request needs one. The request is repeated when its promise resolves. */
+export function onUnauthorized(handler) {
+  signIn = handler;
+}
 
 const unreachable = { title: "No response", detail: "The server is not responding.", code: "no_answer", applied: "unknown", retry: "same_id" };
 
@@ -38,7 +43,7 @@ export async function call(method, path, { body, signal } = {}) {
   } catch {
     throw new Problem({ ...unreachable, detail: `${path} returned status ${answer.status} with a body that is not JSON.` });
   }
-  if (answer.status === 401 && !(method === "POST" && path === "console/login")) {
+  if (answer.status === 401 && signIn && !(method === "POST" && path === "console/login")) {
     await signIn();
     return call(method, path, { body, signal });
   }

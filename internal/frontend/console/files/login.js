@@ -1,6 +1,6 @@
 // Who uses the console. A bank with keys asks for a token. The server puts it into a cookie, which no page can read.
 
-import { call, get, Problem } from "./api.js";
+import { call, get, onUnauthorized, Problem } from "./api.js";
 import { el, tell } from "./page.js";
 
 const out = document.getElementById("out");
@@ -20,10 +20,11 @@ export const greet = async () => show(await get("console/login"));
 let asking = null;
 
 /** Asks for a token until one is good. Whatever needs one waits for the same form. */
-export function signIn() {
+function signIn() {
   asking ??= ask().finally(() => (asking = null));
   return asking;
 }
+onUnauthorized(signIn);
 
 function ask() {
   const told = el("p", { role: "alert" });
