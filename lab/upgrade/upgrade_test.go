@@ -175,6 +175,7 @@ func (u *upgrade) finish(upgraded bool) {
 func (u *upgrade) compare(load *recorder.Recorder) {
 	_, err := u.Settled()
 	u.must(err)
+	u.checkNoTimeouts()
 	v := load.Check()
 	load.Close()
 	u.t.Logf("answers over the Go client: %v; strong reads: %d, without an answer: %d", v.Outcomes, v.Reads, v.Unanswered)
@@ -189,19 +190,26 @@ func (u *upgrade) compare(load *recorder.Recorder) {
 	if v.Outcomes[string(client.Committed)] == 0 || v.Unanswered > 0 {
 		u.t.Error("nothing was committed, or a read was not answered")
 	}
-	// A transfer is given up only if its client is silent, and none was.
-	for _, n := range []int{1, 4, 7} {
+	c, err := u.Client.CheckConservation(context.Background())
+	if err != nil || c.OK == nil || !*c.OK {
+		u.t.Errorf("the bank's sums or replicas: %+v, %v", c, err)
+	}
+}
+
+// checkNoTimeouts checks that no client and no server has given up a transfer.
+//
+// It must run before the recorder resolves its transfers. If one cluster refuses a transfer while the
+// other changes its leader, the other may never record it. Resolving that transfer then writes a
+// timed_out tombstone there, although it was refused in time.
+func (u *upgrade) checkNoTimeouts() {
+	for _, n := range u.All() { // any single server may lag behind its leader
 		rows, err := u.Client.Datastore(context.Background(), n, client.DatastoreQuery{})
 		u.must(err)
 		for _, e := range rows.Servers[0].Entries {
 			if e.Reason == string(client.ReasonTimedOut) {
-				u.t.Errorf("a transfer was given up: %+v", e)
+				u.t.Errorf("server %d: a transfer was given up: %+v", n, e)
 			}
 		}
-	}
-	c, err := u.Client.CheckConservation(context.Background())
-	if err != nil || c.OK == nil || !*c.OK {
-		u.t.Errorf("the bank's sums or replicas: %+v, %v", c, err)
 	}
 }
 
