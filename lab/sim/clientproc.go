@@ -3,6 +3,7 @@ package sim
 import (
 	"fmt"
 
+	"raftbank/internal/client/route"
 	"raftbank/internal/client/session"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/txn"
@@ -173,7 +174,7 @@ func (c *clientProc) connected(k *conn) {
 }
 
 func (c *clientProc) down(k *conn, why string) {
-	c.driver.Down(k.server.id, k, session.CauseOther, why)
+	c.driver.Down(k.server.id, k, route.CauseOther, why)
 	c.soon()
 }
 
