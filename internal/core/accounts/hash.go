@@ -20,14 +20,6 @@ func (t *Table) Hash() uint64 {
 	return t.hash
 }
 
-// markStale notes that the cached hash of a slot is out of date.
-func (t *Table) markStale(slot int) {
-	if stale := &t.chunks[uint(slot)/chunkSlots].stale[uint(slot)%chunkSlots]; !*stale {
-		*stale = true
-		t.stale = append(t.stale, int32(slot))
-	}
-}
-
 // hashAccount maps an account and its number to 64 bits.
 func hashAccount(number shard.Account, a *Account) uint64 {
 	meta := uint64(a.Currency) | uint64(a.State)<<32 | uint64(a.flags())<<40

@@ -124,9 +124,14 @@ func (t *Table) At(slot int) *Slot {
 // Edit returns a slot for writing. The change must be complete before any call of Hash, Freeze or
 // Checkpoint.Step.
 func (t *Table) Edit(slot int) *Slot {
-	t.markDirty(slot / PageSlots)
-	t.markStale(slot)
-	return t.At(slot)
+	if page := uint(slot) / PageSlots; t.pages[page] != pageDirty {
+		t.markDirty(int(page))
+	}
+	c, i := &t.chunks[uint(slot)/chunkSlots], uint(slot)%chunkSlots
+	if !c.stale[i] {
+		c.stale[i], t.stale = true, append(t.stale, int32(slot))
+	}
+	return &c.slots[i]
 }
 
 // CheckFloor ends an edit of an account's sums. It clears Lowered once the balance has recovered,

@@ -27,6 +27,9 @@ type Routing struct {
 // ReasonNoAccount if no shard has one of the accounts (the other sides are still routed), and
 // ReasonBadFlags or ReasonBadParts for some operations that Check refuses.
 func Route(m shard.Map, op Operation) (r Routing, reason Reason) {
+	if len(op) == 1 && r.routeSingle(&m, &op[0]) {
+		return r, ReasonNone
+	}
 	op = op.Parts()
 	if len(op) > MaxParts {
 		return r, ReasonBadParts
@@ -54,11 +57,33 @@ func Route(m shard.Map, op Operation) (r Routing, reason Reason) {
 		if at == 0 || a.OfBank() || r.payers&(1<<(at-1)) != 0 {
 			continue
 		}
-		if len(op) == 1 || op.debitsNet(a) {
+		if op.debitsNet(a) {
 			r.payers |= 1 << (at - 1)
 		}
 	}
 	return r, reason
+}
+
+// routeSingle is Route's shortcut for one record that moves or holds an amount between two
+// customers. Every payment is routed several times, and this takes about half the instructions.
+// For any other record it returns false and leaves r empty.
+func (r *Routing) routeSingle(m *shard.Map, record *Record) bool {
+	if !record.Known() || record.kind() == KindText || record.amount().IsZero() || record.Debit() == record.Credit() {
+		return false
+	}
+	from, _ := m.Shard(record.Debit())
+	to, _ := m.Shard(record.Credit())
+	switch {
+	case from == 0 || to == 0:
+		return false
+	case kinds[record.kind()].alone:
+		r.shards[0], r.count, r.sides[0], r.payers = from, 1, [2]uint8{1, 0}, 1
+	default:
+		debit, credit := flag(from > to), flag(to > from) // their indexes
+		r.shards[debit], r.shards[credit], r.count = from, to, 1+debit+credit
+		r.sides[0], r.payers = [2]uint8{debit + 1, credit + 1}, 1<<debit
+	}
+	return true
 }
 
 // partShards returns the shards of a part's debit and credit account, or 0 for an account that no
@@ -92,8 +117,8 @@ func firstCustomerShard(m *shard.Map, op Operation) shard.ID {
 	return m.First()
 }
 
-// debitsNet reports whether a customer pays: the net is negative, or a hold is captured, whatever
-// the account receives in the same operation.
+// debitsNet reports whether a customer pays: the net is negative, or a hold is placed or
+// captured, whatever the account receives in the same operation.
 func (o Operation) debitsNet(a shard.Account) bool {
 	e := o.net(a)
 	return !e.captured.IsZero() || !e.spends().IsZero()
