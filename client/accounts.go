@@ -235,7 +235,7 @@ func (c *Client) otherSettings(ctx context.Context, res *wire.Result, o *Opening
 
 // homeOf returns the shard of a name.
 func (c *Client) homeOf(name string) shard.ID {
-	s, _ := c.topology.ShardOf(shard.InSeries(shard.SeriesOf(shard.OwnerOf(name)), 1))
+	s, _ := c.routes.Shard(shard.InSeries(shard.SeriesOf(shard.OwnerOf(name)), 1))
 	return s
 }
 
@@ -253,7 +253,7 @@ func (c *Client) ChangeAccount(ctx context.Context, a Account, v Settings) error
 	if !ok {
 		return &Error{Code: CodeUsage, Phase: "change", Message: fmt.Sprintf("invalid account state %.100q: must be open, no_debits, no_credits, frozen or closed", v.State)}
 	}
-	s, ok := c.topology.ShardOf(shard.Account(a))
+	s, ok := c.routes.Shard(shard.Account(a))
 	if !ok {
 		return c.noAccount(a)
 	}
@@ -383,7 +383,7 @@ func (c *Client) Describe(ctx context.Context, accounts ...Account) ([]AccountIn
 	var out []AccountInfo
 	byShard := map[shard.ID][]shard.Account{}
 	for _, a := range slices.Compact(slices.Sorted(slices.Values(accounts))) {
-		if s, ok := c.topology.ShardOf(shard.Account(a)); ok {
+		if s, ok := c.routes.Shard(shard.Account(a)); ok {
 			byShard[s] = append(byShard[s], shard.Account(a))
 		}
 	}

@@ -71,7 +71,7 @@ type Balance struct {
 // Balance reads an account strongly (docs/PROTOCOL.md, section 7).
 // Errors: ErrClosed; *Error with code unavailable, or refused for an account that no shard has.
 func (c *Client) Balance(ctx context.Context, a Account) (AccountBalance, error) {
-	s, ok := c.topology.ShardOf(shard.Account(a))
+	s, ok := c.routes.Shard(shard.Account(a))
 	if !ok {
 		return AccountBalance{Account: a}, c.noAccount(a)
 	}
@@ -88,7 +88,7 @@ func (c *Client) Balance(ctx context.Context, a Account) (AccountBalance, error)
 // BalanceAt reads an account as one server has applied it: stale by choice.
 // Errors: ErrClosed; *Error with code unavailable or refused.
 func (c *Client) BalanceAt(ctx context.Context, s int, a Account) (AccountBalance, error) {
-	if _, ok := c.topology.ShardOf(shard.Account(a)); !ok {
+	if _, ok := c.routes.Shard(shard.Account(a)); !ok {
 		return AccountBalance{Account: a}, c.noAccount(a)
 	}
 	b, err := c.balance(ctx, session.Call{Server: shard.ServerID(s), Ticks: surveyTicks}, a)
@@ -137,7 +137,7 @@ func roleText(role uint8) string {
 // Without a majority Strong is false and the balance is that of the furthest replica.
 // Errors: ErrClosed; *Error: refused, or unavailable if no replica answers.
 func (c *Client) Replicas(ctx context.Context, a Account) (Balance, error) {
-	s, ok := c.topology.ShardOf(shard.Account(a))
+	s, ok := c.routes.Shard(shard.Account(a))
 	if !ok {
 		return Balance{Account: a.String()}, c.noAccount(a)
 	}

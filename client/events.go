@@ -162,7 +162,7 @@ func (c *Client) findHoldOf(ctx context.Context, row *eventRow, silent []string)
 	if err := errors.Join(id.UnmarshalText([]byte(row.ID)), payer.UnmarshalText([]byte(row.From))); err != nil {
 		return "", &Error{Code: CodeInternal, Phase: "read", Message: fmt.Sprintf("row %d: %v", row.Row, err)}
 	}
-	home, known := c.topology.ShardOf(shard.Account(payer))
+	home, known := c.routes.Shard(shard.Account(payer))
 	if !known {
 		return "", nil // the configuration lacks the payer, so there is no cluster to ask
 	}

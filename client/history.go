@@ -240,7 +240,7 @@ func (c *Client) BalanceThen(ctx context.Context, a Account, at time.Time) (Hist
 
 // historyCluster checks what is asked for and returns the account's cluster.
 func (c *Client) historyCluster(a Account, o *HistoryOptions) (*shard.Cluster, error) {
-	s, ok := c.topology.ShardOf(shard.Account(a))
+	s, ok := c.routes.Shard(shard.Account(a))
 	if shard.Account(a).OfBank() {
 		if ok = c.topology.Cluster(shard.ID(o.Cluster)) != nil; !ok {
 			return nil, &Error{Code: CodeUsage, Message: fmt.Sprintf("%s has a separate statement on each cluster: choose a cluster from 1 to %d", c.topology.NameOf(shard.Account(a)), len(c.topology.Clusters))}

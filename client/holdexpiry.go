@@ -44,7 +44,7 @@ func checkExpiry(end time.Time) error {
 // request. If both asked for the same duration, t is a retry: it is sent again with the first expiry,
 // and gets the first answer. Otherwise the conflict stands, with an explanation.
 func (c *Client) placeAgain(ctx context.Context, t *Transfer, lasts time.Duration, res *Result) error {
-	home, _ := c.topology.ShardOf(shard.Account(t.From))
+	home, _ := c.routes.Shard(shard.Account(t.From))
 	first, err := c.askTransfer(ctx, home, 0, t.ID)
 	switch {
 	case err != nil && lasts > 0:
@@ -93,7 +93,7 @@ func (c *Client) explainNoHold(ctx context.Context, id ID, payer Account, end in
 	if end != 0 {
 		why = fmt.Sprintf("the hold's expiry time, %s, had already passed when the request arrived", timeText(time.Unix(end, 0)))
 	}
-	home, _ := c.topology.ShardOf(shard.Account(payer))
+	home, _ := c.routes.Shard(shard.Account(payer))
 	page, err := askQuery[holdPage](ctx, c, home, 0, holdRequest(id))
 	if err != nil {
 		return why
@@ -152,7 +152,7 @@ func (c *Client) ExtendHold(ctx context.Context, q Extension) (HoldInfo, error) 
 
 // sendExtension returns the answer of the payer's cluster. The request is repeated until it answers.
 func (c *Client) sendExtension(ctx context.Context, id ID, payer Account, end time.Time) (wire.Result, error) {
-	home, _ := c.topology.ShardOf(shard.Account(payer))
+	home, _ := c.routes.Shard(shard.Account(payer))
 	if page, err := askQuery[holdPage](ctx, c, home, 0, holdRequest(id)); err != nil {
 		return wire.Result{}, err
 	} else if page.TimeNs == 0 { // a server of 0.2.0 would take the new kind of record for a broken request

@@ -173,7 +173,7 @@ func (c *Client) ReleaseHoldFrom(ctx context.Context, id ID, from Account) (Hold
 		return info, err
 	}
 	from = info.Payer()
-	home, _ := c.topology.ShardOf(shard.Account(from))
+	home, _ := c.routes.Shard(shard.Account(from))
 	r := ledger.Transfer{ID: ledger.TransferID(id), Debit: shard.Account(from), Kind: ledger.KindRelease}.Record()
 	// It is asked for until somebody answers: to end a hold twice changes nothing.
 	if _, err := c.ask(ctx, session.Call{Shard: home, Build: func(h wire.Header) wire.Message {
@@ -199,7 +199,7 @@ type holdPage struct {
 // the last page.
 // Errors: ErrClosed, ErrNoAccount; *Error, unavailable.
 func (c *Client) Holds(ctx context.Context, a Account, before uint64) (holds []HoldInfo, next uint64, err error) {
-	s, ok := c.topology.ShardOf(shard.Account(a))
+	s, ok := c.routes.Shard(shard.Account(a))
 	if !ok {
 		return nil, 0, c.noAccount(a)
 	}

@@ -28,7 +28,7 @@ type IncomingQuery struct {
 // Errors: ErrClosed, ErrNoAccount, ErrUnavailable; *Error, usage, for an invalid After; ErrRefused
 // if a cluster's leader runs version 0.2.0.
 func (c *Client) IncomingHolds(ctx context.Context, q IncomingQuery) (holds []HoldInfo, next string, err error) {
-	if _, ok := c.topology.ShardOf(shard.Account(q.Payee)); !ok && !q.Payee.OfBank() {
+	if _, ok := c.routes.Shard(shard.Account(q.Payee)); !ok && !q.Payee.OfBank() {
 		return nil, "", c.noAccount(q.Payee)
 	}
 	before, err := parseIncomingCursor(q.After, len(c.topology.Clusters))

@@ -84,7 +84,7 @@ func (c *Client) holdsWithID(ctx context.Context, id ID, from Account) (holds []
 		return nil, nil
 	}
 	if from != 0 {
-		home, ok := c.topology.ShardOf(shard.Account(from))
+		home, ok := c.routes.Shard(shard.Account(from))
 		if !ok || from.OfBank() {
 			return nil, nil
 		}
@@ -127,7 +127,7 @@ func (c *Client) disambiguate(ctx context.Context, q *HoldQuery, holds []HoldInf
 func (c *Client) capturedFrom(ctx context.Context, q *HoldQuery, holds []HoldInfo) (first HoldInfo, found bool, err error) {
 	var firstNs int64
 	for _, h := range holds {
-		home, _ := c.topology.ShardOf(shard.Account(h.Payer()))
+		home, _ := c.routes.Shard(shard.Account(h.Payer()))
 		t, err := c.askTransfer(ctx, home, 0, q.Capture)
 		if err != nil {
 			return HoldInfo{}, false, err
@@ -153,7 +153,7 @@ func (c *Client) capturedFrom(ctx context.Context, q *HoldQuery, holds []HoldInf
 // request that is still in flight. That has no effect if the payer's hold already exists.
 // Clusters that do not answer are skipped, so that an outage does not stop holds elsewhere.
 func (c *Client) blockDuplicate(ctx context.Context, id ID, payer Account) (duplicate bool, err error) {
-	home, ok := c.topology.ShardOf(shard.Account(payer))
+	home, ok := c.routes.Shard(shard.Account(payer))
 	if !ok || len(c.topology.Clusters) == 1 {
 		return false, nil
 	}
