@@ -44,6 +44,15 @@ func (k *checker) refusedForLevel(s *submission, by string, reason ledger.Reason
 	}
 }
 
+// abortIsRecorded checks that a client reports an abort only after a shard has recorded it. Until
+// then, a retry could still ask the remaining payer shards and commit.
+func (k *checker) abortIsRecorded(c *content, by string) {
+	if len(c.payers) > 1 && ledger.Check(c.op) == ledger.ReasonNone &&
+		!slices.ContainsFunc(c.parts, func(id shard.ID) bool { return k.truth(id).stateOf(c) == ledger.Aborted }) {
+		k.w.fail(CheckFailure, "%s was told that %s aborted, but none of %v has aborted it", by, c.ID, c.parts)
+	}
+}
+
 // oneRivalIsPaid checks that operations which could each be paid alone did not all refuse each
 // other (docs/PROTOCOL.md, section 8).
 func (k *checker) oneRivalIsPaid(race contention) {

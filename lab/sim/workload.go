@@ -436,6 +436,9 @@ func (l *workload) done(c *clientProc, s *submission, r *session.Result) {
 			l.w.check.refusedForLevel(s, c.name(), r.Reason)
 			return
 		}
+		if r.Decision == txn.DecidedAborted {
+			l.w.check.abortIsRecorded(s.content, c.name())
+		}
 		l.w.check.told(s.content, r.Decision, c.name())
 		l.clerks.told(s.content, r)
 		l.lastDone(s, r)
