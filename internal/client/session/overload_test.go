@@ -38,6 +38,9 @@ func TestCallersThatWaitAreNotRefused(t *testing.T) {
 // TestOverloadIsRefusedEarly runs open loops above the server's capacity. Transfers are refused
 // before they are sent, and under a large excess the backlog stays far below that of the deadline.
 func TestOverloadIsRefusedEarly(t *testing.T) {
+	if testing.Short() {
+		t.Skip("simulates a long overload")
+	}
 	for _, test := range []struct {
 		name    string
 		perTick int // the server takes about 64

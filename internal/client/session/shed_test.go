@@ -87,6 +87,9 @@ func (s *slowServer) tick(tick uint64) {
 // TestOverloadIsShed puts more on a slow server than it can take: what flies stays bounded, what waits for too long ends
 // as surely not applied, and what is accepted has not waited for long. With less load everything commits.
 func TestOverloadIsShed(t *testing.T) {
+	if testing.Short() {
+		t.Skip("simulates a long overload")
+	}
 	for _, test := range []struct {
 		name  string
 		every uint64 // ticks between batches
@@ -120,6 +123,9 @@ func TestOverloadIsShed(t *testing.T) {
 // TestCrowd puts four times on a server what it answers, in small batches after a light load: once the queue that
 // the window was too wide for is gone, what is accepted is answered about as soon as ever, and the server is kept busy.
 func TestCrowd(t *testing.T) {
+	if testing.Short() {
+		t.Skip("simulates a long overload")
+	}
 	const (
 		size  = 50
 		ticks = 2000
