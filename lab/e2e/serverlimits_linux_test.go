@@ -110,9 +110,14 @@ func (b *bank) connect() func(wire.Message) *wire.Reply {
 		b.must(nc.SetDeadline(time.Now().Add(runBound)))
 		_, err := nc.Write(wire.Append(nil, m))
 		b.must(err)
-		answer, err := wire.ReadFrame(in)
-		b.must(err)
-		return answer
+		for {
+			answer, err := wire.ReadFrame(in)
+			b.must(err)
+			// While a request waits, the leader sends keepalives, which are OK replies to request 0.
+			if r, ok := answer.(*wire.Reply); !ok || r.Request != 0 {
+				return answer
+			}
+		}
 	}
 	exchange(&wire.Hello{Role: wire.RoleClient})
 	return func(m wire.Message) *wire.Reply {
@@ -138,7 +143,9 @@ func (b *bank) pacesCancellations() {
 	}
 	took := time.Since(start)
 	b.t.Logf("%d of 10000 cancellations accepted in %s", accepted, took)
-	if accepted > 1000*(int(took.Seconds())+2) {
+	// The first request starts the first window. A window lasts 20 ticks, of which the first two can
+	// follow at once: one that is due and one that was delayed.
+	if windows := 1 + int((took+100*time.Millisecond)/time.Second); accepted > 1000*windows {
 		b.t.Errorf("%d cancellations were accepted in %s", accepted, took)
 	}
 }

@@ -102,7 +102,22 @@ func (m *meter) whole() {
 	m.partial, m.counted = 0, 0
 }
 
-// relieve ends client connections, the one that holds most first, until the rest keeps the budget.
+// heaviest returns the connections of the token whose connections weigh most in total, oldest
+// first. A server at a limit closes one of these, so that a token cannot push out the connections of
+// another by spreading its load over many. In an open bank it returns all. The caller holds mu.
+func (s *Server) heaviest(weight func(*Conn) int) (conns []*Conn) {
+	totals, top := map[string]int{}, ""
+	for _, id := range slices.Sorted(maps.Keys(s.clients)) {
+		c := s.clients[id]
+		if totals[c.token] += weight(c); len(conns) == 0 || totals[c.token] > totals[top] {
+			top = c.token
+		}
+		conns = append(conns, c)
+	}
+	return slices.DeleteFunc(conns, func(c *Conn) bool { return c.token != top })
+}
+
+// relieve closes the largest connections of the token that holds most, until the rest fit the budget.
 func (s *Server) relieve() {
 	if s.budget.Load() <= int64(s.o.ClientsBytes) {
 		return
@@ -110,8 +125,7 @@ func (s *Server) relieve() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for s.budget.Load() > int64(s.o.ClientsBytes) && len(s.clients) > 0 {
-		ids := slices.Sorted(maps.Keys(s.clients)) // of those that hold as much, the oldest
-		most := s.clients[slices.MaxFunc(ids, func(a, b uint64) int { return cmp.Compare(s.clients[a].charged(), s.clients[b].charged()) })]
+		most := slices.MaxFunc(s.heaviest((*Conn).charged), func(a, b *Conn) int { return cmp.Compare(a.charged(), b.charged()) })
 		bytes := most.charged()
 		if bytes == 0 {
 			return // what is left belongs to connections that end already

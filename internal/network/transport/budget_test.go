@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"raftbank/internal/core/wire"
+	"raftbank/internal/network/keys"
 )
 
 // TestClientsShareABudget lets two clients read nothing, within their own bounds. Together they are
@@ -53,6 +54,50 @@ func TestClientsShareABudget(t *testing.T) {
 		if time.Now().After(deadline) {
 			t.Fatalf("%d bytes are still counted", s.budget.Load())
 		}
+	}
+}
+
+// TestLimitsCloseConnectionsOfTheHeaviestToken: another token's connection stays open, although it
+// is both the least recently used and the largest.
+func TestLimitsCloseConnectionsOfTheHeaviestToken(t *testing.T) {
+	authority := keys.New(testKeys)
+	s := start(t, 1, func(o *Options) { o.Authority, o.MaxClients, o.ClientsBytes = authority, 4, 1<<20 })
+	var closed []uint64
+	connect := func(name string) uint64 {
+		text, err := authority.Sign(keys.Token{Name: name, ID: name, Rights: keys.Transfer, From: time.Now().Add(-time.Hour), Until: time.Now().Add(time.Hour)})
+		if err != nil {
+			t.Fatal(err)
+		}
+		nc, _, _ := shown(t, s, text)
+		send(t, nc, &wire.StatusRequest{})
+		a := s.in.next(t)
+		for ; a.closed; a = s.in.next(t) {
+			closed = append(closed, a.conn)
+		}
+		if a.token != name {
+			t.Errorf("a request of token %s arrived with the name %q", name, a.token)
+		}
+		return a.conn
+	}
+	other := connect("other")
+	greedy := []uint64{connect("greedy"), connect("greedy"), connect("greedy"), connect("greedy")}
+	if len(closed) == 0 {
+		closed = append(closed, s.in.next(t).conn)
+	}
+	if closed[0] != greedy[0] {
+		t.Fatalf("the connection limit closed connection %d, want %d", closed[0], greedy[0])
+	}
+	s.mu.Lock()
+	for id, kib := range map[uint64]int{other: 400, greedy[1]: 250, greedy[2]: 300, greedy[3]: 250} {
+		c := s.clients[id]
+		c.mu.Lock()
+		c.charge(kib << 10)
+		c.mu.Unlock()
+	}
+	s.mu.Unlock()
+	s.relieve()
+	if a := s.in.next(t); !a.closed || a.conn != greedy[2] {
+		t.Errorf("the memory limit caused %+v, want the end of connection %d", a, greedy[2])
 	}
 }
 

@@ -68,6 +68,7 @@ type Conn struct {
 	wake    chan struct{}        // capacity 1: queued is not empty, or closing
 	quit    chan struct{}        // closed with closing
 	use     use                  // of a client's connection that was accepted
+	token   string               // name of an accepted client's token; "" in an open bank
 	written chan struct{}        // closed when the writer has ended
 	watcher sync.WaitGroup       // the goroutine that watches a dialled connection for outages
 

@@ -13,7 +13,8 @@
 //   - Sending never blocks the caller, whatever the other side does.
 //   - Every queue is bounded in bytes. Over the bound a peer's frames are dropped, since raft and the commit protocol repeat
 //     what matters; a client is disconnected.
-//   - All client connections together hold a bounded number of bytes. Over it, the one that holds most is disconnected.
+//   - All client connections together hold a bounded number of bytes. Over it, the token that holds
+//     most loses its largest connection.
 //   - Frames of one connection keep their order.
 //   - On Linux, a dialled connection is dropped when the remote host acknowledges nothing for 2 s,
 //     so that recovery from an outage does not wait for TCP's back-off (outage.go).

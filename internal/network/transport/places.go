@@ -73,9 +73,9 @@ func (s *Server) releaseStranger(nc net.Conn) bool {
 	return true
 }
 
-// endSilent ends the client's connection that is used least. The caller holds mu.
+// endSilent closes the least used connection of the token that has most. The caller holds mu.
 func (s *Server) endSilent() {
-	silent := slices.MinFunc(slices.Collect(maps.Values(s.clients)), func(a, b *Conn) int {
+	silent := slices.MinFunc(s.heaviest(func(*Conn) int { return 1 }), func(a, b *Conn) int {
 		return cmp.Or(cmp.Compare(a.use.rank(), b.use.rank()), cmp.Compare(a.use.last.Load(), b.use.last.Load()))
 	})
 	maps.DeleteFunc(s.clients, func(_ uint64, c *Conn) bool { return c == silent })

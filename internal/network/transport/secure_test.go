@@ -336,6 +336,6 @@ type echo struct{ s *Server }
 
 func (echo) Peer(shard.ServerID, wire.Message) {}
 func (echo) ClientClosed(uint64)               {}
-func (e echo) Client(conn uint64, m wire.Message) {
+func (e echo) Client(conn uint64, _ string, m wire.Message) {
 	e.s.Send(Envelope{Conn: conn, Message: &wire.Reply{Request: wire.HeaderOf(m).Request, Status: wire.StatusOK}})
 }

@@ -26,8 +26,9 @@ import (
 type Handler interface {
 	// Peer takes a message of another server, whose key has been checked.
 	Peer(from shard.ServerID, m wire.Message)
-	// Client takes a request. conn names the connection, for the answer.
-	Client(conn uint64, m wire.Message)
+	// Client takes a request. conn names the connection, for the answer. token is the name of
+	// its token, or "" in an open bank.
+	Client(conn uint64, token string, m wire.Message)
 	// ClientClosed says that no more requests come from conn and that answers no longer reach it.
 	ClientClosed(conn uint64)
 }
@@ -330,6 +331,9 @@ func (s *Server) readPeer(r *bufio.Reader, from shard.ServerID) error {
 func (s *Server) serveClient(ctx context.Context, in *meter, r *bufio.Reader, token *keys.Token) {
 	c := newConn(in.nc, r, s.o.QueueBytes)
 	c.budget, in.c = &s.budget, c
+	if token != nil {
+		c.token = token.Name
+	}
 	c.use.read()
 	go c.write()
 	id := s.enter(c)
@@ -374,7 +378,7 @@ func (s *Server) readClient(in *meter, id uint64, token *keys.Token) error {
 				continue
 			}
 		}
-		s.handler.Client(id, m)
+		s.handler.Client(id, in.c.token, m)
 	}
 }
 

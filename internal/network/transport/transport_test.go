@@ -31,6 +31,7 @@ var testKeys = &txn.KeyRing{Bank: txn.BankID{1}, Keys: []txn.Key{{ID: 7, Secret:
 type arrival struct {
 	peer   shard.ServerID
 	conn   uint64
+	token  string
 	m      wire.Message
 	closed bool
 }
@@ -39,8 +40,10 @@ type arrival struct {
 type recorder chan arrival
 
 func (r recorder) Peer(from shard.ServerID, m wire.Message) { r <- arrival{peer: from, m: m} }
-func (r recorder) Client(conn uint64, m wire.Message)       { r <- arrival{conn: conn, m: m} }
-func (r recorder) ClientClosed(conn uint64)                 { r <- arrival{conn: conn, closed: true} }
+func (r recorder) Client(conn uint64, token string, m wire.Message) {
+	r <- arrival{conn: conn, token: token, m: m}
+}
+func (r recorder) ClientClosed(conn uint64) { r <- arrival{conn: conn, closed: true} }
 
 func (r recorder) next(t *testing.T) arrival {
 	t.Helper()

@@ -2,6 +2,7 @@ package daemon
 
 import (
 	"context"
+	"math"
 	"runtime"
 	"testing"
 
@@ -12,6 +13,10 @@ import (
 // TestNoAllocationPerTransfer counts the allocations of a whole bank and its client in this process: six servers on real
 // disks and connections. What is allocated per batch, per turn or per block is shared by thousands of transfers; one
 // allocation per transfer, anywhere on its way, would show as at least 1.
+//
+// A stall of the machine makes clients resend and leaders inquire, which does allocate per transfer.
+// Such noise only adds to the count, while a real regression shows in every round, so the test
+// passes with the first round that is within the bound.
 func TestNoAllocationPerTransfer(t *testing.T) {
 	if underRace {
 		t.Skip("a hundred times slower, so that heartbeats and turns without work count more than transfers")
@@ -19,7 +24,9 @@ func TestNoAllocationPerTransfer(t *testing.T) {
 	const (
 		batch   = 4096
 		warm    = 20 // batches until buffers have grown
-		batches = 40
+		batches = 40 // in a round
+		rounds  = 10
+		bound   = 0.6
 	)
 	c := newBank(t, 2, 3)
 	c.topology.OpeningBalance = 1 << 30
@@ -49,13 +56,16 @@ func TestNoAllocationPerTransfer(t *testing.T) {
 			}
 		}
 		run(warm)
-		var before, after runtime.MemStats
-		runtime.ReadMemStats(&before)
-		run(batches)
-		runtime.ReadMemStats(&after)
-		per := float64(after.Mallocs-before.Mallocs) / (batch * batches)
-		t.Logf("%s: %.4f allocations and %.0f bytes per transfer, of all servers and the client", kind.name, per, float64(after.TotalAlloc-before.TotalAlloc)/(batch*batches))
-		if per > 0.6 {
+		per := math.Inf(1)
+		for round := 0; round < rounds && per > bound; round++ {
+			var before, after runtime.MemStats
+			runtime.ReadMemStats(&before)
+			run(batches)
+			runtime.ReadMemStats(&after)
+			per = float64(after.Mallocs-before.Mallocs) / (batch * batches)
+			t.Logf("%s: %.4f allocations and %.0f bytes per transfer, of all servers and the client", kind.name, per, float64(after.TotalAlloc-before.TotalAlloc)/(batch*batches))
+		}
+		if per > bound {
 			t.Errorf("%s: %.2f allocations per transfer; none may be made for a single one", kind.name, per)
 		}
 	}

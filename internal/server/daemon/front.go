@@ -42,13 +42,13 @@ func (f *front) Peer(from shard.ServerID, m wire.Message) { f.inbox.putPeer(from
 func (f *front) ClientClosed(conn uint64) { f.inbox.putClosed(conn) }
 
 // Client implements transport.Handler.
-func (f *front) Client(conn uint64, m wire.Message) {
+func (f *front) Client(conn uint64, token string, m wire.Message) {
 	reply := wire.Reply{Request: wire.HeaderOf(m).Request}
 	if a, ok := m.(*wire.AdminRequest); ok && a.Kind == wire.AdminFault {
 		f.fault(a, &reply)
 	} else if text := f.closedText.Load(); text != nil {
 		reply.Status, reply.Text = wire.StatusNotReady, *text
-	} else if f.inbox.putClient(conn, m) {
+	} else if f.inbox.putClient(conn, token, m) {
 		return
 	} else {
 		reply.Status, reply.Text = wire.StatusBusy, "too many requests are waiting"

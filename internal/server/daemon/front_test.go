@@ -13,15 +13,18 @@ import (
 
 func TestInboxIsBounded(t *testing.T) {
 	b := newInbox()
-	half := &wire.AdminRequest{Body: make([]byte, clientInboxBytes/2)}
-	if !b.putClient(1, half) || b.putClient(2, half) {
-		t.Error("want room for the first request and none for the second")
+	quarter := &wire.AdminRequest{Body: make([]byte, clientInboxBytes/4)}
+	if !b.putClient(1, "greedy", quarter) || !b.putClient(2, "greedy", quarter) || b.putClient(3, "greedy", quarter) {
+		t.Error("want room for two quarters of the inbox from one token, and none for a third")
 	}
-	small := &wire.AdminRequest{Body: make([]byte, ownBytes/2)}
-	for conn := uint64(1); conn <= 1024; conn++ {
-		if !b.putClient(conn+2, small) {
+	small := &wire.AdminRequest{Body: make([]byte, 8<<10)}
+	for conn := uint64(4); conn <= 1024; conn++ {
+		if !b.putClient(conn, "", small) {
 			t.Fatalf("a small request of connection %d finds no room", conn)
 		}
+	}
+	if b.putClient(1025, "other", quarter) {
+		t.Error("the inbox holds more than its size")
 	}
 	// A peer waits, and goes on when the loop has taken what was there.
 	large := &wire.Raft{Messages: [][]byte{make([]byte, peerInboxBytes)}}
@@ -41,7 +44,7 @@ func TestInboxIsBounded(t *testing.T) {
 }
 
 // TestInboxTakesFewQuestionsOfAConnection: who asks more waits until the loop has taken them, and who was refused until the next tick.
-// Its transfers and other connections do not.
+// Other connections do not wait, and a pause does not hold back transfers.
 func TestInboxTakesFewQuestionsOfAConnection(t *testing.T) {
 	b := newInbox()
 	ask := func(conn uint64, n int) <-chan struct{} {
@@ -49,7 +52,7 @@ func TestInboxTakesFewQuestionsOfAConnection(t *testing.T) {
 		go func() {
 			defer close(done)
 			for range n {
-				b.putClient(conn, &wire.StatusRequest{})
+				b.putClient(conn, "", &wire.StatusRequest{})
 			}
 		}()
 		return done
@@ -62,15 +65,12 @@ func TestInboxTakesFewQuestionsOfAConnection(t *testing.T) {
 		}
 		return n
 	}
-	many := ask(1, 3*maxQuestions)
+	many := ask(1, 3*windowQueries)
 	<-ask(2, 1)
-	if !b.putClient(1, &wire.TransferRequest{}) {
-		t.Error("no room for a transfer")
-	}
 	total := 0
-	for total < 3*maxQuestions+1 {
+	for total < 3*windowQueries {
 		n := count(1)
-		if n > maxQuestions+1 {
+		if n > windowQueries {
 			t.Fatalf("the loop gets %d requests of one connection at a time", n)
 		}
 		total += n
@@ -83,6 +83,9 @@ func TestInboxTakesFewQuestionsOfAConnection(t *testing.T) {
 	<-ask(2, 1)
 	if n := count(1); n != 0 {
 		t.Errorf("%d questions of a connection that is paused", n)
+	}
+	if !b.putClient(1, "", &wire.TransferRequest{}) || count(1) != 1 {
+		t.Error("a transfer of a paused connection did not get through")
 	}
 	b.resume()
 	<-waits
@@ -101,7 +104,7 @@ func TestFrontAnswersWhatNeedsNoReplica(t *testing.T) {
 	f := newFront(net, "server 1 waits to hear from server 2 of C1")
 	ask := func(m wire.Message) *wire.Reply {
 		replies = nil
-		f.Client(3, m)
+		f.Client(3, "", m)
 		if len(replies) == 0 {
 			return nil
 		}
@@ -118,7 +121,7 @@ func TestFrontAnswersWhatNeedsNoReplica(t *testing.T) {
 		t.Errorf("answered without the replica: %+v", got)
 	}
 	records := make([]ledger.Record, wire.MaxBatch)
-	for conn := uint64(4); f.inbox.putClient(conn, &wire.TransferRequest{Records: records}); conn++ {
+	for conn := uint64(4); f.inbox.putClient(conn, "", &wire.TransferRequest{Records: records}); conn++ {
 	}
 	got = ask(&wire.TransferRequest{Header: header, Records: records})
 	if got.Request != 9 || got.Status != wire.StatusBusy {

@@ -6,20 +6,18 @@ import (
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/wire"
 	"raftbank/internal/server/eventloop"
+	"raftbank/internal/support/quota"
 )
 
-// Bounds of the inbox in bytes, by the estimate of wire.MemoryOf. One message always fits an empty inbox.
+// Bounds of the inbox, in bytes as estimated by wire.MemoryOf. Any single message fits an empty inbox.
 const (
-	clientInboxBytes = 16 << 20
+	// clientInboxBytes is the quota of all clients, so one token holder can use half of it.
+	clientInboxBytes = 32 << 20
 	peerInboxBytes   = 64 << 20
-)
-
-// Bounds of what the loop takes of one connection at a time, one message at least. The connection is not read while there is more.
-const (
-	maxQuestions  = 64
-	maxShareBytes = 2 << 20
-	// ownBytes always fit, however much others send.
-	ownBytes = 16 << 10
+	// windowBytes is how much the loop takes from one connection at a time. The connection is not
+	// read while its window is full. A query counts as at least 1/windowQueries of the window.
+	windowBytes   = 2 << 20
+	windowQueries = 64
 )
 
 // inbox holds what has arrived since the loop looked last.
@@ -32,48 +30,42 @@ type inbox struct {
 	// closed.
 	space, resumed *sync.Cond
 	// guarded by mu
-	items                  []eventloop.Input
-	spare                  []eventloop.Input // what take returned last, to be used again
-	clientBytes, peerBytes int
-	shares                 map[uint64]share // of connections in what is there
-	paused                 map[uint64]bool  // connections that are not read before the next tick
-	closed                 bool
+	items     []eventloop.Input
+	spare     []eventloop.Input // what take returned last, to be used again
+	peerBytes int
+	clients   *quota.Quota
+	windows   map[uint64]int  // bytes by connection
+	paused    map[uint64]bool // connections that are not read before the next tick
+	closed    bool
 }
 
-// share is what the inbox holds of one connection.
-type share struct{ bytes, questions int }
-
 func newInbox() *inbox {
-	b := &inbox{ready: make(chan struct{}, 1), shares: map[uint64]share{}, paused: map[uint64]bool{}}
+	b := &inbox{ready: make(chan struct{}, 1), clients: quota.New(clientInboxBytes), windows: map[uint64]int{}, paused: map[uint64]bool{}}
 	b.space, b.resumed = sync.NewCond(&b.mu), sync.NewCond(&b.mu)
 	return b
 }
 
-// putClient adds a client's request, or returns false if the inbox is full. Who sends more than its share waits, and with it its
-// connection.
-func (b *inbox) putClient(conn uint64, m wire.Message) bool {
-	cost := wire.MemoryOf(m)
+// putClient adds a client's request. It waits while the connection is paused or its window is full,
+// and returns false if the token holder's quota is used up.
+func (b *inbox) putClient(conn uint64, token string, m wire.Message) bool {
+	bytes, query := min(wire.MemoryOf(m), clientInboxBytes), isQuery(m)
+	window := bytes
+	if query {
+		window = max(bytes, windowBytes/windowQueries)
+	}
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	asks := isQuestion(m)
-	for asks && !b.closed && b.paused[conn] {
+	for query && !b.closed && b.paused[conn] {
 		b.resumed.Wait()
 	}
-	s := b.shares[conn]
-	for !b.closed && (asks && s.questions >= maxQuestions || s.bytes > 0 && s.bytes+cost > maxShareBytes) {
+	for !b.closed && b.windows[conn] > 0 && b.windows[conn]+window > windowBytes {
 		b.space.Wait()
-		s = b.shares[conn]
 	}
-	if b.clientBytes > 0 && b.clientBytes+cost > clientInboxBytes && s.bytes+cost > ownBytes {
+	if !b.clients.Take(quota.HolderOf(token, conn), bytes) {
 		return false
 	}
-	b.clientBytes += cost
-	s.bytes += cost
-	if asks {
-		s.questions++
-	}
-	b.shares[conn] = s
-	b.add(eventloop.Input{Conn: conn, Message: m})
+	b.windows[conn] += window
+	b.add(eventloop.Input{Conn: conn, Token: token, Message: m})
 	return true
 }
 
@@ -114,13 +106,14 @@ func (b *inbox) take() []eventloop.Input {
 	out := b.items
 	clear(b.spare)
 	b.items, b.spare = b.spare[:0], out
-	b.clientBytes, b.peerBytes = 0, 0
-	clear(b.shares)
+	b.peerBytes = 0
+	b.clients.Reset()
+	clear(b.windows)
 	b.space.Broadcast()
 	return out
 }
 
-// pause lets no more questions of connections in before resume.
+// pause holds back the queries of connections until resume is called.
 func (b *inbox) pause(conns []uint64) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -139,8 +132,8 @@ func (b *inbox) resume() {
 	}
 }
 
-// isQuestion reports whether a client's request moves no money.
-func isQuestion(m wire.Message) bool {
+// isQuery reports whether a client's request moves no money.
+func isQuery(m wire.Message) bool {
 	switch wire.TypeOf(m) {
 	case wire.TypeTransfer, wire.TypePrepare, wire.TypeFinish:
 		return false

@@ -20,6 +20,7 @@ const (
 type Input struct {
 	Peer    shard.ServerID // 0: from a client
 	Conn    uint64
+	Token   string       // name of the client's token; "" in an open bank
 	Message wire.Message // nil: the client's connection has closed
 }
 
@@ -35,6 +36,9 @@ func (s *Server) Take(inputs []Input) {
 		case in.Message == nil:
 			s.replica.CloseConn(in.Conn)
 		default:
+			if in.Token != "" {
+				s.replica.Identify(in.Conn, in.Token)
+			}
 			s.replica.StepClient(in.Conn, in.Message)
 		}
 	}

@@ -24,5 +24,5 @@
 //   - recover.go: how transfers end whose client is silent; inquire.go: what others ask about transfers
 //   - greet.go: what a new leader asks the other shards before it votes
 //   - audit.go, auditpace.go: the steps of an audit, and how often there may be one
-//   - questions.go: in which order clients' questions are answered
+//   - queries.go, costs.go: how time and memory for queries are divided among clients
 package replica

@@ -31,7 +31,7 @@ func (r *Replica) showLife() {
 		}
 	}
 	calls = append(append(calls, r.settling.calls()...), slices.Collect(maps.Keys(r.withheld.calls))...) // order does not show: conns are sorted
-	conns := r.questions.conns()
+	conns := r.queries.conns()
 	for _, c := range calls {
 		if c.server == 0 {
 			conns = append(conns, c.conn)

@@ -28,8 +28,6 @@ const (
 	// lateBytes that were proposed are BUSY too if the oldest has been on its way for lateNs.
 	lateBytes = 256 << 10
 	lateNs    = 200_000_000
-	// maxQuestionBytes is for questions that no turn had room for yet.
-	maxQuestionBytes = 16 << 20
 	// maxReads wait at a time, and inquiries, those that settle included.
 	maxReads = 100_000
 	// entryBytes is the size at which a proposal is closed.
@@ -91,17 +89,17 @@ type Replica struct {
 	jumpNs  int64   // of the wall clock, not followed yet
 	scratch scratch
 
-	lead      leadership
-	queue     queue
-	questions questions
-	reads     reads
-	answers   answers
-	withheld  withheld
-	audits    auditPace
-	cancels   cancelPace
-	shownAt   uint64 // index at the last look of showLife
-	settling  settling
-	ends      [2]tally // of transfers within the shard, and with others
+	lead     leadership
+	queue    queue
+	queries  queries
+	reads    reads
+	answers  answers
+	withheld withheld
+	audits   auditPace
+	cancels  cancelPace
+	shownAt  uint64 // index at the last look of showLife
+	settling settling
+	ends     [2]tally // of transfers within the shard, and with others
 	// guess is the believed leader of each other shard.
 	guess map[shard.ID]shard.ServerID
 }
@@ -122,7 +120,7 @@ func New(o Options) (*Replica, error) {
 	if r.state == nil {
 		r.state = ledger.New(o.Shard)
 	}
-	r.questions.init()
+	r.queries.init()
 	r.answers.init()
 	r.settling.init()
 	if g := r.state.Genesis(); g != nil {
@@ -145,7 +143,7 @@ func New(o Options) (*Replica, error) {
 func (r *Replica) Tick() {
 	r.Group.Tick()
 	applied, _ := r.state.Applied()
-	r.questions.tick(r.Group.Now(), applied)
+	r.queries.tick(r.Group.Now(), applied)
 	if r.Group.Alarm() != "" {
 		r.followLeadership()
 		return
@@ -170,7 +168,7 @@ func (r *Replica) State() *ledger.State { return r.state }
 
 // HasWork reports whether a turn would do anything.
 func (r *Replica) HasWork() bool {
-	return r.Group.HasWork() || r.leadershipChanged() || r.queue.waitingToPropose() || r.questions.waits() ||
+	return r.Group.HasWork() || r.leadershipChanged() || r.queue.waitingToPropose() || r.queries.ready() ||
 		len(r.answers.order) > 0 || (len(r.reads.fresh) > 0 && (r.lead.part == nil || r.Group.OwnTermApplied())) ||
 		(r.lead.part != nil && r.lead.part.HasEffects())
 }
@@ -182,7 +180,7 @@ func (r *Replica) Turn(nowNs int64) Output {
 	r.Group.SetClock(nowNs)
 	r.followLeadership()
 	r.drainParticipant()
-	r.answerQuestions()
+	r.answerQueries()
 	r.propose()
 	r.issueReads()
 	r.Group.Turn(r.apply)
@@ -207,7 +205,7 @@ func (r *Replica) gather() Output {
 
 // CloseConn forgets a client's connection: answers to it are dropped.
 func (r *Replica) CloseConn(conn uint64) {
-	r.questions.close(conn)
+	r.queries.close(conn)
 	r.audits.close(conn)
 	r.answers.closed[conn] = true
 	r.withheld.close(conn)
@@ -223,6 +221,6 @@ func (r *Replica) Retire() Output {
 // Succeed takes over what a retired replica of the same process remembers of the others.
 func (r *Replica) Succeed(old *Replica) {
 	r.Group.Succeed(old.Group)
-	r.timeNs, r.guess, r.questions, r.audits, r.ends = old.timeNs, maps.Clone(old.guess), old.questions, old.audits, old.ends
+	r.timeNs, r.guess, r.queries, r.audits, r.ends = old.timeNs, maps.Clone(old.guess), old.queries, old.audits, old.ends
 	r.withheld = old.withheld // they leave once the state behind the checkpoint knows the end of the audit
 }

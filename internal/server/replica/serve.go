@@ -33,14 +33,14 @@ func (r *Replica) StepPeer(from shard.ServerID, m wire.Message) {
 	}
 }
 
-// StepClient takes a request of a client's connection. Questions wait for their turn.
+// StepClient takes a request of a client's connection. Queries wait for their turn.
 func (r *Replica) StepClient(conn uint64, m wire.Message) {
 	switch m.(type) {
 	case *wire.TransferRequest, *wire.PrepareRequest, *wire.FinishRequest, *wire.ChangeRequest:
 		r.serve(conn, m)
 	case *wire.InquireRequest, *wire.StatusRequest, *wire.CancelRequest, *wire.BalanceRequest, *wire.AuditRequest,
 		*wire.QueryRequest, *wire.AdminRequest:
-		r.lineUp(conn, m)
+		r.enqueue(conn, m)
 	default:
 		r.Group.Counters["bad_messages"]++
 	}

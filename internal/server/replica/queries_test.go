@@ -228,3 +228,58 @@ func TestReadsOfABusyAccountAreBounded(t *testing.T) {
 		t.Errorf("afterwards: %+v, %d transfers are settled", r, b.replicas[lead].settling.transfers)
 	}
 }
+
+// TestConnectionsOfATokenShareItsTurns: a token gains no time by opening more connections.
+func TestConnectionsOfATokenShareItsTurns(t *testing.T) {
+	b := newBank(t).boot()
+	a := newAsker(b, b.leader(1))
+	status := &wire.AdminRequest{Kind: wire.AdminStatus}
+	const other, each = 1000, 5
+	a.r.Identify(other, "other")
+	a.ask(other, each, status)
+	for conn := uint64(1); conn <= 100; conn++ {
+		a.r.Identify(conn, "greedy")
+		a.ask(conn, each, status)
+	}
+	for i := 0; a.ok[other] < each && i < 1000; i++ {
+		a.r.Tick()
+		a.turn()
+	}
+	if greedy := len(a.ok) - 1; a.ok[other] != each || greedy > each+1 {
+		t.Errorf("%d connections of one token were served before another token got %d of %d replies", greedy, a.ok[other], each)
+	}
+	for conn := uint64(1); conn <= other; conn++ {
+		a.r.CloseConn(conn)
+	}
+	if q := &a.r.queries; q.memory.Free() != queuedBytes || len(q.tokens) != 0 {
+		t.Errorf("closed connections left %d bytes and %d names behind", queuedBytes-q.memory.Free(), len(q.tokens))
+	}
+}
+
+// TestConnectionsOfATokenShareItsCancellations: a token gets half of the rate on any number of
+// connections, and the rest is available to others.
+func TestConnectionsOfATokenShareItsCancellations(t *testing.T) {
+	b := newBank(t).boot()
+	b.tick(40)
+	r, conn := b.replicas[b.leader(1)], uint64(0)
+	for _, x := range []struct {
+		token string
+		want  int
+	}{{"greedy", 500}, {"other", 250}} {
+		accepted := 0
+		for range 20 {
+			conn++
+			r.Identify(conn, x.token)
+			ids := make([]ledger.TransferID, 50)
+			for i := range ids {
+				ids[i] = ledger.TransferID{9, byte(conn), byte(i)}
+			}
+			if r.mayCancel(call{conn: conn, request: 1}, ids) {
+				accepted += len(ids)
+			}
+		}
+		if accepted != x.want {
+			t.Errorf("token %s cancelled %d unknown ids, want %d", x.token, accepted, x.want)
+		}
+	}
+}

@@ -1,0 +1,123 @@
+package replica
+
+import (
+	"raftbank/internal/core/wire"
+	"raftbank/internal/server/view"
+)
+
+// Time for queries. Work is measured in estimated microseconds of the event loop.
+const (
+	// turnWork is available to each class of query in one turn.
+	turnWork = 500
+	// cheapWork is the most that a cheap query costs. Cheap queries have no limit per tick.
+	cheapWork = 40
+	// expensiveWork is available to expensive queries in each tick, which is 2% of the time. When
+	// the log has not advanced for quietTicks, they cannot delay any payment and get quietWork.
+	expensiveWork = 1_000
+	quietWork     = 25_000
+	quietTicks    = 20
+	// poisonWork is available to poison in each tick. Poison writes permanent rows, so it has its
+	// own allowance. After an outage, clients poison everything that they had in flight, so enough
+	// for 32,768 transfers can be saved up.
+	poisonWork  = 2_000
+	poisonSaved = 32_768 * poisonedWork
+)
+
+// Quotas, which package quota divides among the token holders.
+const (
+	// queuedBytes is the memory of the queries that wait for a turn.
+	queuedBytes = 16 << 20
+	// maxCancels is how many unknown ids a shard cancels in cancelTicks, which is one second. Each
+	// becomes a permanent row and costs its sender nothing.
+	maxCancels  = 1000
+	cancelTicks = 20
+)
+
+// Flow control of one connection.
+const (
+	// maxExpensive is how many of its expensive queries can wait. Further ones get BUSY.
+	maxExpensive = 64
+	// maxUnsentBytes of replies can stay unread before its queries have to wait.
+	maxUnsentBytes = 256 << 10
+)
+
+// Estimated work for the parts of a query. A lookup may have to read from disk.
+const (
+	askWork      = 2
+	jsonWork     = 12
+	lookupWork   = 2
+	poisonedWork = 8   // an id that may get a row, on every replica, and a certificate
+	statusWork   = 300 // a server's status, which needs system calls
+	checkWork    = 60
+	rowsWork     = 4  // of the datastore, with its JSON
+	lineWork     = 1  // of a statement
+	cutRowsWork  = 10 // rows of an audit's cut that are scanned in a microsecond
+	accountsWork = 50 // accounts that are summed in a microsecond
+	rawRowsWork  = 3  // raw rows that are returned in a microsecond
+)
+
+// classOf returns the class whose time a query uses.
+func (r *Replica) classOf(m wire.Message) queryClass {
+	if q, ok := m.(*wire.InquireRequest); ok && q.Poison {
+		return poisonQuery
+	}
+	if r.workOf(m) > cheapWork {
+		return expensiveQuery
+	}
+	return cheapQuery
+}
+
+// workOf estimates what a query costs.
+func (r *Replica) workOf(m wire.Message) int {
+	sum := r.state.Customers() / accountsWork // for adding up all accounts
+	switch m := m.(type) {
+	case *wire.InquireRequest:
+		if m.Poison {
+			return askWork + poisonedWork*len(m.Items)
+		}
+	case *wire.QueryRequest:
+		if m.Kind == wire.QueryStatement {
+			return jsonWork + lineWork*view.Lines(m)
+		}
+		if m.Kind == wire.QueryDecimals {
+			return r.decimalsWork(m)
+		}
+		if m.Kind == wire.QueryRows {
+			return askWork + min(int(m.Limit), maxRawRows)/rawRowsWork
+		}
+		if m.Kind == wire.QueryEvents {
+			_, rows, _ := view.EventRows(r.state, m)
+			return jsonWork + rowsWork*rows
+		}
+		if list := m.Kind == wire.QueryAccounts || m.Kind == wire.QueryHolds || m.Kind == wire.QueryHoldsFor || m.Kind == wire.QueryClosing; list {
+			rows := 0
+			if cut, known := r.state.Cut(view.CutOf(m)); known && m.Kind == wire.QueryClosing {
+				rows = int(min(r.state.RowCount()-cut.Rows, maxCutRows)) / cutRowsWork
+			}
+			named := len(m.Names) + len(m.Accounts)
+			if named == 0 && m.ID.IsZero() {
+				named = view.Lines(m)
+			}
+			return jsonWork + rowsWork*max(1, named) + rows
+		}
+		return jsonWork + 4*lookupWork
+	case *wire.AuditRequest:
+		if cut, known := r.state.Cut(m.Number); known && m.Step == wire.AuditCollect {
+			return askWork + int(min(r.state.RowCount()-cut.Rows, maxCutRows))/cutRowsWork + sum
+		}
+		return askWork
+	case *wire.AdminRequest:
+		switch m.Kind {
+		case wire.AdminDatastore:
+			return rowsWork * view.MaxRows
+		case wire.AdminInDoubt:
+			return jsonWork + rowsWork*min(r.state.PreparedCount(), view.MaxUnfinished)
+		case wire.AdminCheck:
+			return checkWork + sum
+		case wire.AdminStatus:
+			return statusWork
+		}
+		return jsonWork + 4*lookupWork
+	}
+	return askWork + lookupWork*wire.Items(m)
+}

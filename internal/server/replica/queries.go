@@ -1,0 +1,218 @@
+package replica
+
+import (
+	"fmt"
+	"slices"
+
+	"raftbank/internal/core/wire"
+	"raftbank/internal/support/invariant"
+	"raftbank/internal/support/quota"
+)
+
+// queryClass selects the allowance of time that a query is charged to.
+type queryClass uint8
+
+const (
+	cheapQuery queryClass = iota
+	poisonQuery
+	expensiveQuery
+	queryClasses
+)
+
+// queries holds the clients' queries until a turn has time for them. A few bytes can ask for
+// thousands of rows, so queries are charged by their estimated work (costs.go), not by their number.
+// Transfers, PREPAREs and FINISHes never wait here.
+type queries struct {
+	classes [queryClasses]rotation
+	memory  *quota.Quota      // bytes of the waiting queries
+	tokens  map[uint64]string // token name by connection; empty in an open bank
+	// applied is the applied index at the last tick, and moved the tick at which it last changed.
+	applied, moved uint64
+}
+
+// rotation serves the connections that have queries of one class in round-robin order.
+type rotation struct {
+	all   map[uint64]*backlog
+	order []*backlog // those that are not empty; the first is served next
+	// allowance is the work that the class may still do. If it is negative, later ticks repay it.
+	allowance int
+	// unread is set, until the next tick, when no connection in order is reading its replies.
+	unread bool
+}
+
+// backlog holds one connection's queries of one class.
+type backlog struct {
+	conn    uint64
+	holder  quota.Holder
+	queries []wire.Message
+}
+
+func (q *queries) init() {
+	q.memory, q.tokens = quota.New(queuedBytes), map[uint64]string{}
+	for i := range q.classes {
+		q.classes[i].all = map[uint64]*backlog{}
+	}
+	q.classes[expensiveQuery].allowance, q.classes[poisonQuery].allowance = expensiveWork, poisonSaved
+}
+
+// Identify records the name of a connection's token, so that all connections with that name share
+// one quota. Call it before StepClient. CloseConn forgets the name.
+func (r *Replica) Identify(conn uint64, token string) { r.queries.tokens[conn] = token }
+
+func (q *queries) holder(conn uint64) quota.Holder { return quota.HolderOf(q.tokens[conn], conn) }
+
+// ready reports whether a turn would answer a query.
+func (q *queries) ready() bool {
+	for i := range q.classes {
+		if c := &q.classes[i]; len(c.order) > 0 && !c.unread && (queryClass(i) == cheapQuery || c.allowance > 0) {
+			return true
+		}
+	}
+	return false
+}
+
+// tick gives each class its next allowance.
+func (q *queries) tick(now, applied uint64) {
+	if applied != q.applied {
+		q.applied, q.moved = applied, now
+	}
+	work := expensiveWork
+	if now-q.moved >= quietTicks {
+		work = quietWork
+	}
+	expensive, poison := &q.classes[expensiveQuery], &q.classes[poisonQuery]
+	expensive.allowance = min(expensive.allowance+work, work)
+	poison.allowance = min(poison.allowance+poisonWork, poisonSaved)
+	for i := range q.classes {
+		q.classes[i].unread = false
+	}
+}
+
+// conns returns the connections that are waiting for a reply.
+func (q *queries) conns() (conns []uint64) {
+	for i := range q.classes {
+		for _, b := range q.classes[i].order {
+			conns = append(conns, b.conn)
+		}
+	}
+	return conns
+}
+
+// close drops the queries of a connection that has ended.
+func (q *queries) close(conn uint64) {
+	delete(q.tokens, conn)
+	for i := range q.classes {
+		c := &q.classes[i]
+		if b := c.all[conn]; b != nil {
+			for _, m := range b.queries {
+				q.memory.Release(b.holder, wire.MemoryOf(m))
+			}
+			delete(c.all, conn)
+			c.order = slices.DeleteFunc(c.order, func(other *backlog) bool { return other == b })
+		}
+	}
+}
+
+// add appends a query to its connection's backlog. A new connection is served first, unless its
+// holder is waiting already.
+func (c *rotation) add(conn uint64, holder quota.Holder, m wire.Message) {
+	b, position := c.all[conn], len(c.order)
+	if b == nil {
+		b = &backlog{conn: conn, holder: holder}
+		c.all[conn] = b
+		if !slices.ContainsFunc(c.order, func(other *backlog) bool { return other.holder == holder }) {
+			position = 0
+		}
+	}
+	if len(b.queries) == 0 {
+		c.order = slices.Insert(c.order, position, b)
+	}
+	b.queries = append(b.queries, m)
+	c.unread = false
+}
+
+// next removes a query of the first connection that is reading its replies. It returns nil if there
+// is none. unsent may be nil.
+func (c *rotation) next(unsent func(conn uint64) int) (b *backlog, m wire.Message) {
+	for range c.order {
+		b, c.order = c.order[0], c.order[1:]
+		if unsent != nil && unsent(b.conn) > maxUnsentBytes {
+			c.order = append(c.order, b)
+			continue
+		}
+		m, b.queries = b.queries[0], b.queries[1:]
+		if len(b.queries) > 0 {
+			c.order = append(c.order, b)
+		}
+		return b, m
+	}
+	c.unread = true
+	return nil, nil
+}
+
+// yield moves all connections of a holder behind those of the others, so that a holder gets one
+// turn per round however many connections it has.
+func (c *rotation) yield(holder quota.Holder) {
+	var own []*backlog
+	others := c.order[:0]
+	for _, b := range c.order {
+		if b.holder == holder {
+			own = append(own, b)
+		} else {
+			others = append(others, b)
+		}
+	}
+	c.order = append(others, own...)
+}
+
+// enqueue makes a query wait for a turn, which may be the current one.
+func (r *Replica) enqueue(conn uint64, m wire.Message) {
+	q, c := &r.queries, call{conn: conn, request: wire.HeaderOf(m).Request}
+	bound := wire.MaxAsked
+	if wire.TypeOf(m) == wire.TypeCancel {
+		bound = wire.MaxCancels
+	}
+	if n := wire.Items(m); n > bound {
+		r.answers.status(c, wire.StatusBadRequest, fmt.Sprintf("%d ids or accounts in one request: at most %d", n, bound))
+		return
+	}
+	class, holder := r.classOf(m), q.holder(conn)
+	switch b := q.classes[class].all[conn]; {
+	case class == expensiveQuery && b != nil && len(b.queries) >= maxExpensive:
+		r.refuse(c, fmt.Sprintf("too many expensive queries from this connection: %d are queued", maxExpensive))
+	case !q.memory.Take(holder, wire.MemoryOf(m)):
+		r.refuse(c, "too many queries are queued")
+	default:
+		q.classes[class].add(conn, holder, m)
+	}
+}
+
+// refuse replies BUSY and pauses the connection until the next tick, because a client that does not
+// back off would only cause more refusals.
+func (r *Replica) refuse(c call, why string) {
+	invariant.Sometimes("replica: refused one question too many")
+	r.busy(c, why)
+	r.out.Pause = append(r.out.Pause, c.conn)
+}
+
+// answerQueries answers queries until this turn's allowances are used up.
+func (r *Replica) answerQueries() {
+	q := &r.queries
+	q.classes[cheapQuery].allowance = turnWork
+	for i := range q.classes {
+		c := &q.classes[i]
+		for left := turnWork; left > 0 && c.allowance > 0; {
+			b, m := c.next(r.options.Unsent)
+			if m == nil {
+				break
+			}
+			work := r.workOf(m)
+			if queryClass(i) != cheapQuery { // a round of cheap queries takes only a few turns
+				c.yield(b.holder)
+			}
+			left, c.allowance = left-work, c.allowance-work
+			q.memory.Release(b.holder, wire.MemoryOf(m))
+			r.serve(b.conn, m)
+		}
+	}
+}
