@@ -159,21 +159,21 @@ func (c *capped) counts(ctx context.Context) {
 		limit   int
 		refusal string
 	}{
-		{crowd{200, 1, "GET", "/v1/events?after=now", "", 0}, 16, "event readers for token app-0: the limit per token is 16"},
+		{crowd{200, 1, "GET", "/v1/events?after=now", "", 0}, 32, "event readers: the limit is 64, and token app-0 has used its share"},
 		{crowd{320, 20, "GET", "/v1/events?after=now", "", 0}, 64, "event readers: the limit is 64"},
-		{crowd{3000, 1, "GET", statement, "", 0}, 1024, "read requests for token app-0: the limit per token is 1024"},
+		{crowd{3000, 1, "GET", statement, "", 0}, 2048, "read requests: the limit is 4096, and token app-0 has used its share"},
 		{crowd{10_000, 0, "GET", "/docs", "", 0}, 4096, "requests: the limit is 4096"},
-		{crowd{200, 1, "POST", "/v1/batches", "{", 1}, 16, "batch uploads for token app-0: the limit per token is 16"},
-		{crowd{320, 20, "POST", "/v1/batches", "{", 1}, 64, "batch uploads: the limit is 64"},
+		{crowd{200, 1, "POST", "/v1/batches", "{", 1}, 32, "batch uploads: the limit is 128 MiB, and token app-0 has used its share"},
+		{crowd{320, 20, "POST", "/v1/batches", "{", 1}, 64, "batch uploads: the limit is 128 MiB"},
 	} {
 		ctx, stop := context.WithCancel(ctx)
-		c.admits(ctx, x.crowd, x.limit, x.refusal)
+		c.admits(ctx, x.crowd, 0, x.limit, x.refusal)
 		stop()
 		c.settle()
 	}
 	// The reads stay, and take half of the places for requests.
-	c.admits(ctx, crowd{10_000, 20, "GET", statement, "", 0}, 4096, "read requests: the limit is 4096")
-	c.admits(ctx, crowd{10_000, 20, "PUT", "/v1/transfers/no", "{", 1}, 8192-4096, "requests: the limit is 8192")
+	c.admits(ctx, crowd{10_000, 20, "GET", statement, "", 0}, 0, 4096, "read requests: the limit is 4096")
+	c.admits(ctx, crowd{10_000, 20, "PUT", "/v1/transfers/no", "{", 1}, 4096, 8192-4096, "requests: the limit is 8192")
 }
 
 // waits tries the limits that take 10 to 15 s to show.
@@ -194,7 +194,7 @@ func (c *capped) waits(ctx context.Context) {
 			}
 		})
 	}
-	c.admits(ctx, crowd{160, 20, "GET", "/v1/accounts/2/entries?limit=1000", "", 0}, 32, "list responses: the limit is 128 MiB")
+	c.admits(ctx, crowd{160, 20, "GET", "/v1/accounts/2/entries?limit=1000", "", 0}, 0, 32, "list responses: the limit is 128 MiB")
 }
 
 // connections opens many more than the limit. Only the oldest may be closed.
@@ -293,17 +293,24 @@ func (c *capped) launch(ctx context.Context, x crowd) *outcome {
 	return o
 }
 
-// admits checks that at least limit requests of a crowd are admitted, and that others are refused
-// with a text. More are admitted if a slow machine lets the first ones time out.
-func (c *capped) admits(ctx context.Context, x crowd, limit int, refusal string) {
+// admits checks that limit requests of a crowd are admitted, and that others are refused with a
+// text. held is how much of the quota an earlier crowd was allowed to take.
+//
+// More are admitted if a slow machine lets the first ones time out. Each of several tokens
+// stops when it holds as much as is free, so up to one token's share of the quota stays unused.
+func (c *capped) admits(ctx context.Context, x crowd, held, limit int, refusal string) {
+	unused := 0
+	if x.tokens > 1 {
+		unused = (held + limit) / (x.tokens + 1)
+	}
 	o, ends := c.launch(ctx, x), x.n
 	if x.missingBytes > 0 {
-		ends -= limit
+		ends -= limit + held/(x.tokens+1)
 	}
 	c.await(refusal, func() (bool, string) { return int(o.ended.Load()) >= ends, fmt.Sprint(o.ended.Load(), " ended") })
 	admitted, text := x.n-int(o.refused.Load()), fmt.Sprint(o.refusal.Load())
 	c.t.Logf("%d of %d admitted: %s", admitted, x.n, refusal)
-	if admitted < limit || !strings.Contains(text, refusal) {
+	if admitted < limit-unused || !strings.Contains(text, refusal) {
 		c.t.Errorf("%d of %d requests were admitted and the first refusal is %s; want %d and %q", admitted, x.n, text, limit, refusal)
 	}
 }

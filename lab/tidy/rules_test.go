@@ -32,7 +32,7 @@ var layers = map[string]layer{
 	"internal/server/raftgroup": {Pure: true, Own: own("support/invariant", "core/shard", "core/ledger", "core/wire"),
 		Outside: []string{"go.etcd.io/raft/v3", "google.golang.org/protobuf/proto"}},
 	"internal/server/view": {Pure: true, Own: own("core/shard", "core/ledger", "core/wire", "core/api", "server/raftgroup")},
-	"internal/server/replica": {Pure: true, Own: own("support/invariant", "core/shard", "core/ledger", "core/txn", "core/wire", "core/api", "server/raftgroup", "server/view"),
+	"internal/server/replica": {Pure: true, Own: own("support/quota", "support/invariant", "core/shard", "core/ledger", "core/txn", "core/wire", "core/api", "server/raftgroup", "server/view"),
 		Outside: []string{"go.etcd.io/raft/v3"}},
 	"internal/client/route":   {Pure: true, Own: own("core/shard", "core/wire")},
 	"internal/client/lane":    {Pure: true, Own: own("core/txn", "core/wire")},
@@ -49,18 +49,19 @@ var layers = map[string]layer{
 	"internal/network/transport": {Own: own("support/invariant", "core/shard", "core/ledger", "core/txn", "core/wire", "network/keys")},
 	// It reaches the disk through the rooms below, and nothing else of the world.
 	"internal/server/eventloop": {Pure: true, Own: own("core/shard", "core/ledger", "core/wire", "server/raftgroup", "server/replica", "storage/datadir", "storage/raftlog", "storage/store")},
-	"internal/server/daemon":    {Own: own("text/iso4217", "core/shard", "core/ledger", "core/txn", "core/wire", "core/api", "server/raftgroup", "server/replica", "storage/datadir", "storage/raftlog", "storage/store", "server/eventloop", "network/transport", "network/keys")},
+	"internal/server/daemon":    {Own: own("support/quota", "text/iso4217", "core/shard", "core/ledger", "core/txn", "core/wire", "core/api", "server/raftgroup", "server/replica", "storage/datadir", "storage/raftlog", "storage/store", "server/eventloop", "network/transport", "network/keys")},
 	"client":                    {Own: own("text/iso4217", "support/invariant", "core/shard", "core/ledger", "core/txn", "core/wire", "core/api", "client/route", "client/session", "network/transport", "client/clienthook", "network/keys", "storage/backup", "support/config", "text/excerpt")},
 	// What tests, the demo and the command line may do with a client, and others may not.
 	"internal/client/clienthook": {Own: own("core/shard", "core/ledger", "core/txn", "core/wire", "core/api", "network/transport")},
 	// The bank over HTTP, through the public client.
-	"internal/frontend/httpapi": {Own: append(own("text/safetext", "text/excerpt", "text/textenc"), "client")},
+	"internal/frontend/httpapi": {Own: append(own("support/quota", "text/safetext", "text/excerpt", "text/textenc"), "client")},
 
 	"internal/text/iso4217": {},
 	// Tables of payments and accounts, and the temporary storage that they are read into.
 	"internal/text/payfile": {Own: append(own("core/shard", "text/spool", "text/textenc"), "client")},
 	"internal/text/spool":   {},
 
+	"internal/support/quota": {Pure: true},
 	"internal/text/excerpt":  {Pure: true},
 	"internal/text/safetext": {Pure: true},
 	"internal/text/workbook": {},

@@ -171,14 +171,15 @@ func (a *API) HandleFunc(pattern string, serve func(http.ResponseWriter, *http.R
 		if p == nil && holder.Owner != "" && !forOwners[pattern] {
 			p = newProblem(codeForbidden, "token %s is restricted to the accounts of %s and cannot use %s %s", holder.Name, holder.Owner, r.Method, r.URL.Path)
 		}
-		underWay, most := &a.underWay, int64(maxUnderWay)
-		if p != nil || need == open { // a stranger must not hold up the others, neither with a body that does not come nor with an answer that he does not read
-			underWay, most = &a.strangers, maxStrangers
+		requests := a.limits.requests
+		if p != nil || need == open { // an unauthenticated client that stalls must not delay the others
+			requests = a.limits.anonymous
 			_ = http.NewResponseController(w).SetWriteDeadline(time.Now().Add(strangerTimeout))
 		}
-		defer underWay.Add(-1)
-		if underWay.Add(1) > most {
-			p = newProblem(codeBusy, "too many concurrent requests: the limit is %d; retry later", most)
+		request, full := requests.take(r.Context(), holder.Name, 1)
+		defer request.release()
+		if full != nil {
+			p = full
 		}
 		if p != nil {
 			p.reject(w, r)
@@ -193,21 +194,21 @@ func (a *API) HandleFunc(pattern string, serve func(http.ResponseWriter, *http.R
 			defer a.lookAgain(ctx, cancel, tokenOf(r)).Stop()
 			r = r.WithContext(ctx)
 		}
-		if need == read { // who asks for much and takes none of it must not hold up payments
-			leave, full := a.reads.enter(r.Context())
+		if need == read {
+			reading, full := a.limits.reads.take(r.Context(), holder.Name, 1)
 			if full != nil {
 				full.reject(w, r)
 				return
 			}
-			defer leave()
+			defer reading.release()
 		}
-		if bytes := pageBytes(r); bytes > 0 {
-			release, full := a.pages.take(r.Context(), bytes)
+		if bytes := listBytes(r); bytes > 0 {
+			list, full := a.limits.lists.take(r.Context(), holder.Name, bytes)
 			if full != nil {
 				full.write(w)
 				return
 			}
-			defer release()
+			defer list.release()
 		}
 		if a.checkIfMatch(w, r) {
 			serve(w, r)

@@ -8,7 +8,6 @@ import (
 	"net/url"
 	"reflect"
 	"strings"
-	"sync/atomic"
 	"time"
 
 	"github.com/danielgtaylor/huma/v2"
@@ -66,21 +65,13 @@ type Options struct {
 
 // API is the handler of the port.
 type API struct {
-	bank                Bank
-	observe             func(client.Result)
-	verify              func(token string) (client.Holder, error) // nil: the bank is open
-	local               bool                                      // whoever connects is on this machine
-	mux                 *http.ServeMux
-	origins             *http.CrossOriginProtection
-	underWay, strangers atomic.Int64  // requests
-	batches             chan struct{} // a place for each batch under way
-	audits              chan struct{} // likewise
-	uploads             *places       // of batches, before they are under way
-	readers             *places       // of events
-	reads               *places       // requests that only read
-	pages               *budget       // responses to requests for lists
-	uploadMemory        *budget       // bodies of batches
-	batchMemory         *budget       // likewise, while they are processed, which takes many times their size
+	bank    Bank
+	observe func(client.Result)
+	verify  func(token string) (client.Holder, error) // nil: the bank is open
+	local   bool                                      // whoever connects is on this machine
+	mux     *http.ServeMux
+	origins *http.CrossOriginProtection
+	limits  limiters
 }
 
 var problemType = reflect.TypeFor[Problem]()
@@ -89,12 +80,7 @@ var problemType = reflect.TypeFor[Problem]()
 func New(o Options) *API {
 	speakOurWay()
 	a := &API{bank: o.Bank, observe: o.Observe, verify: o.Verify, mux: http.NewServeMux(), origins: http.NewCrossOriginProtection(),
-		batches: make(chan struct{}, maxBatches), audits: make(chan struct{}, 1),
-		uploads: newPlaces("batch uploads", maxUploads, maxUploads/4), readers: newPlaces("event readers", maxReaders, maxReaders/4),
-		reads:        newPlaces("read requests", maxReads, maxReads/4),
-		pages:        newBudget("list responses", maxPageBytes, maxPageBytes/4, pageTurnWait),
-		uploadMemory: newBudget("batch uploads", maxUploadBytes, maxUploadBytes/2, 0),
-		batchMemory:  newBudget("processing batches", maxRunningBytes, maxRunningBytes, batchTurnWait)}
+		limits: newLimiters()}
 	if a.observe == nil {
 		a.observe = func(client.Result) {}
 	}

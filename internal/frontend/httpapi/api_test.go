@@ -247,25 +247,25 @@ func TestUnlistedAccount(t *testing.T) {
 func TestBounds(t *testing.T) {
 	b := &fake{wait: make(chan struct{})}
 	api := newAPI(b)
-	api.uploads.taken = maxUploads
-	api.audits <- struct{}{}
+	exhaust(api.limits.uploads)
+	exhaust(api.limits.audits)
 	for _, r := range []*http.Request{request("POST", "/v1/batches", `{"id":"`+idA+`",`+five[1:]), request("POST", "/v1/audits", "")} {
 		if _, text, p := send(t, api, r); p == nil || p.Code != codeBusy {
 			t.Errorf("%s: %s", r.URL, text)
 		}
 	}
-	api.underWay.Store(maxUnderWay)
+	exhaust(api.limits.requests)
 	if _, text, p := send(t, api, request("GET", "/v1/accounts/1", "")); p == nil || p.Code != codeBusy {
 		t.Errorf("one request more than the most: %s", text)
 	}
-	api.strangers.Store(maxStrangers)
+	exhaust(api.limits.anonymous)
 	for _, path := range []string{"/livez", "/readyz", "/healthz"} {
 		if status, text, _ := send(t, api, request("GET", path, "")); status != 200 {
 			t.Errorf("%s of a crowded port: %d %s", path, status, text)
 		}
 	}
 	api = newAPI(&fake{})
-	api.reads.taken = maxReads
+	exhaust(api.limits.reads)
 	if _, text, p := send(t, api, request("GET", "/v1/accounts/1", "")); p == nil || p.Code != codeBusy {
 		t.Errorf("one question more than the most: %s", text)
 	}

@@ -42,12 +42,11 @@ func (a *API) getStatus(ctx context.Context, _ *struct{}) (*body[statusAnswer], 
 }
 
 func (a *API) postAudit(ctx context.Context, _ *struct{}) (*body[client.Audit], error) {
-	select {
-	case a.audits <- struct{}{}:
-		defer func() { <-a.audits }()
-	default:
-		return nil, newProblem(codeBusy, "another audit is running; retry when it has finished")
+	audit, full := a.limits.audits.take(ctx, "", 1)
+	if full != nil {
+		return nil, full
 	}
+	defer audit.release()
 	v, err := a.bank.Audit(ctx)
 	if err == nil && v.OK == nil && v.Error != nil { // no cut could be had
 		err = v.Error

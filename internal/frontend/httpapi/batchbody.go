@@ -15,7 +15,7 @@ import (
 )
 
 // batchRequest is a batch whose body has not been read. The library would read it into a buffer
-// that no budget knows about.
+// that no quota knows about.
 type batchRequest struct{ ctx huma.Context }
 
 // Resolve implements huma.Resolver.
@@ -24,12 +24,12 @@ func (in *batchRequest) Resolve(ctx huma.Context) []error {
 	return nil
 }
 
-// read returns the body, whose memory is taken from a budget until release is called. The caller
-// calls release after an error too. Errors: *Problem.
-func (in *batchRequest) read(memory *budget) (text []byte, release func(), err error) {
+// read returns the body and the grant for its memory, which the caller releases after an error too.
+// Errors: *Problem.
+func (in *batchRequest) read(memory *limiter) (text []byte, upload grant, err error) {
 	r, _ := humago.Unwrap(in.ctx)
 	_ = in.ctx.SetReadDeadline(time.Now().Add(batchReadTimeout)) // a body in memory has no deadline
-	text, release, err = readWithin(memory, r)
+	text, upload, err = readWithin(memory, r)
 	var large *http.MaxBytesError
 	var network net.Error
 	var full *Problem
@@ -53,21 +53,23 @@ func (in *batchRequest) read(memory *budget) (text []byte, release func(), err e
 			err = newProblem(codeMediaType, "send the batch with the header Content-Type: %s, or one transfer per line as %s", jsonContentType, linesContentType)
 		}
 	}
-	return text, release, err
+	return text, upload, err
 }
 
 // readWithin reads a body of up to maxBatchBytes, both as sent and as UTF-8. One of unknown length
 // starts in a small buffer.
-func readWithin(memory *budget, r *http.Request) (text []byte, release func(), err error) {
-	body, release := http.MaxBytesReader(nil, r.Body, maxBatchBytes), func() {}
+func readWithin(memory *limiter, r *http.Request) (text []byte, upload grant, err error) {
+	body := http.MaxBytesReader(nil, r.Body, maxBatchBytes)
 	decoded := http.MaxBytesReader(nil, io.NopCloser(textenc.NewUnicodeReader(body)), maxBatchBytes)
-	// Many clients read the response only after they have sent the whole body.
-	refuse := func(err error) ([]byte, func(), error) {
-		release()
-		if r.Header.Get("Expect") == "" || text != nil {
+	// Many clients read the response only after they have sent the whole body. net/http discards a
+	// short one by itself.
+	refuse := func(err error) ([]byte, grant, error) {
+		upload.release()
+		long := r.ContentLength < 0 || r.ContentLength > maxBodyBytes
+		if long && (r.Header.Get("Expect") == "" || text != nil) {
 			_, _ = io.Copy(io.Discard, body) // the refusal is the same whether or not this fails
 		}
-		return nil, func() {}, err
+		return nil, grant{}, err
 	}
 	size := r.ContentLength
 	if size > maxBatchBytes {
@@ -76,13 +78,14 @@ func readWithin(memory *budget, r *http.Request) (text []byte, release func(), e
 		size = maxBodyBytes
 	}
 	for ; err == nil; size = min(4*size, maxBatchBytes) {
-		larger, full := memory.take(r.Context(), size)
-		if full != nil {
-			return refuse(full)
+		if cost := max(int(size), minUploadBytes); cost > upload.cost {
+			larger, full := memory.take(r.Context(), callerOf(r.Context()).Name, cost-upload.cost)
+			if full != nil {
+				return refuse(full)
+			}
+			upload = grant{memory, larger.holder, cost} // the two grants become one
 		}
 		text = append(make([]byte, 0, size+1), text...) // the spare byte is for finding the end
-		release()
-		release = larger
 		for n := 0; err == nil && len(text) < cap(text); {
 			n, err = decoded.Read(text[len(text):cap(text)])
 			text = text[:len(text)+n]
@@ -91,5 +94,5 @@ func readWithin(memory *budget, r *http.Request) (text []byte, release func(), e
 	if err == io.EOF {
 		err = nil
 	}
-	return text, release, err
+	return text, upload, err
 }

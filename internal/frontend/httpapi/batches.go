@@ -8,7 +8,6 @@ import (
 	"net/http"
 	"reflect"
 	"strings"
-	"sync/atomic"
 	"time"
 
 	"github.com/danielgtaylor/huma/v2"
@@ -22,25 +21,13 @@ import (
 const (
 	maxLines         = 10_000
 	maxBatchBytes    = 16 << 20 // maxLines transfers with several parts and the longest text
-	maxBatches       = 8        // at once; further uploads wait for their turn
-	maxUploads       = 64
-	maxUploadBytes   = 128 << 20 // of the bodies of all uploads
-	maxRunningBytes  = 20 << 20  // of the bodies of the batches that are being processed
-	maxUnsentBytes   = 64 << 20  // of answers; beyond it no further batch is started
 	batchReadTimeout = time.Minute
-	batchTurnWait    = 30 * time.Second // for one of maxBatches, and a share of maxRunningBytes
-	maxLinesNamed    = 10               // in the answer to a batch with mistakes
+	maxLinesNamed    = 10 // in the answer to a batch with mistakes
 	linesContentType = "application/x-ndjson"
 )
 
 // batchAnswer is written by a function, so that its memory is accounted for until it has been sent.
 type batchAnswer struct{ Body func(huma.Context) }
-
-// batchEndpoint serves batches.
-type batchEndpoint struct {
-	*API
-	unsentBytes atomic.Int64 // of answers that their callers have not read yet
-}
 
 func (a *API) batchRoute(api huma.API) {
 	route(api, huma.Operation{
@@ -52,8 +39,7 @@ func (a *API) batchRoute(api huma.API) {
 			"A transfer that names an unknown account is refused with no_account. It is always safe to retry the same batch. " +
 			"The body can also be newline-delimited JSON (application/x-ndjson) with one BatchTransfer per line; the response then has one Transfer per line.",
 		MaxBodyBytes: maxBatchBytes, BodyReadTimeout: batchReadTimeout,
-		Middlewares: huma.Middlewares{a.uploads.middleware}, // before its bytes take memory
-	}, []string{codeTooLarge, codeMediaType, codeSlow, codeBusy, codeUnavailable}, (&batchEndpoint{API: a}).post)
+	}, []string{codeTooLarge, codeMediaType, codeSlow, codeBusy, codeUnavailable}, a.postBatch)
 	schemas, op := api.OpenAPI().Components.Schemas, api.OpenAPI().Paths["/v1/batches"].Post
 	op.RequestBody = &huma.RequestBody{Required: true, Content: map[string]*huma.MediaType{
 		jsonContentType: {Schema: schemas.Schema(reflect.TypeFor[batchDocument](), true, "")}}}
@@ -61,40 +47,37 @@ func (a *API) batchRoute(api huma.API) {
 		jsonContentType: {Schema: schemas.Schema(reflect.TypeFor[batchResults](), true, "")}}
 }
 
-func (e *batchEndpoint) post(ctx context.Context, in *batchRequest) (*batchAnswer, error) {
-	text, release, err := in.read(e.uploadMemory)
-	defer release()
+func (a *API) postBatch(ctx context.Context, in *batchRequest) (*batchAnswer, error) {
+	text, upload, err := in.read(a.limits.uploads)
+	defer upload.release()
 	if err != nil {
 		return nil, err
 	}
-	turn, cancel := context.WithTimeout(ctx, batchTurnWait)
-	defer cancel()
-	select {
-	case e.batches <- struct{}{}:
-		defer func() { <-e.batches }()
-	case <-turn.Done():
-		return nil, newProblem(codeBusy, "too many concurrent batches: the limit is %d, and this one did not get its turn within %s; retry later", maxBatches, batchTurnWait)
-	}
-	done, full := e.batchMemory.take(turn, int64(len(text)))
+	// Batches take turns in order of arrival, so that a single token can use the whole server. Its
+	// share of the uploads bounds how many of its batches are ahead of another token's.
+	turn, full := a.limits.running.take(ctx, "", max(len(text), minRunningBytes))
 	if full != nil {
 		return nil, full
 	}
-	defer done()
-	if e.unsentBytes.Load() > maxUnsentBytes {
-		return nil, newProblem(codeBusy, "more than %d MiB of batch responses are waiting to be read by their callers; retry later", maxUnsentBytes>>20)
+	defer turn.release()
+	// The size of the response is not known yet, and it cannot be refused once money has moved. A
+	// cost of 0 checks that earlier responses have not used up the quota.
+	token := callerOf(ctx).Name
+	if _, full := a.limits.responses.take(ctx, token, 0); full != nil {
+		return nil, full
 	}
 	lines, ts, err := readBatch(ctx, text)
 	if err != nil {
 		return nil, err
 	}
 	form := lines[0].form
-	out, err := e.runBatch(context.WithoutCancel(ctx), lines, ts)
+	out, err := a.runBatch(context.WithoutCancel(ctx), lines, ts)
 	if err != nil {
 		return nil, problemOf(err)
 	}
-	e.unsentBytes.Add(int64(out.Cap()))
+	response := a.limits.responses.charge(token, out.Cap())
 	return &batchAnswer{Body: func(ctx huma.Context) {
-		defer e.unsentBytes.Add(-int64(out.Cap()))
+		defer response.release()
 		_, w := humago.Unwrap(ctx)
 		_ = http.NewResponseController(w).SetWriteDeadline(time.Now().Add(answerTimeout)) // the upload does not count
 		ctx.SetHeader("Content-Type", form.contentType)

@@ -138,16 +138,16 @@ func (s stalled) Write(b []byte) (int, error) {
 
 func TestUnreadBatchAnswersAreBounded(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		e, line := &batchEndpoint{API: newAPI(instant{})}, batchLine("a", "1", "2")
+		api, line := newAPI(instant{}), batchLine("a", "1", "2")
 		post := func(w http.ResponseWriter) error {
 			ctx := humago.NewContext(&huma.Operation{}, request("POST", "/v1/batches", line), w)
-			answer, err := e.post(t.Context(), &batchRequest{ctx})
+			answer, err := api.postBatch(t.Context(), &batchRequest{ctx})
 			if err == nil {
 				answer.Body(ctx)
 			}
 			return err
 		}
-		e.unsentBytes.Store(maxUnsentBytes)
+		exhaust(api.limits.responses)
 		slow := stalled{wait: make(chan struct{})}
 		var wg sync.WaitGroup
 		wg.Go(func() { _ = post(slow) })

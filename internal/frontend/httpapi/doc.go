@@ -10,8 +10,8 @@
 //   - Every route has its right in one table, and one function decides who may use it (access.go). A bank with keys asks everybody for
 //     a token; an open one serves this machine alone.
 //   - Every problem has its code, status and advice from one table (problem.go).
-//   - Everything that a caller can make the process hold has a limit (limits.go). Large bodies and
-//     responses come out of budgets (budget.go), and a guard bounds the sum (memory.go).
+//   - Everything that a caller can make the process hold has a limit (limits.go). Concurrent requests
+//     and their memory are charged to quotas (costs.go), and a guard bounds the sum (memory.go).
 //
 // To add a route: register it with route, give it a right (access.go), a tag and an example
 // (examples.go), and name its types (schemas.go). Fields with the usual names get their patterns,

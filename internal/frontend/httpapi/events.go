@@ -19,7 +19,6 @@ import (
 
 // Bounds of events.
 const (
-	maxReaders   = 64                     // at once: each asks every cluster again and again
 	eventsPause  = 200 * time.Millisecond // between two questions, if nothing happened
 	pageWait     = 30 * time.Second       // for the first event of a page
 	streamWait   = 15 * time.Second       // then a stream says that it is alive
@@ -85,7 +84,7 @@ func (a *API) eventRoute(api huma.API) {
 	route(api, huma.Operation{
 		OperationID: "listEvents", Method: http.MethodGet, Path: "/v1/events/page", Summary: "Get a page of events",
 		Description: "Returns the committed transfers after a position. The feed has no end, so every page has a 'next', even an empty one.",
-		Middlewares: huma.Middlewares{a.readers.middleware},
+		Middlewares: huma.Middlewares{a.limits.readers.middleware},
 	}, []string{codeOtherBank, codeConfigurations}, a.listEvents)
 	route(api, huma.Operation{
 		OperationID: "getEvents", Method: http.MethodGet, Path: "/v1/events", Summary: "Stream events",
@@ -118,12 +117,12 @@ func (a *API) getEvents(ctx context.Context, in *eventsRequest) (*body[func(huma
 	}
 	return answer(func(c huma.Context) {
 		r, w := humago.Unwrap(c)
-		leave, full := a.readers.enter(ctx)
+		reader, full := a.limits.readers.take(ctx, callerOf(ctx).Name, 1)
 		if full != nil {
 			full.reject(w, r)
 			return
 		}
-		defer leave()
+		defer reader.release()
 		wait := time.Duration(0) // a stream begins at once
 		if in.contentType == jsonContentType && !in.head {
 			wait = pageWait

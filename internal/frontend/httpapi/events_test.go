@@ -1,7 +1,6 @@
 package httpapi
 
 import (
-	"context"
 	"encoding/json"
 	"net/http/httptest"
 	"strings"
@@ -58,7 +57,7 @@ func TestStreamOfEvents(t *testing.T) {
 				t.Errorf("the stream lacks %q:\n%s", want, text)
 			}
 		}
-		if api.readers.taken != 0 {
+		if used(api.limits.readers) != 0 {
 			t.Error("the reader's place is not free again")
 		}
 	})
@@ -67,42 +66,10 @@ func TestStreamOfEvents(t *testing.T) {
 	}
 }
 
-// TestReadersOfOneToken: one token leaves places for others, and gets its own back.
-func TestReadersOfOneToken(t *testing.T) {
-	api := newAPI(&fake{})
-	greedy, other := context.WithValue(t.Context(), callerKey{}, client.Holder{Name: "greedy"}), context.WithValue(t.Context(), callerKey{}, client.Holder{Name: "other"})
-	var leave []func()
-	for range api.readers.ofOne {
-		l, p := api.readers.enter(greedy)
-		if p != nil {
-			t.Fatal(p)
-		}
-		leave = append(leave, l)
-	}
-	if _, p := api.readers.enter(greedy); p == nil || p.Code != codeBusy || !strings.Contains(p.Detail, "token greedy") {
-		t.Errorf("one more than the most: %v", p)
-	}
-	l, p := api.readers.enter(other)
-	if p != nil {
-		t.Fatalf("another token: %v", p)
-	}
-	for _, l := range append(leave, l) {
-		l()
-	}
-	if api.readers.taken != 0 || len(api.readers.by) != 0 {
-		t.Errorf("places are still taken: %d, %v", api.readers.taken, api.readers.by)
-	}
-	for range maxReaders { // an open bank knows no callers
-		if _, p := api.readers.enter(t.Context()); p != nil {
-			t.Fatal(p)
-		}
-	}
-}
-
 // TestReaderIsNamed: the place is taken in the name of the token that the request shows.
 func TestReaderIsNamed(t *testing.T) {
 	api, sign, _ := withKeys(t, &fake{events: []client.Events{oneEvent("a")}})
-	api.readers.by["tester"] = api.readers.ofOne
+	useShare(api.limits.readers, "tester")
 	r := request("GET", "/v1/events", "", "Accept: application/json", "Authorization: Bearer "+sign("read", time.Hour))
 	if _, text, p := send(t, api, r); p == nil || p.Code != codeBusy || !strings.Contains(p.Detail, "token tester") {
 		t.Errorf("got %s", text)

@@ -26,12 +26,9 @@ func TestReferenceLimits(t *testing.T) {
 		t.Fatal(err)
 	}
 	_, section, _ := strings.Cut(string(page), "\n## Limits\n")
-	section, _, _ = strings.Cut(section, "\n#")
+	section, _, _ = strings.Cut(section, "\n### Memory")
 	section = regexp.MustCompile(`(\d),(\d{3})`).ReplaceAllString(section, "$1$2")
-	a, row := newAPI(&fake{}), fmt.Sprintf
-	count := func(name string, p *places) string {
-		return row("| %s | %d; %d per token name |", name, p.most, p.ofOne)
-	}
+	l, row := newLimiters(), fmt.Sprintf
 	wantRows(t, regexp.MustCompile(`(?m)^\| [^|]+ \| [^|]*\d[^|]* \|`).FindAllString(section, -1), []string{
 		row("| Parts in a transfer | %d |", client.MaxParts),
 		row("| Id or account name | %d characters |", shard.MaxName),
@@ -47,15 +44,15 @@ func TestReferenceLimits(t *testing.T) {
 		row("| Time without a request on a connection | %.0f s |", idleTimeout.Seconds()),
 		row("| Open connections | %d |", maxConns),
 		row("| Concurrent requests on one HTTP/2 connection | %d |", maxStreams),
-		row("| Concurrent requests | %d, and %d more without a token |", maxUnderWay, maxStrangers),
-		count("Concurrent read requests", a.reads),
-		count("Concurrent event readers", a.readers),
-		row("| Concurrent audits | %d |", cap(a.audits)),
-		row("| Lists being built or sent | %d MiB; %d MiB per token name |", a.pages.mostBytes>>20, a.pages.ofOneBytes>>20),
-		row("| Batches being uploaded or processed | %d and %d MiB; %d and %d MiB per token name |",
-			a.uploads.most, a.uploadMemory.mostBytes>>20, a.uploads.ofOne, a.uploadMemory.ofOneBytes>>20),
-		row("| Batches being processed | %d and %d MiB |", cap(a.batches), a.batchMemory.mostBytes>>20),
-		row("| Batch responses that have not been read | %d MiB |", maxUnsentBytes>>20),
+		row("| Concurrent requests without a valid token | %d |", l.anonymous.quota.Size()),
+		row("| Concurrent requests with a token | %d |", l.requests.quota.Size()),
+		row("| Concurrent read requests | %d |", l.reads.quota.Size()),
+		row("| Concurrent event readers | %d |", l.readers.quota.Size()),
+		row("| Concurrent audits | %d |", l.audits.quota.Size()),
+		row("| Lists being built or sent | %d MiB |", l.lists.quota.Size()>>20),
+		row("| Batches being uploaded or processed | %d MiB; each counts as at least %d MiB |", l.uploads.quota.Size()>>20, minUploadBytes>>20),
+		row("| Batches being processed | %d MiB; each counts as at least %.1f MiB |", l.running.quota.Size()>>20, float64(minRunningBytes)/(1<<20)),
+		row("| Batch responses that have not been read | %d MiB |", l.responses.quota.Size()>>20),
 	})
 }
 
@@ -68,12 +65,12 @@ func TestBatchSizes(t *testing.T) {
 			r, w := request("POST", "/v1/batches", body), httptest.NewRecorder()
 			r.ContentLength = length
 			api.ServeHTTP(w, r)
-			want := `"committed"`
+			want, taken := `"committed"`, used(api.limits.uploads)+used(api.limits.running)+used(api.limits.responses)
 			if size > maxBatchBytes {
 				want = fmt.Sprint("the limit is ", maxBatchBytes)
 			}
-			if !strings.Contains(w.Body.String(), want) || api.uploadMemory.takenBytes+api.batchMemory.takenBytes != 0 {
-				t.Errorf("%d bytes, Content-Length %d: %.200s; %d bytes stay taken", size, length, w.Body, api.uploadMemory.takenBytes)
+			if !strings.Contains(w.Body.String(), want) || taken != 0 {
+				t.Errorf("%d bytes, Content-Length %d: %.200s; %d bytes stay taken", size, length, w.Body, taken)
 			}
 		}
 	}
@@ -100,7 +97,7 @@ func TestRefusalsNameTheirLimit(t *testing.T) {
 
 // TestUnreadPagesAreBounded: a caller that does not read its pages must not get more and more.
 func TestUnreadPagesAreBounded(t *testing.T) {
-	for path, most := range map[string]int{"/v1/accounts/1/entries?limit=1000": maxPageBytes / (1000 * 4 << 10), "/v1/events/page": maxReaders} {
+	for path, most := range map[string]int{"/v1/accounts/1/entries?limit=1000": 32, "/v1/events/page": 64} {
 		synctest.Test(t, func(t *testing.T) {
 			api, slow := newAPI(quiet{&fake{}}), stalled{wait: make(chan struct{})}
 			for range most {

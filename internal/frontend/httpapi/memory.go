@@ -28,7 +28,7 @@ const (
 	acceptBytes     = 4 << 10  // the traffic that a new connection counts as
 )
 
-// memoryGuard is the last line of defence against running out of memory. The limits and budgets
+// memoryGuard is the last line of defence against running out of memory. The limits and quotas
 // cannot see what net/http and crypto/tls allocate for unfinished handshakes, headers and streams,
 // and the sum of their maximums is more than real load ever takes. So the guard measures, and closes
 // connections when the process is about to exceed its bound.

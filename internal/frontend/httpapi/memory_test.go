@@ -8,40 +8,7 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
-
-	"raftbank/client"
 )
-
-func TestBudget(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		b := newBudget("tests", 4<<20, 2<<20, time.Second)
-		take := func(name string, mib int64) (func(), *Problem) {
-			return b.take(context.WithValue(t.Context(), callerKey{}, client.Holder{Name: name}), mib<<20)
-		}
-		refused := make(chan *Problem, 1)
-		wait := func(name string) {
-			go func() { _, p := take(name, 1); refused <- p }()
-			synctest.Wait()
-		}
-		release, _ := take("a", 2)
-		wait("a")
-		start := time.Now()
-		if _, p := take("b", 2); p != nil || time.Since(start) > 0 {
-			t.Errorf("a token waited %s behind another's share: %v", time.Since(start), p)
-		}
-		if p := <-refused; p == nil || !strings.Contains(p.Detail, "the limit per token is 2 MiB") {
-			t.Errorf("beyond a token's share: %v", p)
-		}
-		if _, p := take("c", 1); p == nil || !strings.Contains(p.Detail, "the limit is 4 MiB") {
-			t.Errorf("beyond the total: %v", p)
-		}
-		wait("c")
-		release()
-		if p := <-refused; p != nil || b.takenBytes != 3<<20 || b.waiting.Len() != 0 || len(b.by) != 2 {
-			t.Errorf("after a release: %v, %d bytes are taken by %v", p, b.takenBytes, b.by)
-		}
-	})
-}
 
 // TestGuardClosesTheLeastUsefulConnections pretends that each connection takes 100 MiB.
 func TestGuardClosesTheLeastUsefulConnections(t *testing.T) {

@@ -34,9 +34,9 @@ func TestEventSourceIsToldToRetry(t *testing.T) {
 		status int
 		setUp  func(*API)
 	}{
-		"readers":  {429, func(a *API) { a.readers.taken = maxReaders }},
-		"reads":    {429, func(a *API) { a.reads.taken = maxReads }},
-		"requests": {429, func(a *API) { a.underWay.Store(maxUnderWay) }},
+		"readers":  {429, func(a *API) { exhaust(a.limits.readers) }},
+		"reads":    {429, func(a *API) { exhaust(a.limits.reads) }},
+		"requests": {429, func(a *API) { exhaust(a.limits.requests) }},
 		"clusters": {503, func(a *API) { a.bank = &fake{err: errOutage} }},
 		"shutdown": {503, func(a *API) { a.bank = &fake{err: client.ErrClosed} }},
 		"tokens":   {503, func(a *API) { a.verify = func(string) (client.Holder, error) { return client.Holder{}, errOutage } }},
@@ -80,8 +80,8 @@ func TestEventSourceWaitsForTheBank(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		api := newAPI(recovering{&fake{events: []client.Events{oneEvent("a")}}, time.Now().Add(2 * time.Second)})
 		text := record(api, request("GET", "/v1/events", "", eventSourceHeaders...)).Body.String()
-		if want := strings.Repeat("retry: 1000\n: unavailable: no leader in C1\n\n", 2) + "id: a\ndata: "; !strings.HasPrefix(text, want) || api.readers.taken != 0 {
-			t.Errorf("%d readers left, stream %q, want %q", api.readers.taken, text, want)
+		if want := strings.Repeat("retry: 1000\n: unavailable: no leader in C1\n\n", 2) + "id: a\ndata: "; !strings.HasPrefix(text, want) || used(api.limits.readers) != 0 {
+			t.Errorf("%d readers left, stream %q, want %q", used(api.limits.readers), text, want)
 		}
 	})
 }
@@ -91,8 +91,8 @@ func TestHeadOfEventsEnds(t *testing.T) {
 		for _, kind := range []string{streamType, "application/json"} {
 			api, start := newAPI(&fake{}), time.Now()
 			w := record(api, request("HEAD", "/v1/events", "", "Accept: "+kind))
-			if took := time.Since(start); took != 0 || w.Code != 200 || w.Header().Get("Content-Type") != kind || api.readers.taken != 0 {
-				t.Errorf("%s: %d %v after %v, %d readers left", kind, w.Code, w.Header(), took, api.readers.taken)
+			if took := time.Since(start); took != 0 || w.Code != 200 || w.Header().Get("Content-Type") != kind || used(api.limits.readers) != 0 {
+				t.Errorf("%s: %d %v after %v, %d readers left", kind, w.Code, w.Header(), took, used(api.limits.readers))
 			}
 		}
 	})

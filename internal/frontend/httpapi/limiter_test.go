@@ -6,12 +6,81 @@ import (
 	"net"
 	"net/http"
 	"net/http/httptest"
+	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
 
 	"raftbank/client"
 )
+
+// exhaust uses up a limiter's quota.
+func exhaust(l *limiter) { l.charge("", l.quota.Free()) }
+
+// useShare charges a token as much as it may hold of an unused quota.
+func useShare(l *limiter, token string) { l.charge(token, l.quota.Size()/2) }
+
+func used(l *limiter) int { return l.quota.Size() - l.quota.Free() }
+
+func TestLimiter(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		l := memoryLimiter("tests", 4<<20, time.Second)
+		take := func(token string, mib int) (grant, *Problem) { return l.take(t.Context(), token, mib<<20) }
+		results := make(chan *Problem, 1)
+		wait := func(token string, mib int) {
+			go func() { _, p := take(token, mib); results <- p }()
+			synctest.Wait()
+		}
+		first, _ := take("a", 2)
+		wait("a", 1)
+		start := time.Now()
+		if _, p := take("b", 1); p != nil || time.Since(start) > 0 {
+			t.Errorf("a token waited %s behind another's share: %v", time.Since(start), p)
+		}
+		if p := <-results; p == nil || !strings.Contains(p.Detail, "token a has used its share") {
+			t.Errorf("beyond a token's share: %v", p)
+		}
+		wait("c", 2)
+		start = time.Now()
+		<-time.After(time.Second / 2)
+		small, p := take("d", 1)
+		if p != nil || time.Since(start) != time.Second {
+			t.Errorf("a small request waited %s behind a large one, want 1s: %v", time.Since(start), p)
+		}
+		if p := <-results; p == nil || !strings.Contains(p.Detail, "the limit is 4 MiB") {
+			t.Errorf("beyond the total: %v", p)
+		}
+		small.release()
+		wait("c", 2)
+		first.release()
+		if p := <-results; p != nil || used(l) != 3<<20 || len(l.waiting) != 0 {
+			t.Errorf("after a release: %v, %d bytes are in use", p, used(l))
+		}
+	})
+}
+
+// TestTokenAtItsShareDoesNotStopOthers checks each quota that payments depend on.
+func TestTokenAtItsShareDoesNotStopOthers(t *testing.T) {
+	api := New(Options{Bank: instant{}, Listen: loopback, Verify: func(token string) (client.Holder, error) {
+		return client.Holder{Name: token, Rights: []string{"read", "transfer"}, Until: time.Now().Add(time.Hour)}, nil
+	}})
+	for _, x := range []struct {
+		limiter            *limiter
+		method, path, body string
+	}{
+		{api.limits.requests, "PUT", "/v1/transfers/a", five},
+		{api.limits.uploads, "POST", "/v1/batches", batchLine("a", "1", "2")},
+		{api.limits.responses, "POST", "/v1/batches", batchLine("a", "1", "2")},
+	} {
+		share := x.limiter.charge("greedy", x.limiter.quota.Size()/2+1)
+		for token, want := range map[string]int{"greedy": 429, "other": 200} {
+			if status, text, _ := send(t, api, request(x.method, x.path, x.body, "Authorization: Bearer "+token)); status != want {
+				t.Errorf("%s: token %s got %d, want %d: %s", x.limiter.refusal, token, status, want, text)
+			}
+		}
+		share.release()
+	}
+}
 
 // TestStreamEndsWhenItsTokenIsRevoked: a thief who has a stream open would read on.
 func TestStreamEndsWhenItsTokenIsRevoked(t *testing.T) {
@@ -34,7 +103,7 @@ func TestStreamEndsWhenItsTokenIsRevoked(t *testing.T) {
 // TestUploadsOfOneToken: unfinished batches take memory, so one token has a few at a time.
 func TestUploadsOfOneToken(t *testing.T) {
 	api, sign, _ := withKeys(t, &fake{})
-	api.uploads.by["tester"] = api.uploads.ofOne
+	useShare(api.limits.uploads, "tester")
 	r := request("POST", "/v1/batches", five, "Authorization: Bearer "+sign("transfer", time.Hour))
 	if _, text, p := send(t, api, r); p == nil || p.Code != codeBusy {
 		t.Errorf("got %s", text)
@@ -124,7 +193,7 @@ func TestBatchesOfOneToken(t *testing.T) {
 			_, _, p := send(t, api, request("POST", "/v1/batches", `{"id":"`+idA+`",`+five[1:], "Authorization: Bearer "+token))
 			return p
 		}
-		for range maxUploads {
+		for range api.limits.uploads.quota.Size() / minUploadBytes {
 			go post("greedy")
 		}
 		synctest.Wait()
@@ -141,8 +210,8 @@ func TestBatchesOfOneToken(t *testing.T) {
 // TestBatchesWaitForTheirTurn sends more batches than are processed at once. They are refused only
 // if their turn does not come.
 func TestBatchesWaitForTheirTurn(t *testing.T) {
-	const extra = 3
-	for stall, wantRefused := range map[time.Duration]int{time.Second: 0, batchTurnWait + time.Second: extra} {
+	const maxBatches, extra = 8, 3
+	for stall, wantRefused := range map[time.Duration]int{time.Second: 0, 31 * time.Second: extra} {
 		synctest.Test(t, func(t *testing.T) {
 			b := waitingBatches{wait: make(chan struct{})}
 			api := New(Options{Bank: b, Listen: loopback})

@@ -2,65 +2,11 @@ package httpapi
 
 import (
 	"container/list"
-	"context"
 	"crypto/tls"
 	"net"
 	"net/http"
 	"sync"
-
-	"github.com/danielgtaylor/huma/v2"
-	"github.com/danielgtaylor/huma/v2/adapters/humago"
 )
-
-// places bounds what is under way at once: in all, and with tokens of one name, so that others find a place.
-type places struct {
-	what        string // for who finds none
-	most, ofOne int
-
-	mu sync.Mutex
-	// guarded by mu
-	taken int
-	by    map[string]int // of names of tokens
-}
-
-func newPlaces(what string, most, ofOne int) *places {
-	return &places{what: what, most: most, ofOne: ofOne, by: map[string]int{}}
-}
-
-// enter takes a place for the caller, until leave is called.
-func (p *places) enter(ctx context.Context) (leave func(), full *Problem) {
-	name := callerOf(ctx).Name // "" in an open bank, which has no names to tell apart
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	switch {
-	case name != "" && p.by[name] == p.ofOne:
-		return nil, newProblem(codeBusy, "too many concurrent %s for token %s: the limit per token is %d; retry later", p.what, name, p.ofOne)
-	case p.taken == p.most:
-		return nil, newProblem(codeBusy, "too many concurrent %s: the limit is %d; retry later", p.what, p.most)
-	}
-	p.taken++
-	p.by[name]++
-	return func() {
-		p.mu.Lock()
-		defer p.mu.Unlock()
-		p.taken--
-		if p.by[name]--; p.by[name] == 0 {
-			delete(p.by, name)
-		}
-	}, nil
-}
-
-// middleware holds a place until the response has been sent.
-func (p *places) middleware(ctx huma.Context, next func(huma.Context)) {
-	leave, full := p.enter(ctx.Context())
-	if full != nil {
-		_, w := humago.Unwrap(ctx)
-		full.write(w)
-		return
-	}
-	defer leave()
-	next(ctx)
-}
 
 // crowd closes the connection that has been without a request for longest when there are more than limit.
 type crowd struct {

@@ -1,0 +1,67 @@
+package httpapi
+
+import (
+	"net/http"
+	"strconv"
+	"time"
+)
+
+// limiters are all the quotas of a client server. Each is divided among token names by the rule of
+// package quota. They are separate so that no number of callers of one kind can starve another
+// kind: unread lists do not delay batches, and neither delays single payments.
+// TestReferenceLimits compares them with the table in docs/HTTP.md.
+type limiters struct {
+	anonymous *limiter // requests without a valid token
+	requests  *limiter // requests with one
+	reads     *limiter // those of them that only read; the difference is reserved for writes
+	readers   *limiter // event readers, each of which polls every cluster
+	audits    *limiter
+	lists     *limiter // memory of list responses until they are sent, by listBytes
+	uploads   *limiter // memory of batch bodies, at least minUploadBytes each
+	running   *limiter // bodies of the batches in progress, which take many times their size
+	responses *limiter // memory of batch responses until they are sent
+}
+
+func newLimiters() limiters {
+	return limiters{
+		anonymous: countLimiter("requests", 4096),
+		requests:  countLimiter("requests", 8192),
+		reads:     countLimiter("read requests", 4096),
+		readers:   countLimiter("event readers", 64),
+		audits:    countLimiter("audits", 1),
+		lists:     memoryLimiter("list responses", 128<<20, 10*time.Second),
+		uploads:   memoryLimiter("batch uploads", 128<<20, 0),
+		running:   memoryLimiter("processing batches", 20<<20, 30*time.Second),
+		responses: memoryLimiter("unread batch responses", 64<<20, 0),
+	}
+}
+
+// Costs in bytes. The minimums also bound the number of batches.
+const (
+	minUploadBytes  = 2 << 20    // 64 uploads at a time
+	minRunningBytes = 2560 << 10 // 8 batches in progress
+	textItemBytes   = 4 << 10    // a list item that can have a reference and metadata
+	plainItemBytes  = 1 << 10    // any other list item
+)
+
+// listBytes estimates the memory for the response to a request for a list. It is 0 for other
+// requests. Event readers have a quota of their own, since they wait most of the time.
+func listBytes(r *http.Request) int {
+	limit := func(byDefault int) int {
+		if n, err := strconv.Atoi(r.URL.Query().Get("limit")); err == nil {
+			return min(max(n, 1), 1000) // the route refuses any other value
+		}
+		return byDefault
+	}
+	switch r.Pattern {
+	case "GET /v1/accounts/{account}/entries":
+		return limit(50) * textItemBytes
+	case "GET /v1/accounts/{account}/holds":
+		return 256 * textItemBytes
+	case "GET /v1/audits/{audit}/balances":
+		return limit(1000) * plainItemBytes
+	case "GET /v1/accounts", "GET /v1/audits/{audit}/accounts":
+		return limit(256) * plainItemBytes
+	}
+	return 0
+}
