@@ -1,4 +1,5 @@
-// Package loadtest puts load on a bank, or on another system behind the same interface, and measures it.
+// Package loadtest generates load for a bank, or for another system with the same interface, and
+// measures the result.
 //
 // The transfers are drawn from a seed: the same seed and options give every slot of every client the
 // same sequence of accounts and amounts, whatever the system answers. Their ids are drawn anew, so that

@@ -1,5 +1,6 @@
-// Package clienthook is what tests, the demo and the command line may do with package client and others may not:
-// open it by a configuration, let it die at a crash point, speak to a server past it, and lie.
+// Package clienthook gives tests, the demo and the command line access to parts of package client
+// that are not public: opening it with a configuration, crashing it at a chosen point, and sending
+// raw or forged requests.
 //
 // A Hook travels in the context of client.Open, so that nothing of it shows in the public package.
 //

@@ -1,6 +1,6 @@
-// Package txn is the cross-shard commit protocol as steps: certificates and their blocks, the
-// coordinator that a client runs for one transfer, and the leader-side participant that finishes
-// what a dead client left (docs/PROTOCOL.md). The transition table itself is in package ledger.
+// Package txn implements the cross-shard commit protocol of docs/PROTOCOL.md: certificates, the
+// coordinator that a client runs for each transfer, and the participant with which a leader
+// finishes the transfers of a crashed client. The transition table is in package ledger.
 //
 // It is pure: messages and ticks in, effects out; no I/O, clock, randomness or goroutines.
 //

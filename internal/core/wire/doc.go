@@ -1,4 +1,4 @@
-// Package wire holds every message that travels between clients and servers, and how it becomes a frame and a message again.
+// Package wire defines the messages between clients and servers, and encodes them as frames.
 //
 // # A frame
 //

@@ -1,4 +1,4 @@
-// Package httpapi is the bank over HTTP, for whoever can send JSON.
+// Package httpapi translates HTTP requests into calls of package client.
 //
 // One definition for each request, with the library huma, makes its route, its checks, and its page in the documentation. The
 // package keeps no state about money, so any number of processes can serve it.

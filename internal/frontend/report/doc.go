@@ -1,6 +1,6 @@
-// Package report holds what commands print with -o json beside the answers of package client. Field names are stable and
-// documented in docs/CLI.md. Ids, accounts, amounts and balances are strings; server numbers and latencies are numbers.
-// The package has no behaviour.
+// Package report defines the JSON that commands print with -o json, where package client has no
+// type for it. Field names are stable and documented in docs/CLI.md. Ids, accounts, amounts and
+// balances are strings; server numbers and latencies are numbers.
 //
 // Read first: Transfer in commands.go.
 package report

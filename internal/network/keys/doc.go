@@ -1,5 +1,5 @@
-// Package keys says who may do what in a bank: it derives from the bank's key file by what clients know the servers, and makes and
-// checks the tokens that clients show.
+// Package keys derives the servers' identity from the bank's key file, and creates and verifies the
+// tokens of clients.
 //
 // # Which banks ask for tokens
 //

@@ -1,5 +1,5 @@
-// Package eventloop holds the order of a server's life: open log and state, form or join the group, take
-// input, turn, write, send, make checkpoints, install a fetched one, hand over, stop.
+// Package eventloop sequences the work of a server: it opens the log and state, forms or joins the
+// cluster, runs turns, writes and installs checkpoints, hands over leadership and stops.
 //
 // Its host is a process (package daemon) or a simulated one (lab/sim). The host calls Next, which carries out
 // a part of that life and returns a Step. The host does what the step says, and calls Next again:

@@ -1,5 +1,5 @@
-// Package raftgroup is one replica's part in the consensus of its shard. It drives raft.RawNode, changes and
-// replaces members, forms and joins clusters, and notices lost data. Replicas that are far behind fetch checkpoints by it.
+// Package raftgroup runs Raft for one replica. It drives raft.RawNode, forms and joins clusters,
+// replaces members, transfers checkpoints to replicas that are far behind, and detects lost data.
 //
 // It knows entries as bytes with index and term. It knows nothing of transfers, votes or clients: package replica does,
 // and uses this one, never the other way round. It sees the applied state through the interface State.

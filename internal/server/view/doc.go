@@ -1,5 +1,5 @@
-// Package view answers questions of people about what one server has applied: rows of its history, statements, transfers,
-// sums. The answers are types of package api.
+// Package view answers queries about one server's applied state: history rows, statements,
+// transfers and totals. The answers are types of package api.
 //
 // It changes nothing. Every answer has a bound, since it is made in the server's loop, between transfers.
 //

@@ -1,4 +1,5 @@
-// Package backup reads and writes the directory of a bank's backups. It knows rows of history as bytes: package restore makes a bank of them.
+// Package backup reads and writes a directory of backups. It treats history rows as bytes; package
+// restore interprets them.
 //
 // # Files
 //

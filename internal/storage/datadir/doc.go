@@ -1,5 +1,6 @@
-// Package datadir is a server's data directory: whose it is, who founded its group, its alarm, its lock, and the bank's key
-// file beside it. The packages raftlog and store keep their files in a Dir, and use its headers and errors.
+// Package datadir manages a server's data directory: its identity, founder, alarm and lock, and the
+// bank's key file beside it. Packages raftlog and store keep their files in a Dir, and use its
+// headers and errors.
 //
 // # Files
 //

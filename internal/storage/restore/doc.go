@@ -1,4 +1,4 @@
-// Package restore makes a new bank of a backup, and says whether a backup is whole.
+// Package restore verifies a backup and creates a new bank from it.
 //
 // Everything rests on ledger.Replay: each balance is worked out from every row that led to it, and compared with what an audit has proven. What was
 // only prepared when the backup was taken ends by the rule of ledger.Endings, which looks at all clusters. The history keeps its positions and times,
