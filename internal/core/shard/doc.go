@@ -1,7 +1,16 @@
-// Package shard maps accounts to shards (Map) and shards to their servers (Topology).
+// Package shard maps accounts to shards, and shards to their servers.
 //
-// It is the leaf of the pure packages: no I/O, no clock, no randomness, no goroutines. A Map is
-// immutable once built; its epoch is 1 until ranges can move between shards.
+// These are separate questions, answered by two immutable values:
 //
-// Read first: Map in map.go, then Topology in topology.go.
+//   - A Map is the placement: account to shard. It is in every shard's log, and ledger.Route uses
+//     nothing else. Its epoch is 1 until accounts can move between shards.
+//   - A Directory leads from a shard to its servers and their addresses. Addresses may change, and
+//     no outcome depends on them.
+//
+// A Topology is the configuration of a bank, as files and handshakes carry it. Both values are
+// derived from it.
+//
+// The package is pure: no I/O, no clock, no randomness, no goroutines.
+//
+// Read first: map.go, then directory.go.
 package shard

@@ -99,7 +99,7 @@ func (t *Topology) Map() Map {
 	return m
 }
 
-// ShardOf returns the shard that holds a, and whether any does.
+// ShardOf is t.Map().Shard(a) for a single lookup. Code that routes requests keeps a Map instead.
 func (t *Topology) ShardOf(a Account) (ID, bool) {
 	if series := a.Series(); series > 0 && len(t.Clusters) > 0 {
 		ids := make([]ID, len(t.Clusters))

@@ -85,9 +85,7 @@ func (r *Replica) status() *api.ServerStatus {
 		Level: r.state.Marks().Level, MaxLevel: ledger.Level, TimeAheadNs: r.timeAheadNs(), ClockJumpNs: r.jumpNs,
 	}
 	_, s.DecimalsRecorded = r.state.Decimals()
-	if own, _, ok := r.options.Topology.Server(r.options.Server); ok {
-		s.Addr = own.Addr
-	}
+	s.Addr = r.directory.Addr(r.options.Server)
 	if l := int(r.Group.Status().Leader); l != 0 {
 		s.Leader = &l
 	}

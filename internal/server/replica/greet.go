@@ -52,8 +52,8 @@ func (r *Replica) mayPoison(parts ...shard.ID) bool {
 
 // stepGreet takes the question of another shard's leader, or of a server whose cluster has no log yet.
 func (r *Replica) stepGreet(from shard.ServerID, m *wire.Greet) {
-	_, c, ok := r.options.Topology.Server(from)
-	if !ok || c.Shard != m.Shard || m.Shard == r.options.Shard {
+	sender, ok := r.directory.ShardOf(from)
+	if !ok || sender != m.Shard || m.Shard == r.options.Shard {
 		r.Group.Counters["bad_messages"]++
 		return
 	}
@@ -84,8 +84,8 @@ func (r *Replica) answerGreet(to shard.ServerID, of shard.ID, term uint64) {
 // stepGreetReply takes an answer. Whether this shard has the entry that it names is read linearizably: a leader that was deposed and does
 // not know it lacks entries that nobody has lost.
 func (r *Replica) stepGreetReply(from shard.ServerID, m *wire.GreetReply) {
-	_, c, ok := r.options.Topology.Server(from)
-	if !ok || c.Shard != m.Shard || r.lead.part == nil || m.Term != r.lead.term || r.greeted(m.Shard) {
+	sender, ok := r.directory.ShardOf(from)
+	if !ok || sender != m.Shard || r.lead.part == nil || m.Term != r.lead.term || r.greeted(m.Shard) {
 		return
 	}
 	switch {

@@ -50,8 +50,8 @@ func (r *Replica) becomeLeader() {
 		}),
 		ungreeted: map[shard.ID]bool{},
 	}
-	for i := range r.options.Topology.Clusters {
-		if id := r.options.Topology.Clusters[i].Shard; id != r.options.Shard {
+	for _, id := range r.directory.Shards() {
+		if id != r.options.Shard {
 			r.lead.ungreeted[id] = true
 		}
 	}

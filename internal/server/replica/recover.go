@@ -29,15 +29,15 @@ func (r *Replica) finish(c call, m *wire.FinishRequest) {
 
 // stepInquiryReply takes another shard's answer to this leader's inquiry.
 func (r *Replica) stepInquiryReply(from shard.ServerID, m *wire.Reply) {
-	_, cluster, ok := r.options.Topology.Server(from)
+	sender, ok := r.directory.ShardOf(from)
 	if !ok || r.lead.part == nil {
 		return
 	}
 	if m.Leader != 0 {
-		r.guess[cluster.Shard] = m.Leader
+		r.guess[sender] = m.Leader
 	}
 	ids, asked, ok := r.lead.part.Inquired(m.Request)
-	if !ok || asked != cluster.Shard {
+	if !ok || asked != sender {
 		return
 	}
 	switch m.Status {
@@ -105,9 +105,7 @@ func (r *Replica) tellShard(id shard.ID, m wire.Message) {
 		r.out.Send(leader, m)
 		return
 	}
-	if c := r.options.Topology.Cluster(id); c != nil {
-		for _, s := range c.Servers {
-			r.out.Send(s.ID, m)
-		}
+	for _, s := range r.directory.Servers(id) {
+		r.out.Send(s.ID, m)
 	}
 }

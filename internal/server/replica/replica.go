@@ -80,14 +80,15 @@ type Send = raftgroup.Send
 // Replica is one replica of one shard. One goroutine owns it.
 type Replica struct {
 	// Group is the consensus with the shard's other replicas.
-	Group   *raftgroup.Group
-	options Options
-	smap    shard.Map
-	state   *ledger.State
-	out     *Output // gathered for the next turn
-	timeNs  int64   // last stamp, never decreasing
-	jumpNs  int64   // of the wall clock, not followed yet
-	scratch scratch
+	Group     *raftgroup.Group
+	options   Options
+	smap      shard.Map
+	directory shard.Directory
+	state     *ledger.State
+	out       *Output // gathered for the next turn
+	timeNs    int64   // last stamp, never decreasing
+	jumpNs    int64   // of the wall clock, not followed yet
+	scratch   scratch
 
 	lead     leadership
 	queue    queue
@@ -117,6 +118,7 @@ func New(o Options) (*Replica, error) {
 	o.Timing = cmp.Or(o.Timing, txn.DefaultTiming)
 	o.Limits.setDefaults()
 	r := &Replica{options: o, smap: o.Topology.Map(), state: o.State, out: &Output{}, guess: map[shard.ID]shard.ServerID{}}
+	r.directory = o.Topology.Directory()
 	if r.state == nil {
 		r.state = ledger.New(o.Shard)
 	}
