@@ -120,13 +120,13 @@ func (c *Client) known(own ledger.Operation, answers [][]wire.Result, item int) 
 // isOf reports whether a shard's content is this transfer.
 func isOf(content *wire.Content, op ledger.Operation) bool {
 	if len(content.Records) > 0 {
-		return op.Same(content.Records)
+		return op.Same(content.Records) || op.Same(ledger.Operation(content.Records).Request())
 	}
 	return content.Digest == op.Digest()
 }
 
 func (c *Client) takesPart(op ledger.Operation, s shard.ID) bool {
-	route, _ := ledger.Route(c.routes, op)
+	route, _ := ledger.Route(c.routes, op.Eventual())
 	return route.Has(s)
 }
 
@@ -134,7 +134,7 @@ func (c *Client) takesPart(op ledger.Operation, s shard.ID) bool {
 // all votes commit.
 func (c *Client) outcomeIn(op ledger.Operation, answers [][]wire.Result, item int) Result {
 	res := Result{Transfer: transferOf(op), Kind: c.kindOf(op)}
-	votes, parts, last := 0, 0, int64(0)
+	votes, parts, last, amount := 0, 0, int64(0), res.Transfer.Amount
 	for i := range answers {
 		if !c.takesPart(op, c.topology.Clusters[i].Shard) {
 			continue
@@ -149,12 +149,14 @@ func (c *Client) outcomeIn(op ledger.Operation, answers [][]wire.Result, item in
 				res.Already = decidedAt(a.TimeNs)
 			}
 		default:
-			votes++
+			if votes++; op.AwaitsAmount() && a.Content != nil {
+				amount = transferOf(a.Content.Records).Amount
+			}
 			last = max(last, a.TimeNs)
 		}
 	}
 	if votes == parts && parts > 0 {
-		res.Outcome, res.Already = Committed, decidedAt(last)
+		res.Outcome, res.Already, res.Transfer.Amount = Committed, decidedAt(last), amount
 	}
 	return res
 }
@@ -199,7 +201,7 @@ func (c *Client) correct(op ledger.Operation, answers [][]wire.Result, item int,
 	}
 	for i := range answers {
 		a := &answers[i][item]
-		if a.Content == nil || len(a.Content.Records) == 0 || !bare(a.Content.Records).Same(bare(op)) {
+		if a.Content == nil || len(a.Content.Records) == 0 || !bare(a.Content.Records).Request().Same(bare(op).Request()) {
 			continue
 		}
 		first := c.outcomeIn(a.Content.Records, answers, item)
@@ -207,6 +209,9 @@ func (c *Client) correct(op ledger.Operation, answers [][]wire.Result, item int,
 			continue
 		}
 		first.Outcome = cmp.Or(first.Outcome, Unknown)
+		if op.AwaitsAmount() && first.Outcome == Committed {
+			first.Available = first.Transfer.Amount // as the payer's cluster would have answered
+		}
 		first.Transfer, first.Latency, first.Steps, first.row = res.Transfer, res.Latency, res.Steps, a.Row
 		*res = first
 		return

@@ -68,7 +68,7 @@ func (c *Client) transferChunk(ctx context.Context, results []Result, places []i
 	for _, at := range places {
 		res := &results[at]
 		t := &res.Transfer
-		if c.needsLookup(t) { // it must not hold up the others, if its cluster is down
+		if t.All || c.needsLookup(t) { // it takes several requests, which must not delay the others
 			alone.Go(func() { *res, _ = c.Transfer(ctx, *t) }) // the result has the error
 			continue
 		}

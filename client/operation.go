@@ -26,7 +26,7 @@ func (c *Client) operation(ctx context.Context, op ledger.Operation, t *Transfer
 	}
 	first := ledger.Transfer{
 		ID: ledger.TransferID(t.ID), Debit: shard.Account(t.From), Credit: shard.Account(t.To), Amount: ledger.Amount(t.Amount),
-		UserData: t.UserData, Code: t.Code, Currency: t.Currency.code(), Kind: kind,
+		UserData: t.UserData, Code: t.Code, Currency: t.Currency.code(), Kind: kind, All: t.All,
 	}
 	op = append(op, first.Record())
 	for i := range t.And {
@@ -73,7 +73,7 @@ func (c *Client) currencyOf(ctx context.Context, given Currency, accounts ...Acc
 
 // plain reports whether a transfer is one record and needs no lookup.
 func (t *Transfer) plain() bool {
-	return len(t.And) == 0 && t.Note.empty() && (t.Currency != "" || shard.Account(t.From).Series() == 0 && shard.Account(t.To).Series() == 0)
+	return len(t.And) == 0 && !t.All && t.Note.empty() && (t.Currency != "" || shard.Account(t.From).Series() == 0 && shard.Account(t.To).Series() == 0)
 }
 
 // recordOf returns the record of a plain transfer.
@@ -93,7 +93,7 @@ func transferOf(op ledger.Operation) Transfer {
 	t := ledger.TransferOf(&op[0])
 	out := Transfer{
 		ID: ID(t.ID), From: Account(t.Debit), To: Account(t.Credit), Amount: Amount(t.Amount), UserData: t.UserData, Code: t.Code,
-		Currency: Currency(t.Currency.String()),
+		Currency: Currency(t.Currency.String()), All: t.All,
 	}
 	for i := range op.Parts()[1:] {
 		p := ledger.TransferOf(&op[i+1])

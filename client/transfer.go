@@ -20,7 +20,11 @@ import (
 // appended.
 // Errors: *Error: ErrRefused and the errors of single reasons, ErrUnavailable, ErrUnknownOutcome; ErrClosed.
 func (c *Client) Transfer(ctx context.Context, t Transfer) (res Result, err error) {
-	err = c.carryOut(ctx, &t, ledger.KindTransfer, &res)
+	if t.All {
+		err = c.transferAll(ctx, &t, &res)
+	} else {
+		err = c.carryOut(ctx, &t, ledger.KindTransfer, &res)
+	}
 	return res, err
 }
 
@@ -147,7 +151,7 @@ func decidedAt(ns int64) time.Time {
 }
 
 func (c *Client) kindOf(op ledger.Operation) Kind {
-	routing, no := ledger.Route(c.routes, op)
+	routing, no := ledger.Route(c.routes, op.Eventual())
 	if no != ledger.ReasonNone || routing.RefusalAt(ledger.LevelFirst) != ledger.ReasonNone {
 		return ""
 	}

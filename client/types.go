@@ -10,8 +10,12 @@ type Transfer struct {
 	Currency Currency // "": that of the accounts
 	UserData uint64
 	Code     uint16
-	And      []Part // further movements, at most 15: all happen, or none
-	Note     Note
+	// All moves everything that From has, without its holds and its credit line. Leave Amount zero: in
+	// a committed Result it is what moved, also for a retry. If there is nothing to move, the transfer
+	// is refused with ErrInsufficientFunds. From must be a customer's account, and And must be empty.
+	All  bool
+	And  []Part // further movements, at most 15: all happen, or none
+	Note Note
 }
 
 // Part is one of several movements of money that happen together.

@@ -48,7 +48,7 @@ func (r *Result) ReasonIn(account func(Account) string, amount func(Amount) stri
 	switch {
 	case when == "":
 		return r.reason(account, amount)
-	case r.Reason != ReasonInsufficientFunds:
+	case r.Reason != ReasonInsufficientFunds || r.Transfer.All:
 		return fmt.Sprintf("refused on %s: %s", when, r.reason(account, amount))
 	case r.Account == 0: // the payer's shard, which knows the number, did not answer
 		return fmt.Sprintf("refused on %s for insufficient funds", when)
@@ -85,6 +85,9 @@ func (r *Result) reason(account func(Account) string, amount func(Amount) string
 	case ReasonInsufficientFunds:
 		if r.Account == 0 {
 			return "the payer has insufficient funds"
+		}
+		if r.Transfer.All {
+			return fmt.Sprintf("%s has nothing available, not counting any credit line", about)
 		}
 		if len(r.Transfer.And) > 0 {
 			return fmt.Sprintf("%s has insufficient funds: %s available", about, amount(r.Available))

@@ -193,6 +193,15 @@ small fail greet.pml -DNT=1 -DBUG_BLOCK
 small reach greet.pml -DROLL=1 -DNT=1 -DREACH1
 small reach greet.pml -DROLL=1 -DNT=1 -DREACH2
 small reach greet.pml -DROLL=1 -DNT=1 -DREACH3
+small pass all.pml
+small fail all.pml -DBUG_REFIX
+small fail all.pml -DBUG_BYCLIENT
+small fail all.pml -DBUG_NOWAIT
+small fail all.pml -DBUG_CREDIT
+small fail all.pml -DBUG_FORGET
+small fail all.pml -DBUG_EARLY
+small reach all.pml -DREACH1
+small reach all.pml -DREACH2
 small pass decimals.pml
 small fail decimals.pml -DBUG_OVERWRITE
 small fail decimals.pml -DBUG_HOMEONLY

@@ -143,6 +143,9 @@ const (
 	OneYes
 	LevelUnasked
 	LevelUnchecked
+	AllAgain
+	AllUsesCredit
+	AllUnsettled
 )
 
 // Info describes a planted bug.
@@ -168,7 +171,7 @@ func All() []Info {
 		{GapFinished, "gap-finished", "the commit of a run of votes covers those between them that nobody has certified", ""},
 		{ContentIgnored, "content-ignored", "an id answers with its outcome whatever the content is", ""},
 		{CommitForgotten, "commit-forgotten", "a committed transfer is forgotten 16 rows later", "commit.pml BUG_FORGETC"},
-		{RefusalForgotten, "refusal-forgotten", "a refusal is told and not recorded: the same id can be applied later", ""},
+		{RefusalForgotten, "refusal-forgotten", "a refusal is told and not recorded: the same id can be applied later", "all.pml BUG_FORGET"},
 		{RefusalAsCancel, "refusal-as-cancel", "an id that was refused for a missing account or hold is recorded as cancelled", "reason.pml BUG_ASCANCEL"},
 		{PostedTwice, "posted-twice", "a one-shard transfer that comes again is posted again", ""},
 		{CreditNotPosted, "credit-not-posted", "a commit moves the debit and not the credit", ""},
@@ -294,6 +297,9 @@ func All() []Info {
 		{OneYes, "one-yes", "a shard commits on the YES of one other participant", "order.pml BUG_ONEYES"},
 		{LevelUnasked, "level-unasked", "a client sends a transfer over many shards without asking for their format levels", ""},
 		{LevelUnchecked, "level-unchecked", "a leader proposes a transfer over many shards before the format level is raised", ""},
+		{AllAgain, "all-again", "a retry of a transfer of everything available moves what has arrived since", "all.pml BUG_REFIX"},
+		{AllUsesCredit, "all-uses-credit", "a transfer of everything available also takes the credit line", "all.pml BUG_CREDIT"},
+		{AllUnsettled, "all-unsettled", "a transfer of everything available does not wait for prepared credits", "all.pml BUG_NOWAIT"},
 	}
 }
 

@@ -62,6 +62,8 @@ func TestEveryBugHasAMutation(t *testing.T) {
 // heldByTests are the faulty variants that no simulation meets often enough, since they need several rare faults at once. A test holds the line
 // that each of them would break.
 var heldByTests = map[string]string{
+	"all.pml BUG_BYCLIENT":       "TestTransferAllAcrossClusters",
+	"all.pml BUG_EARLY":          "TestTransferAllAcrossClusters",
 	"cancel.pml BUG_ONECONTENT":  "TestCancelForGood",
 	"reason.pml BUG_OWNREASON":   "TestRefuseKeepsFirstAnswer",
 	"decimals.pml BUG_HOMEONLY":  "TestDecimalsPrecedeAccounts",

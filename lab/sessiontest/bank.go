@@ -121,7 +121,7 @@ func (b *Bank) serve(to shard.ServerID, s shard.ID, m wire.Message, reply *wire.
 			op, others := ledger.First(rest)
 			rest = others
 			res := b.settledApply(s, ledger.Command{Kind: ledger.CmdTransfer, Records: op})
-			if res.Code == ledger.ResultState && res.State == ledger.Committed && res.TimeNs == 0 && !op.PlacesHold() {
+			if res.Code == ledger.ResultState && res.State == ledger.Committed && res.TimeNs == 0 && !op.PlacesHold() && !op.AwaitsAmount() {
 				reply.Committed = withItem(reply.Committed, uint32(i))
 			} else {
 				reply.Results = append(reply.Results, result(uint32(i), res))

@@ -212,6 +212,7 @@ func (k *checker) apply(t *shardTruth, e *raftpb.Entry) {
 		if rows[i].Later || rows[i].Kind == ledger.RowOpen || rows[i].Kind == ledger.RowSet || rows[i].Kind == ledger.RowErase || rows[i].Kind == ledger.RowExtend {
 			continue
 		}
+		k.noteSweep(t, &rows[i])
 		k.holdKeepsItsTime(t, &rows[i])
 		k.postedOnce(t, &rows[i])
 		if _, known := t.voted[rows[i].Record.ID()]; !known {

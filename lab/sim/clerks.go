@@ -22,6 +22,8 @@ type clerks struct {
 	share    float64 // of the clients' operations
 	holding  float64 // share of the clerks' payments that are about holds, beyond the usual
 	upgrade  upgrade
+	sweeps   []*sweep
+	sweepRng random
 	accounts []ledger.Named
 	holds    []heldMoney
 	revoked  map[shard.ID][]string // acknowledged
@@ -47,7 +49,7 @@ var clerkCurrencies = func() (all []shard.Currency) {
 }()
 
 func newClerks(w *world) clerks {
-	c := clerks{rng: newRandom(w.o.Seed, "clerks"), revoked: map[shard.ID][]string{}, erased: map[shard.ID][]ledger.TransferID{}}
+	c := clerks{rng: newRandom(w.o.Seed, "clerks"), sweepRng: newRandom(w.o.Seed, "sweeps"), revoked: map[shard.ID][]string{}, erased: map[shard.ID][]ledger.TransferID{}}
 	if slices.Contains(w.o.Faults, string(faultBriefJump)) { // it is about holds
 		c.share, c.holding, c.upgrade = 0.6, 0.7, drawUpgrade(w)
 	} else if c.rng.chance(0.5) {
@@ -63,6 +65,7 @@ func (l *workload) clerk(c *clientProc) {
 	k := &l.clerks
 	switch n := k.rng.IntN(100); {
 	case l.raiseLevel(c):
+	case l.drawSweep(c):
 	case n >= 97:
 		l.recordDecimals(c)
 	case n < 12 || len(k.accounts) < 2:

@@ -8,6 +8,7 @@ var marks = []string{
 	"ledger: a FINISH advanced the audit epoch",
 	"ledger: a higher number voided an audit",
 	"ledger: deferred a refusal",
+	"ledger: deferred a transfer of everything available",
 	"ledger: extended a hold",
 	"ledger: finish of a vote that has left P",
 	"ledger: finish with insufficient facts",

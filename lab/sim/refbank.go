@@ -178,6 +178,9 @@ func (s *refShard) submit(op ledger.Operation, cross bool, settled shard.Account
 	if o := s.ids[op.ID()]; o != nil {
 		return o.known(o.sameOperation(op))
 	}
+	if op.AwaitsAmount() {
+		return s.submitAll(op, settled)
+	}
 	shares, mine, others, reason := s.shares(op)
 	if !cross && others > 0 || cross && (mine == 0 || others == 0 && reason != ledger.ReasonNoAccount) {
 		return verdict{code: ledger.ResultNoEffect}

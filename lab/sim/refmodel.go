@@ -275,12 +275,14 @@ func (o *refOutcome) known(same bool) verdict {
 
 func (o *refOutcome) sameOperation(op ledger.Operation) bool {
 	if o.hasRecord {
-		return o.op.Same(op)
+		return o.op.Same(op) || o.op.Request().Same(op)
 	}
 	return o.wildcard || o.digest == op.Digest()
 }
 
-func (o *refOutcome) sameDigest(d ledger.Digest) bool { return o.wildcard || o.digest == d }
+func (o *refOutcome) sameDigest(d ledger.Digest) bool {
+	return o.wildcard || o.digest == d || o.hasRecord && o.op.Request().Digest() == d
+}
 
 // note writes down what is known of a new id.
 func (s *refShard) note(id ledger.TransferID, o *refOutcome) {

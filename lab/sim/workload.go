@@ -24,6 +24,7 @@ const (
 	askAudit
 	askConfirm
 	askChange
+	askSweep
 )
 
 // submission is one call of one client.
@@ -37,6 +38,7 @@ type submission struct {
 	account []shard.Account // of a read
 	number  uint32          // of an audit
 	change  ledger.Change
+	sweep   *sweep
 	over    bool // the shard had ended its withholding for that number before the question
 	// belowLevel: a shard of the transfer had not reached ledger.LevelFacts at the start.
 	belowLevel bool
@@ -61,6 +63,8 @@ func (s *submission) name() string {
 		return fmt.Sprintf("read %d as server %s has it", s.account, s.server)
 	case askConfirm:
 		return fmt.Sprintf("ask server %s of %s about audit %d", s.server, s.shard, s.number)
+	case askSweep:
+		return "transfer all " + operationText(s.sweep.request)
 	case askAudit:
 		return "audit"
 	case askChange:
@@ -446,6 +450,8 @@ func (l *workload) done(c *clientProc, s *submission, r *session.Result) {
 		l.w.say(c.name(), "%s: told %s %s (not found: %v)", s.name(), r.Decision, reasonText(r.Reason), r.NotFound)
 		l.w.count("resolve or cancel", r.Decision.String(), 1)
 		l.settled(c, s, r)
+	case askSweep:
+		l.sweepAnswered(c, s, r)
 	case askAudit:
 		l.audited(c, s, r)
 	case askStale:

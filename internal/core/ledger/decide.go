@@ -27,6 +27,9 @@ func (s *State) submit(op Operation, digest *Digest, settled shard.Account) Resu
 	if row, ok := s.known(op.ID()); ok {
 		return s.answerContent(row, op, digest)
 	}
+	if op.AwaitsAmount() {
+		return s.submitAll(op, settled)
+	}
 	if digest == nil {
 		if result, posted := s.postPlain(op); posted {
 			return result

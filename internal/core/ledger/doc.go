@@ -20,6 +20,9 @@
 //  4. decide (decide.go): does a rule refuse it? This function lists every refusal in order.
 //  5. refuse, post or prepare (post.go): change the accounts and write the rows (rows.go).
 //
+// A request to transfer everything available takes the same steps in submitAll (all.go), which first
+// fixes its amount.
+//
 // A prepared operation later gets its outcome in finish.go. Audits cut the log by numbered barriers,
 // and compute what a cut contains from the history (audit.go).
 //

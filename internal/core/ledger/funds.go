@@ -8,12 +8,13 @@ type Funds struct {
 	number  shard.Account
 	account Account
 	need    effect
+	all     bool   // the operation takes whatever there is
 	rest    Amount // of the hold, less what was reserved
 }
 
 // FundsFor returns the funds of an account for an operation.
 func (s *State) FundsFor(op Operation, a shard.Account) Funds {
-	f := Funds{number: a, need: op.net(a)}
+	f := Funds{number: a, need: op.net(a), all: op.AwaitsAmount()}
 	f.account, _ = s.Account(a)
 	if !f.need.captured.IsZero() {
 		f.rest = s.holds.get(s.holds.placedBy(f.need.holdRow)).unreserved()
@@ -35,6 +36,9 @@ func (f *Funds) Finish(op Operation, end TransferState) {
 
 // Short reports whether the operation lacks funds. One that ends a hold lacks none.
 func (f *Funds) Short() bool {
+	if f.all {
+		return ownFunds(&f.account).IsZero()
+	}
 	return f.need.captured.Cmp(f.rest) > 0 || f.need.spends().Cmp(f.account.Spendable()) > 0
 }
 

@@ -33,7 +33,7 @@ func (s *State) Lookup(id TransferID) (Outcome, bool) {
 	o := Outcome{
 		State: r.State, Reason: r.Reason, Wildcard: r.Wildcard,
 		HasRecord: r.Kind != RowTombstone, Digest: r.Digest,
-		VoteEpoch: r.Epoch, Account: r.Account, Available: r.Available,
+		VoteEpoch: r.Epoch, Account: r.Account, Available: r.available(),
 		Index: r.Index, TimeNs: r.TimeNs, VotePos: position,
 	}
 	if o.HasRecord {

@@ -21,8 +21,11 @@ type Record [RecordSize]byte
 // Flags modify a record.
 type Flags uint8
 
-// FlagLinked says that the next record belongs to the same operation.
-const FlagLinked Flags = 1
+// The flags of a record.
+const (
+	FlagLinked Flags = 1 // the next record belongs to the same operation
+	FlagAll    Flags = 2 // the transfer moves everything available (all.go)
+)
 
 // Kind says what a record does. The numbers are wire and log format.
 type Kind uint8
@@ -147,6 +150,9 @@ func (o Operation) Level() uint32 {
 		if o[i].Known() {
 			level = max(level, kinds[o[i].kind()].level)
 		}
+		if o[i].all() {
+			level = max(level, LevelFacts)
+		}
 	}
 	return level
 }
@@ -203,7 +209,7 @@ func Check(op Operation) Reason {
 		if r.kind() == KindCapture {
 			captures++
 		}
-		if len(parts) > 1 && kinds[r.kind()].alone || captures > 1 {
+		if len(parts) > 1 && (kinds[r.kind()].alone || r.all()) || captures > 1 {
 			return ReasonBadParts
 		}
 	}
@@ -214,7 +220,9 @@ func checkPart(r *Record, linked bool) Reason {
 	switch {
 	case r.ID().IsZero():
 		return ReasonBadID
-	case !r.Known() || r.kind() == KindText || Flags(r[62])&^FlagLinked != 0 || r.Linked() != linked:
+	case !r.Known() || r.kind() == KindText || Flags(r[62])&^(FlagLinked|FlagAll) != 0 || r.Linked() != linked:
+		return ReasonBadFlags
+	case r.all() && (r.kind() != KindTransfer || r.Debit().OfBank()):
 		return ReasonBadFlags
 	}
 	return kinds[r.kind()].check(r)

@@ -41,8 +41,9 @@ func Route(m shard.Map, op Operation) (r Routing, reason Reason) {
 		accounts := op[i].Accounts()
 		homes := partShards(&m, op, accounts)
 		for side, a := range accounts {
-			// A hold only names its payee, and its end need not even do that.
-			onlyNamed := side == 1 && kinds[op[i].kind()].alone
+			// A hold only names its payee, and its end need not even do that. A transfer
+			// reaches its payee only once it has an amount.
+			onlyNamed := side == 1 && (kinds[op[i].kind()].alone || op.AwaitsAmount())
 			switch {
 			case homes[side] != 0 && !onlyNamed:
 				r.sides[i][side] = r.include(homes[side], i)

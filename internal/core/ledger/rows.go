@@ -49,7 +49,7 @@ func (s *State) write(r *Row, op Operation, postings []posting) {
 func (r *Row) result() Result {
 	return Result{
 		Code: ResultState, State: r.State, Reason: r.Reason,
-		Account: r.Account, Available: r.Available,
+		Account: r.Account, Available: r.available(),
 		Epoch: r.Epoch, Index: r.Index, Row: r.Position,
 	}
 }
@@ -112,7 +112,7 @@ func (s *State) known(id TransferID) (*Row, bool) {
 // answerContent answers an operation whose id is taken: with the recorded outcome if the content is
 // the same, otherwise with a conflict. digest is nil for an operation of one shard.
 func (s *State) answerContent(row *Row, op Operation, digest *Digest) Result {
-	if row.Kind != RowTombstone && !row.Record.Linked() {
+	if row.Kind != RowTombstone && !row.Record.Linked() && !row.Record.all() {
 		return s.answerRow(row, len(op) == 1 && row.Record == op[0])
 	}
 	if digest == nil {
@@ -153,7 +153,9 @@ func (s *State) explain(position uint64) (shard.Account, Amount) {
 }
 
 // matches reports whether a row is about the content with this digest.
-func (s *State) matches(r *Row, digest *Digest) bool { return r.Wildcard || s.digestOf(r) == *digest }
+func (s *State) matches(r *Row, digest *Digest) bool {
+	return r.Wildcard || s.digestOf(r) == *digest || r.Record.answers(digest)
+}
 
 // digestOf returns the digest of the operation whose first row is given.
 func (s *State) digestOf(r *Row) Digest {

@@ -16,6 +16,7 @@ type Transfer struct {
 	Currency shard.Currency
 	Code     uint16
 	Kind     Kind
+	All      bool // sets FlagAll
 }
 
 // Record returns the canonical form: id 16, debit 8, credit 8, amount 16 (low word first), user data 8, currency 4, code 2, flags 1,
@@ -31,6 +32,9 @@ func (t Transfer) Record() Record {
 	le.PutUint64(r[48:], t.UserData)
 	le.PutUint32(r[56:], uint32(t.Currency))
 	le.PutUint16(r[60:], t.Code)
+	if t.All {
+		r[62] = byte(FlagAll)
+	}
 	r[63] = byte(t.Kind)
 	return r
 }
@@ -40,7 +44,7 @@ func TransferOf(r *Record) Transfer {
 	le := binary.LittleEndian
 	return Transfer{
 		ID: r.ID(), Debit: r.Debit(), Credit: r.Credit(), Amount: r.amount(),
-		UserData: r.data(), Currency: r.currency(), Code: le.Uint16(r[60:]), Kind: r.kind(),
+		UserData: r.data(), Currency: r.currency(), Code: le.Uint16(r[60:]), Kind: r.kind(), All: r.all(),
 	}
 }
 
@@ -57,7 +61,7 @@ func Link(records ...Record) Operation {
 func checkTransfer(r *Record) Reason {
 	amount, debit, credit := r.amount(), r.Debit(), r.Credit()
 	switch {
-	case amount.IsZero() || amount.Cmp(MaxMoved) > 0:
+	case amount.IsZero() && !r.all() || amount.Cmp(MaxMoved) > 0:
 		return ReasonBadAmount
 	case debit == 0 || credit == 0:
 		return ReasonNoAccount

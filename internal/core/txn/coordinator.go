@@ -354,7 +354,9 @@ func (c *Coordinator) factOf(from shard.ID, a *Answer) ledger.Fact {
 	return ledger.FactNone
 }
 
-// onSingle takes the answer of the only participant, whose log decides at once.
+// onSingle takes the answer of the only participant, whose log decides at once. For an operation that
+// awaits its amount, DecidedCommitted means only that the amount is fixed. If the payee is on another
+// shard, the caller must then send the transfer with that amount.
 func (c *Coordinator) onSingle(actions []Action, a *Answer) []Action {
 	switch {
 	case a.Code == ledger.ResultConflict:
@@ -362,7 +364,8 @@ func (c *Coordinator) onSingle(actions []Action, a *Answer) []Action {
 		return c.decide(actions, DecidedAborted)
 	case a.Code != ledger.ResultState:
 		return actions
-	case a.State == ledger.Committed:
+	case a.State == ledger.Committed, a.State == ledger.Prepared && c.op.AwaitsAmount():
+		c.explained.Available = a.Available
 		return c.committed(actions, a)
 	case a.State == ledger.Aborted:
 		c.explain(a)

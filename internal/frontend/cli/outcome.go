@@ -19,6 +19,9 @@ func transferOf(r client.Result) report.Transfer {
 	if r.Transfer.From != 0 { // a tombstone knows no more than the id
 		t.From, t.To, t.Amount = r.Transfer.From.String(), r.Transfer.To.String(), r.Transfer.Amount.String()
 	}
+	if t.All = r.Transfer.All; t.All && r.Transfer.Amount.IsZero() {
+		t.Amount = "all"
+	}
 	t.Steps = foldSteps(r.Steps)
 	if !r.Already.IsZero() {
 		t.AlreadyNs = r.Already.UnixNano()
@@ -82,6 +85,9 @@ func (a *App) printTransfer(t report.Transfer) error {
 func (a *App) outcomeText(w io.Writer, t report.Transfer) {
 	if t.Outcome == client.Committed && t.AlreadyNs != 0 {
 		_, _ = fmt.Fprintf(w, "  already %s at %s, this request moved no money\n", a.style().Color("COMMITTED"), a.clockText(t.AlreadyNs))
+		if t.All {
+			_, _ = fmt.Fprintf(w, "  the first request moved %s\n", a.money(t.Amount, client.Currency(t.Currency)))
+		}
 		if t.SentID != "" {
 			_, _ = fmt.Fprintf(w, "  id %s\n", t.SentID)
 		}

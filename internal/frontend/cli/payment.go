@@ -35,8 +35,11 @@ func (a *App) simple(t *transferArgs) bool {
 	if _, err := client.ParseID(t.ID); t.ID != "" && err != nil && !dotted(t.ID) {
 		return false
 	}
-	return len(t.Also) == 0 && !strings.Contains(t.Amount, ".") && t.Currency == "" && t.Note.Reference == "" && t.Note.Date == "" && t.Note.Metadata == nil
+	return len(t.Also) == 0 && !isAll(t.Amount) && !strings.Contains(t.Amount, ".") && t.Currency == "" && t.Note.Reference == "" && t.Note.Date == "" && t.Note.Metadata == nil
 }
+
+// isAll reports whether a typed amount means everything available.
+func isAll(amount string) bool { return strings.EqualFold(amount, "all") }
 
 // noteFlags adds the flags of what is kept as text beside money.
 func noteFlags(f *pflag.FlagSet, n *client.Note) {
@@ -108,7 +111,11 @@ func (a *App) runPayment(ctx context.Context, t transferArgs) error {
 	defer told()
 	words := append([]string{"+", t.From, t.To, t.Amount}, t.Also...)
 	for ; len(words) > 0; words = words[4:] {
-		p, err := a.part(ctx, c, words[1], words[2], words[3], client.Currency(t.Currency))
+		amount := words[3]
+		if isAll(amount) {
+			transfer.All, amount = true, "0"
+		}
+		p, err := a.part(ctx, c, words[1], words[2], amount, client.Currency(t.Currency))
 		if err != nil {
 			if err = refuseID(ctx, c, transfer.ID, t.ID, err); errors.Is(err, client.ErrUnavailable) {
 				v.Outcome = client.Unavailable

@@ -37,6 +37,9 @@ func newTransferCmd(a *App) *cobra.Command {
 	cmd := a.newCommand("transfer X Y AMT", "Transfer AMT from account X to account Y",
 		"X and Y are account names or numbers. AMT is a decimal amount in the accounts' currency, such as 12.50. "+
 			"You can also give a transfer as a single argument: '(X,Y,AMT)'.\n\n"+
+			"The amount \"all\" moves everything that X has, except for money on hold, and does not use its credit line. "+
+			"The amount is fixed once, so a retry with the same id reports it and moves nothing more. If there is nothing "+
+			"to move, the transfer is refused.\n\n"+
 			"A transfer can have up to 16 parts, separated by +. Either all parts take effect or none does. Use this "+
 			"to charge a fee, or to exchange currencies through @fx. The accounts can be on any number of "+
 			"clusters.\n\n"+
@@ -47,7 +50,10 @@ func newTransferCmd(a *App) *cobra.Command {
 			"Exit codes: 0 committed; 3 aborted; 4 unavailable (this attempt was definitely not applied); 5 outcome "+
 			"unknown. After an unknown outcome, repeat the command with the same --id, or run \"raftbank resolve ID\".",
 		func(ctx context.Context, args []string) error {
-			if len(args) == 1 {
+			words := strings.FieldsFunc(args[0], func(c rune) bool { return strings.ContainsRune("(), ", c) })
+			if len(args) == 1 && len(words) == 3 && isAll(words[2]) {
+				args = words
+			} else if len(args) == 1 {
 				p, err := payfile.ParseLine(args[0], payfile.Options{IsCurrency: a.isCurrency})
 				if err != nil {
 					return exit.Usagef("transfer: %v", err)
@@ -78,6 +84,7 @@ func newTransferCmd(a *App) *cobra.Command {
 	cmd.Example = "  raftbank transfer 3 1003 4\n" +
 		"  raftbank transfer alice:eur shop:eur 12.50 --id order-7 --reference Books\n" +
 		"  raftbank transfer alice:eur shop:eur 12.50 + shop:eur @fees 0.25\n" +
+		"  raftbank transfer alice:eur @world all --id payout-7\n" +
 		"  raftbank transfer alice:eur @fx 10.00 + @fx alice:usd 11.00"
 	cmd.Flags().StringVar(&t.ID, "id", "", "`ID` of the transfer: 1 to 64 letters, digits and . _ - : @ (default: a generated id)")
 	cmd.Flags().StringVar(&t.Currency, "currency", "", "currency `CODE`; needed only if both accounts are bank-owned")

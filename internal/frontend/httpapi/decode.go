@@ -28,7 +28,7 @@ type part struct {
 	_        struct{}        `additionalProperties:"false"`
 	From     string          `json:"from" minLength:"1" maxLength:"64" example:"user-42:eur" doc:"The name or number of the payer's account."`
 	To       string          `json:"to" minLength:"1" maxLength:"64" example:"shop:eur" doc:"The name or number of the payee's account."`
-	Amount   client.Amount   `json:"amount" pattern:"^[1-9][0-9]*$" maxLength:"39" example:"1250" doc:"A positive whole number in the currency's minor unit: 1250 is 12.50 EUR. The bank refuses amounts above 2^96 - 1."`
+	Amount   partAmount      `json:"amount" maxLength:"39" example:"1250" doc:"A positive whole number in the currency's minor unit: 1250 is 12.50 EUR. The bank refuses amounts above 2^96 - 1. In a transfer with one part, all moves everything that the payer has, without its holds and its credit line; once it has committed, responses show the amount that moved."`
 	Currency client.Currency `json:"currency,omitempty" maxLength:"4" example:"EUR" doc:"Defaults to the currency of the customer account. Set it when both accounts are the bank's own."`
 }
 
@@ -175,7 +175,11 @@ func checkParts(parts []part) error {
 			return invalid("parts.%d.from is missing", i)
 		case p.To == "":
 			return invalid("parts.%d.to is missing", i)
-		case p.Amount.IsZero():
+		case p.Amount.all && len(parts) > 1:
+			return errAllAmongParts()
+		case p.Amount.all && strings.HasPrefix(p.From, "@"):
+			return invalid("parts.%d.amount: a bank-owned account has no limit, so it cannot transfer all", i)
+		case !p.Amount.all && p.Amount.units.IsZero():
 			return invalid("parts.%d.amount: must be a positive whole number of minor units, such as \"1250\"", i)
 		}
 		if _, err := client.ParseCurrency(string(parts[i].Currency)); err != nil {

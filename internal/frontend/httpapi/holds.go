@@ -193,7 +193,9 @@ func (a *API) putCapture(ctx context.Context, in *struct {
 		err = invalid("a capture requires a positive amount")
 	}
 	if err == nil && len(b.Parts) > 0 {
-		err = checkParts(b.Parts)
+		if err = checkParts(b.Parts); err == nil && b.Parts[0].Amount.all {
+			err = errAllAmongParts()
+		}
 	}
 	if err != nil {
 		return nil, err
@@ -234,7 +236,7 @@ func (a *API) putCapture(ctx context.Context, in *struct {
 		from = append(from, found[0]) // whoever captures captures for himself
 	}
 	for i := range b.Parts {
-		q.And = append(q.And, client.Part{From: found[2*i+1], To: found[2*i+2], Amount: b.Parts[i].Amount, Currency: b.Parts[i].Currency})
+		q.And = append(q.And, client.Part{From: found[2*i+1], To: found[2*i+2], Amount: b.Parts[i].Amount.units, Currency: b.Parts[i].Currency})
 		from = append(from, found[2*i+1])
 	}
 	if err := a.mayPay(ctx, from...); err != nil {
@@ -250,7 +252,7 @@ func (a *API) putCapture(ctx context.Context, in *struct {
 	if err != nil {
 		return nil, named(a.problemOf(ctx, err), in.Capture)
 	}
-	first := part{From: a.bank.Names(ctx, payer)[payer], To: a.bank.Names(ctx, found[0])[found[0]], Amount: b.Amount, Currency: client.Currency(h.Currency)}
+	first := part{From: a.bank.Names(ctx, payer)[payer], To: a.bank.Names(ctx, found[0])[found[0]], Amount: recordedAmount(b.Amount), Currency: client.Currency(h.Currency)}
 	a.gateway(ctx).RestoreNotes(ctx, &r)
 	out := answerOf(in.Capture, slices.Concat([]part{first}, b.Parts), &r)
 	out.Hold = hold.String()

@@ -164,10 +164,11 @@ func (a *API) resolve(ctx context.Context, ts []client.Transfer, parts [][]part)
 	}
 	for t, list := range parts {
 		for i := range list {
-			p := client.Part{From: found[0], To: found[1], Amount: list[i].Amount, Currency: list[i].Currency}
+			p := client.Part{From: found[0], To: found[1], Amount: list[i].Amount.units, Currency: list[i].Currency}
 			found = found[2:]
 			if i == 0 {
 				ts[t].From, ts[t].To, ts[t].Amount, ts[t].Currency = p.From, p.To, p.Amount, p.Currency
+				ts[t].All = list[i].Amount.all
 			} else {
 				ts[t].And = append(ts[t].And, p)
 			}
@@ -239,7 +240,7 @@ func (a *API) getTransfer(ctx context.Context, in *transferPath) (*body[transfer
 func (a *API) partsOf(ctx context.Context, parts []client.Part) (out []part) {
 	names := a.names(ctx, parts)
 	for _, p := range parts {
-		out = append(out, part{From: names[p.From], To: names[p.To], Amount: p.Amount, Currency: p.Currency})
+		out = append(out, part{From: names[p.From], To: names[p.To], Amount: recordedAmount(p.Amount), Currency: p.Currency})
 	}
 	return out
 }
@@ -262,6 +263,9 @@ func named(p *Problem, id string) *Problem {
 // moment in it. The caller has passed r to RestoreNotes.
 func answerOf(id string, parts []part, r *client.Result) transferAnswer {
 	note := &r.Transfer.Note
+	if r.Transfer.All && len(parts) == 1 {
+		parts[0].Amount = recordedAmount(r.Transfer.Amount)
+	}
 	return transferAnswer{ID: id, Key: r.Transfer.ID, Status: r.Outcome, Reason: r.Reason, Parts: parts,
 		Reference: note.Reference, Date: note.Date, Metadata: note.Metadata}
 }

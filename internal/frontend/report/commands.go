@@ -39,6 +39,8 @@ type Transfer struct {
 	LatencyUs int64         `json:"latency_us"`
 	Steps     []Step        `json:"steps,omitempty"`
 	Error     *client.Error `json:"error,omitempty"`
+	// All marks a transfer of everything available. Amount is "all" if it has none.
+	All bool `json:"all,omitempty"`
 }
 
 // LatencyUs summarises latencies in microseconds.

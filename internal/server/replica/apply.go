@@ -92,6 +92,11 @@ func (r *Replica) follow(index uint64, c *ledger.Command, results []ledger.Resul
 				r.out.Event(raftgroup.LevelDebug, "vote", "txn", op.ID().String(), "index", index,
 					"deferred", res.Code == ledger.ResultDefer, "state", res.State.String(), "reason", res.Reason.String())
 			}
+		case c.Kind == ledger.CmdTransfer && res.State == ledger.Prepared && r.lead.part != nil:
+			// The shard has fixed the amount of a transfer of everything available, and voted on it.
+			op := r.state.OperationOf(&r.state.Rows(res.Row, 1)[0])
+			digest := op.Digest()
+			r.lead.part.Voted(op, &digest, res.Row)
 		case res.Code == ledger.ResultUnknownHere:
 			r.Group.Counters["unknown_here"]++
 		case c.Kind == ledger.CmdBarrier && res.Code == ledger.ResultWithholding && res.Index == index:
@@ -159,6 +164,8 @@ func (r *Replica) answerTransfer(op ledger.Operation, digest *ledger.Digest, res
 	case res.Code == ledger.ResultDefer:
 		r.deferItem(op, digest, res.Account, w)
 		return
+	case op.AwaitsAmount(): // the answer carries the amount
+		r.answers.result(w.call, w.item, res)
 	case res.Code == ledger.ResultState && res.State == ledger.Committed && digest == nil && res.TimeNs == 0 && !op.PlacesHold(): // else it had committed before
 		r.answers.committed(w.call, w.item)
 	case res.Code == ledger.ResultState && res.State == ledger.Prepared && res.TimeNs == 0: // else it had voted before
@@ -181,6 +188,8 @@ func (r *Replica) certify(c call, id ledger.TransferID, d ledger.Digest, res *le
 		v.Fact, v.Reason = ledger.FactAborted, ledger.ReasonIDConflict
 	case res.Code != ledger.ResultState || res.State == ledger.None:
 		return
+	case res.State != ledger.Aborted && !res.Available.IsZero() && !r.votedOn(id, d):
+		return // d is a request to transfer everything; the vote is on the transfer with its amount
 	case res.State == ledger.Prepared:
 		v.Fact = ledger.FactYes
 	case res.State == ledger.Committed:
@@ -189,4 +198,10 @@ func (r *Replica) certify(c call, id ledger.TransferID, d ledger.Digest, res *le
 		v.Fact, v.Reason = ledger.FactAborted, res.Reason
 	}
 	r.answers.vote(c, parts, v)
+}
+
+// votedOn reports whether the content that this shard has stored under an id has exactly this digest.
+func (r *Replica) votedOn(id ledger.TransferID, d ledger.Digest) bool {
+	o, _ := r.state.Lookup(id)
+	return o.Operation().Digest() == d
 }

@@ -68,6 +68,9 @@ func (r *Replica) proposeAgain(d *deferral, s *txn.Settlement) {
 		c.Settled = d.account
 		invariant.Sometimes("replica: proposed a deferred transfer again, to be refused if short")
 	} else {
+		if d.op.AwaitsAmount() {
+			c.Settled = ledger.SettledOnce
+		}
 		invariant.Sometimes("replica: proposed a deferred transfer again, funded")
 	}
 	d.waiter.deferrals++

@@ -56,7 +56,7 @@ func (r *Replica) answeredAtOnce(op ledger.Operation, digest *ledger.Digest, w w
 			return true
 		}
 	}
-	if digest != nil && !r.mayVoteOn(op) {
+	if (digest != nil || op.AwaitsAmount()) && !r.mayVoteOn(op.Eventual()) {
 		r.answers.result(w.call, w.item, &ledger.Result{Code: ledger.ResultDefer}) // not voted: the caller asks again
 		return true
 	}
@@ -107,11 +107,7 @@ func (r *Replica) mayVoteOn(op ledger.Operation) bool {
 // recorded answers from what the shard knows of an id: outcomes are permanent, so no log entry is needed. digest is that of the
 // content that is asked about.
 func recorded(o *ledger.Outcome, digest ledger.Digest) *ledger.Result {
-	own := o.Digest
-	if o.HasRecord {
-		own = o.Operation().Digest()
-	}
-	if !o.Wildcard && own != digest {
+	if !o.Matches(digest) {
 		return &ledger.Result{Code: ledger.ResultConflict, Reason: ledger.ReasonIDConflict, Index: o.Index}
 	}
 	return stateOf(o)

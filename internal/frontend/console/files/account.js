@@ -149,9 +149,9 @@ async function inMinorUnits(part, signal) {
   const customer = part.from.startsWith("@") ? part.to : part.from;
   const { currency } = customer.startsWith("@") ? {} : await get(`v1/accounts/${encodeURIComponent(customer)}`, signal);
   if (currency) learn({ [currency]: (await get(`v1/currencies/${currency}`, signal)).decimal_places }); // never pay by a guess
-  const amount = cents(part.amount, currency);
+  const amount = part.amount.trim().toLowerCase() === "all" ? "all" : cents(part.amount, currency);
   if (amount === null) throw new Problem({ title: `${part.amount} is not a valid amount: use a format like ${money("1250", currency)}`, applied: "no" });
-  return { ...part, amount };
+  return { ...part, amount, currency };
 }
 
 /** A dialog that sends a transfer of one or more parts. The payer is preset to from, which may be "". */
@@ -171,6 +171,7 @@ export function payDialog(from, signal, done) {
       more.focus();
     } }, "Remove part");
     const part = el("fieldset", {}, el("legend"), field("from", "From account", payer), field("to", "To account", ""), field("amount", "Amount", ""), remove);
+    part.elements.amount.placeholder = "A number, or all";
     list.append(part);
     number();
     part.elements[payer ? "to" : "from"].focus();
@@ -192,7 +193,8 @@ export function payDialog(from, signal, done) {
     try {
       const parts = await Promise.all(typed.map((part) => inMinorUnits(part, signal)));
       const t = await pay(attempt.id, parts, (p) => tell(told, `${p.message} Retrying with the same id, which cannot pay twice.`), signal);
-      told.replaceChildren(state("", "Transfer committed. ", el("a", { href: `#/transfers/${t.key}` }, "View details")));
+      const moved = parts[0].amount === "all" ? ` It moved ${money(t.parts[0].amount, parts[0].currency)}.` : "";
+      told.replaceChildren(state("", `Transfer committed.${moved} `, el("a", { href: `#/transfers/${t.key}` }, "View details")));
       attempt = null;
     } catch (p) {
       if (!(p instanceof Problem)) throw p;

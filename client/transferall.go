@@ -1,0 +1,78 @@
+package client
+
+import (
+	"context"
+	"time"
+
+	"raftbank/internal/client/session"
+	"raftbank/internal/core/ledger"
+	"raftbank/internal/core/wire"
+)
+
+// transferAll carries out a transfer of everything available. The payer's cluster fixes the amount
+// and, if the payee is on the same cluster, moves it. Otherwise it votes on it, and a second round
+// completes the transfer like any other retry (docs/PROTOCOL.md, section 8).
+func (c *Client) transferAll(ctx context.Context, t *Transfer, res *Result) error {
+	start, drawn := time.Now(), t.ID.IsZero()
+	if drawn {
+		t.ID = NewID()
+	}
+	if err := c.checkAll(ctx, t); err != nil {
+		return unsent(res, t, err)
+	}
+	err := c.carryOut(ctx, t, ledger.KindTransfer, res)
+	if err == nil { // the amount is fixed, which does not yet mean that it has moved
+		t.Amount = res.Available
+		if c.kindOf(ledger.Operation{c.recordOf(t, ledger.KindTransfer)}) == Cross {
+			*res = Result{}
+			_ = c.carryOut(ctx, t, ledger.KindTransfer, res) // res has the error
+		}
+		switch res.Outcome {
+		case Committed:
+			res.Transfer.Amount, res.Available = t.Amount, Amount{}
+		case Unavailable: // only of the second round: the payer's vote remains, and may still commit
+			res.Outcome, res.Hint, res.err = Unknown, "", nil
+			fallthrough
+		default:
+			res.Transfer.Amount = Amount{}
+		}
+		err = res.Err()
+	}
+	if res.Latency = time.Since(start); drawn {
+		res.Already = time.Time{}
+	}
+	return err
+}
+
+// checkAll validates a transfer of everything available. It also makes sure that both clusters
+// answer and have the format level. Otherwise all of the payer's money could stay reserved until
+// the payee's cluster is back.
+func (c *Client) checkAll(ctx context.Context, t *Transfer) error {
+	invalid := func(message string) error { return &Error{Code: CodeUsage, Phase: "route", Message: message} }
+	switch {
+	case len(t.And) > 0:
+		return invalid("a transfer of everything available cannot have further parts")
+	case !t.Amount.IsZero():
+		return invalid("a transfer of everything available cannot also have an amount")
+	case t.From.OfBank():
+		return invalid("a bank-owned account has no limit, so it cannot transfer everything available; give an amount")
+	}
+	request := ledger.Operation{c.recordOf(t, ledger.KindTransfer)}
+	route, no := ledger.Route(c.routes, request)
+	if no != ledger.ReasonNone {
+		return nil // the first round reports the missing account
+	}
+	ids := []ledger.TransferID{request.ID()}
+	for _, s := range route.Shards() {
+		r, err := c.ask(ctx, session.Call{Shard: s, Build: func(h wire.Header) wire.Message {
+			return &wire.StatusRequest{Header: h, IDs: ids}
+		}}, "prepare")
+		if err != nil {
+			return err
+		}
+		if r.Reply.Level() < ledger.LevelFacts {
+			return invalid("the transfer has the amount \"all\"" + needsUpgrade)
+		}
+	}
+	return nil
+}

@@ -1,0 +1,121 @@
+package ledger
+
+import (
+	"encoding/binary"
+	"slices"
+
+	"raftbank/internal/core/accounts"
+	"raftbank/internal/core/shard"
+	"raftbank/internal/support/invariant"
+)
+
+// A transfer of everything available has FlagAll, and two forms (docs/PROTOCOL.md, section 8):
+//
+//   - The request has the amount 0, and goes to the payer's shard alone.
+//   - That shard fixes the amount, and posts or prepares the fixed form. This is an ordinary
+//     transfer everywhere; its flag only lets the shard recognise the request when it is retried.
+
+// SettledOnce is the value of Command.Settled for a request that has waited for the transfers
+// prepared on its payer, and must not wait for newer ones. It justifies no refusal, because it
+// names an account that never lacks funds.
+const SettledOnce = shard.World
+
+func (r *Record) all() bool { return Flags(r[62])&FlagAll != 0 }
+
+// AwaitsAmount reports whether the operation is a request to transfer everything available.
+func (o Operation) AwaitsAmount() bool { return o[0].all() && o[0].amount().IsZero() }
+
+// WithAmount returns a copy of the operation with another amount in its first part.
+func (o Operation) WithAmount(amount Amount) Operation {
+	o = slices.Clone(o)
+	binary.LittleEndian.PutUint64(o[0][32:], amount.Lo)
+	binary.LittleEndian.PutUint64(o[0][40:], amount.Hi)
+	return o
+}
+
+// Request returns the operation as a client first sent it. That differs only for a transfer of
+// everything available whose amount has been fixed.
+func (o Operation) Request() Operation {
+	if !o[0].all() {
+		return o
+	}
+	return o.WithAmount(Amount{})
+}
+
+// Eventual returns an operation that has the participants that o will have once its amount is fixed.
+func (o Operation) Eventual() Operation {
+	if !o.AwaitsAmount() {
+		return o
+	}
+	return o.WithAmount(Units(1))
+}
+
+// available returns what an answer reports as Available: for a refusal the funds, and for an
+// accepted transfer of everything available the amount that was fixed.
+func (r *Row) available() Amount {
+	if r.Record.all() && r.State != Aborted {
+		return r.Record.amount()
+	}
+	return r.Available
+}
+
+// ownFunds returns what an account can pay in one transfer without using its credit line.
+func ownFunds(a *Account) Amount {
+	funds, ok := a.Spendable().Sub(a.CreditLine)
+	switch {
+	case !ok:
+		return Amount{}
+	case funds.Cmp(MaxMoved) > 0:
+		return MaxMoved
+	}
+	return funds
+}
+
+// submitAll applies a request with an unused id on its payer's shard. A refusal records the request
+// itself, so only an accepted transfer ever has an amount.
+func (s *State) submitAll(request Operation, settled shard.Account) Result {
+	payer, amount := request[0].Debit(), Amount{}
+	if home, _ := s.genesis.Map.Shard(payer); home != s.shard || s.marks.Level < LevelFacts {
+		return Result{Code: ResultNoEffect}
+	}
+	if slot := s.accounts.Find(payer, 0); slot != accounts.NoSlot {
+		amount = ownFunds(&s.accounts.At(slot).Account)
+	}
+	op := request.Eventual() // without funds, the other refusals still take precedence
+	if !amount.IsZero() {
+		op = request.WithAmount(amount)
+	}
+	route, _ := Route(s.genesis.Map, op)
+	postings := s.postings(op, &route)
+	no := s.decide(postings, s.holdClock(s.timeNs))
+	if no.reason == ReasonNone && amount.IsZero() {
+		no = refusal{reason: ReasonInsufficientFunds, account: payer}
+	}
+	// A prepared credit may already have been reported as committed, so it must be included.
+	mustWait := no.reason == ReasonNone && settled == 0 || no.lacksFunds() && settled != payer
+	switch {
+	case mustWait && s.busy(payer):
+		invariant.Sometimes("ledger: deferred a transfer of everything available")
+		return Result{Code: ResultDefer, Reason: ReasonInsufficientFunds, Account: payer}
+	case no.reason != ReasonNone:
+		return s.refuse(request, nil, refusal{reason: no.reason, account: no.account})
+	case route.Cross():
+		digest := op.Digest()
+		return s.prepare(op, postings, &digest, s.audit.epoch)
+	}
+	return s.post(op, postings, s.audit.epoch)
+}
+
+// answers reports whether the record is the fixed form of the request with a digest.
+func (r *Record) answers(digest *Digest) bool {
+	return r.all() && Operation{*r}.Request().Digest() == *digest
+}
+
+// Matches reports whether the outcome is about the content with a digest.
+func (o *Outcome) Matches(digest Digest) bool {
+	own := o.Digest
+	if o.HasRecord {
+		own = o.Operation().Digest()
+	}
+	return o.Wildcard || own == digest || o.Record.answers(&digest)
+}

@@ -1,0 +1,136 @@
+package sim
+
+import (
+	"math/big"
+
+	"raftbank/internal/client/session"
+	"raftbank/internal/core/ledger"
+	"raftbank/internal/core/shard"
+	"raftbank/internal/core/txn"
+)
+
+// Clerks also transfer everything available. Like package client, they first send the request to
+// the payer's shard, and then the transfer with the amount that it fixed.
+
+// sweepShare is the share of the clerks' operations that are such transfers, or retries of them.
+const sweepShare = 0.08
+
+// sweep is one request to transfer everything available.
+type sweep struct {
+	request ledger.Operation
+	amount  ledger.Amount // that the first answer had
+}
+
+// drawSweep may send a new request or retry a recent one, and reports whether it did.
+func (l *workload) drawSweep(c *clientProc) bool {
+	k := &l.clerks
+	if len(k.accounts) < 2 || !k.sweepRng.chance(sweepShare) {
+		return false
+	}
+	rng := k.sweepRng
+	t := ledger.Transfer{ID: l.newID(), All: true}
+	if n := len(k.sweeps); n > 0 && rng.chance(0.4) {
+		recent := k.sweeps[n-1-rng.IntN(min(n, 3))]
+		if rng.chance(0.8) {
+			l.sendSweep(c, recent)
+			return true
+		}
+		t.ID = recent.request.ID() // the same id with other accounts
+	}
+	from, to := pick(rng, k.accounts), pick(rng, k.accounts)
+	for try := 0; try < 4 && (to.Currency != from.Currency || to.Number == from.Number); try++ {
+		to = pick(rng, k.accounts)
+	}
+	if payee, _ := l.w.topology.ShardOf(to.Number); l.w.check.truth(payee).ref.level < ledger.LevelFacts && rng.chance(0.9) {
+		return false
+	}
+	t.Debit, t.Credit, t.Currency = from.Number, to.Number, from.Currency
+	s := &sweep{request: ledger.Operation{t.Record()}}
+	if rng.chance(0.3) {
+		s.request = s.request.WithText("closing the account")
+	}
+	k.sweeps = append(k.sweeps, s)
+	l.sendSweep(c, s)
+	if other := pick(rng, l.w.clients); other.up && rng.chance(0.3) {
+		l.sendSweep(other, s)
+	}
+	return true
+}
+
+func (l *workload) sendSweep(c *clientProc, s *sweep) {
+	l.begun(c, c.driver.Transfer(s.request), &submission{kind: askSweep, sweep: s, id: s.request.ID()})
+}
+
+// sweepAnswered checks the payer's answer against earlier ones and against its log, and sends the
+// fixed transfer if it has another participant.
+func (l *workload) sweepAnswered(c *clientProc, asked *submission, r *session.Result) {
+	s := asked.sweep
+	l.w.say(c.name(), "%s: told %s %s, amount %s", asked.name(), r.Decision, reasonText(r.Reason), r.Available)
+	l.w.count("transfer all", r.Decision.String(), 1)
+	if l.w.loss.struck {
+		return
+	}
+	home, _ := l.w.topology.ShardOf(s.request[0].Debit())
+	o := l.w.check.truth(home).ref.ids[asked.id]
+	accepted := o != nil && o.hasRecord && o.state != ledger.Aborted && o.op.Request().Same(s.request)
+	switch r.Decision {
+	case txn.DecidedAborted:
+		// A payer that is still prepared cannot know of an abort, so it never reports one.
+		if accepted {
+			l.w.fail(CheckFailure, "%s was told that %s aborted; it is %s on %s", c.name(), asked.id, o.state, home)
+		}
+	case txn.DecidedCommitted:
+		fixed := s.request.WithAmount(r.Available)
+		if o == nil || !o.hasRecord || r.Available.IsZero() || !o.op.Same(fixed) {
+			l.w.fail(CheckAgreement, "%s was told that %s has the amount %s, which is not in the log of %s", c.name(), asked.id, r.Available, home)
+			return
+		}
+		if s.amount == r.Available {
+			l.w.count("transfer all", "retry got the first amount", 1)
+		}
+		s.amount = r.Available
+		if k := l.content(fixed...); len(k.parts) == 1 {
+			l.w.check.told(k, txn.DecidedCommitted, c.name())
+		} else if !l.w.check.belowLevel(k) { // package client checks the payee's level first
+			l.soon(c, millisecond, func() { l.submit(c, k) })
+		}
+	}
+}
+
+// noteSweep registers the content of a transfer whose amount a shard has just fixed, since no client
+// may live to submit it.
+func (k *checker) noteSweep(t *shardTruth, r *ledger.Row) {
+	if ledger.TransferOf(&r.Record).All && r.State != ledger.Aborted && r.Kind != ledger.RowCommit {
+		k.w.load.content(t.state.OperationOf(r)...)
+	}
+}
+
+// submitAll is the reference for a request to transfer everything available, whose id is unused.
+func (s *refShard) submitAll(request ledger.Operation, settled shard.Account) verdict {
+	t := ledger.TransferOf(&request[0])
+	amount := big.NewInt(1) // refused without the credit line, if that is all there is
+	if a := s.accounts[keyOf(t.Debit, 0)]; a != nil {
+		own := new(big.Int).Sub(a.in, a.out)
+		if own.Sub(own, a.reserved).Sub(own, a.held); own.Sign() > 0 {
+			amount = own
+		}
+		line := a.line
+		a.line = new(big.Int)
+		defer func() { a.line = line }()
+	}
+	op := request.WithAmount(amountOf(amount))
+	shares, _, others, reason := s.shares(op)
+	for _, h := range shares {
+		if reason == ledger.ReasonNone {
+			reason = h.forbids()
+		}
+	}
+	if reason == ledger.ReasonNone && settled == 0 && shares[0].account.pending > 0 {
+		return verdict{code: ledger.ResultDefer, reason: ledger.ReasonInsufficientFunds}
+	}
+	v := s.submit(op, others > 0, settled)
+	if o := s.ids[t.ID]; o != nil && o.state == ledger.Aborted {
+		o.op, o.digest = request, request.Digest()
+	}
+	return v
+}
