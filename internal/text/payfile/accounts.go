@@ -99,8 +99,9 @@ func (f *Accounts) All() iter.Seq2[Account, error] {
 var states = func() map[string]client.AccountState {
 	all := map[string]client.AccountState{"": client.AccountOpen}
 	for state, words := range map[client.AccountState]string{
-		client.AccountOpen: "open active offen aktiv ouvert actif abierta aperto", client.AccountNoDebits: "no_debits", client.AccountNoCredits: "no_credits",
-		client.AccountFrozen: "frozen blocked gesperrt bloque bloqueada bloccato geblokkeerd eingefroren gele congelada congelato", client.AccountClosed: "closed geschlossen ferme cerrada chiuso",
+		client.AccountOpen: "open active offen aktiv ouvert actif ouverte abierta abierto activa activo aperto attivo aberta aberto ativa ativo actief geopend aktywne aktywny otwarte otwarty aktivni", client.AccountNoDebits: "no_debits", client.AccountNoCredits: "no_credits",
+		client.AccountFrozen: "frozen blocked gesperrt bloque bloqueada bloccato geblokkeerd eingefroren gele congelada congelato bloqueado congelado bevroren zablokowane zablokowany zamrozone blokovany sparrat",
+		client.AccountClosed: "closed geschlossen aufgelost ferme fermee cloture cerrada cerrado chiuso encerrada encerrado fechada gesloten opgeheven zamkniete zamkniety uzavreny avslutat",
 	} {
 		for word := range strings.FieldsSeq(words) {
 			all[word] = state

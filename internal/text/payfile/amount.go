@@ -314,6 +314,10 @@ func (o *Options) amountOf(c cell) (Amount, error) {
 	if err != nil || math.Abs(math.Abs(value)-math.Abs(stored)) >= 1 {
 		return a, fmt.Errorf("the cell holds %s but shows %s: format it as a number, and check its value", a.Number, quote(c.shown))
 	}
+	// Subtraction leaves noise within the 15 digits of a spreadsheet: 1004.46-1000 is 4.46000000000004.
+	if len(c.text) >= 14 && value != 0 && math.Abs(math.Abs(value)-math.Abs(stored)) < 1e-9 {
+		a.Number = strconv.FormatFloat(math.Copysign(value, stored), 'f', -1, 64)
+	}
 	return a.with(unit{shown.Scale, shown.Currencies}), nil
 }
 

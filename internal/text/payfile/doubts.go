@@ -3,9 +3,12 @@ package payfile
 // This file finds columns that put the amount, its direction or a whole line in doubt.
 
 import (
+	"cmp"
 	"fmt"
+	"math"
 	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 )
 
@@ -22,7 +25,8 @@ var (
 	signHeader     = regexp.MustCompile(`^(s h|h s|d c|c d|dc|sh|dr cr|cr dr|drcr|af bij|bij af|wn ma|sign|signe|signo|segno|sens|znak)( (ind\w*|kz|kennzeichen|flag|code))?$|` +
 		`vorzeichen|soll ?haben|cdt ?dbt|^(debit|debet) (or )?credit( (ind\w*|flag|code))?$|^credit (or )?debit( (ind\w*|flag|code))?$|dare avere|debe haber`)
 	quantityHeader = regexp.MustCompile(`^(quantity|menge|anzahl|hours|stunden)$`)
-	debtHeader     = regexp.MustCompile(`\b(soll|debit|debet|dr\b|debt|schuld|deudor|owed|owing)`)
+	debtHeader     = regexp.MustCompile(`\b(soll|debit|debet|dr\b|debt|schuld|deudor|owed|owing|(wn|winien|dare|debe)\b)`)
+	dueHeader      = regexp.MustCompile(`\b(to pay|(^|net |amount |total )payable|a payer|d?a pagare?|a percibir|te betalen|zu zahlen|auszuzahlen|do (wy|za)platy)( \S{1,3})?$`)
 )
 
 func (h heading) is(pattern *regexp.Regexp) bool { return pattern.MatchString(h.words) }
@@ -111,14 +115,7 @@ func (l *layout) checkDebts() error {
 	return nil
 }
 
-var (
-	signValues = setOf("s h d c dr cr db dbit crdt debit credit debet soll haben af bij dare avere debe haber wn ma + - belastung gutschrift")
-	// cancelledValues stop a line in any ignored column, and settledValues in a column of states.
-	cancelledValues = setOf("storniert storno cancelled canceled void voided annule annulee annullato annullata anulado anulada cancelado cancelada " +
-		"geannuleerd anulowano anulowany anulowana stornovano makulerad")
-	settledValues = setOf("paid bezahlt gezahlt uberwiesen ausgefuhrt erledigt paye payee pagado pagato pago betaald zaplacono executed completed done " +
-		"rejected declined abgelehnt rejete rechazado rifiutato afgewezen deleted geloscht reversed refunded blocked gesperrt hold on_hold zuruckgestellt stopped")
-)
+var signValues = setOf("s h d c dr cr db dbit crdt debit credit debet soll haben af bij dare avere debe haber wn ma + - belastung gutschrift")
 
 // signs is what the values of an ignored column say about its being a column of debits and credits.
 type signs struct {
@@ -131,21 +128,24 @@ type signs struct {
 // checkIgnored looks at the cells of an entry that are in ignored columns.
 func (t *table) checkIgnored(line int, cells []cell) error {
 	l := t.layout
-	for i, c := range cells[:min(len(cells), len(l.columns))] {
-		col := &l.columns[i]
-		if col.role != roleNone || col.chosen || c.text == "" {
+	for i := range l.columns {
+		col, c := &l.columns[i], at(cells, i)
+		if col.role != roleNone || col.chosen {
 			continue
 		}
-		value := strings.ReplaceAll(strings.TrimSuffix(fold(c.text), "."), " ", "_")
+		value := strings.TrimRight(fold(c.text), ".!")
+		if err := cmp.Or(t.checkMark(line, i, c, value), t.checkParty(i, cells)); err != nil {
+			return l.blame(i, err)
+		}
+		if c.text == "" {
+			continue
+		}
 		s := &col.signs
 		if s.line == 0 {
 			s.line, s.example, col.numeric = line, c.text, isNumber(c.text)
 		}
 		s.other = s.other || !signValues[value]
 		s.sure = s.sure || value != "-" && (value != "c" && value != "d" || s.example != "-" && !strings.EqualFold(value, s.example))
-		if t.kind == paymentKind && (cancelledValues[value] || col.has(stateWord) && settledValues[value]) {
-			return l.blame(i, fmt.Errorf("the line is marked %s: delete it if it is not to be paid, or pay every line with --columns ignore=%s", quote(c.text), columnLetter(i)))
-		}
 	}
 	return nil
 }
@@ -160,6 +160,89 @@ func (t *table) checkSigns() {
 		if s := c.signs; s.line > 0 && (c.is(signHeader) || c.text == "+/-" || s.sure && !s.other) {
 			t.summary.Problems.Add(s.line, fmt.Sprintf("%s: %s seems to mark a debit or credit, and such marks are not applied: %s, then pass --columns ignore=%s",
 				t.layout.label(i), quote(s.example), fix, columnLetter(i)))
+		}
+	}
+}
+
+// checkParty refuses an ignored column of payers or payees that names another account than the line.
+func (t *table) checkParty(i int, cells []cell) error {
+	l, r := t.layout, roleTo
+	switch c := &l.columns[i]; {
+	case t.kind != paymentKind || c.has(otherWord):
+		return nil
+	case c.has(payerWord) || c.has(payerHint) && c.has(accountWord):
+		r = roleFrom
+	case !c.has(payeeWord) && !(c.has(payeeHint) && c.has(accountWord)):
+		return nil
+	}
+	used := at(cells, l.index[r]).text
+	if r == roleFrom {
+		used = cmp.Or(used, t.options.From)
+	}
+	other, err := parseAccount(at(cells, i))
+	// Without a colon, a word is taken for an account only in a file whose accounts look the same.
+	isName := strings.Contains(other, ":") || !strings.Contains(used, ":") && !allDigits(used) && !allDigits(other) && !l.columns[i].has(nameWord)
+	if err != nil || !isName || strings.EqualFold(other, used) || l.index[r] >= 0 && l.columns[l.index[r]].chosen {
+		return nil
+	}
+	return fmt.Errorf("%s could be the %s instead of %s: put the right account in one column, or pass --columns ignore=%s", other, r, used, columnLetter(i))
+}
+
+// remainder is a pair of ignored columns that has added up to the amount in every row so far.
+type remainder struct {
+	first, second int
+	line          int // the first in which neither is zero
+}
+
+// maxRemainderColumns bounds the pairs of columns that are tried.
+const maxRemainderColumns = 64
+
+// trackRemainders keeps the pairs of columns that add up to the amount in this row too, as a
+// deduction and what is left to pay do. It only raises a doubt, so floating point is exact enough.
+func (t *table) trackRemainders(line int, cells []cell) {
+	l := t.layout
+	if t.kind != paymentKind || l.columns[l.index[roleAmount]].chosen {
+		return
+	}
+	if t.remainders == nil {
+		t.remainders = []remainder{}
+		fits := func(i int) bool {
+			c := &l.columns[i]
+			return c.role == roleNone && !c.chosen && !c.isCounter() && !c.is(vatHeader)
+		}
+		for second := range min(len(l.columns), maxRemainderColumns) {
+			for first := range second {
+				if fits(first) && fits(second) {
+					t.remainders = append(t.remainders, remainder{first: first, second: second})
+				}
+			}
+		}
+	}
+	number := func(i int) float64 { // 0 for an empty cell or a dash
+		a, _ := t.options.amountOf(at(cells, i))
+		f, _ := strconv.ParseFloat(a.Number, 64)
+		return math.Abs(f)
+	}
+	kept := t.remainders[:0]
+	for _, r := range t.remainders {
+		if a, b := number(r.first), number(r.second); math.Abs(a+b-number(l.index[roleAmount])) < 1e-6 {
+			if r.line == 0 && a != 0 && b != 0 {
+				r.line = line
+			}
+			kept = append(kept, r)
+		}
+	}
+	t.remainders = kept
+}
+
+// checkRemainders reports a column that is the amount minus another column in every row.
+func (t *table) checkRemainders() {
+	l := t.layout
+	for _, r := range t.remainders {
+		if r.line > 0 && !l.columns[r.first].blamed && !l.columns[r.second].blamed {
+			t.summary.Problems.Add(r.line, fmt.Sprintf("%s is the amount minus %s in every line, so it could be what is left to pay: choose with %s",
+				l.label(r.second), l.label(r.first), l.offer(roleAmount, []int{r.second, l.index[roleAmount]})))
+			return
 		}
 	}
 }

@@ -61,6 +61,7 @@ type column struct {
 	used    bool // it has a value in some row
 	blamed  bool // it has been reported for holding money
 	signs   signs
+	marks   marks
 	numeric bool // it is ignored, and its first value is a number
 }
 
@@ -101,6 +102,7 @@ func (t *table) newLayout(header, sample []cell) (*layout, error) {
 	}
 	for i, c := range header {
 		l.columns[i].heading = t.options.readHeading(c.text)
+		l.columns[i].marks = t.marksOf(l.columns[i].heading)
 	}
 	for r := range l.index {
 		l.index[r] = -1

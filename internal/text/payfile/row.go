@@ -60,6 +60,7 @@ func (t *table) prepare(r row) (cells []cell, skip bool, err error) {
 	if err := t.checkShape(cells); err != nil {
 		return nil, false, err
 	}
+	t.trackRemainders(r.line, cells)
 	return cells, false, t.checkIgnored(r.line, cells)
 }
 
@@ -183,7 +184,7 @@ func (t *table) checkShape(cells []cell) error {
 			return fmt.Errorf("the line has %d fields, but the table has %d columns: %s is in no column", len(cells), len(l.columns), quote(c.text))
 		case i < len(l.columns):
 			col := &l.columns[i]
-			if col.used = true; col.role == roleNone && !col.blamed && t.couldBeMoney(col, c.text) {
+			if col.used = true; col.role == roleNone && !col.blamed && t.couldBeMoney(col, c) {
 				col.blamed = true
 				if money := l.index[t.kind.money]; col.looksPayable() {
 					return l.blame(i, fmt.Errorf("this column could be the %s too: choose one with %s", t.kind.money, l.offer(t.kind.money, []int{money, i})))
@@ -217,16 +218,28 @@ func (t *table) isSplitNumber(cells []cell, i int) bool {
 }
 
 // couldBeMoney reports whether a value in an ignored column may be the amount that the user means. In
-// a table of payments whose amount column is certain, whole numbers are taken for codes.
-func (t *table) couldBeMoney(c *column, text string) bool {
-	money := t.layout.columns[t.layout.index[t.kind.money]]
+// a table of payments whose amount column is certain, whole numbers are taken for codes, unless
+// their header or number format says otherwise.
+func (t *table) couldBeMoney(c *column, value cell) bool {
+	money, text := t.layout.columns[t.layout.index[t.kind.money]], value.text
 	if c.chosen || money.chosen || c.text == "#" || c.has(otherWord|dateWord|idWord|numberWord|accountWord|noteWord|referenceWord) && !c.has(amountWord) || !isNumber(text) {
 		return false
 	}
 	if t.kind == paymentKind && c.has(balanceWord|limitWord|otherWord|payerWord|payeeWord) {
 		return false
 	}
-	return t.kind == accountKind || money.guess || !allDigits(text) || c.has(amountWord|amountHint) || c.text == ""
+	if t.kind == accountKind || money.guess || c.text == "" || c.due {
+		return true
+	}
+	if money.due && money.has(amountHint) && !c.has(amountWord) { // "Net à payer" already includes the other columns of a payroll
+		return false
+	}
+	if value.shown != "" && value.shown != text {
+		if shown, err := (&Options{DecimalMark: '.'}).parseAmount(value.shown); err == nil && (shown.Currencies != "" || strings.Contains(shown.Number, ".")) {
+			return true
+		}
+	}
+	return !allDigits(text) || c.has(amountWord|amountHint)
 }
 
 // amount reads the cell of a role, with the units that its header, its row and the titles give.

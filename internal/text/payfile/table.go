@@ -20,6 +20,7 @@ const (
 	MaxProblems = 1000 // that a Summary lists
 	maxSkipped  = 20   // that a Summary lists
 	maxTopRows  = 100  // in which the header is looked for
+	maxComments = 1000 // that are kept until the header is known
 	maxColumns  = 1024
 )
 
@@ -105,7 +106,10 @@ type table struct {
 	summary *Summary
 	close   func()
 
-	queue        []row   // rows that were read ahead
+	queue        []row    // rows that were read ahead
+	comments     []row    // before the layout was known; they may turn out to be rows
+	hidden       [][2]int // ranges of a sheet's hidden columns, from 1
+	notUnicode   bool
 	separator    byte    // of a sep= line; 0: none
 	layout       *layout // nil: each line is read on its own, see freeform.go
 	courseHeader []cell
@@ -116,6 +120,7 @@ type table struct {
 	started      bool  // a row below the header has been read
 	footers      []row // text that is a footer unless entries follow it
 	totals       totals
+	remainders   []remainder // nil until the first entry
 }
 
 // read calls entry for each row that should hold an entry, and notes the errors of entry as problems.
@@ -147,12 +152,17 @@ func (t *table) read(ctx context.Context, entry func(r row, cells []cell) error)
 			return cmp.Or(ctx.Err(), err)
 		}
 		if t.started = true; err != nil {
+			if t.notUnicode && centralEuropean.MatchString(r.text) {
+				err = fmt.Errorf("%w. The line %s", err, looksCentralEuropean)
+			}
 			t.summary.Problems.Add(r.line, err.Error())
 		}
 	}
 	t.finishRemarks()
 	if t.layout != nil {
 		t.checkSigns()
+		t.checkMixedMarks()
+		t.checkRemainders()
 		t.layout.describe(t.kind, t.summary)
 	}
 	return nil
@@ -196,7 +206,7 @@ func openTable(ctx context.Context, in io.Reader, k *kind, o *Options, s *Summar
 		rows := &textRows{in: bufio.NewReader(decoded), singleLines: o.PlainOnly}
 		t.source = func() (row, error) {
 			r, err := rows.next()
-			if decoded.Encoding() == textenc.Windows1252 {
+			if t.notUnicode = decoded.Encoding() == textenc.Windows1252; t.notUnicode {
 				t.checkEncoding(r)
 			}
 			return r, err
@@ -208,7 +218,14 @@ func openTable(ctx context.Context, in io.Reader, k *kind, o *Options, s *Summar
 	if err != nil {
 		return nil, err
 	}
-	return t, t.readHeader()
+	err = t.readHeader()
+	if p := (*Problem)(nil); errors.As(err, &p) && t.notUnicode {
+		p.Text += ". The file is not Unicode and was read as Windows-1252: if it has another encoding, such as Mac Roman or Windows-1250, " + saveAsUnicode
+	}
+	if err != nil {
+		return nil, err
+	}
+	return t, t.checkHidden()
 }
 
 // interruptible is a reader that fails once the command has been interrupted.
@@ -234,13 +251,13 @@ func (t *table) openSheet(in io.Reader) error {
 		return err
 	}
 	t.remarks.title = t.currenciesIn(1, "sheet's name", t.summary.Sheet)
-	struck, err := w.struckRows(t.summary.Sheet)
+	struck, hidden, err := w.formatting(t.summary.Sheet)
 	if err != nil {
 		return damaged(err)
 	}
 	rows, err := w.rows(t.summary.Sheet)
 	if err == nil {
-		rows.struck = struck
+		rows.struck, t.hidden = struck, hidden
 		t.source, t.close = rows.next, func() { rows.close(); w.close() }
 	}
 	return err
@@ -265,6 +282,9 @@ func (t *table) next() (row, error) {
 		}
 		if !blank {
 			t.readComment(r.line, text)
+			if t.layout == nil && !t.started && len(t.comments) < maxComments && text[0] == '#' && hasDigit(text) {
+				t.comments = append(t.comments, r)
+			}
 		}
 	}
 }
@@ -286,7 +306,10 @@ func (t *table) hidesRow(r row) bool {
 		return false
 	}
 	leading := t.layout.columns[0].role
-	return !leading.isAccount() && !leading.isMoney() && len(cells) >= 3 && (!strings.HasPrefix(text, "# ") || allDigits(strings.TrimLeft(first, "# "))) && text[0] == '#' && hasDigit(text)
+	if leading.isAccount() || leading.isMoney() || len(cells) < 3 || text[0] != '#' || !hasDigit(text) {
+		return false
+	}
+	return !strings.HasPrefix(text, "# ") || allDigits(strings.TrimLeft(first, "# ")) || t.hasAccounts(cells) && isNumber(at(cells, t.layout.index[t.kind.money]).text)
 }
 
 func (u unit) isScaled() bool { return u.scale != Major }

@@ -153,7 +153,7 @@ func (t *table) readHeader() error {
 	first := top[max(index, titles)]
 	sample, separator := t.headerCells(first)
 	if index >= 0 {
-		if sample, err = t.sample(header, separator); err != nil {
+		if sample, err = t.sample(separator); err != nil {
 			return err
 		}
 	} else if separator == ' ' {
@@ -163,6 +163,12 @@ func (t *table) readHeader() error {
 		return &Problem{first.line, err.Error()}
 	}
 	t.layout.separator = separator
+	for _, r := range t.comments {
+		if index >= 0 && r.line > first.line && t.hidesRow(r) {
+			t.queue = append(t.queue, r)
+		}
+	}
+	slices.SortFunc(t.queue, func(a, b row) int { return a.line - b.line })
 	return nil
 }
 
@@ -174,11 +180,8 @@ func spaceForSeparator(r rune) rune {
 }
 
 // sample returns the cells of the first row below a header, and leaves that row to be read.
-func (t *table) sample(header []cell, separator byte) ([]cell, error) {
+func (t *table) sample(separator byte) ([]cell, error) {
 	if len(t.queue) == 0 {
-		// Until the layout is known, a first column that is no account may begin with #.
-		t.layout = &layout{columns: []column{{}}}
-		t.layout.columns[0].role, _ = t.kind.classify(t.options.readHeading(header[0].text), "")
 		r, err := t.next()
 		if errors.Is(err, io.EOF) {
 			return nil, nil

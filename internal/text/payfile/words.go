@@ -145,6 +145,7 @@ type heading struct {
 	words  string // of the text, folded and separated by spaces
 	senses sense
 	unit   unit
+	due    bool // it says "to pay"
 }
 
 func (h heading) has(s sense) bool { return h.senses&s != 0 }
@@ -168,6 +169,7 @@ func (o *Options) readHeading(text string) heading {
 		}
 	}
 	h.words = strings.Join(wordOrSign.FindAllString(fold(camelCase.ReplaceAllString(text, "$1 $2")), -1), " ")
+	h.due = h.is(dueHeader)
 	for word := range strings.FieldsSeq(phrases.Replace(strings.Join(words, " "))) {
 		h.senses |= senseOf(word, &h.unit)
 	}
@@ -203,7 +205,7 @@ func senseOf(word string, u *unit) sense {
 			return part(head) | rest
 		}
 	}
-	for _, suffix := range []string{"nummer", "nr", "betrag", "konto"} {
+	for _, suffix := range []string{"nummer", "nr", "betrag", "konto", "status"} {
 		if strings.HasSuffix(word, suffix) {
 			return vocabulary[suffix] | unknownWord
 		}

@@ -1,0 +1,155 @@
+package payfile
+
+// This file finds the ignored columns that say whether a line counts: statuses and flags.
+
+import (
+	"cmp"
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+)
+
+const cancelledWords = `storniert|storno|cancell?ed|void|voided|annulee?|annullat[oa]|(anul|cancel)ad[oa]|geannuleerd|anulowan[oyae]|stornovano|makulerad`
+
+// These patterns match folded text.
+var (
+	// cancelledValue stops a line in any ignored column.
+	cancelledValue = regexp.MustCompile(`^(` + cancelledWords + `|do not pay|nicht (be)?zahlen|ne pas payer|` +
+		`credit ?(note|nota|memo|factuur)|(rechnungs)?gutschrift|(facture d.)?avoir|nota (de |di )?credito)$`)
+	// stopWord says that a line is settled or must not be paid, in a status or as the header of a flag.
+	stopWord = regexp.MustCompile(`^(` + cancelledWords + `|paid|sent|settled|processed|executed|completed?|done|closed|duplicate|rejected|declined|deleted|` +
+		`reversed|returned|refunded|blocked|hold|stopped|(aus)?(be|ge)zahlt|uberwiesen|ausgefuhrt|erledigt|abgelehnt|geloscht|\w*sperr(e|t|kennzeichen)|zuruckgestellt|` +
+		`(pay|regl|rejet|bloqu)ee?|pago|(pagad|abonad|devuelt|rechazad|pagat|eseguit|revocat|rifiutat)[oa]|betaald|voldaan|afgewezen|(za|o|wy)placon[oyae])$`)
+	// goWord says that a line may be paid, in a status or as the header of a flag.
+	goWord = regexp.MustCompile(`^(approved|approval|authori[sz]ed|released|confirmed|verified|valid|active|ok|pay|freigegeben|freigabe|genehmigt|gepruft|aktiv|zahlen|` +
+		`(approuv|valid)ee?|actif|(aprobad|aprovad|approvat|activ)[oa]|goedgekeurd|akkoord|actief|zatwierdzon[oyae])$`)
+	// openWords are the other words of a status that is known to be payable.
+	openWords = setOf("open new pending due overdue unpaid outstanding ready scheduled payable payment offen neu fallig uberfallig unbezahlt ausstehend bereit zahlung " +
+		"ouvert ouverte nouveau attente payer regler impaye impayee pendiente nuevo nueva abierta abierto vencida pagar pendente aperto aperta nuovo pagare " +
+		"openstaand nieuw betalen nowy nowa nowe oczekuje zaplaty wyplaty to for zu zur a en da te do")
+	notWords = setOf("not no non nicht pas sin nao niet nie")
+	// flagFillers are dropped from the header of a flag: "already paid", "bezahlt am", "paid (y/n)".
+	flagFillers = setOf("is ist already bereits deja ya gia on am le el il op em date flag y j n yes no ja nein oui non")
+	yesValues   = setOf("yes y x true 1 ja j wahr oui vrai si sim verdadero vero waar tak prawda ano ✓ ✔")
+	noValue     = regexp.MustCompile(`^(no?|n/a|false|nein|falsch|non|faux|nao|falso|nee|onwaar|nie|falsz|ne|nej|[-–]|\W*0([.,]0+)?\W*)?$`)
+	// statusHeader matches statuses that are not known from the vocabulary, but are about the payment.
+	statusHeader = regexp.MustCompile(`^((be)?zahl|betaal|approval|freigabe)|platnosci`)
+	// regionHeader matches the words for a status that also mean a part of a country.
+	regionHeader = regexp.MustCompile(`^(state|estado|stato|etat)$`)
+)
+
+// verdict is what a cell of a status or flag says about its line.
+type verdict uint8
+
+const (
+	unclear verdict = iota
+	proceed
+	stop
+)
+
+// marks is what the header of a column says about its being a status or a flag, and what it has held.
+type marks struct {
+	flag       verdict // of the value yes
+	onlyFlag   bool    // the header has no other meaning, so any value but no counts as yes
+	status     bool    // of the payment, as opposed to a marital status
+	maybePlace bool    // the header could also be part of an address
+
+	last        string // the previous value, with its verdict
+	lastVerdict verdict
+	seen        bool
+	differ      bool
+	proceeds    bool    // some line is known to be payable
+	unclear     Problem // the first line that is not, with its value
+}
+
+func (t *table) marksOf(h heading) (m marks) {
+	if h.has(stateWord) && t.kind == paymentKind {
+		m.status = !h.has(dateWord) && (!h.has(unknownWord|otherWord|payeeParty|accountWord) || h.is(invoiceHeader) || h.is(statusHeader))
+		m.maybePlace = h.is(regionHeader) || h.has(payeeWord|payerWord)
+		return m
+	}
+	words := slices.DeleteFunc(strings.Fields(h.words), func(w string) bool { return flagFillers[w] })
+	if len(words) == 0 {
+		return m
+	}
+	last := words[len(words)-1]
+	switch {
+	case t.kind == accountKind && states[last] != "":
+		m.flag = map[bool]verdict{true: proceed, false: stop}[states[last] == states[""]]
+	case t.kind == accountKind && !strings.Contains(last, "sperr"):
+	case stopWord.MatchString(last), h.words == "payment block", h.words == "do not pay":
+		m.flag = stop
+	case goWord.MatchString(last) && len(words) == 1:
+		m.flag = proceed
+	}
+	m.onlyFlag = len(words) == 1 && last != "payee" && last != "pago" // also "payée" and "payment"
+	return m
+}
+
+// statusOf reads a status such as "paid 15.01.", "not paid", "not approved" or "à régler".
+func statusOf(value string) verdict {
+	words := wordOrSign.FindAllString(value, -1)
+	negated := slices.ContainsFunc(words, func(w string) bool { return notWords[w] }) || strings.HasPrefix(value, "to be ")
+	switch {
+	case slices.ContainsFunc(words, stopWord.MatchString):
+		return map[bool]verdict{true: proceed, false: stop}[negated]
+	case negated && slices.ContainsFunc(words, goWord.MatchString):
+		return stop
+	case len(words) > 0 && !slices.ContainsFunc(words, func(w string) bool { return !openWords[w] && !goWord.MatchString(w) }):
+		return proceed
+	}
+	return unclear
+}
+
+// judge returns what a folded value of a column says about its line.
+func (t *table) judge(c *column, value string) verdict {
+	switch m := &c.marks; {
+	case t.kind == paymentKind && cancelledValue.MatchString(value):
+		return stop
+	case t.kind == paymentKind && c.has(stateWord):
+		return statusOf(value)
+	case m.flag == stop && !noValue.MatchString(value) && statusOf(value) != proceed && (m.onlyFlag || yesValues[value]),
+		m.flag == proceed && value != "" && (noValue.MatchString(value) || statusOf(value) == stop):
+		return stop
+	case m.flag == proceed && yesValues[value]:
+		return proceed
+	}
+	return unclear
+}
+
+// checkMark refuses a line whose cell in the ignored column i says that it does not count.
+func (t *table) checkMark(line, i int, c cell, value string) error {
+	col := &t.layout.columns[i]
+	m := &col.marks
+	if !m.seen || value != m.last {
+		m.differ, m.seen, m.last, m.lastVerdict = m.seen, true, value, t.judge(col, value)
+	}
+	switch text := cmp.Or(c.shown, c.text); {
+	case m.lastVerdict == stop:
+		return fmt.Errorf("the line is marked %s: %s", quote(text), t.markFix(i))
+	case m.lastVerdict == proceed:
+		m.proceeds = true
+	case m.unclear.Line == 0 && (m.status && value != "" || m.flag == proceed && value == ""):
+		m.unclear = Problem{line, text}
+	}
+	return nil
+}
+
+// checkMixedMarks reports a status or an approval that differs between lines, unless all of them are
+// known to be payable.
+func (t *table) checkMixedMarks() {
+	for i, c := range t.layout.columns {
+		if m := c.marks; m.unclear.Line > 0 && (m.proceeds || m.differ && m.status && !m.maybePlace) {
+			t.summary.Problems.Add(m.unclear.Line, fmt.Sprintf("%s: the lines differ in this column, and it is unclear whether a line with %s counts: %s",
+				t.layout.label(i), quote(m.unclear.Text), t.markFix(i)))
+		}
+	}
+}
+
+func (t *table) markFix(i int) string {
+	if t.kind == accountKind {
+		return "write open, frozen or closed in a column named state, then pass --columns ignore=" + columnLetter(i)
+	}
+	return "delete it if it is not to be paid, or pay every line with --columns ignore=" + columnLetter(i)
+}
