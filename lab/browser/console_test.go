@@ -298,6 +298,12 @@ func TestConsole(t *testing.T) {
 	p.shows("View details")
 	p.press("Close")
 	p.shows("1,234.00")
+	p.press("New transfer")
+	pay("@world", "all")
+	p.shows("It moved 1,234.00")
+	p.press("Send")
+	p.shows("has nothing available")
+	p.press("Close")
 	p.visit("#/accounts")
 	p.shows("user-42:eur")
 }
