@@ -97,10 +97,18 @@ func (c *Client) askAll(ctx context.Context, ids int, request func(wire.Header) 
 
 // known judges the answers about one transfer.
 func (c *Client) known(own ledger.Operation, answers [][]wire.Result, item int) Known {
+	asked := Amount(ledger.TransferOf(&own[0]).Amount)
+	for i := range answers {
+		// Once the amount of a transfer of everything available is fixed, shards know it by that form.
+		if content := answers[i][item].Content; own.AwaitsAmount() && content != nil && len(content.Records) > 0 && isOf(content, own) {
+			own = content.Records
+		}
+	}
 	known := Known{Result: c.outcomeIn(own, answers, item)}
 	if known.Result.Outcome == Committed {
 		return known
 	}
+	known.Result.Transfer.Amount = asked
 	for i := range answers {
 		content := answers[i][item].Content
 		switch {

@@ -125,7 +125,10 @@ func unsent(res *Result, t *Transfer, err error) error {
 func (c *Client) fill(res *Result, r *session.Result) {
 	res.Outcome, res.Reason, res.Cause = outcomeOf(r.Decision), reasonOf(r.Reason), causes[r.Cause]
 	res.Account, res.Available, res.Shard, res.Detail = Account(r.Account), Amount(r.Available), int(r.Shard), r.Detail
-	if res.Kind = kindWhen(r.Cross); res.Outcome != Committed { // perhaps no shard was asked
+	switch {
+	case res.Outcome == Committed:
+		res.Kind = kindWhen(r.Cross)
+	case res.Reason != ReasonTooManyShards && res.Reason != ReasonPayersApart: // those are never sent
 		res.Kind = c.kindOf(r.Operation)
 	}
 	res.Already = decidedAt(r.TimeNs)
@@ -152,7 +155,7 @@ func decidedAt(ns int64) time.Time {
 
 func (c *Client) kindOf(op ledger.Operation) Kind {
 	routing, no := ledger.Route(c.routes, op.Eventual())
-	if no != ledger.ReasonNone || routing.RefusalAt(ledger.LevelFirst) != ledger.ReasonNone {
+	if no != ledger.ReasonNone {
 		return ""
 	}
 	return kindWhen(routing.Cross())

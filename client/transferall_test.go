@@ -8,19 +8,24 @@ import (
 	"raftbank/internal/core/wire"
 )
 
+func raiseLevel(t *testing.T, c *Client) {
+	t.Helper()
+	for _, cluster := range c.topology.Clusters {
+		if _, err := c.ask(t.Context(), session.Call{Shard: cluster.Shard, Build: func(h wire.Header) wire.Message {
+			return &wire.ChangeRequest{Header: h, Changes: []ledger.Change{ledger.RaiseLevel(ledger.Level)}}
+		}}, "raise"); err != nil {
+			t.Fatal(err)
+		}
+	}
+}
+
 // The payer's cluster fixes the amount, and its vote alone is no success.
 func TestTransferAllAcrossClusters(t *testing.T) {
 	inBubble(t, Options{}, func(t *testing.T, _ *network, c *Client) {
 		ctx := t.Context()
 		payee := Account(c.topology.Clusters[1].Range.First)
 		request := Transfer{ID: NewID(), From: 1, To: payee, All: true}
-		for _, cluster := range c.topology.Clusters {
-			if _, err := c.ask(ctx, session.Call{Shard: cluster.Shard, Build: func(h wire.Header) wire.Message {
-				return &wire.ChangeRequest{Header: h, Changes: []ledger.Change{ledger.RaiseLevel(ledger.Level)}}
-			}}, "raise"); err != nil {
-				t.Fatal(err)
-			}
-		}
+		raiseLevel(t, c)
 		for range 2 {
 			r, err := c.Transfer(ctx, request)
 			if err != nil || r.Kind != Cross || r.Transfer.Amount != Units(c.topology.OpeningBalance) {
@@ -33,6 +38,40 @@ func TestTransferAllAcrossClusters(t *testing.T) {
 		request.ID = NewID()
 		if r, _ := c.Transfer(ctx, request); r.Reason != ReasonNoCredits || !r.Transfer.Amount.IsZero() {
 			t.Errorf("to a frozen account: %+v", r)
+		}
+	})
+}
+
+// Recovery leaves the payee's cluster a tombstone with the digest of the fixed form.
+func TestLookUpOfAnAbandonedTransferAll(t *testing.T) {
+	inBubble(t, Options{}, func(t *testing.T, _ *network, c *Client) {
+		request := Transfer{ID: NewID(), From: 1, To: Account(c.topology.Clusters[1].Range.First), All: true}
+		own, err := c.operation(t.Context(), nil, &request, ledger.KindTransfer)
+		wantError(t, "request", err, nil)
+		fixed := own.WithAmount(ledger.Units(10))
+		answers := make([][]wire.Result, len(c.topology.Clusters))
+		for i := range answers {
+			answers[i] = make([]wire.Result, 1)
+		}
+		answers[0][0] = wire.Result{State: ledger.Prepared, Content: &wire.Content{Records: fixed}}
+		answers[1][0] = wire.Result{State: ledger.Aborted, Reason: ledger.ReasonTimedOut, Content: &wire.Content{Digest: fixed.Digest()}}
+		if known := c.known(own, answers, 0); known.Other != nil || known.Result.Reason != ReasonTimedOut || !known.Result.Transfer.Amount.IsZero() {
+			t.Errorf("got %+v, want its own abort", known)
+		}
+	})
+}
+
+// Only the refusal before an upgrade is the client's own; later ones are the bank's and final.
+func TestRefusalWithPayersApart(t *testing.T) {
+	inBubble(t, Options{}, func(t *testing.T, _ *network, c *Client) {
+		other := Account(c.topology.Clusters[1].Range.First)
+		order := Transfer{ID: NewID(), From: 1, To: 2, Amount: Units(1), And: []Part{{From: other, To: 2, Amount: Units(c.topology.OpeningBalance + 1)}}}
+		if r, _ := c.Transfer(t.Context(), order); r.Reason != ReasonPayersApart || !r.RefusedLocally() {
+			t.Errorf("before the upgrade: %+v", r)
+		}
+		raiseLevel(t, c)
+		if r, _ := c.Transfer(t.Context(), order); r.Reason != ReasonInsufficientFunds || r.Kind != Cross || r.RefusedLocally() {
+			t.Errorf("after the upgrade: %+v", r)
 		}
 	})
 }

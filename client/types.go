@@ -11,8 +11,9 @@ type Transfer struct {
 	UserData uint64
 	Code     uint16
 	// All moves everything that From has, without its holds and its credit line. Leave Amount zero: in
-	// a committed Result it is what moved, also for a retry. If there is nothing to move, the transfer
-	// is refused with ErrInsufficientFunds. From must be a customer's account, and And must be empty.
+	// a committed Result it is what moved, also for a retry, so clear it before you send a Result's
+	// Transfer again. If there is nothing to move, the transfer is refused with ErrInsufficientFunds.
+	// From must be a customer's account, and And must be empty.
 	All  bool
 	And  []Part // further movements, at most 15: all happen, or none
 	Note Note

@@ -34,6 +34,8 @@ func (r *Result) WhyIn(account func(Account) string, amount func(Amount) string)
 		return why + "; use a new id to try again"
 	case r.Reason == ReasonIDConflict && r.why != "":
 		return why + ", or use a new id"
+	case r.Reason == ReasonIDConflict && len(r.Transfer.And) > 0:
+		return why + "; a retry must list the same parts in the same order, and a different payment needs a new id"
 	case r.Reason == ReasonIDConflict:
 		return why + "; use a new id"
 	case r.Reason == ReasonTimedOut:
@@ -52,6 +54,8 @@ func (r *Result) ReasonIn(account func(Account) string, amount func(Amount) stri
 		return fmt.Sprintf("refused on %s: %s", when, r.reason(account, amount))
 	case r.Account == 0: // the payer's shard, which knows the number, did not answer
 		return fmt.Sprintf("refused on %s for insufficient funds", when)
+	case len(r.Transfer.And) > 0: // several accounts may pay
+		return fmt.Sprintf("refused on %s, when only %s was available in %s", when, amount(r.Available), accountText(account(r.Account)))
 	}
 	return fmt.Sprintf("refused on %s, when only %s was available", when, amount(r.Available))
 }

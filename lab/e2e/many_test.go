@@ -77,7 +77,7 @@ func TestAllPartsOrNone(t *testing.T) {
 	b.want(0, "transfer 500 501 3 + 500 1501 2 + 500 2501 1 --id order", "committed")
 	b.want(0, "transfer 501 500 3 + 1501 500 2 + 2501 500 1 --id back", "committed")
 	b.want(3, "transfer 501 500 1 + 1501 500 11 + 2501 500 1 --id short", "1501", "10 available")
-	b.want(3, "transfer 501 500 1 + 1501 500 11 + 2501 500 1 --id short", "when only 10 was available")
+	b.want(3, "transfer 501 500 1 + 1501 500 11 + 2501 500 1 --id short", "when only 10 was available in account 1501")
 
 	orders := b.ordersUnderKills(*manyKills)
 	b.conserved()
