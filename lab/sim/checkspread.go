@@ -45,9 +45,11 @@ func (k *checker) refusedForLevel(s *submission, by string, reason ledger.Reason
 }
 
 // abortIsRecorded checks that a client reports an abort only after a shard has recorded it. Until
-// then, a retry could still ask the remaining payer shards and commit.
+// then, a retry could still ask the remaining payer shards and commit. An operation that is malformed,
+// or names an account of no shard, can never commit and is not sent.
 func (k *checker) abortIsRecorded(c *content, by string) {
-	if len(c.payers) > 1 && ledger.Check(c.op) == ledger.ReasonNone &&
+	_, unroutable := ledger.Route(k.w.topology.Map(), c.op)
+	if len(c.payers) > 1 && unroutable == ledger.ReasonNone && ledger.Check(c.op) == ledger.ReasonNone &&
 		!slices.ContainsFunc(c.parts, func(id shard.ID) bool { return k.truth(id).stateOf(c) == ledger.Aborted }) {
 		k.w.fail(CheckFailure, "%s was told that %s aborted, but none of %v has aborted it", by, c.ID, c.parts)
 	}

@@ -98,10 +98,10 @@ func (l *workload) sweepAnswered(c *clientProc, asked *submission, r *session.Re
 }
 
 // noteSweep registers the content of a transfer whose amount a shard has just fixed, since no client
-// may live to submit it.
+// may live to submit it. The request has caused it, so a client's own copy is not the only one.
 func (k *checker) noteSweep(t *shardTruth, r *ledger.Row) {
 	if ledger.TransferOf(&r.Record).All && r.State != ledger.Aborted && r.Kind != ledger.RowCommit {
-		k.w.load.content(t.state.OperationOf(r)...)
+		k.w.load.content(t.state.OperationOf(r)...).copied = true
 	}
 }
 

@@ -84,7 +84,7 @@ type content struct {
 	// abortedAt is when the first of its shards aborted it; 0: none has.
 	abortedAt int64
 	asks      int  // submissions of exactly this
-	copied    bool // a copy of its PREPARE was replayed by a stranger
+	copied    bool // it also reached a shard in another way than by a submission
 	// firstAsk is when it was made, and so not later than its first submission.
 	firstAsk int64
 	// told is the definite outcome that somebody was told first, and by what.
