@@ -246,6 +246,8 @@ func (k *checker) lossIn(id shard.ID) (why string, leader *replica.Replica) {
 	switch {
 	case !l.damaged[id] && alarms > 0:
 		return "shows an alarm, though its disks are whole", nil
+	case !l.damaged[id] && k.cannotBeFounded(id):
+		return "", nil
 	case !l.damaged[id] && leader == nil:
 		return "does not serve, though its disks are whole", nil
 	case l.kind == faultEmptied && l.damaged[id]:
@@ -261,6 +263,15 @@ func (k *checker) lossIn(id shard.ID) (why string, leader *replica.Replica) {
 		return "serves without an entry that one of its disks knew as committed", leader
 	}
 	return "", leader
+}
+
+// cannotBeFounded reports whether a shard has no log yet and waits for one that the loss has stopped.
+// A new cluster starts only when the others confirm that they have no record of it.
+func (k *checker) cannotBeFounded(id shard.ID) bool {
+	applied, _ := k.truth(id).state.Applied()
+	return applied == 0 && slices.ContainsFunc(k.shards, func(t *shardTruth) bool {
+		return k.w.loss.damaged[t.id] && k.leaderOf(t.id) == nil
+	})
 }
 
 // leaderOf returns the leader of a shard, nil if it has none.
