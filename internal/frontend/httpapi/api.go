@@ -68,7 +68,7 @@ type API struct {
 	bank    Bank
 	observe func(client.Result)
 	verify  func(token string) (client.Holder, error) // nil: the bank is open
-	local   bool                                      // whoever connects is on this machine
+	local   bool                                      // every client is on this machine
 	mux     *http.ServeMux
 	origins *http.CrossOriginProtection
 	limits  limiters
