@@ -179,6 +179,8 @@ small pass greet.pml
 small pass greet.pml -DRESTORED
 small pass greet.pml -DROLL=1 -DNT=1
 small pass greet.pml -DROLL=3 -DOWN=0 -DSTOPS=0
+small pass greet.pml -DROLL=1 -DSTOPS=0 -DTAKEN
+full  pass greet.pml -DROLL=1 -DOWN=2 -DSTOPS=0
 full  pass greet.pml -DROLL=1 -DOWN=0
 full  pass greet.pml -DROLL=3 -DNT=1
 small fail greet.pml -DROLL=1 -DOWN=0 -DBUG_NOFENCE
@@ -187,6 +189,8 @@ small fail greet.pml -DROLL=1 -DOWN=0 -DBUG_COMMITS
 small fail greet.pml -DROLL=1 -DOWN=0 -DBUG_EARLYVOTE
 small fail greet.pml -DROLL=1 -DOWN=0 -DBUG_EARLYPOISON
 small fail greet.pml -DROLL=1 -DOWN=0 -DBUG_STALE
+small fail greet.pml -DROLL=1 -DOWN=2 -DSTOPS=0 -DBUG_NEWEST
+small fail greet.pml -DROLL=1 -DSTOPS=0 -DTAKEN -DBUG_CONFLICT
 small fail greet.pml -DNT=1 -DBUG_STALEJUDGE
 small fail greet.pml -DROLL=1 -DNT=1 -DBUG_FOUND
 small fail greet.pml -DNT=1 -DBUG_BLOCK

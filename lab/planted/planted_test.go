@@ -72,6 +72,8 @@ var heldByTests = map[string]string{
 	"torn.pml BUG_LEARNER":       "TestReplacedServerLacksNothing",
 	"torn.pml BUG_CUT":           "TestCutLogStillTells",
 	"greet.pml BUG_COMMITS":      "TestWitness",
+	"greet.pml BUG_NEWEST":       "TestNewCertificatesHideNoLoss",
+	"greet.pml BUG_CONFLICT":     "TestNewCertificatesHideNoLoss",
 	"greet.pml BUG_STALE":        "TestDeposedLeaderAnswersNoGreeting",
 	"greet.pml BUG_FOUND":        "TestEmptyClusterAsksTheOthers",
 	"hold.pml BUG_ENDPART":       "TestBank",

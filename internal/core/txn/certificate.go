@@ -50,7 +50,7 @@ type Vote struct {
 // Stamp says when a shard signed: what it names, the shard's log held and had committed then.
 type Stamp struct {
 	Term  uint64         // the signing replica's
-	Entry ledger.EntryID // the newest that it had applied
+	Entry ledger.EntryID // an applied entry, no older than the votes; zero if they predate the log
 }
 
 // Block is a list of facts stated by one shard under one MAC, so that a batch pays one MAC and not

@@ -284,9 +284,12 @@ func (p *Participant) strayFact(b *Block, v *Vote) {
 		}
 	case v.Fact == ledger.FactAborted && (p.greeted == nil || p.greeted(b.Shard)):
 		// This shard has not voted, so a tombstone is safe; it answers late copies of PREPARE.
+		// It depends on no entry of the signer, and the certificate may be meant for other shards.
+		fact := factOf(b, v)
+		fact.Entry = ledger.EntryID{}
 		p.finishes = append(p.finishes, ledger.Finish{
 			ID: v.ID, Digest: v.Digest, Reason: v.Reason,
-			Facts: []ledger.ShardFact{factOf(b, v)},
+			Facts: []ledger.ShardFact{fact},
 		})
 	default:
 		p.Ignored++

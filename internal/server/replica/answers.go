@@ -35,6 +35,7 @@ type answer struct {
 type voteGroup struct {
 	parts []shard.ID
 	votes []txn.Vote
+	entry ledger.EntryID // the newest entry that one of the votes names
 }
 
 // groupsSearched bounds the search for a vote's group: a request that names thousands of participant sets must
@@ -115,22 +116,23 @@ func (a *answers) audit(c call, res *ledger.Result) {
 }
 
 // vote adds a certified fact. Votes with the same participants share a block.
-func (a *answers) vote(c call, parts []shard.ID, v txn.Vote) {
+func (a *answers) vote(c call, parts []shard.ID, v txn.Vote, entry ledger.EntryID) {
 	ans := a.get(c)
 	for i := len(ans.groups) - 1; i >= max(0, len(ans.groups)-groupsSearched); i-- {
-		if slices.Equal(ans.groups[i].parts, parts) {
-			ans.groups[i].votes = append(ans.groups[i].votes, v)
+		if g := &ans.groups[i]; slices.Equal(g.parts, parts) {
+			g.votes = append(g.votes, v)
+			if entry.Index > g.entry.Index {
+				g.entry = entry
+			}
 			return
 		}
 	}
-	ans.groups = append(ans.groups, voteGroup{parts: slices.Clone(parts), votes: []txn.Vote{v}})
+	ans.groups = append(ans.groups, voteGroup{parts: slices.Clone(parts), votes: []txn.Vote{v}, entry: entry})
 }
 
 // flushAnswers signs and sends what the turn gathered.
 func (r *Replica) flushAnswers() {
 	a := &r.answers
-	applied, appliedTerm := r.state.Applied()
-	stamp := txn.Stamp{Term: r.Group.Term(), Entry: ledger.EntryID{Index: applied, Term: appliedTerm}}
 	if r.state.Withholding() == 0 {
 		r.release()
 	}
@@ -143,6 +145,7 @@ func (r *Replica) flushAnswers() {
 		if ans.reply != nil {
 			ans.reply.Committed, ans.reply.Voted = joined(ans.reply.Committed), joined(ans.reply.Voted)
 			for _, g := range ans.groups {
+				stamp := txn.Stamp{Term: r.Group.Term(), Entry: g.entry}
 				ans.reply.Blocks = append(ans.reply.Blocks, r.options.Keys.Sign(r.options.Shard, stamp, g.votes))
 			}
 		}

@@ -149,7 +149,7 @@ func (r *Replica) answer(c *ledger.Command, i int, op ledger.Operation, res *led
 	case ledger.CmdBarrier, ledger.CmdVoid, ledger.CmdRelease, ledger.CmdAllocate:
 		r.answers.audit(w.call, res)
 		if res.Code == ledger.ResultAllocated {
-			r.answers.vote(w.call, nil, txn.Vote{Fact: ledger.FactNumber, Epoch: res.Epoch})
+			r.answers.vote(w.call, nil, txn.Vote{Fact: ledger.FactNumber, Epoch: res.Epoch}, r.newestEntry())
 		}
 	case ledger.CmdGreet:
 		r.answerGreet(shard.ServerID(w.call.server), c.Greetings[i].Shard, w.call.request)
@@ -197,7 +197,9 @@ func (r *Replica) certify(c call, id ledger.TransferID, d ledger.Digest, res *le
 	case res.State == ledger.Aborted:
 		v.Fact, v.Reason = ledger.FactAborted, res.Reason
 	}
-	r.answers.vote(c, parts, v)
+	if entry, ok := r.evidence(id, res, parts); ok {
+		r.answers.vote(c, parts, v, entry)
+	}
 }
 
 // votedOn reports whether the content that this shard has stored under an id has exactly this digest.

@@ -50,6 +50,35 @@ func (r *Replica) mayPoison(parts ...shard.ID) bool {
 	return r.greetedAll(parts)
 }
 
+// evidence returns the log entry that a certificate about a known id names, and false if this server
+// must not sign one yet.
+//
+// The other shards keep only the highest entry that they have seen. If this shard was rolled back, an
+// entry written since could replace the lost one there and hide the loss. So until the participants
+// have answered its greeting, a server certifies only its shard's vote, and names the entry of that
+// vote: the leader that wrote it had been answered. A tombstone, or a row with other content, may
+// have been written without their answer.
+func (r *Replica) evidence(id ledger.TransferID, res *ledger.Result, parts []shard.ID) (ledger.EntryID, bool) {
+	if r.lead.part != nil && r.greetedAll(parts) {
+		return r.newestEntry(), true
+	}
+	o, _ := r.state.Lookup(id)
+	if res.Code == ledger.ResultConflict || !o.HasRecord {
+		return ledger.EntryID{}, false
+	}
+	vote := &r.state.Rows(o.VotePos, 1)[0]
+	if term, ok := r.state.TermAt(vote.Index); !ok || term != vote.Term {
+		return ledger.EntryID{}, true // the row is very old, or came from a restore
+	}
+	return ledger.EntryID{Index: vote.Index, Term: vote.Term}, true
+}
+
+// newestEntry returns the last entry that this server has applied.
+func (r *Replica) newestEntry() ledger.EntryID {
+	index, term := r.state.Applied()
+	return ledger.EntryID{Index: index, Term: term}
+}
+
 // stepGreet takes the question of another shard's leader, or of a server whose cluster has no log yet.
 func (r *Replica) stepGreet(from shard.ServerID, m *wire.Greet) {
 	sender, ok := r.directory.ShardOf(from)

@@ -122,6 +122,65 @@ func TestOtherShardsNoticeALoss(t *testing.T) {
 	}
 }
 
+// TestNewCertificatesHideNoLoss rolls C1 back and lets it serve clients while it is cut off from C2.
+// Whatever it certifies in that time must not replace the lost entry that C2 has noted.
+func TestNewCertificatesHideNoLoss(t *testing.T) {
+	open := record(1, 1001, 1, 1) // stays prepared on C2
+	cases := map[string]struct {
+		before, after func(b *bank) // the copy was taken, and the loss
+		certified     bool
+	}{
+		"vote":     {before: func(b *bank) { b.prepare(1, open) }, after: func(*bank) {}, certified: true},
+		"conflict": {before: func(*bank) {}, after: func(b *bank) { b.transfer(record(1, 7, 8, 1)) }},
+		"tombstone": {before: func(*bank) {}, after: func(b *bank) {
+			item := wire.Inquiry{ID: id(1), Digest: ledger.DigestOf(open), Participants: []shard.ID{1, 3}}
+			b.ask(b.leader(1), &wire.InquireRequest{Poison: true, Items: []wire.Inquiry{item}})
+		}},
+	}
+	for name, c := range cases {
+		t.Run(name, func(t *testing.T) {
+			b := newBank(t).boot()
+			c.before(b)
+			b.tick(1)
+			old := map[shard.ServerID]*memoryLog{}
+			for s := shard.ServerID(1); s <= 3; s++ {
+				old[s] = copyOf(t, b.logs[s])
+			}
+			lost := record(2, 1002, 2, 4)
+			b.ask(b.leader(2), &wire.FinishRequest{Blocks: append(b.prepare(2, lost).Blocks, b.prepare(1, lost).Blocks...)})
+			b.tick(2)
+			leader2 := b.leader(2)
+			for s := shard.ServerID(1); s <= 3; s++ {
+				b.kill(s)
+				b.logs[s] = old[s]
+				b.begin(s, uint64(s))
+			}
+			b.drop = func(l letter) bool { return (l.from-1)/3+(l.to-1)/3 == 1 } // between C1 and C2
+			b.waitLeaders(1)
+			b.tick(2 * greetEveryTicks)
+			for n := byte(10); n < 20; n++ {
+				wantResult(t, b.transfer(record(n, 3, 4, 1)), "committed")
+			}
+			c.after(b)
+			b.tick(1)
+			b.prepare(2, open)
+			item := wire.Inquiry{ID: id(1), Digest: ledger.DigestOf(open), Participants: []shard.ID{1, 2}}
+			for s := shard.ServerID(1); s <= 3; s++ {
+				blocks := b.ask(s, &wire.InquireRequest{Items: []wire.Inquiry{item}}).Blocks
+				if (len(blocks) > 0) != c.certified {
+					t.Errorf("server %s signed %d blocks", s, len(blocks))
+				}
+				b.ask(leader2, &wire.FinishRequest{Blocks: blocks})
+				b.tick(1)
+			}
+			b.drop = nil
+			b.tick(6 * raftgroup.ElectionTicks)
+			b.wantAlarm(1, true)
+			b.wantAlarm(2, false)
+		})
+	}
+}
+
 // TestVotesWaitForGreetings: until another shard has answered, a new leader writes no vote and no tombstone for transfers with it. All else
 // goes on.
 func TestVotesWaitForGreetings(t *testing.T) {
