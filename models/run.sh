@@ -179,7 +179,7 @@ small pass greet.pml
 small pass greet.pml -DRESTORED
 small pass greet.pml -DROLL=1 -DNT=1
 small pass greet.pml -DROLL=3 -DOWN=0 -DSTOPS=0
-small pass greet.pml -DROLL=1 -DSTOPS=0 -DTAKEN
+full  pass greet.pml -DROLL=1 -DSTOPS=0 -DTAKEN
 full  pass greet.pml -DROLL=1 -DOWN=2 -DSTOPS=0
 full  pass greet.pml -DROLL=1 -DOWN=0
 full  pass greet.pml -DROLL=3 -DNT=1
