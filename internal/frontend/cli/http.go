@@ -96,6 +96,7 @@ func (s *clientServer) handler(bank httpapi.Bank) *httpapi.API {
 	api.HandleFunc("GET /console", pages.ServeHTTP)
 	api.HandleFunc("GET /console/", pages.ServeHTTP)
 	api.HandleFunc("GET /console/live", s.console.Live)
+	api.HandleFunc("GET /console/in-doubt", s.console.InDoubt)
 	api.HandleFunc("GET /console/seen/{id}", s.console.Transfer)
 	return api
 }
@@ -109,9 +110,15 @@ func (s *clientServer) listen(host string, port int) (err error) {
 	return nil
 }
 
+// servedBank is what the HTTP API and the console need of a client.
+type servedBank interface {
+	httpapi.Bank
+	console.Bank
+}
+
 // serve answers until close.
-func (s *clientServer) serve(bank httpapi.Bank) {
-	s.console.Names = bank.Names
+func (s *clientServer) serve(bank servedBank) {
+	s.console.Bank = bank
 	s.api = s.handler(bank)
 	s.server = s.api.Server(s.tls)
 	if s.memoryLog != nil {

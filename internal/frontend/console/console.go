@@ -1,7 +1,6 @@
 package console
 
 import (
-	"context"
 	"embed"
 	"encoding/json"
 	"io/fs"
@@ -67,8 +66,8 @@ type Step struct {
 
 // Console remembers what went through this server. It is safe for concurrent use.
 type Console struct {
-	// Names says how people call accounts; nil: by their numbers.
-	Names func(context.Context, ...client.Account) map[client.Account]string
+	// Bank must be set before a request is served.
+	Bank Bank
 
 	now func() time.Time
 
@@ -173,14 +172,8 @@ func (c *Console) Live(w http.ResponseWriter, r *http.Request) {
 		v.Recent = append(v.Recent, c.listed[len(c.listed)-1-i])
 	}
 	c.mu.Unlock()
-	if c.Names != nil {
-		for i := range v.Recent {
-			for _, text := range []*string{&v.Recent[i].From, &v.Recent[i].To} {
-				if a, err := client.ParseAccount(*text); err == nil {
-					*text = c.Names(r.Context(), a)[a]
-				}
-			}
-		}
+	for i := range v.Recent {
+		c.name(r.Context(), &v.Recent[i].From, &v.Recent[i].To)
 	}
 	write(w, http.StatusOK, v)
 }

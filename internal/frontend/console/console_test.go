@@ -31,7 +31,8 @@ type live struct {
 func look(t *testing.T, c *Console) (v live) {
 	t.Helper()
 	w := httptest.NewRecorder()
-	c.Live(w, nil)
+	c.Bank = fakeBank{}
+	c.Live(w, httptest.NewRequest("GET", "/", nil))
 	if err := json.Unmarshal(w.Body.Bytes(), &v); err != nil {
 		t.Fatal(err)
 	}

@@ -30,6 +30,7 @@ const (
 
 // forOwners are the routes that a token with an owner can use: they hold it to the owner's accounts.
 var forOwners = map[string]bool{
+	"GET /console/login":                        true,
 	"GET /v1/currencies/{currency}":             true,
 	"GET /v1/accounts":                          true,
 	"GET /v1/accounts/{account}":                true,
@@ -51,30 +52,31 @@ var forOwners = map[string]bool{
 
 // rights has every route of the port. What is not in it cannot be registered.
 var rights = map[string]right{
-	"/":                                  open, // the answer for every other path
-	"GET /{$}":                           open,
-	"GET /console":                       open, // redirects to the console
-	"GET /console/":                      open, // pages; what they show they ask for
-	"GET /console/login":                 read, // tells who is logged in
-	"POST /console/login":                open,
-	"POST /console/logout":               open,
-	"GET /console/live":                  read,
-	"GET /console/seen/{id}":             read,
-	"GET /demo":                          read,
-	"POST /demo/faults":                  operate,
-	"GET /livez":                         open,
-	"GET /readyz":                        open,
-	"GET /healthz":                       open,
-	"GET /metrics":                       read,
-	"GET /performance":                   read,
-	"GET /docs":                          open,
-	"GET /v1/openapi.json":               open,
-	"GET /v1/accounts":                   read,
-	"PUT /v1/accounts/{account}":         accounts,
-	"PATCH /v1/accounts/{account}":       accounts,
-	"GET /v1/accounts/{account}":         read,
-	"GET /v1/accounts/{account}/entries": read,
-	"GET /v1/accounts/{account}/holds":   read,
+	"/":                                         open, // the answer for every other path
+	"GET /{$}":                                  open,
+	"GET /console":                              open, // redirects to the console
+	"GET /console/":                             open, // pages; what they show they ask for
+	"GET /console/login":                        read, // tells who is logged in
+	"POST /console/login":                       open,
+	"POST /console/logout":                      open,
+	"GET /console/live":                         read,
+	"GET /console/in-doubt":                     read,
+	"GET /console/seen/{id}":                    read,
+	"GET /demo":                                 read,
+	"POST /demo/faults":                         operate,
+	"GET /livez":                                open,
+	"GET /readyz":                               open,
+	"GET /healthz":                              open,
+	"GET /metrics":                              read,
+	"GET /performance":                          read,
+	"GET /docs":                                 open,
+	"GET /v1/openapi.json":                      open,
+	"GET /v1/accounts":                          read,
+	"PUT /v1/accounts/{account}":                accounts,
+	"PATCH /v1/accounts/{account}":              accounts,
+	"GET /v1/accounts/{account}":                read,
+	"GET /v1/accounts/{account}/entries":        read,
+	"GET /v1/accounts/{account}/holds":          read,
 	"GET /v1/accounts/{account}/incoming-holds": read,
 	"PUT /v1/holds/{id}/expiry":                 transfer,
 	"PUT /v1/holds/{id}":                        transfer,

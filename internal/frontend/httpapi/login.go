@@ -83,10 +83,6 @@ func (a *API) login(w http.ResponseWriter, r *http.Request) {
 		refusedToken(err).write(w)
 		return
 	}
-	if holder.Owner != "" {
-		newProblem(codeForbidden, "token %s is restricted to the accounts of %s; the console requires a token without an owner", holder.Name, holder.Owner).write(w)
-		return
-	}
 	setCookie(w, consolePath(r), &http.Cookie{Value: asked.Token, Expires: holder.Until})
 	writeHolder(w, holder)
 }
