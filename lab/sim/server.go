@@ -92,6 +92,7 @@ type arrived struct {
 	// tickDue holds one tick at most: after a pause the replica's time goes on where it stood.
 	tickDue bool
 	saved   bool // a checkpoint is durable
+	worked  []*replica.Job
 }
 
 func newServer(w *world, id shard.ServerID, s shard.ID) *server {
@@ -259,6 +260,10 @@ func (s *server) handOver() error {
 			return err
 		}
 	}
+	for _, job := range s.worked {
+		s.life.Worked(job)
+	}
+	s.worked = nil
 	if s.former != nil {
 		s.overhear(inputs)
 	}
@@ -308,7 +313,7 @@ func (s *server) carryOut(step *eventloop.Step) error {
 	switch step.Do {
 	case eventloop.Wait:
 		s.waiting = true
-		if step.Busy || len(s.inbox) > 0 || s.tickDue || s.saved {
+		if step.Busy || len(s.inbox) > 0 || s.tickDue || s.saved || len(s.worked) > 0 {
 			s.wake()
 		}
 	case eventloop.Send:
@@ -319,6 +324,8 @@ func (s *server) carryOut(step *eventloop.Step) error {
 		s.save(step.Checkpoint)
 	case eventloop.Prepare:
 		s.prepare(step.Segment)
+	case eventloop.Work:
+		s.work(step.Job)
 	case eventloop.Opened:
 		return s.opened()
 	case eventloop.Serve:
@@ -409,6 +416,15 @@ func (s *server) save(job *store.Job) {
 		}
 		s.synced.checkpoint = job.Checkpoint().Index
 		s.saved = true
+		s.wake()
+	})
+}
+
+// work runs a job a little later, after the replica may have applied further entries.
+func (s *server) work(job *replica.Job) {
+	s.after(s.rng.between(0, 4*s.w.plan.fsyncUs), func() {
+		job.Run()
+		s.worked = append(s.worked, job)
 		s.wake()
 	})
 }

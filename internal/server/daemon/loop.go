@@ -25,16 +25,19 @@ const saveTimeout = 5 * time.Second
 type loop struct {
 	node      *node
 	server    *eventloop.Server
-	watch     *watch        // nil until the server serves
-	saved     chan error    // results of checkpoints, capacity 1
-	saving    bool          // one is under way
-	busy      chan struct{} // closed
-	disk      vfs.DiskUsage // at the last look
+	watch     *watch          // nil until the server serves
+	saved     chan error      // results of checkpoints, capacity 1
+	saving    bool            // one is under way
+	worked    chan workResult // has room for every running job
+	working   int             // jobs whose results have not been taken
+	busy      chan struct{}   // closed
+	disk      vfs.DiskUsage   // at the last look
 	envelopes []transport.Envelope
 }
 
 func newLoop(n *node) *loop {
 	l := &loop{node: n, server: n.server, saved: make(chan error, 1), busy: make(chan struct{})}
+	l.worked = make(chan workResult, replica.MaxRunningJobs)
 	close(l.busy)
 	return l
 }
@@ -48,6 +51,7 @@ func (l *loop) run(ctx context.Context, ticks <-chan time.Time) (err error) {
 			readFailure(v, &err)
 		}
 		l.waitForCheckpoint()
+		l.waitForJobs()
 	}()
 	done := ctx.Done()
 	for {
@@ -76,6 +80,9 @@ func (l *loop) run(ctx context.Context, ticks <-chan time.Time) (err error) {
 			go func(job *store.Job) { l.saved <- job.Run() }(step.Checkpoint)
 		case eventloop.Prepare:
 			go step.Segment.Run()
+		case eventloop.Work:
+			l.working++
+			go l.work(step.Job)
 		case eventloop.Serve:
 			if l.watch == nil {
 				l.watch = l.node.newWatch()
@@ -118,6 +125,12 @@ func (l *loop) wait(done *<-chan struct{}, ticks <-chan time.Time, busy bool) er
 		if err := l.server.Saved(err); err != nil {
 			return err
 		}
+	case r := <-l.worked:
+		l.working--
+		if r.err != nil {
+			return r.err
+		}
+		l.server.Worked(r.job)
 	case seen := <-l.watch.results():
 		if err := l.watch.judge(seen.lost); err != nil {
 			return err
@@ -169,6 +182,37 @@ func (l *loop) waitForCheckpoint() {
 	select {
 	case <-l.saved:
 	case <-timer.C:
+	}
+}
+
+// workResult is a job that has run. err is set if it could not read the history.
+type workResult struct {
+	job *replica.Job
+	err error
+}
+
+// work runs a job outside the loop.
+func (l *loop) work(job *replica.Job) {
+	r := workResult{job: job}
+	defer func() {
+		if v := recover(); v != nil {
+			readFailure(v, &r.err)
+		}
+		l.worked <- r
+	}()
+	job.Run()
+}
+
+// waitForJobs is waitForCheckpoint for the running jobs.
+func (l *loop) waitForJobs() {
+	timer := time.NewTimer(saveTimeout)
+	defer timer.Stop()
+	for ; l.working > 0; l.working-- {
+		select {
+		case <-l.worked:
+		case <-timer.C:
+			return
+		}
 	}
 }
 

@@ -22,7 +22,8 @@
 //  6. Send the rest, which are promises: votes, acknowledgements, answers.
 //
 // The package starts no goroutine, reads no clock and draws no randomness. It reaches the disk through
-// packages datadir, raftlog and store only. One goroutine owns a Server, but for the jobs of the steps Save and Prepare.
+// packages datadir, raftlog and store only. One goroutine owns a Server, but for the jobs of the steps Save,
+// Prepare and Work.
 //
 // Invariants: nothing that depends on a write is sent before the write is durable; after an error nothing
 // is sent, and nothing is written again; the process may die between any two steps, and within Next.

@@ -18,7 +18,7 @@ import (
 type Do uint8
 
 const (
-	// Wait until something has arrived, then hand over all that is there: Tick, Take, Saved, Stop. With
+	// Wait until something has arrived, then hand over all that is there: Tick, Take, Saved, Worked, Stop. With
 	// Step.Busy the host does not wait.
 	Wait Do = 1 + iota
 	// Send carries out Step.Output, but for its HardState and Entries.
@@ -37,6 +37,8 @@ const (
 	Install
 	// Stop says that the life has ended in an orderly way.
 	Stop
+	// Work runs Step.Job on another goroutine, and then hands it to Worked.
+	Work
 )
 
 // Step is what Next wants done. Its Output is valid until the next call.
@@ -46,6 +48,7 @@ type Step struct {
 	Output     *replica.Output
 	Checkpoint *store.Job
 	Segment    *raftlog.Preparation
+	Job        *replica.Job
 }
 
 // Options of a Server.

@@ -147,10 +147,19 @@ func (s *Server) prepare() (Step, error) {
 	return Step{Do: Prepare, Segment: segment}, nil
 }
 
+// Worked takes a job that Work has run, while the server waits.
+func (s *Server) Worked(j *replica.Job) { s.replica.JobDone(j) }
+
 // rest ends a round of the loop.
 func (s *Server) rest() (Step, error) {
-	// The files of a checkpoint that is being saved must stay open.
-	if s.fetched && s.saving == nil {
+	if !s.fetched { // otherwise new jobs could delay the installation indefinitely
+		if job := s.replica.NextJob(); job != nil {
+			s.next = (*Server).rest
+			return Step{Do: Work, Job: job}, nil
+		}
+	}
+	// The files must stay open while a checkpoint is saved or a job reads them.
+	if s.fetched && s.saving == nil && s.replica.RunningJobs() == 0 {
 		s.fetched = false
 		if s.replica.Group.StillBehind() {
 			s.next = (*Server).install

@@ -107,6 +107,10 @@ func (r *Replica) query(c call, m *wire.QueryRequest) {
 			return
 		}
 		v, err := r.view().Query(m)
+		if s, ok := v.(*view.Scan); ok && err == nil {
+			r.scan(c, m.Kind, s)
+			return
+		}
 		r.tell(c, v, err)
 	}
 	switch {

@@ -10,6 +10,7 @@ import (
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/txn"
 	"raftbank/internal/server/raftgroup"
+	"raftbank/internal/support/quota"
 )
 
 // Limits bound what a replica keeps for its callers; above them: BUSY. Zero fields take the defaults.
@@ -93,6 +94,7 @@ type Replica struct {
 	lead     leadership
 	queue    queue
 	queries  queries
+	jobs     jobs
 	reads    reads
 	answers  answers
 	withheld withheld
@@ -123,6 +125,7 @@ func New(o Options) (*Replica, error) {
 		r.state = ledger.New(o.Shard)
 	}
 	r.queries.init()
+	r.jobs.scans = quota.New(maxQueuedScans)
 	r.answers.init()
 	r.settling.init()
 	if g := r.state.Genesis(); g != nil {
@@ -208,6 +211,7 @@ func (r *Replica) gather() Output {
 // CloseConn forgets a client's connection: answers to it are dropped.
 func (r *Replica) CloseConn(conn uint64) {
 	r.queries.close(conn)
+	r.jobs.close(conn)
 	r.audits.close(conn)
 	r.answers.closed[conn] = true
 	r.withheld.close(conn)
@@ -217,6 +221,7 @@ func (r *Replica) CloseConn(conn uint64) {
 // again.
 func (r *Replica) Retire() Output {
 	r.stepDown()
+	r.dropJobs()
 	return r.gather()
 }
 

@@ -62,6 +62,8 @@ func (h *History) rewrite(blocks []byte) error {
 
 // writeAgain writes blocks in place and makes them durable.
 func (h *History) writeAgain(blocks []byte) error {
+	h.rewriting.Lock()
+	defer h.rewriting.Unlock()
 	for ; len(blocks) >= erasingSize; blocks = blocks[erasingSize:] {
 		n := binary.LittleEndian.Uint64(blocks)
 		f := h.files[n/h.fileBlocks]

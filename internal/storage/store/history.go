@@ -7,6 +7,7 @@ import (
 	"io"
 	"io/fs"
 	"slices"
+	"sync"
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 
@@ -55,6 +56,8 @@ type History struct {
 	synced  int
 	cache   []cachedBlock // block n can lie in one place only, so that finding it is one look
 	written uint64
+	// rewriting keeps snapshots from reading a block while an erasure overwrites it.
+	rewriting *sync.RWMutex
 }
 
 // cachedBlock is a verified block.
@@ -92,6 +95,7 @@ func openHistory(d *datadir.Dir, path string, end historyEnd, o Options) (*Histo
 	h := &History{
 		fs: d.FS(), path: path, dir: d, seed: d.Identity().Seed(), rows: end.rows, fileBlocks: max(1, uint64(o.HistoryBytes)/historyBlock),
 		cache: make([]cachedBlock, max(1, o.CacheBytes/historyBlock)), buf: make([]byte, historyBlock),
+		rewriting: new(sync.RWMutex),
 	}
 	if uint64(len(end.tail)) != end.rows%blockRows*ledger.RowSize {
 		return nil, datadir.Damaged(path, "has a last block of %d bytes, which does not match its %d rows", len(end.tail), end.rows)
@@ -346,6 +350,8 @@ func (h *History) block(n uint64) []byte {
 
 func (h *History) load(n uint64, data []byte) error {
 	file, in := n/h.fileBlocks, n%h.fileBlocks
+	h.rewriting.RLock()
+	defer h.rewriting.RUnlock()
 	if _, err := h.files[file].ReadAt(data, int64(1+in)*historyBlock); err != nil {
 		return fmt.Errorf("read %s, block %d: %w (this server must stop)", historyFiles.Name(file), in, err)
 	}

@@ -1,0 +1,45 @@
+package ledger
+
+import "raftbank/internal/core/shard"
+
+// Archive is a read-only view of the rows that a State had at one moment. Unlike the State, it may
+// be used by another goroutine while entries are applied, so long reads do not delay payments. One
+// goroutine uses it at a time.
+type Archive struct {
+	// rows has only a shard, a genesis and a history. Methods that need more must not be called.
+	rows State
+}
+
+// Snapshotter is a History that can be read by another goroutine while rows are appended.
+type Snapshotter interface {
+	// Snapshot returns the rows that exist now. The result must only be read.
+	Snapshot() History
+}
+
+// Archive returns the rows that exist now. If the history is not a Snapshotter, as the one in
+// memory is not, the archive shares it and must stay on the State's goroutine.
+func (s *State) Archive() *Archive {
+	a := &Archive{rows: State{shard: s.shard, genesis: s.genesis, history: s.history}}
+	if h, ok := s.history.(Snapshotter); ok {
+		a.rows.history = h.Snapshot()
+	}
+	return a
+}
+
+// Shard returns the shard whose rows these are.
+func (a *Archive) Shard() shard.ID { return a.rows.shard }
+
+// Len returns the number of rows.
+func (a *Archive) Len() uint64 { return a.rows.history.Len() }
+
+// Read copies the row at a position below Len into r. It fails as History.Read does.
+func (a *Archive) Read(position uint64, r *Row) { a.rows.history.Read(position, r) }
+
+// OperationOf returns the operation of a row.
+func (a *Archive) OperationOf(r *Row) Operation { return a.rows.OperationOf(r) }
+
+// TextOf returns the text that came with the operation of a row.
+func (a *Archive) TextOf(r *Row) string { return a.rows.TextOf(r) }
+
+// Route is the function Route with this shard's map.
+func (a *Archive) Route(op Operation) (Routing, Reason) { return a.rows.Route(op) }

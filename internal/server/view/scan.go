@@ -1,0 +1,13 @@
+package view
+
+import "raftbank/internal/core/ledger"
+
+// Scan is what Query returns in place of an answer if the query has to read more than the event
+// loop has time for.
+type Scan struct {
+	// Run does the reading, on another goroutine. It must be bounded, and must not touch the State.
+	Run func(*ledger.Archive)
+	// Answer is called in the event loop after Run, and returns the answer. The State may have
+	// advanced since the query arrived.
+	Answer func(*View) (any, error)
+}
