@@ -36,10 +36,10 @@ type TransferRecord struct {
 	ID      string          `json:"id"`
 	From    string          `json:"from,omitempty"`
 	To      string          `json:"to,omitempty"`
-	Amount  string          `json:"amount,omitempty"`
-	Parts   []Part          `json:"parts,omitempty"` // all that it moves; From, To and Amount are of the first
-	Text    string          `json:"text,omitempty"`  // that came with it: ParseNote reads it
-	Hold    string          `json:"hold,omitempty"`  // of a capture: the id of the hold
+	Amount  string          `json:"amount,omitempty"` // "all" if a transfer of everything available was refused
+	Parts   []Part          `json:"parts,omitempty"`  // all that it moves; From, To and Amount are of the first
+	Text    string          `json:"text,omitempty"`   // that came with it: ParseNote reads it
+	Hold    string          `json:"hold,omitempty"`   // of a capture: the id of the hold
 	Kind    Kind            `json:"kind,omitempty"`
 	Outcome Outcome         `json:"outcome,omitempty"` // committed, aborted, in-doubt, not-found; absent: Error says why
 	Reason  Reason          `json:"reason,omitempty"`
@@ -87,6 +87,11 @@ func (c *Client) GetTransfer(ctx context.Context, id ID) (TransferRecord, error)
 		case failed == nil && !final:
 			failed = a.err
 		}
+	}
+	if len(out.Parts) == 1 && out.Parts[0].Amount.IsZero() {
+		// Only a refused transfer of everything available has no amount. It never reached the payee's shard.
+		request := Transfer{ID: id, From: out.Parts[0].From, To: out.Parts[0].To, Amount: Units(1)}
+		out.Amount, out.Kind = "all", c.kindOf(ledger.Operation{c.recordOf(&request, ledger.KindTransfer)})
 	}
 	if !final && failed != nil && out.Outcome != Committed && out.Outcome != Aborted {
 		if !errors.As(failed, &out.Error) {

@@ -106,6 +106,9 @@ func lookAtTransfer(ctx context.Context, c bank, id client.ID) (v transferRecord
 	for _, p := range v.Parts {
 		v.shown.Parts = append(v.shown.Parts, report.Part{From: p.From.String(), To: p.To.String(), Amount: p.Amount.String(), Currency: string(p.Currency)})
 	}
+	if len(v.Parts) == 1 {
+		v.shown.Parts[0].Amount = v.Amount // which can be "all"
+	}
 	for i := range v.shown.Parts {
 		texts = append(texts, &v.shown.Parts[i].From, &v.shown.Parts[i].To)
 	}

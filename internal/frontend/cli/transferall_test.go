@@ -52,6 +52,9 @@ func TestTransferAll(t *testing.T) {
 		{"resolve 01J9ZQ6X3K4M8N2P5R7T9V1W3Y -o table", exit.OK, "moved 12"},
 		{"transfer 4 5 20", exit.OK, ""},
 		{"transfer 4 13 all --id c -o table", exit.Refused, "4 -> 13: all"},
+		{"get-transfer c -o table", exit.OK, "ABORTED 4 -> 13: all"},
+		{"get-transfer c -o plain", exit.OK, "cross 4 13 all aborted"},
+		{"get-transfer c -o json", exit.OK, `"amount":"all"`},
 		{"transfer @world 4 50", exit.OK, ""},
 		{"transfer 4 13 all --id c", exit.Refused, "nothing available"},
 
