@@ -54,7 +54,7 @@ var layers = map[string]layer{
 	// What tests, the demo and the command line may do with a client, and others may not.
 	"internal/client/clienthook": {Own: own("core/shard", "core/ledger", "core/txn", "core/wire", "core/api", "network/transport")},
 	// The bank over HTTP, through the public client.
-	"internal/frontend/httpapi": {Own: append(own("support/quota", "text/safetext", "text/excerpt", "text/textenc"), "client")},
+	"internal/frontend/httpapi": {Own: append(own("support/quota", "text/csvtable", "text/human", "text/spool", "text/safetext", "text/excerpt", "text/textenc"), "client")},
 
 	"internal/text/iso4217": {},
 	// Tables of payments and accounts, and the temporary storage that they are read into.
@@ -65,6 +65,7 @@ var layers = map[string]layer{
 	"internal/text/excerpt":  {Pure: true},
 	"internal/text/safetext": {Pure: true},
 	"internal/text/workbook": {},
+	"internal/text/csvtable": {Own: own("text/safetext")},
 	"internal/text/textenc":  {},
 	// The bank in a browser.
 	"internal/frontend/console": {Own: []string{"client"}},
@@ -78,7 +79,7 @@ var layers = map[string]layer{
 		"text/human", "text/wrap", "text/payfile", "text/safetext", "text/workbook", "bench/benchpage", "support/buildinfo", "support/invariant", "core/shard", "core/ledger", "core/txn", "core/api", "frontend/report", "client/clienthook", "support/config", "server/daemon", "bench/loadtest", "network/transport", "core/wire", "support/freeport", "frontend/httpapi", "frontend/console", "network/keys", "storage/datadir", "storage/backup", "storage/restore", "storage/legacy", "text/excerpt", "text/textenc"),
 		"client", "examples")},
 	"internal/frontend/cli/exit":       {Own: []string{"client"}},
-	"internal/frontend/cli/output":     {Own: own("frontend/cli/exit", "text/human", "text/safetext", "text/workbook")},
+	"internal/frontend/cli/output":     {Own: own("frontend/cli/exit", "text/csvtable", "text/human", "text/safetext", "text/workbook")},
 	"internal/frontend/cli/shell":      {Own: own("frontend/cli/exit", "text/safetext", "text/textenc", "text/wrap")},
 	"internal/frontend/cli/precheck":   {Own: append(own("core/shard", "frontend/report"), "client")},
 	"internal/frontend/cli/payrun":     {Own: append(own("core/shard", "frontend/cli/exit", "frontend/cli/precheck", "frontend/report", "storage/legacy", "text/excerpt", "text/human", "text/payfile", "text/spool"), "client")},

@@ -13,14 +13,7 @@ import (
 
 // decimals writes an amount as people do: 1250 cents are 12.50.
 func (a *App) decimals(amount string, code client.Currency) string {
-	n := a.digits(code)
-	number := strings.TrimPrefix(amount, "-")
-	if n == 0 || number == "" || strings.Trim(number, "0123456789") != "" {
-		return amount
-	}
-	sign := amount[:len(amount)-len(number)]
-	number = strings.Repeat("0", max(0, n+1-len(number))) + number
-	return sign + number[:len(number)-n] + "." + number[len(number)-n:]
+	return human.Decimal(amount, a.digits(code))
 }
 
 // money is decimals with the currency's name.

@@ -72,9 +72,10 @@ type entry struct {
 
 // entriesAnswer is a page of a statement.
 type entriesAnswer struct {
-	Account client.Account `json:"account"`
-	Entries []entry        `json:"entries" nullable:"false" doc:"The entries, newest first."`
-	Next    string         `json:"next,omitempty" doc:"Pass it as 'after' to get the next page. It is absent on the last page; a short page is not necessarily the last."`
+	Account  client.Account `json:"account"`
+	Currency string         `json:"currency,omitempty"`
+	Entries  []entry        `json:"entries" nullable:"false" doc:"The entries, newest first."`
+	Next     string         `json:"next,omitempty" doc:"Pass it as 'after' to get the next page. It is absent on the last page; a short page is not necessarily the last."`
 }
 
 // entriesRequest chooses a page.
@@ -272,7 +273,7 @@ func (a *API) getEntries(ctx context.Context, in *entriesRequest) (*body[entries
 		all = append(append(all, l.Parts...), client.Part{From: others[i], To: account})
 	}
 	names := a.names(ctx, all)
-	out := entriesAnswer{Account: account, Entries: make([]entry, 0, len(h.Lines)), Next: h.Next}
+	out := entriesAnswer{Account: account, Currency: h.Currency, Entries: make([]entry, 0, len(h.Lines)), Next: h.Next}
 	for i, l := range h.Lines {
 		if callerOf(ctx).Owner != "" && !strings.HasPrefix(l.Amount, "-") && (l.Result == client.LineAnnounced || l.Result == client.LineReleased) {
 			continue // what others tried to pay is not his to know, nor why it failed

@@ -96,6 +96,7 @@ func New(o Options) *API {
 	config.RejectUnknownQueryParameters = true
 	config.AllowAdditionalPropertiesByDefault = true // answers will have more fields one day; what is sent to us says no itself
 	api := huma.NewAPI(config, humago.NewAdapter(a, ""))
+	api.UseMiddleware(a.serveExport)
 	a.accountRoutes(api)
 	a.transferRoutes(api)
 	a.holdRoutes(api)

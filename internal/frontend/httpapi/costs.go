@@ -20,6 +20,9 @@ type limiters struct {
 	uploads   *limiter // memory of batch bodies, at least minUploadBytes each
 	running   *limiter // bodies of the batches in progress, which take many times their size
 	responses *limiter // memory of batch responses until they are sent
+	exports   *limiter // CSV exports, each with one page in memory and the rest in a temporary file
+
+	exportBytes int // of one export
 }
 
 func newLimiters() limiters {
@@ -33,6 +36,9 @@ func newLimiters() limiters {
 		uploads:   memoryLimiter("batch uploads", 128<<20, 0),
 		running:   memoryLimiter("processing batches", 20<<20, 30*time.Second),
 		responses: memoryLimiter("unread batch responses", 64<<20, 0),
+		exports:   countLimiter("exports", 8),
+
+		exportBytes: 512 << 20,
 	}
 }
 

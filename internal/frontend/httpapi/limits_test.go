@@ -49,6 +49,8 @@ func TestReferenceLimits(t *testing.T) {
 		row("| Concurrent read requests | %d |", l.reads.quota.Size()),
 		row("| Concurrent event readers | %d |", l.readers.quota.Size()),
 		row("| Concurrent audits | %d |", l.audits.quota.Size()),
+		row("| Concurrent CSV exports | %d |", l.exports.quota.Size()),
+		row("| CSV export | %d MiB |", l.exportBytes>>20),
 		row("| Lists being built or sent | %d MiB |", l.lists.quota.Size()>>20),
 		row("| Batches being uploaded or processed | %d MiB; each counts as at least %d MiB |", l.uploads.quota.Size()>>20, minUploadBytes>>20),
 		row("| Batches being processed | %d MiB; each counts as at least %.1f MiB |", l.running.quota.Size()>>20, float64(minRunningBytes)/(1<<20)),

@@ -9,6 +9,7 @@ import (
 	"io"
 	"iter"
 	"os"
+	"slices"
 )
 
 // blockBytes is how much a spool keeps in memory before it writes a block to its file.
@@ -22,7 +23,7 @@ type Spool struct {
 
 	tail    []byte // records that are not in the file yet
 	file    *os.File
-	blocks  []int // their sizes in the file
+	ends    []int64 // the offset after each block in the file
 	deflate *flate.Writer
 }
 
@@ -57,7 +58,11 @@ func (s *Spool) writeBlock() (err error) {
 		block = packed.Bytes()
 	}
 	_, err = s.file.Write(block)
-	s.blocks, s.tail = append(s.blocks, len(block)), s.tail[:0]
+	end := int64(len(block))
+	if n := len(s.ends); n > 0 {
+		end += s.ends[n-1]
+	}
+	s.ends, s.tail = append(s.ends, end), s.tail[:0]
 	return err
 }
 
@@ -66,32 +71,63 @@ func (s *Spool) writeBlock() (err error) {
 func (s *Spool) All() iter.Seq2[*Fields, error] {
 	return func(yield func(*Fields, error) bool) {
 		var fields Fields
-		each := func(block []byte) bool {
+		var buffer bytes.Buffer
+		for i := range len(s.ends) + 1 {
+			block, err := s.readBlock(i, &buffer)
+			if err != nil {
+				yield(nil, err)
+				return
+			}
 			for rest := (Fields{block}); len(rest.b) > 0; {
 				if fields.b = rest.Bytes(); !yield(&fields, nil) {
-					return false
+					return
 				}
 			}
-			return true
 		}
-		var block bytes.Buffer
-		offset := int64(0)
-		for _, size := range s.blocks {
-			var in io.Reader = io.NewSectionReader(s.file, offset, int64(size))
-			if offset += int64(size); !s.Random {
-				in = flate.NewReader(in)
-			}
-			block.Reset()
-			if _, err := block.ReadFrom(in); err != nil {
-				yield(nil, fmt.Errorf("cannot read a temporary file: %w", err))
-				return
-			}
-			if !each(block.Bytes()) {
-				return
-			}
-		}
-		each(s.tail)
 	}
+}
+
+// Backward is All in reverse order.
+func (s *Spool) Backward() iter.Seq2[*Fields, error] {
+	return func(yield func(*Fields, error) bool) {
+		var buffer bytes.Buffer
+		for i := len(s.ends); i >= 0; i-- {
+			block, err := s.readBlock(i, &buffer)
+			if err != nil {
+				yield(nil, err)
+				return
+			}
+			var records []Fields
+			for rest := (Fields{block}); len(rest.b) > 0; {
+				records = append(records, Fields{rest.Bytes()})
+			}
+			for j := range slices.Backward(records) {
+				if !yield(&records[j], nil) {
+					return
+				}
+			}
+		}
+	}
+}
+
+// readBlock returns the i-th block, which it may read into buffer. The tail follows the file's blocks.
+func (s *Spool) readBlock(i int, buffer *bytes.Buffer) ([]byte, error) {
+	if i == len(s.ends) {
+		return s.tail, nil
+	}
+	start := int64(0)
+	if i > 0 {
+		start = s.ends[i-1]
+	}
+	var in io.Reader = io.NewSectionReader(s.file, start, s.ends[i]-start)
+	if !s.Random {
+		in = flate.NewReader(in)
+	}
+	buffer.Reset()
+	if _, err := buffer.ReadFrom(in); err != nil {
+		return nil, fmt.Errorf("cannot read a temporary file: %w", err)
+	}
+	return buffer.Bytes(), nil
 }
 
 // Close empties the spool and removes its file.

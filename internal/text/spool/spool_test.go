@@ -16,8 +16,8 @@ func TestLargeSpoolReadsBackTwice(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
-		if len(s.blocks) == 0 || len(s.tail) >= blockBytes {
-			t.Fatalf("%d blocks, and %d bytes in memory", len(s.blocks), len(s.tail))
+		if len(s.ends) == 0 || len(s.tail) >= blockBytes {
+			t.Fatalf("%d blocks, and %d bytes in memory", len(s.ends), len(s.tail))
 		}
 		for range 2 {
 			i := 0
@@ -30,6 +30,15 @@ func TestLargeSpoolReadsBackTwice(t *testing.T) {
 			if i != records {
 				t.Fatalf("read %d records, want %d", i, records)
 			}
+		}
+		i := records
+		for f, err := range s.Backward() {
+			if i--; err != nil || f.Uint() != uint64(i) {
+				t.Fatalf("backward, record %d differs: %v", i, err)
+			}
+		}
+		if i != 0 {
+			t.Fatalf("backward, %d records are missing", i)
 		}
 		s.Close()
 		if left, _ := os.ReadDir(os.Getenv("TMPDIR")); len(left) > 0 {

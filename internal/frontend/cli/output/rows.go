@@ -2,12 +2,12 @@ package output
 
 import (
 	"bufio"
-	"encoding/csv"
 	"fmt"
 	"io"
 	"slices"
 	"strings"
 
+	"raftbank/internal/text/csvtable"
 	"raftbank/internal/text/safetext"
 	"raftbank/internal/text/workbook"
 )
@@ -15,9 +15,6 @@ import (
 // alignedRowsMax is how many rows of the table format are aligned together. A longer table is
 // printed in blocks, each with a header.
 const alignedRowsMax = 10_000
-
-// accountColumnNames are the columns whose cells name accounts.
-var accountColumnNames = []string{"account", "name", "from", "to", "counterparty", "from_name", "to_name"}
 
 // Rows prints one table row by row, in memory that does not grow with the table.
 type Rows struct {
@@ -46,6 +43,9 @@ func (s Style) NewRows(w io.Writer, columns, optional string) Rows {
 	if s.Workbook != nil {
 		return sheetRows(s.Workbook, cols)
 	}
+	if s.Format == CSV {
+		return s.csvRows(w, cols)
+	}
 	buffered := bufio.NewWriter(w)
 	if s.Format == Table {
 		return s.alignedRows(buffered, cols, optional)
@@ -61,15 +61,6 @@ func (s Style) NewRows(w io.Writer, columns, optional string) Rows {
 		_, err := buffered.WriteString(strings.Join(row, "\t") + "\n")
 		return err
 	}}
-	if s.Format == CSV {
-		out := csv.NewWriter(buffered) // it uses the same buffer
-		rows.Write = func(row []string) error {
-			for i, cell := range row {
-				row[i] = s.csvCell(cols[i], cell)
-			}
-			return out.Write(row)
-		}
-	}
 	_ = rows.Write(header) // the buffer keeps the error
 	return rows
 }
@@ -82,19 +73,14 @@ func plainCell(s string) string {
 	return strings.Join(strings.Fields(safetext.Escape(s)), "_")
 }
 
-// csvCell protects a cell against spreadsheets. Negative amounts and the bank's own accounts also
-// begin with a formula's sign, but users do not choose them, and scripts rely on their form.
-func (s Style) csvCell(col column, cell string) string {
-	if col.right && strings.Trim(strings.TrimPrefix(cell, "-"), "0123456789.") == "" {
-		return cell
+func (s Style) csvRows(w io.Writer, cols []column) Rows {
+	columns := make([]csvtable.Column, len(cols))
+	for i, c := range cols {
+		columns[i] = csvtable.Column{Name: c.name, Numeric: c.right}
 	}
-	if strings.HasPrefix(cell, "@") && slices.Contains(accountColumnNames, col.name) {
-		first, _, _ := strings.Cut(cell, " + ") // a statement lists all counterparties in one cell
-		if s.IsBankAccount(first) {
-			return cell
-		}
-	}
-	return safetext.CSVCell(cell)
+	out := csvtable.NewWriter(w, columns, s.IsBankAccount)
+	_ = out.WriteHeader() // the buffer keeps the error
+	return Rows{Write: out.Write, Close: out.Flush}
 }
 
 func (s Style) alignedRows(w *bufio.Writer, cols []column, optional string) Rows {
@@ -120,7 +106,7 @@ func sheetRows(book *workbook.Writer, cols []column) Rows {
 	for i, c := range cols {
 		header[i].Name = c.name
 		switch {
-		case slices.Contains(accountColumnNames, c.name): // an account number is not a quantity
+		case csvtable.IsAccountColumn(c.name): // an account number is not a quantity
 		case c.right:
 			header[i].Kind = workbook.Number
 		case slices.Contains([]string{"time", "at", "until", "date", "value_date"}, c.name):

@@ -1,0 +1,128 @@
+package httpapi
+
+import (
+	"context"
+	"encoding/csv"
+	"fmt"
+	"net/http/httptest"
+	"slices"
+	"strconv"
+	"strings"
+	"testing"
+	"time"
+
+	"raftbank/client"
+)
+
+// longStatement is a bank in which ann:eur has a statement of many pages.
+type longStatement struct {
+	fake
+	failAt int // the number of lines after which the cluster is down; 0: never
+}
+
+func (b *longStatement) History(_ context.Context, _ client.Account, o client.HistoryOptions) (client.History, error) {
+	at, _ := strconv.Atoi(o.Cursor)
+	if b.failAt > 0 && at >= b.failAt {
+		return client.History{}, &client.Error{Code: client.CodeUnavailable, Message: "C2 has no leader"}
+	}
+	end := min(at+o.Limit, len(b.lines))
+	h := client.History{Currency: "EUR", Lines: b.lines[at:end]}
+	if end < len(b.lines) {
+		h.Next = strconv.Itoa(end)
+	}
+	return h, nil
+}
+
+// statementOf returns a statement in which each of n payments of one cent is announced, then posted.
+func statementOf(n int) *longStatement {
+	b := &longStatement{}
+	for i := n; i > 0; i-- {
+		line := client.HistoryLine{TimeNs: at(i).UnixNano(), ID: fmt.Sprint("p", i), Counterparty: fakeAccount(2).String(), Amount: "1", Balance: strconv.Itoa(i)}
+		for _, line.Result = range []string{client.LinePosted, client.LineAnnounced} {
+			b.lines = append(b.lines, line)
+		}
+	}
+	return b
+}
+
+const annsStatement = "/v1/accounts/ann:eur/entries"
+
+func TestExportIsWholeAndOldestFirst(t *testing.T) {
+	const payments = 6000 // more than a spool keeps in memory
+	t.Setenv("TMPDIR", t.TempDir())
+	api, w := newAPI(statementOf(payments)), httptest.NewRecorder()
+	api.ServeHTTP(w, request("GET", annsStatement, "", "Accept: text/csv"))
+	if got := w.Header().Get("Content-Length"); w.Code != 200 || got != strconv.Itoa(w.Body.Len()) {
+		t.Fatalf("status %d, Content-Length %s, but %d bytes: %.200s", w.Code, got, w.Body.Len(), w.Body)
+	}
+	lines, err := csv.NewReader(w.Body).ReadAll()
+	if err != nil || len(lines) != 1+payments {
+		t.Fatalf("%d lines: %v", len(lines), err)
+	}
+	for i := 1; i <= payments; i++ {
+		want := []string{timeCell(at(i)), fmt.Sprint("p", i), "bob:eur", "0.01", "EUR", fmt.Sprintf("%d.%02d", i/100, i%100)}
+		if !slices.Equal(lines[i][:len(want)], want) {
+			t.Fatalf("line %d is %q, want %q", i, lines[i], want)
+		}
+	}
+	if used(api.limits.exports) != 0 {
+		t.Error("the export still holds its quota")
+	}
+}
+
+func TestExportKeepsTextAsText(t *testing.T) {
+	ann, bob := fakeAccount(0), fakeAccount(2)
+	b := &longStatement{fake: fake{lines: []client.HistoryLine{{TimeNs: at(1).UnixNano(), ID: idA, Amount: "-1250", Balance: "-5", Result: client.LinePosted,
+		Parts: []client.Part{{From: ann, To: bob, Amount: client.Units(1200)}, {From: ann, To: 1, Amount: client.Units(50)}, {From: bob, To: 2, Amount: client.Units(7)}},
+		Text:  `{"reference":"=HYPERLINK(\"x\",\"Café\")","date":"2026-05-01","metadata":{"k":"<b>"}}`}}}}
+	w := httptest.NewRecorder()
+	newAPI(b).ServeHTTP(w, request("GET", annsStatement+"?format=csv", "", "Accept: text/html"))
+	want := "\ufefftime,id,counterparty,amount,currency,balance,reference,value_date,metadata\n" +
+		`2026-05-03T12:01:00.000000Z,` + idA + `,bob:eur + 1,-12.50,EUR,-0.05,"'=HYPERLINK(""x"",""Café"")",2026-05-01,"{""k"":""<b>""}"` + "\n"
+	if w.Body.String() != want {
+		t.Errorf("got  %q\nwant %q", w.Body, want)
+	}
+	if got := w.Header().Get("Content-Disposition"); got != "attachment; filename=statement-ann-eur.csv" {
+		t.Errorf("Content-Disposition: %s", got)
+	}
+}
+
+func TestExportFailsAsAWhole(t *testing.T) {
+	down, small, busy := statementOf(1500), newAPI(statementOf(1500)), newAPI(statementOf(1))
+	down.failAt, small.limits.exportBytes = 2000, 50_000
+	busy.limits.exports.charge("", busy.limits.exports.quota.Size())
+	for _, x := range []struct {
+		api                *API
+		path, code, detail string
+	}{
+		{newAPI(down), annsStatement, codeUnavailable, "C2 has no leader"},
+		{small, annsStatement, codeInvalid, "larger than the limit"},
+		{busy, annsStatement, codeBusy, "too many concurrent exports"},
+		{small, annsStatement + "?limit=5", codeInvalid, "query.limit: a CSV export always has the whole list"},
+		{small, annsStatement + "?after=5", codeInvalid, "query.after: a CSV export"},
+		{small, annsStatement + "?format=xml", codeInvalid, "query.format: must be csv"},
+		{small, annsStatement + "?form=2026-01-01T00:00:00Z", codeInvalid, "query.form"},
+		{as(statementOf(1), "bob"), annsStatement, codeNoAccount, "there is no account ann:eur"},
+		{as(&fake{}, "bob"), "/v1/accounts/ann:eur/holds", codeNoAccount, "there is no account ann:eur"},
+		{as(&fake{}, "bob"), "/v1/audits/1/balances", codeForbidden, "operate"},
+	} {
+		_, text, p := send(t, x.api, request("GET", x.path, "", "Accept: text/csv", "Authorization: Bearer x"))
+		if p == nil || p.Code != x.code || !strings.Contains(p.Detail, x.detail) {
+			t.Errorf("%s: want %s with %q, got %.200s", x.path, x.code, x.detail, text)
+		}
+	}
+}
+
+func TestExportNeedsAPreferenceForCSV(t *testing.T) {
+	api := newAPI(&fake{})
+	holds := "id,from,to,amount,captured,rest,currency,expires_at,reference,value_date,metadata\n" +
+		idA + ",ann:eur,bob:eur,0.05,,0.05,," + timeCell(time.Unix(0, 0)) + ",,,\n"
+	for accept, wantCSV := range map[string]bool{
+		"text/csv": true, "text/csv, */*;q=0.1": true, "": false, "*/*": false, "text/csv, application/json": false, "text/csv;q=0": false,
+	} {
+		_, text, _ := send(t, api, request("GET", "/v1/accounts/ann:eur/holds", "", "Accept: "+accept))
+		if wantCSV && text != holds || !wantCSV && !strings.HasPrefix(text, "{") {
+			t.Errorf("Accept: %s gives %s", accept, text)
+		}
+	}
+}

@@ -1,0 +1,139 @@
+package httpapi
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"slices"
+	"strings"
+	"time"
+
+	"raftbank/client"
+	"raftbank/internal/text/human"
+)
+
+// exportForm says how the pages of a list become lines of CSV.
+type exportForm struct {
+	name     string // the start of the file name
+	columns  string // separated by spaces; # marks a number. New columns go at the end.
+	pageSize int    // the largest limit of the route; 0: it has none
+	reversed bool   // the route lists the newest first
+	convert  pageConverter
+}
+
+// pageConverter returns the lines of a JSON page and the next cursor. It reports a failure in
+// e.failure.
+type pageConverter func(ctx context.Context, e *export, page []byte) (lines [][]string, next string)
+
+const holdColumns = "id from to #amount #captured #rest currency expires_at reference value_date metadata"
+
+// exportForms has the lists that are available as CSV, by operation id.
+var exportForms = map[string]exportForm{
+	"listEntries": {name: "statement", pageSize: 1000, reversed: true, convert: decoded(statementLines),
+		columns: "time id counterparty #amount currency #balance reference value_date metadata"},
+	"listAccounts": {name: "accounts", pageSize: 256, convert: decoded(accountLines),
+		columns: "name account currency state #balance #available #held #credit_line"},
+	"listHolds":         {name: "holds", reversed: true, convert: decoded(holdLines), columns: holdColumns},
+	"listIncomingHolds": {name: "incoming-holds", pageSize: 256, reversed: true, convert: decoded(holdLines), columns: holdColumns},
+	"listClosingBalances": {name: "closing", pageSize: 1000, convert: decoded(closingLines),
+		columns: "name currency #balance #credit_line state"},
+}
+
+// decoded adapts a function that takes the route's response type.
+func decoded[T any](convert func(context.Context, *export, *T) ([][]string, string)) pageConverter {
+	return func(ctx context.Context, e *export, text []byte) ([][]string, string) {
+		var page T
+		if err := json.Unmarshal(text, &page); err != nil {
+			e.failure = newProblem(codeInternal, "cannot read a page of the export: %v", err)
+			return nil, ""
+		}
+		return convert(ctx, e, &page)
+	}
+}
+
+// statementLines keeps only the entries that moved money, so that each payment has one line and the
+// amounts add up to the balance.
+func statementLines(ctx context.Context, e *export, page *entriesAnswer) (lines [][]string, next string) {
+	money, own := e.money(ctx, page.Currency), e.bank.Names(ctx, page.Account)[page.Account]
+	for _, x := range page.Entries {
+		if x.Result != client.LinePosted && x.Result != client.LineOpening {
+			continue
+		}
+		lines = append(lines, []string{timeCell(x.Time), x.ID, cmp.Or(counterparties(own, x.Parts), x.Counterparty),
+			money(x.Amount), page.Currency, money(x.Balance), x.Reference, x.Date, metadataCell(x.Metadata)})
+	}
+	return lines, page.Next
+}
+
+// counterparties lists the accounts that an account pays or is paid by.
+func counterparties(account string, parts []part) string {
+	var others []string
+	for _, p := range parts {
+		other := p.From
+		if other == account {
+			other = p.To
+		}
+		if (p.From == account || p.To == account) && !slices.Contains(others, other) {
+			others = append(others, other)
+		}
+	}
+	return strings.Join(others, " + ")
+}
+
+func accountLines(ctx context.Context, e *export, page *accountsAnswer) (lines [][]string, next string) {
+	for _, x := range page.Accounts {
+		money := e.money(ctx, x.Currency)
+		lines = append(lines, []string{x.Name, x.Account, x.Currency, string(x.State), money(x.Balance), money(x.Available), money(x.Held), money(x.CreditLine)})
+	}
+	return lines, page.Next
+}
+
+func holdLines(ctx context.Context, e *export, page *holdsAnswer) (lines [][]string, next string) {
+	for _, x := range page.Holds {
+		money := e.money(ctx, x.Currency)
+		lines = append(lines, []string{x.ID, x.From, x.To, money(x.Amount), money(x.Captured), money(x.Rest), x.Currency,
+			timeCell(x.ExpiresAt), x.Reference, x.Date, metadataCell(x.Metadata)})
+	}
+	return lines, page.Next
+}
+
+// closingLines writes the table of "raftbank audit --accounts", which "raftbank account import" reads.
+func closingLines(ctx context.Context, e *export, page *closingAnswer) (lines [][]string, next string) {
+	for _, x := range page.Accounts {
+		if x.State == client.AccountClosed && x.Balance != "0" {
+			x.State = client.AccountOpen // it was closed after the audit
+		}
+		money := e.money(ctx, x.Currency)
+		lines = append(lines, []string{cmp.Or(x.Name, x.Account), x.Currency, money(x.Balance), money(x.CreditLine), string(x.State)})
+	}
+	return lines, page.Next
+}
+
+// money returns a function that converts minor units of a currency to a decimal amount. If the bank
+// cannot confirm the currency's decimal places, the export fails.
+func (e *export) money(ctx context.Context, currency string) func(minorUnits string) string {
+	places, known := e.places[currency]
+	if !known {
+		var err error
+		if places, err = e.bank.DecimalPlaces(ctx, client.Currency(currency)); err != nil {
+			e.failure = cmp.Or(e.failure, problemOf(err))
+		}
+		e.places[currency] = places
+	}
+	return func(minorUnits string) string { return human.Decimal(minorUnits, places) }
+}
+
+// timeCell has a fixed width, so that the cells sort in the order of time.
+func timeCell(t time.Time) string { return t.UTC().Format("2006-01-02T15:04:05.000000Z07:00") }
+
+// metadataCell returns the metadata as a JSON object, or nothing.
+func metadataCell(metadata map[string]string) string {
+	if len(metadata) == 0 {
+		return ""
+	}
+	var text strings.Builder
+	out := json.NewEncoder(&text)
+	out.SetEscapeHTML(false)
+	_ = out.Encode(metadata) // a map of strings always encodes
+	return strings.TrimSuffix(text.String(), "\n")
+}
