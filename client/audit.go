@@ -24,6 +24,8 @@ type ShardAudit struct {
 	Unfinished int     `json:"unfinished"` // transfers that were under way between clusters at the cut, and are contained
 	CutIndex   uint64  `json:"cut_index"`  // raft index of the cut
 	CutRows    uint64  `json:"cut_rows"`   // rows of history before it
+	// BookNs is the cluster's book time, at the cut or later. Servers of 0.2.0 do not report it.
+	BookNs int64 `json:"book_time_ns,omitempty"`
 
 	// AccountsByCurrency splits Accounts by currency; "" is the bank's unnamed one. Servers of
 	// release 0.2.0 do not report it.

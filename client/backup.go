@@ -87,7 +87,7 @@ func (c *Client) Backup(ctx context.Context, dir string, o BackupOptions) (Backu
 			return Backup{}, &Error{Code: CodeUsage, Phase: phaseBackup, Shard: s.Shard, Message: fmt.Sprintf("server %d of %s runs a version that does not support backups", s.Server, s.Cluster),
 				Hint: "upgrade every server first: raftbank upgrade"}
 		}
-		p.Shards = append(p.Shards, backup.Shard{Shard: s.Shard, Rows: s.CutRows, Accounts: s.Accounts, Totals: totalsOfBackup(s.Totals)})
+		p.Shards = append(p.Shards, backup.Shard{Shard: s.Shard, Rows: s.CutRows, Accounts: s.Accounts, BookNs: s.BookNs, Totals: totalsOfBackup(s.Totals)})
 	}
 	out := Backup{Dir: dir, Point: p.Name(), Time: now, Bank: bank, Cut: a.Epoch, Rows: p.Rows(), Totals: a.Totals}
 	if out.New, out.Bytes, err = c.copyRows(ctx, dir, &p, a.Shards, o.Progress); err != nil {

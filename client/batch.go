@@ -168,7 +168,8 @@ func (b *batch) committed(c *session.Committed, latency time.Duration) {
 		at := c.Place(i)
 		b.ended[at] = true
 		if b.results != nil {
-			b.results[at] = Result{Transfer: b.transfer(at), Kind: kindWhen(c.Cross), Outcome: Committed, Latency: latency}
+			b.results[at] = Result{Transfer: b.transfer(at), Kind: kindWhen(c.Cross), Outcome: Committed, Latency: latency,
+				CommittedAt: decidedAt(c.CommitNs).UTC()}
 		}
 	}
 }

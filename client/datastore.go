@@ -32,6 +32,9 @@ type Entry struct {
 	Reason   string `json:"reason,omitempty"`
 	TimeNs   int64  `json:"time_ns"`         // leader's wall clock, for display
 	Epoch    uint32 `json:"epoch,omitempty"` // number of the newest audit's cut before the row; 0: none
+	// CommitNs is the commit time of a transfer between clusters, in the rows that commit it. It is
+	// absent if a cluster voted before `raftbank upgrade finish`.
+	CommitNs int64 `json:"commit_ns,omitempty"`
 }
 
 // DatastoreQuery selects rows; the newest Limit of those that match are returned, all with 0.

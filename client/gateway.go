@@ -166,19 +166,6 @@ func placesHold(r *TransferRecord) bool {
 	})
 }
 
-// committedAt returns the time of the last vote, which is what commits a transfer. Entries of the
-// kind "commit" only record that afterwards.
-func committedAt(r *TransferRecord) (last time.Time) {
-	for _, s := range r.Shards {
-		for _, e := range s.Entries {
-			if at := time.Unix(0, e.TimeNs).UTC(); r.Outcome == Committed && e.Kind != "commit" && at.After(last) {
-				last = at
-			}
-		}
-	}
-	return last
-}
-
 // Cancel is Client.Cancel for the transfer that the caller names by its id or key. Once the transfer
 // is identified, the end of ctx does not interrupt the cancellation.
 // Errors: as those of Client.Cancel and GetTransfer; ErrNotSender; ErrNotFound if the id is a hold's.

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"time"
 
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
@@ -45,6 +46,8 @@ type TransferRecord struct {
 	Reason  Reason          `json:"reason,omitempty"`
 	Shards  []ShardTransfer `json:"shards"` // the participants; of an unknown transfer all
 	Error   *Error          `json:"error,omitempty"`
+	// CommittedAt is the commit time, as in Result. It is zero unless the transfer is committed.
+	CommittedAt time.Time `json:"committed_at,omitzero"`
 }
 
 // GetTransfer returns all that the bank knows under a transfer's id: the record, its outcome, and every row of it at every
@@ -111,6 +114,7 @@ func (c *Client) GetTransfer(ctx context.Context, id ID) (TransferRecord, error)
 	if len(parts) > 0 {
 		out.Shards = slices.DeleteFunc(out.Shards, func(t ShardTransfer) bool { return !slices.Contains(parts, shard.ID(t.Shard)) })
 	}
+	out.CommittedAt = committedAt(&out)
 	return out, nil
 }
 

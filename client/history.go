@@ -48,6 +48,19 @@ type HistoryLine struct {
 	// accounts, and if the server does not know them yet: Available then counts the current credit line.
 	CreditLine string `json:"credit_line,omitempty"`
 	State      string `json:"state,omitempty"`
+	// CommitNs is the commit time of a posted line's transfer. TimeNs can be later: it is when this
+	// account's cluster wrote the line. Servers of 0.2.0 do not send it.
+	CommitNs int64 `json:"commit_ns,omitempty"`
+}
+
+// CommittedAt returns the commit time of a posted line in UTC, and the zero time for other lines. It
+// is the same on the statements of all the transfer's accounts, unless a cluster voted on it before
+// `raftbank upgrade finish`.
+func (l HistoryLine) CommittedAt() time.Time {
+	if l.Result != LinePosted {
+		return time.Time{}
+	}
+	return time.Unix(0, cmp.Or(l.CommitNs, l.TimeNs)).UTC()
 }
 
 // Freshness says how new an answer is.

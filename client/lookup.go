@@ -165,6 +165,7 @@ func (c *Client) outcomeIn(op ledger.Operation, answers [][]wire.Result, item in
 	}
 	if votes == parts && parts > 0 {
 		res.Outcome, res.Already, res.Transfer.Amount = Committed, decidedAt(last), amount
+		res.CommittedAt = res.Already.UTC()
 	}
 	return res
 }

@@ -127,7 +127,7 @@ func (c *Client) fill(res *Result, r *session.Result) {
 	res.Account, res.Available, res.Shard, res.Detail = Account(r.Account), Amount(r.Available), int(r.Shard), r.Detail
 	switch {
 	case res.Outcome == Committed:
-		res.Kind = kindWhen(r.Cross)
+		res.Kind, res.CommittedAt = kindWhen(r.Cross), decidedAt(r.CommitNs).UTC()
 	case res.Reason != ReasonTooManyShards && res.Reason != ReasonPayersApart: // those are never sent
 		res.Kind = c.kindOf(r.Operation)
 	}

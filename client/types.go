@@ -69,6 +69,11 @@ type Result struct {
 	// Already is when the bank had committed or aborted the transfer, by its own clock, if that was before this call;
 	// zero: this call did it. Reason, Account and Available are of then.
 	Already time.Time
+	// CommittedAt is the commit time, by the bank's clocks and in UTC. Retries, GetTransfer, events and
+	// statements report the same time. It is zero unless the transfer is committed, and may be zero if
+	// it was sent before `raftbank upgrade finish`.
+	CommittedAt time.Time
+
 	Shard   int    // with Unavailable and Unknown: the cluster that did not answer
 	Cause   Cause  // with Unavailable and Unknown; may be empty
 	Detail  string // with Unavailable and Unknown: what was tried

@@ -206,6 +206,20 @@ small fail all.pml -DBUG_FORGET
 small fail all.pml -DBUG_EARLY
 small reach all.pml -DREACH1
 small reach all.pml -DREACH2
+small pass time.pml -DRESTORE
+full  pass time.pml -DRESTORE -DMAXT=4
+small pass time.pml -DNS=3 -DMAXT=2
+full  pass time.pml -DNS=3
+small fail time.pml -DBUG_OWNTIME
+small fail time.pml -DBUG_NORAISE
+small fail time.pml -DBUG_ONECLOCK
+small fail time.pml -DBUG_OPENVOTE
+small fail time.pml -DBUG_ATBOOK
+small fail time.pml -DBUG_SOMETIMED
+small fail time.pml -DBUG_STRIPPED
+small fail time.pml -DRESTORE -DBUG_RESUME
+small reach time.pml -DREACH1
+small reach time.pml -DREACH2
 small pass decimals.pml
 small fail decimals.pml -DBUG_OVERWRITE
 small fail decimals.pml -DBUG_HOMEONLY

@@ -129,6 +129,16 @@ const (
 	NetIgnored
 	JumpFollowed
 	RestartTrustsJump
+	OwnVoteTime
+	BookTimeStays
+	HoldsByBookTime
+	OpenVoteFinal
+	FinalAtBookTime
+	SomeVotesTimed
+	TimeUncertified
+	TimeBeforeLevel
+	BookTimeForgotten
+	RestoredOwnTime
 	EmptyHoldStays
 	EmptyHoldEndsUnraised
 	LateExtension
@@ -283,6 +293,16 @@ func All() []Info {
 		{NetIgnored, "net-ignored", "what an account gets in a transfer does not count against what it pays there", "parts.pml BUG_RESERVE, parts.pml BUG_FINISH"},
 		{JumpFollowed, "jump-followed", "a server follows every jump of its wall clock at once", ""},
 		{RestartTrustsJump, "restart-trusts-jump", "a server that restarts during a clock jump ignores the offset that it saved", ""},
+		{OwnVoteTime, "own-vote-time", "a shard takes the time of its own vote for the commit time", "time.pml BUG_OWNTIME"},
+		{BookTimeStays, "book-time-stays", "a FINISH does not raise the book time to the commit time", "time.pml BUG_NORAISE"},
+		{HoldsByBookTime, "holds-by-book-time", "holds expire by the book time, which other clusters' clocks can move", "time.pml BUG_ONECLOCK"},
+		{OpenVoteFinal, "open-vote-final", "a moment is final although an earlier vote is still prepared", "time.pml BUG_OPENVOTE"},
+		{FinalAtBookTime, "final-at-book-time", "the book time itself counts as final", "time.pml BUG_ATBOOK"},
+		{SomeVotesTimed, "some-votes-timed", "a transfer gets a commit time although one of its votes is not timed", "time.pml BUG_SOMETIMED"},
+		{TimeUncertified, "time-uncertified", "a COMMITTED certificate lacks the commit time", "time.pml BUG_STRIPPED"},
+		{TimeBeforeLevel, "time-before-level", "a leader logs the times of certificates before the format level is raised", ""},
+		{BookTimeForgotten, "book-time-forgotten", "a server that starts from a checkpoint takes its clock for the book time", ""},
+		{RestoredOwnTime, "restored-own-time", "a restore dates a prepared transfer by each cluster's own vote", ""},
 		{EmptyHoldStays, "empty-hold-stays", "a hold stays active after all of it is captured", "hold.pml BUG_EMPTYSTAYS"},
 		{EmptyHoldEndsUnraised, "empty-hold-ends-unraised", "an emptied hold ends before the format level is raised", ""},
 		{LateExtension, "late-extension", "a hold can be extended after its expiry", "hold.pml BUG_REVIVE"},

@@ -69,6 +69,7 @@ var heldByTests = map[string]string{
 	"decimals.pml BUG_HOMEONLY":  "TestDecimalsPrecedeAccounts",
 	"decimals.pml BUG_OPENFIRST": "TestDecimalsPrecedeAccounts",
 	"decimals.pml BUG_STALE":     "TestMissingDecimalsNeedTheFirstLeader",
+	"time.pml BUG_RESUME":        "TestRestoreKeepsCommitTimes",
 	"torn.pml BUG_LEARNER":       "TestReplacedServerLacksNothing",
 	"torn.pml BUG_CUT":           "TestCutLogStillTells",
 	"greet.pml BUG_COMMITS":      "TestWitness",

@@ -121,6 +121,7 @@ func (b *Bank) serve(to shard.ServerID, s shard.ID, m wire.Message, reply *wire.
 			op, others := ledger.First(rest)
 			rest = others
 			res := b.settledApply(s, ledger.Command{Kind: ledger.CmdTransfer, Records: op})
+			reply.SetCommitNs(b.states[s].BookNs()) // all entries have the same time
 			if res.Code == ledger.ResultState && res.State == ledger.Committed && res.TimeNs == 0 && !op.PlacesHold() && !op.AwaitsAmount() {
 				reply.Committed = withItem(reply.Committed, uint32(i))
 			} else {
@@ -162,7 +163,7 @@ func (b *Bank) serve(to shard.ServerID, s shard.ID, m wire.Message, reply *wire.
 			o, _ := b.states[s].Lookup(id)
 			reply.Results = append(reply.Results, wire.Result{
 				Item: uint32(i), State: o.State, Reason: o.Reason, Account: o.Account, Available: o.Available,
-				TimeNs: o.TimeNs, Content: wire.ContentOf(&o),
+				TimeNs: o.DateNs, Content: wire.ContentOf(&o),
 			})
 		}
 	case *wire.ChangeRequest:
@@ -273,7 +274,7 @@ func (b *Bank) settleAll(s shard.ID, ids []ledger.TransferID) {
 		var blocks []txn.Block
 		for _, other := range route.Shards() {
 			held, _ := b.states[other].Lookup(id)
-			v := txn.Vote{ID: id, Digest: o.Digest, Epoch: max(held.VoteEpoch, held.CommitEpoch)}
+			v := txn.Vote{ID: id, Digest: o.Digest, Epoch: max(held.VoteEpoch, held.CommitEpoch), TimeNs: held.CertifiedNs()}
 			switch {
 			case held.Digest != o.Digest || held.State == ledger.None:
 				continue
@@ -376,6 +377,9 @@ func result(item uint32, r ledger.Result) wire.Result {
 
 func vote(id ledger.TransferID, d ledger.Digest, r ledger.Result) txn.Vote {
 	v := txn.Vote{ID: id, Digest: d, Reason: r.Reason, Epoch: r.Epoch}
+	if r.Timed {
+		v.TimeNs = r.DateNs
+	}
 	switch {
 	case r.Code == ledger.ResultConflict:
 		v.Fact, v.Reason = ledger.FactAborted, ledger.ReasonIDConflict

@@ -29,6 +29,7 @@ type checker struct {
 // shardTruth is a shard's committed log, applied once more on a state of its own that never crashes, and
 // an independent model of its accounts.
 type shardTruth struct {
+	times   shardTimes
 	id      shard.ID
 	state   *ledger.State
 	entries []*raftpb.Entry
@@ -65,7 +66,7 @@ func newChecker(w *world) *checker {
 			id: c.Shard, state: ledger.New(c.Shard), chains: [][32]byte{{}},
 			model: map[shard.Account]*modelAccount{}, leaders: map[uint64]shard.ServerID{},
 			ref: newRefShard(c.Shard), ended: map[ledger.TransferID]ledger.TransferState{},
-			voted: map[ledger.TransferID]uint64{}, appliedAt: []int64{0},
+			voted: map[ledger.TransferID]uint64{}, appliedAt: []int64{0}, times: newShardTimes(),
 		}
 		for a := c.Range.First; a <= c.Range.Last; a++ {
 			t.model[a] = &modelAccount{in: new(big.Int), out: new(big.Int), reserved: new(big.Int), incoming: new(big.Int)}
@@ -173,6 +174,10 @@ func (k *checker) equalStates(t *shardTruth, s *server, applied uint64) {
 	if a, _ := t.state.Applied(); a == applied && s.machine.State().Hash() != t.state.Hash() {
 		k.w.fail(CheckHash, "%s at index %d of %s has other balances", s.name(), applied, t.id)
 	}
+	state := s.machine.State()
+	if a, _ := t.state.Applied(); a == applied && (state.BookNs() != t.state.BookNs() || state.FinalBeforeNs() != t.state.FinalBeforeNs()) {
+		k.w.fail(CheckTime, "%s at index %d of %s has another book time, or other final moments", s.name(), applied, t.id)
+	}
 }
 
 // apply takes an entry that was applied for the first time anywhere.
@@ -213,6 +218,7 @@ func (k *checker) apply(t *shardTruth, e *raftpb.Entry) {
 			continue
 		}
 		k.noteSweep(t, &rows[i])
+		k.rowIsInTime(t, &rows[i])
 		k.holdKeepsItsTime(t, &rows[i])
 		k.postedOnce(t, &rows[i])
 		if _, known := t.voted[rows[i].Record.ID()]; !known {
@@ -223,6 +229,7 @@ func (k *checker) apply(t *shardTruth, e *raftpb.Entry) {
 		k.refusalIsJustified(t, &rows[i])
 		k.reconsider(rows[i].Record.ID())
 	}
+	k.finalStaysFinal(t)
 	if len(rows) > 0 {
 		k.holdsAreModelled(t)
 		k.noOverdraft(t)

@@ -77,11 +77,12 @@ func (k *checker) backupAt(a *auditFact) {
 	}
 	endings := ledger.Endings(votes, func(s shard.ID, id ledger.TransferID) (ledger.Commit, bool) {
 		o, _ := replays[s].State().Lookup(id)
-		return ledger.Commit{Digest: o.Digest, Epoch: o.CommitEpoch}, o.State == ledger.Committed
+		return ledger.Commit{Digest: o.Digest, Epoch: o.CommitEpoch, TimeNs: o.CertifiedNs()}, o.State == ledger.Committed
 	})
 	for i, t := range k.shards {
 		for _, e := range endings[t.id] {
 			if e.Commit {
+				k.endsInTime(t, e)
 				invariant.Sometimes("ledger: a restore committed what was prepared at the cut")
 			} else {
 				invariant.Sometimes("ledger: a restore left out what was prepared at the cut")

@@ -27,6 +27,7 @@ const (
 	CheckRefusal      Check = "refusal"
 	CheckOrder        Check = "order"
 	CheckHolds        Check = "holds"
+	CheckTime         Check = "time"
 	CheckHash         Check = "hash"
 	CheckChain        Check = "chain"
 	CheckReplay       Check = "replay"
@@ -47,7 +48,7 @@ const (
 func Checks() []Check {
 	return []Check{
 		CheckConservation, CheckFloor, CheckAtomicity, CheckDurable, CheckFailure, CheckAgreement, CheckOnce, CheckPendingAge,
-		CheckReservations, CheckLinear, CheckReads, CheckSnapshot, CheckBackup, CheckSession, CheckRefusal, CheckOrder, CheckHolds, CheckHash, CheckReplay, CheckChain,
+		CheckReservations, CheckLinear, CheckReads, CheckSnapshot, CheckBackup, CheckSession, CheckRefusal, CheckOrder, CheckHolds, CheckTime, CheckHash, CheckReplay, CheckChain,
 		CheckLeader, CheckLog, CheckModel, CheckCertificates, CheckRecovery, CheckIdentity, CheckFrames, CheckStop, CheckProgress,
 		CheckPanic, CheckLoss,
 	}

@@ -110,7 +110,7 @@ func (c *clientProc) Step(a *asked, st *session.Step) {
 // Committed implements session.Host.
 func (c *clientProc) Committed(a *asked, r *session.Committed, last bool) {
 	for n := range r.Count {
-		c.ended(a, r.Place(n), &session.Result{Decision: txn.DecidedCommitted}, last && n+1 == r.Count)
+		c.ended(a, r.Place(n), &session.Result{Decision: txn.DecidedCommitted, Explanation: txn.Explanation{CommitNs: r.CommitNs}}, last && n+1 == r.Count)
 	}
 }
 

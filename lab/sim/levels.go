@@ -42,6 +42,9 @@ func (k *checker) keepsToItsLevel(t *shardTruth, e *ledger.Entry) {
 				need = max(need, ledger.LevelFacts)
 			}
 		}
+		if hasTimedFacts(c) {
+			need = max(need, ledger.LevelFacts)
+		}
 		for _, change := range c.Changes {
 			need = max(need, change.Level())
 		}

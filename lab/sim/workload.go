@@ -443,6 +443,9 @@ func (l *workload) done(c *clientProc, s *submission, r *session.Result) {
 		if r.Decision == txn.DecidedAborted {
 			l.w.check.abortIsRecorded(s.content, c.name())
 		}
+		if r.Decision == txn.DecidedCommitted {
+			l.w.check.toldTheTime(s.content, r.CommitNs, c.name())
+		}
 		l.w.check.told(s.content, r.Decision, c.name())
 		l.clerks.told(s.content, r)
 		l.lastDone(s, r)

@@ -74,7 +74,8 @@ type Committed struct {
 	Op           OpID
 	First, Count uint32
 	Places       []uint32
-	Cross        bool // the transfers involve several shards
+	Cross        bool  // the transfers involve several shards
+	CommitNs     int64 // their commit time, as in txn.Explanation
 }
 
 // Place returns the position in the batch of the nth transfer, for n from 0 to Count-1.

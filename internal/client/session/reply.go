@@ -1,6 +1,7 @@
 package session
 
 import (
+	"cmp"
 	"fmt"
 
 	"raftbank/internal/client/route"
@@ -54,7 +55,7 @@ func (e *Engine) StepReply(from shard.ServerID, m wire.Message) {
 
 // onAnswers passes the results in a reply to the items that they answer.
 func (e *Engine) onAnswers(r *request, reply *wire.Reply) {
-	votes := voteFinder{blocks: reply.Blocks}
+	votes := voteFinder{blocks: reply.Blocks, commitNs: reply.CommitNs()}
 	switch r.kind {
 	case itemTransfer:
 		e.onRuns(r, reply.Committed, ledger.Committed, &votes)
@@ -113,6 +114,8 @@ func (e *Engine) onVote(r *request, it *item, res *wire.Result, votes *voteFinde
 	a := answerIn(res)
 	if t.coord.Cross() {
 		a.Vote, a.Block = votes.find(from, t.coord.Operation().ID(), t.coord.Digest())
+	} else {
+		a.CommitNs = cmp.Or(res.TimeNs, votes.commitNs)
 	}
 	if e.o.Trace {
 		e.stepOf(t, answerStep(from, &a, t.coord.Cross()))

@@ -203,14 +203,15 @@ func (e *Engine) committed(t *transfer) {
 		if n := len(e.out.Committed) - 1; n >= 0 && e.out.Committed[n].continuedBy(t, cross) {
 			e.out.Committed[n].Count++
 		} else {
-			e.out.Committed = append(e.out.Committed, Committed{Op: t.op.id, First: t.place, Count: 1, Cross: cross})
+			e.out.Committed = append(e.out.Committed, Committed{Op: t.op.id, First: t.place, Count: 1, Cross: cross, CommitNs: t.coord.Explanation().CommitNs})
 		}
 	}
 	e.close(t)
 }
 
 func (c *Committed) continuedBy(t *transfer, cross bool) bool {
-	return c.Places == nil && c.Op == t.op.id && c.First+c.Count == t.place && c.Cross == cross
+	return c.Places == nil && c.Op == t.op.id && c.First+c.Count == t.place && c.Cross == cross &&
+		c.CommitNs == t.coord.Explanation().CommitNs
 }
 
 // resultOf describes a transfer. Without a definite outcome, it says which cluster did not answer.

@@ -16,6 +16,8 @@ type voteFinder struct {
 	next    []int          // by block
 	byID    ledger.IDTable // positions of the votes across all blocks, starting at 1
 	indexed bool
+	// commitNs is the reply's commit time, for transfers of one shard, which have no votes.
+	commitNs int64
 }
 
 func (f *voteFinder) find(s shard.ID, id ledger.TransferID, d ledger.Digest) (*txn.Vote, *txn.Block) {

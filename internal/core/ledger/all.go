@@ -101,7 +101,7 @@ func (s *State) submitAll(request Operation, settled shard.Account) Result {
 		return s.refuse(request, nil, refusal{reason: no.reason, account: no.account})
 	case route.Cross():
 		digest := op.Digest()
-		return s.prepare(op, postings, &digest, s.audit.epoch)
+		return s.prepare(op, postings, &digest, s.newVote(s.audit.epoch))
 	}
 	return s.post(op, postings, s.audit.epoch)
 }

@@ -73,7 +73,7 @@ func (f *Frozen) Head() []byte {
 
 // appendHead encodes, little endian: magic 7, version 1, shard 4, index 8, term 8, time 8, rows 8, state hash of the
 // accounts 8, CRC 4, chain 32, number of hash points 4, hash points, genesis flag 1, genesis, number of accounts 4, members, terms and witnesses, revoked tokens, audits, and
-// marks from LevelMarks on, decimal places from LevelFacts on. The transfers in P follow.
+// marks from LevelMarks on, decimal places and book time 8 from LevelFacts on. The transfers in P follow.
 func (s *State) appendHead(b []byte, rows uint64) []byte {
 	invariant.Check(s.marks.Level >= LevelMarks || s.marks == Marks{}, "without a level there are no marks")
 	b = append(append(b, checkpointMagic...), byte(checkpointVersion+s.marks.Level))
@@ -97,6 +97,7 @@ func (s *State) appendHead(b []byte, rows uint64) []byte {
 	}
 	if s.marks.Level >= LevelFacts {
 		b = s.decimals.appendTo(b)
+		b = binary.LittleEndian.AppendUint64(b, uint64(s.bookNs))
 	}
 	return b
 }
@@ -152,8 +153,10 @@ func Restore(id shard.ID, h History, x Index, c Saved) (*State, error) {
 	if level >= LevelMarks {
 		s.decodeMarks(r)
 	}
+	s.bookNs = s.timeNs // below LevelFacts they are the same
 	if level >= LevelFacts {
 		s.decimals.decode(r)
+		s.bookNs = int64(r.Uint64())
 	}
 	s.restorePrepared(r, rows)
 	s.scheduleEmptyHolds()
@@ -218,6 +221,9 @@ func (s *State) restorePrepared(r *codec.Reader, rows uint64) {
 			return
 		}
 		next = n.position + 1
+		vote := &s.scratch.row
+		s.history.Read(n.position, vote)
+		n.timeNs, n.timed = vote.TimeNs, vote.Timed
 		op := Operation{n.record}
 		if n.record.Linked() {
 			op = s.operationAt(n.position)

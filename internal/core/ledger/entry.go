@@ -21,6 +21,7 @@ const (
 	digestSize        = 32
 	finishSize        = 16 + digestSize + 1 + 1 + 2 // before its facts
 	factSize          = 4 + 1 + 4 + 3*8
+	factTimeSize      = 8 // more, in a fact that is marked factTimed
 	poisonSize        = 16 + digestSize + 1
 	finishVotesSize   = 8 + 4 + 2 // before its facts
 	cancelSize        = 16
@@ -31,6 +32,10 @@ const (
 	partSize          = 4 + 8 + 8
 	memberSize        = 8
 )
+
+// factTimed is added to the kind of a fact that is followed by its time. It appears only from
+// LevelFacts on.
+const factTimed = 0x80
 
 // MaxFacts bounds the facts of one Finish.
 const MaxFacts = 1<<16 - 1
@@ -52,7 +57,7 @@ func AppendEntry(b []byte, e *Entry) []byte {
 	size := entryHeaderSize
 	for i := range e.Commands {
 		c := &e.Commands[i]
-		size += commandHeaderSize + len(c.Votes)*(finishVotesSize+factSize)
+		size += commandHeaderSize + len(c.Votes)*(finishVotesSize+factSize+factTimeSize)
 		if c.Kind != CmdFinishVotes {
 			size += len(c.Records)*(RecordSize+digestSize) + len(c.Finishes)*finishSize + len(c.Poisons)*poisonSize + len(c.Cancels)*cancelSize
 		}
@@ -151,10 +156,17 @@ func appendFacts(b []byte, facts []ShardFact) []byte {
 	b = binary.LittleEndian.AppendUint16(b, uint16(len(facts)))
 	for _, fact := range facts {
 		b = binary.LittleEndian.AppendUint32(b, uint32(fact.Shard))
-		b = append(b, byte(fact.Fact))
+		kind := byte(fact.Fact)
+		if fact.TimeNs != 0 {
+			kind |= factTimed
+		}
+		b = append(b, kind)
 		b = binary.LittleEndian.AppendUint32(b, fact.Epoch)
 		b = binary.LittleEndian.AppendUint64(b, fact.Signed)
 		b = fact.Entry.appendTo(b)
+		if fact.TimeNs != 0 {
+			b = binary.LittleEndian.AppendUint64(b, uint64(fact.TimeNs))
+		}
 	}
 	return b
 }
@@ -371,6 +383,12 @@ func decodeFacts(r *codec.Reader, m *memory) []ShardFact {
 	facts := room(&m.facts, n)
 	for i := range facts {
 		facts[i] = ShardFact{Shard: shard.ID(r.Uint32()), Fact: Fact(r.Byte()), Epoch: r.Uint32(), Signed: r.Uint64(), Entry: readEntryID(r)}
+		if f := &facts[i]; f.Fact&factTimed != 0 {
+			f.Fact &^= factTimed
+			if f.TimeNs = int64(r.Uint64()); f.TimeNs <= 0 {
+				r.Invalid("a timed fact must have a positive time")
+			}
+		}
 	}
 	return facts
 }

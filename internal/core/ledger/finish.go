@@ -46,6 +46,7 @@ func (s *State) finishPrepared(at ref, f *Finish) Result {
 type decision struct {
 	route      Routing
 	own, epoch uint32
+	othersNs   int64 // what the other participants' times give for the commit time
 	ok         bool
 }
 
@@ -68,6 +69,7 @@ func (s *State) finishVote(at ref, vote int, f *Finish, last *decision) Result {
 		last.route, last.own = route, n.epoch
 		if last.epoch, last.ok = s.decides(f, route.Shards(), n.epoch); last.ok {
 			s.noteFacts(f.Facts)
+			last.othersNs = s.certifiedByOthers(f.Facts, &route)
 		}
 	}
 	epoch := last.epoch
@@ -86,6 +88,7 @@ func (s *State) finishVote(at ref, vote int, f *Finish, last *decision) Result {
 	if !f.Commit {
 		return s.conclude(&v, Aborted, f.Reason, epoch)
 	}
+	v.commitNs = JoinTimes(n.certifiedNs(), last.othersNs)
 	result := s.conclude(&v, Committed, ReasonNone, epoch)
 	s.endIfEmptied(v.postings)
 	return result

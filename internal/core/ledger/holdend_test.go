@@ -107,7 +107,7 @@ func TestExtendHold(t *testing.T) {
 		{199, 1, KindExtend, 300, ReasonNone, 300},
 		{300, 1, KindExtend, 400, ReasonNoHold, 300},
 	} {
-		m.timeNs = step.now * 1e9
+		m.timeNs, m.bookNs = step.now*1e9, step.now*1e9
 		r := m.transfer(Transfer{ID: testID(1), Debit: step.payer, UserData: step.to, Kind: step.kind}.Record())
 		if h, _ := m.Hold(testID(1)); r.Reason != step.reason || h.End != step.end || len(m.DueHolds((step.end-1)*1e9, 1)) > 0 {
 			t.Fatalf("step %d: %+v, hold %+v", i, r, h)

@@ -12,6 +12,7 @@ import (
 type Lost struct {
 	Operation Operation
 	Epoch     uint32 // of the commit
+	CommitNs  int64  // as in Row
 }
 
 // LostBy returns what one shard has committed with another, of which that one has lost its side. If that one refused it, the refusal stands behind
@@ -28,7 +29,7 @@ func LostBy(of, by *State) (lost []Lost) {
 			}
 			o, known := of.Lookup(op.ID())
 			if !known || o.State == Aborted || o.State == Prepared && !o.Operation().Same(op) {
-				lost = append(lost, Lost{Operation: slices.Clone(op), Epoch: row.Epoch})
+				lost = append(lost, Lost{Operation: slices.Clone(op), Epoch: row.Epoch, CommitNs: row.CommitNs})
 			}
 		}
 	}
@@ -62,23 +63,24 @@ func refusedInVain(rows []Row) {
 func (p *Replay) again(l Lost) error {
 	p.openLost(l.Operation)
 	if p.submit(l.Operation, &Row{State: Prepared, Epoch: l.Epoch}) != nil {
-		return p.force(l.Operation, l.Epoch)
+		return p.force(l)
 	}
 	delete(p.linked, l.Operation.ID())
-	p.conclude(p.state.prepared.at(l.Operation.ID()), l.Operation, &Row{State: Committed, Epoch: l.Epoch})
+	p.conclude(p.state.prepared.at(l.Operation.ID()), l.Operation, &Row{State: Committed, Epoch: l.Epoch, CommitNs: l.CommitNs})
 	return nil
 }
 
 // force carries out what the rules do not allow: what a customer has paid may leave him below his floor, and comes out of his balance, not out of a hold.
-func (p *Replay) force(op Operation, epoch uint32) error {
-	s := p.state
+func (p *Replay) force(l Lost) error {
+	s, op := p.state, l.Operation
 	postings := p.postings(op)
 	if no := s.decide(postings, noExpiry); no.misnames() {
 		return fmt.Errorf("%s cannot be replayed: account %s, %s", op.ID(), no.account, no.reason)
 	}
 	s.addBankShares(postings)
-	row := s.newRow(RowIntra, Committed, epoch)
+	row := s.newRow(RowIntra, Committed, l.Epoch)
 	row.Reason = ReasonRestored
+	s.date(row, l.CommitNs)
 	s.write(row, op, postings)
 	for i := range postings {
 		e, a := postings[i].withoutHold(), s.accounts.Edit(postings[i].slot)

@@ -78,10 +78,10 @@ func (s *State) postPlain(op Operation) (Result, bool) {
 	return row.result(), true
 }
 
-// prepare votes YES: the postings become pending, and the operation joins the prepared set.
-func (s *State) prepare(op Operation, postings []posting, digest *Digest, epoch uint32) Result {
+// prepare votes YES: the postings become pending, and the operation joins the prepared set. row
+// comes from newVote.
+func (s *State) prepare(op Operation, postings []posting, digest *Digest, row *Row) Result {
 	s.addBankShares(postings)
-	row := s.newRow(RowPrepare, Prepared, epoch)
 	row.makeVote(op, digest)
 	s.write(row, op, postings)
 	for i := range postings {
@@ -92,7 +92,9 @@ func (s *State) prepare(op Operation, postings []posting, digest *Digest, epoch 
 		}
 		s.accounts.CheckFloor(p.slot)
 	}
-	s.addPrepared(op, postings, &node{record: op[0], digest: *digest, epoch: epoch, position: row.Position})
+	s.addPrepared(op, postings, &node{
+		record: op[0], digest: *digest, epoch: row.Epoch, position: row.Position, timeNs: row.TimeNs, timed: row.Timed,
+	})
 	return row.result()
 }
 
@@ -124,6 +126,7 @@ type preparedOp struct {
 	vote     int       // index into preparedSet.votes, or -1 if it is not known
 	op       Operation // its text may be missing
 	postings []posting
+	commitNs int64 // its commit time, if it commits and has one
 }
 
 // preparedPostings returns the postings of the prepared operation with the node n. They are valid
@@ -145,6 +148,7 @@ func (s *State) conclude(v *preparedOp, state TransferState, reason Reason, epoc
 	row.Reason, row.Prev = reason, n.position+1
 	if state == Committed {
 		row.Kind = RowCommit
+		s.date(row, v.commitNs)
 	}
 	if !n.record.Linked() {
 		row.Digest = n.digest

@@ -24,9 +24,11 @@ type node struct {
 	epoch    uint32 // of the vote
 	later    ref    // the operation's second part in preparedSet.later; 0: it has one part
 	position uint64 // of the vote's row
+	timeNs   int64  // of the vote's row
 	slot     int32  // the local account
 	side     uint8  // 0: the transfer debits it; 1: credits
 	plain    bool   // one record that only moves money: what it does follows from these fields
+	timed    bool   // the vote certifies timeNs
 	next     ref
 }
 

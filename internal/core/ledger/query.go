@@ -15,9 +15,6 @@ func (s *State) Shard() shard.ID { return s.shard }
 // Applied returns the raft index and term of the last applied entry; zeros before the first.
 func (s *State) Applied() (index, term uint64) { return s.index, s.term }
 
-// TimeNs returns the latest time of an entry, in Unix nanoseconds.
-func (s *State) TimeNs() int64 { return s.timeNs }
-
 // Genesis returns how the shard was opened, nil before that. The caller must not change it.
 func (s *State) Genesis() *Genesis { return s.genesis }
 
@@ -35,6 +32,7 @@ func (s *State) Lookup(id TransferID) (Outcome, bool) {
 		HasRecord: r.Kind != RowTombstone, Digest: r.Digest,
 		VoteEpoch: r.Epoch, Account: r.Account, Available: r.available(),
 		Index: r.Index, TimeNs: r.TimeNs, VotePos: position,
+		DateNs: r.DateNs(), Timed: r.certifiesTime(),
 	}
 	if o.HasRecord {
 		o.Record = r.Record

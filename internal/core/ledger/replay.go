@@ -88,7 +88,7 @@ func (p *Replay) Add(rows []Row) (err error) {
 	if r.Later || r.Index < s.index || r.Term < s.term || (s.genesis == nil) != (r.Kind == RowGenesis) {
 		return fmt.Errorf("row %d is out of sequence", r.Position)
 	}
-	s.index, s.term, s.item, s.timeNs = r.Index, r.Term, r.Item, r.TimeNs
+	s.index, s.term, s.item, s.timeNs, s.bookNs = r.Index, r.Term, r.Item, r.TimeNs, r.TimeNs
 	s.finished = s.finished[:0]
 	if p.isLost[r.Record.ID()] {
 		refusedInVain(rows)
@@ -149,7 +149,7 @@ func (p *Replay) carryOut(rows []Row) error {
 			s.ids.Put(op.ID(), r.Position)
 		}
 	case r.Kind == RowIntra && r.Reason == ReasonRestored:
-		return p.force(op, r.Epoch)
+		return p.force(Lost{Operation: op, Epoch: r.Epoch, CommitNs: r.CommitNs})
 	default:
 		return p.submit(op, r)
 	}
@@ -172,7 +172,9 @@ func (p *Replay) submit(op Operation, r *Row) error {
 		p.linked[op.ID()] = op.Parts()
 	}
 	digest := op.Digest()
-	s.prepare(op, postings, &digest, r.Epoch)
+	vote := s.newVote(r.Epoch)
+	vote.Timed = r.Timed
+	s.prepare(op, postings, &digest, vote)
 	return nil
 }
 
@@ -182,9 +184,9 @@ func (p *Replay) postings(op Operation) []posting {
 	return p.state.postings(op, &route)
 }
 
-// conclude ends a prepared operation with the state, reason and epoch of a row.
+// conclude ends a prepared operation with the state, reason, epoch and commit time of a row.
 func (p *Replay) conclude(at ref, op Operation, end *Row) {
-	v := preparedOp{at: at, vote: -1, op: op, postings: p.postings(op)}
+	v := preparedOp{at: at, vote: -1, op: op, postings: p.postings(op), commitNs: end.CommitNs}
 	p.state.conclude(&v, end.State, end.Reason, end.Epoch)
 }
 
@@ -193,6 +195,7 @@ type Vote struct {
 	ID     TransferID
 	Digest Digest
 	Epoch  uint32
+	TimeNs int64      // that the vote certifies; 0: it is not timed
 	Shards []shard.ID // that take part
 }
 
@@ -200,7 +203,7 @@ type Vote struct {
 func (p *Replay) Votes() (votes []Vote) {
 	for n := range p.state.prepared.all {
 		route, _ := p.state.Route(p.operation(n))
-		votes = append(votes, Vote{ID: n.record.ID(), Digest: n.digest, Epoch: n.epoch, Shards: route.Shards()})
+		votes = append(votes, Vote{ID: n.record.ID(), Digest: n.digest, Epoch: n.epoch, TimeNs: n.certifiedNs(), Shards: route.Shards()})
 	}
 	return votes
 }
@@ -216,6 +219,7 @@ func (p *Replay) operation(n *node) Operation {
 type Commit struct {
 	Digest Digest
 	Epoch  uint32
+	TimeNs int64 // Row.CommitNs
 }
 
 // Endings says how the prepared operations end, for each shard of a bank whose histories all end at
@@ -230,13 +234,13 @@ func Endings(votes map[shard.ID][]Vote, committed func(shard.ID, TransferID) (Co
 	voted := map[at]Commit{}
 	for id, list := range votes { // order does not show: a map is filled
 		for _, v := range list {
-			voted[at{id, v.ID}] = Commit{v.Digest, v.Epoch}
+			voted[at{id, v.ID}] = Commit{v.Digest, v.Epoch, v.TimeNs}
 		}
 	}
 	endings := map[shard.ID][]Ending{}
 	for id, list := range votes { // order does not show: as above
 		for _, v := range list {
-			e := Ending{ID: v.ID, Commit: true, Epoch: v.Epoch}
+			e := Ending{ID: v.ID, Commit: true, Epoch: v.Epoch, CommitNs: v.TimeNs}
 			finished := false
 			for _, other := range v.Shards {
 				c, ok := voted[at{other, v.ID}]
@@ -245,6 +249,9 @@ func Endings(votes map[shard.ID][]Vote, committed func(shard.ID, TransferID) (Co
 					finished = finished || ok && c.Digest == v.Digest
 				}
 				e.Commit, e.Epoch = e.Commit && ok && c.Digest == v.Digest, max(e.Epoch, c.Epoch)
+				if ok && c.Digest == v.Digest { // a commit time is not before a vote that is missing
+					e.CommitNs = JoinTimes(e.CommitNs, c.TimeNs)
+				}
 			}
 			e.Commit = e.Commit || finished
 			endings[id] = append(endings[id], e)
@@ -259,6 +266,8 @@ type Ending struct {
 	// Epoch is that of the commit, if it is committed. Else the shard forgets it: whoever sends it again, under the same id, is served.
 	Commit bool
 	Epoch  uint32
+	// CommitNs is its commit time, the same that the old bank gave it or would have given it.
+	CommitNs int64
 }
 
 // End ends what is prepared, carries out again what was lost, and cuts the log for an audit's number. All that is one entry behind the last row. The state
@@ -282,7 +291,7 @@ func (p *Replay) End(number uint32, endings []Ending) error {
 		s.item = uint32(i)
 		op, epoch := p.operation(&s.prepared.nodes[at]), s.prepared.nodes[at].epoch
 		if e.Commit {
-			p.conclude(at, op, &Row{State: Committed, Epoch: e.Epoch})
+			p.conclude(at, op, &Row{State: Committed, Epoch: e.Epoch, CommitNs: e.CommitNs})
 		} else {
 			p.conclude(at, op, &Row{State: None, Reason: ReasonRestored, Epoch: epoch})
 		}

@@ -75,7 +75,7 @@ func (b *bank) replay() {
 		}
 		endings := Endings(votes, func(id shard.ID, transfer TransferID) (Commit, bool) {
 			o, _ := shards[id].state.Lookup(transfer)
-			return Commit{o.Digest, o.CommitEpoch}, o.State == Committed
+			return Commit{o.Digest, o.CommitEpoch, o.CertifiedNs()}, o.State == Committed
 		})
 		restored := cutBooks{balance: map[TransferID]*big.Int{}}
 		for id, p := range shards {
@@ -172,7 +172,7 @@ func TestLostSide(t *testing.T) {
 		t.Fatalf("account %s is of %s", lost, home)
 	}
 	in, out := Operation{testRecord(2, 1, lost, 5)}, Operation{testRecord(3, 11, 1, 3)}
-	p := replayed(t, m.State, m.RowCount(), Lost{in, 0}, Lost{out, 0})
+	p := replayed(t, m.State, m.RowCount(), Lost{Operation: in}, Lost{Operation: out})
 	if err := p.End(1, nil); err != nil {
 		t.Fatal(err)
 	}
@@ -222,7 +222,7 @@ func TestLostBehindASplit(t *testing.T) {
 	p, other := replayed(t, left.State, left.RowCount(), lost...), replayed(t, by.State, by.RowCount())
 	endings := Endings(map[shard.ID][]Vote{1: p.Votes(), 2: other.Votes()}, func(id shard.ID, transfer TransferID) (Commit, bool) {
 		o, _ := map[shard.ID]*Replay{1: p, 2: other}[id].state.Lookup(transfer)
-		return Commit{o.Digest, o.CommitEpoch}, o.State == Committed
+		return Commit{o.Digest, o.CommitEpoch, o.CertifiedNs()}, o.State == Committed
 	})
 	if err := p.End(1, endings[1]); err != nil {
 		t.Fatal(err)

@@ -43,7 +43,7 @@ func (b *bank) rescue(pick func(n int) int) {
 	}
 	endings := Endings(votes, func(id shard.ID, transfer TransferID) (Commit, bool) {
 		o, _ := saved[id].state.Lookup(transfer)
-		return Commit{o.Digest, o.CommitEpoch}, o.State == Committed
+		return Commit{o.Digest, o.CommitEpoch, o.CertifiedNs()}, o.State == Committed
 	})
 	sums := map[shard.Currency]*big.Int{}
 	for _, id := range b.ids {

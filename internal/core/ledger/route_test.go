@@ -149,7 +149,7 @@ func TestRescueWithThreeFates(t *testing.T) {
 	}
 	endings := Endings(votes, func(id shard.ID, transfer TransferID) (Commit, bool) {
 		o, _ := replays[id].state.Lookup(transfer)
-		return Commit{o.Digest, o.CommitEpoch}, o.State == Committed
+		return Commit{o.Digest, o.CommitEpoch, o.CertifiedNs()}, o.State == Committed
 	})
 	for i, balance := range []int64{10, 30, 10, 30} {
 		id := shard.ID(i + 1)

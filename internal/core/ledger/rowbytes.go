@@ -16,6 +16,8 @@ const (
 	rowOfDebit   // the refusal is about the operation's debit account
 	rowOfCredit  // or about its credit account
 	rowLater     // the row goes on with the operation of the row before
+	rowTimed     // Row.Timed
+	rowDated     // the row has a commit time
 	rowFlagsEnd  // above all flags
 	rowCheckSize = 4
 )
@@ -40,6 +42,8 @@ func hasDigest(r *Row) bool {
 // Layout, little endian: record 64 (of a tombstone id 16, digest 32); index 8, term 8, time 8, item 4,
 // epoch 4, kind 1, state 1, reason 1, flags 1; of a refusal what could be spent 16, else the previous rows of
 // the debit and the credit account 8 each; the id's previous row 8; the digest's first 4 bytes.
+// A commit time takes the place of those 4 bytes (low half), and of the top 4 bytes of the amount,
+// which are zero (high half).
 func (r *Row) Encode(b []byte) {
 	le := binary.LittleEndian
 	_ = b[RowSize-1]
@@ -65,7 +69,11 @@ func (r *Row) Encode(b []byte) {
 	}
 	le.PutUint64(b[116:], r.Prev)
 	clear(b[124:RowSize])
-	if hasDigest(r) {
+	if r.CommitNs != 0 {
+		invariant.Check(le.Uint32(b[44:]) == 0, "a committed record leaves room for the commit time")
+		le.PutUint32(b[44:], uint32(r.CommitNs>>32))
+		le.PutUint32(b[124:], uint32(r.CommitNs))
+	} else if hasDigest(r) {
 		copy(b[124:RowSize], r.Digest[:rowCheckSize])
 	}
 }
@@ -77,6 +85,12 @@ func rowFlags(r *Row) byte {
 	}
 	if r.Later {
 		flags |= rowLater
+	}
+	if r.Timed {
+		flags |= rowTimed
+	}
+	if r.CommitNs != 0 {
+		flags |= rowDated
 	}
 	if r.Account == 0 {
 		return flags
@@ -110,12 +124,19 @@ func (r *Row) Decode(b []byte) error {
 	case flags >= rowFlagsEnd:
 		return unknownKind("row flags", flags)
 	}
-	r.Wildcard, r.Later = flags&rowWildcard != 0, flags&rowLater != 0
+	r.Wildcard, r.Later, r.Timed = flags&rowWildcard != 0, flags&rowLater != 0, flags&rowTimed != 0
 	if r.Kind == RowTombstone {
 		copy(r.Record[:], b[:16])
 		copy(r.Digest[:], b[16:])
 	} else {
 		r.Record = Record(b)
+	}
+	if flags&rowDated != 0 {
+		r.CommitNs = int64(le.Uint32(b[44:]))<<32 | int64(le.Uint32(b[124:]))
+		if r.State != Committed || r.CommitNs <= 0 || r.CommitNs > r.TimeNs {
+			return errRow
+		}
+		clear(r.Record[44:48])
 	}
 	if !r.Record.Known() {
 		return unknownKind("record kind", uint8(r.Record.kind()))
@@ -132,7 +153,7 @@ func (r *Row) Decode(b []byte) error {
 	}
 	if hasDigest(r) {
 		r.Digest = DigestOf(r.Record)
-		if [rowCheckSize]byte(r.Digest[:]) != [rowCheckSize]byte(b[124:RowSize]) {
+		if r.CommitNs == 0 && [rowCheckSize]byte(r.Digest[:]) != [rowCheckSize]byte(b[124:RowSize]) {
 			return errRow
 		}
 	}

@@ -13,14 +13,14 @@ func (s *State) newRow(kind RowKind, state TransferState, epoch uint32) *Row {
 	r := &s.scratch.row
 	*r = Row{}
 	r.Kind, r.State, r.Epoch = kind, state, epoch
-	r.Index, r.Term, r.Item, r.TimeNs = s.index, s.term, s.item, s.timeNs
+	r.Index, r.Term, r.Item, r.TimeNs = s.index, s.term, s.item, s.bookNs
 	return r
 }
 
 // write appends one row for each record of an operation. r has what the rows share, and describes
 // the first one afterwards. The rows become the newest ones of the accounts in postings.
 func (s *State) write(r *Row, op Operation, postings []posting) {
-	first, prev, about := s.history.Len(), r.Prev, r.Account
+	first, prev, about, commitNs := s.history.Len(), r.Prev, r.Account, r.CommitNs
 	for i := range op {
 		r.Position, r.Record, r.Later = first+uint64(i), op[i], i > 0
 		if r.Account = about; len(op) > 1 && !op[i].Touches(about) {
@@ -28,6 +28,9 @@ func (s *State) write(r *Row, op Operation, postings []posting) {
 		}
 		if prev != 0 {
 			r.Prev = prev + uint64(i)
+		}
+		if op[i].kind() == KindText {
+			r.CommitNs = 0 // text leaves no room for it
 		}
 		r.PrevOf = [2]uint64{}
 		for ; len(postings) > 0 && int(postings[0].part) == i; postings = postings[1:] {
@@ -39,6 +42,7 @@ func (s *State) write(r *Row, op Operation, postings []posting) {
 	}
 	if len(op) > 1 {
 		r.Position, r.Record, r.Later, r.Prev, r.Account = first, op[0], false, prev, about
+		r.CommitNs = commitNs
 	}
 	if r.Outcome() {
 		s.ids.Put(op.ID(), first)
@@ -51,6 +55,7 @@ func (r *Row) result() Result {
 		Code: ResultState, State: r.State, Reason: r.Reason,
 		Account: r.Account, Available: r.available(),
 		Epoch: r.Epoch, Index: r.Index, Row: r.Position,
+		DateNs: r.DateNs(), Timed: r.certifiesTime(),
 	}
 }
 
@@ -125,7 +130,7 @@ func (s *State) answerContent(row *Row, op Operation, digest *Digest) Result {
 func (s *State) answerRow(row *Row, same bool) Result {
 	if same {
 		res := row.result()
-		res.TimeNs = row.TimeNs
+		res.TimeNs = res.DateNs
 		if row.State == Aborted && row.Record.Linked() && res.Account == 0 {
 			res.Account, res.Available = s.explain(row.Position)
 		}

@@ -15,8 +15,9 @@ type State struct {
 	members *Members // nil while they are the founding ones
 	// index and term are of the last applied entry.
 	index, term uint64
-	// timeNs is the latest time seen: rows never go back in time, whatever the leaders' clocks do.
-	timeNs   int64
+	// timeNs is the shard's clock and bookNs its book time (booktime.go). Neither decreases.
+	timeNs, bookNs int64
+
 	accounts accounts.Table
 	prepared preparedSet
 	holds    holdTable
@@ -77,7 +78,7 @@ func (s *State) Apply(index, term uint64, e *Entry) []Result {
 // must be what EncodeEntry returns for e. Neither is kept. The results are good until the next entry is applied.
 func (s *State) ApplyEncoded(index, term uint64, e *Entry, data []byte) []Result {
 	s.begin(index, term)
-	s.timeNs = max(s.timeNs, e.TimeNs)
+	s.timeNs, s.bookNs = max(s.timeNs, e.TimeNs), max(s.bookNs, e.TimeNs)
 	items := 0
 	for i := range e.Commands {
 		items += e.Commands[i].Items()

@@ -97,6 +97,9 @@ type ShardFact struct {
 	// Signed is the term in which Shard certified it, Entry the newest entry of its log that the certifying replica had applied.
 	Signed uint64
 	Entry  EntryID
+	// TimeNs is the time of the vote for YES, and the commit time for COMMITTED. It is 0 if there is
+	// none, and always in the log of a shard below LevelFacts.
+	TimeNs int64
 }
 
 // Finish moves a prepared transfer to its outcome. Apply checks Facts against the stored
@@ -201,7 +204,7 @@ func (c *Command) Add(o *Command) {
 type Entry struct {
 	Proposer uint64 // raft id of the proposing leader
 	Seq      uint64 // the proposer's number for the entry; (Proposer, Seq) finds the waiting callers
-	TimeNs   int64  // leader's wall clock, Unix nanoseconds, for display alone
+	TimeNs   int64  // what a majority of the cluster's clocks had reached, in Unix nanoseconds
 	Commands []Command
 
 	memory memory // of Decode
@@ -241,6 +244,7 @@ type Result struct {
 	Code   ResultCode
 	State  TransferState
 	Reason Reason
+	Timed  bool // a certificate of State includes DateNs and TextHash
 	// Account and Available explain a refusal: which account, and what it could spend.
 	Account   shard.Account
 	Available Amount
@@ -248,6 +252,8 @@ type Result struct {
 	Index     uint64 // raft index at which the state was entered
 	TimeNs    int64  // when that was, by the clock of the leader of then, if the item found it so; 0: the item did it
 	Row       uint64 // position of the history row that says so
+	DateNs    int64  // Row.DateNs of that row: the time of the vote, or of the commit
+	TextHash  uint64 // for the certificate
 }
 
 // RowKind says what a history row records.
@@ -276,11 +282,15 @@ type Row struct {
 	Index    uint64 // raft index of the entry
 	Term     uint64
 	Item     uint32 // position in the entry
-	TimeNs   int64
+	TimeNs   int64  // the shard's book time when the row was written
+	// CommitNs is the commit time of a transfer between shards, in the rows that commit it. It is 0 if
+	// one of the votes was not timed.
+	CommitNs int64
 	Kind     RowKind
 	State    TransferState // state entered
 	Reason   Reason
 	Epoch    uint32
+	Timed    bool   // a YES vote that certifies its time; see LevelFacts
 	Later    bool   // the row goes on with the operation of the row before
 	Record   Record // of a tombstone only ID is set
 	Digest   Digest // prepare, commit and abort of a single record, tombstone of one content
@@ -309,6 +319,9 @@ type Outcome struct {
 	Available   Amount
 	Index       uint64 // raft index at which State was entered
 	TimeNs      int64  // when that was, by the clock of the leader of then
+	DateNs      int64  // as in Result, with the next two
+	Timed       bool
+	TextHash    uint64
 	VotePos     uint64 // history position of the first row
 	FinalPos    uint64 // history position of the row that entered C or A
 }

@@ -45,6 +45,11 @@ type Vote struct {
 	Fact   ledger.Fact
 	Reason ledger.Reason // why it aborted, for display
 	Epoch  uint32
+	// TimeNs is the time of the vote for YES, and the commit time for COMMITTED. It is 0 for other
+	// facts, and if the vote, or for COMMITTED any vote, was cast below ledger.LevelFacts.
+	TimeNs int64
+	// TextHash identifies the text that the shard has stored. It decides nothing.
+	TextHash uint64
 }
 
 // Stamp says when a shard signed: what it names, the shard's log held and had committed then.
@@ -111,13 +116,19 @@ func (b *Block) mac(k *Key) [32]byte {
 	buf = binary.LittleEndian.AppendUint32(buf, uint32(b.Shard))
 	buf = binary.LittleEndian.AppendUint32(buf, uint32(b.KeyID))
 	buf = b.Stamp.AppendTo(buf)
-	buf = binary.LittleEndian.AppendUint32(buf, uint32(len(b.Votes)))
+	buf = binary.LittleEndian.AppendUint32(buf, uint32(Slots(b.Votes)))
 	h := hmac.New(sha256.New, k.Secret[:])
 	h.Write(buf)
 	for votes := range slices.Chunk(b.Votes, macVotes) {
 		buf = room[:0]
 		for i := range votes {
 			buf = AppendVote(buf, &votes[i])
+		}
+		h.Write(buf)
+	}
+	for rest := detailed(b.Votes); len(rest) > 0; {
+		for buf = room[:0]; len(rest) > 0 && len(buf) < len(room); {
+			buf, rest = appendDetails(buf, rest)
 		}
 		h.Write(buf)
 	}
@@ -134,27 +145,4 @@ func (t *Stamp) AppendTo(b []byte) []byte {
 	b = binary.LittleEndian.AppendUint64(b, t.Term)
 	b = binary.LittleEndian.AppendUint64(b, t.Entry.Index)
 	return binary.LittleEndian.AppendUint64(b, t.Entry.Term)
-}
-
-// VoteSize is the size in bytes of an encoded Vote.
-const VoteSize = 16 + 32 + 1 + 1 + 4
-
-// AppendVote appends the fixed encoding of v, which is also what the MAC covers.
-func AppendVote(b []byte, v *Vote) []byte {
-	b = append(b, v.ID[:]...)
-	b = append(b, v.Digest[:]...)
-	b = append(b, byte(v.Fact), byte(v.Reason))
-	return binary.LittleEndian.AppendUint32(b, v.Epoch)
-}
-
-// DecodeVote reads what AppendVote wrote and returns the rest; ok is false if b is too short.
-func DecodeVote(b []byte) (v Vote, rest []byte, ok bool) {
-	if len(b) < VoteSize {
-		return Vote{}, nil, false
-	}
-	copy(v.ID[:], b)
-	copy(v.Digest[:], b[16:])
-	v.Fact, v.Reason = ledger.Fact(b[48]), ledger.Reason(b[49])
-	v.Epoch = binary.LittleEndian.Uint32(b[50:])
-	return v, b[VoteSize:], true
 }

@@ -67,6 +67,7 @@ type Answer struct {
 	Available ledger.Amount
 	Row       uint64 // of a hold that was placed
 	TimeNs    int64  // when the shard had come to State, if that was before it was asked
+	CommitNs  int64  // of a transfer of one shard that committed; 0: the shard did not say
 	Vote      *Vote
 	Block     *Block
 }
@@ -112,8 +113,10 @@ type Coordinator struct {
 	// unrefused counts copies that left and were not surely refused: any of them may be appended.
 	unrefused int
 	// before counts the participants that had voted YES before they were asked, lastNs is when the last of them had.
-	before    uint8
-	lastNs    int64
+	before uint8
+	lastNs int64
+	// votesNs is what the YES votes so far give for the commit time.
+	votesNs   int64
 	explained Explanation
 }
 
@@ -123,6 +126,9 @@ type Explanation struct {
 	Available ledger.Amount // what it could spend
 	Row       uint64        // of a hold that was placed
 	TimeNs    int64         // when the transfer had been decided, if that was before this coordinator asked; else 0
+	// CommitNs is the commit time of a transfer that committed. It is 0 if a vote was not timed, or the
+	// server is of 0.2.0.
+	CommitNs int64
 }
 
 // NewCoordinator returns the coordinator of a new transfer, or of one that is sent again under its
@@ -145,6 +151,7 @@ func NewRecovery(op ledger.Operation, routing *ledger.Routing, reason ledger.Rea
 // once. The operation is not copied and must not change.
 func (c *Coordinator) Init(op ledger.Operation, routing *ledger.Routing) {
 	c.op, c.reason, c.level = op, ledger.ReasonTimedOut, max(op.Level(), routing.Level())
+	c.votesNs = ledger.BeforeAllVotes
 	c.roster.init(routing)
 	if c.Cross() {
 		c.digest = op.Digest()
@@ -307,11 +314,15 @@ func (c *Coordinator) OnAnswer(actions []Action, from shard.ID, a *Answer) []Act
 	if fact == ledger.FactYes && m.fact == ledger.FactNone && a.TimeNs != 0 && !c.recovery {
 		c.before, c.lastNs = c.before+1, max(c.lastNs, a.TimeNs)
 	}
+	if fact == ledger.FactYes {
+		c.votesNs = ledger.JoinTimes(c.votesNs, a.Vote.TimeNs)
+	}
 	if m.fact != ledger.FactAborted { // a late YES does not replace an outcome
 		m.fact, c.roster.blocks()[i] = fact, a.Block
 	}
 	switch {
 	case fact == ledger.FactCommitted:
+		c.explained.CommitNs = a.Vote.TimeNs
 		return c.committed(actions, a)
 	case fact == ledger.FactAborted && (!refused || a.Account != 0):
 		c.explain(a)
@@ -333,6 +344,7 @@ func (c *Coordinator) OnAnswer(actions []Action, from shard.ID, a *Answer) []Act
 	if _, silent := c.Silent(); silent {
 		return c.ask(actions)
 	}
+	c.explained.CommitNs = c.votesNs
 	if c.before == c.roster.count {
 		return c.committed(actions, &Answer{TimeNs: c.lastNs}) // all votes stood already: that was the decision
 	}
@@ -365,7 +377,7 @@ func (c *Coordinator) onSingle(actions []Action, a *Answer) []Action {
 	case a.Code != ledger.ResultState:
 		return actions
 	case a.State == ledger.Committed, a.State == ledger.Prepared && c.op.AwaitsAmount():
-		c.explained.Available = a.Available
+		c.explained.Available, c.explained.CommitNs = a.Available, a.CommitNs
 		return c.committed(actions, a)
 	case a.State == ledger.Aborted:
 		c.explain(a)

@@ -42,6 +42,8 @@ type Ledger interface {
 	VoteAt(position uint64) (ledger.TransferID, bool)
 	// GreetedIn returns the term from which on another shard's certificates have an effect here.
 	GreetedIn(other shard.ID) uint64
+	// Marks returns the shard's format level, among other things.
+	Marks() ledger.Marks
 }
 
 // Timing holds the participant's timers in ticks of the replica.
@@ -238,9 +240,14 @@ func (p *Participant) concerns(b *Block) bool {
 	})
 }
 
-// factOf is what a vote of a block says.
-func factOf(b *Block, v *Vote) ledger.ShardFact {
-	return ledger.ShardFact{Shard: b.Shard, Fact: v.Fact, Epoch: v.Epoch, Signed: b.Stamp.Term, Entry: b.Stamp.Entry}
+// factOf is what a vote of a block says. Below LevelFacts the log cannot contain its time, and does
+// not need it: this shard's own vote is not timed, so the transfer has no commit time.
+func (p *Participant) factOf(b *Block, v *Vote) ledger.ShardFact {
+	f := ledger.ShardFact{Shard: b.Shard, Fact: v.Fact, Epoch: v.Epoch, Signed: b.Stamp.Term, Entry: b.Stamp.Entry}
+	if v.TimeNs > 0 && p.state.Marks().Level >= ledger.LevelFacts {
+		f.TimeNs = v.TimeNs
+	}
+	return f
 }
 
 func (p *Participant) fact(b *Block, v *Vote) {
@@ -258,10 +265,10 @@ func (p *Participant) fact(b *Block, v *Vote) {
 	}
 	switch i := t.factFrom(from); {
 	case i < 0:
-		t.facts = append(t.facts, factOf(b, v))
+		t.facts = append(t.facts, p.factOf(b, v))
 	case t.facts[i].Fact == ledger.FactYes:
 		// The shard may have finished since, also with an abort if a third one refused.
-		t.facts[i] = factOf(b, v)
+		t.facts[i] = p.factOf(b, v)
 	}
 	if v.Fact == ledger.FactAborted && !t.proposed {
 		t.reason = v.Reason
@@ -285,7 +292,7 @@ func (p *Participant) strayFact(b *Block, v *Vote) {
 	case v.Fact == ledger.FactAborted && (p.greeted == nil || p.greeted(b.Shard)):
 		// This shard has not voted, so a tombstone is safe; it answers late copies of PREPARE.
 		// It depends on no entry of the signer, and the certificate may be meant for other shards.
-		fact := factOf(b, v)
+		fact := p.factOf(b, v)
 		fact.Entry = ledger.EntryID{}
 		p.finishes = append(p.finishes, ledger.Finish{
 			ID: v.ID, Digest: v.Digest, Reason: v.Reason,

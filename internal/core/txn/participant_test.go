@@ -35,6 +35,8 @@ func (n preparedLedger) VoteAt(position uint64) (id ledger.TransferID, ok bool) 
 	return id, position > 0 && position <= uint64(n)
 }
 
+func (preparedLedger) Marks() ledger.Marks { return ledger.Marks{} }
+
 func (preparedLedger) GreetedIn(shard.ID) uint64 { return 0 }
 
 func (preparedLedger) Route(ledger.Operation) (ledger.Routing, ledger.Reason) {

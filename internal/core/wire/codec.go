@@ -6,6 +6,7 @@ import (
 	"reflect"
 
 	"raftbank/internal/core/ledger"
+	"raftbank/internal/core/txn"
 	"raftbank/internal/support/codec"
 )
 
@@ -44,6 +45,9 @@ func appendValue(b []byte, v reflect.Value) []byte {
 	case reflect.Array:
 		return append(b, v.Bytes()...)
 	case reflect.Slice:
+		if votes, ok := v.Addr().Interface().(*[]txn.Vote); ok {
+			return appendVotes(b, *votes)
+		}
 		b = appendU32(b, uint32(v.Len()))
 		if v.Type().Elem().Kind() == reflect.Uint8 {
 			return append(b, v.Bytes()...)
@@ -128,6 +132,8 @@ func (r *reader) value(v reflect.Value) {
 			v.SetBytes(r.bytes())
 		} else if records, ok := v.Addr().Interface().(*[]ledger.Record); ok {
 			*records = list[ledger.Record](r, r.count(ledger.RecordSize, MaxBatch))
+		} else if votes, ok := v.Addr().Interface().(*[]txn.Vote); ok {
+			*votes = r.votes(MaxBatch)
 		} else if n := r.count(1, MaxBatch); n > 0 && r.Has(n, least(of.Elem())) {
 			v.Set(reflect.MakeSlice(of, n, n))
 			for i := range n {

@@ -17,6 +17,7 @@ import (
 	"pgregory.net/rapid"
 
 	"raftbank/internal/core/ledger"
+	"raftbank/internal/core/txn"
 )
 
 var rewrite = flag.Bool("rewrite", false, "rewrite testdata/golden.txt (a change of the wire format)")
@@ -88,6 +89,12 @@ func draw[T any](t *rapid.T) Message {
 // onlySent reports whether a field holds nothing in a decoded message.
 func onlySent(f reflect.StructField) bool { return f.Type == reflect.TypeFor[[][][]byte]() }
 
+// isDetail reports whether a field is one that votes of 0.2.0 lack. The golden frames are without.
+func isDetail(of reflect.Type, field int) bool {
+	name := of.Field(field).Name
+	return of == reflect.TypeFor[txn.Vote]() && (name == "TimeNs" || name == "TextHash")
+}
+
 // settle makes a value one that decoding yields: nil for empty lists, parallel lists of one
 // length, no record where HasRecord is false.
 func settle(v reflect.Value) {
@@ -112,6 +119,8 @@ func settle(v reflect.Value) {
 			settle(v.Field(i))
 		}
 		switch m := v.Addr().Interface().(type) {
+		case *txn.Vote:
+			m.Fact &= 0x7f // the top bit marks a slot of details
 		case *PrepareRequest:
 			m.Digests = nil
 			for i := range m.Records {
@@ -191,7 +200,7 @@ func fill(v reflect.Value, n *uint64) {
 		}
 	case reflect.Struct:
 		for i := range v.NumField() {
-			if !onlySent(v.Type().Field(i)) {
+			if !onlySent(v.Type().Field(i)) && !isDetail(v.Type(), i) {
 				fill(v.Field(i), n)
 			}
 		}

@@ -143,10 +143,7 @@ func appendBlocks(b []byte, blocks []txn.Block) []byte {
 	for i := range blocks {
 		k := &blocks[i]
 		b = appendFields(b, &k.Bank, &k.Shard, &k.KeyID, &k.Stamp, &k.MAC)
-		b = appendU32(b, uint32(len(k.Votes)))
-		for j := range k.Votes {
-			b = txn.AppendVote(b, &k.Votes[j])
-		}
+		b = appendVotes(b, k.Votes)
 	}
 	return b
 }
@@ -160,15 +157,21 @@ func (r *reader) blocks() []txn.Block {
 	for i := range out {
 		k := &out[i]
 		r.fields(&k.Bank, &k.Shard, &k.KeyID, &k.Stamp, &k.MAC)
-		n := r.count(txn.VoteSize, MaxFrameBytes/txn.VoteSize)
-		if n == 0 {
-			continue
-		}
-		k.Votes = make([]txn.Vote, n)
-		rest := r.Bytes(uint64(n) * txn.VoteSize)
-		for j := range k.Votes {
-			k.Votes[j], rest, _ = txn.DecodeVote(rest) // count has checked that n whole votes are there
-		}
+		k.Votes = r.votes(MaxFrameBytes / txn.VoteSize)
 	}
 	return out
+}
+
+// appendVotes appends the votes of a block: the number of their slots, and the slots.
+func appendVotes(b []byte, votes []txn.Vote) []byte {
+	return txn.AppendSlots(appendU32(b, uint32(txn.Slots(votes))), votes)
+}
+
+// votes reads what appendVotes wrote, if it has at most maxSlots slots.
+func (r *reader) votes(maxSlots int) []txn.Vote {
+	votes, ok := txn.DecodeSlots(r.Bytes(uint64(r.count(txn.VoteSize, maxSlots)) * txn.VoteSize))
+	if !ok {
+		r.Invalid("the times in a certificate do not match its votes")
+	}
+	return votes
 }

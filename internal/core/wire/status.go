@@ -6,7 +6,7 @@ import (
 	"raftbank/internal/core/ledger"
 )
 
-// This file has what the reply to a StatusRequest says beyond what version 0.2.0 reads of it.
+// This file has what replies say beyond what version 0.2.0 reads of them.
 
 // SetLevel adds the shard's format level to the reply to a StatusRequest.
 func (m *Reply) SetLevel(level uint32) { m.Body = binary.LittleEndian.AppendUint32(nil, level) }
@@ -19,6 +19,13 @@ func (m *Reply) Level() uint32 {
 	}
 	return binary.LittleEndian.Uint32(m.Body)
 }
+
+// SetCommitNs adds to the reply to a TransferRequest the commit time of the transfers that it reports
+// as committed without a time of their own.
+func (m *Reply) SetCommitNs(ns int64) { m.Applied = uint64(ns) }
+
+// CommitNs returns what SetCommitNs has added. It is 0 from servers of 0.2.0.
+func (m *Reply) CommitNs() int64 { return int64(m.Applied) }
 
 // HideVote makes the result of a StatusRequest say None instead of Prepared. It is for transfers
 // with more than two participants. Clients of 0.2.0 may overlook some of those, and would take the

@@ -7,6 +7,7 @@ import (
 	"math"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/spf13/cobra"
 
@@ -193,7 +194,7 @@ func freshText(f client.Freshness) string {
 }
 
 func (s *statement) printHeader() {
-	names := "time id >counterparty #amount #pending result reason #balance #available reference value_date"
+	names := "time id >counterparty #amount #pending result reason #balance #available reference value_date committed_at"
 	if s.app.Format == output.Table {
 		names = "time with #amount #balance result reference id"
 	}
@@ -206,17 +207,23 @@ func (s *statement) printHeader() {
 func (s *statement) printLine(l *client.HistoryLine) {
 	a := s.app
 	if a.Format.IsJSON() {
-		s.item(l)
+		s.item(struct {
+			*client.HistoryLine
+			CommittedAt time.Time `json:"committed_at,omitzero"`
+		}{l, l.CommittedAt()})
 		return
 	}
 	money := func(n string) string { return a.decimals(n, client.Currency(s.head.Currency)) }
 	note, amount := client.ParseNote(l.Text), money(l.Amount)
 	if a.Format != output.Table {
-		pending := ""
+		pending, committedAt := "", ""
+		if l.Result == client.LinePosted {
+			committedAt = stampText(l.CommittedAt().UnixNano())
+		}
 		if l.Result != client.LinePosted && l.Result != client.LineOpening {
 			amount, pending = "", amount
 		}
-		s.row([]string{stampText(l.TimeNs), note.SentID("", l.ID), l.Counterparty, amount, pending, l.Result, l.Reason, money(l.Balance), money(l.Available), note.Reference, note.Date})
+		s.row([]string{stampText(l.TimeNs), note.SentID("", l.ID), l.Counterparty, amount, pending, l.Result, l.Reason, money(l.Balance), money(l.Available), note.Reference, note.Date, committedAt})
 		return
 	}
 	if l.ID != "" && (s.shown[0][l.ID] || s.shown[1][l.ID]) {
@@ -237,5 +244,5 @@ func (s *statement) printLine(l *client.HistoryLine) {
 	case client.LineReleased:
 		result = human.Words(l.Reason) + ", nothing moved"
 	}
-	s.row([]string{a.clockText(l.TimeNs), with, amount, money(l.Balance), result, note.Reference, note.SentID("", l.ID)})
+	s.row([]string{a.clockText(cmp.Or(l.CommitNs, l.TimeNs)), with, amount, money(l.Balance), result, note.Reference, note.SentID("", l.ID)})
 }

@@ -18,7 +18,7 @@ type transferAnswer struct {
 	Key         client.ID         `json:"key" doc:"The bank's 26-character identifier of the transfer, by which other owners see it in statements and events. GET and DELETE accept it in place of the id. For retries, use your id."`
 	Status      client.Outcome    `json:"status" enum:"committed,aborted,in-doubt,unknown" doc:"committed: the money moved. aborted: no money moved, and none will under this id. in-doubt: not every cluster has voted yet. unknown: retry with the same id."`
 	Reason      client.Reason     `json:"reason,omitempty" doc:"Why the transfer was aborted."`
-	CommittedAt time.Time         `json:"committed_at,omitzero" doc:"When the transfer committed, by the bank's clock. Returned by GET and in events."`
+	CommittedAt time.Time         `json:"committed_at,omitzero" doc:"When the transfer committed, by the bank's clocks. The answer to the request, retries, GET, events and statements all have the same time. It can be absent from an answer during a rolling upgrade."`
 	Parts       []part            `json:"parts,omitempty"`
 	Hold        string            `json:"hold,omitempty" doc:"For a capture, the key of the hold that it was paid from. GET /v1/holds/{id} accepts it."`
 	Reference   string            `json:"reference,omitempty"`
@@ -34,9 +34,10 @@ type step struct {
 	Cluster string    `json:"cluster" example:"C1"`
 	client.Entry
 	// Never set: Time tells it, and the transfer itself the others.
-	TimeNs *int64  `json:"time_ns,omitempty" hidden:"true"`
-	Parts  []part  `json:"parts,omitempty" hidden:"true"`
-	Text   *string `json:"text,omitempty" hidden:"true"`
+	TimeNs   *int64  `json:"time_ns,omitempty" hidden:"true"`
+	CommitNs *int64  `json:"commit_ns,omitempty" hidden:"true"`
+	Parts    []part  `json:"parts,omitempty" hidden:"true"`
+	Text     *string `json:"text,omitempty" hidden:"true"`
 }
 
 const idForm = "^[A-Za-z0-9._:@-]{1,64}$"
@@ -266,6 +267,6 @@ func answerOf(id string, parts []part, r *client.Result) transferAnswer {
 	if r.Transfer.All && len(parts) == 1 {
 		parts[0].Amount = recordedAmount(r.Transfer.Amount)
 	}
-	return transferAnswer{ID: id, Key: r.Transfer.ID, Status: r.Outcome, Reason: r.Reason, Parts: parts,
+	return transferAnswer{ID: id, Key: r.Transfer.ID, Status: r.Outcome, Reason: r.Reason, CommittedAt: r.CommittedAt, Parts: parts,
 		Reference: note.Reference, Date: note.Date, Metadata: note.Metadata}
 }

@@ -26,7 +26,8 @@ type answers struct {
 
 // answer is a reply in the making, and a refusal of the items that are then still open.
 type answer struct {
-	reply, refusal *wire.Reply // nil: none
+	reply, refusal *wire.Reply   // nil: none
+	earlier        []*wire.Reply // of a TRANSFER: replies with other commit times
 	groups         []voteGroup
 	audit          bool // about an audit's course alone: never withheld
 }
@@ -75,9 +76,24 @@ func (a *answers) result(c call, item uint32, res *ledger.Result) {
 	r.Results = append(r.Results, wireResult(item, res))
 }
 
-// committed answers an item: it committed.
-func (a *answers) committed(c call, item uint32) {
+// date returns the reply for items of a TRANSFER with a commit time. A reply has one such time, so
+// a different one begins another reply. Only retries and deferrals cause that.
+func (a *answers) date(c call, commitNs int64) *wire.Reply {
+	ans := a.get(c)
+	if r := ans.reply; r != nil && r.CommitNs() == commitNs {
+		return r
+	} else if r != nil && (r.CommitNs() != 0 || len(r.Committed) > 0) {
+		r.Committed = joined(r.Committed)
+		ans.earlier, ans.reply = append(ans.earlier, r), nil
+	}
 	r := a.ok(c)
+	r.SetCommitNs(commitNs)
+	return r
+}
+
+// committed answers an item: it committed.
+func (a *answers) committed(c call, item uint32, commitNs int64) {
+	r := a.date(c, commitNs)
 	r.Committed = withItem(r.Committed, item)
 }
 
@@ -147,6 +163,11 @@ func (r *Replica) flushAnswers() {
 			for _, g := range ans.groups {
 				stamp := txn.Stamp{Term: r.Group.Term(), Entry: g.entry}
 				ans.reply.Blocks = append(ans.reply.Blocks, r.options.Keys.Sign(r.options.Shard, stamp, g.votes))
+			}
+		}
+		for _, m := range ans.earlier {
+			if !r.withhold(c, m) {
+				r.reply(c, m)
 			}
 		}
 		for _, m := range []*wire.Reply{ans.reply, ans.refusal} {

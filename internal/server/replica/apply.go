@@ -164,10 +164,15 @@ func (r *Replica) answerTransfer(op ledger.Operation, digest *ledger.Digest, res
 	case res.Code == ledger.ResultDefer:
 		r.deferItem(op, digest, res.Account, w)
 		return
-	case op.AwaitsAmount(): // the answer carries the amount
+	case res.Code == ledger.ResultState && res.State == ledger.Committed && digest == nil && res.TimeNs == 0: // else it had committed before
+		if op.AwaitsAmount() || op.PlacesHold() { // the answer carries the amount, or the row
+			r.answers.date(w.call, res.DateNs)
+			r.answers.result(w.call, w.item, res)
+		} else {
+			r.answers.committed(w.call, w.item, res.DateNs)
+		}
+	case op.AwaitsAmount():
 		r.answers.result(w.call, w.item, res)
-	case res.Code == ledger.ResultState && res.State == ledger.Committed && digest == nil && res.TimeNs == 0 && !op.PlacesHold(): // else it had committed before
-		r.answers.committed(w.call, w.item)
 	case res.Code == ledger.ResultState && res.State == ledger.Prepared && res.TimeNs == 0: // else it had voted before
 		r.answers.voted(w.call, w.item)
 	default:
@@ -196,6 +201,9 @@ func (r *Replica) certify(c call, id ledger.TransferID, d ledger.Digest, res *le
 		v.Fact = ledger.FactCommitted
 	case res.State == ledger.Aborted:
 		v.Fact, v.Reason = ledger.FactAborted, res.Reason
+	}
+	if res.Timed && v.Fact != ledger.FactAborted {
+		v.TimeNs, v.TextHash = res.DateNs, res.TextHash
 	}
 	if entry, ok := r.evidence(id, res, parts); ok {
 		r.answers.vote(c, parts, v, entry)

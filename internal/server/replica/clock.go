@@ -23,7 +23,7 @@ func (r *Replica) SetClock(nowNs, jumpNs int64) {
 // a leader hears enough clocks to know.
 func (r *Replica) timeAheadNs() int64 {
 	now := r.Group.Time()
-	if ahead := r.state.TimeNs() - now; r.Group.IsLeader() && now != 0 && ahead > aheadAfterNs {
+	if ahead := r.state.BookNs() - now; r.Group.IsLeader() && now != 0 && ahead > aheadAfterNs {
 		return ahead
 	}
 	return 0

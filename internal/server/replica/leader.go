@@ -21,6 +21,8 @@ type leadership struct {
 	ungreeted map[shard.ID]bool
 	// patience is with the audit that runs.
 	patience patience
+	// finalWaits are the requests that wait for a moment to become final.
+	finalWaits []finalWait
 }
 
 func (r *Replica) leadershipChanged() bool {
@@ -74,6 +76,9 @@ func (r *Replica) found() {
 func (r *Replica) stepDown() {
 	if r.lead.part != nil {
 		r.out.Event(raftgroup.LevelInfo, "lost leadership", "term", raftgroup.Elections(r.lead.term), raftgroup.EventKey, raftgroup.EventDeposed)
+	}
+	for _, w := range r.lead.finalWaits {
+		r.answers.status(w.call, wire.StatusNotLeader, "")
 	}
 	r.lead = leadership{}
 	for _, c := range r.queue.drop(true) {

@@ -121,6 +121,7 @@ func stateOf(o *ledger.Outcome) *ledger.Result {
 	}
 	return &ledger.Result{
 		Code: ledger.ResultState, State: o.State, Reason: o.Reason, Account: o.Account, Available: o.Available,
-		Epoch: epoch, Index: o.Index, Row: o.VotePos, TimeNs: o.TimeNs,
+		Epoch: epoch, Index: o.Index, Row: o.VotePos, TimeNs: o.DateNs,
+		DateNs: o.DateNs, Timed: o.Timed, TextHash: o.TextHash,
 	}
 }

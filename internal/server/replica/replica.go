@@ -159,6 +159,7 @@ func (r *Replica) Tick() {
 	r.audits.see(r.Group.Now(), r.state.Withholding() != 0)
 	r.losePatience()
 	r.expireHolds()
+	r.advanceBookTime()
 	if r.Group.Now()%lifeTicks == 0 {
 		r.showLife()
 	}
@@ -166,6 +167,7 @@ func (r *Replica) Tick() {
 		r.greet()
 	}
 	r.expireWaits()
+	r.serveFinalWaits()
 }
 
 // State returns the applied state, for whoever checks it from outside. It must not be changed.
@@ -189,6 +191,7 @@ func (r *Replica) Turn(nowNs int64) Output {
 	r.propose()
 	r.issueReads()
 	r.Group.Turn(r.apply)
+	r.serveFinalWaits()
 	r.serveReads()
 	return r.gather()
 }
@@ -198,6 +201,7 @@ func (r *Replica) Persisted() Output {
 	r.Group.Persisted(r.apply)
 	r.followLeadership()
 	r.found()
+	r.serveFinalWaits()
 	r.serveReads()
 	return r.gather()
 }

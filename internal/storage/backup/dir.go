@@ -38,6 +38,8 @@ type Shard struct {
 	Rows     uint64      `json:"rows"` // of history, before the cut
 	Accounts uint64      `json:"accounts"`
 	Totals   []api.Total `json:"totals"` // as the audit has proven them
+	// BookNs is the cluster's book time, at the cut or later. Backups by 0.2.0 lack it.
+	BookNs int64 `json:"book_time_ns,omitempty"`
 }
 
 // Rows returns the rows of all clusters together.

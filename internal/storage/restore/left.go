@@ -180,7 +180,7 @@ func (l *Left) add(c *shard.Cluster, best *member, given map[shard.ServerID]bool
 		at.Time = time.Unix(0, newest[0].TimeNs)
 	}
 	l.Clusters, l.members = append(l.Clusters, at), append(l.members, best)
-	l.books.point.Shards = append(l.books.point.Shards, backup.Shard{Shard: int(c.Shard), Rows: rows, Accounts: uint64(best.state.Customers())})
+	l.books.point.Shards = append(l.books.point.Shards, backup.Shard{Shard: int(c.Shard), Rows: rows, Accounts: uint64(best.state.Customers()), BookNs: best.state.BookNs()})
 	l.books.point.Cut = max(l.books.point.Cut, best.state.Epoch()+1)
 	return nil
 }

@@ -45,6 +45,7 @@ type books struct {
 	endings map[shard.ID][]ledger.Ending
 	last    uint64 // highest account number of any series
 	newest  int64  // Unix nanoseconds of the newest row: no single clock can move it
+	bookNs  int64  // the latest book time of any cluster
 	marks   ledger.Marks
 
 	progress Progress
@@ -88,6 +89,7 @@ func (b *books) work() error {
 	for i := range p.Shards {
 		votes[shard.ID(p.Shards[i].Shard)] = replays[i].Votes()
 		b.last, b.newest = max(b.last, replays[i].State().LastNumber()), max(b.newest, replays[i].State().TimeNs())
+		b.bookNs = max(b.bookNs, b.newest, p.Shards[i].BookNs)
 	}
 	committed, err := b.committed(votes)
 	if err != nil {
@@ -179,6 +181,7 @@ func (b *books) replay(r *ledger.Replay, s *backup.Shard) error {
 
 // end ends what was prepared, and compares the totals with those that were proven.
 func (b *books) end(r *ledger.Replay, s *backup.Shard) error {
+	r.ResumeAfter(b.bookNs)
 	if err := r.End(b.point.Cut, b.endings[shard.ID(s.Shard)]); err != nil {
 		return fmt.Errorf("%s: %w", shard.ID(s.Shard), err)
 	}
@@ -254,7 +257,7 @@ func (b *books) scan(s *backup.Shard, from, to uint64, wanted map[ledger.Transfe
 	var first ledger.Row
 	take := func() {
 		if len(op) > 0 && wanted[op.ID()] {
-			found[op.ID()] = ledger.Commit{Digest: op.Digest(), Epoch: first.Epoch}
+			found[op.ID()] = ledger.Commit{Digest: op.Digest(), Epoch: first.Epoch, TimeNs: first.CommitNs}
 			delete(wanted, op.ID())
 		}
 		op = op[:0]

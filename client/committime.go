@@ -1,0 +1,28 @@
+package client
+
+import "time"
+
+// committedAt returns a transfer's commit time, which is the time of its last vote. Entries of the
+// kind "commit" only record that afterwards. They have the commit time itself, which matters if a
+// participant has not answered.
+func committedAt(r *TransferRecord) time.Time {
+	if r.Outcome != Committed {
+		return time.Time{}
+	}
+	lastNs := int64(0)
+	for i := range r.Shards {
+		s := &r.Shards[i]
+		if s.State == string(Aborted) { // the id was used there for another transfer
+			continue
+		}
+		for _, e := range s.Entries {
+			if e.CommitNs != 0 {
+				return decidedAt(e.CommitNs).UTC()
+			}
+			if e.Kind != "commit" && e.Kind != "hold-end" && e.Kind != "hold-extend" {
+				lastNs = max(lastNs, e.TimeNs)
+			}
+		}
+	}
+	return decidedAt(lastNs).UTC()
+}

@@ -1,0 +1,140 @@
+package txn
+
+import (
+	"encoding/binary"
+	"slices"
+
+	"raftbank/internal/core/ledger"
+)
+
+// This file encodes the votes of a block as slots of VoteSize bytes, for frames and for the MAC.
+//
+// Each vote has one slot. If any vote has a time or a text hash, detail slots follow. A client of
+// 0.2.0 takes those for votes on transfers that it does not know and relays them with the block, so
+// its FINISH is as good as any other. The MAC keeps them from being removed.
+//
+// A detail slot has two runs, then detailsMark where a vote has its fact, then zeros. A run says
+// that the next votes have the same details: their number 8, time 8, text hash 8. The runs are as
+// long as possible and account for all votes, and an unused second run is zero.
+
+// VoteSize is the size in bytes of a slot.
+const VoteSize = 16 + 32 + 1 + 1 + 4
+
+const (
+	factOffset  = 16 + 32
+	detailsMark = 0x80
+	runsPerSlot = 2
+	runSize     = 3 * 8
+)
+
+// AppendVote appends the slot of a vote, which does not include its time and text hash.
+func AppendVote(b []byte, v *Vote) []byte {
+	b = append(b, v.ID[:]...)
+	b = append(b, v.Digest[:]...)
+	b = append(b, byte(v.Fact), byte(v.Reason))
+	return binary.LittleEndian.AppendUint32(b, v.Epoch)
+}
+
+// DecodeVote reads what AppendVote wrote and returns the rest; ok is false if b is too short.
+func DecodeVote(b []byte) (v Vote, rest []byte, ok bool) {
+	if len(b) < VoteSize {
+		return Vote{}, nil, false
+	}
+	copy(v.ID[:], b)
+	copy(v.Digest[:], b[16:])
+	v.Fact, v.Reason = ledger.Fact(b[factOffset]), ledger.Reason(b[factOffset+1])
+	v.Epoch = binary.LittleEndian.Uint32(b[factOffset+2:])
+	return v, b[VoteSize:], true
+}
+
+// Slots returns how many slots AppendSlots writes.
+func Slots(votes []Vote) int {
+	runs := 0
+	for rest := detailed(votes); len(rest) > 0; rest = rest[runLength(rest):] {
+		runs++
+	}
+	return len(votes) + (runs+runsPerSlot-1)/runsPerSlot
+}
+
+// AppendSlots appends the slots of a block's votes, with their details.
+func AppendSlots(b []byte, votes []Vote) []byte {
+	for i := range votes {
+		b = AppendVote(b, &votes[i])
+	}
+	for rest := detailed(votes); len(rest) > 0; {
+		b, rest = appendDetails(b, rest)
+	}
+	return b
+}
+
+// detailed returns the votes if they need detail slots, otherwise none.
+func detailed(votes []Vote) []Vote {
+	for i := range votes {
+		if votes[i].TimeNs != 0 || votes[i].TextHash != 0 {
+			return votes
+		}
+	}
+	return nil
+}
+
+// runLength returns how many votes at the start have the same details.
+func runLength(votes []Vote) (n int) {
+	for n < len(votes) && votes[n].TimeNs == votes[0].TimeNs && votes[n].TextHash == votes[0].TextHash {
+		n++
+	}
+	return n
+}
+
+// appendDetails appends one detail slot, and returns the votes that it has not described.
+func appendDetails(b []byte, votes []Vote) (out []byte, rest []Vote) {
+	var slot [VoteSize]byte
+	slot[factOffset] = detailsMark
+	for i := 0; i < runsPerSlot && len(votes) > 0; i++ {
+		run, n := slot[i*runSize:], runLength(votes)
+		binary.LittleEndian.PutUint64(run, uint64(n))
+		binary.LittleEndian.PutUint64(run[8:], uint64(votes[0].TimeNs))
+		binary.LittleEndian.PutUint64(run[16:], votes[0].TextHash)
+		votes = votes[n:]
+	}
+	return append(b, slot[:]...), votes
+}
+
+// DecodeSlots reads what AppendSlots wrote; ok is false for any other input.
+func DecodeSlots(b []byte) (votes []Vote, ok bool) {
+	if len(b)%VoteSize != 0 {
+		return nil, false
+	}
+	n := len(b) / VoteSize
+	for n > 0 && b[(n-1)*VoteSize+factOffset] == detailsMark {
+		n--
+	}
+	if n > 0 {
+		votes = make([]Vote, n)
+	}
+	for i := range votes {
+		votes[i], b, _ = DecodeVote(b)
+	}
+	rest := votes
+	for slot := range slices.Chunk(b, VoteSize) {
+		for run := range slices.Chunk(slot[:runsPerSlot*runSize], runSize) {
+			count := min(binary.LittleEndian.Uint64(run), uint64(len(rest)))
+			for i := range rest[:count] {
+				rest[i].TimeNs, rest[i].TextHash = int64(binary.LittleEndian.Uint64(run[8:])), binary.LittleEndian.Uint64(run[16:])
+			}
+			rest = rest[count:]
+		}
+	}
+	return votes, hasDetails(b, votes)
+}
+
+// hasDetails reports whether b is exactly the detail slots of the votes.
+func hasDetails(b []byte, votes []Vote) bool {
+	var memory [VoteSize]byte
+	for rest := detailed(votes); len(rest) > 0; b = b[VoteSize:] {
+		var slot []byte
+		if slot, rest = appendDetails(memory[:0], rest); len(b) == 0 || !slices.Equal(slot, b[:VoteSize]) {
+			return false
+		}
+	}
+	return len(b) == 0
+}

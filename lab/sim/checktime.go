@@ -1,0 +1,117 @@
+package sim
+
+import (
+	"slices"
+
+	"raftbank/internal/core/ledger"
+	"raftbank/internal/core/shard"
+)
+
+// shardTimes is what the checker remembers of the times in one shard's history.
+type shardTimes struct {
+	rowNs int64 // of the newest row
+	// finalBeforeNs and timesVotes describe the shard before the entry that is being checked.
+	finalBeforeNs int64
+	timesVotes    bool
+	voteNs        map[ledger.TransferID]int64 // of YES votes; 0: not timed
+	arrivedNs     map[shard.Account]int64     // the latest date of a posted credit
+}
+
+func newShardTimes() shardTimes {
+	return shardTimes{voteNs: map[ledger.TransferID]int64{}, arrivedNs: map[shard.Account]int64{}}
+}
+
+// rowIsInTime checks the times of a new row: rows are in order, no payment is dated at a moment that
+// was final, a transfer has the same commit time on all shards, and no money is spent before it arrived.
+func (k *checker) rowIsInTime(t *shardTruth, r *ledger.Row) {
+	times, id := &t.times, r.Record.ID()
+	if r.TimeNs < times.rowNs {
+		k.w.fail(CheckTime, "row %d of %s has the time %d, but the row before it has %d", r.Position, t.id, r.TimeNs, times.rowNs)
+	}
+	times.rowNs = r.TimeNs
+	if r.State == ledger.Committed && r.DateNs() < times.finalBeforeNs {
+		k.w.fail(CheckTime, "%s dates %s at %d, but everything before %d was final", t.id, id, r.DateNs(), times.finalBeforeNs)
+	}
+	switch {
+	case r.Kind == ledger.RowPrepare && r.State == ledger.Prepared:
+		if r.Timed && t.ref.level < ledger.LevelFacts || !r.Timed && times.timesVotes && r.TimeNs > 0 {
+			k.w.fail(CheckTime, "%s is at format level %d, and its vote on %s is timed: %t", t.id, t.ref.level, id, r.Timed)
+		}
+		if times.voteNs[id] = 0; r.Timed {
+			times.voteNs[id] = r.TimeNs
+		}
+	case r.Kind == ledger.RowCommit:
+		if want := k.commitTime(t, t.state.OperationOf(r)); r.CommitNs != want {
+			k.w.fail(CheckTime, "%s gives %s the commit time %d, but its votes give %d", t.id, id, r.CommitNs, want)
+		}
+	case r.Kind != ledger.RowIntra || r.State != ledger.Committed:
+		return
+	}
+	k.spendsWhatHasArrived(t, r)
+}
+
+// spendsWhatHasArrived: a debit is not dated before a credit that was posted when it was accepted.
+func (k *checker) spendsWhatHasArrived(t *shardTruth, r *ledger.Row) {
+	for _, n := range netsOf(t.state.OperationOf(r)) {
+		arrivedNs := t.times.arrivedNs[n.account]
+		switch {
+		case n.credit && r.State == ledger.Committed:
+			t.times.arrivedNs[n.account] = max(arrivedNs, r.DateNs())
+		case !n.credit && r.Kind != ledger.RowCommit && r.DateNs() < arrivedNs:
+			k.w.fail(CheckTime, "account %d of %s pays %s at %d, with money that arrives at %d", n.account, t.id, r.Record.ID(), r.DateNs(), arrivedNs)
+		}
+	}
+}
+
+// commitTime returns the latest vote time of a transfer between shards, or 0 if a vote is not timed.
+func (k *checker) commitTime(t *shardTruth, op ledger.Operation) int64 {
+	route, _ := t.state.Route(op)
+	var votes []int64
+	for _, id := range route.Shards() {
+		votes = append(votes, k.truth(id).times.voteNs[op.ID()])
+	}
+	if slices.Contains(votes, 0) {
+		return 0
+	}
+	return slices.Max(votes)
+}
+
+// finalStaysFinal notes what is final after an entry, which must include what was final before it.
+func (k *checker) finalStaysFinal(t *shardTruth) {
+	ns := t.state.FinalBeforeNs()
+	if ns < t.times.finalBeforeNs {
+		k.w.fail(CheckTime, "%s was final before %d, and now is only before %d", t.id, t.times.finalBeforeNs, ns)
+	}
+	t.times.finalBeforeNs, t.times.timesVotes = ns, t.ref.level >= ledger.LevelFacts
+}
+
+// toldTheTime: a client that is told "committed" gets the commit time that the shards record.
+func (k *checker) toldTheTime(c *content, commitNs int64, by string) {
+	if len(c.parts) == 0 || c.op.ChangesHold() || c.op.AwaitsAmount() || k.w.loss.struck {
+		return
+	}
+	t := k.truth(c.parts[0])
+	o, _ := t.state.Lookup(c.ID)
+	want := o.DateNs
+	if len(c.parts) > 1 {
+		want = k.commitTime(t, c.op)
+	}
+	if commitNs != want {
+		k.w.fail(CheckTime, "%s was told that %s committed at %d, but it committed at %d", by, c.ID, commitNs, want)
+	}
+}
+
+// endsInTime: a restore gives a transfer that was prepared the commit time that it has in the old bank.
+func (k *checker) endsInTime(t *shardTruth, e ledger.Ending) {
+	o, _ := t.state.Lookup(e.ID)
+	if want := k.commitTime(t, o.Operation()); e.CommitNs != want {
+		k.w.fail(CheckTime, "a restore gives %s the commit time %d at %s, but its votes give %d", e.ID, e.CommitNs, t.id, want)
+	}
+}
+
+// hasTimedFacts reports whether a command has a fact that only ledger.LevelFacts can read.
+func hasTimedFacts(c *ledger.Command) bool {
+	timed := func(f ledger.ShardFact) bool { return f.TimeNs != 0 }
+	return slices.ContainsFunc(c.Finishes, func(f ledger.Finish) bool { return slices.ContainsFunc(f.Facts, timed) }) ||
+		slices.ContainsFunc(c.Votes, func(v ledger.FinishVotes) bool { return slices.ContainsFunc(v.Facts, timed) })
+}
