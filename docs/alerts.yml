@@ -70,7 +70,7 @@ groups:
         for: 1m
         labels: {severity: page}
         annotations:
-          summary: "The time of {{ $labels.shard }} is {{ $value | humanizeDuration }} ahead of its servers' clocks. Holds expire early and payments are dated in the future. See Clocks in the operations guide."
+          summary: "The time of {{ $labels.shard }} is {{ $value | humanizeDuration }} ahead of its servers' clocks. Payments are dated in the future, and holds may expire early. See Clocks in the operations guide."
 
       - alert: RaftbankNoBackup
         expr: time() - max by (shard) (raftbank_server_last_backup_timestamp_seconds) > 26 * 3600

@@ -11,7 +11,7 @@ import (
 func clockNotes(v client.Status) (notes []string) {
 	for _, sh := range v.Shards {
 		if leader := sh.LeadingServer(); leader != nil && leader.TimeAheadNs > 0 {
-			notes = append(notes, fmt.Sprintf("The time of %s is %s ahead of its servers' clocks. Until they catch up, holds expire early and payments are dated in the future",
+			notes = append(notes, fmt.Sprintf("The time of %s is %s ahead of its servers' clocks. Until they catch up, payments are dated in the future, and holds may expire early",
 				sh.Cluster, time.Duration(leader.TimeAheadNs).Round(time.Second)))
 		}
 		for _, s := range sh.Servers {

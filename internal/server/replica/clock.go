@@ -19,7 +19,7 @@ func (r *Replica) SetClock(nowNs, jumpNs int64) {
 	r.jumpNs = jumpNs
 }
 
-// timeAheadNs returns how far the log's time is ahead of the time of a majority's clocks, or 0. Only
+// timeAheadNs returns how far the book time is ahead of the time of a majority's clocks, or 0. Only
 // a leader hears enough clocks to know.
 func (r *Replica) timeAheadNs() int64 {
 	now := r.Group.Time()
