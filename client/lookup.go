@@ -240,4 +240,6 @@ func (c *Client) displaced(op ledger.Operation, answers [][]wire.Result, item in
 }
 
 // bare is an operation as it would be without text.
-func bare(op ledger.Operation) ledger.Operation { return ledger.Link(slices.Clone(op.Parts())...) }
+func bare(op ledger.Operation) ledger.Operation {
+	return ledger.Link(slices.Clone(op.WithoutText())...)
+}

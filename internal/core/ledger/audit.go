@@ -282,7 +282,7 @@ func (s *State) Snapshot(number uint32) (Snapshot, bool) {
 	var r Row
 	for i := c.Rows; i < s.history.Len(); i++ {
 		s.history.Read(i, &r)
-		if r.State != Committed || r.Kind != RowIntra && r.Kind != RowCommit || r.Record.kind() == KindText {
+		if r.State != Committed || r.Kind != RowIntra && r.Kind != RowCommit || r.Record.kind() == KindText || r.Record.IsRefundLink() {
 			continue
 		}
 		contained := r.Kind == RowCommit && r.Epoch < number

@@ -76,10 +76,13 @@ func (p pagesOfCheckpoints) take(f *Frozen) Saved {
 func restoreFrom(t failer, s *State, rows uint64, c Saved) *State {
 	t.Helper()
 	h := &memoryHistory{}
-	x := &memoryIndex{NewIDTable()}
+	x, refunds := &memoryIndex{NewIDTable()}, memoryRefunds{}
 	for _, r := range s.Rows(0, int(rows)) {
 		h.Append(&r)
-		if r.State != Prepared && r.Kind != RowGenesis {
+		if r.RefundKey {
+			refunds.Put(refundKey(&r.Record, r.Position))
+		}
+		if r.State != Prepared && r.Kind != RowGenesis && !r.Later {
 			x.Put(r.Record.ID(), r.Position)
 		}
 	}
@@ -87,6 +90,7 @@ func restoreFrom(t failer, s *State, rows uint64, c Saved) *State {
 	if err != nil {
 		t.Fatalf("restore: %v", err)
 	}
+	restored.UseRefundIndex(refunds)
 	restored.IndexSettings(0, int(rows)) // as a store does
 	return restored
 }

@@ -44,6 +44,18 @@ func (s *State) submit(op Operation, digest *Digest, settled shard.Account) Resu
 	if s.misrouted(&route, digest != nil, no.reason) {
 		return Result{Code: ResultNoEffect}
 	}
+	if payment, ok := op.RefundOf(); ok {
+		if s.marks.Level < LevelFacts {
+			return Result{Code: ResultNoEffect, Reason: ReasonBadFlags}
+		}
+		// A keeper's reasons come first: more funds would not help a refund that does not fit.
+		if unfit, wait := s.decideRefund(op, payment, &route); wait && settled != SettledFor(unfit.reason) {
+			invariant.Sometimes("ledger: deferred a refund")
+			return Result{Code: ResultDefer, Reason: unfit.reason, Account: unfit.account, Available: unfit.available}
+		} else if unfit.reason != ReasonNone {
+			no = unfit
+		}
+	}
 	if no.lacksFunds() && settled != no.account && s.busy(no.account) {
 		// A prepared operation may still free or bring funds (docs/PROTOCOL.md, section 8).
 		invariant.Sometimes("ledger: deferred a refusal")

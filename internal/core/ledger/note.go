@@ -25,7 +25,7 @@ func (o Operation) WithText(text string) Operation {
 // Text returns the operation's text.
 func (o Operation) Text() string {
 	var b []byte
-	for i := len(o.Parts()); i < len(o); i++ {
+	for i := len(o.WithoutText()); i < len(o); i++ {
 		b = append(b, o[i][:textBytes]...)
 	}
 	return string(bytes.TrimRight(b, "\x00"))

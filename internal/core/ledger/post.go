@@ -102,7 +102,10 @@ func (s *State) prepare(op Operation, postings []posting, digest *Digest, row *R
 func (s *State) addPrepared(op Operation, postings []posting, n *node) {
 	var head ref
 	n.plain = len(op) == 1 && op[0].kind() == KindTransfer
-	n.later = s.prepared.keepParts(op.Parts()[1:])
+	n.later = s.prepared.keepParts(op.WithoutText()[1:])
+	if len(op) > 1 {
+		s.addPreparedRefund(op)
+	}
 	for i := range postings {
 		p := &postings[i]
 		n.slot, n.side = int32(p.slot), p.side
@@ -155,13 +158,16 @@ func (s *State) conclude(v *preparedOp, state TransferState, reason Reason, epoc
 	}
 	s.finished = append(s.finished, n.record.ID())
 	s.unprepare(v, state == Committed)
-	s.write(row, v.op.Parts(), v.postings)
+	s.write(row, v.op.WithoutText(), v.postings)
 	return row.result()
 }
 
 // unprepare undoes prepare, and posts what was pending if commit is set.
 func (s *State) unprepare(v *preparedOp, commit bool) {
 	s.prepared.remove(v.at, v.vote, &s.accounts)
+	if len(v.op) > 1 {
+		s.removePreparedRefund(v.op)
+	}
 	for i := range v.postings {
 		p := &v.postings[i]
 		a := s.accounts.Edit(p.slot)

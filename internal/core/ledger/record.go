@@ -25,6 +25,7 @@ type Flags uint8
 const (
 	FlagLinked Flags = 1 // the next record belongs to the same operation
 	FlagAll    Flags = 2 // the transfer moves everything available (all.go)
+	FlagRefund Flags = 4 // the record links a refund to its payment (refund.go)
 )
 
 // Kind says what a record does. The numbers are wire and log format.
@@ -105,11 +106,12 @@ func (r *Record) Touches(a shard.Account) bool {
 	return r.kind() != KindText && (r.Debit() == a || r.Credit() == a)
 }
 
-// Operation is what one id stands for: 1 to MaxParts records that happen together or not at all, and behind them text. All but the last are
-// flagged as linked, and all but text bear the id.
+// Operation is what one id stands for: 1 to MaxParts parts that happen together or not at all, then
+// the link if it is a refund, then text. All records but the last are flagged as linked. Each part
+// has the id.
 type Operation []Record
 
-// MaxParts is the most parts of an operation, text not counted.
+// MaxParts is the most parts of an operation, not counting a link or text.
 const MaxParts = 16
 
 // First takes the first operation off some records.
@@ -133,8 +135,16 @@ func Operations(records []Record) int {
 // ID returns the operation's id.
 func (o Operation) ID() TransferID { return o[0].ID() }
 
-// Parts returns the operation without its text.
+// Parts returns the records that name accounts and amounts: all but a refund's link and the text.
 func (o Operation) Parts() Operation {
+	if o = o.WithoutText(); len(o) > 1 && o[len(o)-1].IsRefundLink() {
+		return o[:len(o)-1]
+	}
+	return o
+}
+
+// WithoutText returns the records that the digest covers: the parts, and a refund's link.
+func (o Operation) WithoutText() Operation {
 	n := len(o)
 	for n > 1 && o[n-1].kind() == KindText {
 		n--
@@ -150,7 +160,7 @@ func (o Operation) Level() uint32 {
 		if o[i].Known() {
 			level = max(level, kinds[o[i].kind()].level)
 		}
-		if o[i].all() {
+		if o[i].all() || o[i].IsRefundLink() {
 			level = max(level, LevelFacts)
 		}
 	}
@@ -169,9 +179,9 @@ func (o Operation) ChangesHold() bool { return o.EndsHold() || o[0].kind() == Ki
 // Digest returns the SHA-256 of the operation's parts. Text is no part of it, so that it can be erased.
 func (o Operation) Digest() Digest { return DigestOf(o...) }
 
-// Same reports whether two operations have the same parts.
+// Same reports whether two operations have the same records, apart from text.
 func (o Operation) Same(other Operation) bool {
-	a, b := o.Parts(), other.Parts()
+	a, b := o.WithoutText(), other.WithoutText()
 	if len(a) != len(b) {
 		return false
 	}
@@ -189,15 +199,21 @@ func Check(op Operation) Reason {
 		return checkPart(&op[0], false)
 	}
 	parts, captures := op.Parts(), 0
-	if len(parts) > MaxParts || len(op)-len(parts) > maxTextRecords {
+	textFrom := len(op.WithoutText())
+	if len(parts) > MaxParts || len(op)-textFrom > maxTextRecords {
 		return ReasonBadParts
 	}
 	for i := range op {
 		r := &op[i]
 		switch {
-		case r.Known() && r.kind() == KindText && i >= len(parts):
+		case r.Known() && r.kind() == KindText && i >= textFrom:
 			if Flags(r[62])&^FlagLinked != 0 || r.Linked() != (i < len(op)-1) {
 				return ReasonBadFlags
+			}
+			continue
+		case i == len(parts): // the link
+			if reason := checkRefund(parts, r, textFrom < len(op)); reason != ReasonNone {
+				return reason
 			}
 			continue
 		case i > 0 && r.ID() != op.ID():
@@ -234,7 +250,7 @@ func DigestOf(records ...Record) Digest {
 		return sha256.Sum256(records[0][:])
 	}
 	h := sha256.New()
-	parts := Operation(records).Parts()
+	parts := Operation(records).WithoutText()
 	for i := range parts {
 		h.Write(parts[i][:])
 	}

@@ -5,8 +5,10 @@ package ledger
 // The tombstone keeps the reason, so that a retry gets the first answer even after the account has
 // been opened or the hold placed.
 
-// Missing reports whether the reason is that an account or a hold does not exist.
-func (r Reason) Missing() bool { return r == ReasonNoAccount || r == ReasonNoHold }
+// Missing reports whether the reason is that an account, a hold or a payment does not exist.
+func (r Reason) Missing() bool {
+	return r == ReasonNoAccount || r == ReasonNoHold || r == ReasonNoPayment
+}
 
 // RefuseID returns the change that cancels an id and records a reason for which Missing is true.
 func RefuseID(id TransferID, reason Reason) Change {

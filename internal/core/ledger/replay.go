@@ -169,7 +169,7 @@ func (p *Replay) submit(op Operation, r *Row) error {
 		return nil
 	}
 	if len(op) > 1 {
-		p.linked[op.ID()] = op.Parts()
+		p.linked[op.ID()] = op.WithoutText()
 	}
 	digest := op.Digest()
 	vote := s.newVote(r.Epoch)

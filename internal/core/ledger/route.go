@@ -14,7 +14,8 @@ const MaxShards = 2 * MaxParts
 type Routing struct {
 	shards [MaxShards]shard.ID // ascending
 	// sides has the debit and the credit side of each part, as an index into shards plus 1.
-	sides   [MaxParts][2]uint8
+	// The last element stays zero, so that Side can be asked about the row of any refund's link.
+	sides   [MaxParts + 1][2]uint8
 	count   uint8  // of shards
 	payers  uint32 // bit i is set if shards[i] is a payer shard
 	unknown shard.Account
@@ -30,6 +31,7 @@ func Route(m shard.Map, op Operation) (r Routing, reason Reason) {
 	if len(op) == 1 && r.routeSingle(&m, &op[0]) {
 		return r, ReasonNone
 	}
+	refund := op.link() != nil
 	op = op.Parts()
 	if len(op) > MaxParts {
 		return r, ReasonBadParts
@@ -55,6 +57,9 @@ func Route(m shard.Map, op Operation) (r Routing, reason Reason) {
 	for i := range op {
 		// Only an account that some part debits can pay.
 		a, at := op[i].Debit(), r.sides[i][0]
+		if refund && at != 0 {
+			r.payers |= 1 << (at - 1) // refunds compete for a leg at its keeper, like payments for funds
+		}
 		if at == 0 || a.OfBank() || r.payers&(1<<(at-1)) != 0 {
 			continue
 		}
@@ -160,7 +165,8 @@ func (r *Routing) Has(id shard.ID) bool { return slices.Contains(r.Shards(), id)
 func (r *Routing) Cross() bool { return r.count > 1 }
 
 // Pays reports whether a shard is a payer shard: a customer on it has a negative net, or a hold
-// there is placed or captured. Only payer shards can lack funds. The bank's own accounts never do.
+// there is placed or captured, or it keeps a leg that is refunded. Only payer shards can lack
+// funds. The bank's own accounts never do.
 func (r *Routing) Pays(id shard.ID) bool {
 	i := slices.Index(r.Shards(), id)
 	return i >= 0 && r.payers&(1<<i) != 0

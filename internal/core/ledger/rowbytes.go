@@ -10,6 +10,9 @@ import (
 // RowSize is the size in bytes of a row of history on disk and in backups.
 const RowSize = 128
 
+// rowRefundKey is the flag bit of Row.RefundKey.
+const rowRefundKey = 1 << 7
+
 // Flag bits of a row.
 const (
 	rowWildcard  = 1 << iota
@@ -92,6 +95,9 @@ func rowFlags(r *Row) byte {
 	if r.CommitNs != 0 {
 		flags |= rowDated
 	}
+	if r.RefundKey {
+		flags |= rowRefundKey
+	}
 	if r.Account == 0 {
 		return flags
 	}
@@ -121,10 +127,11 @@ func (r *Row) Decode(b []byte) error {
 		return errRow
 	case r.Kind > RowExtend:
 		return unknownKind("row kind", uint8(r.Kind))
-	case flags >= rowFlagsEnd:
+	case flags&^rowRefundKey >= rowFlagsEnd, flags&rowRefundKey != 0 && !(*Record)(b).IsRefundLink():
 		return unknownKind("row flags", flags)
 	}
 	r.Wildcard, r.Later, r.Timed = flags&rowWildcard != 0, flags&rowLater != 0, flags&rowTimed != 0
+	r.RefundKey = flags&rowRefundKey != 0
 	if r.Kind == RowTombstone {
 		copy(r.Record[:], b[:16])
 		copy(r.Digest[:], b[16:])

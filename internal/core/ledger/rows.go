@@ -37,11 +37,13 @@ func (s *State) write(r *Row, op Operation, postings []posting) {
 			a := s.accounts.Edit(postings[0].slot)
 			r.PrevOf[postings[0].side], a.LastRow = a.LastRow, r.Position+1
 		}
+		r.RefundKey = op[i].IsRefundLink() && s.indexRefund(r, op)
 		position := s.history.Append(r)
 		invariant.Check(position == r.Position, "history appends at its end")
 	}
 	if len(op) > 1 {
 		r.Position, r.Record, r.Later, r.Prev, r.Account = first, op[0], false, prev, about
+		r.RefundKey = false
 		r.CommitNs = commitNs
 	}
 	if r.Outcome() {

@@ -21,6 +21,7 @@ type State struct {
 	accounts accounts.Table
 	prepared preparedSet
 	holds    holdTable
+	refunds  refundTable
 	history  History
 	ids      Index
 	chain    chain
@@ -48,7 +49,7 @@ type scratch struct {
 	results  []Result
 	postings []posting
 	row      Row
-	parts    [MaxParts]Record
+	parts    [MaxParts + 1]Record
 	votes    []int    // of applyFinishVotes
 	ahead    []Record // of warmVotes
 	warmed   uint64   // see warm.go
@@ -63,7 +64,7 @@ func New(id shard.ID) *State {
 func NewOn(id shard.ID, h History, x Index) *State {
 	return &State{
 		shard: id, prepared: newPreparedSet(), holds: newHoldTable(), history: h, ids: x,
-		settings: memorySettings{},
+		settings: memorySettings{}, refunds: newRefundTable(),
 	}
 }
 

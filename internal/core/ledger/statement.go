@@ -39,7 +39,7 @@ func (s *State) rowOf(a shard.Account, at uint64, r *Row) (before uint64, ok boo
 // share returns the parts of an operation from a row on, and what they do to an account. Its share begins with that row: no earlier part names it.
 func (s *State) share(a shard.Account, c shard.Currency, r *Row) (rest Operation, e effect) {
 	op, first := s.operationOf(r)
-	op = op.Parts()
+	op = op.WithoutText()
 	if r.Kind == RowIntra && r.Reason == ReasonRestored {
 		defer func() { e = e.withoutHold() }()
 	}
@@ -48,7 +48,7 @@ func (s *State) share(a shard.Account, c shard.Currency, r *Row) (rest Operation
 	}
 	// Of this shard's part of the account alone.
 	route, _ := s.Route(op)
-	for i := range op {
+	for i := range op.Parts() {
 		for side, b := range op[i].Accounts() {
 			if a == b && c == op[i].currency() && route.Side(i, side == 0) == s.shard {
 				e.add(&op[i], side == 0)
@@ -104,6 +104,7 @@ type StatementLine struct {
 	// SettingsKnown is false for the bank's own accounts, and while the SettingsIndex is incomplete.
 	// After then has the current credit line and state.
 	SettingsKnown bool
+	RefundOf      TransferID // the payment, if the line is of a refund
 }
 
 // Cursor says where a statement goes on. Rows before it never change, so it is good for ever, on every replica of
@@ -158,7 +159,8 @@ func (s *State) statement(a shard.Account, c shard.Currency, from *Cursor, n int
 		if l.Row.Kind == RowHoldEnd {
 			whole = effect{amount: l.Row.Record.amount()}
 		}
-		l.Parts, l.Debit, l.Amount = op, whole.debit, whole.amount
+		l.Parts, l.Debit, l.Amount = op.Parts(), whole.debit, whole.amount
+		l.RefundOf, _ = op.RefundOf()
 		lines = append(lines, l)
 		if at.Sums, ok = sumsBefore(at.Sums, &l.Row, &e); !ok {
 			return nil, nil, fmt.Errorf("%w: before row %d of %s, account %s would be below zero", ErrStatement, row-1, s.shard, a)

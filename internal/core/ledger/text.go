@@ -32,6 +32,12 @@ var reasonNames = [...]string{
 	ReasonSettings:          "other_settings",
 	ReasonNotEmpty:          "not_empty",
 	ReasonRestored:          "restored",
+	ReasonNoPayment:         "no_payment",
+	ReasonNotRefundable:     "not_refundable",
+	ReasonBadRefund:         "bad_refund",
+	ReasonPartialExchange:   "partial_exchange",
+	ReasonRefundExceeded:    "refund_exceeded",
+	ReasonTooManyRefunds:    "too_many_refunds",
 }
 
 // String returns the stable text form, for example "insufficient_funds"; "none" for ReasonNone.

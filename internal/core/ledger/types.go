@@ -47,6 +47,12 @@ const (
 	ReasonSettings          Reason = 22 // the account has other settings, or was changed meanwhile
 	ReasonNotEmpty          Reason = 23 // an account that is closed has to be zero everywhere
 	ReasonRestored          Reason = 24 // it was prepared when the backup was taken from which the bank was restored: its id is free again
+	ReasonNoPayment         Reason = 25 // a refund names no committed payment
+	ReasonNotRefundable     Reason = 26 // it names a refund, a hold, or a leg between the bank's own accounts
+	ReasonBadRefund         Reason = 27 // its parts do not mirror the legs that it names
+	ReasonPartialExchange   Reason = 28 // it does not reverse an exchange whole
+	ReasonRefundExceeded    Reason = 29 // a leg has less left
+	ReasonTooManyRefunds    Reason = 30 // see MaxPartialRefunds
 )
 
 // Digest is the SHA-256 of an operation's parts.
@@ -296,6 +302,8 @@ type Row struct {
 	Digest   Digest // prepare, commit and abort of a single record, tombstone of one content
 	Wildcard bool   // tombstone of CANCEL: any content
 	Prev     uint64 // position of the id's previous row plus 1; 0: this is its first
+	// RefundKey marks the link of a committed refund of which this shard keeps a leg (refundindex.go).
+	RefundKey bool
 	// PrevOf leads from row to row of an account, which makes its statement: positions plus 1 of the rows before, for the debit and the
 	// credit account. 0: the account is another shard's, or an earlier row of the operation has it.
 	PrevOf [2]uint64

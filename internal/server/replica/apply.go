@@ -162,7 +162,7 @@ func (r *Replica) answer(c *ledger.Command, i int, op ledger.Operation, res *led
 func (r *Replica) answerTransfer(op ledger.Operation, digest *ledger.Digest, res *ledger.Result, w waiter) {
 	switch {
 	case res.Code == ledger.ResultDefer:
-		r.deferItem(op, digest, res.Account, w)
+		r.deferItem(op, digest, res, w)
 		return
 	case res.Code == ledger.ResultState && res.State == ledger.Committed && digest == nil && res.TimeNs == 0: // else it had committed before
 		if op.AwaitsAmount() || op.PlacesHold() { // the answer carries the amount, or the row

@@ -26,10 +26,13 @@ type deferral struct {
 	waiter  waiter
 	account shard.Account // which lacked the money
 	funds   ledger.Funds  // as they were when the transfer was deferred
+	// tally replaces funds for a refund that waits for its payment or for other refunds.
+	tally *ledger.RefundTally
 }
 
-// deferItem settles everything that is prepared on the account that lacks the money.
-func (r *Replica) deferItem(op ledger.Operation, digest *ledger.Digest, account shard.Account, w waiter) {
+// deferItem settles everything that is prepared on the account that lacks the money, or that stands
+// in the way of a refund. res is the ledger's ResultDefer.
+func (r *Replica) deferItem(op ledger.Operation, digest *ledger.Digest, res *ledger.Result, w waiter) {
 	r.Group.Counters["deferred"]++
 	if r.settling.count[settleDeferral] >= r.options.Limits.Deferred || r.settling.transfers[settleDeferral] >= maxDeferredFor || w.deferrals == maxDeferrals {
 		// A status would refuse every open item of the request, and others may be waiting here. "Not
@@ -38,11 +41,18 @@ func (r *Replica) deferItem(op ledger.Operation, digest *ledger.Digest, account 
 		r.answers.result(w.call, w.item, &ledger.Result{Code: ledger.ResultDefer})
 		return
 	}
-	d := &deferral{op: slices.Clone(op), waiter: w, account: account, funds: r.state.FundsFor(op, account)}
+	d := &deferral{op: slices.Clone(op), waiter: w, account: res.Account}
 	if digest != nil {
 		d.digest = []ledger.Digest{*digest}
 	}
-	prepared := r.state.PreparedOn(account)
+	var prepared []ledger.TransferID
+	if res.Reason.DefersRefund() {
+		payment, _ := op.RefundOf()
+		d.tally, prepared = r.state.TallyFor(d.op), r.state.PreparedAbout(payment)
+	} else {
+		d.funds = r.state.FundsFor(op, d.account)
+		prepared = r.state.PreparedOn(d.account)
+	}
 	r.settle(prepared, &settler{
 		kind: settleDeferral, call: w.call, patience: deferTicks,
 		done: func(s *txn.Settlement) { r.proposeAgain(d, s) }, giveUp: func() { r.dropDeferral(d) },
@@ -64,7 +74,9 @@ func (r *Replica) proposeAgain(d *deferral, s *txn.Settlement) {
 	if d.digest != nil {
 		c.Kind = ledger.CmdPrepare
 	}
-	if r.surelyShort(d, s) {
+	if d.tally != nil {
+		c.Settled = r.settledForRefund(d, s)
+	} else if r.surelyShort(d, s) {
 		c.Settled = d.account
 		invariant.Sometimes("replica: proposed a deferred transfer again, to be refused if short")
 	} else {
@@ -75,6 +87,19 @@ func (r *Replica) proposeAgain(d *deferral, s *txn.Settlement) {
 	}
 	d.waiter.deferrals++
 	r.queue.add(c, []waiter{d.waiter}, 64+ledger.RecordSize*len(d.op))
+}
+
+// settledForRefund returns the Command.Settled for a deferred refund. It allows a refusal only for
+// a reason that applied at the instant of the deferral, as surelyShort does for funds.
+func (r *Replica) settledForRefund(d *deferral, s *txn.Settlement) shard.Account {
+	for o := range r.finished(s) {
+		d.tally.Finish(o.Operation(), o.State)
+	}
+	if reason := d.tally.Refusal(); reason != ledger.ReasonNone {
+		return ledger.SettledFor(reason)
+	}
+	invariant.Sometimes("replica: a deferred refund fitted after settling")
+	return 0
 }
 
 // surelyShort reports whether the account lacked the money at the instant of the deferral, even with all counted in that was decided

@@ -252,7 +252,7 @@ func (b *books) committed(votes map[shard.ID][]ledger.Vote) (map[shard.ID]map[le
 
 // scan takes what it finds out of wanted. An operation of several parts may begin before from: then its rows are read again.
 func (b *books) scan(s *backup.Shard, from, to uint64, wanted map[ledger.TransferID]bool, found map[ledger.TransferID]ledger.Commit) error {
-	from -= min(from, ledger.MaxParts)
+	from -= min(from, ledger.MaxParts+1) // a refund has a link after its parts
 	var op ledger.Operation
 	var first ledger.Row
 	take := func() {

@@ -58,6 +58,7 @@
 //	"a", number 4            a page of accounts
 //	"b"                      the number of rows whose changes of settings are all in the table (settings.go)
 //	"b", account 8, version 4   the position of a row that changed an account's settings
+//	"f", id 16, position 8   a committed refund of the payment with that id begins at that row; it has no value
 //	"i", 15 bytes of an id   a group: the positions of up to 256 ordered ids that differ in their last byte alone
 //	"j", tier 1, bucket 4    a bucket of scattered ids: entries of 8 bytes, little endian, each a fingerprint of 24
 //	                         bits above a position of 40

@@ -19,7 +19,7 @@ func TestErasureTorn(t *testing.T) {
 	full := r.durable.Rows / blockRows * blockRows
 	var text ledger.Row // one that is in a file
 	for _, row := range r.state.Rows(0, int(full)) {
-		if row.Later && !bytes.Equal(row.Record[:32], make([]byte, 32)) {
+		if ledger.TransferOf(&row.Record).Kind == ledger.KindText && !bytes.Equal(row.Record[:32], make([]byte, 32)) {
 			text = row
 		}
 	}

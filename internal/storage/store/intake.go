@@ -49,6 +49,8 @@ type Intake struct {
 	saved  uint64 // rows of PROGRESS
 	index  uint64 // of the last row
 	row    ledger.Row
+	// unflushed is set while the table has refund keys that are not durable.
+	unflushed bool
 }
 
 // NewIntake returns an intake beside a store. It touches no disk before Aim.
@@ -299,6 +301,7 @@ func (in *Intake) takeRows(raw []byte) (bool, error) {
 		last = in.row.Index
 	}
 	in.index = last
+	var refunds Batch
 	for rest := raw; len(rest) > 0; rest = rest[ledger.RowSize:] {
 		if erased := ledger.ErasedBy(rest[:ledger.RowSize]); erased != nil { // some rows may be from before
 			h.EraseText(erased)
@@ -310,6 +313,15 @@ func (in *Intake) takeRows(raw []byte) (bool, error) {
 		if id, ok := ledger.RowOutcome(rest[:ledger.RowSize]); ok {
 			in.next.index.Put(id, position)
 		}
+		if key, ok := ledger.RowRefundKey(rest[:ledger.RowSize], position); ok {
+			refunds.Set(refundKey(key), nil)
+		}
+	}
+	if len(refunds) > 0 {
+		if err := in.next.table.Apply(refunds); err != nil {
+			return false, err
+		}
+		in.unflushed = true
 	}
 	if h.Len()/blockRows*blockRows >= in.saved+in.o.ProgressRows {
 		return true, in.save()
@@ -338,6 +350,12 @@ func (in *Intake) save() error {
 	rows := in.next.history.Len() / blockRows * blockRows
 	if err := in.sync(); err != nil {
 		return err
+	}
+	if in.unflushed { // after a restart, the rows before PROGRESS are not read again
+		if err := in.next.table.Flush(); err != nil {
+			return err
+		}
+		in.unflushed = false
 	}
 	ids := &in.next.index.state
 	groups := ids.groupsAt(rows)

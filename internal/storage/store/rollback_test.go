@@ -76,6 +76,7 @@ func TestRollbackAndUpgrade(t *testing.T) {
 	for seed := range uint64(unlessRace(8, 2)) {
 		mem := vfs.NewCrashableMem()
 		r := newStoreRun(t, mem, NewMemoryTable(), seed)
+		r.rollsBack = true
 		drawn := uint64(0)
 		for turn := range 8 {
 			if (turn+int(seed))%2 == 0 || turn == 5 {
@@ -103,6 +104,7 @@ func TestRollbackAndUpgrade(t *testing.T) {
 // looked up among those groups.
 func TestUpgradeRebuildsScatteredIDs(t *testing.T) {
 	r := newStoreRun(t, vfs.NewMem(), NewMemoryTable(), 1)
+	r.rollsBack = true
 	r.startReleased()
 	for r.durable.Rows < 500 {
 		must(t, r.step())
@@ -123,6 +125,7 @@ func TestUpgradeRebuildsScatteredIDs(t *testing.T) {
 // upgrade takes them for scattered. When this version writes that group, it must keep them for a rollback.
 func TestGroupOfTheReleaseIsKept(t *testing.T) {
 	r := newStoreRun(t, vfs.NewMem(), NewMemoryTable(), 1)
+	r.rollsBack = true
 	counted := uint64(0)
 	r.drawID = func() ledger.TransferID {
 		if r.durable.Rows < 400 && r.rng.IntN(40) > 0 {
@@ -143,6 +146,7 @@ func TestGroupOfTheReleaseIsKept(t *testing.T) {
 
 func TestDamagedIndexState(t *testing.T) {
 	r := newStoreRun(t, vfs.NewMem(), NewMemoryTable(), 1)
+	r.rollsBack = true
 	r.start()
 	for r.durable.Rows < 100 {
 		must(t, r.step())

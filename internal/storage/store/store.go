@@ -79,6 +79,7 @@ type Store struct {
 	history    *History
 	index      *Index
 	settings   settingsIndex
+	refunds    refundIndex
 	state      *ledger.State
 	back       writeBack
 	last       Checkpoint
@@ -236,7 +237,7 @@ func (s *Store) State(id shard.ID) (*ledger.State, error) {
 	invariant.Check(s.state == nil, "a store has one state")
 	if s.last.Index == 0 {
 		s.state = ledger.NewOn(id, s.history, s.index)
-		return s.state, s.settings.open(s.table, s.path, s.state)
+		return s.state, s.openIndexes()
 	}
 	var err error
 	s.state, err = ledger.Restore(id, s.history, s.index, ledger.Saved{Head: s.head, Page: func(number uint32) ([]byte, error) {
@@ -255,7 +256,13 @@ func (s *Store) State(id shard.ID) (*ledger.State, error) {
 	if index, term := s.state.Applied(); index != s.last.Index || term != s.last.Term {
 		return nil, datadir.Damaged(s.path, "contains a checkpoint whose header and ledger state disagree on the log position")
 	}
-	return s.state, s.settings.open(s.table, s.path, s.state)
+	return s.state, s.openIndexes()
+}
+
+// openIndexes gives a state that was just made its indexes of refunds and settings.
+func (s *Store) openIndexes() error {
+	s.refunds.open(s.table, s.path, s.state)
+	return s.settings.open(s.table, s.path, s.state)
 }
 
 func (s *Store) page(from View, number uint32) ([]byte, error) {
@@ -313,6 +320,7 @@ func (s *Store) Step(n int) *Job {
 		s.job.bytes += uint64(len(p.Data))
 	}
 	s.settings.save(&s.job.batch, c.Rows)
+	s.refunds.save(&s.job.batch)
 	head := f.Head()
 	s.job.level = ledger.SavedLevel(head)
 	s.setCheckpoint(&s.job.batch, c, s.end.tail, head)
@@ -322,7 +330,7 @@ func (s *Store) Step(n int) *Job {
 // Done takes note of a Job whose Run has returned nil: its checkpoint is durable.
 func (s *Store) Done(j *Job) {
 	invariant.Check(j == s.job, "the job is the one under way")
-	s.job, s.last, s.settings.saving = nil, j.to, nil
+	s.job, s.last, s.settings.saving, s.refunds.saving = nil, j.to, nil, nil
 }
 
 // Health returns the error that has stopped work in the background, if one has.

@@ -31,6 +31,8 @@ type storeRun struct {
 	open    []ledger.Record
 	texts   []ledger.TransferID      // operations with text
 	drawID  func() ledger.TransferID // nil: ids are random
+	// rollsBack is set if 0.2.0 also runs on the directory. It cannot run on a bank with refunds.
+	rollsBack bool
 }
 
 func storeMap(t *testing.T) shard.Map {
@@ -93,7 +95,9 @@ func (r *storeRun) draw() *ledger.Entry {
 		}
 		records = append(records, rec)
 	}
-	switch k := r.rng.IntN(7); {
+	switch k := r.rng.IntN(8); {
+	case k == 7 && !r.rollsBack:
+		return r.drawRefunds()
 	case k == 5 && len(r.texts) > 0:
 		var changes []ledger.Change
 		for range 1 + r.rng.IntN(3) {
@@ -190,6 +194,9 @@ func (r *storeRun) checkIDs() {
 	for i := range want {
 		a, aOK := r.truth.Lookup(want[i].Record.ID())
 		b, bOK := r.state.Lookup(want[i].Record.ID())
+		if id := want[i].Record.ID(); want[i].RefundKey && !reflect.DeepEqual(r.truth.RefundsOf(id), r.state.RefundsOf(id)) {
+			r.t.Fatalf("row %d: payment %s has %d refunds, want %d", i, id, r.state.RefundCount(id), r.truth.RefundCount(id))
+		}
 		if want[i].Kind != ledger.RowGenesis && !want[i].Later && (!bOK || aOK != bOK || !reflect.DeepEqual(a, b)) {
 			r.t.Fatalf("row %d, id %s: %+v %v, want %+v %v", i, want[i].Record.ID(), b, bOK, a, aOK)
 		}

@@ -1,0 +1,68 @@
+package store
+
+import (
+	"encoding/binary"
+	"maps"
+	"slices"
+
+	"raftbank/internal/core/ledger"
+	"raftbank/internal/storage/datadir"
+)
+
+// refundPrefix begins the keys of the refund index. It sorts before the ids; see settingsPrefix.
+const refundPrefix = 'f'
+
+// refundKeySize is the length of a key: the prefix, the payment's id and a position.
+const refundKeySize = 1 + 16 + 8
+
+// refundIndex is the ledger.RefundIndex of a store. New keys reach the table in the batch of the
+// next checkpoint, so the table has the keys of all rows of its checkpoint, and replaying the log
+// adds the later ones. An Intake writes the keys of the rows that it receives.
+//
+// An error of the table panics with a *datadir.ReadError, because apply cannot continue without it.
+type refundIndex struct {
+	table Table
+	path  string
+	// unsaved is not in the table yet, and saving is on its way there.
+	unsaved, saving map[ledger.TransferID][]uint64
+}
+
+// open attaches the index to a state that was just restored.
+func (x *refundIndex) open(table Table, path string, state *ledger.State) {
+	*x = refundIndex{table: table, path: path, unsaved: map[ledger.TransferID][]uint64{}}
+	state.UseRefundIndex(x)
+}
+
+func refundKey(k ledger.RefundKey) []byte {
+	key := append(make([]byte, 0, refundKeySize), refundPrefix)
+	return binary.BigEndian.AppendUint64(append(key, k.Payment[:]...), k.Position)
+}
+
+// Get implements ledger.RefundIndex.
+func (x *refundIndex) Get(payment ledger.TransferID) []uint64 {
+	positions := slices.Concat(x.saving[payment], x.unsaved[payment])
+	from, to := refundKey(ledger.RefundKey{Payment: payment}), refundKey(ledger.RefundKey{Payment: payment, Position: 1<<64 - 1})
+	panicIfFailed(x.table.Scan(from, to, func(key, _ []byte) error {
+		if len(key) != refundKeySize {
+			return datadir.Damaged(x.path, "contains an invalid entry in the index of refunds")
+		}
+		positions = append(positions, binary.BigEndian.Uint64(key[refundKeySize-8:]))
+		return nil
+	}))
+	return positions
+}
+
+// Put implements ledger.RefundIndex.
+func (x *refundIndex) Put(k ledger.RefundKey) {
+	x.unsaved[k.Payment] = append(x.unsaved[k.Payment], k.Position)
+}
+
+// save adds the new keys to the batch of a checkpoint. They may include keys of rows after it.
+func (x *refundIndex) save(b *Batch) {
+	x.saving, x.unsaved = x.unsaved, map[ledger.TransferID][]uint64{}
+	for _, payment := range slices.SortedFunc(maps.Keys(x.saving), ledger.TransferID.Compare) {
+		for _, position := range x.saving[payment] {
+			b.Set(refundKey(ledger.RefundKey{Payment: payment, Position: position}), nil)
+		}
+	}
+}

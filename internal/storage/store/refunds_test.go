@@ -1,0 +1,55 @@
+package store
+
+import (
+	"testing"
+
+	"github.com/cockroachdb/pebble/v2/vfs"
+
+	"raftbank/internal/core/ledger"
+)
+
+// drawRefunds returns an entry with refunds of recent single-shard payments, some of which do not fit.
+func (r *storeRun) drawRefunds() *ledger.Entry {
+	c := ledger.Command{Kind: ledger.CmdTransfer}
+	for _, row := range r.truth.Rows(r.rng.Uint64N(min(r.truth.RowCount(), 40)), 3) {
+		id := ledger.TransferID{0: byte(r.rng.Uint32()), 1: byte(r.rng.Uint32()), 2: byte(r.rng.Uint32()), 15: 1}
+		op, _ := ledger.NewRefund(id, ledger.Operation{row.Record}, []ledger.Amount{ledger.Units(1)})
+		c.Records = append(c.Records, op...)
+	}
+	return &ledger.Entry{Commands: []ledger.Command{c}}
+}
+
+// TestRefundKeysAheadOfTheCheckpoint commits a refund while a checkpoint is under way. After a restart
+// the table has its key before the history has its row, and replaying the log writes the key again.
+func TestRefundKeysAheadOfTheCheckpoint(t *testing.T) {
+	r := newStoreRun(t, vfs.NewMem(), nil, 1)
+	r.start()
+	defer func() { must(t, r.store.Close()); must(t, r.dir.Close()) }()
+	apply := func(op ledger.Operation) ledger.Result {
+		r.entries = append(r.entries, &ledger.Entry{Commands: []ledger.Command{{Kind: ledger.CmdTransfer, Records: op}}})
+		return r.state.Apply(uint64(len(r.entries)), 1, r.entries[len(r.entries)-1])[0]
+	}
+	payment := ledger.Operation{ledger.Transfer{ID: ledger.TransferID{1}, Debit: 1, Credit: 2, Amount: ledger.Units(9)}.Record()}
+	refund := func(id byte, want ledger.Reason) {
+		t.Helper()
+		op, _ := ledger.NewRefund(ledger.TransferID{id}, payment, []ledger.Amount{ledger.Units(3)})
+		if got := apply(op); got.Reason != want || got.Code != ledger.ResultState {
+			t.Fatalf("refund %d: %+v, want %s", id, got, want)
+		}
+	}
+	apply(payment)
+	refund(2, ledger.ReasonNone)
+	must(t, r.store.Begin(1))
+	refund(3, ledger.ReasonNone)
+	job := r.store.Step(1 << 10)
+	must(t, job.Run())
+	if n := r.state.RefundCount(payment.ID()); n != 2 {
+		t.Fatalf("%d refunds while the checkpoint ends, want 2", n)
+	}
+	r.store.Done(job)
+	must(t, r.store.Close())
+	must(t, r.dir.Close())
+	r.start()
+	refund(4, ledger.ReasonNone)
+	refund(5, ledger.ReasonRefundExceeded)
+}
