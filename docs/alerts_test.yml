@@ -114,7 +114,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: page, shard: C1}
             exp_annotations:
-              summary: "The time of C1 is 1h 0m 0s ahead of its servers' clocks. Holds expire early and payments are dated in the future. See Clocks in the operations guide."
+              summary: "The time of C1 is 1h 0m 0s ahead of its servers' clocks. Payments are dated in the future, and holds may expire early. See Clocks in the operations guide."
 
   - name: a backup that is older than a day
     interval: 1m
