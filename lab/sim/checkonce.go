@@ -25,6 +25,10 @@ func (k *checker) postedOnce(t *shardTruth, r *ledger.Row) {
 
 // answersAsModelled: each item answers what the naive model of the table says.
 func (k *checker) answersAsModelled(t *shardTruth, index uint64, entry *ledger.Entry, results []ledger.Result) {
+	t.ref.timeNs = max(t.ref.timeNs, entry.TimeNs) // also if the entry is empty
+	if got := t.state.TimeNs(); got != t.ref.timeNs {
+		k.w.fail(CheckTime, "holds of %s expire by the time %d, but its own entries have only reached %d", t.id, got, t.ref.timeNs)
+	}
 	n := 0
 	for i := range entry.Commands {
 		c := &entry.Commands[i]
