@@ -28,19 +28,28 @@ const (
 	AccountClosed    AccountState = "closed"     // for ever; only an account that is zero everywhere can be closed
 )
 
+func (s AccountState) parse(phase string) (ledger.AccountState, error) {
+	state, ok := ledger.ParseAccountState(string(s))
+	if !ok {
+		return 0, &Error{Code: CodeUsage, Phase: phase, Message: fmt.Sprintf("invalid account state %.100q: must be open, no_debits, no_credits, frozen or closed", s)}
+	}
+	return state, nil
+}
+
 // AccountInfo is an account as its cluster has it. Amounts are in the smallest unit.
 type AccountInfo struct {
 	Account    string       `json:"account"`        // its number
 	Name       string       `json:"name,omitempty"` // absent: a founding account
 	Currency   string       `json:"currency,omitempty"`
 	State      AccountState `json:"state"`
-	Version    uint32       `json:"version"` // grows with each change of credit line or state
+	Version    uint32       `json:"version"` // grows with each change of credit line, state or metadata
 	Balance    string       `json:"balance"`
 	Available  string       `json:"available"` // balance - held - pending out + credit line
 	Held       string       `json:"held"`
 	PendingIn  string       `json:"pending_in"`
 	PendingOut string       `json:"pending_out"`
 	CreditLine string       `json:"credit_line"`
+	Metadata   *Metadata    `json:"metadata,omitempty"` // set by Describe and Accounts; nil if there is none
 }
 
 // Number returns the account's number.
@@ -137,6 +146,8 @@ type Opening struct {
 	Name       string
 	Currency   Currency
 	CreditLine Amount // how far the balance may go below zero
+	// Metadata is stored as version 1 of a new account. It is ignored if the account exists.
+	Metadata *Metadata
 }
 
 // OpenAccount opens an account, or finds the one that has been opened with the same settings: so it can be repeated.
@@ -156,11 +167,16 @@ const opensAtOnce = 512
 // OpenAccounts is OpenAccount for many. Each is opened for itself: after an error call again with the same.
 // Errors: as those of OpenAccount, of the first that was not opened; its account is 0, or has other settings.
 func (c *Client) OpenAccounts(ctx context.Context, openings ...Opening) ([]Account, error) {
-	byShard := map[shard.ID][]int{}
+	byShard, changes := map[shard.ID][]int{}, make([]ledger.Change, len(openings))
 	for i, o := range openings {
 		if err := shard.CheckName(o.Name); err != nil {
 			return nil, &Error{Code: CodeUsage, Phase: "open", Message: err.Error()}
 		}
+		metadata, err := o.Metadata.text()
+		if err != nil {
+			return nil, err
+		}
+		changes[i] = ledger.Opening{Name: o.Name, Currency: o.Currency.code(), CreditLine: ledger.Amount(o.CreditLine), Metadata: metadata}.Change()
 		home := c.homeOf(o.Name)
 		byShard[home] = append(byShard[home], i)
 	}
@@ -177,7 +193,7 @@ func (c *Client) OpenAccounts(ctx context.Context, openings ...Opening) ([]Accou
 					errs[some[0]] = err
 					return
 				}
-				c.openSome(ctx, home, openings, some, accounts, errs)
+				c.openSome(ctx, openings, changes, some, accounts, errs)
 			}
 		})
 	}
@@ -191,13 +207,15 @@ func (c *Client) OpenAccounts(ctx context.Context, openings ...Opening) ([]Accou
 }
 
 // openSome opens the accounts at some places, which are all of one cluster.
-func (c *Client) openSome(ctx context.Context, home shard.ID, openings []Opening, places []int, accounts []Account, errs []error) {
-	changes := make([]ledger.Change, len(places))
+func (c *Client) openSome(ctx context.Context, openings []Opening, all []ledger.Change, places []int, accounts []Account, errs []error) {
+	changes, withMetadata := make([]ledger.Change, len(places)), false
 	for i, at := range places {
-		o := &openings[at]
-		changes[i] = ledger.Opening{Name: o.Name, Currency: o.Currency.code(), CreditLine: ledger.Amount(o.CreditLine)}.Change()
+		changes[i], withMetadata = all[at], withMetadata || all[at].Kind() == ledger.ChangeOpenWithMetadata
 	}
-	results, err := c.changes(ctx, session.Call{Shard: home}, changes)
+	results, err := c.changes(ctx, session.Call{Shard: c.homeOf(openings[places[0]].Name)}, changes)
+	if withMetadata {
+		err = needsLevel(err, "account metadata")
+	}
 	var opened []AccountInfo
 	for i, at := range places {
 		o := &openings[at]
@@ -244,29 +262,43 @@ type Settings struct {
 	Version    uint32 // of the account that is changed: AccountInfo.Version
 	CreditLine Amount // it may be lowered below what is drawn: then nothing leaves until the balance has come up again
 	State      AccountState
+	// Metadata replaces all of the account's metadata, and permanently erases the previous one. If it
+	// is nil, the metadata is kept.
+	Metadata *Metadata
 }
 
-// ChangeAccount changes an account's credit line and state. The same again changes nothing.
+// ChangeAccount changes an account's credit line, state and metadata. The same again changes nothing.
 // Errors: ErrClosed; *Error: usage, ErrNoAccount, ErrOtherSettings if the account was changed meanwhile, ErrNotEmpty, unavailable.
 func (c *Client) ChangeAccount(ctx context.Context, a Account, v Settings) error {
-	state, ok := ledger.ParseAccountState(string(v.State))
-	if !ok {
-		return &Error{Code: CodeUsage, Phase: "change", Message: fmt.Sprintf("invalid account state %.100q: must be open, no_debits, no_credits, frozen or closed", v.State)}
+	state, err := v.State.parse("change")
+	if err != nil {
+		return err
 	}
 	s, ok := c.routes.Shard(shard.Account(a))
 	if !ok {
 		return c.noAccount(a)
 	}
+	metadata, err := v.Metadata.text()
+	if err != nil {
+		return err
+	}
 	res, err := c.change(ctx, session.Call{Shard: s}, ledger.Settings{
 		Account: shard.Account(a), Version: v.Version, CreditLine: ledger.Amount(v.CreditLine), State: state,
+		SetsMetadata: v.Metadata != nil, Metadata: metadata,
 	}.Change())
 	switch {
+	case err != nil && v.Metadata != nil:
+		return needsLevel(err, "account metadata")
 	case err != nil:
 		return err
 	case res.Code == ledger.ResultChanged:
 		return nil
 	case res.Reason == ledger.ReasonNoAccount:
 		return c.noAccount(a)
+	case res.Reason == ledger.ReasonSettings && v.Metadata != nil:
+		if same, err := c.hasSettings(ctx, a, &v); same || err != nil {
+			return err
+		}
 	case res.Reason == ledger.ReasonNotEmpty:
 		return refusedChange(res, "account %s cannot be closed: it has a non-zero balance, a hold or a pending transfer", c.Names(ctx, a)[a])
 	case res.Reason == ledger.ReasonAccountClosed:
@@ -377,9 +409,13 @@ type accountPage struct {
 	Next     string        `json:"next,omitempty"`
 }
 
-// Describe returns accounts as they are, in the order of their numbers: name, currency, state and balances. What does not exist is left out.
+// Describe returns accounts as they are, in the order of their numbers: name, currency, state, balances and metadata. What does not exist is left out.
 // Errors: ErrClosed; *Error, unavailable.
 func (c *Client) Describe(ctx context.Context, accounts ...Account) ([]AccountInfo, error) {
+	return c.describe(ctx, wire.AccountOptions{Metadata: true}, accounts...)
+}
+
+func (c *Client) describe(ctx context.Context, o wire.AccountOptions, accounts ...Account) ([]AccountInfo, error) {
 	var out []AccountInfo
 	byShard := map[shard.ID][]shard.Account{}
 	for _, a := range slices.Compact(slices.Sorted(slices.Values(accounts))) {
@@ -389,7 +425,7 @@ func (c *Client) Describe(ctx context.Context, accounts ...Account) ([]AccountIn
 	}
 	for s, numbers := range byShard {
 		for part := range slices.Chunk(numbers, wire.MaxAsked) {
-			page, err := c.askAccounts(ctx, s, &wire.QueryRequest{Accounts: part})
+			page, err := c.askAccounts(ctx, s, &wire.QueryRequest{Accounts: part, Account: o.Encode()})
 			if err != nil {
 				return nil, err
 			}
@@ -418,7 +454,7 @@ func (c *Client) infoOf(ctx context.Context, a Account) (named, error) {
 	if info, ok := c.accounts.of(a); ok {
 		return info, nil
 	}
-	infos, err := c.Describe(ctx, a)
+	infos, err := c.describe(ctx, wire.AccountOptions{}, a)
 	if err == nil && len(infos) == 0 {
 		err = c.noAccount(a)
 	}
@@ -463,7 +499,7 @@ func (c *Client) Names(ctx context.Context, accounts ...Account) map[Account]str
 		}
 	}
 	// The cache may be emptied while Describe fills it, so it is only the fallback.
-	infos, err := c.Describe(ctx, unknown...)
+	infos, err := c.describe(ctx, wire.AccountOptions{}, unknown...)
 	for i := range infos {
 		a := infos[i].Number()
 		names[a] = cmp.Or(infos[i].Name, names[a])
@@ -475,88 +511,4 @@ func (c *Client) Names(ctx context.Context, accounts ...Account) map[Account]str
 		}
 	}
 	return names
-}
-
-// AccountQuery chooses accounts by their names.
-type AccountQuery struct {
-	Owner  string // all accounts of an owner; "": of everybody
-	Prefix string // with which the names begin
-	After  string // the name behind which to go on; "": from the first one
-	Limit  int    // at most 256, which 0 means
-}
-
-// Accounts lists accounts in the order of their names. next is the After of the next page; "": there is none.
-// It remembers Owner and Prefix, which apply to the next page unless that call sets them itself.
-// Errors: ErrClosed; *Error, unavailable if one of the clusters that may have some does not answer.
-func (c *Client) Accounts(ctx context.Context, q AccountQuery) (infos []AccountInfo, next string, err error) {
-	if err := q.resume(); err != nil {
-		return nil, "", err
-	}
-	infos, last, err := c.accountsAfter(ctx, q)
-	return infos, q.cursorAt(last), err
-}
-
-// accountsAfter is Accounts with plain names for q.After and next.
-func (c *Client) accountsAfter(ctx context.Context, q AccountQuery) (infos []AccountInfo, next string, err error) {
-	if q.Limit <= 0 || q.Limit > 256 {
-		q.Limit = 256
-	}
-	if q.Owner != "" {
-		return c.accountsOf(ctx, q)
-	}
-	var clusters []shard.ID
-	if owner, _, whole := strings.Cut(q.Prefix, ":"); whole {
-		clusters = []shard.ID{c.homeOf(owner)}
-	} else {
-		for i := range c.topology.Clusters {
-			clusters = append(clusters, c.topology.Clusters[i].Shard)
-		}
-	}
-	pages, errs := make([]*accountPage, len(clusters)), make([]error, len(clusters))
-	var wg sync.WaitGroup
-	for i, s := range clusters {
-		wg.Go(func() {
-			pages[i], errs[i] = c.askAccounts(ctx, s, &wire.QueryRequest{Text: q.Prefix, Cursor: q.After, Limit: uint32(q.Limit)})
-		})
-	}
-	wg.Wait()
-	for _, err := range errs {
-		if err != nil {
-			return nil, "", err
-		}
-	}
-	more := false
-	for _, page := range pages {
-		infos, more = append(infos, page.Accounts...), more || page.Next != ""
-	}
-	slices.SortFunc(infos, func(a, b AccountInfo) int { return strings.Compare(a.Name, b.Name) })
-	if more = more || len(infos) > q.Limit; more {
-		infos = infos[:min(len(infos), q.Limit)]
-		next = infos[len(infos)-1].Name
-	}
-	return infos, next, nil
-}
-
-// accountsOf is Accounts for one owner. user-42 has user-42 and user-42:eur; user-421:eur and user-42-b have other owners, of whom he learns nothing.
-func (c *Client) accountsOf(ctx context.Context, q AccountQuery) (infos []AccountInfo, next string, err error) {
-	home, prefix := c.homeOf(q.Owner), q.Owner+":"
-	switch {
-	case strings.HasPrefix(q.Prefix, prefix):
-		prefix = q.Prefix
-	case !strings.HasPrefix(q.Owner, q.Prefix):
-		return nil, "", nil
-	case q.After < q.Owner:
-		page, err := c.askAccounts(ctx, home, &wire.QueryRequest{Names: []string{q.Owner}})
-		if err != nil {
-			return nil, "", err
-		}
-		if infos = page.Accounts; len(infos) == q.Limit {
-			return infos, q.Owner, nil
-		}
-	}
-	page, err := c.askAccounts(ctx, home, &wire.QueryRequest{Text: prefix, Cursor: q.After, Limit: uint32(q.Limit - len(infos))})
-	if err != nil {
-		return nil, "", err
-	}
-	return append(infos, page.Accounts...), page.Next, nil
 }

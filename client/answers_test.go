@@ -16,6 +16,7 @@ func TestAnswersHaveTheServersFields(t *testing.T) {
 		{api.ShardTransfer{}, ShardTransfer{}}, {api.ServerInDoubt{}, serverInDoubt{}}, {api.ShardAudit{}, ShardAudit{}},
 		{api.DatastoreQuery{}, DatastoreQuery{}}, {api.ServerDatastore{}, ServerDatastore{}},
 		{api.ReplaceRequest{}, ReplaceRequest{}}, {api.ReplaceReply{}, ReplaceReply{}},
+		{api.AccountChanges{}, changePage{}},
 		{api.ServerCheck{}, ServerCheck{}}, {api.ServerStatus{}, ServerStatus{}},
 	} {
 		server := reflect.TypeOf(c.server)
@@ -26,6 +27,7 @@ func TestAnswersHaveTheServersFields(t *testing.T) {
 // compareJSON reports each part of the server's type that the client's type encodes differently.
 func compareJSON(t *testing.T, path string, server, client reflect.Type) {
 	switch kind := server.Kind(); {
+	case server == client:
 	case kind == reflect.String && client.Implements(reflect.TypeFor[encoding.TextMarshaler]()):
 	case kind != client.Kind():
 		t.Errorf("%s is %s on the server, but %s in the client", path, server, client)

@@ -80,29 +80,42 @@ func parseInstant(text string) (time.Time, error) {
 	return time.Unix(seconds, nanoseconds), cmp.Or(badSeconds, badNanoseconds)
 }
 
-// cursorAt returns the cursor NAME,OWNER,PREFIX of a list of accounts. Both filters are prefixes of
-// the name, so their lengths are enough. A comma sorts before every character of a name: an earlier
-// release, which takes the whole cursor for a name, continues at the right account.
+// cursorAt returns the cursor NAME,OWNER,PREFIX of a list of accounts, followed by ,CURRENCY,STATE if
+// one of those is set. Owner and prefix are prefixes of the name, so their lengths are enough. A comma
+// sorts before every character of a name: an earlier release, which takes the whole cursor for a name,
+// continues at the right account.
 func (q *AccountQuery) cursorAt(name string) string {
-	if name == "" || q.Owner == "" && q.Prefix == "" {
-		return name
+	switch {
+	case name == "":
+	case q.Currency != "" || q.State != "":
+		return fmt.Sprintf("%s,%d,%d,%s,%s", name, len(q.Owner), len(q.Prefix), q.Currency, q.State)
+	case q.Owner != "" || q.Prefix != "":
+		return fmt.Sprintf("%s,%d,%d", name, len(q.Owner), len(q.Prefix))
 	}
-	return fmt.Sprintf("%s,%d,%d", name, len(q.Owner), len(q.Prefix))
+	return name
 }
 
 // resume moves the filters from q.After into the query. Error: *Error, refused.
 func (q *AccountQuery) resume() error {
-	name, filters, found := strings.Cut(q.After, ",")
-	if !found {
+	fields := strings.SplitN(q.After, ",", 5)
+	switch len(fields) {
+	case 1:
 		return nil
+	case 3:
+		fields = append(fields, "", "")
+	case 2, 4:
+		return badCursor(q.After)
 	}
-	first, second, _ := strings.Cut(filters, ",")
-	owner, badOwner := strconv.ParseUint(first, 10, 8)
-	prefix, badPrefix := strconv.ParseUint(second, 10, 8)
-	if cmp.Or(badOwner, badPrefix, shard.CheckName(name)) != nil || int(max(owner, prefix)) > len(name) {
+	name, state := fields[0], AccountState(fields[4])
+	owner, badOwner := strconv.ParseUint(fields[1], 10, 8)
+	prefix, badPrefix := strconv.ParseUint(fields[2], 10, 8)
+	currency, badCurrency := ParseCurrency(fields[3])
+	_, badState := cmp.Or(state, AccountOpen).parse("read")
+	if cmp.Or(badOwner, badPrefix, badCurrency, badState, shard.CheckName(name)) != nil || int(max(owner, prefix)) > len(name) {
 		return badCursor(q.After)
 	}
 	q.After, q.Owner, q.Prefix = name, cmp.Or(q.Owner, name[:owner]), cmp.Or(q.Prefix, name[:prefix])
+	q.Currency, q.State = cmp.Or(q.Currency, currency), cmp.Or(q.State, state)
 	return nil
 }
 

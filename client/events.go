@@ -1,6 +1,7 @@
 package client
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -19,17 +20,28 @@ const Now = "now"
 // ErrOtherBank: the position of events is of another bank.
 var ErrOtherBank = errors.New("this event position belongs to another bank")
 
-// Event is a transfer that committed.
+// Event is something that happened in the bank. Unless EventQuery.Types asks for more, it is a
+// transfer that committed.
 type Event struct {
-	After    string // the position behind it
-	Cluster  string // that tells it
-	Time     time.Time
+	// EventID identifies the event. It is the same for every reader, and after a restore.
+	EventID string
+	Type    EventType
+	After   string // the position behind it
+	Cluster string // that reports it
+	Time    time.Time
+
+	// The transfer of an EventCommitted. For the event of a hold, these fields describe the hold as it
+	// was placed.
 	ID       ID
 	From, To Account // Parts has more, if there are several
 	Amount   Amount
 	Parts    []Part
 	Note     Note
 	Hold     ID // of a capture; zero for other transfers, and from servers of version 0.2
+
+	HoldInfo *HoldInfo       // for the event of a hold: the hold as the event left it
+	EndedBy  string          // for EventHoldEnded: "captured", "released" or "expired"
+	Account  *ChangedAccount // for the event of an account
 }
 
 // Events are what happened between two positions.
@@ -37,6 +49,7 @@ type Events struct {
 	Events []Event  // in order within a cluster
 	Next   string   // the position to go on from
 	Silent []string // clusters that did not answer; their events come later
+	More   bool     // a cluster that answered has further rows, which the next call reads
 }
 
 // Events returns the next transfers that committed after a position: empty for the first of all, Now, or one that an earlier call
@@ -44,8 +57,19 @@ type Events struct {
 // A cluster that does not answer holds up the others for 0.3 s, and now and then for Options.Deadline.
 // Errors: ErrClosed, ErrOtherBank; *Error: refused for what is no position, unavailable if no cluster answers, or not all for Now.
 func (c *Client) Events(ctx context.Context, after string) (Events, error) {
+	return c.EventsOf(ctx, EventQuery{After: after})
+}
+
+// EventsOf is Events for a choice of event types. All types share their positions, so a reader can
+// add a type and continue from its saved position.
+// Errors: as those of Events; *Error: usage for an unknown type, refused if a type other than
+// EventCommitted is requested and a cluster's leader runs version 0.2.0.
+func (c *Client) EventsOf(ctx context.Context, q EventQuery) (Events, error) {
+	after := q.After
 	out := Events{Next: after}
-	p, err := c.position(after)
+	p, badPosition := c.position(after)
+	types, badType := q.typeNames()
+	err := cmp.Or(badPosition, badType)
 	if err != nil {
 		return out, err
 	}
@@ -54,8 +78,9 @@ func (c *Client) Events(ctx context.Context, after string) (Events, error) {
 	if c.silent.Load()%16 == 0 { // a cluster that was silent may have come back, and be far away
 		wait = c.o.Deadline
 	}
-	told, errs := askClusters(ctx, c, wait, func(i int) *wire.QueryRequest { return &wire.QueryRequest{Kind: wire.QueryEvents, Cursor: p.rows[i]} },
-		func(*eventPage) bool { return after != Now })
+	told, errs := askClusters(ctx, c, wait, func(i int) *wire.QueryRequest {
+		return &wire.QueryRequest{Kind: wire.QueryEvents, Cursor: p.rows[i], Names: types}
+	}, func(*eventPage) bool { return after != Now })
 	for i := range clusters {
 		name := clusters[i].Shard.String()
 		if e := (*Error)(nil); errs[i] != nil {
@@ -64,6 +89,9 @@ func (c *Client) Events(ctx context.Context, after string) (Events, error) {
 			}
 			out.Silent = append(out.Silent, name)
 			continue
+		}
+		if types != nil && !told[i].Typed {
+			return out, needsLevel(&Error{Code: CodeRefused, Phase: "read", Message: "the leader of " + name + " reports only transfers"}, "events of holds and accounts")
 		}
 		if p.bank == "" {
 			p.bank = told[i].Bank
@@ -87,18 +115,14 @@ func (c *Client) Events(ctx context.Context, after string) (Events, error) {
 		}
 		for _, row := range told[i].Entries {
 			p.rows[i] = fmt.Sprint(row.Row + 1)
-			e := Event{After: p.String(), Cluster: clusters[i].Shard.String(), Time: time.Unix(0, row.TimeNs).UTC(), Hold: row.Hold}
-			if err := errors.Join(e.ID.UnmarshalText([]byte(row.ID)), e.From.UnmarshalText([]byte(row.From)),
-				e.To.UnmarshalText([]byte(row.To)), e.Amount.UnmarshalText([]byte(row.Amount))); err != nil {
-				return out, &Error{Code: CodeInternal, Phase: "read", Message: fmt.Sprintf("row %d of %s: %v", row.Row, e.Cluster, err)}
+			e, err := row.event(clusters[i].Shard)
+			if err != nil {
+				return out, err
 			}
-			e.Note = ParseNote(row.Text)
-			if e.Parts = row.Parts; e.Parts == nil {
-				e.Parts = []Part{{From: e.From, To: e.To, Amount: e.Amount, Currency: Currency(row.Currency)}}
-			}
+			e.After = p.String()
 			out.Events = append(out.Events, e)
 		}
-		p.rows[i] = fmt.Sprint(told[i].Next)
+		p.rows[i], out.More = fmt.Sprint(told[i].Next), out.More || told[i].More || !told[i].Typed && len(told[i].Entries) > 0
 	}
 	out.Next = p.String()
 	return out, nil
@@ -109,6 +133,8 @@ type eventPage struct {
 	Bank    string     `json:"bank"`
 	Next    uint64     `json:"next"`
 	Entries []eventRow `json:"entries"`
+	Typed   bool       `json:"typed,omitempty"`
+	More    bool       `json:"more,omitempty"`
 }
 
 // eventRow is api.Event with the types of this package.
@@ -116,6 +142,34 @@ type eventRow struct {
 	Entry
 	Capture bool `json:"capture,omitempty"`
 	Hold    ID   `json:"hold,omitempty"`
+
+	Type     EventType       `json:"type,omitempty"`
+	HoldInfo *HoldInfo       `json:"hold_info,omitempty"`
+	EndedBy  string          `json:"ended_by,omitempty"`
+	Account  *ChangedAccount `json:"account,omitempty"`
+}
+
+// event converts a row of a cluster. The caller sets After.
+func (row *eventRow) event(cluster shard.ID) (Event, error) {
+	e := Event{
+		EventID: eventID(cluster, &row.Entry), Type: cmp.Or(row.Type, EventCommitted), Cluster: cluster.String(), Time: time.Unix(0, row.TimeNs).UTC(),
+		Hold: row.Hold, HoldInfo: row.HoldInfo, EndedBy: row.EndedBy, Account: row.Account,
+	}
+	if e.Account != nil {
+		return e, nil
+	}
+	if h := e.HoldInfo; h != nil {
+		row.Amount, row.Text = h.Amount, h.Text
+	}
+	if err := errors.Join(e.ID.UnmarshalText([]byte(row.ID)), e.From.UnmarshalText([]byte(row.From)),
+		e.To.UnmarshalText([]byte(row.To)), e.Amount.UnmarshalText([]byte(row.Amount))); err != nil {
+		return e, &Error{Code: CodeInternal, Phase: "read", Message: fmt.Sprintf("row %d of %s: %v", row.Row, e.Cluster, err)}
+	}
+	e.Note = ParseNote(row.Text)
+	if e.Parts = row.Parts; e.Parts == nil {
+		e.Parts = []Part{{From: e.From, To: e.To, Amount: e.Amount, Currency: Currency(row.Currency)}}
+	}
+	return e, nil
 }
 
 // capturesAtOnce is how many captures of a page are looked up concurrently.
@@ -145,7 +199,7 @@ func (c *Client) completeCaptures(ctx context.Context, page *eventPage, silent [
 			if !errors.Is(err, ErrUnavailable) {
 				return silent, err
 			}
-			page.Next, page.Entries = page.Entries[group[j]].Row, page.Entries[:group[j]]
+			page.Next, page.Entries, page.More = page.Entries[group[j]].Row, page.Entries[:group[j]], false
 			if !slices.Contains(silent, clusters[j]) {
 				silent = append(silent, clusters[j])
 			}

@@ -75,12 +75,15 @@ func (l *workload) clerk(c *clientProc) {
 			o.Name = strings.TrimPrefix(o.Name, "owner-") // allowed from ledger.LevelFacts on
 		}
 		home, _ := l.w.topology.ShardOf(shard.InSeries(shard.SeriesOf(shard.OwnerOf(o.Name)), 1))
+		o.Metadata, _ = l.drawMetadata()
 		l.change(c, home, o.Change())
 	case n < 18:
 		a := pick(k.rng, k.accounts)
 		home, _ := l.w.topology.ShardOf(a.Number)
 		now, _ := l.w.check.truth(home).state.Account(a.Number)
+		metadata, sets := l.drawMetadata()
 		l.change(c, home, ledger.Settings{
+			SetsMetadata: sets, Metadata: metadata,
 			Account: a.Number, Version: now.Version, CreditLine: ledger.Units(uint64(k.rng.IntN(3) * 10)),
 			State: pick(k.rng, []ledger.AccountState{ledger.AccountOpen, ledger.AccountOpen, ledger.AccountOpen, ledger.AccountNoDebits, ledger.AccountNoCredits}),
 		}.Change())
@@ -213,8 +216,9 @@ func (k *clerks) changed(s *submission, r *wire.Result) {
 		k.revoked[s.shard] = append(k.revoked[s.shard], string(s.change[9:]))
 	case ledger.ChangeErase:
 		k.erased[s.shard] = append(k.erased[s.shard], ledger.TransferID(s.change[1:]))
-	case ledger.ChangeOpen:
-		o := ledger.Named{Name: string(s.change[21:]), Number: r.Account}
+	case ledger.ChangeOpen, ledger.ChangeOpenWithMetadata:
+		o := ledger.Named{Number: r.Account}
+		o.Name, _ = openedBy(s.change)
 		o.Currency = shard.Currency(uint32(s.change[1]) | uint32(s.change[2])<<8 | uint32(s.change[3])<<16 | uint32(s.change[4])<<24)
 		if !slices.ContainsFunc(k.accounts, func(a ledger.Named) bool { return a.Number == o.Number }) {
 			k.accounts = append(k.accounts, o)
@@ -258,6 +262,7 @@ func (k *checker) clerksAreRight() {
 			}
 			k.sameHolds(t, s.machine.State(), s.name())
 			k.factsAreRight(t, s)
+			k.metadataIsRight(t, s)
 			revoked := map[string]bool{}
 			for _, v := range s.machine.State().Revoked() {
 				revoked[v.Token] = true

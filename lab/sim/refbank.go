@@ -320,8 +320,9 @@ func (s *refShard) change(c ledger.Change) verdict {
 		if len(o.op) > len(o.op.Parts()) {
 			s.rows++
 		}
-	case ledger.ChangeOpen:
-		currency, line, name := shard.Currency(le.Uint32(c[1:])), amount(c[5:]), string(c[21:])
+	case ledger.ChangeOpen, ledger.ChangeOpenWithMetadata:
+		currency, line := shard.Currency(le.Uint32(c[1:])), amount(c[5:])
+		name, metadata := openedBy(c)
 		if name[0] <= '9' && s.level < ledger.LevelFacts {
 			return verdict{code: ledger.ResultNoEffect, reason: ledger.ReasonBadName}
 		}
@@ -341,13 +342,20 @@ func (s *refShard) change(c ledger.Change) verdict {
 		a.line, a.opened = line, new(big.Int).Set(line)
 		s.names[name], s.accounts[keyOf(number, 0)] = number, a
 		s.rows += uint64(len(ledger.Operation{ledger.Record{}}.WithText(name)))
-	case ledger.ChangeSet:
+		if metadata != "" {
+			s.configure(a, &metadata)
+		}
+	case ledger.ChangeSet, ledger.ChangeSetWithMetadata:
+		var metadata *string
+		if c.Kind() == ledger.ChangeSetWithMetadata {
+			metadata = new(string(c[30:]))
+		}
 		a := s.accounts[keyOf(shard.Account(le.Uint64(c[1:])), 0)]
 		version, line, state := le.Uint32(c[9:]), amount(c[13:]), ledger.AccountState(c[29])
 		switch {
 		case a == nil:
 			return verdict{code: ledger.ResultNoEffect, reason: ledger.ReasonNoAccount}
-		case a.version == version+1 && a.line.Cmp(line) == 0 && a.state == state:
+		case a.version == version+1 && a.line.Cmp(line) == 0 && a.state == state && metadata == nil:
 			return verdict{code: ledger.ResultChanged}
 		case a.version != version:
 			return verdict{code: ledger.ResultConflict, reason: ledger.ReasonSettings}
@@ -356,9 +364,8 @@ func (s *refShard) change(c ledger.Change) verdict {
 		case state == ledger.AccountClosed && (a.in.Cmp(a.out) != 0 || a.reserved.Sign()+a.incoming.Sign() != 0 || s.holdsOn(a)):
 			return verdict{code: ledger.ResultConflict, reason: ledger.ReasonNotEmpty}
 		}
-		a.line, a.state, a.version = line, state, version+1
-		a.changes = append(a.changes, refSettings{s.rows, amountOf(line), state})
-		s.rows++
+		a.line, a.state = line, state
+		s.configure(a, metadata)
 	}
 	return verdict{code: ledger.ResultChanged}
 }

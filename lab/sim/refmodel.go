@@ -67,6 +67,7 @@ type refAccount struct {
 	state                             ledger.AccountState
 	version                           uint32
 	changes                           []refSettings
+	metadata                          string
 	bank                              bool
 }
 

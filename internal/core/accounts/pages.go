@@ -17,6 +17,9 @@ const (
 	identitySize = 8 + 8 + 1 // without the name
 )
 
+// flagMetadata is set in the flags of an encoded slot whose account has metadata.
+const flagMetadata = flagLowered << 1
+
 // Page is an encoded run of PageSlots accounts. The last page may have fewer.
 type Page struct {
 	Number uint32
@@ -116,15 +119,19 @@ func (a *Account) amounts() [6]*Amount {
 }
 
 // AppendSlot appends a slot as a page has it, without its attachment: six amounts 16 each, currency
-// 4, version 4, state 1, flags 1, last row 8. Unless it is a founding account, number 8, opening row
-// 8, length of the name 1 and the name follow.
+// 4, version 4, state 1, flags 1, last row 8, and with flagMetadata the metadata's row 8. Unless it
+// is a founding account, number 8, opening row 8, length of the name 1 and the name follow.
 func (t *Table) AppendSlot(b []byte, slot int) []byte {
 	a, le := t.At(slot), binary.LittleEndian
 	for _, v := range a.amounts() {
 		b = v.AppendTo(b)
 	}
 	b = le.AppendUint32(le.AppendUint32(b, uint32(a.Currency)), a.Version)
-	b = le.AppendUint64(append(b, byte(a.State), a.flags()), a.LastRow)
+	if position, ok := t.metadata[slot]; ok {
+		b = le.AppendUint64(le.AppendUint64(append(b, byte(a.State), a.flags()|flagMetadata), a.LastRow), position)
+	} else {
+		b = le.AppendUint64(append(b, byte(a.State), a.flags()), a.LastRow)
+	}
 	if slot >= t.founding {
 		id := t.Identity(slot)
 		b = le.AppendUint64(le.AppendUint64(b, uint64(id.Number)), id.OpenedRow)
@@ -156,7 +163,10 @@ func (t *Table) readSlot(r *codec.Reader, slot int) {
 	a.Currency, a.Version, a.State = shard.Currency(r.Uint32()), r.Uint32(), State(r.Byte())
 	flags := r.Byte()
 	a.Bank, a.Lowered, a.LastRow = flags&flagBank != 0, flags&flagLowered != 0, r.Uint64()
-	if flags != a.flags() || !a.State.Known() {
+	if flags&flagMetadata != 0 {
+		t.SetMetadataRow(slot, r.Uint64(), true)
+	}
+	if flags&^flagMetadata != a.flags() || !a.State.Known() {
 		r.Invalid("unknown account flags")
 	}
 	if slot >= t.founding {

@@ -44,6 +44,8 @@ type Table struct {
 	chunks   []chunk
 	count    int
 	index    index // of the accounts after the founding ones
+	// metadata has the position of the history row with the metadata, by slot. It is saved, but not hashed.
+	metadata map[int]uint64
 
 	hash  uint64  // sum of the cached hashes
 	stale []int32 // slots whose cached hash is out of date
@@ -132,6 +134,25 @@ func (t *Table) Edit(slot int) *Slot {
 		c.stale[i], t.stale = true, append(t.stale, int32(slot))
 	}
 	return &c.slots[i]
+}
+
+// MetadataRow returns the position of the history row with an account's metadata, if it has any.
+func (t *Table) MetadataRow(slot int) (position uint64, ok bool) {
+	position, ok = t.metadata[slot]
+	return position, ok
+}
+
+// SetMetadataRow sets what MetadataRow returns.
+func (t *Table) SetMetadataRow(slot int, position uint64, ok bool) {
+	t.Edit(slot)
+	if !ok {
+		delete(t.metadata, slot)
+		return
+	}
+	if t.metadata == nil {
+		t.metadata = map[int]uint64{}
+	}
+	t.metadata[slot] = position
 }
 
 // CheckFloor ends an edit of an account's sums. It clears Lowered once the balance has recovered,

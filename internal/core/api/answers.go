@@ -114,14 +114,22 @@ type ShardTransfer struct {
 type Events struct {
 	Bank    string  `json:"bank"`    // the bank's id, in hex
 	Next    uint64  `json:"next"`    // the row from which to ask on
-	Entries []Event `json:"entries"` // the rows that committed transfers, oldest first
+	Entries []Event `json:"entries"` // oldest first
+	// Typed is absent from servers of 0.2.0, which ignore the requested types.
+	Typed bool `json:"typed,omitempty"`
+	More  bool `json:"more,omitempty"` // the history has rows from Next on, and they can be read now
 }
 
-// Event is a row that committed a transfer.
+// Event is a row that committed a transfer, or changed a hold or an account.
 type Event struct {
 	Entry
 	Capture bool   `json:"capture,omitempty"`
 	Hold    string `json:"hold,omitempty"` // the id of a capture's hold, if this is the payer's shard
+
+	Type     string          `json:"type,omitempty"` // absent: EventCommitted
+	HoldInfo *Hold           `json:"hold_info,omitempty"`
+	EndedBy  string          `json:"ended_by,omitempty"` // captured, released or expired
+	Account  *ChangedAccount `json:"account,omitempty"`
 }
 
 // Entry is one row of a server's datastore.
@@ -285,6 +293,8 @@ type Account struct {
 	PendingIn  string `json:"pending_in"`
 	PendingOut string `json:"pending_out"`
 	CreditLine string `json:"credit_line"`
+
+	Metadata *map[string]string `json:"metadata,omitempty"` // if wire.AccountOptions ask for it
 }
 
 // Accounts are those that were asked for.

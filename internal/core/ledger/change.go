@@ -29,6 +29,9 @@ const (
 
 	ChangeConfirmDecimals ChangeKind = 8 // any number of: currency 4, digits 1 (decimals.go)
 	ChangeAddDecimals     ChangeKind = 9 // currency 4, digits 1
+
+	ChangeOpenWithMetadata ChangeKind = 10 // currency 4, credit line 16, length of the name 1, name, metadata
+	ChangeSetWithMetadata  ChangeKind = 11 // as ChangeSet, then metadata (metadata.go)
 )
 
 // MaxChangeBytes bounds a Change.
@@ -43,7 +46,7 @@ func (c Change) Kind() ChangeKind {
 }
 
 // Known reports whether this program knows the kind. A replica that meets another one stops, as with records.
-func (c Change) Known() bool { return c.Kind() >= ChangeRevoke && c.Kind() <= ChangeAddDecimals }
+func (c Change) Known() bool { return c.Kind() >= ChangeRevoke && c.Kind() <= ChangeSetWithMetadata }
 
 func (s *State) applyChange(c Change) Result {
 	r := codec.NewReader(c)
@@ -54,10 +57,10 @@ func (s *State) applyChange(c Change) Result {
 	switch c.Kind() {
 	case ChangeRevoke:
 		return s.revoke(r)
-	case ChangeOpen:
-		return s.openAccount(r)
-	case ChangeSet:
-		return s.setAccount(r)
+	case ChangeOpen, ChangeOpenWithMetadata:
+		return s.openAccount(r, c.Kind() == ChangeOpenWithMetadata)
+	case ChangeSet, ChangeSetWithMetadata:
+		return s.setAccount(r, c.Kind() == ChangeSetWithMetadata)
 	case ChangeLevel:
 		return s.raiseLevel(r)
 	case ChangeBackup:

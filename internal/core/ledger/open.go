@@ -14,23 +14,33 @@ type Opening struct {
 	Name       string
 	Currency   shard.Currency
 	CreditLine Amount
+	Metadata   string // becomes version 1 of a new account, and is ignored if the account exists
 }
 
 // Change returns the opening as a change. The same again finds the account that is there.
 func (o Opening) Change() Change {
 	b := binary.LittleEndian.AppendUint32([]byte{byte(ChangeOpen)}, uint32(o.Currency))
-	return append(o.CreditLine.AppendTo(b), o.Name...)
+	if b = o.CreditLine.AppendTo(b); o.Metadata != "" {
+		b[0] = byte(ChangeOpenWithMetadata)
+		b = append(b, byte(len(o.Name)))
+	}
+	return append(append(b, o.Name...), o.Metadata...)
 }
 
 // openAccount gives a name the next number of its series. ResultChanged: the account is there, with these settings, and Account is its number.
 // What is refused leaves no trace.
-func (s *State) openAccount(r *codec.Reader) Result {
+func (s *State) openAccount(r *codec.Reader, withMetadata bool) Result {
 	o := Opening{Currency: shard.Currency(r.Uint32()), CreditLine: accounts.ReadAmount(r)}
-	o.Name = string(r.Rest())
+	if withMetadata {
+		o.Name = string(r.Bytes(uint64(r.Byte())))
+		o.Metadata = string(r.Rest())
+	} else {
+		o.Name = string(r.Rest())
+	}
 	series := shard.SeriesOf(shard.OwnerOf(o.Name))
 	home, _ := s.genesis.Map.Shard(shard.InSeries(series, 1))
 	switch {
-	case r.Err() != nil || shard.CheckName(o.Name) != nil || o.CreditLine.Cmp(MaxAmount) > 0:
+	case r.Err() != nil || shard.CheckName(o.Name) != nil || o.CreditLine.Cmp(MaxAmount) > 0 || len(o.Metadata) > MaxText:
 		return Result{Code: ResultNoEffect, Reason: ReasonBadName}
 	case shard.BeginsWithDigit(o.Name) && s.marks.Level < LevelFacts:
 		return Result{Code: ResultNoEffect, Reason: ReasonBadName} // as a replica of 0.2.0 decides
@@ -53,7 +63,10 @@ func (s *State) openAccount(r *codec.Reader) Result {
 		return Result{Code: ResultNoEffect, Reason: ReasonFull}
 	}
 	number := shard.InSeries(series, max(s.accounts.LastInSeries(series), s.marks.NumbersFrom)+1)
-	s.open(o, number)
+	if s.open(o, number); o.Metadata != "" {
+		v := Settings{Account: number, CreditLine: o.CreditLine, SetsMetadata: true}
+		s.writeSettings(s.accounts.Find(number, 0), &v, textRecords(o.Metadata))
+	}
 	return Result{Code: ResultChanged, Account: number, Index: s.index}
 }
 
@@ -71,43 +84,70 @@ type Settings struct {
 	Version    uint32 // of the account that is to be changed
 	CreditLine Amount
 	State      AccountState
+	// SetsMetadata says that Metadata, which may be empty, replaces the account's metadata.
+	SetsMetadata bool
+	Metadata     string
 }
 
 // Change returns the settings as a change. The same again finds them.
 func (v Settings) Change() Change {
 	b := binary.LittleEndian.AppendUint64([]byte{byte(ChangeSet)}, uint64(v.Account))
 	b = binary.LittleEndian.AppendUint32(b, v.Version)
-	return append(v.CreditLine.AppendTo(b), byte(v.State))
+	if v.SetsMetadata {
+		b[0] = byte(ChangeSetWithMetadata)
+	}
+	return append(append(v.CreditLine.AppendTo(b), byte(v.State)), v.Metadata...)
 }
 
-// setAccount changes credit line and state. A line may be lowered below what is drawn: nothing leaves then until the balance has come up again.
-func (s *State) setAccount(r *codec.Reader) Result {
+// setAccount changes an account's settings. A credit line may be lowered below what is drawn: the
+// account then cannot pay until its balance has recovered.
+func (s *State) setAccount(r *codec.Reader, withMetadata bool) Result {
 	v := Settings{Account: shard.Account(r.Uint64()), Version: r.Uint32(), CreditLine: accounts.ReadAmount(r), State: AccountState(r.Byte())}
-	if err := r.End(); err != nil || !v.State.Known() || v.CreditLine.Cmp(MaxAmount) > 0 {
+	if v.SetsMetadata = withMetadata; withMetadata {
+		v.Metadata = string(r.Rest())
+	}
+	if r.End() != nil || len(v.Metadata) > MaxText {
 		return Result{Code: ResultNoEffect, Reason: ReasonSettings}
 	}
-	slot := s.accounts.Find(v.Account, 0)
-	if slot == accounts.NoSlot || v.Account.OfBank() {
-		return Result{Code: ResultNoEffect, Reason: ReasonNoAccount, Account: v.Account}
-	}
-	a := s.accounts.At(slot)
-	same := a.CreditLine == v.CreditLine && a.State == v.State
+	slot, res := s.checkSettings(&v)
 	switch {
-	case a.Version == v.Version+1 && same:
+	case res.Code == ResultChanged:
+		if withMetadata {
+			s.eraseMetadata(slot)
+		}
+		s.writeSettings(slot, &v, textRecords(v.Metadata))
+	case res.Code == ResultConflict && !withMetadata && s.hasSettings(slot, &v):
 		return Result{Code: ResultChanged, Account: v.Account}
-	case a.Version != v.Version:
-		return Result{Code: ResultConflict, Reason: ReasonSettings, Account: v.Account}
-	case a.State == AccountClosed && v.State != AccountClosed:
-		return Result{Code: ResultConflict, Reason: ReasonAccountClosed, Account: v.Account}
-	case v.State == AccountClosed && (a.CreditsPosted != a.DebitsPosted || a.DebitsPending != Amount{} || a.CreditsPending != Amount{} || s.holds.of(slot).count != 0 || a.Prepared.Head != 0):
-		return Result{Code: ResultConflict, Reason: ReasonNotEmpty, Account: v.Account}
 	}
-	s.accounts.Edit(slot).Configure(v.CreditLine, v.State, a.Version+1)
-	row := s.newRow(RowSet, Committed, s.audit.epoch)
-	t := Transfer{Credit: v.Account, Amount: v.CreditLine, UserData: uint64(a.Version), Currency: a.Currency, Code: uint16(v.State)}
-	s.write(row, Operation{t.Record()}, nil)
-	s.settings.Put(SettingsKey{v.Account, a.Version}, row.Position)
-	return Result{Code: ResultChanged, Account: v.Account, Index: s.index}
+	return res
+}
+
+// hasSettings reports whether an earlier copy of a change has made the account's current version.
+// Apply cannot tell that for metadata: after a restart, the stored text may already have been erased
+// by a later entry. Such a copy gets a conflict, and the client compares the text.
+func (s *State) hasSettings(slot int, v *Settings) bool {
+	a := s.accounts.At(slot)
+	return a.Version == v.Version+1 && a.CreditLine == v.CreditLine && a.State == v.State
+}
+
+// checkSettings returns the account's slot, and ResultChanged if the change is allowed.
+func (s *State) checkSettings(v *Settings) (slot int, res Result) {
+	slot = s.accounts.Find(v.Account, 0)
+	switch {
+	case !v.State.Known() || v.CreditLine.Cmp(MaxAmount) > 0:
+		return slot, Result{Code: ResultNoEffect, Reason: ReasonSettings}
+	case slot == accounts.NoSlot || v.Account.OfBank():
+		return slot, Result{Code: ResultNoEffect, Reason: ReasonNoAccount, Account: v.Account}
+	}
+	switch a := s.accounts.At(slot); {
+	case a.Version != v.Version:
+		return slot, Result{Code: ResultConflict, Reason: ReasonSettings, Account: v.Account}
+	case a.State == AccountClosed && v.State != AccountClosed:
+		return slot, Result{Code: ResultConflict, Reason: ReasonAccountClosed, Account: v.Account}
+	case v.State == AccountClosed && (a.CreditsPosted != a.DebitsPosted || a.DebitsPending != Amount{} || a.CreditsPending != Amount{} || s.holds.of(slot).count != 0 || a.Prepared.Head != 0):
+		return slot, Result{Code: ResultConflict, Reason: ReasonNotEmpty, Account: v.Account}
+	}
+	return slot, Result{Code: ResultChanged, Account: v.Account, Index: s.index}
 }
 
 // Named is an account with its name.
@@ -140,14 +180,33 @@ func (s *State) NameOf(a shard.Account) string {
 }
 
 // List returns up to n accounts whose names have a prefix and come after a name, sorted by name.
-func (s *State) List(prefix, after string, n int) (list []Named) {
+// n is at most MaxAccountsScanned.
+func (s *State) List(prefix, after string, n int) []Named {
+	list, _ := s.Filter(prefix, after, n, func(*Account) bool { return true })
+	return list
+}
+
+// MaxAccountsScanned is how many accounts one call of Filter examines.
+const MaxAccountsScanned = 8192
+
+// Filter is List for the accounts that keep accepts. It examines at most MaxAccountsScanned, so it
+// can return fewer than n although more exist. next is the name to continue after, or "" at the end.
+func (s *State) Filter(prefix, after string, n int, keep func(*Account) bool) (list []Named, next string) {
+	scanned := 0
 	for name, slot := range s.accounts.NamesFrom(max(prefix, after)) {
-		if len(list) == n || !strings.HasPrefix(name, prefix) {
+		if !strings.HasPrefix(name, prefix) {
 			break
 		}
-		if name != after {
+		if name == after {
+			continue
+		}
+		wanted := keep(&s.accounts.At(slot).Account)
+		if scanned == MaxAccountsScanned || wanted && len(list) == n {
+			return list, next
+		}
+		if scanned, next = scanned+1, name; wanted {
 			list = append(list, s.named(slot))
 		}
 	}
-	return list
+	return list, ""
 }

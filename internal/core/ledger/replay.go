@@ -6,7 +6,6 @@ import (
 
 	"raftbank/internal/core/accounts"
 	"raftbank/internal/core/shard"
-	"raftbank/internal/support/codec"
 	"raftbank/internal/support/invariant"
 )
 
@@ -123,9 +122,7 @@ func (p *Replay) carryOut(rows []Row) error {
 		}
 		s.open(o, t.Credit)
 	case r.Kind == RowSet:
-		v := settingsOf(&r.Record)
-		v.Version--
-		s.setAccount(codec.NewReader(v.Change()[1:]))
+		s.replaySettings(op)
 	case r.Kind == RowErase:
 		s.eraseText(r.Record)
 		s.endErasing()

@@ -46,7 +46,7 @@ func (s *State) SettingsChanged() bool {
 // IndexSettings adds the changes in n rows, from a position on, to the index.
 func (s *State) IndexSettings(from uint64, n int) {
 	for raw := s.RawRows(from, n); len(raw) > 0; raw, from = raw[RowSize:], from+1 {
-		if RowKind(raw[rowKindOffset]) == RowSet {
+		if RowKind(raw[rowKindOffset]) == RowSet && (*Record)(raw).kind() != KindText {
 			v := settingsOf((*Record)(raw))
 			s.settings.Put(SettingsKey{v.Account, v.Version}, from)
 		}
@@ -59,7 +59,7 @@ const rowKindOffset = 96
 // settingsOf reads the record of a RowSet. Version is the one that the row created.
 func settingsOf(r *Record) Settings {
 	t := TransferOf(r)
-	return Settings{Account: t.Credit, Version: uint32(t.UserData), CreditLine: t.Amount, State: AccountState(t.Code)}
+	return Settings{Account: t.Credit, Version: uint32(t.UserData), CreditLine: t.Amount, State: AccountState(t.Code), SetsMetadata: t.Code&setsMetadata != 0}
 }
 
 // PastSettings are an account's settings at an earlier moment.

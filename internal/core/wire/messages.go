@@ -313,6 +313,8 @@ const (
 	QueryRows      QueryKind = 7  // ledger.RowSize bytes for each of Limit rows, fewer if the server has no more. Cursor is the first one's number
 	QueryDecimals  QueryKind = 8  // api.Decimals; with the currencies in use if Limit is not 0
 	QueryHoldsFor  QueryKind = 20 // api.Holds: those whose payee is Account, placed before the row in Cursor
+
+	QueryAccountChanges QueryKind = 40 // api.AccountChanges: the versions of Account below the one in Cursor
 )
 
 // QueryRequest asks a shard for rows of its history: linearizably, then the leader answers, or of what the asked
@@ -325,9 +327,9 @@ type QueryRequest struct {
 	Limit   uint32            // QueryStatement: lines; 0, or more than a page may have: a full page
 	Cursor  string            // QueryStatement: where to go on; empty: at the newest row
 	ID      ledger.TransferID // QueryTransfer, QueryHolds
-	// Currency of Account, if it is one of the bank's own.
+	// Currency of Account, if it is one of the bank's own. For QueryAccounts it is a filter.
 	Currency shard.Currency
-	Names    []string        // QueryAccounts
+	Names    []string        // QueryAccounts; for QueryEvents the types, by default api.EventCommitted
 	Accounts []shard.Account // QueryAccounts
 	// Text is a prefix for QueryAccounts. For QueryStatement it may be a time in Unix nanoseconds: all
 	// lines then count the account's settings at that time.

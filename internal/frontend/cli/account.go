@@ -14,6 +14,7 @@ import (
 	"raftbank/internal/core/shard"
 	"raftbank/internal/frontend/cli/exit"
 	"raftbank/internal/frontend/cli/output"
+	"raftbank/internal/frontend/httpapi"
 	"raftbank/internal/frontend/report"
 	"raftbank/internal/text/human"
 )
@@ -23,6 +24,7 @@ var accountStates = []string{string(client.AccountOpen), string(client.AccountNo
 
 func newAccountCmd(a *App) *cobra.Command {
 	var currency, line string
+	var metadata, newMetadata map[string]string
 	var open *cobra.Command
 	open = a.newCommand("open NAME", "Open an account",
 		"NAME has 1 to 64 characters: lower-case letters, digits, dots, underscores and hyphens, with colons as "+
@@ -32,10 +34,10 @@ func newAccountCmd(a *App) *cobra.Command {
 			"changed later. The first account in a currency fixes the currency's decimal places for the whole bank. A withdrawn "+
 			"currency, such as HRK, is accepted with a warning.\n\n"+
 			"The command is idempotent: if the account already exists with the same settings, it succeeds and shows "+
-			"the account.",
+			"the account. Its metadata is then left unchanged.",
 		func(ctx context.Context, args []string) error {
 			return a.accountDo(ctx, args[0], func(c bank) (client.Account, error) {
-				o := client.Opening{Name: args[0], Currency: client.Currency(currency)}
+				o := client.Opening{Name: args[0], Currency: client.Currency(currency), Metadata: metadataFlag(metadata)}
 				if !open.Flags().Changed("currency") {
 					if o.Currency = client.Currency(a.Topology.Currency.String()); o.Currency == "" {
 						return 0, exit.Usagef("--currency is required, for example --currency EUR; it cannot be changed later").
@@ -58,8 +60,9 @@ func newAccountCmd(a *App) *cobra.Command {
 	open.Example = "  raftbank account open user-42:eur --currency EUR"
 	open.Flags().StringVar(&currency, "currency", "", "currency `CODE`, such as EUR; required unless the configuration sets a currency")
 	open.Flags().StringVar(&line, "credit-line", "", "let the balance go below zero by up to `AMT` (default: 0)")
+	open.Flags().StringToStringVar(&metadata, "metadata", nil, "comma-separated `KEY=VALUE` pairs, at most 1,024 bytes; unlike the name, they can be erased")
 
-	show := a.newCommand("show ACCOUNT", "Show an account's balance, credit line and state",
+	show := a.newCommand("show ACCOUNT", "Show an account's balance, credit line, state and metadata",
 		"ACCOUNT is a name or a number. The available amount is the balance plus the credit line, minus what is "+
 			"held or reserved for unfinished transfers.",
 		func(ctx context.Context, args []string) error {
@@ -67,15 +70,23 @@ func newAccountCmd(a *App) *cobra.Command {
 		})
 
 	var state, newLine string
-	set := a.newCommand("set ACCOUNT", "Change an account's credit line or state",
+	var clearMetadata bool
+	set := a.newCommand("set ACCOUNT", "Change an account's credit line, state or metadata",
 		"The credit line may be set lower than the amount the account currently owes. The account then cannot pay "+
 			"until its balance is back within the limit.\n\n"+
 			"The state determines what the account allows: open (everything), no_debits (no outgoing payments), "+
 			"no_credits (no incoming payments), frozen (neither) or closed. An account can be closed only when its "+
-			"balance is zero and nothing is held or pending. Closing is permanent.",
+			"balance is zero and nothing is held or pending. Closing is permanent.\n\n"+
+			"--metadata replaces all of the account's metadata, and --clear-metadata removes it. Both permanently erase the previous metadata.",
 		func(ctx context.Context, args []string) error {
-			if state == "" && newLine == "" {
-				return exit.Usagef("nothing to change: specify --state or --credit-line")
+			metadata := metadataFlag(newMetadata)
+			switch {
+			case clearMetadata && metadata != nil:
+				return exit.Usagef("--metadata and --clear-metadata cannot be combined")
+			case clearMetadata:
+				metadata = &client.Metadata{}
+			case state == "" && newLine == "" && metadata == nil:
+				return exit.Usagef("nothing to change: specify --state or --credit-line, or --metadata")
 			}
 			return a.accountDo(ctx, args[0], func(c bank) (client.Account, error) {
 				account, err := find(ctx, c, args[0])
@@ -83,7 +94,7 @@ func newAccountCmd(a *App) *cobra.Command {
 					return account, err
 				}
 				now, err := c.Balance(ctx, account)
-				s := client.Settings{Version: now.Version, CreditLine: now.CreditLine, State: now.State}
+				s := client.Settings{Version: now.Version, CreditLine: now.CreditLine, State: now.State, Metadata: metadata}
 				if err == nil && newLine != "" {
 					s.CreditLine, err = a.parseMoney(newLine, now.Currency)
 				}
@@ -98,6 +109,8 @@ func newAccountCmd(a *App) *cobra.Command {
 		})
 	set.Flags().StringVar(&state, "state", "", "new `STATE`: open, no_debits, no_credits, frozen or closed")
 	set.Flags().StringVar(&newLine, "credit-line", "", "let the balance go below zero by up to `AMT`")
+	set.Flags().StringToStringVar(&newMetadata, "metadata", nil, "replace the metadata with these comma-separated `KEY=VALUE` pairs")
+	set.Flags().BoolVar(&clearMetadata, "clear-metadata", false, "erase the metadata")
 	set.Example = "  raftbank account set user-42:eur --credit-line 500 --state no_credits"
 
 	var q client.AccountQuery
@@ -109,14 +122,16 @@ func newAccountCmd(a *App) *cobra.Command {
 			if a.Format != output.Table && !list.Flags().Changed("limit") {
 				q.Limit = math.MaxInt
 			}
-			return a.listAccounts(ctx, q, givenFlags(list, "owner", "prefix", "limit", "output"))
+			return a.listAccounts(ctx, q, givenFlags(list, "owner", "prefix", "currency", "state", "limit", "output"))
 		})
 	list.Flags().StringVar(&q.Owner, "owner", "", "list only the accounts of `OWNER`")
 	list.Flags().StringVar(&q.Prefix, "prefix", "", "list only accounts whose names begin with `TEXT`")
+	list.Flags().StringVar((*string)(&q.Currency), "currency", "", "list only accounts in the currency `CODE`")
+	list.Flags().StringVar((*string)(&q.State), "state", "", "list only accounts in `STATE`: open, no_debits, no_credits, frozen or closed")
 	list.Flags().StringVar(&q.After, "after", "", "start after the account `NAME`, or at the cursor printed with the previous page")
 	list.Flags().IntVar(&q.Limit, "limit", 100, "list at most `N` accounts (default: 100 in table format, otherwise all)")
 	list.Flag("limit").DefValue = "0" // the text says it
-	list.Example = "  raftbank account list --owner user-42"
+	list.Example = "  raftbank account list --owner user-42\n  raftbank account list --currency EUR --state frozen"
 
 	var file tableArgs
 	load := a.newCommand("import FILE", "Open and fund accounts from a CSV file or workbook",
@@ -134,7 +149,7 @@ func newAccountCmd(a *App) *cobra.Command {
 		})
 	file.addFlags(load.Flags(), "name, currency, balance, credit_line, state")
 	load.Example = "  raftbank account import accounts.csv"
-	return group("account", "Open, show, change, list and import accounts", open, show, set, list, load)
+	return group("account", "Open, show, change, list and import accounts", open, show, set, list, newAccountChangesCmd(a), load)
 }
 
 // find looks up an account that a command reads or changes. The client's advice to open a missing
@@ -162,6 +177,7 @@ func find(ctx context.Context, c bank, text string) (client.Account, error) {
 // accountDo does something to an account, and shows it as it is then.
 func (a *App) accountDo(ctx context.Context, word string, do func(bank) (client.Account, error)) error {
 	v := client.Balance{Account: word}
+	var metadata *client.Metadata
 	now, err := ask(ctx, a, func(c bank) (client.AccountBalance, error) {
 		account, err := do(c)
 		if err != nil {
@@ -170,12 +186,16 @@ func (a *App) accountDo(ctx context.Context, word string, do func(bank) (client.
 		if account.OfBank() {
 			return client.AccountBalance{}, exit.Errorf(client.CodeUsage, "%s is a bank-owned account and has no settings", word).Hint("to see its balance, run: raftbank balance %s", word)
 		}
-		return c.Balance(ctx, account)
+		now, err := c.Balance(ctx, account)
+		if err == nil {
+			metadata, err = httpapi.MetadataOf(ctx, c, &now)
+		}
+		return now, err
 	})
 	if err != nil {
 		return a.answer(&v, &v.Error, err, nil)
 	}
-	r := report.Account{AccountBalance: now}
+	r := report.Account{AccountBalance: now, Metadata: metadata}
 	return a.answer(&r, &r.Error, nil, func(w io.Writer) {
 		money := func(n string) string { return a.decimals(n, now.Currency) }
 		if a.Format != output.Table {
@@ -199,6 +219,7 @@ func (a *App) accountDo(ctx context.Context, word string, do func(bank) (client.
 		if now.State != client.AccountOpen {
 			_, _ = fmt.Fprintf(w, "  state: %s\n", human.Words(string(now.State)))
 		}
+		printMetadata(w, metadata.Map())
 	})
 }
 

@@ -56,7 +56,6 @@ type App struct {
 // bank is what the commands need of a client. *client.Client is one; tests have a fake.
 type bank interface {
 	httpapi.Bank
-	Describe(ctx context.Context, accounts ...client.Account) ([]client.AccountInfo, error)
 	OpenAccounts(ctx context.Context, openings ...client.Opening) ([]client.Account, error)
 	Replicas(ctx context.Context, a client.Account) (client.Balance, error)
 	Resolve(ctx context.Context, id client.ID) (client.Result, error)

@@ -17,10 +17,10 @@ import (
 
 func newEraseCmd(a *App) *cobra.Command {
 	var account string
-	cmd := a.newCommand("erase [ID]...", "Permanently erase the text of transfers and holds",
+	cmd := a.newCommand("erase [ID]...", "Permanently erase the text of transfers, holds and accounts",
 		"This erases the reference, value date and metadata. Amounts, accounts and ids are kept, and account "+
 			"names cannot be erased.\n\n"+
-			"Specify either ids or --account. A transfer that was refused immediately appears in no statement, so "+
+			"Specify either ids or --account, which also erases the account's own metadata. A transfer that was refused immediately appears in no statement, so "+
 			"--account does not cover it: erase it by id.\n\n"+
 			"The text remains in the Raft logs until they are truncated, which takes up to about 128 MiB of new "+
 			"entries (512 MiB with a million accounts). It also remains in earlier backups for as long as you keep "+
@@ -28,7 +28,7 @@ func newEraseCmd(a *App) *cobra.Command {
 		func(ctx context.Context, args []string) error { return a.erase(ctx, args, account) })
 	cmd.Args = cobra.ArbitraryArgs
 	cmd.Example = "  raftbank erase order-4711:1 booking-12\n  raftbank erase --account user-42:eur"
-	cmd.Flags().StringVar(&account, "account", "", "erase the text of every operation in the statement of `ACCOUNT`")
+	cmd.Flags().StringVar(&account, "account", "", "erase the metadata of `ACCOUNT` and the text of every operation in its statement")
 	return cmd
 }
 
@@ -49,7 +49,14 @@ func (a *App) erase(ctx context.Context, words []string, account string) error {
 	var err error
 	v.Erased, err = ask(ctx, a, func(c bank) (n int, err error) {
 		if account != "" {
-			return eraseStatement(ctx, c, account)
+			number, err := find(ctx, c, account)
+			if err == nil {
+				v.AccountMetadata, err = c.EraseMetadata(ctx, number)
+			}
+			if err != nil {
+				return 0, err
+			}
+			return eraseStatement(ctx, c, number)
 		}
 		var all []client.ID
 		for _, pair := range ids {
@@ -74,12 +81,14 @@ func (a *App) erase(ctx context.Context, words []string, account string) error {
 		} else if v.Erased > 0 || err == nil {
 			_, _ = fmt.Fprintf(w, "erased the text of %s\n", human.Plural(v.Erased, "operation"))
 		}
+		if a.Format == output.Table && v.AccountMetadata {
+			_, _ = fmt.Fprintf(w, "erased the metadata of %s\n", account)
+		}
 	})
 }
 
 // eraseStatement erases the text of all that stands in an account's statement.
-func eraseStatement(ctx context.Context, c bank, word string) (n int, err error) {
-	account, err := find(ctx, c, word)
+func eraseStatement(ctx context.Context, c bank, account client.Account) (n int, err error) {
 	seen := map[client.ID]bool{}
 	for o := (client.HistoryOptions{Limit: client.MaxHistoryLines}); err == nil; {
 		page, failed := c.History(ctx, account, o)

@@ -112,7 +112,8 @@ func (b *fakeBank) Verify(string) (client.Holder, error) {
 	return client.Holder{}, client.ErrUnauthorised
 }
 
-func (b *fakeBank) Events(_ context.Context, after string) (client.Events, error) {
+func (b *fakeBank) EventsOf(_ context.Context, q client.EventQuery) (client.Events, error) {
+	after := q.After
 	return client.Events{Next: after}, nil
 }
 

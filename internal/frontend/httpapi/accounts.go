@@ -22,6 +22,7 @@ type opening struct {
 	_          struct{}         `additionalProperties:"false"`
 	Currency   *client.Currency `json:"currency" minLength:"1" maxLength:"4" example:"EUR" doc:"The account's currency: an ISO 4217 code, or one that the bank has defined. It cannot be changed later."`
 	CreditLine client.Amount    `json:"credit_line,omitempty" pattern:"^[0-9]+$" maxLength:"39" example:"0" doc:"How far the balance may go below zero, in minor units. The default is 0."`
+	Metadata   *client.Metadata `json:"metadata,omitempty"`
 }
 
 // settings are what is to be changed of an account.
@@ -30,6 +31,7 @@ type settings struct {
 	Version    *uint32              `json:"version" doc:"The version of the account when you read it. If the account has changed since, the request is refused with 409."`
 	CreditLine *client.Amount       `json:"credit_line,omitempty" pattern:"^[0-9]+$" maxLength:"39" doc:"How far the balance may go below zero. If it is set below the amount already drawn, the account cannot pay until its balance has recovered."`
 	State      *client.AccountState `json:"state,omitempty" enum:"open,no_debits,no_credits,frozen,closed" doc:"no_debits blocks outgoing payments, no_credits incoming ones, and frozen both. closed is permanent, and requires a zero balance with nothing held or pending."`
+	Metadata   *client.Metadata     `json:"metadata,omitempty"`
 }
 
 // accountAnswer is an account, as it is or was.
@@ -45,7 +47,8 @@ type accountAnswer struct {
 	PendingOut *client.Amount      `json:"pending_out,omitempty" doc:"The amount reserved by outgoing cross-cluster transfers that are in progress."`
 	CreditLine *client.Amount      `json:"credit_line,omitempty"`
 	State      client.AccountState `json:"state,omitempty"`
-	Version    *uint32             `json:"version,omitempty" doc:"Increases with each change of the credit line or state."`
+	Version    *uint32             `json:"version,omitempty" doc:"Increases with each change of the credit line, state or metadata."`
+	Metadata   *client.Metadata    `json:"metadata,omitempty"`
 	Balances   map[string]string   `json:"balances,omitzero" doc:"The balance in each currency. Only for the bank's own accounts, such as @fees."`
 	Server     int                 `json:"server,omitempty" doc:"The server that answered. The read was confirmed by a majority of its cluster."`
 	Applied    uint64              `json:"applied,omitempty" doc:"The index of the last log entry that the response reflects."`
@@ -54,7 +57,7 @@ type accountAnswer struct {
 // accountsAnswer is a page of accounts.
 type accountsAnswer struct {
 	Accounts []client.AccountInfo `json:"accounts" nullable:"false" doc:"The accounts, sorted by name."`
-	Next     string               `json:"next,omitempty" doc:"Pass it as 'after' to get the next page. It is absent on the last page."`
+	Next     string               `json:"next,omitempty" doc:"Pass it as 'after' to get the next page. It is absent on the last page. With currency or state, a short or empty page is not necessarily the last."`
 }
 
 // entry is one line of a statement.
@@ -96,10 +99,10 @@ func (a *API) accountRoutes(api huma.API) {
 	open, change := sent, sent
 	open.OperationID, open.Method, open.Path, open.Summary = "openAccount", http.MethodPut, "/v1/accounts/{account}", "Open an account"
 	open.Description = "Repeating the request returns the existing account, or 409 if the settings differ. The part of the name before the first colon is the owner. " +
-		"All accounts of one owner are on the same cluster."
+		"All accounts of one owner are on the same cluster. Metadata is stored as version 1 of a new account, and is ignored if the account exists."
 	route(api, open, changes, a.putAccount)
 	change.OperationID, change.Method, change.Path, change.Summary = "changeAccount", http.MethodPatch, "/v1/accounts/{account}", "Change an account"
-	change.Description = "Changes the credit line, the state, or both. It is safe to repeat the request."
+	change.Description = "Changes the credit line, the state or the metadata. New metadata replaces all of the previous one, which is permanently erased. It is safe to repeat the request."
 	route(api, change, append(changes, string(client.ReasonNotEmpty), string(client.ReasonAccountClosed)), a.patchAccount)
 	route(api, huma.Operation{
 		OperationID: "getAccount", Method: http.MethodGet, Path: "/v1/accounts/{account}", Summary: "Get an account",
@@ -114,6 +117,7 @@ func (a *API) accountRoutes(api huma.API) {
 		Description: "Only entries with the result 'posted' or 'opening' change the balance. A cross-cluster transfer first appears as 'reserved' (payer) or " +
 			"'announced' (payee), and then as 'posted' or 'released'. A hold appears as 'held' and later as 'hold_ended'.",
 	}, reads, a.getEntries)
+	a.accountDetailRoutes(api, reads)
 }
 
 func (a *API) putAccount(ctx context.Context, in *struct {
@@ -123,7 +127,7 @@ func (a *API) putAccount(ctx context.Context, in *struct {
 	if in.Body.Currency == nil {
 		return nil, invalid("currency is missing: it is required and cannot be changed later")
 	}
-	account, err := a.bank.OpenAccount(context.WithoutCancel(ctx), client.Opening{Name: in.Account, Currency: *in.Body.Currency, CreditLine: in.Body.CreditLine})
+	account, err := a.bank.OpenAccount(context.WithoutCancel(ctx), client.Opening{Name: in.Account, Currency: *in.Body.Currency, CreditLine: in.Body.CreditLine, Metadata: in.Body.Metadata})
 	if err != nil {
 		return nil, problemOf(err)
 	}
@@ -146,7 +150,7 @@ func (a *API) patchAccount(ctx context.Context, in *struct {
 	if err != nil {
 		return nil, readProblem(err)
 	}
-	wanted := client.Settings{Version: *in.Body.Version, CreditLine: now.CreditLine, State: now.State}
+	wanted := client.Settings{Version: *in.Body.Version, CreditLine: now.CreditLine, State: now.State, Metadata: in.Body.Metadata}
 	if in.Body.CreditLine != nil {
 		wanted.CreditLine = *in.Body.CreditLine
 	}
@@ -205,15 +209,21 @@ func (a *API) accountNow(ctx context.Context, account client.Account) (*body[acc
 	if err != nil {
 		return nil, readProblem(err)
 	}
-	return answer(accountAnswer{Account: account, Name: b.Name, Currency: b.Currency, Balance: b.Balance, Available: b.Available.String(), Held: &b.Held,
+	metadata, err := MetadataOf(ctx, a.bank, &b)
+	if err != nil {
+		return nil, readProblem(err)
+	}
+	return answer(accountAnswer{Account: account, Metadata: metadata, Name: b.Name, Currency: b.Currency, Balance: b.Balance, Available: b.Available.String(), Held: &b.Held,
 		PendingIn: &b.PendingIn, PendingOut: &b.PendingOut, CreditLine: &b.CreditLine, State: b.State, Version: &b.Version, Server: b.Server, Applied: b.Applied})
 }
 
 func (a *API) listAccounts(ctx context.Context, in *struct {
-	Owner  string `query:"owner" minLength:"1" maxLength:"64" doc:"Return only the accounts of this owner."`
-	Prefix string `query:"prefix" minLength:"1" maxLength:"64" doc:"Return only accounts whose names start with this prefix."`
-	After  string `query:"after" maxLength:"80" doc:"The 'next' value of the previous page. It keeps that page's owner and prefix, unless you set them again."`
-	Limit  int    `query:"limit" default:"100" minimum:"1" maximum:"256" doc:"The maximum number of accounts per page."`
+	Owner    string `query:"owner" minLength:"1" maxLength:"64" doc:"Return only the accounts of this owner."`
+	Prefix   string `query:"prefix" minLength:"1" maxLength:"64" doc:"Return only accounts whose names start with this prefix."`
+	Currency string `query:"currency" pattern:"^[A-Z][A-Z0-9]{0,3}$" doc:"Return only accounts in this currency, such as EUR."`
+	State    string `query:"state" enum:"open,no_debits,no_credits,frozen,closed" doc:"Return only accounts in this state."`
+	After    string `query:"after" maxLength:"120" doc:"The 'next' value of the previous page. It keeps that page's filters, unless you set them again."`
+	Limit    int    `query:"limit" default:"100" minimum:"1" maximum:"256" doc:"The maximum number of accounts per page."`
 }) (*body[accountsAnswer], error) {
 	if own := callerOf(ctx).Owner; own != "" {
 		if in.Owner != "" && in.Owner != own {
@@ -221,7 +231,8 @@ func (a *API) listAccounts(ctx context.Context, in *struct {
 		}
 		in.Owner = own
 	}
-	list, next, err := a.bank.Accounts(ctx, client.AccountQuery{Owner: in.Owner, Prefix: in.Prefix, After: in.After, Limit: in.Limit})
+	list, next, err := a.bank.Accounts(ctx, client.AccountQuery{Owner: in.Owner, Prefix: in.Prefix, After: in.After, Limit: in.Limit,
+		Currency: client.Currency(in.Currency), State: client.AccountState(in.State)})
 	if err != nil {
 		return nil, readProblem(err)
 	}

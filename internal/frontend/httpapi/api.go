@@ -31,7 +31,7 @@ type Bank interface {
 	Audit(ctx context.Context) (client.Audit, error)
 	Closing(ctx context.Context, epoch uint32, each func([]client.AccountInfo) error) error
 	ClosingPage(ctx context.Context, epoch uint32, after string, limit int) (accounts []client.AccountInfo, next string, err error)
-	Events(ctx context.Context, after string) (client.Events, error)
+	EventsOf(ctx context.Context, q client.EventQuery) (client.Events, error)
 
 	Decimals() map[client.Currency]int
 	DecimalPlaces(ctx context.Context, code client.Currency) (int, error)
@@ -45,6 +45,7 @@ type Bank interface {
 	BankAccount(ctx context.Context, a client.Account) ([]client.AccountInfo, error)
 	BalanceThen(ctx context.Context, a client.Account, at time.Time) (client.HistoryLine, error)
 
+	accountDetailsBank
 	holdBank
 }
 

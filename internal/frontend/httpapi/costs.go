@@ -66,7 +66,9 @@ func listBytes(r *http.Request) int {
 		return 256 * textItemBytes
 	case "GET /v1/audits/{audit}/balances":
 		return limit(1000) * plainItemBytes
-	case "GET /v1/accounts", "GET /v1/audits/{audit}/accounts":
+	case "GET /v1/accounts":
+		return limit(100) * textItemBytes
+	case "GET /v1/accounts/{account}/changes", "GET /v1/audits/{audit}/accounts":
 		return limit(256) * plainItemBytes
 	}
 	return 0

@@ -24,7 +24,7 @@ func TestPageOfEvents(t *testing.T) {
 			takes  time.Duration
 		}{
 			{[]client.Events{{Next: "a"}, {Next: "b"}, oneEvent("c")}, `"next":"c+"`, 2 * eventsPause},
-			{nil, `{"events":[],"next":"start"}`, pageWait},
+			{nil, `{"events":[],"next":"start"}`, 30 * time.Second},
 		} {
 			start := time.Now()
 			_, text, _ := send(t, newAPI(&fake{events: x.events}), request("GET", "/v1/events?after=start&types=committed", "", "Accept: application/json"))
@@ -52,7 +52,7 @@ func TestStreamOfEvents(t *testing.T) {
 		close(b.ended)
 		<-done
 		text := w.Body.String()
-		for _, want := range []string{"id: a\ndata: {\"type\":\"committed\",\"after\":\"a\"", "\n\nid: a+\n\n", "id: c\ndata: ", "id: c+\n\nid: c+\n\n"} {
+		for _, want := range []string{"id: a\ndata: {\"id\":\"\",\"type\":\"committed\",\"time\":\"2026-05-03T12:00:00Z\",\"after\":\"a\"", "\n\nid: a+\n\n", "id: c\ndata: ", "id: c+\n\nid: c+\n\n"} {
 			if !strings.Contains(text, want) {
 				t.Errorf("the stream lacks %q:\n%s", want, text)
 			}

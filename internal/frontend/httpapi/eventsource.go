@@ -75,7 +75,7 @@ func (a *API) streamAfterOutage(ctx context.Context, w http.ResponseWriter, in *
 		case <-ctx.Done():
 			return
 		}
-		first, err = a.awaitEvents(ctx, cmp.Or(in.Last, in.After), in.Limit, 0)
+		first, err = a.awaitEvents(ctx, in.query(cmp.Or(in.Last, in.After)), in.Limit, 0)
 	}
-	a.stream(ctx, w, first, in.Limit)
+	a.stream(ctx, w, first, in)
 }

@@ -16,7 +16,7 @@ const (
 		`"reserved":"0","expires_at":"2026-05-10T12:00:00Z"`
 	exampleActiveHold = `{` + exampleHold + `,"status":"held","captured":"0","rest":"8000","reference":"Room 12"}`
 	examplePosition   = `8f3a1c5e9b7d40268f3a1c5e9b7d4026.4.18.2`
-	exampleEvent      = `{"type":"committed","after":"` + examplePosition + `","transfer":{` + examplePayment + `,"committed_at":"2026-05-03T12:00:00Z",` + exampleText + `}}`
+	exampleEvent      = `{"id":"evt_3F8K1V6ZC0M4T9XQ2B7HWN5DRA","type":"committed","time":"2026-05-03T12:00:00Z","after":"` + examplePosition + `","transfer":{` + examplePayment + `,"committed_at":"2026-05-03T12:00:00Z",` + exampleText + `}}`
 	exampleClosing    = `{"account":"412000000000001","name":"user-42:eur","currency":"EUR","balance":"8750","credit_line":"0","state":"open"}`
 	exampleTotals     = `"totals":[{"currency":"EUR","customers":"10000","bank":"-10000"}]`
 )
@@ -29,6 +29,11 @@ var examples = map[string]example{
 		`{` + exampleAccount + `,"balance":"8750","available":"13750","credit_line":"5000","version":1,"server":4,"applied":35}`},
 	"getAccount": {"accounts", "",
 		`{` + exampleAccount + `,"balance":"8750","available":"8750","credit_line":"0","version":0,"server":4,"applied":31}`},
+	"eraseAccountMetadata": {"accounts", "",
+		`{` + exampleAccount + `,"balance":"8750","available":"8750","credit_line":"0","version":2,"server":4,"applied":36}`},
+	"listAccountChanges": {"accounts", "",
+		`{"account":"412000000000001","changes":[{"version":1,"time":"2026-05-04T09:30:00Z","credit_line":"5000","state":"open","changed":["credit_line"]},` +
+			`{"version":0,"time":"2026-05-03T11:00:00Z","credit_line":"0","state":"open","changed":[]}]}`},
 	"getCurrency": {"accounts", "", `{"currency":"EUR","decimal_places":2,"withdrawn":false}`},
 	"listAccounts": {"accounts", "",
 		`{"accounts":[{` + exampleAccount + `,"balance":"8750","available":"8750","credit_line":"0","version":0}],"next":"user-42:eur"}`},

@@ -237,7 +237,18 @@ func (b *fake) ClosingPage(context.Context, uint32, string, int) ([]client.Accou
 	return nil, "", b.err
 }
 
-func (b *fake) Events(_ context.Context, after string) (client.Events, error) {
+func (b *fake) Describe(context.Context, ...client.Account) ([]client.AccountInfo, error) {
+	return nil, b.err
+}
+
+func (b *fake) EraseMetadata(context.Context, client.Account) (bool, error) { return false, b.err }
+
+func (b *fake) AccountChanges(context.Context, client.Account, client.ChangesQuery) ([]client.AccountChange, string, error) {
+	return []client.AccountChange{}, "", b.err
+}
+
+func (b *fake) EventsOf(_ context.Context, q client.EventQuery) (client.Events, error) {
+	after := q.After
 	select {
 	case <-b.ended:
 		return client.Events{Next: after}, client.ErrClosed

@@ -61,6 +61,8 @@ type holdAnswer struct {
 	Reserved  string            `json:"reserved" doc:"The amount reserved by captures that are in progress."`
 	Rest      string            `json:"rest" doc:"The amount still held. For a hold that has ended, the amount returned to the payer."`
 	ExpiresAt time.Time         `json:"expires_at"`
+	PlacedAt  time.Time         `json:"placed_at,omitzero" doc:"When the hold was placed, by the bank's clock."`
+	EndedBy   string            `json:"ended_by,omitempty" doc:"Only in a hold_ended event: why the hold ended."`
 	Reference string            `json:"reference,omitempty"`
 	Date      string            `json:"date,omitempty"`
 	Metadata  map[string]string `json:"metadata,omitempty"`
@@ -320,6 +322,9 @@ func (a *API) told(ctx context.Context, holds []client.HoldInfo, id string) []ho
 		out[i] = holdAnswer{ID: h.ID, Key: h.ID, Status: h.Status, From: names[all[2*i]], To: names[all[2*i+1]], Currency: h.Currency, Amount: h.Amount,
 			Captured: h.Captured, Reserved: h.Reserved, Rest: h.Rest, ExpiresAt: time.Unix(h.End, 0).UTC(), Reference: note.Reference, Date: note.Date, Metadata: note.Metadata}
 		out[i].ID = note.SentID(callerOf(ctx).Owner, h.ID) // others know it by its key
+		if h.PlacedNs != 0 {
+			out[i].PlacedAt = time.Unix(0, h.PlacedNs).UTC()
+		}
 		if id != "" {
 			out[i].ID = id
 		}

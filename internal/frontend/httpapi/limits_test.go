@@ -121,7 +121,9 @@ func TestUnreadPagesAreBounded(t *testing.T) {
 // quiet is a bank without events.
 type quiet struct{ *fake }
 
-func (quiet) Events(context.Context, string) (client.Events, error) { return client.Events{}, nil }
+func (quiet) EventsOf(context.Context, client.EventQuery) (client.Events, error) {
+	return client.Events{}, nil
+}
 
 func TestEventStreamIsNotBuffered(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())

@@ -16,38 +16,41 @@ const schemaPrefix = "#/components/schemas/"
 // schemaNames has the name and the description of each Go type in the OpenAPI document. The name
 // becomes a class in callers' programs: a request body ends in Request, and a page in Page.
 var schemaNames = map[reflect.Type]struct{ name, doc string }{
-	reflect.TypeFor[opening]():             {"OpenAccountRequest", "The settings of a new account."},
-	reflect.TypeFor[settings]():            {"ChangeAccountRequest", "The settings to change. Omitted settings keep their values."},
-	reflect.TypeFor[accountAnswer]():       {"Account", "An account with its balances and settings."},
-	reflect.TypeFor[client.AccountInfo]():  {"AccountSummary", "An account in a list."},
-	reflect.TypeFor[accountsAnswer]():      {"AccountPage", "A page of accounts."},
-	reflect.TypeFor[currencyAnswer]():      {"Currency", "How the bank writes the amounts of a currency."},
-	reflect.TypeFor[entry]():               {"StatementEntry", "One change of an account."},
-	reflect.TypeFor[entriesAnswer]():       {"StatementPage", "A page of an account's statement."},
-	reflect.TypeFor[order]():               {"TransferRequest", "A transfer to send."},
-	reflect.TypeFor[part]():                {"TransferPart", "One movement of money within a transfer."},
-	reflect.TypeFor[transferAnswer]():      {"Transfer", "A transfer and its outcome."},
-	reflect.TypeFor[step]():                {"TransferStep", "One row that a cluster has recorded about a transfer."},
-	reflect.TypeFor[batchDocument]():       {"BatchRequest", "Independent transfers to send together."},
-	reflect.TypeFor[line]():                {"BatchTransfer", "A transfer in a batch."},
-	reflect.TypeFor[batchResults]():        {"BatchResult", "The outcomes of the transfers of a batch."},
-	reflect.TypeFor[holdOrder]():           {"HoldRequest", "A hold to place."},
-	reflect.TypeFor[captureOrder]():        {"CaptureRequest", "A payment from a hold."},
-	reflect.TypeFor[holdExtension]():       {"HoldExtensionRequest", "A later expiry for a hold."},
-	reflect.TypeFor[holdAnswer]():          {"Hold", "Money that is set aside for a payee."},
-	reflect.TypeFor[holdsAnswer]():         {"HoldPage", "A page of holds."},
-	reflect.TypeFor[event]():               {"Event", "Something that happened in the bank."},
-	reflect.TypeFor[eventsAnswer]():        {"EventPage", "A page of the event feed."},
-	reflect.TypeFor[client.Audit]():        {"Audit", "The totals of all accounts at one consistent point in time."},
-	reflect.TypeFor[client.ShardAudit]():   {"ClusterAudit", "One cluster's share of an audit."},
-	reflect.TypeFor[client.Total]():        {"CurrencyTotal", "The sum of all balances in one currency."},
-	reflect.TypeFor[closedAccount]():       {"ClosingBalance", "An account's balance at the time of an audit."},
-	reflect.TypeFor[closingAnswer]():       {"ClosingBalancePage", "A page of the closing balances of an audit."},
-	reflect.TypeFor[statusAnswer]():        {"BankStatus", "The state of all clusters and servers."},
-	reflect.TypeFor[client.ShardStatus]():  {"ClusterStatus", "The state of one cluster."},
-	reflect.TypeFor[client.ServerStatus](): {"ServerStatus", "The state of one server."},
-	reflect.TypeFor[client.Error]():        {"BankError", "Why a status is incomplete, or why an audit has failed."},
-	reflect.TypeFor[Problem]():             {"Problem", "An error (RFC 9457)."},
+	reflect.TypeFor[opening]():               {"OpenAccountRequest", "The settings of a new account."},
+	reflect.TypeFor[settings]():              {"ChangeAccountRequest", "The settings to change. Omitted settings keep their values."},
+	reflect.TypeFor[accountAnswer]():         {"Account", "An account with its balances and settings."},
+	reflect.TypeFor[client.AccountInfo]():    {"AccountSummary", "An account in a list."},
+	reflect.TypeFor[accountsAnswer]():        {"AccountPage", "A page of accounts."},
+	reflect.TypeFor[client.AccountChange]():  {"AccountChange", "One version of an account's settings. Version 0 is the opening."},
+	reflect.TypeFor[changesAnswer]():         {"AccountChangePage", "A page of an account's changes."},
+	reflect.TypeFor[client.ChangedAccount](): {"ChangedAccount", "An account with the version that an event created."},
+	reflect.TypeFor[currencyAnswer]():        {"Currency", "How the bank writes the amounts of a currency."},
+	reflect.TypeFor[entry]():                 {"StatementEntry", "One change of an account."},
+	reflect.TypeFor[entriesAnswer]():         {"StatementPage", "A page of an account's statement."},
+	reflect.TypeFor[order]():                 {"TransferRequest", "A transfer to send."},
+	reflect.TypeFor[part]():                  {"TransferPart", "One movement of money within a transfer."},
+	reflect.TypeFor[transferAnswer]():        {"Transfer", "A transfer and its outcome."},
+	reflect.TypeFor[step]():                  {"TransferStep", "One row that a cluster has recorded about a transfer."},
+	reflect.TypeFor[batchDocument]():         {"BatchRequest", "Independent transfers to send together."},
+	reflect.TypeFor[line]():                  {"BatchTransfer", "A transfer in a batch."},
+	reflect.TypeFor[batchResults]():          {"BatchResult", "The outcomes of the transfers of a batch."},
+	reflect.TypeFor[holdOrder]():             {"HoldRequest", "A hold to place."},
+	reflect.TypeFor[captureOrder]():          {"CaptureRequest", "A payment from a hold."},
+	reflect.TypeFor[holdExtension]():         {"HoldExtensionRequest", "A later expiry for a hold."},
+	reflect.TypeFor[holdAnswer]():            {"Hold", "Money that is set aside for a payee."},
+	reflect.TypeFor[holdsAnswer]():           {"HoldPage", "A page of holds."},
+	reflect.TypeFor[event]():                 {"Event", "Something that happened in the bank."},
+	reflect.TypeFor[eventsAnswer]():          {"EventPage", "A page of the event feed."},
+	reflect.TypeFor[client.Audit]():          {"Audit", "The totals of all accounts at one consistent point in time."},
+	reflect.TypeFor[client.ShardAudit]():     {"ClusterAudit", "One cluster's share of an audit."},
+	reflect.TypeFor[client.Total]():          {"CurrencyTotal", "The sum of all balances in one currency."},
+	reflect.TypeFor[closedAccount]():         {"ClosingBalance", "An account's balance at the time of an audit."},
+	reflect.TypeFor[closingAnswer]():         {"ClosingBalancePage", "A page of the closing balances of an audit."},
+	reflect.TypeFor[statusAnswer]():          {"BankStatus", "The state of all clusters and servers."},
+	reflect.TypeFor[client.ShardStatus]():    {"ClusterStatus", "The state of one cluster."},
+	reflect.TypeFor[client.ServerStatus]():   {"ServerStatus", "The state of one server."},
+	reflect.TypeFor[client.Error]():          {"BankError", "Why a status is incomplete, or why an audit has failed."},
+	reflect.TypeFor[Problem]():               {"Problem", "An error (RFC 9457)."},
 }
 
 // schemaName is the library's hook for the names of schemas.
@@ -76,7 +79,8 @@ var (
 	entryResults   = &valueSet{name: "StatementEntryResult", doc: "What a statement entry did.", values: strings.Fields("opening posted reserved announced released held hold_ended")}
 	stepKinds      = &valueSet{name: "TransferStepKind", doc: "What a cluster recorded.", values: strings.Fields("intra prepare commit abort tombstone erase")}
 	stepOutcomes   = &valueSet{name: "TransferStepOutcome", doc: "A cluster's vote or decision.", values: strings.Fields("committed yes no aborted")}
-	eventTypes     = &valueSet{name: "EventType", doc: "What an event reports.", values: strings.Fields("committed")}
+	eventTypes     = &valueSet{name: "EventType", doc: "What an event reports.", values: strings.Fields("committed hold_placed hold_extended hold_ended account_opened account_changed")}
+	holdEnds       = &valueSet{name: "HoldEnd", doc: "Why a hold ended.", values: strings.Fields("captured released expired")}
 	serverRoles    = &valueSet{name: "ServerRole", doc: "A server's role in its cluster.", values: strings.Fields("leader follower candidate unknown")}
 	problemCodes   = &valueSet{name: "ProblemCode", doc: "Identifies an error.", values: codes()}
 	appliedAnswers = &valueSet{name: "ProblemApplied", doc: "Whether a failed request moved money.", values: []string{appliedNo, appliedYes, appliedUnknown}, final: true}
@@ -108,7 +112,7 @@ func describeSchemas(registry huma.Registry) {
 		}
 	}
 	all["Metadata"] = &huma.Schema{Type: huma.TypeObject, AdditionalProperties: &huma.Schema{Type: huma.TypeString},
-		Description: "Your own string keys and values. The id, reference, date and metadata together may take up to 1,024 bytes as JSON."}
+		Description: "Your own string keys and values. The metadata of an account may take up to 1,024 bytes as JSON; for a transfer or hold, that limit includes the id, reference and date."}
 }
 
 // describe adds the set to the schemas, and returns the schema of a field that has these values.

@@ -69,11 +69,11 @@ type recovering struct {
 	at time.Time
 }
 
-func (b recovering) Events(ctx context.Context, after string) (client.Events, error) {
+func (b recovering) EventsOf(ctx context.Context, q client.EventQuery) (client.Events, error) {
 	if time.Now().Before(b.at) {
-		return client.Events{Next: after}, errOutage
+		return client.Events{Next: q.After}, errOutage
 	}
-	return b.fake.Events(ctx, after)
+	return b.fake.EventsOf(ctx, q)
 }
 
 func TestEventSourceWaitsForTheBank(t *testing.T) {

@@ -199,7 +199,8 @@ type KeyChange struct {
 // Account is an account as it is.
 type Account struct {
 	client.AccountBalance
-	Error *client.Error `json:"error,omitempty"`
+	Metadata *client.Metadata `json:"metadata,omitempty"`
+	Error    *client.Error    `json:"error,omitempty"`
 }
 
 // Accounts are a list of accounts.
@@ -233,8 +234,10 @@ type Hold struct {
 
 // Erased says of how many operations the text was erased.
 type Erased struct {
-	Erased int           `json:"erased"`
-	Error  *client.Error `json:"error,omitempty"`
+	Erased int `json:"erased"`
+	// AccountMetadata says that the metadata of the account was erased as well.
+	AccountMetadata bool          `json:"account_metadata,omitempty"`
+	Error           *client.Error `json:"error,omitempty"`
 }
 
 // Holds are those of an account.

@@ -36,6 +36,11 @@ var rights = map[any]keys.Rights{
 	wire.QueryClosing:   keys.Operate, // may read all that has happened since the audit
 	wire.QueryRows:      keys.Operate, // the whole history, for backups
 
+	wire.QueryAccountChanges: keys.Read,
+
+	ledger.ChangeOpenWithMetadata: keys.Accounts,
+	ledger.ChangeSetWithMetadata:  keys.Accounts,
+
 	ledger.ChangeRefuse:          keys.Transfer,
 	ledger.ChangeOpen:            keys.Accounts,
 	ledger.ChangeSet:             keys.Accounts,

@@ -1,6 +1,7 @@
 package replica
 
 import (
+	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/wire"
 	"raftbank/internal/server/view"
 )
@@ -53,6 +54,7 @@ const (
 	lineWork     = 1  // of a statement
 	cutRowsWork  = 10 // rows of an audit's cut that are scanned in a microsecond
 	accountsWork = 50 // accounts that are summed in a microsecond
+	filterWork   = 20 // accounts that are checked against a filter in a microsecond
 	rawRowsWork  = 3  // raw rows that are returned in a microsecond
 )
 
@@ -79,6 +81,9 @@ func (r *Replica) workOf(m wire.Message) int {
 		if m.Kind == wire.QueryStatement {
 			return jsonWork + lineWork*view.Lines(m)
 		}
+		if m.Kind == wire.QueryAccountChanges {
+			return jsonWork + 2*lookupWork*view.Lines(m)
+		}
 		if m.Kind == wire.QueryDecimals {
 			return r.decimalsWork(m)
 		}
@@ -97,6 +102,9 @@ func (r *Replica) workOf(m wire.Message) int {
 			named := len(m.Names) + len(m.Accounts)
 			if named == 0 && m.ID.IsZero() {
 				named = view.Lines(m)
+			}
+			if m.Kind == wire.QueryAccounts && len(m.Names) == 0 && (m.Currency != 0 || m.AccountOptions().ByState) {
+				rows = min(r.state.Customers(), ledger.MaxAccountsScanned) / filterWork
 			}
 			return jsonWork + rowsWork*max(1, named) + rows
 		}

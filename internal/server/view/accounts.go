@@ -5,9 +5,11 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	"raftbank/internal/core/api"
 	"raftbank/internal/core/ledger"
+	"raftbank/internal/core/shard"
 	"raftbank/internal/core/wire"
 )
 
@@ -65,31 +67,91 @@ func (v *View) Closing(m *wire.QueryRequest) (*api.Accounts, error) {
 	return out, nil
 }
 
-// Accounts returns accounts by their names and numbers, or those whose names begin with a text, in their order. What is not there is left out.
+// Accounts returns the accounts with some names and numbers, leaving out those that do not exist.
+// Without either, it returns a page of the accounts that match the filters, sorted by name.
 func (v *View) Accounts(m *wire.QueryRequest) *api.Accounts {
-	out := &api.Accounts{Accounts: []api.Account{}}
-	add := func(n ledger.Named) { out.Accounts = append(out.Accounts, accountOf(&n)) }
+	out, o := &api.Accounts{Accounts: []api.Account{}}, m.AccountOptions()
+	var list []ledger.Named
 	for _, name := range m.Names {
 		if n, ok := v.State.Find(name); ok {
-			add(n)
+			list = append(list, n)
 		}
 	}
 	for _, number := range slices.Compact(slices.Sorted(slices.Values(m.Accounts))) {
 		for _, a := range v.State.Parts(number) {
-			add(ledger.Named{Name: v.State.NameOf(number), Number: number, Account: a})
+			list = append(list, ledger.Named{Name: v.State.NameOf(number), Number: number, Account: a})
 		}
 	}
-	if len(m.Names)+len(m.Accounts) > 0 {
-		return out
+	if len(m.Names)+len(m.Accounts) == 0 {
+		list, out.Next = v.State.Filter(m.Text, m.Cursor, Lines(m), func(a *ledger.Account) bool {
+			return (m.Currency == 0 || a.Currency == m.Currency) && (!o.ByState || a.State == o.State)
+		})
 	}
-	list := v.State.List(m.Text, m.Cursor, Lines(m)+1)
-	for i := range list[:min(len(list), Lines(m))] {
-		add(list[i])
-	}
-	if len(list) > Lines(m) {
-		out.Next = out.Accounts[len(out.Accounts)-1].Name
+	for i := range list {
+		a := accountOf(&list[i])
+		if o.Metadata {
+			a.Metadata = metadataOf(v.State.MetadataOf(&list[i]))
+		}
+		out.Accounts = append(out.Accounts, a)
 	}
 	return out
+}
+
+// metadataOf reads the JSON object that clients store as metadata. The ledger accepts any text,
+// and one account with something else must not make a whole list unreadable.
+func metadataOf(text string) *map[string]string {
+	if text == "" {
+		return nil
+	}
+	metadata, err := Decode[map[string]string]([]byte(text))
+	if err != nil {
+		metadata = map[string]string{"text": text}
+	}
+	return &metadata
+}
+
+// AccountChanges returns a page of the versions of an account, newest first.
+func (v *View) AccountChanges(m *wire.QueryRequest) (*api.AccountChanges, error) {
+	out := &api.AccountChanges{Changes: []api.AccountChange{}}
+	now, ok := v.State.Account(m.Account)
+	if !ok || m.Account.OfBank() {
+		return out, nil
+	}
+	end := uint64(now.Version) + 1
+	if m.Cursor != "" {
+		before, err := strconv.ParseUint(m.Cursor, 10, 32)
+		if err != nil {
+			return nil, fmt.Errorf("invalid cursor %.100q: must be a version of the account", m.Cursor)
+		}
+		end = min(end, before)
+	}
+	for ; end > 0 && len(out.Changes) < Lines(m); end-- {
+		c, ok := v.accountChange(m.Account, uint32(end-1))
+		if !ok {
+			return &api.AccountChanges{Indexing: true}, nil
+		}
+		out.Changes = append(out.Changes, c)
+	}
+	return out, nil
+}
+
+// accountChange returns one version of an account. ok is as for ledger.State.AccountChange.
+func (v *View) accountChange(a shard.Account, version uint32) (out api.AccountChange, ok bool) {
+	c, ok := v.State.AccountChange(a, version)
+	out = api.AccountChange{
+		Version: version, Time: time.Unix(0, c.TimeNs).UTC(), Changed: []string{},
+		CreditLine: c.CreditLine.String(), State: ledger.AccountStateName(c.State),
+	}
+	if version > 0 && c.CreditLine != c.Before.CreditLine {
+		out.Changed = append(out.Changed, "credit_line")
+	}
+	if c.State != c.Before.State {
+		out.Changed = append(out.Changed, "state")
+	}
+	if c.SetsMetadata {
+		out.Changed = append(out.Changed, "metadata")
+	}
+	return out, ok
 }
 
 // Holds returns the hold of an id, ended or not, or the active holds of a payer or a payee.

@@ -3,6 +3,7 @@ package view
 import (
 	"encoding/hex"
 	"fmt"
+	"slices"
 	"strconv"
 
 	"raftbank/internal/core/api"
@@ -23,32 +24,91 @@ func EventRows(s *ledger.State, m *wire.QueryRequest) (first uint64, n int, ok b
 	return first, int(min(count-first, MaxRows)), true
 }
 
-// Events tells which transfers committed, oldest first. Every participant of a transfer has a row that says so. The first one tells
-// it, so that nobody is told twice.
+// Events returns the events of the requested types in some rows, oldest first.
 func (v *View) Events(m *wire.QueryRequest) (*api.Events, error) {
 	first, n, ok := EventRows(v.State, m)
 	if !ok {
 		return nil, fmt.Errorf("row %q does not exist in the history", m.Cursor)
 	}
+	types := m.Names
+	if len(types) == 0 {
+		types = []string{api.EventCommitted}
+	}
 	bank := v.State.Genesis().Bank
-	e := &api.Events{Bank: hex.EncodeToString(bank[:]), Next: first + uint64(n), Entries: []api.Event{}}
+	page := &api.Events{Bank: hex.EncodeToString(bank[:]), Next: first + uint64(n), Entries: []api.Event{}, Typed: true}
 	rows := v.State.Rows(first, n)
 	for i := range rows {
 		row := &rows[i]
-		if row.Later || row.State != ledger.Committed || row.Kind != ledger.RowIntra && row.Kind != ledger.RowCommit {
+		kind := eventTypes[row.Kind]
+		if row.Later || row.State != ledger.Committed || kind == "" || !slices.Contains(types, kind) {
 			continue
 		}
-		op := v.State.OperationOf(row)
-		if route, _ := v.State.Route(op); route.Shards()[0] != v.State.Shard() {
-			continue
+		switch kind {
+		case api.EventCommitted:
+			if e, own := v.transferEvent(row); own {
+				page.Entries = append(page.Entries, e)
+			}
+		case api.EventAccountOpened, api.EventAccountChanged:
+			e, indexed := v.accountEvent(row)
+			if !indexed { // the reader continues here once the index is complete
+				page.Next = row.Position
+				return page, nil
+			}
+			page.Entries = append(page.Entries, e)
+		default:
+			page.Entries = append(page.Entries, v.holdEvent(row))
 		}
-		content := ledger.TransferOf(&row.Record)
-		told := api.Event{Entry: entryOf(row), Capture: content.Kind == ledger.KindCapture, Hold: v.holdOf(&content)}
-		told.Text = v.State.TextOf(row)
-		if parts := op.Parts(); len(parts) > 1 {
-			told.Parts = partsOf(parts)
-		}
-		e.Entries = append(e.Entries, told)
 	}
-	return e, nil
+	page.More = page.Next < v.State.RowCount()
+	return page, nil
+}
+
+// eventTypes has the type of event for each kind of row that causes one.
+var eventTypes = map[ledger.RowKind]string{
+	ledger.RowIntra:   api.EventCommitted,
+	ledger.RowCommit:  api.EventCommitted,
+	ledger.RowHold:    api.EventHoldPlaced,
+	ledger.RowExtend:  api.EventHoldExtended,
+	ledger.RowHoldEnd: api.EventHoldEnded,
+	ledger.RowOpen:    api.EventAccountOpened,
+	ledger.RowSet:     api.EventAccountChanged,
+}
+
+// transferEvent returns the event of a row that commits a transfer. Every participant has such a
+// row, and only the first one reports it: own is false on the others.
+func (v *View) transferEvent(row *ledger.Row) (e api.Event, own bool) {
+	op := v.State.OperationOf(row)
+	if route, _ := v.State.Route(op); route.Shards()[0] != v.State.Shard() {
+		return e, false
+	}
+	content := ledger.TransferOf(&row.Record)
+	e = api.Event{Entry: entryOf(row), Capture: content.Kind == ledger.KindCapture, Hold: v.holdOf(&content)}
+	e.Text = v.State.TextOf(row)
+	if parts := op.Parts(); len(parts) > 1 {
+		e.Parts = partsOf(parts)
+	}
+	return e, true
+}
+
+func (v *View) holdEvent(row *ledger.Row) api.Event {
+	e, h, status := api.Event{Entry: entryOf(row), Type: eventTypes[row.Kind]}, v.State.HoldAt(row), "held"
+	if row.Kind == ledger.RowHoldEnd {
+		status, e.EndedBy = "ended", "released"
+		if h.Rest.IsZero() {
+			e.EndedBy = "captured"
+		} else if ledger.TransferOf(&row.Record).Kind == ledger.KindExpire {
+			e.EndedBy = "expired"
+		}
+	}
+	hold := v.hold(&h, status)
+	e.HoldInfo = &hold
+	return e
+}
+
+func (v *View) accountEvent(row *ledger.Row) (e api.Event, indexed bool) {
+	a, version := row.ChangedAccount()
+	change, indexed := v.accountChange(a, version)
+	e = api.Event{Entry: entryOf(row), Type: eventTypes[row.Kind]}
+	e.Account = &api.ChangedAccount{Account: a.String(), Name: v.State.NameOf(a), Currency: e.Currency, AccountChange: change}
+	return e, indexed
 }

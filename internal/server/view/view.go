@@ -83,6 +83,8 @@ func (v *View) Query(m *wire.QueryRequest) (any, error) {
 		return v.Events(m)
 	case wire.QueryAccounts:
 		return v.Accounts(m), nil
+	case wire.QueryAccountChanges:
+		return v.AccountChanges(m)
 	case wire.QueryHolds, wire.QueryHoldsFor:
 		return v.Holds(m), nil
 	case wire.QueryClosing:

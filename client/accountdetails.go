@@ -1,0 +1,154 @@
+package client
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"maps"
+	"strconv"
+	"strings"
+	"time"
+
+	"raftbank/internal/core/shard"
+	"raftbank/internal/core/wire"
+)
+
+// Metadata is an account's own data, such as the customer's number in another system. It affects no
+// decision and can be erased. As JSON it has at most MaxNote bytes. Structs hold it by pointer, which
+// keeps them comparable.
+type Metadata map[string]string
+
+// Map returns the pairs. m may be nil.
+func (m *Metadata) Map() map[string]string {
+	if m == nil {
+		return nil
+	}
+	return *m
+}
+
+// text returns the metadata as it is stored. Error: *Error, usage.
+func (m *Metadata) text() (string, error) {
+	if len(m.Map()) == 0 {
+		return "", nil
+	}
+	var b strings.Builder
+	e := json.NewEncoder(&b)
+	e.SetEscapeHTML(false)
+	if err := e.Encode(m); err != nil {
+		return "", badNote("%v", err)
+	}
+	text := strings.TrimSpace(b.String())
+	if len(text) > MaxNote {
+		return "", badNote("the account's metadata takes %d bytes as JSON; the limit is %d", len(text), MaxNote)
+	}
+	return text, nil
+}
+
+// hasSettings reports whether an account's current version is the one that a change would create,
+// which means that an earlier copy of the change was applied.
+func (c *Client) hasSettings(ctx context.Context, a Account, v *Settings) (bool, error) {
+	infos, err := c.Describe(ctx, a)
+	if len(infos) == 0 {
+		return false, err
+	}
+	now := &infos[0]
+	return now.Version == v.Version+1 && now.CreditLine == v.CreditLine.String() && now.State == v.State &&
+		maps.Equal(now.Metadata.Map(), v.Metadata.Map()), nil
+}
+
+// eraseAttempts is how often EraseMetadata tries while others are changing the account.
+const eraseAttempts = 8
+
+// EraseMetadata permanently erases an account's metadata, also that of a closed account. erased is
+// false if there was none. As with EraseText, the text remains in the cluster's log until that is
+// truncated, and in earlier backups.
+// Errors: as those of ChangeAccount.
+func (c *Client) EraseMetadata(ctx context.Context, a Account) (erased bool, err error) {
+	for range eraseAttempts {
+		var infos []AccountInfo
+		switch infos, err = c.Describe(ctx, a); {
+		case err != nil || a.OfBank():
+			return false, err
+		case len(infos) == 0:
+			return false, c.noAccount(a)
+		case infos[0].Metadata == nil:
+			return false, nil
+		}
+		v := Settings{Version: infos[0].Version, State: infos[0].State, Metadata: &Metadata{}}
+		if v.CreditLine, err = ParseAmount(infos[0].CreditLine); err == nil {
+			err = c.ChangeAccount(ctx, a, v)
+		}
+		if !errors.Is(err, ErrOtherSettings) {
+			break
+		}
+	}
+	return err == nil, err
+}
+
+// AccountChange is one version of an account's settings. Version 0 is the opening.
+type AccountChange struct {
+	Version    uint32       `json:"version"`
+	Time       time.Time    `json:"time"` // by the bank's clock
+	CreditLine Amount       `json:"credit_line"`
+	State      AccountState `json:"state"`
+	// Changed names what this version changed: any of credit_line, state and metadata. Earlier metadata
+	// is not kept.
+	Changed []string `json:"changed"`
+}
+
+// ChangesQuery selects a page of an account's changes.
+type ChangesQuery struct {
+	After string // the next value of the previous page; "": the first page
+	Limit int    // at most 256, which 0 means
+}
+
+// changePage is api.AccountChanges with the types of this package.
+type changePage struct {
+	Changes  []AccountChange `json:"changes"`
+	Indexing bool            `json:"indexing,omitempty"`
+}
+
+// AccountChanges lists when an account's credit line, state or metadata changed, newest first and
+// ending with its opening. next is "" on the last page.
+// Errors: ErrClosed, ErrNoAccount, ErrUnavailable; *Error: usage for one of the bank's own accounts,
+// refused for an invalid After or if the cluster's leader runs version 0.2.0.
+func (c *Client) AccountChanges(ctx context.Context, a Account, q ChangesQuery) (changes []AccountChange, next string, err error) {
+	home, known := c.routes.Shard(shard.Account(a))
+	switch before, err := strconv.ParseUint(q.After, 10, 32); {
+	case a.OfBank():
+		return nil, "", &Error{Code: CodeUsage, Phase: "read", Message: fmt.Sprintf("%s is a bank-owned account and has no settings", c.NameOf(ctx, a))}
+	case !known:
+		return nil, "", c.noAccount(a)
+	case q.After != "" && (err != nil || before == 0):
+		return nil, "", badCursor(q.After)
+	}
+	request := &wire.QueryRequest{Kind: wire.QueryAccountChanges, Account: shard.Account(a), Cursor: q.After, Limit: uint32(min(max(q.Limit, 0), maxAccountsPage))}
+	switch page, err := askQuery[changePage](ctx, c, home, 0, request); {
+	case err != nil:
+		return nil, "", needsLevel(err, "the list of an account's changes")
+	case page.Indexing:
+		return nil, "", &Error{Code: CodeUnavailable, Phase: "read", Shard: int(home), Retryable: true,
+			Message: fmt.Sprintf("the leader of %s is still indexing the changes of its accounts; try again shortly", home)}
+	case len(page.Changes) == 0:
+		return nil, "", c.noAccount(a)
+	default:
+		if oldest := page.Changes[len(page.Changes)-1].Version; oldest > 0 {
+			next = strconv.FormatUint(uint64(oldest), 10)
+		}
+		return page.Changes, next, nil
+	}
+}
+
+// needsLevel explains why a server refused a well-formed request for a feature: it runs an earlier
+// release, or the upgrade is not finished. It returns other errors unchanged.
+func needsLevel(err error, feature string) error {
+	var e *Error
+	if !errors.As(err, &e) || e.Code != CodeRefused {
+		return err
+	}
+	explained := *e
+	explained.Hint = finishUpgrade
+	explained.Message = fmt.Sprintf("cannot use %s until the upgrade is finished (%s): %s", feature, finishUpgrade, e.Message)
+	return &explained
+}

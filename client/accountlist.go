@@ -1,0 +1,135 @@
+package client
+
+import (
+	"cmp"
+	"context"
+	"slices"
+	"strings"
+	"sync"
+
+	"raftbank/internal/core/shard"
+	"raftbank/internal/core/wire"
+)
+
+const (
+	// maxAccountsPage is the largest page of Accounts, and its default size.
+	maxAccountsPage = 256
+	// maxListRounds bounds the requests that one call of Accounts sends to each cluster.
+	maxListRounds = 16
+)
+
+// AccountQuery selects a page of the named accounts. An account must match every filter that is set.
+type AccountQuery struct {
+	Owner    string // the text before the first colon of the name
+	Prefix   string // with which the names begin
+	After    string // a name, or the next value of the previous page; "": from the first account
+	Limit    int    // at most 256, which 0 means
+	Currency Currency
+	State    AccountState
+}
+
+// Accounts lists accounts in the order of their names. next is the After of the next page, or "" on
+// the last page. It remembers the filters, which apply to the next page unless that call sets them
+// itself.
+//
+// Owner and Prefix are looked up in an index. Currency and State are checked account by account, and
+// one call examines at most 131,072 accounts per cluster. With those filters, a page that is not the
+// last can be short or empty.
+// Errors: ErrClosed; *Error: usage for an invalid filter, unavailable if a cluster that may have
+// matching accounts does not answer.
+func (c *Client) Accounts(ctx context.Context, q AccountQuery) (infos []AccountInfo, next string, err error) {
+	if err := q.resume(); err != nil {
+		return nil, "", err
+	}
+	request, err := q.request()
+	if err != nil {
+		return nil, "", err
+	}
+	clusters := c.clustersWith(&q)
+	if q.Owner != "" { // user-42 owns user-42 and user-42:eur, but not user-421:eur or user-42-b
+		if !strings.HasPrefix(q.Prefix, q.Owner+":") && !strings.HasPrefix(q.Owner, q.Prefix) {
+			return nil, "", nil
+		}
+		if len(q.Prefix) <= len(q.Owner) {
+			request.Text = q.Owner + ":"
+		}
+		if q.After < q.Owner && len(q.Prefix) <= len(q.Owner) {
+			page, err := c.askAccounts(ctx, clusters[0], &wire.QueryRequest{Names: []string{q.Owner}, Account: request.Account})
+			if err != nil {
+				return nil, "", err
+			}
+			if infos = q.keep(page.Accounts); len(infos) == q.Limit {
+				return infos, q.cursorAt(q.Owner), nil
+			}
+		}
+	}
+	for range maxListRounds {
+		request.Limit = uint32(q.Limit - len(infos))
+		page, err := c.mergedPage(ctx, clusters, request)
+		if err != nil {
+			return nil, "", err
+		}
+		if infos, request.Cursor = append(infos, q.keep(page.Accounts)...), page.Next; page.Next == "" || len(infos) == q.Limit {
+			break
+		}
+	}
+	return infos, q.cursorAt(request.Cursor), nil
+}
+
+// request validates and normalizes the query, and returns the request for its first page.
+func (q *AccountQuery) request() (r wire.QueryRequest, err error) {
+	if q.Limit <= 0 || q.Limit > maxAccountsPage {
+		q.Limit = maxAccountsPage
+	}
+	if q.Currency, err = ParseCurrency(string(q.Currency)); err != nil {
+		return r, &Error{Code: CodeUsage, Phase: "read", Message: err.Error()}
+	}
+	o := wire.AccountOptions{Metadata: true, ByState: q.State != ""}
+	o.State, err = cmp.Or(q.State, AccountOpen).parse("read")
+	return wire.QueryRequest{Text: q.Prefix, Cursor: q.After, Currency: q.Currency.code(), Account: o.Encode()}, err
+}
+
+// keep applies the filters that servers of 0.2.0 and lookups by name ignore.
+func (q *AccountQuery) keep(accounts []AccountInfo) []AccountInfo {
+	return slices.DeleteFunc(accounts, func(a AccountInfo) bool {
+		return q.Currency != "" && a.Currency != string(q.Currency) || q.State != "" && a.State != q.State
+	})
+}
+
+// clustersWith returns the clusters that can have accounts that match a query.
+func (c *Client) clustersWith(q *AccountQuery) (clusters []shard.ID) {
+	if owner, _, whole := strings.Cut(q.Prefix, ":"); whole || q.Owner != "" {
+		return []shard.ID{c.homeOf(cmp.Or(q.Owner, owner))}
+	}
+	for i := range c.topology.Clusters {
+		clusters = append(clusters, c.topology.Clusters[i].Shard)
+	}
+	return clusters
+}
+
+// mergedPage sends a request to some clusters and merges their pages. The result ends at the first
+// name at which one of them stopped, since that cluster may have further accounts after it.
+func (c *Client) mergedPage(ctx context.Context, clusters []shard.ID, request wire.QueryRequest) (merged accountPage, err error) {
+	pages, errs := make([]*accountPage, len(clusters)), make([]error, len(clusters))
+	var wg sync.WaitGroup
+	for i, s := range clusters {
+		own := request
+		wg.Go(func() { pages[i], errs[i] = c.askAccounts(ctx, s, &own) })
+	}
+	wg.Wait()
+	if err := cmp.Or(errs...); err != nil {
+		return merged, err
+	}
+	for _, page := range pages {
+		merged.Accounts = append(merged.Accounts, page.Accounts...)
+		if page.Next != "" && (merged.Next == "" || page.Next < merged.Next) {
+			merged.Next = page.Next
+		}
+	}
+	merged.Accounts = slices.DeleteFunc(merged.Accounts, func(a AccountInfo) bool { return merged.Next != "" && a.Name > merged.Next })
+	slices.SortFunc(merged.Accounts, func(a, b AccountInfo) int { return strings.Compare(a.Name, b.Name) })
+	if n := int(request.Limit); len(merged.Accounts) > n {
+		merged.Accounts, merged.Next = merged.Accounts[:n], merged.Accounts[n-1].Name
+	}
+	return merged, nil
+}

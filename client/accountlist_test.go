@@ -1,0 +1,65 @@
+package client
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+
+	"raftbank/internal/core/ledger"
+)
+
+// TestAccountFilters compares paged lists with the accounts that were opened. One cluster has more
+// accounts than it examines per request, so it stops at other names than the rest.
+func TestAccountFilters(t *testing.T) {
+	inBubble(t, Options{}, func(t *testing.T, _ *network, c *Client) {
+		var all []Opening
+		for i := range ledger.MaxAccountsScanned + 300 {
+			all = append(all, Opening{Name: fmt.Sprintf("m:%05d", i), Currency: "EUR"})
+		}
+		all[3].Currency, all[len(all)-2].Currency = "USD", "USD"
+		for _, name := range strings.Fields("a b:1 c m m-1 m1:1 n:1 n:2 o p q r") {
+			all = append(all, Opening{Name: name, Currency: "USD"})
+		}
+		numbers, err := c.OpenAccounts(t.Context(), all...)
+		if err == nil {
+			err = c.ChangeAccount(t.Context(), numbers[len(all)-1], Settings{State: AccountFrozen})
+		}
+		if err != nil {
+			t.Fatal(err)
+		}
+		const last = "m:08490"
+		for _, x := range []struct {
+			q    AccountQuery
+			want string
+		}{
+			{AccountQuery{Currency: "USD"}, "a b:1 c m m-1 m1:1 m:00003 " + last + " n:1 n:2 o p q r"},
+			{AccountQuery{Currency: "USD", Owner: "m"}, "m m:00003 " + last},
+			{AccountQuery{Currency: "USD", Owner: "m", Prefix: "m:08"}, last},
+			{AccountQuery{Currency: "USD", Prefix: "m"}, "m m-1 m1:1 m:00003 " + last},
+			{AccountQuery{State: AccountFrozen}, "r"},
+			{AccountQuery{State: AccountFrozen, Currency: "EUR"}, ""},
+			{AccountQuery{State: AccountFrozen, Owner: "m"}, ""},
+		} {
+			for _, limit := range []int{1, 5, 256} {
+				var got []string
+				for q := x.q; ; {
+					q.Limit = limit
+					page, next, err := c.Accounts(t.Context(), q)
+					if err != nil || len(page) > limit {
+						t.Fatalf("%+v: %d accounts, %v", q, len(page), err)
+					}
+					for _, a := range page {
+						got = append(got, a.Name)
+					}
+					if q = (AccountQuery{After: next}); next == "" { // the cursor has the filters
+						break
+					}
+				}
+				if !slices.Equal(got, strings.Fields(x.want)) {
+					t.Errorf("%+v in pages of %d: got %.200s, want %s", x.q, limit, strings.Join(got, " "), x.want)
+				}
+			}
+		}
+	})
+}

@@ -1,0 +1,65 @@
+package client
+
+import (
+	"crypto/sha256"
+	"fmt"
+	"slices"
+
+	"raftbank/internal/core/api"
+	"raftbank/internal/core/shard"
+)
+
+// EventType says what an Event reports.
+type EventType string
+
+// Types of events.
+const (
+	EventCommitted      EventType = api.EventCommitted // a transfer, a capture or a refund
+	EventHoldPlaced     EventType = api.EventHoldPlaced
+	EventHoldExtended   EventType = api.EventHoldExtended
+	EventHoldEnded      EventType = api.EventHoldEnded // it was captured in full or released, or it expired
+	EventAccountOpened  EventType = api.EventAccountOpened
+	EventAccountChanged EventType = api.EventAccountChanged // its credit line, state or metadata
+)
+
+// EventTypes returns all types of events.
+func EventTypes() []EventType {
+	return []EventType{EventCommitted, EventHoldPlaced, EventHoldExtended, EventHoldEnded, EventAccountOpened, EventAccountChanged}
+}
+
+// EventQuery selects events.
+type EventQuery struct {
+	After string      // "" for the bank's first event, Now, or a position that an earlier call returned
+	Types []EventType // empty: EventCommitted
+}
+
+// ChangedAccount is an account with the version that an event created.
+type ChangedAccount struct {
+	Account  Account  `json:"account"`
+	Name     string   `json:"name,omitempty"` // absent: a founding account
+	Currency Currency `json:"currency,omitempty"`
+	AccountChange
+}
+
+// typeNames returns the types for a request, or nil if every release of the server reports them.
+func (q *EventQuery) typeNames() (names []string, err error) {
+	for _, t := range q.Types {
+		if !slices.Contains(EventTypes(), t) {
+			return nil, &Error{Code: CodeUsage, Phase: "read", Message: fmt.Sprintf("invalid event type %.100q: must be one of %v", t, EventTypes())}
+		}
+		if !slices.Contains(names, string(t)) {
+			names = append(names, string(t))
+		}
+	}
+	if slices.Equal(names, []string{api.EventCommitted}) {
+		return nil, nil
+	}
+	return names, nil
+}
+
+// eventID derives an event's id from its row. A restore keeps the rows of the backup, but reuses the
+// positions after them, so the row's time and subject are included.
+func eventID(cluster shard.ID, row *Entry) string {
+	sum := sha256.Sum256(fmt.Appendf(nil, "raftbank event %d %d %d %s %s", uint32(cluster), row.Row, row.TimeNs, row.ID, row.To))
+	return "evt_" + ID(sum[:16]).String()
+}

@@ -1,0 +1,64 @@
+package ledger
+
+import (
+	"raftbank/internal/core/accounts"
+	"raftbank/internal/core/shard"
+)
+
+// AccountChange is one version of an account's settings. Version 0 is the opening.
+type AccountChange struct {
+	Settings          // without Metadata, of which only the current text is kept
+	Before   Settings // the previous version; zero for the opening
+	TimeNs   int64
+}
+
+// AccountChange returns a version of a customer's account. ok is false if there is no such account
+// or version, and while the SettingsIndex is incomplete.
+func (s *State) AccountChange(a shard.Account, version uint32) (c AccountChange, ok bool) {
+	slot := s.accounts.Find(a, 0)
+	if slot == accounts.NoSlot || a.OfBank() || version > s.accounts.At(slot).Version {
+		return c, false
+	}
+	if c.Settings, c.TimeNs, ok = s.settingsVersion(slot, version); ok && version > 0 {
+		c.Before, _, ok = s.settingsVersion(slot, version-1)
+	}
+	return c, ok
+}
+
+// settingsVersion reads one version of an account's settings and the time of its row.
+func (s *State) settingsVersion(slot int, version uint32) (v Settings, timeNs int64, ok bool) {
+	var row Row
+	id := s.accounts.Identity(slot)
+	if version == 0 {
+		s.history.Read(id.OpenedRow, &row) // the genesis row for a founding account
+		if v.Account = id.Number; row.Kind == RowOpen {
+			v.CreditLine = row.Record.amount()
+		}
+		return v, row.TimeNs, true
+	}
+	position, ok := s.settings.Get(SettingsKey{id.Number, version})
+	if !ok {
+		return v, 0, false
+	}
+	s.history.Read(position, &row)
+	return settingsOf(&row.Record), row.TimeNs, true
+}
+
+// ChangedAccount returns the account and the version that the first row of an opening or of a change
+// of settings creates.
+func (r *Row) ChangedAccount() (shard.Account, uint32) {
+	return r.Record.Credit(), uint32(r.Record.data())
+}
+
+// HoldAt returns a hold as the row that placed, extended or ended it left it. Reserved is zero.
+func (s *State) HoldAt(r *Row) Hold {
+	placed, t := s.firstRow(r), TransferOf(&r.Record)
+	h := Hold{
+		ID: t.ID, Row: placed.Position, Payer: t.Debit, Payee: t.Credit, Currency: t.Currency,
+		Amount: placed.Record.amount(), Rest: t.Amount, End: int64(t.UserData),
+	}
+	if r.Kind == RowHoldEnd && t.Code != endHasExpiry {
+		h.End = int64(placed.Record.data())
+	}
+	return h
+}

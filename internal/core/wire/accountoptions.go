@@ -1,0 +1,38 @@
+package wire
+
+import (
+	"raftbank/internal/core/ledger"
+	"raftbank/internal/core/shard"
+)
+
+// AccountOptions are the options of a QueryAccounts. They travel in QueryRequest.Account, which that
+// query does not otherwise use. Servers of 0.2.0 ignore them, as they do the filter in Currency, so a
+// client must also filter the answer itself.
+type AccountOptions struct {
+	Metadata bool // include the accounts' metadata
+	ByState  bool // list only the accounts in State
+	State    ledger.AccountState
+}
+
+// Bits of encoded AccountOptions. The lowest byte is the state.
+const (
+	optionByState  = 1 << 8
+	optionMetadata = 1 << 9
+)
+
+// Encode returns the value for QueryRequest.Account.
+func (o AccountOptions) Encode() shard.Account {
+	bits := shard.Account(o.State)
+	if o.ByState {
+		bits |= optionByState
+	}
+	if o.Metadata {
+		bits |= optionMetadata
+	}
+	return bits
+}
+
+// AccountOptions returns the options of a QueryAccounts.
+func (m *QueryRequest) AccountOptions() AccountOptions {
+	return AccountOptions{Metadata: m.Account&optionMetadata != 0, ByState: m.Account&optionByState != 0, State: ledger.AccountState(m.Account)}
+}

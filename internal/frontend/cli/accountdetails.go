@@ -1,0 +1,109 @@
+package cli
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"maps"
+	"math"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"raftbank/client"
+	"raftbank/internal/frontend/cli/exit"
+	"raftbank/internal/frontend/cli/output"
+	"raftbank/internal/frontend/report"
+	"raftbank/internal/text/safetext"
+)
+
+// metadataFlag returns the value of a --metadata flag, or nil if it was not given.
+func metadataFlag(pairs map[string]string) *client.Metadata {
+	if pairs == nil {
+		return nil
+	}
+	return new(client.Metadata(pairs))
+}
+
+// printMetadata prints one line per pair, sorted by key.
+func printMetadata(w io.Writer, metadata map[string]string) {
+	for _, key := range slices.Sorted(maps.Keys(metadata)) {
+		_, _ = fmt.Fprintf(w, "  %s=%s\n", safetext.Escape(key), safetext.Escape(metadata[key]))
+	}
+}
+
+func newAccountChangesCmd(a *App) *cobra.Command {
+	var q client.ChangesQuery
+	var cmd *cobra.Command
+	cmd = a.newCommand("changes ACCOUNT", "List when an account's credit line, state or metadata changed",
+		"Each line is one version of the account, newest first. Version 0 is the opening. Earlier metadata is not kept.",
+		func(ctx context.Context, args []string) error {
+			if a.Format != output.Table && !cmd.Flags().Changed("limit") {
+				q.Limit = math.MaxInt
+			}
+			return a.listAccountChanges(ctx, args[0], q, givenFlags(cmd, "limit", "output"))
+		})
+	cmd.Flags().StringVar(&q.After, "after", "", "list only the versions before `VERSION`")
+	cmd.Flags().IntVar(&q.Limit, "limit", 100, "list at most `N` changes (default: 100 in table format, otherwise all)")
+	cmd.Flag("limit").DefValue = "0" // the text says it
+	cmd.Example = "  raftbank account changes user-42:eur"
+	return cmd
+}
+
+// listAccountChanges prints an account's versions. given are the flags for the next page's command.
+func (a *App) listAccountChanges(ctx context.Context, word string, q client.ChangesQuery, given string) error {
+	if q.Limit <= 0 {
+		return exit.Usagef("--limit must be positive: %d", q.Limit)
+	}
+	v := report.AccountChanges{Account: word, Changes: []client.AccountChange{}}
+	return a.export(ctx, &v, &v.Error, func(c bank, e *export) error {
+		account, err := find(ctx, c, word)
+		if err != nil {
+			return err
+		}
+		currency, err := c.CurrencyOf(ctx, account)
+		if err != nil {
+			return err
+		}
+		v.Account = account.String()
+		for more := true; more && e.err == nil; more = v.Next != "" && q.Limit > 0 {
+			page, next, err := c.AccountChanges(ctx, account, q)
+			if err != nil {
+				return err
+			}
+			if !e.begun {
+				e.beginWith(&v, "changes", "time #version state #credit_line changed", "")
+			}
+			for _, x := range page {
+				if a.Format.IsJSON() {
+					e.item(&x)
+				} else {
+					e.row([]string{a.timeCell(x.Time), fmt.Sprint(x.Version), string(x.State), a.decimals(x.CreditLine.String(), currency), changedText(&x)})
+				}
+			}
+			v.Next, q.After, q.Limit = next, next, q.Limit-len(page)
+		}
+		if e.endTable(); v.Next != "" && !a.Format.IsJSON() && e.err == nil {
+			a.notef("next page: %s", a.command("account changes %s%s --after %s", word, given, v.Next))
+		}
+		return nil
+	})
+}
+
+// changedText says what a version of an account changed.
+func changedText(x *client.AccountChange) string {
+	if x.Version == 0 {
+		return "opened"
+	}
+	return strings.Join(x.Changed, "+")
+}
+
+// timeCell formats a time for the command's output format.
+func (a *App) timeCell(t time.Time) string {
+	if a.Format == output.Table {
+		return a.clockText(t.UnixNano())
+	}
+	return stampText(t.UnixNano())
+}

@@ -1,0 +1,100 @@
+package cli
+
+import (
+	"cmp"
+	"context"
+	"math"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"raftbank/client"
+	"raftbank/internal/frontend/cli/exit"
+	"raftbank/internal/frontend/cli/output"
+	"raftbank/internal/frontend/report"
+)
+
+func newEventsCmd(a *App) *cobra.Command {
+	var q client.EventQuery
+	var types []string
+	var limit int
+	var cmd *cobra.Command
+	cmd = a.newCommand("events", "List what has happened since a position in the event feed",
+		"Events are listed oldest first within each cluster. The command ends when it has caught up, and prints the position "+
+			"to continue from on stderr. Positions are the same as those of GET /v1/events.\n\n"+
+			"By default only committed transfers are listed. The other types are hold_placed, hold_extended, hold_ended, "+
+			"account_opened and account_changed.",
+		func(ctx context.Context, _ []string) error {
+			if a.Format != output.Table && !cmd.Flags().Changed("limit") {
+				limit = math.MaxInt
+			}
+			for _, t := range types {
+				q.Types = append(q.Types, client.EventType(t))
+			}
+			return a.listEvents(ctx, q, limit)
+		})
+	cmd.Flags().StringVar(&q.After, "after", "", "start after `POSITION`, or at the end of the feed with \"now\" (default: at the first event)")
+	cmd.Flags().StringSliceVar(&types, "types", nil, "list the events of these comma-separated `TYPES` (default: committed)")
+	cmd.Flags().IntVar(&limit, "limit", 100, "list at most `N` events (default: 100 in table format, otherwise all)")
+	cmd.Flag("limit").DefValue = "0" // the text says it
+	cmd.Example = "  raftbank events --types hold_placed,hold_ended"
+	return cmd
+}
+
+// listEvents prints events until it has limit of them or has caught up.
+func (a *App) listEvents(ctx context.Context, q client.EventQuery, limit int) error {
+	if limit <= 0 {
+		return exit.Usagef("--limit must be positive: %d", limit)
+	}
+	v := report.Events{Events: []report.Event{}, Next: q.After}
+	return a.export(ctx, &v, &v.Error, func(c bank, e *export) error {
+		for more := true; more && e.err == nil; q.After = v.Next {
+			page, err := c.EventsOf(ctx, q)
+			if err != nil {
+				return err
+			}
+			if !e.begun {
+				e.beginWith(&v, "events", "time type from to #amount currency detail id", "id")
+			}
+			if len(page.Events) > limit {
+				page.Events, page.Next = page.Events[:limit], page.Events[limit-1].After
+			}
+			a.printEvents(ctx, c, e, page.Events)
+			v.Next, v.Silent, limit = page.Next, page.Silent, limit-len(page.Events)
+			more = limit > 0 && page.More
+		}
+		if e.endTable(); !a.Format.IsJSON() && e.err == nil {
+			if v.Silent != nil {
+				a.tellf("%s did not answer; those events follow the position below", strings.Join(v.Silent, " and "))
+			}
+			a.notef("to continue, add: --after %s", v.Next)
+		}
+		return nil
+	})
+}
+
+func (a *App) printEvents(ctx context.Context, c bank, e *export, events []client.Event) {
+	if a.Format.IsJSON() {
+		for i := range events {
+			e.item(report.EventOf(&events[i]))
+		}
+		return
+	}
+	var accounts []client.Account
+	for i := range events {
+		for _, p := range events[i].Parts {
+			accounts = append(accounts, p.From, p.To)
+		}
+	}
+	names := c.Names(ctx, accounts...)
+	for i := range events {
+		x := &events[i]
+		if v := x.Account; v != nil {
+			e.row([]string{a.timeCell(x.Time), string(x.Type), "", "", "", string(v.Currency), changedText(&v.AccountChange), cmp.Or(v.Name, v.Account.String())})
+		}
+		for _, p := range x.Parts {
+			e.row([]string{a.timeCell(x.Time), string(x.Type), names[p.From], names[p.To], a.decimals(p.Amount.String(), p.Currency), string(p.Currency),
+				cmp.Or(x.EndedBy, x.Note.Reference), x.Note.SentID("", x.ID.String())})
+		}
+	}
+}

@@ -1,0 +1,52 @@
+package report
+
+import (
+	"time"
+
+	"raftbank/client"
+)
+
+// AccountChanges are the versions of an account, newest first.
+type AccountChanges struct {
+	Account string                 `json:"account"`
+	Changes []client.AccountChange `json:"changes"`
+	Next    string                 `json:"next,omitempty"` // the cursor of the next page
+	Error   *client.Error          `json:"error,omitempty"`
+}
+
+// Events are the events after a position.
+type Events struct {
+	Events []Event       `json:"events"`
+	Next   string        `json:"next"`             // the position to continue from
+	Silent []string      `json:"silent,omitempty"` // clusters whose events are missing so far
+	Error  *client.Error `json:"error,omitempty"`
+}
+
+// Event is one event. Which of Transfer, Hold and Account is set depends on its type.
+type Event struct {
+	ID       string                 `json:"id"`
+	Type     client.EventType       `json:"type"`
+	Time     time.Time              `json:"time"`
+	After    string                 `json:"after"`
+	Transfer *EventTransfer         `json:"transfer,omitempty"`
+	Hold     *client.HoldInfo       `json:"hold,omitempty"`
+	EndedBy  string                 `json:"ended_by,omitempty"`
+	Account  *client.ChangedAccount `json:"account,omitempty"`
+}
+
+// EventTransfer is the transfer of an event.
+type EventTransfer struct {
+	Key   client.ID     `json:"key"`
+	Parts []client.Part `json:"parts"`
+	Hold  client.ID     `json:"hold,omitzero"`
+	client.Note
+}
+
+// EventOf converts an event of the client.
+func EventOf(e *client.Event) Event {
+	out := Event{ID: e.EventID, Type: e.Type, Time: e.Time, After: e.After, Hold: e.HoldInfo, EndedBy: e.EndedBy, Account: e.Account}
+	if e.Type == client.EventCommitted {
+		out.Transfer = &EventTransfer{Key: e.ID, Parts: e.Parts, Hold: e.Hold, Note: e.Note}
+	}
+	return out
+}

@@ -1,0 +1,65 @@
+package sim
+
+import (
+	"fmt"
+	"strings"
+
+	"raftbank/internal/core/ledger"
+)
+
+// drawMetadata returns the metadata for a change of an account, and whether the change sets any.
+// Below LevelFacts, leaders refuse such a change.
+func (l *workload) drawMetadata() (text string, sets bool) {
+	rng := l.clerks.rng
+	if sets = rng.chance(0.4); !sets || rng.chance(0.25) {
+		return "", sets
+	}
+	return fmt.Sprintf(`{"n":"%s"}`, strings.Repeat("x", rng.IntN(150))), true
+}
+
+// openedBy returns the name and the metadata in a change that opens an account.
+func openedBy(c ledger.Change) (name, metadata string) {
+	if c.Kind() == ledger.ChangeOpen {
+		return string(c[21:]), ""
+	}
+	end := 22 + int(c[21])
+	return string(c[22:end]), string(c[end:])
+}
+
+// configure records the next version of an account. metadata is nil if it is kept.
+func (s *refShard) configure(a *refAccount, metadata *string) {
+	rows := 1
+	if metadata != nil {
+		if a.metadata != "" {
+			s.rows++ // its erasure
+		}
+		a.metadata, rows = *metadata, len(ledger.Operation{ledger.Record{}}.WithText(*metadata))
+	}
+	a.version++
+	a.changes = append(a.changes, refSettings{s.rows, amountOf(a.line), a.state})
+	s.rows += uint64(rows)
+}
+
+// metadataIsRight checks that a server has each account's current metadata, and no earlier one
+// anywhere in its history.
+func (k *checker) metadataIsRight(t *shardTruth, s *server) {
+	state, want := s.machine.State(), 0
+	for _, named := range state.List("", "", ledger.MaxAccountsScanned) {
+		a := t.ref.accounts[keyOf(named.Number, 0)]
+		if got := state.MetadataOf(&named); a != nil && got != a.metadata {
+			k.w.fail(CheckModel, "%s has the metadata %q for %s, the model says %q", s.name(), got, named.Name, a.metadata)
+			return
+		} else if got != "" {
+			want++
+		}
+	}
+	stored := 0
+	for _, row := range state.Rows(0, int(state.RowCount())) {
+		if row.Kind == ledger.RowSet && !row.Later && state.TextOf(&row) != "" {
+			stored++
+		}
+	}
+	if stored != want {
+		k.w.fail(CheckDurable, "%s has %d texts of metadata in its history, but only %d accounts have metadata", s.name(), stored, want)
+	}
+}
