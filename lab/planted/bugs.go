@@ -138,7 +138,6 @@ const (
 	TimeUncertified
 	TimeBeforeLevel
 	BookTimeForgotten
-	RestoredOwnTime
 	EmptyHoldStays
 	EmptyHoldEndsUnraised
 	LateExtension
@@ -302,7 +301,6 @@ func All() []Info {
 		{TimeUncertified, "time-uncertified", "a COMMITTED certificate lacks the commit time", "time.pml BUG_STRIPPED"},
 		{TimeBeforeLevel, "time-before-level", "a leader logs the times of certificates before the format level is raised", ""},
 		{BookTimeForgotten, "book-time-forgotten", "a server that starts from a checkpoint takes its clock for the book time", ""},
-		{RestoredOwnTime, "restored-own-time", "a restore dates a prepared transfer by each cluster's own vote", ""},
 		{EmptyHoldStays, "empty-hold-stays", "a hold stays active after all of it is captured", "hold.pml BUG_EMPTYSTAYS"},
 		{EmptyHoldEndsUnraised, "empty-hold-ends-unraised", "an emptied hold ends before the format level is raised", ""},
 		{LateExtension, "late-extension", "a hold can be extended after its expiry", "hold.pml BUG_REVIVE"},
