@@ -58,6 +58,7 @@ type HistoryLine struct {
 	// accounts, and if the server does not know them yet: Available then counts the current credit line.
 	CreditLine string `json:"credit_line,omitempty"`
 	State      string `json:"state,omitempty"`
+	RefundOf   string `json:"refund_of,omitempty"` // of a refund: the id of its payment
 }
 
 // Freshness says how new an answer is.
@@ -107,6 +108,10 @@ type ShardTransfer struct {
 	Participants []int   `json:"participants,omitempty"`
 	Hold         string  `json:"hold,omitempty"` // of a capture: the id of the hold. The payer's shard alone knows it
 	Entries      []Entry `json:"entries"`        // oldest first
+	// RefundOf is the id of the payment that a refund returns. RefundLegs has, for each of Parts,
+	// the number of the payment's part that it mirrors, from 1.
+	RefundOf   string `json:"refund_of,omitempty"`
+	RefundLegs []int  `json:"refund_legs,omitempty"`
 }
 
 // Events are the transfers that one shard tells, from a row of its history on. A transfer between shards is told by the first
@@ -151,6 +156,8 @@ type Entry struct {
 	Reason   string `json:"reason,omitempty"`
 	TimeNs   int64  `json:"time_ns"`         // leader's wall clock, for display
 	Epoch    uint32 `json:"epoch,omitempty"` // number of the newest audit's cut before the row; 0: none
+	// RefundOf is the id of a refund's payment. It is set in an event, and in the row of the link.
+	RefundOf string `json:"refund_of,omitempty"`
 }
 
 // DatastoreQuery selects rows; the newest Limit of those that match are returned. A server returns at most

@@ -313,6 +313,7 @@ const (
 	QueryRows      QueryKind = 7  // ledger.RowSize bytes for each of Limit rows, fewer if the server has no more. Cursor is the first one's number
 	QueryDecimals  QueryKind = 8  // api.Decimals; with the currencies in use if Limit is not 0
 	QueryHoldsFor  QueryKind = 20 // api.Holds: those whose payee is Account, placed before the row in Cursor
+	QueryRefunds   QueryKind = 30 // api.Refunds: those of the payment with ID
 
 	QueryAccountChanges QueryKind = 40 // api.AccountChanges: the versions of Account below the one in Cursor
 )

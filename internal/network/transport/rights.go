@@ -31,6 +31,7 @@ var rights = map[any]keys.Rights{
 	wire.QueryEvents:    keys.Read,
 	wire.QueryAccounts:  keys.Read,
 	wire.QueryHolds:     keys.Read,
+	wire.QueryRefunds:   keys.Read,
 	wire.QueryHoldsFor:  keys.Read,
 	wire.QueryDecimals:  keys.Read,
 	wire.QueryClosing:   keys.Operate, // may read all that has happened since the audit

@@ -84,6 +84,9 @@ func (r *Replica) workOf(m wire.Message) int {
 		if m.Kind == wire.QueryAccountChanges {
 			return jsonWork + 2*lookupWork*view.Lines(m)
 		}
+		if m.Kind == wire.QueryRefunds {
+			return jsonWork + 4*lookupWork + rowsWork*r.state.RefundCount(m.ID)
+		}
 		if m.Kind == wire.QueryDecimals {
 			return r.decimalsWork(m)
 		}

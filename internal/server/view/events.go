@@ -83,7 +83,7 @@ func (v *View) transferEvent(row *ledger.Row) (e api.Event, own bool) {
 	}
 	content := ledger.TransferOf(&row.Record)
 	e = api.Event{Entry: entryOf(row), Capture: content.Kind == ledger.KindCapture, Hold: v.holdOf(&content)}
-	e.Text = v.State.TextOf(row)
+	e.Text, e.RefundOf = v.State.TextOf(row), refundOf(op)
 	if parts := op.Parts(); len(parts) > 1 {
 		e.Parts = partsOf(parts)
 	}

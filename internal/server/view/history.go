@@ -191,6 +191,9 @@ func (v *View) historyLine(l *ledger.StatementLine) api.HistoryLine {
 	if l.Debit || row.Kind == ledger.RowHoldEnd {
 		out.Counterparty = t.Credit.String()
 	}
+	if !l.RefundOf.IsZero() {
+		out.RefundOf = l.RefundOf.String()
+	}
 	if len(l.Parts) > 1 {
 		out.Parts = partsOf(l.Parts)
 	}

@@ -79,6 +79,8 @@ func (v *View) Query(m *wire.QueryRequest) (any, error) {
 		return v.Statement(m)
 	case wire.QueryTransfer:
 		return v.Transfer(m.ID, m.Strong), nil
+	case wire.QueryRefunds:
+		return v.Refunds(m.ID, m.Strong), nil
 	case wire.QueryEvents:
 		return v.Events(m)
 	case wire.QueryAccounts:
@@ -118,6 +120,7 @@ func (v *View) Transfer(id ledger.TransferID, strong bool) *api.ShardTransfer {
 			t.Participants = append(t.Participants, int(s))
 		}
 		t.Hold = v.holdOf(&content)
+		t.RefundOf, t.RefundLegs = refundOf(op), legNumbers(op)
 	}
 	rows := v.State.RowsOf(id)
 	if len(rows) > 0 {
@@ -252,6 +255,8 @@ func entryOf(row *ledger.Row) api.Entry {
 	case t.Kind == ledger.KindText:
 		e.ID, e.From, e.To, e.Amount, e.Currency = "", "", "", "", ""
 		e.Text = ledger.Operation{ledger.Record{}, row.Record}.Text()
+	case row.Record.IsRefundLink():
+		e.ID, e.From, e.To, e.Amount, e.Currency, e.RefundOf = "", "", "", "", "", t.ID.String()
 	case row.Kind == ledger.RowGenesis:
 		e.ID, e.To = "", "all"
 	case row.Kind == ledger.RowOpen || row.Kind == ledger.RowSet:
