@@ -6,8 +6,26 @@ import (
 	"strings"
 	"testing"
 
-	"raftbank/lab/clienttest"
+	"raftbank/client"
+	"raftbank/internal/core/ledger"
+	"raftbank/internal/core/wire"
+	"raftbank/lab/sessiontest"
 )
+
+// upgradedBank returns a client of a new bank at the highest format level.
+func upgradedBank(t *testing.T) (*client.Client, *sessiontest.Bank) {
+	bank, stop := sessiontest.Serve()
+	t.Cleanup(stop)
+	for _, s := range bank.Topology.Servers() {
+		bank.Handle(s.ID, &wire.ChangeRequest{Changes: []ledger.Change{ledger.RaiseLevel(ledger.Level)}})
+	}
+	c, err := client.Open(t.Context(), bank.Topology.Clusters[0].Servers[0].Addr)
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { _ = c.Close() })
+	return c, bank
+}
 
 // expect sends "METHOD PATH BODY" and checks the status. The response must contain each text, or must
 // not if that begins with "!".
@@ -27,7 +45,7 @@ func expect(t *testing.T, api *API, line string, status int, texts ...string) st
 }
 
 func TestAccountMetadataAndChanges(t *testing.T) {
-	c := clienttest.Open(t)
+	c, _ := upgradedBank(t)
 	api, ann := newAPI(c), as(c, "ann")
 	expect(t, api, `PUT /v1/accounts/ann:eur {"currency":"EUR","metadata":{"crm":"42"}}`, 200, `"metadata":{"crm":"42"}`, `"version":1`)
 	expect(t, api, `PUT /v1/accounts/ann:eur {"currency":"EUR","metadata":{"crm":"43"}}`, 200, `"crm":"42"`, `"version":1`)
@@ -56,11 +74,8 @@ func TestAccountMetadataAndChanges(t *testing.T) {
 }
 
 func TestEventTypesAreOptIn(t *testing.T) {
-	c := clienttest.Open(t)
+	c, _ := upgradedBank(t)
 	api := newAPI(c)
-	if _, err := c.FinishUpgrade(t.Context()); err != nil {
-		t.Fatal(err)
-	}
 	for _, name := range []string{"ann", "bob", "eve"} {
 		expect(t, api, "PUT /v1/accounts/"+name+`:eur {"currency":"EUR","credit_line":"100"}`, 200)
 	}
