@@ -85,3 +85,10 @@ groups:
         labels: {severity: ticket}
         annotations:
           summary: "The token of the client server at {{ $labels.instance }} expires in less than 14 days, or has expired. Run raftbank token create and overwrite its token file; no restart is needed. Renew the tokens of applications and backups too."
+
+      - alert: RaftbankWebhookLag
+        expr: raftbank_webhook_lag_seconds > 600
+        for: 5m
+        labels: {severity: ticket}
+        annotations:
+          summary: "Webhooks for {{ $labels.endpoint }} are more than 10 minutes late. The log of raftbank webhook says whether the receiver or the bank is failing."

@@ -143,3 +143,17 @@ tests:
             exp_annotations:
               summary: "The token of the client server at a:9110 expires in less than 14 days, or has expired. Run raftbank token create and overwrite its token file; no restart is needed. Renew the tokens of applications and backups too."
       - {eval_time: 125m, alertname: RaftbankTokenExpires}
+
+  - name: an endpoint that fails for half an hour
+    interval: 1m
+    input_series:
+      - {series: 'raftbank_webhook_lag_seconds{endpoint="shop"}', values: "0+60x30 0x10"}
+    alert_rule_test:
+      - {eval_time: 14m, alertname: RaftbankWebhookLag}
+      - eval_time: 20m
+        alertname: RaftbankWebhookLag
+        exp_alerts:
+          - exp_labels: {severity: ticket, endpoint: shop}
+            exp_annotations:
+              summary: "Webhooks for shop are more than 10 minutes late. The log of raftbank webhook says whether the receiver or the bank is failing."
+      - {eval_time: 35m, alertname: RaftbankWebhookLag}

@@ -152,7 +152,7 @@ func TestDebianPackage(t *testing.T) {
 	m.want("raftlab version", "raftlab "+version)
 	m.want("PATH=/nowhere /usr/bin/raftbank sim --seed 1 --seeds 1") // forwarded to the raftlab beside it
 	m.want("systemctl list-units --all 'raftbank*'", "0 loaded units")
-	m.want("systemd-analyze verify raftbank@1.service raftbank-client.service")
+	m.want("systemd-analyze verify raftbank@1.service raftbank-client.service raftbank-webhook.service")
 	m.want("gzip -dc /usr/share/man/man1/raftbank.1.gz | grep -e ^.SH -e '^raftbank server'", "raftbank server ID [PORT]", ".SH USAGE")
 	m.want("bash -c '. /usr/share/bash-completion/completions/raftbank'")
 
@@ -169,6 +169,13 @@ func TestDebianPackage(t *testing.T) {
 	m.want("raftbank status -o json --config /etc/raftbank/bank.toml --token-file /etc/raftbank/client.token", `"version":"`+version+`"`)
 	m.want("curl --silent --show-error --fail 127.0.0.1:9101/metrics | grep build_info", `version="`+version+`"`)
 	m.want("stat --format %U /proc/$(systemctl show --value --property MainPID raftbank@1)", "raftbank")
+
+	// The webhook service reads the bank's events. The client server, which expects TLS, is its failing receiver.
+	m.want(`cd /etc/raftbank; cp client.token webhook.token
+		printf '[[endpoint]]\nname="a"\nurl="http://127.0.0.1:9000/"\nstart="beginning"\nsecret="whsec_%s"\n' "$(head -c 32 /dev/urandom | base64)" >webhooks.toml
+		systemctl start raftbank-webhook
+		until curl --silent 127.0.0.1:9098/metrics | grep '^raftbank_webhook_failures_total.* [1-9]'; do sleep 0.1; done
+		systemctl stop raftbank-webhook; rm -r /var/lib/raftbank-webhook webhooks.toml webhook.token`)
 
 	// An upgrade lets the server run. The operator restarts it.
 	const running = "systemctl show --value --property MainPID raftbank@1 raftbank-client"

@@ -24,7 +24,7 @@ var tasks = []struct{ title, names string }{
 	{"Get started", "start demo"},
 	{"Accounts and payments", "account balance history transfer hold file-transfer get-transfer events erase"},
 	{"Unfinished transfers", "resolve cancel in-doubt"},
-	{"Deploy a bank", "init server client config token key"},
+	{"Deploy a bank", "init server client webhook config token key"},
 	{"Operate a bank", "status backup restore replace upgrade"},
 	{"Verify and measure", "audit check datastore performance bench"},
 }

@@ -100,7 +100,7 @@ func newRootCmd(a *App) *cobra.Command {
 		newTransferCmd(a), newAccountCmd(a), newHoldCmd(a), newFileTransferCmd(a), newBalanceCmd(a), newHistoryCmd(a), newGetTransferCmd(a), newEventsCmd(a), newEraseCmd(a), newDatastoreCmd(a),
 		newPerformanceCmd(a), newStatusCmd(a), newResolveCmd(a), newCancelCmd(a), newInDoubtCmd(a),
 		newAuditCmd(a), newCheckCmd(a), newReplaceCmd(a), newUpgradeCmd(a), newBackupCmd(a), newRestoreCmd(a), newBenchCmd(a), newConfigCmd(a), newVersionCmd(a),
-		newStartCmd(a), newInitCmd(a), newTokenCmd(a), newKeyCmd(a), newServerCmd(a), newClientCmd(a), newDemoCmd(a),
+		newStartCmd(a), newInitCmd(a), newTokenCmd(a), newKeyCmd(a), newServerCmd(a), newClientCmd(a), newWebhookCmd(a), newDemoCmd(a),
 	)
 	root.SetFlagErrorFunc(func(cmd *cobra.Command, err error) error {
 		message := err.Error()

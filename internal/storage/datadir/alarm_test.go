@@ -30,7 +30,7 @@ func TestDamagedAlarmIsNotMissed(t *testing.T) {
 	raw, err := readSmall(mem, name)
 	must(t, err)
 	raw[len(raw)-6] ^= 1
-	must(t, writeAtomic(mem, name, raw))
+	must(t, WriteAtomic(mem, name, raw))
 	if _, err := d.Alarm(); !errors.Is(err, ErrDamaged) {
 		t.Errorf("got %v, want %v", err, ErrDamaged)
 	}

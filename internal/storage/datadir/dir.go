@@ -45,7 +45,7 @@ func Open(fsys vfs.FS, path string, want Identity) (*Dir, error) {
 	if err := closeToOthers(fsys, path); err != nil {
 		return nil, err
 	}
-	lock, err := lockDir(fsys, path)
+	lock, err := Lock(fsys, path)
 	if err != nil {
 		return nil, err
 	}

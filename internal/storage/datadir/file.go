@@ -30,8 +30,8 @@ func readSmall(fsys vfs.FS, name string) ([]byte, error) {
 	return raw, nil
 }
 
-// writeAtomic puts a complete, durable file under name, or leaves what was there.
-func writeAtomic(fsys vfs.FS, name string, data []byte) error {
+// WriteAtomic puts a complete, durable file under name, or leaves what was there.
+func WriteAtomic(fsys vfs.FS, name string, data []byte) error {
 	tmp := name + TempSuffix
 	if err := writeNew(fsys, tmp, data); err != nil {
 		return err

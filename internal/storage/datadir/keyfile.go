@@ -67,7 +67,7 @@ func KeyFile(fsys vfs.FS, path, dataDir string) (*txn.KeyRing, error) {
 
 // ReplaceKeyFile puts other keys into the key file at path.
 func ReplaceKeyFile(fsys vfs.FS, path string, ring *txn.KeyRing) error {
-	return writeAtomic(fsys, path, encodeKeyFile(ring))
+	return WriteAtomic(fsys, path, encodeKeyFile(ring))
 }
 
 func keyFileError(path, what, next string) error {

@@ -14,7 +14,9 @@ import (
 // windowsSharingViolation is ERROR_SHARING_VIOLATION: another process has the file open.
 const windowsSharingViolation = syscall.Errno(32)
 
-func lockDir(fsys vfs.FS, path string) (io.Closer, error) {
+// Lock takes the lock of a directory, which lasts until it is closed or the process ends.
+// Errors: ErrLocked.
+func Lock(fsys vfs.FS, path string) (io.Closer, error) {
 	lock, err := fsys.Lock(fsys.PathJoin(path, lockName))
 	switch {
 	case err == nil:

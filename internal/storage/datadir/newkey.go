@@ -56,7 +56,7 @@ func RenewKeyFile(fsys vfs.FS, path, dataDir string, random io.Reader) (ring *tx
 			return nil, Explain(ErrForeignDir, "%s belongs to %s, but %s to %s: move the directories of one of them elsewhere",
 				owned[0].path, owned[0].bankText(), d.path, d.bankText())
 		}
-		lock, err := lockDir(fsys, d.path)
+		lock, err := Lock(fsys, d.path)
 		if err != nil {
 			return nil, err
 		}

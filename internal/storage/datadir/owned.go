@@ -18,7 +18,7 @@ func (d *Dir) Sync() error { return SyncDir(d.fs, d.path) }
 
 // Write puts a small file that bears the directory's identity under a name, complete and durable, or leaves what was there.
 func (d *Dir) Write(name string, magic Magic, body []byte) error {
-	return writeAtomic(d.fs, d.File(name), d.Header(magic, body))
+	return WriteAtomic(d.fs, d.File(name), d.Header(magic, body))
 }
 
 // Read returns the body of a file that Write wrote. The error is an fs.ErrNotExist if there is none.

@@ -1,0 +1,126 @@
+package cli
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+
+	"github.com/spf13/cobra"
+
+	"raftbank/client"
+	"raftbank/internal/client/clienthook"
+	"raftbank/internal/frontend/cli/exit"
+	"raftbank/internal/frontend/httpapi"
+	"raftbank/internal/frontend/webhook"
+	"raftbank/internal/text/human"
+)
+
+// webhookMetricsPort is the port of --metrics HOST.
+const webhookMetricsPort = 9098
+
+// webhookArgs are the arguments of webhook.
+type webhookArgs struct {
+	DataDir             string
+	Metrics             string
+	LogLevel, LogFormat string
+	Check               bool
+}
+
+func newWebhookCmd(a *App) *cobra.Command {
+	var w webhookArgs
+	cmd := a.newCommand("webhook FILE", "Send the bank's events to HTTP endpoints",
+		"Posts every event to the endpoints that FILE lists, signed according to the Standard Webhooks specification, until Ctrl-C or SIGTERM. "+
+			"An event is retried until the endpoint answers with 2xx, so it arrives at least once. A failing endpoint does not delay the others.\n\n"+
+			"FILE is in TOML, with one [[endpoint]] table per receiver. Its keys are name, url, secret or secret_file, and optionally "+
+			"owner (send only this owner's events), types (default: [\"committed\"]) and start (\"now\", the default, or \"beginning\"). "+
+			"Create a secret with: echo \"whsec_$(openssl rand -base64 32)\"\n\n"+
+			"In a protected bank, the command needs a token with the right read and without an owner.",
+		func(ctx context.Context, args []string) error { return a.runWebhook(ctx, args[0], w) })
+	cmd.Example = "  raftbank webhook webhooks.toml --check\n  raftbank webhook webhooks.toml --data-dir /var/lib/raftbank-webhook --metrics 127.0.0.1"
+	f := cmd.Flags()
+	f.StringVar(&w.DataDir, "data-dir", "raftbank-webhook", "`DIR` in which each endpoint's position is saved")
+	f.BoolVar(&w.Check, "check", false, "only check FILE, and send nothing")
+	f.StringVar(&w.Metrics, "metrics", "", fmt.Sprintf(
+		"serve /metrics, /livez and /readyz on `ADDR` over plain HTTP, without a token; give HOST:PORT, or only HOST to use port %d (default: off)", webhookMetricsPort))
+	f.StringVar(&w.LogLevel, "log-level", "info", "log `LEVEL`: debug, info, warn or error")
+	f.StringVar(&w.LogFormat, "log-format", "text", "log `FORMAT`: text or json")
+	return cmd
+}
+
+func (a *App) runWebhook(ctx context.Context, file string, w webhookArgs) error {
+	endpoints, err := webhook.Load(file)
+	switch {
+	case err != nil:
+		return exit.Usagef("%v", err).Hint("see: raftbank webhook --help")
+	case w.Check:
+		a.notef("%s is valid and has %s", file, human.Plural(len(endpoints), "endpoint"))
+		return nil
+	case a.InShell:
+		return exit.Usagef("webhook runs until it is stopped, so it is not available in the shell").Hint("run it in a terminal of its own")
+	}
+	a.steady(w.LogFormat)
+	log, err := newLogger(a.Err, w.LogLevel, w.LogFormat)
+	if err != nil {
+		return err
+	}
+	if err := a.checkAdmitted(ctx); err != nil {
+		return err
+	}
+	c, token, err := a.connectService()
+	if err != nil {
+		return err
+	}
+	defer c.Close()
+	sender, err := webhook.Open(webhook.Options{Endpoints: endpoints, Dir: w.DataDir, Log: log,
+		Feed: func(ctx context.Context, q httpapi.FeedQuery) (httpapi.FeedPage, error) {
+			return httpapi.ReadFeed(ctx, c, q)
+		}})
+	if err != nil {
+		return exit.Usagef("--data-dir: %v", err)
+	}
+	defer sender.Close()
+	registry, ready := newRegistry(), sender.Ready
+	sender.RegisterMetrics(registry)
+	if token != nil {
+		defer token.watch(a)()
+		registry.MustRegister(token.expiryMetric())
+		ready = func() error { return cmp.Or(token.ready(), sender.Ready()) }
+	}
+	if w.Metrics != "" {
+		url, stop, err := serveMetrics(metricsAddr(w.Metrics, webhookMetricsPort-metricsOffset), registry, ready)
+		if err != nil {
+			return err
+		}
+		defer stop()
+		log.Info("serving metrics", "url", url)
+	}
+	log.Info("sending events", "endpoints", len(endpoints), "data_dir", w.DataDir)
+	a.tellSystemd()
+	return sender.Run(ctx)
+}
+
+// connectService opens a client whose token can be renewed while it runs. In an open bank, token is nil.
+func (a *App) connectService() (c bank, token *ownToken, err error) {
+	text, err := a.token()
+	if err != nil {
+		return nil, nil, err
+	}
+	var options client.Options
+	if text != "" {
+		token = &ownToken{log: a.Err}
+		if file := a.TokenFile; file != "" {
+			token.latest = func() (string, error) { return readTokenFile(file) }
+		}
+		if token.credential, err = client.NewCredential(text); err != nil {
+			return nil, nil, fmt.Errorf("cannot connect to the bank: %w", err)
+		}
+		options = options.WithCredential(token.credential)
+	}
+	if c, err = a.connect(clienthook.Hook{Topology: a.Topology, KnownAccounts: exportKnownAccounts}, options); err != nil {
+		return nil, nil, fmt.Errorf("cannot connect to the bank: %w", err)
+	}
+	if token != nil {
+		token.verify = c.Verify
+	}
+	return c, token, nil
+}

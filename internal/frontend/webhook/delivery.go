@@ -1,0 +1,156 @@
+package webhook
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"math/rand/v2"
+	"net/http"
+	"sync/atomic"
+	"time"
+
+	"raftbank/client"
+	"raftbank/internal/frontend/httpapi"
+)
+
+const (
+	feedWait     = 5 * time.Second // for the first event of a page
+	firstBackoff = time.Second
+	maxBackoff   = 5 * time.Minute
+	// maxFeedBackoff is lower, because a bank that is back should not wait for its own webhooks.
+	maxFeedBackoff = 10 * time.Second
+	maxRetryAfter  = time.Hour
+)
+
+// delivery sends the events of one endpoint.
+type delivery struct {
+	Endpoint
+	feed      Feed
+	positions *positions
+	transport http.RoundTripper
+	log       *slog.Logger
+
+	// Owned by the goroutine that calls run.
+	position        string    // as saved; "": none is
+	incompleteSince time.Time // when the feed began to fail or to lack a cluster; zero: it is complete
+
+	// Also read by the goroutines that report metrics and readiness.
+	started           atomic.Bool  // a position is saved
+	behindSinceNs     atomic.Int64 // 0: nothing is known to be waiting
+	delivered, failed atomic.Uint64
+}
+
+// retry is a failure after which the delivery continues from its saved position.
+type retry struct {
+	message    string
+	attributes []any
+	maxBackoff time.Duration
+	atLeast    time.Duration
+}
+
+// run delivers events until ctx ends. It fails only if it cannot save a position.
+func (d *delivery) run(ctx context.Context) error {
+	for backoff := firstBackoff; ; {
+		again, err := d.sendPage(ctx)
+		switch {
+		case err != nil || ctx.Err() != nil:
+			return err
+		case again == nil:
+			if backoff > firstBackoff {
+				d.log.Info("delivery has recovered")
+			}
+			backoff = firstBackoff
+			continue
+		}
+		// The jitter keeps endpoints with the same receiver from retrying together.
+		delay := min(backoff, again.maxBackoff)
+		delay = max(delay-rand.N(delay/4), again.atLeast)
+		backoff = min(2*backoff, maxBackoff)
+		d.log.Warn(again.message, append(again.attributes, "retry_in", delay.Round(100*time.Millisecond))...)
+		select {
+		case <-time.After(delay):
+		case <-ctx.Done():
+			return nil
+		}
+	}
+}
+
+// sendPage reads one page of the feed and sends its events, up to the first that fails. A retry
+// reads the page again, so it does not send text that was erased in the meantime.
+func (d *delivery) sendPage(ctx context.Context) (*retry, error) {
+	query := httpapi.FeedQuery{After: d.position, Owner: d.Owner, Types: d.Types, Wait: feedWait}
+	if d.position == "" { // "now" must become a saved position at once, or a restart would move it
+		query.After, query.Wait = d.start, 0
+	}
+	page, err := d.feed(ctx, query)
+	d.noteCompleteness(err == nil && len(page.Silent) == 0)
+	if err != nil {
+		d.behindSinceNs.CompareAndSwap(0, d.incompleteSince.UnixNano())
+		if errors.Is(err, client.ErrOtherBank) {
+			err = fmt.Errorf("%w: to send this bank's events, stop this process and delete %s", err, d.positions.file(d.Name))
+		}
+		return &retry{message: "cannot read the event feed", attributes: []any{"err", err}, maxBackoff: maxFeedBackoff}, nil
+	}
+	for i, event := range page.Events {
+		d.noteWaiting(page.Events[i:])
+		if err := d.post(ctx, event); err != nil {
+			d.failed.Add(1)
+			again := &retry{message: "cannot deliver an event", attributes: []any{"event", event.ID, "after", event.After, "err", err}, maxBackoff: maxBackoff}
+			if rejected, ok := errors.AsType[*rejection](err); ok {
+				again.atLeast = min(rejected.retryAfter, maxRetryAfter)
+			}
+			return again, nil
+		}
+		if err := d.advance(event.After); err != nil {
+			return nil, err
+		}
+		d.delivered.Add(1)
+		d.log.Debug("delivered an event", "event", event.ID)
+	}
+	d.noteWaiting(nil)
+	return nil, d.advance(page.Next)
+}
+
+func (d *delivery) advance(position string) error {
+	if position == d.position {
+		return nil
+	}
+	if err := d.positions.save(d.Name, position); err != nil {
+		return err
+	}
+	d.position = position
+	d.started.Store(true)
+	return nil
+}
+
+func (d *delivery) noteCompleteness(complete bool) {
+	if complete {
+		d.incompleteSince = time.Time{}
+	} else if d.incompleteSince.IsZero() {
+		d.incompleteSince = time.Now()
+	}
+}
+
+// noteWaiting dates the lag from the oldest event that is waiting. A cluster that does not answer
+// may have had such an event ever since it fell silent.
+func (d *delivery) noteWaiting(events []httpapi.FeedEvent) {
+	oldest := d.incompleteSince
+	for _, event := range events {
+		if oldest.IsZero() || event.Time.Before(oldest) {
+			oldest = event.Time
+		}
+	}
+	if oldest.IsZero() {
+		d.behindSinceNs.Store(0)
+	} else {
+		d.behindSinceNs.Store(oldest.UnixNano())
+	}
+}
+
+func (d *delivery) lag() time.Duration {
+	if since := d.behindSinceNs.Load(); since != 0 {
+		return max(0, time.Since(time.Unix(0, since)))
+	}
+	return 0
+}

@@ -1,0 +1,14 @@
+// Package webhook delivers the bank's events to the HTTP endpoints that an operator's file lists.
+//
+// Each endpoint has its own goroutine, its own reader of the event feed and its own position, so
+// one that fails does not delay another.
+//
+// Invariants:
+//   - An endpoint's saved position never passes an event that it has not answered with 2xx. Delivery
+//     is therefore at least once, and in the feed's order.
+//   - The position is on disk before the next event is sent, so a crash repeats at most one event.
+//   - Requests go only to the configured URL: no redirect is followed, and no proxy is used.
+//   - Secrets and URLs, which can contain credentials, appear in no log line, metric or error.
+//
+// Read first: Sender.Run in sender.go, then delivery.go.
+package webhook
