@@ -107,6 +107,17 @@ type StatementLine struct {
 	RefundOf      TransferID // the payment, if the line is of a refund
 }
 
+// describe sets what the line's row moved. op and e are the results of share.
+func (l *StatementLine) describe(op Operation, e effect) {
+	whole := e
+	whole.move(true, e.captured.WideAdd(e.held))
+	if l.Row.Kind == RowHoldEnd {
+		whole = effect{amount: l.Row.Record.amount()}
+	}
+	l.Parts, l.Debit, l.Amount = op.Parts(), whole.debit, whole.amount
+	l.RefundOf, _ = op.RefundOf()
+}
+
 // Cursor says where a statement goes on. Rows before it never change, so it is good for ever, on every replica of
 // the shard that has come as far.
 type Cursor struct {
@@ -154,13 +165,7 @@ func (s *State) statement(a shard.Account, c shard.Currency, from *Cursor, n int
 			return append(lines, l), nil, nil
 		}
 		op, e := s.share(a, account.Currency, &l.Row)
-		whole := e
-		whole.move(true, e.captured.WideAdd(e.held))
-		if l.Row.Kind == RowHoldEnd {
-			whole = effect{amount: l.Row.Record.amount()}
-		}
-		l.Parts, l.Debit, l.Amount = op.Parts(), whole.debit, whole.amount
-		l.RefundOf, _ = op.RefundOf()
+		l.describe(op, e)
 		lines = append(lines, l)
 		if at.Sums, ok = sumsBefore(at.Sums, &l.Row, &e); !ok {
 			return nil, nil, fmt.Errorf("%w: before row %d of %s, account %s would be below zero", ErrStatement, row-1, s.shard, a)

@@ -316,6 +316,12 @@ const (
 	QueryRefunds   QueryKind = 30 // api.Refunds: those of the payment with ID
 
 	QueryAccountChanges QueryKind = 40 // api.AccountChanges: the versions of Account below the one in Cursor
+
+	// Queries about a past time, which Text has in Unix nanoseconds. Cursor is "" or an answer's Next.
+	QueryFinality     QueryKind = 50 // api.Finality
+	QueryPastAccounts QueryKind = 51 // api.PastAccounts: of Accounts
+	QueryPastTotals   QueryKind = 52 // api.PastTotals; the time must be final
+	QueryPeriod       QueryKind = 53 // api.Period: as QueryStatement. Text has the period's start, a space, and its end
 )
 
 // QueryRequest asks a shard for rows of its history: linearizably, then the leader answers, or of what the asked
@@ -332,8 +338,7 @@ type QueryRequest struct {
 	Currency shard.Currency
 	Names    []string        // QueryAccounts; for QueryEvents the types, by default api.EventCommitted
 	Accounts []shard.Account // QueryAccounts
-	// Text is a prefix for QueryAccounts. For QueryStatement it may be a time in Unix nanoseconds: all
-	// lines then count the account's settings at that time.
+	// Text is a prefix for QueryAccounts. Queries about the past have their time in it.
 	Text string
 }
 

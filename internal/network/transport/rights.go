@@ -42,6 +42,11 @@ var rights = map[any]keys.Rights{
 	ledger.ChangeOpenWithMetadata: keys.Accounts,
 	ledger.ChangeSetWithMetadata:  keys.Accounts,
 
+	wire.QueryFinality:     keys.Read,
+	wire.QueryPastAccounts: keys.Read,
+	wire.QueryPeriod:       keys.Read,
+	wire.QueryPastTotals:   keys.Operate, // like an audit
+
 	ledger.ChangeRefuse:          keys.Transfer,
 	ledger.ChangeOpen:            keys.Accounts,
 	ledger.ChangeSet:             keys.Accounts,
@@ -104,6 +109,8 @@ func queryName(kind wire.QueryKind) string {
 	switch kind {
 	case wire.QueryClosing:
 		return "closing"
+	case wire.QueryPastTotals:
+		return "audit"
 	case wire.QueryRows:
 		return "rows"
 	}

@@ -78,7 +78,13 @@ func (r *Replica) workOf(m wire.Message) int {
 			return askWork + poisonedWork*len(m.Items)
 		}
 	case *wire.QueryRequest:
-		if m.Kind == wire.QueryStatement {
+		if m.Kind == wire.QueryPastAccounts { // the scans themselves run outside the loop
+			return jsonWork + rowsWork*wire.Items(m)
+		}
+		if m.Kind == wire.QueryPastTotals && m.Cursor == "" {
+			return jsonWork + 2*sum
+		}
+		if m.Kind == wire.QueryStatement || m.Kind == wire.QueryPeriod {
 			return jsonWork + lineWork*view.Lines(m)
 		}
 		if m.Kind == wire.QueryAccountChanges {

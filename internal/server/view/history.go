@@ -113,6 +113,29 @@ func Lines(m *wire.QueryRequest) int {
 
 // Statement returns a page of an account's history, and the account as it is.
 func (v *View) Statement(m *wire.QueryRequest) (*api.History, error) {
+	h, err := v.statementHead(m)
+	var from *ledger.Cursor
+	if err == nil && m.Cursor != "" {
+		from, err = ledger.ParseCursor(m.Cursor)
+	}
+	if err != nil {
+		return nil, err
+	}
+	lines, next, err := v.State.Statement(m.Account, m.Currency, from, Lines(m))
+	if err != nil {
+		return nil, err
+	}
+	for i := range lines {
+		h.Lines = append(h.Lines, v.historyLine(&lines[i]))
+	}
+	if next != nil {
+		h.Next = next.String()
+	}
+	return h, nil
+}
+
+// statementHead returns a statement without its lines.
+func (v *View) statementHead(m *wire.QueryRequest) (*api.History, error) {
 	s := v.State.Shard()
 	now, ok := v.State.Part(m.Account, m.Currency)
 	switch {
@@ -121,45 +144,12 @@ func (v *View) Statement(m *wire.QueryRequest) (*api.History, error) {
 	case !ok:
 		return nil, fmt.Errorf("%s does not hold account %s", s, m.Account)
 	}
-	var from *ledger.Cursor
-	if m.Cursor != "" {
-		var err error
-		if from, err = ledger.ParseCursor(m.Cursor); err != nil {
-			return nil, err
-		}
-	}
-	lines, next, err := v.State.Statement(m.Account, m.Currency, from, Lines(m))
-	if err != nil {
-		return nil, err
-	}
-	if m.Text != "" {
-		at, err := strconv.ParseInt(m.Text, 10, 64)
-		if err != nil {
-			return nil, fmt.Errorf("invalid time %.40q: must be Unix nanoseconds", m.Text)
-		}
-		then, known := v.State.SettingsAt(m.Account, at)
-		if !known {
-			then.Settings = ledger.Settings{Version: now.Version, CreditLine: now.CreditLine, State: now.State}
-		}
-		for i := range lines {
-			then.ApplyTo(&lines[i].After)
-			lines[i].SettingsKnown = known
-		}
-	}
-	h := &api.History{
+	return &api.History{
 		Account: m.Account.String(), Shard: int(s), Cluster: s.String(), Freshness: v.freshness(m.Strong),
 		Name: v.State.NameOf(m.Account), Currency: now.Currency.String(), Held: now.Held.String(),
 		Balance: now.Balance().String(), Available: availableOf(&now),
-		PendingIn: now.CreditsPending.String(), PendingOut: now.DebitsPending.String(),
-		Lines: make([]api.HistoryLine, len(lines)),
-	}
-	for i := range lines {
-		h.Lines[i] = v.historyLine(&lines[i])
-	}
-	if next != nil {
-		h.Next = next.String()
-	}
-	return h, nil
+		PendingIn: now.CreditsPending.String(), PendingOut: now.DebitsPending.String(), Lines: []api.HistoryLine{},
+	}, nil
 }
 
 // availableOf is what an account can spend. The bank's own accounts have no bound.

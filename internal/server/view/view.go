@@ -31,6 +31,8 @@ type View struct {
 	Commit uint64
 	// AgeMs returns for how long a leader has known a prepared transfer; nil: it is not known.
 	AgeMs func(ledger.TransferID) int64
+	// ScanBudget bounds the rows that one Scan reads; 0: the default.
+	ScanBudget int
 }
 
 // Encode returns an answer as it travels.
@@ -89,6 +91,14 @@ func (v *View) Query(m *wire.QueryRequest) (any, error) {
 		return v.AccountChanges(m)
 	case wire.QueryHolds, wire.QueryHoldsFor:
 		return v.Holds(m), nil
+	case wire.QueryFinality:
+		return v.Finality(m)
+	case wire.QueryPastAccounts:
+		return v.PastAccounts(m)
+	case wire.QueryPastTotals:
+		return v.PastTotals(m)
+	case wire.QueryPeriod:
+		return v.Period(m)
 	case wire.QueryClosing:
 		return v.Closing(m)
 	}

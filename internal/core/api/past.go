@@ -1,0 +1,52 @@
+package api
+
+// PastAccounts are accounts as they were at a past time.
+type PastAccounts struct {
+	Accounts []Account `json:"accounts"` // without those that did not exist then
+	// Provisional is set if the time was not final on the shard when the first request arrived.
+	Provisional bool `json:"provisional,omitempty"`
+	// Next is set if the server has not finished. Accounts is then empty, and the caller sends the
+	// request again with this cursor.
+	Next string `json:"next,omitempty"`
+}
+
+// Finality says whether a time is final on a shard, and what a past audit must otherwise wait for.
+type Finality struct {
+	Final     bool   `json:"final"`
+	Level     uint32 `json:"level"`
+	FoundedNs int64  `json:"founded_ns"` // the time of the shard's first row
+	BookNs    int64  `json:"book_ns"`
+	Rows      uint64 `json:"rows"`
+	// OldestVote is the id of the oldest prepared transfer, and OldestVoteRow the position of its
+	// vote. Without one, they are empty and equal to Rows.
+	OldestVote    string `json:"oldest_vote,omitempty"`
+	OldestVoteRow uint64 `json:"oldest_vote_row"`
+}
+
+// PastTotals is one page of a shard's totals at a final time. The totals are the sum of all pages.
+type PastTotals struct {
+	Totals []PastTotal `json:"totals"`
+	// Untimed lists the transfers between shards that have no commit time, and that this shard
+	// posted after that time. Each is an id of 16 bytes, the number of participants in 1 byte, and
+	// their ids in 4 bytes each, little-endian.
+	Untimed []byte `json:"untimed,omitempty"`
+	Next    string `json:"next,omitempty"`
+	// NextNs is the time of the row at which Next continues.
+	NextNs int64 `json:"next_ns,omitempty"`
+}
+
+// PastTotal is what the accounts in one currency held together.
+type PastTotal struct {
+	Currency  string `json:"currency,omitempty"`
+	Accounts  int64  `json:"accounts"` // of customers
+	Customers string `json:"customers"`
+	Bank      string `json:"bank"`
+}
+
+// Period is a page of the statement of a period, ordered by commit time.
+type Period struct {
+	History
+	OpeningBalance string `json:"opening_balance,omitempty"` // on the last page
+	ClosingBalance string `json:"closing_balance,omitempty"` // from the first page with lines on
+	Provisional    bool   `json:"provisional,omitempty"`
+}

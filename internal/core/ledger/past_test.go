@@ -1,0 +1,179 @@
+package ledger
+
+import (
+	"errors"
+	"math"
+	"math/big"
+	"math/rand/v2"
+	"slices"
+	"testing"
+
+	"raftbank/internal/core/shard"
+)
+
+// dated is a payment to account 1 with the date that it must have.
+type dated struct {
+	dateNs, amount int64
+}
+
+// lateCommits returns a shard on which account 1 is paid locally and from another shard. All votes
+// stay prepared until the end, and finish in a random order, so their rows are far from their dates.
+func lateCommits(votes int) (m *machine, want []dated) {
+	m, rng := open(1, 1000), rand.New(rand.NewPCG(1, uint64(votes)))
+	m.do(Command{Kind: CmdChange, Changes: []Change{RaiseLevel(Level)}})
+	var prepared []Record
+	voteNs := map[TransferID]int64{}
+	for i := range uint64(votes) {
+		r := testRecord(2*i+1, 11, 1, 10+i)
+		m.prepare(r)
+		prepared, voteNs[r.ID()] = append(prepared, r), m.BookNs()
+		m.transfer(testRecord(2*i+2, 2, 1, 1))
+		want = append(want, dated{m.BookNs(), 1})
+	}
+	rng.Shuffle(votes, func(i, j int) { prepared[i], prepared[j] = prepared[j], prepared[i] })
+	for _, r := range prepared {
+		otherNs := voteNs[r.ID()] + rng.Int64N(7) - 2
+		m.finish(r, true, ShardFact{Shard: 2, Fact: FactYes, TimeNs: otherNs})
+		want = append(want, dated{max(otherNs, voteNs[r.ID()]), int64(r.amount().Lo)})
+	}
+	slices.SortStableFunc(want, func(a, b dated) int { return int(a.dateNs - b.dateNs) })
+	return m, want
+}
+
+func balanceAt(payments []dated, atNs int64) *big.Int {
+	sum := int64(1000)
+	for _, p := range payments {
+		if p.dateNs <= atNs {
+			sum += p.amount
+		}
+	}
+	return big.NewInt(sum)
+}
+
+// rewound returns an account at a time, passing through the text of a cursor after every request.
+func rewound(t *testing.T, s *State, a shard.Account, atNs int64) []PastAccount {
+	t.Helper()
+	for w := s.Rewind([]shard.Account{a, 2}); ; {
+		rows, done, err := s.Archive().Rewind(w, atNs, 50)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if done {
+			return s.AccountsThen(w, rows)
+		}
+		if w, err = ParseRewind(w.String()); err != nil {
+			t.Fatal(err)
+		}
+	}
+}
+
+// readPeriod returns the posted lines of account 1, oldest first, and the statement's last page.
+func readPeriod(t *testing.T, s *State, q Period) (got []dated, page PeriodPage) {
+	t.Helper()
+	for cursor := ""; ; cursor = page.Next.String() {
+		from, err := s.PeriodCursor(1, 0, cursor)
+		if err == nil {
+			page, err = s.Archive().Period(from, q)
+		}
+		if err != nil || len(cursor) > 1000 || len(page.Lines) > q.Lines {
+			t.Fatalf("%+v: %d lines after a cursor of %d bytes: %v", q, len(page.Lines), len(cursor), err)
+		}
+		for _, l := range page.Lines {
+			if l.Row.State == Committed && !l.Opening {
+				got = append(got, dated{l.Row.DateNs(), int64(l.Amount.Lo)})
+			}
+		}
+		if page.Next == nil {
+			slices.Reverse(got)
+			return got, page
+		}
+	}
+}
+
+func TestPastBalancesCountCommitsThatFinishedLater(t *testing.T) {
+	m, want := lateCommits(20)
+	if list := rewound(t, m.State, 1, 0); len(list) != 0 {
+		t.Errorf("before the shard was opened: %+v", list)
+	}
+	for atNs := int64(1); atNs <= m.BookNs(); atNs++ {
+		if got := rewound(t, m.State, 1, atNs)[0].Balance(); got.Cmp(balanceAt(want, atNs)) != 0 {
+			t.Errorf("at %d: %s, want %s", atNs, got, balanceAt(want, atNs))
+		}
+	}
+}
+
+func TestPeriodsAreSortedByDateAcrossPages(t *testing.T) {
+	for _, votes := range []int{5, 3 * maxWaiting} { // more commits can wait than a cursor names
+		m, all := lateCommits(votes)
+		for _, q := range []Period{
+			{FromNs: 2, ToNs: math.MaxInt64, Lines: 7, Budget: 1},
+			{FromNs: 2, ToNs: math.MaxInt64, Lines: 256, Budget: 1 << 20},
+			{FromNs: 6, ToNs: 11, Lines: 1, Budget: 1},
+			{FromNs: int64(votes), ToNs: int64(2 * votes), Lines: 50, Budget: 30},
+			{FromNs: 1 << 40, ToNs: 1 << 41, Lines: 1, Budget: 1},
+		} {
+			want := slices.DeleteFunc(slices.Clone(all), func(p dated) bool { return p.dateNs < q.FromNs || p.dateNs >= q.ToNs })
+			got, last := readPeriod(t, m.State, q)
+			if !slices.Equal(got, want) {
+				t.Errorf("%d votes, %+v: got %v, want %v", votes, q, got, want)
+			}
+			if opening, closing := balanceAt(all, q.FromNs-1), balanceAt(all, q.ToNs-1); last.Opening.Cmp(opening) != 0 || last.Closing.Cmp(closing) != 0 {
+				t.Errorf("%d votes, %+v: from %s to %s, want from %s to %s", votes, q, last.Opening, last.Closing, opening, closing)
+			}
+		}
+	}
+}
+
+// A restore writes a lost side again, with a vote that is later than the commit time.
+func TestPastOfALostSide(t *testing.T) {
+	m := open(1, 1000)
+	m.next = 50
+	m.index = 49
+	m.transfer(testRecord(1, 2, 1, 1))
+	p := NewReplay(New(1), *m.Genesis())
+	p.Lose([]Lost{{Operation: Operation{testRecord(2, 11, 1, 7)}, CommitNs: 20}})
+	for _, row := range m.Rows(0, 2) {
+		if err := p.Add([]Row{row}); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if err := p.End(1, nil); err != nil {
+		t.Fatal(err)
+	}
+	want := []dated{{20, 7}, {50, 1}}
+	for _, atNs := range []int64{19, 20, 49, 50} {
+		if got := rewound(t, p.State(), 1, atNs)[0]; got.Balance().Cmp(balanceAt(want, atNs)) != 0 || !got.CreditsPending.IsZero() {
+			t.Errorf("at %d: %+v, want the balance %s", atNs, got, balanceAt(want, atNs))
+		}
+	}
+	if got, _ := readPeriod(t, p.State(), Period{ToNs: 100, Lines: 1, Budget: 1}); !slices.Equal(got, want) {
+		t.Errorf("got %v, want %v", got, want)
+	}
+}
+
+// FuzzPastCursors checks that a cursor with a valid checksum and any content causes no panic.
+func FuzzPastCursors(f *testing.F) {
+	m, _ := lateCommits(5)
+	start, _ := m.PeriodCursor(1, 0, "")
+	page, _ := m.Archive().Period(start, Period{ToNs: 100, Lines: 2, Budget: 100})
+	f.Add(openCursor(page.Next.String()[len(periodPrefix):]).Rest())
+	f.Add(openCursor(m.Rewind([]shard.Account{1, shard.World}).String()).Rest())
+	f.Add([]byte{})
+	f.Fuzz(func(t *testing.T, content []byte) {
+		text := sealCursor(content)
+		w, err := ParseRewind(text)
+		if err == nil {
+			_, _, err = m.Archive().Rewind(w, 3, 100)
+			m.AccountsThen(w, 2)
+		}
+		from, second := m.PeriodCursor(1, 0, periodPrefix+text)
+		if second == nil {
+			_, second = m.Archive().Period(from, Period{ToNs: 100, Lines: 9, Budget: 100})
+		}
+		for _, err := range []error{err, second} {
+			if err != nil && !errors.Is(err, ErrCursor) && !errors.Is(err, ErrStatement) {
+				t.Error(err)
+			}
+		}
+	})
+}

@@ -1,0 +1,126 @@
+package ledger
+
+import (
+	"maps"
+	"math/big"
+	"slices"
+
+	"raftbank/internal/core/shard"
+	"raftbank/internal/support/invariant"
+)
+
+// Tally is a term of a shard's totals at a past time. The totals are the current sums, from
+// State.Tally, minus the rows that are dated later. Archive.Subtract takes those out one range at a
+// time, so that a caller can add up the tallies of many bounded requests.
+type Tally struct {
+	sums     totals
+	accounts map[shard.Currency]int64
+	// Untimed lists the subtracted transfers between shards that have no commit time. Each
+	// participant dates such a transfer by its own row, so another one may still count it.
+	Untimed []Untimed
+}
+
+// Untimed is a transfer between shards with a vote from before the upgrade to LevelFacts.
+type Untimed struct {
+	ID     TransferID
+	Shards []shard.ID
+}
+
+// PastTotal is a Tally's term for one currency.
+type PastTotal struct {
+	Currency        shard.Currency
+	Accounts        int64 // of customers
+	Customers, Bank *big.Int
+}
+
+// maxUntimed bounds Tally.Untimed.
+const maxUntimed = 1 << 14
+
+// NewTally returns a tally of nothing.
+func NewTally() *Tally { return &Tally{sums: totals{}, accounts: map[shard.Currency]int64{}} }
+
+// Tally adds up all accounts as they are now.
+func (s *State) Tally() *Tally {
+	t := NewTally()
+	t.sums = s.sums()
+	for _, a := range s.accounts.All {
+		if !a.Bank {
+			t.accounts[a.Currency]++
+		}
+	}
+	return t
+}
+
+// Totals returns the tally by currency.
+func (t *Tally) Totals() (all []PastTotal) {
+	for _, c := range slices.Sorted(maps.Keys(t.sums)) {
+		all = append(all, PastTotal{c, t.accounts[c], t.sums[c][0].big(), t.sums[c][1].big()})
+	}
+	return all
+}
+
+// OldestVoteRow returns the position of the oldest vote that is still prepared, or RowCount if there
+// is none.
+func (s *State) OldestVoteRow() uint64 {
+	for n := range s.prepared.all {
+		return n.position
+	}
+	return s.history.Len()
+}
+
+// RowRange is the rows from position From up to, but not including, To.
+type RowRange struct{ From, To uint64 }
+
+// Subtract takes the rows of a range that are dated after atNs out of a tally. It stops between two
+// operations once it has read budget rows, and returns the position at which to continue, which is
+// rows.To at the end. rows.To must not exceed Len.
+func (a *Archive) Subtract(t *Tally, atNs int64, rows RowRange, budget int) (next uint64) {
+	var r Row
+	var route Routing
+	first, from := uint64(0), max(rows.From, a.RowsUntil(atNs))
+	routed := false
+	for next = from; next < rows.To; next++ {
+		if a.Read(next, &r); !r.Later {
+			if next-from >= uint64(budget) || len(t.Untimed) == maxUntimed {
+				return next
+			}
+			if first, routed = next, false; r.DateNs() <= atNs {
+				invariant.Sometimes("ledger: a past audit includes a commit that was finished later")
+				continue
+			}
+			routed = a.subtractFirst(t, &r, &route)
+		}
+		if kind := r.Record.kind(); !routed || kind != KindTransfer && kind != KindCapture || r.Record.amount().IsZero() {
+			continue // text, or the link of a refund
+		}
+		sums := t.sums.of(r.Record.currency())
+		for side, account := range r.Record.Accounts() {
+			if route.Side(int(next-first), side == 0) == a.Shard() {
+				sums[class(account.OfBank())].add(side != 0, r.Record.amount())
+			}
+		}
+	}
+	return rows.To
+}
+
+// subtractFirst handles the first row of an operation that is subtracted. It reports whether the
+// operation has posted money, and then sets route.
+func (a *Archive) subtractFirst(t *Tally, r *Row, route *Routing) (posted bool) {
+	currency := r.Record.currency()
+	switch {
+	case r.Kind == RowGenesis:
+		founding, _ := a.rows.genesis.Map.Range(a.Shard())
+		t.accounts[currency] -= int64(founding.Len())
+		t.sums.of(currency)[class(false)].add(true, r.Record.amount())
+		t.sums.of(currency)[class(true)].add(false, r.Record.amount())
+	case r.Kind == RowOpen:
+		t.accounts[currency]--
+		t.sums.of(currency)
+	case r.State == Committed && (r.Kind == RowIntra || r.Kind == RowCommit):
+		if *route, _ = a.Route(a.OperationOf(r)); route.Cross() && r.CommitNs == 0 {
+			t.Untimed = append(t.Untimed, Untimed{r.Record.ID(), slices.Clone(route.Shards())})
+		}
+		return true
+	}
+	return false
+}

@@ -1,0 +1,286 @@
+package ledger
+
+import (
+	"cmp"
+	"container/heap"
+	"encoding/binary"
+	"fmt"
+	"math"
+	"math/big"
+	"slices"
+	"strings"
+
+	"raftbank/internal/core/accounts"
+	"raftbank/internal/core/shard"
+)
+
+// This file reads the statement of a period, ordered by date. The chain of an account's rows is
+// ordered by the time of writing, and a commit between shards is dated earlier than it is written.
+// So the reader keeps each row in a heap until no unread row can have a later date.
+
+// Period selects the lines that are dated from FromNs up to, but not including, ToNs.
+type Period struct {
+	FromNs, ToNs int64
+	Lines        int // the most lines of a page, at least 1
+	Budget       int // bounds the rows that a page reads, as in Archive.Rewind
+}
+
+// lineKey orders the lines of a statement.
+type lineKey struct {
+	dateNs   int64
+	position uint64
+}
+
+func (k lineKey) before(other lineKey) bool {
+	return k.dateNs < other.dateNs || k.dateNs == other.dateNs && k.position < other.position
+}
+
+// PeriodCursor says where the statement of a period continues. Like a Cursor, it stays valid
+// forever, on every replica.
+type PeriodCursor struct {
+	// chain has the next row to read, and the sums without the lines that have been passed.
+	chain Cursor
+	// waiting has the rows above chain.Row that have not been passed: positions plus 1, descending.
+	waiting []uint64
+	// passed is the oldest line that has been returned, or skipped because it is after the period.
+	passed lineKey
+	// closing has the posted sums at the end of the period, once closed is set.
+	closing Sums
+	closed  bool
+	// Provisional is set by the caller if the end of the period was not final at the first page.
+	Provisional bool
+}
+
+// maxWaiting bounds PeriodCursor.waiting. If more rows wait, the next page reads the chain again
+// from the first one that does not fit.
+const maxWaiting = 128
+
+// maxOverdraft is the multiple of its budget after which a page gives up reading the chain again.
+const maxOverdraft = 256
+
+// periodPrefix tells a PeriodCursor from a Cursor, whose text begins with "A".
+const periodPrefix = "p"
+
+// PeriodCursor returns where to read an account's statement: from the text of a PeriodCursor or a
+// Cursor, or from the newest row if the text is empty. Errors: ErrCursor.
+func (s *State) PeriodCursor(a shard.Account, currency shard.Currency, text string) (*PeriodCursor, error) {
+	slot := s.accounts.Find(a, currency)
+	if slot == accounts.NoSlot {
+		return nil, fmt.Errorf("%w: %s has no account %s", ErrCursor, s.shard, a)
+	}
+	now := s.accounts.At(slot)
+	c := &PeriodCursor{
+		chain:  Cursor{Account: a, Currency: now.Currency, Row: now.LastRow, Sums: now.Sums},
+		passed: lineKey{math.MaxInt64, math.MaxUint64},
+	}
+	if sealed, ok := strings.CutPrefix(text, periodPrefix); ok {
+		if err := c.parse(sealed); err != nil {
+			return nil, err
+		}
+	} else if text != "" {
+		plain, err := ParseCursor(text)
+		if err != nil {
+			return nil, err
+		}
+		c.chain = *plain
+	}
+	if c.chain.Account != a || c.chain.Currency != now.Currency {
+		return nil, fmt.Errorf("%w: it is for account %s, but the request is for account %s", ErrCursor, c.chain.Account, a)
+	}
+	return c, nil
+}
+
+// String returns the cursor as one word.
+func (c *PeriodCursor) String() string {
+	b := c.chain.appendTo([]byte{flag(c.closed), flag(c.Provisional)})
+	b = binary.AppendUvarint(binary.AppendUvarint(b, uint64(c.passed.dateNs)), c.passed.position)
+	b = appendAmounts(b, c.closing.DebitsPosted, c.closing.CreditsPosted)
+	for _, at := range c.waiting {
+		b = binary.AppendUvarint(b, at-c.chain.Row)
+	}
+	return periodPrefix + sealCursor(b)
+}
+
+func (c *PeriodCursor) parse(sealed string) error {
+	r := openCursor(sealed)
+	c.closed, c.Provisional = r.Bool(), r.Bool()
+	c.chain, c.passed = readCursor(r), lineKey{int64(r.Uvarint()), r.Uvarint()}
+	readAmounts(r, &c.closing.DebitsPosted, &c.closing.CreditsPosted)
+	for r.Err() == nil && r.Len() > 0 && len(c.waiting) < maxWaiting {
+		c.waiting = append(c.waiting, c.chain.Row+r.Uvarint())
+	}
+	return cursorError(r, periodPrefix+sealed)
+}
+
+// PeriodPage is a page of the statement of a period.
+type PeriodPage struct {
+	// Lines are newest first. Their After has only the sums until State.CompletePeriod is called.
+	Lines []StatementLine
+	// Closing is the balance at the end of the period. It is nil while pages are still skipping
+	// later lines. Opening is the balance at its start, and is only set on the last page.
+	Opening, Closing *big.Int
+	Next             *PeriodCursor // nil on the last page
+}
+
+// latestFirst is a heap of rows by their dates.
+type latestFirst []*link
+
+func (l *link) key() lineKey { return lineKey{l.row.DateNs(), l.row.Position} }
+
+func (h latestFirst) Len() int           { return len(h) }
+func (h latestFirst) Less(i, j int) bool { return h[j].key().before(h[i].key()) }
+func (h latestFirst) Swap(i, j int)      { h[i], h[j] = h[j], h[i] }
+func (h *latestFirst) Push(l any)        { *h = append(*h, l.(*link)) }
+func (h *latestFirst) Pop() any {
+	last := (*h)[len(*h)-1]
+	*h = (*h)[:len(*h)-1]
+	return last
+}
+
+// periodReader yields the rows of one account by descending date.
+type periodReader struct {
+	archive *Archive
+	at      PeriodCursor
+	waiting latestFirst
+	// unread is above the key of every row that has not been read yet.
+	unread lineKey
+	spent  int
+	last   uint64
+}
+
+// ready returns the next line, or nil if another row must be read first or none is left.
+func (p *periodReader) ready() *link {
+	if len(p.waiting) > 0 && (p.at.chain.Row == 0 || !p.waiting[0].key().before(p.unread)) {
+		return p.waiting[0]
+	}
+	return nil
+}
+
+// read adds the row whose position plus 1 is at, unless an earlier page has passed it.
+func (p *periodReader) read(at uint64) (*link, error) {
+	l := new(link)
+	p.spent, p.last = p.spent+readCost(p.last, at), at
+	err := p.archive.readLink(p.at.chain.Account, at, l)
+	if err == nil && l.key().before(p.at.passed) {
+		heap.Push(&p.waiting, l)
+	}
+	return l, err
+}
+
+// cursor returns where the next page continues.
+func (p *periodReader) cursor() *PeriodCursor {
+	c := p.at
+	c.waiting = nil
+	for _, l := range p.waiting {
+		c.waiting = append(c.waiting, l.row.Position+1)
+	}
+	slices.SortFunc(c.waiting, func(a, b uint64) int { return cmp.Compare(b, a) })
+	if len(c.waiting) > maxWaiting {
+		c.chain.Row, c.waiting = c.waiting[maxWaiting], c.waiting[:maxWaiting]
+	}
+	return &c
+}
+
+// Period reads a page of an account's statement, from a cursor on. A page can be short or empty and
+// still have a Next. Errors: ErrCursor, ErrStatement.
+func (a *Archive) Period(from *PeriodCursor, q Period) (page PeriodPage, err error) {
+	p := &periodReader{archive: a, at: *from, unread: lineKey{math.MaxInt64, math.MaxUint64}}
+	for _, at := range from.waiting {
+		if _, err := p.read(at); err != nil {
+			return page, err
+		}
+	}
+	for page.Opening == nil && page.Next == nil {
+		l := p.ready()
+		switch {
+		case l == nil && p.at.chain.Row > 0:
+			err = p.readOn(&page, q.Budget)
+		case l == nil && p.at.chain.Sums != (Sums{}):
+			err = fmt.Errorf("%w: account %s has %+v before its first row", ErrStatement, p.at.chain.Account, p.at.chain.Sums)
+		case l == nil || l.row.DateNs() < min(q.FromNs, q.ToNs):
+			p.close()
+			page.Opening = Account{Sums: p.at.chain.Sums}.Balance()
+		case l.row.DateNs() >= q.ToNs:
+			err = p.pass(l)
+		case len(page.Lines) == q.Lines:
+			page.Next = p.cursor()
+		default:
+			p.close()
+			page.Lines = append(page.Lines, p.line(l))
+			err = p.pass(l)
+		}
+		if err != nil {
+			return PeriodPage{}, err
+		}
+	}
+	if p.at.closed {
+		page.Closing = Account{Sums: p.at.closing}.Balance()
+	}
+	return page, nil
+}
+
+// readOn reads the next row of the chain, or ends the page if the budget is used up. While more rows
+// wait than a cursor can name, the next page would read the same rows again, so this one continues.
+func (p *periodReader) readOn(page *PeriodPage, budget int) error {
+	switch {
+	case p.last != 0 && p.spent >= budget+len(p.at.waiting)*seekCost && (len(p.waiting) <= maxWaiting || len(page.Lines) > 0):
+		page.Next = p.cursor()
+		return nil
+	case p.spent/maxOverdraft > max(budget, maxWaiting*seekCost):
+		return fmt.Errorf("%w: more than %d payments of account %s stayed unfinished for too long to sort them; read the statement without a period",
+			ErrCursor, maxWaiting, p.at.chain.Account)
+	}
+	l, err := p.read(p.at.chain.Row)
+	p.at.chain.Row, p.unread = l.before, lineKey{l.row.TimeNs, l.row.Position}
+	return err
+}
+
+// close notes the closing balance when the first line before the end of the period is reached.
+func (p *periodReader) close() {
+	if !p.at.closed {
+		p.at.closed, p.at.closing = true, p.at.chain.Sums
+	}
+}
+
+// pass moves past the line that ready has returned.
+func (p *periodReader) pass(l *link) error {
+	heap.Pop(&p.waiting)
+	p.at.passed = l.key()
+	return p.archive.undo(&p.at.chain, l)
+}
+
+func (p *periodReader) line(l *link) StatementLine {
+	c := &p.at.chain
+	line := StatementLine{Row: l.row, After: Account{Sums: c.Sums}}
+	if line.Opening = l.row.Kind == RowGenesis || l.row.Kind == RowOpen; !line.Opening {
+		op, e := p.archive.rows.share(c.Account, c.Currency, &l.row)
+		line.describe(op, e)
+	}
+	return line
+}
+
+// CompletePeriod gives the lines of a page the account's currency, and the settings at their dates.
+func (s *State) CompletePeriod(a shard.Account, c shard.Currency, lines []StatementLine) {
+	now, _ := s.Part(a, c)
+	settings := func(l *StatementLine) (PastSettings, bool) {
+		if l.Row.DateNs() < l.Row.TimeNs {
+			return s.SettingsAt(a, l.Row.DateNs())
+		}
+		return s.SettingsBefore(a, l.Row.Position)
+	}
+	if len(lines) == 0 {
+		return
+	}
+	oldest, known := settings(&lines[len(lines)-1])
+	var then PastSettings
+	for i := range lines {
+		l := &lines[i]
+		now.Sums = l.After.Sums
+		if l.After = now; known && (i == 0 || then.Version != oldest.Version) {
+			then, known = settings(l)
+		}
+		if l.SettingsKnown = known; known {
+			then.ApplyTo(&l.After)
+		}
+	}
+}

@@ -1,0 +1,37 @@
+package replica
+
+import (
+	"testing"
+
+	"raftbank/internal/core/shard"
+	"raftbank/internal/core/wire"
+)
+
+// One caller's scans are limited and run one at a time, so they delay no other caller.
+func TestScansAreSharedAmongCallers(t *testing.T) {
+	b := newBank(t).boot()
+	a := newAsker(b, b.leader(1))
+	scan := &wire.QueryRequest{Kind: wire.QueryPastAccounts, Accounts: []shard.Account{1}, Text: "0"}
+	for range 4 {
+		a.ask(1, 20, scan)
+		a.turn()
+	}
+	a.ask(2, 1, scan)
+	a.ask(3, 1, scan)
+	a.turn()
+	first, second := a.r.NextJob(), a.r.NextJob()
+	if first.call.conn != 1 || second.call.conn != 2 || a.r.NextJob() != nil || a.refused[1] != 80-maxQueuedScans/2 || len(a.ok) != 0 {
+		t.Fatalf("running for %d and %d, refused %v, answered %v", first.call.conn, second.call.conn, a.refused, a.ok)
+	}
+	a.r.CloseConn(1)
+	for _, j := range []*Job{first, second} {
+		j.Run()
+		a.r.JobDone(j)
+	}
+	third := a.r.NextJob()
+	third.Run()
+	a.r.JobDone(third)
+	if a.turn(); a.ok[1] != 0 || a.ok[2] != 1 || a.ok[3] != 1 || a.r.NextJob() != nil || a.r.jobs.scans.Free() != maxQueuedScans {
+		t.Errorf("answered %v, with %d of the quota free", a.ok, a.r.jobs.scans.Free())
+	}
+}

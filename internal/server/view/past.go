@@ -1,0 +1,189 @@
+package view
+
+import (
+	"cmp"
+	"encoding/binary"
+	"fmt"
+	"math"
+	"slices"
+	"strconv"
+	"strings"
+
+	"raftbank/internal/core/api"
+	"raftbank/internal/core/ledger"
+	"raftbank/internal/core/wire"
+)
+
+// defaultScanBudget bounds the rows that one request about a past time reads, outside the event
+// loop. It takes about 50 ms if the rows are cached. A client continues with the cursor.
+const defaultScanBudget = 1 << 17
+
+func (v *View) budget() int { return cmp.Or(v.ScanBudget, defaultScanBudget) }
+
+// provisionalMark begins the cursor of accounts whose time was not final at the first request.
+const provisionalMark = "~"
+
+// Moment returns the time that should be final before a query is answered. ok is false if the query
+// does not depend on that, or only continues an earlier one.
+func Moment(m *wire.QueryRequest) (atNs int64, ok bool) {
+	var err error
+	switch m.Kind {
+	case wire.QueryPastAccounts, wire.QueryFinality:
+		atNs, err = parseNs(m.Text)
+	case wire.QueryPeriod:
+		_, atNs, err = parsePeriod(m.Text)
+		atNs-- // the period excludes its end
+	default:
+		return 0, false
+	}
+	return atNs, err == nil && m.Cursor == ""
+}
+
+func parseNs(text string) (int64, error) {
+	ns, err := strconv.ParseInt(text, 10, 64)
+	if err != nil {
+		return 0, fmt.Errorf("invalid time %.40q: must be Unix nanoseconds", text)
+	}
+	return ns, nil
+}
+
+func parsePeriod(text string) (fromNs, toNs int64, err error) {
+	from, to, _ := strings.Cut(text, " ")
+	if fromNs, err = parseNs(from); err == nil {
+		toNs, err = parseNs(to)
+	}
+	return fromNs, max(toNs, math.MinInt64+1), err
+}
+
+// Finality reports whether a time is final.
+func (v *View) Finality(m *wire.QueryRequest) (*api.Finality, error) {
+	atNs, err := parseNs(m.Text)
+	if err != nil {
+		return nil, err
+	}
+	s := v.State
+	f := &api.Finality{
+		Final: s.Final(atNs), Level: s.Marks().Level, FoundedNs: s.Rows(0, 1)[0].TimeNs, BookNs: s.BookNs(),
+		Rows: s.RowCount(), OldestVoteRow: s.OldestVoteRow(),
+	}
+	if id, ok := s.OldestPrepared(); ok {
+		f.OldestVote = id.String()
+	}
+	return f, nil
+}
+
+// PastAccounts returns a scan for accounts as they were at a time.
+func (v *View) PastAccounts(m *wire.QueryRequest) (*Scan, error) {
+	atNs, err := parseNs(m.Text)
+	if err != nil {
+		return nil, err
+	}
+	if len(m.Accounts) > MaxLines {
+		return nil, fmt.Errorf("%d accounts in one request for past balances: at most %d", len(m.Accounts), MaxLines)
+	}
+	var accounts ledger.Rewind
+	cursor, provisional := strings.CutPrefix(m.Cursor, provisionalMark)
+	if m.Cursor == "" {
+		accounts, provisional = v.State.Rewind(slices.Compact(slices.Sorted(slices.Values(m.Accounts)))), !v.State.Final(atNs)
+	} else if accounts, err = ledger.ParseRewind(cursor); err != nil {
+		return nil, err
+	}
+	var rows uint64
+	var done bool
+	run := func(a *ledger.Archive) { rows, done, err = a.Rewind(accounts, atNs, v.budget()) }
+	return &Scan{Run: run, Answer: func(v *View) (any, error) {
+		out := &api.PastAccounts{Accounts: []api.Account{}, Provisional: provisional}
+		if err != nil || !done {
+			if out.Next = accounts.String(); provisional {
+				out.Next = provisionalMark + out.Next
+			}
+			return out, err
+		}
+		for _, then := range v.State.AccountsThen(accounts, rows) {
+			a := accountOf(&then.Named)
+			if !then.SettingsKnown && !then.Bank {
+				a.CreditLine, a.State = "", ""
+			}
+			out.Accounts = append(out.Accounts, a)
+		}
+		return out, nil
+	}}, nil
+}
+
+// PastTotals returns a scan for a page of the shard's totals at a final time. The first page has
+// the current totals, and every page subtracts a range of the rows that existed at the first.
+func (v *View) PastTotals(m *wire.QueryRequest) (*Scan, error) {
+	atNs, err := parseNs(m.Text)
+	if err != nil {
+		return nil, err
+	}
+	if !v.State.Final(atNs) {
+		return nil, fmt.Errorf("time %d is not final on %s: wait until it is", atNs, v.State.Shard())
+	}
+	tally, rows := ledger.NewTally(), ledger.RowRange{To: v.State.RowCount()}
+	if m.Cursor == "" {
+		tally = v.State.Tally()
+	} else if _, err := fmt.Sscanf(m.Cursor, "%d-%d", &rows.From, &rows.To); err != nil || rows.To > v.State.RowCount() {
+		return nil, fmt.Errorf("%w: %.100q is not a range of the %d rows of %s", ledger.ErrCursor, m.Cursor, v.State.RowCount(), v.State.Shard())
+	}
+	out := &api.PastTotals{Totals: []api.PastTotal{}}
+	run := func(a *ledger.Archive) {
+		if next := a.Subtract(tally, atNs, rows, 2*v.budget()); next < rows.To { // sequential reads are cheaper
+			var r ledger.Row
+			a.Read(next, &r)
+			out.Next, out.NextNs = fmt.Sprintf("%d-%d", next, rows.To), r.TimeNs
+		}
+		for _, t := range tally.Totals() {
+			out.Totals = append(out.Totals, api.PastTotal{Currency: t.Currency.String(), Accounts: t.Accounts, Customers: t.Customers.String(), Bank: t.Bank.String()})
+		}
+		for _, u := range tally.Untimed {
+			out.Untimed = append(append(out.Untimed, u.ID[:]...), byte(len(u.Shards)))
+			for _, s := range u.Shards {
+				out.Untimed = binary.LittleEndian.AppendUint32(out.Untimed, uint32(s))
+			}
+		}
+	}
+	return &Scan{Run: run, Answer: func(*View) (any, error) { return out, nil }}, nil
+}
+
+// Period returns a scan for a page of the statement of a period.
+func (v *View) Period(m *wire.QueryRequest) (*Scan, error) {
+	fromNs, toNs, err := parsePeriod(m.Text)
+	if err != nil {
+		return nil, err
+	}
+	head, err := v.statementHead(m)
+	if err != nil {
+		return nil, err
+	}
+	from, err := v.State.PeriodCursor(m.Account, m.Currency, m.Cursor)
+	if err != nil {
+		return nil, err
+	}
+	if m.Cursor == "" {
+		from.Provisional = !v.State.Final(toNs - 1)
+	}
+	var page ledger.PeriodPage
+	run := func(a *ledger.Archive) {
+		page, err = a.Period(from, ledger.Period{FromNs: fromNs, ToNs: toNs, Lines: Lines(m), Budget: v.budget()})
+	}
+	return &Scan{Run: run, Answer: func(v *View) (any, error) {
+		if err != nil {
+			return nil, err
+		}
+		out := &api.Period{History: *head, Provisional: from.Provisional}
+		v.State.CompletePeriod(m.Account, m.Currency, page.Lines)
+		for i := range page.Lines {
+			out.Lines = append(out.Lines, v.historyLine(&page.Lines[i]))
+		}
+		if page.Closing != nil {
+			out.ClosingBalance = page.Closing.String()
+		}
+		if page.Next != nil {
+			out.Next = page.Next.String()
+		} else {
+			out.OpeningBalance = page.Opening.String()
+		}
+		return out, nil
+	}}, nil
+}
