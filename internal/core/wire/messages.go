@@ -322,6 +322,9 @@ const (
 	QueryPastAccounts QueryKind = 51 // api.PastAccounts: of Accounts
 	QueryPastTotals   QueryKind = 52 // api.PastTotals; the time must be final
 	QueryPeriod       QueryKind = 53 // api.Period: as QueryStatement. Text has the period's start, a space, and its end
+
+	QuerySearch        QueryKind = 60 // api.SearchPage: up to Limit matches of the api.SearchQuery in Text
+	QueryPaymentTotals QueryKind = 61 // api.PaymentTotals: those of the api.TotalsQuery in Text
 )
 
 // QueryRequest asks a shard for rows of its history: linearizably, then the leader answers, or of what the asked

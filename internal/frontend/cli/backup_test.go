@@ -33,11 +33,11 @@ func openBank(t *testing.T, topology *shard.Topology) *client.Client {
 	return c
 }
 
-// runServers runs the servers of a bank until the returned function is called.
-func runServers(t *testing.T, topology *shard.Topology, dir string) (stop func()) {
+// runServers runs the servers of a bank, or only some, until the returned function is called.
+func runServers(t *testing.T, topology *shard.Topology, dir string, only ...shard.ServerID) (stop func()) {
 	ctx, cancel := context.WithCancel(t.Context())
 	ended := make(chan error)
-	servers := topology.Servers()
+	servers := slices.DeleteFunc(topology.Servers(), func(s shard.Server) bool { return only != nil && !slices.Contains(only, s.ID) })
 	for _, s := range servers {
 		go func() {
 			ended <- daemon.Run(ctx, daemon.Options{Server: s.ID, Topology: topology, DataDir: filepath.Join(dir, s.ID.String()), Logger: slog.New(slog.DiscardHandler)})

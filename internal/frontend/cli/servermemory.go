@@ -10,6 +10,7 @@ import (
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/frontend/cli/exit"
+	"raftbank/internal/server/daemon"
 	"raftbank/internal/text/human"
 )
 
@@ -48,6 +49,16 @@ func preparedLimit(limit uint64) int {
 		return 0
 	}
 	return int(limit / bytesEach)
+}
+
+// searchMemory returns the memory for the search index of a server with a memory limit, or 0 if the
+// default fits. With less, the index writes smaller segments.
+func searchMemory(limit uint64) int64 {
+	const share, leastBytes = 32, 2 << 20
+	if limit == 0 || limit/share >= daemon.DefaultSearchBytes {
+		return 0
+	}
+	return max(int64(limit/share), leastBytes)
 }
 
 // checkFoundingMemory refuses to start a server whose founding accounts alone exceed its memory

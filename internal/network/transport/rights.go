@@ -47,6 +47,9 @@ var rights = map[any]keys.Rights{
 	wire.QueryPeriod:       keys.Read,
 	wire.QueryPastTotals:   keys.Operate, // like an audit
 
+	wire.QuerySearch:        keys.Read,
+	wire.QueryPaymentTotals: keys.Read,
+
 	ledger.ChangeRefuse:          keys.Transfer,
 	ledger.ChangeOpen:            keys.Accounts,
 	ledger.ChangeSet:             keys.Accounts,

@@ -67,6 +67,7 @@ type Storage struct {
 	IndexBytes     int64 // of blocks and filters of the id index that were read. Default 32 MiB
 	FilterBytes    int64 // at most, of the filter of scattered ids. Default 128 MiB
 	HistoryBytes   int64 // of blocks of history that were read. Default 4 MiB
+	SearchBytes    int64 // of the search index. Default 48 MiB
 	SegmentSize    int64 // of a file of the log. Default 8 MiB
 	CheckpointSize int64 // bytes of log from one checkpoint to the next. Default 64 MiB
 	// MaxLogSize is how many bytes of log are kept on disk for a server that is silent. One that was away for longer
@@ -86,6 +87,7 @@ type node struct {
 	net       *transport.Server
 	front     *front
 	server    *eventloop.Server
+	search    indexFeed
 }
 
 // Run runs a server until ctx ends or something fails. At the end of ctx it hands over leadership
@@ -99,6 +101,7 @@ func run(ctx context.Context, o Options, fs vfs.FS) (err error) {
 	if err := n.open(fs); err != nil {
 		return err
 	}
+	n.openSearch(fs)
 	if n.server, err = eventloop.New(n.serverOptions(ctx)); err != nil {
 		return err
 	}
@@ -122,7 +125,7 @@ func (n *node) serverOptions(ctx context.Context) eventloop.Options {
 			Server: n.o.Server, Topology: n.o.Topology, Keys: n.keys, Version: n.o.Version,
 			Debug:            n.o.Logger.Enabled(ctx, slog.LevelDebug),
 			FoundingDecimals: foundingDecimals(n.o.Topology),
-			MoreCounters:     n.counters, Unsent: n.net.Unsent,
+			MoreCounters:     n.counters, Unsent: n.net.Unsent, Search: n.search.index,
 			Limits: replica.Limits{Prepared: n.o.MaxPrepared, SilentTicks: int(n.o.SilentAfter / tickInterval)},
 		},
 	}
@@ -258,6 +261,9 @@ func (n *node) close() {
 	}
 	if n.net != nil {
 		n.net.Close()
+	}
+	if n.search.index != nil {
+		n.search.index.Close()
 	}
 	var err error
 	if n.server != nil {

@@ -11,6 +11,7 @@ func (n *node) counters() map[string]uint64 {
 	m := map[string]uint64{"clients_dropped": n.net.Dropped(), "clients_displaced": n.net.Displaced(), "log_bytes": w.Bytes, "log_syncs": w.Syncs,
 		"goroutines": uint64(runtime.NumGoroutine())}
 	maps.Copy(m, n.server.Store().Figures())
+	m["search_rows"] = n.search.index.Indexed()
 	processFigures(m)
 	return m
 }

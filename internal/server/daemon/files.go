@@ -6,7 +6,7 @@ import "fmt"
 const MetricsConnections = 32
 
 const (
-	// ownFiles are for everything but clients: 480 for log, history and index, links of peers and
+	// ownFiles are for everything but clients: 480 for log, history and indexes, links of peers and
 	// handshakes, and the rest for the metrics port.
 	ownFiles = 480 + MetricsConnections
 	// mostClients is how many places clients have if the limit of open files allows it, leastClients what a server does not start without.

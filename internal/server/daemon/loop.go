@@ -119,6 +119,7 @@ func (l *loop) wait(done *<-chan struct{}, ticks <-chan time.Time, busy bool) er
 		}
 		in.resume()
 		l.watch.tick()
+		l.node.search.tick(l.server.Replica())
 		l.node.o.Monitor.tick(l.figures)
 	case err := <-l.saved:
 		l.saving = false

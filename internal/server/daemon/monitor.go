@@ -29,6 +29,7 @@ type figures struct {
 	disk             vfs.DiskUsage // zero: not known
 	written          uint64        // bytes of log
 	checkpoint       uint64        // index
+	unindexed        uint64        // rows that the search index lacks
 }
 
 // NewMonitor returns a monitor for Options.Monitor of one server.
@@ -96,6 +97,7 @@ func (l *loop) figures() *figures {
 	f := &figures{server: n.me.ID, disk: l.disk}
 	if r := l.server.Replica(); r != nil {
 		f.Figures, f.written, f.checkpoint = r.Figures(), l.server.Log().Written().Bytes, l.server.Store().Last().Index
+		f.unindexed = n.search.behind(r)
 		f.Counters["clients_dropped"], f.Counters["clients_displaced"] = n.net.Dropped(), n.net.Displaced()
 	}
 	return f
@@ -125,6 +127,7 @@ func (m *Monitor) Collect(to chan<- prometheus.Metric) {
 	s.gauge("commit_index", "Index of the latest log entry that the server knows to be committed.", float64(f.Commit))
 	s.gauge("applied_index", "Index of the latest log entry that the server has applied.", float64(f.Applied))
 	s.gauge("checkpoint_index", "Index of the latest log entry included in the server's checkpoint.", float64(f.checkpoint))
+	s.gauge("search_lag_rows", "Rows of the history that the search index does not cover yet.", float64(f.unindexed))
 	s.gauge("queue_items", "Transfers and other items that are queued for the log or being replicated; 0 on followers.", float64(f.Queued))
 	s.gauge("queue_bytes", "Bytes that are queued for the log or being replicated.", float64(f.Bytes))
 	s.gauge("prepared_transfers", "Cross-shard transfers that are prepared but not yet finished.", float64(f.Prepared))

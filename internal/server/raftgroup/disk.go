@@ -43,6 +43,9 @@ func (g *Group) SetDisk(free, size uint64) {
 	}
 }
 
+// DiskNearlyFull reports whether this server is short of disk space.
+func (g *Group) DiskNearlyFull() bool { return g.disks.own != "" }
+
 // tellDisk tells the others that this server's disk is nearly full. As with an alarm, a reply that nobody asked for needs no message of its own.
 // It is said again with each checkpoint, and forgotten once it was not.
 func (g *Group) tellDisk() {

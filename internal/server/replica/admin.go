@@ -23,6 +23,7 @@ const maxAdminBody = 4 << 10
 func (r *Replica) view() *view.View {
 	st := r.Group.Status()
 	v := &view.View{State: r.state, Server: r.options.Server, Role: st.RoleText(), Term: st.Term, Commit: st.Commit}
+	v.Index = r.options.Search
 	if r.lead.part != nil {
 		v.AgeMs = r.ageMs
 	}
@@ -119,6 +120,10 @@ func (r *Replica) query(c call, m *wire.QueryRequest) {
 		answer()
 	case r.leading(c) && r.roomToRead(c):
 		r.reads.add(c, func() {
+			if m.Kind == wire.QueryPaymentTotals {
+				r.settleForTotals(c, answer)
+				return
+			}
 			if m.Kind != wire.QueryStatement || m.Cursor != "" {
 				answer()
 				return

@@ -56,6 +56,10 @@ const (
 	accountsWork = 50 // accounts that are summed in a microsecond
 	filterWork   = 20 // accounts that are checked against a filter in a microsecond
 	rawRowsWork  = 3  // raw rows that are returned in a microsecond
+
+	jsonBytesWork   = 64 // bytes of a search that are decoded in a microsecond
+	periodBytesWork = 16 // bytes of a query for totals that are decoded and answered in a microsecond
+	settledWork     = 4  // prepared transfers that are queued for settling in a microsecond
 )
 
 // classOf returns the class whose time a query uses.
@@ -95,6 +99,12 @@ func (r *Replica) workOf(m wire.Message) int {
 		}
 		if m.Kind == wire.QueryDecimals {
 			return r.decimalsWork(m)
+		}
+		if m.Kind == wire.QuerySearch { // the search itself runs outside the loop
+			return jsonWork + len(m.Text)/jsonBytesWork + lookupWork*view.Lines(m)
+		}
+		if m.Kind == wire.QueryPaymentTotals { // the answer grows with the periods in the request
+			return jsonWork + len(m.Text)/periodBytesWork + min(r.state.PreparedCount(), maxSettledForTotals)/settledWork
 		}
 		if m.Kind == wire.QueryRows {
 			return askWork + min(int(m.Limit), maxRawRows)/rawRowsWork

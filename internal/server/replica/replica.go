@@ -10,6 +10,7 @@ import (
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/txn"
 	"raftbank/internal/server/raftgroup"
+	"raftbank/internal/server/view"
 	"raftbank/internal/support/quota"
 )
 
@@ -66,6 +67,8 @@ type Options struct {
 	Alarm  string
 	Source raftgroup.Source
 	Intake raftgroup.Intake
+	// Search answers searches and totals; nil: they are refused.
+	Search view.SearchIndex
 	// Unsent returns how many bytes of answers to a client's connection have not left; nil: never any.
 	Unsent func(conn uint64) int
 	// MoreCounters returns counters of the caller that status shows beside the replica's; nil: none.

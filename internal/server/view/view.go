@@ -29,6 +29,7 @@ type View struct {
 	Role   string
 	Term   uint64 // as people see it
 	Commit uint64
+	Index  SearchIndex // nil: this server has none
 	// AgeMs returns for how long a leader has known a prepared transfer; nil: it is not known.
 	AgeMs func(ledger.TransferID) int64
 	// ScanBudget bounds the rows that one Scan reads; 0: the default.
@@ -99,6 +100,10 @@ func (v *View) Query(m *wire.QueryRequest) (any, error) {
 		return v.PastTotals(m)
 	case wire.QueryPeriod:
 		return v.Period(m)
+	case wire.QuerySearch:
+		return v.Search(m)
+	case wire.QueryPaymentTotals:
+		return v.PaymentTotals(m)
 	case wire.QueryClosing:
 		return v.Closing(m)
 	}

@@ -1,0 +1,109 @@
+package client
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	"raftbank/internal/core/api"
+)
+
+// Limits of a search.
+const (
+	DefaultSearchLimit = 50
+	MaxSearchLimit     = 1000
+	MaxSearchText      = api.MaxSearchText  // characters of SearchQuery.Text, and of Reference
+	MaxSearchMetadata  = api.MaxSearchPairs // pairs in SearchQuery.Metadata
+)
+
+// SearchQuery selects payments or holds. All filters that are set must match, so the zero value
+// lists the newest ones of the whole bank.
+//
+// Words match as a whole and in any order, ignoring case, accents and punctuation: "4711" finds
+// "Order #4711" and "INV/2026/4711", but not "47110". In scripts without spaces, such as Chinese,
+// any part of a phrase matches.
+type SearchQuery struct {
+	// Text has words from the reference, the metadata values or Note.ID. It may also be an id.
+	Text      string
+	Reference string            // words from the reference alone
+	Metadata  map[string]string // pairs that must be present exactly
+	Account   Account           // pays or is paid in some part
+	// Owner limits the search to what that owner may see, as Gateway.Owner does.
+	Owner string
+	// Hold is the id or key of a hold, and selects its captures. SearchHolds does not accept it.
+	Hold     string
+	From, To time.Time // the period in which it committed; To is excluded
+	Limit    int       // per page, up to MaxSearchLimit; 0 means DefaultSearchLimit
+	// Cursor is the Next of the previous page. It keeps that page's filters, unless they are set again.
+	Cursor string
+}
+
+// Coverage names the clusters whose payments may be missing from an answer. If both lists are
+// empty, the answer includes every payment that was acknowledged before it was requested.
+type Coverage struct {
+	Silent []string `json:"silent,omitempty"` // clusters that did not respond
+	Behind []string `json:"behind,omitempty"` // clusters whose search index is not up to date
+}
+
+// FoundTransfer is a payment that Search has found.
+type FoundTransfer struct {
+	Key         ID
+	Outcome     Outcome   // Committed or Undecided
+	CommittedAt time.Time // in UTC; zero unless it is committed
+	Parts       []Part    // with an Owner, only those that involve its accounts
+	Note        Note
+	Hold        ID // of a capture
+	RefundOf    ID // of a refund
+}
+
+// SearchPage is a page of payments, newest first.
+type SearchPage struct {
+	Transfers []FoundTransfer
+	// Next is the cursor of the next page, or "" on the last one. A short page may not be the last.
+	Next string
+	Coverage
+}
+
+// HoldSearchPage is a page of holds, newest first.
+type HoldSearchPage struct {
+	Holds []HoldInfo
+	Next  string // as in SearchPage
+	Coverage
+}
+
+// Search finds committed and in-doubt payments on all clusters. Following Next returns each of them
+// once. Refused payments and erased text are not found. A cluster that does not respond within two
+// seconds is left out and named in the page.
+// Errors: ErrClosed, ErrNoHold; ErrUnavailable if no cluster responds, or not that of Owner;
+// ErrRefused if a leader runs version 0.2.0; *Error, usage, for an invalid query or cursor.
+func (c *Client) Search(ctx context.Context, q SearchQuery) (SearchPage, error) {
+	found, err := c.search(ctx, q, false)
+	if err != nil {
+		return SearchPage{}, err
+	}
+	// Clusters list payments in the order of their votes, and concurrent ones may commit in another.
+	slices.SortStableFunc(found.hits, func(a, b searchHit) int { return b.date().Compare(a.date()) })
+	page := SearchPage{Next: found.next, Coverage: found.Coverage}
+	for _, h := range found.hits {
+		t := FoundTransfer{Key: h.ID, Outcome: Undecided, Parts: h.Parts, Note: ParseNote(h.Text), Hold: h.HoldID, RefundOf: h.RefundOf}
+		if h.CommitNs != 0 {
+			t.Outcome, t.CommittedAt = Committed, h.date()
+		}
+		page.Transfers = append(page.Transfers, t)
+	}
+	return page, nil
+}
+
+// SearchHolds is Search for holds, whether they are active or have ended. From and To refer to the
+// time when a hold was placed.
+func (c *Client) SearchHolds(ctx context.Context, q SearchQuery) (HoldSearchPage, error) {
+	found, err := c.search(ctx, q, true)
+	if err != nil {
+		return HoldSearchPage{}, err
+	}
+	page := HoldSearchPage{Next: found.next, Coverage: found.Coverage}
+	for _, h := range found.hits {
+		page.Holds = append(page.Holds, h.Hold)
+	}
+	return page, nil
+}

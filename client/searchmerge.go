@@ -1,0 +1,241 @@
+package client
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"maps"
+	"slices"
+	"sync"
+	"time"
+
+	"raftbank/internal/core/api"
+	"raftbank/internal/core/shard"
+	"raftbank/internal/core/wire"
+)
+
+const (
+	// indexWait is how long a cluster has to answer a search before it is reported as silent.
+	indexWait = 2 * time.Second
+	// searchPageTime is after how long a search returns a page that is not full.
+	searchPageTime = 5 * time.Second
+	// outcomeWait is how long the hits that are still prepared wait for their other clusters.
+	outcomeWait = time.Second
+	// outcomesAtOnce is how many of those are looked up concurrently for one cluster.
+	outcomesAtOnce = 16
+)
+
+// searchHit is api.SearchHit with the types of this package.
+type searchHit struct {
+	Row      uint64   `json:"row"`
+	TimeNs   int64    `json:"time_ns"`
+	CommitNs int64    `json:"commit_ns"`
+	ID       ID       `json:"id"`
+	Parts    []Part   `json:"parts"`
+	Text     string   `json:"text"`
+	ByID     bool     `json:"by_id"`
+	HoldID   ID       `json:"hold_id"`
+	RefundOf ID       `json:"refund_of"`
+	Hold     HoldInfo `json:"hold"`
+
+	aborted bool
+}
+
+func (h *searchHit) date() time.Time { return time.Unix(0, cmp.Or(h.CommitNs, h.TimeNs)).UTC() }
+
+// searchAnswer is api.SearchPage with the types of this package.
+type searchAnswer struct {
+	Bank   string      `json:"bank"`
+	Hits   []searchHit `json:"hits"`
+	Next   uint64      `json:"next"`
+	Behind bool        `json:"behind"`
+}
+
+// searchStream is one cluster's hits, newest first.
+type searchStream struct {
+	shard  shard.ID
+	bank   string
+	hits   []searchHit // received and not yet merged
+	before uint64      // where the next request continues; 0: at the newest row
+	ended  bool        // no hits follow those received
+	behind bool
+	err    error
+}
+
+// starved reports whether the stream must be read before its newest hit is known.
+func (s *searchStream) starved() bool { return len(s.hits) == 0 && !s.ended && s.err == nil }
+
+// searchResult is a merged page.
+type searchResult struct {
+	hits []searchHit
+	next string
+	Coverage
+}
+
+// search merges the clusters' hits into one page.
+func (c *Client) search(ctx context.Context, q SearchQuery, holds bool) (out searchResult, err error) {
+	at, err := c.startOf(&q, holds)
+	if err != nil {
+		return out, err
+	}
+	query, err := c.serverQuery(ctx, &at)
+	if err != nil {
+		return out, err
+	}
+	var streams []*searchStream
+	for _, id := range slices.Sorted(maps.Keys(at.Before)) {
+		streams = append(streams, &searchStream{shard: id, before: at.Before[id]})
+	}
+	limit := cmp.Or(q.Limit, DefaultSearchLimit)
+	for end := time.Now().Add(searchPageTime); ; {
+		if slices.ContainsFunc(streams, (*searchStream).starved) {
+			if time.Now().After(end) {
+				break
+			}
+			query.Limit = limit - len(out.hits) + 1 // one more shows whether a next page exists
+			c.readStarved(ctx, streams, query, at.Owner)
+			continue
+		}
+		newest := newestStream(streams)
+		if newest == nil || len(out.hits) == limit {
+			break
+		}
+		out.hits, newest.hits = append(out.hits, newest.hits[0]), newest.hits[1:]
+	}
+	var errs []error
+	more := false
+	for _, s := range streams {
+		if at.Bank = cmp.Or(at.Bank, s.bank); s.bank != "" && s.bank != at.Bank {
+			return out, badQuery("the cursor belongs to another bank, or to this one before it was restored: start the search again")
+		}
+		errs = append(errs, out.Coverage.add(s.shard, s.behind, s.err))
+		more = more || len(s.hits) > 0 || s.starved()
+		switch {
+		case len(s.hits) > 0:
+			at.Before[s.shard] = s.hits[0].Row + 1
+		case s.ended:
+			delete(at.Before, s.shard)
+		default:
+			at.Before[s.shard] = s.before
+		}
+	}
+	if len(streams) > 0 && len(out.Silent) == len(streams) {
+		return out, streams[0].err
+	}
+	if more {
+		out.next = at.String()
+	}
+	return out, cmp.Or(errs...)
+}
+
+// add records how a cluster answered. It returns the error unless that only means silence.
+func (v *Coverage) add(cluster shard.ID, behind bool, err error) error {
+	switch {
+	case errors.Is(err, ErrUnavailable):
+		v.Silent, err = append(v.Silent, cluster.String()), nil
+	case behind:
+		v.Behind = append(v.Behind, cluster.String())
+	}
+	return err
+}
+
+func newestStream(streams []*searchStream) (newest *searchStream) {
+	for _, s := range streams {
+		if len(s.hits) > 0 && (newest == nil || s.hits[0].TimeNs > newest.hits[0].TimeNs) {
+			newest = s
+		}
+	}
+	return newest
+}
+
+// readStarved sends one request to each cluster whose stream is starved.
+func (c *Client) readStarved(ctx context.Context, streams []*searchStream, q api.SearchQuery, owner string) {
+	var wg sync.WaitGroup
+	for _, s := range streams {
+		if s.starved() {
+			wg.Go(func() { s.err = c.readStream(ctx, s, q, owner) })
+		}
+	}
+	wg.Wait()
+}
+
+func (c *Client) readStream(ctx context.Context, s *searchStream, q api.SearchQuery, owner string) error {
+	q.Before = s.before
+	page, err := askIndex[searchAnswer](ctx, c, s.shard, &wire.QueryRequest{Kind: wire.QuerySearch, Limit: uint32(q.Limit)}, &q)
+	if err != nil {
+		return err
+	}
+	c.completeOutcomes(ctx, page.Hits)
+	var hits []searchHit
+	for _, h := range page.Hits {
+		visible := !h.aborted && q.Includes(h.date().UnixNano())
+		if visible && owner != "" {
+			if visible, err = c.restrictHit(ctx, &h, &q, owner); err != nil {
+				return err
+			}
+		}
+		if visible {
+			hits = append(hits, h)
+		}
+	}
+	s.bank, s.hits, s.before, s.ended, s.behind = page.Bank, hits, page.Next, page.Next == 0, s.behind || page.Behind
+	return nil
+}
+
+// askIndex sends a query to the search index of a cluster's leader, and waits at most indexWait.
+func askIndex[T any](ctx context.Context, c *Client, cluster shard.ID, request *wire.QueryRequest, query any) (T, error) {
+	text, _ := json.Marshal(query) // it has only strings and numbers
+	request.Text = string(text)
+	limited, cancel := context.WithTimeout(ctx, indexWait)
+	defer cancel()
+	v, err := askQuery[T](limited, c, cluster, 0, request)
+	if e := (*Error)(nil); errors.As(err, &e) && e.Code == CodeRefused {
+		e.Message += ". If the bank has servers of version 0.2.0, upgrade them and run raftbank upgrade finish"
+	}
+	return v, err
+}
+
+// completeOutcomes looks up the hits that their cluster has not finished yet. A payment is
+// acknowledged as soon as all votes exist, so these may already be committed.
+func (c *Client) completeOutcomes(ctx context.Context, hits []searchHit) {
+	ctx, cancel := context.WithTimeout(ctx, outcomeWait)
+	defer cancel()
+	var wg sync.WaitGroup
+	slots := make(chan struct{}, outcomesAtOnce)
+	for i := range hits {
+		if h := &hits[i]; h.CommitNs == 0 {
+			slots <- struct{}{}
+			wg.Go(func() {
+				defer func() { <-slots }()
+				t, err := Gateway{Bank: c}.GetTransfer(ctx, h.ID.String())
+				if err != nil || !slices.Equal(t.Parts, h.Parts) {
+					return // it is listed as in doubt
+				}
+				if h.aborted = t.Outcome == Aborted; t.Outcome == Committed {
+					h.CommitNs = t.CommittedAt.UnixNano()
+				}
+			})
+		}
+	}
+	wg.Wait()
+}
+
+// restrictHit removes the parts that an owner may not see, and reports whether it may see the hit.
+// The rules are those of Gateway.GetTransfer.
+func (c *Client) restrictHit(ctx context.Context, h *searchHit, q *api.SearchQuery, owner string) (visible bool, err error) {
+	owns := func(a Account) bool {
+		if q.Accounts != nil || shard.Account(a).Series() != q.Series {
+			return slices.Contains(q.Accounts, uint64(a))
+		}
+		name, failed := c.OwnerOf(ctx, a)
+		err = cmp.Or(err, failed)
+		return name == owner
+	}
+	h.Parts = slices.DeleteFunc(h.Parts, func(p Part) bool { return !owns(p.From) && !owns(p.To) })
+	involved := slices.ContainsFunc(h.Parts, func(p Part) bool { return q.Account == 0 || p.From == Account(q.Account) || p.To == Account(q.Account) })
+	note, key := ParseNote(h.Text), h.ID.String()
+	sender := note.SentID(owner, key) != key
+	visible = involved && (sender || !h.ByID && (h.CommitNs != 0 || owns(h.Parts[0].From)))
+	return visible, err
+}

@@ -1,0 +1,167 @@
+package client
+
+import (
+	"cmp"
+	"context"
+	"encoding/base64"
+	"encoding/binary"
+	"encoding/json"
+	"fmt"
+	"hash/crc32"
+	"strings"
+	"time"
+	"unicode/utf8"
+
+	"raftbank/internal/core/api"
+	"raftbank/internal/core/shard"
+)
+
+// searchCursor is the content of a SearchQuery.Cursor. It grants no access: it has only filters
+// that the caller could set, and a caller's Owner replaces the one in it.
+type searchCursor struct {
+	Bank    string          `json:"b,omitempty"`
+	Owner   string          `json:"o,omitempty"`
+	Hold    string          `json:"h,omitempty"`
+	Filters api.SearchQuery `json:"f"`
+	// Before has the clusters with more to list, and the row below which each continues.
+	Before map[shard.ID]uint64 `json:"r"`
+}
+
+func (c *searchCursor) String() string {
+	b, _ := json.Marshal(c) // it has only strings and numbers
+	return base64.RawURLEncoding.EncodeToString(binary.LittleEndian.AppendUint32(b, crc32.ChecksumIEEE(b)))
+}
+
+func parseSearchCursor(text string) (c searchCursor, err error) {
+	b, err := base64.RawURLEncoding.DecodeString(text)
+	n := len(b) - 4
+	if err != nil || n < 0 || binary.LittleEndian.Uint32(b[n:]) != crc32.ChecksumIEEE(b[:n]) || json.Unmarshal(b[:n], &c) != nil || len(c.Before) == 0 {
+		return c, badSearchCursor(text)
+	}
+	return c, nil
+}
+
+func badSearchCursor(text string) error {
+	return badQuery("invalid cursor %.40q: pass the value that the previous page of this search returned, unchanged", text)
+}
+
+func badQuery(format string, args ...any) error {
+	return &Error{Code: CodeUsage, Phase: "read", Message: fmt.Sprintf(format, args...)}
+}
+
+// startOf returns the cursor at which a query begins or continues, with its filters.
+func (c *Client) startOf(q *SearchQuery, holds bool) (at searchCursor, err error) {
+	if q.Cursor == "" {
+		at.Before = map[shard.ID]uint64{}
+		for i := range c.topology.Clusters {
+			at.Before[c.topology.Clusters[i].Shard] = 0
+		}
+	} else if at, err = parseSearchCursor(q.Cursor); err != nil {
+		return at, err
+	} else if at.Filters.Holds != holds {
+		return at, badSearchCursor(q.Cursor)
+	}
+	for id := range at.Before {
+		if c.topology.Cluster(id) == nil {
+			return at, badSearchCursor(q.Cursor)
+		}
+	}
+	kept := at.Filters
+	at.Owner, at.Hold = cmp.Or(q.Owner, at.Owner), cmp.Or(q.Hold, at.Hold)
+	at.Filters = api.SearchQuery{
+		Text: cmp.Or(q.Text, kept.Text), Reference: cmp.Or(q.Reference, kept.Reference), Metadata: q.Metadata,
+		Account: cmp.Or(uint64(q.Account), kept.Account), Holds: holds,
+		FromNs: cmp.Or(boundNs(q.From), kept.FromNs), ToNs: cmp.Or(boundNs(q.To), kept.ToNs),
+	}
+	if len(q.Metadata) == 0 {
+		at.Filters.Metadata = kept.Metadata
+	}
+	if q.Limit < 0 || q.Limit > MaxSearchLimit {
+		return at, badQuery("the limit is %d, but must be between 1 and %d", q.Limit, MaxSearchLimit)
+	}
+	return at, at.check()
+}
+
+// boundNs returns a bound of a period in Unix nanoseconds, or 0 if there is none. Times that do not
+// fit become the earliest or latest that does.
+func boundNs(t time.Time) int64 {
+	if t.IsZero() {
+		return 0
+	}
+	return int64(max(t.Sub(time.Unix(0, 0)), 1))
+}
+
+func (c *searchCursor) check() error {
+	f, metadataBytes := &c.Filters, 0
+	valid := utf8.ValidString(f.Text) && utf8.ValidString(f.Reference)
+	for key, value := range f.Metadata {
+		metadataBytes += len(key) + len(value)
+		valid = valid && utf8.ValidString(key) && utf8.ValidString(value)
+	}
+	switch length := max(utf8.RuneCountInString(f.Text), utf8.RuneCountInString(f.Reference)); {
+	case !valid:
+		return badQuery("the search text is not valid UTF-8")
+	case length > MaxSearchText:
+		return badQuery("the search text has %d characters; the limit is %d", length, MaxSearchText)
+	case len(f.Metadata) > MaxSearchMetadata:
+		return badQuery("the search has %d metadata pairs; the limit is %d", len(f.Metadata), MaxSearchMetadata)
+	case metadataBytes > MaxNote:
+		return badQuery("the metadata to search for takes %d bytes; the limit is %d", metadataBytes, MaxNote)
+	case f.ToNs != 0 && f.FromNs > f.ToNs:
+		return badQuery("the period ends before it begins: from must not be later than to")
+	case f.Holds && c.Hold != "":
+		return badQuery("a search for holds cannot select the captures of a hold")
+	}
+	return nil
+}
+
+// serverQuery completes a cursor's filters with what the clusters cannot look up themselves.
+func (c *Client) serverQuery(ctx context.Context, at *searchCursor) (q api.SearchQuery, err error) {
+	q = at.Filters
+	if at.Owner != "" {
+		q.Series = shard.SeriesOf(at.Owner)
+		if q.Accounts, err = c.ownerAccounts(ctx, at.Owner, api.MaxSearchAccounts); err != nil {
+			return q, err
+		}
+		if len(q.Accounts) == 0 {
+			clear(at.Before)
+		} else if len(q.Accounts) > api.MaxSearchAccounts {
+			q.Accounts = nil // the hits of the whole series are filtered by name instead
+		}
+	}
+	if at.Hold != "" {
+		h, _, err := Gateway{Bank: c, Owner: at.Owner}.SelectHold(ctx, at.Hold, HoldQuery{})
+		if err != nil {
+			return q, err
+		}
+		q.Hold, q.HoldPayer = h.Row+1, uint64(h.Payer())
+		q.Account = cmp.Or(q.Account, q.HoldPayer) // which the index can look up
+	}
+	kind, text := "transfer", strings.TrimSpace(q.Text)
+	if q.Holds {
+		kind = "hold"
+	}
+	if id, err := TextID(kind, at.Owner, text); err == nil {
+		q.IDs = append(q.IDs, id.String())
+		if key, differs := asKey(text, id); differs {
+			q.IDs = append(q.IDs, key.String())
+		}
+	}
+	return q, nil
+}
+
+// ownerAccounts returns the numbers of an owner's accounts. It stops once it has more than limit.
+func (c *Client) ownerAccounts(ctx context.Context, owner string, limit int) (numbers []uint64, err error) {
+	if !shard.IsOwner(owner) {
+		return nil, badQuery("invalid owner %.100q: an owner is the part of an account's name before the first colon", owner)
+	}
+	for q := (AccountQuery{Owner: owner}); ; {
+		infos, next, err := c.Accounts(ctx, q)
+		for i := range infos {
+			numbers = append(numbers, uint64(infos[i].Number()))
+		}
+		if q.After = next; err != nil || next == "" || len(numbers) > limit {
+			return numbers, err
+		}
+	}
+}

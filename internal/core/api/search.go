@@ -1,0 +1,85 @@
+package api
+
+// Limits of a SearchQuery and a TotalsQuery.
+const (
+	MaxSearchHits     = 256
+	MaxSearchText     = 256 // characters of Text, and of Reference
+	MaxSearchPairs    = 8
+	MaxSearchAccounts = 1024
+	MaxPeriods        = 750
+)
+
+// SearchQuery selects payments of one shard. All filters must match; zero values are no filter.
+type SearchQuery struct {
+	Text string `json:"text,omitempty"` // words of the reference, the metadata values or the sender's id
+	// IDs are what Text stands for if it is read as an id. Their payments match in place of Text.
+	IDs       []string          `json:"ids,omitempty"`
+	Reference string            `json:"reference,omitempty"` // words of the reference
+	Metadata  map[string]string `json:"metadata,omitempty"`
+	Account   uint64            `json:"account,omitempty"`
+	// Series and Accounts select an owner. Without Accounts, every account of the series counts.
+	Series   uint32   `json:"series,omitempty"`
+	Accounts []uint64 `json:"accounts,omitempty"`
+	FromNs   int64    `json:"from_ns,omitempty"`
+	ToNs     int64    `json:"to_ns,omitempty"` // excluded
+	// Hold and HoldPayer select the captures of a hold: its row plus 1, and its payer.
+	Hold      uint64 `json:"hold,omitempty"`
+	HoldPayer uint64 `json:"hold_payer,omitempty"`
+	Holds     bool   `json:"holds,omitempty"`  // search holds instead of payments
+	Before    uint64 `json:"before,omitempty"` // only rows below this one
+	Limit     int    `json:"-"`                // travels in the request, whose cost depends on it
+}
+
+// Includes reports whether a time is in the query's period.
+func (q *SearchQuery) Includes(timeNs int64) bool {
+	return timeNs >= q.FromNs && (q.ToNs == 0 || timeNs < q.ToNs)
+}
+
+// SearchPage answers a SearchQuery. It can have fewer hits than the limit, even none, and a Next.
+type SearchPage struct {
+	Bank   string      `json:"bank"`             // the bank's id, in hex
+	Hits   []SearchHit `json:"hits"`             // newest first
+	Next   uint64      `json:"next,omitempty"`   // the Before that continues the search; 0: it has ended
+	Behind bool        `json:"behind,omitempty"` // the index lacks rows, so hits may be missing
+}
+
+// SearchHit is a payment or a hold.
+type SearchHit struct {
+	Row      uint64 `json:"row"`                 // its first row
+	TimeNs   int64  `json:"time_ns"`             // of that row
+	CommitNs int64  `json:"commit_ns,omitempty"` // absent while the payment is prepared on this shard
+	ID       string `json:"id"`
+	Parts    []Part `json:"parts"`
+	Text     string `json:"text,omitempty"`
+	ByID     bool   `json:"by_id,omitempty"`   // it matches only with words of the sender's id
+	HoldID   string `json:"hold_id,omitempty"` // of a capture
+	RefundOf string `json:"refund_of,omitempty"`
+	Hold     *Hold  `json:"hold,omitempty"` // in a search for holds
+}
+
+// TotalsQuery asks a shard for its share of the payment totals.
+type TotalsQuery struct {
+	// Bounds are ascending quarter hours in Unix nanoseconds. Period i is [Bounds[i], Bounds[i+1]).
+	Bounds []int64 `json:"bounds"`
+	// Accounts are opened accounts of one series. Without them, the totals are the bank's.
+	Accounts []uint64 `json:"accounts,omitempty"`
+}
+
+// PaymentTotals answers a TotalsQuery.
+type PaymentTotals struct {
+	Totals []PeriodTotal `json:"totals"`
+	Behind bool          `json:"behind,omitempty"` // the index lacks rows, so the totals may be too low
+}
+
+// PeriodTotal adds up the payments of one period in one currency.
+type PeriodTotal struct {
+	Period   int    `json:"period"`
+	Currency string `json:"currency,omitempty"`
+	Payments uint64 `json:"payments"`
+	Refunds  uint64 `json:"refunds"`
+	Paid     string `json:"paid"`
+	Refunded string `json:"refunded"`
+	Fees     string `json:"fees"`
+	TopUps   string `json:"top_ups"`
+	Payouts  string `json:"payouts"`
+}

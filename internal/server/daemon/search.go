@@ -1,0 +1,54 @@
+package daemon
+
+import (
+	"github.com/cockroachdb/pebble/v2/vfs"
+
+	"raftbank/internal/server/replica"
+	"raftbank/internal/server/search"
+)
+
+// DefaultSearchBytes is the default of Storage.SearchBytes.
+const DefaultSearchBytes = search.DefaultMemoryBytes
+
+const (
+	// searchDir is the search index's directory within the data directory. Version 0.2.0 ignores it.
+	searchDir = "search"
+	// The index is updated once this many rows are new, or after indexEveryTicks if any is. A query
+	// first indexes whatever is missing, so this delay never shows in an answer.
+	indexEveryRows  = 8192
+	indexEveryTicks = 20
+)
+
+// indexFeed keeps the search index up to date through background jobs. It belongs to the loop.
+type indexFeed struct {
+	index *search.Index
+	// updating is the replica that has a job. A replica that is retired may drop it without notice.
+	updating  *replica.Replica
+	idleTicks int
+}
+
+func (n *node) openSearch(fs vfs.FS) {
+	n.search.index = search.Open(search.Options{
+		FS: fs, Dir: n.dir.File(searchDir), Identity: n.dir.Identity().AppendTo(nil),
+		MemoryBytes: n.o.Storage.SearchBytes, Logger: n.o.Logger,
+	})
+}
+
+// tick starts an update if one is due. r is nil before the server serves.
+func (f *indexFeed) tick(r *replica.Replica) {
+	if r == nil || r == f.updating {
+		return
+	}
+	f.index.SetDiskFull(r.Group.DiskNearlyFull())
+	f.idleTicks++
+	if behind := f.behind(r); behind >= indexEveryRows || behind > 0 && f.idleTicks >= indexEveryTicks {
+		f.updating, f.idleTicks = r, 0
+		r.Background(f.index.Update, func() { f.updating = nil })
+	}
+}
+
+// behind returns how many rows of the history are not indexed.
+func (f *indexFeed) behind(r *replica.Replica) uint64 {
+	rows := r.State().RowCount()
+	return rows - min(rows, f.index.Indexed())
+}

@@ -1,0 +1,38 @@
+// Package search is one replica's index for finding payments and for daily totals.
+//
+// The index is derived from the history and kept in a Pebble database of its own. It is no part of
+// the replicated state, of checkpoints or of backups, and the event loop never waits for it. When
+// the database is missing, fails, or belongs to another history, it is deleted and built again.
+//
+// # Invariants
+//
+//   - The index only proposes rows. Every candidate is checked against its row (match.go), so a
+//     hash collision or erased text never produces a result.
+//   - A payment is indexed at its first row, and only on the cluster whose text counts. Between
+//     clusters that row is the vote, so the caller looks up the outcome.
+//   - A segment and the record of how far the index reaches are written in one batch. After a
+//     crash the index therefore covers some prefix of the history exactly.
+//   - An answer that may lack rows says so (Behind).
+//
+// # Layout
+//
+// A posting says that a row has a term: a word, a metadata pair or an account. New postings are
+// appended to a segment in memory. A full segment is written with one key per list, where a list
+// has all terms with the same hash prefix, so a payment costs a few bytes and no key of its own. A
+// word that is frequent in a segment gets its own key, so that it does not slow down the rare words
+// of its list. Each word is also posted under the series of each party, and a search for an owner
+// reads only those postings.
+//
+// Every key begins with a span, which is a range of 2^22 rows. Pebble never rewrites a finished
+// span, except when text in it is erased. Numbers in keys are big-endian, and the last one is the
+// offset in the span of the segment's first row:
+//
+//	span 4, "c", offset 4                  pairs of a commit row and its vote row (late.go)
+//	span 4, "e", offset 4                  the first rows of payments whose text was erased
+//	span 4, "f", list 2, tag 4, offset 4   a frequent word: offsets of 3 bytes
+//	span 4, "l", list 2, offset 4          a list: offsets of 3 bytes, each followed by a tag
+//	span 4, "t", series 2, offset 4        totals by account, quarter hour and currency
+//	span 4, "z"                            how far the index reaches; the last one counts
+//
+// Read first: index.go, then segment.go and query.go.
+package search

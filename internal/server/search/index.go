@@ -1,0 +1,265 @@
+package search
+
+import (
+	"cmp"
+	"context"
+	"log/slog"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/cockroachdb/pebble/v2/vfs"
+
+	"raftbank/internal/core/ledger"
+)
+
+// DefaultMemoryBytes is the default of Options.MemoryBytes.
+const DefaultMemoryBytes = 48 << 20
+
+const (
+	// updateTime limits one call of Update. A server calls it once per tick of 50 ms, so a rebuild
+	// uses at most half of one processor.
+	updateTime = 25 * time.Millisecond
+	// catchUpTime is how long a query works and waits for the index to reach the end of the history.
+	catchUpTime = 500 * time.Millisecond
+	// Pauses before a rebuild. They double while failures follow each other closely.
+	firstPause, longestPause = 100 * time.Millisecond, 5 * time.Minute
+	// closeTime is how long Close waits for a database whose disk has failed.
+	closeTime = 5 * time.Second
+)
+
+// Options configure an Index.
+type Options struct {
+	FS  vfs.FS
+	Dir string // belongs to the index, which may delete it
+	// Identity names the data directory. An index that was built with another one is rebuilt.
+	Identity []byte
+	// MemoryBytes is about the most memory that the index uses. Default: DefaultMemoryBytes.
+	MemoryBytes int64
+	Logger      *slog.Logger
+}
+
+// Index is a replica's search index. All methods may be called concurrently. Indexed and
+// SetDiskFull never block, so the event loop may call them.
+type Index struct {
+	options  Options
+	stop     context.CancelFunc
+	stopped  chan struct{} // closed when the database is
+	wake     chan struct{} // tells the writer that there is a sealed segment
+	indexed  atomic.Uint64
+	diskFull atomic.Bool
+
+	mu sync.Mutex // guards the following
+	// db is nil while the database is being opened or replaced. The segments are then nil too.
+	db       *database
+	verified bool          // the history has the last row that db was built from
+	open     *segment      // receives new rows
+	sealed   *segment      // precedes open and is being written; nil if there is none
+	changed  chan struct{} // closed and replaced when db is opened or sealed is written
+	indexer  indexer
+}
+
+// Open returns an index at once, and opens its database in the background. It cannot fail: an
+// index that is not available answers every query as behind, and logs the reason.
+func Open(o Options) *Index {
+	o.MemoryBytes = cmp.Or(o.MemoryBytes, DefaultMemoryBytes)
+	ctx, stop := context.WithCancel(context.Background())
+	x := &Index{options: o, stop: stop, stopped: make(chan struct{}), wake: make(chan struct{}, 1), changed: make(chan struct{})}
+	go x.run(ctx)
+	return x
+}
+
+// Close closes the database. Rows that were indexed only in memory are read again after Open.
+func (x *Index) Close() {
+	x.stop()
+	select {
+	case <-x.stopped:
+	case <-time.After(closeTime):
+	}
+}
+
+// Indexed returns how many rows of the history the index covers.
+func (x *Index) Indexed() uint64 { return x.indexed.Load() }
+
+// SetDiskFull stops or resumes writing. The space that is left belongs to the log.
+func (x *Index) SetDiskFull(full bool) { x.diskFull.Store(full) }
+
+// Update indexes new rows for at most updateTime. It fails as Archive.Read does.
+func (x *Index) Update(a *ledger.Archive) {
+	for end := time.Now().Add(updateTime); time.Now().Before(end); {
+		if more, blocked := x.step(a, false); !more || blocked != nil {
+			return
+		}
+	}
+}
+
+// catchUp tries to index all rows of an archive, which must have every committed row.
+func (x *Index) catchUp(a *ledger.Archive) {
+	for end := time.Now().Add(catchUpTime); time.Now().Before(end); {
+		more, blocked := x.step(a, true)
+		if !more || blocked != nil && x.diskFull.Load() {
+			return
+		}
+		if blocked != nil {
+			select {
+			case <-blocked:
+			case <-time.After(time.Until(end)):
+			}
+		}
+	}
+}
+
+// step indexes one chunk, and reports whether rows remain. If it cannot continue before the index
+// has changed, it returns a channel that is closed then. complete says that the archive has every
+// committed row; after a restart it may otherwise be shorter than the index.
+func (x *Index) step(a *ledger.Archive, complete bool) (more bool, blocked <-chan struct{}) {
+	x.mu.Lock()
+	defer x.mu.Unlock()
+	if x.db == nil || !x.verify(a, complete) {
+		return true, x.changed
+	}
+	s := x.open
+	if s.end.rows >= a.Len() {
+		return false, nil
+	}
+	if s.bytes() >= x.segmentBytes() || s.end.rows/spanRows != s.first/spanRows {
+		if !x.seal() {
+			return true, x.changed
+		}
+		x.open.postings = make([]posting, 0, len(s.postings)+len(s.postings)/8)
+	}
+	x.indexer.addChunk(x.open, a)
+	x.indexed.Store(x.open.end.rows)
+	return x.open.end.rows < a.Len(), nil
+}
+
+// segmentBytes is the size of a full segment. Two segments and the cache share the memory.
+func (x *Index) segmentBytes() int { return int(x.options.MemoryBytes / 3) }
+
+// verify reports whether the database is known to match the history, and fails it if it does not.
+func (x *Index) verify(a *ledger.Archive, complete bool) bool {
+	switch end := x.open.end; {
+	case x.verified:
+	case end.rows == 0 || end.rows <= a.Len() && fingerprint(a.Raw(nil, end.rows-1, 1)) == end.last:
+		x.verified = true
+		x.indexed.Store(end.rows)
+	case end.rows <= a.Len() || complete:
+		x.db.fail(errOtherHistory)
+	}
+	return x.verified
+}
+
+// seal hands the open segment to the writer, unless that still has one.
+func (x *Index) seal() bool {
+	if x.sealed != nil {
+		return false
+	}
+	x.sealed, x.open = x.open, newSegment(x.open.end)
+	select {
+	case x.wake <- struct{}{}:
+	default:
+	}
+	return true
+}
+
+// change runs f under the lock and wakes the queries that wait.
+func (x *Index) change(f func()) {
+	x.mu.Lock()
+	defer x.mu.Unlock()
+	f()
+	close(x.changed)
+	x.changed = make(chan struct{})
+}
+
+// run keeps a database open until ctx ends, and replaces it by an empty one after every failure.
+func (x *Index) run(ctx context.Context) {
+	defer close(x.stopped)
+	for pause := firstPause; ; pause = min(2*pause, longestPause) {
+		began := time.Now()
+		x.serve(ctx)
+		if ctx.Err() != nil {
+			return
+		}
+		if err := x.options.FS.RemoveAll(x.options.Dir); err != nil {
+			x.options.Logger.Error("cannot delete the search index; delete it by hand", "dir", x.options.Dir, "err", err)
+		}
+		if time.Since(began) > 2*longestPause {
+			pause = firstPause
+		}
+		select {
+		case <-ctx.Done():
+			return
+		case <-time.After(pause):
+		}
+	}
+}
+
+// serve opens the database and writes segments to it until it fails or the index is closed.
+func (x *Index) serve(indexCtx context.Context) {
+	ctx, fail := context.WithCancelCause(indexCtx)
+	defer fail(nil)
+	// This does not wait for the goroutines below, because Pebble may block them after a failure.
+	detached := make(chan struct{})
+	context.AfterFunc(ctx, func() {
+		defer close(detached)
+		if indexCtx.Err() == nil {
+			x.options.Logger.Warn("rebuilding the search index", "dir", x.options.Dir, "err", context.Cause(ctx))
+		}
+		x.change(func() {
+			x.db, x.open, x.sealed, x.verified = nil, nil, nil, false
+			x.indexed.Store(0)
+		})
+	})
+	db, err := openDatabase(&x.options, fail)
+	if err != nil {
+		fail(err)
+		<-detached
+		return
+	}
+	fail(x.attach(ctx, db))
+	<-detached
+	db.users.Wait()
+	_ = db.pebble.Close() // the next start checks what is on disk
+}
+
+// attach makes the database available, and writes to it until ctx ends or a write fails.
+func (x *Index) attach(ctx context.Context, db *database) error {
+	stored, err := db.progress()
+	if err != nil {
+		return err
+	}
+	x.change(func() {
+		if ctx.Err() == nil {
+			x.db, x.open = db, newSegment(stored)
+		}
+	})
+	db.users.Go(func() { db.fail(x.sweepRegularly(ctx, db)) })
+	ticker := time.NewTicker(time.Second)
+	defer ticker.Stop()
+	for {
+		select {
+		case <-ctx.Done():
+			return nil
+		case <-x.wake:
+		case <-ticker.C:
+		}
+		s := x.nextToWrite()
+		if s == nil || x.diskFull.Load() {
+			continue
+		}
+		if err := db.write(ctx, s); err != nil {
+			return err
+		}
+		x.change(func() { x.sealed = nil })
+	}
+}
+
+// nextToWrite returns the sealed segment or nil. It seals one whose erasures have waited long enough.
+func (x *Index) nextToWrite() *segment {
+	x.mu.Lock()
+	defer x.mu.Unlock()
+	if s := x.open; s != nil && len(s.erased) > 0 && time.Since(s.erasedAt) >= erasureDelay {
+		x.seal()
+	}
+	return x.sealed
+}

@@ -1,0 +1,276 @@
+package search
+
+import (
+	"bytes"
+	"encoding/binary"
+	"fmt"
+	"io"
+	"math/rand/v2"
+	"slices"
+	"strings"
+	"sync/atomic"
+	"syscall"
+	"testing"
+	"time"
+
+	"github.com/cockroachdb/pebble/v2/vfs"
+	"github.com/cockroachdb/pebble/v2/vfs/errorfs"
+
+	"raftbank/internal/core/api"
+	"raftbank/internal/core/ledger"
+	"raftbank/internal/core/shard"
+)
+
+func (b *testBank) expect(q api.SearchQuery, want ...uint64) {
+	b.Helper()
+	if got := b.search(q); !slices.Equal(got, want) {
+		b.Errorf("%+v found rows %v, want %v", q, got, want)
+	}
+}
+
+// TestSearchAgreesWithAList compares searches with a plain list of the payments, across segments,
+// spans and restarts.
+func TestSearchAgreesWithAList(t *testing.T) {
+	type payment struct {
+		row         uint64
+		timeNs      int64
+		from, to    shard.Account
+		word, order string
+	}
+	b, random := newTestBank(t), rand.New(rand.NewPCG(1, 2))
+	accounts := []shard.Account{mia, books, noah, 5, 5 + numberLists, shard.Fees}
+	var all []payment
+	for i := range 3000 {
+		pick := random.Perm(len(accounts))
+		p := payment{from: accounts[pick[0]], to: accounts[pick[1]], word: []string{"book", "book", "book", "cake", ""}[random.IntN(5)]}
+		text := ""
+		if p.word != "" {
+			p.order = fmt.Sprint(random.IntN(500))
+			text = fmt.Sprintf(`{"reference":"A %s, no. %s","metadata":{"order":"%s"}}`, p.word, p.order, p.order)
+		}
+		p.row = b.pay(text, leg{p.from, p.to, 1})
+		p.timeNs = b.nowNs
+		all = append(all, p)
+		switch i {
+		case 1000: // the next payment begins in one span and ends in the next
+			b.skip(spanRows - 1 - b.history.Len())
+		case 2000:
+			b.catchUp()
+			b.restart()
+		}
+	}
+	slices.Reverse(all)
+	for range 150 {
+		var q api.SearchQuery
+		like, filters := all[random.IntN(len(all))], random.Uint32()&random.Uint32()
+		set := func(bit int) bool { return filters>>bit&1 != 0 }
+		if set(0) {
+			q.Text = like.word
+		}
+		if set(1) {
+			q.Reference = like.order
+		}
+		if set(2) && like.order != "" {
+			q.Metadata = map[string]string{"order": like.order}
+		}
+		if set(3) {
+			q.Account = uint64(like.to)
+		}
+		if set(4) {
+			q.Series, q.Accounts = books.Series(), []uint64{uint64(books)}
+		}
+		if set(5) || q.Text+q.Reference == "" && q.Account == 0 { // to keep the lists short
+			q.FromNs, q.ToNs = like.timeNs-int64(200*time.Millisecond), like.timeNs
+		}
+		var want []uint64
+		for _, p := range all {
+			touches := func(a shard.Account) bool { return p.from == a || p.to == a }
+			if (q.Text == "" || p.word == q.Text) && (q.Reference == "" && q.Metadata == nil || p.order == like.order) &&
+				(q.Account == 0 || touches(like.to)) && (q.Series == 0 || touches(books)) && q.Includes(p.timeNs) {
+				want = append(want, p.row)
+			}
+		}
+		b.expect(q, want...)
+	}
+}
+
+func TestOnlyThePayersClusterListsAPayment(t *testing.T) {
+	b := newTestBank(t)
+	outgoing, commit := b.vote("night", leg{mia, hotel, 5})
+	commit(b.nowNs)
+	_, commit = b.vote("night", leg{hotel, mia, 5})
+	commit(b.nowNs)
+	b.write(ledger.Row{Kind: ledger.RowIntra, State: ledger.Aborted}, b.operation("night", leg{mia, noah, 5}))
+	b.expect(api.SearchQuery{Text: "night"}, outgoing)
+	b.expect(api.SearchQuery{Account: uint64(hotel)}, outgoing)
+	b.expect(api.SearchQuery{}, outgoing)
+}
+
+func TestAPeriodIncludesAnEarlierVoteThatCommittedInIt(t *testing.T) {
+	b := newTestBank(t)
+	late, commit := b.vote("night", leg{mia, hotel, 5})
+	b.skip(5 * lateBlockRows)
+	b.nowNs += int64(time.Hour)
+	q := api.SearchQuery{Text: "night", FromNs: b.nowNs}
+	b.expect(q)
+	commit(b.nowNs)
+	b.expect(q, late)
+	b.flush()
+	b.expect(q, late)
+}
+
+func TestOtherMatchesAreNotRead(t *testing.T) {
+	b := newTestBank(t)
+	rare := b.pay("order 4711", leg{noah, 5, 1})
+	for range 2000 {
+		b.pay("order", leg{mia, books, 1})
+	}
+	b.catchUp()
+	for _, q := range []api.SearchQuery{{Text: "order 4711"}, {Text: "order", Series: noah.Series()}, {Account: uint64(noah)}} {
+		b.history.reads = 0
+		if b.expect(q, rare); b.history.reads > 10 {
+			t.Errorf("%+v read %d rows", q, b.history.reads)
+		}
+	}
+}
+
+// tables returns the names and contents of the index's tables.
+func (b *testBank) tables() map[string][]byte {
+	fs, tables := b.options.FS, map[string][]byte{}
+	names, _ := fs.List(b.options.Dir)
+	for _, name := range names {
+		if f, err := fs.Open(fs.PathJoin(b.options.Dir, name)); err == nil && strings.HasSuffix(name, ".sst") {
+			tables[fs.PathJoin(b.options.Dir, name)], _ = io.ReadAll(f)
+		}
+	}
+	return tables
+}
+
+func TestErasedWordsAreHiddenAtOnceAndThenLeaveTheDisk(t *testing.T) {
+	b := newTestBank(t)
+	erased, kept := b.pay("Zacharias order", leg{mia, books, 1}), b.pay("Noah order", leg{mia, books, 1})
+	onDisk := func() bool {
+		b.restart() // which waits for the deletion of old files
+		b.catchUp()
+		for _, content := range b.tables() {
+			if bytes.Contains(content, binary.LittleEndian.AppendUint32(nil, wordTerm(hashWord("zacharias"), 0).tag())) {
+				return true
+			}
+		}
+		return false
+	}
+	b.flush()
+	b.erase(erased)
+	b.expect(api.SearchQuery{Text: "Zacharias"})
+	if b.flush(); !onDisk() {
+		t.Fatal("the test does not find the word on disk before the sweep")
+	}
+	if err := b.index.db.sweep(t.Context()); err != nil || onDisk() {
+		t.Errorf("the word is still on disk after the sweep; error: %v", err)
+	}
+	b.expect(api.SearchQuery{Text: "order"}, kept)
+	b.expect(api.SearchQuery{Account: uint64(mia)}, kept, erased)
+}
+
+func TestRebuild(t *testing.T) {
+	overwrite := func(b *testBank, name string, content []byte) {
+		f, _ := b.options.FS.Create(name, vfs.WriteCategoryUnspecified)
+		_, _ = f.Write(content)
+		_ = f.Close()
+	}
+	replace := func(rowsAfter uint64) func(*testBank, uint64) uint64 {
+		return func(b *testBank, _ uint64) uint64 {
+			b.found()
+			row := b.pay("4711", leg{mia, books, 1})
+			b.skip(rowsAfter)
+			return row
+		}
+	}
+	for name, damage := range map[string]func(b *testBank, row uint64) (want uint64){
+		"missing": func(b *testBank, row uint64) uint64 { _ = b.options.FS.RemoveAll(b.options.Dir); return row },
+		"truncated": func(b *testBank, row uint64) uint64 {
+			for name, content := range b.tables() {
+				overwrite(b, name, content[:len(content)/2])
+			}
+			return row
+		},
+		"corrupt": func(b *testBank, row uint64) uint64 {
+			for name, content := range b.tables() {
+				content[5] ^= 1
+				overwrite(b, name, content)
+			}
+			return row
+		},
+		"longer history":  replace(100),
+		"shorter history": replace(1),
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			b := newTestBank(t)
+			b.skip(20)
+			row := b.pay("4711", leg{mia, books, 1})
+			b.flush()
+			b.index.Close()
+			row = damage(b, row)
+			b.index = Open(b.options)
+			b.expect(api.SearchQuery{Text: "4711"}, row)
+		})
+	}
+}
+
+func TestAHistoryThatIsStillReplayedKeepsTheIndex(t *testing.T) {
+	b := newTestBank(t)
+	b.skip(20)
+	b.pay("4711", leg{mia, books, 1})
+	b.flush()
+	b.restart()
+	b.catchUp()
+	db, length := b.index.db, b.history.length
+	b.index.verified, b.history.length = false, 10
+	b.index.Update(b.state.Archive())
+	b.history.length = length
+	if b.catchUp(); b.index.db != db {
+		t.Error("the index was rebuilt")
+	}
+}
+
+func TestAFullDiskMakesAnswersBehind(t *testing.T) {
+	b := newTestBank(t)
+	b.catchUp()
+	b.index.SetDiskFull(true)
+	for range 20 * chunkRows {
+		b.pay("", leg{mia, books, 1})
+	}
+	last := b.pay("4711", leg{mia, books, 1})
+	a := b.state.Archive()
+	if m := b.index.Search(a, &api.SearchQuery{Text: "4711", Limit: 1}, nil); !m.Behind || len(b.tables()) > 0 {
+		t.Errorf("got %+v and %d tables, want an answer that is behind, and none", m, len(b.tables()))
+	}
+	if totals := b.index.Totals(a, &api.TotalsQuery{Bounds: []int64{startNs, startNs + quarterNs}}); !totals.Behind {
+		t.Error("the totals are not marked as behind")
+	}
+	if m := b.index.Search(a, &api.SearchQuery{Limit: 1}, nil); m.Behind || len(m.Found) != 1 || m.Found[0].Row.Position != last {
+		t.Errorf("the newest payment needs no index, but got %+v", m)
+	}
+	b.index.SetDiskFull(false)
+	b.expect(api.SearchQuery{Text: "4711"}, last)
+}
+
+func TestAFailedWriteRebuildsTheIndex(t *testing.T) {
+	b := newTestBank(t)
+	var failures atomic.Int32
+	b.options.FS = errorfs.Wrap(b.options.FS, errorfs.InjectorFunc(func(op errorfs.Op) error {
+		if op.Kind == errorfs.OpFileWrite && strings.HasSuffix(op.Path, ".sst") && failures.Add(1) <= 3 {
+			return syscall.ENOSPC
+		}
+		return nil
+	}))
+	b.restart()
+	row := b.pay("4711", leg{mia, books, 1})
+	for range 10 * chunkRows {
+		b.pay("", leg{mia, books, 1})
+	}
+	if b.expect(api.SearchQuery{Text: "4711"}, row); failures.Load() <= 3 {
+		t.Errorf("only %d writes were attempted", failures.Load())
+	}
+}

@@ -1,0 +1,123 @@
+package search
+
+import (
+	"slices"
+	"time"
+
+	"raftbank/internal/core/ledger"
+	"raftbank/internal/core/shard"
+)
+
+// chunkRows is how many rows are read at once. It exceeds the longest operation.
+const chunkRows = 2048
+
+// indexer turns rows into the content of a segment. It holds only reusable memory.
+type indexer struct {
+	raw     []byte
+	op      ledger.Operation
+	notes   noteReader
+	hashes  []uint64
+	series  []uint32
+	parties []shard.Account
+}
+
+// addChunk adds the next operations of the history to a segment. It stops at the end of the span.
+func (x *indexer) addChunk(s *segment, a *ledger.Archive) {
+	start := s.end.rows
+	x.raw = a.Raw(x.raw[:0], start, int(min(chunkRows, a.Len()-start)))
+	n, spanEnd := len(x.raw)/ledger.RowSize, s.first-s.first%spanRows+spanRows
+	done := 0
+	for done < n && start+uint64(done) < spanEnd {
+		var head ledger.RowHead
+		x.op = ledger.SkimOperation(x.op[:0], x.raw[done*ledger.RowSize:], &head)
+		if done+len(x.op) == n && start+uint64(n) < a.Len() {
+			break // it may continue in the next chunk
+		}
+		x.addOperation(s, a, start+uint64(done), &head)
+		done += len(x.op)
+	}
+	s.end = progress{rows: start + uint64(done), last: fingerprint(x.raw[(done-1)*ledger.RowSize:])}
+}
+
+func (x *indexer) addOperation(s *segment, a *ledger.Archive, row uint64, head *ledger.RowHead) {
+	if head.Kind == ledger.RowErase {
+		s.noteErasure(a, x.op[0])
+		return
+	}
+	listed := isListed(head.Kind, head.State)
+	committed := head.State == ledger.Committed && (head.Kind == ledger.RowIntra || head.Kind == ledger.RowCommit)
+	if !listed && !committed {
+		return
+	}
+	// All parts of an operation without a vote are on this shard, unless a restore has written it.
+	local := head.Kind == ledger.RowHold || head.Kind == ledger.RowIntra && head.Reason != ledger.ReasonRestored
+	keeps := local
+	if !local {
+		route, _ := a.Route(x.op)
+		keeps = route.Side(0, true) == a.Shard()
+	}
+	if committed {
+		s.totals.addPayment(x.op, head.DateNs, keeps, a)
+	}
+	switch {
+	case keeps && listed:
+		x.post(s, row, head.Kind == ledger.RowHold)
+	case keeps:
+		s.noteCommit(lateCommit{commit: row, vote: head.Prev - 1})
+	}
+}
+
+// isListed reports whether a row that begins an operation is one that a search can return.
+func isListed(kind ledger.RowKind, state ledger.TransferState) bool {
+	return kind == ledger.RowIntra && state == ledger.Committed || kind == ledger.RowPrepare && state == ledger.Prepared || kind == ledger.RowHold
+}
+
+// post adds the postings of the current operation.
+func (x *indexer) post(s *segment, row uint64, hold bool) {
+	all := newTerm(paymentList, 0)
+	if hold {
+		all = newTerm(holdList, 0)
+	}
+	s.postings = append(s.postings, all.at(row))
+	x.parties = x.parties[:0]
+	parts := x.op.Parts()
+	for i := range parts {
+		for _, a := range [2]shard.Account{parts[i].Debit(), parts[i].Credit()} {
+			if !slices.Contains(x.parties, a) {
+				x.parties = append(x.parties, a)
+				s.postings = append(s.postings, accountTerm(a).at(row))
+			}
+		}
+	}
+	if len(parts) == len(x.op) {
+		return
+	}
+	x.hashes = x.notes.read(x.op.Text()).appendHashes(x.hashes[:0])
+	slices.Sort(x.hashes)
+	x.hashes, x.series = slices.Compact(x.hashes), append(x.series[:0], 0)
+	for _, a := range x.parties {
+		if !slices.Contains(x.series, a.Series()) {
+			x.series = append(x.series, a.Series())
+		}
+	}
+	for _, series := range x.series {
+		for _, hash := range x.hashes {
+			s.postings = append(s.postings, wordTerm(hash, series).at(row))
+		}
+	}
+}
+
+// noteErasure records the payment whose text the record of an erasure names.
+func (s *segment) noteErasure(a *ledger.Archive, erasure ledger.Record) {
+	var r ledger.Row
+	for a.Read(ledger.TransferOf(&erasure).UserData, &r); r.Later; {
+		a.Read(r.Position-1, &r)
+	}
+	if !isListed(r.Kind, r.State) {
+		return
+	}
+	if len(s.erased) == 0 {
+		s.erasedAt = time.Now()
+	}
+	s.erased = append(s.erased, r.Position)
+}

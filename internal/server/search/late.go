@@ -1,0 +1,52 @@
+package search
+
+import (
+	"encoding/binary"
+
+	"raftbank/internal/support/codec"
+)
+
+// A payment between clusters is indexed at its vote, but dated by its commit. A search for payments
+// since some time must therefore also look at the earlier votes that were finished after that time.
+// To know how far back those are, the index records the oldest vote that each block of rows commits.
+
+// lateBlockRows is the size of such a block.
+const lateBlockRows = 1024
+
+// lateCommit is a commit row with the row of its vote.
+type lateCommit struct{ commit, vote uint64 }
+
+// noteCommit records a commit, unless its block has one with an older vote.
+func (s *segment) noteCommit(c lateCommit) {
+	if n := len(s.late); n == 0 || s.late[n-1].commit/lateBlockRows != c.commit/lateBlockRows || c.vote < s.late[n-1].vote {
+		s.late = append(s.late, c)
+	}
+}
+
+func encodeLate(late []lateCommit) (b []byte) {
+	for _, c := range late {
+		b = binary.AppendUvarint(binary.AppendUvarint(b, c.commit), c.vote)
+	}
+	return b
+}
+
+// oldestVote returns a row at or before the first row of every payment that committed from a row on.
+func (s *snapshot) oldestVote(from uint64) uint64 {
+	oldest, block := from, from-from%lateBlockRows
+	consider := func(c lateCommit) {
+		if c.commit >= block {
+			oldest = min(oldest, c.vote)
+		}
+	}
+	for value := range s.stored(lateName, block) {
+		for r := codec.NewReader(value); r.Len() > 0 && r.Err() == nil; {
+			consider(lateCommit{commit: r.Uvarint(), vote: r.Uvarint()})
+		}
+	}
+	for _, recent := range s.recent {
+		for _, c := range recent.late {
+			consider(c)
+		}
+	}
+	return oldest
+}

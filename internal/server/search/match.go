@@ -1,0 +1,103 @@
+package search
+
+import (
+	"slices"
+
+	"raftbank/internal/core/api"
+	"raftbank/internal/core/ledger"
+	"raftbank/internal/core/shard"
+	"raftbank/internal/server/view"
+)
+
+// matcher decides from the rows alone whether a payment matches a query.
+type matcher struct {
+	query           *api.SearchQuery
+	named           []uint64 // first rows of the ids that the free text stands for
+	text, reference []word
+	hashes          []uint64 // that every match is indexed under, except the named ones
+	wordless        bool     // the query has a text without any word, which no text matches
+	accounts        []uint64 // query.Accounts, sorted
+	notes           noteReader
+}
+
+func newMatcher(q *api.SearchQuery, named []uint64) *matcher {
+	m := &matcher{
+		query: q, named: named, text: slices.Collect(words(q.Text)), reference: slices.Collect(words(q.Reference)),
+		accounts: slices.Sorted(slices.Values(q.Accounts)),
+	}
+	m.wordless = q.Text != "" && len(m.text) == 0 || q.Reference != "" && len(m.reference) == 0
+	for _, w := range slices.Concat(m.text, m.reference) {
+		m.hashes = w.appendRequired(m.hashes)
+	}
+	for key, value := range q.Metadata {
+		m.hashes = append(m.hashes, hashPair(pair{key, value}))
+	}
+	slices.Sort(m.hashes)
+	m.hashes = slices.Compact(m.hashes)
+	return m
+}
+
+// listsAll reports whether the query has no filter that needs the index.
+func (m *matcher) listsAll() bool {
+	return len(m.hashes) == 0 && !m.wordless && m.query.Account == 0 && m.query.Series == 0
+}
+
+// match checks the operation that begins at a row. The outcome and date of a vote are not known
+// here, so the caller checks those.
+func (m *matcher) match(a *ledger.Archive, position uint64) (found view.Match, ok bool) {
+	q, r := m.query, &found.Row
+	a.Read(position, r)
+	if r.Later || !isListed(r.Kind, r.State) || q.Holds != (r.Kind == ledger.RowHold) {
+		return found, false
+	}
+	if r.Kind != ledger.RowPrepare && !q.Includes(r.DateNs()) {
+		return found, false
+	}
+	found.Operation = a.OperationOf(r)
+	if route, _ := a.Route(found.Operation); route.Side(0, true) != a.Shard() || !m.matchParts(found.Operation.Parts()) {
+		return found, false
+	}
+	if len(m.hashes) == 0 && !m.wordless {
+		return found, true
+	}
+	n := m.notes.read(found.Operation.Text())
+	for key, value := range q.Metadata {
+		if !slices.Contains(n.metadata, pair{key, value}) {
+			return found, false
+		}
+	}
+	if q.Reference != "" && (len(m.reference) == 0 || !containsAll(m.reference, n.reference)) {
+		return found, false
+	}
+	if q.Text == "" || slices.Contains(m.named, position) {
+		return found, true
+	}
+	texts := []string{n.reference}
+	for _, p := range n.metadata {
+		texts = append(texts, p.value)
+	}
+	found.ByID = !containsAll(m.text, texts...)
+	return found, len(m.text) > 0 && (!found.ByID || containsAll(m.text, append(texts, n.id)...))
+}
+
+// matchParts reports whether one part passes all filters on accounts. It must be the same part, or
+// an owner could learn of the parts that it may not see.
+func (m *matcher) matchParts(parts ledger.Operation) bool {
+	q := m.query
+	for i := range parts {
+		t := ledger.TransferOf(&parts[i])
+		switch {
+		case q.Series != 0 && !m.owns(t.Debit) && !m.owns(t.Credit):
+		case q.Account != 0 && !parts[i].Touches(shard.Account(q.Account)):
+		case q.Hold != 0 && (t.Kind != ledger.KindCapture || t.UserData != q.Hold || uint64(t.Debit) != q.HoldPayer):
+		default:
+			return true
+		}
+	}
+	return false
+}
+
+func (m *matcher) owns(a shard.Account) bool {
+	_, listed := slices.BinarySearch(m.accounts, uint64(a))
+	return listed || len(m.accounts) == 0 && a.Series() == m.query.Series
+}

@@ -1,0 +1,103 @@
+package search
+
+import (
+	"slices"
+	"sort"
+	"time"
+
+	"raftbank/internal/core/api"
+	"raftbank/internal/core/ledger"
+	"raftbank/internal/core/shard"
+	"raftbank/internal/server/view"
+)
+
+const (
+	// searchTime is how long one query searches. The client then continues it with another.
+	searchTime = 100 * time.Millisecond
+	// maxTerms limits the words that are looked up. Further ones are only checked against the rows.
+	maxTerms = 32
+)
+
+// Search implements view.SearchIndex. The query must be valid.
+func (x *Index) Search(a *ledger.Archive, q *api.SearchQuery, named []uint64) (out view.Matches) {
+	s := x.snapshot(a, nil)
+	defer s.release()
+	deadline, m := time.Now().Add(searchTime), newMatcher(q, named)
+	from, floor := a.Len(), uint64(0)
+	if q.Before != 0 {
+		from = min(from, q.Before)
+	}
+	// Rows that the index lacks matter for words and accounts, and for votes before the period.
+	out.Behind = s.rows < from && !m.listsAll() || s.rows < a.Len() && q.FromNs != 0
+	if q.ToNs != 0 {
+		from = min(from, firstRowSince(a, q.ToNs)) // a payment is not dated before its first row
+	}
+	if q.FromNs != 0 {
+		floor = s.oldestVote(firstRowSince(a, q.FromNs))
+	}
+	for set := s.candidates(m, deadline); ; {
+		if from = set.seek(from, floor); from == 0 {
+			break
+		}
+		if match, ok := m.match(a, from-1); ok {
+			out.Found = append(out.Found, match)
+		}
+		if from--; len(out.Found) == q.Limit || time.Now().After(deadline) {
+			out.Next = from
+			break
+		}
+	}
+	out.Behind = out.Behind || s.err != nil
+	return out
+}
+
+// candidates returns a set with all indexed rows that match.
+func (s *snapshot) candidates(m *matcher, deadline time.Time) rowSet {
+	q := m.query
+	all := &intersection{deadline: deadline}
+	require := func(t term) { all.sets = append(all.sets, s.termSet(t.list(), []uint32{t.tag()})) }
+	series := q.Series
+	if series == 0 {
+		series = shard.Account(q.Account).Series()
+	}
+	for _, hash := range m.hashes[:min(len(m.hashes), maxTerms)] {
+		require(wordTerm(hash, series))
+	}
+	if q.Account != 0 {
+		require(accountTerm(shard.Account(q.Account)))
+	}
+	if q.Series != 0 {
+		var tags []uint32
+		for _, a := range q.Accounts {
+			tags = append(tags, accountTerm(shard.Account(a)).tag())
+		}
+		all.sets = append(all.sets, s.termSet(seriesLists+listID(q.Series), tags))
+	}
+	switch {
+	case q.Holds:
+		require(newTerm(holdList, 0))
+	case m.listsAll():
+		require(newTerm(paymentList, 0))
+	}
+	var named positions
+	for _, row := range m.named {
+		named = append(named, row+1)
+	}
+	slices.Sort(named)
+	switch {
+	case m.wordless:
+		return named
+	case m.listsAll():
+		return union{rowsFrom(s.rows), all}
+	}
+	return union{named, all}
+}
+
+// firstRowSince returns the first row that was written at or after a time, or the number of rows.
+func firstRowSince(a *ledger.Archive, timeNs int64) uint64 {
+	var r ledger.Row
+	return uint64(sort.Search(int(a.Len()), func(i int) bool {
+		a.Read(uint64(i), &r)
+		return r.TimeNs >= timeNs
+	}))
+}

@@ -1,0 +1,88 @@
+package search
+
+import (
+	"cmp"
+	"iter"
+
+	"github.com/cockroachdb/pebble/v2"
+
+	"raftbank/internal/core/ledger"
+)
+
+// snapshot is the index as one query sees it. Without a usable database it covers no rows.
+type snapshot struct {
+	db        *database
+	storedEnd uint64    // rows before it are read from db, later ones from recent
+	recent    []segment // oldest first, without their totals
+	rows      uint64    // how many it covers
+	iterators []*pebble.Iterator
+	err       error // the first failure to read db, after which results are incomplete
+}
+
+// snapshot brings the index up to date and returns its state, which the caller must release. The
+// totals in memory can change afterwards, so they are passed to recentTotals, unless that is nil.
+func (x *Index) snapshot(a *ledger.Archive, recentTotals func(tallyKey, *tally)) *snapshot {
+	x.catchUp(a)
+	x.mu.Lock()
+	defer x.mu.Unlock()
+	if !x.verified {
+		return &snapshot{}
+	}
+	x.db.users.Add(1)
+	s := &snapshot{db: x.db, storedEnd: cmp.Or(x.sealed, x.open).first, rows: x.open.end.rows}
+	for _, recent := range []*segment{x.sealed, x.open} {
+		if recent == nil {
+			continue
+		}
+		s.recent = append(s.recent, segment{first: recent.first, postings: recent.postings, late: recent.late})
+		if recentTotals != nil {
+			for key, t := range recent.totals.all {
+				recentTotals(key, t)
+			}
+		}
+	}
+	return s
+}
+
+// release ends the use of the database, and has it rebuilt if it could not be read.
+func (s *snapshot) release() {
+	if s.db == nil {
+		return
+	}
+	for _, it := range s.iterators {
+		s.err = cmp.Or(s.err, it.Close())
+	}
+	if s.err != nil {
+		s.db.fail(s.err)
+	}
+	s.db.users.Done()
+}
+
+// stored returns the values of a name in the spans from that of a row on.
+func (s *snapshot) stored(n name, from uint64) iter.Seq[[]byte] {
+	return func(yield func([]byte) bool) {
+		it := s.newIterator()
+		for span := from / spanRows; it != nil && span*spanRows < s.storedEnd; span++ {
+			it.SetBounds(n.prefix(span), n.key(span, spanRows))
+			for ok := it.First(); ok && firstRowOf(it.Key()) < s.storedEnd; ok = it.Next() {
+				if !yield(it.Value()) {
+					return
+				}
+			}
+			s.err = cmp.Or(s.err, it.Error())
+		}
+	}
+}
+
+// newIterator returns an iterator that release closes, or nil if there is nothing to read.
+func (s *snapshot) newIterator() *pebble.Iterator {
+	if s.storedEnd == 0 || s.err != nil {
+		return nil
+	}
+	it, err := s.db.pebble.NewIter(nil)
+	if s.err = err; err != nil {
+		return nil
+	}
+	s.iterators = append(s.iterators, it)
+	return it
+}

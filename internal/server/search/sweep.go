@@ -1,0 +1,119 @@
+package search
+
+import (
+	"context"
+	"encoding/binary"
+	"errors"
+	"slices"
+	"time"
+
+	"github.com/cockroachdb/pebble/v2"
+
+	"raftbank/internal/support/codec"
+)
+
+// Erased text is never found, because hits are checked against their rows. A sweep also removes
+// its hashes from the disk. The words are gone by then, so it searches the span for the row.
+const (
+	// erasureDelay is how long an erasure stays in the open segment before that is written.
+	erasureDelay = time.Minute
+	// sweepInterval lets one rewrite of a span serve many erasures.
+	sweepInterval = 4 * time.Minute
+	// sweepBatchBytes limits the memory of a sweep.
+	sweepBatchBytes = 1 << 20
+)
+
+func (x *Index) sweepRegularly(ctx context.Context, db *database) error {
+	for wait := erasureDelay; ; wait = sweepInterval {
+		select {
+		case <-ctx.Done():
+			return nil
+		case <-time.After(wait):
+		}
+		if x.diskFull.Load() {
+			continue
+		}
+		if err := db.sweep(ctx); err != nil {
+			return err
+		}
+	}
+}
+
+// sweep removes the words of all stored erasures. It can be repeated after a crash.
+func (d *database) sweep(ctx context.Context) error {
+	stored, err := d.progress()
+	if err != nil {
+		return err
+	}
+	erased, done := map[uint64][]uint64{}, d.pebble.NewBatch() // offsets by span
+	for span := range stored.rows/spanRows + 1 {
+		err := d.scan(erasuresName.prefix(span), erasuresName.key(span, spanRows), func(key, value []byte) error {
+			for r := codec.NewReader(value); r.Len() > 0 && r.Err() == nil; {
+				row := r.Uvarint()
+				erased[row/spanRows] = append(erased[row/spanRows], row%spanRows)
+			}
+			return done.Delete(key, nil)
+		})
+		if err != nil {
+			return err
+		}
+	}
+	if done.Empty() {
+		return done.Close()
+	}
+	for span, offsets := range erased {
+		slices.Sort(offsets)
+		if err := d.sweepSpan(ctx, span, offsets); err != nil {
+			return err
+		}
+	}
+	return d.commit(ctx, done)
+}
+
+// sweepSpan removes the words of the rows at some sorted offsets.
+func (d *database) sweepSpan(ctx context.Context, span uint64, offsets []uint64) error {
+	from, to := name([]byte{frequentKind}).prefix(span), listName(seriesLists).prefix(span)
+	batch := d.pebble.NewBatch()
+	var kept []byte
+	err := d.scan(from, to, func(key, value []byte) (err error) {
+		size := offsetBytes
+		if key[4] == listKind {
+			size += listID(binary.BigEndian.Uint16(key[5:])).tagBytes()
+		}
+		kept = kept[:0]
+		for entry := range slices.Chunk(value, size) {
+			offset, _ := readEntry(entry)
+			if _, erased := slices.BinarySearch(offsets, offset); !erased {
+				kept = append(kept, entry...)
+			}
+		}
+		if len(kept) == 0 {
+			err = batch.Delete(key, nil)
+		} else if len(kept) < len(value) {
+			err = batch.Set(key, kept, nil)
+		}
+		if err == nil && batch.Len() >= sweepBatchBytes {
+			err, batch = d.commit(ctx, batch), d.pebble.NewBatch()
+		}
+		return errors.Join(err, ctx.Err())
+	})
+	if err == nil {
+		err = d.commit(ctx, batch)
+	}
+	if err != nil {
+		return err
+	}
+	return d.pebble.Compact(ctx, from, to, false) // the old values are in the files until then
+}
+
+// scan calls each for the keys in [from, to), until it returns an error.
+func (d *database) scan(from, to []byte, each func(key, value []byte) error) error {
+	it, err := d.pebble.NewIter(&pebble.IterOptions{LowerBound: from, UpperBound: to})
+	if err != nil {
+		return err
+	}
+	for ok := it.First(); ok && err == nil; ok = it.Next() {
+		err = each(it.Key(), it.Value())
+	}
+	return errors.Join(err, it.Close())
+}

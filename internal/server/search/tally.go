@@ -1,0 +1,179 @@
+package search
+
+import (
+	"encoding/binary"
+	"slices"
+	"time"
+
+	"raftbank/internal/core/ledger"
+	"raftbank/internal/core/shard"
+	"raftbank/internal/support/codec"
+)
+
+// quarterNs is the resolution of totals. Every time zone's midnight is a multiple of it.
+const quarterNs = int64(15 * time.Minute)
+
+// The sums of a tally.
+const (
+	sumPaid = iota
+	sumRefunded
+	sumFeesPaid
+	sumFeesReturned
+	sumTopUps
+	sumPayouts
+	sumCount
+)
+
+// tally adds up payments in one currency.
+type tally struct {
+	payments, refunds uint64
+	sums              [sumCount]ledger.Amount
+}
+
+func (t *tally) add(other *tally) {
+	t.payments, t.refunds = t.payments+other.payments, t.refunds+other.refunds
+	for i := range t.sums {
+		t.sums[i] = t.sums[i].WideAdd(other.sums[i])
+	}
+}
+
+// tallyKey says what a tally is about. Account 0 is the whole bank.
+type tallyKey struct {
+	account  shard.Account
+	quarter  uint32 // since 1970
+	currency shard.Currency
+}
+
+// tallies are the totals of a segment.
+type tallies struct {
+	all map[tallyKey]*tally
+	// bank is the bank's tally that was used last, and bankKey its key.
+	bank    *tally
+	bankKey tallyKey
+}
+
+func (t *tallies) get(key tallyKey) *tally {
+	if t.bank != nil && key == t.bankKey {
+		return t.bank
+	}
+	found := t.all[key]
+	if found == nil {
+		if t.all == nil {
+			t.all = map[tallyKey]*tally{}
+		}
+		found = &tally{}
+		t.all[key] = found
+	}
+	if key.account == 0 {
+		t.bank, t.bankKey = found, key
+	}
+	return found
+}
+
+// addPayment adds a committed payment to the totals of its opened accounts on this shard and, if
+// this shard keeps the payment, to those of the bank.
+func (t *tallies) addPayment(op ledger.Operation, dateNs int64, keeps bool, a *ledger.Archive) {
+	_, refund := op.RefundOf()
+	parts, quarter := op.Parts(), uint32(max(dateNs, 0)/quarterNs)
+	var counted [2 * ledger.MaxParts]*tally
+	bankCounted := counted[:0] // the bank counts a payment once per currency
+	for i := range parts {
+		for _, account := range [2]shard.Account{parts[i].Debit(), parts[i].Credit()} {
+			if account.OfBank() || touches(parts[:i], account) {
+				continue
+			}
+			var share tally
+			if !share.setShare(parts[i:], account, refund) {
+				continue
+			}
+			key := tallyKey{account, quarter, parts[i].Currency()}
+			if account.Series() != 0 && a.Has(account) {
+				t.get(key).add(&share)
+			}
+			if !keeps {
+				continue
+			}
+			key.account = 0
+			bank := t.get(key)
+			if slices.Contains(bankCounted, bank) {
+				share.payments, share.refunds = 0, 0
+			} else if share.payments+share.refunds > 0 {
+				bankCounted = append(bankCounted, bank)
+			}
+			bank.add(&share)
+		}
+	}
+}
+
+func touches(parts ledger.Operation, a shard.Account) bool {
+	for i := range parts {
+		if parts[i].Touches(a) {
+			return true
+		}
+	}
+	return false
+}
+
+// setShare sets an empty tally to what a payment means for a customer's account, and reports whether
+// that is anything. Money that the account passes on within the payment counts for the next one.
+func (t *tally) setShare(parts ledger.Operation, a shard.Account, refund bool) (counts bool) {
+	var received, sent ledger.Amount
+	for i := range parts {
+		sum, p := (*ledger.Amount)(nil), &parts[i]
+		switch debit, credit := p.Debit(), p.Credit(); {
+		case credit == a && !debit.OfBank():
+			received = received.WideAdd(p.Amount())
+		case debit == a && !credit.OfBank():
+			sent = sent.WideAdd(p.Amount())
+		case debit == a && credit == shard.Fees:
+			sum = &t.sums[sumFeesPaid]
+		case credit == a && debit == shard.Fees:
+			sum = &t.sums[sumFeesReturned]
+		case credit == a && debit == shard.World:
+			sum = &t.sums[sumTopUps]
+		case debit == a && credit == shard.World:
+			sum = &t.sums[sumPayouts]
+		}
+		if sum != nil {
+			*sum, counts = sum.WideAdd(p.Amount()), true
+		}
+	}
+	switch net := received.Cmp(sent); {
+	case net > 0 && !refund:
+		t.payments, t.sums[sumPaid] = 1, received.MustSub(sent)
+	case net < 0 && refund:
+		t.refunds, t.sums[sumRefunded] = 1, sent.MustSub(received)
+	default:
+		return counts
+	}
+	return true
+}
+
+// encode returns the stored form of the tallies by series, with the bank's under 0.
+func (t *tallies) encode() map[uint32][]byte {
+	values := map[uint32][]byte{}
+	for key, v := range t.all {
+		b := values[key.account.Series()]
+		for _, n := range [...]uint64{uint64(key.account), uint64(key.quarter), uint64(key.currency), v.payments, v.refunds} {
+			b = binary.AppendUvarint(b, n)
+		}
+		for _, sum := range v.sums {
+			b = binary.AppendUvarint(binary.AppendUvarint(b, sum.Lo), sum.Hi)
+		}
+		values[key.account.Series()] = b
+	}
+	return values
+}
+
+// decodeTallies calls each for the tallies of a value that encode returned.
+func decodeTallies(value []byte, each func(tallyKey, *tally)) {
+	var v tally
+	for r := codec.NewReader(value); r.Len() > 0 && r.Err() == nil; {
+		key := tallyKey{shard.Account(r.Uvarint()), uint32(r.Uvarint()), shard.Currency(r.Uvarint())}
+		v.payments, v.refunds = r.Uvarint(), r.Uvarint()
+		for i := range v.sums {
+			v.sums[i] = ledger.Amount{Lo: r.Uvarint(), Hi: r.Uvarint()}
+		}
+		each(key, &v)
+	}
+}

@@ -1,0 +1,48 @@
+package search
+
+import (
+	"slices"
+	"testing"
+	"time"
+
+	"raftbank/internal/core/api"
+	"raftbank/internal/core/ledger"
+	"raftbank/internal/core/shard"
+)
+
+func TestTotals(t *testing.T) {
+	b, day := newTestBank(t), int64(24*time.Hour)
+	b.pay("", leg{shard.World, mia, 5000})
+	order := b.operation("", leg{mia, books, 1000}, leg{books, noah, 100}, leg{books, shard.Fees, 20})
+	b.write(ledger.Row{Kind: ledger.RowIntra, State: ledger.Committed}, order)
+	b.pay("", leg{books, shard.World, 300})
+	b.pay("", leg{mia, shard.Exchange, 70})
+	b.pay("", leg{shard.Fees, shard.World, 9})
+	b.vote("", leg{mia, hotel, 77}) // never committed
+	_, commitOutgoing := b.vote("", leg{mia, hotel, 40})
+	_, commitIncoming := b.vote("", leg{hotel, books, 7}) // which the other shard counts for the bank
+	b.nowNs = startNs + day
+	commitOutgoing(startNs + day - 1)
+	commitIncoming(startNs + day)
+	refund, _ := ledger.NewRefund(ledger.TransferID{1}, order, []ledger.Amount{ledger.Units(250), {}, ledger.Units(5)})
+	b.write(ledger.Row{Kind: ledger.RowIntra, State: ledger.Committed}, refund)
+
+	check := func(accounts []uint64, want ...api.PeriodTotal) {
+		t.Helper()
+		b.catchUp()
+		got := b.index.Totals(b.state.Archive(), &api.TotalsQuery{Bounds: []int64{startNs, startNs + day, startNs + 2*day}, Accounts: accounts})
+		if got.Behind || !slices.Equal(got.Totals, want) {
+			t.Errorf("accounts %v:\n got %+v\nwant %+v", accounts, got, want)
+		}
+	}
+	for range 2 { // in memory, and then on disk
+		check(nil,
+			api.PeriodTotal{Currency: "EUR", Payments: 2, Paid: "1040", Refunded: "0", Fees: "20", TopUps: "5000", Payouts: "300"},
+			api.PeriodTotal{Period: 1, Currency: "EUR", Refunds: 1, Paid: "0", Refunded: "250", Fees: "-5", TopUps: "0", Payouts: "0"})
+		check([]uint64{uint64(books)},
+			api.PeriodTotal{Currency: "EUR", Payments: 1, Paid: "900", Refunded: "0", Fees: "20", TopUps: "0", Payouts: "300"},
+			api.PeriodTotal{Period: 1, Currency: "EUR", Payments: 1, Refunds: 1, Paid: "7", Refunded: "250", Fees: "-5", TopUps: "0", Payouts: "0"})
+		b.flush()
+		b.restart()
+	}
+}

@@ -1,0 +1,144 @@
+package view
+
+import (
+	"encoding/hex"
+	"errors"
+	"fmt"
+	"slices"
+	"unicode/utf8"
+
+	"raftbank/internal/core/api"
+	"raftbank/internal/core/ledger"
+	"raftbank/internal/core/shard"
+	"raftbank/internal/core/wire"
+)
+
+// SearchIndex is the server's search index. It is called outside the event loop, with an archive
+// that has every committed row.
+type SearchIndex interface {
+	// Search returns the matches of a query, newest first. named has the first rows of its IDs.
+	Search(a *ledger.Archive, q *api.SearchQuery, named []uint64) Matches
+	// Totals returns the totals of a query.
+	Totals(a *ledger.Archive, q *api.TotalsQuery) *api.PaymentTotals
+}
+
+// Matches is what a SearchIndex has found. Next and Behind are those of api.SearchPage.
+type Matches struct {
+	Found  []Match
+	Next   uint64
+	Behind bool
+}
+
+// Match is an operation that passes a query's filters. If its row is a vote, its outcome and its
+// date have not been checked.
+type Match struct {
+	Row       ledger.Row
+	Operation ledger.Operation
+	ByID      bool // as in api.SearchHit
+}
+
+// maxTotals limits the entries of an answer, which is encoded in the event loop.
+const maxTotals = 8192
+
+// indexQuery decodes the query in a request for the search index.
+func indexQuery[T any](v *View, m *wire.QueryRequest) (q T, err error) {
+	if v.Index == nil || !m.Strong {
+		return q, fmt.Errorf("server %s answers searches only as a leader with a search index", v.Server)
+	}
+	return Decode[T]([]byte(m.Text))
+}
+
+// Search returns the scan that answers a QuerySearch.
+func (v *View) Search(m *wire.QueryRequest) (any, error) {
+	q, err := indexQuery[api.SearchQuery](v, m)
+	if err != nil {
+		return nil, err
+	}
+	q.Limit = Lines(m) // which the request was charged for
+	if max(utf8.RuneCountInString(q.Text), utf8.RuneCountInString(q.Reference)) > api.MaxSearchText ||
+		len(q.Metadata) > api.MaxSearchPairs || len(q.Accounts) > api.MaxSearchAccounts || len(q.IDs) > 2 || q.Series > shard.Series {
+		return nil, errors.New("the search has too much text, or too many metadata pairs, accounts or ids")
+	}
+	var named []uint64
+	for _, text := range q.IDs {
+		id, err := ledger.ParseTransferID(text)
+		if err != nil {
+			return nil, err
+		}
+		if o, ok := v.State.Lookup(id); ok {
+			named = append(named, o.VotePos)
+		}
+	}
+	index, matches := v.Index, Matches{}
+	return &Scan{
+		Run:    func(a *ledger.Archive) { matches = index.Search(a, &q, named) },
+		Answer: func(v *View) (any, error) { return v.searchPage(&q, &matches), nil },
+	}, nil
+}
+
+func (v *View) searchPage(q *api.SearchQuery, matches *Matches) *api.SearchPage {
+	bank := v.State.Genesis().Bank
+	page := &api.SearchPage{Bank: hex.EncodeToString(bank[:]), Next: matches.Next, Behind: matches.Behind}
+	for i := range matches.Found {
+		if hit, ok := v.searchHit(q, &matches.Found[i]); ok {
+			page.Hits = append(page.Hits, hit)
+		}
+	}
+	return page
+}
+
+// searchHit adds what only the state knows to a match, and reports whether it still matches.
+func (v *View) searchHit(q *api.SearchQuery, m *Match) (api.SearchHit, bool) {
+	op, row := m.Operation, &m.Row
+	hit := api.SearchHit{
+		Row: row.Position, TimeNs: row.TimeNs, CommitNs: row.DateNs(),
+		ID: op.ID().String(), Parts: partsOf(op.Parts()), Text: op.Text(), ByID: m.ByID,
+	}
+	if row.Kind == ledger.RowPrepare {
+		o, _ := v.State.Lookup(op.ID())
+		switch {
+		case o.VotePos != row.Position: // a restore has dropped this vote
+			return hit, false
+		case o.State == ledger.Committed && q.Includes(o.DateNs):
+			hit.CommitNs = o.DateNs
+		case o.State == ledger.Prepared && q.Includes(row.TimeNs):
+			hit.CommitNs = 0
+		default:
+			return hit, false
+		}
+	}
+	if row.Kind == ledger.RowHold {
+		holds := v.Holds(&wire.QueryRequest{ID: op.ID()}).Holds
+		if len(holds) == 0 {
+			return hit, false
+		}
+		hit.Hold = &holds[0]
+	}
+	first := ledger.TransferOf(&op[0])
+	hit.HoldID = v.holdOf(&first)
+	if payment, ok := op.RefundOf(); ok {
+		hit.RefundOf = payment.String()
+	}
+	return hit, true
+}
+
+// PaymentTotals returns the scan that answers a QueryPaymentTotals.
+func (v *View) PaymentTotals(m *wire.QueryRequest) (any, error) {
+	q, err := indexQuery[api.TotalsQuery](v, m)
+	if err != nil {
+		return nil, err
+	}
+	if len(q.Bounds) < 2 || len(q.Bounds) > api.MaxPeriods+1 || !slices.IsSorted(q.Bounds) || len(q.Accounts) > api.MaxSearchAccounts {
+		return nil, fmt.Errorf("totals need 1 to %d ascending periods and at most %d accounts", api.MaxPeriods, api.MaxSearchAccounts)
+	}
+	index, totals := v.Index, (*api.PaymentTotals)(nil)
+	return &Scan{
+		Run: func(a *ledger.Archive) { totals = index.Totals(a, &q) },
+		Answer: func(*View) (any, error) {
+			if n := len(totals.Totals); n > maxTotals {
+				return nil, fmt.Errorf("the totals have %d entries, but the limit is %d: ask for fewer periods", n, maxTotals)
+			}
+			return totals, nil
+		},
+	}, nil
+}
