@@ -24,6 +24,7 @@ type checker struct {
 	reads    []*readFact
 	audits   []*auditFact
 	refusals refusals
+	refunds  refundFacts
 }
 
 // shardTruth is a shard's committed log, applied once more on a state of its own that never crashes, and
@@ -58,7 +59,7 @@ type point struct {
 }
 
 func newChecker(w *world) *checker {
-	k := &checker{w: w, expected: w.topology.Total(), refusals: refusals{
+	k := &checker{w: w, expected: w.topology.Total(), refunds: newRefundFacts(), refusals: refusals{
 		series: map[shard.Account][]spendable{}, effect: map[*content][]int64{}, reserved: map[shard.Account][]*content{},
 	}}
 	for _, c := range w.topology.Clusters {
@@ -228,6 +229,7 @@ func (k *checker) apply(t *shardTruth, e *raftpb.Entry) {
 		// In this order: a refusal does not justify itself.
 		k.refusalIsJustified(t, &rows[i])
 		k.reconsider(rows[i].Record.ID())
+		k.followRefunds(t, &rows[i])
 	}
 	k.finalStaysFinal(t)
 	if len(rows) > 0 {
@@ -272,6 +274,9 @@ func operationText(op ledger.Operation) string {
 		if t.Kind != ledger.KindTransfer {
 			text += fmt.Sprintf(" (kind %d, %d)", t.Kind, t.UserData)
 		}
+	}
+	if payment, ok := op.RefundOf(); ok {
+		text += fmt.Sprintf(" (refunds legs %v of %s)", op.RefundedLegs(), payment)
 	}
 	return text
 }

@@ -28,6 +28,7 @@ const (
 	CheckOrder        Check = "order"
 	CheckHolds        Check = "holds"
 	CheckTime         Check = "time"
+	CheckRefunds Check = "refunds"
 	CheckHash         Check = "hash"
 	CheckChain        Check = "chain"
 	CheckReplay       Check = "replay"
@@ -48,7 +49,7 @@ const (
 func Checks() []Check {
 	return []Check{
 		CheckConservation, CheckFloor, CheckAtomicity, CheckDurable, CheckFailure, CheckAgreement, CheckOnce, CheckPendingAge,
-		CheckReservations, CheckLinear, CheckReads, CheckSnapshot, CheckBackup, CheckSession, CheckRefusal, CheckOrder, CheckHolds, CheckTime, CheckHash, CheckReplay, CheckChain,
+		CheckReservations, CheckLinear, CheckReads, CheckSnapshot, CheckBackup, CheckSession, CheckRefusal, CheckOrder, CheckHolds, CheckRefunds, CheckTime, CheckHash, CheckReplay, CheckChain,
 		CheckLeader, CheckLog, CheckModel, CheckCertificates, CheckRecovery, CheckIdentity, CheckFrames, CheckStop, CheckProgress,
 		CheckPanic, CheckLoss,
 	}

@@ -185,6 +185,11 @@ func (s *refShard) submit(op ledger.Operation, cross bool, settled shard.Account
 	if !cross && others > 0 || cross && (mine == 0 || others == 0 && reason != ledger.ReasonNoAccount) {
 		return verdict{code: ledger.ResultNoEffect}
 	}
+	if unfit, wait := s.refusesRefund(op); wait && settled != ledger.SettledFor(unfit) {
+		return verdict{code: ledger.ResultDefer, reason: unfit}
+	} else if unfit != ledger.ReasonNone {
+		reason = unfit
+	}
 	for _, h := range shares {
 		if reason == ledger.ReasonNone {
 			reason = h.forbids()
@@ -210,6 +215,7 @@ func (s *refShard) submit(op ledger.Operation, cross bool, settled shard.Account
 	if reason != ledger.ReasonNone {
 		return o.known(true)
 	}
+	s.noteRefund(o)
 	for _, h := range shares {
 		h.account.pending++
 		h.reserve(1)
@@ -317,7 +323,7 @@ func (s *refShard) change(c ledger.Change) verdict {
 		if o == nil {
 			return none
 		}
-		if len(o.op) > len(o.op.Parts()) {
+		if len(o.op) > len(o.op.WithoutText()) {
 			s.rows++
 		}
 	case ledger.ChangeOpen, ledger.ChangeOpenWithMetadata:

@@ -18,6 +18,7 @@ type refShard struct {
 	names    map[string]shard.Account
 	given    map[uint32]uint64 // the last number of each series
 	holds    map[ledger.TransferID]*refHold
+	refunds  map[ledger.TransferID][]*refOutcome // by payment
 	revoked  map[string]bool
 	decimals map[string]int // nil until a table is confirmed
 	backup   uint32         // the cut of the newest that was noted
@@ -112,7 +113,7 @@ func newRefShard(id shard.ID) *refShard {
 	return &refShard{
 		id: id, accounts: map[refKey]*refAccount{}, names: map[string]shard.Account{}, given: map[uint32]uint64{},
 		holds: map[ledger.TransferID]*refHold{}, revoked: map[string]bool{}, ids: map[ledger.TransferID]*refOutcome{}, votes: map[uint64]*refOutcome{},
-		asked: map[shard.ID]uint64{},
+		asked: map[shard.ID]uint64{}, refunds: map[ledger.TransferID][]*refOutcome{},
 	}
 }
 
@@ -352,7 +353,7 @@ func (s *refShard) finishPrepared(o *refOutcome, f *ledger.Finish) verdict {
 	}
 	s.release(o, f.Commit)
 	delete(s.votes, o.row)
-	s.rows += uint64(len(o.op.Parts()))
+	s.rows += uint64(len(o.op.WithoutText()))
 	o.state = ledger.Committed
 	if !f.Commit {
 		o.state, o.reason = ledger.Aborted, f.Reason

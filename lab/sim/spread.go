@@ -48,7 +48,8 @@ func netsOf(op ledger.Operation) []net {
 	return nets
 }
 
-// payerShards returns the shards on which a customer pays or a hold is captured, ascending.
+// payerShards returns the shards on which a customer pays, a hold is captured or a refunded leg
+// is kept, ascending.
 func (l *workload) payerShards(k *content) []shard.ID {
 	var payers []shard.ID
 	add := func(a shard.Account) {
@@ -64,6 +65,13 @@ func (l *workload) payerShards(k *content) []shard.ID {
 	for i := range k.op.Parts() {
 		if t := ledger.TransferOf(&k.op[i]); t.Kind == ledger.KindCapture {
 			add(t.Debit)
+		}
+	}
+	if _, refund := k.op.RefundOf(); refund {
+		for _, side := range (&refShard{smap: l.w.topology.Map()}).sides(k.op) {
+			if side.debit && side.home != 0 {
+				payers = append(payers, side.home)
+			}
 		}
 	}
 	slices.Sort(payers)

@@ -25,6 +25,7 @@ const (
 	askConfirm
 	askChange
 	askSweep
+	askRefunds
 )
 
 // submission is one call of one client.
@@ -65,6 +66,8 @@ func (s *submission) name() string {
 		return fmt.Sprintf("ask server %s of %s about audit %d", s.server, s.shard, s.number)
 	case askSweep:
 		return "transfer all " + operationText(s.sweep.request)
+	case askRefunds:
+		return fmt.Sprintf("read the refunds of %s on %s", s.id, s.shard)
 	case askAudit:
 		return "audit"
 	case askChange:
@@ -104,6 +107,7 @@ type workload struct {
 	rng      random
 	contents map[ledger.Digest]*content
 	clerks   clerks
+	refunder refunder
 	order    []*content
 	byID     map[ledger.TransferID][]*content
 	nextID   uint64
@@ -123,7 +127,7 @@ func newWorkload(w *world) *workload {
 	l := &workload{
 		w: w, rng: newRandom(w.o.Seed, "workload"),
 		contents: map[ledger.Digest]*content{}, clerks: newClerks(w), byID: map[ledger.TransferID][]*content{},
-		traps: map[ledger.TransferID]*trap{},
+		traps: map[ledger.TransferID]*trap{}, refunder: newRefunder(w),
 	}
 	for i := range w.topology.Clusters {
 		r := w.topology.Clusters[i].Range
@@ -185,6 +189,9 @@ func (l *workload) operate(c *clientProc) {
 	}
 	if l.rng.chance(l.w.plan.reads) {
 		l.look(c)
+		return
+	}
+	if l.drawRefund(c) {
 		return
 	}
 	if l.clerks.rng.chance(l.clerks.share) {
@@ -314,6 +321,9 @@ func (l *workload) content(op ...ledger.Record) *content {
 	k.nets = netsOf(k.op)
 	k.payers = l.payerShards(k)
 	k.clerk = k.Currency != 0
+	if payment, ok := k.op.RefundOf(); ok {
+		l.w.check.refunds.byPayment[payment] = append(l.w.check.refunds.byPayment[payment], k)
+	}
 	l.contents[digest] = k
 	l.order = append(l.order, k)
 	l.byID[k.ID] = append(l.byID[k.ID], k)
@@ -457,6 +467,10 @@ func (l *workload) done(c *clientProc, s *submission, r *session.Result) {
 		l.sweepAnswered(c, s, r)
 	case askAudit:
 		l.audited(c, s, r)
+	case askRefunds:
+		if r.Reply != nil {
+			l.w.check.refundsAnswered(s, c.name(), r.Reply.Body)
+		}
 	case askStale:
 		if r.Reply != nil && len(r.Reply.Balances) == 1 {
 			l.w.check.staleIsExact(c.name(), r.Reply)

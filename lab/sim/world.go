@@ -193,6 +193,11 @@ func (w *world) rest() {
 	if !w.until(w.now+settleUs, w.check.settled) {
 		w.fail(CheckProgress, "after everything was resolved: %s", w.check.unsettled())
 	}
+	reversals := w.load.contendRefunds()
+	if !w.until(w.now+settleUs, w.check.settled) {
+		w.fail(CheckProgress, "after a race of reversals: %s", w.check.unsettled())
+	}
+	w.check.oneReversalWins(reversals)
 	race := w.load.contend()
 	if !w.until(w.now+settleUs, w.check.settled) {
 		w.fail(CheckProgress, "after a race for the same money: %s", w.check.unsettled())

@@ -1,0 +1,170 @@
+package sim
+
+import (
+	"encoding/json"
+	"math/big"
+	"slices"
+
+	"raftbank/internal/core/api"
+	"raftbank/internal/core/ledger"
+	"raftbank/internal/core/shard"
+	"raftbank/internal/core/txn"
+)
+
+// refundFacts is what the checker knows about refunds, across all shards.
+type refundFacts struct {
+	byPayment map[ledger.TransferID][]*content // every refund that was made, in that order
+	// acceptedAt is when an operation's last participant voted yes, abortedAt when its first one
+	// aborted it.
+	acceptedAt, abortedAt map[*content]int64
+	votedYes              map[*content][]shard.ID
+}
+
+func newRefundFacts() refundFacts {
+	return refundFacts{
+		byPayment: map[ledger.TransferID][]*content{}, acceptedAt: map[*content]int64{}, abortedAt: map[*content]int64{},
+		votedYes: map[*content][]shard.ID{},
+	}
+}
+
+// followRefunds takes the first row of a vote or an outcome, and checks it if it is a refund's.
+func (k *checker) followRefunds(t *shardTruth, r *ledger.Row) {
+	f := &k.refunds
+	for _, c := range k.w.load.byID[r.Record.ID()] {
+		if slices.Contains(c.parts, t.id) && f.abortedAt[c] == 0 && t.stateOf(c) == ledger.Aborted {
+			f.abortedAt[c] = k.w.now
+		}
+	}
+	c := k.contentOf(t, r)
+	if c == nil || r.Kind != ledger.RowIntra && r.Kind != ledger.RowPrepare {
+		return
+	}
+	payment, isRefund := c.op.RefundOf()
+	if r.State == ledger.Aborted {
+		if isRefund {
+			k.w.count("refund", "refused as "+r.Reason.String(), 1)
+			k.refundRefusalIsJustified(t, c, r.Reason)
+		}
+		return
+	}
+	if f.votedYes[c] = append(f.votedYes[c], t.id); len(f.votedYes[c]) == len(c.parts) {
+		f.acceptedAt[c] = k.w.now
+		if isRefund {
+			k.w.count("refund", "committed", 1)
+			k.refundFits(c, payment)
+		}
+	}
+}
+
+// paymentOf returns the committed payment that a refund mirrors, or nil.
+func (k *checker) paymentOf(refund *content) *content {
+	id, _ := refund.op.RefundOf()
+	for _, p := range k.w.load.byID[id] {
+		if k.refunds.acceptedAt[p] != 0 && mismatch(refund.op, p.op) == ledger.ReasonNone {
+			return p
+		}
+	}
+	return nil
+}
+
+// refunded adds up what some refunds of a payment return of one leg.
+func (k *checker) refunded(payment *content, leg int, counts func(*content) bool) *big.Int {
+	sum := new(big.Int)
+	for _, r := range k.refunds.byPayment[payment.ID] {
+		if counts(r) && k.paymentOf(r) == payment {
+			sum.Add(sum, amountFor(r.op, leg))
+		}
+	}
+	return sum
+}
+
+// refundFits checks a refund at its commit point: it mirrors a committed payment, and no leg is
+// refunded beyond its amount.
+func (k *checker) refundFits(refund *content, id ledger.TransferID) {
+	payment := k.paymentOf(refund)
+	if payment == nil {
+		k.w.fail(CheckRefunds, "%s is committed, but is not a refund of a committed payment %s", operationText(refund.op), id)
+		return
+	}
+	for _, leg := range refund.op.RefundedLegs() {
+		sum := k.refunded(payment, leg, func(r *content) bool { return k.refunds.acceptedAt[r] != 0 })
+		if sum.Cmp(ledger.TransferOf(&payment.op[leg]).Amount.Big()) > 0 {
+			k.w.fail(CheckRefunds, "%s of leg %d of %s is refunded, last by %s", sum, leg+1, operationText(payment.op), refund.ID)
+		}
+	}
+}
+
+// refundRefusalIsJustified checks that a keeper's reason could have been true after the refund was
+// first sent. Refunds that a shard had aborted before then do not count.
+func (k *checker) refundRefusalIsJustified(t *shardTruth, refund *content, reason ledger.Reason) {
+	f, payment := &k.refunds, k.paymentOf(refund)
+	switch {
+	case payment == nil:
+	case reason == ledger.ReasonNoPayment && f.acceptedAt[payment] < refund.firstAsk:
+		k.w.fail(CheckRefunds, "%s found no payment for %s, but %s was committed before", t.id, refund.ID, payment.ID)
+	case reason == ledger.ReasonRefundExceeded:
+		for _, leg := range refund.op.RefundedLegs() {
+			sum := k.refunded(payment, leg, func(r *content) bool {
+				return r == refund || slices.Contains(f.votedYes[r], t.id) && (f.abortedAt[r] == 0 || f.abortedAt[r] >= refund.firstAsk)
+			})
+			if sum.Cmp(ledger.TransferOf(&payment.op[leg]).Amount.Big()) > 0 {
+				return
+			}
+		}
+		k.w.fail(CheckRefunds, "%s refused %s, which has fitted %s since it was first sent", t.id, operationText(refund.op), payment.ID)
+	}
+}
+
+// oneReversalWins checks that reversals which could each commit alone did not all refuse each other.
+func (k *checker) oneReversalWins(rivals []*content) {
+	if len(rivals) < 2 {
+		return
+	}
+	k.w.count("refund", "races of reversals", 1)
+	if !slices.ContainsFunc(rivals, func(c *content) bool { return c.toldReason != ledger.ReasonRefundExceeded }) {
+		k.w.fail(CheckRefunds, "%d reversals of one payment were all refused, the first of them %s", len(rivals), rivals[0].ID)
+	}
+}
+
+// refundsAnswered checks that a strong query shows, as committed, the payment and the refunds that
+// were acknowledged before it began.
+func (k *checker) refundsAnswered(s *submission, by string, body []byte) {
+	var answer api.Refunds
+	if json.Unmarshal(body, &answer) != nil {
+		return // the query was rejected
+	}
+	acknowledged := func(c *content) bool { return c.told == txn.DecidedCommitted && c.toldAt < s.start }
+	for _, p := range k.w.load.byID[s.id] {
+		if acknowledged(p) && slices.Contains(p.parts, s.shard) && answer.State != "committed" {
+			k.w.fail(CheckRefunds, "%s read %s as %s on %s after it was acknowledged", by, s.id, answer.State, s.shard)
+		}
+	}
+	for _, r := range k.refunds.byPayment[s.id] {
+		shown := slices.ContainsFunc(answer.Refunds, func(a api.Refund) bool { return a.ID == r.ID.String() && a.State == "committed" })
+		if acknowledged(r) && slices.Contains(r.payers, s.shard) && !shown {
+			k.w.fail(CheckRefunds, "%s read the refunds of %s on %s without %s, which was acknowledged", by, s.id, s.shard, r.ID)
+		}
+	}
+}
+
+// refundIndexIsRight checks that a state at the end of its shard's log finds the refunds that the
+// reference model has.
+func (k *checker) refundIndexIsRight(t *shardTruth, state *ledger.State, name string) {
+	for _, c := range k.w.load.order {
+		payment, ok := c.op.RefundOf()
+		if !ok || k.refunds.byPayment[payment][0] != c {
+			continue
+		}
+		var got, want []ledger.TransferID
+		for _, r := range state.RefundsOf(payment) {
+			got = append(got, r.Operation.ID())
+		}
+		for _, o := range t.ref.liveRefunds(payment) {
+			want = append(want, o.op.ID())
+		}
+		slices.SortFunc(got, ledger.TransferID.Compare)
+		if slices.SortFunc(want, ledger.TransferID.Compare); !slices.Equal(got, want) {
+			k.w.fail(CheckRefunds, "%s finds the refunds %v of %s, the model has %v", name, got, payment, want)
+		}
+	}
+}

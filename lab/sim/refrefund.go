@@ -1,0 +1,105 @@
+package sim
+
+import (
+	"math/big"
+	"slices"
+
+	"raftbank/internal/core/ledger"
+)
+
+// The rules for refunds, written down once more for the reference model.
+
+// keptLegs returns the indexes of a refund's parts whose legs this shard keeps.
+func (s *refShard) keptLegs(refund ledger.Operation) (kept []int) {
+	for i, side := range s.sides(refund) { // two for each part
+		if side.debit && side.home == s.id {
+			kept = append(kept, i/2)
+		}
+	}
+	return kept
+}
+
+// liveRefunds returns the committed and prepared refunds of a payment of which this shard keeps a leg.
+func (s *refShard) liveRefunds(payment ledger.TransferID) []*refOutcome {
+	return slices.DeleteFunc(slices.Clone(s.refunds[payment]), func(o *refOutcome) bool { return o.state == ledger.Aborted })
+}
+
+// noteRefund remembers an operation, if it is a refund of which this shard keeps a leg.
+func (s *refShard) noteRefund(o *refOutcome) {
+	if payment, ok := o.op.RefundOf(); ok && len(s.keptLegs(o.op)) > 0 {
+		s.refunds[payment] = append(s.refunds[payment], o)
+	}
+}
+
+// refusesRefund says why this shard refuses an operation as a refund, and whether that may change
+// when what is prepared is finished.
+func (s *refShard) refusesRefund(op ledger.Operation) (reason ledger.Reason, wait bool) {
+	id, ok := op.RefundOf()
+	if !ok || len(s.keptLegs(op)) == 0 {
+		return ledger.ReasonNone, false
+	}
+	payment := s.ids[id]
+	if payment == nil || payment.state != ledger.Committed {
+		return ledger.ReasonNoPayment, payment != nil && payment.state == ledger.Prepared
+	}
+	if reason := mismatch(op, payment.op); reason != ledger.ReasonNone {
+		return reason, false
+	}
+	others := s.liveRefunds(id)
+	wait = slices.ContainsFunc(others, func(o *refOutcome) bool { return o.state == ledger.Prepared })
+	final := true
+	for _, part := range s.keptLegs(op) {
+		leg := op.RefundedLegs()[part]
+		left := ledger.TransferOf(&payment.op[leg]).Amount.Big()
+		left.Sub(left, amountFor(op, leg))
+		for _, o := range others {
+			left.Sub(left, amountFor(o.op, leg))
+		}
+		if left.Sign() < 0 {
+			return ledger.ReasonRefundExceeded, wait
+		}
+		final = final && left.Sign() == 0
+	}
+	if len(others) >= 100 && !final {
+		return ledger.ReasonTooManyRefunds, wait
+	}
+	return ledger.ReasonNone, false
+}
+
+// amountFor returns what a refund returns of one leg.
+func amountFor(refund ledger.Operation, leg int) *big.Int {
+	if part := slices.Index(refund.RefundedLegs(), leg); part >= 0 {
+		return ledger.TransferOf(&refund[part]).Amount.Big()
+	}
+	return new(big.Int)
+}
+
+// mismatch says why a refund is not one of a payment, whatever other refunds there are.
+func mismatch(refund, payment ledger.Operation) ledger.Reason {
+	_, isRefund := payment.RefundOf()
+	legs, first := payment.Parts(), ledger.TransferOf(&payment[0])
+	exchange, whole, customers := false, true, false
+	for i := range legs {
+		leg := ledger.TransferOf(&legs[i])
+		exchange = exchange || leg.Currency != first.Currency
+		if !leg.Debit.OfBank() || !leg.Credit.OfBank() {
+			customers, whole = true, whole && amountFor(refund, i).Cmp(leg.Amount.Big()) == 0
+		}
+	}
+	if isRefund || first.Kind == ledger.KindHold || !customers {
+		return ledger.ReasonNotRefundable
+	}
+	for part, i := range refund.RefundedLegs() {
+		if i >= len(legs) {
+			return ledger.ReasonBadRefund
+		}
+		back, leg := ledger.TransferOf(&refund[part]), ledger.TransferOf(&legs[i])
+		if back.Debit != leg.Credit || back.Credit != leg.Debit || back.Currency != leg.Currency {
+			return ledger.ReasonBadRefund
+		}
+	}
+	if exchange && !whole {
+		return ledger.ReasonPartialExchange
+	}
+	return ledger.ReasonNone
+}

@@ -1,0 +1,247 @@
+package sim
+
+import (
+	"slices"
+
+	"raftbank/internal/client/session"
+	"raftbank/internal/core/ledger"
+	"raftbank/internal/core/shard"
+	"raftbank/internal/core/txn"
+	"raftbank/internal/core/wire"
+)
+
+// In most seeds, clients refund and reverse earlier payments: alone, racing each other, and with
+// records that do not mirror the payment.
+
+// refunder holds the state of the clients' refunds.
+type refunder struct {
+	rng   random
+	share float64 // of the clients' operations
+	// payments have been refunded before. Clients return to them, also after restarts and checkpoints.
+	payments []*content
+}
+
+func newRefunder(w *world) refunder {
+	rng := newRandom(w.o.Seed, "refunds")
+	return refunder{rng: rng, share: pick(rng, []float64{0, 0.05, 0.15, 0.3})}
+}
+
+// drawRefund may send refunds of a payment or ask for them, and reports whether it did.
+func (l *workload) drawRefund(c *clientProc) bool {
+	rng := l.refunder.rng
+	if len(l.order) == 0 || !rng.chance(l.refunder.share) {
+		return false
+	}
+	payment := l.drawPayment()
+	if len(payment.parts) == 0 || ledger.Check(payment.op) != ledger.ReasonNone {
+		return false
+	}
+	if l.w.check.belowLevel(payment) { // package client would not send it, but a faulty client may
+		if k := l.refundOf(payment.op, l.partial(payment)); k != nil && len(k.parts) > 0 {
+			l.smuggle(k)
+		}
+		return false
+	}
+	switch n := rng.IntN(100); {
+	case n < 30:
+		l.submitRefund(c, l.refundOf(payment.op, l.partial(payment)))
+	case n < 40:
+		l.submitRefund(c, l.refundOf(payment.op, l.rest(payment)))
+	case n < 60:
+		l.raceRefunds(payment)
+	case n < 70:
+		l.abandonRefund(payment)
+	case n < 85:
+		l.submitRefund(c, l.falseRefund(payment))
+	default:
+		l.askRefunds(c, payment)
+	}
+	return true
+}
+
+// drawPayment picks what to refund. That is mostly a committed payment, but may be any operation.
+func (l *workload) drawPayment() *content {
+	r := &l.refunder
+	if len(r.payments) > 0 && r.rng.chance(0.35) {
+		return pick(r.rng, r.payments)
+	}
+	var k *content
+	for range pick(r.rng, []int{1, 8, 8, 8}) {
+		k = l.order[len(l.order)-1-r.rng.IntN(min(len(l.order), pick(r.rng, []int{3, 30, 300})))]
+		if k.told == txn.DecidedCommitted && k.op.Refundable() == ledger.ReasonNone {
+			r.payments = append(r.payments, k)
+			break
+		}
+	}
+	return k
+}
+
+// partial draws amounts for some legs of a payment.
+func (l *workload) partial(payment *content) []ledger.Amount {
+	rng, legs := l.refunder.rng, payment.op.Parts()
+	amounts := make([]ledger.Amount, len(legs))
+	always := rng.IntN(len(legs))
+	for i := range legs {
+		paid := ledger.TransferOf(&legs[i]).Amount
+		if payment.op.IsExchange() {
+			amounts[i] = paid
+		} else if i == always || rng.chance(0.5) {
+			amounts[i] = ledger.Units(uint64(rng.between(1, int64(max(1, min(paid.Lo, 1<<20)*2/3)))))
+		}
+	}
+	return amounts
+}
+
+// rest returns what committed refunds have left of each leg.
+func (l *workload) rest(payment *content) []ledger.Amount {
+	amounts := make([]ledger.Amount, len(payment.op.Parts()))
+	for i := range amounts {
+		refunded := l.w.check.refunded(payment, i, func(r *content) bool { return l.w.check.refunds.acceptedAt[r] != 0 })
+		amounts[i] = ledger.Remaining(ledger.TransferOf(&payment.op[i]).Amount, amountOf(refunded))
+	}
+	return amounts
+}
+
+// refundOf registers a refund under a new id. It returns nil if there is no such refund.
+func (l *workload) refundOf(payment ledger.Operation, amounts []ledger.Amount) *content {
+	for i := range amounts {
+		if !payment.LegRefundable(i) {
+			amounts[i] = ledger.Amount{}
+		}
+	}
+	op, reason := ledger.NewRefund(l.newID(), payment, amounts)
+	if reason != ledger.ReasonNone {
+		return nil
+	}
+	if l.refunder.rng.chance(0.3) {
+		op = op.WithText("damaged")
+	}
+	return l.content(op...)
+}
+
+// submitRefund submits a refund, unless it is nil or one of its shards is not upgraded yet.
+func (l *workload) submitRefund(c *clientProc, k *content) {
+	if k != nil && !l.w.check.belowLevel(k) {
+		l.submit(c, k)
+	}
+}
+
+// smuggle sends a refund straight to one of its shards.
+func (l *workload) smuggle(k *content) {
+	if len(k.parts) > 1 {
+		l.half(k, pick(l.refunder.rng, k.parts))
+		return
+	}
+	k.copied = true
+	for _, s := range l.w.of(k.parts[0]) {
+		h := wire.Header{Request: l.refunder.rng.Uint64(), Shard: s.shard, Epoch: shard.MapEpoch}
+		l.stranger(s, 0, &wire.TransferRequest{Header: h, Records: k.op})
+	}
+}
+
+// raceRefunds lets several clients refund or reverse one payment at about the same time.
+func (l *workload) raceRefunds(payment *content) {
+	rng := l.refunder.rng
+	within, draw := pick(rng, []int64{1, 20, 200})*millisecond, pick(rng, []func(*content) []ledger.Amount{l.rest, l.partial})
+	for range rng.between(2, 3) {
+		c := pick(rng, l.w.clients)
+		l.soon(c, within, func() { l.submitRefund(c, l.refundOf(payment.op, draw(payment))) })
+	}
+}
+
+// abandonRefund leaves a reversal prepared on a keeper after another shard has aborted it. A second
+// reversal follows, and must not be refused because of the first.
+func (l *workload) abandonRefund(payment *content) {
+	rng, k := l.refunder.rng, l.refundOf(payment.op, l.rest(payment))
+	if k == nil || len(k.parts) < 2 || len(k.payers) == 0 {
+		return
+	}
+	keeper := pick(rng, k.payers)
+	l.half(k, keeper)
+	other := k.parts[(slices.Index(k.parts, keeper)+1)%len(k.parts)]
+	for _, s := range l.w.of(other) {
+		l.stranger(s, 0, &wire.InquireRequest{
+			Header: wire.Header{Request: rng.Uint64(), Shard: other, Epoch: shard.MapEpoch},
+			Poison: true, Reason: ledger.ReasonTimedOut,
+			Items: []wire.Inquiry{{ID: k.ID, Digest: k.op.Digest(), Participants: k.parts}},
+		})
+	}
+	c := pick(rng, l.w.clients)
+	l.soon(c, second, func() { l.submitRefund(c, l.refundOf(payment.op, l.rest(payment))) })
+}
+
+// falseRefund returns a well-formed refund of a payment as a lying client describes it.
+func (l *workload) falseRefund(payment *content) *content {
+	rng := l.refunder.rng
+	var claimed ledger.Operation
+	var amounts []ledger.Amount
+	for i := range payment.op.Parts() { // a hold or a refund now looks like a payment
+		t := ledger.TransferOf(&payment.op[i])
+		t.Kind, t.All = ledger.KindTransfer, false
+		claimed, amounts = append(claimed, t.Record()), append(amounts, t.Amount)
+	}
+	i := rng.IntN(len(claimed))
+	leg := ledger.TransferOf(&claimed[i])
+	switch n := rng.IntN(5); {
+	case payment.op.Refundable() != ledger.ReasonNone:
+	case payment.op.IsExchange() || n == 0: // one leg alone, in the first one's position
+		claimed, amounts, i = claimed[i:i+1], amounts[i:i+1], 0
+	case n == 1:
+		amounts[i] = amounts[i].WideAdd(ledger.Units(1))
+	case n == 2 && payment.clerk && !payment.op.IsExchange():
+		leg.Currency = pick(rng, clerkCurrencies)
+	case payment.clerk && len(l.clerks.accounts) > 0:
+		leg.Debit = pick(rng, l.clerks.accounts).Number
+	case n == 3:
+		leg.Debit = l.account()
+	default:
+		leg.Credit = l.account()
+	}
+	claimed[i] = leg.Record()
+	return l.refundOf(ledger.Link(claimed...), amounts)
+}
+
+// askRefunds asks one participant of a payment for its refunds, with a strong query.
+func (l *workload) askRefunds(c *clientProc, payment *content) {
+	s := pick(l.refunder.rng, payment.parts)
+	op := c.driver.Call(session.Call{Shard: s, Build: func(h wire.Header) wire.Message {
+		return &wire.QueryRequest{Header: h, Kind: wire.QueryRefunds, Strong: true, ID: payment.ID}
+	}})
+	l.begun(c, op, &submission{kind: askRefunds, shard: s, id: payment.ID})
+}
+
+// contendRefunds lets up to three clients reverse one payment at once on a bank at rest. It picks the
+// payment with the most keepers among those whose reversal the accounts can afford.
+func (l *workload) contendRefunds() (rivals []*content) {
+	var best *content
+	for _, p := range l.order {
+		if l.reversible(p) && (best == nil || len(p.parts) > len(best.parts)) {
+			best = p
+		}
+	}
+	if best == nil || l.refunder.share == 0 || l.w.nemesis.lateLeader() {
+		return nil
+	}
+	for i := range 3 {
+		if c := l.w.clients[i%len(l.w.clients)]; c.up {
+			c.disarm()
+			rivals = append(rivals, l.refundOf(best.op, l.rest(best)))
+			l.submit(c, rivals[len(rivals)-1])
+		}
+	}
+	return rivals
+}
+
+// reversible reports whether a payment between founding accounts is committed, has never been named
+// by a refund, and could be reversed now.
+func (l *workload) reversible(p *content) bool {
+	k := l.w.check
+	if p.clerk || k.refunds.acceptedAt[p] == 0 || len(k.refunds.byPayment[p.ID]) > 0 || p.op.Refundable() != ledger.ReasonNone || k.belowLevel(p) {
+		return false
+	}
+	return !slices.ContainsFunc(p.nets, func(n net) bool {
+		home, _ := l.w.topology.ShardOf(n.account)
+		a, _ := k.truth(home).state.Account(n.account)
+		return n.credit && n.amount.Cmp(a.Spendable()) > 0
+	})
+}
