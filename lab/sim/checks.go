@@ -28,7 +28,7 @@ const (
 	CheckOrder        Check = "order"
 	CheckHolds        Check = "holds"
 	CheckTime         Check = "time"
-	CheckRefunds Check = "refunds"
+	CheckRefunds      Check = "refunds"
 	CheckHash         Check = "hash"
 	CheckChain        Check = "chain"
 	CheckReplay       Check = "replay"

@@ -124,6 +124,12 @@ func (r *Replica) query(c call, m *wire.QueryRequest) {
 				r.settleForTotals(c, answer)
 				return
 			}
+			if m.Kind == wire.QueryRefunds { // an acknowledged payment or refund may still be prepared here
+				if r.roomToSettle(c) {
+					r.settleForRead(c, r.state.PreparedAbout(m.ID), func(*txn.Settlement) { answer() })
+				}
+				return
+			}
 			if m.Kind != wire.QueryStatement || m.Cursor != "" {
 				answer()
 				return

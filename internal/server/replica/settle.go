@@ -106,8 +106,7 @@ func (r *Replica) settle(prepared []ledger.TransferID, w *settler) {
 
 // settlePrepared calls answer once it is known how what is prepared on accounts at this moment ends, or that it was undecided.
 func (r *Replica) settlePrepared(c call, accounts []shard.Account, answer func(*txn.Settlement)) {
-	if r.settling.transfers[settleRead] >= maxSettles {
-		r.busy(c, "too many transfers are being settled for reads")
+	if !r.roomToSettle(c) {
 		return
 	}
 	accounts = slices.Clone(accounts)
@@ -118,6 +117,20 @@ func (r *Replica) settlePrepared(c call, accounts []shard.Account, answer func(*
 	}
 	slices.SortFunc(prepared, func(a, b ledger.TransferID) int { return bytes.Compare(a[:], b[:]) })
 	prepared = slices.Compact(prepared) // a transfer may touch two of the accounts
+	r.settleForRead(c, prepared, answer)
+}
+
+// roomToSettle answers BUSY if reads are waiting for too many transfers.
+func (r *Replica) roomToSettle(c call) bool {
+	if r.settling.transfers[settleRead] >= maxSettles {
+		r.busy(c, "too many transfers are being settled for reads")
+		return false
+	}
+	return true
+}
+
+// settleForRead calls answer once each of the prepared transfers is finished or was found undecided.
+func (r *Replica) settleForRead(c call, prepared []ledger.TransferID, answer func(*txn.Settlement)) {
 	if len(prepared) == 0 {
 		answer(&txn.Settlement{})
 		return

@@ -1,0 +1,82 @@
+package replica
+
+import (
+	"encoding/json"
+	"testing"
+
+	"raftbank/internal/core/api"
+	"raftbank/internal/core/ledger"
+	"raftbank/internal/core/wire"
+)
+
+// paymentToRefund moves 10 from C2 to account 3 on C1, which is its keeper.
+func paymentToRefund() ledger.Operation { return ledger.Operation{record(1, 1003, 3, 10)} }
+
+func refundOf(t *testing.T, n byte, amount uint64) ledger.Operation {
+	t.Helper()
+	op, reason := ledger.NewRefund(id(n), paymentToRefund(), []ledger.Amount{ledger.Units(amount)})
+	if reason != ledger.ReasonNone {
+		t.Fatal(reason)
+	}
+	return op
+}
+
+// acknowledge gets both votes for an operation, and leaves it prepared.
+func (b *bank) acknowledge(op ledger.Operation) {
+	b.t.Helper()
+	wantResult(b.t, b.prepare(1, op...), "prepared")
+	wantResult(b.t, b.prepare(2, op...), "prepared")
+}
+
+// doom leaves an operation prepared on C1, and aborted on C2.
+func (b *bank) doom(op ledger.Operation) {
+	b.t.Helper()
+	wantResult(b.t, b.prepare(1, op...), "prepared")
+	b.ask(b.leader(2), &wire.CancelRequest{IDs: []ledger.TransferID{op.ID()}})
+}
+
+func TestRefundOfAPreparedPayment(t *testing.T) {
+	b := newBank(t).boot()
+	b.prepare(1, paymentToRefund()...)
+	wantResult(t, b.prepare(1, refundOf(t, 2, 1)...), "aborted(no_payment)") // C2 has not voted
+	b.prepare(2, paymentToRefund()...)
+	wantResult(t, b.prepare(1, refundOf(t, 3, 6)...), "prepared")
+	wantResult(t, b.prepare(1, refundOf(t, 4, 6)...), "aborted(refund_exceeded)") // the other is undecided
+}
+
+// TestRefundIsDeferredAgain: while a refund waits for one that is aborted, another such refund is
+// prepared. Neither justifies a refusal.
+func TestRefundIsDeferredAgain(t *testing.T) {
+	b := newBank(t).boot()
+	b.acknowledge(paymentToRefund())
+	b.doom(refundOf(t, 2, 5))
+	b.drop = func(l letter) bool { _, ok := l.m.(*wire.InquireRequest); return ok }
+	reversal := b.call(b.leader(1), prepareOf(refundOf(t, 3, 10)...))
+	b.settle()
+	b.doom(refundOf(t, 4, 5))
+	b.drop = nil
+	b.tick(12)
+	wantResult(t, b.one(reversal), "prepared")
+}
+
+func TestQueryShowsAcknowledgedRefunds(t *testing.T) {
+	b := newBank(t).boot()
+	b.acknowledge(paymentToRefund())
+	b.acknowledge(refundOf(t, 2, 3).WithText("damaged"))
+	b.doom(refundOf(t, 3, 1))
+	b.prepare(1, refundOf(t, 4, 2)...)
+	var keeper, other api.Refunds
+	for s, into := range []*api.Refunds{&keeper, &other} {
+		reply := b.ask(b.leader(b.topology.Clusters[s].Shard), &wire.QueryRequest{Kind: wire.QueryRefunds, Strong: true, ID: id(1)})
+		if err := json.Unmarshal(reply.Body, into); err != nil {
+			t.Fatal(err)
+		}
+	}
+	want := api.RefundLeg{Part: api.Part{From: "1003", To: "3", Amount: "10"}, Keeper: 1, Kept: true, Refunded: "3", Pending: "2", Left: "7"}
+	if r := keeper.Refunds; keeper.Legs[0] != want || len(r) != 2 || r[0].State != "committed" || r[0].Text != "damaged" || r[1].State != "prepared" {
+		t.Errorf("the keeper says %+v", keeper)
+	}
+	if other.State != "committed" || other.Legs[0] != (api.RefundLeg{Part: want.Part, Keeper: 1}) || len(other.Refunds) != 0 {
+		t.Errorf("the payer's shard says %+v", other)
+	}
+}
