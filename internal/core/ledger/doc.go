@@ -21,7 +21,8 @@
 //  5. refuse, post or prepare (post.go): change the accounts and write the rows (rows.go).
 //
 // A request to transfer everything available takes the same steps in submitAll (all.go), which first
-// fixes its amount.
+// fixes its amount. For a refund (refund.go), submit also applies the rules of refundtally.go, whose
+// refusals come before those of decide.
 //
 // A prepared operation later gets its outcome in finish.go. Audits cut the log by numbered barriers,
 // and compute what a cut contains from the history (audit.go).
