@@ -138,6 +138,13 @@ const (
 	TimeUncertified
 	TimeBeforeLevel
 	BookTimeForgotten
+	PastAuditByRowTime
+	PastBalanceByRowTime
+	PastAuditEarly
+	PastNeverProvisional
+	PastSettingsOfToday
+	InTransitLeftOut
+	PeriodUnsorted
 	EmptyHoldStays
 	EmptyHoldEndsUnraised
 	LateExtension
@@ -301,6 +308,13 @@ func All() []Info {
 		{TimeUncertified, "time-uncertified", "a COMMITTED certificate lacks the commit time", "time.pml BUG_STRIPPED"},
 		{TimeBeforeLevel, "time-before-level", "a leader logs the times of certificates before the format level is raised", ""},
 		{BookTimeForgotten, "book-time-forgotten", "a server that starts from a checkpoint takes its clock for the book time", ""},
+		{PastAuditByRowTime, "past-audit-by-row-time", "a past audit leaves out commits that were finished after its time", ""},
+		{PastBalanceByRowTime, "past-balance-by-row-time", "a past balance leaves out commits that were finished after its time", ""},
+		{PastAuditEarly, "past-audit-early", "a past audit does not wait until its time is final", ""},
+		{PastNeverProvisional, "past-never-provisional", "a balance at a time that is not final is not marked as provisional", ""},
+		{PastSettingsOfToday, "past-settings-of-today", "a past balance has today's credit line and state", ""},
+		{InTransitLeftOut, "in-transit-left-out", "a past audit does not count half-posted transfers from before the upgrade", ""},
+		{PeriodUnsorted, "period-unsorted", "the statement of a period is in the order of its rows, not of commit times", ""},
 		{EmptyHoldStays, "empty-hold-stays", "a hold stays active after all of it is captured", "hold.pml BUG_EMPTYSTAYS"},
 		{EmptyHoldEndsUnraised, "empty-hold-ends-unraised", "an emptied hold ends before the format level is raised", ""},
 		{LateExtension, "late-extension", "a hold can be extended after its expiry", "hold.pml BUG_REVIVE"},

@@ -76,6 +76,11 @@ func (k *checker) backupAt(a *auditFact) {
 		}
 		votes[t.id] = replays[t.id].Votes()
 	}
+	states := map[shard.ID]*ledger.State{}
+	for _, t := range k.shards {
+		states[t.id] = replays[t.id].State()
+	}
+	finalBeforeNs := finalBefore(states)
 	endings := ledger.Endings(votes, func(s shard.ID, id ledger.TransferID) (ledger.Commit, bool) {
 		o, _ := replays[s].State().Lookup(id)
 		return ledger.Commit{Digest: o.Digest, Epoch: o.CommitEpoch, TimeNs: o.CertifiedNs()}, o.State == ledger.Committed
@@ -110,4 +115,5 @@ func (k *checker) backupAt(a *auditFact) {
 			}
 		}
 	}
+	k.restoredPastIsRight(states, finalBeforeNs)
 }

@@ -62,6 +62,7 @@ func (k *checker) atEnd() {
 	k.modelAgrees()
 	k.statementsAreRight()
 	k.clerksAreRight()
+	k.pastIsRight()
 	k.backupsAreRight()
 	for _, c := range k.w.load.order {
 		k.outcomeStands(c)

@@ -29,6 +29,7 @@ const (
 	CheckHolds        Check = "holds"
 	CheckTime         Check = "time"
 	CheckRefunds      Check = "refunds"
+	CheckPast         Check = "past"
 	CheckHash         Check = "hash"
 	CheckChain        Check = "chain"
 	CheckReplay       Check = "replay"
@@ -49,7 +50,7 @@ const (
 func Checks() []Check {
 	return []Check{
 		CheckConservation, CheckFloor, CheckAtomicity, CheckDurable, CheckFailure, CheckAgreement, CheckOnce, CheckPendingAge,
-		CheckReservations, CheckLinear, CheckReads, CheckSnapshot, CheckBackup, CheckSession, CheckRefusal, CheckOrder, CheckHolds, CheckRefunds, CheckTime, CheckHash, CheckReplay, CheckChain,
+		CheckReservations, CheckLinear, CheckReads, CheckSnapshot, CheckBackup, CheckSession, CheckRefusal, CheckOrder, CheckHolds, CheckRefunds, CheckTime, CheckPast, CheckHash, CheckReplay, CheckChain,
 		CheckLeader, CheckLog, CheckModel, CheckCertificates, CheckRecovery, CheckIdentity, CheckFrames, CheckStop, CheckProgress,
 		CheckPanic, CheckLoss,
 	}

@@ -178,7 +178,8 @@ func (s *server) open() {
 		s.exit(err)
 		return
 	}
-	p := &s.w.plan
+	p, limits := &s.w.plan, s.w.plan.fetches.limits
+	limits.ScanBudget = s.w.load.historians.scanBudget
 	s.life, err = eventloop.New(eventloop.Options{
 		Dir: s.dir, Replace: s.replacing, Random: s.rng.Uint64(),
 		Clock: eventloop.ClockOptions{LastsNs: jumpLastsUs * 1000, OffsetNs: s.offsetNs},
@@ -190,7 +191,7 @@ func (s *server) open() {
 		Keeper: store.KeeperOptions{EveryBytes: p.checkpointBytes, MaxLogBytes: p.fetches.logBytes},
 		Intake: store.IntakeOptions{ProgressRows: p.fetches.progressRows},
 		Replica: replica.Options{
-			Server: s.id, Topology: s.w.topology, Keys: s.w.keys, Version: "sim", Debug: s.w.story != nil, Limits: p.fetches.limits,
+			Server: s.id, Topology: s.w.topology, Keys: s.w.keys, Version: "sim", Debug: s.w.story != nil, Limits: limits,
 			FoundingLevel: s.w.load.clerks.upgrade.from,
 		},
 	})

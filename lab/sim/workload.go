@@ -25,6 +25,7 @@ const (
 	askConfirm
 	askChange
 	askSweep
+	askPast
 	askRefunds
 )
 
@@ -40,7 +41,9 @@ type submission struct {
 	number  uint32          // of an audit
 	change  ledger.Change
 	sweep   *sweep
-	over    bool // the shard had ended its withholding for that number before the question
+	query   *wire.QueryRequest
+	then    func(body []byte) // continues after the query
+	over    bool              // the shard had ended its withholding for that number before the question
 	// belowLevel: a shard of the transfer had not reached ledger.LevelFacts at the start.
 	belowLevel bool
 	start      int64
@@ -68,6 +71,8 @@ func (s *submission) name() string {
 		return "transfer all " + operationText(s.sweep.request)
 	case askRefunds:
 		return fmt.Sprintf("read the refunds of %s on %s", s.id, s.shard)
+	case askPast:
+		return fmt.Sprintf("query of kind %d about the time %q at %s", s.query.Kind, s.query.Text, s.shard)
 	case askAudit:
 		return "audit"
 	case askChange:
@@ -103,18 +108,19 @@ type content struct {
 
 // workload makes the clients' operations and keeps what they were told.
 type workload struct {
-	w        *world
-	rng      random
-	contents map[ledger.Digest]*content
-	clerks   clerks
-	refunder refunder
-	order    []*content
-	byID     map[ledger.TransferID][]*content
-	nextID   uint64
-	blocks   []txn.Block // certificates that went over the network, for liars
-	traps    map[ledger.TransferID]*trap
-	open     int // resolveAll: what is not resolved yet
-	last     int // lastTransfers: what is not answered yet
+	w          *world
+	rng        random
+	contents   map[ledger.Digest]*content
+	clerks     clerks
+	historians historians
+	refunder   refunder
+	order      []*content
+	byID       map[ledger.TransferID][]*content
+	nextID     uint64
+	blocks     []txn.Block // certificates that went over the network, for liars
+	traps      map[ledger.TransferID]*trap
+	open       int // resolveAll: what is not resolved yet
+	last       int // lastTransfers: what is not answered yet
 	// lastUnknown are those of them whose outcome a late leader has left unknown.
 	lastUnknown []ledger.TransferID
 	// unaudited: the audit of resolveAll came to nothing, and is due again.
@@ -127,7 +133,7 @@ func newWorkload(w *world) *workload {
 	l := &workload{
 		w: w, rng: newRandom(w.o.Seed, "workload"),
 		contents: map[ledger.Digest]*content{}, clerks: newClerks(w), byID: map[ledger.TransferID][]*content{},
-		traps: map[ledger.TransferID]*trap{}, refunder: newRefunder(w),
+		traps: map[ledger.TransferID]*trap{}, historians: newHistorians(w.o.Seed), refunder: newRefunder(w),
 	}
 	for i := range w.topology.Clusters {
 		r := w.topology.Clusters[i].Range
@@ -183,6 +189,9 @@ func (l *workload) recent(n int) []*content {
 
 // operate draws one operation.
 func (l *workload) operate(c *clientProc) {
+	if l.readPast(c) {
+		return
+	}
 	if l.rng.chance(l.w.plan.audits) {
 		l.audit(c)
 		return
@@ -471,6 +480,8 @@ func (l *workload) done(c *clientProc, s *submission, r *session.Result) {
 		if r.Reply != nil {
 			l.w.check.refundsAnswered(s, c.name(), r.Reply.Body)
 		}
+	case askPast:
+		l.queried(c, s, r)
 	case askStale:
 		if r.Reply != nil && len(r.Reply.Balances) == 1 {
 			l.w.check.staleIsExact(c.name(), r.Reply)

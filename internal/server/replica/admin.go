@@ -24,6 +24,7 @@ func (r *Replica) view() *view.View {
 	st := r.Group.Status()
 	v := &view.View{State: r.state, Server: r.options.Server, Role: st.RoleText(), Term: st.Term, Commit: st.Commit}
 	v.Index = r.options.Search
+	v.ScanBudget = r.options.Limits.ScanBudget
 	if r.lead.part != nil {
 		v.AgeMs = r.ageMs
 	}
@@ -120,6 +121,10 @@ func (r *Replica) query(c call, m *wire.QueryRequest) {
 		answer()
 	case r.leading(c) && r.roomToRead(c):
 		r.reads.add(c, func() {
+			if atNs, ok := view.Moment(m); ok {
+				r.answerPast(c, m, atNs, answer)
+				return
+			}
 			if m.Kind == wire.QueryPaymentTotals {
 				r.settleForTotals(c, answer)
 				return

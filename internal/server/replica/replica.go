@@ -20,6 +20,7 @@ type Limits struct {
 	InflightBytes int // proposed and not yet applied, default 16 MiB
 	Deferred      int // deferred transfers, default 100,000
 	WithheldBytes int // replies withheld for an audit, default 32 MiB; the leader gives the audit up, too
+	ScanBudget    int // as in view.View
 	PartBytes     int // as in raftgroup.Options, with the next two
 	PartsPerTick  int
 	SilentTicks   int

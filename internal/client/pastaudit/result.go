@@ -1,0 +1,147 @@
+package pastaudit
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"math/big"
+	"slices"
+	"strconv"
+
+	"raftbank/internal/core/api"
+	"raftbank/internal/core/ledger"
+	"raftbank/internal/core/shard"
+	"raftbank/internal/support/invariant"
+)
+
+// Result is the bank at a past time.
+type Result struct {
+	Totals    []*Total // by currency
+	Shards    []ShardTotals
+	InTransit []InTransit // by id
+}
+
+// Total is what the accounts in one currency held together, in minor units.
+type Total struct {
+	Currency string
+	Accounts int64 // of customers
+	// InTransit had left an account and not arrived in another. It is negative for the reverse.
+	Customers, Bank, InTransit big.Int
+}
+
+// Difference returns the sum of customers, bank and money in transit, which must be zero.
+func (t *Total) Difference() *big.Int {
+	sum := new(big.Int).Add(&t.Customers, &t.Bank)
+	return sum.Add(sum, &t.InTransit)
+}
+
+// ShardTotals are the totals of one shard. They have nothing in transit.
+type ShardTotals struct {
+	Shard  shard.ID
+	Totals []*Total
+}
+
+// InTransit is a transfer without a commit time that only some participants had posted.
+type InTransit struct {
+	ID                ledger.TransferID
+	Parts             []api.Part
+	Posted, NotPosted []shard.ID
+	amounts           sums
+}
+
+// measure sets the amounts in transit: those of the parts of which exactly one side was posted.
+func (t *InTransit) measure(m shard.Map) error {
+	op := make(ledger.Operation, len(t.Parts))
+	for i, p := range t.Parts {
+		from, badFrom := strconv.ParseUint(p.From, 10, 64)
+		to, badTo := strconv.ParseUint(p.To, 10, 64)
+		if err := cmp.Or(badFrom, badTo); err != nil {
+			return err
+		}
+		// Where a side is posted depends only on the accounts.
+		op[i] = ledger.Transfer{Debit: shard.Account(from), Credit: shard.Account(to), Amount: ledger.Units(1)}.Record()
+	}
+	route, _ := ledger.Route(m, ledger.Link(op...))
+	t.amounts = sums{}
+	for i, p := range t.Parts {
+		amount, err := parseAmount(p.Amount)
+		if err != nil {
+			return err
+		}
+		sum := &t.amounts.of(p.Currency).InTransit
+		if slices.Contains(t.Posted, route.Side(i, true)) {
+			sum.Add(sum, amount)
+		}
+		if slices.Contains(t.Posted, route.Side(i, false)) {
+			sum.Sub(sum, amount)
+		}
+	}
+	return nil
+}
+
+// Result returns the result of an audit whose Round is empty.
+func (a *Audit) Result() Result {
+	r, all := Result{InTransit: a.inTransit}, sums{}
+	for _, s := range a.shards {
+		r.Shards = append(r.Shards, ShardTotals{s.id, s.sums.sorted()})
+		all.merge(s.sums)
+	}
+	for i := range a.inTransit {
+		invariant.Sometimes("pastaudit: a transfer from before the upgrade was in transit")
+		all.merge(a.inTransit[i].amounts)
+	}
+	r.Totals = all.sorted()
+	return r
+}
+
+// sums are totals by currency.
+type sums map[string]*Total
+
+func (s sums) of(currency string) *Total {
+	if s[currency] == nil {
+		s[currency] = &Total{Currency: currency}
+	}
+	return s[currency]
+}
+
+func (s sums) add(t *api.PastTotal) error {
+	customers, badCustomers := parseAmount(t.Customers)
+	bank, badBank := parseAmount(t.Bank)
+	if err := cmp.Or(badCustomers, badBank); err != nil {
+		return err
+	}
+	sum := s.of(t.Currency)
+	sum.Accounts += t.Accounts
+	sum.Customers.Add(&sum.Customers, customers)
+	sum.Bank.Add(&sum.Bank, bank)
+	return nil
+}
+
+func (s sums) merge(other sums) {
+	for _, t := range other.sorted() {
+		sum := s.of(t.Currency)
+		sum.Accounts += t.Accounts
+		sum.Customers.Add(&sum.Customers, &t.Customers)
+		sum.Bank.Add(&sum.Bank, &t.Bank)
+		sum.InTransit.Add(&sum.InTransit, &t.InTransit)
+	}
+}
+
+// sorted returns the totals by currency. It leaves out currencies without accounts or money, so that
+// one that is first used later does not change the result.
+func (s sums) sorted() (all []*Total) {
+	for _, currency := range slices.Sorted(maps.Keys(s)) {
+		if t := s[currency]; t.Accounts != 0 || t.Customers.Sign() != 0 || t.Bank.Sign() != 0 || t.InTransit.Sign() != 0 {
+			all = append(all, t)
+		}
+	}
+	return all
+}
+
+func parseAmount(text string) (*big.Int, error) {
+	n, ok := new(big.Int).SetString(text, 10)
+	if !ok {
+		return nil, fmt.Errorf("invalid amount %.50q", text)
+	}
+	return n, nil
+}

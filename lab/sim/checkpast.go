@@ -1,0 +1,187 @@
+package sim
+
+import (
+	"fmt"
+	"math"
+	"math/big"
+	"slices"
+	"strings"
+
+	"raftbank/internal/client/pastaudit"
+	"raftbank/internal/core/api"
+	"raftbank/internal/core/ledger"
+	"raftbank/internal/core/shard"
+	"raftbank/internal/server/view"
+	"raftbank/internal/support/invariant"
+)
+
+// pastIsRight compares what clients were told about past times with the model of the whole history.
+// The model does not depend on when a client asked, so equal queries must have had equal results.
+func (k *checker) pastIsRight() {
+	h := &k.w.load.historians
+	if h.share == 0 {
+		return
+	}
+	books := k.books()
+	for _, f := range h.audits {
+		if want := books.auditAt(f.atNs); f.result != want {
+			k.w.fail(CheckPast, "%s, audit at %d:\n%s\nthe model says:\n%s", f.by, f.atNs, f.result, want)
+		}
+	}
+	for _, f := range h.balances {
+		k.pastBalancesAreRight(books, &f)
+	}
+	for _, f := range h.statements {
+		k.periodIsRight(books, f)
+	}
+	states := map[shard.ID]*ledger.State{}
+	for _, t := range k.shards {
+		states[t.id] = t.state
+	}
+	k.auditsRepeat(books, states, finalBefore(states), "at the end")
+}
+
+// finalBefore returns the earliest time that is not final on all shards.
+func finalBefore(states map[shard.ID]*ledger.State) int64 {
+	before := int64(math.MaxInt64)
+	for _, s := range states { // order does not show
+		before = min(before, s.FinalBeforeNs())
+	}
+	return before
+}
+
+// repeatedAudits is how many moments auditsRepeat audits.
+const repeatedAudits = 6
+
+// auditsRepeat audits some of the moments that clients have asked for, directly on the states of all
+// shards: the bank's own, or those of a restore. Those before beforeNs must give the model's result.
+func (k *checker) auditsRepeat(books *refBooks, states map[shard.ID]*ledger.State, beforeNs int64, when string) {
+	moments := slices.DeleteFunc(slices.Clone(k.w.load.historians.moments), func(atNs int64) bool { return atNs >= beforeNs })
+	for _, atNs := range append(moments[max(0, len(moments)-repeatedAudits):], beforeNs-1) {
+		got, ok := k.auditOn(states, atNs)
+		if want := books.auditAt(atNs); ok && got != want {
+			k.w.fail(CheckPast, "audit at %d, %s:\n%s\nthe model says:\n%s", atNs, when, got, want)
+		}
+	}
+}
+
+// restoredPastIsRight checks that a restored bank gives the same audits for the moments that were
+// final at its backup.
+func (k *checker) restoredPastIsRight(states map[shard.ID]*ledger.State, beforeNs int64) {
+	if k.w.load.historians.share == 0 {
+		return
+	}
+	for _, t := range k.shards {
+		states[t.id].SetMarks(ledger.Marks{Level: ledger.Level})
+	}
+	invariant.Sometimes("sim: audited the past of a restored bank")
+	k.auditsRepeat(k.books(), states, beforeNs, "after a restore")
+}
+
+// auditOn runs an audit without a network. ok is false if it cannot be run or would have to wait.
+func (k *checker) auditOn(states map[shard.ID]*ledger.State, atNs int64) (result string, ok bool) {
+	a := pastaudit.New(k.w.topology.Map(), atNs)
+	for queries := a.Round(); len(queries) > 0; queries = a.Round() {
+		var bodies [][]byte
+		for _, q := range queries {
+			if states[q.Shard].Genesis() == nil {
+				return "", false
+			}
+			v := &view.View{State: states[q.Shard]}
+			answer, err := v.Query(&q.Request)
+			if scan, long := answer.(*view.Scan); long && err == nil {
+				scan.Run(v.State.Archive())
+				answer, err = scan.Answer(v)
+			}
+			if err != nil {
+				return err.Error(), true
+			}
+			bodies = append(bodies, view.Encode(answer))
+		}
+		if a.Take(bodies) != nil || a.Waiting() != nil {
+			return "", false
+		}
+	}
+	return auditText(a.Result()), true
+}
+
+// auditText describes an audit as refBooks.auditAt does.
+func auditText(r pastaudit.Result) string {
+	var lines []string
+	for _, s := range r.Shards {
+		for _, t := range s.Totals {
+			lines = append(lines, fmt.Sprintf("%s %q: %d accounts, customers %s, bank %s", s.Shard, t.Currency, t.Accounts, &t.Customers, &t.Bank))
+		}
+	}
+	for _, t := range r.InTransit {
+		lines = append(lines, fmt.Sprintf("in transit: %s, posted on %v", t.ID, t.Posted))
+	}
+	for _, t := range r.Totals {
+		if sum := t.Difference(); sum.Sign() != 0 {
+			lines = append(lines, fmt.Sprintf("%q adds up to %s", t.Currency, sum))
+		}
+	}
+	slices.Sort(lines)
+	return strings.Join(lines, "\n")
+}
+
+func (k *checker) pastBalancesAreRight(books *refBooks, f *pastBalanceFact) {
+	var got, want []string
+	unknown := map[string]bool{} // accounts whose settings the server has not indexed yet
+	for _, a := range f.accounts {
+		unknown[a.Account] = a.State == ""
+		got = append(got, fmt.Sprint(a.Account, " ", a.Currency, " ", a.Balance, " ", a.Held, " ", a.PendingIn, " ", a.PendingOut, " ", a.CreditLine, " ", a.State))
+	}
+	for key, a := range books.accountsAt(f.shard, f.atNs) { // order does not show: it is sorted below
+		if !slices.Contains(f.asked, key.account) || !a.exists {
+			continue
+		}
+		settings := fmt.Sprint(a.line, " ", ledger.AccountStateName(a.state))
+		if unknown[key.account.String()] {
+			settings = " "
+		}
+		want = append(want, fmt.Sprint(key.account, " ", a.currency, " ", &a.balance, " ", &a.held, " ", &a.pendingIn, " ", &a.pendingOut, " ", settings))
+	}
+	slices.Sort(got)
+	slices.Sort(want)
+	if !slices.Equal(got, want) {
+		k.w.fail(CheckPast, "%s, final balances of %s at %d: %q, the model says %q", f.by, f.shard, f.atNs, got, want)
+	}
+}
+
+// periodIsRight checks that a statement's lines lead from its opening to its closing balance, and,
+// if it is final, that they are the model's payments in the order of their dates.
+func (k *checker) periodIsRight(books *refBooks, f *periodFact) {
+	what := fmt.Sprintf("%s, statement of account %s from %d to %d", f.by, f.account.account, f.fromNs, f.toNs)
+	balance, _ := new(big.Int).SetString(f.opening, 10)
+	var got, want []uint64
+	for _, l := range slices.Backward(f.lines) {
+		if amount, _ := new(big.Int).SetString(l.Amount, 10); l.Result == api.LinePosted || l.Result == api.LineOpening {
+			balance.Add(balance, amount)
+			got = append(got, l.Row)
+		}
+		if l.Balance != balance.String() {
+			k.w.fail(CheckPast, "%s: row %d has the balance %s, but the lines up to it make %s", what, l.Row, l.Balance, balance)
+			return
+		}
+	}
+	if balance.String() != f.closing {
+		k.w.fail(CheckPast, "%s: it closes with %s, but its lines make %s", what, f.closing, balance)
+	}
+	if f.provisional {
+		return
+	}
+	opening := new(big.Int)
+	for _, e := range books.entries[f.shard] {
+		switch {
+		case e.key != f.account || !e.line || e.dateNs >= f.toNs:
+		case e.dateNs < f.fromNs:
+			opening.Add(opening, e.balance)
+		default:
+			want = append(want, e.row)
+		}
+	}
+	if opening.String() != f.opening || !slices.Equal(got, want) {
+		k.w.fail(CheckPast, "%s: it opens with %s and has the rows %d, the model says %s and %d", what, f.opening, got, opening, want)
+	}
+}

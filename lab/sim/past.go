@@ -1,0 +1,209 @@
+package sim
+
+import (
+	"encoding/json"
+	"fmt"
+	"strconv"
+
+	"raftbank/internal/client/pastaudit"
+	"raftbank/internal/client/session"
+	"raftbank/internal/core/api"
+	"raftbank/internal/core/shard"
+	"raftbank/internal/core/wire"
+)
+
+// In two seeds of three, some clients read the past: audits, balances and statements of periods.
+// They record what they are told, and checkpast.go compares it with the model at the end.
+
+// historians is what those clients do, and what they were told.
+type historians struct {
+	rng        random
+	share      float64 // of the clients' operations
+	scanBudget int     // of the servers; 0 is the default, and a small one makes them answer in many pages
+	moments    []int64 // that were asked for, to be asked for again
+	audits     []pastAuditFact
+	balances   []pastBalanceFact
+	statements []*periodFact
+}
+
+type pastAuditFact struct {
+	by     string
+	atNs   int64
+	result string // by auditText
+}
+
+type pastBalanceFact struct {
+	by       string
+	atNs     int64
+	shard    shard.ID
+	asked    []shard.Account
+	accounts []api.Account
+}
+
+type periodFact struct {
+	by               string
+	fromNs, toNs     int64
+	shard            shard.ID
+	account          refKey
+	lines            []api.HistoryLine
+	opening, closing string
+	provisional      bool
+}
+
+// maxPastWaits is how often a simulated audit waits, or repeats a failed round, before it gives up.
+const maxPastWaits = 8
+
+func newHistorians(seed uint64) historians {
+	h := historians{rng: newRandom(seed, "historians")}
+	h.share = pick(h.rng, []float64{0, 0.03, 0.1})
+	h.scanBudget = pick(h.rng, []int{24, 200, 0})
+	return h
+}
+
+// readPast may draw a query about the past, and reports whether it did.
+func (l *workload) readPast(c *clientProc) bool {
+	h := &l.historians
+	if !h.rng.chance(h.share) {
+		return false
+	}
+	t := pick(h.rng, l.w.check.shards)
+	if t.state.Genesis() == nil {
+		return false
+	}
+	atNs := h.moment(t)
+	switch n := h.rng.IntN(10); {
+	case n < 4:
+		l.auditPast(c, pastaudit.New(l.w.topology.Map(), atNs), atNs, maxPastWaits)
+	case n < 8:
+		f := pastBalanceFact{by: c.name(), atNs: atNs, shard: t.id, asked: []shard.Account{shard.World, shard.Fees}}
+		for range 6 {
+			f.asked = append(f.asked, l.pastAccount(t).account)
+		}
+		l.balancesPast(c, f, "")
+	default:
+		from := h.moment(t)
+		f := &periodFact{by: c.name(), fromNs: min(from, atNs), toNs: max(from, atNs) + 1, shard: t.id, account: l.pastAccount(t)}
+		l.statementPast(c, f, "")
+	}
+	return true
+}
+
+// moment draws a time: one that was asked for before, one about now, or that of a row, which is
+// where results change.
+func (h *historians) moment(t *shardTruth) int64 {
+	rows := t.state.RowCount()
+	back := h.rng.between(1, int64(rows))
+	switch n := h.rng.IntN(10); {
+	case n < 2 && len(h.moments) > 0:
+		return pick(h.rng, h.moments)
+	case n < 4:
+		return t.state.BookNs() + h.rng.between(0, 100*millisecond)*1000
+	case n < 7:
+		back = min(back, h.rng.between(1, 12))
+	}
+	row := t.state.Rows(rows-uint64(back), 1)[0]
+	h.moments = append(h.moments, pick(h.rng, []int64{row.DateNs(), row.DateNs() - 1, row.TimeNs}))
+	return h.moments[len(h.moments)-1]
+}
+
+// pastAccount draws an account of a shard: a founding one, a clerk's, or one of the bank's own.
+func (l *workload) pastAccount(t *shardTruth) refKey {
+	h := &l.historians
+	if len(l.clerks.accounts) > 0 && h.rng.chance(0.5) {
+		a := pick(h.rng, l.clerks.accounts)
+		if home, _ := l.w.topology.ShardOf(a.Number); home == t.id {
+			return keyOf(a.Number, a.Currency)
+		}
+		return keyOf(pick(h.rng, []shard.Account{shard.World, shard.Fees}), a.Currency)
+	}
+	return keyOf(l.w.topology.Cluster(t.id).Range.First+shard.Account(h.rng.IntN(l.w.plan.accounts)), 0)
+}
+
+// query sends a strong query to a shard's leader, and calls then with the reply's body, or with nil
+// if the query has failed.
+func (l *workload) query(c *clientProc, s shard.ID, q wire.QueryRequest, then func(body []byte)) {
+	op := c.driver.Call(session.Call{Shard: s, Build: func(h wire.Header) wire.Message {
+		m := q
+		m.Header, m.Strong = h, true
+		return &m
+	}})
+	l.begun(c, op, &submission{kind: askPast, shard: s, query: &q, then: then})
+}
+
+// queried continues after a query, outside the client's own call.
+func (l *workload) queried(c *clientProc, s *submission, r *session.Result) {
+	var body []byte
+	if r.Reply != nil && r.Reply.Status == wire.StatusOK {
+		body = r.Reply.Body
+	}
+	if r.Reply != nil && r.Reply.Status == wire.StatusBadRequest && !(s.query.Kind == wire.QueryPeriod && s.query.Account.OfBank() && s.query.Cursor == "") {
+		l.w.fail(CheckPast, "%s: %s was refused: %s", c.name(), s.name(), r.Reply.Text) // only a share of the bank's may be missing
+	}
+	if !l.w.calm {
+		c.after(0, func() { s.then(body) })
+	}
+}
+
+// auditPast runs the next round of an audit.
+func (l *workload) auditPast(c *clientProc, a *pastaudit.Audit, atNs int64, waits int) {
+	queries := a.Round()
+	if len(queries) == 0 {
+		l.w.count("past", "audits", 1)
+		l.historians.audits = append(l.historians.audits, pastAuditFact{c.name(), atNs, auditText(a.Result())})
+		return
+	}
+	bodies, open, failed := make([][]byte, len(queries)), len(queries), false
+	for i, q := range queries {
+		l.query(c, q.Shard, q.Request, func(body []byte) {
+			bodies[i], open, failed = body, open-1, failed || body == nil
+			switch {
+			case open > 0:
+			case !failed && a.Take(bodies) != nil: // not upgraded yet, or before the bank existed
+			case !failed && a.Waiting() == nil:
+				l.auditPast(c, a, atNs, waits)
+			case waits > 0:
+				c.after(200*millisecond, func() { l.auditPast(c, a, atNs, waits-1) })
+			}
+		})
+	}
+}
+
+// balancesPast asks for balances at a time, and records them if they are said to be final.
+func (l *workload) balancesPast(c *clientProc, f pastBalanceFact, cursor string) {
+	q := wire.QueryRequest{Kind: wire.QueryPastAccounts, Accounts: f.asked, Text: strconv.FormatInt(f.atNs, 10), Cursor: cursor}
+	l.query(c, f.shard, q, func(body []byte) {
+		var page api.PastAccounts
+		switch {
+		case json.Unmarshal(body, &page) != nil:
+		case page.Next != "":
+			l.balancesPast(c, f, page.Next)
+		case page.Provisional:
+			l.w.count("past", "provisional balances", 1)
+		default:
+			l.w.count("past", "final balances", 1)
+			f.accounts = page.Accounts
+			l.historians.balances = append(l.historians.balances, f)
+		}
+	})
+}
+
+// statementPast reads the next page of the statement of a period, and records it once it is whole.
+func (l *workload) statementPast(c *clientProc, f *periodFact, cursor string) {
+	q := wire.QueryRequest{
+		Kind: wire.QueryPeriod, Account: f.account.account, Currency: f.account.currency, Cursor: cursor,
+		Text: fmt.Sprint(f.fromNs, f.toNs), Limit: uint32(l.historians.rng.between(1, 40)),
+	}
+	l.query(c, f.shard, q, func(body []byte) {
+		var page api.Period
+		if json.Unmarshal(body, &page) != nil {
+			return
+		}
+		if f.lines = append(f.lines, page.Lines...); page.Next != "" {
+			l.statementPast(c, f, page.Next)
+			return
+		}
+		l.w.count("past", "statements", 1)
+		f.opening, f.closing, f.provisional = page.OpeningBalance, page.ClosingBalance, page.Provisional
+		l.historians.statements = append(l.historians.statements, f)
+	})
+}
