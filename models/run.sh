@@ -93,6 +93,11 @@ small pass reason.pml
 small fail reason.pml -DBUG_OWNREASON
 small fail reason.pml -DBUG_ASCANCEL
 small reach reason.pml -DREACH1
+small pass text.pml
+small fail text.pml -DBUG_NOCOMPARE
+small fail text.pml -DBUG_REQUEST
+small fail text.pml -DBUG_SILENT
+small reach text.pml -DREACH1
 small pass read.pml -DNT=1 -DNRD=2
 small pass read.pml -DNT=2 -DNRD=1
 small pass read.pml -DNT=2 -DNRD=2 -DINTRA

@@ -149,6 +149,10 @@ const (
 	EmptyHoldEndsUnraised
 	LateExtension
 	ExtensionShortens
+	TextUncompared
+	TextOfRetry
+	OtherTextUnreported
+	MetadataKept
 	NameBeforeLevel
 	DecimalsOverwritten
 	DecimalsForgotten
@@ -319,6 +323,10 @@ func All() []Info {
 		{EmptyHoldEndsUnraised, "empty-hold-ends-unraised", "an emptied hold ends before the format level is raised", ""},
 		{LateExtension, "late-extension", "a hold can be extended after its expiry", "hold.pml BUG_REVIVE"},
 		{ExtensionShortens, "extension-shortens", "a delayed extension moves a hold's expiry back", "hold.pml BUG_SHORTEN"},
+		{TextUncompared, "text-uncompared", "any certificate of the text shard confirms a participant's text", "text.pml BUG_NOCOMPARE"},
+		{TextOfRetry, "text-of-retry", "the certificate for a retry has the hash of the retry's text", "text.pml BUG_REQUEST"},
+		{OtherTextUnreported, "other-text-unreported", "a client ignores that the stored text differs from its own", ""},
+		{MetadataKept, "metadata-kept", "replacing an account's metadata leaves the previous text in the history", ""},
 		{NameBeforeLevel, "name-before-level", "a name that begins with a digit is accepted before the upgrade is finished", ""},
 		{DecimalsOverwritten, "decimals-overwritten", "a currency's recorded decimal places can be replaced", "decimals.pml BUG_OVERWRITE"},
 		{DecimalsForgotten, "decimals-forgotten", "a checkpoint lacks the recorded decimal places", ""},

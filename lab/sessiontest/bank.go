@@ -121,6 +121,7 @@ func (b *Bank) serve(to shard.ServerID, s shard.ID, m wire.Message, reply *wire.
 			op, others := ledger.First(rest)
 			rest = others
 			res := b.settledApply(s, ledger.Command{Kind: ledger.CmdTransfer, Records: op})
+			b.Keys.CompareText(b.states[s], op, &res, res.TimeNs != 0)
 			reply.SetCommitNs(b.states[s].BookNs()) // all entries have the same time
 			if res.Code == ledger.ResultState && res.State == ledger.Committed && res.TimeNs == 0 && !op.PlacesHold() && !op.AwaitsAmount() {
 				reply.Committed = withItem(reply.Committed, uint32(i))
@@ -135,6 +136,7 @@ func (b *Bank) serve(to shard.ServerID, s shard.ID, m wire.Message, reply *wire.
 			rest = others
 			c := ledger.Command{Kind: ledger.CmdPrepare, Records: op, Digests: m.Digests[i : i+1]}
 			res := b.settledApply(s, c)
+			b.Keys.CompareText(b.states[s], op, &res, res.TimeNs != 0)
 			if res.Code == ledger.ResultState && res.State == ledger.Prepared && res.TimeNs == 0 {
 				reply.Voted = withItem(reply.Voted, uint32(i))
 			} else {
@@ -150,6 +152,9 @@ func (b *Bank) serve(to shard.ServerID, s shard.ID, m wire.Message, reply *wire.
 			p := ledger.Poison{ID: q.ID, Digest: q.Digest, Reason: m.Reason}
 			res := b.apply(s, ledger.Command{Kind: ledger.CmdPoison, Poisons: []ledger.Poison{p}})[0]
 			reply.Results = append(reply.Results, result(uint32(i), res))
+			if op, _ := b.states[s].StoredText(q.ID); op != nil {
+				res.TextHash = b.Keys.TextHash(op)
+			}
 			votes = append(votes, vote(q.ID, q.Digest, res))
 		}
 		reply.Blocks = append(reply.Blocks, b.Keys.Sign(s, txn.Stamp{}, votes))
@@ -275,6 +280,9 @@ func (b *Bank) settleAll(s shard.ID, ids []ledger.TransferID) {
 		for _, other := range route.Shards() {
 			held, _ := b.states[other].Lookup(id)
 			v := txn.Vote{ID: id, Digest: o.Digest, Epoch: max(held.VoteEpoch, held.CommitEpoch), TimeNs: held.CertifiedNs()}
+			if op, _ := b.states[other].StoredText(id); op != nil {
+				v.TextHash = b.Keys.TextHash(op)
+			}
 			switch {
 			case held.Digest != o.Digest || held.State == ledger.None:
 				continue
@@ -378,7 +386,7 @@ func result(item uint32, r ledger.Result) wire.Result {
 func vote(id ledger.TransferID, d ledger.Digest, r ledger.Result) txn.Vote {
 	v := txn.Vote{ID: id, Digest: d, Reason: r.Reason, Epoch: r.Epoch}
 	if r.Timed {
-		v.TimeNs = r.DateNs
+		v.TimeNs, v.TextHash = r.DateNs, r.TextHash
 	}
 	switch {
 	case r.Code == ledger.ResultConflict:

@@ -18,17 +18,18 @@ import (
 
 // clerks is what the clerks do, and what they were told.
 type clerks struct {
-	rng      random
-	share    float64 // of the clients' operations
-	holding  float64 // share of the clerks' payments that are about holds, beyond the usual
-	upgrade  upgrade
-	sweeps   []*sweep
-	sweepRng random
-	accounts []ledger.Named
-	holds    []heldMoney
-	revoked  map[shard.ID][]string // acknowledged
-	texts    []ledger.TransferID   // operations that were sent with text
-	erased   map[shard.ID][]ledger.TransferID
+	rng       random
+	share     float64 // of the clients' operations
+	holding   float64 // share of the clerks' payments that are about holds, beyond the usual
+	upgrade   upgrade
+	sweeps    []*sweep
+	sweepRng  random
+	accounts  []ledger.Named
+	holds     []heldMoney
+	revoked   map[shard.ID][]string // acknowledged
+	texts     []ledger.TransferID   // operations that were sent with text
+	erased    map[shard.ID][]ledger.TransferID
+	sentTexts []sentText
 }
 
 // heldMoney is a hold that was placed.
@@ -68,6 +69,8 @@ func (l *workload) clerk(c *clientProc) {
 	case l.drawSweep(c):
 	case n >= 97:
 		l.recordDecimals(c)
+	case n >= 82:
+		l.sendTwins(c)
 	case n < 12 || len(k.accounts) < 2:
 		owner := k.rng.IntN(5)
 		o := ledger.Opening{Name: fmt.Sprintf("owner-%d:%d", owner, k.rng.IntN(3)), Currency: clerkCurrencies[owner%2], CreditLine: ledger.Units(uint64(owner % 3 * 10))}
@@ -226,8 +229,11 @@ func (k *clerks) changed(s *submission, r *wire.Result) {
 	}
 }
 
-// told remembers a hold that was placed.
+// told remembers a hold that was placed, and a text that was reported as the stored one.
 func (k *clerks) told(c *content, r *session.Result) {
+	if r.Decision == txn.DecidedCommitted && r.CommitNs != 0 && r.Text == txn.TextSame && len(r.Operation) > 1 {
+		k.sentTexts = append(k.sentTexts, sentText{c, r.Operation.Text()})
+	}
 	if c.Kind == ledger.KindHold && r.Decision == txn.DecidedCommitted {
 		k.holds = append(k.holds, heldMoney{c.Transfer, r.Row})
 	}
@@ -243,6 +249,7 @@ func (k *checker) timeIsOfAMajority(t *shardTruth, e *ledger.Entry) {
 // clerksAreRight: what clerks were told stands on every server that is at the end of its shard's log, and all accounts are what the reference says.
 // No hold has outlived its end by much.
 func (k *checker) clerksAreRight() {
+	k.oneTextCounts()
 	for _, t := range k.shards {
 		for key, want := range t.ref.accounts { // order does not show, but in the text of a failure
 			got, _ := t.state.Part(key.account, want.currency)

@@ -1,6 +1,10 @@
 package sim
 
-import "raftbank/internal/core/ledger"
+import (
+	"slices"
+
+	"raftbank/internal/core/ledger"
+)
 
 // upgrade describes a bank that is founded at the format level of the last release, and whose
 // clusters are raised one by one while it runs. The zero value is a bank founded at the newest level.
@@ -42,7 +46,7 @@ func (k *checker) keepsToItsLevel(t *shardTruth, e *ledger.Entry) {
 				need = max(need, ledger.LevelFacts)
 			}
 		}
-		if hasTimedFacts(c) {
+		if hasTimedFacts(c) || slices.ContainsFunc(c.Votes, func(v ledger.FinishVotes) bool { return v.TextElsewhere }) {
 			need = max(need, ledger.LevelFacts)
 		}
 		for _, change := range c.Changes {

@@ -184,7 +184,7 @@ func (e *Engine) decided(t *transfer) {
 	if d == txn.DecidedCommitted || d == txn.DecidedAborted {
 		e.load.Served(1)
 	}
-	if d == txn.DecidedCommitted && t.op.size > 0 && t.coord.Explanation().TimeNs == 0 {
+	if d == txn.DecidedCommitted && t.op.size > 0 && t.coord.Explanation().TimeNs == 0 && t.coord.Explanation().Text == txn.TextSame {
 		e.committed(t)
 		return
 	}

@@ -37,6 +37,9 @@ const (
 // LevelFacts on.
 const factTimed = 0x80
 
+// votesTextElsewhere is added to the count of a FinishVotes with TextElsewhere.
+const votesTextElsewhere = 1 << 31
+
 // MaxFacts bounds the facts of one Finish.
 const MaxFacts = 1<<16 - 1
 
@@ -148,7 +151,7 @@ func (f *Finish) appendTo(b []byte) []byte {
 func (f *FinishVotes) appendTo(b []byte) []byte {
 	invariant.Check(f.Count > 0 && f.Count <= MaxVotes && len(f.Facts) <= MaxFacts, "finish votes: too many, or none")
 	b = binary.LittleEndian.AppendUint64(b, f.First)
-	b = binary.LittleEndian.AppendUint32(b, f.Count)
+	b = binary.LittleEndian.AppendUint32(b, f.Count|uint32(flag(f.TextElsewhere))*votesTextElsewhere)
 	return appendFacts(b, f.Facts)
 }
 
@@ -363,6 +366,7 @@ func (f *Finish) decode(r *codec.Reader, m *memory) {
 
 func (f *FinishVotes) decode(r *codec.Reader, m *memory) {
 	f.First, f.Count = r.Uint64(), r.Uint32()
+	f.Count, f.TextElsewhere = f.Count&^votesTextElsewhere, f.Count&votesTextElsewhere != 0
 	if f.Count == 0 || f.Count > MaxVotes {
 		r.Invalid("a finish command has an invalid number of votes")
 	}

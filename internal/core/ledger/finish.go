@@ -44,10 +44,11 @@ func (s *State) finishPrepared(at ref, f *Finish) Result {
 // decision is what the facts of a FINISH decided for one operation. It also holds for the next one
 // with the same participants and vote epoch.
 type decision struct {
-	route      Routing
-	own, epoch uint32
-	othersNs   int64 // what the other participants' times give for the commit time
-	ok         bool
+	route         Routing
+	own, epoch    uint32
+	othersNs      int64 // what the other participants' times give for the commit time
+	ok            bool
+	textElsewhere bool // of the run of votes
 }
 
 func (d *decision) holdsFor(route *Routing, own uint32) bool {
@@ -89,6 +90,7 @@ func (s *State) finishVote(at ref, vote int, f *Finish, last *decision) Result {
 		return s.conclude(&v, Aborted, f.Reason, epoch)
 	}
 	v.commitNs = JoinTimes(n.certifiedNs(), last.othersNs)
+	v.textElsewhere = last.textElsewhere
 	result := s.conclude(&v, Committed, ReasonNone, epoch)
 	s.endIfEmptied(v.postings)
 	return result

@@ -19,6 +19,7 @@ func (s *State) applyFinishVotes(runs []FinishVotes, results []Result) []Result 
 		if !slices.Equal(f.Facts, runs[r].Facts) {
 			f.Facts, last = runs[r].Facts, decision{}
 		}
+		last.textElsewhere = runs[r].TextElsewhere
 		for range runs[r].Count {
 			if item%warmAhead == 0 {
 				s.warmVotes(indexes[item:min(item+warmAhead, len(indexes))])

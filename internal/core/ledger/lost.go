@@ -66,7 +66,9 @@ func (p *Replay) again(l Lost) error {
 		return p.force(l)
 	}
 	delete(p.linked, l.Operation.ID())
-	p.conclude(p.state.prepared.at(l.Operation.ID()), l.Operation, &Row{State: Committed, Epoch: l.Epoch, CommitNs: l.CommitNs})
+	p.conclude(p.state.prepared.at(l.Operation.ID()), l.Operation, &Row{
+		State: Committed, Epoch: l.Epoch, CommitNs: l.CommitNs, TextElsewhere: p.unconfirmed(l.Operation, l.CommitNs),
+	})
 	return nil
 }
 

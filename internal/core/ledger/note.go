@@ -23,10 +23,13 @@ func (o Operation) WithText(text string) Operation {
 }
 
 // Text returns the operation's text.
-func (o Operation) Text() string {
-	var b []byte
+func (o Operation) Text() string { return string(o.AppendText(nil)) }
+
+// AppendText appends the operation's text.
+func (o Operation) AppendText(b []byte) []byte {
+	start := len(b)
 	for i := len(o.WithoutText()); i < len(o); i++ {
 		b = append(b, o[i][:textBytes]...)
 	}
-	return string(bytes.TrimRight(b, "\x00"))
+	return b[:start+len(bytes.TrimRight(b[start:], "\x00"))]
 }

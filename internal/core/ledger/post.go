@@ -125,11 +125,12 @@ func (s *State) addBankShares(postings []posting) {
 
 // preparedOp is an operation in the prepared set, with what is needed to finish it.
 type preparedOp struct {
-	at       ref
-	vote     int       // index into preparedSet.votes, or -1 if it is not known
-	op       Operation // its text may be missing
-	postings []posting
-	commitNs int64 // its commit time, if it commits and has one
+	at            ref
+	vote          int       // index into preparedSet.votes, or -1 if it is not known
+	op            Operation // its text may be missing
+	postings      []posting
+	commitNs      int64 // its commit time, if it commits and has one
+	textElsewhere bool  // as in Row, if it commits
 }
 
 // preparedPostings returns the postings of the prepared operation with the node n. They are valid
@@ -150,7 +151,7 @@ func (s *State) conclude(v *preparedOp, state TransferState, reason Reason, epoc
 	row := s.newRow(RowAbort, state, epoch)
 	row.Reason, row.Prev = reason, n.position+1
 	if state == Committed {
-		row.Kind = RowCommit
+		row.Kind, row.TextElsewhere = RowCommit, v.textElsewhere
 		s.date(row, v.commitNs)
 	}
 	if !n.record.Linked() {

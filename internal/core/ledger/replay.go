@@ -181,9 +181,9 @@ func (p *Replay) postings(op Operation) []posting {
 	return p.state.postings(op, &route)
 }
 
-// conclude ends a prepared operation with the state, reason, epoch and commit time of a row.
+// conclude ends a prepared operation with the state, reason, epoch, commit time and flag of a row.
 func (p *Replay) conclude(at ref, op Operation, end *Row) {
-	v := preparedOp{at: at, vote: -1, op: op, postings: p.postings(op), commitNs: end.CommitNs}
+	v := preparedOp{at: at, vote: -1, op: op, postings: p.postings(op), commitNs: end.CommitNs, textElsewhere: end.TextElsewhere}
 	p.state.conclude(&v, end.State, end.Reason, end.Epoch)
 }
 
@@ -288,7 +288,7 @@ func (p *Replay) End(number uint32, endings []Ending) error {
 		s.item = uint32(i)
 		op, epoch := p.operation(&s.prepared.nodes[at]), s.prepared.nodes[at].epoch
 		if e.Commit {
-			p.conclude(at, op, &Row{State: Committed, Epoch: e.Epoch, CommitNs: e.CommitNs})
+			p.conclude(at, op, &Row{State: Committed, Epoch: e.Epoch, CommitNs: e.CommitNs, TextElsewhere: p.unconfirmed(op, e.CommitNs)})
 		} else {
 			p.conclude(at, op, &Row{State: None, Reason: ReasonRestored, Epoch: epoch})
 		}

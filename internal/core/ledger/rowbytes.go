@@ -10,19 +10,17 @@ import (
 // RowSize is the size in bytes of a row of history on disk and in backups.
 const RowSize = 128
 
-// rowRefundKey is the flag bit of Row.RefundKey.
-const rowRefundKey = 1 << 7
-
 // Flag bits of a row.
 const (
-	rowWildcard  = 1 << iota
-	rowOfDebit   // the refusal is about the operation's debit account
-	rowOfCredit  // or about its credit account
-	rowLater     // the row goes on with the operation of the row before
-	rowTimed     // Row.Timed
-	rowDated     // the row has a commit time
-	rowFlagsEnd  // above all flags
-	rowCheckSize = 4
+	rowWildcard      = 1 << iota
+	rowOfDebit       // the refusal is about the operation's debit account
+	rowOfCredit      // or about its credit account
+	rowLater         // the row goes on with the operation of the row before
+	rowTimed         // Row.Timed
+	rowDated         // the row has a commit time
+	rowTextElsewhere // Row.TextElsewhere
+	rowRefundKey     // Row.RefundKey
+	rowCheckSize     = 4
 )
 
 // errRow says that 128 bytes are no row; their block's checksum was right, so the writer was wrong.
@@ -95,6 +93,9 @@ func rowFlags(r *Row) byte {
 	if r.CommitNs != 0 {
 		flags |= rowDated
 	}
+	if r.TextElsewhere {
+		flags |= rowTextElsewhere
+	}
 	if r.RefundKey {
 		flags |= rowRefundKey
 	}
@@ -127,11 +128,11 @@ func (r *Row) Decode(b []byte) error {
 		return errRow
 	case r.Kind > RowExtend:
 		return unknownKind("row kind", uint8(r.Kind))
-	case flags&^rowRefundKey >= rowFlagsEnd, flags&rowRefundKey != 0 && !(*Record)(b).IsRefundLink():
+	case flags&rowTextElsewhere != 0 && r.Kind != RowCommit, flags&rowRefundKey != 0 && !(*Record)(b).IsRefundLink():
 		return unknownKind("row flags", flags)
 	}
 	r.Wildcard, r.Later, r.Timed = flags&rowWildcard != 0, flags&rowLater != 0, flags&rowTimed != 0
-	r.RefundKey = flags&rowRefundKey != 0
+	r.RefundKey, r.TextElsewhere = flags&rowRefundKey != 0, flags&rowTextElsewhere != 0
 	if r.Kind == RowTombstone {
 		copy(r.Record[:], b[:16])
 		copy(r.Digest[:], b[16:])

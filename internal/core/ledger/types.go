@@ -125,7 +125,9 @@ type Finish struct {
 type FinishVotes struct {
 	First uint64 // position of the first vote's row
 	Count uint32 // at most MaxVotes
-	Facts []ShardFact
+	// TextElsewhere becomes that of the rows. Leaders set it only from LevelFacts on.
+	TextElsewhere bool
+	Facts         []ShardFact
 }
 
 // Poison writes a tombstone for one content of an id that this shard has not voted on.
@@ -259,7 +261,7 @@ type Result struct {
 	TimeNs    int64  // when that was, by the clock of the leader of then, if the item found it so; 0: the item did it
 	Row       uint64 // position of the history row that says so
 	DateNs    int64  // Row.DateNs of that row: the time of the vote, or of the commit
-	TextHash  uint64 // for the certificate
+	TextHash  uint64 // for the certificate; the leader sets it, not Apply
 }
 
 // RowKind says what a history row records.
@@ -304,6 +306,8 @@ type Row struct {
 	Prev     uint64 // position of the id's previous row plus 1; 0: this is its first
 	// RefundKey marks the link of a committed refund of which this shard keeps a leg (refundindex.go).
 	RefundKey bool
+	// TextElsewhere marks a commit whose text may differ from the one that counts (onetext.go).
+	TextElsewhere bool
 	// PrevOf leads from row to row of an account, which makes its statement: positions plus 1 of the rows before, for the debit and the
 	// credit account. 0: the account is another shard's, or an earlier row of the operation has it.
 	PrevOf [2]uint64
@@ -327,9 +331,8 @@ type Outcome struct {
 	Available   Amount
 	Index       uint64 // raft index at which State was entered
 	TimeNs      int64  // when that was, by the clock of the leader of then
-	DateNs      int64  // as in Result, with the next two
+	DateNs      int64  // as in Result, with the next field
 	Timed       bool
-	TextHash    uint64
 	VotePos     uint64 // history position of the first row
 	FinalPos    uint64 // history position of the row that entered C or A
 }

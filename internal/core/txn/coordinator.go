@@ -129,7 +129,18 @@ type Explanation struct {
 	// CommitNs is the commit time of a transfer that committed. It is 0 if a vote was not timed, or the
 	// server is of 0.2.0.
 	CommitNs int64
+	Text     TextCheck // of a transfer that committed
 }
+
+// TextCheck says whether the text that counts for a transfer is the one that was sent.
+type TextCheck uint8
+
+// Results of comparing the texts, from the least to the most doubtful.
+const (
+	TextSame      TextCheck = iota
+	TextUnchecked           // a vote was learnt by an inquiry, which carries no text
+	TextOther               // a participant has other text, or could not confirm its own
+)
 
 // NewCoordinator returns the coordinator of a new transfer, or of one that is sent again under its
 // id. The routing is that of the operation.
@@ -302,6 +313,11 @@ func (c *Coordinator) OnAnswer(actions []Action, from shard.ID, a *Answer) []Act
 	i := slices.Index(c.Participants(), from)
 	if i < 0 || c.phase == phaseOver {
 		return actions // a bystander's word changes nothing; a decision stands
+	}
+	if a.Reason == ledger.ReasonOtherText {
+		c.explained.Text = TextOther
+	} else if c.phase == phaseSettle {
+		c.explained.Text = max(c.explained.Text, TextUnchecked)
 	}
 	if !c.Cross() {
 		return c.onSingle(actions, a)

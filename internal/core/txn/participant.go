@@ -171,6 +171,9 @@ func (p *Participant) Voted(op ledger.Operation, digest *ledger.Digest, position
 	parts := p.sharedList(route.Shards())
 	t.inquiry = Inquiry{ID: id, Digest: *digest, Participants: parts}
 	t.since, t.position = p.now, position
+	if t.textShard = route.TextShard(); t.textShard != p.self {
+		t.textHash = p.keys.TextHash(op)
+	}
 	p.due.push(due{id: id, tick: p.now + p.timing.InquireTicks})
 }
 
@@ -263,6 +266,9 @@ func (p *Participant) fact(b *Block, v *Vote) {
 		p.Ignored++
 		return
 	}
+	if from == t.textShard {
+		t.textConfirmed = t.confirmsText(v)
+	}
 	switch i := t.factFrom(from); {
 	case i < 0:
 		t.facts = append(t.facts, p.factOf(b, v))
@@ -341,7 +347,8 @@ func (p *Participant) propose(t *pending, commit bool) {
 
 // commitVote adds a transfer to the votes that are finished together, where it fits.
 func (p *Participant) commitVote(t *pending) {
-	if last := len(p.votes) - 1; last >= 0 && slices.EqualFunc(p.votes[last].Facts, t.facts, sayTheSame) {
+	elsewhere := p.textElsewhere(t)
+	if last := len(p.votes) - 1; last >= 0 && p.votes[last].TextElsewhere == elsewhere && slices.EqualFunc(p.votes[last].Facts, t.facts, sayTheSame) {
 		v := &p.votes[last]
 		if t.position == v.First+uint64(v.Count) && v.Count < ledger.MaxVotes {
 			for i := range v.Facts {
@@ -353,7 +360,7 @@ func (p *Participant) commitVote(t *pending) {
 			return
 		}
 	}
-	p.votes = append(p.votes, ledger.FinishVotes{First: t.position, Count: 1, Facts: p.keepFacts(t.facts)})
+	p.votes = append(p.votes, ledger.FinishVotes{First: t.position, Count: 1, TextElsewhere: elsewhere, Facts: p.keepFacts(t.facts)})
 }
 
 // sayTheSame reports whether two facts have the same effect. Which entries they name may differ: the newest one stands for all.

@@ -22,6 +22,10 @@ type pending struct {
 	proposed    bool          // a FINISH is on its way through the log
 	settlements []*Settlement // that wait for it
 	settles     bool          // it stands in Participant.settling
+
+	textConfirmed bool // textShard has certified textHash
+	textShard     shard.ID
+	textHash      uint64 // of this shard's copy, unless this is the text shard
 }
 
 // factFrom returns the position in facts of what a shard has certified, or -1.

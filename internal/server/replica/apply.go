@@ -138,11 +138,14 @@ func (w waiter) at(i int) waiter {
 func (r *Replica) answer(c *ledger.Command, i int, op ledger.Operation, res *ledger.Result, w waiter) {
 	switch c.Kind {
 	case ledger.CmdTransfer:
+		r.options.Keys.CompareText(r.state, op, res, res.TimeNs != 0)
 		r.answerTransfer(op, nil, res, w)
 	case ledger.CmdPrepare:
+		r.options.Keys.CompareText(r.state, op, res, res.TimeNs != 0)
 		r.answerTransfer(op, &c.Digests[i], res, w)
 	case ledger.CmdPoison:
 		r.answers.result(w.call, w.item, res)
+		res.TextHash = r.storedTextHash(c.Poisons[i].ID, res)
 		r.certify(w.call, c.Poisons[i].ID, c.Poisons[i].Digest, res, w.parts)
 	case ledger.CmdCancel, ledger.CmdChange:
 		r.answers.result(w.call, w.item, res)

@@ -20,8 +20,20 @@ func (r *Replica) answerKnown(c call, m *wire.InquireRequest, i int) bool {
 	}
 	res := recorded(&o, q.Digest)
 	r.answers.result(c, uint32(i), res)
+	if o.Record.Linked() { // otherwise it has no text
+		res.TextHash = r.storedTextHash(q.ID, res)
+	}
 	r.certify(c, q.ID, q.Digest, res, q.Participants)
 	return true
+}
+
+// storedTextHash returns the text hash for the certificate of a result.
+func (r *Replica) storedTextHash(id ledger.TransferID, res *ledger.Result) uint64 {
+	if !res.Timed {
+		return 0
+	}
+	op, _ := r.state.StoredText(id)
+	return r.options.Keys.TextHash(op)
 }
 
 // badInquiry says what is wrong with an inquiry, before any item is taken: a status refuses every open item of

@@ -49,7 +49,8 @@ func (r *Replica) answeredAtOnce(op ledger.Operation, digest *ledger.Digest, w w
 	if again && !op.ChangesHold() {
 		if o, known := r.state.Lookup(op.ID()); known {
 			res := recorded(&o, op.Digest())
-			if res.State == ledger.Prepared || digest == nil && res.State == ledger.Committed {
+			r.options.Keys.CompareText(r.state, op, res, true)
+			if res.Reason != ledger.ReasonOtherText && (res.State == ledger.Prepared || digest == nil && res.State == ledger.Committed) {
 				res.TimeNs = 0 // perhaps by an earlier copy of this very call: to its caller it is new
 			}
 			r.answerTransfer(op, digest, res, w)
@@ -122,6 +123,6 @@ func stateOf(o *ledger.Outcome) *ledger.Result {
 	return &ledger.Result{
 		Code: ledger.ResultState, State: o.State, Reason: o.Reason, Account: o.Account, Available: o.Available,
 		Epoch: epoch, Index: o.Index, Row: o.VotePos, TimeNs: o.DateNs,
-		DateNs: o.DateNs, Timed: o.Timed, TextHash: o.TextHash,
+		DateNs: o.DateNs, Timed: o.Timed,
 	}
 }

@@ -1,0 +1,49 @@
+package ledger
+
+import "raftbank/internal/core/shard"
+
+// Text is not part of an operation's digest, so two senders of one id can leave different texts on
+// its participants. One of them counts: that on the operation's text shard. Another participant
+// flags its commit if it could not confirm that its copy is the same, and readers then ask the text
+// shard (docs/PROTOCOL.md, "One text per transfer").
+//
+// Apply must never decide anything by stored text. After a restart, it replays entries over rows whose
+// text a later entry has already erased.
+
+// ReasonOtherText is not a refusal and is never stored. A leader adds it to a YES or a commit that it
+// reports again, if the text that counts may differ from the request's. Clients of 0.2.0 ignore it.
+const ReasonOtherText Reason = 255
+
+// TextShard returns the shard whose text counts: that of the first part's debit side.
+func (r *Routing) TextShard() shard.ID { return r.Side(0, true) }
+
+// TextAt returns the shard that readers must ask for the text of a row that commits a transfer, or 0
+// if TextOf is right.
+func (s *State) TextAt(r *Row) shard.ID {
+	if !r.TextElsewhere {
+		return 0
+	}
+	route, _ := s.Route(s.OperationOf(r))
+	return route.TextShard()
+}
+
+// StoredText returns this shard's copy of the operation with an id, including its text, and TextAt
+// of its newest row. The operation is nil if the id is unknown.
+func (s *State) StoredText(id TransferID) (op Operation, at shard.ID) {
+	position, ok := s.find(id)
+	if !ok {
+		return nil, 0
+	}
+	var r Row
+	if s.history.Read(position, &r); !r.Record.Linked() {
+		return Operation{r.Record}, s.TextAt(&r)
+	}
+	return s.operationAt(s.firstRow(&r).Position), s.TextAt(&r)
+}
+
+// unconfirmed reports whether a commit that a restore adds must be flagged. A restore has no
+// certificates, so it confirms nothing. commitNs shows that the bank had reached LevelFacts.
+func (p *Replay) unconfirmed(op Operation, commitNs int64) bool {
+	route, _ := p.state.Route(op)
+	return commitNs != 0 && route.TextShard() != p.state.shard
+}

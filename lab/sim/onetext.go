@@ -1,0 +1,75 @@
+package sim
+
+import (
+	"fmt"
+	"slices"
+
+	"raftbank/internal/core/ledger"
+	"raftbank/internal/core/shard"
+)
+
+// sentText is the text of a submission that was reported as committed with that very text.
+type sentText struct {
+	content *content
+	text    string
+}
+
+// sendTwins makes two clients send one transfer at about the same time, with different texts.
+func (l *workload) sendTwins(c *clientProc) {
+	rng := l.clerks.rng
+	id := l.newID()
+	var parts []ledger.Record
+	for from := l.account(); len(parts) == 0 || len(parts) < 3 && rng.chance(0.4); {
+		parts = append(parts, ledger.Transfer{ID: id, Debit: from, Credit: pick(rng, l.accounts), Amount: ledger.Units(1)}.Record())
+	}
+	withText := func(sender int) ledger.Operation {
+		return ledger.Link(slices.Clone(parts)...).WithText(fmt.Sprintf("from sender %d", sender))
+	}
+	k := l.content(withText(1)...)
+	l.submit(c, k)
+	l.w.count("transfer", "sent twice with different text", 1)
+	other := pick(rng, l.w.clients)
+	l.soon(other, pick(rng, []int64{100, millisecond, 50 * millisecond, 2 * second}), func() {
+		k.asks++
+		l.begun(other, other.driver.Transfer(withText(2)), &submission{kind: askTransfer, content: k, id: id, belowLevel: l.w.check.belowLevel(k)})
+	})
+	if rng.chance(0.2) {
+		l.clerks.texts = append(l.clerks.texts, id) // it may be erased
+	}
+}
+
+// textShard returns the shard whose text counts for a content.
+func (k *checker) textShard(c *content) shard.ID {
+	return (&refShard{smap: k.w.topology.Map()}).sides(c.op)[0].home
+}
+
+// oneTextCounts checks that the readers of every shard get the same text for a transfer, and that a
+// sender who was not told of other text has sent that one. Transfers with a vote from below
+// LevelFacts are exempt.
+func (k *checker) oneTextCounts() {
+	clerks := &k.w.load.clerks
+	counts := func(c *content, text string) (string, bool) {
+		stored, _ := k.truth(k.textShard(c)).state.StoredText(c.ID)
+		erased := (text == "" || stored.Text() == "") && slices.Contains(clerks.texts, c.ID)
+		return stored.Text(), text == stored.Text() || erased
+	}
+	for _, c := range k.w.load.order {
+		for _, p := range c.parts {
+			state := k.truth(p).state
+			if o, _ := state.Lookup(c.ID); len(c.op) == 1 || o.State != ledger.Committed || !o.Timed || !o.Operation().Same(c.op) {
+				continue
+			}
+			own, at := state.StoredText(c.ID)
+			if want, same := counts(c, own.Text()); at == 0 && !same || at != 0 && at != k.textShard(c) {
+				k.w.fail(CheckAgreement, "%s has the text %q for %s and sends its readers to shard %d, but %q on %s counts", p, own.Text(), c.ID, at, want, k.textShard(c))
+				return
+			}
+		}
+	}
+	for _, sent := range clerks.sentTexts {
+		if want, same := counts(sent.content, sent.text); !same {
+			k.w.fail(CheckAgreement, "the sender of %s with the text %q was not told that %q counts", sent.content.ID, sent.text, want)
+			return
+		}
+	}
+}
