@@ -348,6 +348,7 @@ func (h *History) block(n uint64) []byte {
 	return c.data
 }
 
+// load reads and verifies as many blocks as data has room for, from block n on. They must be in one file.
 func (h *History) load(n uint64, data []byte) error {
 	file, in := n/h.fileBlocks, n%h.fileBlocks
 	h.rewriting.RLock()
@@ -355,9 +356,10 @@ func (h *History) load(n uint64, data []byte) error {
 	if _, err := h.files[file].ReadAt(data, int64(1+in)*historyBlock); err != nil {
 		return fmt.Errorf("read %s, block %d: %w (this server must stop)", historyFiles.Name(file), in, err)
 	}
-	le := binary.LittleEndian
-	if le.Uint64(data[trailerOffset:]) != n || le.Uint32(data[trailerOffset+8:]) != h.sum(data) {
-		return datadir.Damaged(h.fs.PathJoin(h.path, historyFiles.Name(file)), "has a wrong checksum or block number in block %d", in)
+	for le := binary.LittleEndian; len(data) > 0; data, n, in = data[historyBlock:], n+1, in+1 {
+		if le.Uint64(data[trailerOffset:]) != n || le.Uint32(data[trailerOffset+8:]) != h.sum(data) {
+			return datadir.Damaged(h.fs.PathJoin(h.path, historyFiles.Name(file)), "has a wrong checksum or block number in block %d", in)
+		}
 	}
 	return nil
 }

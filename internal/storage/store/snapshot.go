@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"raftbank/internal/core/ledger"
+	"raftbank/internal/storage/datadir"
 )
 
 // snapshotBlocks is the size of a snapshot's cache. A snapshot has its own, so that a scan does not
@@ -13,8 +14,29 @@ const snapshotBlocks = 64
 // Snapshot implements ledger.Snapshotter. The snapshot copies the blocks that are not written yet
 // and shares the files, so it must not be used after Close.
 func (h *History) Snapshot() ledger.History {
-	return &History{
+	return snapshot{&History{
 		fs: h.fs, path: h.path, seed: h.seed, fileBlocks: h.fileBlocks, rewriting: h.rewriting,
 		rows: h.rows, buf: slices.Clone(h.buf), files: slices.Clone(h.files), cache: make([]cachedBlock, snapshotBlocks),
+	}}
+}
+
+// snapshot is a History that is only read, often from one end to the other.
+type snapshot struct{ *History }
+
+// Raw implements ledger.History. It reads whole blocks with one system call, bypassing the cache.
+func (s snapshot) Raw(b []byte, position uint64, n int) []byte {
+	first, written := position/blockRows, s.firstWaiting()
+	if position%blockRows != 0 || n < blockRows || first >= written {
+		return s.History.Raw(b, position, n)
 	}
+	size := int(min(uint64(n/blockRows), written-first, s.fileBlocks-first%s.fileBlocks)) * historyBlock
+	b = slices.Grow(b, size)
+	blocks := b[len(b) : len(b)+size]
+	if err := s.load(first, blocks); err != nil {
+		panic(&datadir.ReadError{Err: err})
+	}
+	for block := range slices.Chunk(blocks, historyBlock) {
+		b = append(b, block[:trailerOffset]...) // which closes the gaps of the trailers in place
+	}
+	return b
 }
