@@ -41,12 +41,10 @@ func (h *history) find(position uint64) int {
 }
 
 func (h *history) Raw(b []byte, position uint64, n int) []byte {
-	i := h.find(position)
-	end := h.length
-	if i+1 < len(h.positions) {
-		end = h.positions[i+1]
-	}
-	for range min(uint64(n), end-position) {
+	for i, end := h.find(position), position+uint64(n); position < end; position++ {
+		if i+1 < len(h.positions) && h.positions[i+1] == position {
+			i++
+		}
 		b = append(b, h.rows[i][:]...)
 	}
 	return b

@@ -37,7 +37,8 @@ func fingerprint(row []byte) uint32 { return crc32.ChecksumIEEE(row[ledger.Recor
 // database is one life of the Pebble database, which ends at its first failure.
 type database struct {
 	pebble *pebble.DB
-	header []byte // begins the record of progress
+	header []byte    // begins the record of progress
+	sorted []posting // memory that write reuses
 	// fail ends the life. Whatever could wait for Pebble forever also waits for that.
 	fail  context.CancelCauseFunc
 	users sync.WaitGroup // that may access pebble
@@ -49,12 +50,15 @@ func openDatabase(o *Options, fail context.CancelCauseFunc) (*database, error) {
 		FS: guardedFS{o.FS, fail}, Logger: failureLogger{fail}, DisableWAL: true,
 		CacheSize: o.MemoryBytes / 4, MemTableSize: uint64(max(o.MemoryBytes/32, 64<<10)), MaxOpenFiles: maxOpenFiles,
 		// Each segment covers its whole span, so compacting less often rewrites much less.
-		L0CompactionThreshold: 12, L0StopWritesThreshold: 1000, LBaseMaxBytes: 256 << 20,
+		L0CompactionThreshold: 20, L0StopWritesThreshold: 1000, LBaseMaxBytes: 256 << 20,
 		FormatMajorVersion: pebble.FormatValueSeparation,
 		EventListener: &pebble.EventListener{
 			BackgroundError: fail,
 			DataCorruption:  func(info pebble.DataCorruptionInfo) { fail(info.Details) },
 		},
+	}
+	for i := range options.Levels {
+		options.Levels[i].BlockSize = 16 << 10 // Pebble writes each block with a system call
 	}
 	options.Experimental.ReadSamplingMultiplier = -1 // searches must not cause writes
 	options.ApplyCompressionSettings(func() pebble.DBCompressionSettings { return pebble.DBCompressionNone })
@@ -85,8 +89,8 @@ func (d *database) progress() (p progress, err error) {
 // write stores a segment.
 func (d *database) write(ctx context.Context, s *segment) error {
 	span := s.first / spanRows
-	batch := d.pebble.NewBatchWithSize(8*len(s.postings) + 1024)
-	for name, value := range s.values() {
+	batch := d.pebble.NewBatchWithSize(6*len(s.postings) + 1024)
+	for name, value := range s.values(&d.sorted) {
 		_ = batch.Set(name.key(span, s.first%spanRows), value, nil) // only an indexed batch can fail
 	}
 	value := binary.LittleEndian.AppendUint64(append([]byte(nil), d.header...), s.end.rows)

@@ -74,11 +74,16 @@ func isListed(kind ledger.RowKind, state ledger.TransferState) bool {
 
 // post adds the postings of the current operation.
 func (x *indexer) post(s *segment, row uint64, hold bool) {
-	all := newTerm(paymentList, 0)
-	if hold {
-		all = newTerm(holdList, 0)
+	switch {
+	case hold:
+		s.postings = append(s.postings, newTerm(holdList, 0).at(row))
+	case row >= s.markedEnd:
+		s.postings, s.markedEnd = append(s.postings, newTerm(paymentList, 0).at(row)), row+markRows
 	}
-	s.postings = append(s.postings, all.at(row))
+	if r := &x.op[0]; len(x.op) == 1 {
+		s.postings = append(s.postings, accountTerm(r.Debit()).at(row), accountTerm(r.Credit()).at(row))
+		return
+	}
 	x.parties = x.parties[:0]
 	parts := x.op.Parts()
 	for i := range parts {

@@ -77,7 +77,7 @@ func (s *snapshot) candidates(m *matcher, deadline time.Time) rowSet {
 	case q.Holds:
 		require(newTerm(holdList, 0))
 	case m.listsAll():
-		require(newTerm(paymentList, 0))
+		all.sets = append(all.sets, marked{s.termSet(paymentList, nil)})
 	}
 	var named positions
 	for _, row := range m.named {

@@ -36,6 +36,17 @@ func (r rowsFrom) seek(from, floor uint64) uint64 {
 	return 0
 }
 
+// marked has the markRows rows from each row of a set on.
+type marked struct{ marks rowSet }
+
+func (m marked) seek(from, floor uint64) uint64 {
+	mark := m.marks.seek(from, floor-min(floor, markRows-1))
+	if mark == 0 || from <= floor {
+		return 0
+	}
+	return min(from, mark+markRows-1)
+}
+
 // union has the rows that are in any of its sets. Sets that are cheap to read should come first.
 type union []rowSet
 

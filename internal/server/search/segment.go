@@ -3,6 +3,7 @@ package search
 import (
 	"encoding/binary"
 	"iter"
+	"slices"
 	"time"
 )
 
@@ -17,13 +18,14 @@ const (
 // segment is what the index has learned from a range of rows within one span. Its slices are only
 // appended to, so a query can read a prefix of them without a lock.
 type segment struct {
-	first    uint64   // its first row
-	end      progress // the rows up to its end
-	postings []posting
-	late     []lateCommit
-	totals   tallies
-	erased   []uint64  // first rows of payments, also of earlier segments, whose text is erased
-	erasedAt time.Time // when the first of them was added
+	first     uint64   // its first row
+	end       progress // the rows up to its end
+	postings  []posting
+	markedEnd uint64 // the end of the rows that the last posting in paymentList marks
+	late      []lateCommit
+	totals    tallies
+	erased    []uint64  // first rows of payments, also of earlier segments, whose text is erased
+	erasedAt  time.Time // when the first of them was added
 }
 
 func newSegment(from progress) *segment { return &segment{first: from.rows, end: from} }
@@ -33,10 +35,10 @@ func (s *segment) bytes() int {
 }
 
 // values returns the segment's content by name. A value is valid until the next one.
-func (s *segment) values() iter.Seq2[name, []byte] {
+func (s *segment) values(scratch *[]posting) iter.Seq2[name, []byte] {
 	return func(yield func(name, []byte) bool) {
 		var value []byte
-		for postings := range byList(s.postings) {
+		for postings := range byList(s.postings, scratch) {
 			list, frequent := postings[0].term().list(), map[term][]byte(nil)
 			if list < seriesLists && len(postings) >= frequentPostings {
 				postings, frequent = splitFrequent(postings)
@@ -72,8 +74,8 @@ func (s *segment) values() iter.Seq2[name, []byte] {
 	}
 }
 
-// byList returns copies of the postings, grouped by list and in their order within each.
-func byList(postings []posting) iter.Seq[[]posting] {
+// byList copies the postings to scratch, and returns them grouped by list, in their order within each.
+func byList(postings []posting, scratch *[]posting) iter.Seq[[]posting] {
 	return func(yield func([]posting) bool) {
 		next := make([]uint32, listCount+1)
 		for _, p := range postings {
@@ -82,7 +84,8 @@ func byList(postings []posting) iter.Seq[[]posting] {
 		for list := range listCount {
 			next[list+1] += next[list]
 		}
-		sorted := make([]posting, len(postings))
+		*scratch = slices.Grow((*scratch)[:0], len(postings))
+		sorted := (*scratch)[:len(postings)]
 		for _, p := range postings {
 			list := p.term().list()
 			sorted[next[list]] = p

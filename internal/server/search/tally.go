@@ -37,6 +37,10 @@ func (t *tally) add(other *tally) {
 	}
 }
 
+func (t *tally) addPaid(amount ledger.Amount) {
+	t.payments, t.sums[sumPaid] = t.payments+1, t.sums[sumPaid].WideAdd(amount)
+}
+
 // tallyKey says what a tally is about. Account 0 is the whole bank.
 type tallyKey struct {
 	account  shard.Account
@@ -73,8 +77,19 @@ func (t *tallies) get(key tallyKey) *tally {
 // addPayment adds a committed payment to the totals of its opened accounts on this shard and, if
 // this shard keeps the payment, to those of the bank.
 func (t *tallies) addPayment(op ledger.Operation, dateNs int64, keeps bool, a *ledger.Archive) {
+	quarter := uint32(max(dateNs, 0) / quarterNs)
+	if r := &op[0]; len(op) == 1 && !r.Debit().OfBank() && !r.Credit().OfBank() {
+		// The code below gives the same, but would add a fifth to the cost of a plain transfer.
+		if keeps {
+			t.get(tallyKey{0, quarter, r.Currency()}).addPaid(r.Amount())
+		}
+		if r.Credit().Series() != 0 && a.Has(r.Credit()) {
+			t.get(tallyKey{r.Credit(), quarter, r.Currency()}).addPaid(r.Amount())
+		}
+		return
+	}
 	_, refund := op.RefundOf()
-	parts, quarter := op.Parts(), uint32(max(dateNs, 0)/quarterNs)
+	parts := op.Parts()
 	var counted [2 * ledger.MaxParts]*tally
 	bankCounted := counted[:0] // the bank counts a payment once per currency
 	for i := range parts {
@@ -140,7 +155,7 @@ func (t *tally) setShare(parts ledger.Operation, a shard.Account, refund bool) (
 	}
 	switch net := received.Cmp(sent); {
 	case net > 0 && !refund:
-		t.payments, t.sums[sumPaid] = 1, received.MustSub(sent)
+		t.addPaid(received.MustSub(sent))
 	case net < 0 && refund:
 		t.refunds, t.sums[sumRefunded] = 1, sent.MustSub(received)
 	default:

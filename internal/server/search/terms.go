@@ -28,11 +28,12 @@ const (
 	seriesLists   listID = 1 << 12                        // opened accounts, by series
 	foundingLists        = seriesLists + shard.Series + 1 // founding accounts
 	bankLists            = foundingLists + numberLists    // the bank's own accounts
-	paymentList          = bankLists + numberLists        // every payment
+	paymentList          = bankLists + numberLists        // marks: every payment is less than markRows after one
 	holdList             = paymentList + 1                // every hold
 	listCount            = holdList + 1
 
 	numberLists = 1 << 10
+	markRows    = 64
 )
 
 func newTerm(list listID, tag uint32) term { return term(list)<<tagBits | term(tag) }
