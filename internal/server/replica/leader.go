@@ -23,6 +23,7 @@ type leadership struct {
 	patience patience
 	// finalWaits are the requests that wait for a moment to become final.
 	finalWaits []finalWait
+	refunds    refundPace
 }
 
 func (r *Replica) leadershipChanged() bool {

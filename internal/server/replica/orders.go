@@ -57,6 +57,10 @@ func (r *Replica) answeredAtOnce(op ledger.Operation, digest *ledger.Digest, w w
 			return true
 		}
 	}
+	if payment, ok := op.RefundOf(); ok && !r.mayRefund(w.call, payment) {
+		r.answers.result(w.call, w.item, &ledger.Result{Code: ledger.ResultDefer}) // not voted: the caller asks again
+		return true
+	}
 	if (digest != nil || op.AwaitsAmount()) && !r.mayVoteOn(op.Eventual()) {
 		r.answers.result(w.call, w.item, &ledger.Result{Code: ledger.ResultDefer}) // not voted: the caller asks again
 		return true

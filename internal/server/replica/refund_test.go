@@ -2,6 +2,7 @@ package replica
 
 import (
 	"encoding/json"
+	"slices"
 	"testing"
 
 	"raftbank/internal/core/api"
@@ -50,7 +51,7 @@ func TestRefundIsDeferredAgain(t *testing.T) {
 	b := newBank(t).boot()
 	b.acknowledge(paymentToRefund())
 	b.doom(refundOf(t, 2, 5))
-	b.drop = func(l letter) bool { _, ok := l.m.(*wire.InquireRequest); return ok }
+	b.noInquiries()
 	reversal := b.call(b.leader(1), prepareOf(refundOf(t, 3, 10)...))
 	b.settle()
 	b.doom(refundOf(t, 4, 5))
@@ -78,5 +79,37 @@ func TestQueryShowsAcknowledgedRefunds(t *testing.T) {
 	}
 	if other.State != "committed" || other.Legs[0] != (api.RefundLeg{Part: want.Part, Keeper: 1}) || len(other.Refunds) != 0 {
 		t.Errorf("the payer's shard says %+v", other)
+	}
+}
+
+func TestBatchOfRefundsIsPaced(t *testing.T) {
+	b := newBank(t).boot()
+	payment := ledger.Operation{record(1, 3, 4, 10)}
+	b.transfer(payment[0])
+	var batch []ledger.Record
+	for n := range 200 {
+		op, _ := ledger.NewRefund(ledger.TransferID{byte(n), 1}, payment, []ledger.Amount{ledger.Units(1)})
+		batch = append(batch, op...)
+	}
+	ticks := 0
+	for ; len(batch) > 0; ticks++ {
+		request := b.call(b.leader(1), &wire.TransferRequest{Records: slices.Clone(batch)})
+		b.settle()
+		var rest []ledger.Record
+		for _, reply := range b.replies[request] {
+			for _, res := range reply.Results {
+				if res.Code == ledger.ResultDefer {
+					rest = append(rest, batch[2*res.Item:][:2]...)
+				}
+			}
+		}
+		if len(rest) == len(batch) {
+			t.Fatalf("tick %d accepted none of %d refunds", ticks, len(batch)/2)
+		}
+		batch = rest
+		b.tick(1)
+	}
+	if n := b.replicas[b.leader(1)].state.RefundCount(id(1)); ticks < 2 || n != 10 {
+		t.Errorf("%d refunds committed in %d ticks, want 10 in more than one", n, ticks)
 	}
 }

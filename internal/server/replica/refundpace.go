@@ -1,0 +1,33 @@
+package replica
+
+import (
+	"raftbank/internal/core/ledger"
+	"raftbank/internal/support/quota"
+)
+
+// refundReads is how many earlier refunds the refunds of one tick may make apply read. A keeper adds
+// up all refunds of a payment for each new one, at up to 17 rows each. Without this limit, one batch
+// of refunds could stop every replica for seconds.
+const refundReads = 4096
+
+// refundPace counts the work of the refunds that a leader has accepted in the current tick.
+type refundPace struct {
+	tick     uint64
+	reads    *quota.Quota              // nil before the first refund
+	accepted map[ledger.TransferID]int // by payment
+}
+
+// mayRefund reports whether the caller's share of this tick allows another refund of a payment.
+func (r *Replica) mayRefund(c call, payment ledger.TransferID) bool {
+	p := &r.lead.refunds
+	if p.reads == nil || p.tick != r.Group.Now() {
+		*p = refundPace{tick: r.Group.Now(), reads: quota.New(refundReads), accepted: map[ledger.TransferID]int{}}
+	}
+	earlier := r.state.RefundCount(payment) + min(p.accepted[payment], ledger.MaxPartialRefunds)
+	if !p.reads.Take(r.queries.holder(c.conn), 1+min(earlier, refundReads/8)) {
+		r.Group.Counters["busy"]++
+		return false
+	}
+	p.accepted[payment]++
+	return true
+}
