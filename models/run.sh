@@ -211,6 +211,22 @@ small fail all.pml -DBUG_FORGET
 small fail all.pml -DBUG_EARLY
 small reach all.pml -DREACH1
 small reach all.pml -DREACH2
+small pass refund.pml -DCRASH
+small pass refund.pml -DLIMIT=1
+small pass refund.pml -DPATIENT -DCRASH
+small pass refund.pml -DPATIENT -DUNDECIDED -DCRASH
+full  pass refund.pml -DUNDECIDED -DCRASH
+small fail refund.pml -DBUG_NOPREPARED
+small fail refund.pml -DUNDECIDED -DPATIENT -DBUG_UNPAID
+small fail refund.pml -DUNDECIDED -DPATIENT -DBUG_NOWAITPAY
+small fail refund.pml -DBUG_NOWAIT
+small fail refund.pml -DUNDECIDED -DBUG_ONCE
+small fail refund.pml -DPATIENT -DBUG_PARALLEL
+small fail refund.pml -DCRASH -DBUG_COUNTER
+small fail refund.pml -DCRASH -DBUG_LOSTKEY
+small fail refund.pml -DLIMIT=1 -DBUG_NOFINAL
+small reach refund.pml -DREACH1
+small reach refund.pml -DREACH2
 small pass time.pml -DRESTORE
 full  pass time.pml -DRESTORE -DMAXT=4
 small pass time.pml -DNS=3 -DMAXT=2

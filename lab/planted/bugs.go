@@ -166,6 +166,21 @@ const (
 	AllAgain
 	AllUsesCredit
 	AllUnsettled
+	RefundUnlimited
+	PreparedRefundIgnored
+	UnpaidRefunded
+	RefundUnmirrored
+	RefundRefunded
+	ExchangeInPart
+	KeeperNotPayer
+	RefundBeforePayment
+	RefundRefusedAtOnce
+	AbortedRefundCounts
+	RefundKeyTwice
+	RefundKeyUnsaved
+	RefundKeyUnfetched
+	RefundsUnsettled
+	RefundBeforeLevel
 )
 
 // Info describes a planted bug.
@@ -340,6 +355,21 @@ func All() []Info {
 		{AllAgain, "all-again", "a retry of a transfer of everything available moves what has arrived since", "all.pml BUG_REFIX"},
 		{AllUsesCredit, "all-uses-credit", "a transfer of everything available also takes the credit line", "all.pml BUG_CREDIT"},
 		{AllUnsettled, "all-unsettled", "a transfer of everything available does not wait for prepared credits", "all.pml BUG_NOWAIT"},
+		{RefundUnlimited, "refund-unlimited", "a keeper compares a refund with the leg, and ignores other refunds", ""},
+		{PreparedRefundIgnored, "prepared-refund-ignored", "a keeper does not count prepared refunds", "refund.pml BUG_NOPREPARED"},
+		{UnpaidRefunded, "unpaid-refunded", "a payment that is prepared or aborted can be refunded", "refund.pml BUG_UNPAID"},
+		{RefundUnmirrored, "refund-unmirrored", "a keeper does not compare a refund's accounts and currency with the payment's", ""},
+		{RefundRefunded, "refund-refunded", "a refund or a hold can be refunded", ""},
+		{ExchangeInPart, "exchange-in-part", "one leg of an exchange can be refunded alone", ""},
+		{KeeperNotPayer, "keeper-not-payer", "a shard on which only the bank's own account pays back does not count as a keeper", ""},
+		{RefundBeforePayment, "refund-before-payment", "a refund is refused at once while its payment is prepared", "refund.pml BUG_NOWAITPAY"},
+		{RefundRefusedAtOnce, "refund-refused-at-once", "a refund is refused at once while other refunds are prepared", "refund.pml BUG_NOWAIT"},
+		{AbortedRefundCounts, "aborted-refund-counts", "a deferred refund is refused for one that settling found aborted", ""},
+		{RefundKeyTwice, "refund-key-twice", "a refund whose key was written again after a crash counts twice", "refund.pml BUG_COUNTER"},
+		{RefundKeyUnsaved, "refund-key-unsaved", "a checkpoint leaves out the keys of refunds", "refund.pml BUG_LOSTKEY"},
+		{RefundKeyUnfetched, "refund-key-unfetched", "a replica that fetches a checkpoint does not index its refunds", ""},
+		{RefundsUnsettled, "refunds-unsettled", "a strong query for a payment's refunds does not settle what is prepared", ""},
+		{RefundBeforeLevel, "refund-before-level", "a refund needs no format level", ""},
 	}
 }
 

@@ -64,6 +64,9 @@ func TestEveryBugHasAMutation(t *testing.T) {
 var heldByTests = map[string]string{
 	"all.pml BUG_BYCLIENT":       "TestTransferAllAcrossClusters",
 	"all.pml BUG_EARLY":          "TestTransferAllAcrossClusters",
+	"refund.pml BUG_ONCE":        "TestRefundIsDeferredAgain",
+	"refund.pml BUG_PARALLEL":    "TestKeepersArePayerShards",
+	"refund.pml BUG_NOFINAL":     "TestFinalRefundIsAlwaysAllowed",
 	"cancel.pml BUG_ONECONTENT":  "TestCancelForGood",
 	"reason.pml BUG_OWNREASON":   "TestRefuseKeepsFirstAnswer",
 	"decimals.pml BUG_HOMEONLY":  "TestDecimalsPrecedeAccounts",
