@@ -59,6 +59,9 @@ type HistoryLine struct {
 	CreditLine string `json:"credit_line,omitempty"`
 	State      string `json:"state,omitempty"`
 	RefundOf   string `json:"refund_of,omitempty"` // of a refund: the id of its payment
+	// CommitNs is the commit time of a posted line's transfer. TimeNs can be later: it is when this
+	// account's cluster wrote the line. Servers of 0.2.0 do not send it.
+	CommitNs int64 `json:"commit_ns,omitempty"`
 }
 
 // Freshness says how new an answer is.
@@ -156,6 +159,9 @@ type Entry struct {
 	Reason   string `json:"reason,omitempty"`
 	TimeNs   int64  `json:"time_ns"`         // leader's wall clock, for display
 	Epoch    uint32 `json:"epoch,omitempty"` // number of the newest audit's cut before the row; 0: none
+	// CommitNs is the commit time of a transfer between clusters, in the rows that commit it. It is
+	// absent if a cluster voted before `raftbank upgrade finish`.
+	CommitNs int64 `json:"commit_ns,omitempty"`
 	// RefundOf is the id of a refund's payment. It is set in an event, and in the row of the link.
 	RefundOf string `json:"refund_of,omitempty"`
 }
@@ -274,6 +280,8 @@ type ShardAudit struct {
 	Unfinished int     `json:"unfinished"` // transfers that were under way between clusters at the cut, and are contained
 	CutIndex   uint64  `json:"cut_index"`  // raft index of the cut
 	CutRows    uint64  `json:"cut_rows"`   // rows of history before it
+	// BookNs is the cluster's book time, at the cut or later. Servers of 0.2.0 do not report it.
+	BookNs int64 `json:"book_time_ns,omitempty"`
 
 	AccountsByCurrency map[string]uint64 `json:"accounts_by_currency,omitempty"`
 }

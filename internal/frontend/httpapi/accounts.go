@@ -63,14 +63,16 @@ type accountsAnswer struct {
 // entry is one line of a statement.
 type entry struct {
 	Time         time.Time         `json:"time" doc:"When the entry was written, by the bank's clock."`
+	CommittedAt  time.Time         `json:"committed_at,omitzero" doc:"For a posted entry, when its transfer committed. It is the same on every account of the transfer, and decides the period that the entry belongs to."`
 	Counterparty string            `json:"counterparty,omitempty"`
 	Parts        []part            `json:"parts,omitempty" doc:"The parts of the transfer, if it has more than one."`
 	Reference    string            `json:"reference,omitempty"`
 	Date         string            `json:"date,omitempty" doc:"The value date, if the sender gave one."`
 	Metadata     map[string]string `json:"metadata,omitempty"`
 	client.HistoryLine
-	TimeNs *int64  `json:"time_ns,omitempty" hidden:"true"` // never set: Time tells it
-	Text   *string `json:"text,omitempty" hidden:"true"`    // likewise Reference and the others
+	TimeNs   *int64  `json:"time_ns,omitempty" hidden:"true"`   // never set: Time tells it
+	Text     *string `json:"text,omitempty" hidden:"true"`      // likewise Reference and the others
+	CommitNs *int64  `json:"commit_ns,omitempty" hidden:"true"` // likewise CommittedAt
 }
 
 // entriesAnswer is a page of a statement.
@@ -295,7 +297,7 @@ func (a *API) getEntries(ctx context.Context, in *entriesRequest) (*body[entries
 		}
 		note := client.ParseNote(l.Text)
 		l.ID = note.SentID(callerOf(ctx).Owner, l.ID) // others know the transfer by its key
-		out.Entries = append(out.Entries, entry{Time: time.Unix(0, l.TimeNs).UTC(), Parts: a.partsOf(ctx, parts), HistoryLine: l,
+		out.Entries = append(out.Entries, entry{Time: time.Unix(0, l.TimeNs).UTC(), CommittedAt: l.CommittedAt(), Parts: a.partsOf(ctx, parts), HistoryLine: l,
 			Reference: note.Reference, Date: note.Date, Metadata: note.Metadata})
 		if others[i] != 0 {
 			out.Entries[len(out.Entries)-1].Counterparty = names[others[i]]

@@ -195,7 +195,7 @@ func (v *View) historyLine(l *ledger.StatementLine) api.HistoryLine {
 	case row.Kind == ledger.RowAbort:
 		out.Result, out.Reason = api.LineReleased, row.Reason.String()
 	case row.Kind != ledger.RowPrepare:
-		out.Result = api.LinePosted
+		out.Result, out.CommitNs = api.LinePosted, row.DateNs()
 	case l.Debit:
 		out.Result = api.LineReserved
 	default:

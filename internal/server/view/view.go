@@ -239,7 +239,7 @@ func (v *View) Audit(n *ledger.Snapshot) *api.ShardAudit {
 	return &api.ShardAudit{
 		Shard: int(s), Cluster: s.String(), Server: int(v.Server),
 		Accounts: n.Accounts, Totals: totalsOf(n.Totals), Unfinished: n.Unfinished, CutIndex: n.Cut.Index, CutRows: n.Cut.Rows,
-		AccountsByCurrency: accounts,
+		AccountsByCurrency: accounts, BookNs: v.State.BookNs(),
 	}
 }
 
@@ -255,7 +255,7 @@ func entryOf(row *ledger.Row) api.Entry {
 	e := api.Entry{
 		Row: row.Position, Index: row.Index, Position: row.Item, Term: raftgroup.Elections(row.Term), Kind: row.Kind.String(),
 		ID: t.ID.String(), From: t.Debit.String(), To: t.Credit.String(), Amount: t.Amount.String(),
-		TimeNs: row.TimeNs, Epoch: row.Epoch, Later: row.Later, Outcome: "aborted", Reason: reasonText(row.Reason),
+		TimeNs: row.TimeNs, CommitNs: row.CommitNs, Epoch: row.Epoch, Later: row.Later, Outcome: "aborted", Reason: reasonText(row.Reason),
 	}
 	switch {
 	case row.Kind == ledger.RowPrepare && row.State == ledger.Prepared:
