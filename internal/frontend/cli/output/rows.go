@@ -109,7 +109,7 @@ func sheetRows(book *workbook.Writer, cols []column) Rows {
 		case csvtable.IsAccountColumn(c.name): // an account number is not a quantity
 		case c.right:
 			header[i].Kind = workbook.Number
-		case slices.Contains([]string{"time", "at", "until", "date", "value_date"}, c.name):
+		case slices.Contains([]string{"time", "at", "until", "date", "value_date", "committed_at"}, c.name):
 			header[i].Kind = workbook.Time
 		}
 	}
