@@ -35,8 +35,10 @@ func (c *Client) Refuse(ctx context.Context, id ID, why Reason) (Result, error) 
 		return c.cancel(ctx, id, ledger.ReasonNoAccount)
 	case ReasonNoHold:
 		return c.cancel(ctx, id, ledger.ReasonNoHold)
+	case ReasonNoPayment:
+		return c.cancel(ctx, id, ledger.ReasonNoPayment)
 	}
-	return Result{}, &Error{Code: CodeUsage, Message: fmt.Sprintf("an id can be refused only for %s or %s, not for %q", ReasonNoAccount, ReasonNoHold, why)}
+	return Result{}, &Error{Code: CodeUsage, Message: fmt.Sprintf("an id can be refused only for %s, %s or %s, not for %q", ReasonNoAccount, ReasonNoHold, ReasonNoPayment, why)}
 }
 
 func (c *Client) cancel(ctx context.Context, id ID, why ledger.Reason) (Result, error) {

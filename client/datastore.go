@@ -27,8 +27,9 @@ type Entry struct {
 	Amount   string `json:"amount"`
 	Currency string `json:"currency,omitempty"`
 	Text     string `json:"text,omitempty"`
-	Parts    []Part `json:"parts,omitempty"` // of a transfer with several, among events
-	Outcome  string `json:"outcome"`         // committed, yes, no, aborted
+	Parts    []Part `json:"parts,omitempty"`     // of a transfer with several, among events
+	RefundOf string `json:"refund_of,omitempty"` // the id of the payment, in the row that links a refund to it and among events
+	Outcome  string `json:"outcome"`             // committed, yes, no, aborted
 	Reason   string `json:"reason,omitempty"`
 	TimeNs   int64  `json:"time_ns"`         // leader's wall clock, for display
 	Epoch    uint32 `json:"epoch,omitempty"` // number of the newest audit's cut before the row; 0: none

@@ -24,7 +24,7 @@ type Error struct {
 	// Of a transfer that the bank refused.
 	Reason    Reason  `json:"-"`
 	Account   Account `json:"-"` // which one lacks the funds, or does not exist
-	Available Amount  `json:"-"` // with insufficient funds, at that moment
+	Available Amount  `json:"-"` // with insufficient funds, at that moment; with ErrRefundExceeded, what is left
 	Asked     Amount  `json:"-"`
 
 	note string // with CauseUnreachable and CauseNotServing: ServerStatus.Detail
@@ -73,6 +73,12 @@ var (
 	// other refusals it does not use up the id of a capture. Repeat the call with the payer: set
 	// Capture.From, or use ReleaseHoldFrom or SelectHold.
 	ErrHoldAmbiguous error = refusedFor(ReasonHoldAmbiguous)
+
+	// Of refunds. After ErrPaymentAmbiguous, repeat the call with the same id and Refund.From.
+	ErrNoPayment        error = refusedFor(ReasonNoPayment)
+	ErrNotRefundable    error = refusedFor(ReasonNotRefundable)
+	ErrRefundExceeded   error = refusedFor(ReasonRefundExceeded)
+	ErrPaymentAmbiguous error = refusedFor(ReasonPaymentAmbiguous)
 
 	// Of accounts that are opened or changed.
 	ErrOtherSettings error = refusedFor(ReasonOtherSettings)

@@ -167,3 +167,45 @@ func ExampleClient_History() {
 	// balance 10
 	// committed 41 42 2
 }
+
+// The refunds of a payment never add up to more than was paid. A single amount is divided over the
+// payment's parts in proportion.
+func ExampleClient_Refund() {
+	ctx := context.Background()
+	bank, err := client.Open(ctx, servers)
+	if err != nil {
+		log.Fatal(err)
+	}
+	defer bank.Close()
+
+	paid, err := bank.Transfer(ctx, client.Transfer{From: 40, To: 1040, Amount: client.Units(8),
+		And: []client.Part{{From: 40, To: client.Fees, Amount: client.Units(2)}}})
+	if err != nil {
+		log.Fatal(err)
+	}
+	payment := paid.Transfer.ID
+
+	r, err := bank.Refund(ctx, client.Refund{Payment: payment, Amount: client.Units(5)})
+	if err != nil {
+		log.Fatal(err)
+	}
+	fmt.Println("from the shop:", r.Transfer.Amount, "from the fee:", r.Transfer.And[0].Amount)
+
+	r, err = bank.Refund(ctx, client.Refund{Payment: payment, Amount: client.Units(6)})
+	if errors.Is(err, client.ErrRefundExceeded) {
+		fmt.Println("left:", r.Available)
+	}
+
+	if _, err = bank.Reverse(ctx, client.Refund{Payment: payment}); err != nil {
+		log.Fatal(err)
+	}
+	all, err := bank.Refunds(ctx, client.RefundQuery{Payment: payment})
+	if err != nil {
+		log.Fatal(err)
+	}
+	fmt.Println(len(all.Refunds), "refunds have paid back", all.Refunded)
+	// Output:
+	// from the shop: 4 from the fee: 1
+	// left: 5
+	// 2 refunds have paid back [8 2]
+}

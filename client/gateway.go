@@ -113,6 +113,7 @@ type VisibleTransfer struct {
 	CommittedAt time.Time // by the bank's clock, in UTC; zero unless the transfer is committed
 	Parts       []Part    // those that involve the caller's accounts
 	Hold        string    // of a capture: the key of the hold
+	RefundOf    string    // of a refund: the key of the payment
 	Note        Note
 	Shards      []ShardTransfer // what each cluster recorded; nil if the caller has an owner
 }
@@ -152,7 +153,7 @@ func (g Gateway) GetTransfer(ctx context.Context, text string) (VisibleTransfer,
 			return VisibleTransfer{}, ErrNotFound
 		}
 	}
-	t := VisibleTransfer{Key: id, Outcome: r.Outcome, Reason: r.Reason, CommittedAt: committedAt(&r), Parts: parts, Hold: r.Hold, Note: ParseNote(r.Text)}
+	t := VisibleTransfer{Key: id, Outcome: r.Outcome, Reason: r.Reason, CommittedAt: committedAt(&r), Parts: parts, Hold: r.Hold, RefundOf: r.RefundOf, Note: ParseNote(r.Text)}
 	if g.Owner == "" {
 		t.Shards = r.Shards
 	}

@@ -28,24 +28,26 @@ type ShardTransfer struct {
 	Parts    []Part `json:"parts,omitempty"`  // what it moves; absent: the shard knows no more than the id
 	// Participants are the shards that take part in it.
 	Participants []int   `json:"participants,omitempty"`
-	Hold         string  `json:"hold,omitempty"` // of a capture: the id of the hold. The payer's shard alone knows it
-	Entries      []Entry `json:"entries"`        // oldest first
+	Hold         string  `json:"hold,omitempty"`      // of a capture: the id of the hold. The payer's shard alone knows it
+	RefundOf     string  `json:"refund_of,omitempty"` // of a refund: the id of the payment
+	Entries      []Entry `json:"entries"`             // oldest first
 }
 
 // TransferRecord is all that the bank knows about one id.
 type TransferRecord struct {
-	ID      string          `json:"id"`
-	From    string          `json:"from,omitempty"`
-	To      string          `json:"to,omitempty"`
-	Amount  string          `json:"amount,omitempty"` // "all" if a transfer of everything available was refused
-	Parts   []Part          `json:"parts,omitempty"`  // all that it moves; From, To and Amount are of the first
-	Text    string          `json:"text,omitempty"`   // that came with it: ParseNote reads it
-	Hold    string          `json:"hold,omitempty"`   // of a capture: the id of the hold
-	Kind    Kind            `json:"kind,omitempty"`
-	Outcome Outcome         `json:"outcome,omitempty"` // committed, aborted, in-doubt, not-found; absent: Error says why
-	Reason  Reason          `json:"reason,omitempty"`
-	Shards  []ShardTransfer `json:"shards"` // the participants; of an unknown transfer all
-	Error   *Error          `json:"error,omitempty"`
+	ID       string          `json:"id"`
+	From     string          `json:"from,omitempty"`
+	To       string          `json:"to,omitempty"`
+	Amount   string          `json:"amount,omitempty"`    // "all" if a transfer of everything available was refused
+	Parts    []Part          `json:"parts,omitempty"`     // all that it moves; From, To and Amount are of the first
+	Text     string          `json:"text,omitempty"`      // that came with it: ParseNote reads it
+	Hold     string          `json:"hold,omitempty"`      // of a capture: the id of the hold
+	RefundOf string          `json:"refund_of,omitempty"` // of a refund: the id of the payment. Client.Refunds has the refunds of a payment
+	Kind     Kind            `json:"kind,omitempty"`
+	Outcome  Outcome         `json:"outcome,omitempty"` // committed, aborted, in-doubt, not-found; absent: Error says why
+	Reason   Reason          `json:"reason,omitempty"`
+	Shards   []ShardTransfer `json:"shards"` // the participants; of an unknown transfer all
+	Error    *Error          `json:"error,omitempty"`
 	// CommittedAt is the commit time, as in Result. It is zero unless the transfer is committed.
 	CommittedAt time.Time `json:"committed_at,omitzero"`
 }
@@ -180,7 +182,7 @@ func judgeTransfer(out *TransferRecord) (final bool) {
 			best = rank
 			first := &t.Parts[0]
 			out.From, out.To, out.Amount, out.Parts, out.Text = first.From.String(), first.To.String(), first.Amount.String(), t.Parts, t.Text
-			out.Kind = kindWhen(len(t.Participants) > 1)
+			out.Kind, out.RefundOf = kindWhen(len(t.Participants) > 1), t.RefundOf
 			out.Outcome, out.Reason, out.Hold = outcome, why, ""
 			for j := range out.Shards {
 				if own, _ := contentOf(&out.Shards[j]); own == r {

@@ -37,6 +37,7 @@ type HistoryLine struct {
 	Amount       string `json:"amount"`                 // below zero: the account pays. Balance follows it on posted lines alone
 	Parts        []Part `json:"parts,omitempty"`        // of a transfer with several; Amount is what they come to for the account
 	Text         string `json:"text,omitempty"`         // that travelled with the transfer
+	RefundOf     string `json:"refund_of,omitempty"`    // of a refund: the id of the payment
 	Result       string `json:"result"`                 // posted, reserved, announced, released, opening
 	Reason       string `json:"reason,omitempty"`       // of released
 	Balance      string `json:"balance"`                // after this line

@@ -67,6 +67,7 @@ type call struct {
 	begin  func(*session.Engine, *call) session.OpID // called by the loop
 	asks   wire.Message                              // a message whose right the call needs; nil: a transfer
 	op     ledger.Operation                          // a single transfer
+	drawn  bool                                      // the client has drawn its id
 	record [1]ledger.Record                          // room for one that is plain
 
 	start     time.Time

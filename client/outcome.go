@@ -52,8 +52,16 @@ const (
 	ReasonOtherSettings     Reason = "other_settings"
 	ReasonNotEmpty          Reason = "not_empty"
 
-	// ReasonHoldAmbiguous appears only in an Error, never as the outcome of a transfer.
-	ReasonHoldAmbiguous Reason = "hold_ambiguous"
+	ReasonNoPayment       Reason = "no_payment"       // no committed payment has the id that a refund names
+	ReasonNotRefundable   Reason = "not_refundable"   // a hold, a refund, or a part between the bank's own accounts
+	ReasonRefundExceeded  Reason = "refund_exceeded"  // less is left of the payment
+	ReasonPartialExchange Reason = "partial_exchange" // a payment in several currencies can only be refunded whole
+	ReasonTooManyRefunds  Reason = "too_many_refunds" // after 100 refunds, the next must take all that is left
+	ReasonBadRefund       Reason = "bad_refund"       // the records do not mirror the payment; this client never sends such
+
+	// ReasonHoldAmbiguous and ReasonPaymentAmbiguous are never recorded by the bank, so they do not use up an id.
+	ReasonHoldAmbiguous    Reason = "hold_ambiguous"
+	ReasonPaymentAmbiguous Reason = "payment_ambiguous"
 )
 
 func reasonOf(r ledger.Reason) Reason {

@@ -1,12 +1,17 @@
 package client_test
 
 import (
+	"context"
+	"log"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"strings"
 	"testing"
 
+	"raftbank/internal/client/clienthook"
+	"raftbank/internal/core/ledger"
+	"raftbank/internal/core/wire"
 	"raftbank/lab/sessiontest"
 )
 
@@ -17,6 +22,12 @@ func TestMain(m *testing.M) {
 	bank, stop := sessiontest.Serve()
 	defer stop()
 	servers = bank.Topology.Clusters[0].Servers[0].Addr
+	for _, c := range bank.Topology.Clusters { // as in any new bank
+		raise := &wire.ChangeRequest{Changes: []ledger.Change{ledger.RaiseLevel(ledger.Level)}}
+		if _, err := clienthook.Ask(context.Background(), c.Servers[0].Addr, raise); err != nil {
+			log.Fatal(err)
+		}
+	}
 	os.Exit(m.Run())
 }
 

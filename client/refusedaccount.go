@@ -29,7 +29,7 @@ func (r *Result) lacksAccount() bool {
 	}
 	switch r.Reason {
 	case ReasonNoAccount, ReasonOverflow, ReasonAccountClosed, ReasonBadCurrency, ReasonNoDebits, ReasonNoCredits,
-		ReasonFull, ReasonHoldExceeded:
+		ReasonFull, ReasonHoldExceeded, ReasonRefundExceeded:
 		return true
 	}
 	return false

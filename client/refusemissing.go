@@ -10,16 +10,16 @@ type Refuser interface {
 	Refuse(ctx context.Context, id ID, why Reason) (Result, error)
 }
 
-// RefuseMissing makes a refusal final if its cause is ErrNoAccount or ErrNoHold, by using up the id
-// of the request that was not sent. Otherwise a copy of the request could still move money once the
-// account has been opened or the hold placed.
+// RefuseMissing makes a refusal final if its cause is ErrNoAccount, ErrNoHold or ErrNoPayment, by
+// using up the id of the request that was not sent. Otherwise a copy of the request could still move
+// money once the account, the hold or the payment exists.
 //
 // It returns the error to report for the request. That is cause itself if the refusal is now final
 // or has another reason, ErrIDConflict if money has moved under the id, and otherwise the error of
 // Client.Refuse.
 func RefuseMissing(ctx context.Context, c Refuser, id ID, cause error) error {
 	var e *Error
-	if !errors.As(cause, &e) || e.Reason != ReasonNoAccount && e.Reason != ReasonNoHold {
+	if !errors.As(cause, &e) || e.Reason != ReasonNoAccount && e.Reason != ReasonNoHold && e.Reason != ReasonNoPayment {
 		return cause
 	}
 	switch r, err := c.Refuse(ctx, id, e.Reason); {

@@ -39,7 +39,14 @@ func (c *Client) carryOut(ctx context.Context, t *Transfer, kind ledger.Kind, re
 	if err != nil {
 		return unsent(res, t, err)
 	}
-	k.begin, k.op = beginTransfer, op
+	k.op, k.drawn = op, drawn
+	return c.execute(ctx, k, t, res)
+}
+
+// execute sends the records of a call from the pool, which are those of t, and waits for the outcome.
+func (c *Client) execute(ctx context.Context, k *call, t *Transfer, res *Result) error {
+	op, drawn := k.op, k.drawn
+	k.begin = beginTransfer
 	r, err := c.do(ctx, k)
 	if err != nil {
 		res.Transfer, res.err = *t, err
@@ -91,6 +98,9 @@ func (c *Client) settle(ctx context.Context, do func(*session.Engine, ledger.Tra
 	res.Latency, res.Steps = time.Since(k.start), k.steps
 	res.Transfer = transferOf(r.Operation)
 	res.Transfer.ID = id
+	if payment, ok := r.Operation.RefundOf(); ok {
+		res.RefundOf = ID(payment)
+	}
 	if r.NotFound {
 		res.Outcome = NotFound
 		return res, fmt.Errorf("transfer %s: %w", id, ErrNotFound)
@@ -189,6 +199,9 @@ func (r *Result) Err() error {
 	case Aborted:
 		e.Code, e.Message = CodeRefused, "aborted: "+r.Why()
 		e.Detail = r.ReasonIn(Account.String, Amount.String)
+		if r.excess != nil {
+			e.Asked = r.excess.asked
+		}
 	case Unavailable:
 		e.Code, e.Message, e.Hint, e.Retryable = CodeUnavailable, "not applied: "+r.Detail, r.Hint, true
 		if r.Cause == CauseNoServer {

@@ -65,7 +65,7 @@ type Result struct {
 	Outcome   Outcome
 	Reason    Reason  // with Aborted
 	Account   Account // with insufficient funds, no account: which one
-	Available Amount  // with insufficient funds: when it was refused
+	Available Amount  // with insufficient funds: when it was refused; with ReasonRefundExceeded: what is left
 	// Already is when the bank had committed or aborted the transfer, by its own clock, if that was before this call;
 	// zero: this call did it. Reason, Account and Available are of then.
 	Already time.Time
@@ -83,8 +83,11 @@ type Result struct {
 	// Hold is set by Resolve and Cancel if the id is that of a hold. Outcome is then Committed, which
 	// means that the hold was placed: no money has moved under this id.
 	Hold *HoldInfo
+	// RefundOf is the id of the payment, if the transfer is a refund.
+	RefundOf ID
 
-	why string // the reason for a refusal, if more is known than Reason says
-	row uint64 // of a hold that was placed
-	err error  // why nobody was asked
+	why    string  // the reason for a refusal, if more is known than Reason says
+	excess *excess // with ReasonRefundExceeded, if the request is known
+	row    uint64  // of a hold that was placed
+	err    error   // why nobody was asked
 }

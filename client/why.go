@@ -34,7 +34,7 @@ func (r *Result) WhyIn(account func(Account) string, amount func(Amount) string)
 		return why + "; use a new id to try again"
 	case r.Reason == ReasonIDConflict && r.why != "":
 		return why + ", or use a new id"
-	case r.Reason == ReasonIDConflict && len(r.Transfer.And) > 0:
+	case r.Reason == ReasonIDConflict && len(r.Transfer.And) > 0 && r.RefundOf.IsZero():
 		return why + "; a retry must list the same parts in the same order, and a different payment needs a new id"
 	case r.Reason == ReasonIDConflict:
 		return why + "; use a new id"
@@ -139,6 +139,16 @@ func (r *Result) reason(account func(Account) string, amount func(Amount) string
 			return "the capture is larger than what is left of the hold"
 		}
 		return fmt.Sprintf("the hold has %s left, %s requested", amount(r.Available), amount(asked))
+	case ReasonNoPayment:
+		return noPaymentText
+	case ReasonNotRefundable:
+		return notRefundableText
+	case ReasonRefundExceeded:
+		return r.excess.reason(r.Available, amount)
+	case ReasonPartialExchange:
+		return "a payment in several currencies can only be refunded whole"
+	case ReasonTooManyRefunds:
+		return fmt.Sprintf("the payment already has %d refunds, so the next one must take all that is left", ledger.MaxPartialRefunds)
 	case ReasonIDConflict:
 		return "this id belongs to another transfer"
 	case ReasonCancelled:

@@ -363,6 +363,9 @@ func (b *Bank) query(to shard.ServerID, s shard.ID, m *wire.QueryRequest, reply 
 			m.Limit = pageLines
 		}
 	}
+	if m.Kind == wire.QueryRefunds {
+		b.settleAll(s, b.states[s].PreparedAbout(m.ID))
+	}
 	if m.Kind == wire.QueryDecimals {
 		recorded, confirmed := b.states[s].Decimals()
 		answer(reply)(api.Decimals{Confirmed: confirmed, Recorded: shard.DigitsByCode(recorded)}, nil)

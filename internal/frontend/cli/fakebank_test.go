@@ -504,3 +504,8 @@ func (b *fakeBank) Audit(context.Context) (client.Audit, error) {
 	}
 	return v, nil
 }
+
+// Refunds answers as a server that does not know them.
+func (b *fakeBank) Refunds(context.Context, client.RefundQuery) (client.Refunds, error) {
+	return client.Refunds{}, &client.Error{Code: client.CodeUsage}
+}

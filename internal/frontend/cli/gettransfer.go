@@ -22,6 +22,7 @@ func newGetTransferCmd(a *App) *cobra.Command {
 	cmd := a.newCommand("get-transfer ID", "Show a transfer, its outcome and its timeline",
 		"The outcome comes from the leaders of the clusters. The timeline merges the log entries of all servers and lists which servers "+
 			"have applied each entry. Entries of different clusters are ordered by their leaders' clocks.\n\n"+
+			"A payment is shown with its refunds and what is left of each part, and a refund with its payment.\n\n"+
 			"The command changes nothing. To settle a transfer that is in doubt, use raftbank resolve.\n\n"+
 			"Exit codes: 0 the transfer was found, whatever its outcome; 3 no cluster knows the id; 4 a cluster that may know it did not answer.",
 		func(ctx context.Context, args []string) error { return a.runGetTransfer(ctx, args[0]) })
@@ -33,6 +34,7 @@ func newGetTransferCmd(a *App) *cobra.Command {
 type transferRecord struct {
 	client.TransferRecord
 	client.Explain
+	report.Refunds
 	SentID string          `json:"sent_id,omitempty"` // as in report.Transfer
 	shown  report.Transfer // with the names of accounts
 }
@@ -90,6 +92,7 @@ func lookAtTransfer(ctx context.Context, c bank, id client.ID) (v transferRecord
 			}
 		}
 	}
+	v.Refunds = refundsOf(ctx, c, id, &v.TransferRecord)
 	code := ""
 	for _, s := range v.Servers {
 		for _, e := range s.Entries {
@@ -122,11 +125,19 @@ func lookAtTransfer(ctx context.Context, c bank, id client.ID) (v transferRecord
 // first rows are its payments, with bank as cluster.
 func (a *App) recordTable(w io.Writer, v transferRecord) {
 	var rows [][]string
+	columns := ">after_us cluster #index #term kind >from >to #amount outcome reason servers"
 	first := v.Events[0].TimeNs
 	if a.Format != output.Table {
-		for _, p := range payments(&v.shown) {
-			rows = append(rows, []string{"", "bank", "", "", string(v.Kind), p.From, p.To, a.decimals(p.Amount, client.Currency(p.Currency)), string(v.Outcome), string(v.Reason), ""})
+		columns += " #refundable refund refund_of"
+		for i, p := range payments(&v.shown) {
+			left := ""
+			if i < len(v.Refundable) {
+				left = a.decimals(v.Refundable[i].String(), client.Currency(p.Currency))
+			}
+			rows = append(rows, []string{"", "bank", "", "", string(v.Kind), p.From, p.To, a.decimals(p.Amount, client.Currency(p.Currency)), string(v.Outcome), string(v.Reason), "",
+				left, "", v.RefundOf})
 		}
+		rows = append(rows, a.refundRows(&v)...)
 	} else {
 		h := headline{verdict: strings.ToUpper(string(v.Outcome)), right: cmp.Or(v.SentID, v.ID)}
 		if v.Reason != "" {
@@ -140,15 +151,23 @@ func (a *App) recordTable(w io.Writer, v transferRecord) {
 		if note := client.ParseNote(v.Text); note.Reference != "" {
 			_, _ = fmt.Fprintf(w, "  %s\n", safetext.Escape(note.Reference))
 		}
+		if v.RefundOf != "" {
+			_, _ = fmt.Fprintf(w, "  refund of %s\n", v.RefundOf)
+		}
+		a.refundLines(w, v.shown.Parts, &v.Refunds)
 	}
 	for _, e := range v.Events {
 		after := fmt.Sprint((e.TimeNs - first) / 1000)
 		if a.Format == output.Table {
 			after = human.Millis(float64(e.TimeNs-first) / 1000)
 		}
-		rows = append(rows, []string{after, e.Cluster, fmt.Sprint(e.Index), fmt.Sprint(e.Term), e.Kind, "", "", "", e.Outcome, e.Reason, human.Ranges(e.Servers)})
+		row := []string{after, e.Cluster, fmt.Sprint(e.Index), fmt.Sprint(e.Term), e.Kind, "", "", "", e.Outcome, e.Reason, human.Ranges(e.Servers), "", "", ""}
+		rows = append(rows, row[:len(strings.Fields(columns))])
 	}
-	a.grid(w, ">after_us cluster #index #term kind >from >to #amount outcome reason servers", "term", rows)
+	a.grid(w, columns, "term", rows)
+	if v.RefundsUnknown {
+		a.notef("the payment's refunds are not shown, because a cluster did not answer")
+	}
 	for _, s := range v.Shards {
 		if !s.Up {
 			a.notef("%s did not answer", s.Cluster)

@@ -194,7 +194,7 @@ func freshText(f client.Freshness) string {
 }
 
 func (s *statement) printHeader() {
-	names := "time id >counterparty #amount #pending result reason #balance #available reference value_date committed_at"
+	names := "time id >counterparty #amount #pending result reason #balance #available reference value_date committed_at refund_of"
 	if s.app.Format == output.Table {
 		names = "time with #amount #balance result reference id"
 	}
@@ -223,7 +223,7 @@ func (s *statement) printLine(l *client.HistoryLine) {
 		if l.Result != client.LinePosted && l.Result != client.LineOpening {
 			amount, pending = "", amount
 		}
-		s.row([]string{stampText(l.TimeNs), note.SentID("", l.ID), l.Counterparty, amount, pending, l.Result, l.Reason, money(l.Balance), money(l.Available), note.Reference, note.Date, committedAt})
+		s.row([]string{stampText(l.TimeNs), note.SentID("", l.ID), l.Counterparty, amount, pending, l.Result, l.Reason, money(l.Balance), money(l.Available), note.Reference, note.Date, committedAt, l.RefundOf})
 		return
 	}
 	if l.ID != "" && (s.shown[0][l.ID] || s.shown[1][l.ID]) {
@@ -240,7 +240,9 @@ func (s *statement) printLine(l *client.HistoryLine) {
 	case client.LineHeld, client.LineHoldEnded:
 		result = human.Words(l.Result)
 	case client.LinePosted:
-		result = ""
+		if result = ""; l.RefundOf != "" {
+			result = "refund"
+		}
 	case client.LineReleased:
 		result = human.Words(l.Reason) + ", nothing moved"
 	}

@@ -22,6 +22,9 @@ func transferOf(r client.Result) report.Transfer {
 	if t.All = r.Transfer.All; t.All && r.Transfer.Amount.IsZero() {
 		t.Amount = "all"
 	}
+	if !r.RefundOf.IsZero() {
+		t.RefundOf = r.RefundOf.String()
+	}
 	t.Steps = foldSteps(r.Steps)
 	if !r.Already.IsZero() {
 		t.AlreadyNs = r.Already.UnixNano()
@@ -34,7 +37,9 @@ func transferOf(r client.Result) report.Transfer {
 		return t
 	case client.Aborted:
 		t.Reason, t.Detail = r.Reason, r.Why()
-		if !r.Available.IsZero() || r.Reason == client.ReasonInsufficientFunds {
+		if r.Reason == client.ReasonRefundExceeded {
+			t.Refundable = r.Available.String()
+		} else if !r.Available.IsZero() || r.Reason == client.ReasonInsufficientFunds {
 			t.Available = r.Available.String()
 		}
 		t.Error = &client.Error{Code: client.CodeRefused, Message: t.Detail, ID: t.ID, Detail: r.ReasonIn(client.Account.String, client.Amount.String)}
@@ -87,6 +92,9 @@ func (a *App) outcomeText(w io.Writer, t report.Transfer) {
 		_, _ = fmt.Fprintf(w, "  already %s at %s, this request moved no money\n", a.style().Color("COMMITTED"), a.clockText(t.AlreadyNs))
 		if t.All {
 			_, _ = fmt.Fprintf(w, "  the first request moved %s\n", a.money(t.Amount, client.Currency(t.Currency)))
+		}
+		if t.RefundOf != "" {
+			a.paymentLines(w, &t, headline{verdict: "the first request moved"})
 		}
 		if t.SentID != "" {
 			_, _ = fmt.Fprintf(w, "  id %s\n", t.SentID)

@@ -136,14 +136,17 @@ func (a *App) runPayment(ctx context.Context, t transferArgs) error {
 	return a.printTransfer(a.paymentOf(ctx, c, result, t.ID))
 }
 
-// refuseID uses up an id that the user chose, if err says that an account or hold does not exist.
+// missingReasons are those for which client.RefuseMissing uses up an id.
+var missingReasons = []client.Reason{client.ReasonNoAccount, client.ReasonNoHold, client.ReasonNoPayment}
+
+// refuseID uses up an id that the user chose, if err says that an account, hold or payment does not exist.
 // As after any other refusal, repeating the command then never moves money. word is the id as typed.
 func refuseID(ctx context.Context, c bank, id client.ID, word string, err error) error {
 	if word == "" {
 		return err
 	}
 	var e *client.Error
-	if err = client.RefuseMissing(ctx, c, id, err); !errors.As(err, &e) || e.Reason != client.ReasonNoAccount && e.Reason != client.ReasonNoHold {
+	if err = client.RefuseMissing(ctx, c, id, err); !errors.As(err, &e) || !slices.Contains(missingReasons, e.Reason) {
 		return err
 	}
 	refused := *e

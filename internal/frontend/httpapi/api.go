@@ -47,6 +47,7 @@ type Bank interface {
 
 	accountDetailsBank
 	holdBank
+	refundBank
 }
 
 var _ Bank = (*client.Client)(nil)
@@ -100,6 +101,7 @@ func New(o Options) *API {
 	api.UseMiddleware(a.serveExport)
 	a.accountRoutes(api)
 	a.transferRoutes(api)
+	a.refundRoute(api)
 	a.holdRoutes(api)
 	a.batchRoute(api)
 	a.bankRoutes(api)

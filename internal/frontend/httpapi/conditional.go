@@ -47,6 +47,8 @@ func targetOf(r *http.Request) string {
 	switch {
 	case r.PathValue("capture") != "":
 		return "/v1/transfers/" + r.PathValue("capture")
+	case r.PathValue("refund") != "":
+		return "/v1/transfers/" + r.PathValue("refund")
 	case strings.Contains(r.Pattern, "/v1/transfers/"):
 		return "/v1/transfers/" + r.PathValue("id")
 	case strings.Contains(r.Pattern, "/v1/holds/"):

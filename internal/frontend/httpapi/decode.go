@@ -63,7 +63,7 @@ func checkCounts(text []byte) error {
 			return nil
 		}
 		switch kind, length := d.StackIndex(d.StackDepth()); {
-		case kind == '[' && length > client.MaxParts: // parts are the only array of any request
+		case kind == '[' && length > client.MaxParts: // every array of a request has one item for each part
 			return fmt.Errorf("parts: a transfer can have at most %d parts, but this one has more", client.MaxParts)
 		case kind == '{' && length > 2*maxMembers: // names and values count separately
 			return fmt.Errorf("an object has more than %d fields; id, reference, date and metadata may take %d bytes together", maxMembers, client.MaxNote)
@@ -113,7 +113,7 @@ func explain(err error) error {
 			err = errors.New("unexpected end of JSON")
 		}
 	}
-	if strings.HasSuffix(at, "amount") || strings.HasSuffix(at, "credit_line") {
+	if strings.HasSuffix(at, "amount") || strings.HasPrefix(at, "/amounts/") || strings.HasSuffix(at, "credit_line") {
 		err = errors.New("must be a whole number of minor units in quotes, such as \"1250\", and below 2^127")
 	}
 	if at = strings.ReplaceAll(strings.Trim(at, "/"), "/", "."); at != "" {

@@ -248,6 +248,9 @@ func (a *API) eventOf(ctx context.Context, x *client.Event, parts []client.Part)
 		out.Transfer = transferAnswer{
 			ID: x.Note.SentID(callerOf(ctx).Owner, x.ID.String()), Key: x.ID, Status: client.Committed, CommittedAt: x.Time, Parts: a.partsOf(ctx, parts),
 			Reference: x.Note.Reference, Date: x.Note.Date, Metadata: x.Note.Metadata}
+		if !x.RefundOf.IsZero() {
+			out.Transfer.RefundOf = x.RefundOf.String()
+		}
 		if x.Hold != (client.ID{}) {
 			out.Transfer.Hold = x.Hold.String()
 		}

@@ -42,9 +42,12 @@ var examples = map[string]example{
 			`"result":"posted","balance":"8750","available":"8750",` + exampleText + `,"index":31,"term":1,"row":17}]}`},
 
 	"transfer":          {"transfers", `{` + exampleParts + `,` + exampleText + `}`, `{` + examplePayment + `,` + exampleText + `}`},
-	"getTransfer":       {"transfers", "", `{` + examplePayment + `,` + exampleText + `,` + exampleStep + `}`},
+	"getTransfer":       {"transfers", "", `{` + examplePayment + `,"refunded":["0"],"refundable":["1250"],` + exampleText + `,` + exampleStep + `}`},
 	"cancelTransfer":    {"transfers", "", `{"id":"order-4711:1","key":"5D2M7Q0XW3T9H4RZK8B6N1VCEA","status":"aborted","reason":"cancelled"}`},
 	"eraseTransferText": {"transfers", "", `{` + examplePayment + `,` + exampleStep + `}`},
+	"refund": {"transfers", `{"amount":"250","reference":"damaged book"}`,
+		`{"id":"order-4711:refund-1","key":"3F8K1WQ6ZD0N5XB7T2HM9C4RJV","status":"committed","refund_of":"5D2M7Q0XW3T9H4RZK8B6N1VCEA",` +
+			`"parts":[{"from":"shop:eur","to":"user-42:eur","amount":"250","currency":"EUR"}],"reference":"damaged book"}`},
 	"batch": {"transfers",
 		`{"transfers":[{"id":"order-4711:1",` + exampleParts + `},{"id":"order-4712:1","parts":[{"from":"user-42:eur","to":"shop:eur","amount":"99900"}]}]}`,
 		`{"results":[{` + examplePayment + `},{"id":"order-4712:1","key":"7A1C9XK4M2E8Q5ZT0W6HB3RNDF","status":"aborted","reason":"insufficient_funds",` +

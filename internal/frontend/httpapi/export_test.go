@@ -77,8 +77,8 @@ func TestExportKeepsTextAsText(t *testing.T) {
 		Text:  `{"reference":"=HYPERLINK(\"x\",\"Café\")","date":"2026-05-01","metadata":{"k":"<b>"}}`}}}}
 	w := httptest.NewRecorder()
 	newAPI(b).ServeHTTP(w, request("GET", annsStatement+"?format=csv", "", "Accept: text/html"))
-	want := "\ufefftime,id,counterparty,amount,currency,balance,reference,value_date,metadata\n" +
-		`2026-05-03T12:01:00.000000Z,` + idA + `,bob:eur + 1,-12.50,EUR,-0.05,"'=HYPERLINK(""x"",""Café"")",2026-05-01,"{""k"":""<b>""}"` + "\n"
+	want := "\ufefftime,id,counterparty,amount,currency,balance,reference,value_date,metadata,refund_of\n" +
+		`2026-05-03T12:01:00.000000Z,` + idA + `,bob:eur + 1,-12.50,EUR,-0.05,"'=HYPERLINK(""x"",""Café"")",2026-05-01,"{""k"":""<b>""}",` + "\n"
 	if w.Body.String() != want {
 		t.Errorf("got  %q\nwant %q", w.Body, want)
 	}

@@ -30,7 +30,7 @@ const holdColumns = "id from to #amount #captured #rest currency expires_at refe
 // exportForms has the lists that are available as CSV, by operation id.
 var exportForms = map[string]exportForm{
 	"listEntries": {name: "statement", pageSize: 1000, reversed: true, convert: decoded(statementLines),
-		columns: "time id counterparty #amount currency #balance reference value_date metadata"},
+		columns: "time id counterparty #amount currency #balance reference value_date metadata refund_of"},
 	"listAccounts": {name: "accounts", pageSize: 256, convert: decoded(accountLines),
 		columns: "name account currency state #balance #available #held #credit_line"},
 	"listHolds":         {name: "holds", reversed: true, convert: decoded(holdLines), columns: holdColumns},
@@ -60,7 +60,7 @@ func statementLines(ctx context.Context, e *export, page *entriesAnswer) (lines 
 			continue
 		}
 		lines = append(lines, []string{timeCell(x.Time), x.ID, cmp.Or(counterparties(own, x.Parts), x.Counterparty),
-			money(x.Amount), page.Currency, money(x.Balance), x.Reference, x.Date, metadataCell(x.Metadata)})
+			money(x.Amount), page.Currency, money(x.Balance), x.Reference, x.Date, metadataCell(x.Metadata), x.RefundOf})
 	}
 	return lines, page.Next
 }

@@ -373,3 +373,13 @@ type nowhere struct{}
 func (nowhere) Header() http.Header         { return http.Header{} }
 func (nowhere) Write(b []byte) (int, error) { return len(b), nil }
 func (nowhere) WriteHeader(int)             {}
+
+func (b *fake) Refund(ctx context.Context, q client.Refund) (client.Result, error) {
+	r, err := b.Transfer(ctx, client.Transfer{ID: q.ID, From: 1001, To: 1, Amount: client.Units(5), Note: q.Note})
+	r.RefundOf = q.Payment
+	return r, err
+}
+
+func (b *fake) Refunds(context.Context, client.RefundQuery) (client.Refunds, error) {
+	return client.Refunds{}, b.err
+}

@@ -32,36 +32,37 @@ const (
 
 // Codes of problems that have no client.Reason.
 const (
-	codeInvalid         = "invalid_request"
-	codeUnauthorized    = "unauthorized"
-	codeForbidden       = "forbidden"
-	codeNoRoute         = "no_such_path"
-	codeNoAccount       = "account_not_found"
-	codeNoHold          = "hold_not_found"
-	codeHoldAmbiguous   = "hold_ambiguous"
-	codeNoCurrency      = "currency_not_found"
-	codeNoTransfer      = "transfer_not_found"
-	codeNoAudit         = "audit_not_found"
-	codeNotAcceptable   = "not_acceptable"
-	codeMethod          = "method_not_allowed"
-	codeSlow            = "request_too_slow"
-	codeCommitted       = "committed"
-	codeOtherBank       = "other_bank"
-	codePrecondition    = "precondition_failed"
-	codeTooLarge        = "request_too_large"
-	codeHeadersTooLarge = "headers_too_large"
-	codeMediaType       = "unsupported_media_type"
-	codeBusy            = "too_many_requests"
-	codeInternal        = "internal"
-	codeUnavailable     = "unavailable"
-	codeOutcomeUnknown  = "outcome_unknown"
-	codeConfigurations  = "configurations_differ"
-	codeMoneyIsMissing  = "violation"
-	codeIDConflict      = string(client.ReasonIDConflict)
-	jsonContentType     = "application/json"
-	problemContentType  = "application/problem+json"
-	retryAfterSeconds   = "1"
-	maxProblemsInDetail = 5
+	codeInvalid          = "invalid_request"
+	codeUnauthorized     = "unauthorized"
+	codeForbidden        = "forbidden"
+	codeNoRoute          = "no_such_path"
+	codeNoAccount        = "account_not_found"
+	codeNoHold           = "hold_not_found"
+	codeHoldAmbiguous    = "hold_ambiguous"
+	codePaymentAmbiguous = string(client.ReasonPaymentAmbiguous)
+	codeNoCurrency       = "currency_not_found"
+	codeNoTransfer       = "transfer_not_found"
+	codeNoAudit          = "audit_not_found"
+	codeNotAcceptable    = "not_acceptable"
+	codeMethod           = "method_not_allowed"
+	codeSlow             = "request_too_slow"
+	codeCommitted        = "committed"
+	codeOtherBank        = "other_bank"
+	codePrecondition     = "precondition_failed"
+	codeTooLarge         = "request_too_large"
+	codeHeadersTooLarge  = "headers_too_large"
+	codeMediaType        = "unsupported_media_type"
+	codeBusy             = "too_many_requests"
+	codeInternal         = "internal"
+	codeUnavailable      = "unavailable"
+	codeOutcomeUnknown   = "outcome_unknown"
+	codeConfigurations   = "configurations_differ"
+	codeMoneyIsMissing   = "violation"
+	codeIDConflict       = string(client.ReasonIDConflict)
+	jsonContentType      = "application/json"
+	problemContentType   = "application/problem+json"
+	retryAfterSeconds    = "1"
+	maxProblemsInDetail  = 5
 )
 
 // meaning is what all problems of one code have in common.
@@ -75,32 +76,33 @@ type meaning struct {
 // meanings is the one table of problems. Whoever sends a transfer a second time, since he got no answer, may meet any of them, so
 // "no" stands only where every copy of the request gets the same answer.
 var meanings = map[string]meaning{
-	codeInvalid:         {400, "Invalid request", appliedNo, retryNo},
-	codeUnauthorized:    {401, "A valid token is required", appliedUnknown, retryNo},
-	codeForbidden:       {403, "Not allowed", appliedUnknown, retryNo},
-	codeNoRoute:         {404, "Path not found", appliedNo, retryNo},
-	codeNoAccount:       {404, "Account not found", appliedNo, retryNo},
-	codeNoHold:          {404, "Hold not found", appliedUnknown, retryNo},
-	codeNoCurrency:      {404, "Currency not found", appliedNo, retryNo},
-	codeNoTransfer:      {404, "Transfer not found", appliedUnknown, retryNo},
-	codeNoAudit:         {404, "Audit not found", appliedNo, retryNo},
-	codeMethod:          {405, "Method not allowed", appliedNo, retryNo},
-	codeNotAcceptable:   {406, "No acceptable media type", appliedNo, retryNo},
-	codeSlow:            {408, "The request did not arrive in time", appliedUnknown, retrySame},
-	codeIDConflict:      {409, "The id was already used for a different transfer", appliedNo, retryNo},
-	codeHoldAmbiguous:   {409, "More than one hold has this id", appliedUnknown, retryNo},
-	codeCommitted:       {409, "The transfer has already committed", appliedYes, retryNo},
-	codeOtherBank:       {410, "The event position belongs to another bank", appliedNo, retryNo},
-	codePrecondition:    {412, "The If-Match condition is not met", appliedUnknown, retryNo},
-	codeTooLarge:        {413, "The request is too large", appliedNo, retryNo},
-	codeMediaType:       {415, "Unsupported content type", appliedNo, retryNo},
-	codeBusy:            {429, "Too many concurrent requests", appliedUnknown, retrySame},
-	codeHeadersTooLarge: {431, "The request headers are too large", appliedUnknown, retryNo},
-	codeInternal:        {500, "Internal server error", appliedUnknown, retrySame},
-	codeMoneyIsMissing:  {500, "A consistency check failed", appliedUnknown, retryNo},
-	codeConfigurations:  {503, "This server's configuration does not match the bank's", appliedUnknown, retrySame},
-	codeUnavailable:     {503, "The service is unavailable", appliedUnknown, retrySame},
-	codeOutcomeUnknown:  {504, "The outcome is not known yet", appliedUnknown, retrySame},
+	codeInvalid:          {400, "Invalid request", appliedNo, retryNo},
+	codeUnauthorized:     {401, "A valid token is required", appliedUnknown, retryNo},
+	codeForbidden:        {403, "Not allowed", appliedUnknown, retryNo},
+	codeNoRoute:          {404, "Path not found", appliedNo, retryNo},
+	codeNoAccount:        {404, "Account not found", appliedNo, retryNo},
+	codeNoHold:           {404, "Hold not found", appliedUnknown, retryNo},
+	codeNoCurrency:       {404, "Currency not found", appliedNo, retryNo},
+	codeNoTransfer:       {404, "Transfer not found", appliedUnknown, retryNo},
+	codeNoAudit:          {404, "Audit not found", appliedNo, retryNo},
+	codeMethod:           {405, "Method not allowed", appliedNo, retryNo},
+	codeNotAcceptable:    {406, "No acceptable media type", appliedNo, retryNo},
+	codeSlow:             {408, "The request did not arrive in time", appliedUnknown, retrySame},
+	codeIDConflict:       {409, "The id was already used for a different transfer", appliedNo, retryNo},
+	codeHoldAmbiguous:    {409, "More than one hold has this id", appliedUnknown, retryNo},
+	codePaymentAmbiguous: {409, "More than one payment has this id", appliedUnknown, retryNo},
+	codeCommitted:        {409, "The transfer has already committed", appliedYes, retryNo},
+	codeOtherBank:        {410, "The event position belongs to another bank", appliedNo, retryNo},
+	codePrecondition:     {412, "The If-Match condition is not met", appliedUnknown, retryNo},
+	codeTooLarge:         {413, "The request is too large", appliedNo, retryNo},
+	codeMediaType:        {415, "Unsupported content type", appliedNo, retryNo},
+	codeBusy:             {429, "Too many concurrent requests", appliedUnknown, retrySame},
+	codeHeadersTooLarge:  {431, "The request headers are too large", appliedUnknown, retryNo},
+	codeInternal:         {500, "Internal server error", appliedUnknown, retrySame},
+	codeMoneyIsMissing:   {500, "A consistency check failed", appliedUnknown, retryNo},
+	codeConfigurations:   {503, "This server's configuration does not match the bank's", appliedUnknown, retrySame},
+	codeUnavailable:      {503, "The service is unavailable", appliedUnknown, retrySame},
+	codeOutcomeUnknown:   {504, "The outcome is not known yet", appliedUnknown, retrySame},
 
 	string(client.ReasonInsufficientFunds): {422, "Insufficient funds", appliedNo, retryNew},
 	string(client.ReasonNoAccount):         {422, "An account does not exist", appliedNo, retryNew},
@@ -119,6 +121,12 @@ var meanings = map[string]meaning{
 	string(client.ReasonFull):              {422, "The limit on active holds or accounts is reached", appliedNo, retryNew},
 	string(client.ReasonNoHold):            {422, "The hold has ended or does not exist", appliedNo, retryNew},
 	string(client.ReasonHoldExceeded):      {422, "The capture exceeds the amount still held", appliedNo, retryNew},
+	string(client.ReasonNoPayment):         {422, "The payment does not exist or has not committed", appliedNo, retryNew},
+	string(client.ReasonNotRefundable):     {422, "The transfer cannot be refunded", appliedNo, retryNew},
+	string(client.ReasonRefundExceeded):    {422, "The refund exceeds what is left of the payment", appliedNo, retryNew},
+	string(client.ReasonPartialExchange):   {422, "A payment in several currencies can only be refunded whole", appliedNo, retryNew},
+	string(client.ReasonTooManyRefunds):    {422, "The limit on partial refunds of the payment is reached", appliedNo, retryNew},
+	string(client.ReasonBadRefund):         {422, "The refund does not match the payment", appliedNo, retryNew},
 
 	string(client.ReasonOtherSettings): {409, "The account has different settings or a different version", appliedNo, retryNo},
 	string(client.ReasonNotEmpty):      {409, "The account is not empty", appliedNo, retryNo},
@@ -134,8 +142,9 @@ type Problem struct {
 	Retry   string `json:"retry" enum:"same_id,new_id,no" doc:"What to do next. same_id: retry the same request. new_id: the refusal is final, and another attempt needs a new id. no: the request will fail again until you fix the cause."`
 	ID      string `json:"id,omitempty" doc:"The id of the transfer or hold, as you sent it."`
 	// Numbers of the moment at which a transfer was refused.
-	Account   string `json:"account,omitempty" doc:"The account that caused the refusal."`
-	Available string `json:"available,omitempty" doc:"With insufficient_funds, the amount that the account had available when the transfer was refused."`
+	Account    string `json:"account,omitempty" doc:"The account that caused the refusal."`
+	Available  string `json:"available,omitempty" doc:"With insufficient_funds, the amount that the account had available when the transfer was refused."`
+	Refundable string `json:"refundable,omitempty" doc:"With refund_exceeded, what is left to refund: to the payer, or of the part that the detail names if the request has amounts."`
 
 	allow    string // methods that a path has
 	anyToken bool   // a 403 that the caller would get with any other token too

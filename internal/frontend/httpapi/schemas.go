@@ -31,6 +31,8 @@ var schemaNames = map[reflect.Type]struct{ name, doc string }{
 	reflect.TypeFor[part]():                  {"TransferPart", "One movement of money within a transfer."},
 	reflect.TypeFor[transferAnswer]():        {"Transfer", "A transfer and its outcome."},
 	reflect.TypeFor[step]():                  {"TransferStep", "One row that a cluster has recorded about a transfer."},
+	reflect.TypeFor[refundOrder]():           {"RefundRequest", "A refund of a payment. It has exactly one of amount, amounts and all."},
+	reflect.TypeFor[refundSummary]():         {"RefundSummary", "A refund in the list of its payment."},
 	reflect.TypeFor[batchDocument]():         {"BatchRequest", "Independent transfers to send together."},
 	reflect.TypeFor[line]():                  {"BatchTransfer", "A transfer in a batch."},
 	reflect.TypeFor[batchResults]():          {"BatchResult", "The outcomes of the transfers of a batch."},

@@ -21,6 +21,10 @@ type transferAnswer struct {
 	CommittedAt time.Time         `json:"committed_at,omitzero" doc:"When the transfer committed, by the bank's clocks. The answer to the request, retries, GET, events and statements all have the same time. It can be absent from an answer during a rolling upgrade."`
 	Parts       []part            `json:"parts,omitempty"`
 	Hold        string            `json:"hold,omitempty" doc:"For a capture, the key of the hold that it was paid from. GET /v1/holds/{id} accepts it."`
+	RefundOf    string            `json:"refund_of,omitempty"`
+	Refunded    []client.Amount   `json:"refunded,omitempty" doc:"For a committed payment, what has been refunded of each part. Returned only by GET, and absent if a cluster of the payment does not respond."`
+	Refundable  []client.Amount   `json:"refundable,omitempty" doc:"What is left to refund of each part. Present together with refunded."`
+	Refunds     []refundSummary   `json:"refunds,omitempty" doc:"The payment's refunds, oldest first. Returned only by GET."`
 	Reference   string            `json:"reference,omitempty"`
 	Date        string            `json:"date,omitempty"`
 	Metadata    map[string]string `json:"metadata,omitempty"`
@@ -228,6 +232,8 @@ func (a *API) getTransfer(ctx context.Context, in *transferPath) (*body[transfer
 	}
 	out := transferAnswer{ID: in.ID, Key: t.Key, Status: t.Outcome, Reason: t.Reason, CommittedAt: t.CommittedAt, Parts: a.partsOf(ctx, t.Parts), Hold: t.Hold,
 		Reference: t.Note.Reference, Date: t.Note.Date, Metadata: t.Note.Metadata}
+	out.RefundOf = t.RefundOf
+	a.addRefunds(ctx, &t, &out)
 	for _, s := range t.Shards {
 		for _, e := range s.Entries {
 			out.Steps = append(out.Steps, step{Time: time.Unix(0, e.TimeNs).UTC(), Cluster: s.Cluster, Entry: e})

@@ -32,6 +32,8 @@ func commands() []*command {
 		{name: "GetTransfer", aliases: "get-transfer explain", args: "ID", help: "show a transfer, its outcome and its log entries", oneShot: "get-transfer"},
 		{name: "Account", args: "open|show|set|list ...", help: "open, show, change and list accounts", oneShot: "account"},
 		{name: "Hold", args: "X Y AMT --for 7d", help: "set money aside; also: Hold capture ID AMT, Hold release ID, Hold list ID", oneShot: "hold"},
+		{name: "Refund", args: "ID AMT", help: "pay back all or part of a payment", oneShot: "refund"},
+		{name: "Reverse", args: "ID", help: "pay back what is left of a payment", oneShot: "reverse"},
 		{name: "Performance", args: "[reset]", help: "show the throughput and latency of this session", oneShot: "performance"},
 		{name: "Leaders", aliases: "status leader servers", help: "show clusters, leaders and servers; also: Status", oneShot: "status"},
 		{name: "Resolve", args: "ID", help: "determine the outcome of a transfer", oneShot: "resolve"},

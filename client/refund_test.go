@@ -1,0 +1,165 @@
+package client
+
+import (
+	"errors"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+)
+
+// pay commits a payment of triples as in partsOf.
+func pay(t *testing.T, c *Client, id ID, triples ...uint64) ID {
+	t.Helper()
+	parts, _ := partsOf(triples...)
+	r, err := c.Transfer(t.Context(), Transfer{ID: id, From: parts[0].From, To: parts[0].To, Amount: parts[0].Amount, And: parts[1:]})
+	if err != nil {
+		t.Fatal(err)
+	}
+	return r.Transfer.ID
+}
+
+func moved(r Result) []Amount {
+	amounts := []Amount{r.Transfer.Amount}
+	for _, p := range r.Transfer.And {
+		amounts = append(amounts, p.Amount)
+	}
+	return amounts
+}
+
+func TestRefundAndRetries(t *testing.T) {
+	inBubble(t, Options{}, func(t *testing.T, _ *network, c *Client) {
+		raiseLevel(t, c)
+		payment := pay(t, c, ID{}, 1, 11, 8, 1, uint64(Fees), 2)
+		a, b, x, y, z := NewID(), NewID(), NewID(), NewID(), NewID()
+		for i, step := range []struct {
+			q     Refund
+			moved []Amount
+			err   error
+			text  string
+		}{
+			{q: Refund{ID: a, Amount: Units(5)}, moved: units(4, 1)},
+			{q: Refund{ID: x, Amount: Units(6)}, err: ErrRefundExceeded, text: "the payment has 5 left to refund, 6 requested"},
+			{q: Refund{ID: x, Amount: Units(6)}, err: ErrRefundExceeded, text: "5 left to refund"},
+			{q: Refund{ID: x, Amount: Units(1)}, err: ErrIDConflict},
+			{q: Refund{Amount: Units(1000)}, err: ErrRefundExceeded, text: "5 left to refund, 1000 requested"},
+			{q: Refund{Amounts: units(1, 2)}, err: ErrRefundExceeded, text: "part 2 of the payment has 1 left to refund, 2 requested"},
+			{q: Refund{ID: b, Amounts: units(0, 1)}, moved: units(1)},
+
+			// The same amount would be split differently now.
+			{q: Refund{ID: a, Amount: Units(5)}, moved: units(4, 1)},
+			{q: Refund{ID: a, Amount: Units(5), Note: Note{Reference: "again"}}, moved: units(4, 1)},
+			{q: Refund{ID: a, Amount: Units(4)}, err: ErrIDConflict},
+			{q: Refund{ID: a, All: true}, err: ErrIDConflict},
+			{q: Refund{ID: b, Amounts: units(1, 1)}, err: ErrIDConflict},
+			{q: Refund{ID: payment, Amount: Units(1)}, err: ErrIDConflict},
+
+			{q: Refund{ID: y, All: true}, moved: units(4)},
+			{q: Refund{ID: y, All: true}, moved: units(4)},
+			{q: Refund{ID: y, Amount: Units(4)}, err: ErrIDConflict},
+			{q: Refund{ID: z, All: true}, err: ErrRefundExceeded, text: "already been refunded in full"},
+			{q: Refund{ID: z, All: true}, err: ErrRefundExceeded, text: "already been refunded in full"},
+
+			{q: Refund{Payment: a, All: true}, err: ErrNotRefundable, text: "a refund cannot be refunded"},
+			{q: Refund{Payment: x, All: true}, err: ErrNoPayment},
+			{q: Refund{Payment: NewID(), All: true}, err: ErrNoPayment},
+			{q: Refund{}, err: &Error{Code: CodeUsage}, text: "exactly one"},
+			{q: Refund{Amount: Units(1), All: true}, err: &Error{Code: CodeUsage}},
+			{q: Refund{Amounts: units(0, 0)}, err: &Error{Code: CodeUsage}},
+			{q: Refund{Amounts: units(1)}, err: &Error{Code: CodeUsage}, text: "number of amounts"},
+		} {
+			if step.q.Payment.IsZero() {
+				step.q.Payment = payment
+			}
+			r, err := c.Refund(t.Context(), step.q)
+			if !errors.Is(err, step.err) || err != nil && !strings.Contains(err.Error(), step.text) || err == nil && !slices.Equal(moved(r), step.moved) {
+				t.Errorf("step %d: moved %v, error %v; want %v, %v with %q", i, moved(r), err, step.moved, step.err, step.text)
+			}
+		}
+
+		all, err := c.Refunds(t.Context(), RefundQuery{Payment: payment})
+		if err != nil || !slices.Equal(all.Refunded, units(8, 2)) || !slices.Equal(all.Refundable, units(0, 0)) || len(all.Refunds) != 3 {
+			t.Fatalf("refunds: %+v, %v", all, err)
+		}
+		if r, err := c.GetTransfer(t.Context(), a); err != nil || r.RefundOf != payment.String() || len(r.Parts) != 2 {
+			t.Errorf("the refund: %+v, %v", r, err)
+		}
+		if r, err := c.Resolve(t.Context(), y); err != nil || r.RefundOf != payment {
+			t.Errorf("the resolved reversal: %+v, %v", r, err)
+		}
+		if b, err := c.Balance(t.Context(), 1); err != nil || b.Balance != "10" {
+			t.Errorf("the payer has %s, want 10: %v", b.Balance, err)
+		}
+	})
+}
+
+func TestCopiesOfAReversalAtOnce(t *testing.T) {
+	inBubble(t, Options{}, func(t *testing.T, _ *network, c *Client) {
+		raiseLevel(t, c)
+		for range 20 {
+			q := Refund{ID: NewID(), Payment: pay(t, c, ID{}, 1, 11, 6, 1, 2, 4)}
+			var wg sync.WaitGroup
+			for range 4 {
+				wg.Go(func() {
+					if r, err := c.Reverse(t.Context(), q); err != nil || !slices.Equal(moved(r), units(6, 4)) {
+						t.Errorf("moved %v: %v", moved(r), err)
+					}
+				})
+			}
+			wg.Wait()
+			if b, err := c.Balance(t.Context(), 1); err != nil || b.Balance != "10" {
+				t.Fatalf("the payer has %s, want 10: %v", b.Balance, err)
+			}
+		}
+	})
+}
+
+// TestReversalOvertakenByItsCopy lets a partial refund and a copy of the reversal commit after the
+// reversal has read the payment.
+func TestReversalOvertakenByItsCopy(t *testing.T) {
+	inBubble(t, Options{}, func(t *testing.T, _ *network, c *Client) {
+		raiseLevel(t, c)
+		q := Refund{ID: NewID(), Payment: pay(t, c, ID{}, 1, 11, 10)}
+		slow := q
+		slow.Allow = func(Account) error {
+			_, partial := c.Refund(t.Context(), Refund{Payment: q.Payment, Amount: Units(3)})
+			_, again := c.Reverse(t.Context(), q)
+			return errors.Join(partial, again)
+		}
+		if r, err := c.Reverse(t.Context(), slow); err != nil || r.Transfer.Amount != Units(7) || r.Already.IsZero() {
+			t.Errorf("%+v, %v; want the copy's 7", r, err)
+		}
+	})
+}
+
+func TestRefundOfAmbiguousID(t *testing.T) {
+	inBubble(t, Options{}, func(t *testing.T, _ *network, c *Client) {
+		raiseLevel(t, c)
+		q := Refund{ID: NewID(), Payment: pay(t, c, NewID(), 1, 2, 3), All: true}
+		pay(t, c, q.Payment, 11, 12, 4)
+		if _, err := c.Refund(t.Context(), q); !errors.Is(err, ErrPaymentAmbiguous) {
+			t.Errorf("without the payer: %v", err)
+		}
+		q.From = 13
+		if _, err := c.Refund(t.Context(), q); !errors.Is(err, ErrNoPayment) {
+			t.Errorf("with another account: %v", err)
+		}
+		q.From = 11
+		if r, err := c.Refund(t.Context(), q); err != nil || r.Transfer.From != 12 || r.Transfer.Amount != Units(4) {
+			t.Errorf("with the payer: %+v, %v", r, err)
+		}
+	})
+}
+
+func TestRefundNeedsUpgrade(t *testing.T) {
+	inBubble(t, Options{}, func(t *testing.T, _ *network, c *Client) {
+		q := Refund{ID: NewID(), Payment: pay(t, c, ID{}, 1, 11, 3), All: true}
+		if _, err := c.Refund(t.Context(), q); err == nil || !strings.Contains(err.Error(), "raftbank upgrade finish") {
+			t.Errorf("before the upgrade: %v", err)
+		}
+		raiseLevel(t, c)
+		if _, err := c.Refund(t.Context(), q); err != nil {
+			t.Errorf("after the upgrade: %v", err)
+		}
+	})
+}

@@ -1,0 +1,274 @@
+package client
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"raftbank/internal/core/ledger"
+	"raftbank/internal/core/shard"
+	"raftbank/internal/core/wire"
+)
+
+// RefundQuery describes the payment whose refunds are wanted. Only Payment is required.
+type RefundQuery struct {
+	Payment ID
+	// From is the payer, or the payee if one of the bank's own accounts paid. It is required only if
+	// the id is ambiguous, but with it no unrelated cluster is queried.
+	From Account
+	// Owner, if set, limits the query to the parts that pay from or to this owner's accounts. Other
+	// parts and payments affect neither the result nor the error.
+	Owner string
+}
+
+// Refunds is what has been refunded of a committed payment.
+type Refunds struct {
+	Parts []Part // of the payment
+	// Refunded and Refundable have one amount for each part: the sum of its committed refunds, and
+	// what is left. Nothing is refundable between two of the bank's own accounts.
+	Refunded, Refundable []Amount
+	Refunds              []RefundInfo // oldest first
+}
+
+// RefundInfo is one refund of a payment.
+type RefundInfo struct {
+	ID          ID
+	Outcome     Outcome   // Committed, or Undecided while it is in progress
+	CommittedAt time.Time // by the bank's clock, in UTC; zero unless it is committed
+	Parts       []Part    // what it pays back
+	Amounts     []Amount  // the same amounts, with one entry for each part of the payment
+	Note        Note
+}
+
+// Refunds returns the refunds of a payment, and what is left of each of its parts. The answer
+// includes every refund that was reported as committed before the call.
+// Errors: ErrNoPayment, ErrPaymentAmbiguous; ErrNotRefundable if the id is that of a refund or a
+// hold; ErrUnavailable; a usage error from servers of version 0.2.0; ErrClosed.
+func (c *Client) Refunds(ctx context.Context, q RefundQuery) (Refunds, error) {
+	p, err := c.findPayment(ctx, q)
+	if err != nil {
+		return Refunds{}, err
+	}
+	out := Refunds{Parts: pick(p.parts, p.visible), Refunded: pick(p.refunded, p.visible), Refundable: pick(p.left, p.visible)}
+	for _, r := range p.refunds {
+		info := RefundInfo{ID: r.ID, Outcome: Undecided, Amounts: make([]Amount, len(p.visible)), Note: ParseNote(r.Text)}
+		if r.State == string(Committed) {
+			info.Outcome, info.CommittedAt = Committed, time.Unix(0, r.TimeNs).UTC()
+		}
+		for i, leg := range r.Legs {
+			if at := slices.Index(p.visible, leg-1); at >= 0 {
+				info.Parts, info.Amounts[at] = append(info.Parts, r.Parts[i]), r.Parts[i].Amount
+			}
+		}
+		if info.Parts != nil {
+			out.Refunds = append(out.Refunds, info)
+		}
+	}
+	return out, nil
+}
+
+// pick returns the elements at some indexes.
+func pick[T any](all []T, indexes []int) []T {
+	some := make([]T, len(indexes))
+	for i, at := range indexes {
+		some[i] = all[at]
+	}
+	return some
+}
+
+// refundPage is api.Refunds with the types of this package.
+type refundPage struct {
+	Shard        int    `json:"shard"`
+	State        string `json:"state"`
+	Participants []int  `json:"participants"`
+	Refusal      string `json:"refusal"`
+	RefundOf     string `json:"refund_of"`
+	Exchange     bool   `json:"exchange"`
+	Legs         []struct {
+		Part
+		Keeper   int    `json:"keeper"`
+		Refunded Amount `json:"refunded"`
+		Left     Amount `json:"left"`
+	} `json:"legs"`
+	Refunds []refundRow `json:"refunds"`
+}
+
+// refundRow is api.Refund with the types of this package.
+type refundRow struct {
+	ID     ID     `json:"id"`
+	State  string `json:"state"`
+	TimeNs int64  `json:"time_ns"`
+	Text   string `json:"text"`
+	Parts  []Part `json:"parts"`
+	Legs   []int  `json:"legs"` // for each part, the payment's part that it refunds, from 1
+}
+
+// payment is a committed payment, as far as a RefundQuery may see it.
+type payment struct {
+	id       ID
+	parts    []Part
+	keepers  []shard.ID // by part: the cluster that counts its refunds; 0 if it is not refundable
+	visible  []int      // indexes of parts
+	exchange bool
+	// refunded and left are by part. They are zero for parts that are not visible.
+	refunded, left []Amount
+	refunds        []refundRow
+}
+
+func refundsRequest(payment ID) *wire.QueryRequest {
+	return &wire.QueryRequest{Kind: wire.QueryRefunds, ID: ledger.TransferID(payment)}
+}
+
+// findPayment returns the one payment that matches q, with the sums of its visible parts.
+// Errors: as those of Refunds.
+func (c *Client) findPayment(ctx context.Context, q RefundQuery) (*payment, error) {
+	pages, unanswered := c.refundPages(ctx, q)
+	var found []*payment
+	var page *refundPage
+	for i := range pages {
+		// Two payments with one id can both commit only if they have no cluster in common.
+		if pages[i].State == string(Aborted) || slices.ContainsFunc(pages[:i], pages[i].samePayment) {
+			continue
+		}
+		p, err := c.paymentIn(ctx, q, &pages[i])
+		if err != nil {
+			return nil, err
+		}
+		if p != nil {
+			found, page = append(found, p), &pages[i]
+		}
+	}
+	switch {
+	case len(found) > 1:
+		return nil, c.ambiguousPayment(ctx, found)
+	case len(found) == 0 && unanswered != nil:
+		return nil, unanswered
+	case len(found) == 0:
+		return nil, refusedRefund(ReasonNoPayment, noPaymentText)
+	case page.RefundOf != "":
+		return nil, refusedRefund(ReasonNotRefundable, "a refund cannot be refunded; send a new payment instead")
+	case page.Refusal != "":
+		return nil, refusedRefund(ReasonNotRefundable, notRefundableText)
+	case !slices.ContainsFunc(pages, func(p refundPage) bool { return p.State == string(Committed) && page.samePayment(p) }):
+		return nil, &Error{Code: CodeUnavailable, Phase: "route", Retryable: true, Message: "the payment is still in progress; retry with the same id"}
+	}
+	return found[0], c.addUpRefunds(ctx, found[0], pages)
+}
+
+func (p *refundPage) samePayment(other refundPage) bool {
+	return other.State != string(Aborted) && slices.Equal(p.Participants, other.Participants)
+}
+
+// refundPages returns the answers of the clusters that have records under the payment's id. Once one
+// has them, it waits only briefly for the others. The error is that of a cluster that did not answer.
+func (c *Client) refundPages(ctx context.Context, q RefundQuery) (pages []refundPage, unanswered error) {
+	var errs []error
+	known := shard.Account(q.From)
+	if q.Owner != "" { // all its accounts are on one cluster, which takes part in every payment that it may see
+		known = shard.InSeries(shard.SeriesOf(q.Owner), 1)
+	}
+	switch home, customer := c.routes.Shard(known); {
+	case q.Payment.IsZero():
+		return nil, &Error{Code: CodeUsage, Phase: "route", Message: "the payment's id is zero"}
+	case customer:
+		page, err := askQuery[refundPage](ctx, c, home, 0, refundsRequest(q.Payment))
+		pages, errs = []refundPage{page}, []error{err}
+	default:
+		pages, errs = askClusters(ctx, c, c.holdWait, func(int) *wire.QueryRequest { return refundsRequest(q.Payment) },
+			func(p *refundPage) bool { return p.State == string(Committed) })
+	}
+	for _, err := range errs {
+		if unanswered == nil {
+			unanswered = orNeedsUpgrade(err)
+		}
+	}
+	return slices.DeleteFunc(pages, func(p refundPage) bool { return len(p.Legs) == 0 }), unanswered
+}
+
+// orNeedsUpgrade explains the error with which a server of version 0.2.0 rejects a query for refunds.
+func orNeedsUpgrade(err error) error {
+	if e := (*Error)(nil); errors.As(err, &e) && e.Code == CodeRefused && e.Reason == "" {
+		return errRefundsNeedUpgrade()
+	}
+	return err
+}
+
+// paymentIn returns the payment that a page describes, or nil if it does not match the query.
+func (c *Client) paymentIn(ctx context.Context, q RefundQuery, page *refundPage) (*payment, error) {
+	p := &payment{id: q.Payment, exchange: page.Exchange, refunded: make([]Amount, len(page.Legs)), left: make([]Amount, len(page.Legs))}
+	named := q.From == 0
+	for i, leg := range page.Legs {
+		p.parts, p.keepers = append(p.parts, leg.Part), append(p.keepers, shard.ID(leg.Keeper))
+		visible, err := Gateway{Bank: c, Owner: q.Owner}.VisibleParts(ctx, p.parts[i:])
+		if err != nil && !errors.Is(err, ErrNoAccount) { // a payment in progress can name any account
+			return nil, err
+		}
+		if len(visible) > 0 {
+			p.visible = append(p.visible, i)
+			named = named || leg.Customer() == q.From
+		}
+	}
+	if !named || p.visible == nil {
+		return nil, nil
+	}
+	return p, nil
+}
+
+// addUpRefunds takes the sums and refunds of each visible part from its keeper, which it asks unless
+// pages has the answer.
+func (c *Client) addUpRefunds(ctx context.Context, p *payment, pages []refundPage) error {
+	for _, i := range p.visible {
+		if p.keepers[i] == 0 {
+			continue
+		}
+		at := slices.IndexFunc(pages, func(page refundPage) bool { return shard.ID(page.Shard) == p.keepers[i] })
+		if at < 0 {
+			page, err := askQuery[refundPage](ctx, c, p.keepers[i], 0, refundsRequest(p.id))
+			if err != nil {
+				return orNeedsUpgrade(err)
+			}
+			at, pages = len(pages), append(pages, page)
+		}
+		page := &pages[at]
+		if len(page.Legs) != len(p.parts) {
+			return &Error{Code: CodeInternal, Phase: "read", Message: fmt.Sprintf("%s does not have the committed payment %s", p.keepers[i], p.id)}
+		}
+		p.refunded[i], p.left[i] = page.Legs[i].Refunded, page.Legs[i].Left
+		for _, r := range page.Refunds {
+			switch known := slices.IndexFunc(p.refunds, func(x refundRow) bool { return x.ID == r.ID && slices.Equal(x.Legs, r.Legs) }); {
+			case known < 0:
+				p.refunds = append(p.refunds, r)
+			case p.refunds[known].State != string(Committed):
+				p.refunds[known] = r
+			}
+		}
+	}
+	slices.SortStableFunc(p.refunds, func(a, b refundRow) int { return cmp.Compare(a.TimeNs, b.TimeNs) })
+	return nil
+}
+
+func (c *Client) ambiguousPayment(ctx context.Context, payments []*payment) error {
+	var accounts []Account
+	for _, p := range payments {
+		accounts = append(accounts, p.parts[p.visible[0]].Customer())
+	}
+	names, words := c.Names(ctx, accounts...), []string(nil)
+	for _, a := range accounts {
+		words = append(words, names[a])
+	}
+	return refusedRefund(ReasonPaymentAmbiguous,
+		fmt.Sprintf("the id is ambiguous: accounts %s each have a payment with this id; specify one of them", strings.Join(words, " and ")))
+}
+
+// Customer returns the part's payer, or its payee if one of the bank's own accounts pays. That is the
+// account by which RefundQuery.From selects a payment.
+func (p Part) Customer() Account {
+	if p.From.OfBank() {
+		return p.To
+	}
+	return p.From
+}

@@ -1,0 +1,30 @@
+package report
+
+import (
+	"cmp"
+	"time"
+
+	"raftbank/client"
+)
+
+// Refunds is what has been refunded of a payment. The amounts are by part of the payment.
+type Refunds struct {
+	Refunded   []client.Amount `json:"refunded,omitempty"`
+	Refundable []client.Amount `json:"refundable,omitempty"`
+	Refunds    []Refund        `json:"refunds,omitempty"` // oldest first
+	// RefundsUnknown means that a cluster did not answer, so the other fields are absent.
+	RefundsUnknown bool `json:"refunds_unknown,omitempty"`
+}
+
+// Refund is one refund of a payment.
+type Refund struct {
+	ID          string          `json:"id"`
+	SentID      string          `json:"sent_id,omitempty"` // as in Transfer
+	Outcome     client.Outcome  `json:"outcome"`           // committed or in-doubt
+	CommittedAt time.Time       `json:"committed_at,omitzero"`
+	Amounts     []client.Amount `json:"amounts"`
+	Reference   string          `json:"reference,omitempty"`
+}
+
+// Name returns the id as the user knows it.
+func (r *Refund) Name() string { return cmp.Or(r.SentID, r.ID) }
