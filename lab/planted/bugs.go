@@ -175,8 +175,6 @@ const (
 	KeeperNotPayer
 	RefundBeforePayment
 	RefundRefusedAtOnce
-	AbortedRefundCounts
-	RefundKeyTwice
 	RefundKeyUnsaved
 	RefundKeyUnfetched
 	RefundsUnsettled
@@ -364,8 +362,6 @@ func All() []Info {
 		{KeeperNotPayer, "keeper-not-payer", "a shard on which only the bank's own account pays back does not count as a keeper", ""},
 		{RefundBeforePayment, "refund-before-payment", "a refund is refused at once while its payment is prepared", "refund.pml BUG_NOWAITPAY"},
 		{RefundRefusedAtOnce, "refund-refused-at-once", "a refund is refused at once while other refunds are prepared", "refund.pml BUG_NOWAIT"},
-		{AbortedRefundCounts, "aborted-refund-counts", "a deferred refund is refused for one that settling found aborted", ""},
-		{RefundKeyTwice, "refund-key-twice", "a refund whose key was written again after a crash counts twice", "refund.pml BUG_COUNTER"},
 		{RefundKeyUnsaved, "refund-key-unsaved", "a checkpoint leaves out the keys of refunds", "refund.pml BUG_LOSTKEY"},
 		{RefundKeyUnfetched, "refund-key-unfetched", "a replica that fetches a checkpoint does not index its refunds", ""},
 		{RefundsUnsettled, "refunds-unsettled", "a strong query for a payment's refunds does not settle what is prepared", ""},

@@ -64,6 +64,7 @@ func TestEveryBugHasAMutation(t *testing.T) {
 var heldByTests = map[string]string{
 	"all.pml BUG_BYCLIENT":       "TestTransferAllAcrossClusters",
 	"all.pml BUG_EARLY":          "TestTransferAllAcrossClusters",
+	"refund.pml BUG_COUNTER":     "TestRefundKeysAheadOfTheCheckpoint",
 	"refund.pml BUG_ONCE":        "TestRefundIsDeferredAgain",
 	"refund.pml BUG_PARALLEL":    "TestKeepersArePayerShards",
 	"refund.pml BUG_NOFINAL":     "TestFinalRefundIsAlwaysAllowed",

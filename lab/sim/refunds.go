@@ -33,6 +33,9 @@ func (l *workload) drawRefund(c *clientProc) bool {
 		return false
 	}
 	payment := l.drawPayment()
+	if rng.chance(0.1) && l.refundForbidden(c) {
+		return true
+	}
 	if len(payment.parts) == 0 || ledger.Check(payment.op) != ledger.ReasonNone {
 		return false
 	}
@@ -74,6 +77,19 @@ func (l *workload) drawPayment() *content {
 		}
 	}
 	return k
+}
+
+// refundForbidden tries to refund a committed refund or hold, or one leg of an exchange. It reports
+// whether there was one.
+func (l *workload) refundForbidden(c *clientProc) bool {
+	exchange := l.refunder.rng.chance(0.5)
+	for _, k := range slices.Backward(l.order) {
+		if k.told == txn.DecidedCommitted && k.op.IsExchange() == exchange && (exchange || k.op.Refundable() != ledger.ReasonNone) {
+			l.submitRefund(c, l.falseRefund(k))
+			return true
+		}
+	}
+	return false
 }
 
 // partial draws amounts for some legs of a payment.
@@ -184,11 +200,13 @@ func (l *workload) falseRefund(payment *content) *content {
 	leg := ledger.TransferOf(&claimed[i])
 	switch n := rng.IntN(5); {
 	case payment.op.Refundable() != ledger.ReasonNone:
-	case payment.op.IsExchange() || n == 0: // one leg alone, in the first one's position
+	case payment.op.IsExchange(): // the first leg, as if it were the only one
+		return l.refundOf(ledger.Link(claimed[0]), amounts[:1])
+	case n == 0: // one leg alone, in the first one's position
 		claimed, amounts, i = claimed[i:i+1], amounts[i:i+1], 0
 	case n == 1:
 		amounts[i] = amounts[i].WideAdd(ledger.Units(1))
-	case n == 2 && payment.clerk && !payment.op.IsExchange():
+	case n == 2 && payment.clerk:
 		leg.Currency = pick(rng, clerkCurrencies)
 	case payment.clerk && len(l.clerks.accounts) > 0:
 		leg.Debit = pick(rng, l.clerks.accounts).Number
