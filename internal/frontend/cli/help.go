@@ -22,7 +22,7 @@ type commandGroup struct {
 // listed under "Other commands".
 var tasks = []struct{ title, names string }{
 	{"Get started", "start demo"},
-	{"Accounts and payments", "account balance history transfer hold refund reverse file-transfer get-transfer events erase"},
+	{"Accounts and payments", "account balance history transfer hold refund reverse file-transfer get-transfer find totals events erase"},
 	{"Unfinished transfers", "resolve cancel in-doubt"},
 	{"Deploy a bank", "init server client webhook config token key"},
 	{"Operate a bank", "status backup restore replace upgrade"},

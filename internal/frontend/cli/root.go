@@ -97,7 +97,7 @@ func newRootCmd(a *App) *cobra.Command {
 	flags.BoolVarP(&a.Quiet, "quiet", "q", a.Quiet, "do not print notes or progress on stderr")
 	flags.BoolVar(&a.NoColor, "no-color", a.NoColor, "disable colours; setting NO_COLOR does the same")
 	root.AddCommand(
-		newTransferCmd(a), newAccountCmd(a), newHoldCmd(a), newRefundCmd(a), newReverseCmd(a), newFileTransferCmd(a), newBalanceCmd(a), newHistoryCmd(a), newGetTransferCmd(a), newEventsCmd(a), newEraseCmd(a), newDatastoreCmd(a),
+		newTransferCmd(a), newAccountCmd(a), newHoldCmd(a), newRefundCmd(a), newReverseCmd(a), newFileTransferCmd(a), newBalanceCmd(a), newHistoryCmd(a), newGetTransferCmd(a), newFindCmd(a), newTotalsCmd(a), newEventsCmd(a), newEraseCmd(a), newDatastoreCmd(a),
 		newPerformanceCmd(a), newStatusCmd(a), newResolveCmd(a), newCancelCmd(a), newInDoubtCmd(a),
 		newAuditCmd(a), newCheckCmd(a), newReplaceCmd(a), newUpgradeCmd(a), newBackupCmd(a), newRestoreCmd(a), newBenchCmd(a), newConfigCmd(a), newVersionCmd(a),
 		newStartCmd(a), newInitCmd(a), newTokenCmd(a), newKeyCmd(a), newServerCmd(a), newClientCmd(a), newWebhookCmd(a), newDemoCmd(a),

@@ -47,6 +47,7 @@ type Bank interface {
 
 	accountDetailsBank
 	holdBank
+	searchBank
 	refundBank
 }
 
@@ -103,6 +104,7 @@ func New(o Options) *API {
 	a.transferRoutes(api)
 	a.refundRoute(api)
 	a.holdRoutes(api)
+	a.searchRoutes(api)
 	a.batchRoute(api)
 	a.bankRoutes(api)
 	a.eventRoute(api)

@@ -140,6 +140,17 @@ var fieldRules = map[string]fieldRule{
 	"CurrencyTotal.in":        {doc: "The credits in customers that were in progress between clusters.", pattern: signedForm},
 	"CurrencyTotal.out":       {doc: "The debits in customers that were in progress between clusters.", pattern: signedForm},
 
+	"PeriodTotal.date":     {doc: "The day, as YYYY-MM-DD.", pattern: dateForm},
+	"PeriodTotal.start":    {doc: "The start of the period, in the requested time zone."},
+	"PeriodTotal.payments": {doc: "How many payments paid includes."},
+	"PeriodTotal.refunds":  {doc: "How many refunds refunded includes."},
+	"PeriodTotal.paid":     {doc: "What customers paid to other customers. For an owner, what it received from them.", pattern: unsignedForm},
+	"PeriodTotal.refunded": {doc: "What refunds returned of such payments.", pattern: unsignedForm},
+	"PeriodTotal.volume":   {doc: "paid - refunded.", pattern: signedForm},
+	"PeriodTotal.fees":     {doc: "What customers, or the owner, paid to @fees, minus what it returned.", pattern: signedForm},
+	"PeriodTotal.top_ups":  {doc: "What customers, or the owner, received from @world.", pattern: unsignedForm},
+	"PeriodTotal.payouts":  {doc: "What customers, or the owner, paid to @world.", pattern: unsignedForm},
+
 	"BankStatus.shards":           {doc: "The clusters."},
 	"BankStatus.error":            {doc: "Present if no server of some cluster responded."},
 	"ClusterStatus.first_account": {doc: "The number of the cluster's first founding account."},

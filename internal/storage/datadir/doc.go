@@ -10,6 +10,7 @@
 //	ALARM                the cluster has lost data, and serves nothing. Body: a text
 //	log-*.seg            package raftlog
 //	CURRENT, state*      package store
+//	search/              package search; it may be deleted
 //	../bank.key          TOML: the bank's id and its keys, the same file on every server
 //	*.tmp                not complete; the next start removes it
 //

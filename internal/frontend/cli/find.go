@@ -1,0 +1,226 @@
+package cli
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"raftbank/client"
+	"raftbank/internal/frontend/cli/exit"
+	"raftbank/internal/frontend/cli/output"
+	"raftbank/internal/frontend/report"
+	"raftbank/internal/text/safetext"
+)
+
+// findFlags are the flags of find that are not fields of the query as they are.
+type findFlags struct {
+	account, from, to string
+	metadata          []string
+	holds             bool
+}
+
+func newFindCmd(a *App) *cobra.Command {
+	var q client.SearchQuery
+	var flags findFlags
+	var cmd *cobra.Command
+	cmd = a.newCommand("find [WORDS]", "Find payments by reference, metadata, id, account or time",
+		"Lists the payments of all clusters that have every word in their reference, their metadata values or the id "+
+			"that they were sent with, newest first. Only whole words match; case, accents and punctuation are ignored. "+
+			"Without words or flags, it lists the newest payments of the bank.\n\n"+
+			"Refused transfers and erased text are not found. If there are more results, the command for the next "+
+			"page is printed on stderr.\n\n"+
+			"If a cluster does not respond or its search index is being rebuilt, the command prints what it has found, "+
+			"names the cluster, and exits with code 4.",
+		func(ctx context.Context, args []string) error {
+			q.Text = strings.Join(args, " ")
+			return a.runFind(ctx, q, &flags, givenFlags(cmd, "holds", "limit", "output"))
+		})
+	cmd.Args = cobra.ArbitraryArgs
+	cmd.Example = "  raftbank find 4711\n  raftbank find --metadata order=4711\n  raftbank find book --account mia:eur --from 2026-12-01 -o csv"
+	f := cmd.Flags()
+	f.StringVar(&q.Reference, "reference", "", "only payments with these `WORDS` in their reference")
+	f.StringArrayVar(&flags.metadata, "metadata", nil, "only payments with exactly this `KEY=VALUE` in their metadata; may be repeated")
+	f.StringVar(&flags.account, "account", "", "only payments from or to this `ACCOUNT`")
+	f.StringVar(&q.Owner, "owner", "", "only what this `OWNER` sees: the payments of its accounts")
+	f.StringVar(&q.Hold, "hold", "", "only the captures of the hold with this `ID`")
+	f.StringVar(&flags.from, "from", "", "omit payments before `TIME`, such as 2026-12-01 or 2026-12-01T18:00:00Z")
+	f.StringVar(&flags.to, "to", "", "omit payments from `TIME` on; a date includes the whole day")
+	f.BoolVar(&flags.holds, "holds", false, "find holds instead of payments")
+	f.IntVar(&q.Limit, "limit", client.DefaultSearchLimit, "show the newest `N` results")
+	f.StringVar(&q.Cursor, "cursor", "", "continue from the `CURSOR` printed with the previous page")
+	return cmd
+}
+
+// complete adds the flags to a query, except for the account. Error: usage.
+func (f *findFlags) complete(q *client.SearchQuery) (err error) {
+	if q.Limit <= 0 {
+		return exit.Usagef("--limit must be positive: %d", q.Limit)
+	}
+	q.Metadata = map[string]string{}
+	for _, pair := range f.metadata {
+		key, value, ok := strings.Cut(pair, "=")
+		if _, repeated := q.Metadata[key]; !ok || repeated {
+			return exit.Usagef("--metadata: invalid value %q: use KEY=VALUE, and each key once", pair)
+		}
+		q.Metadata[key] = value
+	}
+	if f.from != "" {
+		q.From, err = parseStart(f.from)
+	}
+	if f.to != "" && err == nil {
+		q.To, err = parseEnd(f.to)
+	}
+	return err
+}
+
+// runFind prints the results of a search. again has the flags of the command for the next page.
+func (a *App) runFind(ctx context.Context, q client.SearchQuery, flags *findFlags, again string) error {
+	v := report.Found{Results: []report.FoundItem{}}
+	if err := flags.complete(&q); err != nil {
+		return a.answer(&v, &v.Error, err, nil)
+	}
+	return a.export(ctx, &v, &v.Error, func(c bank, e *export) (err error) {
+		if flags.account != "" {
+			if q.Account, err = a.accountOf(ctx, c, flags.account); err != nil {
+				return err
+			}
+		}
+		wanted, printed := q.Limit, 0
+		for ; !e.begun || v.Next != "" && printed < wanted && e.err == nil; q.Cursor = v.Next {
+			q.Limit = min(wanted-printed, client.MaxSearchLimit)
+			page, err := findPage(ctx, c, q, flags.holds)
+			if err != nil {
+				return err
+			}
+			if !e.begun {
+				a.beginFound(e, &v)
+			}
+			nameParts(ctx, c, page.Results)
+			for i := range page.Results {
+				a.printFound(e, &page.Results[i])
+			}
+			v.Next, printed = page.Next, printed+len(page.Results)
+			v.Silent, v.Behind = mergeSorted(v.Silent, page.Silent), mergeSorted(v.Behind, page.Behind)
+		}
+		e.endTable()
+		err = coverageError(v.Coverage)
+		switch {
+		case a.Format.IsJSON() || e.err != nil:
+		case v.Next != "":
+			a.notef("older results: %s", a.command("find --cursor %s%s", v.Next, again))
+		case printed == 0 && err == nil:
+			a.notef("nothing matches")
+		}
+		return err
+	})
+}
+
+func mergeSorted(a, b []string) []string {
+	return slices.Compact(slices.Sorted(slices.Values(slices.Concat(a, b))))
+}
+
+// coverageError returns the error of an answer that may lack some cluster's payments, or nil.
+func coverageError(v client.Coverage) error {
+	var reasons []string
+	for _, cluster := range v.Silent {
+		reasons = append(reasons, cluster+" did not respond")
+	}
+	for _, cluster := range v.Behind {
+		reasons = append(reasons, "the search index of "+cluster+" is not up to date")
+	}
+	if reasons == nil {
+		return nil
+	}
+	return exit.Errorf(client.CodeUnavailable, "the result may be incomplete: %s", strings.Join(reasons, "; ")).Hint("try again, or check the clusters: raftbank status")
+}
+
+// findPage reads a page of payments or holds. Its accounts are numbers.
+func findPage(ctx context.Context, c bank, q client.SearchQuery, holds bool) (report.Found, error) {
+	item := func(key, status string, at time.Time, note client.Note) report.FoundItem {
+		return report.FoundItem{
+			ID: note.SentID("", key), Key: key, SentID: note.ID, Status: status, Time: at,
+			Reference: note.Reference, Date: note.Date, Metadata: note.Metadata,
+		}
+	}
+	if holds {
+		page, err := c.SearchHolds(ctx, q)
+		out := report.Found{Next: page.Next, Coverage: page.Coverage}
+		for _, h := range page.Holds {
+			found := item(h.ID, h.Status, time.Unix(0, h.PlacedNs).UTC(), client.ParseNote(h.Text))
+			found.Parts = []report.FoundPart{{From: h.From, To: h.To, Amount: h.Amount, Currency: client.Currency(h.Currency)}}
+			out.Results = append(out.Results, found)
+		}
+		return out, err
+	}
+	page, err := c.Search(ctx, q)
+	out := report.Found{Next: page.Next, Coverage: page.Coverage}
+	for _, t := range page.Transfers {
+		found := item(t.Key.String(), string(t.Outcome), t.CommittedAt, t.Note)
+		found.Hold, found.RefundOf = t.Hold, t.RefundOf
+		for _, p := range t.Parts {
+			found.Parts = append(found.Parts, report.FoundPart{From: p.From.String(), To: p.To.String(), Amount: p.Amount.String(), Currency: p.Currency})
+		}
+		out.Results = append(out.Results, found)
+	}
+	return out, err
+}
+
+// nameParts puts the names of accounts in place of their numbers.
+func nameParts(ctx context.Context, c bank, items []report.FoundItem) {
+	var accounts []*string
+	for _, item := range items {
+		for i := range item.Parts {
+			accounts = append(accounts, &item.Parts[i].From, &item.Parts[i].To)
+		}
+	}
+	ctx, cancel := context.WithTimeout(ctx, 2*time.Second) // a silent cluster's accounts keep their numbers
+	defer cancel()
+	named(ctx, c, accounts...)
+}
+
+func (a *App) beginFound(e *export, v *report.Found) {
+	columns := "time id status >from >to #amount currency reference value_date #part sent_id refund_of hold"
+	if a.Format == output.Table {
+		columns = "time from to #amount .currency status reference id"
+	}
+	e.beginWith(v, "results", columns, "status")
+}
+
+// printFound prints one row for each part of a result.
+func (a *App) printFound(e *export, f *report.FoundItem) {
+	if a.Format.IsJSON() {
+		e.item(f)
+		return
+	}
+	key := func(id client.ID) string {
+		if id == (client.ID{}) {
+			return ""
+		}
+		return id.String()
+	}
+	for i, p := range f.Parts {
+		at, amount := "", a.decimals(p.Amount, p.Currency)
+		switch {
+		case a.Format != output.Table:
+			if !f.Time.IsZero() {
+				at = stampText(f.Time.UnixNano())
+			}
+			e.row([]string{at, f.ID, f.Status, p.From, p.To, amount, string(p.Currency), f.Reference, f.Date, fmt.Sprint(i + 1), f.SentID, key(f.RefundOf), key(f.Hold)})
+		case i > 0:
+			e.row([]string{"", p.From, p.To, amount, string(p.Currency), "", "", ""})
+		default:
+			if !f.Time.IsZero() {
+				at = f.Time.Local().Format(time.DateTime)
+			}
+			status := f.Status
+			if f.RefundOf != (client.ID{}) && status == string(client.Committed) {
+				status = "refund"
+			}
+			e.row([]string{at, p.From, p.To, amount, string(p.Currency), status, safetext.Escape(f.Reference), f.ID})
+		}
+	}
+}

@@ -1,0 +1,67 @@
+package cli
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"raftbank/client"
+	"raftbank/internal/frontend/cli/exit"
+	"raftbank/internal/frontend/cli/output"
+	"raftbank/internal/frontend/report"
+)
+
+func newTotalsCmd(a *App) *cobra.Command {
+	var q client.TotalsQuery
+	var zone string
+	cmd := a.newCommand("totals", "Show the payment volume, fees, top-ups and payouts by day",
+		"The volume is what customers paid to other customers, minus refunds. Fees are what @fees kept, top-ups came from "+
+			"@world, and payouts went to it. Exchanges do not count. With --owner, the volume is what that owner received, "+
+			"and the fees are what it paid.\n\n"+
+			"Days without any of these are left out. If a cluster does not respond or its search index is being rebuilt, "+
+			"the command prints the totals that it has, names the cluster, and exits with code 4.",
+		func(ctx context.Context, _ []string) error { return a.runTotals(ctx, q, zone) })
+	cmd.Example = "  raftbank totals\n  raftbank totals --from 2026-12-01 --to 2026-12-31 --owner bookshop -o csv"
+	f := cmd.Flags()
+	f.StringVar(&q.From, "from", "", "the first `DATE`, such as 2026-12-01 (default: the last date)")
+	f.StringVar(&q.To, "to", "", "the last `DATE` (default: today)")
+	f.StringVar(&zone, "time-zone", "", "days begin at midnight in this `ZONE`, such as Europe/Berlin (default: the local one)")
+	f.StringVar((*string)(&q.Interval), "interval", string(client.ByDay), "the `LENGTH` of a period: day, hour or 15m")
+	f.StringVar(&q.Owner, "owner", "", "add up only the accounts of this `OWNER`")
+	return cmd
+}
+
+func (a *App) runTotals(ctx context.Context, q client.TotalsQuery, zone string) (err error) {
+	v := report.Totals{Totals: []client.PeriodTotal{}}
+	if q.Location = time.Local; zone != "" {
+		if q.Location, err = time.LoadLocation(zone); err != nil {
+			return a.answer(&v, &v.Error, exit.Usagef("--time-zone: unknown time zone %q; use an IANA name such as Europe/Berlin", zone), nil)
+		}
+	}
+	got, err := ask(ctx, a, func(c bank) (client.PaymentTotals, error) { return c.PaymentTotals(ctx, q) })
+	if err != nil {
+		return a.answer(&v, &v.Error, err, nil)
+	}
+	v.Totals, v.Coverage = append(v.Totals, got.Totals...), got.Coverage
+	return a.answer(&v, &v.Error, coverageError(v.Coverage), func(w io.Writer) {
+		var rows [][]string
+		for _, t := range v.Totals {
+			row := []string{t.Date, string(t.Currency), fmt.Sprint(t.Payments), fmt.Sprint(t.Refunds)}
+			if q.Interval != client.ByDay {
+				row[0] = t.Start.Format(time.RFC3339)
+			}
+			for _, amount := range []string{t.Paid, t.Refunded, t.Volume, t.Fees, t.TopUps, t.Payouts} {
+				row = append(row, a.decimals(amount, t.Currency))
+			}
+			rows = append(rows, row)
+		}
+		if rows == nil && a.Format == output.Table {
+			_, _ = fmt.Fprintln(w, "  no payments were found in this period")
+			return
+		}
+		a.grid(w, "date currency #payments #refunds #paid #refunded #volume #fees #top_ups #payouts", "refunds paid payments refunded", rows)
+	})
+}

@@ -1,0 +1,170 @@
+package httpapi
+
+import (
+	"cmp"
+	"context"
+	"net/http"
+	"strings"
+	"time"
+
+	"github.com/danielgtaylor/huma/v2"
+	"github.com/danielgtaylor/huma/v2/adapters/humago"
+
+	"raftbank/client"
+)
+
+// searchBank is the part of Bank that search and totals use.
+type searchBank interface {
+	Search(ctx context.Context, q client.SearchQuery) (client.SearchPage, error)
+	SearchHolds(ctx context.Context, q client.SearchQuery) (client.HoldSearchPage, error)
+	PaymentTotals(ctx context.Context, q client.TotalsQuery) (client.PaymentTotals, error)
+}
+
+// SearchFilter has the parameters that the searches for transfers and holds share.
+type SearchFilter struct {
+	Text      string            `query:"q" minLength:"1" maxLength:"256" example:"4711" doc:"Words that must all occur in the reference, the metadata values or the sender's id. It also matches an id or a key."`
+	Reference string            `query:"reference" minLength:"1" maxLength:"256" doc:"Words that must all occur in the reference."`
+	Metadata  map[string]string `query:"metadata,deepObject" maxProperties:"8" doc:"Up to 8 pairs that the metadata must contain exactly, as metadata[order]=4711."`
+	Account   string            `query:"account" minLength:"1" maxLength:"64" doc:"The name or number of an account that pays or is paid."`
+	Owner     string            `query:"owner" minLength:"1" maxLength:"64" doc:"Return what this owner sees. A token with an owner is always limited to that owner."`
+	From      time.Time         `query:"from" doc:"Return only what was committed at or after this time."`
+	To        time.Time         `query:"to" doc:"Return only what was committed before this time."`
+	Limit     int               `query:"limit" default:"50" minimum:"1" maximum:"1000" doc:"The maximum number of results per page."`
+	After     string            `query:"after" maxLength:"16000" doc:"The 'next' value of the previous page. It keeps that page's filters, unless you set them again."`
+}
+
+// Resolve implements huma.Resolver. It reads the metadata itself, because the library drops keys
+// that contain brackets and ignores malformed parameters, which would widen the search.
+func (in *SearchFilter) Resolve(c huma.Context) []error {
+	r, _ := humago.Unwrap(c)
+	in.Metadata = map[string]string{}
+	for name, values := range r.URL.Query() {
+		if !strings.HasPrefix(name, "metadata") {
+			continue
+		}
+		key, opens := strings.CutPrefix(name, "metadata[")
+		key, closes := strings.CutSuffix(key, "]")
+		if !opens || !closes {
+			return []error{&huma.ErrorDetail{Location: "query." + name, Message: "must have the form metadata[KEY]=VALUE"}}
+		}
+		in.Metadata[key] = values[0]
+	}
+	return nil
+}
+
+type transferSearch struct {
+	SearchFilter
+	Hold string `query:"hold" pattern:"^[A-Za-z0-9._:@-]{1,64}$" doc:"The id or key of a hold. Return only its captures."`
+}
+
+// Coverage says which clusters an answer may lack.
+type Coverage struct {
+	Silent []string `json:"silent,omitempty" doc:"Clusters that did not respond. Their payments are missing from this response."`
+	Behind []string `json:"behind,omitempty" doc:"Clusters whose search index is not up to date, for example while it is rebuilt. Some of their payments may be missing."`
+}
+
+// transfersAnswer is a page of a search for transfers.
+type transfersAnswer struct {
+	Transfers []transferAnswer `json:"transfers" nullable:"false" doc:"The transfers, newest first. Their status is committed or in-doubt."`
+	Next      string           `json:"next,omitempty" doc:"Pass it as 'after' to get the next page. It is absent on the last page; a short page is not necessarily the last."`
+	Coverage
+}
+
+// foundHoldsAnswer is a page of a search for holds.
+type foundHoldsAnswer struct {
+	Holds []holdAnswer `json:"holds" nullable:"false" doc:"The holds, active or ended, newest first."`
+	Next  string       `json:"next,omitempty" doc:"Pass it as 'after' to get the next page. It is absent on the last page; a short page is not necessarily the last."`
+	Coverage
+}
+
+func (a *API) searchRoutes(api huma.API) {
+	problems := []string{codeNoAccount, codeBusy, codeUnavailable, codeConfigurations}
+	route(api, huma.Operation{
+		OperationID: "searchTransfers", Method: http.MethodGet, Path: "/v1/transfers", Summary: "Search transfers",
+		Description: "Finds transfers on all clusters, newest first. All filters must match; without any, it lists the newest transfers. " +
+			"Words match as a whole, ignoring case, accents and punctuation. Refused transfers and erased text are not found. " +
+			"Unless 'silent' or 'behind' names a cluster, the result includes every transfer that was acknowledged before the request.",
+	}, append([]string{codeNoHold, codeHoldAmbiguous}, problems...), a.searchTransfers)
+	route(api, huma.Operation{
+		OperationID: "searchHolds", Method: http.MethodGet, Path: "/v1/holds", Summary: "Search holds",
+		Description: "Finds active and ended holds with the filters of searchTransfers. 'from' and 'to' refer to the time when a hold was placed.",
+	}, problems, a.searchHolds)
+	a.totalsRoute(api)
+}
+
+// ownerFilter returns the owner that a request is limited to, if any.
+func ownerFilter(ctx context.Context, requested string) (string, error) {
+	caller := callerOf(ctx)
+	if caller.Owner != "" && requested != "" && requested != caller.Owner {
+		return "", newProblem(codeForbidden, "token %s is restricted to the accounts of %s", caller.Name, caller.Owner)
+	}
+	return cmp.Or(caller.Owner, requested), nil
+}
+
+func (a *API) searchQuery(ctx context.Context, in *SearchFilter) (q client.SearchQuery, err error) {
+	q = client.SearchQuery{Text: in.Text, Reference: in.Reference, Metadata: in.Metadata, From: in.From, To: in.To, Limit: in.Limit, Cursor: in.After}
+	if q.Owner, err = ownerFilter(ctx, in.Owner); err == nil && in.Account != "" {
+		q.Account, err = a.account(ctx, in.Account)
+	}
+	return q, err
+}
+
+func (a *API) searchTransfers(ctx context.Context, in *transferSearch) (*body[transfersAnswer], error) {
+	q, err := a.searchQuery(ctx, &in.SearchFilter)
+	if err != nil {
+		return nil, err
+	}
+	q.Hold = in.Hold
+	page, err := a.bank.Search(ctx, q)
+	if err != nil {
+		return nil, readProblem(err)
+	}
+	var all []client.Part
+	for _, t := range page.Transfers {
+		all = append(all, t.Parts...)
+	}
+	names := a.searchNames(ctx, all, page.Silent)
+	out := transfersAnswer{Transfers: []transferAnswer{}, Next: page.Next, Coverage: Coverage(page.Coverage)}
+	for _, t := range page.Transfers {
+		found := transferAnswer{
+			ID: t.Note.SentID(callerOf(ctx).Owner, t.Key.String()), Key: t.Key, Status: t.Outcome, CommittedAt: t.CommittedAt,
+			Hold: keyText(t.Hold), RefundOf: keyText(t.RefundOf), Reference: t.Note.Reference, Date: t.Note.Date, Metadata: t.Note.Metadata,
+		}
+		for _, p := range t.Parts {
+			found.Parts = append(found.Parts, part{From: names[p.From], To: names[p.To], Amount: recordedAmount(p.Amount), Currency: p.Currency})
+		}
+		out.Transfers = append(out.Transfers, found)
+	}
+	return answer(out)
+}
+
+// searchNames is names, but waits only briefly if a cluster is known to be silent. Its accounts then
+// appear as numbers.
+func (a *API) searchNames(ctx context.Context, parts []client.Part, silent []string) map[client.Account]string {
+	if len(silent) > 0 {
+		var cancel context.CancelFunc
+		ctx, cancel = context.WithTimeout(ctx, 500*time.Millisecond)
+		defer cancel()
+	}
+	return a.names(ctx, parts)
+}
+
+// keyText returns a key as text, or "" for the zero value.
+func keyText(key client.ID) string {
+	if key == (client.ID{}) {
+		return ""
+	}
+	return key.String()
+}
+
+func (a *API) searchHolds(ctx context.Context, in *SearchFilter) (*body[foundHoldsAnswer], error) {
+	q, err := a.searchQuery(ctx, in)
+	if err != nil {
+		return nil, err
+	}
+	page, err := a.bank.SearchHolds(ctx, q)
+	if err != nil {
+		return nil, readProblem(err)
+	}
+	return answer(foundHoldsAnswer{Holds: a.told(ctx, page.Holds, ""), Next: page.Next, Coverage: Coverage(page.Coverage)})
+}

@@ -1,0 +1,51 @@
+package httpapi
+
+import (
+	"context"
+	"net/http"
+	"time"
+	_ "time/tzdata" // a container may have no time zones
+
+	"github.com/danielgtaylor/huma/v2"
+
+	"raftbank/client"
+)
+
+type totalsRequest struct {
+	From     string `query:"from" format:"date" doc:"The first day. The default is the last day."`
+	To       string `query:"to" format:"date" doc:"The last day, which is included. The default is today."`
+	TimeZone string `query:"time_zone" default:"UTC" minLength:"1" maxLength:"64" example:"Europe/Berlin" doc:"The IANA name of the time zone in which days begin."`
+	Interval string `query:"interval" default:"day" enum:"day,hour,15m" doc:"The length of a period. One request can have 366 days by day, 31 by hour, and 7 by 15m."`
+	Owner    string `query:"owner" minLength:"1" maxLength:"64" doc:"Add up only this owner's accounts. A token with an owner is always limited to that owner."`
+}
+
+// totalsAnswer has the totals of some periods.
+type totalsAnswer struct {
+	TimeZone string               `json:"time_zone" doc:"The time zone of the periods."`
+	Totals   []client.PeriodTotal `json:"totals" nullable:"false" doc:"The totals by period and then by currency. Periods without any are left out."`
+	Coverage
+}
+
+func (a *API) totalsRoute(api huma.API) {
+	route(api, huma.Operation{
+		OperationID: "getTotals", Method: http.MethodGet, Path: "/v1/totals", Summary: "Get daily totals",
+		Description: "Adds up the payments of the bank or of one owner by day and currency. The volume is what customers paid to other customers, minus refunds. " +
+			"Fees, top-ups and payouts are reported separately, and exchanges do not count.",
+	}, []string{codeBusy, codeUnavailable, codeConfigurations}, a.getTotals)
+}
+
+func (a *API) getTotals(ctx context.Context, in *totalsRequest) (*body[totalsAnswer], error) {
+	owner, err := ownerFilter(ctx, in.Owner)
+	if err != nil {
+		return nil, err
+	}
+	zone, err := time.LoadLocation(in.TimeZone)
+	if err != nil || zone == time.Local {
+		return nil, invalid("query.time_zone: unknown time zone %q; use an IANA name such as Europe/Berlin", in.TimeZone)
+	}
+	v, err := a.bank.PaymentTotals(ctx, client.TotalsQuery{From: in.From, To: in.To, Location: zone, Interval: client.Interval(in.Interval), Owner: owner})
+	if err != nil {
+		return nil, readProblem(err)
+	}
+	return answer(totalsAnswer{TimeZone: in.TimeZone, Totals: append([]client.PeriodTotal{}, v.Totals...), Coverage: Coverage(v.Coverage)})
+}
