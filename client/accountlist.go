@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"time"
 
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/wire"
@@ -26,6 +27,10 @@ type AccountQuery struct {
 	Limit    int    // at most 256, which 0 means
 	Currency Currency
 	State    AccountState
+	// At, if it is not zero, lists the accounts as they were at that time, as AccountAt does, without
+	// their metadata. State then means the state at that time. Accounts that were opened later are
+	// left out, so a page that is not the last can be short or empty.
+	At time.Time
 }
 
 // Accounts lists accounts in the order of their names. next is the After of the next page, or "" on
@@ -38,6 +43,9 @@ type AccountQuery struct {
 // Errors: ErrClosed; *Error: usage for an invalid filter, unavailable if a cluster that may have
 // matching accounts does not answer.
 func (c *Client) Accounts(ctx context.Context, q AccountQuery) (infos []AccountInfo, next string, err error) {
+	if q.isPast() {
+		return c.accountsAt(ctx, q)
+	}
 	if err := q.resume(); err != nil {
 		return nil, "", err
 	}

@@ -50,6 +50,8 @@ type AccountInfo struct {
 	PendingOut string       `json:"pending_out"`
 	CreditLine string       `json:"credit_line"`
 	Metadata   *Metadata    `json:"metadata,omitempty"` // set by Describe and Accounts; nil if there is none
+	// Provisional is set for an account at a past time that is not final on its cluster yet.
+	Provisional bool `json:"provisional,omitempty"`
 }
 
 // Number returns the account's number.

@@ -1,34 +1,18 @@
 package client
 
 import (
-	"encoding/json"
 	"errors"
 	"reflect"
-	"strings"
 	"testing"
 	"time"
-
-	"raftbank/internal/core/shard"
-	"raftbank/internal/core/wire"
 )
 
 func TestStatementCursorKeepsItsFilters(t *testing.T) {
 	inBubble(t, Options{}, func(t *testing.T, n *network, c *Client) {
+		n.set(func() { n.bank.StepNs = 1_500_000_001 })
 		for range 8 {
 			mustTransfer(t, c, 1, 2, 1)
 		}
-		n.set(func() { // the test bank's clock stands still, so date each line by its index
-			n.twist = func(_ shard.ServerID, r *wire.Reply) (err error) {
-				var h History
-				if json.Unmarshal(r.Body, &h) == nil {
-					for i := range h.Lines {
-						h.Lines[i].TimeNs = int64(h.Lines[i].Index) * 1_500_000_001
-					}
-					r.Body, err = json.Marshal(h)
-				}
-				return err
-			}
-		})
 		read := func(o HistoryOptions) History {
 			t.Helper()
 			h, err := c.History(t.Context(), 1, o)
@@ -41,7 +25,7 @@ func TestStatementCursorKeepsItsFilters(t *testing.T) {
 		from := time.Unix(0, all[4].TimeNs)
 		first := read(HistoryOptions{Limit: 2, From: from, To: time.Date(9999, 1, 1, 0, 0, 0, 0, time.UTC)})
 		second := read(HistoryOptions{Limit: 2, Cursor: first.Next})
-		bare, _, _ := strings.Cut(first.Next, ".") // as raftbank 0.2.0 returned it
+		bare := read(HistoryOptions{Limit: 2}).Next // as raftbank 0.2.0 returned it
 		for name, x := range map[string]struct {
 			o    HistoryOptions
 			want []HistoryLine
@@ -56,7 +40,7 @@ func TestStatementCursorKeepsItsFilters(t *testing.T) {
 				t.Errorf("%s: %d lines and next %q, want %d and none", name, len(got.Lines), got.Next, len(x.want))
 			}
 		}
-		for n := len(bare) + 1; n < len(first.Next); n++ {
+		for n := 1; n < len(first.Next); n++ {
 			if _, err := c.History(t.Context(), 1, HistoryOptions{Cursor: first.Next[:n]}); !errors.Is(err, ErrRefused) {
 				t.Errorf("truncated cursor %s: %v", first.Next[:n], err)
 			}

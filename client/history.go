@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"math"
 	"time"
 
 	"raftbank/internal/client/session"
@@ -93,6 +94,14 @@ type History struct {
 	Lines      []HistoryLine `json:"lines"`
 	Next       string        `json:"next,omitempty"` // cursor of the next page; absent: the opening was reached
 	Error      *Error        `json:"error,omitempty"`
+
+	// With From or To: the opening balance plus the amounts of all posted and opening lines is the
+	// closing balance. OpeningBalance is on the last page, and ClosingBalance on every page from the
+	// first one with lines. Servers of 0.2.0 send neither.
+	OpeningBalance string `json:"opening_balance,omitempty"`
+	ClosingBalance string `json:"closing_balance,omitempty"`
+	// Provisional says that the end of the period was not final, so it may still get more lines.
+	Provisional bool `json:"provisional,omitempty"`
 }
 
 // HistoryOptions choose a page of a statement, and who answers. The zero value asks the leader for the newest lines,
@@ -102,8 +111,9 @@ type HistoryOptions struct {
 	Cursor string // Next of an earlier page; empty: the newest lines
 	Stale  bool   // ask any replica for what it has applied; the answer says how far that is behind
 	Server int    // ask this server alone, for what it has applied; 0: any
-	// From and To choose lines by the bank's clock: none before From, all before To. Zero: no bound. To find old lines can take long: a page is
-	// short then, perhaps empty, and Next goes on.
+	// From and To select a period: lines at or after From, and before To. Zero means no bound. Posted
+	// lines are selected and sorted by their commit times. Finding old lines can take long, so a page
+	// can be short or empty and still have a Next.
 	From, To time.Time
 	// Cluster and Currency choose the part of one of the bank's own accounts: it has one on each cluster for each currency.
 	Cluster  int
@@ -112,7 +122,7 @@ type HistoryOptions struct {
 	// Deprecated: Set Stale and Server directly.
 	ReadOptions
 
-	settingsAt string // wire.QueryRequest.Text
+	period string // wire.QueryRequest.Text of a wire.QueryPeriod; empty for a wire.QueryStatement
 }
 
 // History reads a page of an account's statement: every change of its sums, newest first, with the running balance
@@ -141,20 +151,36 @@ func (c *Client) History(ctx context.Context, a Account, o HistoryOptions) (Hist
 	if o.From.IsZero() && o.To.IsZero() {
 		out, err = c.historyPage(ctx, cluster, a, o)
 	} else {
-		out, err = c.historyBetween(ctx, cluster, a, o)
+		out, err = c.historyOfPeriod(ctx, cluster, a, o)
 	}
 	out.Next = o.cursorAt(a, out.Next)
 	return out, err
 }
 
-// historyPage reads o.Limit lines regardless of their times. Its cursors are the servers' own.
+// historyOfPeriod reads a page of the lines between o.From and o.To.
+func (c *Client) historyOfPeriod(ctx context.Context, cluster *shard.Cluster, a Account, o HistoryOptions) (History, error) {
+	period, toNs := o, int64(math.MaxInt64)
+	if !o.To.IsZero() {
+		toNs = unixNs(o.To)
+	}
+	period.period = fmt.Sprint(unixNs(o.From), toNs)
+	out, err := c.historyPage(ctx, cluster, a, period)
+	if errors.Is(err, ErrRefused) {
+		// A server of 0.2.0 does not know the query. Any other server refuses this one too.
+		return c.historyBetween(ctx, cluster, a, o)
+	}
+	return out, err
+}
+
+// historyPage reads o.Limit lines: those of o.period, if it is set. Its cursors are the servers' own.
 func (c *Client) historyPage(ctx context.Context, cluster *shard.Cluster, a Account, o HistoryOptions) (out History, err error) {
 	out = History{Account: a.String(), Shard: int(cluster.Shard), Cluster: cluster.Shard.String(), Lines: []HistoryLine{}}
 	page := func(server shard.ServerID, limit int, cursor string) (History, error) {
-		return askQuery[History](ctx, c, cluster.Shard, server, &wire.QueryRequest{
-			Kind: wire.QueryStatement, Account: shard.Account(a), Limit: uint32(limit), Cursor: cursor, Currency: o.Currency.code(),
-			Text: o.settingsAt,
-		})
+		q := &wire.QueryRequest{Kind: wire.QueryStatement, Account: shard.Account(a), Limit: uint32(limit), Cursor: cursor, Currency: o.Currency.code()}
+		if o.period != "" {
+			q.Kind, q.Text = wire.QueryPeriod, o.period
+		}
+		return askQuery[History](ctx, c, cluster.Shard, server, q)
 	}
 	var first History
 	from, err := c.readFrom(ctx, cluster, replicaChoice{o.Stale, o.Server}, func(server shard.ServerID) (_ *Freshness, err error) {
@@ -165,7 +191,7 @@ func (c *Client) historyPage(ctx context.Context, cluster *shard.Cluster, a Acco
 		return out, err
 	}
 	out = first
-	for out.Next != "" && len(out.Lines) < o.Limit {
+	for began := time.Now(); out.Next != "" && len(out.Lines) < o.Limit && (o.period == "" || time.Since(began) < scanBound); {
 		more, err := page(from, o.Limit-len(out.Lines), out.Next)
 		if err != nil {
 			if errors.As(err, &out.Error) {
@@ -174,6 +200,7 @@ func (c *Client) historyPage(ctx context.Context, cluster *shard.Cluster, a Acco
 			return out, err
 		}
 		out.Lines, out.Next = append(out.Lines, more.Lines...), more.Next
+		out.OpeningBalance, out.ClosingBalance = more.OpeningBalance, more.ClosingBalance
 	}
 	return out, nil
 }
@@ -181,7 +208,8 @@ func (c *Client) historyPage(ctx context.Context, cluster *shard.Cluster, a Acco
 // scanBound is how long History looks for lines of a time long ago.
 const scanBound = 2 * time.Second
 
-// historyBetween reads pages until one of the lines between o.From and o.To is full. The times of an account's lines never go back.
+// historyBetween is historyOfPeriod for servers of 0.2.0, whose lines have no commit times and are
+// in the order of their times. It filters pages of the whole statement.
 func (c *Client) historyBetween(ctx context.Context, cluster *shard.Cluster, a Account, o HistoryOptions) (out History, err error) {
 	page, began := o, time.Now()
 	lines := []HistoryLine{}
@@ -225,30 +253,6 @@ func (c *Client) historyBetween(ctx context.Context, cluster *shard.Cluster, a A
 			return out, nil
 		}
 		page.Cursor = out.Next
-	}
-}
-
-// BalanceThen returns the statement's newest line at a time, with the account's balance then. Available, CreditLine
-// and State are those of that time, even if the settings were changed after the line. Before its first line the account was not there, and
-// the line is zero.
-// Errors: as those of History.
-func (c *Client) BalanceThen(ctx context.Context, a Account, at time.Time) (HistoryLine, error) {
-	o := HistoryOptions{Limit: 1, To: at.Add(1)}
-	o.settingsAt = fmt.Sprint(at.Sub(time.Unix(0, 0)).Nanoseconds()) // unlike UnixNano, this saturates
-	for {
-		h, err := c.History(ctx, a, o)
-		if err == nil && h.Error != nil {
-			err = h.Error
-		}
-		switch {
-		case err != nil:
-			return HistoryLine{}, err
-		case len(h.Lines) > 0:
-			return h.Lines[0], nil
-		case h.Next == "":
-			return HistoryLine{Balance: "0", Available: "0", CreditLine: "0"}, nil
-		}
-		o.Cursor = h.Next
 	}
 }
 

@@ -13,6 +13,8 @@ import (
 
 // Bank is all the servers of a topology.
 type Bank struct {
+	// StepNs is how far a shard's clock advances with each entry.
+	StepNs   int64
 	Topology *shard.Topology
 	Keys     *txn.KeyRing
 	// Leaders says which server of a shard leads; 0: none.
@@ -70,7 +72,7 @@ const entryTime = 1_700_000_000 * 1e9
 func (b *Bank) apply(s shard.ID, c ledger.Command) []ledger.Result {
 	st := b.states[s]
 	index, _ := st.Applied()
-	return st.Apply(index+1, 1, &ledger.Entry{Proposer: 1, Seq: index, TimeNs: entryTime, Commands: []ledger.Command{c}})
+	return st.Apply(index+1, 1, &ledger.Entry{Proposer: 1, Seq: index, TimeNs: entryTime + int64(index)*b.StepNs, Commands: []ledger.Command{c}})
 }
 
 // Handle answers one message to one server.
@@ -355,7 +357,7 @@ const pageLines = 4
 
 // query answers a question about the history.
 func (b *Bank) query(to shard.ServerID, s shard.ID, m *wire.QueryRequest, reply *wire.Reply) {
-	if m.Kind == wire.QueryStatement {
+	if m.Kind == wire.QueryStatement || m.Kind == wire.QueryPeriod {
 		if m.Strong && m.Cursor == "" {
 			b.settle(s, m.Account)
 		}
@@ -376,7 +378,13 @@ func (b *Bank) query(to shard.ServerID, s shard.ID, m *wire.QueryRequest, reply 
 		reply.Body = b.states[s].RawRows(first, int(m.Limit))
 		return
 	}
-	answer(reply)(b.view(to, s).Query(m))
+	v := b.view(to, s)
+	body, err := v.Query(m)
+	if scan, ok := body.(*view.Scan); ok && err == nil {
+		scan.Run(v.State.Archive())
+		body, err = scan.Answer(v)
+	}
+	answer(reply)(body, err)
 }
 
 func result(item uint32, r ledger.Result) wire.Result {

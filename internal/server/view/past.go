@@ -128,7 +128,7 @@ func (v *View) PastTotals(m *wire.QueryRequest) (*Scan, error) {
 	}
 	out := &api.PastTotals{Totals: []api.PastTotal{}}
 	run := func(a *ledger.Archive) {
-		if next := a.Subtract(tally, atNs, rows, 2*v.budget()); next < rows.To { // sequential reads are cheaper
+		if next := a.Subtract(tally, atNs, rows, v.budget()); next < rows.To {
 			var r ledger.Row
 			a.Read(next, &r)
 			out.Next, out.NextNs = fmt.Sprintf("%d-%d", next, rows.To), r.TimeNs

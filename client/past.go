@@ -1,0 +1,294 @@
+package client
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"math"
+	"slices"
+	"strconv"
+	"strings"
+	"sync"
+	"time"
+
+	"raftbank/internal/core/shard"
+	"raftbank/internal/core/wire"
+)
+
+// unixNs returns a time in Unix nanoseconds. Unlike UnixNano, it saturates.
+func unixNs(t time.Time) int64 {
+	return max(t.Sub(time.Unix(0, 0)).Nanoseconds(), math.MinInt64+1)
+}
+
+// AccountAt returns an account as it was at a time: the sum of the payments that were committed at
+// or before it, what was held and pending then, and the credit line and state of that time. The
+// result is empty if the account did not exist yet. One of the bank's own accounts has an entry for
+// each currency, with only its balance, added up over all clusters.
+//
+// The result never changes unless it is marked Provisional, which it is for a time in the future or
+// one at which a payment is still unfinished. CreditLine and State are empty if the server does not
+// know them yet, which can happen briefly after an upgrade. Available then counts the current
+// credit line.
+//
+// Errors: ErrClosed; *Error: ErrNoAccount, unavailable.
+func (c *Client) AccountAt(ctx context.Context, a Account, at time.Time) ([]AccountInfo, error) {
+	if a.OfBank() {
+		return c.bankAccountsAt(ctx, []Account{a}, at)
+	}
+	if _, ok := c.routes.Shard(shard.Account(a)); !ok {
+		return nil, c.noAccount(a)
+	}
+	account, err := c.infoOf(ctx, a)
+	if err != nil {
+		return nil, err
+	}
+	infos, err := c.rewind(ctx, []Account{a}, at)
+	if !errors.Is(err, ErrRefused) {
+		return infos, explainOldServer(err)
+	}
+	// A server of 0.2.0 has only the statement, and cannot say whether the time is final.
+	line, err := c.lineAt(ctx, a, at)
+	if err != nil || line.Result == "" {
+		return nil, err
+	}
+	return []AccountInfo{{Account: a.String(), Name: account.Name, Currency: account.Currency, Balance: line.Balance, Available: line.Available, Provisional: true}}, nil
+}
+
+// BalanceThen returns the statement's newest line at a time, with the account's balance then.
+// Available, CreditLine and State are those of that time, even if the settings were changed after
+// the line. If the account did not exist yet, the line's amounts are zero. AccountAt also says
+// whether the result is final.
+// Errors: as those of History.
+func (c *Client) BalanceThen(ctx context.Context, a Account, at time.Time) (HistoryLine, error) {
+	line, err := c.lineAt(ctx, a, at)
+	if err != nil || line.Result == "" {
+		return line, err
+	}
+	infos, err := c.rewind(ctx, []Account{a}, at)
+	if errors.Is(err, ErrRefused) { // a server of 0.2.0
+		return line, nil
+	}
+	for _, then := range infos {
+		line.Balance, line.Available, line.CreditLine, line.State = then.Balance, then.Available, then.CreditLine, string(then.State)
+	}
+	return line, err
+}
+
+// lineAt returns the statement's newest line at a time. Its Result is empty if there is none.
+func (c *Client) lineAt(ctx context.Context, a Account, at time.Time) (HistoryLine, error) {
+	for o := (HistoryOptions{Limit: 1, To: at.Add(1)}); ; {
+		h, err := c.History(ctx, a, o)
+		if err == nil && h.Error != nil {
+			err = h.Error
+		}
+		switch {
+		case err != nil:
+			return HistoryLine{}, err
+		case len(h.Lines) > 0:
+			return h.Lines[0], nil
+		case h.Next == "":
+			return HistoryLine{Balance: "0", Available: "0", CreditLine: "0"}, nil
+		}
+		o.Cursor = h.Next
+	}
+}
+
+// explainOldServer explains the refusal of a query about the past. Current servers refuse no request
+// that this client sends, so it comes from one that does not know the query.
+func explainOldServer(err error) error {
+	var e *Error
+	if !errors.As(err, &e) || e.Code != CodeRefused {
+		return err
+	}
+	return &Error{Code: CodeUsage, Phase: e.Phase, Shard: e.Shard, Hint: finishUpgrade,
+		Message: fmt.Sprintf("%s cannot answer for a past time; upgrade all servers and run %q (%s)", shard.ID(e.Shard), finishUpgrade, e.Message)}
+}
+
+// rewind returns up to 256 accounts as they were at a time, in no particular order. For one of the
+// bank's own accounts it returns the share of each cluster.
+func (c *Client) rewind(ctx context.Context, accounts []Account, at time.Time) ([]AccountInfo, error) {
+	clusters := c.topology.Clusters
+	infos, errs := make([][]AccountInfo, len(clusters)), make([]error, len(clusters))
+	var wg sync.WaitGroup
+	for i := range clusters {
+		q := wire.QueryRequest{Kind: wire.QueryPastAccounts, Text: strconv.FormatInt(unixNs(at), 10)}
+		for _, a := range accounts {
+			if home, _ := c.routes.Shard(shard.Account(a)); home == clusters[i].Shard || a.OfBank() {
+				q.Accounts = append(q.Accounts, shard.Account(a))
+			}
+		}
+		if len(q.Accounts) > 0 {
+			wg.Go(func() { infos[i], errs[i] = c.rewindOn(ctx, clusters[i].Shard, q) })
+		}
+	}
+	wg.Wait()
+	if err := cmp.Or(errs...); err != nil {
+		return nil, err
+	}
+	return slices.Concat(infos...), nil
+}
+
+// rewindOn repeats a query for past accounts until the cluster has gone back far enough.
+func (c *Client) rewindOn(ctx context.Context, s shard.ID, q wire.QueryRequest) ([]AccountInfo, error) {
+	for {
+		page, err := askQuery[struct {
+			accountPage
+			Provisional bool `json:"provisional"`
+		}](ctx, c, s, 0, &q)
+		if err != nil {
+			return nil, err
+		}
+		if q.Cursor = page.Next; q.Cursor != "" {
+			continue
+		}
+		for i := range page.Accounts {
+			page.Accounts[i].Provisional = page.Provisional
+		}
+		return page.Accounts, nil
+	}
+}
+
+// bankAccountsAt returns some of the bank's own accounts at a time, added up over all clusters.
+func (c *Client) bankAccountsAt(ctx context.Context, accounts []Account, at time.Time) ([]AccountInfo, error) {
+	own, provisional := bankSums{}, false
+	for i := range c.topology.Clusters { // a cluster without a share can still get one
+		f, err := askQuery[struct{ Final bool }](ctx, c, c.topology.Clusters[i].Shard, 0,
+			&wire.QueryRequest{Kind: wire.QueryFinality, Text: strconv.FormatInt(unixNs(at), 10)})
+		if err != nil {
+			return nil, explainOldServer(err)
+		}
+		provisional = provisional || !f.Final
+	}
+	for some := range slices.Chunk(accounts, closingPage) {
+		shares, err := c.rewind(ctx, some, at)
+		if err != nil {
+			return nil, explainOldServer(err)
+		}
+		for _, share := range shares {
+			own.take(share)
+		}
+	}
+	infos := own.accounts(c)
+	for i := range infos {
+		infos[i].Provisional = provisional
+	}
+	return infos, nil
+}
+
+// customersAt is rewind for a list, which must have the settings of that time.
+func (c *Client) customersAt(ctx context.Context, accounts []Account, at time.Time) ([]AccountInfo, error) {
+	infos, err := c.rewind(ctx, accounts, at)
+	if err != nil {
+		return nil, explainOldServer(err)
+	}
+	if i := slices.IndexFunc(infos, func(a AccountInfo) bool { return a.State == "" }); i >= 0 {
+		home, _ := c.routes.Shard(shard.Account(infos[i].Number()))
+		return nil, &Error{Code: CodeUnavailable, Phase: "read", Shard: int(home), Retryable: true,
+			Message: fmt.Sprintf("%s is still indexing past credit lines and states after an upgrade or a restart: try again in a minute", home)}
+	}
+	slices.SortFunc(infos, func(a, b AccountInfo) int {
+		return cmp.Or(strings.Compare(a.Name, b.Name), cmp.Compare(a.Number(), b.Number()))
+	})
+	return infos, nil
+}
+
+// pastCursorMark separates the fields of the cursor AFTER~TIME~STATE of a list at a past time.
+const pastCursorMark = "~"
+
+// isPast reports whether a query, or the one that it continues, is about a past time.
+func (q *AccountQuery) isPast() bool {
+	return !q.At.IsZero() || strings.Contains(q.After, pastCursorMark)
+}
+
+// accountsAt is Accounts for a past time. It lists today's names, which include all earlier ones,
+// and takes each page back in time.
+func (c *Client) accountsAt(ctx context.Context, q AccountQuery) (infos []AccountInfo, next string, err error) {
+	at, state := q.At, q.State
+	if fields := strings.Split(q.After, pastCursorMark); len(fields) > 1 {
+		was, err := parseInstant(fields[1])
+		if err != nil || len(fields) != 3 || was.IsZero() {
+			return nil, "", badCursor(q.After)
+		}
+		if q.After, state = fields[0], cmp.Or(state, AccountState(fields[2])); at.IsZero() {
+			at = was
+		}
+	}
+	if _, err := (&AccountQuery{State: state}).request(); err != nil {
+		return nil, "", err
+	}
+	q.At, q.State = time.Time{}, ""
+	today, next, err := c.Accounts(ctx, q)
+	if err != nil {
+		return nil, "", err
+	}
+	numbers := make([]Account, len(today))
+	for i := range today {
+		numbers[i] = today[i].Number()
+	}
+	if infos, err = c.customersAt(ctx, numbers, at); err != nil {
+		return nil, "", err
+	}
+	if next != "" {
+		next = strings.Join([]string{next, formatInstant(at), string(state)}, pastCursorMark)
+	}
+	return slices.DeleteFunc(infos, func(a AccountInfo) bool { return state != "" && a.State != state }), next, nil
+}
+
+// ClosingAt returns a page of all accounts as they were at a time: first the founding accounts, then
+// those with names, and on the last page the bank's own. The balances in each currency add up to
+// zero, apart from what AuditAt reports as in transit. Pass "" as after for the first page, and then
+// next, until it is "". A page has up to 256 customers' accounts, and can be empty.
+//
+// Errors: ErrClosed; *Error: refused for an invalid cursor, usage if a server is of release 0.2.0,
+// unavailable, also if the time is not final yet. AuditAt waits until it is.
+func (c *Client) ClosingAt(ctx context.Context, at time.Time, after string) (infos []AccountInfo, next string, err error) {
+	stage, position, _ := strings.Cut(cmp.Or(after, "founding.0"), ".")
+	switch first, bad := strconv.ParseUint(position, 10, 64); {
+	case stage == "founding" && bad == nil:
+		numbers := c.foundingFrom(shard.Account(first))
+		if next = "named."; len(numbers) > closingPage {
+			numbers, next = numbers[:closingPage], "founding."+numbers[closingPage].String()
+		}
+		infos, err = c.customersAt(ctx, numbers, at)
+	case stage == "named":
+		if infos, next, err = c.accountsAt(ctx, AccountQuery{At: at, After: position}); next == "" {
+			next = "bank"
+		} else {
+			next = "named." + next
+		}
+	case after == "bank":
+		numbers := make([]Account, len(c.topology.BankNames()))
+		for i := range numbers {
+			numbers[i] = Account(shard.World) + Account(i)
+		}
+		infos, err = c.bankAccountsAt(ctx, numbers, at)
+	default:
+		err = badCursor(after)
+	}
+	if err == nil && slices.ContainsFunc(infos, func(a AccountInfo) bool { return a.Provisional }) {
+		err = &Error{Code: CodeUnavailable, Phase: "read", Retryable: true,
+			Message: fmt.Sprintf("%s is not final yet, so the balances could still change: run an audit of that time first, which waits until it is", instantText(at))}
+	}
+	if err != nil {
+		return nil, "", err
+	}
+	return infos, next, nil
+}
+
+// foundingFrom returns the numbers of the founding accounts from one on: one more than fit a page.
+func (c *Client) foundingFrom(first shard.Account) (numbers []Account) {
+	var ranges []shard.Range
+	for i := range c.topology.Clusters {
+		ranges = append(ranges, c.topology.Clusters[i].Range)
+	}
+	slices.SortFunc(ranges, func(a, b shard.Range) int { return cmp.Compare(a.First, b.First) })
+	for _, r := range ranges {
+		for a := max(first, r.First); r.Len() > 0 && a <= r.Last && len(numbers) <= closingPage; a++ {
+			numbers = append(numbers, Account(a))
+		}
+	}
+	return numbers
+}
+
+func instantText(t time.Time) string { return t.UTC().Format(time.RFC3339Nano) }
