@@ -348,8 +348,9 @@ func (c *Coordinator) OnAnswer(actions []Action, from shard.ID, a *Answer) []Act
 		if a.Code == ledger.ResultConflict {
 			c.cause = ledger.ReasonIDConflict
 		}
-		// Of an earlier refusal for insufficient funds or an exceeded refund, only the shard that refused
-		// knows the account and what was left. So the payer shards are asked until that one has answered.
+		// Of an earlier refusal for insufficient funds or an exceeded refund, only the shard that
+		// refused knows the account and what was left. So the payer shards are asked until that one
+		// has answered.
 		if a.TimeNs == 0 || a.Account != 0 || c.cause != ledger.ReasonInsufficientFunds && c.cause != ledger.ReasonRefundExceeded {
 			return c.decide(actions, DecidedAborted)
 		}
