@@ -114,16 +114,25 @@ func newAccountCmd(a *App) *cobra.Command {
 	set.Example = "  raftbank account set user-42:eur --credit-line 500 --state no_credits"
 
 	var q client.AccountQuery
+	var at string
 	var list *cobra.Command
 	list = a.newCommand("list", "List named accounts, sorted by name",
 		"Founding accounts have only a number and are not listed. If there are more accounts than the limit, the "+
-			"command for the next page is printed on stderr.",
-		func(ctx context.Context, _ []string) error {
+			"command for the next page is printed on stderr.\n\n"+
+			"With --at, the accounts are listed with the balances, credit lines and states of that time. To get the founding "+
+			"accounts and the bank's own too, run \"raftbank audit --at TIME --accounts FILE\".",
+		func(ctx context.Context, _ []string) (err error) {
+			if at != "" {
+				if q.At, err = parseMoment(at); err != nil {
+					return err
+				}
+			}
 			if a.Format != output.Table && !list.Flags().Changed("limit") {
 				q.Limit = math.MaxInt
 			}
 			return a.listAccounts(ctx, q, givenFlags(list, "owner", "prefix", "currency", "state", "limit", "output"))
 		})
+	list.Flags().StringVar(&at, "at", "", "list the accounts as they were"+atUsage)
 	list.Flags().StringVar(&q.Owner, "owner", "", "list only the accounts of `OWNER`")
 	list.Flags().StringVar(&q.Prefix, "prefix", "", "list only accounts whose names begin with `TEXT`")
 	list.Flags().StringVar((*string)(&q.Currency), "currency", "", "list only accounts in the currency `CODE`")
@@ -231,6 +240,7 @@ func (a *App) listAccounts(ctx context.Context, q client.AccountQuery, given str
 		return exit.Usagef("--limit must be positive: %d", q.Limit)
 	}
 	var v report.Accounts
+	provisional := false
 	return a.export(ctx, &v, &v.Error, func(c bank, e *export) error {
 		for left, more := q.Limit, true; more && e.err == nil; more = v.Next != "" && left > 0 {
 			q.Limit = min(left, 256)
@@ -242,6 +252,7 @@ func (a *App) listAccounts(ctx context.Context, q client.AccountQuery, given str
 				return err
 			}
 			for i := range page {
+				provisional = provisional || page[i].Provisional
 				if a.Format.IsJSON() {
 					e.item(&page[i])
 				} else {
@@ -250,7 +261,10 @@ func (a *App) listAccounts(ctx context.Context, q client.AccountQuery, given str
 			}
 			v.Next, q.After, left = next, next, left-len(page)
 		}
-		if e.endTable(); v.Next != "" && !a.Format.IsJSON() && e.err == nil {
+		if e.endTable(); provisional {
+			a.notef(provisionalNote)
+		}
+		if v.Next != "" && !a.Format.IsJSON() && e.err == nil {
 			a.notef("next page: %s", a.command("account list%s --after %s", given, v.Next))
 		}
 		return nil

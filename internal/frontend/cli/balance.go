@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"io"
 	"strings"
-	"time"
 
 	"github.com/spf13/cobra"
 
@@ -27,14 +26,17 @@ func newBalanceCmd(a *App) *cobra.Command {
 			"If a majority of the cluster is unreachable, a strong read is impossible. The command then shows the "+
 			"balance on the most up-to-date replica, marks it as stale, and exits with code 4.\n\n"+
 			"For a bank-owned account such as @fees, it shows the sum over all clusters for each currency. This sum "+
-			"is not a consistent snapshot while transfers are running; use \"raftbank audit --accounts FILE\" for that.",
+			"is not a consistent snapshot while transfers are running; use \"raftbank audit --accounts FILE\" for that.\n\n"+
+			"With --at, it shows the balance, credit line and state of that time, counting the payments that were committed "+
+			"by then. The result never changes, unless it is marked as provisional: the time has not passed yet, or a "+
+			"payment from before it is unfinished.",
 		func(ctx context.Context, args []string) error {
 			if at != "" {
-				return a.balanceThen(ctx, args[0], at)
+				return a.balanceAt(ctx, args[0], at)
 			}
 			return a.runBalance(ctx, args[0])
 		})
-	cmd.Flags().StringVar(&at, "at", "", "show the balance at `TIME`, such as 2026-12-31T18:00:00Z; a date means the end of that day")
+	cmd.Flags().StringVar(&at, "at", "", "show the balance"+atUsage)
 	cmd.Example = "  raftbank balance user-42:eur\n  raftbank balance user-42:eur --at 2026-12-31"
 	return cmd
 }
@@ -45,59 +47,6 @@ func (a *App) accountOf(ctx context.Context, c bank, word string) (client.Accoun
 		return parseAccount(a.Topology, word)
 	}
 	return find(ctx, c, word)
-}
-
-// balanceThen prints what an account had at a time.
-func (a *App) balanceThen(ctx context.Context, word, text string) error {
-	v := report.BalanceThen{Account: word}
-	at, err := parseEnd(text)
-	if len(text) == len(time.DateOnly) {
-		at = at.Add(-1) // the last instant of the day
-	}
-	shown := at
-	if now := a.now(); at.After(now) { // nobody knows what comes until then
-		shown = now
-	}
-	if err == nil {
-		v.At = shown.UTC().Format(time.RFC3339Nano)
-		_, err = ask(ctx, a, func(c bank) (struct{}, error) {
-			account, err := a.accountOf(ctx, c, word)
-			if err == nil && account.OfBank() {
-				err = exit.Usagef("--at is not supported for %s: a bank-owned account has a separate share on each cluster", word).
-					Hint("to see one share, run: raftbank history %s --cluster 1 --to TIME", word)
-			}
-			if err != nil {
-				return struct{}{}, err
-			}
-			code, err := c.CurrencyOf(ctx, account)
-			if err != nil {
-				return struct{}{}, err
-			}
-			then, err := c.BalanceThen(ctx, account, at)
-			v.Currency, v.Balance, v.Available = string(code), then.Balance, then.Available
-			v.CreditLine, v.State = then.CreditLine, then.State
-			return struct{}{}, err
-		})
-	}
-	if err != nil {
-		return a.answer(&v, &v.Error, err, nil)
-	}
-	return a.answer(&v, &v.Error, nil, func(w io.Writer) {
-		code := client.Currency(v.Currency)
-		if a.Format == output.Table {
-			text := a.money(v.Balance, code)
-			if v.CreditLine != "" && v.CreditLine != "0" {
-				text += fmt.Sprintf(", %s available with a credit line of %s", human.Thousands(a.decimals(v.Available, code)), human.Thousands(a.decimals(v.CreditLine, code)))
-			}
-			_, _ = fmt.Fprintf(w, "  %s on %s: balance %s\n", word, a.clockText(shown.UnixNano()), text)
-			return
-		}
-		if v.CreditLine == "" {
-			a.notef("the server does not know the credit line of that time yet, so available counts the current one")
-		}
-		a.grid(w, "account at currency #balance #available #credit_line state", "",
-			[][]string{{word, v.At, v.Currency, a.decimals(v.Balance, code), a.decimals(v.Available, code), a.decimals(v.CreditLine, code), v.State}})
-	})
 }
 
 // bankBalance prints what an account of the bank itself has, in each currency.

@@ -18,18 +18,22 @@ import (
 
 var bookColumns = []string{"name", "currency", "balance", "credit_line", "state"}
 
+// bookRow returns the cells of bookColumns.
+func (a *App) bookRow(x *client.AccountInfo) []string {
+	money := func(n string) string { return a.decimals(n, client.Currency(x.Currency)) }
+	return []string{cmp.Or(x.Name, x.Account), x.Currency, money(x.Balance), money(x.CreditLine), string(x.State)}
+}
+
 // closeBooks writes every account as a cut found it.
 func (a *App) closeBooks(ctx context.Context, c bank, cut uint32, out io.Writer) error {
 	w := csv.NewWriter(out)
 	_ = w.Write(bookColumns) // Flush tells
 	err := c.Closing(ctx, cut, func(accounts []client.AccountInfo) error {
 		for _, x := range accounts {
-			money := func(n string) string { return a.decimals(n, client.Currency(x.Currency)) }
-			state := x.State
-			if state == client.AccountClosed && x.Balance != "0" {
-				state = client.AccountOpen // it was closed after the cut
+			if x.State == client.AccountClosed && x.Balance != "0" {
+				x.State = client.AccountOpen // it was closed after the cut
 			}
-			_ = w.Write([]string{cmp.Or(x.Name, x.Account), x.Currency, money(x.Balance), money(x.CreditLine), string(state)})
+			_ = w.Write(a.bookRow(&x))
 		}
 		return nil
 	})

@@ -38,13 +38,24 @@ func newCheckCmd(a *App) *cobra.Command {
 }
 
 func newAuditCmd(a *App) *cobra.Command {
-	var books string
+	var books, at string
+	var wait time.Duration
 	cmd := a.newCommand("audit", "Add up all balances at one instant, while transfers run",
 		"An audit takes a consistent snapshot (a cut) of all clusters and verifies that the balances in each currency add up to zero. "+
 			"Transfers keep running, but their replies are delayed by about one round trip. Money that was moving between clusters "+
 			"at the cut is included in the total and also shown separately.\n\n"+
-			"Exit codes: 0 the totals are correct, 4 no snapshot could be taken, 7 a total is wrong.",
-		func(ctx context.Context, _ []string) error { return a.runAudit(ctx, books) })
+			"With --at, the audit adds up the bank as it was at a past time, and delays nothing. It first waits until that time is "+
+			"final on every cluster, and names the cluster that it is waiting for. The result then never changes.\n\n"+
+			"Exit codes: 0 the totals are correct, 4 no snapshot could be taken or the time did not become final, 7 a total is wrong.",
+		func(ctx context.Context, _ []string) error {
+			if at != "" {
+				return a.auditAt(ctx, at, wait, books)
+			}
+			return a.runAudit(ctx, books)
+		})
+	cmd.Example = "  raftbank audit\n  raftbank audit --at 2026-12-31 --accounts closing.csv"
+	cmd.Flags().StringVar(&at, "at", "", "close the books"+atUsage)
+	cmd.Flags().DurationVar(&wait, "wait", client.DefaultAuditWait, "with --at, give up after waiting `DURATION` for a cluster")
 	cmd.Flags().StringVar(&books, "accounts", "", "write every account's balance at the cut to a new CSV `FILE`; with -, write the balances to stdout and the totals to stderr")
 	return cmd
 }

@@ -30,6 +30,8 @@ func newHistoryCmd(a *App) *cobra.Command {
 			"The table format shows each finished transfer once; the other formats include every line. In plain and "+
 			"CSV output, money that has not moved is in the pending column, so the amount column adds up to the "+
 			"balance.\n\n"+
+			"With --from or --to, payments are selected and sorted by their commit times, and the opening balance plus "+
+			"their amounts is the closing balance.\n\n"+
 			"Refused transfers do not appear in a statement. To see them, run \"raftbank datastore --account ACCOUNT\".\n\n"+
 			"If there are older lines, the command for the next page is printed on stderr. All pages show the "+
 			"statement as it was when the first page was read.\n\n"+
@@ -98,7 +100,14 @@ func (a *App) runHistory(ctx context.Context, word string, o client.HistoryOptio
 		if end := exit.From(err); end != nil && end.Code == exit.Unavailable && !e.begun && !o.Stale && o.Server == 0 && end.Err.Hint == "" {
 			return end.Hint("to read possibly stale data from a replica, run: raftbank history %s --stale", word)
 		}
-		if e.endTable(); e.begun && v.Next != "" && !a.Format.IsJSON() && e.err == nil {
+		if e.endTable(); a.Format == output.Table && v.OpeningBalance != "" && e.err == nil {
+			code := client.Currency(v.Currency)
+			a.notef("opening balance %s, closing balance %s", a.money(v.OpeningBalance, code), a.money(v.ClosingBalance, code))
+		}
+		if v.Provisional && !o.To.IsZero() && !a.Format.IsJSON() {
+			a.notef(provisionalNote)
+		}
+		if e.begun && v.Next != "" && !a.Format.IsJSON() && e.err == nil {
 			a.notef("older lines: %s", a.command("history %s --cursor %s%s", word, v.Next, flags))
 		}
 		return err
@@ -145,6 +154,7 @@ func (a *App) exportStatement(ctx context.Context, c bank, s *statement, o clien
 			s.printLine(&page.Lines[i])
 		}
 		s.head.Next, left = page.Next, left-len(page.Lines)
+		s.head.OpeningBalance, s.head.ClosingBalance = page.OpeningBalance, page.ClosingBalance
 		if page.Error != nil { // the page broke off
 			return page.Error
 		}

@@ -104,6 +104,8 @@ var rights = map[string]right{
 	"GET /v1/events/page":                       read,
 	"GET /v1/currencies/{currency}":             read,
 	"GET /v1/status":                            read,
+	"GET /v1/audit":                             operate,
+	"GET /v1/audit/balances":                    operate,
 	"POST /v1/audits":                           operate,
 	"GET /v1/audits/{audit}/accounts":           operate,
 	"GET /v1/audits/{audit}/balances":           operate,

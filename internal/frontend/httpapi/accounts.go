@@ -36,22 +36,23 @@ type settings struct {
 
 // accountAnswer is an account, as it is or was.
 type accountAnswer struct {
-	Account    client.Account      `json:"account" doc:"The account number."`
-	Name       string              `json:"name,omitempty" doc:"The account name. Founding accounts have none."`
-	Currency   client.Currency     `json:"currency,omitempty"`
-	At         time.Time           `json:"at,omitzero" doc:"Present if the request had ?at=TIME. The response then has the balance, available, credit_line and state of that time. If credit_line is absent, the server does not know it yet, and available counts the current one."`
-	Balance    string              `json:"balance,omitempty" doc:"Posted credits minus posted debits. It can be negative if the account has a credit line."`
-	Available  string              `json:"available,omitempty" doc:"What the account can spend: balance - held - pending_out + credit_line."`
-	Held       *client.Amount      `json:"held,omitempty" doc:"The amount set aside by active holds."`
-	PendingIn  *client.Amount      `json:"pending_in,omitempty" doc:"The amount of incoming cross-cluster transfers that are in progress."`
-	PendingOut *client.Amount      `json:"pending_out,omitempty" doc:"The amount reserved by outgoing cross-cluster transfers that are in progress."`
-	CreditLine *client.Amount      `json:"credit_line,omitempty"`
-	State      client.AccountState `json:"state,omitempty"`
-	Version    *uint32             `json:"version,omitempty" doc:"Increases with each change of the credit line, state or metadata."`
-	Metadata   *client.Metadata    `json:"metadata,omitempty"`
-	Balances   map[string]string   `json:"balances,omitzero" doc:"The balance in each currency. Only for the bank's own accounts, such as @fees."`
-	Server     int                 `json:"server,omitempty" doc:"The server that answered. The read was confirmed by a majority of its cluster."`
-	Applied    uint64              `json:"applied,omitempty" doc:"The index of the last log entry that the response reflects."`
+	Account     client.Account      `json:"account" doc:"The account number."`
+	Name        string              `json:"name,omitempty" doc:"The account name. Founding accounts have none."`
+	Currency    client.Currency     `json:"currency,omitempty"`
+	At          time.Time           `json:"at,omitzero" doc:"Present if the request had ?at=TIME. The response then has the balances, credit_line and state of that time. If credit_line is absent, the server does not know it yet, and available counts the current one."`
+	Provisional bool                `json:"provisional,omitempty"`
+	Balance     string              `json:"balance,omitempty" doc:"Posted credits minus posted debits. It can be negative if the account has a credit line."`
+	Available   string              `json:"available,omitempty" doc:"What the account can spend: balance - held - pending_out + credit_line."`
+	Held        *client.Amount      `json:"held,omitempty" doc:"The amount set aside by active holds."`
+	PendingIn   *client.Amount      `json:"pending_in,omitempty" doc:"The amount of incoming cross-cluster transfers that are in progress."`
+	PendingOut  *client.Amount      `json:"pending_out,omitempty" doc:"The amount reserved by outgoing cross-cluster transfers that are in progress."`
+	CreditLine  *client.Amount      `json:"credit_line,omitempty"`
+	State       client.AccountState `json:"state,omitempty"`
+	Version     *uint32             `json:"version,omitempty" doc:"Increases with each change of the credit line, state or metadata."`
+	Metadata    *client.Metadata    `json:"metadata,omitempty"`
+	Balances    map[string]string   `json:"balances,omitzero" doc:"The balance in each currency. Only for the bank's own accounts, such as @fees."`
+	Server      int                 `json:"server,omitempty" doc:"The server that answered. The read was confirmed by a majority of its cluster."`
+	Applied     uint64              `json:"applied,omitempty" doc:"The index of the last log entry that the response reflects."`
 }
 
 // accountsAnswer is a page of accounts.
@@ -77,18 +78,21 @@ type entry struct {
 
 // entriesAnswer is a page of a statement.
 type entriesAnswer struct {
-	Account  client.Account `json:"account"`
-	Currency string         `json:"currency,omitempty"`
-	Entries  []entry        `json:"entries" nullable:"false" doc:"The entries, newest first."`
-	Next     string         `json:"next,omitempty" doc:"Pass it as 'after' to get the next page. It is absent on the last page; a short page is not necessarily the last."`
+	Account        client.Account `json:"account"`
+	Currency       string         `json:"currency,omitempty"`
+	Entries        []entry        `json:"entries" nullable:"false" doc:"The entries, newest first."`
+	Next           string         `json:"next,omitempty" doc:"Pass it as 'after' to get the next page. It is absent on the last page; a short page is not necessarily the last."`
+	OpeningBalance string         `json:"opening_balance,omitempty" doc:"With from or to, on the last page: the balance at the start of the period."`
+	ClosingBalance string         `json:"closing_balance,omitempty" doc:"With from or to, from the first page with entries on: opening_balance plus the amounts of all posted and opening entries."`
+	Provisional    bool           `json:"provisional,omitempty" doc:"True if the end of the period was not final, so the period may still get more entries."`
 }
 
 // entriesRequest chooses a page.
 type entriesRequest struct {
 	AccountPath
 	Limit    int       `query:"limit" default:"50" minimum:"1" maximum:"1000" doc:"The maximum number of entries per page."`
-	After    string    `query:"after" maxLength:"300" doc:"The 'next' value of the previous page. It keeps that page's from, to, cluster and currency, unless you set them again."`
-	From     time.Time `query:"from" doc:"Return only entries at or after this time."`
+	After    string    `query:"after" maxLength:"1500" doc:"The 'next' value of the previous page. It keeps that page's from, to, cluster and currency, unless you set them again."`
+	From     time.Time `query:"from" doc:"Return only entries at or after this time. With from or to, posted entries are selected and sorted by committed_at."`
 	To       time.Time `query:"to" doc:"Return only entries before this time."`
 	Cluster  int       `query:"cluster" minimum:"1" doc:"Only for the bank's own accounts, which have one statement per cluster and currency: the cluster's number."`
 	Currency string    `query:"currency" minLength:"1" maxLength:"4" doc:"Only for the bank's own accounts: the currency of the statement, such as EUR. It is ignored for other accounts."`
@@ -167,7 +171,7 @@ func (a *API) patchAccount(ctx context.Context, in *struct {
 
 func (a *API) getAccount(ctx context.Context, in *struct {
 	AccountPath
-	At time.Time `query:"at" doc:"Return the balance at this time, by the bank's clock. That clock can lag yours by about 50 ms, so the balance can include a payment sent just after this time."`
+	At time.Time `query:"at" doc:"Return the account as it was at this time, by the bank's clock: with the payments that were committed at or before it."`
 }) (*body[accountAnswer], error) {
 	account, err := a.account(ctx, in.Account)
 	switch {
@@ -175,24 +179,8 @@ func (a *API) getAccount(ctx context.Context, in *struct {
 		return nil, err
 	case in.At.IsZero():
 		return a.accountNow(ctx, account)
-	case account.OfBank():
-		return nil, invalid("query.at: not supported for the bank's own accounts, which have a balance on each cluster; read the account's entries instead")
 	}
-	then, err := a.bank.BalanceThen(ctx, account, in.At)
-	if err != nil {
-		return nil, a.historyProblem(ctx, account, err)
-	}
-	out := accountAnswer{Account: account, At: in.At, Balance: then.Balance, Available: then.Available}
-	if line, err := client.ParseAmount(then.CreditLine); err == nil {
-		out.CreditLine, out.State = &line, client.AccountState(then.State)
-	}
-	if now := time.Now(); in.At.After(now) { // nobody knows what comes until then
-		out.At = now.UTC()
-	}
-	if name := a.bank.Names(ctx, account)[account]; name != account.String() {
-		out.Name = name
-	}
-	return answer(out)
+	return a.accountAt(ctx, account, in.At)
 }
 
 func (a *API) accountNow(ctx context.Context, account client.Account) (*body[accountAnswer], error) {
@@ -220,12 +208,13 @@ func (a *API) accountNow(ctx context.Context, account client.Account) (*body[acc
 }
 
 func (a *API) listAccounts(ctx context.Context, in *struct {
-	Owner    string `query:"owner" minLength:"1" maxLength:"64" doc:"Return only the accounts of this owner."`
-	Prefix   string `query:"prefix" minLength:"1" maxLength:"64" doc:"Return only accounts whose names start with this prefix."`
-	Currency string `query:"currency" pattern:"^[A-Z][A-Z0-9]{0,3}$" doc:"Return only accounts in this currency, such as EUR."`
-	State    string `query:"state" enum:"open,no_debits,no_credits,frozen,closed" doc:"Return only accounts in this state."`
-	After    string `query:"after" maxLength:"120" doc:"The 'next' value of the previous page. It keeps that page's filters, unless you set them again."`
-	Limit    int    `query:"limit" default:"100" minimum:"1" maximum:"256" doc:"The maximum number of accounts per page."`
+	Owner    string    `query:"owner" minLength:"1" maxLength:"64" doc:"Return only the accounts of this owner."`
+	Prefix   string    `query:"prefix" minLength:"1" maxLength:"64" doc:"Return only accounts whose names start with this prefix."`
+	Currency string    `query:"currency" pattern:"^[A-Z][A-Z0-9]{0,3}$" doc:"Return only accounts in this currency, such as EUR."`
+	State    string    `query:"state" enum:"open,no_debits,no_credits,frozen,closed" doc:"Return only accounts in this state."`
+	At       time.Time `query:"at" doc:"Return the accounts as they were at this time, without their metadata. The filter state then means the state at that time, and a short or empty page is not necessarily the last."`
+	After    string    `query:"after" maxLength:"160" doc:"The 'next' value of the previous page. It keeps that page's filters, unless you set them again."`
+	Limit    int       `query:"limit" default:"100" minimum:"1" maximum:"256" doc:"The maximum number of accounts per page."`
 }) (*body[accountsAnswer], error) {
 	if own := callerOf(ctx).Owner; own != "" {
 		if in.Owner != "" && in.Owner != own {
@@ -234,7 +223,7 @@ func (a *API) listAccounts(ctx context.Context, in *struct {
 		in.Owner = own
 	}
 	list, next, err := a.bank.Accounts(ctx, client.AccountQuery{Owner: in.Owner, Prefix: in.Prefix, After: in.After, Limit: in.Limit,
-		Currency: client.Currency(in.Currency), State: client.AccountState(in.State)})
+		Currency: client.Currency(in.Currency), State: client.AccountState(in.State), At: in.At})
 	if err != nil {
 		return nil, readProblem(err)
 	}
@@ -287,6 +276,7 @@ func (a *API) getEntries(ctx context.Context, in *entriesRequest) (*body[entries
 	}
 	names := a.names(ctx, all)
 	out := entriesAnswer{Account: account, Currency: h.Currency, Entries: make([]entry, 0, len(h.Lines)), Next: h.Next}
+	out.OpeningBalance, out.ClosingBalance, out.Provisional = h.OpeningBalance, h.ClosingBalance, h.Provisional
 	for i, l := range h.Lines {
 		if callerOf(ctx).Owner != "" && !strings.HasPrefix(l.Amount, "-") && (l.Result == client.LineAnnounced || l.Result == client.LineReleased) {
 			continue // what others tried to pay is not his to know, nor why it failed

@@ -8,7 +8,6 @@ import (
 	"net/url"
 	"reflect"
 	"strings"
-	"time"
 
 	"github.com/danielgtaylor/huma/v2"
 	"github.com/danielgtaylor/huma/v2/adapters/humago"
@@ -43,10 +42,10 @@ type Bank interface {
 	ChangeAccount(ctx context.Context, a client.Account, s client.Settings) error
 	Accounts(ctx context.Context, q client.AccountQuery) (infos []client.AccountInfo, next string, err error)
 	BankAccount(ctx context.Context, a client.Account) ([]client.AccountInfo, error)
-	BalanceThen(ctx context.Context, a client.Account, at time.Time) (client.HistoryLine, error)
 
 	accountDetailsBank
 	holdBank
+	pastBank
 	searchBank
 	refundBank
 }

@@ -28,6 +28,7 @@ func (a *API) bankRoutes(api huma.API) {
 			"All responses of the bank are delayed by about one round trip.",
 	}, []string{codeBusy, codeUnavailable, codeConfigurations}, a.postAudit)
 	a.closingRoutes(api)
+	a.pastRoutes(api)
 	a.currencyRoutes(api)
 }
 

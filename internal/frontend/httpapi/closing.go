@@ -25,8 +25,8 @@ type closedAccount struct {
 	Name       string              `json:"name,omitempty"`
 	Currency   string              `json:"currency,omitempty"`
 	Balance    string              `json:"balance" doc:"The balance at the time of the audit. The balances of each currency add up to zero."`
-	CreditLine string              `json:"credit_line,omitempty" doc:"The current credit line, not that at the time of the audit."`
-	State      client.AccountState `json:"state" doc:"The current state, not that at the time of the audit."`
+	CreditLine string              `json:"credit_line,omitempty" doc:"For a past time, the credit line then. For an audit with a number, the current one."`
+	State      client.AccountState `json:"state" doc:"For a past time, the state then. For an audit with a number, the current one."`
 }
 
 func closedAccountOf(a client.AccountInfo) closedAccount {

@@ -47,6 +47,7 @@ const (
 	minUploadBytes  = 2 << 20    // 64 uploads at a time
 	minRunningBytes = 2560 << 10 // 8 batches in progress
 	textItemBytes   = 4 << 10    // a list item that can have a reference and metadata
+	pastAuditBytes  = 8 << 20    // 16 audits of past times at once
 	plainItemBytes  = 1 << 10    // any other list item
 )
 
@@ -64,6 +65,10 @@ func listBytes(r *http.Request) int {
 		return limit(50) * textItemBytes
 	case "GET /v1/accounts/{account}/holds":
 		return 256 * textItemBytes
+	case "GET /v1/audit":
+		return pastAuditBytes
+	case "GET /v1/audit/balances":
+		return 256 * plainItemBytes
 	case "GET /v1/audits/{audit}/balances":
 		return limit(1000) * plainItemBytes
 	case "GET /v1/accounts":

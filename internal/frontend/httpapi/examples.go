@@ -72,6 +72,10 @@ var examples = map[string]example{
 		`"accounts":3,"unfinished":0,"retries":0,"duration_us":2100,` +
 		`"shards":[{"shard":1,"cluster":"C1","server":1,"accounts":3,` + exampleTotals + `,"unfinished":0,"cut_index":40,"cut_rows":22,` +
 		`"total":"10000","opened":"10000","posted":"10000","in":"0","out":"0"}]}`},
+	"getPastAudit": {"audits", "", `{"ok":true,"at":"2026-05-03T23:59:59.999999999Z","accounts":3,` +
+		`"totals":[{"currency":"EUR","accounts":3,"customers":"10000","bank":"-10000","in_transit":"0"}],"in_transit":[],` +
+		`"shards":[{"shard":1,"cluster":"C1","totals":[{"currency":"EUR","accounts":3,"customers":"10000","bank":"-10000"}]}]}`},
+	"listPastBalances":    {"audits", "", `{"accounts":[` + exampleClosing + `],"next":"bank"}`},
 	"listClosingBalances": {"audits", "", `{"accounts":[` + exampleClosing + `],"next":"1.7.1"}`},
 	"getClosing":          {"streams", "", exampleClosing + "\n"},
 

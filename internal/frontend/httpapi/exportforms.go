@@ -35,6 +35,7 @@ var exportForms = map[string]exportForm{
 		columns: "name account currency state #balance #available #held #credit_line"},
 	"listHolds":         {name: "holds", reversed: true, convert: decoded(holdLines), columns: holdColumns},
 	"listIncomingHolds": {name: "incoming-holds", pageSize: 256, reversed: true, convert: decoded(holdLines), columns: holdColumns},
+	"listPastBalances":  {name: "closing", convert: decoded(closingLines), columns: "name currency #balance #credit_line state"},
 	"listClosingBalances": {name: "closing", pageSize: 1000, convert: decoded(closingLines),
 		columns: "name currency #balance #credit_line state"},
 }

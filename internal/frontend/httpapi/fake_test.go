@@ -169,8 +169,16 @@ func (b *fake) BankAccount(context.Context, client.Account) ([]client.AccountInf
 	return nil, b.err
 }
 
-func (b *fake) BalanceThen(context.Context, client.Account, time.Time) (client.HistoryLine, error) {
-	return client.HistoryLine{Balance: "0"}, b.err
+func (b *fake) AccountAt(_ context.Context, a client.Account, _ time.Time) ([]client.AccountInfo, error) {
+	return []client.AccountInfo{{Account: a.String(), Balance: "7", Available: "7"}}, b.err
+}
+
+func (b *fake) AuditAt(_ context.Context, at time.Time, _ client.AuditAtOptions) (client.PastAudit, error) {
+	return client.PastAudit{OK: true, At: at.UTC(), Totals: []client.PastTotal{}, Shards: []client.PastShard{}}, b.err
+}
+
+func (b *fake) ClosingAt(context.Context, time.Time, string) ([]client.AccountInfo, string, error) {
+	return nil, "", b.err
 }
 
 // fakeHold is money of ann that is held for bob.

@@ -260,9 +260,12 @@ type BalanceThen struct {
 	Balance   string `json:"balance"`
 	Available string `json:"available"`
 	// CreditLine and State are absent if the server does not know them yet.
-	CreditLine string        `json:"credit_line,omitempty"`
-	State      string        `json:"state,omitempty"`
-	Error      *client.Error `json:"error,omitempty"`
+	CreditLine string `json:"credit_line,omitempty"`
+	State      string `json:"state,omitempty"`
+	Held       string `json:"held,omitempty"`
+	// Provisional says that the time is not final, so the result can still change.
+	Provisional bool          `json:"provisional,omitempty"`
+	Error       *client.Error `json:"error,omitempty"`
 }
 
 // Backup is a backup that was taken.

@@ -1,0 +1,207 @@
+package cli
+
+import (
+	"cmp"
+	"context"
+	"encoding/csv"
+	"fmt"
+	"io"
+	"strings"
+	"time"
+
+	"raftbank/client"
+	"raftbank/internal/frontend/cli/exit"
+	"raftbank/internal/frontend/cli/output"
+	"raftbank/internal/frontend/report"
+	"raftbank/internal/text/human"
+)
+
+// atUsage ends the help text of every --at flag.
+const atUsage = " at `TIME`, such as 2026-12-31T18:00:00Z; a date means the end of that day in your time zone"
+
+// parseMoment reads the value of --at: a time, or a date, which stands for the last instant of that
+// local day. Error: usage.
+func parseMoment(text string) (time.Time, error) {
+	at, err := parseEnd(text)
+	if len(text) == len(time.DateOnly) {
+		at = at.Add(-1)
+	}
+	if err == nil && at.IsZero() { // the client would take it for "now"
+		at = at.Add(1)
+	}
+	return at, err
+}
+
+// provisionalNote explains a result whose time is not final.
+const provisionalNote = "provisional: that time has not passed on the cluster, or a payment from before it is unfinished, so the result can still change"
+
+// balanceAt prints what an account had at a time.
+func (a *App) balanceAt(ctx context.Context, word, text string) error {
+	v := report.BalanceThen{Account: word}
+	at, err := parseMoment(text)
+	if err != nil {
+		return a.answer(&v, &v.Error, err, nil)
+	}
+	shown := at
+	if now := a.now(); at.After(now) { // the balance is today's
+		shown = now
+	}
+	v.At = shown.UTC().Format(time.RFC3339Nano)
+	var account client.Account
+	infos, err := ask(ctx, a, func(c bank) (infos []client.AccountInfo, err error) {
+		if account, err = a.accountOf(ctx, c, word); err != nil {
+			return nil, err
+		}
+		if infos, err = c.AccountAt(ctx, account, at); err != nil || len(infos) > 0 || account.OfBank() {
+			return infos, err
+		}
+		code, err := c.CurrencyOf(ctx, account)
+		return []client.AccountInfo{{Currency: string(code), Balance: "0", Available: "0", CreditLine: "0"}}, err
+	})
+	if err != nil {
+		return a.answer(&v, &v.Error, err, nil)
+	}
+	if account.OfBank() {
+		return a.bankBalanceAt(word, infos)
+	}
+	then := infos[0]
+	v.Currency, v.Balance, v.Available = then.Currency, then.Balance, then.Available
+	v.CreditLine, v.State, v.Held, v.Provisional = then.CreditLine, string(then.State), then.Held, then.Provisional
+	return a.answer(&v, &v.Error, nil, func(w io.Writer) {
+		a.printBalanceAt(w, &v, shown)
+		switch {
+		case then.Account == "":
+			a.notef("%s had not been opened at that time", word)
+		case v.Provisional:
+			a.notef(provisionalNote)
+		}
+	})
+}
+
+func (a *App) printBalanceAt(w io.Writer, v *report.BalanceThen, at time.Time) {
+	code := client.Currency(v.Currency)
+	money := func(n string) string { return a.decimals(n, code) }
+	if a.Format != output.Table {
+		if v.CreditLine == "" {
+			a.notef("the server does not know the credit line of that time yet, so available counts the current one")
+		}
+		a.grid(w, "account at currency #balance #available #credit_line state #held provisional", "",
+			[][]string{{v.Account, v.At, v.Currency, money(v.Balance), money(v.Available), money(v.CreditLine), v.State, money(v.Held), fmt.Sprint(v.Provisional)}})
+		return
+	}
+	text := a.money(v.Balance, code)
+	if v.CreditLine != "" && v.CreditLine != "0" {
+		text += fmt.Sprintf(", %s available with a credit line of %s", human.Thousands(money(v.Available)), human.Thousands(money(v.CreditLine)))
+	}
+	if v.Held != "" && v.Held != "0" {
+		text += fmt.Sprintf(", %s held", human.Thousands(money(v.Held)))
+	}
+	if v.State != "" && v.State != string(client.AccountOpen) {
+		text += ", " + human.Words(v.State)
+	}
+	if v.Provisional {
+		text += " (provisional)"
+	}
+	_, _ = fmt.Fprintf(w, "  %s on %s: balance %s\n", v.Account, a.clockText(at.UnixNano()), text)
+}
+
+// bankBalanceAt prints what one of the bank's own accounts had in each currency.
+func (a *App) bankBalanceAt(word string, infos []client.AccountInfo) error {
+	v := report.Accounts{Accounts: append([]client.AccountInfo{}, infos...)}
+	return a.answer(&v, &v.Error, nil, func(w io.Writer) {
+		rows := [][]string{}
+		for _, x := range infos {
+			rows = append(rows, []string{word, x.Currency, a.decimals(x.Balance, client.Currency(x.Currency))})
+		}
+		if a.grid(w, "account currency #balance", "", rows); len(infos) > 0 && infos[0].Provisional {
+			a.notef(provisionalNote)
+		}
+	})
+}
+
+// auditAt prints the totals at a past time, and writes all balances to the file books, if it is set.
+func (a *App) auditAt(ctx context.Context, text string, wait time.Duration, books string) error {
+	var failed struct {
+		Error *client.Error `json:"error"`
+	}
+	var out io.Writer
+	done := func(bool) error { return nil }
+	at, err := parseMoment(text)
+	switch {
+	case err != nil:
+	case wait <= 0:
+		err = exit.Usagef("--wait must be positive: %s", wait)
+	case books != "":
+		out, done, err = a.newBook(books)
+	}
+	if err != nil {
+		return a.answer(&failed, &failed.Error, err, nil)
+	}
+	v, err := ask(ctx, a, func(c bank) (client.PastAudit, error) {
+		v, err := c.AuditAt(ctx, at, client.AuditAtOptions{Wait: wait, Waiting: func(cluster, why string) { a.notef("waiting for %s: %s", cluster, why) }})
+		if err == nil && out != nil {
+			err = a.closeBooksAt(ctx, c, at, out)
+		}
+		return v, err
+	})
+	if err = cmp.Or(err, done(err == nil)); err != nil {
+		return a.answer(&failed, &failed.Error, err, nil)
+	}
+	if books == "-" { // one stream has one table
+		own := *a
+		own.Out, a = a.Err, &own
+	}
+	return a.answer(&v, &v.Error, judged(v.Error), func(w io.Writer) { a.pastAuditTable(w, &v) })
+}
+
+// closeBooksAt writes every account as it was at a final time.
+func (a *App) closeBooksAt(ctx context.Context, c bank, at time.Time, out io.Writer) error {
+	w := csv.NewWriter(out)
+	_ = w.Write(bookColumns) // Error reports a failure
+	for after, more := "", true; more; more = after != "" {
+		accounts, next, err := c.ClosingAt(ctx, at, after)
+		if err != nil {
+			return err
+		}
+		for i := range accounts {
+			_ = w.Write(a.bookRow(&accounts[i]))
+		}
+		after = next
+	}
+	w.Flush()
+	return w.Error()
+}
+
+// inTransitShown is how many transfers in transit the formats other than JSON name.
+const inTransitShown = 20
+
+// pastAuditTable prints a row for each cluster and currency, and the sums.
+func (a *App) pastAuditTable(w io.Writer, v *client.PastAudit) {
+	var rows [][]string
+	add := func(cluster string, totals []client.PastTotal) {
+		for _, t := range totals {
+			money := func(n string) string { return a.decimals(n, client.Currency(t.Currency)) }
+			rows = append(rows, []string{cluster, t.Currency, fmt.Sprint(t.Accounts), money(t.Customers), money(t.Bank), money(t.InTransit)})
+		}
+	}
+	for _, s := range v.Shards {
+		add(s.Cluster, s.Totals)
+	}
+	add("all", v.Totals)
+	a.grid(w, "cluster currency #accounts #customers #bank #in_transit", "", rows)
+	for _, t := range v.InTransit[:min(len(v.InTransit), inTransitShown)] {
+		a.notef("in transit: %s was posted on %s, and only later on %s", t.ID, strings.Join(t.Posted, ", "), strings.Join(t.NotPosted, ", "))
+	}
+	if more := len(v.InTransit) - inTransitShown; more > 0 {
+		a.notef("and %d more; to list all of them, add -o json", more)
+	}
+	if a.Format != output.Table {
+		return
+	}
+	when := v.At.Local().Format("2006-01-02 15:04:05.999999999 MST")
+	if v.OK {
+		a.style().Spread(w, "  at "+when+" every currency adds up to zero", "OK")
+	} else {
+		a.style().Spread(w, "  at "+when+" the books do not close", "VIOLATION")
+	}
+}
