@@ -52,7 +52,7 @@ func (c *Client) Refund(ctx context.Context, q Refund) (res Result, err error) {
 	if err = c.refund(ctx, &q, &res); err != nil && res.Outcome == "" {
 		res.Transfer = Transfer{ID: q.ID, Amount: q.Amount, Note: q.Note}
 		err = unsent(&res, &res.Transfer, err)
-		if res.Outcome == Aborted {
+		if res.Outcome == Aborted && res.Reason != ReasonIDConflict {
 			res.why = err.Error()
 		}
 	}
@@ -108,7 +108,7 @@ func (c *Client) refund(ctx context.Context, q *Refund, res *Result) error {
 }
 
 func (q *Refund) query() RefundQuery {
-	return RefundQuery{Payment: q.Payment, From: q.From, Owner: q.Owner}
+	return RefundQuery{Payment: q.Payment, From: q.From, Owner: q.Owner, Refund: q.ID}
 }
 
 // check validates a request without asking the bank.
@@ -156,7 +156,7 @@ func (c *Client) storedAmounts(ctx context.Context, plan *refundPlan) (stored []
 		}
 	}
 	if stored == nil && conflict {
-		return nil, refusedRefund(ReasonIDConflict, "this id belongs to another transfer, or to a refund of another amount")
+		return nil, refusedRefund(ReasonIDConflict, "this id belongs to another transfer, or to a refund of another amount; use a new id")
 	}
 	return stored, nil
 }

@@ -148,6 +148,10 @@ func TestRefundOfAmbiguousID(t *testing.T) {
 		if r, err := c.Refund(t.Context(), q); err != nil || r.Transfer.From != 12 || r.Transfer.Amount != Units(4) {
 			t.Errorf("with the payer: %+v, %v", r, err)
 		}
+		q.From = 0
+		if r, err := c.Refund(t.Context(), q); err != nil || r.Transfer.From != 12 || r.Already.IsZero() {
+			t.Errorf("a retry without the payer: %+v, %v", r, err)
+		}
 	})
 }
 

@@ -23,6 +23,9 @@ type RefundQuery struct {
 	// Owner, if set, limits the query to the parts that pay from or to this owner's accounts. Other
 	// parts and payments affect neither the result nor the error.
 	Owner string
+	// Refund is the id of the refund that the caller is about to send. If that refund was sent before,
+	// it selects the same payment again, even if the payment's id has since become ambiguous.
+	Refund ID
 }
 
 // Refunds is what has been refunded of a committed payment.
@@ -144,7 +147,7 @@ func (c *Client) findPayment(ctx context.Context, q RefundQuery) (*payment, erro
 	}
 	switch {
 	case len(found) > 1:
-		return nil, c.ambiguousPayment(ctx, found)
+		return c.choosePayment(ctx, q, found)
 	case len(found) == 0 && unanswered != nil:
 		return nil, unanswered
 	case len(found) == 0:
@@ -239,19 +242,43 @@ func (c *Client) addUpRefunds(ctx context.Context, p *payment, pages []refundPag
 		}
 		p.refunded[i], p.left[i] = page.Legs[i].Refunded, page.Legs[i].Left
 		for _, r := range page.Refunds {
-			switch known := slices.IndexFunc(p.refunds, func(x refundRow) bool { return x.ID == r.ID && slices.Equal(x.Legs, r.Legs) }); {
-			case known < 0:
-				p.refunds = append(p.refunds, r)
-			case p.refunds[known].State != string(Committed):
-				p.refunds[known] = r
-			}
+			p.addRefund(r, p.keepers[i])
 		}
 	}
 	slices.SortStableFunc(p.refunds, func(a, b refundRow) int { return cmp.Compare(a.TimeNs, b.TimeNs) })
 	return nil
 }
 
-func (c *Client) ambiguousPayment(ctx context.Context, payments []*payment) error {
+// addRefund merges what one keeper knows about a refund. The text that counts is that of the keeper of
+// its first part, and a keeper that has committed it knows more than one that has not.
+func (p *payment) addRefund(r refundRow, keeper shard.ID) {
+	at := slices.IndexFunc(p.refunds, func(x refundRow) bool { return x.ID == r.ID && slices.Equal(x.Legs, r.Legs) })
+	if at < 0 {
+		p.refunds = append(p.refunds, r)
+		return
+	}
+	known := &p.refunds[at]
+	if keeper == p.keepers[r.Legs[0]-1] {
+		known.Text = r.Text
+	}
+	if known.State != string(Committed) {
+		known.State, known.TimeNs = r.State, r.TimeNs
+	}
+}
+
+// choosePayment chooses among several payments with one id. It succeeds only for a refund whose id is
+// already used on that payment's clusters, so its choice never starts a new refund.
+func (c *Client) choosePayment(ctx context.Context, q RefundQuery, payments []*payment) (*payment, error) {
+	if !q.Refund.IsZero() && q.From == 0 {
+		sent, err := c.GetTransfer(ctx, q.Refund)
+		if err != nil {
+			return nil, err
+		}
+		if sent.RefundOf == q.Payment.String() {
+			q.From = Part{From: sent.Parts[0].To, To: sent.Parts[0].From}.Customer()
+			return c.findPayment(ctx, q)
+		}
+	}
 	var accounts []Account
 	for _, p := range payments {
 		accounts = append(accounts, p.parts[p.visible[0]].Customer())
@@ -260,7 +287,7 @@ func (c *Client) ambiguousPayment(ctx context.Context, payments []*payment) erro
 	for _, a := range accounts {
 		words = append(words, names[a])
 	}
-	return refusedRefund(ReasonPaymentAmbiguous,
+	return nil, refusedRefund(ReasonPaymentAmbiguous,
 		fmt.Sprintf("the id is ambiguous: accounts %s each have a payment with this id; specify one of them", strings.Join(words, " and ")))
 }
 

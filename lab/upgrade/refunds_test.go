@@ -43,8 +43,8 @@ type refundRace struct {
 }
 
 // TestRefundsUnderKill sends two refunds of one payment at once through two HTTP servers, while
-// leaders and HTTP servers are killed. Half of the payments were stored by the version before. Any
-// two of the refunds exceed their payment, and the shops have enough money to pay both.
+// leaders and HTTP servers are killed. Half of the payments were stored by the version before. Together
+// the two refunds would exceed their payment, and the shops have enough money to pay both.
 func TestRefundsUnderKill(t *testing.T) {
 	r := &refundRace{upgrade: &upgrade{t: t, old: *oldProgram}}
 	dir := t.TempDir()
@@ -64,6 +64,10 @@ func TestRefundsUnderKill(t *testing.T) {
 	r.startAll(r.old)
 	r.each(0, roundsAtOnce, r.openAccounts)
 	r.each(0, *refundRounds, r.pay)
+	if r.old != r.new {
+		r.run(0, "get-transfer order-0", "committed")
+		r.run(2, "refund order-0 0.10", "raftbank upgrade finish")
+	}
 	for _, g := range r.gateways {
 		g.Stop(syscall.SIGTERM)
 	}

@@ -114,7 +114,7 @@ func (a *App) completeRefund(ctx context.Context, c bank, q *client.Refund, paye
 	if q.All = len(amounts) == 1 && isAll(amounts[0]); q.All {
 		return nil
 	}
-	paid, err := c.Refunds(ctx, client.RefundQuery{Payment: q.Payment, From: q.From}) // for its currencies
+	paid, err := c.Refunds(ctx, client.RefundQuery{Payment: q.Payment, From: q.From, Refund: q.ID}) // for its currencies
 	if err != nil {
 		return err
 	}
