@@ -28,7 +28,8 @@ import (
 // response a Content-Length, by which a caller detects a broken download even through a proxy.
 
 const (
-	csvContentType = "text/csv"
+	csvContentType    = "text/csv"
+	provisionalHeader = "Raftbank-Provisional"
 	// byteOrderMark makes Excel read a file as UTF-8.
 	byteOrderMark = "\ufeff"
 )
@@ -43,6 +44,8 @@ type export struct {
 	pages    spool.Spool    // one record per page, with its lines in the order of the file
 	bytes    int            // in pages
 	maxBytes int
+	// provisional is set if a page is of a time that was not final.
+	provisional bool
 }
 
 // serveExport is the middleware that answers requests for a list as CSV, and passes on all others.
@@ -130,6 +133,9 @@ func (e *export) firstQuery() (url.Values, *Problem) {
 			return nil, invalid("query.%s: a CSV export always has the whole list; remove %[1]s, or request JSON", name)
 		}
 	}
+	if e.needsPeriod && !query.Has("from") && !query.Has("to") {
+		query.Set("from", "1970-01-01T00:00:00Z")
+	}
 	if query.Del("format"); e.pageSize > 0 {
 		query.Set("limit", strconv.Itoa(e.pageSize))
 	}
@@ -170,6 +176,9 @@ func (e *export) send(w http.ResponseWriter) {
 	h.Set("Content-Type", csvContentType+"; charset=utf-8")
 	h.Set("Content-Length", strconv.Itoa(len(head)+e.bytes))
 	h.Set("Content-Disposition", mime.FormatMediaType("attachment", map[string]string{"filename": e.fileName()}))
+	if e.provisional {
+		h.Set(provisionalHeader, "true")
+	}
 	if e.request.Method == http.MethodHead {
 		return
 	}

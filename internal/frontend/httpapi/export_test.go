@@ -3,6 +3,7 @@ package httpapi
 import (
 	"context"
 	"encoding/csv"
+	"errors"
 	"fmt"
 	"net/http/httptest"
 	"slices"
@@ -26,7 +27,10 @@ func (b *longStatement) History(_ context.Context, _ client.Account, o client.Hi
 		return client.History{}, &client.Error{Code: client.CodeUnavailable, Message: "C2 has no leader"}
 	}
 	end := min(at+o.Limit, len(b.lines))
-	h := client.History{Currency: "EUR", Lines: b.lines[at:end]}
+	if o.From.IsZero() && o.To.IsZero() {
+		return client.History{}, errors.New("only a period is sorted by commit time")
+	}
+	h := client.History{Currency: "EUR", Provisional: o.To.IsZero(), Lines: b.lines[at:end]}
 	if end < len(b.lines) {
 		h.Next = strconv.Itoa(end)
 	}
@@ -82,8 +86,41 @@ func TestExportKeepsTextAsText(t *testing.T) {
 	if w.Body.String() != want {
 		t.Errorf("got  %q\nwant %q", w.Body, want)
 	}
+	if w.Header().Get(provisionalHeader) != "true" {
+		t.Error("a statement without an end is not marked as provisional")
+	}
 	if got := w.Header().Get("Content-Disposition"); got != "attachment; filename=statement-ann-eur.csv" {
 		t.Errorf("Content-Disposition: %s", got)
+	}
+}
+
+// twoPages is a bank whose search finds an exchange, and on the next page an older split payment.
+type twoPages struct {
+	fake
+	last client.Coverage // of the second page
+}
+
+func (b *twoPages) Search(_ context.Context, q client.SearchQuery) (client.SearchPage, error) {
+	ann, annUSD, bob := fakeAccount(0), fakeAccount(1), fakeAccount(2)
+	found := func(minute int, parts ...client.Part) []client.FoundTransfer {
+		return []client.FoundTransfer{{Key: client.ID{1}, Outcome: client.Committed, CommittedAt: at(minute), Parts: parts, Note: client.Note{Reference: "+" + q.Reference}}}
+	}
+	if q.Cursor == "" {
+		return client.SearchPage{Next: "2", Transfers: found(2,
+			client.Part{From: ann, To: 1, Amount: client.Units(100), Currency: "EUR"}, client.Part{From: 1, To: annUSD, Amount: client.Units(110), Currency: "USD"})}, nil
+	}
+	return client.SearchPage{Coverage: b.last, Transfers: found(1,
+		client.Part{From: ann, To: bob, Amount: client.Units(900), Currency: "EUR"}, client.Part{From: ann, To: 2, Amount: client.Units(150), Currency: "EUR"})}, nil
+}
+
+func TestExportOfASearchHasOneLinePerPayment(t *testing.T) {
+	_, text, _ := send(t, newAPI(&twoPages{}), request("GET", "/v1/transfers?reference=4711", "", "Accept: text/csv"))
+	want := `time,id,key,status,from,to,amount,currency,reference,value_date,metadata,parts,hold,refund_of
+2026-05-03T12:01:00.000000Z,K,K,committed,ann:eur,bob:eur + 2,10.50,EUR,'+4711,,,ann:eur -> bob:eur 9.00 EUR + ann:eur -> 2 1.50 EUR,,
+2026-05-03T12:02:00.000000Z,K,K,committed,ann:eur,1,1.00,EUR,'+4711,,,ann:eur -> 1 1.00 EUR + 1 -> ann:usd 1.10 USD,,
+`
+	if got := strings.ReplaceAll(text, client.ID{1}.String(), "K"); got != want {
+		t.Errorf("got\n%swant\n%s", got, want)
 	}
 }
 
@@ -96,6 +133,8 @@ func TestExportFailsAsAWhole(t *testing.T) {
 		path, code, detail string
 	}{
 		{newAPI(down), annsStatement, codeUnavailable, "C2 has no leader"},
+		{newAPI(&twoPages{last: client.Coverage{Silent: []string{"C3"}}}), "/v1/transfers", codeUnavailable, "C3 did not respond"},
+		{newAPI(&twoPages{last: client.Coverage{Behind: []string{"C1"}}}), "/v1/transfers", codeUnavailable, "index of C1 is behind"},
 		{small, annsStatement, codeInvalid, "larger than the limit"},
 		{busy, annsStatement, codeBusy, "too many concurrent exports"},
 		{small, annsStatement + "?limit=5", codeInvalid, "query.limit: a CSV export always has the whole list"},
@@ -115,8 +154,8 @@ func TestExportFailsAsAWhole(t *testing.T) {
 
 func TestExportNeedsAPreferenceForCSV(t *testing.T) {
 	api := newAPI(&fake{})
-	holds := "id,from,to,amount,captured,rest,currency,expires_at,reference,value_date,metadata\n" +
-		idA + ",ann:eur,bob:eur,0.05,,0.05,," + timeCell(time.Unix(0, 0)) + ",,,\n"
+	holds := "id,from,to,amount,captured,rest,currency,expires_at,reference,value_date,metadata,status\n" +
+		idA + ",ann:eur,bob:eur,0.05,,0.05,," + timeCell(time.Unix(0, 0)) + ",,,,held\n"
 	for accept, wantCSV := range map[string]bool{
 		"text/csv": true, "text/csv, */*;q=0.1": true, "": false, "*/*": false, "text/csv, application/json": false, "text/csv;q=0": false,
 	} {

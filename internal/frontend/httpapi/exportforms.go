@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"context"
 	"encoding/json"
+	"fmt"
+	"math/big"
 	"slices"
 	"strings"
 	"time"
@@ -18,21 +20,26 @@ type exportForm struct {
 	columns  string // separated by spaces; # marks a number. New columns go at the end.
 	pageSize int    // the largest limit of the route; 0: it has none
 	reversed bool   // the route lists the newest first
-	convert  pageConverter
+	// needsPeriod says that the route sorts by commit time only if it is given a period.
+	needsPeriod bool
+	convert     pageConverter
 }
 
 // pageConverter returns the lines of a JSON page and the next cursor. It reports a failure in
 // e.failure.
 type pageConverter func(ctx context.Context, e *export, page []byte) (lines [][]string, next string)
 
-const holdColumns = "id from to #amount #captured #rest currency expires_at reference value_date metadata"
+const holdColumns = "id from to #amount #captured #rest currency expires_at reference value_date metadata status"
 
 // exportForms has the lists that are available as CSV, by operation id.
 var exportForms = map[string]exportForm{
-	"listEntries": {name: "statement", pageSize: 1000, reversed: true, convert: decoded(statementLines),
+	"listEntries": {name: "statement", pageSize: 1000, reversed: true, needsPeriod: true, convert: decoded(statementLines),
 		columns: "time id counterparty #amount currency #balance reference value_date metadata refund_of"},
 	"listAccounts": {name: "accounts", pageSize: 256, convert: decoded(accountLines),
-		columns: "name account currency state #balance #available #held #credit_line"},
+		columns: "name account currency state #balance #available #held #credit_line metadata"},
+	"searchTransfers": {name: "transfers", pageSize: 1000, reversed: true, convert: decoded(transferLines),
+		columns: "time id key status from to #amount currency reference value_date metadata parts hold refund_of"},
+	"searchHolds":       {name: "holds", pageSize: 1000, reversed: true, convert: decoded(foundHoldLines), columns: holdColumns},
 	"listHolds":         {name: "holds", reversed: true, convert: decoded(holdLines), columns: holdColumns},
 	"listIncomingHolds": {name: "incoming-holds", pageSize: 256, reversed: true, convert: decoded(holdLines), columns: holdColumns},
 	"listPastBalances":  {name: "closing", convert: decoded(closingLines), columns: "name currency #balance #credit_line state"},
@@ -56,11 +63,12 @@ func decoded[T any](convert func(context.Context, *export, *T) ([][]string, stri
 // amounts add up to the balance.
 func statementLines(ctx context.Context, e *export, page *entriesAnswer) (lines [][]string, next string) {
 	money, own := e.money(ctx, page.Currency), e.bank.Names(ctx, page.Account)[page.Account]
+	e.provisional = e.provisional || page.Provisional
 	for _, x := range page.Entries {
 		if x.Result != client.LinePosted && x.Result != client.LineOpening {
 			continue
 		}
-		lines = append(lines, []string{timeCell(x.Time), x.ID, cmp.Or(counterparties(own, x.Parts), x.Counterparty),
+		lines = append(lines, []string{timeCell(cmp.Or(x.CommittedAt, x.Time)), x.ID, cmp.Or(counterparties(own, x.Parts), x.Counterparty),
 			money(x.Amount), page.Currency, money(x.Balance), x.Reference, x.Date, metadataCell(x.Metadata), x.RefundOf})
 	}
 	return lines, page.Next
@@ -84,7 +92,9 @@ func counterparties(account string, parts []part) string {
 func accountLines(ctx context.Context, e *export, page *accountsAnswer) (lines [][]string, next string) {
 	for _, x := range page.Accounts {
 		money := e.money(ctx, x.Currency)
-		lines = append(lines, []string{x.Name, x.Account, x.Currency, string(x.State), money(x.Balance), money(x.Available), money(x.Held), money(x.CreditLine)})
+		lines = append(lines, []string{x.Name, x.Account, x.Currency, string(x.State), money(x.Balance), money(x.Available), money(x.Held), money(x.CreditLine),
+			metadataCell(x.Metadata.Map())})
+		e.provisional = e.provisional || x.Provisional
 	}
 	return lines, page.Next
 }
@@ -93,9 +103,53 @@ func holdLines(ctx context.Context, e *export, page *holdsAnswer) (lines [][]str
 	for _, x := range page.Holds {
 		money := e.money(ctx, x.Currency)
 		lines = append(lines, []string{x.ID, x.From, x.To, money(x.Amount), money(x.Captured), money(x.Rest), x.Currency,
-			timeCell(x.ExpiresAt), x.Reference, x.Date, metadataCell(x.Metadata)})
+			timeCell(x.ExpiresAt), x.Reference, x.Date, metadataCell(x.Metadata), x.Status})
 	}
 	return lines, page.Next
+}
+
+func foundHoldLines(ctx context.Context, e *export, page *foundHoldsAnswer) (lines [][]string, next string) {
+	e.requireAll(page.Coverage)
+	return holdLines(ctx, e, &holdsAnswer{Holds: page.Holds, Next: page.Next})
+}
+
+// transferLines sums up each transfer from the view of its first payer. The column parts has the
+// details of one with several parts.
+func transferLines(ctx context.Context, e *export, page *transfersAnswer) (lines [][]string, next string) {
+	e.requireAll(page.Coverage)
+	for _, x := range page.Transfers {
+		var first part
+		var paid []part
+		var details []string
+		total := new(big.Int)
+		for i, p := range x.Parts {
+			if i == 0 {
+				first = p
+			}
+			if p.From == first.From && p.Currency == first.Currency {
+				amount, _ := new(big.Int).SetString(p.Amount.units.String(), 10) // it is a whole number
+				paid, total = append(paid, p), total.Add(total, amount)
+			}
+			if len(x.Parts) > 1 {
+				amount := e.money(ctx, string(p.Currency))(p.Amount.units.String())
+				details = append(details, strings.TrimSpace(fmt.Sprintf("%s -> %s %s %s", p.From, p.To, amount, p.Currency)))
+			}
+		}
+		lines = append(lines, []string{timeCell(x.CommittedAt), x.ID, x.Key.String(), string(x.Status), first.From, counterparties(first.From, paid),
+			e.money(ctx, string(first.Currency))(total.String()), string(first.Currency), x.Reference, x.Date, metadataCell(x.Metadata),
+			strings.Join(details, " + "), x.Hold, x.RefundOf})
+	}
+	return lines, page.Next
+}
+
+// requireAll fails the export if a page of a search lacks a cluster.
+func (e *export) requireAll(c Coverage) {
+	switch {
+	case len(c.Silent) > 0:
+		e.failure = newProblem(codeUnavailable, "the export would be incomplete, because %s did not respond; retry later", strings.Join(c.Silent, " and "))
+	case len(c.Behind) > 0:
+		e.failure = newProblem(codeUnavailable, "the export would be incomplete, because the search index of %s is behind; retry later", strings.Join(c.Behind, " and "))
+	}
 }
 
 // closingLines writes the table of "raftbank audit --accounts", which "raftbank account import" reads.
@@ -125,7 +179,12 @@ func (e *export) money(ctx context.Context, currency string) func(minorUnits str
 }
 
 // timeCell has a fixed width, so that the cells sort in the order of time.
-func timeCell(t time.Time) string { return t.UTC().Format("2006-01-02T15:04:05.000000Z07:00") }
+func timeCell(t time.Time) string {
+	if t.IsZero() {
+		return ""
+	}
+	return t.UTC().Format("2006-01-02T15:04:05.000000Z07:00")
+}
 
 // metadataCell returns the metadata as a JSON object, or nothing.
 func metadataCell(metadata map[string]string) string {
