@@ -3,14 +3,40 @@
 package upgrade
 
 import (
+	"flag"
 	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
+	"sync"
+	"testing"
+
+	"raftbank/lab/process"
 )
 
 // before is the commit of the version from which people upgrade to this one. Each release moves it.
 const before = "8c4924efb01d57bb22836e75ceebadab56de82c1"
+
+var oldProgram = flag.String("before", "", "the raftbank program of the version before (default: build it)")
+
+// newProgram and beforeProgram build each program once for all tests.
+var newProgram, beforeProgram func() (string, error)
+
+func TestMain(m *testing.M) {
+	dir, err := os.MkdirTemp("", "raftbank-upgrade-")
+	if err != nil {
+		panic(err)
+	}
+	defer os.RemoveAll(dir)
+	newProgram = sync.OnceValues(func() (string, error) { return process.Build(dir, "raftbank") })
+	beforeProgram = sync.OnceValues(func() (string, error) {
+		if *oldProgram != "" {
+			return *oldProgram, nil
+		}
+		return buildBefore(dir)
+	})
+	m.Run()
+}
 
 // buildBefore builds the program of the version before. A clone without its history asks where it came from. Error: the commit cannot be had, or not built.
 func buildBefore(dir string) (string, error) {

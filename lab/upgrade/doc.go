@@ -1,8 +1,10 @@
 // Package upgrade tests what a newer version must do with an older one's bank.
 //
-// TestKept opens data directories that earlier versions have written; it is part of go test ./... The other test upgrades a bank of nine server
-// processes under load, server by server, from the version before:
+// TestKept opens data directories that earlier versions have written; it is part of go test ./... TestUpgrade upgrades a bank of nine server
+// processes under load, server by server, from the version before. TestRefundsUnderKill refunds payments of both versions twice at once while
+// processes are killed.
 //
 //	go test -tags upgrade -count=1 -v ./lab/upgrade
 //	go test -tags upgrade -count=1 -v -timeout 0 ./lab/upgrade -pace 1m
+//	go test -tags upgrade -count=1 -v -timeout 0 ./lab/upgrade -run Refunds -refunds 1000
 package upgrade

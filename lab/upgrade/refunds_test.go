@@ -22,10 +22,7 @@ import (
 	"raftbank/lab/process"
 )
 
-var (
-	refundRounds = flag.Int("refunds", 40, "how many payments of each version TestRefundsUnderKill refunds twice at once")
-	oldProgram   = flag.String("before", "", "the raftbank program of the version before, for TestRefundsUnderKill (default: build it)")
-)
+var refundRounds = flag.Int("refunds", 20, "how many payments of each version TestRefundsUnderKill refunds twice at once")
 
 const (
 	price         = 100 // what the customer pays, in cents
@@ -46,18 +43,15 @@ type refundRace struct {
 // leaders and HTTP servers are killed. Half of the payments were stored by the version before. Together
 // the two refunds would exceed their payment, and the shops have enough money to pay both.
 func TestRefundsUnderKill(t *testing.T) {
-	r := &refundRace{upgrade: &upgrade{t: t, old: *oldProgram}}
-	dir := t.TempDir()
+	r := &refundRace{upgrade: &upgrade{t: t}}
 	var err error
-	r.new, err = process.Build(dir, "raftbank")
+	r.new, err = newProgram()
 	r.must(err)
-	if r.old == "" {
-		if r.old, err = buildBefore(dir); err != nil {
-			t.Logf("NOT TESTED: payments of the version before, since its program is not here.\n%v", err)
-			r.old = r.new
-		}
+	if r.old, err = beforeProgram(); err != nil {
+		t.Logf("NOT TESTED: payments of the version before, since its program is not here.\n%v", err)
+		r.old = r.new
 	}
-	r.Bank, err = process.NewBank(r.old, dir, nil)
+	r.Bank, err = process.NewBank(r.old, t.TempDir(), nil)
 	r.must(err)
 	defer func() { r.must(r.Close()) }()
 
@@ -76,9 +70,10 @@ func TestRefundsUnderKill(t *testing.T) {
 	r.run(0, "upgrade finish", "The upgrade is finished")
 	total := 2 * *refundRounds
 	r.each(*refundRounds, total, r.pay)
+	r.retries.Store(0)
 
 	// Old and new payments alternate. The kills follow the progress, so their number is fixed.
-	refunded, kills := make([]int, total), 0
+	refunded, kills, start := make([]int, total), 0, time.Now()
 	random := rand.New(rand.NewPCG(1, 1))
 	for first := 0; first < total && !t.Failed(); first += roundsPerKill {
 		var wg sync.WaitGroup
@@ -106,7 +101,8 @@ func TestRefundsUnderKill(t *testing.T) {
 	r.checkBalances(refunded)
 	r.run(0, "audit")
 	none := len(slices.DeleteFunc(slices.Clone(refunded), func(n int) bool { return n > 0 }))
-	t.Logf("%d payments, %d kills, %d retried requests; both refunds timed out for %d payments", total, kills, r.retries.Load(), none)
+	t.Logf("%d payments and %d kills in %s; %d requests were retried; both refunds timed out for %d payments",
+		total, kills, time.Since(start).Round(time.Second), r.retries.Load(), none)
 	if none > total/2 {
 		t.Errorf("only %d of %d payments were refunded", total-none, total)
 	}

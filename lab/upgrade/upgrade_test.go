@@ -42,9 +42,9 @@ func TestUpgrade(t *testing.T) {
 	u := &upgrade{t: t}
 	dir := t.TempDir()
 	var err error
-	u.new, err = process.Build(dir, "raftbank")
+	u.new, err = newProgram()
 	u.must(err)
-	old, err := buildBefore(dir)
+	old, err := beforeProgram()
 	if u.old = old; err != nil {
 		t.Logf("NOT TESTED: the upgrade from the version before, since its program is not here. Servers are started anew with this version instead.\n%v", err)
 		u.old = u.new
