@@ -61,7 +61,9 @@ func listBytes(r *http.Request) int {
 		return byDefault
 	}
 	switch r.Pattern {
-	case "GET /v1/accounts/{account}/entries":
+	case "GET /v1/totals":
+		return 1000 * plainItemBytes
+	case "GET /v1/accounts/{account}/entries", "GET /v1/transfers", "GET /v1/holds":
 		return limit(50) * textItemBytes
 	case "GET /v1/accounts/{account}/holds":
 		return 256 * textItemBytes

@@ -65,6 +65,11 @@ var examples = map[string]example{
 	"listIncomingHolds": {"holds", "", `{"holds":[` + exampleActiveHold + `]}`},
 	"listHolds":         {"holds", "", `{"holds":[` + exampleActiveHold + `]}`},
 
+	"searchTransfers": {"transfers", "", `{"transfers":[{` + examplePayment + `,"committed_at":"2026-05-03T12:00:00Z",` + exampleText + `}]}`},
+	"searchHolds":     {"holds", "", `{"holds":[` + exampleActiveHold + `]}`},
+	"getTotals": {"transfers", "", `{"time_zone":"Europe/Berlin","totals":[{"date":"2026-05-03","start":"2026-05-03T00:00:00+02:00","currency":"EUR",` +
+		`"payments":12,"refunds":1,"paid":"23243","refunded":"1250","volume":"21993","fees":"414","top_ups":"5000","payouts":"0"}]}`},
+
 	"listEvents": {"events", "", `{"events":[` + exampleEvent + `],"next":"` + examplePosition + `"}`},
 	"getEvents":  {"streams", "", "id: " + examplePosition + "\ndata: " + exampleEvent + "\n\n"},
 

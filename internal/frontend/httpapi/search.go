@@ -24,7 +24,7 @@ type searchBank interface {
 type SearchFilter struct {
 	Text      string            `query:"q" minLength:"1" maxLength:"256" example:"4711" doc:"Words that must all occur in the reference, the metadata values or the sender's id. It also matches an id or a key."`
 	Reference string            `query:"reference" minLength:"1" maxLength:"256" doc:"Words that must all occur in the reference."`
-	Metadata  map[string]string `query:"metadata,deepObject" maxProperties:"8" doc:"Up to 8 pairs that the metadata must contain exactly, as metadata[order]=4711."`
+	Metadata  map[string]string `query:"metadata,deepObject,explode" maxProperties:"8" doc:"Up to 8 pairs that the metadata must contain exactly, as metadata[order]=4711."`
 	Account   string            `query:"account" minLength:"1" maxLength:"64" doc:"The name or number of an account that pays or is paid."`
 	Owner     string            `query:"owner" minLength:"1" maxLength:"64" doc:"Return what this owner sees. A token with an owner is always limited to that owner."`
 	From      time.Time         `query:"from" doc:"Return only what was committed at or after this time."`

@@ -97,7 +97,7 @@ func answerOn(c net.Conn) (status int, err error) {
 func TestShutdown(t *testing.T) {
 	bank, s, ended, dial := serveSlow(t)
 	resting, waiting := dial(), dial()
-	_, _ = io.WriteString(resting, payment("/v1/holds", ""))
+	_, _ = io.WriteString(resting, payment("/v1/nothing", ""))
 	if status, err := answerOn(resting); status != 404 {
 		t.Fatal(status, err)
 	}
@@ -222,7 +222,7 @@ func TestPanic(t *testing.T) {
 		t.Errorf("got the answer %d", status)
 	}
 	other := dial()
-	_, _ = io.WriteString(other, payment("/v1/holds", ""))
+	_, _ = io.WriteString(other, payment("/v1/nothing", ""))
 	if status, err := answerOn(other); status != 404 {
 		t.Error(status, err)
 	}

@@ -54,7 +54,7 @@ func (x *indexer) addOperation(s *segment, a *ledger.Archive, row uint64, head *
 	keeps := local
 	if !local {
 		route, _ := a.Route(x.op)
-		keeps = route.Side(0, true) == a.Shard()
+		keeps = route.TextShard() == a.Shard()
 	}
 	if committed {
 		s.totals.addPayment(x.op, head.DateNs, keeps, a)

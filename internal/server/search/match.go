@@ -54,7 +54,7 @@ func (m *matcher) match(a *ledger.Archive, position uint64) (found view.Match, o
 		return found, false
 	}
 	found.Operation = a.OperationOf(r)
-	if route, _ := a.Route(found.Operation); route.Side(0, true) != a.Shard() || !m.matchParts(found.Operation.Parts()) {
+	if route, _ := a.Route(found.Operation); route.TextShard() != a.Shard() || !m.matchParts(found.Operation.Parts()) {
 		return found, false
 	}
 	if len(m.hashes) == 0 && !m.wordless {
