@@ -103,10 +103,23 @@ type ChangesQuery struct {
 	Limit int    // at most 256, which 0 means
 }
 
+// changeRow is api.AccountChange with the types of this package.
+type changeRow struct {
+	Version    uint32       `json:"version"`
+	TimeNs     int64        `json:"time_ns"`
+	CreditLine Amount       `json:"credit_line"`
+	State      AccountState `json:"state"`
+	Changed    []string     `json:"changed"`
+}
+
+func (r *changeRow) change() AccountChange {
+	return AccountChange{Version: r.Version, Time: time.Unix(0, r.TimeNs).UTC(), CreditLine: r.CreditLine, State: r.State, Changed: r.Changed}
+}
+
 // changePage is api.AccountChanges with the types of this package.
 type changePage struct {
-	Changes  []AccountChange `json:"changes"`
-	Indexing bool            `json:"indexing,omitempty"`
+	Changes  []changeRow `json:"changes"`
+	Indexing bool        `json:"indexing,omitempty"`
 }
 
 // AccountChanges lists when an account's credit line, state or metadata changed, newest first and
@@ -136,7 +149,10 @@ func (c *Client) AccountChanges(ctx context.Context, a Account, q ChangesQuery) 
 		if oldest := page.Changes[len(page.Changes)-1].Version; oldest > 0 {
 			next = strconv.FormatUint(uint64(oldest), 10)
 		}
-		return page.Changes, next, nil
+		for i := range page.Changes {
+			changes = append(changes, page.Changes[i].change())
+		}
+		return changes, next, nil
 	}
 }
 

@@ -15,6 +15,8 @@ import (
 type Tally struct {
 	Committed []Commits
 	Others    []Other
+	// TextDiffers has the results with Result.TextDiffers. They are also counted in Committed.
+	TextDiffers []Other
 }
 
 // Commits are transfers of one kind that ended together, after Latency.
@@ -24,7 +26,7 @@ type Commits struct {
 	Latency time.Duration
 }
 
-// Other is the result of the transfer at Index, which did not commit.
+// Other is the result of the transfer at Index.
 type Other struct {
 	Index  int
 	Result Result
@@ -58,6 +60,7 @@ func (c *Client) TransferBatch(ctx context.Context, ts []Transfer) ([]Result, er
 	}
 	b.recognise(ctx, func(at int) bool { return !ts[at].ID.IsZero() })
 	b.completeRefusals(ctx)
+	b.checkTexts(ctx)
 	for i := range b.results {
 		if b.results[i].Outcome != Committed {
 			return b.results, b.failed(i, &b.results[i])
@@ -81,9 +84,13 @@ func (c *Client) TransferMany(ctx context.Context, ts []Transfer) (Tally, error)
 	}
 	b.recognise(ctx, func(at int) bool { return !ts[at].ID.IsZero() })
 	b.completeRefusals(ctx)
+	b.checkTexts(ctx)
 	b.tally.Others = slices.DeleteFunc(b.tally.Others, func(o Other) bool {
 		if o.Result.Outcome == Committed {
 			b.tally.count(o.Result.Kind, 1, o.Result.Latency)
+		}
+		if o.Result.TextDiffers {
+			b.tally.TextDiffers = append(b.tally.TextDiffers, o)
 		}
 		return o.Result.Outcome == Committed
 	})
@@ -100,6 +107,9 @@ func tallyOf(results []Result) (t Tally) {
 			t.count(r.Kind, 1, r.Latency)
 		} else {
 			t.Others = append(t.Others, Other{i, *r})
+		}
+		if results[i].TextDiffers {
+			t.TextDiffers = append(t.TextDiffers, Other{i, results[i]})
 		}
 	}
 	return t

@@ -111,7 +111,7 @@ func (c *Client) EventsOf(ctx context.Context, q EventQuery) (Events, error) {
 		if errs[i] != nil {
 			continue
 		}
-		if out.Silent, err = c.completeCaptures(ctx, &told[i], out.Silent); err != nil {
+		if out.Silent, err = c.completeEvents(ctx, &told[i], out.Silent); err != nil {
 			return Events{Next: after}, err
 		}
 		for _, row := range told[i].Entries {
@@ -144,19 +144,21 @@ type eventRow struct {
 	Capture bool `json:"capture,omitempty"`
 	Hold    ID   `json:"hold,omitempty"`
 
-	Type     EventType       `json:"type,omitempty"`
-	HoldInfo *HoldInfo       `json:"hold_info,omitempty"`
-	EndedBy  string          `json:"ended_by,omitempty"`
-	Account  *ChangedAccount `json:"account,omitempty"`
+	Type     EventType          `json:"type,omitempty"`
+	HoldInfo *HoldInfo          `json:"hold_info,omitempty"`
+	EndedBy  string             `json:"ended_by,omitempty"`
+	Account  *changedAccountRow `json:"account,omitempty"`
+	TextAt   int                `json:"text_at,omitempty"`
 }
 
 // event converts a row of a cluster. The caller sets After.
 func (row *eventRow) event(cluster shard.ID) (Event, error) {
 	e := Event{
 		EventID: eventID(cluster, &row.Entry), Type: cmp.Or(row.Type, EventCommitted), Cluster: cluster.String(), Time: time.Unix(0, row.TimeNs).UTC(),
-		Hold: row.Hold, HoldInfo: row.HoldInfo, EndedBy: row.EndedBy, Account: row.Account,
+		Hold: row.Hold, HoldInfo: row.HoldInfo, EndedBy: row.EndedBy,
 	}
-	if e.Account != nil {
+	if a := row.Account; a != nil {
+		e.Account = &ChangedAccount{Account: a.Account, Name: a.Name, Currency: a.Currency, AccountChange: a.Change.change()}
 		return e, nil
 	}
 	if h := e.HoldInfo; h != nil {
@@ -174,24 +176,24 @@ func (row *eventRow) event(cluster shard.ID) (Event, error) {
 	return e, nil
 }
 
-// capturesAtOnce is how many captures of a page are looked up concurrently.
-const capturesAtOnce = 16
+// eventsAtOnce is how many events of a page are looked up concurrently.
+const eventsAtOnce = 16
 
-// completeCaptures fills in the holds that only the payer's cluster knows. If that cluster does not
-// answer, it is added to silent and the page ends before the capture, so that no event is delivered
-// without its hold.
-func (c *Client) completeCaptures(ctx context.Context, page *eventPage, silent []string) ([]string, error) {
+// completeEvents fills in what only the payer's cluster knows: the hold of a capture, and the text of
+// a flagged transfer. If that cluster does not answer, it is added to silent and the page ends before
+// the event, so that none is delivered incomplete.
+func (c *Client) completeEvents(ctx context.Context, page *eventPage, silent []string) ([]string, error) {
 	var lacking []int
 	for i := range page.Entries {
-		if page.Entries[i].Capture && page.Entries[i].Hold == (ID{}) {
+		if row := &page.Entries[i]; row.Capture && row.Hold == (ID{}) || row.TextAt != 0 {
 			lacking = append(lacking, i)
 		}
 	}
-	for group := range slices.Chunk(lacking, capturesAtOnce) {
+	for group := range slices.Chunk(lacking, eventsAtOnce) {
 		clusters, errs := make([]string, len(group)), make([]error, len(group))
 		var wg sync.WaitGroup
 		for j, i := range group {
-			wg.Go(func() { clusters[j], errs[j] = c.findHoldOf(ctx, &page.Entries[i], silent) })
+			wg.Go(func() { clusters[j], errs[j] = c.completeEvent(ctx, &page.Entries[i], silent) })
 		}
 		wg.Wait()
 		for j, err := range errs {
@@ -211,21 +213,26 @@ func (c *Client) completeCaptures(ctx context.Context, page *eventPage, silent [
 	return silent, nil
 }
 
-// findHoldOf asks the payer's cluster for the hold of a capture, and returns that cluster's name.
-func (c *Client) findHoldOf(ctx context.Context, row *eventRow, silent []string) (cluster string, err error) {
+// completeEvent asks the payer's cluster about a transfer, and returns that cluster's name.
+func (c *Client) completeEvent(ctx context.Context, row *eventRow, silent []string) (cluster string, err error) {
 	var id ID
 	var payer Account
 	if err := errors.Join(id.UnmarshalText([]byte(row.ID)), payer.UnmarshalText([]byte(row.From))); err != nil {
 		return "", &Error{Code: CodeInternal, Phase: "read", Message: fmt.Sprintf("row %d: %v", row.Row, err)}
 	}
 	home, known := c.routes.Shard(shard.Account(payer))
-	if !known {
+	if row.TextAt != 0 {
+		home = shard.ID(row.TextAt)
+	} else if !known {
 		return "", nil // the configuration lacks the payer, so there is no cluster to ask
 	}
 	if slices.Contains(silent, home.String()) {
 		return home.String(), ErrUnavailable
 	}
 	found, err := c.askTransfer(ctx, home, 0, id)
+	if err == nil && row.TextAt != 0 {
+		row.Text = found.Text
+	}
 	if err == nil && found.Hold != "" {
 		if row.Hold, err = ParseID(found.Hold); err != nil {
 			err = &Error{Code: CodeInternal, Phase: "read", Message: fmt.Sprintf("the hold of capture %s: %v", id, err)}

@@ -41,6 +41,14 @@ type ChangedAccount struct {
 	AccountChange
 }
 
+// changedAccountRow is api.ChangedAccount with the types of this package.
+type changedAccountRow struct {
+	Account  Account   `json:"account"`
+	Name     string    `json:"name,omitempty"`
+	Currency Currency  `json:"currency,omitempty"`
+	Change   changeRow `json:"change"`
+}
+
 // typeNames returns the types for a request, or nil if every release of the server reports them.
 func (q *EventQuery) typeNames() (names []string, err error) {
 	for _, t := range q.Types {

@@ -2,15 +2,11 @@ package client
 
 import (
 	"context"
-	"sync"
 	"time"
 )
 
-// Limits of one call of RestoreNotes.
-const (
-	restoreNotesTimeout = 10 * time.Second
-	notesAtOnce         = 32
-)
+// restoreNotesTimeout bounds the lookups of stored notes for one call.
+const restoreNotesTimeout = 10 * time.Second
 
 // RefusedLocally reports whether the client refused the transfer without asking the bank, for
 // example because its configuration lacks one of the accounts.
@@ -45,38 +41,37 @@ func (g Gateway) ConfirmRefusals(ctx context.Context, results []Result) error {
 	return err
 }
 
-// RestoreNotes replaces the note of each retried transfer with the stored one. The bank keeps the
-// note of the first request, which may differ or may have been erased. A request without reference,
-// date or metadata needs no lookup. If a lookup fails, the note is left empty, because the outcome
-// must still be reported.
+// RestoreNotes replaces the note of each retried transfer with the stored one, and sets TextDiffers if
+// the transfer is committed and they differ. The bank keeps the note of the first request, which may
+// differ or may have been erased. If a lookup fails, the note is left empty, because the outcome must
+// still be reported.
 func (g Gateway) RestoreNotes(ctx context.Context, results ...*Result) {
-	var retried []*Transfer
+	var retried []*Result
 	for _, r := range results {
-		if n := &r.Transfer.Note; !r.Already.IsZero() && (n.Reference != "" || n.Date != "" || len(n.Metadata) > 0) {
-			retried = append(retried, &r.Transfer)
+		switch n := &r.Transfer.Note; {
+		case r.StoredNote != nil:
+			*n = *r.StoredNote
+		case r.TextDiffers:
+			*n = Note{}
+		case !r.Already.IsZero() && !n.sameText(&Note{}): // clusters do not compare for a refusal, or in 0.2.0
+			retried = append(retried, r)
 		}
 	}
-	if retried != nil {
-		g.loadNotes(ctx, retried)
+	if retried == nil {
+		return
 	}
-}
-
-func (g Gateway) loadNotes(ctx context.Context, transfers []*Transfer) {
 	ctx, cancel := context.WithTimeout(ctx, restoreNotesTimeout)
 	defer cancel()
-	var wg sync.WaitGroup
-	for worker := range min(len(transfers), notesAtOnce) {
-		wg.Go(func() {
-			for i := worker; i < len(transfers); i += notesAtOnce {
-				t := transfers[i]
-				if t.Note = (Note{}); ctx.Err() != nil {
-					continue
-				}
-				if stored, err := g.Bank.GetTransfer(ctx, t.ID); err == nil {
-					t.Note = ParseNote(stored.Text)
-				}
+	eachConcurrently(retried, func(r *Result) {
+		sent := r.Transfer.Note
+		if r.Transfer.Note = (Note{}); ctx.Err() != nil {
+			return
+		}
+		if record, err := g.Bank.GetTransfer(ctx, r.Transfer.ID); err == nil && record.Error == nil {
+			stored := ParseNote(record.Text)
+			if r.Transfer.Note = stored; r.Outcome == Committed && !stored.sameText(&sent) {
+				r.TextDiffers, r.StoredNote = true, &stored
 			}
-		})
-	}
-	wg.Wait()
+		}
+	})
 }

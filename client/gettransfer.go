@@ -31,6 +31,8 @@ type ShardTransfer struct {
 	Hold         string  `json:"hold,omitempty"`      // of a capture: the id of the hold. The payer's shard alone knows it
 	RefundOf     string  `json:"refund_of,omitempty"` // of a refund: the id of the payment
 	Entries      []Entry `json:"entries"`             // oldest first
+	// TextAt is the shard whose text counts, if Text may differ from it.
+	TextAt int `json:"text_at,omitempty"`
 }
 
 // TransferRecord is all that the bank knows about one id.
@@ -106,6 +108,7 @@ func (c *Client) GetTransfer(ctx context.Context, id ID) (TransferRecord, error)
 			out.Outcome = ""
 		}
 	}
+	c.chooseText(&out)
 	// Whether a bystander answered before the participants did is chance: to name it as silent would be false.
 	var parts []shard.ID
 	for i := range out.Shards {

@@ -52,7 +52,10 @@ type HistoryLine struct {
 	State      string `json:"state,omitempty"`
 	// CommitNs is the commit time of a posted line's transfer. TimeNs can be later: it is when this
 	// account's cluster wrote the line. Servers of 0.2.0 do not send it.
-	CommitNs int64 `json:"commit_ns,omitempty"`
+	CommitNs int64  `json:"commit_ns,omitempty"`
+	Hold     string `json:"hold,omitempty"` // of a capture, in its payer's statement: the id of the hold
+	// TextAt is set only by a stale read: Text is missing, because this cluster has it and did not answer.
+	TextAt int `json:"text_at,omitempty"`
 }
 
 // CommittedAt returns the commit time of a posted line in UTC, and the zero time for other lines. It
@@ -154,6 +157,11 @@ func (c *Client) History(ctx context.Context, a Account, o HistoryOptions) (Hist
 		out, err = c.historyOfPeriod(ctx, cluster, a, o)
 	}
 	out.Next = o.cursorAt(a, out.Next)
+	if err == nil {
+		if err = c.completeLines(ctx, out.Lines); errors.Is(err, ErrUnavailable) && !out.Strong {
+			err = nil // a stale read is for outages, so it shows what it has
+		}
+	}
 	return out, err
 }
 

@@ -11,6 +11,7 @@ import (
 	"raftbank/internal/client/session"
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
+	"raftbank/internal/core/txn"
 	"raftbank/internal/core/wire"
 )
 
@@ -222,6 +223,7 @@ func (c *Client) correct(op ledger.Operation, answers [][]wire.Result, item int,
 			first.Available = first.Transfer.Amount // as the payer's cluster would have answered
 		}
 		first.Transfer, first.Latency, first.Steps, first.row = res.Transfer, res.Latency, res.Steps, a.Row
+		first.text = txn.TextOther // only one of the two requests had text
 		*res = first
 		return
 	}

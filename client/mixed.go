@@ -98,6 +98,7 @@ func (c *Client) transferChunk(ctx context.Context, results []Result, places []i
 			res.Already = time.Time{} // an earlier copy of this very call, if any, decided it
 		}
 	}
+	c.checkTexts(ctx, sent...)
 }
 
 // needsLookup reports whether a cluster has to be asked for the currency of one of a transfer's parts.

@@ -58,6 +58,12 @@ func (c *Client) Refunds(ctx context.Context, q RefundQuery) (Refunds, error) {
 	}
 	out := Refunds{Parts: pick(p.parts, p.visible), Refunded: pick(p.refunded, p.visible), Refundable: pick(p.left, p.visible)}
 	for _, r := range p.refunds {
+		if r.TextAt != 0 {
+			found, err := c.askTransfer(ctx, shard.ID(r.TextAt), 0, r.ID)
+			if r.Text = found.Text; err != nil {
+				return Refunds{}, textUnavailable(r.ID.String(), shard.ID(r.TextAt), err)
+			}
+		}
 		info := RefundInfo{ID: r.ID, Outcome: Undecided, Amounts: make([]Amount, len(p.visible)), Note: ParseNote(r.Text)}
 		if r.State == string(Committed) {
 			info.Outcome, info.CommittedAt = Committed, time.Unix(0, r.TimeNs).UTC()
@@ -108,6 +114,7 @@ type refundRow struct {
 	Text   string `json:"text"`
 	Parts  []Part `json:"parts"`
 	Legs   []int  `json:"legs"` // for each part, the payment's part that it refunds, from 1
+	TextAt int    `json:"text_at"`
 }
 
 // payment is a committed payment, as far as a RefundQuery may see it.

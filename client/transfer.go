@@ -60,6 +60,9 @@ func (c *Client) execute(ctx context.Context, k *call, t *Transfer, res *Result)
 		c.recognise(ctx, op, res)
 	}
 	c.completeRefusal(ctx, op, res)
+	if res.text != txn.TextSame {
+		c.checkText(ctx, res)
+	}
 	if !k.abandoned {
 		*k = call{done: k.done}
 		c.calls.Put(k)
@@ -106,6 +109,9 @@ func (c *Client) settle(ctx context.Context, do func(*session.Engine, ledger.Tra
 		return res, fmt.Errorf("transfer %s: %w", id, ErrNotFound)
 	}
 	c.completeRefusal(ctx, r.Operation, &res)
+	if res.Outcome == Committed && r.Cross && !res.Transfer.Note.empty() { // it may be a copy that does not count
+		res.Transfer.Note, _ = c.storedNote(ctx, &res.Transfer) // the outcome is reported in any case
+	}
 	if res.Outcome == Committed && len(r.Operation) > 0 && r.Operation.PlacesHold() {
 		h, err := c.SelectHold(ctx, HoldQuery{ID: id, From: res.Transfer.From})
 		if err != nil {
@@ -141,7 +147,9 @@ func (c *Client) fill(res *Result, r *session.Result) {
 	case res.Reason != ReasonTooManyShards && res.Reason != ReasonPayersApart: // those are never sent
 		res.Kind = c.kindOf(r.Operation)
 	}
-	res.Already = decidedAt(r.TimeNs)
+	if res.Already = decidedAt(r.TimeNs); len(r.Operation) > 1 {
+		res.text = r.Text
+	}
 	if res.Reason == ReasonNoAccount && res.Account.OfBank() { // it is where the other one is, which is nowhere
 		for i := range r.Operation.Parts() {
 			if a := r.Operation[i].Accounts(); slices.Contains(a[:], shard.Account(res.Account)) {

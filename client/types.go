@@ -1,6 +1,10 @@
 package client
 
-import "time"
+import (
+	"time"
+
+	"raftbank/internal/core/txn"
+)
 
 // Transfer asks to move Amount minor units from From to To.
 type Transfer struct {
@@ -83,11 +87,18 @@ type Result struct {
 	// Hold is set by Resolve and Cancel if the id is that of a hold. Outcome is then Committed, which
 	// means that the hold was placed: no money has moved under this id.
 	Hold *HoldInfo
+	// TextDiffers says that the transfer is committed with another reference, date or metadata than
+	// this call sent, because an earlier or concurrent call with the id came first, or because they were
+	// erased. StoredNote is then the note that counts, or nil if its cluster did not answer. Servers of
+	// 0.2.0 do not compare the texts.
+	TextDiffers bool
+	StoredNote  *Note
 	// RefundOf is the id of the payment, if the transfer is a refund.
 	RefundOf ID
 
-	why    string  // the reason for a refusal, if more is known than Reason says
-	excess *excess // with ReasonRefundExceeded, if the request is known
-	row    uint64  // of a hold that was placed
-	err    error   // why nobody was asked
+	why    string        // the reason for a refusal, if more is known than Reason says
+	excess *excess       // with ReasonRefundExceeded, if the request is known
+	row    uint64        // of a hold that was placed
+	err    error         // why nobody was asked
+	text   txn.TextCheck // what the clusters said about the text
 }

@@ -1,7 +1,5 @@
 package api
 
-import "time"
-
 // Types of events.
 const (
 	EventCommitted      = "committed"
@@ -14,11 +12,11 @@ const (
 
 // AccountChange is one version of an account's settings. Version 0 is the opening.
 type AccountChange struct {
-	Version    uint32    `json:"version"`
-	Time       time.Time `json:"time"`
-	CreditLine string    `json:"credit_line"`
-	State      string    `json:"state"`
-	Changed    []string  `json:"changed"` // any of credit_line, state and metadata
+	Version    uint32   `json:"version"`
+	TimeNs     int64    `json:"time_ns"`
+	CreditLine string   `json:"credit_line"`
+	State      string   `json:"state"`
+	Changed    []string `json:"changed"` // any of credit_line, state and metadata
 }
 
 // AccountChanges is a page of an account's versions, newest first. It is empty if there is no such
@@ -31,8 +29,8 @@ type AccountChanges struct {
 
 // ChangedAccount is an account with the version that an event created.
 type ChangedAccount struct {
-	Account  string `json:"account"`
-	Name     string `json:"name,omitempty"`
-	Currency string `json:"currency,omitempty"`
-	AccountChange
+	Account  string        `json:"account"`
+	Name     string        `json:"name,omitempty"`
+	Currency string        `json:"currency,omitempty"`
+	Change   AccountChange `json:"change"`
 }

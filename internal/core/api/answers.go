@@ -61,7 +61,10 @@ type HistoryLine struct {
 	RefundOf   string `json:"refund_of,omitempty"` // of a refund: the id of its payment
 	// CommitNs is the commit time of a posted line's transfer. TimeNs can be later: it is when this
 	// account's cluster wrote the line. Servers of 0.2.0 do not send it.
-	CommitNs int64 `json:"commit_ns,omitempty"`
+	CommitNs int64  `json:"commit_ns,omitempty"`
+	Hold     string `json:"hold,omitempty"` // of a capture, in its payer's statement: the id of the hold
+	// TextAt is the shard whose text counts, if Text may differ from it.
+	TextAt int `json:"text_at,omitempty"`
 }
 
 // Freshness says how new an answer is.
@@ -115,6 +118,8 @@ type ShardTransfer struct {
 	// the number of the payment's part that it mirrors, from 1.
 	RefundOf   string `json:"refund_of,omitempty"`
 	RefundLegs []int  `json:"refund_legs,omitempty"`
+	// TextAt is the shard whose text counts, if Text may differ from it.
+	TextAt int `json:"text_at,omitempty"`
 }
 
 // Events are the transfers that one shard tells, from a row of its history on. A transfer between shards is told by the first
@@ -138,6 +143,8 @@ type Event struct {
 	HoldInfo *Hold           `json:"hold_info,omitempty"`
 	EndedBy  string          `json:"ended_by,omitempty"` // captured, released or expired
 	Account  *ChangedAccount `json:"account,omitempty"`
+	// TextAt is the shard whose text counts, if Text may differ from it.
+	TextAt int `json:"text_at,omitempty"`
 }
 
 // Entry is one row of a server's datastore.

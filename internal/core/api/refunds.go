@@ -35,5 +35,6 @@ type Refund struct {
 	TimeNs int64  `json:"time_ns"` // of its commit, or of its vote while it is prepared
 	Text   string `json:"text,omitempty"`
 	Parts  []Part `json:"parts"`
-	Legs   []int  `json:"legs"` // for each of Parts, the number of the leg that it mirrors, from 1
+	Legs   []int  `json:"legs"`              // for each of Parts, the number of the leg that it mirrors, from 1
+	TextAt int    `json:"text_at,omitempty"` // as in HistoryLine
 }

@@ -45,5 +45,5 @@ func (s *State) StoredText(id TransferID) (op Operation, at shard.ID) {
 // certificates, so it confirms nothing. commitNs shows that the bank had reached LevelFacts.
 func (p *Replay) unconfirmed(op Operation, commitNs int64) bool {
 	route, _ := p.state.Route(op)
-	return commitNs != 0 && route.TextShard() != p.state.shard
+	return commitNs != 0 && op[0].Linked() && route.TextShard() != p.state.shard
 }

@@ -171,8 +171,10 @@ func (p *Participant) Voted(op ledger.Operation, digest *ledger.Digest, position
 	parts := p.sharedList(route.Shards())
 	t.inquiry = Inquiry{ID: id, Digest: *digest, Participants: parts}
 	t.since, t.position = p.now, position
-	if t.textShard = route.TextShard(); t.textShard != p.self {
-		t.textHash = p.keys.TextHash(op)
+	if len(op) > 1 {
+		if t.textShard = route.TextShard(); t.textShard != p.self {
+			t.textHash = p.keys.TextHash(op)
+		}
 	}
 	p.due.push(due{id: id, tick: p.now + p.timing.InquireTicks})
 }

@@ -35,7 +35,7 @@ func (r *KeyRing) TextHash(op ledger.Operation) uint64 {
 // ledger.ReasonOtherText if that applies. repeated says that the shard knew the id before the request.
 func (r *KeyRing) CompareText(s *ledger.State, request ledger.Operation, res *ledger.Result, repeated bool) {
 	accepted := res.Code == ledger.ResultState && (res.State == ledger.Prepared || res.State == ledger.Committed)
-	if !accepted || request.ChangesHold() {
+	if !accepted || request.ChangesHold() || len(request) == 1 { // the digest shows that one record has no text
 		return
 	}
 	stored := request
@@ -59,7 +59,7 @@ func (t *pending) confirmsText(v *Vote) bool { return v.TimeNs != 0 && v.TextHas
 
 // textElsewhere reports whether the commit of a transfer must be flagged.
 func (p *Participant) textElsewhere(t *pending) bool {
-	if t.textShard == p.self || t.textConfirmed || p.state.Marks().Level < ledger.LevelFacts {
+	if t.textShard == 0 || t.textShard == p.self || t.textConfirmed || p.state.Marks().Level < ledger.LevelFacts {
 		return false
 	}
 	invariant.Sometimes("txn: a participant could not confirm its text")

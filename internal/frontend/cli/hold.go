@@ -196,6 +196,7 @@ func (a *App) placeHold(ctx context.Context, args []string, word string, h clien
 			}
 		}
 		a.paymentLines(a.Out, &v, headline{verdict: "HELD", suffix: " until " + a.timeText(time.Unix(end, 0)) + ended, right: cmp.Or(v.SentID, a.ids.note(v.ID))})
+		a.warnOtherText(&v)
 		return nil
 	}
 	return a.printTransfer(v)

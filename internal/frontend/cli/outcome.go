@@ -25,7 +25,7 @@ func transferOf(r client.Result) report.Transfer {
 	if !r.RefundOf.IsZero() {
 		t.RefundOf = r.RefundOf.String()
 	}
-	t.Steps = foldSteps(r.Steps)
+	t.Steps, t.TextDiffers, t.Stored = foldSteps(r.Steps), r.TextDiffers, r.StoredNote
 	if !r.Already.IsZero() {
 		t.AlreadyNs = r.Already.UnixNano()
 	}
@@ -79,11 +79,24 @@ func (a *App) printTransfer(t report.Transfer) error {
 	default:
 		a.outcomeText(a.Out, t)
 	}
-	if end == nil {
+	if a.warnOtherText(&t); end == nil {
 		return nil
 	}
 	end.Printed = a.Format.IsJSON() || a.Format == output.Table && t.Outcome == client.Aborted
 	return end
+}
+
+// warnOtherText says that the text of a retry was not stored.
+func (a *App) warnOtherText(t *report.Transfer) {
+	if !t.TextDiffers || a.Format.IsJSON() {
+		return
+	}
+	const warning = "warning: this id already has another reference, date or metadata, which is kept"
+	if t.Stored == nil {
+		a.tellf(warning)
+		return
+	}
+	a.tellf("%s: reference %q, date %q, metadata %q", warning, t.Stored.Reference, t.Stored.Date, t.Stored.Metadata)
 }
 
 // outcomeText tells people a transfer's outcome: who voted, how it ended, and why.

@@ -74,6 +74,7 @@ type entry struct {
 	TimeNs   *int64  `json:"time_ns,omitempty" hidden:"true"`   // never set: Time tells it
 	Text     *string `json:"text,omitempty" hidden:"true"`      // likewise Reference and the others
 	CommitNs *int64  `json:"commit_ns,omitempty" hidden:"true"` // likewise CommittedAt
+	TextAt   *int    `json:"text_at,omitempty" hidden:"true"`   // only stale reads have it
 }
 
 // entriesAnswer is a page of a statement.

@@ -96,6 +96,7 @@ var fieldRules = map[string]fieldRule{
 	"Problem.retry":        {values: retryAnswers},
 
 	"StatementEntry.id":           {doc: "The id of the transfer or hold, or its key if another owner sent it. The opening has none."},
+	"StatementEntry.hold":         {doc: "For a capture, in the payer's statement: the key of the hold.", pattern: keyForm},
 	"StatementEntry.counterparty": {doc: "The other account."},
 	"StatementEntry.amount":       {doc: "The amount in minor units, negative if the account pays.", pattern: signedForm},
 	"StatementEntry.result":       {values: entryResults},

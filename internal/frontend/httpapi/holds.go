@@ -50,22 +50,23 @@ type captureOrder struct {
 
 // holdAnswer is a hold as the bank has it.
 type holdAnswer struct {
-	ID        string            `json:"id" doc:"The id as you sent it."`
-	Key       string            `json:"key" doc:"The bank's 26-character identifier of the hold. It is accepted in place of the id."`
-	Status    string            `json:"status" enum:"held,ended"`
-	From      string            `json:"from"`
-	To        string            `json:"to"`
-	Currency  string            `json:"currency,omitempty"`
-	Amount    string            `json:"amount" doc:"The amount originally set aside."`
-	Captured  string            `json:"captured" doc:"The amount captured so far."`
-	Reserved  string            `json:"reserved" doc:"The amount reserved by captures that are in progress."`
-	Rest      string            `json:"rest" doc:"The amount still held. For a hold that has ended, the amount returned to the payer."`
-	ExpiresAt time.Time         `json:"expires_at"`
-	PlacedAt  time.Time         `json:"placed_at,omitzero" doc:"When the hold was placed, by the bank's clock."`
-	EndedBy   string            `json:"ended_by,omitempty" doc:"Only in a hold_ended event: why the hold ended."`
-	Reference string            `json:"reference,omitempty"`
-	Date      string            `json:"date,omitempty"`
-	Metadata  map[string]string `json:"metadata,omitempty"`
+	ID          string            `json:"id" doc:"The id as you sent it."`
+	Key         string            `json:"key" doc:"The bank's 26-character identifier of the hold. It is accepted in place of the id."`
+	Status      string            `json:"status" enum:"held,ended"`
+	From        string            `json:"from"`
+	To          string            `json:"to"`
+	Currency    string            `json:"currency,omitempty"`
+	Amount      string            `json:"amount" doc:"The amount originally set aside."`
+	Captured    string            `json:"captured" doc:"The amount captured so far."`
+	Reserved    string            `json:"reserved" doc:"The amount reserved by captures that are in progress."`
+	Rest        string            `json:"rest" doc:"The amount still held. For a hold that has ended, the amount returned to the payer."`
+	ExpiresAt   time.Time         `json:"expires_at"`
+	PlacedAt    time.Time         `json:"placed_at,omitzero" doc:"When the hold was placed, by the bank's clock."`
+	EndedBy     string            `json:"ended_by,omitempty" doc:"Only in a hold_ended event: why the hold ended."`
+	Reference   string            `json:"reference,omitempty"`
+	Date        string            `json:"date,omitempty"`
+	Metadata    map[string]string `json:"metadata,omitempty"`
+	TextDiffers bool              `json:"text_differs,omitempty" doc:"True if the request had another reference, date or metadata than the stored ones, which the response has. The request succeeded: do not send it again under a new id."`
 }
 
 // HoldPath names a hold.
@@ -147,7 +148,11 @@ func (a *API) putHold(ctx context.Context, in *struct {
 	if err != nil {
 		return nil, named(a.problemOf(ctx, err), in.ID)
 	}
-	return a.holdAnswer(ctx, client.HoldQuery{ID: id, From: found[0]}, in.ID)
+	out, err := a.holdAnswer(ctx, client.HoldQuery{ID: id, From: found[0]}, in.ID)
+	if err == nil {
+		out.Body.TextDiffers = r.TextDiffers
+	}
+	return out, err
 }
 
 // hold finds the hold that a request refers to, among those that the caller may see. q carries what

@@ -30,6 +30,7 @@ type transferAnswer struct {
 	Metadata    map[string]string `json:"metadata,omitempty"`
 	Steps       []step            `json:"steps,omitempty" doc:"What each cluster recorded about the transfer. Returned only by GET."`
 	Problem     *Problem          `json:"problem,omitempty" doc:"In a batch response, the error of a transfer that is not reported as committed."`
+	TextDiffers bool              `json:"text_differs,omitempty" doc:"True if the request had another reference, date or metadata than the stored ones, which the response has. The request succeeded: do not send it again under a new id."`
 }
 
 // step is one row that a cluster has written about a transfer.
@@ -274,5 +275,5 @@ func answerOf(id string, parts []part, r *client.Result) transferAnswer {
 		parts[0].Amount = recordedAmount(r.Transfer.Amount)
 	}
 	return transferAnswer{ID: id, Key: r.Transfer.ID, Status: r.Outcome, Reason: r.Reason, CommittedAt: r.CommittedAt, Parts: parts,
-		Reference: note.Reference, Date: note.Date, Metadata: note.Metadata}
+		Reference: note.Reference, Date: note.Date, Metadata: note.Metadata, TextDiffers: r.TextDiffers}
 }

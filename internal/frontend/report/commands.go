@@ -45,6 +45,9 @@ type Transfer struct {
 	// the refund was refused for exceeding that.
 	RefundOf   string `json:"refund_of,omitempty"`
 	Refundable string `json:"refundable,omitempty"`
+	// TextDiffers says that the transfer has another reference, date or metadata than the command gave.
+	TextDiffers bool         `json:"text_differs,omitempty"`
+	Stored      *client.Note `json:"stored,omitempty"` // with TextDiffers: the text that counts
 }
 
 // LatencyUs summarises latencies in microseconds.

@@ -5,7 +5,6 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-	"time"
 
 	"raftbank/internal/core/api"
 	"raftbank/internal/core/ledger"
@@ -139,7 +138,7 @@ func (v *View) AccountChanges(m *wire.QueryRequest) (*api.AccountChanges, error)
 func (v *View) accountChange(a shard.Account, version uint32) (out api.AccountChange, ok bool) {
 	c, ok := v.State.AccountChange(a, version)
 	out = api.AccountChange{
-		Version: version, Time: time.Unix(0, c.TimeNs).UTC(), Changed: []string{},
+		Version: version, TimeNs: c.TimeNs, Changed: []string{},
 		CreditLine: c.CreditLine.String(), State: ledger.AccountStateName(c.State),
 	}
 	if version > 0 && c.CreditLine != c.Before.CreditLine {

@@ -83,7 +83,7 @@ func (v *View) transferEvent(row *ledger.Row) (e api.Event, own bool) {
 	}
 	content := ledger.TransferOf(&row.Record)
 	e = api.Event{Entry: entryOf(row), Capture: content.Kind == ledger.KindCapture, Hold: v.holdOf(&content)}
-	e.Text, e.RefundOf = v.State.TextOf(row), refundOf(op)
+	e.Text, e.TextAt, e.RefundOf = v.State.TextOf(row), int(v.State.TextAt(row)), refundOf(op)
 	if parts := op.Parts(); len(parts) > 1 {
 		e.Parts = partsOf(parts)
 	}
@@ -109,6 +109,6 @@ func (v *View) accountEvent(row *ledger.Row) (e api.Event, indexed bool) {
 	a, version := row.ChangedAccount()
 	change, indexed := v.accountChange(a, version)
 	e = api.Event{Entry: entryOf(row), Type: eventTypes[row.Kind]}
-	e.Account = &api.ChangedAccount{Account: a.String(), Name: v.State.NameOf(a), Currency: e.Currency, AccountChange: change}
+	e.Account = &api.ChangedAccount{Account: a.String(), Name: v.State.NameOf(a), Currency: e.Currency, Change: change}
 	return e, indexed
 }

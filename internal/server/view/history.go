@@ -128,6 +128,7 @@ func (v *View) Statement(m *wire.QueryRequest) (*api.History, error) {
 	for i := range lines {
 		h.Lines = append(h.Lines, v.historyLine(&lines[i]))
 	}
+	v.markVotes(lines, h.Lines)
 	if next != nil {
 		h.Next = next.String()
 	}
@@ -150,6 +151,25 @@ func (v *View) statementHead(m *wire.QueryRequest) (*api.History, error) {
 		Balance: now.Balance().String(), Available: availableOf(&now),
 		PendingIn: now.CreditsPending.String(), PendingOut: now.DebitsPending.String(), Lines: []api.HistoryLine{},
 	}, nil
+}
+
+// markVotes gives the lines of votes the TextAt of their commits. Most commits are on the same page,
+// which saves looking them up.
+func (v *View) markVotes(lines []ledger.StatementLine, out []api.HistoryLine) {
+	finished := map[string]int{}
+	for i := range lines {
+		switch row, l := &lines[i].Row, &out[i]; {
+		case !row.Later && !row.Record.Linked(): // it has no text
+		case row.Kind != ledger.RowPrepare:
+			finished[l.ID] = l.TextAt
+		default:
+			var seen bool
+			if l.TextAt, seen = finished[l.ID]; !seen {
+				_, at := v.State.StoredText(row.Record.ID())
+				l.TextAt = int(at)
+			}
+		}
+	}
 }
 
 // availableOf is what an account can spend. The bank's own accounts have no bound.
@@ -175,6 +195,9 @@ func (v *View) historyLine(l *ledger.StatementLine) api.HistoryLine {
 	}
 	t := ledger.TransferOf(&row.Record)
 	out.ID, out.Amount, out.Counterparty, out.Text = t.ID.String(), l.Amount.String(), t.Debit.String(), v.State.TextOf(row)
+	if out.TextAt = int(v.State.TextAt(row)); l.Debit {
+		out.Hold = v.holdOf(&t)
+	}
 	if l.Debit && !l.Amount.IsZero() {
 		out.Amount = "-" + out.Amount
 	}

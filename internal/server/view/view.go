@@ -139,7 +139,7 @@ func (v *View) Transfer(id ledger.TransferID, strong bool) *api.ShardTransfer {
 	}
 	rows := v.State.RowsOf(id)
 	if len(rows) > 0 {
-		t.Text = v.State.TextOf(&rows[0])
+		t.Text, t.TextAt = v.State.TextOf(&rows[0]), int(v.State.TextAt(&rows[len(rows)-1]))
 	}
 	if o.Digest != (ledger.Digest{}) {
 		t.Digest = hex.EncodeToString(o.Digest[:])

@@ -1,0 +1,172 @@
+package client
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"sync"
+	"time"
+
+	"raftbank/internal/core/ledger"
+	"raftbank/internal/core/shard"
+	"raftbank/internal/core/txn"
+)
+
+// Two senders of one id can leave different texts on the clusters of a transfer. The text on the
+// cluster of the first part's debit side counts, and this file fetches it where a cluster says that
+// its own copy may differ (docs/PROTOCOL.md, "One text per transfer").
+
+const (
+	// textsAtOnce is how many texts one call fetches concurrently.
+	textsAtOnce = 32
+	// uncheckedTextTimeout bounds the comparison for a transfer that has already outlived its deadline.
+	uncheckedTextTimeout = time.Second
+)
+
+// textCluster returns the cluster whose text counts for a transfer with these parts.
+func (c *Client) textCluster(parts []Part) shard.ID {
+	op := make(ledger.Operation, len(parts))
+	for i, p := range parts {
+		op[i] = ledger.Transfer{Debit: shard.Account(p.From), Credit: shard.Account(p.To), Amount: ledger.Units(1)}.Record()
+	}
+	route, _ := ledger.Route(c.routes, op)
+	return route.TextShard()
+}
+
+// storedNote returns the note that counts for a transfer. Errors: ErrClosed, *Error.
+func (c *Client) storedNote(ctx context.Context, t *Transfer) (Note, error) {
+	found, err := c.askTransfer(ctx, c.textCluster(append([]Part{{From: t.From, To: t.To}}, t.And...)), 0, t.ID)
+	return ParseNote(found.Text), err
+}
+
+// sameText reports whether two notes have the same reference, date and metadata.
+func (n *Note) sameText(other *Note) bool {
+	return n.Reference == other.Reference && n.Date == other.Date && maps.Equal(n.Metadata, other.Metadata)
+}
+
+// checkTexts sets TextDiffers and StoredNote of the committed transfers for which a cluster has
+// reported other text, or has not compared it. A failure does not change their outcome.
+func (c *Client) checkTexts(ctx context.Context, results ...*Result) {
+	var doubtful []*Result
+	timeout := uncheckedTextTimeout
+	for _, r := range results {
+		if r.Outcome == Committed && r.text != txn.TextSame {
+			if doubtful = append(doubtful, r); r.text == txn.TextOther {
+				timeout = restoreNotesTimeout
+			}
+		}
+	}
+	if doubtful == nil {
+		return
+	}
+	ctx, cancel := context.WithTimeout(ctx, timeout)
+	defer cancel()
+	eachConcurrently(doubtful, func(r *Result) {
+		if stored, err := c.storedNote(ctx, &r.Transfer); err != nil {
+			r.TextDiffers = r.text == txn.TextOther
+		} else if !stored.sameText(&r.Transfer.Note) {
+			r.TextDiffers, r.StoredNote = true, &stored
+		}
+	})
+}
+
+// checkText is checkTexts for one result. It works on a copy, so that the results of ordinary calls
+// can stay on the stack.
+func (c *Client) checkText(ctx context.Context, res *Result) {
+	checked := *res
+	c.checkTexts(ctx, &checked)
+	*res = checked
+}
+
+// checkTexts is Client.checkTexts for a batch of plain transfers.
+func (b *batch) checkTexts(ctx context.Context) {
+	var doubtful []*Result
+	b.each(func(_ int, res *Result) {
+		if res.text != txn.TextSame {
+			doubtful = append(doubtful, res)
+		}
+	})
+	b.c.checkTexts(ctx, doubtful...)
+}
+
+// eachConcurrently calls do for every item, textsAtOnce at a time.
+func eachConcurrently[T any](items []T, do func(T)) {
+	var wg sync.WaitGroup
+	for worker := range min(len(items), textsAtOnce) {
+		wg.Go(func() {
+			for i := worker; i < len(items); i += textsAtOnce {
+				do(items[i])
+			}
+		})
+	}
+	wg.Wait()
+}
+
+// completeLines gives the lines with a TextAt the text that counts. After an error, the lines that
+// still have a TextAt have no text. Errors: ErrClosed, *Error.
+func (c *Client) completeLines(ctx context.Context, lines []HistoryLine) error {
+	var lacking []*HistoryLine
+	for i := range lines {
+		if l := &lines[i]; l.TextAt != 0 {
+			l.Text, lacking = "", append(lacking, l)
+		}
+	}
+	if lacking == nil {
+		return nil
+	}
+	ctx, fail := context.WithCancelCause(ctx)
+	defer fail(nil)
+	eachConcurrently(lacking, func(l *HistoryLine) {
+		id, err := ParseID(l.ID)
+		var found ShardTransfer
+		if err = cmp.Or(err, context.Cause(ctx)); err == nil {
+			found, err = c.askTransfer(ctx, shard.ID(l.TextAt), 0, id)
+		}
+		if err != nil {
+			fail(textUnavailable(l.ID, shard.ID(l.TextAt), err))
+			return
+		}
+		l.Text, l.TextAt = found.Text, 0
+	})
+	return context.Cause(ctx)
+}
+
+// textUnavailable explains why a read needed a cluster that did not answer.
+func textUnavailable(id string, at shard.ID, err error) error {
+	var e *Error
+	if !errors.As(err, &e) {
+		return err
+	}
+	explained := *e
+	explained.Message = fmt.Sprintf("the reference and metadata of transfer %s are stored on %s: %s", id, at, e.Message)
+	return &explained
+}
+
+// chooseText gives a record the text that counts. If its cluster has not answered, the copy of a
+// cluster that has confirmed it is as good. Without either, the record gets an error.
+func (c *Client) chooseText(r *TransferRecord) {
+	if r.Kind != Cross {
+		return
+	}
+	at := c.textCluster(r.Parts)
+	confirmed, flagged := false, false
+	for i := range r.Shards {
+		switch t := &r.Shards[i]; {
+		case !slices.Equal(t.Parts, r.Parts):
+		case shard.ID(t.Shard) == at:
+			r.Text = t.Text
+			return
+		case t.TextAt != 0:
+			flagged = true
+		case t.State == string(Committed):
+			r.Text, confirmed = t.Text, true
+		}
+	}
+	if flagged && !confirmed {
+		r.Text = ""
+		errors.As(textUnavailable(r.ID, at, silentCluster(c.topology.Cluster(at), "read")), &r.Error)
+	}
+}
