@@ -55,8 +55,6 @@ func (a *App) runWebhook(ctx context.Context, file string, w webhookArgs) error 
 	case w.Check:
 		a.notef("%s is valid and has %s", file, human.Plural(len(endpoints), "endpoint"))
 		return nil
-	case a.InShell:
-		return exit.Usagef("webhook runs until it is stopped, so it is not available in the shell").Hint("run it in a terminal of its own")
 	}
 	a.steady(w.LogFormat)
 	log, err := newLogger(a.Err, w.LogLevel, w.LogFormat)

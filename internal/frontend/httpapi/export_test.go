@@ -124,6 +124,14 @@ func TestExportOfASearchHasOneLinePerPayment(t *testing.T) {
 	}
 }
 
+func TestSummaryOfARefundMirrorsItsPayment(t *testing.T) {
+	refund := transferAnswer{RefundOf: idA, Parts: []part{
+		{From: "shop", To: "ann", Amount: recordedAmount(client.Units(810))}, {From: "@fees", To: "ann", Amount: recordedAmount(client.Units(90))}}}
+	if from, to, amount, _ := summarize(&refund); from != "shop + @fees" || to != "ann" || amount != "900" {
+		t.Errorf("%s paid %s to %s", from, amount, to)
+	}
+}
+
 func TestExportFailsAsAWhole(t *testing.T) {
 	down, small, busy := statementOf(1500), newAPI(statementOf(1500)), newAPI(statementOf(1))
 	down.failAt, small.limits.exportBytes = 2000, 50_000

@@ -113,33 +113,42 @@ func foundHoldLines(ctx context.Context, e *export, page *foundHoldsAnswer) (lin
 	return holdLines(ctx, e, &holdsAnswer{Holds: page.Holds, Next: page.Next})
 }
 
-// transferLines sums up each transfer from the view of its first payer. The column parts has the
-// details of one with several parts.
 func transferLines(ctx context.Context, e *export, page *transfersAnswer) (lines [][]string, next string) {
 	e.requireAll(page.Coverage)
 	for _, x := range page.Transfers {
-		var first part
-		var paid []part
 		var details []string
-		total := new(big.Int)
-		for i, p := range x.Parts {
-			if i == 0 {
-				first = p
-			}
-			if p.From == first.From && p.Currency == first.Currency {
-				amount, _ := new(big.Int).SetString(p.Amount.units.String(), 10) // it is a whole number
-				paid, total = append(paid, p), total.Add(total, amount)
-			}
-			if len(x.Parts) > 1 {
-				amount := e.money(ctx, string(p.Currency))(p.Amount.units.String())
-				details = append(details, strings.TrimSpace(fmt.Sprintf("%s -> %s %s %s", p.From, p.To, amount, p.Currency)))
-			}
+		for _, p := range x.Parts {
+			amount := e.money(ctx, string(p.Currency))(p.Amount.units.String())
+			details = append(details, strings.TrimSpace(fmt.Sprintf("%s -> %s %s %s", p.From, p.To, amount, p.Currency)))
 		}
-		lines = append(lines, []string{timeCell(x.CommittedAt), x.ID, x.Key.String(), string(x.Status), first.From, counterparties(first.From, paid),
-			e.money(ctx, string(first.Currency))(total.String()), string(first.Currency), x.Reference, x.Date, metadataCell(x.Metadata),
-			strings.Join(details, " + "), x.Hold, x.RefundOf})
+		if len(details) == 1 {
+			details = nil
+		}
+		from, to, amount, currency := summarize(&x)
+		lines = append(lines, []string{timeCell(x.CommittedAt), x.ID, x.Key.String(), string(x.Status), from, to, e.money(ctx, currency)(amount), currency,
+			x.Reference, x.Date, metadataCell(x.Metadata), strings.Join(details, " + "), x.Hold, x.RefundOf})
 	}
 	return lines, page.Next
+}
+
+// summarize reduces a transfer to all that the payer of its first part pays in that part's currency.
+// For a refund it is all that the first payee gets back, so that it mirrors its payment.
+func summarize(t *transferAnswer) (from, to, amount, currency string) {
+	if len(t.Parts) == 0 {
+		return "", "", "", ""
+	}
+	first, refund, total := t.Parts[0], t.RefundOf != "", new(big.Int)
+	var counted []part
+	for _, p := range t.Parts {
+		if p.Currency == first.Currency && (refund && p.To == first.To || !refund && p.From == first.From) {
+			units, _ := new(big.Int).SetString(p.Amount.units.String(), 10) // it is a whole number
+			counted, total = append(counted, p), total.Add(total, units)
+		}
+	}
+	if refund {
+		return counterparties(first.To, counted), first.To, total.String(), string(first.Currency)
+	}
+	return first.From, counterparties(first.From, counted), total.String(), string(first.Currency)
 }
 
 // requireAll fails the export if a page of a search lacks a cluster.
