@@ -94,7 +94,7 @@ var heldByTests = map[string]string{
 // TestEveryFaultyModelIsPlanted: each faulty variant of the models is among the bugs, or a test holds its line.
 func TestEveryFaultyModelIsPlanted(t *testing.T) {
 	tests := map[string]bool{}
-	for _, dir := range []string{"../../internal/server/replica", "../../internal/server/raftgroup", "../../internal/core/ledger", "../../internal/core/txn", "../../client"} {
+	for _, dir := range []string{"../../internal/server/replica", "../../internal/server/raftgroup", "../../internal/core/ledger", "../../internal/core/txn", "../../internal/storage/store", "../../client"} {
 		names, _ := filepath.Glob(dir + "/*_test.go")
 		for _, name := range names {
 			text, err := os.ReadFile(name)
