@@ -34,6 +34,7 @@ func TestReferenceLimits(t *testing.T) {
 		row("| Id or account name | %d characters |", shard.MaxName),
 		row("| Reference | %d characters |", client.MaxReference),
 		row("| Id, reference, date and metadata together, as JSON | %d bytes |", client.MaxNote),
+		row("| Search | %d characters in `q` or `reference`; %d metadata pairs with %d bytes together |", client.MaxSearchText, client.MaxSearchMetadata, client.MaxNote),
 		row("| Active holds of an account | %d |", ledger.MaxHolds),
 		row("| URL and headers | %d KiB |", maxHeaderBytes>>10),
 		row("| Request body, or one transfer of a batch | %d KiB |", maxBodyBytes>>10),

@@ -60,6 +60,7 @@ func openDatabase(o *Options, fail context.CancelCauseFunc) (*database, error) {
 	for i := range options.Levels {
 		options.Levels[i].BlockSize = 16 << 10 // Pebble writes each block with a system call
 	}
+	options.TargetFileSizes[0] = 16 << 20 // few files, so that a search rarely has to open one
 	options.Experimental.ReadSamplingMultiplier = -1 // searches must not cause writes
 	options.ApplyCompressionSettings(func() pebble.DBCompressionSettings { return pebble.DBCompressionNone })
 	db, err := pebble.Open(o.Dir, options)
@@ -96,6 +97,11 @@ func (d *database) write(ctx context.Context, s *segment) error {
 	value := binary.LittleEndian.AppendUint64(append([]byte(nil), d.header...), s.end.rows)
 	_ = batch.Set(progressName.prefix(span), binary.LittleEndian.AppendUint32(value, s.end.last), nil)
 	return d.commit(ctx, batch)
+}
+
+// mergeSpan merges the segments of a finished span, so that a search reads one block of it per term.
+func (d *database) mergeSpan(ctx context.Context, span uint64) error {
+	return d.pebble.Compact(ctx, name("").prefix(span), progressName.key(span, 0), false)
 }
 
 // commit applies a batch and waits until it is on disk, so that batches never pile up in memory.

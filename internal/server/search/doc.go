@@ -23,8 +23,8 @@
 // of its list. Each word is also posted under the series of each party, and a search for an owner
 // reads only those postings.
 //
-// Every key begins with a span, which is a range of 2^22 rows. Pebble never rewrites a finished
-// span, except when text in it is erased. Numbers in keys are big-endian, and the last one is the
+// Every key begins with a span, which is a range of 2^22 rows. A finished span is merged once, and
+// rewritten only when text in it is erased. Numbers in keys are big-endian, and the last one is the
 // offset in the span of the segment's first row:
 //
 //	span 4, "c", offset 4                  pairs of a commit row and its vote row (late.go)

@@ -251,6 +251,13 @@ func (x *Index) attach(ctx context.Context, db *database) error {
 			return err
 		}
 		x.change(func() { x.sealed = nil })
+		if span := s.first / spanRows; span != s.end.rows/spanRows {
+			db.users.Go(func() {
+				if err := db.mergeSpan(ctx, span); err != nil {
+					db.fail(err)
+				}
+			})
+		}
 	}
 }
 
