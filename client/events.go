@@ -26,9 +26,9 @@ type Event struct {
 	// EventID identifies the event. It is the same for every reader, and after a restore.
 	EventID string
 	Type    EventType
-	After   string // the position behind it
-	Cluster string // that reports it
-	Time    time.Time
+	After   string    // the position behind it
+	Cluster string    // that reports it
+	Time    time.Time // for a transfer, when it committed, as in Result.CommittedAt
 
 	// The transfer of an EventCommitted. For the event of a hold, these fields describe the hold as it
 	// was placed.
@@ -154,7 +154,7 @@ type eventRow struct {
 // event converts a row of a cluster. The caller sets After.
 func (row *eventRow) event(cluster shard.ID) (Event, error) {
 	e := Event{
-		EventID: eventID(cluster, &row.Entry), Type: cmp.Or(row.Type, EventCommitted), Cluster: cluster.String(), Time: time.Unix(0, row.TimeNs).UTC(),
+		EventID: eventID(cluster, &row.Entry), Type: cmp.Or(row.Type, EventCommitted), Cluster: cluster.String(), Time: time.Unix(0, cmp.Or(row.CommitNs, row.TimeNs)).UTC(),
 		Hold: row.Hold, HoldInfo: row.HoldInfo, EndedBy: row.EndedBy,
 	}
 	if a := row.Account; a != nil {

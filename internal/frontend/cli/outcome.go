@@ -26,6 +26,7 @@ func transferOf(r client.Result) report.Transfer {
 		t.RefundOf = r.RefundOf.String()
 	}
 	t.Steps, t.TextDiffers, t.Stored = foldSteps(r.Steps), r.TextDiffers, r.StoredNote
+	t.CommittedAt = r.CommittedAt
 	if !r.Already.IsZero() {
 		t.AlreadyNs = r.Already.UnixNano()
 	}

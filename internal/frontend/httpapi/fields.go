@@ -134,6 +134,7 @@ var fieldRules = map[string]fieldRule{
 	"ClusterAudit.out":                  {doc: "The debits in total that were in progress between clusters.", pattern: signedForm},
 	"ClusterAudit.accounts_by_currency": {doc: "How many accounts the cluster has in each currency. The empty key is the bank's unnamed currency."},
 	"ClusterAudit.cut_index":            {doc: "The index in the cluster's Raft log at which the audit was taken."},
+	"ClusterAudit.book_time_ns":         {doc: "The time that the cluster gives new entries, in Unix nanoseconds. Backups record it."},
 	"ClusterAudit.cut_rows":             {doc: "How many rows the cluster's history had at that index."},
 
 	"CurrencyTotal.customers": {doc: "The sum of the customers' balances.", pattern: signedForm},

@@ -41,6 +41,8 @@ type Transfer struct {
 	Error     *client.Error `json:"error,omitempty"`
 	// All marks a transfer of everything available. Amount is "all" if it has none.
 	All bool `json:"all,omitempty"`
+	// CommittedAt is the commit time, by the bank's clocks.
+	CommittedAt time.Time `json:"committed_at,omitzero"`
 	// RefundOf is the id of the payment that a refund pays back. Refundable is what is left of it, if
 	// the refund was refused for exceeding that.
 	RefundOf   string `json:"refund_of,omitempty"`

@@ -1,0 +1,91 @@
+//go:build upgrade
+
+package upgrade
+
+import (
+	"fmt"
+	"testing"
+
+	"raftbank/client"
+	"raftbank/internal/client/clienthook"
+	"raftbank/internal/core/ledger"
+	"raftbank/internal/core/shard"
+	"raftbank/internal/core/wire"
+	"raftbank/lab/process"
+)
+
+// TestOldClientKeepsCommitTimes lets the previous release pay between two clusters of this version
+// while none, one and both of them are at the newest format level.
+func TestOldClientKeepsCommitTimes(t *testing.T) {
+	u, dir := &upgrade{t: t}, t.TempDir()
+	var err error
+	if u.old, err = buildBefore(dir); err != nil {
+		t.Skipf("the previous release cannot be built: %v", err)
+	}
+	u.new, err = process.Build(dir, "raftbank")
+	u.must(err)
+	u.Bank, err = process.NewBank(u.old, dir, nil)
+	u.must(err)
+	defer func() { u.must(u.Close()) }()
+	u.must(u.Start(u.All()...))
+	u.serving(u.All()...)
+	u.oldClientPays(false)
+
+	u.must(u.Kill(u.All()...))
+	u.Program = u.new
+	u.must(u.Start(u.All()...))
+	u.serving(u.All()...)
+	u.oldClientPays(false)
+	u.raise(1)
+	u.oldClientPays(false)
+	u.run(0, "upgrade finish", "The upgrade is finished")
+	u.oldClientPays(true)
+}
+
+// raise raises the format level of one cluster.
+func (u *upgrade) raise(id shard.ID) {
+	_, err := process.Await(runBound, "the level is raised", func() (bool, string) {
+		for _, s := range u.Topology.Cluster(id).Servers {
+			reply, err := clienthook.Ask(u.t.Context(), s.Addr, &wire.ChangeRequest{
+				Header: wire.Header{Request: 1, Shard: id, Epoch: shard.MapEpoch}, Changes: []ledger.Change{ledger.RaiseLevel(ledger.Level)},
+			})
+			if err == nil && reply.Status == wire.StatusOK {
+				return true, ""
+			}
+		}
+		return false, "no server leads"
+	})
+	u.must(err)
+}
+
+// oldClientPays sends a transfer from C1 to C2 with the old program, and reads it with both. Both
+// clusters must record the time of the last vote if timed is set, and otherwise no commit time.
+func (u *upgrade) oldClientPays(timed bool) {
+	u.t.Helper()
+	id := client.NewID()
+	for _, args := range [][]string{{"transfer", "1", "1001", "1", "--id", id.String()}, {"history", "1001"}, {"audit"}} {
+		o, err := process.Command(u.old, "", runBound, append(args, "--config", u.Config)...)
+		if u.must(err); o.Code != 0 {
+			u.t.Fatal(o)
+		}
+	}
+	var commits []int64
+	var lastVoteNs int64
+	_, err := process.Await(runBound, "both clusters have committed", func() (bool, string) {
+		r, err := u.Client.GetTransfer(u.t.Context(), id)
+		commits = nil
+		for _, s := range r.Shards {
+			if len(s.Entries) == 2 {
+				lastVoteNs, commits = max(lastVoteNs, s.Entries[0].TimeNs), append(commits, s.Entries[1].CommitNs)
+			}
+		}
+		return len(commits) == 2, fmt.Sprintf("%+v %v", r, err)
+	})
+	u.must(err)
+	if !timed {
+		lastVoteNs = 0
+	}
+	if commits[0] != lastVoteNs || commits[1] != lastVoteNs {
+		u.t.Errorf("the clusters have the commit times %v, want %d", commits, lastVoteNs)
+	}
+}
