@@ -115,7 +115,7 @@ func (e *Engine) onVote(r *request, it *item, res *wire.Result, votes *voteFinde
 	if t.coord.Cross() {
 		a.Vote, a.Block = votes.find(from, t.coord.Operation().ID(), t.coord.Digest())
 	} else {
-		a.CommitNs = cmp.Or(res.TimeNs, votes.commitNs)
+		a.CommitNs = cmp.Or(a.CommitNs, votes.commitNs)
 	}
 	if e.o.Trace {
 		e.stepOf(t, answerStep(from, &a, t.coord.Cross()))
@@ -144,7 +144,7 @@ func (e *Engine) onVote(r *request, it *item, res *wire.Result, votes *voteFinde
 func answerIn(res *wire.Result) txn.Answer {
 	return txn.Answer{
 		Code: res.Code, State: res.State, Reason: res.Reason,
-		Account: res.Account, Available: res.Available, Row: res.Row, TimeNs: res.TimeNs,
+		Account: res.Account, Available: res.Available, Row: res.Row, TimeNs: res.TimeNs, CommitNs: res.TimeNs,
 	}
 }
 
