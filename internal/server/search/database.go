@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"hash/crc32"
+	"runtime"
 	"sync"
 
 	"github.com/cockroachdb/pebble/v2"
@@ -60,7 +61,7 @@ func openDatabase(o *Options, fail context.CancelCauseFunc) (*database, error) {
 	for i := range options.Levels {
 		options.Levels[i].BlockSize = 16 << 10 // Pebble writes each block with a system call
 	}
-	options.TargetFileSizes[0] = 16 << 20 // few files, so that a search rarely has to open one
+	options.TargetFileSizes[0] = 16 << 20            // few files, so that a search rarely has to open one
 	options.Experimental.ReadSamplingMultiplier = -1 // searches must not cause writes
 	options.ApplyCompressionSettings(func() pebble.DBCompressionSettings { return pebble.DBCompressionNone })
 	db, err := pebble.Open(o.Dir, options)
@@ -93,6 +94,9 @@ func (d *database) write(ctx context.Context, s *segment) error {
 	batch := d.pebble.NewBatchWithSize(6*len(s.postings) + 1024)
 	for name, value := range s.values(&d.sorted) {
 		_ = batch.Set(name.key(span, s.first%spanRows), value, nil) // only an indexed batch can fail
+		if batch.Count()%256 == 0 {
+			runtime.Gosched() // as in Index.Update
+		}
 	}
 	value := binary.LittleEndian.AppendUint64(append([]byte(nil), d.header...), s.end.rows)
 	_ = batch.Set(progressName.prefix(span), binary.LittleEndian.AppendUint32(value, s.end.last), nil)

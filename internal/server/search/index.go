@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"log/slog"
+	"runtime"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -90,6 +91,7 @@ func (x *Index) Update(a *ledger.Archive) {
 		if more, blocked := x.step(a, false); !more || blocked != nil {
 			return
 		}
+		runtime.Gosched() // on a single processor, the event loop would otherwise wait for preemption
 	}
 }
 
@@ -100,11 +102,13 @@ func (x *Index) catchUp(a *ledger.Archive) {
 		if !more || blocked != nil && x.diskFull.Load() {
 			return
 		}
-		if blocked != nil {
-			select {
-			case <-blocked:
-			case <-time.After(time.Until(end)):
-			}
+		if blocked == nil {
+			runtime.Gosched()
+			continue
+		}
+		select {
+		case <-blocked:
+		case <-time.After(time.Until(end)):
 		}
 	}
 }
