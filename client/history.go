@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"math"
+	"slices"
 	"time"
 
 	"raftbank/internal/client/session"
@@ -173,11 +174,16 @@ func (c *Client) historyOfPeriod(ctx context.Context, cluster *shard.Cluster, a 
 	}
 	period.period = fmt.Sprint(unixNs(o.From), toNs)
 	out, err := c.historyPage(ctx, cluster, a, period)
-	if errors.Is(err, ErrRefused) {
-		// A server of 0.2.0 does not know the query. Any other server refuses this one too.
-		return c.historyBetween(ctx, cluster, a, o)
+	if !errors.Is(err, ErrRefused) {
+		return out, err
 	}
-	return out, err
+	// A server of 0.2.0 does not know the query. If the lines have commit times of their own, the
+	// server is newer and had another reason, and their order would be wrong.
+	old, oldErr := c.historyBetween(ctx, cluster, a, o)
+	if slices.ContainsFunc(old.Lines, func(l HistoryLine) bool { return l.CommitNs != 0 && l.CommitNs != l.TimeNs }) {
+		return out, err
+	}
+	return old, oldErr
 }
 
 // historyPage reads o.Limit lines: those of o.period, if it is set. Its cursors are the servers' own.

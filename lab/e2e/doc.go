@@ -4,4 +4,7 @@
 //
 // What servers do under faults is the simulator's and the chaos test's to check. Here is what people type, and what they see.
 // Without the build tag the package is empty. With E2E_RACE=1 in the environment the program is built with the race detector.
+//
+// TestPastAudits is small by default. To audit 100 moments, add -run PastAudits -past.moments 100
+// -past.payments 2000. With -past.release PROGRAM, a program of release 0.2.0 writes the first payments.
 package e2e

@@ -137,6 +137,14 @@ var fieldRules = map[string]fieldRule{
 	"ClusterAudit.book_time_ns":         {doc: "The time that the cluster gives new entries, in Unix nanoseconds. Backups record it."},
 	"ClusterAudit.cut_rows":             {doc: "How many rows the cluster's history had at that index."},
 
+	"provisional":          {doc: "True if the time in at is not final, so the result can still change: it has not passed on the cluster, or a payment from before it is unfinished."},
+	"PastTotal.accounts":   {doc: "How many customer accounts existed in this currency."},
+	"PastTotal.customers":  {doc: "The sum of the customers' balances.", pattern: signedForm},
+	"PastTotal.bank":       {doc: "The sum of the bank's own accounts.", pattern: signedForm},
+	"PastTotal.in_transit": {doc: "What had left one account and not arrived in the other; negative for the reverse. Absent for a single cluster.", pattern: signedForm},
+	"opening_balance":      {pattern: signedForm},
+	"closing_balance":      {pattern: signedForm},
+
 	"CurrencyTotal.customers": {doc: "The sum of the customers' balances.", pattern: signedForm},
 	"CurrencyTotal.bank":      {doc: "The sum of the bank's own accounts. Over all clusters, customers + bank is zero.", pattern: signedForm},
 	"CurrencyTotal.in":        {doc: "The credits in customers that were in progress between clusters.", pattern: signedForm},
