@@ -187,7 +187,7 @@ func (a *App) beginFound(e *export, v *report.Found) {
 	if a.Format == output.Table {
 		columns = "time from to #amount .currency status reference id"
 	}
-	e.beginWith(v, "results", columns, "status")
+	e.beginWith(v, "results", columns, "")
 }
 
 // printFound prints one row for each part of a result.
@@ -217,8 +217,10 @@ func (a *App) printFound(e *export, f *report.FoundItem) {
 				at = f.Time.Local().Format(time.DateTime)
 			}
 			status := f.Status
-			if f.RefundOf != (client.ID{}) && status == string(client.Committed) {
-				status = "refund"
+			if status == string(client.Committed) { // the usual case needs no word
+				if status = ""; f.RefundOf != (client.ID{}) {
+					status = "refund"
+				}
 			}
 			e.row([]string{at, p.From, p.To, amount, string(p.Currency), status, safetext.Escape(f.Reference), f.ID})
 		}
