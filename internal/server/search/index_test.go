@@ -241,7 +241,7 @@ func TestAFullDiskMakesAnswersBehind(t *testing.T) {
 	for range 20 * chunkRows {
 		b.pay("", leg{mia, books, 1})
 	}
-	last := b.pay("4711", leg{mia, books, 1})
+	row, last := b.pay("4711", leg{mia, books, 1}), b.pay("", leg{mia, books, 1})
 	a := b.state.Archive()
 	if m := b.index.Search(a, &api.SearchQuery{Text: "4711", Limit: 1}, nil); !m.Behind || len(b.tables()) > 0 {
 		t.Errorf("got %+v and %d tables, want an answer that is behind, and none", m, len(b.tables()))
@@ -253,7 +253,7 @@ func TestAFullDiskMakesAnswersBehind(t *testing.T) {
 		t.Errorf("the newest payment needs no index, but got %+v", m)
 	}
 	b.index.SetDiskFull(false)
-	b.expect(api.SearchQuery{Text: "4711"}, last)
+	b.expect(api.SearchQuery{Text: "4711"}, row)
 }
 
 func TestAFailedWriteRebuildsTheIndex(t *testing.T) {
