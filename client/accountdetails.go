@@ -164,7 +164,7 @@ func needsLevel(err error, feature string) error {
 		return err
 	}
 	explained := *e
-	explained.Hint = finishUpgrade
-	explained.Message = fmt.Sprintf("cannot use %s until the upgrade is finished (%s): %s", feature, finishUpgrade, e.Message)
+	explained.Message = fmt.Sprintf("cannot use %s yet: upgrade all servers, then run %s", feature, finishUpgrade)
+	explained.Detail = e.Message
 	return &explained
 }

@@ -93,11 +93,11 @@ func (a *App) warnOtherText(t *report.Transfer) {
 		return
 	}
 	const warning = "warning: this id already has another reference, date or metadata, which is kept"
-	if t.Stored == nil {
+	if t.Stored == nil || t.Stored.Reference == "" {
 		a.tellf(warning)
 		return
 	}
-	a.tellf("%s: reference %q, date %q, metadata %q", warning, t.Stored.Reference, t.Stored.Date, t.Stored.Metadata)
+	a.tellf("%s: reference %q", warning, t.Stored.Reference)
 }
 
 // outcomeText tells people a transfer's outcome: who voted, how it ended, and why.
