@@ -84,25 +84,26 @@ func (c *Client) refund(ctx context.Context, q *Refund, res *Result) error {
 	if err != nil {
 		return err
 	}
-	amounts, err := c.storedAmounts(ctx, plan)
+	amounts, err := c.storedAmounts(ctx, plan, nil)
 	if err != nil {
 		return err
 	}
 	if amounts == nil {
 		amounts = plan.amounts()
 	}
-	if err = c.sendRefund(ctx, plan, amounts, res); res.Reason != ReasonIDConflict {
+	if err = c.sendRefund(ctx, plan, amounts, res); res.Outcome != Aborted {
 		return err
 	}
-	// A copy of this request may have got there first, with amounts from another moment.
-	switch first, lookup := c.storedAmounts(ctx, plan); {
+	// A copy of this request may have got there first, with amounts from another moment. The refusal
+	// need not be a conflict: it can come from a cluster that the copy does not reach.
+	switch other, lookup := c.storedAmounts(ctx, plan, amounts); {
 	case errors.Is(lookup, ErrIDConflict):
 	case lookup != nil:
-		res.Outcome, res.Reason, res.Detail = Unknown, "", "the id is already in use, possibly by this same refund: "+lookup.Error()
+		res.Outcome, res.Reason, res.Detail = Unknown, "", "this attempt was refused, but a copy of the refund may have committed: "+lookup.Error()
 		return res.Err()
-	case first != nil && !slices.Equal(first, amounts):
+	case other != nil:
 		*res = Result{}
-		return c.sendRefund(ctx, plan, first, res)
+		return c.sendRefund(ctx, plan, other, res)
 	}
 	return err
 }
@@ -130,9 +131,10 @@ func (q *Refund) check() error {
 
 // storedAmounts returns the amounts, by part of the payment, that an earlier copy of the request has
 // stored, or nil if the clusters that the refund can reach have no records under its id. Two copies
-// that ran at once may have stored different amounts, of which at most one can commit.
+// that ran at once may have stored different amounts, of which at most one can commit. It
+// ignores a copy with the amounts in refused.
 // Errors: ErrIDConflict; a usage error below ledger.LevelFacts; ErrUnavailable; ErrClosed.
-func (c *Client) storedAmounts(ctx context.Context, plan *refundPlan) (stored []Amount, err error) {
+func (c *Client) storedAmounts(ctx context.Context, plan *refundPlan, refused []Amount) (stored []Amount, err error) {
 	request := statusRequest([]ledger.TransferID{ledger.TransferID(plan.ID)})
 	state, conflict := ledger.None, false
 	for _, s := range c.refundShards(plan) {
@@ -150,6 +152,7 @@ func (c *Client) storedAmounts(ctx context.Context, plan *refundPlan) (stored []
 			switch amounts, same := plan.sameRequest(answer.Content.Records); {
 			case !same:
 				conflict = true
+			case slices.Equal(amounts, refused):
 			case stored == nil || answer.State == ledger.Committed || state == ledger.Aborted && answer.State != ledger.Aborted:
 				stored, state = amounts, answer.State
 			}
@@ -186,9 +189,11 @@ func (c *Client) sendRefund(ctx context.Context, plan *refundPlan, amounts []Amo
 	if err := c.execute(ctx, k, &t, res); res.Reason != ReasonRefundExceeded {
 		return err
 	}
+	same := plan.query()
+	same.From = plan.payment.parts[plan.scope[0]].Customer() // never another payment with this id
 	if len(plan.scope) == 1 && res.Account != 0 {
 		plan.payment.left[plan.scope[0]] = res.Available
-	} else if now, err := c.findPayment(ctx, plan.query()); err == nil { // a keeper reports only one part
+	} else if now, err := c.findPayment(ctx, same); err == nil { // a keeper reports only one part
 		plan.payment = now
 	}
 	res.Account = 0

@@ -6,6 +6,10 @@ import (
 	"strings"
 	"sync"
 	"testing"
+
+	"raftbank/internal/core/ledger"
+	"raftbank/internal/core/shard"
+	"raftbank/internal/core/wire"
 )
 
 // pay commits a payment of triples as in partsOf.
@@ -128,6 +132,34 @@ func TestReversalOvertakenByItsCopy(t *testing.T) {
 		}
 		if r, err := c.Reverse(t.Context(), slow); err != nil || r.Transfer.Amount != Units(7) || r.Already.IsZero() {
 			t.Errorf("%+v, %v; want the copy's 7", r, err)
+		}
+	})
+}
+
+// TestReversalRefusedWhereItsCopyDoesNotGo lets a refund of the first part and a copy of the reversal
+// commit after the reversal has looked its id up. The copy needs only the second cluster, so the first
+// one finds no conflict: it refuses because its part is empty.
+func TestReversalRefusedWhereItsCopyDoesNotGo(t *testing.T) {
+	inBubble(t, Options{}, func(t *testing.T, n *network, c *Client) {
+		raiseLevel(t, c)
+		q := Refund{ID: NewID(), Payment: pay(t, c, ID{}, 1, 2, 3, 11, 12, 4)}
+		paid := ledger.Link(
+			ledger.Transfer{ID: ledger.TransferID(q.Payment), Debit: 1, Credit: 2, Amount: ledger.Units(3)}.Record(),
+			ledger.Transfer{ID: ledger.TransferID(q.Payment), Debit: 11, Credit: 12, Amount: ledger.Units(4)}.Record())
+		partial, _ := ledger.NewRefund(ledger.TransferID(NewID()), paid, []ledger.Amount{ledger.Units(3)})
+		rest, _ := ledger.NewRefund(ledger.TransferID(q.ID), paid, []ledger.Amount{{}, ledger.Units(4)})
+		n.set(func() {
+			n.twist = func(to shard.ServerID, r *wire.Reply) error {
+				if to == n.bank.Leaders[2] && r.Level() == ledger.LevelFacts { // the last answer to the lookup
+					n.twist = nil
+					n.bank.Handle(n.bank.Leaders[1], &wire.TransferRequest{Records: partial})
+					n.bank.Handle(n.bank.Leaders[2], &wire.TransferRequest{Records: rest.AsReversal()})
+				}
+				return nil
+			}
+		})
+		if r, err := c.Reverse(t.Context(), q); err != nil || !slices.Equal(moved(r), units(4)) {
+			t.Errorf("moved %v: %v; want the copy's 4", moved(r), err)
 		}
 	})
 }

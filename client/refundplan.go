@@ -49,16 +49,14 @@ func (c *Client) planRefund(ctx context.Context, q *Refund, p *payment) (*refund
 	if plan.scope == nil {
 		return nil, ErrNotPayee
 	}
-	if q.Allow != nil {
-		amounts := plan.amounts()
-		for _, i := range plan.scope {
-			// This also counts a part whose share rounds to zero, so that rights do not depend on the amount.
-			if p.left[i].IsZero() && amounts[i].IsZero() {
-				continue
-			}
-			if err := q.Allow(p.parts[i].To); err != nil {
-				return nil, err
-			}
+	for _, i := range plan.scope {
+		// Rights do not depend on the amount, so a part counts even if its share rounds to zero. A
+		// part with nothing left can never pay again, so a retry needs no more than the first request.
+		if q.Allow == nil || p.left[i].IsZero() {
+			continue
+		}
+		if err := q.Allow(p.parts[i].To); err != nil {
+			return nil, err
 		}
 	}
 	return plan, nil

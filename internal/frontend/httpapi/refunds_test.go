@@ -165,3 +165,19 @@ func TestRefundRights(t *testing.T) {
 		}
 	}
 }
+
+// A retry needs no more rights than the first request, although nothing is left to refund by then.
+func TestRefundRetryNeedsNoMoreRights(t *testing.T) {
+	m := newMarketplace(t)
+	for i, body := range []string{`{"all":true}`, `{"amount":"90"}`} {
+		payment := fmt.Sprintf("PUT /v1/transfers/p%d", i)
+		m.want("platform", payment, orderOf("ann:eur @fees 10", "ann:eur bob:eur 90"), 200)
+		m.want("platform", fmt.Sprintf("%s/refunds/fee%d", payment, i), `{"amounts":["10","0"]}`, 200)
+		rest := fmt.Sprintf("%s/refunds/rest%d", payment, i)
+		first := m.want("clerk", rest, body, 200, `"amount":"90"`, "!@fees")
+		if again := m.want("clerk", rest, body, 200); again != first {
+			t.Errorf("%s: the retry got %s, want %s", body, again, first)
+		}
+		m.want("clerk", rest+"-more", body, 422, `"code":"refund_exceeded"`)
+	}
+}
