@@ -1,6 +1,7 @@
-// Package browser tests the console in Chromium: it presses every button and checks what the bank says. It also makes the pictures
+// Package browser tests the console in Chromium. It presses every button and checks the result with
+// the bank, and fails if the console has a button that it has not pressed. It also makes the pictures
 // for the documents.
 //
-//	go test -tags browser ./lab/browser
+//	make console
 //	make screenshots
 package browser

@@ -16,10 +16,7 @@ import (
 
 // TestLogin signs in to a bank with keys and out again, over TLS and over plain HTTP.
 func TestLogin(t *testing.T) {
-	program, err := process.Build(t.TempDir(), "raftbank")
-	if err != nil {
-		t.Fatal(err)
-	}
+	program := raftbank(t)
 	bank, err := process.NewBank(program, t.TempDir(), nil)
 	if err != nil {
 		t.Fatal(err)
@@ -66,33 +63,30 @@ func TestLogin(t *testing.T) {
 		p.shows("this is not a valid raftbank token")
 		p.fill("token", reader)
 		p.press("Sign in")
-		p.shows("The bank is healthy.")
-		p.shows("Sign out reader")
-		if seen, err := chromedp.Run(p.ctx, chromedp.Evaluate[string]("document.cookie")); err != nil || seen != "" {
-			t.Errorf("a page can read the cookie: %q, %v", seen, err)
+		p.shows("All is well")
+		if seen := evaluate[string](p, "document.cookie"); seen != "" {
+			t.Errorf("a script can read the cookie: %q", seen)
 		}
 		p.visit("#/accounts/1")
-		p.press("New transfer")
+		p.shows("Opening balance")
+		p.offers("Search", "Sign out reader", "CSV", "Show")
+		p.press("Sign out reader")
+		p.signIn(payer)
+
+		// The cookie is lost while a payment is being typed. The same user signs in again and goes on.
+		p.visit("#/accounts/1")
+		p.press("Move money")
 		p.fill("to", "2")
 		p.fill("amount", "1")
-		p.press("Send")
-		p.shows("token reader has the rights read")
-
-		// The token ends while a payment waits: it goes on after the login, under the same id.
 		p.do("lose the cookie", chromedp.Evaluate[chromedp.Void](`fetch("console/logout", {method: "POST"}).then(() => 0)`))
-		p.shows("This bank requires a token")
-		p.fill("token", payer)
-		p.press("Sign in")
-		p.shows("Sign out payer")
-		p.press("Send")
-		p.shows("View details")
-		p.press("Close")
-		p.press("Sign out payer")
-		if _, err := process.Await(bound, "the page is loaded anew", func() (bool, string) { // looks at it fail meanwhile
-			text, _ := chromedp.Run(p.ctx, chromedp.Evaluate[string]("document.body.innerText"))
-			return strings.Contains(text, "This bank requires a token"), text
-		}); err != nil {
-			t.Error(err)
-		}
+		p.signIn(payer)
+		p.press("Send 1")
+		p.shows("Moved 1.")
+
+		// Another user must not see the page of the first.
+		p.do("lose the cookie", chromedp.Evaluate[chromedp.Void](`fetch("console/logout", {method: "POST"}).then(() => 0)`))
+		p.signIn(reader)
+		p.shows("Opening balance")
+		p.offers("Search", "Sign out reader", "CSV", "Show")
 	}
 }

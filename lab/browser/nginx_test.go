@@ -44,11 +44,11 @@ func TestBehindNginx(t *testing.T) {
 		t.Fatal("docs/OPERATIONS.md has no nginx configuration")
 	}
 	bare := regexp.MustCompile(`(?m)^ *(proxy_http_version|proxy_set_header|proxy_read_timeout|client_max_body_size|keepalive) .*\n`).ReplaceAllString(documented[1], "")
-	upstream, token := serveProtected(t)
+	bank := startProtected(t)
 	for name, site := range map[string]string{"documented": documented[1], "defaults": bare} {
 		t.Run(name, func(t *testing.T) {
-			b := startNginx(t, site, upstream)
-			b.token = token
+			b := startNginx(t, site, strings.TrimPrefix(bank.url, "http://"))
+			b.token = bank.token
 			b.eventsArriveAtOnce(name)
 			b.linksKeepThePrefix()
 			b.consolePays()
@@ -58,34 +58,6 @@ func TestBehindNginx(t *testing.T) {
 			}
 		})
 	}
-}
-
-func must(t *testing.T, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
-}
-
-// serveProtected starts a protected bank that serves plain HTTP, and returns its address and a token.
-func serveProtected(t *testing.T) (addr, token string) {
-	program, err := process.Build(t.TempDir(), "raftbank")
-	must(t, err)
-	bank, err := process.NewBank(program, t.TempDir(), nil)
-	must(t, err)
-	t.Cleanup(func() { _ = bank.Close() })
-	if o, err := process.Command(program, "", bound, "init", "--config", bank.Config, "--data-dir", bank.DataDir(1)); err != nil || o.Code != 0 {
-		t.Fatalf("%v: %s", err, o)
-	}
-	p, err := process.Start(program, filepath.Join(t.TempDir(), "start.log"), []string{"RAFTBANK_PLAIN_HTTP=true"},
-		"start", "--data-dir", bank.Dir, "--port", fmt.Sprint(bank.Ports[0]))
-	must(t, err)
-	t.Cleanup(func() { p.Stop(syscall.SIGTERM) })
-	_, err = process.Await(bound, "the bank is ready", func() (bool, string) { return strings.Contains(p.Log(), "Press Ctrl-C"), p.Log() })
-	must(t, err)
-	text, err := os.ReadFile(filepath.Join(bank.Dir, "admin.token"))
-	must(t, err)
-	return fmt.Sprint("127.0.0.1:", bank.Ports[0]), strings.TrimSpace(string(text))
 }
 
 // startNginx runs the nginx that is installed or unpacked in NGINX_ROOT, with its own nginx.conf and
@@ -180,12 +152,11 @@ func (b *proxied) consolePays() {
 	p.press("Sign in")
 	p.shows("Sign out admin")
 	p.visit("#/accounts/1")
-	p.press("New transfer")
+	p.press("Move money")
 	p.fill("to", "2001")
 	p.fill("amount", "1")
-	p.press("Send")
-	p.shows("View details")
-	p.press("Close")
+	p.press("Send 1")
+	p.shows("Moved 1.")
 	status := func(path string) int {
 		got, err := chromedp.Run(p.ctx, chromedp.Evaluate[int](fmt.Sprintf(`{ const r = new XMLHttpRequest(); r.open("GET", %q, false); r.send(); r.status }`, path)))
 		must(b.t, err)
@@ -197,12 +168,8 @@ func (b *proxied) consolePays() {
 	}
 	p.visit("docs")
 	p.shows("raftbank HTTP API")
-	p.until(fmt.Sprintf(`[...document.links].every((a) => a.href.startsWith(%q))`, b.base+"/"))
+	p.until(`[...document.links].every((a) => a.href.startsWith(%s))`, b.base+"/")
 	p.visit("")
 	p.press("Sign out admin")
-	_, err := process.Await(bound, "the page is loaded anew", func() (bool, string) {
-		text, _ := chromedp.Run(p.ctx, chromedp.Evaluate[string]("document.body.innerText")) // it fails during the reload
-		return strings.Contains(text, "This bank requires a token"), text
-	})
-	must(b.t, err)
+	p.shows("This bank requires a token")
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"net/http"
 	"slices"
+	"strings"
 	"time"
 
 	"raftbank/client"
@@ -60,4 +61,16 @@ func (c *Console) name(ctx context.Context, numbers ...*string) {
 			*number = c.Bank.Names(ctx, a)[a]
 		}
 	}
+}
+
+// bankAccounts returns the names of the bank's own accounts, which have consecutive numbers.
+func (c *Console) bankAccounts(ctx context.Context) (names []string) {
+	for a := client.World; a.OfBank(); a++ {
+		name := c.Bank.Names(ctx, a)[a]
+		if !strings.HasPrefix(name, "@") {
+			break
+		}
+		names = append(names, name)
+	}
+	return names
 }

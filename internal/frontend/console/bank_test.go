@@ -1,6 +1,7 @@
 package console
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
@@ -17,7 +18,7 @@ type fakeBank []client.InDoubtTransfer
 func (fakeBank) Names(_ context.Context, accounts ...client.Account) map[client.Account]string {
 	names := map[client.Account]string{}
 	for _, a := range accounts {
-		names[a] = "name-" + a.String()
+		names[a] = cmp.Or(map[client.Account]string{client.World: "@world", client.Fees: "@fees"}[a], "name-"+a.String())
 	}
 	return names
 }

@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"io/fs"
 	"net/http"
+	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -18,13 +19,11 @@ import (
 var embedded embed.FS
 
 const (
-	maxSeconds = 60   // of figures
-	maxRecent  = 12   // transfers in the list
-	maxSeen    = 2048 // transfers that are remembered with their steps
-	// maxLatencyUs counts for all that takes longer.
+	maxSeconds = 60   // of metrics
+	maxFailed  = 8    // transfers in the list of failures
+	maxTraces  = 2048 // transfers whose steps are kept
+	// maxLatencyUs is recorded for everything that takes longer.
 	maxLatencyUs = 60_000_000
-	// listBurst is how many transfers the list takes in a second when very many move: people read it.
-	listBurst = 3
 	// policy lets the pages load what comes from this server, and nothing else.
 	policy = "default-src 'self'; frame-ancestors 'none'; base-uri 'none'; form-action 'self'"
 )
@@ -38,30 +37,24 @@ type second struct {
 	P50Us     int64 `json:"p50_us"`
 }
 
-// Seen is a transfer that went through this server.
-type Seen struct {
-	ID        string         `json:"id"`
+// failure is a transfer or hold that went through this server and did not commit.
+type failure struct {
+	ID        client.ID      `json:"id"`
 	From      string         `json:"from"`
 	To        string         `json:"to"`
 	Amount    string         `json:"amount"`
 	Currency  string         `json:"currency,omitempty"`
 	Outcome   client.Outcome `json:"outcome"`
 	Reason    client.Reason  `json:"reason,omitempty"`
-	Detail    string         `json:"detail,omitempty"` // why it was aborted
-	At        time.Time      `json:"at"`               // when the answer came
-	LatencyUs int64          `json:"latency_us"`
-	Steps     []Step         `json:"steps,omitempty"`
+	Available string         `json:"available,omitempty"` // if the first payer had insufficient funds
+	At        time.Time      `json:"at"`
 }
 
-// Step is one thing that the client did or heard.
-type Step struct {
+// step is a message that the client sent or received for a transfer.
+type step struct {
 	AtUs  int64  `json:"at_us"`
-	Actor string `json:"actor"` // "client" or a cluster, "C1"
+	Actor string `json:"actor"` // "client" or a cluster, such as "C1"
 	Text  string `json:"text"`
-	// Kind, Request and To are those of client.Step. The picture is drawn from them, not from Text.
-	Kind    client.StepKind `json:"kind,omitempty"`
-	Request string          `json:"request,omitempty"`
-	To      string          `json:"to,omitempty"`
 }
 
 // Console remembers what went through this server. It is safe for concurrent use.
@@ -75,48 +68,59 @@ type Console struct {
 	// guarded by mu
 	seconds []second // oldest first; the last one is not over
 	latency *hdrhistogram.Histogram
-	seen    map[client.ID]Seen
-	order   []client.ID // ids in seen, oldest first
-	listed  []Seen      // oldest first
+	traces  map[client.ID][]step
+	traced  []client.ID // the keys of traces, oldest first
+	failed  []failure   // oldest first
 }
 
 // New returns a console that has seen nothing. now is its clock.
 func New(now func() time.Time) *Console {
-	return &Console{now: now, latency: hdrhistogram.New(1, maxLatencyUs, 3), seen: map[client.ID]Seen{}}
+	return &Console{now: now, latency: hdrhistogram.New(1, maxLatencyUs, 3), traces: map[client.ID][]step{}}
 }
 
-// Observe notes a transfer's result.
+// Observe records a transfer's result.
 func (c *Console) Observe(r client.Result) {
 	at := c.now()
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.count(at, &r)
-	quiet := len(c.listed) < listBurst || at.Sub(c.listed[len(c.listed)-listBurst].At) >= time.Second
-	if r.Steps == nil && !quiet {
+	if r.Steps != nil {
+		c.trace(&r)
+	}
+	if r.Outcome == client.Committed && len(c.failed) == 0 {
 		return
 	}
-	s := Seen{ID: r.Transfer.ID.String(), From: r.Transfer.From.String(), To: r.Transfer.To.String(), Amount: r.Transfer.Amount.String(),
-		Currency: string(r.Transfer.Currency),
-		Outcome:  r.Outcome, Reason: r.Reason, At: at.UTC(), LatencyUs: r.Latency.Microseconds()}
-	if r.Outcome == client.Aborted {
-		s.Detail = r.Why()
+	// A retry replaces an earlier attempt that had no outcome.
+	c.failed = slices.DeleteFunc(c.failed, func(f failure) bool { return f.ID == r.Transfer.ID && f.Outcome != client.Aborted })
+	if r.Outcome != client.Committed {
+		c.failed = append(c.failed, failureOf(&r, at))
+		c.failed = slices.Delete(c.failed, 0, max(0, len(c.failed)-maxFailed))
 	}
-	if quiet {
-		c.listed = append(c.listed, s)
-		c.listed = c.listed[max(0, len(c.listed)-maxRecent):]
+}
+
+func failureOf(r *client.Result, at time.Time) failure {
+	t := &r.Transfer
+	f := failure{ID: t.ID, From: t.From.String(), To: t.To.String(), Amount: t.Amount.String(), Currency: string(t.Currency),
+		Outcome: r.Outcome, Reason: r.Reason, At: at.UTC()}
+	if r.Reason == client.ReasonInsufficientFunds && r.Account == t.From {
+		f.Available = r.Available.String()
 	}
-	for _, step := range r.Steps {
-		s.Steps = append(s.Steps, Step{
-			AtUs: step.At.Microseconds(), Actor: step.Actor, Text: step.Text, Kind: step.Kind, Request: step.Request, To: step.To,
-		})
+	return f
+}
+
+// trace keeps the steps of a transfer. The caller holds mu.
+func (c *Console) trace(r *client.Result) {
+	var steps []step
+	for _, s := range r.Steps {
+		steps = append(steps, step{AtUs: s.At.Microseconds(), Actor: s.Actor, Text: s.Text})
 	}
-	if _, again := c.seen[r.Transfer.ID]; !again {
-		c.order = append(c.order, r.Transfer.ID)
+	if _, again := c.traces[r.Transfer.ID]; !again {
+		c.traced = append(c.traced, r.Transfer.ID)
 	}
-	c.seen[r.Transfer.ID] = s
-	if len(c.order) > maxSeen {
-		delete(c.seen, c.order[0])
-		c.order = c.order[1:]
+	c.traces[r.Transfer.ID] = steps
+	if len(c.traced) > maxTraces {
+		delete(c.traces, c.traced[0])
+		c.traced = c.traced[1:]
 	}
 }
 
@@ -160,41 +164,42 @@ func (c *Console) advance(at time.Time) {
 	c.seconds = c.seconds[max(0, len(c.seconds)-maxSeconds-1):]
 }
 
-// Live answers with the last minute's figures and the newest transfers.
+// live is the response of Live.
+type live struct {
+	Seconds      []second  `json:"seconds"` // those that are over, oldest first
+	Failed       []failure `json:"failed"`  // newest first
+	BankAccounts []string  `json:"bank_accounts"`
+}
+
+// Live responds with the last minute's metrics, the latest failures, and the names of the bank's
+// own accounts.
 func (c *Console) Live(w http.ResponseWriter, r *http.Request) {
 	c.mu.Lock()
 	c.advance(c.now())
-	v := struct {
-		Seconds []second `json:"seconds"` // those that are over, oldest first
-		Recent  []Seen   `json:"recent"`  // newest first
-	}{Seconds: append([]second{}, c.seconds[:len(c.seconds)-1]...), Recent: []Seen{}}
-	for i := range c.listed {
-		v.Recent = append(v.Recent, c.listed[len(c.listed)-1-i])
-	}
+	v := live{Seconds: slices.Clone(c.seconds[:len(c.seconds)-1]), Failed: append([]failure{}, c.failed...)}
 	c.mu.Unlock()
-	for i := range v.Recent {
-		c.name(r.Context(), &v.Recent[i].From, &v.Recent[i].To)
+	slices.Reverse(v.Failed)
+	for i := range v.Failed {
+		c.name(r.Context(), &v.Failed[i].From, &v.Failed[i].To)
 	}
+	v.BankAccounts = c.bankAccounts(r.Context())
 	write(w, http.StatusOK, v)
 }
 
-// Transfer answers with a transfer that went through this server, and its steps; 404 if it has forgotten it. The path names it: {id}.
+// Transfer responds with the steps of the transfer whose key is the path's {id}. There are none
+// unless this server has recently traced it.
 func (c *Console) Transfer(w http.ResponseWriter, r *http.Request) {
-	id, err := client.ParseID(r.PathValue("id"))
+	id, _ := client.ParseID(r.PathValue("id")) // no transfer has the zero id
 	c.mu.Lock()
-	s, ok := c.seen[id]
+	steps := c.traces[id]
 	c.mu.Unlock()
-	if err != nil || !ok {
-		write(w, http.StatusNotFound, map[string]string{"title": "Transfer not found", "detail": "The transfer is not among those recently sent through this server.", "retry": "no"})
-		return
-	}
-	write(w, http.StatusOK, s)
+	write(w, http.StatusOK, map[string][]step{"steps": steps})
 }
 
 func write(w http.ResponseWriter, status int, v any) {
 	w.Header().Set("Content-Type", "application/json")
 	w.WriteHeader(status)
-	_ = json.NewEncoder(w).Encode(v) // a reader who went away is no error of ours
+	_ = json.NewEncoder(w).Encode(v) // the caller may have disconnected
 }
 
 // Files serves the pages: index.html at "/", all else under "/console/".

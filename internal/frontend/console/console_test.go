@@ -23,11 +23,6 @@ func result(outcome client.Outcome, kind client.Kind, latency time.Duration) cli
 		Transfer: client.Transfer{ID: client.NewID(), From: 1, To: 1001, Amount: client.Units(3)}}
 }
 
-type live struct {
-	Seconds []second
-	Recent  []Seen
-}
-
 func look(t *testing.T, c *Console) (v live) {
 	t.Helper()
 	w := httptest.NewRecorder()
@@ -42,7 +37,7 @@ func look(t *testing.T, c *Console) (v live) {
 func TestLive(t *testing.T) {
 	c := &clock{time.Unix(1000, 0)}
 	s := New(c.now)
-	if v := look(t, s); len(v.Seconds) != maxSeconds || len(v.Recent) != 0 {
+	if v := look(t, s); len(v.Seconds) != maxSeconds || len(v.Failed) != 0 || !slices.Equal(v.BankAccounts, []string{"@world", "@fees"}) {
 		t.Errorf("at first: %+v", v)
 	}
 	for range 3 {
@@ -58,9 +53,6 @@ func TestLive(t *testing.T) {
 	if got, want := v.Seconds[maxSeconds-3], (second{At: 1000, Committed: 3, Refused: 1, Between: 3, P50Us: 2000}); got != want {
 		t.Errorf("the second has %+v, want %+v", got, want)
 	}
-	if len(v.Recent) != listBurst {
-		t.Errorf("%d transfers of one second are listed, want %d", len(v.Recent), listBurst)
-	}
 	c.at = c.at.Add(-time.Hour) // a clock that was set back counts as standing still
 	s.Observe(result(client.Committed, client.Intra, time.Millisecond))
 	c.at = c.at.Add(time.Hour + time.Second)
@@ -69,36 +61,59 @@ func TestLive(t *testing.T) {
 	}
 }
 
-func TestSeenTransfer(t *testing.T) {
-	c := &clock{time.Unix(1000, 0)}
-	s := New(c.now)
-	get := func(id string) (int, Seen) {
+// TestFailures: no failure is dropped because others came in the same second, and a retry that
+// commits removes its earlier attempt.
+func TestFailures(t *testing.T) {
+	s := New((&clock{time.Unix(1000, 0)}).now)
+	poor := result(client.Aborted, client.Intra, time.Millisecond)
+	poor.Reason, poor.Account, poor.Available = client.ReasonInsufficientFunds, 1, client.Units(2)
+	for range maxFailed + 1 {
+		poor.Transfer.ID = client.NewID()
+		s.Observe(poor)
+	}
+	if v := look(t, s); len(v.Failed) != maxFailed || v.Failed[0].ID != poor.Transfer.ID || v.Failed[0].Available != "2" || v.Failed[0].From != "name-1" {
+		t.Errorf("after %d refusals: %+v", maxFailed+1, v.Failed)
+	}
+	retried := result(client.Unknown, client.Cross, time.Second)
+	s.Observe(retried)
+	if v := look(t, s); v.Failed[0].Outcome != client.Unknown {
+		t.Errorf("an unknown outcome is not listed: %+v", v.Failed[0])
+	}
+	retried.Outcome = client.Committed
+	s.Observe(retried)
+	if v := look(t, s); v.Failed[0].ID != poor.Transfer.ID {
+		t.Errorf("a committed transfer is still listed: %+v", v.Failed[0])
+	}
+}
+
+func TestTraces(t *testing.T) {
+	s := New((&clock{time.Unix(1000, 0)}).now)
+	get := func(id string) []step {
 		w, r := httptest.NewRecorder(), httptest.NewRequest("GET", "/", nil)
 		r.SetPathValue("id", id)
 		s.Transfer(w, r)
-		var v Seen
+		var v struct{ Steps []step }
 		if err := json.Unmarshal(w.Body.Bytes(), &v); err != nil {
 			t.Fatal(err)
 		}
-		return w.Code, v
+		return v.Steps
 	}
 	first := result(client.Committed, client.Cross, 2*time.Millisecond)
-	first.Steps = []client.Step{{At: time.Millisecond, Actor: "C1", Text: "voted YES", Kind: client.StepVotedYes}}
+	first.Steps = []client.Step{{At: time.Millisecond, Actor: "C1", Text: "voted YES"}}
 	s.Observe(first)
-	code, v := get(first.Transfer.ID.String())
-	if code != http.StatusOK || !slices.Equal(v.Steps, []Step{{AtUs: 1000, Actor: "C1", Text: "voted YES", Kind: client.StepVotedYes}}) || v.Amount != "3" {
-		t.Errorf("%d %+v", code, v)
+	if got := get(first.Transfer.ID.String()); !slices.Equal(got, []step{{AtUs: 1000, Actor: "C1", Text: "voted YES"}}) {
+		t.Errorf("got %+v", got)
 	}
-	for range maxSeen {
+	for range maxTraces {
 		r := first
 		r.Transfer.ID = client.NewID()
 		s.Observe(r)
 	}
-	if code, _ := get(first.Transfer.ID.String()); code != http.StatusNotFound || len(s.seen) != maxSeen {
-		t.Errorf("the oldest of %d transfers: %d; %d are kept", maxSeen+1, code, len(s.seen))
+	if got := get(first.Transfer.ID.String()); got != nil || len(s.traces) != maxTraces {
+		t.Errorf("the oldest of %d transfers has %v; %d are kept", maxTraces+1, got, len(s.traces))
 	}
-	if code, _ := get("nonsense"); code != http.StatusNotFound {
-		t.Errorf("nonsense: %d", code)
+	if got := get("nonsense"); got != nil {
+		t.Errorf("nonsense: %v", got)
 	}
 }
 
@@ -127,7 +142,7 @@ func TestPages(t *testing.T) {
 				todo[len(todo)-1] = "/console/" + m[2]
 			}
 		}
-		for _, bad := range []string{"innerHTML", "outerHTML", "insertAdjacentHTML", "document.write", "eval(", "https://", "//cdn"} {
+		for _, bad := range []string{"innerHTML", "outerHTML", "insertAdjacentHTML", "document.write", "eval(", "https://", "//cdn", "<button", "style="} {
 			if strings.Contains(text, bad) {
 				t.Errorf("%s has %q", todo[0], bad)
 			}

@@ -1,8 +1,16 @@
-// Package console serves the web console: static pages that call the HTTP API, and a list of the
-// transfers that this client server has recently handled.
+// Package console serves the web console: static pages that call the HTTP API, and the few things
+// that the API does not have, such as this client server's throughput and latest failures.
 //
-// The pages are plain modules and styles in files/, without a build step. main.js leads from an address to its page. Nothing is
-// loaded from elsewhere, and what the bank stores is only ever shown as text.
+// The pages are plain JavaScript modules in files/, without a build step, and load nothing from
+// other hosts. They keep to these rules:
 //
-// Read first: New, files/main.js.
+//   - What the bank stores is only ever set as text (dom.js).
+//   - Amounts are BigInts, formatted with the decimal places that the bank reports (format.js).
+//   - A request that moves money keeps its id until its outcome is known (once.js).
+//   - A user is offered only what the token allows (session.js). The API enforces it.
+//
+// lint/run checks the modules with tsc and ESLint, against types generated from the OpenAPI
+// document. lab/browser presses every button.
+//
+// Read first: files/main.js.
 package console

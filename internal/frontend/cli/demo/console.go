@@ -3,31 +3,27 @@ package demo
 import (
 	"context"
 	"encoding/json"
-	"math/rand/v2"
 	"net/http"
 	"sync"
 	"sync/atomic"
 	"time"
 
 	"raftbank/client"
-	"raftbank/internal/core/shard"
 	"raftbank/internal/frontend/cli/exit"
 	"raftbank/internal/frontend/cli/sandbox"
 	"raftbank/internal/frontend/cli/shell"
 	"raftbank/internal/frontend/httpapi"
 )
 
-// The background load that runs while the console is open.
+// The marketplace that runs while the console is open.
 const (
 	watchedFor = 3 * time.Second // after the console's last request
-	moveEvery  = 15 * time.Millisecond
-	maxMoving  = 64 // transfers in flight; those on an unavailable cluster wait
-	// quietAccounts at the start of each cluster are left for the user.
-	quietAccounts = 100
+	orderEvery = 400 * time.Millisecond
+	maxOrders  = 64 // in flight; those on an unavailable cluster wait
 )
 
-// ServeConsole adds the routes for the console's fault buttons, and runs transfers while the
-// console is open. observe receives their results. stop ends the transfers.
+// ServeConsole adds the routes for the console's fault buttons, and runs a small marketplace while
+// the console is open. observe receives the results of its payments. stop ends it.
 func (d *Demo) ServeConsole(api *httpapi.API, observe func(client.Result)) (stop func()) {
 	var polled atomic.Int64 // time of the console's last request, in Unix nanoseconds
 	api.HandleFunc("GET /demo", func(w http.ResponseWriter, _ *http.Request) {
@@ -40,44 +36,34 @@ func (d *Demo) ServeConsole(api *httpapi.API, observe func(client.Result)) (stop
 	})
 	api.HandleFunc("POST /demo/faults", d.serveFault)
 	ctx, cancel := context.WithCancel(context.Background())
-	var moving sync.WaitGroup
-	moving.Go(func() {
-		tick := time.NewTicker(moveEvery)
+	var running sync.WaitGroup
+	running.Go(func() {
+		m := newMarket(d.Client, observe)
+		tick := time.NewTicker(orderEvery)
 		defer tick.Stop()
-		inFlight := make(chan struct{}, maxMoving)
-		for {
+		inFlight := make(chan struct{}, maxOrders)
+		for open, n := false, firstOrder; ; {
 			select {
 			case <-ctx.Done():
 				return
 			case <-tick.C:
 			}
-			if time.Since(time.Unix(0, polled.Load())) > watchedFor || len(inFlight) == maxMoving {
-				continue
+			switch {
+			case time.Since(time.Unix(0, polled.Load())) > watchedFor, len(inFlight) == maxOrders:
+			case !open:
+				open = m.open(ctx) == nil // it fails while the servers start, and can be repeated
+			default:
+				order := n
+				n++
+				inFlight <- struct{}{}
+				running.Go(func() {
+					m.sell(ctx, order)
+					<-inFlight
+				})
 			}
-			inFlight <- struct{}{}
-			moving.Go(func() {
-				r, _ := d.Client.Transfer(ctx, d.randomTransfer()) // r describes the error
-				if r.Outcome != "" {
-					observe(r)
-				}
-				<-inFlight
-			})
 		}
 	})
-	return func() { cancel(); moving.Wait() }
-}
-
-// randomTransfer returns a small transfer between two random accounts that are not quiet.
-func (d *Demo) randomTransfer() client.Transfer {
-	account := func() client.Account {
-		c := d.Bank.Topology.Clusters[rand.IntN(len(d.Bank.Topology.Clusters))].Range
-		return client.Account(c.First + quietAccounts + shard.Account(rand.Uint64N(c.Len()-quietAccounts)))
-	}
-	t := client.Transfer{From: account(), To: account(), Amount: client.Units(1 + rand.Uint64N(3))}
-	for t.To == t.From {
-		t.To = account()
-	}
-	return t
+	return func() { cancel(); running.Wait() }
 }
 
 // serveFault runs one of the shell's fault commands.

@@ -34,6 +34,11 @@ type Options struct {
 type Client interface {
 	Transfer(context.Context, client.Transfer) (client.Result, error)
 	LookUp(context.Context, []client.Transfer) ([]client.Known, error)
+	OpenAccounts(context.Context, ...client.Opening) ([]client.Account, error)
+	PlaceHold(context.Context, client.Hold) (client.Result, error)
+	CaptureHold(context.Context, client.Capture) (client.Result, error)
+	Refund(context.Context, client.Refund) (client.Result, error)
+	ChangeAccount(context.Context, client.Account, client.Settings) error
 }
 
 // Demo is one run of the demo.

@@ -1,219 +1,232 @@
-// Accounts: find one, see what it has and how that came about, and move money.
+// The page of one account: its balance now or in the past, statement, holds and settings.
 
-import { call, get, newID, pay, Problem } from "./api.js";
-import { holdLists } from "./holds.js";
-import { account, cents, clock, day, digits, el, every, learn, money, rows, shortID, state, tell } from "./page.js";
+import { asProblem, call, find, get, invalid, url, withQuery } from "./api.js";
+import { accountsTable, openAccountDialog, states } from "./accounts.js";
+import { openDialog } from "./dialog.js";
+import { button, card, columns, dot, el, fill, heading, input, labelled, select, update } from "./dom.js";
+import { capital, invalidAmount, localTime, moment, money, moneyIn, parseMoney, words } from "./format.js";
+import { holdsCard } from "./holds.js";
+import { openPayDialog } from "./pay.js";
+import { inUse } from "./payments.js";
+import { may, mayPayFrom, session } from "./session.js";
+import { statementCard } from "./statement.js";
+import { amountCells, isBanks } from "./summary.js";
+import { every, PagedList, showPage, timestamp } from "./view.js";
 
-export async function accounts(main, signal) {
-  const status = await get("v1/status", signal);
-  const field = el("input", { name: "n", placeholder: "user-42:eur", "aria-label": "Account name or number", autocomplete: "off", autocapitalize: "none", required: true });
-  const body = el("tbody");
-  const more = el("button", { hidden: true }, "Show more");
-  const dialog = openDialog(signal);
-  let next = "";
-  const list = async (after) => {
-    const asked = new URLSearchParams({ limit: 50 });
-    if (field.value) asked.set("prefix", field.value);
-    if (after) asked.set("after", after);
-    const page = await get(`v1/accounts?${asked}`, signal);
-    if (!after) body.replaceChildren();
-    body.append(...page.accounts.map((a) => el("tr", {}, el("td", {}, account(a.name)), el("td.n", {}, money(a.balance, a.currency)), el("td.n", {}, money(a.available, a.currency)),
-      el("td", {}, a.currency ?? ""), el("td.wide", {}, a.state === "open" ? "" : a.state.replaceAll("_", " ")))));
-    next = page.next ?? "";
-    more.hidden = !next;
-  };
-  more.onclick = () => list(next);
-  field.addEventListener("input", () => /^[a-z0-9]|^$/.test(field.value) && list(""));
-  main.replaceChildren(
-    el(".top", {}, el("div", {}, el("h1", {}, "Accounts"), el("p", {}, "Each account belongs to one cluster and is replicated on all of that cluster's servers.")), el("button.main", { onclick: () => dialog.open() }, "Open an account")),
-    dialog.element,
-    el("form.card.line", { onsubmit: (e) => { e.preventDefault(); location.hash = `#/accounts/${encodeURIComponent(field.value.replaceAll(",", ""))}`; } },
-      el("label", {}, "Name or number", field), el("button.main", {}, "Show")),
-    el("section.card", {}, el("h2", {}, "Named accounts"), el("table", {}, el("thead", {}, el("tr", {}, el("th", {}, "Name"), el("th.n", {}, "Balance"), el("th.n", {}, "Available"), el("th", {}, "Currency"), el("th.wide", {}, ""))), body), more),
-    el("section.card", {}, el("h2", {}, "Founding accounts"), el("table", {}, el("thead", {}, el("tr", {}, el("th", {}, "Cluster"), el("th", {}, "Accounts"))),
-      el("tbody", {}, status.shards.map((s) => el("tr", {}, el("td", {}, s.cluster), el("td", {}, account(s.first_account), " to ", account(s.last_account))))))),
-  );
-  await list("");
-  field.focus();
+/** @typedef {import("./view.js").View} View */
+
+/**
+ * @param {View} view
+ * @param {string} asked a name or a number
+ */
+export async function accountPage(view, asked) {
+  const { signal } = view;
+  const path = url`v1/accounts/${asked}`;
+  /** @type {api.Account | null} */
+  const found = await find(path, signal);
+  if (!found) return missingAccountPage(view, asked);
+  const name = found.name ?? found.account;
+  if (isBanks(name)) return banksAccountPage(view, name);
+  let account = found;
+  const currency = account.currency ?? "";
+  const title = account.name ?? `Account ${name}`;
+  const [state, equation, settings] = [el("span"), el("section", { class: "card equation", "aria-label": "Balance" }), el("div", "stack")];
+  const statement = statementCard(view, name, currency);
+  const lists = [holdsCard(name, "holds", signal), holdsCard(name, "incoming-holds", signal)];
+  const changes = changesCard(path, currency, signal);
+  showPage(view, title,
+    heading(title, state, mayPayFrom(name) && button("pay-from", "Move money", () => { openPayDialog({ from: name }); }, { class: "main" })),
+    equation,
+    el("div", "two", statement.element, el("div", "stack", lists.map((list) => list.element), pastBalanceCard(path, currency, signal), settings, changes.element)));
+  await Promise.all([
+    every(2000, signal, async () => {
+      account = await get(path, signal);
+      update(state, dot(account.state === "open" ? "" : account.state === "closed" ? "no" : "warn", capital(words(account.state))), currency && `, in ${currency}`,
+        account.pending_in !== "0" && `. ${moneyIn(account.pending_in ?? "0", currency)} is on its way in`);
+      update(equation, equationOf(account));
+      update(settings, settingsCard(() => account));
+    }),
+    every(3000, signal, async () => inUse(statement.body) || statement.refresh()),
+    every(10_000, signal, () => Promise.all([...lists, changes].map((list) => list.refresh()))),
+  ]);
 }
 
-/** A dialog that opens an account. The same again finds it. */
-function openDialog(signal) {
-  const field = (name, label, more) => el("label", {}, label, el("input", { name, autocomplete: "off", ...more }));
-  const told = el("p", { role: "status" });
-  const form = el("form", { method: "dialog" }, el("h2", {}, "Open an account"), field("name", "Name", { required: true, placeholder: "user-42:eur", autocapitalize: "none" }),
-    field("currency", "Currency", { required: true, placeholder: "EUR", pattern: "[A-Z][A-Z0-9]{0,3}" }), told,
-    el(".line", {}, el("button.main", {}, "Open"), el("button", { type: "button", onclick: () => dialog.close() }, "Close")));
-  const dialog = el("dialog", {}, form);
-  form.addEventListener("submit", async (e) => {
-    e.preventDefault();
-    const { name, currency } = Object.fromEntries(new FormData(form));
-    try {
-      await call("PUT", `v1/accounts/${encodeURIComponent(name)}`, { body: { currency }, signal });
-      location.hash = `#/accounts/${encodeURIComponent(name)}`;
-    } catch (p) {
-      if (!(p instanceof Problem)) throw p;
-      told.replaceChildren(state("no", p.message));
-    }
-  });
-  return {
-    element: dialog,
-    open() {
-      form.reset();
-      tell(told, "");
-      dialog.showModal();
+/**
+ * Shows how the available amount comes about. Money for a transfer in progress counts as held.
+ * @param {api.Account} account
+ */
+function equationOf({ balance = "0", held = "0", pending_out = "0", credit_line = "0", available = "0", currency }) {
+  /** @param {string} label @param {string | bigint} amount */
+  const term = (label, amount) => el("p", "sum", el("small", {}, label), el("strong", {}, money(amount, currency)));
+  return [
+    term("Balance", balance), el("i", {}, "−"),
+    term(pending_out === "0" ? "Held" : "Held or on its way out", BigInt(held) + BigInt(pending_out)), el("i", {}, "+"),
+    term("Credit line", credit_line), el("i", {}, "="), term("Available", available),
+  ];
+}
+
+/** @param {[string, string][]} pairs */
+const definitions = (pairs) => el("dl", {}, pairs.map(([term, value]) => [el("dt", {}, term), el("dd", {}, value)]));
+
+/** @param {() => api.Account} current */
+function settingsCard(current) {
+  const { state, credit_line = "0", currency, metadata = {} } = current();
+  const pairs = Object.entries(metadata);
+  return [
+    card("State and credit line", may("accounts") && state !== "closed" && button("change", "Change", () => { openChangeDialog(current()); }),
+      definitions([["State", words(state)], ["Credit line", moneyIn(credit_line, currency)]])),
+    pairs.length > 0 && card("Metadata", may("accounts") && button("erase-metadata", "Erase", () => { openEraseDialog(current()); }), definitions(pairs)),
+  ];
+}
+
+/** @param {api.Account} account */
+function openChangeDialog({ account, name = account, currency, credit_line = "0", state = "open", version, metadata = {} }) {
+  const stateField = select("state", states, state);
+  const line = input("credit_line", { inputmode: "decimal", required: true, value: money(credit_line, currency) });
+  const text = el("textarea", { name: "metadata", placeholder: "crm=42", spellcheck: "false" });
+  text.value = Object.entries(metadata).map(([key, value]) => `${key}=${value}`).join("\n");
+  const before = text.value;
+  openDialog({
+    title: `Change ${name}`,
+    intro: "The change is recorded in the account's history.",
+    body: [labelled("State", stateField), labelled("Credit line", el("span", "money", line, el("span", {}, currency))), labelled("Metadata: one key=value on each line", text)],
+    submit: button("confirm-change", "Save", null),
+    async run({ signal }) {
+      const amount = parseMoney(line.value, currency);
+      if (amount === null) throw invalid(invalidAmount(line.value, currency));
+      const body = { version, state: stateField.value, credit_line: String(amount), metadata: text.value === before ? undefined : parseMetadata(text.value) };
+      await call("PATCH", url`v1/accounts/${account}`, { body, signal });
+      return `Changed ${name}.`;
     },
-  };
-}
-
-/** An account of the bank itself has a part in each currency. */
-async function ownAccount(main, signal, name) {
-  const body = el("tbody");
-  main.replaceChildren(
-    el("div", {}, el("h1", {}, `Account ${name}`), el("p", {}, "This is one of the bank's own accounts, which have a balance on every cluster. The totals below can be inexact while transfers are running; an audit gives exact ones.")),
-    el("section.card", {}, el("table", {}, el("thead", {}, el("tr", {}, el("th", {}, "Currency"), el("th.n", {}, "Balance"))), body)));
-  await every(2000, signal, async () => {
-    const { balances } = await get(`v1/accounts/${encodeURIComponent(name)}`, signal);
-    body.replaceChildren(...Object.entries(balances).map(([code, n]) => el("tr", {}, el("td", {}, code || "–"), el("td.n", {}, money(n, code)))));
   });
 }
 
-export async function oneAccount(main, signal, n) {
-  const figure = (name) => {
-    const value = el("strong", {}, "–");
-    return { value, card: el(".card", {}, el("small", {}, name), value) };
-  };
-  const [balance, available, held, out, inward] = ["Balance", "Available", "Held", "Pending out", "Pending in"].map(figure);
-  const path = `v1/accounts/${encodeURIComponent(n)}`;
-  if (n.startsWith("@")) return ownAccount(main, signal, n);
-  const from = el("p");
-  const body = el("tbody");
-  const older = el("button", { hidden: true }, "Older entries");
-  const dialog = payDialog(n, signal, () => look());
-  const holds = holdLists(path, signal);
-  main.replaceChildren(
-    el(".top", {}, el("div", {}, el("h1", {}, `Account ${n}`), from), el("button.main", { onclick: () => dialog.open() }, "New transfer")),
-    dialog.element,
-    el("section.figures", {}, balance.card, available.card, held.card, out.card, inward.card),
-    ...holds.elements,
-    el("section.card", {}, el("h2", {}, "Statement"), el("table", {}, el("thead", {}, el("tr", {}, el("th", {}, "Time"), el("th.wide", {}, "Transfer"), el("th", {}, "Details"),
-      el("th.n", {}, "Amount"), el("th.n", {}, "Balance"))), body), older),
-  );
-  document.title = `Account ${n} – raftbank`;
-  let currency;
-  let first = [];
-  let rest = [];
-  let next = "";
-  const show = () => {
-    rows(body, [...first, ...rest], (l) => l.row + l.result, (l) => line(l, currency));
-    older.hidden = !next;
-  };
-  const look = async () => {
-    const [a, page] = await Promise.all([get(path, signal), get(`${path}/entries?limit=25`, signal)]);
-    currency = a.currency;
-    const not = a.state === "open" ? "" : ` State: ${a.state.replaceAll("_", " ")}.`;
-    tell(from, `${currency ? `Currency: ${currency}. ` : ""}Read from server ${a.server} at log index ${digits(a.applied)} and confirmed by a majority.${not}`);
-    for (const [figure, value] of [[balance, a.balance], [available, a.available], [held, a.held], [out, a.pending_out], [inward, a.pending_in]]) tell(figure.value, money(value, currency));
-    // What came since stands above. Older pages stay where they are.
-    const known = new Set(page.entries.map((l) => l.row));
-    rest = [...first, ...rest].filter((l) => !known.has(l.row));
-    first = page.entries;
-    if (!rest.length) next = page.next ?? "";
-    else rest = rest.filter((l) => l.row < first.at(-1).row);
-    show();
-  };
-  older.onclick = async () => {
-    const page = await get(`${path}/entries?limit=100&after=${encodeURIComponent(next)}`, signal);
-    rest.push(...page.entries);
-    next = page.next ?? "";
-    show();
-  };
-  await Promise.all([every(2000, signal, look), every(2000, signal, holds.look)]);
+/** @param {string} text */
+function parseMetadata(text) {
+  return Object.fromEntries(text.split("\n").filter((line) => line.trim()).map((line) => {
+    const at = line.indexOf("=");
+    if (at < 1) throw invalid(`"${line}" is not a pair: write metadata as key=value`);
+    return [line.slice(0, at).trim(), line.slice(at + 1).trim()];
+  }));
 }
 
-/** One line of a statement. */
-function line(l, currency) {
-  const words = { opening: "opening balance", reserved: "reserved for ", announced: "expected from ", released: "aborted transfer with ", held: "held for ", hold_ended: "hold ended for " }[l.result];
-  const moved = l.result === "posted" || l.result === "opening";
-  const pays = l.amount.startsWith("-");
-  return el(moved ? "tr" : "tr.soft", {},
-    el("td", { title: day(l.time) }, clock(l.time)), el("td.wide", {}, l.id ? shortID(l.id) : ""),
-    el("td", {}, words ?? (pays ? "to " : "from "), l.counterparty ? account(l.counterparty) : "", l.reference ? el("span.soft", {}, ` ${l.reference}`) : ""),
-    el("td.n", {}, moved && !pays ? "+" : "", money(l.amount, currency)), el("td.n", {}, moved ? money(l.balance, currency) : ""));
-}
-
-const maxParts = 16;
-
-/** Turns what was typed for a part into what the API takes: the amount in minor units. */
-async function inMinorUnits(part, signal) {
-  const customer = part.from.startsWith("@") ? part.to : part.from;
-  const { currency } = customer.startsWith("@") ? {} : await get(`v1/accounts/${encodeURIComponent(customer)}`, signal);
-  if (currency) learn({ [currency]: (await get(`v1/currencies/${currency}`, signal)).decimal_places }); // never pay by a guess
-  const amount = part.amount.trim().toLowerCase() === "all" ? "all" : cents(part.amount, currency);
-  if (amount === null) throw new Problem({ title: `${part.amount} is not a valid amount: use a format like ${money("1250", currency)}`, applied: "no" });
-  return { ...part, amount, currency };
-}
-
-/** A dialog that sends a transfer of one or more parts. The payer is preset to from, which may be "". */
-export function payDialog(from, signal, done) {
-  const field = (name, label, value) => el("label", {}, label, el("input", { name, value, autocapitalize: "none", required: true, autocomplete: "off" }));
-  const list = el(".parts");
-  const number = () => {
-    [...list.children].forEach((part, i) => {
-      part.querySelector("legend").textContent = `Part ${i + 1}`;
-    });
-    more.disabled = list.children.length === maxParts;
-  };
-  const addPart = (payer) => {
-    const remove = el("button", { type: "button", onclick: () => {
-      part.remove();
-      number();
-      more.focus();
-    } }, "Remove part");
-    const part = el("fieldset", {}, el("legend"), field("from", "From account", payer), field("to", "To account", ""), field("amount", "Amount", ""), remove);
-    part.elements.amount.placeholder = "A number, or all";
-    list.append(part);
-    number();
-    part.elements[payer ? "to" : "from"].focus();
-  };
-  const more = el("button", { type: "button", title: "All parts take effect, or none does", onclick: () => addPart(from) }, "Add part");
-  const told = el("p", { role: "status" });
-  const send = el("button.main", {}, "Send");
-  const form = el("form", { method: "dialog" }, el("h2", {}, "New transfer"), list,
-    told, el(".line", {}, send, more, el("button", { type: "button", onclick: () => dialog.close() }, "Close")));
-  const dialog = el("dialog", {}, form);
-  let attempt = null; // what was sent under which id: the same again, if in doubt
-  form.addEventListener("submit", async (e) => {
-    e.preventDefault();
-    const typed = [...list.children].map(({ elements: f }) => ({ from: f.from.value, to: f.to.value, amount: f.amount.value }));
-    const asked = JSON.stringify(typed);
-    if (attempt?.asked !== asked) attempt = { asked, id: newID() };
-    send.disabled = true;
-    tell(told, "Sending …");
-    try {
-      const parts = await Promise.all(typed.map((part) => inMinorUnits(part, signal)));
-      const t = await pay(attempt.id, parts, (p) => tell(told, `${p.message} Retrying with the same id, which cannot pay twice.`), signal);
-      const moved = parts[0].amount === "all" ? ` It moved ${money(t.parts[0].amount, parts[0].currency)}.` : "";
-      told.replaceChildren(state("", `Transfer committed.${moved} `, el("a", { href: `#/transfers/${t.key}` }, "View details")));
-      attempt = null;
-    } catch (p) {
-      if (!(p instanceof Problem)) throw p;
-      const again = p.retry === "same_id" ? ` The outcome is unknown. Press Send again to retry safely with the same id, ${attempt.id}.` : "";
-      told.replaceChildren(state(p.applied === "no" ? "no" : "warn", p.message, p.applied === "no" ? ". No money was moved." : again));
-      if (p.applied === "no") attempt = null; // a refused id stays refused: a new attempt takes a new one
-    }
-    send.disabled = false;
-    await done().catch((p) => { // the page looks again by itself, and the dialog must stay
-      if (!(p instanceof Problem)) throw p;
-    });
-  });
-  return {
-    element: dialog,
-    open() {
-      list.replaceChildren();
-      tell(told, "");
-      dialog.showModal();
-      addPart(from);
+/** @param {api.Account} account */
+function openEraseDialog({ account, name = account }) {
+  openDialog({
+    title: "Erase the metadata?",
+    intro: `The metadata of ${name} is erased permanently. Its name, balance and payments are kept, and so are earlier backups.`,
+    submit: button("confirm-erase-metadata", "Erase permanently", null),
+    async run({ signal }) {
+      await call("DELETE", url`v1/accounts/${account}/metadata`, { signal });
+      return "The metadata is erased.";
     },
+  });
+}
+
+/**
+ * @param {string} path of the account
+ * @param {string} currency
+ * @param {AbortSignal} signal
+ */
+function changesCard(path, currency, signal) {
+  const items = el("ul", "list");
+  /** @param {api.AccountChange} change @param {api.AccountChange | undefined} before */
+  const describe = ({ version, changed, state, credit_line }, before) => (version === 0 ? "Opened" : capital([
+    changed.includes("state") && (state === "open" ? "open again" : words(state)),
+    changed.includes("credit_line") && `credit line ${before ? `${money(before.credit_line, currency)} ` : ""}→ ${money(credit_line, currency)}`,
+    changed.includes("metadata") && "metadata changed",
+  ].filter(Boolean).join(", ") || "saved without a change"));
+  const list = new PagedList({
+    empty: "No changes.",
+    async read(after) {
+      /** @type {api.AccountChangePage} */
+      const page = await get(withQuery(`${path}/changes`, { after, limit: 10 }), signal);
+      return { items: page.changes, next: page.next };
+    },
+    show(changes) {
+      update(items, changes.map((change, i) => el("li", {}, describe(change, changes.at(i + 1)), el("p", {}, moment(change.time)))));
+    },
+  });
+  return { element: card("Change history", null, list.note, items, list.more), refresh: () => list.refresh() };
+}
+
+/**
+ * Returns a card that reads the balance at a moment in the past.
+ * @param {string} path of the account
+ * @param {string} currency
+ * @param {AbortSignal} signal
+ */
+function pastBalanceCard(path, currency, signal) {
+  const at = input("at", { type: "datetime-local", step: "any", required: true, "aria-label": "Moment", value: `${localTime(Date.now()).slice(0, 10)}T00:00` });
+  const result = el("div", { class: "note", role: "status" });
+  const form = el("form", "filter flush", el("span", "grow", at), button("past-balance", "Show", null));
+  const show = async () => {
+    try {
+      /** @type {api.Account} */
+      const then = await get(withQuery(path, { at: timestamp(new Date(at.value), at.value) }), signal);
+      const amounts = then.balances ? Object.entries(then.balances).map(([code, n]) => moneyIn(n, code)) : [moneyIn(then.balance ?? "0", currency)];
+      /** @type {[string, string][]} */
+      const pairs = [["Balance", amounts.join(", ") || "0"], ["Available", then.available ? moneyIn(then.available, currency) : ""],
+        ["Credit line", then.credit_line ? moneyIn(then.credit_line, currency) : ""], ["State", words(then.state)]];
+      fill(result, definitions(pairs.filter(([, value]) => value)), then.provisional && el("p", "note soft", dot("warn", "Provisional: this moment is not final yet.")));
+    } catch (error) {
+      fill(result, dot("no", asProblem(error).message));
+    }
   };
+  form.addEventListener("submit", (event) => {
+    event.preventDefault();
+    void show();
+  });
+  return card("Balance in the past", null, form, result);
+}
+
+/**
+ * One of the bank's own accounts has a balance in each currency.
+ * @param {View} view
+ * @param {string} name
+ */
+async function banksAccountPage(view, name) {
+  const body = el("tbody");
+  const path = url`v1/accounts/${name}`;
+  showPage(view, name,
+    heading(name, "One of the bank's own accounts. Its balances are added up from all clusters, and can be inexact while transfers run; an audit is exact."),
+    el("div", "two",
+      el("section", "card", el("table", {}, columns(["Balance", "n"], ["", "code"]), body), el("a", { class: "more", href: url`#/transfers?account=${name}` }, "Its payments")),
+      pastBalanceCard(path, "", view.signal)));
+  await every(2000, view.signal, async () => {
+    /** @type {api.Account} */
+    const { balances = {} } = await get(path, view.signal);
+    update(body, Object.entries(balances).map(([currency, balance]) => el("tr", {}, amountCells(balance, currency))));
+  });
+}
+
+/**
+ * @param {View} view
+ * @param {string} name
+ */
+async function missingAccountPage(view, name) {
+  /** @type {api.AccountPage | null} */
+  const page = await find(withQuery("v1/accounts", { prefix: name.charAt(0).toLowerCase(), limit: 256 }), view.signal);
+  const similar = (page?.accounts ?? []).filter((a) => editDistance(name.toLowerCase(), a.name ?? "") <= 2 || a.name?.startsWith(`${name}:`)).slice(0, 5);
+  const canOpen = may("accounts") && /^(?!\d+$)[a-z0-9][a-z0-9._:-]{0,63}$/.test(name);
+  showPage(view, "Not found",
+    heading(`${session.owner ? "You have" : "There is"} no account ${name}.`, similar.length > 0 && "Did you mean one of these?"),
+    similar.length > 0 && el("section", "card", accountsTable(similar)),
+    canOpen && el("div", "line", button("open-missing", `Open ${name}`, () => { openAccountDialog(name); }), el("span", "soft", "as a new account. Its name cannot be changed later.")));
+  addEventListener("bankchange", () => dispatchEvent(new HashChangeEvent("hashchange")), { signal: view.signal });
+}
+
+/**
+ * Returns how many characters must be inserted, deleted or replaced to turn one text into another.
+ * @param {string} a
+ * @param {string} b
+ */
+function editDistance(a, b) {
+  let row = Array.from({ length: b.length + 1 }, (_, j) => j);
+  for (let i = 0; i < a.length; i++) {
+    const next = [i + 1];
+    for (let j = 0; j < b.length; j++) next.push(Math.min(next[j] + 1, row[j + 1] + 1, row[j] + Number(a[i] !== b[j])));
+    row = next;
+  }
+  return row[b.length];
 }

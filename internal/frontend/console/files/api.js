@@ -1,81 +1,209 @@
-// The console's only way to the bank: the HTTP API that everybody has.
+// Calls the HTTP API, which is the console's only way to the bank.
 
-/** A problem as the API tells it (RFC 9457), or a request that never got an answer. */
+import { decimalPlaces } from "./format.js";
+
+/** An error response of the API (RFC 9457), a request without a response, or invalid input. */
 export class Problem extends Error {
+  /** @param {Partial<api.Problem>} fields */
   constructor(fields) {
-    super(fields.detail || fields.title);
-    Object.assign(this, fields);
+    super(fields.detail ?? fields.title);
+    this.fields = fields;
+  }
+
+  /** Whether the same request may succeed later. */
+  get temporary() {
+    return this.fields.retry === "same_id";
   }
 }
 
+/**
+ * Returns the Problem of input that was not sent.
+ * @param {string} detail
+ */
+export const invalid = (detail) => new Problem({ detail, retry: "no" });
+
+/**
+ * Returns a caught value if it is a Problem, and throws it again if not.
+ * @param {unknown} error
+ */
+export function asProblem(error) {
+  if (error instanceof Problem) return error;
+  throw error;
+}
+
+/**
+ * Returns a response, or null if its request fails, for something that a page can do without.
+ * @template T
+ * @param {Promise<T>} response
+ */
+export async function orNull(response) {
+  try {
+    return await response;
+  } catch (error) {
+    asProblem(error);
+    return null;
+  }
+}
+
+/** @param {string} detail */
+const unanswered = (detail) => new Problem({ title: "No response", detail, applied: "unknown", retry: "same_id" });
+
 // Behind a proxy the console may have a path prefix. The server limits the cookie to it.
-const here = { "Raftbank-Console-Path": new URL(".", location.href).pathname };
+const consolePath = { "Raftbank-Console-Path": new URL(".", location.href).pathname };
 
-let signIn = null;
+/** @type {(() => Promise<void>) | undefined} */
+let signIn;
 
-/** Sets the function that obtains a token when a request needs one. The request is repeated when its promise resolves. */
+/**
+ * Sets the function that obtains a token. A request that needed one is repeated when it resolves.
+ * @param {() => Promise<void>} handler
+ */
 export function onUnauthorized(handler) {
   signIn = handler;
 }
 
-const unreachable = { title: "No response", detail: "The server is not responding.", code: "no_answer", applied: "unknown", retry: "same_id" };
+/** @typedef {{body?: object, signal?: AbortSignal}} Options */
 
 /**
- * Sends one request and returns the body of its answer. Throws a Problem. Where a token is needed it asks for one, and sends the
- * same again: a payment keeps its id.
+ * Sends a request and returns its successful response. Throws a Problem.
+ * @param {string} method
+ * @param {string} path
+ * @param {Options} options
+ * @returns {Promise<{headers: Headers, content: Blob}>}
  */
-export async function call(method, path, { body, signal } = {}) {
-  let answer;
+async function request(method, path, { body, signal }) {
+  let response, content;
   try {
-    answer = await fetch(path, {
-      method, signal,
-      headers: body === undefined ? here : { ...here, "Content-Type": "application/json" },
-      body: body === undefined ? undefined : JSON.stringify(body),
-    });
-  } catch (e) {
-    if (e.name === "AbortError") throw e;
-    throw new Problem(unreachable);
+    const headers = body ? { ...consolePath, "Content-Type": "application/json" } : consolePath;
+    response = await fetch(path, { method, signal, headers, body: body && JSON.stringify(body) });
+    content = await response.blob();
+  } catch {
+    signal?.throwIfAborted();
+    throw unanswered("The server is not responding.");
   }
-  const text = await answer.text();
+  if (response.ok) return { headers: response.headers, content };
+  if (response.status === 401 && signIn && !(method === "POST" && path === "console/login")) {
+    await signIn();
+    return request(method, path, { body, signal });
+  }
+  throw new Problem(/** @type {api.Problem} */ (await parse(content, `${path} returned status ${response.status}`)));
+}
+
+/**
+ * Parses a response, and reads the decimal places of every currency that it mentions. Amounts can
+ * therefore be formatted without waiting, and never by a guess.
+ * @param {Blob} content
+ * @param {string} what describes the response in an error
+ * @returns {Promise<unknown>}
+ */
+async function parse(content, what) {
+  /** @type {Set<string>} */
+  const currencies = new Set();
+  /** @param {unknown} value */
+  const collect = (value) => {
+    for (const [key, inner] of Object.entries(value && typeof value === "object" ? value : {})) {
+      if (key === "currency") currencies.add(String(inner));
+      else if (key === "balances") Object.keys(/** @type {object} */ (inner)).forEach((code) => currencies.add(code));
+      else if (key !== "metadata") collect(inner);
+    }
+  };
+  /** @type {unknown} */
   let value;
   try {
-    value = JSON.parse(text);
+    value = JSON.parse(await content.text());
   } catch {
-    throw new Problem({ ...unreachable, detail: `${path} returned status ${answer.status} with a body that is not JSON.` });
+    throw unanswered(`${what} with a body that is not JSON.`);
   }
-  if (answer.status === 401 && signIn && !(method === "POST" && path === "console/login")) {
-    await signIn();
-    return call(method, path, { body, signal });
-  }
-  if (!answer.ok) throw new Problem(value);
+  collect(value);
+  await Promise.all([...currencies].map((code) => unlessMissing(learnCurrency(code))));
   return value;
 }
 
+/**
+ * Reads a currency's decimal places, unless they are known.
+ * @param {string} code
+ */
+export async function learnCurrency(code) {
+  if (decimalPlaces.has(code)) return;
+  const { content } = await request("GET", url`v1/currencies/${code}`, {});
+  /** @type {unknown} */
+  const currency = JSON.parse(await content.text());
+  decimalPlaces.set(code, /** @type {api.Currency} */ (currency).decimal_places);
+}
+
+/**
+ * Sends a request and returns the body of its response. Throws a Problem.
+ * @template T
+ * @param {string} method
+ * @param {string} path
+ * @param {Options} options
+ * @returns {Promise<T>}
+ */
+export async function call(method, path, options = {}) {
+  const value = await parse((await request(method, path, options)).content, `${path} responded`);
+  options.signal?.throwIfAborted();
+  return /** @type {T} */ (value);
+}
+
+/**
+ * @template T
+ * @param {string} path
+ * @param {AbortSignal} [signal]
+ * @returns {Promise<T>}
+ */
 export const get = (path, signal) => call("GET", path, { signal });
 
 /**
- * Moves money. In doubt it sends the same request again, which is always right, and tells waiting() so.
- * It gives up after a minute; the transfer can still be asked for by its id then.
+ * Like get, but returns null if the thing does not exist or cannot have such a name.
+ * @template T
+ * @param {string} path
+ * @param {AbortSignal} [signal]
+ * @returns {Promise<T | null>}
  */
-export async function pay(id, parts, waiting, signal) {
-  const until = Date.now() + 60_000;
-  for (let pause = 250; ; pause = Math.min(2 * pause, 4000)) {
-    try {
-      return await call("PUT", `v1/transfers/${id}`, { body: { parts }, signal });
-    } catch (e) {
-      if (!(e instanceof Problem) || e.retry !== "same_id" || Date.now() > until) throw e;
-      waiting(e);
-      await new Promise((done) => setTimeout(done, pause));
-      signal?.throwIfAborted();
-    }
+export const find = (path, signal) => unlessMissing(get(path, signal));
+
+/**
+ * @template T
+ * @param {Promise<T>} response
+ */
+async function unlessMissing(response) {
+  try {
+    return await response;
+  } catch (error) {
+    if ([400, 404].includes(asProblem(error).fields.status ?? 0)) return null;
+    throw error;
   }
 }
 
-/** Draws a ULID: 48 bits of time and 80 random ones. */
-export function newID() {
-  const letters = "0123456789ABCDEFGHJKMNPQRSTVWXYZ";
-  let text = "";
-  for (let t = Date.now(), i = 0; i < 10; i++, t = Math.floor(t / 32)) text = letters[t % 32] + text;
-  for (const b of crypto.getRandomValues(new Uint8Array(16))) text += letters[b % 32];
-  return text;
+/**
+ * A template tag that escapes the values in a path: url`v1/accounts/${name}`.
+ * @param {TemplateStringsArray} parts
+ * @param {string[]} values
+ */
+export const url = (parts, ...values) => String.raw(parts, ...values.map((v) => encodeURIComponent(v).replace(/%3A|%40/g, decodeURIComponent)));
+
+/** @typedef {Record<string, string | number | null | undefined>} Query */
+
+/**
+ * Appends the parameters that have a value to a path.
+ * @param {string} path
+ * @param {Query} parameters
+ */
+export function withQuery(path, parameters) {
+  const query = new URLSearchParams(Object.entries(parameters).flatMap(([name, value]) => (value ? [[name, String(value)]] : []))).toString();
+  return query ? `${path}?${query}` : path;
+}
+
+/**
+ * Saves a whole list as a CSV file. Throws a Problem, which a plain link could not show.
+ * @param {string} path
+ * @param {Query} filters
+ */
+export async function download(path, filters) {
+  const { headers, content } = await request("GET", withQuery(path, { ...filters, format: "csv" }), {});
+  const link = document.createElement("a");
+  link.download = /filename="?([^";]+)/.exec(headers.get("Content-Disposition") ?? "")?.[1] ?? "raftbank.csv";
+  link.href = URL.createObjectURL(content);
+  link.click();
+  setTimeout(() => { URL.revokeObjectURL(link.href); }, 60_000);
 }

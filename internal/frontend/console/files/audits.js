@@ -1,32 +1,90 @@
-// Audits: is all the money there?
+// Audits: is all the money there, now or at the end of a past day?
 
-import { call, Problem } from "./api.js";
-import { clock, digits, el, money, ms, state, tell } from "./page.js";
+import { asProblem, call, get, withQuery } from "./api.js";
+import { button, columns, dot, el, fill, heading, input, labelled } from "./dom.js";
+import { clock, counted, day, digits, duration, isoDate, midnight, money, sum } from "./format.js";
+import { may } from "./session.js";
+import { csvButton, showPage } from "./view.js";
 
-export async function audits(main, signal) {
-  const told = el("p", { role: "status" });
-  const list = el("div.stack", {}, told);
-  const run = async () => {
-    button.disabled = true;
-    tell(told, "Running the audit …");
+/** @param {import("./view.js").View} view */
+export async function auditsPage(view) {
+  const { signal } = view;
+  const sentence = "An audit adds up all accounts at one moment, without stopping payments. Each currency must sum to zero.";
+  if (!may("operate")) {
+    showPage(view, "Audits", heading("Audits", `${sentence} It requires a token with the right operate.`));
+    return;
+  }
+  const status = el("p", { role: "status" });
+  const results = el("div", "stack");
+  let running = false;
+  /** @param {() => Promise<HTMLElement>} audit */
+  const run = async (audit) => {
+    if (running) return;
+    running = true;
+    fill(status, "Adding up the accounts …");
     try {
-      const a = await call("POST", "v1/audits", { signal });
-      tell(told, "");
-      told.after(card(a));
-    } catch (p) {
-      if (!(p instanceof Problem)) throw p;
-      told.replaceChildren(state("warn", p.message));
+      results.prepend(await audit());
+      fill(status);
+    } catch (error) {
+      fill(status, dot("warn", asProblem(error).message));
     }
-    button.disabled = false;
+    running = false;
   };
-  const button = el("button.main", { onclick: run }, "Run audit");
-  main.replaceChildren(
-    el(".top", {}, el("div", {}, el("h1", {}, "Audits"), el("p", {}, "An audit adds up all accounts at one consistent point in time, without stopping transfers.")), button), list);
-  await run();
+  const auditNow = () => run(async () => currentCard(await call("POST", "v1/audits", { signal })));
+  const yesterday = isoDate(midnight(isoDate(Date.now()), -1));
+  const date = input("day", { type: "date", required: true, value: yesterday, max: isoDate(Date.now()) });
+  const time = input("time", { type: "time", step: "any" });
+  const form = el("form", "filter flush", labelled("Day", date), labelled("Time (optional)", time), button("close-day", "Close the books", null), status);
+  form.addEventListener("submit", (event) => {
+    event.preventDefault();
+    const lastNanosecond = new Date(midnight(date.value, 1).getTime() - 1).toISOString().replace("Z", "999999Z");
+    const at = time.value ? new Date(`${date.value}T${time.value}`).toISOString() : lastNanosecond;
+    const label = time.value ? `on ${day(midnight(date.value))} at ${time.value}` : `at the end of ${day(midnight(date.value))}`;
+    void run(async () => closingCard(await get(withQuery("v1/audit", { at }), signal), label, at));
+  });
+  showPage(view, "Audits", heading("Audits", sentence, button("audit", "Run audit", auditNow, { class: "main" })),
+    el("section", "card", el("h2", {}, "Close a past day"),
+      el("p", "soft lead", `The books at the end of a day, or at a time of that day, in ${Intl.DateTimeFormat().resolvedOptions().timeZone}. Closing changes nothing, and gives the same result every time.`), form),
+    results);
+  await auditNow();
 }
 
-const card = (a) => el("section.card", {}, el("h2", {}, a.ok ? state("", `The books balance. Customer total: ${digits(a.total)}`) : state("no", `The books do not balance. Customer total: ${digits(a.total)}, expected: ${digits(a.expected)}`)),
-  el("p.soft", {}, `Audit ${a.epoch} finished at ${clock(Date.now())} in ${ms(a.duration_us)} and covered ${digits(a.accounts)} accounts. Amount in transit between clusters: ${digits(a.in_flight)}.`),
-  el("table", {}, el("thead", {}, el("tr", {}, el("th", {}, "Cluster"), el("th", {}, "Currency"), el("th.n", {}, "Customer balances"), el("th.n.wide", {}, "Incoming"), el("th.n.wide", {}, "Outgoing"), el("th.n", {}, "Bank's own accounts"))),
-    el("tbody", {}, a.shards.flatMap((s) => s.totals.map((t) => el("tr", {}, el("td", {}, s.cluster), el("td", {}, t.currency ?? ""), el("td.n", {}, money(t.customers, t.currency)),
-      el("td.n.wide", {}, money(t.in ?? "0", t.currency)), el("td.n.wide", {}, money(t.out ?? "0", t.currency)), el("td.n", {}, money(t.bank, t.currency))))))));
+/** @param {api.Audit} audit */
+const currentCard = (audit) => resultCard(audit, `at ${clock(Date.now(), "seconds")}`,
+  `Audit ${audit.epoch} added up ${counted(audit.accounts, "account")} in ${duration(audit.duration_us)}. ` +
+    `The totals include ${counted(audit.unfinished, "transfer")} in progress between clusters.`,
+  csvButton(`v1/audits/${audit.epoch}/balances`, () => ({}), "Balances as CSV"));
+
+/**
+ * @param {api.PastAudit} audit
+ * @param {string} label
+ * @param {string} at
+ */
+const closingCard = (audit, label, at) => resultCard(audit, label,
+  `${counted(audit.accounts, "account")}${audit.in_transit.length ? `, and ${counted(audit.in_transit.length, "transfer")} in transit between clusters` : ""}.`,
+  csvButton("v1/audit/balances", () => ({ at }), "Balances as CSV"));
+
+/** @typedef {{currency?: string, customers: string, bank: string, in_transit?: string}} Total */
+
+/**
+ * @param {{ok: boolean | null, error?: {message: string}, totals: Total[], shards: {cluster: string, totals: Total[]}[]}} audit
+ * @param {string} time
+ * @param {string} detail
+ * @param {HTMLElement} download
+ */
+function resultCard({ ok, error, totals, shards }, time, detail, download) {
+  const transit = totals.some((t) => BigInt(t.in_transit ?? 0));
+  /** @param {string} label @param {Total} total */
+  const cells = (label, { currency, customers, bank, in_transit = "0" }) => el("tr", {}, el("td", {}, label),
+    el("td", "n", money(customers, currency)), el("td", "n", money(bank, currency)), transit && el("td", "n", money(in_transit, currency)),
+    el("td", "n", el("b", {}, money(sum([customers, bank, in_transit]), currency))));
+  /** @param {string} first @param {HTMLElement[]} rows */
+  const table = (first, rows) => el("div", "scroll", el("table", {},
+    columns([first], ["Customers", "n"], ["The bank", "n"], .../** @type {[string, string][]} */ (transit ? [["In transit", "n"]] : []), ["Sum", "n"]), el("tbody", {}, rows)));
+  return el("section", "card",
+    el("div", "head wrap", el("h2", {}, dot(ok ? "" : "no", `The books ${ok ? "balance" : "do not balance"} ${time}`)), download),
+    el("p", "soft lead", error?.message, " ", detail),
+    totals.length > 0 && table("Currency", totals.map((total) => cells(total.currency ?? "Units", total))),
+    totals.length > 0 && el("details", "note", el("summary", {}, `By cluster (${digits(shards.length)})`),
+      table("Cluster", shards.flatMap((s) => s.totals.map((total) => cells(`${s.cluster} ${total.currency ?? "units"}`, total))))));
+}

@@ -1,81 +1,89 @@
-// How the bank is, in words. health(status) says it in one sentence for the top of the overview, and in one more.
+// Describes the state of the servers in words.
 
-import { clock, day, digits, listed } from "./page.js";
+import { capital, digits, listed, moment } from "./format.js";
 
-const number = ["no", "one", "two", "three", "four", "five", "six", "seven", "eight", "nine"];
-const count = (n) => number[n] ?? digits(n);
-const capital = (text) => text[0].toUpperCase() + text.slice(1);
-const names = (servers) => `server${servers.length > 1 ? "s" : ""} ${listed(servers.map((s) => s.server))}`;
-const are = (list) => (list.length > 1 ? "are" : "is");
-
-/** How many entries a server may be behind before it is worth a word: under load it is always a few behind. */
+/** How many entries a server may be behind without a warning. Under load it is always a few behind. */
 export const farBehind = 1000;
 
-/** Looks at one cluster: who serves, who is away, and whether that is a majority. */
-export function look(cluster) {
+/** @param {api.Server[]} servers */
+const names = (servers) => `server${servers.length > 1 ? "s" : ""} ${listed(servers.map((s) => s.server))}`;
+
+/** @param {unknown[]} list */
+const are = (list) => (list.length > 1 ? "are" : "is");
+
+/** @param {{cluster: string}[]} clusters */
+const clusterNames = (clusters) => listed(clusters.map((c) => c.cluster));
+
+/** @param {api.Server} server */
+export const serves = (server) => server.up && !server.note;
+
+/**
+ * Adds to a cluster's status which servers are away or behind, and whether the rest are a majority.
+ * @param {api.Cluster} cluster
+ */
+export function assess(cluster) {
   const newest = Math.max(0, ...cluster.servers.map((s) => (s.up ? s.commit : 0)));
-  const serves = (s) => s.up && !s.note;
-  const here = cluster.servers.filter(serves);
+  const serving = cluster.servers.filter(serves);
   return {
     ...cluster, newest,
     away: cluster.servers.filter((s) => !serves(s)),
-    late: here.filter((s) => newest - s.applied > farBehind),
-    majority: here.length > cluster.servers.length / 2,
-    spare: here.length - 1 > cluster.servers.length / 2,
-    led: cluster.leader !== null && cluster.servers.some((s) => s.server === cluster.leader && s.up),
+    late: serving.filter((s) => newest - s.applied > farBehind),
+    majority: serving.length > cluster.servers.length / 2,
+    spare: serving.length - 1 > cluster.servers.length / 2,
+    led: cluster.servers.some((s) => s.server === cluster.leader && s.up),
   };
 }
 
-/** Says when the last backup was taken; "" if the servers know of none. */
-function lastBackup(status) {
-  const at = Math.max(0, ...status.shards.flatMap((c) => c.servers.map((s) => s.backup_ns ?? 0))) / 1e6;
-  return at ? ` Last backup: ${day(at)}, ${clock(at)}.` : "";
-}
+/**
+ * Returns when the last backup was taken, or 0 if the servers know of none.
+ * @param {api.Status} status
+ */
+export const lastBackupMs = (status) => Math.max(0, ...status.shards.flatMap((c) => c.servers.map((s) => s.backup_ns ?? 0))) / 1e6;
 
-/** Returns {sentence, more, state}; state is "", "warn" or "no". */
+/**
+ * Returns the bank's state in one sentence, and details in another.
+ * @param {api.Status} status
+ * @returns {{state: "" | "warn" | "no", sentence: string, detail: string}}
+ */
 export function health(status) {
-  const clusters = status.shards.map(look);
-  const still = clusters.filter((c) => !c.majority);
+  const clusters = status.shards.map(assess);
+  const stopped = clusters.filter((c) => !c.majority);
   const electing = clusters.filter((c) => c.majority && !c.led);
   const away = clusters.flatMap((c) => c.away);
-  const late = clusters.flatMap((c) => c.late.map((s) => ({ ...s, behind: c.newest - s.applied })));
-  const servers = clusters.reduce((n, c) => n + c.servers.length, 0);
-  const alarm = still.flatMap((c) => c.away).find((s) => s.up && s.note); // it says why it does not serve: data may be lost
+  const late = clusters.flatMap((c) => c.late);
+  const alarm = stopped.flatMap((c) => c.away).find((s) => s.up && s.note); // data may be lost
   if (alarm) {
-    return { state: "no", sentence: `${listed(still.map((c) => c.cluster))} ${are(still)} not serving requests.`, more: `Server ${alarm.server}: ${alarm.note}` };
+    return { state: "no", sentence: `${clusterNames(stopped)} ${are(stopped)} not serving requests.`, detail: `Server ${alarm.server}: ${alarm.note ?? ""}` };
   }
-  if (still.length === clusters.length) {
-    return { state: "no", sentence: "The bank is unavailable. No data is lost.", more: `${capital(names(away))} ${are(away)} down. Each cluster needs a majority of its servers.` };
+  if (stopped.length === clusters.length) {
+    return { state: "no", sentence: "The bank is unavailable.", detail: `${capital(names(away))} ${are(away)} down. Each cluster needs a majority of its servers.` };
   }
-  if (still.length) {
-    const c = still[0];
-    const others = clusters.length - still.length;
+  if (stopped.length) {
+    const down = stopped.flatMap((c) => c.away);
     return {
-      state: "no",
-      sentence: `${listed(still.map((c) => c.cluster))} ${are(still)} unavailable. No data is lost.`,
-      more: `${capital(names(c.away))} ${are(c.away)} down, so the accounts on ${c.cluster}, including ${c.first_account} to ${c.last_account}, cannot be used. The other ${others > 1 ? "clusters are" : "cluster is"} still available.`,
+      state: "no", sentence: `${clusterNames(stopped)} ${are(stopped)} unavailable.`,
+      detail: `${capital(names(down))} ${are(down)} down. Accounts on the other clusters can still be used.`,
     };
   }
   if (electing.length) {
-    return { state: "warn", sentence: `${listed(electing.map((c) => c.cluster))} ${electing.length > 1 ? "are electing leaders" : "is electing a leader"}.`, more: "An election takes about a second. Transfers wait until it has finished." };
+    return { state: "warn", sentence: `${clusterNames(electing)} ${are(electing)} electing a leader.`, detail: "Payments wait for about a second." };
   }
   if (away.length) {
-    const tight = clusters.filter((c) => !c.spare);
-    const hurt = clusters.filter((c) => c.away.length);
-    const c = hurt[0];
+    const tight = clusters.filter((c) => c.away.length && !c.spare);
     return {
-      state: "warn",
-      sentence: `${capital(names(away))} ${are(away)} down. The bank is still available.`,
-      more: hurt.length === 1
-        ? `${c.cluster} is running on ${count(c.servers.length - c.away.length)} of ${count(c.servers.length)} servers.${tight.length ? " Another failure would make it unavailable." : ""}`
-        : `${listed(hurt.map((c) => c.cluster))} still have a majority${tight.length === hurt.length ? ", but cannot tolerate another failure." : "."}`,
+      state: "warn", sentence: `${capital(names(away))} ${are(away)} down. The bank is still available.`,
+      detail: tight.length ? `${clusterNames(tight)} cannot tolerate another failure.` : "",
     };
   }
   if (late.length) {
-    return { state: "warn", sentence: `${capital(names(late))} ${are(late)} catching up. The bank is available.`, more: `${digits(Math.max(...late.map((s) => s.behind)))} log entries remain to be applied.` };
+    const behind = Math.max(...clusters.flatMap((c) => c.late.map((s) => c.newest - s.applied)));
+    return { state: "warn", sentence: `${capital(names(late))} ${are(late)} catching up. The bank is available.`, detail: `${digits(behind)} log entries remain.` };
   }
+  const servers = clusters.flatMap((c) => c.servers).length;
+  const backup = lastBackupMs(status);
   return {
-    state: "", sentence: "The bank is healthy.",
-    more: `All ${count(servers)} servers are up.${clusters.every((c) => c.spare) ? " Any one of them can be stopped safely." : ""}${lastBackup(status)}`,
+    state: status.problems.length ? "warn" : "",
+    sentence: `${status.problems.length ? "Available" : "All is well"}: ${servers} of ${servers} servers${clusters.every((c) => c.spare) ? ", any one may fail" : ""}`,
+    detail: backup ? `Last backup: ${moment(backup)}` : "",
   };
 }

@@ -1,83 +1,127 @@
-// The active holds of an account: those it has placed, and those placed for it.
+// An account's active holds, and the dialogs that capture, release and extend a hold.
 
-import { call, get, Problem } from "./api.js";
-import { account, clock, day, el, money, rows, state, tell } from "./page.js";
+import { call, get, invalid, url, withQuery } from "./api.js";
+import { openDialog } from "./dialog.js";
+import { button, card, el, input, labelled, update } from "./dom.js";
+import { invalidAmount, localTime, moment, money, moneyIn, parseMoney } from "./format.js";
+import { sendOnce } from "./once.js";
+import { explainRefusal } from "./pay.js";
+import { may, mayPayFrom, session } from "./session.js";
+import { holdAddress, holdTitle, shortName } from "./summary.js";
+import { PagedList } from "./view.js";
 
-/** Returns the two lists and a dialog for extending a hold. look() refreshes the lists. */
-export function holdLists(path, signal) {
-  const dialog = extendDialog(signal, () => look());
-  const placed = list("Holds on this account", `${path}/holds`, "Payee", signal,
-    (h) => [account(h.to), el("button", { onclick: () => dialog.open(h) }, "Extend")]);
-  const incoming = list("Holds for this account", `${path}/incoming-holds`, "Payer", signal, (h) => [account(h.from), ""]);
-  const look = () => Promise.all([placed.look(), incoming.look()]);
-  return { elements: [placed.element, incoming.element, dialog.element], look };
-}
-
-/** A paged list that is hidden while it is empty. cells returns a hold's other party and its action. */
-function list(title, path, party, signal, cells) {
-  const body = el("tbody");
-  const problem = el("p", { role: "status" });
-  const more = el("button", { hidden: true }, "Show more");
-  const element = el("section.card", { hidden: true }, el("h2", {}, title), problem, el("table", {}, el("thead", {}, el("tr", {},
-    el("th", {}, party), el("th.wide", {}, "Hold"), el("th", {}, "Expires"), el("th.n", {}, "Still held"), el("th", {}, ""))), body), more);
-  let pages = 1;
-  const look = async () => {
-    const holds = [];
-    let next = "";
-    try {
-      for (let n = 0; n < pages && (n === 0 || next); n++) {
-        const page = await get(next ? `${path}?after=${encodeURIComponent(next)}` : path, signal);
-        holds.push(...page.holds);
-        next = page.next ?? "";
-      }
-      tell(problem, "");
-      element.hidden = !holds.length;
-    } catch (p) { // another cluster may be down while this account's own is up
-      if (!(p instanceof Problem)) throw p;
-      tell(problem, `The list is not available: ${p.message}`);
-      element.hidden = false;
-    }
-    more.hidden = !next;
-    rows(body, holds, (h) => [h.key, h.from, h.rest, h.expires_at].join(), (h) => {
-      const [other, action] = cells(h);
-      return el("tr", {}, el("td", {}, other), el("td.wide", {}, el("code", {}, h.id), h.reference ? el("span.soft", {}, ` ${h.reference}`) : ""),
-        el("td", {}, `${day(h.expires_at)} ${clock(h.expires_at)}`), el("td.n", {}, money(h.rest, h.currency)), el("td.n", {}, action));
-    });
-  };
-  more.onclick = () => {
-    pages++;
-    return look();
-  };
-  return { element, look };
-}
-
-function extendDialog(signal, done) {
-  const field = el("input", { type: "datetime-local", name: "until", required: true });
-  const result = el("p", { role: "status" });
-  const form = el("form", { method: "dialog" }, el("h2", {}, "Extend the hold"), el("label", {}, "New expiry", field), result,
-    el(".line", {}, el("button.main", {}, "Set expiry"), el("button", { type: "button", onclick: () => dialog.close() }, "Keep expiry")));
-  const dialog = el("dialog", {}, form);
-  let hold;
-  form.addEventListener("submit", async (e) => {
-    e.preventDefault();
-    try {
-      await call("PUT", `v1/holds/${hold.key}/expiry?from=${encodeURIComponent(hold.from)}`, { body: { expires_at: new Date(field.value).toISOString() }, signal });
-      dialog.close();
-      await done();
-    } catch (p) {
-      if (!(p instanceof Problem)) throw p;
-      result.replaceChildren(state("no", p.message));
-    }
-  });
-  return {
-    element: dialog,
-    open(h) {
-      hold = h;
-      const suggested = new Date(Date.parse(h.expires_at) + 24 * 3600e3);
-      field.value = new Date(suggested - suggested.getTimezoneOffset() * 60e3).toISOString().slice(0, 16);
-      field.max = "9999-12-30T23:59";
-      tell(result, "");
-      dialog.showModal();
+/**
+ * Returns a card with the holds that an account has placed, or that others have placed for it.
+ * @param {string} account
+ * @param {"holds" | "incoming-holds"} kind
+ * @param {AbortSignal} signal
+ */
+export function holdsCard(account, kind, signal) {
+  const items = el("ul", "list");
+  const incoming = kind === "incoming-holds";
+  /** @type {PagedList<api.Hold>} */
+  const list = new PagedList({
+    empty: "No money is held.",
+    async read(after) {
+      /** @type {api.HoldPage} */
+      const page = await get(withQuery(url`v1/accounts/${account}/${kind}`, { after }), signal);
+      return { items: page.holds, next: page.next };
     },
+    show(holds, complete) {
+      element.hidden = incoming && complete && !holds.length;
+      update(items, holds.map((hold) => el("li", {},
+        el("div", "row", el("a", { class: "in", href: holdAddress(hold) }, holdTitle(hold)), el("span", {}, moneyIn(hold.rest, hold.currency))),
+        el("p", {}, `${incoming ? "From" : "For"} ${shortName(incoming ? hold.from : hold.to, hold.currency)}, until ${moment(hold.expires_at)}`))));
+    },
+  });
+  const element = card(incoming ? `Held for ${session.owner ? account : "this account"}` : "Open holds", null, list.note, items, list.more);
+  element.hidden = incoming;
+  return { element, refresh: () => list.refresh() };
+}
+
+/**
+ * Returns the buttons of what the user can do with a hold. Of the owners, the payee can capture and
+ * release it, and the payer can extend it.
+ * @param {() => api.Hold} current
+ */
+export function holdButtons(current) {
+  const { status, from, to } = current();
+  if (status !== "held") return [];
+  const payee = session.owner ? mayPayFrom(to) : may("transfer");
+  return [
+    mayPayFrom(from) && button("extend", "Extend", () => { openExtendDialog(current()); }),
+    payee && button("release", "Release", () => { openReleaseDialog(current()); }),
+    payee && button("capture", "Capture", () => { openCaptureDialog(current()); }),
+  ];
+}
+
+/**
+ * @param {api.Hold} hold
+ * @param {string} action
+ */
+const pathOf = (hold, action) => withQuery(`v1/holds/${hold.key}/${action}`, { from: hold.from });
+
+/** @param {api.Hold} hold */
+function openExtendDialog(hold) {
+  const dayMs = 86_400_000;
+  const until = input("until", { type: "datetime-local", required: true, max: "9999-12-30T23:59", value: localTime(Date.parse(hold.expires_at) + dayMs) });
+  openDialog({
+    title: "Extend the hold",
+    intro: `It lasts until ${moment(hold.expires_at)}.`,
+    body: labelled("New expiry", until),
+    submit: button("confirm-extend", "Set expiry", null),
+    async run({ signal }) {
+      /** @type {api.Hold} */
+      const after = await call("PUT", pathOf(hold, "expiry"), { body: { expires_at: new Date(until.value).toISOString() }, signal });
+      return after.status === "held" ? `The hold lasts until ${moment(after.expires_at)}.` : "The hold has already ended.";
+    },
+  });
+}
+
+/** @param {api.Hold} hold */
+function openReleaseDialog(hold) {
+  const payer = shortName(hold.from, hold.currency);
+  openDialog({
+    title: "Release the hold?",
+    intro: `The money becomes available to ${payer} again, and can no longer be captured.`,
+    submit: button("confirm-release", `Release ${moneyIn(hold.rest, hold.currency)}`, null),
+    async run({ signal }) {
+      /** @type {api.Hold} */
+      const after = await call("PUT", pathOf(hold, "release"), { signal });
+      return `Released ${moneyIn(after.rest, after.currency)}.`;
+    },
+  });
+}
+
+/** @param {api.Hold} hold */
+function openCaptureDialog(hold) {
+  const { currency, from } = hold;
+  const field = input("amount", { inputmode: "decimal", required: true, value: money(hold.rest, currency) });
+  const reference = input("reference", { maxlength: 140, value: hold.reference });
+  const submit = button("confirm-capture", "Capture", null);
+  const preview = () => {
+    const amount = parseMoney(field.value, currency);
+    update(submit, amount ? `Capture ${moneyIn(amount, currency)}` : "Capture");
   };
+  field.addEventListener("input", preview);
+  preview();
+  openDialog({
+    title: "Capture from the hold",
+    intro: `${shortName(from, currency)} pays ${shortName(hold.to, currency)}. The rest stays held.`,
+    body: [labelled(`Amount (up to ${money(hold.rest, currency)})`, el("span", "money", field, el("span", {}, currency))), labelled("Reference", reference)],
+    submit,
+    async run(progress) {
+      const amount = parseMoney(field.value, currency);
+      if (!amount) throw invalid(invalidAmount(field.value, currency));
+      if (amount > BigInt(hold.rest)) throw invalid(`Only ${moneyIn(hold.rest, currency)} is still held.`);
+      const body = { amount: String(amount), reference: reference.value.trim() || undefined };
+      try {
+        const capture = await sendOnce(`capture ${hold.key}`, (id) => ({ path: pathOf(hold, `captures/${id}`), body, description: "capture" }), progress);
+        return `Captured ${moneyIn(capture.parts?.at(0)?.amount ?? amount, currency)}.`;
+      } catch (error) {
+        throw explainRefusal(error, [{ from, amount: body.amount, currency }]);
+      }
+    },
+  });
+  field.select();
 }

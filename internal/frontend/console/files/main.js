@@ -1,92 +1,112 @@
-// Leads from an address to its page: #/accounts/7 is account 7. A page gets a signal that ends its work when it is left.
+// Leads from an address to its page: #/accounts/mia:eur is an account.
 
-import { accounts, oneAccount } from "./account.js";
-import { get, Problem } from "./api.js";
-import { audits } from "./audits.js";
-import { greet } from "./login.js";
-import { overview } from "./overview.js";
-import { el, learn, trouble } from "./page.js";
-import { oneTransfer, transfers } from "./transfer.js";
+import { accountPage } from "./account.js";
+import { accountsPage } from "./accounts.js";
+import { Problem } from "./api.js";
+import { auditsPage } from "./audits.js";
+import { button, byID, el, fill, heading } from "./dom.js";
+import { overviewPage } from "./overview.js";
+import { holdPage, paymentPage } from "./payment.js";
+import { paymentsPage } from "./payments.js";
+import { openSearch } from "./search.js";
+import { session, signOut, startSession } from "./session.js";
+import { payoutsPage, refundsPage, shopPage } from "./shop.js";
+import { reportFailure } from "./view.js";
 
-const pages = [
-  [/^$/, overview],
-  [/^accounts$/, accounts],
-  [/^accounts\/([^/]+)$/, (main, signal, name) => oneAccount(main, signal, decodeURIComponent(name))],
-  [/^transfers$/, transfers],
-  [/^transfers\/([^/]+)$/, (main, signal, id) => oneTransfer(main, signal, decodeURIComponent(id))],
-  [/^audits$/, audits],
-];
+/** @typedef {(view: import("./view.js").View, name: string) => Promise<unknown>} Page */
 
-const main = document.getElementById("main");
-let leave = new AbortController();
-let learnt = -Infinity; // when the bank's decimal places were read. Currencies can be added at any time
+/** @type {Record<string, Page | undefined>} a path that ends in a slash is followed by a name */
+const commonPages = { "accounts/": accountPage, transfers: paymentsPage, "transfers/": paymentPage, "holds/": holdPage };
 
-async function go() {
-  leave.abort();
-  const here = (leave = new AbortController());
-  const path = location.hash.replace(/^#\/?/, "");
-  for (const a of document.querySelectorAll("nav a")) {
-    const own = a.hash.slice(2);
-    a.toggleAttribute("aria-current", own ? path.startsWith(own) : !path);
-  }
-  document.title = "raftbank";
-  trouble(null);
-  const [page, match] = pages.map(([form, page]) => [page, path.match(form)]).find(([, match]) => match) ?? [nowhere, [path]];
-  main.replaceChildren();
-  try {
-    if (performance.now() - learnt > 10_000) {
-      learn((await get("v1/status", here.signal)).decimals);
-      learnt = performance.now();
-    }
-    await page(main, here.signal, ...match.slice(1));
-  } catch (e) {
-    fail(e, here);
+const bank = {
+  pages: { ...commonPages, "": overviewPage, accounts: accountsPage, audits: auditsPage },
+  menu: { "": "Overview", accounts: "Accounts", transfers: "Payments", audits: "Audits" },
+};
+
+const shop = {
+  pages: { ...commonPages, "": shopPage, payouts: payoutsPage, refunds: refundsPage },
+  menu: { "": "Money", payouts: "Payouts", refunds: "Refunds" },
+};
+
+const main = byID("main");
+let current = new AbortController();
+let started = false;
+
+async function start() {
+  await startSession();
+  started = true;
+  byID("header").append(button("search", ["Search ", el("kbd", {}, "/")], openSearch, { class: "find", "aria-label": "Search", "aria-keyshortcuts": "/" }));
+  if (session.name) {
+    byID("header").append(button("sign-out", ["Sign out", el("span", "wide", `\u00a0${session.name}`)], signOut, { "aria-label": `Sign out ${session.name}` }));
   }
 }
 
-/** Shows why a page cannot go on. If the bank does not answer, the page is tried again by itself. */
-function fail(e, here = leave) {
-  if (here.signal.aborted || e?.name === "AbortError") return;
-  if (!(e instanceof Problem)) {
-    trouble(new Error("This page failed unexpectedly. Reload it if the problem persists."));
-    throw e;
+async function navigate() {
+  current.abort();
+  const visit = (current = new AbortController());
+  const address = new URL(location.hash.replace(/^#\/*/, "/") || "/", location.origin);
+  const [, section, ...rest] = address.pathname.split("/");
+  document.title = "raftbank";
+  fill(main);
+  try {
+    if (!started) await start();
+    reportFailure(navigate);
+    /** @type {{pages: typeof commonPages, menu: Record<string, string>}} */
+    const { pages, menu } = session.owner ? shop : bank;
+    const selected = section === "holds" ? "transfers" : section;
+    fill(byID("pages"), Object.entries(menu).map(([path, label]) => el("a", { href: `#/${path}`, "aria-current": path === selected && "page" }, label)));
+    const path = rest.length ? `${section}/` : section;
+    const page = Object.hasOwn(pages, path) ? pages[path] : undefined;
+    if (page) await page({ main, signal: visit.signal, query: address.searchParams }, decodeURIComponent(rest.join("/")));
+    else notFound();
+  } catch (error) {
+    fail(error, visit);
   }
-  if (e.retry === "same_id") {
-    trouble(e);
-    setTimeout(() => here.signal.aborted || go(), 1000);
+}
+
+function notFound() {
+  fill(main, heading("Page not found", el("a", { href: "#/" }, "Go to the first page")));
+}
+
+/**
+ * Shows why a page cannot go on. If the bank does not respond, the page is tried again.
+ * @param {unknown} error
+ * @param {AbortController} visit
+ */
+function fail(error, visit) {
+  if (visit.signal.aborted) return;
+  if (error instanceof Problem && error.temporary) {
+    reportFailure(navigate, error.message);
+    setTimeout(() => void (visit.signal.aborted || navigate()), 1000);
     return;
   }
-  here.abort();
-  main.replaceChildren(el("div", {}, el("h1", {}, e.title), el("p", {}, e.message)));
+  visit.abort();
+  if (error instanceof Problem) {
+    fill(main, heading(error.fields.title ?? "The request failed", error.message));
+  } else if (error instanceof URIError) {
+    notFound();
+  } else {
+    fill(main, heading("This page failed unexpectedly", "Reload it, and report the error in the browser's console if it persists."));
+    throw error;
+  }
 }
 
-function nowhere(main) {
-  main.replaceChildren(el("div", {}, el("h1", {}, "Page not found"), el("p", {}, el("a", { href: "#/" }, "Go to the overview"))));
-}
-
-document.getElementById("find").addEventListener("submit", async (e) => {
-  e.preventDefault();
-  const field = e.target.elements.what;
-  const what = field.value.replace(/[\s,]/g, "");
-  if (!what) return;
-  let id = /^([0-9A-Z]{26}|[0-9a-fA-F-]{32,36})$/.test(what) || what.startsWith("#"); // #order-4711 is a transfer, user-42:eur an account
-  // A lower-case UUID can also be an account's name. A # before it always finds the transfer.
-  if (/^[0-9a-f-]{32,36}$/.test(what)) id = !(await get(`v1/accounts?prefix=${what}&limit=1`).then((page) => page.accounts[0]?.name === what, () => false));
-  location.hash = id ? `#/transfers/${encodeURIComponent(what.replace(/^#/, ""))}` : `#/accounts/${encodeURIComponent(what)}`;
-  field.value = "";
-  main.focus();
+addEventListener("keydown", (event) => {
+  const typing = event.target instanceof Element && event.target.matches("input, textarea, select");
+  if (event.key !== "/" || typing || !started || document.querySelector("dialog[open]")) return;
+  event.preventDefault();
+  openSearch();
 });
-
-addEventListener("keydown", (e) => {
-  if (e.key !== "/" || e.target.matches("input, textarea")) return;
-  e.preventDefault();
-  document.querySelector("#find input").focus();
+addEventListener("hashchange", () => {
+  main.focus({ preventScroll: true });
+  scrollTo(0, 0);
+  fill(byID("toast"));
+  void navigate();
 });
-addEventListener("hashchange", go);
-addEventListener("unhandledrejection", (e) => {
-  if (!(e.reason instanceof Problem) && e.reason?.name !== "AbortError") return;
-  e.preventDefault();
-  fail(e.reason);
+addEventListener("unhandledrejection", (event) => {
+  /** @type {unknown} */
+  const error = event.reason;
+  if (error instanceof Problem) fail(error, current);
+  if (error instanceof Problem || (error instanceof DOMException && error.name === "AbortError")) event.preventDefault();
 });
-go();
-greet();
+void navigate();

@@ -1,205 +1,153 @@
-// The overview: how the bank is, in a sentence; its figures; its servers; what moved last.
+// The overview: how the money moves today, how the servers are, and what needs attention.
 
-import { call, get, Problem } from "./api.js";
-import { farBehind, health, look } from "./health.js";
-import { account, clock, digits, money, el, every, ms, rows, shortID, state, svg, tell } from "./page.js";
+import { openAccountDialog } from "./accounts.js";
+import { asProblem, get, orNull, url, withQuery } from "./api.js";
+import { attentionCard } from "./attention.js";
+import { button, card, dot, el, heading, update } from "./dom.js";
+import { clock, day, sum } from "./format.js";
+import { openPayDialog } from "./pay.js";
+import { inUse, searchHolds, searchPayments } from "./payments.js";
+import { Servers } from "./servers.js";
+import { may } from "./session.js";
+import { holdRow, paymentRow } from "./summary.js";
+import { dayChart, figure, liveChart, maxCurrencies, readTotals, TwoDays } from "./totals.js";
+import { every, incomplete, PagedList, showPage } from "./view.js";
 
-const seen = new Map(); // when each server was last seen up
-let proven = null; // the last audit, and when
+const maxLatest = 9;
 
-export async function overview(main, signal) {
-  const title = el("h1", {}, "…");
-  const more = el("p", { "aria-live": "polite" });
-  const figures = new Figures();
-  const clusters = el("section.card", { "aria-label": "Clusters" }, el("h2", {}, "Clusters"));
-  const demo = new Demo(signal);
-  const recent = el("tbody");
-  main.replaceChildren(
-    el("div", {}, title, more), figures.all, clusters, demo.card,
-    el("section.card", {}, el("h2", {}, "Recent transfers through this server"), transferTable(recent)),
-  );
-  const boxes = new Map();
-  await demo.ask();
-  const audits = demo.on ? every(10_000, signal, () => figures.audit(signal)) : figures.showAudit();
-  await Promise.all([audits, every(1000, signal, async () => {
-    const [status, live] = await Promise.all([get("v1/status", signal), get("console/live", signal), demo.ask()]);
-    const h = health(status);
-    tell(title, h.sentence);
-    tell(more, h.more);
-    document.title = h.state ? `${h.sentence} – raftbank` : "raftbank";
-    for (const shard of status.shards) {
-      const c = look(shard);
-      if (!boxes.has(c.shard)) {
-        const box = new Cluster(c, demo);
-        boxes.set(c.shard, box);
-        clusters.append(box.all);
-      }
-      boxes.get(c.shard).show(c);
-    }
-    figures.show(live);
-    showTransfers(recent, live.recent);
-  })]);
+/** @param {import("./view.js").View} view */
+export async function overviewPage(view) {
+  const { signal, query } = view;
+  const servers = new Servers(signal);
+  await servers.detectDemo();
+  servers.element.open = servers.demo || query.has("servers");
+  const money = new Money(signal);
+  const attention = attentionCard(signal);
+  const [top, first, body] = [el("div"), el("div", { hidden: true }), el("tbody")];
+  const latest = new PagedList({
+    empty: "No payments yet.",
+    async read() {
+      const [payments, holds] = await Promise.all([searchPayments({ limit: maxLatest }, "", signal), searchHolds({ limit: maxLatest }, "", signal)]);
+      fresh = !servers.demo && !payments.items.length && !payments.next && !payments.warning;
+      const rows = [
+        ...payments.items.map((t) => ({ time: t.committed_at, row: paymentRow(t) })),
+        ...holds.items.filter((h) => h.status === "held").map((h) => ({ time: h.placed_at, row: holdRow(h) })),
+      ].sort((a, b) => Date.parse(b.time ?? "9999") - Date.parse(a.time ?? "9999"));
+      return { items: rows.slice(0, maxLatest).map(({ row }) => row), warning: payments.warning };
+    },
+    show: (rows) => { update(body, rows); },
+  });
+  const lists = el("div", "two", attention.element, card("Latest payments", null, latest.note, el("table", {}, body), el("a", { class: "more", href: "#/transfers" }, "All payments")));
+  let fresh = false;
+  const layOut = () => {
+    const now = new Date();
+    const date = `${now.toLocaleDateString("en-GB", { weekday: "long" })}, ${day(now)}, ${clock(now)}.`;
+    update(top, fresh ? heading("Your bank is ready.", "It has no payments yet.") : heading("Today", `${date}${money.compared ? " Compared with yesterday at this time." : ""}`));
+    update(first, fresh && firstSteps());
+    [first.hidden, money.element.hidden, lists.hidden] = [!fresh, fresh, fresh];
+  };
+  layOut();
+  showPage(view, "Today", top, first, money.element, servers.element, lists);
+  await Promise.all([
+    every(1000, signal, () => servers.refresh()),
+    every(servers.demo ? 1000 : 5000, signal, () => money.refresh()),
+    every(2000, signal, () => attention.refresh(servers.status)),
+    every(2000, signal, async () => {
+      if (!inUse(body)) await latest.load();
+      layOut();
+    }),
+  ]);
 }
 
-/** Figures are the four cards below the sentence. */
-class Figures {
-  constructor() {
-    this.rate = new Figure("Transfers/s");
-    this.time = new Figure("Median latency");
-    this.between = new Figure("Cross-cluster");
-    this.sum = el("strong", {}, "–");
-    this.proof = el("small", {}, "not audited yet");
-    const card = el("a.card", { href: "#/audits" }, el("small", {}, "Customer total"), this.sum, this.proof);
-    this.all = el("section.figures", { "aria-label": "Metrics" }, this.rate.card, this.time.card, this.between.card, card);
-  }
-  show({ seconds }) {
-    const total = (s) => s.committed + s.refused;
-    const last = seconds.slice(-3).filter(total);
-    const sum = (f) => last.reduce((n, s) => n + f(s), 0);
-    this.rate.show(last.length ? digits(Math.round(sum(total) / 3)) : "0", seconds.map(total));
-    this.time.show(last.length ? ms(last.at(-1).p50_us) : "–", seconds.map((s) => s.p50_us));
-    this.between.show(last.length ? `${Math.round((100 * sum((s) => s.between)) / sum(total))} %` : "–", seconds.map((s) => (total(s) ? s.between / total(s) : 0)));
-  }
-  async audit(signal) {
-    try {
-      proven = { ...(await call("POST", "v1/audits", { signal })), at: Date.now() };
-    } catch (e) {
-      if (!(e instanceof Problem)) throw e; // the next one may be proven, and the sentence above says what is wrong
-    }
-    this.showAudit();
-  }
-  showAudit() {
-    if (!proven) return;
-    tell(this.sum, digits(proven.total));
-    this.proof.replaceChildren(proven.ok ? state("", `audited at ${clock(proven.at)}`) : state("no", `expected ${digits(proven.expected)}`));
-  }
-}
+/** The three cards of amounts. They keep their last values while a cluster is unavailable, and say so. */
+class Money {
+  #volume = el("div", "card drawn", el("h2", {}, "Volume"));
+  #fees = el("div", "card", el("h2", {}, "Fees"));
+  #customers = el("div", "card", el("h2", {}, "Customers hold"));
+  #note = el("p", { class: "note soft", role: "status" });
+  element = el("div", {}, el("section", { class: "sums", "aria-label": "Money" }, this.#volume, this.#fees, this.#customers), this.#note);
+  /** Whether yesterday had payments. */
+  compared = false;
+  /** @type {Map<string, [number, bigint][]>} the volume of each currency whenever it was read */
+  #readings = new Map();
+  /** @type {string[] | undefined} */
+  #bankAccounts;
+  /** @type {{at: number, balances: Map<string, bigint> | null} | undefined} */
+  #yesterday;
+  #signal;
 
-/** Figure is a card with a number and its last minute. */
-class Figure {
-  constructor(name) {
-    this.value = el("strong", {}, "–");
-    this.line = svg("path");
-    this.card = el(".card", {}, el("small", {}, name), this.value,
-      svg("svg", { viewBox: "0 0 59 32", preserveAspectRatio: "none", "aria-hidden": "true" }, this.line));
-  }
-  show(text, values) {
-    tell(this.value, text);
-    const most = Math.max(...values, 1e-9);
-    this.line.setAttribute("d", values.map((v, i) => `${i ? "L" : "M"}${i + 60 - values.length} ${(30 - (28 * v) / most).toFixed(1)}`).join(""));
-  }
-}
-
-/** Cluster is a row of servers. */
-class Cluster {
-  constructor(c, demo) {
-    this.term = el("span");
-    this.servers = new Map(c.servers.map((s) => [s.server, new Server(s, demo)]));
-    this.all = el(".cluster", { role: "group", "aria-label": c.cluster },
-      el(".about", {}, el("b", {}, c.cluster), el("small", {}, el("span", {}, `accounts ${c.first_account}–${c.last_account}`), this.term)),
-      [...this.servers.values()].map((s) => s.box));
-  }
-  show(c) {
-    tell(this.term, `term ${Math.max(...c.servers.map((s) => s.term))}`);
-    for (const s of c.servers) this.servers.get(s.server)?.show(s, c);
-  }
-}
-
-/** Server is a server's box, and in the demo its buttons. */
-class Server {
-  constructor(s, demo) {
-    this.role = el("span.role");
-    this.bar = el("progress", { value: 0, max: 1, "aria-label": "log" });
-    this.log = el("small");
-    this.buttons = demo.on && el(".faults");
-    this.demo = demo;
-    this.box = el(".server", {}, el("span", {}, `Server ${s.server}`), this.role, this.bar, this.log, this.buttons);
-  }
-  show(s, c) {
-    const up = s.up && !s.note;
-    if (s.up) seen.set(s.server, Date.now());
-    const fate = this.demo.fates[s.server];
-    const leads = up && c.leader === s.server;
-    this.box.className = `server${leads ? " leader" : ""}${up ? "" : " down"}`;
-    tell(this.role, fate || (leads ? "leader" : up ? s.role : s.up ? "starting" : "down"));
-    const behind = c.newest - s.applied;
-    if (s.up) this.bar.value = c.newest ? Math.min(1, s.applied / c.newest) : 0;
-    tell(this.log, s.up ? s.note || (behind > farBehind ? `${digits(behind)} entries behind` : `log index ${digits(s.applied)}`)
-      : seen.has(s.server) ? `last seen at ${clock(seen.get(s.server))}` : "not responding");
-    if (this.buttons) this.demo.show(this.buttons, s.server);
-  }
-}
-
-/** Demo has the buttons that make faults. They run the shell's own commands. */
-class Demo {
+  /** @param {AbortSignal} signal */
   constructor(signal) {
-    this.signal = signal;
-    this.on = null; // not known yet
-    this.fates = {};
-    this.told = el("ol.told", { "aria-live": "polite" });
-    const crash = el("button", { onclick: () => this.run("CrashClient 4", crash) }, "Kill a coordinator during two-phase commit");
-    this.card = el("section.card", { hidden: true }, el("h2", {}, "Inject faults"),
-      el("p.soft", {}, "This is a demo bank. Kill, pause or cut off any server above to see how the bank recovers. The demo's shell has the same commands."), crash, this.told);
+    this.#signal = signal;
   }
-  async ask() {
-    if (this.on === false) return;
+
+  async refresh() {
     try {
-      this.fates = (await get("demo", this.signal)).servers;
-      this.on = true;
-      this.card.hidden = false;
-    } catch (e) {
-      if (!(e instanceof Problem) || e.retry === "same_id") throw e;
-      this.on = false;
+      const totals = await readTotals(1, "15m", this.#signal);
+      const days = new TwoDays(totals.totals);
+      const warning = incomplete(totals);
+      this.compared = days.yesterday.length > 0;
+      this.#showFlow(days, !warning);
+      update(this.#note, warning && dot("warn", warning));
+      if (!totals.silent?.length) await this.#showCustomers(days);
+    } catch (error) {
+      update(this.#note, dot("warn", `These amounts are not up to date: ${asProblem(error).message}`));
     }
   }
-  /** Shows the buttons that fit what has become of a server. */
-  show(place, n) {
-    const fate = this.fates[n] ?? "";
-    if (place.dataset.fate === fate && place.children.length) return;
-    place.dataset.fate = fate;
-    const cut = Object.keys(this.fates).filter((m) => this.fates[m] === "cut off" && m !== String(n));
-    const partition = () => {
-      const alone = [...Object.keys(this.fates).filter((m) => this.fates[m] === "cut off"), n].map(Number);
-      const others = Object.keys(this.fates).map(Number).filter((m) => !alone.includes(m));
-      return `Partition ${[...alone, others.join(",")].join("|")}`;
-    };
-    const button = (name, line) => el("button", { onclick: (e) => this.run(line(), e.currentTarget), "aria-label": `${name} server ${n}` }, name);
-    place.replaceChildren(...{
-      killed: [button("Restart", () => `Restart ${n}`)],
-      paused: [button("Resume", () => `Resume ${n}`)],
-      "cut off": [button(cut.length ? "Reconnect all" : "Reconnect", () => "Heal")],
-    }[fate] ?? [button("Kill", () => `Kill ${n}`), button("Pause", () => `Pause ${n}`), button("Cut off", partition)]);
+
+  /**
+   * @param {TwoDays} days
+   * @param {boolean} complete
+   */
+  #showFlow(days, complete) {
+    const currencies = days.currencies.length ? days.currencies.slice(0, maxCurrencies) : [""];
+    /** @param {"volume" | "fees"} field */
+    const figures = (field) => currencies.map((currency) => {
+      const [today, yesterday] = days.compare(field, currency);
+      return figure(today, currency, yesterday);
+    });
+    const [main] = currencies;
+    const readings = this.#readings.get(main) ?? [];
+    if (days.young && complete) this.#readings.set(main, [...readings, [days.now, days.compare("volume", main)[0]]]);
+    const live = days.young && this.#readings.get(main);
+    update(this.#volume, el("h2", {}, "Volume"), figures("volume"), live ? liveChart(live, main) : dayChart(days, main));
+    update(this.#fees, el("h2", {}, "Fees"), figures("fees"));
   }
-  async run(line, button) {
-    const entry = el("li", {}, el("code", {}, line), el("pre", {}, "…"));
-    this.told.prepend(entry);
-    while (this.told.children.length > 5) this.told.lastChild.remove();
-    button.disabled = true;
-    try {
-      tell(entry.lastChild, (await call("POST", "demo/faults", { body: { line }, signal: this.signal })).text);
-    } catch (e) {
-      if (!(e instanceof Problem)) throw e;
-      tell(entry.lastChild, e.message);
+
+  /** @param {TwoDays} days */
+  async #showCustomers(days) {
+    const now = await this.#customersHold("");
+    if (this.compared && days.then - (this.#yesterday?.at ?? 0) > 5 * 60_000) {
+      // A bank that has not finished its upgrade cannot read its own accounts in the past.
+      const balances = await orNull(this.#customersHold(new Date(days.then).toISOString()));
+      this.#yesterday = { at: days.then, balances };
     }
-    button.disabled = false;
-    await this.ask();
+    const then = this.#yesterday?.balances;
+    const currencies = [...new Set([...days.currencies, ...now.keys()])].slice(0, days.currencies.length ? Math.min(days.currencies.length, maxCurrencies) : maxCurrencies);
+    update(this.#customers, el("h2", {}, "Customers hold"), currencies.map((code) => figure(now.get(code) ?? 0n, code, then ? then.get(code) ?? 0n : undefined)));
+  }
+
+  /**
+   * Returns what all customers hold in each currency: the opposite of the bank's own balances.
+   * @param {string} at a moment in the past, or "" for now
+   */
+  async #customersHold(at) {
+    this.#bankAccounts ??= /** @type {api.Live} */ (await get("console/live", this.#signal)).bank_accounts;
+    /** @type {api.Account[]} */
+    const accounts = await Promise.all(this.#bankAccounts.map((name) => get(withQuery(url`v1/accounts/${name}`, { at }), this.#signal)));
+    const balances = accounts.flatMap((account) => Object.entries(account.balances ?? {}));
+    return new Map(balances.map(([code]) => [code, -sum(balances.filter(([other]) => other === code).map(([, balance]) => balance))]));
   }
 }
 
-/** A table for showTransfers. */
-export const transferTable = (body) => el("table", {}, el("thead", {}, el("tr", {}, el("th.wide", {}, "Time"), el("th.wide", {}, "Transfer"), el("th", {}, "From → to"),
-  el("th.n", {}, "Amount"), el("th.after", {}, "Outcome"))), body);
-
-const outcome = (t) => ({
-  committed: () => state("", `committed in ${ms(t.latency_us)}`),
-  aborted: () => state("no", t.detail || t.reason),
-  unknown: () => state("warn", "outcome unknown"),
-}[t.outcome] ?? (() => state("warn", "not applied")))();
-
-/** Shows transfers that went through this server, newest first. */
-export function showTransfers(body, list) {
-  rows(body, list, (t) => t.id + t.outcome, (t) => el("tr", {},
-    el("td.wide", {}, clock(t.at)), el("td.wide", {}, shortID(t.id)), el("td.way", {}, account(t.from), " → ", account(t.to)), el("td.n", {}, money(t.amount, t.currency)),
-    el("td.after", {}, el("a.plain", { href: `#/transfers/${t.id}` }, outcome(t)))));
-  if (!list.length) rows(body, [0], () => "none", () => el("tr", {}, el("td.soft", { colspan: 5 }, "No transfers have been sent through this server yet.")));
+function firstSteps() {
+  /** @param {string} title @param {import("./dom.js").Child} text @param {string} command @param {HTMLElement | false} action */
+  const step = (title, text, command, action) => el("li", {}, el("b", {}, title), el("p", {}, text), el("pre", {}, command), action);
+  return card("Make your first payment", null, el("ol", "steps",
+    step("Open two accounts", "Give each one a name and a currency.", "raftbank account open mia:eur\nraftbank account open bakery:eur",
+      may("accounts") && button("first-account", "Open an account", () => { openAccountDialog(); }, { class: "main" })),
+    step("Pay money in", [el("code", {}, "@world"), " stands for everything outside the bank."], "raftbank transfer @world mia:eur 50.00",
+      may("accounts") && button("first-top-up", "Pay in", () => { openPayDialog({ from: "@world" }); })),
+    step("Pay", "The payment and its fee are applied together, or not at all.", "raftbank transfer mia:eur bakery:eur 6.83 + bakery:eur @fees 0.13",
+      may("transfer") && button("first-payment", "Move money", openPayDialog))));
 }

@@ -1,0 +1,88 @@
+// The list of accounts, now or at a moment in the past, and the dialog that opens one.
+
+import { call, get, url, withQuery } from "./api.js";
+import { openDialog } from "./dialog.js";
+import { button, card, columns, dot, el, heading, input, labelled, select, update } from "./dom.js";
+import { money, words } from "./format.js";
+import { may } from "./session.js";
+import { accountLink, amountCells } from "./summary.js";
+import { csvButton, every, filterForm, PagedList, showPage, timestamp } from "./view.js";
+
+/** The states of an account, with what they mean. */
+export const states = {
+  open: "Open", no_debits: "No debits: no payments out", no_credits: "No credits: no payments in", frozen: "Frozen: no payments in or out", closed: "Closed permanently",
+};
+
+/** @param {import("./view.js").View} view */
+export async function accountsPage(view) {
+  const { query, signal } = view;
+  const filters = () => {
+    const at = query.get("at");
+    return {
+      prefix: query.get("prefix")?.toLowerCase(), owner: query.get("owner"), currency: query.get("currency")?.toUpperCase(), state: query.get("state"),
+      at: at && timestamp(new Date(at), at),
+    };
+  };
+  const table = el("div");
+  const list = new PagedList({
+    empty: "No named accounts match.",
+    async read(after) {
+      /** @type {api.AccountPage} */
+      const page = await get(withQuery("v1/accounts", { ...filters(), after, limit: 50 }), signal);
+      return { items: page.accounts, next: page.next, warning: page.accounts.some((a) => a.provisional) ? "Provisional: this moment is not final yet." : "" };
+    },
+    show: (accounts) => { update(table, accounts.length > 0 && accountsTable(accounts)); },
+  });
+  const others = el("div", "two half");
+  showPage(view, "Accounts",
+    heading("Accounts", "Sorted by name. Set a moment to see the balances as they were then.",
+      may("accounts") && button("open-account", "Open an account", () => { openAccountDialog(); }, { class: "main" })),
+    el("section", { class: "card", "aria-label": "Named accounts" },
+      filterForm(view, () => list.load(),
+        el("label", "grow", "Name starts with", input("prefix", { type: "search" })),
+        labelled("Owner", input("owner")), labelled("Currency", input("currency", { maxlength: 4 })),
+        labelled("State", select("state", { "": "Any", ...Object.fromEntries(Object.keys(states).map((state) => [state, words(state)])) })),
+        labelled("Moment", input("at", { type: "datetime-local", step: "any" })), csvButton("v1/accounts", filters)),
+      list.note, table, list.more),
+    others);
+  await Promise.all([
+    every(30_000, signal, () => list.refresh()),
+    every(3_600_000, signal, async () => { update(others, otherAccounts(await get("v1/status", signal), await get("console/live", signal))); }),
+  ]);
+}
+
+/**
+ * @param {api.Status} status
+ * @param {api.Live} live
+ */
+const otherAccounts = ({ shards }, { bank_accounts }) => [
+  card("The bank's own accounts", null, el("table", {}, el("tbody", {}, bank_accounts.map((name) =>
+    el("tr", {}, el("td", {}, accountLink(name)), el("td", "soft", purposes.get(name))))))),
+  card("Founding accounts", null, el("table", {}, el("tbody", {}, shards.map((s) =>
+    el("tr", {}, el("td", {}, accountLink(s.first_account), " to ", accountLink(s.last_account)), el("td", "soft", `on ${s.cluster}`)))))),
+];
+
+const purposes = new Map([["@world", "everything outside the bank"], ["@fees", "what the bank earns"], ["@fx", "exchanges between currencies"]]);
+
+/** @param {api.AccountSummary[]} accounts */
+export const accountsTable = (accounts) => el("table", {}, columns(["Account"], ["Available", "n wide"], ["Balance", "n"], ["", "code"]),
+  el("tbody", {}, accounts.map(({ account, name = account, state, metadata = {}, balance, available, currency }) => el("tr", {},
+    el("td", {}, accountLink(name), el("small", {}, state !== "open" && dot(state === "closed" ? "no" : "warn", words(state)),
+      Object.entries(metadata).map(([key, value]) => `${key}: ${value}`).join(", "))),
+    el("td", "n wide", available && money(available, currency)), amountCells(balance, currency)))));
+
+/** Opens the dialog that opens an account. Sending it twice opens one account. */
+export function openAccountDialog(preset = "") {
+  const name = input("name", { required: true, placeholder: "mia:eur", value: preset });
+  const currency = input("currency", { required: true, placeholder: "EUR", maxlength: 4, value: /:([a-z]{3})$/.exec(preset)?.[1].toUpperCase() });
+  openDialog({
+    title: "Open an account",
+    intro: "The part of the name before the colon is its owner. Name and currency cannot be changed later.",
+    body: [labelled("Name", name), labelled("Currency", currency)],
+    submit: button("confirm-open", "Open", null),
+    async run({ signal }) {
+      await call("PUT", url`v1/accounts/${name.value.trim()}`, { body: { currency: currency.value.trim().toUpperCase() }, signal });
+      return ["Opened ", accountLink(name.value.trim()), "."];
+    },
+  });
+}

@@ -1,0 +1,162 @@
+// Builds and updates elements. Text is only ever set as text, so nothing that the bank stores is
+// read as HTML.
+
+/** @typedef {Node | string | false | null | undefined} Content */
+/** @typedef {Content | Content[] | Content[][]} Child */
+/** @typedef {Record<string, string | number | boolean | undefined>} Attributes */
+
+// The same list as in internal/text/safetext, without tabs and newlines, which are harmless here.
+// eslint-disable-next-line no-control-regex
+const controls = /[\0-\x08\x0b-\x1f\x7f-\x9f\u2028-\u202e\u2066-\u206f\ufeff\ufff9-\ufffb\ufffe\uffff]/g;
+
+/**
+ * Shows control characters as escapes, so that a reference cannot reverse or hide the text around it.
+ * @param {string} text
+ */
+const escapeControls = (text) => text.replace(controls, (c) => `\\u${c.charCodeAt(0).toString(16).padStart(4, "0")}`);
+
+/** @param {Child[]} children */
+const nodes = (children) => children.flat(2).flatMap((c) => (!c ? [] : typeof c === "string" ? document.createTextNode(escapeControls(c)) : c));
+
+/**
+ * @template {Element} E
+ * @param {E} element
+ * @param {Attributes} attributes
+ * @param {Child[]} children
+ */
+function build(element, attributes, children) {
+  for (const [name, value] of Object.entries(attributes)) {
+    if (value !== false && value !== undefined) element.setAttribute(name, value === true ? "" : String(value));
+  }
+  element.append(...nodes(children));
+  return element;
+}
+
+/**
+ * Creates an element. A string in place of the attributes is its class: el("p", "soft", "Text").
+ * @template {Exclude<keyof HTMLElementTagNameMap, "button">} Tag
+ * @param {Tag} tag
+ * @param {Attributes | string} attributes
+ * @param {Child[]} children
+ */
+export function el(tag, attributes = {}, ...children) {
+  return build(document.createElement(tag), typeof attributes === "string" ? { class: attributes || undefined } : attributes, children);
+}
+
+/**
+ * Creates an SVG element.
+ * @param {keyof SVGElementTagNameMap} tag
+ * @param {Attributes} attributes
+ * @param {Child[]} children
+ */
+export const svg = (tag, attributes = {}, ...children) => build(document.createElementNS("http://www.w3.org/2000/svg", tag), attributes, children);
+
+/**
+ * Creates a button. Without a handler, it submits its form.
+ * @param {string} action names the button in the source. Write it as a literal: lab/browser fails
+ *   unless it has pressed a button for each one.
+ * @param {Child} label
+ * @param {(() => unknown) | null} onClick
+ * @param {Attributes} attributes
+ */
+export function button(action, label, onClick, attributes = {}) {
+  const element = build(document.createElement("button"), { type: onClick ? "button" : "submit", "data-action": action, ...attributes }, [label]);
+  if (onClick) element.addEventListener("click", () => void onClick());
+  return element;
+}
+
+/**
+ * Returns an element of index.html.
+ * @param {string} id
+ */
+export const byID = (id) => /** @type {HTMLElement} */ (document.getElementById(id));
+
+/**
+ * Replaces an element's children.
+ * @param {Element} parent
+ * @param {Child[]} children
+ */
+export function fill(parent, ...children) {
+  parent.replaceChildren(...nodes(children));
+}
+
+/**
+ * Replaces an element's children only if they would look different, and keeps the keyboard focus on
+ * the same link or button. Old children may stay, so their handlers must not capture changing data.
+ * @param {Element} parent
+ * @param {Child[]} children
+ */
+export function update(parent, ...children) {
+  const next = nodes(children);
+  if (next.length === parent.childNodes.length && next.every((node, i) => node.isEqualNode(parent.childNodes[i]))) return;
+  const focused = parent.contains(document.activeElement) ? document.activeElement : null;
+  parent.replaceChildren(...next);
+  if (!focused) return;
+  const controls = /** @type {HTMLElement[]} */ ([...parent.querySelectorAll("a, button")]);
+  (controls.find((c) => c.isEqualNode(focused)) ?? controls.at(0))?.focus({ preventScroll: true });
+}
+
+/**
+ * Shows a state as a coloured dot and words.
+ * @param {"" | "open" | "warn" | "no"} kind
+ * @param {Child[]} words
+ */
+export const dot = (kind, ...words) => el("span", `dot ${kind}`, ...words);
+
+/**
+ * Creates a card with a title, and something small beside the title.
+ * @param {string} title
+ * @param {Child} aside
+ * @param {Child[]} children
+ */
+export const card = (title, aside, ...children) => el("section", "card", el("div", "head wrap", el("h2", {}, title), aside), ...children);
+
+/**
+ * Creates a page's title, with a sentence below it and actions beside it.
+ * @param {Child} title
+ * @param {Child} sentence
+ * @param {Child[]} actions
+ */
+export const heading = (title, sentence, ...actions) =>
+  el("div", "top", el("div", {}, el("h1", {}, title), el("p", {}, sentence)), nodes(actions).length > 0 && el("div", "line", ...actions));
+
+/**
+ * Creates a table's header from pairs of a label and a class.
+ * @param {[string, string?][]} columns
+ */
+export const columns = (...columns) => el("thead", {}, el("tr", {}, columns.map(([label, classes = ""]) => el("th", classes, label))));
+
+/**
+ * Creates a text field.
+ * @param {string} name
+ * @param {Attributes} attributes
+ */
+export const input = (name, attributes = {}) => el("input", { name, autocomplete: "off", autocapitalize: "none", spellcheck: "false", ...attributes });
+
+/**
+ * Creates a menu from labels by value.
+ * @param {string} name
+ * @param {Record<string, string>} options
+ * @param {string | null} selected
+ */
+export const select = (name, options, selected = null) =>
+  el("select", { name }, Object.entries(options).map(([value, label]) => el("option", { value, selected: value === selected }, label)));
+
+/**
+ * Labels a field.
+ * @param {Child} label
+ * @param {Child} field
+ */
+export const labelled = (label, field) => el("label", {}, el("span", {}, label), field);
+
+let toastTimer = 0;
+
+/**
+ * Confirms an action at the bottom of the window.
+ * @param {Child[]} children
+ */
+export function toast(...children) {
+  fill(byID("toast"), ...children);
+  clearTimeout(toastTimer);
+  toastTimer = setTimeout(() => { fill(byID("toast")); }, 10_000);
+}

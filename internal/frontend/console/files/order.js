@@ -1,0 +1,104 @@
+// Reads an order: a payment with its refunds, or a hold with its captures and their refunds.
+
+import { find, get, orNull, url, withQuery } from "./api.js";
+import { sum } from "./format.js";
+import { isReadable } from "./summary.js";
+
+/**
+ * @typedef {object} Order
+ * @property {string} key of the hold, or else of the payment
+ * @property {api.Hold | null} hold
+ * @property {api.Transfer[]} payments the payment, or the hold's captures, oldest first
+ * @property {api.Transfer[]} refunds oldest first
+ * @property {boolean} partial some captures were not found
+ */
+
+/** How many of a hold's captures are read, newest first. */
+const maxCaptures = 50;
+
+/**
+ * Returns the order of which a transfer is a part, or null if the bank has no such transfer.
+ * @param {string} id
+ * @param {AbortSignal} signal
+ * @returns {Promise<Order | null>}
+ */
+export async function orderOfTransfer(id, signal) {
+  /** @type {api.Transfer | null} */
+  const asked = await find(url`v1/transfers/${id}`, signal);
+  if (!asked) return null;
+  const refunded = asked.status !== "aborted" && asked.refund_of;
+  const payment = await withSendersID((refunded ? await find(url`v1/transfers/${refunded}`, signal) : null) ?? asked, signal);
+  /** @type {api.Hold | null} */
+  const hold = payment.hold && payment.status !== "aborted" ? await findHold(payment.hold, payment.parts?.at(0)?.from, signal) : null;
+  if (hold) return orderOfHold(hold, signal, payment);
+  return { key: payment.key, hold: null, payments: [payment], refunds: await refundsOf([payment], signal), partial: false };
+}
+
+/**
+ * @param {string} id
+ * @param {string | null | undefined} payer is needed only if holds of several payers have the id
+ * @param {AbortSignal} signal
+ * @returns {Promise<api.Hold | null>}
+ */
+export const findHold = (id, payer, signal) => find(withQuery(url`v1/holds/${id}`, { from: payer }), signal);
+
+/**
+ * @param {api.Hold} hold
+ * @param {AbortSignal} signal
+ * @param {api.Transfer} [known] a capture that has been read already
+ * @returns {Promise<Order>}
+ */
+export async function orderOfHold(hold, signal, known) {
+  /** @type {api.TransferPage | null} */
+  const page = await search("v1/transfers", { hold: hold.key, limit: maxCaptures }, signal);
+  const others = (page?.transfers ?? []).filter((t) => t.key !== known?.key && t.parts?.at(0)?.from === hold.from);
+  const payments = [...(known ? [known] : []), ...await Promise.all(others.map((t) => readWhole(t, signal)))].sort(byTime);
+  const partial = sum(payments.map((p) => p.parts?.at(0)?.amount ?? "0")) < BigInt(hold.captured);
+  /** @type {api.HoldSearchPage | null} */
+  const same = isReadable(hold.id) ? null : await search("v1/holds", { q: hold.key }, signal);
+  const id = same?.holds.find((h) => h.key === hold.key)?.id ?? hold.id;
+  return { key: hold.key, hold: { ...hold, id }, payments, refunds: await refundsOf(payments, signal), partial };
+}
+
+/**
+ * Returns a page of search results, or null if the search fails. An order is shown without them.
+ * @template T
+ * @param {string} path
+ * @param {import("./api.js").Query} filters
+ * @param {AbortSignal} signal
+ * @returns {Promise<T | null>}
+ */
+const search = (path, filters, signal) => orNull(get(withQuery(path, filters), signal));
+
+/**
+ * Reads a transfer that a list has shown in short.
+ * @param {{id: string, key: string}} listed
+ * @param {AbortSignal} signal
+ * @returns {Promise<api.Transfer>}
+ */
+const readWhole = async ({ id, key }, signal) => ({ .../** @type {api.Transfer} */ (await get(url`v1/transfers/${key}`, signal)), id });
+
+/**
+ * @param {api.Transfer[]} payments
+ * @param {AbortSignal} signal
+ */
+const refundsOf = async (payments, signal) => (await Promise.all(payments.flatMap((p) => p.refunds ?? []).map((r) => readWhole(r, signal)))).sort(byTime);
+
+/**
+ * A transfer that is read by its key has the key as its id. Only a search returns the sender's id.
+ * @param {api.Transfer} transfer
+ * @param {AbortSignal} signal
+ */
+async function withSendersID(transfer, signal) {
+  if (isReadable(transfer.id)) return transfer;
+  /** @type {api.TransferPage | null} */
+  const page = await search("v1/transfers", { q: transfer.key }, signal);
+  return { ...transfer, id: page?.transfers.find((t) => t.key === transfer.key)?.id ?? transfer.id };
+}
+
+/**
+ * Orders transfers by commit time. Those that have not committed come last.
+ * @param {api.Transfer} a
+ * @param {api.Transfer} b
+ */
+export const byTime = (a, b) => Date.parse(a.committed_at ?? "9999") - Date.parse(b.committed_at ?? "9999");

@@ -1,0 +1,254 @@
+// The page of a payment or a hold: the whole order as a story.
+
+import { asProblem, call, url, withQuery } from "./api.js";
+import { openDialog } from "./dialog.js";
+import { button, card, columns, dot, el, heading, update } from "./dom.js";
+import { moment, money, moneyIn, signed, sum, when, words } from "./format.js";
+import { holdButtons } from "./holds.js";
+import { byTime, findHold, orderOfHold, orderOfTransfer } from "./order.js";
+import { hasUnansweredRefund, netChanges, openRefundDialog, openRetryDialog, openReverseDialog, refundableParts, reversiblePayments } from "./refund.js";
+import { openSearch } from "./search.js";
+import { may, session } from "./session.js";
+import { accountLink, holdTitle, isPayeesFee, shortName, stateMark, summarize, titleOf } from "./summary.js";
+import { timelineCard } from "./timeline.js";
+import { every, showPage } from "./view.js";
+
+/** @typedef {import("./order.js").Order} Order */
+/** @typedef {import("./view.js").View} View */
+
+/** How often a page with missing captures is read again: the search index may be a moment behind. */
+const maxRereads = 3;
+
+/**
+ * @param {View} view
+ * @param {string} id of a transfer, or of a hold
+ */
+export const paymentPage = (view, id) => showOrder(view, id, async () => await orderOfTransfer(id, view.signal) ?? readHold(view, id));
+
+/**
+ * @param {View} view
+ * @param {string} id
+ */
+export const holdPage = (view, id) => showOrder(view, id, () => readHold(view, id));
+
+/**
+ * @param {View} view
+ * @param {string} id
+ */
+async function readHold({ query, signal }, id) {
+  const hold = await findHold(id, query.get("from"), signal);
+  return hold && orderOfHold(hold, signal);
+}
+
+/**
+ * @param {View} view
+ * @param {string} id
+ * @param {() => Promise<Order | null>} read
+ */
+async function showOrder(view, id, read) {
+  const [top, details] = [el("div"), el("div", "stack")];
+  /** @type {Order} */
+  let order;
+  let shown = "";
+  let rereads = 0;
+  await every(30_000, view.signal, async () => {
+    const found = await read();
+    if (!found) {
+      showPage(view, "Not found", heading(`There is no payment or hold ${id}.`, "A payment that is still on its way to the bank can appear later.",
+        button("search-instead", "Search", () => { openSearch(id); })));
+      return;
+    }
+    order = found;
+    const transfers = [...order.payments, ...order.refunds].sort(byTime);
+    if (transfers.some((t) => t.status === "in-doubt") || (order.partial && rereads++ < maxRereads)) {
+      setTimeout(() => view.signal.aborted || dispatchEvent(new Event("bankchange")), 1000);
+    }
+    const title = order.hold ? holdTitle(order.hold) : titleOf(order.payments[0]);
+    if (!top.isConnected) showPage(view, title, top, details);
+    document.title = `${title} – raftbank`;
+    update(top, heading(title, sentence(order), actions(() => order)));
+    if (shown === JSON.stringify(order)) return; // keeps the selected tab
+    shown = JSON.stringify(order);
+    const steps = transfers.map((transfer) => ({ transfer, label: labelOf(transfer, order) }));
+    details.replaceChildren();
+    update(details, el("div", "two half", storyCard(order, steps), sharesCard(steps)),
+      !session.owner && timelineCard(steps, id, view.signal), textCard(order, transfers));
+  });
+}
+
+/** @typedef {{transfer: api.Transfer, label: string}} Step */
+
+/**
+ * @param {api.Transfer} transfer
+ * @param {Order} order
+ */
+function labelOf(transfer, { hold, payments, refunds }) {
+  const [peers, name] = refunds.includes(transfer) ? [refunds, "Refund"] : [payments, hold ? "Capture" : transfer.refund_of ? "Refund" : "Payment"];
+  return peers.length > 1 ? `${name} ${peers.indexOf(transfer) + 1}` : name;
+}
+
+/**
+ * Returns the buttons of what the user can do with an order.
+ * @param {() => Order} current
+ */
+function actions(current) {
+  const { key, hold, payments, refunds } = current();
+  const undecided = [...payments, ...refunds].find((t) => t.status === "in-doubt");
+  /** @param {typeof openRefundDialog} open */
+  const refund = (open) => () => { (hasUnansweredRefund(key) ? openRetryDialog : open)(key, current().payments); };
+  return [
+    undecided && may("transfer") && !session.owner && resolveButton(undecided.key),
+    ...(hold ? holdButtons(() => current().hold ?? hold) : []),
+    reversiblePayments(payments).length > 0 && button("reverse", "Reverse", refund(openReverseDialog)),
+    (refundableParts(payments).length > 0 || hasUnansweredRefund(key)) && button("refund", "Refund", refund(openRefundDialog), { class: "main" }),
+  ];
+}
+
+/**
+ * Returns a button that ends a transfer that is in doubt.
+ * @param {string} key
+ */
+export const resolveButton = (key) => button("resolve", "Resolve", () => {
+  openDialog({
+    title: "Resolve this payment?",
+    intro: "If every cluster has voted for it, it is committed. Otherwise it is aborted, and the money is available to the payer again. " +
+      "The servers do the same by themselves once they can reach each other.",
+    submit: button("confirm-resolve", "Resolve now", null),
+    async run({ signal }) {
+      try {
+        await call("DELETE", url`v1/transfers/${key}`, { signal });
+        return "The payment is aborted. No money was moved.";
+      } catch (error) {
+        if (asProblem(error).fields.code !== "committed") throw error;
+        return "The payment is committed.";
+      }
+    },
+  });
+}, { "data-key": key });
+
+/**
+ * Sums up an order in one sentence.
+ * @param {Order} order
+ */
+function sentence({ hold, payments, refunds }) {
+  /** @param {api.Transfer[]} transfers */
+  const total = (transfers) => sum(transfers.filter((t) => t.status === "committed").map((t) => summarize(t).amount));
+  const first = payments.at(0);
+  const { payers, payees, currency, amount, exchange } = summarize(first ?? {});
+  const back = total(refunds) ? ` and was refunded ${money(total(refunds), currency)}` : "";
+  if (hold) {
+    const payer = shortName(hold.from, hold.currency);
+    const paid = total(payments) ? `${payer} paid ${moneyIn(total(payments), currency)}${back}.` : "";
+    if (hold.status === "held") return [dot("open", "Held"), `: ${moneyIn(hold.rest, hold.currency)} until ${moment(hold.expires_at)}. ${paid}`];
+    return paid || `The hold has ended, and ${moneyIn(hold.rest, hold.currency)} is available to ${payer} again.`;
+  }
+  if (first?.status === "aborted") return [dot("no", "Refused"), `: ${words(first.reason)}. No money was moved.`];
+  if (first?.status === "in-doubt") return [dot("warn", "In doubt"), ": not every cluster has voted yet. The money is set aside until they have."];
+  if (exchange) return `${payers} exchanged ${moneyIn(amount, currency)}${back}.`;
+  return `${payers} paid ${moneyIn(amount, currency)} to ${payees}${back}.`;
+}
+
+/**
+ * @param {Order} order
+ * @param {Step[]} steps
+ */
+function storyCard({ hold, payments, partial }, steps) {
+  const shared = /^[^:]+: /.exec((hold ?? payments[0]).reference ?? "")?.[0] ?? ""; // such as "Order 4711: ", which the page's title has
+  /**
+   * @param {string} kind
+   * @param {[string, import("./dom.js").Child]} text
+   * @param {[bigint | string, string | undefined]} amount
+   * @param {string} [time]
+   */
+  const item = (kind, [title, detail], [amount, currency], time) => el("li", kind, el("div", {}, el("b", {}, title), el("p", {}, detail)),
+    el("span", "n", money(amount, currency), " ", el("span", "code", currency), time && el("time", { datetime: time, title: time }, when(time))));
+  const payer = hold && shortName(hold.from, hold.currency);
+  return card("What happened", null, el("ol", "story",
+    hold && item("held", [`Held for ${shortName(hold.to, hold.currency)}`, ["Set aside on ", accountLink(hold.from), ` until ${moment(hold.expires_at)}`]],
+      [hold.amount, hold.currency], hold.placed_at),
+    steps.filter(({ transfer }) => transfer.parts?.length).map(({ transfer, label }) => {
+      const { amount, currency } = summarize(transfer);
+      const kind = transfer.status === "aborted" ? "failed" : transfer.status !== "committed" ? "held" : transfer.refund_of ? "back" : "";
+      const { reference = "" } = transfer;
+      const own = reference.slice(reference.startsWith(shared) ? shared.length : 0);
+      const title = own && steps.length + Number(!!hold) > 1 ? `${label}: ${own}` : label;
+      return item(kind, [title, [transfer.status !== "committed" && stateMark(transfer), " ", describeParts(transfer)]],
+        [transfer.refund_of ? -amount : amount, currency], transfer.committed_at);
+    }),
+    hold?.status === "ended" && hold.rest !== "0" && item("ended", ["The hold ended", `The rest is available to ${payer ?? ""} again`], [hold.rest, hold.currency])),
+  partial && el("p", "note soft", dot("warn", "Some captures of this hold are not listed.")));
+}
+
+/**
+ * Lists a transfer's parts: "38.00 to bookshop, 4.90 to courier, fee 0.76".
+ * @param {api.Transfer} transfer
+ */
+function describeParts({ parts: all, refund_of }) {
+  const parts = all ?? [];
+  const mixed = parts.some((p) => p.currency !== parts[0].currency);
+  const side = refund_of ? "to" : "from";
+  return parts.map((p) => {
+    const amount = (mixed ? moneyIn : money)(p.amount, p.currency);
+    const [from, to] = [`from ${shortName(p.from, p.currency)}`, `to ${shortName(p.to, p.currency)}`];
+    if (isPayeesFee(p, parts)) return refund_of ? `${amount} of the fee returned` : `fee ${amount}`;
+    return `${amount} ${p[side] !== parts[0][side] ? `${from} ${to}` : refund_of ? from : to}`;
+  }).join(", ");
+}
+
+/** With more transfers than this, only the totals fit. */
+const maxShareColumns = 4;
+
+/**
+ * Shows what each account has gained or lost, in a table for each currency.
+ * @param {Step[]} steps
+ */
+function sharesCard(steps) {
+  const committed = steps.filter((s) => s.transfer.status === "committed");
+  const totals = netChanges(committed.flatMap((s) => s.transfer.parts ?? []));
+  const shown = committed.length > 1 && committed.length <= maxShareColumns ? committed : [];
+  const changes = shown.map((s) => netChanges(s.transfer.parts ?? []));
+  const tables = [...new Set(totals.map((t) => t.currency))].map((currency) => {
+    /** @param {typeof totals} list */
+    const sumOf = (list) => money(sum(list.filter((c) => c.currency === currency).map((c) => c.amount)), currency);
+    return el("table", {}, columns([currency || "Account"], ...shown.map((s) => /** @type {[string, string]} */ ([s.label, "n wide"])), ["Total", "n"]),
+      el("tbody", {}, totals.filter((t) => t.currency === currency).map(({ account, amount }) => el("tr", {},
+        el("td", {}, accountLink(account, shortName(account, currency))),
+        changes.map((list) => el("td", "n wide", list.filter((c) => c.account === account && c.currency === currency).map((c) => signed(c.amount, currency)))),
+        el("td", "n", el("b", {}, signed(amount, currency)))))),
+      el("tfoot", {}, el("tr", {}, el("td", {}, "Sum"), changes.map((list) => el("td", "n wide", sumOf(list))), el("td", "n", sumOf(totals)))));
+  });
+  return card("Who got what", null, tables.length ? el("div", "stack scroll", tables) : el("p", "soft", "No money has moved."));
+}
+
+/**
+ * @param {Order} order
+ * @param {api.Transfer[]} transfers
+ */
+function textCard({ key, hold }, transfers) {
+  const records = hold ? [hold, ...transfers] : transfers;
+  /** @type {Map<string, Set<string>>} the values of each field and metadata key */
+  const texts = new Map();
+  for (const [name, value] of records.flatMap((r) => [["Reference", r.reference ?? ""], ["Value date", r.date ?? ""], ...Object.entries(r.metadata ?? {})])) {
+    if (value) texts.set(name, (texts.get(name) ?? new Set()).add(value));
+  }
+  const paths = [...(hold ? [withQuery(url`v1/holds/${hold.key}/text`, { from: hold.from })] : []), ...transfers.map((t) => url`v1/transfers/${t.key}/text`)];
+  const erase = () => {
+    openDialog({
+      title: "Erase the text?",
+      intro: "The references, value dates and metadata on this page are erased permanently, and searches no longer find them. " +
+        "The amounts, accounts and ids are kept, and so are earlier backups.",
+      submit: button("confirm-erase", "Erase", null),
+      async run({ signal }) {
+        for (const path of paths) await call("DELETE", path, { signal });
+        return "The text is erased.";
+      },
+    });
+  };
+  /** @param {string} name @param {import("./dom.js").Child} value */
+  const row = (name, value) => el("tr", {}, el("td", "field", name), el("td", {}, value));
+  const ids = records.map((r) => r.id).filter((id) => id !== key);
+  return card("Ids and text", texts.size > 0 && may("accounts") && button("erase", "Erase the text", erase), el("table", {}, el("tbody", {},
+    [...texts].map(([name, values]) => row(name, [...values].map((value) => el("span", "each", value)))),
+    ids.length > 0 && row(ids.length > 1 ? "Ids" : "Id", ids.map((id, i) => [i > 0 && ", ", el("code", {}, id)])),
+    row("Key", el("code", {}, key)))));
+}

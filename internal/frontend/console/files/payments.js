@@ -1,0 +1,96 @@
+// The list of payments, with the filters of the bank's search.
+
+import { get, withQuery } from "./api.js";
+import { button, card, dot, el, heading, input, labelled, select, update } from "./dom.js";
+import { moneyIn, words } from "./format.js";
+import { openPayDialog } from "./pay.js";
+import { may, session } from "./session.js";
+import { amountCells, holdRow, leadingCells, paymentRow, shortName, transferAddress } from "./summary.js";
+import { csvButton, every, filterForm, incomplete, PagedList, period, showPage } from "./view.js";
+
+/**
+ * Reads one page of the payments that match some filters, newest first.
+ * @param {import("./api.js").Query} filters
+ * @param {string} after
+ * @param {AbortSignal} signal
+ * @returns {Promise<import("./view.js").Page<api.Transfer>>}
+ */
+export async function searchPayments(filters, after, signal) {
+  /** @type {api.TransferPage} */
+  const page = await get(withQuery("v1/transfers", { ...filters, after }), signal);
+  return { items: page.transfers, next: page.next, warning: incomplete(page) };
+}
+
+/**
+ * Like searchPayments, for holds, whether they are active or have ended.
+ * @param {import("./api.js").Query} filters
+ * @param {string} after
+ * @param {AbortSignal} signal
+ * @returns {Promise<import("./view.js").Page<api.Hold>>}
+ */
+export async function searchHolds(filters, after, signal) {
+  /** @type {api.HoldSearchPage} */
+  const page = await get(withQuery("v1/holds", { ...filters, after }), signal);
+  return { items: page.holds, next: page.next, warning: incomplete(page) };
+}
+
+/**
+ * Reports whether the user is pointing at a list or is in it with the keyboard. It must not move then.
+ * @param {Element} list
+ */
+export const inUse = (list) => list.matches(":focus-within") || (list.matches(":hover") && matchMedia("(hover: hover)").matches);
+
+/** @param {import("./view.js").View} view */
+export async function paymentsPage(view) {
+  const { query, signal } = view;
+  const filters = () => {
+    const [, key, value] = /^(.*?)\s*=\s*(.*)$/.exec(query.get("metadata") ?? "") ?? [];
+    const words = [query.get("q"), !value && query.get("metadata")].filter(Boolean).join(" "); // "order=4711" is a pair, and "4711" a word
+    return { q: words, owner: query.get("owner"), account: query.get("account"), ...period(query), ...(value ? { [`metadata[${key}]`]: value } : {}) };
+  };
+  const body = el("tbody");
+  const csv = csvButton("v1/transfers", filters);
+  const list = new PagedList({
+    empty: "Nothing matches.",
+    /** @returns {Promise<import("./view.js").Page<api.Transfer | api.Hold>>} */
+    read(after) {
+      const holds = (csv.disabled = query.get("kind") === "holds");
+      return (holds ? searchHolds : searchPayments)({ ...filters(), limit: 25 }, after, signal);
+    },
+    show: (items) => { update(body, items.map((item) => ("expires_at" in item ? holdRow(item) : paymentRow(item)))); },
+  });
+  const refusals = el("div");
+  showPage(view, "Payments",
+    heading("Payments", "Newest first. Search finds whole words of references, metadata and ids.",
+      may("transfer") && button("move-money", "Move money", () => { openPayDialog(); }, { class: "main" })),
+    el("section", { class: "card", "aria-label": "Payments" },
+      filterForm(view, () => list.load(),
+        el("label", "grow", "Words or id", input("q", { type: "search", placeholder: "4711" })),
+        labelled("Account", input("account", { placeholder: "mia:eur" })),
+        !session.owner && labelled("Owner", input("owner", { placeholder: "mia" })),
+        labelled("Metadata", input("metadata", { placeholder: "order=4711" })),
+        labelled("From", input("from", { type: "date" })), labelled("To", input("to", { type: "date" })),
+        labelled("Kind", select("kind", { "": "Payments", holds: "Holds" })), csv),
+      list.note, el("table", {}, body), list.more),
+    refusals);
+  await Promise.all([
+    every(5000, signal, async () => inUse(body) || list.refresh()),
+    session.owner || every(5000, signal, async () => { update(refusals, refusalsCard(await get("console/live", signal))); }),
+  ]);
+}
+
+/**
+ * Lists what this client server has recently seen fail. The bank's search has only payments that moved money.
+ * @param {api.Live} live
+ */
+function refusalsCard({ failed }) {
+  return failed.length > 0 && card("Recently refused or unanswered", el("span", "soft", "through this client server"), el("table", {}, el("tbody", {},
+    failed.map((t) => {
+      const funds = t.available ? `: ${moneyIn(t.available, t.currency)} available` : "";
+      const refused = t.outcome === "aborted";
+      return el("tr", {}, leadingCells({
+        time: t.at, address: transferAddress(t), title: `${shortName(t.from, t.currency)} → ${shortName(t.to, t.currency)}`,
+        detail: dot(refused ? "no" : "warn", refused ? words(t.reason) + funds : t.outcome === "unknown" ? "outcome unknown" : "not applied"),
+      }), amountCells(t.amount, t.currency));
+    }))));
+}

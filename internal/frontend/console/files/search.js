@@ -1,0 +1,202 @@
+// One search for payments, holds and accounts, in a dialog over any page.
+
+import { asProblem, find, url, withQuery } from "./api.js";
+import { button, dot, el, fill, input, svg } from "./dom.js";
+import { day, money, when, words } from "./format.js";
+import { findHold } from "./order.js";
+import { searchHolds, searchPayments } from "./payments.js";
+import { holdAddress, holdTitle, isReadable, shortName, stateMark, summarize, titleOf, transferAddress } from "./summary.js";
+
+/**
+ * @typedef {object} Hit
+ * @property {string} address
+ * @property {string} title
+ * @property {string} detail
+ * @property {Node | null} [mark]
+ * @property {string} [amount]
+ * @property {string} [currency]
+ * @property {string} [aside]
+ * @property {boolean} [exact] the text is its id or name, so Enter opens it
+ */
+
+const maxPayments = 4;
+const maxOthers = 3;
+const typingPauseMs = 150;
+
+/** Opens the search, with this text in its field. */
+export function openSearch(preset = "") {
+  const field = input("search", {
+    value: preset, placeholder: "Order, name or id", enterkeyhint: "search", autofocus: true,
+    "aria-label": "Search", role: "combobox", "aria-expanded": "true", "aria-controls": "found",
+  });
+  const results = el("div", { class: "found", id: "found", role: "listbox", "aria-label": "Results", tabindex: -1 });
+  const status = el("span", { role: "status" });
+  const close = () => { dialog.close(); };
+  const dialog = el("dialog", { id: "search", "aria-label": "Search" },
+    el("div", "ask", svg("svg", { viewBox: "0 0 18 18", "aria-hidden": "true" }, svg("circle", { cx: 7.5, cy: 7.5, r: 5.5 }), svg("path", { d: "M12 12l4.5 4.5" })),
+      field, button("close-search", [el("span", "wide", "Esc"), el("span", "thin", "Close")], close, { "aria-label": "Close" })),
+    results,
+    el("footer", {}, el("span", "wide", el("kbd", {}, "↑"), " ", el("kbd", {}, "↓"), " choose \u00a0 ", el("kbd", {}, "↵"), " open"), status));
+  const options = () => [...results.querySelectorAll("a")];
+  /** @param {HTMLAnchorElement | undefined} chosen */
+  const choose = (chosen) => {
+    for (const option of options()) option.ariaSelected = String(option === chosen);
+    field.setAttribute("aria-activedescendant", chosen?.id ?? "");
+    chosen?.scrollIntoView({ block: "nearest" });
+  };
+
+  let current = new AbortController();
+  let shown = Promise.resolve();
+  /** @param {number} pauseMs */
+  const search = async (pauseMs) => {
+    current.abort();
+    const { signal } = (current = new AbortController());
+    await new Promise((resolve) => setTimeout(resolve, pauseMs));
+    signal.throwIfAborted();
+    const text = field.value.trim().replace(/^#/, "");
+    fill(status, "Searching …");
+    const { groups, warnings } = await findAll(text, signal);
+    signal.throwIfAborted();
+    const hits = Object.values(groups).flat();
+    fill(results, warnings.map((warning) => el("p", "soft none", dot("warn", warning))),
+      Object.entries(groups).filter(([, list]) => list.length).map(([name, list]) => el("section", { role: "group", "aria-label": name },
+        el("h3", { "aria-hidden": "true" }, name), el("ul", { role: "presentation" }, list.map((hit) => option(hit, text, hits.indexOf(hit)))))),
+      !hits.length && !warnings.length && el("p", "soft none", "No payments, holds or accounts match. Search finds whole words and whole ids."));
+    fill(status, text && `Results for “${text.slice(0, 24)}”`);
+    choose(options().at(Math.max(0, hits.findIndex((hit) => hit.exact))));
+  };
+  field.addEventListener("input", () => (shown = search(typingPauseMs)));
+  field.addEventListener("keydown", (event) => {
+    const selected = () => options().findIndex((option) => option.ariaSelected === "true");
+    if (event.key === "Enter") void shown.then(() => options().at(selected())?.click());
+    if (event.key !== "ArrowDown" && event.key !== "ArrowUp") return;
+    event.preventDefault();
+    choose(options().at((selected() + (event.key === "ArrowDown" ? 1 : -1)) % options().length));
+  });
+  dialog.addEventListener("click", ({ target }) => {
+    if (target === dialog || (target instanceof Element && target.closest("a"))) close();
+  });
+  dialog.addEventListener("close", () => {
+    current.abort();
+    dialog.remove();
+  });
+  addEventListener("hashchange", close, { once: true });
+  document.body.append(dialog);
+  dialog.showModal();
+  field.select();
+  shown = search(0);
+}
+
+/**
+ * @param {Hit} hit
+ * @param {string} text that was searched for
+ * @param {number} position
+ */
+function option({ address, title, detail, mark, amount, currency, aside }, text, position) {
+  /** @param {string} whole */
+  const marked = (whole) => {
+    const at = text ? whole.toLowerCase().indexOf(text.toLowerCase()) : -1;
+    return at < 0 ? whole : [whole.slice(0, at), el("mark", {}, whole.slice(at, at + text.length)), whole.slice(at + text.length)];
+  };
+  return el("li", { role: "presentation" }, el("a", { href: address, role: "option", id: `found-${position}`, tabindex: -1 },
+    el("span", {}, marked(title)), el("span", "n", amount && money(amount, currency)), el("span", "code", currency),
+    el("small", {}, mark && [mark, " · "], marked(detail)), el("time", {}, aside)));
+}
+
+/**
+ * Asks for everything that a text can name. A lookup that fails becomes a warning, because "nothing
+ * found" would be untrue. Without a text, it returns the latest payments.
+ * @param {string} text
+ * @param {AbortSignal} signal
+ */
+async function findAll(text, signal) {
+  /** @type {Set<string>} */
+  const warnings = new Set();
+  /**
+   * @template T
+   * @param {Promise<T> | false} lookup
+   */
+  const attempt = async (lookup) => {
+    try {
+      return await lookup || null;
+    } catch (error) {
+      warnings.add(asProblem(error).message);
+      return null;
+    }
+  };
+  /** @param {import("./api.js").Query | false} filters */
+  const search = async (filters) => {
+    const [payments, holds] = await Promise.all([
+      attempt(filters && searchPayments({ ...filters, limit: maxPayments + 1 }, "", signal)),
+      attempt(filters && !!text && searchHolds({ ...filters, limit: maxOthers }, "", signal)),
+    ]);
+    if (payments?.warning) warnings.add(payments.warning);
+    return { payments: payments?.items ?? [], holds: holds?.items ?? [] };
+  };
+  const name = text.toLowerCase().replace(/(?<=\d),(?=\d{3})/g, "");
+  const isID = /^(?!\.+$)[\w.:@-]{1,64}$/.test(text);
+  const [byWords, transfer, hold, named, account] = await Promise.all([
+    search((!text || /[\p{L}\p{N}]/u.test(text)) && { q: text }),
+    attempt(isID && /** @type {Promise<api.Transfer | null>} */ (find(url`v1/transfers/${text}`, signal))), // also finds a refused one
+    attempt(isID && findHold(text, null, signal)),
+    attempt(isID && /** @type {Promise<api.AccountPage | null>} */ (find(withQuery("v1/accounts", { prefix: name, limit: maxOthers }), signal))),
+    attempt(/^(\d+|@[\w.-]+)$/.test(name) && /** @type {Promise<api.Account | null>} */ (find(url`v1/accounts/${name}`, signal))),
+  ]);
+  const accounts = [...(account ? [account] : []), ...named?.accounts ?? []];
+  const isParty = named?.accounts.some((a) => a.name === name || a.name?.startsWith(`${name}:`)) ?? false;
+  const party = isParty && (name.includes(":") ? { account: name } : { owner: name });
+  const byParty = await search(party);
+  const transfers = distinct([transfer, ...byParty.payments, ...byWords.payments]);
+  /** @type {Record<string, Hit[]>} */
+  const groups = {
+    [text ? "Payments" : "Latest payments"]: [
+      ...transfers.slice(0, maxPayments).map((t) => ({ ...paymentHit(t), exact: t.key === transfer?.key })),
+      ...(transfers.length > maxPayments ? [{ address: withQuery("#/transfers", party || { q: text }), title: "More payments", detail: "with filters and CSV" }] : []),
+    ],
+    Holds: distinct([hold, ...byParty.holds, ...byWords.holds]).slice(0, maxOthers).map((h) => ({ ...holdHit(h), exact: h.key === hold?.key })),
+    Accounts: accounts.map((a) => ({ ...accountHit(a), exact: a === account || a.name === name })),
+  };
+  return { groups, warnings: [...warnings] };
+}
+
+/**
+ * Removes what was not found, and what was found twice.
+ * @template {{key: string}} T
+ * @param {(T | null)[]} found
+ */
+const distinct = (found) => [...new Map(found.flatMap((item) => (item ? [/** @type {const} */ ([item.key, item])] : []))).values()];
+
+/**
+ * @param {api.Transfer} transfer
+ * @returns {Hit}
+ */
+function paymentHit(transfer) {
+  const { payers, payees, amount, currency } = summarize(transfer);
+  return {
+    address: transferAddress(transfer), title: titleOf(transfer), mark: stateMark(transfer), amount: String(amount), currency,
+    detail: [payers && `${payers} → ${payees}`, isReadable(transfer.id) && transfer.id].filter(Boolean).join(" · "),
+    aside: transfer.committed_at && when(transfer.committed_at),
+  };
+}
+
+/**
+ * @param {api.Hold} hold
+ * @returns {Hit}
+ */
+function holdHit(hold) {
+  const { from, to, currency, status, rest, amount } = hold;
+  const state = status === "held" ? `until ${day(hold.expires_at)}` : rest === "0" ? "captured in full" : "ended";
+  return {
+    address: holdAddress(hold), title: holdTitle(hold), mark: status === "held" ? dot("open", "held") : null, amount: status === "held" ? rest : amount, currency,
+    detail: `${shortName(from, currency)} → ${shortName(to, currency)} · ${state}`, aside: hold.placed_at && when(hold.placed_at),
+  };
+}
+
+/**
+ * @param {api.Account} account
+ * @returns {Hit}
+ */
+const accountHit = ({ account, name, state, balance, currency }) => ({
+  address: url`#/accounts/${name ?? account}`, title: name ?? `Account ${account}`, detail: words(state) || "the bank's own account",
+  amount: balance, currency, aside: balance && "balance",
+});

@@ -1,0 +1,166 @@
+// The card with the clusters and their servers. In the demo it has buttons that inject faults.
+
+import { asProblem, call, find, get } from "./api.js";
+import { button, dot, el, fill, svg, update } from "./dom.js";
+import { clock, digits, duration } from "./format.js";
+import { assess, farBehind, health, serves } from "./health.js";
+import { may } from "./session.js";
+
+/** @typedef {ReturnType<typeof assess>} Cluster */
+
+export class Servers {
+  #summary = el("summary", {}, dot("open", "Asking the servers …"));
+  #figures = el("div", "figures");
+  #clusters = el("div");
+  #output = el("pre", { class: "output", role: "status", hidden: true });
+  #inside = el("div", "inside", this.#clusters, this.#figures, this.#output);
+  element = el("details", "card servers", this.#summary, this.#inside);
+  demo = false;
+  /** @type {api.Status | undefined} */
+  status;
+  /** @type {Record<string, string>} what the demo has done to each server: "", killed, paused or cut off */
+  #faults = {};
+  /** @type {Map<string, HTMLElement>} the places that are updated, so that a button survives a refresh */
+  #places = new Map();
+  /** @type {Map<number, number>} */
+  #lastSeenMs = new Map();
+  #signal;
+
+  /** @param {AbortSignal} signal */
+  constructor(signal) {
+    this.#signal = signal;
+  }
+
+  async detectDemo() {
+    this.demo = await find("demo", this.#signal) !== null;
+    if (!this.demo || !may("operate")) return;
+    this.#inside.prepend(el("div", "head", el("p", "soft", "This is a demo: stop any server and watch payments continue."),
+      button("crash-coordinator", "Kill a coordinator", () => this.#inject("CrashClient 4"), { title: "Kills a client in the middle of two-phase commit" })));
+  }
+
+  async refresh() {
+    /** @type {[api.Status, api.Live, api.Demo | false]} */
+    const [status, live, demo] = await Promise.all([get("v1/status", this.#signal), get("console/live", this.#signal), this.demo && get("demo", this.#signal)]);
+    this.status = status;
+    if (demo) this.#faults = demo.servers;
+    const { state, sentence, detail } = health(status);
+    update(this.#summary, dot(state, sentence), el("span", "soft", detail));
+    document.title = `${state ? sentence : "Today"} – raftbank`;
+    update(this.#figures, figures(live.seconds));
+    for (const cluster of status.shards.map(assess)) {
+      const row = this.#place(cluster.cluster, this.#clusters, () => el("div", { class: "cluster", role: "group", "aria-label": cluster.cluster }));
+      update(this.#place(`about ${cluster.cluster}`, row, () => el("div", "about")),
+        el("b", {}, cluster.cluster), el("small", {}, `term ${Math.max(...cluster.servers.map((s) => s.term))}`));
+      for (const server of cluster.servers) this.#showServer(server, cluster, row);
+    }
+  }
+
+  /**
+   * Returns the element with a name, and adds it to a parent the first time.
+   * @param {string} name
+   * @param {HTMLElement} parent
+   * @param {() => HTMLElement} create
+   */
+  #place(name, parent, create) {
+    const element = this.#places.get(name) ?? parent.appendChild(create());
+    this.#places.set(name, element);
+    return element;
+  }
+
+  /**
+   * @param {api.Server} server
+   * @param {Cluster} cluster
+   * @param {HTMLElement} row
+   */
+  #showServer(server, { leader, newest }, row) {
+    const { server: n, up, applied, note } = server;
+    if (up) this.#lastSeenMs.set(n, Date.now());
+    const lastSeen = this.#lastSeenMs.get(n);
+    const leads = serves(server) && leader === n;
+    const box = this.#place(`server ${n}`, row, () => el("div"));
+    box.className = `server ${leads ? "leader" : serves(server) ? "" : "down"}`;
+    const role = this.#faults[n] || (leads ? "leader" : serves(server) ? server.role : up ? "starting" : "down");
+    const log = newest - applied > farBehind ? `${digits(newest - applied)} entries behind` : `entry ${digits(applied)}`;
+    update(this.#place(`state ${n}`, box, () => el("div")), el("span", {}, `Server ${n}`), el("span", "role", role),
+      el("progress", { value: up && newest ? Math.min(1, applied / newest).toFixed(2) : 0, "aria-label": `Log of server ${n}` }),
+      el("small", {}, up ? note ?? log : lastSeen ? `last seen at ${clock(lastSeen, "seconds")}` : "not responding"));
+    if (this.demo && may("operate")) update(this.#place(`faults ${n}`, box, () => el("div", "faults")), this.#faultButtons(n));
+  }
+
+  /** @param {number} n a server */
+  #faultButtons(n) {
+    /** @param {string} verb */
+    const named = (verb) => ({ "aria-label": `${verb} server ${n}` });
+    switch (this.#faults[n]) {
+      case "killed":
+        return button("restart", "Restart", () => this.#inject(`Restart ${n}`), named("Restart"));
+      case "paused":
+        return button("resume", "Resume", () => this.#inject(`Resume ${n}`), named("Resume"));
+      case "cut off":
+        return button("reconnect", this.#cutOff().length > 1 ? "Reconnect all" : "Reconnect", () => this.#inject("Heal"), named("Reconnect"));
+      default:
+        return [
+          button("kill", "Kill", () => this.#inject(`Kill ${n}`), named("Kill")),
+          button("pause", "Pause", () => this.#inject(`Pause ${n}`), named("Pause")),
+          button("cut-off", "Cut off", () => this.#isolate(n), named("Cut off")),
+        ];
+    }
+  }
+
+  #cutOff() {
+    return Object.keys(this.#faults).filter((server) => this.#faults[server] === "cut off");
+  }
+
+  /**
+   * Cuts off a server, in addition to those that are cut off already.
+   * @param {number} n
+   */
+  #isolate(n) {
+    const alone = [...this.#cutOff(), String(n)];
+    const others = Object.keys(this.#faults).filter((server) => !alone.includes(server));
+    return this.#inject(`Partition ${[...alone, others.join(",")].join("|")}`);
+  }
+
+  /** @param {string} line a fault command of the demo's shell */
+  async #inject(line) {
+    this.#output.hidden = false;
+    fill(this.#output, `> ${line}`);
+    try {
+      /** @type {{text: string}} */
+      const { text } = await call("POST", "demo/faults", { body: { line }, signal: this.#signal });
+      fill(this.#output, `> ${line}\n${text.trim()}`);
+    } catch (error) {
+      fill(this.#output, `> ${line}\n${asProblem(error).message}`);
+    }
+    dispatchEvent(new Event("bankchange"));
+  }
+}
+
+/**
+ * Shows the last minute of the transfers that went through this client server.
+ * @param {api.Second[]} seconds
+ */
+function figures(seconds) {
+  /** @param {api.Second} s */
+  const answered = (s) => s.committed + s.refused;
+  const recent = seconds.slice(-5);
+  const total = recent.reduce((n, s) => n + answered(s), 0);
+  const latency = recent.findLast(answered)?.p50_us;
+  return [
+    sparkline("Transfers/s here", digits(Math.round(total / recent.length)), seconds.map(answered)),
+    sparkline("Median latency", latency === undefined ? "–" : duration(latency), seconds.map((s) => s.p50_us)),
+    sparkline("Cross-cluster", total ? `${Math.round((100 * recent.reduce((n, s) => n + s.between, 0)) / total)} %` : "–", seconds.map((s) => s.between / (answered(s) || 1))),
+  ];
+}
+
+/**
+ * @param {string} label
+ * @param {string} value
+ * @param {number[]} history
+ */
+function sparkline(label, value, history) {
+  const most = Math.max(...history) || 1;
+  return el("div", {}, el("div", {}, el("small", {}, label), el("b", {}, value)),
+    svg("svg", { viewBox: `0 0 ${history.length - 1} 32`, preserveAspectRatio: "none", "aria-hidden": "true" },
+      svg("path", { d: history.map((v, i) => `${i ? "L" : "M"}${i} ${(30 - (28 * v) / most).toFixed(1)}`).join("") })));
+}

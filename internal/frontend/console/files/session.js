@@ -1,0 +1,84 @@
+// Signs users in and out. The server keeps the token in a cookie that scripts cannot read.
+
+import { asProblem, call, get, onUnauthorized } from "./api.js";
+import { button, dot, el, fill, input, labelled } from "./dom.js";
+
+/** The user of this page. It does not change: signing in as another user reloads the page. */
+export const session = {
+  /** The token's name. It is empty in an open bank. */
+  name: "",
+  /** The owner to whose accounts the token is restricted, such as a shop. */
+  owner: "",
+  /** @type {string[]} */
+  rights: [],
+};
+
+/**
+ * Reports whether the user has a right. It only decides what is offered: the server checks again.
+ * @param {"transfer" | "accounts" | "operate"} right
+ */
+export const may = (right) => !session.name || (session.rights.includes(right) && (!session.owner || right === "transfer"));
+
+/**
+ * Reports whether the user may pay from an account.
+ * @param {string} account
+ */
+export function mayPayFrom(account) {
+  if (account.startsWith("@")) return may("accounts");
+  return may("transfer") && (!session.owner || account.split(":")[0] === session.owner);
+}
+
+/** Finds out who is signed in, asking for a token if the bank requires one. */
+export async function startSession() {
+  /** @type {api.Holder} */
+  const holder = await get("console/login");
+  Object.assign(session, userOf(holder));
+}
+
+/** @param {api.Holder} holder */
+const userOf = (holder) => ({ name: holder.name, owner: holder.owner ?? "", rights: holder.rights ?? [] });
+
+export async function signOut() {
+  await call("POST", "console/logout");
+  history.replaceState(null, "", "#/");
+  location.reload();
+}
+
+/** @type {Promise<void> | undefined} all requests that need a token wait for the same form */
+let asking;
+
+onUnauthorized(() => (asking ??= askForToken().finally(() => (asking = undefined))));
+
+/** @returns {Promise<void>} */
+function askForToken() {
+  const token = input("token", { type: "password", required: true });
+  const status = el("p", { role: "status" });
+  const form = el("form", {}, el("h2", { id: "sign-in" }, "This bank requires a token"), labelled("Token", token), status,
+    el("div", "line", button("sign-in", "Sign in", null, { class: "main" })),
+    el("p", "soft", "Shops get their token from the bank's operator. Operators create one on a machine that has bank.key: ",
+      el("code", {}, "raftbank token create NAME --rights accounts,operate")));
+  const dialog = el("dialog", { "aria-labelledby": "sign-in" }, form);
+  dialog.addEventListener("close", () => { dialog.showModal(); }); // Escape: there is nothing to see without a token
+  document.body.append(dialog);
+  dialog.showModal();
+  return new Promise((resolve) => {
+    const submit = async () => {
+      try {
+        const user = userOf(await call("POST", "console/login", { body: { token: token.value.trim() } }));
+        if (session.name && JSON.stringify(user) !== JSON.stringify(session)) {
+          location.reload(); // the page shows another user's data and buttons
+          return;
+        }
+        dialog.remove();
+        resolve();
+      } catch (error) {
+        fill(status, dot("no", asProblem(error).message));
+      }
+    };
+    form.addEventListener("submit", (event) => {
+      event.preventDefault();
+      if (isSecureContext) void submit();
+      else fill(status, dot("no", "Open this page over HTTPS or on localhost, so that the token is not sent unencrypted."));
+    });
+  });
+}

@@ -1,0 +1,163 @@
+// What the holder of a token with an owner sees. The API returns only that owner's accounts and payments.
+
+import { get } from "./api.js";
+import { button, card, columns, dot, el, heading, update } from "./dom.js";
+import { isoDate, money, sum } from "./format.js";
+import { holdsCard } from "./holds.js";
+import { openPayDialog } from "./pay.js";
+import { inUse, searchPayments } from "./payments.js";
+import { may, session } from "./session.js";
+import { accountLink, amountCells, leadingCells, stateMark, summarize, titleOf, transferAddress } from "./summary.js";
+import { figure, readTotals } from "./totals.js";
+import { csvButton, every, incomplete, PagedList, showPage } from "./view.js";
+
+/** @typedef {import("./view.js").View} View */
+
+const payoutDays = 30;
+
+/** @param {string} account */
+const isOwn = (account) => account.split(":")[0] === session.owner;
+
+/** @param {api.Transfer} transfer */
+const isRefund = (transfer) => !!transfer.refund_of;
+
+/** @param {api.Transfer} transfer */
+const isPayout = (transfer) => !isRefund(transfer) && (transfer.parts ?? []).some((p) => p.to === "@world");
+
+/** @param {View} view */
+export async function shopPage(view) {
+  const { signal } = view;
+  const accounts = await readAccounts(signal);
+  const sums = el("section", { class: "sums even", "aria-label": "Money" });
+  const note = el("p", { class: "note soft", role: "status" });
+  const payments = shopList(signal, { keep: (t) => !isPayout(t) && !isRefund(t), row: paymentRow, size: 15, empty: "No payments yet." });
+  const payouts = shopList(signal, { keep: isPayout, row: sideRow, size: 4, empty: "No recent payouts." });
+  const refunds = shopList(signal, { keep: isRefund, row: sideRow, size: 4, empty: "No recent refunds." });
+  const holds = accounts.map((a) => holdsCard(a.name ?? a.account, "incoming-holds", signal));
+  /** @param {string} title @param {typeof payouts} list @param {string} path */
+  const side = (title, { body, list }, path) => card(title, null, list.note, el("table", {}, body), el("a", { class: "more", href: `#/${path}` }, `All ${path}`));
+  showPage(view, session.owner,
+    heading(session.owner, "Your balance, payments, payouts and refunds.",
+      may("transfer") && button("pay-out", "Pay out", () => { openPayDialog({ from: accounts.at(0)?.name, to: "@world" }); })),
+    el("div", {}, sums, note),
+    el("div", "two",
+      card("Payments", el("span", "line", el("a", { class: "button", href: "#/transfers" }, "Filter"), csvButton("v1/transfers", () => ({}))),
+        el("table", {}, columns(["Time", "wide"], ["Order"], ["Paid", "n wide"], ["Fee", "n wide"], ["Net", "n"], ["", "code"]), payments.body),
+        payments.list.note, payments.list.more),
+      el("div", "stack", holds.map((h) => h.element), side("Payouts to your bank", payouts, "payouts"), side("Refunds", refunds, "refunds"))));
+  await Promise.all([
+    every(5000, signal, async () => {
+      const [current, totals] = await Promise.all([readAccounts(signal), readTotals(payoutDays - 1, "day", signal)]);
+      update(sums, sumCards(current, totals.totals));
+      update(note, incomplete(totals) && dot("warn", incomplete(totals)));
+    }),
+    every(5000, signal, async () => inUse(payments.body) || payments.list.refresh()),
+    every(30_000, signal, () => Promise.all([payouts.list, refunds.list, ...holds].map((list) => list.refresh()))),
+  ]);
+}
+
+/** @param {AbortSignal} signal */
+const readAccounts = async (signal) => /** @type {api.AccountPage} */ (await get("v1/accounts?limit=256", signal)).accounts;
+
+/**
+ * @param {api.AccountSummary[]} accounts
+ * @param {api.Period[]} days
+ */
+function sumCards(accounts, days) {
+  const currencies = [...new Set(accounts.map((a) => a.currency ?? ""))];
+  const today = days.filter((d) => d.date === isoDate(Date.now()));
+  /**
+   * @template {{currency?: string}} T
+   * @param {T[]} items
+   * @param {(item: T) => string | bigint} amount
+   */
+  const figures = (items, amount) => currencies.map((code) => figure(sum(items.filter((item) => item.currency === code).map(amount)), code));
+  /** @param {string} title @param {HTMLElement[]} amounts @param {import("./dom.js").Child} remark */
+  const sumCard = (title, amounts, remark) => el("div", "card", el("h2", {}, title), amounts, el("p", "soft", remark));
+  return [
+    sumCard("Balance", figures(accounts, (a) => a.balance),
+      accounts.length ? ["Statements: ", ...accounts.flatMap((a, i) => [i > 0 && ", ", accountLink(a.name ?? a.account)])] : "You have no accounts yet."),
+    sumCard("Earned today", figures(today, (d) => BigInt(d.volume) - BigInt(d.fees)), "after fees and refunds"),
+    sumCard("Paid out", figures(days, (d) => d.payouts), `in the last ${payoutDays} days`),
+  ];
+}
+
+/**
+ * Returns a list of those of the owner's transfers that pass a test.
+ * @param {AbortSignal} signal
+ * @param {{keep: (transfer: api.Transfer) => boolean, row: (transfer: api.Transfer) => HTMLElement, size: number, empty: string}} options
+ */
+function shopList(signal, { keep, row, size, empty }) {
+  const body = el("tbody");
+  const short = row === sideRow;
+  const list = new PagedList({
+    empty,
+    atLeast: short ? 1 : size,
+    async read(after) {
+      const page = await searchPayments({ limit: row === paymentRow ? size : 200 }, after, signal);
+      return { ...page, items: page.items.filter(keep) };
+    },
+    show: (transfers) => { update(body, (short ? transfers.slice(0, size) : transfers).map(row)); },
+  });
+  return { body, list };
+}
+
+/**
+ * Returns how a transfer changed the owner's money in its first currency, and how much of that is fees.
+ * @param {api.Transfer} transfer
+ */
+function effectOf(transfer) {
+  const { currency } = summarize(transfer);
+  const parts = (transfer.parts ?? []).filter((p) => (p.currency ?? "") === currency);
+  /** @param {api.Part[]} list */
+  const net = (list) => sum(list.map((p) => BigInt(p.amount) * BigInt(Number(isOwn(p.to)) - Number(isOwn(p.from)))));
+  return { currency, net: net(parts), fee: net(parts.filter((p) => p.to === "@fees" || p.from === "@fees")) };
+}
+
+/** @param {api.Transfer} transfer */
+function leadOf(transfer) {
+  const { payers, payees } = summarize(transfer);
+  const { net, fee, currency } = effectOf(transfer);
+  const party = isPayout(transfer) ? "" : net < 0n ? `to ${payees}` : `from ${payers === "@world" ? "outside the bank" : payers}`;
+  const detail = [!isRefund(transfer) && stateMark(transfer), party, fee > 0n && `, ${money(fee, currency)} of the fee returned`].filter(Boolean);
+  return { time: transfer.committed_at, address: transferAddress(transfer), title: titleOf(transfer), detail: detail.length > 0 && detail };
+}
+
+/** @param {api.Transfer} transfer */
+function paymentRow(transfer) {
+  const { net, fee, currency } = effectOf(transfer);
+  return el("tr", {}, leadingCells(leadOf(transfer)),
+    el("td", "n wide", money(net - fee, currency)), el("td", "n wide", fee !== 0n && money(fee, currency)), amountCells(net, currency));
+}
+
+/** @param {api.Transfer} transfer */
+function fullRow(transfer) {
+  const { amount, currency } = summarize(transfer);
+  return el("tr", {}, leadingCells(leadOf(transfer)), amountCells(amount, currency));
+}
+
+/**
+ * A row for a narrow card, with the time below the title.
+ * @param {api.Transfer} transfer
+ */
+function sideRow(transfer) {
+  const row = fullRow(transfer);
+  row.className = "narrow";
+  return row;
+}
+
+/**
+ * @param {View} view
+ * @param {{title: string, sentence: string, keep: (transfer: api.Transfer) => boolean}} options
+ */
+async function listPage(view, { title, sentence, keep }) {
+  const { body, list } = shopList(view.signal, { keep, row: fullRow, size: 20, empty: `No ${title.toLowerCase()} yet.` });
+  showPage(view, title, heading(title, sentence), el("section", { class: "card", "aria-label": title }, el("table", {}, body), list.note, list.more));
+  await every(30_000, view.signal, () => list.refresh());
+}
+
+/** @param {View} view */
+export const payoutsPage = (view) => listPage(view, { title: "Payouts", sentence: "Money that has left this bank for yours, newest first.", keep: isPayout });
+
+/** @param {View} view */
+export const refundsPage = (view) => listPage(view, { title: "Refunds", sentence: "Newest first. To refund a payment, open it.", keep: isRefund });

@@ -1,0 +1,139 @@
+// Describes a transfer in a few words, and links to transfers, holds and accounts.
+
+import { url } from "./api.js";
+import { dot, el } from "./dom.js";
+import { listed, money, sum, when } from "./format.js";
+import { session } from "./session.js";
+
+/** @param {string} account */
+export const isBanks = (account) => account.startsWith("@");
+
+/**
+ * Returns a short name for an account in a place that shows the currency: "mia" for mia:eur.
+ * @param {string} account
+ */
+export function shortName(account, currency = "") {
+  if (/^\d+$/.test(account)) return `account ${account}`;
+  const suffix = `:${currency.toLowerCase()}`;
+  return account.endsWith(suffix) ? account.slice(0, -suffix.length) : account;
+}
+
+/**
+ * Links to an account, if the user may see it.
+ * @param {string} account
+ */
+export function accountLink(account, label = account) {
+  const visible = !session.owner || account.split(":")[0] === session.owner;
+  return visible ? el("a", { href: url`#/accounts/${account}` }, label) : label;
+}
+
+/** @param {{id: string}} transfer */
+export const transferAddress = ({ id }) => url`#/transfers/${id}`;
+
+/** @param {{id: string, from: string}} hold */
+export const holdAddress = ({ id, from }) => url`#/holds/${id}?from=${from}`;
+
+/**
+ * Reports whether an id was chosen to be read, unlike a key or a ULID.
+ * @param {string} id
+ */
+export const isReadable = (id) => !/^[0-9A-Z]{26}$/.test(id);
+
+/**
+ * Reports whether a part is a fee that a payee of the same transfer pays, or gets back in a refund.
+ * @param {api.Part} part
+ * @param {api.Part[]} parts
+ */
+export const isPayeesFee = (part, parts) =>
+  (part.to === "@fees" && parts.some((p) => p.to === part.from)) || (part.from === "@fees" && parts.some((p) => p.from === part.to));
+
+/** @param {string[]} names */
+const distinct = (names) => [...new Set(names)];
+
+/**
+ * Sums up a transfer. Its amount is what the payers paid in the first currency, so money that a
+ * payee passes on is counted once.
+ * @param {Pick<api.Transfer, "parts" | "refund_of">} transfer
+ */
+export function summarize({ parts: all, refund_of }) {
+  const parts = all ?? [];
+  const main = parts.filter((p) => !isPayeesFee(p, parts));
+  const currency = main.at(0)?.currency ?? "";
+  // A refund mirrors the parts of its payment, so there it is the receiving side that passes nothing on.
+  const first = main.filter((p, i) => !main.slice(0, i).some((earlier) => (refund_of ? earlier.from === p.to : earlier.to === p.from)));
+  const exchange = main.some((p) => p.from === "@fx") && main.some((p) => p.to === "@fx");
+  /** @param {api.Part[]} list @param {"from" | "to"} side */
+  const names = (list, side) => distinct(list.filter((p) => !exchange || p[side] !== "@fx").map((p) => (exchange ? p[side] : shortName(p[side], p.currency))));
+  const counted = exchange ? main.slice(0, 1) : first.filter((p) => (p.currency ?? "") === currency);
+  return {
+    currency, exchange,
+    amount: sum(counted.map((p) => p.amount)),
+    payers: listed(names(exchange ? main : first, "from")),
+    payees: listed(names(refund_of && !exchange ? first : main, "to")),
+  };
+}
+
+/**
+ * Returns the reference of a transfer, or else its sender's id, or else what kind of transfer it is.
+ * @param {Pick<api.Transfer, "id" | "reference" | "parts" | "refund_of">} transfer
+ */
+export function titleOf(transfer) {
+  if (transfer.reference) return transfer.reference;
+  if (isReadable(transfer.id)) return transfer.id;
+  if (transfer.refund_of) return "Refund";
+  if (summarize(transfer).exchange) return "Exchange";
+  const first = transfer.parts?.at(0);
+  return first?.from === "@world" ? "Top-up" : first?.to === "@world" ? "Payout" : "Payment";
+}
+
+/** @param {api.Hold} hold */
+export const holdTitle = (hold) => hold.reference ?? (isReadable(hold.id) ? hold.id : "Hold");
+
+/**
+ * Returns the mark of a transfer that is not an ordinary, completed payment.
+ * @param {api.Transfer} transfer
+ */
+export function stateMark({ status, refund_of }) {
+  if (status === "in-doubt") return dot("warn", "in doubt");
+  if (status === "aborted") return dot("no", "refused");
+  return refund_of ? dot("open", "refund") : null;
+}
+
+/**
+ * @typedef {object} Row
+ * @property {string} [time]
+ * @property {string} address
+ * @property {string} title
+ * @property {import("./dom.js").Child} detail
+ */
+
+/**
+ * Returns the first two cells of a row in a list of payments. On a phone, the time is part of the second.
+ * @param {Row} row
+ */
+export const leadingCells = ({ time, address, title, detail }) => [
+  el("td", "when wide", time && when(time)),
+  el("td", {}, address ? el("a", { href: address }, title) : title, el("small", {}, detail, time && el("span", "thin", `${detail ? ", " : ""}${when(time)}`))),
+];
+
+/**
+ * Returns the cells of an amount and its currency.
+ * @param {string | bigint} amount
+ */
+export const amountCells = (amount, currency = "") => [el("td", "n", money(amount, currency)), el("td", "code", currency)];
+
+/** @param {api.Transfer} transfer */
+export function paymentRow(transfer) {
+  const { payers, payees, amount, currency } = summarize(transfer);
+  return el("tr", {},
+    leadingCells({ time: transfer.committed_at, address: transferAddress(transfer), title: titleOf(transfer), detail: [stateMark(transfer), `${payers} → ${payees}`] }),
+    amountCells(amount, currency));
+}
+
+/** @param {api.Hold} hold */
+export function holdRow(hold) {
+  const { from, to, currency, status } = hold;
+  const detail = [status === "held" ? dot("open", "held") : "ended: ", `${shortName(from, currency)} → ${shortName(to, currency)}`];
+  return el("tr", {}, leadingCells({ time: hold.placed_at, address: holdAddress(hold), title: holdTitle(hold), detail }),
+    amountCells(status === "held" ? hold.rest : hold.amount, currency));
+}

@@ -1,0 +1,226 @@
+// What all pages share: polling, paged lists and filters.
+
+import { asProblem, download, withQuery } from "./api.js";
+import { button, byID, dot, el, fill, toast, update } from "./dom.js";
+import { listed, midnight } from "./format.js";
+
+/**
+ * @typedef {object} View
+ * @property {HTMLElement} main
+ * @property {AbortSignal} signal aborts when the user leaves the page
+ * @property {URLSearchParams} query the parameters in the page's address
+ */
+
+/** @type {Map<unknown, string>} the current reason why each source of data is failing */
+const failures = new Map();
+
+/**
+ * Reports at the top of the page that a source of data is failing, or, without a message, that it works.
+ * @param {unknown} source
+ * @param {string} [message]
+ */
+export function reportFailure(source, message) {
+  if (message) failures.set(source, message);
+  else failures.delete(source);
+  const first = [...failures.values()].at(0);
+  update(byID("lost"), first && `${first} Retrying …`);
+  byID("lost").hidden = !first;
+}
+
+/**
+ * Runs work now, then at intervals while the page is visible, and at once after the user has changed
+ * something. While the bank does not respond, the page keeps what it shows.
+ * @param {number} intervalMs
+ * @param {AbortSignal} signal
+ * @param {() => Promise<unknown>} work
+ */
+export async function every(intervalMs, signal, work) {
+  /** @type {() => void} */
+  let wake = () => undefined;
+  let changes = 0;
+  const onChange = () => {
+    changes++;
+    wake();
+  };
+  addEventListener("bankchange", onChange, { signal });
+  document.addEventListener("visibilitychange", onChange, { signal });
+  signal.addEventListener("abort", () => { reportFailure(work); });
+  for (;;) {
+    const seen = changes;
+    let pauseMs = intervalMs;
+    try {
+      if (!document.hidden) await work();
+      reportFailure(work);
+    } catch (error) {
+      signal.throwIfAborted();
+      if (!asProblem(error).temporary) throw error;
+      reportFailure(work, asProblem(error).message);
+      pauseMs = Math.min(intervalMs, 1000);
+    }
+    await new Promise((resolve) => {
+      wake = () => { resolve(null); };
+      setTimeout(resolve, changes === seen ? pauseMs : 0);
+    });
+    signal.throwIfAborted();
+  }
+}
+
+/**
+ * Warns that some clusters are missing from a response. Returns "" if none is.
+ * @param {{silent?: string[] | null, behind?: string[] | null}} response
+ */
+export function incomplete({ silent, behind }) {
+  return [
+    silent?.length ? `${listed(silent)} did not respond, so payments may be missing.` : "",
+    behind?.length ? `The search index of ${listed(behind)} is catching up, so payments may be missing.` : "",
+  ].join(" ").trim();
+}
+
+/**
+ * @template T
+ * @typedef {{items: T[], next?: string, warning?: string}} Page
+ */
+
+/** How many pages a list reads at once to find items for a filter that the API does not have. */
+const maxPagesAtOnce = 10;
+
+/**
+ * A list that is read page by page. It shows its own errors, so the rest of the page keeps working.
+ * @template T
+ */
+export class PagedList {
+  /** @type {T[]} */
+  items = [];
+  note = el("p", { class: "note soft", role: "status" });
+  more = button("show-more", "Show more", () => this.#read(this.#next), { class: "more", hidden: true });
+  #next = "";
+  #reads = 0;
+  #extended = false;
+  #options;
+
+  /**
+   * @param {object} options
+   * @param {(cursor: string) => Promise<Page<T>>} options.read
+   * @param {(items: T[], complete: boolean) => void} options.show
+   * @param {string} options.empty what to say if there are no items
+   * @param {number} [options.atLeast] how many items to look for before stopping at a short page
+   */
+  constructor(options) {
+    this.#options = options;
+  }
+
+  /** Shows the first page. */
+  load() {
+    return this.#read("");
+  }
+
+  /** Reads the first page again, unless the user has asked for more. */
+  async refresh() {
+    if (!this.#extended) await this.load();
+  }
+
+  /** @param {string} cursor */
+  async #read(cursor) {
+    const { read, show, empty, atLeast = 1 } = this.#options;
+    const mine = ++this.#reads;
+    this.#extended = cursor !== "";
+    const found = [];
+    let [next, warning] = [cursor, ""];
+    try {
+      for (let pages = 0; pages === 0 || (next && found.length < atLeast && pages < maxPagesAtOnce); pages++) {
+        const page = await read(next);
+        found.push(...page.items);
+        next = page.next ?? "";
+        warning ||= page.warning ?? "";
+      }
+    } catch (error) {
+      const problem = asProblem(error);
+      if (mine !== this.#reads) return;
+      update(this.note, dot(problem.temporary ? "warn" : "no", problem.message));
+      if (cursor) return;
+      [this.items, this.more.hidden] = [[], true];
+      show([], false);
+      return;
+    }
+    if (mine !== this.#reads) return; // a later read has replaced this one
+    this.items = cursor ? [...this.items, ...found] : found;
+    this.#next = next;
+    this.more.hidden = !next;
+    update(this.note, warning ? dot("warn", warning) : !this.items.length && (next ? "Nothing found so far." : empty));
+    show(this.items, !next);
+  }
+}
+
+/**
+ * Creates a form of filters whose values are kept in the page's address, so that it can be shared.
+ * @param {View} view
+ * @param {() => unknown} onChange is called after view.query has changed
+ * @param {import("./dom.js").Child[]} fields
+ */
+export function filterForm({ query, signal }, onChange, ...fields) {
+  const form = el("form", { class: "filter", role: "search" }, ...fields);
+  const controls = /** @type {HTMLInputElement[]} */ ([...form.querySelectorAll("[name]")]);
+  for (const control of controls) control.value = query.get(control.name) ?? "";
+  let timer = 0;
+  const apply = () => {
+    if (signal.aborted) return;
+    for (const { name, value } of controls) query.set(name, value.trim());
+    history.replaceState(null, "", withQuery(location.hash.split("?")[0] || "#/", Object.fromEntries(query)));
+    onChange();
+  };
+  form.addEventListener("input", () => {
+    clearTimeout(timer);
+    timer = setTimeout(apply, 200);
+  });
+  form.addEventListener("submit", (event) => { event.preventDefault(); });
+  return form;
+}
+
+/**
+ * Converts a time that was typed or found in an address to RFC 3339. Anything else is returned as it
+ * is, for the API to reject.
+ * @param {Date} time
+ * @param {string} typed
+ */
+export const timestamp = (time, typed) => (Number.isNaN(time.getTime()) ? typed : time.toISOString());
+
+/**
+ * Converts the days from and to of a filter, which are both included, to the API's period.
+ * @param {URLSearchParams} query
+ */
+export function period(query) {
+  const [from, to] = [query.get("from"), query.get("to")];
+  return { from: from && timestamp(midnight(from), from), to: to && timestamp(midnight(to, 1), to) };
+}
+
+/**
+ * Creates a button that downloads a list.
+ * @param {string} path
+ * @param {() => import("./api.js").Query} filters
+ */
+export function csvButton(path, filters, label = "CSV") {
+  const self = button("csv", label, async () => {
+    if (self.ariaDisabled) return;
+    self.ariaDisabled = "true";
+    try {
+      await download(path, filters());
+    } catch (error) {
+      toast(dot("no", asProblem(error).message));
+    } finally {
+      self.ariaDisabled = null;
+    }
+  });
+  return self;
+}
+
+/**
+ * Shows a page under a title.
+ * @param {View} view
+ * @param {string} title for the browser's tab
+ * @param {import("./dom.js").Child[]} children
+ */
+export function showPage({ main, signal }, title, ...children) {
+  signal.throwIfAborted();
+  document.title = `${title} – raftbank`;
+  fill(main, ...children);
+}

@@ -1,0 +1,104 @@
+//go:build browser
+
+package browser
+
+import (
+	"flag"
+	"os"
+	"path/filepath"
+	"testing"
+
+	"github.com/chromedp/cdproto/emulation"
+	"github.com/chromedp/chromedp"
+
+	"raftbank/client"
+)
+
+var pictures = flag.String("pictures", "", "write pictures of the console into `DIR`")
+
+// testMarket looks at the orders that the demo makes while the console is open.
+func testMarket(p *page, b *bank) {
+	p.shows("All is well", "Order 47", "ivo:eur is frozen")
+	b.awaitIndex(p.t, "q=4711", 3)
+	p.keys("/4711")
+	p.shows("Results for “4711”")
+	p.keys("\r")
+	p.shows("Order 4711: three books", "mia paid 64.00 EUR and was refunded 12.50.", "Capture 1", "Capture 2", "Sum 0.00 0.00 0.00 0.00")
+	p.follow("Messages of the client")
+	p.shows("PREPARE")
+	p.follow("Overview")
+}
+
+// testFaults presses the fault buttons, which are visible without opening anything.
+func testFaults(p *page, b *bank) {
+	serves := func() bool {
+		server := send[client.Status](p.t, b, "GET /v1/status", "").Shards[1].Servers[1]
+		return server.Up && server.Note == ""
+	}
+	for _, c := range []struct{ fault, state, repair string }{
+		{"Kill", "killed", "Restart"}, {"Pause", "paused", "Resume"}, {"Cut off", "cut off", "Reconnect"},
+	} {
+		p.press(c.fault + " server 5")
+		p.shows("Server 5 is down. The bank is still available.", "Server 5 "+c.state)
+		if serves() {
+			p.t.Errorf("%s server 5: it still serves", c.fault)
+		}
+		p.press(c.repair + " server 5")
+		p.shows("All is well")
+		if !serves() {
+			p.t.Errorf("%s server 5: it does not serve", c.repair)
+		}
+	}
+	p.press("Kill a coordinator")
+	p.shows("No operator was needed, and no money stays reserved")
+}
+
+// testInDoubt resolves a payment whose second cluster was unavailable.
+func testInDoubt(p *page, b *bank) {
+	p.press("Kill server 7")
+	p.shows("Server 7 killed")
+	p.press("Kill server 8")
+	sent := make(chan struct{})
+	go func() {
+		defer close(sent)
+		_, _, _ = b.try("PUT", "/v1/transfers/doubtful", `{"parts":[{"from":"50","to":"2050","amount":"1"}]}`) // the outcome is read below
+	}()
+	p.shows("C3 is unavailable.", "A payment is in doubt")
+	p.press("Resolve")
+	key := evaluate[string](p, "document.querySelector('[data-action=resolve]').dataset.key")
+	send[record](p.t, b, "POST /demo/faults", `{"line":"Restart 7"}`)
+	p.press("Resolve now")
+	outcome := p.until("/The payment is (aborted|committed)/.exec(probe.text())?.[1]")
+	equal(p.t, "the payment's status", b.get(p.t, "transfers/"+key).Status, outcome)
+	<-sent
+	p.lacks("A payment is in doubt")
+}
+
+// TestPictures makes the pictures of the documents from a running demo.
+func TestPictures(t *testing.T) {
+	if *pictures == "" {
+		t.Skip("only with -pictures DIR")
+	}
+	p := browse(t, startDemo(t).url)
+	save := func(name string, take chromedp.Action[[]byte]) {
+		picture, err := chromedp.Run(p.ctx, take)
+		must(t, err)
+		must(t, os.WriteFile(filepath.Join(*pictures, name+".png"), picture, 0o644))
+	}
+	scheme := func(name string) chromedp.Action[chromedp.Void] {
+		return command(emulation.SetEmulatedMedia, emulation.SetEmulatedMediaParams{Features: []*emulation.MediaFeature{{Name: "prefers-color-scheme", Value: name}}})
+	}
+	const reaches = "parseFloat(document.querySelector('.chart circle')?.getAttribute('cx')) > %v" // per cent of the chart
+	p.do("enlarge the window", chromedp.EmulateViewport(1400, 1400))
+	p.until(reaches, 40)
+	send[record](t, &bank{url: p.url}, "POST /demo/faults", `{"line":"Kill 5"}`)
+	p.shows("Server 5 is down")
+	p.until(reaches, 80)
+	save("overview", chromedp.CaptureScreenshot())
+	p.do("use the dark scheme", scheme("dark"))
+	save("overview-dark", chromedp.CaptureScreenshot())
+	p.do("use the light scheme", scheme("light"), chromedp.EmulateViewport(1400, 900))
+	p.visit("#/transfers/web-4711:1")
+	p.shows("Capture 2", "Messages of the client")
+	save("payment", chromedp.FullScreenshot(100))
+}
