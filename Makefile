@@ -36,15 +36,16 @@ compat:
 compat-record:
 	go test -tags compat -count=1 -timeout 30m -v -run TestRecord ./lab/compat -record $(or $(COMMIT),$(error name the release: COMMIT=...))
 
-# Presses every button of the console in Chromium.
+# Checks the console's JavaScript, and presses every button in Chromium.
 console:
+	internal/frontend/console/lint/run
 	go test -tags browser -count=1 -timeout 10m ./lab/browser
 
 # The HTTP API through generated clients, and schemathesis.
 clients:
 	go test -tags clients -count=1 -timeout 10m ./lab/clients
 
-# The documents' pictures of the console.
+# The documents' pictures of the console, from a running demo. They use the font Inter if it is installed.
 screenshots:
 	go test -tags browser -count=1 -run TestPictures ./lab/browser -pictures $(CURDIR)/docs/pictures
 

@@ -7,7 +7,7 @@ import (
 )
 
 // TestCurrenciesKeepTheirDigits compares every possible code with the recorded table. A code that
-// the library adds must also be added to shard.Topology.AllDecimals and to the console.
+// the library adds must also be added to shard.Topology.AllDecimals.
 func TestCurrenciesKeepTheirDigits(t *testing.T) {
 	table, err := os.ReadFile("testdata/currencies.txt")
 	if err != nil {
