@@ -19,6 +19,7 @@ const bound = 5 * time.Minute // of anything that a test waits for
 
 // bank is a protected bank of real processes, with a client server.
 type bank struct {
+	*process.Bank
 	url   string
 	token string // with all rights
 }
@@ -53,7 +54,7 @@ func startBank(t *testing.T, program string) bank {
 		t.Fatal(err)
 	}
 	t.Cleanup(server.Kill)
-	out := bank{url: fmt.Sprintf("http://127.0.0.1:%d", b.Ports[0]), token: token}
+	out := bank{Bank: b, url: fmt.Sprintf("http://127.0.0.1:%d", b.Ports[0]), token: token}
 	if _, err := process.Await(bound, "every cluster answers", func() (bool, string) {
 		status, text := out.send("POST", "/v1/audits", "")
 		return status == 200, text + "\n" + server.Log()

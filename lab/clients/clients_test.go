@@ -90,11 +90,13 @@ func TestClients(t *testing.T) {
 	const examples = "../../examples/clients/"
 	python := newWorkspace(t, filepath.Join(tools, "python"), document, examples+"python/*.py", examples+"python/*.t*", "testdata/*.py", "testdata/*.t[ox]*").
 		with("PATH="+filepath.Join(tools, "venv", "bin")+string(os.PathListSeparator)+os.Getenv("PATH"), "NO_PROXY=127.0.0.1", "no_proxy=127.0.0.1")
+	market := newWorkspace(t, filepath.Join(tools, "marketplace"), "../../examples/marketplace/*.py", "../../examples/marketplace/*.txt").with(python.env...)
 	node := newWorkspace(t, filepath.Join(tools, "typescript"), document, examples+"typescript/*.[jt]s*", "testdata/*.ts")
 	installPython := sync.OnceValue(func() error {
 		_, err := python.try(t.Context(), "python3", "-m", "venv", "../venv")
 		if err == nil {
-			_, err = python.try(t.Context(), "pip", "install", "--quiet", "--no-compile", "-r", "requirements.txt", "-r", "tools.txt")
+			_, err = python.try(t.Context(), "pip", "install", "--quiet", "--no-compile", "-r", "requirements.txt", "-r", "tools.txt",
+				"-r", "../marketplace/requirements.txt")
 		}
 		return err
 	})
@@ -135,6 +137,12 @@ func TestClients(t *testing.T) {
 			python.run(t, "mypy", "--strict", "pay.py", "drive.py")
 			drive(t, python, b, "python", "drive.py")
 			payOnce(t, python, b, "python", "pay.py")
+		})
+		t.Run("marketplace", func(t *testing.T) {
+			if err := installPython(); err != nil {
+				t.Fatal(err)
+			}
+			runMarketplace(t, market, b, program)
 		})
 	})
 }
@@ -183,6 +191,7 @@ func fuzz(t *testing.T, w workspace, b bank) {
 	}
 	b.must(t, "PUT", "/v1/holds/booking-12",
 		`{"from":"user-42:eur","to":"hotel:eur","amount":"8000","expires_at":"`+time.Now().Add(time.Hour).Format(time.RFC3339)+`"}`)
+	b.must(t, "PUT", "/v1/transfers/order-4711:1", `{"parts":[{"from":"user-42:eur","to":"shop:eur","amount":"1250"}],"reference":"Order 4711"}`)
 	for range 7 {
 		b.must(t, "POST", "/v1/audits", "")
 	}

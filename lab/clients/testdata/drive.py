@@ -10,13 +10,15 @@ from raftbank_client import AuthenticatedClient
 from raftbank_client import models as m
 from raftbank_client.api.accounts import (
     change_account,
+    erase_account_metadata,
     get_account,
     get_currency,
+    list_account_changes,
     list_accounts,
     list_entries,
     open_account,
 )
-from raftbank_client.api.audits import audit, list_closing_balances
+from raftbank_client.api.audits import audit, get_past_audit, list_closing_balances, list_past_balances
 from raftbank_client.api.events import list_events
 from raftbank_client.api.holds import (
     capture,
@@ -27,10 +29,20 @@ from raftbank_client.api.holds import (
     list_holds,
     list_incoming_holds,
     release_hold,
+    search_holds,
 )
 from raftbank_client.api.status import get_status
 from raftbank_client.api.streams import get_closing, get_events
-from raftbank_client.api.transfers import batch, cancel_transfer, erase_transfer_text, get_transfer, transfer
+from raftbank_client.api.transfers import (
+    batch,
+    cancel_transfer,
+    erase_transfer_text,
+    get_totals,
+    get_transfer,
+    refund,
+    search_transfers,
+    transfer,
+)
 from raftbank_client.types import UNSET, File, Unset
 
 bank = AuthenticatedClient(base_url=sys.argv[1], token=os.environ["RAFTBANK_TOKEN"], raise_on_unexpected_status=True)
@@ -107,9 +119,39 @@ def events(after: str, hold_key: str) -> None:
     while len(seen) < 201:  # the batch and the capture
         page = expect(m.EventPage, list_events.sync(client=bank, after=after, limit=50, wait=30))
         assert 0 < len(page.events) <= 50
-        seen |= {e.transfer.id: e.transfer for e in page.events if e.transfer.id.startswith("py-")}
+        payments = [expect(m.Transfer, e.transfer) for e in page.events]
+        seen |= {p.id: p for p in payments if p.id.startswith("py-")}
         after = page.next_
     assert seen["py-capture"].hold == hold_key
+
+
+def account_details() -> None:
+    change = m.ChangeAccountRequest(version=1, state=m.AccountState.OPEN, metadata=m.Metadata.from_dict({"crm": "42"}))
+    assert expect(m.Account, change_account.sync(BOB, client=bank, body=change)).metadata == change.metadata
+    changes = expect(m.AccountChangePage, list_account_changes.sync(BOB, client=bank)).changes
+    assert [c.state for c in changes] == ["open", "no_debits", "open"]
+    assert expect(m.Account, erase_account_metadata.sync(BOB, client=bank)).metadata is UNSET
+
+
+def refunds_and_search() -> None:
+    request = m.RefundRequest(amount="25", reference="Minibar", metadata=m.Metadata.from_dict({"case": "py 7"}))
+    back = expect(m.Transfer, refund.sync("py-capture", "py-refund", client=bank, body=request))
+    paid = expect(m.Transfer, get_transfer.sync("py-capture", client=bank))
+    assert (back.refund_of, paid.refundable) == (paid.key, ["35"])
+    refused = expect(m.Problem, refund.sync("py-capture", "py-more", client=bank, body=m.RefundRequest(amount="36")))
+    assert refused.code == m.ProblemCode.REFUND_EXCEEDED
+    found = expect(m.TransferPage, search_transfers.sync(client=bank, q="minibar", account=ANN))
+    assert [t.id for t in found.transfers] == ["py-refund"]
+    assert [h.id for h in expect(m.HoldSearchPage, search_holds.sync(client=bank, account=ANN)).holds] == ["py-hold"]
+    yesterday = datetime.datetime.now(datetime.UTC).date() - datetime.timedelta(days=1)
+    totals = expect(m.PaymentTotals, get_totals.sync(client=bank, owner="py-bob", from_=yesterday)).totals
+    assert sum(int(t.volume) for t in totals) == 235
+
+
+def past() -> None:
+    at = datetime.datetime.now(datetime.UTC)
+    assert expect(m.PastAudit, get_past_audit.sync(client=bank, at=at)).ok
+    assert expect(m.ClosingBalancePage, list_past_balances.sync(client=bank, at=at)).accounts
 
 
 def audits() -> None:
@@ -131,4 +173,7 @@ start = expect(m.EventPage, list_events.sync(client=bank, after="now")).next_
 accounts()
 transfers()
 events(start, holds())
+account_details()
+refunds_and_search()
+past()
 audits()

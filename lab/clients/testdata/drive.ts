@@ -86,12 +86,46 @@ async function events(after: string, holdKey: string) {
   while (seen.size < 201) { // the batch and the capture
     const page = await ok(bank.GET("/v1/events/page", { params: { query: { after, types: ["committed"], limit: 50, wait: 30 } } }));
     assert(page.events.length > 0 && page.events.length <= 50);
-    for (const { transfer } of page.events.filter((e) => e.transfer.id.startsWith("ts-"))) {
-      seen.set(transfer.id, transfer);
+    for (const { transfer } of page.events) {
+      if (transfer?.id.startsWith("ts-")) {
+        seen.set(transfer.id, transfer);
+      }
     }
     after = page.next;
   }
   assert.equal(seen.get("ts-capture")?.hold, holdKey);
+}
+
+async function accountDetails() {
+  const body = { version: 1, state: "open", metadata: { crm: "42" } } as const;
+  assert.deepEqual((await ok(bank.PATCH("/v1/accounts/{account}", { ...byAccount(bob), body }))).metadata, body.metadata);
+  const { changes } = await ok(bank.GET("/v1/accounts/{account}/changes", byAccount(bob)));
+  assert.deepEqual(changes.map((c) => c.state), ["open", "no_debits", "open"]);
+  assert.equal((await ok(bank.DELETE("/v1/accounts/{account}/metadata", byAccount(bob)))).metadata, undefined);
+}
+
+async function refundsAndSearch() {
+  const refund = (id: string, body: Schemas["RefundRequest"]) =>
+    bank.PUT("/v1/transfers/{id}/refunds/{refund}", { params: { path: { id: "ts-capture", refund: id } }, body });
+  const back = await ok(refund("ts-refund", { amount: "25", metadata: { case: "ts 7" } }));
+  const paid = await ok(bank.GET("/v1/transfers/{id}", byID("ts-capture")));
+  assert.deepEqual([back.refund_of, paid.refundable], [paid.key, ["35"]]);
+  await fails(refund("ts-more", { amount: "36" }), "refund_exceeded");
+  const found = await ok(bank.GET("/v1/transfers", { params: { query: { metadata: { case: "ts 7" } } } }));
+  assert.deepEqual(found.transfers.map((t) => t.id), ["ts-refund"]);
+  const { holds } = await ok(bank.GET("/v1/holds", { params: { query: { account: ann } } }));
+  assert.deepEqual(holds.map((h) => h.id), ["ts-hold"]);
+  const yesterday = new Date(Date.now() - 86_400_000).toISOString().slice(0, 10);
+  const { totals } = await ok(bank.GET("/v1/totals", { params: { query: { owner: "ts-bob", from: yesterday } } }));
+  assert.equal(totals.reduce((sum, t) => sum + Number(t.volume), 0), 235);
+  const csv = await ok(bank.GET("/v1/transfers", { params: { query: { account: bob, format: "csv" } }, parseAs: "text" }));
+  assert.equal(csv.match(/,committed,/g)?.length, 202);
+}
+
+async function past() {
+  const params = { query: { at: new Date().toISOString() } };
+  assert((await ok(bank.GET("/v1/audit", { params }))).ok);
+  assert((await ok(bank.GET("/v1/audit/balances", { params }))).accounts.length > 0);
 }
 
 async function audits() {
@@ -116,4 +150,7 @@ const { next: start } = await ok(bank.GET("/v1/events/page", { params: { query: 
 await accounts();
 await transfers();
 await events(start, await holds());
+await accountDetails();
+await refundsAndSearch();
+await past();
 await audits();
