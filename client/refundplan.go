@@ -1,6 +1,7 @@
 package client
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -88,16 +89,18 @@ func (plan *refundPlan) amounts() []Amount {
 		return plan.byPart
 	case plan.All && slices.ContainsFunc(left, func(a Amount) bool { return !a.IsZero() }):
 		return left
-	case plan.All, plan.payment.exchange && plan.Amount == plan.paid():
+	case plan.payment.exchange && (plan.All || plan.Amount == plan.paid()):
 		for _, i := range plan.scope {
 			left[i] = parts[i].Amount
 		}
 		return left
-	case plan.Amount.Cmp(plan.leftForPayer()) <= 0:
+	case !plan.All && plan.Amount.Cmp(plan.leftForPayer()) <= 0:
 		return splitRefund(parts, left, plan.payer(), plan.Amount)
 	}
+	// Any of the payer's parts will do, but one that a customer received needs no further rights.
+	i := plan.scope[max(0, slices.IndexFunc(plan.scope, func(i int) bool { return parts[i].payer() == plan.payer() && !parts[i].To.OfBank() }))]
 	tooMuch := make([]Amount, len(parts))
-	tooMuch[plan.scope[0]] = plan.Amount
+	tooMuch[i] = cmp.Or(plan.Amount, parts[i].Amount)
 	return tooMuch
 }
 

@@ -25,11 +25,10 @@ import (
 var refundRounds = flag.Int("refunds", 20, "how many payments of each version TestRefundsUnderKill refunds twice at once")
 
 const (
-	price         = 100 // what the customer pays, in cents
-	fee           = 10  // what the shop passes on to @fees
-	funds         = 1_000_000_000
-	roundsPerKill = 10
-	roundsAtOnce  = 4
+	price        = 100 // what the customer pays, in cents
+	fee          = 10  // what the shop passes on to @fees
+	funds        = 1_000_000_000
+	roundsAtOnce = 6
 )
 
 // refundRace is a bank with two HTTP servers, which callers reach while processes are killed.
@@ -74,7 +73,7 @@ func TestRefundsUnderKill(t *testing.T) {
 
 	// Old and new payments alternate. The kills follow the progress, so their number is fixed.
 	refunded, kills, start := make([]int, total), 0, time.Now()
-	random := rand.New(rand.NewPCG(1, 1))
+	random, roundsPerKill := rand.New(rand.NewPCG(1, 1)), max(10, total/100)
 	for first := 0; first < total && !t.Failed(); first += roundsPerKill {
 		var wg sync.WaitGroup
 		begun := make(chan struct{}, roundsPerKill)
