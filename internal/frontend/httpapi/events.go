@@ -166,10 +166,11 @@ func eventsProblem(err error) *Problem {
 }
 
 // eventPage is awaitEvents for a page. It reads on past rows without events, so that an empty page
-// usually means that the reader has caught up.
+// usually means that the reader has caught up. A page for "now" is empty unless it waits, so that the
+// reader can save a position before it handles any event.
 func (a *API) eventPage(ctx context.Context, q client.EventQuery, limit int, wait time.Duration) (eventsAnswer, error) {
 	page, err := a.awaitEvents(ctx, q, limit, wait)
-	for reads := 1; err == nil && len(page.Events) == 0 && page.Next != q.After && reads < maxCatchUp; reads++ {
+	for reads := 1; err == nil && len(page.Events) == 0 && q.After != client.Now && page.Next != q.After && reads < maxCatchUp; reads++ {
 		q.After = page.Next
 		page, err = a.awaitEvents(ctx, q, limit, 0)
 	}
@@ -194,8 +195,8 @@ func (a *API) awaitEvents(ctx context.Context, q client.EventQuery, limit int, w
 		if len(page.Events) > 0 || !time.Now().Before(end) || ctx.Err() != nil {
 			return page, nil
 		}
-		if len(e.Events) > 0 {
-			continue // they were for other owners, and more may follow
+		if len(e.Events) > 0 || e.More {
+			continue // the rows were of other owners or types, and more may follow
 		}
 		select {
 		case <-time.After(eventsPause):

@@ -24,6 +24,7 @@ func TestPageOfEvents(t *testing.T) {
 			takes  time.Duration
 		}{
 			{[]client.Events{{Next: "a"}, {Next: "b"}, oneEvent("c")}, `"next":"c+"`, 2 * eventsPause},
+			{[]client.Events{{Next: "a", More: true}, {Next: "b", More: true}, oneEvent("c")}, `"next":"c+"`, 0},
 			{nil, `{"events":[],"next":"start"}`, 30 * time.Second},
 		} {
 			start := time.Now()
@@ -36,6 +37,16 @@ func TestPageOfEvents(t *testing.T) {
 			}
 		}
 	})
+}
+
+// A webhook whose first page had events would have no position until its receiver accepts one, and
+// each retry would start at a later "now".
+func TestTheFeedReturnsNowAsAPositionWithoutEvents(t *testing.T) {
+	busy := &fake{events: []client.Events{{Next: "a"}, oneEvent("b")}}
+	page, err := ReadFeed(t.Context(), busy, FeedQuery{After: client.Now})
+	if err != nil || len(page.Events) > 0 || page.Next != "a" {
+		t.Errorf("page %+v, error %v", page, err)
+	}
 }
 
 // TestStreamOfEvents: every event has its position, and the stream goes on until the bank or the reader ends it.
