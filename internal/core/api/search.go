@@ -68,7 +68,7 @@ type TotalsQuery struct {
 // PaymentTotals answers a TotalsQuery.
 type PaymentTotals struct {
 	Totals []PeriodTotal `json:"totals"`
-	Behind bool          `json:"behind,omitempty"` // the index lacks rows, so the totals may be too low
+	Behind bool          `json:"behind,omitempty"` // the index lacks rows, or transfers are unfinished
 }
 
 // PeriodTotal adds up the payments of one period in one currency.

@@ -99,6 +99,7 @@ func (r *Replica) status() *api.ServerStatus {
 
 // query answers a question about the history, at once from what is applied, or linearizably.
 func (r *Replica) query(c call, m *wire.QueryRequest) {
+	unsettled := false
 	answer := func() {
 		if m.Kind == wire.QueryRows {
 			r.answerRows(c, m)
@@ -108,7 +109,9 @@ func (r *Replica) query(c call, m *wire.QueryRequest) {
 			r.tell(c, r.decimals(m), nil)
 			return
 		}
-		v, err := r.view().Query(m)
+		now := r.view()
+		now.Unsettled = unsettled
+		v, err := now.Query(m)
 		if s, ok := v.(*view.Scan); ok && err == nil {
 			r.scan(c, m.Kind, s)
 			return
@@ -126,7 +129,10 @@ func (r *Replica) query(c call, m *wire.QueryRequest) {
 				return
 			}
 			if m.Kind == wire.QueryPaymentTotals {
-				r.settleForTotals(c, answer)
+				r.settleForTotals(c, answer, func() {
+					unsettled = true
+					answer()
+				})
 				return
 			}
 			if m.Kind == wire.QueryRefunds { // an acknowledged payment or refund may still be prepared here

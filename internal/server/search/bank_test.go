@@ -3,6 +3,7 @@ package search
 import (
 	"encoding/binary"
 	"log/slog"
+	"math"
 	"sort"
 	"testing"
 	"time"
@@ -73,6 +74,8 @@ type testBank struct {
 	ids     uint64
 	options Options
 	index   *Index
+
+	oldestPrepared uint64 // as searches are given it
 }
 
 // Accounts of the first shard, where mia and books share a series, and of the second.
@@ -84,7 +87,7 @@ var (
 )
 
 func newTestBank(t testing.TB) *testBank {
-	b := &testBank{TB: t, nowNs: startNs}
+	b := &testBank{TB: t, nowNs: startNs, oldestPrepared: math.MaxUint64}
 	b.options = Options{FS: vfs.NewMem(), Dir: "search", Identity: []byte("one"), MemoryBytes: 256 << 10, Logger: slog.New(slog.DiscardHandler)}
 	b.found()
 	b.index = Open(b.options)
@@ -200,7 +203,7 @@ func (b *testBank) search(q api.SearchQuery) (rows []uint64) {
 	b.Helper()
 	b.catchUp()
 	for q.Limit = 7; ; {
-		m := b.index.Search(b.state.Archive(), &q, nil)
+		m := b.index.Search(b.state.Archive(), &q, nil, min(b.history.Len(), b.oldestPrepared))
 		if m.Behind {
 			b.Fatalf("%+v: the index is behind", q)
 		}

@@ -113,10 +113,28 @@ func TestAPeriodIncludesAnEarlierVoteThatCommittedInIt(t *testing.T) {
 	b.nowNs += int64(time.Hour)
 	q := api.SearchQuery{Text: "night", FromNs: b.nowNs}
 	b.expect(q)
+	b.oldestPrepared = late // the other shard may have voted in the period
+	b.expect(q, late)
 	commit(b.nowNs)
+	b.oldestPrepared = b.history.Len()
 	b.expect(q, late)
 	b.flush()
 	b.expect(q, late)
+}
+
+func TestAPeriodIncludesPaymentsThatARestoreWroteAfterItsEnd(t *testing.T) {
+	b := newTestBank(t)
+	survivor := b.pay("night", leg{mia, noah, 5})
+	lostNs, restoreNs := b.nowNs+1, b.nowNs+int64(time.Hour)
+	b.nowNs = restoreNs
+	forced := b.write(ledger.Row{Kind: ledger.RowIntra, State: ledger.Committed, Reason: ledger.ReasonRestored, CommitNs: lostNs},
+		b.operation("night", leg{mia, hotel, 5}))
+	b.nowNs = restoreNs
+	voted, commit := b.vote("night", leg{mia, hotel, 5})
+	b.nowNs = restoreNs
+	commit(lostNs)
+	b.pay("night", leg{mia, noah, 5})
+	b.expect(api.SearchQuery{Text: "night", ToNs: lostNs + 1}, voted, forced, survivor)
 }
 
 func TestOtherMatchesAreNotRead(t *testing.T) {
@@ -243,13 +261,13 @@ func TestAFullDiskMakesAnswersBehind(t *testing.T) {
 	}
 	row, last := b.pay("4711", leg{mia, books, 1}), b.pay("", leg{mia, books, 1})
 	a := b.state.Archive()
-	if m := b.index.Search(a, &api.SearchQuery{Text: "4711", Limit: 1}, nil); !m.Behind || len(b.tables()) > 0 {
+	if m := b.index.Search(a, &api.SearchQuery{Text: "4711", Limit: 1}, nil, a.Len()); !m.Behind || len(b.tables()) > 0 {
 		t.Errorf("got %+v and %d tables, want an answer that is behind, and none", m, len(b.tables()))
 	}
 	if totals := b.index.Totals(a, &api.TotalsQuery{Bounds: []int64{startNs, startNs + quarterNs}}); !totals.Behind {
 		t.Error("the totals are not marked as behind")
 	}
-	if m := b.index.Search(a, &api.SearchQuery{Limit: 1}, nil); m.Behind || len(m.Found) != 1 || m.Found[0].Row.Position != last {
+	if m := b.index.Search(a, &api.SearchQuery{Limit: 1}, nil, a.Len()); m.Behind || len(m.Found) != 1 || m.Found[0].Row.Position != last {
 		t.Errorf("the newest payment needs no index, but got %+v", m)
 	}
 	b.index.SetDiskFull(false)

@@ -2,7 +2,6 @@ package search
 
 import (
 	"slices"
-	"sort"
 	"time"
 
 	"raftbank/internal/core/api"
@@ -19,7 +18,7 @@ const (
 )
 
 // Search implements view.SearchIndex. The query must be valid.
-func (x *Index) Search(a *ledger.Archive, q *api.SearchQuery, named []uint64) (out view.Matches) {
+func (x *Index) Search(a *ledger.Archive, q *api.SearchQuery, named []uint64, oldestPrepared uint64) (out view.Matches) {
 	s := x.snapshot(a, nil)
 	defer s.release()
 	deadline, m := time.Now().Add(searchTime), newMatcher(q, named)
@@ -30,10 +29,10 @@ func (x *Index) Search(a *ledger.Archive, q *api.SearchQuery, named []uint64) (o
 	// Rows that the index lacks matter for words and accounts, and for votes before the period.
 	out.Behind = s.rows < from && !m.listsAll() || s.rows < a.Len() && q.FromNs != 0
 	if q.ToNs != 0 {
-		from = min(from, firstRowSince(a, q.ToNs)) // a payment is not dated before its first row
+		from = min(from, rowsDatedBefore(a, q.ToNs))
 	}
 	if q.FromNs != 0 {
-		floor = s.oldestVote(firstRowSince(a, q.FromNs))
+		floor = min(s.oldestVote(firstRowSince(a, q.FromNs)), oldestPrepared)
 	}
 	for set := s.candidates(m, deadline); ; {
 		if from = set.seek(from, floor); from == 0 {
@@ -93,11 +92,18 @@ func (s *snapshot) candidates(m *matcher, deadline time.Time) rowSet {
 	return union{named, all}
 }
 
-// firstRowSince returns the first row that was written at or after a time, or the number of rows.
-func firstRowSince(a *ledger.Archive, timeNs int64) uint64 {
+// rowsDatedBefore returns a number of rows that includes the first row of every payment that is dated
+// before a time. A payment is not dated before its first row, unless a restore has written a lost
+// side again. Those rows all have the same time, and their dates are after the rows that survived.
+func rowsDatedBefore(a *ledger.Archive, timeNs int64) uint64 {
+	next := firstRowSince(a, timeNs)
+	if next == a.Len() {
+		return next
+	}
 	var r ledger.Row
-	return uint64(sort.Search(int(a.Len()), func(i int) bool {
-		a.Read(uint64(i), &r)
-		return r.TimeNs >= timeNs
-	}))
+	a.Read(next, &r)
+	return a.RowsUntil(r.TimeNs)
 }
+
+// firstRowSince returns the first row that was written at or after a time, or the number of rows.
+func firstRowSince(a *ledger.Archive, timeNs int64) uint64 { return a.RowsUntil(max(timeNs, 0) - 1) }

@@ -16,8 +16,9 @@ import (
 // SearchIndex is the server's search index. It is called outside the event loop, with an archive
 // that has every committed row.
 type SearchIndex interface {
-	// Search returns the matches of a query, newest first. named has the first rows of its IDs.
-	Search(a *ledger.Archive, q *api.SearchQuery, named []uint64) Matches
+	// Search returns the matches of a query, newest first. named has the first rows of its IDs, and
+	// oldestPrepared is State.OldestVoteRow at the time of the request.
+	Search(a *ledger.Archive, q *api.SearchQuery, named []uint64, oldestPrepared uint64) Matches
 	// Totals returns the totals of a query.
 	Totals(a *ledger.Archive, q *api.TotalsQuery) *api.PaymentTotals
 }
@@ -69,9 +70,9 @@ func (v *View) Search(m *wire.QueryRequest) (any, error) {
 			named = append(named, o.VotePos)
 		}
 	}
-	index, matches := v.Index, Matches{}
+	index, oldestPrepared, matches := v.Index, v.State.OldestVoteRow(), Matches{}
 	return &Scan{
-		Run:    func(a *ledger.Archive) { matches = index.Search(a, &q, named) },
+		Run:    func(a *ledger.Archive) { matches = index.Search(a, &q, named, oldestPrepared) },
 		Answer: func(v *View) (any, error) { return v.searchPage(&q, &matches), nil },
 	}, nil
 }
@@ -101,7 +102,8 @@ func (v *View) searchHit(q *api.SearchQuery, m *Match) (api.SearchHit, bool) {
 			return hit, false
 		case o.State == ledger.Committed && q.Includes(o.DateNs):
 			hit.CommitNs = o.DateNs
-		case o.State == ledger.Prepared && q.Includes(row.TimeNs):
+		case o.State == ledger.Prepared && (q.ToNs == 0 || row.TimeNs < q.ToNs):
+			// Another shard's vote may date it later, so the client checks the start of the period.
 			hit.CommitNs = 0
 		default:
 			return hit, false
@@ -131,14 +133,24 @@ func (v *View) PaymentTotals(m *wire.QueryRequest) (any, error) {
 	if len(q.Bounds) < 2 || len(q.Bounds) > api.MaxPeriods+1 || !slices.IsSorted(q.Bounds) || len(q.Accounts) > api.MaxSearchAccounts {
 		return nil, fmt.Errorf("totals need 1 to %d ascending periods and at most %d accounts", api.MaxPeriods, api.MaxSearchAccounts)
 	}
-	index, totals := v.Index, (*api.PaymentTotals)(nil)
+	index, totals, unfinished := v.Index, (*api.PaymentTotals)(nil), v.Unsettled && v.hasPrepared(&q)
 	return &Scan{
 		Run: func(a *ledger.Archive) { totals = index.Totals(a, &q) },
 		Answer: func(*View) (any, error) {
 			if n := len(totals.Totals); n > maxTotals {
 				return nil, fmt.Errorf("the totals have %d entries, but the limit is %d: ask for fewer periods", n, maxTotals)
 			}
+			totals.Behind = totals.Behind || unfinished
 			return totals, nil
 		},
 	}, nil
+}
+
+// hasPrepared reports whether a transfer that is still prepared could count in a query's totals.
+func (v *View) hasPrepared(q *api.TotalsQuery) bool {
+	oldest := v.State.Rows(v.State.OldestVoteRow(), 1)
+	if len(oldest) == 0 || oldest[0].TimeNs >= q.Bounds[len(q.Bounds)-1] {
+		return false
+	}
+	return len(q.Accounts) == 0 || slices.ContainsFunc(q.Accounts, func(a uint64) bool { return len(v.State.PreparedOn(shard.Account(a))) > 0 })
 }

@@ -34,6 +34,8 @@ type View struct {
 	AgeMs func(ledger.TransferID) int64
 	// ScanBudget bounds the rows that one Scan reads; 0: the default.
 	ScanBudget int
+	// Unsettled says that the leader could not learn the outcomes of the prepared transfers in time.
+	Unsettled bool
 }
 
 // Encode returns an answer as it travels.

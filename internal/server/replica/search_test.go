@@ -1,0 +1,72 @@
+package replica
+
+import (
+	"encoding/json"
+	"math"
+	"testing"
+
+	"raftbank/internal/core/api"
+	"raftbank/internal/core/ledger"
+	"raftbank/internal/core/wire"
+	"raftbank/internal/server/view"
+)
+
+// oldestVoteIndex is a search index that proposes the oldest prepared vote, and has no totals.
+type oldestVoteIndex struct{}
+
+func (oldestVoteIndex) Search(a *ledger.Archive, _ *api.SearchQuery, _ []uint64, oldestPrepared uint64) view.Matches {
+	var m view.Match
+	a.Read(oldestPrepared, &m.Row)
+	m.Operation = a.OperationOf(&m.Row)
+	return view.Matches{Found: []view.Match{m}}
+}
+
+func (oldestVoteIndex) Totals(*ledger.Archive, *api.TotalsQuery) *api.PaymentTotals {
+	return &api.PaymentTotals{}
+}
+
+// askIndex sends a query for the search index to the leader of the first shard.
+func askIndex[T any](b *bank, kind wire.QueryKind, query any) (answer T) {
+	b.t.Helper()
+	r := b.replicas[b.leader(1)]
+	r.options.Search = oldestVoteIndex{}
+	n := b.call(b.leader(1), &wire.QueryRequest{Kind: kind, Strong: true, Text: string(view.Encode(query))})
+	b.settle()
+	b.tick(totalsPatienceTicks + giveUpEveryTicks)
+	for j := r.NextJob(); j != nil; j = r.NextJob() {
+		j.Run()
+		r.JobDone(j)
+	}
+	b.tick(1)
+	if err := json.Unmarshal(b.one(n).Body, &answer); err != nil {
+		b.t.Fatalf("%+v: %v", b.one(n), err)
+	}
+	return answer
+}
+
+// A transfer is acknowledged once all votes exist, so it must not be left out silently while the
+// shard cannot finish it.
+func TestSearchesAndTotalsDoNotHideAnUnfinishedTransfer(t *testing.T) {
+	b := newBank(t).boot()
+	b.noInquiries()
+	b.prepare(1, record(1, 3, 1003, 1))
+	s := b.replicas[b.leader(1)].state
+	voteNs := s.Rows(s.OldestVoteRow(), 1)[0].TimeNs
+
+	if page := askIndex[api.SearchPage](b, wire.QuerySearch, api.SearchQuery{FromNs: voteNs + 1}); len(page.Hits) != 1 {
+		t.Errorf("a search from after the vote found %+v", page)
+	}
+	for _, c := range []struct {
+		query  api.TotalsQuery
+		behind bool
+	}{
+		{api.TotalsQuery{Bounds: []int64{0, math.MaxInt64}}, true},
+		{api.TotalsQuery{Bounds: []int64{0, math.MaxInt64}, Accounts: []uint64{3}}, true},
+		{api.TotalsQuery{Bounds: []int64{0, math.MaxInt64}, Accounts: []uint64{4}}, false},
+		{api.TotalsQuery{Bounds: []int64{0, voteNs}}, false},
+	} {
+		if got := askIndex[api.PaymentTotals](b, wire.QueryPaymentTotals, c.query); got.Behind != c.behind {
+			t.Errorf("%+v: behind is %v", c.query, got.Behind)
+		}
+	}
+}
