@@ -75,18 +75,12 @@ func (a *API) serveExport(c huma.Context, next func(huma.Context)) {
 	e.send(w)
 }
 
-// documentCSV describes the CSV form of an operation, if it has one.
+// documentCSV describes the CSV form of an operation, if it has one. It does so only in words: a
+// second media type would change the operation's return type in generated clients.
 func documentCSV(op *huma.Operation) {
-	form, ok := exportForms[op.OperationID]
-	if !ok {
-		return
-	}
-	op.Parameters = append(op.Parameters, &huma.Param{Name: "format", In: "query", Schema: &huma.Schema{Type: huma.TypeString, Enum: []any{"csv"}},
-		Description: "Returns the whole list as a CSV file, like the header Accept: text/csv, and starts it with a byte-order mark for Excel. " +
-			"It cannot be combined with limit or after."})
-	op.Responses["200"].Content[csvContentType] = &huma.MediaType{
-		Schema:  &huma.Schema{Type: huma.TypeString, Description: "The whole list, with a header line. Amounts are decimal."},
-		Example: string(form.header()),
+	if form, ok := exportForms[op.OperationID]; ok {
+		op.Description += " With the header Accept: text/csv, or format=csv in the query, the response is the whole list as CSV, and limit and after are refused. " +
+			"Its columns are " + strings.Join(strings.Fields(strings.ReplaceAll(form.columns, "#", "")), ", ") + "."
 	}
 }
 

@@ -94,7 +94,6 @@ func TestOpenAPIConventions(t *testing.T) {
 			continue
 		}
 		content := op.at("responses", "200", "content")
-		delete(content, csvContentType)
 		if plain := len(content) == 1 && content[jsonContentType] != nil; plain == (examples[id].tag == "streams") {
 			t.Errorf("%s must either return only JSON, or have the tag streams", id)
 		}

@@ -111,6 +111,9 @@ func describeSchemas(registry huma.Registry) {
 			if f.pattern != "" {
 				p.MinLength = nil // the pattern decides
 			}
+			if name == "amounts" { // a field's rule describes the list, not its items
+				p.Items.Pattern, p.Items.MaxLength = unsignedForm, new(39)
+			}
 			p.Nullable = p.Nullable && !request // decode refuses null
 			describeInteger(p)
 			switch {

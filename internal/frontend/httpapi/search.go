@@ -3,6 +3,7 @@ package httpapi
 import (
 	"cmp"
 	"context"
+	"errors"
 	"net/http"
 	"strings"
 	"time"
@@ -116,6 +117,9 @@ func (a *API) searchTransfers(ctx context.Context, in *transferSearch) (*body[tr
 	}
 	q.Hold = in.Hold
 	page, err := a.bank.Search(ctx, q)
+	if errors.Is(err, client.ErrNoHold) {
+		return nil, newProblem(codeNoHold, "query.hold: there is no hold %s", in.Hold)
+	}
 	if err != nil {
 		return nil, readProblem(err)
 	}

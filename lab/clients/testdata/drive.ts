@@ -118,7 +118,7 @@ async function refundsAndSearch() {
   const yesterday = new Date(Date.now() - 86_400_000).toISOString().slice(0, 10);
   const { totals } = await ok(bank.GET("/v1/totals", { params: { query: { owner: "ts-bob", from: yesterday } } }));
   assert.equal(totals.reduce((sum, t) => sum + Number(t.volume), 0), 235);
-  const csv = await ok(bank.GET("/v1/transfers", { params: { query: { account: bob, format: "csv" } }, parseAs: "text" }));
+  const csv = await ok(bank.GET("/v1/transfers", { params: { query: { account: bob } }, headers: { Accept: "text/csv" }, parseAs: "text" }));
   assert.equal(csv.match(/,committed,/g)?.length, 202);
 }
 

@@ -15,7 +15,6 @@ BEYOND_THE_SCHEMA = re.compile(
             r"the hold already lasts until",
             r"take \d+ bytes together",
             r"invalid value date \S+-02-29",
-            r"a CSV export always has the whole list",
             r"a refund needs exactly one of|at least one of the amounts must be positive",
             r"the period (ends before it begins|has \d+ days)",
             r"unknown time zone",
