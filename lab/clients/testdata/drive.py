@@ -142,7 +142,7 @@ def refunds_and_search() -> None:
     assert refused.code == m.ProblemCode.REFUND_EXCEEDED
     found = expect(m.TransferPage, search_transfers.sync(client=bank, q="minibar", account=ANN))
     assert [t.id for t in found.transfers] == ["py-refund"]
-    assert [h.id for h in expect(m.HoldSearchPage, search_holds.sync(client=bank, account=ANN)).holds] == ["py-hold"]
+    assert [h.key for h in expect(m.HoldSearchPage, search_holds.sync(client=bank, account=ANN)).holds] == [paid.hold]
     yesterday = datetime.datetime.now(datetime.UTC).date() - datetime.timedelta(days=1)
     totals = expect(m.PaymentTotals, get_totals.sync(client=bank, owner="py-bob", from_=yesterday)).totals
     assert sum(int(t.volume) for t in totals) == 235

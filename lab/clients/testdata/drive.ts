@@ -114,7 +114,7 @@ async function refundsAndSearch() {
   const found = await ok(bank.GET("/v1/transfers", { params: { query: { metadata: { case: "ts 7" } } } }));
   assert.deepEqual(found.transfers.map((t) => t.id), ["ts-refund"]);
   const { holds } = await ok(bank.GET("/v1/holds", { params: { query: { account: ann } } }));
-  assert.deepEqual(holds.map((h) => h.id), ["ts-hold"]);
+  assert.deepEqual(holds.map((h) => h.key), [paid.hold]);
   const yesterday = new Date(Date.now() - 86_400_000).toISOString().slice(0, 10);
   const { totals } = await ok(bank.GET("/v1/totals", { params: { query: { owner: "ts-bob", from: yesterday } } }));
   assert.equal(totals.reduce((sum, t) => sum + Number(t.volume), 0), 235);
