@@ -96,7 +96,7 @@ func testPast(p *page, b *proxiedBank) {
 		p.t.Errorf("the closing balances lack an account:\n%.500s", csv)
 	}
 	p.press("Close the books") // yesterday, before the bank existed
-	p.shows("was created")
+	p.shows("the bank did not exist at")
 	date, clock, _ := strings.Cut(local, "T")
 	p.fill("day", date)
 	p.fill("time", clock)

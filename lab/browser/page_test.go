@@ -208,7 +208,11 @@ func (p *page) download(name string) string {
 	var files []string
 	_, err := process.Await(bound, "a file is saved", func() (bool, string) {
 		files, _ = filepath.Glob(filepath.Join(p.downloads, "*.csv"))
-		return len(files) == 1, evaluate[string](p, "probe.text()")
+		refusal := evaluate[string](p, "document.querySelector('#toast .no')?.innerText ?? ''")
+		if refusal != "" {
+			p.t.Fatalf("the download failed: %s", refusal)
+		}
+		return len(files) == 1, fmt.Sprint(files)
 	})
 	must(p.t, err)
 	content, err := os.ReadFile(files[0])
