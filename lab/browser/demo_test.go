@@ -20,7 +20,8 @@ var pictures = flag.String("pictures", "", "write pictures of the console into `
 func testMarket(p *page, b *bank) {
 	p.shows("All is well", "Order 47", "ivo:eur is frozen")
 	b.awaitIndex(p.t, "q=4711", 3)
-	p.keys("/4711")
+	p.slash()
+	p.keys("4711")
 	p.shows("Results for “4711”")
 	p.keys("\r")
 	p.shows("Order 4711: three books", "mia paid 64.00 EUR and was refunded 12.50.", "Capture 1", "Capture 2", "Sum 0.00 0.00 0.00 0.00")

@@ -15,6 +15,7 @@ import (
 
 	"github.com/chromedp/cdproto/browser"
 	"github.com/chromedp/cdproto/cdp"
+	"github.com/chromedp/cdproto/input"
 	cdppage "github.com/chromedp/cdproto/page"
 	"github.com/chromedp/chromedp"
 
@@ -179,6 +180,14 @@ func (p *page) fill(name, text string) {
 func (p *page) keys(keys string) {
 	p.t.Helper()
 	p.do("type "+keys, chromedp.KeyEvent(keys))
+}
+
+// slash presses the key / and waits for the search. KeyEvent would also type the character, even if
+// the page prevents that.
+func (p *page) slash() {
+	p.t.Helper()
+	p.do("press /", command(input.DispatchKeyEvent, input.DispatchKeyEventParams{Type: "keyDown", Key: "/", Text: "/"}))
+	p.until("document.activeElement.name === 'search' && !document.activeElement.value")
 }
 
 // tabTo presses Tab until a link or button with a name has the focus.
