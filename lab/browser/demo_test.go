@@ -3,10 +3,13 @@
 package browser
 
 import (
+	"context"
 	"flag"
+	"fmt"
 	"os"
 	"path/filepath"
 	"testing"
+	"time"
 
 	"github.com/chromedp/cdproto/emulation"
 	"github.com/chromedp/chromedp"
@@ -89,12 +92,19 @@ func TestPictures(t *testing.T) {
 	scheme := func(name string) chromedp.Action[chromedp.Void] {
 		return command(emulation.SetEmulatedMedia, emulation.SetEmulatedMediaParams{Features: []*emulation.MediaFeature{{Name: "prefers-color-scheme", Value: name}}})
 	}
-	const reaches = "parseFloat(document.querySelector('.chart circle')?.getAttribute('cx')) > %v" // per cent of the chart
 	p.do("enlarge the window", chromedp.EmulateViewport(1400, 1400))
-	p.until(reaches, 40)
-	send[record](t, &bank{url: p.url}, "POST /demo/faults", `{"line":"Kill 5"}`)
+	// The chart spans a minute. Waiting inside the page leaves the processor to the bank.
+	for _, percent := range []int{0, 25, 50, 75} {
+		p.do("watch the chart", chromedp.WaitReady(chromedp.CSS(".chart")), chromedp.Func(func(ctx context.Context, t *chromedp.Target) error {
+			_, err := chromedp.Poll[bool](fmt.Sprint("parseFloat(document.querySelector('.chart circle').getAttribute('cx')) > ", percent),
+				chromedp.WithPollingInterval(time.Second), chromedp.WithPollingTimeout(bound))(ctx, t)
+			return err
+		}))
+		if percent == 50 {
+			send[record](t, &bank{url: p.url}, "POST /demo/faults", `{"line":"Kill 5"}`)
+		}
+	}
 	p.shows("Server 5 is down")
-	p.until(reaches, 80)
 	save("overview", chromedp.CaptureScreenshot())
 	p.do("use the dark scheme", scheme("dark"))
 	save("overview-dark", chromedp.CaptureScreenshot())

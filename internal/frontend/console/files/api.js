@@ -101,9 +101,10 @@ async function parse(content, what) {
   const currencies = new Set();
   /** @param {unknown} value */
   const collect = (value) => {
-    for (const [key, inner] of Object.entries(value && typeof value === "object" ? value : {})) {
+    if (!value || typeof value !== "object") return;
+    for (const [key, inner] of Object.entries(/** @type {Record<string, unknown>} */ (value))) {
       if (key === "currency") currencies.add(String(inner));
-      else if (key === "balances") Object.keys(/** @type {object} */ (inner)).forEach((code) => currencies.add(code));
+      else if (key === "balances") Object.keys(inner ?? {}).forEach((code) => currencies.add(code));
       else if (key !== "metadata") collect(inner);
     }
   };

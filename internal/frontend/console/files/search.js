@@ -65,7 +65,7 @@ export function openSearch(preset = "") {
     fill(status, text && `Results for “${text.slice(0, 24)}”`);
     choose(options().at(Math.max(0, hits.findIndex((hit) => hit.exact))));
   };
-  field.addEventListener("input", () => (shown = search(typingPauseMs)));
+  field.addEventListener("input", () => { shown = search(typingPauseMs); });
   field.addEventListener("keydown", (event) => {
     const selected = () => options().findIndex((option) => option.ariaSelected === "true");
     if (event.key === "Enter") void shown.then(() => options().at(selected())?.click());

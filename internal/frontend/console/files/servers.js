@@ -39,8 +39,11 @@ export class Servers {
   }
 
   async refresh() {
-    /** @type {[api.Status, api.Live, api.Demo | false]} */
-    const [status, live, demo] = await Promise.all([get("v1/status", this.#signal), get("console/live", this.#signal), this.demo && get("demo", this.#signal)]);
+    const [status, live, demo] = await Promise.all([
+      /** @type {Promise<api.Status>} */ (get("v1/status", this.#signal)),
+      /** @type {Promise<api.Live>} */ (get("console/live", this.#signal)),
+      this.demo && /** @type {Promise<api.Demo>} */ (get("demo", this.#signal)),
+    ]);
     this.status = status;
     if (demo) this.#faults = demo.servers;
     const { state, sentence, detail } = health(status);
