@@ -16,7 +16,6 @@ var marks = []string{
 	"ledger: extended a hold",
 	"ledger: finish of a vote that has left P",
 	"ledger: finish with insufficient facts",
-	"ledger: finish(commit) of an unknown transfer",
 	"ledger: id conflict",
 	"ledger: ignored a bystander's fact",
 	"ledger: ignored a fact that was certified in an earlier term",
