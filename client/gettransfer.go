@@ -31,6 +31,9 @@ type ShardTransfer struct {
 	Hold         string  `json:"hold,omitempty"`      // of a capture: the id of the hold. The payer's shard alone knows it
 	RefundOf     string  `json:"refund_of,omitempty"` // of a refund: the id of the payment
 	Entries      []Entry `json:"entries"`             // oldest first
+	// RefundLegs has, for each of a refund's Parts, the number of the payment's part that it returns,
+	// from 1.
+	RefundLegs []int `json:"refund_legs,omitempty"`
 	// TextAt is the shard whose text counts, if Text may differ from it.
 	TextAt int `json:"text_at,omitempty"`
 }

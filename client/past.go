@@ -240,8 +240,8 @@ func (c *Client) accountsAt(ctx context.Context, q AccountQuery) (infos []Accoun
 // zero, apart from what AuditAt reports as in transit. Pass "" as after for the first page, and then
 // next, until it is "". A page has up to 256 customers' accounts, and can be empty.
 //
-// Errors: ErrClosed; *Error: refused for an invalid cursor, usage if a server is of release 0.2.0,
-// unavailable, also if the time is not final yet. AuditAt waits until it is.
+// Errors: ErrClosed; *Error: refused for an invalid cursor, usage for a time in the future or if a
+// server is of release 0.2.0, unavailable, also if the time is not final yet. AuditAt waits until it is.
 func (c *Client) ClosingAt(ctx context.Context, at time.Time, after string) (infos []AccountInfo, next string, err error) {
 	stage, position, _ := strings.Cut(cmp.Or(after, "founding.0"), ".")
 	switch first, bad := strconv.ParseUint(position, 10, 64); {
@@ -267,6 +267,9 @@ func (c *Client) ClosingAt(ctx context.Context, at time.Time, after string) (inf
 		err = badCursor(after)
 	}
 	if err == nil && slices.ContainsFunc(infos, func(a AccountInfo) bool { return a.Provisional }) {
+		if time.Until(at) > auditAhead {
+			return nil, "", futureError(at)
+		}
 		err = &Error{Code: CodeUnavailable, Phase: "read", Retryable: true,
 			Message: fmt.Sprintf("%s is not final yet, so the balances could still change: run an audit of that time first, which waits until it is", instantText(at))}
 	}

@@ -74,7 +74,7 @@ func TestAccountsAtAPastTime(t *testing.T) {
 		_, _, err := c.Accounts(t.Context(), AccountQuery{After: "shop:1~soon~"})
 		apiError(t, err, CodeRefused)
 		_, _, err = c.ClosingAt(t.Context(), at.AddDate(100, 0, 0), "")
-		apiError(t, err, CodeUnavailable)
+		apiError(t, err, CodeUsage)
 	})
 }
 

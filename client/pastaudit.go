@@ -99,8 +99,7 @@ func (c *Client) AuditAt(ctx context.Context, at time.Time, o AuditAtOptions) (P
 		case wait.Transfer != "":
 			err = w.pause(ctx, wait.Shard, fmt.Sprintf("transfer %s is not finished there", wait.Transfer), nil)
 		case time.Until(at) > auditAhead:
-			err = &Error{Code: CodeUsage, Phase: phaseAudit,
-				Message: fmt.Sprintf("%s is in the future, so its books cannot be closed yet: choose a time that has passed", instantText(at))}
+			err = futureError(at)
 		default:
 			err = w.pause(ctx, wait.Shard, "its clock has not passed that time", nil)
 		}
@@ -109,6 +108,12 @@ func (c *Client) AuditAt(ctx context.Context, at time.Time, o AuditAtOptions) (P
 		}
 	}
 	return pastAuditOf(audit.Result(), at), nil
+}
+
+// futureError refuses to close the books at a time for which waiting would not help.
+func futureError(at time.Time) error {
+	return &Error{Code: CodeUsage, Phase: phaseAudit,
+		Message: fmt.Sprintf("%s is in the future, so its books cannot be closed yet: choose a time that has passed", instantText(at))}
 }
 
 // auditWait tracks how long an audit has made no progress.

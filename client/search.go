@@ -42,7 +42,7 @@ type SearchQuery struct {
 // empty, the answer includes every payment that was acknowledged before it was requested.
 type Coverage struct {
 	Silent []string `json:"silent,omitempty"` // clusters that did not respond
-	Behind []string `json:"behind,omitempty"` // clusters whose search index or totals are not up to date
+	Behind []string `json:"behind,omitempty"` // clusters whose index is not up to date or, for totals, that have unfinished transfers
 }
 
 // FoundTransfer is a payment that Search has found.

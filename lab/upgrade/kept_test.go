@@ -14,6 +14,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 
@@ -126,7 +127,11 @@ func look(t *testing.T, dir string, about *facts) *facts {
 		must(t, err)
 		h.Freshness, h.Next = client.Freshness{}, ""
 		for i := range h.Lines { // 0.2.0 did not report them; see TestAvailableAtAnEarlierMoment
-			h.Lines[i].CreditLine, h.Lines[i].State = "", ""
+			l := &h.Lines[i]
+			l.CreditLine, l.State, l.Hold = "", "", ""
+			if l.CommitNs == l.TimeNs { // a payment that 0.2.0 stored has the time of its line
+				l.CommitNs = 0
+			}
 		}
 		f.Statements = append(f.Statements, h)
 	}
@@ -143,6 +148,10 @@ func look(t *testing.T, dir string, about *facts) *facts {
 		must(t, err)
 		r, err := b.GetTransfer(ctx, id)
 		must(t, err)
+		if r.CommittedAt.IsZero() != (r.Outcome != client.Committed) {
+			t.Errorf("transfer %s is %s, with the commit time %s", x.ID, r.Outcome, r.CommittedAt)
+		}
+		r.CommittedAt = time.Time{} // 0.2.0 did not report it
 		for i := range r.Shards {
 			r.Shards[i].Freshness = client.Freshness{}
 			// How an unfinished one ends is known; when, each run decides anew.

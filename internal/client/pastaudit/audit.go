@@ -27,6 +27,7 @@ type LevelError struct {
 	Level uint32
 }
 
+// Error names the shard and the level that it needs.
 func (e *LevelError) Error() string {
 	return fmt.Sprintf("%s is at format level %d, but an audit of a past time needs level %d", e.Shard, e.Level, ledger.LevelFacts)
 }
@@ -34,6 +35,7 @@ func (e *LevelError) Error() string {
 // TooEarlyError means that no shard existed at the time.
 type TooEarlyError struct{ FoundedNs int64 }
 
+// Error says that the time is before the founding of the bank.
 func (e *TooEarlyError) Error() string { return "the bank did not exist at that time" }
 
 // Wait says what an audit is waiting for.

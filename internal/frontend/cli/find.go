@@ -107,7 +107,7 @@ func (a *App) runFind(ctx context.Context, q client.SearchQuery, flags *findFlag
 			v.Silent, v.Behind = mergeSorted(v.Silent, page.Silent), mergeSorted(v.Behind, page.Behind)
 		}
 		e.endTable()
-		err = coverageError(v.Coverage)
+		err = coverageError(v.Coverage, "the search index of %s is not up to date")
 		switch {
 		case a.Format.IsJSON() || e.err != nil:
 		case v.Next != "":
@@ -124,13 +124,14 @@ func mergeSorted(a, b []string) []string {
 }
 
 // coverageError returns the error of an answer that may lack some cluster's payments, or nil.
-func coverageError(v client.Coverage) error {
+// The format behind says what it means for this answer that a cluster is behind.
+func coverageError(v client.Coverage, behind string) error {
 	var reasons []string
 	for _, cluster := range v.Silent {
 		reasons = append(reasons, cluster+" did not respond")
 	}
 	for _, cluster := range v.Behind {
-		reasons = append(reasons, "the search index of "+cluster+" is not up to date")
+		reasons = append(reasons, fmt.Sprintf(behind, cluster))
 	}
 	if reasons == nil {
 		return nil

@@ -113,7 +113,11 @@ func (a *App) bankBalanceAt(word string, infos []client.AccountInfo) error {
 		for _, x := range infos {
 			rows = append(rows, []string{word, x.Currency, a.decimals(x.Balance, client.Currency(x.Currency))})
 		}
-		if a.grid(w, "account currency #balance", "", rows); len(infos) > 0 && infos[0].Provisional {
+		a.grid(w, "account currency #balance", "", rows)
+		switch {
+		case len(infos) == 0:
+			a.notef("%s had not been used at that time, so its balance was 0", word)
+		case infos[0].Provisional:
 			a.notef(provisionalNote)
 		}
 	})

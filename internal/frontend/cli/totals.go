@@ -46,7 +46,8 @@ func (a *App) runTotals(ctx context.Context, q client.TotalsQuery, zone string) 
 		return a.answer(&v, &v.Error, err, nil)
 	}
 	v.Totals, v.Coverage = append(v.Totals, got.Totals...), got.Coverage
-	return a.answer(&v, &v.Error, coverageError(v.Coverage), func(w io.Writer) {
+	err = coverageError(v.Coverage, "%s has unfinished transfers that could count, or its search index is not up to date")
+	return a.answer(&v, &v.Error, err, func(w io.Writer) {
 		var rows [][]string
 		for _, t := range v.Totals {
 			row := []string{t.Date, string(t.Currency), fmt.Sprint(t.Payments), fmt.Sprint(t.Refunds)}

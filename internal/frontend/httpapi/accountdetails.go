@@ -36,7 +36,7 @@ func (a *API) accountDetailRoutes(api huma.API, problems []string) {
 
 func (a *API) listAccountChanges(ctx context.Context, in *struct {
 	AccountPath
-	After string `query:"after" pattern:"^[1-9][0-9]{0,8}$" doc:"The 'next' value of the previous page."`
+	After string `query:"after" pattern:"^([1-9][0-9]{0,8})?$" doc:"The 'next' value of the previous page."`
 	Limit int    `query:"limit" default:"100" minimum:"1" maximum:"256" doc:"The maximum number of changes per page."`
 }) (*body[changesAnswer], error) {
 	account, err := a.account(ctx, in.Account)

@@ -8,6 +8,8 @@ const (
 	currencyText = `[A-Z][A-Z0-9]{0,3}`
 	nameForm     = `^` + nameText + `$`
 	accountForm  = `^(` + accountText + `)$`
+	ownerForm    = `^([0-9][0-9._-]{0,61}|([0-9][0-9._-]*)?[a-z][a-z0-9._-]*)$`
+	base64Form   = `^[A-Za-z0-9_-]*$`
 	currencyForm = `^(` + currencyText + `)?$` // founding accounts can have no currency
 	positiveForm = `^[1-9][0-9]*$`
 	unsignedForm = `^(0|[1-9][0-9]*)$`
@@ -33,12 +35,17 @@ func lookUpField(schema, name string) fieldRule {
 
 // parameterPatterns has the patterns of parameters, by "operation.name" or by name alone.
 var parameterPatterns = map[string]string{
-	"id":                  idForm,
-	"capture":             idForm,
-	"refund":              idForm,
-	"account":             accountForm,
-	"openAccount.account": nameForm,
-	"from":                accountForm, // unless it is a time
+	"id":                    idForm,
+	"capture":               idForm,
+	"refund":                idForm,
+	"account":               accountForm,
+	"openAccount.account":   nameForm,
+	"from":                  accountForm, // unless it is a time
+	"getTotals.owner":       ownerForm,
+	"searchTransfers.owner": ownerForm,
+	"searchTransfers.after": base64Form,
+	"searchHolds.owner":     ownerForm,
+	"searchHolds.after":     base64Form,
 }
 
 // fieldRules has the fields by "Schema.name", or by name alone for all other schemas. A new type

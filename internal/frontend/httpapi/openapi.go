@@ -71,6 +71,9 @@ func describeParameters(op *huma.Operation) {
 		if s.Type == huma.TypeString && s.Format == "" {
 			s.Pattern = cmp.Or(s.Pattern, parameterPatterns[op.OperationID+"."+in.Name], parameterPatterns[in.Name])
 		}
+		if s.Type == huma.TypeObject { // no value in a query may be empty; see unread
+			s.AdditionalProperties = &huma.Schema{Type: huma.TypeString, MinLength: new(1)}
+		}
 		if len(s.Examples) > 0 {
 			in.Example = s.Examples[0]
 		}

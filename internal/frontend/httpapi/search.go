@@ -61,7 +61,7 @@ type transferSearch struct {
 // Coverage says which clusters an answer may lack.
 type Coverage struct {
 	Silent []string `json:"silent,omitempty" doc:"Clusters that did not respond. Their payments are missing from this response."`
-	Behind []string `json:"behind,omitempty" doc:"Clusters whose search index is not up to date, for example while it is rebuilt. Some of their payments may be missing."`
+	Behind []string `json:"behind,omitempty" doc:"Clusters whose search index is not up to date, for example while it is rebuilt. For totals, also clusters with unfinished transfers that could count. Some of their payments may be missing."`
 }
 
 // transfersAnswer is a page of a search for transfers.

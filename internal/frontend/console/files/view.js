@@ -72,7 +72,7 @@ export async function every(intervalMs, signal, work) {
 export function incomplete({ silent, behind }) {
   return [
     silent?.length ? `${listed(silent)} did not respond, so payments may be missing.` : "",
-    behind?.length ? `The search index of ${listed(behind)} is catching up, so payments may be missing.` : "",
+    behind?.length ? `The data from ${listed(behind)} is not up to date, so payments may be missing.` : "",
   ].join(" ").trim();
 }
 
