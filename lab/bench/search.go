@@ -143,7 +143,9 @@ func (b *SearchBench) cases() []searchCase {
 		{"rare word", 1, func(n int) client.SearchQuery { return client.SearchQuery{Text: order(n)} }},
 		{"common word", -1, func(n int) client.SearchQuery { return client.SearchQuery{Text: goods[n%len(goods)]} }},
 		{"rare and common word", 1, func(n int) client.SearchQuery { return client.SearchQuery{Reference: "order " + order(n)} }},
-		{"metadata", 1, func(n int) client.SearchQuery { return client.SearchQuery{Metadata: map[string]string{"order": order(n)}} }},
+		{"metadata", 1, func(n int) client.SearchQuery {
+			return client.SearchQuery{Metadata: map[string]string{"order": order(n)}}
+		}},
 		{"owner, rare word", 1, func(n int) client.SearchQuery { return client.SearchQuery{Text: order(n), Owner: shopOf(n)} }},
 		{"owner, common word", -1, func(n int) client.SearchQuery { return client.SearchQuery{Text: "order", Owner: shopOf(n)} }},
 		{"account", -1, func(n int) client.SearchQuery { return client.SearchQuery{Account: b.payment(n).From} }},
@@ -167,7 +169,9 @@ func (b *SearchBench) Measure(ctx context.Context, w io.Writer, searches int) er
 			}
 		}
 		slices.Sort(took)
-		ms := func(percentile int) string { return fmt.Sprintf("%.1f", took[(len(took)-1)*percentile/100].Seconds()*1000) }
+		ms := func(percentile int) string {
+			return fmt.Sprintf("%.1f", took[(len(took)-1)*percentile/100].Seconds()*1000)
+		}
 		rows = append(rows, []string{Thousands(fmt.Sprint(b.payments)), c.name, ms(50), ms(99)})
 	}
 	Table(w, []string{">payments", "search", ">p50 ms", ">p99 ms"}, rows)
