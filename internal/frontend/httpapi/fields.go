@@ -87,6 +87,7 @@ var fieldRules = map[string]fieldRule{
 	"totals":              {doc: "The totals by currency."},
 	"unfinished":          {doc: "How many cross-cluster transfers were in progress at the time of the audit. The totals include them."},
 
+	"RefundRequest.amount": {pattern: `^([1-9][0-9]*|all)$`},
 	"TransferPart.amount":  {pattern: `^([1-9][0-9]*|all)$`},
 	"BatchTransfer.id":     {pattern: idForm},
 	"CaptureRequest.to":    {pattern: `^(` + accountText + `)?$`},

@@ -23,7 +23,7 @@ const refundsTimeout = 5 * time.Second
 // refundOrder pays back all or part of a payment.
 type refundOrder struct {
 	_         struct{}          `additionalProperties:"false"`
-	Amount    *client.Amount    `json:"amount,omitempty" maxLength:"39" example:"1250" doc:"What the payer gets back, in minor units. If the payment has several parts, each of them, such as a fee, is refunded in proportion to what is left of it."`
+	Amount    *partAmount       `json:"amount,omitempty" maxLength:"39" example:"1250" doc:"What the payer gets back, in minor units. If the payment has several parts, each of them, such as a fee, is refunded in proportion to what is left of it. The value all refunds everything that is left, like the field all."`
 	Amounts   []client.Amount   `json:"amounts,omitempty" minItems:"1" maxItems:"16" doc:"The amount to refund of each part, in the order of the payment's parts. A 0 leaves that part out."`
 	All       bool              `json:"all,omitempty" doc:"If true, refunds what is left of every part."`
 	Reference string            `json:"reference,omitempty" maxLength:"140"`
@@ -64,7 +64,7 @@ func (a *API) putRefund(ctx context.Context, in *refundRequest) (*body[transferA
 	ctx = context.WithoutCancel(ctx) // as in putTransfer
 	q, err := a.refundOf(ctx, in)
 	if err != nil {
-		return nil, named(problemOf(err), in.Refund)
+		return nil, named(a.refundProblem(ctx, err), in.Refund)
 	}
 	r, err := a.gateway(ctx).Refund(ctx, a.bank, in.ID, q)
 	if r.Outcome != "" {
@@ -90,12 +90,18 @@ func (a *API) refundOf(ctx context.Context, in *refundRequest) (q client.Refund,
 	if q.ID, err = idOf(ctx, kindTransfer, in.Refund); err != nil {
 		return q, err
 	}
-	if b.Amount != nil {
-		if q.Amount = *b.Amount; q.Amount.IsZero() {
-			return q, invalid("amount: must be a positive whole number of minor units, such as \"1250\"")
-		}
-	}
 	q.Amounts, q.All, q.Note = b.Amounts, b.All, noteOf(q.ID, in.Refund, b.Reference, b.Date, b.Metadata)
+	switch {
+	case b.Amount == nil:
+	case b.Amount.all && b.All:
+		return q, invalid("send only one of amount, amounts and all")
+	case b.Amount.all:
+		q.All = true
+	case b.Amount.units.IsZero():
+		return q, invalid("amount: must be \"all\" or a positive whole number of minor units, such as \"1250\"")
+	default:
+		q.Amount = b.Amount.units
+	}
 	q.Allow = func(from client.Account) error { return a.mayRefund(ctx, from) }
 	if in.From != "" {
 		found, err := a.bank.FindAll(ctx, in.From)
@@ -129,6 +135,8 @@ func (a *API) refundProblem(ctx context.Context, err error) *Problem {
 	switch e := (*client.Error)(nil); {
 	case p.Code == codePaymentAmbiguous:
 		p.Detail += " with the query parameter from"
+	case p.Code == string(client.ReasonNoPayment) && callerOf(ctx).Owner != "": // whether or not it exists
+		p.Detail += "; if another caller sent the payment, use its key, which is in your statement and in GET /v1/transfers"
 	case errors.Is(err, client.ErrRefundExceeded) && errors.As(err, &e):
 		p.Refundable = e.Available.String()
 	}

@@ -92,6 +92,7 @@ func TestRefunds(t *testing.T) {
 	m.want("platform", "GET /v1/transfers/order", "", 200, `"refundable":["5399","0","900"]`,
 		`"id":"r1"`, `"amounts":["601","300","100"]`, `"reference":"damaged"`, `!"r3"`)
 	m.want("platform", refund+"r4", `{"all":true}`, 200, `"amount":"5399"`, `"amount":"900"`)
+	m.want("platform", refund+"r4", `{"amount":"all"}`, 200, `"amount":"5399"`, `"amount":"900"`)
 	m.want("platform", refund+"r5", `{"all":true}`, 422, `"refundable":"0"`)
 
 	m.want("platform", "GET /v1/transfers/r1", "", 200, refundOf, "!refundable")
@@ -106,6 +107,7 @@ func TestRefunds(t *testing.T) {
 	m.want("platform", "PUT /v1/transfers/late/refunds/early", `{"all":true}`, 422, `"code":"no_payment"`)
 
 	for _, body := range []string{`{}`, `{"amount":"0"}`, `{"amount":1}`, `{"amount":"-1"}`, `{"all":false}`, `{"amount":"1","all":true}`,
+		`{"amount":"all","all":true}`, `{"amount":"all","amounts":["1"]}`, `{"amounts":["all"]}`,
 		`{"amounts":[]}`, `{"amounts":["0"]}`, `{"amounts":["1","1"]}`, `{"amounts":[1]}`, `{"all":true,"date":"soon"}`} {
 		m.want("platform", "PUT /v1/transfers/late/refunds/bad", body, 400)
 	}
@@ -122,7 +124,7 @@ func TestRefundOfExchangeAndCapture(t *testing.T) {
 
 	m.want("platform", "PUT /v1/holds/h", `{"from":"ann:eur","to":"bob:eur","amount":"80","expires_at":"2099-01-01T00:00:00Z"}`, 200)
 	m.want("platform", "PUT /v1/holds/h/captures/stay", `{"amount":"60"}`, 200)
-	m.want("platform", "PUT /v1/transfers/stay/refunds/d", `{"all":true}`, 200, `"amount":"60"`)
+	m.want("platform", "PUT /v1/transfers/stay/refunds/d", `{"amount":"all"}`, 200, `"amount":"60"`)
 	m.want("platform", "GET /v1/holds/h", "", 200, `"rest":"20"`)
 }
 
@@ -149,13 +151,13 @@ func TestRefundRights(t *testing.T) {
 	m.want("ann", refund+"a", `{"amounts":["0","1","0"]}`, 403)
 	m.want("carl", "PUT /v1/transfers/payout", orderOf("carl:eur @world 100"), 200)
 	m.want("carl", "PUT /v1/transfers/payout/refunds/a", `{"all":true}`, 403)
-	m.want("clerk", "PUT /v1/transfers/payout/refunds/z", `{"all":true}`, 422, "no_payment") // carl's ids are its own
+	m.want("clerk", "PUT /v1/transfers/payout/refunds/z", `{"all":true}`, 422, "no_payment", "!use its key") // carl's ids are its own
 
 	// Another shop cannot tell a payment or a refund from an id that was never used.
 	for i, rest := range []string{` {"all":true}`, ` {"amount":"99999"}`, ` {"amounts":["1","1"]}`, `?from=ann:eur {"all":true}`, `?from=nobody {"all":true}`} {
 		query, body, _ := strings.Cut(rest, " ")
 		try := func(payment string) string {
-			return m.want("dora", fmt.Sprintf("PUT /v1/transfers/%s/refunds/x%d%s", payment, i, query), body, 422, "no_payment")
+			return m.want("dora", fmt.Sprintf("PUT /v1/transfers/%s/refunds/x%d%s", payment, i, query), body, 422, "no_payment", "use its key")
 		}
 		missing := try(keyOf("unused"))
 		for _, payment := range []string{keyOf("order"), keyOf("a"), "order"} {

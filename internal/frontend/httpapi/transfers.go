@@ -75,7 +75,7 @@ func (a *API) transferRoutes(api huma.API) {
 	}, []string{codeNoTransfer, codeBusy, codeUnavailable, codeConfigurations}, a.eraseTransferText)
 }
 
-const eraseDescription = "Permanently erases the reference, date and metadata. The amounts, accounts and id are kept. Earlier backups still contain the erased fields."
+const eraseDescription = "Permanently erases the reference, date and metadata. The text of the id is erased too, so lists show the key instead, but the id still works for lookups and retries. The amounts and accounts are kept. Earlier backups still contain the erased fields."
 
 func (a *API) eraseTransferText(ctx context.Context, in *transferPath) (*body[transferAnswer], error) {
 	before, err := a.getTransfer(ctx, in)
