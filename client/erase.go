@@ -14,7 +14,8 @@ import (
 // erasedAtOnce is how many texts a cluster erases in one entry of its log.
 const erasedAtOnce = 64
 
-// EraseText blanks the Note of transfers and holds on every cluster, for good. Money and ids stay. Once more changes nothing.
+// EraseText permanently erases the Note of transfers and holds on every cluster, including Note.ID,
+// the text of the sender's id. Amounts, accounts and the ID are kept. Repeating it changes nothing.
 // The clusters' logs have the text until they are cut, and earlier backups have it always. A bank that is restored from a later backup has none.
 // unknown are the ids that no cluster knows.
 // Errors: ErrClosed; *Error: one that can be retried names the clusters that may have the text still.

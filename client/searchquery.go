@@ -6,6 +6,7 @@ import (
 	"encoding/base64"
 	"encoding/binary"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"hash/crc32"
 	"strings"
@@ -131,6 +132,9 @@ func (c *Client) serverQuery(ctx context.Context, at *searchCursor) (q api.Searc
 	}
 	if at.Hold != "" {
 		h, _, err := Gateway{Bank: c, Owner: at.Owner}.SelectHold(ctx, at.Hold, HoldQuery{})
+		if errors.Is(err, ErrNoHold) { // that error has the key, which the caller may never have seen
+			err = &Error{Code: CodeRefused, Reason: ReasonNoHold, Phase: "route", Message: "there is no hold " + at.Hold}
+		}
 		if err != nil {
 			return q, err
 		}

@@ -123,7 +123,7 @@ func newAccountCmd(a *App) *cobra.Command {
 			"accounts and the bank's own too, run \"raftbank audit --at TIME --accounts FILE\".",
 		func(ctx context.Context, _ []string) (err error) {
 			if at != "" {
-				if q.At, err = parseMoment(at); err != nil {
+				if q.At, err = a.parseMoment(at); err != nil {
 					return err
 				}
 			}

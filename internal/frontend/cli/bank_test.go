@@ -122,7 +122,7 @@ func TestBank(t *testing.T) {
 		{"erase", 2, "specify either the ids to erase or --account"},
 		{"erase nothing booking", 3, "erased 1"},
 		{"erase nothing", 3, "there is no transfer or hold nothing"},
-		{"erase --account user-42:eur", 0, "erased 6"},
+		{"erase --account user-42:eur", 0, "erased 10"}, // 6 in its statement, and 4 that were refused
 		{"account list --owner user-42", 0, "user-42:eur"},
 		{"account import " + book, 0, "accounts deposits elapsed_ms 3 2"},
 		{"account import " + book, 0, "accounts deposits elapsed_ms 3 2"},

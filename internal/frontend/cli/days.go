@@ -1,23 +1,54 @@
 package cli
 
-import "time"
+import (
+	"strings"
+	"time"
+	_ "time/tzdata" // TZ must work on a machine without zone files
+
+	"raftbank/internal/frontend/cli/exit"
+)
 
 // parseStart reads a time, or a date, which stands for the first instant of that local day.
 // Error: usage.
-func parseStart(text string) (time.Time, error) {
-	if day, err := time.Parse(time.DateOnly, text); err == nil {
-		return startOfDay(day, time.Local), nil
-	}
-	return parseTime(text)
-}
+func (a *App) parseStart(text string) (time.Time, error) { return a.parseTime(text, 0) }
 
 // parseEnd reads a time, or a date, which stands for the first instant of the following local day.
 // Error: usage.
-func parseEnd(text string) (time.Time, error) {
+func (a *App) parseEnd(text string) (time.Time, error) { return a.parseTime(text, 1) }
+
+// parseTime reads a time, in which seconds, their fraction and the offset are optional. For a date,
+// it returns the start of the local day that is daysLater after it. Error: usage.
+func (a *App) parseTime(text string, daysLater int) (time.Time, error) {
+	zoneErr := checkLocalZone(a.Getenv("TZ"), time.Local)
 	if day, err := time.Parse(time.DateOnly, text); err == nil {
-		return startOfDay(day.AddDate(0, 0, 1), time.Local), nil
+		return startOfDay(day.AddDate(0, 0, daysLater), time.Local), zoneErr
 	}
-	return parseTime(text)
+	for _, separator := range []string{"T", " "} {
+		for _, clock := range []string{"15:04", time.TimeOnly} { // Parse accepts a fraction after seconds
+			layout := time.DateOnly + separator + clock
+			if t, err := time.Parse(layout+"Z07:00", text); err == nil {
+				return t, nil
+			}
+			if t, err := time.ParseInLocation(layout, text, time.Local); err == nil {
+				return t, zoneErr
+			}
+		}
+	}
+	return time.Time{}, exit.Usagef("invalid time %q: use the format 2026-12-31 or 2026-12-31T18:00:00Z", text)
+}
+
+// checkLocalZone returns a usage error if package time could not load the zone that the variable TZ
+// names. It then silently uses a local zone with the name UTC.
+func checkLocalZone(tz string, local *time.Location) error {
+	switch strings.TrimPrefix(tz, ":") {
+	case "", "UTC", "UTC0", "/etc/localtime": // a machine without that file is in UTC
+		return nil
+	}
+	if local.String() != "UTC" {
+		return nil
+	}
+	return exit.Usagef("unknown time zone %q in the environment variable TZ", tz).
+		Hint("set TZ to an IANA name such as Europe/Berlin, or unset it")
 }
 
 // startOfDay returns the first instant at which the clocks of a zone have reached a date, which is

@@ -17,22 +17,27 @@ import (
 
 func newEraseCmd(a *App) *cobra.Command {
 	var account string
+	var statementOnly bool
 	cmd := a.newCommand("erase [ID]...", "Permanently erase the text of transfers, holds and accounts",
-		"This erases the reference, value date and metadata. Amounts, accounts and ids are kept, and account "+
-			"names cannot be erased.\n\n"+
-			"Specify either ids or --account, which also erases the account's own metadata. A transfer that was refused immediately appears in no statement, so "+
-			"--account does not cover it: erase it by id.\n\n"+
+		"This erases the reference, value date and metadata, and the text of your own id, which can be personal "+
+			"data too. Statements then show the key instead of that id, and a search no longer matches parts of it. The "+
+			"exact id still works for lookups and retries. Amounts and accounts are kept, and account names cannot be erased.\n\n"+
+			"Specify either ids or --account. That erases the account's own metadata, the text of everything in its "+
+			"statement, and the text of its refused transfers, which the other party's statement can show. To find those, "+
+			"it reads all that the account's cluster has recorded since the account was opened, which takes long in a large "+
+			"bank. A transfer that never reached that cluster must be erased by id.\n\n"+
 			"The text remains in the Raft logs until they are truncated, which takes up to about 128 MiB of new "+
 			"entries (512 MiB with a million accounts). It also remains in earlier backups for as long as you keep "+
 			"them. A bank restored from a later backup does not contain it.",
-		func(ctx context.Context, args []string) error { return a.erase(ctx, args, account) })
+		func(ctx context.Context, args []string) error { return a.erase(ctx, args, account, statementOnly) })
 	cmd.Args = cobra.ArbitraryArgs
 	cmd.Example = "  raftbank erase order-4711:1 booking-12\n  raftbank erase --account user-42:eur"
-	cmd.Flags().StringVar(&account, "account", "", "erase the metadata of `ACCOUNT` and the text of every operation in its statement")
+	cmd.Flags().StringVar(&account, "account", "", "erase the metadata of `ACCOUNT` and the text of its transfers and holds")
+	cmd.Flags().BoolVar(&statementOnly, "statement-only", false, "with --account, do not search for refused transfers")
 	return cmd
 }
 
-func (a *App) erase(ctx context.Context, words []string, account string) error {
+func (a *App) erase(ctx context.Context, words []string, account string, statementOnly bool) error {
 	if (len(words) == 0) == (account == "") {
 		return exit.Usagef("specify either the ids to erase or --account ACCOUNT")
 	}
@@ -56,7 +61,7 @@ func (a *App) erase(ctx context.Context, words []string, account string) error {
 			if err != nil {
 				return 0, err
 			}
-			return eraseStatement(ctx, c, number)
+			return eraseAccountText(ctx, c, number, statementOnly)
 		}
 		var all []client.ID
 		for _, pair := range ids {
@@ -87,27 +92,57 @@ func (a *App) erase(ctx context.Context, words []string, account string) error {
 	})
 }
 
-// eraseStatement erases the text of all that stands in an account's statement.
-func eraseStatement(ctx context.Context, c bank, account client.Account) (n int, err error) {
+// eraseAccountText erases the text of everything in an account's statement and, unless
+// statementOnly is set, of the operations that its cluster refused. It returns their number.
+func eraseAccountText(ctx context.Context, c bank, account client.Account, statementOnly bool) (n int, err error) {
 	seen := map[client.ID]bool{}
-	for o := (client.HistoryOptions{Limit: client.MaxHistoryLines}); err == nil; {
-		page, failed := c.History(ctx, account, o)
-		if failed != nil {
-			return n, failed
-		}
+	erase := func(keys []string) error {
 		var ids []client.ID
-		for i := range page.Lines {
-			if id, bad := client.ParseID(page.Lines[i].ID); bad == nil && !seen[id] {
+		for _, key := range keys {
+			if id, bad := client.ParseID(key); bad == nil && !seen[id] {
 				seen[id] = true
 				ids = append(ids, id)
 			}
 		}
-		if _, err = c.EraseText(ctx, ids...); err == nil {
+		_, err := c.EraseText(ctx, ids...)
+		if err == nil {
 			n += len(ids)
 		}
-		if o.Cursor = page.Next; o.Cursor == "" {
-			break
-		}
+		return err
 	}
-	return n, err
+	leader, rows := 0, client.DatastoreQuery{Account: account.String(), Limit: datastorePageRows}
+	for o, more := (client.HistoryOptions{Limit: client.MaxHistoryLines}), true; more; more = o.Cursor != "" {
+		page, err := c.History(ctx, account, o)
+		if err != nil {
+			return n, err
+		}
+		var keys []string
+		for _, line := range page.Lines {
+			if keys = append(keys, line.ID); line.Result == client.LineOpening {
+				rows.From = line.Index
+			}
+		}
+		if err := erase(keys); err != nil {
+			return n, err
+		}
+		leader, o.Cursor = page.Server, page.Next
+	}
+	// Refusals are in no index, so the leader searches its history, which is known to be up to date.
+	for more := !statementOnly; more; more = rows.Before != 0 {
+		page, err := readPage(ctx, c, leader, rows)
+		if err != nil {
+			return n, exit.Errorf(client.CodeUnavailable, "the text of refused transfers may not be erased yet: %v", err).Hint("run the command again")
+		}
+		var keys []string
+		for _, row := range page.Entries {
+			if row.Outcome == "no" || row.Outcome == "aborted" {
+				keys = append(keys, row.ID)
+			}
+		}
+		if err := erase(keys); err != nil {
+			return n, err
+		}
+		rows.Before = page.Next
+	}
+	return n, nil
 }

@@ -55,8 +55,8 @@ func newFindCmd(a *App) *cobra.Command {
 	return cmd
 }
 
-// complete adds the flags to a query, except for the account. Error: usage.
-func (f *findFlags) complete(q *client.SearchQuery) (err error) {
+// completeSearch adds the flags to a query, except for the account. Error: usage.
+func (a *App) completeSearch(q *client.SearchQuery, f *findFlags) (err error) {
 	if q.Limit <= 0 {
 		return exit.Usagef("--limit must be positive: %d", q.Limit)
 	}
@@ -69,10 +69,10 @@ func (f *findFlags) complete(q *client.SearchQuery) (err error) {
 		q.Metadata[key] = value
 	}
 	if f.from != "" {
-		q.From, err = parseStart(f.from)
+		q.From, err = a.parseStart(f.from)
 	}
 	if f.to != "" && err == nil {
-		q.To, err = parseEnd(f.to)
+		q.To, err = a.parseEnd(f.to)
 	}
 	return err
 }
@@ -80,7 +80,7 @@ func (f *findFlags) complete(q *client.SearchQuery) (err error) {
 // runFind prints the results of a search. again has the flags of the command for the next page.
 func (a *App) runFind(ctx context.Context, q client.SearchQuery, flags *findFlags, again string) error {
 	v := report.Found{Results: []report.FoundItem{}}
-	if err := flags.complete(&q); err != nil {
+	if err := a.completeSearch(&q, flags); err != nil {
 		return a.answer(&v, &v.Error, err, nil)
 	}
 	return a.export(ctx, &v, &v.Error, func(c bank, e *export) (err error) {
@@ -107,6 +107,9 @@ func (a *App) runFind(ctx context.Context, q client.SearchQuery, flags *findFlag
 			v.Silent, v.Behind = mergeSorted(v.Silent, page.Silent), mergeSorted(v.Behind, page.Behind)
 		}
 		e.endTable()
+		if printed == 0 {
+			a.warnOfUnknownOwner(ctx, c, q.Owner)
+		}
 		err = coverageError(v.Coverage, "the search index of %s is not up to date")
 		switch {
 		case a.Format.IsJSON() || e.err != nil:
@@ -117,6 +120,16 @@ func (a *App) runFind(ctx context.Context, q client.SearchQuery, flags *findFlag
 		}
 		return err
 	})
+}
+
+// warnOfUnknownOwner explains an empty result if --owner names an owner without accounts.
+func (a *App) warnOfUnknownOwner(ctx context.Context, c bank, owner string) {
+	if owner == "" {
+		return
+	}
+	if accounts, next, err := c.Accounts(ctx, client.AccountQuery{Owner: owner, Limit: 1}); err == nil && len(accounts) == 0 && next == "" {
+		a.tellf("warning: the owner %s has no accounts. To see all accounts, run: raftbank account list", owner)
+	}
 }
 
 func mergeSorted(a, b []string) []string {

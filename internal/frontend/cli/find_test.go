@@ -188,9 +188,24 @@ func TestSearchAndTotals(t *testing.T) {
 	b.run(exit.OK, "older results: raftbank find --cursor ", "find", "4711", "--limit", "1")
 	b.run(exit.OK, `"reference":"two nights"`, "find", "--holds", "--account", mia, "-o", "json")
 	b.run(exit.OK, "nothing matches", "find", "--metadata", "order=1")
+	b.run(exit.Refused, "there is no hold nope", "find", "--hold", "nope")
+	b.do("operator", "GET", "/v1/transfers?hold=nope", "", http.StatusNotFound)
+	b.run(exit.Refused, "raftbank find 4711; to make sure", "get-transfer", "4711")
+	b.run(exit.OK, "the owner boks has no accounts", "totals", "--owner", "boks")
+	b.run(exit.OK, "the owner boks has no accounts", "find", "--owner", "boks")
+	b.run(exit.OK, "warning: the period is empty", "history", mia, "--from", "2026-12-27", "--to", "2026-12-26")
 	b.run(exit.Usage, "use KEY=VALUE", "find", "--metadata", "order")
 	b.run(exit.OK, "date,currency,payments,refunds,paid,refunded,volume,fees,top_ups,payouts\n2", "totals", "--from", yesterday, "-o", "csv")
 	b.run(exit.Usage, "the limit for the interval day is 366", "totals", "--from", "2020-01-01")
+
+	// A refused transfer is not in its payer's statement, but its text can be in the payee's.
+	b.run(exit.Refused, "", "transfer", noah, shop, "9999", "--id", "refused-2", "--reference", "Schmidt")
+	b.run(exit.OK, "erased", "erase", "--account", noah, "--statement-only")
+	b.run(exit.OK, "Schmidt", "history", shop, "-o", "csv")
+	b.run(exit.OK, "erased", "erase", "--account", noah)
+	if _, text := runLine(t, b.client, "history "+shop+" -o csv"); strings.Contains(text, "Schmidt") || !strings.Contains(text, "first night") {
+		t.Errorf("only the text of %s must be erased:\n%s", noah, text)
+	}
 }
 
 func TestASilentClusterIsNamed(t *testing.T) {

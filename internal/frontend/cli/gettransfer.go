@@ -63,8 +63,11 @@ func (a *App) runGetTransfer(ctx context.Context, word string) error {
 	case hold != "":
 		err = holdInstead(word, hold)
 	case v.Outcome == client.NotFound:
-		err = exit.Errorf(client.CodeRefused, "no cluster knows transfer %s, but it may still arrive", typed).
-			Hint("to make sure that it is never applied, run: raftbank cancel %s", typed)
+		hint := "to make sure that it is never applied, run: raftbank cancel " + typed
+		if v.SentID != "" { // it may be a part of an id, or a word of a reference
+			hint = "to search ids, references and metadata, run: raftbank find " + typed + "; " + hint
+		}
+		err = exit.Errorf(client.CodeRefused, "no cluster knows transfer %s, but it may still arrive", typed).Hint("%s", hint)
 	}
 	if err != nil {
 		e := exit.From(err)

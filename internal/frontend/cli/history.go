@@ -32,20 +32,24 @@ func newHistoryCmd(a *App) *cobra.Command {
 			"balance.\n\n"+
 			"With --from or --to, payments are selected and sorted by their commit times, and the opening balance plus "+
 			"their amounts is the closing balance.\n\n"+
-			"Refused transfers do not appear in a statement. To see them, run \"raftbank datastore --account ACCOUNT\".\n\n"+
+			"A transfer that this account's cluster refused does not appear in its statement. To see those, "+
+			"run \"raftbank datastore --account ACCOUNT\".\n\n"+
 			"If there are older lines, the command for the next page is printed on stderr. All pages show the "+
 			"statement as it was when the first page was read.\n\n"+
 			"A bank-owned account such as @fees has a separate statement for each cluster and currency. Select one "+
 			"with --cluster and --currency.",
 		func(ctx context.Context, args []string) (err error) {
 			if from != "" {
-				o.From, err = parseStart(from)
+				o.From, err = a.parseStart(from)
 			}
 			if to != "" && err == nil {
-				o.To, err = parseEnd(to)
+				o.To, err = a.parseEnd(to)
 			}
 			if err != nil {
 				return err
+			}
+			if to != "" && !o.From.Before(o.To) { // not an error, because 0.2.0 exits with 0
+				a.tellf("warning: the period is empty, because --from %s is not before --to %s", from, to)
 			}
 			if from != "" && !cmd.Flags().Changed("limit") {
 				o.Limit = wholePeriod

@@ -132,7 +132,7 @@ func (a *App) endOf(forHow, until string) (end time.Time, lasts time.Duration, e
 	case (forHow == "") == (until == ""):
 		return end, 0, exit.Usagef("specify exactly one of --for and --until, for example --for 7d or --until 2026-12-31")
 	case until != "":
-		end, err = parseEnd(until)
+		end, err = a.parseEnd(until)
 		return end, 0, err
 	}
 	if days, ok := strings.CutSuffix(forHow, "d"); ok {
@@ -144,19 +144,6 @@ func (a *App) endOf(forHow, until string) (end time.Time, lasts time.Duration, e
 		return end, 0, exit.Usagef("invalid --for %s: must be a positive duration, such as 12h or 7d", forHow)
 	}
 	return a.now().Add(lasts), lasts, nil
-}
-
-// parseTime reads a date or a time. A date is its beginning, here.
-func parseTime(text string) (time.Time, error) {
-	if t, err := time.Parse(time.RFC3339, text); err == nil {
-		return t, nil
-	}
-	for _, form := range []string{time.DateOnly, "2006-01-02T15:04", "2006-01-02 15:04", time.DateTime} {
-		if t, err := time.ParseInLocation(form, text, time.Local); err == nil {
-			return t, nil
-		}
-	}
-	return time.Time{}, exit.Usagef("invalid time %q: use the format 2026-12-31 or 2026-12-31T18:00:00Z", text)
 }
 
 func (a *App) placeHold(ctx context.Context, args []string, word string, h client.Hold) error {

@@ -21,8 +21,8 @@ const atUsage = " at `TIME`, such as 2026-12-31T18:00:00Z; a date means the end 
 
 // parseMoment reads the value of --at: a time, or a date, which stands for the last instant of that
 // local day. Error: usage.
-func parseMoment(text string) (time.Time, error) {
-	at, err := parseEnd(text)
+func (a *App) parseMoment(text string) (time.Time, error) {
+	at, err := a.parseEnd(text)
 	if len(text) == len(time.DateOnly) {
 		at = at.Add(-1)
 	}
@@ -38,7 +38,7 @@ const provisionalNote = "provisional: that time has not passed on the cluster, o
 // balanceAt prints what an account had at a time.
 func (a *App) balanceAt(ctx context.Context, word, text string) error {
 	v := report.BalanceThen{Account: word}
-	at, err := parseMoment(text)
+	at, err := a.parseMoment(text)
 	if err != nil {
 		return a.answer(&v, &v.Error, err, nil)
 	}
@@ -130,7 +130,7 @@ func (a *App) auditAt(ctx context.Context, text string, wait time.Duration, book
 	}
 	var out io.Writer
 	done := func(bool) error { return nil }
-	at, err := parseMoment(text)
+	at, err := a.parseMoment(text)
 	switch {
 	case err != nil:
 	case wait <= 0:

@@ -35,7 +35,8 @@ func newRefundCmd(a *App) *cobra.Command {
 	cmd := a.newCommand("refund PAYMENT AMT", "Pay back all or part of a payment",
 		"PAYMENT is the id of a committed transfer or capture. Its refunds never add up to more than was paid, even if "+
 			"several run at once. \"raftbank get-transfer PAYMENT\" shows them, and what is left.\n\n"+
-			"AMT is what the payer gets back. If the payment has several parts, each of them, such as a fee, is refunded in "+
+			"AMT is what the payer gets back, or \"all\" for everything that is left, as with \"raftbank reverse\". "+
+			"If the payment has several parts, each of them, such as a fee, is refunded in "+
 			"proportion to what is left of it. To choose the amounts yourself, give one for each part, with 0 for a part "+
 			"that is not refunded. A payment in several currencies can only be refunded whole.\n\n"+
 			"A refund is a transfer with its own id. Repeating it with the same --id returns the first outcome, and the "+

@@ -40,8 +40,16 @@ func (a *App) runTotals(ctx context.Context, q client.TotalsQuery, zone string) 
 		if q.Location, err = time.LoadLocation(zone); err != nil {
 			return a.answer(&v, &v.Error, exit.Usagef("--time-zone: unknown time zone %q; use an IANA name such as Europe/Berlin", zone), nil)
 		}
+	} else if err = checkLocalZone(a.Getenv("TZ"), time.Local); err != nil {
+		return a.answer(&v, &v.Error, err, nil)
 	}
-	got, err := ask(ctx, a, func(c bank) (client.PaymentTotals, error) { return c.PaymentTotals(ctx, q) })
+	got, err := ask(ctx, a, func(c bank) (client.PaymentTotals, error) {
+		got, err := c.PaymentTotals(ctx, q)
+		if err == nil && len(got.Totals) == 0 {
+			a.warnOfUnknownOwner(ctx, c, q.Owner)
+		}
+		return got, err
+	})
 	if err != nil {
 		return a.answer(&v, &v.Error, err, nil)
 	}

@@ -236,7 +236,7 @@ function textCard({ key, hold }, transfers) {
     openDialog({
       title: "Erase the text?",
       intro: "The references, value dates and metadata on this page are erased permanently, and searches no longer find them. " +
-        "The amounts, accounts and ids are kept, and so are earlier backups.",
+        "Keys are then shown instead of ids. The amounts and accounts are kept, and so are earlier backups.",
       submit: button("confirm-erase", "Erase", null),
       async run({ signal }) {
         for (const path of paths) await call("DELETE", path, { signal });
