@@ -41,7 +41,7 @@ func (a *App) parseTime(text string, daysLater int) (time.Time, error) {
 // names. It then silently uses a local zone with the name UTC.
 func checkLocalZone(tz string, local *time.Location) error {
 	switch strings.TrimPrefix(tz, ":") {
-	case "", "UTC", "UTC0", "/etc/localtime": // a machine without that file is in UTC
+	case "", "UTC", "UTC0", "UTC+0", "UTC-0", "/etc/localtime": // a machine without that file is in UTC
 		return nil
 	}
 	if local.String() != "UTC" {
