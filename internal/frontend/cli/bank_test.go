@@ -247,7 +247,8 @@ func TestMistakes(t *testing.T) {
 		{"account list --limit 1", 0, "next page: raftbank account list --limit 1 --after ann:eur"},
 		{"account set @fees --credit-line 5", 2, "no settings"},
 		{"account set bob:eur --state closed", 3, "account bob:eur cannot be closed"},
-		{"balance @world --at 1969-01-01", 0, "@world had not been used at that time"},
+		{"balance @world --at 2020-01-01", 0, "@world had not been used at that time"},
+		{"balance @world --at 2030-01-01", 0, "@world EUR -53.00 provisional"},
 		{"balance ann:eur --at 2999-01-01", 0, "ann:eur 1970-01-01T00:"}, // which is now
 		{"history ann:eur --cluster 1", 2, "--cluster and --currency apply only to bank-owned accounts"},
 		{"history ann:eur --limit 1 --stale", 0, "older lines: raftbank history ann:eur --cursor"},
