@@ -43,6 +43,7 @@ type shardTruth struct {
 	voted   map[ledger.TransferID]uint64               // the index of its first row
 	// appliedAt is when an index was first applied anywhere.
 	appliedAt []int64
+	pauses    []pause // for audits, oldest first
 }
 
 // modelAccount is an account by the naive model.
@@ -203,6 +204,7 @@ func (k *checker) apply(t *shardTruth, e *raftpb.Entry) {
 		k.keepsToItsLevel(t, entry)
 		results := t.state.Apply(e.GetIndex(), e.GetTerm(), entry)
 		k.w.noteResults(t.id, e.GetIndex(), results)
+		t.notePause(e.GetIndex(), k.w.now)
 		if slices.ContainsFunc(entry.Commands, func(c ledger.Command) bool { return c.Kind == ledger.CmdBarrier }) {
 			k.w.nemesis.barrier(t.id)
 		}

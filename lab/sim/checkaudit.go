@@ -24,6 +24,7 @@ type auditFact struct {
 // auditEnds takes the outcome of an audit.
 func (k *checker) auditEnds(s *submission, by string, a *session.Audit) {
 	k.audits = append(k.audits, &auditFact{by: by, start: s.start, end: k.w.now, number: a.Number, parts: a.Parts})
+	k.pausedTogether(by, a.Number)
 }
 
 // confirmed: a shard that confirms that it withholds still did so when it was asked, or began to later.

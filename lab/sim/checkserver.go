@@ -15,6 +15,7 @@ func (k *checker) statesFacts(s *server, r *wire.Reply) {
 	if k.w.loss.struck {
 		return
 	}
+	k.withholdsBalances(s, r)
 	for i := range r.Blocks {
 		b := &r.Blocks[i]
 		for j := range b.Votes {
