@@ -299,7 +299,7 @@ func All() []Info {
 		{TermsUsedTwice, "terms-used-twice", "a server that starts goes on with the term that its disk has", "torn.pml BUG_TERMS"},
 		{OldTermBelieved, "old-term-believed", "certificates of earlier terms count after a new leader has greeted", "greet.pml BUG_NOFENCE, greet.pml BUG_FORGET"},
 		{VotesUngreeted, "votes-ungreeted", "a new leader votes on transfers with a shard that has not answered its greeting", "greet.pml BUG_EARLYVOTE"},
-		{TombstonesUngreeted, "tombstones-ungreeted", "a new leader writes tombstones for such transfers", "greet.pml BUG_EARLYPOISON"},
+		{TombstonesUngreeted, "tombstones-ungreeted", "a new leader writes and certifies tombstones for such transfers", "greet.pml BUG_EARLYPOISON"},
 		{StaleJudge, "stale-judge", "a leader compares a greeting's answer with its log without asking the others whether it still leads", "greet.pml BUG_STALEJUDGE"},
 		{GreetedFirst, "greeted-first", "a leader answers greetings only when its own were answered", "greet.pml BUG_BLOCK"},
 		{RevocationForgotten, "revocation-forgotten", "a checkpoint lacks the revoked tokens", ""},
