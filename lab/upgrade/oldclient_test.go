@@ -19,10 +19,9 @@ import (
 func TestOldClientKeepsCommitTimes(t *testing.T) {
 	u, dir := &upgrade{t: t}, t.TempDir()
 	var err error
-	if u.old, err = buildBefore(dir); err != nil {
-		t.Skipf("the previous release cannot be built: %v", err)
-	}
-	u.new, err = process.Build(dir, "raftbank")
+	u.old, err = beforeProgram()
+	u.must(err)
+	u.new, err = newProgram()
 	u.must(err)
 	u.Bank, err = process.NewBank(u.old, dir, nil)
 	u.must(err)
