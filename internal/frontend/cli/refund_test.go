@@ -1,37 +1,19 @@
 package cli
 
 import (
-	"errors"
 	"strings"
 	"testing"
 
 	"raftbank/client"
-	"raftbank/internal/bench/loadtest"
 	"raftbank/internal/frontend/cli/exit"
-	"raftbank/internal/support/freeport"
 )
 
-// TestRefund uses real servers: two clusters with the accounts 1-10 and 11-20.
 func TestRefund(t *testing.T) {
 	if testing.Short() {
 		t.Skip("starts real servers")
 	}
 	t.Parallel()
-	ports, err := freeport.Take(2)
-	if err != nil {
-		t.Fatal(err)
-	}
-	topology := loadtest.Topology(2, 20, ports)
-	topology.OpeningBalance = 10
-	defer runServers(t, topology, t.TempDir())()
-	c := openBank(t, topology)
-	for _, a := range []client.Account{1, 11} {
-		for _, err := c.Balance(t.Context(), a); err != nil; _, err = c.Balance(t.Context(), a) {
-			if !errors.Is(err, client.ErrUnavailable) {
-				t.Fatal(err)
-			}
-		}
-	}
+	c, _ := twoClusters(t)
 	order, _ := client.TransferID("order")
 	for _, step := range []struct {
 		line string

@@ -9,19 +9,21 @@ import (
 
 	"raftbank/client"
 	"raftbank/internal/bench/loadtest"
+	"raftbank/internal/core/shard"
 	"raftbank/internal/frontend/cli/exit"
 	"raftbank/internal/support/freeport"
 )
 
-// TestTransferAll uses real servers: two clusters with the accounts 1-10 and 11-20.
-func TestTransferAll(t *testing.T) {
+// twoClusters runs real servers with the accounts 1-10 and 11-20, and waits until both clusters serve.
+func twoClusters(t *testing.T) (*client.Client, *shard.Topology) {
+	t.Helper()
 	ports, err := freeport.Take(2)
 	if err != nil {
 		t.Fatal(err)
 	}
 	topology := loadtest.Topology(2, 20, ports)
 	topology.OpeningBalance = 10
-	defer runServers(t, topology, t.TempDir())()
+	t.Cleanup(runServers(t, topology, t.TempDir()))
 	c := openBank(t, topology)
 	for _, a := range []client.Account{1, 11} {
 		for _, err := c.Balance(t.Context(), a); err != nil; _, err = c.Balance(t.Context(), a) {
@@ -30,6 +32,11 @@ func TestTransferAll(t *testing.T) {
 			}
 		}
 	}
+	return c, topology
+}
+
+func TestTransferAll(t *testing.T) {
+	c, topology := twoClusters(t)
 	for _, step := range []struct {
 		line string
 		code int
