@@ -141,7 +141,7 @@ func enter(addr string) (net.Conn, wire.Header, error) {
 	if err := errors.Join(err, readErr); err != nil || !ok || hello.Refuse != "" {
 		return nil, wire.Header{}, errors.Join(err, errors.New("refused"), nc.Close())
 	}
-	return nc, wire.Header{Shard: hello.Shard, Epoch: hello.Epoch}, nil
+	return nc, wire.Header{Shard: hello.Shard, Placement: hello.Placement}, nil
 }
 
 // TestSiege attacks a bank of nine servers in every way that a client can think of, while 64 callers, who come when the attack

@@ -49,7 +49,7 @@ func (l *workload) pester() {
 	if !s.up {
 		return
 	}
-	h := wire.Header{Request: l.rng.Uint64(), Shard: s.shard, Epoch: shard.MapEpoch}
+	h := wire.Header{Request: l.rng.Uint64(), Shard: s.shard, Placement: shard.FirstVersion}
 	l.w.note('c', uint64(s.id), h.Request, nil)
 	for range 100 {
 		h.Request++
@@ -66,7 +66,7 @@ func (l *workload) scramble() {
 		return
 	}
 	k, s := known[0], pick(l.rng, l.w.servers)
-	h := wire.Header{Request: l.rng.Uint64(), Shard: s.shard, Epoch: shard.MapEpoch}
+	h := wire.Header{Request: l.rng.Uint64(), Shard: s.shard, Placement: shard.FirstVersion}
 	inquiry := wire.Inquiry{ID: k.ID, Digest: k.op.Digest(), Participants: k.parts}
 	frame := encoded(pick(l.rng, []wire.Message{
 		&wire.TransferRequest{Header: h, Records: k.op},

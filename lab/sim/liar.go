@@ -48,7 +48,7 @@ func (l *workload) lie() {
 	}
 	k := known[0]
 	s := pick(l.rng, l.w.servers)
-	h := wire.Header{Request: l.rng.Uint64(), Shard: s.shard, Epoch: shard.MapEpoch}
+	h := wire.Header{Request: l.rng.Uint64(), Shard: s.shard, Placement: shard.FirstVersion}
 	var m wire.Message
 	switch l.rng.IntN(4) {
 	case 0:
@@ -115,7 +115,7 @@ func (l *workload) tombstoneOf(id shard.ID, k *content, us int64) {
 	q := wire.Inquiry{ID: k.ID, Digest: k.op.Digest(), Participants: []shard.ID{id}}
 	for _, s := range l.w.of(id) {
 		l.send(s, us, &wire.InquireRequest{
-			Header: wire.Header{Request: l.rng.Uint64(), Shard: id, Epoch: shard.MapEpoch},
+			Header: wire.Header{Request: l.rng.Uint64(), Shard: id, Placement: shard.FirstVersion},
 			Poison: true, Reason: ledger.ReasonTimedOut, Items: []wire.Inquiry{q},
 		})
 	}
@@ -139,7 +139,7 @@ func (l *workload) spring(id ledger.TransferID) {
 		for _, s := range l.w.of(p) {
 			for range 3 {
 				l.send(s, l.rng.between(0, 50*millisecond), &wire.FinishRequest{
-					Header: wire.Header{Request: l.rng.Uint64(), Shard: p, Epoch: shard.MapEpoch}, Blocks: []txn.Block{*t.block},
+					Header: wire.Header{Request: l.rng.Uint64(), Shard: p, Placement: shard.FirstVersion}, Blocks: []txn.Block{*t.block},
 				})
 			}
 		}
@@ -156,7 +156,7 @@ func (l *workload) tempt(t *shardTruth, r *ledger.Row) {
 		b := l.counterfeit(k, k.parts[(i+1)%len(k.parts)])
 		for _, s := range l.w.of(p) {
 			l.send(s, l.rng.between(0, 20*millisecond), &wire.FinishRequest{
-				Header: wire.Header{Request: l.rng.Uint64(), Shard: p, Epoch: shard.MapEpoch}, Blocks: []txn.Block{b},
+				Header: wire.Header{Request: l.rng.Uint64(), Shard: p, Placement: shard.FirstVersion}, Blocks: []txn.Block{b},
 			})
 		}
 	}

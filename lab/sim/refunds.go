@@ -150,7 +150,7 @@ func (l *workload) smuggle(k *content) {
 	}
 	k.copied = true
 	for _, s := range l.w.of(k.parts[0]) {
-		h := wire.Header{Request: l.refunder.rng.Uint64(), Shard: s.shard, Epoch: shard.MapEpoch}
+		h := wire.Header{Request: l.refunder.rng.Uint64(), Shard: s.shard, Placement: shard.FirstVersion}
 		l.stranger(s, 0, &wire.TransferRequest{Header: h, Records: k.op})
 	}
 }
@@ -177,7 +177,7 @@ func (l *workload) abandonRefund(payment *content) {
 	other := k.parts[(slices.Index(k.parts, keeper)+1)%len(k.parts)]
 	for _, s := range l.w.of(other) {
 		l.stranger(s, 0, &wire.InquireRequest{
-			Header: wire.Header{Request: rng.Uint64(), Shard: other, Epoch: shard.MapEpoch},
+			Header: wire.Header{Request: rng.Uint64(), Shard: other, Placement: shard.FirstVersion},
 			Poison: true, Reason: ledger.ReasonTimedOut,
 			Items: []wire.Inquiry{{ID: k.ID, Digest: k.op.Digest(), Participants: k.parts}},
 		})

@@ -76,7 +76,7 @@ func (n *nemesis) askToReplace() {
 		}
 		for _, t := range n.w.of(s.shard) {
 			t.receive(input{Conn: operatorConn, Message: &wire.AdminRequest{
-				Header: wire.Header{Request: s.attempt, Shard: s.shard, Epoch: n.w.topology.Map().Epoch()},
+				Header: wire.Header{Request: s.attempt, Shard: s.shard, Placement: n.w.topology.Map().Version()},
 				Kind:   wire.AdminReplace, Body: body,
 			}})
 		}

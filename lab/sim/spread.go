@@ -150,7 +150,7 @@ func (l *workload) abandon() {
 	l.half(k, home)
 	for _, s := range l.w.of(refuses) {
 		l.stranger(s, l.rng.between(0, 20*millisecond), &wire.InquireRequest{
-			Header: wire.Header{Request: l.rng.Uint64(), Shard: refuses, Epoch: shard.MapEpoch},
+			Header: wire.Header{Request: l.rng.Uint64(), Shard: refuses, Placement: shard.FirstVersion},
 			Poison: true, Reason: ledger.ReasonTimedOut,
 			Items: []wire.Inquiry{{ID: k.ID, Digest: k.op.Digest(), Participants: k.parts}},
 		})

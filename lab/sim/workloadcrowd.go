@@ -64,7 +64,7 @@ func (l *workload) half(k *content, id shard.ID) {
 	k.copied = true
 	for _, s := range l.w.of(id) {
 		l.stranger(s, l.rng.between(0, 20*millisecond), &wire.PrepareRequest{
-			Header:  wire.Header{Request: l.rng.Uint64(), Shard: id, Epoch: shard.MapEpoch},
+			Header:  wire.Header{Request: l.rng.Uint64(), Shard: id, Placement: shard.FirstVersion},
 			Records: k.op, Digests: []ledger.Digest{k.op.Digest()},
 		})
 	}

@@ -52,7 +52,7 @@ func askLeader(ctx context.Context, t *shard.Topology, s shard.ID, build func(wi
 	var last error
 	for ctx.Err() == nil {
 		for _, server := range t.Cluster(s).Servers {
-			reply, err := Ask(ctx, server.Addr, build(wire.Header{Request: 1, Shard: s, Epoch: shard.MapEpoch}))
+			reply, err := Ask(ctx, server.Addr, build(wire.Header{Request: 1, Shard: s, Placement: shard.FirstVersion}))
 			switch {
 			case err != nil:
 				last = err
@@ -81,7 +81,7 @@ func Fault(ctx context.Context, t *shard.Topology, s shard.ServerID, f transport
 		return err
 	}
 	reply, err := Ask(ctx, server.Addr, &wire.AdminRequest{
-		Header: wire.Header{Request: 1, Shard: cluster.Shard, Epoch: shard.MapEpoch}, Kind: wire.AdminFault, Body: body,
+		Header: wire.Header{Request: 1, Shard: cluster.Shard, Placement: shard.FirstVersion}, Kind: wire.AdminFault, Body: body,
 	})
 	if err == nil && reply.Status != wire.StatusOK {
 		err = fmt.Errorf("server %s refused the request: %s", s, reply.Text)

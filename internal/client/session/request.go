@@ -65,7 +65,7 @@ func (e *Engine) track(r *request) wire.Header {
 		e.finishing++
 	}
 	e.arm(e.o.AnswerTicks, timerRequest, r.id)
-	return wire.Header{Request: r.id, Shard: r.cluster.id, Epoch: e.placement.Epoch()}
+	return wire.Header{Request: r.id, Shard: r.cluster.id, Placement: e.placement.Version()}
 }
 
 // forget undoes track. A later reply to the request is ignored.

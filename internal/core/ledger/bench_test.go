@@ -10,7 +10,7 @@ import (
 const benchBatch = 1000
 
 func benchState(b *testing.B) *State {
-	m, err := shard.NewMap(1, []shard.Assignment{
+	m, err := shard.NewMap([]shard.Assignment{
 		{Shard: 1, Range: shard.Range{First: 1, Last: 1000}},
 		{Shard: 2, Range: shard.Range{First: 1001, Last: 2000}},
 	})

@@ -14,7 +14,7 @@ import (
 // wideMap has accounts of C1 on several pages of a checkpoint.
 func wideMap(t *testing.T) shard.Map {
 	t.Helper()
-	m, err := shard.NewMap(1, []shard.Assignment{
+	m, err := shard.NewMap([]shard.Assignment{
 		{Shard: 1, Range: shard.Range{First: 1, Last: 300}},
 		{Shard: 2, Range: shard.Range{First: 301, Last: 400}},
 	})

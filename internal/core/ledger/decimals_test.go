@@ -10,7 +10,7 @@ import (
 // shardAt returns a founded shard at a format level, and a function that applies changes to it.
 func shardAt(t *testing.T, level uint32) (*State, func(...Change) Result) {
 	s := New(1)
-	m, err := shard.NewMap(shard.MapEpoch, []shard.Assignment{{Shard: 1, Range: shard.Range{First: 1, Last: 2}}})
+	m, err := shard.NewMap([]shard.Assignment{{Shard: 1, Range: shard.Range{First: 1, Last: 2}}})
 	if err != nil {
 		t.Fatal(err)
 	}

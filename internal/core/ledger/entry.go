@@ -180,7 +180,7 @@ func (g *Genesis) appendTo(b []byte) []byte {
 	b = binary.LittleEndian.AppendUint64(b, g.OpeningBalance)
 	b = binary.LittleEndian.AppendUint32(b, uint32(g.Currency))
 	b = binary.LittleEndian.AppendUint32(b, uint32(g.BankAccounts))
-	b = binary.LittleEndian.AppendUint32(b, g.Map.Epoch())
+	b = binary.LittleEndian.AppendUint32(b, uint32(g.Map.Version()))
 	parts := g.Map.Assignments()
 	b = binary.LittleEndian.AppendUint32(b, uint32(len(parts)))
 	b = binary.LittleEndian.AppendUint32(b, uint32(len(g.Members)))
@@ -403,7 +403,7 @@ func decodeGenesis(r *codec.Reader) *Genesis {
 	g.Shard = shard.ID(r.Uint32())
 	g.OpeningBalance = r.Uint64()
 	g.Currency, g.BankAccounts = shard.Currency(r.Uint32()), int(r.Uint32())
-	epoch, nParts, nMembers := r.Uint32(), int(r.Uint32()), int(r.Uint32())
+	version, nParts, nMembers := shard.Version(r.Uint32()), int(r.Uint32()), int(r.Uint32())
 	if !r.Has(nParts, partSize) {
 		return g
 	}
@@ -416,7 +416,10 @@ func decodeGenesis(r *codec.Reader) *Genesis {
 			return g
 		}
 	}
-	m, err := shard.NewMap(epoch, parts)
+	m, err := shard.NewMap(parts)
+	if err == nil && version != shard.FirstVersion {
+		err = fmt.Errorf("founding map has version %d", version)
+	}
 	if err != nil {
 		r.Invalid("%v", err)
 		return g

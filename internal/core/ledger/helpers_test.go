@@ -17,7 +17,7 @@ func mapOf(n int) shard.Map {
 	for i := range shard.Account(n) {
 		ranges = append(ranges, shard.Assignment{Shard: shard.ID(i + 1), Range: shard.Range{First: 10*i + 1, Last: 10*i + 10}})
 	}
-	m, err := shard.NewMap(1, ranges)
+	m, err := shard.NewMap(ranges)
 	if err != nil {
 		panic(err)
 	}

@@ -6,8 +6,10 @@ import (
 )
 
 // Difference names the first difference between the configuration here and that of a server, with both values; "": there is
-// none. Addresses may differ: every other difference would make a client route and count wrongly.
+// none. Addresses may differ, and either side may know of later splits than the other. Every other
+// difference would make a client route and count wrongly.
 func (t *Topology) Difference(server ServerID, there *Topology) string {
+	t, there = t.At(there.Version()), there.At(t.Version())
 	differ := func(what string, here, there any) string {
 		return fmt.Sprintf("%s: %v here, %v at server %s", what, here, there, server)
 	}
@@ -16,6 +18,9 @@ func (t *Topology) Difference(server ServerID, there *Topology) string {
 	}
 	for i := range t.Clusters {
 		a, b := &t.Clusters[i], &there.Clusters[i]
+		if a.Parent != b.Parent {
+			return differ("cluster that "+a.name()+" was split from", a.Parent, b.Parent)
+		}
 		if a.Range != b.Range {
 			return differ("accounts of "+a.name(), a.Range, b.Range)
 		}

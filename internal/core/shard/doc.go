@@ -2,8 +2,8 @@
 //
 // These are separate questions, answered by two immutable values:
 //
-//   - A Map is the placement: account to shard. It is in every shard's log, and ledger.Route uses
-//     nothing else. Its epoch is 1 until accounts can move between shards.
+//   - A Map is one version of the placement table: account to shard. It is in every shard's log, and
+//     ledger.Route uses nothing else. Each Split makes the next version.
 //   - A Directory leads from a shard to its servers and their addresses. Addresses may change, and
 //     no outcome depends on them.
 //
@@ -12,5 +12,5 @@
 //
 // The package is pure: no I/O, no clock, no randomness, no goroutines.
 //
-// Read first: map.go, then directory.go.
+// Read first: map.go, split.go, then directory.go.
 package shard

@@ -3,23 +3,32 @@ package shard
 import (
 	"cmp"
 	"fmt"
-	"maps"
 	"slices"
 )
 
-// Range is a run of account ids, both ends included.
+// Range is a run of account ids, both ends included. The zero Range is empty.
 type Range struct {
 	First, Last Account
 }
 
 // Contains reports whether a lies in the range.
-func (r Range) Contains(a Account) bool { return r.First <= a && a <= r.Last }
+func (r Range) Contains(a Account) bool { return a != 0 && r.First <= a && a <= r.Last }
 
 // Len returns the number of accounts in the range.
-func (r Range) Len() uint64 { return uint64(r.Last-r.First) + 1 }
+func (r Range) Len() uint64 {
+	if r == (Range{}) {
+		return 0
+	}
+	return uint64(r.Last-r.First) + 1
+}
 
-// String returns "first-last".
-func (r Range) String() string { return fmt.Sprintf("%d-%d", r.First, r.Last) }
+// String returns "first-last", or "none".
+func (r Range) String() string {
+	if r == (Range{}) {
+		return "none"
+	}
+	return fmt.Sprintf("%d-%d", r.First, r.Last)
+}
 
 // Assignment says that a shard holds a range.
 type Assignment struct {
@@ -32,17 +41,27 @@ func byAccount(a, b Assignment) int {
 	return cmp.Or(cmp.Compare(a.Range.First, b.Range.First), cmp.Compare(a.Shard, b.Shard))
 }
 
-// Map assigns account ranges to shards. It is immutable; the zero Map holds nothing.
+// Map is one version of the placement table: it assigns accounts to shards. It is immutable; the
+// zero Map holds nothing.
 type Map struct {
-	epoch uint32
-	// parts is sorted by Range.First and free of overlaps.
-	parts []Assignment
-	ids   []ID // of the shards, sorted
+	founding []Assignment // of FirstVersion, in account order
+	splits   []Split
+
+	// The rest follows from the fields above.
+	rows  []row        // in table order, which is also the order of the series
+	parts []Assignment // the ranges that are not empty, in account order
 }
 
-// NewMap builds a map from assignments in any order. Each shard holds one range.
+// row is what one shard holds.
+type row struct {
+	shard                   ID
+	accounts                Range
+	firstSeries, lastSeries uint32
+}
+
+// NewMap builds a bank's founding map from assignments in any order. Each shard holds one range.
 // Errors: an empty or reversed range, an overlap, a shard named twice, a number that founding accounts cannot have.
-func NewMap(epoch uint32, parts []Assignment) (Map, error) {
+func NewMap(parts []Assignment) (Map, error) {
 	sorted := slices.Clone(parts)
 	slices.SortFunc(sorted, byAccount)
 	seen := map[ID]bool{}
@@ -62,23 +81,51 @@ func NewMap(epoch uint32, parts []Assignment) (Map, error) {
 		}
 		seen[p.Shard] = true
 	}
-	return Map{epoch: epoch, parts: sorted, ids: slices.Sorted(maps.Keys(seen))}, nil
+	return foundingMap(sorted), nil
 }
 
-// Epoch returns the version of the map, carried by every request.
-func (m Map) Epoch() uint32 { return m.epoch }
+// foundingMap returns the map of valid assignments that are in account order.
+func foundingMap(parts []Assignment) Map {
+	m := Map{founding: parts, rows: foundingRows(parts)}
+	m.index()
+	return m
+}
 
-// Assignments returns the parts in account order. The caller must not change them.
+// foundingRows orders the shards by id, and divides the series among them in equal ranges.
+func foundingRows(parts []Assignment) []row {
+	rows := make([]row, len(parts))
+	for i, p := range parts {
+		rows[i] = row{shard: p.Shard, accounts: p.Range}
+	}
+	slices.SortFunc(rows, func(a, b row) int { return cmp.Compare(a.shard, b.shard) })
+	before := func(i int) uint32 { return uint32((i*Series + len(rows) - 1) / len(rows)) }
+	for i := range rows {
+		rows[i].firstSeries, rows[i].lastSeries = before(i)+1, before(i+1)
+	}
+	return rows
+}
+
+// index derives m.parts from m.rows.
+func (m *Map) index() {
+	for _, r := range m.rows {
+		if r.accounts.Len() > 0 {
+			m.parts = append(m.parts, Assignment{Shard: r.shard, Range: r.accounts})
+		}
+	}
+	slices.SortFunc(m.parts, byAccount)
+}
+
+// Version returns the version of the table, which every request carries.
+func (m Map) Version() Version { return FirstVersion + Version(len(m.splits)) }
+
+// Assignments returns the ranges of founding accounts in account order. A shard that came from a
+// split may have none. The caller must not change them.
 func (m Map) Assignments() []Assignment { return m.parts }
 
 // Shard returns the shard that holds a, and whether any does. The bank's own accounts are on all of them.
 func (m Map) Shard(a Account) (ID, bool) {
 	if a >= seriesSize {
-		series := a.Series()
-		if series == 0 || len(m.ids) == 0 {
-			return 0, false
-		}
-		return m.ids[seriesShard(series, len(m.ids))], true
+		return seriesShard(m.rows, a.Series())
 	}
 	from, to := 0, len(m.parts) // by hand: it is looked up several times per transfer
 	for from < to {
@@ -94,21 +141,63 @@ func (m Map) Shard(a Account) (ID, bool) {
 	return 0, false
 }
 
-// First returns the shard with the lowest id.
-func (m Map) First() ID { return m.ids[0] }
-
-// Range returns the range that a shard holds, and whether the map knows the shard.
-func (m Map) Range(id ID) (Range, bool) {
-	for _, p := range m.parts {
-		if p.Shard == id {
-			return p.Range, true
+// seriesShard returns the shard that has a series, and whether any does.
+func seriesShard(rows []row, series uint32) (ID, bool) {
+	if series == 0 || len(rows) == 0 {
+		return 0, false
+	}
+	from, to := 0, len(rows)-1
+	for from < to {
+		if i := int(uint(from+to) / 2); rows[i].lastSeries < series {
+			from = i + 1
+		} else {
+			to = i
 		}
+	}
+	return rows[from].shard, true
+}
+
+// First returns the first shard of the table. It has the lowest id, and no split changes it.
+func (m Map) First() ID { return m.rows[0].shard }
+
+// Shards returns all shards in table order: the founding shards by id, with each new shard placed
+// directly after the one that it came from.
+func (m Map) Shards() []ID {
+	ids := make([]ID, len(m.rows))
+	for i, r := range m.rows {
+		ids[i] = r.shard
+	}
+	return ids
+}
+
+// Position returns the index of a shard in table order, or -1 if the map does not have it.
+func (m Map) Position(id ID) int {
+	return slices.IndexFunc(m.rows, func(r row) bool { return r.shard == id })
+}
+
+// highest returns the highest id of a shard.
+func (m Map) highest() ID { return slices.Max(m.Shards()) }
+
+// Range returns the founding accounts that a shard holds, and whether the map knows the shard.
+func (m Map) Range(id ID) (Range, bool) {
+	if i := m.Position(id); i >= 0 {
+		return m.rows[i].accounts, true
 	}
 	return Range{}, false
 }
 
-// Equal reports whether both maps have the same epoch and the same parts.
-func (m Map) Equal(o Map) bool { return m.epoch == o.epoch && slices.Equal(m.parts, o.parts) }
+// Series returns the first and the last series that a shard holds, or zeros for an unknown shard.
+func (m Map) Series(id ID) (first, last uint32) {
+	if i := m.Position(id); i >= 0 {
+		return m.rows[i].firstSeries, m.rows[i].lastSeries
+	}
+	return 0, 0
+}
+
+// Equal reports whether both maps have the same founding ranges and the same splits.
+func (m Map) Equal(o Map) bool {
+	return slices.Equal(m.founding, o.founding) && slices.EqualFunc(m.splits, o.splits, Split.Same)
+}
 
 // String lists the parts, for example "C1 1-1000, C2 1001-2000".
 func (m Map) String() string {

@@ -105,9 +105,6 @@ func IsOwner(text string) bool {
 	return !strings.Contains(text, ":") && (CheckName(text) == nil || CheckName(text+":0") == nil)
 }
 
-// seriesShard returns which of n shards, in the order of their ids, has a series.
-func seriesShard(series uint32, n int) int { return int(series-1) * n / Series }
-
 // BankAccount returns the number of one of the bank's own accounts.
 func (t *Topology) BankAccount(name string) (Account, bool) {
 	for i, own := range t.BankNames() {

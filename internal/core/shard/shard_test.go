@@ -16,7 +16,7 @@ func TestDefaultTopology(t *testing.T) {
 	if got, want := d.Map().String(), "C1 1-1000, C2 1001-2000, C3 2001-3000"; got != want {
 		t.Errorf("map %q, want %q", got, want)
 	}
-	if d.Accounts() != "1-3000" || d.Total().Int64() != 30000 || d.Map().Epoch() != 1 || len(d.Servers()) != 9 {
+	if d.Accounts() != "1-3000" || d.Total().Int64() != 30000 || d.Map().Version() != 1 || len(d.Servers()) != 9 {
 		t.Errorf("accounts %s, total %s, %d servers", d.Accounts(), d.Total(), len(d.Servers()))
 	}
 	for a, want := range map[Account]ID{
@@ -151,7 +151,7 @@ func TestValidate(t *testing.T) {
 			for i := len(t.Clusters); i < 1025; i++ {
 				last := t.Clusters[i-1].Range.Last
 				id := ID(i + 1)
-				t.Clusters = append(t.Clusters, Cluster{id, Range{last + 1, last + 1}, []Server{{ServerID(id) + 10, "h" + id.String() + ":1"}}})
+				t.Clusters = append(t.Clusters, Cluster{Shard: id, Range: Range{last + 1, last + 1}, Servers: []Server{{ServerID(id) + 10, "h" + id.String() + ":1"}}})
 			}
 		}, []string{"too many clusters: 1025, the limit is 1024"}},
 		{"replicas", func(t *Topology) {
@@ -223,7 +223,7 @@ func TestNewMapRefuses(t *testing.T) {
 		"shard C1: range 10-1 is empty, reversed or starts at 0": {{1, Range{10, 1}}},
 		"shard C1: range 1-1000000000000: numbers from 1000000000000 up are reserved for accounts that are opened later": {{1, Range{1, seriesSize}}},
 	} {
-		if _, err := NewMap(1, parts); err == nil || err.Error() != want {
+		if _, err := NewMap(parts); err == nil || err.Error() != want {
 			t.Errorf("%v, want %s", err, want)
 		}
 	}

@@ -3,7 +3,6 @@ package shard
 import (
 	"fmt"
 	"math/big"
-	"slices"
 	"strings"
 )
 
@@ -16,8 +15,9 @@ type Server struct {
 // Cluster is one shard with its replicas.
 type Cluster struct {
 	Shard   ID
-	Range   Range
+	Range   Range    // the founding accounts that it holds now; may be empty after a split
 	Servers []Server // sorted by ID; 1, 3 or 5 of them
+	Parent  ID       `json:",omitempty"` // the shard that it was split from; 0 for a founding cluster
 }
 
 // Silence says that no server of the cluster answers. A host that they share is named once:
@@ -36,7 +36,7 @@ func (c *Cluster) Silence() string {
 }
 
 // Topology is the whole configuration of a bank: clusters, ranges, addresses, opening balance.
-// It is fixed when the bank opens, addresses excepted.
+// After the bank opens, only addresses change and splits add clusters (split.go).
 type Topology struct {
 	Clusters       []Cluster // sorted by Shard
 	OpeningBalance uint64    // minor units with which every founding account opens
@@ -52,9 +52,6 @@ type Decimals struct {
 	Currency Currency
 	Digits   uint8
 }
-
-// MapEpoch is the epoch of every map until ranges can move between shards.
-const MapEpoch = 1
 
 // DefaultTopology returns the compiled-in bank: three clusters of three servers on the loopback
 // ports 9001-9009, accounts 1-3000, opening balance 10.
@@ -81,33 +78,48 @@ func (t *Topology) Place(hosts ...string) {
 		t.Clusters[i].Servers = nil
 		for _, host := range hosts {
 			id++
-			t.Clusters[i].Servers = append(t.Clusters[i].Servers, Server{ID: id, Addr: fmt.Sprintf("%s:%d", host, 9000+id)})
+			t.Clusters[i].Servers = append(t.Clusters[i].Servers, defaultServer(id, host))
 		}
 	}
 }
 
+func defaultServer(id ServerID, host string) Server {
+	return Server{ID: id, Addr: fmt.Sprintf("%s:%d", host, 9000+id)}
+}
+
 // Map returns which shard holds which accounts. It panics on a topology that Validate refuses.
 func (t *Topology) Map() Map {
-	parts := make([]Assignment, len(t.Clusters))
-	for i := range t.Clusters {
-		parts[i] = Assignment{Shard: t.Clusters[i].Shard, Range: t.Clusters[i].Range}
-	}
-	m, err := NewMap(MapEpoch, parts)
+	m, err := t.placement()
 	if err != nil {
 		panic("shard: Map of a topology that was not validated: " + err.Error())
 	}
 	return m
 }
 
+func (t *Topology) placement() (Map, error) {
+	m, err := NewMap(t.Founding().assignments())
+	if err != nil {
+		return Map{}, err
+	}
+	return m.Extend(t.Splits())
+}
+
+func (t *Topology) assignments() []Assignment {
+	parts := make([]Assignment, len(t.Clusters))
+	for i := range t.Clusters {
+		parts[i] = Assignment{Shard: t.Clusters[i].Shard, Range: t.Clusters[i].Range}
+	}
+	return parts
+}
+
 // ShardOf is t.Map().Shard(a) for a single lookup. Code that routes requests keeps a Map instead.
 func (t *Topology) ShardOf(a Account) (ID, bool) {
-	if series := a.Series(); series > 0 && len(t.Clusters) > 0 {
-		ids := make([]ID, len(t.Clusters))
-		for i := range t.Clusters {
-			ids[i] = t.Clusters[i].Shard
+	if series := a.Series(); series > 0 {
+		rows := foundingRows(t.Founding().assignments())
+		for _, s := range t.Splits() {
+			rows = splitRow(rows, Map{rows: rows}.Position(s.Parent), s.Child)
 		}
-		slices.Sort(ids)
-		return ids[seriesShard(series, len(ids))], true
+		return seriesShard(rows, series)
 	}
 	for i := range t.Clusters {
 		if t.Clusters[i].Range.Contains(a) {
@@ -158,7 +170,7 @@ func (t *Topology) Total() *big.Int {
 func (t *Topology) accounts() *big.Int {
 	n := new(big.Int)
 	for i := range t.Clusters {
-		if r := t.Clusters[i].Range; r.First <= r.Last {
+		if r := t.Clusters[i].Range; r.First <= r.Last && r != (Range{}) {
 			n.Add(n, new(big.Int).SetUint64(uint64(r.Last-r.First)))
 			n.Add(n, big.NewInt(1))
 		}
@@ -171,6 +183,7 @@ func (t *Topology) Accounts() string {
 	if len(t.Clusters) == 0 {
 		return "no accounts"
 	}
+	t = t.Founding()
 	whole := t.Clusters[0].Range
 	for i := range t.Clusters {
 		whole.First = min(whole.First, t.Clusters[i].Range.First)

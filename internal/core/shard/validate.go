@@ -28,7 +28,10 @@ func (t *Topology) Validate() error {
 		problems = append(problems, fmt.Errorf("too many clusters: %d, the limit is %d", len(t.Clusters), MaxClusters))
 	}
 	problems = append(problems, t.checkShards()...)
-	problems = append(problems, t.checkRanges()...)
+	problems = append(problems, t.Founding().checkRanges()...)
+	if len(problems) == 0 {
+		problems = t.checkSplits()
+	}
 	problems = append(problems, t.checkServers()...)
 	if n := t.accounts(); n.Cmp(big.NewInt(MaxAccounts)) > 0 {
 		problems = append(problems, fmt.Errorf("too many accounts: %s, the limit is %d", n, MaxAccounts))

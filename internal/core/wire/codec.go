@@ -6,6 +6,7 @@ import (
 	"reflect"
 
 	"raftbank/internal/core/ledger"
+	"raftbank/internal/core/shard"
 	"raftbank/internal/core/txn"
 	"raftbank/internal/support/codec"
 )
@@ -68,12 +69,21 @@ func appendValue(b []byte, v reflect.Value) []byte {
 		}
 		return appendValue(append(b, 1), v.Elem())
 	case reflect.Struct:
-		for i := range v.NumField() {
+		for i := range encodedFields(v.Type()) {
 			b = appendValue(b, v.Field(i))
 		}
 		return b
 	}
 	panic("unreachable: a message has a field of type " + v.Type().String())
+}
+
+// encodedFields returns how many of a struct's fields are encoded. A Hello carries only founding
+// clusters, so it leaves out Cluster.Parent, which is the last field.
+func encodedFields(t reflect.Type) int {
+	if t == reflect.TypeFor[shard.Cluster]() {
+		return t.NumField() - 1
+	}
+	return t.NumField()
 }
 
 func appendText(b []byte, s string) []byte {
@@ -86,7 +96,7 @@ func least(t reflect.Type) int {
 	switch t.Kind() {
 	case reflect.Struct:
 		n := 0
-		for i := range t.NumField() {
+		for i := range encodedFields(t) {
 			n += least(t.Field(i).Type)
 		}
 		return n
@@ -146,7 +156,7 @@ func (r *reader) value(v reflect.Value) {
 			r.value(v.Elem())
 		}
 	case reflect.Struct:
-		for i := range v.NumField() {
+		for i := range encodedFields(v.Type()) {
 			r.value(v.Field(i))
 		}
 	default:

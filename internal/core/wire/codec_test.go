@@ -87,7 +87,9 @@ func draw[T any](t *rapid.T) Message {
 }
 
 // onlySent reports whether a field holds nothing in a decoded message.
-func onlySent(f reflect.StructField) bool { return f.Type == reflect.TypeFor[[][][]byte]() }
+func onlySent(f reflect.StructField) bool {
+	return f.Type == reflect.TypeFor[[][][]byte]() || f.Name == "Parent"
+}
 
 // isDetail reports whether a field is one that votes of 0.2.0 lack. The golden frames are without.
 func isDetail(of reflect.Type, field int) bool {

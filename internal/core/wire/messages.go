@@ -50,11 +50,12 @@ type HelloReply struct {
 	Bank   txn.BankID
 	Server shard.ServerID
 	Shard  shard.ID
-	Epoch  uint32
-	Nonce  [16]byte
-	Proof  [32]byte
-	Refuse string          // why the connection is refused; empty if it is not. With it nothing else is said
-	Keys   []txn.PublicKey // of the server's key file, in its order
+	// Placement is the version of the server's table.
+	Placement shard.Version
+	Nonce     [16]byte
+	Proof     [32]byte
+	Refuse    string          // why the connection is refused; empty if it is not. With it nothing else is said
+	Keys      []txn.PublicKey // of the server's key file, in its order
 	// Revoked are the ids of tokens that are good no more, as far as the server knows.
 	Revoked []string
 	// Topology is the server's configuration: the dialling side compares it with its own, or learns it.
@@ -201,7 +202,8 @@ type GreetReply struct {
 type Header struct {
 	Request uint64 // the caller's number; comes back in the reply
 	Shard   shard.ID
-	Epoch   uint32 // of the caller's shard map
+	// Placement is the version of the table by which the caller routed the request.
+	Placement shard.Version
 }
 
 func (h *Header) header() *Header { return h }

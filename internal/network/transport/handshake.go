@@ -122,7 +122,7 @@ func (s *Server) accept(nc net.Conn, r *bufio.Reader) (*wire.Hello, *keys.Token,
 		_, err := nc.Write(wire.Append(nil, &wire.HelloReply{Refuse: refuse}))
 		return nil, nil, errors.Join(&RefusedError{refuse}, err)
 	}
-	reply := &wire.HelloReply{Bank: s.o.Keys.Bank, Server: s.o.Server, Shard: s.o.Shard, Epoch: shard.MapEpoch, Nonce: nonce(), Topology: s.o.Topology}
+	reply := &wire.HelloReply{Bank: s.o.Keys.Bank, Server: s.o.Server, Shard: s.o.Shard, Placement: shard.FirstVersion, Nonce: nonce(), Topology: s.o.Topology}
 	if s.o.Authority != nil {
 		reply.Keys, reply.Revoked = s.o.Authority.Keys, s.revokedIDs()
 	} else {

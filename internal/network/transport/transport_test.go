@@ -287,7 +287,7 @@ func dialClient(t *testing.T, s *testServer) *Conn {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if reply.Server != s.o.Server || reply.Shard != 1 || reply.Epoch != 1 || reply.Bank != testKeys.Bank {
+	if reply.Server != s.o.Server || reply.Shard != 1 || reply.Placement != 1 || reply.Bank != testKeys.Bank {
 		t.Fatalf("hello-reply %+v", reply)
 	}
 	t.Cleanup(func() { c.Close() })

@@ -167,7 +167,7 @@ func (c *cluster) ask(id shard.ServerID, m wire.Message) (*wire.Reply, error) {
 	defer conn.Close()
 	c.request++
 	h := wire.HeaderOf(m)
-	h.Request, h.Shard, h.Epoch = c.request, part.Shard, c.topology.Map().Epoch()
+	h.Request, h.Shard, h.Placement = c.request, part.Shard, c.topology.Map().Version()
 	if err := conn.Send(m); err != nil {
 		return nil, err
 	}

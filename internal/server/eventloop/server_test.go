@@ -183,7 +183,7 @@ func TestLife(t *testing.T) {
 	h.steps = nil
 	record := ledger.Transfer{ID: ledger.TransferID{1}, Debit: 1, Credit: 2, Amount: ledger.Units(1)}.Record()
 	h.inbox = []Input{{Conn: 7, Message: &wire.TransferRequest{
-		Header: wire.Header{Request: 1, Shard: 1, Epoch: shard.MapEpoch}, Records: []ledger.Record{record},
+		Header: wire.Header{Request: 1, Shard: 1, Placement: shard.FirstVersion}, Records: []ledger.Record{record},
 	}}}
 	b.run()
 	h.want("write 1, sync true", "answer 7", "write 0, sync false")

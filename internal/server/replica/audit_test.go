@@ -204,7 +204,7 @@ func TestWithholding(t *testing.T) {
 			// Another shard's leader asks a follower.
 			other := b.leader(2)
 			b.replicas[follower].StepPeer(other, b.copied(&wire.InquireRequest{
-				Header: wire.Header{Request: 77, Shard: 1, Epoch: 1}, Items: []wire.Inquiry{inquiryOf(cross, 1, 2)},
+				Header: wire.Header{Request: 77, Shard: 1, Placement: 1}, Items: []wire.Inquiry{inquiryOf(cross, 1, 2)},
 			}))
 			peerAnswers := 0
 			b.drop = func(l letter) bool {

@@ -17,7 +17,7 @@ type auditorOn struct {
 func (a auditorOn) step(s shard.ID, m wire.AuditRequest) *wire.Reply {
 	a.b.t.Helper()
 	a.b.nextCall++
-	m.Header = wire.Header{Request: a.b.nextCall, Shard: s, Epoch: 1}
+	m.Header = wire.Header{Request: a.b.nextCall, Shard: s, Placement: 1}
 	a.b.replicas[a.b.leader(s)].StepClient(a.conn, a.b.copied(&m))
 	a.b.settle()
 	return a.b.one(m.Request)

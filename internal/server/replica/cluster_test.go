@@ -243,7 +243,7 @@ func (b *bank) call(s shard.ServerID, m wire.Message) uint64 {
 	b.t.Helper()
 	b.nextCall++
 	h := wire.HeaderOf(m)
-	h.Request, h.Epoch = b.nextCall, 1
+	h.Request, h.Placement = b.nextCall, 1
 	if h.Shard == 0 {
 		_, c, _ := b.topology.Server(s)
 		h.Shard = c.Shard

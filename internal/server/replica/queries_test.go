@@ -24,7 +24,7 @@ func (a *asker) ask(conn uint64, n int, m wire.Message) {
 	for i := range n {
 		q := a.b.copied(m)
 		h := wire.HeaderOf(q)
-		h.Request, h.Shard, h.Epoch = uint64(i+1), a.r.options.Shard, 1
+		h.Request, h.Shard, h.Placement = uint64(i+1), a.r.options.Shard, 1
 		a.r.StepClient(conn, q)
 	}
 }
@@ -161,7 +161,7 @@ func TestCancelsOfUnknownIDsHaveABound(t *testing.T) {
 	rows := func() uint64 { return b.replicas[lead].state.RowCount() }
 	before, n := rows(), 0
 	cancel := func(conn uint64, count int) wire.Status {
-		m := &wire.CancelRequest{Header: wire.Header{Shard: 1, Epoch: 1}}
+		m := &wire.CancelRequest{Header: wire.Header{Shard: 1, Placement: 1}}
 		for range count {
 			n++
 			m.IDs = append(m.IDs, ledger.TransferID{9, byte(n >> 16), byte(n >> 8), byte(n)})

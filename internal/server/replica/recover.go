@@ -67,7 +67,7 @@ func (r *Replica) drainParticipant() {
 	for _, a := range e.Asks {
 		r.Group.Counters["inquiries"] += uint64(len(a.Items))
 		r.tellShard(a.Shard, &wire.InquireRequest{
-			Header: wire.Header{Request: a.Seq, Shard: a.Shard, Epoch: r.smap.Epoch()},
+			Header: wire.Header{Request: a.Seq, Shard: a.Shard, Placement: r.smap.Version()},
 			Poison: a.Poison, Reason: ledger.ReasonTimedOut, Items: a.Items,
 		})
 	}

@@ -86,9 +86,9 @@ func (r *Replica) serve(conn uint64, m wire.Message) {
 // admit answers requests that this replica cannot serve at all.
 func (r *Replica) admit(c call, h *wire.Header) bool {
 	switch {
-	case h.Shard != r.options.Shard || h.Epoch != r.smap.Epoch():
+	case h.Shard != r.options.Shard || h.Placement != r.smap.Version():
 		r.answers.status(c, wire.StatusWrongShard, fmt.Sprintf("server %s serves %s at map epoch %d, not %s at epoch %d",
-			r.options.Server, r.options.Shard, r.smap.Epoch(), h.Shard, h.Epoch))
+			r.options.Server, r.options.Shard, r.smap.Version(), h.Shard, h.Placement))
 	case r.Group.Alarm() != "":
 		r.answers.status(c, wire.StatusNotReady, r.Group.Alarm())
 	case r.Group.Replaying():

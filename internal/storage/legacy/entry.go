@@ -129,7 +129,7 @@ func decodeGenesis(f *codec.Reader) *genesis {
 	})
 	f.Bytes(8 * uint64(members))
 	var err error
-	if g.accounts, err = shard.NewMap(version, ranges); err != nil {
+	if g.accounts, err = shard.NewMap(ranges); err != nil || shard.Version(version) != shard.FirstVersion {
 		return nil
 	}
 	return g

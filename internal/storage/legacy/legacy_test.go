@@ -18,7 +18,7 @@ func newShard(t testing.TB) *state {
 	for i := range shard.Account(3) {
 		ranges = append(ranges, shard.Assignment{Shard: shard.ID(i + 1), Range: shard.Range{First: 10*i + 1, Last: 10*i + 10}})
 	}
-	accounts, err := shard.NewMap(1, ranges)
+	accounts, err := shard.NewMap(ranges)
 	if err != nil {
 		t.Fatal(err)
 	}

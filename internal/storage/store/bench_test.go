@@ -26,7 +26,7 @@ func BenchmarkApply(b *testing.B) {
 
 func benchApply(b *testing.B, disk, random bool) {
 	const accounts, batch = 3000, 8190
-	m, err := shard.NewMap(1, []shard.Assignment{{Shard: 1, Range: shard.Range{First: 1, Last: accounts}}})
+	m, err := shard.NewMap([]shard.Assignment{{Shard: 1, Range: shard.Range{First: 1, Last: accounts}}})
 	if err != nil {
 		b.Fatal(err)
 	}
@@ -106,7 +106,7 @@ func benchStore(b *testing.B) (*ledger.State, *Store) {
 // PREPARE and a COMMIT, in entries of 4096.
 func BenchmarkApplyCross(b *testing.B) {
 	const accounts, batch = 3000, 4096
-	m, err := shard.NewMap(1, []shard.Assignment{
+	m, err := shard.NewMap([]shard.Assignment{
 		{Shard: 1, Range: shard.Range{First: 1, Last: accounts}}, {Shard: 2, Range: shard.Range{First: accounts + 1, Last: 2 * accounts}},
 	})
 	if err != nil {

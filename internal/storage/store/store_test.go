@@ -36,7 +36,7 @@ type storeRun struct {
 }
 
 func storeMap(t *testing.T) shard.Map {
-	m, err := shard.NewMap(1, []shard.Assignment{
+	m, err := shard.NewMap([]shard.Assignment{
 		{Shard: 1, Range: shard.Range{First: 1, Last: 200}}, {Shard: 2, Range: shard.Range{First: 301, Last: 400}},
 	})
 	if err != nil {

@@ -32,6 +32,7 @@ type file struct {
 type fileCluster struct {
 	Shard    uint32       `toml:"shard"`
 	Accounts string       `toml:"accounts"`
+	Parent   uint32       `toml:"split_from"`
 	Servers  []fileServer `toml:"server"`
 }
 
@@ -85,9 +86,14 @@ func Parse(data []byte, name string) (*shard.Topology, Storage, error) {
 	if err := dec.Decode(&f); err != nil {
 		return nil, Storage{}, syntaxError(err, name, data)
 	}
-	t, problems := f.topology()
+	t, splits, problems := f.topology()
 	if len(problems) == 0 {
 		problems = lines(t.Validate())
+	}
+	if len(problems) == 0 {
+		var err error
+		t, err = t.Extend(splits)
+		problems = lines(err)
 	}
 	problems = firstProblems(append(problems, f.Storage.problems()...))
 	if len(problems) > 0 {
@@ -99,8 +105,8 @@ func Parse(data []byte, name string) (*shard.Topology, Storage, error) {
 	return t, f.Storage, nil
 }
 
-// topology converts, takes what is left out from the default, and sorts.
-func (f *file) topology() (*shard.Topology, []error) {
+// topology returns the founding topology, with defaults for what the file leaves out, and the splits.
+func (f *file) topology() (*shard.Topology, []shard.Split, []error) {
 	t := shard.DefaultTopology()
 	if f.OpeningBalance != nil {
 		t.OpeningBalance = *f.OpeningBalance
@@ -125,24 +131,37 @@ func (f *file) topology() (*shard.Topology, []error) {
 		}
 		t.Decimals = append(t.Decimals, shard.Decimals{Currency: c, Digits: uint8(f.Decimals[code])})
 	}
-	if f.Clusters == nil {
-		return t, problems
+	founding, splits, more := f.clusters()
+	if f.Clusters != nil && (founding != nil || splits == nil) { // the default clusters can be split too
+		t.Clusters = founding
 	}
-	t.Clusters = nil
+	return t, splits, append(problems, more...)
+}
+
+// clusters returns the founding clusters and the splits, both sorted by shard.
+func (f *file) clusters() (founding []shard.Cluster, splits []shard.Split, problems []error) {
 	for i, c := range f.Clusters {
+		var servers []shard.Server
+		for _, s := range c.Servers {
+			servers = append(servers, shard.Server{ID: shard.ServerID(s.ID), Addr: s.Addr})
+		}
+		slices.SortStableFunc(servers, func(a, b shard.Server) int { return int(a.ID) - int(b.ID) })
 		r, err := parseRange(c.Accounts)
+		if c.Parent == 0 {
+			founding = append(founding, shard.Cluster{Shard: shard.ID(c.Shard), Range: r, Servers: servers})
+		} else {
+			splits = append(splits, shard.Split{Parent: shard.ID(c.Parent), Child: shard.ID(c.Shard), Servers: servers})
+			if err = nil; c.Accounts != "" {
+				err = errors.New("a cluster with split_from takes half of that cluster's accounts; remove the key accounts")
+			}
+		}
 		if err != nil {
 			problems = append(problems, fmt.Errorf("cluster %d (shard %d): %w", i+1, c.Shard, err))
 		}
-		cluster := shard.Cluster{Shard: shard.ID(c.Shard), Range: r}
-		for _, s := range c.Servers {
-			cluster.Servers = append(cluster.Servers, shard.Server{ID: shard.ServerID(s.ID), Addr: s.Addr})
-		}
-		slices.SortStableFunc(cluster.Servers, func(a, b shard.Server) int { return int(a.ID) - int(b.ID) })
-		t.Clusters = append(t.Clusters, cluster)
 	}
-	slices.SortStableFunc(t.Clusters, func(a, b shard.Cluster) int { return int(a.Shard) - int(b.Shard) })
-	return t, problems
+	slices.SortStableFunc(founding, func(a, b shard.Cluster) int { return int(a.Shard) - int(b.Shard) })
+	slices.SortStableFunc(splits, func(a, b shard.Split) int { return int(a.Child) - int(b.Child) })
+	return founding, splits, problems
 }
 
 // parseRange reads "FIRST-LAST".
@@ -202,6 +221,7 @@ var wanted = map[string]string{
 	"cluster":             "[[cluster]] tables",
 	"cluster.shard":       "a number from 1 to 4294967295",
 	"cluster.accounts":    `a string of the form "FIRST-LAST", for example "1-1000"`,
+	"cluster.split_from":  "the number of the cluster that this one was split from",
 	"cluster.server":      "[[cluster.server]] tables",
 	"cluster.server.id":   "a number from 1 to 4294967295",
 	"cluster.server.addr": `a string of the form "host:port", for example "127.0.0.1:9001"`,
@@ -234,11 +254,25 @@ func Format(t *shard.Topology) string {
 	for _, d := range t.Decimals {
 		fmt.Fprintf(&b, "%s = %d\n", d.Currency, d.Digits)
 	}
-	for _, c := range t.Clusters {
-		fmt.Fprintf(&b, "\n[[cluster]]\nshard = %d\naccounts = \"%s\"\n", c.Shard, c.Range)
-		for _, s := range c.Servers {
-			fmt.Fprintf(&b, "  [[cluster.server]]\n  id = %d\n  addr = %q\n", s.ID, s.Addr)
-		}
+	for _, c := range t.Founding().Clusters {
+		fmt.Fprintf(&b, "\n[[cluster]]\nshard = %d\naccounts = \"%s\"\n%s", c.Shard, c.Range, formatServers(c.Servers))
+	}
+	for _, s := range t.Splits() {
+		b.WriteString(FormatSplit(s))
+	}
+	return b.String()
+}
+
+// FormatSplit returns the text that adds a split to the end of a configuration file. The founding
+// clusters keep the accounts with which they were founded, so nothing else in the file changes.
+func FormatSplit(s shard.Split) string {
+	return fmt.Sprintf("\n[[cluster]]\nshard = %d\nsplit_from = %d\n%s", s.Child, s.Parent, formatServers(s.Servers))
+}
+
+func formatServers(servers []shard.Server) string {
+	var b strings.Builder
+	for _, s := range servers {
+		fmt.Fprintf(&b, "  [[cluster.server]]\n  id = %d\n  addr = %q\n", s.ID, s.Addr)
 	}
 	return b.String()
 }
