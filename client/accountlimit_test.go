@@ -10,7 +10,7 @@ import (
 )
 
 func TestAFullClusterNamesItsAccountLimit(t *testing.T) {
-	c := &Client{topology: shard.DefaultTopology(), routes: shard.DefaultTopology().Map()}
+	c := (&Client{shared: &shared{}}).viewAt(shard.DefaultTopology())
 	err := c.otherSettings(t.Context(), &wire.Result{Code: ledger.ResultNoEffect, Reason: ledger.ReasonFull}, &Opening{Name: "alice"})
 	if err == nil || !strings.Contains(err.Error(), "the limit of 67108864 accounts") {
 		t.Errorf("opening an account in a full cluster: %v", err)

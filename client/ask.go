@@ -19,11 +19,18 @@ const surveyTicks = 100
 
 // ask sends one request and returns its reply. Errors: ErrClosed, *Error.
 func (c *Client) ask(ctx context.Context, q session.Call, phase string) (*session.Result, error) {
-	r, err := c.do(ctx, &call{asks: q.Build(wire.Header{}), begin: func(e *session.Engine, _ *call) session.OpID { return e.Call(q) }})
+	asks := q.Build(wire.Header{})
+	if _, admin := asks.(*wire.AdminRequest); !admin {
+		q.Version = c.routes.Version()
+	}
+	r, err := c.do(ctx, &call{asks: asks, begin: func(e *session.Engine, _ *call) session.OpID { return e.Call(q) }})
 	if err != nil {
 		return nil, err
 	}
 	switch {
+	case r.Outdated:
+		c.dropIfBehind()
+		return nil, tableChanged(phase)
 	case r.Reply == nil:
 		return nil, c.unavailable(r, phase)
 	case r.Reply.Status != wire.StatusOK:
@@ -149,8 +156,17 @@ type answers[T any] struct {
 	servers []answer[T]
 }
 
-// survey puts a question to every server of the bank at once. Errors: ErrClosed alone.
+// survey puts a question to every server of the bank at once. If the replies reveal a new cluster,
+// it asks all servers again. Errors: ErrClosed alone.
 func survey[T any](ctx context.Context, c *Client, kind string, body any) ([]answers[T], error) {
+	return follow(c, func(c *Client) ([]answers[T], error) {
+		defer c.dropIfBehind()
+		return surveyView[T](ctx, c, kind, body)
+	})
+}
+
+// surveyView is survey for the servers that a view knows.
+func surveyView[T any](ctx context.Context, c *Client, kind string, body any) ([]answers[T], error) {
 	all := make([]answers[T], len(c.topology.Clusters))
 	var wg sync.WaitGroup
 	for i := range all {

@@ -12,6 +12,7 @@ import (
 	"raftbank/internal/client/session"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/network/keys"
+	"raftbank/internal/support/invariant"
 )
 
 // tick is the engine's unit of time.
@@ -22,10 +23,19 @@ const closeFlush = time.Second
 
 // Client talks to a bank. See the package comment.
 type Client struct {
-	o        Options
-	token    *keys.Token // what it says of itself; nil: none
+	*shared
+	// A Client value is a view of one version of the placement table, and its requests carry that
+	// version. Code that depends on the version runs inside follow.
 	topology *shard.Topology
 	routes   shard.Map
+	dropped  *atomic.Bool // set inside follow: a newer table makes this run's result invalid
+}
+
+// shared is what all views of a client have in common.
+type shared struct {
+	o        Options
+	token    *keys.Token // what it says of itself; nil: none
+	newest   atomic.Pointer[Client]
 	accounts known
 	decimals decimalsCache
 	crash    func()        // of the hook
@@ -85,7 +95,9 @@ func OpenWith(ctx context.Context, servers string, o Options) (*Client, error) {
 		}
 		hook.Topology = t
 	}
-	c := &Client{o: o, token: token, topology: hook.Topology, routes: hook.Topology.Map(), crash: hook.Crash, ended: make(chan struct{}), wake: make(chan struct{}, 1)}
+	c := &Client{shared: &shared{o: o, token: token, crash: hook.Crash, ended: make(chan struct{}), wake: make(chan struct{}, 1)}}
+	c = c.viewAt(hook.Topology.Founding()) // only servers can say which splits have happened
+	c.newest.Store(c)
 	c.accounts.limit = hook.KnownAccounts
 	c.decimals.init(c.topology, own)
 	c.holdWait = cmp.Or(hook.HoldWait, patience)
@@ -93,7 +105,7 @@ func OpenWith(ctx context.Context, servers string, o Options) (*Client, error) {
 	c.ctx, c.ends = context.WithCancel(context.Background())
 	l := &loop{c: c, away: map[shard.ServerID]string{}}
 	l.driver = session.NewDriver(session.Options{
-		Topology:      c.topology,
+		Topology:      hook.Topology,
 		DeadlineTicks: uint64(max(o.Deadline/tick, 1)),
 		MaxInFlight:   o.MaxInFlight,
 		Trace:         o.Trace,
@@ -163,6 +175,7 @@ func (c *Client) poke() {
 // do carries out a call and returns its result, which is a part of the call. The end of ctx asks the engine for what it knows by
 // then. Errors: ErrClosed.
 func (c *Client) do(ctx context.Context, k *call) (*session.Result, error) {
+	invariant.Check(c.dropped == nil || k.asks != nil, "no transfer is sent inside follow, which may repeat it")
 	if why := c.forbidden(k); why != "" {
 		k.start = time.Now()
 		k.result = k.refuse(why)

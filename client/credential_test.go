@@ -60,7 +60,7 @@ func TestCredentialReplace(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	c, nc := &Client{o: Options{}.WithCredential(cred)}, &closeRecorder{}
+	c, nc := &Client{shared: &shared{o: Options{}.WithCredential(cred)}}, &closeRecorder{}
 	if _, _, err := cred.current.Load().dial(t.Context(), "a", func(context.Context, string) (conn, wire.HelloReply, error) {
 		return nc, wire.HelloReply{}, nil
 	}); err != nil {

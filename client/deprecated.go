@@ -26,7 +26,7 @@ type Topology = shard.Topology
 // Topology returns the configuration of the bank. The caller must not change it.
 //
 // Deprecated: Use Status, which lists the clusters, their accounts and their servers.
-func (c *Client) Topology() *Topology { return c.topology }
+func (c *Client) Topology() *Topology { return c.latest().topology }
 
 // Validate reports what is wrong with the deprecated fields of the options.
 //

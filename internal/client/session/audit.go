@@ -48,8 +48,9 @@ const (
 // Audit is the result of a successful audit.
 type Audit struct {
 	Number  uint32
-	Retries int      // failed attempts before this one
-	Parts   [][]byte // api.ShardAudit as JSON, one per shard in the order of their ids
+	Version shard.Version // of the placement table whose shards took part
+	Retries int           // failed attempts before this one
+	Parts   [][]byte      // api.ShardAudit as JSON, one per shard in the order of their ids
 }
 
 // audit is one audit in progress (docs/PROTOCOL.md, section 9). It succeeds once every shard has
@@ -201,7 +202,7 @@ func (e *Engine) resumeAudit(o *op) {
 // audited completes an audit.
 func (e *Engine) audited(o *op) {
 	a := o.audit
-	res := &Audit{Number: a.number, Retries: a.retries}
+	res := &Audit{Number: a.number, Version: e.placement.Version(), Retries: a.retries}
 	for _, c := range e.clusters {
 		res.Parts = append(res.Parts, a.parts[c.id])
 	}

@@ -14,6 +14,9 @@ type Call struct {
 	Shard  shard.ID       // its leader is asked, unless Server is set
 	Server shard.ServerID // the only server to ask, whatever its role
 	Ticks  uint64         // how long to wait: default DeadlineTicks
+	// Version is that of the placement table by which the caller chose the shard. If the engine has
+	// or learns a newer table, the call ends with Result.Outdated. 0: the call suits any version.
+	Version shard.Version
 	// Build returns the request with the given header. It is called again for every retry.
 	Build func(wire.Header) wire.Message
 }

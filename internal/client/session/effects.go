@@ -106,6 +106,7 @@ type Result struct {
 	Operation ledger.Operation // the transfer; an empty record with the id if it was never found
 	Cross     bool
 	Reply     *wire.Reply // of a call
+	Outdated  bool        // of a call: the engine has a newer table than Call.Version
 	Audit     *Audit      // of an audit; nil if it failed, and then Shard and Detail say why
 	Server    shard.ServerID
 }

@@ -41,6 +41,7 @@ func (o Options) withDefaults() Options {
 // Engine runs the operations of one client. It is not safe for concurrent use.
 type Engine struct {
 	o         Options
+	topology  *shard.Topology
 	placement shard.Map
 	clusters  []*cluster // sorted by id
 	servers   map[shard.ServerID]*route.Server
@@ -106,7 +107,7 @@ type op struct {
 func New(o Options) *Engine {
 	o = o.withDefaults()
 	e := &Engine{
-		o: o, placement: o.Topology.Map(), servers: map[shard.ServerID]*route.Server{},
+		o: o, topology: o.Topology, placement: o.Topology.Map(), servers: map[shard.ServerID]*route.Server{},
 		now: 1, load: lane.NewLoad(o.DeadlineTicks), timers: map[uint64][]timer{},
 	}
 	for i := range o.Topology.Clusters {
@@ -120,6 +121,9 @@ func New(o Options) *Engine {
 	slices.SortFunc(e.clusters, func(a, b *cluster) int { return cmp.Compare(a.id, b.id) })
 	return e
 }
+
+// Topology returns the bank as the newest known placement table describes it.
+func (e *Engine) Topology() *shard.Topology { return e.topology }
 
 // Tick advances the engine's clock by 10 ms.
 func (e *Engine) Tick() {
