@@ -68,7 +68,13 @@ type Block struct {
 	Stamp Stamp
 	Votes []Vote
 	MAC   [32]byte
+	// Placement is the version of the signer's table, or 0 for the first. Read it with Version.
+	Placement shard.Version
 }
+
+// Version returns the version of the table that the signer had. A receiver with an older table must
+// not use the block: by the signer's table, the signer may be a bystander.
+func (b *Block) Version() shard.Version { return max(b.Placement, shard.FirstVersion) }
 
 // Errors of Verify.
 var (
@@ -80,9 +86,18 @@ var (
 // blockContext separates these MACs from any other use of the key.
 const blockContext = "raftbank/2 block"
 
-// Sign returns a block of votes stated by a shard. It panics if the ring holds no key.
+// Sign is SignAt for a shard that has the founding table.
 func (r *KeyRing) Sign(s shard.ID, at Stamp, votes []Vote) Block {
+	return r.SignAt(s, shard.FirstVersion, at, votes)
+}
+
+// SignAt returns a block of votes stated by a shard whose table has the given version. It panics if
+// the ring holds no key.
+func (r *KeyRing) SignAt(s shard.ID, v shard.Version, at Stamp, votes []Vote) Block {
 	b := Block{Bank: r.Bank, Shard: s, KeyID: r.Keys[0].ID, Stamp: at, Votes: votes}
+	if v > shard.FirstVersion {
+		b.Placement = v
+	}
 	b.MAC = b.mac(&r.Keys[0])
 	return b
 }
@@ -116,7 +131,7 @@ func (b *Block) mac(k *Key) [32]byte {
 	buf = binary.LittleEndian.AppendUint32(buf, uint32(b.Shard))
 	buf = binary.LittleEndian.AppendUint32(buf, uint32(b.KeyID))
 	buf = b.Stamp.AppendTo(buf)
-	buf = binary.LittleEndian.AppendUint32(buf, uint32(Slots(b.Votes)))
+	buf = binary.LittleEndian.AppendUint32(buf, uint32(b.Slots()))
 	h := hmac.New(sha256.New, k.Secret[:])
 	h.Write(buf)
 	for votes := range slices.Chunk(b.Votes, macVotes) {
@@ -132,6 +147,7 @@ func (b *Block) mac(k *Key) [32]byte {
 		}
 		h.Write(buf)
 	}
+	h.Write(b.appendVersion(room[:0]))
 	var out [32]byte
 	h.Sum(out[:0])
 	return out

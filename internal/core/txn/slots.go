@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"raftbank/internal/core/ledger"
+	"raftbank/internal/core/shard"
 )
 
 // This file encodes the votes of a block as slots of VoteSize bytes, for frames and for the MAC.
@@ -16,6 +17,9 @@ import (
 // A detail slot has two runs, then detailsMark where a vote has its fact, then zeros. A run says
 // that the next votes have the same details: their number 8, time 8, text hash 8. The runs are as
 // long as possible and account for all votes, and an unused second run is zero.
+//
+// After a split, a last slot has the version of the signer's table in 4 bytes, versionMark where a
+// vote has its fact, and otherwise zeros. A block of the first version has no such slot.
 
 // VoteSize is the size in bytes of a slot.
 const VoteSize = 16 + 32 + 1 + 1 + 4
@@ -23,6 +27,7 @@ const VoteSize = 16 + 32 + 1 + 1 + 4
 const (
 	factOffset  = 16 + 32
 	detailsMark = 0x80
+	versionMark = 0x81
 	runsPerSlot = 2
 	runSize     = 3 * 8
 )
@@ -48,7 +53,43 @@ func DecodeVote(b []byte) (v Vote, rest []byte, ok bool) {
 }
 
 // Slots returns how many slots AppendSlots writes.
-func Slots(votes []Vote) int {
+func (b *Block) Slots() int {
+	if b.Placement != 0 {
+		return voteSlots(b.Votes) + 1
+	}
+	return voteSlots(b.Votes)
+}
+
+// AppendSlots appends the slots of the block's votes, their details and its version.
+func (b *Block) AppendSlots(to []byte) []byte { return b.appendVersion(appendVoteSlots(to, b.Votes)) }
+
+// DecodeSlots sets Votes and Placement from what AppendSlots wrote. It returns false for any other input.
+func (b *Block) DecodeSlots(in []byte) (ok bool) {
+	b.Placement = 0
+	if last := len(in) - VoteSize; last >= 0 && in[last+factOffset] == versionMark {
+		var slot [VoteSize]byte
+		b.Placement = shard.Version(binary.LittleEndian.Uint32(in[last:]))
+		if b.Placement <= shard.FirstVersion || !slices.Equal(in[last:], b.appendVersion(slot[:0])) {
+			return false
+		}
+		in = in[:last]
+	}
+	b.Votes, ok = decodeVoteSlots(in)
+	return ok
+}
+
+func (b *Block) appendVersion(to []byte) []byte {
+	if b.Placement == 0 {
+		return to
+	}
+	var slot [VoteSize]byte
+	binary.LittleEndian.PutUint32(slot[:], uint32(b.Placement))
+	slot[factOffset] = versionMark
+	return append(to, slot[:]...)
+}
+
+// voteSlots returns how many slots appendVoteSlots writes.
+func voteSlots(votes []Vote) int {
 	runs := 0
 	for rest := detailed(votes); len(rest) > 0; rest = rest[runLength(rest):] {
 		runs++
@@ -56,8 +97,8 @@ func Slots(votes []Vote) int {
 	return len(votes) + (runs+runsPerSlot-1)/runsPerSlot
 }
 
-// AppendSlots appends the slots of a block's votes, with their details.
-func AppendSlots(b []byte, votes []Vote) []byte {
+// appendVoteSlots appends the slots of votes, with their details.
+func appendVoteSlots(b []byte, votes []Vote) []byte {
 	for i := range votes {
 		b = AppendVote(b, &votes[i])
 	}
@@ -99,8 +140,8 @@ func appendDetails(b []byte, votes []Vote) (out []byte, rest []Vote) {
 	return append(b, slot[:]...), votes
 }
 
-// DecodeSlots reads what AppendSlots wrote; ok is false for any other input.
-func DecodeSlots(b []byte) (votes []Vote, ok bool) {
+// decodeVoteSlots reads what appendVoteSlots wrote; ok is false for any other input.
+func decodeVoteSlots(b []byte) (votes []Vote, ok bool) {
 	if len(b)%VoteSize != 0 {
 		return nil, false
 	}

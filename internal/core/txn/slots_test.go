@@ -23,20 +23,20 @@ func TestOldClientsRelayTimes(t *testing.T) {
 	ring := &KeyRing{Keys: []Key{{ID: 1}}}
 	signed := ring.Sign(1, Stamp{}, timedVotes())
 	var relayed []byte
-	for rest := AppendSlots(nil, signed.Votes); len(rest) > 0; {
+	for rest := appendVoteSlots(nil, signed.Votes); len(rest) > 0; {
 		var v Vote
 		v, rest, _ = DecodeVote(rest)
 		relayed = AppendVote(relayed, &v)
 	}
-	if n := len(relayed) / VoteSize; n != 102 || n != Slots(signed.Votes) {
-		t.Fatalf("%d slots were written and %d announced, want 102", n, Slots(signed.Votes))
+	if n := len(relayed) / VoteSize; n != 102 || n != voteSlots(signed.Votes) {
+		t.Fatalf("%d slots were written and %d announced, want 102", n, voteSlots(signed.Votes))
 	}
 	got := signed
-	got.Votes, _ = DecodeSlots(relayed)
+	got.Votes, _ = decodeVoteSlots(relayed)
 	if err := ring.Verify(&got); err != nil || !slices.Equal(got.Votes, signed.Votes) {
 		t.Errorf("the relayed block has other votes, or: %v", err)
 	}
-	if got.Votes, _ = DecodeSlots(relayed[:100*VoteSize]); ring.Verify(&got) == nil {
+	if got.Votes, _ = decodeVoteSlots(relayed[:100*VoteSize]); ring.Verify(&got) == nil {
 		t.Error("a block verifies without its times")
 	}
 	for name, change := range map[string]func(*Vote){"time": func(v *Vote) { v.TimeNs++ }, "text": func(v *Vote) { v.TextHash++ }} {
@@ -49,13 +49,13 @@ func TestOldClientsRelayTimes(t *testing.T) {
 
 // FuzzDecodeSlots: any input decodes to votes that encode to the same bytes, or is refused.
 func FuzzDecodeSlots(f *testing.F) {
-	slots := AppendSlots(nil, timedVotes()[97:])
+	slots := appendVoteSlots(nil, timedVotes()[97:])
 	f.Add(slots)
 	f.Add(slots[VoteSize:])
 	f.Add(slots[3*VoteSize:])
 	f.Add(slices.Concat(slots, slots[3*VoteSize:]))
 	f.Fuzz(func(t *testing.T, in []byte) {
-		if votes, ok := DecodeSlots(in); ok && !bytes.Equal(AppendSlots(nil, votes), in) {
+		if votes, ok := decodeVoteSlots(in); ok && !bytes.Equal(appendVoteSlots(nil, votes), in) {
 			t.Errorf("%x decodes to %+v, which encodes differently", in, votes)
 		}
 	})

@@ -46,9 +46,6 @@ func appendValue(b []byte, v reflect.Value) []byte {
 	case reflect.Array:
 		return append(b, v.Bytes()...)
 	case reflect.Slice:
-		if votes, ok := v.Addr().Interface().(*[]txn.Vote); ok {
-			return appendVotes(b, *votes)
-		}
 		b = appendU32(b, uint32(v.Len()))
 		if v.Type().Elem().Kind() == reflect.Uint8 {
 			return append(b, v.Bytes()...)
@@ -69,6 +66,9 @@ func appendValue(b []byte, v reflect.Value) []byte {
 		}
 		return appendValue(append(b, 1), v.Elem())
 	case reflect.Struct:
+		if k, ok := v.Addr().Interface().(*txn.Block); ok {
+			return appendFields(appendSlots(appendFields(b, &k.Bank, &k.Shard, &k.KeyID, &k.Stamp), k), &k.MAC)
+		}
 		for i := range encodedFields(v.Type()) {
 			b = appendValue(b, v.Field(i))
 		}
@@ -93,6 +93,9 @@ func appendText(b []byte, s string) []byte {
 
 // least returns the size of the shortest encoding of a type.
 func least(t reflect.Type) int {
+	if t == reflect.TypeFor[txn.Block]() {
+		return blockBytes
+	}
 	switch t.Kind() {
 	case reflect.Struct:
 		n := 0
@@ -142,8 +145,6 @@ func (r *reader) value(v reflect.Value) {
 			v.SetBytes(r.bytes())
 		} else if records, ok := v.Addr().Interface().(*[]ledger.Record); ok {
 			*records = list[ledger.Record](r, r.count(ledger.RecordSize, MaxBatch))
-		} else if votes, ok := v.Addr().Interface().(*[]txn.Vote); ok {
-			*votes = r.votes(MaxBatch)
 		} else if n := r.count(1, MaxBatch); n > 0 && r.Has(n, least(of.Elem())) {
 			v.Set(reflect.MakeSlice(of, n, n))
 			for i := range n {
@@ -156,6 +157,12 @@ func (r *reader) value(v reflect.Value) {
 			r.value(v.Elem())
 		}
 	case reflect.Struct:
+		if k, ok := v.Addr().Interface().(*txn.Block); ok {
+			r.fields(&k.Bank, &k.Shard, &k.KeyID, &k.Stamp)
+			r.slots(k, MaxBatch)
+			r.fields(&k.MAC)
+			return
+		}
 		for i := range encodedFields(v.Type()) {
 			r.value(v.Field(i))
 		}

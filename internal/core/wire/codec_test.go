@@ -94,7 +94,8 @@ func onlySent(f reflect.StructField) bool {
 // isDetail reports whether a field is one that votes of 0.2.0 lack. The golden frames are without.
 func isDetail(of reflect.Type, field int) bool {
 	name := of.Field(field).Name
-	return of == reflect.TypeFor[txn.Vote]() && (name == "TimeNs" || name == "TextHash")
+	return of == reflect.TypeFor[txn.Vote]() && (name == "TimeNs" || name == "TextHash") ||
+		of == reflect.TypeFor[txn.Block]() && name == "Placement"
 }
 
 // settle makes a value one that decoding yields: nil for empty lists, parallel lists of one
@@ -121,6 +122,10 @@ func settle(v reflect.Value) {
 			settle(v.Field(i))
 		}
 		switch m := v.Addr().Interface().(type) {
+		case *txn.Block:
+			if m.Placement == 1 {
+				m.Placement = 0 // the first version is not encoded
+			}
 		case *txn.Vote:
 			m.Fact &= 0x7f // the top bit marks a slot of details
 		case *PrepareRequest:

@@ -143,7 +143,7 @@ func appendBlocks(b []byte, blocks []txn.Block) []byte {
 	for i := range blocks {
 		k := &blocks[i]
 		b = appendFields(b, &k.Bank, &k.Shard, &k.KeyID, &k.Stamp, &k.MAC)
-		b = appendVotes(b, k.Votes)
+		b = appendSlots(b, k)
 	}
 	return b
 }
@@ -157,21 +157,19 @@ func (r *reader) blocks() []txn.Block {
 	for i := range out {
 		k := &out[i]
 		r.fields(&k.Bank, &k.Shard, &k.KeyID, &k.Stamp, &k.MAC)
-		k.Votes = r.votes(MaxFrameBytes / txn.VoteSize)
+		r.slots(k, MaxFrameBytes/txn.VoteSize)
 	}
 	return out
 }
 
-// appendVotes appends the votes of a block: the number of their slots, and the slots.
-func appendVotes(b []byte, votes []txn.Vote) []byte {
-	return txn.AppendSlots(appendU32(b, uint32(txn.Slots(votes))), votes)
+// appendSlots appends the votes and the version of a block: the number of their slots, and the slots.
+func appendSlots(b []byte, k *txn.Block) []byte {
+	return k.AppendSlots(appendU32(b, uint32(k.Slots())))
 }
 
-// votes reads what appendVotes wrote, if it has at most maxSlots slots.
-func (r *reader) votes(maxSlots int) []txn.Vote {
-	votes, ok := txn.DecodeSlots(r.Bytes(uint64(r.count(txn.VoteSize, maxSlots)) * txn.VoteSize))
-	if !ok {
-		r.Invalid("the times in a certificate do not match its votes")
+// slots reads what appendSlots wrote, if it has at most maxSlots slots.
+func (r *reader) slots(k *txn.Block, maxSlots int) {
+	if !k.DecodeSlots(r.Bytes(uint64(r.count(txn.VoteSize, maxSlots)) * txn.VoteSize)) {
+		r.Invalid("the times or the version in a certificate do not match its votes")
 	}
-	return votes
 }
