@@ -6,7 +6,6 @@ import (
 	"reflect"
 
 	"raftbank/internal/core/ledger"
-	"raftbank/internal/core/shard"
 	"raftbank/internal/core/txn"
 	"raftbank/internal/support/codec"
 )
@@ -69,21 +68,12 @@ func appendValue(b []byte, v reflect.Value) []byte {
 		if k, ok := v.Addr().Interface().(*txn.Block); ok {
 			return appendFields(appendSlots(appendFields(b, &k.Bank, &k.Shard, &k.KeyID, &k.Stamp), k), &k.MAC)
 		}
-		for i := range encodedFields(v.Type()) {
+		for i := range legacyFields(v.Type()) {
 			b = appendValue(b, v.Field(i))
 		}
 		return b
 	}
 	panic("unreachable: a message has a field of type " + v.Type().String())
-}
-
-// encodedFields returns how many of a struct's fields are encoded. A Hello carries only founding
-// clusters, so it leaves out Cluster.Parent, which is the last field.
-func encodedFields(t reflect.Type) int {
-	if t == reflect.TypeFor[shard.Cluster]() {
-		return t.NumField() - 1
-	}
-	return t.NumField()
 }
 
 func appendText(b []byte, s string) []byte {
@@ -99,7 +89,7 @@ func least(t reflect.Type) int {
 	switch t.Kind() {
 	case reflect.Struct:
 		n := 0
-		for i := range encodedFields(t) {
+		for i := range legacyFields(t) {
 			n += least(t.Field(i).Type)
 		}
 		return n
@@ -163,7 +153,7 @@ func (r *reader) value(v reflect.Value) {
 			r.fields(&k.MAC)
 			return
 		}
-		for i := range encodedFields(v.Type()) {
+		for i := range legacyFields(v.Type()) {
 			r.value(v.Field(i))
 		}
 	default:

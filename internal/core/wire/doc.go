@@ -8,6 +8,9 @@
 //	1  type of the message (types.go)
 //	   its fields, in the order of the struct (messages.go)
 //
+// Version 8 appends the fields that splits need. A message without them is sent as version 7, which
+// release 0.2.0 reads (version8.go).
+//
 // Numbers are little endian, in their own size. A truth value is one byte, 0 or 1. A text or a list stands behind its length in 4
 // bytes, and what may be missing behind a truth value. Four messages differ a little: packed.go.
 //

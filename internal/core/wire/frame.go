@@ -49,7 +49,8 @@ var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 func Append(b []byte, m Message) []byte {
 	start := len(b)
 	b = append(b, make([]byte, prefixBytes)...)
-	b = appendMessage(append(b, Version, byte(m.kind())), m)
+	version := frameVersion(m)
+	b = appendMessage(append(b, version, byte(m.kind())), version, m)
 	body := b[start+prefixBytes:]
 	binary.LittleEndian.PutUint32(b[start:], uint32(len(body)))
 	binary.LittleEndian.PutUint32(b[start+4:], crc32.Checksum(body, castagnoli))
@@ -57,11 +58,16 @@ func Append(b []byte, m Message) []byte {
 }
 
 // appendMessage appends the payload of m.
-func appendMessage(b []byte, m Message) []byte {
-	if m, ok := m.(packed); ok {
-		return m.appendTo(b)
+func appendMessage(b []byte, version byte, m Message) []byte {
+	if p, ok := m.(packed); ok {
+		b = p.appendTo(b)
+	} else {
+		b = appendValue(b, reflect.ValueOf(m).Elem())
 	}
-	return appendValue(b, reflect.ValueOf(m).Elem())
+	if version == LegacyVersion {
+		return b
+	}
+	return appendFields(b, extension(m)...)
 }
 
 // ReadFrame reads the next message, which owns its memory.
@@ -99,10 +105,14 @@ func readFrame(r *bufio.Reader, maxBytes, firstBytes int) (Message, error) {
 		return nil, fmt.Errorf("%w: frame of %d bytes", ErrChecksum, size)
 	}
 	// A newer program that dials learns from the answer which version to speak (docs/FORMATS.md).
-	if body[0] != Version && !(body[0] == Version+1 && Type(body[1]) == TypeHello) {
-		return nil, fmt.Errorf("%w: %d, this build reads %d", ErrVersion, body[0], Version)
+	version, typ := body[0], Type(body[1])
+	if version == Version+1 && typ == TypeHello {
+		version = Version
 	}
-	return decode(Type(body[1]), body[2:])
+	if version != Version && version != LegacyVersion {
+		return nil, fmt.Errorf("%w: %d, this build reads %d and %d", ErrVersion, version, LegacyVersion, Version)
+	}
+	return decode(version, typ, body[2:])
 }
 
 // growthFactor bounds a frame's buffer to a multiple of the bytes that have arrived.
@@ -127,7 +137,7 @@ func readBody(r *bufio.Reader, size, first int) ([]byte, error) {
 
 // decode reads the payload of a message, which the message may share. It never panics, and allocates no more than a small multiple
 // of the payload's size.
-func decode(typ Type, payload []byte) (Message, error) {
+func decode(version byte, typ Type, payload []byte) (Message, error) {
 	if !typ.known() {
 		return nil, fmt.Errorf("%w: %d", ErrUnknownType, uint8(typ))
 	}
@@ -137,8 +147,16 @@ func decode(typ Type, payload []byte) (Message, error) {
 	} else {
 		r.value(reflect.ValueOf(m).Elem())
 	}
+	if version == LegacyVersion {
+		setLegacy(m)
+	} else {
+		r.fields(extension(m)...)
+	}
 	if err := r.End(); err != nil {
 		return nil, fmt.Errorf("%s message: %w", typ, err)
+	}
+	if want := frameVersion(m); version != want {
+		return nil, fmt.Errorf("%s message: %w: frame version %d, want %d", typ, ErrMalformed, version, want)
 	}
 	return m, nil
 }

@@ -6,8 +6,11 @@ import (
 	"raftbank/internal/core/txn"
 )
 
-// Version is the wire format version of this build.
-const Version = 7
+// Versions of the wire format. This build reads and writes both (version8.go).
+const (
+	Version       = 8
+	LegacyVersion = 7 // that of release 0.2.0, which knows nothing of splits
+)
 
 // MaxFrameBytes bounds one frame; a longer one closes the connection.
 const MaxFrameBytes = 8 << 20
@@ -42,6 +45,9 @@ type Hello struct {
 	Server shard.ServerID
 	Nonce  [16]byte // the dialler's challenge
 	Token  string   // clients only; empty: the bank is open
+	// Legacy says that the frame has LegacyVersion: the dialler cannot follow a split. Both versions
+	// have the same layout, and servers of 0.2.0 accept both.
+	Legacy bool
 }
 
 // HelloReply answers Hello. For peers both sides then prove that they hold the key: Proof is the
@@ -58,13 +64,21 @@ type HelloReply struct {
 	Keys      []txn.PublicKey // of the server's key file, in its order
 	// Revoked are the ids of tokens that are good no more, as far as the server knows.
 	Revoked []string
-	// Topology is the server's configuration: the dialling side compares it with its own, or learns it.
+	// Topology is the server's configuration without splits: the dialling side compares it with its
+	// own, or learns it.
 	Topology shard.Topology
+	// Table has the splits that the server has applied. It is not sent with Legacy.
+	Table txn.Table
+	// Legacy says that the frame has LegacyVersion, because one of the two sides runs 0.2.0.
+	Legacy bool
 }
 
 // Proof is the dialling peer's answer to HelloReply.Nonce.
 type Proof struct {
 	MAC [32]byte
+	// Addr is the dialler's address if its cluster comes from a split. The other side may not know
+	// of that split yet, and needs the address to answer.
+	Addr string
 }
 
 // Raft carries raft messages between two replicas of a shard. From and To are raft ids
@@ -347,6 +361,13 @@ type QueryRequest struct {
 	Text string
 }
 
+// TableRequest delivers a placement table to a shard that has an older one. The leader verifies it
+// and logs it.
+type TableRequest struct {
+	Header
+	Table txn.Table
+}
+
 // AdminRequest asks one server something rare; Body and the reply's Body are JSON of the types in
 // package api, named by Kind (see the Admin constants).
 type AdminRequest struct {
@@ -364,6 +385,7 @@ const (
 	AdminCheck     = "check"     // none -> api.ServerCheck
 	AdminFault     = "fault"     // transport.Faults -> the same; only with --allow-faults
 	AdminReplace   = "replace"   // api.ReplaceRequest -> api.ReplaceReply
+	AdminGrow      = "grow"      // the steps of a split: see grow.go in package api
 )
 
 // Status is how a server took a request as a whole.
@@ -455,4 +477,7 @@ type Reply struct {
 	Term, Applied uint64
 	Role          uint8  // raft.StateType
 	Body          []byte // AdminRequest: JSON
+	// Table is the shard's placement table, for a caller that has another version. A table without
+	// splits is that of the first version, and is not sent.
+	Table txn.Table
 }

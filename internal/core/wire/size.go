@@ -40,12 +40,24 @@ func Items(m Message) int {
 			n += len(name) / itemBytes
 		}
 		return n
+	case *TableRequest:
+		return tableItems(&m.Table)
 	case *AdminRequest:
 		return (len(m.Kind) + len(m.Body)) / itemBytes
 	case *Reply:
-		return len(m.Committed) + len(m.Voted) + len(m.Results) + len(m.Balances) + len(m.Body)/itemBytes + blockItems(m.Blocks)
+		return len(m.Committed) + len(m.Voted) + len(m.Results) + len(m.Balances) + len(m.Body)/itemBytes + blockItems(m.Blocks) + tableItems(&m.Table)
 	}
 	return 0
+}
+
+func tableItems(t *txn.Table) int {
+	n := len(t.Splits)
+	for _, s := range t.Splits {
+		for _, server := range s.Servers {
+			n += 1 + len(server.Addr)/itemBytes
+		}
+	}
+	return n
 }
 
 func blockItems(blocks []txn.Block) int {

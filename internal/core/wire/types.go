@@ -32,6 +32,7 @@ const (
 	TypeAudit      Type = 25
 	TypeQuery      Type = 26
 	TypeChange     Type = 27
+	TypeTable      Type = 28
 )
 
 // messages says of every Type how it is called and what it is.
@@ -62,6 +63,7 @@ var messages = [...]struct {
 	TypeAudit:          {"audit", empty[AuditRequest]},
 	TypeQuery:          {"query", empty[QueryRequest]},
 	TypeChange:         {"change", empty[ChangeRequest]},
+	TypeTable:          {"table", empty[TableRequest]},
 }
 
 func empty[T any, P interface {
@@ -117,4 +119,5 @@ func (*AdminRequest) kind() Type    { return TypeAdmin }
 func (*AuditRequest) kind() Type    { return TypeAudit }
 func (*QueryRequest) kind() Type    { return TypeQuery }
 func (*ChangeRequest) kind() Type   { return TypeChange }
+func (*TableRequest) kind() Type    { return TypeTable }
 func (*Reply) kind() Type           { return TypeReply }

@@ -119,10 +119,10 @@ func (s *Server) accept(nc net.Conn, r *bufio.Reader) (*wire.Hello, *keys.Token,
 		}
 	}
 	if refuse != "" { // and nothing about the bank
-		_, err := nc.Write(wire.Append(nil, &wire.HelloReply{Refuse: refuse}))
+		_, err := nc.Write(wire.Append(nil, &wire.HelloReply{Refuse: refuse, Legacy: h.Legacy}))
 		return nil, nil, errors.Join(&RefusedError{refuse}, err)
 	}
-	reply := &wire.HelloReply{Bank: s.o.Keys.Bank, Server: s.o.Server, Shard: s.o.Shard, Placement: shard.FirstVersion, Nonce: nonce(), Topology: s.o.Topology}
+	reply := &wire.HelloReply{Bank: s.o.Keys.Bank, Server: s.o.Server, Shard: s.o.Shard, Placement: shard.FirstVersion, Nonce: nonce(), Topology: *s.o.Topology.Founding(), Legacy: h.Legacy}
 	if s.o.Authority != nil {
 		reply.Keys, reply.Revoked = s.o.Authority.Keys, s.revokedIDs()
 	} else {

@@ -25,6 +25,7 @@ var rights = map[any]keys.Rights{
 	wire.TypeInquire:  keys.Transfer, // may abort a transfer that no shard knows
 	wire.TypeCancel:   keys.Transfer,
 	wire.TypeAudit:    keys.Operate,
+	wire.TypeTable:    keys.Read, // a table is signed, and a reader must be able to bring a shard up to date
 
 	wire.QueryStatement: keys.Read,
 	wire.QueryTransfer:  keys.Read,
@@ -66,6 +67,7 @@ var rights = map[any]keys.Rights{
 	wire.AdminInDoubt:   keys.Read,
 	wire.AdminCheck:     keys.Read,
 	wire.AdminReplace:   keys.Operate,
+	wire.AdminGrow:      keys.Operate,
 	wire.AdminFault:     keys.Operate,
 }
 

@@ -97,7 +97,7 @@ func (s *Server) protect(ctx context.Context, nc net.Conn) (net.Conn, error) {
 	line, err := secure(ctx, nc, tls.Server, s.o.Authority.ServerTLS())
 	var plain tls.RecordHeaderError
 	if errors.As(err, &plain) && plain.Conn != nil {
-		_, _ = nc.Write(wire.Append(nil, &wire.HelloReply{Refuse: noToken})) // it may have gone
+		_, _ = nc.Write(wire.Append(nil, &wire.HelloReply{Refuse: noToken, Legacy: true})) // it may have gone
 		return nil, errors.New("the client does not use TLS, so it has no token")
 	}
 	return line, err
@@ -122,7 +122,9 @@ func refuseTLS(nc net.Conn, r *bufio.Reader) error {
 	return errors.New("the client uses TLS, as clients with a token do, but " + takesNoToken)
 }
 
-func openAnswer() []byte { return wire.Append(nil, &wire.HelloReply{Refuse: takesNoToken}) }
+func openAnswer() []byte {
+	return wire.Append(nil, &wire.HelloReply{Refuse: takesNoToken, Legacy: true})
+}
 
 // isOpenBank reports whether a handshake of TLS failed since an open bank answered it.
 func isOpenBank(err error) bool {

@@ -317,7 +317,7 @@ func (s *Server) readPeer(r *bufio.Reader, from shard.ServerID) error {
 		}
 		switch wire.TypeOf(m) {
 		case wire.TypeRaft, wire.TypeProbe, wire.TypeProbeReply, wire.TypeCheckpoint,
-			wire.TypeCheckpointAsk, wire.TypeCheckpointPart, wire.TypeGreet, wire.TypeGreetReply, wire.TypeInquire, wire.TypeReply:
+			wire.TypeCheckpointAsk, wire.TypeCheckpointPart, wire.TypeGreet, wire.TypeGreetReply, wire.TypeInquire, wire.TypeTable, wire.TypeReply:
 		default:
 			return fmt.Errorf("a server may not send a %s message", wire.TypeOf(m))
 		}
