@@ -46,6 +46,13 @@ func (r *numberRun) end() uint64 { return r.first + uint64(len(r.slots)) }
 func bankKey(a shard.Account, c shard.Currency) uint64 { return uint64(c)<<32 | uint64(a-shard.World) }
 
 func (x *index) add(slot int, id Identity, c shard.Currency) {
+	if x.addNumber(slot, id, c); id.Name != "" {
+		x.byName.Set(id.Name, int32(slot))
+	}
+}
+
+// addNumber is add without the index of names.
+func (x *index) addNumber(slot int, id Identity, c shard.Currency) {
 	x.identities = append(x.identities, id)
 	if id.Name == "" {
 		if x.bank == nil {
@@ -54,7 +61,6 @@ func (x *index) add(slot int, id Identity, c shard.Currency) {
 		x.bank[bankKey(id.Number, c)], x.bankSlots = int32(slot), append(x.bankSlots, int32(slot))
 		return
 	}
-	x.byName.Set(id.Name, int32(slot))
 	series := id.Number.Series()
 	if missing := int(series) + 1 - len(x.bySeries); missing > 0 {
 		x.bySeries = append(x.bySeries, make([]seriesRuns, missing)...)

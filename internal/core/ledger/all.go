@@ -75,7 +75,7 @@ func ownFunds(a *Account) Amount {
 // itself, so only an accepted transfer ever has an amount.
 func (s *State) submitAll(request Operation, settled shard.Account) Result {
 	payer, amount := request[0].Debit(), Amount{}
-	if home, _ := s.genesis.Map.Shard(payer); home != s.shard || s.marks.Level < LevelFacts {
+	if home, _ := s.placement.table.Shard(payer); home != s.shard || s.marks.Level < LevelFacts {
 		return Result{Code: ResultNoEffect}
 	}
 	if slot := s.accounts.Find(payer, 0); slot != accounts.NoSlot {
@@ -85,7 +85,7 @@ func (s *State) submitAll(request Operation, settled shard.Account) Result {
 	if !amount.IsZero() {
 		op = request.WithAmount(amount)
 	}
-	route, _ := Route(s.genesis.Map, op)
+	route, _ := Route(s.placement.table, op)
 	postings := s.postings(op, &route)
 	no := s.decide(postings, s.holdClock(s.timeNs))
 	if no.reason == ReasonNone && amount.IsZero() {

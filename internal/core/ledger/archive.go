@@ -6,7 +6,7 @@ import "raftbank/internal/core/shard"
 // be used by another goroutine while entries are applied, so long reads do not delay payments. One
 // goroutine uses it at a time.
 type Archive struct {
-	// rows has only a shard, a genesis and a history. Methods that need more must not be called.
+	// rows has only a shard, a genesis, a placement and a history. Methods that need more must not be called.
 	rows State
 }
 
@@ -19,7 +19,7 @@ type Snapshotter interface {
 // Archive returns the rows that exist now. If the history is not a Snapshotter, as the one in
 // memory is not, the archive shares it and must stay on the State's goroutine.
 func (s *State) Archive() *Archive {
-	a := &Archive{rows: State{shard: s.shard, genesis: s.genesis, history: s.history}}
+	a := &Archive{rows: State{shard: s.shard, genesis: s.genesis, placement: s.placement, history: s.history}}
 	if h, ok := s.history.(Snapshotter); ok {
 		a.rows.history = h.Snapshot()
 	}
@@ -41,5 +41,5 @@ func (a *Archive) OperationOf(r *Row) Operation { return a.rows.OperationOf(r) }
 // TextOf returns the text that came with the operation of a row.
 func (a *Archive) TextOf(r *Row) string { return a.rows.TextOf(r) }
 
-// Route is the function Route with this shard's map.
+// Route is the function Route with the newest table. See also RouteAt.
 func (a *Archive) Route(op Operation) (Routing, Reason) { return a.rows.Route(op) }

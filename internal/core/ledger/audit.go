@@ -105,17 +105,14 @@ func (s *State) applyAllocate() Result {
 }
 
 // allocates reports whether this is the shard that gives out the numbers.
-func (s *State) allocates() bool { return s.genesis != nil && s.shard == FirstShard(&s.genesis.Map) }
+func (s *State) allocates() bool { return s.genesis != nil && s.shard == s.placement.table.First() }
 
 // FirstShard returns the shard whose log gives out the audits' numbers: the lowest id.
 func FirstShard(m *shard.Map) shard.ID {
-	var first shard.ID
-	for _, p := range m.Assignments() {
-		if first == 0 || p.Shard < first {
-			first = p.Shard
-		}
+	if len(m.Assignments()) == 0 {
+		return 0
 	}
-	return first
+	return m.First()
 }
 
 // applyBarrier cuts the log: from here on the shard withholds. A number that is not above the epoch
@@ -201,6 +198,15 @@ func (s *State) Cut(number uint32) (Cut, bool) {
 	return *c, true
 }
 
+// collectable returns the cut of a number, or nil if it is unknown or older than the table. The
+// shards of a newer table do not add up at that cut.
+func (s *State) collectable(number uint32) *Cut {
+	if c := s.audit.find(number); c != nil && c.Rows >= s.placement.eras[len(s.placement.eras)-1].first {
+		return c
+	}
+	return nil
+}
+
 // PreparedBefore returns the transfers in P whose votes stand before a number's cut, in vote order.
 func (s *State) PreparedBefore(number uint32) []TransferID {
 	var ids []TransferID
@@ -267,7 +273,7 @@ func class(bank bool) int { return int(flag(bank)) }
 // came after the cut. It is complete once no contained transfer is in P (PreparedBefore). It reads
 // every account and every row since the cut.
 func (s *State) Snapshot(number uint32) (Snapshot, bool) {
-	c := s.audit.find(number)
+	c := s.collectable(number)
 	if c == nil {
 		return Snapshot{}, false
 	}

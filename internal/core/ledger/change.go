@@ -32,6 +32,8 @@ const (
 
 	ChangeOpenWithMetadata ChangeKind = 10 // currency 4, credit line 16, length of the name 1, name, metadata
 	ChangeSetWithMetadata  ChangeKind = 11 // as ChangeSet, then metadata (metadata.go)
+
+	ChangeEraseMetadata ChangeKind = 12 // account 8
 )
 
 // MaxChangeBytes bounds a Change.
@@ -46,7 +48,7 @@ func (c Change) Kind() ChangeKind {
 }
 
 // Known reports whether this program knows the kind. A replica that meets another one stops, as with records.
-func (c Change) Known() bool { return c.Kind() >= ChangeRevoke && c.Kind() <= ChangeSetWithMetadata }
+func (c Change) Known() bool { return c.Kind() >= ChangeRevoke && c.Kind() <= ChangeEraseMetadata }
 
 func (s *State) applyChange(c Change) Result {
 	r := codec.NewReader(c)
@@ -69,6 +71,8 @@ func (s *State) applyChange(c Change) Result {
 		return s.erase(r)
 	case ChangeConfirmDecimals, ChangeAddDecimals:
 		return s.recordDecimals(r, c.Kind() == ChangeConfirmDecimals)
+	case ChangeEraseMetadata:
+		return s.eraseInheritedMetadata(r)
 	case ChangeRefuse:
 		return s.refuseID(c)
 	}

@@ -37,6 +37,26 @@ func SavedLevel(head []byte) uint32 {
 	return uint32(head[len(checkpointMagic)]) - checkpointVersion
 }
 
+// The values of the genesis flag in a checkpoint's head.
+const (
+	headEmpty   = iota // before GENESIS
+	headFounded        // the shard knows of no split and no plan
+	headGrown
+)
+
+// SavedPages returns the number of pages of the checkpoint that has a head, or 0 if it is invalid.
+func SavedPages(head []byte) int {
+	r := codec.NewReader(head)
+	r.Bytes(uint64(len(checkpointMagic)) + 1 + 4)
+	index := r.Uint64()
+	r.Bytes(4 * 8)
+	if new(chain).decode(r, index); r.Byte() == headEmpty {
+		return 0
+	}
+	decodeGenesis(r)
+	return (int(r.Uint32()) + accounts.PageSlots - 1) / accounts.PageSlots
+}
+
 // nodeSize is the size in bytes of a prepared operation in a checkpoint.
 const nodeSize = RecordSize + digestSize + 4 + 8
 
@@ -72,7 +92,8 @@ func (f *Frozen) Head() []byte {
 }
 
 // appendHead encodes, little endian: magic 7, version 1, shard 4, index 8, term 8, time 8, rows 8, state hash of the
-// accounts 8, CRC 4, chain 32, number of hash points 4, hash points, genesis flag 1, genesis, number of accounts 4, members, terms and witnesses, revoked tokens, audits, and
+// accounts 8, CRC 4, chain 32, number of hash points 4, hash points, genesis flag 1, genesis, number of accounts 4,
+// with headGrown the placement and the plans, members, terms and witnesses, revoked tokens, audits, and
 // marks from LevelMarks on, decimal places and book time 8 from LevelFacts on. The transfers in P follow.
 func (s *State) appendHead(b []byte, rows uint64) []byte {
 	invariant.Check(s.marks.Level >= LevelMarks || s.marks == Marks{}, "without a level there are no marks")
@@ -84,9 +105,14 @@ func (s *State) appendHead(b []byte, rows uint64) []byte {
 	b = binary.LittleEndian.AppendUint64(b, rows)
 	b = binary.LittleEndian.AppendUint64(b, s.accounts.Hash())
 	b = s.chain.appendTo(b)
-	b = append(b, flag(s.genesis != nil))
+	grown := s.Version() > shard.FirstVersion || !s.plans.empty()
+	b = append(b, flag(s.genesis != nil)+flag(grown))
 	if s.genesis != nil {
 		b = binary.LittleEndian.AppendUint32(s.genesis.appendTo(b), uint32(s.accounts.Len()))
+	}
+	if grown {
+		invariant.Check(s.marks.Level >= LevelFacts, "splits and plans need their level")
+		b = s.plans.appendTo(s.placement.appendTo(b))
 	}
 	b = s.appendMembers(b)
 	b = s.appendWitnesses(b)
@@ -119,7 +145,7 @@ type Saved struct {
 }
 
 // Restore returns the state of a checkpoint over a history of exactly its length and the index that goes
-// with it. It believes no sum: the accounts must have the state hash that was saved, and what is in P must be
+// with it. id is as for New. It believes no sum: the accounts must have the state hash that was saved, and what is in P must be
 // what they hold as pending. Errors wrap ErrBadState, but for those of Page and a FormatError.
 func Restore(id shard.ID, h History, x Index, c Saved) (*State, error) {
 	if len(c.Head) <= len(checkpointMagic) || string(c.Head[:len(checkpointMagic)]) != checkpointMagic {
@@ -131,20 +157,20 @@ func Restore(id shard.ID, h History, x Index, c Saved) (*State, error) {
 	r := codec.NewReader(c.Head)
 	r.Bytes(uint64(len(checkpointMagic)) + 1)
 	level := SavedLevel(c.Head)
-	if got := shard.ID(r.Uint32()); got != id {
-		return nil, fmt.Errorf("%w: the checkpoint belongs to %s, not to %s", ErrBadState, got, id)
-	}
 	s := NewOn(id, h, x)
+	s.shard = shard.ID(r.Uint32())
 	s.index, s.term, s.timeNs = r.Uint64(), r.Uint64(), int64(r.Uint64())
 	rows, hash := r.Uint64(), r.Uint64()
 	if rows != h.Len() {
 		r.Invalid("the history has %d rows, but the checkpoint expects %d", h.Len(), rows)
 	}
 	s.chain.decode(r, s.index)
-	if r.Bool() {
-		if err := s.restoreAccounts(r, c.Page); err != nil {
-			return nil, err
-		}
+	slots := s.restoreGenesis(r, level)
+	if r.Err() == nil && !s.placement.admits(s.shard, s.Table()) {
+		return nil, fmt.Errorf("%w: the checkpoint belongs to %s, not to %s", ErrBadState, s.shard, id)
+	}
+	if err := s.restoreAccounts(r, slots, c.Page); err != nil {
+		return nil, err
 	}
 	s.decodeMembers(r)
 	s.decodeWitnesses(r)
@@ -169,24 +195,39 @@ func Restore(id shard.ID, h History, x Index, c Saved) (*State, error) {
 	return s, nil
 }
 
-// restoreAccounts reads GENESIS and every page. The error is one of reading a page; what is wrong with
-// the content is noted in r.
-func (s *State) restoreAccounts(r *codec.Reader, page func(uint32) ([]byte, error)) error {
-	g := decodeGenesis(r)
-	own, ok := g.Map.Range(g.Shard)
-	if r.Err() == nil && (g.Shard != s.shard || !ok || own.Len() > shard.MaxAccounts) {
-		r.Invalid("the genesis record does not belong to this shard")
+// restoreGenesis reads GENESIS, the table and the plans, and returns the number of accounts.
+func (s *State) restoreGenesis(r *codec.Reader, level uint32) (n int) {
+	form := r.Byte()
+	if form > headGrown || form == headGrown && level < LevelFacts {
+		r.Invalid("invalid genesis flag %d", form)
 	}
+	if form == headEmpty || r.Err() != nil {
+		return 0
+	}
+	g, n := decodeGenesis(r), int(r.Uint32())
 	if r.Err() != nil {
-		return nil
+		return 0
 	}
 	s.genesis = g
-	n := int(r.Uint32())
-	if n <= int(own.Len()) || n > accounts.MaxSlots {
-		r.Invalid("invalid number of accounts: %d", n)
-		return nil
+	if s.placement.beginEra(era{shard: g.Shard, table: g.Map}); form == headGrown {
+		s.decodePlacement(r)
+		s.plans.decode(r)
 	}
-	s.accounts.SetFounding(own)
+	own, ok := s.Table().Range(s.shard)
+	switch shares := int(flag(s.shard == g.Shard)); { // a founding shard has one of @world
+	case !ok || Lineage(s.Table(), s.shard)[0] != g.Shard || own.Len() > shard.MaxAccounts:
+		r.Invalid("the genesis record does not belong to this shard")
+	case n < int(own.Len())+shares || n > accounts.MaxSlots:
+		r.Invalid("invalid number of accounts: %d", n)
+	default:
+		s.accounts.SetFounding(own)
+	}
+	return n
+}
+
+// restoreAccounts reads the pages of n accounts. The error is one of reading a page; what is wrong with
+// the content is noted in r.
+func (s *State) restoreAccounts(r *codec.Reader, n int, page func(uint32) ([]byte, error)) error {
 	for p := 0; s.accounts.Len() < n && r.Err() == nil; p++ {
 		data, err := page(uint32(p))
 		if err != nil {

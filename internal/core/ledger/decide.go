@@ -35,7 +35,7 @@ func (s *State) submit(op Operation, digest *Digest, settled shard.Account) Resu
 			return result
 		}
 	}
-	route, _ := Route(s.genesis.Map, op) // decide reports an account that no shard has
+	route, _ := Route(s.placement.table, op) // decide reports an account that no shard has
 	if reason := route.RefusalAt(s.marks.Level); reason != ReasonNone {
 		return Result{Code: ResultNoEffect, Reason: reason}
 	}

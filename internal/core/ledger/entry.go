@@ -37,6 +37,10 @@ const (
 // LevelFacts on.
 const factTimed = 0x80
 
+// commandVersioned is added to the kind of a command that is followed by its version, which is then
+// above shard.FirstVersion.
+const commandVersioned = 0x80
+
 // votesTextElsewhere is added to the count of a FinishVotes with TextElsewhere.
 const votesTextElsewhere = 1 << 31
 
@@ -52,7 +56,7 @@ var ErrBadEntry = errors.New("invalid ledger entry")
 // EncodeEntry returns the entry's bytes for the log. Equal entries have equal bytes.
 //
 // Layout, little endian: version 1, proposer 8, seq 8, time 8, number of commands 4; then each
-// command: kind 1, settled account 8, number of records or items 4, these; of PREPARE number of digests 4, digests.
+// command: kind 1, with commandVersioned the version 4, settled account 8, number of records or items 4, these; of PREPARE number of digests 4, digests.
 func EncodeEntry(e *Entry) []byte { return AppendEntry(nil, e) }
 
 // AppendEntry appends to b what EncodeEntry returns.
@@ -77,7 +81,12 @@ func AppendEntry(b []byte, e *Entry) []byte {
 }
 
 func (c *Command) appendTo(b []byte) []byte {
-	b = binary.LittleEndian.AppendUint64(append(b, byte(c.Kind)), uint64(c.Settled))
+	if c.Version > shard.FirstVersion {
+		b = binary.LittleEndian.AppendUint32(append(b, byte(c.Kind)|commandVersioned), uint32(c.Version))
+	} else {
+		b = append(b, byte(c.Kind))
+	}
+	b = binary.LittleEndian.AppendUint64(b, uint64(c.Settled))
 	n := 0
 	switch c.Kind {
 	case CmdFinishVotes:
@@ -87,7 +96,10 @@ func (c *Command) appendTo(b []byte) []byte {
 	default:
 		n = c.Items()
 	}
-	b = binary.LittleEndian.AppendUint32(b, uint32(n))
+	return c.appendItems(binary.LittleEndian.AppendUint32(b, uint32(n)))
+}
+
+func (c *Command) appendItems(b []byte) []byte {
 	switch c.Kind {
 	case CmdGenesis:
 		b = c.Genesis.appendTo(b)
@@ -133,6 +145,10 @@ func (c *Command) appendTo(b []byte) []byte {
 	case CmdChange:
 		for _, change := range c.Changes {
 			b = append(binary.LittleEndian.AppendUint32(b, uint32(len(change))), change...)
+		}
+	case CmdPlacement:
+		for i := range c.Steps {
+			b = c.Steps[i].appendTo(b)
 		}
 	default:
 		panic("unreachable: command kind")
@@ -281,7 +297,17 @@ func room[T any](piece *[]T, n int) []T {
 
 // decode reads a command. Its items lie in m.
 func (c *Command) decode(r *codec.Reader, m *memory) {
-	*c = Command{Kind: CommandKind(r.Byte()), Settled: shard.Account(r.Uint64())}
+	*c = Command{Kind: CommandKind(r.Byte())}
+	if kind := c.Kind &^ commandVersioned; kind != c.Kind && kind != 0 && kind <= CmdPlacement {
+		if c.Kind, c.Version = kind, shard.Version(r.Uint32()); c.Version <= shard.FirstVersion {
+			r.Invalid("a command must not state the first version")
+		}
+	}
+	c.Settled = shard.Account(r.Uint64())
+	c.decodeItems(r, m)
+}
+
+func (c *Command) decodeItems(r *codec.Reader, m *memory) {
 	switch c.Kind {
 	case CmdGenesis:
 		if r.Count(genesisSize) != 1 {
@@ -348,6 +374,10 @@ func (c *Command) decode(r *codec.Reader, m *memory) {
 				r.Fail(err)
 			}
 			c.Changes = append(c.Changes, change)
+		}
+	case CmdPlacement:
+		for range r.Count(stepSize) {
+			c.Steps = append(c.Steps, readStep(r))
 		}
 	case 0:
 		r.Invalid("command has no kind")

@@ -69,7 +69,7 @@ func (c Change) Level() uint32 {
 	switch c.Kind() {
 	case ChangeBackup, ChangeErase:
 		return LevelMarks
-	case ChangeRefuse, ChangeConfirmDecimals, ChangeAddDecimals, ChangeOpenWithMetadata, ChangeSetWithMetadata:
+	case ChangeRefuse, ChangeConfirmDecimals, ChangeAddDecimals, ChangeOpenWithMetadata, ChangeSetWithMetadata, ChangeEraseMetadata:
 		return LevelFacts
 	}
 	return LevelFirst // the change of the level itself, too: whoever does not know it must stop

@@ -60,24 +60,31 @@ func (s *State) appendMembers(b []byte) []byte {
 		return b
 	}
 	for _, list := range [][]uint64{s.members.Voters, s.members.Learners, s.members.Removed} {
-		b = binary.LittleEndian.AppendUint32(b, uint32(len(list)))
-		for _, id := range list {
-			b = binary.LittleEndian.AppendUint64(b, id)
-		}
+		b = appendRaftIDs(b, list)
 	}
 	return b
+}
+
+func appendRaftIDs(b []byte, ids []uint64) []byte {
+	b = binary.LittleEndian.AppendUint32(b, uint32(len(ids)))
+	for _, id := range ids {
+		b = binary.LittleEndian.AppendUint64(b, id)
+	}
+	return b
+}
+
+func readRaftIDs(r *codec.Reader) (ids []uint64) {
+	for range r.Count(8) {
+		ids = append(ids, r.Uint64())
+	}
+	return ids
 }
 
 func (s *State) decodeMembers(r *codec.Reader) {
 	if !r.Bool() {
 		return
 	}
-	m := &Members{}
-	for _, list := range []*[]uint64{&m.Voters, &m.Learners, &m.Removed} {
-		for range r.Count(8) {
-			*list = append(*list, r.Uint64())
-		}
-	}
+	m := &Members{Voters: readRaftIDs(r), Learners: readRaftIDs(r), Removed: readRaftIDs(r)}
 	if len(m.Voters) == 0 || !slices.IsSorted(m.Voters) || !slices.IsSorted(m.Learners) {
 		r.Invalid("invalid cluster membership")
 	}

@@ -1,6 +1,13 @@
 package ledger
 
-import "raftbank/internal/support/invariant"
+import (
+	"encoding/binary"
+
+	"raftbank/internal/core/accounts"
+	"raftbank/internal/core/shard"
+	"raftbank/internal/support/codec"
+	"raftbank/internal/support/invariant"
+)
 
 // An account's metadata is text that follows the row of a change of its settings (LevelFacts). It
 // shares their version, so a delayed copy of an earlier change cannot bring back erased text. A
@@ -24,8 +31,48 @@ func (s *State) eraseMetadata(slot int) {
 		return
 	}
 	invariant.Sometimes("ledger: erased the metadata of an account")
-	records := uint64(len(s.operationAt(position)) - 1)
-	s.eraseText(Transfer{Credit: s.accounts.Number(slot), UserData: position + 1, Amount: Units(records)}.Record())
+	s.eraseMetadataAt(s.accounts.Number(slot), position)
+}
+
+// eraseMetadataAt erases the text that follows a RowSet, if there is any.
+func (s *State) eraseMetadataAt(a shard.Account, position uint64) {
+	if records := uint64(len(s.operationAt(position)) - 1); records > 0 {
+		s.eraseText(Transfer{Credit: a, UserData: position + 1, Amount: Units(records)}.Record())
+	}
+}
+
+// EraseMetadata returns the change that erases the metadata which an account had when a split moved
+// it away from a shard. It is for the other shards, after the account's own has replaced that text:
+// until then a restore may need their copy.
+func EraseMetadata(a shard.Account) Change {
+	return binary.LittleEndian.AppendUint64([]byte{byte(ChangeEraseMetadata)}, uint64(a))
+}
+
+// eraseInheritedMetadata applies EraseMetadata. Only the newest text of the account is left to erase.
+func (s *State) eraseInheritedMetadata(r *codec.Reader) Result {
+	a := shard.Account(r.Uint64())
+	if r.End() != nil {
+		return Result{Code: ResultNoEffect, Reason: ReasonNoAccount}
+	}
+	if s.Version() == shard.FirstVersion || s.accounts.Find(a, 0) != accounts.NoSlot {
+		return Result{Code: ResultChanged, Account: a}
+	}
+	s.settings.Complete()
+	var row Row
+	newest := uint64(0)
+	for key := (SettingsKey{a, 1}); ; key.Version++ {
+		position, ok := s.settings.Get(key)
+		if !ok {
+			break
+		}
+		if s.history.Read(position, &row); settingsOf(&row.Record).SetsMetadata {
+			newest = position
+		}
+	}
+	if newest != 0 {
+		s.eraseMetadataAt(a, newest)
+	}
+	return Result{Code: ResultChanged, Account: a}
 }
 
 // writeSettings gives an account its next version. text has the records of the new metadata.

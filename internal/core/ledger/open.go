@@ -38,7 +38,7 @@ func (s *State) openAccount(r *codec.Reader, withMetadata bool) Result {
 		o.Name = string(r.Rest())
 	}
 	series := shard.SeriesOf(shard.OwnerOf(o.Name))
-	home, _ := s.genesis.Map.Shard(shard.InSeries(series, 1))
+	home, _ := s.placement.table.Shard(shard.InSeries(series, 1))
 	switch {
 	case r.Err() != nil || shard.CheckName(o.Name) != nil || o.CreditLine.Cmp(MaxAmount) > 0 || len(o.Metadata) > MaxText:
 		return Result{Code: ResultNoEffect, Reason: ReasonBadName}

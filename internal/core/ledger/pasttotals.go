@@ -3,6 +3,7 @@ package ledger
 import (
 	"maps"
 	"math/big"
+	"math/bits"
 	"slices"
 
 	"raftbank/internal/core/shard"
@@ -73,7 +74,7 @@ type RowRange struct{ From, To uint64 }
 
 // Subtract takes the rows of a range that are dated after atNs out of a tally. It stops between two
 // operations once it has read budget rows, and returns the position at which to continue, which is
-// rows.To at the end. rows.To must not exceed Len.
+// rows.To at the end. rows.To must not exceed Len. Inherited rows must be included.
 func (a *Archive) Subtract(t *Tally, atNs int64, rows RowRange, budget int) (next uint64) {
 	var r Row
 	var route Routing
@@ -95,12 +96,21 @@ func (a *Archive) Subtract(t *Tally, atNs int64, rows RowRange, budget int) (nex
 		}
 		sums := t.sums.of(r.Record.currency())
 		for side, account := range r.Record.Accounts() {
-			if route.Side(int(next-first), side == 0) == a.Shard() {
+			if a.counts(&route, int(next-first), side, &r) {
 				sums[class(account.OfBank())].add(side != 0, r.Record.amount())
 			}
 		}
 	}
 	return rows.To
+}
+
+// counts reports whether a side of a row's part is in this shard's present sums. A customer's side
+// has moved with the account. The bank's side has stayed on the shard that wrote the row.
+func (a *Archive) counts(route *Routing, part, side int, r *Row) bool {
+	if account := r.Record.Accounts()[side]; !account.OfBank() {
+		return a.Has(account)
+	}
+	return route.Side(part, side == 0) == a.Shard() && !a.Inherited(r.Position)
 }
 
 // subtractFirst handles the first row of an operation that is subtracted. It reports whether the
@@ -109,16 +119,23 @@ func (a *Archive) subtractFirst(t *Tally, r *Row, route *Routing) (posted bool) 
 	currency := r.Record.currency()
 	switch {
 	case r.Kind == RowGenesis:
-		founding, _ := a.rows.genesis.Map.Range(a.Shard())
+		founding, _ := a.Table().Range(a.Shard())
+		var opened Amount
+		opened.Hi, opened.Lo = bits.Mul64(founding.Len(), a.rows.genesis.OpeningBalance)
 		t.accounts[currency] -= int64(founding.Len())
-		t.sums.of(currency)[class(false)].add(true, r.Record.amount())
-		t.sums.of(currency)[class(true)].add(false, r.Record.amount())
-	case r.Kind == RowOpen:
+		t.sums.of(currency)[class(false)].add(true, opened)
+		if !a.Inherited(r.Position) {
+			t.sums.of(currency)[class(true)].add(false, r.Record.amount())
+		}
+	case r.Kind == RowOpen && a.Has(r.Record.Credit()):
 		t.accounts[currency]--
 		t.sums.of(currency)
 	case r.State == Committed && (r.Kind == RowIntra || r.Kind == RowCommit):
-		if *route, _ = a.Route(a.OperationOf(r)); route.Cross() && r.CommitNs == 0 {
-			t.Untimed = append(t.Untimed, Untimed{r.Record.ID(), slices.Clone(route.Shards())})
+		op := a.OperationOf(r)
+		if *route, _ = a.RouteAt(r.Position, op); route.Cross() && r.CommitNs == 0 {
+			if now, _ := a.Route(op); now.Has(a.Shard()) {
+				t.Untimed = append(t.Untimed, Untimed{r.Record.ID(), slices.Clone(now.Shards())})
+			}
 		}
 		return true
 	}

@@ -200,7 +200,7 @@ func (a *Archive) Period(from *PeriodCursor, q Period) (page PeriodPage, err err
 		case l == nil || l.row.DateNs() < min(q.FromNs, q.ToNs):
 			p.close()
 			page.Opening = Account{Sums: p.at.chain.Sums}.Balance()
-		case l.row.DateNs() >= q.ToNs:
+		case l.row.DateNs() >= q.ToNs || l.row.Kind == RowMoved:
 			err = p.pass(l)
 		case len(page.Lines) == q.Lines:
 			page.Next = p.cursor()

@@ -15,7 +15,8 @@ import (
 // It rests on one rule: whatever changes an account leaves a row.
 type Replay struct {
 	state   *State
-	genesis Genesis
+	genesis Genesis   // of the founding ancestor
+	table   shard.Map // that the shard has at the end
 	rows    replayedRows
 	// linked are the operations in P that have several parts: a history that is not kept cannot tell them.
 	linked map[TransferID]Operation
@@ -28,11 +29,16 @@ type replayedRows struct {
 	History
 	want []Row // of the operation that is carried out
 	err  error
+	// ahead has the rows that a RowSplit led to, until Add is given them. collect is set meanwhile.
+	ahead   []Row
+	collect bool
 }
 
 // Append compares a row with the one that the history has there.
 func (h *replayedRows) Append(r *Row) uint64 {
-	if len(h.want) == 0 || *r != h.want[0] {
+	if len(h.want) == 0 && h.collect {
+		h.ahead = append(h.ahead, *r)
+	} else if len(h.want) == 0 || *r != h.want[0] {
 		if h.err == nil {
 			h.err = fmt.Errorf("row %d does not match the result of replaying the rows before it", h.Len())
 		}
@@ -64,12 +70,15 @@ func (forgottenIDs) Get(TransferID) (uint64, bool) { return 0, false }
 func (forgottenIDs) Put(TransferID, uint64)        {}
 
 // NewReplay begins with an empty state, which takes the rows over. Without one only the accounts are worked out, and nothing is kept of the rows.
-// g says how the shard was opened; its bank and members may be others than they were.
+// g says how the shard was opened; its bank and members may be others than they were. For a bank that has
+// split, g.Map is the whole table and g.Shard the shard wanted at the end; the rows begin with those of its ancestors.
 func NewReplay(s *State, g Genesis) *Replay {
 	if s == nil {
 		s = NewOn(g.Shard, new(forgottenRows), forgottenIDs{})
 	}
-	p := &Replay{state: s, genesis: g, linked: map[TransferID]Operation{}}
+	p := &Replay{state: s, genesis: g, table: g.Map, linked: map[TransferID]Operation{}}
+	s.SetLineage(Lineage(g.Map, g.Shard))
+	p.genesis.Shard, p.genesis.Map = s.placement.lineage[0], g.Map.At(shard.FirstVersion)
 	p.rows.History = s.history
 	s.history = &p.rows
 	return p
@@ -84,6 +93,9 @@ func (p *Replay) Add(rows []Row) (err error) {
 			err = fmt.Errorf("row %d cannot be replayed: %v", r.Position, failure)
 		}
 	}()
+	if len(p.rows.ahead) > 0 {
+		return p.rows.confirm(rows)
+	}
 	if r.Later || r.Index < s.index || r.Term < s.term || (s.genesis == nil) != (r.Kind == RowGenesis) {
 		return fmt.Errorf("row %d is out of sequence", r.Position)
 	}
@@ -114,6 +126,10 @@ func (p *Replay) carryOut(rows []Row) error {
 	switch {
 	case r.Kind == RowGenesis:
 		s.applyGenesis(&p.genesis)
+	case r.Kind == RowSplit:
+		return p.split(r)
+	case r.Kind == RowHandover || r.Kind == RowMoved || r.Reason == ReasonMoved && r.Prev != 0 && r.Kind == RowTombstone:
+		return errors.New("it does not follow from a split")
 	case r.Kind == RowOpen:
 		t := TransferOf(&r.Record)
 		o := Opening{Name: op.Text(), Currency: t.Currency, CreditLine: t.Amount}
@@ -196,8 +212,9 @@ type Vote struct {
 	Shards []shard.ID // that take part
 }
 
-// Votes returns what is prepared, in the order of the votes.
+// Votes returns what is prepared under the whole table, in the order of the votes. No row may be added afterwards.
 func (p *Replay) Votes() (votes []Vote) {
+	p.catchUp()
 	for n := range p.state.prepared.all {
 		route, _ := p.state.Route(p.operation(n))
 		votes = append(votes, Vote{ID: n.record.ID(), Digest: n.digest, Epoch: n.epoch, TimeNs: n.certifiedNs(), Shards: route.Shards()})
@@ -276,6 +293,7 @@ func (p *Replay) End(number uint32, endings []Ending) error {
 	if s.genesis == nil {
 		return errors.New("the history has no rows")
 	}
+	p.catchUp()
 	s.index++
 	s.terms = nil
 	s.noteTerm(EntryID{Index: s.index, Term: s.term})

@@ -77,6 +77,8 @@ func (a *Archive) undo(c *Cursor, l *link) error {
 		c.Sums.DebitsPosted, ok = c.Sums.DebitsPosted.Sub(r.Record.amount())
 	case r.Kind == RowGenesis:
 		c.Sums.CreditsPosted, ok = c.Sums.CreditsPosted.Sub(a.rows.opening(&r).CreditsPosted)
+	case r.Kind == RowMoved:
+		c.Sums, ok = a.rows.beforeMove(c, &r)
 	default:
 		_, e := a.rows.share(c.Account, c.Currency, &r)
 		if l.direct {

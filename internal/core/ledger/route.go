@@ -210,10 +210,10 @@ func (r *Routing) Level() uint32 {
 	return LevelFirst
 }
 
-// Route is the function Route with this shard's map. Before GENESIS no account has a shard.
+// Route is the function Route with the logged table. Before GENESIS no account has a shard.
 func (s *State) Route(op Operation) (Routing, Reason) {
 	if s.genesis == nil {
 		return Routing{}, ReasonNoAccount
 	}
-	return Route(s.genesis.Map, op)
+	return Route(s.placement.table, op)
 }

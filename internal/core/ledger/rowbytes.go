@@ -126,7 +126,7 @@ func (r *Row) Decode(b []byte) error {
 	switch {
 	case r.Kind < RowGenesis:
 		return errRow
-	case r.Kind > RowExtend:
+	case r.Kind > RowMoved:
 		return unknownKind("row kind", uint8(r.Kind))
 	case flags&rowTextElsewhere != 0 && r.Kind != RowCommit, flags&rowRefundKey != 0 && !(*Record)(b).IsRefundLink():
 		return unknownKind("row flags", flags)
@@ -141,7 +141,7 @@ func (r *Row) Decode(b []byte) error {
 	}
 	if flags&rowDated != 0 {
 		r.CommitNs = int64(le.Uint32(b[44:]))<<32 | int64(le.Uint32(b[124:]))
-		if r.State != Committed || r.CommitNs <= 0 || r.CommitNs > r.TimeNs {
+		if r.State != Committed && r.Kind != RowMoved || r.CommitNs <= 0 || r.CommitNs > r.TimeNs {
 			return errRow
 		}
 		clear(r.Record[44:48])

@@ -7,8 +7,8 @@ import (
 
 // Every change of an account's credit line or state leaves a row of kind RowSet with the account's
 // new version. These rows are not linked to the account's other rows, so an index finds them. The
-// index is derived from the rows alone and Apply never reads it. It therefore needs no format
-// level, and can be built for the history that an earlier release wrote.
+// index is derived from the rows alone. It therefore needs no format level, and can be built in the
+// background for the history that an earlier release wrote. Apply calls Complete before it reads it.
 
 // SettingsKey names one version of an account's settings.
 type SettingsKey struct {
@@ -22,6 +22,8 @@ type SettingsIndex interface {
 	Get(SettingsKey) (position uint64, ok bool)
 	// Put notes that position. It may be called more than once for a row.
 	Put(key SettingsKey, position uint64)
+	// Complete indexes the rows that are not indexed yet.
+	Complete()
 }
 
 // memorySettings is the index of a state that has no store.
@@ -29,12 +31,16 @@ type memorySettings map[SettingsKey]uint64
 
 func (m memorySettings) Get(key SettingsKey) (uint64, bool) { p, ok := m[key]; return p, ok }
 func (m memorySettings) Put(key SettingsKey, p uint64)      { m[key] = p }
+func (m memorySettings) Complete()                          {}
 
 // UseSettingsIndex replaces the index in memory. It must be called before the state applies an entry.
 func (s *State) UseSettingsIndex(x SettingsIndex) { s.settings = x }
 
-// SettingsChanged reports whether the settings of any account were ever changed.
+// SettingsChanged reports whether the settings of any account may have been changed.
 func (s *State) SettingsChanged() bool {
+	if s.Version() > shard.FirstVersion {
+		return true // the account may have moved away
+	}
 	for _, a := range s.accounts.All {
 		if a.Version > 0 {
 			return true

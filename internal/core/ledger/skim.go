@@ -53,8 +53,8 @@ func (a *Archive) Raw(b []byte, position uint64, n int) []byte {
 	return b
 }
 
-// Has reports whether a customer's account belongs to this shard.
+// Has reports whether a customer's account belongs to this shard now.
 func (a *Archive) Has(account shard.Account) bool {
-	home, _ := a.rows.genesis.Map.Shard(account)
+	home, _ := a.rows.placement.table.Shard(account)
 	return home == a.rows.shard
 }

@@ -10,9 +10,11 @@ import (
 
 // State is the replicated state of one shard. One goroutine owns it.
 type State struct {
-	shard   shard.ID
-	genesis *Genesis // nil until it is applied
-	members *Members // nil while they are the founding ones
+	shard     shard.ID // whose state it is now; see Following
+	placement placement
+	plans     plans
+	genesis   *Genesis // nil until it is applied
+	members   *Members // nil while they are the founding ones
 	// index and term are of the last applied entry.
 	index, term uint64
 	// timeNs is the shard's clock and bookNs its book time (booktime.go). Neither decreases.
@@ -53,9 +55,11 @@ type scratch struct {
 	votes    []int    // of applyFinishVotes
 	ahead    []Record // of warmVotes
 	warmed   uint64   // see warm.go
+	alone    bool     // the entry has one command with one item
 }
 
-// New returns the state of a shard before its first entry, with history and index in memory.
+// New returns the state of a shard before its first entry, with history and index in memory. On a
+// new server, id is the child's: the state is that of an ancestor until it applies its SPLIT.
 func New(id shard.ID) *State {
 	return NewOn(id, &memoryHistory{}, &memoryIndex{NewIDTable()})
 }
@@ -64,7 +68,7 @@ func New(id shard.ID) *State {
 func NewOn(id shard.ID, h History, x Index) *State {
 	return &State{
 		shard: id, prepared: newPreparedSet(), holds: newHoldTable(), history: h, ids: x,
-		settings: memorySettings{}, refunds: newRefundTable(),
+		settings: memorySettings{}, refunds: newRefundTable(), placement: placement{lineage: []shard.ID{id}},
 	}
 }
 
@@ -85,6 +89,7 @@ func (s *State) ApplyEncoded(index, term uint64, e *Entry, data []byte) []Result
 		items += e.Commands[i].Items()
 	}
 	results := slices.Grow(s.scratch.results[:0], items)
+	s.scratch.alone = len(e.Commands) == 1 && items == 1
 	s.item, s.finished, s.insufficient = 0, s.finished[:0], s.insufficient[:0]
 	for i := range e.Commands {
 		results = s.applyCommand(&e.Commands[i], results)
@@ -121,6 +126,12 @@ func (s *State) end(data []byte, results []Result) {
 }
 
 func (s *State) applyCommand(c *Command, results []Result) []Result {
+	if s.outOfVersion(c) {
+		for range c.Items() {
+			results = s.answer(results, Result{Code: ResultWrongShard})
+		}
+		return results
+	}
 	switch c.Kind {
 	case CmdGenesis:
 		results = s.answer(results, s.applyGenesis(c.Genesis))
@@ -165,10 +176,20 @@ func (s *State) applyCommand(c *Command, results []Result) []Result {
 		for _, change := range c.Changes {
 			results = s.answer(results, s.applyChange(change))
 		}
+	case CmdPlacement:
+		for i := range c.Steps {
+			results = s.answer(results, s.applyStep(&c.Steps[i]))
+		}
 	default:
 		panic("unreachable: command kind")
 	}
 	return results
+}
+
+// outOfVersion reports whether a command was made by another table than the logged one. The check
+// at its arrival is not enough: the table may change between the proposal and this entry.
+func (s *State) outOfVersion(c *Command) bool {
+	return max(c.Version, shard.FirstVersion) != s.Version() && c.Kind != CmdGenesis && c.Kind != CmdGreet && c.Kind != CmdPlacement
 }
 
 // answer appends the result of the current item and goes on to the next.
@@ -181,12 +202,13 @@ func (s *State) answer(results []Result, r Result) []Result {
 // replica alike; the node compares GENESIS with its configuration and refuses to serve.
 func (s *State) applyGenesis(g *Genesis) Result {
 	r, ok := g.Map.Range(g.Shard)
-	if s.genesis != nil || g.Shard != s.shard || !ok || r.Len() > shard.MaxAccounts {
+	if s.genesis != nil || !s.placement.admits(g.Shard, g.Map) || !ok || r.Len() > shard.MaxAccounts {
 		return Result{Code: ResultNoEffect}
 	}
 	own := *g
 	own.Members = append([]uint64(nil), g.Members...)
-	s.genesis = &own
+	s.genesis, s.shard = &own, g.Shard
+	s.placement.beginEra(era{shard: g.Shard, table: g.Map})
 	sum := s.accounts.Found(r, g.OpeningBalance, g.Currency)
 	row := s.newRow(RowGenesis, Committed, 0)
 	s.write(row, Operation{Transfer{Debit: shard.World, Amount: sum, Currency: g.Currency}.Record()}, nil)

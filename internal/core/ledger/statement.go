@@ -46,16 +46,7 @@ func (s *State) share(a shard.Account, c shard.Currency, r *Row) (rest Operation
 	if !a.OfBank() {
 		return op[first:], op.net(a)
 	}
-	// Of this shard's part of the account alone.
-	route, _ := s.Route(op)
-	for i := range op.Parts() {
-		for side, b := range op[i].Accounts() {
-			if a == b && c == op[i].currency() && route.Side(i, side == 0) == s.shard {
-				e.add(&op[i], side == 0)
-			}
-		}
-	}
-	return op[first:], e
+	return op[first:], s.placement.eras[s.placement.eraAt(r.Position)].bankEffect(op, &Cursor{Account: a, Currency: c})
 }
 
 // sumsBefore returns the sums of an account that a row changed into s. e is the effect of the row's
@@ -87,7 +78,7 @@ func sumsBefore(s Sums, r *Row, e *effect) (Sums, bool) {
 		take(&s.Held, r.Record.amount())
 	case RowHoldEnd:
 		give(&s.Held, r.Record.amount())
-	case RowGenesis, RowTombstone, RowOpen, RowSet, RowErase, RowExtend:
+	case RowGenesis, RowTombstone, RowOpen, RowSet, RowErase, RowExtend, RowSplit, RowHandover, RowMoved:
 		ok = false
 	}
 	return s, ok
@@ -164,10 +155,15 @@ func (s *State) statement(a shard.Account, c shard.Currency, from *Cursor, n int
 			}
 			return append(lines, l), nil, nil
 		}
-		op, e := s.share(a, account.Currency, &l.Row)
-		l.describe(op, e)
-		lines = append(lines, l)
-		if at.Sums, ok = sumsBefore(at.Sums, &l.Row, &e); !ok {
+		if l.Row.Kind == RowMoved { // no line: the parent's statement has the vote
+			at.Sums, ok = s.beforeMove(&at, &l.Row)
+		} else {
+			op, e := s.share(a, account.Currency, &l.Row)
+			l.describe(op, e)
+			lines = append(lines, l)
+			at.Sums, ok = sumsBefore(at.Sums, &l.Row, &e)
+		}
+		if !ok {
 			return nil, nil, fmt.Errorf("%w: before row %d of %s, account %s would be below zero", ErrStatement, row-1, s.shard, a)
 		}
 		at.Row = before

@@ -38,6 +38,7 @@ var reasonNames = [...]string{
 	ReasonPartialExchange:   "partial_exchange",
 	ReasonRefundExceeded:    "refund_exceeded",
 	ReasonTooManyRefunds:    "too_many_refunds",
+	ReasonMoved:             "moved",
 }
 
 // String returns the stable text form, for example "insufficient_funds"; "none" for ReasonNone.
@@ -83,7 +84,7 @@ var rowKindNames = [...]string{
 	RowGenesis: "genesis", RowIntra: "intra", RowPrepare: "prepare",
 	RowCommit: "commit", RowAbort: "abort", RowTombstone: "tombstone",
 	RowHold: "hold", RowHoldEnd: "hold-end", RowOpen: "open", RowSet: "set", RowErase: "erase",
-	RowExtend: "hold-extend",
+	RowExtend: "hold-extend", RowSplit: "split", RowHandover: "handover", RowMoved: "moved",
 }
 
 // String returns the kind as PrintDatastore shows it, for example "prepare".
@@ -108,6 +109,7 @@ var codeNames = [...]string{
 	ResultState: "state", ResultDefer: "defer", ResultConflict: "conflict",
 	ResultUnknownHere: "unknown_here", ResultNoEffect: "no_effect",
 	ResultAllocated: "allocated", ResultWithholding: "withholding", ResultReleased: "released", ResultVoid: "void", ResultGreeted: "greeted", ResultChanged: "changed",
+	ResultWrongShard: "wrong_shard",
 }
 
 // String returns a short word for logs and test scripts, for example "defer".
@@ -122,6 +124,7 @@ var commandNames = [...]string{
 	CmdGenesis: "genesis", CmdTransfer: "transfer", CmdPrepare: "prepare",
 	CmdFinish: "finish", CmdFinishVotes: "finish-votes", CmdPoison: "poison", CmdCancel: "cancel",
 	CmdBarrier: "barrier", CmdVoid: "void", CmdRelease: "release", CmdAllocate: "allocate", CmdGreet: "greet", CmdChange: "change",
+	CmdPlacement: "placement",
 }
 
 // String returns the kind's word, for example "prepare".

@@ -53,6 +53,7 @@ const (
 	ReasonPartialExchange   Reason = 28 // it does not reverse an exchange whole
 	ReasonRefundExceeded    Reason = 29 // a leg has less left
 	ReasonTooManyRefunds    Reason = 30 // see MaxPartialRefunds
+	ReasonMoved             Reason = 31 // a split moved the transfer to another shard: this is not its outcome
 )
 
 // Digest is the SHA-256 of an operation's parts.
@@ -80,6 +81,8 @@ const (
 	CmdGreet CommandKind = 12
 	// CmdChange does what moves no money (change.go).
 	CmdChange CommandKind = 13
+	// CmdPlacement changes the placement table, or a plan to do so (plan.go).
+	CmdPlacement CommandKind = 14
 )
 
 // Fact is a certified statement of a shard about a transfer. Facts never change once true.
@@ -137,7 +140,8 @@ type Poison struct {
 	Reason Reason // ReasonCancelled or ReasonTimedOut
 }
 
-// Genesis opens the shard. The first one applied counts; a second changes nothing.
+// Genesis opens the shard. The first one applied counts; a second changes nothing. A shard that came
+// from a split has that of its founding ancestor.
 type Genesis struct {
 	Bank           [16]byte
 	Shard          shard.ID
@@ -150,7 +154,10 @@ type Genesis struct {
 
 // Command is one section of an entry. Only the fields of its Kind are set.
 type Command struct {
-	Kind      CommandKind
+	Kind CommandKind
+	// Version is that of the table by which the command was made; 0 means shard.FirstVersion. It
+	// does not matter for CmdGenesis, CmdGreet and CmdPlacement.
+	Version   shard.Version
 	Settled   shard.Account // CmdTransfer, CmdPrepare: for this account the leader has settled what was pending; refuse, do not defer
 	Records   []Record      // CmdTransfer, CmdPrepare: operations, one after the other
 	Digests   []Digest      // CmdPrepare, one for each operation
@@ -160,6 +167,7 @@ type Command struct {
 	Cancels   []TransferID  // CmdCancel
 	Greetings []Greeting    // CmdGreet
 	Changes   []Change      // CmdChange
+	Steps     []Step        // CmdPlacement
 	Numbers   []uint32      // CmdBarrier, CmdVoid, CmdRelease; of CmdAllocate one zero for each number wanted
 	Genesis   *Genesis      // CmdGenesis
 }
@@ -191,11 +199,13 @@ func (c *Command) Items() int {
 		return len(c.Greetings)
 	case CmdChange:
 		return len(c.Changes)
+	case CmdPlacement:
+		return len(c.Steps)
 	}
 	panic("unreachable: command kind")
 }
 
-// Add adds the items of a command of the same kind.
+// Add adds the items of a command of the same kind and version.
 func (c *Command) Add(o *Command) {
 	c.Records = append(c.Records, o.Records...)
 	c.Digests = append(c.Digests, o.Digests...)
@@ -206,6 +216,7 @@ func (c *Command) Add(o *Command) {
 	c.Numbers = append(c.Numbers, o.Numbers...)
 	c.Greetings = append(c.Greetings, o.Greetings...)
 	c.Changes = append(c.Changes, o.Changes...)
+	c.Steps = append(c.Steps, o.Steps...)
 }
 
 // Entry is the payload of one raft log entry.
@@ -245,6 +256,8 @@ const (
 	ResultGreeted
 	// ResultChanged: what a change wanted is so, by it or already.
 	ResultChanged
+	// ResultWrongShard: the item was made by another version of the table. Nothing changed.
+	ResultWrongShard
 )
 
 // Result is the replicated answer to one item.
@@ -275,12 +288,15 @@ const (
 	RowCommit
 	RowAbort
 	RowTombstone
-	RowHold    // money is set aside
-	RowHoldEnd // what is left of it is given back
-	RowOpen    // an account is opened
-	RowSet     // its credit line or state is changed
-	RowErase   // text is erased
-	RowExtend  // the expiry of a hold is moved to a later time
+	RowHold     // money is set aside
+	RowHoldEnd  // what is left of it is given back
+	RowOpen     // an account is opened
+	RowSet      // its credit line or state is changed
+	RowErase    // text is erased
+	RowExtend   // the expiry of a hold is moved to a later time
+	RowSplit    // the table gets its next version (table.go)
+	RowHandover // follows the RowSplit on the parent alone: here its history parts from the child's
+	RowMoved    // a split changed what a vote has pending on the bank's own accounts (split.go)
 )
 
 // Row is one line of history: a record of an operation, or a state change of one. An operation of several records has as many rows, which follow each
@@ -292,7 +308,7 @@ type Row struct {
 	Item     uint32 // position in the entry
 	TimeNs   int64  // the shard's book time when the row was written
 	// CommitNs is the commit time of a transfer between shards, in the rows that commit it. It is 0 if
-	// one of the votes was not timed.
+	// one of the votes was not timed. In a RowMoved it is the time of the vote.
 	CommitNs int64
 	Kind     RowKind
 	State    TransferState // state entered

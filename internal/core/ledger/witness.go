@@ -79,7 +79,7 @@ func (s *State) applyGreeting(g *Greeting) Result {
 	if s.genesis == nil || g.Shard == s.shard {
 		return Result{Code: ResultNoEffect}
 	}
-	if _, known := s.genesis.Map.Range(g.Shard); !known {
+	if _, known := s.placement.table.Range(g.Shard); !known {
 		return Result{Code: ResultNoEffect}
 	}
 	w := s.witnessOf(g.Shard)

@@ -5,6 +5,7 @@ import (
 	"encoding/binary"
 	"errors"
 	"io/fs"
+	"slices"
 
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/wire"
@@ -295,7 +296,7 @@ func (in *Intake) takeRows(raw []byte) (bool, error) {
 	}
 	last := in.index
 	for rest := raw; len(rest) > 0; rest = rest[ledger.RowSize:] {
-		if in.row.Decode(rest[:ledger.RowSize]) != nil || in.row.Index < last || in.row.Index > in.target.Index {
+		if in.row.Decode(rest[:ledger.RowSize]) != nil || in.row.Index < last || in.row.Index > in.target.Index || in.handsOver(&in.row) {
 			return false, nil
 		}
 		last = in.row.Index
@@ -327,6 +328,16 @@ func (in *Intake) takeRows(raw []byte) (bool, error) {
 		return true, in.save()
 	}
 	return true, nil
+}
+
+// handsOver reports whether a row begins the part of a parent's history that this server's shard
+// does not share. Such rows must not stay when a checkpoint of the child is aimed at.
+func (in *Intake) handsOver(r *ledger.Row) bool {
+	if r.Kind != ledger.RowHandover {
+		return false
+	}
+	_, child, _ := r.Split()
+	return child == in.store.dir.Identity().Shard || slices.Contains(in.store.options.Lineage, child)
 }
 
 func (in *Intake) takePages(data []byte) (bool, error) {

@@ -39,16 +39,8 @@ func (s *Store) Pin() (wire.Manifest, bool, error) {
 	if err != nil {
 		return wire.Manifest{}, false, errors.Join(err, view.Close())
 	}
-	pages := uint32(s.state.Pages())
-	for ; pages > 0; pages-- { // accounts that were opened behind the checkpoint have pages that it lacks
-		if _, ok, err := view.Get(pageKey(nil, pages-1), nil); err != nil {
-			return wire.Manifest{}, false, errors.Join(err, view.Close())
-		} else if ok {
-			break
-		}
-	}
 	s.pinned = &pinned{head: v.head, view: view, manifest: wire.Manifest{
-		Index: v.at.Index, Term: v.at.Term, Rows: v.at.Rows, Pages: pages,
+		Index: v.at.Index, Term: v.at.Term, Rows: v.at.Rows, Pages: uint32(ledger.SavedPages(v.head)),
 		HeadBytes: uint64(len(v.head)), HeadSum: sha256.Sum256(v.head),
 	}}
 	return s.pinned.manifest, true, nil

@@ -30,6 +30,7 @@ var settingsScannedKey = []byte{settingsPrefix}
 type settingsIndex struct {
 	table Table
 	path  string
+	state *ledger.State
 	// unsaved is not in the table yet, and saving is on its way there.
 	unsaved, saving map[ledger.SettingsKey]uint64
 	// The rows from next up to end have yet to be scanned.
@@ -39,7 +40,7 @@ type settingsIndex struct {
 
 // open attaches the index to a state that was just restored.
 func (x *settingsIndex) open(table Table, path string, state *ledger.State) error {
-	*x = settingsIndex{table: table, path: path, unsaved: map[ledger.SettingsKey]uint64{}}
+	*x = settingsIndex{table: table, path: path, state: state, unsaved: map[ledger.SettingsKey]uint64{}}
 	state.UseSettingsIndex(x)
 	if state.SettingsChanged() {
 		x.next, _ = x.number(settingsScannedKey)
@@ -92,10 +93,19 @@ func (x *settingsIndex) save(b *Batch, rows uint64) {
 
 // Tick scans a part of the history that the index of account settings lacks, if there is one. It
 // must be called after State, and fails like History.Read.
-func (s *Store) Tick() {
-	if x := &s.settings; x.next < x.end {
+func (s *Store) Tick() { s.settings.scan() }
+
+// Complete implements ledger.SettingsIndex.
+func (x *settingsIndex) Complete() {
+	for x.next < x.end {
+		x.scan()
+	}
+}
+
+func (x *settingsIndex) scan() {
+	if x.next < x.end {
 		n := min(x.end-x.next, scanRowsPerTick)
-		s.state.IndexSettings(x.next, int(n))
+		x.state.IndexSettings(x.next, int(n))
 		x.next += n
 	}
 }

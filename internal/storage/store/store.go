@@ -44,6 +44,8 @@ type Options struct {
 	FilterBytes int64
 	// Buckets is the layout of a new index. An existing one keeps its own.
 	Buckets BucketLayout
+	// Lineage is ledger.Lineage of the server's shard. Only a shard that came from a split needs it.
+	Lineage []shard.ID
 	// WithoutIndex opens the store for Head and RawRows only, and leaves the id index as it is.
 	WithoutIndex bool
 	// Place of Places spreads the work of a shard's replicas, which put the same ids at the same time.
@@ -259,8 +261,9 @@ func (s *Store) State(id shard.ID) (*ledger.State, error) {
 	return s.state, s.openIndexes()
 }
 
-// openIndexes gives a state that was just made its indexes of refunds and settings.
+// openIndexes gives a state that was just made its lineage, and its indexes of refunds and settings.
 func (s *Store) openIndexes() error {
+	s.state.SetLineage(s.options.Lineage)
 	s.refunds.open(s.table, s.path, s.state)
 	return s.settings.open(s.table, s.path, s.state)
 }

@@ -1,0 +1,49 @@
+package accounts
+
+import "raftbank/internal/core/shard"
+
+// Keep reduces the table to a part of its founding accounts and to the other accounts that keep
+// accepts, in their order. It returns the new slot of each old one, or NoSlot. The lists in
+// Slot.Prepared are emptied, and every page is dirty afterwards.
+//
+// A running checkpoint continues on the old accounts, and reads their attached data from old. The
+// caller must not change that data any more.
+func (t *Table) Keep(founding shard.Range, keep func(shard.Account) bool, old Attachment) (slots []int32) {
+	t.Hash() // so that the cached hashes can be copied
+	from := new(Table)
+	*from, *t = *t, Table{}
+	if c := from.checkpoint; c != nil {
+		c.table, c.attached = from, old
+	}
+	t.SetFounding(founding)
+	slots = make([]int32, from.count)
+	for i := range slots {
+		id := from.Identity(i)
+		if i < from.founding && !founding.Contains(id.Number) || i >= from.founding && !keep(id.Number) {
+			slots[i] = NoSlot
+			continue
+		}
+		slot := t.grow(1)
+		slots[i] = int32(slot)
+		c, hash := &t.chunks[slot/chunkSlots], from.chunks[i/chunkSlots].hashes[i%chunkSlots]
+		a := &c.slots[slot%chunkSlots]
+		*a = *from.At(i)
+		a.Prepared, c.hashes[slot%chunkSlots], t.hash = List{}, hash, t.hash+hash
+		if i >= from.founding {
+			t.index.addNumber(slot, id, a.Currency)
+		}
+	}
+	from.index.byName.Scan(func(name string, i int32) bool {
+		if slots[i] != NoSlot {
+			t.index.byName.Load(name, slots[i]) // much faster than Set for names in order
+		}
+		return true
+	})
+	t.metadata = map[int]uint64{}
+	for i, position := range from.metadata { // order does not show: a map is filled
+		if slots[i] != NoSlot {
+			t.metadata[int(slots[i])] = position
+		}
+	}
+	return slots
+}
