@@ -91,7 +91,7 @@ const MaxActions = 3
 // YES, aborted because one participant entered A. What it adds is the rule for silence: a transfer
 // counts as surely not applied only if every copy of it was refused before any log.
 //
-// Payer shards are asked one after the other in ascending order, and all other participants together
+// Payer shards are asked one after the other in table order, and all other participants together
 // with the first. If all payer shards were asked at once, two transfers could each reserve money on
 // one of them and be refused on the other, and neither would be paid (models/order.pml).
 //
@@ -108,12 +108,13 @@ type Coordinator struct {
 	reason ledger.Reason
 	// recovery: this coordinator did not start the transfer, so silence proves nothing.
 	recovery bool
+	// rerouted: the table has changed, so any participant may have inherited a vote.
+	rerouted bool
 	decision Decision
 	cause    ledger.Reason
 	// unrefused counts copies that left and were not surely refused: any of them may be appended.
 	unrefused int
-	// before counts the participants that had voted YES before they were asked, lastNs is when the last of them had.
-	before uint8
+	// lastNs is the time of the last YES that was cast before this coordinator asked for it.
 	lastNs int64
 	// votesNs is what the YES votes so far give for the commit time.
 	votesNs   int64
@@ -161,11 +162,16 @@ func NewRecovery(op ledger.Operation, routing *ledger.Routing, reason ledger.Rea
 // Init makes a zero coordinator what NewCoordinator returns, for callers that allocate many at
 // once. The operation is not copied and must not change.
 func (c *Coordinator) Init(op ledger.Operation, routing *ledger.Routing) {
-	c.op, c.reason, c.level = op, ledger.ReasonTimedOut, max(op.Level(), routing.Level())
-	c.votesNs = ledger.BeforeAllVotes
+	c.op, c.reason, c.votesNs = op, ledger.ReasonTimedOut, ledger.BeforeAllVotes
+	c.route(routing)
+}
+
+// route sets everything that follows from the participants.
+func (c *Coordinator) route(routing *ledger.Routing) {
+	c.level = max(c.op.Level(), routing.Level())
 	c.roster.init(routing)
 	if c.Cross() {
-		c.digest = op.Digest()
+		c.digest = c.op.Digest()
 	}
 }
 
@@ -238,7 +244,7 @@ func (c *Coordinator) Start(actions []Action) []Action {
 	return c.ask(actions)
 }
 
-// ask asks the participants whose turn has come. A payer shard's turn comes when all lower ones
+// ask asks the participants whose turn has come. A payer shard's turn comes when all earlier ones
 // have answered.
 func (c *Coordinator) ask(actions []Action) []Action {
 	if c.phase != phaseRun {
@@ -248,14 +254,13 @@ func (c *Coordinator) ask(actions []Action) []Action {
 	if c.Cross() {
 		kind = ActPrepare
 	}
-	members, lowerSilent := c.roster.members(), false
+	members, turn := c.roster.members(), c.roster.turn()
 	for i, s := range c.Participants() {
 		m := &members[i]
-		if !m.asked && !(m.pays && lowerSilent) {
+		if !m.asked && (!m.pays || m.turn <= turn) {
 			m.asked = true
 			actions = append(actions, Action{Kind: kind, Shard: s})
 		}
-		lowerSilent = lowerSilent || m.owesVote()
 	}
 	return actions
 }
@@ -328,7 +333,7 @@ func (c *Coordinator) OnAnswer(actions []Action, from shard.ID, a *Answer) []Act
 	}
 	m, refused := &c.roster.members()[i], c.refusedForGood()
 	if fact == ledger.FactYes && m.fact == ledger.FactNone && a.TimeNs != 0 && !c.recovery {
-		c.before, c.lastNs = c.before+1, max(c.lastNs, a.TimeNs)
+		m.before, c.lastNs = true, max(c.lastNs, a.TimeNs)
 	}
 	if fact == ledger.FactYes {
 		c.votesNs = ledger.JoinTimes(c.votesNs, a.Vote.TimeNs)
@@ -362,7 +367,7 @@ func (c *Coordinator) OnAnswer(actions []Action, from shard.ID, a *Answer) []Act
 		return c.ask(actions)
 	}
 	c.explained.CommitNs = c.votesNs
-	if c.before == c.roster.count {
+	if !slices.ContainsFunc(c.roster.members(), func(m member) bool { return !m.before }) {
 		return c.committed(actions, &Answer{TimeNs: c.lastNs}) // all votes stood already: that was the decision
 	}
 	return c.decide(actions, DecidedCommitted)
@@ -440,7 +445,7 @@ func (c *Coordinator) decide(actions []Action, d Decision) []Action {
 	}
 	for i, m := range c.roster.members() {
 		// A shard that was never asked has reserved nothing for this coordinator.
-		if m.asked && m.fact != ledger.FactAborted && m.fact != ledger.FactCommitted {
+		if (m.asked || c.rerouted) && m.fact != ledger.FactAborted && m.fact != ledger.FactCommitted {
 			actions = append(actions, Action{Kind: ActFinish, Shard: c.Participants()[i], Blocks: blocks})
 		}
 	}

@@ -94,7 +94,7 @@ func showActions(actions []Action) string {
 }
 
 // TestCoordinator runs testdata/coordinator.txt: new [intra|recovery|parts=(...)], then sent, refused, expire,
-// giveup and "C1 yes" (what a shard says), one a line.
+// giveup, split (C4 takes over accounts 501-1000 from C1) and "C1 yes" (what a shard says), one a line.
 func TestCoordinator(t *testing.T) {
 	if _, err := os.Stat("testdata/coordinator.txt"); err != nil {
 		t.Fatal(err)
@@ -117,6 +117,9 @@ func TestCoordinator(t *testing.T) {
 				c.Refused()
 			case f[0] == "expire":
 				out += showActions(c.Expire(nil))
+			case f[0] == "split":
+				routing, _ := ledger.Route(fourShards, c.Operation())
+				out += "split\n" + showActions(c.Reroute(nil, &routing, fourShards))
 			case f[0] == "giveup":
 				out += showActions(c.GiveUp(nil))
 			default:

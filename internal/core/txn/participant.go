@@ -74,7 +74,8 @@ type Participant struct {
 	state  Ledger
 	timing Timing
 	// greeted reports whether another shard has answered this leader's greeting.
-	greeted func(shard.ID) bool
+	greeted   func(shard.ID) bool
+	placement Placement
 
 	now     uint64
 	pending pendingSet
@@ -82,7 +83,8 @@ type Participant struct {
 	// due holds every pending id once, by the tick of its next inquiry: a queue, since the wait is always the
 	// same. Finished ones are dropped when their turn comes.
 	due dueQueue
-	// again holds ids to be looked at with the next tick: their FINISH was not taken, or had no effect.
+	// again holds ids to be looked at with the next tick: their FINISH was not taken or had no
+	// effect, or their vote predates the table.
 	again []ledger.TransferID
 	// settling holds the transfers that a settlement waits for, in order of arrival.
 	settling []ledger.TransferID
@@ -134,7 +136,8 @@ type ParticipantOptions struct {
 	Timing Timing
 	// Greeted reports whether another shard has answered this leader's greeting: until then no tombstone is written for a
 	// transfer with it. nil: all have.
-	Greeted func(shard.ID) bool
+	Greeted   func(shard.ID) bool
+	Placement Placement
 }
 
 // NewParticipant returns the participant of a new leader, which knows every transfer that is
@@ -143,18 +146,21 @@ type ParticipantOptions struct {
 func NewParticipant(o ParticipantOptions) *Participant {
 	p := &Participant{
 		self: o.Shard, keys: o.Keys, state: o.State, timing: o.Timing,
-		pending: newPendingSet(),
-		sent:    map[uint64]*sentInquiry{},
-		growing: map[askKind]int{},
-		nextSeq: o.Term<<32 | 1,
-		now:     1,
-		greeted: o.Greeted,
+		nextSeq: o.Term<<32 | 1, now: 1, greeted: o.Greeted, placement: o.Placement,
 	}
-	for _, id := range o.State.Prepared() {
+	p.load()
+	return p
+}
+
+// load reads the prepared transfers from the applied state, and returns their ids.
+func (p *Participant) load() []ledger.TransferID {
+	p.pending, p.sent, p.growing = newPendingSet(), map[uint64]*sentInquiry{}, map[askKind]int{}
+	ids := p.state.Prepared()
+	for _, id := range ids {
 		o, _ := p.state.Lookup(id)
 		p.Voted(o.Operation(), &o.Digest, o.VotePos)
 	}
-	return p
+	return ids
 }
 
 // Voted tells that a transfer is prepared, maybe for long, and where in history its vote stands.
@@ -177,6 +183,9 @@ func (p *Participant) Voted(op ledger.Operation, digest *ledger.Digest, position
 		}
 	}
 	p.due.push(due{id: id, tick: p.now + p.timing.InquireTicks})
+	if p.predatesTable(t) {
+		p.again = append(p.again, id)
+	}
 }
 
 // sharedList returns a copy of a list of participants that nothing changes. Operations share the
@@ -227,8 +236,11 @@ func (p *Participant) Facts(blocks []Block) {
 }
 
 // believes reports whether a server of the bank has signed a block, and not before the newest leader of its shard that has greeted
-// this one.
+// this one. A block of a newer table does not count: by that table, its signer may be a bystander.
 func (p *Participant) believes(b *Block) bool {
+	if b.Version() > max(p.placement.Version, shard.FirstVersion) {
+		return false
+	}
 	recent := b.Stamp.Term >= p.state.GreetedIn(b.Shard)
 	return recent && p.keys.Verify(b) == nil
 }
@@ -415,7 +427,7 @@ func (p *Participant) Tick() {
 			continue
 		}
 		p.decide(t)
-		if !t.proposed && t.askedAt == 0 && p.now-t.since >= p.timing.InquireTicks {
+		if !t.proposed && t.askedAt == 0 && (p.now-t.since >= p.timing.InquireTicks || p.predatesTable(t)) {
 			p.askInTime(t)
 			budget--
 		}

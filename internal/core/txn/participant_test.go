@@ -45,6 +45,9 @@ func (preparedLedger) Route(ledger.Operation) (ledger.Routing, ledger.Reason) {
 
 var threeShards = shard.DefaultTopology().Map()
 
+// fourShards is threeShards after C4 has taken over the accounts 501-1000 from C1.
+var fourShards, _ = threeShards.Split(shard.DefaultTopology().NextSplit(1, "a", "b", "c"))
+
 func leaderOf(n int) *Participant {
 	return NewParticipant(ParticipantOptions{Shard: 1, Term: 1, Keys: ring(), State: preparedLedger(n), Timing: DefaultTiming})
 }

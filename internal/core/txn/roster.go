@@ -10,6 +10,10 @@ type member struct {
 	fact  ledger.Fact
 	pays  bool // it is a payer shard
 	asked bool // for its vote, or with poison
+	// before: it had voted YES before it was asked.
+	before bool
+	// turn is its place in the order in which payer shards are asked.
+	turn uint8
 }
 
 // owesVote reports whether the member is a payer shard whose vote is not known.
@@ -41,7 +45,7 @@ func (r *roster) init(routing *ledger.Routing) {
 		r.many = &longRoster{members: make([]member, n), shards: make([]shard.ID, n), blocks: make([]*Block, n)}
 	}
 	for i, s := range routing.Shards() {
-		r.shards()[i], r.members()[i].pays = s, routing.Pays(s)
+		r.shards()[i], r.members()[i] = s, member{pays: routing.Pays(s), turn: uint8(i)}
 	}
 }
 
@@ -75,4 +79,25 @@ func (r *roster) asked() (n int) {
 		}
 	}
 	return n
+}
+
+// payers counts the payer shards.
+func (r *roster) payers() (n int) {
+	for _, m := range r.members() {
+		if m.pays {
+			n++
+		}
+	}
+	return n
+}
+
+// turn returns the turn of the first payer shard whose vote is not known, or r.count if there is none.
+func (r *roster) turn() uint8 {
+	first := r.count
+	for _, m := range r.members() {
+		if m.owesVote() {
+			first = min(first, m.turn)
+		}
+	}
+	return first
 }

@@ -130,9 +130,9 @@ func (p *Participant) Inquired(seq uint64) (ids []ledger.TransferID, from shard.
 	return a.ids, a.shard, true
 }
 
-// Reask repeats inquiry seq, because the server that got it was not the leader. Only that shard is
-// asked again: otherwise two shards whose leaders are unknown would keep causing each other's
-// inquiries.
+// Reask repeats inquiry seq, because the server that got it was not the leader or lacked the table.
+// Only that shard is asked again: otherwise two shards whose leaders are unknown would keep causing
+// each other's inquiries.
 func (p *Participant) Reask(seq uint64) {
 	a, ok := p.sent[seq]
 	if !ok {

@@ -1,0 +1,91 @@
+package txn
+
+import (
+	"slices"
+
+	"raftbank/internal/core/ledger"
+	"raftbank/internal/core/shard"
+)
+
+// This file says what happens to open transfers when a newer placement table arrives
+// (docs/PROTOCOL.md, section 17).
+
+// OrderBy makes the coordinator ask payer shards in table order. Call it before Start, with the map
+// of the routing. Without it the order is by id, which is the same until the first split.
+//
+// A child follows its parent directly in the table, so clients with different versions still reserve
+// accounts in one order. By id, a split could reverse the order of two accounts, and two competing
+// transfers could both be refused.
+func (c *Coordinator) OrderBy(m shard.Map) {
+	if m.Version() == shard.FirstVersion || c.roster.payers() < 2 {
+		return
+	}
+	var positions [ledger.MaxShards]int
+	for i, s := range c.Participants() {
+		positions[i] = m.Position(s)
+	}
+	members := c.roster.members()
+	for i := range members {
+		members[i].turn = 0
+		for _, position := range positions[:len(members)] {
+			if position < positions[i] {
+				members[i].turn++
+			}
+		}
+	}
+}
+
+// Reroute gives a started coordinator its routing by a newer map, and asks every participant whose
+// vote it does not know once more, when its turn comes. The caller drops the transfer's earlier
+// requests that have not left, and still reports refusals of those that have.
+//
+// The coordinator keeps the facts of shards that still take part, because a shard's vote covers all
+// accounts that it keeps. It also keeps its count of copies: WRONG_SHARD speaks for one copy only,
+// and an earlier one may have been voted on.
+func (c *Coordinator) Reroute(actions []Action, routing *ledger.Routing, m shard.Map) []Action {
+	if c.phase == phaseOver {
+		return actions
+	}
+	old := c.roster
+	c.roster, c.rerouted = roster{}, true
+	c.route(routing)
+	c.OrderBy(m)
+	for i, s := range c.Participants() {
+		if j := slices.Index(old.shards(), s); j >= 0 && old.members()[j].fact != ledger.FactNone {
+			was, now := old.members()[j], &c.roster.members()[i]
+			now.fact, now.before, now.asked, c.roster.blocks()[i] = was.fact, was.before, true, old.blocks()[j]
+		}
+	}
+	if c.phase == phaseSettle {
+		return c.inquire(actions)
+	}
+	return c.ask(actions)
+}
+
+// Placement says which table a participant's shard has applied.
+type Placement struct {
+	Version shard.Version // 0 means the first
+	// Since is the position in history from which the table applies. Earlier votes were cast under
+	// an older one.
+	Since uint64
+}
+
+// Reroute tells the participant that its shard has applied a newer table. It starts over as a new
+// leader does, except that transfers keep their age. Its settlements never end, so the caller must
+// answer whatever waits for them. FINISHes that are proposed already have no effect.
+func (p *Participant) Reroute(to Placement) {
+	old := *p
+	*p = Participant{
+		self: p.self, keys: p.keys, state: p.state, timing: p.timing, greeted: p.greeted, placement: to,
+		now: p.now, nextSeq: p.nextSeq, settlements: p.settlements, suspects: p.suspects, Ignored: p.Ignored,
+	}
+	for _, id := range p.load() {
+		if t := old.pending.get(id); t != nil {
+			p.pending.get(id).since = t.since
+		}
+	}
+}
+
+// predatesTable reports whether a vote was cast under an older table. Its client may have finished
+// it at the participants that it knew, so recovery asks at once instead of after t1.
+func (p *Participant) predatesTable(t *pending) bool { return t.position < p.placement.Since }
