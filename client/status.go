@@ -38,6 +38,17 @@ type ServerStatus struct {
 	// Counters since the process started.
 	Counters map[string]uint64 `json:"counters,omitempty"`
 
+	// Placement is the version of the server's placement table. Servers of 0.2.0 report neither it
+	// nor the fields below.
+	Placement uint32 `json:"placement_version,omitempty"`
+	Accounts  uint64 `json:"accounts,omitempty"`   // customer accounts in the cluster
+	Transfers uint64 `json:"transfers,omitempty"`  // committed transfers that the server has applied since its start
+	DiskBytes uint64 `json:"disk_bytes,omitempty"` // size of the data directory, up to 5 s ago
+	// OldClients counts the connected clients that cannot follow a split.
+	OldClients int `json:"old_clients,omitempty"`
+	// Split is the unfinished split in which the server's cluster has a part.
+	Split *SplitStatus `json:"split,omitempty"`
+
 	// Cause says why the server is not Up: CauseNotServing if it runs but is not ready yet.
 	Cause Cause `json:"-"`
 	// Detail is Note for a list of servers. With CauseUnreachable it is the network error alone;

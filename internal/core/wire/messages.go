@@ -44,11 +44,19 @@ type Hello struct {
 	KeyID  txn.KeyID  // peers only
 	Server shard.ServerID
 	Nonce  [16]byte // the dialler's challenge
-	Token  string   // clients only; empty: the bank is open
+	Token  string   // of a client; empty: the bank is open. For peers see SetAddr
 	// Legacy says that the frame has LegacyVersion: the dialler cannot follow a split. Both versions
 	// have the same layout, and servers of 0.2.0 accept both.
 	Legacy bool
 }
+
+// SetAddr adds the dialler's address to the Hello of a server whose cluster comes from a split. The
+// other side may not know of that split yet, and needs the address to answer. It takes the place of
+// the token, which peers do not have, because the layout of a Hello never changes.
+func (h *Hello) SetAddr(addr string) { h.Token = addr }
+
+// Addr returns what SetAddr has added to a peer's Hello, or "".
+func (h *Hello) Addr() string { return h.Token }
 
 // HelloReply answers Hello. For peers both sides then prove that they hold the key: Proof is the
 // HMAC over the dialler's nonce, and the dialler answers with a Proof message over Nonce.
@@ -76,9 +84,6 @@ type HelloReply struct {
 // Proof is the dialling peer's answer to HelloReply.Nonce.
 type Proof struct {
 	MAC [32]byte
-	// Addr is the dialler's address if its cluster comes from a split. The other side may not know
-	// of that split yet, and needs the address to answer.
-	Addr string
 }
 
 // Raft carries raft messages between two replicas of a shard. From and To are raft ids

@@ -20,8 +20,6 @@ func frameVersion(m Message) byte {
 		extended = !m.Legacy
 	case *HelloReply:
 		extended = !m.Legacy
-	case *Proof:
-		extended = m.Addr != ""
 	case *TableRequest:
 		extended = true
 	case *Reply:
@@ -52,8 +50,6 @@ func extension(m Message) []any {
 	switch m := m.(type) {
 	case *HelloReply:
 		return []any{&m.Table}
-	case *Proof:
-		return []any{&m.Addr}
 	case *Reply:
 		return []any{&m.Table}
 	}
@@ -75,7 +71,7 @@ func legacyFields(t reflect.Type) int {
 	switch t {
 	case reflect.TypeFor[HelloReply]():
 		return t.NumField() - 2
-	case reflect.TypeFor[Hello](), reflect.TypeFor[Proof]():
+	case reflect.TypeFor[Hello]():
 		return t.NumField() - 1
 	case reflect.TypeFor[shard.Cluster](): // a HelloReply has only founding clusters, which have no Parent
 		return t.NumField() - 1

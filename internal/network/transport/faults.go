@@ -69,7 +69,7 @@ func happens(percent int) bool { return percent > 0 && rand.IntN(100) < percent 
 // send hands a message to the link, or what the faults make of it. It returns the connection to flush, if any.
 func (f *Faults) send(l *link, m wire.Message) *Conn {
 	switch {
-	case f.blocksTo(l.to.ID) || happens(f.DropPercent):
+	case f.blocksTo(l.to) || happens(f.DropPercent):
 		return nil
 	case happens(f.ResetPercent):
 		l.sever(m)

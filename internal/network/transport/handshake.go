@@ -24,7 +24,7 @@ const (
 )
 
 // proof returns the MAC with which one side of a link shows that it holds the key. It covers both
-// nonces and both names: a proof fits one connection between two servers.
+// nonces, both names and an announced address: a proof fits one connection between two servers.
 func proof(key *txn.Key, context string, h *wire.Hello, r *wire.HelloReply) (mac [32]byte) {
 	b := []byte(context)
 	b = append(b, h.Bank[:]...)
@@ -32,6 +32,7 @@ func proof(key *txn.Key, context string, h *wire.Hello, r *wire.HelloReply) (mac
 	b = append(b, r.Nonce[:]...)
 	b = binary.LittleEndian.AppendUint32(b, uint32(h.Server))
 	b = binary.LittleEndian.AppendUint32(b, uint32(r.Server))
+	b = append(b, h.Addr()...)
 	d := hmac.New(sha256.New, key.Secret[:])
 	d.Write(b)
 	d.Sum(mac[:0])
@@ -95,7 +96,7 @@ func (s *Server) refusal(h *wire.Hello) string {
 			s.o.Server, s.o.Keys.Bank, h.Server, h.Bank)
 	case findKey(s.o.Keys, h.KeyID) == nil:
 		return fmt.Sprintf("server %s does not have key %d of server %s in its key file", s.o.Server, h.KeyID, h.Server)
-	case s.links[h.Server] == nil:
+	case h.Server == s.o.Server || h.Addr() == "" && s.peers.link(h.Server) == nil:
 		return fmt.Sprintf("the configuration of server %s does not list server %s as a peer", s.o.Server, h.Server)
 	}
 	return ""
@@ -116,13 +117,19 @@ func (s *Server) accept(nc net.Conn, r *bufio.Reader) (*wire.Hello, *keys.Token,
 	if h.Role == wire.RoleClient {
 		if token, err = s.admit(h); err != nil {
 			refuse = err.Error()
+		} else if !s.admitVersion(h) {
+			refuse = errLegacyClient.Error()
 		}
 	}
 	if refuse != "" { // and nothing about the bank
 		_, err := nc.Write(wire.Append(nil, &wire.HelloReply{Refuse: refuse, Legacy: h.Legacy}))
 		return nil, nil, errors.Join(&RefusedError{refuse}, err)
 	}
-	reply := &wire.HelloReply{Bank: s.o.Keys.Bank, Server: s.o.Server, Shard: s.o.Shard, Placement: shard.FirstVersion, Nonce: nonce(), Topology: *s.o.Topology.Founding(), Legacy: h.Legacy}
+	table := s.table.Load()
+	reply := &wire.HelloReply{
+		Bank: s.o.Keys.Bank, Server: s.o.Server, Shard: s.o.Shard, Nonce: nonce(),
+		Topology: *s.founding, Placement: table.Version(), Table: *table, Legacy: h.Legacy,
+	}
 	if s.o.Authority != nil {
 		reply.Keys, reply.Revoked = s.o.Authority.Keys, s.revokedIDs()
 	} else {

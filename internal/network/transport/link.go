@@ -30,9 +30,11 @@ const (
 // link is the connection to one other server. While there is none, messages are dropped: raft and the commit protocol
 // repeat what matters.
 type link struct {
-	s    *Server
-	to   shard.Server
-	conn atomic.Pointer[Conn] // nil: none
+	s     *Server
+	to    shard.ServerID
+	addrs atomic.Pointer[[]string] // dialled in turn
+	stop  context.CancelFunc
+	conn  atomic.Pointer[Conn] // nil: none
 }
 
 // splitBytes is the size up to which raft messages share a frame.
@@ -76,7 +78,7 @@ func (l *link) send(m wire.Message) *Conn {
 	}
 	if err := c.queue(m); err != nil {
 		if !errors.Is(err, ErrClosed) {
-			l.s.o.Logger.Debug("message to peer dropped", "peer", l.to.ID, "err", err)
+			l.s.o.Logger.Debug("message to peer dropped", "peer", l.to, "err", err)
 		}
 		return nil
 	}
@@ -94,21 +96,23 @@ func (l *link) sever(m wire.Message) {
 // run keeps the link until ctx ends.
 func (l *link) run(ctx context.Context) {
 	backoff := backoffMin
-	var lastErr string
-	for {
-		started := time.Now()
-		err := l.once(ctx)
+	lastErr := map[string]string{} // by address
+	for attempt := 0; ; attempt++ {
+		addrs, started := *l.addrs.Load(), time.Now()
+		addr := addrs[attempt%len(addrs)]
+		err := l.once(ctx, addr)
 		l.conn.Store(nil)
 		if ctx.Err() != nil {
 			return
 		}
 		if time.Since(started) >= backoffMax {
-			backoff, lastErr = backoffMin, ""
+			backoff = backoffMin
+			clear(lastErr)
 		}
 		// One line for each new cause, not one for each attempt.
-		if err.Error() != lastErr {
-			lastErr = err.Error()
-			l.s.o.Logger.Info("no connection to peer", "peer", l.to.ID, "addr", l.to.Addr, "err", err, "event", EventPeerDown)
+		if err.Error() != lastErr[addr] {
+			lastErr[addr] = err.Error()
+			l.s.o.Logger.Info("no connection to peer", "peer", l.to, "addr", addr, "err", err, "event", EventPeerDown)
 		}
 		select {
 		case <-time.After(backoff):
@@ -120,8 +124,8 @@ func (l *link) run(ctx context.Context) {
 }
 
 // once dials and holds the link until it breaks, and returns why it did.
-func (l *link) once(ctx context.Context) error {
-	nc, r, err := l.connect(ctx)
+func (l *link) once(ctx context.Context, addr string) error {
+	nc, r, err := l.connect(ctx, addr)
 	if err != nil {
 		return err
 	}
@@ -130,10 +134,10 @@ func (l *link) once(ctx context.Context) error {
 	defer afterFunc(ctx, func() { c.Close() })()
 	go c.writeAndWatch()
 	l.conn.Store(c)
-	l.s.o.Logger.Info("connected to peer", "peer", l.to.ID, "addr", l.to.Addr, "event", EventPeerUp)
+	l.s.o.Logger.Info("connected to peer", "peer", l.to, "addr", addr, "event", EventPeerUp)
 	m, err := c.Receive()
 	if err == nil {
-		err = fmt.Errorf("server %s sent a %s message on a link it accepted", l.to.ID, wire.TypeOf(m))
+		err = fmt.Errorf("server %s sent a %s message on a link it accepted", l.to, wire.TypeOf(m))
 	}
 	if ctx.Err() == nil {
 		c.end(0)
@@ -142,25 +146,26 @@ func (l *link) once(ctx context.Context) error {
 }
 
 // connect dials and does both sides' proofs.
-func (l *link) connect(ctx context.Context) (net.Conn, *bufio.Reader, error) {
+func (l *link) connect(ctx context.Context, addr string) (net.Conn, *bufio.Reader, error) {
 	ctx, cancel := context.WithTimeout(ctx, handshakeTimeout)
 	defer cancel()
 	ring := l.s.o.Keys
 	h := &wire.Hello{Role: wire.RolePeer, Bank: ring.Bank, KeyID: ring.Keys[0].ID, Server: l.s.o.Server, Nonce: nonce()}
+	h.SetAddr(l.s.ownAddr())
 	var config *tls.Config
 	if l.s.o.Authority != nil {
 		config = l.s.o.Authority.PeerTLS()
 	}
-	nc, r, reply, err := dial(ctx, l.to.Addr, h, config)
+	nc, r, reply, err := dial(ctx, addr, h, config)
 	if err != nil {
 		return nil, nil, err
 	}
-	if what := l.s.o.Topology.Difference(l.to.ID, &reply.Topology); what != "" && reply.Shard != l.s.o.Shard {
+	if what := l.s.founding.Difference(l.to, &reply.Topology); what != "" && reply.Shard != l.s.o.Shard {
 		nc.Close()
 		return nil, nil, fmt.Errorf("the configurations differ: %s", what)
 	}
 	nc.SetDeadline(time.Now().Add(handshakeTimeout))
-	if err := dialPeer(nc, ring, l.to.ID, h, reply); err != nil {
+	if err := dialPeer(nc, ring, l.to, h, reply); err != nil {
 		nc.Close()
 		return nil, nil, err
 	}

@@ -37,13 +37,13 @@ type Handler interface {
 type Options struct {
 	Server shard.ServerID
 	Shard  shard.ID
-	// Topology is this server's configuration. Every connection is told it; a link to another cluster is refused if the two
-	// differ. Within a cluster the first log entry decides.
+	// Topology is this server's configuration. Every connection is told its founding part; a link to another cluster is refused
+	// if the two differ in that. Within a cluster the first log entry decides.
 	Topology shard.Topology
 	Keys     *txn.KeyRing // the first is the one that this server proves to others
 	// Authority comes from Keys. With it every connection is under TLS, and clients show a token. nil: the bank is open.
 	Authority *keys.Authority
-	Peers     []shard.Server // every other server of the bank; this one is skipped
+	Peers     []shard.Server // the servers of the configuration; this one is skipped. SetPlacement adds more
 	Listen    string         // host:port; port 0 takes a free one
 	Logger    *slog.Logger
 
@@ -74,18 +74,21 @@ var ErrPortInUse = errors.New("port is in use")
 
 // Server is a server's side of the transport: one listener, one link to each other server.
 type Server struct {
-	o         Options
-	handler   Handler
-	listener  net.Listener
-	links     map[shard.ServerID]*link // fixed after Listen
-	faults    atomic.Pointer[Faults]
-	revoked   atomic.Pointer[[]string] // ids of tokens
-	budget    atomic.Int64             // bytes of all client connections, at most ClientsBytes
-	working   chan struct{}            // has a token for each client that reads a large request
-	dropped   atomic.Uint64            // client connections ended for what they held
-	displaced atomic.Uint64            // likewise, to make room for newcomers
-	stop      context.CancelFunc
-	wg        sync.WaitGroup
+	o            Options
+	handler      Handler
+	listener     net.Listener
+	founding     *shard.Topology
+	peers        peers
+	table        atomic.Pointer[txn.Table]
+	faults       atomic.Pointer[Faults]
+	revoked      atomic.Pointer[[]string] // ids of tokens
+	budget       atomic.Int64             // bytes of all client connections, at most ClientsBytes
+	working      chan struct{}            // has a token for each client that reads a large request
+	dropped      atomic.Uint64            // client connections ended for what they held
+	displaced    atomic.Uint64            // likewise, to make room for newcomers
+	legacyHellos atomic.Uint64            // of clients that cannot follow a split
+	stop         context.CancelFunc
+	wg           sync.WaitGroup
 
 	mu sync.Mutex
 	// guarded by mu
@@ -121,18 +124,14 @@ func Listen(o Options) (*Server, error) {
 		return nil, fmt.Errorf("%w on %s: %w", ErrListen, o.Listen, err)
 	}
 	s := &Server{
-		o: o, listener: l,
-		links:   map[shard.ServerID]*link{},
+		o: o, listener: l, founding: o.Topology.Founding(),
 		clients: map[uint64]*Conn{},
 		working: make(chan struct{}, max(1, runtime.GOMAXPROCS(0)/2)),
 	}
 	s.faults.Store(&Faults{})
-	for _, p := range o.Peers {
-		if p.ID == o.Server {
-			continue
-		}
-		s.links[p.ID] = &link{s: s, to: p}
-	}
+	s.table.Store(&txn.Table{})
+	s.peers.s = s
+	s.peers.links.Store(&map[shard.ServerID]*link{})
 	return s, nil
 }
 
@@ -140,9 +139,7 @@ func Listen(o Options) (*Server, error) {
 func (s *Server) Serve(h Handler) {
 	ctx, stop := context.WithCancel(context.Background())
 	s.handler, s.stop = h, stop
-	for _, l := range s.links {
-		s.wg.Go(func() { l.run(ctx) })
-	}
+	s.peers.start(ctx)
 	s.wg.Go(func() { s.acceptAll(ctx) })
 }
 
@@ -173,7 +170,7 @@ func (s *Server) Send(es ...Envelope) {
 		var c *Conn
 		if e.Server == 0 {
 			c = s.sendClient(e)
-		} else if l := s.links[e.Server]; l != nil {
+		} else if l := s.peers.link(e.Server); l != nil {
 			c = faults.send(l, e.Message)
 		}
 		// Runs of messages for one connection are common: wake it at the end of each.
@@ -211,6 +208,10 @@ func (s *Server) sendClient(e *Envelope) *Conn {
 	c := s.clients[e.Conn]
 	s.mu.Unlock()
 	if c == nil {
+		return nil
+	}
+	if c.legacy && !wire.IsLegacy(e.Message) {
+		c.fail(errLegacyClient)
 		return nil
 	}
 	err := c.queue(e.Message)
@@ -285,9 +286,9 @@ func (s *Server) serve(ctx context.Context, nc net.Conn) {
 	case err != nil:
 		s.o.Logger.Warn("connection refused", "remote", nc.RemoteAddr().String(), "err", err)
 	case h.Role == wire.RolePeer:
-		s.servePeer(ctx, nc, r, h.Server)
+		s.servePeer(ctx, nc, r, h)
 	default:
-		s.serveClient(ctx, in, r, token)
+		s.serveClient(ctx, in, r, h.Legacy, token)
 	}
 }
 
@@ -301,15 +302,22 @@ func wentAway(err error) bool {
 }
 
 // servePeer reads another server's link. One that hangs half-open after a crash ends when TCP finds out.
-func (s *Server) servePeer(ctx context.Context, nc net.Conn, r *bufio.Reader, from shard.ServerID) {
+func (s *Server) servePeer(ctx context.Context, nc net.Conn, r *bufio.Reader, h *wire.Hello) {
 	defer afterFunc(ctx, func() { nc.Close() })()
-	err := s.readPeer(r, from)
+	err := s.readPeer(r, h.Server, h.Addr())
 	if ctx.Err() == nil && !errors.Is(err, io.EOF) && !errors.Is(err, net.ErrClosed) {
-		s.o.Logger.Warn("peer connection closed", "peer", from, "err", err)
+		s.o.Logger.Warn("peer connection closed", "peer", h.Server, "err", err)
 	}
 }
 
-func (s *Server) readPeer(r *bufio.Reader, from shard.ServerID) error {
+func (s *Server) readPeer(r *bufio.Reader, from shard.ServerID, addr string) error {
+	if addr != "" {
+		withdraw, err := s.peers.announce(shard.Server{ID: from, Addr: addr})
+		if err != nil {
+			return err
+		}
+		defer withdraw()
+	}
 	for {
 		m, err := wire.ReadFrame(r)
 		if err != nil {
@@ -328,15 +336,18 @@ func (s *Server) readPeer(r *bufio.Reader, from shard.ServerID) error {
 }
 
 // serveClient reads a client's requests, as long as its token is good.
-func (s *Server) serveClient(ctx context.Context, in *meter, r *bufio.Reader, token *keys.Token) {
+func (s *Server) serveClient(ctx context.Context, in *meter, r *bufio.Reader, legacy bool, token *keys.Token) {
 	c := newConn(in.nc, r, s.o.QueueBytes)
-	c.budget, in.c = &s.budget, c
+	c.budget, c.legacy, in.c = &s.budget, legacy, c
 	if token != nil {
 		c.token = token.Name
 	}
 	c.use.read()
 	go c.write()
 	id := s.enter(c)
+	if c.legacy && s.hasSplit() { // since its handshake
+		c.fail(errLegacyClient)
+	}
 	unwatch := afterFunc(ctx, func() { c.Close() })
 	if token != nil {
 		defer time.AfterFunc(time.Until(token.Until), func() { c.fail(keys.ErrExpired) }).Stop()

@@ -88,6 +88,7 @@ type node struct {
 	front     *front
 	server    *eventloop.Server
 	search    indexFeed
+	diskBytes uint64 // of the data directory, when it was last measured
 }
 
 // Run runs a server until ctx ends or something fails. At the end of ctx it hands over leadership
@@ -125,7 +126,7 @@ func (n *node) serverOptions(ctx context.Context) eventloop.Options {
 			Server: n.o.Server, Topology: n.o.Topology, Keys: n.keys, Version: n.o.Version,
 			Debug:            n.o.Logger.Enabled(ctx, slog.LevelDebug),
 			FoundingDecimals: foundingDecimals(n.o.Topology),
-			MoreCounters:     n.counters, Unsent: n.net.Unsent, Search: n.search.index,
+			MoreStatus:       n.describe, Unsent: n.net.Unsent, Search: n.search.index,
 			Limits: replica.Limits{Prepared: n.o.MaxPrepared, SilentTicks: int(n.o.SilentAfter / tickInterval)},
 		},
 	}
@@ -192,13 +193,9 @@ func (n *node) listen(addr string) (err error) {
 	if warning != "" {
 		n.o.Logger.Warn(warning)
 	}
-	var servers []shard.Server
-	for _, c := range n.o.Topology.Clusters {
-		servers = append(servers, c.Servers...)
-	}
 	n.net, err = transport.Listen(transport.Options{
 		Server: n.o.Server, Shard: n.cluster.Shard, Topology: *n.o.Topology, Keys: n.keys, Authority: n.authority,
-		Peers: servers, Listen: addr, Logger: n.o.Logger, AllowFaults: n.o.AllowFaults,
+		Peers: n.o.Topology.Servers(), Listen: addr, Logger: n.o.Logger, AllowFaults: n.o.AllowFaults,
 		MaxClients: places,
 	})
 	if err != nil {

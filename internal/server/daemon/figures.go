@@ -3,15 +3,22 @@ package daemon
 import (
 	"maps"
 	"runtime"
+
+	"raftbank/internal/core/api"
 )
 
-// counters returns what status shows beside the replica's own counters. The loop's goroutine calls it.
-func (n *node) counters() map[string]uint64 {
-	w := n.server.Log().Written()
-	m := map[string]uint64{"clients_dropped": n.net.Dropped(), "clients_displaced": n.net.Displaced(), "log_bytes": w.Bytes, "log_syncs": w.Syncs,
-		"goroutines": uint64(runtime.NumGoroutine())}
+// describe adds to a status what the replica does not know. The loop's goroutine calls it.
+func (n *node) describe(s *api.ServerStatus) {
+	s.DiskBytes, s.OldClients = n.diskBytes, n.net.LegacyClients()
+	m, w := s.Counters, n.server.Log().Written()
+	n.addNetworkCounters(m)
 	maps.Copy(m, n.server.Store().Figures())
-	m["search_rows"] = n.search.index.Indexed()
+	m["log_bytes"], m["log_syncs"] = w.Bytes, w.Syncs
+	m["goroutines"], m["search_rows"] = uint64(runtime.NumGoroutine()), n.search.index.Indexed()
 	processFigures(m)
-	return m
+}
+
+func (n *node) addNetworkCounters(m map[string]uint64) {
+	m["clients_dropped"], m["clients_displaced"] = n.net.Dropped(), n.net.Displaced()
+	m["old_client_connections"] = n.net.LegacyHellos()
 }

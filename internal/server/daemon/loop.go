@@ -1,6 +1,7 @@
 package daemon
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -136,6 +137,7 @@ func (l *loop) wait(done *<-chan struct{}, ticks <-chan time.Time, busy bool) er
 		if err := l.watch.judge(seen.lost); err != nil {
 			return err
 		}
+		l.node.diskBytes = cmp.Or(seen.used, l.node.diskBytes)
 		if l.disk = seen.disk; l.disk.TotalBytes > 0 {
 			l.server.Replica().Group.SetDisk(l.disk.AvailBytes, l.disk.TotalBytes)
 		}

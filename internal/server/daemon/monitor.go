@@ -98,7 +98,7 @@ func (l *loop) figures() *figures {
 	if r := l.server.Replica(); r != nil {
 		f.Figures, f.written, f.checkpoint = r.Figures(), l.server.Log().Written().Bytes, l.server.Store().Last().Index
 		f.unindexed = n.search.behind(r)
-		f.Counters["clients_dropped"], f.Counters["clients_displaced"] = n.net.Dropped(), n.net.Displaced()
+		n.addNetworkCounters(f.Counters)
 	}
 	return f
 }

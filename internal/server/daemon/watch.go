@@ -11,6 +11,9 @@ import (
 // watchEveryTicks is how often a server looks whether its files are still there: twice a second.
 const watchEveryTicks = 10
 
+// measureEveryLooks is how often a look also measures the data directory.
+const measureEveryLooks = 10
+
 // watch looks whether the names of the files that a server writes to still lead to them, and what is free of its disk. The looks are made on a goroutine of
 // their own: they may wait for the disk.
 type watch struct {
@@ -26,18 +29,39 @@ type watch struct {
 type sight struct {
 	lost string        // a name that leads nowhere; "": there is none
 	disk vfs.DiskUsage // zero: the system does not say
+	used uint64        // bytes in the data directory; 0: not measured this time
 }
 
 func (n *node) newWatch() *watch {
 	files := func() []datadir.Watched { return append(n.server.Log().Files(), n.server.Store().Files()...) }
 	w := n.dir.Watch()
 	w.Look(files()) // remembers which files they are; what is lost already, the next look finds
+	n.diskBytes = treeSize(n.dir.FS(), n.dir.Path())
+	looks := 0 // they run one at a time
 	look := func(files []datadir.Watched) (s sight) {
+		if looks++; looks%measureEveryLooks == 0 {
+			s.used = treeSize(n.dir.FS(), n.dir.Path())
+		}
 		s.lost = w.Look(files)
 		s.disk, _ = n.dir.FS().GetDiskUsage(n.dir.Path())
 		return s
 	}
 	return &watch{files: files, look: look, gone: n.dir.GoneError, found: make(chan sight, 1)}
+}
+
+// treeSize returns the size of the files in and below a directory. Files that are deleted meanwhile
+// count as empty.
+func treeSize(fs vfs.FS, dir string) (bytes uint64) {
+	names, _ := fs.List(dir)
+	for _, name := range names {
+		path := fs.PathJoin(dir, name)
+		if info, err := fs.Stat(path); err == nil && info.IsDir() {
+			bytes += treeSize(fs, path)
+		} else if err == nil {
+			bytes += uint64(info.Size())
+		}
+	}
+	return bytes
 }
 
 // results returns the channel of what looks have found.

@@ -2,7 +2,6 @@ package replica
 
 import (
 	"fmt"
-	"maps"
 	"strconv"
 
 	"raftbank/internal/core/api"
@@ -91,8 +90,9 @@ func (r *Replica) status() *api.ServerStatus {
 	if l := int(r.Group.Status().Leader); l != 0 {
 		s.Leader = &l
 	}
-	if r.options.MoreCounters != nil {
-		maps.Copy(s.Counters, r.options.MoreCounters())
+	r.describePlacement(s)
+	if r.options.MoreStatus != nil {
+		r.options.MoreStatus(s)
 	}
 	return s
 }

@@ -6,6 +6,7 @@ import (
 
 	"go.etcd.io/raft/v3"
 
+	"raftbank/internal/core/api"
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/txn"
@@ -72,8 +73,8 @@ type Options struct {
 	Search view.SearchIndex
 	// Unsent returns how many bytes of answers to a client's connection have not left; nil: never any.
 	Unsent func(conn uint64) int
-	// MoreCounters returns counters of the caller that status shows beside the replica's; nil: none.
-	MoreCounters func() map[string]uint64
+	// MoreStatus adds to a status what only the caller knows. May be nil.
+	MoreStatus func(*api.ServerStatus)
 }
 
 // Output is what a turn wants done.
