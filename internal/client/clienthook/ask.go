@@ -2,7 +2,6 @@ package clienthook
 
 import (
 	"context"
-	"crypto/rand"
 	"encoding/json"
 	"fmt"
 	"time"
@@ -22,9 +21,7 @@ const (
 func Ask(ctx context.Context, addr string, m wire.Message) (*wire.Reply, error) {
 	ctx, cancel := context.WithTimeout(ctx, askBound)
 	defer cancel()
-	var h wire.Hello
-	rand.Read(h.Nonce[:])
-	c, _, err := transport.Dial(ctx, addr, h)
+	c, _, err := dial(ctx, addr)
 	if err != nil {
 		return nil, err
 	}
@@ -46,18 +43,22 @@ func Ask(ctx context.Context, addr string, m wire.Message) (*wire.Reply, error) 
 }
 
 // askLeader sends a request to whoever leads a shard.
-func askLeader(ctx context.Context, t *shard.Topology, s shard.ID, build func(wire.Header) wire.Message) (*wire.Reply, error) {
+func askLeader(ctx context.Context, t bank, s shard.ID, build func(wire.Header) wire.Message) (*wire.Reply, error) {
 	ctx, cancel := context.WithTimeout(ctx, askBound)
 	defer cancel()
 	var last error
+	h := wire.Header{Request: 1, Shard: s, Placement: t.Version()}
 	for ctx.Err() == nil {
 		for _, server := range t.Cluster(s).Servers {
-			reply, err := Ask(ctx, server.Addr, build(wire.Header{Request: 1, Shard: s, Placement: shard.FirstVersion}))
+			reply, err := Ask(ctx, server.Addr, build(h))
 			switch {
 			case err != nil:
 				last = err
 			case reply.Status == wire.StatusOK:
 				return reply, nil
+			case reply.Status == wire.StatusWrongShard && reply.Table.Version() < h.Placement:
+				last = fmt.Errorf("server %s has an older placement table", server.ID)
+				_, _ = Ask(ctx, server.Addr, &wire.TableRequest{Header: h, Table: t.table}) // the next round shows the result
 			default:
 				last = fmt.Errorf("server %s refused the request: status %d %s", server.ID, reply.Status, reply.Text)
 			}
@@ -73,6 +74,11 @@ func askLeader(ctx context.Context, t *shard.Topology, s shard.ID, build func(wi
 // Fault sets the faults of a server's transport. Servers refuse it without --allow-faults.
 func Fault(ctx context.Context, t *shard.Topology, s shard.ServerID, f transport.Faults) error {
 	server, cluster, ok := t.Server(s)
+	if !ok { // it may belong to a cluster that the configuration lacks
+		if now, err := present(ctx, t); err == nil {
+			server, cluster, ok = now.Server(s)
+		}
+	}
 	if !ok {
 		return fmt.Errorf("this bank has no server %s", s)
 	}

@@ -22,29 +22,34 @@ type ShardAnswer struct {
 
 // SendLatePrepare sends one PREPARE to the last participant of a transfer between two shards, as a copy that the network
 // delivers late, and returns the answer. It finishes nothing (docs/PROTOCOL.md, section 11, point 7).
-func SendLatePrepare(ctx context.Context, t *shard.Topology, r ledger.Record) (ShardAnswer, error) {
-	parts, err := crossParts(t, &r)
+func SendLatePrepare(ctx context.Context, config *shard.Topology, r ledger.Record) (ShardAnswer, error) {
+	t, parts, err := crossParts(ctx, config, &r)
 	if err != nil {
 		return ShardAnswer{}, err
 	}
 	return prepareAt(ctx, t, parts[1], r)
 }
 
-func crossParts(t *shard.Topology, r *ledger.Record) ([]shard.ID, error) {
+// crossParts returns the bank as it is now, and the participants of a transfer between clusters.
+func crossParts(ctx context.Context, config *shard.Topology, r *ledger.Record) (bank, []shard.ID, error) {
+	t, err := present(ctx, config)
+	if err != nil {
+		return t, nil, err
+	}
 	route, _ := ledger.Route(t.Map(), ledger.Operation{*r})
 	if !route.Cross() {
-		return nil, errors.New("the accounts are not on two clusters")
+		return t, nil, errors.New("the accounts are not on two clusters")
 	}
-	return route.Shards(), nil
+	return t, route.Shards(), nil
 }
 
-func prepareAt(ctx context.Context, t *shard.Topology, s shard.ID, r ledger.Record) (ShardAnswer, error) {
+func prepareAt(ctx context.Context, t bank, s shard.ID, r ledger.Record) (ShardAnswer, error) {
 	return answerOf(ctx, t, s, func(h wire.Header) wire.Message {
 		return &wire.PrepareRequest{Header: h, Records: []ledger.Record{r}, Digests: []ledger.Digest{ledger.DigestOf(r)}}
 	})
 }
 
-func answerOf(ctx context.Context, t *shard.Topology, s shard.ID, build func(wire.Header) wire.Message) (ShardAnswer, error) {
+func answerOf(ctx context.Context, t bank, s shard.ID, build func(wire.Header) wire.Message) (ShardAnswer, error) {
 	reply, err := askLeader(ctx, t, s, build)
 	out := ShardAnswer{Shard: s}
 	if err != nil {
@@ -76,9 +81,9 @@ type LieReport struct {
 // Lie plays a client that breaks the protocol (docs/PROTOCOL.md, section 11, point 9): it sends two contents under one id, a
 // FINISH with forged certificates, both ways, and a cancel without certificate. Nothing of it may move or release money;
 // recovery, or a client's Resolve, then aborts both contents.
-func Lie(ctx context.Context, t *shard.Topology, r ledger.Record) (LieReport, error) {
+func Lie(ctx context.Context, config *shard.Topology, r ledger.Record) (LieReport, error) {
 	var report LieReport
-	parts, err := crossParts(t, &r)
+	t, parts, err := crossParts(ctx, config, &r)
 	if err != nil {
 		return report, err
 	}

@@ -11,6 +11,7 @@ import (
 	"io"
 	"os"
 	"reflect"
+	"slices"
 	"strings"
 	"testing"
 
@@ -29,6 +30,9 @@ var allTypes = []Type{
 	TypeTransfer, TypePrepare, TypeFinish, TypeInquire, TypeStatus, TypeCancel, TypeBalance, TypeAdmin, TypeReply,
 	TypeAudit, TypeQuery,
 }
+
+// everyType adds the types that golden.txt, which has the frames of version 7, does not have.
+var everyType = append(slices.Clip(allTypes), TypeChange, TypeTable)
 
 func TestRoundTrip(t *testing.T) {
 	checks := map[Type]func(*rapid.T) Message{
@@ -54,8 +58,10 @@ func TestRoundTrip(t *testing.T) {
 		TypeReply:          draw[Reply],
 		TypeAudit:          draw[AuditRequest],
 		TypeQuery:          draw[QueryRequest],
+		TypeChange:         draw[ChangeRequest],
+		TypeTable:          draw[TableRequest],
 	}
-	for _, typ := range allTypes {
+	for _, typ := range everyType {
 		t.Run(typ.String(), rapid.MakeCheck(func(t *rapid.T) {
 			want := checks[typ](t)
 			if want.kind() != typ {
@@ -95,7 +101,8 @@ func onlySent(f reflect.StructField) bool {
 func isDetail(of reflect.Type, field int) bool {
 	name := of.Field(field).Name
 	return of == reflect.TypeFor[txn.Vote]() && (name == "TimeNs" || name == "TextHash") ||
-		of == reflect.TypeFor[txn.Block]() && name == "Placement"
+		of == reflect.TypeFor[txn.Block]() && name == "Placement" ||
+		(of == reflect.TypeFor[Reply]() || of == reflect.TypeFor[HelloReply]()) && name == "Table"
 }
 
 // settle makes a value one that decoding yields: nil for empty lists, parallel lists of one
@@ -135,6 +142,13 @@ func settle(v reflect.Value) {
 			}
 		case *Reply:
 			m.Committed, m.Voted = orderly(m.Committed), orderly(m.Voted)
+			if len(m.Table.Splits) == 0 {
+				m.Table = txn.Table{}
+			}
+		case *HelloReply:
+			if m.Legacy {
+				m.Table = txn.Table{}
+			}
 		}
 	}
 }
@@ -156,7 +170,11 @@ func TestGolden(t *testing.T) {
 	for _, typ := range allTypes {
 		fmt.Fprintf(&got, "%s\n%s", typ, hex.Dump(Append(nil, sample(typ))))
 	}
-	const file = "testdata/golden.txt"
+	checkGolden(t, "testdata/golden.txt", &got)
+}
+
+func checkGolden(t *testing.T, file string, got *strings.Builder) {
+	t.Helper()
 	if *rewrite {
 		if err := os.WriteFile(file, []byte(got.String()), 0o644); err != nil {
 			t.Fatal(err)
@@ -219,7 +237,7 @@ func fill(v reflect.Value, n *uint64) {
 // TestNewerHello: a newer program may say Hello, and learns from the answer which version to speak.
 func TestNewerHello(t *testing.T) {
 	frame := Append(nil, &Hello{Role: RoleClient, Token: "t"})
-	for version, want := range map[byte]error{Version: nil, Version + 1: nil, Version + 2: ErrVersion, Version - 1: ErrVersion} {
+	for version, want := range map[byte]error{Version: nil, Version + 1: nil, Version + 2: ErrVersion, LegacyVersion: nil, LegacyVersion - 1: ErrVersion} {
 		frame[8] = version
 		copy(frame[4:], appendU32(nil, crcOf(frame[8:])))
 		if _, err := ReadFrame(bufio.NewReader(bytes.NewReader(frame))); !errors.Is(err, want) {
@@ -238,7 +256,7 @@ func TestReadFrameErrors(t *testing.T) {
 	// resealed returns a frame with any body and a checksum that fits.
 	resealed := func(version, typ byte, payload ...byte) []byte {
 		b := Append(nil, &rawMessage{Type(typ), payload})
-		if version == Version {
+		if version == LegacyVersion {
 			return b
 		}
 		b[8] = version
@@ -260,15 +278,17 @@ func TestReadFrameErrors(t *testing.T) {
 		{"length of one", append([]byte{1, 0, 0, 0}, good[4:]...), ErrTruncated},
 		{"an HTTP request", []byte("GET / HTTP/1.1\r\nHost: localhost\r\n\r\n"), ErrTooLarge},
 		{"next version", resealed(Version+1, byte(TypeProof), make([]byte, 32)...), ErrVersion},
-		{"unknown type", resealed(Version, 99), ErrUnknownType},
-		{"trailing byte", resealed(Version, byte(TypeProof), make([]byte, 33)...), ErrTrailing},
-		{"short payload", resealed(Version, byte(TypeProof), make([]byte, 31)...), ErrTruncated},
-		{"list longer than the payload", resealed(Version, byte(TypeStatus), append(make([]byte, 16), 0, 1, 0, 0)...), ErrTruncated},
-		{"list over the batch", resealed(Version, byte(TypeStatus), append(make([]byte, 16), 0, 0, 1, 0)...), ErrTooLarge},
+		{"version 8 without need", resealed(Version, byte(TypeProof), make([]byte, 32)...), ErrMalformed},
+		{"a table request of version 7", resealed(LegacyVersion, byte(TypeTable), Append(nil, &TableRequest{})[HeaderBytes:]...), ErrMalformed},
+		{"unknown type", resealed(LegacyVersion, 99), ErrUnknownType},
+		{"trailing byte", resealed(LegacyVersion, byte(TypeProof), make([]byte, 33)...), ErrTrailing},
+		{"short payload", resealed(LegacyVersion, byte(TypeProof), make([]byte, 31)...), ErrTruncated},
+		{"list longer than the payload", resealed(LegacyVersion, byte(TypeStatus), append(make([]byte, 16), 0, 1, 0, 0)...), ErrTruncated},
+		{"list over the batch", resealed(LegacyVersion, byte(TypeStatus), append(make([]byte, 16), 0, 0, 1, 0)...), ErrTooLarge},
 		{"empty run", repliedRuns(Run{3, 0}), ErrMalformed},
 		{"runs that overlap", repliedRuns(Run{3, 2}, Run{4, 1}), ErrMalformed},
 		{"run beyond a batch", repliedRuns(Run{MaxBatch, 1}), ErrMalformed},
-		{"truth value 2", resealed(Version, byte(TypeBalance), append(make([]byte, 16), 2, 0, 0, 0, 0)...), ErrMalformed},
+		{"truth value 2", resealed(LegacyVersion, byte(TypeBalance), append(make([]byte, 16), 2, 0, 0, 0, 0)...), ErrMalformed},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			_, err := ReadFrame(bufio.NewReader(bytes.NewReader(c.input)))
@@ -307,16 +327,23 @@ func crcOf(b []byte) uint32 { return crc32.Checksum(b, castagnoli) }
 
 // FuzzDecode: any payload either is refused or is the one encoding of its message.
 func FuzzDecode(f *testing.F) {
-	for _, typ := range allTypes {
-		f.Add(uint8(typ), appendMessage(nil, sample(typ)))
-		f.Add(uint8(typ), appendMessage(nil, messages[typ].empty()))
+	seeds := samples8()
+	for _, typ := range everyType {
+		seeds = append(seeds, sample(typ), messages[typ].empty())
 	}
-	f.Fuzz(func(t *testing.T, typ uint8, payload []byte) {
-		m, err := decode(Type(typ), payload)
+	for _, m := range seeds {
+		f.Add(IsLegacy(m), uint8(m.kind()), Append(nil, m)[HeaderBytes:])
+	}
+	f.Fuzz(func(t *testing.T, legacy bool, typ uint8, payload []byte) {
+		version := byte(Version)
+		if legacy {
+			version = LegacyVersion
+		}
+		m, err := decode(version, Type(typ), payload)
 		if err != nil {
 			return
 		}
-		if again := appendMessage(nil, m); !bytes.Equal(again, payload) {
+		if again := Append(nil, m); again[prefixBytes] != version || !bytes.Equal(again[HeaderBytes:], payload) {
 			t.Fatalf("%s: %x encodes as %x", m.kind(), payload, again)
 		}
 	})
@@ -326,6 +353,9 @@ func FuzzDecode(f *testing.F) {
 func FuzzReadFrame(f *testing.F) {
 	for _, typ := range allTypes {
 		f.Add(Append(nil, sample(typ)))
+	}
+	for _, m := range samples8() {
+		f.Add(Append(nil, m))
 	}
 	f.Fuzz(func(t *testing.T, b []byte) {
 		r := bufio.NewReader(bytes.NewReader(b))

@@ -29,6 +29,7 @@ func TestMemoryOf(t *testing.T) {
 		&QueryRequest{Names: []string{text}},
 		&QueryRequest{Accounts: make([]shard.Account, large/8)},
 		&QueryRequest{Text: text},
+		&TableRequest{Table: txn.Table{Splits: []shard.Split{{Servers: []shard.Server{{Addr: text}}}}}},
 		&AdminRequest{Kind: text},
 		&AdminRequest{Body: bytes},
 	} {

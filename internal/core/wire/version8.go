@@ -78,3 +78,6 @@ func legacyFields(t reflect.Type) int {
 	}
 	return t.NumField()
 }
+
+// IsLegacy reports whether release 0.2.0 can read the frame of m.
+func IsLegacy(m Message) bool { return frameVersion(m) == LegacyVersion }

@@ -36,6 +36,8 @@ func TestUnderTLS(t *testing.T) {
 		{"dialler without key", TestDiallerWithoutKey},
 		{"peers' messages only", TestPeerMaySendPeersMessagesOnly},
 		{"leaving during the handshake", TestLeavingDuringHandshakeIsNoWarning},
+		{"new server is answered", TestNewServerIsAnswered},
+		{"old clients end with a split", TestOldClientsEndWithASplit},
 		{"client asks", TestClientAsksAndIsAnswered},
 		{"close sends the rest", TestCloseSendsWhatIsQueued},
 		{"client that does not read", TestClientThatDoesNotRead},
