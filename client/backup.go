@@ -74,20 +74,26 @@ func (c *Client) Backup(ctx context.Context, dir string, o BackupOptions) (Backu
 	case a.Error != nil:
 		return Backup{}, a.Error
 	}
-	decimals, topology, err := c.decimalsForBackup(ctx) // after the cut, so that it has every currency before it
-	if err != nil {
+	p := backup.Point{Raftbank: o.Version, Bank: bank, Open: c.token == nil, Time: now, Cut: a.Epoch}
+	var topology shard.Topology
+	if err := c.following(func(c *Client) (err error) {
+		p.Decimals, topology, err = c.decimalsForBackup(ctx) // after the cut, so that it has every currency before it
+		return err
+	}); err != nil {
 		return Backup{}, err
 	}
-	p := backup.Point{
-		Format: backup.Format, Raftbank: o.Version, Bank: bank, Open: c.token == nil, Time: now, Cut: a.Epoch, Configuration: config.Format(&topology),
-		Decimals: decimals,
-	}
+	// Each split since the cut has added one cluster that the audit does not have.
+	p.Configuration = config.Format(topology.At(topology.Version() - shard.Version(len(topology.Clusters)-len(a.Shards))))
+	slices.SortFunc(a.Shards, func(x, y ShardAudit) int { return x.Shard - y.Shard })
 	for _, s := range a.Shards {
 		if s.CutRows == 0 {
 			return Backup{}, &Error{Code: CodeUsage, Phase: phaseBackup, Shard: s.Shard, Message: fmt.Sprintf("server %d of %s runs a version that does not support backups", s.Server, s.Cluster),
 				Hint: "upgrade every server first: raftbank upgrade"}
 		}
-		p.Shards = append(p.Shards, backup.Shard{Shard: s.Shard, Rows: s.CutRows, Accounts: s.Accounts, BookNs: s.BookNs, Totals: totalsOfBackup(s.Totals)})
+		p.Shards = append(p.Shards, backup.Shard{
+			Shard: s.Shard, Rows: s.CutRows, Accounts: s.Accounts, BookNs: s.BookNs, Totals: totalsOfBackup(s.Totals),
+			Parent: int(topology.Cluster(shard.ID(s.Shard)).Parent), Inherited: s.InheritedRows,
+		})
 	}
 	out := Backup{Dir: dir, Point: p.Name(), Time: now, Bank: bank, Cut: a.Epoch, Rows: p.Rows(), Totals: a.Totals}
 	if out.New, out.Bytes, err = c.copyRows(ctx, dir, &p, a.Shards, o.Progress); err != nil {
@@ -114,7 +120,7 @@ func (c *Client) bankID(ctx context.Context) (string, error) {
 	ctx, cancel := context.WithTimeout(ctx, backupPatience)
 	defer cancel()
 	var last error
-	for _, s := range c.topology.Servers() {
+	for _, s := range c.latest().topology.Servers() {
 		nc, hello, err := c.o.dial(ctx, s.Addr)
 		if err != nil {
 			last = err
@@ -157,12 +163,12 @@ func (c *Client) copyRows(ctx context.Context, dir string, p *backup.Point, shar
 	copies, lacking := make([]rowCopy, len(p.Shards)), uint64(0)
 	var done atomic.Uint64
 	for i := range copies {
-		have, err := backup.Have(dir, p.Shards[i].Shard)
+		have, err := backup.Have(dir, &p.Shards[i])
 		if err != nil {
 			return 0, 0, diskError(err)
 		}
 		copies[i] = rowCopy{c: c, dir: dir, bank: p.Bank, shard: &p.Shards[i], have: have, done: &done}
-		copies[i].order(c.topology.Cluster(shard.ID(p.Shards[i].Shard)), shards[i].Server)
+		copies[i].order(c.latest().topology.Cluster(shard.ID(p.Shards[i].Shard)), shards[i].Server)
 		lacking += p.Shards[i].Rows - min(p.Shards[i].Rows, have)
 	}
 	ctx, cancel := context.WithCancelCause(ctx)
@@ -216,7 +222,7 @@ func (r *rowCopy) order(cluster *shard.Cluster, leader int) {
 }
 
 func (r *rowCopy) run(ctx context.Context) error {
-	if r.have > 0 {
+	if min(r.have, r.shard.Rows) > r.shard.Inherited {
 		if err := r.continues(ctx); err != nil {
 			return err
 		}
@@ -275,11 +281,13 @@ func (r *rowCopy) ask(ctx context.Context, first, n uint64) ([]byte, error) {
 	for began := time.Now(); time.Since(began) < backupPatience; {
 		for i, s := range r.servers {
 			q := &wire.QueryRequest{Kind: wire.QueryRows, Cursor: strconv.FormatUint(first, 10), Limit: uint32(n)}
-			res, err := r.c.ask(ctx, session.Call{Shard: shard.ID(r.shard.Shard), Server: s, Ticks: surveyTicks, Build: func(h wire.Header) wire.Message {
-				m := *q
-				m.Header = h
-				return &m
-			}}, phaseBackup)
+			res, err := follow(r.c, func(c *Client) (*session.Result, error) { // a split changes no row
+				return c.ask(ctx, session.Call{Shard: shard.ID(r.shard.Shard), Server: s, Ticks: surveyTicks, Build: func(h wire.Header) wire.Message {
+					m := *q
+					m.Header = h
+					return &m
+				}}, phaseBackup)
+			})
 			switch {
 			case ctx.Err() != nil:
 				return nil, ctx.Err()

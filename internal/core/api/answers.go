@@ -298,6 +298,8 @@ type ShardAudit struct {
 	Unfinished int     `json:"unfinished"` // transfers that were under way between clusters at the cut, and are contained
 	CutIndex   uint64  `json:"cut_index"`  // raft index of the cut
 	CutRows    uint64  `json:"cut_rows"`   // rows of history before it
+	// InheritedRows is how many of them the cluster has in common with the one that it was split from.
+	InheritedRows uint64 `json:"inherited_rows,omitempty"`
 	// BookNs is the cluster's book time, at the cut or later. Servers of 0.2.0 do not report it.
 	BookNs int64 `json:"book_time_ns,omitempty"`
 

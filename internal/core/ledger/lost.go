@@ -15,20 +15,39 @@ type Lost struct {
 	CommitNs  int64  // as in Row
 }
 
-// LostBy returns what one shard has committed with another, of which that one has lost its side. If that one refused it, the refusal stands behind
-// what its majority knew, for else nobody could have committed: it counts for nothing.
-func LostBy(of, by *State) (lost []Lost) {
+// Survivor is what is left of a shard's history: the first rows of a state. That is the shard's own
+// state, or one that has those rows in common with it because of a split.
+type Survivor struct {
+	Shard shard.ID
+	State *State
+	Rows  uint64
+}
+
+// voted reports whether the surviving rows have a YES vote or a commit for an operation. A refusal
+// of an operation that another shard has committed cannot have reached a majority, and does not count.
+func (v Survivor) voted(op Operation) bool {
+	o, known := v.State.Lookup(op.ID())
+	switch {
+	case !known || o.VotePos >= v.Rows:
+		return false
+	case o.State == Committed && o.FinalPos < v.Rows:
+		return true
+	case o.State == Aborted && o.FinalPos < v.Rows:
+		return false
+	}
+	return v.State.operationAt(o.VotePos).Same(op) // it was prepared when the rows ended
+}
+
+// LostBy returns the operations that by has committed, and whose side a participant has lost.
+// table is the bank's newest placement table.
+func LostBy(of Survivor, by *State, table shard.Map) (lost []Lost) {
 	for from := uint64(0); from < by.RowCount(); from += 1024 {
 		for _, row := range by.Rows(from, 1024) {
 			if row.Later || row.Kind != RowCommit {
 				continue
 			}
 			op := by.operationAt(row.Prev - 1) // the vote has the text, too
-			if route, _ := by.Route(op); !route.Has(of.shard) {
-				continue
-			}
-			o, known := of.Lookup(op.ID())
-			if !known || o.State == Aborted || o.State == Prepared && !o.Operation().Same(op) {
+			if route, _ := Route(table, op); route.Has(of.Shard) && !of.voted(op) {
 				lost = append(lost, Lost{Operation: slices.Clone(op), Epoch: row.Epoch, CommitNs: row.CommitNs})
 			}
 		}

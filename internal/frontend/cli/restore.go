@@ -39,7 +39,8 @@ func newRestoreCmd(a *App) *cobra.Command {
 			"backup can be sent again with the same ids, and nothing is applied twice. No hold expires during the first 24 "+
 			"hours after the restore, so resend captures within that time.\n\n"+
 			"A backup contains its own configuration. Use --config to give the new bank different addresses or a "+
-			"different number of servers; its clusters, accounts and currencies must stay the same.\n\n"+
+			"different number of servers; its clusters, accounts and currencies must stay the same. A backup from "+
+			"before a split restores the clusters of that time.\n\n"+
 			"If a cluster has permanently lost a majority of its servers, stop all servers and specify the surviving "+
 			"data directories, at least one per cluster. Anything that only the lost servers stored is lost. A lost "+
 			"account that was paid from another cluster is recreated as lost-N:NUMBER. The command shows what would "+
@@ -283,6 +284,10 @@ func (a *App) leftText(left *restore.Left) {
 		if len(c.Without) > 0 {
 			missing = ". Servers not included: " + human.List(c.Without)
 		}
+		if c.From != 0 {
+			say("  %s: rebuilt from server %s of %s, which has its history up to the split, written at %s%s", c.Shard, c.Server, c.From, a.clockText(c.Time.UnixNano()), missing)
+			continue
+		}
 		say("  %s: server %s is the most up to date, with entry %s written at %s%s", c.Shard, c.Server, human.Count(c.Index), a.clockText(c.Time.UnixNano()), missing)
 	}
 	if n := len(left.OneSided); n > 0 {
@@ -296,7 +301,7 @@ func (a *App) leftText(left *restore.Left) {
 			say("  The data of %s ends %s before that of the newest cluster. Anything it accepted after that is lost, except cross-cluster transfers", c.Shard, human.Duration(short))
 		}
 	}
-	if slices.ContainsFunc(left.Clusters, func(c restore.LeftCluster) bool { return len(c.Without) > 0 }) {
+	if slices.ContainsFunc(left.Clusters, func(c restore.LeftCluster) bool { return len(c.Without) > 0 || c.From != 0 }) {
 		say("Anything that was stored only on the servers not included is lost.")
 	} else {
 		say("No server's directory is missing, and the data needs no migration. Servers can run on it as it is.")

@@ -241,7 +241,7 @@ func (v *View) Audit(n *ledger.Snapshot) *api.ShardAudit {
 	return &api.ShardAudit{
 		Shard: int(s), Cluster: s.String(), Server: int(v.Server),
 		Accounts: n.Accounts, Totals: totalsOf(n.Totals), Unfinished: n.Unfinished, CutIndex: n.Cut.Index, CutRows: n.Cut.Rows,
-		AccountsByCurrency: accounts, BookNs: v.State.BookNs(),
+		AccountsByCurrency: accounts, BookNs: v.State.BookNs(), InheritedRows: v.State.FirstOwnRow(),
 	}
 }
 

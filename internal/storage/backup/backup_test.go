@@ -58,7 +58,7 @@ func TestRows(t *testing.T) {
 	write(t, dir, 10_000, 10_001)
 	write(t, dir, 5, 20_000) // of a backup that ran at the same time
 	write(t, dir, 30_000, 30_100)
-	if have, err := Have(dir, 1); have != 20_000 || err != nil {
+	if have, err := Have(dir, &Shard{Shard: 1}); have != 20_000 || err != nil {
 		t.Errorf("%d rows, %v", have, err)
 	}
 	for _, x := range [][2]uint64{{0, 20_000}, {0, 1}, {9_999, 10_001}, {19_999, 20_000}, {30_050, 30_100}, {7, 7}} {
@@ -119,12 +119,12 @@ func TestPoints(t *testing.T) {
 	totals := []api.Total{{Customers: "10", Bank: "-10"}}
 	at := time.Date(2026, 12, 24, 18, 0, 0, 0, time.UTC)
 	for i := range 3 {
-		p := Point{Format: Format, Bank: testBank, Time: at.Add(time.Duration(i) * time.Hour), Cut: uint32(i + 1), Shards: []Shard{{Shard: 1, Rows: 5, Totals: totals}, {Shard: 2, Rows: 6, Totals: totals}}}
+		p := Point{Bank: testBank, Time: at.Add(time.Duration(i) * time.Hour), Cut: uint32(i + 1), Shards: []Shard{{Shard: 1, Rows: 5, Totals: totals}, {Shard: 2, Rows: 6, Totals: totals}}}
 		if err := Add(dir, p); err != nil {
 			t.Fatal(err)
 		}
 	}
-	late := Point{Format: Format, Bank: testBank, Time: at.Add(-time.Hour), Cut: 4, Shards: []Shard{{Shard: 1, Rows: 5, Totals: totals}}}
+	late := Point{Bank: testBank, Time: at.Add(-time.Hour), Cut: 4, Shards: []Shard{{Shard: 1, Rows: 5, Totals: totals}}}
 	if err := Add(dir, late); err != nil { // the clock was put back
 		t.Fatal(err)
 	}

@@ -14,8 +14,11 @@ import (
 	"raftbank/internal/core/api"
 )
 
-// Format is the version of a point. From 0.2 on newer programs read older ones.
-const Format = 1
+// Versions of a point. A point has the lowest version that can describe it.
+const (
+	formatFounding = 1
+	formatSplit    = 2 // a cluster has inherited rows
+)
 
 // Point is one backup: the whole bank at an audit's cut.
 type Point struct {
@@ -40,12 +43,41 @@ type Shard struct {
 	Totals   []api.Total `json:"totals"` // as the audit has proven them
 	// BookNs is the cluster's book time, at the cut or later. Backups by 0.2.0 lack it.
 	BookNs int64 `json:"book_time_ns,omitempty"`
+	// A cluster that came from a split has the first Inherited rows in common with the cluster Parent.
+	// They count in Rows, but are stored only in the parent's files.
+	Parent    int    `json:"split_from,omitempty"`
+	Inherited uint64 `json:"inherited_rows,omitempty"`
 }
 
-// Rows returns the rows of all clusters together.
+// Shard returns a cluster's part of the point, or nil if it has none.
+func (p *Point) Shard(id int) *Shard {
+	if i := slices.IndexFunc(p.Shards, func(s Shard) bool { return s.Shard == id }); i >= 0 {
+		return &p.Shards[i]
+	}
+	return nil
+}
+
+// Read is like the function Read for a cluster's whole history, including the rows that it inherited.
+func (p *Point) Read(dir string, shard int, from, to uint64, each func(raw []byte) error) error {
+	if s := p.Shard(shard); from < s.Inherited {
+		if err := p.Read(dir, s.Parent, from, min(to, s.Inherited), each); err != nil {
+			return err
+		}
+		from = s.Inherited
+	}
+	return Read(dir, p.Bank, shard, from, to, each)
+}
+
+// inherits reports whether a cluster's inherited rows are rows of an older cluster of the point.
+func (p *Point) inherits(s Shard) bool {
+	parent := p.Shard(s.Parent)
+	return parent != nil && s.Parent < s.Shard && s.Inherited <= min(s.Rows, parent.Rows)
+}
+
+// Rows returns the rows of all clusters together. An inherited row counts once.
 func (p *Point) Rows() (n uint64) {
 	for i := range p.Shards {
-		n += p.Shards[i].Rows
+		n += p.Shards[i].Rows - p.Shards[i].Inherited
 	}
 	return n
 }
@@ -109,17 +141,26 @@ func readPoint(name string) (p Point, err error) {
 	if err := json.Unmarshal(data, &p); err != nil {
 		return p, fmt.Errorf("%s is damaged: %w%s", name, err, remedy)
 	}
-	if p.Format > Format {
-		return p, fmt.Errorf("%s has format %d, but this raftbank reads formats up to %d: use the newer raftbank that wrote it", name, p.Format, Format)
+	if p.Format > formatSplit {
+		return p, fmt.Errorf("%s has format %d, but this raftbank reads formats up to %d: use the newer raftbank that wrote it", name, p.Format, formatSplit)
 	}
 	if p.Format < 1 || p.Bank == "" || p.Cut == 0 || len(p.Shards) == 0 || slices.ContainsFunc(p.Shards, func(s Shard) bool { return len(s.Totals) == 0 }) {
 		return p, fmt.Errorf("%s is damaged: required fields are missing%s", name, remedy)
 	}
+	for _, s := range p.Shards {
+		if s.Inherited > 0 && !p.inherits(s) {
+			return p, fmt.Errorf("%s is damaged: C%d cannot have inherited %d rows from C%d%s", name, s.Shard, s.Inherited, s.Parent, remedy)
+		}
+	}
 	return p, nil
 }
 
-// Add writes a point, whole and durable. Its rows must be there.
+// Add writes a point, whole and durable, and sets its format. Its rows must be there.
 func Add(dir string, p Point) error {
+	p.Format = formatFounding
+	if slices.ContainsFunc(p.Shards, func(s Shard) bool { return s.Inherited > 0 }) {
+		p.Format = formatSplit
+	}
 	data, err := json.MarshalIndent(p, "", "  ")
 	if err != nil {
 		return err

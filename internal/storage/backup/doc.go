@@ -9,6 +9,9 @@
 // Rows never change, so each backup adds those that are new, and the earlier points stay good. A file of rows is a zstd stream with a checksum: magic
 // RBANKROW, version 4, bank 16, shard 4, number of the first row 8, and then ledger.RowSize bytes for each row. Numbers are little endian.
 //
+// The files of a cluster that came from a split begin with its first own row. The rows before it are
+// read from the parent's files, so the backup after a split is incremental too.
+//
 // A file appears under its name when it is whole and on disk. What an interrupted backup has copied is of use to the next one.
 //
 // Read first: Point, then Dir.

@@ -65,10 +65,11 @@ func at(all []span, row uint64) (best span, ok bool) {
 	return best, ok
 }
 
-// Have returns how many rows of a cluster the directory has without a gap.
-func Have(dir string, shard int) (rows uint64, err error) {
-	all, err := spans(dir, shard)
-	for s, ok := at(all, 0); ok; s, ok = at(all, rows) {
+// Have returns the first row of a cluster that the directory lacks. Inherited rows count as present.
+func Have(dir string, cluster *Shard) (rows uint64, err error) {
+	all, err := spans(dir, cluster.Shard)
+	rows = cluster.Inherited
+	for s, ok := at(all, rows); ok; s, ok = at(all, rows) {
 		rows = s.end
 	}
 	return rows, err

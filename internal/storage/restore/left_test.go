@@ -79,9 +79,9 @@ func TestCompareThreeClusters(t *testing.T) {
 				b.states[s] = before.states[s]
 			}
 
-			l := &Left{books: &books{lost: map[shard.ID][]ledger.Lost{}}}
+			l := &Left{books: &books{topology: shard.DefaultTopology(), lost: map[shard.ID][]ledger.Lost{}}}
 			for s := range shard.ID(3) {
-				l.members = append(l.members, &member{state: b.states[s+1]})
+				l.histories = append(l.histories, historyIn(&member{state: b.states[s+1]}, s+1, l.books.topology.Map()))
 			}
 			l.compare()
 

@@ -52,10 +52,11 @@ func Restore(ctx context.Context, o Options) (r Restored, err error) {
 			return err
 		}
 		if o.Topology != nil {
-			if err := sameBooks(b.topology, o.Topology); err != nil {
+			other := o.Topology.At(b.topology.Version()) // the bank may have grown since the backup
+			if err := sameBooks(b.topology, other); err != nil {
 				return err
 			}
-			b.topology = o.Topology
+			b.topology = other
 		}
 		if err := b.work(); err != nil {
 			return err
@@ -120,7 +121,11 @@ func into(path string, write func(to string) error) (err error) {
 func sameBooks(was, is *shard.Topology) error {
 	const remedy = "a restored bank must keep its clusters, accounts and currencies; only the addresses and the number of servers may change"
 	switch {
-	case !was.Map().Equal(is.Map()):
+	case is.Version() < was.Version() && sameClusters(was.At(is.Version()), is):
+		lacking := was.Splits()[is.Version()-shard.FirstVersion]
+		return fmt.Errorf("the configuration lacks %s, which was split from %s before the backup. Add it, with the addresses that its servers should have:\n%s",
+			lacking.Child, lacking.Parent, config.FormatSplit(lacking))
+	case !sameClusters(was, is):
 		return fmt.Errorf("the clusters in the configuration (%s) differ from those in the backup (%s): %s", is.Map(), was.Map(), remedy)
 	case was.OpeningBalance != is.OpeningBalance || was.Currency != is.Currency || !slices.Equal(was.BankNames(), is.BankNames()):
 		return fmt.Errorf("the opening balance, currency or bank-owned accounts in the configuration differ from those in the backup: %s", remedy)
@@ -128,6 +133,13 @@ func sameBooks(was, is *shard.Topology) error {
 		return fmt.Errorf("[decimals] in the configuration differs from the backup, which would change the meaning of amounts: %s", remedy)
 	}
 	return nil
+}
+
+// sameClusters reports whether two configurations place all accounts alike, on whichever servers.
+func sameClusters(a, b *shard.Topology) bool {
+	return slices.EqualFunc(a.Clusters, b.Clusters, func(c, d shard.Cluster) bool {
+		return c.Shard == d.Shard && c.Range == d.Range && c.Parent == d.Parent
+	})
 }
 
 // mark gives the new bank its marks. Its accounts are numbered by the time, and a series has room for 10^12 numbers: a clock that is far off must not
@@ -220,7 +232,7 @@ func (b *books) server(path string, id datadir.Identity, g ledger.Genesis, s *ba
 	if err := d.SetMembers(g.Members); err != nil {
 		return err
 	}
-	st, err := store.Open(d, store.Options{})
+	st, err := store.Open(d, store.Options{Lineage: ledger.Lineage(g.Map, g.Shard)})
 	if err != nil {
 		return err
 	}

@@ -69,8 +69,11 @@ func open(ctx context.Context, dir string, p *backup.Point, progress Progress) (
 	if err != nil {
 		return nil, err
 	}
+	if !slices.EqualFunc(t.Clusters, p.Shards, func(c shard.Cluster, s backup.Shard) bool { return int(c.Shard) == s.Shard && int(c.Parent) == s.Parent }) {
+		return nil, fmt.Errorf("backup %s is damaged: its clusters differ from those of its configuration", p.Name())
+	}
 	b := &books{point: p, topology: t, progress: progress, rows: until(ctx, func(shard int, from, to uint64, each func(raw []byte) error) error {
-		return backup.Read(dir, p.Bank, shard, from, to, each)
+		return p.Read(dir, shard, from, to, each)
 	})}
 	return b, nil
 }
@@ -78,7 +81,9 @@ func open(ctx context.Context, dir string, p *backup.Point, progress Progress) (
 // work works out every balance, and how ends what was prepared.
 func (b *books) work() error {
 	p := b.point
-	b.of = p.Rows()
+	for _, s := range p.Shards {
+		b.of += s.Rows
+	}
 	replays, votes := make([]*ledger.Replay, len(p.Shards)), map[shard.ID][]ledger.Vote{}
 	if err := each(len(p.Shards), func(i int) (err error) {
 		replays[i] = ledger.NewReplay(nil, b.genesis(&p.Shards[i], [16]byte{}, nil))

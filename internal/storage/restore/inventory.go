@@ -1,0 +1,188 @@
+package restore
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+
+	"github.com/cockroachdb/pebble/v2/vfs"
+
+	"raftbank/internal/core/ledger"
+	"raftbank/internal/core/shard"
+	"raftbank/internal/storage/datadir"
+)
+
+// inventory is what was found in the surviving data directories. It chooses each cluster's history.
+type inventory struct {
+	bank     [16]byte
+	best     map[shard.ID]*member    // the one with the most up-to-date log
+	given    map[shard.ServerID]bool // servers with a usable directory
+	learners map[shard.ID]bool       // new clusters of which a server was found that had not reached the split
+	known    []knowledge
+	leftOut  []error
+}
+
+// knowledge is an entry of a cluster's log that a directory knows to be committed.
+type knowledge struct {
+	path  string
+	shard shard.ID
+	entry ledger.EntryID
+}
+
+// members returns the best member of each cluster that has one, by shard.
+func (in *inventory) members() (all []*member) {
+	for _, id := range slices.Sorted(maps.Keys(in.best)) {
+		all = append(all, in.best[id])
+	}
+	return all
+}
+
+// read opens the directories. Parents come before their children, whose lineage they may reveal.
+func (in *inventory) read(paths []string, t *shard.Topology) error {
+	ids := map[string]datadir.Identity{}
+	for _, path := range paths {
+		id, err := datadir.Whose(vfs.Default, path)
+		if err != nil {
+			return err
+		}
+		ids[path] = id
+		if in.bank = ids[paths[0]].Bank; in.bank != id.Bank {
+			return fmt.Errorf("%s belongs to bank %x, but %s belongs to bank %x: specify the directories of only one bank", paths[0], in.bank, path, id.Bank)
+		}
+	}
+	table := t.Map()
+	for _, path := range slices.SortedStableFunc(slices.Values(paths), func(a, b string) int { return cmp.Compare(ids[a].Shard, ids[b].Shard) }) {
+		m, err := openMember(path, ids[path], table)
+		if errors.Is(err, errLearner) {
+			in.learners[ids[path].Shard] = true
+		}
+		if errors.Is(err, datadir.ErrDamaged) || errors.Is(err, errNeverIn) || errors.Is(err, errLearner) {
+			in.leftOut = append(in.leftOut, fmt.Errorf("%s: %s", path, datadir.What(err)))
+			continue
+		}
+		if err != nil {
+			return err
+		}
+		if logged := m.state.Table(); logged.Version() > table.Version() {
+			table = logged
+		}
+		in.keep(m, ids[path])
+	}
+	return nil
+}
+
+// keep notes what a member knows, and closes it or the one that it outdoes.
+func (in *inventory) keep(m *member, id datadir.Identity) {
+	in.given[id.Server] = true
+	in.known = append(in.known, knowledge{m.path, id.Shard, m.committed()})
+	if origin, ok := m.state.Origin(); ok {
+		in.known = append(in.known, knowledge{m.path, origin.Parent, origin.Entry})
+	}
+	other := in.best[id.Shard]
+	if other != nil && !m.further(other) {
+		m, other = other, m
+	}
+	if in.best[id.Shard] = m; other != nil {
+		_ = other.close() // it was only read
+	}
+}
+
+// topology returns the configured bank with exactly the splits that the directories have.
+func (in *inventory) topology(configured *shard.Topology) (*shard.Topology, error) {
+	version, t := shard.FirstVersion, configured
+	for _, m := range in.members() {
+		splits := slices.Clone(m.state.Table().Splits())
+		for i, s := range t.Splits() { // the new bank may have other servers
+			if i < len(splits) && s.Parent == splits[i].Parent && s.Child == splits[i].Child {
+				splits[i] = s
+			}
+		}
+		var err error
+		if t, err = t.Extend(splits); err != nil {
+			return nil, fmt.Errorf("%s does not fit the configuration: %w; specify the bank's configuration with --config", m.path, err)
+		}
+		version = max(version, m.state.Version())
+	}
+	return t.At(version), nil
+}
+
+// history returns the longest history of a cluster that any directory has.
+func (in *inventory) history(t *shard.Topology, c *shard.Cluster) (best history, err error) {
+	if in.best[c.Shard] == nil && !in.learners[c.Shard] && !in.handingOver(c) {
+		return best, fmt.Errorf("no usable data directory for %s: at least one of its servers (%s) must have survived. If none has, restore from a backup%s", c.Shard, serversOf(c), why(in.leftOut))
+	}
+	for _, m := range in.members() {
+		if h := historyIn(m, c.Shard, t.Map()); h.member != nil && (best.member == nil || h.outdoes(best)) {
+			best = h
+		}
+	}
+	for _, k := range in.known { // else a majority that was put back, and has elected since, would win over what it had forgotten
+		if k.shard == c.Shard && !best.has(k.entry) {
+			return best, fmt.Errorf("%s records entry %d of %s as committed, but %s lacks it despite having a later term: one of them was restored from an "+
+				"older copy. Specify only one of the two; anything that only the other one contains will be lost", k.path, k.entry.Index, k.shard, best.member.path)
+		}
+	}
+	return best, nil
+}
+
+// handingOver reports whether a new cluster's parent was still waiting for it to elect a leader.
+func (in *inventory) handingOver(c *shard.Cluster) bool {
+	parent := in.best[c.Parent]
+	if parent == nil {
+		return false
+	}
+	h, open := parent.state.Handover()
+	return open && h.Plan.Split.Child == c.Shard
+}
+
+// history is the part of a member's history that is also that of a cluster.
+type history struct {
+	ledger.Survivor
+	member *member
+	end    ledger.EntryID // the last entry of that part
+}
+
+// historyIn returns what a member has of a cluster's history: all its rows, or those up to the split
+// at which the two clusters parted. It is the zero history if they never had a row in common.
+func historyIn(m *member, id shard.ID, table shard.Map) history {
+	own, wanted := ancestry(table, m.state.Shard()), ancestry(table, id)
+	if own[len(own)-1] != wanted[len(wanted)-1] {
+		return history{}
+	}
+	h := history{Survivor: ledger.Survivor{Shard: id, State: m.state, Rows: m.state.RowCount()}, member: m}
+	h.end.Index, h.end.Term = m.state.Applied()
+	for i, s := range m.state.Table().Splits() {
+		if slices.Contains(own, s.Child) != slices.Contains(wanted, s.Child) {
+			position, _ := m.state.SplitRow(shard.FirstVersion + 1 + shard.Version(i))
+			row := m.state.Rows(position, 1)[0]
+			h.Rows, h.end = position+1, ledger.EntryID{Index: row.Index, Term: row.Term}
+			break
+		}
+	}
+	return h
+}
+
+// ancestry returns a shard, its parent, and so on up to a founding shard.
+func ancestry(table shard.Map, id shard.ID) []shard.ID {
+	if s, _, ok := table.Origin(id); ok {
+		return append([]shard.ID{id}, ancestry(table, s.Parent)...)
+	}
+	return []shard.ID{id}
+}
+
+// own reports whether the history comes from a directory of the cluster itself.
+func (h history) own() bool { return h.State.Shard() == h.Shard }
+
+// outdoes compares by the rule of elections. If both end at one entry, the cluster's own counts.
+func (h history) outdoes(other history) bool {
+	order := cmp.Or(cmp.Compare(h.end.Term, other.end.Term), cmp.Compare(h.end.Index, other.end.Index))
+	return order > 0 || order == 0 && h.own()
+}
+
+// has reports whether the history has come as far as an entry, and has this one there.
+func (h history) has(e ledger.EntryID) bool {
+	term, known := h.State.TermAt(e.Index)
+	return e.Index <= h.end.Index && (!known || term == e.Term)
+}

@@ -1,0 +1,144 @@
+package restore
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"sync"
+
+	"github.com/cockroachdb/pebble/v2/vfs"
+	"go.etcd.io/raft/v3/raftpb"
+
+	"raftbank/internal/core/ledger"
+	"raftbank/internal/core/shard"
+	"raftbank/internal/storage/datadir"
+	"raftbank/internal/storage/raftlog"
+	"raftbank/internal/storage/store"
+)
+
+// member is an open data directory, with the state to which its whole log leads.
+type member struct {
+	path  string
+	dir   *datadir.Dir
+	store *store.Store
+	log   *raftlog.Log
+	state *ledger.State
+
+	reading sync.Mutex // held by rows, which the replays of several clusters may call at once
+}
+
+// further reports whether a member's log goes further than another one's, by the rule of elections.
+func (m *member) further(other *member) bool {
+	i, t := m.state.Applied()
+	j, u := other.state.Applied()
+	return cmp.Or(cmp.Compare(t, u), cmp.Compare(i, j)) > 0
+}
+
+// committed returns the newest entry that a member's own disk knows as committed; the zero one: it is not known.
+func (m *member) committed() (e ledger.EntryID) {
+	if hs, _, err := m.log.InitialState(); err == nil {
+		if term, known := m.state.TermAt(hs.GetCommit()); known {
+			e = ledger.EntryID{Index: hs.GetCommit(), Term: term}
+		}
+	}
+	return e
+}
+
+func (m *member) rows(from uint64, n int) (raw []byte, err error) {
+	m.reading.Lock()
+	defer m.reading.Unlock()
+	defer func() { err = thrown(recover(), err) }()
+	return m.state.RawRows(from, n), nil
+}
+
+func openMember(path string, id datadir.Identity, table shard.Map) (*member, error) {
+	d, err := datadir.Open(vfs.Default, path, id)
+	if err != nil {
+		return nil, err
+	}
+	m := &member{path: path, dir: d}
+	if err := m.open(id.Shard, table); err != nil {
+		_ = m.close() // it was only read
+		return nil, err
+	}
+	return m, nil
+}
+
+// thrown returns what a read of a store or log has thrown, else err. All else that is thrown is a bug.
+func thrown(recovered any, err error) error {
+	if e, ok := recovered.(*datadir.ReadError); ok {
+		return e
+	} else if recovered != nil {
+		panic(recovered)
+	}
+	return err
+}
+
+var (
+	errNeverIn = errors.New("the directory has no data to restore")
+	errLearner = errors.New("the server was still copying the data for a split")
+)
+
+func (m *member) open(id shard.ID, table shard.Map) (err error) {
+	defer func() { err = thrown(recover(), err) }()
+	founders, ok := m.dir.Members()
+	if !ok {
+		return errNeverIn
+	}
+	if m.store, err = store.Open(m.dir, store.Options{Lineage: ledger.Lineage(table, id)}); err != nil {
+		return err
+	}
+	if m.log, err = raftlog.Open(m.dir, raftlog.Options{Voters: founders, Start: m.store.Last().Start}); err != nil {
+		return err
+	}
+	if m.state, err = m.store.State(id); err != nil {
+		return err
+	}
+	if err := m.catchUp(); err != nil {
+		return err
+	}
+	if m.state.Following() {
+		return errLearner
+	}
+	return nil
+}
+
+// catchUp applies the log to its end, also what this server did not know as committed.
+func (m *member) catchUp() error {
+	applied, _ := m.state.Applied()
+	last, err := m.log.LastIndex()
+	if err != nil {
+		return err
+	}
+	for applied < last {
+		entries, err := m.log.Entries(applied+1, last+1, 64<<20)
+		if err != nil {
+			return fmt.Errorf("%s: read the log: %w", m.path, err)
+		}
+		for _, e := range entries {
+			applied = e.GetIndex()
+			if e.GetType() != raftpb.EntryNormal || len(e.GetData()) == 0 {
+				m.state.Skip(applied, e.GetTerm())
+				continue
+			}
+			entry, err := ledger.DecodeEntry(e.GetData())
+			if err != nil {
+				return fmt.Errorf("%s: entry %d: %w", m.path, applied, err)
+			}
+			m.state.ApplyEncoded(applied, e.GetTerm(), entry, e.GetData())
+		}
+	}
+	return nil
+}
+
+func (m *member) close() error {
+	var errs []error
+	if m.log != nil {
+		errs = append(errs, m.log.Close())
+	}
+	if m.store != nil {
+		errs = append(errs, m.store.Close())
+	}
+	errs = append(errs, m.dir.Close())
+	return errors.Join(errs...)
+}
