@@ -142,12 +142,38 @@ func TestPoints(t *testing.T) {
 	if err != nil || len(points) != 3 || points[2].Cut != 3 || points[0].Rows() != 11 || points[0].Name() != "2026-12-24T18-00-00.000Z" {
 		t.Errorf("%+v, %v", points, err)
 	}
-	for text, want := range map[string]string{"{": "damaged", `{"format": 2}`: "newer", `{"format": 1}`: "required fields are missing"} {
+	for text, want := range map[string]string{"{": "damaged", `{"format": 3}`: "newer", `{"format": 1}`: "required fields are missing"} {
 		if err := os.WriteFile(filepath.Join(dir, points[1].Name()+pointSuffix), []byte(text), 0o600); err != nil {
 			t.Fatal(err)
 		}
 		if _, err := Points(dir); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: %v, want %q", text, err, want)
 		}
+	}
+}
+
+func TestInheritedRowsAreStoredOnce(t *testing.T) {
+	dir := t.TempDir()
+	write(t, dir, 0, 100)
+	totals := []api.Total{{Customers: "0", Bank: "0"}}
+	p := Point{Bank: testBank, Cut: 1, Shards: []Shard{
+		{Shard: 1, Rows: 100, Totals: totals},
+		{Shard: 2, Rows: 60, Totals: totals, Parent: 1, Inherited: 60},
+		{Shard: 3, Rows: 61, Totals: totals, Parent: 2, Inherited: 60},
+	}}
+	if have, err := Have(dir, &p.Shards[2]); have != 60 || err != nil || p.Rows() != 101 {
+		t.Errorf("the grandchild has %d of the backup's %d rows: %v", have, p.Rows(), err)
+	}
+	read := 0
+	err := p.Read(dir, 3, 10, 61, func(raw []byte) error { read += len(raw) / rowSize; return nil })
+	if read != 50 || err == nil || !strings.Contains(err.Error(), "lacks row 60 of C3") {
+		t.Errorf("read %d inherited rows, then %v", read, err)
+	}
+	p.Shards[1].Parent = 3
+	if err := Add(dir, p); err != nil {
+		t.Fatal(err)
+	}
+	if _, err := Points(dir); err == nil || !strings.Contains(err.Error(), "C2 cannot have inherited") {
+		t.Errorf("a cycle of parents: %v", err)
 	}
 }

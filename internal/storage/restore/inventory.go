@@ -147,8 +147,8 @@ type history struct {
 // historyIn returns what a member has of a cluster's history: all its rows, or those up to the split
 // at which the two clusters parted. It is the zero history if they never had a row in common.
 func historyIn(m *member, id shard.ID, table shard.Map) history {
-	own, wanted := ancestry(table, m.state.Shard()), ancestry(table, id)
-	if own[len(own)-1] != wanted[len(wanted)-1] {
+	own, wanted := ledger.Lineage(table, m.state.Shard()), ledger.Lineage(table, id)
+	if own[0] != wanted[0] {
 		return history{}
 	}
 	h := history{Survivor: ledger.Survivor{Shard: id, State: m.state, Rows: m.state.RowCount()}, member: m}
@@ -162,14 +162,6 @@ func historyIn(m *member, id shard.ID, table shard.Map) history {
 		}
 	}
 	return h
-}
-
-// ancestry returns a shard, its parent, and so on up to a founding shard.
-func ancestry(table shard.Map, id shard.ID) []shard.ID {
-	if s, _, ok := table.Origin(id); ok {
-		return append([]shard.ID{id}, ancestry(table, s.Parent)...)
-	}
-	return []shard.ID{id}
 }
 
 // own reports whether the history comes from a directory of the cluster itself.

@@ -245,4 +245,3 @@ func (l *Left) Close() (err error) {
 	}
 	return err
 }
-

@@ -4,10 +4,12 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"slices"
 	"sync"
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 	"go.etcd.io/raft/v3/raftpb"
+	"google.golang.org/protobuf/proto"
 
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
@@ -103,10 +105,15 @@ func (m *member) open(id shard.ID, table shard.Map) (err error) {
 	return nil
 }
 
-// catchUp applies the log to its end, also what this server did not know as committed.
+// catchUp applies the log to its end, also what this server did not know as committed. The exception
+// is a SPLIT at the end of a learner's log: only the parent's directories can say whether it counts.
 func (m *member) catchUp() error {
 	applied, _ := m.state.Applied()
 	last, err := m.log.LastIndex()
+	if err != nil {
+		return err
+	}
+	hard, _, err := m.log.InitialState()
 	if err != nil {
 		return err
 	}
@@ -116,18 +123,53 @@ func (m *member) catchUp() error {
 			return fmt.Errorf("%s: read the log: %w", m.path, err)
 		}
 		for _, e := range entries {
-			applied = e.GetIndex()
-			if e.GetType() != raftpb.EntryNormal || len(e.GetData()) == 0 {
-				m.state.Skip(applied, e.GetTerm())
-				continue
+			if applied = e.GetIndex(); applied == last && applied > hard.GetCommit() && m.state.Following() {
+				return nil
 			}
-			entry, err := ledger.DecodeEntry(e.GetData())
-			if err != nil {
+			if err := m.apply(e); err != nil {
 				return fmt.Errorf("%s: entry %d: %w", m.path, applied, err)
 			}
-			m.state.ApplyEncoded(applied, e.GetTerm(), entry, e.GetData())
 		}
 	}
+	return nil
+}
+
+func (m *member) apply(e *raftpb.Entry) error {
+	switch {
+	case e.GetType() == raftpb.EntryConfChange:
+		return m.changeMembers(e)
+	case e.GetType() != raftpb.EntryNormal || len(e.GetData()) == 0:
+		m.state.Skip(e.GetIndex(), e.GetTerm())
+		return nil
+	}
+	entry, err := ledger.DecodeEntry(e.GetData())
+	if err == nil {
+		m.state.ApplyEncoded(e.GetIndex(), e.GetTerm(), entry, e.GetData())
+	}
+	return err
+}
+
+// changeMembers follows the membership, because a SPLIT takes effect only if its servers are learners.
+func (m *member) changeMembers(e *raftpb.Entry) error {
+	var change raftpb.ConfChange
+	if err := proto.Unmarshal(e.GetData(), &change); err != nil {
+		return err
+	}
+	now, changed := m.state.Members()
+	if !changed {
+		founders, _ := m.dir.Members()
+		now.Voters = slices.Clone(founders)
+	}
+	id := change.GetNodeId()
+	is := func(other uint64) bool { return other == id }
+	now.Voters, now.Learners = slices.DeleteFunc(now.Voters, is), slices.DeleteFunc(now.Learners, is)
+	switch change.GetType() {
+	case raftpb.ConfChangeAddNode:
+		now.Voters = append(now.Voters, id)
+	case raftpb.ConfChangeAddLearnerNode:
+		now.Learners = append(now.Learners, id)
+	}
+	m.state.ChangeMembers(e.GetIndex(), e.GetTerm(), now)
 	return nil
 }
 

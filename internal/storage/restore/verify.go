@@ -69,7 +69,9 @@ func open(ctx context.Context, dir string, p *backup.Point, progress Progress) (
 	if err != nil {
 		return nil, err
 	}
-	if !slices.EqualFunc(t.Clusters, p.Shards, func(c shard.Cluster, s backup.Shard) bool { return int(c.Shard) == s.Shard && int(c.Parent) == s.Parent }) {
+	if !slices.EqualFunc(t.Clusters, p.Shards, func(c shard.Cluster, s backup.Shard) bool {
+		return int(c.Shard) == s.Shard && int(c.Parent) == s.Parent
+	}) {
 		return nil, fmt.Errorf("backup %s is damaged: its clusters differ from those of its configuration", p.Name())
 	}
 	b := &books{point: p, topology: t, progress: progress, rows: until(ctx, func(shard int, from, to uint64, each func(raw []byte) error) error {

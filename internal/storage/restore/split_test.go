@@ -1,0 +1,269 @@
+package restore
+
+import (
+	"context"
+	"errors"
+	"maps"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/cockroachdb/pebble/v2/vfs"
+	"go.etcd.io/raft/v3/raftpb"
+	"google.golang.org/protobuf/proto"
+
+	"raftbank/internal/core/api"
+	"raftbank/internal/core/ledger"
+	"raftbank/internal/core/shard"
+	"raftbank/internal/storage/backup"
+	"raftbank/internal/storage/datadir"
+	"raftbank/internal/storage/raftlog"
+	"raftbank/internal/support/config"
+)
+
+// grownBank has the logs of a bank whose C1 (accounts 1-1000) was split into C1 and C3. Server N is
+// the only one of CN. marks has the length of a log at named moments.
+type grownBank struct {
+	t               *testing.T
+	founding, grown *shard.Topology
+	logs            map[shard.ID][]*raftpb.Entry
+	marks           map[string]int
+}
+
+func raftID(s shard.ID) uint64 { return uint64(s)<<32 | 7 }
+
+func (b *grownBank) log(s shard.ID, v shard.Version, c ledger.Command) ledger.ShardFact {
+	c.Version = v
+	index := uint64(len(b.logs[s]) + 1)
+	data := ledger.EncodeEntry(&ledger.Entry{TimeNs: time.Date(2026, 12, 1, 0, 0, 0, 0, time.UTC).UnixNano(), Commands: []ledger.Command{c}})
+	b.logs[s] = append(b.logs[s], &raftpb.Entry{Index: &index, Term: new(uint64(1)), Data: data})
+	return ledger.ShardFact{Shard: s, Fact: ledger.FactYes, Signed: 1, Entry: ledger.EntryID{Index: index, Term: 1}}
+}
+
+func (b *grownBank) step(s shard.ID, step ledger.Step) {
+	b.log(s, 0, ledger.Command{Kind: ledger.CmdPlacement, Steps: []ledger.Step{step}})
+}
+
+func (b *grownBank) vote(s shard.ID, v shard.Version, op ledger.Operation) ledger.ShardFact {
+	return b.log(s, v, ledger.Command{Kind: ledger.CmdPrepare, Records: op, Digests: []ledger.Digest{op.Digest()}})
+}
+
+func (b *grownBank) commit(s shard.ID, v shard.Version, op ledger.Operation, other ledger.ShardFact) {
+	b.log(s, v, ledger.Command{Kind: ledger.CmdFinish, Finishes: []ledger.Finish{{ID: op.ID(), Digest: op.Digest(), Commit: true, Facts: []ledger.ShardFact{other}}}})
+}
+
+func pay(id byte, from, to shard.Account, amount uint64) ledger.Operation {
+	return ledger.Operation{ledger.Transfer{ID: ledger.TransferID{15: id}, Debit: from, Credit: to, Amount: ledger.Units(amount)}.Record()}
+}
+
+func newGrownBank(t *testing.T) *grownBank {
+	b := &grownBank{t: t, founding: &shard.Topology{OpeningBalance: 10, Clusters: shard.NewClusters(2)}, logs: map[shard.ID][]*raftpb.Entry{}, marks: map[string]int{}}
+	b.founding.Place("127.0.0.1")
+	plan := ledger.Plan{Number: 1, Version: 2, Split: b.founding.NextSplit(1, "127.0.0.1")}
+	b.grown, _ = b.founding.Grow(plan.Split)
+	for _, s := range []shard.ID{1, 2} {
+		b.log(s, 0, ledger.Command{Kind: ledger.CmdGenesis, Genesis: &ledger.Genesis{
+			Bank: [16]byte{1}, Shard: s, Map: b.founding.Map(), Members: []uint64{raftID(s)}, OpeningBalance: 10, BankAccounts: 3,
+		}})
+		b.log(s, 0, ledger.Command{Kind: ledger.CmdChange, Changes: []ledger.Change{ledger.RaiseLevel(ledger.Level)}})
+	}
+	b.log(1, 0, ledger.Command{Kind: ledger.CmdTransfer, Records: pay(1, 1, 600, 1)})
+	b.step(1, ledger.Step{Kind: ledger.StepAccept, Plan: plan})
+	change, _ := proto.Marshal(&raftpb.ConfChange{Type: raftpb.ConfChangeAddLearnerNode.Enum(), NodeId: new(raftID(3))})
+	b.logs[1] = append(b.logs[1], &raftpb.Entry{Index: new(uint64(len(b.logs[1]) + 1)), Term: new(uint64(1)), Type: raftpb.EntryConfChange.Enum(), Data: change})
+	b.marks["learning"] = len(b.logs[1])
+
+	// Two votes are open at SPLIT: one moves, and one stays. C2 commits both by the old table.
+	for _, op := range []ledger.Operation{pay(2, 700, 1001, 2), pay(3, 2, 1002, 3)} {
+		yes := b.vote(1, 0, op)
+		b.vote(2, 0, op)
+		b.commit(2, 0, op, yes)
+	}
+	b.marks["old table"] = len(b.logs[2])
+	b.step(1, ledger.Step{Kind: ledger.StepSplit, Plan: plan, Voters: []uint64{raftID(3)}})
+	b.marks["split"], b.logs[3] = len(b.logs[1]), slices.Clone(b.logs[1])
+	b.log(1, 2, ledger.Command{Kind: ledger.CmdTransfer, Records: pay(4, 3, 4, 4)})
+	b.marks["handover"] = len(b.logs[1])
+	b.step(1, ledger.Step{Kind: ledger.StepFinish, Plan: plan})
+	b.step(2, ledger.Step{Kind: ledger.StepTable, Splits: b.grown.Splits()})
+	b.log(3, 2, ledger.Command{Kind: ledger.CmdTransfer, Records: pay(5, 800, 801, 5)})
+	for _, x := range []struct {
+		op       ledger.Operation
+		from, to shard.ID
+	}{{pay(6, 5, 900, 6), 1, 3}, {pay(7, 901, 1003, 7), 3, 2}} {
+		debit, credit := b.vote(x.from, 2, x.op), b.vote(x.to, 2, x.op)
+		b.commit(x.from, 2, x.op, credit)
+		b.commit(x.to, 2, x.op, debit)
+	}
+	return b
+}
+
+// dir writes a data directory with the first entries of a cluster's log, of which some are committed.
+func (b *grownBank) dir(s shard.ID, entries, committed int) string {
+	path := filepath.Join(b.t.TempDir(), "data")
+	d, err := datadir.Open(vfs.Default, path, datadir.Identity{Bank: [16]byte{1}, Shard: s, Server: shard.ServerID(s), Incarnation: 7})
+	if err != nil {
+		b.t.Fatal(err)
+	}
+	founders := []uint64{raftID(ledger.Lineage(b.grown.Map(), s)[0])}
+	if err := d.SetMembers(founders); err != nil {
+		b.t.Fatal(err)
+	}
+	l, err := raftlog.Open(d, raftlog.Options{Voters: founders})
+	if err != nil {
+		b.t.Fatal(err)
+	}
+	err = l.Append(&raftpb.HardState{Term: new(uint64(1)), Vote: new(uint64(0)), Commit: new(uint64(committed))}, b.logs[s][:entries], true)
+	if err := errors.Join(err, l.Close(), d.Close()); err != nil {
+		b.t.Fatal(err)
+	}
+	return path
+}
+
+func (b *grownBank) whole(s shard.ID) string { return b.dir(s, len(b.logs[s]), len(b.logs[s])) }
+
+func (b *grownBank) upTo(s shard.ID, mark string) string {
+	return b.dir(s, b.marks[mark], b.marks[mark])
+}
+
+// wantPaid checks that a restored bank has applied exactly the payments with the given ids.
+func wantPaid(t *testing.T, dir string, r Restored, clusters int, ids ...byte) {
+	t.Helper()
+	want := map[shard.Account]int64{}
+	for _, op := range []ledger.Operation{pay(1, 1, 600, 1), pay(2, 700, 1001, 2), pay(3, 2, 1002, 3), pay(4, 3, 4, 4), pay(5, 800, 801, 5), pay(6, 5, 900, 6), pay(7, 901, 1003, 7)} {
+		if id := op.ID()[15]; slices.Contains(ids, id) {
+			want[op[0].Debit()], want[op[0].Credit()] = 10-int64(id), 10+int64(id)
+		}
+	}
+	got := map[shard.Account]int64{}
+	for _, c := range r.Topology.Clusters {
+		path := filepath.Join(dir, c.Servers[0].ID.String())
+		id, err := datadir.Whose(vfs.Default, path)
+		if err != nil {
+			t.Fatal(err)
+		}
+		m, err := openMember(path, id, r.Topology.Map())
+		if err != nil {
+			t.Fatal(err)
+		}
+		if _, open := m.state.Handover(); open || m.state.PreparedCount() > 0 || !m.state.Table().Equal(r.Topology.Map()) {
+			t.Errorf("%s has a handover (%t), %d votes and the table %s", c.Shard, open, m.state.PreparedCount(), m.state.Table())
+		}
+		for a := shard.Account(1); a <= 2000; a++ {
+			account, has := m.state.Account(a)
+			if has != c.Range.Contains(a) {
+				t.Fatalf("%s has account %d: %t", c.Shard, a, has)
+			}
+			if has && account.Balance().Int64() != 10 {
+				got[a] = account.Balance().Int64()
+			}
+		}
+		if err := m.close(); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if !maps.Equal(got, want) || len(r.Topology.Clusters) != clusters {
+		t.Errorf("%d clusters with the balances %v, want %d with %v", len(r.Topology.Clusters), got, clusters, want)
+	}
+}
+
+func TestSurvivorsOfASplit(t *testing.T) {
+	if testing.Short() {
+		t.Skip("writes many data directories")
+	}
+	b := newGrownBank(t)
+	split := b.marks["split"]
+	for _, c := range []struct {
+		name       string
+		configured *shard.Topology
+		paths      []string
+		clusters   int
+		paid       []byte
+		again      int // lost sides
+	}{
+		{"everything, with the old configuration", b.founding, []string{b.whole(3), b.whole(2), b.whole(1)}, 3, []byte{1, 2, 3, 4, 5, 6, 7}, 0},
+		{"before the split", b.grown, []string{b.upTo(1, "learning"), b.upTo(2, "old table"), b.upTo(3, "learning")}, 2, []byte{1, 2, 3}, 2},
+		{"only a learner has SPLIT, uncommitted", b.grown, []string{b.upTo(1, "learning"), b.upTo(2, "old table"), b.dir(3, split, split-1)}, 2, []byte{1, 2, 3}, 2},
+		{"the new servers died in the handover", b.founding, []string{b.upTo(1, "handover"), b.upTo(2, "old table")}, 3, []byte{1, 2, 3, 4}, 0},
+		{"the parent lost SPLIT", b.grown, []string{b.upTo(1, "learning"), b.whole(2), b.whole(3)}, 3, []byte{1, 2, 3, 5, 6, 7}, 1},
+		{"only a slow learner is left of the child", b.grown, []string{b.whole(1), b.whole(2), b.upTo(3, "learning")}, 3, []byte{1, 2, 3, 4, 6, 7}, 2},
+		{"both sides lost SPLIT", b.grown, []string{b.upTo(1, "learning"), b.whole(2), b.upTo(3, "learning")}, 3, []byte{1, 2, 3, 7}, 3},
+		{"the third cluster lost the table", b.grown, []string{b.whole(1), b.upTo(2, "old table"), b.whole(3)}, 3, []byte{1, 2, 3, 4, 5, 6, 7}, 1},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			l, err := OpenLeft(c.paths, c.configured)
+			if err != nil {
+				t.Fatal(err)
+			}
+			defer l.Close()
+			to := filepath.Join(t.TempDir(), "new")
+			r, err := l.Restore(context.Background(), to, nil)
+			if err != nil || len(l.OneSided) != c.again {
+				t.Fatalf("%v; %d lost sides, want %d", err, len(l.OneSided), c.again)
+			}
+			wantPaid(t, to, r, c.clusters, c.paid...)
+		})
+	}
+	if _, err := OpenLeft([]string{b.whole(1), b.whole(2)}, b.founding); err == nil || !strings.Contains(err.Error(), "no usable data directory for C3") {
+		t.Errorf("a forgotten cluster that has served: %v", err)
+	}
+}
+
+// backUp writes a backup of the bank's whole logs.
+func (b *grownBank) backUp() (dir string, p *backup.Point) {
+	l, err := OpenLeft([]string{b.whole(1), b.whole(2), b.whole(3)}, b.grown)
+	if err != nil {
+		b.t.Fatal(err)
+	}
+	defer l.Close()
+	dir = b.t.TempDir()
+	point := backup.Point{Bank: l.Bank(), Cut: 1, Configuration: config.Format(b.grown)}
+	for i, h := range l.histories {
+		// The open votes commit, and the bank's own accounts stay on the parent.
+		totals := []api.Total{{Customers: "4990", Bank: "-10000"}, {Customers: "10012", Bank: "-10000"}, {Customers: "4998", Bank: "0"}}
+		s := backup.Shard{Shard: int(h.Shard), Rows: h.Rows, Parent: int(b.grown.Clusters[i].Parent), Inherited: h.State.FirstOwnRow(), Totals: totals[i : i+1]}
+		w := backup.NewWriter(dir, point.Bank, s.Shard, s.Inherited)
+		if err := errors.Join(l.rows(s.Shard, s.Inherited, s.Rows, w.Write), w.Close()); err != nil {
+			b.t.Fatal(err)
+		}
+		point.Shards = append(point.Shards, s)
+	}
+	if err := backup.Add(dir, point); err != nil {
+		b.t.Fatal(err)
+	}
+	points, err := backup.Points(dir)
+	if err != nil || points[0].Format != 2 {
+		b.t.Fatalf("%+v, %v", points, err)
+	}
+	return dir, &points[0]
+}
+
+func TestBackupOfAGrownBank(t *testing.T) {
+	b := newGrownBank(t)
+	from, point := b.backUp()
+	elsewhere, err := b.founding.Grow(shard.Split{Parent: 1, Child: 3, Servers: []shard.Server{{ID: 20, Addr: "x:1"}, {ID: 21, Addr: "y:1"}, {ID: 22, Addr: "z:1"}}})
+	if err != nil {
+		t.Fatal(err)
+	}
+	later, err := elsewhere.Grow(elsewhere.NextSplit(2, "w"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, other := range []*shard.Topology{nil, later} {
+		to := filepath.Join(t.TempDir(), "new")
+		r, err := Restore(context.Background(), Options{From: from, Point: point, To: to, Topology: other})
+		if err != nil {
+			t.Fatal(err)
+		}
+		wantPaid(t, to, r, 3, 1, 2, 3, 4, 5, 6, 7)
+		if other != nil && !r.Topology.Map().Equal(elsewhere.Map()) {
+			t.Errorf("the restored bank has the splits %v", r.Topology.Splits())
+		}
+	}
+	_, err = Restore(context.Background(), Options{From: from, Point: point, To: filepath.Join(t.TempDir(), "new"), Topology: b.founding})
+	if err == nil || !strings.Contains(err.Error(), "the configuration lacks C3") {
+		t.Errorf("a configuration without the new cluster: %v", err)
+	}
+}
