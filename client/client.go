@@ -175,7 +175,7 @@ func (c *Client) poke() {
 // do carries out a call and returns its result, which is a part of the call. The end of ctx asks the engine for what it knows by
 // then. Errors: ErrClosed.
 func (c *Client) do(ctx context.Context, k *call) (*session.Result, error) {
-	invariant.Check(c.dropped == nil || k.asks != nil, "no transfer is sent inside follow, which may repeat it")
+	invariant.Check(c.dropped == nil || k.op == nil && k.batch == nil, "no transfer is sent inside follow, which may repeat it")
 	if why := c.forbidden(k); why != "" {
 		k.start = time.Now()
 		k.result = k.refuse(why)

@@ -67,6 +67,9 @@ func (c *Cluster) Busy() bool { return c.busy }
 // Paused reports whether the client is backing off after a refusal, and must send nothing.
 func (c *Cluster) Paused(now uint64) bool { return now < c.pausedUntil }
 
+// Pause makes the client send nothing before the given tick.
+func (c *Cluster) Pause(untilTick uint64) { c.pausedUntil = untilTick }
+
 // Leader returns the leader, or nil if it is unknown or the cluster is doubtful.
 func (c *Cluster) Leader() *Server {
 	if c.doubtful {

@@ -75,10 +75,7 @@ func (e *Engine) Audit() OpID {
 // askAudit begins a phase: answers of earlier ones no longer count.
 func (e *Engine) askAudit(o *op, phase auditPhase) {
 	a := o.audit
-	for _, it := range o.items {
-		it.closed = true
-	}
-	o.items = nil
+	o.closeItems()
 	a.phase, a.waiting = phase, false
 	a.open = slices.Clone(e.clusters)
 	if phase == auditAllocate {
@@ -185,9 +182,7 @@ func (e *Engine) auditAnswer(o *op, from *cluster, res *wire.Result, reply *wire
 // nextNumber begins again, after a pause.
 func (e *Engine) nextNumber(o *op) {
 	o.audit.waiting, o.audit.number = true, 0
-	for _, it := range o.items {
-		it.closed = true
-	}
+	o.closeItems()
 	clear(o.audit.parts)
 	e.arm(uint64(min(auditPause<<min(o.audit.retries, 8), maxAuditPause)), timerAudit, uint64(o.id))
 }

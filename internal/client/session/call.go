@@ -33,16 +33,25 @@ func (e *Engine) probe(c *cluster) {
 		return
 	}
 	c.probing = true
-	o := &op{kind: opCall, probes: c, call: &Call{Shard: c.id, Build: func(h wire.Header) wire.Message {
+	e.startCall(e.ownCall(c, func(h wire.Header) wire.Message {
 		return &wire.StatusRequest{Header: h, IDs: []ledger.TransferID{{1}}}
-	}}}
+	}))
+}
+
+// ownCall returns a call of the engine to a cluster's leader. It needs no admission, because the
+// operations in flight may be waiting for it.
+func (e *Engine) ownCall(c *cluster, build func(wire.Header) wire.Message) *op {
+	o := &op{kind: opCall, probes: c, call: &Call{Shard: c.id, Build: build}}
 	e.addOp(o)
 	e.arm(e.o.DeadlineTicks, timerOp, uint64(o.id))
-	e.startCall(o) // without admission: the operations in flight may be waiting for the probe
+	return o
 }
 
 // startCall queues a call, or fails it if the bank has no such server or cluster.
 func (e *Engine) startCall(o *op) {
+	if e.endIfOutdated(o) {
+		return
+	}
 	it := &item{op: o, kind: itemCall}
 	if o.call.Server == 0 {
 		it.cluster = e.cluster(o.call.Shard)

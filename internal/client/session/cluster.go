@@ -18,9 +18,11 @@ type cluster struct {
 	ready    []*item           // all other items, sent with the next flush
 	finishes lane.Finishes
 
-	probing bool
-	level   formatLevel
-	stalled []*request // transfers and PREPAREs that were sent to a silent server, oldest first
+	addedTick uint64 // when the engine learned of the cluster
+	delivery  *op    // of the engine's table, while the shard is known to be behind
+	probing   bool
+	level     formatLevel
+	stalled   []*request // transfers and PREPAREs that were sent to a silent server, oldest first
 }
 
 // hasWork reports whether anything waits to be sent.

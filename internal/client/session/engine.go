@@ -2,7 +2,6 @@ package session
 
 import (
 	"cmp"
-	"slices"
 
 	"raftbank/internal/client/lane"
 	"raftbank/internal/client/route"
@@ -15,15 +14,17 @@ type OpID uint64
 
 // Options configure an Engine. A zero field takes its default. A tick is 10 ms.
 type Options struct {
-	Topology      *shard.Topology // required, and must be valid
-	DeadlineTicks uint64          // after which a transfer is poisoned: default 300 (3 s)
-	GraceTicks    uint64          // how long poisoning may take: default 100 (1 s)
-	AnswerTicks   uint64          // silence after which another replica is asked: default 50 (500 ms)
-	BusyTicks     uint64          // how long a transfer waits under overload: default 25 (250 ms)
-	AuditTicks    uint64          // how long an audit may try: default 1000 (10 s)
-	MaxInFlight   int             // operations in flight; more wait in a queue: default 65536
-	Trace         bool            // emit steps
-	CrashPoint    int             // docs/PROTOCOL.md, section 11: 1 to 8; 0: never
+	// Topology is required, and must be valid. Its splits only supply addresses: the engine routes
+	// by the founding table until a server sends a newer one.
+	Topology      *shard.Topology
+	DeadlineTicks uint64 // after which a transfer is poisoned: default 300 (3 s)
+	GraceTicks    uint64 // how long poisoning may take: default 100 (1 s)
+	AnswerTicks   uint64 // silence after which another replica is asked: default 50 (500 ms)
+	BusyTicks     uint64 // how long a transfer waits under overload: default 25 (250 ms)
+	AuditTicks    uint64 // how long an audit may try: default 1000 (10 s)
+	MaxInFlight   int    // operations in flight; more wait in a queue: default 65536
+	Trace         bool   // emit steps
+	CrashPoint    int    // docs/PROTOCOL.md, section 11: 1 to 8; 0: never
 }
 
 func (o Options) withDefaults() Options {
@@ -40,11 +41,10 @@ func (o Options) withDefaults() Options {
 
 // Engine runs the operations of one client. It is not safe for concurrent use.
 type Engine struct {
-	o         Options
-	topology  *shard.Topology
-	placement shard.Map
-	clusters  []*cluster // sorted by id
-	servers   map[shard.ServerID]*route.Server
+	o Options
+	tables
+	clusters []*cluster // sorted by id
+	servers  map[shard.ServerID]*route.Server
 
 	now      uint64 // tick
 	begun    uint64 // operations so far
@@ -63,6 +63,13 @@ type Engine struct {
 	crash   crash
 	out     Effects
 	flushed Effects // returned by the last Flush
+}
+
+// tables is the newest placement table that a server has sent, in three forms.
+type tables struct {
+	table     txn.Table // as it was signed
+	topology  *shard.Topology
+	placement shard.Map
 }
 
 // pending is a transfer or another operation that waits to be admitted.
@@ -99,31 +106,21 @@ type op struct {
 	resolution *resolution // with opResolve
 	call       *Call       // with opCall
 	audit      *audit      // with opAudit
-	probes     *cluster    // set if the call is the engine's own probe
+	probes     *cluster    // set if the call is the engine's own: a probe, or the delivery of a table
 	items      []*item     // all that were queued, except those of transfers
 }
 
 // New returns an engine without connections.
 func New(o Options) *Engine {
 	o = o.withDefaults()
+	founding := o.Topology.Founding()
 	e := &Engine{
-		o: o, topology: o.Topology, placement: o.Topology.Map(), servers: map[shard.ServerID]*route.Server{},
+		o: o, tables: tables{topology: founding, placement: founding.Map()}, servers: map[shard.ServerID]*route.Server{},
 		now: 1, load: lane.NewLoad(o.DeadlineTicks), timers: map[uint64][]timer{},
 	}
-	for i := range o.Topology.Clusters {
-		config := &o.Topology.Clusters[i]
-		c := &cluster{id: config.Shard, route: route.New(config), lane: lane.New[*item](e.load, o.MaxInFlight)}
-		e.clusters = append(e.clusters, c)
-		for _, s := range c.route.Servers() {
-			e.servers[s.ID()] = s
-		}
-	}
-	slices.SortFunc(e.clusters, func(a, b *cluster) int { return cmp.Compare(a.id, b.id) })
+	e.addClusters()
 	return e
 }
-
-// Topology returns the bank as the newest known placement table describes it.
-func (e *Engine) Topology() *shard.Topology { return e.topology }
 
 // Tick advances the engine's clock by 10 ms.
 func (e *Engine) Tick() {
@@ -216,12 +213,23 @@ func (e *Engine) complete(o *op, r Result) {
 	if o.admitted {
 		e.inFlight--
 	}
-	if o.probes != nil {
-		o.probes.probing = false
-		o.probes.noteLevel(o, r.Reply)
-		return
+	switch c := o.probes; {
+	case c == nil:
+		e.out.Dones = append(e.out.Dones, Done{Op: o.id, Result: r})
+	case c.delivery == o:
+		e.delivered(c, r.Reply)
+	default:
+		c.probing = false
+		c.noteLevel(o, r.Reply)
 	}
-	e.out.Dones = append(e.out.Dones, Done{Op: o.id, Result: r})
+}
+
+// closeItems keeps the items of an operation other than a transfer from being sent again.
+func (o *op) closeItems() {
+	for _, it := range o.items {
+		it.closed = true
+	}
+	o.items = nil
 }
 
 // fail ends a call or an audit that has not been answered.

@@ -42,7 +42,7 @@ func (e *Engine) flushCluster(c *cluster) {
 		c.ready = slices.DeleteFunc(c.ready, (*item).done)
 		return
 	}
-	stalled := e.isStalled(c)
+	stalled := e.isStalled(c) || c.delivery != nil
 	groups := e.takeReady(c, stalled)
 	sent := !stalled && e.sendTransfers(c, to)
 	for i, group := range groups {
@@ -70,7 +70,7 @@ func (e *Engine) takeReady(c *cluster, stalled bool) (groups [itemKinds][]*item)
 		switch {
 		case it.done():
 			it.queued = false
-		case stalled && it.kind == itemPrepare, gate.delays(it), e.crash.delaysItem(it):
+		case c.delivery != nil && it.op != c.delivery, stalled && it.kind == itemPrepare, gate.delays(it), e.crash.delaysItem(it):
 			kept = append(kept, it)
 		default:
 			it.queued = false

@@ -30,6 +30,11 @@ func (k itemKind) carriesTransfers() bool { return k == itemTransfer || k == ite
 // BUSY for one of them says nothing about transfers.
 func (k itemKind) isQuery() bool { return !k.carriesTransfers() && k != itemFinish }
 
+// asksAllShards reports whether operations send requests of this kind to every shard.
+func (k itemKind) asksAllShards() bool {
+	return k == itemStatus || k == itemCancel || k == itemRefuse || k == itemAudit
+}
+
 // maxItems returns how many items one request may carry.
 func (k itemKind) maxItems() int {
 	switch k {

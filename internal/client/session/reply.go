@@ -20,6 +20,9 @@ func (e *Engine) StepReply(from shard.ServerID, m wire.Message) {
 		return
 	}
 	e.heard(s, reply)
+	if len(reply.Table.Splits) > 0 {
+		_ = e.Adopt(reply.Table) // a table that does not fit makes WRONG_SHARD a permanent refusal
+	}
 	r := e.requests.Get(reply.Request)
 	if r == nil || r.server != s || e.crash.dropsReply(e.now, r, reply) {
 		return
@@ -30,6 +33,10 @@ func (e *Engine) StepReply(from shard.ServerID, m wire.Message) {
 		return
 	}
 	s.Answered()
+	if !r.direct() && e.certifiesNewer(reply) {
+		e.requestLost(r) // the next copy is answered with the table
+		return
+	}
 	if r.bulk != nil && e.bulkCommitted(r, reply) {
 		e.served(r)
 		return
@@ -173,6 +180,10 @@ func (e *Engine) onRefusal(r *request, reply *wire.Reply) {
 		e.retryQuery(r, reply)
 		return
 	}
+	if e.versionsDiffer(r, reply) {
+		e.onOtherVersion(r, reply)
+		return
+	}
 	r.server.Refused(e.now, reply)
 	if reply.Status == wire.StatusBusy {
 		r.cluster.lane.Busy(e.now)
@@ -192,6 +203,7 @@ func (e *Engine) onRefusal(r *request, reply *wire.Reply) {
 		}
 		switch {
 		case it.requestKind() != r.kind: // the item asks for something else by now
+		case it.closed && it.transfer != nil && it.transfer.rerouted: // a new item has replaced it
 		case r.direct():
 			e.complete(it.op, Result{Reply: reply, Server: r.server.ID()})
 		case permanent && r.kind == itemRefuse: // until the upgrade is finished, a shard can only cancel

@@ -6,6 +6,7 @@ import (
 	"raftbank/internal/client/lane"
 	"raftbank/internal/client/route"
 	"raftbank/internal/core/ledger"
+	"raftbank/internal/core/shard"
 	"raftbank/internal/core/wire"
 )
 
@@ -23,6 +24,7 @@ type request struct {
 	open     int // items without an answer
 	inWindow int // transfers that count against the lane's window
 	sentTick uint64
+	version  shard.Version // of the table by which it was routed
 	kind     itemKind
 	silent   bool // its server has said nothing for AnswerTicks
 	copied   bool // its items were queued again for the leader
@@ -56,7 +58,7 @@ func (r *request) release() {
 
 // track registers a request that is about to be sent, and returns the header for its message.
 func (e *Engine) track(r *request) wire.Header {
-	r.id, r.sentTick = e.requests.Add(r), e.now
+	r.id, r.sentTick, r.version = e.requests.Add(r), e.now, e.placement.Version()
 	switch r.kind {
 	case itemTransfer:
 		r.inWindow = r.open
@@ -65,7 +67,7 @@ func (e *Engine) track(r *request) wire.Header {
 		e.finishing++
 	}
 	e.arm(e.o.AnswerTicks, timerRequest, r.id)
-	return wire.Header{Request: r.id, Shard: r.cluster.id, Placement: e.placement.Version()}
+	return wire.Header{Request: r.id, Shard: r.cluster.id, Placement: r.version}
 }
 
 // forget undoes track. A later reply to the request is ignored.
@@ -111,7 +113,7 @@ func (r *request) message(h wire.Header) wire.Message {
 			c := &it.transfer.coord
 			op := c.Operation()
 			m.Records, m.Digests[i] = append(m.Records, op...), c.Digest()
-			m.Again = m.Again || it.sent
+			m.Again = m.Again || it.sent || it.transfer.rerouted && c.MayBeApplied()
 		}
 		return m
 	case itemInquire, itemInquireCancel:

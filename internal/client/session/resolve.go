@@ -47,8 +47,13 @@ func (e *Engine) Refuse(id ledger.TransferID, why ledger.Reason) OpID {
 }
 
 func (e *Engine) beginResolution(s *resolution) OpID {
-	s.answered, s.results = make([]bool, len(e.clusters)), make([]wire.Result, len(e.clusters))
+	s.makeRoom(len(e.clusters))
 	return e.beginOp(&op{kind: opResolve, resolution: s}, e.o.DeadlineTicks+e.o.GraceTicks)
+}
+
+// makeRoom forgets all answers, and makes room for those of a number of shards.
+func (s *resolution) makeRoom(shards int) {
+	s.answered, s.results = make([]bool, shards), make([]wire.Result, shards)
 }
 
 // placeholder returns the operation for results in which only the id is known.
@@ -149,8 +154,7 @@ func (e *Engine) resolve(o *op) {
 		if o.over {
 			return
 		}
-		if !t.coord.Cross() {
-			a := s.answerOf(e.clusters, &t.coord)
+		if a, ok := s.answerOf(e.clusters, &t.coord); ok {
 			e.act(t, t.coord.OnAnswer(actions[:0], t.coord.Participants()[0], &a))
 			continue
 		}
@@ -158,15 +162,19 @@ func (e *Engine) resolve(o *op) {
 	}
 }
 
-// answerOf returns the STATUS of a transfer's only participant, whose log has already decided.
-func (s *resolution) answerOf(clusters []*cluster, c *txn.Coordinator) txn.Answer {
+// answerOf returns the STATUS of a transfer's only participant, whose log has already decided. There
+// is none if the transfer has several, or if only a shard that inherited it in a split has answered.
+func (s *resolution) answerOf(clusters []*cluster, c *txn.Coordinator) (a txn.Answer, ok bool) {
+	if c.Cross() {
+		return a, false
+	}
 	for i := range s.results {
 		r := &s.results[i]
 		if known := r.Content; s.answered[i] && known != nil && len(known.Records) > 0 && c.Operation().Same(known.Records) && clusters[i].id == c.Participants()[0] {
-			return answerIn(r)
+			return answerIn(r), true
 		}
 	}
-	return txn.Answer{}
+	return a, false
 }
 
 // resolveUnseen handles an id for which every shard has answered and none has the records.
@@ -226,9 +234,7 @@ func (e *Engine) onCancelled(it *item, res *wire.Result) {
 	}
 	s.wildcard = false
 	invariant.Sometimes("session: a transfer came between status and cancel")
-	for _, open := range o.items {
-		open.closed = true
-	}
+	o.closeItems()
 	e.askStatus(o)
 }
 

@@ -71,7 +71,7 @@ func (e *Engine) fire(kind timerKind, id uint64) {
 	case timerReach:
 		if o.kind == opTransfer {
 			e.each(o, e.giveUpIfUnreached)
-		} else if e.neverReached(o.needs()) {
+		} else if e.unreachable(o.needs()) {
 			e.fail(o)
 		}
 	case timerBusy:
@@ -127,6 +127,14 @@ func (e *Engine) neverReached(ids []shard.ID) bool {
 	return slices.ContainsFunc(ids, func(id shard.ID) bool {
 		c := e.cluster(id)
 		return c != nil && !c.route.Reached()
+	})
+}
+
+// unreachable is neverReached for the clusters that the engine has known for reachTicks.
+func (e *Engine) unreachable(ids []shard.ID) bool {
+	return slices.ContainsFunc(ids, func(id shard.ID) bool {
+		c := e.cluster(id)
+		return c != nil && !c.route.Reached() && e.now >= c.addedTick+reachTicks
 	})
 }
 

@@ -16,10 +16,11 @@ type transfer struct {
 	op    *op
 	coord txn.Coordinator
 	items [2]item // of the first two participants
-	more  []item  // of the others
+	more  []item  // of the others, or of all once it is rerouted
 	place uint32  // in its operation
 
 	admitted bool
+	rerouted bool // a split has changed its participants
 	reported bool // the caller has its result, but the protocol may continue
 	over     bool
 	endTick  uint64 // when its grace period ends, once that has begun
@@ -29,6 +30,9 @@ type transfer struct {
 func (t *transfer) item(id shard.ID) *item {
 	participants := t.coord.Participants()
 	i := slices.Index(participants, id)
+	if t.rerouted {
+		return &t.more[i]
+	}
 	if i < len(t.items) {
 		return &t.items[i]
 	}
@@ -305,7 +309,7 @@ func (e *Engine) expire(t *transfer) {
 
 // giveUpIfUnreached ends an unsent transfer if one of its clusters has never been reached.
 func (e *Engine) giveUpIfUnreached(t *transfer) {
-	if !t.coord.MayBeApplied() && e.neverReached(t.coord.Participants()) {
+	if !t.coord.MayBeApplied() && e.unreachable(t.coord.Participants()) {
 		e.giveUp(t)
 	}
 }

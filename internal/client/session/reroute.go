@@ -1,0 +1,111 @@
+package session
+
+import (
+	"raftbank/internal/core/ledger"
+	"raftbank/internal/core/shard"
+	"raftbank/internal/core/txn"
+)
+
+// settleRequests prepares the open requests for a new table. Bulks become ordinary transfers, which
+// can be rerouted. Requests to all shards are dropped: answers of two versions must not be mixed.
+func (e *Engine) settleRequests() {
+	e.requests.All(func(_ uint64, r *request) {
+		e.expand(r)
+		if r.kind.asksAllShards() {
+			e.forget(r)
+		}
+	})
+}
+
+// reroute moves an operation from an old table to the present one. Its deadline stays.
+func (e *Engine) reroute(o *op, old shard.Map) {
+	switch o.kind {
+	case opTransfer:
+		e.each(o, func(t *transfer) { e.rerouteTransfer(t, old) })
+	case opResolve:
+		e.restartResolution(o)
+	case opAudit:
+		e.restartAudit(o)
+	case opCall:
+		e.endIfOutdated(o)
+		return
+	default:
+		panic("unreachable: op kind")
+	}
+	e.arm(reachTicks, timerReach, uint64(o.id)) // for the new clusters
+}
+
+// rerouteTransfer gives a transfer its new participants, if they have changed.
+//
+// The old items are closed but stay valid, since requests in flight refer to them: the answers to
+// those still tell the coordinator what became of each copy.
+func (e *Engine) rerouteTransfer(t *transfer, old shard.Map) {
+	records := t.coord.Operation()
+	before, _ := ledger.Route(old, records)
+	routing, _ := ledger.Route(e.placement, records)
+	if routing == before {
+		return
+	}
+	if !t.admitted {
+		t.coord = *txn.NewCoordinator(records, &routing)
+		return
+	}
+	for i := range t.items {
+		t.items[i].closed = true
+	}
+	for i := range t.more {
+		t.more[i].closed = true
+	}
+	t.rerouted, t.more = true, make([]item, len(routing.Shards()))
+	if t.coord.MayBeApplied() {
+		e.stepOf(t, Step{Text: "a cluster was split: continuing with the new placement table"})
+	}
+	var actions [txn.MaxActions]txn.Action
+	e.act(t, t.coord.Reroute(actions[:0], &routing, e.placement))
+}
+
+// restartResolution begins a resolution again, since it needs the answers of all shards of one
+// version. The round that was cut short does not count.
+func (e *Engine) restartResolution(o *op) {
+	s := o.resolution
+	for _, t := range s.found {
+		t.over = true
+	}
+	o.closeItems()
+	s.found, s.wildcard = nil, false
+	s.makeRoom(len(e.clusters))
+	if o.admitted {
+		s.round--
+		e.askStatus(o)
+	}
+}
+
+// restartAudit begins an audit again with a new number, since all its steps must use one version.
+// Shards that may have paused for the old number are released first.
+func (e *Engine) restartAudit(o *op) {
+	a := o.audit
+	switch {
+	case !o.admitted || a.waiting:
+	case a.phase == auditAllocate || a.phase == auditReady:
+		e.askAudit(o, auditAllocate)
+	case a.phase == auditVoid:
+		e.askAudit(o, auditVoid)
+	default:
+		a.retries++
+		a.why = "a cluster was split during the audit"
+		if a.phase == auditCollect {
+			e.nextNumber(o)
+		} else {
+			e.askAudit(o, auditVoid)
+		}
+	}
+}
+
+// endIfOutdated ends a call that was routed by an older table, and reports whether it did.
+func (e *Engine) endIfOutdated(o *op) bool {
+	if v := o.call.Version; v == 0 || v >= e.placement.Version() {
+		return false
+	}
+	e.complete(o, Result{Decision: txn.DecidedUnavailable, Outdated: true})
+	return true
+}
