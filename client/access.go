@@ -34,7 +34,7 @@ func unauthorised(message, phase string) *Error {
 
 // turnAway ends every call: clusters share their keys, so what one refuses, all do.
 func (l *loop) turnAway(why string) {
-	for _, s := range l.c.topology.Servers() {
+	for _, s := range l.driver.Topology().Servers() {
 		l.driver.ConnFailed(s.ID, route.CauseUnauthorised, why)
 	}
 	l.driver.Calls(func(op session.OpID, _ *call) { l.driver.Abandon(op) })

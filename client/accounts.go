@@ -169,6 +169,10 @@ const opensAtOnce = 512
 // OpenAccounts is OpenAccount for many. Each is opened for itself: after an error call again with the same.
 // Errors: as those of OpenAccount, of the first that was not opened; its account is 0, or has other settings.
 func (c *Client) OpenAccounts(ctx context.Context, openings ...Opening) ([]Account, error) {
+	return follow(c, func(c *Client) ([]Account, error) { return c.openAccounts(ctx, openings...) })
+}
+
+func (c *Client) openAccounts(ctx context.Context, openings ...Opening) ([]Account, error) {
 	byShard, changes := map[shard.ID][]int{}, make([]ledger.Change, len(openings))
 	for i, o := range openings {
 		if err := shard.CheckName(o.Name); err != nil {
@@ -272,6 +276,10 @@ type Settings struct {
 // ChangeAccount changes an account's credit line, state and metadata. The same again changes nothing.
 // Errors: ErrClosed; *Error: usage, ErrNoAccount, ErrOtherSettings if the account was changed meanwhile, ErrNotEmpty, unavailable.
 func (c *Client) ChangeAccount(ctx context.Context, a Account, v Settings) error {
+	return c.following(func(c *Client) error { return c.changeAccount(ctx, a, v) })
+}
+
+func (c *Client) changeAccount(ctx context.Context, a Account, v Settings) error {
 	state, err := v.State.parse("change")
 	if err != nil {
 		return err
@@ -327,7 +335,8 @@ func (c *Client) Find(ctx context.Context, text string) (Account, error) {
 // FindAll is Find for several texts. It asks each cluster once for all names that this client does not know yet.
 func (c *Client) FindAll(ctx context.Context, texts ...string) ([]Account, error) {
 	out := make([]Account, len(texts))
-	names, wanted := map[shard.ID][]string{}, map[string]bool{}
+	var names []string
+	wanted := map[string]bool{}
 	c.accounts.fill(out, texts)
 	for i, text := range texts {
 		if out[i] != 0 {
@@ -348,22 +357,16 @@ func (c *Client) FindAll(ctx context.Context, texts ...string) ([]Account, error
 				return nil, &Error{Code: CodeUsage, Phase: "route", Message: bad.Error()}
 			}
 			if !wanted[text] {
-				home := c.homeOf(text)
-				names[home], wanted[text] = append(names[home], text), true
+				names, wanted[text] = append(names, text), true
 			}
 		}
 	}
-	found := map[string]Account{}
-	for home, wanted := range names {
-		for part := range slices.Chunk(wanted, wire.MaxAsked) {
-			page, err := c.learn(ctx, home, part)
-			if err != nil {
-				return nil, err
-			}
-			for i := range page.Accounts {
-				found[page.Accounts[i].Name] = page.Accounts[i].Number()
-			}
-		}
+	if !slices.Contains(out, 0) {
+		return out, nil
+	}
+	found, err := follow(c, func(c *Client) (map[string]Account, error) { return c.findNames(ctx, names) })
+	if err != nil {
+		return nil, err
 	}
 	for i, text := range texts {
 		if out[i] == 0 {
@@ -376,6 +379,28 @@ func (c *Client) FindAll(ctx context.Context, texts ...string) ([]Account, error
 		}
 	}
 	return out, nil
+}
+
+// findNames asks the bank for the accounts of some names. Those that do not exist are left out.
+func (c *Client) findNames(ctx context.Context, names []string) (map[string]Account, error) {
+	byHome := map[shard.ID][]string{}
+	for _, name := range names {
+		home := c.homeOf(name)
+		byHome[home] = append(byHome[home], name)
+	}
+	found := map[string]Account{}
+	for home, wanted := range byHome {
+		for part := range slices.Chunk(wanted, wire.MaxAsked) {
+			page, err := c.learn(ctx, home, part)
+			if err != nil {
+				return nil, err
+			}
+			for i := range page.Accounts {
+				found[page.Accounts[i].Name] = page.Accounts[i].Number()
+			}
+		}
+	}
+	return found, nil
 }
 
 // learn asks a cluster which accounts have some names. If it has no leader, a replica that has them all will do: a name keeps its account for ever.
@@ -418,6 +443,10 @@ func (c *Client) Describe(ctx context.Context, accounts ...Account) ([]AccountIn
 }
 
 func (c *Client) describe(ctx context.Context, o wire.AccountOptions, accounts ...Account) ([]AccountInfo, error) {
+	return follow(c, func(c *Client) ([]AccountInfo, error) { return c.describeInView(ctx, o, accounts...) })
+}
+
+func (c *Client) describeInView(ctx context.Context, o wire.AccountOptions, accounts ...Account) ([]AccountInfo, error) {
 	var out []AccountInfo
 	byShard := map[shard.ID][]shard.Account{}
 	for _, a := range slices.Compact(slices.Sorted(slices.Values(accounts))) {

@@ -20,7 +20,9 @@ const surveyTicks = 100
 // ask sends one request and returns its reply. Errors: ErrClosed, *Error.
 func (c *Client) ask(ctx context.Context, q session.Call, phase string) (*session.Result, error) {
 	asks := q.Build(wire.Header{})
-	if _, admin := asks.(*wire.AdminRequest); !admin {
+	switch asks.(type) {
+	case *wire.AdminRequest, *wire.TableRequest: // they suit any version
+	default:
 		q.Version = c.routes.Version()
 	}
 	r, err := c.do(ctx, &call{asks: asks, begin: func(e *session.Engine, _ *call) session.OpID { return e.Call(q) }})

@@ -79,7 +79,8 @@ func (c *Client) Audit(ctx context.Context) (Audit, error) {
 	}
 	var out Audit
 	if r.Audit != nil {
-		out = c.judgeAudit(r.Audit)
+		c.dropIfBehind() // inside follow, the cut must be of the view's shards
+		out = c.viewAt(c.latest().topology.At(r.Audit.Version)).judgeAudit(r.Audit)
 	} else {
 		out = Audit{Error: c.noCut(ctx, r)}
 	}

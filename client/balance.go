@@ -71,6 +71,10 @@ type Balance struct {
 // Balance reads an account strongly (docs/PROTOCOL.md, section 7).
 // Errors: ErrClosed; *Error with code unavailable, or refused for an account that no shard has.
 func (c *Client) Balance(ctx context.Context, a Account) (AccountBalance, error) {
+	return follow(c, func(c *Client) (AccountBalance, error) { return c.strongBalance(ctx, a) })
+}
+
+func (c *Client) strongBalance(ctx context.Context, a Account) (AccountBalance, error) {
 	s, ok := c.routes.Shard(shard.Account(a))
 	if !ok {
 		return AccountBalance{Account: a}, c.noAccount(a)
@@ -88,9 +92,14 @@ func (c *Client) Balance(ctx context.Context, a Account) (AccountBalance, error)
 // BalanceAt reads an account as one server has applied it: stale by choice.
 // Errors: ErrClosed; *Error with code unavailable or refused.
 func (c *Client) BalanceAt(ctx context.Context, s int, a Account) (AccountBalance, error) {
+	return follow(c, func(c *Client) (AccountBalance, error) { return c.balanceAt(ctx, s, a) })
+}
+
+func (c *Client) balanceAt(ctx context.Context, s int, a Account) (AccountBalance, error) {
 	if _, ok := c.routes.Shard(shard.Account(a)); !ok {
 		return AccountBalance{Account: a}, c.noAccount(a)
 	}
+	_, _ = c.findServer(ctx, s) // for a server of a new cluster; the request reports an unknown one
 	b, err := c.balance(ctx, session.Call{Server: shard.ServerID(s), Ticks: surveyTicks}, a)
 	if err == nil && !b.Exists { // its sums are no answer
 		return b, &Error{Code: CodeRefused, Phase: "read", Message: fmt.Sprintf("server %d does not hold account %s", s, a)}
@@ -137,6 +146,10 @@ func roleText(role uint8) string {
 // Without a majority Strong is false and the balance is that of the furthest replica.
 // Errors: ErrClosed; *Error: refused, or unavailable if no replica answers.
 func (c *Client) Replicas(ctx context.Context, a Account) (Balance, error) {
+	return follow(c, func(c *Client) (Balance, error) { return c.replicas(ctx, a) })
+}
+
+func (c *Client) replicas(ctx context.Context, a Account) (Balance, error) {
 	s, ok := c.routes.Shard(shard.Account(a))
 	if !ok {
 		return Balance{Account: a.String()}, c.noAccount(a)

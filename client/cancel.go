@@ -49,7 +49,7 @@ func (c *Client) cancel(ctx context.Context, id ID, why ledger.Reason) (Result, 
 		// Of a payment that was found only its own clusters have said that it is aborted. If the id was given to two, another
 		// cluster may know the second one, or get it yet.
 		if err == nil && res.Outcome == Aborted && res.Transfer.From != 0 {
-			all, why := c.ruleOut(ctx, id)
+			all, why := follow(c, func(c *Client) (bool, error) { return c.ruleOut(ctx, id) })
 			if why == nil && !all && try < cancelTries && pause(ctx, cancelPause) {
 				continue
 			}

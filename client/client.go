@@ -11,6 +11,7 @@ import (
 	"raftbank/internal/client/clienthook"
 	"raftbank/internal/client/session"
 	"raftbank/internal/core/shard"
+	"raftbank/internal/core/txn"
 	"raftbank/internal/network/keys"
 	"raftbank/internal/support/invariant"
 )
@@ -87,13 +88,13 @@ func OpenWith(ctx context.Context, servers string, o Options) (*Client, error) {
 	if err := checkHook(&hook); err != nil {
 		return nil, err
 	}
-	own := hook.Topology != nil
+	own, table := hook.Topology != nil, txn.Table{}
 	if !own {
-		t, err := o.discover(ctx, servers)
+		hello, err := o.discover(ctx, servers)
 		if err != nil {
 			return nil, err
 		}
-		hook.Topology = t
+		hook.Topology, table = &hello.Topology, hello.Table
 	}
 	c := &Client{shared: &shared{o: o, token: token, crash: hook.Crash, ended: make(chan struct{}), wake: make(chan struct{}, 1)}}
 	c = c.viewAt(hook.Topology.Founding()) // only servers can say which splits have happened
@@ -103,7 +104,7 @@ func OpenWith(ctx context.Context, servers string, o Options) (*Client, error) {
 	c.holdWait = cmp.Or(hook.HoldWait, patience)
 	c.calls.New = func() any { return &call{done: make(chan struct{}, 1)} }
 	c.ctx, c.ends = context.WithCancel(context.Background())
-	l := &loop{c: c, away: map[shard.ServerID]string{}}
+	l := &loop{c: c, away: map[shard.ServerID]string{}, seeker: seeker{configured: hook.Topology, down: map[shard.ServerID]bool{}}}
 	l.driver = session.NewDriver(session.Options{
 		Topology:      hook.Topology,
 		DeadlineTicks: uint64(max(o.Deadline/tick, 1)),
@@ -111,8 +112,10 @@ func OpenWith(ctx context.Context, servers string, o Options) (*Client, error) {
 		Trace:         o.Trace,
 		CrashPoint:    hook.CrashPoint,
 	}, l)
+	l.adopt(table)
+	l.publish()
 	go l.run()
-	return c, nil
+	return c.latest(), nil
 }
 
 // Close flushes FINISH messages that are still buffered (bounded by 1 s), ends every call with its

@@ -175,6 +175,12 @@ func (c *Client) Decimals() map[Currency]int {
 // askDecimals asks every cluster twice at once: its leader, and whichever server answers. It returns
 // as soon as the answers settle one currency, or the whole table if code is nil.
 func (c *Client) askDecimals(ctx context.Context, code *Currency) *bankTables {
+	t, _ := follow(c, func(c *Client) (*bankTables, error) { return c.collectDecimals(ctx, code), nil })
+	c.decimals.note(t)
+	return t
+}
+
+func (c *Client) collectDecimals(ctx context.Context, code *Currency) *bankTables {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	clusters := c.topology.Clusters
@@ -183,7 +189,6 @@ func (c *Client) askDecimals(ctx context.Context, code *Currency) *bankTables {
 		go func() { arrived <- c.askClusterDecimals(ctx, clusters[i/2].Shard, i%2 == 0) }()
 	}
 	t := &bankTables{recorded: map[Currency]int{}, configured: map[Currency]int{}, disputed: map[Currency]*Error{}, silent: silentCluster(&clusters[0], phaseDecimals)}
-	defer c.decimals.note(t)
 	var late <-chan time.Time
 	for range cap(arrived) {
 		select {
@@ -206,7 +211,7 @@ func (c *Client) askDecimals(ctx context.Context, code *Currency) *bankTables {
 			late = time.After(patience)
 		}
 	}
-	t.compared = true
+	t.compared = !c.outdated()
 	return t
 }
 

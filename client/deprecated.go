@@ -100,11 +100,15 @@ func (o HistoryOptions) withDeprecated() HistoryOptions {
 //
 // Deprecated: Use GetTransfer for the outcome and Explain for what each server has applied.
 func (c *Client) GetTransferWith(ctx context.Context, id ID, o ReadOptions) (TransferRecord, error) {
+	return follow(c, func(c *Client) (TransferRecord, error) { return c.getTransferWith(ctx, id, o) })
+}
+
+func (c *Client) getTransferWith(ctx context.Context, id ID, o ReadOptions) (TransferRecord, error) {
 	out := TransferRecord{ID: id.String(), Shards: []ShardTransfer{}}
 	var only *shard.Cluster // the one cluster to ask; nil: all
 	if o.Server != 0 {
 		var err error
-		if only, err = c.clusterOf(o.Server); err != nil {
+		if only, err = c.findServer(ctx, o.Server); err != nil {
 			return out, err
 		}
 	}
@@ -164,7 +168,7 @@ func (c *Client) Lie(ctx context.Context, t Transfer) (LieReport, error) {
 	if t.ID.IsZero() {
 		t.ID = NewID()
 	}
-	return clienthook.Lie(ctx, c.topology, c.recordOf(&t, ledger.KindTransfer))
+	return clienthook.Lie(ctx, c.latest().topology, c.recordOf(&t, ledger.KindTransfer))
 }
 
 // SendLatePrepare sends one PREPARE to the last participant of a transfer between two shards, as a
@@ -172,7 +176,7 @@ func (c *Client) Lie(ctx context.Context, t Transfer) (LieReport, error) {
 //
 // Deprecated: Use CrashClient 7 in the demo.
 func (c *Client) SendLatePrepare(ctx context.Context, t Transfer) (ShardAnswer, error) {
-	return clienthook.SendLatePrepare(ctx, c.topology, c.recordOf(&t, ledger.KindTransfer))
+	return clienthook.SendLatePrepare(ctx, c.latest().topology, c.recordOf(&t, ledger.KindTransfer))
 }
 
 // FaultRequest describes the network faults of one server.
@@ -192,7 +196,7 @@ type FaultReply struct {
 //
 // Deprecated: Use the demo's Partition and Heal commands.
 func (c *Client) Fault(ctx context.Context, server int, f FaultRequest) (FaultReply, error) {
-	if _, err := c.clusterOf(server); err != nil {
+	if _, err := c.findServer(ctx, server); err != nil {
 		return FaultReply{}, err
 	}
 	return askServer[FaultReply](ctx, c, shard.ServerID(server), wire.AdminFault, f)

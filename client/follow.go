@@ -60,3 +60,14 @@ func (c *Client) refresh(ctx context.Context) {
 func tableChanged(phase string) *Error {
 	return &Error{Code: CodeUnavailable, Phase: phase, Retryable: true, Message: "a cluster was split during the request"}
 }
+
+// findServer is clusterOf with the newest table that any server has.
+func (c *Client) findServer(ctx context.Context, server int) (*shard.Cluster, error) {
+	return follow(c, func(c *Client) (*shard.Cluster, error) {
+		cluster, err := c.clusterOf(server)
+		if err != nil && server > 0 {
+			c.refresh(ctx)
+		}
+		return cluster, err
+	})
+}

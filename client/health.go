@@ -28,7 +28,11 @@ func (s *Status) Health() (problems []string, anyServerMayStop bool) {
 				able++
 			}
 		}
-		if c.Leader == nil {
+		switch {
+		case c.Leader != nil:
+		case c.Last == "0": // a split left it without founding accounts
+			problems = append(problems, fmt.Sprintf("%s has no leader: its accounts cannot be used", c.Cluster))
+		default:
 			problems = append(problems, fmt.Sprintf("%s has no leader: its named accounts and accounts %s to %s cannot be used", c.Cluster, c.First, c.Last))
 		}
 		anyServerMayStop = anyServerMayStop && c.Leader != nil && able > len(c.Servers)/2+1

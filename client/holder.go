@@ -91,7 +91,7 @@ func (c *Client) askForKeys() {
 	answer := v.asking // written before this goroutine began
 	first := sync.OnceFunc(func() { close(answer) })
 	var wg sync.WaitGroup
-	for _, s := range c.topology.Servers() {
+	for _, s := range c.latest().topology.Servers() {
 		wg.Go(func() {
 			nc, hello, err := c.o.dial(ctx, s.Addr)
 			if err != nil {

@@ -44,8 +44,11 @@ func checkExpiry(end time.Time) error {
 // request. If both asked for the same duration, t is a retry: it is sent again with the first expiry,
 // and gets the first answer. Otherwise the conflict stands, with an explanation.
 func (c *Client) placeAgain(ctx context.Context, t *Transfer, lasts time.Duration, res *Result) error {
-	home, _ := c.routes.Shard(shard.Account(t.From))
-	first, err := c.askTransfer(ctx, home, 0, t.ID)
+	var home shard.ID
+	first, err := follow(c, func(c *Client) (ShardTransfer, error) {
+		home, _ = c.routes.Shard(shard.Account(t.From))
+		return c.askTransfer(ctx, home, 0, t.ID)
+	})
 	switch {
 	case err != nil && lasts > 0:
 		*res = Result{Transfer: *t, Outcome: Unavailable, Shard: int(home), Detail: "the id is already in use, possibly by this same hold: " + err.Error()}
@@ -93,8 +96,11 @@ func (c *Client) explainNoHold(ctx context.Context, id ID, payer Account, end in
 	if end != 0 {
 		why = fmt.Sprintf("the hold's expiry time, %s, had already passed when the request arrived", timeText(time.Unix(end, 0)))
 	}
-	home, _ := c.routes.Shard(shard.Account(payer))
-	page, err := askQuery[holdPage](ctx, c, home, 0, holdRequest(id))
+	var home shard.ID
+	page, err := follow(c, func(c *Client) (holdPage, error) {
+		home, _ = c.routes.Shard(shard.Account(payer))
+		return askQuery[holdPage](ctx, c, home, 0, holdRequest(id))
+	})
 	if err != nil {
 		return why
 	}
@@ -133,7 +139,7 @@ func (c *Client) ExtendHold(ctx context.Context, q Extension) (HoldInfo, error) 
 		return h, &Error{Code: CodeUsage, Phase: "route", ID: h.ID, Message: fmt.Sprintf(
 			"the hold already lasts until %s, which is later than %s; to end it sooner, release it", timeText(time.Unix(h.End, 0)), timeText(q.End))}
 	}
-	res, err := c.sendExtension(ctx, q.Hold, h.Payer(), q.End)
+	res, err := follow(c, func(c *Client) (wire.Result, error) { return c.sendExtension(ctx, q.Hold, h.Payer(), q.End) })
 	switch {
 	case err != nil:
 		return h, err

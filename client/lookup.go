@@ -32,6 +32,10 @@ type Known struct {
 // clusters, since another transfer under an id may be anywhere. What anybody had been told before the call is in the answer.
 // Errors: ErrClosed; *Error, unavailable if one cluster does not answer.
 func (c *Client) LookUp(ctx context.Context, ts []Transfer) ([]Known, error) {
+	return follow(c, func(c *Client) ([]Known, error) { return c.lookUp(ctx, ts) })
+}
+
+func (c *Client) lookUp(ctx context.Context, ts []Transfer) ([]Known, error) {
 	out := make([]Known, 0, len(ts))
 	for part := range slices.Chunk(ts, lookUpIDs) {
 		ids := make([]ledger.TransferID, len(part))
@@ -174,9 +178,19 @@ func (c *Client) outcomeIn(op ledger.Operation, answers [][]wire.Result, item in
 // recognise corrects an id conflict of a transfer with itself. Text beside a transfer decides nothing, but a flag of the record says that some follows. So
 // the same transfer has two contents: one with text and one without.
 func (c *Client) recognise(ctx context.Context, op ledger.Operation, res *Result) {
-	ids := []ledger.TransferID{op.ID()}
-	answers, err := c.askStates(ctx, ids)
-	c.correct(op, answers, 0, err, res)
+	c.withStates(ctx, []ledger.TransferID{op.ID()}, func(c *Client, answers [][]wire.Result, err error) {
+		c.correct(op, answers, 0, err, res)
+	})
+}
+
+// withStates calls use once, with the result of askStates and the view that it belongs to.
+func (c *Client) withStates(ctx context.Context, ids []ledger.TransferID, use func(*Client, [][]wire.Result, error)) {
+	_ = c.following(func(c *Client) error {
+		if answers, err := c.askStates(ctx, ids); !c.outdated() {
+			use(c, answers, err)
+		}
+		return nil
+	})
 }
 
 // recognise is Client.recognise for the transfers of a batch whose ids the caller has chosen.
@@ -196,10 +210,11 @@ func (b *batch) recognise(ctx context.Context, chosen func(at int) bool) {
 		for n, x := range some {
 			ids[n] = b.operation(x.at).ID()
 		}
-		answers, err := b.c.askStates(ctx, ids)
-		for n, x := range some {
-			b.c.correct(b.operation(x.at), answers, n, err, x.res)
-		}
+		b.c.withStates(ctx, ids, func(c *Client, answers [][]wire.Result, err error) {
+			for n, x := range some {
+				c.correct(b.operation(x.at), answers, n, err, x.res)
+			}
+		})
 	}
 }
 

@@ -49,6 +49,7 @@ const (
 	eventUp
 	eventDown
 	eventMessage
+	eventTable
 	eventClose
 )
 
@@ -60,6 +61,7 @@ type event struct {
 	message wire.Message
 	err     error
 	cause   route.Cause // of eventDown
+	table   *txn.Table  // of eventUp and eventTable
 }
 
 // call is one caller's operation.
@@ -93,9 +95,10 @@ type loop struct {
 	crashed bool
 	served  bool // a server has taken the client
 	// away are the servers that have not, with what they say if they refuse its token.
-	away  map[shard.ServerID]string
-	spare []event
-	now   time.Time // one look at the clock for all of a turn's results; zero: not yet
+	away   map[shard.ServerID]string
+	seeker seeker
+	spare  []event
+	now    time.Time // one look at the clock for all of a turn's results; zero: not yet
 }
 
 // run is the client's one goroutine beside those of its connections.
@@ -124,6 +127,7 @@ func (l *loop) run() {
 			return
 		}
 		l.now = time.Time{}
+		l.publish()
 		l.driver.Flush()
 		if !l.closing {
 			continue
@@ -175,6 +179,8 @@ func (l *loop) step(e *event) {
 		l.driver.Abandon(e.call.number)
 	case eventUp:
 		l.served = true
+		delete(l.seeker.down, e.link.server)
+		l.adopt(*e.table)
 		l.driver.Up(e.link.server, e.link)
 	case eventDown:
 		l.c.o.Logger.Debug("connection ended", "node", e.link.server, "err", e.err)
@@ -187,6 +193,11 @@ func (l *loop) step(e *event) {
 		if why := l.refusal(e.link.server); why != "" && !l.served {
 			l.turnAway(why)
 		}
+		if e.cause == route.CauseOther {
+			l.seekTable(e.link.server)
+		}
+	case eventTable:
+		l.adopt(*e.table)
 	case eventMessage:
 		l.driver.Receive(e.link.server, e.link, e.message)
 	case eventClose:
@@ -201,7 +212,7 @@ func (l *loop) step(e *event) {
 // refusal returns why the cluster of a server refuses the client's token: no server of it has taken the client, and one at least has said why. "": it does
 // not, as far as is known. One server alone may have another key than the bank.
 func (l *loop) refusal(id shard.ServerID) (why string) {
-	_, cluster, _ := l.c.topology.Server(id)
+	_, cluster, _ := l.driver.Topology().Server(id)
 	for _, s := range cluster.Servers {
 		said, ended := l.away[s.ID]
 		if !ended {
@@ -223,7 +234,7 @@ func (l *loop) begin(k *call) {
 
 // Dial implements session.Host. The connection's goroutine then reads from it.
 func (l *loop) Dial(id shard.ServerID) *link {
-	s, cluster, _ := l.c.topology.Server(id)
+	s, cluster, _ := l.driver.Topology().Server(id)
 	k := &link{server: id}
 	l.c.links.Add(1)
 	go l.c.serve(k, s.Addr, cluster.Shard)
@@ -324,7 +335,7 @@ func (c *Client) serve(k *link, addr string, s shard.ID) {
 	defer stop()
 	defer nc.Close()
 	k.conn = nc
-	c.post(event{kind: eventUp, link: k})
+	c.post(event{kind: eventUp, link: k, table: &hello.Table})
 	for {
 		m, err := nc.Receive()
 		if err != nil {
@@ -356,6 +367,9 @@ func (c *Client) compare(hello *wire.HelloReply, server shard.ServerID, s shard.
 	}
 	if what := c.topology.Difference(server, &hello.Topology); what != "" {
 		return errors.New(configurationsDiffer + what)
+	}
+	if _, err := c.latest().routes.Extend(hello.Table.Splits); err != nil {
+		return fmt.Errorf("%sserver %s: %w", configurationsDiffer, server, err)
 	}
 	return nil
 }

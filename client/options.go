@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"raftbank/internal/client/clienthook"
-	"raftbank/internal/core/shard"
+	"raftbank/internal/core/wire"
 )
 
 // Options configure a Client. The zero value of a field takes its default.
@@ -40,15 +40,15 @@ type Options struct {
 }
 
 // discover asks the servers of a list for the bank's configuration, one after the other, until one tells it.
-func (o *Options) discover(ctx context.Context, servers string) (*shard.Topology, error) {
+func (o *Options) discover(ctx context.Context, servers string) (*wire.HelloReply, error) {
 	var failed []error
 	for addr := range strings.SplitSeq(servers, ",") {
 		if addr = strings.TrimSpace(addr); addr == "" {
 			continue
 		}
-		t, err := o.configurationAt(ctx, addr)
+		hello, err := o.configurationAt(ctx, addr)
 		if err == nil {
-			return t, nil
+			return hello, nil
 		}
 		if refused := turnedAway(err); refused != nil {
 			return nil, unauthorised(refused.Error(), "open")
@@ -61,7 +61,7 @@ func (o *Options) discover(ctx context.Context, servers string) (*shard.Topology
 	return nil, &Error{Code: CodeUnavailable, Message: fmt.Sprintf("no server answers: %v", errors.Join(failed...)), Phase: "open", Retryable: true}
 }
 
-func (o *Options) configurationAt(ctx context.Context, addr string) (*shard.Topology, error) {
+func (o *Options) configurationAt(ctx context.Context, addr string) (*wire.HelloReply, error) {
 	ctx, cancel := context.WithTimeout(ctx, dialTimeout)
 	defer cancel()
 	c, hello, err := o.dial(ctx, addr)
@@ -72,7 +72,7 @@ func (o *Options) configurationAt(ctx context.Context, addr string) (*shard.Topo
 	if err := hello.Topology.Validate(); err != nil {
 		return nil, fmt.Errorf("the configuration of server %s: %w", hello.Server, err)
 	}
-	return &hello.Topology, nil
+	return &hello, nil
 }
 
 // checkHook reports what is wrong with a hook.

@@ -43,7 +43,7 @@ func (e *Error) unfit() bool { return e.Code == CodeUsage || e.Code == CodeUnaut
 
 // startHint says how to start the first server of a cluster, if none answered; else it is empty.
 func (c *Client) startHint(r *session.Result) string {
-	if cluster := c.topology.Cluster(r.Shard); cluster != nil && r.Cause == route.CauseNoServer {
+	if cluster := c.latest().topology.Cluster(r.Shard); cluster != nil && r.Cause == route.CauseNoServer {
 		return startServer(cluster)
 	}
 	return ""

@@ -62,6 +62,11 @@ func (b *batch) completeRefusals(ctx context.Context) {
 func (c *Client) findRefusedAccounts(ctx context.Context, refused []refusedOperation) bool {
 	ctx, cancel := context.WithTimeout(ctx, refusalLookupTimeout)
 	defer cancel()
+	answered, _ := follow(c, func(c *Client) (bool, error) { return c.askRefusedAccounts(ctx, refused), nil })
+	return answered
+}
+
+func (c *Client) askRefusedAccounts(ctx context.Context, refused []refusedOperation) bool {
 	ids := make([]ledger.TransferID, len(refused))
 	for n, x := range refused {
 		ids[n] = x.op.ID()

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 
-	"raftbank/internal/core/shard"
 	"raftbank/internal/core/wire"
 )
 
@@ -46,8 +45,8 @@ const (
 // that is alive.
 // Errors: ErrClosed, *Error: the cluster refuses, or has no leader at present (retryable).
 func (c *Client) Replace(ctx context.Context, q ReplaceRequest) (ReplaceReply, error) {
-	_, cluster, ok := c.topology.Server(shard.ServerID(q.Server))
-	if q.Server < 1 || !ok {
+	cluster, err := c.findServer(ctx, q.Server)
+	if err != nil {
 		return ReplaceReply{}, &Error{Code: CodeUsage, Phase: wire.AdminReplace, Message: fmt.Sprintf("the configuration has no server %d", q.Server)}
 	}
 	var last error

@@ -17,6 +17,10 @@ import (
 // A program that serves others in front of the bank does within 10 s. until is the token's end. Once more changes nothing.
 // Errors: ErrClosed, *Error: one that can be retried names the clusters that do not know of it yet.
 func (c *Client) RevokeToken(ctx context.Context, id string, until time.Time) error {
+	return c.following(func(c *Client) error { return c.revokeToken(ctx, id, until) })
+}
+
+func (c *Client) revokeToken(ctx context.Context, id string, until time.Time) error {
 	lack, err := c.changeAll(ctx, ledger.Revocation{Token: id, Until: until.Unix()}.Change())
 	var e *Error
 	switch {

@@ -145,7 +145,7 @@ func (c *Client) fill(res *Result, r *session.Result) {
 	case res.Outcome == Committed:
 		res.Kind, res.CommittedAt = kindWhen(r.Cross), decidedAt(r.CommitNs).UTC()
 	case res.Reason != ReasonTooManyShards && res.Reason != ReasonPayersApart: // those are never sent
-		res.Kind = c.kindOf(r.Operation)
+		res.Kind = c.latest().kindOf(r.Operation)
 	}
 	if res.Already = decidedAt(r.TimeNs); len(r.Operation) > 1 {
 		res.text = r.Text

@@ -109,6 +109,10 @@ type UpgradeOptions struct {
 
 // FinishUpgradeWith is FinishUpgrade with options.
 func (c *Client) FinishUpgradeWith(ctx context.Context, o UpgradeOptions) (Upgrade, error) {
+	return follow(c, func(c *Client) (Upgrade, error) { return c.raiseLevel(ctx, o) })
+}
+
+func (c *Client) raiseLevel(ctx context.Context, o UpgradeOptions) (Upgrade, error) {
 	chosen := map[string]int{}
 	for code, digits := range o.Decimals {
 		chosen[string(code)] = digits

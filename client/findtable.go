@@ -1,0 +1,72 @@
+package client
+
+import (
+	"context"
+	"math/rand/v2"
+	"slices"
+	"time"
+
+	"raftbank/internal/core/shard"
+	"raftbank/internal/core/txn"
+)
+
+// seekEvery limits how often a client looks for a newer table while a cluster is down.
+const seekEvery = 100 * time.Millisecond
+
+// seeker is the loop's state for finding a split whose parent is down. The parent normally reports
+// the split itself. Without it, the new cluster's accounts would seem to be unavailable.
+type seeker struct {
+	configured *shard.Topology // may list new clusters that no server has confirmed yet
+	down       map[shard.ServerID]bool
+	last       time.Time
+}
+
+// adopt gives the engine a table that a server has sent.
+func (l *loop) adopt(t txn.Table) {
+	if err := l.driver.Adopt(t); err != nil {
+		l.c.o.Logger.Warn("placement table ignored", "err", err)
+	}
+}
+
+// publish makes the engine's table the client's newest. It runs before results are reported, so a
+// caller that is told of a newer table finds it.
+func (l *loop) publish() {
+	if t := l.driver.Topology(); t != l.c.latest().topology {
+		l.c.newest.Store(l.c.viewAt(t))
+	}
+}
+
+// seekTable notes that a server is down. If its whole cluster is, it asks a random server of
+// another cluster for its table.
+func (l *loop) seekTable(id shard.ServerID) {
+	s, known := &l.seeker, l.driver.Topology()
+	s.down[id] = true
+	_, lost, _ := known.Server(id)
+	if time.Since(s.last) < seekEvery || slices.ContainsFunc(lost.Servers, func(other shard.Server) bool { return !s.down[other.ID] }) {
+		return
+	}
+	if s.configured.Version() > known.Version() {
+		known = s.configured
+	}
+	others := slices.DeleteFunc(slices.Clone(known.Clusters), func(c shard.Cluster) bool { return c.Shard == lost.Shard })
+	if len(others) == 0 {
+		return
+	}
+	s.last = time.Now()
+	cluster := others[rand.N(len(others))]
+	l.c.links.Go(func() { l.c.fetchTable(cluster.Servers[rand.N(len(cluster.Servers))], cluster.Shard) })
+}
+
+// fetchTable connects to a server only for its table.
+func (c *Client) fetchTable(s shard.Server, of shard.ID) {
+	ctx, cancel := context.WithTimeout(c.ctx, dialTimeout)
+	defer cancel()
+	nc, hello, err := c.o.dial(ctx, s.Addr)
+	if err != nil {
+		return
+	}
+	nc.Close()
+	if c.compare(&hello, s.ID, of, s.Addr) == nil {
+		c.post(event{kind: eventTable, table: &hello.Table})
+	}
+}
