@@ -84,12 +84,11 @@ func (n *network) dial(ctx context.Context, addr string) (conn, wire.HelloReply,
 		}
 		c := &memoryConn{n: n, server: s.ID, replies: make(chan wire.Message, 1<<16), closed: make(chan struct{})}
 		n.conns[c] = true
-		id := s.ID
-		if other := n.named[id]; other != 0 {
-			id = other
+		hello := n.bank.Hello(s.ID)
+		if other := n.named[s.ID]; other != 0 {
+			hello.Server = other
 		}
-		_, cluster, _ := n.bank.Topology.Server(s.ID)
-		return c, wire.HelloReply{Server: id, Shard: cluster.Shard, Topology: *n.bank.Topology}, nil
+		return c, hello, nil
 	}
 	return nil, wire.HelloReply{}, errors.New("no such host")
 }

@@ -1,6 +1,7 @@
 package sessiontest
 
 import (
+	"slices"
 	"strconv"
 
 	"raftbank/internal/core/api"
@@ -22,7 +23,13 @@ type Bank struct {
 	// Status, if not 0, is what every server of the shard answers.
 	Status map[shard.ID]wire.Status
 	states map[shard.ID]*ledger.State
+	logs   map[shard.ID][]entry
+	plans  uint32  // the last number of a plan that Split has used
+	served *served // set by Serve
 }
+
+// entry is an entry of a shard's log. It applies itself to a state.
+type entry func(st *ledger.State, index uint64)
 
 // New returns a bank whose shards are open and led by their first servers.
 func New(t *shard.Topology) *Bank {
@@ -32,6 +39,7 @@ func New(t *shard.Topology) *Bank {
 		Leaders:  map[shard.ID]shard.ServerID{},
 		Status:   map[shard.ID]wire.Status{},
 		states:   map[shard.ID]*ledger.State{},
+		logs:     map[shard.ID][]entry{},
 	}
 	for i := range t.Clusters {
 		c := &t.Clusters[i]
@@ -69,10 +77,24 @@ func (b *Bank) Total() (total, expected string) {
 // entryTime is the clock of every leader: 2023-11-14 at 22:13 UTC.
 const entryTime = 1_700_000_000 * 1e9
 
-func (b *Bank) apply(s shard.ID, c ledger.Command) []ledger.Result {
-	st := b.states[s]
-	index, _ := st.Applied()
-	return st.Apply(index+1, 1, &ledger.Entry{Proposer: 1, Seq: index, TimeNs: entryTime + int64(index)*b.StepNs, Commands: []ledger.Command{c}})
+func (b *Bank) apply(s shard.ID, c ledger.Command) (results []ledger.Result) {
+	index, _ := b.states[s].Applied()
+	c.Version, c.Records = b.states[s].Version(), slices.Clone(c.Records)
+	e := &ledger.Entry{Proposer: 1, Seq: index, TimeNs: entryTime + int64(index)*b.StepNs, Commands: []ledger.Command{c}}
+	b.log(s, func(st *ledger.State, index uint64) { results = st.Apply(index, 1, e) })
+	return results
+}
+
+// log applies an entry to a shard, and keeps it for the shard's children.
+func (b *Bank) log(s shard.ID, e entry) {
+	index, _ := b.states[s].Applied()
+	e(b.states[s], index+1)
+	b.logs[s] = append(b.logs[s], e)
+}
+
+// sign certifies votes under a shard's present table.
+func (b *Bank) sign(s shard.ID, votes ...txn.Vote) txn.Block {
+	return b.Keys.SignAt(s, b.states[s].Version(), txn.Stamp{}, votes)
 }
 
 // Handle answers one message to one server.
@@ -89,6 +111,9 @@ func (b *Bank) Handle(to shard.ServerID, m wire.Message) *wire.Reply {
 		return reply
 	}
 	if q, isAdmin := m.(*wire.AdminRequest); isAdmin {
+		if h.Placement < b.states[s].Version() {
+			reply.Table = b.table(s)
+		}
 		b.admin(to, s, q, reply)
 		return reply
 	}
@@ -101,6 +126,10 @@ func (b *Bank) Handle(to shard.ServerID, m wire.Message) *wire.Reply {
 	}
 	if b.Leaders[s] != to && !stale {
 		reply.Status, reply.Leader = wire.StatusNotLeader, b.Leaders[s]
+		return reply
+	}
+	if b.otherVersion(s, m) {
+		reply.Status, reply.Table = wire.StatusWrongShard, b.table(s)
 		return reply
 	}
 	b.serve(to, s, m, reply)
@@ -146,7 +175,7 @@ func (b *Bank) serve(to shard.ServerID, s shard.ID, m wire.Message, reply *wire.
 			}
 			votes = append(votes, vote(op.ID(), m.Digests[i], res))
 		}
-		reply.Blocks = append(reply.Blocks, b.Keys.Sign(s, txn.Stamp{}, votes))
+		reply.Blocks = append(reply.Blocks, b.sign(s, votes...))
 	case *wire.InquireRequest:
 		var votes []txn.Vote
 		for i := range m.Items {
@@ -159,7 +188,7 @@ func (b *Bank) serve(to shard.ServerID, s shard.ID, m wire.Message, reply *wire.
 			}
 			votes = append(votes, vote(q.ID, q.Digest, res))
 		}
-		reply.Blocks = append(reply.Blocks, b.Keys.Sign(s, txn.Stamp{}, votes))
+		reply.Blocks = append(reply.Blocks, b.sign(s, votes...))
 	case *wire.FinishRequest:
 		b.finish(s, m.Blocks)
 	case *wire.AuditRequest:
@@ -183,6 +212,8 @@ func (b *Bank) serve(to shard.ServerID, s shard.ID, m wire.Message, reply *wire.
 			res := b.apply(s, ledger.Command{Kind: ledger.CmdCancel, Cancels: []ledger.TransferID{id}})[0]
 			reply.Results = append(reply.Results, result(uint32(i), res))
 		}
+	case *wire.TableRequest:
+		b.takeTable(s, m, reply)
 	case *wire.BalanceRequest:
 		b.balances(to, s, m, reply)
 	case *wire.QueryRequest:
@@ -207,7 +238,7 @@ func (b *Bank) audit(to shard.ServerID, s shard.ID, m *wire.AuditRequest, reply 
 	case kinds[m.Step] != 0:
 		res = b.apply(s, ledger.Command{Kind: kinds[m.Step], Numbers: []uint32{m.Number}})[0]
 		if res.Code == ledger.ResultAllocated {
-			reply.Blocks = append(reply.Blocks, b.Keys.Sign(s, txn.Stamp{}, []txn.Vote{{Fact: ledger.FactNumber, Epoch: res.Epoch}}))
+			reply.Blocks = append(reply.Blocks, b.sign(s, txn.Vote{Fact: ledger.FactNumber, Epoch: res.Epoch}))
 		}
 	case m.Number > st.Epoch():
 		res.Code = ledger.ResultNoEffect
@@ -260,6 +291,7 @@ func (b *Bank) balances(to shard.ServerID, s shard.ID, m *wire.BalanceRequest, r
 func (b *Bank) finish(s shard.ID, blocks []txn.Block) {
 	p := txn.NewParticipant(txn.ParticipantOptions{
 		Shard: s, Term: 1, Keys: b.Keys, State: b.states[s], Timing: txn.DefaultTiming,
+		Placement: txn.Placement{Version: b.states[s].Version()},
 	})
 	p.Facts(blocks)
 	e := p.Take()
@@ -275,6 +307,9 @@ func (b *Bank) finish(s shard.ID, blocks []txn.Block) {
 func (b *Bank) settle(s shard.ID, a shard.Account) { b.settleAll(s, b.states[s].PreparedOn(a)) }
 
 func (b *Bank) settleAll(s shard.ID, ids []ledger.TransferID) {
+	if len(ids) > 0 {
+		b.Spread() // shards exchange tables when they inquire
+	}
 	for _, id := range ids {
 		o, _ := b.states[s].Lookup(id)
 		route, _ := b.states[s].Route(o.Operation())
@@ -293,7 +328,7 @@ func (b *Bank) settleAll(s shard.ID, ids []ledger.TransferID) {
 			default:
 				v.Fact = ledger.FactYes
 			}
-			blocks = append(blocks, b.Keys.Sign(other, txn.Stamp{}, []txn.Vote{v}))
+			blocks = append(blocks, b.sign(other, v))
 		}
 		b.finish(s, blocks)
 	}
@@ -302,6 +337,7 @@ func (b *Bank) settleAll(s shard.ID, ids []ledger.TransferID) {
 // Recover does what the participants' leaders do for a silent client: every shard asks the others,
 // with poison, about what it has prepared, and finishes it.
 func (b *Bank) Recover() {
+	b.Spread()
 	for i := range b.Topology.Clusters {
 		s := b.Topology.Clusters[i].Shard
 		for _, id := range b.states[s].Prepared() {
@@ -315,7 +351,7 @@ func (b *Bank) Recover() {
 				c := ledger.Command{Kind: ledger.CmdPoison, Poisons: []ledger.Poison{{
 					ID: id, Digest: o.Digest, Reason: ledger.ReasonTimedOut,
 				}}}
-				blocks = append(blocks, b.Keys.Sign(other, txn.Stamp{}, []txn.Vote{vote(id, o.Digest, b.apply(other, c)[0])}))
+				blocks = append(blocks, b.sign(other, vote(id, o.Digest, b.apply(other, c)[0])))
 			}
 			b.finish(s, blocks)
 		}

@@ -4,5 +4,5 @@
 //
 // It is deterministic and not safe for concurrent use. Not for production code.
 //
-// Read first: Bank.Handle.
+// Read first: Bank.Handle. Bank.Split adds a cluster.
 package sessiontest

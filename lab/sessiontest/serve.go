@@ -13,41 +13,57 @@ import (
 	"raftbank/internal/core/wire"
 )
 
+// served is the network side of a bank that Serve serves.
+type served struct {
+	mu        sync.Mutex // guards the bank and listeners
+	listeners []net.Listener
+}
+
 // Serve serves a small bank on free ports of this machine, until stop is called: two clusters of one server each, with
 // accounts 1-1000 and 1001-2000 and 10 on each.
 func Serve() (bank *Bank, stop func()) {
 	t := &shard.Topology{OpeningBalance: 10}
-	var listeners []net.Listener
 	for c := 1; c <= 2; c++ {
-		l, err := net.Listen("tcp", "127.0.0.1:0")
-		if err != nil {
-			panic(fmt.Sprintf("sessiontest: %v", err))
-		}
-		listeners = append(listeners, l)
 		t.Clusters = append(t.Clusters, shard.Cluster{
 			Shard:   shard.ID(c),
 			Range:   shard.Range{First: shard.Account(1000*c - 999), Last: shard.Account(1000 * c)},
-			Servers: []shard.Server{{ID: shard.ServerID(c), Addr: l.Addr().String()}},
+			Servers: []shard.Server{{ID: shard.ServerID(c)}},
 		})
 	}
 	bank = New(t)
-	var mu sync.Mutex
-	for i, l := range listeners {
-		go func() {
-			for {
-				c, err := l.Accept()
-				if err != nil {
-					return
-				}
-				go bank.serveConn(c, &mu, &t.Clusters[i])
-			}
-		}()
+	s := &served{}
+	bank.served = s
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for _, c := range t.Clusters {
+		c.Servers[0].Addr = bank.listen(c.Servers[0].ID)
 	}
 	return bank, func() {
-		for _, l := range listeners {
+		s.mu.Lock()
+		defer s.mu.Unlock()
+		for _, l := range s.listeners {
 			l.Close()
 		}
 	}
+}
+
+// listen serves one server on a free port, and returns its address.
+func (b *Bank) listen(server shard.ServerID) string {
+	l, err := net.Listen("tcp", "127.0.0.1:0")
+	if err != nil {
+		panic(fmt.Sprintf("sessiontest: %v", err))
+	}
+	b.served.listeners = append(b.served.listeners, l)
+	go func() {
+		for {
+			c, err := l.Accept()
+			if err != nil {
+				return
+			}
+			go b.serveConn(c, server)
+		}
+	}()
+	return l.Addr().String()
 }
 
 // PlantHold sends a hold straight to its payer's server in a bank that Serve serves. It skips the
@@ -62,14 +78,17 @@ func (b *Bank) PlantHold(ctx context.Context, id [16]byte, from, to, amount uint
 	return err
 }
 
-func (b *Bank) serveConn(c net.Conn, mu *sync.Mutex, cluster *shard.Cluster) {
+func (b *Bank) serveConn(c net.Conn, server shard.ServerID) {
 	defer c.Close()
 	r := bufio.NewReader(c)
 	if _, err := wire.ReadFrame(r); err != nil { // Hello
 		return
 	}
-	server := cluster.Servers[0].ID
-	var reply wire.Message = &wire.HelloReply{Server: server, Shard: cluster.Shard, Topology: *b.Topology}
+	mu := &b.served.mu
+	mu.Lock()
+	hello := b.Hello(server)
+	mu.Unlock()
+	var reply wire.Message = &hello
 	for {
 		if _, err := c.Write(wire.Append(nil, reply)); err != nil {
 			return

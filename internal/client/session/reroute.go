@@ -48,6 +48,7 @@ func (e *Engine) rerouteTransfer(t *transfer, old shard.Map) {
 	}
 	if !t.admitted {
 		t.coord = *txn.NewCoordinator(records, &routing)
+		t.coord.OrderBy(e.placement)
 		return
 	}
 	for i := range t.items {

@@ -107,6 +107,7 @@ func (e *Engine) begin(o *op, place uint32, records ledger.Operation) {
 		return
 	}
 	t.coord.Init(records, &routing)
+	t.coord.OrderBy(e.placement)
 	e.admitTransfer(t)
 }
 
