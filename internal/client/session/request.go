@@ -113,7 +113,7 @@ func (r *request) message(h wire.Header) wire.Message {
 			c := &it.transfer.coord
 			op := c.Operation()
 			m.Records, m.Digests[i] = append(m.Records, op...), c.Digest()
-			m.Again = m.Again || it.sent || it.transfer.rerouted && c.MayBeApplied()
+			m.Again = m.Again || it.sent
 		}
 		return m
 	case itemInquire, itemInquireCancel:

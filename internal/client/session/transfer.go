@@ -174,6 +174,9 @@ func (e *Engine) ask(t *transfer, a *txn.Action, kind itemKind) {
 	}
 	it.op, it.transfer, it.cluster = t.op, t, e.cluster(a.Shard)
 	it.kind, it.reason, it.closed, it.sent = kind, a.Reason, false, false
+	if t.rerouted { // the shard may have inherited a copy
+		it.sent = t.coord.MayBeApplied()
+	}
 	e.requeue(it)
 }
 
