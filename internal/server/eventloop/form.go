@@ -30,7 +30,7 @@ func (s *Server) probe() (Step, error) {
 	id := s.o.Dir.Identity()
 	o := raftgroup.FormerOptions{
 		Self:    wire.Probe{Shard: id.Shard, Server: id.Server, Incarnation: id.Incarnation, State: wire.ReplicaEmpty},
-		Members: s.members, Force: s.o.Force, State: s.state,
+		Members: s.members, Force: s.o.Force, State: s.state, Parent: s.parent,
 	}
 	switch {
 	case s.members != nil:
@@ -80,6 +80,11 @@ func (s *Server) join() (Step, error) {
 	if s.members != nil {
 		return s.begin()
 	}
+	if s.parent != nil {
+		if err := s.o.Dir.SetParent(s.parent.Shard); err != nil {
+			return Step{}, err
+		}
+	}
 	// Before anything is appended: from now on the directory is known to have been part of a group.
 	if err := s.o.Dir.SetMembers(members); err != nil {
 		return Step{}, err
@@ -117,6 +122,7 @@ func (s *Server) serve() (Step, error) {
 	o := s.o.Replica
 	o.Shard, o.Incarnation, o.Members = s.cluster.Shard, s.o.Dir.Identity().Incarnation, s.members
 	o.Log, o.State, o.Alarm, o.Source, o.Intake = s.log, s.state, alarm, s.store, s.intake
+	o.Random = s.o.Random
 	r, err := replica.New(o)
 	if err != nil {
 		return Step{}, err
@@ -141,6 +147,10 @@ func (s *Server) tellFormed() {
 			raftgroup.EventKey, raftgroup.EventJoined)
 		return
 	}
+	if s.parent != nil {
+		s.event(raftgroup.LevelInfo, "joined the parent cluster as a learner", "parent", s.parent.Shard.String(), raftgroup.EventKey, raftgroup.EventJoined)
+		return
+	}
 	var names []string
 	for _, id := range s.members {
 		names = append(names, raftgroup.ServerOf(id).String())
@@ -157,6 +167,9 @@ func (s *Server) waiting() wire.Notice {
 	me, cluster := s.o.Replica.Server, s.cluster.Shard
 	say := func(format string, args ...any) wire.Notice {
 		return wire.Notice{Server: me, Detail: fmt.Sprintf(format, args...)}
+	}
+	if text := s.former.WaitingForSplit(); text != "" {
+		return say("%s", text)
 	}
 	if s.o.Replace && s.members == nil {
 		if lost := s.former.Lost(); lost != nil {

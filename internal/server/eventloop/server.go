@@ -74,6 +74,7 @@ type Options struct {
 type Server struct {
 	o       Options
 	cluster *shard.Cluster
+	parent  *shard.Cluster // that cluster is split from; nil for a founding cluster
 	next    part
 	clock   steadyClock
 	nowNs   int64 // by clock
@@ -107,13 +108,20 @@ type ticks struct {
 type part func(*Server) (Step, error)
 
 // New returns a server at the beginning of its life.
-// Errors: the topology does not have the server.
+// Errors: the topology does not have the server; those of datadir.Dir.CheckParent.
 func New(o Options) (*Server, error) {
 	_, cluster, ok := o.Replica.Topology.Server(o.Replica.Server)
 	if !ok {
 		return nil, fmt.Errorf("the configuration has no server %s", o.Replica.Server)
 	}
 	s := &Server{o: o, cluster: cluster, next: (*Server).start, clock: newSteadyClock(o.Clock)}
+	if err := o.Dir.CheckParent(cluster.Parent); err != nil {
+		return nil, err
+	}
+	if cluster.Parent != 0 {
+		s.parent = o.Replica.Topology.Cluster(cluster.Parent)
+		s.o.Store.Lineage = ledger.Lineage(o.Replica.Topology.Map(), cluster.Shard)
+	}
 	s.members, _ = o.Dir.Members()
 	// The replicas of a shard do the same work at other moments.
 	place := slices.IndexFunc(cluster.Servers, func(p shard.Server) bool { return p.ID == o.Replica.Server })

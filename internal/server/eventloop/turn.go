@@ -112,6 +112,7 @@ func (s *Server) persisted() (Step, error) {
 
 // keep goes on with a checkpoint.
 func (s *Server) keep() (Step, error) {
+	s.keeper.Schedule(s.replica.Group.CheckpointRules())
 	job, err := s.keeper.Step(s.replica.Group.Needless())
 	if err != nil {
 		return Step{}, fmt.Errorf("checkpoint: %w", err)

@@ -14,6 +14,8 @@ type appends struct {
 	*core
 	waiting []waitingAppend       // oldest first
 	sent    map[uint64]sentAppend // by follower: the last one with entries
+	// hurry lets nothing wait while SPLIT is being committed: the moved accounts pause until the learners know.
+	hurry bool
 }
 
 // sentAppend is an append that was to leave: when, behind which entry its own begin, and how many they are.
@@ -34,7 +36,7 @@ func (a *appends) wait(m *raftpb.Message) bool {
 		return false
 	}
 	a.waiting = slices.DeleteFunc(a.waiting, func(w waitingAppend) bool { return w.message.GetTo() == m.GetTo() })
-	if len(m.GetEntries()) > 0 || m.GetIndex() != a.disk.last() || m.GetTerm() != a.Term() {
+	if a.hurry || len(m.GetEntries()) > 0 || m.GetIndex() != a.disk.last() || m.GetTerm() != a.Term() {
 		return false
 	}
 	a.waiting = append(a.waiting, waitingAppend{message: m, tick: a.now})

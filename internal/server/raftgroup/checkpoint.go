@@ -33,8 +33,8 @@ func (g *Group) Checkpointed(index, term uint64) {
 
 // Needless returns the highest index that every member's checkpoint holds: entries up to it may be cut from
 // the log. It is 0 until all members were heard of. live is the same without the members that have told nothing for
-// Options.SilentTicks: if the log up to it is cut, those fetch a checkpoint when they come back. While a checkpoint is being
-// fetched from this replica, both stop at it, so that whoever fetches it can go on from there.
+// Options.SilentTicks, and without the learners of a split: if the log up to it is cut, those fetch a checkpoint. While a
+// checkpoint is being fetched from this replica, both stop at it, so that whoever fetches it can go on from there.
 func (g *Group) Needless() (all, live uint64) {
 	all = g.checkpoints.reach[g.id]
 	if g.feeder.pins {
@@ -44,7 +44,7 @@ func (g *Group) Needless() (all, live uint64) {
 	for _, id := range g.members.all {
 		reach := g.checkpoints.reach[id]
 		all = min(all, reach)
-		if id == g.id || g.now-g.checkpoints.heard[id] <= uint64(g.options.SilentTicks) {
+		if id == g.id || g.has(ServerOf(id)) && g.now-g.checkpoints.heard[id] <= uint64(g.options.SilentTicks) {
 			live = min(live, reach)
 		}
 	}
@@ -52,12 +52,16 @@ func (g *Group) Needless() (all, live uint64) {
 }
 
 func (g *Group) tellCheckpoint() {
-	m := &wire.Checkpoint{Shard: g.options.Cluster.Shard, From: g.id, Index: g.checkpoints.reach[g.id], Term: g.checkpoints.term}
+	m := wire.Checkpoint{From: g.id, Index: g.checkpoints.reach[g.id], Term: g.checkpoints.term}
 	if points := g.disk.state.Hashes(); len(points) > 0 {
 		m.Point = points[len(points)-1]
 	}
-	if m.Index > 0 || m.Point.Index > 0 {
-		g.members.tell(m)
+	if m.Index == 0 && m.Point.Index == 0 {
+		return
+	}
+	for _, s := range g.members.others() {
+		m.Shard = g.shardOf(s)
+		g.out.Send(s, new(m))
 	}
 }
 

@@ -26,6 +26,13 @@ type State interface {
 	Skip(index, term uint64)
 	// Hashes returns hashes of the state at some indexes, oldest first.
 	Hashes() []ledger.HashPoint
+	// Shard returns whose state it is: on a new server of a split, an ancestor's until SPLIT.
+	Shard() shard.ID
+	// Table returns the logged placement table.
+	Table() shard.Map
+	// Handover returns the plan to split this shard, and Origin the split that made it.
+	Handover() (ledger.Handover, bool)
+	Origin() (ledger.Origin, bool)
 }
 
 // core is what all parts of a Group share: who this replica is, what it has on disk, its clock, raft, and what is to leave.
@@ -108,8 +115,16 @@ func (c *core) IsLeader() bool {
 	return c.alarm == "" && c.node.BasicStatus().RaftState == raft.StateLeader
 }
 
-// Leader returns the server that this replica believes to lead, 0 if none.
-func (c *core) Leader() shard.ServerID { return ServerOf(c.node.BasicStatus().Lead) }
+// Leader returns the server that this replica believes to lead its cluster, 0 if none.
+func (c *core) Leader() shard.ServerID { return ServerOf(c.lead()) }
+
+// lead returns the leader's raft id. The parent's leader, which a learner follows, does not count.
+func (c *core) lead() uint64 {
+	if lead := c.node.BasicStatus().Lead; !c.inParent(ServerOf(lead)) {
+		return lead
+	}
+	return raft.None
+}
 
 // Term returns the raft term.
 func (c *core) Term() uint64 { return c.node.BasicStatus().GetTerm() }
@@ -146,6 +161,18 @@ func (c *core) probe() *wire.Probe {
 }
 
 // has reports whether a server belongs to the cluster.
-func (c *core) has(s shard.ServerID) bool {
-	return slices.ContainsFunc(c.options.Cluster.Servers, func(other shard.Server) bool { return other.ID == s })
+func (c *core) has(s shard.ServerID) bool { return hasServer(c.options.Cluster.Servers, s) }
+
+func hasServer(servers []shard.Server, s shard.ServerID) bool {
+	return slices.ContainsFunc(servers, func(other shard.Server) bool { return other.ID == s })
+}
+
+// firstVoters returns the raft ids with which a cluster began. Those of a child come from its SPLIT,
+// unless it was restored from a backup: its founders are otherwise those of the log that it continues.
+func firstVoters(s State, self shard.ServerID, founders []uint64) []uint64 {
+	origin, ok := s.Origin()
+	if !ok || slices.ContainsFunc(founders, func(id uint64) bool { return ServerOf(id) == self }) {
+		return founders
+	}
+	return origin.Voters
 }

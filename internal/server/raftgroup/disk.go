@@ -50,7 +50,11 @@ func (g *Group) DiskNearlyFull() bool { return g.disks.own != "" }
 // It is said again with each checkpoint, and forgotten once it was not.
 func (g *Group) tellDisk() {
 	if g.disks.own != "" {
-		g.members.tell(&wire.Reply{Status: wire.StatusBusy, Text: g.disks.own})
+		for _, s := range g.members.others() {
+			if g.has(s) || g.inParent(s) { // the parent does not split onto a full disk
+				g.out.Send(s, &wire.Reply{Status: wire.StatusBusy, Text: g.disks.own})
+			}
+		}
 	}
 	for id, said := range g.disks.told { // order does not show: each is looked at alone
 		if g.now-said.at > 2*checkpointEveryTicks {
@@ -61,7 +65,7 @@ func (g *Group) tellDisk() {
 
 // stepDisk takes another server's word that its disk is nearly full.
 func (g *Group) stepDisk(from shard.ServerID, m *wire.Reply) {
-	if !g.has(from) {
+	if !g.has(from) && !g.planned(from) {
 		g.Counters["bad_messages"]++
 		return
 	}

@@ -37,11 +37,34 @@ type feeder struct {
 	budget int                            // bytes that may leave in this tick
 	// askedAt is the tick of a member's last question; pausedAt that at which raft was seen to wait for it.
 	askedAt, pausedAt map[uint64]uint64
-	percent           map[uint64]int // of the checkpoint that a member has
+	sent              map[uint64]fetched // by raft id
+}
+
+// fetched is about how many bytes of a checkpoint a member has, and of how many.
+type fetched struct{ have, of uint64 }
+
+func (f fetched) percent() int { return int(100 * f.have / max(1, f.of)) }
+
+// fetchedBy returns how far the sender of a request for a part is.
+func fetchedBy(m *wire.Manifest, ask *wire.CheckpointAsk) fetched {
+	const page, row = 6 << 10, 128
+	rows, pages := m.Rows*row, uint64(m.Pages)*page
+	var have uint64
+	switch ask.Kind {
+	case wire.PartRows:
+		have = ask.Position * row
+	case wire.PartPages:
+		have = rows + ask.Position*page
+	case wire.PartHead:
+		have = rows + pages + ask.Position
+	case wire.PartNone:
+	}
+	of := rows + pages + m.HeadBytes
+	return fetched{have: min(have, of), of: of}
 }
 
 func newFeeder(c *core) *feeder {
-	return &feeder{core: c, asks: map[uint64]*wire.CheckpointAsk{}, askedAt: map[uint64]uint64{}, pausedAt: map[uint64]uint64{}, percent: map[uint64]int{}}
+	return &feeder{core: c, asks: map[uint64]*wire.CheckpointAsk{}, askedAt: map[uint64]uint64{}, pausedAt: map[uint64]uint64{}, sent: map[uint64]fetched{}}
 }
 
 // pin returns the checkpoint that others may fetch. One that nobody asks for any more gives way to the newest.
@@ -92,7 +115,7 @@ func (f *feeder) serve() {
 		delete(f.asks, id)
 		p := &wire.CheckpointPart{Shard: f.options.Cluster.Shard, From: f.id, Manifest: f.pinned, Kind: wire.PartNone}
 		if m.Index == f.pinned.Index {
-			f.percent[id] = percentOf(&f.pinned, m)
+			f.sent[id] = fetchedBy(&f.pinned, m)
 			data, ok, err := f.options.Source.Part(m.Kind, m.Position, f.options.PartBytes)
 			if err != nil {
 				f.out.Fail(err)

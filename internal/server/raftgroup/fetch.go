@@ -100,7 +100,7 @@ func (f *fetcher) ask() {
 	if kind, position := f.options.Intake.Wants(); kind != wire.PartNone {
 		f.askedAt = f.now
 		f.send(f.from, &wire.CheckpointAsk{
-			Shard: f.options.Cluster.Shard, From: f.id, Index: f.target.Index, Kind: kind, Position: position, Known: f.disk.known(),
+			Shard: f.shardOf(ServerOf(f.from)), From: f.id, Index: f.target.Index, Kind: kind, Position: position, Known: f.disk.known(),
 		})
 	}
 }

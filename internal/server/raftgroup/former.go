@@ -24,6 +24,8 @@ type FormerOptions struct {
 	State State
 	// Others are the other clusters of the bank: an empty one asks them before it opens.
 	Others []shard.Cluster
+	// Parent is the cluster that this one is split from; nil for a founding cluster.
+	Parent *shard.Cluster
 }
 
 const (
@@ -51,6 +53,8 @@ type Former struct {
 	others map[shard.ID]*acquaintance
 	// lostAt is the tick since which it is known that all directories are empty and another cluster remembers; 0: it is not.
 	lostAt uint64
+	// parentSays is the verdict of the parent's leader on an empty directory; 0: none yet.
+	parentSays wire.Verdict
 }
 
 // acquaintance is what another cluster has said to an empty one.
@@ -87,7 +91,9 @@ func (f *Former) describe() {
 	o.Self.Founding, o.Self.Term = o.Members, hs.GetTerm()
 	o.Self.LastIndex, _ = o.Log.LastIndex()
 	o.Self.Known = f.evidence().entryAt(hs.GetCommit())
-	f.voters = votersAt(o.Log, o.State, o.Members, o.Self.Known.Index)
+	if !f.following() {
+		f.voters = votersAt(o.Log, o.State, o.Members, o.Self.Known.Index)
+	}
 }
 
 // Self returns what this replica says of itself.
@@ -102,7 +108,9 @@ func (f *Former) empty() bool { return f.options.Self.State != wire.ReplicaIniti
 func (f *Former) joining() bool { return f.options.Self.State == wire.ReplicaJoining }
 
 // founding reports whether this directory may become one of the first of its cluster.
-func (f *Former) founding() bool { return f.options.Self.State == wire.ReplicaEmpty }
+func (f *Former) founding() bool {
+	return f.options.Self.State == wire.ReplicaEmpty && f.options.Parent == nil
+}
 
 // Tick advances the timers by one tick of 50 ms.
 func (f *Former) Tick() {
@@ -116,7 +124,7 @@ func (f *Former) Tick() {
 func (f *Former) probe() {
 	for _, p := range f.options.Peers {
 		// An empty peer may be initialised by the next time.
-		if r := f.replies[p]; r != nil && r.State == wire.ReplicaInitialised && !f.joining() {
+		if r := f.replies[p]; r != nil && r.State == wire.ReplicaInitialised && !f.joining() && !f.emptyChild() {
 			continue
 		}
 		m := f.options.Self
@@ -124,6 +132,9 @@ func (f *Former) probe() {
 	}
 	if f.founding() && f.members == nil {
 		f.greet()
+	}
+	if f.emptyChild() {
+		f.probeParent()
 	}
 }
 
@@ -133,10 +144,14 @@ func (f *Former) Step(from shard.ServerID, m wire.Message) {
 	case *wire.Probe:
 		f.answer(from, m)
 	case *wire.ProbeReply:
-		if slices.Contains(f.options.Peers, from) && m.Server == from && m.About == f.self() {
+		switch {
+		case m.Server != from || m.About != f.self():
+		case slices.Contains(f.options.Peers, from):
 			f.replies[from] = m
 			f.term = highest(f.term, m.Term)
 			f.decide()
+		default:
+			f.stepParentReply(from, m)
 		}
 	case *wire.Greet:
 		state := wire.GreetNotLeader
@@ -164,7 +179,7 @@ func (f *Former) answer(from shard.ServerID, m *wire.Probe) {
 	switch {
 	case m.Shard != s.Shard || m.Server != from:
 		reply.Verdict = wire.VerdictForeign
-	case reply.State != wire.ReplicaInitialised || m.State == wire.ReplicaJoining:
+	case reply.State != wire.ReplicaInitialised || m.State == wire.ReplicaJoining || f.following():
 	case m.State == wire.ReplicaInitialised && slices.Equal(m.Founding, reply.Founding):
 		// Of this group; whether it is a member still, the log tells, which is not replayed yet.
 	case !slices.Contains(reply.Founding, RaftID(m.Server, m.Incarnation)):
@@ -201,6 +216,8 @@ func (f *Former) decide() {
 	switch {
 	case f.founding():
 		f.decideEmpty()
+	case f.emptyChild():
+		f.decideEmptyChild()
 	case !f.empty():
 		f.decideKnown()
 		if f.alarm != "" || len(f.replies) == len(f.options.Peers) || f.ticks >= verdictTicks {

@@ -92,7 +92,7 @@ func (f *Former) Begin(log raft.Storage, random uint64) *raftpb.HardState {
 		}
 	}
 	self := f.self()
-	voter := f.empty() && !f.joining() || slices.Contains(f.voters, self)
+	voter := f.founding() || slices.Contains(f.voters, self)
 	if !voter {
 		return nil
 	}

@@ -30,6 +30,10 @@ type Options struct {
 	Founders    []uint64       // founding raft ids, sorted; entries of raft have changed them since
 	Log         raft.Storage
 	State       State
+	// Parent is the cluster that this one is split from; nil for a founding cluster.
+	Parent *shard.Cluster
+	// Random is any number, another one at each start. The child's first term is drawn from it.
+	Random uint64
 	// Alarm is the alarm that a former process of this server raised (Output.Alarm), "" for none.
 	Alarm string
 	// Source is read by replicas that are too far behind for the log, Intake takes what this one fetches when it is. nil: not
@@ -61,6 +65,8 @@ type Group struct {
 	*core
 	members     *members
 	replacement *replacement
+	handover    *handover
+	learner     *learner
 	feeder      *feeder
 	fetcher     *fetcher
 	peers       peerMemory
@@ -90,6 +96,7 @@ func New(o Options, out *Output) (*Group, error) {
 		peers: newPeerMemory(), checkpoints: newCheckpoints(), states: newComparison(), reads: readPoints{core: c}, clocks: map[shard.ServerID]int64{},
 		appends: appends{core: c, sent: map[uint64]sentAppend{}}, disks: disks{told: map[shard.ServerID]scarce{}}}
 	g.replacement = newReplacement(g.members, g.feeder)
+	g.handover, g.learner = &handover{core: c, reports: map[shard.ServerID]report{}}, newLearner(c)
 	if slices.Contains(g.members.current.Removed, g.id) {
 		return nil, replacedError(o.Server)
 	}
@@ -98,13 +105,20 @@ func New(o Options, out *Output) (*Group, error) {
 		return nil, fmt.Errorf("read the log's initial state: %w", err)
 	}
 	g.startCommit, g.durable = hs.GetCommit(), g.disk.last()
-	applied, _ := o.State.Applied()
-	g.node, err = raft.NewRawNode(&raft.Config{
+	if err := g.startNode(); err != nil {
+		return nil, err
+	}
+	return g, nil
+}
+
+// startNode starts raft on the log, with the applied membership.
+func (g *Group) startNode() error {
+	node, err := raft.NewRawNode(&raft.Config{
 		ID:                        g.id,
 		ElectionTick:              ElectionTicks,
 		HeartbeatTick:             HeartbeatTicks,
-		Storage:                   raftStorage{o.Log, g},
-		Applied:                   applied,
+		Storage:                   raftStorage{g.disk.log, g},
+		Applied:                   g.disk.known().Index,
 		MaxSizePerMsg:             1 << 20,
 		MaxCommittedSizePerReady:  8 << 20,
 		MaxInflightMsgs:           256,
@@ -116,9 +130,10 @@ func New(o Options, out *Output) (*Group, error) {
 		DisableProposalForwarding: true,
 	})
 	if err != nil {
-		return nil, fmt.Errorf("start raft for %s: %w", o.Cluster.Shard, err)
+		return fmt.Errorf("start raft for %s: %w", g.options.Cluster.Shard, err)
 	}
-	return g, nil
+	g.node = node
+	return nil
 }
 
 // Tick advances all timers by one tick.
@@ -138,6 +153,8 @@ func (g *Group) Tick() {
 	}
 	g.feeder.tick()
 	g.fetcher.tick()
+	g.handover.tick()
+	g.tickLearner()
 }
 
 // Step takes a message of another server. It returns false for one that is not about consensus.
@@ -158,7 +175,7 @@ func (g *Group) Step(from shard.ServerID, m wire.Message) bool {
 			g.stepAsk(m)
 		}
 	case *wire.CheckpointPart:
-		if m.Shard == g.options.Cluster.Shard && ServerOf(m.From) == from {
+		if m.Shard == g.shardOf(from) && ServerOf(m.From) == from {
 			g.fetcher.take(m)
 		}
 	case *wire.Reply:
@@ -178,12 +195,15 @@ func (g *Group) Step(from shard.ServerID, m wire.Message) bool {
 
 // speaks reports whether a message of a raft id is taken: it comes from that member, whose directory was not rolled back.
 func (g *Group) speaks(from shard.ServerID, s shard.ID, id uint64) bool {
-	ours := s == g.options.Cluster.Shard && ServerOf(id) == from
+	if g.inParent(from) && !g.following() {
+		return false
+	}
+	ours := s == g.shardOf(from) && ServerOf(id) == from
 	if ours && g.members.takes(id) {
 		return !g.refuses(id)
 	}
 	g.Counters["wrong_incarnation"]++
-	if ours {
+	if ours && g.has(from) {
 		g.meet(id)
 	}
 	return false
@@ -230,6 +250,9 @@ func (g *Group) Persisted(apply func(Entry)) {
 	g.sendRaft(rd.Messages, func(m *raftpb.Message) bool { return !early(m.GetType()) })
 	g.ready = nil
 	g.node.Advance(*rd)
+	if g.learner.restart {
+		g.changeSides()
+	}
 }
 
 // apply applies the committed entries of the present Ready that are durable here: those of consensus itself, others by do.
@@ -240,13 +263,15 @@ func (g *Group) apply(do func(Entry)) {
 		switch {
 		case index <= applied:
 			continue
-		case index > g.durable || g.out.Fatal != nil:
+		case index > g.durable || g.out.Fatal != nil || g.learner.restart:
 			return
 		case e.GetType() == raftpb.EntryConfChange:
 			g.applyMembers(e)
 		case len(e.GetData()) == 0:
 			g.replacement.applied(index, term)
 			g.disk.state.Skip(index, term)
+		case g.following():
+			g.learner.apply(Entry{Index: index, Term: term, Data: e.GetData()}, do)
 		default:
 			do(Entry{Index: index, Term: term, Data: e.GetData()})
 		}
@@ -284,5 +309,6 @@ func (g *Group) TransferLeadership() {
 func (g *Group) Succeed(old *Group) {
 	g.now, g.Counters, g.reads.next = old.now, old.Counters, old.reads.next
 	g.peers, g.checkpoints, g.disks = old.peers, old.checkpoints, old.disks
+	g.learner.childUntil, g.learner.verdict, g.learner.newest = old.learner.childUntil, old.learner.verdict, old.learner.newest
 	g.out.Event(LevelInfo, "resumed from another replica's checkpoint", "index", old.fetcher.target.Index)
 }

@@ -83,11 +83,27 @@ func (m *members) alive(id uint64) bool {
 	return id == m.id || ok && m.now-heard <= aliveTicks
 }
 
-// tell sends a message to the other members.
+// others returns the servers of the other members. A server that is following may not have applied
+// the present membership of the parent or of its own cluster, so it gets all servers of both.
+func (m *members) others() []shard.ServerID {
+	var servers []shard.ServerID
+	if m.following() {
+		for _, s := range slices.Concat(m.options.Parent.Servers, m.options.Cluster.Servers) {
+			servers = append(servers, s.ID)
+		}
+	} else {
+		for _, id := range m.all {
+			servers = append(servers, ServerOf(id))
+		}
+	}
+	return slices.DeleteFunc(servers, func(s shard.ServerID) bool { return s == m.options.Server })
+}
+
+// tell sends a message to the other members that belong to this cluster.
 func (m *members) tell(msg wire.Message) {
-	for _, id := range m.all {
-		if id != m.id {
-			m.send(id, msg)
+	for _, s := range m.others() {
+		if m.has(s) {
+			m.out.Send(s, msg)
 		}
 	}
 }
@@ -103,7 +119,11 @@ func (g *Group) applyMembers(e *raftpb.Entry) {
 	m, id := g.members, cc.GetNodeId()
 	now := ledger.Members{Voters: slices.Sorted(slices.Values(cs.GetVoters())), Learners: slices.Sorted(slices.Values(cs.GetLearners())),
 		Removed: slices.Clone(m.current.Removed)}
-	if cc.GetType() == raftpb.ConfChangeRemoveNode && !slices.Contains(now.Removed, id) {
+	switch {
+	case cc.GetType() != raftpb.ConfChangeRemoveNode:
+	case slices.Equal(cc.GetContext(), forSplit):
+		g.forget(id)
+	case !slices.Contains(now.Removed, id):
 		now.Removed = append(now.Removed, id)
 	}
 	m.set(now)

@@ -35,6 +35,8 @@ const (
 	EventFollowing      = "following"
 	EventDeposed        = "deposed"
 	EventFetching       = "fetching_checkpoint"
+	EventSplit          = "split"           // a new server has applied the SPLIT that makes its cluster
+	EventUnplanned      = "split_cancelled" // the parent has no plan for this new server any more
 )
 
 // Event is something that a log should tell. Attrs alternate keys and values.

@@ -80,10 +80,10 @@ func (g *Group) refuses(id uint64) bool {
 
 // answer is what this replica tells another one about itself and about that one.
 func (g *Group) answer(about uint64) *wire.ProbeReply {
-	st, known := g.node.BasicStatus(), g.peers.seen[about]
+	known := g.peers.seen[about]
 	return &wire.ProbeReply{
 		Shard: g.options.Cluster.Shard, Server: g.options.Server, Incarnation: g.options.Incarnation, State: wire.ReplicaInitialised,
-		Term: st.GetTerm(), Lead: st.Lead, LastIndex: g.disk.last(), Members: g.members.all, Founding: g.options.Founders,
+		Term: g.Term(), Lead: g.lead(), LastIndex: g.disk.last(), Members: g.members.all, Founding: g.options.Founders,
 		About: about, Verdict: wire.VerdictOK, RememberedTerm: known.term, RememberedIndex: known.index,
 	}
 }
@@ -107,6 +107,10 @@ func (g *Group) meet(id uint64) {
 
 // stepProbe tells a starting replica what this one is and what it makes of the asker.
 func (g *Group) stepProbe(from shard.ServerID, m *wire.Probe) {
+	if m.Server == from && m.Shard == g.options.Cluster.Shard && !g.has(from) {
+		g.stepLearnerProbe(m)
+		return
+	}
 	asker := RaftID(m.Server, m.Incarnation)
 	reply := g.answer(asker)
 	if g.disk.lacks(m.Known) {
@@ -114,7 +118,7 @@ func (g *Group) stepProbe(from shard.ServerID, m *wire.Probe) {
 	}
 	if m.Server == from {
 		delete(g.peers.out, asker) // a server speaks for itself alone
-		if m.Shard == g.options.Cluster.Shard {
+		if m.Shard == g.options.Cluster.Shard && !g.following() {
 			g.members.noteEmptied(m)
 			reply.Lost = g.members.lost()
 		}
@@ -125,7 +129,7 @@ func (g *Group) stepProbe(from shard.ServerID, m *wire.Probe) {
 		g.out.Event(LevelError, "peer's directory was rolled back: its messages are refused", "server", uint64(from),
 			"term", Elections(m.Term), "remembered_term", Elections(reply.RememberedTerm), "last_index", m.LastIndex, "remembered_index", reply.RememberedIndex)
 	}
-	if reply.Verdict == wire.VerdictOK && m.Term > reply.Term && reply.Lead == raft.None && g.alarm == "" {
+	if reply.Verdict == wire.VerdictOK && m.Term > reply.Term && reply.Lead == raft.None && g.alarm == "" && !g.following() {
 		g.Adopt(m.Term) // else the next election would take one round more
 	}
 	g.out.Send(from, reply)
@@ -143,7 +147,9 @@ func (g *Group) verdictOn(from shard.ServerID, asker uint64, m *wire.Probe) wire
 		g.replacement.joins(from, asker)
 	case m.State == wire.ReplicaInitialised && !slices.Equal(m.Founding, g.options.Founders),
 		m.State == wire.ReplicaEmpty && !g.members.takes(asker):
-		return wire.VerdictStranger
+		if !g.following() { // before the split, the parent decides who takes part
+			return wire.VerdictStranger
+		}
 	case g.peers.rolledBack(asker, m):
 		return wire.VerdictRolledBack
 	}
@@ -152,7 +158,14 @@ func (g *Group) verdictOn(from shard.ServerID, asker uint64, m *wire.Probe) wire
 
 // stepProbeReply takes a late verdict: this replica has started before a peer could answer.
 func (g *Group) stepProbeReply(from shard.ServerID, m *wire.ProbeReply) {
-	if m.Shard != g.options.Cluster.Shard || m.Server != from || m.About != g.id {
+	switch {
+	case m.Server != from || m.About != g.id:
+		return
+	case m.Shard != g.shardOf(from):
+		g.handover.stepChildReply(m)
+		return
+	case g.inParent(from):
+		g.stepParentReply(m)
 		return
 	}
 	if m.State == wire.ReplicaInitialised && slices.Equal(m.Founding, g.options.Founders) {

@@ -31,7 +31,7 @@ func (g *Group) sendRaft(ms []*raftpb.Message, chosen func(*raftpb.Message) bool
 		i := slices.IndexFunc(frames, func(f *wire.Raft) bool { return f.To == m.GetTo() })
 		if i < 0 {
 			i = len(frames)
-			frames = append(frames, &wire.Raft{Shard: g.options.Cluster.Shard, From: g.id, To: m.GetTo(), TimeNs: g.clocks[g.options.Server]})
+			frames = append(frames, &wire.Raft{Shard: g.shardOf(ServerOf(m.GetTo())), From: g.id, To: m.GetTo(), TimeNs: g.clocks[g.options.Server]})
 			g.send(m.GetTo(), frames[i])
 		}
 		head, data := encodeRaft(m)
@@ -42,7 +42,13 @@ func (g *Group) sendRaft(ms []*raftpb.Message, chosen func(*raftpb.Message) bool
 
 // stepRaft takes raft messages of a peer. Those for or from another incarnation are refused.
 func (g *Group) stepRaft(from shard.ServerID, m *wire.Raft) {
-	if m.To != g.id {
+	switch {
+	case g.inParent(from) && !g.following():
+		g.answerParent(m)
+		return
+	case g.following() && g.Replaying(): // the log may already go on behind SPLIT, as the child's
+		return
+	case m.To != g.id:
 		g.Counters["wrong_incarnation"]++
 		return
 	}
@@ -50,11 +56,16 @@ func (g *Group) stepRaft(from shard.ServerID, m *wire.Raft) {
 		return
 	}
 	g.members.heard[m.From] = g.now
-	g.clocks[from] = m.TimeNs
+	if g.has(from) {
+		g.clocks[from] = m.TimeNs
+	}
 	for _, data := range m.Messages {
 		msg, err := decodeRaft(data, m.From, m.To)
 		if err != nil || raft.IsLocalMsg(msg.GetType()) || !peerMaySend(msg) {
 			g.Counters["bad_messages"]++
+			continue
+		}
+		if !g.learner.admit(from, msg) {
 			continue
 		}
 		if g.contradicts(msg) {

@@ -131,6 +131,10 @@ func (g *Group) Replace(s shard.ServerID, number uint64, force bool) (Replacemen
 	if !g.has(s) {
 		return reply, fmt.Errorf("%s has no server %d", g.options.Cluster.Shard, s)
 	}
+	if v := g.learner.verdict; g.following() && g.learner.childUntil == 0 && (v == wire.VerdictOK || v == wire.VerdictForeign) {
+		return reply, fmt.Errorf("%s has not been split from %s yet, so there is nothing to replace: "+
+			"start server %s with an empty data directory, and it catches up by itself", g.options.Cluster.Shard, g.options.Parent.Shard, s)
+	}
 	if lost := g.members.lost(); lost != nil {
 		return reply, lostError(g.options.Cluster.Shard, lost)
 	}
@@ -156,6 +160,10 @@ const (
 	voting                 // a new incarnation votes
 )
 
+func (r *replacement) firstVoters() []uint64 {
+	return firstVoters(r.disk.state, r.options.Server, r.options.Founders)
+}
+
 func (r *replacement) stageOf(s shard.ServerID) stage {
 	member, voter := r.members.of(s)
 	switch {
@@ -165,7 +173,7 @@ func (r *replacement) stageOf(s shard.ServerID) stage {
 		return claimed
 	case !voter:
 		return learning
-	case slices.Contains(r.options.Founders, member):
+	case slices.Contains(r.firstVoters(), member):
 		return untouched
 	}
 	return voting
@@ -269,7 +277,7 @@ func (r *replacement) takesPart(id uint64, q *question) bool {
 // oneAtATime refuses to replace a server while the replacement of another one has begun and not ended. A group that was formed
 // by force may lack some servers from the beginning.
 func (r *replacement) oneAtATime(s shard.ServerID) error {
-	for _, founder := range r.options.Founders {
+	for _, founder := range r.firstVoters() {
 		other := ServerOf(founder)
 		if _, voter := r.members.of(other); other != s && !voter {
 			return fmt.Errorf("server %s is being replaced: finish that replacement first: raftbank replace %s", other, other)
@@ -298,10 +306,15 @@ func (r *replacement) keepsQuorum(old uint64) error {
 
 // change proposes a change of the membership, one at a time. One that is lost is asked for again.
 func (r *replacement) change(typ raftpb.ConfChangeType, id uint64) {
+	r.propose(&raftpb.ConfChange{Type: &typ, NodeId: &id})
+}
+
+// propose is change for any membership change. A handover shares it with replacements.
+func (r *replacement) propose(cc *raftpb.ConfChange) {
 	if r.changeAt != 0 && r.now-r.changeAt <= changeTicks {
 		return
 	}
-	if r.node.ProposeConfChange(&raftpb.ConfChange{Type: &typ, NodeId: &id}) == nil {
+	if r.node.ProposeConfChange(cc) == nil {
 		r.changeAt = r.now
 	}
 }
@@ -310,7 +323,7 @@ func (r *replacement) change(typ raftpb.ConfChangeType, id uint64) {
 func (r *replacement) promote(id uint64) (phase string, percent int) {
 	pr, commit := r.progress(id), r.commit()
 	if pr.State == tracker.StateSnapshot {
-		return Streaming, r.feeder.percent[id]
+		return Streaming, r.feeder.sent[id].percent()
 	}
 	if commit > 0 {
 		percent = int(100 * min(pr.Match, commit) / commit)
@@ -347,22 +360,4 @@ func (r *replacement) confirm() bool {
 		}
 	})
 	return behind == 0 && alive > len(r.members.current.Voters)/2
-}
-
-// percentOf returns how far whoever asks for a part is.
-func percentOf(m *wire.Manifest, ask *wire.CheckpointAsk) int {
-	const page, row = 6 << 10, 128
-	rows, pages := m.Rows*row, uint64(m.Pages)*page
-	var have uint64
-	switch ask.Kind {
-	case wire.PartRows:
-		have = ask.Position * row
-	case wire.PartPages:
-		have = rows + ask.Position*page
-	case wire.PartHead:
-		have = rows + pages + ask.Position
-	case wire.PartNone:
-	}
-	of := max(1, rows+pages+m.HeadBytes)
-	return int(100 * min(have, of) / of)
 }

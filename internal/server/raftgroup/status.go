@@ -17,12 +17,14 @@ type Status struct {
 	Leader shard.ServerID // 0: none is known
 	Term   uint64         // as people see it
 	Commit uint64
+	// Learner says that this is a new server that has not applied its SPLIT.
+	Learner bool
 }
 
 // Status returns it.
 func (g *Group) Status() Status {
 	st := g.node.BasicStatus()
-	s := Status{Role: st.RaftState, Leader: ServerOf(st.Lead), Term: Elections(st.GetTerm()), Commit: st.GetCommit()}
+	s := Status{Role: st.RaftState, Leader: g.Leader(), Term: Elections(st.GetTerm()), Commit: st.GetCommit(), Learner: g.following()}
 	if g.alarm != "" {
 		s.Role, s.Leader = raft.StateFollower, 0 // it leads nobody, and follows nobody
 	}
@@ -31,6 +33,9 @@ func (g *Group) Status() Status {
 
 // RoleText names the role as users see it.
 func (s Status) RoleText() string {
+	if s.Learner {
+		return "learner"
+	}
 	switch s.Role {
 	case raft.StateLeader:
 		return "leader"
@@ -50,11 +55,11 @@ type Peer struct {
 	Heard   bool
 }
 
-// Peers returns what this replica knows of the other members.
+// Peers returns what this replica knows of the other members of its cluster.
 func (g *Group) Peers() []Peer {
 	var peers []Peer
 	for _, id := range g.members.all {
-		if id == g.id {
+		if id == g.id || !g.has(ServerOf(id)) {
 			continue
 		}
 		p := Peer{Server: ServerOf(id)}
@@ -97,6 +102,8 @@ func (g *Group) NotServing() string {
 		return lostError(g.options.Cluster.Shard, lost).Error()
 	case g.Replaying():
 		return fmt.Sprintf("is replaying its log: %d of %d entries", g.disk.known().Index, g.startCommit)
+	case g.following():
+		return g.joiningText()
 	case g.fetcher.active:
 		have, of := g.options.Intake.Done()
 		return fmt.Sprintf("is far behind and is fetching a checkpoint from server %s (%d%% done)", ServerOf(g.fetcher.from), 100*have/max(1, of))

@@ -24,6 +24,8 @@ type leadership struct {
 	// finalWaits are the requests that wait for a moment to become final.
 	finalWaits []finalWait
 	refunds    refundPace
+	// handoverStep is the last proposal of advanceHandover.
+	handoverStep *proposal
 }
 
 func (r *Replica) leadershipChanged() bool {

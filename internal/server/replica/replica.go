@@ -65,8 +65,9 @@ type Options struct {
 	FoundingLevel uint32
 	// FoundingDecimals are the decimal places that a new bank records. They include the founding currency.
 	FoundingDecimals []shard.Decimals
-	// Alarm, Source and Intake are those of raftgroup.Options.
+	// Alarm, Random, Source and Intake are those of raftgroup.Options.
 	Alarm  string
+	Random uint64
 	Source raftgroup.Source
 	Intake raftgroup.Intake
 	// Search answers searches and totals; nil: they are refused.
@@ -141,6 +142,7 @@ func New(o Options) (*Replica, error) {
 	r.Group, err = raftgroup.New(raftgroup.Options{
 		Server: o.Server, Cluster: o.Topology.Cluster(o.Shard), Incarnation: o.Incarnation, Founders: o.Members,
 		Log: o.Log, State: r.state, Alarm: o.Alarm, Source: o.Source, Intake: o.Intake,
+		Parent: o.Topology.Cluster(o.Topology.Cluster(o.Shard).Parent), Random: o.Random,
 		PartBytes: o.Limits.PartBytes, PartsPerTick: o.Limits.PartsPerTick, SilentTicks: o.Limits.SilentTicks,
 	}, r.out)
 	if err != nil {
@@ -164,6 +166,7 @@ func (r *Replica) Tick() {
 	r.audits.see(r.Group.Now(), r.state.Withholding() != 0)
 	r.losePatience()
 	r.expireHolds()
+	r.advanceHandover()
 	r.advanceBookTime()
 	if r.Group.Now()%lifeTicks == 0 {
 		r.showLife()

@@ -7,6 +7,7 @@
 //	LOCK                 held while the directory is open
 //	IDENTITY             whose directory it is. Body: 1 byte, 1 if there was ever a raft log
 //	MEMBERS              the group's founders. Body: their raft ids, 8 bytes each. Without it, the server was never in a group
+//	PARENT               only on a server that joined a cluster made by a split. Body: the parent's shard, 4 bytes
 //	ALARM                the cluster has lost data, and serves nothing. Body: a text
 //	log-*.seg            package raftlog
 //	CURRENT, state*      package store

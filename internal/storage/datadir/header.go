@@ -25,6 +25,7 @@ type Magic string
 const (
 	identityMagic Magic = "RBANKIDT"
 	membersMagic  Magic = "RBANKMEM"
+	parentMagic   Magic = "RBANKPAR"
 	alarmMagic    Magic = "RBANKALM"
 )
 

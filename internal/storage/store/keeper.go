@@ -42,6 +42,9 @@ type Keeper struct {
 	known uint64 // index that was committed at the start: what is read again up to there makes no checkpoint
 	rows  uint64 // at the last step
 	cutTo uint64
+	// paused and due are those of Schedule.
+	paused bool
+	due    uint64
 }
 
 // NewKeeper returns the keeper of a store and the log that was opened at the store's checkpoint.
@@ -61,6 +64,10 @@ func NewKeeper(s *Store, l *raftlog.Log, o KeeperOptions) *Keeper {
 	return k
 }
 
+// Schedule overrides when checkpoints begin: none does while paused is set, and otherwise one does
+// at once if the last one ends before the index due. A checkpoint that has begun is completed.
+func (k *Keeper) Schedule(paused bool, due uint64) { k.paused, k.due = paused, due }
+
 // Step follows a turn, or a tick of an idle loop. If it returns a Job, the caller runs it, on whatever
 // goroutine, and then calls Done. needless is the highest index that every member's checkpoint holds; live is the same
 // without the members that are silent.
@@ -77,7 +84,8 @@ func (k *Keeper) Step(needless, live uint64) (*Job, error) {
 	if err := k.cut(min(needless, k.store.last.Index)); err != nil {
 		return nil, err
 	}
-	if !k.store.Busy() && k.log.Appended() >= k.next && applied > k.store.last.Index && applied >= k.known {
+	due := k.log.Appended() >= k.next || k.store.last.Index < k.due
+	if !k.store.Busy() && due && !k.paused && applied > k.store.last.Index && applied >= k.known {
 		k.began = k.log.Appended()
 		k.next = k.began + uint64(k.every)
 		// Saving begins at the next step: this one has copied what is not paged.

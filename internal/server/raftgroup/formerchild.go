@@ -1,0 +1,79 @@
+package raftgroup
+
+import (
+	"fmt"
+	"slices"
+
+	"raftbank/internal/core/shard"
+	"raftbank/internal/core/wire"
+)
+
+// An empty server of a child never founds a cluster. It asks the parent and its own cluster until
+// one of them lists it as a member: the parent before the split, its own cluster as a replacement.
+
+// emptyChild reports whether this is an empty directory of a cluster that comes from a split.
+func (f *Former) emptyChild() bool { return f.options.Parent != nil && f.empty() }
+
+// following reports whether the directory of a child has no checkpoint from after its SPLIT. Its
+// voters are then unknown until the log is replayed.
+func (f *Former) following() bool {
+	return f.emptyChild() || !f.empty() && beforeSplit(f.options.State, f.options.Self.Shard, f.options.Parent)
+}
+
+func (f *Former) probeParent() {
+	m := f.options.Self
+	m.Shard = f.options.Parent.Shard
+	for _, s := range f.options.Parent.Servers {
+		f.sends = append(f.sends, Send{Server: s.ID, Message: &m})
+	}
+}
+
+// stepParentReply takes the parent's answer to an empty directory (see stepLearnerProbe).
+func (f *Former) stepParentReply(from shard.ServerID, m *wire.ProbeReply) {
+	if !f.emptyChild() || !hasServer(f.options.Parent.Servers, from) || m.Shard != f.options.Parent.Shard || f.members != nil {
+		return
+	}
+	if slices.Contains(m.Members, f.self()) {
+		f.members = slices.Clone(m.Founding)
+	}
+	if m.Lead == RaftID(m.Server, m.Incarnation) && f.parentSays != wire.VerdictStranger {
+		f.parentSays = m.Verdict
+	}
+}
+
+// decideEmptyChild refuses to wait if the split has happened and all the child's directories are empty.
+func (f *Former) decideEmptyChild() {
+	mayHaveData := func(p shard.ServerID) bool {
+		return f.replies[p] == nil || f.replies[p].State == wire.ReplicaInitialised
+	}
+	switch {
+	case f.parentSays != wire.VerdictStranger || slices.ContainsFunc(f.options.Peers, mayHaveData):
+		f.lostAt = 0
+	case f.lostAt == 0:
+		f.lostAt = f.ticks
+	case f.ticks-f.lostAt >= lossTicks:
+		own := f.options.Self.Shard
+		f.refused = fmt.Errorf("%w: its servers have empty data directories, but %s has already been split from %s, so it cannot start again. "+
+			"If --data-dir is wrong, start the servers of %s with the correct one. Otherwise restore recent copies of their directories, "+
+			"or create a new bank from a backup: raftbank restore", ErrGone, own, f.options.Parent.Shard, own)
+	}
+}
+
+// WaitingForSplit says what an empty server of a child waits for; "" for any other server, and for
+// a replacement that waits for its own cluster.
+func (f *Former) WaitingForSplit() string {
+	if !f.emptyChild() || f.joining() && f.parentSays != wire.VerdictOK && f.parentSays != wire.VerdictForeign {
+		return ""
+	}
+	own, parent := f.options.Self.Shard, f.options.Parent.Shard
+	switch f.parentSays {
+	case wire.VerdictOK:
+		return fmt.Sprintf("is joining %s as a learner", parent)
+	case wire.VerdictForeign:
+		return fmt.Sprintf("is waiting for the split of %s to be planned: run raftbank grow %s. If the split was cancelled, stop this server", parent, parent)
+	case wire.VerdictStranger:
+		return fmt.Sprintf("has an empty data directory, but %s has already been split from %s: restore its directory, or start the other "+
+			"servers of %s and run raftbank replace %s", own, parent, own, f.options.Self.Server)
+	}
+	return fmt.Sprintf("is waiting to hear from the leader of %s, which %s is split from", parent, own)
+}

@@ -1,0 +1,207 @@
+package raftgroup
+
+import (
+	"slices"
+
+	"go.etcd.io/raft/v3"
+	"go.etcd.io/raft/v3/raftpb"
+	"go.etcd.io/raft/v3/tracker"
+
+	"raftbank/internal/core/ledger"
+	"raftbank/internal/core/shard"
+	"raftbank/internal/core/wire"
+)
+
+// This file is the parent's side of a split; learner.go is the child's. The leader adds the servers
+// of the logged plan as learners, has SPLIT logged once they have caught up, feeds them until the
+// child has a leader, and removes them. The plan's stage and the membership say which step is next,
+// so a new leader needs nothing from the old one.
+
+// reportTicks is how long a learner's probe counts: 1 s.
+const reportTicks = 20
+
+// forSplit is the context of the membership changes of a handover. A learner that such a change
+// removes has never voted in this cluster, so a later plan may add it again.
+var forSplit = []byte{1}
+
+// handover is what a server of the parent has heard from the servers of the plan.
+type handover struct {
+	*core
+	reports map[shard.ServerID]report
+	// commits are the commit indexes at the last two ticks, the older one first.
+	commits [2]uint64
+	// started is the newest child that has committed an entry of its own.
+	started shard.ID
+}
+
+// report is the last probe of a server of the plan.
+type report struct {
+	id       uint64 // of raft
+	at       uint64 // tick
+	applied  uint64
+	caughtUp bool
+	promoted bool // it has applied SPLIT
+}
+
+func (h *handover) tick() { h.commits = [2]uint64{h.commits[1], h.commit()} }
+
+// recent returns a server's report, or the zero value if it is too old.
+func (h *handover) recent(s shard.ServerID) report {
+	if r := h.reports[s]; h.now-r.at <= reportTicks {
+		return r
+	}
+	return report{}
+}
+
+// planned reports whether a server belongs to the plan that this cluster has accepted and not cancelled.
+func (c *core) planned(s shard.ServerID) bool {
+	h, ok := c.disk.state.Handover()
+	return ok && h.Stage != ledger.HandoverCancelled && hasServer(h.Plan.Split.Servers, s)
+}
+
+// stepLearnerProbe answers a server of another cluster that wants to follow this one. The verdict
+// is OK if the plan has a place for it, Stranger if its cluster has been split off without that
+// place or no longer needs it, and Foreign if there is no such plan. Only a leader's verdict counts.
+func (g *Group) stepLearnerProbe(m *wire.Probe) {
+	id := RaftID(m.Server, m.Incarnation)
+	reply := g.answer(id)
+	splitOff := slices.ContainsFunc(g.disk.state.Table().Splits(), func(s shard.Split) bool { return hasServer(s.Servers, m.Server) })
+	sameLog := m.State != wire.ReplicaInitialised || slices.Equal(m.Founding, g.options.Founders)
+	switch {
+	case splitOff && !g.members.current.Has(id):
+		reply.Verdict = wire.VerdictStranger
+	case !g.planned(m.Server) || !sameLog:
+		reply.Verdict = wire.VerdictForeign
+	default:
+		g.handover.note(id, m.Known.Index)
+	}
+	if !g.OwnTermApplied() {
+		reply.Lead = raft.None // its state may be old
+	}
+	g.send(id, reply)
+}
+
+// note records how much a server of the plan has applied. Of two processes that claim to be the same
+// server, the first counts while it runs.
+func (h *handover) note(id, applied uint64) {
+	if old := h.recent(ServerOf(id)); old.id == 0 || old.id == id {
+		h.reports[ServerOf(id)] = report{id: id, at: h.now, applied: applied, caughtUp: applied > 0 && applied+mayLack >= h.commits[0]}
+	}
+}
+
+// stepChildReply takes the answer of a server that has applied SPLIT (see answerParent).
+func (h *handover) stepChildReply(m *wire.ProbeReply) {
+	plan, _ := h.disk.state.Handover()
+	if m.Shard != plan.Plan.Split.Child || !h.planned(m.Server) {
+		return
+	}
+	h.reports[m.Server] = report{id: RaftID(m.Server, m.Incarnation), at: h.now, promoted: true}
+	if m.Lead != raft.None {
+		h.started = m.Shard
+	}
+}
+
+// AdvanceHandover takes the next step of the logged plan, if this replica leads. It changes the
+// membership itself, and returns SPLIT and the end of the handover for the caller to propose, each
+// in an entry of its own. The caller calls it every tick, except while such an entry is on its way
+// through the log: a learner that SPLIT names must not be removed behind it.
+func (g *Group) AdvanceHandover() (step ledger.Step, ok bool) {
+	g.appends.hurry = false
+	h, open := g.disk.state.Handover()
+	if !open || !g.IsLeader() || !g.OwnTermApplied() {
+		return ledger.Step{}, false
+	}
+	if h.Stage == ledger.HandoverFollowing {
+		voters := g.admitLearners(h.Plan.Split.Servers)
+		g.appends.hurry = voters != nil
+		return ledger.Step{Kind: ledger.StepSplit, Plan: h.Plan, Voters: voters}, voters != nil
+	}
+	learners := slices.DeleteFunc(slices.Clone(g.members.current.Learners), func(id uint64) bool { return g.has(ServerOf(id)) })
+	// If a learner is gone already, an earlier leader has heard from the child.
+	childStarted := g.handover.started == h.Plan.Split.Child || len(learners) < len(h.Voters)
+	switch {
+	case len(learners) == 0:
+		return ledger.Step{Kind: ledger.StepFinish, Plan: h.Plan}, true
+	case h.Stage == ledger.HandoverCancelled || childStarted:
+		g.replacement.propose(&raftpb.ConfChange{Type: raftpb.ConfChangeRemoveNode.Enum(), NodeId: &learners[0], Context: forSplit})
+	}
+	return ledger.Step{}, false
+}
+
+// admitLearners makes the present incarnation of each server a learner. It returns their raft ids
+// once all have caught up, and nil until then.
+func (g *Group) admitLearners(servers []shard.Server) []uint64 {
+	var ready []uint64
+	for _, s := range servers {
+		member, _ := g.members.of(s.ID)
+		switch heard := g.handover.recent(s.ID).id; {
+		case heard == 0:
+		case member == 0:
+			g.replacement.propose(&raftpb.ConfChange{Type: raftpb.ConfChangeAddLearnerNode.Enum(), NodeId: &heard, Context: forSplit})
+		case member != heard: // it was started again with an empty directory
+			g.replacement.propose(&raftpb.ConfChange{Type: raftpb.ConfChangeRemoveNode.Enum(), NodeId: &member, Context: forSplit})
+		case g.learnerStatus(s.ID).Phase == CaughtUp:
+			ready = append(ready, member)
+		}
+	}
+	if len(ready) < len(servers) {
+		return nil
+	}
+	return ready
+}
+
+// CaughtUp is the phase of a learner that is ready for SPLIT. It follows Learner.
+const CaughtUp = "caught_up"
+
+// LearnerStatus is the progress of a new server of a split.
+type LearnerStatus struct {
+	Server shard.ServerID
+	// Phase is Waiting, Streaming, Learner, CaughtUp, or Promoted once it has applied SPLIT.
+	Phase string
+	// Behind is how many committed entries it has yet to apply.
+	Behind uint64
+	// Bytes of about TotalBytes of a checkpoint have arrived, while it is Streaming.
+	Bytes, TotalBytes uint64
+	// Note says what keeps it from becoming ready, apart from its progress; "" if nothing does.
+	Note string
+}
+
+// Learners returns the progress of each server of the logged plan. Only the leader knows it.
+func (g *Group) Learners() []LearnerStatus {
+	h, open := g.disk.state.Handover()
+	if !open || !g.IsLeader() {
+		return nil
+	}
+	var all []LearnerStatus
+	for _, s := range h.Plan.Split.Servers {
+		all = append(all, g.learnerStatus(s.ID))
+	}
+	return all
+}
+
+func (g *Group) learnerStatus(s shard.ServerID) LearnerStatus {
+	r := g.handover.recent(s)
+	st := LearnerStatus{Server: s, Phase: Learner, Behind: g.commit() - min(g.commit(), r.applied), Note: g.disks.told[s].text}
+	if _, differs := g.states.differs[r.id]; differs {
+		st.Note = g.differsText(r.id)
+	}
+	switch pr := g.progress(r.id); {
+	case r.promoted:
+		st.Phase, st.Behind = Promoted, 0
+	case !g.members.current.Has(r.id):
+		st.Phase = Waiting
+	case pr.State == tracker.StateSnapshot:
+		st.Phase, st.Bytes, st.TotalBytes = Streaming, g.feeder.sent[r.id].have, g.feeder.sent[r.id].of
+	case r.caughtUp && pr.State == tracker.StateReplicate && g.members.alive(r.id) && st.Note == "":
+		st.Phase = CaughtUp
+	}
+	return st
+}
+
+// forget drops what is known of a learner that a handover has removed.
+func (g *Group) forget(id uint64) {
+	delete(g.states.differs, id)
+	delete(g.states.waiting, id)
+	delete(g.checkpoints.reach, id)
+	delete(g.handover.reports, ServerOf(id))
+}

@@ -1,0 +1,247 @@
+package raftgroup
+
+import (
+	"slices"
+
+	"go.etcd.io/raft/v3"
+	"go.etcd.io/raft/v3/raftpb"
+
+	"raftbank/internal/core/ledger"
+	"raftbank/internal/core/shard"
+	"raftbank/internal/core/wire"
+)
+
+// This file is the child's side of a split; handover.go is the parent's, and models/handover.pml
+// checks both.
+//
+// The logs of parent and child are equal up to SPLIT. Until a server of the child has applied that
+// entry it is a learner, and takes entries from the leader of either cluster. It never stores an
+// entry behind a SPLIT that it has not applied. So its log is always a log of the child too, and
+// becoming a voter changes nothing on disk: after a crash, the replay reaches SPLIT again.
+
+// childTicks is how long a learner ignores the parent after a message of the child: 1 s. The
+// child's terms are higher, so an answer would depose the parent's leader. The limit lets the
+// parent feed the learner again if the child has fallen silent.
+const childTicks = 2 * ElectionTicks
+
+// learner is the state of a server of a child that has not applied its SPLIT, or has just done so.
+type learner struct {
+	*core
+	// fences are the unapplied SPLIT entries that were offered to the log. A SPLIT can be
+	// overwritten or have no effect, so a fence holds only until its index is applied.
+	fences []ledger.EntryID
+	// restart says that a SPLIT has just replaced the membership.
+	restart bool
+	// childUntil is the tick until which the parent's raft messages are ignored; 0: the child has
+	// not been heard.
+	childUntil uint64
+	// splitAt is the index of this cluster's SPLIT, if this Group has applied it.
+	splitAt uint64
+	// campaignAt is the tick of the first election, if campaigns is set.
+	campaignAt uint64
+	campaigns  bool
+	// verdict is the last one of the parent's leader (see stepLearnerProbe); 0: none yet.
+	verdict wire.Verdict
+	// newest is the highest index that a leader has reported.
+	newest uint64
+}
+
+// beforeSplit reports whether a state is still that of an ancestor of the cluster own, whose parent
+// is given; nil for a founding cluster.
+func beforeSplit(s State, own shard.ID, parent *shard.Cluster) bool {
+	if parent == nil {
+		return false
+	}
+	_, split := s.Origin()
+	return !split || s.Shard() != own
+}
+
+// following reports whether this server belongs to a child and has not applied its SPLIT.
+func (c *core) following() bool {
+	return beforeSplit(c.disk.state, c.options.Cluster.Shard, c.options.Parent)
+}
+
+// inParent reports whether a server belongs to the cluster that this one was split from.
+func (c *core) inParent(s shard.ServerID) bool {
+	return c.options.Parent != nil && hasServer(c.options.Parent.Servers, s)
+}
+
+// shardOf returns the shard that messages to and from a server name.
+func (c *core) shardOf(s shard.ServerID) shard.ID {
+	if c.inParent(s) {
+		return c.options.Parent.Shard
+	}
+	return c.options.Cluster.Shard
+}
+
+// newLearner restores the fence from the log. Only its last entry can be one, except for committed
+// entries, and those are replayed before any message is taken.
+func newLearner(c *core) *learner {
+	l := &learner{core: c}
+	if last := c.disk.last(); c.following() && last > c.disk.known().Index {
+		if entries, err := c.disk.log.Entries(last, last+1, 0); err == nil && holdsSplit(entries[0]) {
+			l.fences = append(l.fences, ledger.EntryID{Index: last, Term: entries[0].GetTerm()})
+		}
+	}
+	return l
+}
+
+func holdsSplit(e *raftpb.Entry) bool {
+	return e.GetType() == raftpb.EntryNormal && ledger.HoldsSplit(e.GetData())
+}
+
+// admit reports whether a raft message may be stepped, and cuts it off at an unapplied SPLIT.
+func (l *learner) admit(from shard.ServerID, m *raftpb.Message) bool {
+	if l.options.Parent == nil {
+		return true
+	}
+	preVote := m.GetType() == raftpb.MsgPreVote || m.GetType() == raftpb.MsgPreVoteResp
+	if !l.inParent(from) && !preVote && m.GetTerm() >= l.Term() {
+		l.childUntil = l.now + childTicks
+	}
+	switch {
+	case !l.following():
+		return true
+	case l.inParent(from) && l.now < l.childUntil:
+		return false
+	case m.GetType() == raftpb.MsgApp:
+		l.newest = max(l.newest, m.GetCommit())
+		l.fence(m)
+	case (preVote || m.GetType() == raftpb.MsgVote) && l.inParent(ServerOf(l.node.BasicStatus().Lead)):
+		_ = l.node.ForgetLeader() // a server that has a leader does not vote; this cannot fail on a follower
+	}
+	return true
+}
+
+// fence removes from an append the entries behind an unapplied SPLIT.
+func (l *learner) fence(m *raftpb.Message) {
+	applied := l.disk.known().Index
+	l.fences = slices.DeleteFunc(l.fences, func(f ledger.EntryID) bool { return f.Index <= applied })
+	for _, f := range l.fences {
+		if m.GetIndex() > f.Index && m.GetTerm() == f.Term && l.disk.entryAt(f.Index) == f {
+			// The sender wrote this SPLIT, so it could have named it as the previous entry. Rejecting
+			// the append would delay the commit index by a round trip.
+			m.Index, m.LogTerm = new(f.Index), new(f.Term)
+		}
+	}
+	if slices.Contains(l.fences, ledger.EntryID{Index: m.GetIndex(), Term: m.GetLogTerm()}) {
+		m.Entries = nil
+	}
+	for i, e := range m.GetEntries() {
+		if e.GetIndex() > applied && holdsSplit(e) {
+			if f := (ledger.EntryID{Index: e.GetIndex(), Term: e.GetTerm()}); !slices.Contains(l.fences, f) {
+				l.fences = append(l.fences, f)
+			}
+			m.Entries = m.Entries[:i+1]
+			return
+		}
+	}
+}
+
+// apply applies an entry on a server that is following, and notes whether it was the SPLIT that
+// made this cluster or one of its ancestors.
+func (l *learner) apply(e Entry, do func(Entry)) {
+	do(e)
+	origin, ok := l.disk.state.Origin()
+	l.restart = ok && origin.Entry == ledger.EntryID{Index: e.Index, Term: e.Term}
+}
+
+// changeSides restarts raft with the membership that a SPLIT has set. The log stays as it is.
+func (g *Group) changeSides() {
+	l := g.learner
+	l.restart = false
+	now, _ := g.disk.state.Members()
+	g.members.set(now)
+	g.out.Fail(g.startNode())
+	if g.following() {
+		return // an ancestor's SPLIT
+	}
+	l.splitAt, l.fences = g.disk.known().Index, nil
+	g.states = newComparison() // from here on, the parent's hashes differ
+	g.out.Event(LevelInfo, "split from the parent cluster", "parent", g.options.Parent.Shard.String(), "index", l.splitAt, EventKey, EventSplit)
+	if rank := slices.Index(now.Voters, g.id); rank >= 0 {
+		// The first voter campaigns at once. The others follow in case it is down, before raft's own
+		// timeout would let them campaign in an old term. After a restart there may be a leader.
+		wait := min(ElectionTicks-1, 3+2*rank)
+		switch {
+		case len(now.Voters) == 1 || rank == 0 && g.disk.last() == l.splitAt:
+			wait = 0
+		case g.disk.last() > l.splitAt:
+			wait = ElectionTicks - 1
+		}
+		l.campaigns, l.campaignAt = true, g.now+uint64(wait)
+		l.campaign()
+	}
+}
+
+// campaign starts the child's first election when it is due, in a term that nobody has used: the
+// directories may have been put back to before SPLIT (see term.go).
+func (l *learner) campaign() {
+	if !l.campaigns || l.now < l.campaignAt || l.alarm != "" {
+		return
+	}
+	l.campaigns = false
+	if l.now >= l.childUntil {
+		l.Adopt(freshTerm(l.Term(), l.options.Random))
+		_ = l.node.Campaign() // if raft declines, its timeout starts the election
+	}
+}
+
+// tickLearner reports this server's progress to the parent. Every server there is told, so that a
+// new leader knows it at once.
+func (g *Group) tickLearner() {
+	g.learner.campaign()
+	if g.now%probeEveryTicks != 0 || !g.following() || g.Replaying() {
+		return
+	}
+	probe := g.probe()
+	probe.Shard = g.options.Parent.Shard
+	for _, s := range g.options.Parent.Servers {
+		g.out.Send(s.ID, probe)
+	}
+}
+
+// stepParentReply takes the parent's answer to a probe.
+func (g *Group) stepParentReply(m *wire.ProbeReply) {
+	if !g.following() || m.State != wire.ReplicaInitialised {
+		return
+	}
+	l, sender := g.learner, RaftID(m.Server, m.Incarnation)
+	if slices.Equal(m.Founding, g.options.Founders) {
+		g.members.met[sender] = true
+		g.toldLacking(m)
+	}
+	if m.Lead != sender {
+		return
+	}
+	if m.Verdict == wire.VerdictOK {
+		l.newest = m.LastIndex
+	}
+	if m.Verdict == wire.VerdictForeign && l.verdict != m.Verdict {
+		g.out.Event(LevelWarn, "this server "+l.unplannedText(), EventKey, EventUnplanned)
+	}
+	l.verdict = m.Verdict
+}
+
+// answerParent answers the raft messages that the parent's leader still sends after this server has
+// applied SPLIT. The answer names a leader only once the child has committed an entry of its own:
+// then a majority has applied SPLIT durably, and no longer needs the parent.
+func (g *Group) answerParent(m *wire.Raft) {
+	reply := g.answer(m.From)
+	if !g.OwnTermApplied() {
+		reply.Lead = raft.None
+	}
+	g.send(m.From, reply)
+}
+
+// CheckpointRules says what a split requires of this server's checkpoints: none may begin if paused
+// is set, and one is due if the last one ends before the index due.
+//
+// The parent begins none during a handover, so that any of its servers can feed a learner from a
+// checkpoint before SPLIT and the log. The child takes one as soon as it has an entry of its own,
+// because a Former knows the child's voters only from a checkpoint.
+func (g *Group) CheckpointRules() (paused bool, due uint64) {
+	h, _ := g.disk.state.Handover()
+	splitAt := g.learner.splitAt
+	return h.Stage == ledger.HandoverSplit || splitAt != 0 && splitAt == g.disk.known().Index, splitAt
+}
