@@ -82,7 +82,7 @@ func restoreFrom(t failer, s *State, rows uint64, c Saved) *State {
 		if r.RefundKey {
 			refunds.Put(refundKey(&r.Record, r.Position))
 		}
-		if r.State != Prepared && r.Kind != RowGenesis && !r.Later {
+		if r.Outcome() {
 			x.Put(r.Record.ID(), r.Position)
 		}
 	}

@@ -177,6 +177,7 @@ func TestHashPoints(t *testing.T) {
 func FuzzDecodeEntry(f *testing.F) {
 	f.Add(EncodeEntry(sampleEntry()))
 	f.Add(EncodeEntry(&Entry{}))
+	f.Add(EncodeEntry(placementEntry()))
 	f.Fuzz(func(t *testing.T, data []byte) {
 		e, err := DecodeEntry(data)
 		if err != nil {

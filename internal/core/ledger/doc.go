@@ -27,6 +27,13 @@
 // A prepared operation later gets its outcome in finish.go. Audits cut the log by numbered barriers,
 // and compute what a cut contains from the history (audit.go).
 //
+// # Splits
+//
+// The placement table is part of the state (table.go), and a command counts only if it was made by
+// the logged version. Plans (plan.go) lead to SPLIT, which divides the state between a parent and its
+// child (split.go). The child continues the parent's log and rows, so code that reads an old row must
+// use the table and the shard of that row: TableAt, ShardAt, RouteAt.
+//
 // # Adding a kind of record
 //
 //  1. Give the kind a number and a row in the table kinds (record.go), with a function that checks

@@ -49,7 +49,8 @@ func testRecord(id uint64, debit, credit shard.Account, amount uint64) Record {
 // machine applies commands one entry at a time.
 type machine struct {
 	*State
-	next uint64
+	next    uint64
+	version shard.Version // of its commands
 }
 
 // open returns a shard after GENESIS, every account with the balance.
@@ -65,6 +66,9 @@ func openIn(placement shard.Map, id shard.ID, balance uint64) *machine {
 
 // do applies one entry and returns its first result.
 func (m *machine) do(c ...Command) Result {
+	for i := range c {
+		c[i].Version = m.version
+	}
 	rs := m.Apply(m.next, 1, &Entry{Proposer: 1 << 32, Seq: m.next, TimeNs: int64(m.next), Commands: c})
 	m.next++
 	return rs[0]

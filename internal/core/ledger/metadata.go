@@ -3,7 +3,6 @@ package ledger
 import (
 	"encoding/binary"
 
-	"raftbank/internal/core/accounts"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/support/codec"
 	"raftbank/internal/support/invariant"
@@ -54,7 +53,8 @@ func (s *State) eraseInheritedMetadata(r *codec.Reader) Result {
 	if r.End() != nil {
 		return Result{Code: ResultNoEffect, Reason: ReasonNoAccount}
 	}
-	if s.Version() == shard.FirstVersion || s.accounts.Find(a, 0) != accounts.NoSlot {
+	// After a crash the index may be ahead of the history, but only for this shard's own accounts.
+	if home, _ := s.placement.table.Shard(a); home == s.shard || s.Version() == shard.FirstVersion {
 		return Result{Code: ResultChanged, Account: a}
 	}
 	s.settings.Complete()

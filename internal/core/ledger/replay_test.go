@@ -27,6 +27,7 @@ func (x *onceIndex) Put(id TransferID, position uint64) {
 func replayed(t failer, s *State, rows uint64, lost ...Lost) *Replay {
 	t.Helper()
 	g := *s.genesis
+	g.Shard, g.Map = s.shard, s.Table()
 	g.Bank[0]++ // a restored bank is another one
 	p := NewReplay(NewOn(s.shard, &memoryHistory{}, &onceIndex{memoryIndex{NewIDTable()}, t}), g)
 	p.Lose(lost)

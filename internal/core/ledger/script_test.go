@@ -27,6 +27,8 @@ import (
 //	rows
 //	prepared
 //
+// The commands about splits are in scriptsplit_test.go.
+//
 // finish and poison name the content that the script last sent under the id, with the given code.
 func TestScripts(t *testing.T) {
 	datadriven.Walk(t, "testdata/scripts", func(t *testing.T, path string) {
@@ -93,8 +95,7 @@ func (s *script) run(t *testing.T, d *datadriven.TestData) string {
 	case "prepared":
 		return numbers(s.m.Prepared()) + "\n"
 	}
-	t.Fatalf("%s: unknown command %s", d.Pos, d.Cmd)
-	return ""
+	return s.runSplit(t, d)
 }
 
 func (s *script) audit(number uint32) string {

@@ -159,7 +159,9 @@ func (s *State) keepID(id TransferID, digest Digest, position uint64) {
 
 // Moved reports whether the outcome only keeps the id of a transfer or hold that a split has moved
 // to another shard. It says nothing about how that one ends.
-func (o *Outcome) Moved() bool { return o.Reason == ReasonMoved && !o.HasRecord }
+func (o *Outcome) Moved() bool {
+	return o.Reason == ReasonMoved && !o.HasRecord && o.VotePos != o.FinalPos
+}
 
 // beforeMove returns the sums of one of the bank's own accounts before a RowMoved changed them.
 func (s *State) beforeMove(c *Cursor, r *Row) (sums Sums, ok bool) {

@@ -291,6 +291,9 @@ func (s *Store) Busy() bool { return s.frozen != nil || s.job != nil }
 // last applied entry. One at a time.
 func (s *Store) Begin(segment uint64) error {
 	invariant.Check(!s.Busy(), "one checkpoint at a time")
+	if s.settings.err != nil {
+		return s.settings.err // Apply may have missed a row
+	}
 	if err := s.history.writeOut(); err != nil {
 		return err
 	}

@@ -1,0 +1,170 @@
+package ledger
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"reflect"
+	"slices"
+	"testing"
+
+	"raftbank/internal/core/shard"
+)
+
+func placementEntry() *Entry {
+	plan, voters := testPlan(testMap(), 1, 1)
+	return &Entry{Commands: []Command{
+		{Kind: CmdPlacement, Steps: []Step{{Kind: StepTable, Splits: []shard.Split{plan.Split}}, {Kind: StepSplit, Plan: plan, Voters: voters}}},
+		{Kind: CmdCancel, Version: 2, Cancels: []TransferID{testID(1)}},
+	}}
+}
+
+func TestPlacementEntryRoundTrip(t *testing.T) {
+	data := EncodeEntry(placementEntry())
+	if got, err := DecodeEntry(data); err != nil || !reflect.DeepEqual(got, placementEntry()) {
+		t.Fatalf("decoded %+v, %v", got, err)
+	}
+	for n := range data {
+		if _, err := DecodeEntry(data[:n]); !errors.Is(err, ErrBadEntry) {
+			t.Fatalf("cut to %d bytes: %v", n, err)
+		}
+	}
+	first := sampleEntry()
+	first.Commands[1].Version = shard.FirstVersion
+	if !bytes.Equal(EncodeEntry(first), EncodeEntry(sampleEntry())) {
+		t.Error("the first version changes the encoding")
+	}
+}
+
+// splitOf splits C1, in which a vote and a hold are open, and returns both sides.
+func splitOf(t *testing.T) (parent, child *logged) {
+	w := newWorld(t)
+	w.everywhere(RaiseLevel(LevelFacts))
+	w.start(Link(testRecord(1, 9, 11, 3), testRecord(1, 9, shard.Fees, 1)))
+	w.start(Operation{edit(testRecord(2, 1, 2, 3), func(t *Transfer) { t.Kind, t.UserData = KindHold, 100 })})
+	w.split(1)
+	return w.shards[1], w.shards[3]
+}
+
+// A new server finds SPLIT in its log by HoldsSplit, so no other entry may split.
+func TestSplitIsAloneInItsEntry(t *testing.T) {
+	m := upgraded(1)
+	plan, voters := testPlan(testMap(), 1, 1)
+	m.do(stepCommand(Step{Kind: StepAccept, Plan: plan}))
+	m.ChangeMembers(m.next, 1, Members{Voters: []uint64{1 << 32}, Learners: voters})
+	m.next++
+	split := stepCommand(Step{Kind: StepSplit, Plan: plan, Voters: voters})
+	for i, commands := range [][]Command{{{Kind: CmdCancel}, split}, {split, split}, {stepCommand(Step{Kind: StepTable})}, {split}} {
+		m.do(commands...)
+		holds, done := HoldsSplit(EncodeEntry(&Entry{Commands: commands})), m.Version() == 2
+		if holds != done || done != (i == 3) {
+			t.Errorf("entry %d: HoldsSplit %t, split %t", i, holds, done)
+		}
+	}
+}
+
+func savedOf(s *State) Saved {
+	dirtyPages(s)
+	f := s.Freeze()
+	f.Step(100)
+	return pagesOfCheckpoints{}.take(f)
+}
+
+func TestCheckpointOfTheOtherSideIsRefused(t *testing.T) {
+	parent, child := splitOf(t)
+	for id, other := range map[shard.ID]*logged{1: child, 3: parent} {
+		if _, err := Restore(id, other.history, other.ids, savedOf(other.State)); !errors.Is(err, ErrBadState) {
+			t.Errorf("%s restored the checkpoint of %s: %v", id, other.Shard(), err)
+		}
+	}
+}
+
+// The rows before SPLIT and the table are enough to rebuild either side.
+func TestReplayAppliesMissingSplits(t *testing.T) {
+	parent, child := splitOf(t)
+	row, _ := parent.SplitRow(2)
+	for _, side := range []*logged{parent, child} {
+		p := replayed(t, side.State, row)
+		if votes := p.Votes(); len(votes) != side.PreparedCount() || p.state.Shard() != side.Shard() || !bytes.Equal(slotsOf(p.state), slotsOf(side.State)) {
+			t.Fatalf("%s is rebuilt as %s with the votes %v", side.Shard(), p.state.Shard(), votes)
+		}
+		var endings []Ending
+		for _, id := range side.Prepared() {
+			endings = append(endings, Ending{ID: id, Commit: true})
+		}
+		if err := p.End(1, endings); err != nil {
+			t.Fatal(err)
+		}
+		p.state.SetMarks(Marks{Level: Level})
+		if back := again(t, p.state); !bytes.Equal(everything(back), everything(p.state)) {
+			t.Errorf("the restored %s comes back from a checkpoint as another state", side.Shard())
+		}
+	}
+}
+
+func TestReplayRefusesTheOtherSidesRows(t *testing.T) {
+	parent, child := splitOf(t)
+	for id, other := range map[shard.ID]*logged{1: child, 3: parent} {
+		g := *other.genesis
+		g.Shard, g.Map = id, other.Table()
+		p := NewReplay(nil, g)
+		var err error
+		rows := other.Rows(0, 100)
+		for err == nil && len(rows) > 0 {
+			n := 1 + slices.IndexFunc(append(slices.Clone(rows[1:]), Row{}), func(r Row) bool { return !r.Later })
+			if err = p.Add(rows[:n]); err == nil {
+				rows = rows[n:]
+			}
+		}
+		if err == nil || rows[0].Position != child.FirstOwnRow() {
+			t.Errorf("%s from the rows of %s: %v", id, other.Shard(), err)
+		}
+	}
+}
+
+// FuzzRestoreSplit is FuzzRestore for a shard that has a table and a plan.
+func FuzzRestoreSplit(f *testing.F) {
+	m := upgraded(1)
+	other, _ := testPlan(testMap(), 1, 2)
+	m.do(stepCommand(Step{Kind: StepTable, Splits: []shard.Split{other.Split}}))
+	plan, _ := testPlan(m.Table(), 1, 1)
+	m.do(stepCommand(Step{Kind: StepOpen, Plan: plan}), stepCommand(Step{Kind: StepAccept, Plan: plan}))
+	saved := savedOf(m.State)
+	f.Add(saved.Head)
+	f.Fuzz(func(t *testing.T, head []byte) {
+		pages := SavedPages(head)
+		back, err := Restore(1, m.history, &memoryIndex{NewIDTable()}, Saved{Head: head, Page: saved.Page})
+		if err != nil {
+			return
+		}
+		if got := back.Freeze().Head(); !bytes.Equal(got, head) || pages != back.Pages() {
+			t.Fatalf("%d pages, and the head is again %x, not %x", pages, got, head)
+		}
+	})
+}
+
+// BenchmarkSplit measures the pause: SPLIT on a shard with 2,000,000 accounts, half of them named,
+// and 100,000 holds.
+func BenchmarkSplit(b *testing.B) {
+	const n = 1_000_000
+	table, _ := shard.NewMap([]shard.Assignment{{Shard: 1, Range: shard.Range{First: 1, Last: n}}})
+	plan, voters := testPlan(table, 1, 1)
+	for range b.N {
+		b.StopTimer()
+		m := openIn(table, 1, 10)
+		m.raiseToFacts()
+		for i := range uint64(n) {
+			m.do(changeCommand(Opening{Name: fmt.Sprint("u", i)}.Change()))
+			if i%10 == 0 {
+				m.transfer(Transfer{ID: testID(i + 1), Debit: shard.Account(i + 1), Credit: 2, Amount: Units(1), UserData: 100, Kind: KindHold}.Record())
+			}
+		}
+		m.do(stepCommand(Step{Kind: StepAccept, Plan: plan}))
+		m.ChangeMembers(m.next, 1, Members{Voters: []uint64{1 << 32}, Learners: voters})
+		m.next++
+		b.StartTimer()
+		if m.do(stepCommand(Step{Kind: StepSplit, Plan: plan, Voters: voters})); m.Version() != 2 {
+			b.Fatal("no split")
+		}
+	}
+}

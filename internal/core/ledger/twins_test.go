@@ -1,0 +1,238 @@
+package ledger
+
+import (
+	"bytes"
+	"maps"
+	"slices"
+	"testing"
+
+	"raftbank/internal/core/shard"
+)
+
+// logged is a shard with its log, from which new servers can be made.
+type logged struct {
+	*State
+	log []func(*State) []Result
+}
+
+func (l *logged) append(entry func(*State) []Result) []Result {
+	l.log = append(l.log, entry)
+	return entry(l.State)
+}
+
+// at applies one command at a time in seconds, and returns its first result.
+func (l *logged) at(now int64, c Command) Result {
+	index := uint64(len(l.log) + 1)
+	e, err := DecodeEntry(EncodeEntry(&Entry{TimeNs: now * 1e9, Commands: []Command{c}}))
+	if err != nil {
+		panic(err)
+	}
+	return l.append(func(s *State) []Result { return s.Apply(index, 1, e) })[0]
+}
+
+func (l *logged) addLearners(ids ...uint64) {
+	index := uint64(len(l.log) + 1)
+	l.append(func(s *State) []Result {
+		s.ChangeMembers(index, 1, Members{Voters: []uint64{1 << 32}, Learners: ids})
+		return nil
+	})
+}
+
+func stepCommand(s Step) Command { return Command{Kind: CmdPlacement, Steps: []Step{s}} }
+
+func changeCommand(c Change) Command { return Command{Kind: CmdChange, Changes: []Change{c}} }
+
+// testPlan returns the plan that splits a parent next. The child has one server with its own number.
+func testPlan(table shard.Map, number uint32, parent shard.ID) (p Plan, voters []uint64) {
+	child := slices.Max(table.Shards()) + 1
+	split := shard.Split{Parent: parent, Child: child, Servers: []shard.Server{{ID: shard.ServerID(child), Addr: "new:1"}}}
+	return Plan{Number: number, Version: table.Version() + 1, Split: split}, []uint64{uint64(child)<<32 | 1}
+}
+
+// world is a bank of two founding shards. A family is a founding shard with its descendants.
+type world struct {
+	t      *testing.T
+	now    int64 // Unix seconds
+	table  shard.Map
+	shards map[shard.ID]*logged
+	open   map[TransferID]Operation // voted on by some family, and not finished by all
+}
+
+func newWorld(t *testing.T) *world {
+	w := &world{t: t, now: 1, table: mapOf(2), shards: map[shard.ID]*logged{}, open: map[TransferID]Operation{}}
+	for _, id := range w.table.Shards() {
+		g := testGenesis(id, 100)
+		g.Map, w.shards[id] = w.table, &logged{State: New(id)}
+		w.shards[id].at(w.now, Command{Kind: CmdGenesis, Genesis: g})
+	}
+	w.everywhere(RaiseLevel(LevelMarks))
+	return w
+}
+
+// shard returns a shard after it has logged the newest table.
+func (w *world) shard(id shard.ID) *logged {
+	l := w.shards[id]
+	if l.Version() < w.table.Version() {
+		l.at(w.now, stepCommand(Step{Kind: StepTable, Splits: w.table.Splits()}))
+	}
+	return l
+}
+
+func (w *world) home(a shard.Account) *logged {
+	id, _ := w.table.Shard(a)
+	return w.shard(id)
+}
+
+// do applies a command. Before that, a copy of the previous version must change nothing.
+func (w *world) do(id shard.ID, c Command) Result {
+	l := w.shard(id)
+	if c.Version = w.table.Version() - 1; c.Version > 0 {
+		rows, hash := l.RowCount(), l.Hash()
+		if got := l.at(w.now, c); got.Code != ResultWrongShard || l.RowCount() != rows || l.Hash() != hash {
+			w.t.Fatalf("%s applied a %s of version %d: %+v", id, c.Kind, c.Version, got)
+		}
+	}
+	c.Version++
+	return l.at(w.now, c)
+}
+
+func (w *world) everywhere(c Change) {
+	for _, id := range w.table.Shards() {
+		w.do(id, changeCommand(c))
+	}
+}
+
+// participants returns those of one family, or all for family 0.
+func (w *world) participants(op Operation, family shard.ID) []shard.ID {
+	route, _ := Route(w.table, op)
+	return slices.DeleteFunc(slices.Clone(route.Shards()), func(id shard.ID) bool {
+		return family != 0 && Lineage(w.table, id)[0] != family
+	})
+}
+
+// ask sends an operation to one shard, and does not let it be deferred.
+func (w *world) ask(id shard.ID, op Operation) Result {
+	c := Command{Kind: CmdTransfer, Records: op}
+	if len(w.participants(op, 0)) > 1 {
+		c.Kind, c.Digests = CmdPrepare, []Digest{op.Digest()}
+	}
+	res := w.do(id, c)
+	if res.Code == ResultDefer {
+		if c.Settled = res.Account; res.Reason.DefersRefund() {
+			c.Settled = SettledFor(res.Reason)
+		}
+		res = w.do(id, c)
+	}
+	return res
+}
+
+// advance lets a family vote, or else finish if all have voted. A refusal aborts everywhere at once.
+// Only this order of events has the same effect however a family is divided.
+func (w *world) advance(id TransferID, family shard.ID) {
+	op, voted := w.open[id], false
+	for _, p := range w.participants(op, family) {
+		if _, known := w.shard(p).Lookup(id); !known {
+			if res := w.ask(p, op); res.State != Prepared && res.State != Committed {
+				w.abort(op, p)
+				return
+			}
+			voted = true
+		}
+	}
+	all := w.participants(op, 0)
+	if voted && len(all) > len(w.participants(op, family)) {
+		return
+	}
+	var facts []ShardFact
+	for _, p := range all {
+		o, known := w.shards[p].Lookup(id)
+		if !known {
+			return
+		}
+		fact := map[TransferState]Fact{Prepared: FactYes, Committed: FactCommitted}[o.State]
+		facts = append(facts, ShardFact{Shard: p, Fact: fact, Epoch: max(o.VoteEpoch, o.CommitEpoch), TimeNs: o.CertifiedNs()})
+	}
+	for _, p := range w.participants(op, family) {
+		f := Finish{ID: id, Digest: op.Digest(), Commit: true, Facts: facts}
+		if res := w.do(p, Command{Kind: CmdFinish, Finishes: []Finish{f}}); res.State != Committed {
+			w.t.Fatalf("%s does not commit %s: %+v", p, id, res)
+		}
+	}
+	if !slices.ContainsFunc(all, func(p shard.ID) bool { o, _ := w.shards[p].Lookup(id); return o.State != Committed }) {
+		delete(w.open, id)
+	}
+}
+
+func (w *world) abort(op Operation, by shard.ID) {
+	for _, p := range w.participants(op, 0) {
+		f := Finish{ID: op.ID(), Digest: op.Digest(), Reason: ReasonTimedOut, Facts: []ShardFact{{Shard: by, Fact: FactAborted}}}
+		w.do(p, Command{Kind: CmdFinish, Finishes: []Finish{f}})
+	}
+	delete(w.open, op.ID())
+}
+
+// start sends an operation to the family of its first debit.
+func (w *world) start(op Operation) {
+	if Check(op) != ReasonNone {
+		return
+	}
+	route, _ := Route(w.table, op)
+	first := route.Side(0, true)
+	if op.AwaitsAmount() {
+		res := w.ask(first, op)
+		if res.State != Prepared {
+			return
+		}
+		op = op.WithAmount(res.Available)
+	}
+	w.open[op.ID()] = op
+	w.advance(op.ID(), Lineage(w.table, first)[0])
+}
+
+func (w *world) openIDs() []TransferID {
+	return slices.SortedFunc(maps.Keys(w.open), TransferID.Compare)
+}
+
+// split splits a shard. The child is made twice: from the log, and from a checkpoint that the
+// parent began before SPLIT and completes after it.
+func (w *world) split(id shard.ID) {
+	parent := w.shard(id)
+	plan, voters := testPlan(w.table, uint32(w.table.Version()), id)
+	parent.at(w.now, stepCommand(Step{Kind: StepAccept, Plan: plan}))
+	parent.addLearners(voters...)
+	var ids []TransferID
+	for _, r := range parent.Rows(0, int(parent.RowCount())) {
+		if _, known := parent.Lookup(r.Record.ID()); known && !r.Later {
+			ids = append(ids, r.Record.ID())
+		}
+	}
+	dirtyPages(parent.State)
+	frozen := parent.Freeze()
+	if res := parent.at(w.now, stepCommand(Step{Kind: StepSplit, Plan: plan, Voters: voters})); res.Code != ResultChanged {
+		w.t.Fatalf("SPLIT: %+v", res)
+	}
+	frozen.Step(1 << 20)
+	w.table = parent.Table()
+	child := &logged{State: New(plan.Split.Child)}
+	child.SetLineage(Lineage(w.table, plan.Split.Child))
+	for _, entry := range parent.log {
+		child.append(entry)
+	}
+	w.shards[plan.Split.Child] = child
+	saved := pagesOfCheckpoints{}.take(frozen)
+	for _, side := range []*logged{parent, child} {
+		back := restoreFrom(w.t, side.State, frozen.Rows, saved)
+		if back.Following() != (side == child) || side.Following() {
+			w.t.Fatalf("%s: following before SPLIT %t, and after it %t", side.Shard(), back.Following(), side.Following())
+		}
+		if parent.log[len(parent.log)-1](back); !bytes.Equal(everything(back), everything(side.State)) || back.Hash() != side.Hash() {
+			w.t.Fatalf("%s differs between a replica with a checkpoint and one with the log", side.Shard())
+		}
+		for _, id := range ids {
+			if _, known := side.Lookup(id); !known {
+				w.t.Fatalf("%s forgot the id %s", side.Shard(), id)
+			}
+		}
+	}
+	parent.at(w.now, stepCommand(Step{Kind: StepFinish, Plan: plan}))
+}

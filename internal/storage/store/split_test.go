@@ -1,0 +1,167 @@
+package store
+
+import (
+	"bytes"
+	"testing"
+
+	"github.com/cockroachdb/pebble/v2/vfs"
+
+	"raftbank/internal/core/ledger"
+	"raftbank/internal/core/shard"
+	"raftbank/internal/core/wire"
+	"raftbank/internal/storage/datadir"
+)
+
+// splitReplica is a replica of C1 or of its child C3.
+type splitReplica struct {
+	t      *testing.T
+	dir    *datadir.Dir
+	tables map[string]*MemoryTable
+	store  *Store
+	state  *ledger.State
+}
+
+func newSplitReplica(t *testing.T, id shard.ID) *splitReplica {
+	identity := testIdentity()
+	identity.Shard = id
+	dir, err := datadir.Open(vfs.NewMem(), testDir, identity)
+	must(t, err)
+	r := &splitReplica{t: t, dir: dir, tables: map[string]*MemoryTable{}}
+	r.restart()
+	return r
+}
+
+func (r *splitReplica) restart() {
+	if r.store != nil {
+		must(r.t, r.store.Close())
+	}
+	var err error
+	r.store, err = Open(r.dir, Options{Window: 8, Buckets: smallBuckets, HistoryBytes: 3 * historyBlock, Table: func(path string) (Table, error) {
+		if r.tables[path] == nil {
+			r.tables[path] = NewMemoryTable()
+		}
+		return r.tables[path], nil
+	}})
+	must(r.t, err)
+	r.state, err = r.store.State(r.dir.Identity().Shard)
+	must(r.t, err)
+}
+
+func (r *splitReplica) apply(c ledger.Command) ledger.Result {
+	index, _ := r.state.Applied()
+	c.Version = r.state.Version()
+	return r.state.Apply(index+1, 1, &ledger.Entry{Commands: []ledger.Command{c}})[0]
+}
+
+func (r *splitReplica) change(c ledger.Change) {
+	r.apply(ledger.Command{Kind: ledger.CmdChange, Changes: []ledger.Change{c}})
+}
+
+func (r *splitReplica) step(kind ledger.StepKind) {
+	plan := ledger.Plan{Number: 1, Version: 2, Split: shard.Split{Parent: 1, Child: 3, Servers: []shard.Server{{ID: 7}}}}
+	step := ledger.Step{Kind: kind, Plan: plan, Voters: []uint64{7 << 32}}
+	if res := r.apply(ledger.Command{Kind: ledger.CmdPlacement, Steps: []ledger.Step{step}}); res.Code != ledger.ResultChanged {
+		r.t.Fatalf("step %d: %+v", kind, res)
+	}
+}
+
+func (r *splitReplica) checkpoint() {
+	must(r.t, r.store.Begin(1))
+	job := r.store.Step(1 << 20)
+	must(r.t, job.Run())
+	r.store.Done(job)
+}
+
+// fetch installs another replica's checkpoint. It returns false if a part is refused.
+func (r *splitReplica) fetch(from *splitReplica) bool {
+	m, _, err := from.store.Pin()
+	must(r.t, err)
+	in := r.store.NewIntake(IntakeOptions{ProgressRows: blockRows})
+	defer func() { must(r.t, in.Close()); must(r.t, from.store.Unpin()) }()
+	_, err = in.Aim(m)
+	must(r.t, err)
+	must(r.t, in.Work(1<<20))
+	for !in.Complete() {
+		kind, position := in.Wants()
+		data, _, err := from.store.Part(kind, position, 1000)
+		must(r.t, err)
+		ok, err := in.Take(&wire.CheckpointPart{Manifest: m, Kind: kind, Position: position, Data: data, Sum: wire.SumPart(data)})
+		if must(r.t, err); !ok {
+			return false
+		}
+	}
+	ok, err := in.Install(1)
+	if must(r.t, err); !ok {
+		r.t.Fatal("the checkpoint does not fit together")
+	}
+	r.restart()
+	return true
+}
+
+func (r *splitReplica) wantSame(other *splitReplica) {
+	r.t.Helper()
+	_, chain := r.state.Chain()
+	_, want := other.state.Chain()
+	if chain != want || r.state.Hash() != other.state.Hash() || !bytes.Equal(r.state.RawRows(0, 1000), other.state.RawRows(0, 1000)) {
+		r.t.Fatalf("the replicas of %s differ", other.state.Shard())
+	}
+	for n := range byte(200) {
+		if _, known := r.state.Lookup(ledger.TransferID{1, n}); !known {
+			r.t.Fatalf("%s lacks the id of hold %d", r.state.Shard(), n)
+		}
+	}
+}
+
+// parentBeforeSplit has a hold on each account, metadata on account 200, a learner and a checkpoint.
+func parentBeforeSplit(t *testing.T) *splitReplica {
+	p := newSplitReplica(t, 1)
+	p.apply(ledger.Command{Kind: ledger.CmdGenesis, Genesis: &ledger.Genesis{Shard: 1, Map: storeMap(t), OpeningBalance: 40}})
+	p.change(ledger.RaiseLevel(ledger.Level))
+	p.change(ledger.Settings{Account: 200, SetsMetadata: true, Metadata: "a private note"}.Change())
+	for n := range byte(200) {
+		hold := ledger.Transfer{ID: ledger.TransferID{1, n}, Debit: shard.Account(n) + 1, Credit: 301, Amount: ledger.Units(1), UserData: 9, Kind: ledger.KindHold}
+		p.apply(ledger.Command{Kind: ledger.CmdTransfer, Records: []ledger.Record{hold.Record()}})
+	}
+	p.step(ledger.StepAccept)
+	index, _ := p.state.Applied()
+	p.state.ChangeMembers(index+1, 1, ledger.Members{Voters: []uint64{2 << 32}, Learners: []uint64{7 << 32}})
+	p.checkpoint()
+	return p
+}
+
+func TestLearnerFetchesOnlyItsOwnPast(t *testing.T) {
+	parent, early, late := parentBeforeSplit(t), newSplitReplica(t, 3), newSplitReplica(t, 3)
+	parent.step(ledger.StepSplit) // it now has fewer pages than its checkpoint
+	if !early.fetch(parent) || !early.state.Following() {
+		t.Fatal("a learner does not follow from the parent's checkpoint before SPLIT")
+	}
+	early.step(ledger.StepSplit)
+	early.restart() // as after a crash
+	early.step(ledger.StepSplit)
+	early.checkpoint()
+	early.restart()
+	parent.checkpoint()
+	if late.fetch(parent) {
+		t.Fatal("a learner took the parent's rows after SPLIT")
+	}
+	if !late.fetch(early) || late.state.Shard() != 3 || late.state.Customers() != 100 {
+		t.Fatal("a learner does not take the child's checkpoint")
+	}
+	late.wantSame(early)
+}
+
+// The index of settings is built in the background after a fetch, but Apply must not depend on that.
+func TestInheritedMetadataIsErasedAfterAFetch(t *testing.T) {
+	parent, fresh := parentBeforeSplit(t), newSplitReplica(t, 1)
+	parent.step(ledger.StepSplit)
+	parent.checkpoint()
+	fresh.fetch(parent)
+	for _, r := range []*splitReplica{parent, fresh} {
+		has := func() bool { return bytes.Contains(r.state.RawRows(0, 1000), []byte("private")) }
+		before := has()
+		if r.change(ledger.EraseMetadata(200)); !before || has() {
+			t.Errorf("the text is there before the erasure: %t, and after it: %t", before, has())
+		}
+	}
+	fresh.wantSame(parent)
+}
