@@ -29,7 +29,7 @@ var layers = map[string]layer{
 		Allow: []string{"hash/maphash"}},
 	"internal/core/txn":  {Pure: true, Own: own("support/invariant", "core/shard", "core/ledger")},
 	"internal/core/wire": {Pure: true, Own: own("support/codec", "support/invariant", "core/shard", "core/ledger", "core/txn")},
-	"internal/server/raftgroup": {Pure: true, Own: own("support/invariant", "core/shard", "core/ledger", "core/wire"),
+	"internal/server/raftgroup": {Pure: true, Own: own("support/invariant", "core/shard", "core/ledger", "core/txn", "core/wire"),
 		Outside: []string{"go.etcd.io/raft/v3", "google.golang.org/protobuf/proto"}},
 	"internal/server/view": {Pure: true, Own: own("core/shard", "core/ledger", "core/wire", "core/api", "server/raftgroup")},
 	"internal/server/replica": {Pure: true, Own: own("support/quota", "support/invariant", "core/shard", "core/ledger", "core/txn", "core/wire", "core/api", "server/raftgroup", "server/view"),

@@ -108,10 +108,10 @@ type Coordinator struct {
 	reason ledger.Reason
 	// recovery: this coordinator did not start the transfer, so silence proves nothing.
 	recovery bool
-	// rerouted: the table has changed, so any participant may have inherited a vote.
-	rerouted bool
-	decision Decision
-	cause    ledger.Reason
+	// inherited: the table changed after a copy had left, so any participant may have inherited its effect.
+	inherited bool
+	decision  Decision
+	cause     ledger.Reason
 	// unrefused counts copies that left and were not surely refused: any of them may be appended.
 	unrefused int
 	// lastNs is the time of the last YES that was cast before this coordinator asked for it.
@@ -414,7 +414,7 @@ func (c *Coordinator) explain(a *Answer) {
 }
 
 func (c *Coordinator) tellTime(a *Answer) {
-	if c.recovery || c.phase == phaseRun && c.unrefused <= c.roster.asked() {
+	if c.recovery || c.phase == phaseRun && !c.inherited && c.unrefused <= c.roster.asked() {
 		c.explained.TimeNs = a.TimeNs
 	}
 }
@@ -445,7 +445,7 @@ func (c *Coordinator) decide(actions []Action, d Decision) []Action {
 	}
 	for i, m := range c.roster.members() {
 		// A shard that was never asked has reserved nothing for this coordinator.
-		if (m.asked || c.rerouted) && m.fact != ledger.FactAborted && m.fact != ledger.FactCommitted {
+		if (m.asked || c.inherited) && m.fact != ledger.FactAborted && m.fact != ledger.FactCommitted {
 			actions = append(actions, Action{Kind: ActFinish, Shard: c.Participants()[i], Blocks: blocks})
 		}
 	}

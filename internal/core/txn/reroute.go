@@ -47,7 +47,7 @@ func (c *Coordinator) Reroute(actions []Action, routing *ledger.Routing, m shard
 		return actions
 	}
 	old := c.roster
-	c.roster, c.rerouted = roster{}, true
+	c.roster, c.inherited = roster{}, c.MayBeApplied()
 	c.route(routing)
 	c.OrderBy(m)
 	for i, s := range c.Participants() {

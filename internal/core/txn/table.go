@@ -3,8 +3,8 @@ package txn
 import (
 	"crypto/hmac"
 	"crypto/sha256"
-	"encoding/binary"
 
+	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
 )
 
@@ -29,7 +29,7 @@ func (r *KeyRing) SignTable(splits []shard.Split) Table {
 		return Table{}
 	}
 	key := &r.Keys[0]
-	return Table{Splits: splits, KeyID: key.ID, MAC: r.macOf(key, tableContext, appendSplits(nil, splits...))}
+	return Table{Splits: splits, KeyID: key.ID, MAC: r.macOf(key, tableContext, ledger.AppendSplits(nil, splits))}
 }
 
 // VerifyTable checks that a server of this bank signed the table.
@@ -38,7 +38,7 @@ func (r *KeyRing) VerifyTable(t *Table) error {
 	if len(t.Splits) == 0 {
 		return nil
 	}
-	return r.verifyMAC(t.KeyID, t.MAC[:], tableContext, appendSplits(nil, t.Splits...))
+	return r.verifyMAC(t.KeyID, t.MAC[:], tableContext, ledger.AppendSplits(nil, t.Splits))
 }
 
 // macOf returns the MAC of a message of this bank.
@@ -62,17 +62,4 @@ func (r *KeyRing) verifyMAC(id KeyID, mac []byte, context string, message []byte
 		return nil
 	}
 	return ErrUnknownKey
-}
-
-// appendSplits appends the encoding of splits that a MAC covers. It includes the addresses, since
-// servers dial them.
-func appendSplits(b []byte, splits ...shard.Split) []byte {
-	u32 := binary.LittleEndian.AppendUint32
-	for _, s := range splits {
-		b = u32(u32(u32(b, uint32(s.Parent)), uint32(s.Child)), uint32(len(s.Servers)))
-		for _, server := range s.Servers {
-			b = append(u32(u32(b, uint32(server.ID)), uint32(len(server.Addr))), server.Addr...)
-		}
-	}
-	return b
 }

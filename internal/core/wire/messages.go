@@ -193,6 +193,7 @@ type Greet struct {
 	Term  uint64   // of the asking leader; 0: a server asks whose cluster has no log yet
 	// Known is the newest entry of the asked shard's log that the asker's shard knows; the zero value: none.
 	Known ledger.EntryID
+	Table txn.Table // of the asker
 }
 
 // GreetState says what a GreetReply is worth.
@@ -215,6 +216,7 @@ type GreetReply struct {
 	State   GreetState
 	Leader  shard.ServerID // with GreetNotLeader; 0: unknown
 	Witness ledger.Witness // with GreetAnswered
+	Table   txn.Table      // of the sender, with GreetAnswered
 }
 
 // Header is common to all requests.

@@ -42,6 +42,10 @@ func Items(m Message) int {
 		return n
 	case *TableRequest:
 		return tableItems(&m.Table)
+	case *Greet:
+		return tableItems(&m.Table)
+	case *GreetReply:
+		return tableItems(&m.Table)
 	case *AdminRequest:
 		return (len(m.Kind) + len(m.Body)) / itemBytes
 	case *Reply:

@@ -24,6 +24,10 @@ func frameVersion(m Message) byte {
 		extended = true
 	case *Reply:
 		extended = len(m.Table.Splits) > 0 || afterSplit(m.Blocks)
+	case *Greet:
+		extended = len(m.Table.Splits) > 0
+	case *GreetReply:
+		extended = len(m.Table.Splits) > 0
 	case *FinishRequest:
 		extended = afterSplit(m.Blocks)
 	case *AuditRequest:
@@ -50,6 +54,10 @@ func extension(m Message) []any {
 	switch m := m.(type) {
 	case *HelloReply:
 		return []any{&m.Table}
+	case *Greet:
+		return []any{&m.Table}
+	case *GreetReply:
+		return []any{&m.Table}
 	case *Reply:
 		return []any{&m.Table}
 	}
@@ -71,7 +79,7 @@ func legacyFields(t reflect.Type) int {
 	switch t {
 	case reflect.TypeFor[HelloReply]():
 		return t.NumField() - 2
-	case reflect.TypeFor[Hello]():
+	case reflect.TypeFor[Hello](), reflect.TypeFor[Greet](), reflect.TypeFor[GreetReply]():
 		return t.NumField() - 1
 	case reflect.TypeFor[shard.Cluster](): // a HelloReply has only founding clusters, which have no Parent
 		return t.NumField() - 1

@@ -4,6 +4,7 @@ import (
 	"go.etcd.io/raft/v3/raftpb"
 
 	"raftbank/internal/core/shard"
+	"raftbank/internal/core/txn"
 	"raftbank/internal/core/wire"
 )
 
@@ -61,8 +62,16 @@ type Output struct {
 	Install bool
 	// Revoked, if not nil, are the ids of all tokens that are good no more.
 	Revoked []string
+	// Placement, if not nil, replaces the last one. The first output of a replica has it.
+	Placement *Placement
 	// Alarm, if not "", is to be kept on disk and given to every later start: data was lost.
 	Alarm string
+}
+
+// Placement is the applied placement table, and the new servers of the plan that the shard is working on.
+type Placement struct {
+	Table   txn.Table
+	Planned []shard.Server
 }
 
 // Send adds a message to another server.

@@ -51,7 +51,7 @@ func (r *Replica) admin(c call, m *wire.AdminRequest) {
 		r.tell(c, nil, fmt.Errorf("the request has %d bytes; the limit is %d", len(m.Body), maxAdminBody))
 		return
 	}
-	if !r.roomToWithhold(c) {
+	if !r.roomToWithhold(c) || m.Kind != wire.AdminStatus && r.stillLearner(c) {
 		return
 	}
 	var v any
@@ -61,10 +61,16 @@ func (r *Replica) admin(c call, m *wire.AdminRequest) {
 		v = r.status()
 	case wire.AdminReplace:
 		v, err = r.replace(m)
+	case wire.AdminGrow:
+		r.grow(c, m)
+		return
 	default:
 		v, err = r.view().Admin(m)
 	}
 	r.tell(c, v, err)
+	if err == nil && m.Placement < r.smap.Version() { // so that an idle client finds a new cluster
+		r.answers.ok(c).Table = r.table
+	}
 }
 
 func (r *Replica) replace(m *wire.AdminRequest) (any, error) {
@@ -86,7 +92,8 @@ func (r *Replica) status() *api.ServerStatus {
 		Level: r.state.Marks().Level, MaxLevel: ledger.Level, TimeAheadNs: r.timeAheadNs(), ClockJumpNs: r.jumpNs,
 	}
 	_, s.DecimalsRecorded = r.state.Decimals()
-	s.Addr = r.directory.Addr(r.options.Server)
+	configured, _, _ := r.options.Topology.Server(r.options.Server)
+	s.Addr = configured.Addr
 	if l := int(r.Group.Status().Leader); l != 0 {
 		s.Leader = &l
 	}

@@ -10,7 +10,7 @@ import (
 	"raftbank/internal/core/wire"
 )
 
-// call names a request of a caller.
+// call names a request of a caller. The zero call stands for work that the replica does for itself.
 type call struct {
 	server  uint32 // asking server; 0: a client
 	conn    uint64
@@ -66,6 +66,9 @@ func (a *answers) ok(c call) *wire.Reply {
 
 // status answers all items of a request that are still open. LOST leaves most open and must not be hidden by a sure refusal.
 func (a *answers) status(c call, s wire.Status, text string) {
+	if c == (call{}) {
+		return
+	}
 	if ans := a.get(c); ans.refusal == nil || s == wire.StatusLost {
 		ans.refusal = &wire.Reply{Request: c.request, Status: s, Text: text}
 	}
@@ -162,7 +165,7 @@ func (r *Replica) flushAnswers() {
 			ans.reply.Committed, ans.reply.Voted = joined(ans.reply.Committed), joined(ans.reply.Voted)
 			for _, g := range ans.groups {
 				stamp := txn.Stamp{Term: r.Group.Term(), Entry: g.entry}
-				ans.reply.Blocks = append(ans.reply.Blocks, r.options.Keys.Sign(r.options.Shard, stamp, g.votes))
+				ans.reply.Blocks = append(ans.reply.Blocks, r.options.Keys.SignAt(r.options.Shard, r.smap.Version(), stamp, g.votes))
 			}
 		}
 		for _, m := range ans.earlier {
@@ -182,6 +185,9 @@ func (r *Replica) flushAnswers() {
 
 func (r *Replica) reply(c call, m *wire.Reply) {
 	m.Leader = r.Group.Leader()
+	if m.Status == wire.StatusWrongShard {
+		m.Table = r.table
+	}
 	r.out.Sends = append(r.out.Sends, Send{Server: shard.ServerID(c.server), Conn: c.conn, Message: m})
 }
 

@@ -29,8 +29,16 @@ func (r *Replica) apply(e raftgroup.Entry) {
 		r.out.Event(raftgroup.LevelInfo, "bank opened", "index", e.Index, "term", raftgroup.Elections(e.Term))
 	}
 	r.audits.see(r.Group.Now(), r.state.Withholding() != 0)
+	p := r.queue.take(e.Term, entry.Seq)
+	if len(entry.Commands) == 1 && entry.Commands[0].Kind == ledger.CmdPlacement { // queue.add gives it an entry of its own
+		r.followPlacement(e.Index)
+		if p != nil && p.then != nil {
+			p.then(&results[0])
+		}
+		return
+	}
 	var waiters []waiter
-	if p := r.queue.take(e.Term, entry.Seq); p != nil {
+	if p != nil {
 		waiters = p.waiters
 	}
 	replayed := e.Index <= r.Group.ReplaysTo() // an earlier process has counted it
@@ -136,6 +144,10 @@ func (w waiter) at(i int) waiter {
 
 // answer answers who waits for item i of a command. op is the item, if it is an operation.
 func (r *Replica) answer(c *ledger.Command, i int, op ledger.Operation, res *ledger.Result, w waiter) {
+	if res.Code == ledger.ResultWrongShard { // the table changed while the command was on its way
+		r.wrongShard(w.call)
+		return
+	}
 	switch c.Kind {
 	case ledger.CmdTransfer:
 		r.options.Keys.CompareText(r.state, op, res, res.TimeNs != 0)
@@ -156,7 +168,7 @@ func (r *Replica) answer(c *ledger.Command, i int, op ledger.Operation, res *led
 		}
 	case ledger.CmdGreet:
 		r.answerGreet(shard.ServerID(w.call.server), c.Greetings[i].Shard, w.call.request)
-	case ledger.CmdFinish, ledger.CmdFinishVotes, ledger.CmdGenesis:
+	case ledger.CmdFinish, ledger.CmdFinishVotes, ledger.CmdGenesis, ledger.CmdPlacement:
 		panic("unreachable: nobody waits for it")
 	}
 }
@@ -196,6 +208,8 @@ func (r *Replica) certify(c call, id ledger.TransferID, d ledger.Digest, res *le
 		v.Fact, v.Reason = ledger.FactAborted, ledger.ReasonIDConflict
 	case res.Code != ledger.ResultState || res.State == ledger.None:
 		return
+	case res.Reason == ledger.ReasonMoved:
+		return // it is not the transfer's outcome, and another shard must not record it as one
 	case res.State != ledger.Aborted && !res.Available.IsZero() && !r.votedOn(id, d):
 		return // d is a request to transfer everything; the vote is on the transfer with its amount
 	case res.State == ledger.Prepared:

@@ -90,7 +90,7 @@ func (r *Replica) readAuditStep(c call, m *wire.AuditRequest) {
 		res.Code = ledger.ResultDefer // a BARRIER would be refused
 	case m.Number > r.state.Epoch():
 		res.Code = ledger.ResultNoEffect // no BARRIER yet
-	case !known || r.state.RowCount()-cut.Rows > maxCutRows:
+	case !known || !r.usable(&cut):
 	case m.Step == wire.AuditCollect:
 		r.collect(c, m.Number)
 		return
@@ -100,6 +100,12 @@ func (r *Replica) readAuditStep(c call, m *wire.AuditRequest) {
 		res.Code = ledger.ResultReleased
 	}
 	r.answers.audit(c, &res)
+}
+
+// usable reports whether a cut is recent enough to collect, and was made under the applied table.
+func (r *Replica) usable(cut *ledger.Cut) bool {
+	row, split := r.state.SplitRow(r.smap.Version())
+	return r.state.RowCount()-cut.Rows <= maxCutRows && (!split || cut.Rows > row)
 }
 
 // collect answers with this shard's part of a snapshot, after it has settled the transfers that voted before
@@ -121,7 +127,7 @@ func (r *Replica) collect(c call, number uint32) {
 
 func (r *Replica) answerSnapshot(c call, number uint32) {
 	cut, known := r.state.Cut(number)
-	if !known || r.state.RowCount()-cut.Rows > maxCutRows { // settling may have taken long
+	if !known || !r.usable(&cut) { // settling may have taken long
 		r.answers.audit(c, &ledger.Result{Code: ledger.ResultVoid, Epoch: number})
 		return
 	}

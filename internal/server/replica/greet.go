@@ -17,6 +17,9 @@ import (
 // from then on certificates of earlier terms have no effect there. Whoever lacks an entry that the other one knows has lost data. Until a shard has
 // answered, this one writes no vote and no tombstone for transfers with it: they would hide what was lost. All else goes on, and every
 // leader answers at once, so shards never wait for each other in a circle. models/greet.pml searches this.
+//
+// Greetings and their answers carry the sender's table, which the receiver logs first. That is how
+// the other shards learn of a child, and how a parent finds out that it has lost its SPLIT.
 
 // greetEveryTicks is how often a shard that does not answer is asked again: 100 ms.
 const greetEveryTicks = 2
@@ -29,7 +32,7 @@ func (r *Replica) greet() {
 }
 
 func (r *Replica) greetShard(id shard.ID) {
-	r.tellShard(id, &wire.Greet{Shard: r.options.Shard, Term: r.lead.term, Known: r.state.Witness(id).Newest})
+	r.tellShard(id, &wire.Greet{Shard: r.options.Shard, Term: r.lead.term, Known: r.state.Witness(id).Newest, Table: r.table})
 }
 
 // greeted reports whether another shard has answered this leader.
@@ -81,18 +84,22 @@ func (r *Replica) newestEntry() ledger.EntryID {
 
 // stepGreet takes the question of another shard's leader, or of a server whose cluster has no log yet.
 func (r *Replica) stepGreet(from shard.ServerID, m *wire.Greet) {
-	sender, ok := r.directory.ShardOf(from)
-	if !ok || sender != m.Shard || m.Shard == r.options.Shard {
+	r.followLeadership()
+	newer := m.Table.Version() > r.smap.Version() // then the directory may lack the sender
+	if sender, ok := r.directory.ShardOf(from); !newer && (!ok || sender != m.Shard || m.Shard == r.options.Shard) {
 		r.Group.Counters["bad_messages"]++
 		return
 	}
-	r.followLeadership()
 	if r.lead.part == nil {
 		r.out.Send(from, &wire.GreetReply{
 			Shard: r.options.Shard, Term: m.Term, State: wire.GreetNotLeader, Leader: r.Group.Leader()})
 		return
 	}
-	r.reads.add(call{}, func() { r.takeGreeting(from, m) })
+	if newer {
+		r.adopt(call{}, &m.Table, func() { r.stepGreet(from, m) })
+		return
+	}
+	r.reads.addUnversioned(call{}, func() { r.takeGreeting(from, m) })
 }
 
 // takeGreeting notes a greeting at a read point that is applied: before the answer, this shard must hold what the asker's knows of it.
@@ -107,7 +114,7 @@ func (r *Replica) takeGreeting(from shard.ServerID, m *wire.Greet) {
 // answerGreet tells another shard what the log says of it. It tells nothing of any transfer, so no audit withholds it.
 func (r *Replica) answerGreet(to shard.ServerID, of shard.ID, term uint64) {
 	r.out.Send(to, &wire.GreetReply{
-		Shard: r.options.Shard, Term: term, State: wire.GreetAnswered, Witness: r.state.Witness(of)})
+		Shard: r.options.Shard, Term: term, State: wire.GreetAnswered, Witness: r.state.Witness(of), Table: r.table})
 }
 
 // stepGreetReply takes an answer. Whether this shard has the entry that it names is read linearizably: a leader that was deposed and does
@@ -122,11 +129,14 @@ func (r *Replica) stepGreetReply(from shard.ServerID, m *wire.GreetReply) {
 		r.guess[m.Shard] = m.Leader
 		r.greetShard(m.Shard)
 	case m.State != wire.GreetAnswered:
+	case m.Table.Version() > r.smap.Version():
+		// The sender's child may be the only shard that knows of a lost entry, so it must be greeted too.
+		r.adopt(call{}, &m.Table, func() { r.stepGreetReply(from, m) })
 	case m.Witness.GreetedIn > r.lead.term:
 		// A later leader was there: of disks that were put back since. This one goes on above it.
 		r.Group.Adopt(m.Witness.GreetedIn)
 	default:
-		r.reads.add(call{}, func() { r.judgeWitness(m.Shard, m.Witness.Newest) })
+		r.reads.addUnversioned(call{}, func() { r.judgeWitness(m.Shard, m.Witness.Newest) })
 	}
 }
 

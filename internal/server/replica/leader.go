@@ -51,7 +51,7 @@ func (r *Replica) becomeLeader() {
 		term: r.Group.Term(),
 		part: txn.NewParticipant(txn.ParticipantOptions{
 			Shard: r.options.Shard, Term: r.Group.Term(), Keys: r.options.Keys, State: r.state, Timing: r.options.Timing,
-			Greeted: func(id shard.ID) bool { return r.mayPoison(id) },
+			Greeted: func(id shard.ID) bool { return r.mayPoison(id) }, Placement: r.participantPlacement(),
 		}),
 		ungreeted: map[shard.ID]bool{},
 	}
@@ -101,12 +101,12 @@ func (r *Replica) notLeading() {
 	}
 }
 
-// genesis is what the first leader proposes.
+// genesis is what the first leader proposes. A shard that came from a split has its founding ancestor's.
 func (r *Replica) genesis() *ledger.Genesis {
 	return &ledger.Genesis{
 		Bank:           r.options.Keys.Bank,
-		Shard:          r.options.Shard,
-		Map:            r.smap,
+		Shard:          ledger.Lineage(r.options.Topology.Map(), r.options.Shard)[0],
+		Map:            r.options.Topology.Founding().Map(),
 		Members:        r.options.Members,
 		OpeningBalance: r.options.Topology.OpeningBalance,
 		Currency:       r.options.Topology.Currency,

@@ -32,6 +32,10 @@ type proposal struct {
 	term, seq uint64 // of the leader that gave it to raft, and its number
 	since     uint64 // tick at which that was
 	sinceNs   int64  // likewise, by the clock: a turn that takes long has no ticks
+	// alone marks a ledger.CmdPlacement, which shares its entry with nothing: the other commands'
+	// answers would be made under the wrong table. then, if not nil, takes its result.
+	alone bool
+	then  func(*ledger.Result)
 }
 
 // queue holds proposals before and after they are given to raft. A leader's own entries are applied in the order in which it
@@ -42,6 +46,8 @@ type queue struct {
 	seq      uint64
 	bytes    int // of proposed
 	prepares int // items of PREPARE in open and proposed
+	// version is that of the applied table. Commands carry it, and have no effect under another.
+	version shard.Version
 }
 
 // fullBytes is the size from which an open proposal does not wait for the one before it.
@@ -73,8 +79,12 @@ func (q *queue) add(c ledger.Command, waiters []waiter, bytes int) {
 	if waited != c.Items() {
 		panic("replica: a waiter for each item")
 	}
-	if len(q.open) == 0 || q.open[len(q.open)-1].bytes+bytes > entryBytes {
-		q.open = append(q.open, &proposal{})
+	if q.version > shard.FirstVersion {
+		c.Version = q.version
+	}
+	alone := c.Kind == ledger.CmdPlacement
+	if n := len(q.open); n == 0 || alone || q.open[n-1].alone || q.open[n-1].bytes+bytes > entryBytes {
+		q.open = append(q.open, &proposal{alone: alone})
 	}
 	p := q.open[len(q.open)-1]
 	p.bytes += bytes
@@ -84,7 +94,7 @@ func (q *queue) add(c ledger.Command, waiters []waiter, bytes int) {
 		q.prepares += len(c.Digests)
 	}
 	if n := len(p.commands); n > 0 && p.commands[n-1].Kind == c.Kind && p.commands[n-1].Settled == c.Settled &&
-		c.Kind != ledger.CmdGenesis && p.commands[n-1].Items()+waited <= maxJoined {
+		p.commands[n-1].Version == c.Version && c.Kind != ledger.CmdGenesis && p.commands[n-1].Items()+waited <= maxJoined {
 		p.commands[n-1].Add(&c)
 		return
 	}

@@ -15,6 +15,8 @@ import (
 type read struct {
 	call  call // zero: nobody's
 	serve func()
+	// unversioned: it is served even if the table changes before its read point.
+	unversioned bool
 }
 
 // readBatch shares one read point.
@@ -34,6 +36,28 @@ type reads struct {
 func (q *reads) add(c call, serve func()) {
 	q.fresh = append(q.fresh, read{call: c, serve: serve})
 	q.waiting++
+}
+
+// addUnversioned is add for a read that was not routed by a table.
+func (q *reads) addUnversioned(c call, serve func()) {
+	q.add(c, serve)
+	q.fresh[len(q.fresh)-1].unversioned = true
+}
+
+// dropVersioned forgets the reads that depend on the table, and returns their callers.
+func (q *reads) dropVersioned() (calls []call) {
+	versioned := func(op read) bool {
+		if !op.unversioned {
+			calls = append(calls, op.call)
+		}
+		return !op.unversioned
+	}
+	for i := range q.batches {
+		q.batches[i].reads = slices.DeleteFunc(q.batches[i].reads, versioned)
+	}
+	q.fresh = slices.DeleteFunc(q.fresh, versioned)
+	q.waiting -= len(calls)
+	return calls
 }
 
 // drop forgets all reads and returns those who asked for them.

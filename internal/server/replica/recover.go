@@ -36,12 +36,24 @@ func (r *Replica) stepInquiryReply(from shard.ServerID, m *wire.Reply) {
 	if m.Leader != 0 {
 		r.guess[sender] = m.Leader
 	}
+	if m.Table.Version() > r.smap.Version() { // the participant asks again once the table is applied
+		r.adopt(call{}, &m.Table, func() {})
+		return
+	}
 	ids, asked, ok := r.lead.part.Inquired(m.Request)
 	if !ok || asked != sender {
 		return
 	}
 	switch m.Status {
+	case wire.StatusWrongShard:
+		if m.Table.Version() < r.smap.Version() { // the reply to this has the inquiry's number
+			r.out.Send(from, &wire.TableRequest{Header: wire.Header{Request: m.Request, Shard: asked, Placement: r.smap.Version()}, Table: r.table})
+		}
 	case wire.StatusOK:
+		if len(m.Table.Splits) > 0 { // the shard has logged the table
+			r.lead.part.Reask(m.Request)
+			return
+		}
 		for i := range m.Results {
 			res := &m.Results[i]
 			if res.Code == ledger.ResultState && res.State == ledger.None && int(res.Item) < len(ids) {
@@ -87,7 +99,7 @@ func (r *Replica) drainParticipant() {
 		r.queue.add(ledger.Command{Kind: ledger.CmdFinishVotes, Votes: votes}, nobody(n), 96*n)
 	}
 	for _, id := range e.Suspects {
-		r.reads.add(call{}, func() { r.judgeSuspect(id) })
+		r.reads.addUnversioned(call{}, func() { r.judgeSuspect(id) })
 	}
 }
 

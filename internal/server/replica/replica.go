@@ -51,9 +51,10 @@ type Options struct {
 	Shard       shard.ID
 	Incarnation uint32   // of the data directory
 	Members     []uint64 // founding raft ids, sorted; entries of raft have changed them since
-	Topology    *shard.Topology
-	Keys        *txn.KeyRing
-	Log         raft.Storage
+	// Topology is the configuration. It must have this server, and may lack splits or list a planned one.
+	Topology *shard.Topology
+	Keys     *txn.KeyRing
+	Log      raft.Storage
 	// State is what a checkpoint restored; nil: nothing was applied yet.
 	State   *ledger.State
 	Limits  Limits
@@ -81,21 +82,23 @@ type Options struct {
 // Output is what a turn wants done.
 type Output = raftgroup.Output
 
+// Placement is what a server needs to know of the applied table and plan.
+type Placement = raftgroup.Placement
+
 // Send is a message that leaves.
 type Send = raftgroup.Send
 
 // Replica is one replica of one shard. One goroutine owns it.
 type Replica struct {
 	// Group is the consensus with the shard's other replicas.
-	Group     *raftgroup.Group
-	options   Options
-	smap      shard.Map
-	directory shard.Directory
-	state     *ledger.State
-	out       *Output // gathered for the next turn
-	timeNs    int64   // last stamp, never decreasing
-	jumpNs    int64   // of the wall clock, not followed yet
-	scratch   scratch
+	Group   *raftgroup.Group
+	options Options
+	placement
+	state   *ledger.State
+	out     *Output // gathered for the next turn
+	timeNs  int64   // last stamp, never decreasing
+	jumpNs  int64   // of the wall clock, not followed yet
+	scratch scratch
 
 	lead     leadership
 	queue    queue
@@ -125,11 +128,13 @@ type scratch struct {
 func New(o Options) (*Replica, error) {
 	o.Timing = cmp.Or(o.Timing, txn.DefaultTiming)
 	o.Limits.setDefaults()
-	r := &Replica{options: o, smap: o.Topology.Map(), state: o.State, out: &Output{}, guess: map[shard.ID]shard.ServerID{}}
-	r.directory = o.Topology.Directory()
+	r := &Replica{options: o, state: o.State, out: &Output{}, guess: map[shard.ID]shard.ServerID{}}
 	if r.state == nil {
 		r.state = ledger.New(o.Shard)
+		r.state.SetLineage(ledger.Lineage(o.Topology.Map(), o.Shard))
 	}
+	r.loadPlacement()
+	r.tellPlacement()
 	r.queries.init()
 	r.jobs.scans = quota.New(maxQueuedScans)
 	r.answers.init()

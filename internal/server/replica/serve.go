@@ -23,8 +23,13 @@ func (r *Replica) StepPeer(from shard.ServerID, m wire.Message) {
 		r.stepGreetReply(from, m)
 	case *wire.InquireRequest:
 		c := call{server: uint32(from), request: m.Request}
-		if r.admit(c, &m.Header) {
+		if r.admit(c, m) {
 			r.inquire(c, m)
+		}
+	case *wire.TableRequest:
+		c := call{server: uint32(from), request: m.Request}
+		if r.admit(c, m) {
+			r.takeTable(c, m)
 		}
 	case *wire.Reply:
 		r.stepInquiryReply(from, m)
@@ -36,7 +41,7 @@ func (r *Replica) StepPeer(from shard.ServerID, m wire.Message) {
 // StepClient takes a request of a client's connection. Queries wait for their turn.
 func (r *Replica) StepClient(conn uint64, m wire.Message) {
 	switch m.(type) {
-	case *wire.TransferRequest, *wire.PrepareRequest, *wire.FinishRequest, *wire.ChangeRequest:
+	case *wire.TransferRequest, *wire.PrepareRequest, *wire.FinishRequest, *wire.ChangeRequest, *wire.TableRequest:
 		r.serve(conn, m)
 	case *wire.InquireRequest, *wire.StatusRequest, *wire.CancelRequest, *wire.BalanceRequest, *wire.AuditRequest,
 		*wire.QueryRequest, *wire.AdminRequest:
@@ -48,13 +53,12 @@ func (r *Replica) StepClient(conn uint64, m wire.Message) {
 
 // serve serves a client's request, if this replica can.
 func (r *Replica) serve(conn uint64, m wire.Message) {
-	h := wire.HeaderOf(m)
-	c := call{conn: conn, request: h.Request}
+	c := call{conn: conn, request: wire.HeaderOf(m).Request}
 	if m, ok := m.(*wire.AdminRequest); ok {
 		r.admin(c, m) // in every state, and whatever shard it names
 		return
 	}
-	if !r.admit(c, h) {
+	if !r.admit(c, m) {
 		return
 	}
 	switch m := m.(type) {
@@ -78,25 +82,42 @@ func (r *Replica) serve(conn uint64, m wire.Message) {
 		r.audit(c, m)
 	case *wire.QueryRequest:
 		r.query(c, m)
+	case *wire.TableRequest:
+		r.takeTable(c, m)
 	default:
 		panic("unreachable: StepClient knows every request")
 	}
 }
 
 // admit answers requests that this replica cannot serve at all.
-func (r *Replica) admit(c call, h *wire.Header) bool {
+func (r *Replica) admit(c call, m wire.Message) bool {
+	if id := wire.HeaderOf(m).Shard; id != r.options.Shard {
+		r.answers.status(c, wire.StatusWrongShard, fmt.Sprintf("server %s serves %s, not %s", r.options.Server, r.options.Shard, id))
+		return false
+	}
+	return r.serving(c) && r.atVersion(c, m) && r.roomToWithhold(c)
+}
+
+// serving answers NOT_READY unless the applied state may be used.
+func (r *Replica) serving(c call) bool {
 	switch {
-	case h.Shard != r.options.Shard || h.Placement != r.smap.Version():
-		r.answers.status(c, wire.StatusWrongShard, fmt.Sprintf("server %s serves %s at map epoch %d, not %s at epoch %d",
-			r.options.Server, r.options.Shard, r.smap.Version(), h.Shard, h.Placement))
 	case r.Group.Alarm() != "":
 		r.answers.status(c, wire.StatusNotReady, r.Group.Alarm())
 	case r.Group.Replaying():
 		r.answers.status(c, wire.StatusNotReady, wire.Notice{Server: r.options.Server, Detail: r.Group.Note()}.Encode())
 	default:
-		return r.roomToWithhold(c)
+		return !r.stillLearner(c)
 	}
 	return false
+}
+
+// stillLearner answers NOT_READY on a new server that has not applied its SPLIT. Its state is the parent's.
+func (r *Replica) stillLearner(c call) bool {
+	if !r.state.Following() {
+		return false
+	}
+	r.answers.status(c, wire.StatusNotReady, wire.Notice{Server: r.options.Server, Detail: r.Group.Note()}.Encode())
+	return true
 }
 
 // leading answers NOT_LEADER unless this replica leads, and BUSY for the moment in which what it proposes could come before GENESIS.

@@ -1,0 +1,233 @@
+package replica
+
+import (
+	"fmt"
+	"math"
+	"slices"
+
+	"raftbank/internal/core/api"
+	"raftbank/internal/core/ledger"
+	"raftbank/internal/core/shard"
+	"raftbank/internal/core/txn"
+	"raftbank/internal/core/wire"
+	"raftbank/internal/server/view"
+)
+
+// The first shard opens one plan at a time, and the parent accepts or cancels it. A client carries
+// the certificates between them (docs/PROTOCOL.md, section 17; models/plan.pml).
+
+// grow serves wire.AdminGrow. Every step starts from a read point, so a repeated one writes nothing.
+func (r *Replica) grow(c call, m *wire.AdminRequest) {
+	q, err := view.Decode[api.GrowRequest](m.Body)
+	if err != nil {
+		r.tell(c, nil, err)
+		return
+	}
+	p, ok := planOf(&q.Plan)
+	if !ok {
+		r.refusePlan(c, "invalid plan: the number of a cluster or a server is out of range")
+		return
+	}
+	if !r.serving(c) || !r.leading(c) || !r.roomToRead(c) {
+		return
+	}
+	r.reads.addUnversioned(c, func() {
+		switch {
+		case !r.open(c):
+		case q.Step == api.GrowStatus:
+			r.answerPlan(c, p)
+		case !r.atLevel(c, ledger.LevelFacts) || !r.room(c, 0):
+		case q.Step == api.GrowOpen:
+			r.openPlan(c, p)
+		case q.Step == api.GrowAccept:
+			r.acceptPlan(c, p, q.Plan.Certificate)
+		case q.Step == api.GrowCancel:
+			r.cancelPlan(c, p, q.Plan.Certificate)
+		case q.Step == api.GrowClose:
+			r.closePlan(c, p, q.Plan.Certificate)
+		default:
+			r.refusePlan(c, "unknown step %q", q.Step)
+		}
+	})
+}
+
+func (r *Replica) refusePlan(c call, format string, args ...any) {
+	r.answers.status(c, wire.StatusBadRequest, fmt.Sprintf(format, args...))
+}
+
+func (r *Replica) openPlan(c call, p ledger.Plan) {
+	open, isOpen := r.state.OpenPlan()
+	switch {
+	case !r.isShard(c, r.smap.First()):
+	case r.carriedOut(p), isOpen && open.Version == p.Version && open.Split.Same(p.Split):
+		r.answerPlan(c, p)
+	case p.Version > r.smap.Version()+1: // the open plan may be the one that the caller's table has closed
+		r.wrongShard(c)
+	case p.Version <= r.smap.Version():
+		r.refusePlan(c, "cannot add %s: the bank has grown since it was planned, and its placement table has version %d", p.Split, r.smap.Version())
+	case isOpen:
+		r.refusePlan(c, "cannot add %s: the split of %s is under way; finish or cancel it first", p.Split, open.Split)
+	default:
+		if err := r.checkSplit(p.Split); err != nil {
+			r.tell(c, nil, err)
+			return
+		}
+		r.logPlan(c, ledger.StepOpen, p)
+	}
+}
+
+// checkSplit says why a split cannot be the next one. It compares addresses with those of the
+// configuration where that has them, since logged addresses may be outdated.
+func (r *Replica) checkSplit(s shard.Split) error {
+	t, err := r.options.Topology.At(r.smap.Version()).Extend(r.smap.Splits())
+	if err != nil { // the configuration lists a split that did not happen
+		t, err = r.options.Topology.Founding().Extend(r.smap.Splits())
+	}
+	if err == nil {
+		_, err = t.Grow(s)
+	}
+	return err
+}
+
+func (r *Replica) acceptPlan(c call, p ledger.Plan, certificate []byte) {
+	h, busy := r.state.Handover()
+	switch {
+	case !r.certified(c, txn.PlanOpened, p, certificate) || !r.isShard(c, p.Split.Parent):
+	case r.phaseOf(p) == api.GrowCancelled:
+		r.refusePlan(c, "cannot add %s: plan %d was cancelled", p.Split, p.Number)
+	case r.phaseOf(p) != "":
+		r.answerPlan(c, p)
+	case p.Version > r.smap.Version()+1:
+		r.wrongShard(c)
+	case busy:
+		r.busy(c, fmt.Sprintf("%s has not yet removed the learners of %s", r.options.Shard, h.Plan.Split.Child))
+	case r.replacing():
+		r.refusePlan(c, "cannot split %s while one of its servers is being replaced; finish `raftbank replace` first", r.options.Shard)
+	default:
+		r.logPlan(c, ledger.StepAccept, p)
+	}
+}
+
+// replacing reports whether a server of this shard has no voter.
+func (r *Replica) replacing() bool {
+	m, changed := r.state.Members()
+	return changed && len(m.Voters) < len(r.directory.Servers(r.options.Shard))
+}
+
+// cancelPlan needs the first shard's certificate, because cancelling a number also refuses all lower ones.
+func (r *Replica) cancelPlan(c call, p ledger.Plan, certificate []byte) {
+	switch {
+	case !r.certified(c, txn.PlanOpened, p, certificate) || !r.isShard(c, p.Split.Parent):
+	case r.carriedOut(p):
+		r.refusePlan(c, "cannot cancel the split of %s: it has already happened", p.Split)
+	case r.state.PlanCancelled(p.Number):
+		r.answerPlan(c, p)
+	default:
+		r.logPlan(c, ledger.StepCancel, p)
+	}
+}
+
+func (r *Replica) closePlan(c call, p ledger.Plan, certificate []byte) {
+	open, _ := r.state.OpenPlan()
+	switch {
+	case !r.certified(c, txn.PlanCancelled, p, certificate) || !r.isShard(c, r.smap.First()):
+	case open.Number != p.Number:
+		r.answerPlan(c, p)
+	default:
+		r.logPlan(c, ledger.StepClose, p)
+	}
+}
+
+// certified refuses a plan without a valid certificate for a fact.
+func (r *Replica) certified(c call, fact txn.PlanFact, p ledger.Plan, certificate []byte) bool {
+	err := r.options.Keys.VerifyPlan(fact, p, certificate)
+	if err != nil {
+		r.refusePlan(c, "plan %d has no valid certificate for this step: %v", p.Number, err)
+	}
+	return err == nil
+}
+
+// isShard refuses a step that another shard has to take.
+func (r *Replica) isShard(c call, id shard.ID) bool {
+	if id != r.options.Shard {
+		r.refusePlan(c, "this step is for %s, but server %s belongs to %s", id, r.options.Server, r.options.Shard)
+	}
+	return id == r.options.Shard
+}
+
+// logPlan proposes a step and answers with the state after it. The ledger refuses a step only if
+// another one got into the log since the read point; a retry then finds out why.
+func (r *Replica) logPlan(c call, kind ledger.StepKind, p ledger.Plan) {
+	r.proposeStep(c, ledger.Step{Kind: kind, Plan: p}, func(res *ledger.Result) {
+		switch res.Code {
+		case ledger.ResultChanged:
+			r.answerPlan(c, p)
+		case ledger.ResultNoEffect:
+			r.refusePlan(c, "invalid plan: %s", p.Split)
+		default:
+			r.busy(c, "another step of a split was logged first")
+		}
+	})
+}
+
+// carriedOut reports whether the applied table has a plan's split.
+func (r *Replica) carriedOut(p ledger.Plan) bool {
+	split, since, ok := r.smap.Origin(p.Split.Child)
+	return ok && since == p.Version && split.Same(p.Split)
+}
+
+// phaseOf returns how far this shard is with a plan, or "" if it is not the parent or has not seen it.
+func (r *Replica) phaseOf(p ledger.Plan) string {
+	h, _ := r.state.Handover()
+	same := h.Plan.Version == p.Version && h.Plan.Split.Same(p.Split)
+	switch {
+	case p.Split.Parent != r.options.Shard:
+	case same && h.Stage == ledger.HandoverSplit:
+		return api.GrowHandover
+	case r.carriedOut(p):
+		return api.GrowDone
+	case r.state.PlanCancelled(p.Number):
+		return api.GrowCancelled
+	case same && h.Stage == ledger.HandoverFollowing:
+		return api.GrowLearning
+	}
+	return ""
+}
+
+// answerPlan answers with the applied state of a plan. Without one, it describes the plan that this
+// shard is working on.
+func (r *Replica) answerPlan(c call, p ledger.Plan) {
+	reply := &api.GrowReply{Leader: int(r.options.Server), Version: uint32(r.smap.Version())}
+	if open, ok := r.state.OpenPlan(); ok {
+		reply.Open = describePlan(open, r.options.Keys.SignPlan(txn.PlanOpened, open))
+	}
+	if h, ok := r.state.Handover(); ok && p.Split.Parent == 0 {
+		p = h.Plan
+	}
+	if reply.Phase = r.phaseOf(p); reply.Phase != "" {
+		reply.Plan = describePlan(p, nil)
+	}
+	if reply.Phase == api.GrowCancelled {
+		reply.Plan.Certificate = r.options.Keys.SignPlan(txn.PlanCancelled, p)
+	}
+	r.tell(c, reply, nil)
+}
+
+// planOf converts a request's plan. ok is false if a number does not fit its type.
+func planOf(q *api.Plan) (p ledger.Plan, ok bool) {
+	numbers := []int{q.Parent, q.Child}
+	p = ledger.Plan{Number: q.Number, Version: shard.Version(q.Version), Split: shard.Split{Parent: shard.ID(q.Parent), Child: shard.ID(q.Child)}}
+	for _, s := range q.Servers {
+		numbers = append(numbers, s.ID)
+		p.Split.Servers = append(p.Split.Servers, shard.Server{ID: shard.ServerID(s.ID), Addr: s.Addr})
+	}
+	return p, slices.Min(numbers) >= 0 && int64(slices.Max(numbers)) <= math.MaxUint32
+}
+
+func describePlan(p ledger.Plan, certificate []byte) *api.Plan {
+	out := &api.Plan{Number: p.Number, Version: uint32(p.Version), Parent: int(p.Split.Parent), Child: int(p.Split.Child), Certificate: certificate}
+	for _, s := range p.Split.Servers {
+		out.Servers = append(out.Servers, api.PlanServer{ID: int(s.ID), Addr: s.Addr})
+	}
+	return out
+}

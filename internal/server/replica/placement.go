@@ -1,0 +1,182 @@
+package replica
+
+import (
+	"fmt"
+	"slices"
+
+	"raftbank/internal/core/ledger"
+	"raftbank/internal/core/shard"
+	"raftbank/internal/core/txn"
+	"raftbank/internal/core/wire"
+	"raftbank/internal/server/raftgroup"
+)
+
+// A request is served only under the version of the table by which its caller routed it
+// (docs/PROTOCOL.md, section 17). admit checks the version on arrival. Log commands carry it, so the
+// ledger checks it again when they are applied. Everything else that waits is refused when the table
+// changes, by changeTable.
+
+// placement is what follows from the applied table. The configuration supplies only the founding
+// clusters: it may lack splits, or list one that has not happened.
+type placement struct {
+	smap      shard.Map
+	directory shard.Directory
+	table     txn.Table // smap's splits, signed
+}
+
+// loadPlacement derives r.placement from the applied state.
+func (r *Replica) loadPlacement() {
+	founding := r.options.Topology.Founding()
+	if r.smap = r.state.Table(); r.state.Genesis() == nil {
+		r.smap = founding.Map()
+	}
+	all := shard.Topology{Clusters: slices.Clone(founding.Clusters)}
+	for _, s := range r.smap.Splits() {
+		all.Clusters = append(all.Clusters, shard.Cluster{Shard: s.Child, Servers: s.Servers})
+	}
+	r.directory, r.table = all.Directory(), r.options.Keys.SignTable(r.smap.Splits())
+	r.queue.version = r.smap.Version()
+}
+
+// tellPlacement tells the server which table to offer, and which servers to reach.
+func (r *Replica) tellPlacement() {
+	h, _ := r.state.Handover()
+	r.out.Placement = &Placement{Table: r.table, Planned: h.Plan.Split.Servers}
+}
+
+// participantPlacement describes the applied table to the leader's participant.
+func (r *Replica) participantPlacement() txn.Placement {
+	since, _ := r.state.SplitRow(r.smap.Version())
+	return txn.Placement{Version: r.smap.Version(), Since: since}
+}
+
+// followPlacement is called after an entry with a ledger.CmdPlacement has been applied.
+func (r *Replica) followPlacement(index uint64) {
+	if r.state.Version() != r.smap.Version() {
+		r.changeTable()
+		newest := r.smap.Splits()[len(r.smap.Splits())-1]
+		r.out.Event(raftgroup.LevelInfo, "placement table changed", "version", uint32(r.smap.Version()), "split", newest.String(), "index", index)
+	}
+	r.tellPlacement()
+}
+
+// changeTable switches to the table that the state has just applied.
+func (r *Replica) changeTable() {
+	r.flushAnswers() // their certificates state facts under the old table, and must carry its version
+	old := r.smap
+	r.loadPlacement()
+	if r.lead.part == nil {
+		return
+	}
+	for _, c := range r.dropWaits() {
+		r.wrongShard(c)
+	}
+	r.lead.part.Reroute(r.participantPlacement())
+	for _, s := range r.smap.Splits()[len(old.Splits()):] {
+		r.lead.ungreeted[s.Child] = true // it may know of an entry that this shard has lost
+		r.greetShard(s.Child)
+	}
+}
+
+// dropWaits forgets the reads, deferrals and audit steps that were admitted under the old table,
+// and returns their callers. Their accounts may have moved, or their transfers' participants.
+func (r *Replica) dropWaits() []call {
+	calls := r.reads.dropVersioned()
+	calls = append(calls, r.settling.drop()...)
+	for _, w := range r.lead.finalWaits {
+		calls = append(calls, w.call)
+	}
+	r.lead.finalWaits = nil
+	return calls
+}
+
+// wrongShard refuses the open items of a request that was routed by another table. The reply
+// carries this shard's table.
+func (r *Replica) wrongShard(c call) {
+	r.Group.Counters["wrong_shard"]++
+	r.answers.status(c, wire.StatusWrongShard,
+		fmt.Sprintf("%s has version %d of the placement table, and the request was routed by another", r.options.Shard, r.smap.Version()))
+}
+
+// atVersion refuses a request whose version is not that of the applied table.
+func (r *Replica) atVersion(c call, m wire.Message) bool {
+	v, own := wire.HeaderOf(m).Placement, r.smap.Version()
+	switch typ := wire.TypeOf(m); {
+	case v == own, typ == wire.TypeTable:
+		return true
+	case v < own && typ == wire.TypeFinish: // older certificates stay valid
+		return true
+	case v > own && !r.Group.IsLeader(): // the leader may have the table already
+		r.answers.status(c, wire.StatusNotLeader, "")
+	default:
+		r.wrongShard(c)
+	}
+	return false
+}
+
+// takeTable serves a TableRequest. The reply has this shard's table, which is then at least as new.
+func (r *Replica) takeTable(c call, m *wire.TableRequest) {
+	if r.leading(c) {
+		r.adopt(c, &m.Table, func() { r.answers.ok(c).Table = r.table })
+	}
+}
+
+// adopt logs a table unless the shard has it, and then calls then. If that fails, c is told why
+// instead; the zero call is told nothing. Only a leader may call adopt.
+func (r *Replica) adopt(c call, t *txn.Table, then func()) {
+	if t.Version() <= r.smap.Version() {
+		then()
+		return
+	}
+	err := r.options.Keys.VerifyTable(t)
+	if err == nil {
+		_, err = r.smap.Extend(t.Splits)
+	}
+	switch {
+	case err != nil:
+		r.answers.status(c, wire.StatusBadRequest, "invalid placement table: "+err.Error())
+	case r.state.Marks().Level < ledger.LevelFacts: // servers of an older release could not read the entry
+		r.answers.status(c, wire.StatusNotReady, fmt.Sprintf("%s cannot log a placement table below format level %d", r.options.Shard, ledger.LevelFacts))
+	case r.missingSplit(t) != nil:
+		if r.roomToRead(c) {
+			r.reads.addUnversioned(c, func() { r.judgeTable(c, t, then) })
+		}
+	case r.room(c, 0):
+		r.proposeStep(c, ledger.Step{Kind: ledger.StepTable, Splits: t.Splits}, func(res *ledger.Result) {
+			if res.Code != ledger.ResultChanged {
+				r.answers.status(c, wire.StatusBadRequest, "invalid placement table: it contradicts the log of "+r.options.Shard.String())
+				return
+			}
+			then()
+		})
+	}
+}
+
+// missingSplit returns a split of this shard that a table has and the applied state lacks, or nil.
+func (r *Replica) missingSplit(t *txn.Table) *shard.Split {
+	for i := len(r.smap.Splits()); i < len(t.Splits); i++ {
+		if t.Splits[i].Parent == r.options.Shard {
+			return &t.Splits[i]
+		}
+	}
+	return nil
+}
+
+// judgeTable continues adopt at a read point. A signed table proves that its splits were committed,
+// so a parent that still lacks its SPLIT has lost data, and would serve the child's accounts.
+func (r *Replica) judgeTable(c call, t *txn.Table, then func()) {
+	s := r.missingSplit(t)
+	if s == nil {
+		r.adopt(c, t, then)
+		return
+	}
+	r.Group.Raise(fmt.Sprintf("%s was split from %s, but that split is missing from the log of %s", s.Child, s.Parent, s.Parent))
+	r.answers.status(c, wire.StatusNotReady, r.Group.Alarm())
+}
+
+// proposeStep proposes a step as an entry of its own, and calls then with its result once it is
+// applied. If leadership is lost first, c gets that status instead.
+func (r *Replica) proposeStep(c call, step ledger.Step, then func(*ledger.Result)) {
+	r.queue.add(ledger.Command{Kind: ledger.CmdPlacement, Steps: []ledger.Step{step}}, []waiter{{call: c, count: 1, some: c != call{}}}, 256)
+	r.queue.open[len(r.queue.open)-1].then = then
+}
