@@ -179,6 +179,18 @@ const (
 	RefundKeyUnfetched
 	RefundsUnsettled
 	RefundBeforeLevel
+	OldVersionVotes
+	OldVersionCancels
+	SplitDropsVotes
+	SplitForgetsOutcomes
+	SplitForgetsVoteID
+	SplitKeepsAudit
+	SplitDoublesBank
+	SplitKeepsPending
+	RowsByPresentTable
+	MovedMetadataKept
+	SplitDropsHolds
+	InheritedCountedTwice
 )
 
 // Info describes a planted bug.
@@ -366,6 +378,18 @@ func All() []Info {
 		{RefundKeyUnfetched, "refund-key-unfetched", "a replica that fetches a checkpoint does not index its refunds", ""},
 		{RefundsUnsettled, "refunds-unsettled", "a strong query for a payment's refunds does not settle what is prepared", ""},
 		{RefundBeforeLevel, "refund-before-level", "a refund needs no format level", ""},
+		{OldVersionVotes, "old-version-votes", "a transfer or PREPARE that was made by another version of the table is applied", "split.pml BUG_OLDVOTE"},
+		{OldVersionCancels, "old-version-cancels", "a CANCEL that was made by another version of the table is applied", "split.pml BUG_OLDCANCEL"},
+		{SplitDropsVotes, "split-drops-votes", "the child takes the accounts, but not the votes prepared on them", "split.pml BUG_NOVOTES, split.pml BUG_NODRAIN"},
+		{SplitForgetsOutcomes, "split-forgets-outcomes", "the child does not know the ids that its parent has decided", "split.pml BUG_NOIDS"},
+		{SplitForgetsVoteID, "split-forgets-vote-id", "each side of a split forgets the ids that are prepared only on the other", "split.pml BUG_FORGET"},
+		{SplitKeepsAudit, "split-keeps-audit", "a shard keeps withholding for an audit of an older table", ""},
+		{SplitDoublesBank, "split-doubles-bank", "the child also keeps the balances of the bank's own accounts", ""},
+		{SplitKeepsPending, "split-keeps-pending", "the parent keeps what moved votes had pending on the bank's own accounts", ""},
+		{RowsByPresentTable, "rows-by-present-table", "rows from before a split are read with the present table", ""},
+		{MovedMetadataKept, "moved-metadata-kept", "replaced metadata stays on the shard that the account has left", ""},
+		{SplitDropsHolds, "split-drops-holds", "the child takes the accounts, but not their holds", ""},
+		{InheritedCountedTwice, "inherited-counted-twice", "past totals subtract the rows from before a split on both sides", ""},
 	}
 }
 
