@@ -144,7 +144,7 @@ func TestRestoreKeepsCommitTimes(t *testing.T) {
 		}
 	}
 	c1.at(800)
-	replays := map[shard.ID]*Replay{1: replayed(t, c1.State, c1.RowCount()), 2: replayed(t, c2.State, c2.RowCount(), LostBy(c2.State, c1.State)...)}
+	replays := map[shard.ID]*Replay{1: replayed(t, c1.State, c1.RowCount()), 2: replayed(t, c2.State, c2.RowCount(), lostBy(c2.State, c1.State)...)}
 	endings := Endings(map[shard.ID][]Vote{1: replays[1].Votes(), 2: replays[2].Votes()}, func(s shard.ID, id TransferID) (Commit, bool) {
 		o, _ := replays[s].State().Lookup(id)
 		return Commit{o.Digest, o.CommitEpoch, o.CertifiedNs()}, o.State == Committed

@@ -148,3 +148,8 @@ func wantAccount(t *testing.T, s *State, a shard.Account, balance int64, spendab
 // Sizes in bytes of a founding account in a page: its fields, and those with its last row and its
 // number of holds.
 const accountSize, slotSize = 106, 118
+
+// lostBy is LostBy for a shard of which all rows have survived.
+func lostBy(of, by *State) []Lost {
+	return LostBy(Survivor{Shard: of.Shard(), State: of, Rows: of.RowCount()}, by, by.Table())
+}

@@ -216,8 +216,8 @@ func TestLostBehindASplit(t *testing.T) {
 			t.Fatalf("%+v", r)
 		}
 	}
-	lost := LostBy(left.State, by.State)
-	if len(lost) != 3 || len(LostBy(by.State, left.State)) != 0 {
+	lost := lostBy(left.State, by.State)
+	if len(lost) != 3 || len(lostBy(by.State, left.State)) != 0 {
 		t.Fatalf("%+v", lost)
 	}
 	p, other := replayed(t, left.State, left.RowCount(), lost...), replayed(t, by.State, by.RowCount())

@@ -30,7 +30,7 @@ func (b *bank) rescue(pick func(n int) int) {
 		for _, of := range b.ids {
 			for _, by := range b.ids {
 				if of != by {
-					f(of, by, LostBy(shards(of), shards(by)))
+					f(of, by, lostBy(shards(of), shards(by)))
 				}
 			}
 		}

@@ -142,7 +142,7 @@ func TestRescueWithThreeFates(t *testing.T) {
 	for _, of := range shards {
 		var lost []Lost
 		for _, by := range shards {
-			lost = append(lost, LostBy(of.State, by.State)...)
+			lost = append(lost, lostBy(of.State, by.State)...)
 		}
 		replays[of.shard] = replayed(t, of.State, of.RowCount(), lost...)
 		votes[of.shard] = replays[of.shard].Votes()
