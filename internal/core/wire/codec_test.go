@@ -102,7 +102,7 @@ func isDetail(of reflect.Type, field int) bool {
 	name := of.Field(field).Name
 	return of == reflect.TypeFor[txn.Vote]() && (name == "TimeNs" || name == "TextHash") ||
 		of == reflect.TypeFor[txn.Block]() && name == "Placement" ||
-		(of == reflect.TypeFor[Reply]() || of == reflect.TypeFor[HelloReply]()) && name == "Table"
+		of != reflect.TypeFor[TableRequest]() && name == "Table"
 }
 
 // settle makes a value one that decoding yields: nil for empty lists, parallel lists of one
@@ -142,8 +142,9 @@ func settle(v reflect.Value) {
 			}
 		case *Reply:
 			m.Committed, m.Voted = orderly(m.Committed), orderly(m.Voted)
-			if len(m.Table.Splits) == 0 {
-				m.Table = txn.Table{}
+		case *txn.Table:
+			if len(m.Splits) == 0 {
+				*m = txn.Table{}
 			}
 		case *HelloReply:
 			if m.Legacy {
