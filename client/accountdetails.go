@@ -127,32 +127,41 @@ type changePage struct {
 // Errors: ErrClosed, ErrNoAccount, ErrUnavailable; *Error: usage for one of the bank's own accounts,
 // refused for an invalid After or if the cluster's leader runs version 0.2.0.
 func (c *Client) AccountChanges(ctx context.Context, a Account, q ChangesQuery) (changes []AccountChange, next string, err error) {
+	rows, err := follow(c, func(c *Client) ([]changeRow, error) { return c.changeRows(ctx, a, q) })
+	if err != nil {
+		return nil, "", err
+	}
+	if oldest := rows[len(rows)-1].Version; oldest > 0 {
+		next = strconv.FormatUint(uint64(oldest), 10)
+	}
+	for i := range rows {
+		changes = append(changes, rows[i].change())
+	}
+	return changes, next, nil
+}
+
+// changeRows returns a page of an account's changes, which is never empty.
+func (c *Client) changeRows(ctx context.Context, a Account, q ChangesQuery) ([]changeRow, error) {
 	home, known := c.routes.Shard(shard.Account(a))
 	switch before, err := strconv.ParseUint(q.After, 10, 32); {
 	case a.OfBank():
-		return nil, "", &Error{Code: CodeUsage, Phase: "read", Message: fmt.Sprintf("%s is a bank-owned account and has no settings", c.NameOf(ctx, a))}
+		return nil, &Error{Code: CodeUsage, Phase: "read", Message: fmt.Sprintf("%s is a bank-owned account and has no settings", c.NameOf(ctx, a))}
 	case !known:
-		return nil, "", c.noAccount(a)
+		return nil, c.noAccount(a)
 	case q.After != "" && (err != nil || before == 0):
-		return nil, "", badCursor(q.After)
+		return nil, badCursor(q.After)
 	}
 	request := &wire.QueryRequest{Kind: wire.QueryAccountChanges, Account: shard.Account(a), Cursor: q.After, Limit: uint32(min(max(q.Limit, 0), maxAccountsPage))}
 	switch page, err := askQuery[changePage](ctx, c, home, 0, request); {
 	case err != nil:
-		return nil, "", needsLevel(err, "the list of an account's changes")
+		return nil, needsLevel(err, "the list of an account's changes")
 	case page.Indexing:
-		return nil, "", &Error{Code: CodeUnavailable, Phase: "read", Shard: int(home), Retryable: true,
+		return nil, &Error{Code: CodeUnavailable, Phase: "read", Shard: int(home), Retryable: true,
 			Message: fmt.Sprintf("the leader of %s is still indexing the changes of its accounts; try again shortly", home)}
 	case len(page.Changes) == 0:
-		return nil, "", c.noAccount(a)
+		return nil, c.noAccount(a)
 	default:
-		if oldest := page.Changes[len(page.Changes)-1].Version; oldest > 0 {
-			next = strconv.FormatUint(uint64(oldest), 10)
-		}
-		for i := range page.Changes {
-			changes = append(changes, page.Changes[i].change())
-		}
-		return changes, next, nil
+		return page.Changes, nil
 	}
 }
 

@@ -43,6 +43,10 @@ type AccountQuery struct {
 // Errors: ErrClosed; *Error: usage for an invalid filter, unavailable if a cluster that may have
 // matching accounts does not answer.
 func (c *Client) Accounts(ctx context.Context, q AccountQuery) (infos []AccountInfo, next string, err error) {
+	return followPage(c, func(c *Client) ([]AccountInfo, string, error) { return c.listAccounts(ctx, q) })
+}
+
+func (c *Client) listAccounts(ctx context.Context, q AccountQuery) (infos []AccountInfo, next string, err error) {
 	if q.isPast() {
 		return c.accountsAt(ctx, q)
 	}

@@ -434,6 +434,7 @@ func (c *Client) askAccounts(ctx context.Context, s shard.ID, q *wire.QueryReque
 type accountPage struct {
 	Accounts []AccountInfo `json:"accounts"`
 	Next     string        `json:"next,omitempty"`
+	NextRank uint64        `json:"next_rank,omitempty"`
 }
 
 // Describe returns accounts as they are, in the order of their numbers: name, currency, state, balances and metadata. What does not exist is left out.

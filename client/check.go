@@ -93,7 +93,7 @@ func (c *Client) CheckConservation(ctx context.Context) (Check, error) {
 	var before *pass
 	minority := 0
 	for {
-		now, err := c.checkPass(ctx)
+		now, err := follow(c, func(c *Client) (*pass, error) { return c.checkPass(ctx) })
 		if err != nil {
 			return Check{}, err
 		}
@@ -256,7 +256,7 @@ func (p *pass) judge(before *pass) Check {
 	out := Check{Shards: []ShardCheck{}, Total: "0", Expected: "0"}
 	all := sums{}
 	violation := ""
-	exact := before != nil && !p.minority
+	exact := before != nil && len(before.shards) == len(p.shards) && !p.minority // a split may lie between them
 	for i := range p.shards {
 		s := &p.shards[i]
 		out.Shards = append(out.Shards, s.check)

@@ -21,31 +21,67 @@ const closingPage = 256
 // own ones last. The clusters remember a cut for the 15 audits that follow.
 // Errors: ErrClosed; *Error, refused if the cut is not known, unavailable; the one that each returns.
 func (c *Client) Closing(ctx context.Context, epoch uint32, each func([]AccountInfo) error) error {
-	own, err := c.walkClosing(ctx, epoch, "", each)
+	own, version := bankSums{}, c.latest().routes.Version()
+	for at := (closingCursor{position: fmt.Sprint(epoch)}); !at.atBank(); {
+		var page []AccountInfo
+		var err error
+		if page, at, err = c.closingStep(ctx, epoch, at, closingPage); err != nil {
+			return err
+		}
+		if err := each(slices.DeleteFunc(page, own.take)); err != nil {
+			return err
+		}
+	}
+	if c.latest().routes.Version() == version {
+		return each(own.accounts(c))
+	}
+	accounts, err := c.bankClosing(ctx, epoch) // a walk that crosses a split can miss shares
 	if err != nil {
 		return err
 	}
-	return each(own)
+	return each(accounts)
 }
 
-// walkClosing calls each with every page of customers' accounts at an audit's cut, and returns the
-// bank's own accounts, added up over all clusters. filter is "" or wire.BankOnly.
-func (c *Client) walkClosing(ctx context.Context, epoch uint32, filter string, each func([]AccountInfo) error) ([]AccountInfo, error) {
-	own := bankSums{}
-	for i := range c.topology.Clusters {
-		q := wire.QueryRequest{Kind: wire.QueryClosing, Limit: closingPage, Cursor: fmt.Sprint(epoch), Text: filter}
-		for q.Cursor != "" {
-			page, err := askQuery[accountPage](ctx, c, c.topology.Clusters[i].Shard, 0, &q)
-			if err != nil {
-				return nil, err
-			}
-			q.Cursor = page.Next
-			if err := each(slices.DeleteFunc(page.Accounts, own.take)); err != nil {
-				return nil, err
+// closingStep reads one page from the cluster at a cursor, and returns the cursor after it.
+func (c *Client) closingStep(ctx context.Context, epoch uint32, at closingCursor, limit int) ([]AccountInfo, closingCursor, error) {
+	return followPage(c, func(c *Client) ([]AccountInfo, closingCursor, error) {
+		cluster, position, ok := at.place(c.routes, epoch)
+		if !ok {
+			c.refresh(ctx) // the cursor may be from a newer table
+			return nil, at, badClosingCursor(at.String(), epoch)
+		}
+		q, start := wire.QueryRequest{Kind: wire.QueryClosing, Limit: uint32(limit), Cursor: position}, fmt.Sprint(epoch)
+		page, err := askQuery[accountPage](ctx, c, cluster, 0, &q)
+		if errors.Is(err, ErrRefused) && position != start { // either the audit or the position is unknown
+			q.Limit, q.Cursor = 1, start
+			if _, err = askQuery[accountPage](ctx, c, cluster, 0, &q); err == nil {
+				err = badClosingCursor(at.String(), epoch)
 			}
 		}
-	}
-	return own.accounts(c), nil
+		_, last := c.routes.Series(cluster)
+		return page.Accounts, at.after(&page, last, epoch), err
+	})
+}
+
+// bankClosing returns the bank's own accounts at an audit's cut, added up over all clusters.
+func (c *Client) bankClosing(ctx context.Context, epoch uint32) ([]AccountInfo, error) {
+	return follow(c, func(c *Client) ([]AccountInfo, error) {
+		own := bankSums{}
+		for i := range c.topology.Clusters {
+			q := wire.QueryRequest{Kind: wire.QueryClosing, Limit: closingPage, Cursor: fmt.Sprint(epoch), Text: wire.BankOnly}
+			for q.Cursor != "" {
+				page, err := askQuery[accountPage](ctx, c, c.topology.Clusters[i].Shard, 0, &q)
+				if err != nil {
+					return nil, err
+				}
+				for _, share := range page.Accounts {
+					own.take(share)
+				}
+				q.Cursor = page.Next
+			}
+		}
+		return own.accounts(c), nil
+	})
 }
 
 // ClosingPage is Closing for callers that keep no state between requests. It returns the next
@@ -57,58 +93,45 @@ func (c *Client) ClosingPage(ctx context.Context, epoch uint32, after string, li
 	if limit < 1 {
 		return nil, "", &Error{Code: CodeUsage, Phase: "read", Message: fmt.Sprintf("invalid limit %d: must be at least 1", limit)}
 	}
-	// A cursor is CLUSTER.POSITION. After the last cluster, the position is AUDIT.N and counts the
-	// bank's own accounts that have been returned.
-	clusters, start := c.topology.Clusters, fmt.Sprint(epoch)
-	index, position, _ := strings.Cut(cmp.Or(after, "0."+start), ".")
-	i, err := strconv.Atoi(index)
-	if err != nil || i < 0 || i > len(clusters) || !strings.HasPrefix(position+".", start+".") {
+	start := fmt.Sprint(epoch)
+	at, ok := parseClosingCursor(cmp.Or(after, "0."+start), epoch)
+	if !ok {
 		return nil, "", badClosingCursor(after, epoch)
 	}
-	for i < len(clusters) {
+	for !at.atBank() {
 		if len(accounts) == limit {
-			return accounts, fmt.Sprintf("%d.%s", i, position), nil
+			return accounts, at.String(), nil
 		}
-		q := wire.QueryRequest{Kind: wire.QueryClosing, Limit: uint32(min(closingPage, limit-len(accounts))), Cursor: position}
-		page, err := askQuery[accountPage](ctx, c, clusters[i].Shard, 0, &q)
-		if errors.Is(err, ErrRefused) && position != start { // either the audit or the position is unknown
-			q.Limit, q.Cursor = 1, start
-			if _, err = askQuery[accountPage](ctx, c, clusters[i].Shard, 0, &q); err == nil {
-				err = badClosingCursor(after, epoch)
-			}
-		}
-		if err != nil {
+		var page []AccountInfo
+		if page, at, err = c.closingStep(ctx, epoch, at, min(closingPage, limit-len(accounts))); err != nil {
 			return nil, "", err
 		}
-		accounts = append(accounts, slices.DeleteFunc(page.Accounts, bankSums{}.take)...)
-		if position = page.Next; position == "" {
-			i, position = i+1, start
-		}
+		accounts = append(accounts, slices.DeleteFunc(page, bankSums{}.take)...)
 	}
-	own, err := c.walkClosing(ctx, epoch, wire.BankOnly, func([]AccountInfo) error { return nil })
+	own, err := c.bankClosing(ctx, epoch)
 	if err != nil {
 		return nil, "", err
 	}
-	from, err := strconv.Atoi(cmp.Or(strings.TrimPrefix(position[len(start):], "."), "0"))
+	from, err := strconv.Atoi(cmp.Or(strings.TrimPrefix(at.position[len(start):], "."), "0"))
 	if err != nil || from < 0 || from > len(own) {
 		return nil, "", badClosingCursor(after, epoch)
 	}
 	to := from + min(len(own)-from, limit-len(accounts))
 	if to < len(own) {
-		next = fmt.Sprintf("%d.%s.%d", i, start, to)
+		at.position = fmt.Sprintf("%s.%d", start, to)
+		next = at.String()
 	}
 	return append(accounts, own[from:to]...), next, nil
-}
-
-func badClosingCursor(text string, epoch uint32) error {
-	return &Error{Code: CodeUsage, Phase: "read",
-		Message: fmt.Sprintf("invalid cursor %.100q: pass the value that the previous page of audit %d returned, unchanged", text, epoch)}
 }
 
 // BankAccount returns one of the bank's own accounts: its balance in each currency, added up over all clusters as they have it now. An audit has it
 // exactly.
 // Errors: ErrClosed; *Error, unavailable.
 func (c *Client) BankAccount(ctx context.Context, a Account) ([]AccountInfo, error) {
+	return follow(c, func(c *Client) ([]AccountInfo, error) { return c.bankAccount(ctx, a) })
+}
+
+func (c *Client) bankAccount(ctx context.Context, a Account) ([]AccountInfo, error) {
 	own := bankSums{}
 	for i := range c.topology.Clusters {
 		page, err := askQuery[accountPage](ctx, c, c.topology.Clusters[i].Shard, 0, &wire.QueryRequest{Kind: wire.QueryAccounts, Accounts: []shard.Account{shard.Account(a)}})

@@ -19,7 +19,7 @@ type Entry struct {
 	Index    uint64 `json:"index"`
 	Position uint32 `json:"position"` // of the row in its entry
 	Term     uint64 `json:"term"`
-	Kind     string `json:"kind"`            // genesis, intra, prepare, commit, abort, tombstone, hold, hold-end, open, set
+	Kind     string `json:"kind"`            // genesis, intra, prepare, commit, abort, tombstone, hold, hold-end, open, set, split, moved
 	Later    bool   `json:"later,omitempty"` // the row goes on with the transfer of the row before
 	ID       string `json:"id"`
 	From     string `json:"from"`
@@ -29,13 +29,15 @@ type Entry struct {
 	Text     string `json:"text,omitempty"`
 	Parts    []Part `json:"parts,omitempty"`     // of a transfer with several, among events
 	RefundOf string `json:"refund_of,omitempty"` // the id of the payment, in the row that links a refund to it and among events
-	Outcome  string `json:"outcome"`             // committed, yes, no, aborted
+	Outcome  string `json:"outcome"`             // committed, yes, no, aborted, moved
 	Reason   string `json:"reason,omitempty"`
 	TimeNs   int64  `json:"time_ns"`         // leader's wall clock, for display
 	Epoch    uint32 `json:"epoch,omitempty"` // number of the newest audit's cut before the row; 0: none
 	// CommitNs is the commit time of a transfer between clusters, in the rows that commit it. It is
 	// absent if a cluster voted before `raftbank upgrade finish`.
 	CommitNs int64 `json:"commit_ns,omitempty"`
+	// WrittenBy is set in a row that the cluster inherited in a split: the cluster that wrote it.
+	WrittenBy string `json:"written_by,omitempty"`
 }
 
 // DatastoreQuery selects rows; the newest Limit of those that match are returned, all with 0.
@@ -73,9 +75,14 @@ type Datastore struct {
 // Errors: ErrClosed; *Error if there is no such server, the query is refused, or the one server
 // that was asked does not answer. Of several, those that do not answer have Up false.
 func (c *Client) Datastore(ctx context.Context, server int, q DatastoreQuery) (Datastore, error) {
+	return follow(c, func(c *Client) (Datastore, error) { return c.datastore(ctx, server, q) })
+}
+
+func (c *Client) datastore(ctx context.Context, server int, q DatastoreQuery) (Datastore, error) {
 	out := Datastore{Servers: []ServerDatastore{}}
 	if server != 0 {
 		if _, err := c.clusterOf(server); err != nil {
+			c.refresh(ctx) // a split may have added it
 			return out, err
 		}
 		d, err := askServer[ServerDatastore](ctx, c, shard.ServerID(server), wire.AdminDatastore, q)

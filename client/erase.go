@@ -21,7 +21,8 @@ const erasedAtOnce = 64
 // Errors: ErrClosed; *Error: one that can be retried names the clusters that may have the text still.
 func (c *Client) EraseText(ctx context.Context, ids ...ID) (unknown []ID, err error) {
 	for some := range slices.Chunk(ids, erasedAtOnce) {
-		known, err := c.eraseSome(ctx, some)
+		// All clusters of one table must have answered. One that splits afterwards passes the erasure on.
+		known, err := follow(c, func(c *Client) ([]bool, error) { return c.eraseSome(ctx, some) })
 		if err != nil {
 			return nil, err
 		}

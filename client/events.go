@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strings"
 	"sync"
 	"time"
 
@@ -47,7 +46,7 @@ type Event struct {
 
 // Events are what happened between two positions.
 type Events struct {
-	Events []Event  // in order within a cluster
+	Events []Event  // in order within a cluster; those of a new cluster follow its parent's from before the split
 	Next   string   // the position to go on from
 	Silent []string // clusters that did not answer; their events come later
 	More   bool     // a cluster that answered has further rows, which the next call reads
@@ -66,15 +65,22 @@ func (c *Client) Events(ctx context.Context, after string) (Events, error) {
 // Errors: as those of Events; *Error: usage for an unknown type, refused if a type other than
 // EventCommitted is requested and a cluster's leader runs version 0.2.0.
 func (c *Client) EventsOf(ctx context.Context, q EventQuery) (Events, error) {
+	return follow(c, func(c *Client) (Events, error) { return c.eventsOf(ctx, q) })
+}
+
+func (c *Client) eventsOf(ctx context.Context, q EventQuery) (Events, error) {
 	after := q.After
 	out := Events{Next: after}
-	p, badPosition := c.position(after)
+	p, invalid := c.position(after)
 	types, badType := q.typeNames()
-	err := cmp.Or(badPosition, badType)
+	err := cmp.Or(invalid, badType)
 	if err != nil {
 		return out, err
 	}
 	clusters := c.topology.Clusters
+	if len(p.rows) > len(clusters) {
+		return out, c.explainLongPosition(ctx, &p)
+	}
 	wait := patience
 	if c.silent.Load()%16 == 0 { // a cluster that was silent may have come back, and be far away
 		wait = c.o.Deadline
@@ -108,7 +114,7 @@ func (c *Client) EventsOf(ctx context.Context, q EventQuery) (Events, error) {
 		return out, errs[0]
 	}
 	for i := range told {
-		if errs[i] != nil {
+		if errs[i] != nil || !p.reached(c.parentIndex(i), told[i].First) {
 			continue
 		}
 		if out.Silent, err = c.completeEvents(ctx, &told[i], out.Silent); err != nil {
@@ -129,6 +135,20 @@ func (c *Client) EventsOf(ctx context.Context, q EventQuery) (Events, error) {
 	return out, nil
 }
 
+// explainLongPosition returns the error for a position with more clusters than the table has. If the
+// bank has grown, follow drops that error and starts over.
+func (c *Client) explainLongPosition(ctx context.Context, p *position) error {
+	c.refresh(ctx)
+	page, err := askQuery[eventPage](ctx, c, c.routes.First(), 0, &wire.QueryRequest{Kind: wire.QueryEvents})
+	switch {
+	case err != nil:
+		return err
+	case page.Bank != p.bank: // such as the bank whose backup from before a split this one was restored from
+		return ErrOtherBank
+	}
+	return badPosition(p.String())
+}
+
 // eventPage is api.Events with the types of this package.
 type eventPage struct {
 	Bank    string     `json:"bank"`
@@ -136,6 +156,7 @@ type eventPage struct {
 	Entries []eventRow `json:"entries"`
 	Typed   bool       `json:"typed,omitempty"`
 	More    bool       `json:"more,omitempty"`
+	First   uint64     `json:"first,omitempty"`
 }
 
 // eventRow is api.Event with the types of this package.
@@ -179,13 +200,13 @@ func (row *eventRow) event(cluster shard.ID) (Event, error) {
 // eventsAtOnce is how many events of a page are looked up concurrently.
 const eventsAtOnce = 16
 
-// completeEvents fills in what only the payer's cluster knows: the hold of a capture, and the text of
-// a flagged transfer. If that cluster does not answer, it is added to silent and the page ends before
-// the event, so that none is delivered incomplete.
+// completeEvents fills in what only another cluster knows: the hold of a capture, the text of a
+// flagged transfer, and the change of an account that has moved. If that cluster does not answer, it
+// is added to silent and the page ends before the event, so that none is delivered incomplete.
 func (c *Client) completeEvents(ctx context.Context, page *eventPage, silent []string) ([]string, error) {
 	var lacking []int
 	for i := range page.Entries {
-		if row := &page.Entries[i]; row.Capture && row.Hold == (ID{}) || row.TextAt != 0 {
+		if row := &page.Entries[i]; row.Capture && row.Hold == (ID{}) || row.TextAt != 0 || row.Account != nil && row.Account.Moved {
 			lacking = append(lacking, i)
 		}
 	}
@@ -213,8 +234,27 @@ func (c *Client) completeEvents(ctx context.Context, page *eventPage, silent []s
 	return silent, nil
 }
 
-// completeEvent asks the payer's cluster about a transfer, and returns that cluster's name.
+// completeChange asks the cluster that has an account now about one of its versions, and returns that
+// cluster's name.
+func (c *Client) completeChange(ctx context.Context, row *changedAccountRow, silent []string) (cluster string, err error) {
+	home, _ := c.routes.Shard(shard.Account(row.Account))
+	if slices.Contains(silent, home.String()) {
+		return home.String(), ErrUnavailable
+	}
+	changes, err := c.changeRows(ctx, row.Account, ChangesQuery{After: fmt.Sprint(uint64(row.Change.Version) + 1), Limit: 1})
+	if err != nil {
+		return home.String(), err
+	}
+	info, err := c.infoOf(ctx, row.Account)
+	row.Name, row.Change = info.Name, changes[0]
+	return home.String(), err
+}
+
+// completeEvent asks the cluster that knows what an event lacks, and returns that cluster's name.
 func (c *Client) completeEvent(ctx context.Context, row *eventRow, silent []string) (cluster string, err error) {
+	if row.Account != nil {
+		return c.completeChange(ctx, row.Account, silent)
+	}
 	var id ID
 	var payer Account
 	if err := errors.Join(id.UnmarshalText([]byte(row.ID)), payer.UnmarshalText([]byte(row.From))); err != nil {
@@ -239,38 +279,4 @@ func (c *Client) completeEvent(ctx context.Context, row *eventRow, silent []stri
 		}
 	}
 	return home.String(), err
-}
-
-// position is how far somebody has read: a row of each cluster's history, in the order of the configuration.
-type position struct {
-	bank string   // its id, in hex; empty: not known yet
-	rows []string // empty: the next one that will be written
-}
-
-// String returns the text that position reads.
-func (p *position) String() string { return p.bank + "." + strings.Join(p.rows, ".") }
-
-func (c *Client) position(text string) (p position, err error) {
-	first := "0"
-	switch text {
-	case Now:
-		first = ""
-	case "":
-	default:
-		parts := strings.Split(text, ".")
-		p.bank, p.rows = parts[0], parts[1:]
-		for _, row := range p.rows {
-			if row == "" {
-				p.rows = nil
-			}
-		}
-		if len(p.bank) != 2*len(ID{}) || len(p.rows) != len(c.topology.Clusters) {
-			return p, &Error{Code: CodeRefused, Phase: "read", Message: fmt.Sprintf("invalid event position %.100q: use one that an earlier request returned", text)}
-		}
-		return p, nil
-	}
-	for range c.topology.Clusters {
-		p.rows = append(p.rows, first)
-	}
-	return p, nil
 }

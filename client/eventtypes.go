@@ -47,6 +47,7 @@ type changedAccountRow struct {
 	Name     string    `json:"name,omitempty"`
 	Currency Currency  `json:"currency,omitempty"`
 	Change   changeRow `json:"change"`
+	Moved    bool      `json:"moved,omitempty"`
 }
 
 // typeNames returns the types for a request, or nil if every release of the server reports them.

@@ -16,7 +16,7 @@ type ServerExplain struct {
 	Cluster string  `json:"cluster"`
 	Role    string  `json:"role"`
 	Up      bool    `json:"up"`
-	State   string  `json:"state"` // none, prepared, committed, aborted
+	State   string  `json:"state"` // none, prepared, committed, aborted, moved
 	Reason  string  `json:"reason,omitempty"`
 	Entries []Entry `json:"entries"`
 }
@@ -62,16 +62,18 @@ func (c *Client) Explain(ctx context.Context, id ID) (Explain, error) {
 }
 
 // timeline merges the rows of all servers. Rows of one cluster keep the order of its log, whatever
-// their times say: the clocks are the leaders' own.
+// their times say: the clocks are the leaders' own. A row that a cluster inherited in a split
+// is listed once, under the cluster that wrote it.
 func timeline(servers []ServerExplain) []ExplainEvent {
 	events := []ExplainEvent{}
 	for _, s := range servers {
 		for _, row := range s.Entries {
-			n := slices.IndexFunc(events, func(e ExplainEvent) bool { return e.Cluster == s.Cluster && e.Index == row.Index && e.Kind == row.Kind })
+			cluster := cmp.Or(row.WrittenBy, s.Cluster)
+			n := slices.IndexFunc(events, func(e ExplainEvent) bool { return e.Cluster == cluster && e.Index == row.Index && e.Kind == row.Kind })
 			if n < 0 {
 				n = len(events)
 				events = append(events, ExplainEvent{
-					TimeNs: row.TimeNs, Cluster: s.Cluster, Index: row.Index, Term: row.Term,
+					TimeNs: row.TimeNs, Cluster: cluster, Index: row.Index, Term: row.Term,
 					Kind: row.Kind, Outcome: row.Outcome, Reason: row.Reason,
 				})
 			}

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"time"
 
+	"raftbank/internal/core/api"
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/wire"
@@ -19,7 +20,7 @@ type ShardTransfer struct {
 	Cluster string `json:"cluster"`
 	Up      bool   `json:"up"` // false: no answer, and nothing below counts
 	Freshness
-	State    string `json:"state"` // none, prepared, committed, aborted
+	State    string `json:"state"` // none, prepared, committed, aborted; moved: a split gave it to another shard
 	Reason   string `json:"reason,omitempty"`
 	UserData uint64 `json:"user_data,omitempty,string"`
 	Code     uint16 `json:"code,omitempty"`
@@ -65,6 +66,10 @@ type TransferRecord struct {
 // rules it out. Error is set if a shard did not answer and the outcome cannot be told without it.
 // Errors: ErrClosed.
 func (c *Client) GetTransfer(ctx context.Context, id ID) (TransferRecord, error) {
+	return follow(c, func(c *Client) (TransferRecord, error) { return c.getTransfer(ctx, id) })
+}
+
+func (c *Client) getTransfer(ctx context.Context, id ID) (TransferRecord, error) {
 	clusters := c.topology.Clusters
 	out := TransferRecord{ID: id.String(), Shards: make([]ShardTransfer, len(clusters))}
 	ctx, enough := context.WithCancel(ctx)
@@ -216,7 +221,7 @@ func judgeContent(shards []ShardTransfer, r content, parts []int) (outcome Outco
 		own, has := contentOf(t)
 		switch {
 		case t.State == "none":
-		case has && own != r:
+		case has && own != r, t.State == api.StateMoved: // what moved away from a participant is another content
 			outcome, reason = Aborted, ReasonIDConflict
 		case t.State == string(Aborted):
 			outcome, reason = Aborted, Reason(t.Reason)

@@ -143,6 +143,10 @@ type HistoryOptions struct {
 // Errors: ErrClosed; *Error: usage for options that make no sense, refused for an account that no shard has or a
 // cursor that is not of this account, unavailable.
 func (c *Client) History(ctx context.Context, a Account, o HistoryOptions) (History, error) {
+	return follow(c, func(c *Client) (History, error) { return c.history(ctx, a, o) })
+}
+
+func (c *Client) history(ctx context.Context, a Account, o HistoryOptions) (History, error) {
 	out := History{Account: a.String(), Lines: []HistoryLine{}}
 	o = o.withDeprecated()
 	if err := o.resume(); err != nil {
@@ -150,6 +154,9 @@ func (c *Client) History(ctx context.Context, a Account, o HistoryOptions) (Hist
 	}
 	cluster, err := c.historyCluster(a, &o)
 	if err != nil {
+		if _, _, known := c.topology.Server(shard.ServerID(o.Server)); o.Server > 0 && !known || o.Cluster > 0 && c.topology.Cluster(shard.ID(o.Cluster)) == nil {
+			c.refresh(ctx) // a split may have added it
+		}
 		return out, err
 	}
 	if o.From.IsZero() && o.To.IsZero() {

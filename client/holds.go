@@ -93,7 +93,8 @@ func (c *Client) placeHold(ctx context.Context, h *Hold, res *Result) error {
 	}
 	duplicate := false
 	if !t.ID.IsZero() {
-		if duplicate, err = c.blockDuplicate(ctx, t.ID, t.From); err != nil {
+		duplicate, err = follow(c, func(c *Client) (bool, error) { return c.blockDuplicate(ctx, t.ID, t.From) })
+		if err != nil {
 			return unsent(res, &t, err)
 		}
 	}
@@ -173,12 +174,14 @@ func (c *Client) ReleaseHoldFrom(ctx context.Context, id ID, from Account) (Hold
 		return info, err
 	}
 	from = info.Payer()
-	home, _ := c.routes.Shard(shard.Account(from))
 	r := ledger.Transfer{ID: ledger.TransferID(id), Debit: shard.Account(from), Kind: ledger.KindRelease}.Record()
 	// It is asked for until somebody answers: to end a hold twice changes nothing.
-	if _, err := c.ask(ctx, session.Call{Shard: home, Build: func(h wire.Header) wire.Message {
-		return &wire.TransferRequest{Header: h, Records: []ledger.Record{r}}
-	}}, "release"); err != nil {
+	if _, err := follow(c, func(c *Client) (*session.Result, error) {
+		home, _ := c.routes.Shard(shard.Account(from))
+		return c.ask(ctx, session.Call{Shard: home, Build: func(h wire.Header) wire.Message {
+			return &wire.TransferRequest{Header: h, Records: []ledger.Record{r}}
+		}}, "release")
+	}); err != nil {
 		return info, err
 	}
 	info, err = c.SelectHold(ctx, HoldQuery{ID: id, From: from})
@@ -199,14 +202,13 @@ type holdPage struct {
 // the last page.
 // Errors: ErrClosed, ErrNoAccount; *Error, unavailable.
 func (c *Client) Holds(ctx context.Context, a Account, before uint64) (holds []HoldInfo, next uint64, err error) {
-	s, ok := c.routes.Shard(shard.Account(a))
-	if !ok {
+	if _, ok := c.routes.Shard(shard.Account(a)); !ok {
 		return nil, 0, c.noAccount(a)
 	}
 	q := &wire.QueryRequest{Kind: wire.QueryHolds, Account: shard.Account(a)}
 	if before > 0 {
 		q.Cursor = strconv.FormatUint(before, 10)
 	}
-	page, err := askQuery[holdPage](ctx, c, s, 0, q)
+	page, err := askHome[holdPage](ctx, c, a, q)
 	return page.Holds, page.Next, err
 }

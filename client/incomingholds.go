@@ -28,10 +28,14 @@ type IncomingQuery struct {
 // Errors: ErrClosed, ErrNoAccount, ErrUnavailable; *Error, usage, for an invalid After; ErrRefused
 // if a cluster's leader runs version 0.2.0.
 func (c *Client) IncomingHolds(ctx context.Context, q IncomingQuery) (holds []HoldInfo, next string, err error) {
+	return followPage(c, func(c *Client) ([]HoldInfo, string, error) { return c.incomingHolds(ctx, q) })
+}
+
+func (c *Client) incomingHolds(ctx context.Context, q IncomingQuery) (holds []HoldInfo, next string, err error) {
 	if _, ok := c.routes.Shard(shard.Account(q.Payee)); !ok && !q.Payee.OfBank() {
 		return nil, "", c.noAccount(q.Payee)
 	}
-	before, err := parseIncomingCursor(q.After, len(c.topology.Clusters))
+	before, err := c.incomingRows(ctx, q.After)
 	if err != nil {
 		return nil, "", err
 	}
@@ -46,11 +50,14 @@ func (c *Client) IncomingHolds(ctx context.Context, q IncomingQuery) (holds []Ho
 		return nil, "", err
 	}
 	holds = []HoldInfo{}
+	head := func(i int) rowPlace {
+		return rowPlace{pages[i].Holds[0].PlacedNs, c.topology.Clusters[i].Shard, pages[i].Holds[0].Row}
+	}
 	for {
 		newest, more := -1, false
 		for i, p := range pages {
 			more = more || len(p.Holds) > 0 || p.Next != 0
-			if len(p.Holds) > 0 && (newest < 0 || p.Holds[0].PlacedNs > pages[newest].Holds[0].PlacedNs) {
+			if len(p.Holds) > 0 && (newest < 0 || c.listedBefore(head(i), head(newest))) {
 				newest = i
 			}
 		}
@@ -66,19 +73,28 @@ func (c *Client) IncomingHolds(ctx context.Context, q IncomingQuery) (holds []Ho
 	}
 }
 
-// parseIncomingCursor returns, for each cluster, the row of its last hold that was listed, or "".
-func parseIncomingCursor(cursor string, clusters int) ([]string, error) {
+// incomingRows reads a cursor. It returns, for each cluster, the row of its last hold that was listed,
+// or "". The child of a later split continues where its parent stopped.
+func (c *Client) incomingRows(ctx context.Context, cursor string) ([]string, error) {
+	clusters := len(c.topology.Clusters)
 	if cursor == "" {
 		return make([]string, clusters), nil
 	}
-	rows := strings.SplitN(cursor, ".", clusters)
-	valid := len(rows) == clusters
+	rows := strings.SplitN(cursor, ".", shard.MaxClusters)
+	valid := len(rows) >= c.founders()
 	for _, row := range rows {
 		_, err := strconv.ParseUint(cmp.Or(row, "0"), 10, 64)
 		valid = valid && err == nil
 	}
+	if valid && len(rows) > clusters {
+		c.refresh(ctx) // the cursor may be from a newer table
+		valid = false
+	}
 	if !valid {
 		return nil, &Error{Code: CodeUsage, Phase: "route", Message: fmt.Sprintf("invalid cursor %.100q: use the next value of the previous page", cursor)}
+	}
+	for i := len(rows); i < clusters; i++ {
+		rows = append(rows, rows[c.parentIndex(i)])
 	}
 	return rows, nil
 }

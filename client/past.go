@@ -33,6 +33,10 @@ func unixNs(t time.Time) int64 {
 //
 // Errors: ErrClosed; *Error: ErrNoAccount, unavailable.
 func (c *Client) AccountAt(ctx context.Context, a Account, at time.Time) ([]AccountInfo, error) {
+	return follow(c, func(c *Client) ([]AccountInfo, error) { return c.accountAt(ctx, a, at) })
+}
+
+func (c *Client) accountAt(ctx context.Context, a Account, at time.Time) ([]AccountInfo, error) {
 	if a.OfBank() {
 		return c.bankAccountsAt(ctx, []Account{a}, at)
 	}
@@ -61,6 +65,10 @@ func (c *Client) AccountAt(ctx context.Context, a Account, at time.Time) ([]Acco
 // whether the result is final.
 // Errors: as those of History.
 func (c *Client) BalanceThen(ctx context.Context, a Account, at time.Time) (HistoryLine, error) {
+	return follow(c, func(c *Client) (HistoryLine, error) { return c.balanceThen(ctx, a, at) })
+}
+
+func (c *Client) balanceThen(ctx context.Context, a Account, at time.Time) (HistoryLine, error) {
 	line, err := c.lineAt(ctx, a, at)
 	if err != nil || line.Result == "" {
 		return line, err
@@ -243,6 +251,10 @@ func (c *Client) accountsAt(ctx context.Context, q AccountQuery) (infos []Accoun
 // Errors: ErrClosed; *Error: refused for an invalid cursor, usage for a time in the future or if a
 // server is of release 0.2.0, unavailable, also if the time is not final yet. AuditAt waits until it is.
 func (c *Client) ClosingAt(ctx context.Context, at time.Time, after string) (infos []AccountInfo, next string, err error) {
+	return followPage(c, func(c *Client) ([]AccountInfo, string, error) { return c.closingAt(ctx, at, after) })
+}
+
+func (c *Client) closingAt(ctx context.Context, at time.Time, after string) (infos []AccountInfo, next string, err error) {
 	stage, position, _ := strings.Cut(cmp.Or(after, "founding.0"), ".")
 	switch first, bad := strconv.ParseUint(position, 10, 64); {
 	case stage == "founding" && bad == nil:

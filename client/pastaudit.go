@@ -36,7 +36,8 @@ type PastTotal struct {
 	InTransit string `json:"in_transit,omitempty"`
 }
 
-// PastShard is one cluster's part of a PastAudit.
+// PastShard is one cluster's part of a PastAudit. A cluster that a later split added counts as a part
+// of its parent.
 type PastShard struct {
 	Shard   int         `json:"shard"`
 	Cluster string      `json:"cluster"`
@@ -82,7 +83,11 @@ const (
 // `raftbank upgrade finish` has been run; unavailable, with the cluster in Shard, if waiting did
 // not help.
 func (c *Client) AuditAt(ctx context.Context, at time.Time, o AuditAtOptions) (PastAudit, error) {
-	audit := pastaudit.New(c.topology.Map(), unixNs(at))
+	return follow(c, func(c *Client) (PastAudit, error) { return c.auditAt(ctx, at, o) })
+}
+
+func (c *Client) auditAt(ctx context.Context, at time.Time, o AuditAtOptions) (PastAudit, error) {
+	audit := pastaudit.New(c.routes, unixNs(at))
 	w := auditWait{o: o, since: time.Now()}
 	for queries := audit.Round(); len(queries) > 0; queries = audit.Round() {
 		bodies, err := c.askRound(ctx, queries, &w)
@@ -91,6 +96,8 @@ func (c *Client) AuditAt(ctx context.Context, at time.Time, o AuditAtOptions) (P
 		}
 		var silent *Error
 		switch wait := audit.Waiting(); {
+		case c.outdated():
+			return PastAudit{}, err
 		case errors.Is(err, ErrUnavailable) && errors.As(err, &silent):
 			err = w.pause(ctx, shard.ID(silent.Shard), "it does not answer", silent)
 		case err != nil:

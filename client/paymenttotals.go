@@ -66,6 +66,10 @@ type PaymentTotals struct {
 // part of a day. Payments are dated by their commit time, and refunds by their own.
 // Errors: as those of Search.
 func (c *Client) PaymentTotals(ctx context.Context, q TotalsQuery) (out PaymentTotals, err error) {
+	return follow(c, func(c *Client) (PaymentTotals, error) { return c.paymentTotals(ctx, q) })
+}
+
+func (c *Client) paymentTotals(ctx context.Context, q TotalsQuery) (out PaymentTotals, err error) {
 	q.Location = cmp.Or(q.Location, time.UTC)
 	bounds, err := q.bounds(time.Now())
 	if err != nil {

@@ -134,7 +134,11 @@ func (q *Refund) check() error {
 // that ran at once may have stored different amounts, of which at most one can commit. It
 // ignores a copy with the amounts in refused.
 // Errors: ErrIDConflict; a usage error below ledger.LevelFacts; ErrUnavailable; ErrClosed.
-func (c *Client) storedAmounts(ctx context.Context, plan *refundPlan, refused []Amount) (stored []Amount, err error) {
+func (c *Client) storedAmounts(ctx context.Context, plan *refundPlan, refused []Amount) ([]Amount, error) {
+	return follow(c, func(c *Client) ([]Amount, error) { return c.readAmounts(ctx, plan, refused) })
+}
+
+func (c *Client) readAmounts(ctx context.Context, plan *refundPlan, refused []Amount) (stored []Amount, err error) {
 	request := statusRequest([]ledger.TransferID{ledger.TransferID(plan.ID)})
 	state, conflict := ledger.None, false
 	for _, s := range c.refundShards(plan) {

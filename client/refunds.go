@@ -52,6 +52,10 @@ type RefundInfo struct {
 // Errors: ErrNoPayment, ErrPaymentAmbiguous; ErrNotRefundable if the id is that of a refund or a
 // hold; ErrUnavailable; a usage error from servers of version 0.2.0; ErrClosed.
 func (c *Client) Refunds(ctx context.Context, q RefundQuery) (Refunds, error) {
+	return follow(c, func(c *Client) (Refunds, error) { return c.refunds(ctx, q) })
+}
+
+func (c *Client) refunds(ctx context.Context, q RefundQuery) (Refunds, error) {
 	p, err := c.findPayment(ctx, q)
 	if err != nil {
 		return Refunds{}, err
@@ -136,6 +140,10 @@ func refundsRequest(payment ID) *wire.QueryRequest {
 // findPayment returns the one payment that matches q, with the sums of its visible parts.
 // Errors: as those of Refunds.
 func (c *Client) findPayment(ctx context.Context, q RefundQuery) (*payment, error) {
+	return follow(c, func(c *Client) (*payment, error) { return c.readPayment(ctx, q) })
+}
+
+func (c *Client) readPayment(ctx context.Context, q RefundQuery) (*payment, error) {
 	pages, unanswered := c.refundPages(ctx, q)
 	var found []*payment
 	var page *refundPage

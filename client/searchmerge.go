@@ -66,6 +66,9 @@ type searchStream struct {
 // starved reports whether the stream must be read before its newest hit is known.
 func (s *searchStream) starved() bool { return len(s.hits) == 0 && !s.ended && s.err == nil }
 
+// head returns the place of the newest hit that is not merged yet.
+func (s *searchStream) head() rowPlace { return rowPlace{s.hits[0].TimeNs, s.shard, s.hits[0].Row} }
+
 // searchResult is a merged page.
 type searchResult struct {
 	hits []searchHit
@@ -74,8 +77,12 @@ type searchResult struct {
 }
 
 // search merges the clusters' hits into one page.
-func (c *Client) search(ctx context.Context, q SearchQuery, holds bool) (out searchResult, err error) {
-	at, err := c.startOf(&q, holds)
+func (c *Client) search(ctx context.Context, q SearchQuery, holds bool) (searchResult, error) {
+	return follow(c, func(c *Client) (searchResult, error) { return c.mergeHits(ctx, q, holds) })
+}
+
+func (c *Client) mergeHits(ctx context.Context, q SearchQuery, holds bool) (out searchResult, err error) {
+	at, err := c.startOf(ctx, &q, holds)
 	if err != nil {
 		return out, err
 	}
@@ -97,7 +104,7 @@ func (c *Client) search(ctx context.Context, q SearchQuery, holds bool) (out sea
 			c.readStarved(ctx, streams, query, at.Owner)
 			continue
 		}
-		newest := newestStream(streams)
+		newest := c.newestStream(streams)
 		if newest == nil || len(out.hits) == limit {
 			break
 		}
@@ -140,9 +147,9 @@ func (v *Coverage) add(cluster shard.ID, behind bool, err error) error {
 	return err
 }
 
-func newestStream(streams []*searchStream) (newest *searchStream) {
+func (c *Client) newestStream(streams []*searchStream) (newest *searchStream) {
 	for _, s := range streams {
-		if len(s.hits) > 0 && (newest == nil || s.hits[0].TimeNs > newest.hits[0].TimeNs) {
+		if len(s.hits) > 0 && (newest == nil || c.listedBefore(s.head(), newest.head())) {
 			newest = s
 		}
 	}

@@ -26,6 +26,19 @@ type searchCursor struct {
 	Filters api.SearchQuery `json:"f"`
 	// Before has the clusters with more to list, and the row below which each continues.
 	Before map[shard.ID]uint64 `json:"r"`
+	// Splits is how many splits the bank had when Before was written.
+	Splits uint `json:"s,omitempty"`
+}
+
+// inherit continues the children of later splits where their parents stopped. Each now lists the
+// payments of its own accounts.
+func (c *searchCursor) inherit(splits []shard.Split) {
+	for _, s := range splits[c.Splits:] {
+		if row, more := c.Before[s.Parent]; more {
+			c.Before[s.Child] = row
+		}
+	}
+	c.Splits = uint(len(splits))
 }
 
 func (c *searchCursor) String() string {
@@ -51,7 +64,7 @@ func badQuery(format string, args ...any) error {
 }
 
 // startOf returns the cursor at which a query begins or continues, with its filters.
-func (c *Client) startOf(q *SearchQuery, holds bool) (at searchCursor, err error) {
+func (c *Client) startOf(ctx context.Context, q *SearchQuery, holds bool) (at searchCursor, err error) {
 	if q.Cursor == "" {
 		at.Before = map[shard.ID]uint64{}
 		for i := range c.topology.Clusters {
@@ -62,6 +75,11 @@ func (c *Client) startOf(q *SearchQuery, holds bool) (at searchCursor, err error
 	} else if at.Filters.Holds != holds {
 		return at, badSearchCursor(q.Cursor)
 	}
+	if at.Splits > uint(len(c.routes.Splits())) {
+		c.refresh(ctx)
+		return at, badSearchCursor(q.Cursor)
+	}
+	at.inherit(c.routes.Splits())
 	for id := range at.Before {
 		if c.topology.Cluster(id) == nil {
 			return at, badSearchCursor(q.Cursor)

@@ -38,7 +38,9 @@ func (c *Client) textCluster(parts []Part) shard.ID {
 
 // storedNote returns the note that counts for a transfer. Errors: ErrClosed, *Error.
 func (c *Client) storedNote(ctx context.Context, t *Transfer) (Note, error) {
-	found, err := c.askTransfer(ctx, c.textCluster(append([]Part{{From: t.From, To: t.To}}, t.And...)), 0, t.ID)
+	found, err := follow(c, func(c *Client) (ShardTransfer, error) {
+		return c.askTransfer(ctx, c.textCluster(append([]Part{{From: t.From, To: t.To}}, t.And...)), 0, t.ID)
+	})
 	return ParseNote(found.Text), err
 }
 

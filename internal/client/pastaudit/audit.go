@@ -80,21 +80,20 @@ type progress struct {
 	id        shard.ID
 	done      bool // with the current stage
 	foundedNs int64
+	splitNs   int64  // when a split made the shard; 0: it is a founding one
 	rows      uint64 // when the time was final on all shards
 	cursor    string
 	cursorNs  int64
 	sums      sums
 }
 
-// New returns an audit of all shards of a map at a time, in Unix nanoseconds.
+// New returns an audit of all shards of a map at a time, in Unix nanoseconds. All queries must
+// carry the map's version. If the bank has a newer one, start a new audit.
 func New(m shard.Map, atNs int64) *Audit {
 	a := &Audit{smap: m, atNs: atNs, later: map[string]int{}}
-	for _, p := range m.Assignments() {
-		if !slices.ContainsFunc(a.shards, func(s *progress) bool { return s.id == p.Shard }) {
-			a.shards = append(a.shards, &progress{id: p.Shard, sums: sums{}})
-		}
+	for _, id := range slices.Sorted(slices.Values(m.Shards())) {
+		a.shards = append(a.shards, &progress{id: id, sums: sums{}})
 	}
-	slices.SortFunc(a.shards, func(x, y *progress) int { return int(x.id) - int(y.id) })
 	return a
 }
 
@@ -192,7 +191,7 @@ func (a *Audit) takeFinality(s *progress, body []byte) error {
 	if f.Level < ledger.LevelFacts {
 		return &LevelError{s.id, f.Level}
 	}
-	switch s.foundedNs = f.FoundedNs; a.stage {
+	switch s.foundedNs, s.splitNs = f.FoundedNs, f.SplitNs; a.stage {
 	case awaitFinal:
 		s.done = f.Final
 	case countRows:
@@ -257,6 +256,7 @@ func (a *Audit) takeLookups(bodies [][]byte) error {
 		if err := t.measure(a.smap); err != nil {
 			return fmt.Errorf("read transfer %s: %w", u.ID, err)
 		}
+		t.Posted, t.NotPosted = a.shardsThen(t.Posted), a.shardsThen(t.NotPosted)
 		a.inTransit = append(a.inTransit, t)
 	}
 	return nil

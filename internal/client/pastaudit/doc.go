@@ -13,4 +13,6 @@
 //  4. Look up the remaining ones. They were posted on some shards only, and are in transit.
 //
 // The result depends only on rows that never change, so it is the same whenever it is computed.
+// After a split each shard adds up the accounts that it has now, and a child that did not exist at
+// the time is reported as a part of its parent.
 package pastaudit

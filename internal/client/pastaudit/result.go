@@ -82,9 +82,17 @@ func (t *InTransit) measure(m shard.Map) error {
 // Result returns the result of an audit whose Round is empty.
 func (a *Audit) Result() Result {
 	r, all := Result{InTransit: a.inTransit}, sums{}
+	then := map[shard.ID]sums{}
 	for _, s := range a.shards {
-		r.Shards = append(r.Shards, ShardTotals{s.id, s.sums.sorted()})
+		id := a.shardThen(s.id)
+		if then[id] == nil {
+			then[id] = sums{}
+		}
+		then[id].merge(s.sums)
 		all.merge(s.sums)
+	}
+	for _, id := range slices.Sorted(maps.Keys(then)) {
+		r.Shards = append(r.Shards, ShardTotals{id, then[id].sorted()})
 	}
 	for i := range a.inTransit {
 		invariant.Sometimes("pastaudit: a transfer from before the upgrade was in transit")
@@ -92,6 +100,26 @@ func (a *Audit) Result() Result {
 	}
 	r.Totals = all.sorted()
 	return r
+}
+
+// shardThen returns the shard that had a shard's accounts at the audit's time. A time that was final
+// before a split is before the time of that split, so its result stays the same.
+func (a *Audit) shardThen(id shard.ID) shard.ID {
+	for _, s := range slices.Backward(a.shards) { // a parent has a lower id than its child
+		if split, _, ok := a.smap.Origin(id); ok && s.id == id && a.atNs < s.splitNs {
+			id = split.Parent
+		}
+	}
+	return id
+}
+
+// shardsThen is shardThen for a list, which it sorts.
+func (a *Audit) shardsThen(ids []shard.ID) []shard.ID {
+	for i, id := range ids {
+		ids[i] = a.shardThen(id)
+	}
+	slices.Sort(ids)
+	return slices.Compact(ids)
 }
 
 // sums are totals by currency.

@@ -33,4 +33,6 @@ type ChangedAccount struct {
 	Name     string        `json:"name,omitempty"`
 	Currency string        `json:"currency,omitempty"`
 	Change   AccountChange `json:"change"`
+	// Moved says that a split gave the account to another shard, which has Name and all of Change but its version.
+	Moved bool `json:"moved,omitempty"`
 }

@@ -131,6 +131,9 @@ type Events struct {
 	// Typed is absent from servers of 0.2.0, which ignore the requested types.
 	Typed bool `json:"typed,omitempty"`
 	More  bool `json:"more,omitempty"` // the history has rows from Next on, and they can be read now
+	// First is the first row that a child wrote itself, and 0 on a founding shard. Its parent reports the
+	// earlier ones, so a request for one of those starts here.
+	First uint64 `json:"first,omitempty"`
 }
 
 // Event is a row that committed a transfer, or changed a hold or an account.
@@ -171,7 +174,13 @@ type Entry struct {
 	CommitNs int64 `json:"commit_ns,omitempty"`
 	// RefundOf is the id of a refund's payment. It is set in an event, and in the row of the link.
 	RefundOf string `json:"refund_of,omitempty"`
+	// WrittenBy is set in a row that the shard inherited in a split: the cluster that wrote it.
+	WrittenBy string `json:"written_by,omitempty"`
 }
+
+// StateMoved is the state of an id, and the outcome of a row, whose vote or hold a split gave to
+// another shard.
+const StateMoved = "moved"
 
 // DatastoreQuery selects rows; the newest Limit of those that match are returned. A server returns at most
 // 2048 rows for one request, and looks for an account in at most 16,384.
@@ -336,6 +345,8 @@ type Account struct {
 type Accounts struct {
 	Accounts []Account `json:"accounts"`
 	Next     string    `json:"next,omitempty"` // the name behind which the next page begins; absent: there is none
+	// NextRank is set in a closing with a Next. It is the same place as a rank, which a split does not change.
+	NextRank uint64 `json:"next_rank,omitempty"`
 }
 
 // Hold is money of an account that is set aside.

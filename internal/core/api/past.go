@@ -16,6 +16,7 @@ type Finality struct {
 	Level     uint32 `json:"level"`
 	FoundedNs int64  `json:"founded_ns"` // the time of the shard's first row
 	BookNs    int64  `json:"book_ns"`
+	SplitNs   int64  `json:"split_ns,omitempty"` // the time of the split that made the shard, if one did
 	Rows      uint64 `json:"rows"`
 	// OldestVote is the id of the oldest prepared transfer, and OldestVoteRow the position of its
 	// vote. Without one, they are empty and equal to Rows.

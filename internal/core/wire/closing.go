@@ -1,5 +1,16 @@
 package wire
 
+import "fmt"
+
 // BankOnly, as the Text of a QueryClosing, asks for the bank's own accounts alone. Servers of
 // version 0.2 ignore it and return all accounts.
 const BankOnly = "@"
+
+// RankMark precedes a rank in the Cursor of a QueryClosing.
+const RankMark = "r"
+
+// ClosingFromRank returns the Cursor of a QueryClosing that continues at an answer's NextRank. Unlike
+// its Next, that also works on both sides of a later split.
+func ClosingFromRank(audit uint32, rank uint64) string {
+	return fmt.Sprintf("%d.%s%d", audit, RankMark, rank)
+}

@@ -17,7 +17,7 @@ import (
 
 // formatVersion changes with the keys, the values or the words. An index of another version is
 // rebuilt, so there are no migrations.
-const formatVersion = 1
+const formatVersion = 2
 
 // maxOpenFiles is how many files the database keeps open at most.
 const maxOpenFiles = 80

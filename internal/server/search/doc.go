@@ -10,6 +10,9 @@
 //     hash collision or erased text never produces a result.
 //   - A payment is indexed at its first row, and only on the cluster whose text counts. Between
 //     clusters that row is the vote, so the caller looks up the outcome.
+//   - A row is indexed under the placement table of its time, so a learner's index stays valid when
+//     it becomes a child's. After a split, a payment is listed by the side that has the first part's
+//     debit side now, and counts in the bank's totals on the shard that wrote its commit.
 //   - A segment and the record of how far the index reaches are written in one batch. After a
 //     crash the index therefore covers some prefix of the history exactly.
 //   - An answer that may lack rows says so (Behind).

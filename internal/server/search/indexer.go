@@ -51,13 +51,13 @@ func (x *indexer) addOperation(s *segment, a *ledger.Archive, row uint64, head *
 	}
 	// All parts of an operation without a vote are on this shard, unless a restore has written it.
 	local := head.Kind == ledger.RowHold || head.Kind == ledger.RowIntra && head.Reason != ledger.ReasonRestored
-	keeps := local
+	keeps, writer := local, a.ShardAt(row)
 	if !local {
-		route, _ := a.Route(x.op)
-		keeps = route.TextShard() == a.Shard()
+		route, _ := a.RouteAt(row, x.op)
+		keeps = route.TextShard() == writer
 	}
 	if committed {
-		s.totals.addPayment(x.op, head.DateNs, keeps, a)
+		s.totals.addPayment(x.op, head.DateNs, keeperIf(keeps, writer), a)
 	}
 	switch {
 	case keeps && listed:
@@ -65,6 +65,14 @@ func (x *indexer) addOperation(s *segment, a *ledger.Archive, row uint64, head *
 	case keeps:
 		s.noteCommit(lateCommit{commit: row, vote: head.Prev - 1})
 	}
+}
+
+// keeperIf returns a shard if it keeps a payment, and otherwise 0.
+func keeperIf(keeps bool, id shard.ID) shard.ID {
+	if keeps {
+		return id
+	}
+	return 0
 }
 
 // isListed reports whether a row that begins an operation is one that a search can return.

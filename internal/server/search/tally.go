@@ -46,6 +46,9 @@ type tallyKey struct {
 	account  shard.Account
 	quarter  uint32 // since 1970
 	currency shard.Currency
+	// keeper is set in the bank's tallies: the shard that wrote their rows. A child has those of its
+	// parent too, because it built its index as a learner.
+	keeper shard.ID
 }
 
 // tallies are the totals of a segment.
@@ -75,16 +78,16 @@ func (t *tallies) get(key tallyKey) *tally {
 }
 
 // addPayment adds a committed payment to the totals of its opened accounts on this shard and, if
-// this shard keeps the payment, to those of the bank.
-func (t *tallies) addPayment(op ledger.Operation, dateNs int64, keeps bool, a *ledger.Archive) {
+// it has a keeper, to those of the bank.
+func (t *tallies) addPayment(op ledger.Operation, dateNs int64, keeper shard.ID, a *ledger.Archive) {
 	quarter := uint32(max(dateNs, 0) / quarterNs)
 	if r := &op[0]; len(op) == 1 && !r.Debit().OfBank() && !r.Credit().OfBank() {
 		// The code below gives the same, but would add a fifth to the cost of a plain transfer.
-		if keeps {
-			t.get(tallyKey{0, quarter, r.Currency()}).addPaid(r.Amount())
+		if keeper != 0 {
+			t.get(tallyKey{0, quarter, r.Currency(), keeper}).addPaid(r.Amount())
 		}
 		if r.Credit().Series() != 0 && a.Has(r.Credit()) {
-			t.get(tallyKey{r.Credit(), quarter, r.Currency()}).addPaid(r.Amount())
+			t.get(tallyKey{r.Credit(), quarter, r.Currency(), 0}).addPaid(r.Amount())
 		}
 		return
 	}
@@ -101,14 +104,14 @@ func (t *tallies) addPayment(op ledger.Operation, dateNs int64, keeps bool, a *l
 			if !share.setShare(parts[i:], account, refund) {
 				continue
 			}
-			key := tallyKey{account, quarter, parts[i].Currency()}
+			key := tallyKey{account, quarter, parts[i].Currency(), 0}
 			if account.Series() != 0 && a.Has(account) {
 				t.get(key).add(&share)
 			}
-			if !keeps {
+			if keeper == 0 {
 				continue
 			}
-			key.account = 0
+			key.account, key.keeper = 0, keeper
 			bank := t.get(key)
 			if slices.Contains(bankCounted, bank) {
 				share.payments, share.refunds = 0, 0
@@ -169,7 +172,7 @@ func (t *tallies) encode() map[uint32][]byte {
 	values := map[uint32][]byte{}
 	for key, v := range t.all {
 		b := values[key.account.Series()]
-		for _, n := range [...]uint64{uint64(key.account), uint64(key.quarter), uint64(key.currency), v.payments, v.refunds} {
+		for _, n := range [...]uint64{uint64(key.account), uint64(key.quarter), uint64(key.currency), uint64(key.keeper), v.payments, v.refunds} {
 			b = binary.AppendUvarint(b, n)
 		}
 		for _, sum := range v.sums {
@@ -184,7 +187,7 @@ func (t *tallies) encode() map[uint32][]byte {
 func decodeTallies(value []byte, each func(tallyKey, *tally)) {
 	var v tally
 	for r := codec.NewReader(value); r.Len() > 0 && r.Err() == nil; {
-		key := tallyKey{shard.Account(r.Uvarint()), uint32(r.Uvarint()), shard.Currency(r.Uvarint())}
+		key := tallyKey{shard.Account(r.Uvarint()), uint32(r.Uvarint()), shard.Currency(r.Uvarint()), shard.ID(r.Uvarint())}
 		v.payments, v.refunds = r.Uvarint(), r.Uvarint()
 		for i := range v.sums {
 			v.sums[i] = ledger.Amount{Lo: r.Uvarint(), Hi: r.Uvarint()}

@@ -21,11 +21,16 @@ func accountOf(n *ledger.Named) api.Account {
 	}
 }
 
-// closingCursor reads the audit's number, and the place from which to go on: number.slot.rest, of which the last two may be missing.
-func closingCursor(m *wire.QueryRequest) (number uint32, from ledger.ClosingPlace, err error) {
+// closingCursor reads the audit's number, and the place from which to go on: number.slot.rest, of which the last two may be missing,
+// or the result of wire.ClosingFromRank.
+func (v *View) closingCursor(m *wire.QueryRequest) (number uint32, from ledger.ClosingPlace, err error) {
 	text, place, more := strings.Cut(m.Cursor, ".")
 	n, err := strconv.ParseUint(text, 10, 32)
-	if err == nil && more {
+	if digits, ranked := strings.CutPrefix(place, wire.RankMark); err == nil && ranked {
+		var rank uint64
+		rank, err = strconv.ParseUint(digits, 10, 64)
+		from.Slot = v.State.ClosingSlot(rank)
+	} else if err == nil && more {
 		slot, rest, inside := strings.Cut(place, ".")
 		at := uint64(0)
 		at, err = strconv.ParseUint(slot, 10, 31)
@@ -39,13 +44,14 @@ func closingCursor(m *wire.QueryRequest) (number uint32, from ledger.ClosingPlac
 
 // CutOf returns the number of the audit that a QueryClosing is about.
 func CutOf(m *wire.QueryRequest) uint32 {
-	number, _, _ := closingCursor(m)
-	return number
+	text, _, _ := strings.Cut(m.Cursor, ".")
+	number, _ := strconv.ParseUint(text, 10, 32)
+	return uint32(number)
 }
 
 // Closing returns a page of all accounts, with the balances that an audit's cut found. Credit line and state are those of now.
 func (v *View) Closing(m *wire.QueryRequest) (*api.Accounts, error) {
-	number, from, err := closingCursor(m)
+	number, from, err := v.closingCursor(m)
 	if err != nil {
 		return nil, fmt.Errorf("invalid audit cursor %q", m.Cursor)
 	}
@@ -59,6 +65,7 @@ func (v *View) Closing(m *wire.QueryRequest) (*api.Accounts, error) {
 		out.Accounts = append(out.Accounts, api.Account{Account: a.Account, Name: a.Name, Currency: a.Currency, State: a.State, Balance: a.Balance, CreditLine: a.CreditLine})
 	}
 	if next != nil {
+		out.NextRank = v.State.ClosingRank(next.Slot)
 		if out.Next = fmt.Sprintf("%d.%d", number, next.Slot); next.Rest != nil {
 			out.Next += "." + next.Rest.String()
 		}
@@ -137,7 +144,11 @@ func (v *View) AccountChanges(m *wire.QueryRequest) (*api.AccountChanges, error)
 // accountChange returns one version of an account. ok is as for ledger.State.AccountChange.
 func (v *View) accountChange(a shard.Account, version uint32) (out api.AccountChange, ok bool) {
 	c, ok := v.State.AccountChange(a, version)
-	out = api.AccountChange{
+	return changeOf(&c, version), ok
+}
+
+func changeOf(c *ledger.AccountChange, version uint32) api.AccountChange {
+	out := api.AccountChange{
 		Version: version, TimeNs: c.TimeNs, Changed: []string{},
 		CreditLine: c.CreditLine.String(), State: ledger.AccountStateName(c.State),
 	}
@@ -150,7 +161,7 @@ func (v *View) accountChange(a shard.Account, version uint32) (out api.AccountCh
 	if c.SetsMetadata {
 		out.Changed = append(out.Changed, "metadata")
 	}
-	return out, ok
+	return out
 }
 
 // Holds returns the hold of an id, ended or not, or the active holds of a payer or a payee.
@@ -176,10 +187,16 @@ func (v *View) Holds(m *wire.QueryRequest) *api.Holds {
 	}
 	if h, ok := v.State.Hold(m.ID); ok {
 		out.Holds = append(out.Holds, v.hold(&h, "held"))
-	} else if h, ok := v.State.EndedHold(m.ID); ok {
+	} else if h, ok := v.State.EndedHold(m.ID); ok && v.has(h.Payer) { // both sides of a split have its rows
 		out.Holds = append(out.Holds, v.hold(&h, "ended"))
 	}
 	return out
+}
+
+// has reports whether a customer's account is on this shard now.
+func (v *View) has(a shard.Account) bool {
+	_, ok := v.State.Account(a)
+	return ok
 }
 
 func (v *View) hold(h *ledger.Hold, status string) api.Hold {

@@ -8,10 +8,12 @@ import (
 
 	"raftbank/internal/core/api"
 	"raftbank/internal/core/ledger"
+	"raftbank/internal/core/shard"
 	"raftbank/internal/core/wire"
 )
 
 // EventRows returns the rows that a question for events looks at: n from first on. ok is false if there is no such first row.
+// A child skips the rows that it inherited, because its parent reports those.
 func EventRows(s *ledger.State, m *wire.QueryRequest) (first uint64, n int, ok bool) {
 	count := s.RowCount()
 	if m.Cursor == "" {
@@ -21,6 +23,7 @@ func EventRows(s *ledger.State, m *wire.QueryRequest) (first uint64, n int, ok b
 	if err != nil || first > count {
 		return 0, 0, false
 	}
+	first = max(first, s.FirstOwnRow())
 	return first, int(min(count-first, MaxRows)), true
 }
 
@@ -35,7 +38,7 @@ func (v *View) Events(m *wire.QueryRequest) (*api.Events, error) {
 		types = []string{api.EventCommitted}
 	}
 	bank := v.State.Genesis().Bank
-	page := &api.Events{Bank: hex.EncodeToString(bank[:]), Next: first + uint64(n), Entries: []api.Event{}, Typed: true}
+	page := &api.Events{Bank: hex.EncodeToString(bank[:]), Next: first + uint64(n), Entries: []api.Event{}, Typed: true, First: v.State.FirstOwnRow()}
 	rows := v.State.Rows(first, n)
 	for i := range rows {
 		row := &rows[i]
@@ -75,10 +78,12 @@ var eventTypes = map[ledger.RowKind]string{
 }
 
 // transferEvent returns the event of a row that commits a transfer. Every participant has such a
-// row, and only the first one reports it: own is false on the others.
+// row, and only the first one in table order reports it: own is false on the others. A split puts the
+// child directly after its parent, so participants that commit under different tables agree on that.
 func (v *View) transferEvent(row *ledger.Row) (e api.Event, own bool) {
-	op := v.State.OperationOf(row)
-	if route, _ := v.State.Route(op); route.Shards()[0] != v.State.Shard() {
+	op, table := v.State.OperationOf(row), v.State.TableAt(row.Position)
+	route, _ := ledger.Route(table, op)
+	if slices.MinFunc(route.Shards(), func(a, b shard.ID) int { return table.Position(a) - table.Position(b) }) != v.State.Shard() {
 		return e, false
 	}
 	content := ledger.TransferOf(&row.Record)
@@ -107,8 +112,18 @@ func (v *View) holdEvent(row *ledger.Row) api.Event {
 
 func (v *View) accountEvent(row *ledger.Row) (e api.Event, indexed bool) {
 	a, version := row.ChangedAccount()
-	change, indexed := v.accountChange(a, version)
 	e = api.Event{Entry: entryOf(row), Type: eventTypes[row.Kind]}
-	e.Account = &api.ChangedAccount{Account: a.String(), Name: v.State.NameOf(a), Currency: e.Currency, Change: change}
-	return e, indexed
+	e.Account = &api.ChangedAccount{Account: a.String(), Currency: e.Currency}
+	switch {
+	case v.has(a):
+		e.Account.Name = v.State.NameOf(a)
+		e.Account.Change, indexed = v.accountChange(a, version)
+		return e, indexed
+	case row.Kind == ledger.RowOpen: // the account has moved since, but this row says it all
+		opening := ledger.AccountChange{Settings: ledger.Settings{CreditLine: row.Record.Amount()}, TimeNs: row.TimeNs}
+		e.Account.Name, e.Account.Change = v.State.TextOf(row), changeOf(&opening, 0)
+	default:
+		e.Account.Moved, e.Account.Change = true, api.AccountChange{Version: version, CreditLine: "0"}
+	}
+	return e, true
 }

@@ -41,7 +41,7 @@ func (v *View) Datastore(q *api.DatastoreQuery) (*api.ServerDatastore, error) {
 		rows := v.State.RowsOf(id)
 		for i := len(rows) - 1; i >= 0; i-- {
 			if row := &rows[i]; row.Position >= lo && row.Position < hi {
-				take(d, row, account)
+				v.take(d, row, account)
 			}
 		}
 	case account != 0:
@@ -51,7 +51,7 @@ func (v *View) Datastore(q *api.DatastoreQuery) (*api.ServerDatastore, error) {
 		from := hi - min(hi-lo, uint64(limit))
 		rows := v.State.Rows(from, int(hi-from))
 		for i := len(rows) - 1; i >= 0; i-- {
-			take(d, &rows[i], 0)
+			v.take(d, &rows[i], 0)
 		}
 		d.Total, d.FirstIndex = hi-lo, v.State.Rows(lo, 1)[0].Index
 		if from > lo {
@@ -74,7 +74,7 @@ func (v *View) search(d *api.ServerDatastore, account shard.Account, lo, hi uint
 				d.Next = rows[i].Position + 1
 				return
 			}
-			take(d, &rows[i], account)
+			v.take(d, &rows[i], account)
 		}
 		end = from
 	}
@@ -84,11 +84,11 @@ func (v *View) search(d *api.ServerDatastore, account shard.Account, lo, hi uint
 }
 
 // take adds a row if it touches the account; 0: any.
-func take(d *api.ServerDatastore, row *ledger.Row, account shard.Account) {
+func (v *View) take(d *api.ServerDatastore, row *ledger.Row, account shard.Account) {
 	if account == 0 || row.Record.Touches(account) {
 		d.Total++
 		d.FirstIndex = row.Index
-		d.Entries = append(d.Entries, entryOf(row))
+		d.Entries = append(d.Entries, v.entry(row))
 	}
 }
 

@@ -66,6 +66,9 @@ func (v *View) Finality(m *wire.QueryRequest) (*api.Finality, error) {
 		Final: s.Final(atNs), Level: s.Marks().Level, FoundedNs: s.Rows(0, 1)[0].TimeNs, BookNs: s.BookNs(),
 		Rows: s.RowCount(), OldestVoteRow: s.OldestVoteRow(),
 	}
+	if origin, ok := s.Origin(); ok {
+		f.SplitNs = s.Rows(origin.Row, 1)[0].TimeNs
+	}
 	if id, ok := s.OldestPrepared(); ok {
 		f.OldestVote = id.String()
 	}

@@ -129,6 +129,9 @@ func (v *View) Transfer(id ledger.TransferID, strong bool) *api.ShardTransfer {
 		Shard: int(s), Cluster: s.String(), Up: true, Freshness: v.freshness(strong),
 		State: o.State.String(), Reason: reasonText(o.Reason), Entries: []api.Entry{},
 	}
+	if o.Moved() {
+		t.State, t.Reason = api.StateMoved, ""
+	}
 	if o.HasRecord {
 		op, content := o.Operation(), ledger.TransferOf(&o.Record)
 		t.UserData, t.Code, t.Parts = content.UserData, content.Code, partsOf(op.Parts())
@@ -147,7 +150,7 @@ func (v *View) Transfer(id ledger.TransferID, strong bool) *api.ShardTransfer {
 		t.Digest = hex.EncodeToString(o.Digest[:])
 	}
 	for i := range rows {
-		t.Entries = append(t.Entries, entryOf(&rows[i]))
+		t.Entries = append(t.Entries, v.entry(&rows[i]))
 	}
 	return t
 }
@@ -252,6 +255,15 @@ func reasonText(r ledger.Reason) string {
 	return r.String()
 }
 
+// entry is entryOf for a row that may be inherited.
+func (v *View) entry(row *ledger.Row) api.Entry {
+	e := entryOf(row)
+	if v.State.Inherited(row.Position) {
+		e.WrittenBy = v.State.ShardAt(row.Position).String()
+	}
+	return e
+}
+
 func entryOf(row *ledger.Row) api.Entry {
 	t := ledger.TransferOf(&row.Record)
 	e := api.Entry{
@@ -260,6 +272,8 @@ func entryOf(row *ledger.Row) api.Entry {
 		TimeNs: row.TimeNs, CommitNs: row.CommitNs, Epoch: row.Epoch, Later: row.Later, Outcome: "aborted", Reason: reasonText(row.Reason),
 	}
 	switch {
+	case row.Kind == ledger.RowMoved || row.Kind == ledger.RowTombstone && row.Reason == ledger.ReasonMoved:
+		e.Outcome, e.Reason = api.StateMoved, ""
 	case row.Kind == ledger.RowPrepare && row.State == ledger.Prepared:
 		e.Outcome = "yes"
 	case row.Kind == ledger.RowPrepare:
@@ -274,6 +288,9 @@ func entryOf(row *ledger.Row) api.Entry {
 		e.Text = ledger.Operation{ledger.Record{}, row.Record}.Text()
 	case row.Record.IsRefundLink():
 		e.ID, e.From, e.To, e.Amount, e.Currency, e.RefundOf = "", "", "", "", "", t.ID.String()
+	case row.Kind == ledger.RowSplit || row.Kind == ledger.RowHandover:
+		parent, child, _ := row.Split()
+		e.ID, e.From, e.To, e.Amount, e.Currency = "", parent.String(), child.String(), "", ""
 	case row.Kind == ledger.RowGenesis:
 		e.ID, e.To = "", "all"
 	case row.Kind == ledger.RowOpen || row.Kind == ledger.RowSet:

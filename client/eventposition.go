@@ -1,0 +1,54 @@
+package client
+
+import (
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+)
+
+// position is how far a reader has come: a row of each cluster's history, in the order of their ids.
+// A position from before a split lacks the child, which then starts at its first own row.
+type position struct {
+	bank string   // its id, in hex; empty: not known yet
+	rows []string // empty: the next one that will be written
+}
+
+// String returns the text that Client.position reads.
+func (p *position) String() string { return p.bank + "." + strings.Join(p.rows, ".") }
+
+// reached reports whether a child's events may be delivered: the reader has had those that its parent
+// wrote before the split, so that the events of an account that moved stay in order. parent is an
+// index into p.rows, or -1, and first is the child's first own row.
+func (p *position) reached(parent int, first uint64) bool {
+	if parent < 0 {
+		return true
+	}
+	row, err := strconv.ParseUint(p.rows[parent], 10, 64)
+	return err == nil && row >= first
+}
+
+// position reads a position. It has a row for every cluster, and more if it is from a newer table.
+// Error: *Error, refused.
+func (c *Client) position(text string) (p position, err error) {
+	first := "0"
+	switch text {
+	case Now:
+		first = ""
+	case "":
+	default:
+		parts := strings.Split(text, ".")
+		p.bank, p.rows = parts[0], parts[1:]
+		if len(p.bank) != 2*len(ID{}) || len(p.rows) < c.founders() || slices.Contains(p.rows, "") {
+			return p, badPosition(text)
+		}
+	}
+	for len(p.rows) < len(c.topology.Clusters) {
+		p.rows = append(p.rows, first)
+	}
+	return p, nil
+}
+
+func badPosition(text string) error {
+	return &Error{Code: CodeRefused, Phase: "read", Message: fmt.Sprintf("invalid event position %.100q: use one that an earlier request returned", text)}
+}

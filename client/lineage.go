@@ -1,0 +1,71 @@
+package client
+
+import (
+	"cmp"
+	"context"
+
+	"raftbank/internal/core/shard"
+	"raftbank/internal/core/wire"
+)
+
+// A child has its parent's rows up to the split, under the same numbers. This file has what paged
+// reads need to continue across a split, and to merge the rows of related clusters.
+
+// followPage is follow for a function that returns a page and the cursor of the next one.
+func followPage[T, C any](c *Client, f func(*Client) (T, C, error)) (page T, next C, err error) {
+	err = c.following(func(c *Client) (err error) {
+		page, next, err = f(c)
+		return err
+	})
+	return page, next, err
+}
+
+// founders returns how many clusters the bank was founded with.
+func (c *Client) founders() int { return len(c.topology.Clusters) - len(c.routes.Splits()) }
+
+// parentIndex returns the index in c.topology.Clusters of the i-th cluster's parent, which is below
+// i, or -1 for a founding cluster.
+func (c *Client) parentIndex(i int) int {
+	clusters := c.topology.Clusters
+	for j := range i {
+		if clusters[j].Shard == clusters[i].Parent {
+			return j
+		}
+	}
+	return -1
+}
+
+// founderOf returns the founding cluster from which a cluster descends, or which it is.
+func (c *Client) founderOf(id shard.ID) shard.ID {
+	for {
+		split, _, ok := c.routes.Origin(id)
+		if !ok {
+			return id
+		}
+		id = split.Parent
+	}
+}
+
+// rowPlace says when and where a row was written.
+type rowPlace struct {
+	timeNs  int64
+	cluster shard.ID
+	row     uint64
+}
+
+// listedBefore reports whether a comes before b in a list with the newest first. Rows that two
+// clusters inherited keep the order that they had before the split.
+func (c *Client) listedBefore(a, b rowPlace) bool {
+	if a.timeNs != b.timeNs {
+		return a.timeNs > b.timeNs
+	}
+	return cmp.Or(cmp.Compare(c.founderOf(a.cluster), c.founderOf(b.cluster)), cmp.Compare(b.row, a.row)) < 0
+}
+
+// askHome sends a query to the leader of the cluster that has an account now. Errors: ErrClosed, *Error.
+func askHome[T any](ctx context.Context, c *Client, a Account, q *wire.QueryRequest) (T, error) {
+	return follow(c, func(c *Client) (T, error) {
+		home, _ := c.routes.Shard(shard.Account(a))
+		return askQuery[T](ctx, c, home, 0, q)
+	})
+}
