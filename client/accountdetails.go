@@ -72,8 +72,8 @@ func (c *Client) EraseMetadata(ctx context.Context, a Account) (erased bool, err
 			return false, err
 		case len(infos) == 0:
 			return false, c.noAccount(a)
-		case infos[0].Metadata == nil:
-			return false, nil
+		case infos[0].Metadata == nil: // an earlier call may have failed halfway
+			return false, c.eraseInheritedMetadata(ctx, a)
 		}
 		v := Settings{Version: infos[0].Version, State: infos[0].State, Metadata: &Metadata{}}
 		if v.CreditLine, err = ParseAmount(infos[0].CreditLine); err == nil {

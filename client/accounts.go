@@ -269,14 +269,17 @@ type Settings struct {
 	CreditLine Amount // it may be lowered below what is drawn: then nothing leaves until the balance has come up again
 	State      AccountState
 	// Metadata replaces all of the account's metadata, and permanently erases the previous one. If it
-	// is nil, the metadata is kept.
+	// is nil, the metadata is kept. After a split, the clusters that have a copy must answer too.
 	Metadata *Metadata
 }
 
 // ChangeAccount changes an account's credit line, state and metadata. The same again changes nothing.
 // Errors: ErrClosed; *Error: usage, ErrNoAccount, ErrOtherSettings if the account was changed meanwhile, ErrNotEmpty, unavailable.
 func (c *Client) ChangeAccount(ctx context.Context, a Account, v Settings) error {
-	return c.following(func(c *Client) error { return c.changeAccount(ctx, a, v) })
+	if err := c.following(func(c *Client) error { return c.changeAccount(ctx, a, v) }); err != nil || v.Metadata == nil {
+		return err
+	}
+	return c.eraseInheritedMetadata(ctx, a)
 }
 
 func (c *Client) changeAccount(ctx context.Context, a Account, v Settings) error {

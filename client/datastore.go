@@ -81,8 +81,7 @@ func (c *Client) Datastore(ctx context.Context, server int, q DatastoreQuery) (D
 func (c *Client) datastore(ctx context.Context, server int, q DatastoreQuery) (Datastore, error) {
 	out := Datastore{Servers: []ServerDatastore{}}
 	if server != 0 {
-		if _, err := c.clusterOf(server); err != nil {
-			c.refresh(ctx) // a split may have added it
+		if _, err := c.findServer(ctx, server); err != nil {
 			return out, err
 		}
 		d, err := askServer[ServerDatastore](ctx, c, shard.ServerID(server), wire.AdminDatastore, q)

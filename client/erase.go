@@ -9,6 +9,7 @@ import (
 
 	"raftbank/internal/client/session"
 	"raftbank/internal/core/ledger"
+	"raftbank/internal/core/shard"
 )
 
 // erasedAtOnce is how many texts a cluster erases in one entry of its log.
@@ -40,13 +41,29 @@ func (c *Client) eraseSome(ctx context.Context, ids []ID) (known []bool, err err
 	for i, id := range ids {
 		changes[i] = ledger.EraseText(ledger.TransferID(id))
 	}
-	known = make([]bool, len(ids))
+	return c.eraseOn(ctx, c.routes.Shards(), changes, "the reference and metadata")
+}
+
+// eraseInheritedMetadata erases the copies of an account's earlier metadata that splits have left on
+// other clusters. Call it only after the account's own cluster has replaced or erased that metadata.
+func (c *Client) eraseInheritedMetadata(ctx context.Context, a Account) error {
+	return c.following(func(c *Client) error {
+		home, _ := c.routes.Shard(shard.Account(a))
+		relatives := slices.DeleteFunc(c.routes.Shards(), func(s shard.ID) bool { return s == home || c.founderOf(s) != c.founderOf(home) })
+		_, err := c.eraseOn(ctx, relatives, []ledger.Change{ledger.EraseMetadata(shard.Account(a))}, "the account's earlier metadata")
+		return err
+	})
+}
+
+// eraseOn sends erasures to some clusters, and reports for each whether a cluster knew its subject.
+// what names the erased text in an error.
+func (c *Client) eraseOn(ctx context.Context, clusters []shard.ID, changes []ledger.Change, what string) (known []bool, err error) {
+	known = make([]bool, len(changes))
 	var mu sync.Mutex // guards known, lack and err
 	var lack []string
 	var wg sync.WaitGroup
-	for i := range c.topology.Clusters {
+	for _, s := range clusters {
 		wg.Go(func() {
-			s := c.topology.Clusters[i].Shard
 			results, failed := c.changes(ctx, session.Call{Shard: s}, changes)
 			mu.Lock()
 			defer mu.Unlock()
@@ -62,7 +79,7 @@ func (c *Client) eraseSome(ctx context.Context, ids []ID) (known []bool, err err
 	if e, ok := err.(*Error); ok && e.Retryable {
 		slices.Sort(lack)
 		told := *e
-		told.Message = fmt.Sprintf("the reference and metadata may not be erased yet on %s: %s", strings.Join(lack, " and "), e.Message)
+		told.Message = fmt.Sprintf("%s may not be erased yet on %s: %s", what, strings.Join(lack, " and "), e.Message)
 		return nil, &told
 	}
 	return known, err

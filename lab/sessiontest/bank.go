@@ -1,6 +1,7 @@
 package sessiontest
 
 import (
+	"cmp"
 	"slices"
 	"strconv"
 
@@ -15,7 +16,11 @@ import (
 // Bank is all the servers of a topology.
 type Bank struct {
 	// StepNs is how far a shard's clock advances with each entry.
-	StepNs   int64
+	StepNs int64
+	// NowNs, if not 0, is the time of all new entries instead.
+	NowNs int64
+	// Search has the search indexes of the shards. Without one, a shard refuses searches.
+	Search   map[shard.ID]view.SearchIndex
 	Topology *shard.Topology
 	Keys     *txn.KeyRing
 	// Leaders says which server of a shard leads; 0: none.
@@ -80,7 +85,7 @@ const entryTime = 1_700_000_000 * 1e9
 func (b *Bank) apply(s shard.ID, c ledger.Command) (results []ledger.Result) {
 	index, _ := b.states[s].Applied()
 	c.Version, c.Records = b.states[s].Version(), slices.Clone(c.Records)
-	e := &ledger.Entry{Proposer: 1, Seq: index, TimeNs: entryTime + int64(index)*b.StepNs, Commands: []ledger.Command{c}}
+	e := &ledger.Entry{Proposer: 1, Seq: index, TimeNs: cmp.Or(b.NowNs, entryTime+int64(index)*b.StepNs), Commands: []ledger.Command{c}}
 	b.log(s, func(st *ledger.State, index uint64) { results = st.Apply(index, 1, e) })
 	return results
 }
@@ -360,7 +365,7 @@ func (b *Bank) Recover() {
 
 // view answers questions from a shard's state.
 func (b *Bank) view(to shard.ServerID, s shard.ID) *view.View {
-	v := &view.View{State: b.states[s], Server: to, Role: "follower", Term: 1}
+	v := &view.View{State: b.states[s], Server: to, Role: "follower", Term: 1, Index: b.Search[s]}
 	v.Commit, _ = b.states[s].Applied()
 	if b.Leaders[s] == to {
 		v.Role, v.AgeMs = "leader", func(ledger.TransferID) int64 { return 0 }
