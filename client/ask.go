@@ -20,12 +20,10 @@ const surveyTicks = 100
 // ask sends one request and returns its reply. Errors: ErrClosed, *Error.
 func (c *Client) ask(ctx context.Context, q session.Call, phase string) (*session.Result, error) {
 	asks := q.Build(wire.Header{})
-	switch asks.(type) {
-	case *wire.AdminRequest, *wire.TableRequest: // they suit any version
-	default:
+	if _, admin := asks.(*wire.AdminRequest); !admin {
 		q.Version = c.routes.Version()
 	}
-	r, err := c.do(ctx, &call{asks: asks, begin: func(e *session.Engine, _ *call) session.OpID { return e.Call(q) }})
+	r, err := c.call(ctx, q, asks)
 	if err != nil {
 		return nil, err
 	}
@@ -39,6 +37,11 @@ func (c *Client) ask(ctx context.Context, q session.Call, phase string) (*sessio
 		return nil, refusal(r, phase)
 	}
 	return r, nil
+}
+
+// call passes a call to the engine as it is. asks is its request. Errors: ErrClosed.
+func (c *Client) call(ctx context.Context, q session.Call, asks wire.Message) (*session.Result, error) {
+	return c.do(ctx, &call{asks: asks, begin: func(e *session.Engine, _ *call) session.OpID { return e.Call(q) }})
 }
 
 // askFor is ask for an answer in JSON.

@@ -88,6 +88,9 @@ func (s *Server) RefusedQuery(reason string) {
 	s.cluster.refusal = fmt.Sprintf("server %s %s", s.id, s.refusal)
 }
 
+// LacksTable reports that the server cannot answer because its placement table is outdated.
+func (s *Server) LacksTable() { s.refusal = "has not applied the latest split yet" }
+
 // Suspect reports that the server has stopped answering. Other servers are preferred until the given
 // tick, or until it sends a message.
 func (s *Server) Suspect(untilTick uint64) {

@@ -57,7 +57,7 @@ type item struct {
 	server   *route.Server // with a call to a specific server
 	kind     itemKind
 	reason   ledger.Reason
-	busy     uint8 // how often it was refused as a query too many
+	busy     uint8 // how often it was refused as a query too many, or by a server without the table
 	queued   bool
 	closed   bool // must not be sent again
 	sent     bool // to this cluster, whatever was sent to other participants

@@ -19,6 +19,9 @@ func (e *Engine) Topology() *shard.Topology { return e.topology }
 // reroutes everything in flight. The engine cannot verify the signature; shards do.
 // Errors: the table contradicts the engine's table or configuration. Nothing is changed then.
 func (e *Engine) Adopt(t txn.Table) error {
+	if t.Version() == e.placement.Version() && slices.EqualFunc(t.Splits, e.table.Splits, shard.Split.Same) {
+		e.table = t // the bank's key may have changed since the last signature
+	}
 	if t.Version() <= e.placement.Version() {
 		return nil
 	}
@@ -73,8 +76,8 @@ func (e *Engine) onOtherVersion(r *request, reply *wire.Reply) {
 	if reply.Table.Version() < e.placement.Version() {
 		e.deliverTable(r.cluster)
 	}
-	if r.direct() { // a follower gets the table a little later than its leader
-		e.retryLater(r.items[0], route.ElectionTicks)
+	if r.direct() {
+		e.awaitTable(r.items[0])
 		return
 	}
 	for _, it := range r.items {
@@ -83,6 +86,19 @@ func (e *Engine) onOtherVersion(r *request, reply *wire.Reply) {
 		}
 	}
 	e.resend(r)
+}
+
+// maxTableWaits limits how often a call to a specific server is repeated until that server has the
+// table. A follower gets it a little later than its leader, but never while it is cut off.
+const maxTableWaits = 6
+
+func (e *Engine) awaitTable(it *item) {
+	if it.busy++; it.busy <= maxTableWaits {
+		e.retryLater(it, route.ElectionTicks)
+		return
+	}
+	it.server.LacksTable()
+	e.failCall(it)
 }
 
 // deliverTable sends the engine's table to a shard that is behind. The cluster's other work waits
