@@ -3,6 +3,7 @@ package ledger
 import (
 	"bytes"
 	"fmt"
+	"maps"
 	"math"
 	"math/big"
 	"math/rand/v2"
@@ -222,6 +223,52 @@ func (w *world) pastTotals(atNs int64) (sum [3]int64) {
 	return sum
 }
 
+// cut takes the cut of an audit on every shard.
+func (w *world) cut(number uint32) {
+	w.do(w.table.First(), Command{Kind: CmdAllocate, Numbers: []uint32{0}})
+	for _, id := range w.table.Shards() {
+		w.do(id, Command{Kind: CmdBarrier, Numbers: []uint32{number}})
+	}
+}
+
+// closing returns the balances at a cut, which may be older than some of the shards.
+func (w *world) closing(number uint32) map[shard.Account]int64 {
+	balances := map[shard.Account]int64{}
+	for _, id := range w.table.Shards() {
+		list, _, ok := w.shard(id).Closing(number, ClosingPlace{}, 1000)
+		if !ok {
+			w.t.Fatalf("%s lacks cut %d", id, number)
+		}
+		for _, a := range list {
+			balances[a.Number] += a.Balance().Int64()
+		}
+	}
+	maps.DeleteFunc(balances, func(_ shard.Account, balance int64) bool { return balance == 0 })
+	return balances
+}
+
+// finish ends what is open, and compares the banks at the end and at their cuts.
+func (b *twins) finish(cuts uint32) {
+	for _, id := range b.whole.openIDs() {
+		b.both(func(w *world) {
+			for family := shard.ID(1); w.open[id] != nil; family = 3 - family {
+				w.advance(id, family)
+			}
+		})
+	}
+	b.compare()
+	for _, id := range b.grown.table.Shards() {
+		if l := b.grown.shard(id); l.PreparedCount() > 0 {
+			b.t.Errorf("%s still has votes: %v", id, l.Prepared())
+		}
+	}
+	for number := range cuts {
+		if got, want := b.grown.closing(number+1), b.whole.closing(number+1); !maps.Equal(got, want) {
+			b.t.Errorf("cut %d: %v, want %v", number+1, got, want)
+		}
+	}
+}
+
 func (b *twins) compare() {
 	t, atNs := b.t, b.rng.Int64N(b.whole.now+1)*1e9
 	for _, a := range append([]shard.Account{shard.World, shard.Fees}, b.customers...) {
@@ -255,7 +302,7 @@ func (b *twins) compare() {
 // TestSplitBankEqualsWholeBank splits at random moments, also the same shard twice and a child, while
 // transfers are prepared. No account may differ from that of a bank that never split.
 func TestSplitBankEqualsWholeBank(t *testing.T) {
-	seeds := uint64(150)
+	seeds := uint64(100)
 	if testing.Short() {
 		seeds = 25
 	}
@@ -268,8 +315,10 @@ func TestSplitBankEqualsWholeBank(t *testing.T) {
 				b.both(raise)
 			}
 			for round := range 4 {
-				for range b.rng.IntN(70) {
-					b.step()
+				for i := range 20 + b.rng.IntN(50) {
+					if b.step(); i == 15 {
+						b.both(func(w *world) { w.cut(uint32(round) + 1) })
+					}
 				}
 				if round < 3 {
 					b.both(raise)
@@ -279,22 +328,7 @@ func TestSplitBankEqualsWholeBank(t *testing.T) {
 					b.compare()
 				}
 			}
-			for range 4 {
-				for _, id := range b.whole.openIDs() {
-					b.both(func(w *world) { w.advance(id, 1) })
-					b.both(func(w *world) {
-						if _, open := w.open[id]; open {
-							w.advance(id, 2)
-						}
-					})
-				}
-			}
-			b.compare()
-			for id, l := range b.grown.shards {
-				if l.PreparedCount() > 0 {
-					t.Errorf("%s still has votes: %v", id, l.Prepared())
-				}
-			}
+			b.finish(4)
 		})
 		if !ok {
 			return
