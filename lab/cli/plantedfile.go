@@ -13,14 +13,20 @@ import (
 
 // catchHeader heads the file of known catching seeds.
 const catchHeader = `# Planted bugs, with a seed that catches each, and the checkers that fire at it. Written by ` + "`make planted`" + `, replayed by CI.
-# name	seed	ms under faults	seeds tried	checkers	the only kinds of faults, if it is not what the seed draws
+# name	seed	ms under faults	seeds tried	checkers	the only kinds of faults, if it is not what the seed draws	"splits", if the bank grows
 `
+
+// withSplits is the last field of a catch that needs sim.Options.Splits.
+const withSplits = "splits"
 
 // line is a catch in the file.
 func (c *catch) line() string {
 	line := fmt.Sprintf("%s\t%d\t%d\t%d\t%s", c.bug, c.seed, c.ms, c.tried, strings.Join(c.fired, ","))
 	if len(c.faults) > 0 {
 		line += "\t" + strings.Join(c.faults, ",")
+	}
+	if c.splits {
+		line += "\t" + withSplits
 	}
 	return line + "\n"
 }
@@ -36,6 +42,9 @@ func parseCatch(line string) (c catch, err error) {
 	c.seed, seedErr = strconv.ParseUint(fields[1], 10, 64)
 	c.ms, msErr = strconv.ParseInt(fields[2], 10, 64)
 	c.tried, triedErr = strconv.Atoi(fields[3])
+	if c.splits = len(fields) > 5 && fields[len(fields)-1] == withSplits; c.splits {
+		fields = fields[:len(fields)-1]
+	}
 	if len(fields) > 5 {
 		c.faults = strings.Split(fields[5], ",")
 	}

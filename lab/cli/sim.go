@@ -56,6 +56,7 @@ func simCommand() command {
 func simFlags(f *flag.FlagSet, o *sim.Options, duration time.Duration) {
 	f.Uint64Var(&o.Seed, "seed", 0, "`FIRST` seed (default: random)")
 	listFlag(f, &o.Faults, "faults", "comma-separated `KINDS` of faults, or none (default: chosen by the seed)")
+	f.BoolVar(&o.Splits, "splits", false, "add clusters at random moments while the bank runs")
 	o.DurationMs = duration.Milliseconds()
 	f.Func("duration", fmt.Sprintf("simulated `TIME` under faults (default %s)", duration), func(s string) error {
 		d, err := time.ParseDuration(s)

@@ -19,7 +19,7 @@ import (
 // checker knows what every shard has committed, what every client was told, and what must hold.
 type checker struct {
 	w        *world
-	shards   []*shardTruth // by shard id, from 1
+	shards   []*shardTruth // in the order of their ids
 	expected *big.Int
 	reads    []*readFact
 	audits   []*auditFact
@@ -43,7 +43,9 @@ type shardTruth struct {
 	voted   map[ledger.TransferID]uint64               // the index of its first row
 	// appliedAt is when an index was first applied anywhere.
 	appliedAt []int64
-	pauses    []pause // for audits, oldest first
+	pauses    []pause       // for audits, oldest first
+	changes   []tableChange // the i-th made version i+2
+	founders  []uint64      // the log's first voters
 }
 
 // modelAccount is an account by the naive model.
@@ -78,19 +80,38 @@ func newChecker(w *world) *checker {
 	return k
 }
 
-func (k *checker) truth(id shard.ID) *shardTruth { return k.shards[id-1] }
+// truth returns a shard's truth, or nil if no split has made the shard yet.
+func (k *checker) truth(id shard.ID) *shardTruth {
+	for _, t := range k.shards {
+		if t.id == id {
+			return t
+		}
+	}
+	return nil
+}
+
+// followed returns the truth of the log that a server has: that of its parent until its own shard exists.
+func (k *checker) followed(s *server) *shardTruth {
+	if t := k.truth(s.shard); t != nil {
+		return t
+	}
+	return k.truth(s.config.Cluster(s.shard).Parent)
+}
+
+// version returns the version of the placement table that the shard has logged.
+func (t *shardTruth) version() shard.Version { return t.ref.smap.Version() }
 
 // observe looks at a server's replica after each half of its turn, before anything is disclosed.
 func (k *checker) observe(s *server) {
 	if k.w.loss.struck {
 		return // what was committed is not known any more
 	}
-	t := k.truth(s.shard)
-	k.oneLeaderPerTerm(t, s)
+	k.oneLeaderPerTerm(s)
 	applied, _ := s.machine.State().Applied()
 	if applied == s.checked {
 		return
 	}
+	defer k.joins(s, s.checked)
 	for s.checked < applied {
 		entries, err := s.log.Entries(s.checked+1, applied+1, math.MaxUint64)
 		if err != nil || len(entries) == 0 {
@@ -99,14 +120,14 @@ func (k *checker) observe(s *server) {
 			return
 		}
 		for _, e := range entries {
-			k.committed(t, s, e)
+			k.committed(k.followed(s), s, e)
 			if k.w.stopped {
 				return
 			}
 			s.checked = e.GetIndex()
 		}
 	}
-	k.equalStates(t, s, applied)
+	k.equalStates(k.followed(s), s, applied)
 }
 
 // restored looks at the state that a checkpoint gave a server.
@@ -114,7 +135,7 @@ func (k *checker) restored(s *server) {
 	if k.w.loss.struck {
 		return
 	}
-	t := k.truth(s.shard)
+	t := k.followed(s)
 	if s.checked >= uint64(len(t.chains)) {
 		k.w.fail(CheckChain, "%s restores a checkpoint at %d of %s, which nobody has applied", s.name(), s.checked, t.id)
 		return
@@ -137,19 +158,28 @@ func sameRow(a, b ledger.Row) bool {
 }
 
 // oneLeaderPerTerm: two servers of a shard never lead in the same term.
-func (k *checker) oneLeaderPerTerm(t *shardTruth, s *server) {
+func (k *checker) oneLeaderPerTerm(s *server) {
 	leads := s.machine.Group.IsLeader()
 	if !leads {
 		s.leads = false
 		return
 	}
-	term := s.machine.Group.Term()
+	t, term := k.truth(s.shard), s.machine.Group.Term()
+	if s.machine.State().Shard() != s.shard {
+		k.w.fail(CheckLeader, "%s leads in term %d, but has not applied the split that makes %s", s.name(), term, s.shard)
+	}
+	if t == nil {
+		return // it has applied SPLIT in this very turn, and is looked at again in the next
+	}
 	if other, ok := t.leaders[term]; ok && other != s.id {
 		k.w.fail(CheckLeader, "servers %s and %s both lead %s in term %d", other, s.id, t.id, term)
 	}
 	if _, ok := t.leaders[term]; !ok {
 		t.leaders[term] = s.id
 		k.w.count("bank", "elections", 1)
+		if split, _, ok := k.w.table.Origin(t.id); ok && len(t.leaders) == 1 {
+			k.w.nemesis.aim(split, s)
+		}
 	}
 	s.leads = true
 	s.ledLate = s.ledLate || s.trouble != ""
@@ -164,6 +194,9 @@ func (k *checker) committed(t *shardTruth, s *server, e *raftpb.Entry) {
 				s.name(), i, t.id, e.GetTerm(), first.GetTerm())
 		}
 		return
+	}
+	if t.founders == nil {
+		t.founders, _ = s.dir.Members()
 	}
 	k.apply(t, e)
 }
@@ -188,10 +221,14 @@ func (k *checker) apply(t *shardTruth, e *raftpb.Entry) {
 	t.appliedAt = append(t.appliedAt, k.w.now)
 	k.w.count("bank", "log entries", 1)
 	k.w.note('e', uint64(t.id), e.GetIndex(), e.GetData())
+	var child *shardTruth
 	if e.GetType() != raftpb.EntryNormal || len(e.GetData()) == 0 {
-		t.state.Skip(e.GetIndex(), e.GetTerm())
+		t.skip(e)
 		if e.GetType() == raftpb.EntryConfChange {
 			k.promoted(e)
+			if t.ref.handover != nil {
+				k.w.nemesis.aim(t.ref.handover.Split, nil)
+			}
 		}
 		k.chainHolds(t, e, nil, nil)
 	} else {
@@ -209,15 +246,31 @@ func (k *checker) apply(t *shardTruth, e *raftpb.Entry) {
 			k.w.nemesis.barrier(t.id)
 		}
 		k.storyOf(t, e, entry, results)
+		before := t.ref.refPlacement
 		k.answersAsModelled(t, e.GetIndex(), entry, results)
 		k.chainHolds(t, e, e.GetData(), results)
+		child = k.followSteps(t, entry, before)
 	}
+	k.followRows(t)
+	if child != nil {
+		k.followRows(child)
+	}
+}
+
+// noOutcome lists the kinds of rows that change the state of no id.
+var noOutcome = []ledger.RowKind{ledger.RowOpen, ledger.RowSet, ledger.RowErase, ledger.RowExtend, ledger.RowSplit, ledger.RowHandover, ledger.RowMoved}
+
+// followRows takes the chain and the rows that the last entry has added.
+func (k *checker) followRows(t *shardTruth) {
 	_, sum := t.state.Chain()
 	t.chains = append(t.chains, sum)
 	rows := t.state.Rows(t.rows, int(t.state.RowCount()-t.rows))
 	t.rows += uint64(len(rows))
 	for i := range rows {
-		if rows[i].Later || rows[i].Kind == ledger.RowOpen || rows[i].Kind == ledger.RowSet || rows[i].Kind == ledger.RowErase || rows[i].Kind == ledger.RowExtend {
+		if rows[i].Kind == ledger.RowSplit {
+			t.changes = append(t.changes, tableChange{rows[i].Index, rows[i].Position, rows[i].TimeNs})
+		}
+		if rows[i].Later || slices.Contains(noOutcome, rows[i].Kind) {
 			continue
 		}
 		k.noteSweep(t, &rows[i])
@@ -312,6 +365,8 @@ func itemText(c *ledger.Command, i int) string {
 		return "genesis"
 	case ledger.CmdBarrier, ledger.CmdVoid, ledger.CmdRelease, ledger.CmdAllocate:
 		return fmt.Sprintf("%s %d", c.Kind, c.Numbers[i])
+	case ledger.CmdPlacement:
+		return fmt.Sprintf("placement step %+v", c.Steps[i])
 	case ledger.CmdGreet:
 		return fmt.Sprintf("greeting of %s, term %d", c.Greetings[i].Shard, c.Greetings[i].Term)
 	}
@@ -349,6 +404,9 @@ func (k *checker) row(t *shardTruth, r *ledger.Row) {
 		k.abortIsLegal(t, r)
 	case ledger.RowTombstone:
 		k.abortIsLegal(t, r)
+		if r.Reason == ledger.ReasonMoved {
+			k.leftBehind(t, r)
+		}
 	case ledger.RowHold, ledger.RowHoldEnd: // refShard knows holds
 	default:
 		panic("unreachable: row kind")

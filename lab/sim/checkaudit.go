@@ -18,13 +18,14 @@ type auditFact struct {
 	by         string
 	start, end int64
 	number     uint32
+	version    shard.Version
 	parts      [][]byte
 }
 
 // auditEnds takes the outcome of an audit.
 func (k *checker) auditEnds(s *submission, by string, a *session.Audit) {
-	k.audits = append(k.audits, &auditFact{by: by, start: s.start, end: k.w.now, number: a.Number, parts: a.Parts})
-	k.pausedTogether(by, a.Number)
+	k.audits = append(k.audits, &auditFact{by: by, start: s.start, end: k.w.now, number: a.Number, version: a.Version, parts: a.Parts})
+	k.pausedTogether(by, a.Number, a.Version)
 }
 
 // confirmed: a shard that confirms that it withholds still did so when it was asked, or began to later.
@@ -78,8 +79,12 @@ func (k *checker) auditsAreRight(known map[*content]int64) {
 
 // totalsAreRight compares each shard's part with the model.
 func (k *checker) totalsAreRight(a *auditFact) bool {
-	want := map[shard.ID]*big.Int{}
-	for _, c := range k.w.topology.Clusters {
+	want, topology := map[shard.ID]*big.Int{}, k.w.topology.At(a.version)
+	if len(a.parts) != len(topology.Clusters) {
+		k.w.fail(CheckSnapshot, "%s, audit %d: %d parts for %d shards", a.by, a.number, len(a.parts), len(topology.Clusters))
+		return false
+	}
+	for _, c := range topology.Clusters {
 		n := ledger.Units(c.Range.Len()).Big()
 		want[c.Shard] = n.Mul(n, new(big.Int).SetUint64(k.w.plan.opening))
 	}
@@ -88,7 +93,7 @@ func (k *checker) totalsAreRight(a *auditFact) bool {
 			continue
 		}
 		for _, n := range c.nets {
-			if p, ok := k.w.topology.ShardOf(n.account); ok {
+			if p, ok := topology.ShardOf(n.account); ok {
 				want[p].Add(want[p], n.signed())
 			}
 		}
@@ -100,11 +105,11 @@ func (k *checker) totalsAreRight(a *auditFact) bool {
 			k.w.fail(CheckSnapshot, "%s, audit %d: part %d cannot be read: %v", a.by, a.number, i, err)
 			return false
 		}
-		got, ok := new(big.Int), len(part.Totals) > 0
-		if ok {
+		got, ok := new(big.Int), true // a child may have no account in the founding currency
+		if len(part.Totals) > 0 && part.Totals[0].Currency == topology.Currency.String() {
 			got, ok = got.SetString(part.Totals[0].Customers, 10)
 		}
-		id := k.shards[i].id
+		id := topology.Clusters[i].Shard
 		if !ok || part.Shard != int(id) || got.Cmp(want[id]) != 0 {
 			k.w.fail(CheckSnapshot, "%s, audit %d: %s holds %+v, the model says %s",
 				a.by, a.number, id, part.Totals, want[id])
@@ -127,7 +132,7 @@ func (k *checker) totalsAreRight(a *auditFact) bool {
 			return false
 		}
 	}
-	if len(a.parts) != len(k.shards) || sum.Cmp(k.expected) != 0 {
+	if sum.Cmp(k.expected) != 0 {
 		k.w.fail(CheckSnapshot, "%s, audit %d: %d parts hold %s, and the bank was opened with %s",
 			a.by, a.number, len(a.parts), sum, k.expected)
 		return false

@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"raftbank/internal/core/ledger"
+	"raftbank/internal/core/shard"
 	"raftbank/internal/core/txn"
 )
 
@@ -13,7 +14,7 @@ func (k *checker) settled() bool { return k.unsettled() == "" }
 
 // unsettled says what still moves, or is down.
 func (k *checker) unsettled() string {
-	var out []string
+	out := k.unfinishedGrowth()
 	say := func(format string, args ...any) { out = append(out, fmt.Sprintf(format, args...)) }
 	for _, t := range k.shards {
 		leaders, led := 0, false // by a healthy server, by one in trouble that is heard now and then
@@ -59,11 +60,16 @@ func (k *checker) unsettled() string {
 func (k *checker) atEnd() {
 	k.conservation()
 	k.removedStayOut()
+	k.learnersAreRemoved()
+	k.accountsHaveOneOwner()
+	k.eventsComeOnce()
 	k.modelAgrees()
 	k.statementsAreRight()
 	k.clerksAreRight()
 	k.pastIsRight()
-	k.backupsAreRight()
+	if k.w.table.Version() == shard.FirstVersion {
+		k.backupsAreRight()
+	}
 	for _, c := range k.w.load.order {
 		k.outcomeStands(c)
 	}
@@ -123,4 +129,18 @@ func (k *checker) outcomeStands(c *content) {
 	case c.unavailable && committed != 0 && c.asks == 1 && !c.copied:
 		k.w.fail(CheckFailure, "%s was told to be surely not applied; it is committed", c.ID)
 	}
+}
+
+// accountsAreModelled: all accounts of a shard are what the reference says. A violation is that of check.
+func (k *checker) accountsAreModelled(t *shardTruth, check Check) bool {
+	for key, want := range t.ref.accounts { // order does not show, but in the text of a failure
+		got, _ := t.state.Part(key.account, want.currency)
+		if got.CreditsPosted != amountOf(want.in) || got.DebitsPosted != amountOf(want.out) || got.Held != amountOf(want.held) ||
+			got.CreditsPending != amountOf(want.incoming) || got.DebitsPending != amountOf(want.reserved) ||
+			got.CreditLine != amountOf(want.line) || got.State != want.state {
+			k.w.fail(check, "account %d of %s is %+v, the model says %+v", key.account, t.id, got, want)
+			return false
+		}
+	}
+	return true
 }

@@ -61,7 +61,7 @@ func (k *checker) readsHaveAnOrder() {
 	legs := k.postedLegs()
 	answers := make([][]*readAnswer, len(k.shards))
 	for i, r := range k.reads {
-		id, _ := k.w.topology.ShardOf(r.account)
+		id, _ := k.w.founding.ShardOf(r.account) // a child continues its parent's indexes
 		if i == 0 || k.reads[i-1].ask != r.ask {
 			answers[id-1] = append(answers[id-1], &readAnswer{})
 		}

@@ -38,7 +38,9 @@ func (k *checker) pastIsRight() {
 	for _, t := range k.shards {
 		states[t.id] = t.state
 	}
-	k.auditsRepeat(books, states, finalBefore(states), "at the end")
+	if !slices.ContainsFunc(k.shards, func(t *shardTruth) bool { return t.version() != k.w.table.Version() }) { // or it is beyond the promise
+		k.auditsRepeat(books, states, finalBefore(states), "at the end")
+	}
 }
 
 // finalBefore returns the earliest time that is not final on all shards.
@@ -80,7 +82,7 @@ func (k *checker) restoredPastIsRight(states map[shard.ID]*ledger.State, beforeN
 
 // auditOn runs an audit without a network. ok is false if it cannot be run or would have to wait.
 func (k *checker) auditOn(states map[shard.ID]*ledger.State, atNs int64) (result string, ok bool) {
-	a := pastaudit.New(k.w.topology.Map(), atNs)
+	a := pastaudit.New(k.w.table, atNs)
 	for queries := a.Round(); len(queries) > 0; queries = a.Round() {
 		var bodies [][]byte
 		for _, q := range queries {
@@ -125,6 +127,15 @@ func auditText(r pastaudit.Result) string {
 	return strings.Join(lines, "\n")
 }
 
+// keeperOf returns the shard in whose books the model has an account that was read on a shard. A
+// customer's past moves with the account, and that of the bank's own accounts stays.
+func (k *checker) keeperOf(a shard.Account, readOn shard.ID) shard.ID {
+	if a.OfBank() {
+		return readOn
+	}
+	return k.w.home(a)
+}
+
 func (k *checker) pastBalancesAreRight(books *refBooks, f *pastBalanceFact) {
 	var got, want []string
 	unknown := map[string]bool{} // accounts whose settings the server has not indexed yet
@@ -132,7 +143,18 @@ func (k *checker) pastBalancesAreRight(books *refBooks, f *pastBalanceFact) {
 		unknown[a.Account] = a.State == ""
 		got = append(got, fmt.Sprint(a.Account, " ", a.Currency, " ", a.Balance, " ", a.Held, " ", a.PendingIn, " ", a.PendingOut, " ", a.CreditLine, " ", a.State))
 	}
-	for key, a := range books.accountsAt(f.shard, f.atNs) { // order does not show: it is sorted below
+	accounts := map[refKey]*refThen{}
+	for _, id := range books.shards {
+		if k.w.ancestor(id, f.version) != f.shard {
+			continue
+		}
+		for key, a := range books.accountsAt(id, f.atNs) { // order does not show
+			if id == k.keeperOf(key.account, f.shard) {
+				accounts[key] = a
+			}
+		}
+	}
+	for key, a := range accounts { // order does not show: it is sorted below
 		if !slices.Contains(f.asked, key.account) || !a.exists {
 			continue
 		}
@@ -172,7 +194,7 @@ func (k *checker) periodIsRight(books *refBooks, f *periodFact) {
 		return
 	}
 	opening := new(big.Int)
-	for _, e := range books.entries[f.shard] {
+	for _, e := range books.entries[k.keeperOf(f.account.account, f.shard)] {
 		switch {
 		case e.key != f.account || !e.line || e.dateNs >= f.toNs:
 		case e.dateNs < f.fromNs:

@@ -4,6 +4,7 @@ import (
 	"math"
 	"slices"
 
+	"raftbank/internal/core/shard"
 	"raftbank/internal/core/wire"
 )
 
@@ -40,16 +41,18 @@ func (t *shardTruth) pauseFor(number uint32) (pause, bool) {
 	return t.pauses[i], true
 }
 
-// pausedTogether checks that, for a proven audit, there was an instant at which all shards withheld.
-func (k *checker) pausedTogether(by string, number uint32) {
+// pausedTogether checks that, for a proven audit, there was an instant at which all shards of
+// its version withheld, each of them under that version.
+func (k *checker) pausedTogether(by string, number uint32, version shard.Version) {
 	if k.w.loss.struck {
 		return
 	}
 	fromUs, untilUs := int64(math.MinInt64), int64(math.MaxInt64)
-	for _, t := range k.shards {
+	for _, id := range k.w.table.At(version).Shards() {
+		t := k.truth(id)
 		p, ok := t.pauseFor(number)
-		if !ok {
-			k.w.fail(CheckSnapshot, "%s proved audit %d, for which %s never withheld", by, number, t.id)
+		if !ok || t.versionAt(p.index) != version {
+			k.w.fail(CheckSnapshot, "%s proved audit %d, for which %s never withheld under version %d", by, number, t.id, version)
 			return
 		}
 		fromUs, untilUs = max(fromUs, p.fromUs), min(untilUs, p.untilUs)
@@ -65,7 +68,7 @@ func (k *checker) withholdsBalances(s *server, r *wire.Reply) {
 	if s.machine == nil || len(r.Balances) == 0 {
 		return
 	}
-	p, ok := k.truth(s.shard).pauseFor(s.machine.State().Withholding())
+	p, ok := k.followed(s).pauseFor(s.machine.State().Withholding())
 	if ok && r.Applied > p.index {
 		k.w.fail(CheckSnapshot, "%s withholds for audit %d from entry %d on, but sends a balance as of entry %d",
 			s.name(), p.number, p.index, r.Applied)

@@ -187,7 +187,7 @@ func subsetSum(amounts []uint64, sum uint64) bool {
 
 // sumsAt returns an account's sums at an index.
 func (k *checker) sumsAt(a shard.Account, index uint64) (point, bool) {
-	id, _ := k.w.topology.ShardOf(a)
+	id := k.w.home(a)
 	points := k.truth(id).model[a].points
 	i := sort.Search(len(points), func(i int) bool { return points[i].index > index })
 	if i == 0 {

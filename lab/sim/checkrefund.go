@@ -47,7 +47,8 @@ func (k *checker) followRefunds(t *shardTruth, r *ledger.Row) {
 		}
 		return
 	}
-	if f.votedYes[c] = append(f.votedYes[c], t.id); len(f.votedYes[c]) == len(c.parts) {
+	f.votedYes[c] = append(f.votedYes[c], t.id)
+	if !slices.ContainsFunc(c.parts, func(p shard.ID) bool { return !slices.Contains(f.votedYes[c], p) }) {
 		f.acceptedAt[c] = k.w.now
 		if isRefund {
 			k.w.count("refund", "committed", 1)
@@ -134,14 +135,15 @@ func (k *checker) refundsAnswered(s *submission, by string, body []byte) {
 		return // the query was rejected
 	}
 	acknowledged := func(c *content) bool { return c.told == txn.DecidedCommitted && c.toldAt < s.start }
+	table := k.w.table.At(s.version)
 	for _, p := range k.w.load.byID[s.id] {
-		if acknowledged(p) && slices.Contains(p.parts, s.shard) && answer.State != "committed" {
+		if acknowledged(p) && slices.Contains(p.placedBy(table).parts, s.shard) && answer.State != "committed" {
 			k.w.fail(CheckRefunds, "%s read %s as %s on %s after it was acknowledged", by, s.id, answer.State, s.shard)
 		}
 	}
 	for _, r := range k.refunds.byPayment[s.id] {
 		shown := slices.ContainsFunc(answer.Refunds, func(a api.Refund) bool { return a.ID == r.ID.String() && a.State == "committed" })
-		if acknowledged(r) && slices.Contains(r.payers, s.shard) && !shown {
+		if acknowledged(r) && slices.Contains(r.placedBy(table).payers, s.shard) && !shown {
 			k.w.fail(CheckRefunds, "%s read the refunds of %s on %s without %s, which was acknowledged", by, s.id, s.shard, r.ID)
 		}
 	}

@@ -46,7 +46,7 @@ func (k *checker) reconsider(id ledger.TransferID) {
 			k.refusals.effect[c] = make([]int64, len(c.nets))
 		}
 		for i, n := range c.nets {
-			home, _ := k.w.topology.ShardOf(n.account)
+			home := k.w.home(n.account)
 			have, want := &k.refusals.effect[c][i], int64(0)
 			switch {
 			case n.credit && len(yes) == len(c.parts):

@@ -30,6 +30,8 @@ const (
 	CheckTime         Check = "time"
 	CheckRefunds      Check = "refunds"
 	CheckPast         Check = "past"
+	CheckPlacement    Check = "placement"
+	CheckEvents       Check = "events"
 	CheckHash         Check = "hash"
 	CheckChain        Check = "chain"
 	CheckReplay       Check = "replay"
@@ -50,8 +52,8 @@ const (
 func Checks() []Check {
 	return []Check{
 		CheckConservation, CheckFloor, CheckAtomicity, CheckDurable, CheckFailure, CheckAgreement, CheckOnce, CheckPendingAge,
-		CheckReservations, CheckLinear, CheckReads, CheckSnapshot, CheckBackup, CheckSession, CheckRefusal, CheckOrder, CheckHolds, CheckRefunds, CheckTime, CheckPast, CheckHash, CheckReplay, CheckChain,
-		CheckLeader, CheckLog, CheckModel, CheckCertificates, CheckRecovery, CheckIdentity, CheckFrames, CheckStop, CheckProgress,
+		CheckReservations, CheckLinear, CheckReads, CheckSnapshot, CheckBackup, CheckSession, CheckRefusal, CheckOrder, CheckHolds, CheckRefunds, CheckTime, CheckPast,
+		CheckPlacement, CheckEvents, CheckHash, CheckReplay, CheckChain, CheckLeader, CheckLog, CheckModel, CheckCertificates, CheckRecovery, CheckIdentity, CheckFrames, CheckStop, CheckProgress,
 		CheckPanic, CheckLoss,
 	}
 }

@@ -16,18 +16,23 @@ func (k *checker) statesFacts(s *server, r *wire.Reply) {
 		return
 	}
 	k.withholdsBalances(s, r)
+	k.statesTable(s, r)
+	t := k.followed(s)
 	for i := range r.Blocks {
 		b := &r.Blocks[i]
 		for j := range b.Votes {
 			v := &b.Votes[j]
 			k.withholds(s, v)
 			if v.Fact == ledger.FactNumber {
-				if v.Epoch == 0 || v.Epoch > k.truth(s.shard).ref.allocated {
+				if v.Epoch == 0 || v.Epoch > t.ref.allocated {
 					k.w.fail(CheckCertificates, "%s certifies audit number %d, which %s has not given out", s.name(), v.Epoch, s.shard)
 				}
 				continue
 			}
-			if state, voted := k.truth(s.shard).holds(v); !supports(state, voted, v.Fact) {
+			if b.Version() < t.versionAt(t.voted[v.ID]) || b.Version() > t.version() {
+				k.w.fail(CheckCertificates, "%s certifies a fact about %s with version %d, which %s did not have then", s.name(), v.ID, b.Version(), s.shard)
+			}
+			if state, voted := k.voteHolder(t, b.Version(), v).holds(v); !supports(state, voted, v.Fact) {
 				k.w.fail(CheckCertificates, "%s certifies fact %d about %s, which at %s is %s", s.name(), v.Fact, v.ID, s.shard, state)
 			}
 		}
@@ -45,7 +50,7 @@ func (t *shardTruth) holds(v *txn.Vote) (state ledger.TransferState, votedYes bo
 		return ledger.Aborted, false // the id is taken by other content
 	}
 	// An abort after a vote has a row of its own.
-	return o.State, o.State != ledger.Aborted || o.FinalPos != o.VotePos
+	return o.State, o.State != ledger.Aborted || o.FinalPos != o.VotePos && !o.Moved()
 }
 
 // supports: a replica that is behind may still state the yes of a transfer that was aborted since.
@@ -148,7 +153,7 @@ func (k *checker) refused(s *server, fatal *damage) {
 // mayTakePart: a server whose disk was emptied is not let into its group, and none starts that was told that it
 // once acknowledged more than its disk holds.
 func (k *checker) mayTakePart(s *server) {
-	if s.suspect == string(faultWipe) {
+	if s.suspect == string(faultWipe) && k.truth(s.shard) != nil && !k.truth(s.shard).ref.members.Has(s.raftID()) { // a new server may become a learner again
 		k.w.fail(CheckIdentity, "%s takes part with a disk that was emptied", s.name())
 	}
 	if self := s.former.Self(); s.outdated != 0 {

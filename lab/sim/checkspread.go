@@ -14,18 +14,22 @@ func (k *checker) belowLevel(c *content) bool {
 }
 
 // asksInOrder checks a PREPARE that an honest client sends. A payer shard is asked only after all
-// lower payer shards have voted, and no shard is asked while another one's level is too low to
+// earlier payer shards have voted, and no shard is asked while another one's level is too low to
 // vote, because that would use up the id.
 func (k *checker) asksInOrder(by string, m *wire.PrepareRequest) {
 	for _, digest := range m.Digests {
 		c := k.w.load.contents[digest]
-		if c == nil || c.oldRefusal() == ledger.ReasonNone {
+		if c == nil {
+			continue
+		}
+		p := c.placedBy(k.w.table.At(m.Placement))
+		if p.oldRefusal() == ledger.ReasonNone {
 			continue
 		}
 		if k.belowLevel(c) {
 			k.w.fail(CheckOrder, "%s asks %s to vote on %s before all of %v are upgraded", by, m.Shard, c.ID, c.parts)
 		}
-		for _, lower := range c.payers[:max(0, slices.Index(c.payers, m.Shard))] {
+		for _, lower := range p.payers[:max(0, slices.Index(p.payers, m.Shard))] {
 			if k.truth(lower).stateOf(c) == ledger.None {
 				k.w.fail(CheckOrder, "%s asks %s to vote on %s before %s has voted", by, m.Shard, c.ID, lower)
 			}
@@ -38,9 +42,10 @@ func (k *checker) asksInOrder(by string, m *wire.PrepareRequest) {
 func (k *checker) refusedForLevel(s *submission, by string, reason ledger.Reason) {
 	k.w.count("transfer", "refused until the upgrade is finished", 1)
 	s.content.unavailable = true
-	if reason != s.content.oldRefusal() || !s.belowLevel || k.w.load.clerks.upgrade.from == 0 {
+	p := s.content.placedBy(k.w.founding.Map()) // a bank splits only when all its shards have the level
+	if reason != p.oldRefusal() || !s.belowLevel || k.w.load.clerks.upgrade.from == 0 {
 		k.w.fail(CheckRefusal, "%s was told %s for %s, with participants %v and payers on %v (one was below the level: %t)",
-			by, reason, s.id, s.content.parts, s.content.payers, s.belowLevel)
+			by, reason, s.id, p.parts, p.payers, s.belowLevel)
 	}
 }
 
@@ -48,7 +53,7 @@ func (k *checker) refusedForLevel(s *submission, by string, reason ledger.Reason
 // then, a retry could still ask the remaining payer shards and commit. An operation that is malformed,
 // or names an account of no shard, can never commit and is not sent.
 func (k *checker) abortIsRecorded(c *content, by string) {
-	_, unroutable := ledger.Route(k.w.topology.Map(), c.op)
+	_, unroutable := ledger.Route(k.w.table, c.op)
 	if len(c.payers) > 1 && unroutable == ledger.ReasonNone && ledger.Check(c.op) == ledger.ReasonNone &&
 		!slices.ContainsFunc(c.parts, func(id shard.ID) bool { return k.truth(id).stateOf(c) == ledger.Aborted }) {
 		k.w.fail(CheckFailure, "%s was told that %s aborted, but none of %v has aborted it", by, c.ID, c.parts)
@@ -78,7 +83,7 @@ func (k *checker) showsNoFreeMoneyAsReserved(s *submission, by string, b *wire.B
 	if b.DebitsPending.IsZero() {
 		return
 	}
-	t, most := k.truth(s.shard), uint64(0)
+	t, most := k.truth(k.w.home(b.Account)), uint64(0)
 	for _, c := range k.refusals.reserved[b.Account] {
 		o, _ := t.state.Lookup(c.ID)
 		if prepared := o.State == ledger.Prepared || o.Index > point; prepared && t.voted[c.ID] <= point && (c.abortedAt == 0 || c.abortedAt >= s.start) {

@@ -14,7 +14,9 @@ type shardTimes struct {
 	finalBeforeNs int64
 	timesVotes    bool
 	voteNs        map[ledger.TransferID]int64 // of YES votes; 0: not timed
-	arrivedNs     map[shard.Account]int64     // the latest date of a posted credit
+	// inheritedNs is the parent's lastingTime at the split that made the shard.
+	inheritedNs int64
+	arrivedNs   map[shard.Account]int64 // the latest date of a posted credit
 }
 
 func newShardTimes() shardTimes {
@@ -41,7 +43,7 @@ func (k *checker) rowIsInTime(t *shardTruth, r *ledger.Row) {
 			times.voteNs[id] = r.TimeNs
 		}
 	case r.Kind == ledger.RowCommit:
-		if want := k.commitTime(t, t.state.OperationOf(r)); r.CommitNs != want {
+		if want := k.commitTime(t.state.OperationOf(r)); r.CommitNs != want {
 			k.w.fail(CheckTime, "%s gives %s the commit time %d, but its votes give %d", t.id, id, r.CommitNs, want)
 		}
 	case r.Kind != ledger.RowIntra || r.State != ledger.Committed:
@@ -64,8 +66,8 @@ func (k *checker) spendsWhatHasArrived(t *shardTruth, r *ledger.Row) {
 }
 
 // commitTime returns the latest vote time of a transfer between shards, or 0 if a vote is not timed.
-func (k *checker) commitTime(t *shardTruth, op ledger.Operation) int64 {
-	route, _ := t.state.Route(op)
+func (k *checker) commitTime(op ledger.Operation) int64 {
+	route, _ := ledger.Route(k.w.table, op)
 	var votes []int64
 	for _, id := range route.Shards() {
 		votes = append(votes, k.truth(id).times.voteNs[op.ID()])
@@ -93,8 +95,8 @@ func (k *checker) toldTheTime(c *content, commitNs int64, by string) {
 	t := k.truth(c.parts[0])
 	o, _ := t.state.Lookup(c.ID)
 	want := o.DateNs
-	if len(c.parts) > 1 {
-		want = k.commitTime(t, c.op)
+	if intra := o.State == ledger.Committed && o.VotePos == o.FinalPos; len(c.parts) > 1 && !intra { // a split may have come since
+		want = k.commitTime(c.op)
 	}
 	if commitNs != want {
 		k.w.fail(CheckTime, "%s was told that %s committed at %d, but it committed at %d", by, c.ID, commitNs, want)
@@ -104,7 +106,7 @@ func (k *checker) toldTheTime(c *content, commitNs int64, by string) {
 // endsInTime: a restore gives a transfer that was prepared the commit time that it has in the old bank.
 func (k *checker) endsInTime(t *shardTruth, e ledger.Ending) {
 	o, _ := t.state.Lookup(e.ID)
-	if want := k.commitTime(t, o.Operation()); e.CommitNs != want {
+	if want := k.commitTime(o.Operation()); e.CommitNs != want {
 		k.w.fail(CheckTime, "a restore gives %s the commit time %d at %s, but its votes give %d", e.ID, e.CommitNs, t.id, want)
 	}
 }

@@ -26,9 +26,9 @@ type clerks struct {
 	sweepRng  random
 	accounts  []ledger.Named
 	holds     []heldMoney
-	revoked   map[shard.ID][]string // acknowledged
-	texts     []ledger.TransferID   // operations that were sent with text
-	erased    map[shard.ID][]ledger.TransferID
+	revoked   []*submission       // acknowledged
+	texts     []ledger.TransferID // operations that were sent with text
+	erased    []*submission       // acknowledged
 	sentTexts []sentText
 }
 
@@ -50,7 +50,7 @@ var clerkCurrencies = func() (all []shard.Currency) {
 }()
 
 func newClerks(w *world) clerks {
-	c := clerks{rng: newRandom(w.o.Seed, "clerks"), sweepRng: newRandom(w.o.Seed, "sweeps"), revoked: map[shard.ID][]string{}, erased: map[shard.ID][]ledger.TransferID{}}
+	c := clerks{rng: newRandom(w.o.Seed, "clerks"), sweepRng: newRandom(w.o.Seed, "sweeps")}
 	if slices.Contains(w.o.Faults, string(faultBriefJump)) { // it is about holds
 		c.share, c.holding, c.upgrade = 0.6, 0.7, drawUpgrade(w)
 	} else if c.rng.chance(0.5) {
@@ -77,15 +77,14 @@ func (l *workload) clerk(c *clientProc) {
 		if owner == 4 {
 			o.Name = strings.TrimPrefix(o.Name, "owner-") // allowed from ledger.LevelFacts on
 		}
-		home, _ := l.w.topology.ShardOf(shard.InSeries(shard.SeriesOf(shard.OwnerOf(o.Name)), 1))
+		home := c.home(shard.InSeries(shard.SeriesOf(shard.OwnerOf(o.Name)), 1))
 		o.Metadata, _ = l.drawMetadata()
 		l.change(c, home, o.Change())
 	case n < 18:
 		a := pick(k.rng, k.accounts)
-		home, _ := l.w.topology.ShardOf(a.Number)
-		now, _ := l.w.check.truth(home).state.Account(a.Number)
+		now, _ := l.w.check.truth(l.w.home(a.Number)).state.Account(a.Number)
 		metadata, sets := l.drawMetadata()
-		l.change(c, home, ledger.Settings{
+		l.change(c, c.home(a.Number), ledger.Settings{
 			SetsMetadata: sets, Metadata: metadata,
 			Account: a.Number, Version: now.Version, CreditLine: ledger.Units(uint64(k.rng.IntN(3) * 10)),
 			State: pick(k.rng, []ledger.AccountState{ledger.AccountOpen, ledger.AccountOpen, ledger.AccountOpen, ledger.AccountNoDebits, ledger.AccountNoCredits}),
@@ -93,14 +92,14 @@ func (l *workload) clerk(c *clientProc) {
 	case n < 20:
 		n := k.rng.IntN(100)
 		v := ledger.Revocation{Token: fmt.Sprintf("token-%d", n), Until: 1 << 40}
-		for i := range l.w.topology.Clusters {
-			l.change(c, l.w.topology.Clusters[i].Shard, v.Change())
+		for _, cluster := range c.view().Clusters {
+			l.change(c, cluster.Shard, v.Change())
 		}
-		l.change(c, l.w.topology.Clusters[0].Shard, ledger.Backup{Cut: uint32(1 + n), TimeNs: 1}.Change())
+		l.change(c, l.w.table.First(), ledger.Backup{Cut: uint32(1 + n), TimeNs: 1}.Change())
 		if len(k.texts) > 0 {
 			id := pick(k.rng, k.texts)
-			for i := range l.w.topology.Clusters {
-				l.change(c, l.w.topology.Clusters[i].Shard, ledger.EraseText(id))
+			for _, cluster := range c.view().Clusters {
+				l.change(c, cluster.Shard, ledger.EraseText(id))
 			}
 		}
 	case n < 28 && len(k.holds) > 0:
@@ -129,9 +128,9 @@ func (l *workload) endHold(c *clientProc, h heldMoney, kind ledger.Kind) {
 
 // changeHold sends a record that ends or extends a hold.
 func (l *workload) changeHold(c *clientProc, t ledger.Transfer) {
-	home, _ := l.w.topology.ShardOf(t.Debit)
+	home := c.home(t.Debit)
 	r := t.Record()
-	op := c.driver.Call(session.Call{Shard: home, Build: func(hd wire.Header) wire.Message {
+	op := c.call(session.Call{Shard: home, Build: func(hd wire.Header) wire.Message {
 		return &wire.TransferRequest{Header: hd, Again: true, Records: []ledger.Record{r}}
 	}})
 	l.begun(c, op, &submission{kind: askChange, shard: home})
@@ -203,10 +202,10 @@ func tooMuch(pay ledger.Transfer) ledger.Operation {
 
 // change asks a shard for a change.
 func (l *workload) change(c *clientProc, s shard.ID, change ledger.Change) {
-	op := c.driver.Call(session.Call{Shard: s, Build: func(h wire.Header) wire.Message {
+	op := c.call(session.Call{Shard: s, Build: func(h wire.Header) wire.Message {
 		return &wire.ChangeRequest{Header: h, Changes: []ledger.Change{change}}
 	}})
-	l.begun(c, op, &submission{kind: askChange, shard: s, change: change})
+	l.begun(c, op, &submission{kind: askChange, shard: s, change: change, version: c.view().Version()})
 }
 
 // changed takes the answer to a change.
@@ -216,9 +215,9 @@ func (k *clerks) changed(s *submission, r *wire.Result) {
 	}
 	switch s.change.Kind() {
 	case ledger.ChangeRevoke:
-		k.revoked[s.shard] = append(k.revoked[s.shard], string(s.change[9:]))
+		k.revoked = append(k.revoked, s)
 	case ledger.ChangeErase:
-		k.erased[s.shard] = append(k.erased[s.shard], ledger.TransferID(s.change[1:]))
+		k.erased = append(k.erased, s)
 	case ledger.ChangeOpen, ledger.ChangeOpenWithMetadata:
 		o := ledger.Named{Number: r.Account}
 		o.Name, _ = openedBy(s.change)
@@ -251,13 +250,8 @@ func (k *checker) timeIsOfAMajority(t *shardTruth, e *ledger.Entry) {
 func (k *checker) clerksAreRight() {
 	k.oneTextCounts()
 	for _, t := range k.shards {
-		for key, want := range t.ref.accounts { // order does not show, but in the text of a failure
-			got, _ := t.state.Part(key.account, want.currency)
-			if got.CreditsPosted != amountOf(want.in) || got.DebitsPosted != amountOf(want.out) || got.Held != amountOf(want.held) ||
-				got.CreditLine != amountOf(want.line) || got.State != want.state {
-				k.w.fail(CheckModel, "account %d of %s is %+v, the model says %+v", key.account, t.id, got, want)
-				return
-			}
+		if !k.accountsAreModelled(t, CheckModel) {
+			return
 		}
 		now, _ := t.state.Applied()
 		for _, s := range k.w.of(t.id) {
@@ -280,13 +274,14 @@ func (k *checker) clerksAreRight() {
 			if noted := s.machine.State().Marks().Backup.Cut; noted != t.ref.backup {
 				k.w.fail(CheckModel, "%s says that the last backup stands at cut %d, it was noted at %d", s.name(), noted, t.ref.backup)
 			}
-			for _, id := range k.w.load.clerks.erased[t.id] {
-				if o, ok := s.machine.State().Lookup(id); !ok || o.Operation().Text() != "" {
+			for _, erasure := range k.w.load.clerks.erased {
+				id := ledger.TransferID(erasure.change[1:])
+				if o, ok := s.machine.State().Lookup(id); k.w.ancestor(t.id, erasure.version) == erasure.shard && (!ok || o.Operation().Text() != "") {
 					k.w.fail(CheckDurable, "%s still has the text of %s: %q", s.name(), id, o.Operation().Text())
 				}
 			}
-			for _, token := range k.w.load.clerks.revoked[t.id] {
-				if !revoked[token] {
+			for _, revocation := range k.w.load.clerks.revoked {
+				if token := string(revocation.change[9:]); k.w.ancestor(t.id, revocation.version) == revocation.shard && !revoked[token] {
 					k.w.fail(CheckDurable, "%s has forgotten that %s was revoked", s.name(), token)
 				}
 			}

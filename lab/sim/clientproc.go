@@ -1,6 +1,7 @@
 package sim
 
 import (
+	"cmp"
 	"fmt"
 
 	"raftbank/internal/client/route"
@@ -21,9 +22,10 @@ type clientProc struct {
 	boot       uint64 // how often it has started or died: what was planned before does not happen
 	driver     *session.Driver[*conn, *asked]
 	flushDue   bool
-	busy       int   // operations of the workload in flight
-	readsAt    int64 // a slow reader: when it reads again
-	crashPoint int   // of this incarnation, 0: none
+	busy       int       // operations of the workload in flight
+	readsAt    int64     // a slow reader: when it reads again
+	crashPoint int       // of this incarnation, 0: none
+	operator   *operator // nil for a client of the workload
 }
 
 // asked is an operation of the workload: one submission, or those of a batch by their places. nil: answered.
@@ -52,10 +54,14 @@ func (c *clientProc) start(crashPoint int) {
 	}
 	c.boot++
 	c.up, c.crashPoint = true, crashPoint
-	c.driver = session.NewDriver(session.Options{Topology: c.w.topology, CrashPoint: crashPoint, Trace: c.w.story != nil}, c)
+	c.driver = session.NewDriver(session.Options{Topology: c.w.founding, CrashPoint: crashPoint, Trace: c.w.story != nil}, c)
 	c.flushDue, c.busy = false, 0
 	c.w.say(c.name(), "starts, crash point %d", crashPoint)
 	c.after(c.rng.between(0, clientTickUs), c.tick)
+	if c.operator != nil {
+		c.operator.run()
+		return
+	}
 	c.w.load.begin(c)
 }
 
@@ -83,6 +89,21 @@ func (c *clientProc) ask(op session.OpID, subs ...*submission) {
 	c.driver.Await(op, len(subs), (*asked)(&subs))
 	c.busy++
 	c.soon()
+}
+
+// view returns the topology that the client knows, which lacks the splits that it has not met yet.
+func (c *clientProc) view() *shard.Topology { return c.driver.Topology() }
+
+// home returns the shard of an account as the client knows it.
+func (c *clientProc) home(a shard.Account) shard.ID {
+	id, _ := c.view().ShardOf(a)
+	return id
+}
+
+// call sends a request whose shard was chosen by the client's present table, unless it names another.
+func (c *clientProc) call(call session.Call) session.OpID {
+	call.Version = cmp.Or(call.Version, c.view().Version())
+	return c.driver.Call(call)
 }
 
 // Dial implements session.Host.

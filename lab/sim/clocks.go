@@ -72,7 +72,7 @@ func (w *world) jumpBriefly(rng random) {
 		jumpNs, direction = -jumpNs, "back"
 	}
 	w.struck(faultBriefJump)
-	if slices.ContainsFunc(servers, func(s *server) bool { return len(w.check.truth(s.shard).ref.holds) > 0 }) {
+	if slices.ContainsFunc(servers, func(s *server) bool { return len(w.check.followed(s).ref.holds) > 0 }) {
 		w.count("bank", "brief jumps "+direction+" with open holds, "+which, 1)
 	}
 	for _, s := range servers {
@@ -97,6 +97,11 @@ func (k *checker) majorityTime(t *shardTruth, aheadNs func(*server) int64) int64
 	return latest[len(latest)-1-len(latest)/2]
 }
 
+// lastingTime is majorityTime without brief jumps. A child begins with its parent's time.
+func (k *checker) lastingTime(t *shardTruth) int64 {
+	return max(t.times.inheritedNs, k.majorityTime(t, func(s *server) int64 { return s.lastingNs }))
+}
+
 // holdKeepsItsTime: no hold expires, and no hold or capture is refused as too late, before the
 // hold's expiry by the clocks of a majority, with their brief jumps left out.
 func (k *checker) holdKeepsItsTime(t *shardTruth, r *ledger.Row) {
@@ -118,7 +123,7 @@ func (k *checker) holdKeepsItsTime(t *shardTruth, r *ledger.Row) {
 	if what == "" {
 		return
 	}
-	if now := k.majorityTime(t, func(s *server) int64 { return s.lastingNs }) / 1e9; now < end {
+	if now := k.lastingTime(t) / 1e9; now < end {
 		k.w.fail(CheckHolds, "%s at %s: %s at %d s, but the expiry is at %d s", record.ID, t.id, what, now, end)
 	}
 }

@@ -16,6 +16,10 @@
 //   - Messages pass through their encoding, so that nobody shares memory.
 //   - A process that crashes leaves nothing behind but its disk, and of that what disk.crash keeps.
 //
+// With Options.Splits the bank grows while it runs: grow.go has the new servers, operator.go drives
+// the split, and checksplit.go lets the checkers follow it. A run without that option draws nothing for
+// splits, because planted bugs and regression tests are recorded by seed.
+//
 // What a fault may do follows docs/PROTOCOL.md: at most a minority of a shard's replicas loses its
 // disk, and everything else may happen to everybody.
 //

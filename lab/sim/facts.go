@@ -14,7 +14,7 @@ func (l *workload) recordDecimals(c *clientProc) {
 	rng := l.clerks.rng
 	d := shard.Decimals{Currency: pick(rng, clerkCurrencies), Digits: uint8(rng.IntN(3))}
 	change := pick(rng, []ledger.Change{ledger.AddDecimals(d), ledger.ConfirmDecimals([]shard.Decimals{d})[0]})
-	l.change(c, pick(rng, l.w.topology.Clusters).Shard, change)
+	l.change(c, pick(rng, c.view().Clusters).Shard, change)
 }
 
 // recordDecimals is the reference for ChangeConfirmDecimals and ChangeAddDecimals.

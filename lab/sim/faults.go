@@ -68,6 +68,7 @@ const (
 	faultPutBack    fault = "put-back"
 	faultTorn       fault = "torn-copy"
 	faultEmptied    fault = "emptied"
+	faultAimed      fault = "at-split"
 )
 
 // FaultInfo describes a kind of fault.
@@ -141,6 +142,7 @@ func Faults() []FaultInfo {
 		{string(faultPutBack), "a majority of a shard's directories, or all, are replaced by copies from different moments", false},
 		{string(faultTorn), "all directories of the bank are replaced by copies that were taken one after the other", false},
 		{string(faultEmptied), "all directories of a shard are emptied", false},
+		{string(faultAimed), "with --splits: faults hit the parent and the new servers at the critical moments of a split", false},
 	}
 }
 

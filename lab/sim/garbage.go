@@ -7,7 +7,6 @@ import (
 	"hash/crc32"
 
 	"raftbank/internal/core/ledger"
-	"raftbank/internal/core/shard"
 	"raftbank/internal/core/wire"
 )
 
@@ -49,7 +48,7 @@ func (l *workload) pester() {
 	if !s.up {
 		return
 	}
-	h := wire.Header{Request: l.rng.Uint64(), Shard: s.shard, Placement: shard.FirstVersion}
+	h := l.w.header(l.rng.Uint64(), s.shard)
 	l.w.note('c', uint64(s.id), h.Request, nil)
 	for range 100 {
 		h.Request++
@@ -66,7 +65,7 @@ func (l *workload) scramble() {
 		return
 	}
 	k, s := known[0], pick(l.rng, l.w.servers)
-	h := wire.Header{Request: l.rng.Uint64(), Shard: s.shard, Placement: shard.FirstVersion}
+	h := l.w.header(l.rng.Uint64(), s.shard)
 	inquiry := wire.Inquiry{ID: k.ID, Digest: k.op.Digest(), Participants: k.parts}
 	frame := encoded(pick(l.rng, []wire.Message{
 		&wire.TransferRequest{Header: h, Records: k.op},

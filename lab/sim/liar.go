@@ -18,10 +18,13 @@ const maxOverheard = 64
 
 // overhear keeps certificates of replies, for liars to send where they do not belong.
 func (l *workload) overhear(r *wire.Reply) {
+	l.overhearTable(r.Table)
 	for i := range r.Blocks {
 		if b := &r.Blocks[i]; len(b.Votes) == 1 {
 			if t := l.traps[b.Votes[0].ID]; t != nil && !slices.Contains(t.content.parts, b.Shard) {
-				t.block = b
+				if t.block = b; t.voted {
+					l.spring(t.content.ID)
+				}
 			}
 		}
 		if len(l.blocks) < maxOverheard {
@@ -48,7 +51,7 @@ func (l *workload) lie() {
 	}
 	k := known[0]
 	s := pick(l.rng, l.w.servers)
-	h := wire.Header{Request: l.rng.Uint64(), Shard: s.shard, Placement: shard.FirstVersion}
+	h := l.w.header(l.rng.Uint64(), s.shard)
 	var m wire.Message
 	switch l.rng.IntN(4) {
 	case 0:
@@ -115,7 +118,7 @@ func (l *workload) tombstoneOf(id shard.ID, k *content, us int64) {
 	q := wire.Inquiry{ID: k.ID, Digest: k.op.Digest(), Participants: []shard.ID{id}}
 	for _, s := range l.w.of(id) {
 		l.send(s, us, &wire.InquireRequest{
-			Header: wire.Header{Request: l.rng.Uint64(), Shard: id, Placement: shard.FirstVersion},
+			Header: l.w.header(l.rng.Uint64(), id),
 			Poison: true, Reason: ledger.ReasonTimedOut, Items: []wire.Inquiry{q},
 		})
 	}
@@ -125,6 +128,7 @@ func (l *workload) tombstoneOf(id shard.ID, k *content, us int64) {
 type trap struct {
 	content *content
 	block   *txn.Block // the bystander's certificate, once it has come
+	voted   bool       // a participant had voted yes before the tombstone
 }
 
 // spring shows a bystander's certificate to the participants once one of them has voted yes; before that it
@@ -139,7 +143,7 @@ func (l *workload) spring(id ledger.TransferID) {
 		for _, s := range l.w.of(p) {
 			for range 3 {
 				l.send(s, l.rng.between(0, 50*millisecond), &wire.FinishRequest{
-					Header: wire.Header{Request: l.rng.Uint64(), Shard: p, Placement: shard.FirstVersion}, Blocks: []txn.Block{*t.block},
+					Header: l.w.header(l.rng.Uint64(), p), Blocks: []txn.Block{*t.block},
 				})
 			}
 		}
@@ -156,7 +160,7 @@ func (l *workload) tempt(t *shardTruth, r *ledger.Row) {
 		b := l.counterfeit(k, k.parts[(i+1)%len(k.parts)])
 		for _, s := range l.w.of(p) {
 			l.send(s, l.rng.between(0, 20*millisecond), &wire.FinishRequest{
-				Header: wire.Header{Request: l.rng.Uint64(), Shard: p, Placement: shard.FirstVersion}, Blocks: []txn.Block{b},
+				Header: l.w.header(l.rng.Uint64(), p), Blocks: []txn.Block{b},
 			})
 		}
 	}
@@ -186,7 +190,7 @@ func (l *workload) counterfeit(k *content, by shard.ID) txn.Block {
 func (l *workload) forged(k *content) txn.Block {
 	fact := pick(l.rng, []ledger.Fact{ledger.FactYes, ledger.FactAborted, ledger.FactCommitted})
 	b := txn.Block{
-		Bank: l.w.keys.Bank, Shard: shard.ID(l.rng.between(1, int64(l.w.plan.shards))), KeyID: 1,
+		Bank: l.w.keys.Bank, Shard: l.w.check.shards[l.rng.between(0, int64(len(l.w.check.shards))-1)].id, KeyID: 1,
 		Votes: []txn.Vote{{ID: k.ID, Digest: k.op.Digest(), Fact: fact}},
 	}
 	_, _ = l.rng.Read(b.MAC[:])
@@ -200,6 +204,9 @@ func (l *workload) misled() []txn.Block {
 		votes := slices.Clone(blocks[0].Votes)
 		votes[0].Fact = pick(l.rng, []ledger.Fact{ledger.FactYes, ledger.FactAborted, ledger.FactCommitted})
 		blocks[0].Votes = votes
+	}
+	if rng := l.w.growing.rng; l.w.o.Splits && rng.chance(0.3) {
+		blocks[1].Placement = shard.Version(rng.IntN(4))
 	}
 	return blocks
 }

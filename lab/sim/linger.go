@@ -34,9 +34,9 @@ func (n *nemesis) linger() {
 			continue
 		}
 		of := n.w.of(c.Shard)
-		for range rng.between(0, int64((n.w.plan.replicas-1)/2)) {
+		for range rng.between(0, int64(n.w.minority(c.Shard))) {
 			s := pick(rng, of)
-			if s.broken() || s.trouble != "" || n.broken(c.Shard)+n.troubled(c.Shard) >= (n.w.plan.replicas-1)/2 {
+			if s.broken() || s.trouble != "" || n.broken(c.Shard)+n.troubled(c.Shard) >= n.w.minority(c.Shard) {
 				continue
 			}
 			s.trouble = pick(rng, []trouble{troubleDown, troublePaused, troubleCut, troublePeer, troubleFlap, troubleSlow})

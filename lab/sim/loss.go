@@ -16,9 +16,10 @@ import (
 
 // loss is what a seed loses, and what is known of it.
 type loss struct {
-	rng  random
-	kind fault // "": nothing
-	at   int64
+	rng    random
+	kind   fault // "": nothing
+	at     int64
+	victim shard.ID // 0 until it is chosen
 	// copies are taken before the loss, in place of which they are put.
 	copies  map[*server]lossCopy
 	struck  bool
@@ -57,10 +58,14 @@ func newLoss(w *world) loss {
 // lose runs a seed with a loss to its end.
 func (w *world) lose() {
 	l := &w.loss
-	victims := w.of(shard.ID(l.rng.between(1, int64(w.plan.shards))))
+	if w.o.Splits { // a child can be the victim too
+		w.until(max(0, l.at-lossCopiesUs), func() bool { return false })
+	}
+	l.victim = w.check.shards[l.rng.between(0, int64(len(w.check.shards))-1)].id
+	victims := w.of(l.victim)
 	switch l.kind {
 	case faultTorn:
-		victims = w.servers
+		victims = slices.DeleteFunc(slices.Clone(w.servers), func(s *server) bool { return w.check.truth(s.shard) == nil && !s.joined })
 	case faultPutBack:
 		victims = slices.Clone(victims)
 		l.rng.Shuffle(len(victims), func(i, j int) { victims[i], victims[j] = victims[j], victims[i] })
@@ -216,7 +221,7 @@ func (k *checker) lossText() string {
 				break
 			}
 			switch o, ok := leaders[p].State().Lookup(c.ID); {
-			case ok && o.State == ledger.Prepared:
+			case ok && (o.State == ledger.Prepared || o.Moved()): // a split may have happened since the loss
 			case ok && o.State == ledger.Committed && o.HasRecord && o.Operation().Same(c.op):
 				committed++
 			default:

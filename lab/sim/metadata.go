@@ -1,10 +1,12 @@
 package sim
 
 import (
+	"encoding/binary"
 	"fmt"
 	"strings"
 
 	"raftbank/internal/core/ledger"
+	"raftbank/internal/core/shard"
 )
 
 // drawMetadata returns the metadata for a change of an account, and whether the change sets any.
@@ -15,6 +17,19 @@ func (l *workload) drawMetadata() (text string, sets bool) {
 		return "", sets
 	}
 	return fmt.Sprintf(`{"n":"%s"}`, strings.Repeat("x", rng.IntN(150))), true
+}
+
+// eraseCopies follows a change of an account's metadata, as package client does: the other shards
+// erase the copy that a split has left them.
+func (l *workload) eraseCopies(c *clientProc, s *submission) {
+	if s.change.Kind() != ledger.ChangeSetWithMetadata || s.version == shard.FirstVersion {
+		return
+	}
+	l.soon(c, millisecond, func() {
+		for _, cluster := range c.view().Clusters {
+			l.change(c, cluster.Shard, ledger.EraseMetadata(shard.Account(binary.LittleEndian.Uint64(s.change[1:]))))
+		}
+	})
 }
 
 // openedBy returns the name and the metadata in a change that opens an account.
@@ -53,6 +68,11 @@ func (k *checker) metadataIsRight(t *shardTruth, s *server) {
 			want++
 		}
 	}
+	for _, kept := range t.ref.copies { // order does not show
+		if kept {
+			want++
+		}
+	}
 	stored := 0
 	for _, row := range state.Rows(0, int(state.RowCount())) {
 		if row.Kind == ledger.RowSet && !row.Later && state.TextOf(&row) != "" {
@@ -60,6 +80,6 @@ func (k *checker) metadataIsRight(t *shardTruth, s *server) {
 		}
 	}
 	if stored != want {
-		k.w.fail(CheckDurable, "%s has %d texts of metadata in its history, but only %d accounts have metadata", s.name(), stored, want)
+		k.w.fail(CheckDurable, "%s has %d texts of metadata in its history, but only %d accounts have metadata here or had it when they moved away", s.name(), stored, want)
 	}
 }

@@ -51,6 +51,9 @@ func (n *nemesis) ends() []int {
 	for _, c := range n.w.clients {
 		ends = append(ends, -c.id)
 	}
+	for _, o := range n.w.growing.operators {
+		ends = append(ends, -o.proc.id)
+	}
 	return ends
 }
 

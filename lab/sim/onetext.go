@@ -40,7 +40,7 @@ func (l *workload) sendTwins(c *clientProc) {
 
 // textShard returns the shard whose text counts for a content.
 func (k *checker) textShard(c *content) shard.ID {
-	return (&refShard{smap: k.w.topology.Map()}).sides(c.op)[0].home
+	return (&refShard{smap: k.w.table}).sides(c.op)[0].home
 }
 
 // oneTextCounts checks that the readers of every shard get the same text for a transfer, and that a
@@ -60,7 +60,7 @@ func (k *checker) oneTextCounts() {
 				continue
 			}
 			own, at := state.StoredText(c.ID)
-			if want, same := counts(c, own.Text()); at == 0 && !same || at != 0 && at != k.textShard(c) {
+			if want, same := counts(c, own.Text()); at == 0 && !same || at != 0 && at != k.w.ancestor(k.textShard(c), k.truth(p).version()) {
 				k.w.fail(CheckAgreement, "%s has the text %q for %s and sends its readers to shard %d, but %q on %s counts", p, own.Text(), c.ID, at, want, k.textShard(c))
 				return
 			}

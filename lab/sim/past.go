@@ -26,6 +26,19 @@ type historians struct {
 	statements []*periodFact
 }
 
+// place is a shard, with the version of the table by which it was chosen.
+type place struct {
+	shard   shard.ID
+	version shard.Version
+}
+
+// pastAudit is an audit of a past time that is under way. It is dropped when the table changes.
+type pastAudit struct {
+	*pastaudit.Audit
+	atNs    int64
+	version shard.Version
+}
+
 type pastAuditFact struct {
 	by     string
 	atNs   int64
@@ -33,17 +46,17 @@ type pastAuditFact struct {
 }
 
 type pastBalanceFact struct {
-	by       string
-	atNs     int64
-	shard    shard.ID
+	by   string
+	atNs int64
+	place
 	asked    []shard.Account
 	accounts []api.Account
 }
 
 type periodFact struct {
-	by               string
-	fromNs, toNs     int64
-	shard            shard.ID
+	by           string
+	fromNs, toNs int64
+	place
 	account          refKey
 	lines            []api.HistoryLine
 	opening, closing string
@@ -66,23 +79,23 @@ func (l *workload) readPast(c *clientProc) bool {
 	if !h.rng.chance(h.share) {
 		return false
 	}
-	t := pick(h.rng, l.w.check.shards)
+	t, version := l.w.check.truth(pick(h.rng, c.view().Clusters).Shard), c.view().Version()
 	if t.state.Genesis() == nil {
 		return false
 	}
 	atNs := h.moment(t)
 	switch n := h.rng.IntN(10); {
 	case n < 4:
-		l.auditPast(c, pastaudit.New(l.w.topology.Map(), atNs), atNs, maxPastWaits)
+		l.auditPast(c, &pastAudit{pastaudit.New(c.view().Map(), atNs), atNs, version}, maxPastWaits)
 	case n < 8:
-		f := pastBalanceFact{by: c.name(), atNs: atNs, shard: t.id, asked: []shard.Account{shard.World, shard.Fees}}
+		f := pastBalanceFact{by: c.name(), atNs: atNs, place: place{t.id, version}, asked: []shard.Account{shard.World, shard.Fees}}
 		for range 6 {
-			f.asked = append(f.asked, l.pastAccount(t).account)
+			f.asked = append(f.asked, l.pastAccount(c, t).account)
 		}
 		l.balancesPast(c, f, "")
 	default:
 		from := h.moment(t)
-		f := &periodFact{by: c.name(), fromNs: min(from, atNs), toNs: max(from, atNs) + 1, shard: t.id, account: l.pastAccount(t)}
+		f := &periodFact{by: c.name(), fromNs: min(from, atNs), toNs: max(from, atNs) + 1, place: place{t.id, version}, account: l.pastAccount(c, t)}
 		l.statementPast(c, f, "")
 	}
 	return true
@@ -107,27 +120,31 @@ func (h *historians) moment(t *shardTruth) int64 {
 }
 
 // pastAccount draws an account of a shard: a founding one, a clerk's, or one of the bank's own.
-func (l *workload) pastAccount(t *shardTruth) refKey {
+func (l *workload) pastAccount(c *clientProc, t *shardTruth) refKey {
 	h := &l.historians
 	if len(l.clerks.accounts) > 0 && h.rng.chance(0.5) {
 		a := pick(h.rng, l.clerks.accounts)
-		if home, _ := l.w.topology.ShardOf(a.Number); home == t.id {
+		if c.home(a.Number) == t.id {
 			return keyOf(a.Number, a.Currency)
 		}
 		return keyOf(pick(h.rng, []shard.Account{shard.World, shard.Fees}), a.Currency)
 	}
-	return keyOf(l.w.topology.Cluster(t.id).Range.First+shard.Account(h.rng.IntN(l.w.plan.accounts)), 0)
+	r := c.view().Cluster(t.id).Range
+	if r.Len() == 0 {
+		return keyOf(shard.World, 0)
+	}
+	return keyOf(r.First+shard.Account(h.rng.IntN(int(r.Len()))), 0)
 }
 
 // query sends a strong query to a shard's leader, and calls then with the reply's body, or with nil
 // if the query has failed.
-func (l *workload) query(c *clientProc, s shard.ID, q wire.QueryRequest, then func(body []byte)) {
-	op := c.driver.Call(session.Call{Shard: s, Build: func(h wire.Header) wire.Message {
+func (l *workload) query(c *clientProc, at place, q wire.QueryRequest, then func(body []byte)) {
+	op := c.call(session.Call{Shard: at.shard, Version: at.version, Build: func(h wire.Header) wire.Message {
 		m := q
 		m.Header, m.Strong = h, true
 		return &m
 	}})
-	l.begun(c, op, &submission{kind: askPast, shard: s, query: &q, then: then})
+	l.begun(c, op, &submission{kind: askPast, shard: at.shard, query: &q, then: then})
 }
 
 // queried continues after a query, outside the client's own call.
@@ -145,24 +162,24 @@ func (l *workload) queried(c *clientProc, s *submission, r *session.Result) {
 }
 
 // auditPast runs the next round of an audit.
-func (l *workload) auditPast(c *clientProc, a *pastaudit.Audit, atNs int64, waits int) {
+func (l *workload) auditPast(c *clientProc, a *pastAudit, waits int) {
 	queries := a.Round()
 	if len(queries) == 0 {
 		l.w.count("past", "audits", 1)
-		l.historians.audits = append(l.historians.audits, pastAuditFact{c.name(), atNs, auditText(a.Result())})
+		l.historians.audits = append(l.historians.audits, pastAuditFact{c.name(), a.atNs, auditText(a.Result())})
 		return
 	}
 	bodies, open, failed := make([][]byte, len(queries)), len(queries), false
 	for i, q := range queries {
-		l.query(c, q.Shard, q.Request, func(body []byte) {
+		l.query(c, place{q.Shard, a.version}, q.Request, func(body []byte) {
 			bodies[i], open, failed = body, open-1, failed || body == nil
 			switch {
 			case open > 0:
 			case !failed && a.Take(bodies) != nil: // not upgraded yet, or before the bank existed
 			case !failed && a.Waiting() == nil:
-				l.auditPast(c, a, atNs, waits)
+				l.auditPast(c, a, waits)
 			case waits > 0:
-				c.after(200*millisecond, func() { l.auditPast(c, a, atNs, waits-1) })
+				c.after(200*millisecond, func() { l.auditPast(c, a, waits-1) })
 			}
 		})
 	}
@@ -171,7 +188,7 @@ func (l *workload) auditPast(c *clientProc, a *pastaudit.Audit, atNs int64, wait
 // balancesPast asks for balances at a time, and records them if they are said to be final.
 func (l *workload) balancesPast(c *clientProc, f pastBalanceFact, cursor string) {
 	q := wire.QueryRequest{Kind: wire.QueryPastAccounts, Accounts: f.asked, Text: strconv.FormatInt(f.atNs, 10), Cursor: cursor}
-	l.query(c, f.shard, q, func(body []byte) {
+	l.query(c, f.place, q, func(body []byte) {
 		var page api.PastAccounts
 		switch {
 		case json.Unmarshal(body, &page) != nil:
@@ -193,7 +210,7 @@ func (l *workload) statementPast(c *clientProc, f *periodFact, cursor string) {
 		Kind: wire.QueryPeriod, Account: f.account.account, Currency: f.account.currency, Cursor: cursor,
 		Text: fmt.Sprint(f.fromNs, f.toNs), Limit: uint32(l.historians.rng.between(1, 40)),
 	}
-	l.query(c, f.shard, q, func(body []byte) {
+	l.query(c, f.place, q, func(body []byte) {
 		var page api.Period
 		if json.Unmarshal(body, &page) != nil {
 			return

@@ -20,6 +20,8 @@ type Options struct {
 	Faults []string
 	// Checkers names those that look; none: all.
 	Checkers []string
+	// Splits lets operators grow the bank while it runs. Without it, a seed draws nothing for splits.
+	Splits bool
 	// KeepGoing gathers every checker that fires, instead of ending the run at the first violation.
 	KeepGoing bool
 	// Planted names a bug of package planted that the run has; empty: none.
@@ -85,6 +87,7 @@ const (
 type plan struct {
 	shards, replicas, clients int
 	accounts                  int // per shard
+	stride                    int // from one shard's first account to the next one's
 	opening                   uint64
 	durationUs                int64
 	segmentBytes              int64
@@ -136,6 +139,9 @@ func drawPlan(o Options, rng random) plan {
 	}
 	if p.accounts == 11 { // those that clerks open fill another page of the checkpoint
 		p.accounts = 60
+	}
+	if p.stride = 1000; o.Splits { // only a valid topology can grow, and that has no gaps
+		p.stride = p.accounts
 	}
 	p.delayMaxUs = p.delayMinUs + rng.between(50, 20_000)
 	p.drawFaults(o, rng)
@@ -204,13 +210,17 @@ func (p *plan) topology() *shard.Topology {
 	t := &shard.Topology{OpeningBalance: p.opening}
 	server := shard.ServerID(1)
 	for i := range p.shards {
-		first := shard.Account(i*1000 + 1)
+		first := shard.Account(i*p.stride + 1)
 		c := shard.Cluster{Shard: shard.ID(i + 1), Range: shard.Range{First: first, Last: first + shard.Account(p.accounts) - 1}}
 		for range p.replicas {
-			c.Servers = append(c.Servers, shard.Server{ID: server, Addr: fmt.Sprintf("10.0.0.%d:9000", server)})
+			c.Servers = append(c.Servers, addressOf(server))
 			server++
 		}
 		t.Clusters = append(t.Clusters, c)
 	}
 	return t
+}
+
+func addressOf(id shard.ServerID) shard.Server {
+	return shard.Server{ID: id, Addr: fmt.Sprintf("10.0.0.%d:9000", id)}
 }

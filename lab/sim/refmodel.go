@@ -35,6 +35,7 @@ type refShard struct {
 	cuts             []refCut
 	// asked is the newest term in which a leader of another shard has greeted this one (section 10).
 	asked map[shard.ID]uint64
+	refPlacement
 }
 
 // refCut is a cut of the log.
@@ -114,6 +115,7 @@ func newRefShard(id shard.ID) *refShard {
 		id: id, accounts: map[refKey]*refAccount{}, names: map[string]shard.Account{}, given: map[uint32]uint64{},
 		holds: map[ledger.TransferID]*refHold{}, revoked: map[string]bool{}, ids: map[ledger.TransferID]*refOutcome{}, votes: map[uint64]*refOutcome{},
 		asked: map[shard.ID]uint64{}, refunds: map[ledger.TransferID][]*refOutcome{},
+		refPlacement: refPlacement{copies: map[shard.Account]bool{}},
 	}
 }
 
@@ -122,6 +124,9 @@ var conflict = verdict{ledger.ResultConflict, ledger.Aborted, ledger.ReasonIDCon
 // apply replays one command of an entry and returns a verdict per item.
 func (s *refShard) apply(timeNs int64, c *ledger.Command) []verdict {
 	s.timeNs = max(s.timeNs, timeNs)
+	if s.outdated(c) {
+		return slices.Repeat([]verdict{{code: ledger.ResultWrongShard}}, c.Items())
+	}
 	var out []verdict
 	switch c.Kind {
 	case ledger.CmdGenesis:
@@ -166,6 +171,10 @@ func (s *refShard) apply(timeNs int64, c *ledger.Command) []verdict {
 		for _, change := range c.Changes {
 			out = append(out, s.change(change))
 		}
+	case ledger.CmdPlacement:
+		for i := range c.Steps {
+			out = append(out, s.step(&c.Steps[i]))
+		}
 	default:
 		panic("unreachable: command kind")
 	}
@@ -174,7 +183,7 @@ func (s *refShard) apply(timeNs int64, c *ledger.Command) []verdict {
 
 // greet replays a greeting.
 func (s *refShard) greet(g ledger.Greeting) ledger.ResultCode {
-	if !s.opened || g.Shard == s.id || g.Term < s.asked[g.Shard] {
+	if !s.opened || g.Shard == s.id || s.smap.Position(g.Shard) < 0 || g.Term < s.asked[g.Shard] {
 		return ledger.ResultNoEffect
 	}
 	s.asked[g.Shard] = g.Term
@@ -194,10 +203,7 @@ func (s *refShard) valid(facts []ledger.ShardFact) []ledger.ShardFact {
 
 // audit replays a command of the audit.
 func (s *refShard) audit(kind ledger.CommandKind, number uint32) ledger.ResultCode {
-	first := s.opened
-	for _, p := range s.smap.Assignments() {
-		first = first && s.id <= p.Shard
-	}
+	first := s.opened && s.id == slices.Min(s.smap.Shards())
 	switch {
 	case kind == ledger.CmdAllocate:
 		if !first {
@@ -243,14 +249,19 @@ func (s *refShard) withheld(number uint32) ledger.ResultCode {
 
 // cut takes a cut; an older one that still withholds is void.
 func (s *refShard) cut(number uint32, code ledger.ResultCode) {
+	s.endWithholding()
+	s.cuts = append(s.cuts, refCut{number, code})
+	s.cuts = s.cuts[max(0, len(s.cuts)-refCuts):]
+	s.epoch = number
+}
+
+// endWithholding voids the cut that withholds, if there is one.
+func (s *refShard) endWithholding() {
 	for i := range s.cuts {
 		if s.cuts[i].code == ledger.ResultWithholding {
 			s.cuts[i].code = ledger.ResultVoid
 		}
 	}
-	s.cuts = append(s.cuts, refCut{number, code})
-	s.cuts = s.cuts[max(0, len(s.cuts)-refCuts):]
-	s.epoch = number
 }
 
 func (s *refShard) genesis(g *ledger.Genesis) verdict {

@@ -17,9 +17,16 @@ import (
 // stores commit times, and starts from the current balances.
 type refBooks struct {
 	shards  []shard.ID
-	entries map[shard.ID][]*refEntry // by date
+	entries map[shard.ID][]*refEntry // by date; a customer's are all with the account's last owner
+	origins map[shard.ID]refOrigin   // of the children
 	// untimed has the date on each participant of the committed transfers without a commit time.
 	untimed map[ledger.Digest]*refUntimed
+}
+
+// refOrigin is the split that made a shard.
+type refOrigin struct {
+	parent shard.ID
+	tableChange
 }
 
 type refUntimed struct {
@@ -50,9 +57,12 @@ type refThen struct {
 }
 
 func (k *checker) books() *refBooks {
-	b := &refBooks{entries: map[shard.ID][]*refEntry{}, untimed: map[ledger.Digest]*refUntimed{}}
+	b := &refBooks{entries: map[shard.ID][]*refEntry{}, origins: map[shard.ID]refOrigin{}, untimed: map[ledger.Digest]*refUntimed{}}
 	for _, t := range k.shards {
 		b.shards = append(b.shards, t.id)
+		if split, since, ok := k.w.table.Origin(t.id); ok {
+			b.origins[t.id] = refOrigin{split.Parent, t.changes[since-2]}
+		}
 		rows := t.state.Rows(0, int(t.state.RowCount()))
 		for i := range rows {
 			if !rows[i].Later {
@@ -64,57 +74,91 @@ func (k *checker) books() *refBooks {
 	return b
 }
 
-// entriesOf returns what the operation of a row does to the accounts of its shard.
-func (k *checker) entriesOf(b *refBooks, t *shardTruth, r *ledger.Row) (entries []*refEntry) {
-	dateNs, first := r.TimeNs, ledger.TransferOf(&r.Record)
-	entry := func(a shard.Account, c shard.Currency, part int) *refEntry {
-		if i := slices.IndexFunc(entries, func(e *refEntry) bool { return e.key == keyOf(a, c) }); i >= 0 {
-			return entries[i]
+// rowEntries collects what one row does to accounts.
+type rowEntries struct {
+	row    *ledger.Row
+	dateNs int64
+	list   []*refEntry
+}
+
+// of returns the entry of an account, which the given part is the first to name if it is new.
+func (r *rowEntries) of(a shard.Account, c shard.Currency, part int) *refEntry {
+	if i := slices.IndexFunc(r.list, func(e *refEntry) bool { return e.key == keyOf(a, c) }); i >= 0 {
+		return r.list[i]
+	}
+	e := &refEntry{key: keyOf(a, c), currency: c, dateNs: r.dateNs, row: r.row.Position + uint64(part)}
+	e.balance, e.held, e.in, e.out = new(big.Int), new(big.Int), new(big.Int), new(big.Int)
+	r.list = append(r.list, e)
+	return e
+}
+
+// entriesOf returns what the operation of a row does to the accounts that its shard has in the end.
+// The bank's own accounts count only in the rows that the shard wrote itself.
+func (k *checker) entriesOf(b *refBooks, t *shardTruth, r *ledger.Row) []*refEntry {
+	origin, isChild := b.origins[t.id]
+	return slices.DeleteFunc(k.writtenBy(b, t, r), func(e *refEntry) bool {
+		if e.key.account.OfBank() {
+			return isChild && r.Position <= origin.row
 		}
-		e := &refEntry{key: keyOf(a, c), currency: c, dateNs: dateNs, row: r.Position + uint64(part)}
-		e.balance, e.held, e.in, e.out = new(big.Int), new(big.Int), new(big.Int), new(big.Int)
-		entries = append(entries, e)
-		return e
+		return k.w.home(e.key.account) != t.id
+	})
+}
+
+// writtenBy returns what the operation of a row did on the shard that wrote the row.
+func (k *checker) writtenBy(b *refBooks, t *shardTruth, r *ledger.Row) []*refEntry {
+	entries, first := &rowEntries{row: r, dateNs: r.TimeNs}, ledger.TransferOf(&r.Record)
+	version := shard.FirstVersion
+	for _, c := range t.changes {
+		if c.row < r.Position {
+			version++
+		}
 	}
 	switch r.Kind {
 	case ledger.RowGenesis:
-		founding := k.w.topology.Cluster(t.id).Range
+		founding := k.w.founding.Cluster(k.w.ancestor(t.id, version)).Range
 		for a := founding.First; a <= founding.Last; a++ {
-			e := entry(a, first.Currency, 0)
+			e := entries.of(a, first.Currency, 0)
 			e.opens, e.line, e.balance = true, true, new(big.Int).SetUint64(k.w.plan.opening)
 		}
-		e := entry(shard.World, first.Currency, 0)
+		e := entries.of(shard.World, first.Currency, 0)
 		e.moves, e.line = true, true
 		e.balance.Neg(first.Amount.Big())
-		return entries
 	case ledger.RowOpen, ledger.RowSet:
-		e := entry(first.Credit, first.Currency, 0)
+		e := entries.of(first.Credit, first.Currency, 0)
 		e.opens, e.line, e.settings = true, r.Kind == ledger.RowOpen, &ledger.Settings{CreditLine: first.Amount, State: ledger.AccountState(first.Code)}
-		return entries
 	case ledger.RowHold:
-		entry(first.Debit, first.Currency, 0).held = first.Amount.Big()
-		return entries
+		entries.of(first.Debit, first.Currency, 0).held = first.Amount.Big()
 	case ledger.RowHoldEnd:
-		entry(first.Debit, first.Currency, 0).held.Neg(first.Amount.Big())
-		return entries
+		entries.of(first.Debit, first.Currency, 0).held.Neg(first.Amount.Big())
 	case ledger.RowIntra, ledger.RowPrepare:
-		if r.State == ledger.Aborted {
-			return nil
+		if r.State != ledger.Aborted {
+			return k.post(entries, t, version, r.Kind)
 		}
-	case ledger.RowCommit, ledger.RowAbort:
+	case ledger.RowCommit:
+		entries.dateNs = k.dateOf(b, t, r)
+		return k.post(entries, t, version, r.Kind)
+	case ledger.RowAbort:
+		return k.post(entries, t, version, r.Kind)
+	case ledger.RowMoved: // as if the vote had been cast under the new table
+		entries.dateNs = cmp.Or(t.times.voteNs[first.ID], r.TimeNs)
+		var undone []*refEntry
+		if k.w.ancestor(t.id, version-1) == t.id {
+			undone = k.post(&rowEntries{row: r, dateNs: entries.dateNs}, t, version-1, ledger.RowAbort)
+		}
+		return slices.DeleteFunc(append(undone, k.post(entries, t, version, ledger.RowPrepare)...), func(e *refEntry) bool { return !e.key.account.OfBank() })
 	default:
-		return nil
 	}
-	op := t.state.OperationOf(r)
-	sides := t.ref.sides(op)
-	if r.Kind == ledger.RowCommit {
-		dateNs = k.dateOf(b, t, r, sides)
-	}
-	for i, side := range sides {
-		if side.home != t.id {
+	return entries.list
+}
+
+// post adds the sides of the row's operation that happen on a shard under a version of the table,
+// as a row of a kind would.
+func (k *checker) post(entries *rowEntries, t *shardTruth, version shard.Version, kind ledger.RowKind) []*refEntry {
+	for i, side := range (&refShard{smap: k.w.table.At(version)}).sides(t.state.OperationOf(entries.row)) {
+		if side.home != k.w.ancestor(t.id, version) {
 			continue
 		}
-		e, amount := entry(side.of, side.Currency, i/2), side.Amount.Big()
+		e, amount := entries.of(side.of, side.Currency, i/2), side.Amount.Big()
 		if side.debit {
 			amount.Neg(amount)
 		}
@@ -122,10 +166,10 @@ func (k *checker) entriesOf(b *refBooks, t *shardTruth, r *ledger.Row) (entries 
 			e.held.Add(e.held, amount)
 		}
 	}
-	for _, e := range entries {
-		e.settle(r.Kind)
+	for _, e := range entries.list {
+		e.settle(kind)
 	}
-	return entries
+	return entries.list
 }
 
 // settle turns the net effect of an operation into what a row of a kind does.
@@ -149,10 +193,10 @@ func (e *refEntry) settle(kind ledger.RowKind) {
 
 // dateOf returns the date of a commit: the time of the latest vote if all votes are timed, and
 // otherwise that of the row.
-func (k *checker) dateOf(b *refBooks, t *shardTruth, r *ledger.Row, sides []refSide) int64 {
+func (k *checker) dateOf(b *refBooks, t *shardTruth, r *ledger.Row) int64 {
 	u := &refUntimed{id: r.Record.ID(), dates: map[shard.ID]int64{}}
 	latest, timed := int64(math.MinInt64), true
-	for _, side := range sides {
+	for _, side := range (&refShard{smap: k.w.table}).sides(t.state.OperationOf(r)) {
 		if rows := k.truth(side.home).state.RowsOf(u.id); len(rows) > 0 && !slices.Contains(u.shards, side.home) {
 			u.shards, latest, timed = append(u.shards, side.home), max(latest, rows[0].TimeNs), timed && rows[0].Timed
 		}
@@ -162,7 +206,9 @@ func (k *checker) dateOf(b *refBooks, t *shardTruth, r *ledger.Row, sides []refS
 	}
 	digest := t.state.OperationOf(r).Digest()
 	b.untimed[digest] = cmp.Or(b.untimed[digest], u)
-	b.untimed[digest].dates[t.id] = r.TimeNs
+	if slices.Contains(u.shards, t.id) { // otherwise the accounts have moved on
+		b.untimed[digest].dates[t.id] = r.TimeNs
+	}
 	return r.TimeNs
 }
 
@@ -189,12 +235,22 @@ func (b *refBooks) accountsAt(s shard.ID, atNs int64) map[refKey]*refThen {
 	return accounts
 }
 
+// shardAt returns the shard that had a shard's accounts at a time: itself, if it existed.
+func (b *refBooks) shardAt(s shard.ID, atNs int64) shard.ID {
+	if o, ok := b.origins[s]; ok && atNs < o.timeNs {
+		return b.shardAt(o.parent, atNs)
+	}
+	return s
+}
+
 // auditAt describes the audit of a time. Every currency must add up to zero, so it has no line that
 // says otherwise.
 func (b *refBooks) auditAt(atNs int64) string {
 	var r pastaudit.Result
+	byShard := map[shard.ID]map[shard.Currency]*pastaudit.Total{}
 	for _, s := range b.shards {
-		totals := map[shard.Currency]*pastaudit.Total{}
+		byShard[s] = map[shard.Currency]*pastaudit.Total{}
+		totals := byShard[b.shardAt(s, atNs)]
 		for key, a := range b.accountsAt(s, atNs) { // order does not show: they are added up
 			totals[a.currency] = cmp.Or(totals[a.currency], &pastaudit.Total{Currency: a.currency.String()})
 			t := totals[a.currency]
@@ -205,6 +261,9 @@ func (b *refBooks) auditAt(atNs int64) string {
 				t.Customers.Add(&t.Customers, &a.balance)
 			}
 		}
+	}
+	for _, s := range b.shards {
+		totals := byShard[s]
 		part := pastaudit.ShardTotals{Shard: s}
 		for _, c := range slices.Sorted(maps.Keys(totals)) {
 			if t := totals[c]; t.Accounts > 0 || t.Bank.Sign() != 0 {
@@ -217,10 +276,11 @@ func (b *refBooks) auditAt(atNs int64) string {
 		t := pastaudit.InTransit{ID: u.id}
 		for _, s := range b.shards {
 			if date, ok := u.dates[s]; ok && date <= atNs {
-				t.Posted = append(t.Posted, s)
+				t.Posted = append(t.Posted, b.shardAt(s, atNs))
 			}
 		}
 		if len(t.Posted) > 0 && len(t.Posted) < len(u.shards) {
+			t.Posted = slices.Compact(slices.Sorted(slices.Values(t.Posted)))
 			r.InTransit = append(r.InTransit, t)
 		}
 	}

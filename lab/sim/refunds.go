@@ -5,7 +5,6 @@ import (
 
 	"raftbank/internal/client/session"
 	"raftbank/internal/core/ledger"
-	"raftbank/internal/core/shard"
 	"raftbank/internal/core/txn"
 	"raftbank/internal/core/wire"
 )
@@ -150,7 +149,7 @@ func (l *workload) smuggle(k *content) {
 	}
 	k.copied = true
 	for _, s := range l.w.of(k.parts[0]) {
-		h := wire.Header{Request: l.refunder.rng.Uint64(), Shard: s.shard, Placement: shard.FirstVersion}
+		h := l.w.header(l.refunder.rng.Uint64(), s.shard)
 		l.stranger(s, 0, &wire.TransferRequest{Header: h, Records: k.op})
 	}
 }
@@ -177,7 +176,7 @@ func (l *workload) abandonRefund(payment *content) {
 	other := k.parts[(slices.Index(k.parts, keeper)+1)%len(k.parts)]
 	for _, s := range l.w.of(other) {
 		l.stranger(s, 0, &wire.InquireRequest{
-			Header: wire.Header{Request: rng.Uint64(), Shard: other, Placement: shard.FirstVersion},
+			Header: l.w.header(rng.Uint64(), other),
 			Poison: true, Reason: ledger.ReasonTimedOut,
 			Items: []wire.Inquiry{{ID: k.ID, Digest: k.op.Digest(), Participants: k.parts}},
 		})
@@ -221,11 +220,11 @@ func (l *workload) falseRefund(payment *content) *content {
 
 // askRefunds asks one participant of a payment for its refunds, with a strong query.
 func (l *workload) askRefunds(c *clientProc, payment *content) {
-	s := pick(l.refunder.rng, payment.parts)
-	op := c.driver.Call(session.Call{Shard: s, Build: func(h wire.Header) wire.Message {
+	s := pick(l.refunder.rng, payment.placedBy(c.view().Map()).parts)
+	op := c.call(session.Call{Shard: s, Build: func(h wire.Header) wire.Message {
 		return &wire.QueryRequest{Header: h, Kind: wire.QueryRefunds, Strong: true, ID: payment.ID}
 	}})
-	l.begun(c, op, &submission{kind: askRefunds, shard: s, id: payment.ID})
+	l.begun(c, op, &submission{kind: askRefunds, shard: s, id: payment.ID, version: c.view().Version()})
 }
 
 // contendRefunds lets up to three clients reverse one payment at once on a bank at rest. It picks the
@@ -258,7 +257,7 @@ func (l *workload) reversible(p *content) bool {
 		return false
 	}
 	return !slices.ContainsFunc(p.nets, func(n net) bool {
-		home, _ := l.w.topology.ShardOf(n.account)
+		home := l.w.home(n.account)
 		a, _ := k.truth(home).state.Account(n.account)
 		return n.credit && n.amount.Cmp(a.Spendable()) > 0
 	})

@@ -42,7 +42,11 @@ func drawChance(w *world, f fault, stream string, chances ...float64) (random, f
 // replaceLater may give a server whose disk is lost an empty one, and begin to replace it.
 func (n *nemesis) replaceLater(s *server) {
 	r := &n.replacing
-	if n.w.calm || n.w.plan.replicas == 1 || !r.rng.chance(r.chance) {
+	if n.w.check.truth(s.shard) == nil {
+		n.emptyLater(s)
+		return
+	}
+	if n.w.calm || len(n.w.of(s.shard)) == 1 || !r.rng.chance(r.chance) {
 		return
 	}
 	n.w.after(r.rng.between(0, 8*second), func() {
@@ -76,7 +80,7 @@ func (n *nemesis) askToReplace() {
 		}
 		for _, t := range n.w.of(s.shard) {
 			t.receive(input{Conn: operatorConn, Message: &wire.AdminRequest{
-				Header: wire.Header{Request: s.attempt, Shard: s.shard, Placement: n.w.topology.Map().Version()},
+				Header: wire.Header{Request: s.attempt, Shard: s.shard, Placement: n.w.check.followed(t).version()},
 				Kind:   wire.AdminReplace, Body: body,
 			}})
 		}

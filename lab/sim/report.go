@@ -62,6 +62,9 @@ func (o Options) Line() string {
 	if o.DurationMs != 0 && o.DurationMs != defaultMs {
 		fmt.Fprintf(&b, " --duration %dms", o.DurationMs)
 	}
+	if o.Splits {
+		b.WriteString(" --splits")
+	}
 	if len(o.Faults) > 0 {
 		fmt.Fprintf(&b, " --faults %s", strings.Join(o.Faults, ","))
 	}

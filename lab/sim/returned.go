@@ -24,7 +24,7 @@ func (n *nemesis) returnLater(s *server) {
 		return
 	}
 	n.w.after(n.returned.rng.between(0, 8*second), func() {
-		if n.w.calm || n.w.loss.struck || !s.up || s.broken() || n.w.now < n.shieldUntil || n.broken(s.shard) >= (n.w.plan.replicas-1)/2 {
+		if n.w.calm || n.w.loss.struck || !s.up || s.broken() || n.w.now < n.shieldUntil || n.broken(s.shard) >= n.w.minority(s.shard) {
 			return
 		}
 		s.suspect = string(faultReturn)

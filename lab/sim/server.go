@@ -30,6 +30,8 @@ type server struct {
 	shard shard.ID
 	rng   random
 	disk  *disk
+	// config is its configuration file, which is never edited.
+	config *shard.Topology
 
 	up, paused bool
 	boot       uint64 // how often it has started or died: what was planned before does not happen
@@ -37,6 +39,7 @@ type server struct {
 	// What else is wrong with a disk, the disk knows.
 	suspect string
 	lost    bool
+	retired bool // its cluster was planned and given up
 	copied  bool // its disk is about to be rolled back
 	trouble trouble
 	ledLate bool // while it was in trouble
@@ -95,9 +98,9 @@ type arrived struct {
 	worked  []*replica.Job
 }
 
-func newServer(w *world, id shard.ServerID, s shard.ID) *server {
+func newServer(w *world, id shard.ServerID, s shard.ID, config *shard.Topology) *server {
 	v := &server{
-		w: w, id: id, shard: s, rng: newRandom(w.o.Seed, fmt.Sprintf("server %d", id)),
+		w: w, id: id, shard: s, config: config, rng: newRandom(w.o.Seed, fmt.Sprintf("server %d", id)),
 	}
 	v.disk = newDisk(newRandom(w.o.Seed, fmt.Sprintf("disk %d", id)), func(op byte, name string, offset int64, size int) {
 		w.noteDisk(id, op, name, offset, size)
@@ -115,6 +118,9 @@ func (s *server) suspected() string {
 
 // broken says whether the server counts as one that has lost its disk.
 func (s *server) broken() bool { return s.lost || s.replacing || s.copied || s.suspected() != "" }
+
+// raftID returns the id with which a running server takes part in its group.
+func (s *server) raftID() uint64 { return raftgroup.RaftID(s.id, s.dir.Identity().Incarnation) }
 
 func (s *server) name() string { return fmt.Sprintf("server %d", s.id) }
 
@@ -146,7 +152,7 @@ func (s *server) do(f func()) {
 
 // start starts the process, unless it runs.
 func (s *server) start() {
-	if s.up || s.lost || s.trouble == troubleDown {
+	if s.up || s.lost || s.retired || s.trouble == troubleDown {
 		return
 	}
 	if s.w.now < s.notBefore {
@@ -191,7 +197,7 @@ func (s *server) open() {
 		Keeper: store.KeeperOptions{EveryBytes: p.checkpointBytes, MaxLogBytes: p.fetches.logBytes},
 		Intake: store.IntakeOptions{ProgressRows: p.fetches.progressRows},
 		Replica: replica.Options{
-			Server: s.id, Topology: s.w.topology, Keys: s.w.keys, Version: "sim", Debug: s.w.story != nil, Limits: limits,
+			Server: s.id, Topology: s.config, Keys: s.w.keys, Version: "sim", Debug: s.w.story != nil, Limits: limits,
 			FoundingLevel: s.w.load.clerks.upgrade.from,
 		},
 	})
@@ -347,6 +353,7 @@ func (s *server) carryOut(step *eventloop.Step) error {
 // write writes to the log. That a synced write is done, the process learns later. It may die in between.
 func (s *server) write(out *replica.Output) error {
 	s.synced.writing(out.Entries)
+	s.w.nemesis.writes(s, out.Entries)
 	if err := s.log.Append(out.HardState, out.Entries, out.Sync); err != nil || !out.Sync {
 		return err
 	}

@@ -93,6 +93,8 @@ func regression(fields []string) (Options, error) {
 		switch {
 		case name == "faults":
 			o.Faults, err = strings.Split(value, ","), nil
+		case name == "splits":
+			o.Splits, err = true, nil
 		case name == "shards":
 			o.Shards = n
 		case name == "replicas":

@@ -48,12 +48,30 @@ func netsOf(op ledger.Operation) []net {
 	return nets
 }
 
+// placed is where a content happens under one placement table.
+type placed struct {
+	parts  []shard.ID // ascending
+	payers []shard.ID // those of parts on which a customer pays, in table order
+}
+
+// placedBy returns the content's participants under a table.
+func (k *content) placedBy(m shard.Map) (p placed) {
+	for _, side := range (&refShard{smap: m}).sides(k.op) {
+		if side.home != 0 && !slices.Contains(p.parts, side.home) {
+			p.parts = append(p.parts, side.home)
+		}
+	}
+	slices.Sort(p.parts)
+	p.payers = k.payerShards(m)
+	return p
+}
+
 // payerShards returns the shards on which a customer pays, a hold is captured or a refunded leg
-// is kept, ascending.
-func (l *workload) payerShards(k *content) []shard.ID {
+// is kept, in table order.
+func (k *content) payerShards(m shard.Map) []shard.ID {
 	var payers []shard.ID
 	add := func(a shard.Account) {
-		if id, ok := l.w.topology.ShardOf(a); ok && !a.OfBank() {
+		if id, ok := m.Shard(a); ok && !a.OfBank() {
 			payers = append(payers, id)
 		}
 	}
@@ -68,18 +86,18 @@ func (l *workload) payerShards(k *content) []shard.ID {
 		}
 	}
 	if _, refund := k.op.RefundOf(); refund {
-		for _, side := range (&refShard{smap: l.w.topology.Map()}).sides(k.op) {
+		for _, side := range (&refShard{smap: m}).sides(k.op) {
 			if side.debit && side.home != 0 {
 				payers = append(payers, side.home)
 			}
 		}
 	}
-	slices.Sort(payers)
+	slices.SortFunc(payers, func(a, b shard.ID) int { return m.Position(a) - m.Position(b) })
 	return slices.Compact(payers)
 }
 
 // oldRefusal returns why shards below ledger.LevelFacts cannot take part in the content, if so.
-func (k *content) oldRefusal() ledger.Reason {
+func (k placed) oldRefusal() ledger.Reason {
 	switch {
 	case len(k.parts) > 2:
 		return ledger.ReasonTooManyShards
@@ -103,7 +121,7 @@ func (l *workload) drawAny(id ledger.TransferID) *content {
 // drawSpread makes an operation with an account on each of several shards, mostly three or more.
 // One account pays all others, or all others pay one, or each part has a direction of its own.
 func (l *workload) drawSpread(id ledger.TransferID) *content {
-	clusters := l.w.topology.Clusters
+	clusters := withAccounts(l.w.topology)
 	count := len(clusters)
 	if count > 2 && l.rng.chance(0.4) {
 		count = int(l.rng.between(2, int64(count)))
@@ -150,13 +168,13 @@ func (l *workload) abandon() {
 	l.half(k, home)
 	for _, s := range l.w.of(refuses) {
 		l.stranger(s, l.rng.between(0, 20*millisecond), &wire.InquireRequest{
-			Header: wire.Header{Request: l.rng.Uint64(), Shard: refuses, Placement: shard.FirstVersion},
+			Header: l.w.header(l.rng.Uint64(), refuses),
 			Poison: true, Reason: ledger.ReasonTimedOut,
 			Items: []wire.Inquiry{{ID: k.ID, Digest: k.op.Digest(), Participants: k.parts}},
 		})
 	}
 	for _, n := range k.nets {
-		if id, _ := l.w.topology.ShardOf(n.account); id != home || n.credit {
+		if id := l.w.home(n.account); id != home || n.credit {
 			continue
 		}
 		c := pick(l.rng, l.w.clients)
@@ -195,6 +213,9 @@ func (l *workload) contend() contention {
 	race := contention{reservations: map[shard.Account]int{}}
 	var parts []ledger.Transfer
 	for _, cluster := range l.w.topology.Clusters {
+		if cluster.Range.Len() < 2 {
+			continue
+		}
 		from, all := l.richest(cluster.Shard)
 		if all.IsZero() || l.w.check.truth(cluster.Shard).ref.level < ledger.LevelFacts {
 			continue

@@ -41,7 +41,7 @@ func (l *workload) drawSweep(c *clientProc) bool {
 	for try := 0; try < 4 && (to.Currency != from.Currency || to.Number == from.Number); try++ {
 		to = pick(rng, k.accounts)
 	}
-	if payee, _ := l.w.topology.ShardOf(to.Number); l.w.check.truth(payee).ref.level < ledger.LevelFacts && rng.chance(0.9) {
+	if payee := l.w.home(to.Number); l.w.check.truth(payee).ref.level < ledger.LevelFacts && rng.chance(0.9) {
 		return false
 	}
 	t.Debit, t.Credit, t.Currency = from.Number, to.Number, from.Currency
@@ -70,7 +70,7 @@ func (l *workload) sweepAnswered(c *clientProc, asked *submission, r *session.Re
 	if l.w.loss.struck {
 		return
 	}
-	home, _ := l.w.topology.ShardOf(s.request[0].Debit())
+	home := l.w.home(s.request[0].Debit())
 	o := l.w.check.truth(home).ref.ids[asked.id]
 	accepted := o != nil && o.hasRecord && o.state != ledger.Aborted && o.op.Request().Same(s.request)
 	switch r.Decision {

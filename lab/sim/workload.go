@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"raftbank/internal/client/session"
+	"raftbank/internal/core/api"
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/txn"
@@ -27,23 +28,26 @@ const (
 	askSweep
 	askPast
 	askRefunds
+	askGrow
 )
 
 // submission is one call of one client.
 type submission struct {
-	kind    kind
-	client  int
-	content *content // of a transfer
-	id      ledger.TransferID
-	shard   shard.ID        // of a read, or of a question for an audit's number
-	server  shard.ServerID  // the one that is asked; 0: the leader
-	account []shard.Account // of a read
-	number  uint32          // of an audit
-	change  ledger.Change
-	sweep   *sweep
-	query   *wire.QueryRequest
-	then    func(body []byte) // continues after the query
-	over    bool              // the shard had ended its withholding for that number before the question
+	kind     kind
+	client   int
+	content  *content // of a transfer
+	id       ledger.TransferID
+	shard    shard.ID        // of a read, or of a question for an audit's number
+	server   shard.ServerID  // the one that is asked; 0: the leader
+	account  []shard.Account // of a read
+	number   uint32          // of an audit
+	version  shard.Version   // by which shard was chosen
+	change   ledger.Change
+	sweep    *sweep
+	query    *wire.QueryRequest
+	then     func(body []byte)     // continues after the query
+	answered func(*session.Result) // takes the result of an operator's request
+	over     bool                  // the shard had ended its withholding for that number before the question
 	// belowLevel: a shard of the transfer had not reached ledger.LevelFacts at the start.
 	belowLevel bool
 	start      int64
@@ -75,6 +79,8 @@ func (s *submission) name() string {
 		return fmt.Sprintf("query of kind %d about the time %q at %s", s.query.Kind, s.query.Text, s.shard)
 	case askAudit:
 		return "audit"
+	case askGrow:
+		return "a step of growing at " + s.shard.String()
 	case askChange:
 		return fmt.Sprintf("change of kind %d at %s", s.change.Kind(), s.shard)
 	}
@@ -86,8 +92,7 @@ type content struct {
 	ledger.Transfer
 	op     ledger.Operation // the same in its canonical form, with its other parts
 	clerk  bool             // in a clerk's currency
-	parts  []shard.ID
-	payers []shard.ID // those of parts on which a customer pays
+	placed                  // by the newest table
 	nets   []net
 	// abortedAt is when the first of its shards aborted it; 0: none has.
 	abortedAt int64
@@ -118,6 +123,8 @@ type workload struct {
 	byID       map[ledger.TransferID][]*content
 	nextID     uint64
 	blocks     []txn.Block // certificates that went over the network, for liars
+	tables     []txn.Table // likewise
+	plans      []api.Plan  // likewise, as the first shard has certified them
 	traps      map[ledger.TransferID]*trap
 	open       int // resolveAll: what is not resolved yet
 	last       int // lastTransfers: what is not answered yet
@@ -143,6 +150,9 @@ func newWorkload(w *world) *workload {
 	}
 	if w.plan.liars {
 		w.after(3*second, l.lie)
+	}
+	if w.plan.liars && w.o.Splits {
+		w.after(3*second, l.lieAboutTables)
 	}
 	if w.plan.garbage {
 		w.after(3*second, l.litter)
@@ -237,15 +247,15 @@ func (l *workload) operate(c *clientProc) {
 // look draws a question that changes nothing.
 func (l *workload) look(c *clientProc) {
 	server := shard.ServerID(0)
-	s := pick(l.rng, l.w.topology.Clusters).Shard
+	cluster := pick(l.rng, withAccounts(c.view()))
 	if l.rng.chance(0.3) {
-		server = pick(l.rng, l.w.of(s)).id
+		server = pick(l.rng, l.w.of(cluster.Shard)).id
 	}
 	if l.rng.chance(0.1) {
 		l.readStale(c, pick(l.rng, l.accounts))
 		return
 	}
-	r := l.w.topology.Cluster(s).Range
+	r := cluster.Range
 	accounts := []shard.Account{l.inside(r)}
 	if l.rng.chance(l.w.plan.hot) {
 		accounts[0] = r.First
@@ -279,7 +289,11 @@ func (l *workload) newID() ledger.TransferID {
 func (l *workload) account() shard.Account {
 	if l.rng.chance(l.w.plan.hot) {
 		i := l.rng.IntN(l.w.plan.shards) * l.w.plan.accounts
-		return l.accounts[i+l.rng.IntN(min(2, l.w.plan.accounts))]
+		second := l.rng.IntN(min(2, l.w.plan.accounts))
+		if l.w.o.Splits {
+			second *= l.w.plan.accounts - 1 // the last account, which moves
+		}
+		return l.accounts[i+second]
 	}
 	return pick(l.rng, l.accounts)
 }
@@ -321,14 +335,8 @@ func (l *workload) content(op ...ledger.Record) *content {
 		return k
 	}
 	k := &content{Transfer: ledger.TransferOf(&op[0]), op: op, firstAsk: l.w.now}
-	for _, side := range (&refShard{smap: l.w.topology.Map()}).sides(k.op) {
-		if side.home != 0 && !slices.Contains(k.parts, side.home) {
-			k.parts = append(k.parts, side.home)
-		}
-	}
-	slices.Sort(k.parts)
 	k.nets = netsOf(k.op)
-	k.payers = l.payerShards(k)
+	k.placed = k.placedBy(l.w.table)
 	k.clerk = k.Currency != 0
 	if payment, ok := k.op.RefundOf(); ok {
 		l.w.check.refunds.byPayment[payment] = append(l.w.check.refunds.byPayment[payment], k)
@@ -382,8 +390,9 @@ func (l *workload) settle(c *clientProc, what kind, id ledger.TransferID) {
 
 // read reads accounts of one shard strongly; server, if not 0, is the only one that is asked, whether it leads or not.
 func (l *workload) read(c *clientProc, server shard.ServerID, accounts ...shard.Account) {
-	s, _ := l.w.topology.ShardOf(accounts[0])
-	op := c.driver.Call(session.Call{Shard: s, Server: server, Build: func(h wire.Header) wire.Message {
+	s := c.home(accounts[0])
+	accounts = slices.DeleteFunc(slices.Clone(accounts), func(a shard.Account) bool { return c.home(a) != s }) // after a split
+	op := c.call(session.Call{Shard: s, Server: server, Build: func(h wire.Header) wire.Message {
 		return &wire.BalanceRequest{Header: h, Strong: true, Accounts: accounts}
 	}})
 	sub := &submission{kind: askRead, shard: s, server: server, account: accounts, floor: uint64(len(l.w.check.truth(s).entries))}
@@ -392,7 +401,7 @@ func (l *workload) read(c *clientProc, server shard.ServerID, accounts ...shard.
 
 // confirm asks one server whether its shard withholds for an audit, as anybody may. Only a leader can know.
 func (l *workload) confirm(c *clientProc, s *server, number uint32) {
-	op := c.driver.Call(session.Call{Shard: s.shard, Server: s.id, Build: func(h wire.Header) wire.Message {
+	op := c.call(session.Call{Shard: s.shard, Server: s.id, Build: func(h wire.Header) wire.Message {
 		return &wire.AuditRequest{Header: h, Step: wire.AuditConfirm, Number: number}
 	}})
 	over := l.w.check.truth(s.shard).ref.withheld(number) != ledger.ResultWithholding
@@ -401,9 +410,9 @@ func (l *workload) confirm(c *clientProc, s *server, number uint32) {
 
 // readStale reads one account from one replica, whatever it has applied.
 func (l *workload) readStale(c *clientProc, a shard.Account) {
-	s, _ := l.w.topology.ShardOf(a)
+	s := c.home(a)
 	server := pick(l.rng, l.w.of(s)).id
-	op := c.driver.Call(session.Call{Shard: s, Server: server, Build: func(h wire.Header) wire.Message {
+	op := c.call(session.Call{Shard: s, Server: server, Build: func(h wire.Header) wire.Message {
 		return &wire.BalanceRequest{Header: h, Accounts: []shard.Account{a}}
 	}})
 	l.begun(c, op, &submission{kind: askStale, shard: s, server: server, account: []shard.Account{a}})
@@ -418,6 +427,9 @@ func (l *workload) audit(c *clientProc) {
 	other := pick(l.rng, l.w.clients)
 	l.soon(other, 4*second, func() {
 		for _, s := range l.w.servers {
+			if other.view().Cluster(s.shard) == nil {
+				continue
+			}
 			if number := l.w.check.truth(s.shard).ref.epoch; number > 0 {
 				l.confirm(other, s, number)
 			}
@@ -472,6 +484,8 @@ func (l *workload) done(c *clientProc, s *submission, r *session.Result) {
 		l.w.say(c.name(), "%s: told %s %s (not found: %v)", s.name(), r.Decision, reasonText(r.Reason), r.NotFound)
 		l.w.count("resolve or cancel", r.Decision.String(), 1)
 		l.settled(c, s, r)
+	case askGrow:
+		s.answered(r)
 	case askSweep:
 		l.sweepAnswered(c, s, r)
 	case askAudit:
@@ -484,15 +498,20 @@ func (l *workload) done(c *clientProc, s *submission, r *session.Result) {
 		l.queried(c, s, r)
 	case askStale:
 		if r.Reply != nil && len(r.Reply.Balances) == 1 {
+			l.w.check.ownerAnswered(s, c.name(), r.Reply)
 			l.w.check.staleIsExact(c.name(), r.Reply)
 		}
 	case askRead:
 		if r.Reply != nil && len(r.Reply.Balances) > 0 {
+			l.w.check.ownerAnswered(s, c.name(), r.Reply)
 			l.w.check.readEnds(s, c.name(), r.Reply)
 		}
 	case askChange:
 		if r.Reply != nil && len(r.Reply.Results) == 1 {
 			l.clerks.changed(s, &r.Reply.Results[0])
+			if r.Reply.Results[0].Code == ledger.ResultChanged {
+				l.eraseCopies(c, s)
+			}
 		}
 	case askConfirm:
 		if r.Reply != nil && len(r.Reply.Results) == 1 {

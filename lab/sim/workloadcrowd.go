@@ -13,11 +13,12 @@ import (
 // may be out of reach meanwhile. Around them others transfer and read. So reads wait for several transfers, which are decided,
 // or found undecided and decided later, each in its own time.
 func (l *workload) crowd() {
-	home := pick(l.rng, l.w.topology.Clusters)
+	clusters := withAccounts(l.w.topology)
+	home := pick(l.rng, clusters)
 	within := l.rng.between(100*millisecond, 2*second)
 	a := []shard.Account{l.inside(home.Range), l.inside(home.Range)}
 	for i := range a {
-		away := pick(l.rng, l.w.topology.Clusters)
+		away := pick(l.rng, clusters)
 		if away.Shard == home.Shard {
 			continue
 		}
@@ -30,7 +31,7 @@ func (l *workload) crowd() {
 		}
 	}
 	for range l.rng.between(2, 4) {
-		c, k := pick(l.rng, l.w.clients), l.between(pick(l.rng, a), l.inside(pick(l.rng, l.w.topology.Clusters).Range))
+		c, k := pick(l.rng, l.w.clients), l.between(pick(l.rng, a), l.inside(pick(l.rng, clusters).Range))
 		l.soon(c, within, func() { l.submit(c, k) })
 	}
 	for range l.rng.between(3, 8) {
@@ -64,7 +65,7 @@ func (l *workload) half(k *content, id shard.ID) {
 	k.copied = true
 	for _, s := range l.w.of(id) {
 		l.stranger(s, l.rng.between(0, 20*millisecond), &wire.PrepareRequest{
-			Header:  wire.Header{Request: l.rng.Uint64(), Shard: id, Placement: shard.FirstVersion},
+			Header:  l.w.header(l.rng.Uint64(), id),
 			Records: k.op, Digests: []ledger.Digest{k.op.Digest()},
 		})
 	}

@@ -17,7 +17,7 @@ const lastUs = 5 * second
 // accounts hold, and not by a deadline.
 func (l *workload) lastTransfers() {
 	c := l.w.clients[0]
-	shards := l.w.topology.Clusters
+	shards := withAccounts(l.w.topology)
 	if !c.up || len(shards) < 2 {
 		return
 	}

@@ -83,7 +83,9 @@ func (q *eventQueue) pop() event {
 type world struct {
 	o        Options
 	plan     plan
-	topology *shard.Topology
+	founding *shard.Topology // the configuration of the first servers and of all clients
+	topology *shard.Topology // with every split that some server has applied
+	table    shard.Map       // of topology
 	keys     *txn.KeyRing
 	rng      random
 
@@ -93,11 +95,13 @@ type world struct {
 
 	net     *network
 	servers []*server // sorted by id
+	groups  map[shard.ID][]*server
 	clients []*clientProc
 	load    *workload
 	nemesis *nemesis
 	check   *checker
 	loss    loss
+	growing growing
 	calm    bool  // the liveness phase: no new faults, no new transfers
 	healed  int64 // when it began
 
@@ -122,7 +126,8 @@ func Run(o Options, story io.Writer) *Report {
 
 	w := &world{o: o, rng: newRandom(o.Seed, "world"), hash: sha256.New(), story: story, fired: map[Check]bool{}}
 	w.plan = drawPlan(o, newRandom(o.Seed, "plan"))
-	w.topology = w.plan.topology()
+	w.founding, w.groups = w.plan.topology(), map[shard.ID][]*server{}
+	w.topology, w.table = w.founding, w.founding.Map()
 	w.keys = &txn.KeyRing{Bank: txn.BankID{1, 2, 3}, Keys: []txn.Key{{ID: 1, Secret: [32]byte{7}}}}
 	w.report = &Report{Seed: o.Seed, Repeat: o.Line(), Counts: Counts{}}
 	w.report.Shape = fmt.Sprintf("%d shards of %d replicas, %d accounts each, %d clients",
@@ -142,7 +147,7 @@ func (w *world) build() {
 	w.check = newChecker(w)
 	for _, c := range w.topology.Clusters {
 		for _, s := range c.Servers {
-			w.servers = append(w.servers, newServer(w, s.ID, c.Shard))
+			w.addServer(s.ID, c.Shard, w.founding)
 		}
 	}
 	for _, s := range w.servers {
@@ -157,6 +162,7 @@ func (w *world) build() {
 	w.nemesis = newNemesis(w)
 	w.loss = newLoss(w)
 	w.planBriefJumps()
+	w.planGrowth()
 	if w.plan.beyond {
 		w.struck(faultBeyond)
 	}
@@ -183,6 +189,9 @@ func (w *world) rest() {
 	w.nemesis.heal()
 	w.nemesis.linger()
 	w.check.nothingStaysPrepared()
+	if w.o.Splits {
+		w.until(w.now+growUs, func() bool { return len(w.check.unfinishedGrowth()) == 0 })
+	}
 	if !w.settles() {
 		w.fail(CheckProgress, "%d s after the last fault: %s", (w.now-w.healed)/second, w.check.unsettled())
 	}
@@ -394,13 +403,4 @@ func (w *world) noteDisk(id shard.ServerID, op byte, name string, offset int64, 
 	h := w.noteHead(op, uint64(id), uint64(offset), size)
 	w.noted = append(h, name...)
 	w.hash.Write(w.noted)
-}
-
-// server returns a server by its id: they are numbered from 1 without gaps.
-func (w *world) server(id shard.ServerID) *server { return w.servers[id-1] }
-
-// of lists the servers of a shard.
-func (w *world) of(id shard.ID) []*server {
-	first := (int(id) - 1) * w.plan.replicas
-	return w.servers[first : first+w.plan.replicas]
 }

@@ -1,0 +1,74 @@
+package sim
+
+import (
+	"maps"
+	"slices"
+	"strconv"
+
+	"raftbank/internal/core/api"
+	"raftbank/internal/core/ledger"
+	"raftbank/internal/core/wire"
+	"raftbank/internal/server/view"
+)
+
+// eventsComeOnce: the event streams of all shards together report every committed transfer, every
+// hold and every opened account exactly once. A transfer that some shard has still prepared may be missing.
+func (k *checker) eventsComeOnce() {
+	if !k.w.o.looks(CheckEvents) {
+		return
+	}
+	want, open := map[string]int{}, map[string]bool{}
+	counted := map[ledger.Digest]bool{} // an id may have been used for several contents
+	for _, t := range k.shards {
+		for id, o := range t.ref.ids { // order does not show
+			kind := api.EventCommitted
+			if o.hasRecord && o.op.PlacesHold() {
+				kind = api.EventHoldPlaced
+			}
+			if key := kind + " " + id.String(); o.state == ledger.Prepared {
+				open[key] = true
+			} else if o.state == ledger.Committed && !counted[o.digest] {
+				want[key]++
+				counted[o.digest] = true
+			}
+		}
+		for name := range t.ref.names { // order does not show
+			want[api.EventAccountOpened+" "+name]++
+		}
+	}
+	for _, t := range k.shards {
+		for _, key := range k.eventsOf(t) {
+			want[key]--
+		}
+	}
+	for _, key := range slices.Sorted(maps.Keys(want)) {
+		if n := want[key]; n < 0 || n > 0 && !open[key] {
+			k.w.fail(CheckEvents, "the event %q is reported %+d times more often than it happened", key, -n)
+			return
+		}
+	}
+}
+
+// eventsOf reads a shard's events from the beginning, and returns the type and the subject of each.
+func (k *checker) eventsOf(t *shardTruth) (keys []string) {
+	q := wire.QueryRequest{Cursor: "0", Names: []string{api.EventCommitted, api.EventHoldPlaced, api.EventAccountOpened}}
+	for more := t.ref.opened; more; {
+		page, err := (&view.View{State: t.state}).Events(&q)
+		if err != nil {
+			k.w.fail(CheckEvents, "the events of %s from row %s: %v", t.id, q.Cursor, err)
+			return keys
+		}
+		for i := range page.Entries {
+			switch e := &page.Entries[i]; e.Type {
+			case api.EventAccountOpened:
+				keys = append(keys, e.Type+" "+e.Account.Name)
+			case api.EventHoldPlaced:
+				keys = append(keys, e.Type+" "+e.ID)
+			default:
+				keys = append(keys, api.EventCommitted+" "+e.ID)
+			}
+		}
+		q.Cursor, more = strconv.FormatUint(page.Next, 10), page.More
+	}
+	return keys
+}

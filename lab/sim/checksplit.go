@@ -1,0 +1,310 @@
+package sim
+
+import (
+	"bytes"
+	"maps"
+	"slices"
+
+	"go.etcd.io/raft/v3/raftpb"
+	"google.golang.org/protobuf/proto"
+
+	"raftbank/internal/core/ledger"
+	"raftbank/internal/core/shard"
+	"raftbank/internal/core/txn"
+	"raftbank/internal/core/wire"
+)
+
+// A child's truth begins as a copy of its parent's, made when some server first applies SPLIT. From
+// then on the checkers look for an account, and for a transfer's participants, by the newest table,
+// whatever versions the shards have logged: an owner has all that its ancestors knew.
+
+// tableChange is where a shard has logged the next version of the table: at a RowSplit.
+type tableChange struct {
+	index, row uint64
+	timeNs     int64
+}
+
+// versionAt returns the shard's version after the entry with an index.
+func (t *shardTruth) versionAt(index uint64) shard.Version {
+	v := shard.FirstVersion
+	for _, c := range t.changes {
+		if c.index <= index {
+			v++
+		}
+	}
+	return v
+}
+
+// skip applies an entry without commands, which may change the membership.
+func (t *shardTruth) skip(e *raftpb.Entry) {
+	var cc raftpb.ConfChange
+	if e.GetType() != raftpb.EntryConfChange || proto.Unmarshal(e.GetData(), &cc) != nil {
+		t.state.Skip(e.GetIndex(), e.GetTerm())
+		return
+	}
+	m, id := &t.ref.members, cc.GetNodeId()
+	without := func(ids []uint64) []uint64 {
+		return slices.DeleteFunc(slices.Clone(ids), func(other uint64) bool { return other == id })
+	}
+	if m.Voters == nil {
+		m.Voters = t.founders
+	}
+	m.Voters, m.Learners = without(m.Voters), without(m.Learners)
+	switch cc.GetType() {
+	case raftpb.ConfChangeAddNode:
+		m.Voters = append(m.Voters, id)
+	case raftpb.ConfChangeAddLearnerNode:
+		m.Learners = append(m.Learners, id)
+	default:
+	}
+	t.state.ChangeMembers(e.GetIndex(), e.GetTerm(), *m)
+}
+
+// followSteps takes the placement steps of an entry that a shard has just applied. It returns the
+// child, if the entry was a SPLIT.
+func (k *checker) followSteps(t *shardTruth, entry *ledger.Entry, before refPlacement) (child *shardTruth) {
+	if !slices.ContainsFunc(entry.Commands, func(c ledger.Command) bool { return c.Kind == ledger.CmdPlacement }) {
+		return nil
+	}
+	w, now := k.w, &t.ref.refPlacement
+	if before.open != nil && now.open != before.open {
+		k.closedRightly(t, *before.open)
+	}
+	switch {
+	case now.handover == nil || now.handover == before.handover && now.stage == before.stage:
+	case now.stage == ledger.HandoverSplit:
+		child = k.split(t, now.handover.Split)
+	case now.handover != before.handover:
+		k.wasOpened(t, *now.handover)
+		w.nemesis.aim(now.handover.Split, nil)
+		w.after(0, func() { w.load.keepBusy(t, busyRounds) })
+	}
+	if !t.state.Table().Equal(t.ref.smap) || !t.ref.smap.Equal(w.table.At(t.version())) {
+		w.violated(CheckPlacement, "%s has logged the splits %v, but the bank has had %v", t.id, t.state.Table().Splits(), w.table.Splits())
+		w.stopped = true // no checker can follow a shard that does not exist
+	}
+	return child
+}
+
+// wasOpened: a parent accepts only the plan that is open on the first shard.
+func (k *checker) wasOpened(t *shardTruth, p ledger.Plan) {
+	open := k.shards[0].ref.open
+	if open == nil || open.Number != p.Number || open.Version != p.Version || !open.Split.Same(p.Split) {
+		k.w.fail(CheckPlacement, "%s accepts the plan %+v, but the open plan is %+v", t.id, p, open)
+	}
+}
+
+// closedRightly: the first shard closes a plan only after it was carried out or cancelled for ever.
+// Otherwise two splits could make the same version.
+func (k *checker) closedRightly(first *shardTruth, p ledger.Plan) {
+	switch {
+	case first.ref.carriedOut(p):
+	case k.truth(p.Split.Parent).ref.cancelled >= p.Number:
+		k.w.count("split", "plans cancelled", 1)
+	default:
+		k.w.fail(CheckPlacement, "%s closes the plan %+v, which its parent has neither carried out nor cancelled", first.id, p)
+	}
+}
+
+// split makes the child's truth, when the parent's has applied SPLIT but not yet followed its rows.
+func (k *checker) split(parent *shardTruth, s shard.Split) *shardTruth {
+	w := k.w
+	if i := slices.IndexFunc(k.shards, func(t *shardTruth) bool { return t.ref.level < ledger.LevelFacts }); i >= 0 {
+		w.fail(CheckPlacement, "%s splits, but %s is at format level %d", parent.id, k.shards[i].id, k.shards[i].ref.level)
+	}
+	if parent.version() != w.table.Version()+1 || w.grown(s) != nil {
+		w.violated(CheckPlacement, "%s makes version %d by the split %s, but the bank has had %v", parent.id, parent.version(), s, w.table.Splits())
+		w.stopped = true
+		return nil
+	}
+	w.say(parent.id.String(), "splits: %s", s)
+	child := k.inherit(parent, s.Child)
+	k.shards = append(k.shards, child)
+	for _, c := range w.load.order {
+		c.placed = c.placedBy(w.table)
+		if voters := k.refunds.votedYes[c]; slices.Contains(voters, parent.id) {
+			k.refunds.votedYes[c] = append(voters, child.id)
+		}
+	}
+	for _, server := range w.of(child.id) {
+		if server.suspect == string(faultWipe) && server.dir != nil && child.ref.members.Has(server.raftID()) {
+			server.suspect = "" // it was emptied, and has become a learner again
+		}
+	}
+	k.sidesAgree(parent, child)
+	k.countSplit(parent, child)
+	w.nemesis.aim(s, nil)
+	for _, id := range child.state.Prepared() {
+		if w.calm {
+			k.staysNotPrepared(child, id)
+		}
+	}
+	return child
+}
+
+// inherit applies the parent's log once more, on a state and a model that take the child's side.
+func (k *checker) inherit(parent *shardTruth, id shard.ID) *shardTruth {
+	lineage := ledger.Lineage(k.w.table, id)
+	t := &shardTruth{
+		id: id, state: ledger.New(id), ref: newRefShard(lineage[0]), founders: parent.founders,
+		model: map[shard.Account]*modelAccount{}, leaders: map[uint64]shard.ServerID{}, rows: parent.rows,
+		entries: slices.Clone(parent.entries), chains: slices.Clone(parent.chains), appliedAt: slices.Clone(parent.appliedAt),
+		ended: maps.Clone(parent.ended), voted: maps.Clone(parent.voted), changes: slices.Clone(parent.changes),
+		times: parent.times, pauses: slices.Clone(parent.pauses),
+	}
+	t.times.voteNs, t.times.arrivedNs = maps.Clone(t.times.voteNs), maps.Clone(t.times.arrivedNs)
+	t.times.inheritedNs = k.lastingTime(parent)
+	t.state.SetLineage(lineage)
+	t.ref.lineage = lineage[1:]
+	for _, e := range t.entries {
+		entry, err := ledger.DecodeEntry(e.GetData())
+		if e.GetType() != raftpb.EntryNormal || err != nil {
+			t.skip(e)
+			continue
+		}
+		t.state.Apply(e.GetIndex(), e.GetTerm(), entry)
+		t.ref.timeNs = max(t.ref.timeNs, entry.TimeNs)
+		for i := range entry.Commands {
+			t.ref.apply(entry.TimeNs, &entry.Commands[i])
+		}
+	}
+	for a, m := range parent.model { // order does not show
+		if k.w.home(a) == id {
+			t.model[a] = m
+			delete(parent.model, a)
+		}
+	}
+	return t
+}
+
+// sidesAgree: at SPLIT, parent and child have the same chain and the same history, and each has
+// exactly the accounts and the votes that the model gives it.
+func (k *checker) sidesAgree(parent, child *shardTruth) {
+	_, left := parent.state.Chain()
+	_, right := child.state.Chain()
+	shared := int(parent.rows) + 1
+	if left != right || !bytes.Equal(parent.state.RawRows(0, shared), child.state.RawRows(0, shared)) {
+		k.w.fail(CheckPlacement, "%s and %s differ in their chains or their first %d rows", parent.id, child.id, shared)
+	}
+	for _, t := range []*shardTruth{parent, child} {
+		k.accountsAreModelled(t, CheckPlacement)
+		var votes []ledger.TransferID
+		for _, row := range slices.Sorted(maps.Keys(t.ref.votes)) {
+			votes = append(votes, t.ref.votes[row].op.ID())
+		}
+		if got := t.state.Prepared(); !slices.Equal(got, votes) || t.state.RowCount() != t.ref.rows {
+			k.w.fail(CheckPlacement, "after SPLIT, %s has the votes %v and %d rows; the model has %v and %d", t.id, got, t.state.RowCount(), votes, t.ref.rows)
+		}
+	}
+	k.accountsHaveOneOwner()
+}
+
+// accountsHaveOneOwner: a customer's account is on the shard that the table names, and on no other.
+func (k *checker) accountsHaveOneOwner() {
+	accounts := slices.Clone(k.w.load.accounts)
+	for _, a := range k.w.load.clerks.accounts {
+		accounts = append(accounts, a.Number)
+	}
+	for _, t := range k.shards {
+		for _, a := range accounts {
+			if _, has := t.state.Account(a); has != (k.w.home(a) == t.id) && t.ref.opened {
+				k.w.fail(CheckPlacement, "account %d belongs to %s, and %s has it: %t", a, k.w.home(a), t.id, has)
+				return
+			}
+		}
+	}
+}
+
+// countSplit adds a split to the report.
+func (k *checker) countSplit(parent, child *shardTruth) {
+	w := k.w
+	w.count("split", "splits", 1)
+	w.count("split", "votes that moved to the child", len(child.ref.votes))
+	w.count("split", "holds that moved to the child", len(child.ref.holds))
+	for row := range child.ref.votes { // order does not show
+		if parent.ref.votes[row] != nil {
+			w.count("split", "votes that both sides kept", 1)
+		}
+	}
+	if len(w.table.Splits()) > 1 {
+		w.count("split", "second splits", 1)
+	}
+	if _, _, ok := w.table.Origin(parent.id); ok {
+		w.count("split", "splits of a child", 1)
+	}
+	if w.load.clerks.upgrade.from != 0 {
+		w.count("split", "splits of an upgraded bank", 1)
+	}
+}
+
+// leftBehind takes the tombstone that a vote or a hold leaves on the side that has no part in it.
+func (k *checker) leftBehind(t *shardTruth, r *ledger.Row) {
+	for _, c := range k.w.load.byID[r.Record.ID()] {
+		if c.op.Digest() == r.Digest {
+			k.w.after(0, func() { k.w.load.exploitMove(t.id, c) })
+		}
+	}
+}
+
+// joins takes a server that has applied an entry or a checkpoint. The first time that it has its
+// own shard's state is a moment for a fault.
+func (k *checker) joins(s *server, before uint64) {
+	if split, since, ok := k.w.table.Origin(s.shard); ok {
+		if t := k.truth(s.shard); t.versionAt(before) < since && t.versionAt(s.checked) >= since {
+			k.w.nemesis.aim(split, s)
+		}
+	}
+}
+
+// ownerAnswered: a balance comes from the shard that held the account at the index of the reply.
+func (k *checker) ownerAnswered(s *submission, by string, reply *wire.Reply) {
+	table := k.w.table.At(k.truth(s.shard).versionAt(reply.Applied))
+	for _, a := range s.account {
+		if owner, _ := table.Shard(a); owner != s.shard {
+			k.w.fail(CheckPlacement, "%s got account %d from %s at index %d, where it belongs to %s", by, a, s.shard, reply.Applied, owner)
+		}
+	}
+}
+
+// statesTable: a server signs only a table that its shard has logged, and a new server gives no
+// answer from the state of its parent.
+func (k *checker) statesTable(s *server, r *wire.Reply) {
+	t := k.followed(s)
+	if v := r.Table.Version(); v > t.version() || !slices.EqualFunc(r.Table.Splits, t.ref.smap.At(v).Splits(), shard.Split.Same) {
+		k.w.fail(CheckPlacement, "%s signs a table with the splits %v, but %s has logged %v", s.name(), r.Table.Splits, t.id, t.ref.smap.Splits())
+	}
+	if s.machine != nil && s.machine.State().Shard() != s.shard && len(r.Blocks)+len(r.Balances)+len(r.Results) > 0 {
+		k.w.fail(CheckPlacement, "%s answers for %s before it has applied SPLIT", s.name(), s.shard)
+	}
+}
+
+// voteHolder returns the shard whose log must support a certified fact. That is the signer, unless
+// a split that is newer than the certificate has moved the vote away from it.
+func (k *checker) voteHolder(signer *shardTruth, version shard.Version, v *txn.Vote) *shardTruth {
+	o, _ := signer.state.Lookup(v.ID)
+	if moved := signer.versionAt(o.Index); o.Moved() && moved > version {
+		if split := k.w.table.Splits()[moved-2]; split.Parent == signer.id {
+			return k.voteHolder(k.truth(split.Child), version, v)
+		}
+	}
+	return signer
+}
+
+// grewAsTold: when grow succeeds, the split has happened and every shard has logged it.
+func (k *checker) grewAsTold(by string, e *expansion) {
+	_, since, ok := k.w.table.Origin(e.split.Child)
+	if !ok || slices.ContainsFunc(k.shards, func(t *shardTruth) bool { return t.version() < since }) {
+		k.w.fail(CheckPlacement, "%s was told that the split %s is done, but not every shard has logged it", by, e.split)
+	}
+}
+
+// learnersAreRemoved: once a parent has finished its plans, only its own servers are members.
+func (k *checker) learnersAreRemoved() {
+	for _, t := range k.shards {
+		for _, id := range t.ref.members.All() {
+			if s := k.w.server(shard.ServerID(id >> 32)); s.shard != t.id && t.ref.handover == nil {
+				k.w.fail(CheckPlacement, "%s of %s is still a member of %s", s.name(), s.shard, t.id)
+			}
+		}
+	}
+}

@@ -1,0 +1,165 @@
+package sim
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+
+	"raftbank/internal/core/shard"
+)
+
+// With Options.Splits, one or two operators grow the bank while it runs (operator.go). This file
+// has the clusters that they want to add, and the servers of those.
+
+// growing is the state of the bank's growth.
+type growing struct {
+	rng        random
+	operators  []*operator
+	expansions []*expansion
+	wanted     int     // splits that are still to be begun
+	cancels    float64 // share of the expansions that their operator tries to cancel
+	aimed      float64 // chance of a fault at each moment of a split (nemesissplit.go)
+}
+
+// expansion is a cluster that an operator wants to add.
+type expansion struct {
+	split   shard.Split
+	retired bool // it was given up, and its servers are switched off
+}
+
+// growUs is how long a split may take in the liveness phase, before the time to settle begins.
+const growUs = 40 * second
+
+// planGrowth draws the operators and when they begin.
+func (w *world) planGrowth() {
+	g := &w.growing
+	g.rng = newRandom(w.o.Seed, "growth")
+	if !w.o.Splits {
+		return
+	}
+	g.wanted, g.cancels = pick(g.rng, []int{1, 2, 2}), pick(g.rng, []float64{0, 0, 0.5})
+	if w.o.may(faultAimed) {
+		g.aimed = pick(g.rng, []float64{0, 0.1, 0.3, 0.6})
+	}
+	beginUs := g.rng.between(0, w.plan.durationUs*6/10)
+	if w.loss.kind != "" && g.rng.chance(0.6) { // so that the loss takes away a SPLIT
+		beginUs = max(0, w.loss.at-g.rng.between(0, lossCopiesUs))
+	}
+	for i := range pick(g.rng, []int{1, 1, 2}) {
+		o := newOperator(w, len(w.clients)+i+1)
+		g.operators = append(g.operators, o)
+		w.after(beginUs+g.rng.between(0, second), func() { o.proc.start(0) })
+	}
+}
+
+// nextExpansion returns what an operator works on next, or nil. That may be what the other
+// operator is working on.
+func (w *world) nextExpansion() *expansion {
+	g := &w.growing
+	if w.calm || w.loss.struck {
+		return nil
+	}
+	for _, o := range g.operators {
+		if o.task != nil && g.rng.chance(0.5) {
+			return o.task
+		}
+	}
+	if g.wanted == 0 {
+		return nil
+	}
+	g.wanted--
+	e := &expansion{split: w.drawSplit()}
+	config, err := w.topology.Grow(e.split)
+	if err != nil {
+		panic(err) // the ids are new, and two splits leave every shard enough series
+	}
+	g.expansions = append(g.expansions, e)
+	for _, server := range e.split.Servers {
+		s := w.addServer(server.ID, e.split.Child, config)
+		s.notBefore = w.now + g.rng.between(0, pick(g.rng, []int64{millisecond, second, 8 * second}))
+		s.start()
+	}
+	return e
+}
+
+// drawSplit draws a parent, often one that a split has touched before, and the child's servers.
+func (w *world) drawSplit() shard.Split {
+	rng := w.growing.rng
+	s := shard.Split{Parent: pick(rng, w.topology.Clusters).Shard, Child: w.servers[len(w.servers)-1].shard + 1}
+	if splits := w.table.Splits(); len(splits) > 0 {
+		s.Parent = pick(rng, []shard.ID{s.Parent, splits[0].Parent, splits[0].Child})
+	}
+	s.Parent = cmp.Or(w.loss.victim, s.Parent)
+	for i := range pick(rng, []int{w.plan.replicas, w.plan.replicas, 1, 3, 3}) {
+		s.Servers = append(s.Servers, addressOf(shard.ServerID(len(w.servers)+i+1)))
+	}
+	return s
+}
+
+// grown adds a split to the world's topology. The servers of other expansions get a new
+// configuration file, since theirs contradicts the bank's table now.
+func (w *world) grown(split shard.Split) error {
+	topology, err := w.topology.Grow(split)
+	if err != nil {
+		return err
+	}
+	w.topology, w.table = topology, topology.Map()
+	for _, e := range w.growing.expansions {
+		config, err := topology.Grow(e.split)
+		if e.retired || err != nil {
+			continue
+		}
+		for _, s := range w.of(e.split.Child) {
+			s.config = config
+			w.after(0, func() { s.die(false, "to read its new configuration") })
+		}
+	}
+	return nil
+}
+
+// happened reports whether an expansion's split has been applied.
+func (w *world) happened(e *expansion) bool { return w.table.Position(e.split.Child) >= 0 }
+
+// overtaken reports whether an expansion has become impossible: a cluster with a higher id came first.
+func (w *world) overtaken(e *expansion) bool {
+	return !w.happened(e) && slices.Max(w.table.Shards()) > e.split.Child
+}
+
+// retireUnused switches off the servers of the expansions that can no longer happen, because no
+// operator works on them and the first shard has no plan for them.
+func (w *world) retireUnused() {
+	plan := w.check.shards[0].ref.open
+	for _, e := range w.growing.expansions {
+		if e.retired || w.happened(e) || plan != nil && plan.Split.Same(e.split) ||
+			slices.ContainsFunc(w.growing.operators, func(o *operator) bool { return o.task == e }) {
+			continue
+		}
+		e.retired = true
+		for _, s := range w.of(e.split.Child) {
+			w.after(w.growing.rng.between(0, 5*second), func() {
+				s.retired = true
+				s.die(false, "switched off")
+			})
+		}
+	}
+}
+
+// unfinishedGrowth lists what is left to do of the splits that were begun.
+func (k *checker) unfinishedGrowth() (out []string) {
+	for _, o := range k.w.growing.operators {
+		if o.task != nil {
+			out = append(out, fmt.Sprintf("%s is not done with %s (%s)", o.proc.name(), o.task.split, o.last))
+		}
+	}
+	for _, t := range k.shards {
+		switch {
+		case t.ref.open != nil:
+			out = append(out, fmt.Sprintf("%s has the open plan %d", t.id, t.ref.open.Number))
+		case t.ref.handover != nil:
+			out = append(out, fmt.Sprintf("%s has not finished plan %d", t.id, t.ref.handover.Number))
+		case t.version() != k.w.table.Version():
+			out = append(out, fmt.Sprintf("%s has version %d of the table", t.id, t.version()))
+		}
+	}
+	return out
+}

@@ -1,0 +1,94 @@
+package sim
+
+import (
+	"slices"
+
+	"go.etcd.io/raft/v3/raftpb"
+
+	"raftbank/internal/core/ledger"
+	"raftbank/internal/core/shard"
+)
+
+// A split has short critical moments, which faults at random times rarely hit: the plan is logged, a
+// learner is added or removed, SPLIT is written, the first server applies it, a new server applies
+// it, and the child gets a leader. At each of them, a fault may be aimed at the servers concerned.
+
+// aimedFaults are the kinds that are aimed.
+var aimedFaults = []fault{
+	faultKill, faultPower, faultStep, faultStep, faultDiskCrash, faultDiskCrash, faultPause, faultStop, faultHandOver, faultShardKill, faultShard,
+	faultBank, faultIsolate, faultIsolate, faultStrand, faultPartition, faultOneWay, faultFsync, faultSlowFsync, faultWrite, faultWipe, faultBitFlip,
+}
+
+// aim may cause a fault for a moment of a split. at is the server at which the moment came, or nil.
+func (n *nemesis) aim(split shard.Split, at *server) {
+	w, g := n.w, &n.w.growing
+	if !g.rng.chance(g.aimed) {
+		return
+	}
+	f := pick(g.rng, aimedFaults)
+	s := pick(g.rng, w.of(pick(g.rng, []shard.ID{split.Parent, split.Child})))
+	if leader := slices.IndexFunc(w.of(split.Parent), func(s *server) bool { return s.leads }); leader >= 0 && g.rng.chance(0.3) {
+		s = w.of(split.Parent)[leader]
+	} else if at != nil && g.rng.chance(0.6) {
+		s = at
+	}
+	w.after(g.rng.between(0, pick(g.rng, []int64{0, 0, 5 * millisecond, 300 * millisecond})), func() {
+		if w.calm || w.loss.struck || w.now < n.shieldUntil {
+			return
+		}
+		w.struck(faultAimed)
+		if g.rng.chance(0.15) {
+			n.separate(split)
+		} else if w.o.may(f) {
+			n.cause(f, s)
+		}
+	})
+}
+
+// separate cuts some or all of a child's servers off from their parent.
+func (n *nemesis) separate(split shard.Split) {
+	var c cuts
+	for _, s := range n.w.of(split.Child) {
+		if n.w.growing.rng.chance(0.3) {
+			continue
+		}
+		n.w.say(s.name(), "is cut off from %s", split.Parent)
+		for _, p := range n.w.of(split.Parent) {
+			c = append(c, [2]int{int(s.id), int(p.id)}, [2]int{int(p.id), int(s.id)})
+		}
+	}
+	n.cut(c)
+	n.end(func() { n.mend(c) })
+}
+
+// writes is told of the entries that a server writes to its log, committed or not.
+func (n *nemesis) writes(s *server, entries []*raftpb.Entry) {
+	if n.w.growing.aimed == 0 {
+		return
+	}
+	plan := n.w.check.followed(s).ref.handover
+	if plan == nil {
+		return
+	}
+	if slices.ContainsFunc(entries, func(e *raftpb.Entry) bool { return e.GetType() == raftpb.EntryNormal && ledger.HoldsSplit(e.GetData()) }) {
+		n.aim(plan.Split, s)
+	}
+}
+
+// emptyLater may give a new server that has lost its disk an empty one. Before SPLIT, the parent's
+// leader takes it as a learner without being asked. Otherwise the operator cancels the plan.
+func (n *nemesis) emptyLater(s *server) {
+	rng := n.w.growing.rng
+	if !rng.chance(0.7) {
+		return
+	}
+	n.w.after(rng.between(0, second), func() {
+		if !s.lost {
+			return
+		}
+		n.w.say(s.name(), "gets an empty disk")
+		s.disk.wipe()
+		s.lost, s.suspect, s.synced = false, string(faultWipe), synced{}
+		s.start()
+	})
+}

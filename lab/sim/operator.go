@@ -1,0 +1,167 @@
+package sim
+
+import (
+	"fmt"
+	"slices"
+
+	"raftbank/internal/client/growth"
+	"raftbank/internal/client/session"
+	"raftbank/internal/core/ledger"
+	"raftbank/internal/core/wire"
+)
+
+// operator runs raftbank grow: a client process that drives package growth. It keeps no state but
+// its task, so after a kill it starts over.
+type operator struct {
+	w          *world
+	proc       *clientProc
+	task       *expansion // nil: it is idle
+	cancelling bool
+	cancelAtUs int64  // when it changes its mind; 0: never
+	last       string // what it was told last, for the text of a failure
+}
+
+// Pauses of an operator.
+const (
+	growPollUs = 50 * millisecond
+	growIdleUs = 500 * millisecond
+)
+
+func newOperator(w *world, id int) *operator {
+	o := &operator{w: w, proc: newClientProc(w, id)}
+	o.proc.operator = o
+	return o
+}
+
+// run runs the command for the operator's task, or looks for a task.
+func (o *operator) run() {
+	w, rng := o.w, o.w.growing.rng
+	if o.task == nil {
+		o.chooseTask()
+	}
+	if o.task == nil || w.loss.struck {
+		w.retireUnused()
+		o.proc.after(growIdleUs, o.run)
+		return
+	}
+	if !w.calm && w.o.may(faultClient) && rng.chance(0.3) {
+		o.proc.after(rng.between(0, pick(rng, []int64{100 * millisecond, 3 * second})), func() {
+			if !w.calm {
+				w.count("split", "operators killed", 1)
+				o.proc.die("by a kill")
+			}
+		})
+	}
+	table := o.proc.view().Map()
+	if o.cancelling {
+		w.say(o.proc.name(), "cancels the open plan")
+		o.step(growth.NewCancel(table))
+		return
+	}
+	w.say(o.proc.name(), "grows the bank: %s", o.task.split)
+	o.step(growth.New(table, o.task.split))
+}
+
+// chooseTask takes the next expansion. In the liveness phase, it cancels a plan that a late copy of
+// a request has opened after its operator had cancelled it.
+func (o *operator) chooseTask() {
+	w, g := o.w, &o.w.growing
+	o.cancelling, o.cancelAtUs = false, 0
+	if o.task = w.nextExpansion(); o.task != nil {
+		if g.rng.chance(g.cancels) {
+			o.cancelAtUs = w.now + g.rng.between(1, pick(g.rng, []int64{200 * millisecond, second, 4 * second}))
+		}
+		return
+	}
+	if plan := w.check.shards[0].ref.open; w.calm && plan != nil && !slices.ContainsFunc(g.operators, func(o *operator) bool { return o.task != nil }) {
+		o.task = g.expansions[slices.IndexFunc(g.expansions, func(e *expansion) bool { return e.split.Same(plan.Split) })]
+		o.cancelling = true
+	}
+}
+
+// givesUp reports whether the operator now wants to cancel: by its own choice, or because the split
+// waits for a new server that has lost its disk.
+func (o *operator) givesUp() bool {
+	stuck := !o.w.happened(o.task) && slices.ContainsFunc(o.w.of(o.task.split.Child), func(s *server) bool { return s.lost })
+	return !o.cancelling && (stuck || o.cancelAtUs != 0 && o.w.now >= o.cancelAtUs)
+}
+
+// step sends the command's next request.
+func (o *operator) step(g *growth.Growth) {
+	q, more := g.Next()
+	switch {
+	case o.w.loss.struck:
+	case !more:
+		o.finished()
+	case o.givesUp():
+		o.cancelling, o.cancelAtUs = true, 0
+		o.run()
+	default:
+		op := o.proc.driver.Call(session.Call{Shard: q.Shard, Build: q.Build})
+		o.proc.ask(op, &submission{kind: askGrow, shard: q.Shard, answered: func(r *session.Result) { o.answered(g, r) }})
+	}
+}
+
+// answered takes the result of a request, and goes on outside the client's own call.
+func (o *operator) answered(g *growth.Growth, r *session.Result) {
+	if r.Reply == nil {
+		o.last = fmt.Sprintf("%s: %s", r.Shard, r.Detail)
+		o.proc.after(growPollUs, func() { o.step(g) })
+		return
+	}
+	o.w.load.overhearPlan(r.Reply.Body)
+	if err := g.Take(r.Reply); err != nil {
+		o.last = err.Error()
+		o.proc.after(0, o.refused)
+		return
+	}
+	o.last = fmt.Sprintf("%+v", g.Progress())
+	o.w.say(o.proc.name(), "%s", o.last)
+	pause := int64(0)
+	if g.Waiting() {
+		pause = growPollUs
+	}
+	o.proc.after(pause, func() { o.step(g) })
+}
+
+// finished follows a command that has succeeded.
+func (o *operator) finished() {
+	w, g := o.w, &o.w.growing
+	switch {
+	case !o.cancelling:
+		w.check.grewAsTold(o.proc.name(), o.task)
+		o.task = nil
+	case w.happened(o.task): // too late: the other clusters must get the table
+		o.cancelling = false
+	case !w.calm && g.rng.chance(0.5): // once more, with the same servers
+		o.cancelling = false
+	default:
+		o.task = nil
+		g.wanted = max(g.wanted, 1)
+	}
+	pause := g.rng.between(0, pick(g.rng, []int64{millisecond, second, w.plan.durationUs / 4}))
+	o.proc.after(w.healedBy(w.now+pause)-w.now, o.run)
+}
+
+// refused follows a command that has failed. The operator finishes the upgrade, if that is missing,
+// and tries again.
+func (o *operator) refused() {
+	w := o.w
+	w.say(o.proc.name(), "is refused: %s", o.last)
+	w.count("split", "commands refused", 1)
+	switch {
+	case w.happened(o.task):
+		o.cancelling = false
+	case w.overtaken(o.task):
+		o.task = nil
+	}
+	for _, t := range w.check.shards {
+		if t.ref.level < ledger.LevelFacts {
+			op := o.proc.driver.Call(session.Call{Shard: t.id, Build: func(h wire.Header) wire.Message {
+				return &wire.ChangeRequest{Header: h, Changes: []ledger.Change{ledger.RaiseLevel(ledger.Level)}}
+			}})
+			o.proc.ask(op, &submission{kind: askGrow, shard: t.id, answered: func(*session.Result) {}})
+		}
+	}
+	o.proc.after(w.growing.rng.between(0, second), o.run)
+}

@@ -1,0 +1,251 @@
+package sim
+
+import (
+	"encoding/binary"
+	"maps"
+	"slices"
+
+	"raftbank/internal/core/ledger"
+	"raftbank/internal/core/shard"
+)
+
+// The rules for plans, tables and SPLIT, written down once more for the reference model.
+
+// refPlacement is what a shard knows of splits.
+type refPlacement struct {
+	// lineage lists the children whose side this model takes when it applies their SPLIT.
+	lineage []shard.ID
+	members ledger.Members
+	// plans are those that the first shard has opened, by their number less one.
+	plans []ledger.Plan
+	open  *ledger.Plan
+	// handover is the plan that the shard works on as the parent.
+	handover  *ledger.Plan
+	stage     ledger.HandoverStage
+	cancelled uint32 // the highest number
+	// copies has the accounts that have moved away with metadata, and whether this shard still has that text.
+	copies map[shard.Account]bool
+}
+
+var (
+	stepDone    = verdict{code: ledger.ResultChanged}
+	stepIgnored = verdict{code: ledger.ResultNoEffect}
+)
+
+func stepRefused(reason ledger.Reason) verdict {
+	return verdict{code: ledger.ResultConflict, reason: reason}
+}
+
+// outdated reports whether a command was made under another table than the shard's.
+func (s *refShard) outdated(c *ledger.Command) bool {
+	anyVersion := c.Kind == ledger.CmdGenesis || c.Kind == ledger.CmdGreet || c.Kind == ledger.CmdPlacement
+	return !anyVersion && max(c.Version, 1) != s.smap.Version()
+}
+
+// step replays one item of CmdPlacement.
+func (s *refShard) step(step *ledger.Step) verdict {
+	p := step.Plan
+	mine := s.handover != nil && s.handover.Number == p.Number
+	switch {
+	case s.level < ledger.LevelFacts:
+		return verdict{code: ledger.ResultNoEffect, reason: ledger.ReasonSettings}
+	case step.Kind == ledger.StepTable:
+		return s.logTable(step.Splits)
+	case step.Kind == ledger.StepOpen:
+		return s.openPlan(p)
+	case step.Kind == ledger.StepAccept:
+		return s.acceptPlan(p)
+	case step.Kind == ledger.StepCancel:
+		return s.cancelPlan(p)
+	case step.Kind == ledger.StepClose && (p.Number == 0 || int(p.Number) > len(s.plans)):
+		return stepIgnored
+	case step.Kind == ledger.StepClose && s.open != nil && s.open.Number == p.Number:
+		s.open = nil
+	case step.Kind == ledger.StepFinish && mine && s.stage == ledger.HandoverFollowing:
+		return stepIgnored
+	case step.Kind == ledger.StepFinish && mine:
+		s.handover, s.stage = nil, 0
+	case step.Kind == ledger.StepSplit && (!mine || s.stage != ledger.HandoverSplit):
+		if !mine || !s.canSplit(step.Voters) {
+			return stepIgnored
+		}
+		s.stage = ledger.HandoverSplit
+		s.logSplit(s.handover.Split, step.Voters)
+	}
+	return stepDone
+}
+
+// fits says whether a plan can make the next version of the table.
+func (s *refShard) fits(p ledger.Plan) verdict {
+	if p.Version != s.smap.Version()+1 {
+		return verdict{code: ledger.ResultWrongShard}
+	}
+	if _, err := s.smap.Split(p.Split); err != nil {
+		return stepIgnored
+	}
+	return stepDone
+}
+
+// carriedOut reports whether the table has a plan's split.
+func (s *refShard) carriedOut(p ledger.Plan) bool {
+	split, since, ok := s.smap.Origin(p.Split.Child)
+	return ok && since == p.Version && split.Same(p.Split)
+}
+
+func (s *refShard) openPlan(p ledger.Plan) verdict {
+	switch {
+	case s.id != slices.Min(s.smap.Shards()):
+		return stepIgnored
+	case s.open != nil && s.open.Version == p.Version && s.open.Split.Same(p.Split):
+		return stepDone
+	case s.open != nil:
+		return stepRefused(ledger.ReasonFull)
+	case s.fits(p) == stepDone:
+		p.Number = uint32(len(s.plans)) + 1
+		s.plans, s.open = append(s.plans, p), &p
+	}
+	return s.fits(p)
+}
+
+func (s *refShard) acceptPlan(p ledger.Plan) verdict {
+	switch {
+	case p.Split.Parent != s.id:
+		return stepIgnored
+	case s.carriedOut(p):
+		return stepDone
+	case p.Number <= s.cancelled:
+		return stepRefused(ledger.ReasonCancelled)
+	case s.handover != nil && s.handover.Number == p.Number:
+		return stepDone
+	case s.handover != nil:
+		return stepRefused(ledger.ReasonFull)
+	case s.fits(p) == stepDone:
+		s.handover, s.stage = &p, ledger.HandoverFollowing
+	}
+	return s.fits(p)
+}
+
+func (s *refShard) cancelPlan(p ledger.Plan) verdict {
+	switch {
+	case p.Split.Parent != s.id:
+		return stepIgnored
+	case s.carriedOut(p):
+		return stepRefused(ledger.ReasonMoved)
+	}
+	s.cancelled = max(s.cancelled, p.Number)
+	if s.stage == ledger.HandoverFollowing && s.handover.Number <= s.cancelled {
+		s.stage = ledger.HandoverCancelled
+	}
+	return stepDone
+}
+
+// canSplit reports whether the accepted plan can be carried out, with one learner on each of its servers.
+func (s *refShard) canSplit(voters []uint64) bool {
+	return s.stage == ledger.HandoverFollowing && s.fits(*s.handover) == stepDone &&
+		slices.EqualFunc(voters, s.handover.Split.Servers, func(id uint64, on shard.Server) bool {
+			return id>>32 == uint64(on.ID) && slices.Contains(s.members.Learners, id)
+		})
+}
+
+// logTable adds the splits of other shards.
+func (s *refShard) logTable(splits []shard.Split) verdict {
+	if _, err := s.smap.Extend(splits); err != nil {
+		return stepRefused(ledger.ReasonSettings)
+	}
+	added := splits[min(len(splits), len(s.smap.Splits())):]
+	if slices.ContainsFunc(added, func(split shard.Split) bool { return split.Parent == s.id }) {
+		return stepRefused(ledger.ReasonMoved)
+	}
+	for _, split := range added {
+		s.logSplit(split, nil)
+	}
+	return stepDone
+}
+
+// logSplit goes on to the next version of the table. It ends an audit and the open plan.
+func (s *refShard) logSplit(split shard.Split, voters []uint64) {
+	s.endWithholding()
+	next, _ := s.smap.Split(split)
+	if s.rows++; s.open != nil && s.open.Version <= next.Version() {
+		s.open = nil
+	}
+	if split.Parent != s.id {
+		s.smap = next
+		return
+	}
+	onBank := map[*refOutcome]bool{} // the votes with something pending on the bank's own accounts
+	for _, o := range s.votes {      // order does not show: sums
+		onBank[o] = s.reserveVote(o, -1)
+	}
+	child := slices.Contains(s.lineage, split.Child)
+	if child {
+		s.id, s.allocated = split.Child, 0
+		s.refPlacement = refPlacement{lineage: s.lineage, copies: s.copies, members: ledger.Members{Voters: voters}}
+	} else {
+		s.rows++ // marks the parent's side
+	}
+	s.smap = next
+	s.keepAccounts(child)
+	for row, o := range s.votes { // order does not show: sums
+		if now := s.reserveVote(o, +1); now || !child && onBank[o] {
+			s.rows += uint64(len(o.op.WithoutText()))
+		}
+		if payment, ok := o.op.RefundOf(); ok && len(s.keptLegs(o.op)) == 0 {
+			s.refunds[payment] = slices.DeleteFunc(s.refunds[payment], func(r *refOutcome) bool { return r == o })
+		}
+		if _, mine, _, _ := s.shares(o.op); mine == 0 {
+			delete(s.votes, row)
+			s.keepID(o.op.ID(), o.digest)
+		}
+	}
+}
+
+// reserveVote adds a vote's amounts to what is pending here, or takes them back with a sign of -1.
+// It reports whether one of the bank's own accounts is among them.
+func (s *refShard) reserveVote(o *refOutcome, sign int64) (onBank bool) {
+	shares, _, _, _ := s.shares(o.op)
+	for _, h := range shares {
+		h.account.pending += int(sign)
+		h.reserve(sign)
+		onBank = onBank || h.account.bank
+	}
+	return onBank
+}
+
+// keepAccounts drops the accounts, names and holds of the other side.
+func (s *refShard) keepAccounts(child bool) {
+	moved := func(a shard.Account) bool {
+		home, _ := s.smap.Shard(a)
+		return a.OfBank() && child || !a.OfBank() && home != s.id
+	}
+	for key, a := range s.accounts { // order does not show
+		if moved(key.account) {
+			delete(s.accounts, key)
+			if a.metadata != "" {
+				s.copies[key.account] = true
+			}
+		}
+	}
+	maps.DeleteFunc(s.names, func(_ string, a shard.Account) bool { return moved(a) })
+	for id, h := range s.holds { // order does not show
+		if moved(h.number) {
+			delete(s.holds, id)
+			s.keepID(id, ledger.Digest{})
+		}
+	}
+}
+
+// keepID replaces what has moved to the other side by a tombstone. Its rows stay, with their text.
+func (s *refShard) keepID(id ledger.TransferID, digest ledger.Digest) {
+	s.ids[id] = &refOutcome{state: ledger.Aborted, reason: ledger.ReasonMoved, digest: digest, op: s.ids[id].op, row: s.rows}
+	s.rows++
+}
+
+// eraseCopy replays ChangeEraseMetadata.
+func (s *refShard) eraseCopy(c ledger.Change) {
+	a := shard.Account(binary.LittleEndian.Uint64(c[1:]))
+	if _, ok := s.copies[a]; ok {
+		s.copies[a] = false
+		s.rows++
+	}
+}

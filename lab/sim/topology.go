@@ -1,0 +1,53 @@
+package sim
+
+import (
+	"slices"
+
+	"raftbank/internal/core/shard"
+	"raftbank/internal/core/wire"
+)
+
+// addServer adds a server that has not started yet. config is its configuration file.
+func (w *world) addServer(id shard.ServerID, of shard.ID, config *shard.Topology) *server {
+	s := newServer(w, id, of, config)
+	w.servers, w.groups[of] = append(w.servers, s), append(w.groups[of], s)
+	return s
+}
+
+// server returns a server by its id: they are numbered from 1 without gaps.
+func (w *world) server(id shard.ServerID) *server { return w.servers[id-1] }
+
+// of lists the servers of a shard, which may be one that is only planned.
+func (w *world) of(id shard.ID) []*server { return w.groups[id] }
+
+// minority is how many servers a shard can do without.
+func (w *world) minority(id shard.ID) int { return (len(w.of(id)) - 1) / 2 }
+
+// home returns the shard that holds an account now, or 0.
+func (w *world) home(a shard.Account) shard.ID {
+	id, _ := w.table.Shard(a)
+	return id
+}
+
+// ancestor returns the shard that held a shard's accounts at a version: itself, if it existed then.
+func (w *world) ancestor(id shard.ID, v shard.Version) shard.ID {
+	if s, since, ok := w.table.Origin(id); ok && since > v {
+		return w.ancestor(s.Parent, v)
+	}
+	return id
+}
+
+// withAccounts lists the clusters that have founding accounts. A split may leave its child without.
+func withAccounts(t *shard.Topology) []shard.Cluster {
+	return slices.DeleteFunc(slices.Clone(t.Clusters), func(c shard.Cluster) bool { return c.Range.Len() == 0 })
+}
+
+// header returns the header of a request that no client's session sends. It has the shard's own
+// version, but now and then any other, up to one that does not exist yet.
+func (w *world) header(request uint64, id shard.ID) wire.Header {
+	h := wire.Header{Request: request, Shard: id, Placement: w.check.followed(w.of(id)[0]).version()}
+	if rng := w.growing.rng; w.o.Splits && rng.chance(0.15) {
+		h.Placement = shard.Version(rng.between(1, int64(w.table.Version())+1))
+	}
+	return h
+}

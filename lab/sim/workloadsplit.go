@@ -1,0 +1,128 @@
+package sim
+
+import (
+	"encoding/json"
+	"slices"
+
+	"raftbank/internal/core/api"
+	"raftbank/internal/core/ledger"
+	"raftbank/internal/core/shard"
+	"raftbank/internal/core/txn"
+	"raftbank/internal/core/wire"
+)
+
+// busyRounds bounds the extra work that keepBusy makes for one plan.
+const busyRounds = 8
+
+// keepBusy makes work that is under way when a planned split happens: a vote on an account that
+// will move, which some client completes, resolves or cancels later, and a read that waits for it.
+func (l *workload) keepBusy(parent *shardTruth, rounds int) {
+	rng, r := l.w.growing.rng, l.w.topology.Cluster(parent.id).Range
+	if rounds == 0 || l.w.calm || r.Len() == 0 || parent.ref.handover == nil || parent.ref.stage != ledger.HandoverFollowing {
+		return
+	}
+	l.w.after(rng.between(0, second), func() { l.keepBusy(parent, rounds-1) })
+	k := l.between(r.Last, pick(rng, l.accounts))
+	if rng.chance(0.4) {
+		k = l.drawSpread(l.newID())
+	}
+	if len(k.parts) > 1 {
+		l.half(k, pick(rng, k.parts))
+	}
+	for range rng.between(1, 3) {
+		c, n := pick(rng, l.w.clients), rng.IntN(10)
+		l.soon(c, pick(rng, []int64{200 * millisecond, 2 * second}), func() {
+			switch {
+			case n < 5:
+				l.submit(c, k)
+			case n < 7:
+				l.settle(c, pick(rng, []kind{askCancel, askResolve}), k.ID)
+			case n < 9:
+				l.read(c, 0, r.Last)
+			default:
+				l.audit(c)
+			}
+		})
+	}
+}
+
+// exploitMove lets a liar ask for the tombstone that a moved vote has left on a shard. Its
+// certificate is real, and the other participants may still count that shard as one of them.
+func (l *workload) exploitMove(bystander shard.ID, k *content) {
+	if !l.w.plan.liars || l.w.calm {
+		return
+	}
+	l.traps[k.ID] = &trap{content: k, voted: true}
+	l.tombstoneOf(bystander, k, l.w.growing.rng.between(0, 50*millisecond))
+}
+
+// overhearTable keeps a signed table for liars.
+func (l *workload) overhearTable(t txn.Table) {
+	if len(t.Splits) > 0 && !slices.ContainsFunc(l.tables, func(o txn.Table) bool { return o.MAC == t.MAC }) {
+		l.tables = append(l.tables, t)
+	}
+}
+
+// lieAboutTables sends tables to a shard: real ones, which may be stale, and forged ones.
+func (l *workload) lieAboutTables() {
+	w, rng := l.w, l.w.growing.rng
+	if w.calm {
+		return
+	}
+	w.after(rng.between(0, 2*second), l.lieAboutTables)
+	l.lieAboutPlans()
+	invented := w.topology.NextSplit(pick(rng, w.topology.Clusters).Shard, "10.9.9.9")
+	if n := len(w.growing.expansions); n > 0 && !w.happened(w.growing.expansions[n-1]) && rng.chance(0.7) {
+		invented = w.growing.expansions[n-1].split // planned, but not made yet
+	}
+	splits, keys := append(w.topology.Splits(), invented), *w.keys
+	var table txn.Table
+	switch n := rng.IntN(6); {
+	case n < 2 && len(l.tables) > 0:
+		table = pick(rng, l.tables)
+	case n < 3 && len(l.tables) > 0: // a real MAC
+		table = pick(rng, l.tables)
+		table.Splits = splits
+	case n < 4:
+		table = txn.Table{Splits: splits, KeyID: keys.Keys[0].ID}
+	case n < 5:
+		keys.Bank = txn.BankID{99}
+		table = keys.SignTable(splits)
+	default:
+		keys.Keys = []txn.Key{{ID: 77, Secret: [32]byte{77}}}
+		table = keys.SignTable(splits)
+	}
+	for _, s := range w.of(pick(rng, w.servers).shard) {
+		l.send(s, rng.between(0, second), &wire.TableRequest{Header: w.header(rng.Uint64(), s.shard), Table: table})
+	}
+}
+
+// overhearPlan keeps the open plan of a reply to an operator, for liars.
+func (l *workload) overhearPlan(body []byte) {
+	var r api.GrowReply
+	if json.Unmarshal(body, &r) == nil && r.Open != nil && !slices.ContainsFunc(l.plans, func(p api.Plan) bool { return p.Number == r.Open.Number }) {
+		l.plans = append(l.plans, *r.Open)
+	}
+}
+
+// lieAboutPlans uses the certificate of an opened plan to close that plan, or to have it accepted
+// much later or with another number.
+func (l *workload) lieAboutPlans() {
+	if len(l.plans) == 0 {
+		return
+	}
+	rng := l.w.growing.rng
+	q := api.GrowRequest{Step: api.GrowClose, Plan: pick(rng, l.plans)}
+	to := l.w.table.First()
+	if rng.chance(0.6) {
+		q.Step, to = api.GrowAccept, shard.ID(q.Plan.Parent)
+		q.Plan.Number += uint32(rng.IntN(2))
+	}
+	body, err := json.Marshal(q)
+	if err != nil {
+		panic(err) // numbers and strings always marshal
+	}
+	for _, s := range l.w.of(to) {
+		l.send(s, rng.between(0, 100*millisecond), &wire.AdminRequest{Header: l.w.header(rng.Uint64(), to), Kind: wire.AdminGrow, Body: body})
+	}
+}
