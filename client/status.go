@@ -77,12 +77,19 @@ type ShardStatus struct {
 	Last    string         `json:"last_account"`
 	Leader  *int           `json:"leader"`
 	Servers []ServerStatus `json:"servers"`
+	// Parent is the cluster from which this one was split, or 0. Such a cluster may have no founding
+	// accounts: First and Last are then "0".
+	Parent int `json:"parent,omitempty"`
 }
 
 // Status is the whole bank.
 type Status struct {
 	Shards []ShardStatus `json:"shards"`
 	Error  *Error        `json:"error,omitempty"`
+	// Placement is the version of the placement table: 1, plus 1 for each split.
+	Placement int `json:"placement_version"`
+	// Split is the split that is under way, or nil. Its new cluster is in Shards from the handover on.
+	Split *SplitStatus `json:"split,omitempty"`
 }
 
 // Status asks every server. A server that does not answer is listed as down; Error is set if none
@@ -93,10 +100,13 @@ func (c *Client) Status(ctx context.Context) (Status, error) {
 	if err != nil {
 		return Status{}, err
 	}
-	out := Status{Shards: []ShardStatus{}, Error: silent(all, wire.AdminStatus)}
+	out := Status{Shards: []ShardStatus{}, Error: silent(all, wire.AdminStatus), Placement: int(shard.FirstVersion)}
 	for _, cluster := range all {
+		if cluster.Parent != 0 {
+			out.Placement++
+		}
 		st := ShardStatus{
-			Shard: int(cluster.Shard), Cluster: cluster.Shard.String(),
+			Shard: int(cluster.Shard), Cluster: cluster.Shard.String(), Parent: int(cluster.Parent),
 			First: cluster.Range.First.String(), Last: cluster.Range.Last.String(),
 		}
 		for _, a := range cluster.servers {
@@ -114,6 +124,7 @@ func (c *Client) Status(ctx context.Context) (Status, error) {
 		}
 		out.Shards = append(out.Shards, st)
 	}
+	out.Split = out.split()
 	return out, nil
 }
 

@@ -42,6 +42,7 @@ func TestConsole(t *testing.T) {
 		p.pressed = pressed
 		testMarket(p, b)
 		testFaults(p, b)
+		testGrow(p, b)
 		testInDoubt(p, b)
 	})
 	t.Run("every button", func(t *testing.T) {

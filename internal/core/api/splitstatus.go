@@ -8,6 +8,15 @@ const (
 	SplitCancelled = "cancelled" // the parent removes the learners
 )
 
+// Phases of a LearnerStatus, in their order.
+const (
+	LearnerWaiting   = "waiting"   // the parent's leader does not hear from it
+	LearnerStreaming = "streaming" // it fetches a checkpoint
+	LearnerFollowing = "learner"   // it gets the log
+	LearnerCaughtUp  = "caught_up" // it is ready for the split
+	LearnerPromoted  = "promoted"  // it has applied the split, and is a voter of the new cluster
+)
+
 // SplitStatus is a split that has been planned and is not finished.
 type SplitStatus struct {
 	Parent int `json:"parent"` // the cluster that is split

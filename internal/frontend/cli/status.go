@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 	"time"
 
@@ -28,7 +29,7 @@ func newStatusCmd(a *App) *cobra.Command {
 	cmd := a.newCommand("status", "Show each cluster's leader and which servers are down",
 		"For each cluster, shows the leader, its term and log index, and the state of the other servers. It then "+
 			"reports whether any one machine can be stopped now without making a cluster unavailable, and when the "+
-			"last backup was taken. If all servers run on one machine, it reports this for any one server instead.\n\n"+
+			"last backup was taken. While a cluster is being split, it shows the progress of the new servers. If all servers run on one machine, it reports this for any one server instead.\n\n"+
 			"Use --wait between the steps of a rolling restart. It waits until any one machine can be stopped, for up "+
 			"to 10 minutes. To set another limit, write it with an equals sign: --wait=1h. If the bank is too small "+
 			"ever to tolerate the loss of a machine, the wait ends once all servers are up to date.\n\n"+
@@ -159,7 +160,7 @@ func (a *App) statusRows(w io.Writer, v client.Status) {
 	var rows [][]string
 	for _, sh := range v.Shards {
 		for _, s := range sh.Servers {
-			row := []string{sh.Cluster, sh.First + "-" + sh.Last, fmt.Sprint(s.Server), s.Addr}
+			row := []string{sh.Cluster, foundingText(sh), fmt.Sprint(s.Server), s.Addr}
 			switch {
 			case s.Up:
 				row = append(row, s.Role, fmt.Sprint(s.Term), fmt.Sprint(s.Commit), fmt.Sprint(s.Applied), fmt.Sprint(s.Prepared), s.Note)
@@ -171,6 +172,7 @@ func (a *App) statusRows(w io.Writer, v client.Status) {
 			rows = append(rows, row)
 		}
 	}
+	rows = append(rows, learnerRows(v)...)
 	a.grid(w, "cluster accounts >server addr role #term #commit #applied #prepared note", "", rows)
 }
 
@@ -180,7 +182,7 @@ func (a *App) statusText(w io.Writer, v client.Status) {
 	var notes []string
 	for _, sh := range v.Shards {
 		leader, term, index := sh.LeadingServer(), "", ""
-		row := []string{sh.Cluster, sh.First + "-" + sh.Last, "no leader", "", ""}
+		row := []string{sh.Cluster, foundingText(sh), "no leader", "", ""}
 		if leader != nil {
 			term, index = fmt.Sprintf(", term %d", leader.Term), "entry "+human.Count(leader.Commit)
 			row[2] = fmt.Sprintf("server %d leads%s", leader.Server, term)
@@ -219,7 +221,7 @@ func (a *App) statusText(w io.Writer, v client.Status) {
 		rows = append(rows, append(row, index))
 	}
 	a.grid(w, ". >. . . . .index", "index", rows)
-	for _, note := range append(notes, clockNotes(v)...) {
+	for _, note := range slices.Concat(notes, clockNotes(v), a.splitNotes(v)) {
 		_, _ = fmt.Fprintln(w, "  "+note)
 	}
 	if v.Error == nil {

@@ -20,7 +20,7 @@ type statusAnswer struct {
 func (a *API) bankRoutes(api huma.API) {
 	route(api, huma.Operation{
 		OperationID: "getStatus", Method: http.MethodGet, Path: "/v1/status", Summary: "Get the bank's status",
-		Description: "Returns every cluster with its leader and the state of its servers.",
+		Description: "Returns every cluster with its leader and the state of its servers, and the progress of a split that is under way.",
 	}, []string{codeBusy, codeUnavailable}, a.getStatus)
 	route(api, huma.Operation{
 		OperationID: "audit", Method: http.MethodPost, Path: "/v1/audits", Summary: "Run an audit",

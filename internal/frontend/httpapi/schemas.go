@@ -59,6 +59,8 @@ var schemaNames = map[reflect.Type]struct{ name, doc string }{
 	reflect.TypeFor[statusAnswer]():          {"BankStatus", "The state of all clusters and servers."},
 	reflect.TypeFor[client.ShardStatus]():    {"ClusterStatus", "The state of one cluster."},
 	reflect.TypeFor[client.ServerStatus]():   {"ServerStatus", "The state of one server."},
+	reflect.TypeFor[client.SplitStatus]():    {"SplitStatus", "A split that is under way: a new cluster takes over half of a cluster's accounts."},
+	reflect.TypeFor[client.LearnerStatus]():  {"LearnerStatus", "The progress of a new cluster's server, which copies the data of the cluster that is split."},
 	reflect.TypeFor[client.Error]():          {"BankError", "Why a status is incomplete, or why an audit has failed."},
 	reflect.TypeFor[Problem]():               {"Problem", "An error (RFC 9457)."},
 }
@@ -91,7 +93,9 @@ var (
 	stepOutcomes   = &valueSet{name: "TransferStepOutcome", doc: "A cluster's vote or decision.", values: strings.Fields("committed yes no aborted")}
 	eventTypes     = &valueSet{name: "EventType", doc: "What an event reports.", values: strings.Fields("committed hold_placed hold_extended hold_ended account_opened account_changed")}
 	holdEnds       = &valueSet{name: "HoldEnd", doc: "Why a hold ended.", values: strings.Fields("captured released expired")}
-	serverRoles    = &valueSet{name: "ServerRole", doc: "A server's role in its cluster.", values: strings.Fields("leader follower candidate unknown")}
+	serverRoles    = &valueSet{name: "ServerRole", doc: "A server's role in its cluster.", values: strings.Fields("leader follower candidate learner unknown")}
+	splitStages    = &valueSet{name: "SplitStage", doc: "How far a split is.", values: strings.Fields("planned copying handover cancelled")}
+	learnerPhases  = &valueSet{name: "LearnerPhase", doc: "How far a new server is.", values: strings.Fields("waiting streaming learner caught_up promoted")}
 	problemCodes   = &valueSet{name: "ProblemCode", doc: "Identifies an error.", values: codes()}
 	appliedAnswers = &valueSet{name: "ProblemApplied", doc: "Whether a failed request moved money.", values: []string{appliedNo, appliedYes, appliedUnknown}, final: true}
 	retryAnswers   = &valueSet{name: "ProblemRetry", doc: "What to do after an error.", values: []string{retrySame, retryNew, retryNo}, final: true}

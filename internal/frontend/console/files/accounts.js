@@ -47,7 +47,7 @@ export async function accountsPage(view) {
     others);
   await Promise.all([
     every(30_000, signal, () => list.refresh()),
-    every(3_600_000, signal, async () => { update(others, otherAccounts(await get("v1/status", signal), await get("console/live", signal))); }),
+    every(30_000, signal, async () => { update(others, otherAccounts(await get("v1/status", signal), await get("console/live", signal))); }),
   ]);
 }
 
@@ -58,7 +58,7 @@ export async function accountsPage(view) {
 const otherAccounts = ({ shards }, { bank_accounts }) => [
   card("The bank's own accounts", null, el("table", {}, el("tbody", {}, bank_accounts.map((name) =>
     el("tr", {}, el("td", {}, accountLink(name)), el("td", "soft", purposes.get(name))))))),
-  card("Founding accounts", null, el("table", {}, el("tbody", {}, shards.map((s) =>
+  card("Founding accounts", null, el("table", {}, el("tbody", {}, shards.filter((s) => s.first_account !== "0").map((s) =>
     el("tr", {}, el("td", {}, accountLink(s.first_account), " to ", accountLink(s.last_account)), el("td", "soft", `on ${s.cluster}`)))))),
 ];
 

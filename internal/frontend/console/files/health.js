@@ -1,6 +1,7 @@
 // Describes the state of the servers in words.
 
 import { capital, digits, listed, moment } from "./format.js";
+import { splitSentence } from "./split.js";
 
 /** How many entries a server may be behind without a warning. Under load it is always a few behind. */
 export const farBehind = 1000;
@@ -52,6 +53,11 @@ export function health(status) {
   const away = clusters.flatMap((c) => c.away);
   const late = clusters.flatMap((c) => c.late);
   const alarm = stopped.flatMap((c) => c.away).find((s) => s.up && s.note); // data may be lost
+  const { split } = status;
+  const halted = [...stopped, ...electing];
+  if (split?.stage === "handover" && halted.length === 1 && halted[0].shard === split.child) {
+    return { state: "warn", sentence: splitSentence(split), detail: `They are available once C${split.child} has a leader.` };
+  }
   if (alarm) {
     return { state: "no", sentence: `${clusterNames(stopped)} ${are(stopped)} not serving requests.`, detail: `Server ${alarm.server}: ${alarm.note ?? ""}` };
   }
@@ -84,6 +90,6 @@ export function health(status) {
   return {
     state: status.problems.length ? "warn" : "",
     sentence: `${status.problems.length ? "Available" : "All is well"}: ${servers} of ${servers} servers${clusters.every((c) => c.spare) ? ", any one may fail" : ""}`,
-    detail: backup ? `Last backup: ${moment(backup)}` : "",
+    detail: split ? splitSentence(split) : backup ? `Last backup: ${moment(backup)}` : "",
   };
 }

@@ -2,9 +2,10 @@
 
 import { asProblem, call, find, get } from "./api.js";
 import { button, dot, el, fill, svg, update } from "./dom.js";
-import { clock, digits, duration } from "./format.js";
+import { clock, counted, digits, duration } from "./format.js";
 import { assess, farBehind, health, serves } from "./health.js";
 import { may } from "./session.js";
+import { learnersRow } from "./split.js";
 
 /** @typedef {ReturnType<typeof assess>} Cluster */
 
@@ -12,8 +13,9 @@ export class Servers {
   #summary = el("summary", {}, dot("open", "Asking the servers …"));
   #figures = el("div", "figures");
   #clusters = el("div");
+  #learners = el("div");
   #output = el("pre", { class: "output", role: "status", hidden: true });
-  #inside = el("div", "inside", this.#clusters, this.#figures, this.#output);
+  #inside = el("div", "inside", this.#clusters, this.#learners, this.#figures, this.#output);
   element = el("details", "card servers", this.#summary, this.#inside);
   demo = false;
   /** @type {api.Status | undefined} */
@@ -34,8 +36,18 @@ export class Servers {
   async detectDemo() {
     this.demo = await find("demo", this.#signal) !== null;
     if (!this.demo || !may("operate")) return;
-    this.#inside.prepend(el("div", "head", el("p", "soft", "This is a demo: stop any server and watch payments continue."),
-      button("crash-coordinator", "Kill a coordinator", () => this.#inject("CrashClient 4"), { title: "Kills a client in the middle of two-phase commit" })));
+    /** @type {HTMLButtonElement} */
+    const grow = button("grow", "Grow", () => this.#grow(grow), { title: "Starts three more servers and moves half of C1's accounts to them" });
+    this.#inside.prepend(el("div", "head", el("p", "soft", "This is a demo: stop any server or add a cluster, and watch payments continue."),
+      el("div", "line", grow,
+        button("crash-coordinator", "Kill a coordinator", () => this.#inject("CrashClient 4"), { title: "Kills a client in the middle of two-phase commit" }))));
+  }
+
+  /** @param {HTMLButtonElement} pressed */
+  async #grow(pressed) {
+    pressed.disabled = true;
+    await this.#inject("Grow C1");
+    pressed.disabled = false;
   }
 
   async refresh() {
@@ -53,9 +65,11 @@ export class Servers {
     for (const cluster of status.shards.map(assess)) {
       const row = this.#place(cluster.cluster, this.#clusters, () => el("div", { class: "cluster", role: "group", "aria-label": cluster.cluster }));
       update(this.#place(`about ${cluster.cluster}`, row, () => el("div", "about")),
-        el("b", {}, cluster.cluster), el("small", {}, `term ${Math.max(...cluster.servers.map((s) => s.term))}`));
+        el("b", {}, cluster.cluster), el("small", {}, `term ${Math.max(...cluster.servers.map((s) => s.term))}`),
+        cluster.parent !== undefined && el("small", {}, `split from C${cluster.parent}`), size(cluster));
       for (const server of cluster.servers) this.#showServer(server, cluster, row);
     }
+    update(this.#learners, learnersRow(status));
   }
 
   /**
@@ -137,6 +151,15 @@ export class Servers {
     }
     dispatchEvent(new Event("bankchange"));
   }
+}
+
+/**
+ * Shows how many accounts a cluster has, if its leader reports that.
+ * @param {Cluster} cluster
+ */
+function size({ servers, leader }) {
+  const accounts = servers.find((s) => s.server === leader)?.accounts;
+  return accounts !== undefined && el("small", {}, counted(accounts, "account"));
 }
 
 /**

@@ -16,11 +16,13 @@ declare namespace api {
   type Hold = Schemas["Hold"];
   type HoldPage = Schemas["HoldPage"];
   type HoldSearchPage = Schemas["HoldSearchPage"];
+  type Learner = Schemas["LearnerStatus"];
   type Part = Schemas["TransferPart"];
   type PastAudit = Schemas["PastAudit"];
   type Period = Schemas["PeriodTotal"];
   type Problem = Schemas["Problem"];
   type Server = Schemas["ServerStatus"];
+  type Split = Schemas["SplitStatus"];
   type StatementPage = Schemas["StatementPage"];
   type Status = Schemas["BankStatus"];
   type Step = Schemas["TransferStep"];
