@@ -25,7 +25,7 @@ groups:
           summary: "The server at {{ $labels.instance }} is not responding. Check the end of its log for the cause, fix it, and restart the server."
 
       - alert: RaftbankNotServing
-        expr: raftbank_server_serving == 0
+        expr: raftbank_server_serving == 0 unless raftbank_server_learner == 1
         for: 5m
         labels: {severity: page}
         annotations:
@@ -43,6 +43,20 @@ groups:
         labels: {severity: ticket}
         annotations:
           summary: "Server {{ $labels.follower }} of {{ $labels.shard }} is {{ $value }} log entries behind its leader. Check whether it is down or has a slow disk or network. Do not stop any other server of {{ $labels.shard }} until it has caught up."
+
+      - alert: RaftbankHandoverStuck
+        expr: max by (shard) (raftbank_server_split{stage="handover"}) == 1
+        for: 1m
+        labels: {severity: page}
+        annotations:
+          summary: "{{ $labels.shard }} has been split, but the new cluster has no leader, so the accounts that moved are unavailable. Run raftbank status to see which new servers are down, and start them."
+
+      - alert: RaftbankSplitStuck
+        expr: max(raftbank_server_split{stage!="handover"}) == 1 and sum(changes(raftbank_server_split_progress_ratio[15m])) == 0
+        for: 15m
+        labels: {severity: ticket}
+        annotations:
+          summary: "A split has made no progress for at least 15 minutes. Run raftbank status to see what it waits for, then continue or cancel it with raftbank grow."
 
       - alert: RaftbankDiskFillsUp
         expr: raftbank_server_disk_free_bytes / raftbank_server_disk_size_bytes < 0.2

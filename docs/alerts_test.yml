@@ -18,7 +18,12 @@ tests:
       - {series: 'raftbank_server_clock_ahead_seconds{server="1", shard="C1", of="2"}', values: "-0.2x480"}
       - {series: 'raftbank_server_time_ahead_seconds{server="1", shard="C1"}', values: "0x480"}
       - {series: 'raftbank_server_last_backup_timestamp_seconds{server="1", shard="C1"}', values: "0x480"}
+      - {series: 'raftbank_server_split{server="1", shard="C1", stage="copying"}', values: "0x480"}
+      - {series: 'raftbank_server_split{server="1", shard="C1", stage="handover"}', values: "0x480"}
+      - {series: 'raftbank_server_split_progress_ratio{server="1", shard="C1"}', values: "0x480"}
     alert_rule_test:
+      - {eval_time: 2h, alertname: RaftbankHandoverStuck}
+      - {eval_time: 2h, alertname: RaftbankSplitStuck}
       - {eval_time: 2h, alertname: RaftbankNoLeader}
       - {eval_time: 2h, alertname: RaftbankServerDown}
       - {eval_time: 2h, alertname: RaftbankNotServing}
@@ -157,3 +162,28 @@ tests:
             exp_annotations:
               summary: "Webhooks for shop are more than 10 minutes late. The log of raftbank webhook says whether the receiver or the bank is failing."
       - {eval_time: 35m, alertname: RaftbankWebhookLag}
+
+  - name: a split that copies for 40 minutes, stalls for 40, and whose new cluster then elects no leader
+    interval: 1m
+    input_series:
+      - {series: 'raftbank_server_split{server="1", shard="C1", stage="copying"}', values: "1x80 0x10"}
+      - {series: 'raftbank_server_split{server="1", shard="C1", stage="handover"}', values: "0x80 1x10"}
+      - {series: 'raftbank_server_split_progress_ratio{server="1", shard="C1"}', values: "0+0.01x40 0.4x50"}
+      - {series: 'raftbank_server_serving{server="10", shard="C4"}', values: "0x90"}
+      - {series: 'raftbank_server_learner{server="10", shard="C4"}', values: "1x90"}
+    alert_rule_test:
+      - {eval_time: 40m, alertname: RaftbankSplitStuck}
+      - {eval_time: 40m, alertname: RaftbankNotServing}
+      - eval_time: 75m
+        alertname: RaftbankSplitStuck
+        exp_alerts:
+          - exp_labels: {severity: ticket}
+            exp_annotations:
+              summary: "A split has made no progress for at least 15 minutes. Run raftbank status to see what it waits for, then continue or cancel it with raftbank grow."
+      - {eval_time: 75m, alertname: RaftbankHandoverStuck}
+      - eval_time: 83m
+        alertname: RaftbankHandoverStuck
+        exp_alerts:
+          - exp_labels: {severity: page, shard: C1}
+            exp_annotations:
+              summary: "C1 has been split, but the new cluster has no leader, so the accounts that moved are unavailable. Run raftbank status to see which new servers are down, and start them."
