@@ -89,6 +89,8 @@ type node struct {
 	server    *eventloop.Server
 	search    indexFeed
 	diskBytes uint64 // of the data directory, when it was last measured
+	// contradicted says that the log has a split that the configuration contradicts.
+	contradicted bool
 }
 
 // Run runs a server until ctx ends or something fails. At the end of ctx it hands over leadership

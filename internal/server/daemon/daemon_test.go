@@ -2,6 +2,7 @@ package daemon
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	goflag "flag"
@@ -47,6 +48,7 @@ type cluster struct {
 	replace     map[shard.ServerID]bool // start with Options.Replace
 	attempt     uint64                  // of an operator to replace a server
 	monitors    map[shard.ServerID]*Monitor
+	files       map[shard.ServerID]*shard.Topology // configurations that differ from topology
 }
 
 // process is one run of a node.
@@ -102,7 +104,7 @@ func newBank(t *testing.T, clusters, replicas int) *cluster {
 
 func (c *cluster) options(id shard.ServerID) Options {
 	return Options{
-		Server: id, Topology: c.topology, DataDir: filepath.Join(c.dir, id.String()),
+		Server: id, Topology: cmp.Or(c.files[id], c.topology), DataDir: filepath.Join(c.dir, id.String()),
 		ForceBootstrap: c.force, Logger: slog.New(slog.DiscardHandler), Version: "test", Storage: c.storage, SilentAfter: c.silentAfter,
 		Replace: c.replace[id], Monitor: c.monitors[id],
 	}

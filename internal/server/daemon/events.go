@@ -19,5 +19,6 @@ const (
 	EventFetching       = raftgroup.EventFetching
 	EventPeerUp         = transport.EventPeerUp
 	EventPeerDown       = transport.EventPeerDown
+	EventContradiction  = "configuration_contradicts_log"
 	EventStopping       = "stopping"
 )

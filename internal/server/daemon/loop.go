@@ -159,6 +159,9 @@ func (l *loop) send(out *replica.Output) {
 	if out.Revoked != nil {
 		l.node.net.Revoke(out.Revoked)
 	}
+	if out.Placement != nil { // before the sends: old clients must get no reply from after a split
+		l.node.follow(out.Placement)
+	}
 	if len(out.Pause) > 0 {
 		l.node.front.inbox.pause(out.Pause)
 	}

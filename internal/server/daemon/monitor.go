@@ -30,6 +30,9 @@ type figures struct {
 	written          uint64        // bytes of log
 	checkpoint       uint64        // index
 	unindexed        uint64        // rows that the search index lacks
+	dataBytes        uint64
+	oldClients       int
+	learner          bool
 }
 
 // NewMonitor returns a monitor for Options.Monitor of one server.
@@ -83,6 +86,8 @@ func (f *figures) ready() error {
 	switch {
 	case f == nil:
 		return fmt.Errorf("the server has not responded for %v: it is still reading its log, or its disk is stalled", lookTimeout)
+	case f.Figures == nil && f.learner:
+		return errors.New("the server belongs to a new cluster and is waiting for the split to start: run raftbank grow")
 	case f.Figures == nil:
 		return errors.New("the server is waiting for other servers of its cluster: see its log")
 	case f.NotServing != "":
@@ -94,12 +99,13 @@ func (f *figures) ready() error {
 // figures returns what the server shows now.
 func (l *loop) figures() *figures {
 	n := l.node
-	f := &figures{server: n.me.ID, disk: l.disk}
+	f := &figures{server: n.me.ID, disk: l.disk, dataBytes: n.diskBytes, oldClients: n.net.LegacyClients()}
 	if r := l.server.Replica(); r != nil {
 		f.Figures, f.written, f.checkpoint = r.Figures(), l.server.Log().Written().Bytes, l.server.Store().Last().Index
 		f.unindexed = n.search.behind(r)
 		n.addNetworkCounters(f.Counters)
 	}
+	f.learner = n.isLearner(f.Figures)
 	return f
 }
 
@@ -114,6 +120,8 @@ func (m *Monitor) Collect(to chan<- prometheus.Metric) {
 	if f == nil {
 		return
 	}
+	s.gauge("learner", "1 if the server belongs to a new cluster and the split has not happened yet.", flag(f.learner))
+	s.gauge("old_clients", "Connected clients of version 0.2, which are refused after a split.", float64(f.oldClients))
 	if f.disk.TotalBytes > 0 {
 		s.gauge("disk_size_bytes", "Total size of the disk that stores the server's data.", float64(f.disk.TotalBytes))
 		s.gauge("disk_free_bytes", "Free space on the disk that stores the server's data. New transfers are rejected below 5%.", float64(f.disk.AvailBytes))
@@ -122,7 +130,12 @@ func (m *Monitor) Collect(to chan<- prometheus.Metric) {
 		return
 	}
 	s.gauge("leads", "1 if the server is the leader of its cluster.", flag(f.RoleText() == "leader"))
-	s.gauge("has_leader", "1 if the server knows the current leader of its cluster.", flag(f.Leader != 0))
+	if !f.learner { // its cluster does not exist yet, which must not look like an outage
+		s.gauge("has_leader", "1 if the server knows the current leader of its cluster.", flag(f.Leader != 0))
+		s.transfers(f.Ends)
+	}
+	s.placement(&f.Placement)
+	s.gauge("data_bytes", "Size of the server's data directory.", float64(f.dataBytes))
 	s.gauge("term", "Current Raft term, as seen by this server.", float64(f.Term))
 	s.gauge("commit_index", "Index of the latest log entry that the server knows to be committed.", float64(f.Commit))
 	s.gauge("applied_index", "Index of the latest log entry that the server has applied.", float64(f.Applied))
@@ -152,7 +165,10 @@ func (m *Monitor) Collect(to chan<- prometheus.Metric) {
 			s.gauge("clock_ahead_seconds", "How far this server's clock is ahead of another server's. Followers measure only against their leader.", float64(p.AheadNs)/1e9, "of", p.Server.String())
 		}
 	}
-	for _, e := range f.Ends {
+}
+
+func (s sheet) transfers(ends []replica.Ends) {
+	for _, e := range ends {
 		kind := "intra"
 		if e.Cross {
 			kind = "cross"

@@ -22,6 +22,7 @@ type Figures struct {
 	Ends       []Ends
 	Counters   map[string]uint64
 	Marks      ledger.Marks
+	Placement  PlacementFigures
 	// TimeAheadNs and ClockJumpNs are those of api.ServerStatus.
 	TimeAheadNs, ClockJumpNs int64
 }
@@ -42,7 +43,7 @@ func (r *Replica) Figures() *Figures {
 	f := &Figures{
 		Status: r.Group.Status(), NotServing: r.Group.NotServing(), Alarms: r.Group.Alarms(), Peers: r.Group.Peers(), Prepared: r.state.PreparedCount(),
 		DueHolds: len(r.state.DueHolds(r.Group.Time(), maxExpiring)), Counters: r.counters(), Marks: r.state.Marks(),
-		TimeAheadNs: r.timeAheadNs(), ClockJumpNs: r.jumpNs,
+		TimeAheadNs: r.timeAheadNs(), ClockJumpNs: r.jumpNs, Placement: r.placementFigures(),
 	}
 	f.Applied, _ = r.state.Applied()
 	f.Queued, f.Bytes = r.queue.size()

@@ -3,11 +3,71 @@ package replica
 import (
 	"raftbank/internal/core/api"
 	"raftbank/internal/core/ledger"
+	"raftbank/internal/core/shard"
+	"raftbank/internal/server/raftgroup"
 )
 
-// describePlacement adds to a status what an operator needs to plan a split and to watch it.
+// PlacementFigures are what an operator needs to plan a split and to watch it.
+type PlacementFigures struct {
+	Version  shard.Version
+	Accounts uint64 // of customers
+	// Learner says that this server belongs to a new cluster and has not applied its split.
+	Learner bool
+	Split   *api.SplitStatus // nil: none is under way
+}
+
+func (r *Replica) placementFigures() PlacementFigures {
+	f := PlacementFigures{Version: r.smap.Version(), Accounts: uint64(r.state.Customers())}
+	if own, ok := r.Group.Joining(); ok { // its state has the parent's plans, perhaps old ones
+		me, cluster, _ := r.options.Topology.Server(r.options.Server)
+		applied, _ := r.state.Applied()
+		split := shard.Split{Parent: cluster.Parent, Child: cluster.Shard, Servers: []shard.Server{me}}
+		f.Learner, f.Split = true, splitStatus(split, api.SplitCopying, []raftgroup.LearnerStatus{own}, applied+own.Behind)
+	} else if h, ok := r.state.Handover(); ok {
+		f.Split = splitStatus(h.Plan.Split, handoverStages[h.Stage], r.Group.Learners(), r.Group.Status().Commit)
+	} else if plan, ok := r.state.OpenPlan(); ok {
+		f.Split = splitStatus(plan.Split, api.SplitPlanned, nil, 0)
+	}
+	return f
+}
+
+var handoverStages = map[ledger.HandoverStage]string{
+	ledger.HandoverFollowing: api.SplitCopying, ledger.HandoverSplit: api.SplitHandover, ledger.HandoverCancelled: api.SplitCancelled,
+}
+
+// splitStatus describes a split. progress is empty or has an element for each of its servers, and
+// commit is the index that they have to reach.
+func splitStatus(split shard.Split, stage string, progress []raftgroup.LearnerStatus, commit uint64) *api.SplitStatus {
+	s := &api.SplitStatus{Parent: int(split.Parent), Child: int(split.Child), Stage: stage}
+	for i, server := range split.Servers {
+		l := api.LearnerStatus{Server: int(server.ID), Addr: server.Addr}
+		if i < len(progress) {
+			p := progress[i]
+			l.Phase, l.Behind, l.Note, l.Percent = p.Phase, p.Behind, p.Note, percentCopied(p, commit)
+		}
+		s.Learners = append(s.Learners, l)
+	}
+	return s
+}
+
+// percentCopied returns how much a learner has of the checkpoint that it is fetching, or of the log.
+func percentCopied(l raftgroup.LearnerStatus, commit uint64) int {
+	have, of := commit-min(commit, l.Behind), commit
+	switch l.Phase {
+	case raftgroup.Waiting:
+		return 0
+	case raftgroup.CaughtUp, raftgroup.Promoted:
+		return 100
+	case raftgroup.Streaming:
+		have, of = l.Bytes, l.TotalBytes
+	}
+	return int(100 * min(have, of) / max(of, 1))
+}
+
+// describePlacement adds the placement figures and the load to a status.
 func (r *Replica) describePlacement(s *api.ServerStatus) {
-	s.Placement, s.Accounts = uint32(r.smap.Version()), uint64(r.state.Customers())
+	f := r.placementFigures()
+	s.Placement, s.Accounts, s.Split = uint32(f.Version), f.Accounts, f.Split
 	for kind := range r.ends {
 		s.Transfers += r.ends[kind][ledger.ReasonNone]
 	}
