@@ -12,6 +12,7 @@ import (
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 
+	"raftbank/internal/core/api"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/txn"
 	"raftbank/internal/core/wire"
@@ -91,6 +92,7 @@ type node struct {
 	diskBytes uint64 // of the data directory, when it was last measured
 	// contradicted says that the log has a split that the configuration contradicts.
 	contradicted bool
+	split        *api.SplitStatus // as it was last logged
 }
 
 // Run runs a server until ctx ends or something fails. At the end of ctx it hands over leadership

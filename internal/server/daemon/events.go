@@ -20,5 +20,6 @@ const (
 	EventPeerUp         = transport.EventPeerUp
 	EventPeerDown       = transport.EventPeerDown
 	EventContradiction  = "configuration_contradicts_log"
+	EventSplitStage     = "split_stage"
 	EventStopping       = "stopping"
 )

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"raftbank/internal/core/api"
+	"raftbank/internal/core/shard"
 	"raftbank/internal/server/replica"
 )
 
@@ -13,11 +14,40 @@ import (
 // may still have a plan that was cancelled, and nothing but addresses is taken from its splits.
 func (n *node) follow(p *replica.Placement) {
 	n.net.SetPlacement(p.Table, p.Planned)
+	if f := n.server.Replica().Figures().Placement; !f.Learner {
+		n.logSplit(f.Split, p.Table.Splits)
+	}
 	if _, err := n.o.Topology.Map().Extend(p.Table.Splits); err != nil && !n.contradicted {
 		n.contradicted = true
 		n.o.Logger.Error("the configuration file contradicts the bank's log, which the server follows instead: "+
 			"correct or remove the clusters with split_from in the file", "err", err, EventKey, EventContradiction)
 	}
+}
+
+// splitMessages has the log message for each stage of a split.
+var splitMessages = map[string]string{
+	api.SplitPlanned:   "split planned",
+	api.SplitCopying:   "split started: waiting for the new servers to copy this cluster's data",
+	api.SplitHandover:  "split logged: waiting for the new cluster to elect a leader",
+	api.SplitCancelled: "split cancelled: removing the new servers",
+}
+
+// logSplit logs the stage that a split has reached. now is nil if none is under way, and done are
+// the splits of the table.
+func (n *node) logSplit(now *api.SplitStatus, done []shard.Split) {
+	log := func(text string, s *api.SplitStatus) {
+		n.o.Logger.Info(text, "parent", shard.ID(s.Parent), "child", shard.ID(s.Child), EventKey, EventSplitStage)
+	}
+	switch was := n.split; {
+	case now != nil && (was == nil || was.Stage != now.Stage || was.Child != now.Child):
+		log(splitMessages[now.Stage], now)
+	case now != nil || was == nil:
+	case slices.ContainsFunc(done, func(s shard.Split) bool { return int(s.Child) == was.Child }):
+		log("split finished", was)
+	default:
+		log("split ended without a change", was)
+	}
+	n.split = now
 }
 
 // isLearner reports whether the server belongs to a new cluster and has not applied its split. It

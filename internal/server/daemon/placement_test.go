@@ -3,6 +3,7 @@ package daemon
 import (
 	"encoding/json"
 	"fmt"
+	"regexp"
 	"strings"
 	"testing"
 
@@ -73,6 +74,10 @@ func TestSplitWithoutReconfiguring(t *testing.T) {
 	c.shows(3, map[string]float64{"learner": 0, "serving": 1, "has_leader": 1, "placement_version": 2, "accounts": 5})
 	c.shows(1, map[string]float64{"split copying": 0, "split handover": 0, "placement_version": 2, "accounts": 5})
 	c.shows(2, map[string]float64{"placement_version": 2, "accounts": 10})
+	c.waitFor("each step in the log", func() (bool, string) {
+		log := c.running[1].log.String()
+		return regexp.MustCompile(`(?s)split planned.*split started.*split logged.*"split finished" .* parent=C1 child=C3`).MatchString(log), log
+	})
 
 	c.stopAll()
 	c.topology, c.files[2] = grown, wrong
