@@ -57,7 +57,9 @@ func main() {
 	wg.Wait()
 
 	queries["open"] = func() (any, error) { return client.Open(ctx, os.Args[1]) }
-	queries["transfer"] = func() (any, error) { return bank.Transfer(ctx, client.Transfer{From: 6, To: 7, Amount: client.Units(1)}) }
+	queries["transfer"] = func() (any, error) {
+		return bank.Transfer(ctx, client.Transfer{From: 6, To: 7, Amount: client.Units(1)})
+	}
 	for name, ask := range queries {
 		wg.Go(func() {
 			_, err := ask()
