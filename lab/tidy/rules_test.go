@@ -88,10 +88,10 @@ var layers = map[string]layer{
 	"internal/frontend/cli/shell":      {Own: own("frontend/cli/exit", "text/safetext", "text/textenc", "text/wrap")},
 	"internal/frontend/cli/precheck":   {Own: append(own("core/shard", "frontend/report"), "client")},
 	"internal/frontend/cli/payrun":     {Own: append(own("core/shard", "frontend/cli/exit", "frontend/cli/precheck", "frontend/report", "storage/legacy", "text/excerpt", "text/human", "text/payfile", "text/spool"), "client")},
-	"internal/frontend/cli/deploy":     {Own: own("core/shard", "frontend/cli/exit", "frontend/report", "server/daemon", "storage/datadir", "support/config", "text/human", "text/safetext")},
+	"internal/frontend/cli/deploy":     {Own: append(own("core/shard", "frontend/cli/exit", "frontend/report", "server/daemon", "storage/datadir", "support/config", "text/human", "text/safetext"), "client")},
 	"internal/frontend/cli/supervisor": {Own: append(own("core/shard", "frontend/cli/exit"), "client")},
-	"internal/frontend/cli/sandbox":    {Own: append(own("client/clienthook", "core/ledger", "core/shard", "frontend/cli/exit", "frontend/cli/precheck", "frontend/cli/supervisor", "frontend/report", "network/transport", "support/config", "text/human", "text/payfile"), "client")},
-	"internal/frontend/cli/demo":       {Own: append(own("core/shard", "frontend/httpapi", "frontend/cli/exit", "frontend/cli/sandbox", "frontend/cli/shell", "text/human", "text/safetext"), "client", "examples")},
+	"internal/frontend/cli/sandbox":    {Own: append(own("client/clienthook", "core/ledger", "core/shard", "frontend/cli/deploy", "frontend/cli/exit", "frontend/cli/precheck", "frontend/cli/supervisor", "frontend/report", "network/transport", "support/config", "support/freeport", "text/human", "text/payfile"), "client")},
+	"internal/frontend/cli/demo":       {Own: append(own("core/shard", "frontend/httpapi", "frontend/cli/deploy", "frontend/cli/exit", "frontend/cli/sandbox", "frontend/cli/shell", "text/human", "text/safetext"), "client", "examples")},
 	"internal/text/human":              {},
 	"internal/text/wrap":               {},
 

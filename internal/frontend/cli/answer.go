@@ -195,13 +195,3 @@ func serverList(t *shard.Topology) string {
 	}
 	return human.Ranges(ids)
 }
-
-// knownServer checks that the configuration has a server.
-func knownServer(t *shard.Topology, n int) error {
-	if n > 0 {
-		if _, _, ok := t.Server(shard.ServerID(n)); ok {
-			return nil
-		}
-	}
-	return exit.Usagef("server %d does not exist: the configured servers are %s", n, serverList(t))
-}

@@ -34,11 +34,11 @@ type App struct {
 	Topology   *shard.Topology // the configuration; loaded before a command runs
 	Storage    config.Storage  // likewise; zero: the defaults
 
-	Client   bank           // the shell's client; nil: each command opens its own and closes it
-	Recorder *Recorder      // counts transfers of a session; nil in one-shot commands
-	Faults   sandbox.Faults // nil outside the demo
-	Files    string         // directory of the demo's own files of transfers; "" outside
-	InShell  bool           // advice speaks the shell's language: "Resolve ID", not "raftbank resolve ID"
+	Client   bank         // the shell's client; nil: each command opens its own and closes it
+	Recorder *Recorder    // counts transfers of a session; nil in one-shot commands
+	Faults   demoControls // nil outside the demo
+	Files    string       // directory of the demo's own files of transfers; "" outside
+	InShell  bool         // advice speaks the shell's language: "Resolve ID", not "raftbank resolve ID"
 
 	ids         *shownIDs
 	known       *bankDecimals   // of the running command; nil: the bank is not asked for decimal places
@@ -70,7 +70,18 @@ type bank interface {
 	DecimalPlaces(ctx context.Context, code client.Currency) (int, error)
 	RevokeToken(ctx context.Context, id string, until time.Time) error
 	Backup(ctx context.Context, dir string, o client.BackupOptions) (client.Backup, error)
+	Topology() *shard.Topology
+	Capacity(ctx context.Context) (client.Capacity, error)
+	CheckGrow(ctx context.Context, s client.Split) (client.Growth, error)
+	Grow(ctx context.Context, s client.Split, progress func(client.Growth)) (client.Growth, error)
+	CancelGrow(ctx context.Context) (client.Growth, error)
 	Close() error
+}
+
+// demoControls are the commands that work only on the demo's own servers.
+type demoControls interface {
+	sandbox.Faults
+	Grow(ctx context.Context, args []string) (string, error)
 }
 
 var _ bank = (*client.Client)(nil)

@@ -102,7 +102,7 @@ func (a *App) benchTarget(ctx context.Context, p benchArgs, bank *loadtest.Bank,
 // timeRestart kills all servers, starts them again, and returns the milliseconds until every
 // cluster serves.
 func timeRestart(ctx context.Context, b *sandbox.Bank) (*float64, error) {
-	for _, s := range b.Topology.Servers() {
+	for _, s := range b.Topology().Servers() {
 		if err := b.Processes.Kill(int(s.ID)); err != nil {
 			return nil, err
 		}
@@ -117,7 +117,7 @@ func timeRestart(ctx context.Context, b *sandbox.Bank) (*float64, error) {
 
 // startAndAwait starts a bank and waits for it with a temporary client.
 func startAndAwait(ctx context.Context, b *sandbox.Bank) error {
-	c, err := client.Open(clienthook.Topology(b.Topology), "")
+	c, err := client.Open(clienthook.Topology(b.Topology()), "")
 	if err != nil {
 		return err
 	}

@@ -55,7 +55,7 @@ func (a *App) runDatastore(ctx context.Context, server int, q client.DatastoreQu
 	var v client.Datastore
 	var err error
 	if server != 0 {
-		err = knownServer(a.Topology, server)
+		err = a.knownServer(ctx, server)
 	}
 	if q.ID != "" && err == nil {
 		var id client.ID

@@ -30,7 +30,8 @@ func newDemoCmd(a *App) *cobra.Command {
 	d := demoArgs{}
 	cmd := a.newCommand("demo", "Watch a temporary bank survive crashes, then try it in a shell",
 		"Starts nine servers as child processes, and a client server. A scripted tour in seven acts makes transfers, kills a leader "+
-			"and a coordinator, and checks every balance. The demo then opens a shell on a terminal, or runs the commands in a pipe or file.\n\n"+
+			"and a coordinator, and checks every balance. The demo then opens a shell on a terminal, or runs the commands in a pipe or file. "+
+			"There, Kill and Partition inject faults, and Grow adds a cluster while payments run.\n\n"+
 			"When the demo exits, its servers stop and its data is removed. For a bank that keeps its data, use raftbank start.",
 		func(ctx context.Context, _ []string) error { return a.runDemo(ctx, d) })
 	cmd.Example = "  raftbank demo\n  raftbank demo --acts=false < examples/lessons/2-kill-a-leader.txt"
@@ -66,13 +67,13 @@ func (a *App) runDemo(ctx context.Context, args demoArgs) error {
 	if err := demo.WriteExamples(bank.Dir); err != nil {
 		return err
 	}
-	a.Files, a.Topology = bank.Dir, topology
+	a.Files, a.Topology = bank.Dir, bank.Topology()
 	server, stop, err := a.serveClient(portOptions{Host: "127.0.0.1", Port: port, Certificate: certificate, Trace: true})
 	if err != nil {
 		return err
 	}
 	defer stop()
-	bank.Client, a.Faults = a.Client, bank
+	bank.Client = a.Client
 	d := a.newDemo(bank)
 	defer d.ServeConsole(server.api, server.console.Observe)()
 	announceDemo(d, args, port, certificate)
@@ -97,6 +98,11 @@ func (a *App) runDemo(ctx context.Context, args demoArgs) error {
 // newDemo returns a demo that runs the App's commands. With a JSON format the tour goes to Err, and
 // Out gets only the report. Any other format becomes a table, even in a pipe.
 func (a *App) newDemo(bank *sandbox.Bank) *demo.Demo {
+	d := &demo.Demo{Began: time.Now()}
+	a.Faults = struct {
+		sandbox.Faults
+		*demo.Demo
+	}{bank, d}
 	tour := *a
 	tour.Format = output.Table
 	if a.Format.IsJSON() {
@@ -105,14 +111,15 @@ func (a *App) newDemo(bank *sandbox.Bank) *demo.Demo {
 		a.Format = output.Table
 	}
 	lines := tour.newShell()
-	return &demo.Demo{Began: time.Now(), Options: demo.Options{
+	d.Options = demo.Options{
 		Bank: bank, Client: a.Client, Out: tour.Out, Color: !a.NoColor && isTerminal(tour.Out),
 		LastID: a.ids.last, Observe: a.Recorder.Observe,
 		Exec: func(ctx context.Context, line string) int {
 			code, _ := lines.RunLine(ctx, line)
 			return code
 		},
-	}}
+	}
+	return d
 }
 
 // announceDemo prints where the demo's console and data are.

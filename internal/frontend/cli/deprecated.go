@@ -254,7 +254,7 @@ func (a *App) runStaleTransfer(ctx context.Context, word string, server int) err
 	v := client.TransferRecord{ID: word}
 	id, err := a.knownID("transfer", word)
 	if err == nil && server != 0 {
-		err = knownServer(a.Topology, server)
+		err = a.knownServer(ctx, server)
 	}
 	if err != nil {
 		return a.answer(&v, &v.Error, err, nil)

@@ -35,6 +35,8 @@ type fakeBank struct {
 	gate     func(client.Transfer) // called outside the lock before a transfer; may be nil
 }
 
+func (f *fakeBank) Topology() *shard.Topology { return f.topology }
+
 func newFakeBank(scenario string) *fakeBank {
 	return &fakeBank{topology: shard.DefaultTopology(), scenario: scenario,
 		attempts: map[uint64]bool{}, balances: map[client.Account]uint64{}, credited: map[client.Account]uint64{}, debited: map[client.Account]uint64{}, seen: map[client.ID]client.Result{}}

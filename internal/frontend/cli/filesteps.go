@@ -32,7 +32,7 @@ func (r *fileRun) changeServers(ctx context.Context, line int, s *payfile.Step) 
 	f := r.app.Faults
 	back, gone := []int{s.Returns}, []int{s.Fails}
 	if s.Live != nil {
-		for _, c := range r.app.Topology.Clusters {
+		for _, c := range r.app.Client.Topology().Clusters {
 			dead, _ := f.Servers(c.Shard, supervisor.Dead) // the cluster exists
 			for _, server := range c.Servers {
 				n := int(server.ID)
@@ -45,7 +45,7 @@ func (r *fileRun) changeServers(ctx context.Context, line int, s *payfile.Step) 
 			}
 		}
 		for _, n := range s.Live {
-			if err := knownServer(r.app.Topology, n); err != nil {
+			if err := r.app.knownServer(ctx, n); err != nil {
 				r.app.notef("%s:%d: %v", r.args.File, line, err)
 			}
 		}

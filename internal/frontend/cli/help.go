@@ -25,7 +25,7 @@ var tasks = []struct{ title, names string }{
 	{"Accounts and payments", "account balance history transfer hold refund reverse file-transfer get-transfer find totals events erase"},
 	{"Unfinished transfers", "resolve cancel in-doubt"},
 	{"Deploy a bank", "init server client webhook config token key"},
-	{"Operate a bank", "status backup restore replace upgrade"},
+	{"Operate a bank", "status backup restore replace upgrade grow"},
 	{"Verify and measure", "audit check datastore performance bench"},
 }
 

@@ -94,7 +94,7 @@ func (a *App) runHistory(ctx context.Context, word string, o client.HistoryOptio
 	case o.Limit <= 0:
 		err = exit.Usagef("--limit must be positive: %d", o.Limit)
 	case o.Server != 0:
-		err = knownServer(a.Topology, o.Server)
+		err = a.knownServer(ctx, o.Server)
 	}
 	if err != nil {
 		return a.answer(&v, &v.Error, err, nil)

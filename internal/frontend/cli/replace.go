@@ -65,7 +65,7 @@ func newReplaceCmd(a *App) *cobra.Command {
 // runReplace replaces one server, or those of a machine.
 func (a *App) runReplace(ctx context.Context, r replaceArgs) error {
 	servers, err := r.servers(a.Topology)
-	if err != nil {
+	if err != nil && (r.Host == "" || r.Server != "") {
 		return err
 	}
 	c, done, err := a.open(clienthook.Hook{})
@@ -73,6 +73,11 @@ func (a *App) runReplace(ctx context.Context, r replaceArgs) error {
 		return err
 	}
 	defer done()
+	if r.Host != "" { // splits may have added machines, or servers on this one
+		if servers, err = r.servers(presentTopology(ctx, c)); err != nil {
+			return err
+		}
+	}
 	var all []client.ReplaceReply
 	for _, n := range servers {
 		reply, err := a.replaceServer(ctx, c, n, r)

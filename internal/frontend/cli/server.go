@@ -112,6 +112,7 @@ func storageOf(s config.Storage) daemon.Storage {
 
 // runServer runs a server until it is told to end or cannot go on.
 func (a *App) runServer(ctx context.Context, s serverArgs) error {
+	a.findSplitOf(ctx, s)
 	me, cluster, err := a.findServer(s.ID, s.Port)
 	if err != nil {
 		return err
@@ -200,6 +201,25 @@ func (s *serverArgs) showMetrics(me shard.Server, cluster shard.ID) (url string,
 	r := newRegistry()
 	prometheus.WrapRegistererWith(prometheus.Labels{"server": me.ID.String(), "shard": cluster.String()}, r).MustRegister(s.Monitor)
 	return serveMetrics(metricsAddr(s.Metrics, port), r, s.Monitor.Ready)
+}
+
+// findSplitOf extends the configuration if it lacks the server, which a split may have added. It
+// reads the file that grow writes next to the data directories, or else asks the bank.
+func (a *App) findSplitOf(ctx context.Context, s serverArgs) {
+	n, err := strconv.ParseUint(s.ID, 10, 32)
+	has := func(t *shard.Topology) bool {
+		_, _, ok := t.Server(shard.ServerID(n))
+		return ok
+	}
+	if err != nil || has(a.Topology) {
+		return
+	}
+	dir := cmp.Or(s.DataDir, filepath.Join(defaultDataDir, s.ID))
+	if own, _, err := config.Load(ownConfig(filepath.Dir(filepath.Clean(dir)))); err == nil && a.ConfigPath == "" && has(own) {
+		a.Topology = own
+		return
+	}
+	a.Topology = a.topologyByKey(ctx, cmp.Or(s.KeyFile, daemon.KeyFileOf(dir)))
 }
 
 // findServer returns the server that the arguments name.

@@ -36,13 +36,13 @@ func (a *App) newShell() *shell.Shell {
 // runShellLine runs a line on a copy of the App, so that its flags apply to that line only.
 func (a *App) runShellLine(ctx context.Context, line shell.Line) int {
 	own := *a
-	if line.Fault {
+	if line.Fault || line.Name == shell.Grow && a.Faults != nil {
 		return own.runFault(ctx, line)
 	}
 	return own.main(ctx, line.Argv(string(a.Format)))
 }
 
-// runFault runs a fault command and returns its exit code.
+// runFault runs a fault command, or the demo's Grow, and returns its exit code.
 func (a *App) runFault(ctx context.Context, l shell.Line) int {
 	if a.Faults == nil {
 		return a.report(exit.Usagef("%s is only available in the demo, on the servers that the demo started", l.Name).
@@ -56,7 +56,11 @@ func (a *App) runFault(ctx context.Context, l shell.Line) int {
 		Error *client.Error `json:"error,omitempty"`
 	}{Fault: strings.ToLower(l.Name), Args: l.Args}
 	var err error
-	v.Text, err = sandbox.RunFault(ctx, a.Faults, l.Name, l.Args)
+	if l.Name == shell.Grow {
+		v.Text, err = a.Faults.Grow(ctx, l.Args)
+	} else {
+		v.Text, err = sandbox.RunFault(ctx, a.Faults, l.Name, l.Args)
+	}
 	return a.report(a.answer(&v, &v.Error, err, func(w io.Writer) {
 		if v.Text != "" {
 			_, _ = fmt.Fprintln(w, v.Text)

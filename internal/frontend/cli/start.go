@@ -1,9 +1,11 @@
 package cli
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"io"
+	"io/fs"
 	"net"
 	"os"
 	"path/filepath"
@@ -16,9 +18,11 @@ import (
 	"github.com/spf13/cobra"
 
 	"raftbank/internal/client/clienthook"
+	"raftbank/internal/core/shard"
 	"raftbank/internal/frontend/cli/exit"
 	"raftbank/internal/frontend/cli/supervisor"
 	"raftbank/internal/storage/datadir"
+	"raftbank/internal/support/config"
 )
 
 // startLockName is the file in the data directory that a running start keeps locked.
@@ -40,7 +44,7 @@ func newStartCmd(a *App) *cobra.Command {
 	var s startArgs
 	cmd := a.newCommand("start", "Run a bank on this machine, with HTTP API and console",
 		"Starts every server of the bank as a child process and serves the HTTP API and the web console until Ctrl-C or SIGTERM. "+
-			"The data is kept, and the next start continues with it. A server that crashes is restarted.\n\n"+
+			"The data is kept, and the next start continues with it. A server that crashes is restarted, and the servers that \"raftbank grow\" adds are started.\n\n"+
 			"The configuration is the file given with --config, or else bank.toml in the data directory, or else the default: "+
 			"nine servers on ports 9001-9009. All of its servers must be on this machine.\n\n"+
 			"On a loopback address, a new bank is open: requests need no token. With any other --listen address, a new bank is "+
@@ -84,6 +88,8 @@ func (a *App) runStart(ctx context.Context, s startArgs) error {
 	servers, err := supervisor.NewBank(supervisor.BankOptions{
 		Topology: a.Topology, ConfigPath: a.ConfigPath, DataDir: s.DataDir, LogLevel: s.LogLevel,
 		Log: a.Err, Notef: a.notef, Warnf: a.tellf,
+		Reload:    watchConfig(cmp.Or(a.ConfigPath, ownConfig(s.DataDir))),
+		Cancelled: func(ctx context.Context, id shard.ID) bool { return a.lacksCluster(ctx, access, id) },
 	})
 	if err != nil {
 		return err
@@ -131,11 +137,37 @@ func (a *App) configureStart(s *startArgs) (err error) {
 	if s.certificate, err = s.TLS.certificate(); err != nil {
 		return err
 	}
-	// restore and demo leave the bank's configuration beside its data.
-	if own := filepath.Join(s.DataDir, "bank.toml"); a.ConfigPath == "" && exists(own) {
-		a.ConfigPath = own
+	return a.loadConfigIn(s.DataDir)
+}
+
+// watchConfig returns a function that reads a configuration file if it has changed since the last
+// call. It returns nil for a file that is unchanged, missing or invalid.
+func watchConfig(path string) func() (string, *shard.Topology) {
+	var seen fs.FileInfo
+	return func() (string, *shard.Topology) {
+		info, err := os.Stat(path)
+		if err != nil || seen != nil && seen.Size() == info.Size() && seen.ModTime().Equal(info.ModTime()) {
+			return path, nil
+		}
+		seen = info
+		t, _, _ := config.Load(path) // it may be half edited
+		return path, t
 	}
-	return a.loadConfig()
+}
+
+// lacksCluster reports whether the bank confirms that it neither has a cluster nor plans to add it.
+func (a *App) lacksCluster(ctx context.Context, access *bankAccess, id shard.ID) bool {
+	token, err := access.ownToken()
+	if err != nil {
+		return false
+	}
+	c, done, err := a.openAs(token, clienthook.Hook{})
+	if err != nil {
+		return false
+	}
+	defer done()
+	v, err := c.Capacity(ctx)
+	return err == nil && v.Error == nil && c.Topology().Cluster(id) == nil && (v.Growth == nil || v.Growth.Child != int(id))
 }
 
 // claim locks the data directory and checks that every port is free. An existing directory is

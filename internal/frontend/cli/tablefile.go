@@ -156,7 +156,15 @@ func (a *App) confirmGuess(ctx context.Context, t *tableArgs, s *payfile.Summary
 	if s.Guess == "" || t.DryRun || t.File == "-" || !isTerminal(a.In) || !isTerminal(a.Err) {
 		return nil
 	}
-	_, _ = fmt.Fprint(a.Err, "Is that correct? [y/N] ")
+	if !a.askYes(ctx, "Is that correct?") {
+		return exit.Usagef("the columns of %s were not confirmed; nothing was sent", t.File).Hint("name them with --columns")
+	}
+	return nil
+}
+
+// askYes asks a question on the terminal, and reports whether the answer is yes.
+func (a *App) askYes(ctx context.Context, question string) bool {
+	_, _ = fmt.Fprint(a.Err, question+" [y/N] ")
 	answer, _ := shell.ReadLine(ctx, func() (line string, err error) {
 		// One byte at a time, so that nothing is taken from the shell's next command.
 		for b := make([]byte, 1); err == nil && b[0] != '\n' && b[0] != '\r'; line += string(b) {
@@ -164,10 +172,8 @@ func (a *App) confirmGuess(ctx context.Context, t *tableArgs, s *payfile.Summary
 		}
 		return line, err
 	})
-	if answer = strings.ToLower(strings.TrimSpace(answer)); answer != "y" && answer != "yes" {
-		return exit.Usagef("the columns of %s were not confirmed; nothing was sent", t.File).Hint("name them with --columns")
-	}
-	return nil
+	answer = strings.ToLower(strings.TrimSpace(answer))
+	return answer == "y" || answer == "yes"
 }
 
 // tellBadLines prints the first bad lines, unless they are part of the JSON output.

@@ -227,7 +227,7 @@ func newKeyCmd(a *App) *cobra.Command {
 		"Each run applies the next step to the key file and prints what to do before the following one. The command refuses to continue "+
 			"while a running server has different keys from the file. The third step invalidates the old key and every token signed with it.",
 		func(ctx context.Context, _ []string) error {
-			step, silent, err := daemon.ChangeKey(ctx, keyFile(), a.Topology)
+			step, silent, err := daemon.ChangeKey(ctx, keyFile(), a.topologyByKey(ctx, keyFile()))
 			if err != nil {
 				return a.keyUseFailure(err, keyFile())
 			}

@@ -29,7 +29,7 @@ func (d *Demo) ServeConsole(api *httpapi.API, observe func(client.Result)) (stop
 	api.HandleFunc("GET /demo", func(w http.ResponseWriter, _ *http.Request) {
 		polled.Store(time.Now().UnixNano())
 		conditions := map[int]string{}
-		for _, s := range d.Bank.Topology.Servers() {
+		for _, s := range d.Bank.Topology().Servers() {
 			conditions[int(s.ID)] = d.Bank.Condition(int(s.ID))
 		}
 		writeJSON(w, http.StatusOK, map[string]any{"servers": conditions})
@@ -66,7 +66,7 @@ func (d *Demo) ServeConsole(api *httpapi.API, observe func(client.Result)) (stop
 	return func() { cancel(); running.Wait() }
 }
 
-// serveFault runs one of the shell's fault commands.
+// serveFault runs one of the shell's fault commands, or Grow.
 func (d *Demo) serveFault(w http.ResponseWriter, r *http.Request) {
 	var q struct {
 		Line string `json:"line"`
@@ -76,12 +76,15 @@ func (d *Demo) serveFault(w http.ResponseWriter, r *http.Request) {
 	if err == nil {
 		l, err = shell.Parse(q.Line)
 	}
-	if err == nil && !l.Fault {
-		err = exit.Usagef("%q is not a fault command", q.Line)
-	}
 	text := ""
-	if err == nil {
+	switch {
+	case err != nil:
+	case l.Name == shell.Grow:
+		text, err = d.Grow(r.Context(), l.Args)
+	case l.Fault:
 		text, err = sandbox.RunFault(r.Context(), d.Bank, l.Name, l.Args)
+	default:
+		err = exit.Usagef("%q is not a fault command", q.Line)
 	}
 	if err != nil {
 		writeJSON(w, http.StatusConflict, map[string]string{"title": "The command failed", "detail": err.Error(), "code": client.CodeRefused, "retry": "no"})

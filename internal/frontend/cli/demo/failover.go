@@ -44,11 +44,12 @@ type load struct {
 	acks []acknowledged
 }
 
-// startLoad starts workers: two inside each cluster, and one from it to the next.
+// startLoad starts workers: two inside the founding accounts of each founding cluster, and one from
+// those to the next. Splits do not change which accounts they use.
 func (d *Demo) startLoad(ctx context.Context) *load {
 	ctx, stop := context.WithCancel(ctx)
 	l := &load{d: d, stop: stop}
-	clusters := d.Bank.Topology.Clusters
+	clusters := d.Bank.Topology().Founding().Clusters
 	for i, c := range clusters {
 		for _, to := range []shard.Cluster{c, c, clusters[(i+1)%len(clusters)]} {
 			l.workers.Go(func() { l.work(ctx, c, to) })
@@ -113,7 +114,7 @@ func (d *Demo) killLeader(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	cluster := d.Bank.Topology.Cluster(killedCluster)
+	cluster := d.Bank.Topology().Cluster(killedCluster)
 	before, err := d.Bank.AwaitLeader(ctx, cluster)
 	if err != nil {
 		return err
@@ -162,22 +163,30 @@ func (d *Demo) killLeader(ctx context.Context) error {
 	return d.verifyAcks(ctx, l.seen())
 }
 
-// verifyAcks looks up every acknowledged transfer and compares its outcome.
-func (d *Demo) verifyAcks(ctx context.Context, acks []acknowledged) error {
+// countLost looks up acknowledged transfers, and counts those that now have another outcome.
+func (d *Demo) countLost(ctx context.Context, acks []acknowledged) (lost int, err error) {
 	transfers := make([]client.Transfer, len(acks))
 	for i, a := range acks {
 		transfers[i] = a.transfer
 	}
 	known, err := d.Client.LookUp(ctx, transfers)
 	if err != nil {
-		return fmt.Errorf("look up acknowledged transfers: %w", err)
+		return 0, fmt.Errorf("look up acknowledged transfers: %w", err)
 	}
-	d.Acknowledged = len(acks)
 	for i, a := range acks {
 		if known[i].Result.Outcome != a.outcome {
-			d.Lost++
+			lost++
 		}
 	}
+	return lost, nil
+}
+
+// verifyAcks adds the acknowledged and the lost transfers to the report.
+func (d *Demo) verifyAcks(ctx context.Context, acks []acknowledged) (err error) {
+	if d.Lost, err = d.countLost(ctx, acks); err != nil {
+		return err
+	}
+	d.Acknowledged = len(acks)
 	d.printf("  looked up all %s acknowledged transfers: lost %d\n", human.Count(len(acks)), d.Lost)
 	if d.Lost > 0 {
 		d.fail("%d acknowledged transfers of %d are lost or differ", d.Lost, len(acks))

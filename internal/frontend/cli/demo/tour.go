@@ -7,6 +7,7 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+	"sync"
 	"time"
 
 	"raftbank/client"
@@ -38,6 +39,7 @@ type Client interface {
 	PlaceHold(context.Context, client.Hold) (client.Result, error)
 	CaptureHold(context.Context, client.Capture) (client.Result, error)
 	Refund(context.Context, client.Refund) (client.Result, error)
+	Audit(context.Context) (client.Audit, error)
 	ChangeAccount(context.Context, client.Account, client.Settings) error
 }
 
@@ -46,6 +48,8 @@ type Demo struct {
 	Options
 	Report
 	Began time.Time
+
+	growing sync.Mutex // held while Grow runs
 }
 
 // Report is the demo's result in JSON.
@@ -103,7 +107,7 @@ func (d *Demo) Tour(ctx context.Context) error {
 	d.run(ctx, "PrintDatastore 3 --limit 3", exit.OK)
 	d.heading("[7/7] Is all the money there, and do all servers agree?")
 	d.run(ctx, "Check", exit.OK)
-	d.printf("\nDone in %.1f s. Try:  Kill 5   Partition 4|5,6   CrashClient 2   help\n", time.Since(d.Began).Seconds())
+	d.printf("\nDone in %.1f s. Try:  Kill 5   Partition 4|5,6   CrashClient 2   Grow   help\n", time.Since(d.Began).Seconds())
 	return nil
 }
 

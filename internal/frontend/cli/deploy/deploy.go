@@ -58,6 +58,15 @@ func (m Machine) StartCommand() string {
 	return fmt.Sprintf("ssh root@%s systemctl enable --now%s", m.Host, units)
 }
 
+// remote returns how scp names a file in the machine's configuration directory.
+func (m Machine) remote(file string) string {
+	host := m.Host
+	if strings.Contains(host, ":") {
+		host = "[" + host + "]"
+	}
+	return safetext.ShellWord("root@" + host + ":/etc/raftbank/" + file)
+}
+
 // Local reports whether the host is a loopback address.
 func (m Machine) Local() bool {
 	ip, _ := netip.ParseAddr(m.Host)
@@ -67,7 +76,7 @@ func (m Machine) Local() bool {
 // Place returns a copy of a bank's configuration in which every host runs one server of each
 // cluster. Unless clusters is 0, it also sets the number of clusters. Errors are usage errors.
 func Place(bank *shard.Topology, hosts []string, clusters int) (*shard.Topology, error) {
-	t := *bank
+	t := *bank.Founding()
 	if clusters < 0 || clusters > shard.MaxClusters {
 		return nil, exit.Usagef("--clusters %d: must be between 1 and %d", clusters, shard.MaxClusters)
 	}
@@ -75,8 +84,8 @@ func Place(bank *shard.Topology, hosts []string, clusters int) (*shard.Topology,
 	if clusters > 0 {
 		t.Clusters = shard.NewClusters(clusters)
 	}
-	if n := len(hosts); n != 1 && n != 3 && n != 5 {
-		return nil, exit.Usagef("--hosts names %s: give 3 or 5, so that a majority survives the loss of one, or 1 for a bank without redundancy", human.Plural(n, "machine"))
+	if err := checkHostCount(len(hosts)); err != nil {
+		return nil, err
 	}
 	loopback := 0
 	for i, text := range hosts {
@@ -97,6 +106,13 @@ func Place(bank *shard.Topology, hosts []string, clusters int) (*shard.Topology,
 	}
 	t.Place(hosts...)
 	return &t, nil
+}
+
+func checkHostCount(n int) error {
+	if n != 1 && n != 3 && n != 5 {
+		return exit.Usagef("--hosts names %s: give 3 or 5, so that a majority survives the loss of one, or 1 for a bank without redundancy", human.Plural(n, "machine"))
+	}
+	return nil
 }
 
 var hostName = regexp.MustCompile(`^[a-z0-9]([a-z0-9._-]*[a-z0-9])?$`)
@@ -194,11 +210,7 @@ func Instructions(b *strings.Builder, t *shard.Topology, v *report.Init, out str
 	}
 	b.WriteString("\nInstall raftbank on each machine, and copy these files there:\n")
 	for _, m := range machines {
-		host := m.Host
-		if strings.Contains(host, ":") {
-			host = "[" + host + "]"
-		}
-		fmt.Fprintf(b, "  scp %s/bank.* %s\n", safetext.ShellWord(out), safetext.ShellWord("root@"+host+":/etc/raftbank/"))
+		fmt.Fprintf(b, "  scp %s/bank.* %s\n", safetext.ShellWord(out), m.remote(""))
 	}
 	servers := t.Servers()
 	fmt.Fprintf(b, "\nThen start the servers, in any order. The machines must reach each other on ports %d to %d:\n",

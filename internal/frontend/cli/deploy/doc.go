@@ -1,3 +1,3 @@
-// Package deploy places the servers of a new bank on machines, and writes the files that each
-// machine needs.
+// Package deploy places the servers of a new bank, or of a new cluster, on machines, and writes the
+// files that each machine needs. split.go decides which split a grow command means.
 package deploy

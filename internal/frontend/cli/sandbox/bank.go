@@ -11,6 +11,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"raftbank/client"
@@ -30,7 +31,6 @@ const (
 
 // Bank is a bank whose servers are child processes.
 type Bank struct {
-	Topology   *shard.Topology
 	Dir        string // has the configuration, the logs and the data directories
 	ConfigPath string
 	Processes  *supervisor.Supervisor
@@ -39,7 +39,8 @@ type Bank struct {
 	// Patience replaces Timeout in Await if it is not zero.
 	Patience time.Duration
 
-	running func(n int) bool // whether server n is running and not paused; replaced in tests
+	topology atomic.Pointer[shard.Topology]
+	running  func(n int) bool // whether server n is running and not paused; replaced in tests
 
 	mu sync.Mutex // guards blocked
 	// blocked lists, for each server, the servers that it cannot reach.
@@ -52,7 +53,13 @@ type Client interface {
 	Status(context.Context) (client.Status, error)
 	GetTransfer(context.Context, client.ID) (client.TransferRecord, error)
 	Resolve(context.Context, client.ID) (client.Result, error)
+	Topology() *shard.Topology
+	CheckGrow(context.Context, client.Split) (client.Growth, error)
+	Grow(context.Context, client.Split, func(client.Growth)) (client.Growth, error)
 }
+
+// Topology returns the configuration, with the clusters that AddCluster has added.
+func (b *Bank) Topology() *shard.Topology { return b.topology.Load() }
 
 // New prepares a bank in the directory keep, or in a temporary one if keep is empty. It starts no
 // server. end stops the servers and removes a temporary directory; call it after an error too.
@@ -64,8 +71,12 @@ func New(keep string, t *shard.Topology) (b *Bank, end func(), err error) {
 	} else if dir, err = filepath.Abs(keep); err == nil {
 		err = os.MkdirAll(dir, 0o700)
 	}
-	b = &Bank{Topology: t, Dir: dir, ConfigPath: filepath.Join(dir, "bank.toml")}
+	b = &Bank{Dir: dir, ConfigPath: filepath.Join(dir, "bank.toml")}
 	if err == nil {
+		t, err = withEarlierSplits(t, b.ConfigPath)
+	}
+	if err == nil {
+		b.topology.Store(t)
 		err = WriteFile(b.ConfigPath, []byte(config.Format(t)))
 	}
 	if err != nil {
@@ -97,15 +108,18 @@ func (b *Bank) serverArgs(n int) []string {
 
 // Start starts every server and waits until the bank is ready.
 func (b *Bank) Start(ctx context.Context) error {
-	for _, s := range b.Topology.Servers() {
+	for _, s := range b.Topology().Servers() {
 		if err := b.Processes.Start(int(s.ID)); err != nil {
 			return err
 		}
 	}
-	for i := range b.Topology.Clusters {
-		c := &b.Topology.Clusters[i]
+	for i := range b.Topology().Clusters {
+		c := &b.Topology().Clusters[i]
+		if c.Parent != 0 && b.Client.Topology().Cluster(c.Shard) == nil {
+			continue // the founding clusters have answered, and this split has not happened
+		}
 		err := b.Await(ctx, func(ctx context.Context) error {
-			if err := b.Died(); err != nil {
+			if err := b.Died(); err != nil || c.Range.Len() == 0 {
 				return err
 			}
 			_, err := b.Client.Balance(ctx, client.Account(c.Range.First)) // succeeds once the accounts are open
@@ -131,7 +145,7 @@ func (b *Bank) Died() error {
 	if b == nil {
 		return nil
 	}
-	for _, s := range b.Topology.Servers() {
+	for _, s := range b.Topology().Servers() {
 		n := int(s.ID)
 		if how, _ := b.Processes.Ended(n); how != "" {
 			return exitedError(fmt.Sprintf("server %d exited unexpectedly: %s; end of its log: %s", n, how, strings.ReplaceAll(b.Processes.LogTail(n, 3), "\n", " / ")))
@@ -223,7 +237,7 @@ func (b *Bank) Condition(n int) string {
 	}
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	if len(b.blocked[n]) == len(b.Topology.Servers())-1 {
+	if len(b.blocked[n]) == len(b.Topology().Servers())-1 {
 		return "cut off"
 	}
 	return ""
@@ -234,7 +248,7 @@ func (b *Bank) DataDirs() (dirs []string) {
 	if b == nil {
 		return nil
 	}
-	for _, server := range b.Topology.Servers() {
+	for _, server := range b.Topology().Servers() {
 		dirs = append(dirs, filepath.Join(b.Dir, fmt.Sprint(int(server.ID))))
 	}
 	return dirs
@@ -245,7 +259,7 @@ func (b *Bank) PIDs() (pids []int) {
 	if b == nil {
 		return nil
 	}
-	for _, server := range b.Topology.Servers() {
+	for _, server := range b.Topology().Servers() {
 		if pid, ok := b.Processes.PID(int(server.ID)); ok {
 			pids = append(pids, pid)
 		}

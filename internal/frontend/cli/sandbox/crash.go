@@ -81,7 +81,7 @@ func (b *Bank) CrashClient(ctx context.Context, point int, args []string) (strin
 	case crashTwoClients:
 		fmt.Fprintf(&text, "  the second client got: %s\n", <-second)
 	case crashLateCopy:
-		late, err := clienthook.SendLatePrepare(ctx, b.Topology, recordOf(t))
+		late, err := clienthook.SendLatePrepare(ctx, b.Topology(), recordOf(t))
 		if err != nil {
 			return "", err
 		}
@@ -98,8 +98,8 @@ func (b *Bank) CrashClient(ctx context.Context, point int, args []string) (strin
 // point needs a no vote.
 func (b *Bank) crashTransfer(point int, args []string) (client.Transfer, error) {
 	if len(args) != 3 {
-		last := len(b.Topology.Clusters) - 1
-		args = []string{(b.Topology.Clusters[0].Range.First + 6).String(), (b.Topology.Clusters[last].Range.First + 6).String(), "1"}
+		clusters := b.Topology().Founding().Clusters
+		args = []string{(clusters[0].Range.First + 6).String(), (clusters[len(clusters)-1].Range.First + 6).String(), "1"}
 		if point == crashAfterNo {
 			args[2] = "1000000"
 		}
@@ -108,7 +108,7 @@ func (b *Bank) crashTransfer(point int, args []string) (client.Transfer, error) 
 	if err != nil {
 		return client.Transfer{}, exit.Usagef("%v", err)
 	}
-	t, why := r.Check(b.Topology)
+	t, why := r.Check(b.Topology())
 	if why != nil {
 		return t, exit.Errorf(client.CodeRefused, "%s", why.Message)
 	}
@@ -192,7 +192,7 @@ func describeShards(r client.TransferRecord) string {
 
 // sendAgain sends the same transfer from a second client, and returns its outcome.
 func (b *Bank) sendAgain(ctx context.Context, t client.Transfer) string {
-	second, err := client.Open(clienthook.Topology(b.Topology), "")
+	second, err := client.Open(clienthook.Topology(b.Topology()), "")
 	if err != nil {
 		return err.Error()
 	}
@@ -203,7 +203,7 @@ func (b *Bank) sendAgain(ctx context.Context, t client.Transfer) string {
 
 // lie acts as a client that breaks the protocol, and describes the shards' state before and after.
 func (b *Bank) lie(ctx context.Context, t client.Transfer) (string, error) {
-	lies, err := clienthook.Lie(ctx, b.Topology, recordOf(t))
+	lies, err := clienthook.Lie(ctx, b.Topology(), recordOf(t))
 	if err != nil {
 		return "", err
 	}

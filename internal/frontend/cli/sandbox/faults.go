@@ -20,7 +20,7 @@ var _ Faults = (*Bank)(nil)
 
 // Leader implements Faults. It waits for an election that is in progress.
 func (b *Bank) Leader(ctx context.Context, id shard.ID) (int, error) {
-	c := b.Topology.Cluster(id)
+	c := b.Topology().Cluster(id)
 	if c == nil {
 		return 0, b.unknown(id)
 	}
@@ -30,7 +30,7 @@ func (b *Bank) Leader(ctx context.Context, id shard.ID) (int, error) {
 
 // Servers implements Faults.
 func (b *Bank) Servers(id shard.ID, in ...supervisor.State) ([]int, error) {
-	c := b.Topology.Cluster(id)
+	c := b.Topology().Cluster(id)
 	if c == nil {
 		return nil, b.unknown(id)
 	}
@@ -45,7 +45,7 @@ func (b *Bank) Servers(id shard.ID, in ...supervisor.State) ([]int, error) {
 
 // unknown returns the error for a cluster or server that does not exist.
 func (b *Bank) unknown(what any) error {
-	return exit.Usagef("%v does not exist: this bank has servers %s", what, config.ServerNumbers(b.Topology))
+	return exit.Usagef("%v does not exist: this bank has servers %s", what, config.ServerNumbers(b.Topology()))
 }
 
 // DownSince implements Faults.
@@ -56,7 +56,7 @@ func (b *Bank) DownSince(n int) time.Time {
 
 // Change implements Faults.
 func (b *Bank) Change(ctx context.Context, fault string, n int) (string, error) {
-	_, c, ok := b.Topology.Server(shard.ServerID(n))
+	_, c, ok := b.Topology().Server(shard.ServerID(n))
 	if !ok {
 		return "", b.unknown(fmt.Sprintf("server %d", n))
 	}
@@ -108,7 +108,7 @@ func (b *Bank) Partition(ctx context.Context, groups [][]int) (string, error) {
 	blocked := map[int][]int{}
 	for i, group := range groups {
 		for _, n := range group {
-			if _, _, ok := b.Topology.Server(shard.ServerID(n)); !ok {
+			if _, _, ok := b.Topology().Server(shard.ServerID(n)); !ok {
 				return "", b.unknown(fmt.Sprintf("server %d", n))
 			}
 			blocked[n] = slices.Concat(slices.Delete(slices.Clone(groups), i, i+1)...)
@@ -118,7 +118,7 @@ func (b *Bank) Partition(ctx context.Context, groups [][]int) (string, error) {
 		return "", err
 	}
 	var divided []shard.Cluster
-	for _, c := range b.Topology.Clusters {
+	for _, c := range b.Topology().Clusters {
 		if slices.ContainsFunc(c.Servers, func(s shard.Server) bool {
 			return slices.ContainsFunc(c.Servers, func(other shard.Server) bool { return slices.Contains(blocked[int(s.ID)], int(other.ID)) })
 		}) {
@@ -136,7 +136,7 @@ func (b *Bank) Heal(ctx context.Context) (string, error) {
 	if err := b.setBlocks(ctx, nil); err != nil {
 		return "", err
 	}
-	return b.awaitRecovery(ctx, "healed the network", b.Topology.Clusters...)
+	return b.awaitRecovery(ctx, "healed the network", b.Client.Topology().Clusters...)
 }
 
 // setBlocks sends every running server the list of servers that it must not reach.
@@ -144,7 +144,7 @@ func (b *Bank) setBlocks(ctx context.Context, blocked map[int][]int) error {
 	b.mu.Lock()
 	b.blocked = blocked
 	b.mu.Unlock()
-	for _, s := range b.Topology.Servers() {
+	for _, s := range b.Topology().Servers() {
 		if n := int(s.ID); b.Processes.Running(n) { // the others get it when they restart
 			if err := b.sendBlocks(ctx, n); err != nil {
 				return exit.Errorf(client.CodeUnavailable, "cannot inject the fault into server %d: %v", n, err)
@@ -162,5 +162,5 @@ func (b *Bank) sendBlocks(ctx context.Context, n int) error {
 		q.Block = append(q.Block, shard.ServerID(other))
 	}
 	b.mu.Unlock()
-	return b.Await(ctx, func(ctx context.Context) error { return clienthook.Fault(ctx, b.Topology, shard.ServerID(n), q) })
+	return b.Await(ctx, func(ctx context.Context) error { return clienthook.Fault(ctx, b.Topology(), shard.ServerID(n), q) })
 }

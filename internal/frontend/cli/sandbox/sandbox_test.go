@@ -38,7 +38,8 @@ func FuzzParseGroups(f *testing.F) {
 }
 
 func TestMostServersThatSeeEachOther(t *testing.T) {
-	b := &Bank{Topology: shard.DefaultTopology(), running: func(int) bool { return true }}
+	b := &Bank{running: func(int) bool { return true }}
+	b.topology.Store(shard.DefaultTopology())
 	for _, c := range []struct {
 		blocked map[int][]int
 		most    int
@@ -48,8 +49,8 @@ func TestMostServersThatSeeEachOther(t *testing.T) {
 		{map[int][]int{1: {2, 3}, 2: {1, 3}, 3: {1, 2}}, 1},
 		{map[int][]int{4: {5}, 5: {4}}, 3},
 	} {
-		if b.blocked = c.blocked; b.largestGroup(&b.Topology.Clusters[0]) != c.most {
-			t.Errorf("%v: %d, want %d", c.blocked, b.largestGroup(&b.Topology.Clusters[0]), c.most)
+		if b.blocked = c.blocked; b.largestGroup(&b.Topology().Clusters[0]) != c.most {
+			t.Errorf("%v: %d, want %d", c.blocked, b.largestGroup(&b.Topology().Clusters[0]), c.most)
 		}
 	}
 }

@@ -21,6 +21,9 @@ type command struct {
 	fault   bool // works only on the demo's own servers
 }
 
+// Grow is the command that the demo runs on its own servers, and other shells as raftbank grow.
+const Grow = "Grow"
+
 // commands lists the commands in the order in which help shows them.
 func commands() []*command {
 	return []*command{
@@ -41,6 +44,7 @@ func commands() []*command {
 		{name: "InDoubt", aliases: "in-doubt", help: "list unfinished cross-shard transfers", oneShot: "in-doubt"},
 		{name: "Replace", args: "N", help: "replace server N after it has lost its data", oneShot: "replace"},
 		{name: "Upgrade", args: "[finish]", help: "show the servers' versions, or finish an upgrade", oneShot: "upgrade"},
+		{name: Grow, args: "[C1]", help: "add a cluster by splitting C1; the demo also starts its servers and counts the money", oneShot: "grow"},
 		{name: "Audit", aliases: "total", help: "add up all balances while transfers run", oneShot: "audit"},
 		{name: "Backup", args: "DIR", help: "back up the bank; also: Backup verify DIR", oneShot: "backup"},
 		{name: "Check", help: "check that no money is lost and replicas agree", oneShot: "check"},

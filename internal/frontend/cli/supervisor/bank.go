@@ -42,18 +42,28 @@ type BankOptions struct {
 	Log io.Writer
 	// Notef reports progress, and Warnf reports servers that were restarted or stay down.
 	Notef, Warnf func(format string, args ...any)
+	// Reload returns the configuration and its file if that has changed, and otherwise nil.
+	Reload func() (path string, t *shard.Topology)
+	// Cancelled reports whether the bank surely neither has a cluster nor plans to add it.
+	Cancelled func(context.Context, shard.ID) bool
 }
 
 // Client is what a Bank needs to find out whether its servers are ready.
 type Client interface {
 	Balance(context.Context, client.Account) (client.AccountBalance, error)
 	Status(context.Context) (client.Status, error)
+	Topology() *shard.Topology
 }
 
 // Bank runs all servers of a bank, and restarts those that exit.
 type Bank struct {
 	o   BankOptions
 	sup *Supervisor
+	// clusters are those that Start has started, and present is the bank as it found it.
+	clusters []shard.Cluster
+	present  *shard.Topology
+
+	mu sync.Mutex // guards o.ConfigPath and stdout
 	// stdout has what the latest process of each server printed. It may be read once that process
 	// has ended.
 	stdout map[int]*bytes.Buffer
@@ -66,19 +76,20 @@ func NewBank(o BankOptions) (*Bank, error) {
 		return nil, fmt.Errorf("find the raftbank Executable: %w", err)
 	}
 	b := &Bank{o: o, stdout: map[int]*bytes.Buffer{}}
-	for _, server := range o.Topology.Servers() {
-		b.stdout[int(server.ID)] = &bytes.Buffer{}
-	}
 	b.sup = &Supervisor{
 		Executable: executable,
 		// Only this process may tell systemd that the service is ready.
 		Env: EnvironWithout(EnvironWithout(os.Environ(), "RAFTBANK_"), "NOTIFY_SOCKET="),
 		Args: func(n int) []string {
-			return []string{"server", strconv.Itoa(n), "--config=" + o.ConfigPath, "--data-dir=" + b.serverDir(n),
+			b.mu.Lock()
+			defer b.mu.Unlock()
+			return []string{"server", strconv.Itoa(n), "--config=" + b.o.ConfigPath, "--data-dir=" + b.serverDir(n),
 				"--log-level=" + o.LogLevel, "--output=jsonl", "--exit-with-stdin"}
 		},
 		Output: func(n int) (stdout, stderr io.Writer) {
-			b.stdout[n].Reset()
+			b.mu.Lock()
+			defer b.mu.Unlock()
+			b.stdout[n] = &bytes.Buffer{}
 			return b.stdout[n], o.Log
 		},
 	}
@@ -90,13 +101,29 @@ func (b *Bank) serverDir(n int) string { return filepath.Join(b.o.DataDir, strco
 // Start starts every server and waits until the bank is ready. There is no deadline, because a large
 // bank may take long to replay its log. It fails as soon as a server exits.
 func (b *Bank) Start(ctx context.Context, c Client) error {
-	for _, s := range b.o.Topology.Servers() {
-		if err := b.sup.Start(int(s.ID)); err != nil {
+	for _, cluster := range b.o.Topology.Clusters {
+		b.clusters = append(b.clusters, cluster)
+		if err := b.startCluster(cluster); err != nil {
 			return err
 		}
 	}
-	if err := b.await(ctx, func(ctx context.Context) error { return b.clustersAnswer(ctx, c) }); err != nil {
+	if err := b.await(ctx, func(ctx context.Context) error { return clustersAnswer(ctx, c, b.o.Topology.Founding().Clusters) }); err != nil {
 		return err
+	}
+	// The configuration may lack splits. Their servers ask the bank for what they need.
+	b.present = c.Topology()
+	for _, cluster := range b.present.Clusters {
+		if files, _ := os.ReadDir(b.serverDir(int(cluster.Servers[0].ID))); len(files) > 0 && b.o.Topology.Cluster(cluster.Shard) == nil {
+			b.clusters = append(b.clusters, cluster)
+			if err := b.startCluster(cluster); err != nil {
+				return err
+			}
+		}
+	}
+	if b.present.Version() > shard.FirstVersion {
+		if err := b.await(ctx, func(ctx context.Context) error { return clustersAnswer(ctx, c, b.clusters) }); err != nil {
+			return err
+		}
 	}
 	// A server that is about to refuse its directory should fail the start. One that waits to be
 	// replaced should not: the replacement needs a running bank.
@@ -111,13 +138,22 @@ func (b *Bank) Start(ctx context.Context, c Client) error {
 	})
 }
 
+func (b *Bank) startCluster(c shard.Cluster) error {
+	for _, s := range c.Servers {
+		if err := b.sup.Start(int(s.ID)); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
 // await repeats check until it succeeds, a server exits, or ctx ends.
 func (b *Bank) await(ctx context.Context, check func(context.Context) error) error {
 	for began, noted := time.Now(), false; ; {
 		one, cancel := context.WithTimeout(ctx, time.Second)
 		err := check(one)
 		cancel()
-		for _, s := range b.o.Topology.Servers() {
+		for _, s := range (&shard.Topology{Clusters: b.clusters}).Servers() {
 			if how, _ := b.sup.Ended(int(s.ID)); how != "" {
 				cause, _ := b.exitCause(int(s.ID))
 				return cause
@@ -137,8 +173,11 @@ func (b *Bank) await(ctx context.Context, check func(context.Context) error) err
 }
 
 // clustersAnswer reads one account of every cluster, which needs a leader and a majority.
-func (b *Bank) clustersAnswer(ctx context.Context, c Client) error {
-	for _, cluster := range b.o.Topology.Clusters {
+func clustersAnswer(ctx context.Context, c Client, clusters []shard.Cluster) error {
+	for _, cluster := range clusters {
+		if cluster.Range.Len() == 0 {
+			continue // after many splits; allServersJoined waits for it
+		}
 		if _, err := c.Balance(ctx, client.Account(cluster.Range.First)); err != nil {
 			return err
 		}
@@ -165,7 +204,10 @@ func allServersJoined(ctx context.Context, c Client) error {
 // exitCause returns why the ended process of server n exited. reported is true if the server gave
 // the reason itself, and false if it was killed or crashed.
 func (b *Bank) exitCause(n int) (cause *exit.Error, reported bool) {
-	for line := range bytes.Lines(b.stdout[n].Bytes()) {
+	b.mu.Lock()
+	printed := b.stdout[n].Bytes()
+	b.mu.Unlock()
+	for line := range bytes.Lines(printed) {
 		var failed struct{ Error *client.Error }
 		if json.Unmarshal(line, &failed) == nil && failed.Error != nil {
 			return exit.Wrap(failed.Error), true
@@ -175,28 +217,57 @@ func (b *Bank) exitCause(n int) (cause *exit.Error, reported bool) {
 	return exit.Errorf(client.CodeInternal, "server %d exited unexpectedly (%s)", n, how), false
 }
 
-// KeepRunning restarts servers that exit, until end is called. lost delivers an error when so many
-// servers of a cluster stay down that it has no majority.
+// KeepRunning restarts servers that exit and starts those of new clusters, until end is called. lost
+// delivers an error when so many servers of a cluster stay down that it has no majority.
 func (b *Bank) KeepRunning(ctx context.Context) (lost <-chan error, end func()) {
 	ctx, cancel := context.WithCancel(ctx)
-	failures := make(chan error, len(b.o.Topology.Servers()))
-	var watchers sync.WaitGroup
-	for _, cluster := range b.o.Topology.Clusters {
-		var down atomic.Int32
-		for _, s := range cluster.Servers {
-			watchers.Go(func() {
-				cause := b.watch(ctx, s.ID)
-				switch {
-				case cause == nil:
-				case 2*int(down.Add(1)) >= len(cluster.Servers):
-					failures <- exit.Errorf(client.CodeInternal, "stopping, because cluster %s has lost its majority: %v", cluster.Shard, cause)
-				default:
-					b.o.Warnf("Server %s stays down, and cluster %s continues without it: %v", s.ID, cluster.Shard, cause)
-				}
-			})
+	failures := make(chan error, len(b.clusters))
+	watchers := map[shard.ID]*watcher{}
+	for _, cluster := range b.clusters {
+		onLoss := func(id shard.ID, cause error) {
+			failures <- exit.Errorf(client.CodeInternal, "stopping, because cluster %s has lost its majority: %v", id, cause)
 		}
+		if b.present.Cluster(cluster.Shard) == nil {
+			onLoss = b.warnOfLoss
+		}
+		watchers[cluster.Shard] = b.watchCluster(ctx, cluster, onLoss)
 	}
-	return failures, func() { cancel(); watchers.Wait() }
+	var following sync.WaitGroup
+	following.Go(func() {
+		b.followSplits(ctx, watchers)
+		for _, w := range watchers {
+			w.stop()
+		}
+	})
+	return failures, func() { cancel(); following.Wait() }
+}
+
+// watcher restarts the servers of one cluster.
+type watcher struct {
+	cluster shard.Cluster
+	stop    func() // waits until it has ended
+}
+
+// watchCluster calls onLoss once, when a majority of the cluster's servers stay down.
+func (b *Bank) watchCluster(ctx context.Context, c shard.Cluster, onLoss func(shard.ID, error)) *watcher {
+	ctx, cancel := context.WithCancel(ctx)
+	var running sync.WaitGroup
+	var down atomic.Int32
+	for _, s := range c.Servers {
+		running.Go(func() {
+			cause := b.watch(ctx, s.ID)
+			if cause == nil {
+				return
+			}
+			switch n, fatal := int(down.Add(1)), (len(c.Servers)+1)/2; {
+			case n == fatal:
+				onLoss(c.Shard, cause)
+			case n < fatal:
+				b.o.Warnf("Server %s stays down, and cluster %s continues without it: %v", s.ID, c.Shard, cause)
+			}
+		})
+	}
+	return &watcher{cluster: c, stop: func() { cancel(); running.Wait() }}
 }
 
 // watch restarts one server whenever it exits. It returns nil when ctx ends, or the reason why the
