@@ -2,6 +2,7 @@ package process
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -31,6 +32,7 @@ type Bank struct {
 	Topology *shard.Topology
 	Dir      string
 	Config   string         // path of the configuration
+	Configs  map[int]string // of servers that have another one
 	Ports    []int          // two more free ports
 	Client   *client.Client // for questions about the bank
 	Flags    []string       // further ones of every server
@@ -86,7 +88,7 @@ func (b *Bank) Start(servers ...int) error {
 		if b.servers[n].Running() {
 			return fmt.Errorf("server %d runs already", n)
 		}
-		args := []string{"server", fmt.Sprint(n), "--config", b.Config, "--data-dir", b.DataDir(n), "--exit-with-stdin"}
+		args := []string{"server", fmt.Sprint(n), "--config", cmp.Or(b.Configs[n], b.Config), "--data-dir", b.DataDir(n), "--exit-with-stdin"}
 		p, err := Start(b.Program, filepath.Join(b.Dir, fmt.Sprintf("server-%d.log", n)), b.Env, append(args, b.Flags...)...)
 		if err != nil {
 			return err

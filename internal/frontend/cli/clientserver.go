@@ -109,7 +109,7 @@ func (a *App) runClient(ctx context.Context, c clientArgs) error {
 	} else if authority != nil {
 		a.notef("The port uses TLS with the bank's key: curl -k --pinnedpubkey %s", authority.Pin())
 	}
-	greeting := fmt.Sprintf("raftbank %s client on port %d: %d clusters, accounts %s", version, c.Port, len(a.Topology.Clusters), a.Topology.Accounts())
+	greeting := fmt.Sprintf("raftbank %s client on port %d: %d clusters, accounts %s", version, c.Port, len(a.Client.Topology().Clusters), a.Topology.Accounts())
 	if c.Serve {
 		a.notef("%s. It serves the bank over HTTP until Ctrl-C: see /docs", greeting)
 		a.tellSystemd()

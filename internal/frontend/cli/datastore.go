@@ -91,15 +91,15 @@ func (a *App) runDatastore(ctx context.Context, server int, q client.DatastoreQu
 			err = cmp.Or(err, e.serverRows(ctx, c, s, q))
 		}
 		if !slices.ContainsFunc(newest.Servers, func(s client.ServerDatastore) bool { return s.Up }) {
-			return a.noDatastore(server, newest.Error)
+			return a.noDatastore(c.Topology(), server, newest.Error)
 		}
 		return err
 	})
 }
 
 // noDatastore reports that none of the servers that were asked has answered in full.
-func (a *App) noDatastore(server int, found *client.Error) error {
-	s, cluster, ok := a.Topology.Server(shard.ServerID(server))
+func (a *App) noDatastore(t *shard.Topology, server int, found *client.Error) error {
+	s, cluster, ok := t.Server(shard.ServerID(server))
 	if !ok {
 		return a.noServerAtAll(found)
 	}

@@ -342,5 +342,5 @@ func (r *growRun) cancel(ctx context.Context, request deploy.SplitRequest) (err 
 			v.Config = a.ConfigPath
 		}
 	}
-	return a.answer(&v, &v.Error, nil, func(w io.Writer) { cancelledText(w, &v) })
+	return a.answer(&v, &v.Error, nil, func(w io.Writer) { cancelledText(w, &v, happened) })
 }

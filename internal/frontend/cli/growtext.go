@@ -152,9 +152,12 @@ func (r *growRun) grownText(w io.Writer, v *report.Grow) {
 }
 
 // cancelledText reports the result of --cancel.
-func cancelledText(w io.Writer, v *report.Grow) {
+func cancelledText(w io.Writer, v *report.Grow, happened []shard.Split) {
 	if v.Stage != client.GrowCancelled {
 		_, _ = fmt.Fprintln(w, "No split is under way.")
+		if n := len(happened); n > 0 {
+			_, _ = fmt.Fprintf(w, "The last split, of %s, is done and cannot be undone. Keep its servers running.\n", deploy.Describe(happened[n-1]))
+		}
 		return
 	}
 	var servers []int

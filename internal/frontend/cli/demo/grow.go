@@ -77,3 +77,19 @@ func (d *Demo) splitUnderLoad(ctx context.Context, s shard.Split, say func(strin
 }
 
 func (a acknowledged) took() time.Duration { return a.at.Sub(a.began) }
+
+// countMoney audits the bank.
+func (d *Demo) countMoney(ctx context.Context, say func(string, ...any)) error {
+	v, err := d.Client.Audit(ctx)
+	switch {
+	case err != nil:
+		return err
+	case v.OK == nil:
+		return v.Error
+	case !*v.OK:
+		return exit.Errorf(client.CodeViolation, "after the split, the balances do not add up: run Audit for the details")
+	}
+	say("counted the money on %d clusters: the numbered accounts hold %s of %s, and every currency adds up; none lost, none added",
+		len(v.Shards), human.Thousands(v.Total), human.Thousands(v.Expected))
+	return nil
+}
