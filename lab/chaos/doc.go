@@ -6,5 +6,9 @@
 //
 //	go test -tags chaos -count=1 -timeout 30m -v ./lab/chaos -duration 5m -seed 1
 //
+// TestSplits grows banks with raftbank grow while old and new servers, a client and grow itself are killed:
+//
+//	go test -tags chaos -count=1 -timeout 30m -v ./lab/chaos -run TestSplits -splits 50
+//
 // The seed draws the plan; processes and clocks are real, so that a seed does not repeat a run exactly.
 package chaos

@@ -108,7 +108,7 @@ func (r *splitRun) runBank(t *testing.T, dir string) {
 	b.must(os.WriteFile(b.founding, []byte(config.Format(b.Topology)), 0o600))
 	b.Configs = map[int]string{2: b.founding, 3: b.founding, 5: b.founding, 8: b.founding}
 	if r.random.IntN(2) == 0 { // the new servers then need a checkpoint
-		b.Flags = []string{"--log-segment", "1", "--checkpoint", "1"}
+		b.Flags = []string{"--log-segment", "1", "--checkpoint-size", "1", "--max-log", "1"}
 	}
 	b.must(b.Start(b.All()...))
 	b.serving()

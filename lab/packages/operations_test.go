@@ -137,6 +137,21 @@ var occasions = map[string]occasion{
 			s.without("c.example")
 		},
 	},
+	"Growing the bank": {
+		before: func(s *site) {
+			s.run("cp rescued/bank.* raftbank-machines; cp $RAFTBANK_TOKEN_FILE new.token; mv new.token admin.token\n" +
+				"export RAFTBANK_CONFIG=$PWD/raftbank-machines/bank.toml RAFTBANK_TOKEN_FILE=$PWD/admin.token")
+			s.boot(newHosts...)
+			s.served = s.customer()
+		},
+		says: "Split C1 into C1 and C4",
+		after: func(s *site, _ string) {
+			s.served()
+			s.machines["d.example"].want("systemctl stop raftbank@10")
+			s.want("raftbank transfer 900 1007 1 --config rescued/bank.toml", "COMMITTED") // a file without the split
+			s.want("raftbank audit", "C4", "none lost, none added")
+		},
+	},
 }
 
 const (
@@ -178,9 +193,9 @@ func (s *site) followGuide() {
 // customer pays until the returned function is called, which checks that every payment was made.
 func (s *site) customer() (end func()) {
 	s.t.Helper()
-	s.operator.want("cp ~/raftbank-machines/bank.toml ~/admin.token /tmp")
+	s.operator.want("cp ~/raftbank-machines/bank.toml ~/admin.token /tmp; rm -f /tmp/enough")
 	cmd := s.operator.command(context.Background(), "RAFTBANK_CONFIG=/tmp/bank.toml", "RAFTBANK_TOKEN_FILE=/tmp/admin.token", "sh", "-euc",
-		"while [ ! -e /tmp/enough ]; do raftbank transfer 2 1002 1; raftbank transfer 1002 2002 1; raftbank transfer 2002 2 1; sleep 0.2; done")
+		"while [ ! -e /tmp/enough ]; do raftbank transfer 902 1002 1; raftbank transfer 1002 2002 1; raftbank transfer 2002 902 1; sleep 0.2; done")
 	var said bytes.Buffer
 	cmd.Stdout, cmd.Stderr = &said, &said
 	if err := cmd.Start(); err != nil {

@@ -34,8 +34,12 @@ type site struct {
 	served   func()              // ends the customer of an upgrade, who must have noticed nothing
 }
 
-// hosts are the machines' names. Their addresses are 192.0.2.1, 2 and 3.
-var hosts = []string{"a.example", "b.example", "c.example"}
+// The machines' addresses are 192.0.2.1 and up, in the order of allHosts.
+var (
+	allHosts = []string{"a.example", "b.example", "c.example", "d.example", "e.example", "f.example"}
+	hosts    = allHosts[:3] // on which the bank is founded
+	newHosts = allHosts[3:] // onto which it grows
+)
 
 // newSite starts all machines. The operator has the package.
 func newSite(t *testing.T, deb string) *site {
@@ -74,7 +78,7 @@ func (s *site) boot(names ...string) {
 		s.t.FailNow()
 	}
 	for i, name := range names {
-		m, card, number := fresh[i], fmt.Sprint("card", s.cards), slices.Index(hosts, name)+1
+		m, card, number := fresh[i], fmt.Sprint("card", s.cards), slices.Index(allHosts, name)+1
 		s.cards++
 		s.net(s.operator, "link add "+card+" type veth peer name eth0 netns "+m.pid, "link set "+card+" master net up")
 		// A new machine has the old one's hardware address, too, else the others would look for that for up to a minute.
@@ -102,7 +106,7 @@ func (s *site) net(m *machine, lines ...string) {
 // of packages, and the index of the manual.
 func (s *site) name(m *machine, own string) {
 	text := "127.0.0.1 localhost\n127.0.1.1 " + own + "\n"
-	for i, name := range hosts {
+	for i, name := range allHosts {
 		if name != own {
 			text += fmt.Sprintf("192.0.2.%d %s\n", i+1, name)
 		}
@@ -188,6 +192,9 @@ func (s *site) run(commands string) string {
 			}
 			if id := theBank.FindStringSubmatch(said.String()); id != nil && strings.HasSuffix(said.String(), question) {
 				s.enter(id[1])
+			}
+			if strings.HasSuffix(said.String(), "Split C1? [y/N] ") {
+				s.enter("y")
 			}
 			if running {
 				continue

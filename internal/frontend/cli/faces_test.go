@@ -226,7 +226,7 @@ func TestWaitingIsSaid(t *testing.T) {
 // TestAdviceWorksWhereItIsGiven: in the demo, a dead cluster's user was told to start servers by hand.
 func TestAdviceWorksWhereItIsGiven(t *testing.T) {
 	for _, c := range []struct {
-		faults sandbox.Faults
+		faults demoControls
 		want   string
 	}{{nil, "Start one: raftbank server 1"}, {&fakeFaults{}, "Restart its servers: Restart C1"}} {
 		s, _, notes := scriptShell("PrintBalance 1\nTransfer 1 2 1 --id " + fakeID + "\nHistory 1 --limit x\n")

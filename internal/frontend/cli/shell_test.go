@@ -135,7 +135,7 @@ func TestPerformanceReset(t *testing.T) {
 
 // fakeFaults notes what it is asked for.
 type fakeFaults struct {
-	sandbox.Faults
+	demoControls
 	calls []string
 }
 

@@ -1,0 +1,106 @@
+//go:build e2e
+
+package e2e
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+	"syscall"
+	"testing"
+
+	"raftbank/client"
+	"raftbank/internal/frontend/report"
+	"raftbank/internal/support/config"
+	"raftbank/lab/process"
+)
+
+// TestGrow cancels one split and carries out another. The commands that follow use a configuration
+// that does not have it.
+func TestGrow(t *testing.T) {
+	b := newBank(t)
+	founding := config.Format(b.Topology)
+	b.want(0, "transfer 1 900 3 --id before")
+	b.want(0, "hold 901 2 4 --for 1h --id held")
+	s, err := b.NextSplit(1)
+	b.must(err)
+	grow := "grow c1 --hosts " + process.Hosts(s)
+	b.want(2, grow, "the accounts 501-1000", "Go client of raftbank 0.2.0", "--yes")
+	b.want(4, grow+" --yes --timeout 3s", "raftbank server 10 ", "is not finished")
+	b.want(0, "grow", "A split is under way")
+	b.want(3, "grow C2 --yes", "another split is under way")
+	b.want(0, "grow --cancel", "Cancelled the split of C1")
+	if text, _ := os.ReadFile(b.Config); string(text) != founding {
+		t.Fatalf("after the cancellation, the configuration is:\n%s", text)
+	}
+
+	b.want(0, grow+" --prepare", "raftbank server 12 ")
+	b.must(b.Start(10, 11, 12))
+	v := decode[report.Grow](t, b.want(0, "grow 1 --yes -o json"))
+	if v.Stage != client.GrowDone || v.Child != 4 || v.First != "501" || v.ChildAccounts == nil || *v.ChildAccounts != 500 || v.AlreadyDone {
+		t.Fatalf("%+v", v)
+	}
+
+	b.write("bank.toml", founding)
+	b.want(0, "transfer 1 900 3 --id before", "already")
+	b.want(0, "hold capture held 4")
+	b.want(0, "refund before 1")
+	b.want(0, "history 900", "before")
+	b.want(0, "balance 900", "12")
+	b.want(0, "datastore --server 11", "C4")
+	b.want(0, "upgrade", "1-12")
+	b.want(0, "grow --cancel", "cannot be undone")
+	b.must(b.Kill(12))
+	b.must(os.RemoveAll(b.DataDir(12)))
+	b.must(b.Start(12))
+	b.want(0, "replace 12")
+	b.serving(b.All()...)
+	b.conserved()
+	b.want(0, "key change")
+	b.want(0, grow+" --yes", "already split", "--into C5")
+}
+
+// TestGrowUnderStart splits a bank that raftbank start runs, and starts it again.
+func TestGrowUnderStart(t *testing.T) {
+	files, err := process.NewBank(binary, t.TempDir(), nil)
+	b := &bank{files, t}
+	b.must(err)
+	t.Cleanup(func() { b.must(b.Close()) })
+	founding := config.Format(b.Topology)
+	start := func() (stop func()) {
+		p, err := process.Start(binary, filepath.Join(t.TempDir(), "log"), nil, "start", "--data-dir", b.Dir, "--port", fmt.Sprint(b.Ports[0]))
+		b.must(err)
+		t.Cleanup(p.Kill)
+		_, err = process.Await(runBound, "the bank is ready", func() (bool, string) {
+			return strings.Contains(p.Log(), "is ready at") || !p.Running(), p.Log()
+		})
+		if err != nil || !p.Running() || strings.Contains(p.Log(), "without all servers") {
+			t.Fatal(err, p.Log())
+		}
+		return func() { p.Stop(syscall.SIGTERM) }
+	}
+	stop := start()
+	b.want(0, "grow C1 --prepare", "starts the new servers")
+	b.want(0, "grow --cancel", "Removed C4")
+	want(t, command(t, "", "grow", "C2", "--yes", "--timeout", "50s", "--data-dir", b.Dir), 0, "Split C2 into C2 and C4", "1501-2000")
+	b.want(0, "transfer 1 2000 1")
+	stop()
+	stop = start()
+	b.want(0, "transfer 2000 1001 11")
+	stop()
+	b.write("bank.toml", founding)
+	defer start()()
+	b.want(3, "transfer 2000 1001 1", "insufficient")
+	b.conserved()
+}
+
+// TestDemoGrows splits twice in the demo, injects faults into the new servers, and starts the demo
+// again on its data.
+func TestDemoGrows(t *testing.T) {
+	dir := t.TempDir()
+	o := command(t, "Grow\nGrow C4\nKill C5\nPrintBalance 1000\nRestart C5\nPrintDatastore 13 --limit 1\nCrashClient 4 7 999 1\nPerformance\nCheck\n",
+		"demo", "--acts=false", "--stop-on-error", "--data-dir", dir)
+	want(t, o, 0, "C5 has 751-1000", "lost 0", "counted the money on 5 clusters", "No money is in transit.")
+	want(t, command(t, "Transfer @world 999 1\nCheck\n", "demo", "--acts=false", "--stop-on-error", "--data-dir", dir), 0, "C5")
+}
