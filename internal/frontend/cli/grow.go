@@ -7,6 +7,7 @@ import (
 	"io"
 	"os"
 	"path/filepath"
+	"slices"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -122,22 +123,33 @@ func (a *App) runGrow(ctx context.Context, g growArgs) error {
 		return err
 	}
 	defer done()
-	capacity, err := c.Capacity(ctx)
-	if err == nil && capacity.Error != nil {
-		err = capacity.Error
-	}
 	if g.Cluster == "" && !g.Cancel {
-		return a.answer(&capacity, &capacity.Error, err, func(w io.Writer) { a.capacityText(w, capacity) })
+		v, err := c.Capacity(ctx)
+		if err == nil && v.Error != nil {
+			err = v.Error
+		}
+		return a.answer(&v, &v.Error, err, func(w io.Writer) { a.capacityText(w, v) })
 	}
-	run := growRun{app: a, args: g, client: c, file: a.Topology, open: deploy.UnderWay(capacity)}
-	if a.Client != nil && a.ConfigPath != "" && err == nil { // a shell has read the file long ago
-		run.file, _, err = config.Load(a.ConfigPath)
-	}
-	switch {
-	case g.Cancel && (err == nil || len(capacity.Clusters) > 0): // it does not need every cluster
-		return run.cancel(ctx, request)
-	case err != nil:
+	status, err := c.Status(ctx)
+	if err != nil {
 		return err
+	}
+	if !slices.ContainsFunc(status.Shards, func(s client.ShardStatus) bool {
+		return slices.ContainsFunc(s.Servers, func(s client.ServerStatus) bool { return s.Up })
+	}) {
+		return a.noServerAtAll(status.Error)
+	}
+	run := growRun{app: a, args: g, client: c, file: a.Topology, open: deploy.UnderWay(status)}
+	if a.InShell { // the shell read the file when it started
+		if a.ConfigPath == "" && exists(ownConfig(g.DataDir)) {
+			a.ConfigPath = ownConfig(g.DataDir)
+		}
+		if run.file, _, err = config.Load(a.ConfigPath); err != nil {
+			return exit.Usagef("%v", err)
+		}
+	}
+	if g.Cancel {
+		return run.cancel(ctx, request)
 	}
 	return run.split(ctx, request)
 }

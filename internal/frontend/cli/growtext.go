@@ -37,8 +37,9 @@ func (a *App) capacityText(w io.Writer, v client.Capacity) {
 		columns = "cluster #accounts #transfers/s #disk split_from"
 	}
 	a.grid(w, columns, "split_from", rows)
-	if s := deploy.UnderWay(v); s != nil {
-		a.notef("A split is under way: %s.\nStatus: %s. To follow it, run: raftbank grow %s", deploy.Describe(*s), stageText(*v.Growth), s.Parent)
+	if v.Growth != nil {
+		s := deploy.FromClient(v.Growth.Split)
+		a.notef("A split is under way: %s.\nStatus: %s. To follow it, run: raftbank grow %s", deploy.Describe(s), stageText(*v.Growth), s.Parent)
 	}
 }
 

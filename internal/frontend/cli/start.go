@@ -9,6 +9,7 @@ import (
 	"net"
 	"os"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 	"syscall"
@@ -17,6 +18,7 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 	"github.com/spf13/cobra"
 
+	"raftbank/client"
 	"raftbank/internal/client/clienthook"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/frontend/cli/exit"
@@ -166,8 +168,10 @@ func (a *App) lacksCluster(ctx context.Context, access *bankAccess, id shard.ID)
 		return false
 	}
 	defer done()
-	v, err := c.Capacity(ctx)
-	return err == nil && v.Error == nil && c.Topology().Cluster(id) == nil && (v.Growth == nil || v.Growth.Child != int(id))
+	v, err := c.Status(ctx)
+	leaderless := slices.ContainsFunc(v.Shards, func(s client.ShardStatus) bool { return s.Leader == nil })
+	planned := v.Growth() != nil && v.Growth().Child == int(id)
+	return err == nil && !leaderless && !planned && c.Topology().Cluster(id) == nil
 }
 
 // claim locks the data directory and checks that every port is free. An existing directory is

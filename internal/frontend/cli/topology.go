@@ -65,7 +65,7 @@ func (a *App) knownServer(ctx context.Context, n int) error {
 // topologyByKey returns the configuration with the splits that the bank reports, including one that
 // is under way. It is for commands that have the key file instead of a token.
 func (a *App) topologyByKey(ctx context.Context, keyFile string) *shard.Topology {
-	token, err := daemon.ShortToken(keyFile, "topology", keys.Operate)
+	token, err := daemon.ShortToken(keyFile, "topology", keys.Read)
 	if err != nil {
 		return a.Topology
 	}
@@ -76,9 +76,9 @@ func (a *App) topologyByKey(ctx context.Context, keyFile string) *shard.Topology
 	defer done()
 	ctx, cancel := context.WithTimeout(ctx, topologyWait)
 	defer cancel()
-	capacity, _ := c.Capacity(ctx) // silent servers report nothing
+	status, _ := c.Status(ctx) // silent servers report nothing
 	t := c.Topology()
-	if s := deploy.UnderWay(capacity); s != nil {
+	if s := deploy.UnderWay(status); s != nil {
 		if planned, err := t.Grow(*s); err == nil {
 			t = planned
 		}

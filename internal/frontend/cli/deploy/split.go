@@ -222,11 +222,12 @@ func ToClient(s shard.Split) client.Split {
 }
 
 // UnderWay returns the split that a bank is carrying out, or nil.
-func UnderWay(c client.Capacity) *shard.Split {
-	if c.Growth == nil {
+func UnderWay(status client.Status) *shard.Split {
+	g := status.Growth()
+	if g == nil {
 		return nil
 	}
-	s := FromClient(c.Growth.Split)
+	s := FromClient(g.Split)
 	return &s
 }
 
