@@ -44,7 +44,7 @@ func (c *Client) Capacity(ctx context.Context) (Capacity, error) {
 	elapsed := time.Since(began) // between the two requests, since a silent server delays only the result
 	return follow(c, func(c *Client) (Capacity, error) {
 		now, err := c.Status(ctx)
-		out := Capacity{Version: int(c.routes.Version()), Clusters: []ClusterCapacity{}, Growth: now.growth(), Error: now.Error}
+		out := Capacity{Version: int(c.routes.Version()), Clusters: []ClusterCapacity{}, Growth: now.Growth(), Error: now.Error}
 		for _, cluster := range now.Shards {
 			v := clusterCapacity(cluster, before.Cluster(cluster.Shard), elapsed)
 			v.Parent = int(c.topology.Cluster(shard.ID(v.Shard)).Parent)
@@ -76,8 +76,8 @@ func clusterCapacity(now, before ShardStatus, elapsed time.Duration) ClusterCapa
 	return v
 }
 
-// growth returns the split that is under way, as the leader that has got furthest with it sees it.
-func (s Status) growth() (g *Growth) {
+// Growth returns the split that is under way, or nil, as the leader that has got furthest with it sees it.
+func (s Status) Growth() (g *Growth) {
 	stages := []GrowStage{GrowPlanned, GrowCopying, GrowHandover}
 	furthest := -1
 	for _, cluster := range s.Shards {

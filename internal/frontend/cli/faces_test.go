@@ -17,7 +17,6 @@ import (
 	"raftbank/internal/core/shard"
 	"raftbank/internal/frontend/cli/exit"
 	"raftbank/internal/frontend/cli/output"
-	"raftbank/internal/frontend/cli/sandbox"
 	"raftbank/internal/server/daemon"
 )
 

@@ -14,7 +14,6 @@ import (
 	"raftbank/internal/core/shard"
 	"raftbank/internal/frontend/cli/exit"
 	"raftbank/internal/frontend/cli/output"
-	"raftbank/internal/frontend/cli/sandbox"
 	"raftbank/internal/frontend/cli/supervisor"
 	"raftbank/internal/frontend/report"
 )
