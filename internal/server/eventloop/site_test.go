@@ -1,0 +1,454 @@
+package eventloop
+
+import (
+	"errors"
+	"fmt"
+	"maps"
+	"math/rand/v2"
+	"slices"
+	"strings"
+	"testing"
+	"testing/cryptotest"
+
+	"github.com/cockroachdb/pebble/v2/vfs"
+
+	"raftbank/internal/core/ledger"
+	"raftbank/internal/core/shard"
+	"raftbank/internal/core/txn"
+	"raftbank/internal/core/wire"
+	"raftbank/internal/server/raftgroup"
+	"raftbank/internal/server/replica"
+	"raftbank/internal/storage/datadir"
+	"raftbank/internal/storage/raftlog"
+	"raftbank/internal/storage/store"
+)
+
+const (
+	siteAccounts = 2000 // several pages
+	siteOpening  = 1000
+)
+
+// site is a bank that can split: servers on disks that crash, and a network that loses messages.
+type site struct {
+	t        *testing.T
+	topology *shard.Topology // with the planned split
+	keys     *txn.KeyRing
+	nodes    map[shard.ServerID]*node
+	random   *rand.Rand
+	plan     ledger.Plan
+	// drop says which messages are lost, and crash after which steps a server loses power.
+	drop  func(from, to shard.ServerID, m wire.Message) bool
+	crash func(n *node) bool
+	// checkpointBytes and maxLogBytes are the options of the keeper for servers that start.
+	checkpointBytes, maxLogBytes int64
+	payments                     uint64
+	paid                         map[ledger.TransferID]shard.Account // acknowledged, with the payer
+	sent                         map[uint64]ledger.Transfer          // by request
+	// leaders has the leader of every term of a cluster.
+	leaders map[[2]uint64]uint64
+}
+
+// node is one server and its disk.
+type node struct {
+	id       shard.ServerID
+	topology *shard.Topology // its configuration file, which a later split does not change
+	fs       *vfs.MemFS
+	tables   map[string]*store.MemoryTable
+	server   *Server // nil: down
+	inbox    []Input
+	due      bool
+	replace  bool
+	failed   error // why it stopped by itself
+	installs int
+	events   []string
+}
+
+// newSite starts the cluster C1 and waits until it has opened the bank.
+func newSite(t *testing.T, seed uint64, servers int) *site {
+	cryptotest.SetGlobalRandom(t, seed) // raft's election timeouts
+	c := shard.Cluster{Shard: 1, Range: shard.Range{First: 1, Last: siteAccounts}}
+	for id := range shard.ServerID(servers) {
+		c.Servers = append(c.Servers, shard.Server{ID: id + 1, Addr: fmt.Sprintf("127.0.0.1:%d", 9001+id)})
+	}
+	s := &site{
+		t: t, topology: &shard.Topology{OpeningBalance: siteOpening, Clusters: []shard.Cluster{c}}, nodes: map[shard.ServerID]*node{},
+		keys:   &txn.KeyRing{Bank: txn.BankID{1}, Keys: []txn.Key{{ID: 1, Secret: [32]byte{7}}}},
+		random: rand.New(rand.NewPCG(seed, 0)), checkpointBytes: 16 << 10,
+		paid: map[ledger.TransferID]shard.Account{}, sent: map[uint64]ledger.Transfer{}, leaders: map[[2]uint64]uint64{},
+	}
+	s.startAll(1)
+	s.until("C1 opens", func() bool { return s.leader(1) != nil && s.leader(1).state().Genesis() != nil })
+	return s
+}
+
+func (n *node) group() *raftgroup.Group { return n.server.Replica().Group }
+func (n *node) state() *ledger.State    { return n.server.Replica().State() }
+func (n *node) serves() bool            { return n.server != nil && n.server.Replica() != nil }
+
+// split reports whether a new server is running and has applied its SPLIT.
+func (n *node) split() bool { return n.serves() && !n.group().Status().Learner }
+
+// says returns the server's note, or what its start waits for.
+func (n *node) says() string {
+	switch {
+	case n.server == nil:
+		return fmt.Sprintf("down: %v", n.failed)
+	case n.serves():
+		return n.group().Note()
+	}
+	return n.server.waiting().String()
+}
+
+func (s *site) wantSays(id shard.ServerID, want string) {
+	s.t.Helper()
+	if got := s.nodes[id].says(); !strings.Contains(got, want) {
+		s.t.Errorf("server %s says %q, want %q", id, got, want)
+	}
+}
+
+func (s *site) servers(id shard.ID) []shard.ServerID {
+	var ids []shard.ServerID
+	for _, server := range s.topology.Cluster(id).Servers {
+		ids = append(ids, server.ID)
+	}
+	return ids
+}
+
+func (s *site) startAll(id shard.ID) {
+	for _, server := range s.servers(id) {
+		s.start(server)
+	}
+}
+
+// start starts a server unless it is running.
+func (s *site) start(id shard.ServerID) {
+	s.t.Helper()
+	if s.nodes[id] == nil {
+		s.empty(id)
+	}
+	n := s.nodes[id]
+	if n.server != nil {
+		return
+	}
+	_, cluster, _ := n.topology.Server(id)
+	dir, err := datadir.Open(n.fs, "data", datadir.Identity{Bank: s.keys.Bank, Shard: cluster.Shard, Server: id, Incarnation: 1 + s.random.Uint32N(1<<30)})
+	if err != nil {
+		s.t.Fatal(err)
+	}
+	n.server, n.failed = New(Options{
+		Dir: dir, Random: s.random.Uint64(), Replace: n.replace,
+		Store:   store.Options{Table: n.table, Window: 64, CacheBytes: 4096, FilterBytes: 4096},
+		Log:     raftlog.Options{SegmentBytes: 8 << 10},
+		Keeper:  store.KeeperOptions{EveryBytes: s.checkpointBytes, MaxLogBytes: s.maxLogBytes},
+		Replica: replica.Options{Server: id, Topology: n.topology, Keys: s.keys, Limits: replica.Limits{PartBytes: 8 << 10, PartsPerTick: 64 << 10}},
+	})
+	if n.failed == nil {
+		s.live(n)
+	}
+}
+
+// table opens a table. A generation that was removed takes its table with it.
+func (n *node) table(path string) (store.Table, error) {
+	if _, err := n.fs.Stat(path); err != nil {
+		n.tables[path] = store.NewMemoryTable()
+		return n.tables[path], datadir.MakeDir(n.fs, path)
+	}
+	return n.tables[path], nil
+}
+
+// kill cuts a server's power: it loses what was not synced.
+func (s *site) kill(id shard.ServerID) {
+	n := s.nodes[id]
+	n.server, n.inbox, n.fs = nil, nil, n.fs.CrashClone(vfs.CrashCloneCfg{})
+	for _, table := range n.tables {
+		table.Crash(0)
+	}
+}
+
+// empty stops a server and gives it a new disk, with the present configuration.
+func (s *site) empty(id shard.ServerID) {
+	s.nodes[id] = &node{id: id, topology: s.topology, fs: vfs.NewCrashableMem(), tables: map[string]*store.MemoryTable{}}
+}
+
+// live carries out a server's steps until it waits or dies.
+func (s *site) live(n *node) {
+	for {
+		step, err := n.server.Next(Reading{WallNs: 1})
+		switch step.Do {
+		case Send:
+			s.send(n, step.Output)
+		case Write:
+			err = n.server.Log().Append(step.Output.HardState, step.Output.Entries, step.Output.Sync)
+		case Save:
+			err = n.server.Saved(step.Checkpoint.Run())
+		case Prepare:
+			step.Segment.Run()
+		case Install:
+			n.installs++
+		}
+		if n.failed = err; err != nil || s.crash != nil && s.crash(n) {
+			s.kill(n.id)
+			return
+		}
+		if step.Do == Wait {
+			n.due = step.Busy
+			s.checkServer(n)
+			return
+		}
+	}
+}
+
+func (s *site) send(n *node, out *replica.Output) {
+	for _, e := range out.Events {
+		n.events = append(n.events, e.Text)
+	}
+	for _, m := range out.Sends {
+		if reply, ok := m.Message.(*wire.Reply); ok && m.Server == 0 {
+			if p := s.sent[reply.Request]; reply.Status == wire.StatusOK {
+				s.paid[p.ID] = p.Debit
+			}
+		} else if to := s.nodes[m.Server]; to != nil && to.server != nil && (s.drop == nil || !s.drop(n.id, m.Server, m.Message)) {
+			to.inbox = append(to.inbox, Input{Peer: n.id, Message: received(s.t, m.Message)})
+		}
+	}
+}
+
+// checkServer checks what must hold whenever a server waits.
+func (s *site) checkServer(n *node) {
+	if !n.serves() {
+		return
+	}
+	g := n.group()
+	if g.Alarm() != "" || g.Alarms()["states_differ"] {
+		s.t.Fatalf("server %s: %s", n.id, g.Note())
+	}
+	if h, _ := n.state().Handover(); g.Status().Learner && h.Stage == ledger.HandoverSplit && hasServer(h.Plan.Split, n.id) {
+		s.t.Fatalf("server %s has the parent's state from after SPLIT", n.id)
+	}
+	if term := [2]uint64{uint64(n.server.cluster.Shard), g.Term()}; g.IsLeader() {
+		if other := s.leaders[term]; other != 0 && other != g.ID() {
+			s.t.Fatalf("%x and %x both lead in term %d", other, g.ID(), g.Term())
+		}
+		s.leaders[term] = g.ID()
+	}
+}
+
+func hasServer(split shard.Split, id shard.ServerID) bool {
+	return slices.ContainsFunc(split.Servers, func(s shard.Server) bool { return s.ID == id })
+}
+
+// run delivers messages until nothing moves.
+func (s *site) run() {
+	ids := slices.Sorted(maps.Keys(s.nodes))
+	for range 10_000 {
+		moved := false
+		for _, id := range ids {
+			if n := s.nodes[id]; n.server != nil && (n.due || len(n.inbox) > 0) {
+				n.server.Take(n.inbox)
+				n.inbox, moved = nil, true
+				s.live(n)
+			}
+		}
+		if !moved {
+			return
+		}
+	}
+	s.t.Fatal("the servers do not come to rest")
+}
+
+func (s *site) tick(ticks int) {
+	for range ticks {
+		for _, id := range slices.Sorted(maps.Keys(s.nodes)) {
+			if n := s.nodes[id]; n.server != nil {
+				if err := n.server.Tick(); err != nil {
+					s.t.Fatal(err)
+				}
+				n.due = true
+			}
+		}
+		s.run()
+	}
+}
+
+// until ticks, with a payment in every cluster and tick, until something holds.
+func (s *site) until(what string, holds func() bool) {
+	s.t.Helper()
+	for range 400 {
+		if holds() {
+			return
+		}
+		s.pay(1)
+	}
+	for _, id := range slices.Sorted(maps.Keys(s.nodes)) {
+		s.t.Logf("server %s: %s", id, s.nodes[id].says())
+	}
+	s.t.Fatalf("waited in vain until %s", what)
+}
+
+// pay lets ticks pass, and sends each leader a payment among its own accounts before each.
+func (s *site) pay(ticks int) {
+	for range ticks {
+		for _, c := range s.topology.Clusters {
+			n := s.leader(c.Shard)
+			if n == nil || n.state().Genesis() == nil {
+				continue
+			}
+			s.payments++
+			accounts, _ := n.state().Table().Range(c.Shard)
+			payer := accounts.First + shard.Account(s.random.Uint64N(uint64(accounts.Len())-1))
+			p := ledger.Transfer{ID: ledger.TransferID{1, byte(s.payments), byte(s.payments >> 8)}, Debit: payer, Credit: payer + 1, Amount: ledger.Units(1)}
+			s.sent[s.payments] = p
+			n.inbox = append(n.inbox, Input{Conn: 7, Message: &wire.TransferRequest{
+				Header: wire.Header{Request: s.payments, Shard: c.Shard, Placement: n.state().Version()}, Records: []ledger.Record{p.Record()},
+			}})
+		}
+		s.tick(1)
+	}
+}
+
+// leader returns the leader of a cluster's highest term, if it has applied an entry of that term.
+func (s *site) leader(id shard.ID) (leader *node) {
+	for _, server := range s.servers(id) {
+		n := s.nodes[server]
+		if n != nil && n.serves() && n.group().IsLeader() && n.group().OwnTermApplied() && (leader == nil || n.group().Term() > leader.group().Term()) {
+			leader = n
+		}
+	}
+	return leader
+}
+
+// configure plans a split onto new servers, without telling the bank.
+func (s *site) configure(parent shard.ID, servers int) {
+	s.t.Helper()
+	split := s.topology.NextSplit(parent, slices.Repeat([]string{"127.0.0.1"}, servers)...)
+	grown, err := s.topology.Grow(split)
+	if err != nil {
+		s.t.Fatal(err)
+	}
+	s.topology, s.plan = grown, ledger.Plan{Number: s.plan.Number + 1, Version: grown.Version(), Split: split}
+}
+
+// log has the parent log a step for the plan.
+func (s *site) log(kind ledger.StepKind) {
+	s.t.Helper()
+	s.until("the parent has a leader", func() bool { return s.leader(s.plan.Split.Parent) != nil })
+	n := s.leader(s.plan.Split.Parent)
+	entry := &ledger.Entry{Commands: []ledger.Command{{Kind: ledger.CmdPlacement, Steps: []ledger.Step{{Kind: kind, Plan: s.plan}}}}}
+	if err := n.group().Propose(ledger.EncodeEntry(entry)); err != nil {
+		s.t.Fatal(err)
+	}
+	n.due = true
+	s.run()
+}
+
+// begin plans a split, logs the plan, and starts the new servers.
+func (s *site) begin(parent shard.ID, servers int) {
+	s.configure(parent, servers)
+	s.log(ledger.StepAccept)
+	s.startAll(s.plan.Split.Child)
+}
+
+// stage returns how far the parent's leader is; 0 if it has no plan or there is no leader.
+func (s *site) stage() ledger.HandoverStage {
+	if n := s.leader(s.plan.Split.Parent); n != nil {
+		h, _ := n.state().Handover()
+		return h.Stage
+	}
+	return 0
+}
+
+// finished reports whether the parent has ended the handover and removed the learners.
+func (s *site) finished() bool {
+	n := s.leader(s.plan.Split.Parent)
+	return n != nil && s.stage() == 0 && len(n.group().Members().Learners) == 0
+}
+
+func (s *site) isSplit() bool { return s.stage() == ledger.HandoverSplit }
+
+// finish starts all servers, repairs the network, lets the split end, and checks the bank.
+func (s *site) finish() {
+	s.t.Helper()
+	s.drop, s.crash = nil, nil
+	for _, id := range slices.Sorted(maps.Keys(s.nodes)) {
+		if err := s.nodes[id].failed; err != nil {
+			s.t.Fatalf("server %s: %v", id, err)
+		}
+		s.start(id)
+	}
+	s.until("the handover ends", s.finished)
+	s.checkBank()
+}
+
+// checkBank checks that every cluster takes payments, that its servers agree, and that no money and
+// no acknowledged payment is lost.
+func (s *site) checkBank() {
+	s.t.Helper()
+	for _, c := range s.topology.Clusters {
+		s.until(fmt.Sprintf("all servers of %s serve", c.Shard), func() bool {
+			return s.leader(c.Shard) != nil && !slices.ContainsFunc(s.servers(c.Shard), func(id shard.ServerID) bool { return s.nodes[id].says() != "" })
+		})
+	}
+	before := len(s.paid)
+	s.pay(1)
+	s.tick(2 * raftgroup.ElectionTicks)
+	if got := len(s.paid) - before; got < len(s.topology.Clusters) {
+		s.t.Errorf("only %d clusters took a payment", got)
+	}
+	total := int64(0)
+	for _, c := range s.topology.Clusters {
+		want := s.leader(c.Shard).state()
+		total += want.Total().Int64()
+		_, chain := want.Chain()
+		for _, id := range s.servers(c.Shard) {
+			n := s.nodes[id]
+			if _, got := n.state().Chain(); got != chain || n.state().Hash() != want.Hash() || n.state().Shard() != c.Shard {
+				s.t.Errorf("server %s differs from the leader of %s", id, c.Shard)
+			}
+			if m := n.group().Members(); len(m.Voters) != len(c.Servers) || len(m.Learners) != 0 || !slices.Contains(m.Voters, n.group().ID()) {
+				s.t.Errorf("server %s has the members %x", id, m)
+			}
+		}
+	}
+	if total != siteAccounts*siteOpening {
+		s.t.Errorf("the bank has %d, want %d", total, siteAccounts*siteOpening)
+	}
+	table := s.topology.Map()
+	for id, payer := range s.paid {
+		home, _ := table.Shard(payer)
+		if o, _ := s.leader(home).state().Lookup(id); o.State != ledger.Committed {
+			s.t.Errorf("payment %s was acknowledged, and is %s on %s", id, o.State, home)
+		}
+	}
+}
+
+// replace gives a server a new directory and replaces it, as the command line does.
+func (s *site) replace(id shard.ServerID) {
+	s.t.Helper()
+	s.empty(id)
+	s.start(id)
+	n := s.nodes[id]
+	if s.until("the empty server is refused", func() bool { return n.failed != nil }); !errors.Is(n.failed, raftgroup.ErrEmptied) {
+		s.t.Fatalf("server %s: %v", id, n.failed)
+	}
+	n.replace = true
+	s.start(id)
+	_, cluster, _ := s.topology.Server(id)
+	s.until("the server is replaced", func() bool {
+		leader := s.leader(cluster.Shard)
+		if leader == nil {
+			return false
+		}
+		r, err := leader.group().Replace(id, 1, false)
+		if err != nil {
+			s.t.Fatal(err)
+		}
+		return r.Phase == raftgroup.Promoted
+	})
+}
+
+// isolate loses all messages from and to some servers.
+func (s *site) isolate(ids ...shard.ServerID) {
+	s.drop = func(from, to shard.ServerID, _ wire.Message) bool {
+		return slices.Contains(ids, from) || slices.Contains(ids, to)
+	}
+}

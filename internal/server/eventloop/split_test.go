@@ -1,0 +1,508 @@
+package eventloop
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/cockroachdb/pebble/v2/vfs"
+
+	"raftbank/internal/core/ledger"
+	"raftbank/internal/core/shard"
+	"raftbank/internal/core/wire"
+	"raftbank/internal/server/raftgroup"
+	"raftbank/internal/storage/datadir"
+	"raftbank/internal/storage/store"
+)
+
+// lastIsSplit reports whether a server's log ends with a SPLIT.
+func (n *node) lastIsSplit() bool {
+	if !n.serves() {
+		return false
+	}
+	last, _ := n.server.Log().LastIndex()
+	entries, err := n.server.Log().Entries(last, last+1, 0)
+	return err == nil && ledger.HoldsSplit(entries[0].GetData())
+}
+
+// carriesSplit reports whether a message has a SPLIT entry, which is the last of its append.
+func carriesSplit(m wire.Message) bool {
+	frame, ok := m.(*wire.Raft)
+	return ok && slices.ContainsFunc(slices.Concat(frame.Data...), ledger.HoldsSplit)
+}
+
+// cutAtSplit loses the parent's messages to some servers from the first one with SPLIT on.
+func (s *site) cutAtSplit(ids ...shard.ServerID) {
+	cut := false
+	parents := s.servers(s.plan.Split.Parent)
+	s.drop = func(from, to shard.ServerID, m wire.Message) bool {
+		cut = cut || carriesSplit(m)
+		return cut && slices.Contains(parents, from) && slices.Contains(ids, to)
+	}
+}
+
+// Without faults, the child has a leader in the same tick in which the parent applies SPLIT.
+func TestSplit(t *testing.T) {
+	for _, parents := range []int{1, 3, 5} {
+		for _, children := range []int{1, 3, 5} {
+			t.Run(fmt.Sprintf("%d to %d", parents, children), func(t *testing.T) {
+				s := newSite(t, 1, parents)
+				term := s.leader(1).group().Term()
+				s.begin(1, children)
+				s.until("SPLIT is applied", s.isSplit)
+				if s.leader(2) == nil {
+					t.Error("the child has no leader yet")
+				}
+				s.finish()
+				if got := s.leader(1).group().Term(); got != term {
+					t.Errorf("the parent's term went from %d to %d", term, got)
+				}
+			})
+		}
+	}
+}
+
+func TestNewServersWaitAndNeverFound(t *testing.T) {
+	s := newSite(t, 1, 3)
+	s.configure(1, 3)
+	s.drop = func(from, to shard.ServerID, _ wire.Message) bool { return from <= 3 != (to <= 3) }
+	s.startAll(2)
+	for _, id := range s.servers(2) {
+		s.nodes[id].server.o.Force = true
+	}
+	s.tick(100)
+	s.wantSays(4, "is waiting to hear from the leader of C1")
+	s.drop = nil
+	s.tick(5)
+	s.wantSays(4, "is waiting for the split of C1 to be planned: run raftbank grow C1")
+	s.log(ledger.StepAccept)
+	s.finish()
+}
+
+func TestLearnersFetchACheckpointAndShowProgress(t *testing.T) {
+	s := newSite(t, 1, 3)
+	s.pay(200)
+	s.begin(1, 3)
+	s.kill(6)
+	var own, leaders []string
+	note := func(phases []string, st raftgroup.LearnerStatus) []string {
+		if st.Phase == raftgroup.Streaming && st.Bytes > 0 && st.Bytes < st.TotalBytes {
+			st.Phase = "part of a checkpoint"
+		}
+		return append(phases, st.Phase)
+	}
+	for range 40 {
+		leaders = note(leaders, s.leader(1).group().Learners()[0])
+		if n := s.nodes[4]; n.serves() {
+			st, _ := n.group().Joining()
+			own = note(own, st)
+		}
+		s.pay(1)
+	}
+	for _, phases := range [][]string{own, leaders} {
+		if !slices.Contains(phases, "part of a checkpoint") || phases[len(phases)-1] != raftgroup.CaughtUp {
+			t.Errorf("phases %q", slices.Compact(phases))
+		}
+	}
+	if st := s.leader(1).group().Learners()[2]; st.Phase != raftgroup.Waiting || s.stage() != ledger.HandoverFollowing {
+		t.Errorf("without server 6: stage %d, %+v", s.stage(), st)
+	}
+	s.wantSays(4, "has caught up with C1 and is waiting for the split")
+	if _, err := s.nodes[4].group().Replace(6, 1, false); err == nil || !strings.Contains(err.Error(), "has not been split from C1 yet") {
+		t.Errorf("replace before the split: %v", err)
+	}
+	s.finish()
+}
+
+// TestCrashAtEveryStep cuts the power of some servers after each step of one of them, from the
+// proposal of SPLIT until the handover has ended.
+func TestCrashAtEveryStep(t *testing.T) {
+	for _, c := range []struct {
+		name              string
+		parents, children int
+		victims           func(s *site) []shard.ServerID // the steps of the first one count
+	}{
+		{"the only child", 1, 1, func(*site) []shard.ServerID { return []shard.ServerID{2} }},
+		{"the only parent", 1, 1, func(*site) []shard.ServerID { return []shard.ServerID{1} }},
+		{"the first voter", 1, 3, func(*site) []shard.ServerID { return []shard.ServerID{2} }},
+		{"the parent's leader", 3, 3, func(s *site) []shard.ServerID { return []shard.ServerID{s.leader(1).id} }},
+		{"all", 1, 3, func(*site) []shard.ServerID { return []shard.ServerID{3, 1, 2, 4} }},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			stride := 1
+			if testing.Short() {
+				stride = 7
+			}
+			for step := 0; ; step += stride {
+				s := newSite(t, uint64(step), c.parents)
+				s.begin(1, c.children)
+				victims, proposed, left := c.victims(s), false, step
+				s.drop = func(_, _ shard.ServerID, m wire.Message) bool {
+					proposed = proposed || carriesSplit(m)
+					return false
+				}
+				s.crash = func(n *node) bool {
+					if proposed && n.id == victims[0] {
+						left--
+					}
+					return left == -1 && n.id == victims[0]
+				}
+				s.until("the crash", func() bool { return left < 0 || s.finished() })
+				if left >= 0 {
+					t.Logf("%d steps", step)
+					return
+				}
+				for _, id := range victims[1:] {
+					s.kill(id)
+				}
+				s.pay(step % 3 * 10)
+				s.finish()
+			}
+		})
+	}
+}
+
+// A learner gets SPLIT together with later entries of the parent, and a commit index beyond them.
+func TestLearnerStoresNothingBehindSplit(t *testing.T) {
+	s := newSite(t, 1, 3)
+	s.begin(1, 1)
+	s.cutAtSplit(4)
+	s.until("SPLIT is applied", s.isSplit)
+	s.pay(5)
+	s.finish()
+}
+
+// A learner that restarts with SPLIT at the end of its log must find it there.
+func TestFenceSurvivesARestart(t *testing.T) {
+	s := newSite(t, 1, 3)
+	s.begin(1, 1)
+	n := s.nodes[4]
+	s.drop = func(_, to shard.ServerID, _ wire.Message) bool { return to == 4 && n.lastIsSplit() }
+	s.until("SPLIT is applied", s.isSplit)
+	if s.pay(5); n.split() || !n.lastIsSplit() {
+		t.Fatal("the learner must hold SPLIT without knowing that it is committed")
+	}
+	// A new leader begins with an append that follows SPLIT, not with a heartbeat.
+	s.kill(4)
+	s.kill(s.leader(1).id)
+	s.start(4)
+	s.tick(1)
+	s.drop = func(_, to shard.ServerID, m wire.Message) bool {
+		frame, ok := m.(*wire.Raft)
+		return ok && to == 4 && !bytes.HasPrefix(frame.Messages[0], []byte{2})
+	}
+	s.until("the learner applies SPLIT", n.split)
+	s.finish()
+}
+
+// A server that had voted in the child replays the parent's log when it restarts. The parent's
+// leader, whose term is higher by then, must not overwrite the child's entries.
+func TestReplayTakesNothingFromTheParent(t *testing.T) {
+	s := newSite(t, 1, 1)
+	s.begin(1, 1)
+	n := s.nodes[2]
+	var heartbeat, stale wire.Message
+	s.drop = func(from, _ shard.ServerID, m wire.Message) bool {
+		if _, ok := m.(*wire.Raft); ok && from == 1 {
+			heartbeat = received(t, m)
+		}
+		_, reply := m.(*wire.ProbeReply)
+		return reply && from == 2
+	}
+	s.until("SPLIT is applied", s.isSplit)
+	s.pay(3)
+	stale = heartbeat
+	s.kill(2)
+	s.start(2)
+	n.inbox = append(n.inbox, Input{Peer: 1, Message: stale})
+	s.finish()
+}
+
+// The parent has removed a learner that lacks SPLIT. It catches up from the child's leader.
+func TestLaggingLearnerFollowsTheChild(t *testing.T) {
+	for _, payments := range []int{0, 300} {
+		s := newSite(t, 1, 3)
+		s.begin(1, 3)
+		s.maxLogBytes = 1
+		s.drop = func(_, _ shard.ServerID, m wire.Message) bool {
+			if carriesSplit(m) {
+				s.isolate(6)
+			}
+			return false
+		}
+		s.crash = func(n *node) bool { return n.id == 6 && s.leader(1).lastIsSplit() }
+		s.until("the handover ends", s.finished)
+		s.pay(payments)
+		s.finish()
+	}
+}
+
+// The child's only other living server has not applied SPLIT, and the parent is gone. It votes all the same.
+func TestLaggingLearnerVotes(t *testing.T) {
+	s := newSite(t, 1, 1)
+	s.begin(1, 3)
+	s.cutAtSplit(3, 4)
+	s.crash = func(n *node) bool { return n.id == 4 && s.nodes[2].split() }
+	s.until("SPLIT is applied", s.isSplit)
+	s.kill(1)
+	s.until("the child has a leader", func() bool { return s.leader(2) != nil })
+	s.finish()
+}
+
+// The child's terms are higher than the parent's. A learner that hears both must not depose the parent's leader.
+func TestChildDoesNotDeposeTheParent(t *testing.T) {
+	s := newSite(t, 1, 3)
+	term := s.leader(1).group().Term()
+	s.begin(1, 3)
+	s.cutAtSplit(6)
+	cut, n := s.drop, s.nodes[6]
+	s.drop = func(from, to shard.ServerID, m wire.Message) bool {
+		if n.serves() && n.group().Term() > term { // it has voted
+			return to == 6 && from > 3
+		}
+		return cut(from, to, m)
+	}
+	s.until("the handover ends", s.finished)
+	if n.split() || n.group().Term() <= term || s.leader(1).group().Term() != term {
+		t.Errorf("the parent went from term %d to %d; the learner has %d", term, s.leader(1).group().Term(), n.group().Term())
+	}
+	s.finish()
+}
+
+// While the child has no leader, the parent keeps the learners and takes no checkpoint. So a server
+// of the parent that was far behind can feed them too.
+func TestParentFeedsUntilTheChildHasALeader(t *testing.T) {
+	s := newSite(t, 1, 3)
+	s.pay(100)
+	s.begin(1, 3)
+	s.cutAtSplit(4, 5, 6)
+	s.until("SPLIT is applied", s.isSplit)
+	h, _ := s.leader(1).state().Handover()
+	s.pay(200)
+	late := s.leader(1).id%3 + 1
+	s.replace(late)
+	for _, id := range s.servers(1) {
+		if got := s.nodes[id].server.Store().Last().Index; got == 0 || got >= h.Entry.Index {
+			t.Errorf("server %s has a checkpoint at %d; SPLIT is at %d", id, got, h.Entry.Index)
+		}
+	}
+	s.until("the replacement leads", func() bool {
+		if n := s.leader(1); n != nil && n.id != late {
+			s.kill(n.id)
+			s.start(n.id)
+		}
+		return s.leader(1) != nil
+	})
+	if !s.isSplit() || len(s.leader(1).group().Members().Learners) != 3 {
+		t.Fatalf("stage %d, members %x", s.stage(), s.leader(1).group().Members())
+	}
+	s.finish()
+	if got := s.leader(1).server.Store().Last().Index; got <= h.Entry.Index {
+		t.Errorf("after the handover, the checkpoint is still at %d", got)
+	}
+}
+
+// A leader that was elected by learners, and dies before they have SPLIT, does not end the handover.
+func TestElectionAloneDoesNotEndTheHandover(t *testing.T) {
+	s := newSite(t, 1, 1)
+	s.begin(1, 3)
+	s.cutAtSplit(3, 4)
+	cut, first := s.drop, s.nodes[2]
+	s.drop = func(from, to shard.ServerID, m wire.Message) bool {
+		return cut(from, to, m) || from == 2 && to > 2 && first.serves() && first.group().IsLeader()
+	}
+	s.until("the first voter is elected", func() bool { return first.serves() && first.group().IsLeader() })
+	s.pay(5)
+	s.kill(2)
+	s.drop = nil
+	s.until("the others have a leader", func() bool { return s.leader(2) != nil })
+	s.finish()
+}
+
+// SPLIT reaches the learners but no other voter, and the next leader overwrites it.
+func TestUncommittedSplitIsOverwritten(t *testing.T) {
+	s := newSite(t, 1, 3)
+	s.begin(1, 3)
+	old := s.leader(1)
+	s.drop = func(from, to shard.ServerID, _ wire.Message) bool {
+		return from == old.id && to <= 3 && (old.lastIsSplit() || s.nodes[4].lastIsSplit() || len(old.group().Learners()) == 3 &&
+			!slices.ContainsFunc(old.group().Learners(), func(l raftgroup.LearnerStatus) bool { return l.Phase != raftgroup.CaughtUp }))
+	}
+	s.until("a learner holds SPLIT", s.nodes[4].lastIsSplit)
+	s.kill(old.id)
+	s.drop = nil
+	s.until("there is a new leader", func() bool { return s.leader(1) != nil })
+	if s.nodes[4].split() || s.nodes[4].lastIsSplit() {
+		t.Fatal("the learner has kept the first SPLIT")
+	}
+	s.finish()
+}
+
+// A cancellation gets into the log just before SPLIT, which then has no effect. The learners go on,
+// and a later plan uses their directories again.
+func TestCancelAndPlanAgain(t *testing.T) {
+	s := newSite(t, 1, 3)
+	s.begin(1, 3)
+	leader := s.leader(1)
+	s.until("all have caught up", func() bool {
+		return !slices.ContainsFunc(leader.group().Learners(), func(l raftgroup.LearnerStatus) bool { return l.Phase != raftgroup.CaughtUp })
+	})
+	s.isolate(leader.id%3+1, (leader.id+1)%3+1)
+	s.log(ledger.StepCancel)
+	if s.tick(1); !s.nodes[4].lastIsSplit() {
+		t.Fatal("SPLIT does not follow the cancellation")
+	}
+	s.drop = nil
+	s.until("the learners are removed", s.finished)
+	s.pay(10)
+	for _, id := range s.servers(2) {
+		s.wantSays(id, "the split was cancelled. Stop it and delete its data directory")
+	}
+	if v := leader.state().Version(); v != shard.FirstVersion {
+		t.Fatalf("version %d", v)
+	}
+	s.plan.Number++
+	s.log(ledger.StepAccept)
+	s.finish()
+}
+
+func TestDirectoryOfAnotherParentIsRefused(t *testing.T) {
+	s := newSite(t, 1, 1)
+	s.begin(1, 1)
+	s.finish()
+	two := s.topology
+	s.begin(1, 3)
+	s.kill(5)
+	s.until("a learner has joined", s.nodes[3].serves)
+	s.log(ledger.StepCancel)
+	s.kill(3)
+	s.topology = two
+	s.configure(2, 3)
+	s.nodes[3].topology = s.topology
+	if s.start(3); !errors.Is(s.nodes[3].failed, datadir.ErrForeignDir) {
+		t.Errorf("got %v", s.nodes[3].failed)
+	}
+}
+
+func TestEmptiedLearnerIsAddedAgain(t *testing.T) {
+	s := newSite(t, 1, 3)
+	s.begin(1, 3)
+	s.kill(6)
+	s.pay(20)
+	s.empty(4)
+	s.start(4)
+	s.pay(20)
+	s.finish()
+}
+
+func TestEmptiedAfterSplit(t *testing.T) {
+	s := newSite(t, 1, 1)
+	s.begin(1, 3)
+	s.finish()
+	for _, id := range s.servers(2) {
+		s.empty(id)
+	}
+	s.start(2)
+	s.tick(50)
+	s.wantSays(2, "C2 has already been split from C1: restore its directory")
+	s.startAll(2)
+	s.tick(50)
+	for _, id := range s.servers(2) {
+		if err := s.nodes[id].failed; !errors.Is(err, raftgroup.ErrGone) {
+			t.Errorf("server %s: %s", id, s.nodes[id].says())
+		}
+	}
+}
+
+// Servers of a child and a grandchild are replaced, from the log of the founding cluster or from a checkpoint.
+func TestSplitAgainAndReplace(t *testing.T) {
+	for _, checkpointBytes := range []int64{16 << 10, 1 << 30} {
+		s := newSite(t, 1, 3)
+		s.checkpointBytes = checkpointBytes
+		s.begin(1, 3)
+		s.replace(s.leader(1).id%3 + 1) // during the split
+		s.finish()
+		s.until("there is nothing to replace", func() bool {
+			_, err := s.leader(2).group().Replace(5, 7, false)
+			return err != nil && strings.Contains(err.Error(), "nothing to replace")
+		})
+		for _, id := range s.servers(2) {
+			s.replace(id)
+		}
+		s.begin(2, 3)
+		s.finish()
+		s.until("C1 has the table", func() bool { return s.leader(1).state().Version() == 3 })
+		s.begin(1, 1)
+		s.finish()
+		s.replace(8)
+		s.replace(1)
+		for id := range s.nodes {
+			s.kill(id)
+		}
+		s.finish()
+	}
+}
+
+// The child's directories are put back to before SPLIT. Its first term is not used a second time.
+func TestChildDrawsAFreshTerm(t *testing.T) {
+	s := newSite(t, 1, 1)
+	s.begin(1, 1)
+	n := s.nodes[2]
+	var before *vfs.MemFS
+	s.drop = func(from, _ shard.ServerID, m wire.Message) bool {
+		if before == nil && n.lastIsSplit() {
+			before = n.fs.CrashClone(vfs.CrashCloneCfg{})
+		}
+		return from == 2 && n.split() // the handover goes on
+	}
+	s.until("the child has a leader", func() bool { return s.leader(2) != nil })
+	first := n.group().Term()
+	s.kill(2)
+	n.fs = before
+	for path := range n.tables { // it had no checkpoint yet
+		n.tables[path] = store.NewMemoryTable()
+	}
+	s.start(2)
+	s.until("the child has a leader again", func() bool { return s.leader(2) != nil })
+	if n.group().Term() == first {
+		t.Errorf("term %d is used twice", first)
+	}
+}
+
+// Learners that stall must not keep the parent from cutting its log, or count for its clock.
+func TestStalledLearnerDoesNotHoldTheLog(t *testing.T) {
+	s := newSite(t, 1, 1)
+	s.maxLogBytes = 64 << 10
+	s.kill(1)
+	s.start(1)
+	s.begin(1, 3)
+	s.kill(4)
+	s.pay(60)
+	s.drop = func(_, to shard.ServerID, m wire.Message) bool { // they report their checkpoints, and get nothing
+		_, probe := m.(*wire.ProbeReply)
+		return to > 1 && !probe
+	}
+	s.pay(300)
+	if got := s.nodes[1].server.Log().BytesFrom(0); got > 2*s.maxLogBytes {
+		t.Errorf("the parent keeps %d bytes of log", got)
+	}
+	s.finish()
+}
+
+func TestNoSplitOntoAFullDisk(t *testing.T) {
+	s := newSite(t, 1, 1)
+	s.begin(1, 1)
+	n := s.nodes[2]
+	s.until("the learner has joined", n.serves)
+	n.group().SetDisk(1<<20, 1<<30)
+	s.pay(100)
+	leader := s.leader(1).group()
+	if st := leader.Learners(); len(st) != 1 || !strings.Contains(st[0].Note, "server 2 has only 1 of 1024 MiB free") || leader.NoRoom() != "" {
+		t.Fatalf("learners %+v, no room %q", st, leader.NoRoom())
+	}
+	n.group().SetDisk(1<<29, 1<<30)
+	s.finish()
+}
