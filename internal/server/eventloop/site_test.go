@@ -39,11 +39,11 @@ type site struct {
 	// drop says which messages are lost, and crash after which steps a server loses power.
 	drop  func(from, to shard.ServerID, m wire.Message) bool
 	crash func(n *node) bool
-	// checkpointBytes and maxLogBytes are the options of the keeper for servers that start.
-	checkpointBytes, maxLogBytes int64
-	payments                     uint64
-	paid                         map[ledger.TransferID]shard.Account // acknowledged, with the payer
-	sent                         map[uint64]ledger.Transfer          // by request
+	// segmentBytes and maxLogBytes are options of the servers that start from now on.
+	segmentBytes, maxLogBytes int64
+	payments                  uint64
+	paid                      map[ledger.TransferID]shard.Account // acknowledged, with the payer
+	sent                      map[uint64]ledger.Transfer          // by request
 	// leaders has the leader of every term of a cluster.
 	leaders map[[2]uint64]uint64
 }
@@ -60,7 +60,6 @@ type node struct {
 	replace  bool
 	failed   error // why it stopped by itself
 	installs int
-	events   []string
 }
 
 // newSite starts the cluster C1 and waits until it has opened the bank.
@@ -73,7 +72,7 @@ func newSite(t *testing.T, seed uint64, servers int) *site {
 	s := &site{
 		t: t, topology: &shard.Topology{OpeningBalance: siteOpening, Clusters: []shard.Cluster{c}}, nodes: map[shard.ServerID]*node{},
 		keys:   &txn.KeyRing{Bank: txn.BankID{1}, Keys: []txn.Key{{ID: 1, Secret: [32]byte{7}}}},
-		random: rand.New(rand.NewPCG(seed, 0)), checkpointBytes: 16 << 10,
+		random: rand.New(rand.NewPCG(seed, 0)), segmentBytes: 8 << 10,
 		paid: map[ledger.TransferID]shard.Account{}, sent: map[uint64]ledger.Transfer{}, leaders: map[[2]uint64]uint64{},
 	}
 	s.startAll(1)
@@ -84,6 +83,11 @@ func newSite(t *testing.T, seed uint64, servers int) *site {
 func (n *node) group() *raftgroup.Group { return n.server.Replica().Group }
 func (n *node) state() *ledger.State    { return n.server.Replica().State() }
 func (n *node) serves() bool            { return n.server != nil && n.server.Replica() != nil }
+
+func (n *node) lastIndex() uint64 {
+	last, _ := n.server.Log().LastIndex()
+	return last
+}
 
 // split reports whether a new server is running and has applied its SPLIT.
 func (n *node) split() bool { return n.serves() && !n.group().Status().Learner }
@@ -138,8 +142,8 @@ func (s *site) start(id shard.ServerID) {
 	n.server, n.failed = New(Options{
 		Dir: dir, Random: s.random.Uint64(), Replace: n.replace,
 		Store:   store.Options{Table: n.table, Window: 64, CacheBytes: 4096, FilterBytes: 4096},
-		Log:     raftlog.Options{SegmentBytes: 8 << 10},
-		Keeper:  store.KeeperOptions{EveryBytes: s.checkpointBytes, MaxLogBytes: s.maxLogBytes},
+		Log:     raftlog.Options{SegmentBytes: s.segmentBytes},
+		Keeper:  store.KeeperOptions{EveryBytes: 16 << 10, MaxLogBytes: s.maxLogBytes},
 		Replica: replica.Options{Server: id, Topology: n.topology, Keys: s.keys, Limits: replica.Limits{PartBytes: 8 << 10, PartsPerTick: 64 << 10}},
 	})
 	if n.failed == nil {
@@ -199,9 +203,6 @@ func (s *site) live(n *node) {
 }
 
 func (s *site) send(n *node, out *replica.Output) {
-	for _, e := range out.Events {
-		n.events = append(n.events, e.Text)
-	}
 	for _, m := range out.Sends {
 		if reply, ok := m.Message.(*wire.Reply); ok && m.Server == 0 {
 			if p := s.sent[reply.Request]; reply.Status == wire.StatusOK {
@@ -224,6 +225,11 @@ func (s *site) checkServer(n *node) {
 	}
 	if h, _ := n.state().Handover(); g.Status().Learner && h.Stage == ledger.HandoverSplit && hasServer(h.Plan.Split, n.id) {
 		s.t.Fatalf("server %s has the parent's state from after SPLIT", n.id)
+	}
+	if origin, ok := n.state().Origin(); ok && n.split() && origin.Entry.Index < n.lastIndex() {
+		if term, err := n.server.Log().Term(origin.Entry.Index + 1); err == nil && s.leaders[[2]uint64{uint64(origin.Parent), term}] != 0 {
+			s.t.Fatalf("server %s has an entry of the parent behind SPLIT", n.id)
+		}
 	}
 	if term := [2]uint64{uint64(n.server.cluster.Shard), g.Term()}; g.IsLeader() {
 		if other := s.leaders[term]; other != 0 && other != g.ID() {

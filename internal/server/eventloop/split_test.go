@@ -1,7 +1,6 @@
 package eventloop
 
 import (
-	"bytes"
 	"errors"
 	"fmt"
 	"slices"
@@ -9,6 +8,8 @@ import (
 	"testing"
 
 	"github.com/cockroachdb/pebble/v2/vfs"
+	"go.etcd.io/raft/v3/raftpb"
+	"google.golang.org/protobuf/proto"
 
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
@@ -23,12 +24,12 @@ func (n *node) lastIsSplit() bool {
 	if !n.serves() {
 		return false
 	}
-	last, _ := n.server.Log().LastIndex()
+	last := n.lastIndex()
 	entries, err := n.server.Log().Entries(last, last+1, 0)
 	return err == nil && ledger.HoldsSplit(entries[0].GetData())
 }
 
-// carriesSplit reports whether a message has a SPLIT entry, which is the last of its append.
+// carriesSplit reports whether a message that is being sent has a SPLIT entry.
 func carriesSplit(m wire.Message) bool {
 	frame, ok := m.(*wire.Raft)
 	return ok && slices.ContainsFunc(slices.Concat(frame.Data...), ledger.HoldsSplit)
@@ -185,58 +186,69 @@ func TestFenceSurvivesARestart(t *testing.T) {
 	if s.pay(5); n.split() || !n.lastIsSplit() {
 		t.Fatal("the learner must hold SPLIT without knowing that it is committed")
 	}
-	// A new leader begins with an append that follows SPLIT, not with a heartbeat.
 	s.kill(4)
-	s.kill(s.leader(1).id)
 	s.start(4)
-	s.tick(1)
-	s.drop = func(_, to shard.ServerID, m wire.Message) bool {
-		frame, ok := m.(*wire.Raft)
-		return ok && to == 4 && !bytes.HasPrefix(frame.Messages[0], []byte{2})
-	}
+	s.until("the learner has replayed its log", func() bool { return n.serves() && !n.group().Replaying() })
+	leader := s.leader(1)
+	h, _ := leader.state().Handover()
+	n.inbox = append(n.inbox, Input{Peer: leader.id, Message: parentAppend(t, leader.group().ID(), h, leader.group().Term())})
 	s.until("the learner applies SPLIT", n.split)
 	s.finish()
 }
 
-// A server that had voted in the child replays the parent's log when it restarts. The parent's
-// leader, whose term is higher by then, must not overwrite the child's entries.
+// A server of the child replays the parent's log when it restarts, which can take many turns. The
+// parent's leader, whose term may be higher by then, must not overwrite the child's entries.
 func TestReplayTakesNothingFromTheParent(t *testing.T) {
 	s := newSite(t, 1, 1)
 	s.begin(1, 1)
-	n := s.nodes[2]
-	var heartbeat, stale wire.Message
-	s.drop = func(from, _ shard.ServerID, m wire.Message) bool {
-		if _, ok := m.(*wire.Raft); ok && from == 1 {
-			heartbeat = received(t, m)
-		}
-		_, reply := m.(*wire.ProbeReply)
-		return reply && from == 2
+	s.crash = func(n *node) bool {
+		return n.id == 2 && n.split() && n.group().OwnTermApplied() && n.group().IsLeader()
 	}
 	s.until("SPLIT is applied", s.isSplit)
-	s.pay(3)
-	stale = heartbeat
-	s.kill(2)
+	h, _ := s.leader(1).state().Handover()
+	term := uint64(1) << 60
+	frame := parentAppend(t, s.leader(1).group().ID(), h, term)
+	s.crash = func(n *node) bool {
+		if n.id == 2 && n.serves() && n.group().Replaying() && frame != nil {
+			n.server.Take([]Input{{Peer: 1, Message: frame}})
+			frame = nil
+		}
+		return false
+	}
 	s.start(2)
-	n.inbox = append(n.inbox, Input{Peer: 1, Message: stale})
+	s.until("the child has a leader", func() bool { return s.leader(2) != nil })
+	if got, _ := s.nodes[2].server.Log().Term(h.Entry.Index + 1); frame != nil || got == term {
+		t.Errorf("the entry after SPLIT has term %d; the append was not delivered: %v", got, frame != nil)
+	}
 	s.finish()
 }
 
-// The parent has removed a learner that lacks SPLIT. It catches up from the child's leader.
+// parentAppend returns an append to the child's first voter with an empty entry that follows SPLIT.
+func parentAppend(t *testing.T, from uint64, h ledger.Handover, term uint64) *wire.Raft {
+	const protobufForm = 1
+	data, err := proto.MarshalOptions{}.MarshalAppend([]byte{protobufForm}, &raftpb.Message{
+		Type: raftpb.MsgApp.Enum(), From: &from, To: &h.Voters[0], Term: &term, Index: &h.Entry.Index, LogTerm: &h.Entry.Term,
+		Entries: []*raftpb.Entry{{Index: new(h.Entry.Index + 1), Term: &term}}, Commit: new(h.Entry.Index + 1),
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	return &wire.Raft{Shard: h.Plan.Split.Parent, From: from, To: h.Voters[0], Messages: [][]byte{data}}
+}
+
+// The parent has removed a learner that lacks SPLIT. It catches up from the child's log, or from its checkpoint.
 func TestLaggingLearnerFollowsTheChild(t *testing.T) {
-	for _, payments := range []int{0, 300} {
+	for installs, payments := range []int{0, 700} {
 		s := newSite(t, 1, 3)
-		s.begin(1, 3)
 		s.maxLogBytes = 1
-		s.drop = func(_, _ shard.ServerID, m wire.Message) bool {
-			if carriesSplit(m) {
-				s.isolate(6)
-			}
-			return false
-		}
-		s.crash = func(n *node) bool { return n.id == 6 && s.leader(1).lastIsSplit() }
+		s.begin(1, 3)
+		s.cutAtSplit(6)
+		s.crash = func(n *node) bool { return n.id == 6 && s.leader(1).state().Version() == 2 }
 		s.until("the handover ends", s.finished)
 		s.pay(payments)
-		s.finish()
+		if s.finish(); s.nodes[6].installs != installs {
+			t.Errorf("after %d payments: %d checkpoints installed", payments, s.nodes[6].installs)
+		}
 	}
 }
 
@@ -276,12 +288,13 @@ func TestChildDoesNotDeposeTheParent(t *testing.T) {
 // of the parent that was far behind can feed them too.
 func TestParentFeedsUntilTheChildHasALeader(t *testing.T) {
 	s := newSite(t, 1, 3)
-	s.pay(100)
+	s.pay(300)
 	s.begin(1, 3)
 	s.cutAtSplit(4, 5, 6)
 	s.until("SPLIT is applied", s.isSplit)
 	h, _ := s.leader(1).state().Handover()
-	s.pay(200)
+	s.pay(250)
+	s.wantSays(1, "C1 is waiting for C2 to elect a leader")
 	late := s.leader(1).id%3 + 1
 	s.replace(late)
 	for _, id := range s.servers(1) {
@@ -419,9 +432,9 @@ func TestEmptiedAfterSplit(t *testing.T) {
 
 // Servers of a child and a grandchild are replaced, from the log of the founding cluster or from a checkpoint.
 func TestSplitAgainAndReplace(t *testing.T) {
-	for _, checkpointBytes := range []int64{16 << 10, 1 << 30} {
+	for _, segmentBytes := range []int64{8 << 10, 2 << 20} {
 		s := newSite(t, 1, 3)
-		s.checkpointBytes = checkpointBytes
+		s.segmentBytes = segmentBytes
 		s.begin(1, 3)
 		s.replace(s.leader(1).id%3 + 1) // during the split
 		s.finish()
@@ -438,6 +451,9 @@ func TestSplitAgainAndReplace(t *testing.T) {
 		s.begin(1, 1)
 		s.finish()
 		s.replace(8)
+		if got, want := s.nodes[8].installs > 0, segmentBytes < 1<<20; got != want {
+			t.Errorf("segments of %d bytes: installed a checkpoint: %v", segmentBytes, got)
+		}
 		s.replace(1)
 		for id := range s.nodes {
 			s.kill(id)
@@ -472,7 +488,7 @@ func TestChildDrawsAFreshTerm(t *testing.T) {
 	}
 }
 
-// Learners that stall must not keep the parent from cutting its log, or count for its clock.
+// Learners that stall must not keep the parent from cutting its log.
 func TestStalledLearnerDoesNotHoldTheLog(t *testing.T) {
 	s := newSite(t, 1, 1)
 	s.maxLogBytes = 64 << 10

@@ -169,10 +169,9 @@ func hasServer(servers []shard.Server, s shard.ServerID) bool {
 
 // firstVoters returns the raft ids with which a cluster began. Those of a child come from its SPLIT,
 // unless it was restored from a backup: its founders are otherwise those of the log that it continues.
-func firstVoters(s State, self shard.ServerID, founders []uint64) []uint64 {
-	origin, ok := s.Origin()
-	if !ok || slices.ContainsFunc(founders, func(id uint64) bool { return ServerOf(id) == self }) {
-		return founders
+func firstVoters(s State, founders []uint64) []uint64 {
+	if origin, _ := s.Origin(); len(origin.Voters) > 0 {
+		return origin.Voters
 	}
-	return origin.Voters
+	return founders
 }

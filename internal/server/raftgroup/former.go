@@ -182,7 +182,7 @@ func (f *Former) answer(from shard.ServerID, m *wire.Probe) {
 	case reply.State != wire.ReplicaInitialised || m.State == wire.ReplicaJoining || f.following():
 	case m.State == wire.ReplicaInitialised && slices.Equal(m.Founding, reply.Founding):
 		// Of this group; whether it is a member still, the log tells, which is not replayed yet.
-	case !slices.Contains(reply.Founding, RaftID(m.Server, m.Incarnation)):
+	case !slices.Contains(f.firstVoters(), RaftID(m.Server, m.Incarnation)):
 		reply.Verdict = wire.VerdictStranger
 	}
 	if m.Shard == s.Shard {

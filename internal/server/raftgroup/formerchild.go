@@ -20,6 +20,14 @@ func (f *Former) following() bool {
 	return f.emptyChild() || !f.empty() && beforeSplit(f.options.State, f.options.Self.Shard, f.options.Parent)
 }
 
+// firstVoters returns the raft ids with which the cluster began. It must have been formed.
+func (f *Former) firstVoters() []uint64 {
+	if f.empty() {
+		return f.members
+	}
+	return firstVoters(f.options.State, f.options.Members)
+}
+
 func (f *Former) probeParent() {
 	m := f.options.Self
 	m.Shard = f.options.Parent.Shard

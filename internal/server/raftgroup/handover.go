@@ -1,6 +1,7 @@
 package raftgroup
 
 import (
+	"fmt"
 	"slices"
 
 	"go.etcd.io/raft/v3"
@@ -17,8 +18,12 @@ import (
 // child has a leader, and removes them. The plan's stage and the membership say which step is next,
 // so a new leader needs nothing from the old one.
 
-// reportTicks is how long a learner's probe counts: 1 s.
-const reportTicks = 20
+const (
+	// reportTicks is how long a learner's probe counts: 1 s.
+	reportTicks = 20
+	// overdueTicks after SPLIT, a handover that has not ended is reported: 10 s.
+	overdueTicks = 200
+)
 
 // forSplit is the context of the membership changes of a handover. A learner that such a change
 // removes has never voted in this cluster, so a later plan may add it again.
@@ -32,6 +37,8 @@ type handover struct {
 	commits [2]uint64
 	// started is the newest child that has committed an entry of its own.
 	started shard.ID
+	// waited counts the ticks since SPLIT, while the handover lasts.
+	waited uint64
 }
 
 // report is the last probe of a server of the plan.
@@ -43,7 +50,26 @@ type report struct {
 	promoted bool // it has applied SPLIT
 }
 
-func (h *handover) tick() { h.commits = [2]uint64{h.commits[1], h.commit()} }
+func (h *handover) tick() {
+	h.commits = [2]uint64{h.commits[1], h.commit()}
+	if plan, _ := h.disk.state.Handover(); plan.Stage != ledger.HandoverSplit {
+		h.waited = 0
+	} else if h.waited++; h.waited == overdueTicks {
+		h.out.Event(LevelWarn, h.overdue())
+	}
+}
+
+// overdue describes a handover that takes too long; "" if there is none. The parent cannot give
+// up, because it may hold the only copy of the child's last entries.
+func (h *handover) overdue() string {
+	plan, _ := h.disk.state.Handover()
+	if h.waited < overdueTicks || plan.Stage != ledger.HandoverSplit {
+		return ""
+	}
+	s := plan.Plan.Split
+	return fmt.Sprintf("%s is waiting for %s to elect a leader. Until then, the accounts of %s are unavailable and the log of %s "+
+		"is not compacted: start the servers of %s", s.Parent, s.Child, s.Child, s.Parent, s.Child)
+}
 
 // recent returns a server's report, or the zero value if it is too old.
 func (h *handover) recent(s shard.ServerID) report {

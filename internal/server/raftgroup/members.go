@@ -89,14 +89,18 @@ func (m *members) others() []shard.ServerID {
 	var servers []shard.ServerID
 	if m.following() {
 		for _, s := range slices.Concat(m.options.Parent.Servers, m.options.Cluster.Servers) {
-			servers = append(servers, s.ID)
+			if s.ID != m.options.Server {
+				servers = append(servers, s.ID)
+			}
 		}
-	} else {
-		for _, id := range m.all {
+		return servers
+	}
+	for _, id := range m.all {
+		if id != m.id {
 			servers = append(servers, ServerOf(id))
 		}
 	}
-	return slices.DeleteFunc(servers, func(s shard.ServerID) bool { return s == m.options.Server })
+	return servers
 }
 
 // tell sends a message to the other members that belong to this cluster.

@@ -160,9 +160,7 @@ const (
 	voting                 // a new incarnation votes
 )
 
-func (r *replacement) firstVoters() []uint64 {
-	return firstVoters(r.disk.state, r.options.Server, r.options.Founders)
-}
+func (r *replacement) firstVoters() []uint64 { return firstVoters(r.disk.state, r.options.Founders) }
 
 func (r *replacement) stageOf(s shard.ServerID) stage {
 	member, voter := r.members.of(s)

@@ -1,6 +1,7 @@
 package raftgroup
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"slices"
@@ -121,5 +122,5 @@ func (g *Group) Note() string {
 	if len(g.states.differs) > 0 {
 		return g.differsText(slices.Min(slices.Collect(maps.Keys(g.states.differs)))) // order does not show
 	}
-	return g.disks.own
+	return cmp.Or(g.disks.own, g.handover.overdue())
 }
