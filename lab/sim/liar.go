@@ -206,7 +206,7 @@ func (l *workload) misled() []txn.Block {
 		blocks[0].Votes = votes
 	}
 	if rng := l.w.growing.rng; l.w.o.Splits && rng.chance(0.3) {
-		blocks[1].Placement = shard.Version(rng.IntN(4))
+		blocks[1].Placement = pick(rng, []shard.Version{0, 2, 3}) // 0 is the first
 	}
 	return blocks
 }
