@@ -202,7 +202,8 @@ func (s *server) open() {
 		},
 	})
 	if err != nil {
-		panic(err) // the topology has every server
+		s.exit(err)
+		return
 	}
 	s.live()
 }

@@ -221,10 +221,22 @@ func (r *Replica) certify(c call, id ledger.TransferID, d ledger.Digest, res *le
 	}
 	if res.Timed && v.Fact != ledger.FactAborted {
 		v.TimeNs, v.TextHash = res.DateNs, res.TextHash
+	} else if v.Fact == ledger.FactCommitted && r.committedAlone(id) {
+		v.TimeNs = res.DateNs
 	}
 	if entry, ok := r.evidence(id, res, parts); ok {
 		r.answers.vote(c, parts, v, entry)
 	}
+}
+
+// committedAlone reports whether a committed transfer had no other participant, in a bank that has
+// split. Its accounts may be on two shards now, and then a retry gets the commit time from their certificates.
+func (r *Replica) committedAlone(id ledger.TransferID) bool {
+	if r.state.Version() == shard.FirstVersion {
+		return false
+	}
+	o, _ := r.state.Lookup(id)
+	return o.VotePos == o.FinalPos
 }
 
 // votedOn reports whether the content that this shard has stored under an id has exactly this digest.
