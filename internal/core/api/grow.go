@@ -2,7 +2,7 @@ package api
 
 // Steps of a GrowRequest. Each may be repeated, and each is answered by a cluster's leader.
 const (
-	// GrowStatus changes nothing. It needs no Plan.
+	// GrowStatus changes nothing. Its Plan is optional.
 	GrowStatus = "status"
 	// GrowOpen asks the first cluster to open a plan for Plan's version, parent, child and servers.
 	GrowOpen = "open"
@@ -47,18 +47,15 @@ type PlanServer struct {
 
 // GrowReply is a cluster's state after a step, read linearizably.
 type GrowReply struct {
-	// Leader is the server that leads, 0 if it is not known. Other servers take no step, and leave
-	// the remaining fields empty.
-	Leader  int    `json:"leader"`
+	Leader  int    `json:"leader"`            // the server that answers
 	Version uint32 `json:"version,omitempty"` // of the cluster's placement table
 	// Open is the open plan, with its certificate. Only the first cluster has one.
 	Open *Plan `json:"open,omitempty"`
-	// Plan is the newest plan that this cluster has accepted or cancelled as the parent. It has a
-	// certificate if Phase is GrowCancelled.
+	// Plan and Phase describe the request's plan, or without one the plan that the cluster is working
+	// on. They are absent unless the cluster is its parent and has seen it. Plan has a certificate
+	// if Phase is GrowCancelled.
 	Plan  *Plan  `json:"plan,omitempty"`
 	Phase string `json:"phase,omitempty"`
-	// Percent is how much of the parent's state the slowest learner has, in GrowLearning.
-	Percent int `json:"percent,omitempty"`
-	// Waiting lists the new servers that the leader does not hear from.
-	Waiting []int `json:"waiting,omitempty"`
+	// Learners is the progress of the new servers, in GrowLearning and GrowHandover.
+	Learners []LearnerStatus `json:"learners,omitempty"`
 }

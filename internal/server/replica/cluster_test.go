@@ -3,6 +3,7 @@ package replica
 import (
 	"bufio"
 	"bytes"
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"math"
@@ -50,7 +51,8 @@ func (l *memoryLog) Append(hs *raftpb.HardState, entries []*raftpb.Entry, _ bool
 // bank is a whole bank of replicas in one goroutine, with a message bus.
 type bank struct {
 	t        *testing.T
-	topology *shard.Topology
+	topology *shard.Topology // with the planned split, if there is one
+	version  shard.Version   // by which call routes a request that names none
 	keys     *txn.KeyRing
 	replicas map[shard.ServerID]*Replica // nil: down
 	logs     map[shard.ServerID]*memoryLog
@@ -74,7 +76,7 @@ type letter struct {
 
 func newBank(t *testing.T) *bank {
 	b := &bank{
-		t: t, topology: shard.DefaultTopology(),
+		t: t, topology: shard.DefaultTopology(), version: shard.FirstVersion,
 		keys:     &txn.KeyRing{Bank: txn.BankID{1}, Keys: []txn.Key{{ID: 1, Secret: [32]byte{7}}}},
 		replicas: map[shard.ServerID]*Replica{}, logs: map[shard.ServerID]*memoryLog{},
 		cut: map[shard.ServerID]bool{}, replies: map[uint64][]*wire.Reply{}, fatal: map[shard.ServerID]error{},
@@ -102,9 +104,10 @@ func (b *bank) boot() *bank {
 	return b
 }
 
+// members returns the founders of a shard's log.
 func (b *bank) members(id shard.ID) []uint64 {
 	var m []uint64
-	for _, s := range b.topology.Cluster(id).Servers {
+	for _, s := range b.topology.Cluster(ledger.Lineage(b.topology.Map(), id)[0]).Servers {
 		m = append(m, raftgroup.RaftID(s.ID, 100+uint32(s.ID)))
 	}
 	return m
@@ -113,9 +116,10 @@ func (b *bank) members(id shard.ID) []uint64 {
 func (b *bank) start(s shard.ServerID) {
 	b.t.Helper()
 	_, c, _ := b.topology.Server(s)
+	_, since, _ := b.topology.Map().Origin(c.Shard) // no server is reconfigured for a later split
 	r, err := New(Options{
 		Server: s, Shard: c.Shard, Incarnation: 100 + uint32(s), Members: b.members(c.Shard),
-		Topology: b.topology, Keys: b.keys, Log: b.logs[s], Limits: b.limits, Timing: b.timing, Alarm: b.alarms[s],
+		Topology: b.topology.At(since), Keys: b.keys, Log: b.logs[s], Limits: b.limits, Timing: b.timing, Alarm: b.alarms[s],
 	})
 	if err != nil {
 		b.t.Fatal(err)
@@ -243,7 +247,7 @@ func (b *bank) call(s shard.ServerID, m wire.Message) uint64 {
 	b.t.Helper()
 	b.nextCall++
 	h := wire.HeaderOf(m)
-	h.Request, h.Placement = b.nextCall, 1
+	h.Request, h.Placement = b.nextCall, cmp.Or(h.Placement, b.version)
 	if h.Shard == 0 {
 		_, c, _ := b.topology.Server(s)
 		h.Shard = c.Shard
