@@ -58,6 +58,7 @@ type bank struct {
 	logs     map[shard.ServerID]*memoryLog
 	cut      map[shard.ServerID]bool // no messages in or out
 	bus      []letter
+	clockNs  int64 // added to the time of every server
 	nextCall uint64
 	replies  map[uint64][]*wire.Reply
 	limits   Limits
@@ -150,7 +151,7 @@ func (b *bank) settle() {
 			r := b.replicas[s]
 			for r != nil && r.HasWork() {
 				moved = true
-				out := r.Turn(int64(r.Group.Now()))
+				out := r.Turn(b.clockNs + int64(r.Group.Now()))
 				b.take(s, out)
 				if out.HardState != nil || len(out.Entries) > 0 {
 					if err := b.logs[s].Append(out.HardState, out.Entries, out.Sync); err != nil {

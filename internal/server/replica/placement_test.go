@@ -1,0 +1,418 @@
+package replica
+
+import (
+	"slices"
+	"strings"
+	"testing"
+
+	"raftbank/internal/core/ledger"
+	"raftbank/internal/core/shard"
+	"raftbank/internal/core/txn"
+	"raftbank/internal/core/wire"
+)
+
+// In these tests C4 takes over the accounts 501-1000 from C1.
+
+// keepTablesFrom loses the greetings that would bring a table to some shards.
+func (b *bank) keepTablesFrom(ids ...shard.ID) {
+	b.drop = func(l letter) bool {
+		_, to, _ := b.topology.Server(l.to)
+		greeting := wire.TypeOf(l.m) == wire.TypeGreet || wire.TypeOf(l.m) == wire.TypeGreetReply
+		return greeting && slices.Contains(ids, to.Shard)
+	}
+}
+
+// proposeSplit stops when the leader of C1 has queued SPLIT, so that new requests come behind it.
+func (b *bank) proposeSplit() {
+	b.t.Helper()
+	b.beginSplit(1)
+	for range 200 {
+		for _, s := range b.servers() {
+			b.replicas[s].Tick()
+		}
+		if b.replicas[b.leader(1)].lead.handoverStep != nil {
+			return
+		}
+		b.settle()
+	}
+	b.t.Fatal("SPLIT was not proposed")
+}
+
+// patientBank returns a bank whose recovery does not act by its timers during a test.
+func patientBank(t *testing.T) *bank {
+	b := newBank(t)
+	b.timing.InquireTicks, b.timing.PoisonTicks = 1000, 2000
+	return b.boot()
+}
+
+func (b *bank) wantWrongShard(what string, r *wire.Reply, version shard.Version) {
+	b.t.Helper()
+	if r.Status != wire.StatusWrongShard || r.Table.Version() != version || b.keys.VerifyTable(&r.Table) != nil || tells(r) {
+		b.t.Errorf("%s: got %+v, want WRONG_SHARD with the signed table of version %d", what, r, version)
+	}
+}
+
+func (b *bank) wantUnknown(on shard.ID, n byte) {
+	b.t.Helper()
+	if o, known := b.replicas[b.leader(on)].state.Lookup(id(n)); known {
+		b.t.Errorf("%s has recorded transfer %d as %s", on, n, o.State)
+	}
+}
+
+func inquiryAbout(rec ledger.Record, poison bool, parts ...shard.ID) *wire.InquireRequest {
+	return &wire.InquireRequest{Poison: poison, Items: []wire.Inquiry{{ID: rec.ID(), Digest: ledger.DigestOf(rec), Participants: parts}}}
+}
+
+// requestsOfEveryKind returns requests for C1 under the first table. They use the ids 1 to 6.
+func requestsOfEveryKind() []wire.Message {
+	return []wire.Message{
+		&wire.TransferRequest{Records: []ledger.Record{record(1, 600, 601, 1)}},
+		prepareOf(record(2, 600, 1001, 1)),
+		inquiryAbout(record(3, 600, 1001, 1), true, 1, 2),
+		inquiryAbout(record(4, 600, 1001, 1), false, 1, 2),
+		&wire.CancelRequest{IDs: []ledger.TransferID{id(5)}},
+		&wire.ChangeRequest{Changes: []ledger.Change{ledger.RefuseID(id(6), ledger.ReasonNoAccount)}},
+		&wire.StatusRequest{IDs: []ledger.TransferID{id(1)}},
+		&wire.BalanceRequest{Strong: true, Accounts: []shard.Account{600}},
+		&wire.QueryRequest{Strong: true, Kind: wire.QueryStatement, Account: 600},
+		&wire.AuditRequest{Step: wire.AuditConfirm, Number: 1},
+	}
+}
+
+// TestOldRequestsHaveNoEffect sends requests of the old version behind SPLIT, and again afterwards.
+func TestOldRequestsHaveNoEffect(t *testing.T) {
+	b := newBank(t).boot()
+	b.proposeSplit()
+	var calls []uint64
+	for _, m := range requestsOfEveryKind() {
+		calls = append(calls, b.call(b.leader(1), m))
+	}
+	b.tick(2)
+	for i, m := range requestsOfEveryKind() {
+		b.wantWrongShard(wire.TypeOf(m).String()+" behind SPLIT", b.one(calls[i]), 2)
+		for s := shard.ServerID(1); s <= 3; s++ {
+			b.wantWrongShard(wire.TypeOf(m).String()+" after SPLIT", b.ask(s, m), 2)
+		}
+	}
+	b.endSplit(1)
+	for n := byte(1); n <= 6; n++ {
+		b.wantUnknown(1, n)
+		b.wantUnknown(4, n)
+	}
+	wantResult(t, b.transfer(record(1, 600, 601, 1)), "committed")
+	b.wantWhole()
+}
+
+// TestWaitsEndAtSplit: a read, a deferral and a wait for finality all concern an account that moves.
+func TestWaitsEndAtSplit(t *testing.T) {
+	b := patientBank(t)
+	b.prepare(1, record(1, 1001, 600, 5))
+	b.noInquiries()
+	b.proposeSplit()
+	leader := b.replicas[b.leader(1)]
+	split := leader.queue.open // held back until the others wait
+	leader.queue.open = nil
+	calls := map[string]uint64{
+		"read":     b.startRead(600),
+		"deferral": b.send(b.leader(1), &wire.TransferRequest{Records: []ledger.Record{record(2, 600, 601, 12)}}),
+		"final":    1 << 20,
+	}
+	awaitFinal(leader, leader.state.BookNs())
+	b.wantSilence("the deferral", calls["deferral"])
+	leader.queue.open = split
+	b.settle()
+	for what, n := range calls {
+		b.wantWrongShard(what, b.one(n), 2)
+	}
+	b.drop = nil
+	b.endSplit(1)
+	b.tick(deferTicks)
+	for _, n := range calls {
+		b.one(n)
+	}
+	b.wantUnknown(1, 2)
+	b.wantUnknown(4, 2)
+}
+
+// TestCertificateKeepsItsVersion: a vote that is applied in the same turn as SPLIT was cast under the old table.
+func TestCertificateKeepsItsVersion(t *testing.T) {
+	b := patientBank(t)
+	b.proposeSplit()
+	leader, rec := b.replicas[b.leader(1)], record(1, 600, 1001, 1)
+	split := leader.queue.open
+	leader.queue.open = nil
+	n := b.call(b.leader(1), prepareOf(rec))
+	leader.queue.open = append(leader.queue.open, split...)
+	b.settle()
+	if r := b.one(n); len(r.Blocks) != 1 || r.Blocks[0].Version() != 1 || leader.smap.Version() != 2 {
+		t.Fatalf("the vote before SPLIT: %+v", r)
+	}
+	b.endSplit(1)
+	if r := b.ask(b.leader(4), inquiryAbout(rec, false, 2, 4)); len(r.Blocks) != 1 || r.Blocks[0].Version() != 2 || r.Blocks[0].Votes[0].Fact != ledger.FactYes {
+		t.Errorf("the child's certificate: %+v", r)
+	}
+	if r := b.ask(b.leader(1), inquiryAbout(rec, false, 1, 2)); len(r.Blocks) != 0 {
+		t.Errorf("the parent certifies an outcome of a vote that has moved: %+v", r.Blocks)
+	}
+}
+
+// TestNewerCertificateIsIgnored: after the split, the parent writes a tombstone for a transfer on the
+// child's account. A dishonest client shows it to C2, by whose table the parent still takes part.
+func TestNewerCertificateIsIgnored(t *testing.T) {
+	b, rec := patientBank(t), record(1, 1001, 600, 5)
+	yes := b.prepare(2, rec).Blocks
+	b.keepTablesFrom(2)
+	b.split(1)
+	b.replicas[b.leader(1)].lead.ungreeted = nil
+	tombstone := b.ask(b.leader(1), inquiryAbout(rec, true, 1, 2)).Blocks
+	if len(tombstone) != 1 || b.versionOf(2) != 1 {
+		t.Fatalf("tombstone %+v, C2 at version %d", tombstone, b.versionOf(2))
+	}
+	b.wantWrongShard("FINISH of a newer version", b.ask(b.leader(2), &wire.FinishRequest{Blocks: tombstone}), 1)
+	stripped := slices.Clone(tombstone)
+	stripped[0].Placement = 0
+	b.ask(b.leader(2), &wire.FinishRequest{Header: wire.Header{Placement: 1}, Blocks: append(stripped, tombstone...)})
+	b.wantBalances(map[shard.Account]string{1001: "10 out 5"})
+
+	b.drop = nil
+	b.tick(2 * greetEveryTicks)
+	b.finish(2, tombstone...) // now it is a bystander's
+	b.wantBalances(map[shard.Account]string{1001: "10 out 5"})
+	yes = append(yes, b.prepare(4, rec).Blocks...)
+	b.finish(2, yes...)
+	b.finish(4, yes...)
+	b.tick(1)
+	b.wantBalances(map[shard.Account]string{1001: "5", 600: "15"})
+}
+
+// TestInheritedVotesFinishPromptly: the client finishes nothing, and no timer of recovery expires.
+func TestInheritedVotesFinishPromptly(t *testing.T) {
+	for _, greetings := range []bool{true, false} { // without them, the table has to travel with the inquiries
+		b := patientBank(t)
+		for _, op := range []ledger.Operation{
+			{record(1, 600, 1001, 1)}, {record(2, 1002, 2, 2)}, ledger.Link(record(3, 3, 1003, 3), record(3, 603, 1003, 4)),
+		} {
+			b.prepare(1, op...)
+			b.prepare(2, op...)
+		}
+		refused := record(4, 1004, 604, 11)
+		b.prepare(1, refused)
+		b.prepare(2, refused)
+		if !greetings {
+			b.keepTablesFrom(2, 3)
+		}
+		b.split(1)
+		b.tick(2)
+		b.wantBalances(map[shard.Account]string{600: "9", 1001: "11", 1002: "8", 2: "12", 3: "7", 603: "6", 1003: "17", 604: "10"})
+		b.wantWhole()
+	}
+}
+
+// TestRecoveryAcrossSplits: C3 hears of nothing while its partner's account moves twice.
+func TestRecoveryAcrossSplits(t *testing.T) {
+	b := newBank(t).boot()
+	b.noInquiries()
+	voted, half := record(1, 2001, 900, 1), record(2, 2002, 901, 2)
+	b.prepare(3, voted)
+	b.prepare(1, voted)
+	b.prepare(3, half)
+	b.cutOff(3, true)
+	b.split(1)
+	b.split(4)
+	b.cutOff(3, false)
+	b.drop = nil
+	b.tick(int(b.timing.PoisonTicks + 4*b.timing.InquireTicks))
+	b.wantBalances(map[shard.Account]string{2001: "9", 900: "11", 2002: "10", 901: "10"})
+	for id := shard.ID(1); id <= 5; id++ {
+		b.wantAlarm(id, false)
+	}
+	b.wantWhole()
+}
+
+// TestInquiryFetchesTheTable: C2 learns the table from the parent's WRONG_SHARD alone.
+func TestInquiryFetchesTheTable(t *testing.T) {
+	b, rec := newBank(t).boot(), record(1, 1001, 600, 5)
+	b.keepTablesFrom(2)
+	b.split(1)
+	b.ask(b.leader(2), &wire.PrepareRequest{Header: wire.Header{Placement: 1}, Records: []ledger.Record{rec}, Digests: prepareOf(rec).Digests})
+	b.until("C2 has the table", int(b.timing.InquireTicks)+2, func() bool { return b.versionOf(2) == 2 })
+	b.wantUnknown(1, 1)
+}
+
+func TestTableRequest(t *testing.T) {
+	b := newBank(t).boot()
+	b.keepTablesFrom(2)
+	b.split(1)
+	read := func() wire.Message { return &wire.BalanceRequest{Accounts: []shard.Account{1001}} }
+	b.wantWrongShard("a leader that is behind", b.ask(b.leader(2), read()), 1)
+	if r := b.ask(4+(b.leader(2)-3)%3, read()); r.Status != wire.StatusNotLeader {
+		t.Errorf("a follower that is behind: %+v", r)
+	}
+	table := b.ask(b.leader(1), &wire.AdminRequest{Header: wire.Header{Placement: 1}, Kind: wire.AdminStatus}).Table
+	forged := table
+	forged.Splits = []shard.Split{{Parent: 3, Child: 4, Servers: table.Splits[0].Servers}}
+	other := &txn.KeyRing{Bank: txn.BankID{9}, Keys: b.keys.Keys}
+	for _, bad := range []txn.Table{forged, {Splits: table.Splits}, other.SignTable(table.Splits)} {
+		if r := b.ask(b.leader(2), &wire.TableRequest{Table: bad}); r.Status != wire.StatusBadRequest || b.versionOf(2) != 1 {
+			t.Errorf("table %+v: %+v", bad, r)
+		}
+	}
+	for range 2 {
+		if r := b.ask(b.leader(2), &wire.TableRequest{Table: table}); r.Status != wire.StatusOK || r.Table.Version() != 2 {
+			t.Errorf("the real table: %+v", r)
+		}
+	}
+	if r := b.ask(b.leader(2), read()); len(r.Balances) != 1 {
+		t.Errorf("with the table: %+v", r)
+	}
+}
+
+func TestLearnerAnswersOnlyStatus(t *testing.T) {
+	b := newBank(t).boot()
+	b.cut[12] = true
+	b.beginSplit(1)
+	b.tick(20)
+	if b.balanceAt(10, 600) != "10" {
+		t.Fatal("the learner has not caught up")
+	}
+	for _, m := range append(requestsOfEveryKind(), &wire.BalanceRequest{Accounts: []shard.Account{600}}, &wire.TableRequest{}, &wire.AdminRequest{Kind: wire.AdminCheck}) {
+		if r := b.ask(10, m); r.Status != wire.StatusNotReady || r.Leader != 0 {
+			t.Errorf("%s: %+v", wire.TypeOf(m), r)
+		}
+	}
+	if r := b.ask(10, &wire.AdminRequest{Kind: wire.AdminStatus}); !strings.Contains(string(r.Body), "waiting for the split") {
+		t.Errorf("status: %s", r.Body)
+	}
+}
+
+// TestNewTableEndsAnAudit covers the parent, the child and a shard that only logs the table.
+func TestNewTableEndsAnAudit(t *testing.T) {
+	b := patientBank(t)
+	b.cut[12] = true
+	b.beginSplit(1)
+	released := b.barrier(all...)
+	for _, s := range all {
+		b.auditStep(s, wire.AuditRelease, released)
+	}
+	number, cert := b.allocate()
+	b.cut[12] = false
+	b.until("the last learner is added", 50, func() bool {
+		m, _ := b.replicas[b.leader(1)].state.Members()
+		return len(m.Learners) == 3
+	})
+	for _, s := range all {
+		b.wantAudit(b.auditStep(s, wire.AuditBarrier, number, cert), ledger.ResultWithholding)
+	}
+	held := b.send(b.leader(2), &wire.TransferRequest{Records: []ledger.Record{record(1, 1001, 1002, 1)}})
+	b.wantSilence("a transfer during the audit", held)
+	b.until("C2 has the table", auditPatienceTicks-1, func() bool { return b.versionOf(2) == 2 })
+	wantResult(t, b.one(held), "committed")
+	b.wantWrongShard("the old auditor", b.auditStep(1, wire.AuditConfirm, number), 2)
+	b.endSplit(1)
+	for s := shard.ID(1); s <= 4; s++ {
+		for _, n := range []uint32{released, number} {
+			b.wantAudit(b.auditStep(s, wire.AuditConfirm, n), ledger.ResultVoid)
+			b.wantAudit(b.auditStep(s, wire.AuditCollect, n), ledger.ResultVoid)
+		}
+	}
+	number = b.barrier(1, 2, 3, 4)
+	for s := shard.ID(1); s <= 4; s++ {
+		b.auditStep(s, wire.AuditRelease, number)
+	}
+	b.wantTotal(b.collect(number, 1, 2, 3, 4))
+}
+
+// restartFrom restarts a cluster, from earlier copies of its logs if there are any.
+func (b *bank) restartFrom(id shard.ID, logs map[shard.ServerID]*memoryLog) {
+	for _, s := range b.topology.Cluster(id).Servers {
+		if logs != nil {
+			b.logs[s.ID] = logs[s.ID]
+		}
+		b.begin(s.ID, uint64(s.ID))
+	}
+}
+
+func (b *bank) copyLogs(id shard.ID) map[shard.ServerID]*memoryLog {
+	logs := map[shard.ServerID]*memoryLog{}
+	for _, s := range b.topology.Cluster(id).Servers {
+		logs[s.ID] = copyOf(b.t, b.logs[s.ID])
+	}
+	return logs
+}
+
+// TestLostSplitRaisesTheAlarm puts the parent back to before the plan. No other shard has noted any
+// of its entries, so only the table shows the loss.
+func TestLostSplitRaisesTheAlarm(t *testing.T) {
+	for _, lost := range []bool{true, false} {
+		b := newBank(t).boot()
+		logs := b.copyLogs(1)
+		b.split(1)
+		if !lost {
+			logs = nil
+		}
+		b.restartFrom(1, logs)
+		b.tick(60)
+		b.wantAlarm(1, lost)
+		if text := b.alarms[1]; lost && !strings.Contains(text, "C4 was split from C1") {
+			t.Errorf("alarm %q", text)
+		}
+		for id := shard.ID(2); id <= 4; id++ {
+			b.wantAlarm(id, false)
+		}
+	}
+}
+
+// TestDeposedParentRaisesNoAlarm shows the table to a leader that was cut off before SPLIT.
+func TestDeposedParentRaisesNoAlarm(t *testing.T) {
+	b := newBank(t).boot()
+	b.beginSplit(1)
+	old := b.leader(1)
+	paused := b.replicas[old]
+	b.kill(old)
+	b.endSplit(1)
+	b.replicas[old] = paused
+	b.cut[old] = true
+	n := b.send(old, &wire.TableRequest{Table: b.ask(b.leader(1), &wire.TableRequest{}).Table})
+	b.cut[old] = false
+	b.tick(5)
+	b.wantAlarm(1, false)
+	if r := b.one(n); r.Status != wire.StatusNotLeader {
+		t.Errorf("got %+v", r)
+	}
+}
+
+// TestChildWitnessesALoss puts C2 back to before the split, and to before a vote that only the child has seen.
+func TestChildWitnessesALoss(t *testing.T) {
+	b, rec := newBank(t).boot(), record(1, 1001, 600, 5)
+	logs := b.copyLogs(2)
+	b.split(1)
+	b.tick(2 * greetEveryTicks)
+	b.finish(4, append(b.prepare(2, rec).Blocks, b.prepare(4, rec).Blocks...)...)
+	b.wantBalances(map[shard.Account]string{1001: "10 out 5"})
+	b.restartFrom(2, logs)
+	b.tick(60)
+	b.wantAlarm(2, true)
+	b.wantAlarm(4, false)
+}
+
+// TestOnlyTheOwnerExpiresAHold places a hold on each side before the split.
+func TestOnlyTheOwnerExpiresAHold(t *testing.T) {
+	b := newBank(t).boot()
+	for n, payer := range []shard.Account{1, 600} {
+		hold := ledger.Transfer{ID: id(byte(n + 1)), Kind: ledger.KindHold, Debit: payer, Credit: 1001, Amount: ledger.Units(4), UserData: 1}
+		wantResult(t, b.transfer(hold.Record()), "committed")
+	}
+	b.split(1)
+	b.clockNs = 2e9
+	b.tick(4 * expireEveryTicks)
+	for n, owner := range []shard.ID{1, 4} {
+		for _, s := range []shard.ID{1, 4} {
+			state := b.replicas[b.leader(s)].state
+			_, open := state.Hold(id(byte(n + 1)))
+			if _, ended := state.EndedHold(id(byte(n + 1))); open || ended != (s == owner) {
+				t.Errorf("hold of %s on %s: open %v, ended %v", owner, s, open, ended)
+			}
+		}
+	}
+	wantResult(t, b.transfer(record(3, 600, 601, 10)), "committed")
+}
