@@ -56,6 +56,4 @@ type GrowReply struct {
 	// if Phase is GrowCancelled.
 	Plan  *Plan  `json:"plan,omitempty"`
 	Phase string `json:"phase,omitempty"`
-	// Learners is the progress of the new servers, in GrowLearning and GrowHandover.
-	Learners []LearnerStatus `json:"learners,omitempty"`
 }

@@ -207,31 +207,10 @@ func (r *Replica) answerPlan(c call, p ledger.Plan) {
 	if reply.Phase = r.phaseOf(p); reply.Phase != "" {
 		reply.Plan = describePlan(p, nil)
 	}
-	switch reply.Phase {
-	case api.GrowCancelled:
+	if reply.Phase == api.GrowCancelled {
 		reply.Plan.Certificate = r.options.Keys.SignPlan(txn.PlanCancelled, p)
-	case api.GrowLearning, api.GrowHandover:
-		reply.Learners = r.learners()
 	}
 	r.tell(c, reply, nil)
-}
-
-// learners describes the new servers of the plan that this leader is working on.
-func (r *Replica) learners() (all []api.LearnerStatus) {
-	h, _ := r.state.Handover()
-	commit := r.Group.Status().Commit
-	for i, l := range r.Group.Learners() {
-		st := api.LearnerStatus{Server: int(l.Server), Addr: h.Plan.Split.Servers[i].Addr, Phase: l.Phase, Behind: l.Behind, Note: l.Note}
-		switch l.Phase {
-		case api.LearnerWaiting:
-		case api.LearnerStreaming:
-			st.Percent = int(min(100, 100*l.Bytes/max(1, l.TotalBytes)))
-		default:
-			st.Percent = int(100 - 100*min(l.Behind, commit)/max(1, commit))
-		}
-		all = append(all, st)
-	}
-	return all
 }
 
 // planOf converts a request's plan. ok is false if a number does not fit its type.

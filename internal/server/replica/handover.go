@@ -1,10 +1,6 @@
 package replica
 
-import (
-	"slices"
-
-	"raftbank/internal/core/ledger"
-)
+import "slices"
 
 // advanceHandover lets the parent's leader take the next step of a split (see
 // raftgroup.Group.AdvanceHandover), and proposes the entry that the step needs.
@@ -17,7 +13,6 @@ func (r *Replica) advanceHandover() {
 	if !ok {
 		return
 	}
-	// A size above the limit keeps other commands out of the entry.
-	r.queue.add(ledger.Command{Kind: ledger.CmdPlacement, Steps: []ledger.Step{step}}, nobody(1), entryBytes+1)
+	r.proposeStep(call{}, step, nil)
 	r.lead.handoverStep = r.queue.open[len(r.queue.open)-1]
 }

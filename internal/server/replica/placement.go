@@ -174,8 +174,8 @@ func (r *Replica) judgeTable(c call, t *txn.Table, then func()) {
 	r.answers.status(c, wire.StatusNotReady, r.Group.Alarm())
 }
 
-// proposeStep proposes a step as an entry of its own, and calls then with its result once it is
-// applied. If leadership is lost first, c gets that status instead.
+// proposeStep proposes a step as an entry of its own, and calls then, unless it is nil, with its
+// result. If leadership is lost first, c gets that status instead.
 func (r *Replica) proposeStep(c call, step ledger.Step, then func(*ledger.Result)) {
 	r.queue.add(ledger.Command{Kind: ledger.CmdPlacement, Steps: []ledger.Step{step}}, []waiter{{call: c, count: 1, some: c != call{}}}, 256)
 	r.queue.open[len(r.queue.open)-1].then = then
