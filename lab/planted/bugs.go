@@ -191,6 +191,11 @@ const (
 	MovedMetadataKept
 	SplitDropsHolds
 	InheritedCountedTwice
+	EventsByLowestID
+	EventsByPresentTable
+	InheritedEvents
+	ChildInEarlierAudit
+	ScanCrossesSplit
 )
 
 // Info describes a planted bug.
@@ -390,6 +395,11 @@ func All() []Info {
 		{MovedMetadataKept, "moved-metadata-kept", "replaced metadata stays on the shard that the account has left", ""},
 		{SplitDropsHolds, "split-drops-holds", "the child takes the accounts, but not their holds", ""},
 		{InheritedCountedTwice, "inherited-counted-twice", "past totals subtract the rows from before a split on both sides", ""},
+		{EventsByLowestID, "events-by-lowest-id", "the participant with the lowest id reports a transfer, not the first in table order", ""},
+		{EventsByPresentTable, "events-by-present-table", "the present table decides which shard reports a transfer from before a split", ""},
+		{InheritedEvents, "inherited-events", "a child also reports the events of the rows that it inherited", ""},
+		{ChildInEarlierAudit, "child-in-earlier-audit", "the audit of a time before a split lists the child beside its parent", ""},
+		{ScanCrossesSplit, "scan-crosses-split", "a scan of the history is answered although the table changed while it waited", ""},
 	}
 }
 

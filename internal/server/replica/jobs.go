@@ -69,8 +69,13 @@ func (r *Replica) scan(c call, kind wire.QueryKind, s *view.Scan) {
 		r.busy(c, fmt.Sprintf("too many scans of the history are queued: one caller can have at most %d", maxQueuedScans/2))
 		return
 	}
+	version := r.state.Version()
 	r.jobs.add(&Job{run: s.Run, call: c, lane: lane{holder, kind}, done: func() {
 		r.jobs.scans.Release(holder, 1)
+		if r.state.Version() != version { // the answer would lack the accounts that have moved
+			r.wrongShard(c)
+			return
+		}
 		v, err := s.Answer(r.view())
 		r.tell(c, v, err)
 	}})

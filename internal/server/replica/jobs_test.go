@@ -35,3 +35,17 @@ func TestScansAreSharedAmongCallers(t *testing.T) {
 		t.Errorf("answered %v, with %d of the quota free", a.ok, a.r.jobs.scans.Free())
 	}
 }
+
+// A scan that a split overtakes would report that an account which has moved did not exist.
+func TestScanDoesNotCrossASplit(t *testing.T) {
+	b := newBank(t).boot()
+	leader := b.leader(1)
+	n := b.call(leader, &wire.QueryRequest{Kind: wire.QueryPastAccounts, Accounts: []shard.Account{600}, Text: "0"})
+	b.tick(1)
+	b.split(1)
+	job := b.replicas[leader].NextJob()
+	job.Run()
+	b.replicas[leader].JobDone(job)
+	b.tick(1)
+	b.wantWrongShard("the scan", b.one(n), 2)
+}
