@@ -92,7 +92,8 @@ func (c *clientProc) ask(op session.OpID, subs ...*submission) {
 }
 
 // view returns the topology that the client knows, which lacks the splits that it has not met yet.
-func (c *clientProc) view() *shard.Topology { return c.driver.Topology() }
+// A split after a loss of data is left out, since the checkers no longer follow the logs then.
+func (c *clientProc) view() *shard.Topology { return c.driver.Topology().At(c.w.table.Version()) }
 
 // home returns the shard of an account as the client knows it.
 func (c *clientProc) home(a shard.Account) shard.ID {

@@ -205,23 +205,30 @@ func (l *loss) refusesLoss(s *server, err error) bool {
 
 // lossText says what is wrong after a loss, "" if nothing.
 func (k *checker) lossText() string {
-	leaders := map[shard.ID]*replica.Replica{}
+	leaders, table := map[shard.ID]*replica.Replica{}, k.w.table
 	for _, t := range k.shards {
 		why, leader := k.lossIn(t.id)
 		if why != "" {
 			return t.id.String() + ": " + why
 		}
-		leaders[t.id] = leader
+		if leaders[t.id] = leader; leader != nil && leader.State().Version() > table.Version() {
+			table = leader.State().Table() // of a split since the loss
+		}
+	}
+	for _, id := range table.Shards() {
+		if k.truth(id) == nil {
+			leaders[id] = k.leaderOf(id)
+		}
 	}
 	for _, c := range k.w.load.order {
 		committed, aborted := 0, 0
-		for _, p := range c.parts {
+		for _, p := range c.placedBy(table).parts {
 			if leaders[p] == nil {
 				committed, aborted = 0, 0
 				break
 			}
 			switch o, ok := leaders[p].State().Lookup(c.ID); {
-			case ok && (o.State == ledger.Prepared || o.Moved()): // a split may have happened since the loss
+			case ok && o.State == ledger.Prepared:
 			case ok && o.State == ledger.Committed && o.HasRecord && o.Operation().Same(c.op):
 				committed++
 			default:
