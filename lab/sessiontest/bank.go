@@ -27,10 +27,12 @@ type Bank struct {
 	Leaders map[shard.ID]shard.ServerID
 	// Status, if not 0, is what every server of the shard answers.
 	Status map[shard.ID]wire.Status
-	states map[shard.ID]*ledger.State
-	logs   map[shard.ID][]entry
-	plans  uint32  // the last number of a plan that Split has used
-	served *served // set by Serve
+	// LearnersDown keeps a planned split from happening.
+	LearnersDown bool
+	states       map[shard.ID]*ledger.State
+	logs         map[shard.ID][]entry
+	plans        uint32  // the last number of a plan that Split has used
+	served       *served // set by Serve
 }
 
 // entry is an entry of a shard's log. It applies itself to a state.
@@ -376,7 +378,16 @@ func (b *Bank) view(to shard.ServerID, s shard.ID) *view.View {
 func (b *Bank) admin(to shard.ServerID, s shard.ID, m *wire.AdminRequest, reply *wire.Reply) {
 	v := b.view(to, s)
 	if m.Kind == wire.AdminStatus {
-		reply.Body = view.Encode(api.ServerStatus{Server: int(to), Shard: int(s), Role: v.Role, Term: 1, Applied: v.Commit, Commit: v.Commit, Up: true})
+		reply.Body = view.Encode(api.ServerStatus{Server: int(to), Shard: int(s), Role: v.Role, Term: 1, Applied: v.Commit, Commit: v.Commit, Up: true,
+			Split: b.splitStatus(s)})
+		return
+	}
+	if m.Kind == wire.AdminGrow && b.Leaders[s] != to {
+		reply.Status, reply.Leader = wire.StatusNotLeader, b.Leaders[s]
+		return
+	}
+	if m.Kind == wire.AdminGrow {
+		b.grow(s, m, reply)
 		return
 	}
 	answer(reply)(v.Admin(m))

@@ -17,6 +17,7 @@ import (
 // Bank is a running raftbank as a Target.
 type Bank struct {
 	topology *shard.Topology
+	clusters []shard.Cluster // those that Connect reaches
 	token    string
 	deadline time.Duration
 	inFlight int
@@ -38,7 +39,18 @@ func OpenBank(t *shard.Topology, token string, o Options, deadline time.Duration
 	if err != nil {
 		return nil, err
 	}
-	return &Bank{topology: t, token: token, deadline: deadline, inFlight: o.Batch * o.InFlight, control: control}, nil
+	return &Bank{topology: t, clusters: t.Clusters, token: token, deadline: deadline, inFlight: o.Batch * o.InFlight, control: control}, nil
+}
+
+// Topology asks the servers which clusters the bank has, since the configuration may lack a split
+// or list one that has not happened. Call it before the first Connect.
+// Errors: client.ErrClosed.
+func (b *Bank) Topology(ctx context.Context) (*shard.Topology, error) {
+	if _, err := b.control.Status(ctx); err != nil {
+		return nil, err
+	}
+	b.clusters = b.control.Topology().Clusters
+	return b.control.Topology(), nil
 }
 
 // Close ends the connections for figures; sessions are closed by Run.
@@ -51,8 +63,8 @@ func (b *Bank) Connect(ctx context.Context, _ int) (Session, error) {
 	if err != nil {
 		return nil, err
 	}
-	for i := range b.topology.Clusters {
-		if _, err := c.Balance(ctx, client.Account(b.topology.Clusters[i].Range.First)); err != nil {
+	for i := range b.clusters {
+		if _, err := c.Balance(ctx, client.Account(b.clusters[i].Range.First)); err != nil {
 			return nil, errors.Join(err, c.Close())
 		}
 	}

@@ -30,6 +30,7 @@ type Cluster struct {
 
 	reached     bool
 	doubtful    bool
+	starting    bool // it comes from a split, and has served nothing yet
 	busy        bool
 	pausedUntil uint64 // tick
 	hops        int    // consecutive refusals that named a leader
@@ -39,7 +40,7 @@ type Cluster struct {
 
 // New returns a cluster without connections. The configuration must not change afterwards.
 func New(config *shard.Cluster) *Cluster {
-	c := &Cluster{config: config, doubtful: true}
+	c := &Cluster{config: config, doubtful: true, starting: config.Parent != 0}
 	for _, s := range config.Servers {
 		c.servers = append(c.servers, &Server{id: s.ID, addr: s.Addr, cluster: c})
 	}
@@ -122,7 +123,7 @@ func (c *Cluster) Dial(dst []shard.ServerID, now uint64, sending bool) []shard.S
 func (s *Server) Served() {
 	c := s.cluster
 	c.leader = s
-	c.hops, c.refusals = 0, 0
+	c.hops, c.refusals, c.starting = 0, 0, false
 	c.doubtful, c.busy, c.refusal = false, false, ""
 }
 
@@ -145,7 +146,9 @@ func (s *Server) Refused(now uint64, r *wire.Reply) {
 		c.pausedUntil = now + min(uint64(1)<<min(c.refusals, 5), maxBusyTicks)
 	case wire.StatusNotReady:
 		c.refusal = wire.DecodeNotice(r.Text).From(s.id)
-		s.suspectUntil = now + notReadyTicks
+		if !c.starting { // otherwise the server may lead in a moment
+			s.suspectUntil = now + notReadyTicks
+		}
 		c.awaitElection(now, s)
 	case wire.StatusWrongShard, wire.StatusBadRequest:
 		c.refusal = fmt.Sprintf("server %s: %s", s.id, r.Text)

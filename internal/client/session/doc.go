@@ -9,7 +9,7 @@
 // The caller's duties, in order:
 //
 //  1. Report what happened: Transfer, Resolve, Cancel, Call, Audit, Abandon, StepReply, ConnUp and
-//     ConnDown.
+//     ConnDown. Before ConnUp, pass the server's placement table to Adopt.
 //  2. Call Tick every 10 ms.
 //  3. After draining its input, call Flush once and carry out the effects: connect, send in order,
 //     complete the callers, and finally crash if asked to.
@@ -21,6 +21,9 @@
 //     certainly refused before it reached a log (docs/PROTOCOL.md, section 5).
 //   - An audit has a result only if every shard confirmed that it stayed paused until all had
 //     paused (section 9).
+//   - The engine routes only by tables that servers have sent. A newer table reroutes the transfers
+//     in flight, and restarts resolutions and audits, so that "all shards" are those of one version
+//     (section 17).
 //   - Transfers are not sent again while their server shows signs of life, and are refused before
 //     their deadline only under overload.
 //   - Queues, batches, retries and the number of transfers in flight are limited.
@@ -28,5 +31,5 @@
 // An operation (engine.go) is a transfer or batch (transfer.go, bulk.go), a resolution (resolve.go),
 // an audit (audit.go) or a call (call.go). It queues items for clusters (item.go). Flush (flush.go)
 // groups the items into requests (request.go), and reply.go passes the answers back. Read the files
-// in that order.
+// in that order. placement.go and reroute.go follow splits.
 package session

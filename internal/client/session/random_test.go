@@ -13,7 +13,7 @@ import (
 )
 
 // chaos runs two incarnations of a client, with the same ids, over a network that loses, delays,
-// reorders and repeats messages, breaks connections and moves leaderships.
+// reorders and repeats messages, breaks connections and moves leaderships. The bank may split twice.
 type chaos struct {
 	rt       *rapid.T
 	w        *world
@@ -71,16 +71,23 @@ func TestRandomOrders(t *testing.T) {
 	})
 }
 
+// chaosRecord returns one of four transfers. The odd ones are cross-shard. A split of C1 takes the
+// payer from 1, makes 2 cross-shard, and moves all of 4.
+func chaosRecord(n uint64) ledger.Record {
+	accounts := [...][2]uint64{1: {7, 15}, 2: {2, 6}, 3: {3, 17}, 4: {8, 10}}[n]
+	return record(nameID(fmt.Sprint(n)), accounts[0], accounts[1], 4)
+}
+
 func (c *chaos) step() {
 	client := rapid.IntRange(0, 1).Draw(c.rt, "client")
 	e := c.engines[client]
-	server := shard.ServerID(rapid.IntRange(1, 6).Draw(c.rt, "server"))
-	switch rapid.IntRange(0, 10).Draw(c.rt, "what") {
+	server := shard.ServerID(rapid.IntRange(1, len(c.w.bank.Topology.Servers())).Draw(c.rt, "server"))
+	switch rapid.IntRange(0, 14).Draw(c.rt, "what") {
 	case 0:
 		ids := rapid.SliceOfN(rapid.Uint64Range(1, 4), 1, 5).Draw(c.rt, "ids")
 		batch := make([]ledger.Record, len(ids))
 		for i, n := range ids {
-			batch[i] = record(nameID(fmt.Sprint(n)), n, 10*(n%2)+n+4, 4)
+			batch[i] = chaosRecord(n)
 		}
 		c.begun += len(batch)
 		op := e.TransferBatch(batch)
@@ -88,7 +95,7 @@ func (c *chaos) step() {
 		c.begunOps = append(c.begunOps, begunOp{client, op})
 	case 1, 2:
 		n := rapid.Uint64Range(1, 4).Draw(c.rt, "id")
-		r := record(nameID(fmt.Sprint(n)), n, 10*(n%2)+n+4, 4) // odd ones are cross-shard
+		r := chaosRecord(n)
 		op := e.Transfer(ledger.Operation{r})
 		c.owner[client][op] = r.ID()
 		c.begunOps = append(c.begunOps, begunOp{client, op})
@@ -115,6 +122,12 @@ func (c *chaos) step() {
 		if n := len(c.begunOps); n > 0 {
 			b := c.begunOps[rapid.IntRange(0, n-1).Draw(c.rt, "abandoned")]
 			c.engines[b.client].Abandon(b.op)
+		}
+	case 10:
+		if t := c.w.bank.Topology; t.Version() < 3 {
+			c.w.bank.Split(shard.ID((server + 2) / 3))
+		} else if err := e.Adopt(c.w.bank.Hello(server).Table); err != nil {
+			c.rt.Fatal(err)
 		}
 	default:
 		c.deliverOne()
@@ -248,7 +261,8 @@ func (c *chaos) check() {
 	for n := 1; n <= 4; n++ {
 		id := nameID(fmt.Sprint(n))
 		held := ledger.None
-		for s := shard.ID(1); s <= 2; s++ {
+		routing, _ := ledger.Route(c.w.bank.Topology.Map(), ledger.Operation{chaosRecord(uint64(n))})
+		for _, s := range routing.Shards() {
 			if o, ok := c.w.bank.State(s).Lookup(id); ok && (o.State == ledger.Committed || held == ledger.None) {
 				held = o.State
 			}

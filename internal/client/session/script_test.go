@@ -152,6 +152,8 @@ func describeResult(r *Result) string {
 			}
 		}
 		return s
+	case r.Outdated:
+		return "outdated"
 	case r.NotFound:
 		return "not found"
 	case r.Decision == txn.DecidedAborted:
@@ -205,6 +207,9 @@ func (w *world) describe(m wire.Message) string {
 	default:
 		b.WriteString(wire.TypeOf(m).String())
 	}
+	if v := wire.HeaderOf(m).Placement; v > shard.FirstVersion {
+		fmt.Fprintf(&b, " (v%d)", v)
+	}
 	return b.String()
 }
 
@@ -253,6 +258,9 @@ func (w *world) answer(servers ...shard.ServerID) {
 
 func statusText(r *wire.Reply) string {
 	names := []string{"", "ok", "not leader", "busy", "wrong shard", "not ready", "bad request", "lost"}
+	if len(r.Table.Splits) > 0 {
+		return fmt.Sprintf("%s, table v%d", names[r.Status], r.Table.Version())
+	}
 	if r.Leader != 0 {
 		return fmt.Sprintf("%s, %s leads", names[r.Status], r.Leader)
 	}
@@ -313,6 +321,11 @@ func (w *world) ups(ids ...shard.ServerID) {
 //	arrive/answer/lose [SERVERS]  the bank handles messages; the engine gets replies; both are dropped
 //	run                        flush and deliver until quiet
 //	void C                     the cluster loses patience with the audit that runs
+//	split C                    the bank splits the cluster; the other shards are not told
+//	spread                     every shard logs the newest table
+//	hello SERVER               the engine adopts that server's table, as from a new connection
+//	bystander SERVER           its pending votes become ABORTED, certified under its present table
+//	multi NAME PARTS           a transfer with several parts, each as FROM:TO:AMT
 //	recover                    what the servers do for silent clients
 //	bank NAMES                 what the shards hold
 func TestScripts(t *testing.T) {
@@ -414,6 +427,23 @@ func (w *world) command(cmd string, args []string) {
 		w.run()
 	case "void":
 		w.bank.Void(clusterOf(args[0]))
+	case "split":
+		w.bank.Split(clusterOf(args[0]))
+	case "bystander":
+		for _, a := range w.replies {
+			for i := range a.r.Blocks {
+				if b := &a.r.Blocks[i]; wanted(a.from, w.servers(args)) {
+					b.Votes[0].Fact, b.Votes[0].Reason = ledger.FactAborted, ledger.ReasonMoved
+					*b = w.bank.Keys.SignAt(b.Shard, w.bank.State(b.Shard).Version(), b.Stamp, b.Votes)
+				}
+			}
+		}
+	case "spread":
+		w.bank.Spread()
+	case "hello":
+		if err := w.e.Adopt(w.bank.Hello(w.servers(args)[0]).Table); err != nil {
+			w.t.Fatal(err)
+		}
 	case "recover":
 		w.bank.Recover()
 	case "bank":
@@ -437,6 +467,13 @@ func (w *world) submit(cmd string, args []string) {
 		}
 		op := w.e.TransferBatch(records)
 		w.ops[op], w.batches[op] = name, true
+	case "multi":
+		var records []ledger.Record
+		for _, arg := range args[1:] {
+			f := strings.Split(arg, ":")
+			records = append(records, record(w.id(name), number(f[0]), number(f[1]), number(f[2])))
+		}
+		w.ops[w.e.Transfer(ledger.Link(records...))] = name
 	case "audit":
 		w.ops[w.e.Audit()] = name
 	case "resolve":
@@ -444,7 +481,7 @@ func (w *world) submit(cmd string, args []string) {
 	case "cancel":
 		w.ops[w.e.Cancel(w.id(name))] = "cancel " + name
 	case "balance":
-		w.ops[w.e.Call(Call{Shard: clusterOf(name), Build: func(h wire.Header) wire.Message {
+		w.ops[w.e.Call(Call{Shard: clusterOf(name), Version: w.e.placement.Version(), Build: func(h wire.Header) wire.Message {
 			return &wire.BalanceRequest{Header: h, Strong: true, Accounts: []shard.Account{1}}
 		}})] = "balance"
 	case "abandon":

@@ -203,6 +203,14 @@ func (a *App) measure(ctx context.Context, p benchArgs, t *shard.Topology, own *
 		return nil, err
 	}
 	defer bank.Close()
+	if own == nil {
+		if t, err = bank.Topology(ctx); err != nil {
+			return nil, err
+		}
+		if err := p.Load.Validate(t); err != nil {
+			return nil, exit.Usagef("%v", err)
+		}
+	}
 	bank.Processes, bank.Dirs = own.PIDs(), own.DataDirs()
 	target, stop, err := a.benchTarget(ctx, p, bank, t)
 	if err != nil {

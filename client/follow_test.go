@@ -1,0 +1,296 @@
+package client
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+	"sync"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"raftbank/internal/client/clienthook"
+	"raftbank/internal/core/shard"
+	"raftbank/internal/core/wire"
+)
+
+// nameOnChild returns an account name that a split of C1 moves to C3.
+func nameOnChild() string {
+	t := smallTopology()
+	grown, _ := t.Map().Split(t.NextSplit(1, "h"))
+	for i := 0; ; i++ {
+		name := fmt.Sprint("user-", i)
+		if home, _ := grown.Shard(shard.InSeries(shard.SeriesOf(name), 1)); home == 3 {
+			return name
+		}
+	}
+}
+
+// TestFirstCallAfterSplit makes each call the first one after a split, which moves the accounts 6-10
+// to C3. The client is either idle and connected, or new with a configuration that lacks the split.
+func TestFirstCallAfterSplit(t *testing.T) {
+	name, one := nameOnChild(), Units(1)
+	paid := Transfer{ID: ID{1}, From: 6, To: 7, Amount: one}
+	hold := Hold{ID: ID{2}, From: 8, To: 11, Amount: Units(4), End: time.Unix(4e9, 0)}
+	type call func(context.Context, *Client) (any, error)
+	outcome := func(r Result, err error) (any, error) { return fmt.Sprint(r.Outcome, " ", r.Kind), err }
+	transfer := func(x Transfer) call {
+		return func(ctx context.Context, c *Client) (any, error) { return outcome(c.Transfer(ctx, x)) }
+	}
+	for _, x := range []struct {
+		name, want string
+		call       call
+	}{
+		{"transfer that moves", "committed intra", transfer(Transfer{From: 9, To: 10, Amount: one})},
+		{"transfer that is parted", "committed cross", transfer(Transfer{From: 1, To: 10, Amount: one})},
+		{"three clusters", "committed cross", transfer(Transfer{From: 1, To: 11, Amount: one, And: []Part{{From: 9, To: 11, Amount: one}}})},
+		{"retry", "true 9", func(ctx context.Context, c *Client) (any, error) {
+			r, err := c.Transfer(ctx, paid)
+			b, _ := c.Balance(ctx, 6)
+			return fmt.Sprint(!r.Already.IsZero(), " ", b.Balance), err
+		}},
+		{"everything available", "10 20", func(ctx context.Context, c *Client) (any, error) {
+			r, err := c.Transfer(ctx, Transfer{From: 1, To: 10, All: true})
+			b, _ := c.Balance(ctx, 10)
+			return fmt.Sprint(r.Transfer.Amount, " ", b.Balance), err
+		}},
+		{"batch", "intra cross", func(ctx context.Context, c *Client) (any, error) {
+			r, err := c.TransferBatch(ctx, []Transfer{{From: 9, To: 10, Amount: one}, {From: 2, To: 9, Amount: one}})
+			return fmt.Sprint(r[0].Kind, " ", r[1].Kind), err
+		}},
+		{"capture", "committed cross", func(ctx context.Context, c *Client) (any, error) {
+			return outcome(c.CaptureHold(ctx, Capture{Hold: hold.ID, Amount: one}))
+		}},
+		{"extend", "4000000060", func(ctx context.Context, c *Client) (any, error) {
+			h, err := c.ExtendHold(ctx, Extension{Hold: hold.ID, End: hold.End.Add(time.Minute)})
+			return h.End, err
+		}},
+		{"resolve", "committed intra", func(ctx context.Context, c *Client) (any, error) { return outcome(c.Resolve(ctx, paid.ID)) }},
+		{"cancel", "cancelled", func(ctx context.Context, c *Client) (any, error) {
+			_, err := c.Cancel(ctx, ID{3})
+			r, _ := c.Transfer(ctx, Transfer{ID: ID{3}, From: 9, To: 10, Amount: one})
+			return r.Reason, err
+		}},
+		{"look up", "committed  8", func(ctx context.Context, c *Client) (any, error) {
+			known, err := c.LookUp(ctx, []Transfer{paid, {ID: hold.ID, From: 1, To: 2, Amount: one}})
+			if err != nil {
+				return nil, err
+			}
+			return fmt.Sprint(known[0].Result.Outcome, " ", known[1].Result.Outcome, " ", known[1].Other.Transfer.From), nil
+		}},
+		{"balance", "11 from 7", func(ctx context.Context, c *Client) (any, error) {
+			b, err := c.Balance(ctx, 7)
+			return fmt.Sprint(b.Balance, " from ", b.Server), err
+		}},
+		{"balance at a new server", "11", func(ctx context.Context, c *Client) (any, error) {
+			b, err := c.BalanceAt(ctx, 9, 7)
+			return b.Balance, err
+		}},
+		{"replicas", "C3 true true", func(ctx context.Context, c *Client) (any, error) {
+			b, err := c.Replicas(ctx, 7)
+			return fmt.Sprint(b.Cluster, " ", b.Strong, " ", b.Replicas[2].Up), err
+		}},
+		{"open and find", "true", func(ctx context.Context, c *Client) (any, error) {
+			opened, err := c.OpenAccount(ctx, Opening{Name: name + ":2", Currency: "EUR"})
+			return opened.Opened() && c.latest().homeOf(name) == 3, err
+		}},
+		{"find", name, func(ctx context.Context, c *Client) (any, error) {
+			a, err := c.Find(ctx, name)
+			return c.NameOf(ctx, a), err
+		}},
+		{"change", "frozen", func(ctx context.Context, c *Client) (any, error) {
+			err := c.ChangeAccount(ctx, 9, Settings{State: AccountFrozen})
+			b, _ := c.Balance(ctx, 9)
+			return b.State, err
+		}},
+		{"describe", "3", func(ctx context.Context, c *Client) (any, error) {
+			infos, err := c.Describe(ctx, 1, 9, 11)
+			return len(infos), err
+		}},
+		{"audit", "true 200 C3 50", func(ctx context.Context, c *Client) (any, error) {
+			a, err := c.Audit(ctx)
+			if a.Error != nil {
+				return nil, a.Error
+			}
+			return fmt.Sprint(*a.OK, " ", a.Total, " ", a.Shards[2].Cluster, " ", a.Shards[2].Opened), err
+		}},
+		{"status", "C3 6-10", func(ctx context.Context, c *Client) (any, error) {
+			s, err := c.Status(ctx)
+			return fmt.Sprint(s.Cluster(3).Cluster, " ", s.Cluster(3).First, "-", s.Cluster(3).Last), err
+		}},
+		{"capacity", "2 1", func(ctx context.Context, c *Client) (any, error) {
+			v, err := c.Capacity(ctx)
+			return fmt.Sprint(v.Version, " ", v.Clusters[len(v.Clusters)-1].Parent), err
+		}},
+	} {
+		for _, idle := range []bool{true, false} {
+			t.Run(fmt.Sprintf("%s/idle=%t", x.name, idle), func(t *testing.T) {
+				inBubble(t, Options{}, func(t *testing.T, n *network, c *Client) {
+					n.set(n.bank.RaiseLevel)
+					_, paying := c.Transfer(t.Context(), paid)
+					_, holding := c.PlaceHold(t.Context(), hold)
+					other := n.open(t, Options{})
+					defer other.Close()
+					_, opening := other.OpenAccount(t.Context(), Opening{Name: name, Currency: "EUR"})
+					if _, err := c.Status(t.Context()); errors.Join(paying, holding, opening, err) != nil {
+						t.Fatal(paying, holding, opening, err)
+					}
+					if !idle {
+						c = n.open(t, Options{})
+						defer c.Close()
+					}
+					n.set(func() { n.bank.Split(1) })
+					began := time.Now()
+					if got, err := x.call(t.Context(), c); err != nil || fmt.Sprint(got) != x.want {
+						t.Errorf("got %q, %v; want %q", fmt.Sprint(got), err, x.want)
+					}
+					if took := time.Since(began); took > 2*tick && x.name != "capacity" {
+						t.Errorf("it waited for %v", took)
+					}
+				})
+			})
+		}
+	}
+}
+
+// TestRevocationReachesTheChild: the child has inherited nothing, since the revocation comes later.
+func TestRevocationReachesTheChild(t *testing.T) {
+	inBubble(t, Options{}, func(t *testing.T, n *network, c *Client) {
+		mustTransfer(t, c, 1, 11, 1)
+		n.set(func() { n.bank.Split(1); n.down[7], n.down[8], n.down[9] = true, true, true })
+		err := c.RevokeToken(t.Context(), "0123456789abcdef", time.Unix(4e9, 0))
+		if err == nil || !strings.Contains(err.Error(), "has not reached C3") {
+			t.Errorf("got %v, want an error that names C3", err)
+		}
+	})
+}
+
+// TestOpenAfterSplits: the address of any one server is enough, even if its table is outdated.
+func TestOpenAfterSplits(t *testing.T) {
+	for _, addr := range []string{"127.0.0.1:9004", "127.0.0.1:9007", "127.0.0.1:9012"} {
+		synctest.Test(t, func(t *testing.T) {
+			n := newNetwork()
+			n.bank.Split(n.bank.Split(1))
+			c, err := OpenWith(t.Context(), addr, Options{dial: n.dial})
+			if err != nil {
+				t.Fatal(err)
+			}
+			defer c.Close()
+			if r := mustTransfer(t, c, 10, 11, 1); r.Outcome != Committed || c.Topology().Version() != 3 {
+				t.Errorf("through %s: %v, version %d", addr, r.Err(), c.Topology().Version())
+			}
+		})
+	}
+}
+
+// TestConfigurationIsNoAuthority: a split that is only in the file is not used. Once it has happened,
+// the file's addresses take precedence over the logged ones.
+func TestConfigurationIsNoAuthority(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		n := newNetwork()
+		file, err := n.bank.Topology.Grow(n.bank.Topology.NextSplit(1, "moved", "moved", "moved"))
+		if err != nil {
+			t.Fatal(err)
+		}
+		n.hook.Topology = file
+		c, err := OpenWith(clienthook.With(t.Context(), n.hook), "", Options{dial: func(ctx context.Context, addr string) (conn, wire.HelloReply, error) {
+			if strings.HasPrefix(addr, "127.") && addr >= "127.0.0.1:9007" {
+				t.Errorf("dialled the logged address %s", addr)
+			}
+			return n.dial(ctx, strings.Replace(addr, "moved", "127.0.0.1", 1))
+		}})
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer c.Close()
+		for _, want := range []int{1, 7} {
+			if b, err := c.Balance(t.Context(), 9); err != nil || b.Server != want {
+				t.Errorf("server %d answered, %v; want server %d", b.Server, err, want)
+			}
+			n.set(func() { n.bank.Split(1) })
+		}
+	})
+}
+
+// TestSplitWhoseParentIsDown: a client with an old configuration learns the table from another cluster.
+func TestSplitWhoseParentIsDown(t *testing.T) {
+	inBubble(t, Options{}, func(t *testing.T, n *network, c *Client) {
+		n.set(func() {
+			n.bank.Split(1)
+			n.bank.Spread()
+			n.down[1], n.down[2], n.down[3] = true, true, true
+		})
+		if r := mustTransfer(t, c, 6, 7, 1); r.Outcome != Committed {
+			t.Error(r.Err())
+		}
+	})
+}
+
+// TestTableThatDoesNotFit: a table that the client cannot adopt gives an error at once, not a loop.
+func TestTableThatDoesNotFit(t *testing.T) {
+	inBubble(t, Options{}, func(t *testing.T, n *network, c *Client) {
+		mustTransfer(t, c, 1, 2, 1)
+		n.set(func() {
+			n.twist = func(_ shard.ServerID, r *wire.Reply) error {
+				r.Status, r.Table.Splits = wire.StatusWrongShard, []shard.Split{{Parent: 9, Child: 10}}
+				return nil
+			}
+		})
+		_, err := c.Balance(t.Context(), 1)
+		apiError(t, err, CodeUsage)
+		if r := mustTransfer(t, c, 1, 2, 1); r.Outcome != Unavailable || r.Latency > tick {
+			t.Errorf("got %s after %v", r.Outcome, r.Latency)
+		}
+	})
+}
+
+// TestStaleReadOfServerWithoutTable: the server is asked again for a moment, and then the error says why.
+func TestStaleReadOfServerWithoutTable(t *testing.T) {
+	inBubble(t, Options{}, func(t *testing.T, n *network, c *Client) {
+		n.set(func() { n.bank.Split(1); n.bank.Leaders[2] = 0 })
+		mustTransfer(t, c, 1, 2, 1)
+		if _, err := c.BalanceAt(t.Context(), 5, 11); !errors.Is(err, ErrUnavailable) || !strings.Contains(err.Error(), "has not applied the latest split") {
+			t.Errorf("while C2 cannot log the table: %v", err)
+		}
+		n.set(func() { n.bank.Leaders[2] = 4 })
+		if b, err := c.BalanceAt(t.Context(), 5, 11); err != nil || b.Balance != "10" {
+			t.Errorf("afterwards: %q, %v", b.Balance, err)
+		}
+	})
+}
+
+// TestSplitsUnderLoad: callers that pay in a circle and read see no error, while three new clusters
+// each take 300 ms to elect a leader.
+func TestSplitsUnderLoad(t *testing.T) {
+	inBubble(t, Options{}, func(t *testing.T, n *network, c *Client) {
+		const election = 300 * time.Millisecond
+		var wg sync.WaitGroup
+		for from := Account(1); from <= 20; from++ {
+			wg.Go(func() {
+				for range 10 {
+					to := (from+2)%20 + 1
+					r, err := c.Transfer(t.Context(), Transfer{From: from, To: to, Amount: Units(1)})
+					if _, reading := c.Balance(t.Context(), to); err != nil || reading != nil || r.Latency > election+100*time.Millisecond {
+						t.Errorf("%s -> %s after %v: %v, %v", from, to, r.Latency, err, reading)
+					}
+					<-time.After(200 * time.Millisecond) // of the bubble's clock
+				}
+			})
+		}
+		for _, parent := range []shard.ID{1, 3, 2} {
+			<-time.After(400 * time.Millisecond)
+			var child shard.ID
+			var leader shard.ServerID
+			n.set(func() { child = n.bank.Split(parent); leader, n.bank.Leaders[child] = n.bank.Leaders[child], 0 })
+			<-time.After(election)
+			n.set(func() { n.bank.Leaders[child] = leader })
+		}
+		wg.Wait()
+		for a := Account(1); a <= 20; a++ {
+			if b, err := c.Balance(t.Context(), a); err != nil || b.Balance != "10" {
+				t.Errorf("account %s has %q, %v; want 10", a, b.Balance, err)
+			}
+		}
+	})
+}
