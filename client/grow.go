@@ -189,7 +189,7 @@ func (r *growRun) send(ctx context.Context, q *growth.Request) (wait bool, err e
 		}
 		if ctx.Err() == nil {
 			state := r.state()
-			state.Waiting = fmt.Sprintf("%s (%s)", q.Shard, e.Message)
+			state.Waiting = "a cluster: " + e.Message
 			r.report(state)
 		}
 		return true, nil

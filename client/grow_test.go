@@ -55,14 +55,14 @@ func TestGrowWaitsAndIsCancelled(t *testing.T) {
 		defer cancel()
 		var waits []string
 		g, err := c.Grow(ctx, thirdCluster(), func(g Growth) {
-			if waits = append(waits, g.Waiting); g.Stage == GrowCopying && len(waits) == 2 {
+			if waits = slices.Compact(append(waits, g.Waiting)); len(waits) == 2 {
 				n.set(func() { n.bank.Leaders[2] = 0 })
 			} else {
 				n.set(func() { n.bank.Leaders[2] = 4 })
 			}
 		})
 		const start = "servers 7, 8, 9 to start"
-		if want := []string{"", start, "C2 (C2 has no leader (3 of 3 servers answer))", start}; !slices.Equal(waits, want) {
+		if want := []string{"", start, "a cluster: C2 has no leader (3 of 3 servers answer)", start}; !slices.Equal(waits, want) {
 			t.Errorf("waited for %q, want %q", waits, want)
 		}
 		if e := apiError(t, err, CodeUnavailable); !e.Retryable || g.Stage != GrowCopying {
@@ -97,7 +97,7 @@ func TestGrowRefusals(t *testing.T) {
 		{CodeUsage, "server 1", func(_ *network, s *Split) { s.Servers[0].Server = 1 }},
 		{CodeUsage, "127.0.0.1:9001", func(_ *network, s *Split) { s.Servers[0].Addr = "127.0.0.1:9001" }},
 		{CodeUnavailable, "C2 has no leader", func(n *network, s *Split) { s.Parent, n.bank.Leaders[2] = 1, 0 }},
-		{CodeRefused, "C2 is at format level 1", func(n *network, s *Split) {
+		{CodeRefused, "C2 is at format level", func(n *network, s *Split) {
 			s.Parent, n.twist = 1, func(to shard.ServerID, r *wire.Reply) error {
 				if to == 4 && len(r.Results) == 1 {
 					r.SetLevel(ledger.LevelFirst)

@@ -117,7 +117,7 @@ func (c *Client) known(own ledger.Operation, answers [][]wire.Result, item int) 
 	for i := range answers {
 		content := answers[i][item].Content
 		switch {
-		case content == nil || isOf(content, own) || moved(&answers[i][item]):
+		case content == nil || isOf(content, own) || keepsOnlyID(&answers[i][item]):
 		case len(content.Records) > 0:
 			other := c.outcomeIn(content.Records, answers, item)
 			if known.Other == nil || other.Outcome == Committed {
@@ -138,9 +138,9 @@ func isOf(content *wire.Content, op ledger.Operation) bool {
 	return content.Digest == op.Digest()
 }
 
-// moved reports whether a shard only keeps the id of a transfer or hold that a split has moved away.
+// keepsOnlyID reports whether a shard only keeps the id of a transfer or hold that a split has moved away.
 // Another shard has the content and the outcome.
-func moved(r *wire.Result) bool {
+func keepsOnlyID(r *wire.Result) bool {
 	return r.Reason == ledger.ReasonMoved && (r.Content == nil || len(r.Content.Records) == 0)
 }
 
@@ -161,7 +161,7 @@ func (c *Client) outcomeIn(op ledger.Operation, answers [][]wire.Result, item in
 		parts++
 		a := &answers[i][item]
 		switch {
-		case a.StoredState() == ledger.None, moved(a), a.Content != nil && !isOf(a.Content, op):
+		case a.StoredState() == ledger.None, keepsOnlyID(a), a.Content != nil && !isOf(a.Content, op):
 		case a.State == ledger.Aborted:
 			if res.Outcome != Aborted || a.Account != 0 { // the payer's shard knows the numbers
 				res.Outcome, res.Reason, res.Account, res.Available = Aborted, reasonOf(a.Reason), Account(a.Account), Amount(a.Available)
@@ -255,7 +255,7 @@ func (c *Client) correct(op ledger.Operation, answers [][]wire.Result, item int,
 func (c *Client) displaced(op ledger.Operation, answers [][]wire.Result, item int) bool {
 	for i := range answers {
 		content := answers[i][item].Content
-		if (content != nil && !isOf(content, op) || moved(&answers[i][item])) && c.takesPart(op, c.topology.Clusters[i].Shard) {
+		if (content != nil && !isOf(content, op) || keepsOnlyID(&answers[i][item])) && c.takesPart(op, c.topology.Clusters[i].Shard) {
 			return true
 		}
 	}

@@ -25,7 +25,7 @@ func (e *Engine) Adopt(t txn.Table) error {
 	if t.Version() <= e.placement.Version() {
 		return nil
 	}
-	topology, err := e.topology.Extend(e.withConfiguredAddresses(t.Splits))
+	topology, err := e.extended(&t)
 	if err != nil {
 		return fmt.Errorf("adopt placement table version=%d: %w", t.Version(), err)
 	}
@@ -37,16 +37,16 @@ func (e *Engine) Adopt(t txn.Table) error {
 	return nil
 }
 
-// withConfiguredAddresses returns the splits with the addresses of the configuration where it has
-// them, since a server may have moved after its address was logged.
-func (e *Engine) withConfiguredAddresses(splits []shard.Split) []shard.Split {
-	splits = slices.Clone(splits)
+// extended returns the engine's topology with the splits of a table. Addresses of the configuration
+// take precedence, since a server may have moved after its address was logged.
+func (e *Engine) extended(t *txn.Table) (*shard.Topology, error) {
+	splits := slices.Clone(t.Splits)
 	for _, configured := range e.o.Topology.Splits() {
 		if i := slices.IndexFunc(splits, configured.Same); i >= 0 {
 			splits[i] = configured
 		}
 	}
-	return splits
+	return e.topology.Extend(splits)
 }
 
 // addClusters adds the clusters of the topology that the engine lacks. They have the highest ids.
@@ -62,11 +62,13 @@ func (e *Engine) addClusters() {
 }
 
 // versionsDiffer reports whether a reply is a WRONG_SHARD that an exchange of tables resolves. Any
-// other WRONG_SHARD means that the configurations differ. A newer table has been adopted by now, if
-// that was possible.
+// other WRONG_SHARD means that the configurations differ.
 func (e *Engine) versionsDiffer(r *request, reply *wire.Reply) bool {
-	theirs := reply.Table.Version()
-	return reply.Status == wire.StatusWrongShard && theirs != r.version && theirs <= e.placement.Version() && !r.deliversTable()
+	if reply.Status != wire.StatusWrongShard || reply.Table.Version() == r.version || r.deliversTable() {
+		return false
+	}
+	_, err := e.extended(&reply.Table)
+	return err == nil
 }
 
 // onOtherVersion sends a request's items again, after giving the shard the engine's table if it is

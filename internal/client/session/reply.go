@@ -20,9 +20,14 @@ func (e *Engine) StepReply(from shard.ServerID, m wire.Message) {
 		return
 	}
 	e.heard(s, reply)
+	e.onReply(s, reply)
+	// The table comes last, so that the transfers of a refused request are rerouted as unsent.
 	if len(reply.Table.Splits) > 0 {
-		_ = e.Adopt(reply.Table) // a table that does not fit makes WRONG_SHARD a permanent refusal
+		_ = e.Adopt(reply.Table) // a table that does not fit has made WRONG_SHARD a permanent refusal
 	}
+}
+
+func (e *Engine) onReply(s *route.Server, reply *wire.Reply) {
 	r := e.requests.Get(reply.Request)
 	if r == nil || r.server != s || e.crash.dropsReply(e.now, r, reply) {
 		return
