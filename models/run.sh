@@ -316,6 +316,39 @@ small fail restore.pml -DBUG_EPOCH
 small reach restore.pml -DREACH1
 small reach restore.pml -DREACH2
 small reach restore.pml -DREACH3
+small pass split.pml
+small pass split.pml -DK0=3
+full  pass split.pml -DK0=2
+full  pass split.pml -DK0=5
+full  pass split.pml -DK0=7
+full  pass split.pml -DREADER
+full  pass split.pml -DTAKEN
+full  pass split.pml -DCANCEL -DNC=1
+full  pass split.pml -DCANCEL -DK0=2
+full  pass split.pml -DSECOND=1 -DNC=1
+full  pass split.pml -DSECOND=2 -DNC=1
+full  pass split.pml -DSECOND=4 -DNC=1
+full  pass split.pml -DSECOND=2 -DK0=3
+full  pass split.pml -DNT=2 -DNC=1 -DPATIENT
+small fail split.pml -DBUG_NOVOTES
+small fail split.pml -DBUG_OLDVOTE
+small fail split.pml -DBUG_OLDINQ
+small fail split.pml -DREADER -DBUG_OLDNONE
+small fail split.pml -DBUG_NOIDS
+small fail split.pml -DTAKEN -DBUG_FORGET
+small fail split.pml -DBUG_NOVERSION
+small fail split.pml -DCANCEL -DK0=2 -DBUG_OLDCANCEL
+small reach split.pml -DREACH1
+full  reach split.pml -DREACH2
+full  reach split.pml -DREACH3
+full  reach split.pml -DK0=3 -DREACH4
+full  reach split.pml -DK0=7 -DREACH5
+small pass plan.pml -DN=4
+small fail plan.pml -DBUG_TWOPLANS
+small fail plan.pml -DBUG_REVIVE
+small fail plan.pml -DBUG_LATECANCEL
+small fail plan.pml -DBUG_ANYCLOSE
+small reach plan.pml -DREACH1
 EOF
 }
 
