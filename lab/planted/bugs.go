@@ -179,6 +179,21 @@ const (
 	RefundKeyUnfetched
 	RefundsUnsettled
 	RefundBeforeLevel
+	OldVersionPoisons
+	OldVersionNone
+	NewerTableBelieved
+	SignedAfterSplit
+	WaitsSurviveSplit
+	DeferralSurvivesSplit
+	ParticipantsKept
+	CopiesForgotten
+	CutCrossesSplit
+	LostSplitUnnoticed
+	SplitJudgedStale
+	TwoPlansOpen
+	CancelledPlanAccepted
+	PlanCancelledLate
+	AnyPlanClosed
 	OldVersionVotes
 	OldVersionCancels
 	SplitDropsVotes
@@ -383,9 +398,24 @@ func All() []Info {
 		{RefundKeyUnfetched, "refund-key-unfetched", "a replica that fetches a checkpoint does not index its refunds", ""},
 		{RefundsUnsettled, "refunds-unsettled", "a strong query for a payment's refunds does not settle what is prepared", ""},
 		{RefundBeforeLevel, "refund-before-level", "a refund needs no format level", ""},
+		{OldVersionPoisons, "old-version-poisons", "an inquiry with poison that was routed by an older table writes a tombstone", "split.pml BUG_OLDINQ"},
+		{OldVersionNone, "old-version-none", "an inquiry that was routed by an older table is answered None", "split.pml BUG_OLDNONE"},
+		{NewerTableBelieved, "newer-table-believed", "a shard uses a certificate that was signed under a newer table", "split.pml BUG_NOVERSION"},
+		{SignedAfterSplit, "signed-after-split", "a vote from the turn of a table change is certified with the new version", ""},
+		{WaitsSurviveSplit, "waits-survive-split", "reads that wait for their read point are served after the table has changed", ""},
+		{DeferralSurvivesSplit, "deferral-survives-split", "deferrals and settling reads are not refused when the table changes", ""},
+		{ParticipantsKept, "participants-kept", "a leader keeps the participants of prepared transfers when the table changes", ""},
+		{CopiesForgotten, "copies-forgotten", "WRONG_SHARD counts as a refusal of all earlier copies of a transfer", ""},
+		{CutCrossesSplit, "cut-crosses-split", "an audit is confirmed and collected although the table has changed since its cut", ""},
+		{LostSplitUnnoticed, "lost-split-unnoticed", "a parent that has lost its SPLIT ignores the table that shows it", ""},
+		{SplitJudgedStale, "split-judged-stale", "a leader raises the alarm for a missing SPLIT without a linearizable read", ""},
+		{TwoPlansOpen, "two-plans-open", "the first shard opens a plan while another is open", "plan.pml BUG_TWOPLANS"},
+		{CancelledPlanAccepted, "cancelled-plan-accepted", "a parent accepts a plan that it has cancelled", "plan.pml BUG_REVIVE"},
+		{PlanCancelledLate, "plan-cancelled-late", "a parent certifies that a plan is cancelled after its SPLIT", "plan.pml BUG_LATECANCEL"},
+		{AnyPlanClosed, "any-plan-closed", "the certificate of an earlier cancelled plan closes the open one", "plan.pml BUG_ANYCLOSE"},
 		{OldVersionVotes, "old-version-votes", "a transfer or PREPARE that was made by another version of the table is applied", "split.pml BUG_OLDVOTE"},
 		{OldVersionCancels, "old-version-cancels", "a CANCEL that was made by another version of the table is applied", "split.pml BUG_OLDCANCEL"},
-		{SplitDropsVotes, "split-drops-votes", "the child takes the accounts, but not the votes prepared on them", "split.pml BUG_NOVOTES, split.pml BUG_NODRAIN"},
+		{SplitDropsVotes, "split-drops-votes", "the child takes the accounts, but not the votes prepared on them", "split.pml BUG_NOVOTES"},
 		{SplitForgetsOutcomes, "split-forgets-outcomes", "the child does not know the ids that its parent has decided", "split.pml BUG_NOIDS"},
 		{SplitForgetsVoteID, "split-forgets-vote-id", "each side of a split forgets the ids that are prepared only on the other", "split.pml BUG_FORGET"},
 		{SplitKeepsAudit, "split-keeps-audit", "a shard keeps withholding for an audit of an older table", ""},

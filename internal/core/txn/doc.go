@@ -1,6 +1,7 @@
 // Package txn implements the cross-shard commit protocol of docs/PROTOCOL.md: certificates, the
 // coordinator that a client runs for each transfer, and the participant with which a leader
-// finishes the transfers of a crashed client. The transition table is in package ledger.
+// finishes the transfers of a crashed client. It also signs placement tables and the plans of
+// splits. The transition table is in package ledger.
 //
 // It is pure: messages and ticks in, effects out; no I/O, clock, randomness or goroutines.
 //

@@ -23,6 +23,8 @@
 //   - reads.go: strong reads; settle.go: what waits until other shards have said how prepared transfers ended
 //   - recover.go: how transfers end whose client is silent; inquire.go: what others ask about transfers
 //   - greet.go: what a new leader asks the other shards before it votes
+//   - placement.go: the version of the placement table, and what happens when it changes
+//   - grow.go: the plan for a split; handover.go: how the parent's leader carries it out
 //   - audit.go, auditpace.go: the steps of an audit, and how often there may be one
 //   - queries.go, costs.go: how time and memory for queries are divided among clients
 package replica
