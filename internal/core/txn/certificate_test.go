@@ -55,6 +55,7 @@ func TestForeignBlocksAreRefused(t *testing.T) {
 		"a vote less":          {func(b *Block) { b.Votes = b.Votes[:1] }, ErrForged},
 		"a vote more":          {func(b *Block) { b.Votes = append(b.Votes, Vote{}) }, ErrForged},
 		"votes in other order": {func(b *Block) { b.Votes[0], b.Votes[1] = b.Votes[1], b.Votes[0] }, ErrForged},
+		"a version added":      {func(b *Block) { b.Placement = 2 }, ErrForged},
 		"no MAC":               {func(b *Block) { b.MAC = [32]byte{} }, ErrForged},
 	} {
 		b := ring().Sign(1, Stamp{}, someVotes())

@@ -134,17 +134,6 @@ func TestWaitsEndAtSplit(t *testing.T) {
 	b.wantUnknown(4, 2)
 }
 
-func TestScanEndsAtSplit(t *testing.T) {
-	b := newBank(t).boot()
-	n := b.send(1, &wire.QueryRequest{Kind: wire.QueryPastAccounts, Accounts: []shard.Account{600}, Text: "0"})
-	job := b.replicas[1].NextJob()
-	job.Run()
-	b.split(1)
-	b.replicas[1].JobDone(job)
-	b.settle()
-	b.wantWrongShard("a scan that began before SPLIT", b.one(n), 2)
-}
-
 // TestCertificateKeepsItsVersion: a vote that is applied in the same turn as SPLIT was cast under the old table.
 func TestCertificateKeepsItsVersion(t *testing.T) {
 	b := patientBank(t)

@@ -1,0 +1,90 @@
+package txn
+
+import (
+	"bytes"
+	"errors"
+	"reflect"
+	"slices"
+	"testing"
+
+	"raftbank/internal/core/ledger"
+	"raftbank/internal/core/shard"
+)
+
+func twoSplits() []shard.Split {
+	return []shard.Split{
+		{Parent: 1, Child: 4, Servers: []shard.Server{{ID: 10, Addr: "a:1"}}},
+		{Parent: 4, Child: 5, Servers: []shard.Server{{ID: 11, Addr: "b:1"}}},
+	}
+}
+
+func TestTableSignature(t *testing.T) {
+	for name, c := range map[string]struct {
+		change func(*Table)
+		want   error
+	}{
+		"unchanged":     {func(*Table) {}, nil},
+		"founding":      {func(t *Table) { *t = Table{} }, nil},
+		"a split less":  {func(t *Table) { t.Splits = t.Splits[:1] }, ErrForged},
+		"a split more":  {func(t *Table) { t.Splits = append(t.Splits, shard.Split{Parent: 2, Child: 6}) }, ErrForged},
+		"other parent":  {func(t *Table) { t.Splits[1].Parent = 2 }, ErrForged},
+		"other address": {func(t *Table) { t.Splits[0].Servers[0].Addr = "c:1" }, ErrForged},
+		"unknown key":   {func(t *Table) { t.KeyID = 9 }, ErrUnknownKey},
+		"older key":     {func(t *Table) { *t = (&KeyRing{Bank: ring().Bank, Keys: ring().Keys[1:]}).SignTable(t.Splits) }, nil},
+		"another bank":  {func(t *Table) { *t = (&KeyRing{Keys: ring().Keys}).SignTable(t.Splits) }, ErrForged},
+	} {
+		table := ring().SignTable(twoSplits())
+		c.change(&table)
+		if err := ring().VerifyTable(&table); !errors.Is(err, c.want) {
+			t.Errorf("%s: got %v, want %v", name, err, c.want)
+		}
+	}
+}
+
+func TestPlanCertificateStatesOneFact(t *testing.T) {
+	plan := ledger.Plan{Number: 1, Version: 2, Split: twoSplits()[0]}
+	opened := ring().SignPlan(PlanOpened, plan)
+	if err := ring().VerifyPlan(PlanOpened, plan, opened); err != nil {
+		t.Error(err)
+	}
+	if ring().VerifyPlan(PlanCancelled, plan, opened) == nil {
+		t.Error("an opened plan counts as cancelled")
+	}
+	for n := range opened {
+		if ring().VerifyPlan(PlanOpened, plan, opened[:n]) == nil {
+			t.Errorf("the first %d bytes of a certificate are accepted", n)
+		}
+	}
+}
+
+func TestBlockCarriesItsVersion(t *testing.T) {
+	signed := ring().SignAt(1, 3, Stamp{}, someVotes())
+	relayed := signed
+	relayed.Votes, relayed.Placement = nil, 0
+	if !relayed.DecodeSlots(signed.AppendSlots(nil)) || !reflect.DeepEqual(relayed, signed) || ring().Verify(&relayed) != nil {
+		t.Fatalf("relayed as %+v", relayed)
+	}
+	for _, older := range []shard.Version{0, 2} {
+		if relayed.Placement = older; ring().Verify(&relayed) == nil {
+			t.Errorf("version 3 passes as %d", older)
+		}
+	}
+	if first := ring().SignAt(1, shard.FirstVersion, Stamp{}, someVotes()); first.Slots() != len(first.Votes) {
+		t.Errorf("a block of the first version has %d slots", first.Slots())
+	}
+}
+
+// FuzzBlockSlots: any input decodes to a block that encodes to the same bytes, or is refused.
+func FuzzBlockSlots(f *testing.F) {
+	b := ring().SignAt(1, 2, Stamp{}, someVotes())
+	slots := b.AppendSlots(nil)
+	f.Add(slots)
+	f.Add(slices.Concat(slots, slots[len(slots)-VoteSize:]))
+	f.Add(slots[1:])
+	f.Fuzz(func(t *testing.T, in []byte) {
+		var b Block
+		if b.DecodeSlots(in) && (!bytes.Equal(b.AppendSlots(nil), in) || b.Slots()*VoteSize != len(in)) {
+			t.Fatalf("decoded %x as %+v", in, b)
+		}
+	})
+}
