@@ -39,7 +39,6 @@ type splitRun struct {
 	program string
 	random  *rand.Rand
 	done    int
-	window  time.Duration // how long the last split without kills took; kills are drawn within it
 	counts  map[string]int
 	times   map[string][]time.Duration
 }
@@ -258,9 +257,6 @@ func (b *growingBank) split() {
 		}
 		return b.finished(g), g.Log()
 	})
-	if calm {
-		b.window = time.Since(began)
-	}
 	b.times["duration of a split "+p.kind] = append(b.times["duration of a split "+p.kind], time.Since(began))
 	b.serving()
 	if got := b.Client.Topology(); got.Version() != b.Topology.Version() {
@@ -279,9 +275,10 @@ func (b *growingBank) strike(g *growCommand) {
 		do func()
 	}
 	var events []event
+	aim := aims[b.random.IntN(len(aims))]
 	add := func(what string, kill, revive func()) {
-		at := time.Duration(b.random.Int64N(int64(b.window)))
-		events = append(events, event{at, func() { b.counts["kills of "+what]++; b.counts["kills while "+stageOf(g)]++; kill() }},
+		at := time.Duration(b.random.Int64N(int64(aim.window)))
+		events = append(events, event{at, func() { b.counts["kills of "+what]++; b.counts["kills at stage "+stageNames[b.stageOf(g)]]++; kill() }},
 			event{at + time.Duration(b.random.Int64N(int64(500*time.Millisecond))), revive})
 	}
 	servers := func(what string, list ...int) {
@@ -327,6 +324,11 @@ func (b *growingBank) strike(g *growCommand) {
 		add("grow", func() { g.Kill() }, func() { b.finished(g) })
 	}
 	slices.SortStableFunc(events, func(x, y event) int { return cmp.Compare(x.at, y.at) })
+	for late, tick := time.Now().Add(recoverBound), time.Tick(time.Millisecond); b.stageOf(g) < aim.from; <-tick {
+		if time.Now().After(late) {
+			b.t.Fatalf("the split does not reach the stage %s:\n%s", stageNames[aim.from], g.Log())
+		}
+	}
 	began := time.Now()
 	for _, e := range events {
 		<-time.After(e.at - time.Since(began))
@@ -334,13 +336,48 @@ func (b *growingBank) strike(g *growCommand) {
 	}
 }
 
-// stageOf returns the last stage that grow has reported.
-func stageOf(g *growCommand) string {
-	log := g.Log()
-	for _, stage := range [][2]string{{"Split C", "4. done"}, {"already split", "4. done"}, {"telling the other", "3. announcing"}, {"handing over", "2. handing over"}} {
-		if strings.Contains(log, stage[0]) {
-			return stage[1]
+// Stages of a split, as the servers' logs show them.
+const (
+	stageJoining = iota
+	stageCopying
+	stageLogged
+	stageServing
+	stageOver
+)
+
+var stageNames = []string{"1: new servers join", "2: all of them copy", "3: SPLIT is applied, no new leader", "4: the child leads", "5: grow has ended"}
+
+// aims are the periods in which kills are drawn. Most of a split is waiting, so uniform times would
+// rarely hit the milliseconds around SPLIT.
+var aims = []struct {
+	from   int
+	window time.Duration
+}{
+	{stageJoining, 800 * time.Millisecond},
+	{stageCopying, 300 * time.Millisecond},
+	{stageLogged, 3 * time.Millisecond},
+	{stageLogged, 200 * time.Millisecond},
+}
+
+// stageOf returns how far a split is.
+func (b *growingBank) stageOf(g *growCommand) int {
+	count := func(id shard.ID, text string) (n int) {
+		for _, server := range process.ServersOf(id) {
+			if strings.Contains(b.Server(server).Log(), text) {
+				n++
+			}
 		}
+		return n
 	}
-	return "1. planning or copying"
+	switch s := g.split; {
+	case !g.Running() && g.ExitCode() == 0:
+		return stageOver
+	case count(s.Child, "event=elected") > 0:
+		return stageServing
+	case count(s.Parent, s.String())+count(s.Child, s.String()) > 0:
+		return stageLogged
+	case count(s.Child, "event=joined") == len(s.Servers):
+		return stageCopying
+	}
+	return stageJoining
 }

@@ -19,6 +19,7 @@ import (
 // TestGrow cancels one split and carries out another. The commands that follow use a configuration
 // that does not have it.
 func TestGrow(t *testing.T) {
+	t.Parallel()
 	b := newBank(t)
 	founding := config.Format(b.Topology)
 	b.want(0, "transfer 1 900 3 --id before")
@@ -54,15 +55,17 @@ func TestGrow(t *testing.T) {
 	b.must(b.Kill(12))
 	b.must(os.RemoveAll(b.DataDir(12)))
 	b.must(b.Start(12))
-	b.want(0, "replace 12")
+	b.want(0, "replace --host 127.0.0.1", "server 12: ")
 	b.serving(b.All()...)
 	b.conserved()
-	b.want(0, "key change")
+	b.must(b.Kill(11))
+	b.want(0, "key change", "no answer from server 11")
 	b.want(0, grow+" --yes", "already split", "--into C5")
 }
 
 // TestGrowUnderStart splits a bank that raftbank start runs, and starts it again.
 func TestGrowUnderStart(t *testing.T) {
+	t.Parallel()
 	files, err := process.NewBank(binary, t.TempDir(), nil)
 	b := &bank{files, t}
 	b.must(err)
@@ -98,6 +101,7 @@ func TestGrowUnderStart(t *testing.T) {
 // TestDemoGrows splits twice in the demo, injects faults into the new servers, and starts the demo
 // again on its data.
 func TestDemoGrows(t *testing.T) {
+	t.Parallel()
 	dir := t.TempDir()
 	o := command(t, "Grow\nGrow C4\nKill C5\nPrintBalance 1000\nRestart C5\nPrintDatastore 13 --limit 1\nCrashClient 4 7 999 1\nPerformance\nCheck\n",
 		"demo", "--acts=false", "--stop-on-error", "--data-dir", dir)

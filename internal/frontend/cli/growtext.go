@@ -27,6 +27,9 @@ func (a *App) capacityText(w io.Writer, v client.Capacity) {
 		if a.Format == output.Table {
 			row[1], row[2], row[3] = human.Count(c.Accounts), human.Thousands(row[2]), sizeText(int64(c.DiskBytes))
 		}
+		if c.DiskBytes == 0 { // no server has answered
+			clear(row[1:])
+		}
 		if c.Parent != 0 {
 			row[4] = shard.ID(c.Parent).String()
 		}
@@ -83,7 +86,11 @@ func (r *growRun) preparedText(w io.Writer, n deploy.NewServers) {
 	if r.args.Out != "" {
 		next += " --config " + safetext.ShellWord(n.Config)
 	}
-	_, _ = fmt.Fprintf(w, "%sThe bank is unchanged so far. To split, run: %s\n", text, r.app.command("%s", next))
+	state := "The bank is unchanged so far. To split"
+	if r.open != nil {
+		state = "This split is already planned, and happens when they have caught up. To follow it"
+	}
+	_, _ = fmt.Fprintf(w, "%s%s, run: %s\n", text, state, r.app.command("%s", next))
 }
 
 // tellInstructions says how to start the new servers, unless that is taken care of.
@@ -106,7 +113,7 @@ const progressEvery = 5 * time.Second
 
 func (p *growProgress) show(g client.Growth) {
 	text := stageText(g)
-	if text == p.last || g.Stage == client.GrowDone {
+	if text == p.last || g.Stage == client.GrowDone || g.AlreadyDone {
 		return
 	}
 	p.last = text
@@ -124,6 +131,8 @@ func stageText(g client.Growth) string {
 	switch {
 	case g.Waiting != "":
 		return "waiting for " + g.Waiting
+	case g.Stage == client.GrowPlanned:
+		return "the split is planned"
 	case g.Stage == client.GrowCopying:
 		return fmt.Sprintf("the new servers copy the data of %s: %d%%", parent, g.Percent)
 	case g.Stage == client.GrowHandover:
@@ -157,7 +166,7 @@ func cancelledText(w io.Writer, v *report.Grow, happened []shard.Split) {
 	if v.Stage != client.GrowCancelled {
 		_, _ = fmt.Fprintln(w, "No split is under way.")
 		if n := len(happened); n > 0 {
-			_, _ = fmt.Fprintf(w, "The last split, of %s, is done and cannot be undone. Keep its servers running.\n", deploy.Describe(happened[n-1]))
+			_, _ = fmt.Fprintf(w, "The split of %s into %[1]s and %s is done and cannot be undone. Keep the servers of %[2]s running.\n", happened[n-1].Parent, happened[n-1].Child)
 		}
 		return
 	}

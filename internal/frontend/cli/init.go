@@ -58,6 +58,9 @@ func newInitCmd(a *App) *cobra.Command {
 
 // runInit makes the files of a new bank and says what comes next.
 func (a *App) runInit(i initArgs) (err error) {
+	if !i.LostKey {
+		a.Topology = a.Topology.Founding() // a new bank has not split
+	}
 	keyAlone := i.KeyFile != "" || i.DataDir != "" || i.LostKey
 	switch {
 	case len(i.Hosts) > 0 && keyAlone:

@@ -89,7 +89,7 @@ func (d *Demo) countMoney(ctx context.Context, say func(string, ...any)) error {
 	case !*v.OK:
 		return exit.Errorf(client.CodeViolation, "after the split, the balances do not add up: run Audit for the details")
 	}
-	say("counted the money on %d clusters: the numbered accounts hold %s of %s, and every currency adds up; none lost, none added",
+	say("counted the money on %d clusters: customers hold %s of %s, and every currency adds up; none lost, none added",
 		len(v.Shards), human.Thousands(v.Total), human.Thousands(v.Expected))
 	return nil
 }

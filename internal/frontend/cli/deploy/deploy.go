@@ -76,7 +76,7 @@ func (m Machine) Local() bool {
 // Place returns a copy of a bank's configuration in which every host runs one server of each
 // cluster. Unless clusters is 0, it also sets the number of clusters. Errors are usage errors.
 func Place(bank *shard.Topology, hosts []string, clusters int) (*shard.Topology, error) {
-	t := *bank.Founding()
+	t := *bank
 	if clusters < 0 || clusters > shard.MaxClusters {
 		return nil, exit.Usagef("--clusters %d: must be between 1 and %d", clusters, shard.MaxClusters)
 	}

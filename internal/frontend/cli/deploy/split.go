@@ -88,6 +88,10 @@ func (r SplitRequest) Choose(bank, file *shard.Topology, open *shard.Split) (sha
 		return shard.Split{}, exit.Usagef("the configuration has a split that the bank does not have: %v", err).
 			Hint("remove that [[cluster]] with its servers from the file")
 	}
+	if open != nil && bank.Cluster(open.Child) == nil && !slices.Equal(known.Cluster(open.Child).Servers, open.Servers) {
+		return shard.Split{}, exit.Usagef("the configuration has other addresses for %s than the split that is under way: %s", open.Child, Describe(*open)).
+			Hint("clients will use the addresses of the plan. To change them, first run: raftbank grow --cancel")
+	}
 	splits, finished := known.Splits(), len(bank.Splits())
 	for _, s := range slices.Backward(splits[:min(len(splits), finished+1)]) {
 		if r.describes(s) {

@@ -61,6 +61,7 @@ func TestChoose(t *testing.T) {
 		{"another is prepared", founded, other, nil, 1, 0, "d,e,f", "prepared for another split: C2"},
 		{"the file contradicts the bank", once, other, nil, 1, 0, "g", "a split that the bank does not have"},
 		{"the file contradicts the plan", founded, other, &once.Splits()[0], 1, 0, "", "a split that the bank does not have"},
+		{"addresses edited", founded, grown(t, founded, 2, "h"), &other.Splits()[0], 2, 0, "", "other addresses for C4"},
 		{"address taken", founded, founded, nil, 1, 0, "a:9001", "a:9001"},
 		{"loopback", founded, founded, nil, 1, 0, "localhost", "cannot reach localhost"},
 		{"beyond loopback", local, local, nil, 1, 0, "d", "could not reach this bank"},
