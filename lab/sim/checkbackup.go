@@ -2,6 +2,7 @@ package sim
 
 import (
 	"encoding/json"
+	"slices"
 
 	"raftbank/internal/core/api"
 	"raftbank/internal/core/ledger"
@@ -9,14 +10,14 @@ import (
 	"raftbank/internal/support/invariant"
 )
 
-// backupsAreRight takes a backup as of the last audit that was proven, and restores it: the totals must be those of the audit. The whole history must
+// backupsAreRight takes a backup as of the last audit that was proven under each placement table, and restores it: the totals must be those of the audit. The whole history must
 // lead to the accounts that are there.
 func (k *checker) backupsAreRight() {
 	for _, t := range k.shards {
 		if t.state.Genesis() == nil {
 			return // another check tells it
 		}
-		p := k.replayed(t, t.state.RowCount())
+		p := k.replayed(t, t.state.RowCount(), t.state.Table())
 		if p == nil {
 			return
 		}
@@ -31,14 +32,20 @@ func (k *checker) backupsAreRight() {
 			}
 		}
 	}
-	if n := len(k.audits); n > 0 {
-		k.backupAt(k.audits[n-1])
+	restored := map[shard.Version]bool{}
+	for _, a := range slices.Backward(k.audits) {
+		if !restored[a.version] {
+			restored[a.version] = true
+			k.backupAt(a)
+		}
 	}
 }
 
 // replayed works a shard out from its first rows.
-func (k *checker) replayed(t *shardTruth, rows uint64) *ledger.Replay {
-	p := ledger.NewReplay(ledger.New(t.id), *t.state.Genesis())
+func (k *checker) replayed(t *shardTruth, rows uint64, table shard.Map) *ledger.Replay {
+	genesis := *t.state.Genesis()
+	genesis.Shard, genesis.Map = t.id, table
+	p := ledger.NewReplay(ledger.New(t.id), genesis)
 	var op []ledger.Row
 	for at, raw := uint64(0), t.state.RawRows(0, int(rows)); ; at, raw = at+1, raw[ledger.RowSize:] {
 		var row ledger.Row
@@ -65,19 +72,20 @@ func (k *checker) replayed(t *shardTruth, rows uint64) *ledger.Replay {
 
 // backupAt restores the bank as of an audit's cut.
 func (k *checker) backupAt(a *auditFact) {
+	shards := k.shards[:len(a.parts)] // without those that were split off later
 	replays, votes := map[shard.ID]*ledger.Replay{}, map[shard.ID][]ledger.Vote{}
-	for _, t := range k.shards {
+	for _, t := range shards {
 		cut, known := t.state.Cut(a.number)
 		if !known {
 			return
 		}
-		if replays[t.id] = k.replayed(t, cut.Rows); replays[t.id] == nil {
+		if replays[t.id] = k.replayed(t, cut.Rows, k.w.table.At(a.version)); replays[t.id] == nil {
 			return
 		}
 		votes[t.id] = replays[t.id].Votes()
 	}
 	states := map[shard.ID]*ledger.State{}
-	for _, t := range k.shards {
+	for _, t := range shards {
 		states[t.id] = replays[t.id].State()
 	}
 	finalBeforeNs := finalBefore(states)
@@ -85,7 +93,7 @@ func (k *checker) backupAt(a *auditFact) {
 		o, _ := replays[s].State().Lookup(id)
 		return ledger.Commit{Digest: o.Digest, Epoch: o.CommitEpoch, TimeNs: o.CertifiedNs()}, o.State == ledger.Committed
 	})
-	for i, t := range k.shards {
+	for i, t := range shards {
 		for _, e := range endings[t.id] {
 			if e.Commit {
 				k.endsInTime(t, e)
@@ -115,5 +123,10 @@ func (k *checker) backupAt(a *auditFact) {
 			}
 		}
 	}
-	k.restoredPastIsRight(states, finalBeforeNs)
+	if a.version > shard.FirstVersion {
+		invariant.Sometimes("sim: restored a bank that had split")
+	}
+	if len(shards) == len(k.shards) { // the model knows the past of the present shards only
+		k.restoredPastIsRight(states, finalBeforeNs)
+	}
 }

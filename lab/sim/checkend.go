@@ -5,7 +5,6 @@ import (
 	"strings"
 
 	"raftbank/internal/core/ledger"
-	"raftbank/internal/core/shard"
 	"raftbank/internal/core/txn"
 )
 
@@ -67,9 +66,7 @@ func (k *checker) atEnd() {
 	k.statementsAreRight()
 	k.clerksAreRight()
 	k.pastIsRight()
-	if k.w.table.Version() == shard.FirstVersion {
-		k.backupsAreRight()
-	}
+	k.backupsAreRight()
 	for _, c := range k.w.load.order {
 		k.outcomeStands(c)
 	}

@@ -47,6 +47,7 @@ var marks = []string{
 	"session: an audit's number proved nothing",
 	"session: poisoned a transfer at its deadline",
 	"session: settled two contents of one id",
+	"sim: restored a bank that had split",
 	"storage: an id in the index was of a row that is not there yet",
 	"storage: cut the log",
 	"storage: cut the log without regard to a silent member",
