@@ -20,6 +20,8 @@
 //
 // A new release starts with the scripts and the program of the latest one.
 //
+// TestOldClientDuringSplit checks the one exception: after a split, clients of 0.2.0 get an error.
+//
 // # Scripts
 //
 // A line that starts with a tab is a fact about the step above it. The steps are:

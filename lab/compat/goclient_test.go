@@ -56,13 +56,12 @@ func TestGoProgram(t *testing.T) {
 	}
 }
 
-// runProgram builds the release's program as a module of its own, with the client of a source tree,
-// and runs it on a new bank.
-func (r release) runProgram(t *testing.T, source string, servers programs) string {
+// buildProgram builds a program as a module of its own, with the client of a source tree.
+func buildProgram(t *testing.T, program, source string) (binary string) {
 	source, err := filepath.Abs(source)
 	must(t, err)
 	dir := t.TempDir()
-	must(t, os.CopyFS(dir, os.DirFS(r.file("program"))))
+	must(t, os.CopyFS(dir, os.DirFS(program)))
 	for _, name := range []string{"go.mod", "go.sum"} { // for the versions of the dependencies
 		text, err := os.ReadFile(filepath.Join(source, name))
 		must(t, err)
@@ -70,9 +69,15 @@ func (r release) runProgram(t *testing.T, source string, servers programs) strin
 	}
 	tool(t, dir, "go", "mod", "edit", "-module=example.com/shop", "-require=raftbank@v0.0.0", "-replace=raftbank="+source)
 	tool(t, dir, "go", "build", "-buildvcs=false", "-o", "shop")
+	return filepath.Join(dir, "shop")
+}
+
+// runProgram runs the release's program, with the client of a source tree, on a new bank.
+func (r release) runProgram(t *testing.T, source string, servers programs) string {
+	binary := buildProgram(t, r.file("program"), source)
 	b := newBank(t, servers)
 	b.do("start")
-	out, err := exec.CommandContext(t.Context(), filepath.Join(dir, "shop"), strings.Join([]string{b.addr(1), b.addr(4)}, ","), t.TempDir()).CombinedOutput()
+	out, err := exec.CommandContext(t.Context(), binary, strings.Join([]string{b.addr(1), b.addr(4)}, ","), t.TempDir()).CombinedOutput()
 	if err != nil {
 		t.Fatalf("%v\n%s", err, out)
 	}

@@ -2,7 +2,7 @@
 //
 // TestKept opens data directories that earlier versions have written; it is part of go test ./... TestUpgrade upgrades a bank of nine server
 // processes under load, server by server, from the version before. TestRefundsUnderKill refunds payments of both versions twice at once while
-// processes are killed.
+// processes are killed. TestUpgradeThenGrow splits a cluster that the version before has written.
 //
 //	go test -tags upgrade -count=1 -v ./lab/upgrade
 //	go test -tags upgrade -count=1 -v -timeout 0 ./lab/upgrade -pace 1m

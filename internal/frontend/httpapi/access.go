@@ -103,6 +103,7 @@ var rights = map[string]right{
 	"GET /v1/events":                            read,
 	"GET /v1/events/page":                       read,
 	"GET /v1/currencies/{currency}":             read,
+	"GET /v1/clusters":                          read,
 	"GET /v1/status":                            read,
 	"GET /v1/audit":                             operate,
 	"GET /v1/audit/balances":                    operate,

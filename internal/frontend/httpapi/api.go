@@ -27,6 +27,7 @@ type Bank interface {
 	Balance(ctx context.Context, a client.Account) (client.AccountBalance, error)
 	History(ctx context.Context, a client.Account, o client.HistoryOptions) (client.History, error)
 	Status(ctx context.Context) (client.Status, error)
+	Capacity(ctx context.Context) (client.Capacity, error)
 	Audit(ctx context.Context) (client.Audit, error)
 	Closing(ctx context.Context, epoch uint32, each func([]client.AccountInfo) error) error
 	ClosingPage(ctx context.Context, epoch uint32, after string, limit int) (accounts []client.AccountInfo, next string, err error)

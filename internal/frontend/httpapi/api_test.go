@@ -308,6 +308,17 @@ func TestStatus(t *testing.T) {
 	}
 }
 
+func TestClusters(t *testing.T) {
+	const want = `{"placement_version":2,"clusters":[{"shard":4,"cluster":"C4","parent":1,"accounts":500,`
+	if status, text, _ := send(t, newAPI(&fake{}), request("GET", "/v1/clusters", "")); status != 200 || !strings.HasPrefix(text, want) {
+		t.Errorf("%d %s", status, text)
+	}
+	silent := client.Status{Error: &client.Error{Code: client.CodeUnavailable, Message: "no server of C4 answers"}}
+	if status, text, _ := send(t, newAPI(&fake{status: silent}), request("GET", "/v1/clusters", "")); status != 503 || !strings.Contains(text, "no server of C4") {
+		t.Errorf("with a silent cluster: %d %s", status, text)
+	}
+}
+
 // TestClosing: a book that is not whole does not look like one.
 func TestClosing(t *testing.T) {
 	if status, text, _ := send(t, newAPI(&fake{}), request("GET", "/v1/audits/3/accounts", "")); status != 200 || text != `{"account":"1","balance":"7","state":"open"}`+"\n" {

@@ -17,11 +17,22 @@ type statusAnswer struct {
 	client.Status
 }
 
+// clustersAnswer is what an operator needs to choose a cluster for a split.
+type clustersAnswer struct {
+	Placement int                      `json:"placement_version"`
+	Clusters  []client.ClusterCapacity `json:"clusters" nullable:"false" doc:"The clusters, by number."`
+}
+
 func (a *API) bankRoutes(api huma.API) {
 	route(api, huma.Operation{
 		OperationID: "getStatus", Method: http.MethodGet, Path: "/v1/status", Summary: "Get the bank's status",
 		Description: "Returns every cluster with its leader and the state of its servers, and the progress of a split that is under way.",
 	}, []string{codeBusy, codeUnavailable}, a.getStatus)
+	route(api, huma.Operation{
+		OperationID: "listClusters", Method: http.MethodGet, Path: "/v1/clusters", Summary: "List the clusters with their load and size",
+		Description: "Returns each cluster's load, accounts and disk use. It takes about a second, during which the load is measured. " +
+			"It fails if no server of some cluster responds.",
+	}, []string{codeBusy, codeUnavailable}, a.listClusters)
 	route(api, huma.Operation{
 		OperationID: "audit", Method: http.MethodPost, Path: "/v1/audits", Summary: "Run an audit",
 		Description: "Adds up all accounts at one consistent point in time, while transfers continue. 'ok' is true if the books balance in every currency. " +
@@ -40,6 +51,17 @@ func (a *API) getStatus(ctx context.Context, _ *struct{}) (*body[statusAnswer], 
 	out := statusAnswer{Decimals: a.bank.Decimals(), Status: s}
 	out.Problems, out.AnyMayStop = s.Health()
 	return answer(out)
+}
+
+func (a *API) listClusters(ctx context.Context, _ *struct{}) (*body[clustersAnswer], error) {
+	v, err := a.bank.Capacity(ctx)
+	if err == nil && v.Error != nil { // its zeros would look like an idle, empty cluster
+		err = v.Error
+	}
+	if err != nil {
+		return nil, problemOf(err)
+	}
+	return answer(clustersAnswer{Placement: v.Version, Clusters: v.Clusters})
 }
 
 func (a *API) postAudit(ctx context.Context, _ *struct{}) (*body[client.Audit], error) {

@@ -171,14 +171,14 @@ var fieldRules = map[string]fieldRule{
 	"PeriodTotal.top_ups":  {doc: "What customers, or the owner, received from @world.", pattern: unsignedForm},
 	"PeriodTotal.payouts":  {doc: "What customers, or the owner, paid to @world.", pattern: unsignedForm},
 
-	"BankStatus.shards":            {doc: "The clusters."},
-	"BankStatus.error":             {doc: "Present if no server of some cluster responded."},
-	"ClusterStatus.first_account":  {doc: "The number of the cluster's first founding account, or 0 if it has none."},
-	"ClusterStatus.parent":         {doc: "The number of the cluster from which this one was split. Absent for a founding cluster."},
-	"BankStatus.placement_version": {doc: "The version of the table that assigns accounts to clusters. It starts at 1, and each split raises it by 1."},
-	"BankStatus.split":             {doc: "Present while a cluster is being split."},
-	"ClusterStatus.last_account":   {doc: "The number of the cluster's last founding account, or 0 if it has none."},
-	"ClusterStatus.servers":        {doc: "The cluster's servers."},
+	"BankStatus.shards":           {doc: "The clusters."},
+	"BankStatus.error":            {doc: "Present if no server of some cluster responded."},
+	"ClusterStatus.first_account": {doc: "The number of the cluster's first founding account, or 0 if it has none."},
+	"parent":                      {doc: "The number of the cluster from which this one was split. Absent for a founding cluster."},
+	"placement_version":           {doc: "The version of the table that assigns accounts to clusters. It starts at 1, and each split raises it by 1."},
+	"BankStatus.split":            {doc: "Present while a cluster is being split."},
+	"ClusterStatus.last_account":  {doc: "The number of the cluster's last founding account, or 0 if it has none."},
+	"ClusterStatus.servers":       {doc: "The cluster's servers."},
 
 	"ServerStatus.addr":              {doc: "The server's host and port."},
 	"ServerStatus.role":              {values: serverRoles},
@@ -202,6 +202,10 @@ var fieldRules = map[string]fieldRule{
 	"ServerStatus.disk_bytes":        {doc: "The size of the server's data directory."},
 	"ServerStatus.old_clients":       {doc: "How many connected clients are of version 0.2, and would be refused after a split."},
 	"ServerStatus.split":             {doc: "The unfinished split, as this server knows it."},
+
+	"ClusterCapacity.accounts":             {doc: "How many customer accounts the cluster has."},
+	"ClusterCapacity.transfers_per_second": {doc: "Committed transfers per second. A cross-cluster transfer counts on each of its clusters."},
+	"ClusterCapacity.disk_bytes":           {doc: "The size of the largest data directory of the cluster's servers."},
 
 	"SplitStatus.parent":    {doc: "The number of the cluster that is split."},
 	"SplitStatus.child":     {doc: "The number of the new cluster."},

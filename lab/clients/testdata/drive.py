@@ -31,7 +31,7 @@ from raftbank_client.api.holds import (
     release_hold,
     search_holds,
 )
-from raftbank_client.api.status import get_status
+from raftbank_client.api.status import get_status, list_clusters
 from raftbank_client.api.streams import get_closing, get_events
 from raftbank_client.api.transfers import (
     batch,
@@ -167,6 +167,7 @@ def audits() -> None:
     download = expect(File, get_closing.sync(result.epoch, client=bank))
     assert [json.loads(line) for line in download.payload] == [a.to_dict() for a in balances]
     assert len(expect(m.BankStatus, get_status.sync(client=bank)).shards) == 3
+    assert sum(c.accounts for c in expect(m.ClusterList, list_clusters.sync(client=bank)).clusters) > 3000
 
 
 start = expect(m.EventPage, list_events.sync(client=bank, after="now")).next_

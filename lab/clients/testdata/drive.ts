@@ -144,6 +144,7 @@ async function audits() {
   const download = await ok(bank.GET("/v1/audits/{audit}/accounts", { params: { path }, parseAs: "text" }));
   assert.equal(download, balances.map((a) => JSON.stringify(a) + "\n").join(""));
   assert.equal((await ok(bank.GET("/v1/status"))).shards.length, 3);
+  assert.equal((await ok(bank.GET("/v1/clusters"))).clusters[0]?.cluster, "C1");
 }
 
 const { next: start } = await ok(bank.GET("/v1/events/page", { params: { query: { after: "now" } } }));
