@@ -8,7 +8,6 @@ import (
 	"testing"
 
 	"raftbank/client"
-	"raftbank/lab/process"
 )
 
 // beforeSplits is the last release whose clients cannot follow a split.
@@ -23,6 +22,7 @@ func TestOldClientDuringSplit(t *testing.T) {
 	program, old := buildProgram(t, "testdata/duringsplit", beforeSplits.source(t)), beforeSplits.build(t)
 	b := newBank(t, current)
 	b.do("start")
+	b.run("config", ">", "founding.toml") // the old program cannot read split_from
 	shop := b.background(program, b.addr(1)+","+b.addr(4))
 	b.await("the program pays", func() (bool, string) {
 		if !shop.Running() {
@@ -43,10 +43,8 @@ func TestOldClientDuringSplit(t *testing.T) {
 	b.await("the program ends", func() (bool, string) { return !shop.Running(), "" })
 	checkReport(t, b, shop.Log())
 
-	for _, line := range []string{"balance 9", "history 9", "transfer 6 7 1", "audit", "check conservation", "status", "accounts", "backup old"} {
-		// It could not read the configuration, which now has split_from.
-		cmd := b.command(t.Context(), old.client, append(words(line), "--servers", b.addr(1))...)
-		cmd.Env = process.CleanEnviron()
+	for _, line := range []string{"balance 9", "history 9", "transfer 6 7 1", "audit", "check conservation", "status", "account list", "backup old"} {
+		cmd := b.command(t.Context(), old.client, append(words(line), "--config", "founding.toml")...)
 		if out, err := cmd.CombinedOutput(); err == nil || !strings.Contains(strings.Join(strings.Fields(string(out)), " "), upgradeAdvice) {
 			t.Errorf("the old raftbank %s: %v\n%s", line, err, out)
 		}

@@ -84,8 +84,8 @@ var examples = map[string]example{
 	"listClosingBalances": {"audits", "", `{"accounts":[` + exampleClosing + `],"next":"1.7.1"}`},
 	"getClosing":          {"streams", "", exampleClosing + "\n"},
 
-	"listClusters": {"status", "", `{"placement_version":2,"clusters":[{"shard":1,"cluster":"C1","accounts":500,"transfers_per_second":120,"disk_bytes":52428800},` +
-		`{"shard":2,"cluster":"C2","parent":1,"accounts":500,"transfers_per_second":95,"disk_bytes":50331648}]}`},
+	"listClusters": {"status", "", `{"placement_version":2,"clusters":[{"shard":1,"cluster":"C1","accounts":500,"transfers_per_second":120.5,"disk_bytes":52428800},` +
+		`{"shard":2,"cluster":"C2","parent":1,"accounts":500,"transfers_per_second":94.7,"disk_bytes":50331648}]}`},
 	"getStatus": {"status", "", `{"any_server_may_stop":false,"problems":[],"placement_version":1,"shards":[{"shard":1,"cluster":"C1","first_account":"1","last_account":"1000","leader":1,` +
 		`"servers":[{"server":1,"addr":"127.0.0.1:9001","shard":1,"role":"leader","leader":1,"term":1,"commit":40,"applied":40,"prepared":0,"hash":"9c41e07b5a2d6f13","up":true}]}]}`},
 }
