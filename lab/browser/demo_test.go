@@ -60,9 +60,7 @@ func testFaults(p *page, b *bank) {
 // testGrow splits C1 while the demo's orders run. The page must find the new cluster by itself.
 func testGrow(p *page, b *bank) {
 	p.press("Grow")
-	p.shows("split from C1", "Server 12", "All is well: 12 of 12 servers")
-	p.until("!document.querySelector('[data-action=grow]').disabled")
-	p.shows("> Grow C1", "MONEY")
+	p.shows("split from C1", "Server 12", "All is well: 12 of 12 servers", "counted the money on 4 clusters", "none lost, none added")
 	s := send[client.Status](p.t, b, "GET /v1/status", "")
 	if s.Placement != 2 || s.Cluster(4).Parent != 1 || s.Cluster(4).First != "501" || s.Split != nil {
 		p.t.Errorf("the status after the split: %+v", s)

@@ -5,6 +5,7 @@ package compat
 import (
 	"regexp"
 	"strings"
+	"sync"
 	"testing"
 
 	"raftbank/client"
@@ -43,11 +44,15 @@ func TestOldClientDuringSplit(t *testing.T) {
 	b.await("the program ends", func() (bool, string) { return !shop.Running(), "" })
 	checkReport(t, b, shop.Log())
 
+	var commands sync.WaitGroup
+	defer commands.Wait()
 	for _, line := range []string{"balance 9", "history 9", "transfer 6 7 1", "audit", "check conservation", "status", "account list", "backup old"} {
-		cmd := b.command(t.Context(), old.client, append(words(line), "--config", "founding.toml")...)
-		if out, err := cmd.CombinedOutput(); err == nil || !strings.Contains(strings.Join(strings.Fields(string(out)), " "), upgradeAdvice) {
-			t.Errorf("the old raftbank %s: %v\n%s", line, err, out)
-		}
+		commands.Go(func() {
+			cmd := b.command(t.Context(), old.client, append(words(line), "--config", "founding.toml")...)
+			if out, err := cmd.CombinedOutput(); err == nil || !strings.Contains(strings.Join(strings.Fields(string(out)), " "), upgradeAdvice) {
+				t.Errorf("the old raftbank %s: %v\n%s", line, err, out)
+			}
+		})
 	}
 }
 

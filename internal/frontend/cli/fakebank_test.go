@@ -252,7 +252,7 @@ func (b *fakeBank) Cancel(ctx context.Context, id client.ID) (client.Result, err
 }
 
 func (b *fakeBank) Status(context.Context) (client.Status, error) {
-	var v client.Status
+	v := client.Status{Placement: int(b.topology.Version())}
 	for _, c := range b.topology.Clusters {
 		sh := client.ShardStatus{Shard: int(c.Shard), Cluster: c.Shard.String(), First: c.Range.First.String(), Last: c.Range.Last.String()}
 		for i, s := range c.Servers {

@@ -32,7 +32,7 @@ func TestStatusShowsASplit(t *testing.T) {
 		{"planned", "table", "C3 none server 7 leads"},
 		{"planned", "table", "Placement version 2: the bank has split off C3 from C2. A plan to split C4 off C1 is open"},
 		{"copying", "table", "server 10 (d:9010): not connected server 11 (e:9011): 40% of the checkpoint server 12 (f:9012): 90% of the log, 1,200 entries behind"},
-		{"copying", "plain", "C4 11 e:9011 learner 40% of the checkpoint"},
+		{"copying", "plain", "C4 - 11 e:9011 learner - - - - 40%_of_the_checkpoint"},
 		{"handover", "table", "C1 is handing accounts over to C4."},
 		{"cancelled", "table", "The split of C1 was cancelled."},
 	} {

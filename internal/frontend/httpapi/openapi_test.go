@@ -7,6 +7,7 @@ import (
 	"go/ast"
 	"go/parser"
 	"go/token"
+	"math"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -187,6 +188,10 @@ func checkExample(t *testing.T, schemas, s object, value any, at string) {
 			if values, ok := s[keyword].([]any); ok && !slices.Contains(values, value) {
 				t.Errorf("the example %s is %q, which is not listed", at, v)
 			}
+		}
+	case float64:
+		if v != math.Trunc(v) {
+			kind = "number"
 		}
 	case bool:
 		kind = "boolean"

@@ -24,7 +24,7 @@ export function learnersRow({ split, shards }) {
   if (!split || split.stage === "cancelled" || shards.some((c) => c.shard === split.child)) return false;
   return el("div", { class: "cluster", role: "group", "aria-label": `C${split.child}` },
     el("div", "about", el("b", {}, `C${split.child}`), el("small", {}, `splitting from C${split.parent}`)),
-    (split.learners ?? []).map((learner) => el("div", "server learner",
+    split.learners.map((learner) => el("div", "server learner",
       el("span", {}, `Server ${learner.server}`), el("span", "role", "learner"),
       el("progress", { value: (learner.percent / 100).toFixed(2), "aria-label": `Copy on server ${learner.server}` }),
       el("small", {}, learner.note ?? progress(learner)))));
