@@ -35,7 +35,7 @@ func (c *Client) Closing(ctx context.Context, epoch uint32, each func([]AccountI
 	if c.latest().routes.Version() == version {
 		return each(own.accounts(c))
 	}
-	accounts, err := c.bankClosing(ctx, epoch) // a walk that crosses a split can miss shares
+	accounts, err := c.bankClosing(ctx, epoch) // a walk that crosses a split can meet a share twice
 	if err != nil {
 		return err
 	}

@@ -193,7 +193,7 @@ func judgeTransfer(out *TransferRecord) (final bool) {
 			best = rank
 			first := &t.Parts[0]
 			out.From, out.To, out.Amount, out.Parts, out.Text = first.From.String(), first.To.String(), first.Amount.String(), t.Parts, t.Text
-			out.Kind, out.RefundOf = kindWhen(len(t.Participants) > 1), t.RefundOf
+			out.Kind, out.RefundOf = kindWhen(len(t.Participants) > 1 && !inheritedIntra(out.Shards, r)), t.RefundOf
 			out.Outcome, out.Reason, out.Hold = outcome, why, ""
 			for j := range out.Shards {
 				if own, _ := contentOf(&out.Shards[j]); own == r {
@@ -203,6 +203,16 @@ func judgeTransfer(out *TransferRecord) (final bool) {
 		}
 	}
 	return final
+}
+
+// inheritedIntra reports whether a transfer was made within one cluster that has split since.
+func inheritedIntra(shards []ShardTransfer, r content) bool {
+	return slices.ContainsFunc(shards, func(t ShardTransfer) bool {
+		own, _ := contentOf(&t)
+		return own == r && slices.ContainsFunc(t.Entries, func(e Entry) bool {
+			return e.WrittenBy != "" && e.Kind == ledger.RowIntra.String() && e.Reason != ledger.ReasonRestored.String()
+		})
+	})
 }
 
 // judgeContent applies the rule of docs/PROTOCOL.md, section 3, to what the participants know: one abort aborts, all votes

@@ -130,14 +130,19 @@ func TestCursorsFromANewerTable(t *testing.T) {
 func TestClosingCrossesASplit(t *testing.T) {
 	inIndexedBank(t, func(t *testing.T, b *indexedBank, c *Client) {
 		ctx := t.Context()
-		openings := make([]Opening, 4*closingPage)
-		for i := range openings {
-			openings[i].Name = fmt.Sprint("owner", i)
+		var stays, moves []Opening
+		for i := 0; len(stays) < 2*closingPage; i++ {
+			switch o := (Opening{Name: fmt.Sprint("owner", i)}); shard.SeriesOf(o.Name) / 1024 {
+			case 0:
+				stays = append(stays, o)
+			case 1:
+				moves = append(moves, o)
+			}
 		}
-		for _, a := range must(c.OpenAccounts(ctx, openings...))[len(openings)-8:] {
-			mustTransfer(t, c, uint64(World), uint64(a), 3)
-			mustTransfer(t, c, uint64(a), uint64(Fees), 1)
-		}
+		// The first page ends with C1's share of @fees and two accounts that move.
+		must(c.OpenAccounts(ctx, stays[:closingPage-14]...))
+		mustTransfer(t, c, 1, uint64(Fees), 1)
+		must(c.OpenAccounts(ctx, slices.Concat(moves, stays)...))
 		epoch := must(c.Audit(ctx)).Epoch
 		closing := func() (all []string) {
 			must(0, c.Closing(ctx, epoch, func(page []AccountInfo) error {
@@ -150,7 +155,7 @@ func TestClosingCrossesASplit(t *testing.T) {
 		}
 		before := closing()
 		b.splitAfter(1, 1, true)
-		if during := closing(); len(before) != 20+len(openings)+2 || !slices.Equal(during, before) || len(c.latest().topology.Clusters) != 3 {
+		if during := closing(); len(before) != 20+len(stays)+len(moves)+2 || !slices.Equal(during, before) || len(c.latest().topology.Clusters) != 3 {
 			t.Errorf("%d accounts before the split, and %d others during it", len(before), len(during))
 		}
 	})
@@ -182,6 +187,18 @@ func TestABystanderDecidesNothing(t *testing.T) {
 		want := []string{"C1 prepare yes [1 2 3 7 8 9]", "C1 tombstone moved [1 2 3]", "C2 prepare yes [4 5 6]", "C3 commit committed [7 8 9]"}
 		if !slices.Equal(got, want) {
 			t.Errorf("the timeline is %q, want %q", got, want)
+		}
+	})
+}
+
+func TestAnEarlierTransferKeepsItsKind(t *testing.T) {
+	inIndexedBank(t, func(t *testing.T, b *indexedBank, c *Client) {
+		before := mustTransfer(t, c, 1, 9, 1).Transfer.ID
+		b.set(func() { b.split(1, true) })
+		for id, want := range map[ID]Kind{before: Intra, mustTransfer(t, c, 1, 9, 1).Transfer.ID: Cross} {
+			if r := must(c.GetTransfer(t.Context(), id)); r.Kind != want || r.Outcome != Committed || len(r.Shards) != 2 {
+				t.Errorf("want the kind %s, got %+v", want, r)
+			}
 		}
 	})
 }

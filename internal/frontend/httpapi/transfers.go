@@ -1,6 +1,7 @@
 package httpapi
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"net/http"
@@ -237,7 +238,13 @@ func (a *API) getTransfer(ctx context.Context, in *transferPath) (*body[transfer
 	a.addRefunds(ctx, &t, &out)
 	for _, s := range t.Shards {
 		for _, e := range s.Entries {
-			out.Steps = append(out.Steps, step{Time: time.Unix(0, e.TimeNs).UTC(), Cluster: s.Cluster, Entry: e})
+			// Both sides of a split have the rows from before it.
+			same := func(x step) bool {
+				return x.Row == e.Row && cmp.Or(x.WrittenBy, x.Cluster) == cmp.Or(e.WrittenBy, s.Cluster)
+			}
+			if !slices.ContainsFunc(out.Steps, same) {
+				out.Steps = append(out.Steps, step{Time: time.Unix(0, e.TimeNs).UTC(), Cluster: s.Cluster, Entry: e})
+			}
 		}
 	}
 	slices.SortStableFunc(out.Steps, func(a, b step) int { return a.Time.Compare(b.Time) })
