@@ -2,10 +2,7 @@ package client
 
 import (
 	"context"
-	"slices"
 	"time"
-
-	"raftbank/internal/core/shard"
 )
 
 // loadWindow is for how long Capacity measures the load.
@@ -46,9 +43,7 @@ func (c *Client) Capacity(ctx context.Context) (Capacity, error) {
 		now, err := c.Status(ctx)
 		out := Capacity{Version: int(c.routes.Version()), Clusters: []ClusterCapacity{}, Growth: now.Growth(), Error: now.Error}
 		for _, cluster := range now.Shards {
-			v := clusterCapacity(cluster, before.Cluster(cluster.Shard), elapsed)
-			v.Parent = int(c.topology.Cluster(shard.ID(v.Shard)).Parent)
-			out.Clusters = append(out.Clusters, v)
+			out.Clusters = append(out.Clusters, clusterCapacity(cluster, before.Cluster(cluster.Shard), elapsed))
 		}
 		return out, err
 	})
@@ -56,7 +51,7 @@ func (c *Client) Capacity(ctx context.Context) (Capacity, error) {
 
 // clusterCapacity takes its counts from the server that has applied most.
 func clusterCapacity(now, before ShardStatus, elapsed time.Duration) ClusterCapacity {
-	v, furthest := ClusterCapacity{Shard: now.Shard, Cluster: now.Cluster}, -1
+	v, furthest := ClusterCapacity{Shard: now.Shard, Cluster: now.Cluster, Parent: now.Parent}, -1
 	for i := range now.Servers {
 		s := &now.Servers[i]
 		v.DiskBytes = max(v.DiskBytes, s.DiskBytes)
@@ -76,23 +71,15 @@ func clusterCapacity(now, before ShardStatus, elapsed time.Duration) ClusterCapa
 	return v
 }
 
-// Growth returns the split that is under way, or nil, as the leader that has got furthest with it sees it.
-func (s Status) Growth() (g *Growth) {
-	stages := []GrowStage{GrowPlanned, GrowCopying, GrowHandover}
-	furthest := -1
-	for _, cluster := range s.Shards {
-		leader := cluster.LeadingServer()
-		if leader == nil || leader.Split == nil {
-			continue
-		}
-		split := leader.Split
-		if at := slices.Index(stages, GrowStage(split.Stage)); at > furthest {
-			furthest, g = at, &Growth{Split: Split{Parent: split.Parent, Child: split.Child, Servers: []SplitServer{}}, Stage: stages[at]}
-			for _, l := range split.Learners {
-				g.Servers = append(g.Servers, SplitServer{Server: l.Server, Addr: l.Addr})
-			}
-			g.addLearners(split)
-		}
+// Growth returns the split that is under way, or nil. A cancelled one is not.
+func (s Status) Growth() *Growth {
+	if s.Split == nil || GrowStage(s.Split.Stage) == GrowCancelled {
+		return nil
 	}
+	g := &Growth{Split: Split{Parent: s.Split.Parent, Child: s.Split.Child, Servers: []SplitServer{}}, Stage: GrowStage(s.Split.Stage)}
+	for _, l := range s.Split.Learners {
+		g.Servers = append(g.Servers, SplitServer{Server: l.Server, Addr: l.Addr})
+	}
+	g.addLearners(s.Split)
 	return g
 }

@@ -206,6 +206,13 @@ const (
 	MovedMetadataKept
 	SplitDropsHolds
 	InheritedCountedTwice
+	ResolveOldShards
+	AuditCrossesSplit
+	GainedShardIgnored
+	PayersByID
+	WrongShardRefusesAll
+	NewerVoteCounts
+	TableNotDelivered
 	EventsByLowestID
 	EventsByPresentTable
 	InheritedEvents
@@ -424,6 +431,13 @@ func All() []Info {
 		{MovedMetadataKept, "moved-metadata-kept", "replaced metadata stays on the shard that the account has left", ""},
 		{SplitDropsHolds, "split-drops-holds", "the child takes the accounts, but not their holds", ""},
 		{InheritedCountedTwice, "inherited-counted-twice", "past totals subtract the rows from before a split on both sides", ""},
+		{ResolveOldShards, "resolve-old-shards", "after WRONG_SHARD, Resolve and Cancel still ask only the shards of the old table", ""},
+		{AuditCrossesSplit, "audit-crosses-split", "an audit continues with its number under a new table", ""},
+		{GainedShardIgnored, "gained-shard-ignored", "the client does not ask a participant that a split has added to a transfer", ""},
+		{PayersByID, "payers-by-id", "the client asks payer shards by id, not in table order", ""},
+		{WrongShardRefusesAll, "wrong-shard-refuses-all", "WRONG_SHARD counts as a refusal of all earlier copies too", ""},
+		{NewerVoteCounts, "newer-vote-counts", "the client counts a vote that was certified under a newer table than its own", ""},
+		{TableNotDelivered, "table-not-delivered", "the client does not deliver its table to a shard that is behind", ""},
 		{EventsByLowestID, "events-by-lowest-id", "the participant with the lowest id reports a transfer, not the first in table order", ""},
 		{EventsByPresentTable, "events-by-present-table", "the present table decides which shard reports a transfer from before a split", ""},
 		{InheritedEvents, "inherited-events", "a child also reports the events of the rows that it inherited", ""},
