@@ -119,6 +119,10 @@ func TestFirstCallAfterSplit(t *testing.T) {
 			s, err := c.Status(ctx)
 			return fmt.Sprint(s.Cluster(3).Cluster, " ", s.Cluster(3).First, "-", s.Cluster(3).Last), err
 		}},
+		{"backup", "true", func(ctx context.Context, c *Client) (any, error) {
+			b, err := c.Backup(ctx, t.TempDir(), BackupOptions{})
+			return b.Noted, err
+		}},
 		{"capacity", "2 1", func(ctx context.Context, c *Client) (any, error) {
 			v, err := c.Capacity(ctx)
 			return fmt.Sprint(v.Version, " ", v.Clusters[len(v.Clusters)-1].Parent), err
@@ -154,7 +158,7 @@ func TestFirstCallAfterSplit(t *testing.T) {
 	}
 }
 
-// TestRevocationReachesTheChild: the child has inherited nothing, since the revocation comes later.
+// TestRevocationReachesTheChild: a revocation after a split is not complete without the new cluster.
 func TestRevocationReachesTheChild(t *testing.T) {
 	inBubble(t, Options{}, func(t *testing.T, n *network, c *Client) {
 		mustTransfer(t, c, 1, 11, 1)

@@ -17,10 +17,6 @@ import (
 // A program that serves others in front of the bank does within 10 s. until is the token's end. Once more changes nothing.
 // Errors: ErrClosed, *Error: one that can be retried names the clusters that do not know of it yet.
 func (c *Client) RevokeToken(ctx context.Context, id string, until time.Time) error {
-	return c.following(func(c *Client) error { return c.revokeToken(ctx, id, until) })
-}
-
-func (c *Client) revokeToken(ctx context.Context, id string, until time.Time) error {
 	lack, err := c.changeAll(ctx, ledger.Revocation{Token: id, Until: until.Unix()}.Change())
 	var e *Error
 	switch {
@@ -38,6 +34,10 @@ func (c *Client) revokeToken(ctx context.Context, id string, until time.Time) er
 // changeAll has every cluster do what moves no money. lack are those that did not answer, which is an error that can be retried.
 // Errors: ErrClosed, *Error, refused with the reason.
 func (c *Client) changeAll(ctx context.Context, change ledger.Change) (lack []string, err error) {
+	return follow(c, func(c *Client) ([]string, error) { return c.changeEach(ctx, change) })
+}
+
+func (c *Client) changeEach(ctx context.Context, change ledger.Change) (lack []string, err error) {
 	errs := make([]error, len(c.topology.Clusters))
 	var wg sync.WaitGroup
 	for i := range errs {
