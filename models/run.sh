@@ -308,6 +308,19 @@ full  fail read3.pml -DNT=2 -DNRD=2 -DINTRA -DONESHARD -DBUG_OWNASK
 full  fail read3.pml -DNT=2 -DNRD=2 -DINTRA -DONESHARD -DBUG_EARLYASK
 full  reach read3.pml -DNT=2 -DNRD=2 -DINTRA -DONESHARD -DREACH1
 full  reach read3.pml -DNT=2 -DNRD=2 -DINTRA -DONESHARD -DREACH2
+small pass handover.pml
+full  pass handover.pml -DCRASHES=2 -DVICTIMS=3
+small fail handover.pml -DBUG_NOFENCE
+small fail handover.pml -DBUG_FORGET
+small fail handover.pml -DBUG_REPLAY
+small fail handover.pml -DBUG_EARLY
+small fail handover.pml -DBUG_DEAF
+small fail handover.pml -DBUG_CHECKPOINT
+small fail handover.pml -DBUG_DISMISS
+small fail handover.pml -DBUG_ELECTED
+small fail handover.pml -DBUG_RESUME
+small reach handover.pml -DREACH1
+small reach handover.pml -DREACH2
 small pass restore.pml
 small pass restore.pml -DNS=3
 small fail restore.pml -DBUG_LEFTOUT

@@ -217,6 +217,10 @@ const (
 	EventsByPresentTable
 	InheritedEvents
 	ChildInEarlierAudit
+	ScanCrossesSplit
+	LearnerUnfenced
+	LearnersRemovedEarly
+	ChildFounds
 )
 
 // Info describes a planted bug.
@@ -442,6 +446,10 @@ func All() []Info {
 		{EventsByPresentTable, "events-by-present-table", "the present table decides which shard reports a transfer from before a split", ""},
 		{InheritedEvents, "inherited-events", "a child also reports the events of the rows that it inherited", ""},
 		{ChildInEarlierAudit, "child-in-earlier-audit", "the audit of a time before a split lists the child beside its parent", ""},
+		{ScanCrossesSplit, "scan-crosses-split", "a scan of the history is answered although the table changed while it waited", ""},
+		{LearnerUnfenced, "learner-unfenced", "a learner stores the parent's entries behind SPLIT", "handover.pml BUG_NOFENCE"},
+		{LearnersRemovedEarly, "learners-removed-early", "the parent stops feeding the learners as soon as it has applied SPLIT", "handover.pml BUG_DISMISS"},
+		{ChildFounds, "child-founds", "the empty servers of a child found a cluster of their own", ""},
 	}
 }
 

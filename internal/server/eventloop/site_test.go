@@ -60,6 +60,7 @@ type node struct {
 	replace  bool
 	failed   error // why it stopped by itself
 	installs int
+	aheadNs  int64 // of its clock
 }
 
 // newSite starts the cluster C1 and waits until it has opened the bank.
@@ -177,7 +178,7 @@ func (s *site) empty(id shard.ServerID) {
 // live carries out a server's steps until it waits or dies.
 func (s *site) live(n *node) {
 	for {
-		step, err := n.server.Next(Reading{WallNs: 1})
+		step, err := n.server.Next(Reading{WallNs: 1 + n.aheadNs})
 		switch step.Do {
 		case Send:
 			s.send(n, step.Output)

@@ -223,17 +223,22 @@ func TestReplayTakesNothingFromTheParent(t *testing.T) {
 	s.finish()
 }
 
-// parentAppend returns an append to the child's first voter with an empty entry that follows SPLIT.
+// parentAppend returns a heartbeat for the child's first voter, and an append of an entry that follows SPLIT.
 func parentAppend(t *testing.T, from uint64, h ledger.Handover, term uint64) *wire.Raft {
 	const protobufForm = 1
-	data, err := proto.MarshalOptions{}.MarshalAppend([]byte{protobufForm}, &raftpb.Message{
-		Type: raftpb.MsgApp.Enum(), From: &from, To: &h.Voters[0], Term: &term, Index: &h.Entry.Index, LogTerm: &h.Entry.Term,
-		Entries: []*raftpb.Entry{{Index: new(h.Entry.Index + 1), Term: &term}}, Commit: new(h.Entry.Index + 1),
-	})
-	if err != nil {
-		t.Fatal(err)
+	frame, next := &wire.Raft{Shard: h.Plan.Split.Parent, From: from, To: h.Voters[0]}, h.Entry.Index+1
+	for _, m := range []*raftpb.Message{
+		{Type: raftpb.MsgHeartbeat.Enum()},
+		{Type: raftpb.MsgApp.Enum(), Index: &h.Entry.Index, LogTerm: &h.Entry.Term, Entries: []*raftpb.Entry{{Index: &next, Term: &term}}, Commit: &next},
+	} {
+		m.From, m.To, m.Term = &frame.From, &frame.To, &term
+		data, err := proto.MarshalOptions{}.MarshalAppend([]byte{protobufForm}, m)
+		if err != nil {
+			t.Fatal(err)
+		}
+		frame.Messages = append(frame.Messages, data)
 	}
-	return &wire.Raft{Shard: h.Plan.Split.Parent, From: from, To: h.Voters[0], Messages: [][]byte{data}}
+	return frame
 }
 
 // The parent has removed a learner that lacks SPLIT. It catches up from the child's log, or from its checkpoint.
@@ -259,6 +264,9 @@ func TestLaggingLearnerVotes(t *testing.T) {
 	s.cutAtSplit(3, 4)
 	s.crash = func(n *node) bool { return n.id == 4 && s.nodes[2].split() }
 	s.until("SPLIT is applied", s.isSplit)
+	if !s.nodes[2].group().IsLeader() {
+		t.Error("the learner has not voted at once")
+	}
 	s.kill(1)
 	s.until("the child has a leader", func() bool { return s.leader(2) != nil })
 	s.finish()
@@ -332,6 +340,17 @@ func TestElectionAloneDoesNotEndTheHandover(t *testing.T) {
 	s.kill(2)
 	s.drop = nil
 	s.until("the others have a leader", func() bool { return s.leader(2) != nil })
+	s.finish()
+}
+
+// A new leader need not hear from the child again: the learners that are left may be dead.
+func TestNewLeaderFinishesRemovingLearners(t *testing.T) {
+	s := newSite(t, 1, 3)
+	s.begin(1, 3)
+	s.until("two learners are removed", func() bool { return s.isSplit() && len(s.leader(1).group().Members().Learners) == 1 })
+	s.isolate(s.servers(2)...)
+	s.kill(s.leader(1).id)
+	s.until("the handover ends", s.finished)
 	s.finish()
 }
 
@@ -506,6 +525,21 @@ func TestStalledLearnerDoesNotHoldTheLog(t *testing.T) {
 		t.Errorf("the parent keeps %d bytes of log", got)
 	}
 	s.finish()
+}
+
+func TestLearnersClocksDoNotCount(t *testing.T) {
+	s := newSite(t, 1, 1)
+	s.configure(1, 3)
+	s.log(ledger.StepAccept)
+	for _, id := range s.servers(2)[:2] {
+		s.empty(id)
+		s.nodes[id].aheadNs = 3600e9
+		s.start(id)
+	}
+	s.pay(30)
+	if g := s.leader(1).group(); len(g.Members().Learners) != 2 || g.Time() != 1 || len(g.Peers()) != 0 {
+		t.Errorf("members %x, time %d, peers %+v", g.Members(), g.Time(), g.Peers())
+	}
 }
 
 func TestNoSplitOntoAFullDisk(t *testing.T) {

@@ -1,5 +1,6 @@
 // Package raftgroup runs Raft for one replica. It drives raft.RawNode, forms and joins clusters,
-// replaces members, transfers checkpoints to replicas that are far behind, and detects lost data.
+// replaces members, splits clusters, transfers checkpoints to replicas that are far behind, and detects
+// lost data.
 //
 // It knows entries as bytes with index and term. It knows nothing of transfers, votes or clients: package replica does,
 // and uses this one, never the other way round. It sees the applied state through the interface State.
@@ -19,6 +20,9 @@
 // A raft id is server << 32 | incarnation. The incarnation is drawn with the data directory, so a new directory is a new member: an
 // emptied server has forgotten its votes. MEMBERS on disk keeps the founders, by which a cluster is known. Who takes part now is
 // replicated state.
+//
+// In a split, the servers of the child follow the parent as learners (learner.go), and the parent's leader hands over to them
+// (handover.go). The child continues the parent's log, so it keeps the parent's founders.
 //
 // The package does no I/O, reads no clock and starts no goroutine. The raft library draws election jitter from crypto/rand.Reader.
 //
