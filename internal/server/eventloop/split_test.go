@@ -135,7 +135,7 @@ func TestCrashAtEveryStep(t *testing.T) {
 		t.Run(c.name, func(t *testing.T) {
 			stride := 1
 			if testing.Short() {
-				stride = 7
+				stride = 19
 			}
 			for step := 0; ; step += stride {
 				s := newSite(t, uint64(step), c.parents)
@@ -430,6 +430,24 @@ func TestEmptiedLearnerIsAddedAgain(t *testing.T) {
 	s.finish()
 }
 
+func TestRolledBackLearnerStops(t *testing.T) {
+	s := newSite(t, 1, 1)
+	s.begin(1, 3)
+	s.kill(4)
+	n := s.nodes[2]
+	s.pay(10)
+	before := n.fs.CrashClone(vfs.CrashCloneCfg{})
+	s.pay(10)
+	s.kill(2)
+	n.fs = before
+	s.start(2)
+	if s.until("the learner stops", func() bool { return n.failed != nil }); !errors.Is(n.failed, raftgroup.ErrRolledBack) {
+		t.Fatal(n.failed)
+	}
+	s.empty(2)
+	s.finish()
+}
+
 func TestEmptiedAfterSplit(t *testing.T) {
 	s := newSite(t, 1, 1)
 	s.begin(1, 3)
@@ -451,6 +469,9 @@ func TestEmptiedAfterSplit(t *testing.T) {
 
 // Servers of a child and a grandchild are replaced, from the log of the founding cluster or from a checkpoint.
 func TestSplitAgainAndReplace(t *testing.T) {
+	if testing.Short() {
+		t.Skip("splits three times and replaces six servers, twice")
+	}
 	for _, segmentBytes := range []int64{8 << 10, 2 << 20} {
 		s := newSite(t, 1, 3)
 		s.segmentBytes = segmentBytes
