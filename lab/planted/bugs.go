@@ -220,7 +220,6 @@ const (
 	ScanCrossesSplit
 	LearnerUnfenced
 	LearnersRemovedEarly
-	ChildFounds
 )
 
 // Info describes a planted bug.
@@ -449,7 +448,6 @@ func All() []Info {
 		{ScanCrossesSplit, "scan-crosses-split", "a scan of the history is answered although the table changed while it waited", ""},
 		{LearnerUnfenced, "learner-unfenced", "a learner stores the parent's entries behind SPLIT", "handover.pml BUG_NOFENCE"},
 		{LearnersRemovedEarly, "learners-removed-early", "the parent stops feeding the learners as soon as it has applied SPLIT", "handover.pml BUG_DISMISS"},
-		{ChildFounds, "child-founds", "the empty servers of a child found a cluster of their own", ""},
 	}
 }
 

@@ -50,17 +50,17 @@ type site struct {
 
 // node is one server and its disk.
 type node struct {
-	id       shard.ServerID
-	topology *shard.Topology // its configuration file, which a later split does not change
-	fs       *vfs.MemFS
-	tables   map[string]*store.MemoryTable
-	server   *Server // nil: down
-	inbox    []Input
-	due      bool
-	replace  bool
-	failed   error // why it stopped by itself
-	installs int
-	aheadNs  int64 // of its clock
+	id             shard.ServerID
+	topology       *shard.Topology // its configuration file, which a later split does not change
+	fs             *vfs.MemFS
+	tables         map[string]*store.MemoryTable
+	server         *Server // nil: down
+	inbox          []Input
+	due            bool
+	replace, force bool
+	failed         error // why it stopped by itself
+	installs       int
+	aheadNs        int64 // of its clock
 }
 
 // newSite starts the cluster C1 and waits until it has opened the bank.
@@ -141,7 +141,7 @@ func (s *site) start(id shard.ServerID) {
 		s.t.Fatal(err)
 	}
 	n.server, n.failed = New(Options{
-		Dir: dir, Random: s.random.Uint64(), Replace: n.replace,
+		Dir: dir, Random: s.random.Uint64(), Replace: n.replace, Force: n.force,
 		Store:   store.Options{Table: n.table, Window: 64, CacheBytes: 4096, FilterBytes: 4096},
 		Log:     raftlog.Options{SegmentBytes: s.segmentBytes},
 		Keeper:  store.KeeperOptions{EveryBytes: 16 << 10, MaxLogBytes: s.maxLogBytes},

@@ -70,9 +70,10 @@ func TestNewServersWaitAndNeverFound(t *testing.T) {
 	s := newSite(t, 1, 3)
 	s.configure(1, 3)
 	s.drop = func(from, to shard.ServerID, _ wire.Message) bool { return from <= 3 != (to <= 3) }
-	s.startAll(2)
 	for _, id := range s.servers(2) {
-		s.nodes[id].server.o.Force = true
+		s.empty(id)
+		s.nodes[id].force = true
+		s.start(id)
 	}
 	s.tick(100)
 	s.wantSays(4, "is waiting to hear from the leader of C1")
