@@ -141,22 +141,30 @@ func (r *run) check(what string, err error) {
 	}
 }
 
-// build builds the program, with the planted bug if one is named, and prepares its bank.
-func (r *run) build(dir string) {
-	var flags, env []string
+// buildProgram builds the program, with the planted bug if one is named. Its servers need env.
+func buildProgram(t *testing.T, dir string) (program string, env []string, err error) {
+	var flags []string
 	if *plant != "" {
 		bug, ok := planted.Named(*plant)
 		if !ok {
-			r.t.Fatalf("no planted bug is called %q", *plant)
+			t.Fatalf("no planted bug is called %q", *plant)
 		}
-		mutated, err := overlay.Write("../..", r.t.TempDir())
-		r.must(err)
+		mutated, err := overlay.Write("../..", t.TempDir())
+		if err != nil {
+			return "", nil, err
+		}
 		flags, env = []string{"-overlay", mutated}, []string{"RAFTBANK_PLANTED=" + *plant}
-		r.t.Logf("planted: %s (in the clients too: %v)", bug.What, planted.Plant(bug.Bug))
+		t.Logf("planted: %s (in the clients too: %v)", bug.What, planted.Plant(bug.Bug))
 	}
-	var err error
-	r.program, err = process.Build(dir, "raftbank", flags...)
+	program, err = process.Build(dir, "raftbank", flags...)
+	return program, env, err
+}
+
+// build builds the program and prepares its bank.
+func (r *run) build(dir string) {
+	program, env, err := buildProgram(r.t, dir)
 	r.must(err)
+	r.program = program
 	r.bank, err = process.NewBank(r.program, dir, nil)
 	r.must(err)
 	r.bank.Flags, r.bank.Env = []string{"--allow-faults", "--log-segment", "1"}, env

@@ -37,6 +37,7 @@ const (
 // splitRun is what TestSplits collects over all its banks.
 type splitRun struct {
 	program string
+	env     []string // of its servers
 	random  *rand.Rand
 	done    int
 	counts  map[string]int
@@ -72,7 +73,7 @@ func TestSplits(t *testing.T) {
 	}
 	t.Logf("seed %d, in %s, which is kept after a failure", seed, dir)
 	r := &splitRun{random: rand.New(rand.NewPCG(seed, 0)), counts: map[string]int{}, times: map[string][]time.Duration{}}
-	if r.program, err = process.Build(dir, "raftbank"); err != nil {
+	if r.program, r.env, err = buildProgram(t, dir); err != nil {
 		t.Fatal(err)
 	}
 	for n := 1; r.done < *splits && !t.Failed(); n++ {
@@ -85,6 +86,9 @@ func TestSplits(t *testing.T) {
 	for _, what := range slices.Sorted(maps.Keys(r.times)) {
 		all := slices.Sorted(slices.Values(r.times[what]))
 		t.Logf("%-40s median %8s, longest %8s, of %d", what, all[len(all)/2].Round(time.Millisecond), all[len(all)-1].Round(time.Millisecond), len(all))
+	}
+	if r.done >= 2*splitsPerBank && r.counts["splits in which a checkpoint was fetched"] == 0 {
+		t.Error("no new server has fetched a checkpoint")
 	}
 	if !t.Failed() {
 		_ = os.RemoveAll(dir)
@@ -106,12 +110,17 @@ func (r *splitRun) runBank(t *testing.T, dir string) {
 	}()
 	b.must(os.WriteFile(b.founding, []byte(config.Format(b.Topology)), 0o600))
 	b.Configs = map[int]string{2: b.founding, 3: b.founding, 5: b.founding, 8: b.founding}
-	if r.random.IntN(2) == 0 { // the new servers then need a checkpoint
+	b.Env = r.env
+	truncated := r.done/splitsPerBank%2 == 1
+	if truncated {
 		b.Flags = []string{"--log-segment", "1", "--checkpoint-size", "1", "--max-log", "1"}
 	}
 	b.must(b.Start(b.All()...))
 	b.serving()
 	b.openAccounts()
+	if truncated {
+		b.fillLogs()
+	}
 	b.steady, b.victim = b.startPayer(), b.startPayer()
 	defer func() { b.steady.Kill(); b.victim.Kill() }()
 	b.awaitPayments()
@@ -156,6 +165,21 @@ func (b *growingBank) openAccounts() {
 	}
 	for a := client.Account(25); a <= 3000; a += 25 {
 		b.accounts = append(b.accounts, a)
+	}
+}
+
+// fillLogs makes every cluster truncate its log, so that new servers need a checkpoint. Its
+// transfers are all refused, and change no balance.
+func (b *growingBank) fillLogs() {
+	for _, c := range b.Topology.Clusters {
+		transfers := make([]client.Transfer, 5000)
+		for range 10 {
+			for i := range transfers {
+				transfers[i] = client.Transfer{ID: client.NewID(), From: client.Account(c.Range.First), To: client.Account(c.Range.First + 1), Amount: client.Units(99)}
+			}
+			_, err := b.Client.TransferBatch(context.Background(), transfers)
+			b.must(err)
+		}
 	}
 }
 
@@ -261,6 +285,9 @@ func (b *growingBank) split() {
 	b.serving()
 	if got := b.Client.Topology(); got.Version() != b.Topology.Version() {
 		b.t.Fatalf("the bank has the splits %v, want %v", got.Splits(), b.Topology.Splits())
+	}
+	if slices.ContainsFunc(b.Status().Cluster(int(s.Child)).Servers, func(s client.ServerStatus) bool { return s.Counters["snapshot_parts_taken"] > 0 }) {
+		b.counts["splits in which a checkpoint was fetched"]++
 	}
 	b.awaitPayments()
 	p.to = time.Now()
