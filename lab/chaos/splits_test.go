@@ -177,8 +177,10 @@ func (b *growingBank) fillLogs() {
 			for i := range transfers {
 				transfers[i] = client.Transfer{ID: client.NewID(), From: client.Account(c.Range.First), To: client.Account(c.Range.First + 1), Amount: client.Units(99)}
 			}
-			_, err := b.Client.TransferBatch(context.Background(), transfers)
-			b.must(err)
+			results, err := b.Client.TransferBatch(context.Background(), transfers)
+			if len(results) == 0 || slices.ContainsFunc(results, func(r client.Result) bool { return r.Outcome != client.Aborted }) {
+				b.t.Fatalf("not every transfer was refused: %v", err)
+			}
 		}
 	}
 }

@@ -85,6 +85,11 @@ func TestGrowUnderStart(t *testing.T) {
 	}
 	stop := start()
 	b.want(0, "grow C1 --prepare", "starts the new servers")
+	_, err = process.Await(runBound, "start runs server 12", func() (bool, string) {
+		_, err := os.Stat(b.DataDir(12))
+		return err == nil, fmt.Sprint(err)
+	})
+	b.must(err)
 	b.want(0, "grow --cancel", "Removed C4")
 	want(t, command(t, "", "grow", "C2", "--yes", "--timeout", "50s", "--data-dir", b.Dir), 0, "Split C2 into C2 and C4", "1501-2000")
 	b.want(0, "transfer 1 2000 1")

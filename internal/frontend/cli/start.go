@@ -21,6 +21,7 @@ import (
 	"raftbank/client"
 	"raftbank/internal/client/clienthook"
 	"raftbank/internal/core/shard"
+	"raftbank/internal/frontend/cli/deploy"
 	"raftbank/internal/frontend/cli/exit"
 	"raftbank/internal/frontend/cli/supervisor"
 	"raftbank/internal/storage/datadir"
@@ -91,7 +92,7 @@ func (a *App) runStart(ctx context.Context, s startArgs) error {
 		Topology: a.Topology, ConfigPath: a.ConfigPath, DataDir: s.DataDir, LogLevel: s.LogLevel,
 		Log: a.Err, Notef: a.notef, Warnf: a.tellf,
 		Reload:    watchConfig(cmp.Or(a.ConfigPath, ownConfig(s.DataDir))),
-		Cancelled: func(ctx context.Context, id shard.ID) bool { return a.lacksCluster(ctx, access, id) },
+		Cancelled: func(ctx context.Context, c shard.Cluster) bool { return a.lacksCluster(ctx, access, c) },
 	})
 	if err != nil {
 		return err
@@ -158,7 +159,7 @@ func watchConfig(path string) func() (string, *shard.Topology) {
 }
 
 // lacksCluster reports whether the bank confirms that it neither has a cluster nor plans to add it.
-func (a *App) lacksCluster(ctx context.Context, access *bankAccess, id shard.ID) bool {
+func (a *App) lacksCluster(ctx context.Context, access *bankAccess, cluster shard.Cluster) bool {
 	token, err := access.ownToken()
 	if err != nil {
 		return false
@@ -170,8 +171,9 @@ func (a *App) lacksCluster(ctx context.Context, access *bankAccess, id shard.ID)
 	defer done()
 	v, err := c.Status(ctx)
 	leaderless := slices.ContainsFunc(v.Shards, func(s client.ShardStatus) bool { return s.Leader == nil })
-	planned := v.Growth() != nil && v.Growth().Child == int(id)
-	return err == nil && !leaderless && !planned && c.Topology().Cluster(id) == nil
+	open := deploy.UnderWay(v)
+	planned := open != nil && open.Parent == cluster.Parent && open.Child == cluster.Shard && slices.Equal(open.Servers, cluster.Servers)
+	return err == nil && !leaderless && !planned && c.Topology().Cluster(cluster.Shard) == nil
 }
 
 // claim locks the data directory and checks that every port is free. An existing directory is

@@ -45,7 +45,7 @@ type BankOptions struct {
 	// Reload returns the configuration and its file if that has changed, and otherwise nil.
 	Reload func() (path string, t *shard.Topology)
 	// Cancelled reports whether the bank surely neither has a cluster nor plans to add it.
-	Cancelled func(context.Context, shard.ID) bool
+	Cancelled func(context.Context, shard.Cluster) bool
 }
 
 // Client is what a Bank needs to find out whether its servers are ready.

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"os"
+	"slices"
 	"time"
 
 	"raftbank/internal/core/shard"
@@ -15,19 +16,30 @@ const configPoll = 250 * time.Millisecond
 // followSplits starts the servers of clusters that are added to the configuration, and stops those
 // of a cancelled split, until ctx ends.
 func (b *Bank) followSplits(ctx context.Context, watchers map[shard.ID]*watcher) {
+	var t *shard.Topology
 	for pause(ctx, configPoll) {
-		path, t := b.o.Reload()
-		if t == nil {
-			continue
+		path, read := b.o.Reload()
+		changed := read != nil
+		if changed {
+			t = read
+			b.mu.Lock()
+			b.o.ConfigPath = path
+			b.mu.Unlock()
 		}
-		b.mu.Lock()
-		b.o.ConfigPath = path
-		b.mu.Unlock()
 		for id, w := range watchers {
-			if c := t.Cluster(id); w.cluster.Parent != 0 && (c == nil || c.Parent != w.cluster.Parent) && b.o.Cancelled(ctx, id) {
+			if t == nil || b.present.Cluster(id) != nil {
+				continue
+			}
+			c := t.Cluster(id)
+			listed := c != nil && c.Parent == w.cluster.Parent && slices.Equal(c.Servers, w.cluster.Servers)
+			if !listed && b.o.Cancelled(ctx, w.cluster) {
 				b.discard(w)
 				delete(watchers, id)
+				changed = true
 			}
+		}
+		if !changed {
+			continue
 		}
 		for _, c := range t.Clusters {
 			if c.Parent == 0 || watchers[c.Shard] != nil {
