@@ -42,6 +42,7 @@ var rights = map[any]keys.Rights{
 
 	ledger.ChangeOpenWithMetadata: keys.Accounts,
 	ledger.ChangeSetWithMetadata:  keys.Accounts,
+	ledger.ChangeEraseMetadata:    keys.Accounts,
 
 	wire.QueryFinality:     keys.Read,
 	wire.QueryPastAccounts: keys.Read,
