@@ -73,7 +73,7 @@ func (c *Client) EraseMetadata(ctx context.Context, a Account) (erased bool, err
 		case len(infos) == 0:
 			return false, c.noAccount(a)
 		case infos[0].Metadata == nil: // an earlier call may have failed halfway
-			return false, c.eraseInheritedMetadata(ctx, a)
+			return false, c.eraseInheritedMetadata(ctx, a, infos[0].Version)
 		}
 		v := Settings{Version: infos[0].Version, State: infos[0].State, Metadata: &Metadata{}}
 		if v.CreditLine, err = ParseAmount(infos[0].CreditLine); err == nil {

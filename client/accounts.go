@@ -279,7 +279,7 @@ func (c *Client) ChangeAccount(ctx context.Context, a Account, v Settings) error
 	if err := c.following(func(c *Client) error { return c.changeAccount(ctx, a, v) }); err != nil || v.Metadata == nil {
 		return err
 	}
-	return c.eraseInheritedMetadata(ctx, a)
+	return c.eraseInheritedMetadata(ctx, a, v.Version)
 }
 
 func (c *Client) changeAccount(ctx context.Context, a Account, v Settings) error {

@@ -45,12 +45,12 @@ func (c *Client) eraseSome(ctx context.Context, ids []ID) (known []bool, err err
 }
 
 // eraseInheritedMetadata erases the copies of an account's earlier metadata that splits have left on
-// other clusters. Call it only after the account's own cluster has replaced or erased that metadata.
-func (c *Client) eraseInheritedMetadata(ctx context.Context, a Account) error {
+// other clusters. The account's own cluster must have replaced or erased what the versions up to through have set.
+func (c *Client) eraseInheritedMetadata(ctx context.Context, a Account, through uint32) error {
 	return c.following(func(c *Client) error {
 		home, _ := c.routes.Shard(shard.Account(a))
 		relatives := slices.DeleteFunc(c.routes.Shards(), func(s shard.ID) bool { return s == home || c.founderOf(s) != c.founderOf(home) })
-		_, err := c.eraseOn(ctx, relatives, []ledger.Change{ledger.EraseMetadata(shard.Account(a))}, "the account's earlier metadata")
+		_, err := c.eraseOn(ctx, relatives, []ledger.Change{ledger.EraseMetadata(shard.Account(a), through)}, "the account's earlier metadata")
 		return err
 	})
 }

@@ -3,6 +3,7 @@ package sim
 import (
 	"encoding/binary"
 	"fmt"
+	"math"
 	"strings"
 
 	"raftbank/internal/core/ledger"
@@ -27,7 +28,7 @@ func (l *workload) eraseCopies(c *clientProc, s *submission) {
 	}
 	l.soon(c, millisecond, func() {
 		for _, cluster := range c.view().Clusters {
-			l.change(c, cluster.Shard, ledger.EraseMetadata(shard.Account(binary.LittleEndian.Uint64(s.change[1:]))))
+			l.change(c, cluster.Shard, ledger.EraseMetadata(shard.Account(binary.LittleEndian.Uint64(s.change[1:])), math.MaxUint32))
 		}
 	})
 }

@@ -33,7 +33,7 @@ const (
 	ChangeOpenWithMetadata ChangeKind = 10 // currency 4, credit line 16, length of the name 1, name, metadata
 	ChangeSetWithMetadata  ChangeKind = 11 // as ChangeSet, then metadata (metadata.go)
 
-	ChangeEraseMetadata ChangeKind = 12 // account 8
+	ChangeEraseMetadata ChangeKind = 12 // account 8, version 4
 )
 
 // MaxChangeBytes bounds a Change.

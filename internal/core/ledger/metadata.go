@@ -41,15 +41,15 @@ func (s *State) eraseMetadataAt(a shard.Account, position uint64) {
 }
 
 // EraseMetadata returns the change that erases the metadata which an account had when a split moved
-// it away from a shard. It is for the other shards, after the account's own has replaced that text:
-// until then a restore may need their copy.
-func EraseMetadata(a shard.Account) Change {
-	return binary.LittleEndian.AppendUint64([]byte{byte(ChangeEraseMetadata)}, uint64(a))
+// it away from a shard, if a version up to through has set it. It is for the other shards, after the
+// account's own has replaced that text. Later text may be current, and a backup has only one copy of it.
+func EraseMetadata(a shard.Account, through uint32) Change {
+	return binary.LittleEndian.AppendUint32(binary.LittleEndian.AppendUint64([]byte{byte(ChangeEraseMetadata)}, uint64(a)), through)
 }
 
 // eraseInheritedMetadata applies EraseMetadata. Only the newest text of the account is left to erase.
 func (s *State) eraseInheritedMetadata(r *codec.Reader) Result {
-	a := shard.Account(r.Uint64())
+	a, through := shard.Account(r.Uint64()), r.Uint32()
 	if r.End() != nil {
 		return Result{Code: ResultNoEffect, Reason: ReasonNoAccount}
 	}
@@ -60,7 +60,7 @@ func (s *State) eraseInheritedMetadata(r *codec.Reader) Result {
 	s.settings.Complete()
 	var row Row
 	newest := uint64(0)
-	for key := (SettingsKey{a, 1}); ; key.Version++ {
+	for key := (SettingsKey{a, 1}); key.Version <= through; key.Version++ {
 		position, ok := s.settings.Get(key)
 		if !ok {
 			break

@@ -140,7 +140,7 @@ func (b *twins) openOrChange() {
 	b.both(func(w *world) {
 		now, _ := w.home(a).Account(a)
 		w.do(w.home(a).Shard(), changeCommand(Settings{Account: a, Version: now.Version, CreditLine: Units(b.last), SetsMetadata: true, Metadata: text}.Change()))
-		w.everywhere(EraseMetadata(a))
+		w.everywhere(EraseMetadata(a, now.Version))
 	})
 }
 

@@ -159,7 +159,7 @@ func TestInheritedMetadataIsErasedAfterAFetch(t *testing.T) {
 	for _, r := range []*splitReplica{parent, fresh} {
 		has := func() bool { return bytes.Contains(r.state.RawRows(0, 1000), []byte("private")) }
 		before := has()
-		if r.change(ledger.EraseMetadata(200)); !before || has() {
+		if r.change(ledger.EraseMetadata(200, 1)); !before || has() {
 			t.Errorf("the text is there before the erasure: %t, and after it: %t", before, has())
 		}
 	}
