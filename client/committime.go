@@ -1,6 +1,10 @@
 package client
 
-import "time"
+import (
+	"time"
+
+	"raftbank/internal/core/api"
+)
 
 // committedAt returns a transfer's commit time, which is the time of its last vote. Entries of the
 // kind "commit" only record that afterwards. They have the commit time itself, which matters if a
@@ -12,7 +16,7 @@ func committedAt(r *TransferRecord) time.Time {
 	lastNs := int64(0)
 	for i := range r.Shards {
 		s := &r.Shards[i]
-		if s.State == string(Aborted) { // the id was used there for another transfer
+		if s.State == string(Aborted) || s.State == api.StateMoved { // the id was used there for another transfer
 			continue
 		}
 		for _, e := range s.Entries {

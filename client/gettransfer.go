@@ -160,7 +160,7 @@ func contentOf(t *ShardTransfer) (content, bool) {
 // is missing can change it.
 func judgeTransfer(out *TransferRecord) (final bool) {
 	contents := map[content]*ShardTransfer{}
-	tombs, silent, reason := 0, 0, Reason("")
+	tombs, moved, silent, reason := 0, 0, 0, Reason("")
 	for i := range out.Shards {
 		t := &out.Shards[i]
 		if !t.Up {
@@ -170,11 +170,13 @@ func judgeTransfer(out *TransferRecord) (final bool) {
 			contents[r] = t
 		} else if t.State == string(Aborted) {
 			tombs, reason = tombs+1, Reason(t.Reason)
+		} else if t.State == api.StateMoved {
+			moved++
 		}
 	}
 	out.Outcome, out.Reason = NotFound, ""
 	switch {
-	case tombs > 0 && tombs == len(out.Shards):
+	case tombs > 0 && tombs+moved == len(out.Shards):
 		out.Outcome, out.Reason = Aborted, reason
 	case tombs > 0:
 		out.Outcome, out.Reason = Undecided, reason
@@ -231,7 +233,10 @@ func judgeContent(shards []ShardTransfer, r content, parts []int) (outcome Outco
 		own, has := contentOf(t)
 		switch {
 		case t.State == "none":
-		case has && own != r, t.State == api.StateMoved: // what moved away from a participant is another content
+		case t.State == api.StateMoved: // that is another content, and its new shard may not have answered yet
+			outcome, reason = Aborted, ReasonIDConflict
+			known = known && !slices.ContainsFunc(shards, func(t ShardTransfer) bool { return !t.Up })
+		case has && own != r:
 			outcome, reason = Aborted, ReasonIDConflict
 		case t.State == string(Aborted):
 			outcome, reason = Aborted, Reason(t.Reason)

@@ -101,6 +101,11 @@ func (b *Bank) log(s shard.ID, e entry) {
 
 // sign certifies votes under a shard's present table.
 func (b *Bank) sign(s shard.ID, votes ...txn.Vote) txn.Block {
+	for i := range votes { // a transfer that committed on one shard has two participants only after a split
+		if o, _ := b.states[s].Lookup(votes[i].ID); votes[i].Fact == ledger.FactCommitted && o.VotePos == o.FinalPos && b.states[s].Version() > shard.FirstVersion {
+			votes[i].TimeNs = o.DateNs
+		}
+	}
 	return b.Keys.SignAt(s, b.states[s].Version(), txn.Stamp{}, votes)
 }
 

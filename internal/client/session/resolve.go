@@ -180,6 +180,13 @@ func (s *resolution) answerOf(clusters []*cluster, c *txn.Coordinator) (a txn.An
 // resolveUnseen handles an id for which every shard has answered and none has the records.
 func (e *Engine) resolveUnseen(o *op) {
 	s := o.resolution
+	// The id of a vote that moved in a split is no outcome. No shard has its records only if a
+	// restore has discarded the vote.
+	for i := range s.results {
+		if s.results[i].Reason == ledger.ReasonMoved {
+			s.results[i] = wire.Result{}
+		}
+	}
 	tombs := 0
 	s.reason = ledger.ReasonCancelled
 	if !slices.ContainsFunc(s.results, func(r wire.Result) bool { return r.State == ledger.Aborted }) {

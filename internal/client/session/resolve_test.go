@@ -80,3 +80,24 @@ func TestDroppedDeferral(t *testing.T) {
 		}
 	}
 }
+
+// TestMovedVoteThatARestoreDiscarded: the parent still keeps the id of a vote that moved to its child.
+// That is no outcome, and the transfer can be sent again.
+func TestMovedVoteThatARestoreDiscarded(t *testing.T) {
+	w := newWorld(t, Options{})
+	w.ups(1, 4)
+	w.ops[w.e.Resolve(w.id("a"))] = "a"
+	w.flush()
+	for _, f := range w.sent {
+		res := wire.Result{Code: ledger.ResultState}
+		if f.to == 1 {
+			res.State, res.Reason, res.Content = ledger.Aborted, ledger.ReasonMoved, &wire.Content{Digest: ledger.Digest{1}}
+		}
+		w.e.StepReply(f.to, &wire.Reply{Request: wire.HeaderOf(f.m).Request, Status: wire.StatusOK, Results: []wire.Result{res}})
+	}
+	w.sent = nil
+	w.run()
+	if out := w.out.String(); !strings.Contains(out, "done a not found") || strings.Contains(out, "CANCEL") {
+		t.Errorf("want the id to stay unused:\n%s", out)
+	}
+}
