@@ -203,6 +203,35 @@ func TestAnEarlierTransferKeepsItsKind(t *testing.T) {
 	})
 }
 
+// TestMoneyInTransitSurvivesASplit audits every moment around transfers from before the upgrade,
+// which each cluster has dated by its own clock.
+func TestMoneyInTransitSurvivesASplit(t *testing.T) {
+	inBubble(t, Options{}, func(t *testing.T, n *network, c *Client) {
+		ctx := t.Context()
+		n.set(func() { n.bank.StepNs = 1 })
+		start := lastTime(t, c, 1)
+		mustTransfer(t, c, 1, 9, 1) // C1's clock is now ahead
+		must(c.Transfer(ctx, Transfer{From: 9, To: 11, Amount: Units(2), And: []Part{{From: 1, To: 12, Amount: Units(1)}}}))
+		must(c.Transfer(ctx, Transfer{From: 11, To: 10, Amount: Units(3), And: []Part{{From: 10, To: Fees, Amount: Units(1)}}}))
+		n.set(n.bank.Recover)
+		n.set(n.bank.RaiseLevel)
+		for range 8 {
+			must(c.EraseText(ctx, ID{1})) // an entry on every cluster
+		}
+		audits := func() (all []PastAudit) {
+			for ns := range time.Duration(8) {
+				all = append(all, must(c.AuditAt(ctx, start.Add(ns), AuditAtOptions{})))
+			}
+			return all
+		}
+		before := audits()
+		n.set(func() { n.bank.Split(1) })
+		if after := audits(); asJSON(after) != asJSON(before) || !strings.Contains(asJSON(before), `"not_posted":["C1"]`) {
+			t.Errorf("the audits were\n%s\nand are now\n%s", asJSON(before), asJSON(after))
+		}
+	})
+}
+
 // TestErasureRacesWithASplit splits before, between and after the clusters' answers. C3 has split
 // already, so C1, C3 and C4 have copies.
 func TestErasureRacesWithASplit(t *testing.T) {
