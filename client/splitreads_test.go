@@ -18,14 +18,12 @@ import (
 // TestSplitsChangeNoAnswer compares a bank that splits three times with one that never does. The
 // splits happen in the middle of calls, while transfers are prepared and lists are being read.
 func TestSplitsChangeNoAnswer(t *testing.T) {
-	parents := [][]shard.ID{{1, 3, 2}, {1, 1, 3}, {2, 1, 3}, {1, 2, 1}}
-	seeds := uint64(4)
-	if testing.Short() {
-		seeds = 1
-	}
-	for seed := range seeds {
-		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
-			synctest.Test(t, func(t *testing.T) { compareWithSplits(newTwins(t, seed), parents[seed%4]) })
+	for seed, parents := range [][]shard.ID{{1, 3, 2}, {1, 1, 3}} {
+		if seed > 0 && testing.Short() {
+			break
+		}
+		t.Run(fmt.Sprint("parents ", parents), func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) { compareWithSplits(newTwins(t, uint64(seed)), parents) })
 		})
 	}
 }

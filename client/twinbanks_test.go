@@ -156,18 +156,19 @@ func newTwins(t *testing.T, seed uint64) *twins {
 	return w
 }
 
-// tick lets both clients finish their work, and advances the banks' time.
+// tick finishes the transfers that the clients have decided, as leaders would, and advances the time.
 func (w *twins) tick() {
-	time.Sleep(time.Second) // of the bubble's clock
 	synctest.Wait()
-	for _, op := range w.grown.prepared() { // leaders finish what a client's FINISH missed at a split
-		if !slices.ContainsFunc(w.open, func(open ledger.Operation) bool { return open.ID() == op.ID() }) {
-			w.grown.finish(op, 1)
-			w.grown.finish(op, 2)
-		}
-	}
 	w.now = w.now.Add(time.Minute)
-	w.both(func(b *indexedBank) { b.set(func() { b.bank.NowNs = w.now.UnixNano() }) })
+	w.both(func(b *indexedBank) {
+		for _, op := range b.prepared() {
+			if !slices.ContainsFunc(w.open, func(open ledger.Operation) bool { return open.ID() == op.ID() }) {
+				b.finish(op, 1)
+				b.finish(op, 2)
+			}
+		}
+		b.set(func() { b.bank.NowNs = w.now.UnixNano() })
+	})
 }
 
 func (w *twins) both(do func(*indexedBank)) {
