@@ -217,7 +217,6 @@ const (
 	EventsByPresentTable
 	InheritedEvents
 	ChildInEarlierAudit
-	ScanCrossesSplit
 	LearnerUnfenced
 	LearnersRemovedEarly
 )
@@ -445,7 +444,6 @@ func All() []Info {
 		{EventsByPresentTable, "events-by-present-table", "the present table decides which shard reports a transfer from before a split", ""},
 		{InheritedEvents, "inherited-events", "a child also reports the events of the rows that it inherited", ""},
 		{ChildInEarlierAudit, "child-in-earlier-audit", "the audit of a time before a split lists the child beside its parent", ""},
-		{ScanCrossesSplit, "scan-crosses-split", "a scan of the history is answered although the table changed while it waited", ""},
 		{LearnerUnfenced, "learner-unfenced", "a learner stores the parent's entries behind SPLIT", "handover.pml BUG_NOFENCE"},
 		{LearnersRemovedEarly, "learners-removed-early", "the parent stops feeding the learners as soon as it has applied SPLIT", "handover.pml BUG_DISMISS"},
 	}
