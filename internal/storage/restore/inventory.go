@@ -19,7 +19,7 @@ type inventory struct {
 	bank     [16]byte
 	best     map[shard.ID]*member    // the one with the most up-to-date log
 	given    map[shard.ServerID]bool // servers with a usable directory
-	learners map[shard.ID]bool       // new clusters of which a server was found that had not reached the split
+	unusable map[shard.ID]bool       // clusters with a directory that was left out because it lacks a split
 	known    []knowledge
 	leftOut  []error
 }
@@ -29,6 +29,7 @@ type knowledge struct {
 	path  string
 	shard shard.ID
 	entry ledger.EntryID
+	split bool // the directory is a child's, and the entry is its SPLIT
 }
 
 // members returns the best member of each cluster that has one, by shard.
@@ -56,7 +57,7 @@ func (in *inventory) read(paths []string, t *shard.Topology) error {
 	for _, path := range slices.SortedStableFunc(slices.Values(paths), func(a, b string) int { return cmp.Compare(ids[a].Shard, ids[b].Shard) }) {
 		m, err := openMember(path, ids[path], table)
 		if errors.Is(err, errLearner) {
-			in.learners[ids[path].Shard] = true
+			in.unusable[ids[path].Shard] = true
 		}
 		if errors.Is(err, datadir.ErrDamaged) || errors.Is(err, errNeverIn) || errors.Is(err, errLearner) {
 			in.leftOut = append(in.leftOut, fmt.Errorf("%s: %s", path, datadir.What(err)))
@@ -70,15 +71,40 @@ func (in *inventory) read(paths []string, t *shard.Topology) error {
 		}
 		in.keep(m, ids[path])
 	}
+	for _, child := range in.members() {
+		in.leaveOutForkedParent(child, table)
+	}
 	return nil
+}
+
+// leaveOutForkedParent leaves out a parent that was rolled back to before its child's SPLIT and has
+// continued from there. Its history then comes from the child. If another directory of the parent
+// contradicts it too, the operator chooses between those two.
+func (in *inventory) leaveOutForkedParent(child *member, table shard.Map) {
+	origin, _ := child.state.Origin()
+	parent := in.best[origin.Parent]
+	if parent == nil {
+		return
+	}
+	own, shared := historyIn(parent, origin.Parent, table), historyIn(child, origin.Parent, table)
+	ofParent := func(k knowledge) bool { return k.shard == origin.Parent && !k.split }
+	if own.has(origin.Entry) || shared.outdoes(own) && shared.has(parent.committed()) ||
+		slices.ContainsFunc(in.known, func(k knowledge) bool { return ofParent(k) && !own.has(k.entry) }) {
+		return
+	}
+	in.leftOut = append(in.leftOut, fmt.Errorf("%s: %s was restored from a copy that lacks the split of %s, and has run since. What it accepted after that is lost",
+		parent.path, origin.Parent, child.state.Shard()))
+	in.known, in.unusable[origin.Parent] = slices.DeleteFunc(in.known, ofParent), true
+	delete(in.best, origin.Parent)
+	_ = parent.close() // it was only read
 }
 
 // keep notes what a member knows, and closes it or the one that it outdoes.
 func (in *inventory) keep(m *member, id datadir.Identity) {
 	in.given[id.Server] = true
-	in.known = append(in.known, knowledge{m.path, id.Shard, m.committed()})
+	in.known = append(in.known, knowledge{m.path, id.Shard, m.committed(), false})
 	if origin, ok := m.state.Origin(); ok {
-		in.known = append(in.known, knowledge{m.path, origin.Parent, origin.Entry})
+		in.known = append(in.known, knowledge{m.path, origin.Parent, origin.Entry, true})
 	}
 	other := in.best[id.Shard]
 	if other != nil && !m.further(other) {
@@ -110,7 +136,7 @@ func (in *inventory) topology(configured *shard.Topology) (*shard.Topology, erro
 
 // history returns the longest history of a cluster that any directory has.
 func (in *inventory) history(t *shard.Topology, c *shard.Cluster) (best history, err error) {
-	if in.best[c.Shard] == nil && !in.learners[c.Shard] && !in.handingOver(c) {
+	if in.best[c.Shard] == nil && !in.unusable[c.Shard] && !in.handingOver(c) {
 		return best, fmt.Errorf("no usable data directory for %s: at least one of its servers (%s) must have survived. If none has, restore from a backup%s", c.Shard, serversOf(c), why(in.leftOut))
 	}
 	for _, m := range in.members() {

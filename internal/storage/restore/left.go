@@ -71,7 +71,7 @@ func recordedDecimals(t *shard.Topology, found map[shard.ID]*member) (all map[st
 // Errors: a cluster has none; one is of another bank, in use or damaged; the configuration is another one.
 func OpenLeft(paths []string, t *shard.Topology) (l *Left, err error) {
 	l = &Left{books: &books{lost: map[shard.ID][]ledger.Lost{}, point: &backup.Point{}}}
-	in := &inventory{best: map[shard.ID]*member{}, given: map[shard.ServerID]bool{}, learners: map[shard.ID]bool{}}
+	in := &inventory{best: map[shard.ID]*member{}, given: map[shard.ServerID]bool{}, unusable: map[shard.ID]bool{}}
 	defer func() {
 		if err = thrown(recover(), err); err != nil {
 			for _, m := range in.members() {

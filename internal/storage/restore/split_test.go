@@ -115,7 +115,7 @@ func (b *grownBank) dir(s shard.ID, entries, committed int) string {
 	if err != nil {
 		b.t.Fatal(err)
 	}
-	err = l.Append(&raftpb.HardState{Term: new(uint64(1)), Vote: new(uint64(0)), Commit: new(uint64(committed))}, b.logs[s][:entries], true)
+	err = l.Append(&raftpb.HardState{Term: b.logs[s][entries-1].Term, Vote: new(uint64(0)), Commit: new(uint64(committed))}, b.logs[s][:entries], true)
 	if err := errors.Join(err, l.Close(), d.Close()); err != nil {
 		b.t.Fatal(err)
 	}
@@ -126,6 +126,14 @@ func (b *grownBank) whole(s shard.ID) string { return b.dir(s, len(b.logs[s]), l
 
 func (b *grownBank) upTo(s shard.ID, mark string) string {
 	return b.dir(s, b.marks[mark], b.marks[mark])
+}
+
+// rolledBack writes a directory of C1 that was put back to before the split, and has elected a leader since.
+func (b *grownBank) rolledBack() string {
+	whole, n := b.logs[1], b.marks["learning"]
+	defer func() { b.logs[1] = whole }()
+	b.logs[1] = append(whole[:n:n], &raftpb.Entry{Index: new(uint64(n + 1)), Term: new(uint64(2))})
+	return b.whole(1)
 }
 
 // wantPaid checks that a restored bank has applied exactly the payments with the given ids.
@@ -188,6 +196,7 @@ func TestSurvivorsOfASplit(t *testing.T) {
 		{"only a learner has SPLIT, uncommitted", b.grown, []string{b.upTo(1, "learning"), b.upTo(2, "old table"), b.dir(3, split, split-1)}, 2, []byte{1, 2, 3}, 2},
 		{"the new servers died in the handover", b.founding, []string{b.upTo(1, "handover"), b.upTo(2, "old table")}, 3, []byte{1, 2, 3, 4}, 0},
 		{"the parent lost SPLIT", b.grown, []string{b.upTo(1, "learning"), b.whole(2), b.whole(3)}, 3, []byte{1, 2, 3, 5, 6, 7}, 1},
+		{"the parent lost SPLIT and was started", b.grown, []string{b.rolledBack(), b.whole(2), b.whole(3)}, 3, []byte{1, 2, 3, 5, 6, 7}, 1},
 		{"only a slow learner is left of the child", b.grown, []string{b.whole(1), b.whole(2), b.upTo(3, "learning")}, 3, []byte{1, 2, 3, 4, 6, 7}, 2},
 		{"both sides lost SPLIT", b.grown, []string{b.upTo(1, "learning"), b.whole(2), b.upTo(3, "learning")}, 3, []byte{1, 2, 3, 7}, 3},
 		{"the third cluster lost the table", b.grown, []string{b.whole(1), b.upTo(2, "old table"), b.whole(3)}, 3, []byte{1, 2, 3, 4, 5, 6, 7}, 1},
@@ -208,6 +217,9 @@ func TestSurvivorsOfASplit(t *testing.T) {
 	}
 	if _, err := OpenLeft([]string{b.whole(1), b.whole(2)}, b.founding); err == nil || !strings.Contains(err.Error(), "no usable data directory for C3") {
 		t.Errorf("a forgotten cluster that has served: %v", err)
+	}
+	if _, err := OpenLeft([]string{b.rolledBack(), b.whole(1), b.whole(2), b.whole(3)}, b.grown); err == nil || !strings.Contains(err.Error(), "only one of the two") {
+		t.Errorf("a directory of the parent that was rolled back, and one that was not: %v", err)
 	}
 }
 
