@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"testing"
 	"time"
 
@@ -69,9 +70,12 @@ func testGrow(p *page, b *bank) {
 
 // testInDoubt resolves a payment whose second cluster was unavailable.
 func testInDoubt(p *page, b *bank) {
-	p.press("Kill server 7")
-	p.shows("Server 7 killed")
-	p.press("Kill server 8")
+	// The leader stays: a client that has lost its connection to it would not start the payment.
+	leader := *send[client.Status](p.t, b, "GET /v1/status", "").Cluster(3).Leader
+	followers := slices.DeleteFunc([]int{7, 8, 9}, func(n int) bool { return n == leader })
+	for _, n := range followers {
+		send[record](p.t, b, "POST /demo/faults", fmt.Sprintf(`{"line":"Kill %d"}`, n))
+	}
 	sent := make(chan struct{})
 	go func() {
 		defer close(sent)
@@ -80,7 +84,7 @@ func testInDoubt(p *page, b *bank) {
 	p.shows("C3 is unavailable.", "A payment is in doubt")
 	p.press("Resolve")
 	key := evaluate[string](p, "document.querySelector('[data-action=resolve]').dataset.key")
-	send[record](p.t, b, "POST /demo/faults", `{"line":"Restart 7"}`)
+	send[record](p.t, b, "POST /demo/faults", fmt.Sprintf(`{"line":"Restart %d"}`, followers[0]))
 	p.press("Resolve now")
 	outcome := p.until("/The payment is (aborted|committed)/.exec(probe.text())?.[1]")
 	equal(p.t, "the payment's status", b.get(p.t, "transfers/"+key).Status, outcome)
