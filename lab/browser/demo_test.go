@@ -81,7 +81,8 @@ func testInDoubt(p *page, b *bank) {
 		defer close(sent)
 		_, _, _ = b.try("PUT", "/v1/transfers/doubtful", `{"parts":[{"from":"50","to":"2050","amount":"1"}]}`) // the outcome is read below
 	}()
-	p.shows("C3 is unavailable.", "A payment is in doubt")
+	p.until("/C3 is (unavailable|not serving requests)/.test(probe.text())") // the latter once the leader has stepped down
+	p.shows("A payment is in doubt")
 	p.press("Resolve")
 	key := evaluate[string](p, "document.querySelector('[data-action=resolve]').dataset.key")
 	send[record](p.t, b, "POST /demo/faults", fmt.Sprintf(`{"line":"Restart %d"}`, followers[0]))

@@ -91,8 +91,8 @@ var (
 	holdStates     = &valueSet{name: "HoldStatus", doc: "Whether a hold is active.", values: strings.Fields("held ended")}
 	abortReasons   = &valueSet{name: "AbortReason", doc: "Why a transfer was aborted.", values: append(refusals(), codeIDConflict)}
 	entryResults   = &valueSet{name: "StatementEntryResult", doc: "What a statement entry did.", values: strings.Fields("opening posted reserved announced released held hold_ended")}
-	stepKinds      = &valueSet{name: "TransferStepKind", doc: "What a cluster recorded.", values: strings.Fields("intra prepare commit abort tombstone erase")}
-	stepOutcomes   = &valueSet{name: "TransferStepOutcome", doc: "A cluster's vote or decision.", values: strings.Fields("committed yes no aborted")}
+	stepKinds      = &valueSet{name: "TransferStepKind", doc: "What a cluster recorded.", values: strings.Fields("intra prepare commit abort tombstone erase moved")}
+	stepOutcomes   = &valueSet{name: "TransferStepOutcome", doc: "A cluster's vote or decision.", values: strings.Fields("committed yes no aborted moved")}
 	eventTypes     = &valueSet{name: "EventType", doc: "What an event reports.", values: strings.Fields("committed hold_placed hold_extended hold_ended account_opened account_changed")}
 	holdEnds       = &valueSet{name: "HoldEnd", doc: "Why a hold ended.", values: strings.Fields("captured released expired")}
 	serverRoles    = &valueSet{name: "ServerRole", doc: "A server's role in its cluster.", values: strings.Fields("leader follower candidate learner unknown")}

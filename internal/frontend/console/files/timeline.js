@@ -30,7 +30,9 @@ export function timelineCard(steps, selectedID, signal) {
  * Returns one row for each thing that a cluster did with a transfer.
  * @param {api.Transfer} transfer
  */
-const rowsOf = (transfer) => (transfer.steps ?? []).filter((row) => !row.later && row.kind !== "erase");
+const rowsOf = (transfer) => (transfer.steps ?? [])
+  .filter((row) => !row.later && row.kind !== "erase" && row.outcome !== "moved")
+  .map((row) => ({ ...row, cluster: row.written_by ?? row.cluster }));
 
 /**
  * Returns a time in microseconds. Date has only milliseconds.
@@ -82,6 +84,8 @@ function verdict({ status, refund_of }, lanes, tookUs) {
   if (status !== "committed") return ["Refused.", "No cluster has moved money."];
   const verb = refund_of ? "Refunded" : "Paid";
   if (lanes.length === 1 && lanes[0].length === 1) return [`${verb} in one log entry.`, "Only one cluster was involved."];
+  const heir = lanes.find((lane) => lane[0].kind === "commit");
+  if (heir) return [`${verb} in ${duration(tookUs)}.`, `${heir[0].cluster} was split off in between, and took over its parent's vote. It was applied once.`];
   const elected = lanes.filter((lane) => lane.some((row) => row.term !== lane[0].term)).map((lane) => lane[0].cluster);
   return [tookUs ? `${verb} in ${duration(tookUs)}.` : `${verb}.`, elected.length
     ? `${listed(elected)} elected a leader in between, which went on with the same log. It was applied once.`
