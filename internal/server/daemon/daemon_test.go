@@ -49,6 +49,7 @@ type cluster struct {
 	attempt     uint64                  // of an operator to replace a server
 	monitors    map[shard.ServerID]*Monitor
 	files       map[shard.ServerID]*shard.Topology // configurations that differ from topology
+	token       string                             // of ask
 }
 
 // process is one run of a node.
@@ -161,7 +162,7 @@ func (c *cluster) ask(id shard.ServerID, m wire.Message) (*wire.Reply, error) {
 	server, part, _ := c.topology.Server(id)
 	ctx, cancel := context.WithTimeout(context.Background(), wait)
 	defer cancel()
-	conn, _, err := transport.Dial(ctx, server.Addr, wire.Hello{})
+	conn, _, err := transport.Dial(ctx, server.Addr, wire.Hello{Token: c.token})
 	if err != nil {
 		return nil, err
 	}

@@ -3,14 +3,20 @@ package daemon
 import (
 	"encoding/json"
 	"fmt"
+	"path/filepath"
 	"regexp"
 	"strings"
 	"testing"
+	"time"
+
+	"github.com/cockroachdb/pebble/v2/vfs"
 
 	"raftbank/internal/core/api"
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/wire"
+	"raftbank/internal/network/keys"
+	"raftbank/internal/storage/datadir"
 	"raftbank/internal/support/freeport"
 )
 
@@ -39,52 +45,42 @@ func (c *cluster) shows(id shard.ServerID, want map[string]float64) {
 	})
 }
 
-// TestSplitWithoutReconfiguring splits C1 while the old servers have a configuration without the new
-// cluster, and then restarts them with one that lacks it and one that contradicts it.
-func TestSplitWithoutReconfiguring(t *testing.T) {
-	t.Parallel()
-	c := newBank(t, 2, 1)
+// prepareSplit gives only server 3 a configuration in which it is split off C1, as C3.
+func (c *cluster) prepareSplit() (grown *shard.Topology, plan api.Plan) {
 	ports, err := freeport.Take(1)
 	if err != nil {
-		t.Fatal(err)
+		c.t.Fatal(err)
 	}
-	newServer := shard.Server{ID: 3, Addr: fmt.Sprintf("127.0.0.1:%d", ports[0])}
-	grown, _ := c.topology.Grow(shard.Split{Parent: 1, Child: 3, Servers: []shard.Server{newServer}})
-	wrong, _ := c.topology.Grow(shard.Split{Parent: 2, Child: 3, Servers: []shard.Server{{ID: 3, Addr: "127.0.0.1:1"}}})
+	addr := fmt.Sprintf("127.0.0.1:%d", ports[0])
+	if grown, err = c.topology.Grow(shard.Split{Parent: 1, Child: 3, Servers: []shard.Server{{ID: 3, Addr: addr}}}); err != nil {
+		c.t.Fatal(err)
+	}
 	c.files = map[shard.ServerID]*shard.Topology{1: c.topology, 2: c.topology, 3: grown}
 	c.monitors = map[shard.ServerID]*Monitor{1: NewMonitor(), 2: NewMonitor(), 3: NewMonitor()}
-	c.start(1)
-	c.start(2)
-	c.transfer(1, 10)
+	return grown, api.Plan{Version: 2, Parent: 1, Child: 3, Servers: []api.PlanServer{{ID: 3, Addr: addr}}}
+}
 
-	plan := c.grow(api.GrowOpen, api.Plan{Version: 2, Parent: 1, Child: 3, Servers: []api.PlanServer{{ID: 3, Addr: newServer.Addr}}}).Open
-	c.shows(1, map[string]float64{"split planned": 1, "placement_version": 1, "accounts": 10, "learner": 0})
-	c.start(3)
-	c.shows(3, map[string]float64{"learner": 1, "serving": 0, "has_leader": -1})
-	if err := c.monitors[3].Ready(); err == nil || !strings.Contains(err.Error(), "raftbank grow") {
-		t.Errorf("the readiness of a server that waits for its split: %v", err)
-	}
-	c.running[3].cancel()
-	if err := c.ended(3); err != nil {
-		t.Fatal(err)
-	}
-	c.grow(api.GrowAccept, *plan)
-	c.shows(1, map[string]float64{"split planned": 0, "split copying": 1, "split_progress_ratio": 0})
-	c.start(3)
-	c.shows(3, map[string]float64{"learner": 0, "serving": 1, "has_leader": 1, "placement_version": 2, "accounts": 5})
-	c.shows(1, map[string]float64{"split copying": 0, "split handover": 0, "placement_version": 2, "accounts": 5})
-	c.shows(2, map[string]float64{"placement_version": 2, "accounts": 10})
-	c.waitFor("each step in the log", func() (bool, string) {
-		log := c.running[1].log.String()
-		return regexp.MustCompile(`(?s)split planned.*split started.*split logged.*"split finished" .* parent=C1 child=C3`).MatchString(log), log
-	})
-
-	c.stopAll()
-	c.topology, c.files[2] = grown, wrong
-	for id := range c.files {
+// restart stops those of the servers that run, and starts them all.
+func (c *cluster) restart(ids ...shard.ServerID) {
+	c.t.Helper()
+	for _, id := range ids {
+		if p := c.running[id]; p != nil {
+			p.cancel()
+			if err := c.ended(id); err != nil {
+				c.t.Fatal(err)
+			}
+		}
 		c.start(id)
 	}
-	// The client sends no FINISH, so C2 and C3 must reach each other to commit.
+	for _, id := range ids {
+		c.shows(id, map[string]float64{"serving": 1})
+	}
+}
+
+// payFromChild prepares a transfer on C3 and C2, and waits until they have finished it. It sends no
+// FINISH, so they must reach each other.
+func (c *cluster) payFromChild() {
+	c.t.Helper()
 	record := ledger.Transfer{ID: ledger.TransferID{2}, Debit: 6, Credit: 11, Amount: ledger.Units(1)}.Record()
 	for _, id := range []shard.ServerID{3, 2} {
 		c.waitFor("a vote", func() (bool, string) {
@@ -95,9 +91,105 @@ func TestSplitWithoutReconfiguring(t *testing.T) {
 	for _, id := range []shard.ServerID{3, 2} {
 		c.shows(id, map[string]float64{"prepared_transfers": 0})
 	}
+}
+
+// TestSplitWithoutReconfiguring splits C1 while the old servers have a configuration without the new
+// cluster, and then restarts them with one that lacks it and one that contradicts it.
+func TestSplitWithoutReconfiguring(t *testing.T) {
+	t.Parallel()
+	c := newBank(t, 2, 1)
+	grown, plan := c.prepareSplit()
+	wrong, _ := c.topology.Grow(shard.Split{Parent: 2, Child: 3, Servers: []shard.Server{{ID: 3, Addr: "127.0.0.1:1"}}})
+	c.start(1)
+	c.start(2)
+	c.transfer(1, 10)
+
+	plan = *c.grow(api.GrowOpen, plan).Open
+	c.shows(1, map[string]float64{"split planned": 1, "placement_version": 1, "accounts": 10, "learner": 0})
+	c.start(3)
+	c.shows(3, map[string]float64{"learner": 1, "serving": 0, "has_leader": -1})
+	if err := c.monitors[3].Ready(); err == nil || !strings.Contains(err.Error(), "raftbank grow") {
+		t.Errorf("the readiness of a server that waits for its split: %v", err)
+	}
+	c.running[3].cancel()
+	if err := c.ended(3); err != nil {
+		t.Fatal(err)
+	}
+	c.grow(api.GrowAccept, plan)
+	c.shows(1, map[string]float64{"split planned": 0, "split copying": 1, "split_progress_ratio": 0})
+	c.start(3)
+	c.shows(3, map[string]float64{"learner": 0, "serving": 1, "has_leader": 1, "placement_version": 2, "accounts": 5})
+	c.shows(1, map[string]float64{"split copying": 0, "split handover": 0, "placement_version": 2, "accounts": 5})
+	c.shows(2, map[string]float64{"placement_version": 2, "accounts": 10})
+	c.waitFor("each step in the log", func() (bool, string) {
+		log := c.running[1].log.String()
+		return regexp.MustCompile(`(?s)split planned.*split started.*split logged.*"split finished" .* parent=C1 child=C3`).MatchString(log), log
+	})
+
+	c.topology, c.files[2] = grown, wrong
+	c.restart(1, 2, 3)
+	c.payFromChild()
 	for id, p := range c.running {
 		if log := p.log.String(); strings.Contains(log, "C3 from C2 (servers 3) in one, C3 from C1") != (id == 2) {
 			t.Errorf("only server 2 must report its configuration; server %s has logged:\n%s", id, log)
 		}
 	}
+}
+
+// TestSplitOfAProtectedBank splits while the servers sign with different keys of a rotation, and
+// then finishes the rotation.
+func TestSplitOfAProtectedBank(t *testing.T) {
+	t.Parallel()
+	c := newBank(t, 2, 1)
+	keyFile := filepath.Join(c.dir, keyFileName)
+	until := time.Now().Add(time.Hour)
+	must := func(err error) {
+		t.Helper()
+		if err != nil {
+			t.Fatal(err)
+		}
+	}
+	token := func(rights keys.Rights) string {
+		ring, err := datadir.KeyFile(vfs.Default, keyFile, "")
+		must(err)
+		text, err := keys.New(ring).Sign(keys.Token{Name: "test", ID: rights.String(), Rights: rights, From: time.Now(), Until: until})
+		must(err)
+		return text
+	}
+	rotate := func(restart ...shard.ServerID) {
+		_, _, err := ChangeKey(t.Context(), keyFile, c.topology)
+		must(err)
+		c.restart(restart...)
+	}
+	_, err := Init(InitOptions{KeyFile: keyFile})
+	must(err)
+	grown, plan := c.prepareSplit()
+	c.restart(1, 2)
+	revoked, operator := token(keys.Read), token(keys.Operate)
+	c.token = operator
+	c.askLeader(&wire.ChangeRequest{Changes: []ledger.Change{ledger.Revocation{Token: keys.Read.String(), Until: until.Unix()}.Change()}})
+	rotate(1, 2)
+	rotate(1)
+
+	plan = *c.grow(api.GrowOpen, plan).Open
+	c.grow(api.GrowAccept, plan)
+	c.restart(3)
+	c.shows(2, map[string]float64{"placement_version": 2})
+	c.topology = grown
+	wantAtChild := func(token, want string) {
+		t.Helper()
+		c.token = token
+		if _, err := c.ask(3, &wire.AdminRequest{Kind: wire.AdminStatus}); !strings.Contains(fmt.Sprint(err), want) {
+			t.Errorf("the new server answers %v, want %q", err, want)
+		}
+	}
+	wantAtChild(operator, "<nil>")
+	wantAtChild(revoked, "revoked")
+	wantAtChild("", "requires a token")
+
+	c.restart(2)
+	rotate(1, 2, 3)
+	wantAtChild(operator, keys.ErrStranger.Error())
+	c.token = token(keys.Transfer)
+	c.payFromChild()
 }
