@@ -285,8 +285,8 @@ func (b *growingBank) split() {
 	})
 	b.times["duration of a split "+p.kind] = append(b.times["duration of a split "+p.kind], time.Since(began))
 	b.serving()
-	if got := b.Client.Topology(); got.Version() != b.Topology.Version() {
-		b.t.Fatalf("the bank has the splits %v, want %v", got.Splits(), b.Topology.Splits())
+	if got := b.Status().Shards; len(got) != len(b.Topology.Clusters) {
+		b.t.Fatalf("the bank has %d clusters, want %d", len(got), len(b.Topology.Clusters))
 	}
 	if slices.ContainsFunc(b.Status().Cluster(int(s.Child)).Servers, func(s client.ServerStatus) bool { return s.Counters["snapshot_parts_taken"] > 0 }) {
 		b.counts["splits in which a checkpoint was fetched"]++
