@@ -110,6 +110,8 @@ type Coordinator struct {
 	recovery bool
 	// inherited: the table changed after a copy had left, so any participant may have inherited its effect.
 	inherited bool
+	// wasSingle: under an earlier table, the transfer had one participant.
+	wasSingle bool
 	decision  Decision
 	cause     ledger.Reason
 	// unrefused counts copies that left and were not surely refused: any of them may be appended.
@@ -344,6 +346,9 @@ func (c *Coordinator) OnAnswer(actions []Action, from shard.ID, a *Answer) []Act
 	switch {
 	case fact == ledger.FactCommitted:
 		c.explained.CommitNs = a.Vote.TimeNs
+		if c.wasSingle && a.Vote.TimeNs == 0 { // a certificate from before the split has no time
+			c.explained.CommitNs = a.CommitNs
+		}
 		return c.committed(actions, a)
 	case fact == ledger.FactAborted && (!refused || a.Account != 0):
 		c.explain(a)

@@ -47,6 +47,7 @@ func (c *Coordinator) Reroute(actions []Action, routing *ledger.Routing, m shard
 		return actions
 	}
 	old := c.roster
+	c.wasSingle = c.wasSingle || !c.Cross()
 	c.roster, c.inherited = roster{}, c.MayBeApplied()
 	c.route(routing)
 	c.OrderBy(m)
