@@ -270,6 +270,9 @@ func (k *checker) followRows(t *shardTruth) {
 		if rows[i].Kind == ledger.RowSplit {
 			t.changes = append(t.changes, tableChange{rows[i].Index, rows[i].Position, rows[i].TimeNs})
 		}
+		if rows[i].Kind == ledger.RowMoved && !rows[i].Later {
+			k.w.count("split", "votes with amounts on the bank's own accounts", 1)
+		}
 		if rows[i].Later || slices.Contains(noOutcome, rows[i].Kind) {
 			continue
 		}

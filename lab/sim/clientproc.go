@@ -191,6 +191,9 @@ func (c *clientProc) disarm() {
 
 // connected, down and receive hand over what happens to a connection.
 func (c *clientProc) connected(k *conn) {
+	if m := k.server.machine; m != nil && c.w.growing.hello {
+		c.driver.Adopt(c.w.keys.SignTable(m.State().Table().Splits()))
+	}
 	c.driver.Up(k.server.id, k)
 	c.soon()
 }

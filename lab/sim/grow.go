@@ -19,6 +19,9 @@ type growing struct {
 	wanted     int     // splits that are still to be begun
 	cancels    float64 // share of the expansions that their operator tries to cancel
 	aimed      float64 // chance of a fault at each moment of a split (nemesissplit.go)
+	// hello: clients get a server's table when they connect, as real ones do. Without it, they meet
+	// WRONG_SHARD after every restart.
+	hello bool
 }
 
 // expansion is a cluster that an operator wants to add.
@@ -38,6 +41,7 @@ func (w *world) planGrowth() {
 		return
 	}
 	g.wanted, g.cancels = pick(g.rng, []int{1, 2, 2}), pick(g.rng, []float64{0, 0, 0.5})
+	g.hello = g.rng.chance(0.5)
 	if w.o.may(faultAimed) {
 		g.aimed = pick(g.rng, []float64{0, 0.1, 0.3, 0.6})
 	}

@@ -87,6 +87,7 @@ func (n *nemesis) emptyLater(s *server) {
 			return
 		}
 		n.w.say(s.name(), "gets an empty disk")
+		n.w.count("split", "learners that started over with an empty disk", 1)
 		s.disk.wipe()
 		s.lost, s.suspect, s.synced = false, string(faultWipe), synced{}
 		s.start()

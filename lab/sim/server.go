@@ -390,6 +390,9 @@ func (s *server) serves() {
 		s.former, s.joined = nil, true
 	} else {
 		s.w.recovery("installed a checkpoint of another replica")
+		if s.machine.State().Following() {
+			s.w.count("split", "checkpoints that learners installed", 1)
+		}
 	}
 	if s.machine == nil && s.life.Replica() != nil {
 		s.serving = s.w.now

@@ -43,6 +43,25 @@ func TestSeeds(t *testing.T) {
 	t.Logf("%+v", totals)
 }
 
+// TestSeedsWithSplits is a smoke test too.
+func TestSeedsWithSplits(t *testing.T) {
+	totals := Counts{}
+	for seed := range uint64(4) {
+		o := Options{Seed: seed, DurationMs: shortMs, Splits: true}
+		r := Run(o, nil)
+		totals.Add(r.Counts)
+		if v := r.Violation; v != nil {
+			t.Errorf("seed %d: %s at %d ms: %s\nrepeat: %s --trace", seed, v.Check, v.AtMs, v.Text, r.Repeat)
+		}
+		if seed == 1 && Run(o, io.Discard).TraceHash != r.TraceHash {
+			t.Errorf("seed %d has another trace hash in a second run", seed)
+		}
+	}
+	if totals["split"]["splits"] == 0 {
+		t.Errorf("no bank was split: %+v", totals)
+	}
+}
+
 // TestSeedsThatFoundSomething runs the seeds of testdata/seeds.txt. Without -regressions it only
 // checks the file's syntax.
 func TestSeedsThatFoundSomething(t *testing.T) {

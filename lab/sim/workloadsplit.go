@@ -12,7 +12,7 @@ import (
 )
 
 // busyRounds bounds the extra work that keepBusy makes for one plan.
-const busyRounds = 8
+const busyRounds = 12
 
 // keepBusy makes work that is under way when a planned split happens: a vote on an account that
 // will move, which some client completes, resolves or cancels later, and a read that waits for it.
@@ -21,9 +21,11 @@ func (l *workload) keepBusy(parent *shardTruth, rounds int) {
 	if rounds == 0 || l.w.calm || r.Len() == 0 || parent.ref.handover == nil || parent.ref.stage != ledger.HandoverFollowing {
 		return
 	}
-	l.w.after(rng.between(0, second), func() { l.keepBusy(parent, rounds-1) })
+	l.w.after(rng.between(0, pick(rng, []int64{50 * millisecond, second})), func() { l.keepBusy(parent, rounds-1) })
 	k := l.between(r.Last, pick(rng, l.accounts))
-	if rng.chance(0.4) {
+	if len(l.clerks.accounts) > 1 && rng.chance(0.6) { // with fees, holds and captures
+		k = l.content(l.drawParts()...)
+	} else if rng.chance(0.4) {
 		k = l.drawSpread(l.newID())
 	}
 	if len(k.parts) > 1 {
