@@ -34,7 +34,7 @@ func plantedCommand() command {
 			"Exit codes: 0 every bug was caught, 7 a bug survived or a checker caught none.",
 		define: func(a *App, f *flag.FlagSet) func(context.Context, []string) error {
 			var p plantedArgs
-			listFlag(f, &p.bugs, "bugs", "comma-separated `NAMES` of the bugs to plant (default: all)")
+			listFlag(f, &p.bugs, "bugs", "comma-separated `NAMES` of the bugs to plant (default: all, except those that are left to a package test)")
 			f.IntVar(&p.seeds, "seeds", 2000, "try at most `COUNT` seeds per bug")
 			f.StringVar(&p.record, "record", "", "write the seeds that caught the bugs to `FILE`")
 			f.StringVar(&p.replay, "replay", "", "run the seeds in `FILE`, and up to 40 more for a bug that survives")
@@ -71,7 +71,9 @@ func (a *App) findCatches(ctx context.Context, p *plantedArgs) ([]catch, error) 
 	names := p.bugs
 	if names == nil {
 		for _, b := range planted.All() {
-			names = append(names, b.Name)
+			if _, byTest := planted.CaughtBy(b.Bug); !byTest {
+				names = append(names, b.Name)
+			}
 		}
 	}
 	for _, name := range names {

@@ -407,9 +407,6 @@ func (k *checker) row(t *shardTruth, r *ledger.Row) {
 		k.abortIsLegal(t, r)
 	case ledger.RowTombstone:
 		k.abortIsLegal(t, r)
-		if r.Reason == ledger.ReasonMoved {
-			k.leftBehind(t, r)
-		}
 	case ledger.RowHold, ledger.RowHoldEnd: // refShard knows holds
 	default:
 		panic("unreachable: row kind")

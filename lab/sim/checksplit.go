@@ -79,6 +79,9 @@ func (k *checker) followSteps(t *shardTruth, entry *ledger.Entry, before refPlac
 		w.nemesis.aim(now.handover.Split, nil)
 		w.after(0, func() { w.load.keepBusy(t, busyRounds) })
 	}
+	if n := t.state.Withholding(); n != 0 && t.ref.withheld(n) != ledger.ResultWithholding {
+		w.fail(CheckSnapshot, "%s still withholds for audit %d, which began under an older table", t.id, n)
+	}
 	if !t.state.Table().Equal(t.ref.smap) || !t.ref.smap.Equal(w.table.At(t.version())) {
 		w.violated(CheckPlacement, "%s has logged the splits %v, but the bank has had %v", t.id, t.state.Table().Splits(), w.table.Splits())
 		w.stopped = true // no checker can follow a shard that does not exist
@@ -134,6 +137,7 @@ func (k *checker) split(parent *shardTruth, s shard.Split) *shardTruth {
 	k.sidesAgree(parent, child)
 	k.countSplit(parent, child)
 	w.nemesis.aim(s, nil)
+	w.after(0, func() { w.load.exploitSplit(parent.id, child.id) })
 	for _, id := range child.state.Prepared() {
 		if w.calm {
 			k.staysNotPrepared(child, id)
@@ -234,15 +238,6 @@ func (k *checker) countSplit(parent, child *shardTruth) {
 	}
 	if w.load.clerks.upgrade.from != 0 {
 		w.count("split", "splits of an upgraded bank", 1)
-	}
-}
-
-// leftBehind takes the tombstone that a vote or a hold leaves on the side that has no part in it.
-func (k *checker) leftBehind(t *shardTruth, r *ledger.Row) {
-	for _, c := range k.w.load.byID[r.Record.ID()] {
-		if c.op.Digest() == r.Digest {
-			k.w.after(0, func() { k.w.load.exploitMove(t.id, c) })
-		}
 	}
 }
 

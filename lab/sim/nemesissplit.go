@@ -63,15 +63,15 @@ func (n *nemesis) separate(split shard.Split) {
 
 // writes is told of the entries that a server writes to its log, committed or not.
 func (n *nemesis) writes(s *server, entries []*raftpb.Entry) {
-	if n.w.growing.aimed == 0 {
-		return
-	}
 	plan := n.w.check.followed(s).ref.handover
 	if plan == nil {
 		return
 	}
 	if slices.ContainsFunc(entries, func(e *raftpb.Entry) bool { return e.GetType() == raftpb.EntryNormal && ledger.HoldsSplit(e.GetData()) }) {
 		n.aim(plan.Split, s)
+		if s.leads {
+			n.w.load.behindSplit(s)
+		}
 	}
 }
 

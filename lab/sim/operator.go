@@ -109,7 +109,7 @@ func (o *operator) answered(g *growth.Growth, r *session.Result) {
 		o.proc.after(growPollUs, func() { o.step(g) })
 		return
 	}
-	o.w.load.overhearPlan(r.Reply.Body)
+	o.w.load.overhearPlans(r.Reply.Body)
 	if err := g.Take(r.Reply); err != nil {
 		o.last = err.Error()
 		o.proc.after(0, o.refused)

@@ -75,13 +75,14 @@ type process struct {
 	// outdated is a peer that remembers more of this server than its disk holds; 0: none.
 	outdated shard.ServerID
 	arrived
-	waiting bool // life waits for what arrives
-	writing bool // a write is under way; life waits for it
-	woken   bool
-	leads   bool
-	checked uint64 // applied index up to which the checker has looked
-	skewNs  int64  // of the wall clock
-	driftUs int64  // of a tick
+	versions versions
+	waiting  bool // life waits for what arrives
+	writing  bool // a write is under way; life waits for it
+	woken    bool
+	leads    bool
+	checked  uint64 // applied index up to which the checker has looked
+	skewNs   int64  // of the wall clock
+	driftUs  int64  // of a tick
 	// dieSteps counts down the steps of life; at 0 the process dies. 0: never.
 	dieSteps  int
 	stepPower bool
@@ -219,6 +220,9 @@ func (s *server) tick() {
 func (s *server) receive(in input) {
 	if !s.up {
 		return
+	}
+	if s.w.o.Splits {
+		s.versions.asked(in)
 	}
 	s.inbox = append(s.inbox, in)
 	s.wake()
@@ -467,6 +471,9 @@ func (s *server) send(out *replica.Output) {
 		s.alarmed(out.Alarm)
 	}
 	s.emit(out.Sends)
+	if s.machine != nil {
+		s.versions.before = s.machine.State().Version()
+	}
 }
 
 // alarmed judges an alarm.
@@ -480,6 +487,9 @@ func (s *server) alarmed(text string) {
 func (s *server) emit(sends []raftgroup.Send) {
 	for i := range sends {
 		m := &sends[i]
+		if r, ok := m.Message.(*wire.Reply); ok {
+			s.w.check.answersAtItsVersion(s, requestKey{m.Server, m.Conn, r.Request}, r)
+		}
 		if m.Server != 0 {
 			if r, ok := m.Message.(*wire.Reply); ok {
 				s.w.check.statesFacts(s, r)

@@ -124,7 +124,7 @@ type workload struct {
 	nextID     uint64
 	blocks     []txn.Block // certificates that went over the network, for liars
 	tables     []txn.Table // likewise
-	plans      []api.Plan  // likewise, as the first shard has certified them
+	plans      []api.Plan  // likewise
 	traps      map[ledger.TransferID]*trap
 	open       int // resolveAll: what is not resolved yet
 	last       int // lastTransfers: what is not answered yet
@@ -153,6 +153,7 @@ func newWorkload(w *world) *workload {
 	}
 	if w.plan.liars && w.o.Splits {
 		w.after(3*second, l.lieAboutTables)
+		w.after(3*second, l.lieAboutPlans)
 	}
 	if w.plan.garbage {
 		w.after(3*second, l.litter)

@@ -1,6 +1,7 @@
 package sim
 
 import (
+	"bytes"
 	"encoding/json"
 	"slices"
 
@@ -48,14 +49,42 @@ func (l *workload) keepBusy(parent *shardTruth, rounds int) {
 	}
 }
 
-// exploitMove lets a liar ask for the tombstone that a moved vote has left on a shard. Its
-// certificate is real, and the other participants may still count that shard as one of them.
-func (l *workload) exploitMove(bystander shard.ID, k *content) {
+// behindSplit sends requests of the old version to a leader that has just written SPLIT, so that
+// they are admitted before that entry is applied, and logged or answered after it.
+func (l *workload) behindSplit(leader *server) {
+	w, rng := l.w, l.w.growing.rng
+	r := w.topology.Cluster(leader.shard).Range
+	if w.calm || w.loss.struck || r.Len() == 0 {
+		return
+	}
+	header := func() wire.Header { return w.header(rng.Uint64(), leader.shard) }
+	k := l.between(r.Last, pick(rng, l.accounts))
+	k.copied = true
+	inquiry := []wire.Inquiry{{ID: k.ID, Digest: k.op.Digest(), Participants: k.parts}}
+	for range 3 {
+		l.stranger(leader, rng.between(0, w.plan.delayMaxUs), pick(rng, []wire.Message{
+			&wire.PrepareRequest{Header: header(), Records: k.op, Digests: []ledger.Digest{k.op.Digest()}},
+			&wire.CancelRequest{Header: header(), IDs: []ledger.TransferID{k.ID}},
+			&wire.StatusRequest{Header: header(), IDs: []ledger.TransferID{k.ID}},
+			&wire.InquireRequest{Header: header(), Poison: rng.chance(0.5), Reason: ledger.ReasonTimedOut, Items: inquiry},
+			&wire.BalanceRequest{Header: header(), Strong: true, Accounts: []shard.Account{r.Last}},
+		}))
+	}
+}
+
+// exploitSplit lets a liar ask a parent for tombstones of prepared transfers in which it no longer
+// takes part. Their certificates are real, and the participants may still have the old table.
+func (l *workload) exploitSplit(parent, child shard.ID) {
 	if !l.w.plan.liars || l.w.calm {
 		return
 	}
-	l.traps[k.ID] = &trap{content: k, voted: true}
-	l.tombstoneOf(bystander, k, l.w.growing.rng.between(0, 50*millisecond))
+	for _, k := range l.order {
+		prepared := slices.ContainsFunc(k.parts, func(p shard.ID) bool { return l.w.check.truth(p).stateOf(k) == ledger.Prepared })
+		if prepared && slices.Contains(k.parts, child) && !slices.Contains(k.parts, parent) {
+			l.traps[k.ID] = &trap{content: k, voted: true}
+			l.tombstoneOf(parent, k, l.w.growing.rng.between(0, 10*millisecond))
+		}
+	}
 }
 
 // overhearTable keeps a signed table for liars.
@@ -72,7 +101,6 @@ func (l *workload) lieAboutTables() {
 		return
 	}
 	w.after(rng.between(0, 2*second), l.lieAboutTables)
-	l.lieAboutPlans()
 	invented := w.topology.NextSplit(pick(rng, w.topology.Clusters).Shard, "10.9.9.9")
 	if n := len(w.growing.expansions); n > 0 && !w.happened(w.growing.expansions[n-1]) && rng.chance(0.7) {
 		invented = w.growing.expansions[n-1].split // planned, but not made yet
@@ -99,21 +127,29 @@ func (l *workload) lieAboutTables() {
 	}
 }
 
-// overhearPlan keeps the open plan of a reply to an operator, for liars.
-func (l *workload) overhearPlan(body []byte) {
+// overhearPlans keeps the certified plans of a reply to an operator, for liars.
+func (l *workload) overhearPlans(body []byte) {
 	var r api.GrowReply
-	if json.Unmarshal(body, &r) == nil && r.Open != nil && !slices.ContainsFunc(l.plans, func(p api.Plan) bool { return p.Number == r.Open.Number }) {
-		l.plans = append(l.plans, *r.Open)
+	if json.Unmarshal(body, &r) != nil {
+		return
+	}
+	for _, plan := range []*api.Plan{r.Open, r.Plan} {
+		if plan != nil && !slices.ContainsFunc(l.plans, func(p api.Plan) bool { return bytes.Equal(p.Certificate, plan.Certificate) }) {
+			l.plans = append(l.plans, *plan)
+		}
 	}
 }
 
-// lieAboutPlans uses the certificate of an opened plan to close that plan, or to have it accepted
-// much later or with another number.
+// lieAboutPlans sends a plan that was opened or cancelled, maybe long ago, to be closed or
+// accepted, also under another number.
 func (l *workload) lieAboutPlans() {
-	if len(l.plans) == 0 {
+	rng := l.w.growing.rng
+	if l.w.calm {
 		return
 	}
-	rng := l.w.growing.rng
+	if l.w.after(rng.between(0, 500*millisecond), l.lieAboutPlans); len(l.plans) == 0 {
+		return
+	}
 	q := api.GrowRequest{Step: api.GrowClose, Plan: pick(rng, l.plans)}
 	to := l.w.table.First()
 	if rng.chance(0.6) {

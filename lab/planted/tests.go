@@ -1,0 +1,25 @@
+package planted
+
+// Test names the package test that catches a bug.
+type Test struct {
+	Package string // directory, from the root of the repository
+	Run     string // as for go test -run
+}
+
+// CaughtBy returns the test that catches a bug which simulations meet rarely or never, because it
+// needs an exact order of events or only causes a delay. Such a bug has no recorded seed.
+func CaughtBy(b Bug) (Test, bool) {
+	t, ok := caughtBy[b]
+	return t, ok
+}
+
+const (
+	eventloop = "internal/server/eventloop"
+	ledger    = "internal/core/ledger"
+	replica   = "internal/server/replica"
+	session   = "internal/client/session"
+	txn       = "internal/core/txn"
+)
+
+var caughtBy = map[Bug]Test{
+}

@@ -1,0 +1,58 @@
+package planted
+
+import (
+	"flag"
+	"maps"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	"raftbank/lab/planted/overlay"
+)
+
+var mutated = flag.Bool("mutated", false, "build package tests with the planted bugs and run them, as CI does")
+
+// TestPackageTestsCatchTheirBugs checks that each test of CaughtBy passes without its bug and fails with it.
+func TestPackageTestsCatchTheirBugs(t *testing.T) {
+	if !*mutated {
+		t.Skip("needs -mutated")
+	}
+	root, err := filepath.Abs("../..")
+	if err != nil {
+		t.Fatal(err)
+	}
+	dir := t.TempDir()
+	mutations, err := overlay.Write(root, dir)
+	if err != nil {
+		t.Fatal(err)
+	}
+	packages := map[string]bool{}
+	for _, test := range caughtBy {
+		packages["./"+test.Package] = true
+	}
+	build := exec.Command("go", append([]string{"test", "-c", "-vet=off", "-overlay", mutations, "-o", dir + "/"}, slices.Sorted(maps.Keys(packages))...)...)
+	build.Dir = root
+	if out, err := build.CombinedOutput(); err != nil {
+		t.Fatalf("build the tests with the mutations: %v\n%s", err, out)
+	}
+	run := func(test Test, bug string) (string, error) {
+		cmd := exec.Command(filepath.Join(dir, filepath.Base(test.Package)+".test"), "-test.run", test.Run, "-test.timeout", "2m")
+		cmd.Dir, cmd.Env = filepath.Join(root, test.Package), append(os.Environ(), "RAFTBANK_PLANTED="+bug)
+		out, err := cmd.CombinedOutput()
+		return string(out), err
+	}
+	for _, b := range All() {
+		test, ok := CaughtBy(b.Bug)
+		if !ok {
+			continue
+		}
+		if out, err := run(test, ""); err != nil {
+			t.Errorf("%s in %s fails without %s:\n%s", test.Run, test.Package, b.Name, out)
+		} else if out, _ := run(test, b.Name); !strings.Contains(out, "--- FAIL") {
+			t.Errorf("%s in %s does not catch %s:\n%s", test.Run, test.Package, b.Name, out)
+		}
+	}
+}

@@ -1,0 +1,54 @@
+package sim
+
+import (
+	"raftbank/internal/core/shard"
+	"raftbank/internal/core/wire"
+)
+
+// An answer under the wrong version does harm only if other messages come in a certain order. This
+// checker therefore tests the rule itself, on every reply.
+
+// versions is what a process was asked, in a run with splits.
+type versions struct {
+	requests map[requestKey]shard.Version
+	// before is the version that the server had at its previous output. Replies that were made
+	// before a table change may still leave with the output of that change.
+	before shard.Version
+}
+
+// requestKey names a request of a peer or of a client's connection.
+type requestKey struct {
+	peer          shard.ServerID
+	conn, request uint64
+}
+
+// asked notes the version of a request that only a shard of the same version may answer.
+func (v *versions) asked(in input) {
+	switch in.Message.(type) {
+	case *wire.TransferRequest, *wire.PrepareRequest, *wire.InquireRequest, *wire.StatusRequest, *wire.CancelRequest,
+		*wire.BalanceRequest, *wire.QueryRequest, *wire.AuditRequest, *wire.ChangeRequest:
+	default:
+		return
+	}
+	if v.requests == nil {
+		v.requests = map[requestKey]shard.Version{}
+	}
+	h := wire.HeaderOf(in.Message)
+	key := requestKey{in.Peer, in.Conn, h.Request}
+	if earlier, ok := v.requests[key]; ok && earlier != h.Placement {
+		v.requests[key] = 0 // a restarted peer has used the number again
+		return
+	}
+	v.requests[key] = h.Placement
+}
+
+// answersAtItsVersion: a server answers a request only under the table by which it was routed.
+func (k *checker) answersAtItsVersion(s *server, to requestKey, r *wire.Reply) {
+	asked := s.versions.requests[to]
+	if asked == 0 || s.machine == nil || len(r.Committed)+len(r.Voted)+len(r.Results)+len(r.Balances)+len(r.Body) == 0 {
+		return
+	}
+	if now := s.machine.State().Version(); asked < s.versions.before || asked > now {
+		k.w.fail(CheckPlacement, "%s has version %d of the table, but answers a request of version %d: %+v", s.name(), now, asked, r)
+	}
+}
