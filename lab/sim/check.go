@@ -217,6 +217,9 @@ func (k *checker) equalStates(t *shardTruth, s *server, applied uint64) {
 
 // apply takes an entry that was applied for the first time anywhere.
 func (k *checker) apply(t *shardTruth, e *raftpb.Entry) {
+	if o, ok := t.state.Origin(); ok && e.GetTerm() == o.Entry.Term {
+		k.w.fail(CheckLog, "%s commits entry %d, which the leader of %s wrote after SPLIT", t.id, e.GetIndex(), o.Parent)
+	}
 	t.entries = append(t.entries, e)
 	t.appliedAt = append(t.appliedAt, k.w.now)
 	k.w.count("bank", "log entries", 1)
