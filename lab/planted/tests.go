@@ -22,4 +22,23 @@ const (
 )
 
 var caughtBy = map[Bug]Test{
+	NewerTableBelieved:    {replica, "TestNewerCertificateIsIgnored"},
+	SignedAfterSplit:      {replica, "TestCertificateKeepsItsVersion"},
+	DeferralSurvivesSplit: {replica, "TestWaitsEndAtSplit"},
+	CopiesForgotten:       {txn, "TestCoordinator"},
+	CutCrossesSplit:       {replica, "TestNewTableEndsAnAudit"},
+	LostSplitUnnoticed:    {replica, "TestLostSplitRaisesTheAlarm"},
+	SplitJudgedStale:      {replica, "TestDeposedParentRaisesNoAlarm"},
+	TwoPlansOpen:          {replica, "TestOnePlanAtATime"},
+	PlanCancelledLate:     {replica, "TestPlanGoesThroughItsPhases"},
+	AnyPlanClosed:         {replica, "TestCancelledPlanStaysCancelled"},
+	SplitKeepsAudit:       {ledger, "TestScripts/split"},
+	SplitKeepsPending:     {ledger, "TestScripts/split"},
+	MovedMetadataKept:     {ledger, "TestSplitBankEqualsWholeBank"},
+	ResolveOldShards:      {session, "TestScripts/split"},
+	AuditCrossesSplit:     {session, "TestScripts/split"},
+	GainedShardIgnored:    {session, "TestScripts/split"},
+	NewerVoteCounts:       {session, "TestScripts/split"},
+	TableNotDelivered:     {session, "TestScripts/split"},
+	LearnersRemovedEarly:  {eventloop, "TestParentFeedsUntilTheChildHasALeader"},
 }
