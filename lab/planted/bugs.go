@@ -219,6 +219,7 @@ const (
 	ChildInEarlierAudit
 	LearnerUnfenced
 	LearnersRemovedEarly
+	OldClientAdmitted
 )
 
 // Info describes a planted bug.
@@ -446,6 +447,7 @@ func All() []Info {
 		{ChildInEarlierAudit, "child-in-earlier-audit", "the audit of a time before a split lists the child beside its parent", ""},
 		{LearnerUnfenced, "learner-unfenced", "a learner stores the parent's entries behind SPLIT", "handover.pml BUG_NOFENCE"},
 		{LearnersRemovedEarly, "learners-removed-early", "the parent stops feeding the learners as soon as it has applied SPLIT", "handover.pml BUG_DISMISS"},
+		{OldClientAdmitted, "old-client-admitted", "a client that cannot follow a split is not told so when it connects after one", ""},
 	}
 }
 

@@ -18,6 +18,7 @@ const (
 	ledger    = "internal/core/ledger"
 	replica   = "internal/server/replica"
 	session   = "internal/client/session"
+	transport = "internal/network/transport"
 	txn       = "internal/core/txn"
 )
 
@@ -40,5 +41,6 @@ var caughtBy = map[Bug]Test{
 	GainedShardIgnored:    {session, "TestScripts/split"},
 	NewerVoteCounts:       {session, "TestScripts/split"},
 	TableNotDelivered:     {session, "TestScripts/split"},
+	OldClientAdmitted:     {transport, "TestOldClientsEndWithASplit"},
 	LearnersRemovedEarly:  {eventloop, "TestParentFeedsUntilTheChildHasALeader"},
 }
