@@ -140,7 +140,7 @@ func (k *checker) writtenBy(b *refBooks, t *shardTruth, r *ledger.Row) []*refEnt
 	case ledger.RowAbort:
 		return k.post(entries, t, version, r.Kind)
 	case ledger.RowMoved: // as if the vote had been cast under the new table
-		entries.dateNs = cmp.Or(t.times.voteNs[first.ID], r.TimeNs)
+		entries.dateNs = t.state.RowsOf(first.ID)[0].TimeNs
 		var undone []*refEntry
 		if k.w.ancestor(t.id, version-1) == t.id {
 			undone = k.post(&rowEntries{row: r, dateNs: entries.dateNs}, t, version-1, ledger.RowAbort)

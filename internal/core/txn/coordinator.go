@@ -346,7 +346,7 @@ func (c *Coordinator) OnAnswer(actions []Action, from shard.ID, a *Answer) []Act
 	switch {
 	case fact == ledger.FactCommitted:
 		c.explained.CommitNs = a.Vote.TimeNs
-		if c.wasSingle && a.Vote.TimeNs == 0 { // a certificate from before the split has no time
+		if c.wasSingle && a.Block.Version() == shard.FirstVersion { // it certifies no time for a single-shard transfer
 			c.explained.CommitNs = a.CommitNs
 		}
 		return c.committed(actions, a)
