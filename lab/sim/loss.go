@@ -2,6 +2,7 @@ package sim
 
 import (
 	"errors"
+	"fmt"
 	"slices"
 
 	"raftbank/internal/core/ledger"
@@ -220,6 +221,11 @@ func (k *checker) lossText() string {
 			leaders[id] = k.leaderOf(id)
 		}
 	}
+	for _, split := range table.Splits() {
+		if parent := leaders[split.Parent]; parent != nil && parent.State().Table().Position(split.Child) < 0 {
+			return fmt.Sprintf("%s serves without the split %s, which another shard has logged", split.Parent, split)
+		}
+	}
 	for _, c := range k.w.load.order {
 		committed, aborted := 0, 0
 		for _, p := range c.placedBy(table).parts {
@@ -258,7 +264,7 @@ func (k *checker) lossIn(id shard.ID) (why string, leader *replica.Replica) {
 	switch {
 	case !l.damaged[id] && alarms > 0:
 		return "shows an alarm, though its disks are whole", nil
-	case !l.damaged[id] && k.cannotBeFounded(id):
+	case !l.damaged[id] && (k.cannotBeFounded(id) || k.orphaned(id)):
 		return "", nil
 	case !l.damaged[id] && leader == nil:
 		return "does not serve, though its disks are whole", nil
@@ -284,6 +290,14 @@ func (k *checker) cannotBeFounded(id shard.ID) bool {
 	return applied == 0 && slices.ContainsFunc(k.shards, func(t *shardTruth) bool {
 		return k.w.loss.damaged[t.id] && k.leaderOf(t.id) == nil
 	})
+}
+
+// orphaned reports whether a child's parent lost its data before the child had committed an entry.
+// Until then, only the parent can tell the child's servers that SPLIT is committed.
+func (k *checker) orphaned(id shard.ID) bool {
+	t := k.truth(id)
+	origin, ok := t.state.Origin()
+	return ok && k.w.loss.damaged[origin.Parent] && origin.Entry.Index == uint64(len(t.entries))
 }
 
 // leaderOf returns the leader of a shard, nil if it has none.
