@@ -7,6 +7,7 @@ import (
 
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
+	"raftbank/internal/core/wire"
 	"raftbank/internal/server/raftgroup"
 	"raftbank/internal/server/replica"
 )
@@ -27,7 +28,7 @@ type loss struct {
 	damaged map[shard.ID]bool // shards whose disks are not as they were
 	// known is the highest index that a disk or a running server of a shard still knows as committed.
 	known map[shard.ID]uint64
-	// remembered: another shard knows the one that was emptied.
+	// remembered: another shard knows the one that was emptied, and is in its configuration.
 	remembered bool
 }
 
@@ -115,10 +116,23 @@ func (w *world) lose() {
 				lossNoticeUs/second, l.kind, t.id)
 		}
 	}
+	w.deliverTable()
 	w.until(w.now+lossSettleUs, func() bool { return w.check.lossText() == "" })
 	if why := w.check.lossText(); why != "" {
 		w.fail(CheckLoss, "%d s after a loss (%s): %s", lossSettleUs/second, l.kind, why)
 	}
+}
+
+// deliverTable plays a client that has the newest table. A parent that knows no other shard cannot
+// notice a lost SPLIT before that.
+func (w *world) deliverTable() {
+	if w.table.Version() == shard.FirstVersion {
+		return
+	}
+	for _, s := range w.servers {
+		w.load.stranger(s, 0, &wire.TableRequest{Header: w.header(1, s.shard), Table: w.keys.SignTable(w.table.Splits())})
+	}
+	w.after(second, w.deliverTable)
 }
 
 // aftermath is what happens to the servers of a damaged shard whose directories are whole.
@@ -195,7 +209,8 @@ func (l *loss) remember(w *world, victims []*server, then aftermath) {
 		}
 	}
 	for _, t := range w.check.shards {
-		l.remembered = l.remembered || l.kind == faultEmptied && !l.damaged[t.id] && t.state.Witness(victims[0].shard) != ledger.Witness{Shard: victims[0].shard}
+		configured := victims[0].config.Cluster(t.id) != nil
+		l.remembered = l.remembered || l.kind == faultEmptied && !l.damaged[t.id] && configured && t.state.Witness(victims[0].shard) != ledger.Witness{Shard: victims[0].shard}
 	}
 }
 
@@ -271,6 +286,9 @@ func (k *checker) lossIn(id shard.ID) (why string, leader *replica.Replica) {
 	case l.kind == faultEmptied && l.damaged[id]:
 		if open > 0 && l.remembered {
 			return "was opened anew beside a shard that remembers it", nil
+		}
+		if leader != nil && slices.ContainsFunc(k.w.table.Splits(), func(s shard.Split) bool { return s.Parent == id && k.leaderOf(s.Child) != nil }) {
+			return "was opened anew beside its child, and shows no alarm", nil
 		}
 		return "", nil // nobody knows of what it lost, and its new log has nothing to do with the old one
 	case alarms > 0 && (leader != nil || alarms < open):

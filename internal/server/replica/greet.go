@@ -96,6 +96,7 @@ func (r *Replica) stepGreet(from shard.ServerID, m *wire.Greet) {
 		return
 	}
 	if newer {
+		r.judgeBelowLevel(m.Shard, m.Known)
 		r.adopt(call{}, &m.Table, func() { r.stepGreet(from, m) })
 		return
 	}
@@ -131,6 +132,7 @@ func (r *Replica) stepGreetReply(from shard.ServerID, m *wire.GreetReply) {
 	case m.State != wire.GreetAnswered:
 	case m.Table.Version() > r.smap.Version():
 		// The sender's child may be the only shard that knows of a lost entry, so it must be greeted too.
+		r.judgeBelowLevel(m.Shard, m.Witness.Newest)
 		r.adopt(call{}, &m.Table, func() { r.stepGreetReply(from, m) })
 	case m.Witness.GreetedIn > r.lead.term:
 		// A later leader was there: of disks that were put back since. This one goes on above it.
@@ -145,6 +147,19 @@ func (r *Replica) judgeWitness(other shard.ID, e ledger.EntryID) {
 	if r.lead.part != nil && !r.greeted(other) && !r.lostTo(other, e) {
 		delete(r.lead.ungreeted, other)
 	}
+}
+
+// judgeBelowLevel looks for lost data in a greeting or an answer whose table this shard cannot log.
+// All shards had the format level before the split, so this one has probably been rolled back.
+func (r *Replica) judgeBelowLevel(other shard.ID, e ledger.EntryID) {
+	if r.state.Marks().Level >= ledger.LevelFacts {
+		return
+	}
+	r.reads.addUnversioned(call{}, func() {
+		if r.lead.part != nil {
+			r.lostTo(other, e)
+		}
+	})
 }
 
 // lostTo raises the alarm if the applied state lacks an entry of this shard's log that another shard knows.

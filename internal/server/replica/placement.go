@@ -135,12 +135,12 @@ func (r *Replica) adopt(c call, t *txn.Table, then func()) {
 	switch {
 	case err != nil:
 		r.answers.status(c, wire.StatusBadRequest, "invalid placement table: "+err.Error())
-	case r.state.Marks().Level < ledger.LevelFacts: // servers of an older release could not read the entry
-		r.answers.status(c, wire.StatusNotReady, fmt.Sprintf("%s cannot log a placement table below format level %d", r.options.Shard, ledger.LevelFacts))
 	case r.missingSplit(t) != nil:
 		if r.roomToRead(c) {
 			r.reads.addUnversioned(c, func() { r.judgeTable(c, t, then) })
 		}
+	case r.state.Marks().Level < ledger.LevelFacts: // servers of an older release could not read the entry
+		r.answers.status(c, wire.StatusNotReady, fmt.Sprintf("%s cannot log a placement table below format level %d", r.options.Shard, ledger.LevelFacts))
 	case r.room(c, 0):
 		r.proposeStep(c, ledger.Step{Kind: ledger.StepTable, Splits: t.Splits}, func(res *ledger.Result) {
 			if res.Code != ledger.ResultChanged {
