@@ -6,8 +6,10 @@ import (
 	"errors"
 	"fmt"
 	"math"
+	"net"
 	"reflect"
 	"slices"
+	"strings"
 	"time"
 
 	"raftbank/internal/client/growth"
@@ -77,7 +79,8 @@ type Growth struct {
 // Grow adds a cluster while payments continue: the new servers copy the parent's data, and then take
 // over half of its accounts. It returns when they serve them and every cluster knows that. The new
 // servers may be started before or during the call. progress, which may be nil, is called whenever
-// the state has changed.
+// the state has changed. The accounts move only after the parent's leader has connected to every new
+// server at its address.
 //
 // Grow first makes the checks of CheckGrow. Once the split is planned, Grow waits for unavailable
 // servers until ctx ends, and the bank may finish the split even after that. Calling Grow again is
@@ -170,10 +173,28 @@ func (r *growRun) checkServers(next *growth.Request) error {
 	if !next.Advances || r.cancels || p.Stage != growth.NotStarted || bank.Cluster(p.Split.Child) != nil {
 		return nil
 	}
-	if _, err := bank.Grow(p.Split); err != nil {
+	if err := checkNewServers(bank, p.Split); err != nil {
 		return &Error{Code: CodeUsage, Phase: phaseGrow, Message: fmt.Sprintf("cannot add %s: %v", p.Split.Child, err)}
 	}
 	return nil
+}
+
+func checkNewServers(bank *shard.Topology, s shard.Split) error {
+	if _, err := bank.Grow(s); err != nil {
+		return err
+	}
+	// The parent's leader might reach such a server, but the other machines would not.
+	if i := slices.IndexFunc(s.Servers, onlyLocal); i >= 0 && !slices.ContainsFunc(bank.Servers(), onlyLocal) {
+		return fmt.Errorf("the bank's machines cannot reach %s: name every machine as the others reach it", s.Servers[i].Addr)
+	}
+	return nil
+}
+
+// onlyLocal reports whether a server's address means the machine that dials it.
+func onlyLocal(s shard.Server) bool {
+	host, _, _ := net.SplitHostPort(s.Addr) // it was validated
+	ip := net.ParseIP(host)
+	return host == "" || strings.EqualFold(host, "localhost") || ip.IsLoopback() || ip.IsUnspecified()
 }
 
 // send sends one request and reports the new state. It returns whether to pause before the next.
@@ -225,14 +246,22 @@ func (g *Growth) addLearners(s *SplitStatus) {
 		return
 	}
 	var absent []int
+	var noted string
 	g.Percent = 100
 	for _, l := range s.Learners {
-		if g.Percent = min(g.Percent, l.Percent); l.Phase == ReplaceWaiting {
+		if g.Percent = min(g.Percent, l.Percent); l.Note != "" {
+			noted = cmp.Or(noted, fmt.Sprintf("server %d: %s", l.Server, l.Note))
+		} else if l.Phase == ReplaceWaiting {
 			absent = append(absent, l.Server)
 		}
 	}
-	if absent != nil {
+	switch {
+	case absent == nil:
+		g.Waiting = noted
+	case noted == "":
 		g.Waiting = serverNames(absent) + " to start"
+	default:
+		g.Waiting = serverNames(absent) + " to start, and for " + noted
 	}
 }
 

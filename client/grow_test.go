@@ -131,3 +131,30 @@ func TestClusterCapacity(t *testing.T) {
 		t.Errorf("after a restart %+v, for a new cluster %+v; want no load", restarted, added)
 	}
 }
+
+func TestGrowNamesWhatItWaitsFor(t *testing.T) {
+	absent, noted := LearnerStatus{Server: 7, Phase: ReplaceWaiting}, LearnerStatus{Server: 8, Phase: ReplaceWaiting, Note: "not reachable"}
+	for want, learners := range map[string][]LearnerStatus{
+		"server 8: not reachable":                            {{Server: 7, Phase: ReplaceLearner}, noted},
+		"server 7 to start, and for server 8: not reachable": {absent, noted},
+	} {
+		g := Growth{Stage: GrowCopying}
+		if g.addLearners(&SplitStatus{Learners: learners}); g.Waiting != want {
+			t.Errorf("got %q, want %q", g.Waiting, want)
+		}
+	}
+}
+
+func TestLoopbackInABankOnSeveralMachines(t *testing.T) {
+	bank := shard.DefaultTopology()
+	for _, c := range bank.Clusters {
+		for i, s := range c.Servers {
+			c.Servers[i].Addr = "m" + s.ID.String() + ".example:9000"
+		}
+	}
+	for addr, refused := range map[string]bool{"127.0.0.2:1": true, "LocalHost:1": true, "[::1]:1": true, "0.0.0.0:1": true, "d.example:1": false} {
+		if err := checkNewServers(bank, bank.NextSplit(1, addr)); (err != nil) != refused {
+			t.Errorf("%s: %v", addr, err)
+		}
+	}
+}

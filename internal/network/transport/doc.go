@@ -6,8 +6,10 @@
 // dialled to the one that accepted. Answers come over the other server's own link.
 //
 // Links follow the placement table (peers.go): a server dials the servers in its configuration and
-// in its log, and answers a server of a new cluster at the address that it announces. Clients that
-// cannot follow a split are refused after one (placement.go).
+// in its log, and answers a server of a new cluster at the address that it announces. A parent
+// talks to a planned server only while it reaches it at the planned or the configured address, so a
+// split to wrong addresses never happens. Clients that cannot follow a split are refused after one
+// (placement.go).
 //
 // Whoever sends writes to the socket itself, as far as the socket takes it at once: a goroutine between would cost a switch
 // on each hop. The rest is left to the connection's writer.

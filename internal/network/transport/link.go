@@ -35,6 +35,9 @@ type link struct {
 	addrs atomic.Pointer[[]string] // dialled in turn
 	stop  context.CancelFunc
 	conn  atomic.Pointer[Conn] // nil: none
+	// planned says that the other server waits for a split of this cluster.
+	planned atomic.Bool
+	failure atomic.Pointer[error] // of the last attempt to connect; nil if it succeeded
 }
 
 // splitBytes is the size up to which raft messages share a frame.
@@ -127,8 +130,10 @@ func (l *link) run(ctx context.Context) {
 func (l *link) once(ctx context.Context, addr string) error {
 	nc, r, err := l.connect(ctx, addr)
 	if err != nil {
+		l.failure.Store(&err)
 		return err
 	}
+	l.failure.Store(nil)
 	c := newConn(nc, r, l.s.o.QueueBytes)
 	c.delay, c.kept = l.s.delay, keptDialledBufferBytes
 	defer afterFunc(ctx, func() { c.Close() })()

@@ -3,7 +3,6 @@ package transport
 import (
 	"context"
 	"fmt"
-	"maps"
 	"net"
 	"slices"
 	"sync"
@@ -30,7 +29,8 @@ type peers struct {
 	mu sync.Mutex
 	// guarded by mu
 	ctx       context.Context // ends all links; set by start
-	logged    []shard.Server
+	logged    []shard.Server  // of the table
+	planned   []shard.Server  // of a split that this cluster has planned and not yet logged
 	announced []*shard.Server // one for each open connection, the oldest first
 }
 
@@ -41,7 +41,9 @@ func (p *peers) link(id shard.ServerID) *link { return (*p.links.Load())[id] }
 func (p *peers) start(ctx context.Context) { p.change(func() { p.ctx = ctx }) }
 
 // setLogged replaces the servers that the log names.
-func (p *peers) setLogged(servers []shard.Server) { p.change(func() { p.logged = servers }) }
+func (p *peers) setLogged(logged, planned []shard.Server) {
+	p.change(func() { p.logged, p.planned = logged, planned })
+}
 
 // announce adds a server that has proved its key, until withdraw is called.
 func (p *peers) announce(server shard.Server) (withdraw func(), err error) {
@@ -54,6 +56,9 @@ func (p *peers) announce(server shard.Server) (withdraw func(), err error) {
 			return
 		}
 		p.announced = append(p.announced, &server)
+		if l := p.link(server.ID); l != nil {
+			l.failure.Store(nil) // it may be from before the server started
+		}
 	})
 	return func() {
 		p.change(func() {
@@ -62,19 +67,22 @@ func (p *peers) announce(server shard.Server) (withdraw func(), err error) {
 	}, err
 }
 
-// change runs f under the lock, and then starts and ends links to match.
+// change runs f under the lock, and then starts and ends links to match. A link that loses an
+// address is replaced, because it may be connected there.
 func (p *peers) change(f func()) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	f()
 	old, next := *p.links.Load(), map[shard.ServerID]*link{}
 	for id, addrs := range p.addresses() {
-		l, known := old[id]
-		if !known {
+		l := old[id]
+		keep := l != nil && !slices.ContainsFunc(*l.addrs.Load(), func(a string) bool { return !slices.Contains(addrs, a) })
+		if !keep {
 			l = &link{s: p.s, to: id}
 		}
 		l.addrs.Store(&addrs)
-		if next[id] = l; !known {
+		l.planned.Store(p.isPlanned(id))
+		if next[id] = l; !keep {
 			ctx, stop := context.WithCancel(p.ctx)
 			l.stop = stop
 			p.s.wg.Go(func() { l.run(ctx) })
@@ -82,27 +90,65 @@ func (p *peers) change(f func()) {
 	}
 	p.links.Store(&next)
 	for id, l := range old {
-		if next[id] == nil {
+		if next[id] != l {
 			l.stop()
 		}
 	}
 }
 
-// addresses returns where to dial each server. The configured address comes first. An announced
-// address is tried in turn with it, because the configuration may still have the servers of a
-// cancelled plan, whose ids the next plan reuses. The logged address is used if there is no other.
+func (p *peers) isPlanned(id shard.ServerID) bool { return hasServer(p.planned, id) }
+
+func hasServer(servers []shard.Server, id shard.ServerID) bool {
+	return slices.ContainsFunc(servers, func(s shard.Server) bool { return s.ID == id })
+}
+
+// addresses returns where to dial each server, in turn. The configured address comes first, and
+// replaces that of the table. It does not replace that of a plan, because the configuration may still
+// have the servers of a cancelled plan, whose ids the next plan reuses.
+//
+// A planned server is never dialled at the address that it announces: clients do not learn that
+// address, so the split must not depend on it.
 func (p *peers) addresses() map[shard.ServerID][]string {
-	all, current := map[shard.ServerID][]string{}, map[shard.ServerID][]string{}
-	for _, s := range p.logged {
-		all[s.ID] = []string{s.Addr}
-	}
-	for _, s := range p.announced {
-		current[s.ID] = []string{s.Addr}
+	all := map[shard.ServerID][]string{}
+	add := func(s shard.Server) {
+		if s.ID != p.s.o.Server && !slices.Contains(all[s.ID], s.Addr) {
+			all[s.ID] = append(all[s.ID], s.Addr)
+		}
 	}
 	for _, s := range p.s.o.Peers {
-		current[s.ID] = slices.Compact(append([]string{s.Addr}, current[s.ID]...))
+		add(s)
 	}
-	maps.Copy(all, current)
-	delete(all, p.s.o.Server)
+	for _, s := range p.logged {
+		if all[s.ID] == nil {
+			add(s)
+		}
+	}
+	for _, s := range p.planned {
+		add(s)
+	}
+	for _, s := range p.announced {
+		if !p.isPlanned(s.ID) {
+			add(*s)
+		}
+	}
 	return all
+}
+
+// ignores reports whether a server is planned and not reached. Its messages are dropped, so that it
+// does not count as ready for the split.
+func (p *peers) ignores(id shard.ServerID) bool {
+	l := p.link(id)
+	return l != nil && l.planned.Load() && l.conn.Load() == nil
+}
+
+// announcedAddr returns the address that a connected server has announced, or "".
+func (p *peers) announcedAddr(id shard.ServerID) string {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	for _, s := range slices.Backward(p.announced) {
+		if s.ID == id {
+			return s.Addr
+		}
+	}
+	return ""
 }

@@ -2,7 +2,9 @@ package transport
 
 import (
 	"errors"
+	"fmt"
 	"slices"
+	"syscall"
 
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/txn"
@@ -22,11 +24,14 @@ var errLegacyClient = errors.New("the bank has added a cluster, which clients of
 // cluster has planned. It dials all of them, and gives the table to clients that connect. It must be
 // called after Serve, and before Send gets a reply that depends on the table.
 func (s *Server) SetPlacement(table txn.Table, planned []shard.Server) {
-	servers := slices.Clone(planned)
+	var logged []shard.Server
 	for _, split := range table.Splits {
-		servers = append(servers, split.Servers...)
+		logged = append(logged, split.Servers...)
 	}
-	s.peers.setLogged(servers)
+	if hasServer(planned, s.o.Server) { // only the parent decides whether the addresses are right
+		logged, planned = append(logged, planned...), nil
+	}
+	s.peers.setLogged(logged, slices.DeleteFunc(slices.Clone(planned), func(p shard.Server) bool { return hasServer(logged, p.ID) }))
 	s.table.Store(&table)
 	if !s.hasSplit() {
 		return
@@ -38,6 +43,28 @@ func (s *Server) SetPlacement(table txn.Table, planned []shard.Server) {
 			c.fail(errLegacyClient)
 		}
 	}
+}
+
+// Reached reports whether this server has a link to another. If not, obstacle says why; it is ""
+// if the other server just does not seem to be running.
+func (s *Server) Reached(id shard.ServerID) (ok bool, obstacle string) {
+	l := s.peers.link(id)
+	if l == nil {
+		return false, ""
+	}
+	failure, announced := l.failure.Load(), s.peers.announcedAddr(id)
+	switch {
+	case l.conn.Load() != nil:
+		return true, ""
+	case failure == nil:
+		return false, ""
+	case announced != "" && !slices.Contains(*l.addrs.Load(), announced):
+		return false, fmt.Sprintf("running with the address %s, but not reachable at the planned one (%v). "+
+			"Correct its configuration, or cancel the split and plan it with that address", announced, *failure)
+	case errors.Is(*failure, syscall.ECONNREFUSED) && announced == "":
+		return false, ""
+	}
+	return false, fmt.Sprintf("not reachable from server %s: %v", s.o.Server, *failure)
 }
 
 func (s *Server) hasSplit() bool { return s.table.Load().Version() > shard.FirstVersion }

@@ -180,3 +180,50 @@ func TestOldClientGetsNoTable(t *testing.T) {
 		t.Errorf("the old client got %+v", m)
 	}
 }
+
+// TestPlannedServerMustBeReached has a new server connect before the plan is logged.
+func TestPlannedServerMustBeReached(t *testing.T) {
+	parent := start(t, 1, func(o *Options) { o.Topology = oneCluster(nowhere) })
+	child := startChild(t, parent)
+	wantDelivery(t, child, parent)
+	wantDelivery(t, parent, child)
+
+	wrong := splitAt(nowhere)
+	parent.SetPlacement(txn.Table{}, wrong.Servers)
+	parent.Send(toPeer(2, probe(1))...)
+	parent.log.await(t, `msg="no connection to peer" peer=2 addr=`+nowhere)
+	if ok, why := parent.Reached(2); ok || !strings.Contains(why, child.Addr()) || !strings.Contains(why, nowhere) {
+		t.Errorf("reached: %t, %q; want both addresses", ok, why)
+	}
+	child.Send(toPeer(1, probe(2), &wire.Hello{})...) // the second message ends the connection
+	parent.log.await(t, "peer connection closed")
+	if len(parent.in)+len(child.in) > 0 {
+		t.Errorf("the parent got %d messages and the planned server %d", len(parent.in), len(child.in))
+	}
+}
+
+func TestAddressesOfANewServer(t *testing.T) {
+	at := func(addr string) []shard.Server { return splitAt(addr).Servers }
+	for _, c := range []struct {
+		configured, logged, planned []shard.Server
+		want                        string
+	}{
+		{nil, nil, nil, "[announced]"},
+		{nil, nil, at("plan"), "[plan]"},
+		{at("file"), nil, at("plan"), "[file plan]"},
+		{nil, at("table"), nil, "[table announced]"},
+		{at("file"), at("table"), nil, "[file announced]"},
+	} {
+		p := peers{s: &Server{o: Options{Peers: c.configured}}, logged: c.logged, planned: c.planned, announced: []*shard.Server{&at("announced")[0]}}
+		if got := fmt.Sprint(p.addresses()[2]); got != c.want {
+			t.Errorf("got %s, want %s", got, c.want)
+		}
+	}
+}
+
+func TestPortInUseOfANewServer(t *testing.T) {
+	o := startChild(t, start(t, 1, nil)).o
+	if _, err := Listen(o); !errors.Is(err, ErrPortInUse) || !strings.Contains(err.Error(), "raftbank grow --cancel") {
+		t.Errorf("got %v", err)
+	}
+}

@@ -118,7 +118,12 @@ func Listen(o Options) (*Server, error) {
 	}
 	l, err := net.Listen("tcp", o.Listen)
 	if errors.Is(err, syscall.EADDRINUSE) {
-		return nil, fmt.Errorf("%w by another process (%s): stop it, or give the server another address in the configuration", ErrPortInUse, o.Listen)
+		advice := "stop it, or give the server another address in the configuration"
+		if _, cluster, ok := o.Topology.Server(o.Server); ok && cluster.Parent != 0 {
+			advice = "stop it, or choose another address. Before the split, run \"raftbank grow --cancel\" and grow again with --hosts. " +
+				"After it, change the address in the configuration of every server and client"
+		}
+		return nil, fmt.Errorf("%w by another process (%s): %s", ErrPortInUse, o.Listen, advice)
 	}
 	if err != nil {
 		return nil, fmt.Errorf("%w on %s: %w", ErrListen, o.Listen, err)
@@ -329,7 +334,7 @@ func (s *Server) readPeer(r *bufio.Reader, from shard.ServerID, addr string) err
 		default:
 			return fmt.Errorf("a server may not send a %s message", wire.TypeOf(m))
 		}
-		if !s.faults.Load().blocksFrom(from) {
+		if !s.faults.Load().blocksFrom(from) && (addr == "" || !s.peers.ignores(from)) {
 			s.handler.Peer(from, m)
 		}
 	}

@@ -1,6 +1,7 @@
 package daemon
 
 import (
+	"fmt"
 	"slices"
 
 	"raftbank/internal/core/api"
@@ -74,4 +75,22 @@ func (s sheet) placement(f *replica.PlacementFigures) {
 	}
 	s.gauge("split_progress_ratio", "How much the slowest new server has of the checkpoint, and then of the log. Reported by the parent's leader; a learner reports its own.",
 		float64(percent)/100)
+}
+
+// explainWaiting says why the parent's leader does not hear from the servers of a plan.
+func (n *node) explainWaiting(s *api.SplitStatus) {
+	if s == nil || s.Stage != api.SplitCopying || shard.ID(s.Parent) != n.cluster.Shard {
+		return
+	}
+	for i := range s.Learners {
+		l := &s.Learners[i]
+		if l.Phase != api.LearnerWaiting || l.Note != "" {
+			continue
+		}
+		var reached bool
+		if reached, l.Note = n.net.Reached(shard.ServerID(l.Server)); reached {
+			l.Note = fmt.Sprintf("running, and has not joined yet. If this lasts, it may be left from a cancelled split: "+
+				"start it again with an empty data directory and a configuration that splits %s", n.cluster.Shard)
+		}
+	}
 }
