@@ -153,7 +153,8 @@ func TestLoopbackInABankOnSeveralMachines(t *testing.T) {
 		}
 	}
 	for addr, refused := range map[string]bool{"127.0.0.2:1": true, "LocalHost:1": true, "[::1]:1": true, "0.0.0.0:1": true, "d.example:1": false} {
-		if err := checkNewServers(bank, bank.NextSplit(1, addr)); (err != nil) != refused {
+		err := checkNewServers(bank, shard.Split{Parent: 1, Child: 4, Servers: []shard.Server{{ID: 10, Addr: addr}}})
+		if (err != nil) != refused || refused && !strings.Contains(err.Error(), "cannot reach") {
 			t.Errorf("%s: %v", addr, err)
 		}
 	}

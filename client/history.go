@@ -154,7 +154,7 @@ func (c *Client) history(ctx context.Context, a Account, o HistoryOptions) (Hist
 	}
 	cluster, err := c.historyCluster(a, &o)
 	if err != nil {
-		if _, _, known := c.topology.Server(shard.ServerID(o.Server)); o.Server > 0 && !known || o.Cluster > 0 && c.topology.Cluster(shard.ID(o.Cluster)) == nil {
+		if _, _, known := c.topology.Server(shard.ServerID(o.Server)); o.Server > 0 && !known || shard.Account(a).OfBank() && c.topology.Cluster(shard.ID(o.Cluster)) == nil {
 			c.refresh(ctx) // a split may have added it
 		}
 		return out, err

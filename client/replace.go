@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 
 	"raftbank/internal/core/wire"
 )
@@ -47,7 +48,7 @@ const (
 func (c *Client) Replace(ctx context.Context, q ReplaceRequest) (ReplaceReply, error) {
 	cluster, err := c.findServer(ctx, q.Server)
 	if err != nil {
-		return ReplaceReply{}, &Error{Code: CodeUsage, Phase: wire.AdminReplace, Message: fmt.Sprintf("the configuration has no server %d", q.Server)}
+		return ReplaceReply{}, &Error{Code: CodeUsage, Phase: wire.AdminReplace, Message: c.notAMember(ctx, q.Server)}
 	}
 	var last error
 	unfit := 0 // servers that have another configuration, or refuse the token
@@ -76,4 +77,14 @@ func (c *Client) Replace(ctx context.Context, q ReplaceRequest) (ReplaceReply, e
 		message += ": " + last.Error()
 	}
 	return ReplaceReply{}, &Error{Code: CodeUnavailable, Phase: wire.AdminReplace, Message: message, Retryable: true}
+}
+
+// notAMember explains why a server that no cluster has cannot be replaced.
+func (c *Client) notAMember(ctx context.Context, server int) string {
+	status, _ := c.Status(ctx) // silent servers report no split
+	if s := status.Split; s != nil && slices.ContainsFunc(s.Learners, func(l LearnerStatus) bool { return l.Server == server }) {
+		return fmt.Sprintf("server %d needs no replacement, because its split has not happened yet: "+
+			"start it again, with an empty data directory if it has lost its own", server)
+	}
+	return fmt.Sprintf("the configuration has no server %d", server)
 }

@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"io"
@@ -55,13 +56,13 @@ func (a *App) erase(ctx context.Context, words []string, account string, stateme
 	v.Erased, err = ask(ctx, a, func(c bank) (n int, err error) {
 		if account != "" {
 			number, err := find(ctx, c, account)
-			if err == nil {
-				v.AccountMetadata, err = c.EraseMetadata(ctx, number)
-			}
 			if err != nil {
 				return 0, err
 			}
-			return eraseAccountText(ctx, c, number, statementOnly)
+			var failed error // does not keep the transfers' text from being erased
+			v.AccountMetadata, failed = c.EraseMetadata(ctx, number)
+			n, err = eraseAccountText(ctx, c, number, statementOnly)
+			return n, cmp.Or(failed, err)
 		}
 		var all []client.ID
 		for _, pair := range ids {

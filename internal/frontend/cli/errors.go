@@ -84,10 +84,18 @@ func (a *App) noServerAtAll(found *client.Error) *exit.Error {
 	if found != nil && (found.Code == client.CodeUsage || found.Code == client.CodeUnauthorised) {
 		return exit.Wrap(found)
 	}
-	e := exit.Errorf(client.CodeUnavailable, "no server of this bank answers (servers %s)", serverList(a.Topology))
+	t := a.Topology
+	if a.Client != nil {
+		t = a.withSplits(a.Client.Topology())
+	}
+	e := exit.Errorf(client.CodeUnavailable, "no server of this bank answers (servers %s)", serverList(t))
 	e.Err.Retryable = true
 	if a.Faults != nil {
-		return e.Hint("restart them: Restart C1, Restart C2, Restart C3")
+		var restarts []string
+		for _, c := range t.Clusters {
+			restarts = append(restarts, "Restart "+c.Shard.String())
+		}
+		return e.Hint("restart them: %s", strings.Join(restarts, ", "))
 	}
 	if a.ConfigPath == "" {
 		return e.Hint("to start a local bank, run: raftbank start. To reach another bank, pass its configuration with --config FILE or RAFTBANK_CONFIG")

@@ -166,6 +166,9 @@ type growRun struct {
 // split checks the bank, prepares the files, and waits until the split is done.
 func (r *growRun) split(ctx context.Context, request deploy.SplitRequest) error {
 	a, before := r.app, r.client.Topology()
+	token, _ := a.token() // the client was opened with it
+	scout := deploy.NewScout(ctx, before, token)
+	request.Runs = scout.Runs
 	s, err := request.Choose(before, r.file, r.open)
 	if err != nil {
 		return err
@@ -182,11 +185,14 @@ func (r *growRun) split(ctx context.Context, request deploy.SplitRequest) error 
 		return err
 	}
 	if !happened && r.open == nil {
+		for _, text := range scout.Obstacles(s) {
+			a.tellf("Warning: %s. The split will wait until the right server answers there.", text)
+		}
 		if err := r.confirm(ctx, after, s, v.OldClients); err != nil {
 			return err
 		}
 	}
-	servers, err := r.writeFiles(after, s)
+	servers, err := r.writeFiles(after, s, happened)
 	switch {
 	case err != nil && !happened:
 		return err
@@ -209,7 +215,7 @@ func (r *growRun) split(ctx context.Context, request deploy.SplitRequest) error 
 		v.Growth = last
 	}
 	if err != nil {
-		return a.answer(&v, &v.Error, r.unfinished(ctx, s, progress.last, err), nil)
+		return a.answer(&v, &v.Error, r.unfinished(ctx, s, &progress, err), nil)
 	}
 	r.countMoved(ctx, &v)
 	return a.answer(&v, &v.Error, nil, func(w io.Writer) { r.grownText(w, &v) })
@@ -243,7 +249,7 @@ func (r *growRun) confirm(ctx context.Context, after *shard.Topology, s shard.Sp
 }
 
 // writeFiles puts the split into the configuration file, or into the directory of --out.
-func (r *growRun) writeFiles(after *shard.Topology, s shard.Split) (deploy.NewServers, error) {
+func (r *growRun) writeFiles(after *shard.Topology, s shard.Split, happened bool) (deploy.NewServers, error) {
 	a := r.app
 	n := deploy.NewServers{Bank: after, Split: s, Config: a.ConfigPath}
 	if n.Config == "" {
@@ -275,10 +281,15 @@ func (r *growRun) writeFiles(after *shard.Topology, s shard.Split) (deploy.NewSe
 		return n, nil
 	}
 	changed, err := deploy.AppendSplits(n.Config, after)
-	if err != nil {
+	switch {
+	case errors.Is(err, deploy.ErrOtherSplit):
+		return n, exit.Errorf(client.CodeRefused, "cannot add %s to %s: %v", s.Child, n.Config, err).
+			Hint("another grow command has probably just changed the file. To see its split, run: raftbank grow")
+	case err != nil:
 		return n, exit.Usagef("cannot add %s to %s: %v", s.Child, n.Config, err).Hint("to write the files elsewhere, use --out DIR")
-	}
-	if changed {
+	case changed && happened:
+		a.notef("Updated %s, which lacked clusters that the bank has.", n.Config)
+	case changed:
 		a.notef("Added %s to %s.", s.Child, n.Config)
 	}
 	return n, nil
@@ -298,7 +309,8 @@ func (r *growRun) runByStart(n deploy.NewServers) bool {
 }
 
 // unfinished explains the state of a split after the command has stopped waiting for it.
-func (r *growRun) unfinished(ctx context.Context, s shard.Split, last string, err error) error {
+func (r *growRun) unfinished(ctx context.Context, s shard.Split, progress *growProgress, err error) error {
+	last := progress.last
 	if last != "" {
 		last = "; last status: " + last
 	}
@@ -311,6 +323,9 @@ func (r *growRun) unfinished(ctx context.Context, s shard.Split, last string, er
 		e = exit.Errorf(exit.CodeInterrupted, "interrupted%s", last)
 	default:
 		return err
+	}
+	if progress.moved {
+		return e.Hint("the accounts have moved to %s, so keep its servers running. To resume, run this command again", s.Child)
 	}
 	return e.Hint("a planned split continues without this command. To resume, run it again. To cancel, run: raftbank grow --cancel")
 }

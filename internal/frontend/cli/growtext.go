@@ -43,6 +43,10 @@ func (a *App) capacityText(w io.Writer, v client.Capacity) {
 	if v.Growth != nil {
 		s := deploy.FromClient(v.Growth.Split)
 		a.notef("A split is under way: %s.\nStatus: %s. To follow it, run: raftbank grow %s", deploy.Describe(s), stageText(*v.Growth), s.Parent)
+	} else if splits := a.Topology.Splits(); len(a.Topology.Clusters) > len(v.Clusters) && v.Error == nil {
+		s := splits[len(splits)-(len(a.Topology.Clusters)-len(v.Clusters))]
+		a.notef("The configuration is prepared for a split: %s.\nTo carry it out, run: raftbank grow %s. To discard it, run: raftbank grow --cancel",
+			deploy.Describe(s), s.Parent)
 	}
 }
 
@@ -106,12 +110,14 @@ type growProgress struct {
 	stage   client.GrowStage
 	last    string // the latest status
 	printed time.Time
+	moved   bool // the split can no longer be cancelled
 }
 
 // progressEvery is the least time between two lines about the same stage, without a terminal.
 const progressEvery = 5 * time.Second
 
 func (p *growProgress) show(g client.Growth) {
+	p.moved = p.moved || g.Stage == client.GrowHandover || g.Stage == client.GrowAnnouncing
 	text := stageText(g)
 	if text == p.last || g.Stage == client.GrowDone || g.AlreadyDone {
 		return

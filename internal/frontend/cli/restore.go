@@ -97,7 +97,7 @@ func (a *App) runRestore(ctx context.Context, dir, name, to string) error {
 	}
 	return a.makeBank(report.Restored{Point: p.Name(), To: to}, newBankNotes{source: "backup " + p.Name(), open: p.Open}, func() (restore.Restored, error) {
 		r, err := restore.Restore(ctx, restore.Options{From: dir, Point: p, To: to, Topology: other, Progress: a.working("restoring")})
-		if err != nil && !errors.Is(err, context.Canceled) {
+		if err != nil && !errors.Is(err, context.Canceled) && !errors.As(err, &restore.MismatchError{}) {
 			err = fmt.Errorf("%w. If the backup is damaged, %s", err, earlier(dir))
 		}
 		return r, err

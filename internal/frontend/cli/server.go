@@ -231,7 +231,7 @@ func (a *App) findServer(id, port string) (shard.Server, *shard.Cluster, error) 
 	me, cluster, ok := a.Topology.Server(shard.ServerID(n))
 	if !ok {
 		return shard.Server{}, nil, exit.Usagef("the configuration has no server %d: its servers are %s", n, config.ServerNumbers(a.Topology)).
-			Hint("show it with: raftbank config")
+			Hint("show it with: raftbank config. If a split has added this server, start the others first, or use a file that has its cluster")
 	}
 	_, want, err := net.SplitHostPort(me.Addr)
 	if err != nil {

@@ -225,7 +225,9 @@ func (a *App) checkPorts(s startArgs) error {
 	}()
 	for _, server := range a.Topology.Servers() {
 		l, err := net.Listen("tcp", server.Addr)
-		if errors.Is(err, syscall.EADDRINUSE) {
+		if _, cluster, _ := a.Topology.Server(server.ID); err != nil && cluster.Parent != 0 {
+			continue // its split may only be planned, and cancelling it needs the bank. The server reports the error
+		} else if errors.Is(err, syscall.EADDRINUSE) {
 			return exit.Usagef("address %s of server %s is already in use", server.Addr, server.ID).
 				Hint("stop the bank or program that uses it, or give this bank other ports with --config FILE")
 		} else if err != nil {
@@ -250,7 +252,7 @@ func (a *App) serveStarted(ctx context.Context, s startArgs, access *bankAccess,
 		return err
 	}
 	defer stop()
-	if err := a.announce(s, access); err != nil {
+	if err := a.announce(s, access, servers.Size()); err != nil {
 		return err
 	}
 	a.tellSystemd()

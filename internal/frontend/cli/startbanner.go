@@ -25,15 +25,16 @@ type startReport struct {
 	Pin       string `json:"pin,omitempty"` // of the TLS key, as curl --pinnedpubkey takes it
 
 	tokenUntil time.Time
+	servers    int
 }
 
 // announce prints where the bank is and how to use it.
-func (a *App) announce(s startArgs, access *bankAccess) (err error) {
+func (a *App) announce(s startArgs, access *bankAccess, servers int) (err error) {
 	host, scheme := s.Listen, "http"
 	if ip, _ := netip.ParseAddr(host); host == "" || ip.IsUnspecified() {
 		host = "127.0.0.1"
 	}
-	r := startReport{DataDir: s.DataDir, Config: a.ConfigPath, Protected: access.authority != nil}
+	r := startReport{DataDir: s.DataDir, Config: a.ConfigPath, Protected: access.authority != nil, servers: servers}
 	if r.Protected {
 		if r.TokenFile, r.tokenUntil, err = access.firstToken(); err != nil {
 			return err
@@ -65,7 +66,7 @@ func (a *App) banner(r *startReport, access *bankAccess) string {
 	if access.isNew {
 		state = "new"
 	}
-	line("  Data:     %s (%s bank, %s)", r.DataDir, state, human.Plural(len(a.Topology.Servers()), "server"))
+	line("  Data:     %s (%s bank, %s)", r.DataDir, state, human.Plural(r.servers, "server"))
 	curl, status := "curl ", "raftbank status"
 	if r.Config != "" {
 		status += " --config " + safetext.ShellWord(r.Config)

@@ -93,3 +93,13 @@ func TestRightsOfQueries(t *testing.T) {
 		}
 	}
 }
+
+// TestEveryChangeHasARight catches a new kind of change that only an open bank would accept.
+func TestEveryChangeHasARight(t *testing.T) {
+	for kind := range 256 {
+		c := ledger.Change{byte(kind)}
+		if _, listed := rights[c.Kind()]; listed != c.Known() {
+			t.Errorf("change %d: known %t, has a right %t", kind, c.Known(), listed)
+		}
+	}
+}

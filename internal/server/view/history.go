@@ -140,6 +140,8 @@ func (v *View) statementHead(m *wire.QueryRequest) (*api.History, error) {
 	s := v.State.Shard()
 	now, ok := v.State.Part(m.Account, m.Currency)
 	switch {
+	case v.emptyOnChild(m):
+		now.Currency = m.Currency
 	case !ok && m.Account.OfBank():
 		return nil, fmt.Errorf("on %s the account has no entries in currency %q: choose another currency", s, m.Currency)
 	case !ok:
@@ -151,6 +153,14 @@ func (v *View) statementHead(m *wire.QueryRequest) (*api.History, error) {
 		Balance: now.Balance().String(), Available: availableOf(&now),
 		PendingIn: now.CreditsPending.String(), PendingOut: now.DebitsPending.String(), Lines: []api.HistoryLine{},
 	}, nil
+}
+
+// emptyOnChild reports whether a query is for one of the bank's own accounts that has no entries on
+// this new cluster yet. Its earlier entries stayed on the parent.
+func (v *View) emptyOnChild(m *wire.QueryRequest) bool {
+	_, child := v.State.Origin()
+	_, has := v.State.Part(m.Account, m.Currency)
+	return child && !has && m.Account.OfBank()
 }
 
 // markVotes gives the lines of votes the TextAt of their commits. Most commits are on the same page,

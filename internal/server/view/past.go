@@ -159,6 +159,10 @@ func (v *View) Period(m *wire.QueryRequest) (*Scan, error) {
 	if err != nil {
 		return nil, err
 	}
+	if v.emptyOnChild(m) {
+		out := &api.Period{History: *head, Provisional: !v.State.Final(toNs - 1), OpeningBalance: "0", ClosingBalance: "0"}
+		return &Scan{Run: func(*ledger.Archive) {}, Answer: func(*View) (any, error) { return out, nil }}, nil
+	}
 	from, err := v.State.PeriodCursor(m.Account, m.Currency, m.Cursor)
 	if err != nil {
 		return nil, err

@@ -25,7 +25,7 @@ type MigrateOptions struct {
 	Progress Progress
 }
 
-// InputError is returned by Migrate if the directories or the configuration cannot be used as given.
+// InputError is returned by Migrate and Restore if the directories or the configuration cannot be used as given.
 type InputError struct{ error }
 
 // Unwrap returns the cause.

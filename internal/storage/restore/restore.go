@@ -53,8 +53,10 @@ func Restore(ctx context.Context, o Options) (r Restored, err error) {
 		}
 		if o.Topology != nil {
 			other := o.Topology.At(b.topology.Version()) // the bank may have grown since the backup
-			if err := sameBooks(b.topology, other); err != nil {
-				return err
+			if err := sameBooks(b.topology, other); err != nil && b.topology.Version() > shard.FirstVersion {
+				return InputError{MismatchError{err}}
+			} else if err != nil { // 0.2.0 did not exit with a usage error for this
+				return MismatchError{err}
 			}
 			b.topology = other
 		}
@@ -117,13 +119,16 @@ func into(path string, write func(to string) error) (err error) {
 	return errors.Join(os.Remove(to), datadir.SyncDir(vfs.Default, path), datadir.MakeDir(vfs.Default, filepath.Clean(path))) // it syncs the parents that it may read
 }
 
+// MismatchError says that the configuration does not fit the backup, which is not damaged.
+type MismatchError struct{ error }
+
 // sameBooks checks that another configuration has the same clusters and money.
 func sameBooks(was, is *shard.Topology) error {
 	const remedy = "a restored bank must keep its clusters, accounts and currencies; only the addresses and the number of servers may change"
 	switch {
 	case is.Version() < was.Version() && sameClusters(was.At(is.Version()), is):
 		lacking := was.Splits()[is.Version()-shard.FirstVersion]
-		return fmt.Errorf("the configuration lacks %s, which was split from %s before the backup. Add it, with the addresses that its servers should have:\n%s",
+		return fmt.Errorf("the configuration lacks %s, which was split from %s before the backup. Add it, with the addresses that its servers should have:\n%s\nOr restore without a configuration, to use that of the backup",
 			lacking.Child, lacking.Parent, config.FormatSplit(lacking))
 	case !sameClusters(was, is):
 		return fmt.Errorf("the clusters in the configuration (%s) differ from those in the backup (%s): %s", is.Map(), was.Map(), remedy)

@@ -275,7 +275,7 @@ func TestBackupOfAGrownBank(t *testing.T) {
 		}
 	}
 	_, err = Restore(context.Background(), Options{From: from, Point: point, To: filepath.Join(t.TempDir(), "new"), Topology: b.founding})
-	if err == nil || !strings.Contains(err.Error(), "the configuration lacks C3") {
+	if !errors.As(err, &InputError{}) || !errors.As(err, &MismatchError{}) || !strings.Contains(err.Error(), "the configuration lacks C3") {
 		t.Errorf("a configuration without the new cluster: %v", err)
 	}
 }

@@ -19,6 +19,8 @@ type SplitRequest struct {
 	Parent shard.ID
 	Child  shard.ID   // 0: not named
 	Hosts  []Endpoint // empty: not named
+	// Runs reports whether a new server is running at its address already. It may be nil.
+	Runs func(shard.Server) bool
 }
 
 // Endpoint is the host of a new server, and its port if one was given.
@@ -155,7 +157,7 @@ func (r SplitRequest) newSplit(bank *shard.Topology) (shard.Split, error) {
 			return s, exit.Usagef("--hosts: the bank's machines cannot reach %s: name every machine as the others reach it", e.Host)
 		case e.Port != "":
 		case local:
-			e.Port = strconv.Itoa(nextFreePort(e.Host, slices.Max(ports)))
+			e.Port = strconv.Itoa(r.nextPort(s.Servers[i].ID, e.Host, slices.Max(ports)))
 		default:
 			e.Port = strconv.Itoa(9000 + int(s.Servers[i].ID))
 		}
@@ -179,11 +181,13 @@ func portsOf(t *shard.Topology) (ports []int) {
 	return ports
 }
 
-// nextFreePort returns the first port after the given one on which this machine can listen. If the
-// next hundred all fail, the host is the problem, and the server will report it.
-func nextFreePort(host string, after int) int {
+// nextPort returns the first port after the given one that is free on this machine, or that the
+// server has already, because it was started from the files of --prepare --out. If the next hundred
+// all fail, the host is the problem, and the server will report it.
+func (r SplitRequest) nextPort(id shard.ServerID, host string, after int) int {
 	for port := after + 1; port <= after+100; port++ {
-		if l, err := net.Listen("tcp", net.JoinHostPort(host, strconv.Itoa(port))); err == nil && l.Close() == nil {
+		addr := net.JoinHostPort(host, strconv.Itoa(port))
+		if l, err := net.Listen("tcp", addr); err == nil && l.Close() == nil || r.Runs != nil && r.Runs(shard.Server{ID: id, Addr: addr}) {
 			return port
 		}
 	}

@@ -1,6 +1,7 @@
 package deploy
 
 import (
+	"errors"
 	"os"
 	"path/filepath"
 	"reflect"
@@ -119,7 +120,7 @@ func TestAppendAndRemove(t *testing.T) {
 			t.Fatalf("changed %v, %v: %v, %v", changed, err, got, loadErr)
 		}
 	}
-	if _, err := AppendSplits(path, grown(t, founded, 2, "g")); err == nil {
+	if _, err := AppendSplits(path, grown(t, founded, 2, "g")); !errors.Is(err, ErrOtherSplit) {
 		t.Error("a split that contradicts the file was accepted")
 	}
 	if RemoveSplit(path, want.Splits()[0]) == nil || RemoveSplit(path, want.Splits()[1]) != nil || RemoveSplit(path, want.Splits()[0]) != nil {

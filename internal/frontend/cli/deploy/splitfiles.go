@@ -17,6 +17,9 @@ import (
 	"raftbank/internal/text/safetext"
 )
 
+// ErrOtherSplit says that a configuration file has another split in the place of the one to add.
+var ErrOtherSplit = errors.New("the file already has another split")
+
 // AppendSplits adds the splits of t that a configuration file lacks to its end, and reports whether
 // there were any. A missing file is created. The text is added with a single write, so a process
 // that is killed leaves the file valid, and the file keeps its owner, mode and comments.
@@ -29,6 +32,11 @@ func AppendSplits(path string, t *shard.Topology) (changed bool, err error) {
 	}
 	have, _, err := config.Load(path)
 	if err == nil {
+		for i, s := range have.Splits() {
+			if want := t.Splits(); i < len(want) && !s.Same(want[i]) {
+				return false, fmt.Errorf("%w: %s", ErrOtherSplit, Describe(s))
+			}
+		}
 		_, err = have.Extend(t.Splits())
 	}
 	if err != nil || have.Version() >= t.Version() {

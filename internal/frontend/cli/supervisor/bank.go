@@ -99,7 +99,8 @@ func NewBank(o BankOptions) (*Bank, error) {
 func (b *Bank) serverDir(n int) string { return filepath.Join(b.o.DataDir, strconv.Itoa(n)) }
 
 // Start starts every server and waits until the bank is ready. There is no deadline, because a large
-// bank may take long to replay its log. It fails as soon as a server exits.
+// bank may take long to replay its log. It fails as soon as a server exits, unless that server
+// only waits for a split.
 func (b *Bank) Start(ctx context.Context, c Client) error {
 	for _, cluster := range b.o.Topology.Clusters {
 		b.clusters = append(b.clusters, cluster)
@@ -153,11 +154,8 @@ func (b *Bank) await(ctx context.Context, check func(context.Context) error) err
 		one, cancel := context.WithTimeout(ctx, time.Second)
 		err := check(one)
 		cancel()
-		for _, s := range (&shard.Topology{Clusters: b.clusters}).Servers() {
-			if how, _ := b.sup.Ended(int(s.ID)); how != "" {
-				cause, _ := b.exitCause(int(s.ID))
-				return cause
-			}
+		if cause := b.firstExit(); cause != nil {
+			return cause
 		}
 		if err == nil {
 			return nil
@@ -171,6 +169,26 @@ func (b *Bank) await(ctx context.Context, check func(context.Context) error) err
 		}
 	}
 }
+
+// firstExit returns why a server has exited, or nil. It skips the servers of a split that is not
+// known to have happened, because the bank runs without them.
+func (b *Bank) firstExit() *exit.Error {
+	for _, c := range b.clusters {
+		if c.Parent != 0 && (b.present == nil || b.present.Cluster(c.Shard) == nil) {
+			continue
+		}
+		for _, s := range c.Servers {
+			if how, _ := b.sup.Ended(int(s.ID)); how != "" {
+				cause, _ := b.exitCause(int(s.ID))
+				return cause
+			}
+		}
+	}
+	return nil
+}
+
+// Size returns how many servers the bank had when Start returned.
+func (b *Bank) Size() int { return len(b.present.Servers()) }
 
 // clustersAnswer reads one account of every cluster, which needs a leader and a majority.
 func clustersAnswer(ctx context.Context, c Client, clusters []shard.Cluster) error {
@@ -262,6 +280,9 @@ func (b *Bank) watchCluster(ctx context.Context, c shard.Cluster, onLoss func(sh
 			switch n, fatal := int(down.Add(1)), (len(c.Servers)+1)/2; {
 			case n == fatal:
 				onLoss(c.Shard, cause)
+			case n < fatal && b.present.Cluster(c.Shard) == nil:
+				b.o.Warnf("Server %s of the new cluster %s stays down, and a split waits for all of its servers. "+
+					"Fix the cause and restart this command: %v", s.ID, c.Shard, cause)
 			case n < fatal:
 				b.o.Warnf("Server %s stays down, and cluster %s continues without it: %v", s.ID, c.Shard, cause)
 			}

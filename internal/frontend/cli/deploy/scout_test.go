@@ -1,0 +1,53 @@
+package deploy
+
+import (
+	"io"
+	"net"
+	"strings"
+	"syscall"
+	"testing"
+
+	"raftbank/internal/core/shard"
+	"raftbank/internal/core/txn"
+	"raftbank/internal/core/wire"
+	"raftbank/internal/network/keys"
+	"raftbank/internal/network/transport"
+)
+
+func TestScout(t *testing.T) {
+	own := txn.BankID{1}
+	split := shard.Split{Servers: []shard.Server{{ID: 10, Addr: "d:1"}}}
+	for _, c := range []struct {
+		hello wire.HelloReply
+		err   error
+		runs  bool
+		want  string
+	}{
+		{hello: wire.HelloReply{Bank: own, Server: 10}, runs: true},
+		{err: &net.OpError{Op: "dial", Err: syscall.ECONNREFUSED}},
+		{hello: wire.HelloReply{Bank: own, Server: 11}, want: "d:1, the address of server 10, is in use by server 11"},
+		{hello: wire.HelloReply{Bank: txn.BankID{2}, Server: 10}, want: "another bank"},
+		{err: &transport.RefusedError{Reason: "this bank requires a token"}, want: "another bank"},
+		{err: keys.ErrStranger, want: "does not have this bank's key"},
+		{err: io.EOF, want: "another program"},
+	} {
+		sc := Scout{greet: func(string) (wire.HelloReply, error) { return c.hello, c.err }, bankID: func() txn.BankID { return own }}
+		got := strings.Join(sc.Obstacles(split), "")
+		if runs := sc.Runs(split.Servers[0]); runs != c.runs || !strings.Contains(got, c.want) || (got == "") != (c.want == "") {
+			t.Errorf("got %t, %q; want %t, %q", runs, got, c.runs, c.want)
+		}
+	}
+}
+
+func TestAPreparedServerKeepsItsPort(t *testing.T) {
+	l, err := net.Listen("tcp", "127.0.0.1:0")
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer l.Close()
+	port := l.Addr().(*net.TCPAddr).Port
+	r := SplitRequest{Runs: func(s shard.Server) bool { return s == shard.Server{ID: 10, Addr: l.Addr().String()} }}
+	if own, other := r.nextPort(10, "127.0.0.1", port-1), r.nextPort(11, "127.0.0.1", port-1); own != port || other == port {
+		t.Errorf("server 10 listens on %d, and got %d; server 11 got %d", port, own, other)
+	}
+}
