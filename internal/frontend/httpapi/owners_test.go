@@ -47,6 +47,7 @@ func TestOwners(t *testing.T) {
 		{"ann", "PUT", "/v1/accounts/ann:chf", `{"currency":"CHF"}`, 403, ""},
 		{"ann", "PATCH", "/v1/accounts/ann:eur", `{"version":0,"credit_line":"100"}`, 403, ""},
 		{"ann", "GET", "/v1/status", "", 403, "is restricted to the accounts of ann and cannot use GET /v1/status"},
+		{"ann", "GET", "/v1/clusters", "", 403, "cannot use GET /v1/clusters"},
 		{"ann", "GET", "/console/login", "", 200, `"owner":"ann"`},
 
 		{"ann", "PUT", "/v1/transfers/a", order("ann:eur", "bob:eur"), 200, ""},
