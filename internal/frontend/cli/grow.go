@@ -167,8 +167,8 @@ type growRun struct {
 func (r *growRun) split(ctx context.Context, request deploy.SplitRequest) error {
 	a, before := r.app, r.client.Topology()
 	token, _ := a.token() // the client was opened with it
-	scout := deploy.NewScout(ctx, before, token)
-	request.Runs = scout.Runs
+	sc := newScout(ctx, before, token)
+	request.Runs = sc.runs
 	s, err := request.Choose(before, r.file, r.open)
 	if err != nil {
 		return err
@@ -185,7 +185,7 @@ func (r *growRun) split(ctx context.Context, request deploy.SplitRequest) error 
 		return err
 	}
 	if !happened && r.open == nil {
-		for _, text := range scout.Obstacles(s) {
+		for _, text := range sc.obstacles(s) {
 			a.tellf("Warning: %s. The split will wait until the right server answers there.", text)
 		}
 		if err := r.confirm(ctx, after, s, v.OldClients); err != nil {

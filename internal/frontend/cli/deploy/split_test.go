@@ -2,6 +2,7 @@ package deploy
 
 import (
 	"errors"
+	"net"
 	"os"
 	"path/filepath"
 	"reflect"
@@ -157,5 +158,18 @@ func TestCommandsWithoutTheKey(t *testing.T) {
 	}
 	if !reflect.DeepEqual(got, want) {
 		t.Errorf("%q, want %q", got, want)
+	}
+}
+
+func TestAPreparedServerKeepsItsPort(t *testing.T) {
+	l, err := net.Listen("tcp", "127.0.0.1:0")
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer l.Close()
+	port := l.Addr().(*net.TCPAddr).Port
+	r := SplitRequest{Runs: func(s shard.Server) bool { return s == shard.Server{ID: 10, Addr: l.Addr().String()} }}
+	if own, other := r.nextPort(10, "127.0.0.1", port-1), r.nextPort(11, "127.0.0.1", port-1); own != port || other == port {
+		t.Errorf("server 10 listens on %d, and got %d; server 11 got %d", port, own, other)
 	}
 }

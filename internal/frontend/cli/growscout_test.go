@@ -1,4 +1,4 @@
-package deploy
+package cli
 
 import (
 	"io"
@@ -31,23 +31,10 @@ func TestScout(t *testing.T) {
 		{err: keys.ErrStranger, want: "does not have this bank's key"},
 		{err: io.EOF, want: "another program"},
 	} {
-		sc := Scout{greet: func(string) (wire.HelloReply, error) { return c.hello, c.err }, bankID: func() txn.BankID { return own }}
-		got := strings.Join(sc.Obstacles(split), "")
-		if runs := sc.Runs(split.Servers[0]); runs != c.runs || !strings.Contains(got, c.want) || (got == "") != (c.want == "") {
+		sc := scout{greet: func(string) (wire.HelloReply, error) { return c.hello, c.err }, bankID: func() txn.BankID { return own }}
+		got := strings.Join(sc.obstacles(split), "")
+		if runs := sc.runs(split.Servers[0]); runs != c.runs || !strings.Contains(got, c.want) || (got == "") != (c.want == "") {
 			t.Errorf("got %t, %q; want %t, %q", runs, got, c.runs, c.want)
 		}
-	}
-}
-
-func TestAPreparedServerKeepsItsPort(t *testing.T) {
-	l, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer l.Close()
-	port := l.Addr().(*net.TCPAddr).Port
-	r := SplitRequest{Runs: func(s shard.Server) bool { return s == shard.Server{ID: 10, Addr: l.Addr().String()} }}
-	if own, other := r.nextPort(10, "127.0.0.1", port-1), r.nextPort(11, "127.0.0.1", port-1); own != port || other == port {
-		t.Errorf("server 10 listens on %d, and got %d; server 11 got %d", port, own, other)
 	}
 }

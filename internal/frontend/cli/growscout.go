@@ -1,4 +1,4 @@
-package deploy
+package cli
 
 import (
 	"context"
@@ -16,17 +16,17 @@ import (
 	"raftbank/internal/network/transport"
 )
 
-// scoutWait bounds one handshake of a Scout.
+// scoutWait bounds one handshake of a scout.
 const scoutWait = 3 * time.Second
 
-// Scout finds out what answers at the addresses of new servers.
-type Scout struct {
+// scout finds out what answers at the addresses of new servers.
+type scout struct {
 	greet  func(addr string) (wire.HelloReply, error)
 	bankID func() txn.BankID // zero if no server answers
 }
 
-// NewScout returns a Scout for a bank. The token is "" for an open bank.
-func NewScout(ctx context.Context, bank *shard.Topology, token string) Scout {
+// newScout returns a scout for a bank. The token is "" for an open bank.
+func newScout(ctx context.Context, bank *shard.Topology, token string) scout {
 	greet := func(addr string) (wire.HelloReply, error) {
 		ctx, cancel := context.WithTimeout(ctx, scoutWait)
 		defer cancel()
@@ -36,7 +36,7 @@ func NewScout(ctx context.Context, bank *shard.Topology, token string) Scout {
 		}
 		return hello, err
 	}
-	return Scout{greet: greet, bankID: sync.OnceValue(func() txn.BankID {
+	return scout{greet: greet, bankID: sync.OnceValue(func() txn.BankID {
 		for _, s := range bank.Clusters[0].Servers {
 			if hello, err := greet(s.Addr); err == nil {
 				return hello.Bank
@@ -46,14 +46,14 @@ func NewScout(ctx context.Context, bank *shard.Topology, token string) Scout {
 	})}
 }
 
-// Runs reports whether a server of the bank answers at its address.
-func (sc Scout) Runs(s shard.Server) bool {
+// runs reports whether a server of the bank answers at its address.
+func (sc scout) runs(s shard.Server) bool {
 	runs, _ := sc.look(s)
 	return runs
 }
 
-// Obstacles describes each address of a split at which something other than its server answers.
-func (sc Scout) Obstacles(split shard.Split) []string {
+// obstacles describes each address of a split at which something other than its server answers.
+func (sc scout) obstacles(split shard.Split) []string {
 	texts := make([]string, len(split.Servers))
 	var wg sync.WaitGroup
 	for i, s := range split.Servers {
@@ -68,7 +68,7 @@ func (sc Scout) Obstacles(split shard.Split) []string {
 }
 
 // look reports whether the server runs, or else what answers in its place; "" if nothing does.
-func (sc Scout) look(s shard.Server) (runs bool, other string) {
+func (sc scout) look(s shard.Server) (runs bool, other string) {
 	hello, err := sc.greet(s.Addr)
 	var op *net.OpError
 	switch {
