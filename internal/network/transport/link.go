@@ -175,5 +175,6 @@ func (l *link) connect(ctx context.Context, addr string) (net.Conn, *bufio.Reade
 		return nil, nil, err
 	}
 	nc.SetDeadline(time.Time{})
+	l.s.notePeerTable(&reply.Table)
 	return nc, r, nil
 }

@@ -67,6 +67,19 @@ func (s *Server) Reached(id shard.ServerID) (ok bool, obstacle string) {
 	return false, fmt.Sprintf("not reachable from server %s: %v", s.o.Server, *failure)
 }
 
+// PeerTable returns the newest table that a peer has shown in a handshake. It is not verified, and
+// must not be changed.
+func (s *Server) PeerTable() *txn.Table { return s.peerTable.Load() }
+
+// notePeerTable also takes a table of the same version, whose signature may have a newer key.
+func (s *Server) notePeerTable(t *txn.Table) {
+	for {
+		if old := s.peerTable.Load(); t.Version() < old.Version() || s.peerTable.CompareAndSwap(old, t) {
+			return
+		}
+	}
+}
+
 func (s *Server) hasSplit() bool { return s.table.Load().Version() > shard.FirstVersion }
 
 // admitVersion reports whether a client can use the bank as it is now.

@@ -80,6 +80,7 @@ type Server struct {
 	founding     *shard.Topology
 	peers        peers
 	table        atomic.Pointer[txn.Table]
+	peerTable    atomic.Pointer[txn.Table] // the newest of a peer's handshake
 	faults       atomic.Pointer[Faults]
 	revoked      atomic.Pointer[[]string] // ids of tokens
 	budget       atomic.Int64             // bytes of all client connections, at most ClientsBytes
@@ -135,6 +136,7 @@ func Listen(o Options) (*Server, error) {
 	}
 	s.faults.Store(&Faults{})
 	s.table.Store(&txn.Table{})
+	s.peerTable.Store(&txn.Table{})
 	s.peers.s = s
 	s.peers.links.Store(&map[shard.ServerID]*link{})
 	return s, nil

@@ -118,6 +118,9 @@ func (l *loop) wait(done *<-chan struct{}, ticks <-chan time.Time, busy bool) er
 		if err := l.node.clock.save(l.server.ClockOffset()); err != nil {
 			l.node.o.Logger.Warn("cannot save the clock offset; a restart during a clock jump would follow the jump", "err", err)
 		}
+		if r := l.server.Replica(); r != nil {
+			r.OfferTable(l.node.net.PeerTable())
+		}
 		in.resume()
 		l.watch.tick()
 		l.node.search.tick(l.server.Replica())

@@ -2,7 +2,9 @@ package daemon
 
 import (
 	"encoding/json"
+	"errors"
 	"fmt"
+	"os"
 	"path/filepath"
 	"regexp"
 	"strings"
@@ -192,4 +194,28 @@ func TestSplitOfAProtectedBank(t *testing.T) {
 	wantAtChild(operator, keys.ErrStranger.Error())
 	c.token = token(keys.Transfer)
 	c.payFromChild()
+}
+
+// TestEmptiedParentLearnsOfItsChild starts the only founding cluster with an empty directory and a
+// configuration without its child. It has nobody to ask, and the child's leader does not greet again.
+func TestEmptiedParentLearnsOfItsChild(t *testing.T) {
+	t.Parallel()
+	c := newBank(t, 1, 1)
+	_, plan := c.prepareSplit()
+	c.start(1)
+	c.transfer(1, 10)
+	c.grow(api.GrowAccept, *c.grow(api.GrowOpen, plan).Open)
+	c.restart(3)
+	c.waitFor("the end of the split", func() (bool, string) {
+		log := c.running[1].log.String()
+		return strings.Contains(log, "split finished"), log
+	})
+	c.running[1].cancel()
+	if err := errors.Join(c.ended(1), os.RemoveAll(c.options(1).DataDir)); err != nil {
+		t.Fatal(err)
+	}
+	p := c.start(1)
+	c.waitFor("the alarm", func() (bool, string) {
+		return strings.Contains(p.log.String(), "that split is missing from the log of C1"), p.log.String()
+	})
 }

@@ -35,6 +35,9 @@ func (g *Group) Checkpointed(index, term uint64) {
 // the log. It is 0 until all members were heard of. live is the same without the members that have told nothing for
 // Options.SilentTicks, and without the learners of a split: if the log up to it is cut, those fetch a checkpoint. While a
 // checkpoint is being fetched from this replica, both stop at it, so that whoever fetches it can go on from there.
+//
+// A learner that is catching up after a fetch does count in live, unless the disk is nearly full. If the log
+// grows by more than its limit during every fetch, it would otherwise never get past a checkpoint.
 func (g *Group) Needless() (all, live uint64) {
 	all = g.checkpoints.reach[g.id]
 	if g.feeder.pins {
@@ -44,7 +47,8 @@ func (g *Group) Needless() (all, live uint64) {
 	for _, id := range g.members.all {
 		reach := g.checkpoints.reach[id]
 		all = min(all, reach)
-		if id == g.id || g.has(ServerOf(id)) && g.now-g.checkpoints.heard[id] <= uint64(g.options.SilentTicks) {
+		speaks := g.has(ServerOf(id)) && g.now-g.checkpoints.heard[id] <= uint64(g.options.SilentTicks)
+		if id == g.id || speaks || g.handover.gaining(id) && !g.DiskNearlyFull() {
 			live = min(live, reach)
 		}
 	}

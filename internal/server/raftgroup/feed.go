@@ -101,6 +101,7 @@ func (g *Group) stepAsk(m *wire.CheckpointAsk) {
 	if _, ok := f.pin(); ok {
 		f.askedAt[m.From], f.usedAt = f.now, f.now
 		f.asks[m.From] = m
+		g.handover.fetches(m.From)
 		f.serve()
 	}
 }

@@ -135,7 +135,9 @@ func (f *Former) greeted(from shard.ServerID, m *wire.GreetReply) {
 		a.leader = m.Leader
 	case wire.GreetAnswered:
 		a.leader = from
-		if a.stranger = m.Witness.GreetedIn == 0 && m.Witness.Newest.Index == 0; !a.stranger && a.knows == nil {
+		// A child has no witness of its parent at first. But a bank splits only after all its founding clusters have begun.
+		a.stranger = m.Witness.GreetedIn == 0 && m.Witness.Newest.Index == 0 && len(m.Table.Splits) == 0
+		if !a.stranger && a.knows == nil {
 			a.knows = &m.Witness
 			f.askAgain()
 		}

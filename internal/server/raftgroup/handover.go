@@ -2,6 +2,7 @@ package raftgroup
 
 import (
 	"fmt"
+	"math"
 	"slices"
 
 	"go.etcd.io/raft/v3"
@@ -21,6 +22,8 @@ import (
 const (
 	// reportTicks is how long a learner's probe counts: 1 s.
 	reportTicks = 20
+	// steadyReports in a row show that a learner keeps up at a distance: 5 s.
+	steadyReports = 25
 	// overdueTicks after SPLIT, a handover that has not ended is reported: 10 s.
 	overdueTicks = 200
 )
@@ -33,8 +36,13 @@ var forSplit = []byte{1}
 type handover struct {
 	*core
 	reports map[shard.ServerID]report
-	// commits are the commit indexes at the last two ticks, the older one first.
-	commits [2]uint64
+	// commits are the commit indexes at the ticks of the last second, the newest first.
+	commits [reportTicks]uint64
+	// plan is the number of the plan that the reports are about. An entry up to planAt has accepted it.
+	plan   uint32
+	planAt uint64
+	// gains has the learners that have fetched a checkpoint from this server, by raft id.
+	gains map[uint64]gain
 	// started is the newest child that has committed an entry of its own.
 	started shard.ID
 	// waited counts the ticks since SPLIT, while the handover lasts.
@@ -47,11 +55,17 @@ type report struct {
 	at       uint64 // tick
 	applied  uint64
 	caughtUp bool
+	steady   int  // reports in a row that were behind, but by less than a second
 	promoted bool // it has applied SPLIT
 }
 
+// gain is the smallest number of entries by which a learner has been behind since its last request
+// for a part of a checkpoint, and the tick of that.
+type gain struct{ behind, at uint64 }
+
 func (h *handover) tick() {
-	h.commits = [2]uint64{h.commits[1], h.commit()}
+	copy(h.commits[1:], h.commits[:])
+	h.commits[0] = h.commit()
 	if plan, _ := h.disk.state.Handover(); plan.Stage != ledger.HandoverSplit {
 		h.waited = 0
 	} else if h.waited++; h.waited == overdueTicks {
@@ -109,10 +123,44 @@ func (g *Group) stepLearnerProbe(m *wire.Probe) {
 
 // note records how much a server of the plan has applied. Of two processes that claim to be the same
 // server, the first counts while it runs.
+//
+// A learner has caught up if it has seen the plan and lacks only the last two ticks of the log. Under
+// load, a distant one never gets that close, so staying within a second for a while counts too.
 func (h *handover) note(id, applied uint64) {
-	if old := h.recent(ServerOf(id)); old.id == 0 || old.id == id {
-		h.reports[ServerOf(id)] = report{id: id, at: h.now, applied: applied, caughtUp: applied > 0 && applied+mayLack >= h.commits[0]}
+	old := h.recent(ServerOf(id))
+	if old.id != 0 && old.id != id {
+		return
 	}
+	if now, _ := h.disk.state.Handover(); now.Plan.Number != h.plan {
+		h.plan, h.planAt = now.Plan.Number, h.disk.known().Index
+	}
+	r := report{id: id, at: h.now, applied: applied}
+	switch {
+	case applied < h.planAt:
+	case applied+mayLack >= h.commits[1]:
+		r.caughtUp = true
+	case applied+mayLack >= h.commits[reportTicks-1]:
+		r.steady = old.steady + 1
+		r.caughtUp = r.steady >= steadyReports
+	}
+	h.reports[ServerOf(id)] = r
+	if behind := h.commit() - min(h.commit(), applied); behind < h.gains[id].behind {
+		h.gains[id] = gain{behind: behind, at: h.now}
+	}
+}
+
+// fetches notes that a member has asked for a part of this server's checkpoint.
+func (h *handover) fetches(id uint64) {
+	if h.planned(ServerOf(id)) {
+		h.gains[id] = gain{behind: math.MaxUint64, at: h.now}
+	}
+}
+
+// gaining reports whether a learner has fetched a checkpoint from this server and is still closing
+// the gap that has opened meanwhile.
+func (h *handover) gaining(id uint64) bool {
+	g, ok := h.gains[id]
+	return ok && h.now-g.at <= uint64(h.options.SilentTicks)
 }
 
 // stepChildReply takes the answer of a server that has applied SPLIT (see answerParent).
@@ -230,4 +278,5 @@ func (g *Group) forget(id uint64) {
 	delete(g.states.waiting, id)
 	delete(g.checkpoints.reach, id)
 	delete(g.handover.reports, ServerOf(id))
+	delete(g.handover.gains, id)
 }

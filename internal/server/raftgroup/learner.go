@@ -196,9 +196,22 @@ func (g *Group) tickLearner() {
 	}
 	probe := g.probe()
 	probe.Shard = g.options.Parent.Shard
+	if g.learner.plannedForOther() != 0 {
+		probe.Known = ledger.EntryID{} // so it never counts as caught up
+	}
 	for _, s := range g.options.Parent.Servers {
 		g.out.Send(s.ID, probe)
 	}
+}
+
+// plannedForOther returns the cluster to which the applied plan assigns this server, if that is not
+// its own; otherwise 0. Such a server would take the parent's side of the SPLIT.
+func (l *learner) plannedForOther() shard.ID {
+	h, _ := l.disk.state.Handover()
+	if child := h.Plan.Split.Child; l.planned(l.options.Server) && child != l.options.Cluster.Shard {
+		return child
+	}
+	return 0
 }
 
 // stepParentReply takes the parent's answer to a probe.

@@ -40,6 +40,9 @@ func (g *Group) joiningText() string {
 		return fmt.Sprintf("is catching up with %s (%d entries behind)", own, st.Behind)
 	case st.Phase == Learner:
 		return fmt.Sprintf("is catching up with %s before the split (%d entries behind)", parent, st.Behind)
+	case st.Phase == CaughtUp && g.learner.plannedForOther() != 0:
+		return fmt.Sprintf("is configured for %s, but the planned split makes it a server of %s: start it again with the new "+
+			"configuration and an empty data directory", own, g.learner.plannedForOther())
 	case st.Phase == CaughtUp:
 		return fmt.Sprintf("has caught up with %s and is waiting for the split", parent)
 	case g.learner.verdict == wire.VerdictForeign:

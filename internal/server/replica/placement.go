@@ -121,6 +121,14 @@ func (r *Replica) takeTable(c call, m *wire.TableRequest) {
 	}
 }
 
+// OfferTable gives a leader a table that its server has come across. It may be called on every tick.
+// A cluster that has lost all its data and whose configuration lacks its child finds out this way.
+func (r *Replica) OfferTable(t *txn.Table) {
+	if r.lead.part != nil && !r.leadershipChanged() && r.Group.Now()%greetEveryTicks == 0 {
+		r.adopt(call{}, t, func() {})
+	}
+}
+
 // adopt logs a table unless the shard has it, and then calls then. If that fails, c is told why
 // instead; the zero call is told nothing. Only a leader may call adopt.
 func (r *Replica) adopt(c call, t *txn.Table, then func()) {

@@ -1,0 +1,120 @@
+package eventloop
+
+import (
+	"errors"
+	"testing"
+
+	"raftbank/internal/core/ledger"
+	"raftbank/internal/core/shard"
+	"raftbank/internal/core/wire"
+	"raftbank/internal/server/raftgroup"
+)
+
+// Learners that are far from a busy parent are always many entries behind, though they keep up.
+func TestSplitOntoDistantServers(t *testing.T) {
+	const delayTicks, entriesPerTick = 4, 12
+	s := newSite(t, 1, 1)
+	s.begin(1, 1)
+	parent, learner := s.nodes[1], s.nodes[2]
+	var underWay [delayTicks][]Input
+	s.drop = func(from, to shard.ServerID, m wire.Message) bool {
+		if to == 2 {
+			underWay[delayTicks-1] = append(underWay[delayTicks-1], Input{Peer: from, Message: received(t, m)})
+		}
+		return to == 2
+	}
+	s.until("SPLIT is applied", func() bool {
+		learner.inbox = append(learner.inbox, underWay[0]...)
+		copy(underWay[:], underWay[1:])
+		underWay[delayTicks-1] = nil
+		for range entriesPerTick {
+			if err := parent.group().Propose(nil); err != nil {
+				t.Fatal(err)
+			}
+		}
+		return s.isSplit()
+	})
+	s.finish()
+}
+
+// The parent writes more than its log limit while a learner fetches and installs a checkpoint. If it
+// cut that log, the learner would need another checkpoint, and the same would happen again.
+func TestLogIsKeptForALearnerThatHasFetched(t *testing.T) {
+	if testing.Short() {
+		t.Skip("makes 2,000 payments")
+	}
+	for _, c := range []struct {
+		name       string
+		stallTicks int
+		diskFull   bool
+		kept       bool
+	}{
+		{"slow installation", 300, false, true},
+		{"stalled learner", 650, false, false},
+		{"full disk", 300, true, false},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			s := newSite(t, 1, 1)
+			s.maxLogBytes = 32 << 10
+			s.kill(1)
+			s.start(1)
+			s.pay(200)
+			s.begin(1, 1)
+			parent, learner := s.nodes[1], s.nodes[2]
+			s.drop = func(_, _ shard.ServerID, _ wire.Message) bool { return learner.installs > 0 }
+			s.until("the learner installs a checkpoint", func() bool { return learner.installs > 0 })
+			s.pay(c.stallTicks)
+			if c.diskFull {
+				parent.group().SetDisk(1<<20, 1<<30)
+				s.tick(1)
+				parent.group().SetDisk(1<<29, 1<<30)
+			}
+			first, _ := parent.server.Log().FirstIndex()
+			if kept := first <= learner.lastIndex()+1; kept != c.kept {
+				t.Errorf("the parent's log begins at %d, and the learner's ends at %d", first, learner.lastIndex())
+			}
+			s.finish()
+		})
+	}
+}
+
+// The parent loses all its directories before it has greeted the child, which has no record of its leaders.
+func TestEmptiedParentDoesNotFoundAgain(t *testing.T) {
+	s := newSite(t, 1, 1)
+	s.begin(1, 1)
+	s.drop = func(from, _ shard.ServerID, m wire.Message) bool {
+		return from == 1 && wire.TypeOf(m) == wire.TypeGreet
+	}
+	s.until("the child has a leader", func() bool { return s.leader(2) != nil })
+	s.drop = nil
+	s.empty(1)
+	s.start(1)
+	s.tick(60)
+	if n := s.nodes[1]; !errors.Is(n.failed, raftgroup.ErrGone) {
+		t.Errorf("server 1: %s", n.says())
+	}
+}
+
+// The servers of a cancelled plan keep running, and the next plan gives their ids to a cluster with
+// another number. They would take the parent's side of its SPLIT, and nobody would take the child's.
+func TestNoSplitOntoLearnersOfAnotherCluster(t *testing.T) {
+	for wait := range 4 { // the time until the learners' next report
+		s := newSite(t, 1, 1)
+		founding := s.topology
+		s.begin(1, 1)
+		s.until("the learner has joined", s.nodes[2].serves)
+		s.log(ledger.StepCancel)
+		s.until("the learner is removed", s.finished)
+		s.tick(wait)
+		s.plan.Number++
+		s.plan.Split.Child = 7
+		s.log(ledger.StepAccept)
+		if s.tick(40); s.stage() != ledger.HandoverFollowing {
+			t.Fatalf("stage %d", s.stage())
+		}
+		s.wantSays(2, "is configured for C2, but the planned split makes it a server of C7")
+		s.topology, _ = founding.Grow(s.plan.Split)
+		s.empty(2)
+		s.finish()
+	}
+}
