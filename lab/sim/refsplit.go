@@ -226,8 +226,8 @@ func (s *refShard) keepAccounts(child bool) {
 			}
 		}
 	}
-	maps.DeleteFunc(s.names, func(_ string, a shard.Account) bool { return moved(a) })
-	for id, h := range s.holds { // order does not show
+	maps.DeleteFunc(s.names, func(_ string, a shard.Account) bool { return moved(a) }) // order does not show
+	for id, h := range s.holds {                                                       // order does not show
 		if moved(h.number) {
 			delete(s.holds, id)
 			s.keepID(id, ledger.Digest{})
