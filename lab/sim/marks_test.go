@@ -1,6 +1,7 @@
 package sim
 
 import (
+	"errors"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -44,7 +45,7 @@ func TestGuards(t *testing.T) {
 func TestMarksAreThoseOfTheSource(t *testing.T) {
 	call := regexp.MustCompile(`invariant\.Sometimes\("([^"]+)"\)`)
 	var found []string
-	err := filepath.WalkDir("../../internal", func(path string, _ fs.DirEntry, err error) error {
+	collect := func(path string, _ fs.DirEntry, err error) error {
 		if err != nil || !strings.HasSuffix(path, ".go") || strings.HasSuffix(path, "_test.go") {
 			return err
 		}
@@ -53,8 +54,8 @@ func TestMarksAreThoseOfTheSource(t *testing.T) {
 			found = append(found, string(m[1]))
 		}
 		return err
-	})
-	if err != nil {
+	}
+	if err := errors.Join(filepath.WalkDir("../../internal", collect), filepath.WalkDir(".", collect)); err != nil {
 		t.Fatal(err)
 	}
 	slices.Sort(found)
