@@ -220,7 +220,7 @@ func (c *Coordinator) Silent() (shard.ID, bool) {
 // AskedAll reports whether every participant's turn has come.
 func (c *Coordinator) AskedAll() bool { return c.roster.asked() == int(c.roster.count) }
 
-// MayBeApplied reports whether any copy of the transfer may have reached a log.
+// MayBeApplied reports whether any copy of the transfer may have had an effect.
 func (c *Coordinator) MayBeApplied() bool { return c.unrefused > 0 || c.recovery }
 
 // Settling reports whether the coordinator has begun to poison.

@@ -16,7 +16,7 @@ import (
 //
 // The logs of parent and child are equal up to SPLIT. Until a server of the child has applied that
 // entry it is a learner, and takes entries from the leader of either cluster. It never stores an
-// entry behind a SPLIT that it has not applied. So its log is always a log of the child too, and
+// entry after a SPLIT that it has not applied. So its log is always a log of the child too, and
 // becoming a voter changes nothing on disk: after a crash, the replay reaches SPLIT again.
 
 // childTicks is how long a learner ignores the parent after a message of the child: 1 s. The
@@ -113,7 +113,7 @@ func (l *learner) admit(from shard.ServerID, m *raftpb.Message) bool {
 	return true
 }
 
-// fence removes from an append the entries behind an unapplied SPLIT.
+// fence removes from an append the entries after an unapplied SPLIT.
 func (l *learner) fence(m *raftpb.Message) {
 	applied := l.disk.known().Index
 	l.fences = slices.DeleteFunc(l.fences, func(f ledger.EntryID) bool { return f.Index <= applied })
