@@ -36,7 +36,7 @@ func (b *Bank) grow(s shard.ID, m *wire.AdminRequest, reply *wire.Reply) {
 			return
 		}
 	}
-	state := api.GrowReply{Leader: int(b.Leaders[s]), Version: uint32(b.states[s].Version()), Phase: b.phase(s, p)}
+	state := api.GrowReply{Version: uint32(b.states[s].Version()), Phase: b.phase(s, p)}
 	if state.Phase != "" {
 		state.Plan = &q.Plan
 	}

@@ -47,7 +47,6 @@ type PlanServer struct {
 
 // GrowReply is a cluster's state after a step, read linearizably.
 type GrowReply struct {
-	Leader  int    `json:"leader"`            // the server that answers
 	Version uint32 `json:"version,omitempty"` // of the cluster's placement table
 	// Open is the open plan, with its certificate. Only the first cluster has one.
 	Open *Plan `json:"open,omitempty"`

@@ -107,14 +107,6 @@ func (s *State) applyAllocate() Result {
 // allocates reports whether this is the shard that gives out the numbers.
 func (s *State) allocates() bool { return s.genesis != nil && s.shard == s.placement.table.First() }
 
-// FirstShard returns the shard whose log gives out the audits' numbers: the lowest id.
-func FirstShard(m *shard.Map) shard.ID {
-	if len(m.Assignments()) == 0 {
-		return 0
-	}
-	return m.First()
-}
-
 // applyBarrier cuts the log: from here on the shard withholds. A number that is not above the epoch
 // comes too late: transfers after the cut that it would need may have been disclosed.
 func (s *State) applyBarrier(number uint32) Result {

@@ -126,9 +126,9 @@ func validServers(servers []shard.Server) bool {
 	return len(servers) > 0
 }
 
-// carriedOut reports whether the table has the plan's split.
-func (s *State) carriedOut(p *Plan) bool {
-	split, since, ok := s.placement.table.Origin(p.Split.Child)
+// CarriedOut reports whether a table has the plan's split.
+func (p Plan) CarriedOut(table shard.Map) bool {
+	split, since, ok := table.Origin(p.Split.Child)
 	return ok && since == p.Version && split.Same(p.Split)
 }
 
@@ -165,7 +165,7 @@ func (s *State) acceptPlan(p *Plan) Result {
 	switch {
 	case p.Number == 0 || p.Split.Parent != s.shard:
 		return Result{Code: ResultNoEffect}
-	case s.carriedOut(p):
+	case p.CarriedOut(s.Table()):
 		return planChanged(p.Number)
 	case s.PlanCancelled(p.Number):
 		return Result{Code: ResultConflict, Reason: ReasonCancelled}
@@ -185,7 +185,7 @@ func (s *State) cancelPlan(p *Plan) Result {
 	switch {
 	case p.Number == 0 || p.Split.Parent != s.shard:
 		return Result{Code: ResultNoEffect}
-	case s.carriedOut(p):
+	case p.CarriedOut(s.Table()):
 		return Result{Code: ResultConflict, Reason: ReasonMoved}
 	}
 	s.plans.cancelled = max(s.plans.cancelled, p.Number)
@@ -259,8 +259,8 @@ func (p Plan) AppendTo(b []byte) []byte {
 	return appendSplit(binary.LittleEndian.AppendUint32(binary.LittleEndian.AppendUint32(b, p.Number), uint32(p.Version)), p.Split)
 }
 
-// ReadPlan reads what Plan.AppendTo wrote.
-func ReadPlan(r *codec.Reader) Plan {
+// readPlan reads what Plan.AppendTo wrote.
+func readPlan(r *codec.Reader) Plan {
 	return Plan{Number: r.Uint32(), Version: shard.Version(r.Uint32()), Split: readSplit(r)}
 }
 
@@ -276,7 +276,7 @@ func readStep(r *codec.Reader) Step {
 	} else if kind > StepFinish {
 		r.Fail(unknownKind("step kind", uint8(kind)))
 	}
-	return Step{Kind: kind, Plan: ReadPlan(r), Splits: ReadSplits(r), Voters: readRaftIDs(r)}
+	return Step{Kind: kind, Plan: readPlan(r), Splits: readSplits(r), Voters: readRaftIDs(r)}
 }
 
 func (p *plans) empty() bool {
@@ -292,8 +292,8 @@ func (p *plans) appendTo(b []byte) []byte {
 }
 
 func (p *plans) decode(r *codec.Reader) {
-	p.opened, p.open, p.cancelled = r.Uint32(), ReadPlan(r), r.Uint32()
-	p.handover = Handover{Plan: ReadPlan(r), Stage: HandoverStage(r.Byte()), Entry: readEntryID(r), Voters: readRaftIDs(r)}
+	p.opened, p.open, p.cancelled = r.Uint32(), readPlan(r), r.Uint32()
+	p.handover = Handover{Plan: readPlan(r), Stage: HandoverStage(r.Byte()), Entry: readEntryID(r), Voters: readRaftIDs(r)}
 	p.founders = readRaftIDs(r)
 	if h := &p.handover; p.open.Number > p.opened || h.Stage > HandoverCancelled || (h.Stage == 0) != (h.Plan.Number == 0) {
 		r.Invalid("invalid plan")

@@ -125,9 +125,6 @@ func (s *State) Inherited(position uint64) bool { return position < s.FirstOwnRo
 // Table is State.Table when the archive was made.
 func (a *Archive) Table() shard.Map { return a.rows.Table() }
 
-// TableAt is State.TableAt.
-func (a *Archive) TableAt(position uint64) shard.Map { return a.rows.TableAt(position) }
-
 // ShardAt is State.ShardAt.
 func (a *Archive) ShardAt(position uint64) shard.ID { return a.rows.ShardAt(position) }
 
@@ -135,12 +132,6 @@ func (a *Archive) ShardAt(position uint64) shard.ID { return a.rows.ShardAt(posi
 func (a *Archive) RouteAt(position uint64, op Operation) (Routing, Reason) {
 	return a.rows.RouteAt(position, op)
 }
-
-// SplitRow is State.SplitRow.
-func (a *Archive) SplitRow(v shard.Version) (position uint64, ok bool) { return a.rows.SplitRow(v) }
-
-// FirstOwnRow is State.FirstOwnRow.
-func (a *Archive) FirstOwnRow() uint64 { return a.rows.FirstOwnRow() }
 
 // Inherited is State.Inherited.
 func (a *Archive) Inherited(position uint64) bool { return a.rows.Inherited(position) }
@@ -200,8 +191,8 @@ func appendSplit(b []byte, s shard.Split) []byte {
 	return b
 }
 
-// ReadSplits reads what AppendSplits wrote.
-func ReadSplits(r *codec.Reader) (splits []shard.Split) {
+// readSplits reads what AppendSplits wrote.
+func readSplits(r *codec.Reader) (splits []shard.Split) {
 	for range r.Count(splitSize) {
 		splits = append(splits, readSplit(r))
 	}
@@ -227,7 +218,7 @@ func (p *placement) appendTo(b []byte) []byte {
 
 // decodePlacement reads what placement.appendTo wrote, into a state that has its first era.
 func (s *State) decodePlacement(r *codec.Reader) {
-	p, splits := &s.placement, ReadSplits(r)
+	p, splits := &s.placement, readSplits(r)
 	whole, err := p.table.Extend(splits)
 	if err != nil {
 		r.Invalid("%v", err)

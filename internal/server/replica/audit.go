@@ -73,12 +73,12 @@ func (r *Replica) audit(c call, m *wire.AuditRequest) {
 func (r *Replica) badNumber(m *wire.AuditRequest) string {
 	for i := range m.Blocks {
 		b := &m.Blocks[i]
-		if b.Shard == ledger.FirstShard(&r.smap) && len(b.Votes) == 1 && b.Votes[0].Fact == ledger.FactNumber &&
+		if b.Shard == r.smap.First() && len(b.Votes) == 1 && b.Votes[0].Fact == ledger.FactNumber &&
 			b.Votes[0].Epoch == m.Number && m.Number != 0 && r.options.Keys.Verify(b) == nil {
 			return ""
 		}
 	}
-	return fmt.Sprintf("the request has no certificate from %s for audit number %d", ledger.FirstShard(&r.smap), m.Number)
+	return fmt.Sprintf("the request has no certificate from %s for audit number %d", r.smap.First(), m.Number)
 }
 
 // readAuditStep serves CONFIRM and COLLECT at a read point that is applied.

@@ -59,7 +59,7 @@ func (r *Replica) openPlan(c call, p ledger.Plan) {
 	open, isOpen := r.state.OpenPlan()
 	switch {
 	case !r.isShard(c, r.smap.First()):
-	case r.carriedOut(p), isOpen && open.Version == p.Version && open.Split.Same(p.Split):
+	case p.CarriedOut(r.smap), isOpen && open.Version == p.Version && open.Split.Same(p.Split):
 		r.answerPlan(c, p)
 	case p.Version > r.smap.Version()+1: // the open plan may be the one that the caller's table has closed
 		r.wrongShard(c)
@@ -118,7 +118,7 @@ func (r *Replica) replacing() bool {
 func (r *Replica) cancelPlan(c call, p ledger.Plan, certificate []byte) {
 	switch {
 	case !r.certified(c, txn.PlanOpened, p, certificate) || !r.isShard(c, p.Split.Parent):
-	case r.carriedOut(p):
+	case p.CarriedOut(r.smap):
 		r.refusePlan(c, "cannot cancel the split of %s: it has already happened", p.Split)
 	case r.state.PlanCancelled(p.Number):
 		r.answerPlan(c, p)
@@ -170,12 +170,6 @@ func (r *Replica) logPlan(c call, kind ledger.StepKind, p ledger.Plan) {
 	})
 }
 
-// carriedOut reports whether the applied table has a plan's split.
-func (r *Replica) carriedOut(p ledger.Plan) bool {
-	split, since, ok := r.smap.Origin(p.Split.Child)
-	return ok && since == p.Version && split.Same(p.Split)
-}
-
 // phaseOf returns how far this shard is with a plan, or "" if it is not the parent or has not seen it.
 func (r *Replica) phaseOf(p ledger.Plan) string {
 	h, _ := r.state.Handover()
@@ -184,7 +178,7 @@ func (r *Replica) phaseOf(p ledger.Plan) string {
 	case p.Split.Parent != r.options.Shard:
 	case same && h.Stage == ledger.HandoverSplit:
 		return api.GrowHandover
-	case r.carriedOut(p):
+	case p.CarriedOut(r.smap):
 		return api.GrowDone
 	case r.state.PlanCancelled(p.Number):
 		return api.GrowCancelled
@@ -197,7 +191,7 @@ func (r *Replica) phaseOf(p ledger.Plan) string {
 // answerPlan answers with the applied state of a plan. Without one, it describes the plan that this
 // shard is working on.
 func (r *Replica) answerPlan(c call, p ledger.Plan) {
-	reply := &api.GrowReply{Leader: int(r.options.Server), Version: uint32(r.smap.Version())}
+	reply := &api.GrowReply{Version: uint32(r.smap.Version())}
 	if open, ok := r.state.OpenPlan(); ok {
 		reply.Open = describePlan(open, r.options.Keys.SignPlan(txn.PlanOpened, open))
 	}
