@@ -10,10 +10,10 @@ const loadWindow = time.Second
 
 // Capacity shows how full and how busy the clusters are, to help choose one for a split.
 type Capacity struct {
-	Version  int               `json:"placement_version"` // 1, plus the number of splits
-	Clusters []ClusterCapacity `json:"clusters"`          // by number
-	Growth   *Growth           `json:"growth,omitempty"`  // the split that is under way
-	Error    *Error            `json:"error,omitempty"`   // set if no server of some cluster answers
+	Placement int               `json:"placement_version"` // version of the placement table: 1, plus 1 for each split
+	Clusters  []ClusterCapacity `json:"clusters"`          // by number
+	Growth    *Growth           `json:"growth,omitempty"`  // the split that is under way
+	Error     *Error            `json:"error,omitempty"`   // set if no server of some cluster answers
 }
 
 // ClusterCapacity is one cluster's part of Capacity. Its measurements are 0 if no server answers.
@@ -41,7 +41,7 @@ func (c *Client) Capacity(ctx context.Context) (Capacity, error) {
 	elapsed := time.Since(began) // between the two requests, since a silent server delays only the result
 	return follow(c, func(c *Client) (Capacity, error) {
 		now, err := c.Status(ctx)
-		out := Capacity{Version: int(c.routes.Version()), Clusters: []ClusterCapacity{}, Growth: now.Growth(), Error: now.Error}
+		out := Capacity{Placement: int(c.routes.Version()), Clusters: []ClusterCapacity{}, Growth: now.Growth(), Error: now.Error}
 		for _, cluster := range now.Shards {
 			out.Clusters = append(out.Clusters, clusterCapacity(cluster, before.Cluster(cluster.Shard), elapsed))
 		}

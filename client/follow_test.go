@@ -125,7 +125,7 @@ func TestFirstCallAfterSplit(t *testing.T) {
 		}},
 		{"capacity", "2 1", func(ctx context.Context, c *Client) (any, error) {
 			v, err := c.Capacity(ctx)
-			return fmt.Sprint(v.Version, " ", v.Clusters[len(v.Clusters)-1].Parent), err
+			return fmt.Sprint(v.Placement, " ", v.Clusters[len(v.Clusters)-1].Parent), err
 		}},
 	} {
 		for _, idle := range []bool{true, false} {

@@ -61,8 +61,8 @@ var growStages = [...]GrowStage{
 type Growth struct {
 	Split
 	Stage GrowStage `json:"stage"`
-	// Version is that of the placement table that the split makes; 0 before it is planned.
-	Version int `json:"placement_version,omitempty"`
+	// Placement is the version of the placement table that the split makes; 0 before it is planned.
+	Placement int `json:"placement_version,omitempty"`
 	// Percent is how much of the parent's data the slowest new server has, in GrowCopying.
 	Percent int `json:"percent,omitempty"`
 	// Learners are the new servers, in GrowCopying and GrowHandover.
@@ -227,7 +227,7 @@ func (r *growRun) send(ctx context.Context, q *growth.Request) (wait bool, err e
 
 func (r *growRun) state() Growth {
 	p := r.machine.Progress()
-	return Growth{Split: splitOf(p.Split), Stage: growStages[p.Stage], Version: int(p.Version), OldClients: r.oldClients, AlreadyDone: p.AlreadyDone}
+	return Growth{Split: splitOf(p.Split), Stage: growStages[p.Stage], Placement: int(p.Version), OldClients: r.oldClients, AlreadyDone: p.AlreadyDone}
 }
 
 func (r *growRun) report(state Growth) {

@@ -29,7 +29,7 @@ func TestGrow(t *testing.T) {
 		}
 		var stages []GrowStage
 		g, err := c.Grow(t.Context(), thirdCluster(), func(g Growth) { stages = append(stages, g.Stage) })
-		if err != nil || g.Version != 2 || g.AlreadyDone {
+		if err != nil || g.Placement != 2 || g.AlreadyDone {
 			t.Fatalf("got %+v, %v", g, err)
 		}
 		if want := []GrowStage{GrowPlanned, GrowCopying, GrowHandover, GrowAnnouncing, GrowDone}; !slices.Equal(slices.Compact(stages), want) {

@@ -61,7 +61,7 @@ func (a *API) listClusters(ctx context.Context, _ *struct{}) (*body[clustersAnsw
 	if err != nil {
 		return nil, problemOf(err)
 	}
-	return answer(clustersAnswer{Placement: v.Version, Clusters: v.Clusters})
+	return answer(clustersAnswer{Placement: v.Placement, Clusters: v.Clusters})
 }
 
 func (a *API) postAudit(ctx context.Context, _ *struct{}) (*body[client.Audit], error) {

@@ -228,7 +228,7 @@ func (b *fake) CaptureHold(ctx context.Context, q client.Capture) (client.Result
 func (b *fake) Status(context.Context) (client.Status, error) { return b.status, b.err }
 
 func (b *fake) Capacity(context.Context) (client.Capacity, error) {
-	return client.Capacity{Version: 2, Clusters: []client.ClusterCapacity{{Shard: 4, Cluster: "C4", Parent: 1, Accounts: 500}}, Error: b.status.Error}, b.err
+	return client.Capacity{Placement: 2, Clusters: []client.ClusterCapacity{{Shard: 4, Cluster: "C4", Parent: 1, Accounts: 500}}, Error: b.status.Error}, b.err
 }
 
 func (b *fake) Audit(context.Context) (client.Audit, error) {
