@@ -34,13 +34,14 @@ type Client struct {
 
 // shared is what all views of a client have in common.
 type shared struct {
-	o        Options
-	token    *keys.Token // what it says of itself; nil: none
-	newest   atomic.Pointer[Client]
-	accounts known
-	decimals decimalsCache
-	crash    func()        // of the hook
-	holdWait time.Duration // for slow clusters, in a search for a hold
+	o          Options
+	token      *keys.Token // what it says of itself; nil: none
+	newest     atomic.Pointer[Client]
+	hookLatest *atomic.Pointer[shard.Topology] // clienthook.Hook.Latest; may be nil
+	accounts   known
+	decimals   decimalsCache
+	crash      func()        // of the hook
+	holdWait   time.Duration // for slow clusters, in a search for a hold
 	// ends cancels what dials; ended is closed when the loop has ended.
 	ctx   context.Context
 	ends  context.CancelFunc
@@ -98,7 +99,8 @@ func OpenWith(ctx context.Context, servers string, o Options) (*Client, error) {
 	}
 	c := &Client{shared: &shared{o: o, token: token, crash: hook.Crash, ended: make(chan struct{}), wake: make(chan struct{}, 1)}}
 	c = c.viewAt(hook.Topology.Founding()) // only servers can say which splits have happened
-	c.newest.Store(c)
+	c.hookLatest = hook.Latest
+	c.makeLatest()
 	c.accounts.limit = hook.KnownAccounts
 	c.decimals.init(c.topology, own)
 	c.holdWait = cmp.Or(hook.HoldWait, patience)

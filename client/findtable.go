@@ -32,7 +32,7 @@ func (l *loop) adopt(t txn.Table) {
 // caller that is told of a newer table finds it.
 func (l *loop) publish() {
 	if t := l.driver.Topology(); t != l.c.latest().topology {
-		l.c.newest.Store(l.c.viewAt(t))
+		l.c.viewAt(t).makeLatest()
 	}
 }
 

@@ -16,6 +16,14 @@ func (c *Client) viewAt(t *shard.Topology) *Client {
 // latest returns the view with the newest table that the client knows.
 func (c *Client) latest() *Client { return c.newest.Load() }
 
+// makeLatest makes this view the one that latest returns.
+func (c *Client) makeLatest() {
+	if c.hookLatest != nil {
+		c.hookLatest.Store(c.topology)
+	}
+	c.newest.Store(c)
+}
+
 // follow runs f on a view with the newest placement table. If a request of that view meets a newer
 // table, the result is dropped and f runs again, so a result is always that of one version. Nested
 // calls keep the version of the outermost one, which alone starts over.

@@ -7,6 +7,7 @@ import (
 	"io/fs"
 	"maps"
 	"path/filepath"
+	"sync/atomic"
 	"time"
 
 	"raftbank/client"
@@ -21,7 +22,8 @@ type Bank struct {
 	token    string
 	deadline time.Duration
 	inFlight int
-	control  *client.Client // asks for figures, beside the load
+	control  *client.Client                  // asks for figures, beside the load
+	latest   *atomic.Pointer[shard.Topology] // what control has learned from the servers
 	// Processes are the servers' processes, if they run on this machine and are known: the kernel then
 	// answers at once what a loaded server answers late. Set before the first use.
 	Processes []int
@@ -35,11 +37,12 @@ const statusTries = 8
 // OpenBank returns a bank as a target for a load. Close it. An open bank needs no token.
 // Errors: those of client.Open.
 func OpenBank(t *shard.Topology, token string, o Options, deadline time.Duration) (*Bank, error) {
-	control, err := client.OpenWith(clienthook.Topology(t), "", client.Options{Token: token, Deadline: deadline})
+	hook := clienthook.Hook{Topology: t, Latest: new(atomic.Pointer[shard.Topology])}
+	control, err := client.OpenWith(clienthook.With(context.Background(), hook), "", client.Options{Token: token, Deadline: deadline})
 	if err != nil {
 		return nil, err
 	}
-	return &Bank{topology: t, clusters: t.Clusters, token: token, deadline: deadline, inFlight: o.Batch * o.InFlight, control: control}, nil
+	return &Bank{topology: t, clusters: t.Clusters, token: token, deadline: deadline, inFlight: o.Batch * o.InFlight, control: control, latest: hook.Latest}, nil
 }
 
 // Topology asks the servers which clusters the bank has, since the configuration may lack a split
@@ -49,8 +52,9 @@ func (b *Bank) Topology(ctx context.Context) (*shard.Topology, error) {
 	if _, err := b.control.Status(ctx); err != nil {
 		return nil, err
 	}
-	b.clusters = b.control.Topology().Clusters
-	return b.control.Topology(), nil
+	t := b.latest.Load()
+	b.clusters = t.Clusters
+	return t, nil
 }
 
 // Close ends the connections for figures; sessions are closed by Run.

@@ -2,6 +2,7 @@ package clienthook
 
 import (
 	"context"
+	"sync/atomic"
 	"time"
 
 	"raftbank/internal/core/shard"
@@ -10,6 +11,9 @@ import (
 // Hook changes how client.Open opens a client.
 type Hook struct {
 	Topology *shard.Topology // the bank's configuration; nil: the servers tell it
+	// Latest, if not nil, is kept at the bank's topology under the newest placement table that the
+	// client knows. The caller must not change that topology.
+	Latest *atomic.Pointer[shard.Topology]
 	// CrashPoint makes Crash be called at one crash point of docs/PROTOCOL.md, section 11 (1 to 8; point 9 is Lie); 0: never.
 	CrashPoint int
 	// Crash ends the process; it must not return. Required with CrashPoint. If the caller has just been given an outcome,

@@ -6,6 +6,7 @@ import (
 	"io"
 	"os"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"golang.org/x/term"
@@ -53,7 +54,7 @@ type App struct {
 	now     func() time.Time
 }
 
-// bank is what the commands need of a client. *client.Client is one; tests have a fake.
+// bank is what the commands need of a client. connect returns one; tests have a fake.
 type bank interface {
 	httpapi.Bank
 	OpenAccounts(ctx context.Context, openings ...client.Opening) ([]client.Account, error)
@@ -84,7 +85,23 @@ type demoControls interface {
 	Grow(ctx context.Context, args []string) (string, error)
 }
 
-var _ bank = (*client.Client)(nil)
+// connected is a client with the topology that it has learned from the servers.
+type connected struct {
+	*client.Client
+	latest *atomic.Pointer[shard.Topology]
+}
+
+func (c connected) Topology() *shard.Topology { return c.latest.Load() }
+
+// connect opens a client of the bank that the hook describes.
+func connect(h clienthook.Hook, o client.Options) (bank, error) {
+	h.Latest = new(atomic.Pointer[shard.Topology])
+	c, err := client.OpenWith(clienthook.With(context.Background(), h), "", o)
+	if err != nil {
+		return nil, err
+	}
+	return connected{c, h.Latest}, nil
+}
 
 // NewApp returns an App on the given streams with the process's environment. Its Format is plain
 // until a flag or a terminal says otherwise.
@@ -92,9 +109,7 @@ func NewApp(in io.Reader, out, err io.Writer) *App {
 	a := &App{
 		In: in, Out: out, Err: err, Getenv: os.Getenv, Format: output.Plain, ids: &shownIDs{}, screen: out,
 		interrupted: func() bool { return false }, now: time.Now, warnExpiry: new(sync.Once),
-		connect: func(h clienthook.Hook, o client.Options) (bank, error) {
-			return client.OpenWith(clienthook.With(context.Background(), h), "", o)
-		},
+		connect: connect,
 	}
 	if isTerminal(out) {
 		a.ids.file = cacheFile("ids")

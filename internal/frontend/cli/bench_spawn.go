@@ -117,7 +117,7 @@ func timeRestart(ctx context.Context, b *sandbox.Bank) (*float64, error) {
 
 // startAndAwait starts a bank and waits for it with a temporary client.
 func startAndAwait(ctx context.Context, b *sandbox.Bank) error {
-	c, err := client.Open(clienthook.Topology(b.Topology()), "")
+	c, err := connect(clienthook.Hook{Topology: b.Topology()}, client.Options{})
 	if err != nil {
 		return err
 	}
