@@ -1,0 +1,109 @@
+package client
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"raftbank/internal/core/shard"
+	"raftbank/internal/core/wire"
+)
+
+// Find returns the account that a text names: its name, its number, or one of the bank's own accounts, such as @world.
+// Errors: ErrClosed; *Error: usage for what is neither, ErrNoAccount, unavailable.
+func (c *Client) Find(ctx context.Context, text string) (Account, error) {
+	found, err := c.FindAll(ctx, text)
+	if err != nil {
+		return 0, err
+	}
+	return found[0], nil
+}
+
+// FindAll is Find for several texts. It asks each cluster once for all names that this client does not know yet.
+func (c *Client) FindAll(ctx context.Context, texts ...string) ([]Account, error) {
+	out := make([]Account, len(texts))
+	var names []string
+	wanted := map[string]bool{}
+	c.accounts.fill(out, texts)
+	for i, text := range texts {
+		if out[i] != 0 {
+			continue
+		}
+		own, ofBank := c.topology.BankAccount(text)
+		number, err := ParseAccount(text)
+		switch {
+		case ofBank:
+			out[i] = Account(own)
+		case strings.HasPrefix(text, "@"):
+			return nil, &Error{Code: CodeRefused, Reason: ReasonNoAccount, Phase: "route",
+				Message: fmt.Sprintf("bank-owned account %.100s does not exist; this bank has %s", text, strings.Join(c.topology.BankNames(), ", "))}
+		case err == nil:
+			out[i] = number
+		default:
+			if bad := shard.CheckName(text); bad != nil {
+				return nil, &Error{Code: CodeUsage, Phase: "route", Message: bad.Error()}
+			}
+			if !wanted[text] {
+				names, wanted[text] = append(names, text), true
+			}
+		}
+	}
+	if !slices.Contains(out, 0) {
+		return out, nil
+	}
+	found, err := follow(c, func(c *Client) (map[string]Account, error) { return c.findNames(ctx, names) })
+	if err != nil {
+		return nil, err
+	}
+	for i, text := range texts {
+		if out[i] == 0 {
+			a, ok := found[text]
+			if !ok {
+				return nil, &Error{Code: CodeRefused, Reason: ReasonNoAccount, Phase: "route", Message: fmt.Sprintf("there is no account %.100s", text),
+					Hint: "open it: raftbank account open " + text + " --currency CODE"}
+			}
+			out[i] = a
+		}
+	}
+	return out, nil
+}
+
+// findNames asks the bank for the accounts of some names. Those that do not exist are left out.
+func (c *Client) findNames(ctx context.Context, names []string) (map[string]Account, error) {
+	byHome := map[shard.ID][]string{}
+	for _, name := range names {
+		home := c.homeOf(name)
+		byHome[home] = append(byHome[home], name)
+	}
+	found := map[string]Account{}
+	for home, wanted := range byHome {
+		for part := range slices.Chunk(wanted, wire.MaxAsked) {
+			page, err := c.learn(ctx, home, part)
+			if err != nil {
+				return nil, err
+			}
+			for i := range page.Accounts {
+				found[page.Accounts[i].Name] = page.Accounts[i].Number()
+			}
+		}
+	}
+	return found, nil
+}
+
+// learn asks a cluster which accounts have some names. If it has no leader, a replica that has them all will do: a name keeps its account for ever.
+func (c *Client) learn(ctx context.Context, home shard.ID, names []string) (*accountPage, error) {
+	q := &wire.QueryRequest{Kind: wire.QueryAccounts, Names: names}
+	page, err := c.askAccounts(ctx, home, q)
+	if !errors.Is(err, ErrUnavailable) {
+		return page, err
+	}
+	for _, s := range c.topology.Cluster(home).Servers {
+		if page, silent := askQuery[accountPage](ctx, c, home, s.ID, q); silent == nil && len(page.Accounts) == len(names) {
+			c.accounts.note(page.Accounts)
+			return &page, nil
+		}
+	}
+	return nil, err
+}

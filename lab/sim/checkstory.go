@@ -1,0 +1,77 @@
+package sim
+
+import (
+	"fmt"
+
+	"go.etcd.io/raft/v3/raftpb"
+
+	"raftbank/internal/core/ledger"
+)
+
+// storyOf adds the commands of an applied entry and their results to the run's story.
+func (k *checker) storyOf(t *shardTruth, e *raftpb.Entry, entry *ledger.Entry, results []ledger.Result) {
+	if k.w.story == nil {
+		return
+	}
+	n := 0
+	for i := range entry.Commands {
+		c := &entry.Commands[i]
+		for j := range c.Items() {
+			k.w.say(t.id.String(), "entry %d: %s: code %d, %s %s", e.GetIndex(), itemText(c, j),
+				results[n].Code, results[n].State, reasonText(results[n].Reason))
+			n++
+		}
+	}
+}
+
+func operationText(op ledger.Operation) string {
+	text := op.ID().String()
+	for i := range op.Parts() {
+		t := ledger.TransferOf(&op[i])
+		text += fmt.Sprintf(" %d->%d %s%s", t.Debit, t.Credit, t.Amount, t.Currency)
+		if t.Kind != ledger.KindTransfer {
+			text += fmt.Sprintf(" (kind %d, %d)", t.Kind, t.UserData)
+		}
+	}
+	if payment, ok := op.RefundOf(); ok {
+		text += fmt.Sprintf(" (refunds legs %v of %s)", op.RefundedLegs(), payment)
+	}
+	return text
+}
+
+func itemText(c *ledger.Command, i int) string {
+	switch c.Kind {
+	case ledger.CmdTransfer, ledger.CmdPrepare:
+		op, rest := ledger.First(c.Records)
+		for ; i > 0; i-- {
+			op, rest = ledger.First(rest)
+		}
+		return fmt.Sprintf("%s %s", c.Kind, operationText(op))
+	case ledger.CmdChange:
+		return fmt.Sprintf("change of kind %d", c.Changes[i].Kind())
+	case ledger.CmdFinish:
+		return fmt.Sprintf("finish %s commit=%v", c.Finishes[i].ID, c.Finishes[i].Commit)
+	case ledger.CmdFinishVotes:
+		for j := range c.Votes {
+			if n := int(c.Votes[j].Count); i >= n {
+				i -= n
+				continue
+			}
+			return fmt.Sprintf("finish the vote of row %d commit=true", c.Votes[j].First+uint64(i))
+		}
+		return "finish a vote"
+	case ledger.CmdPoison:
+		return "poison " + c.Poisons[i].ID.String()
+	case ledger.CmdCancel:
+		return "cancel " + c.Cancels[i].String()
+	case ledger.CmdGenesis:
+		return "genesis"
+	case ledger.CmdBarrier, ledger.CmdVoid, ledger.CmdRelease, ledger.CmdAllocate:
+		return fmt.Sprintf("%s %d", c.Kind, c.Numbers[i])
+	case ledger.CmdPlacement:
+		return fmt.Sprintf("placement step %+v", c.Steps[i])
+	case ledger.CmdGreet:
+		return fmt.Sprintf("greeting of %s, term %d", c.Greetings[i].Shard, c.Greetings[i].Term)
+	}
+	panic("unreachable: command kind")
+}
