@@ -43,6 +43,7 @@ func TestConsole(t *testing.T) {
 		testMarket(p, b)
 		testFaults(p, b)
 		testGrow(p, b)
+		testTimelineAcrossSplit(p)
 		testInDoubt(p, b)
 	})
 	t.Run("every button", func(t *testing.T) {

@@ -68,6 +68,25 @@ func testGrow(p *page, b *bank) {
 	}
 }
 
+// testTimelineAcrossSplit draws a payment that C1 and C2 prepared, and whose vote on C1 then moved to
+// C4. The steps are given, because no real payment can be timed to be open at SPLIT.
+func testTimelineAcrossSplit(p *page) {
+	const transfer = `{id: "moved", key: "01ARZ3NDEKTSV4RRFFQ69G5FAV", status: "committed", steps: [
+		{cluster: "C4", written_by: "C1", kind: "prepare", outcome: "yes"},
+		{cluster: "C2", kind: "prepare", outcome: "yes"},
+		{cluster: "C1", kind: "tombstone", outcome: "moved"},
+		{cluster: "C2", kind: "commit", outcome: "committed"},
+		{cluster: "C4", kind: "commit", outcome: "committed"},
+	].map((step, i) => ({...step, index: i + 1, term: 1, time: new Date(1e12 + 10 * i).toISOString()}))}`
+	p.until(`import("./console/timeline.js").then(({timelineCard}) => {
+		window.drawn ??= timelineCard([{label: "Payment", transfer: ` + transfer + `}], "moved", new AbortController().signal);
+	}) && window.drawn`)
+	equal(p.t, "the verdict", p.until(`drawn.querySelector(".view p").textContent`),
+		"Paid in 40 ms. C4 was split off in between, and took over its parent's vote. It was applied once.")
+	equal(p.t, "the log entries", p.until(`[...drawn.querySelector("tbody").rows].map(({cells}) => cells[1].textContent + " " + cells[4].textContent).join("; ")`),
+		"C1 prepared, voted YES; C2 prepared, voted YES; C2 committed; C4 committed")
+}
+
 // testInDoubt resolves a payment whose second cluster was unavailable.
 func testInDoubt(p *page, b *bank) {
 	// The leader stays: a client that has lost its connection to it would not start the payment.
