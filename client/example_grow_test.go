@@ -34,5 +34,5 @@ func ExampleClient_Grow() {
 	if err != nil {
 		log.Fatal(err)
 	}
-	fmt.Println("the placement table has version", done.Version)
+	fmt.Println("the placement table has version", done.Placement)
 }
