@@ -1,6 +1,10 @@
 package replica
 
-import "slices"
+import (
+	"slices"
+
+	"raftbank/internal/core/ledger"
+)
 
 // advanceHandover lets the parent's leader take the next step of a split (see
 // raftgroup.Group.AdvanceHandover), and proposes the entry that the step needs.
@@ -10,7 +14,9 @@ func (r *Replica) advanceHandover() {
 		return
 	}
 	step, ok := r.Group.AdvanceHandover()
-	if !ok {
+	// A shard that has not answered the greeting may know of lost entries. The child would inherit
+	// that loss, and nothing would show it there.
+	if !ok || step.Kind == ledger.StepSplit && len(r.lead.ungreeted) > 0 {
 		return
 	}
 	r.proposeStep(call{}, step, nil)

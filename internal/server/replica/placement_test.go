@@ -208,17 +208,25 @@ func TestInheritedVotesFinishPromptly(t *testing.T) {
 	}
 }
 
-// TestRecoveryAcrossSplits: C3 hears of nothing while its partner's account moves twice.
+// TestRecoveryAcrossSplits: C3 has open votes while it misses two versions, and while its partner's
+// account moves twice.
 func TestRecoveryAcrossSplits(t *testing.T) {
+	recoverAcrossSplits(t, 1)
+	recoverAcrossSplits(t, 4)
+}
+
+func recoverAcrossSplits(t *testing.T, secondParent shard.ID) {
 	b := newBank(t).boot()
 	b.noInquiries()
 	voted, half := record(1, 2001, 900, 1), record(2, 2002, 901, 2)
 	b.prepare(3, voted)
 	b.prepare(1, voted)
 	b.prepare(3, half)
-	b.cutOff(3, true)
+	b.cutOff(3, secondParent == 1) // C4 can split only after C3 has answered its greeting
 	b.split(1)
-	b.split(4)
+	b.tick(4)
+	b.cutOff(3, true)
+	b.split(secondParent)
 	b.cutOff(3, false)
 	b.drop = nil
 	b.tick(int(b.timing.PoisonTicks + 4*b.timing.InquireTicks))
