@@ -277,7 +277,7 @@ func (k *checker) lossIn(id shard.ID) (why string, leader *replica.Replica) {
 	}
 	leader = k.leaderOf(id)
 	switch {
-	case !l.damaged[id] && alarms > 0:
+	case !l.damaged[id] && alarms > 0 && !k.orphaned(id): // an orphan's servers are learners, and may notice the parent's loss
 		return "shows an alarm, though its disks are whole", nil
 	case !l.damaged[id] && (k.cannotBeFounded(id) || k.orphaned(id)):
 		return "", nil
