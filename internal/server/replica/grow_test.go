@@ -235,3 +235,21 @@ func TestParentNeedsThePreviousTable(t *testing.T) {
 		t.Errorf("with the table: %+v", r)
 	}
 }
+
+// TestSplitWaitsForGreetings: a silent cluster may know of entries that the parent has lost.
+func TestSplitWaitsForGreetings(t *testing.T) {
+	b := newBank(t).boot()
+	b.cutOff(3, true)
+	deposed := b.leader(1)
+	b.kill(deposed)
+	b.waitLeaders(1)
+	b.start(deposed)
+	b.beginSplit(1)
+	b.tick(100)
+	split := b.replicas[b.leader(1)].placementFigures().Split
+	if b.versionOf(1) != 1 || split.Learners[0].Note != "caught up, but the new leader of C1 is waiting for an answer from C3" {
+		t.Fatalf("version %d, status %+v", b.versionOf(1), split)
+	}
+	b.cutOff(3, false)
+	b.endSplit(1)
+}

@@ -24,11 +24,23 @@ func (r *Replica) placementFigures() PlacementFigures {
 		split := shard.Split{Parent: cluster.Parent, Child: cluster.Shard, Servers: []shard.Server{me}}
 		f.Learner, f.Split = true, splitStatus(split, api.SplitCopying, []raftgroup.LearnerStatus{own}, applied+own.Behind)
 	} else if h, ok := r.state.Handover(); ok {
-		f.Split = splitStatus(h.Plan.Split, handoverStages[h.Stage], r.Group.Learners(), r.Group.Status().Commit)
+		f.Split = splitStatus(h.Plan.Split, handoverStages[h.Stage], r.learners(), r.Group.Status().Commit)
 	} else if plan, ok := r.state.OpenPlan(); ok {
 		f.Split = splitStatus(plan.Split, api.SplitPlanned, nil, 0)
 	}
 	return f
+}
+
+// learners returns the progress of the plan's servers. For one that has caught up, the note names
+// the shards whose greetings SPLIT still waits for (see advanceHandover).
+func (r *Replica) learners() []raftgroup.LearnerStatus {
+	all, waiting := r.Group.Learners(), r.waitsForGreetings()
+	for i := range all {
+		if all[i].Phase == raftgroup.CaughtUp && waiting != "" {
+			all[i].Note = "caught up, but " + waiting
+		}
+	}
+	return all
 }
 
 var handoverStages = map[ledger.HandoverStage]string{
