@@ -4,10 +4,12 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 	"time"
 
 	"raftbank/client"
+	"raftbank/internal/core/api"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/frontend/cli/deploy"
 	"raftbank/internal/frontend/cli/output"
@@ -131,6 +133,8 @@ func (p *growProgress) show(g client.Growth) {
 	}
 }
 
+func fetchesCheckpoint(l client.LearnerStatus) bool { return l.Phase == api.LearnerStreaming }
+
 // stageText says how far a split is.
 func stageText(g client.Growth) string {
 	parent, child := shard.ID(g.Parent), shard.ID(g.Child)
@@ -139,8 +143,10 @@ func stageText(g client.Growth) string {
 		return "waiting for " + g.Waiting
 	case g.Stage == client.GrowPlanned:
 		return "the split is planned"
+	case g.Stage == client.GrowCopying && slices.ContainsFunc(g.Learners, fetchesCheckpoint):
+		return fmt.Sprintf("the new servers are copying the data of %s: %d%%", parent, g.Percent)
 	case g.Stage == client.GrowCopying:
-		return fmt.Sprintf("the new servers copy the data of %s: %d%%", parent, g.Percent)
+		return fmt.Sprintf("the new servers are catching up with the log of %s: %d%%", parent, g.Percent)
 	case g.Stage == client.GrowHandover:
 		return fmt.Sprintf("%s is split; handing over to %s", parent, child)
 	case g.Stage == client.GrowAnnouncing:

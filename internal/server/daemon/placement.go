@@ -89,7 +89,7 @@ func (n *node) explainWaiting(s *api.SplitStatus) {
 		}
 		var reached bool
 		if reached, l.Note = n.net.Reached(shard.ServerID(l.Server)); reached {
-			l.Note = fmt.Sprintf("running, and has not joined yet. If this lasts, it may be left from a cancelled split: "+
+			l.Note = fmt.Sprintf("running, but not reporting progress yet. If this lasts for minutes, it may be left from a cancelled split: "+
 				"start it again with an empty data directory and a configuration that splits %s", n.cluster.Shard)
 		}
 	}
