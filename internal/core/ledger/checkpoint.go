@@ -44,6 +44,9 @@ const (
 	headGrown
 )
 
+// grown reports whether the shard knows of a split or a plan.
+func (s *State) grown() bool { return s.Version() > shard.FirstVersion || !s.plans.empty() }
+
 // SavedPages returns the number of pages of the checkpoint that has a head, or 0 if it is invalid.
 func SavedPages(head []byte) int {
 	r := codec.NewReader(head)
@@ -105,7 +108,7 @@ func (s *State) appendHead(b []byte, rows uint64) []byte {
 	b = binary.LittleEndian.AppendUint64(b, rows)
 	b = binary.LittleEndian.AppendUint64(b, s.accounts.Hash())
 	b = s.chain.appendTo(b)
-	grown := s.Version() > shard.FirstVersion || !s.plans.empty()
+	grown := s.grown()
 	b = append(b, flag(s.genesis != nil)+flag(grown))
 	if s.genesis != nil {
 		b = binary.LittleEndian.AppendUint32(s.genesis.appendTo(b), uint32(s.accounts.Len()))
@@ -179,6 +182,9 @@ func Restore(id shard.ID, h History, x Index, c Saved) (*State, error) {
 	if level >= LevelMarks {
 		s.decodeMarks(r)
 	}
+	if s.marks.Level != level {
+		r.Invalid("the checkpoint's version is that of format level %d, but it records level %d", level, s.marks.Level)
+	}
 	s.bookNs = s.timeNs // below LevelFacts they are the same
 	if level >= LevelFacts {
 		s.decimals.decode(r)
@@ -212,6 +218,9 @@ func (s *State) restoreGenesis(r *codec.Reader, level uint32) (n int) {
 	if s.placement.beginEra(era{shard: g.Shard, table: g.Map}); form == headGrown {
 		s.decodePlacement(r)
 		s.plans.decode(r)
+	}
+	if form == headGrown && !s.grown() {
+		r.Invalid("the genesis flag announces a split or a plan, but there is none")
 	}
 	own, ok := s.Table().Range(s.shard)
 	switch shares := int(flag(s.shard == g.Shard)); { // a founding shard has one of @world
