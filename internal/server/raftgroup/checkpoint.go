@@ -34,7 +34,7 @@ func (g *Group) Checkpointed(index, term uint64) {
 // Needless returns the highest index that every member's checkpoint holds: entries up to it may be cut from
 // the log. It is 0 until all members were heard of. live is the same without the members that have told nothing for
 // Options.SilentTicks, and without the learners of a split: if the log up to it is cut, those fetch a checkpoint. While a
-// checkpoint is being fetched from this replica, both stop at it, so that whoever fetches it can go on from there.
+// checkpoint is being fetched from this replica, both stop at it, so that the receiver can continue from there.
 //
 // A learner that is catching up after a fetch does count in live, unless the disk is nearly full. If the log
 // grows by more than its limit during every fetch, it would otherwise never get past a checkpoint.
