@@ -26,8 +26,11 @@ import (
 // bound limits every wait. Only a failing test reaches it.
 const bound = 3 * time.Minute
 
-// clusters has the servers of each cluster. Each has ten accounts.
-var clusters = [][]int{{1, 2, 3}, {4}, {5}}
+// founding has the servers of each founding cluster. Each has ten accounts.
+var founding = [][]int{{1, 2, 3}, {4}, {5}}
+
+// childServer is the only server of the cluster that a split adds.
+const childServer = 6
 
 // programs are the binaries that run a script.
 type programs struct{ server, client string }
@@ -36,22 +39,23 @@ type programs struct{ server, client string }
 type bank struct {
 	t *testing.T
 	programs
-	dir     string // working directory of all commands
-	config  string
-	ports   []int // by server; 0 is the client server's, and the last is for metrics
-	data    string
-	token   string
-	servers map[int]*process.Process
-	waits   bool // for an idle bank after each step
-	stored  bool // the data is from an archive
+	dir      string // working directory of all commands
+	config   string
+	clusters [][]int // the servers of each cluster in the configuration
+	ports    []int   // by server; 0 is the client server's, and the last is for metrics
+	data     string
+	token    string
+	servers  map[int]*process.Process
+	waits    bool // for an idle bank after each step
+	stored   bool // the data is from an archive
 }
 
 func newBank(t *testing.T, p programs) *bank {
-	ports, err := freeport.Take(len(slices.Concat(clusters...)) + 2)
+	ports, err := freeport.Take(childServer + 2)
 	must(t, err)
-	b := &bank{t: t, programs: p, dir: t.TempDir(), config: filepath.Join(t.TempDir(), "bank.toml"), ports: ports, data: "data", servers: map[int]*process.Process{}}
+	b := &bank{t: t, programs: p, dir: t.TempDir(), config: filepath.Join(t.TempDir(), "bank.toml"), clusters: founding, ports: ports, data: "data", servers: map[int]*process.Process{}}
 	text := "opening_balance = 1000000\n"
-	for i, servers := range clusters {
+	for i, servers := range founding {
 		text += fmt.Sprintf("[[cluster]]\nshard = %d\naccounts = \"%d-%d\"\n", i+1, 10*i+1, 10*i+10)
 		for _, n := range servers {
 			text += fmt.Sprintf("[[cluster.server]]\nid = %d\naddr = \"%s\"\n", n, b.addr(n))
@@ -119,20 +123,20 @@ func (b *bank) launch(n int, flags ...string) *process.Process {
 }
 
 // named returns the server that a step's first argument names, or all, and the remaining arguments.
-func named(args []string) (servers []int, rest []string) {
+func (b *bank) named(args []string) (servers []int, rest []string) {
 	if len(args) > 0 {
 		if n, err := strconv.Atoi(args[0]); err == nil {
 			return []int{n}, args[1:]
 		}
 	}
-	return slices.Concat(clusters...), args
+	return slices.Concat(b.clusters...), args
 }
 
 // do carries out a step, and returns the facts of its answer and the answer in full.
 func (b *bank) do(text string) (facts []string, answer string) {
 	b.t.Helper()
 	text = strings.NewReplacer("$HTTP", "http://"+b.addr(0), "$CLIENT", b.addr(0), "$METRICS", b.addr(len(b.ports)-1),
-		"$PORT", strconv.Itoa(b.ports[len(b.ports)-1])).Replace(text)
+		"$CHILD", b.addr(childServer), "$PORT", strconv.Itoa(b.ports[len(b.ports)-1])).Replace(text)
 	text, option, _ := strings.Cut(text, "  # ")
 	args, o := words(text), factOptions{exact: b.stored, typesOnly: option == "types only"}
 	switch {
@@ -159,7 +163,7 @@ func (b *bank) do(text string) (facts []string, answer string) {
 
 // control carries out a step that has no answer.
 func (b *bank) control(verb string, args []string) {
-	servers, flags := named(args)
+	servers, flags := b.named(args)
 	switch verb {
 	case "start", "launch":
 		for _, n := range servers {
@@ -176,6 +180,11 @@ func (b *bank) control(verb string, args []string) {
 		must(b.t, os.RemoveAll(filepath.Join(b.dir, b.data, args[0])))
 	case "data":
 		b.data = args[0]
+	case "configure":
+		b.configure(args[0]+"\n", "")
+	case "child":
+		b.clusters = append(slices.Clone(b.clusters), []int{childServer})
+		b.configure("", fmt.Sprintf("[[cluster]]\nshard = %d\nsplit_from = %s\n[[cluster.server]]\nid = %d\naddr = %q\n", len(b.clusters), args[0], childServer, b.addr(childServer)))
 	case "token":
 		b.token = args[0]
 	case "wait", "nowait":
@@ -195,6 +204,13 @@ func (b *bank) control(verb string, args []string) {
 	default:
 		b.t.Fatalf("unknown step %q", verb)
 	}
+}
+
+// configure adds text before and after that of the configuration.
+func (b *bank) configure(before, after string) {
+	text, err := os.ReadFile(b.config)
+	must(b.t, err)
+	must(b.t, os.WriteFile(b.config, []byte(before+string(text)+after), 0o600))
 }
 
 // request sends an HTTP request. A body of several lines is sent as NDJSON.
@@ -252,7 +268,7 @@ func (s status) all(ok func(leader, server serverStatus) bool) bool {
 			return false
 		}
 	}
-	return len(s.Shards) == len(clusters)
+	return len(s.Shards) >= len(founding)
 }
 
 // awaitIdle waits until all servers serve, have applied the same entries and have nothing prepared.

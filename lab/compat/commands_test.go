@@ -36,7 +36,7 @@ func (b *bank) commands(path []string) script {
 	line := slices.Concat([]string{"raftbank"}, path)
 	for _, flag := range b.completions(path, "-") {
 		// The value only has to parse.
-		values := []string{"=1", "=1s", "=a=b"}
+		values := []string{"=1", "=1s", "=a=b", "=EUR=2"}
 		at := slices.IndexFunc(values, func(v string) bool { return b.run(slices.Concat(path, []string{flag + v, "--help"})...).Code == 0 })
 		if at < 0 {
 			b.t.Fatalf("%s accepts none of %q for %s", line, values, flag)

@@ -37,7 +37,7 @@ func factsOf(out string, o factOptions) []string {
 		}
 		values = append(values, v)
 	}
-	header, _, _ := strings.Cut(out, "\n")
+	header, _, _ := strings.Cut(strings.TrimPrefix(out, "\ufeff"), "\n") // HTTP exports have a byte order mark
 	switch {
 	case len(values) > 0:
 		return jsonFacts(values, o)
@@ -164,6 +164,7 @@ func TestFacts(t *testing.T) {
 		{name: "stored row", was: answer, is: strings.Replace(answer, `"row":2`, `"row":3`, 1), options: factOptions{exact: true}, breaks: true},
 		{name: "column appended", was: "id\tfrom\n", is: "id\tfrom\tto\n"},
 		{name: "column inserted", was: "id,from\n", is: "id,to,from\n", breaks: true},
+		{name: "column of an export renamed", was: "\ufeffid,from\r\n", is: "\ufeffid,payer\r\n", breaks: true},
 		{name: "metric removed", was: "# HELP\n# TYPE raftbank_up gauge\n", is: "# HELP\n", breaks: true},
 	} {
 		if lost := missing(factsOf(c.was, c.options), factsOf(c.is, c.options)); (len(lost) > 0) != c.breaks {

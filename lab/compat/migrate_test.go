@@ -108,7 +108,7 @@ func (b *bank) books() map[string][]map[string]any {
 		}
 	}
 	b.awaitIdle()
-	for _, servers := range clusters {
+	for _, servers := range founding {
 		var v struct {
 			Servers []struct{ Entries []map[string]any }
 		}
@@ -120,7 +120,7 @@ func (b *bank) books() map[string][]map[string]any {
 		}
 		books[fmt.Sprint("rows of server ", servers[0])] = rows
 	}
-	for account := range 10 * len(clusters) {
+	for account := range 10 * len(founding) {
 		what := fmt.Sprint("statement of ", account+1)
 		for cursor := []string{}; cursor != nil; {
 			var page struct {

@@ -40,6 +40,7 @@ func TestRecord(t *testing.T) {
 		api, err := filepath.Abs(r.file("client.api"))
 		must(t, err)
 		apidiff(t, r.source(t), "-w", api)
+		must(t, os.WriteFile(r.file("program/declarations.go"), declare(t, r.source(t)), 0o644))
 		must(t, os.WriteFile(r.file("program/output.txt"), []byte(r.runProgram(t, r.source(t), p)), 0o644))
 	})
 }

@@ -32,11 +32,11 @@ func TestOldClientDuringSplit(t *testing.T) {
 		return strings.Contains(shop.Log(), "ready\n") && strings.Contains(shop.Log(), " committed\n"), shop.Log()
 	})
 
-	grow := []string{"grow", "C1", "--hosts", b.addr(6), "--data-dir", b.data, "--yes"}
+	grow := []string{"grow", "C1", "--hosts", b.addr(childServer), "--data-dir", b.data, "--yes"}
 	if o := b.run(append(grow, "--prepare")...); o.Code != 0 || !regexp.MustCompile(`Warning: .* connected now: upgrade`).MatchString(o.Err) {
 		t.Fatalf("grow does not warn of the connected client: %s", o)
 	}
-	b.launch(6)
+	b.launch(childServer)
 	if o := b.run(grow...); o.Code != 0 {
 		t.Fatal(o)
 	}
