@@ -40,6 +40,7 @@ type shared struct {
 	hookLatest *atomic.Pointer[shard.Topology] // clienthook.Hook.Latest; may be nil
 	accounts   known
 	decimals   decimalsCache
+	refunding  refundQueues
 	crash      func()        // of the hook
 	holdWait   time.Duration // for slow clusters, in a search for a hold
 	// ends cancels what dials; ended is closed when the loop has ended.

@@ -80,6 +80,10 @@ var (
 	ErrRefundExceeded   error = refusedFor(ReasonRefundExceeded)
 	ErrPaymentAmbiguous error = refusedFor(ReasonPaymentAmbiguous)
 
+	// ErrAmountAmbiguous means that several owners paid for a payment, so that Refund.Amount could mean
+	// several things. Nothing was sent: repeat the call with the same id and Refund.Total or Amounts.
+	ErrAmountAmbiguous error = refusedFor(ReasonAmountAmbiguous)
+
 	// Of accounts that are opened or changed.
 	ErrOtherSettings error = refusedFor(ReasonOtherSettings)
 	ErrNotEmpty      error = refusedFor(ReasonNotEmpty)

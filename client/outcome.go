@@ -59,9 +59,10 @@ const (
 	ReasonTooManyRefunds  Reason = "too_many_refunds" // after 100 refunds, the next must take all that is left
 	ReasonBadRefund       Reason = "bad_refund"       // the records do not mirror the payment; this client never sends such
 
-	// ReasonHoldAmbiguous and ReasonPaymentAmbiguous are never recorded by the bank, so they do not use up an id.
+	// The ambiguous requests are never recorded by the bank, so they do not use up an id.
 	ReasonHoldAmbiguous    Reason = "hold_ambiguous"
 	ReasonPaymentAmbiguous Reason = "payment_ambiguous"
+	ReasonAmountAmbiguous  Reason = "amount_ambiguous"
 )
 
 func reasonOf(r ledger.Reason) Reason {

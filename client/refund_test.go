@@ -12,10 +12,25 @@ import (
 	"raftbank/internal/core/wire"
 )
 
+// partsOf builds parts from triples of payer, payee and amount.
+func partsOf(triples ...uint64) (parts []Part) {
+	for t := range slices.Chunk(triples, 3) {
+		parts = append(parts, Part{From: Account(t[0]), To: Account(t[1]), Amount: Units(t[2])})
+	}
+	return parts
+}
+
+func units(numbers ...uint64) (amounts []Amount) {
+	for _, n := range numbers {
+		amounts = append(amounts, Units(n))
+	}
+	return amounts
+}
+
 // pay commits a payment of triples as in partsOf.
 func pay(t *testing.T, c *Client, id ID, triples ...uint64) ID {
 	t.Helper()
-	parts, _ := partsOf(triples...)
+	parts := partsOf(triples...)
 	r, err := c.Transfer(t.Context(), Transfer{ID: id, From: parts[0].From, To: parts[0].To, Amount: parts[0].Amount, And: parts[1:]})
 	if err != nil {
 		t.Fatal(err)

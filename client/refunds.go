@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"raftbank/internal/client/refund"
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/wire"
@@ -35,6 +36,12 @@ type Refunds struct {
 	// what is left. Nothing is refundable between two of the bank's own accounts.
 	Refunded, Refundable []Amount
 	Refunds              []RefundInfo // oldest first
+	// Whole and Left describe the parts that the caller can refund as one figure: the request that
+	// refunds an untouched payment in full, and the largest that still fits. They are values of
+	// Refund.Total if ByTotal is set, because the payment has several sources, and else of Refund.Amount.
+	Whole, Left Amount
+	Currency    Currency // of Whole and Left; empty if the caller can refund nothing
+	ByTotal     bool
 }
 
 // RefundInfo is one refund of a payment.
@@ -60,7 +67,15 @@ func (c *Client) refunds(ctx context.Context, q RefundQuery) (Refunds, error) {
 	if err != nil {
 		return Refunds{}, err
 	}
-	out := Refunds{Parts: pick(p.parts, p.visible), Refunded: pick(p.refunded, p.visible), Refundable: pick(p.left, p.visible)}
+	sum, left := p.Summary(), p.Left()
+	out := Refunds{Whole: Amount(sum.Whole), Left: Amount(sum.Left), ByTotal: sum.ByTotal}
+	if !sum.Whole.IsZero() {
+		out.Currency = Currency(sum.Currency.String())
+	}
+	for _, i := range p.visible {
+		out.Parts, out.Refunded = append(out.Parts, p.parts[i]), append(out.Refunded, Amount(p.Parts[i].Refunded))
+		out.Refundable = append(out.Refundable, Amount(left[i]))
+	}
 	for _, r := range p.refunds {
 		if r.TextAt != 0 {
 			found, err := c.askTransfer(ctx, shard.ID(r.TextAt), 0, r.ID)
@@ -84,15 +99,6 @@ func (c *Client) refunds(ctx context.Context, q RefundQuery) (Refunds, error) {
 	return out, nil
 }
 
-// pick returns the elements at some indexes.
-func pick[T any](all []T, indexes []int) []T {
-	some := make([]T, len(indexes))
-	for i, at := range indexes {
-		some[i] = all[at]
-	}
-	return some
-}
-
 // refundPage is api.Refunds with the types of this package.
 type refundPage struct {
 	Shard        int    `json:"shard"`
@@ -100,12 +106,10 @@ type refundPage struct {
 	Participants []int  `json:"participants"`
 	Refusal      string `json:"refusal"`
 	RefundOf     string `json:"refund_of"`
-	Exchange     bool   `json:"exchange"`
 	Legs         []struct {
 		Part
 		Keeper   int    `json:"keeper"`
 		Refunded Amount `json:"refunded"`
-		Left     Amount `json:"left"`
 	} `json:"legs"`
 	Refunds []refundRow `json:"refunds"`
 }
@@ -123,14 +127,11 @@ type refundRow struct {
 
 // payment is a committed payment, as far as a RefundQuery may see it.
 type payment struct {
-	id       ID
-	parts    []Part
-	keepers  []shard.ID // by part: the cluster that counts its refunds; 0 if it is not refundable
-	visible  []int      // indexes of parts
-	exchange bool
-	// refunded and left are by part. They are zero for parts that are not visible.
-	refunded, left []Amount
-	refunds        []refundRow
+	refund.Payment
+	parts   []Part
+	keepers []shard.ID // by part: the cluster that counts its refunds; 0 if it is not refundable
+	visible []int      // indexes of parts
+	refunds []refundRow
 }
 
 func refundsRequest(payment ID) *wire.QueryRequest {
@@ -174,7 +175,14 @@ func (c *Client) readPayment(ctx context.Context, q RefundQuery) (*payment, erro
 	case !slices.ContainsFunc(pages, func(p refundPage) bool { return p.State == string(Committed) && page.samePayment(p) }):
 		return nil, &Error{Code: CodeUnavailable, Phase: "route", Retryable: true, Message: "the payment is still in progress; retry with the same id"}
 	}
-	return found[0], c.addUpRefunds(ctx, found[0], pages)
+	p := found[0]
+	for _, a := range p.NeedOwners() {
+		var err error
+		if p.Owners[a], err = c.OwnerOf(ctx, Account(a)); err != nil {
+			return nil, err
+		}
+	}
+	return p, c.addUpRefunds(ctx, p, pages)
 }
 
 func (p *refundPage) samePayment(other refundPage) bool {
@@ -217,15 +225,26 @@ func orNeedsUpgrade(err error) error {
 
 // paymentIn returns the payment that a page describes, or nil if it does not match the query.
 func (c *Client) paymentIn(ctx context.Context, q RefundQuery, page *refundPage) (*payment, error) {
-	p := &payment{id: q.Payment, exchange: page.Exchange, refunded: make([]Amount, len(page.Legs)), left: make([]Amount, len(page.Legs))}
+	p := &payment{Payment: refund.Payment{ID: ledger.TransferID(q.Payment), Owners: map[shard.Account]string{}}}
 	named := q.From == 0
 	for i, leg := range page.Legs {
-		p.parts, p.keepers = append(p.parts, leg.Part), append(p.keepers, shard.ID(leg.Keeper))
-		visible, err := Gateway{Bank: c, Owner: q.Owner}.VisibleParts(ctx, p.parts[i:])
-		if err != nil && !errors.Is(err, ErrNoAccount) { // a payment in progress can name any account
-			return nil, err
+		var own [2]bool
+		for side, a := range []Account{leg.From, leg.To} {
+			if own[side] = q.Owner == ""; shard.Account(a).Series() != shard.SeriesOf(q.Owner) || own[side] {
+				continue
+			}
+			owner, err := c.OwnerOf(ctx, a)
+			if err != nil && !errors.Is(err, ErrNoAccount) { // a payment in progress can name any account
+				return nil, err
+			}
+			own[side] = owner == q.Owner
 		}
-		if len(visible) > 0 {
+		p.parts, p.keepers = append(p.parts, leg.Part), append(p.keepers, shard.ID(leg.Keeper))
+		p.Parts = append(p.Parts, refund.Part{
+			From: shard.Account(leg.From), To: shard.Account(leg.To), Amount: ledger.Amount(leg.Amount), Currency: leg.Currency.code(),
+			Hidden: !own[0] && !own[1], Foreign: !own[1],
+		})
+		if !p.Parts[i].Hidden {
 			p.visible = append(p.visible, i)
 			named = named || leg.Customer() == q.From
 		}
@@ -245,7 +264,7 @@ func (c *Client) addUpRefunds(ctx context.Context, p *payment, pages []refundPag
 		}
 		at := slices.IndexFunc(pages, func(page refundPage) bool { return shard.ID(page.Shard) == p.keepers[i] })
 		if at < 0 {
-			page, err := askQuery[refundPage](ctx, c, p.keepers[i], 0, refundsRequest(p.id))
+			page, err := askQuery[refundPage](ctx, c, p.keepers[i], 0, refundsRequest(ID(p.ID)))
 			if err != nil {
 				return orNeedsUpgrade(err)
 			}
@@ -253,14 +272,23 @@ func (c *Client) addUpRefunds(ctx context.Context, p *payment, pages []refundPag
 		}
 		page := &pages[at]
 		if len(page.Legs) != len(p.parts) {
-			return &Error{Code: CodeInternal, Phase: "read", Message: fmt.Sprintf("%s does not have the committed payment %s", p.keepers[i], p.id)}
+			return &Error{Code: CodeInternal, Phase: "read", Message: fmt.Sprintf("%s does not have the committed payment %s", p.keepers[i], ID(p.ID))}
 		}
-		p.refunded[i], p.left[i] = page.Legs[i].Refunded, page.Legs[i].Left
+		p.Parts[i].Refunded = ledger.Amount(page.Legs[i].Refunded)
 		for _, r := range page.Refunds {
 			p.addRefund(r, p.keepers[i])
 		}
 	}
 	slices.SortStableFunc(p.refunds, func(a, b refundRow) int { return cmp.Compare(a.TimeNs, b.TimeNs) })
+	for _, r := range p.refunds {
+		amounts := make([]ledger.Amount, len(p.parts))
+		for n, leg := range r.Legs {
+			amounts[leg-1] = ledger.Amount(r.Parts[n].Amount)
+		}
+		if r.State == string(Committed) {
+			p.Refunds = append(p.Refunds, amounts)
+		}
+	}
 	return nil
 }
 

@@ -37,6 +37,7 @@ var layers = map[string]layer{
 	"internal/client/route":     {Pure: true, Own: own("core/shard", "core/wire")},
 	"internal/client/growth":    {Pure: true, Own: own("core/api", "core/shard", "core/ledger", "core/txn", "core/wire")},
 	"internal/client/pastaudit": {Pure: true, Own: own("support/invariant", "core/api", "core/shard", "core/ledger", "core/wire")},
+	"internal/client/refund":    {Pure: true, Own: own("support/invariant", "core/shard", "core/ledger", "core/wire")},
 	"internal/client/lane":      {Pure: true, Own: own("core/txn", "core/wire")},
 	"internal/client/session":   {Pure: true, Own: own("support/invariant", "client/route", "client/lane", "core/shard", "core/ledger", "core/txn", "core/wire")},
 
@@ -53,7 +54,7 @@ var layers = map[string]layer{
 	"internal/server/eventloop": {Pure: true, Own: own("core/shard", "core/ledger", "core/wire", "server/raftgroup", "server/replica", "storage/datadir", "storage/raftlog", "storage/store")},
 	"internal/server/search":    {Own: own("support/codec", "support/mix", "core/api", "core/shard", "core/ledger", "server/view")},
 	"internal/server/daemon":    {Own: own("server/search", "support/quota", "text/iso4217", "core/shard", "core/ledger", "core/txn", "core/wire", "core/api", "server/raftgroup", "server/replica", "storage/datadir", "storage/raftlog", "storage/store", "server/eventloop", "network/transport", "network/keys")},
-	"client":                    {Own: own("text/iso4217", "support/invariant", "core/shard", "core/ledger", "core/txn", "core/wire", "core/api", "client/growth", "client/pastaudit", "client/route", "client/session", "network/transport", "client/clienthook", "network/keys", "storage/backup", "support/config", "text/excerpt")},
+	"client":                    {Own: own("text/iso4217", "support/invariant", "core/shard", "core/ledger", "core/txn", "core/wire", "core/api", "client/growth", "client/pastaudit", "client/refund", "client/route", "client/session", "network/transport", "client/clienthook", "network/keys", "storage/backup", "support/config", "text/excerpt")},
 	// What tests, the demo and the command line may do with a client, and others may not.
 	"internal/client/clienthook": {Own: own("core/shard", "core/ledger", "core/txn", "core/wire", "core/api", "network/transport")},
 	// The bank over HTTP, through the public client.

@@ -40,6 +40,7 @@ const (
 	codeNoHold           = "hold_not_found"
 	codeHoldAmbiguous    = "hold_ambiguous"
 	codePaymentAmbiguous = string(client.ReasonPaymentAmbiguous)
+	codeAmountAmbiguous  = string(client.ReasonAmountAmbiguous)
 	codeNoCurrency       = "currency_not_found"
 	codeNoTransfer       = "transfer_not_found"
 	codeNoAudit          = "audit_not_found"
@@ -91,6 +92,7 @@ var meanings = map[string]meaning{
 	codeIDConflict:       {409, "The id was already used for a different transfer", appliedNo, retryNo},
 	codeHoldAmbiguous:    {409, "More than one hold has this id", appliedUnknown, retryNo},
 	codePaymentAmbiguous: {409, "More than one payment has this id", appliedUnknown, retryNo},
+	codeAmountAmbiguous:  {409, "The amount of the refund has several readings", appliedUnknown, retryNo},
 	codeCommitted:        {409, "The transfer has already committed", appliedYes, retryNo},
 	codeOtherBank:        {410, "The event position belongs to another bank", appliedNo, retryNo},
 	codePrecondition:     {412, "The If-Match condition is not met", appliedUnknown, retryNo},

@@ -57,7 +57,7 @@ func (a *API) refundRoute(api huma.API) {
 			"A token with an owner can refund only the parts that this owner received. Refunding a part that one of the bank's own accounts received, " +
 			"such as a fee, requires the right accounts. A refund is a transfer, so GET /v1/transfers/{refund} returns it.",
 		SkipValidateBody: true, MaxBodyBytes: maxBodyBytes, BodyReadTimeout: bodyReadTimeout,
-	}, append(refusals(), codePaymentAmbiguous, codeIDConflict, codeTooLarge, codeMediaType, codeSlow, codeBusy, codeUnavailable, codeConfigurations, codeOutcomeUnknown), a.putRefund)
+	}, append(refusals(), codePaymentAmbiguous, codeAmountAmbiguous, codeIDConflict, codeTooLarge, codeMediaType, codeSlow, codeBusy, codeUnavailable, codeConfigurations, codeOutcomeUnknown), a.putRefund)
 }
 
 func (a *API) putRefund(ctx context.Context, in *refundRequest) (*body[transferAnswer], error) {

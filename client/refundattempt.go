@@ -1,0 +1,193 @@
+package client
+
+import (
+	"context"
+	"errors"
+	"fmt"
+
+	"raftbank/internal/client/refund"
+	"raftbank/internal/client/session"
+	"raftbank/internal/core/ledger"
+	"raftbank/internal/core/wire"
+)
+
+// refundCall carries out one call of Client.Refund. Package refund makes the decisions.
+type refundCall struct {
+	c       *Client
+	q       *Refund
+	drawn   bool // the client has drawn the refund's id
+	payment *payment
+	plan    *refund.Plan
+}
+
+func (r *refundCall) run(ctx context.Context, res *Result) error {
+	if err := r.q.check(); err != nil {
+		return err
+	}
+	queue, leave := r.c.refunding.join(r.q.Payment)
+	defer leave()
+	ended := queue.ended.Load()
+	if err := r.read(ctx, r.q.query()); err != nil {
+		return err
+	}
+	// Allow is the caller's code, and may be slow or make refunds itself, so it runs before the turn.
+	for _, from := range r.plan.Payers() {
+		if r.q.Allow == nil {
+			break
+		}
+		if err := r.q.Allow(Account(from)); err != nil {
+			return err
+		}
+	}
+	defer queue.wait(ctx, r.c.o.Deadline)()
+	if queue.ended.Load() != ended {
+		if err := r.read(ctx, r.samePayment()); err != nil {
+			return err
+		}
+	}
+	return r.attempt(ctx, res)
+}
+
+// read finds the payment, and plans the refund.
+func (r *refundCall) read(ctx context.Context, query RefundQuery) (err error) {
+	if r.payment, err = r.c.findPayment(ctx, query); err != nil {
+		return err
+	}
+	q := refund.Request{ID: ledger.TransferID(r.q.ID), Amount: ledger.Amount(r.q.Amount), Total: ledger.Amount(r.q.Total), All: r.q.All, Sole: r.drawn}
+	for _, a := range r.q.Amounts {
+		q.Amounts = append(q.Amounts, ledger.Amount(a))
+	}
+	if q.Text, err = r.q.Note.text(); err != nil {
+		return err
+	}
+	r.plan, err = refund.NewPlan(q, &r.payment.Payment)
+	return refundError(err)
+}
+
+// samePayment returns a query that never selects another payment with the same id.
+func (r *refundCall) samePayment() RefundQuery {
+	query := r.q.query()
+	query.From = r.payment.parts[r.plan.Scope()[0]].Customer()
+	return query
+}
+
+// attempt carries out the steps of a refund.Attempt.
+func (r *refundCall) attempt(ctx context.Context, res *Result) (outcome error) {
+	a := refund.NewAttempt(r.plan)
+	for {
+		step, ok := a.Next(r.c.latest().routes)
+		switch {
+		case !ok:
+			return outcome
+		case step.Send != nil:
+			*res = Result{}
+			outcome = r.send(ctx, step.Send, res)
+			a.Sent(res.Outcome == Aborted)
+			continue
+		}
+		err := r.c.following(func(c *Client) error { return r.look(ctx, c, a) })
+		switch {
+		case err == nil:
+		case res.Outcome == "":
+			return err
+		default:
+			res.Outcome, res.Reason, res.Detail = Unknown, "", "this attempt was refused, but a copy of the refund may have committed: "+err.Error()
+			return res.Err()
+		}
+	}
+}
+
+// look carries out a step that asks clusters about the refund's id, under the table of a view.
+// Errors: those of refundError; a usage error below ledger.LevelFacts; ErrUnavailable; ErrClosed.
+func (r *refundCall) look(ctx context.Context, c *Client, a *refund.Attempt) error {
+	step, _ := a.Next(c.routes)
+	ids := []ledger.TransferID{ledger.TransferID(r.q.ID)}
+	for _, s := range step.Tombstone {
+		cancel := func(h wire.Header) wire.Message { return &wire.CancelRequest{Header: h, IDs: ids} }
+		if _, err := c.ask(ctx, session.Call{Shard: s, Build: cancel}, "prepare"); err != nil {
+			return err
+		}
+	}
+	answers := make([]wire.Result, len(step.Look))
+	for i, s := range step.Look {
+		status, err := c.ask(ctx, session.Call{Shard: s, Build: statusRequest(ids)}, "prepare")
+		switch {
+		case err != nil:
+			return err
+		case status.Reply.Level() < ledger.LevelFacts:
+			return errRefundsNeedUpgrade()
+		case len(status.Reply.Results) > 0:
+			answers[i] = status.Reply.Results[0]
+		}
+	}
+	a.Looked(c.routes, answers)
+	return refundError(a.Err())
+}
+
+// send submits a refund, and words a refusal in the terms of the request.
+func (r *refundCall) send(ctx context.Context, op ledger.Operation, res *Result) error {
+	t := transferOf(op)
+	t.Note = r.q.Note
+	k := r.c.calls.Get().(*call)
+	k.op, k.drawn = op, r.drawn
+	if err := r.c.execute(ctx, k, &t, res); res.Reason != ReasonRefundExceeded {
+		return err
+	}
+	left := r.payment.Left()
+	if scope := r.plan.Scope(); len(scope) == 1 && res.Account != 0 {
+		left[scope[0]] = ledger.Amount(res.Available)
+	} else if now, err := r.c.findPayment(ctx, r.samePayment()); err == nil { // a keeper reports only one part
+		left = now.Left()
+	}
+	e := r.plan.Excess(left)
+	res.Account, res.Available, res.excess = 0, Amount(e.Left), &excess{part: e.Part, asked: Amount(e.Asked), others: e.Others}
+	return res.Err()
+}
+
+// refundError converts an error of package refund.
+func refundError(err error) error {
+	var usage refund.UsageError
+	var no *refund.Refusal
+	switch {
+	case errors.Is(err, refund.ErrAmbiguous):
+		return refusedRefund(ReasonAmountAmbiguous, err.Error())
+	case errors.Is(err, refund.ErrNoTombstone):
+		return &Error{Code: CodeUnavailable, Phase: "prepare", Retryable: true, Message: err.Error() + "; retry with the same id"}
+	case errors.As(err, &usage):
+		return badRefund("%s", usage)
+	case !errors.As(err, &no):
+		return err
+	case no.Reason == ledger.ReasonIDConflict:
+		return refusedRefund(ReasonIDConflict, "this id belongs to another transfer, or to a refund of another amount; use a new id")
+	case no.Part != 0:
+		return refusedRefund(ReasonNotRefundable, fmt.Sprintf("part %d is between two of the bank's own accounts and cannot be refunded", no.Part))
+	}
+	refused := Result{Reason: reasonOf(no.Reason), Transfer: Transfer{Amount: Amount(no.Amount)}}
+	return refusedRefund(refused.Reason, refused.reason(Account.String, Amount.String))
+}
+
+// excess describes a refund that was refused because too little was left, as refund.Excess does.
+type excess struct {
+	part   int
+	asked  Amount
+	others bool
+}
+
+// reason words the refusal. e is nil if the request is not known, as in the result of Resolve.
+func (e *excess) reason(left Amount, amount func(Amount) string) string {
+	subject := "the payment"
+	if e != nil && e.part != 0 {
+		subject = fmt.Sprintf("part %d of the payment", e.part)
+	}
+	switch {
+	case e == nil:
+		return "the refund is larger than what is left of the payment"
+	case e.others:
+		return "the payer has already been refunded in full; to refund what is left of the other parts, give all or an amount for each part"
+	case left.IsZero():
+		return subject + " has already been refunded in full"
+	case e.asked.Cmp(left) <= 0:
+		return fmt.Sprintf("another refund was made at the same time; %s has %s left to refund, so this refund will succeed under a new id", subject, amount(left))
+	}
+	return fmt.Sprintf("%s has %s left to refund, %s requested", subject, amount(left), amount(e.asked))
+}

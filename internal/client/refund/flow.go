@@ -1,0 +1,204 @@
+package refund
+
+import (
+	"math/big"
+	"slices"
+
+	"raftbank/internal/core/shard"
+	"raftbank/internal/support/invariant"
+)
+
+// flow is a refund whose shares are being rounded. The parts that count towards the request come
+// first. The other accounts follow in the order in which the money reached them, and balance then
+// corrects what that order cannot get right, such as money that moved in a circle.
+type flow struct {
+	*graph
+	wanted []*big.Rat
+	room   []*big.Int
+	shares []*big.Int // nil until the edge has its share
+}
+
+// nextPayer returns an account that paid a part without a share, preferring one whose incoming parts
+// all have theirs.
+func (f *flow) nextPayer() shard.Account {
+	for i, e := range f.edges {
+		waits := slices.ContainsFunc(f.where(func(in edge) bool { return in.to == e.from }), func(j int) bool { return f.shares[j] == nil })
+		if f.shares[i] == nil && !waits {
+			return e.from
+		}
+	}
+	return f.edges[slices.Index(f.shares, nil)].from
+}
+
+// follow gives shares to the remaining parts that an account paid. If the account returns more or less
+// than was wanted, what it gets back changes in proportion, but never by more than that difference.
+func (f *flow) follow(a shard.Account) {
+	extra := new(big.Rat)
+	var group []int
+	for i, e := range f.edges {
+		if e.to == a && f.shares[i] != nil {
+			extra.Add(extra, ratio(f.shares[i])).Sub(extra, f.wanted[i])
+		} else if e.from == a && f.shares[i] == nil {
+			group = append(group, i)
+		}
+	}
+	in, out := f.traffic(a)
+	larger := slices.MaxFunc([]*big.Int{in, out}, (*big.Int).Cmp)
+	adjusted, total, shortfall := slices.Clone(f.wanted), new(big.Rat), new(big.Rat)
+	for _, i := range group {
+		w := new(big.Rat).SetFrac(f.edges[i].paid, larger)
+		adjusted[i] = w.Mul(w, extra).Add(w, f.wanted[i])
+		if over := new(big.Rat).Sub(w, ratio(f.room[i])); over.Sign() > 0 {
+			shortfall.Add(shortfall, over)
+		}
+		total.Add(total, w)
+	}
+	// An account that passed everything on makes up for an empty part from its other parts, unless
+	// earlier refunds have left it the money.
+	if surplus := ratio(f.surplus(a)); f.passesOn(a) && surplus.Cmp(shortfall) < 0 {
+		shortfall = surplus
+	}
+	near := flow{f.graph, adjusted, f.room, f.shares}
+	near.apportion(group, round(total.Sub(total, shortfall)))
+}
+
+// apportion divides a total over a group of edges, as far as their room allows. Each gets what is
+// wanted, rounded down. A shortfall is spread in proportion to the payment, and the last units go by
+// the largest remainder.
+func (f *flow) apportion(group []int, total *big.Int) {
+	rest, remainder := new(big.Int).Set(total), make([]*big.Rat, len(f.edges))
+	for _, i := range group {
+		f.shares[i] = clamp(floor(f.wanted[i]), f.room[i])
+		remainder[i] = new(big.Rat).Sub(f.wanted[i], ratio(f.shares[i]))
+		rest.Sub(rest, f.shares[i])
+	}
+	move := func(i int, by *big.Int) {
+		share := clamp(add(f.shares[i], by), f.room[i])
+		rest.Sub(rest, sub(share, f.shares[i]))
+		f.shares[i] = share
+	}
+	for rest.Sign() != 0 {
+		sign := rest.Sign()
+		open := slices.DeleteFunc(slices.Clone(group), func(i int) bool { return f.slack(i, sign).Sign() == 0 })
+		switch {
+		case len(open) == 0:
+			return
+		case rest.CmpAbs(big.NewInt(int64(len(group)))) > 0:
+			spread, weight := new(big.Int).Set(rest), new(big.Int)
+			for _, i := range open {
+				weight.Add(weight, f.edges[i].paid)
+			}
+			for _, i := range open {
+				move(i, new(big.Int).Quo(mul(spread, f.edges[i].paid), weight))
+			}
+		default:
+			i := slices.MaxFunc(open, func(i, j int) int { return sign * remainder[i].Cmp(remainder[j]) })
+			move(i, big.NewInt(int64(sign)))
+			remainder[i].Sub(remainder[i], big.NewRat(int64(sign), 1))
+		}
+	}
+}
+
+// slack returns by how much a share can grow, or shrink if sign is negative.
+func (f *flow) slack(i, sign int) *big.Int {
+	if sign < 0 {
+		return f.shares[i]
+	}
+	return sub(f.room[i], f.shares[i])
+}
+
+// balance removes the deficits, as far as what is left allows, and makes the shares measure amount.
+func (f *flow) balance(amount *big.Int) {
+	for _, e := range f.edges {
+		for f.passesOn(e.to) && f.shift([]shard.Account{e.to}, f.deficit(e.to), func(e edge) bool { return e.sign <= 0 }, f.passesOn) {
+		}
+	}
+	// The measure is off only for a total, if a source received a part whose share has just changed.
+	var sources []shard.Account
+	for _, e := range f.edges {
+		if e.sign > 0 {
+			sources = append(sources, e.from)
+		} else if e.sign < 0 {
+			sources = append(sources, e.to)
+		}
+	}
+	outside := func(e edge) bool {
+		return e.sign != 0 || !slices.Contains(sources, e.from) && !slices.Contains(sources, e.to)
+	}
+	for _, through := range []func(shard.Account) bool{f.passesOn, func(shard.Account) bool { return false }} {
+		for f.shift(sources, sub(amount, f.measure(f.shares)), outside, through) {
+		}
+	}
+	invariant.Check(f.measure(f.shares).Cmp(amount) == 0, "refund: the shares do not add up to the request")
+}
+
+// inflow returns the sum of some numbers over the edges into an account, less that over those out of it.
+func (f *flow) inflow(a shard.Account, numbers []*big.Int) *big.Int {
+	sum := new(big.Int)
+	for i, e := range f.edges {
+		if e.to == a {
+			sum.Add(sum, numbers[i])
+		} else if e.from == a {
+			sum.Sub(sum, numbers[i])
+		}
+	}
+	return sum
+}
+
+// surplus returns what an account that passed everything on has got back and not yet returned.
+func (f *flow) surplus(a shard.Account) *big.Int { return clamp(f.inflow(a, f.room), nil) }
+
+// deficit returns what an account that passed everything on would have to add of its own. It is
+// negative if the account gets back more than it returns.
+func (f *flow) deficit(a shard.Account) *big.Int {
+	net := f.inflow(a, f.shares)
+	return sub(net, clamp(net, f.surplus(a)))
+}
+
+// hop is the last step of a path from shift's accounts.
+type hop struct {
+	account    shard.Account
+	previous   *hop // nil at the start
+	edge, sign int  // the share that changes, and in which direction
+	most       *big.Int
+}
+
+// shift lets some accounts get back up to need more, or less if it is negative, and reports whether
+// it changed anything. It changes the shares along a shortest path of usable edges, which continues
+// through the accounts that must stay balanced. Shortest paths bound how often a caller can repeat
+// this, as in the Edmonds-Karp algorithm.
+func (f *flow) shift(accounts []shard.Account, need *big.Int, usable func(edge) bool, balanced func(shard.Account) bool) bool {
+	var queue []*hop
+	for _, a := range accounts {
+		queue = append(queue, &hop{account: a, most: new(big.Int).Abs(need)})
+	}
+	for n := 0; n < len(queue) && need.Sign() != 0; n++ {
+		at := queue[n]
+		if at.previous != nil {
+			// A balanced account ends the path only if it is off in the opposite direction.
+			opposite := mul(f.deficit(at.account), big.NewInt(int64(-need.Sign())))
+			if !balanced(at.account) {
+				opposite = at.most
+			}
+			if by := clamp(opposite, at.most); by.Sign() > 0 {
+				for h := at; h.previous != nil; h = h.previous {
+					f.shares[h.edge] = add(f.shares[h.edge], mul(by, big.NewInt(int64(h.sign))))
+				}
+				return true
+			}
+		}
+		for i, e := range f.edges {
+			next := &hop{account: e.to, previous: at, edge: i, sign: need.Sign()}
+			if e.to == at.account {
+				next.account, next.sign = e.from, -next.sign
+			} else if e.from != at.account {
+				continue
+			}
+			next.most = clamp(f.slack(i, next.sign), at.most)
+			if usable(e) && next.most.Sign() > 0 && !slices.ContainsFunc(queue, func(h *hop) bool { return h.account == next.account }) {
+				queue = append(queue, next)
+			}
+		}
+	}
+	return false
+}

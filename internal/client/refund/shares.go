@@ -1,0 +1,183 @@
+package refund
+
+import (
+	"cmp"
+	"math/big"
+	"slices"
+
+	"raftbank/internal/core/ledger"
+	"raftbank/internal/core/shard"
+)
+
+// shares divides a refund over the parts of a payment in one currency, so that m measures exactly
+// amount. The amount must be positive, and at most what m measures of what is left.
+//
+// Each part has a cumulative target: what would be refunded of it if all refunds had been
+// proportional. Its share is the growth of that target, limited to what is left. What an earlier
+// refund kept of a part therefore stays kept, and rounding errors do not add up.
+func shares(p *Payment, m measure, amount ledger.Amount) []ledger.Amount {
+	g := newGraph(p, m)
+	before := g.numbers(make([]ledger.Amount, len(p.Parts)))
+	sums := make([]ledger.Amount, len(p.Parts))
+	for _, r := range p.Refunds {
+		for i := range sums {
+			sums[i] = sums[i].WideAdd(r[i])
+		}
+		before = g.targetsAfter(before, g.numbers(sums))
+	}
+	refunded := g.numbers(p.column(func(part *Part) ledger.Amount { return part.Refunded }))
+	before = g.targetsAfter(before, refunded)
+	after := g.advance(before, add(g.measure(before), amount.Big()))
+	wanted := make([]*big.Rat, len(after))
+	for i := range after {
+		wanted[i] = ratio(sub(after[i], before[i]))
+	}
+	amounts := make([]ledger.Amount, len(p.Parts))
+	for i, share := range g.fit(amount.Big(), wanted, g.numbers(p.Left())) {
+		amounts[g.edges[i].part] = amountOf(share)
+	}
+	return amounts
+}
+
+// graph has the parts that the caller can refund as edges between accounts. All slices of numbers in
+// this file and in flow.go are by edge, and no number is modified once it is in a slice.
+type graph struct {
+	edges []edge   // larger first, then by accounts, so that ties do not depend on the payment's order
+	whole *big.Int // the measure of the payment itself; positive
+}
+
+type edge struct {
+	part     int
+	from, to shard.Account
+	paid     *big.Int
+	sign     int8 // in the measure
+}
+
+func newGraph(p *Payment, m measure) *graph {
+	g := &graph{whole: m.of(p.paid())}
+	for _, i := range p.scope() {
+		g.edges = append(g.edges, edge{i, p.Parts[i].From, p.Parts[i].To, p.Parts[i].Amount.Big(), m[i]})
+	}
+	slices.SortStableFunc(g.edges, func(a, b edge) int {
+		return cmp.Or(b.paid.Cmp(a.paid), cmp.Compare(a.from, b.from), cmp.Compare(a.to, b.to))
+	})
+	return g
+}
+
+// numbers converts amounts by part to numbers by edge.
+func (g *graph) numbers(amounts []ledger.Amount) []*big.Int {
+	numbers := make([]*big.Int, len(g.edges))
+	for i, e := range g.edges {
+		numbers[i] = amounts[e.part].Big()
+	}
+	return numbers
+}
+
+func (g *graph) measure(numbers []*big.Int) *big.Int {
+	sum := new(big.Int)
+	for i, e := range g.edges {
+		sum.Add(sum, mul(numbers[i], big.NewInt(int64(e.sign))))
+	}
+	return sum
+}
+
+// exact returns the unrounded share of an edge in a figure.
+func (g *graph) exact(i int, figure *big.Int) *big.Rat {
+	return new(big.Rat).SetFrac(mul(g.edges[i].paid, figure), g.whole)
+}
+
+// targetsAfter returns the targets that follow earlier ones when the refunds add up to refunded. Sums
+// that are proportional but for rounding are their own targets, whichever client rounded them.
+func (g *graph) targetsAfter(earlier, refunded []*big.Int) []*big.Int {
+	figure := g.measure(refunded)
+	for i := range g.edges {
+		off := new(big.Rat).Sub(g.exact(i, figure), ratio(refunded[i]))
+		if off.Abs(off).Cmp(big.NewRat(1, 1)) >= 0 || refunded[i].Cmp(g.edges[i].paid) > 0 {
+			return g.advance(earlier, figure)
+		}
+	}
+	return refunded
+}
+
+// advance raises targets until they measure a figure. It starts from the earlier targets because
+// rounding each figure afresh would sometimes lower a target, and the unit would be refunded twice.
+func (g *graph) advance(targets []*big.Int, figure *big.Int) []*big.Int {
+	more := sub(figure, g.measure(targets))
+	if more.Sign() <= 0 {
+		return targets
+	}
+	next, room, wanted := make([]*big.Int, len(targets)), make([]*big.Int, len(targets)), make([]*big.Rat, len(targets))
+	for i, e := range g.edges {
+		next[i], room[i], wanted[i] = e.paid, sub(e.paid, targets[i]), new(big.Rat).Sub(g.exact(i, figure), ratio(targets[i]))
+	}
+	if figure.Cmp(g.whole) < 0 {
+		for i, share := range g.fit(more, wanted, room) {
+			next[i] = add(targets[i], share)
+		}
+	}
+	return next
+}
+
+// fit returns shares that measure exactly amount, lie between zero and room, and are close to wanted.
+func (g *graph) fit(amount *big.Int, wanted []*big.Rat, room []*big.Int) []*big.Int {
+	f := &flow{graph: g, wanted: slices.Clone(wanted), room: room, shares: make([]*big.Int, len(room))}
+	counted, gross := g.where(func(e edge) bool { return e.sign > 0 }), ratio(amount)
+	for _, i := range g.where(func(e edge) bool { return e.sign < 0 }) {
+		gross.Add(gross, ratio(clamp(round(wanted[i]), room[i])))
+	}
+	f.apportion(counted, round(gross))
+	for slices.Contains(f.shares, nil) {
+		f.follow(f.nextPayer())
+	}
+	f.balance(amount)
+	return f.shares
+}
+
+// where returns the indexes of the edges that match.
+func (g *graph) where(match func(edge) bool) (indexes []int) {
+	for i, e := range g.edges {
+		if match(e) {
+			indexes = append(indexes, i)
+		}
+	}
+	return indexes
+}
+
+// traffic returns what an account received and what it paid.
+func (g *graph) traffic(a shard.Account) (in, out *big.Int) {
+	in, out = new(big.Int), new(big.Int)
+	for _, e := range g.edges {
+		if e.to == a {
+			in.Add(in, e.paid)
+		} else if e.from == a {
+			out.Add(out, e.paid)
+		}
+	}
+	return in, out
+}
+
+// passesOn reports whether an account paid exactly what it received.
+func (g *graph) passesOn(a shard.Account) bool {
+	in, out := g.traffic(a)
+	return in.Cmp(out) == 0
+}
+
+func add(a, b *big.Int) *big.Int { return new(big.Int).Add(a, b) }
+func sub(a, b *big.Int) *big.Int { return new(big.Int).Sub(a, b) }
+func mul(a, b *big.Int) *big.Int { return new(big.Int).Mul(a, b) }
+func ratio(n *big.Int) *big.Rat  { return new(big.Rat).SetInt(n) }
+func floor(r *big.Rat) *big.Int  { return new(big.Int).Div(r.Num(), r.Denom()) }
+
+// round rounds half up.
+func round(r *big.Rat) *big.Int { return floor(new(big.Rat).Add(r, big.NewRat(1, 2))) }
+
+// clamp limits n to the range from zero to limit, which may be nil.
+func clamp(n, limit *big.Int) *big.Int {
+	switch {
+	case n.Sign() < 0:
+		return new(big.Int)
+	case limit != nil && n.Cmp(limit) > 0:
+		return limit
+	}
+	return n
+}
