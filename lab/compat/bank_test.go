@@ -198,13 +198,36 @@ func (b *bank) control(verb string, args []string) {
 	case "fill":
 		b.await("every server has a checkpoint", func() (bool, string) {
 			out := b.run(words("bench --batch 200 --rate 10000 --duration 500ms --warmup 0s --cross 0 --skew 4 --seed 1")...)
-			return b.status().all(func(_, s serverStatus) bool { return s.Counters["checkpoint_index"] > 0 }), out.String()
+			return b.status().all(hasCheckpoint), out.String()
 		})
+	case "pad":
+		b.pad()
 	case "store":
 	default:
 		b.t.Fatalf("unknown step %q", verb)
 	}
 }
+
+// pad sends transfers with long text until every server has a checkpoint. Unlike those of "fill",
+// they take little space in an archive.
+func (b *bank) pad() {
+	n := 0
+	b.await("every server has a checkpoint", func() (bool, string) {
+		var lines []string
+		for range 100 {
+			for i := range founding {
+				n++
+				lines = append(lines, fmt.Sprintf(`{"id":"%026d","metadata":{"pad":%q},"parts":[{"from":"%d","to":"%d","amount":"1"}]}`,
+					n, strings.Repeat("x", 1000), 10*i+10, 10*i+8))
+			}
+		}
+		_, _, answer, err := request(http.MethodPost, "http://"+b.addr(0)+"/v1/batches", strings.Join(lines, "\n"))
+		must(b.t, err)
+		return b.status().all(hasCheckpoint), fmt.Sprintf("%.500s", answer)
+	})
+}
+
+func hasCheckpoint(_, s serverStatus) bool { return s.Counters["checkpoint_index"] > 0 }
 
 // configure adds text before and after that of the configuration.
 func (b *bank) configure(before, after string) {

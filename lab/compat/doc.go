@@ -10,7 +10,8 @@
 //	*.tar.zst         data directories and backups that the script of the same name left behind
 //	superseded.txt    facts that a later release contradicts, with the reason
 //	client.api        the exported API of package client, for apidiff
-//	program/          a Go program that uses package client, and its output
+//	program/          a Go program that uses package client, and its output; its generated
+//	                  declarations.go names the whole API with exact types, for the compiler to check
 //
 // Every recorded fact must still hold. Answers may have more: fields and trailing columns can be
 // added. Facts are recorded by running the release itself, and are never edited by hand. To add a
@@ -36,7 +37,10 @@
 //	data DIR                     start servers on DIR/N from now on, instead of data/N
 //	token FILE                   use this token to see whether the bank is idle
 //	nowait, wait                 stop or resume waiting for an idle bank after each step
+//	configure 'SETTING'          add a line at the top of the configuration, which is not archived
+//	child SHARD                  add a cluster that is split from SHARD, with server 6 at $CHILD
 //	fill                         run transfers until every server has a checkpoint
+//	pad                          the same through the client server, for a smaller archive
 //	store                        see below
 //
 // For answers that vary from run to run, a step can end with "  # types only" or "  # without PATH".
