@@ -98,7 +98,7 @@ func (q *AccountQuery) request() (r wire.QueryRequest, err error) {
 	}
 	o := wire.AccountOptions{Metadata: true, ByState: q.State != ""}
 	o.State, err = cmp.Or(q.State, AccountOpen).parse("read")
-	return wire.QueryRequest{Text: q.Prefix, Cursor: q.After, Currency: q.Currency.code(), Account: o.Encode()}, err
+	return wire.QueryRequest{Text: q.Prefix, Cursor: q.After, Currency: shard.CurrencyOf(q.Currency), Account: o.Encode()}, err
 }
 
 // keep applies the filters that servers of 0.2.0 and lookups by name ignore.

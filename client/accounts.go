@@ -180,7 +180,7 @@ func (c *Client) openAccounts(ctx context.Context, openings ...Opening) ([]Accou
 		if err != nil {
 			return nil, err
 		}
-		changes[i] = ledger.Opening{Name: o.Name, Currency: o.Currency.code(), CreditLine: ledger.Amount(o.CreditLine), Metadata: metadata}.Change()
+		changes[i] = ledger.Opening{Name: o.Name, Currency: shard.CurrencyOf(o.Currency), CreditLine: ledger.Amount(o.CreditLine), Metadata: metadata}.Change()
 		home := c.homeOf(o.Name)
 		byShard[home] = append(byShard[home], i)
 	}
@@ -416,12 +416,6 @@ const (
 	Fees     = Account(shard.Fees)     // what the bank earns
 	Exchange = Account(shard.Exchange) // between currencies
 )
-
-// Opened reports whether an account was opened by name. Others are founding accounts, or the bank's own.
-func (a Account) Opened() bool { return shard.Account(a).Series() != 0 }
-
-// OfBank reports whether an account is one of the bank's own, such as @world.
-func (a Account) OfBank() bool { return shard.Account(a).OfBank() }
 
 // Names returns how people call accounts. It asks each cluster once for those whose names it does not know yet.
 func (c *Client) Names(ctx context.Context, accounts ...Account) map[Account]string {

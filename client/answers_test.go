@@ -9,15 +9,11 @@ import (
 )
 
 // TestAnswersHaveTheServersFields checks that the client decodes every field that a server sends,
-// including those of nested types. Package api explains why the types are declared twice.
+// including those of nested types. These are the types that differ between the two.
 func TestAnswersHaveTheServersFields(t *testing.T) {
 	for _, c := range []struct{ server, client any }{
-		{api.Accounts{}, accountPage{}}, {api.Holds{}, holdPage{}}, {api.Events{}, eventPage{}}, {api.History{}, History{}},
-		{api.ShardTransfer{}, ShardTransfer{}}, {api.ServerInDoubt{}, serverInDoubt{}}, {api.ShardAudit{}, ShardAudit{}},
-		{api.DatastoreQuery{}, DatastoreQuery{}}, {api.ServerDatastore{}, ServerDatastore{}},
-		{api.ReplaceRequest{}, ReplaceRequest{}}, {api.ReplaceReply{}, ReplaceReply{}},
-		{api.AccountChanges{}, changePage{}},
-		{api.ServerCheck{}, ServerCheck{}}, {api.ServerStatus{}, ServerStatus{}},
+		{api.Accounts{}, accountPage{}}, {api.Events{}, eventPage{}}, {api.History{}, History{}},
+		{api.ShardAudit{}, ShardAudit{}}, {api.AccountChanges{}, changePage{}}, {api.ServerCheck{}, ServerCheck{}},
 	} {
 		server := reflect.TypeOf(c.server)
 		compareJSON(t, server.Name(), server, reflect.TypeOf(c.client))

@@ -17,7 +17,8 @@ import (
 // surveyTicks is how long a server may take to answer a question that is put to every server.
 const surveyTicks = 100
 
-// ask sends one request and returns its reply. Errors: ErrClosed, *Error.
+// ask sends one request and returns its reply. If a server failed or refused, it returns the result
+// together with the error. Errors: ErrClosed, *Error.
 func (c *Client) ask(ctx context.Context, q session.Call, phase string) (*session.Result, error) {
 	asks := q.Build(wire.Header{})
 	if _, admin := asks.(*wire.AdminRequest); !admin {
@@ -32,9 +33,9 @@ func (c *Client) ask(ctx context.Context, q session.Call, phase string) (*sessio
 		c.dropIfBehind()
 		return nil, tableChanged(phase)
 	case r.Reply == nil:
-		return nil, c.unavailable(r, phase)
+		return r, c.unavailable(r, phase)
 	case r.Reply.Status != wire.StatusOK:
-		return nil, refusal(r, phase)
+		return r, refusal(r, phase)
 	}
 	return r, nil
 }
@@ -47,13 +48,18 @@ func (c *Client) call(ctx context.Context, q session.Call, asks wire.Message) (*
 // askFor is ask for an answer in JSON.
 func askFor[T any](ctx context.Context, c *Client, q session.Call, phase string) (v T, err error) {
 	r, err := c.ask(ctx, q, phase)
-	if err != nil {
-		return v, err
+	if err == nil {
+		err = decode(r, &v, phase)
 	}
-	if err := json.Unmarshal(r.Reply.Body, &v); err != nil {
-		return v, &Error{Code: CodeInternal, Phase: phase, Message: fmt.Sprintf("server %s returned invalid JSON: %v", r.Server, err)}
+	return v, err
+}
+
+// decode reads the JSON of a reply into v.
+func decode(r *session.Result, v any, phase string) error {
+	if err := json.Unmarshal(r.Reply.Body, v); err != nil {
+		return &Error{Code: CodeInternal, Phase: phase, Message: fmt.Sprintf("server %s returned invalid JSON: %v", r.Server, err)}
 	}
-	return v, nil
+	return nil
 }
 
 // replicaChoice says which servers may answer a read. The zero value means the leader, strongly.
@@ -136,16 +142,27 @@ func askClusters[T any](ctx context.Context, c *Client, wait time.Duration, ques
 }
 
 // askServer puts an administrative question to one server. Errors: ErrClosed, *Error.
-func askServer[T any](ctx context.Context, c *Client, s shard.ServerID, kind string, body any) (v T, err error) {
+func askServer[T any](ctx context.Context, c *Client, s shard.ServerID, kind string, body any) (T, error) {
+	a := answerOf[T](ctx, c, shard.Server{ID: s}, kind, body)
+	return a.value, a.err
+}
+
+// answerOf is askServer with the details of a failure.
+func answerOf[T any](ctx context.Context, c *Client, s shard.Server, kind string, body any) answer[T] {
 	var encoded []byte
 	if body != nil {
-		if encoded, err = json.Marshal(body); err != nil {
-			return v, &Error{Code: CodeInternal, Phase: kind, Message: err.Error()}
-		}
+		encoded, _ = json.Marshal(body) // requests have only strings, numbers and booleans
 	}
-	return askFor[T](ctx, c, session.Call{Server: s, Ticks: surveyTicks, Build: func(h wire.Header) wire.Message {
+	r, err := c.ask(ctx, session.Call{Server: s.ID, Ticks: surveyTicks, Build: func(h wire.Header) wire.Message {
 		return &wire.AdminRequest{Header: h, Kind: kind, Body: encoded}
 	}}, kind)
+	a := answer[T]{server: s, err: err}
+	if err == nil {
+		a.err = decode(r, &a.value, kind)
+	} else if r != nil {
+		a.detail = failureDetail(r)
+	}
+	return a
 }
 
 // answer is what one server said to an administrative question; err if it did not.
@@ -153,6 +170,7 @@ type answer[T any] struct {
 	server shard.Server
 	value  T
 	err    error
+	detail string // of err, without the name of the server; may be empty
 }
 
 // answers are those of a cluster's servers, in the order of the configuration.
@@ -193,10 +211,7 @@ func surveyCluster[T any](ctx context.Context, c *Client, cluster *shard.Cluster
 	all := answers[T]{cluster, make([]answer[T], len(cluster.Servers))}
 	var wg sync.WaitGroup
 	for i, s := range cluster.Servers {
-		wg.Go(func() {
-			v, err := askServer[T](ctx, c, s.ID, kind, body)
-			all.servers[i] = answer[T]{s, v, err}
-		})
+		wg.Go(func() { all.servers[i] = answerOf[T](ctx, c, s, kind, body) })
 	}
 	wg.Wait()
 	return all
@@ -207,17 +222,17 @@ func surveyCluster[T any](ctx context.Context, c *Client, cluster *shard.Cluster
 func silent[T any](all []answers[T], phase string) *Error {
 	var down *Error
 	for _, cluster := range all {
-		up, unfit := false, (*Error)(nil)
+		up, unusable := false, (*Error)(nil)
 		for _, a := range cluster.servers {
 			up = up || a.err == nil
 			if e := usageOf(a.err); e != nil {
-				unfit = e
+				unusable = e
 			}
 		}
 		switch {
 		case up:
-		case unfit != nil:
-			return unfit
+		case unusable != nil:
+			return unusable
 		case down == nil:
 			down = silentCluster(cluster.Cluster, phase)
 		}
@@ -228,7 +243,7 @@ func silent[T any](all []answers[T], phase string) *Error {
 // usageOf returns an error that says that the call makes no sense, that the server has another configuration, or that it refuses the
 // token; nil: it is none.
 func usageOf(err error) *Error {
-	if e := (*Error)(nil); errors.As(err, &e) && e.unfit() {
+	if e := (*Error)(nil); errors.As(err, &e) && unfit(e) {
 		return e
 	}
 	return nil

@@ -12,7 +12,6 @@ import (
 	"time"
 
 	"raftbank/internal/client/session"
-	"raftbank/internal/core/api"
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/wire"
@@ -31,28 +30,6 @@ const (
 	// backupPause follows when a server has none to tell.
 	backupPause = 100 * time.Millisecond
 )
-
-// BackupOptions say how a backup is taken.
-type BackupOptions struct {
-	Version string // of this program, for the record
-	// Progress is called now and then with the rows that are copied, and how many there are to copy. May be nil.
-	Progress func(done, of uint64)
-}
-
-// Backup is a backup that was taken.
-type Backup struct {
-	Dir    string    `json:"dir"`
-	Point  string    `json:"point"` // its name: the time of the cut
-	Time   time.Time `json:"time"`
-	Bank   string    `json:"bank"`
-	Cut    uint32    `json:"cut"`      // the audit's number
-	Rows   uint64    `json:"rows"`     // of history, in all clusters
-	New    uint64    `json:"new_rows"` // copied now; the others were there
-	Bytes  int64     `json:"bytes"`    // written now
-	Totals []Total   `json:"totals"`   // what customers and bank held
-	// Noted says that the clusters keep the time in their logs, for status and metrics.
-	Noted bool `json:"noted"`
-}
 
 // Backup copies the whole bank, as it is at one moment, into a directory, while it works. An audit proves the moment, for about one round trip. The
 // history before it is copied afterwards, from servers that do not lead, at a pace that the servers set. If the directory has earlier backups of this
@@ -91,7 +68,7 @@ func (c *Client) Backup(ctx context.Context, dir string, o BackupOptions) (Backu
 				Hint: "upgrade every server first: raftbank upgrade"}
 		}
 		p.Shards = append(p.Shards, backup.Shard{
-			Shard: s.Shard, Rows: s.CutRows, Accounts: s.Accounts, BookNs: s.BookNs, Totals: totalsOfBackup(s.Totals),
+			Shard: s.Shard, Rows: s.CutRows, Accounts: s.Accounts, BookNs: s.BookNs, Totals: s.Totals,
 			Parent: int(topology.Cluster(shard.ID(s.Shard)).Parent), Inherited: s.InheritedRows,
 		})
 	}
@@ -105,14 +82,6 @@ func (c *Client) Backup(ctx context.Context, dir string, o BackupOptions) (Backu
 	lack, err := c.changeAll(ctx, ledger.Backup{Cut: a.Epoch, TimeNs: now.UnixNano()}.Change())
 	out.Noted = err == nil && len(lack) == 0 // the backup is as good without
 	return out, nil
-}
-
-func totalsOfBackup(totals []Total) []api.Total {
-	out := make([]api.Total, len(totals))
-	for i, t := range totals {
-		out[i] = api.Total(t)
-	}
-	return out
 }
 
 // bankID asks any server for the bank's id.

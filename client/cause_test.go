@@ -38,13 +38,13 @@ func TestInputIsNoCause(t *testing.T) {
 }
 
 func TestStatusHasCauses(t *testing.T) {
-	waiting := refusal(&session.Result{Server: 1, Reply: &wire.Reply{Status: wire.StatusNotReady, Text: "server 1 waits to hear from server 2, 3 of C1"}}, "")
+	waiting := &session.Result{Server: 1, Reply: &wire.Reply{Status: wire.StatusNotReady, Text: "server 1 waits to hear from server 2, 3 of C1"}}
 	var s ServerStatus
-	if s.explain(waiting); s.Cause != CauseNotServing || s.Detail != "server 1 is waiting for servers 2 and 3 of C1" {
+	if explainStatus(&s, refusal(waiting, ""), failureDetail(waiting)); s.Cause != CauseNotServing || s.Detail != "server 1 is waiting for servers 2 and 3 of C1" {
 		t.Errorf("a waiting server: %+v", s)
 	}
 	s = ServerStatus{Server: 2, Up: true, Note: "lost data: entry 7"}
-	if s.explain(nil); s.Cause != "" || s.Detail != "server 2 reports: lost data: entry 7" {
+	if explainStatus(&s, nil, ""); s.Cause != "" || s.Detail != "server 2 reports: lost data: entry 7" {
 		t.Errorf("a server with the alarm: %+v", s)
 	}
 	inBubble(t, Options{}, func(t *testing.T, n *network, c *Client) {

@@ -8,66 +8,6 @@ import (
 	"raftbank/internal/core/wire"
 )
 
-// HashAt is a state hash at an index.
-type HashAt struct {
-	Index uint64 `json:"index"`
-	State string `json:"state"`
-	Chain string `json:"chain"`
-}
-
-// ServerCheck is what a server says for the conservation check.
-type ServerCheck struct {
-	Server   int      `json:"server"`
-	Shard    int      `json:"shard"`
-	Up       bool     `json:"up"`
-	Leader   bool     `json:"leader"`
-	Term     uint64   `json:"term"`
-	Applied  uint64   `json:"applied"`
-	Commit   uint64   `json:"commit"`
-	Prepared int      `json:"prepared"`
-	Totals   []Total  `json:"totals"`   // by currency: over all clusters, customers and bank add up to zero
-	Negative int      `json:"negative"` // accounts below their floor
-	Hash     HashAt   `json:"hash"`     // at Applied
-	Hashes   []HashAt `json:"hashes"`   // at the newest multiples of 64
-
-	// Total is what customers hold in the currency of the founding accounts.
-	//
-	// Deprecated: Use Totals.
-	Total string `json:"total"`
-	// Expected is the sum of the cluster's opening balances.
-	//
-	// Deprecated: Use Totals.
-	Expected string `json:"expected"`
-}
-
-// ShardCheck is one cluster's part of the check.
-type ShardCheck struct {
-	Shard    int           `json:"shard"`
-	Cluster  string        `json:"cluster"`
-	Totals   []Total       `json:"totals"`
-	InFlight int           `json:"in_flight"`
-	HashesOK *bool         `json:"hashes_ok"` // null: not comparable
-	Note     string        `json:"note,omitempty"`
-	Servers  []ServerCheck `json:"servers"`
-
-	// Total is what customers hold in the currency of the founding accounts.
-	//
-	// Deprecated: Use Totals.
-	Total string `json:"total"`
-}
-
-// Check is the answer of check conservation. OK is null if transfers ran meanwhile.
-type Check struct {
-	OK       *bool        `json:"ok"`
-	Total    string       `json:"total"`    // what customers hold in the currency of the founding accounts
-	Expected string       `json:"expected"` // what the bank's own accounts say that they hold
-	Totals   []Total      `json:"totals"`   // by currency
-	InFlight int          `json:"in_flight"`
-	Note     string       `json:"note,omitempty"`
-	Shards   []ShardCheck `json:"shards"`
-	Error    *Error       `json:"error,omitempty"`
-}
-
 // Times of the conservation check.
 const (
 	checkPause = 250 * time.Millisecond // between two passes
@@ -277,11 +217,11 @@ func (p *pass) judge(before *pass) Check {
 	out.Totals = totals
 	for i := range totals {
 		if totals[i].Currency == p.currency {
-			out.Total, out.Expected = totals[i].Customers, totals[i].owed()
+			out.Total, out.Expected = totals[i].Customers, owed(&totals[i])
 		}
 	}
 	if exact && wrong != nil && violation == "" {
-		violation = fmt.Sprintf("customer accounts hold %s, but the bank-owned accounts show %s", money(wrong.Customers, wrong.Currency), money(wrong.owed(), wrong.Currency))
+		violation = fmt.Sprintf("customer accounts hold %s, but the bank-owned accounts show %s", money(wrong.Customers, wrong.Currency), money(owed(wrong), wrong.Currency))
 	}
 	switch {
 	case violation != "":

@@ -99,7 +99,7 @@ func (c *Client) decimalPlaces(ctx context.Context, code Currency) (digits int, 
 		return digits, true, t.silent
 	case listed:
 		return configured, true, c.checkOwn(code, configured)
-	case !known && code.code() != c.topology.Currency:
+	case !known && shard.CurrencyOf(code) != c.topology.Currency:
 		return 0, true, unknownCurrency(CodeRefused, code)
 	}
 	return digits, true, nil
@@ -142,7 +142,7 @@ func (c *Client) loadDecimals(ctx context.Context) map[Currency]int {
 	defer k.mu.Unlock()
 	for code, digits := range k.recorded {
 		_, listed := table[code]
-		if usual, standard := code.Digits(); listed || digits != usual || !standard && code.code() != c.topology.Currency {
+		if usual, standard := code.Digits(); listed || digits != usual || !standard && shard.CurrencyOf(code) != c.topology.Currency {
 			table[code] = digits
 		}
 	}
@@ -204,7 +204,7 @@ func (c *Client) collectDecimals(ctx context.Context, code *Currency) *bankTable
 			_, recorded = t.recorded[*code]
 		}
 		// Each cluster records the founding currency by itself, so their values must be compared.
-		if t.unconfirmed || recorded && code.code() != c.topology.Currency {
+		if t.unconfirmed || recorded && shard.CurrencyOf(*code) != c.topology.Currency {
 			return t
 		}
 		if late == nil && (recorded || t.silent == nil || code == nil && len(t.recorded) > 0) {

@@ -53,7 +53,7 @@ func TestMissingDecimalsNeedTheFirstLeader(t *testing.T) {
 	inBubble(t, Options{}, func(t *testing.T, n *network, c *Client) {
 		n.confirmDecimals()
 		n.set(func() {
-			n.bank.Handle(n.bank.Leaders[1], &wire.ChangeRequest{Changes: []ledger.Change{ledger.AddDecimals(shard.Decimals{Currency: Currency("COP").code()})}})
+			n.bank.Handle(n.bank.Leaders[1], &wire.ChangeRequest{Changes: []ledger.Change{ledger.AddDecimals(shard.Decimals{Currency: shard.CurrencyOf(Currency("COP"))})}})
 			n.mute[1], n.mute[2], n.mute[3] = true, true, true
 		})
 		if digits, err := c.DecimalPlaces(t.Context(), "COP"); !errors.Is(err, ErrUnavailable) {

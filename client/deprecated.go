@@ -4,7 +4,6 @@ package client
 // docs/UPGRADING.md lists them with their replacements.
 
 import (
-	"bytes"
 	"context"
 	"errors"
 	"math/big"
@@ -56,24 +55,6 @@ func (k Kind) String() string { return string(k) }
 //
 // Deprecated: An Outcome is a string.
 func (o Outcome) String() string { return string(o) }
-
-// String returns the name of the reason, for example "insufficient_funds", or "" if there is none.
-//
-// Deprecated: A Reason is a string.
-func (r Reason) String() string { return string(r) }
-
-// Compare returns -1, 0 or +1 as id sorts before, with or after other.
-//
-// Deprecated: Use bytes.Compare(id[:], other[:]).
-func (id ID) Compare(other ID) int { return bytes.Compare(id[:], other[:]) }
-
-// Sub returns a - b. If b is larger than a, ok is false.
-//
-// Deprecated: Subtract the results of Big.
-func (a Amount) Sub(b Amount) (diff Amount, ok bool) {
-	d, ok := ledger.Amount(a).Sub(ledger.Amount(b))
-	return Amount(d), ok
-}
 
 // ReadOptions choose which servers answer a read. The zero value asks the leaders, linearizably.
 //
@@ -245,7 +226,7 @@ func (c *Client) addAuditSums(s *ShardAudit) {
 	t := c.foundingTotal(s.Totals)
 	s.Total, s.In, s.Out, s.Opened = t.Customers, t.In, t.Out, c.opened(s.Shard)
 	posted, _ := new(big.Int).SetString(t.Customers, 10) // foundingTotal returns numbers
-	s.Posted = posted.Sub(posted, t.inFlight()).String()
+	s.Posted = posted.Sub(posted, inFlight(&t)).String()
 }
 
 // addCheckSums fills in the deprecated fields of a cluster's part of the conservation check.

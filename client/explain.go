@@ -9,36 +9,6 @@ import (
 	"raftbank/internal/core/wire"
 )
 
-// ServerExplain is what one server knows of a transfer.
-type ServerExplain struct {
-	Server  int     `json:"server"`
-	Shard   int     `json:"shard"`
-	Cluster string  `json:"cluster"`
-	Role    string  `json:"role"`
-	Up      bool    `json:"up"`
-	State   string  `json:"state"` // none, prepared, committed, aborted, moved
-	Reason  string  `json:"reason,omitempty"`
-	Entries []Entry `json:"entries"`
-}
-
-// ExplainEvent is one line of a transfer's timeline.
-type ExplainEvent struct {
-	TimeNs  int64  `json:"time_ns"`
-	Cluster string `json:"cluster"`
-	Index   uint64 `json:"index"`
-	Term    uint64 `json:"term"`
-	Kind    string `json:"kind"`
-	Outcome string `json:"outcome"`
-	Reason  string `json:"reason,omitempty"`
-	Servers []int  `json:"servers"` // that have applied it
-}
-
-// Explain is a transfer's way through all servers.
-type Explain struct {
-	Events  []ExplainEvent  `json:"events"`
-	Servers []ServerExplain `json:"servers"`
-}
-
 // Explain asks every server for one transfer and merges the answers into a timeline: one event per
 // cluster, index and kind, with the servers that have applied it. GetTransfer tells the outcome.
 // Errors: ErrClosed.

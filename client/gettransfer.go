@@ -14,31 +14,6 @@ import (
 	"raftbank/internal/core/wire"
 )
 
-// ShardTransfer is what one shard knows under a transfer's id.
-type ShardTransfer struct {
-	Shard   int    `json:"shard"`
-	Cluster string `json:"cluster"`
-	Up      bool   `json:"up"` // false: no answer, and nothing below counts
-	Freshness
-	State    string `json:"state"` // none, prepared, committed, aborted; moved: a split gave it to another shard
-	Reason   string `json:"reason,omitempty"`
-	UserData uint64 `json:"user_data,omitempty,string"`
-	Code     uint16 `json:"code,omitempty"`
-	Text     string `json:"text,omitempty"`
-	Digest   string `json:"digest,omitempty"` // SHA-256 of the record, in hex: of a transfer between shards, or of a tombstone for one
-	Parts    []Part `json:"parts,omitempty"`  // what it moves; absent: the shard knows no more than the id
-	// Participants are the shards that take part in it.
-	Participants []int   `json:"participants,omitempty"`
-	Hold         string  `json:"hold,omitempty"`      // of a capture: the id of the hold. The payer's shard alone knows it
-	RefundOf     string  `json:"refund_of,omitempty"` // of a refund: the id of the payment
-	Entries      []Entry `json:"entries"`             // oldest first
-	// RefundLegs has, for each of a refund's Parts, the number of the payment's part that it returns,
-	// from 1.
-	RefundLegs []int `json:"refund_legs,omitempty"`
-	// TextAt is the shard whose text counts, if Text may differ from it.
-	TextAt int `json:"text_at,omitempty"`
-}
-
 // TransferRecord is all that the bank knows about one id.
 type TransferRecord struct {
 	ID       string          `json:"id"`

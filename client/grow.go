@@ -25,55 +25,9 @@ const phaseGrow = "grow"
 // growPoll is how often Grow asks for the progress of a split.
 const growPoll = 100 * time.Millisecond
 
-// Split describes a new cluster, which takes over half of the accounts of an existing one.
-type Split struct {
-	Parent  int           `json:"parent"`  // the number of the cluster that is split
-	Child   int           `json:"child"`   // that of the new cluster; higher than all others
-	Servers []SplitServer `json:"servers"` // of the new cluster: 1, 3 or 5
-}
-
-// SplitServer is a server of a new cluster.
-type SplitServer struct {
-	Server int    `json:"server"` // a number that no other server has
-	Addr   string `json:"addr"`   // host:port
-}
-
-// GrowStage says how far a split is.
-type GrowStage string
-
-// Stages of a split, in their order. It can be cancelled until GrowHandover.
-const (
-	GrowNotStarted GrowStage = "not_started"
-	GrowPlanned    GrowStage = "planned"    // the bank has recorded the plan
-	GrowCopying    GrowStage = "copying"    // the new servers copy the parent's data
-	GrowHandover   GrowStage = "handover"   // the accounts have moved, and the new cluster elects its leader
-	GrowAnnouncing GrowStage = "announcing" // the new cluster serves, and the others are told
-	GrowDone       GrowStage = "done"
-	GrowCancelled  GrowStage = "cancelled"
-)
-
 var growStages = [...]GrowStage{
 	growth.NotStarted: GrowNotStarted, growth.Planned: GrowPlanned, growth.Copying: GrowCopying, growth.Handover: GrowHandover,
 	growth.Announcing: GrowAnnouncing, growth.Done: GrowDone, growth.Cancelled: GrowCancelled,
-}
-
-// Growth is the state of a split.
-type Growth struct {
-	Split
-	Stage GrowStage `json:"stage"`
-	// Placement is the version of the placement table that the split makes; 0 before it is planned.
-	Placement int `json:"placement_version,omitempty"`
-	// Percent is how much of the parent's data the slowest new server has, in GrowCopying.
-	Percent int `json:"percent,omitempty"`
-	// Learners are the new servers, in GrowCopying and GrowHandover.
-	Learners []LearnerStatus `json:"learners,omitempty"`
-	// Waiting names what holds the split up, such as "servers 10, 11 to start".
-	Waiting string `json:"waiting,omitempty"`
-	// OldClients counts connected clients that cannot follow a split, and get errors after it. It
-	// is the highest count of any server, since one client connects to several.
-	OldClients int `json:"old_clients,omitempty"`
-	// AlreadyDone says that the split was finished before the call.
-	AlreadyDone bool `json:"already_done,omitempty"`
 }
 
 // Grow adds a cluster while payments continue: the new servers copy the parent's data, and then take
@@ -128,7 +82,7 @@ type growRun struct {
 }
 
 func (c *Client) newGrowRun(ctx context.Context, s Split) (*growRun, error) {
-	split, err := s.internal()
+	split, err := parseSplit(s)
 	if err != nil {
 		return nil, err
 	}
@@ -219,7 +173,11 @@ func (r *growRun) send(ctx context.Context, q *growth.Request) (wait bool, err e
 	state := r.state()
 	if state.Stage == GrowCopying || state.Stage == GrowHandover {
 		status, _ := askServer[ServerStatus](ctx, r.c, res.Server, wire.AdminStatus, nil) // only for display
-		state.addLearners(status.Split)
+		if s := status.Split; s != nil && s.Child == state.Child {
+			s.Stage = string(state.Stage) // the machine's reply is the one that counts
+			g := Status{Split: s}.Growth()
+			state.Learners, state.Percent, state.Waiting = g.Learners, g.Percent, g.Waiting
+		}
 	}
 	r.report(state)
 	return r.machine.Waiting(), growError(err)
@@ -235,34 +193,6 @@ func (r *growRun) report(state Growth) {
 		r.progress(state)
 	}
 	r.last = state
-}
-
-// addLearners adds what the parent's leader says about the new servers. s may be nil.
-func (g *Growth) addLearners(s *SplitStatus) {
-	if s == nil || s.Child != g.Child || len(s.Learners) == 0 {
-		return
-	}
-	if g.Learners = s.Learners; g.Stage != GrowCopying {
-		return
-	}
-	var absent []int
-	var noted string
-	g.Percent = 100
-	for _, l := range s.Learners {
-		if g.Percent = min(g.Percent, l.Percent); l.Note != "" {
-			noted = cmp.Or(noted, fmt.Sprintf("server %d: %s", l.Server, l.Note))
-		} else if l.Phase == ReplaceWaiting {
-			absent = append(absent, l.Server)
-		}
-	}
-	switch {
-	case absent == nil:
-		g.Waiting = noted
-	case noted == "":
-		g.Waiting = serverNames(absent) + " to start"
-	default:
-		g.Waiting = serverNames(absent) + " to start, and for " + noted
-	}
 }
 
 // growError converts an error of package growth.
@@ -281,8 +211,8 @@ func growError(err error) error {
 	return e
 }
 
-// internal converts a split. Error: usage, for a number that no cluster or server can have.
-func (s Split) internal() (shard.Split, error) {
+// parseSplit converts a split. Error: usage, for a number that no cluster or server can have.
+func parseSplit(s Split) (shard.Split, error) {
 	out, numbers := shard.Split{Parent: shard.ID(s.Parent), Child: shard.ID(s.Child)}, []int{s.Parent, s.Child}
 	for _, server := range s.Servers {
 		numbers = append(numbers, server.Server)

@@ -132,19 +132,6 @@ func TestClusterCapacity(t *testing.T) {
 	}
 }
 
-func TestGrowNamesWhatItWaitsFor(t *testing.T) {
-	absent, noted := LearnerStatus{Server: 7, Phase: ReplaceWaiting}, LearnerStatus{Server: 8, Phase: ReplaceWaiting, Note: "not reachable"}
-	for want, learners := range map[string][]LearnerStatus{
-		"server 8: not reachable":                            {{Server: 7, Phase: ReplaceLearner}, noted},
-		"server 7 to start, and for server 8: not reachable": {absent, noted},
-	} {
-		g := Growth{Stage: GrowCopying}
-		if g.addLearners(&SplitStatus{Learners: learners}); g.Waiting != want {
-			t.Errorf("got %q, want %q", g.Waiting, want)
-		}
-	}
-}
-
 func TestLoopbackInABankOnSeveralMachines(t *testing.T) {
 	bank := shard.DefaultTopology()
 	for _, c := range bank.Clusters {

@@ -20,68 +20,6 @@ const (
 	MaxHistoryLines     = 10_000
 )
 
-// Results of a HistoryLine.
-const (
-	LineOpening   = "opening"
-	LinePosted    = "posted"
-	LineReserved  = "reserved"
-	LineAnnounced = "announced"
-	LineReleased  = "released"
-	LineHeld      = "held"
-	LineHoldEnded = "hold_ended"
-)
-
-// HistoryLine is one change of an account.
-type HistoryLine struct {
-	TimeNs       int64  `json:"time_ns"`                // leader's wall clock, for display
-	ID           string `json:"id,omitempty"`           // absent: the opening
-	Counterparty string `json:"counterparty,omitempty"` // who was paid, or who paid
-	Amount       string `json:"amount"`                 // below zero: the account pays. Balance follows it on posted lines alone
-	Parts        []Part `json:"parts,omitempty"`        // of a transfer with several; Amount is what they come to for the account
-	Text         string `json:"text,omitempty"`         // that travelled with the transfer
-	RefundOf     string `json:"refund_of,omitempty"`    // of a refund: the id of the payment
-	Result       string `json:"result"`                 // posted, reserved, announced, released, opening
-	Reason       string `json:"reason,omitempty"`       // of released
-	Balance      string `json:"balance"`                // after this line
-	Available    string `json:"available"`              // after this line, less what was reserved then
-	Index        uint64 `json:"index"`
-	Term         uint64 `json:"term"`
-	Row          uint64 `json:"row"` // number of the row in the cluster's history, from 0
-	// CreditLine and State are those that the account had then. They are absent for the bank's own
-	// accounts, and if the server does not know them yet: Available then counts the current credit line.
-	CreditLine string `json:"credit_line,omitempty"`
-	State      string `json:"state,omitempty"`
-	// CommitNs is the commit time of a posted line's transfer. TimeNs can be later: it is when this
-	// account's cluster wrote the line. Servers of 0.2.0 do not send it.
-	CommitNs int64  `json:"commit_ns,omitempty"`
-	Hold     string `json:"hold,omitempty"` // of a capture, in its payer's statement: the id of the hold
-	// TextAt is set only by a stale read: Text is missing, because this cluster has it and did not answer.
-	TextAt int `json:"text_at,omitempty"`
-}
-
-// CommittedAt returns the commit time of a posted line in UTC, and the zero time for other lines. It
-// is the same on the statements of all the transfer's accounts, unless a cluster voted on it before
-// `raftbank upgrade finish`.
-func (l HistoryLine) CommittedAt() time.Time {
-	if l.Result != LinePosted {
-		return time.Time{}
-	}
-	return time.Unix(0, cmp.Or(l.CommitNs, l.TimeNs)).UTC()
-}
-
-// Freshness says how new an answer is.
-type Freshness struct {
-	Server int    `json:"server"` // that answered
-	Role   string `json:"role"`
-	Strong bool   `json:"strong"` // it contains all that had been answered when it was asked for
-	Term   uint64 `json:"term"`
-	// Applied is the index up to which the answer goes; Behind, how many entries that is behind the furthest of the
-	// Heard replicas of its cluster that answered, itself included. Of a strong answer 0 and 0.
-	Applied uint64 `json:"applied"`
-	Behind  uint64 `json:"behind"`
-	Heard   int    `json:"heard"`
-}
-
 // History is a page of an account's statement, newest first, and the account as it is.
 type History struct {
 	Account string `json:"account"`
@@ -197,7 +135,7 @@ func (c *Client) historyOfPeriod(ctx context.Context, cluster *shard.Cluster, a 
 func (c *Client) historyPage(ctx context.Context, cluster *shard.Cluster, a Account, o HistoryOptions) (out History, err error) {
 	out = History{Account: a.String(), Shard: int(cluster.Shard), Cluster: cluster.Shard.String(), Lines: []HistoryLine{}}
 	page := func(server shard.ServerID, limit int, cursor string) (History, error) {
-		q := &wire.QueryRequest{Kind: wire.QueryStatement, Account: shard.Account(a), Limit: uint32(limit), Cursor: cursor, Currency: o.Currency.code()}
+		q := &wire.QueryRequest{Kind: wire.QueryStatement, Account: shard.Account(a), Limit: uint32(limit), Cursor: cursor, Currency: shard.CurrencyOf(o.Currency)}
 		if o.period != "" {
 			q.Kind, q.Text = wire.QueryPeriod, o.period
 		}

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"raftbank/internal/client/session"
+	"raftbank/internal/core/api"
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/wire"
@@ -97,9 +98,9 @@ func (c *Client) explainNoHold(ctx context.Context, id ID, payer Account, end in
 		why = fmt.Sprintf("the hold's expiry time, %s, had already passed when the request arrived", timeText(time.Unix(end, 0)))
 	}
 	var home shard.ID
-	page, err := follow(c, func(c *Client) (holdPage, error) {
+	page, err := follow(c, func(c *Client) (api.Holds, error) {
 		home, _ = c.routes.Shard(shard.Account(payer))
-		return askQuery[holdPage](ctx, c, home, 0, holdRequest(id))
+		return askQuery[api.Holds](ctx, c, home, 0, holdRequest(id))
 	})
 	if err != nil {
 		return why
@@ -159,7 +160,7 @@ func (c *Client) ExtendHold(ctx context.Context, q Extension) (HoldInfo, error) 
 // sendExtension returns the answer of the payer's cluster. The request is repeated until it answers.
 func (c *Client) sendExtension(ctx context.Context, id ID, payer Account, end time.Time) (wire.Result, error) {
 	home, _ := c.routes.Shard(shard.Account(payer))
-	if page, err := askQuery[holdPage](ctx, c, home, 0, holdRequest(id)); err != nil {
+	if page, err := askQuery[api.Holds](ctx, c, home, 0, holdRequest(id)); err != nil {
 		return wire.Result{}, err
 	} else if page.TimeNs == 0 { // a server of 0.2.0 would take the new kind of record for a broken request
 		return wire.Result{}, &Error{Code: CodeRefused, Phase: "extend", ID: id.String(),

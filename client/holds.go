@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"raftbank/internal/client/session"
+	"raftbank/internal/core/api"
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/wire"
@@ -25,36 +26,6 @@ type Hold struct {
 	// and the same For is then a retry, although its expiry differs. If End is set as well, it is the
 	// expiry, and For only identifies retries.
 	For time.Duration
-}
-
-// HoldInfo is a hold as its cluster has it.
-type HoldInfo struct {
-	ID       string `json:"id"`
-	From     string `json:"from"`
-	To       string `json:"to"`
-	Amount   string `json:"amount"`
-	Currency string `json:"currency,omitempty"`
-	Status   string `json:"status"`         // held or ended
-	Rest     string `json:"rest"`           // what is left of it; of one that has ended: what was given back
-	Captured string `json:"captured"`       // what was taken out of it
-	Reserved string `json:"reserved"`       // of the rest: for captures that are under way
-	End      int64  `json:"end"`            // Unix seconds
-	Row      uint64 `json:"row"`            // that placed it
-	Text     string `json:"text,omitempty"` // that came with it: ParseNote reads it
-	// PlacedNs is when it was placed, in Unix nanoseconds by its cluster's time. Servers of 0.2.0 do not send it.
-	PlacedNs int64 `json:"placed_ns,omitempty"`
-}
-
-// Payer returns the number of the account whose money is held.
-func (h HoldInfo) Payer() Account {
-	a, _ := ParseAccount(h.From)
-	return a
-}
-
-// Payee returns the number of the account for which the money is held.
-func (h HoldInfo) Payee() Account {
-	a, _ := ParseAccount(h.To)
-	return a
 }
 
 // PlaceHold sets money aside: the balance stays, what is available falls. The same again changes nothing.
@@ -82,7 +53,7 @@ func (c *Client) placeHold(ctx context.Context, h *Hold, res *Result) error {
 			return unsent(res, &t, err)
 		}
 		own := Currency(payee.Currency)
-		if t.Currency = cmp.Or(t.Currency, own); t.Currency != own && t.Currency.code() != own.code() {
+		if t.Currency = cmp.Or(t.Currency, own); t.Currency != own && shard.CurrencyOf(t.Currency) != shard.CurrencyOf(own) {
 			return unsent(res, &t, &Error{Code: CodeRefused, Phase: "route", Reason: ReasonBadCurrency, Account: h.To,
 				Message: fmt.Sprintf("account %s has a different currency: %s", payee.Name, own)})
 		}
@@ -103,7 +74,7 @@ func (c *Client) placeHold(ctx context.Context, h *Hold, res *Result) error {
 		err = c.placeAgain(ctx, &t, h.For, res)
 	}
 	if err == nil {
-		c.accounts.noteHold(heldAt{t.ID, t.From, t.To, t.Currency.code(), res.row})
+		c.accounts.noteHold(heldAt{t.ID, t.From, t.To, shard.CurrencyOf(t.Currency), res.row})
 	} else if duplicate && res.Reason == ReasonCancelled {
 		res.Reason, res.Already = ReasonIDConflict, time.Time{}
 		err = res.Err()
@@ -146,7 +117,7 @@ func (c *Client) CaptureHold(ctx context.Context, q Capture) (res Result, err er
 		if err != nil {
 			return Result{}, err
 		}
-		h = heldAt{q.Hold, info.Payer(), info.Payee(), Currency(info.Currency).code(), info.Row}
+		h = heldAt{q.Hold, info.Payer(), info.Payee(), shard.CurrencyOf(Currency(info.Currency)), info.Row}
 		c.accounts.noteHold(h)
 	}
 	q.To = cmp.Or(q.To, h.to)
@@ -191,13 +162,6 @@ func (c *Client) ReleaseHoldFrom(ctx context.Context, id ID, from Account) (Hold
 	return info, err
 }
 
-// holdPage is api.Holds with the types of this package.
-type holdPage struct {
-	Holds  []HoldInfo `json:"holds"`
-	Next   uint64     `json:"next,omitempty"`
-	TimeNs int64      `json:"time_ns,omitempty"`
-}
-
 // Holds lists the holds of an account that have not ended, the newest first. before is the next of an earlier page; 0: the first one. next is 0 behind
 // the last page.
 // Errors: ErrClosed, ErrNoAccount; *Error, unavailable.
@@ -209,6 +173,6 @@ func (c *Client) Holds(ctx context.Context, a Account, before uint64) (holds []H
 	if before > 0 {
 		q.Cursor = strconv.FormatUint(before, 10)
 	}
-	page, err := askHome[holdPage](ctx, c, a, q)
+	page, err := askHome[api.Holds](ctx, c, a, q)
 	return page.Holds, page.Next, err
 }

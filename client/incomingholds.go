@@ -8,6 +8,7 @@ import (
 	"strconv"
 	"strings"
 
+	"raftbank/internal/core/api"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/wire"
 )
@@ -42,7 +43,7 @@ func (c *Client) incomingHolds(ctx context.Context, q IncomingQuery) (holds []Ho
 	limit := min(cmp.Or(max(q.Limit, 0), maxIncomingHolds), maxIncomingHolds)
 	pages, errs := askClusters(ctx, c, 0, func(i int) *wire.QueryRequest {
 		return &wire.QueryRequest{Kind: wire.QueryHoldsFor, Account: shard.Account(q.Payee), Limit: uint32(limit), Cursor: before[i]}
-	}, func(*holdPage) bool { return false })
+	}, func(*api.Holds) bool { return false })
 	if err := cmp.Or(errs...); err != nil {
 		if e := (*Error)(nil); errors.As(err, &e) && e.Code == CodeRefused { // it does not know the query
 			e.Message = "cannot list the holds for a payee until all servers are upgraded (raftbank upgrade): " + e.Message

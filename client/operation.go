@@ -26,7 +26,7 @@ func (c *Client) operation(ctx context.Context, op ledger.Operation, t *Transfer
 	}
 	first := ledger.Transfer{
 		ID: ledger.TransferID(t.ID), Debit: shard.Account(t.From), Credit: shard.Account(t.To), Amount: ledger.Amount(t.Amount),
-		UserData: t.UserData, Code: t.Code, Currency: t.Currency.code(), Kind: kind, All: t.All,
+		UserData: t.UserData, Code: t.Code, Currency: shard.CurrencyOf(t.Currency), Kind: kind, All: t.All,
 	}
 	op = append(op, first.Record())
 	for i := range t.And {
@@ -36,7 +36,7 @@ func (c *Client) operation(ctx context.Context, op ledger.Operation, t *Transfer
 			return nil, err
 		}
 		op = append(op, ledger.Transfer{
-			ID: ledger.TransferID(t.ID), Debit: shard.Account(p.From), Credit: shard.Account(p.To), Amount: ledger.Amount(p.Amount), Currency: currency.code(),
+			ID: ledger.TransferID(t.ID), Debit: shard.Account(p.From), Credit: shard.Account(p.To), Amount: ledger.Amount(p.Amount), Currency: shard.CurrencyOf(currency),
 		}.Record())
 	}
 	return ledger.Link(op...).WithText(text), nil
@@ -80,7 +80,7 @@ func (t *Transfer) plain() bool {
 func (c *Client) recordOf(t *Transfer, kind ledger.Kind) ledger.Record {
 	currency := c.topology.Currency
 	if t.Currency != "" {
-		currency = t.Currency.code()
+		currency = shard.CurrencyOf(t.Currency)
 	}
 	return ledger.Transfer{
 		ID: ledger.TransferID(t.ID), Debit: shard.Account(t.From), Credit: shard.Account(t.To), Amount: ledger.Amount(t.Amount),

@@ -226,15 +226,7 @@ func pastAuditOf(r pastaudit.Result, at time.Time) PastAudit {
 		out.Shards = append(out.Shards, PastShard{int(s.Shard), s.Shard.String(), pastTotalsOf(s.Totals)})
 	}
 	for _, t := range r.InTransit {
-		transfer := InTransit{ID: t.ID.String(), Posted: clusterNames(t.Posted), NotPosted: clusterNames(t.NotPosted)}
-		for _, p := range t.Parts {
-			// The audit has parsed these values already.
-			from, _ := ParseAccount(p.From)
-			to, _ := ParseAccount(p.To)
-			amount, _ := ParseAmount(p.Amount)
-			transfer.Parts = append(transfer.Parts, Part{From: from, To: to, Amount: amount, Currency: Currency(p.Currency)})
-		}
-		out.InTransit = append(out.InTransit, transfer)
+		out.InTransit = append(out.InTransit, InTransit{ID: t.ID.String(), Parts: t.Parts, Posted: clusterNames(t.Posted), NotPosted: clusterNames(t.NotPosted)})
 	}
 	return out
 }

@@ -66,7 +66,7 @@ func (c *Client) recordCurrency(ctx context.Context, at currencyAt, digits int) 
 	if c.decimals.isStored(at) {
 		return nil
 	}
-	res, err := c.change(ctx, session.Call{Shard: at.cluster}, ledger.AddDecimals(shard.Decimals{Currency: at.code.code(), Digits: uint8(digits)}))
+	res, err := c.change(ctx, session.Call{Shard: at.cluster}, ledger.AddDecimals(shard.Decimals{Currency: shard.CurrencyOf(at.code), Digits: uint8(digits)}))
 	switch {
 	case err != nil:
 		return err
@@ -152,7 +152,7 @@ func (c *Client) tableToConfirm(ctx context.Context, chosen map[string]int) (map
 // they differ. A client without a table has no opinion, and neither has a table that omits a custom
 // currency.
 func (c *Client) agreedDigits(code Currency, servers map[int]*api.Decimals) (digits int, problem string) {
-	founding := code.code() == c.topology.Currency
+	founding := shard.CurrencyOf(code) == c.topology.Currency
 	byDigits := map[int][]int{}
 	for _, id := range slices.Sorted(maps.Keys(servers)) {
 		if n, ok := digitsIn(servers[id].Configured, code); ok || founding {
@@ -161,7 +161,7 @@ func (c *Client) agreedDigits(code Currency, servers map[int]*api.Decimals) (dig
 	}
 	var opinions []string
 	for _, digits = range slices.Sorted(maps.Keys(byDigits)) {
-		opinions = append(opinions, fmt.Sprintf("%d on %s", digits, serverNames(byDigits[digits])))
+		opinions = append(opinions, fmt.Sprintf("%d on %s", digits, shard.ServerNames(byDigits[digits])))
 	}
 	own, ok := digitsIn(shard.DigitsByCode(c.topology.AllDecimals()), code)
 	if ok && len(c.decimals.own) > 0 && byDigits[own] == nil {

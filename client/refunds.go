@@ -241,7 +241,7 @@ func (c *Client) paymentIn(ctx context.Context, q RefundQuery, page *refundPage)
 		}
 		p.parts, p.keepers = append(p.parts, leg.Part), append(p.keepers, shard.ID(leg.Keeper))
 		p.Parts = append(p.Parts, refund.Part{
-			From: shard.Account(leg.From), To: shard.Account(leg.To), Amount: ledger.Amount(leg.Amount), Currency: leg.Currency.code(),
+			From: shard.Account(leg.From), To: shard.Account(leg.To), Amount: ledger.Amount(leg.Amount), Currency: shard.CurrencyOf(leg.Currency),
 			Hidden: !own[0] && !own[1], Foreign: !own[1],
 		})
 		if !p.Parts[i].Hidden {
@@ -332,13 +332,4 @@ func (c *Client) choosePayment(ctx context.Context, q RefundQuery, payments []*p
 	}
 	return nil, refusedRefund(ReasonPaymentAmbiguous,
 		fmt.Sprintf("the id is ambiguous: accounts %s each have a payment with this id; specify one of them", strings.Join(words, " and ")))
-}
-
-// Customer returns the part's payer, or its payee if one of the bank's own accounts pays. That is the
-// account by which RefundQuery.From selects a payment.
-func (p Part) Customer() Account {
-	if p.From.OfBank() {
-		return p.To
-	}
-	return p.From
 }

@@ -14,7 +14,7 @@ import (
 // unavailable says that a cluster or a server did not answer a question, and what to do.
 func (c *Client) unavailable(r *session.Result, phase string) *Error {
 	e := &Error{Code: CodeUnavailable, Message: r.Detail, Shard: int(r.Shard), Phase: phase, Retryable: true, Hint: c.startHint(r)}
-	e.Cause, e.note = causes[r.Cause], r.LinkError
+	e.Cause = causes[r.Cause]
 	judge(e)
 	return e
 }
@@ -39,7 +39,7 @@ func judge(e *Error) {
 }
 
 // unfit reports whether judge found that no server can be asked as the client is.
-func (e *Error) unfit() bool { return e.Code == CodeUsage || e.Code == CodeUnauthorised }
+func unfit(e *Error) bool { return e.Code == CodeUsage || e.Code == CodeUnauthorised }
 
 // startHint says how to start the first server of a cluster, if none answered; else it is empty.
 func (c *Client) startHint(r *session.Result) string {
@@ -83,7 +83,19 @@ func refusal(r *session.Result, phase string) *Error {
 	default:
 		notice := wire.DecodeNotice(r.Reply.Text)
 		e.Code, e.Message, e.Retryable = CodeUnavailable, from+" is not ready: "+notice.String(), true
-		e.Cause, e.note = CauseNotServing, notice.From(r.Server)
+		e.Cause = CauseNotServing
 	}
 	return e
+}
+
+// failureDetail says why a request to one server failed, for a list that names the server already.
+// It is empty if the error's message is all there is to say.
+func failureDetail(r *session.Result) string {
+	switch {
+	case r.Reply == nil:
+		return r.LinkError
+	case refusal(r, "").Cause == CauseNotServing:
+		return wire.DecodeNotice(r.Reply.Text).From(r.Server)
+	}
+	return ""
 }

@@ -9,35 +9,6 @@ import (
 	"raftbank/internal/core/wire"
 )
 
-// ReplaceRequest asks for the next step of replacing a server whose directory is lost.
-type ReplaceRequest struct {
-	Server int `json:"server"`
-	// Attempt is a number that whoever asks draws once, and repeats with every step: done is then said only of a member
-	// that has been alive since the first of them.
-	Attempt uint64 `json:"attempt"`
-	// Force replaces a server that is alive.
-	Force bool `json:"force"`
-}
-
-// ReplaceReply says how far a replacement is.
-type ReplaceReply struct {
-	Server int `json:"server"`
-	// Leader is the server that leads, 0 if it is not known. The others take no step, and name no phase.
-	Leader int    `json:"leader"`
-	Phase  string `json:"phase,omitempty"` // of raftgroup.Replacement
-	// Percent of the checkpoint, or of the log, that the new incarnation has.
-	Percent int `json:"percent"`
-}
-
-// Phases of a replacement, in their order.
-const (
-	ReplaceWaiting   = "waiting"   // for the server's new process
-	ReplaceRemoved   = "removed"   // the old incarnation is no member any more
-	ReplaceLearner   = "learner"   // the new incarnation gets the log, and does not vote
-	ReplaceStreaming = "streaming" // it fetches a checkpoint
-	ReplacePromoted  = "promoted"  // it votes: done
-)
-
 // Replace takes the next step of replacing a server that has lost its directory, and says how far that is: its old
 // incarnation is removed from its cluster, the process that was started with an empty directory is
 // added as a learner, gets a checkpoint and the log, and is made a voter once it has caught up. Call it until the phase is
@@ -51,7 +22,7 @@ func (c *Client) Replace(ctx context.Context, q ReplaceRequest) (ReplaceReply, e
 		return ReplaceReply{}, &Error{Code: CodeUsage, Phase: wire.AdminReplace, Message: c.notAMember(ctx, q.Server)}
 	}
 	var last error
-	unfit := 0 // servers that have another configuration, or refuse the token
+	unusable := 0 // servers that have another configuration, or refuse the token
 	for i := range cluster.Servers {
 		reply, err := askServer[ReplaceReply](ctx, c, cluster.Servers[i].ID, wire.AdminReplace, q)
 		switch {
@@ -64,12 +35,12 @@ func (c *Client) Replace(ctx context.Context, q ReplaceRequest) (ReplaceReply, e
 			if errors.As(err, &e) && !e.Retryable && e.Code == CodeRefused {
 				return reply, err
 			}
-			if last = err; e != nil && e.unfit() {
-				unfit++
+			if last = err; e != nil && unfit(e) {
+				unusable++
 			}
 		}
 	}
-	if unfit == len(cluster.Servers) {
+	if unusable == len(cluster.Servers) {
 		return ReplaceReply{}, last
 	}
 	message := fmt.Sprintf("%s currently has no leader", cluster.Shard)

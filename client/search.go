@@ -41,8 +41,8 @@ type SearchQuery struct {
 // Coverage names the clusters whose payments may be missing from an answer. If both lists are
 // empty, the answer includes every payment that was acknowledged before it was requested.
 type Coverage struct {
-	Silent []string `json:"silent,omitempty"` // clusters that did not respond
-	Behind []string `json:"behind,omitempty"` // clusters whose index is not up to date or, for totals, that have unfinished transfers
+	Silent []string `json:"silent,omitempty" doc:"Clusters that did not respond. Their payments are missing from this response."`
+	Behind []string `json:"behind,omitempty" doc:"Clusters whose search index is not up to date, for example while it is rebuilt. For totals, also clusters with unfinished transfers that could count. Some of their payments may be missing."`
 }
 
 // FoundTransfer is a payment that Search has found.

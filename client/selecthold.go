@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"raftbank/internal/client/session"
+	"raftbank/internal/core/api"
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/wire"
@@ -92,11 +93,11 @@ func (c *Client) holdsWithID(ctx context.Context, id ID, from Account) (holds []
 		if !ok || from.OfBank() {
 			return nil, nil
 		}
-		page, err := askQuery[holdPage](ctx, c, home, 0, holdRequest(id))
+		page, err := askQuery[api.Holds](ctx, c, home, 0, holdRequest(id))
 		return slices.DeleteFunc(page.Holds, func(h HoldInfo) bool { return h.Payer() != from }), err
 	}
 	pages, errs := askClusters(ctx, c, c.holdWait, func(int) *wire.QueryRequest { return holdRequest(id) },
-		func(p *holdPage) bool { return len(p.Holds) > 0 })
+		func(p *api.Holds) bool { return len(p.Holds) > 0 })
 	for i := range pages {
 		holds = append(holds, pages[i].Holds...)
 		if unanswered == nil {
@@ -164,7 +165,7 @@ func (c *Client) blockDuplicate(ctx context.Context, id ID, payer Account) (dupl
 	check, cancel := context.WithTimeout(ctx, 3*c.holdWait) // in case no cluster answers
 	defer cancel()
 	pages, _ := askClusters(check, c, c.holdWait, func(int) *wire.QueryRequest { return holdRequest(id) },
-		func(*holdPage) bool { return true })
+		func(*api.Holds) bool { return true })
 	for i := range pages {
 		duplicate = duplicate || len(pages[i].Holds) > 0 && c.topology.Clusters[i].Shard != home
 	}

@@ -24,7 +24,7 @@ func TestStatusPicksTheSplit(t *testing.T) {
 		for i, servers := range c.clusters {
 			s.Shards = append(s.Shards, ShardStatus{Shard: i + 1, Servers: servers})
 		}
-		if got := s.split(); (got == nil) != (c.want == "") || got != nil && got.Stage != c.want {
+		if got := splitUnderWay(&s); (got == nil) != (c.want == "") || got != nil && got.Stage != c.want {
 			t.Errorf("%s: %+v, want the stage %q", c.name, got, c.want)
 		}
 	}

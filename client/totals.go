@@ -7,15 +7,6 @@ import (
 	"slices"
 )
 
-// Total is what accounts in one currency hold together, at one cluster or at all.
-type Total struct {
-	Currency  string `json:"currency,omitempty"`
-	Customers string `json:"customers"`
-	Bank      string `json:"bank"`          // the bank's own accounts: @world, @fees, @fx, ...
-	In        string `json:"in,omitempty"`  // of Customers: credits that were under way between clusters at the cut
-	Out       string `json:"out,omitempty"` // and debits
-}
-
 // sums are totals as numbers: customers, bank, in, out.
 type sums map[string]*[4]big.Int
 
@@ -53,13 +44,13 @@ func (s sums) totals() (all []Total, wrong *Total) {
 }
 
 // owed is what the bank's own accounts say that customers hold.
-func (t *Total) owed() string {
+func owed(t *Total) string {
 	n, _ := new(big.Int).SetString(t.Bank, 10)
 	return new(big.Int).Neg(n).String()
 }
 
 // inFlight is the money of customers that was between clusters.
-func (t *Total) inFlight() *big.Int {
+func inFlight(t *Total) *big.Int {
 	in, _ := new(big.Int).SetString(t.In, 10)
 	out, _ := new(big.Int).SetString(t.Out, 10)
 	return in.Sub(in, out)

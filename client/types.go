@@ -23,14 +23,6 @@ type Transfer struct {
 	Note Note
 }
 
-// Part is one of several movements of money that happen together.
-type Part struct {
-	From     Account  `json:"from"`
-	To       Account  `json:"to"`
-	Amount   Amount   `json:"amount"`
-	Currency Currency `json:"currency,omitempty"` // "": that of the accounts
-}
-
 // Note is text that is kept beside a transfer and decides nothing. As JSON it has 1,024 bytes at most.
 type Note struct {
 	ID        string            `json:"id,omitempty"`        // the text that TextID made the id of

@@ -10,6 +10,7 @@
 //	*.tar.zst         data directories and backups that the script of the same name left behind
 //	superseded.txt    facts that a later release contradicts, with the reason
 //	client.api        the exported API of package client, for apidiff
+//	api.api           that of package api, if the release has it
 //	program/          a Go program that uses package client, and its output; its generated
 //	                  declarations.go names the whole API with exact types, for the compiler to check
 //

@@ -3,27 +3,30 @@
 package compat
 
 import (
+	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
+	"slices"
 	"strings"
 	"testing"
 )
 
 const apidiffVersion = "v0.0.0-20261211212107-2c960c75c82f"
 
-// apidiff runs apidiff on package client of a source tree. -trimpath keeps local paths out of what it writes.
-func apidiff(t *testing.T, source string, args ...string) string {
+// apidiff runs apidiff on a package of a source tree. -trimpath keeps local paths out of what it writes.
+func apidiff(t *testing.T, source, pkg string, args ...string) string {
 	t.Helper()
 	binary := filepath.Join(scratch, "apidiff")
 	if _, err := os.Stat(binary); err != nil {
 		tool(t, scratch, "env", "GOBIN="+scratch, "go", "install", "golang.org/x/exp/cmd/apidiff@"+apidiffVersion)
 	}
 	args = append([]string{"GOFLAGS=-buildvcs=false -trimpath", binary}, args...)
-	return tool(t, source, "env", append(args, "raftbank/client")...)
+	return tool(t, source, "env", append(args, "raftbank/"+pkg)...)
 }
 
-// TestGoAPI checks that package client has changed only in ways that keep programs compiling.
+// TestGoAPI checks that packages client and api have changed only in ways that keep programs compiling.
 func TestGoAPI(t *testing.T) {
 	for _, r := range releases(t) {
 		if r == first {
@@ -31,10 +34,64 @@ func TestGoAPI(t *testing.T) {
 		}
 		api, err := filepath.Abs(r.file("client.api"))
 		must(t, err)
-		if changes := apidiff(t, "../..", "-incompatible", api); changes != "" {
+		changes := withoutMoves(apidiff(t, "../..", "client", "-incompatible", api))
+		// apidiff does not look into the types of another package, so package api is compared by itself.
+		if own := filepath.Join(filepath.Dir(api), "api.api"); exists(own) {
+			changes += apidiff(t, "../..", "api", "-incompatible", own)
+		} else { // the release declared these types in client, beside names that are still there
+			changes += removedName.ReplaceAllString(apidiff(t, "../..", "api", "-incompatible", api), "")
+		}
+		if changes != "" {
 			t.Errorf("incompatible with %s:\n%s", r, changes)
 		}
 	}
+}
+
+var (
+	removedName = regexp.MustCompile(`(?m)^- \w+: removed$\n?`)
+	changedType = regexp.MustCompile(`^- \S+: changed from (.*) to (.*)$`)
+	typeOfAPI   = regexp.MustCompile(`raftbank/api\.(\w+)`)
+)
+
+// withoutMoves removes the one exception from a report of apidiff. If client.T has become an alias
+// of api.T, programs still compile, but apidiff objects to T and to every declaration that uses it.
+// Such a line is dropped if it shows no other difference.
+func withoutMoves(report string) (rest string) {
+	lines := strings.Split(strings.TrimSpace(report), "\n")
+	oldName := func(qualified string) string {
+		name := typeOfAPI.FindStringSubmatch(qualified)[1]
+		if slices.Contains(lines, fmt.Sprintf("- %s: changed from %s to %s", name, name, qualified)) {
+			return name
+		}
+		return qualified
+	}
+	for _, line := range lines {
+		m := changedType.FindStringSubmatch(line)
+		if line != "" && (m == nil || m[1] != typeOfAPI.ReplaceAllStringFunc(m[2], oldName)) {
+			rest += line + "\n"
+		}
+	}
+	return rest
+}
+
+func TestOnlyMovesAreExcepted(t *testing.T) {
+	const moves = `- ID: changed from ID to raftbank/api.ID
+- Transfer.ID: changed from ID to raftbank/api.ID
+- HoldID: changed from func(string) (ID, error) to func(string) (ID, error)
+`
+	const breaks = `- Hold.ID: changed from ID to *raftbank/api.ID
+- Hold.Note: changed from Note to raftbank/api.Note
+- NewID: changed from func() ID to func() (ID, error)
+- Transfer.Code: removed
+`
+	if got := withoutMoves(moves + breaks); got != breaks {
+		t.Errorf("got\n%swant\n%s", got, breaks)
+	}
+}
+
+func exists(path string) bool {
+	_, err := os.Stat(path)
+	return err == nil
 }
 
 // TestGoProgram runs each release's program against new servers: compiled with this version of package

@@ -39,7 +39,10 @@ func TestRecord(t *testing.T) {
 	t.Run("client", func(t *testing.T) {
 		api, err := filepath.Abs(r.file("client.api"))
 		must(t, err)
-		apidiff(t, r.source(t), "-w", api)
+		apidiff(t, r.source(t), "client", "-w", api)
+		if exists(filepath.Join(r.source(t), "api")) {
+			apidiff(t, r.source(t), "api", "-w", filepath.Join(filepath.Dir(api), "api.api"))
+		}
 		must(t, os.WriteFile(r.file("program/declarations.go"), declare(t, r.source(t)), 0o644))
 		must(t, os.WriteFile(r.file("program/output.txt"), []byte(r.runProgram(t, r.source(t), p)), 0o644))
 	})

@@ -19,7 +19,8 @@ type layer struct {
 // layers is the picture of docs/ARCHITECTURE.md: arrows point inward only. Tests are free.
 var layers = map[string]layer{
 	"internal/support/invariant": {Pure: true, Allow: []string{"sync/atomic"}}, // the register of reached lines
-	"internal/core/api":          {Pure: true},
+	"api":                        {Pure: true, Own: own("core/shard", "core/ledger", "text/iso4217"), Allow: []string{"time"}},
+	"internal/core/api":          {Pure: true, Own: []string{"api"}},
 	"internal/core/shard":        {Pure: true, Own: own("support/invariant")},
 	"internal/support/codec":     {Pure: true},
 	"internal/support/mix":       {Pure: true},
@@ -31,12 +32,12 @@ var layers = map[string]layer{
 	"internal/core/wire": {Pure: true, Own: own("support/codec", "support/invariant", "core/shard", "core/ledger", "core/txn")},
 	"internal/server/raftgroup": {Pure: true, Own: own("support/invariant", "core/shard", "core/ledger", "core/txn", "core/wire"),
 		Outside: []string{"go.etcd.io/raft/v3", "google.golang.org/protobuf/proto"}},
-	"internal/server/view": {Pure: true, Own: own("core/shard", "core/ledger", "core/wire", "core/api", "server/raftgroup")},
+	"internal/server/view": {Pure: true, Own: append(own("core/shard", "core/ledger", "core/wire", "core/api", "server/raftgroup"), "api")},
 	"internal/server/replica": {Pure: true, Own: own("support/quota", "support/invariant", "core/shard", "core/ledger", "core/txn", "core/wire", "core/api", "server/raftgroup", "server/view"),
 		Outside: []string{"go.etcd.io/raft/v3"}},
 	"internal/client/route":     {Pure: true, Own: own("core/shard", "core/wire")},
 	"internal/client/growth":    {Pure: true, Own: own("core/api", "core/shard", "core/ledger", "core/txn", "core/wire")},
-	"internal/client/pastaudit": {Pure: true, Own: own("support/invariant", "core/api", "core/shard", "core/ledger", "core/wire")},
+	"internal/client/pastaudit": {Pure: true, Own: append(own("support/invariant", "core/api", "core/shard", "core/ledger", "core/wire"), "api")},
 	"internal/client/refund":    {Pure: true, Own: own("support/invariant", "core/shard", "core/ledger", "core/wire")},
 	"internal/client/lane":      {Pure: true, Own: own("core/txn", "core/wire")},
 	"internal/client/session":   {Pure: true, Own: own("support/invariant", "client/route", "client/lane", "core/shard", "core/ledger", "core/txn", "core/wire")},
@@ -54,7 +55,7 @@ var layers = map[string]layer{
 	"internal/server/eventloop": {Pure: true, Own: own("core/shard", "core/ledger", "core/wire", "server/raftgroup", "server/replica", "storage/datadir", "storage/raftlog", "storage/store")},
 	"internal/server/search":    {Own: own("support/codec", "support/mix", "core/api", "core/shard", "core/ledger", "server/view")},
 	"internal/server/daemon":    {Own: own("server/search", "support/quota", "text/iso4217", "core/shard", "core/ledger", "core/txn", "core/wire", "core/api", "server/raftgroup", "server/replica", "storage/datadir", "storage/raftlog", "storage/store", "server/eventloop", "network/transport", "network/keys")},
-	"client":                    {Own: own("text/iso4217", "support/invariant", "core/shard", "core/ledger", "core/txn", "core/wire", "core/api", "client/growth", "client/pastaudit", "client/refund", "client/route", "client/session", "network/transport", "client/clienthook", "network/keys", "storage/backup", "support/config", "text/excerpt")},
+	"client":                    {Own: append(own("support/invariant", "core/shard", "core/ledger", "core/txn", "core/wire", "core/api", "client/growth", "client/pastaudit", "client/refund", "client/route", "client/session", "network/transport", "client/clienthook", "network/keys", "storage/backup", "support/config", "text/excerpt"), "api")},
 	// What tests, the demo and the command line may do with a client, and others may not.
 	"internal/client/clienthook": {Own: own("core/shard", "core/ledger", "core/txn", "core/wire", "core/api", "network/transport")},
 	// The bank over HTTP, through the public client.

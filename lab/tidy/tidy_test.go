@@ -5,6 +5,7 @@ import (
 	"go/ast"
 	"go/parser"
 	"go/token"
+	"go/types"
 	"io/fs"
 	"os"
 	"path"
@@ -112,6 +113,7 @@ func check(t *testing.T, root, commandLine string) *tree {
 		all.words(f)
 	}
 	all.mapOrder(t)
+	all.copies()
 	for name, text := range documents {
 		all.links(name, text)
 	}
@@ -122,6 +124,9 @@ func check(t *testing.T, root, commandLine string) *tree {
 	slices.Sort(all.problems)
 	return all
 }
+
+// clock matches what a pure package must not use even if it may import package time for its types.
+var clock = regexp.MustCompile(`^time\.(Now|Since|Until|After|AfterFunc|Sleep|Tick|NewTicker|NewTimer)$`)
 
 // imports checks the arrows between packages, and the purity of a pure one.
 func (t *tree) imports(f *file, l layer) {
@@ -142,7 +147,11 @@ func (t *tree) imports(f *file, l layer) {
 		}
 	}
 	ast.Inspect(f.File, func(n ast.Node) bool {
-		switch n.(type) {
+		switch n := n.(type) {
+		case *ast.SelectorExpr:
+			if l.Pure && clock.MatchString(types.ExprString(n)) {
+				t.say(n.Pos(), "purity", "%s is pure and must not read the clock", f.dir)
+			}
 		case *ast.GoStmt, *ast.SelectStmt:
 			if l.Pure {
 				t.say(n.Pos(), "purity", "%s is pure and must neither start a goroutine nor select", f.dir)
@@ -269,7 +278,7 @@ func (f *file) declares(name string) bool {
 }
 
 // commands checks that a document names, in backquotes, every command and flag of the command line and every JSON field of servers'
-// answers. Files named deprecated*.go are exempt: what they keep alive is hidden from the manual.
+// answers. Files named deprecated*.go and fields tagged as deprecated are exempt: the manual hides them.
 func (t *tree) commands(document string) {
 	named := map[string]bool{}
 	for _, span := range regexp.MustCompile("`[^`\n]+`").FindAllString(document, -1) {
@@ -287,7 +296,8 @@ func (t *tree) commands(document string) {
 	}
 	flag := regexp.MustCompile(`^(String|Bool|Int|Uint|Float|Duration)[A-Za-z0-9]*(Var)?P?$`)
 	for _, f := range t.files {
-		if f.test || f.dir != "internal/frontend/cli" && f.dir != "internal/core/api" || strings.HasPrefix(path.Base(f.path), "deprecated") {
+		answers := f.dir == "api" || f.dir == "internal/core/api"
+		if f.test || f.dir != "internal/frontend/cli" && !answers || strings.HasPrefix(path.Base(f.path), "deprecated") {
 			continue
 		}
 		ast.Inspect(f.File, func(n ast.Node) bool {
@@ -306,10 +316,10 @@ func (t *tree) commands(document string) {
 					want(n.Pos(), n.Args[at])
 				}
 			case *ast.Field:
-				if n.Tag != nil && f.dir == "internal/core/api" {
+				if n.Tag != nil && answers {
 					tag, _ := strconv.Unquote(n.Tag.Value)
 					name, _, _ := strings.Cut(reflect.StructTag(tag).Get("json"), ",")
-					if name != "" && name != "-" && !named[name] {
+					if name != "" && name != "-" && !named[name] && reflect.StructTag(tag).Get("deprecated") == "" {
 						t.say(n.Pos(), "command", "field %s is not in docs/CLI.md", name)
 					}
 				}

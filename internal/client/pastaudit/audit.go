@@ -253,9 +253,7 @@ func (a *Audit) takeLookups(bodies [][]byte) error {
 		if a.candidates = a.candidates[1:]; len(t.Posted) == 0 || len(t.NotPosted) == 0 {
 			continue
 		}
-		if err := t.measure(a.smap); err != nil {
-			return fmt.Errorf("read transfer %s: %w", u.ID, err)
-		}
+		t.measure(a.smap)
 		t.Posted, t.NotPosted = a.shardsThen(t.Posted), a.shardsThen(t.NotPosted)
 		a.inTransit = append(a.inTransit, t)
 	}

@@ -6,8 +6,8 @@ import (
 	"maps"
 	"math/big"
 	"slices"
-	"strconv"
 
+	public "raftbank/api"
 	"raftbank/internal/core/api"
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
@@ -44,31 +44,22 @@ type ShardTotals struct {
 // InTransit is a transfer without a commit time that only some participants had posted.
 type InTransit struct {
 	ID                ledger.TransferID
-	Parts             []api.Part
+	Parts             []public.Part
 	Posted, NotPosted []shard.ID
 	amounts           sums
 }
 
 // measure sets the amounts in transit: those of the parts of which exactly one side was posted.
-func (t *InTransit) measure(m shard.Map) error {
+func (t *InTransit) measure(m shard.Map) {
 	op := make(ledger.Operation, len(t.Parts))
 	for i, p := range t.Parts {
-		from, badFrom := strconv.ParseUint(p.From, 10, 64)
-		to, badTo := strconv.ParseUint(p.To, 10, 64)
-		if err := cmp.Or(badFrom, badTo); err != nil {
-			return err
-		}
 		// Where a side is posted depends only on the accounts.
-		op[i] = ledger.Transfer{Debit: shard.Account(from), Credit: shard.Account(to), Amount: ledger.Units(1)}.Record()
+		op[i] = ledger.Transfer{Debit: shard.Account(p.From), Credit: shard.Account(p.To), Amount: ledger.Units(1)}.Record()
 	}
 	route, _ := ledger.Route(m, ledger.Link(op...))
 	t.amounts = sums{}
 	for i, p := range t.Parts {
-		amount, err := parseAmount(p.Amount)
-		if err != nil {
-			return err
-		}
-		sum := &t.amounts.of(p.Currency).InTransit
+		amount, sum := p.Amount.Big(), &t.amounts.of(string(p.Currency)).InTransit
 		if slices.Contains(t.Posted, route.Side(i, true)) {
 			sum.Add(sum, amount)
 		}
@@ -76,7 +67,6 @@ func (t *InTransit) measure(m shard.Map) error {
 			sum.Sub(sum, amount)
 		}
 	}
-	return nil
 }
 
 // Result returns the result of an audit whose Round is empty.

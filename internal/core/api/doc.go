@@ -1,11 +1,10 @@
 // Package api defines the JSON in which servers answer queries. Package view builds these values
 // from the applied state.
 //
-// Package client declares its own types with the same fields, and TestAnswersHaveTheServersFields
-// there fails if a field is missing or differs. They cannot be aliases of these: apidiff treats a
-// type that moves to another package as an incompatible change, and go doc would not show its fields.
-// Servers cannot use the client's types either, because the core must not import a package with I/O.
+// A type that the client returns unchanged is declared in the public package raftbank/api, and has
+// an alias in shared.go. The client decodes the others into types that add fields or parse the
+// strings, and TestAnswersHaveTheServersFields there fails if one of those lacks a field.
 //
 // Ids, accounts, amounts and balances are strings; indexes, server numbers and latencies are
-// numbers; a leader is a server number or null. The package has no behavior and no dependencies.
+// numbers; a leader is a server number or null.
 package api

@@ -92,3 +92,13 @@ func ParseDigits(digits map[string]int) (table []Decimals, err error) {
 	}
 	return table, nil
 }
+
+// CurrencyOf is ParseCurrency for a code that the caller has not checked: an invalid one gives a
+// currency that no account has.
+func CurrencyOf[Code ~string](code Code) Currency {
+	c, err := ParseCurrency(string(code))
+	if err != nil {
+		return ^Currency(0)
+	}
+	return c
+}

@@ -191,3 +191,12 @@ func (t *Topology) Accounts() string {
 	}
 	return whole.String()
 }
+
+// ServerNames is "server 4" or "servers 4, 5".
+func ServerNames(ns []int) string {
+	words := strings.Trim(strings.ReplaceAll(fmt.Sprint(ns), " ", ", "), "[]")
+	if len(ns) == 1 {
+		return "server " + words
+	}
+	return "servers " + words
+}

@@ -8,6 +8,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"raftbank/client"
 	"raftbank/internal/frontend/report"
 	"raftbank/internal/support/buildinfo"
 	"raftbank/internal/support/config"
@@ -48,7 +49,7 @@ func (a *App) configuration() report.Config {
 	for _, c := range a.Topology.Clusters {
 		cluster := report.ConfigCluster{Shard: int(c.Shard), Cluster: c.Shard.String(), First: c.Range.First.String(), Last: c.Range.Last.String()}
 		for _, s := range c.Servers {
-			cluster.Servers = append(cluster.Servers, report.ConfigServer{Server: int(s.ID), Addr: s.Addr})
+			cluster.Servers = append(cluster.Servers, client.SplitServer{Server: int(s.ID), Addr: s.Addr})
 		}
 		v.Clusters = append(v.Clusters, cluster)
 	}

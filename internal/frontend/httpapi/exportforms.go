@@ -152,7 +152,7 @@ func summarize(t *transferAnswer) (from, to, amount, currency string) {
 }
 
 // requireAll fails the export if a page of a search lacks a cluster.
-func (e *export) requireAll(c Coverage) {
+func (e *export) requireAll(c client.Coverage) {
 	switch {
 	case len(c.Silent) > 0:
 		e.failure = newProblem(codeUnavailable, "the export would be incomplete, because %s did not respond; retry later", strings.Join(c.Silent, " and "))

@@ -232,12 +232,13 @@ func TestPatternsAgreeWithChecks(t *testing.T) {
 	}
 }
 
-// TestValueSetsAreComplete compares the listed values with the constants of package client.
+// TestValueSetsAreComplete compares the listed values with the constants of packages client and api.
 func TestValueSetsAreComplete(t *testing.T) {
 	sets := map[string]*valueSet{"Reason": problemCodes, "Account": accountStates, "Line": entryResults}
 	files, _ := filepath.Glob("../../../client/*.go")
+	values, _ := filepath.Glob("../../../api/*.go")
 	checked := 0
-	for _, name := range append(files, "../../core/api/answers.go") {
+	for _, name := range slices.Concat(files, values, []string{"../../core/api/answers.go"}) {
 		file, err := parser.ParseFile(token.NewFileSet(), name, nil, 0)
 		if err != nil {
 			t.Fatal(err)

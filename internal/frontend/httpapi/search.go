@@ -58,24 +58,18 @@ type transferSearch struct {
 	Hold string `query:"hold" pattern:"^[A-Za-z0-9._:@-]{1,64}$" doc:"The id or key of a hold. Return only its captures."`
 }
 
-// Coverage says which clusters an answer may lack.
-type Coverage struct {
-	Silent []string `json:"silent,omitempty" doc:"Clusters that did not respond. Their payments are missing from this response."`
-	Behind []string `json:"behind,omitempty" doc:"Clusters whose search index is not up to date, for example while it is rebuilt. For totals, also clusters with unfinished transfers that could count. Some of their payments may be missing."`
-}
-
 // transfersAnswer is a page of a search for transfers.
 type transfersAnswer struct {
 	Transfers []transferAnswer `json:"transfers" nullable:"false" doc:"The transfers, newest first. Their status is committed or in-doubt."`
 	Next      string           `json:"next,omitempty" doc:"Pass it as 'after' to get the next page. It is absent on the last page; a short page is not necessarily the last."`
-	Coverage
+	client.Coverage
 }
 
 // foundHoldsAnswer is a page of a search for holds.
 type foundHoldsAnswer struct {
 	Holds []holdAnswer `json:"holds" nullable:"false" doc:"The holds, active or ended, newest first."`
 	Next  string       `json:"next,omitempty" doc:"Pass it as 'after' to get the next page. It is absent on the last page; a short page is not necessarily the last."`
-	Coverage
+	client.Coverage
 }
 
 func (a *API) searchRoutes(api huma.API) {
@@ -128,7 +122,7 @@ func (a *API) searchTransfers(ctx context.Context, in *transferSearch) (*body[tr
 		all = append(all, t.Parts...)
 	}
 	names := a.searchNames(ctx, all, page.Silent)
-	out := transfersAnswer{Transfers: []transferAnswer{}, Next: page.Next, Coverage: Coverage(page.Coverage)}
+	out := transfersAnswer{Transfers: []transferAnswer{}, Next: page.Next, Coverage: page.Coverage}
 	for _, t := range page.Transfers {
 		found := transferAnswer{
 			ID: t.Note.SentID(callerOf(ctx).Owner, t.Key.String()), Key: t.Key, Status: t.Outcome, CommittedAt: t.CommittedAt,
@@ -170,5 +164,5 @@ func (a *API) searchHolds(ctx context.Context, in *SearchFilter) (*body[foundHol
 	if err != nil {
 		return nil, readProblem(err)
 	}
-	return answer(foundHoldsAnswer{Holds: a.told(ctx, page.Holds, ""), Next: page.Next, Coverage: Coverage(page.Coverage)})
+	return answer(foundHoldsAnswer{Holds: a.told(ctx, page.Holds, ""), Next: page.Next, Coverage: page.Coverage})
 }

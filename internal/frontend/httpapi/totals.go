@@ -23,7 +23,7 @@ type totalsRequest struct {
 type totalsAnswer struct {
 	TimeZone string               `json:"time_zone" doc:"The time zone of the periods."`
 	Totals   []client.PeriodTotal `json:"totals" nullable:"false" doc:"The totals by period and then by currency. Periods without any are left out."`
-	Coverage
+	client.Coverage
 }
 
 func (a *API) totalsRoute(api huma.API) {
@@ -47,5 +47,5 @@ func (a *API) getTotals(ctx context.Context, in *totalsRequest) (*body[totalsAns
 	if err != nil {
 		return nil, readProblem(err)
 	}
-	return answer(totalsAnswer{TimeZone: in.TimeZone, Totals: append([]client.PeriodTotal{}, v.Totals...), Coverage: Coverage(v.Coverage)})
+	return answer(totalsAnswer{TimeZone: in.TimeZone, Totals: append([]client.PeriodTotal{}, v.Totals...), Coverage: v.Coverage})
 }

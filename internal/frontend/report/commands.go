@@ -130,19 +130,13 @@ type Version struct {
 	Revision string `json:"revision,omitempty"`
 }
 
-// ConfigServer is one server of the effective configuration.
-type ConfigServer struct {
-	Server int    `json:"server"`
-	Addr   string `json:"addr"`
-}
-
 // ConfigCluster is one cluster of the effective configuration.
 type ConfigCluster struct {
-	Shard   int            `json:"shard"`
-	Cluster string         `json:"cluster"`
-	First   string         `json:"first_account"`
-	Last    string         `json:"last_account"`
-	Servers []ConfigServer `json:"servers"`
+	Shard   int                  `json:"shard"`
+	Cluster string               `json:"cluster"`
+	First   string               `json:"first_account"`
+	Last    string               `json:"last_account"`
+	Servers []client.SplitServer `json:"servers"`
 }
 
 // Config is the effective configuration.

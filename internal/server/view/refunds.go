@@ -35,10 +35,10 @@ func (v *View) Refunds(id ledger.TransferID, strong bool) *api.Refunds {
 		}
 		out.Refunds = append(out.Refunds, api.Refund{
 			ID: r.Operation.ID().String(), State: r.Row.State.String(), TimeNs: r.Row.DateNs(), Text: v.State.TextOf(&r.Row),
-			Parts: partsOf(r.Operation.Parts()), Legs: legNumbers(r.Operation), TextAt: int(v.State.TextAt(&r.Row)),
+			Parts: partTexts(r.Operation.Parts()), Legs: legNumbers(r.Operation), TextAt: int(v.State.TextAt(&r.Row)),
 		})
 	}
-	for i, part := range partsOf(payment.Parts()) {
+	for i, part := range partTexts(payment.Parts()) {
 		leg := api.RefundLeg{Part: part}
 		if refundable == ledger.ReasonNone && payment.LegRefundable(i) {
 			leg.Keeper = int(route.Side(i, false))

@@ -93,7 +93,7 @@ func (v *View) searchHit(q *api.SearchQuery, m *Match) (api.SearchHit, bool) {
 	op, row := m.Operation, &m.Row
 	hit := api.SearchHit{
 		Row: row.Position, TimeNs: row.TimeNs, CommitNs: row.DateNs(),
-		ID: op.ID().String(), Parts: partsOf(op.Parts()), Text: op.Text(), ByID: m.ByID,
+		ID: op.ID().String(), Parts: partTexts(op.Parts()), Text: op.Text(), ByID: m.ByID,
 	}
 	if row.Kind == ledger.RowPrepare {
 		o, _ := v.State.Lookup(op.ID())

@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"fmt"
 
+	public "raftbank/api"
 	"raftbank/internal/core/api"
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
@@ -225,13 +226,22 @@ func totalsOf(totals []ledger.Total) []api.Total {
 	return out
 }
 
-func partsOf(op ledger.Operation) []api.Part {
-	parts := make([]api.Part, len(op))
+func partsOf(op ledger.Operation) []public.Part {
+	parts := make([]public.Part, len(op))
 	for i := range op {
 		t := ledger.TransferOf(&op[i])
-		parts[i] = api.Part{From: t.Debit.String(), To: t.Credit.String(), Amount: t.Amount.String(), Currency: t.Currency.String()}
+		parts[i] = public.Part{From: public.Account(t.Debit), To: public.Account(t.Credit), Amount: public.Amount(t.Amount), Currency: public.Currency(t.Currency.String())}
 	}
 	return parts
+}
+
+// partTexts is partsOf for the answers whose parts are strings.
+func partTexts(op ledger.Operation) []api.Part {
+	texts := make([]api.Part, len(op))
+	for i, p := range partsOf(op) {
+		texts[i] = api.Part{From: p.From.String(), To: p.To.String(), Amount: p.Amount.String(), Currency: string(p.Currency)}
+	}
+	return texts
 }
 
 // Audit is the shard's part of an audit.

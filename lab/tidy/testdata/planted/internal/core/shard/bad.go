@@ -45,7 +45,7 @@ func local(ch chan int) int {
 	case <-ch:
 	default:
 	}
-	slog.Info("x", "at", time.Now())
+	slog.Info("x", "at", time.Now()) // want purity
 	return rand.Int()
 }
 

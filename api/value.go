@@ -1,4 +1,4 @@
-package client
+package api
 
 import (
 	"fmt"
@@ -8,9 +8,10 @@ import (
 
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
+	"raftbank/internal/text/iso4217"
 )
 
-// ID is the 128-bit id of a transfer. Any value but zero is valid; ids that are ordered by time, as NewID draws
+// ID is the 128-bit id of a transfer. Any value but zero is valid; ids that are ordered by time, as client.NewID draws
 // them, take the least memory and disk space on the servers.
 type ID [16]byte
 
@@ -119,3 +120,49 @@ func (a Amount) Add(b Amount) (sum Amount, ok bool) {
 
 // Big returns a as a big integer, for sums.
 func (a Amount) Big() *big.Int { return ledger.Amount(a).Big() }
+
+// Opened reports whether an account was opened by name. Others are founding accounts, or the bank's own.
+func (a Account) Opened() bool { return shard.Account(a).Series() != 0 }
+
+// OfBank reports whether an account is one of the bank's own, such as @world.
+func (a Account) OfBank() bool { return shard.Account(a).OfBank() }
+
+// Part is one of several movements of money that happen together.
+type Part struct {
+	From     Account  `json:"from"`
+	To       Account  `json:"to"`
+	Amount   Amount   `json:"amount"`
+	Currency Currency `json:"currency,omitempty"` // "": that of the accounts
+}
+
+// Customer returns the part's payer, or its payee if one of the bank's own accounts pays. That is the
+// account by which RefundQuery.From selects a payment.
+func (p Part) Customer() Account {
+	if p.From.OfBank() {
+		return p.To
+	}
+	return p.From
+}
+
+// Currency is the code of a currency: 1 to 4 capital letters and digits, for example EUR. The founding accounts of a bank whose configuration
+// names none have "".
+type Currency string
+
+// ParseCurrency reads a currency's code. Error: *Error, usage.
+func ParseCurrency(text string) (Currency, error) {
+	if _, err := shard.ParseCurrency(text); err != nil {
+		return "", &Error{Code: CodeUsage, Message: err.Error()}
+	}
+	return Currency(text), nil
+}
+
+// Digits returns the number of decimal places of a standard currency: a current ISO 4217 code, or a
+// withdrawn or non-monetary one such as DEM or XAU. ok is false for any other code. A bank can
+// override the number: see client.Client.DecimalPlaces.
+func (c Currency) Digits() (digits int, ok bool) {
+	return iso4217.Digits(string(c))
+}
+
+// Withdrawn reports whether the currency is no longer issued, such as DEM or HRK. Accounts can still
+// be opened in it, for old books.
+func (c Currency) Withdrawn() bool { return iso4217.Withdrawn(string(c)) }

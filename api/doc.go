@@ -1,0 +1,11 @@
+// Package api declares the values, errors and answers of a raftbank: ids, accounts, amounts and
+// currencies, the lines of a statement, and the reports that an operator asks for.
+//
+// Programs need not import it. Package client has an alias for every name here, so client.Amount
+// and api.Amount are the same type. The fields and methods are documented here.
+//
+// Servers, the client and its internal packages all use these declarations. The package is
+// therefore pure: it does no I/O and reads no clock.
+//
+// Read first: Amount in value.go, Error in error.go.
+package api

@@ -1,0 +1,117 @@
+package api
+
+import (
+	"cmp"
+	"fmt"
+
+	"raftbank/internal/core/shard"
+)
+
+// Split describes a new cluster, which takes over half of the accounts of an existing one.
+type Split struct {
+	Parent  int           `json:"parent"`  // the number of the cluster that is split
+	Child   int           `json:"child"`   // that of the new cluster; higher than all others
+	Servers []SplitServer `json:"servers"` // of the new cluster: 1, 3 or 5
+}
+
+// SplitServer is a server of a new cluster.
+type SplitServer struct {
+	Server int    `json:"server"` // a number that no other server has
+	Addr   string `json:"addr"`   // host:port
+}
+
+// GrowStage says how far a split is.
+type GrowStage string
+
+// Stages of a split, in their order. It can be cancelled until GrowHandover.
+const (
+	GrowNotStarted GrowStage = "not_started"
+	GrowPlanned    GrowStage = "planned"    // the bank has recorded the plan
+	GrowCopying    GrowStage = "copying"    // the new servers copy the parent's data
+	GrowHandover   GrowStage = "handover"   // the accounts have moved, and the new cluster elects its leader
+	GrowAnnouncing GrowStage = "announcing" // the new cluster serves, and the others are told
+	GrowDone       GrowStage = "done"
+	GrowCancelled  GrowStage = "cancelled"
+)
+
+// Growth is the state of a split.
+type Growth struct {
+	Split
+	Stage GrowStage `json:"stage"`
+	// Placement is the version of the placement table that the split makes; 0 before it is planned.
+	Placement int `json:"placement_version,omitempty"`
+	// Percent is how much of the parent's data the slowest new server has, in GrowCopying.
+	Percent int `json:"percent,omitempty"`
+	// Learners are the new servers, in GrowCopying and GrowHandover.
+	Learners []LearnerStatus `json:"learners,omitempty"`
+	// Waiting names what holds the split up, such as "servers 10, 11 to start".
+	Waiting string `json:"waiting,omitempty"`
+	// OldClients counts connected clients that cannot follow a split, and get errors after it. It
+	// is the highest count of any server, since one client connects to several.
+	OldClients int `json:"old_clients,omitempty"`
+	// AlreadyDone says that the split was finished before the call.
+	AlreadyDone bool `json:"already_done,omitempty"`
+}
+
+// SplitStatus is a split that has been planned and is not finished.
+type SplitStatus struct {
+	Parent int `json:"parent"` // the cluster that is split
+	Child  int `json:"child"`  // the new cluster
+	// Stage is planned, copying, handover or cancelled.
+	Stage string `json:"stage"`
+	// Learners are the servers of the new cluster.
+	Learners []LearnerStatus `json:"learners"`
+}
+
+// LearnerStatus is the progress of a new cluster's server.
+type LearnerStatus struct {
+	Server int    `json:"server"`
+	Addr   string `json:"addr"`
+	// Phase is waiting, streaming, learner, caught_up or promoted. It is absent if it is not known:
+	// only the parent's leader and the server itself know it.
+	Phase   string `json:"phase,omitempty"`
+	Percent int    `json:"percent"` // of the parent's checkpoint while streaming, then of its log
+	Behind  uint64 `json:"behind"`  // log entries of the parent that the server lacks
+	Note    string `json:"note,omitempty"`
+}
+
+// Growth returns the split that is under way, or nil. A cancelled one is not.
+func (s Status) Growth() *Growth {
+	if s.Split == nil || GrowStage(s.Split.Stage) == GrowCancelled {
+		return nil
+	}
+	g := &Growth{Split: Split{Parent: s.Split.Parent, Child: s.Split.Child, Servers: []SplitServer{}}, Stage: GrowStage(s.Split.Stage)}
+	for _, l := range s.Split.Learners {
+		g.Servers = append(g.Servers, SplitServer{Server: l.Server, Addr: l.Addr})
+	}
+	g.addLearners(s.Split)
+	return g
+}
+
+// addLearners adds what the parent's leader says about the new servers.
+func (g *Growth) addLearners(s *SplitStatus) {
+	if len(s.Learners) == 0 {
+		return
+	}
+	if g.Learners = s.Learners; g.Stage != GrowCopying {
+		return
+	}
+	var absent []int
+	var noted string
+	g.Percent = 100
+	for _, l := range s.Learners {
+		if g.Percent = min(g.Percent, l.Percent); l.Note != "" {
+			noted = cmp.Or(noted, fmt.Sprintf("server %d: %s", l.Server, l.Note))
+		} else if l.Phase == ReplaceWaiting {
+			absent = append(absent, l.Server)
+		}
+	}
+	switch {
+	case absent == nil:
+		g.Waiting = noted
+	case noted == "":
+		g.Waiting = shard.ServerNames(absent) + " to start"
+	default:
+		g.Waiting = shard.ServerNames(absent) + " to start, and for " + noted
+	}
+}

@@ -1,0 +1,126 @@
+package api
+
+import "time"
+
+// Status is the whole bank.
+type Status struct {
+	Shards []ShardStatus `json:"shards"`
+	Error  *Error        `json:"error,omitempty"`
+	// Placement is the version of the placement table: 1, plus 1 for each split.
+	Placement int `json:"placement_version"`
+	// Split is the split that is under way, or nil. Its new cluster is in Shards from the handover on.
+	Split *SplitStatus `json:"split,omitempty"`
+}
+
+// ShardStatus is one cluster.
+type ShardStatus struct {
+	Shard   int            `json:"shard"`
+	Cluster string         `json:"cluster"`
+	First   string         `json:"first_account"`
+	Last    string         `json:"last_account"`
+	Leader  *int           `json:"leader"`
+	Servers []ServerStatus `json:"servers"`
+	// Parent is the cluster from which this one was split, or 0. Such a cluster may have no founding
+	// accounts: First and Last are then "0".
+	Parent int `json:"parent,omitempty"`
+}
+
+// ServerStatus is one server's view of itself.
+type ServerStatus struct {
+	Server   int    `json:"server"`
+	Addr     string `json:"addr"`
+	Shard    int    `json:"shard"`
+	Role     string `json:"role"`
+	Leader   *int   `json:"leader"`
+	Term     uint64 `json:"term"`
+	Commit   uint64 `json:"commit"`
+	Applied  uint64 `json:"applied"`
+	Prepared int    `json:"prepared"`
+	Hash     string `json:"hash"` // state hash at Applied
+	Up       bool   `json:"up"`
+	Note     string `json:"note,omitempty"` // why it is not serving
+	Version  string `json:"version,omitempty"`
+	BackupNs int64  `json:"backup_ns,omitempty"` // when the bank's last backup was taken, by the clock of whoever took it
+	Level    uint32 `json:"level,omitempty"`     // what the shard's log and checkpoints may hold
+	MaxLevel uint32 `json:"max_level,omitempty"` // the newest that the program knows; 0: version 0.1
+	// TimeAheadNs is how far the cluster's time is ahead of its servers' clocks, which happens after
+	// a wrong clock was followed. Only leaders report it, and only above 5 s.
+	TimeAheadNs int64 `json:"time_ahead_ns,omitempty"`
+	// ClockJumpNs is how far the server's wall clock has jumped without being followed yet.
+	ClockJumpNs int64 `json:"clock_jump_ns,omitempty"`
+	// DecimalsRecorded says that the shard's log has a table of decimal places.
+	DecimalsRecorded bool `json:"decimals_recorded,omitempty"`
+	// Counters since the process started.
+	Counters map[string]uint64 `json:"counters,omitempty"`
+
+	// Placement is the version of the server's placement table. Servers of 0.2.0 report neither it
+	// nor the fields below.
+	Placement uint32 `json:"placement_version,omitempty"`
+	Accounts  uint64 `json:"accounts,omitempty"`   // customer accounts in the cluster
+	Transfers uint64 `json:"transfers,omitempty"`  // committed transfers that the server has applied since its start
+	DiskBytes uint64 `json:"disk_bytes,omitempty"` // size of the data directory, up to 5 s ago
+	// OldClients counts the connected clients that cannot follow a split.
+	OldClients int `json:"old_clients,omitempty"`
+	// Split is the unfinished split in which the server's cluster has a part.
+	Split *SplitStatus `json:"split,omitempty"`
+
+	// Cause says why the server is not Up: CauseNotServing if it runs but is not ready yet.
+	Cause Cause `json:"-"`
+	// Detail is Note for a list of servers. With CauseUnreachable it is the network error alone;
+	// of a server that runs it is a sentence that names the server once.
+	Detail string `json:"-"`
+}
+
+// Backup returns when the bank's last backup was taken; the zero time: never, as far as the servers know that answered.
+func (s Status) Backup() (last time.Time) {
+	for _, c := range s.Shards {
+		for i := range c.Servers {
+			if at := time.Unix(0, c.Servers[i].BackupNs); c.Servers[i].BackupNs != 0 && at.After(last) {
+				last = at
+			}
+		}
+	}
+	return last
+}
+
+// Cluster picks one cluster; the zero value if the answer lacks it.
+func (s Status) Cluster(id int) ShardStatus {
+	for _, c := range s.Shards {
+		if c.Shard == id {
+			return c
+		}
+	}
+	return ShardStatus{}
+}
+
+// LeadingServer returns the server that leads in the highest term, or nil: a paused or cut-off leader may
+// believe in an older one.
+func (c ShardStatus) LeadingServer() *ServerStatus {
+	var leader *ServerStatus
+	for i := range c.Servers {
+		s := &c.Servers[i]
+		if s.Up && s.Role == "leader" && (leader == nil || s.Term > leader.Term) {
+			leader = s
+		}
+	}
+	return leader
+}
+
+// Capacity shows how full and how busy the clusters are, to help choose one for a split.
+type Capacity struct {
+	Placement int               `json:"placement_version"` // version of the placement table: 1, plus 1 for each split
+	Clusters  []ClusterCapacity `json:"clusters"`          // by number
+	Growth    *Growth           `json:"growth,omitempty"`  // the split that is under way
+	Error     *Error            `json:"error,omitempty"`   // set if no server of some cluster answers
+}
+
+// ClusterCapacity is one cluster's part of Capacity. Its measurements are 0 if no server answers.
+type ClusterCapacity struct {
+	Shard    int    `json:"shard"`
+	Cluster  string `json:"cluster"`
+	Parent   int    `json:"parent,omitempty"` // the cluster that it was split from
+	Accounts uint64 `json:"accounts"`
+	// TransfersPerSecond counts committed transfers. One between clusters counts on each of them.
+	TransfersPerSecond float64 `json:"transfers_per_second"`
+	DiskBytes          uint64  `json:"disk_bytes"` // of the server that uses most
+}

@@ -1,0 +1,163 @@
+package client
+
+import "raftbank/api"
+
+// Values and errors. For the fields and methods of each, run: go doc raftbank/api.NAME
+type (
+	ID       = api.ID       // the 128-bit id of a transfer
+	Account  = api.Account  // the number of an account
+	Amount   = api.Amount   // a number of minor units, from 0 to 2^127-1
+	Currency = api.Currency // the code of a currency, such as EUR
+	Part     = api.Part     // one of several movements of money that happen together
+	Error    = api.Error    // what went wrong; errors.Is compares it with the Err values of this package
+	Reason   = api.Reason   // why a transfer was aborted
+	Cause    = api.Cause    // why a request got no answer
+)
+
+// Answers about accounts and transfers. For the fields and methods of each, run: go doc raftbank/api.NAME
+type (
+	HistoryLine   = api.HistoryLine   // one change of an account
+	HoldInfo      = api.HoldInfo      // a hold as its cluster has it
+	ShardTransfer = api.ShardTransfer // what one shard knows under a transfer's id
+	Entry         = api.Entry         // one row of a server's datastore
+	Freshness     = api.Freshness     // how new an answer is
+)
+
+// Requests and answers of the operator's methods. For the fields and methods of each, run: go doc raftbank/api.NAME
+type (
+	Status          = api.Status          // the state of the whole bank
+	ShardStatus     = api.ShardStatus     // the state of one cluster
+	ServerStatus    = api.ServerStatus    // one server's view of itself
+	Capacity        = api.Capacity        // how full and how busy the clusters are
+	ClusterCapacity = api.ClusterCapacity // one cluster's part of Capacity
+	Audit           = api.Audit           // the total of the bank at one cut through all clusters' logs
+	ShardAudit      = api.ShardAudit      // one cluster's part of an audit
+	Total           = api.Total           // what the accounts in one currency hold together
+	Check           = api.Check           // the result of the conservation check
+	ShardCheck      = api.ShardCheck      // one cluster's part of the check
+	ServerCheck     = api.ServerCheck     // one server's part of the check
+	HashAt          = api.HashAt          // a state hash at an index
+	DatastoreQuery  = api.DatastoreQuery  // selects rows of a datastore
+	Datastore       = api.Datastore       // what every server has committed
+	ServerDatastore = api.ServerDatastore // what one server has committed and applied
+	InDoubt         = api.InDoubt         // every unfinished cross-shard transfer of the bank
+	InDoubtShard    = api.InDoubtShard    // how far one cluster's part of that list can be relied on
+	InDoubtTransfer = api.InDoubtTransfer // a prepared transfer that is not finished at a shard
+	Explain         = api.Explain         // a transfer's way through all servers
+	ExplainEvent    = api.ExplainEvent    // one line of a transfer's timeline
+	ServerExplain   = api.ServerExplain   // what one server knows of a transfer
+	BackupOptions   = api.BackupOptions   // how a backup is taken
+	Backup          = api.Backup          // a backup that was taken
+	ReplaceRequest  = api.ReplaceRequest  // asks for the next step of replacing a server
+	ReplaceReply    = api.ReplaceReply    // how far a replacement is
+	UpgradeOptions  = api.UpgradeOptions  // an operator's decisions for an upgrade
+	Upgrade         = api.Upgrade         // how far the bank is on its way to a newer version
+	VersionInUse    = api.VersionInUse    // a version of raftbank with the servers that run it
+	Split           = api.Split           // describes a new cluster
+	SplitServer     = api.SplitServer     // a server of a new cluster
+	Growth          = api.Growth          // the state of a split
+	GrowStage       = api.GrowStage       // how far a split is
+	SplitStatus     = api.SplitStatus     // a split that has been planned and is not finished
+	LearnerStatus   = api.LearnerStatus   // the progress of a new cluster's server
+)
+
+// Codes of an Error, which package api explains.
+const (
+	CodeUsage        = api.CodeUsage
+	CodeRefused      = api.CodeRefused
+	CodeUnavailable  = api.CodeUnavailable
+	CodeUnknown      = api.CodeUnknown
+	CodeUnauthorised = api.CodeUnauthorised
+	CodeViolation    = api.CodeViolation
+	CodeInternal     = api.CodeInternal
+)
+
+// Reasons for which a transfer is aborted, which package api explains.
+const (
+	ReasonInsufficientFunds = api.ReasonInsufficientFunds
+	ReasonNoAccount         = api.ReasonNoAccount
+	ReasonSameAccount       = api.ReasonSameAccount
+	ReasonBadAmount         = api.ReasonBadAmount
+	ReasonOverflow          = api.ReasonOverflow
+	ReasonAccountClosed     = api.ReasonAccountClosed
+	ReasonIDConflict        = api.ReasonIDConflict
+	ReasonCancelled         = api.ReasonCancelled
+	ReasonTimedOut          = api.ReasonTimedOut
+	ReasonBadCurrency       = api.ReasonBadCurrency
+	ReasonNoDebits          = api.ReasonNoDebits
+	ReasonNoCredits         = api.ReasonNoCredits
+	ReasonBadParts          = api.ReasonBadParts
+	ReasonTooManyShards     = api.ReasonTooManyShards
+	ReasonPayersApart       = api.ReasonPayersApart
+	ReasonFull              = api.ReasonFull
+	ReasonNoHold            = api.ReasonNoHold
+	ReasonHoldExceeded      = api.ReasonHoldExceeded
+	ReasonOtherSettings     = api.ReasonOtherSettings
+	ReasonNotEmpty          = api.ReasonNotEmpty
+	ReasonNoPayment         = api.ReasonNoPayment
+	ReasonNotRefundable     = api.ReasonNotRefundable
+	ReasonRefundExceeded    = api.ReasonRefundExceeded
+	ReasonPartialExchange   = api.ReasonPartialExchange
+	ReasonTooManyRefunds    = api.ReasonTooManyRefunds
+	ReasonBadRefund         = api.ReasonBadRefund
+	ReasonHoldAmbiguous     = api.ReasonHoldAmbiguous
+	ReasonPaymentAmbiguous  = api.ReasonPaymentAmbiguous
+	ReasonAmountAmbiguous   = api.ReasonAmountAmbiguous
+)
+
+// Causes of an Error or a Result, which package api explains.
+const (
+	CauseNoServer           = api.CauseNoServer
+	CauseUnreachable        = api.CauseUnreachable
+	CauseNotServing         = api.CauseNotServing
+	CauseOtherConfiguration = api.CauseOtherConfiguration
+	CauseUnauthorised       = api.CauseUnauthorised
+	CauseOverloaded         = api.CauseOverloaded
+	CauseOldServer          = api.CauseOldServer
+)
+
+// Results of a HistoryLine, which package api explains.
+const (
+	LineOpening   = api.LineOpening
+	LinePosted    = api.LinePosted
+	LineReserved  = api.LineReserved
+	LineAnnounced = api.LineAnnounced
+	LineReleased  = api.LineReleased
+	LineHeld      = api.LineHeld
+	LineHoldEnded = api.LineHoldEnded
+)
+
+// Phases of a replacement, in their order. Package api explains them.
+const (
+	ReplaceWaiting   = api.ReplaceWaiting
+	ReplaceRemoved   = api.ReplaceRemoved
+	ReplaceLearner   = api.ReplaceLearner
+	ReplaceStreaming = api.ReplaceStreaming
+	ReplacePromoted  = api.ReplacePromoted
+)
+
+// Stages of a split, in their order. Package api explains them.
+const (
+	GrowNotStarted = api.GrowNotStarted
+	GrowPlanned    = api.GrowPlanned
+	GrowCopying    = api.GrowCopying
+	GrowHandover   = api.GrowHandover
+	GrowAnnouncing = api.GrowAnnouncing
+	GrowDone       = api.GrowDone
+	GrowCancelled  = api.GrowCancelled
+)
+
+// ParseID reads a ULID (26 characters) or a UUID (with or without dashes).
+func ParseID(text string) (ID, error) { return api.ParseID(text) }
+
+// ParseAccount reads a decimal number.
+func ParseAccount(text string) (Account, error) { return api.ParseAccount(text) }
+
+// Units returns n minor units: Units(1250) are 12.50 of a currency with cents.
+func Units(n uint64) Amount { return api.Units(n) }
+
+// ParseAmount reads a decimal integer of minor units.
+func ParseAmount(text string) (Amount, error) { return api.ParseAmount(text) }
+
+// ParseCurrency reads a currency's code. Error: *Error, usage.
+func ParseCurrency(text string) (Currency, error) { return api.ParseCurrency(text) }

@@ -1,0 +1,15 @@
+package api
+
+// Code is not a plain string.
+type Code string
+
+// Line is copied in package cli.
+type Line struct {
+	Code   Code   `json:"known_field"`
+	Amount string `json:"known,omitempty"`
+}
+
+// Page is copied in package cli, with the copy of Line.
+type Page struct {
+	Lines []Line `json:"known_field"`
+}
