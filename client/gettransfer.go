@@ -11,6 +11,7 @@ import (
 	"raftbank/internal/core/api"
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
+	"raftbank/internal/core/txn"
 	"raftbank/internal/core/wire"
 )
 
@@ -192,11 +193,10 @@ func inheritedIntra(shards []ShardTransfer, r content) bool {
 	})
 }
 
-// judgeContent applies the rule of docs/PROTOCOL.md, section 3, to what the participants know: one abort aborts, all votes
-// commit. Known: every participant has answered. Votes and outcomes stay, so it does not matter that the
-// answers are of different moments.
+// judgeContent returns the outcome of one content from what its participants know. Known: every
+// participant has answered.
 func judgeContent(shards []ShardTransfer, r content, parts []int) (outcome Outcome, reason Reason, known bool) {
-	yes, committed := 0, false
+	var facts []ledger.Fact
 	known = true
 	for _, p := range parts {
 		i := slices.IndexFunc(shards, func(t ShardTransfer) bool { return t.Shard == p && t.Up })
@@ -204,27 +204,28 @@ func judgeContent(shards []ShardTransfer, r content, parts []int) (outcome Outco
 			known = false
 			continue
 		}
-		t := &shards[i]
+		t, fact := &shards[i], ledger.FactYes
 		own, has := contentOf(t)
 		switch {
 		case t.State == "none":
+			fact = ledger.FactNone
 		case t.State == api.StateMoved: // that is another content, and its new shard may not have answered yet
-			outcome, reason = Aborted, ReasonIDConflict
+			fact, reason = ledger.FactAborted, ReasonIDConflict
 			known = known && !slices.ContainsFunc(shards, func(t ShardTransfer) bool { return !t.Up })
 		case has && own != r:
-			outcome, reason = Aborted, ReasonIDConflict
+			fact, reason = ledger.FactAborted, ReasonIDConflict
 		case t.State == string(Aborted):
-			outcome, reason = Aborted, Reason(t.Reason)
-		default:
-			yes++
-			committed = committed || t.State == string(Committed)
+			fact, reason = ledger.FactAborted, Reason(t.Reason)
+		case t.State == string(Committed):
+			fact = ledger.FactCommitted
 		}
+		facts = append(facts, fact)
 	}
-	switch {
-	case committed || yes == len(parts) && yes > 0:
+	switch txn.Verdict(len(parts), facts) {
+	case txn.DecidedCommitted:
 		return Committed, "", known
-	case outcome == Aborted:
-		return outcome, reason, known
+	case txn.DecidedAborted:
+		return Aborted, reason, known
 	}
 	return Undecided, "", known
 }

@@ -149,34 +149,47 @@ func (c *Client) takesPart(op ledger.Operation, s shard.ID) bool {
 	return route.Has(s)
 }
 
-// outcomeIn applies the rule of docs/PROTOCOL.md, section 3, to what the participants of a record know: one abort aborts,
-// all votes commit.
+// factIn returns what a participant's answer says about an operation. If the participant has used
+// the id for something else, the fact is taken.
+func factIn(a *wire.Result, op ledger.Operation, taken ledger.Fact) ledger.Fact {
+	switch {
+	case keepsOnlyID(a), a.Content != nil && !isOf(a.Content, op):
+		return taken
+	case a.StoredState() == ledger.None:
+		return ledger.FactNone
+	case a.State == ledger.Aborted:
+		return ledger.FactAborted
+	}
+	return ledger.FactYes // also if it has committed, because the commit time needs every participant's answer
+}
+
+// outcomeIn returns the outcome that an operation's participants have recorded for it. It has none
+// if its id was used for something else.
 func (c *Client) outcomeIn(op ledger.Operation, answers [][]wire.Result, item int) Result {
 	res := Result{Transfer: transferOf(op), Kind: c.kindOf(op)}
-	votes, parts, last, amount := 0, 0, int64(0), res.Transfer.Amount
+	facts, last, amount := make([]ledger.Fact, 0, ledger.MaxShards), int64(0), res.Transfer.Amount
+	var refusal *wire.Result
 	for i := range answers {
 		if !c.takesPart(op, c.topology.Clusters[i].Shard) {
 			continue
 		}
-		parts++
 		a := &answers[i][item]
-		switch {
-		case a.StoredState() == ledger.None, keepsOnlyID(a), a.Content != nil && !isOf(a.Content, op):
-		case a.State == ledger.Aborted:
-			if res.Outcome != Aborted || a.Account != 0 { // the payer's shard knows the numbers
-				res.Outcome, res.Reason, res.Account, res.Available = Aborted, reasonOf(a.Reason), Account(a.Account), Amount(a.Available)
-				res.Already = decidedAt(a.TimeNs)
-			}
-		default:
-			if votes++; op.AwaitsAmount() && a.Content != nil {
-				amount = transferOf(a.Content.Records).Amount
-			}
-			last = max(last, a.TimeNs)
+		fact := factIn(a, op, ledger.FactNone)
+		facts, last = append(facts, fact), max(last, a.TimeNs)
+		if fact == ledger.FactAborted && (refusal == nil || a.Account != 0) { // the payer's shard knows the numbers
+			refusal = a
+		}
+		if fact == ledger.FactYes && op.AwaitsAmount() && a.Content != nil {
+			amount = transferOf(a.Content.Records).Amount
 		}
 	}
-	if votes == parts && parts > 0 {
+	switch txn.Verdict(len(facts), facts) {
+	case txn.DecidedCommitted:
 		res.Outcome, res.Already, res.Transfer.Amount = Committed, decidedAt(last), amount
 		res.CommittedAt = res.Already.UTC()
+	case txn.DecidedAborted:
+		res.Outcome, res.Reason, res.Already = Aborted, reasonOf(refusal.Reason), decidedAt(refusal.TimeNs)
+		res.Account, res.Available = Account(refusal.Account), Amount(refusal.Available)
 	}
 	return res
 }
@@ -250,16 +263,16 @@ func (c *Client) correct(op ledger.Operation, answers [][]wire.Result, item int,
 	}
 }
 
-// displaced reports whether one of an operation's clusters has used its id for something else. The
-// operation can then never commit, even though another of its clusters may still have it prepared.
+// displaced reports whether an operation can never commit, also because one of its clusters has used
+// its id for something else. Another of its clusters may still have it prepared.
 func (c *Client) displaced(op ledger.Operation, answers [][]wire.Result, item int) bool {
+	var facts []ledger.Fact
 	for i := range answers {
-		content := answers[i][item].Content
-		if (content != nil && !isOf(content, op) || keepsOnlyID(&answers[i][item])) && c.takesPart(op, c.topology.Clusters[i].Shard) {
-			return true
+		if c.takesPart(op, c.topology.Clusters[i].Shard) {
+			facts = append(facts, factIn(&answers[i][item], op, ledger.FactAborted))
 		}
 	}
-	return false
+	return txn.Verdict(len(facts), facts) == txn.DecidedAborted
 }
 
 // bare is an operation as it would be without text.

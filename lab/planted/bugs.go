@@ -161,6 +161,7 @@ const (
 	UnaskedNotPoisoned
 	OneNone
 	OneYes
+	MajorityCommits
 	LevelUnasked
 	LevelUnchecked
 	AllAgain
@@ -389,6 +390,7 @@ func All() []Info {
 		{UnaskedNotPoisoned, "unasked-not-poisoned", "at its deadline, a client takes a shard that it has not asked for one that has refused", ""},
 		{OneNone, "one-none", "one None makes a transfer undecided, although a third shard may have refused", "order.pml BUG_ONENONE, read3.pml BUG_ONENONE"},
 		{OneYes, "one-yes", "a shard commits on the YES of one other participant", "order.pml BUG_ONEYES"},
+		{MajorityCommits, "majority-commits", "the commit rule accepts the YES of a majority of the participants", ""},
 		{LevelUnasked, "level-unasked", "a client sends a transfer over many shards without asking for their format levels", ""},
 		{LevelUnchecked, "level-unchecked", "a leader proposes a transfer over many shards before the format level is raised", ""},
 		{AllAgain, "all-again", "a retry of a transfer of everything available moves what has arrived since", "all.pml BUG_REFIX"},

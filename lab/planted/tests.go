@@ -27,6 +27,7 @@ var caughtBy = map[Bug]Test{
 	SignedAfterSplit:      {replica, "TestCertificateKeepsItsVersion"},
 	DeferralSurvivesSplit: {replica, "TestWaitsEndAtSplit"},
 	CopiesForgotten:       {txn, "TestCoordinator"},
+	MajorityCommits:       {txn, "TestVerdict"},
 	CutCrossesSplit:       {replica, "TestNewTableEndsAnAudit"},
 	LostSplitUnnoticed:    {replica, "TestLostSplitRaisesTheAlarm"},
 	SplitJudgedStale:      {replica, "TestDeposedParentRaisesNoAlarm"},

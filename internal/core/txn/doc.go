@@ -5,5 +5,6 @@
 //
 // It is pure: messages and ticks in, effects out; no I/O, clock, randomness or goroutines.
 //
-// Read first: Block in certificate.go, Coordinator in coordinator.go, Participant in participant.go.
+// Read first: Verdict in verdict.go, Block in certificate.go, Coordinator in coordinator.go,
+// Participant in participant.go.
 package txn

@@ -328,22 +328,12 @@ func (p *Participant) decide(t *pending) {
 	if t.proposed {
 		return
 	}
-	yes := 0
-	for _, f := range t.facts {
-		switch f.Fact {
-		case ledger.FactAborted:
-			p.propose(t, false)
-			return
-		case ledger.FactCommitted:
-			p.propose(t, true)
-			return
-		case ledger.FactYes:
-			yes++
-		case ledger.FactNone:
-		}
+	facts := append(make([]ledger.Fact, 0, ledger.MaxShards), ledger.FactYes) // this shard's own vote
+	for i := range t.facts {
+		facts = append(facts, t.facts[i].Fact)
 	}
-	if yes == len(t.inquiry.Participants)-1 {
-		p.propose(t, true)
+	if d := Verdict(len(t.inquiry.Participants), facts); d != Undecided {
+		p.propose(t, d == DecidedCommitted)
 	}
 }
 
