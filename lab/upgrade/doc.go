@@ -1,8 +1,10 @@
 // Package upgrade tests what a newer version must do with an older one's bank.
 //
-// TestKept opens data directories that earlier versions have written; it is part of go test ./... TestUpgrade upgrades a bank of nine server
-// processes under load, server by server, from the version before. TestRefundsUnderKill refunds payments of both versions twice at once while
-// processes are killed. TestUpgradeThenGrow splits a cluster that the version before has written.
+// TestKept opens data directories that earlier versions have written; it is part of go test ./...
+// The tests with the tag upgrade start from each release in lab/compat/testdata/releases.txt except
+// 0.1.0. TestUpgrade upgrades a bank of nine server processes under load, server by server.
+// TestRefundsUnderKill refunds payments of both versions twice at once while processes are killed.
+// TestUpgradeThenGrow splits a cluster that the release has written.
 //
 //	go test -tags upgrade -count=1 -v ./lab/upgrade
 //	go test -tags upgrade -count=1 -v -timeout 0 ./lab/upgrade -pace 1m

@@ -9,24 +9,17 @@ import (
 	"strings"
 	"testing"
 
+	"raftbank/internal/core/ledger"
 	"raftbank/lab/process"
 )
 
-// TestUpgradeThenGrow splits a cluster whose accounts, history and holds the previous release has
-// written. The split is refused until the upgrade is finished.
-func TestUpgradeThenGrow(t *testing.T) {
-	u := &upgrade{t: t}
-	var err error
-	u.old, err = beforeProgram()
-	u.must(err)
-	u.new, err = newProgram()
-	u.must(err)
-	u.Bank, err = process.NewBank(u.old, t.TempDir(), nil)
-	u.must(err)
-	defer func() { u.must(u.Close()) }()
+// TestUpgradeThenGrow splits a cluster whose accounts, history and holds a release has written. If
+// that release has no splits, the split is refused until the upgrade is finished.
+func TestUpgradeThenGrow(t *testing.T) { fromEachRelease(t, upgradeThenGrow) }
+
+func upgradeThenGrow(t *testing.T, u *upgrade) {
+	u.must(u.unbuilt)
 	founders := u.All()
-	u.must(u.Start(founders...))
-	u.serving(founders...)
 	// Accounts 501 to 1000 will move.
 	for _, line := range []string{"transfer 900 1 3 --id within", "transfer 1001 900 2 --id between", "hold 901 2 4 --for 1d --id held"} {
 		o, err := process.Command(u.old, "", runBound, append(strings.Fields(line), "--config", u.Config)...)
@@ -40,12 +33,16 @@ func TestUpgradeThenGrow(t *testing.T) {
 	grow := fmt.Sprintf("grow C1 --yes --hosts %s --data-dir %s", process.Hosts(split), u.Dir)
 	founding, err := os.ReadFile(u.Config)
 	u.must(err)
-	u.run(3, grow, "upgrade")
+	if u.oldLevel < ledger.LevelFacts {
+		u.run(3, grow, "upgrade")
+	}
 	u.must(u.Kill(founders...))
 	u.Program = u.new
 	u.must(u.Start(founders...))
 	u.serving(founders...)
-	u.run(3, grow, "upgrade finish")
+	if u.oldLevel < ledger.LevelFacts {
+		u.run(3, grow, "upgrade finish")
+	}
 	if now, _ := os.ReadFile(u.Config); string(now) != string(founding) {
 		t.Fatalf("a refused split has changed %s:\n%s", filepath.Base(u.Config), now)
 	}

@@ -14,29 +14,22 @@ import (
 	"raftbank/lab/process"
 )
 
-// TestOldClientKeepsCommitTimes lets the previous release pay between two clusters of this version
+// TestOldClientKeepsCommitTimes lets a release pay between two clusters of this version
 // while none, one and both of them are at the newest format level.
-func TestOldClientKeepsCommitTimes(t *testing.T) {
-	u, dir := &upgrade{t: t}, t.TempDir()
-	var err error
-	u.old, err = beforeProgram()
-	u.must(err)
-	u.new, err = newProgram()
-	u.must(err)
-	u.Bank, err = process.NewBank(u.old, dir, nil)
-	u.must(err)
-	defer func() { u.must(u.Close()) }()
-	u.must(u.Start(u.All()...))
-	u.serving(u.All()...)
-	u.oldClientPays(false)
+func TestOldClientKeepsCommitTimes(t *testing.T) { fromEachRelease(t, oldClientKeepsCommitTimes) }
+
+func oldClientKeepsCommitTimes(_ *testing.T, u *upgrade) {
+	u.must(u.unbuilt)
+	timed := u.oldLevel >= ledger.LevelFacts
+	u.oldClientPays(timed)
 
 	u.must(u.Kill(u.All()...))
 	u.Program = u.new
 	u.must(u.Start(u.All()...))
 	u.serving(u.All()...)
-	u.oldClientPays(false)
+	u.oldClientPays(timed)
 	u.raise(1)
-	u.oldClientPays(false)
+	u.oldClientPays(timed)
 	u.run(0, "upgrade finish", "The upgrade is finished")
 	u.oldClientPays(true)
 }

@@ -19,6 +19,7 @@ import (
 	"testing"
 	"time"
 
+	"raftbank/internal/core/ledger"
 	"raftbank/lab/process"
 )
 
@@ -39,33 +40,27 @@ type refundRace struct {
 }
 
 // TestRefundsUnderKill sends two refunds of one payment at once through two HTTP servers, while
-// leaders and HTTP servers are killed. Half of the payments were stored by the version before. Together
+// leaders and HTTP servers are killed. Half of the payments were stored by a release. Together
 // the two refunds would exceed their payment, and the shops have enough money to pay both.
-func TestRefundsUnderKill(t *testing.T) {
-	r := &refundRace{upgrade: &upgrade{t: t}}
-	var err error
-	r.new, err = newProgram()
-	r.must(err)
-	if r.old, err = beforeProgram(); err != nil {
-		t.Logf("NOT TESTED: payments of the version before, since its program is not here.\n%v", err)
-		r.old = r.new
-	}
-	r.Bank, err = process.NewBank(r.old, t.TempDir(), nil)
-	r.must(err)
-	defer func() { r.must(r.Close()) }()
+func TestRefundsUnderKill(t *testing.T) { fromEachRelease(t, refundsUnderKill) }
 
-	r.startAll(r.old)
+func refundsUnderKill(t *testing.T, u *upgrade) {
+	r := &refundRace{upgrade: u}
+	r.startGateways()
 	r.each(0, roundsAtOnce, r.openAccounts)
 	r.each(0, *refundRounds, r.pay)
-	if r.old != r.new {
-		r.run(0, "get-transfer order-0", "committed")
+	r.run(0, "get-transfer order-0", "committed")
+	if r.oldLevel < ledger.LevelFacts {
 		r.run(2, "refund order-0 0.10", "raftbank upgrade finish")
 	}
 	for _, g := range r.gateways {
 		g.Stop(syscall.SIGTERM)
 	}
 	r.must(r.Kill(r.All()...))
-	r.startAll(r.new)
+	r.Program = r.new
+	r.must(r.Start(r.All()...))
+	r.serving(r.All()...)
+	r.startGateways()
 	r.run(0, "upgrade finish", "The upgrade is finished")
 	total := 2 * *refundRounds
 	r.each(*refundRounds, total, r.pay)
@@ -94,7 +89,7 @@ func TestRefundsUnderKill(t *testing.T) {
 		wg.Wait()
 	}
 
-	_, err = r.Settled()
+	_, err := r.Settled()
 	r.must(err)
 	r.each(0, total, func(n int) { r.checkPayment(n, refunded[n]) })
 	r.checkBalances(refunded)
@@ -107,10 +102,7 @@ func TestRefundsUnderKill(t *testing.T) {
 	}
 }
 
-func (r *refundRace) startAll(program string) {
-	r.Program = program
-	r.must(r.Start(r.All()...))
-	r.serving(r.All()...)
+func (r *refundRace) startGateways() {
 	for i := range r.gateways {
 		r.startGateway(i)
 	}

@@ -33,28 +33,19 @@ type upgrade struct {
 	*process.Bank
 	t        *testing.T
 	old, new string // programs
+	oldLevel uint32 // the highest format level of the old program
+	unbuilt  error  // why the old program is the new one, if it is
 	door     *process.Process
 }
 
 // TestUpgrade upgrades a bank server by server while customers pay. Nobody may get another answer than yes, no, or "try again", and nothing that was
 // acknowledged may be lost.
 func TestUpgrade(t *testing.T) {
-	u := &upgrade{t: t}
-	dir := t.TempDir()
-	var err error
-	u.new, err = newProgram()
-	u.must(err)
-	old, err := beforeProgram()
-	if u.old = old; err != nil {
-		t.Logf("NOT TESTED: the upgrade from the version before, since its program is not here. Servers are started anew with this version instead.\n%v", err)
-		u.old = u.new
-	}
-	u.Bank, err = process.NewBank(u.old, dir, nil)
-	u.must(err)
-	defer func() { u.must(u.Close()) }()
-	u.Flags = []string{"--log-segment", "1", "--checkpoint-size", "1"}
-	u.must(u.Start(u.All()...))
-	u.serving(u.All()...)
+	fromEachRelease(t, upgradeUnderLoad, "--log-segment", "1", "--checkpoint-size", "1")
+}
+
+func upgradeUnderLoad(t *testing.T, u *upgrade) {
+	raisesLevel := u.oldLevel < ledger.Level
 	u.openDoor(u.old)
 
 	load := u.load()
@@ -68,7 +59,7 @@ func TestUpgrade(t *testing.T) {
 			program = u.old
 		}
 		u.restart(n, program)
-		if i == 4 && old != "" {
+		if i == 4 && raisesLevel {
 			u.run(3, "upgrade finish", "is still running on servers 2, 3, 5, 6, 8, 9", "Start the newer raftbank on")
 		}
 	}
@@ -76,12 +67,12 @@ func TestUpgrade(t *testing.T) {
 	u.door.Stop(syscall.SIGTERM)
 	u.openDoor(u.new)
 	people.closed.Store(false)
-	u.finish(old != "")
+	u.finish(raisesLevel)
 	u.work()
 	people.end()
 	load.Stop()
 	u.compare(load)
-	if old != "" {
+	if raisesLevel {
 		u.refusesOld(9)
 	}
 }
