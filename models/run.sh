@@ -246,6 +246,12 @@ small fail decimals.pml -DBUG_OVERWRITE
 small fail decimals.pml -DBUG_HOMEONLY
 small fail decimals.pml -DBUG_OPENFIRST
 small fail decimals.pml -DBUG_STALE
+small pass names.pml
+small fail names.pml -DBUG_OVERWRITE
+small fail names.pml -DBUG_APART
+small fail names.pml -DBUG_PARALLEL
+small fail names.pml -DBUG_UNCHECKED
+small fail names.pml -DBUG_EARLY
 small pass hold.pml -DNK=2 -DNPAY=0 -DREADER
 small pass hold.pml -DNK=1 -DNPAY=1 -DREADER
 full  pass hold.pml -DNK=2 -DNPAY=1

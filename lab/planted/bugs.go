@@ -156,6 +156,11 @@ const (
 	NameBeforeLevel
 	DecimalsOverwritten
 	DecimalsForgotten
+	NamesForgotten
+	NamesUnrecorded
+	NamesUnchecked
+	NamesUncheckedAtStart
+	PaysBeforeNames
 	SettingsUnscanned
 	PayersAtOnce
 	UnaskedNotPoisoned
@@ -385,6 +390,11 @@ func All() []Info {
 		{NameBeforeLevel, "name-before-level", "a name that begins with a digit is accepted before the upgrade is finished", ""},
 		{DecimalsOverwritten, "decimals-overwritten", "a currency's recorded decimal places can be replaced", "decimals.pml BUG_OVERWRITE"},
 		{DecimalsForgotten, "decimals-forgotten", "a checkpoint lacks the recorded decimal places", ""},
+		{NamesForgotten, "names-forgotten", "a checkpoint lacks the names of the bank's own accounts", ""},
+		{NamesUnrecorded, "names-unrecorded", "an upgrade raises the format level without the names of the bank's own accounts", "names.pml BUG_APART"},
+		{NamesUnchecked, "names-unchecked", "a server does not compare its bank_accounts with the names that it applies", "names.pml BUG_UNCHECKED"},
+		{NamesUncheckedAtStart, "names-unchecked-at-start", "a server does not compare its bank_accounts with the names in its checkpoint", "names.pml BUG_UNCHECKED"},
+		{PaysBeforeNames, "pays-before-names", "a new leader accepts operations before it has applied the recorded names", "names.pml BUG_EARLY"},
 		{SettingsUnscanned, "settings-unscanned", "rows that came with a fetched checkpoint are not searched for past credit lines", ""},
 		{PayersAtOnce, "payers-at-once", "a client asks all payer shards at once", "order.pml BUG_PARALLEL, order.pml BUG_ONEOLD"},
 		{UnaskedNotPoisoned, "unasked-not-poisoned", "at its deadline, a client takes a shard that it has not asked for one that has refused", ""},

@@ -95,6 +95,8 @@ var heldByTests = map[string]string{
 	"handover.pml BUG_CHECKPOINT": "TestParentFeedsUntilTheChildHasALeader",
 	"handover.pml BUG_ELECTED":    "TestElectionAloneDoesNotEndTheHandover",
 	"handover.pml BUG_RESUME":     "TestNewLeaderFinishesRemovingLearners",
+	"names.pml BUG_OVERWRITE":     "TestBankNamesNeverChange",
+	"names.pml BUG_PARALLEL":      "TestUpgradeBeginsWithTheFirstCluster",
 	"order.pml BUG_CREDITS":       "TestUndecidedTransfersAreNotAwaited",
 }
 

@@ -23,6 +23,7 @@ const (
 )
 
 var caughtBy = map[Bug]Test{
+	PaysBeforeNames:       {replica, "TestUpgradeRecordsBankNames"},
 	NewerTableBelieved:    {replica, "TestNewerCertificateIsIgnored"},
 	SignedAfterSplit:      {replica, "TestCertificateKeepsItsVersion"},
 	DeferralSurvivesSplit: {replica, "TestWaitsEndAtSplit"},

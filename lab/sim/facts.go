@@ -35,12 +35,13 @@ func (s *refShard) recordDecimals(c ledger.Change) verdict {
 	return verdict{code: ledger.ResultChanged}
 }
 
-// factsAreRight checks the level and the decimal places of a server that is at the end of its log.
+// factsAreRight checks the level, the names and the decimal places of a server that is at the end of its log.
 func (k *checker) factsAreRight(t *shardTruth, s *server) {
 	state := s.machine.State()
 	if level := state.Marks().Level; level != t.ref.level {
 		k.w.fail(CheckModel, "%s is at format level %d, but the model is at %d", s.name(), level, t.ref.level)
 	}
+	k.namesAreRight(t, s)
 	entries, confirmed := state.Decimals()
 	if got := shard.DigitsByCode(entries); confirmed != (t.ref.decimals != nil) || !maps.Equal(got, t.ref.decimals) {
 		k.w.fail(CheckModel, "%s has the decimal places %v (confirmed: %t), but the model has %v", s.name(), got, confirmed, t.ref.decimals)

@@ -54,6 +54,7 @@ const (
 	faultReplace    fault = "replace"
 	faultReturn     fault = "return"
 	faultMissed     fault = "missed-replace"
+	faultReorder    fault = "reorder"
 	faultSkew       fault = "skew"
 	faultClock      fault = "clock-jump"
 	faultBriefJump  fault = "brief-jump"
@@ -128,6 +129,7 @@ func Faults() []FaultInfo {
 		{string(faultReplace), "a server whose disk is lost gets an empty one, and is replaced", false},
 		{string(faultReturn), "the directory that a replaced server had before is put back for a while", false},
 		{string(faultMissed), "one of five servers is cut off until a replacement is done, and then two other disks are emptied", false},
+		{string(faultReorder), "a server is restarted with the list bank_accounts in another order", false},
 		{string(faultSkew), "servers' clocks differ by up to 10 h, and their ticks by 2 %", false},
 		{string(faultClock), "a server's clock jumps by an hour to ten years, forward or back", true},
 		{string(faultBriefJump), "the clocks of one, two or all servers jump by 5 s to a year, forward or back, and return within 3 s", false},

@@ -6,7 +6,7 @@ import (
 	"raftbank/internal/core/ledger"
 )
 
-// upgrade describes a bank that is founded at the format level of the last release, and whose
+// upgrade describes a bank that is founded at the format level of an earlier release, and whose
 // clusters are raised one by one while it runs. The zero value is a bank founded at the newest level.
 type upgrade struct {
 	from uint32
@@ -15,7 +15,11 @@ type upgrade struct {
 
 func drawUpgrade(w *world) upgrade {
 	if rng := newRandom(w.o.Seed, "upgrade"); rng.chance(0.4) {
-		return upgrade{from: ledger.LevelMarks, atUs: rng.between(0, w.plan.durationUs*3/4)}
+		u := upgrade{from: ledger.LevelMarks, atUs: rng.between(0, w.plan.durationUs*3/4)}
+		if len(w.plan.bankAccounts) > 0 && rng.chance(0.7) {
+			u.from = ledger.LevelFacts
+		}
+		return u
 	}
 	return upgrade{}
 }
@@ -50,6 +54,9 @@ func (k *checker) keepsToItsLevel(t *shardTruth, e *ledger.Entry) {
 			need = max(need, ledger.LevelFacts)
 		}
 		for _, change := range c.Changes {
+			if level, ok := change.Raises(); ok && level >= ledger.LevelNames {
+				break // older programs stop here, so what follows in the command may have the new level
+			}
 			need = max(need, change.Level())
 		}
 		if need > t.ref.level && t.ref.opened {

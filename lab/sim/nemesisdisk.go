@@ -76,7 +76,7 @@ func (n *nemesis) rollBack(s *server) {
 		return
 	}
 	for _, t := range n.w.of(s.shard) {
-		if !t.up || t.paused || t.machine == nil {
+		if !t.up || t.paused || t.machine == nil || t.reordered {
 			return
 		}
 	}

@@ -118,6 +118,8 @@ type plan struct {
 	beyond bool
 	// linger: a minority of each shard is not healed before the others have settled.
 	linger bool
+	// bankAccounts is the configuration's list bank_accounts.
+	bankAccounts []string
 }
 
 func drawPlan(o Options, rng random) plan {
@@ -155,7 +157,7 @@ func drawPlan(o Options, rng random) plan {
 	}
 	p.reads = pick(rng, []float64{0.1, 0.1, 0.2, 0.5})
 	p.many = rng.Float64()
-	p.linger = drawLinger(o)
+	p.linger, p.bankAccounts = drawLinger(o), drawBankAccounts(o)
 	p.spread = pick(rng, []float64{0, 0.05, 0.2, 0.2, 0.4, 0.4, 0.8})
 	if p.shards > 3 {
 		p.replicas = pick(rng, []int{1, 3}) // or the seed would take too long
@@ -207,7 +209,7 @@ func (p *plan) drawFaults(o Options, rng random) {
 
 // topology returns the bank of a plan. Addresses are only names here.
 func (p *plan) topology() *shard.Topology {
-	t := &shard.Topology{OpeningBalance: p.opening}
+	t := &shard.Topology{OpeningBalance: p.opening, BankAccounts: p.bankAccounts}
 	server := shard.ServerID(1)
 	for i := range p.shards {
 		first := shard.Account(i*p.stride + 1)

@@ -314,6 +314,8 @@ func (s *refShard) change(c ledger.Change) verdict {
 		s.level = max(s.level, le.Uint32(c[1:]))
 	case ledger.ChangeConfirmDecimals, ledger.ChangeAddDecimals:
 		return s.recordDecimals(c)
+	case ledger.ChangeName:
+		return s.nameAccount(c)
 	case ledger.ChangeEraseMetadata:
 		s.eraseCopy(c)
 	case ledger.ChangeBackup:

@@ -29,6 +29,8 @@ type refShard struct {
 	rows     uint64                 // of history
 	votes    map[uint64]*refOutcome // those in P, by the position of the vote's row
 
+	bankNames []string // the recorded list bank_accounts
+
 	// Audits (docs/PROTOCOL.md, section 9): the highest number given out, the newest cut's number, and how each
 	// of the newest cuts stands.
 	allocated, epoch uint32

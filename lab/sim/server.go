@@ -30,7 +30,7 @@ type server struct {
 	shard shard.ID
 	rng   random
 	disk  *disk
-	// config is its configuration file, which is never edited.
+	// config is its configuration file, but see startingConfig.
 	config *shard.Topology
 
 	up, paused bool
@@ -88,6 +88,7 @@ type process struct {
 	stepPower bool
 	dieInJob  bool // in the next checkpoint's job
 	stopping  bool // in an orderly way
+	reordered bool // it was started with bank_accounts in another order
 }
 
 // arrived is what the process has yet to take.
@@ -198,7 +199,7 @@ func (s *server) open() {
 		Keeper: store.KeeperOptions{EveryBytes: p.checkpointBytes, MaxLogBytes: p.fetches.logBytes},
 		Intake: store.IntakeOptions{ProgressRows: p.fetches.progressRows},
 		Replica: replica.Options{
-			Server: s.id, Topology: s.config, Keys: s.w.keys, Version: "sim", Debug: s.w.story != nil, Limits: limits,
+			Server: s.id, Topology: s.startingConfig(), Keys: s.w.keys, Version: "sim", Debug: s.w.story != nil, Limits: limits,
 			FoundingLevel: s.w.load.clerks.upgrade.from,
 		},
 	})
@@ -460,6 +461,7 @@ func (s *server) prepare(next *raftlog.Preparation) {
 func (s *server) send(out *replica.Output) {
 	if s.machine != nil {
 		s.w.check.observe(s)
+		s.w.check.keepsToTheNames(s, out)
 	} else {
 		s.former = s.life.Former()
 	}
@@ -517,6 +519,8 @@ func (s *server) exit(err error) {
 	switch {
 	case errors.Is(err, errIO), errors.Is(err, errFull), errors.Is(err, errNoFiles):
 		s.w.recovery("stopped at a failed disk operation")
+	case s.refusesNames(err):
+		s.w.recovery("refused a reordered bank_accounts")
 	case s.w.loss.refusesLoss(s, err):
 		s.w.recovery("refused after a loss")
 	case s.disk.misled && errors.Is(err, datadir.ErrDamaged):

@@ -34,6 +34,8 @@ const (
 	ChangeSetWithMetadata  ChangeKind = 11 // as ChangeSet, then metadata (metadata.go)
 
 	ChangeEraseMetadata ChangeKind = 12 // account 8, version 4
+
+	ChangeName ChangeKind = 13 // account 8, name (banknames.go)
 )
 
 // MaxChangeBytes bounds a Change.
@@ -48,7 +50,7 @@ func (c Change) Kind() ChangeKind {
 }
 
 // Known reports whether this program knows the kind. A replica that meets another one stops, as with records.
-func (c Change) Known() bool { return c.Kind() >= ChangeRevoke && c.Kind() <= ChangeEraseMetadata }
+func (c Change) Known() bool { return c.Kind() >= ChangeRevoke && c.Kind() <= ChangeName }
 
 func (s *State) applyChange(c Change) Result {
 	r := codec.NewReader(c)
@@ -75,6 +77,8 @@ func (s *State) applyChange(c Change) Result {
 		return s.eraseInheritedMetadata(r)
 	case ChangeRefuse:
 		return s.refuseID(c)
+	case ChangeName:
+		return s.nameAccount(r)
 	}
 	panic("unreachable: change kind")
 }

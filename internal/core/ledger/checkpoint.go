@@ -97,7 +97,8 @@ func (f *Frozen) Head() []byte {
 // appendHead encodes, little endian: magic 7, version 1, shard 4, index 8, term 8, time 8, rows 8, state hash of the
 // accounts 8, CRC 4, chain 32, number of hash points 4, hash points, genesis flag 1, genesis, number of accounts 4,
 // with headGrown the placement and the plans, members, terms and witnesses, revoked tokens, audits, and
-// marks from LevelMarks on, decimal places and book time 8 from LevelFacts on. The transfers in P follow.
+// marks from LevelMarks on, decimal places and book time 8 from LevelFacts on, the rows of the bank's names
+// from LevelNames on. The transfers in P follow.
 func (s *State) appendHead(b []byte, rows uint64) []byte {
 	invariant.Check(s.marks.Level >= LevelMarks || s.marks == Marks{}, "without a level there are no marks")
 	b = append(append(b, checkpointMagic...), byte(checkpointVersion+s.marks.Level))
@@ -127,6 +128,9 @@ func (s *State) appendHead(b []byte, rows uint64) []byte {
 	if s.marks.Level >= LevelFacts {
 		b = s.decimals.appendTo(b)
 		b = binary.LittleEndian.AppendUint64(b, uint64(s.bookNs))
+	}
+	if s.marks.Level >= LevelNames {
+		b = s.bankNames.appendTo(b)
 	}
 	return b
 }
@@ -189,6 +193,9 @@ func Restore(id shard.ID, h History, x Index, c Saved) (*State, error) {
 	if level >= LevelFacts {
 		s.decimals.decode(r)
 		s.bookNs = int64(r.Uint64())
+	}
+	if level >= LevelNames {
+		s.decodeBankNames(r)
 	}
 	s.restorePrepared(r, rows)
 	s.scheduleEmptyHolds()

@@ -27,7 +27,8 @@ const (
 	LevelFirst uint32 = 0 // a shard before its first upgrade
 	LevelMarks uint32 = 1 // 0.2: backups are noted, text can be erased
 	LevelFacts uint32 = 2 // everything that 0.2.0 cannot read or decides differently; see docs/FORMATS.md
-	Level             = LevelFacts
+	LevelNames uint32 = 3 // everything that release 718673ab cannot read or decides differently
+	Level             = LevelNames
 )
 
 // NewerError says that a newer program wrote what is read.
@@ -58,6 +59,14 @@ func RaiseLevel(level uint32) Change {
 	return binary.LittleEndian.AppendUint32([]byte{byte(ChangeLevel)}, level)
 }
 
+// Raises returns the level that a change of RaiseLevel asks for. ok is false for any other change.
+func (c Change) Raises() (level uint32, ok bool) {
+	if c.Kind() != ChangeLevel || len(c) != levelSize {
+		return 0, false
+	}
+	return binary.LittleEndian.Uint32(c[1:]), true
+}
+
 // Change returns the note of a backup as a change.
 func (v Backup) Change() Change {
 	b := binary.LittleEndian.AppendUint32([]byte{byte(ChangeBackup)}, v.Cut)
@@ -71,6 +80,8 @@ func (c Change) Level() uint32 {
 		return LevelMarks
 	case ChangeRefuse, ChangeConfirmDecimals, ChangeAddDecimals, ChangeOpenWithMetadata, ChangeSetWithMetadata, ChangeEraseMetadata:
 		return LevelFacts
+	case ChangeName:
+		return LevelNames
 	}
 	return LevelFirst // the change of the level itself, too: whoever does not know it must stop
 }
@@ -84,10 +95,8 @@ func (c Change) Check() error {
 	if len(c) > MaxChangeBytes || !c.Known() {
 		return fmt.Errorf("invalid change of kind %d with %d bytes", c.Kind(), len(c))
 	}
-	if c.Kind() == ChangeLevel && len(c) == levelSize {
-		if level := binary.LittleEndian.Uint32(c[1:]); level > Level {
-			return NewerError{level}
-		}
+	if level, ok := c.Raises(); ok && level > Level {
+		return NewerError{level}
 	}
 	return nil
 }

@@ -137,6 +137,10 @@ func (p *Replay) carryOut(rows []Row) error {
 			return fmt.Errorf("cannot open account %s with the name %q", t.Credit, o.Name)
 		}
 		s.open(o, t.Credit)
+	case r.Kind == RowName:
+		if !s.writeName(r.Record.Credit(), op.Text()) {
+			return fmt.Errorf("cannot give account %s the name %q", r.Record.Credit(), op.Text())
+		}
 	case r.Kind == RowSet:
 		s.replaySettings(op)
 	case r.Kind == RowErase:

@@ -18,7 +18,7 @@ import (
 //   - The id of any other vote or hold stays taken, by a tombstone with ReasonMoved. Otherwise this
 //     side could accept content that the parent has already refused by certificate.
 //   - Both keep everything else: the history and its indexes, the clocks, the audit epoch, witnesses,
-//     revoked tokens, marks and decimal places.
+//     revoked tokens, marks, decimal places and the names of the bank's own accounts.
 //
 // The work grows with the accounts, holds and votes. No row is read.
 

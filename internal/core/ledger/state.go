@@ -34,6 +34,7 @@ type State struct {
 	revoked   []Revocation // by token
 	marks     Marks
 	decimals  decimalsTable
+	bankNames bankNames
 	settings  SettingsIndex
 	erased    []uint64 // positions of text that the entry erases
 

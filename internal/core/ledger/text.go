@@ -85,6 +85,7 @@ var rowKindNames = [...]string{
 	RowCommit: "commit", RowAbort: "abort", RowTombstone: "tombstone",
 	RowHold: "hold", RowHoldEnd: "hold-end", RowOpen: "open", RowSet: "set", RowErase: "erase",
 	RowExtend: "hold-extend", RowSplit: "split", RowHandover: "handover", RowMoved: "moved",
+	RowName: "name",
 }
 
 // String returns the kind as PrintDatastore shows it, for example "prepare".

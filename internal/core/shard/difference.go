@@ -1,7 +1,10 @@
 package shard
 
 import (
+	"errors"
 	"fmt"
+	"slices"
+	"strconv"
 	"strings"
 )
 
@@ -34,11 +37,26 @@ func (t *Topology) Difference(server ServerID, there *Topology) string {
 	if t.Currency != there.Currency {
 		return differ("currency", t.Currency, there.Currency)
 	}
-	if a, b := strings.Join(t.BankAccounts, ", "), strings.Join(there.BankAccounts, ", "); a != b {
-		return differ("accounts of the bank", a, b)
+	if !slices.Equal(t.BankAccounts, there.BankAccounts) {
+		return differ("bank_accounts", nameList(t.BankAccounts), nameList(there.BankAccounts))
 	}
 	return ""
 }
+
+// ErrOtherBankAccounts is wrapped by the error of CompareBankAccounts.
+var ErrOtherBankAccounts = errors.New("bank_accounts differs from the list that the bank has recorded")
+
+// CompareBankAccounts returns an error if a configuration's list bank_accounts is not the bank's.
+func CompareBankAccounts(configured, recorded []string) error {
+	if slices.Equal(configured, recorded) {
+		return nil
+	}
+	return fmt.Errorf("%w: the configuration has %s. A name's position decides which money it has, "+
+		"so the list cannot change: set bank_accounts = %s", ErrOtherBankAccounts, nameList(configured), nameList(recorded))
+}
+
+// nameList writes names as the configuration file does.
+func nameList(names []string) string { return "[" + list(names, strconv.Quote) + "]" }
 
 func (c Cluster) name() string { return c.Shard.String() }
 func (s Server) name() string  { return s.ID.String() }

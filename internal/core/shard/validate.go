@@ -42,6 +42,14 @@ func (t *Topology) Validate() error {
 	return errors.Join(append(problems, t.checkBankAccounts()...)...)
 }
 
+func isBankSyntax(name string) bool {
+	own, ok := strings.CutPrefix(name, "@")
+	return ok && CheckName(own) == nil && !BeginsWithDigit(own)
+}
+
+// IsBankName reports whether bank_accounts may list a name: it is well-formed and not built in.
+func IsBankName(name string) bool { return isBankSyntax(name) && !slices.Contains(bankNames, name) }
+
 // checkBankAccounts finds wrong names of the bank's own accounts.
 func (t *Topology) checkBankAccounts() []error {
 	var problems []error
@@ -50,7 +58,7 @@ func (t *Topology) checkBankAccounts() []error {
 	}
 	names := t.BankNames()
 	for i, name := range t.BankAccounts {
-		if own, ok := strings.CutPrefix(name, "@"); !ok || CheckName(own) != nil || BeginsWithDigit(own) {
+		if !isBankSyntax(name) {
 			problems = append(problems, fmt.Errorf("invalid name %q in bank_accounts: must be @ followed by a name, for example @salaries", name))
 		} else if slices.Index(names, name) < len(names)-len(t.BankAccounts)+i {
 			problems = append(problems, fmt.Errorf("account %s in bank_accounts is listed twice or is built in", name))

@@ -60,6 +60,7 @@ var rights = map[any]keys.Rights{
 	ledger.ChangeConfirmDecimals: keys.Operate,
 	ledger.ChangeRevoke:          keys.Operate,
 	ledger.ChangeLevel:           keys.Operate,
+	ledger.ChangeName:            keys.Operate,
 	ledger.ChangeBackup:          keys.Operate,
 
 	wire.AdminStatus:    keys.Read,

@@ -22,11 +22,14 @@ func (r *Replica) apply(e raftgroup.Entry) {
 			"Keep the data directory, and check whether a newer version of raftbank wrote it", e.Index, r.options.Shard, err))
 		return
 	}
-	opened := r.state.Genesis() != nil
+	opened, named := r.state.Genesis() != nil, len(r.state.BankAccounts())
 	results := r.state.ApplyEncoded(e.Index, e.Term, entry, e.Data)
 	if g := r.state.Genesis(); !opened && g != nil {
 		r.checkGenesis(g)
 		r.out.Event(raftgroup.LevelInfo, "bank opened", "index", e.Index, "term", raftgroup.Elections(e.Term))
+	}
+	if len(r.state.BankAccounts()) > named {
+		r.checkNames()
 	}
 	r.audits.see(r.Group.Now(), r.state.Withholding() != 0)
 	p := r.queue.take(e.Term, entry.Seq)

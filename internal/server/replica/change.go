@@ -12,14 +12,14 @@ const maxChanges = 1024
 
 // change takes what moves no money into the log. It may come twice.
 func (r *Replica) change(c call, m *wire.ChangeRequest) {
-	bytes, opens, level := 0, false, ledger.LevelFirst
+	opens, level := false, ledger.LevelFirst
 	var refused []ledger.TransferID
 	for i, change := range m.Changes {
 		if err := change.Check(); err != nil {
 			r.answers.status(c, wire.StatusBadRequest, fmt.Sprintf("change %d: %v", i, err))
 			return
 		}
-		bytes, opens = bytes+len(change)+64, opens || change.Kind() == ledger.ChangeOpen
+		opens = opens || change.Kind() == ledger.ChangeOpen
 		level = max(level, change.Level())
 		if id, _, ok := change.Refused(); ok {
 			refused = append(refused, id)
@@ -35,7 +35,7 @@ func (r *Replica) change(c call, m *wire.ChangeRequest) {
 	if refused != nil && !r.mayCancel(c, refused) {
 		return
 	}
-	r.queue.add(ledger.Command{Kind: ledger.CmdChange, Changes: m.Changes}, []waiter{{call: c, count: uint32(len(m.Changes)), some: true}}, bytes)
+	r.proposeChanges(m.Changes, []waiter{{call: c, count: uint32(len(m.Changes)), some: true}})
 }
 
 // atLevel refuses what the shard's log may not hold yet.

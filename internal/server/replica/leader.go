@@ -71,7 +71,7 @@ func (r *Replica) found() {
 	r.lead.founded = true
 	r.queue.add(ledger.Command{Kind: ledger.CmdGenesis, Genesis: r.genesis()}, nobody(1), 256)
 	changes := r.foundingChanges()
-	r.queue.add(ledger.Command{Kind: ledger.CmdChange, Changes: changes}, nobody(len(changes)), len(changes)*ledger.MaxChangeBytes)
+	r.proposeChanges(changes, nobody(len(changes)))
 }
 
 // stepDown answers everybody who waits: what was proposed may still be committed (LOST), the rest
@@ -114,12 +114,14 @@ func (r *Replica) genesis() *ledger.Genesis {
 	}
 }
 
-// checkGenesis compares the bank that was opened with this server's configuration.
+const genesisRemedy = "start the server with the configuration that the bank was created with, or check that --data-dir is correct"
+
+// checkGenesis compares the bank that was opened with this server's configuration, except for the
+// bank's own accounts (banknames.go).
 func (r *Replica) checkGenesis(g *ledger.Genesis) {
-	const remedy = "start the server with the configuration that the bank was created with, or check that --data-dir is correct"
 	say := func(what string, config, opened any) {
 		r.out.Fail(fmt.Errorf("the configuration says %s %v, but %s was created with %v: %s",
-			what, config, r.options.Shard, opened, remedy))
+			what, config, r.options.Shard, opened, genesisRemedy))
 	}
 	want := r.genesis()
 	switch {
@@ -133,7 +135,5 @@ func (r *Replica) checkGenesis(g *ledger.Genesis) {
 		say("opening balance", want.OpeningBalance, g.OpeningBalance)
 	case g.Currency != want.Currency:
 		say("currency", want.Currency, g.Currency)
-	case g.BankAccounts != want.BankAccounts:
-		say("number of bank-owned accounts", want.BankAccounts, g.BankAccounts)
 	}
 }

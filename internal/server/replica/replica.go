@@ -141,6 +141,7 @@ func New(o Options) (*Replica, error) {
 	r.settling.init()
 	if g := r.state.Genesis(); g != nil {
 		r.checkGenesis(g)
+		r.checkNames()
 	}
 	r.tellRevoked()
 	var err error
@@ -221,6 +222,7 @@ func (r *Replica) Persisted() Output {
 
 // gather returns what is to be done, with the answers of this turn.
 func (r *Replica) gather() Output {
+	r.checkNameCount()
 	r.flushAnswers()
 	return r.out.Take()
 }

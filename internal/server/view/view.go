@@ -303,6 +303,8 @@ func entryOf(row *ledger.Row) api.Entry {
 		e.ID, e.From, e.To, e.Amount, e.Currency = "", parent.String(), child.String(), "", ""
 	case row.Kind == ledger.RowGenesis:
 		e.ID, e.To = "", "all"
+	case row.Kind == ledger.RowName:
+		e.ID, e.From, e.Amount = "", "", ""
 	case row.Kind == ledger.RowOpen || row.Kind == ledger.RowSet:
 		e.ID, e.From = "", ""
 	case row.Kind == ledger.RowTombstone || row.Kind == ledger.RowErase:

@@ -108,6 +108,11 @@ func OpenLeft(paths []string, t *shard.Topology) (l *Left, err error) {
 func (l *Left) add(c *shard.Cluster, h history, given map[shard.ServerID]bool) error {
 	at := LeftCluster{Shard: c.Shard, Server: h.member.dir.Identity().Server, Path: h.member.path, Index: h.end.Index}
 	g, t := h.State.Genesis(), l.books.topology
+	if recorded := h.State.BankAccounts(); len(recorded) > 0 {
+		if err := shard.CompareBankAccounts(t.BankAccounts, recorded); err != nil {
+			return fmt.Errorf("%s: %w", at.Path, err)
+		}
+	}
 	if g == nil || !g.Map.Equal(t.Founding().Map()) || g.OpeningBalance != t.OpeningBalance || g.Currency != t.Currency || g.BankAccounts != len(t.BankNames()) {
 		return fmt.Errorf("%s was created with a different configuration: specify the bank's configuration with --config", at.Path)
 	}

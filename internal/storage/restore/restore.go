@@ -132,12 +132,12 @@ func sameBooks(was, is *shard.Topology) error {
 			lacking.Child, lacking.Parent, config.FormatSplit(lacking))
 	case !sameClusters(was, is):
 		return fmt.Errorf("the clusters in the configuration (%s) differ from those in the backup (%s): %s", is.Map(), was.Map(), remedy)
-	case was.OpeningBalance != is.OpeningBalance || was.Currency != is.Currency || !slices.Equal(was.BankNames(), is.BankNames()):
-		return fmt.Errorf("the opening balance, currency or bank-owned accounts in the configuration differ from those in the backup: %s", remedy)
+	case was.OpeningBalance != is.OpeningBalance || was.Currency != is.Currency:
+		return fmt.Errorf("the opening balance or currency in the configuration differs from that in the backup: %s", remedy)
 	case slices.ContainsFunc(was.Decimals, func(d shard.Decimals) bool { return !slices.Contains(is.Decimals, d) }):
 		return fmt.Errorf("[decimals] in the configuration differs from the backup, which would change the meaning of amounts: %s", remedy)
 	}
-	return nil
+	return shard.CompareBankAccounts(is.BankAccounts, was.BankAccounts)
 }
 
 // sameClusters reports whether two configurations place all accounts alike, on whichever servers.
@@ -256,6 +256,9 @@ func (b *books) server(path string, id datadir.Identity, g ledger.Genesis, s *ba
 	state.SetMarks(b.marks)
 	if err := b.restoreDecimals(state); err != nil {
 		return err
+	}
+	if !state.RestoreBankAccounts(b.topology.BankAccounts) {
+		return shard.CompareBankAccounts(b.topology.BankAccounts, state.BankAccounts())
 	}
 	if err := checkpoint(st); err != nil {
 		return err

@@ -94,6 +94,11 @@ func (b *books) work() error {
 		return err
 	}
 	for i := range p.Shards {
+		if recorded := replays[i].State().BankAccounts(); len(recorded) > 0 {
+			if err := shard.CompareBankAccounts(b.topology.BankAccounts, recorded); err != nil {
+				return fmt.Errorf("%s: %w", shard.ID(p.Shards[i].Shard), err)
+			}
+		}
 		votes[shard.ID(p.Shards[i].Shard)] = replays[i].Votes()
 		b.last, b.newest = max(b.last, replays[i].State().LastNumber()), max(b.newest, replays[i].State().TimeNs())
 		b.bookNs = max(b.bookNs, b.newest, p.Shards[i].BookNs)

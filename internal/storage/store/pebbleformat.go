@@ -14,6 +14,7 @@ var pebbleFormats = [ledger.Level + 1]pebble.FormatMajorVersion{
 	ledger.LevelFirst: pebble.FormatValueSeparation,
 	ledger.LevelMarks: pebble.FormatValueSeparation,
 	ledger.LevelFacts: pebble.FormatValueSeparation,
+	ledger.LevelNames: pebble.FormatValueSeparation,
 }
 
 // leveledTable is a Table whose files have a format that depends on the format level.

@@ -1,0 +1,67 @@
+package replica
+
+import (
+	"fmt"
+	"slices"
+
+	"raftbank/internal/core/ledger"
+	"raftbank/internal/core/shard"
+)
+
+// This file keeps the server's list bank_accounts and the log's in agreement (docs/PROTOCOL.md,
+// "Names of the bank's own accounts"). Clients compare their list with the server's when they connect.
+
+// proposeChanges queues changes for the log. If they raise the shard to ledger.LevelNames, this
+// server's names follow in the same command, so no shard is at that level without them.
+func (r *Replica) proposeChanges(changes []ledger.Change, waiters []waiter) {
+	if r.lacksNames() && slices.ContainsFunc(changes, raisesToNames) {
+		names := ledger.NameBankAccounts(r.options.Topology.BankAccounts)
+		changes, waiters = slices.Concat(changes, names), append(waiters, nobody(len(names))...)
+	}
+	bytes := 0
+	for _, change := range changes {
+		bytes += len(change) + 64
+	}
+	r.queue.add(ledger.Command{Kind: ledger.CmdChange, Changes: changes}, waiters, bytes)
+}
+
+func raisesToNames(c ledger.Change) bool {
+	level, ok := c.Raises()
+	return ok && level >= ledger.LevelNames
+}
+
+// lacksNames reports whether the configuration has names that the applied state has not confirmed.
+func (r *Replica) lacksNames() bool {
+	return len(r.state.BankAccounts()) < len(r.options.Topology.BankAccounts)
+}
+
+// checkNames stops the server if its configuration contradicts the recorded names.
+func (r *Replica) checkNames() {
+	if recorded := r.state.BankAccounts(); len(recorded) > 0 {
+		r.out.Fail(shard.CompareBankAccounts(r.options.Topology.BankAccounts, recorded))
+	}
+}
+
+// checkNameCount stops the server if its list has another length than the one in GENESIS. It waits
+// for the end of the replay, because the log may have the names, and checkNames can then show them.
+func (r *Replica) checkNameCount() {
+	g := r.state.Genesis()
+	if g == nil || len(r.state.BankAccounts()) > 0 {
+		return
+	}
+	const builtIn = int(shard.Exchange-shard.World) + 1
+	if configured := len(r.options.Topology.BankAccounts); g.BankAccounts != builtIn+configured && !r.Group.Replaying() {
+		r.out.Fail(fmt.Errorf("the number of names in bank_accounts is %d, but %s was created with %d. The list cannot change: %s",
+			configured, r.options.Shard, g.BankAccounts-builtIn, genesisRemedy))
+	}
+}
+
+// namesChecked answers BUSY while entries that a new leader has yet to apply may record other names
+// than its own. It would stop there, but the operations that it had proposed could still commit.
+func (r *Replica) namesChecked(c call) bool {
+	if r.lacksNames() && !r.Group.OwnTermApplied() {
+		r.busy(c, "the new leader is still applying its log")
+		return false
+	}
+	return true
+}

@@ -1,0 +1,84 @@
+package sim
+
+import (
+	"encoding/binary"
+	"errors"
+	"slices"
+
+	"raftbank/internal/core/ledger"
+	"raftbank/internal/core/shard"
+	"raftbank/internal/server/replica"
+)
+
+// In some seeds the bank has a list bank_accounts, and servers are restarted with that list sorted.
+// Such a server must stop before it accepts an operation or sends anything that follows from the
+// recorded names. Its next start has the right list again.
+
+// drawBankAccounts has a generator of its own: what the other parts of a plan draw does not change.
+func drawBankAccounts(o Options) []string {
+	if !o.may(faultReorder) || len(o.Faults) == 0 && !newRandom(o.Seed, "bank accounts").chance(1.0/8) {
+		return nil
+	}
+	return []string{"@tax", "@escrow", "@revenue:a-name-that-does-not-fit-into-one-record-of-text-at-all"}
+}
+
+// startingConfig returns the configuration with which a server starts this time. A list is only
+// sorted once the cluster has recorded it: before that, no server can know that it is wrong.
+func (s *server) startingConfig() *shard.Topology {
+	w := s.w
+	if len(w.plan.bankAccounts) == 0 || w.calm || w.plan.beyond || w.loss.kind != "" || w.now < w.nemesis.shieldUntil {
+		return s.config
+	}
+	if t := w.check.followed(s); t == nil || len(t.ref.bankNames) == 0 || !s.rng.chance(0.4) {
+		return s.config
+	}
+	sorted := *s.config
+	sorted.BankAccounts, s.reordered = slices.Sorted(slices.Values(sorted.BankAccounts)), true
+	w.struck(faultReorder)
+	w.say(s.name(), "has bank_accounts in another order")
+	return &sorted
+}
+
+// refusesNames reports whether an error is the right answer to a sorted list.
+func (s *server) refusesNames(err error) bool {
+	return s.reordered && errors.Is(err, shard.ErrOtherBankAccounts)
+}
+
+// keepsToTheNames checks a server with a sorted list before its output leaves.
+func (k *checker) keepsToTheNames(s *server, out *replica.Output) {
+	if !s.reordered {
+		return
+	}
+	if counters := s.machine.Group.Counters; counters["transfers"]+counters["prepares"] > 0 {
+		k.w.fail(CheckModel, "%s has accepted an operation, though its bank_accounts are in another order", s.name())
+	}
+	if out.Fatal == nil && len(s.machine.State().BankAccounts()) > 0 {
+		k.w.fail(CheckModel, "%s keeps running, though it has applied other names than those of its configuration", s.name())
+	}
+}
+
+// namesAreRight checks the names of a server that is at the end of its log.
+func (k *checker) namesAreRight(t *shardTruth, s *server) {
+	var want []string
+	if t.ref.level >= ledger.LevelNames {
+		want = k.w.plan.bankAccounts
+	}
+	if got := s.machine.State().BankAccounts(); !slices.Equal(got, want) {
+		k.w.fail(CheckModel, "%s has recorded the names %q at format level %d, want %q", s.name(), got, t.ref.level, want)
+	}
+}
+
+// nameAccount is the reference for ChangeName.
+func (s *refShard) nameAccount(c ledger.Change) verdict {
+	i, name := int(shard.Account(binary.LittleEndian.Uint64(c[1:]))-shard.Exchange-1), string(c[9:])
+	switch {
+	case s.level < ledger.LevelNames:
+		return verdict{code: ledger.ResultNoEffect, reason: ledger.ReasonSettings}
+	case i == len(s.bankNames):
+		s.bankNames = append(s.bankNames, name)
+		s.rows += uint64(len(ledger.Operation{ledger.Record{}}.WithText(name)))
+	case s.bankNames[i] != name:
+		return verdict{code: ledger.ResultConflict, reason: ledger.ReasonSettings}
+	}
+	return verdict{code: ledger.ResultChanged}
+}
