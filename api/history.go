@@ -74,7 +74,7 @@ type Entry struct {
 	Index    uint64 `json:"index"`
 	Position uint32 `json:"position"` // of the row in its entry
 	Term     uint64 `json:"term"`
-	Kind     string `json:"kind"`            // genesis, intra, prepare, commit, abort, tombstone, hold, hold-extend, hold-end, open, set, split, handover, moved
+	Kind     string `json:"kind"`            // genesis, intra, prepare, commit, abort, tombstone, hold, hold-extend, hold-end, open, set, split, handover, moved, name
 	Later    bool   `json:"later,omitempty"` // the row goes on with the transfer of the row before
 	ID       string `json:"id"`
 	From     string `json:"from"`

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"strings"
 
+	"raftbank/internal/client/session"
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
 )
@@ -23,6 +24,8 @@ func (c *Client) Upgrade(ctx context.Context) (Upgrade, error) {
 //
 // The upgrade from 0.2.0 also records the decimal places of the bank's currencies. If the configurations
 // disagree about them, nothing is changed and the usage error lists them: decide with FinishUpgradeWith.
+// The upgrade to format level 3 permanently records the list bank_accounts, which must be the same
+// for this client and every server.
 // Errors: ErrClosed, *Error: it names the servers that are old or silent, or the clusters that cannot be told yet.
 func (c *Client) FinishUpgrade(ctx context.Context) (Upgrade, error) {
 	return c.FinishUpgradeWith(ctx, UpgradeOptions{})
@@ -62,7 +65,7 @@ func (c *Client) raiseLevel(ctx context.Context, o UpgradeOptions) (Upgrade, err
 			return u, err
 		}
 	}
-	if lack, err := c.changeAll(ctx, ledger.RaiseLevel(u.Level)); err != nil {
+	if lack, err := c.raiseClusters(ctx, u.Level); err != nil {
 		if e := (*Error)(nil); len(lack) > 0 && errors.As(err, &e) {
 			return u, &Error{Code: e.Code, Cause: e.Cause, Phase: "upgrade", Retryable: true, Hint: finishUpgrade,
 				Message: fmt.Sprintf("the upgrade is not finished, because it has not reached %s: %s", strings.Join(lack, " and "), e.Message)}
@@ -79,6 +82,22 @@ func (c *Client) raiseLevel(ctx context.Context, o UpgradeOptions) (Upgrade, err
 		}
 		delete(u.Decimals, "") // the unnamed currency
 	}
+	if u.Level >= ledger.LevelNames { // the handshakes have shown that these are the leaders' names
+		u.BankAccounts = c.topology.BankNames()
+	}
 	u.Behind, u.Next = nil, ""
 	return u, nil
+}
+
+// raiseClusters raises the first cluster, and then all others. Leaders record the names of the bank's
+// own accounts with the level, so the first cluster decides between runs whose names differ.
+func (c *Client) raiseClusters(ctx context.Context, level uint32) (lack []string, err error) {
+	first := c.topology.Clusters[0].Shard
+	if _, err := c.change(ctx, session.Call{Shard: first}, ledger.RaiseLevel(level)); err != nil {
+		if e := (*Error)(nil); errors.As(err, &e) && e.Retryable {
+			lack = []string{first.String()}
+		}
+		return lack, err
+	}
+	return c.changeAll(ctx, ledger.RaiseLevel(level))
 }

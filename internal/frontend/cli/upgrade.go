@@ -32,7 +32,9 @@ func newUpgradeCmd(a *App) *cobra.Command {
 			"respond). It is safe to run the command again, for example after an interruption.\n\n"+
 			"The upgrade from 0.2.0 also records the decimal places of every currency, permanently. If the [decimals] "+
 			"tables of the servers and of this command disagree, it changes nothing, lists the currencies, and exits "+
-			"with code 2. Decide them with --decimals.",
+			"with code 2. Decide them with --decimals.\n\n"+
+			"The upgrade to format level 3 records the list bank_accounts, permanently, and prints the names of the "+
+			"bank's own accounts. Every server must have the same list as this command.",
 		func(ctx context.Context, _ []string) error {
 			o := client.UpgradeOptions{Decimals: map[client.Currency]int{}}
 			for code, digits := range decimals {
@@ -67,6 +69,9 @@ func (a *App) runUpgrade(ctx context.Context, call func(bank, context.Context) (
 		}
 		if len(recorded) > 0 {
 			a.notef("Recorded decimal places: %s", strings.Join(recorded, ", "))
+		}
+		if len(u.BankAccounts) > 0 {
+			a.notef("Recorded names of the bank's own accounts, in order: %s", strings.Join(u.BankAccounts, ", "))
 		}
 		switch {
 		case err != nil:
