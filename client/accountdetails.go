@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"raftbank/internal/client/conn"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/wire"
 )
@@ -152,7 +153,7 @@ func (c *Client) changeRows(ctx context.Context, a Account, q ChangesQuery) ([]c
 		return nil, badCursor(q.After)
 	}
 	request := &wire.QueryRequest{Kind: wire.QueryAccountChanges, Account: shard.Account(a), Cursor: q.After, Limit: uint32(min(max(q.Limit, 0), maxAccountsPage))}
-	switch page, err := askQuery[changePage](ctx, c, home, 0, request); {
+	switch page, err := conn.Query[changePage](ctx, c.view, home, 0, request); {
 	case err != nil:
 		return nil, needsLevel(err, "the list of an account's changes")
 	case page.Indexing:

@@ -5,9 +5,9 @@ import (
 	"context"
 	"slices"
 	"strings"
-	"sync"
 	"time"
 
+	"raftbank/internal/client/conn"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/wire"
 )
@@ -122,13 +122,10 @@ func (c *Client) clustersWith(q *AccountQuery) (clusters []shard.ID) {
 // mergedPage sends a request to some clusters and merges their pages. The result ends at the first
 // name at which one of them stopped, since that cluster may have further accounts after it.
 func (c *Client) mergedPage(ctx context.Context, clusters []shard.ID, request wire.QueryRequest) (merged accountPage, err error) {
-	pages, errs := make([]*accountPage, len(clusters)), make([]error, len(clusters))
-	var wg sync.WaitGroup
-	for i, s := range clusters {
+	pages, errs := conn.Gather(ctx, clusters, func(ctx context.Context, s shard.ID) (*accountPage, error) {
 		own := request
-		wg.Go(func() { pages[i], errs[i] = c.askAccounts(ctx, s, &own) })
-	}
-	wg.Wait()
+		return c.askAccounts(ctx, s, &own)
+	})
 	if err := cmp.Or(errs...); err != nil {
 		return merged, err
 	}

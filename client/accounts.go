@@ -8,6 +8,7 @@ import (
 	"slices"
 	"sync"
 
+	"raftbank/internal/client/conn"
 	"raftbank/internal/client/session"
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
@@ -216,7 +217,7 @@ func (c *Client) openSome(ctx context.Context, openings []Opening, all []ledger.
 	for i, at := range places {
 		changes[i], withMetadata = all[at], withMetadata || all[at].Kind() == ledger.ChangeOpenWithMetadata
 	}
-	results, err := c.changes(ctx, session.Call{Shard: c.homeOf(openings[places[0]].Name)}, changes)
+	results, err := c.view.Changes(ctx, session.Call{Shard: c.homeOf(openings[places[0]].Name)}, changes)
 	if withMetadata {
 		err = needsLevel(err, "account metadata")
 	}
@@ -243,16 +244,16 @@ func (c *Client) otherSettings(ctx context.Context, res *wire.Result, o *Opening
 			Message: fmt.Sprintf("cannot open account %s: a name may begin with a digit only after the bank's upgrade is finished (%s)", o.Name, finishUpgrade)}
 	}
 	if res.Reason == ledger.ReasonFull {
-		return refusedChange(res, "cannot open account %s: %s has reached the limit of %d accounts", o.Name, c.homeOf(o.Name), shard.MaxAccounts)
+		return conn.RefusedChange(res, "cannot open account %s: %s has reached the limit of %d accounts", o.Name, c.homeOf(o.Name), shard.MaxAccounts)
 	}
 	there, err := c.Describe(ctx, Account(res.Account))
 	if err != nil || len(there) != 1 || there[0].Name != o.Name {
-		return refusedChange(res, "account %s already exists with a different currency or credit line", o.Name)
+		return conn.RefusedChange(res, "account %s already exists with a different currency or credit line", o.Name)
 	}
 	if a := &there[0]; a.Currency != string(o.Currency) {
-		return refusedChange(res, "account %s already exists with currency %q, not %q. The currency cannot be changed; open an account with another name", o.Name, a.Currency, o.Currency)
+		return conn.RefusedChange(res, "account %s already exists with currency %q, not %q. The currency cannot be changed; open an account with another name", o.Name, a.Currency, o.Currency)
 	}
-	return refusedChange(res, "account %s already exists with a different credit line. To change it: raftbank account set %s --credit-line AMT", o.Name, o.Name)
+	return conn.RefusedChange(res, "account %s already exists with a different credit line. To change it: raftbank account set %s --credit-line AMT", o.Name, o.Name)
 }
 
 // homeOf returns the shard of a name.
@@ -293,7 +294,7 @@ func (c *Client) changeAccount(ctx context.Context, a Account, v Settings) error
 	if err != nil {
 		return err
 	}
-	res, err := c.change(ctx, session.Call{Shard: s}, ledger.Settings{
+	res, err := c.view.Change(ctx, session.Call{Shard: s}, ledger.Settings{
 		Account: shard.Account(a), Version: v.Version, CreditLine: ledger.Amount(v.CreditLine), State: state,
 		SetsMetadata: v.Metadata != nil, Metadata: metadata,
 	}.Change())
@@ -311,22 +312,17 @@ func (c *Client) changeAccount(ctx context.Context, a Account, v Settings) error
 			return err
 		}
 	case res.Reason == ledger.ReasonNotEmpty:
-		return refusedChange(res, "account %s cannot be closed: it has a non-zero balance, a hold or a pending transfer", c.Names(ctx, a)[a])
+		return conn.RefusedChange(res, "account %s cannot be closed: it has a non-zero balance, a hold or a pending transfer", c.Names(ctx, a)[a])
 	case res.Reason == ledger.ReasonAccountClosed:
-		return refusedChange(res, "account %s is permanently closed", c.Names(ctx, a)[a])
+		return conn.RefusedChange(res, "account %s is permanently closed", c.Names(ctx, a)[a])
 	}
-	return refusedChange(res, "%s is not at version %d: it may have been changed concurrently. Read it again and retry", accountText(a.String()), v.Version)
-}
-
-// refusedChange is the error of a change that the bank refused.
-func refusedChange(res *wire.Result, format string, args ...any) *Error {
-	return &Error{Code: CodeRefused, Phase: "change", Reason: reasonOf(res.Reason), Account: Account(res.Account), Message: fmt.Sprintf(format, args...)}
+	return conn.RefusedChange(res, "%s is not at version %d: it may have been changed concurrently. Read it again and retry", accountText(a.String()), v.Version)
 }
 
 // askAccounts asks a cluster for accounts, and remembers them.
 func (c *Client) askAccounts(ctx context.Context, s shard.ID, q *wire.QueryRequest) (*accountPage, error) {
 	q.Kind = wire.QueryAccounts
-	page, err := askQuery[accountPage](ctx, c, s, 0, q)
+	page, err := conn.Query[accountPage](ctx, c.view, s, 0, q)
 	if err != nil {
 		return nil, err
 	}

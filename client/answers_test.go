@@ -40,22 +40,3 @@ func compareJSON(t *testing.T, path string, server, client reflect.Type) {
 		}
 	}
 }
-
-// TestSilent: a refusal explains more than a cluster that is down.
-func TestSilent(t *testing.T) {
-	bank := smallTopology()
-	of := func(cluster int, err error) answers[int] {
-		return answers[int]{&bank.Clusters[cluster], []answer[int]{{err: err}, {err: ErrUnavailable}}}
-	}
-	for _, x := range []struct {
-		first, second error
-		want          string
-	}{
-		{nil, nil, ""}, {nil, ErrUnavailable, CodeUnavailable}, {ErrUnavailable, ErrUnauthorised, CodeUnauthorised}, {nil, ErrUnauthorised, CodeUnauthorised},
-	} {
-		got := silent([]answers[int]{of(0, x.first), of(1, x.second)}, "status")
-		if (got == nil) != (x.want == "") || got != nil && got.Code != x.want {
-			t.Errorf("%v, %v: got %v, want %q", x.first, x.second, got, x.want)
-		}
-	}
-}

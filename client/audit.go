@@ -7,6 +7,7 @@ import (
 	"math/big"
 	"time"
 
+	"raftbank/internal/client/conn"
 	"raftbank/internal/client/session"
 	"raftbank/internal/core/wire"
 )
@@ -25,14 +26,14 @@ const phaseAudit = "audit"
 // Errors: ErrClosed.
 func (c *Client) Audit(ctx context.Context) (Audit, error) {
 	start := time.Now()
-	r, err := c.do(ctx, &call{asks: &wire.AuditRequest{}, begin: func(e *session.Engine, _ *call) session.OpID { return e.Audit() }})
+	r, err := c.view.Do(ctx, &conn.Call{Asks: &wire.AuditRequest{}, Begin: func(e *session.Engine) session.OpID { return e.Audit() }})
 	if err != nil {
 		return Audit{}, err
 	}
 	var out Audit
 	if r.Audit != nil {
-		c.dropIfBehind() // inside follow, the cut must be of the view's shards
-		out = c.viewAt(c.latest().topology.At(r.Audit.Version)).judgeAudit(r.Audit)
+		c.view.DropIfBehind() // inside follow, the cut must be of the view's shards
+		out = (&Client{topology: c.latest().topology.At(r.Audit.Version)}).judgeAudit(r.Audit)
 	} else {
 		out = Audit{Error: c.noCut(ctx, r)}
 	}
@@ -48,7 +49,7 @@ func (c *Client) Audit(ctx context.Context) (Audit, error) {
 
 // noCut says why an audit came to nothing, and what to do.
 func (c *Client) noCut(ctx context.Context, r *session.Result) *Error {
-	e := c.unavailable(r, phaseAudit)
+	e := c.view.Unavailable(r, phaseAudit)
 	what := "the audit could not take a consistent snapshot: "
 	if ctx.Err() != nil {
 		what = "the audit was cancelled or timed out: "

@@ -11,6 +11,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"raftbank/internal/client/conn"
 	"raftbank/internal/client/session"
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
@@ -51,7 +52,7 @@ func (c *Client) Backup(ctx context.Context, dir string, o BackupOptions) (Backu
 	case a.Error != nil:
 		return Backup{}, a.Error
 	}
-	p := backup.Point{Raftbank: o.Version, Bank: bank, Open: c.token == nil, Time: now, Cut: a.Epoch}
+	p := backup.Point{Raftbank: o.Version, Bank: bank, Open: c.view.Options.Claims == nil, Time: now, Cut: a.Epoch}
 	var topology shard.Topology
 	if err := c.following(func(c *Client) (err error) {
 		p.Decimals, topology, err = c.decimalsForBackup(ctx) // after the cut, so that it has every currency before it
@@ -79,7 +80,7 @@ func (c *Client) Backup(ctx context.Context, dir string, o BackupOptions) (Backu
 	if err := backup.Add(dir, p); err != nil {
 		return out, diskError(err)
 	}
-	lack, err := c.changeAll(ctx, ledger.Backup{Cut: a.Epoch, TimeNs: now.UnixNano()}.Change())
+	lack, err := c.view.ChangeAll(ctx, ledger.Backup{Cut: a.Epoch, TimeNs: now.UnixNano()}.Change())
 	out.Noted = err == nil && len(lack) == 0 // the backup is as good without
 	return out, nil
 }
@@ -90,16 +91,15 @@ func (c *Client) bankID(ctx context.Context) (string, error) {
 	defer cancel()
 	var last error
 	for _, s := range c.latest().topology.Servers() {
-		nc, hello, err := c.o.dial(ctx, s.Addr)
+		hello, err := c.view.Options.Hello(ctx, s.Addr)
 		if err != nil {
 			last = err
 			continue
 		}
-		_ = nc.Close() // it was only to say hello
 		return hex.EncodeToString(hello.Bank[:]), nil
 	}
-	if refused := turnedAway(last); refused != nil {
-		return "", unauthorised(refused.Error(), phaseBackup)
+	if refused := conn.TurnedAway(last); refused != nil {
+		return "", conn.Unauthorised(refused.Error(), phaseBackup)
 	}
 	return "", &Error{Code: CodeUnavailable, Phase: phaseBackup, Message: fmt.Sprintf("no server answers: %v", last), Retryable: true}
 }
@@ -251,7 +251,7 @@ func (r *rowCopy) ask(ctx context.Context, first, n uint64) ([]byte, error) {
 		for i, s := range r.servers {
 			q := &wire.QueryRequest{Kind: wire.QueryRows, Cursor: strconv.FormatUint(first, 10), Limit: uint32(n)}
 			res, err := follow(r.c, func(c *Client) (*session.Result, error) { // a split changes no row
-				return c.ask(ctx, session.Call{Shard: shard.ID(r.shard.Shard), Server: s, Ticks: surveyTicks, Build: func(h wire.Header) wire.Message {
+				return c.view.Ask(ctx, session.Call{Shard: shard.ID(r.shard.Shard), Server: s, Ticks: conn.SurveyTicks, Build: func(h wire.Header) wire.Message {
 					m := *q
 					m.Header = h
 					return &m
@@ -260,7 +260,7 @@ func (r *rowCopy) ask(ctx context.Context, first, n uint64) ([]byte, error) {
 			switch {
 			case ctx.Err() != nil:
 				return nil, ctx.Err()
-			case errors.Is(err, ErrClosed) || usageOf(err) != nil:
+			case errors.Is(err, ErrClosed) || conn.UsageOf(err) != nil:
 				return nil, err
 			case err != nil:
 				last = err

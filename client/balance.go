@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"sync"
 
+	"raftbank/internal/client/conn"
 	"raftbank/internal/client/session"
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
@@ -99,8 +100,8 @@ func (c *Client) balanceAt(ctx context.Context, s int, a Account) (AccountBalanc
 	if _, ok := c.routes.Shard(shard.Account(a)); !ok {
 		return AccountBalance{Account: a}, c.noAccount(a)
 	}
-	_, _ = c.findServer(ctx, s) // for a server of a new cluster; the request reports an unknown one
-	b, err := c.balance(ctx, session.Call{Server: shard.ServerID(s), Ticks: surveyTicks}, a)
+	_, _ = c.view.FindServer(ctx, s) // for a server of a new cluster; the request reports an unknown one
+	b, err := c.balance(ctx, session.Call{Server: shard.ServerID(s), Ticks: conn.SurveyTicks}, a)
 	if err == nil && !b.Exists { // its sums are no answer
 		return b, &Error{Code: CodeRefused, Phase: "read", Message: fmt.Sprintf("server %d does not hold account %s", s, a)}
 	}
@@ -112,7 +113,7 @@ func (c *Client) balance(ctx context.Context, q session.Call, a Account) (Accoun
 	q.Build = func(h wire.Header) wire.Message {
 		return &wire.BalanceRequest{Header: h, Strong: q.Server == 0, Accounts: []shard.Account{shard.Account(a)}}
 	}
-	r, err := c.ask(ctx, q, "read")
+	r, err := c.view.Ask(ctx, q, "read")
 	if err != nil {
 		return AccountBalance{Account: a}, err
 	}

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"raftbank/internal/client/conn"
 	"raftbank/internal/client/session"
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/txn"
@@ -160,7 +161,7 @@ func (b *batch) do(ctx context.Context) error {
 	if len(b.ended) == 0 {
 		return nil
 	}
-	_, err := b.c.do(ctx, &call{batch: b, begin: func(e *session.Engine, _ *call) session.OpID {
+	_, err := b.c.view.Do(ctx, &conn.Call{Batch: b, Begin: func(e *session.Engine) session.OpID {
 		if b.ops != nil {
 			return e.TransferOperations(b.ops)
 		}
@@ -169,8 +170,14 @@ func (b *batch) do(ctx context.Context) error {
 	return err
 }
 
-// committed takes transfers that committed together.
-func (b *batch) committed(c *session.Committed, latency time.Duration) {
+// Len implements conn.Batch.
+func (b *batch) Len() int { return len(b.ended) }
+
+// Records implements conn.Batch.
+func (b *batch) Records() []ledger.Record { return b.records }
+
+// Committed implements conn.Batch.
+func (b *batch) Committed(c *session.Committed, latency time.Duration) {
 	if b.results == nil {
 		b.tally.count(kindWhen(c.Cross), int(c.Count), latency)
 	}
@@ -184,8 +191,8 @@ func (b *batch) committed(c *session.Committed, latency time.Duration) {
 	}
 }
 
-// answer takes one result.
-func (b *batch) answer(at uint32, r *session.Result, latency time.Duration) {
+// Answer implements conn.Batch.
+func (b *batch) Answer(at uint32, r *session.Result, latency time.Duration) {
 	b.ended[at] = true
 	if b.results == nil && r.Decision == txn.DecidedCommitted {
 		b.tally.count(kindWhen(r.Cross), 1, latency)
@@ -219,12 +226,12 @@ func (t *Tally) count(k Kind, n int, latency time.Duration) {
 	t.Committed = append(t.Committed, Commits{Kind: k, Count: n, Latency: latency})
 }
 
-// end ends what is open with one result.
-func (b *batch) end(r *session.Result, latency time.Duration) {
+// End implements conn.Batch.
+func (b *batch) End(r *session.Result, latency time.Duration) {
 	for at := range b.ended {
 		if !b.ended[at] {
 			r.Operation = b.operation(at)
-			b.answer(uint32(at), r, latency)
+			b.Answer(uint32(at), r, latency)
 		}
 	}
 }

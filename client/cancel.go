@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"time"
 
+	"raftbank/internal/client/conn"
 	"raftbank/internal/client/session"
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/wire"
@@ -50,7 +51,7 @@ func (c *Client) cancel(ctx context.Context, id ID, why ledger.Reason) (Result, 
 		// cluster may know the second one, or get it yet.
 		if err == nil && res.Outcome == Aborted && res.Transfer.From != 0 {
 			all, why := follow(c, func(c *Client) (bool, error) { return c.ruleOut(ctx, id) })
-			if why == nil && !all && try < cancelTries && pause(ctx, cancelPause) {
+			if why == nil && !all && try < cancelTries && conn.Pause(ctx, cancelPause) {
 				continue
 			}
 			if errors.Is(why, ErrClosed) {
@@ -100,14 +101,4 @@ func notRuledOut(found *Result, why error) Result {
 		out.Shard, out.Cause, out.Detail = e.Shard, e.Cause, "a transfer with this id is aborted, but another one with the same id may exist: "+e.Message
 	}
 	return out
-}
-
-// pause waits; false: the context has ended.
-func pause(ctx context.Context, d time.Duration) bool {
-	select {
-	case <-time.After(d):
-		return true
-	case <-ctx.Done():
-		return false
-	}
 }

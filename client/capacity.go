@@ -3,6 +3,8 @@ package client
 import (
 	"context"
 	"time"
+
+	"raftbank/internal/client/conn"
 )
 
 // loadWindow is for how long Capacity measures the load.
@@ -16,7 +18,7 @@ func (c *Client) Capacity(ctx context.Context) (Capacity, error) {
 	if err != nil {
 		return Capacity{}, err
 	}
-	if before.Error == nil && !pause(ctx, loadWindow-time.Since(began)) {
+	if before.Error == nil && !conn.Pause(ctx, loadWindow-time.Since(began)) {
 		return Capacity{}, &Error{Code: CodeUnavailable, Phase: phaseGrow, Retryable: true, Message: "interrupted while measuring the load"}
 	}
 	elapsed := time.Since(began) // between the two requests, since a silent server delays only the result

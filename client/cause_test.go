@@ -4,9 +4,6 @@ import (
 	"errors"
 	"strings"
 	"testing"
-
-	"raftbank/internal/client/session"
-	"raftbank/internal/core/wire"
 )
 
 // TestWordsDecideNothing: an error is classified by its cause, whatever its text says. A text may
@@ -38,12 +35,7 @@ func TestInputIsNoCause(t *testing.T) {
 }
 
 func TestStatusHasCauses(t *testing.T) {
-	waiting := &session.Result{Server: 1, Reply: &wire.Reply{Status: wire.StatusNotReady, Text: "server 1 waits to hear from server 2, 3 of C1"}}
-	var s ServerStatus
-	if explainStatus(&s, refusal(waiting, ""), failureDetail(waiting)); s.Cause != CauseNotServing || s.Detail != "server 1 is waiting for servers 2 and 3 of C1" {
-		t.Errorf("a waiting server: %+v", s)
-	}
-	s = ServerStatus{Server: 2, Up: true, Note: "lost data: entry 7"}
+	s := ServerStatus{Server: 2, Up: true, Note: "lost data: entry 7"}
 	if explainStatus(&s, nil, ""); s.Cause != "" || s.Detail != "server 2 reports: lost data: entry 7" {
 		t.Errorf("a server with the alarm: %+v", s)
 	}

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"time"
 
+	"raftbank/internal/client/conn"
 	"raftbank/internal/core/wire"
 )
 
@@ -89,29 +90,29 @@ type shardPass struct {
 }
 
 func (c *Client) checkPass(ctx context.Context) (*pass, error) {
-	all, err := survey[ServerCheck](ctx, c, wire.AdminCheck, nil)
+	all, err := conn.Survey[ServerCheck](ctx, c.view, wire.AdminCheck, nil)
 	if err != nil {
 		return nil, err
 	}
-	p := &pass{silent: silent(all, wire.AdminCheck), currency: c.topology.Currency.String()}
+	p := &pass{silent: conn.Silent(all, wire.AdminCheck), currency: c.topology.Currency.String()}
 	for _, cluster := range all {
 		s := shardPass{check: ShardCheck{Shard: int(cluster.Shard), Cluster: cluster.Shard.String(), Totals: []Total{}}}
-		for _, a := range cluster.servers {
-			v := a.value
-			v.Server, v.Shard, v.Up = int(a.server.ID), int(cluster.Shard), a.err == nil
+		for _, a := range cluster.Servers {
+			v := a.Value
+			v.Server, v.Shard, v.Up = int(a.Server.ID), int(cluster.Shard), a.Err == nil
 			if v.Up {
 				s.up++
 			} else {
 				p.down++
 			}
-			if e := usageOf(a.err); e != nil {
+			if e := conn.UsageOf(a.Err); e != nil {
 				p.unfit = e
 			}
 			s.check.Servers = append(s.check.Servers, v)
 		}
 		s.inspect()
 		c.addCheckSums(&s.check)
-		p.minority = p.minority || s.up <= len(cluster.servers)/2
+		p.minority = p.minority || s.up <= len(cluster.Servers)/2
 		p.shards = append(p.shards, s)
 	}
 	return p, nil

@@ -10,6 +10,7 @@ import (
 	"strconv"
 	"strings"
 
+	"raftbank/internal/client/conn"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/wire"
 )
@@ -47,14 +48,14 @@ func (c *Client) closingStep(ctx context.Context, epoch uint32, at closingCursor
 	return followPage(c, func(c *Client) ([]AccountInfo, closingCursor, error) {
 		cluster, position, ok := at.place(c.routes, epoch)
 		if !ok {
-			c.refresh(ctx) // the cursor may be from a newer table
+			c.view.Refresh(ctx) // the cursor may be from a newer table
 			return nil, at, badClosingCursor(at.String(), epoch)
 		}
 		q, start := wire.QueryRequest{Kind: wire.QueryClosing, Limit: uint32(limit), Cursor: position}, fmt.Sprint(epoch)
-		page, err := askQuery[accountPage](ctx, c, cluster, 0, &q)
+		page, err := conn.Query[accountPage](ctx, c.view, cluster, 0, &q)
 		if errors.Is(err, ErrRefused) && position != start { // either the audit or the position is unknown
 			q.Limit, q.Cursor = 1, start
-			if _, err = askQuery[accountPage](ctx, c, cluster, 0, &q); err == nil {
+			if _, err = conn.Query[accountPage](ctx, c.view, cluster, 0, &q); err == nil {
 				err = badClosingCursor(at.String(), epoch)
 			}
 		}
@@ -66,21 +67,15 @@ func (c *Client) closingStep(ctx context.Context, epoch uint32, at closingCursor
 // bankClosing returns the bank's own accounts at an audit's cut, added up over all clusters.
 func (c *Client) bankClosing(ctx context.Context, epoch uint32) ([]AccountInfo, error) {
 	return follow(c, func(c *Client) ([]AccountInfo, error) {
-		own := bankSums{}
-		for i := range c.topology.Clusters {
+		return c.sumShares(ctx, func(ctx context.Context, cluster shard.Cluster) (shares []AccountInfo, err error) {
 			q := wire.QueryRequest{Kind: wire.QueryClosing, Limit: closingPage, Cursor: fmt.Sprint(epoch), Text: wire.BankOnly}
-			for q.Cursor != "" {
-				page, err := askQuery[accountPage](ctx, c, c.topology.Clusters[i].Shard, 0, &q)
-				if err != nil {
-					return nil, err
-				}
-				for _, share := range page.Accounts {
-					own.take(share)
-				}
-				q.Cursor = page.Next
+			for q.Cursor != "" && err == nil {
+				var page accountPage
+				page, err = conn.Query[accountPage](ctx, c.view, cluster.Shard, 0, &q)
+				shares, q.Cursor = append(shares, page.Accounts...), page.Next
 			}
-		}
-		return own.accounts(c), nil
+			return shares, err
+		})
 	})
 }
 
@@ -132,15 +127,21 @@ func (c *Client) BankAccount(ctx context.Context, a Account) ([]AccountInfo, err
 }
 
 func (c *Client) bankAccount(ctx context.Context, a Account) ([]AccountInfo, error) {
+	return c.sumShares(ctx, func(ctx context.Context, cluster shard.Cluster) ([]AccountInfo, error) {
+		page, err := conn.Query[accountPage](ctx, c.view, cluster.Shard, 0, &wire.QueryRequest{Kind: wire.QueryAccounts, Accounts: []shard.Account{shard.Account(a)}})
+		return page.Accounts, err
+	})
+}
+
+// sumShares reads every cluster's shares of the bank's own accounts, and adds them up.
+func (c *Client) sumShares(ctx context.Context, read func(context.Context, shard.Cluster) ([]AccountInfo, error)) ([]AccountInfo, error) {
+	shares, errs := conn.Gather(ctx, c.topology.Clusters, read)
+	if err := cmp.Or(errs...); err != nil {
+		return nil, err
+	}
 	own := bankSums{}
-	for i := range c.topology.Clusters {
-		page, err := askQuery[accountPage](ctx, c, c.topology.Clusters[i].Shard, 0, &wire.QueryRequest{Kind: wire.QueryAccounts, Accounts: []shard.Account{shard.Account(a)}})
-		if err != nil {
-			return nil, err
-		}
-		for _, part := range page.Accounts {
-			own.take(part)
-		}
+	for _, share := range slices.Concat(shares...) {
+		own.take(share)
 	}
 	return own.accounts(c), nil
 }

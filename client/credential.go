@@ -8,6 +8,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"raftbank/internal/client/conn"
 	"raftbank/internal/core/wire"
 	"raftbank/internal/network/keys"
 )
@@ -45,9 +46,9 @@ func NewCredential(token string) (*Credential, error) {
 // WithCredential returns options that take their token from c instead of the field Token.
 func (o Options) WithCredential(c *Credential) Options {
 	o.Token, o.credential = c.Token(), c
-	o.dial = func(ctx context.Context, addr string) (conn, wire.HelloReply, error) {
+	o.dial = func(ctx context.Context, addr string) (conn.Link, wire.HelloReply, error) {
 		p := c.current.Load()
-		return p.dial(ctx, addr, dialWith(p.text))
+		return p.dial(ctx, addr, conn.DialWith(p.text))
 	}
 	return o
 }
@@ -59,7 +60,7 @@ func (c *Credential) Replace(token string) error {
 	token = keys.Clean(token)
 	claims, err := keys.Unproven(token)
 	if err != nil {
-		return unauthorised(notAuthorised+err.Error(), "open")
+		return conn.Unauthorised(conn.NotAuthorised+err.Error(), "open")
 	}
 	old := c.current.Swap(&presented{text: token, claims: claims, conns: map[*presentedConn]struct{}{}, answers: map[string]error{}})
 	if old == nil {
@@ -95,13 +96,13 @@ func (c *Credential) Refused() error {
 }
 
 // dial connects, and records the server's response to the token.
-func (p *presented) dial(ctx context.Context, addr string, dial dialFunc) (conn, wire.HelloReply, error) {
+func (p *presented) dial(ctx context.Context, addr string, dial conn.DialFunc) (conn.Link, wire.HelloReply, error) {
 	nc, hello, err := dial(ctx, addr)
 	p.record(addr, err)
 	if err != nil {
 		return nil, hello, err
 	}
-	tracked := &presentedConn{conn: nc, token: p}
+	tracked := &presentedConn{Link: nc, token: p}
 	p.mu.Lock()
 	p.conns[tracked] = struct{}{}
 	replaced := p.replaced
@@ -117,7 +118,7 @@ func (p *presented) dial(ctx context.Context, addr string, dial dialFunc) (conn,
 func (p *presented) record(addr string, err error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if why := turnedAway(err); err == nil || why != nil {
+	if why := conn.TurnedAway(err); err == nil || why != nil {
 		p.answers[addr] = why
 	} else if p.answers[addr] == nil { // an unreachable server no longer vouches for the token
 		delete(p.answers, addr)
@@ -128,21 +129,21 @@ func (p *presented) record(addr string, err error) {
 			refusal = nil
 			break
 		}
-		refusal = unauthorised(p.answers[server].Error(), "open")
+		refusal = conn.Unauthorised(p.answers[server].Error(), "open")
 	}
 	p.refusal.Store(refusal)
 }
 
 // presentedConn is a connection that ends when its token is replaced.
 type presentedConn struct {
-	conn
+	conn.Link
 	token *presented
 }
 
-// Close implements conn.
+// Close implements conn.Link.
 func (c *presentedConn) Close() error {
 	c.token.mu.Lock()
 	delete(c.token.conns, c)
 	c.token.mu.Unlock()
-	return c.conn.Close()
+	return c.Link.Close()
 }

@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"raftbank/internal/client/conn"
 	"raftbank/internal/core/txn"
 	"raftbank/internal/core/wire"
 	"raftbank/internal/network/keys"
@@ -48,7 +49,7 @@ func TestCredentialRefused(t *testing.T) {
 }
 
 type closeRecorder struct {
-	conn
+	conn.Link
 	closed bool
 }
 
@@ -60,16 +61,21 @@ func TestCredentialReplace(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	c, nc := &Client{shared: &shared{o: Options{}.WithCredential(cred)}}, &closeRecorder{}
-	if _, _, err := cred.current.Load().dial(t.Context(), "a", func(context.Context, string) (conn, wire.HelloReply, error) {
+	c, nc := newNetwork().open(t, Options{}.WithCredential(cred)), &closeRecorder{}
+	defer c.Close()
+	pay := func() error {
+		_, err := c.Transfer(t.Context(), Transfer{From: 1, To: 2, Amount: Units(1)})
+		return err
+	}
+	if _, _, err := cred.current.Load().dial(t.Context(), "a", func(context.Context, string) (conn.Link, wire.HelloReply, error) {
 		return nc, wire.HelloReply{}, nil
 	}); err != nil {
 		t.Fatal(err)
 	}
-	if err := cred.Replace("nonsense"); !errors.Is(err, ErrUnauthorised) || nc.closed || c.forbidden(&call{}) == "" {
+	if err := cred.Replace("nonsense"); !errors.Is(err, ErrUnauthorised) || nc.closed || !errors.Is(pay(), ErrUnauthorised) {
 		t.Errorf("a malformed token: %v, closed %t", err, nc.closed)
 	}
-	if err := cred.Replace(signedToken(t, keys.Accounts)); err != nil || !nc.closed || c.forbidden(&call{}) != "" {
-		t.Errorf("a new token: %v, closed %t, %s", err, nc.closed, c.forbidden(&call{}))
+	if err := cred.Replace(signedToken(t, keys.Accounts)); err != nil || !nc.closed || pay() != nil {
+		t.Errorf("a new token: %v, closed %t, %v", err, nc.closed, pay())
 	}
 }

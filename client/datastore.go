@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 
+	"raftbank/internal/client/conn"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/wire"
 )
@@ -25,10 +26,10 @@ func (c *Client) Datastore(ctx context.Context, server int, q DatastoreQuery) (D
 func (c *Client) datastore(ctx context.Context, server int, q DatastoreQuery) (Datastore, error) {
 	out := Datastore{Servers: []ServerDatastore{}}
 	if server != 0 {
-		if _, err := c.findServer(ctx, server); err != nil {
+		if _, err := c.view.FindServer(ctx, server); err != nil {
 			return out, err
 		}
-		d, err := askServer[ServerDatastore](ctx, c, shard.ServerID(server), wire.AdminDatastore, q)
+		d, err := conn.AskServer[ServerDatastore](ctx, c.view, shard.ServerID(server), wire.AdminDatastore, q)
 		if err == nil {
 			d, err = c.older(ctx, d, q)
 		}
@@ -37,17 +38,17 @@ func (c *Client) datastore(ctx context.Context, server int, q DatastoreQuery) (D
 		}
 		return out, err
 	}
-	all, err := survey[ServerDatastore](ctx, c, wire.AdminDatastore, q)
+	all, err := conn.Survey[ServerDatastore](ctx, c.view, wire.AdminDatastore, q)
 	if err != nil {
 		return out, err
 	}
-	out.Error = silent(all, wire.AdminDatastore)
+	out.Error = conn.Silent(all, wire.AdminDatastore)
 	for _, cluster := range all {
-		for _, a := range cluster.servers {
-			d := a.value
-			if a.err != nil {
-				d = ServerDatastore{Server: int(a.server.ID), Shard: int(cluster.Shard), Cluster: cluster.Shard.String(), Entries: []Entry{}}
-				if e := (*Error)(nil); errors.As(a.err, &e) && e.Code == CodeRefused {
+		for _, a := range cluster.Servers {
+			d := a.Value
+			if a.Err != nil {
+				d = ServerDatastore{Server: int(a.Server.ID), Shard: int(cluster.Shard), Cluster: cluster.Shard.String(), Entries: []Entry{}}
+				if e := (*Error)(nil); errors.As(a.Err, &e) && e.Code == CodeRefused {
 					return out, e
 				}
 			} else if d, err = c.older(ctx, d, q); err != nil {
@@ -70,7 +71,7 @@ func (c *Client) older(ctx context.Context, d ServerDatastore, q DatastoreQuery)
 		if limit != 0 {
 			q.Limit = limit - len(d.Entries)
 		}
-		more, err := askServer[ServerDatastore](ctx, c, shard.ServerID(d.Server), wire.AdminDatastore, q)
+		more, err := conn.AskServer[ServerDatastore](ctx, c.view, shard.ServerID(d.Server), wire.AdminDatastore, q)
 		if errors.Is(err, ErrClosed) {
 			return d, err
 		}

@@ -9,6 +9,7 @@ import (
 	"sync"
 	"time"
 
+	"raftbank/internal/client/conn"
 	"raftbank/internal/client/session"
 	"raftbank/internal/core/api"
 	"raftbank/internal/core/shard"
@@ -163,7 +164,7 @@ func (c *Client) Decimals() map[Currency]int {
 		return maps.Clone(k.table)
 	}
 	k.mu.Unlock()
-	ctx, cancel := context.WithTimeout(c.ctx, dialTimeout)
+	ctx, cancel := context.WithTimeout(c.view.Context(), conn.DialTimeout)
 	defer cancel()
 	table := c.loadDecimals(ctx)
 	k.mu.Lock()
@@ -181,43 +182,39 @@ func (c *Client) askDecimals(ctx context.Context, code *Currency) *bankTables {
 }
 
 func (c *Client) collectDecimals(ctx context.Context, code *Currency) *bankTables {
-	ctx, cancel := context.WithCancel(ctx)
-	defer cancel()
 	clusters := c.topology.Clusters
-	arrived := make(chan decimalsAnswer, 2*len(clusters))
-	for i := range cap(arrived) {
-		go func() { arrived <- c.askClusterDecimals(ctx, clusters[i/2].Shard, i%2 == 0) }()
+	var questions []decimalsAnswer
+	for i := range clusters {
+		questions = append(questions, decimalsAnswer{cluster: clusters[i].Shard, strong: true}, decimalsAnswer{cluster: clusters[i].Shard})
 	}
-	t := &bankTables{recorded: map[Currency]int{}, configured: map[Currency]int{}, disputed: map[Currency]*Error{}, silent: silentCluster(&clusters[0], phaseDecimals)}
-	var late <-chan time.Time
-	for range cap(arrived) {
-		select {
-		case a := <-arrived:
-			t.add(&a, a.cluster == clusters[0].Shard)
-			c.decimals.noteStored(a.cluster, a.Recorded)
-		case <-late:
-			t.compared = true
-			return t
+	t := &bankTables{recorded: map[Currency]int{}, configured: map[Currency]int{}, disputed: map[Currency]*Error{}, silent: conn.SilentCluster(&clusters[0], phaseDecimals)}
+	settled := false
+	conn.GatherUntil(ctx, questions, func(ctx context.Context, q decimalsAnswer) (decimalsAnswer, error) {
+		a := c.askClusterDecimals(ctx, q.cluster, q.strong)
+		return a, a.err
+	}, func(_ int, a *decimalsAnswer, _ error) (time.Duration, bool) {
+		if settled {
+			return 0, false
 		}
+		t.add(a, a.cluster == clusters[0].Shard)
+		c.decimals.noteStored(a.cluster, a.Recorded)
 		recorded := false
 		if code != nil {
 			_, recorded = t.recorded[*code]
 		}
 		// Each cluster records the founding currency by itself, so their values must be compared.
-		if t.unconfirmed || recorded && shard.CurrencyOf(*code) != c.topology.Currency {
-			return t
+		if settled = t.unconfirmed || recorded && shard.CurrencyOf(*code) != c.topology.Currency; settled {
+			return 0, true
 		}
-		if late == nil && (recorded || t.silent == nil || code == nil && len(t.recorded) > 0) {
-			late = time.After(patience)
-		}
-	}
-	t.compared = !c.outdated()
+		return conn.Patience, recorded || t.silent == nil || code == nil && len(t.recorded) > 0
+	})
+	t.compared = !settled && !c.view.Outdated()
 	return t
 }
 
 func (c *Client) askClusterDecimals(ctx context.Context, s shard.ID, strong bool) decimalsAnswer {
 	a := decimalsAnswer{cluster: s, strong: strong}
-	a.Decimals, a.err = askFor[api.Decimals](ctx, c, session.Call{Shard: s, Build: func(h wire.Header) wire.Message {
+	a.Decimals, a.err = conn.AskFor[api.Decimals](ctx, c.view, session.Call{Shard: s, Build: func(h wire.Header) wire.Message {
 		return &wire.QueryRequest{Header: h, Kind: wire.QueryDecimals, Strong: strong}
 	}}, phaseDecimals)
 	return a

@@ -8,9 +8,9 @@ import (
 	"errors"
 	"math/big"
 	"slices"
-	"sync"
 
 	"raftbank/internal/client/clienthook"
+	"raftbank/internal/client/conn"
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/wire"
@@ -89,20 +89,17 @@ func (c *Client) getTransferWith(ctx context.Context, id ID, o ReadOptions) (Tra
 	var only *shard.Cluster // the one cluster to ask; nil: all
 	if o.Server != 0 {
 		var err error
-		if only, err = c.findServer(ctx, o.Server); err != nil {
+		if only, err = c.view.FindServer(ctx, o.Server); err != nil {
 			return out, err
 		}
 	}
-	clusters := c.topology.Clusters
-	out.Shards = make([]ShardTransfer, len(clusters))
-	errs := make([]error, len(clusters))
-	var wg sync.WaitGroup
-	for i := range clusters {
-		if only == nil || only.Shard == clusters[i].Shard {
-			wg.Go(func() { out.Shards[i], errs[i] = c.shardTransfer(ctx, &clusters[i], id, o) })
+	var errs []error
+	out.Shards, errs = conn.Gather(ctx, c.topology.Clusters, func(ctx context.Context, cluster shard.Cluster) (ShardTransfer, error) {
+		if only != nil && only.Shard != cluster.Shard {
+			return ShardTransfer{}, nil
 		}
-	}
-	wg.Wait()
+		return c.shardTransfer(ctx, &cluster, id, o)
+	})
 	failed := errors.Join(errs...)
 	if errors.Is(failed, ErrClosed) {
 		return out, ErrClosed
@@ -124,7 +121,7 @@ func (c *Client) getTransferWith(ctx context.Context, id ID, o ReadOptions) (Tra
 
 // shardTransfer asks one cluster for a transfer. If that fails, the state returned is "unknown".
 func (c *Client) shardTransfer(ctx context.Context, cluster *shard.Cluster, id ID, o ReadOptions) (t ShardTransfer, err error) {
-	_, err = c.readFrom(ctx, cluster, replicaChoice(o), func(server shard.ServerID) (*Freshness, error) {
+	_, err = c.view.ReadFrom(ctx, cluster, conn.Replicas(o), func(server shard.ServerID) (*Freshness, error) {
 		t, err = c.askTransfer(ctx, cluster.Shard, server, id)
 		return &t.Freshness, err
 	})
@@ -177,10 +174,10 @@ type FaultReply struct {
 //
 // Deprecated: Use the demo's Partition and Heal commands.
 func (c *Client) Fault(ctx context.Context, server int, f FaultRequest) (FaultReply, error) {
-	if _, err := c.findServer(ctx, server); err != nil {
+	if _, err := c.view.FindServer(ctx, server); err != nil {
 		return FaultReply{}, err
 	}
-	return askServer[FaultReply](ctx, c, shard.ServerID(server), wire.AdminFault, f)
+	return conn.AskServer[FaultReply](ctx, c.view, shard.ServerID(server), wire.AdminFault, f)
 }
 
 // addZeroCounters adds the counters that version 0.1.0 reported even when they were 0. Servers now

@@ -12,7 +12,8 @@
 // A program that executes other people's requests, such as the HTTP API, applies the rules for
 // owners and retries with Gateway and RefuseMissing.
 //
-// A new operation is a file here, with its types and one method, which gives the engine a call (do) or asks servers (ask.go).
+// A new operation is a file here, with its types and one method, which sends its requests through
+// package internal/client/conn.
 //
 // Read first: Open, Client.Transfer, Result.
 package client

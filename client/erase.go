@@ -5,11 +5,12 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-	"sync"
 
+	"raftbank/internal/client/conn"
 	"raftbank/internal/client/session"
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
+	"raftbank/internal/core/wire"
 )
 
 // erasedAtOnce is how many texts a cluster erases in one entry of its log.
@@ -59,23 +60,18 @@ func (c *Client) eraseInheritedMetadata(ctx context.Context, a Account, through 
 // what names the erased text in an error.
 func (c *Client) eraseOn(ctx context.Context, clusters []shard.ID, changes []ledger.Change, what string) (known []bool, err error) {
 	known = make([]bool, len(changes))
-	var mu sync.Mutex // guards known, lack and err
+	results, errs := conn.Gather(ctx, clusters, func(ctx context.Context, s shard.ID) ([]wire.Result, error) {
+		return c.view.Changes(ctx, session.Call{Shard: s}, changes)
+	})
 	var lack []string
-	var wg sync.WaitGroup
-	for _, s := range clusters {
-		wg.Go(func() {
-			results, failed := c.changes(ctx, session.Call{Shard: s}, changes)
-			mu.Lock()
-			defer mu.Unlock()
-			if failed != nil {
-				lack, err = append(lack, s.String()), failed
-			}
-			for j := range results {
-				known[j] = known[j] || results[j].Code == ledger.ResultChanged
-			}
-		})
+	for i, s := range clusters {
+		if errs[i] != nil {
+			lack, err = append(lack, s.String()), errs[i]
+		}
+		for j := range results[i] {
+			known[j] = known[j] || results[i][j].Code == ledger.ResultChanged
+		}
 	}
-	wg.Wait()
 	if e, ok := err.(*Error); ok && e.Retryable {
 		slices.Sort(lack)
 		told := *e

@@ -1,12 +1,16 @@
 package client
 
-import "errors"
+import (
+	"errors"
+
+	"raftbank/internal/client/conn"
+)
 
 // What errors.Is finds. Of a transfer, every one but ErrUnknownOutcome says that this call moved no money. After ErrUnknownOutcome only a transfer's own
 // outcome says more: ErrUnavailable of the next call does not.
 var (
 	// ErrClosed: the client is closed.
-	ErrClosed = errors.New("client is closed")
+	ErrClosed = conn.ErrClosed
 	// ErrNotFound: no shard knows the transfer.
 	ErrNotFound = errors.New("no shard has a record of this transfer")
 	// ErrCommitted: it is too late to cancel the transfer.
@@ -15,12 +19,12 @@ var (
 	// ErrUnknownOutcome: nobody answered in time. Send the same transfer again, or call Resolve with Error.ID.
 	ErrUnknownOutcome error = &Error{Code: CodeUnknown, Message: "outcome unknown"}
 	// ErrUnavailable: a cluster that is needed cannot be reached, or is overloaded. Try again with the same id.
-	ErrUnavailable error = &Error{Code: CodeUnavailable, Message: "unavailable"}
+	ErrUnavailable error = conn.ErrUnavailable
 	// ErrUnauthorised: the bank wants a token, or another one than Options.Token.
 	ErrUnauthorised error = &Error{Code: CodeUnauthorised, Message: "not authorised"}
 
 	// ErrRefused stands for every reason. The id stays used up: a new attempt takes a new one.
-	ErrRefused           error = &Error{Code: CodeRefused, Message: "refused"}
+	ErrRefused           error = conn.ErrRefused
 	ErrInsufficientFunds error = refusedFor(ReasonInsufficientFunds)
 	ErrNoAccount         error = refusedFor(ReasonNoAccount)
 	ErrAccountClosed     error = refusedFor(ReasonAccountClosed)

@@ -6,9 +6,9 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"sync"
 	"time"
 
+	"raftbank/internal/client/conn"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/wire"
 )
@@ -81,11 +81,11 @@ func (c *Client) eventsOf(ctx context.Context, q EventQuery) (Events, error) {
 	if len(p.rows) > len(clusters) {
 		return out, c.explainLongPosition(ctx, &p)
 	}
-	wait := patience
+	wait := conn.Patience
 	if c.silent.Load()%16 == 0 { // a cluster that was silent may have come back, and be far away
 		wait = c.o.Deadline
 	}
-	told, errs := askClusters(ctx, c, wait, func(i int) *wire.QueryRequest {
+	told, errs := conn.QueryAll(ctx, c.view, wait, func(i int) *wire.QueryRequest {
 		return &wire.QueryRequest{Kind: wire.QueryEvents, Cursor: p.rows[i], Names: types}
 	}, func(*eventPage) bool { return after != Now })
 	for i := range clusters {
@@ -138,8 +138,8 @@ func (c *Client) eventsOf(ctx context.Context, q EventQuery) (Events, error) {
 // explainLongPosition returns the error for a position with more clusters than the table has. If the
 // bank has grown, follow drops that error and starts over.
 func (c *Client) explainLongPosition(ctx context.Context, p *position) error {
-	c.refresh(ctx)
-	page, err := askQuery[eventPage](ctx, c, c.routes.First(), 0, &wire.QueryRequest{Kind: wire.QueryEvents})
+	c.view.Refresh(ctx)
+	page, err := conn.Query[eventPage](ctx, c.view, c.routes.First(), 0, &wire.QueryRequest{Kind: wire.QueryEvents})
 	switch {
 	case err != nil:
 		return err
@@ -211,12 +211,9 @@ func (c *Client) completeEvents(ctx context.Context, page *eventPage, silent []s
 		}
 	}
 	for group := range slices.Chunk(lacking, eventsAtOnce) {
-		clusters, errs := make([]string, len(group)), make([]error, len(group))
-		var wg sync.WaitGroup
-		for j, i := range group {
-			wg.Go(func() { clusters[j], errs[j] = c.completeEvent(ctx, &page.Entries[i], silent) })
-		}
-		wg.Wait()
+		clusters, errs := conn.Gather(ctx, group, func(ctx context.Context, i int) (string, error) {
+			return c.completeEvent(ctx, &page.Entries[i], silent)
+		})
 		for j, err := range errs {
 			if err == nil {
 				continue

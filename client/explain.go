@@ -5,6 +5,7 @@ import (
 	"context"
 	"slices"
 
+	"raftbank/internal/client/conn"
 	"raftbank/internal/core/api"
 	"raftbank/internal/core/wire"
 )
@@ -13,14 +14,14 @@ import (
 // cluster, index and kind, with the servers that have applied it. GetTransfer tells the outcome.
 // Errors: ErrClosed.
 func (c *Client) Explain(ctx context.Context, id ID) (Explain, error) {
-	all, err := survey[ServerExplain](ctx, c, wire.AdminExplain, api.ExplainQuery{ID: id.String()})
+	all, err := conn.Survey[ServerExplain](ctx, c.view, wire.AdminExplain, api.ExplainQuery{ID: id.String()})
 	out := Explain{}
 	for _, cluster := range all {
-		for _, a := range cluster.servers {
-			s := a.value
-			if a.err != nil {
+		for _, a := range cluster.Servers {
+			s := a.Value
+			if a.Err != nil {
 				s = ServerExplain{
-					Server: int(a.server.ID), Shard: int(cluster.Shard), Cluster: cluster.Shard.String(),
+					Server: int(a.Server.ID), Shard: int(cluster.Shard), Cluster: cluster.Shard.String(),
 					Role: "unknown", State: "unknown", Entries: []Entry{},
 				}
 			}

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"raftbank/internal/client/conn"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/wire"
 )
@@ -100,7 +101,7 @@ func (c *Client) learn(ctx context.Context, home shard.ID, names []string) (*acc
 		return page, err
 	}
 	for _, s := range c.topology.Cluster(home).Servers {
-		if page, silent := askQuery[accountPage](ctx, c, home, s.ID, q); silent == nil && len(page.Accounts) == len(names) {
+		if page, silent := conn.Query[accountPage](ctx, c.view, home, s.ID, q); silent == nil && len(page.Accounts) == len(names) {
 			c.accounts.note(page.Accounts)
 			return &page, nil
 		}

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"raftbank/internal/client/clienthook"
+	"raftbank/internal/client/conn"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/wire"
 )
@@ -149,7 +150,7 @@ func TestFirstCallAfterSplit(t *testing.T) {
 					if got, err := x.call(t.Context(), c); err != nil || fmt.Sprint(got) != x.want {
 						t.Errorf("got %q, %v; want %q", fmt.Sprint(got), err, x.want)
 					}
-					if took := time.Since(began); took > 2*tick && x.name != "capacity" {
+					if took := time.Since(began); took > 2*conn.Tick && x.name != "capacity" {
 						t.Errorf("it waited for %v", took)
 					}
 				})
@@ -198,7 +199,7 @@ func TestConfigurationIsNoAuthority(t *testing.T) {
 			t.Fatal(err)
 		}
 		n.hook.Topology = file
-		c, err := OpenWith(clienthook.With(t.Context(), n.hook), "", Options{dial: func(ctx context.Context, addr string) (conn, wire.HelloReply, error) {
+		c, err := OpenWith(clienthook.With(t.Context(), n.hook), "", Options{dial: func(ctx context.Context, addr string) (conn.Link, wire.HelloReply, error) {
 			if strings.HasPrefix(addr, "127.") && addr >= "127.0.0.1:9007" {
 				t.Errorf("dialled the logged address %s", addr)
 			}
@@ -243,7 +244,7 @@ func TestTableThatDoesNotFit(t *testing.T) {
 		})
 		_, err := c.Balance(t.Context(), 1)
 		apiError(t, err, CodeUsage)
-		if r := mustTransfer(t, c, 1, 2, 1); r.Outcome != Unavailable || r.Latency > tick {
+		if r := mustTransfer(t, c, 1, 2, 1); r.Outcome != Unavailable || r.Latency > conn.Tick {
 			t.Errorf("got %s after %v", r.Outcome, r.Latency)
 		}
 	})

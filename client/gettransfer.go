@@ -8,6 +8,7 @@ import (
 	"slices"
 	"time"
 
+	"raftbank/internal/client/conn"
 	"raftbank/internal/core/api"
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
@@ -48,36 +49,27 @@ func (c *Client) GetTransfer(ctx context.Context, id ID) (TransferRecord, error)
 func (c *Client) getTransfer(ctx context.Context, id ID) (TransferRecord, error) {
 	clusters := c.topology.Clusters
 	out := TransferRecord{ID: id.String(), Shards: make([]ShardTransfer, len(clusters))}
-	ctx, enough := context.WithCancel(ctx)
-	defer enough()
-	type told struct {
-		at    int
-		value ShardTransfer
-		err   error
-	}
-	all := make(chan told, len(clusters))
 	for i := range clusters {
-		s := clusters[i].Shard
-		out.Shards[i] = unanswered(s)
-		go func() {
-			v, err := c.askTransfer(ctx, s, 0, id)
-			all <- told{i, v, err}
-		}()
+		out.Shards[i] = unanswered(clusters[i].Shard)
 	}
 	var failed error
 	final := false
-	for range clusters {
-		switch a := <-all; {
-		case a.err == nil:
-			out.Shards[a.at] = a.value
-			if final = judgeTransfer(&out); final {
-				enough() // who has not answered yet is a bystander
-			}
-		case errors.Is(a.err, ErrClosed):
-			return out, a.err
-		case failed == nil && !final:
-			failed = a.err
+	_, errs := conn.GatherUntil(ctx, clusters, func(ctx context.Context, cluster shard.Cluster) (ShardTransfer, error) {
+		return c.askTransfer(ctx, cluster.Shard, 0, id)
+	}, func(i int, t *ShardTransfer, err error) (time.Duration, bool) {
+		if err == nil {
+			out.Shards[i] = *t
+			final = judgeTransfer(&out)
+		} else if !final {
+			failed = cmp.Or(failed, err)
 		}
+		return 0, final // a cluster that has not answered by then is a bystander
+	})
+	if slices.Contains(errs, ErrClosed) {
+		return out, ErrClosed
+	}
+	if i := slices.Index(errs, conn.ErrNotAwaited); i >= 0 && failed == nil { // it matters if a late answer had another content
+		failed = conn.SilentCluster(&clusters[i], "read")
 	}
 	if len(out.Parts) == 1 && out.Parts[0].Amount.IsZero() {
 		// Only a refused transfer of everything available has no amount. It never reached the payee's shard.
@@ -110,7 +102,7 @@ func (c *Client) getTransfer(ctx context.Context, id ID) (TransferRecord, error)
 // askTransfer returns what a shard has recorded under an id. If server is 0, the leader answers
 // strongly. If the request fails, the state is "unknown". Errors: ErrClosed, *Error.
 func (c *Client) askTransfer(ctx context.Context, s shard.ID, server shard.ServerID, id ID) (ShardTransfer, error) {
-	t, err := askQuery[ShardTransfer](ctx, c, s, server, &wire.QueryRequest{Kind: wire.QueryTransfer, ID: ledger.TransferID(id)})
+	t, err := conn.Query[ShardTransfer](ctx, c.view, s, server, &wire.QueryRequest{Kind: wire.QueryTransfer, ID: ledger.TransferID(id)})
 	if err != nil {
 		t = unanswered(s)
 	}

@@ -12,6 +12,7 @@ import (
 	"strings"
 	"time"
 
+	"raftbank/internal/client/conn"
 	"raftbank/internal/client/growth"
 	"raftbank/internal/client/session"
 	"raftbank/internal/core/shard"
@@ -110,7 +111,7 @@ func (r *growRun) drive(ctx context.Context) (Growth, error) {
 		if err != nil {
 			return r.last, err
 		}
-		if wait && !r.onlyCheck && !pause(ctx, growPoll) {
+		if wait && !r.onlyCheck && !conn.Pause(ctx, growPoll) {
 			return r.last, &Error{Code: CodeUnavailable, Phase: phaseGrow, Retryable: true, Message: fmt.Sprintf(
 				"stopped waiting for the split of %s at the stage %q; it continues unless it is cancelled", shard.ID(r.last.Parent), r.last.Stage)}
 		}
@@ -153,12 +154,12 @@ func onlyLocal(s shard.Server) bool {
 
 // send sends one request and reports the new state. It returns whether to pause before the next.
 func (r *growRun) send(ctx context.Context, q *growth.Request) (wait bool, err error) {
-	res, err := r.c.call(ctx, session.Call{Shard: q.Shard, Build: q.Build}, q.Build(wire.Header{}))
+	res, err := r.c.view.Call(ctx, session.Call{Shard: q.Shard, Build: q.Build})
 	if err != nil {
 		return false, err
 	}
 	if res.Reply == nil {
-		e := r.c.unavailable(res, phaseGrow)
+		e := r.c.view.Unavailable(res, phaseGrow)
 		if !e.Retryable || r.cancels || r.last.Stage == GrowNotStarted {
 			return false, e
 		}
@@ -172,7 +173,7 @@ func (r *growRun) send(ctx context.Context, q *growth.Request) (wait bool, err e
 	err = r.machine.Take(res.Reply)
 	state := r.state()
 	if state.Stage == GrowCopying || state.Stage == GrowHandover {
-		status, _ := askServer[ServerStatus](ctx, r.c, res.Server, wire.AdminStatus, nil) // only for display
+		status, _ := conn.AskServer[ServerStatus](ctx, r.c.view, res.Server, wire.AdminStatus, nil) // only for display
 		if s := status.Split; s != nil && s.Child == state.Child {
 			s.Stage = string(state.Stage) // the machine's reply is the one that counts
 			g := Status{Split: s}.Growth()

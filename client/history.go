@@ -9,7 +9,7 @@ import (
 	"slices"
 	"time"
 
-	"raftbank/internal/client/session"
+	"raftbank/internal/client/conn"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/wire"
 )
@@ -93,7 +93,7 @@ func (c *Client) history(ctx context.Context, a Account, o HistoryOptions) (Hist
 	cluster, err := c.historyCluster(a, &o)
 	if err != nil {
 		if _, _, known := c.topology.Server(shard.ServerID(o.Server)); o.Server > 0 && !known || shard.Account(a).OfBank() && c.topology.Cluster(shard.ID(o.Cluster)) == nil {
-			c.refresh(ctx) // a split may have added it
+			c.view.Refresh(ctx) // a split may have added it
 		}
 		return out, err
 	}
@@ -139,10 +139,10 @@ func (c *Client) historyPage(ctx context.Context, cluster *shard.Cluster, a Acco
 		if o.period != "" {
 			q.Kind, q.Text = wire.QueryPeriod, o.period
 		}
-		return askQuery[History](ctx, c, cluster.Shard, server, q)
+		return conn.Query[History](ctx, c.view, cluster.Shard, server, q)
 	}
 	var first History
-	from, err := c.readFrom(ctx, cluster, replicaChoice{o.Stale, o.Server}, func(server shard.ServerID) (_ *Freshness, err error) {
+	from, err := c.view.ReadFrom(ctx, cluster, conn.Replicas{Stale: o.Stale, Server: o.Server}, func(server shard.ServerID) (_ *Freshness, err error) {
 		first, err = page(server, o.Limit, o.Cursor)
 		return &first.Freshness, err
 	})
@@ -235,7 +235,7 @@ func (c *Client) historyCluster(a Account, o *HistoryOptions) (*shard.Cluster, e
 		return nil, &Error{Code: CodeUsage, Message: fmt.Sprintf("statement page size must be 1 to %d lines, got %d", MaxHistoryLines, o.Limit)}
 	}
 	if o.Server != 0 {
-		at, err := c.clusterOf(o.Server)
+		at, err := c.view.ClusterOf(o.Server)
 		if err != nil {
 			return nil, err
 		}
@@ -244,17 +244,4 @@ func (c *Client) historyCluster(a Account, o *HistoryOptions) (*shard.Cluster, e
 		}
 	}
 	return c.topology.Cluster(s), nil
-}
-
-// askQuery puts a question to a shard's leader, which answers strongly, or to one server. Errors: ErrClosed, *Error.
-func askQuery[T any](ctx context.Context, c *Client, s shard.ID, server shard.ServerID, q *wire.QueryRequest) (T, error) {
-	call := session.Call{Shard: s, Server: server, Build: func(h wire.Header) wire.Message {
-		m := *q
-		m.Header, m.Strong = h, server == 0
-		return &m
-	}}
-	if server != 0 {
-		call.Ticks = surveyTicks
-	}
-	return askFor[T](ctx, c, call, "read")
 }

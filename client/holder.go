@@ -7,6 +7,8 @@ import (
 	"sync"
 	"time"
 
+	"raftbank/internal/client/conn"
+	"raftbank/internal/core/shard"
 	"raftbank/internal/core/wire"
 	"raftbank/internal/network/keys"
 )
@@ -52,7 +54,7 @@ func (c *Client) Verify(token string) (Holder, error) {
 	v.mu.Lock()
 	if v.asking == nil && !v.closed && now.Sub(v.asked) >= askEvery {
 		v.asked, v.asking = now, make(chan struct{})
-		c.links.Go(c.askForKeys)
+		c.view.Go(c.askForKeys)
 	}
 	if answer := v.asking; answer != nil && now.Sub(v.told) >= keysAge {
 		v.mu.Unlock()
@@ -85,28 +87,23 @@ func (c *Client) Verify(token string) (Holder, error) {
 
 // askForKeys asks every server for the bank's keys and for the tokens that were revoked.
 func (c *Client) askForKeys() {
-	ctx, cancel := context.WithTimeout(c.ctx, dialTimeout)
+	ctx, cancel := context.WithTimeout(c.view.Context(), conn.DialTimeout)
 	defer cancel()
 	v := &c.verifier
 	answer := v.asking // written before this goroutine began
 	first := sync.OnceFunc(func() { close(answer) })
-	var wg sync.WaitGroup
-	for _, s := range c.latest().topology.Servers() {
-		wg.Go(func() {
-			nc, hello, err := c.o.dial(ctx, s.Addr)
-			if err != nil {
-				return
-			}
-			nc.Close()
-			v.take(&hello)
+	conn.Gather(ctx, c.latest().topology.Servers(), func(ctx context.Context, s shard.Server) (*wire.HelloReply, error) {
+		hello, err := c.view.Options.Hello(ctx, s.Addr)
+		if err == nil {
+			v.take(hello)
 			first()
-		})
-	}
-	wg.Wait()
+		}
+		return hello, err
+	})
 	first()
 	v.mu.Lock()
 	if v.asking = nil; time.Since(v.told) >= askEvery {
-		v.asked = time.Now().Add(dialTimeout - askEvery) // nobody answered
+		v.asked = time.Now().Add(conn.DialTimeout - askEvery) // nobody answered
 	}
 	v.mu.Unlock()
 }

@@ -8,6 +8,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"raftbank/internal/client/conn"
 	"raftbank/internal/core/txn"
 	"raftbank/internal/core/wire"
 	"raftbank/internal/network/keys"
@@ -30,7 +31,7 @@ func TestVerify(t *testing.T) {
 		has, up, revoked := old.Keys, false, []string(nil)
 		c := n.open(t, Options{})
 		defer func() { _ = c.Close() }()
-		c.o.dial = func(ctx context.Context, addr string) (conn, wire.HelloReply, error) {
+		c.view.Options.Dial = func(ctx context.Context, addr string) (conn.Link, wire.HelloReply, error) {
 			if !up {
 				return nil, wire.HelloReply{}, errors.New("connection refused")
 			}
@@ -50,7 +51,7 @@ func TestVerify(t *testing.T) {
 		}
 		want(first, ErrUnavailable, "no server has sent its keys")
 		up = true
-		<-time.After(dialTimeout)
+		<-time.After(conn.DialTimeout)
 		for range 2 { // the second time it is known
 			want(first, nil, "read,transfer")
 		}

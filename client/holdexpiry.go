@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"time"
 
+	"raftbank/internal/client/conn"
 	"raftbank/internal/client/session"
 	"raftbank/internal/core/api"
 	"raftbank/internal/core/ledger"
@@ -100,7 +101,7 @@ func (c *Client) explainNoHold(ctx context.Context, id ID, payer Account, end in
 	var home shard.ID
 	page, err := follow(c, func(c *Client) (api.Holds, error) {
 		home, _ = c.routes.Shard(shard.Account(payer))
-		return askQuery[api.Holds](ctx, c, home, 0, holdRequest(id))
+		return conn.Query[api.Holds](ctx, c.view, home, 0, holdRequest(id))
 	})
 	if err != nil {
 		return why
@@ -147,7 +148,7 @@ func (c *Client) ExtendHold(ctx context.Context, q Extension) (HoldInfo, error) 
 	case res.Code == ledger.ResultChanged:
 		return c.SelectHold(ctx, HoldQuery{ID: q.Hold, From: h.Payer()})
 	}
-	refused := Result{Outcome: Aborted, Reason: reasonOf(res.Reason), Account: Account(res.Account)}
+	refused := Result{Outcome: Aborted, Reason: conn.ReasonOf(res.Reason), Account: Account(res.Account)}
 	if res.Reason == ledger.ReasonNoHold {
 		if refused.why = c.explainNoHold(ctx, q.Hold, h.Payer(), 0); refused.why == "" {
 			refused.why = "it has expired or was released; place a new hold"
@@ -160,14 +161,14 @@ func (c *Client) ExtendHold(ctx context.Context, q Extension) (HoldInfo, error) 
 // sendExtension returns the answer of the payer's cluster. The request is repeated until it answers.
 func (c *Client) sendExtension(ctx context.Context, id ID, payer Account, end time.Time) (wire.Result, error) {
 	home, _ := c.routes.Shard(shard.Account(payer))
-	if page, err := askQuery[api.Holds](ctx, c, home, 0, holdRequest(id)); err != nil {
+	if page, err := conn.Query[api.Holds](ctx, c.view, home, 0, holdRequest(id)); err != nil {
 		return wire.Result{}, err
 	} else if page.TimeNs == 0 { // a server of 0.2.0 would take the new kind of record for a broken request
 		return wire.Result{}, &Error{Code: CodeRefused, Phase: "extend", ID: id.String(),
 			Message: fmt.Sprintf("%s cannot extend holds until its servers are upgraded: raftbank upgrade", home)}
 	}
 	record := ledger.Transfer{ID: ledger.TransferID(id), Debit: shard.Account(payer), UserData: uint64(end.Unix()), Kind: ledger.KindExtend}.Record()
-	r, err := c.ask(ctx, session.Call{Shard: home, Build: func(h wire.Header) wire.Message {
+	r, err := c.view.Ask(ctx, session.Call{Shard: home, Build: func(h wire.Header) wire.Message {
 		return &wire.TransferRequest{Header: h, Records: []ledger.Record{record}}
 	}}, "extend")
 	if e := (*Error)(nil); errors.As(err, &e) && e.Code == CodeUnavailable {

@@ -149,7 +149,7 @@ func (c *Client) ReleaseHoldFrom(ctx context.Context, id ID, from Account) (Hold
 	// It is asked for until somebody answers: to end a hold twice changes nothing.
 	if _, err := follow(c, func(c *Client) (*session.Result, error) {
 		home, _ := c.routes.Shard(shard.Account(from))
-		return c.ask(ctx, session.Call{Shard: home, Build: func(h wire.Header) wire.Message {
+		return c.view.Ask(ctx, session.Call{Shard: home, Build: func(h wire.Header) wire.Message {
 			return &wire.TransferRequest{Header: h, Records: []ledger.Record{r}}
 		}}, "release")
 	}); err != nil {

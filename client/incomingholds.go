@@ -8,6 +8,7 @@ import (
 	"strconv"
 	"strings"
 
+	"raftbank/internal/client/conn"
 	"raftbank/internal/core/api"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/wire"
@@ -41,7 +42,7 @@ func (c *Client) incomingHolds(ctx context.Context, q IncomingQuery) (holds []Ho
 		return nil, "", err
 	}
 	limit := min(cmp.Or(max(q.Limit, 0), maxIncomingHolds), maxIncomingHolds)
-	pages, errs := askClusters(ctx, c, 0, func(i int) *wire.QueryRequest {
+	pages, errs := conn.QueryAll(ctx, c.view, 0, func(i int) *wire.QueryRequest {
 		return &wire.QueryRequest{Kind: wire.QueryHoldsFor, Account: shard.Account(q.Payee), Limit: uint32(limit), Cursor: before[i]}
 	}, func(*api.Holds) bool { return false })
 	if err := cmp.Or(errs...); err != nil {
@@ -88,7 +89,7 @@ func (c *Client) incomingRows(ctx context.Context, cursor string) ([]string, err
 		valid = valid && err == nil
 	}
 	if valid && len(rows) > clusters {
-		c.refresh(ctx) // the cursor may be from a newer table
+		c.view.Refresh(ctx) // the cursor may be from a newer table
 		valid = false
 	}
 	if !valid {

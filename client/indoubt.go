@@ -3,6 +3,7 @@ package client
 import (
 	"context"
 
+	"raftbank/internal/client/conn"
 	"raftbank/internal/core/api"
 	"raftbank/internal/core/wire"
 )
@@ -11,16 +12,16 @@ import (
 // the replica that knows most where none leads, and then Shards says so. Error is set if no server of some cluster answers.
 // Errors: ErrClosed.
 func (c *Client) InDoubt(ctx context.Context) (InDoubt, error) {
-	all, err := survey[api.ServerInDoubt](ctx, c, wire.AdminInDoubt, nil)
+	all, err := conn.Survey[api.ServerInDoubt](ctx, c.view, wire.AdminInDoubt, nil)
 	if err != nil {
 		return InDoubt{}, err
 	}
-	out := InDoubt{Transfers: []InDoubtTransfer{}, Shards: []InDoubtShard{}, Error: silent(all, wire.AdminInDoubt)}
+	out := InDoubt{Transfers: []InDoubtTransfer{}, Shards: []InDoubtShard{}, Error: conn.Silent(all, wire.AdminInDoubt)}
 	for _, cluster := range all {
 		var best *api.ServerInDoubt
-		for i := range cluster.servers {
-			v := &cluster.servers[i].value
-			if cluster.servers[i].err != nil {
+		for i := range cluster.Servers {
+			v := &cluster.Servers[i].Value
+			if cluster.Servers[i].Err != nil {
 				continue
 			}
 			if best == nil || (v.Leader && !best.Leader) || (v.Leader == best.Leader && v.Total > best.Total) {

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"raftbank/internal/client/clienthook"
+	"raftbank/internal/client/conn"
 	"raftbank/internal/core/wire"
 )
 
@@ -47,7 +48,7 @@ func TestEventsOfAFarCluster(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := newNetwork()
 		n.hook.Topology = n.bank.Topology
-		c, err := OpenWith(clienthook.With(t.Context(), n.hook), "", Options{dial: func(ctx context.Context, addr string) (conn, wire.HelloReply, error) {
+		c, err := OpenWith(clienthook.With(t.Context(), n.hook), "", Options{dial: func(ctx context.Context, addr string) (conn.Link, wire.HelloReply, error) {
 			k, hello, err := n.dial(ctx, addr)
 			if err != nil {
 				return k, hello, err

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 
+	"raftbank/internal/client/conn"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/wire"
 )
@@ -66,6 +67,6 @@ func (c *Client) listedBefore(a, b rowPlace) bool {
 func askHome[T any](ctx context.Context, c *Client, a Account, q *wire.QueryRequest) (T, error) {
 	return follow(c, func(c *Client) (T, error) {
 		home, _ := c.routes.Shard(shard.Account(a))
-		return askQuery[T](ctx, c, home, 0, q)
+		return conn.Query[T](ctx, c.view, home, 0, q)
 	})
 }

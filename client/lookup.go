@@ -4,11 +4,9 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"slices"
-	"sync"
 
-	"raftbank/internal/client/session"
+	"raftbank/internal/client/conn"
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/txn"
@@ -69,33 +67,13 @@ func statusRequest(ids []ledger.TransferID) func(wire.Header) wire.Message {
 	return func(h wire.Header) wire.Message { return &wire.StatusRequest{Header: h, IDs: ids} }
 }
 
-// askResults sends a request about some ids to a shard's leader, and returns one result for each id,
-// in their order. Errors: ErrClosed, *Error.
-func (c *Client) askResults(ctx context.Context, s shard.ID, ids int, request func(wire.Header) wire.Message) ([]wire.Result, error) {
-	r, err := c.ask(ctx, session.Call{Shard: s, Build: request}, "read")
-	if err != nil {
-		return nil, err
-	}
-	if len(r.Reply.Results) != ids {
-		return nil, &Error{Code: CodeInternal, Phase: "read",
-			Message: fmt.Sprintf("server %s answered for %d of %d ids", r.Server, len(r.Reply.Results), ids)}
-	}
-	return r.Reply.Results, nil
-}
-
-// askAll is askResults for all clusters at once. It returns their answers by cluster and id.
+// askAll is AskResults for all clusters at once. It returns their answers by cluster and id.
 func (c *Client) askAll(ctx context.Context, ids int, request func(wire.Header) wire.Message) ([][]wire.Result, error) {
-	clusters := c.topology.Clusters
-	answers, errs := make([][]wire.Result, len(clusters)), make([]error, len(clusters))
-	var wg sync.WaitGroup
-	for i := range clusters {
-		wg.Go(func() { answers[i], errs[i] = c.askResults(ctx, clusters[i].Shard, ids, request) })
-	}
-	wg.Wait()
-	for _, err := range errs {
-		if err != nil {
-			return nil, err
-		}
+	answers, errs := conn.Gather(ctx, c.topology.Clusters, func(ctx context.Context, cluster shard.Cluster) ([]wire.Result, error) {
+		return c.view.AskResults(ctx, cluster.Shard, ids, request)
+	})
+	if err := cmp.Or(errs...); err != nil {
+		return nil, err
 	}
 	return answers, nil
 }
@@ -124,7 +102,7 @@ func (c *Client) known(own ledger.Operation, answers [][]wire.Result, item int) 
 				known.Other = &other
 			}
 		case known.Other == nil && c.takesPart(own, c.topology.Clusters[i].Shard):
-			known.Other = &Result{Transfer: Transfer{ID: ID(own.ID())}, Outcome: Aborted, Reason: reasonOf(answers[i][item].Reason)}
+			known.Other = &Result{Transfer: Transfer{ID: ID(own.ID())}, Outcome: Aborted, Reason: conn.ReasonOf(answers[i][item].Reason)}
 		}
 	}
 	return known
@@ -188,7 +166,7 @@ func (c *Client) outcomeIn(op ledger.Operation, answers [][]wire.Result, item in
 		res.Outcome, res.Already, res.Transfer.Amount = Committed, decidedAt(last), amount
 		res.CommittedAt = res.Already.UTC()
 	case txn.DecidedAborted:
-		res.Outcome, res.Reason, res.Already = Aborted, reasonOf(refusal.Reason), decidedAt(refusal.TimeNs)
+		res.Outcome, res.Reason, res.Already = Aborted, conn.ReasonOf(refusal.Reason), decidedAt(refusal.TimeNs)
 		res.Account, res.Available = Account(refusal.Account), Amount(refusal.Available)
 	}
 	return res
@@ -205,7 +183,7 @@ func (c *Client) recognise(ctx context.Context, op ledger.Operation, res *Result
 // withStates calls use once, with the result of askStates and the view that it belongs to.
 func (c *Client) withStates(ctx context.Context, ids []ledger.TransferID, use func(*Client, [][]wire.Result, error)) {
 	_ = c.following(func(c *Client) error {
-		if answers, err := c.askStates(ctx, ids); !c.outdated() {
+		if answers, err := c.askStates(ctx, ids); !c.view.Outdated() {
 			use(c, answers, err)
 		}
 		return nil

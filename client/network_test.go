@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"raftbank/internal/client/clienthook"
+	"raftbank/internal/client/conn"
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/wire"
@@ -72,7 +73,7 @@ func (n *network) prepare(s shard.ID, x Transfer) {
 	})
 }
 
-func (n *network) dial(ctx context.Context, addr string) (conn, wire.HelloReply, error) {
+func (n *network) dial(ctx context.Context, addr string) (conn.Link, wire.HelloReply, error) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	for _, s := range n.bank.Topology.Servers() {

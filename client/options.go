@@ -1,15 +1,15 @@
 package client
 
 import (
-	"context"
+	"cmp"
 	"errors"
 	"fmt"
 	"log/slog"
-	"strings"
 	"time"
 
 	"raftbank/internal/client/clienthook"
-	"raftbank/internal/core/wire"
+	"raftbank/internal/client/conn"
+	"raftbank/internal/network/keys"
 )
 
 // Options configure a Client. The zero value of a field takes its default.
@@ -36,43 +36,31 @@ type Options struct {
 	// credential replaces Token if it is not nil; see WithCredential.
 	credential *Credential
 	// dial replaces the network in tests.
-	dial dialFunc
+	dial conn.DialFunc
 }
 
-// discover asks the servers of a list for the bank's configuration, one after the other, until one tells it.
-func (o *Options) discover(ctx context.Context, servers string) (*wire.HelloReply, error) {
-	var failed []error
-	for addr := range strings.SplitSeq(servers, ",") {
-		if addr = strings.TrimSpace(addr); addr == "" {
-			continue
+// connection returns the options of the connection.
+// Errors: ErrUnauthorised if Token is not a token; an error for invalid deprecated options.
+func (o *Options) connection(hook clienthook.Hook) (conn.Options, error) {
+	out := conn.Options{
+		Deadline: o.Deadline, MaxInFlight: o.MaxInFlight, Trace: o.Trace, Dial: o.dial, Hook: o.withDeprecated(hook),
+		Logger: cmp.Or(o.Logger, slog.New(slog.DiscardHandler)),
+	}
+	token := keys.Clean(o.Token)
+	if token != "" {
+		claims, err := keys.Unproven(token)
+		if err != nil {
+			return out, conn.Unauthorised(conn.NotAuthorised+err.Error(), "open")
 		}
-		hello, err := o.configurationAt(ctx, addr)
-		if err == nil {
-			return hello, nil
-		}
-		if refused := turnedAway(err); refused != nil {
-			return nil, unauthorised(refused.Error(), "open")
-		}
-		failed = append(failed, err)
+		out.Claims = func() *keys.Token { return claims }
 	}
-	if failed == nil {
-		return nil, &Error{Code: CodeUsage, Message: "no server address given: use host:port, or a comma-separated list"}
+	if credential := o.credential; credential != nil {
+		out.Claims = func() *keys.Token { return credential.current.Load().claims }
 	}
-	return nil, &Error{Code: CodeUnavailable, Message: fmt.Sprintf("no server answers: %v", errors.Join(failed...)), Phase: "open", Retryable: true}
-}
-
-func (o *Options) configurationAt(ctx context.Context, addr string) (*wire.HelloReply, error) {
-	ctx, cancel := context.WithTimeout(ctx, dialTimeout)
-	defer cancel()
-	c, hello, err := o.dial(ctx, addr)
-	if err != nil {
-		return nil, err
+	if out.Dial == nil {
+		out.Dial = conn.DialWith(token)
 	}
-	c.Close()
-	if err := hello.Topology.Validate(); err != nil {
-		return nil, fmt.Errorf("the configuration of server %s: %w", hello.Server, err)
-	}
-	return &hello, nil
+	return out, checkHook(&out.Hook)
 }
 
 // checkHook reports what is wrong with a hook.

@@ -1,7 +1,5 @@
 package client
 
-import "raftbank/internal/core/ledger"
-
 // Outcome is how a transfer ended.
 type Outcome string
 
@@ -25,10 +23,3 @@ const (
 	Intra Kind = "intra" // both accounts on one shard
 	Cross Kind = "cross" // several shards, two-phase commit
 )
-
-func reasonOf(r ledger.Reason) Reason {
-	if r == ledger.ReasonNone {
-		return ""
-	}
-	return Reason(r.String())
-}

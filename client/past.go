@@ -9,9 +9,9 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-	"sync"
 	"time"
 
+	"raftbank/internal/client/conn"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/wire"
 )
@@ -116,21 +116,18 @@ func explainOldServer(err error) error {
 // rewind returns up to 256 accounts as they were at a time, in no particular order. For one of the
 // bank's own accounts it returns the share of each cluster.
 func (c *Client) rewind(ctx context.Context, accounts []Account, at time.Time) ([]AccountInfo, error) {
-	clusters := c.topology.Clusters
-	infos, errs := make([][]AccountInfo, len(clusters)), make([]error, len(clusters))
-	var wg sync.WaitGroup
-	for i := range clusters {
+	infos, errs := conn.Gather(ctx, c.topology.Clusters, func(ctx context.Context, cluster shard.Cluster) ([]AccountInfo, error) {
 		q := wire.QueryRequest{Kind: wire.QueryPastAccounts, Text: strconv.FormatInt(unixNs(at), 10)}
 		for _, a := range accounts {
-			if home, _ := c.routes.Shard(shard.Account(a)); home == clusters[i].Shard || a.OfBank() {
+			if home, _ := c.routes.Shard(shard.Account(a)); home == cluster.Shard || a.OfBank() {
 				q.Accounts = append(q.Accounts, shard.Account(a))
 			}
 		}
-		if len(q.Accounts) > 0 {
-			wg.Go(func() { infos[i], errs[i] = c.rewindOn(ctx, clusters[i].Shard, q) })
+		if len(q.Accounts) == 0 {
+			return nil, nil
 		}
-	}
-	wg.Wait()
+		return c.rewindOn(ctx, cluster.Shard, q)
+	})
 	if err := cmp.Or(errs...); err != nil {
 		return nil, err
 	}
@@ -140,10 +137,10 @@ func (c *Client) rewind(ctx context.Context, accounts []Account, at time.Time) (
 // rewindOn repeats a query for past accounts until the cluster has gone back far enough.
 func (c *Client) rewindOn(ctx context.Context, s shard.ID, q wire.QueryRequest) ([]AccountInfo, error) {
 	for {
-		page, err := askQuery[struct {
+		page, err := conn.Query[struct {
 			accountPage
 			Provisional bool `json:"provisional"`
-		}](ctx, c, s, 0, &q)
+		}](ctx, c.view, s, 0, &q)
 		if err != nil {
 			return nil, err
 		}
@@ -159,15 +156,15 @@ func (c *Client) rewindOn(ctx context.Context, s shard.ID, q wire.QueryRequest) 
 
 // bankAccountsAt returns some of the bank's own accounts at a time, added up over all clusters.
 func (c *Client) bankAccountsAt(ctx context.Context, accounts []Account, at time.Time) ([]AccountInfo, error) {
-	own, provisional := bankSums{}, false
-	for i := range c.topology.Clusters { // a cluster without a share can still get one
-		f, err := askQuery[struct{ Final bool }](ctx, c, c.topology.Clusters[i].Shard, 0,
-			&wire.QueryRequest{Kind: wire.QueryFinality, Text: strconv.FormatInt(unixNs(at), 10)})
-		if err != nil {
-			return nil, explainOldServer(err)
-		}
-		provisional = provisional || !f.Final
+	type finality struct{ Final bool }
+	// Every cluster is asked, because one without a share can still get one.
+	finalities, errs := conn.Gather(ctx, c.topology.Clusters, func(ctx context.Context, cluster shard.Cluster) (finality, error) {
+		return conn.Query[finality](ctx, c.view, cluster.Shard, 0, &wire.QueryRequest{Kind: wire.QueryFinality, Text: strconv.FormatInt(unixNs(at), 10)})
+	})
+	if err := cmp.Or(errs...); err != nil {
+		return nil, explainOldServer(err)
 	}
+	own, provisional := bankSums{}, slices.Contains(finalities, finality{Final: false})
 	for some := range slices.Chunk(accounts, closingPage) {
 		shares, err := c.rewind(ctx, some, at)
 		if err != nil {

@@ -96,7 +96,7 @@ func (c *Client) auditAt(ctx context.Context, at time.Time, o AuditAtOptions) (P
 		}
 		var silent *Error
 		switch wait := audit.Waiting(); {
-		case c.outdated():
+		case c.view.Outdated():
 			return PastAudit{}, err
 		case errors.Is(err, ErrUnavailable) && errors.As(err, &silent):
 			err = w.pause(ctx, shard.ID(silent.Shard), "it does not answer", silent)
@@ -168,7 +168,7 @@ func (c *Client) askRound(ctx context.Context, queries []pastaudit.Query, w *aud
 	for i, q := range queries {
 		replies[i] = make(chan reply, 1)
 		go func() {
-			r, err := c.ask(ctx, session.Call{Shard: q.Shard, Build: func(h wire.Header) wire.Message {
+			r, err := c.view.Ask(ctx, session.Call{Shard: q.Shard, Build: func(h wire.Header) wire.Message {
 				m := q.Request
 				m.Header = h
 				return &m

@@ -7,9 +7,9 @@ import (
 	"maps"
 	"math/big"
 	"slices"
-	"sync"
 	"time"
 
+	"raftbank/internal/client/conn"
 	"raftbank/internal/core/api"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/wire"
@@ -79,20 +79,16 @@ func (c *Client) paymentTotals(ctx context.Context, q TotalsQuery) (out PaymentT
 	if err != nil {
 		return out, err
 	}
-	var wg sync.WaitGroup
-	for _, s := range shares {
-		wg.Go(func() { s.read(ctx, c, bounds) })
-	}
-	wg.Wait()
+	totals, errs := conn.Gather(ctx, shares, func(ctx context.Context, s totalsShare) (api.PaymentTotals, error) { return s.read(ctx, c, bounds) })
 	var all []api.PeriodTotal
-	for _, s := range shares {
-		if err := out.Coverage.add(s.shard, s.totals.Behind, s.err); err != nil {
+	for i, s := range shares {
+		if err := out.Coverage.add(s.shard, totals[i].Behind, errs[i]); err != nil {
 			return out, err
 		}
-		all = append(all, s.totals.Totals...)
+		all = append(all, totals[i].Totals...)
 	}
 	if len(shares) > 0 && len(out.Silent) == len(shares) {
-		return out, shares[0].err
+		return out, errs[0]
 	}
 	out.Totals, err = sumPeriods(all, bounds, q.Location)
 	return out, err
@@ -102,15 +98,13 @@ func (c *Client) paymentTotals(ctx context.Context, q TotalsQuery) (out PaymentT
 type totalsShare struct {
 	shard    shard.ID
 	accounts [][]uint64 // of each request; one empty list asks for the bank's totals
-	totals   api.PaymentTotals
-	err      error
 }
 
 // totalsShares returns the clusters to ask. An owner's cluster takes part in all of its payments.
-func (c *Client) totalsShares(ctx context.Context, owner string) (shares []*totalsShare, err error) {
+func (c *Client) totalsShares(ctx context.Context, owner string) (shares []totalsShare, err error) {
 	if owner == "" {
 		for i := range c.topology.Clusters {
-			shares = append(shares, &totalsShare{shard: c.topology.Clusters[i].Shard, accounts: [][]uint64{nil}})
+			shares = append(shares, totalsShare{shard: c.topology.Clusters[i].Shard, accounts: [][]uint64{nil}})
 		}
 		return shares, nil
 	}
@@ -118,18 +112,19 @@ func (c *Client) totalsShares(ctx context.Context, owner string) (shares []*tota
 	if len(accounts) > maxTotalsAccounts {
 		return nil, badQuery("%s has more than %d accounts, which is the limit for an owner's totals", owner, maxTotalsAccounts)
 	}
-	return []*totalsShare{{shard: c.homeOf(owner), accounts: slices.Collect(slices.Chunk(accounts, api.MaxSearchAccounts))}}, err
+	return []totalsShare{{shard: c.homeOf(owner), accounts: slices.Collect(slices.Chunk(accounts, api.MaxSearchAccounts))}}, err
 }
 
-func (s *totalsShare) read(ctx context.Context, c *Client, bounds []int64) {
+func (s *totalsShare) read(ctx context.Context, c *Client, bounds []int64) (sum api.PaymentTotals, err error) {
 	for _, accounts := range s.accounts {
 		request := &wire.QueryRequest{Kind: wire.QueryPaymentTotals}
 		got, err := askIndex[api.PaymentTotals](ctx, c, s.shard, request, &api.TotalsQuery{Bounds: bounds, Accounts: accounts})
-		if s.err = err; err != nil {
-			return
+		if err != nil {
+			return sum, err
 		}
-		s.totals = api.PaymentTotals{Totals: append(s.totals.Totals, got.Totals...), Behind: s.totals.Behind || got.Behind}
+		sum = api.PaymentTotals{Totals: append(sum.Totals, got.Totals...), Behind: sum.Behind || got.Behind}
 	}
+	return sum, nil
 }
 
 // bounds returns the start of each period and the end of the last, in Unix nanoseconds.

@@ -7,8 +7,8 @@ import (
 	"maps"
 	"slices"
 	"strings"
-	"sync"
 
+	"raftbank/internal/client/conn"
 	"raftbank/internal/client/session"
 	"raftbank/internal/core/api"
 	"raftbank/internal/core/ledger"
@@ -66,7 +66,7 @@ func (c *Client) recordCurrency(ctx context.Context, at currencyAt, digits int) 
 	if c.decimals.isStored(at) {
 		return nil
 	}
-	res, err := c.change(ctx, session.Call{Shard: at.cluster}, ledger.AddDecimals(shard.Decimals{Currency: shard.CurrencyOf(at.code), Digits: uint8(digits)}))
+	res, err := c.view.Change(ctx, session.Call{Shard: at.cluster}, ledger.AddDecimals(shard.Decimals{Currency: shard.CurrencyOf(at.code), Digits: uint8(digits)}))
 	switch {
 	case err != nil:
 		return err
@@ -74,7 +74,7 @@ func (c *Client) recordCurrency(ctx context.Context, at currencyAt, digits int) 
 		return otherDecimals(fmt.Sprintf("%s cannot get %d decimal places: %s has just recorded another number", at.code, digits, at.cluster),
 			"use the same [decimals] table on every machine, and run the command again")
 	case res.Reason == ledger.ReasonFull:
-		return refusedChange(res, "cannot add the currency %s: a bank can have at most %d", at.code, ledger.MaxCurrencies)
+		return conn.RefusedChange(res, "cannot add the currency %s: a bank can have at most %d", at.code, ledger.MaxCurrencies)
 	case res.Code == ledger.ResultChanged:
 		c.decimals.noteStored(at.cluster, map[string]int{string(at.code): digits})
 	}
@@ -84,17 +84,12 @@ func (c *Client) recordCurrency(ctx context.Context, at currencyAt, digits int) 
 // serverDecimals asks every server for its tables and for the currencies in use.
 func (c *Client) serverDecimals(ctx context.Context) (map[int]*api.Decimals, error) {
 	servers := c.topology.Servers()
-	answers, errs := make([]api.Decimals, len(servers)), make([]error, len(servers))
-	var wg sync.WaitGroup
-	for i, s := range servers {
+	answers, errs := conn.Gather(ctx, servers, func(ctx context.Context, s shard.Server) (api.Decimals, error) {
 		_, cluster, _ := c.topology.Server(s.ID)
-		wg.Go(func() {
-			answers[i], errs[i] = askFor[api.Decimals](ctx, c, session.Call{Shard: cluster.Shard, Server: s.ID, Build: func(h wire.Header) wire.Message {
-				return &wire.QueryRequest{Header: h, Kind: wire.QueryDecimals, Limit: 1}
-			}}, "upgrade")
-		})
-	}
-	wg.Wait()
+		return conn.AskFor[api.Decimals](ctx, c.view, session.Call{Shard: cluster.Shard, Server: s.ID, Build: func(h wire.Header) wire.Message {
+			return &wire.QueryRequest{Header: h, Kind: wire.QueryDecimals, Limit: 1}
+		}}, "upgrade")
+	})
 	byServer := map[int]*api.Decimals{}
 	for i, s := range servers {
 		if errs[i] != nil {
@@ -184,7 +179,7 @@ func (c *Client) confirmDecimals(ctx context.Context, table map[string]int) erro
 	}
 	for i := range c.topology.Clusters {
 		s := c.topology.Clusters[i].Shard
-		results, err := c.changes(ctx, session.Call{Shard: s}, ledger.ConfirmDecimals(entries))
+		results, err := c.view.Changes(ctx, session.Call{Shard: s}, ledger.ConfirmDecimals(entries))
 		if e := (*Error)(nil); errors.As(err, &e) && e.Retryable {
 			return &Error{Code: e.Code, Cause: e.Cause, Phase: "upgrade", Retryable: true, Hint: finishUpgrade,
 				Message: fmt.Sprintf("the upgrade is not finished, because the decimal places have not reached %s: %s", s, e.Message)}
@@ -194,7 +189,7 @@ func (c *Client) confirmDecimals(ctx context.Context, table map[string]int) erro
 		}
 		for j := range results {
 			if results[j].Code != ledger.ResultChanged {
-				e := refusedChange(&results[j], "%s refused the table of decimal places: it has recorded a different one in the meantime", s)
+				e := conn.RefusedChange(&results[j], "%s refused the table of decimal places: it has recorded a different one in the meantime", s)
 				e.Hint = finishUpgrade
 				return e
 			}

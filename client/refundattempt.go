@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 
+	"raftbank/internal/client/conn"
 	"raftbank/internal/client/refund"
 	"raftbank/internal/client/session"
 	"raftbank/internal/core/ledger"
@@ -104,13 +105,13 @@ func (r *refundCall) look(ctx context.Context, c *Client, a *refund.Attempt) err
 	ids := []ledger.TransferID{ledger.TransferID(r.q.ID)}
 	for _, s := range step.Tombstone {
 		cancel := func(h wire.Header) wire.Message { return &wire.CancelRequest{Header: h, IDs: ids} }
-		if _, err := c.ask(ctx, session.Call{Shard: s, Build: cancel}, "prepare"); err != nil {
+		if _, err := c.view.Ask(ctx, session.Call{Shard: s, Build: cancel}, "prepare"); err != nil {
 			return err
 		}
 	}
 	answers := make([]wire.Result, len(step.Look))
 	for i, s := range step.Look {
-		status, err := c.ask(ctx, session.Call{Shard: s, Build: statusRequest(ids)}, "prepare")
+		status, err := c.view.Ask(ctx, session.Call{Shard: s, Build: statusRequest(ids)}, "prepare")
 		switch {
 		case err != nil:
 			return err
@@ -129,7 +130,7 @@ func (r *refundCall) send(ctx context.Context, op ledger.Operation, res *Result)
 	t := transferOf(op)
 	t.Note = r.q.Note
 	k := r.c.calls.Get().(*call)
-	k.op, k.drawn = op, r.drawn
+	k.Op, k.drawn = op, r.drawn
 	if err := r.c.execute(ctx, k, &t, res); res.Reason != ReasonRefundExceeded {
 		return err
 	}
@@ -162,7 +163,7 @@ func refundError(err error) error {
 	case no.Part != 0:
 		return refusedRefund(ReasonNotRefundable, fmt.Sprintf("part %d is between two of the bank's own accounts and cannot be refunded", no.Part))
 	}
-	refused := Result{Reason: reasonOf(no.Reason), Transfer: Transfer{Amount: Amount(no.Amount)}}
+	refused := Result{Reason: conn.ReasonOf(no.Reason), Transfer: Transfer{Amount: Amount(no.Amount)}}
 	return refusedRefund(refused.Reason, refused.reason(Account.String, Amount.String))
 }
 

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"raftbank/internal/client/conn"
 	"raftbank/internal/client/refund"
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
@@ -201,10 +202,10 @@ func (c *Client) refundPages(ctx context.Context, q RefundQuery) (pages []refund
 	case q.Payment.IsZero():
 		return nil, &Error{Code: CodeUsage, Phase: "route", Message: "the payment's id is zero"}
 	case customer:
-		page, err := askQuery[refundPage](ctx, c, home, 0, refundsRequest(q.Payment))
+		page, err := conn.Query[refundPage](ctx, c.view, home, 0, refundsRequest(q.Payment))
 		pages, errs = []refundPage{page}, []error{err}
 	default:
-		pages, errs = askClusters(ctx, c, c.holdWait, func(int) *wire.QueryRequest { return refundsRequest(q.Payment) },
+		pages, errs = conn.QueryAll(ctx, c.view, c.holdWait, func(int) *wire.QueryRequest { return refundsRequest(q.Payment) },
 			func(p *refundPage) bool { return p.State == string(Committed) })
 	}
 	for _, err := range errs {
@@ -264,7 +265,7 @@ func (c *Client) addUpRefunds(ctx context.Context, p *payment, pages []refundPag
 		}
 		at := slices.IndexFunc(pages, func(page refundPage) bool { return shard.ID(page.Shard) == p.keepers[i] })
 		if at < 0 {
-			page, err := askQuery[refundPage](ctx, c, p.keepers[i], 0, refundsRequest(ID(p.ID)))
+			page, err := conn.Query[refundPage](ctx, c.view, p.keepers[i], 0, refundsRequest(ID(p.ID)))
 			if err != nil {
 				return orNeedsUpgrade(err)
 			}

@@ -1,12 +1,14 @@
 package client
 
 import (
+	"cmp"
 	"context"
 	"slices"
-	"sync"
 	"time"
 
+	"raftbank/internal/client/conn"
 	"raftbank/internal/core/ledger"
+	"raftbank/internal/core/shard"
 	"raftbank/internal/core/wire"
 )
 
@@ -71,27 +73,23 @@ func (c *Client) askRefusedAccounts(ctx context.Context, refused []refusedOperat
 	for n, x := range refused {
 		ids[n] = x.op.ID()
 	}
-	clusters := c.topology.Clusters
-	answers, silent := make([][]wire.Result, len(clusters)), make([]bool, len(clusters))
-	var wg sync.WaitGroup
-	for i := range clusters {
-		answers[i] = make([]wire.Result, len(ids)) // a cluster that does not answer knows nothing
-		s := clusters[i].Shard
-		if !slices.ContainsFunc(refused, func(x refusedOperation) bool { return c.takesPart(x.op, s) }) {
-			continue
+	// The goroutines must not see refused: that would move the Result of every transfer to the heap.
+	participants := slices.DeleteFunc(c.routes.Shards(), func(s shard.ID) bool {
+		return !slices.ContainsFunc(refused, func(x refusedOperation) bool { return c.takesPart(x.op, s) })
+	})
+	answers, errs := conn.Gather(ctx, c.topology.Clusters, func(ctx context.Context, cluster shard.Cluster) (results []wire.Result, err error) {
+		if slices.Contains(participants, cluster.Shard) {
+			results, err = c.view.AskResults(ctx, cluster.Shard, len(ids), statusRequest(ids))
 		}
-		wg.Go(func() {
-			results, err := c.askResults(ctx, s, len(ids), statusRequest(ids))
-			if silent[i] = err != nil; !silent[i] {
-				answers[i] = results
-			}
-		})
-	}
-	wg.Wait()
+		if results == nil { // a cluster that does not answer knows nothing
+			results = make([]wire.Result, len(ids))
+		}
+		return results, err
+	})
 	for n, x := range refused {
 		if stored := c.outcomeIn(x.op, answers, n); stored.Reason == x.res.Reason {
 			x.res.Account, x.res.Available = stored.Account, stored.Available
 		}
 	}
-	return !slices.Contains(silent, true)
+	return cmp.Or(errs...) == nil
 }

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 
+	"raftbank/internal/client/conn"
 	"raftbank/internal/core/wire"
 )
 
@@ -17,14 +18,14 @@ import (
 // that is alive.
 // Errors: ErrClosed, *Error: the cluster refuses, or has no leader at present (retryable).
 func (c *Client) Replace(ctx context.Context, q ReplaceRequest) (ReplaceReply, error) {
-	cluster, err := c.findServer(ctx, q.Server)
+	cluster, err := c.view.FindServer(ctx, q.Server)
 	if err != nil {
 		return ReplaceReply{}, &Error{Code: CodeUsage, Phase: wire.AdminReplace, Message: c.notAMember(ctx, q.Server)}
 	}
 	var last error
 	unusable := 0 // servers that have another configuration, or refuse the token
 	for i := range cluster.Servers {
-		reply, err := askServer[ReplaceReply](ctx, c, cluster.Servers[i].ID, wire.AdminReplace, q)
+		reply, err := conn.AskServer[ReplaceReply](ctx, c.view, cluster.Servers[i].ID, wire.AdminReplace, q)
 		switch {
 		case errors.Is(err, ErrClosed) || ctx.Err() != nil:
 			return reply, err
@@ -35,7 +36,7 @@ func (c *Client) Replace(ctx context.Context, q ReplaceRequest) (ReplaceReply, e
 			if errors.As(err, &e) && !e.Retryable && e.Code == CodeRefused {
 				return reply, err
 			}
-			if last = err; e != nil && unfit(e) {
+			if last = err; e != nil && conn.Unfit(e) {
 				unusable++
 			}
 		}

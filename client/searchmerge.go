@@ -10,6 +10,7 @@ import (
 	"sync"
 	"time"
 
+	"raftbank/internal/client/conn"
 	"raftbank/internal/core/api"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/wire"
@@ -158,13 +159,12 @@ func (c *Client) newestStream(streams []*searchStream) (newest *searchStream) {
 
 // readStarved sends one request to each cluster whose stream is starved.
 func (c *Client) readStarved(ctx context.Context, streams []*searchStream, q api.SearchQuery, owner string) {
-	var wg sync.WaitGroup
-	for _, s := range streams {
+	conn.Gather(ctx, streams, func(ctx context.Context, s *searchStream) (*searchStream, error) {
 		if s.starved() {
-			wg.Go(func() { s.err = c.readStream(ctx, s, q, owner) })
+			s.err = c.readStream(ctx, s, q, owner)
 		}
-	}
-	wg.Wait()
+		return s, s.err
+	})
 }
 
 func (c *Client) readStream(ctx context.Context, s *searchStream, q api.SearchQuery, owner string) error {
@@ -196,7 +196,7 @@ func askIndex[T any](ctx context.Context, c *Client, cluster shard.ID, request *
 	request.Text = string(text)
 	limited, cancel := context.WithTimeout(ctx, indexWait)
 	defer cancel()
-	v, err := askQuery[T](limited, c, cluster, 0, request)
+	v, err := conn.Query[T](limited, c.view, cluster, 0, request)
 	if e := (*Error)(nil); errors.As(err, &e) && e.Code == CodeRefused {
 		e.Message += ". If the bank has servers of version 0.2.0, upgrade them and run raftbank upgrade finish"
 	}

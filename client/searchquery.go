@@ -76,7 +76,7 @@ func (c *Client) startOf(ctx context.Context, q *SearchQuery, holds bool) (at se
 		return at, badSearchCursor(q.Cursor)
 	}
 	if at.Splits > uint(len(c.routes.Splits())) {
-		c.refresh(ctx)
+		c.view.Refresh(ctx)
 		return at, badSearchCursor(q.Cursor)
 	}
 	at.inherit(c.routes.Splits())

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"raftbank/internal/client/conn"
 	"raftbank/internal/client/session"
 	"raftbank/internal/core/api"
 	"raftbank/internal/core/ledger"
@@ -93,10 +94,10 @@ func (c *Client) holdsWithID(ctx context.Context, id ID, from Account) (holds []
 		if !ok || from.OfBank() {
 			return nil, nil
 		}
-		page, err := askQuery[api.Holds](ctx, c, home, 0, holdRequest(id))
+		page, err := conn.Query[api.Holds](ctx, c.view, home, 0, holdRequest(id))
 		return slices.DeleteFunc(page.Holds, func(h HoldInfo) bool { return h.Payer() != from }), err
 	}
-	pages, errs := askClusters(ctx, c, c.holdWait, func(int) *wire.QueryRequest { return holdRequest(id) },
+	pages, errs := conn.QueryAll(ctx, c.view, c.holdWait, func(int) *wire.QueryRequest { return holdRequest(id) },
 		func(p *api.Holds) bool { return len(p.Holds) > 0 })
 	for i := range pages {
 		holds = append(holds, pages[i].Holds...)
@@ -164,7 +165,7 @@ func (c *Client) blockDuplicate(ctx context.Context, id ID, payer Account) (dupl
 	}
 	check, cancel := context.WithTimeout(ctx, 3*c.holdWait) // in case no cluster answers
 	defer cancel()
-	pages, _ := askClusters(check, c, c.holdWait, func(int) *wire.QueryRequest { return holdRequest(id) },
+	pages, _ := conn.QueryAll(check, c.view, c.holdWait, func(int) *wire.QueryRequest { return holdRequest(id) },
 		func(*api.Holds) bool { return true })
 	for i := range pages {
 		duplicate = duplicate || len(pages[i].Holds) > 0 && c.topology.Clusters[i].Shard != home
@@ -172,7 +173,7 @@ func (c *Client) blockDuplicate(ctx context.Context, id ID, payer Account) (dupl
 	if !duplicate {
 		return false, nil
 	}
-	_, err = c.ask(ctx, session.Call{Shard: home, Build: func(h wire.Header) wire.Message {
+	_, err = c.view.Ask(ctx, session.Call{Shard: home, Build: func(h wire.Header) wire.Message {
 		return &wire.CancelRequest{Header: h, IDs: []ledger.TransferID{ledger.TransferID(id)}}
 	}}, "route")
 	return true, err

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 
+	"raftbank/internal/client/conn"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/wire"
 )
@@ -26,11 +27,11 @@ func explainStatus(s *ServerStatus, err error, detail string) {
 // of some cluster answers.
 // Errors: ErrClosed.
 func (c *Client) Status(ctx context.Context) (Status, error) {
-	all, err := survey[ServerStatus](ctx, c, wire.AdminStatus, nil)
+	all, err := conn.Survey[ServerStatus](ctx, c.view, wire.AdminStatus, nil)
 	if err != nil {
 		return Status{}, err
 	}
-	out := Status{Shards: []ShardStatus{}, Error: silent(all, wire.AdminStatus), Placement: int(shard.FirstVersion)}
+	out := Status{Shards: []ShardStatus{}, Error: conn.Silent(all, wire.AdminStatus), Placement: int(shard.FirstVersion)}
 	for _, cluster := range all {
 		if cluster.Parent != 0 {
 			out.Placement++
@@ -39,13 +40,13 @@ func (c *Client) Status(ctx context.Context) (Status, error) {
 			Shard: int(cluster.Shard), Cluster: cluster.Shard.String(), Parent: int(cluster.Parent),
 			First: cluster.Range.First.String(), Last: cluster.Range.Last.String(),
 		}
-		for _, a := range cluster.servers {
-			s := a.value
-			if a.err != nil {
-				s = ServerStatus{Server: int(a.server.ID), Shard: int(cluster.Shard), Role: "unknown"}
+		for _, a := range cluster.Servers {
+			s := a.Value
+			if a.Err != nil {
+				s = ServerStatus{Server: int(a.Server.ID), Shard: int(cluster.Shard), Role: "unknown"}
 			}
-			explainStatus(&s, a.err, a.detail)
-			s.Addr = a.server.Addr
+			explainStatus(&s, a.Err, a.Detail)
+			s.Addr = a.Server.Addr
 			addZeroCounters(s.Counters)
 			st.Servers = append(st.Servers, s)
 		}

@@ -10,6 +10,7 @@ import (
 	"sync"
 	"time"
 
+	"raftbank/internal/client/conn"
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/txn"
@@ -169,6 +170,6 @@ func (c *Client) chooseText(r *TransferRecord) {
 	}
 	if flagged && !confirmed {
 		r.Text = ""
-		errors.As(textUnavailable(r.ID, at, silentCluster(c.topology.Cluster(at), "read")), &r.Error)
+		errors.As(textUnavailable(r.ID, at, conn.SilentCluster(c.topology.Cluster(at), "read")), &r.Error)
 	}
 }

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"time"
 
+	"raftbank/internal/client/conn"
 	"raftbank/internal/client/route"
 	"raftbank/internal/client/session"
 	"raftbank/internal/core/ledger"
@@ -39,21 +40,20 @@ func (c *Client) carryOut(ctx context.Context, t *Transfer, kind ledger.Kind, re
 	if err != nil {
 		return unsent(res, t, err)
 	}
-	k.op, k.drawn = op, drawn
+	k.Op, k.drawn = op, drawn
 	return c.execute(ctx, k, t, res)
 }
 
 // execute sends the records of a call from the pool, which are those of t, and waits for the outcome.
 func (c *Client) execute(ctx context.Context, k *call, t *Transfer, res *Result) error {
-	op, drawn := k.op, k.drawn
-	k.begin = beginTransfer
-	r, err := c.do(ctx, k)
+	op, drawn := k.Op, k.drawn
+	r, err := c.view.Do(ctx, &k.Call)
 	if err != nil {
 		res.Transfer, res.err = *t, err
 		return err
 	}
 	c.fill(res, r)
-	res.Transfer, res.Latency, res.Steps, res.row = *t, time.Since(k.start), k.steps, r.Row
+	res.Transfer, res.Latency, res.Steps, res.row = *t, time.Since(k.Start), stepsOf(&k.Call), r.Row
 	if drawn {
 		res.Already = time.Time{} // an earlier copy of this very call, if any, decided it
 	} else if res.Reason == ReasonIDConflict {
@@ -63,14 +63,9 @@ func (c *Client) execute(ctx context.Context, k *call, t *Transfer, res *Result)
 	if res.text != txn.TextSame {
 		c.checkText(ctx, res)
 	}
-	if !k.abandoned {
-		*k = call{done: k.done}
-		c.calls.Put(k)
-	}
+	c.release(k)
 	return res.Err()
 }
-
-func beginTransfer(e *session.Engine, k *call) session.OpID { return e.Transfer(k.op) }
 
 // Resolve settles a transfer whose outcome is unknown, or tells its outcome if it is settled. A transfer that is prepared
 // and undecided is aborted, as recovery would. The outcome is that of Result.Transfer.
@@ -88,8 +83,8 @@ func (c *Client) settle(ctx context.Context, do func(*session.Engine, ledger.Tra
 	if id.IsZero() {
 		return Result{}, &Error{Code: CodeUsage, Message: "the transfer id is zero"}
 	}
-	k := &call{begin: func(e *session.Engine, _ *call) session.OpID { return do(e, ledger.TransferID(id)) }}
-	r, err := c.do(ctx, k)
+	k := &conn.Call{Begin: func(e *session.Engine) session.OpID { return do(e, ledger.TransferID(id)) }}
+	r, err := c.view.Do(ctx, k)
 	if err != nil {
 		return Result{Transfer: Transfer{ID: id}}, err
 	}
@@ -98,7 +93,7 @@ func (c *Client) settle(ctx context.Context, do func(*session.Engine, ledger.Tra
 	}
 	res := Result{}
 	c.fill(&res, r)
-	res.Latency, res.Steps = time.Since(k.start), k.steps
+	res.Latency, res.Steps = time.Since(k.Start), stepsOf(k)
 	res.Transfer = transferOf(r.Operation)
 	res.Transfer.ID = id
 	if payment, ok := r.Operation.RefundOf(); ok {
@@ -139,7 +134,7 @@ func unsent(res *Result, t *Transfer, err error) error {
 
 // fill makes an empty result what the engine's says. Transfer, Latency and Steps are left to fill in.
 func (c *Client) fill(res *Result, r *session.Result) {
-	res.Outcome, res.Reason, res.Cause = outcomeOf(r.Decision), reasonOf(r.Reason), causes[r.Cause]
+	res.Outcome, res.Reason, res.Cause = outcomeOf(r.Decision), conn.ReasonOf(r.Reason), conn.CauseOf(r.Cause)
 	res.Account, res.Available, res.Shard, res.Detail = Account(r.Account), Amount(r.Available), int(r.Shard), r.Detail
 	switch {
 	case res.Outcome == Committed:
@@ -159,7 +154,7 @@ func (c *Client) fill(res *Result, r *session.Result) {
 		}
 	}
 	if res.Outcome == Unavailable {
-		res.Hint = cmp.Or(c.startHint(r), "check the servers: raftbank status")
+		res.Hint = cmp.Or(c.view.StartHint(r), "check the servers: raftbank status")
 	}
 }
 
@@ -215,13 +210,13 @@ func (r *Result) Err() error {
 		if r.Cause == CauseNoServer {
 			e.Message = r.Detail
 		}
-		judge(e)
+		conn.Judge(e)
 	case Unknown:
 		e.Code, e.Hint, e.Retryable = CodeUnknown, "raftbank resolve "+e.ID, true
 		e.Message = "outcome unknown; to find out, run: " + e.Hint
 		if r.Unfit() { // the same command would end in the same way
 			e.Message = "outcome unknown: " + r.Detail
-			judge(e)
+			conn.Judge(e)
 		}
 	default:
 		panic("unreachable: outcome of a result")

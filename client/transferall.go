@@ -65,7 +65,7 @@ func (c *Client) checkAll(ctx context.Context, t *Transfer) error {
 	}
 	ids := []ledger.TransferID{request.ID()}
 	for _, s := range route.Shards() {
-		r, err := c.ask(ctx, session.Call{Shard: s, Build: func(h wire.Header) wire.Message {
+		r, err := c.view.Ask(ctx, session.Call{Shard: s, Build: func(h wire.Header) wire.Message {
 			return &wire.StatusRequest{Header: h, IDs: ids}
 		}}, "prepare")
 		if err != nil {

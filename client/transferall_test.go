@@ -11,7 +11,7 @@ import (
 func raiseLevel(t *testing.T, c *Client) {
 	t.Helper()
 	for _, cluster := range c.topology.Clusters {
-		if _, err := c.ask(t.Context(), session.Call{Shard: cluster.Shard, Build: func(h wire.Header) wire.Message {
+		if _, err := c.view.Ask(t.Context(), session.Call{Shard: cluster.Shard, Build: func(h wire.Header) wire.Message {
 			return &wire.ChangeRequest{Header: h, Changes: []ledger.Change{ledger.RaiseLevel(ledger.Level)}}
 		}}, "raise"); err != nil {
 			t.Fatal(err)

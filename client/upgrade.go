@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"strings"
 
+	"raftbank/internal/client/conn"
 	"raftbank/internal/client/session"
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
@@ -48,7 +49,7 @@ func (c *Client) raiseLevel(ctx context.Context, o UpgradeOptions) (Upgrade, err
 	switch {
 	case err != nil:
 		return u, err
-	case u.Error != nil && unfit(u.Error):
+	case u.Error != nil && conn.Unfit(u.Error):
 		return u, u.Error
 	case u.Next == "" && len(chosen) == 0:
 		return u, nil
@@ -93,11 +94,11 @@ func (c *Client) raiseLevel(ctx context.Context, o UpgradeOptions) (Upgrade, err
 // own accounts with the level, so the first cluster decides between runs whose names differ.
 func (c *Client) raiseClusters(ctx context.Context, level uint32) (lack []string, err error) {
 	first := c.topology.Clusters[0].Shard
-	if _, err := c.change(ctx, session.Call{Shard: first}, ledger.RaiseLevel(level)); err != nil {
+	if _, err := c.view.Change(ctx, session.Call{Shard: first}, ledger.RaiseLevel(level)); err != nil {
 		if e := (*Error)(nil); errors.As(err, &e) && e.Retryable {
 			lack = []string{first.String()}
 		}
 		return lack, err
 	}
-	return c.changeAll(ctx, ledger.RaiseLevel(level))
+	return c.view.ChangeAll(ctx, ledger.RaiseLevel(level))
 }

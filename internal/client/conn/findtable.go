@@ -1,4 +1,4 @@
-package client
+package conn
 
 import (
 	"context"
@@ -24,15 +24,15 @@ type seeker struct {
 // adopt gives the engine a table that a server has sent.
 func (l *loop) adopt(t txn.Table) {
 	if err := l.driver.Adopt(t); err != nil {
-		l.c.o.Logger.Warn("placement table ignored", "err", err)
+		l.c.Options.Logger.Warn("placement table ignored", "err", err)
 	}
 }
 
 // publish makes the engine's table the client's newest. It runs before results are reported, so a
 // caller that is told of a newer table finds it.
 func (l *loop) publish() {
-	if t := l.driver.Topology(); t != l.c.latest().topology {
-		l.c.viewAt(t).makeLatest()
+	if t := l.driver.Topology(); t != l.c.Latest().Topology {
+		l.c.setLatest(t)
 	}
 }
 
@@ -58,15 +58,10 @@ func (l *loop) seekTable(id shard.ServerID) {
 }
 
 // fetchTable connects to a server only for its table.
-func (c *Client) fetchTable(s shard.Server, of shard.ID) {
-	ctx, cancel := context.WithTimeout(c.ctx, dialTimeout)
+func (c *Conn) fetchTable(s shard.Server, of shard.ID) {
+	ctx, cancel := context.WithTimeout(c.ctx, DialTimeout)
 	defer cancel()
-	nc, hello, err := c.o.dial(ctx, s.Addr)
-	if err != nil {
-		return
-	}
-	nc.Close()
-	if c.compare(&hello, s.ID, of, s.Addr) == nil {
+	if hello, err := c.Options.Hello(ctx, s.Addr); err == nil && c.compare(hello, s.ID, of, s.Addr) == nil {
 		c.post(event{kind: eventTable, table: &hello.Table})
 	}
 }

@@ -1,4 +1,4 @@
-package client
+package conn
 
 import (
 	"cmp"
@@ -11,28 +11,11 @@ import (
 
 	"raftbank/internal/client/route"
 	"raftbank/internal/client/session"
-	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/txn"
 	"raftbank/internal/core/wire"
 	"raftbank/internal/network/transport"
 )
-
-// conn is what the client needs of a connection.
-type conn interface {
-	// Send queues messages, all or none.
-	Send(ms ...wire.Message) error
-	// Receive returns the next message.
-	Receive() (wire.Message, error)
-	// Close ends the connection; a waiting Receive returns.
-	Close() error
-}
-
-// dialFunc connects to a server as a client.
-type dialFunc func(ctx context.Context, addr string) (conn, wire.HelloReply, error)
-
-// dialTimeout bounds connecting, so that a paused server does not hold its place for long.
-const dialTimeout = time.Second
 
 // crashDelay lets a caller say what it has just been told before the process ends.
 const crashDelay = 100 * time.Millisecond
@@ -56,7 +39,7 @@ const (
 // event is one input of the loop.
 type event struct {
 	kind    eventKind
-	call    *call
+	call    *Call
 	link    *link
 	message wire.Message
 	err     error
@@ -64,33 +47,16 @@ type event struct {
 	table   *txn.Table  // of eventUp and eventTable
 }
 
-// call is one caller's operation.
-type call struct {
-	begin  func(*session.Engine, *call) session.OpID // called by the loop
-	asks   wire.Message                              // a message whose right the call needs; nil: a transfer
-	op     ledger.Operation                          // a single transfer
-	drawn  bool                                      // the client has drawn its id
-	record [1]ledger.Record                          // room for one that is plain
-
-	start     time.Time
-	steps     []Step         // written by the loop before done
-	result    session.Result // likewise
-	done      chan struct{}  // capacity 1
-	number    session.OpID   // owned by the loop
-	batch     *batch         // of many transfers; nil: it is one operation
-	abandoned bool           // owned by the caller: the loop may look at the call after done
-}
-
 // link is one connection, or an attempt at one.
 type link struct {
 	server shard.ServerID
-	conn   conn // nil until connected; owned by the loop once eventUp has been posted
+	conn   Link // nil until connected; owned by the loop once eventUp has been posted
 }
 
 // loop owns the driver, and is its host. Everything reaches it through the client's inbox.
 type loop struct {
-	c       *Client
-	driver  *session.Driver[*link, *call]
+	c       *Conn
+	driver  *session.Driver[*link, *Call]
 	closing bool
 	crashed bool
 	served  bool // a server has taken the client
@@ -104,7 +70,7 @@ type loop struct {
 // run is the client's one goroutine beside those of its connections.
 func (l *loop) run() {
 	defer close(l.c.ended)
-	ticker := time.NewTicker(tick)
+	ticker := time.NewTicker(Tick)
 	defer ticker.Stop()
 	last := time.Now()
 	var giveUp <-chan time.Time
@@ -114,12 +80,12 @@ func (l *loop) run() {
 			l.linger()
 			l.drain()
 		case now := <-ticker.C:
-			for n := 0; now.Sub(last) >= tick; n++ {
+			for n := 0; now.Sub(last) >= Tick; n++ {
 				if n == maxTicksAtOnce {
 					last = now
 					break
 				}
-				last = last.Add(tick)
+				last = last.Add(Tick)
 				l.driver.Tick()
 			}
 		case <-giveUp:
@@ -183,7 +149,7 @@ func (l *loop) step(e *event) {
 		l.adopt(*e.table)
 		l.driver.Up(e.link.server, e.link)
 	case eventDown:
-		l.c.o.Logger.Debug("connection ended", "node", e.link.server, "err", e.err)
+		l.c.Options.Logger.Debug("connection ended", "node", e.link.server, "err", e.err)
 		l.driver.Down(e.link.server, e.link, e.cause, linkError(e.err))
 		if _, known := l.away[e.link.server]; e.cause == route.CauseUnauthorised {
 			l.away[e.link.server] = e.err.Error()
@@ -203,7 +169,7 @@ func (l *loop) step(e *event) {
 	case eventClose:
 		l.closing = true
 		l.driver.Drain()
-		l.driver.Calls(func(op session.OpID, _ *call) { l.driver.Abandon(op) })
+		l.driver.Calls(func(op session.OpID, _ *Call) { l.driver.Abandon(op) })
 	default:
 		panic("unreachable: event kind")
 	}
@@ -223,11 +189,11 @@ func (l *loop) refusal(id shard.ServerID) (why string) {
 	return why
 }
 
-func (l *loop) begin(k *call) {
-	k.number = k.begin(l.driver.Engine, k)
+func (l *loop) begin(k *Call) {
+	k.number = k.Begin(l.driver.Engine)
 	outcomes := 1
-	if k.batch != nil {
-		outcomes = len(k.batch.ended)
+	if k.Batch != nil {
+		outcomes = k.Batch.Len()
 	}
 	l.driver.Await(k.number, outcomes, k)
 }
@@ -244,45 +210,32 @@ func (l *loop) Dial(id shard.ServerID) *link {
 // Send implements session.Host.
 func (l *loop) Send(k *link, ms []wire.Message) {
 	if err := k.conn.Send(ms...); err != nil {
-		l.c.o.Logger.Debug("send failed", "node", k.server, "err", err)
+		l.c.Options.Logger.Debug("send failed", "node", k.server, "err", err)
 		go k.conn.Close() // its reader reports the end
 	}
 }
 
 // Step implements session.Host.
-func (l *loop) Step(k *call, s *session.Step) {
-	actor := "client"
-	if s.Actor != 0 {
-		actor = s.Actor.String()
-	}
-	step := Step{At: l.since(k), Actor: actor, Text: s.Text, Kind: stepKinds[s.Kind], Request: s.Request}
-	if s.To != 0 {
-		step.To = s.To.String()
-	}
-	k.steps = append(k.steps, step)
-}
-
-// stepKinds has the public code of each kind of the engine's steps.
-var stepKinds = [...]StepKind{
-	session.StepSent: StepSent, session.StepVotedYes: StepVotedYes, session.StepVotedNo: StepVotedNo, session.StepRefused: StepRefused,
+func (l *loop) Step(k *Call, s *session.Step) {
+	k.Steps = append(k.Steps, Step{*s, l.since(k)})
 }
 
 // Committed implements session.Host.
-func (l *loop) Committed(k *call, c *session.Committed, last bool) {
-	k.batch.committed(c, l.since(k))
+func (l *loop) Committed(k *Call, c *session.Committed, last bool) {
+	k.Batch.Committed(c, l.since(k))
 	if last {
 		k.done <- struct{}{}
 	}
 }
 
 // Done implements session.Host.
-func (l *loop) Done(k *call, d *session.Done, last bool) {
-	if k.batch == nil {
+func (l *loop) Done(k *Call, d *session.Done, last bool) {
+	if k.Batch == nil {
 		k.result = d.Result
 		k.done <- struct{}{}
 		return
 	}
-	k.batch.answer(d.Place, &d.Result, l.since(k))
+	k.Batch.Answer(d.Place, &d.Result, l.since(k))
 	if last {
 		k.done <- struct{}{}
 	}
@@ -295,25 +248,25 @@ func (l *loop) Crash(told bool) {
 	}
 	l.crashed = true
 	if !told {
-		l.c.crash()
+		l.c.Options.Hook.Crash()
 		return
 	}
-	time.AfterFunc(crashDelay, l.c.crash)
+	time.AfterFunc(crashDelay, l.c.Options.Hook.Crash)
 }
 
 // since returns how long a call has taken up to this turn.
-func (l *loop) since(k *call) time.Duration {
+func (l *loop) since(k *Call) time.Duration {
 	if l.now.IsZero() {
 		l.now = time.Now()
 	}
-	return l.now.Sub(k.start)
+	return l.now.Sub(k.Start)
 }
 
 // serve is the goroutine of one connection.
-func (c *Client) serve(k *link, addr string, s shard.ID) {
+func (c *Conn) serve(k *link, addr string, s shard.ID) {
 	defer c.links.Done()
-	ctx, cancel := context.WithTimeout(c.ctx, dialTimeout)
-	nc, hello, err := c.o.dial(ctx, addr)
+	ctx, cancel := context.WithTimeout(c.ctx, DialTimeout)
+	nc, hello, err := c.Options.Dial(ctx, addr)
 	cancel()
 	cause := route.CauseOther
 	if err == nil {
@@ -321,7 +274,7 @@ func (c *Client) serve(k *link, addr string, s shard.ID) {
 			cause = route.CauseOtherConfiguration
 			nc.Close()
 		}
-	} else if why := turnedAway(err); why != nil {
+	} else if why := TurnedAway(err); why != nil {
 		err, cause = why, route.CauseUnauthorised
 	} else if errors.Is(err, transport.ErrOldServer) {
 		cause = route.CauseOldServer
@@ -361,14 +314,14 @@ func linkError(err error) string {
 const configurationsDiffer = "the configurations differ: "
 
 // compare refuses a server that has another configuration: its accounts are not those that the client would ask it for.
-func (c *Client) compare(hello *wire.HelloReply, server shard.ServerID, s shard.ID, addr string) error {
+func (c *Conn) compare(hello *wire.HelloReply, server shard.ServerID, s shard.ID, addr string) error {
 	if hello.Server != server || hello.Shard != s {
 		return fmt.Errorf("%s%s is server %s of %s, not server %s of %s", configurationsDiffer, addr, hello.Server, hello.Shard, server, s)
 	}
-	if what := c.topology.Difference(server, &hello.Topology); what != "" {
+	if what := c.founding.Difference(server, &hello.Topology); what != "" {
 		return errors.New(configurationsDiffer + what)
 	}
-	if _, err := c.latest().routes.Extend(hello.Table.Splits); err != nil {
+	if _, err := c.Latest().Routes.Extend(hello.Table.Splits); err != nil {
 		return fmt.Errorf("%sserver %s: %w", configurationsDiffer, server, err)
 	}
 	return nil
@@ -378,14 +331,22 @@ func (c *Client) compare(hello *wire.HelloReply, server shard.ServerID, s shard.
 func (l *loop) end() {
 	l.c.ends()
 	closed := session.Result{Decision: txn.DecidedUnknown, Detail: "the client was closed"}
-	l.driver.Calls(func(_ session.OpID, k *call) {
-		if k.batch != nil {
-			k.batch.end(&closed, time.Since(k.start))
+	l.driver.Calls(func(_ session.OpID, k *Call) {
+		if k.Batch != nil {
+			k.Batch.End(&closed, time.Since(k.Start))
 			closed.Operation = nil
 		} else {
-			closed.Operation = k.op
+			closed.Operation = k.Op
 		}
 		k.result = closed
 		k.done <- struct{}{}
 	})
+}
+
+// turnAway ends every call: clusters share their keys, so what one refuses, all do.
+func (l *loop) turnAway(why string) {
+	for _, s := range l.driver.Topology().Servers() {
+		l.driver.ConnFailed(s.ID, route.CauseUnauthorised, why)
+	}
+	l.driver.Calls(func(op session.OpID, _ *Call) { l.driver.Abandon(op) })
 }

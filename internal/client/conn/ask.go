@@ -1,0 +1,102 @@
+package conn
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"slices"
+	"time"
+
+	"raftbank/api"
+	"raftbank/internal/client/session"
+	"raftbank/internal/core/shard"
+	"raftbank/internal/core/wire"
+)
+
+// Ask sends one request and returns its reply. If a server failed or refused, it returns the result
+// together with the error. Errors: ErrClosed, *Error.
+func (v *View) Ask(ctx context.Context, q session.Call, phase string) (*session.Result, error) {
+	if _, admin := q.Build(wire.Header{}).(*wire.AdminRequest); !admin {
+		q.Version = v.Routes.Version()
+	}
+	r, err := v.Call(ctx, q)
+	if err != nil {
+		return nil, err
+	}
+	switch {
+	case r.Outdated:
+		v.DropIfBehind()
+		return nil, tableChanged(phase)
+	case r.Reply == nil:
+		return r, v.Unavailable(r, phase)
+	case r.Reply.Status != wire.StatusOK:
+		return r, refusal(r, phase)
+	}
+	return r, nil
+}
+
+// Call passes a call to the engine as it is. Errors: ErrClosed.
+func (v *View) Call(ctx context.Context, q session.Call) (*session.Result, error) {
+	return v.Do(ctx, &Call{Asks: q.Build(wire.Header{}), Begin: func(e *session.Engine) session.OpID { return e.Call(q) }})
+}
+
+// AskFor is Ask for an answer in JSON.
+func AskFor[T any](ctx context.Context, v *View, q session.Call, phase string) (value T, err error) {
+	r, err := v.Ask(ctx, q, phase)
+	if err == nil {
+		err = decode(r, &value, phase)
+	}
+	return value, err
+}
+
+// decode reads the JSON of a reply into v.
+func decode(r *session.Result, v any, phase string) error {
+	if err := json.Unmarshal(r.Reply.Body, v); err != nil {
+		return &api.Error{Code: api.CodeInternal, Phase: phase, Message: fmt.Sprintf("server %s returned invalid JSON: %v", r.Server, err)}
+	}
+	return nil
+}
+
+// Query puts a question to a shard's leader, which answers strongly, or to one server. Errors: ErrClosed, *Error.
+func Query[T any](ctx context.Context, v *View, s shard.ID, server shard.ServerID, q *wire.QueryRequest) (T, error) {
+	call := session.Call{Shard: s, Server: server, Build: func(h wire.Header) wire.Message {
+		m := *q
+		m.Header, m.Strong = h, server == 0
+		return &m
+	}}
+	if server != 0 {
+		call.Ticks = SurveyTicks
+	}
+	return AskFor[T](ctx, v, call, "read")
+}
+
+// AskResults sends a request about some ids to a shard's leader, and returns one result for each id,
+// in their order. Errors: ErrClosed, *Error.
+func (v *View) AskResults(ctx context.Context, s shard.ID, ids int, request func(wire.Header) wire.Message) ([]wire.Result, error) {
+	r, err := v.Ask(ctx, session.Call{Shard: s, Build: request}, "read")
+	if err != nil {
+		return nil, err
+	}
+	if len(r.Reply.Results) != ids {
+		return nil, &api.Error{Code: api.CodeInternal, Phase: "read",
+			Message: fmt.Sprintf("server %s answered for %d of %d ids", r.Server, len(r.Reply.Results), ids)}
+	}
+	return r.Reply.Results, nil
+}
+
+// QueryAll sends a query to the leaders of all clusters at once. query gets a cluster's index in the
+// topology, and the answers and errors are in that order. Once one answer is enough, the other
+// clusters have at most wait longer.
+func QueryAll[T any](ctx context.Context, v *View, wait time.Duration, query func(i int) *wire.QueryRequest, enough func(*T) bool) ([]T, []error) {
+	clusters := v.Topology.Clusters
+	values, errs := GatherUntil(ctx, clusters, func(ctx context.Context, cluster shard.Cluster) (T, error) {
+		i := slices.IndexFunc(clusters, func(other shard.Cluster) bool { return other.Shard == cluster.Shard })
+		return Query[T](ctx, v, cluster.Shard, 0, query(i))
+	}, func(_ int, value *T, err error) (time.Duration, bool) { return wait, err == nil && enough(value) })
+	for i, err := range errs {
+		if err == ErrNotAwaited {
+			errs[i] = SilentCluster(&clusters[i], "read")
+		}
+	}
+	return values, errs
+}

@@ -1,0 +1,140 @@
+package conn
+
+import (
+	"context"
+	"time"
+
+	"raftbank/internal/client/route"
+	"raftbank/internal/client/session"
+	"raftbank/internal/core/ledger"
+	"raftbank/internal/core/txn"
+	"raftbank/internal/core/wire"
+	"raftbank/internal/network/transport"
+	"raftbank/internal/support/invariant"
+)
+
+// Call is one caller's operation. The loop owns it while Do runs.
+type Call struct {
+	Begin func(*session.Engine) session.OpID // starts the operation; called by the loop
+	Asks  wire.Message                       // a message whose right the call needs; nil: a transfer
+	Op    ledger.Operation                   // of a single transfer
+	Batch Batch                              // of many transfers; nil: it is one operation
+
+	Start time.Time // set by Do
+	Steps []Step    // set by Do, with Options.Trace
+
+	result    session.Result // written by the loop before done
+	done      chan struct{}  // capacity 1
+	number    session.OpID   // owned by the loop
+	abandoned bool           // owned by the caller: the loop may look at the call after done
+}
+
+// Step is a step of the engine, with the time from the start of its call.
+type Step struct {
+	session.Step
+	At time.Duration
+}
+
+// Batch takes the outcomes of a call of many transfers. Each latency is from the start of the call.
+type Batch interface {
+	Len() int
+	// Records returns the plain transfers, whose kinds decide the right that the call needs.
+	Records() []ledger.Record
+	// Committed takes transfers that committed together.
+	Committed(c *session.Committed, latency time.Duration)
+	// Answer takes the result of one transfer.
+	Answer(at uint32, r *session.Result, latency time.Duration)
+	// End gives one result to all transfers that have none yet.
+	End(r *session.Result, latency time.Duration)
+}
+
+// Reset prepares a call that is done for another use with the same Begin. It returns false if the
+// call cannot be used again, because the loop may still look at it.
+func (k *Call) Reset() bool {
+	if !k.abandoned {
+		*k = Call{Begin: k.Begin, done: k.done}
+		return true
+	}
+	return false
+}
+
+// submit hands a call to the loop. Errors: ErrClosed.
+func (c *Conn) submit(k *Call) error {
+	k.Start = time.Now()
+	if k.done == nil {
+		k.done = make(chan struct{}, 1)
+	}
+	c.mu.Lock()
+	if c.closed {
+		c.mu.Unlock()
+		return ErrClosed
+	}
+	c.inbox = append(c.inbox, event{kind: eventCall, call: k})
+	c.mu.Unlock()
+	c.poke()
+	return nil
+}
+
+// Do carries out a call and returns its result, which is a part of the call. The end of ctx asks the engine for what it knows by
+// then. Errors: ErrClosed.
+func (v *View) Do(ctx context.Context, k *Call) (*session.Result, error) {
+	invariant.Check(v.dropped == nil || k.Op == nil && k.Batch == nil, "no transfer is sent inside Follow, which may repeat it")
+	if why := v.forbidden(k); why != "" {
+		k.Start = time.Now()
+		k.result = k.refuse(why)
+		return &k.result, nil
+	}
+	if err := v.submit(k); err != nil {
+		return nil, err
+	}
+	if ctx.Done() == nil { // to wait for one thing is cheaper
+		<-k.done
+		return &k.result, nil
+	}
+	select {
+	case <-k.done:
+	case <-ctx.Done():
+		k.abandoned = true
+		v.post(event{kind: eventAbandon, call: k})
+		<-k.done
+	}
+	return &k.result, nil
+}
+
+// forbidden says why the client's token does not allow a call; "" if it does. The servers would say the same, each of them.
+func (c *Conn) forbidden(k *Call) string {
+	if c.Options.Claims == nil {
+		return ""
+	}
+	if k.Asks == nil {
+		records := k.Op
+		if k.Batch != nil {
+			records = k.Batch.Records()
+		}
+		k.Asks = &wire.TransferRequest{Records: records}
+	}
+	token := c.Options.Claims()
+	if why := transport.Refusal(token.Name, token.Rights, k.Asks); why != "" {
+		return NotAuthorised + why
+	}
+	return ""
+}
+
+// refuse ends a call before anything is sent.
+func (k *Call) refuse(why string) session.Result {
+	r := session.Result{Decision: txn.DecidedUnavailable, Cause: route.CauseUnauthorised, Detail: why, Operation: k.Op}
+	if k.Batch != nil {
+		k.Batch.End(&r, 0)
+	}
+	return r
+}
+
+// Pause waits; false: the context has ended.
+func Pause(ctx context.Context, d time.Duration) bool {
+	select {
+	case <-time.After(d):
+		return true
+	case <-ctx.Done():
+		return false
+	}
+}

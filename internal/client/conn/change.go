@@ -1,0 +1,70 @@
+package conn
+
+import (
+	"context"
+	"errors"
+	"fmt"
+
+	"raftbank/api"
+	"raftbank/internal/client/session"
+	"raftbank/internal/core/ledger"
+	"raftbank/internal/core/shard"
+	"raftbank/internal/core/wire"
+)
+
+// Change has a shard's leader do what moves no money, and returns what came of it.
+func (v *View) Change(ctx context.Context, q session.Call, change ledger.Change) (*wire.Result, error) {
+	results, err := v.Changes(ctx, q, []ledger.Change{change})
+	if err != nil {
+		return nil, err
+	}
+	return &results[0], nil
+}
+
+// Changes is Change for several, of which each happens for itself.
+func (v *View) Changes(ctx context.Context, q session.Call, changes []ledger.Change) ([]wire.Result, error) {
+	const phase = "change"
+	q.Build = func(h wire.Header) wire.Message {
+		return &wire.ChangeRequest{Header: h, Changes: changes}
+	}
+	r, err := v.Ask(ctx, q, phase)
+	if err != nil {
+		return nil, err
+	}
+	if len(r.Reply.Results) != len(changes) {
+		return nil, &api.Error{Code: api.CodeInternal, Phase: phase, Message: fmt.Sprintf("server %s returned %d results for %d changes", r.Server, len(r.Reply.Results), len(changes))}
+	}
+	return r.Reply.Results, nil
+}
+
+// ChangeAll has every cluster do what moves no money. lack are those that did not answer, which is an error that can be retried.
+// Errors: ErrClosed, *Error, refused with the reason.
+func (v *View) ChangeAll(ctx context.Context, change ledger.Change) (lack []string, err error) {
+	return Follow(v, func(v *View) ([]string, error) { return v.changeEach(ctx, change) })
+}
+
+func (v *View) changeEach(ctx context.Context, change ledger.Change) (lack []string, err error) {
+	_, errs := Gather(ctx, v.Topology.Clusters, func(ctx context.Context, cluster shard.Cluster) (*wire.Result, error) {
+		res, err := v.Change(ctx, session.Call{Shard: cluster.Shard}, change)
+		if err == nil && res.Code != ledger.ResultChanged {
+			err = RefusedChange(res, "%s refused the change", cluster.Shard)
+		}
+		return res, err
+	})
+	for i, one := range errs {
+		var e *api.Error
+		switch {
+		case one == nil:
+		case !errors.As(one, &e) || !e.Retryable:
+			return nil, one
+		default:
+			lack, err = append(lack, v.Topology.Clusters[i].Shard.String()), one
+		}
+	}
+	return lack, err
+}
+
+// RefusedChange is the error of a change that the bank refused.
+func RefusedChange(res *wire.Result, format string, args ...any) *api.Error {
+	return &api.Error{Code: api.CodeRefused, Phase: "change", Reason: ReasonOf(res.Reason), Account: api.Account(res.Account), Message: fmt.Sprintf(format, args...)}
+}

@@ -1,0 +1,122 @@
+package conn
+
+import (
+	"context"
+	"log/slog"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"raftbank/internal/client/clienthook"
+	"raftbank/internal/client/session"
+	"raftbank/internal/core/shard"
+	"raftbank/internal/core/txn"
+	"raftbank/internal/network/keys"
+)
+
+// Options configure a connection. Every field except MaxInFlight, Trace, Claims and Hook must be set.
+type Options struct {
+	Deadline    time.Duration // of a transfer or a request
+	MaxInFlight int           // operations in flight; 0: the engine's default
+	Trace       bool          // fill Call.Steps
+	Logger      *slog.Logger
+	Dial        DialFunc
+	// Claims returns what the token that Dial presents says of itself. It is nil without a token.
+	Claims func() *keys.Token
+	Hook   clienthook.Hook
+}
+
+// Conn is what all views of a connection have in common. It is safe for concurrent use.
+type Conn struct {
+	Options  Options
+	founding *shard.Topology // the configuration that servers must agree with
+	newest   atomic.Pointer[View]
+	// ends cancels what dials; ended is closed when the loop has ended.
+	ctx   context.Context
+	ends  context.CancelFunc
+	ended chan struct{}
+	links sync.WaitGroup // goroutines of links, and those of Go
+	wake  chan struct{}  // capacity 1: the inbox is not empty
+
+	mu sync.Mutex
+	// guarded by mu
+	inbox  []event
+	closed bool
+}
+
+// Open starts a connection and returns its newest view. Unless the hook has the bank's
+// configuration, it asks the servers of a comma-separated list for it; ctx bounds only that.
+// Errors: *api.Error: usage, unavailable or unauthorised.
+func Open(ctx context.Context, servers string, o Options) (*View, error) {
+	configured, table := o.Hook.Topology, txn.Table{}
+	if configured == nil {
+		hello, err := o.discover(ctx, servers)
+		if err != nil {
+			return nil, err
+		}
+		configured, table = &hello.Topology, hello.Table
+	}
+	c := &Conn{Options: o, founding: configured.Founding(), ended: make(chan struct{}), wake: make(chan struct{}, 1)}
+	c.setLatest(c.founding) // only servers can say which splits have happened
+	c.ctx, c.ends = context.WithCancel(context.Background())
+	l := &loop{c: c, away: map[shard.ServerID]string{}, seeker: seeker{configured: configured, down: map[shard.ServerID]bool{}}}
+	l.driver = session.NewDriver(session.Options{
+		Topology:      configured,
+		DeadlineTicks: uint64(max(o.Deadline/Tick, 1)),
+		MaxInFlight:   o.MaxInFlight,
+		Trace:         o.Trace,
+		CrashPoint:    o.Hook.CrashPoint,
+	}, l)
+	l.adopt(table)
+	l.publish()
+	go l.run()
+	return c.Latest(), nil
+}
+
+// Close flushes FINISH messages that are still buffered (bounded by 1 s), ends every call with its
+// present knowledge and waits for the connection's goroutines. Closing twice is harmless.
+func (c *Conn) Close() {
+	c.mu.Lock()
+	if !c.closed {
+		c.closed = true
+		c.inbox = append(c.inbox, event{kind: eventClose})
+	}
+	c.mu.Unlock()
+	c.poke()
+	<-c.ended
+	c.links.Wait()
+}
+
+// Context ends when the connection is closed. It is for requests that have no caller's context.
+func (c *Conn) Context() context.Context { return c.ctx }
+
+// Go runs f in a goroutine for which Close waits. It must not be called once Close has begun.
+func (c *Conn) Go(f func()) { c.links.Go(f) }
+
+// Tick is the engine's unit of time.
+const Tick = 10 * time.Millisecond
+
+// closeFlush bounds how long Close waits for FINISH messages.
+const closeFlush = time.Second
+
+// post hands an event to the loop.
+func (c *Conn) post(e event) {
+	c.mu.Lock()
+	c.inbox = append(c.inbox, e)
+	c.mu.Unlock()
+	c.poke()
+}
+
+// arrived returns how much waits in the inbox.
+func (c *Conn) arrived() int {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return len(c.inbox)
+}
+
+func (c *Conn) poke() {
+	select {
+	case c.wake <- struct{}{}:
+	default:
+	}
+}

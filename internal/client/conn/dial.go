@@ -1,0 +1,88 @@
+package conn
+
+import (
+	"context"
+	"crypto/rand"
+	"errors"
+	"fmt"
+	"strings"
+	"time"
+
+	"raftbank/api"
+	"raftbank/internal/core/wire"
+	"raftbank/internal/network/transport"
+)
+
+// DialWith returns what connects over the network with a token; "": without one.
+func DialWith(token string) DialFunc {
+	return func(ctx context.Context, addr string) (Link, wire.HelloReply, error) {
+		h := wire.Hello{Role: wire.RoleClient, Token: token}
+		rand.Read(h.Nonce[:]) // never fails
+		c, reply, err := transport.Dial(ctx, addr, h)
+		if err != nil {
+			return nil, wire.HelloReply{}, err
+		}
+		return c, reply, nil
+	}
+}
+
+// Link is a connection to one server.
+type Link interface {
+	// Send queues messages, all or none.
+	Send(ms ...wire.Message) error
+	// Receive returns the next message.
+	Receive() (wire.Message, error)
+	// Close ends the connection; a waiting Receive returns.
+	Close() error
+}
+
+// DialFunc connects to a server as a client.
+type DialFunc func(ctx context.Context, addr string) (Link, wire.HelloReply, error)
+
+// DialTimeout bounds connecting, so that a paused server does not hold its place for long.
+const DialTimeout = time.Second
+
+// discover asks the servers of a list for the bank's configuration, one after the other, until one tells it.
+func (o *Options) discover(ctx context.Context, servers string) (*wire.HelloReply, error) {
+	var failed []error
+	for addr := range strings.SplitSeq(servers, ",") {
+		if addr = strings.TrimSpace(addr); addr == "" {
+			continue
+		}
+		hello, err := o.configurationAt(ctx, addr)
+		if err == nil {
+			return hello, nil
+		}
+		if refused := TurnedAway(err); refused != nil {
+			return nil, Unauthorised(refused.Error(), "open")
+		}
+		failed = append(failed, err)
+	}
+	if failed == nil {
+		return nil, &api.Error{Code: api.CodeUsage, Message: "no server address given: use host:port, or a comma-separated list"}
+	}
+	return nil, &api.Error{Code: api.CodeUnavailable, Message: fmt.Sprintf("no server answers: %v", errors.Join(failed...)), Phase: "open", Retryable: true}
+}
+
+func (o *Options) configurationAt(ctx context.Context, addr string) (*wire.HelloReply, error) {
+	ctx, cancel := context.WithTimeout(ctx, DialTimeout)
+	defer cancel()
+	hello, err := o.Hello(ctx, addr)
+	if err != nil {
+		return nil, err
+	}
+	if err := hello.Topology.Validate(); err != nil {
+		return nil, fmt.Errorf("the configuration of server %s: %w", hello.Server, err)
+	}
+	return hello, nil
+}
+
+// Hello connects to a server only for its greeting.
+func (o *Options) Hello(ctx context.Context, addr string) (*wire.HelloReply, error) {
+	link, hello, err := o.Dial(ctx, addr)
+	if err != nil {
+		return nil, err
+	}
+	link.Close()
+	return &hello, nil
+}

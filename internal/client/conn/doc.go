@@ -1,0 +1,14 @@
+// Package conn is a client's connection to a bank. It dials the servers, runs the engine of package
+// session on a real clock, follows the placement table, and sends requests to one server, to one
+// cluster or to all of them.
+//
+// One goroutine, the loop, owns the engine. Callers and the readers of links reach it through an
+// inbox. Close ends every call and waits for every goroutine.
+//
+// Requests are sent through a View, which fixes one version of the placement table. A result that
+// combines several requests is computed inside Follow, which starts over if a cluster splits meanwhile.
+//
+// The package knows nothing of names, currencies or what a payment means; package client does.
+//
+// Read first: Open in conn.go, Follow in view.go, GatherUntil in gather.go.
+package conn

@@ -1,0 +1,154 @@
+package conn
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+
+	"raftbank/api"
+	"raftbank/internal/client/route"
+	"raftbank/internal/client/session"
+	"raftbank/internal/core/ledger"
+	"raftbank/internal/core/shard"
+	"raftbank/internal/core/wire"
+	"raftbank/internal/network/keys"
+	"raftbank/internal/network/transport"
+	"raftbank/internal/text/excerpt"
+)
+
+// The errors that this package and its users test for. Package client exports and documents them.
+var (
+	ErrClosed            = errors.New("client is closed")
+	ErrUnavailable error = &api.Error{Code: api.CodeUnavailable, Message: "unavailable"}
+	ErrRefused     error = &api.Error{Code: api.CodeRefused, Message: "refused"}
+)
+
+// NotAuthorised begins the text of everything that a client may not do, or not without another token.
+const NotAuthorised = "not authorised: "
+
+// TurnedAway words the error of a connection that was refused for want of a good token; nil: it is about something else.
+func TurnedAway(err error) error {
+	switch refused := (*transport.RefusedError)(nil); {
+	case errors.As(err, &refused):
+		return errors.New(NotAuthorised + refused.Reason)
+	case errors.Is(err, keys.ErrStranger):
+		return fmt.Errorf("%sthe token was not signed with the servers' key: it belongs to another bank, or the bank's key was changed. "+
+			"Create a new token on a machine that has bank.key: raftbank token create NAME --rights RIGHTS", NotAuthorised)
+	}
+	return nil
+}
+
+// Unauthorised is the error of a client whose token is not accepted.
+func Unauthorised(message, phase string) *api.Error {
+	return &api.Error{Code: api.CodeUnauthorised, Cause: api.CauseUnauthorised, Message: message, Phase: phase}
+}
+
+// CauseOf returns the public code of a cause of the engine.
+func CauseOf(c route.Cause) api.Cause { return causes[c] }
+
+var causes = [...]api.Cause{
+	route.CauseNoServer:           api.CauseNoServer,
+	route.CauseUnreachable:        api.CauseUnreachable,
+	route.CauseOtherConfiguration: api.CauseOtherConfiguration,
+	route.CauseUnauthorised:       api.CauseUnauthorised,
+	route.CauseOverloaded:         api.CauseOverloaded,
+	route.CauseOldServer:          api.CauseOldServer,
+}
+
+// Unavailable says that a cluster or a server did not answer a question, and what to do.
+func (c *Conn) Unavailable(r *session.Result, phase string) *api.Error {
+	e := &api.Error{Code: api.CodeUnavailable, Message: r.Detail, Shard: int(r.Shard), Phase: phase, Retryable: true, Hint: c.StartHint(r)}
+	e.Cause = causes[r.Cause]
+	Judge(e)
+	return e
+}
+
+// Judge gives an error its next step and its code, if no server can be asked as the client is: its configuration differs, or its
+// token is not good.
+func Judge(e *api.Error) {
+	code := ""
+	switch e.Cause {
+	case api.CauseUnauthorised: // the text has the next step
+		code, e.Message, e.Hint = api.CodeUnauthorised, cmp.Or(e.Detail, e.Message), ""
+	case api.CauseOtherConfiguration:
+		code, e.Hint = api.CodeUsage, "use the configuration of the bank's servers: --config FILE"
+	case api.CauseOldServer:
+		code, e.Hint = api.CodeUsage, "upgrade the servers as docs/UPGRADING.md describes, or use the client of raftbank 0.1"
+	default:
+		return
+	}
+	if e.Retryable = false; e.Code != api.CodeUnknown {
+		e.Code = code
+	}
+}
+
+// Unfit reports whether Judge found that no server can be asked as the client is.
+func Unfit(e *api.Error) bool { return e.Code == api.CodeUsage || e.Code == api.CodeUnauthorised }
+
+// StartHint says how to start the first server of a cluster, if none answered; else it is empty.
+func (c *Conn) StartHint(r *session.Result) string {
+	if cluster := c.Latest().Topology.Cluster(r.Shard); cluster != nil && r.Cause == route.CauseNoServer {
+		return startServer(cluster)
+	}
+	return ""
+}
+
+func startServer(cluster *shard.Cluster) string {
+	return fmt.Sprintf("start a server with raftbank server %s, or a whole bank on this machine with raftbank start", cluster.Servers[0].ID)
+}
+
+// SilentCluster says that no server of a cluster answers.
+func SilentCluster(cluster *shard.Cluster, phase string) *api.Error {
+	return &api.Error{
+		Code: api.CodeUnavailable, Cause: api.CauseNoServer, Shard: int(cluster.Shard), Phase: phase, Retryable: true, Message: cluster.Silence(), Hint: startServer(cluster),
+	}
+}
+
+// refusal turns a status other than OK into an error.
+func refusal(r *session.Result, phase string) *api.Error {
+	e := &api.Error{Phase: phase, Shard: int(r.Shard)}
+	from := fmt.Sprintf("server %s", r.Server)
+	switch r.Reply.Status {
+	case wire.StatusBadRequest:
+		e.Code, e.Message = api.CodeRefused, from+" refused the request: "+excerpt.Message(r.Reply.Text)
+	case wire.StatusWrongShard:
+		e.Code, e.Message = api.CodeUsage, from+" has a different configuration: "+r.Reply.Text
+		e.Hint = "raftbank config"
+	case wire.StatusNotLeader:
+		e.Code, e.Message, e.Retryable = api.CodeUnavailable, from+" is not the leader", true
+	default:
+		notice := wire.DecodeNotice(r.Reply.Text)
+		e.Code, e.Message, e.Retryable = api.CodeUnavailable, from+" is not ready: "+notice.String(), true
+		e.Cause = api.CauseNotServing
+	}
+	return e
+}
+
+// failureDetail says why a request to one server failed, for a list that names the server already.
+// It is empty if the error's message is all there is to say.
+func failureDetail(r *session.Result) string {
+	switch {
+	case r.Reply == nil:
+		return r.LinkError
+	case refusal(r, "").Cause == api.CauseNotServing:
+		return wire.DecodeNotice(r.Reply.Text).From(r.Server)
+	}
+	return ""
+}
+
+// UsageOf returns an error that says that the call makes no sense, that the server has another configuration, or that it refuses the
+// token; nil: it is none.
+func UsageOf(err error) *api.Error {
+	if e := (*api.Error)(nil); errors.As(err, &e) && Unfit(e) {
+		return e
+	}
+	return nil
+}
+
+// ReasonOf returns the public code of a reason of the ledger.
+func ReasonOf(r ledger.Reason) api.Reason {
+	if r == ledger.ReasonNone {
+		return ""
+	}
+	return api.Reason(r.String())
+}

@@ -1,0 +1,45 @@
+package conn
+
+import (
+	"context"
+	"errors"
+	"time"
+)
+
+// Patience is how long clusters have to answer once another one has, where its answer is enough.
+const Patience = 300 * time.Millisecond
+
+// ErrNotAwaited is the error of a target that GatherUntil stopped waiting for.
+var ErrNotAwaited = errors.New("the answer was no longer awaited")
+
+// Gather calls ask for all targets at once, such as every cluster or every server. It returns their
+// values and errors in the order of the targets, when all calls have returned.
+func Gather[K, T any](ctx context.Context, targets []K, ask func(context.Context, K) (T, error)) ([]T, []error) {
+	return GatherUntil(ctx, targets, ask, func(int, *T, error) (time.Duration, bool) { return 0, false })
+}
+
+// GatherUntil is Gather for a caller that may not need every answer. It passes each answer to
+// arrived, one at a time, with the index of its target. Once arrived says that it has enough, the other
+// calls have at most wait longer, and then their context is cancelled. A call that fails after that
+// has the error ErrNotAwaited, and is not passed to arrived.
+func GatherUntil[K, T any](ctx context.Context, targets []K, ask func(context.Context, K) (T, error),
+	arrived func(i int, value *T, err error) (wait time.Duration, enough bool)) ([]T, []error) {
+	ctx, stop := context.WithCancelCause(ctx)
+	defer stop(nil)
+	values, errs, returned := make([]T, len(targets)), make([]error, len(targets)), make(chan int, len(targets))
+	for i, target := range targets {
+		go func() {
+			values[i], errs[i] = ask(ctx, target)
+			returned <- i
+		}()
+	}
+	for range targets {
+		i := <-returned
+		if errs[i] != nil && context.Cause(ctx) == ErrNotAwaited {
+			errs[i] = ErrNotAwaited
+		} else if wait, enough := arrived(i, &values[i], errs[i]); enough {
+			defer time.AfterFunc(wait, func() { stop(ErrNotAwaited) }).Stop()
+		}
+	}
+	return values, errs
+}

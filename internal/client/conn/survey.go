@@ -1,0 +1,148 @@
+package conn
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"math/rand/v2"
+	"slices"
+	"sync"
+
+	"raftbank/api"
+	"raftbank/internal/client/session"
+	"raftbank/internal/core/shard"
+	"raftbank/internal/core/wire"
+)
+
+// SurveyTicks is how long a server may take to answer a question that is put to every server.
+const SurveyTicks = 100
+
+// AskServer puts an administrative question to one server. Errors: ErrClosed, *Error.
+func AskServer[T any](ctx context.Context, v *View, s shard.ServerID, kind string, body any) (T, error) {
+	a := answerOf[T](ctx, v, shard.Server{ID: s}, kind, body)
+	return a.Value, a.Err
+}
+
+// answerOf is AskServer with the details of a failure.
+func answerOf[T any](ctx context.Context, v *View, s shard.Server, kind string, body any) Answer[T] {
+	var encoded []byte
+	if body != nil {
+		encoded, _ = json.Marshal(body) // requests have only strings, numbers and booleans
+	}
+	r, err := v.Ask(ctx, session.Call{Server: s.ID, Ticks: SurveyTicks, Build: func(h wire.Header) wire.Message {
+		return &wire.AdminRequest{Header: h, Kind: kind, Body: encoded}
+	}}, kind)
+	a := Answer[T]{Server: s, Err: err}
+	if err == nil {
+		a.Err = decode(r, &a.Value, kind)
+	} else if r != nil {
+		a.Detail = failureDetail(r)
+	}
+	return a
+}
+
+// Answer is what one server said to an administrative question; err if it did not.
+type Answer[T any] struct {
+	Server shard.Server
+	Value  T
+	Err    error
+	Detail string // of Err, without the name of the server; may be empty
+}
+
+// Answers are those of a cluster's servers, in the order of the configuration.
+type Answers[T any] struct {
+	*shard.Cluster
+	Servers []Answer[T]
+}
+
+// Survey puts a question to every server of the bank at once. If the replies reveal a new cluster,
+// it asks all servers again. Errors: ErrClosed alone.
+func Survey[T any](ctx context.Context, v *View, kind string, body any) ([]Answers[T], error) {
+	return Follow(v, func(v *View) ([]Answers[T], error) {
+		defer v.DropIfBehind()
+		all, errs := Gather(ctx, v.Topology.Clusters, func(ctx context.Context, cluster shard.Cluster) (Answers[T], error) {
+			return surveyCluster[T](ctx, v, &cluster, kind, body)
+		})
+		if err := cmp.Or(errs...); err != nil {
+			return nil, err
+		}
+		return all, nil
+	})
+}
+
+// surveyCluster puts a question to every server of a cluster at once. Errors: ErrClosed alone.
+func surveyCluster[T any](ctx context.Context, v *View, cluster *shard.Cluster, kind string, body any) (Answers[T], error) {
+	servers, errs := Gather(ctx, cluster.Servers, func(ctx context.Context, s shard.Server) (Answer[T], error) {
+		a := answerOf[T](ctx, v, s, kind, body)
+		return a, a.Err
+	})
+	if slices.Contains(errs, ErrClosed) {
+		return Answers[T]{}, ErrClosed
+	}
+	return Answers[T]{cluster, servers}, nil
+}
+
+// Silent returns an error for the first cluster of which no server answered, or nil. One that says why no server can be asked comes
+// before those that are down.
+func Silent[T any](all []Answers[T], phase string) *api.Error {
+	var down *api.Error
+	for _, cluster := range all {
+		up, unusable := false, (*api.Error)(nil)
+		for _, a := range cluster.Servers {
+			up = up || a.Err == nil
+			if e := UsageOf(a.Err); e != nil {
+				unusable = e
+			}
+		}
+		switch {
+		case up:
+		case unusable != nil:
+			return unusable
+		case down == nil:
+			down = SilentCluster(cluster.Cluster, phase)
+		}
+	}
+	return down
+}
+
+// Replicas says which servers may answer a read. The zero value means the leader, strongly.
+type Replicas struct {
+	Stale  bool // any replica
+	Server int  // only this server, if not 0
+}
+
+// ReadFrom calls read with each chosen server, in random order, until one is available, and returns
+// that server. It passes 0 for the leader. For a stale read, it also asks all replicas for their
+// status and records in the answer's Freshness how far behind it is.
+func (v *View) ReadFrom(ctx context.Context, cluster *shard.Cluster, choice Replicas, read func(shard.ServerID) (*api.Freshness, error)) (from shard.ServerID, err error) {
+	servers := []shard.ServerID{shard.ServerID(choice.Server)}
+	if choice.Stale && choice.Server == 0 {
+		servers = nil
+		for _, i := range rand.Perm(len(cluster.Servers)) {
+			servers = append(servers, cluster.Servers[i].ID)
+		}
+	}
+	var replicas Answers[api.ServerStatus]
+	var wg sync.WaitGroup
+	if choice.Stale || choice.Server != 0 {
+		wg.Go(func() { replicas, _ = surveyCluster[api.ServerStatus](ctx, v, cluster, wire.AdminStatus, nil) })
+	}
+	var f *api.Freshness
+	for _, from = range servers {
+		if f, err = read(from); !errors.Is(err, ErrUnavailable) && UsageOf(err) == nil {
+			break
+		}
+	}
+	wg.Wait()
+	if err != nil {
+		return from, err
+	}
+	for _, s := range replicas.Servers {
+		if s.Err == nil {
+			f.Heard++
+			f.Behind = max(f.Behind, max(s.Value.Commit, f.Applied)-f.Applied)
+		}
+	}
+	return from, nil
+}

@@ -1,0 +1,36 @@
+package conn
+
+import (
+	"testing"
+
+	"raftbank/api"
+	"raftbank/internal/client/session"
+	"raftbank/internal/core/shard"
+	"raftbank/internal/core/wire"
+)
+
+// TestSilent: a refusal explains more than a cluster that is down.
+func TestSilent(t *testing.T) {
+	bank := shard.DefaultTopology()
+	of := func(cluster int, err error) Answers[int] {
+		return Answers[int]{&bank.Clusters[cluster], []Answer[int]{{Err: err}, {Err: ErrUnavailable}}}
+	}
+	for _, x := range []struct {
+		first, second error
+		want          string
+	}{
+		{nil, nil, ""}, {nil, ErrUnavailable, api.CodeUnavailable}, {ErrUnavailable, Unauthorised("no token", "open"), api.CodeUnauthorised}, {nil, Unauthorised("no token", "open"), api.CodeUnauthorised},
+	} {
+		got := Silent([]Answers[int]{of(0, x.first), of(1, x.second)}, "status")
+		if (got == nil) != (x.want == "") || got != nil && got.Code != x.want {
+			t.Errorf("%v, %v: got %v, want %q", x.first, x.second, got, x.want)
+		}
+	}
+}
+
+func TestAWaitingServerSaysWhy(t *testing.T) {
+	waiting := &session.Result{Server: 1, Reply: &wire.Reply{Status: wire.StatusNotReady, Text: "server 1 waits to hear from server 2, 3 of C1"}}
+	if e, detail := refusal(waiting, ""), failureDetail(waiting); e.Cause != api.CauseNotServing || detail != "server 1 is waiting for servers 2 and 3 of C1" {
+		t.Errorf("got the cause %q and the detail %q", e.Cause, detail)
+	}
+}
