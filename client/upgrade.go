@@ -45,7 +45,8 @@ func (c *Client) raiseLevel(ctx context.Context, o UpgradeOptions) (Upgrade, err
 	if _, err := shard.ParseDigits(chosen); err != nil {
 		return Upgrade{}, &Error{Code: CodeUsage, Phase: "upgrade", Message: err.Error()}
 	}
-	u, err := c.Upgrade(ctx)
+	status, err := c.Status(ctx)
+	u, misconfigured := status.Upgrade(), otherConfiguration(&status)
 	switch {
 	case err != nil:
 		return u, err
@@ -53,6 +54,8 @@ func (c *Client) raiseLevel(ctx context.Context, o UpgradeOptions) (Upgrade, err
 		return u, u.Error
 	case u.Next == "" && len(chosen) == 0:
 		return u, nil
+	case misconfigured != nil:
+		return u, misconfigured
 	case len(u.Old) > 0:
 		return u, &Error{Code: CodeRefused, Phase: "upgrade", Hint: u.Next,
 			Message: fmt.Sprintf("an older version, which cannot read the new data format, is still running on %s", shard.ServerNames(u.Old))}
@@ -88,6 +91,20 @@ func (c *Client) raiseLevel(ctx context.Context, o UpgradeOptions) (Upgrade, err
 	}
 	u.Behind, u.Next = nil, ""
 	return u, nil
+}
+
+// otherConfiguration returns the error for the first server whose configuration is not the client's,
+// or nil. Such a server counts as silent, but starting it again would not help.
+func otherConfiguration(status *Status) *Error {
+	for _, cluster := range status.Shards {
+		for i := range cluster.Servers {
+			if s := &cluster.Servers[i]; s.Cause == CauseOtherConfiguration {
+				return &Error{Code: CodeUsage, Cause: s.Cause, Phase: "upgrade", Message: s.Note,
+					Hint: "give every server the configuration that the bank was created with, then: " + finishUpgrade}
+			}
+		}
+	}
+	return nil
 }
 
 // raiseClusters raises the first cluster, and then all others. Leaders record the names of the bank's
