@@ -22,7 +22,7 @@ var (
 func TestMain(m *testing.M) {
 	var err error
 	if scratch, err = os.MkdirTemp("", "compat"); err == nil {
-		current.server, err = process.Build(scratch, "raftbank")
+		current.server, err = buildCurrent()
 		current.client = current.server
 	}
 	if err == nil {
@@ -36,6 +36,16 @@ func TestMain(m *testing.M) {
 	}
 	_ = os.RemoveAll(scratch)
 	os.Exit(code)
+}
+
+// buildCurrent builds this working tree as `make build` does. Like a release, the program then knows
+// its commit and reports it in JSON fields, even where Go leaves it out, such as with -buildvcs=false.
+func buildCurrent() (string, error) {
+	commit, err := exec.Command("../../packaging/commit.sh").Output()
+	if err != nil {
+		return "", fmt.Errorf("packaging/commit.sh: %w", err)
+	}
+	return process.Build(scratch, "raftbank", fmt.Sprintf("-ldflags=-X 'raftbank/internal/support/buildinfo.linked=%s'", bytes.TrimSpace(commit)))
 }
 
 // release is the abbreviated commit of a release.
