@@ -38,6 +38,7 @@ type batch struct {
 	c       *Client
 	records []ledger.Record    // with their ids; the engine's
 	ops     []ledger.Operation // instead of records, if a transfer may have several
+	origins []session.Origin   // of their ids; nil: none is to be checked
 	ended   []bool             // parallel to them
 	results []Result           // parallel, if the caller wants one of each
 	tally   Tally              // if it does not
@@ -147,6 +148,12 @@ func (c *Client) newBatch(ts []Transfer) *batch {
 	b := &batch{c: c, records: make([]ledger.Record, len(ts)), ended: make([]bool, len(ts))}
 	for i := range ts {
 		b.records[i] = c.recordOf(&ts[i], ledger.KindTransfer)
+		if c.originOf(ts[i].ID.IsZero()) == session.Chosen {
+			if b.origins == nil {
+				b.origins = make([]session.Origin, len(ts))
+			}
+			b.origins[i] = session.Chosen
+		}
 	}
 	drawIDs(b.records)
 	return b
@@ -163,9 +170,9 @@ func (b *batch) do(ctx context.Context) error {
 	}
 	_, err := b.c.view.Do(ctx, &conn.Call{Batch: b, Begin: func(e *session.Engine) session.OpID {
 		if b.ops != nil {
-			return e.TransferOperations(b.ops)
+			return e.TransferOperations(b.ops, b.origins)
 		}
-		return e.TransferBatch(b.records)
+		return e.TransferBatch(b.records, b.origins)
 	}})
 	return err
 }

@@ -9,14 +9,24 @@ import (
 // call is the sending of one transfer. Calls are pooled, so that a transfer allocates none.
 type call struct {
 	conn.Call
-	drawn  bool             // the client has drawn its id
-	record [1]ledger.Record // room for one that is plain
+	drawn   bool             // the client has drawn its id
+	checked bool             // its id needs no check, although it was not drawn
+	origin  session.Origin   // what the engine is told
+	record  [1]ledger.Record // room for one that is plain
 }
 
 func newCall() *call {
 	k := &call{}
-	k.Begin = func(e *session.Engine) session.OpID { return e.Transfer(k.Op) }
+	k.Begin = func(e *session.Engine) session.OpID { return e.Transfer(k.Op, k.origin) }
 	return k
+}
+
+// originOf tells the engine whether to check an id.
+func (s *shared) originOf(drawn bool) session.Origin {
+	if drawn || s.o.SkipIDCheck {
+		return session.Drawn
+	}
+	return session.Chosen
 }
 
 // release returns a call that is over to the pool.

@@ -198,7 +198,7 @@ func (b *batch) recognise(ctx context.Context, chosen func(at int) bool) {
 	}
 	var taken []conflict
 	b.each(func(at int, res *Result) {
-		if res.Reason == ReasonIDConflict && chosen(at) {
+		if res.Reason == ReasonIDConflict && !res.reused && chosen(at) {
 			taken = append(taken, conflict{at, res})
 		}
 	})

@@ -7,6 +7,7 @@ import (
 	"sync"
 	"time"
 
+	"raftbank/internal/client/session"
 	"raftbank/internal/core/ledger"
 )
 
@@ -63,7 +64,7 @@ func (c *Client) transferMixed(ctx context.Context, ts []Transfer) ([]Result, er
 func (c *Client) transferChunk(ctx context.Context, results []Result, places []int) {
 	var alone sync.WaitGroup
 	defer alone.Wait()
-	b := &batch{c: c, ops: make([]ledger.Operation, 0, len(places))}
+	b := &batch{c: c, ops: make([]ledger.Operation, 0, len(places)), origins: make([]session.Origin, 0, len(places))}
 	sent, drawn := make([]*Result, 0, len(places)), make([]bool, 0, len(places))
 	for _, at := range places {
 		res := &results[at]
@@ -82,6 +83,7 @@ func (c *Client) transferChunk(ctx context.Context, results []Result, places []i
 			continue
 		}
 		b.ops, sent, drawn = append(b.ops, op), append(sent, res), append(drawn, draws)
+		b.origins = append(b.origins, c.originOf(draws))
 	}
 	b.ended, b.results = make([]bool, len(sent)), make([]Result, len(sent))
 	if err := b.do(ctx); err != nil {

@@ -19,6 +19,10 @@ type Options struct {
 	Trace       bool          // fill Result.Steps
 	Token       string        // who the caller is: of raftbank token create. Only an open bank needs none
 	Logger      *slog.Logger  // default: discard
+	// SkipIDCheck sends a payment with the caller's own id without first asking the other clusters
+	// whether they have a payment under it. That saves work in a bank with very many clusters, but an
+	// id that is reused for other accounts can then pay twice.
+	SkipIDCheck bool
 
 	// Topology is the bank's configuration. If it is set, OpenWith asks no server for it.
 	//

@@ -180,7 +180,7 @@ func TestReversalRefusedWhereItsCopyDoesNotGo(t *testing.T) {
 }
 
 func TestRefundOfAmbiguousID(t *testing.T) {
-	inBubble(t, Options{}, func(t *testing.T, _ *network, c *Client) {
+	inBubble(t, Options{SkipIDCheck: true}, func(t *testing.T, _ *network, c *Client) {
 		raiseLevel(t, c)
 		q := Refund{ID: NewID(), Payment: pay(t, c, NewID(), 1, 2, 3), All: true}
 		pay(t, c, q.Payment, 11, 12, 4)

@@ -40,13 +40,16 @@ func (c *Client) carryOut(ctx context.Context, t *Transfer, kind ledger.Kind, re
 	if err != nil {
 		return unsent(res, t, err)
 	}
-	k.Op, k.drawn = op, drawn
+	// Holds have a check of their own, and the first round of a transfer of everything available has
+	// checked the id for the second.
+	k.Op, k.drawn, k.checked = op, drawn, kind == ledger.KindHold || t.All && !op.AwaitsAmount()
 	return c.execute(ctx, k, t, res)
 }
 
 // execute sends the records of a call from the pool, which are those of t, and waits for the outcome.
 func (c *Client) execute(ctx context.Context, k *call, t *Transfer, res *Result) error {
 	op, drawn := k.Op, k.drawn
+	k.origin = c.originOf(drawn || k.checked)
 	r, err := c.view.Do(ctx, &k.Call)
 	if err != nil {
 		res.Transfer, res.err = *t, err
@@ -56,7 +59,7 @@ func (c *Client) execute(ctx context.Context, k *call, t *Transfer, res *Result)
 	res.Transfer, res.Latency, res.Steps, res.row = *t, time.Since(k.Start), stepsOf(&k.Call), r.Row
 	if drawn {
 		res.Already = time.Time{} // an earlier copy of this very call, if any, decided it
-	} else if res.Reason == ReasonIDConflict {
+	} else if res.Reason == ReasonIDConflict && !res.reused {
 		c.recognise(ctx, op, res)
 	}
 	c.completeRefusal(ctx, op, res)
@@ -136,6 +139,7 @@ func unsent(res *Result, t *Transfer, err error) error {
 func (c *Client) fill(res *Result, r *session.Result) {
 	res.Outcome, res.Reason, res.Cause = outcomeOf(r.Decision), conn.ReasonOf(r.Reason), conn.CauseOf(r.Cause)
 	res.Account, res.Available, res.Shard, res.Detail = Account(r.Account), Amount(r.Available), int(r.Shard), r.Detail
+	res.reused = r.Reused
 	switch {
 	case res.Outcome == Committed:
 		res.Kind, res.CommittedAt = kindWhen(r.Cross), decidedAt(r.CommitNs).UTC()

@@ -92,5 +92,6 @@ type Result struct {
 	excess *excess       // with ReasonRefundExceeded, if the request is known
 	row    uint64        // of a hold that was placed
 	err    error         // why nobody was asked
+	reused bool          // with ReasonIDConflict: the id check has found the other payment
 	text   txn.TextCheck // what the clusters said about the text
 }

@@ -208,7 +208,7 @@ func (b *Bank) serve(to shard.ServerID, s shard.ID, m wire.Message, reply *wire.
 	case *wire.StatusRequest:
 		reply.SetLevel(b.states[s].Marks().Level)
 		for i, id := range m.IDs {
-			o, _ := b.states[s].Lookup(id)
+			o, _ := b.states[s].Lookup(id) // like an older server, it also reports a lookup's unknown ids
 			reply.Results = append(reply.Results, wire.Result{
 				Item: uint32(i), State: o.State, Reason: o.Reason, Account: o.Account, Available: o.Available,
 				TimeNs: o.DateNs, Content: wire.ContentOf(&o),

@@ -356,7 +356,7 @@ func (l *workload) begun(c *clientProc, op session.OpID, s *submission) {
 
 func (l *workload) submit(c *clientProc, k *content) {
 	k.asks++
-	l.begun(c, c.driver.Transfer(k.op), &submission{kind: askTransfer, content: k, id: k.ID, belowLevel: l.w.check.belowLevel(k)})
+	l.begun(c, c.driver.Transfer(k.op, session.Drawn), &submission{kind: askTransfer, content: k, id: k.ID, belowLevel: l.w.check.belowLevel(k)})
 }
 
 // submitBatch submits some transfers as one batch, now and then with one that is known or the same one twice.
@@ -376,7 +376,7 @@ func (l *workload) submitBatch(c *clientProc, known []*content) {
 		subs, records = append(subs, s), append(records, k.op...)
 		l.w.say(c.name(), "in a batch: %s", s.name())
 	}
-	c.ask(c.driver.TransferBatch(records), subs...)
+	c.ask(c.driver.TransferBatch(records, nil), subs...)
 }
 
 func (l *workload) settle(c *clientProc, what kind, id ledger.TransferID) {

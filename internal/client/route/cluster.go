@@ -54,6 +54,11 @@ func (c *Cluster) Servers() []*Server { return c.servers }
 // Reached reports whether any of the servers has ever been connected.
 func (c *Cluster) Reached() bool { return c.reached }
 
+// Unreachable reports whether the last attempt to connect has failed for every server.
+func (c *Cluster) Unreachable() bool {
+	return !slices.ContainsFunc(c.servers, func(s *Server) bool { return s.up || s.connecting || s.failures == 0 })
+}
+
 // Doubtful reports whether the cluster may be unable to serve: it has served nothing yet, or its
 // leader has been lost since it last did.
 func (c *Cluster) Doubtful() bool { return c.doubtful }

@@ -38,7 +38,7 @@ func benchCross(b *testing.B, encoded, refusals bool) {
 		b.StopTimer()
 		records := c.records()
 		b.StartTimer()
-		c.e.TransferBatch(records)
+		c.e.TransferBatch(records, nil)
 		c.flush()
 		c.answer()
 		c.flush() // FINISH rides with the next batch

@@ -33,6 +33,9 @@ func (e *Engine) blameTransfer(t *transfer) (shard.ID, route.Cause, string) {
 	if !t.admitted {
 		return participants[0], route.CauseOverloaded, fmt.Sprintf("this client has reached its limit of %d transfers in flight", e.inFlight)
 	}
+	if t.check.phase == checkQueued {
+		return participants[0], route.CauseOther, "an earlier transfer with the same id has not ended yet"
+	}
 	for _, id := range participants {
 		if c := e.cluster(id); c.route.Busy() || !e.canServe(c) {
 			return e.blameCluster(id)

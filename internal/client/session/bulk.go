@@ -46,7 +46,8 @@ func (e *Engine) sendBulks(o *op, records []ledger.Record) (others []uint32) {
 		if single && e.clusters[at].id != ids[0] {
 			at = slices.Index(e.clusters, e.cluster(ids[0]))
 		}
-		if single && open[at] && ledger.Check(records[i:i+1]) == ledger.ReasonNone {
+		checked := o.origin(uint32(i)) == Chosen && len(e.clusters) > 1
+		if single && open[at] && !checked && ledger.Check(records[i:i+1]) == ledger.ReasonNone {
 			places[at] = append(places[at], uint32(i))
 		} else {
 			others = append(others, uint32(i))

@@ -17,6 +17,7 @@ type cluster struct {
 	lane     *lane.Lane[*item] // single-shard transfers, sent when the window has room
 	ready    []*item           // all other items, sent with the next flush
 	finishes lane.Finishes
+	lookups  lookups
 
 	addedTick uint64 // when the engine learned of the cluster
 	delivery  *op    // of the engine's table, while the shard is known to be behind
@@ -72,6 +73,7 @@ func (e *Engine) ConnFailed(id shard.ServerID, cause route.Cause, reason string)
 		e.failCall(it)
 		return true
 	})
+	e.failLookups(e.cluster(s.Shard()))
 }
 
 // requestLost handles a request whose reply can no longer arrive. It may have been applied.
@@ -158,6 +160,7 @@ func (e *Engine) heard(s *route.Server, reply *wire.Reply) {
 // that are stalled at silent servers.
 func (e *Engine) served(r *request) {
 	r.server.Served()
+	r.cluster.lookups.skipped, r.cluster.lookups.served = false, true
 	stalled := r.cluster.stalled
 	r.cluster.stalled = nil
 	for _, other := range stalled {

@@ -103,6 +103,7 @@ type Result struct {
 	Detail    string           // if unavailable or unknown: the explanation for the user
 	LinkError string           // with CauseUnreachable: why the last connection ended, if there was one
 	NotFound  bool             // of Resolve: every shard answered, and none knows the id
+	Reused    bool             // with ReasonIDConflict: the other payment is on shards that take no part in this one
 	Operation ledger.Operation // the transfer; an empty record with the id if it was never found
 	Cross     bool
 	Reply     *wire.Reply // of a call

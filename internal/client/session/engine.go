@@ -5,6 +5,7 @@ import (
 
 	"raftbank/internal/client/lane"
 	"raftbank/internal/client/route"
+	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/txn"
 )
@@ -52,6 +53,7 @@ type Engine struct {
 	inFlight int       // admitted transfers and other operations
 	waiting  []pending // beyond MaxInFlight, oldest first
 	load     *lane.Load
+	claims   map[ledger.TransferID]*transfer // by chosen id: the transfer whose turn it is
 
 	requests  Table[*request]
 	timers    map[uint64][]timer // by the tick at which they fire
@@ -99,6 +101,7 @@ type op struct {
 	// With opTransfer.
 	size      int        // of a batch; 0 for a single transfer
 	transfers []transfer // by position
+	origins   []Origin   // of their ids; nil: all are Drawn
 	bulks     []*bulk    // unanswered
 	live      int        // transfers that are not over
 	graceTick uint64     // when the newest timer for the end of a grace period fires
@@ -106,7 +109,8 @@ type op struct {
 	resolution *resolution // with opResolve
 	call       *Call       // with opCall
 	audit      *audit      // with opAudit
-	probes     *cluster    // set if the call is the engine's own: a probe, or the delivery of a table
+	probes     *cluster    // set if the call is the engine's own: a probe, a lookup, or the delivery of a table
+	lookup     lookup      // set if it is a lookup
 	items      []*item     // all that were queued, except those of transfers
 }
 
@@ -116,7 +120,7 @@ func New(o Options) *Engine {
 	founding := o.Topology.Founding()
 	e := &Engine{
 		o: o, tables: tables{topology: founding, placement: founding.Map()}, servers: map[shard.ServerID]*route.Server{},
-		now: 1, load: lane.NewLoad(o.DeadlineTicks), timers: map[uint64][]timer{},
+		now: 1, load: lane.NewLoad(o.DeadlineTicks), timers: map[uint64][]timer{}, claims: map[ledger.TransferID]*transfer{},
 	}
 	e.addClusters()
 	return e
@@ -128,6 +132,7 @@ func (e *Engine) Tick() {
 	e.load.Tick(e.now, e.inFlight+len(e.waiting))
 	e.fireTimers()
 	e.requeueDelayed()
+	e.probeSkipped()
 	e.crashTick()
 }
 
@@ -216,6 +221,8 @@ func (e *Engine) complete(o *op, r Result) {
 	switch c := o.probes; {
 	case c == nil:
 		e.out.Dones = append(e.out.Dones, Done{Op: o.id, Result: r})
+	case o.lookup != nil:
+		e.lookupEnded(c, o.lookup, &r)
 	case c.delivery == o:
 		e.delivered(c, r.Reply)
 	default:

@@ -14,6 +14,7 @@ import (
 func (e *Engine) Flush() *Effects {
 	e.admitWaiting()
 	if !e.crash.now {
+		e.flushLookups()
 		for _, c := range e.clusters {
 			e.flushCluster(c)
 		}

@@ -97,7 +97,7 @@ func (e *Engine) enqueue(it *item) {
 
 // requeue queues an item for the next flush.
 func (e *Engine) requeue(it *item) {
-	if it.queued || it.done() {
+	if it.queued || it.done() || it.kind.carriesTransfers() && it.transfer.check.delays() {
 		return
 	}
 	it.queued = true

@@ -43,10 +43,10 @@ func benchRoad(b *testing.B, credit uint64, batch bool) {
 		}
 		b.StartTimer()
 		if batch {
-			c.e.TransferBatch(records)
+			c.e.TransferBatch(records, nil)
 		} else {
 			for i := range records {
-				c.e.Transfer(records[i : i+1 : i+1])
+				c.e.Transfer(records[i:i+1:i+1], Drawn)
 			}
 		}
 		c.flush()

@@ -90,13 +90,13 @@ func (c *chaos) step() {
 			batch[i] = chaosRecord(n)
 		}
 		c.begun += len(batch)
-		op := e.TransferBatch(batch)
+		op := e.TransferBatch(batch, nil)
 		c.batches[client][op] = batch
 		c.begunOps = append(c.begunOps, begunOp{client, op})
 	case 1, 2:
 		n := rapid.Uint64Range(1, 4).Draw(c.rt, "id")
 		r := chaosRecord(n)
-		op := e.Transfer(ledger.Operation{r})
+		op := e.Transfer(ledger.Operation{r}, Drawn)
 		c.owner[client][op] = r.ID()
 		c.begunOps = append(c.begunOps, begunOp{client, op})
 	case 3:

@@ -15,6 +15,9 @@ func (e *Engine) settleRequests() {
 			e.forget(r)
 		}
 	})
+	for _, c := range e.clusters {
+		c.lookups.unsent = nil
+	}
 }
 
 // reroute moves an operation from an old table to the present one. Its deadline stays.
@@ -35,7 +38,8 @@ func (e *Engine) reroute(o *op, old shard.Map) {
 	e.arm(reachTicks, timerReach, uint64(o.id)) // for the new clusters
 }
 
-// rerouteTransfer gives a transfer its new participants, if they have changed.
+// rerouteTransfer gives a transfer its new participants, if they have changed. One with a chosen
+// id also waits for a new id check, because a cluster that it did not know may have the id.
 //
 // The old items are closed but stay valid, since requests in flight refer to them: the answers to
 // those still tell the coordinator what became of each copy.
@@ -43,7 +47,7 @@ func (e *Engine) rerouteTransfer(t *transfer, old shard.Map) {
 	records := t.coord.Operation()
 	before, _ := ledger.Route(old, records)
 	routing, _ := ledger.Route(e.placement, records)
-	if routing == before {
+	if routing == before && t.check.origin == Drawn {
 		return
 	}
 	if !t.admitted {
@@ -62,7 +66,9 @@ func (e *Engine) rerouteTransfer(t *transfer, old shard.Map) {
 		e.stepOf(t, Step{Text: "a cluster was split: continuing with the new placement table"})
 	}
 	var actions [txn.MaxActions]txn.Action
-	e.act(t, t.coord.Reroute(actions[:0], &routing, e.placement))
+	next := t.coord.Reroute(actions[:0], &routing, e.placement)
+	e.checkID(t)
+	e.act(t, next)
 }
 
 // restartResolution begins a resolution again, since it needs the answers of all shards of one

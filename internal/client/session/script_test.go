@@ -195,6 +195,10 @@ func (w *world) describe(m wire.Message) string {
 			}
 		}
 	case *wire.StatusRequest:
+		if m.IsLookup() {
+			b.WriteString("LOOKUP" + w.idNames(m.IDs[1:]))
+			break
+		}
 		b.WriteString("STATUS" + w.idNames(m.IDs))
 	case *wire.CancelRequest:
 		b.WriteString("CANCEL" + w.idNames(m.IDs))
@@ -313,6 +317,7 @@ func (w *world) ups(ids ...shard.ServerID) {
 //	leader C SERVER            who leads; 0: nobody
 //	status C CODE              what every server of the cluster answers; 0: normal
 //	transfer NAME FROM TO AMT  and audit NAME, resolve NAME, cancel NAME, balance C, abandon NAME
+//	pay NAME ID FROM TO AMT    a transfer with a chosen id
 //	batch NAME TRANSFERS       a batch, each transfer as ID:FROM:TO:AMT
 //	life SERVERS               they say that they work at what they were asked, and lead
 //	tick N                     clock, with a flush after each tick
@@ -457,15 +462,17 @@ func (w *world) submit(cmd string, args []string) {
 	name := args[0]
 	switch cmd {
 	case "transfer":
-		op := w.e.Transfer(ledger.Operation{record(w.id(name), number(args[1]), number(args[2]), number(args[3]))})
+		op := w.e.Transfer(ledger.Operation{record(w.id(name), number(args[1]), number(args[2]), number(args[3]))}, Drawn)
 		w.ops[op] = name
+	case "pay":
+		w.ops[w.e.Transfer(ledger.Operation{record(w.id(args[1]), number(args[2]), number(args[3]), number(args[4]))}, Chosen)] = name
 	case "batch":
 		var records []ledger.Record
 		for _, arg := range args[1:] {
 			f := strings.Split(arg, ":")
 			records = append(records, record(w.id(f[0]), number(f[1]), number(f[2]), number(f[3])))
 		}
-		op := w.e.TransferBatch(records)
+		op := w.e.TransferBatch(records, nil)
 		w.ops[op], w.batches[op] = name, true
 	case "multi":
 		var records []ledger.Record
@@ -473,7 +480,7 @@ func (w *world) submit(cmd string, args []string) {
 			f := strings.Split(arg, ":")
 			records = append(records, record(w.id(name), number(f[0]), number(f[1]), number(f[2])))
 		}
-		w.ops[w.e.Transfer(ledger.Link(records...))] = name
+		w.ops[w.e.Transfer(ledger.Link(records...), Drawn)] = name
 	case "audit":
 		w.ops[w.e.Audit()] = name
 	case "resolve":

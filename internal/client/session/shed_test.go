@@ -41,7 +41,7 @@ func (s *slowServer) submit(tick uint64, n int) {
 	for i := range records {
 		records[i] = record(ledger.TransferID{1, byte(tick), byte(tick >> 8), byte(i), byte(i >> 8), byte(i >> 16)}, 1, 2, 1)
 	}
-	s.begun[s.e.TransferBatch(records)] = tick
+	s.begun[s.e.TransferBatch(records, nil)] = tick
 }
 
 func (s *slowServer) tick(tick uint64) {
@@ -150,7 +150,7 @@ func TestCrowd(t *testing.T) {
 				records[i] = record(ledger.TransferID{2, byte(n), byte(n >> 8), byte(n >> 16), byte(i)}, 1, 2, 1)
 			}
 			n++
-			begun[e.TransferBatch(records)] = tick
+			begun[e.TransferBatch(records, nil)] = tick
 		}
 		for room += takes * size; len(queue) > 0 && room >= len(queue[0].Records); queue = queue[1:] {
 			count := len(queue[0].Records)
@@ -211,7 +211,7 @@ func TestRequestsAreBoundedInRecords(t *testing.T) {
 			for range ledger.MaxParts {
 				op = append(op, record(ledger.TransferID{1, byte(i), byte(i >> 8)}, 1, payee, 1))
 			}
-			s.e.Transfer(ledger.Link(op...).WithText("rent"))
+			s.e.Transfer(ledger.Link(op...).WithText("rent"), Drawn)
 		}
 		sent := map[ledger.TransferID]bool{}
 		for _, send := range s.e.Flush().Sends {

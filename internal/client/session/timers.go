@@ -15,6 +15,7 @@ const (
 	timerPatience                      // a resolution continues with the shards that have answered
 	timerAudit                         // an audit tries its next number
 	timerBusy                          // transfers have waited long enough to be shed under overload
+	timerLookup                        // a lookup of the id check is still unanswered
 )
 
 // timer fires for count operations or requests with consecutive ids, starting at id. It refers to
@@ -80,6 +81,8 @@ func (e *Engine) fire(kind timerKind, id uint64) {
 		}
 	case timerPatience:
 		e.resolveWithoutSilent(o)
+	case timerLookup:
+		e.lookupIsLate(o)
 	case timerAudit:
 		e.resumeAudit(o)
 	default:

@@ -18,6 +18,7 @@ type transfer struct {
 	items [2]item // of the first two participants
 	more  []item  // of the others, or of all once it is rerouted
 	place uint32  // in its operation
+	check idCheck
 
 	admitted bool
 	rerouted bool // a split has changed its participants
@@ -46,12 +47,13 @@ func (t *transfer) item(id shard.ID) *item {
 type single struct {
 	op        op
 	record    [1]ledger.Record
+	origin    [1]Origin
 	transfers [1]transfer
 }
 
 // Transfer begins a transfer. One that can be refused without asking a shard is refused here and
 // leaves no trace. If it has several records, the engine keeps them, and they must not change.
-func (e *Engine) Transfer(records ledger.Operation) OpID {
+func (e *Engine) Transfer(records ledger.Operation, id Origin) OpID {
 	s := &single{}
 	if len(records) == 1 {
 		s.record[0] = records[0]
@@ -59,6 +61,7 @@ func (e *Engine) Transfer(records ledger.Operation) OpID {
 	}
 	o := &s.op
 	o.kind, o.transfers, o.live = opTransfer, s.transfers[:], 1
+	s.origin[0], o.origins = id, s.origin[:]
 	e.addOp(o)
 	e.begin(o, 0, records)
 	e.armTransfers(o)
@@ -68,8 +71,9 @@ func (e *Engine) Transfer(records ledger.Operation) OpID {
 // TransferBatch begins one or more transfers of one record each, as one operation. They end in no
 // particular order, either in Effects.Committed or with a Done that gives their position. The
 // operation is over when all have ended. The engine keeps the records, and they must not change.
-func (e *Engine) TransferBatch(records []ledger.Record) OpID {
-	o := &op{kind: opTransfer, size: len(records), live: len(records)}
+// ids has the origin of each id, or is nil if all are Drawn.
+func (e *Engine) TransferBatch(records []ledger.Record, ids []Origin) OpID {
+	o := &op{kind: opTransfer, size: len(records), live: len(records), origins: ids}
 	e.addOp(o)
 	others := e.sendBulks(o, records)
 	for _, i := range others {
@@ -85,8 +89,8 @@ func (e *Engine) TransferBatch(records []ledger.Record) OpID {
 }
 
 // TransferOperations is TransferBatch for transfers that may have several records.
-func (e *Engine) TransferOperations(ops []ledger.Operation) OpID {
-	o := &op{kind: opTransfer, size: len(ops), live: len(ops)}
+func (e *Engine) TransferOperations(ops []ledger.Operation, ids []Origin) OpID {
+	o := &op{kind: opTransfer, size: len(ops), live: len(ops), origins: ids}
 	e.addOp(o)
 	for i, records := range ops {
 		e.begin(o, uint32(i), records)
@@ -117,8 +121,16 @@ func (o *op) transferAt(place uint32) *transfer {
 		o.transfers = make([]transfer, o.size)
 	}
 	t := &o.transfers[place]
-	t.op, t.place = o, place
+	t.op, t.place, t.check.origin = o, place, o.origin(place)
 	return t
+}
+
+// origin returns the origin of the id at a position.
+func (o *op) origin(place uint32) Origin {
+	if o.origins == nil {
+		return Drawn
+	}
+	return o.origins[place]
 }
 
 // armTransfers arms the timers of an operation of transfers.
@@ -139,6 +151,7 @@ func (e *Engine) admitTransfer(t *transfer) {
 	t.admitted = true
 	e.inFlight++
 	e.crashOnSubmit()
+	e.checkID(t)
 	var actions [txn.MaxActions]txn.Action
 	e.act(t, t.coord.Start(actions[:0]))
 }
@@ -201,6 +214,9 @@ func (e *Engine) decided(t *transfer) {
 		res.Reason, res.Explanation = reason, *t.coord.Explanation()
 		e.stepOf(t, Step{Text: d.String()})
 	}
+	if t.check.phase == checkReused && d == txn.DecidedAborted && reason == ledger.ReasonCancelled {
+		res.Reason, res.TimeNs, res.Reused = ledger.ReasonIDConflict, 0, true // the tombstone is the id check's
+	}
 	e.endTransfer(t, &res)
 }
 
@@ -250,6 +266,9 @@ func (e *Engine) close(t *transfer) {
 	t.over = true
 	if t.admitted {
 		e.inFlight--
+	}
+	if t.check.claimed {
+		e.releaseID(t)
 	}
 	e.countEnded(t.op, 1)
 }

@@ -289,6 +289,16 @@ func (c *Coordinator) Expire(actions []Action) []Action {
 	panic("unreachable: phase")
 }
 
+// Poison turns a coordinator into one of recovery, which records the reason at every participant that
+// has not voted. It does nothing if poisoning has begun.
+func (c *Coordinator) Poison(actions []Action, reason ledger.Reason) []Action {
+	if c.phase != phaseRun {
+		return actions
+	}
+	c.recovery, c.reason = true, reason
+	return c.Start(actions)
+}
+
 // GiveUp ends the wait for the caller: unavailable if surely nothing was appended, else unknown.
 func (c *Coordinator) GiveUp(actions []Action) []Action {
 	switch {

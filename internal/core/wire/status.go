@@ -2,6 +2,7 @@ package wire
 
 import (
 	"encoding/binary"
+	"iter"
 
 	"raftbank/internal/core/ledger"
 )
@@ -43,4 +44,28 @@ func (r *Result) StoredState() ledger.TransferState {
 		return ledger.Prepared
 	}
 	return r.State
+}
+
+// MaxLookedUp is how many ids a lookup has at most.
+const MaxLookedUp = MaxAsked - 1
+
+// NewLookup returns a STATUS for ids that the shard is not expected to know. It begins with the zero
+// id, which no transfer has, to ask that unknown ids be left out of the reply. Older servers report
+// them as None.
+func NewLookup(h Header, ids []ledger.TransferID) *StatusRequest {
+	return &StatusRequest{Header: h, IDs: append(make([]ledger.TransferID, 1, 1+len(ids)), ids...)}
+}
+
+// IsLookup reports whether the request comes from NewLookup.
+func (m *StatusRequest) IsLookup() bool { return len(m.IDs) > 1 && m.IDs[0].IsZero() }
+
+// LookedUp yields the results in the reply to a lookup of n ids, each with the position of its id.
+func (m *Reply) LookedUp(n int) iter.Seq2[int, *Result] {
+	return func(yield func(int, *Result) bool) {
+		for i := range m.Results {
+			if r := &m.Results[i]; r.Item > 0 && int(r.Item) <= n && !yield(int(r.Item)-1, r) {
+				return
+			}
+		}
+	}
 }

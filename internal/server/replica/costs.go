@@ -22,6 +22,9 @@ const (
 	// for 32,768 transfers can be saved up.
 	poisonWork  = 2_000
 	poisonSaved = 32_768 * poisonedWork
+	// idWork is available to the lookups of the id check in each tick, which is a quarter of the time,
+	// or 500,000 unknown ids a second. Payments wait for them, so they cannot count as expensive.
+	idWork = 12_500
 )
 
 // Quotas, which package quota divides among the token holders.
@@ -57,6 +60,9 @@ const (
 	filterWork   = 20 // accounts that are checked against a filter in a microsecond
 	rawRowsWork  = 3  // raw rows that are returned in a microsecond
 
+	unknownIDsWork = 2 // ids of a lookup that are ruled out in a microsecond
+	foundIDWork    = 4 // an id that a lookup finds, which is charged afterwards
+
 	jsonBytesWork   = 64 // bytes of a search that are decoded in a microsecond
 	periodBytesWork = 16 // bytes of a query for totals that are decoded and answered in a microsecond
 	settledWork     = 4  // prepared transfers that are queued for settling in a microsecond
@@ -66,6 +72,9 @@ const (
 func (r *Replica) classOf(m wire.Message) queryClass {
 	if q, ok := m.(*wire.InquireRequest); ok && q.Poison {
 		return poisonQuery
+	}
+	if q, ok := m.(*wire.StatusRequest); ok && q.IsLookup() {
+		return idQuery
 	}
 	if r.workOf(m) > cheapWork {
 		return expensiveQuery
@@ -80,6 +89,10 @@ func (r *Replica) workOf(m wire.Message) int {
 	case *wire.InquireRequest:
 		if m.Poison {
 			return askWork + poisonedWork*len(m.Items)
+		}
+	case *wire.StatusRequest:
+		if m.IsLookup() {
+			return askWork + len(m.IDs)/unknownIDsWork
 		}
 	case *wire.QueryRequest:
 		if m.Kind == wire.QueryPastAccounts { // the scans themselves run outside the loop

@@ -115,17 +115,24 @@ func (r *Replica) outcomes(c call, m *wire.StatusRequest) {
 			}
 			r.answers.ok(c).SetLevel(r.state.Marks().Level)
 			for i, id := range m.IDs {
-				r.answerStatus(c, uint32(i), id)
+				r.answerStatus(c, uint32(i), id, m.IsLookup())
 			}
 		})
 	}
 }
 
-// answerStatus tells how a transfer ended, and its content.
-func (r *Replica) answerStatus(c call, item uint32, id ledger.TransferID) {
+// answerStatus tells how a transfer ended, and its content. A lookup gets no result for an unknown id.
+func (r *Replica) answerStatus(c call, item uint32, id ledger.TransferID, lookup bool) {
+	o, known := r.state.Lookup(id)
+	if lookup && !known {
+		return
+	}
 	reply := r.answers.ok(c)
 	res := wire.Result{Item: item, Code: ledger.ResultState}
-	if o, ok := r.state.Lookup(id); ok {
+	if known {
+		if lookup {
+			r.queries.classes[idQuery].allowance -= foundIDWork
+		}
 		res = wireResult(item, stateOf(&o))
 		res.Content = wire.ContentOf(&o)
 		if o.State == ledger.Prepared {

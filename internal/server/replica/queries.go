@@ -15,6 +15,7 @@ type queryClass uint8
 const (
 	cheapQuery queryClass = iota
 	poisonQuery
+	idQuery
 	expensiveQuery
 	queryClasses
 )
@@ -53,6 +54,7 @@ func (q *queries) init() {
 		q.classes[i].all = map[uint64]*backlog{}
 	}
 	q.classes[expensiveQuery].allowance, q.classes[poisonQuery].allowance = expensiveWork, poisonSaved
+	q.classes[idQuery].allowance = idWork
 }
 
 // Identify records the name of a connection's token, so that all connections with that name share
@@ -83,6 +85,7 @@ func (q *queries) tick(now, applied uint64) {
 	expensive, poison := &q.classes[expensiveQuery], &q.classes[poisonQuery]
 	expensive.allowance = min(expensive.allowance+work, work)
 	poison.allowance = min(poison.allowance+poisonWork, poisonSaved)
+	q.classes[idQuery].allowance = min(q.classes[idQuery].allowance+idWork, idWork)
 	for i := range q.classes {
 		q.classes[i].unread = false
 	}

@@ -1,0 +1,249 @@
+package session
+
+import (
+	"slices"
+
+	"raftbank/internal/core/ledger"
+	"raftbank/internal/core/txn"
+	"raftbank/internal/core/wire"
+	"raftbank/internal/support/invariant"
+)
+
+// A shard accepts an id once, but two payments with no shard in common could both commit under one
+// id. This file prevents that (docs/PROTOCOL.md, "The id check"). No TRANSFER or PREPARE of a
+// transfer with a chosen id is sent until
+//
+//  1. the engine's earlier transfers with that id and another content are over, and
+//  2. every shard that does not take part has said that it has no other payment under the id, or has
+//     failed to answer.
+//
+// If a shard has one, the transfer is poisoned instead. Its participants then give the answer, so a
+// true retry still gets its first outcome.
+
+// Origin says where a transfer's id comes from.
+type Origin bool
+
+// Origins of ids.
+const (
+	Drawn  Origin = false // it is new, or its caller does not want it checked
+	Chosen Origin = true  // the caller may have used it before
+)
+
+// checkPhase is where a transfer stands in the id check.
+type checkPhase uint8
+
+const (
+	checkPassed  checkPhase = iota // or not needed
+	checkQueued                    // behind another transfer with its id
+	checkLooking                   // other shards are being asked
+	checkReused                    // another payment has the id
+)
+
+// idCheck is a transfer's share of the id check.
+type idCheck struct {
+	origin  Origin
+	phase   checkPhase
+	claimed bool        // it is in Engine.claims, or among the followers of a transfer that is
+	missing uint16      // lookups that have not ended
+	follow  []*transfer // later transfers with its id, oldest first, if it is in Engine.claims
+}
+
+// delays reports whether the transfer must not be sent now.
+func (k *idCheck) delays() bool { return k.phase != checkPassed }
+
+// lookups is what the id check needs of one cluster.
+type lookups struct {
+	unsent []*transfer
+	// skipped is set from the cluster's failure to answer a lookup until it serves anything again.
+	skipped bool
+	served  bool // it has served this engine before
+}
+
+// lookup is one STATUS request for the ids of several transfers.
+type lookup []*transfer
+
+// checkID begins the id check of a transfer, or begins it again under a new table. A bank of one
+// cluster needs none.
+func (e *Engine) checkID(t *transfer) {
+	if t.check.origin == Drawn || len(e.clusters) == 1 || t.check.phase == checkQueued || t.check.phase == checkReused {
+		return
+	}
+	if t.check.claimed || e.claim(t) {
+		e.lookUp(t)
+	}
+}
+
+// claim puts a transfer in line for its id, and reports whether it may go ahead. Copies of one content
+// may, because they meet at their participants.
+func (e *Engine) claim(t *transfer) bool {
+	op := t.coord.Operation()
+	first := e.claims[op.ID()]
+	if t.check.claimed = true; first == nil {
+		e.claims[op.ID()] = t
+		return true
+	}
+	first.check.follow = append(first.check.follow, t)
+	if op.Same(first.coord.Operation()) {
+		return true
+	}
+	t.check.phase = checkQueued
+	return false
+}
+
+// releaseID passes the id of a transfer that is over to those that follow it.
+func (e *Engine) releaseID(t *transfer) {
+	id := t.coord.Operation().ID()
+	if e.claims[id] != t {
+		return
+	}
+	delete(e.claims, id)
+	follow := slices.DeleteFunc(t.check.follow, func(next *transfer) bool { return next.over })
+	t.check.follow = nil
+	if i := slices.IndexFunc(follow, func(next *transfer) bool { return next.check.phase != checkQueued }); i >= 0 {
+		heir := follow[i] // a copy that is still running
+		e.claims[id], heir.check.follow = heir, slices.Delete(follow, i, i+1)
+		return
+	}
+	for _, next := range follow {
+		if e.claim(next) {
+			e.lookUp(next)
+		}
+	}
+}
+
+// lookUp queues a transfer's id for the clusters that do not take part in it.
+func (e *Engine) lookUp(t *transfer) {
+	t.check.phase, t.check.missing = checkLooking, 0
+	participants := t.coord.Participants()
+	for _, c := range e.clusters {
+		if !c.lookups.skipped && !slices.Contains(participants, c.id) {
+			c.lookups.unsent = append(c.lookups.unsent, t)
+			t.check.missing++
+		}
+	}
+	if t.check.missing == 0 {
+		e.pass(t)
+	}
+}
+
+// pass sends what the id check has delayed.
+func (e *Engine) pass(t *transfer) {
+	t.check.phase = checkPassed
+	for _, id := range t.coord.Participants() {
+		if it := t.item(id); it.transfer != nil && it.kind.carriesTransfers() {
+			e.requeue(it)
+		}
+	}
+}
+
+// flushLookups turns the queued ids into calls, so that all callers share one request per cluster.
+func (e *Engine) flushLookups() {
+	for _, c := range e.clusters {
+		for some := range slices.Chunk(c.lookups.unsent, wire.MaxLookedUp) {
+			ids := make([]ledger.TransferID, len(some))
+			for i, t := range some {
+				ids[i] = t.coord.Operation().ID()
+			}
+			o := e.ownCall(c, func(h wire.Header) wire.Message { return wire.NewLookup(h, ids) })
+			o.lookup, o.call.Version = some, e.placement.Version()
+			e.arm(min(e.o.AnswerTicks, e.o.DeadlineTicks/2), timerLookup, uint64(o.id))
+			e.startCall(o)
+		}
+		c.lookups.unsent = nil
+	}
+}
+
+// lookupEnded takes the result of a lookup, which has no reply if the cluster has failed to give one.
+func (e *Engine) lookupEnded(c *cluster, l lookup, r *Result) {
+	if r.Outdated { // its transfers are checked again under the new table
+		return
+	}
+	if r.Reply != nil && r.Reply.Status == wire.StatusOK {
+		for i, found := range r.Reply.LookedUp(len(l)) {
+			if t := l[i]; t.looking() && isOtherPayment(found, t.coord.Operation()) {
+				e.refuseReuse(t)
+			}
+		}
+	} else if !e.isWorking(c) {
+		invariant.Sometimes("session: the id check began to skip a cluster")
+		c.lookups.skipped = true
+	}
+	for _, t := range l {
+		if t.looking() {
+			if t.check.missing--; t.check.missing == 0 {
+				e.pass(t)
+			}
+		}
+	}
+}
+
+// looking reports whether the result of a lookup still matters to the transfer.
+func (t *transfer) looking() bool { return !t.over && t.check.phase == checkLooking }
+
+// isOtherPayment reports whether a shard has a prepared or committed payment other than own. A shard
+// that does not take part has own itself if it inherited it in a split, or if it is the payee's shard
+// of a transfer of everything available.
+func isOtherPayment(found *wire.Result, own ledger.Operation) bool {
+	if found.Content == nil || len(found.Content.Records) == 0 || found.StoredState() == ledger.Aborted {
+		return false
+	}
+	other := ledger.Operation(found.Content.Records)
+	return !other.PlacesHold() && !own.Same(other) && !own.Same(other.Request())
+}
+
+// refuseReuse poisons a transfer whose id another payment has. Refusing it here would be wrong: a
+// copy of it may have committed, or may do so after its caller has paid under a new id.
+func (e *Engine) refuseReuse(t *transfer) {
+	invariant.Sometimes("session: found another payment under a chosen id")
+	t.check.phase = checkReused
+	e.stepOf(t, Step{Text: "another payment has this id: forcing a decision"})
+	var actions [txn.MaxActions]txn.Action
+	e.act(t, t.coord.Poison(actions[:0], ledger.ReasonCancelled))
+}
+
+// isWorking reports whether a cluster has a leader that shows signs of life.
+func (e *Engine) isWorking(c *cluster) bool {
+	leader := c.route.Leader()
+	return leader != nil && leader.SilentTicks(e.now) < e.o.AnswerTicks
+}
+
+// lookupIsLate ends the wait for a lookup after AnswerTicks. A cluster that is merely slow gets half
+// of the transfers' deadline, because load alone should not switch the check off. A new engine also
+// needs time to connect and to find the leader.
+func (e *Engine) lookupIsLate(o *op) {
+	waited := e.now - o.startTick
+	patient := e.isWorking(o.probes) || !o.probes.lookups.served && waited < reachTicks
+	if patient && waited+e.o.AnswerTicks <= e.o.DeadlineTicks/2 {
+		e.arm(e.o.AnswerTicks, timerLookup, uint64(o.id))
+		return
+	}
+	e.fail(o)
+}
+
+// failLookups ends the lookups of a cluster to which no connection can be made.
+func (e *Engine) failLookups(c *cluster) {
+	if !c.route.Unreachable() {
+		return
+	}
+	e.ops.All(func(_ uint64, o *op) {
+		if o.lookup != nil && o.probes == c {
+			e.fail(o)
+		}
+	})
+}
+
+// probeSkippedTicks is the least time between two probes of a cluster that is skipped.
+const probeSkippedTicks = 10
+
+// probeSkipped looks for the return of the clusters that are skipped. It does so without traffic too,
+// or the first payment after an outage would not be checked.
+func (e *Engine) probeSkipped() {
+	if e.now%probeSkippedTicks != 0 {
+		return
+	}
+	for _, c := range e.clusters {
+		if c.lookups.skipped {
+			e.probe(c)
+		}
+	}
+}
