@@ -36,7 +36,7 @@ func newAccountCmd(a *App) *cobra.Command {
 			"The command is idempotent: if the account already exists with the same settings, it succeeds and shows "+
 			"the account. Its metadata is then left unchanged.",
 		func(ctx context.Context, args []string) error {
-			return a.accountDo(ctx, args[0], func(c bank) (client.Account, error) {
+			return a.accountDo(ctx, args[0], func(c backend) (client.Account, error) {
 				o := client.Opening{Name: args[0], Currency: client.Currency(currency), Metadata: metadataFlag(metadata)}
 				if !open.Flags().Changed("currency") {
 					if o.Currency = client.Currency(a.Topology.Currency.String()); o.Currency == "" {
@@ -66,7 +66,7 @@ func newAccountCmd(a *App) *cobra.Command {
 		"ACCOUNT is a name or a number. The available amount is the balance plus the credit line, minus what is "+
 			"held or reserved for unfinished transfers.",
 		func(ctx context.Context, args []string) error {
-			return a.accountDo(ctx, args[0], func(c bank) (client.Account, error) { return find(ctx, c, args[0]) })
+			return a.accountDo(ctx, args[0], func(c backend) (client.Account, error) { return find(ctx, c, args[0]) })
 		})
 
 	var state, newLine string
@@ -88,7 +88,7 @@ func newAccountCmd(a *App) *cobra.Command {
 			case state == "" && newLine == "" && metadata == nil:
 				return exit.Usagef("nothing to change: specify --state or --credit-line, or --metadata")
 			}
-			return a.accountDo(ctx, args[0], func(c bank) (client.Account, error) {
+			return a.accountDo(ctx, args[0], func(c backend) (client.Account, error) {
 				account, err := find(ctx, c, args[0])
 				if err != nil || account.OfBank() {
 					return account, err
@@ -163,7 +163,7 @@ func newAccountCmd(a *App) *cobra.Command {
 
 // find looks up an account that a command reads or changes. The client's advice to open a missing
 // account suits payments only; here the name is more likely mistyped, or is an id.
-func find(ctx context.Context, c bank, text string) (client.Account, error) {
+func find(ctx context.Context, c backend, text string) (client.Account, error) {
 	found, err := c.FindAll(ctx, text)
 	if err == nil {
 		return found[0], nil
@@ -184,10 +184,10 @@ func find(ctx context.Context, c bank, text string) (client.Account, error) {
 }
 
 // accountDo does something to an account, and shows it as it is then.
-func (a *App) accountDo(ctx context.Context, word string, do func(bank) (client.Account, error)) error {
+func (a *App) accountDo(ctx context.Context, word string, do func(backend) (client.Account, error)) error {
 	v := client.Balance{Account: word}
 	var metadata *client.Metadata
-	now, err := ask(ctx, a, func(c bank) (client.AccountBalance, error) {
+	now, err := ask(ctx, a, func(c backend) (client.AccountBalance, error) {
 		account, err := do(c)
 		if err != nil {
 			return client.AccountBalance{}, err
@@ -241,7 +241,7 @@ func (a *App) listAccounts(ctx context.Context, q client.AccountQuery, given str
 	}
 	var v report.Accounts
 	provisional := false
-	return a.export(ctx, &v, &v.Error, func(c bank, e *export) error {
+	return a.export(ctx, &v, &v.Error, func(c backend, e *export) error {
 		for left, more := q.Limit, true; more && e.err == nil; more = v.Next != "" && left > 0 {
 			q.Limit = min(left, 256)
 			page, next, err := c.Accounts(ctx, q)

@@ -58,7 +58,7 @@ func (a *App) listAccountChanges(ctx context.Context, word string, q client.Chan
 		return exit.Usagef("--limit must be positive: %d", q.Limit)
 	}
 	v := report.AccountChanges{Account: word, Changes: []client.AccountChange{}}
-	return a.export(ctx, &v, &v.Error, func(c bank, e *export) error {
+	return a.export(ctx, &v, &v.Error, func(c backend, e *export) error {
 		account, err := find(ctx, c, word)
 		if err != nil {
 			return err

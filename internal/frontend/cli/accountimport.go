@@ -159,7 +159,7 @@ func (a *App) importAccounts(ctx context.Context, t tableArgs) error {
 	})
 }
 
-func (a *App) importSome(ctx context.Context, c bank, lines []bookLine, v *report.Import) error {
+func (a *App) importSome(ctx context.Context, c backend, lines []bookLine, v *report.Import) error {
 	var openings []client.Opening
 	for i := range lines {
 		if lines[i].account == 0 {
@@ -238,7 +238,7 @@ func (a *App) importSome(ctx context.Context, c bank, lines []bookLine, v *repor
 
 // untouched refuses balances of accounts that have money already, unless an import has paid in just that: somebody may have taken the book of
 // this very bank.
-func (a *App) untouched(ctx context.Context, c bank, deposits []client.Transfer, of []*bookLine) error {
+func (a *App) untouched(ctx context.Context, c backend, deposits []client.Transfer, of []*bookLine) error {
 	accounts := make([]client.Account, len(of))
 	for i, l := range of {
 		accounts[i] = l.account
@@ -275,7 +275,7 @@ func (a *App) untouched(ctx context.Context, c bank, deposits []client.Transfer,
 }
 
 // change gives an account its credit line and a state, unless it has them. "": the state stays.
-func change(ctx context.Context, c bank, l *bookLine, state client.AccountState) error {
+func change(ctx context.Context, c backend, l *bookLine, state client.AccountState) error {
 	now, err := c.Balance(ctx, l.account)
 	state = cmp.Or(state, now.State)
 	if err != nil || now.State == state && now.CreditLine == l.opening.CreditLine {

@@ -77,7 +77,7 @@ func (w *checkedWriter) Write(b []byte) (int, error) {
 }
 
 // ask puts a question to the bank: with the shell's client, or with one of its own.
-func ask[T any](ctx context.Context, a *App, call func(bank) (T, error)) (T, error) {
+func ask[T any](ctx context.Context, a *App, call func(backend) (T, error)) (T, error) {
 	var none T
 	c, done, err := a.open(clienthook.Hook{})
 	if err != nil {
@@ -95,7 +95,7 @@ const (
 )
 
 // tellWaiting says whom a command waits for, if its answer does not come soon. The function that it returns ends that.
-func (a *App) tellWaiting(ctx context.Context, c bank) (end func()) {
+func (a *App) tellWaiting(ctx context.Context, c backend) (end func()) {
 	if a.Quiet || a.Format.IsJSON() {
 		return func() {}
 	}
@@ -158,7 +158,7 @@ func serversText(ns []int) string {
 
 // open returns the client to use and what to call when done with it. The shell's client stays open. One that is
 // to crash is opened anew.
-func (a *App) open(h clienthook.Hook) (bank, func(), error) {
+func (a *App) open(h clienthook.Hook) (backend, func(), error) {
 	if a.Client != nil && h.CrashPoint == 0 {
 		return a.Client, func() {}, nil
 	}
@@ -174,7 +174,7 @@ func (a *App) open(h clienthook.Hook) (bank, func(), error) {
 }
 
 // openAs opens a client with a token.
-func (a *App) openAs(token string, h clienthook.Hook) (bank, func(), error) {
+func (a *App) openAs(token string, h clienthook.Hook) (backend, func(), error) {
 	h.Topology = a.Topology
 	c, err := a.connect(h, client.Options{Trace: !h.NoSteps, Token: token})
 	if err != nil {

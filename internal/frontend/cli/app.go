@@ -35,7 +35,7 @@ type App struct {
 	Topology   *shard.Topology // the configuration; loaded before a command runs
 	Storage    config.Storage  // likewise; zero: the defaults
 
-	Client   bank         // the shell's client; nil: each command opens its own and closes it
+	Client   backend      // the shell's client; nil: each command opens its own and closes it
 	Recorder *Recorder    // counts transfers of a session; nil in one-shot commands
 	Faults   demoControls // nil outside the demo
 	Files    string       // directory of the demo's own files of transfers; "" outside
@@ -50,12 +50,12 @@ type App struct {
 	warnExpiry  *sync.Once      // of the token; nil: no warning
 
 	// Replaced in tests.
-	connect func(clienthook.Hook, client.Options) (bank, error)
+	connect func(clienthook.Hook, client.Options) (backend, error)
 	now     func() time.Time
 }
 
-// bank is what the commands need of a client. connect returns one; tests have a fake.
-type bank interface {
+// backend is what the commands need of a client. connect returns one; tests have a fake.
+type backend interface {
 	httpapi.Bank
 	OpenAccounts(ctx context.Context, openings ...client.Opening) ([]client.Account, error)
 	Replicas(ctx context.Context, a client.Account) (client.Balance, error)
@@ -94,7 +94,7 @@ type connected struct {
 func (c connected) Topology() *shard.Topology { return c.latest.Load() }
 
 // connect opens a client of the bank that the hook describes.
-func connect(h clienthook.Hook, o client.Options) (bank, error) {
+func connect(h clienthook.Hook, o client.Options) (backend, error) {
 	h.Latest = new(atomic.Pointer[shard.Topology])
 	c, err := client.OpenWith(clienthook.With(context.Background(), h), "", o)
 	if err != nil {

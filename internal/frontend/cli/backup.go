@@ -56,7 +56,7 @@ func pointFlag(cmd *cobra.Command, point *string) {
 
 func (a *App) runBackup(ctx context.Context, dir string) error {
 	v, began := report.Backup{}, a.now()
-	taken, err := ask(ctx, a, func(c bank) (client.Backup, error) {
+	taken, err := ask(ctx, a, func(c backend) (client.Backup, error) {
 		return c.Backup(ctx, dir, client.BackupOptions{Version: version, Progress: func(done, of uint64) {
 			a.progress(fmt.Sprintf("%s of %s", human.Count(done), human.Plural(int(of), "row")))
 		}})

@@ -42,7 +42,7 @@ func newBalanceCmd(a *App) *cobra.Command {
 }
 
 // accountOf finds an account by what a user calls it. Founding accounts are found without asking anybody.
-func (a *App) accountOf(ctx context.Context, c bank, word string) (client.Account, error) {
+func (a *App) accountOf(ctx context.Context, c backend, word string) (client.Account, error) {
 	if !shard.IsName(word) {
 		return parseAccount(a.Topology, word)
 	}
@@ -52,7 +52,7 @@ func (a *App) accountOf(ctx context.Context, c bank, word string) (client.Accoun
 // bankBalance prints what an account of the bank itself has, in each currency.
 func (a *App) bankBalance(ctx context.Context, word string) error {
 	var v report.Accounts
-	list, err := ask(ctx, a, func(c bank) ([]client.AccountInfo, error) {
+	list, err := ask(ctx, a, func(c backend) ([]client.AccountInfo, error) {
 		account, err := find(ctx, c, word)
 		if err != nil {
 			return nil, err
@@ -77,7 +77,7 @@ func (a *App) runBalance(ctx context.Context, word string) error {
 	if strings.HasPrefix(word, "@") {
 		return a.bankBalance(ctx, word)
 	}
-	v, err := ask(ctx, a, func(c bank) (client.Balance, error) {
+	v, err := ask(ctx, a, func(c backend) (client.Balance, error) {
 		account, err := a.accountOf(ctx, c, word)
 		if err != nil {
 			return client.Balance{Account: word}, err

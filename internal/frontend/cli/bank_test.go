@@ -18,7 +18,7 @@ import (
 )
 
 // staysOpen is a client that the commands of a test share.
-type staysOpen struct{ bank }
+type staysOpen struct{ backend }
 
 func (staysOpen) Close() error { return nil }
 
@@ -34,7 +34,7 @@ func newBank(t *testing.T) *client.Client {
 }
 
 // runLine runs a line as a user types it, on a wide screen, and returns the exit code and all that it prints.
-func runLine(t *testing.T, c bank, line string) (code int, text string) {
+func runLine(t *testing.T, c backend, line string) (code int, text string) {
 	t.Helper()
 	args, err := shell.SplitWords(line)
 	if err != nil {

@@ -173,7 +173,7 @@ func (a *App) benchOnce(ctx context.Context, p benchArgs) (result *report.Bench,
 		if err != nil {
 			return nil, err
 		}
-	} else if topology, err = ask(ctx, a, func(c bank) (*shard.Topology, error) { return presentTopology(ctx, c), nil }); err != nil {
+	} else if topology, err = ask(ctx, a, func(c backend) (*shard.Topology, error) { return presentTopology(ctx, c), nil }); err != nil {
 		return nil, err
 	} else if p.Load.Validate(topology) != nil { // after many splits, a cluster has too few founding accounts
 		topology = topology.Founding()

@@ -25,7 +25,7 @@ func (a *App) bookRow(x *client.AccountInfo) []string {
 }
 
 // closeBooks writes every account as a cut found it.
-func (a *App) closeBooks(ctx context.Context, c bank, cut uint32, out io.Writer) error {
+func (a *App) closeBooks(ctx context.Context, c backend, cut uint32, out io.Writer) error {
 	w := csv.NewWriter(out)
 	_ = w.Write(bookColumns) // Flush tells
 	err := c.Closing(ctx, cut, func(accounts []client.AccountInfo) error {

@@ -104,7 +104,7 @@ func judged(e *client.Error) error {
 
 // runCheck prints the conservation check.
 func (a *App) runCheck(ctx context.Context) error {
-	v, err := ask(ctx, a, func(c bank) (client.Check, error) { return c.CheckConservation(ctx) })
+	v, err := ask(ctx, a, func(c backend) (client.Check, error) { return c.CheckConservation(ctx) })
 	if err != nil {
 		return a.answer(&v, &v.Error, err, nil)
 	}
@@ -204,7 +204,7 @@ func (a *App) runAudit(ctx context.Context, books string) error {
 			return err
 		}
 	}
-	v, err := ask(ctx, a, func(c bank) (client.Audit, error) {
+	v, err := ask(ctx, a, func(c backend) (client.Audit, error) {
 		v, err := c.Audit(ctx)
 		if err == nil && v.OK != nil && out != nil {
 			err = a.closeBooks(ctx, c, v.Epoch, out)

@@ -187,7 +187,7 @@ func (a *App) serveClient(o portOptions) (server *clientServer, stop func(), err
 		}
 		options = options.WithCredential(token.credential)
 	}
-	connect := func(trace bool) (bank, error) {
+	connect := func(trace bool) (backend, error) {
 		options.Trace = trace
 		return a.connect(clienthook.Hook{Topology: a.Topology}, options)
 	}

@@ -66,7 +66,7 @@ func (a *App) runDatastore(ctx context.Context, server int, q client.DatastoreQu
 	if err != nil {
 		return a.answer(&v, &v.Error, err, nil)
 	}
-	return a.export(ctx, &v, &v.Error, func(c bank, e *export) error {
+	return a.export(ctx, &v, &v.Error, func(c backend, e *export) error {
 		if q.Account != "" {
 			account, err := a.accountOf(ctx, c, q.Account)
 			if err != nil {
@@ -128,7 +128,7 @@ const datastoreColumns = "#index >position #term kind id >from >to #amount outco
 
 // serverRows prints one server's rows, oldest first. s is the newest page. The table format has one
 // table per server; the other formats have one table for all.
-func (e *export) serverRows(ctx context.Context, c bank, s client.ServerDatastore, q client.DatastoreQuery) error {
+func (e *export) serverRows(ctx context.Context, c backend, s client.ServerDatastore, q client.DatastoreQuery) error {
 	a := e.app
 	older, shown, err := planPages(ctx, c, &s, q)
 	newest := s.Entries
@@ -168,7 +168,7 @@ func (e *export) serverRows(ctx context.Context, c bank, s client.ServerDatastor
 }
 
 // entries prints one page of a server's rows.
-func (e *export) entries(ctx context.Context, c bank, s *client.ServerDatastore, entries []client.Entry) {
+func (e *export) entries(ctx context.Context, c backend, s *client.ServerDatastore, entries []client.Entry) {
 	a := e.app
 	if a.Format.IsJSON() {
 		for i := range entries {

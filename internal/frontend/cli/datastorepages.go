@@ -25,7 +25,7 @@ func pageLimit(limit, read int) int {
 // Servers return rows newest first, but datastore prints them oldest first. Without a filter the
 // page boundaries follow from the row numbers. With --account they are found by reading the pages
 // once more, which keeps the rows out of memory and off the disk.
-func planPages(ctx context.Context, c bank, s *client.ServerDatastore, q client.DatastoreQuery) (pages []client.DatastoreQuery, rows int, err error) {
+func planPages(ctx context.Context, c backend, s *client.ServerDatastore, q client.DatastoreQuery) (pages []client.DatastoreQuery, rows int, err error) {
 	limit, rows := q.Limit, len(s.Entries)
 	for more := rows == datastorePageRows; more && s.Up && s.Next != 0 && pageLimit(limit, rows) > 0; {
 		q.Before, q.Limit = s.Next, pageLimit(limit, rows)
@@ -54,7 +54,7 @@ func planPages(ctx context.Context, c bank, s *client.ServerDatastore, q client.
 }
 
 // readPage reads one whole page from one server.
-func readPage(ctx context.Context, c bank, server int, q client.DatastoreQuery) (client.ServerDatastore, error) {
+func readPage(ctx context.Context, c backend, server int, q client.DatastoreQuery) (client.ServerDatastore, error) {
 	v, err := c.Datastore(ctx, server, q)
 	if err != nil {
 		return client.ServerDatastore{}, err

@@ -259,7 +259,7 @@ func (a *App) runStaleTransfer(ctx context.Context, word string, server int) err
 	if err != nil {
 		return a.answer(&v, &v.Error, err, nil)
 	}
-	v, err = ask(ctx, a, func(c bank) (client.TransferRecord, error) {
+	v, err = ask(ctx, a, func(c backend) (client.TransferRecord, error) {
 		return c.(staleReader).GetTransferWith(ctx, id, client.ReadOptions{Stale: true, Server: server})
 	})
 	v.ID = id.String()

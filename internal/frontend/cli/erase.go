@@ -53,7 +53,7 @@ func (a *App) erase(ctx context.Context, words []string, account string, stateme
 	}
 	var v report.Erased
 	var err error
-	v.Erased, err = ask(ctx, a, func(c bank) (n int, err error) {
+	v.Erased, err = ask(ctx, a, func(c backend) (n int, err error) {
 		if account != "" {
 			number, err := find(ctx, c, account)
 			if err != nil {
@@ -95,7 +95,7 @@ func (a *App) erase(ctx context.Context, words []string, account string, stateme
 
 // eraseAccountText erases the text of everything in an account's statement and, unless
 // statementOnly is set, of the operations that its cluster refused. It returns their number.
-func eraseAccountText(ctx context.Context, c bank, account client.Account, statementOnly bool) (n int, err error) {
+func eraseAccountText(ctx context.Context, c backend, account client.Account, statementOnly bool) (n int, err error) {
 	seen := map[client.ID]bool{}
 	erase := func(keys []string) error {
 		var ids []client.ID

@@ -47,7 +47,7 @@ func (a *App) listEvents(ctx context.Context, q client.EventQuery, limit int) er
 		return exit.Usagef("--limit must be positive: %d", limit)
 	}
 	v := report.Events{Events: []report.Event{}, Next: q.After}
-	return a.export(ctx, &v, &v.Error, func(c bank, e *export) error {
+	return a.export(ctx, &v, &v.Error, func(c backend, e *export) error {
 		for more := true; more && e.err == nil; q.After = v.Next {
 			page, err := c.EventsOf(ctx, q)
 			if err != nil {
@@ -73,7 +73,7 @@ func (a *App) listEvents(ctx context.Context, q client.EventQuery, limit int) er
 	})
 }
 
-func (a *App) printEvents(ctx context.Context, c bank, e *export, events []client.Event) {
+func (a *App) printEvents(ctx context.Context, c backend, e *export, events []client.Event) {
 	if a.Format.IsJSON() {
 		for i := range events {
 			e.item(report.EventOf(&events[i]))

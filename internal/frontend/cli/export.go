@@ -30,7 +30,7 @@ type export struct {
 // export runs a command that prints through an export, and returns how the command ends. v points
 // to the result without its list, and field to its error. A failure after the first page leaves
 // what was printed in place, as a complete JSON value or workbook.
-func (a *App) export(ctx context.Context, v any, field **client.Error, run func(bank, *export) error) error {
+func (a *App) export(ctx context.Context, v any, field **client.Error, run func(backend, *export) error) error {
 	c, done, err := a.open(clienthook.Hook{KnownAccounts: exportKnownAccounts})
 	if err != nil {
 		return a.answer(v, field, err, nil)

@@ -19,7 +19,7 @@ import (
 )
 
 // mustRun runs a command that must succeed, and returns its stdout.
-func mustRun(t *testing.T, c bank, args ...string) string {
+func mustRun(t *testing.T, c backend, args ...string) string {
 	t.Helper()
 	code, out, errs := runFake(staysOpen{c}, "", map[string]string{"COLUMNS": "200"}, args...)
 	if code != exit.OK {
@@ -117,21 +117,21 @@ func (b *pagedBank) Datastore(ctx context.Context, server int, q client.Datastor
 	if err := b.call(); err != nil {
 		return client.Datastore{}, err
 	}
-	return b.bank.Datastore(ctx, server, q)
+	return b.backend.Datastore(ctx, server, q)
 }
 
 func (b *pagedBank) History(ctx context.Context, a client.Account, o client.HistoryOptions) (client.History, error) {
 	if err := b.call(); err != nil {
 		return client.History{}, err
 	}
-	return b.bank.History(ctx, a, o)
+	return b.backend.History(ctx, a, o)
 }
 
 func (b *pagedBank) run(t *testing.T, line string) int {
 	b.out = &bytes.Buffer{}
 	a := NewApp(nil, b.out, &bytes.Buffer{})
 	a.Getenv = func(string) string { return "" }
-	a.connect = func(clienthook.Hook, client.Options) (bank, error) { return b, nil }
+	a.connect = func(clienthook.Hook, client.Options) (backend, error) { return b, nil }
 	return a.main(t.Context(), strings.Fields(line))
 }
 

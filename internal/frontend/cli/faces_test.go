@@ -179,7 +179,7 @@ func TestInterruptedCommands(t *testing.T) {
 		ctx, cancel := context.WithCancel(t.Context())
 		a := NewApp(strings.NewReader(""), &bytes.Buffer{}, &bytes.Buffer{})
 		a.Getenv = func(string) string { return "" }
-		a.connect = func(clienthook.Hook, client.Options) (bank, error) {
+		a.connect = func(clienthook.Hook, client.Options) (backend, error) {
 			return interruptingBank{newFakeBank(""), cancel}, nil
 		}
 		if code := a.main(ctx, strings.Fields(line)); code != exit.Interrupted {

@@ -15,7 +15,7 @@ import (
 // fakeBank is a bank in memory, with the default topology. Its transfers take 1.5 ms by their own
 // account and move money at once.
 type fakeBank struct {
-	bank
+	backend
 	replaced int             // calls of Replace
 	attempts map[uint64]bool // that they named
 	topology *shard.Topology

@@ -83,7 +83,7 @@ type fileRun struct {
 	app    *App
 	args   fileTransferArgs
 	file   *payfile.Payments
-	bank   bank
+	bank   backend
 	rec    *Recorder           // counts this file's transfers
 	v      report.FileTransfer // the summary so far
 	result payrun.Result

@@ -83,7 +83,7 @@ func (a *App) runFind(ctx context.Context, q client.SearchQuery, flags *findFlag
 	if err := a.completeSearch(&q, flags); err != nil {
 		return a.answer(&v, &v.Error, err, nil)
 	}
-	return a.export(ctx, &v, &v.Error, func(c bank, e *export) (err error) {
+	return a.export(ctx, &v, &v.Error, func(c backend, e *export) (err error) {
 		if flags.account != "" {
 			if q.Account, err = a.accountOf(ctx, c, flags.account); err != nil {
 				return err
@@ -123,7 +123,7 @@ func (a *App) runFind(ctx context.Context, q client.SearchQuery, flags *findFlag
 }
 
 // warnOfUnknownOwner explains an empty result if --owner names an owner without accounts.
-func (a *App) warnOfUnknownOwner(ctx context.Context, c bank, owner string) {
+func (a *App) warnOfUnknownOwner(ctx context.Context, c backend, owner string) {
 	if owner == "" {
 		return
 	}
@@ -153,7 +153,7 @@ func coverageError(v client.Coverage, behind string) error {
 }
 
 // findPage reads a page of payments or holds. Its accounts are numbers.
-func findPage(ctx context.Context, c bank, q client.SearchQuery, holds bool) (report.Found, error) {
+func findPage(ctx context.Context, c backend, q client.SearchQuery, holds bool) (report.Found, error) {
 	item := func(key, status string, at time.Time, note client.Note) report.FoundItem {
 		return report.FoundItem{
 			ID: note.SentID("", key), Key: key, SentID: note.ID, Status: status, Time: at,
@@ -184,7 +184,7 @@ func findPage(ctx context.Context, c bank, q client.SearchQuery, holds bool) (re
 }
 
 // nameParts puts the names of accounts in place of their numbers.
-func nameParts(ctx context.Context, c bank, items []report.FoundItem) {
+func nameParts(ctx context.Context, c backend, items []report.FoundItem) {
 	var accounts []*string
 	for _, item := range items {
 		for i := range item.Parts {

@@ -47,7 +47,7 @@ func (a *App) runGetTransfer(ctx context.Context, word string) error {
 		return a.answer(&v, &v.Error, err, nil)
 	}
 	hold := ""
-	v, err = ask(ctx, a, func(c bank) (transferRecord, error) {
+	v, err = ask(ctx, a, func(c backend) (transferRecord, error) {
 		v, err := lookAtTransfer(ctx, c, id)
 		if v.Outcome == client.NotFound {
 			hold = holdStatus(ctx, c, word, id)
@@ -80,7 +80,7 @@ func (a *App) runGetTransfer(ctx context.Context, word string) error {
 }
 
 // lookAtTransfer asks the leaders and all servers, at the same time.
-func lookAtTransfer(ctx context.Context, c bank, id client.ID) (v transferRecord, err error) {
+func lookAtTransfer(ctx context.Context, c backend, id client.ID) (v transferRecord, err error) {
 	var wg sync.WaitGroup
 	wg.Go(func() { v.Explain, _ = c.Explain(ctx, id) }) // a closed client shows at the other question
 	v.TransferRecord, err = c.GetTransfer(ctx, id)

@@ -19,11 +19,11 @@ import (
 )
 
 // runFake runs one command line on a fake bank and returns the exit code and both streams.
-func runFake(b bank, stdin string, env map[string]string, args ...string) (code int, out, errs string) {
+func runFake(b backend, stdin string, env map[string]string, args ...string) (code int, out, errs string) {
 	var stdout, stderr bytes.Buffer
 	a := NewApp(strings.NewReader(stdin), &stdout, &stderr)
 	a.Getenv = func(name string) string { return env[name] }
-	a.connect = func(clienthook.Hook, client.Options) (bank, error) { return b, nil }
+	a.connect = func(clienthook.Hook, client.Options) (backend, error) { return b, nil }
 	ticks := 0
 	a.now = func() time.Time { // every look is 250 ms after the one before
 		ticks++
@@ -39,7 +39,7 @@ func TestUnwritableOutput(t *testing.T) {
 		var errs bytes.Buffer
 		a := NewApp(strings.NewReader(""), &failingWriter{fails: 9}, &errs)
 		a.Getenv = func(string) string { return "" }
-		a.connect = func(clienthook.Hook, client.Options) (bank, error) { return newFakeBank(""), nil }
+		a.connect = func(clienthook.Hook, client.Options) (backend, error) { return newFakeBank(""), nil }
 		if code := a.main(t.Context(), strings.Fields(line+" -o json")); code != want || errs.Len() == 0 {
 			t.Errorf("%s: exit %d, want %d; %s", line, code, want, &errs)
 		}

@@ -158,7 +158,7 @@ func (a *App) runGrow(ctx context.Context, g growArgs) error {
 type growRun struct {
 	app    *App
 	args   growArgs
-	client bank
+	client backend
 	file   *shard.Topology // of the configuration
 	open   *shard.Split    // under way when the command began; nil: none
 }

@@ -99,7 +99,7 @@ func (a *App) runHistory(ctx context.Context, word string, o client.HistoryOptio
 	if err != nil {
 		return a.answer(&v, &v.Error, err, nil)
 	}
-	return a.export(ctx, &v, &v.Error, func(c bank, e *export) error {
+	return a.export(ctx, &v, &v.Error, func(c backend, e *export) error {
 		err := a.exportStatement(ctx, c, &statement{export: e, word: word, head: &v}, o)
 		if end := exit.From(err); end != nil && end.Code == exit.Unavailable && !e.begun && !o.Stale && o.Server == 0 && end.Err.Hint == "" {
 			return end.Hint("to read possibly stale data from a replica, run: raftbank history %s --stale", word)
@@ -132,7 +132,7 @@ type statement struct {
 const shownIDsMax = 100_000
 
 // exportStatement reads and prints pages until it has o.Limit lines.
-func (a *App) exportStatement(ctx context.Context, c bank, s *statement, o client.HistoryOptions) error {
+func (a *App) exportStatement(ctx context.Context, c backend, s *statement, o client.HistoryOptions) error {
 	account, err := a.accountOf(ctx, c, s.word)
 	if err != nil {
 		return err
@@ -169,7 +169,7 @@ func (a *App) exportStatement(ctx context.Context, c bank, s *statement, o clien
 }
 
 // nameCounterparties puts names in place of numbers.
-func nameCounterparties(ctx context.Context, c bank, account client.Account, lines []client.HistoryLine) {
+func nameCounterparties(ctx context.Context, c backend, account client.Account, lines []client.HistoryLine) {
 	var others []client.Account
 	for i := range lines {
 		others = append(others, counterparties(account, &lines[i])...)

@@ -81,7 +81,7 @@ func newHoldCmd(a *App) *cobra.Command {
 	release := a.newCommand("release ID", "End a hold and make the remainder available again",
 		"The release waits for any captures that are in progress.",
 		func(ctx context.Context, args []string) error {
-			return a.showHold(ctx, args[0], payer, func(c bank, q client.HoldQuery) (client.HoldInfo, error) {
+			return a.showHold(ctx, args[0], payer, func(c backend, q client.HoldQuery) (client.HoldInfo, error) {
 				return c.ReleaseHoldFrom(ctx, q.ID, q.From)
 			})
 		})
@@ -89,7 +89,7 @@ func newHoldCmd(a *App) *cobra.Command {
 		"Shows the payer and payee, the original amount, how much has been captured, how much is left, and when "+
 			"the hold expires.",
 		func(ctx context.Context, args []string) error {
-			return a.showHold(ctx, args[0], payer, func(c bank, q client.HoldQuery) (client.HoldInfo, error) {
+			return a.showHold(ctx, args[0], payer, func(c backend, q client.HoldQuery) (client.HoldInfo, error) {
 				return c.SelectHold(ctx, q)
 			})
 		})
@@ -272,11 +272,11 @@ func (a *App) captureHold(ctx context.Context, args []string, o captureOptions) 
 }
 
 // showHold does something with a hold, and shows it.
-func (a *App) showHold(ctx context.Context, word, payer string, do func(bank, client.HoldQuery) (client.HoldInfo, error)) error {
+func (a *App) showHold(ctx context.Context, word, payer string, do func(backend, client.HoldQuery) (client.HoldInfo, error)) error {
 	v := report.Hold{HoldInfo: client.HoldInfo{ID: word}}
 	id, err := a.knownID("hold", word)
 	if err == nil {
-		v.HoldInfo, err = ask(ctx, a, func(c bank) (client.HoldInfo, error) {
+		v.HoldInfo, err = ask(ctx, a, func(c backend) (client.HoldInfo, error) {
 			q := client.HoldQuery{ID: id}
 			if payer != "" {
 				var err error
@@ -311,7 +311,7 @@ func asTyped(err error, word, payer string) error {
 
 func (a *App) listHolds(ctx context.Context, word string, incoming bool) error {
 	v := report.Holds{Account: word}
-	holds, err := ask(ctx, a, func(c bank) (all []client.HoldInfo, err error) {
+	holds, err := ask(ctx, a, func(c backend) (all []client.HoldInfo, err error) {
 		account, err := find(ctx, c, word)
 		if err == nil && incoming {
 			return incomingHolds(ctx, c, account)
@@ -344,7 +344,7 @@ func (a *App) listHolds(ctx context.Context, word string, incoming bool) error {
 }
 
 // incomingHolds returns all active holds for a payee, with the names of their accounts.
-func incomingHolds(ctx context.Context, c bank, payee client.Account) ([]client.HoldInfo, error) {
+func incomingHolds(ctx context.Context, c backend, payee client.Account) ([]client.HoldInfo, error) {
 	all := []client.HoldInfo{}
 	for q := (client.IncomingQuery{Payee: payee}); ; {
 		page, next, err := c.IncomingHolds(ctx, q)
@@ -359,7 +359,7 @@ func incomingHolds(ctx context.Context, c bank, payee client.Account) ([]client.
 }
 
 // nameHolds puts names in place of numbers.
-func nameHolds(ctx context.Context, c bank, holds []client.HoldInfo) {
+func nameHolds(ctx context.Context, c backend, holds []client.HoldInfo) {
 	var texts []*string
 	for i := range holds {
 		texts = append(texts, &holds[i].From, &holds[i].To)

@@ -23,7 +23,7 @@ func newHoldExtendCmd(a *App) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			return a.showHold(ctx, args[0], payer, func(c bank, q client.HoldQuery) (client.HoldInfo, error) {
+			return a.showHold(ctx, args[0], payer, func(c backend, q client.HoldQuery) (client.HoldInfo, error) {
 				h, err := c.ExtendHold(ctx, client.Extension{Hold: q.ID, From: q.From, End: end})
 				if h.ID != "" && errors.Is(err, client.ErrNoHold) { // it exists, but has ended
 					return h, exit.Errorf(client.CodeRefused, "%v", err)

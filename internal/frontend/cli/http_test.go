@@ -121,7 +121,7 @@ func TestServe(t *testing.T) {
 	}
 	port := free[0]
 	b := &slowStatus{fakeBank: newFakeBank(""), url: fmt.Sprintf("http://127.0.0.1:%d/livez", port), err: errors.New("not asked")}
-	a.connect = func(clienthook.Hook, client.Options) (bank, error) {
+	a.connect = func(clienthook.Hook, client.Options) (backend, error) {
 		stop() // as a signal would, once it serves
 		return b, nil
 	}

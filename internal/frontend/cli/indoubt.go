@@ -19,7 +19,7 @@ func newInDoubtCmd(a *App) *cobra.Command {
 			"finish automatically within seconds, provided that every cluster involved has a majority of its servers "+
 			"running.",
 		func(ctx context.Context, _ []string) error {
-			v, err := ask(ctx, a, func(c bank) (client.InDoubt, error) {
+			v, err := ask(ctx, a, func(c backend) (client.InDoubt, error) {
 				v, err := c.InDoubt(ctx)
 				for i := range v.Transfers {
 					named(ctx, c, &v.Transfers[i].From, &v.Transfers[i].To)

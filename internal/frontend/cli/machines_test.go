@@ -163,7 +163,7 @@ func (b *recovering) Status(ctx context.Context) (client.Status, error) {
 func TestStatusWaits(t *testing.T) {
 	alone := newFakeBank("")
 	alone.topology.Place("a.example")
-	for want, b := range map[string]bank{"may be stopped now: yes": &recovering{fakeBank: onMachines()}, "may be stopped now": alone} {
+	for want, b := range map[string]backend{"may be stopped now: yes": &recovering{fakeBank: onMachines()}, "may be stopped now": alone} {
 		if code, out, errs := runFake(b, "", nil, "status", "--wait", "-o", "table"); code != exit.OK || !strings.Contains(out, want) {
 			t.Errorf("exit %d, want %q: %s%s", code, want, out, errs)
 		}

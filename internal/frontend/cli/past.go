@@ -48,7 +48,7 @@ func (a *App) balanceAt(ctx context.Context, word, text string) error {
 	}
 	v.At = shown.UTC().Format(time.RFC3339Nano)
 	var account client.Account
-	infos, err := ask(ctx, a, func(c bank) (infos []client.AccountInfo, err error) {
+	infos, err := ask(ctx, a, func(c backend) (infos []client.AccountInfo, err error) {
 		if account, err = a.accountOf(ctx, c, word); err != nil {
 			return nil, err
 		}
@@ -141,7 +141,7 @@ func (a *App) auditAt(ctx context.Context, text string, wait time.Duration, book
 	if err != nil {
 		return a.answer(&failed, &failed.Error, err, nil)
 	}
-	v, err := ask(ctx, a, func(c bank) (client.PastAudit, error) {
+	v, err := ask(ctx, a, func(c backend) (client.PastAudit, error) {
 		v, err := c.AuditAt(ctx, at, client.AuditAtOptions{Wait: wait, Waiting: func(cluster, why string) { a.notef("waiting for %s: %s", cluster, why) }})
 		if err == nil && out != nil {
 			err = a.closeBooksAt(ctx, c, at, out)
@@ -159,7 +159,7 @@ func (a *App) auditAt(ctx context.Context, text string, wait time.Duration, book
 }
 
 // closeBooksAt writes every account as it was at a final time.
-func (a *App) closeBooksAt(ctx context.Context, c bank, at time.Time, out io.Writer) error {
+func (a *App) closeBooksAt(ctx context.Context, c backend, at time.Time, out io.Writer) error {
 	w := csv.NewWriter(out)
 	_ = w.Write(bookColumns) // Error reports a failure
 	for after, more := "", true; more; more = after != "" {

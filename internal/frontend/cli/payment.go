@@ -81,7 +81,7 @@ func sentID(word string, id client.ID) string {
 }
 
 // named puts the names of accounts in place of their numbers. What is no number stays.
-func named(ctx context.Context, c bank, texts ...*string) {
+func named(ctx context.Context, c backend, texts ...*string) {
 	accounts := make([]client.Account, len(texts))
 	for i, text := range texts {
 		accounts[i], _ = client.ParseAccount(*text)
@@ -141,7 +141,7 @@ var missingReasons = []client.Reason{client.ReasonNoAccount, client.ReasonNoHold
 
 // refuseID uses up an id that the user chose, if err says that an account, hold or payment does not exist.
 // As after any other refusal, repeating the command then never moves money. word is the id as typed.
-func refuseID(ctx context.Context, c bank, id client.ID, word string, err error) error {
+func refuseID(ctx context.Context, c backend, id client.ID, word string, err error) error {
 	if word == "" {
 		return err
 	}
@@ -170,7 +170,7 @@ func attemptNotApplied(e *client.Error) string {
 }
 
 // part reads one payment, in the currency that its accounts have.
-func (a *App) part(ctx context.Context, c bank, from, to, amount string, code client.Currency) (client.Part, error) {
+func (a *App) part(ctx context.Context, c backend, from, to, amount string, code client.Currency) (client.Part, error) {
 	accounts, err := c.FindAll(ctx, from, to)
 	if err != nil {
 		return client.Part{}, err
@@ -185,7 +185,7 @@ func (a *App) part(ctx context.Context, c bank, from, to, amount string, code cl
 }
 
 // paymentOf is transferOf with the names of accounts, and amounts as people write them. id is as the user has written it.
-func (a *App) paymentOf(ctx context.Context, c bank, r client.Result, id string) report.Transfer {
+func (a *App) paymentOf(ctx context.Context, c backend, r client.Result, id string) report.Transfer {
 	v, t := transferOf(r), &r.Transfer
 	v.SentID = sentID(cmp.Or(id, t.Note.ID), t.ID)
 	if t.From == 0 { // a tombstone knows no more than the id

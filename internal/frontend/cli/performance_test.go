@@ -89,7 +89,9 @@ func TestStatusWatchUntilInterrupted(t *testing.T) {
 	var out bytes.Buffer
 	a := NewApp(strings.NewReader(""), &out, &bytes.Buffer{})
 	a.Getenv = func(string) string { return "" }
-	a.connect = func(clienthook.Hook, client.Options) (bank, error) { return &endingBank{fakeBank: b, end: cancel}, nil }
+	a.connect = func(clienthook.Hook, client.Options) (backend, error) {
+		return &endingBank{fakeBank: b, end: cancel}, nil
+	}
 	if code := a.main(ctx, []string{"status", "--watch", "-o", "jsonl"}); code != exit.OK {
 		t.Errorf("exit %d", code)
 	}

@@ -106,7 +106,7 @@ func (a *App) runRefund(ctx context.Context, payment string, amounts []string, o
 }
 
 // completeRefund adds the payer and the amounts to a refund, as the user typed them.
-func (a *App) completeRefund(ctx context.Context, c bank, q *client.Refund, payer string, amounts []string) (err error) {
+func (a *App) completeRefund(ctx context.Context, c backend, q *client.Refund, payer string, amounts []string) (err error) {
 	if payer != "" {
 		if q.From, err = a.accountOf(ctx, c, payer); err != nil {
 			return err
@@ -140,7 +140,7 @@ const refundsTimeout = 5 * time.Second
 
 // refundsOf reads the refunds of a committed payment. It returns nothing for any other transfer, and
 // for servers of version 0.2.0.
-func refundsOf(ctx context.Context, c bank, id client.ID, t *client.TransferRecord) (out report.Refunds) {
+func refundsOf(ctx context.Context, c backend, id client.ID, t *client.TransferRecord) (out report.Refunds) {
 	if t.Outcome != client.Committed || t.RefundOf != "" || len(t.Parts) == 0 {
 		return out
 	}

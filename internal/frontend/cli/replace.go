@@ -127,7 +127,7 @@ func (r replaceArgs) servers(t *shard.Topology) ([]int, error) {
 }
 
 // replaceServer takes one step after the other, and tells of each, until the server takes part. One of a machine may never have been lost.
-func (a *App) replaceServer(ctx context.Context, c bank, n int, args replaceArgs) (client.ReplaceReply, error) {
+func (a *App) replaceServer(ctx context.Context, c backend, n int, args replaceArgs) (client.ReplaceReply, error) {
 	ctx, cancel := context.WithTimeout(ctx, args.Timeout)
 	defer cancel()
 	ticker := time.NewTicker(replaceEvery)
@@ -177,13 +177,13 @@ func (a *App) replaceServer(ctx context.Context, c bank, n int, args replaceArgs
 }
 
 // takesPart reports whether a server leads or follows: such a one is not lost.
-func takesPart(ctx context.Context, c bank, n int) bool {
+func takesPart(ctx context.Context, c backend, n int) bool {
 	s, _ := stateOf(ctx, c, n)
 	return s.Up && s.Leader != nil && (s.Role == "leader" || s.Role == "follower")
 }
 
 // tooOld says that a server's program cannot read what its cluster has. Version 0.1 does not notice, and fetches that for ever.
-func tooOld(ctx context.Context, c bank, n int) error {
+func tooOld(ctx context.Context, c backend, n int) error {
 	s, level := stateOf(ctx, c, n)
 	if !s.Up || s.MaxLevel >= level {
 		return nil
@@ -193,7 +193,7 @@ func tooOld(ctx context.Context, c bank, n int) error {
 }
 
 // stateOf returns what a server says of itself, if it answers, and the level that its cluster uses.
-func stateOf(ctx context.Context, c bank, n int) (s client.ServerStatus, level uint32) {
+func stateOf(ctx context.Context, c backend, n int) (s client.ServerStatus, level uint32) {
 	v, _ := c.Status(ctx) // whoever is silent has said nothing
 	for _, cluster := range v.Shards {
 		i := slices.IndexFunc(cluster.Servers, func(s client.ServerStatus) bool { return s.Server == n })

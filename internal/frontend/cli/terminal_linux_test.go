@@ -28,7 +28,7 @@ func TestProgressIsNoData(t *testing.T) {
 		a.Getenv = func(string) string { return "" }
 		a.ids.file = ""
 		b := newFakeBank("")
-		a.connect = func(clienthook.Hook, client.Options) (bank, error) { return b, nil }
+		a.connect = func(clienthook.Hook, client.Options) (backend, error) { return b, nil }
 		begin, looks := a.now(), 0
 		a.now = func() time.Time { looks++; return begin.Add(time.Duration(looks) * time.Second) }
 		read := make(chan string)

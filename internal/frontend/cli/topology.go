@@ -31,7 +31,7 @@ func (a *App) loadConfigIn(dataDir string) error {
 
 // presentTopology returns the bank's clusters as its servers report them. If none answers, the
 // result has only the founding clusters.
-func presentTopology(ctx context.Context, c bank) *shard.Topology {
+func presentTopology(ctx context.Context, c backend) *shard.Topology {
 	ctx, cancel := context.WithTimeout(ctx, topologyWait)
 	defer cancel()
 	_, _ = c.Status(ctx) // the answers update the client's table

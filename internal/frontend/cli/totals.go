@@ -43,7 +43,7 @@ func (a *App) runTotals(ctx context.Context, q client.TotalsQuery, zone string) 
 	} else if err = checkLocalZone(a.Getenv("TZ"), time.Local); err != nil {
 		return a.answer(&v, &v.Error, err, nil)
 	}
-	got, err := ask(ctx, a, func(c bank) (client.PaymentTotals, error) {
+	got, err := ask(ctx, a, func(c backend) (client.PaymentTotals, error) {
 		got, err := c.PaymentTotals(ctx, q)
 		if err == nil && len(got.Totals) == 0 {
 			a.warnOfUnknownOwner(ctx, c, q.Owner)

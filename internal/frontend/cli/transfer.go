@@ -180,7 +180,7 @@ func newResolveCmd(a *App) *cobra.Command {
 			"Given the key of a hold, the command reports \"held\" or \"ended\", since placing a hold moves no money.\n\n"+
 			"Exit codes: 0 committed, or a hold that was placed; 3 aborted, or no cluster knows the id; 4 unavailable; 5 the outcome is still "+
 			"unknown, so try again later.",
-		func(ctx context.Context, args []string) error { return a.settle(ctx, args[0], bank.Resolve, nil) })
+		func(ctx context.Context, args []string) error { return a.settle(ctx, args[0], backend.Resolve, nil) })
 }
 
 func newCancelCmd(a *App) *cobra.Command {
@@ -190,7 +190,7 @@ func newCancelCmd(a *App) *cobra.Command {
 			"Exit codes: 0 every cluster has confirmed that no money will ever move under this id; 3 the transfer has "+
 			"already committed; 5 a cluster has not confirmed the cancellation, so run the command again later.",
 		func(ctx context.Context, args []string) error {
-			return a.settle(ctx, args[0], bank.Cancel, func(t *report.Transfer, r *client.Result) {
+			return a.settle(ctx, args[0], backend.Cancel, func(t *report.Transfer, r *client.Result) {
 				switch t.Outcome {
 				case client.Aborted: // as was asked for
 					t.Error = nil
@@ -206,14 +206,14 @@ func newCancelCmd(a *App) *cobra.Command {
 }
 
 // settle runs Resolve or Cancel on an id, and prints the outcome as judge sees it.
-func (a *App) settle(ctx context.Context, word string, do func(bank, context.Context, client.ID) (client.Result, error), judge func(*report.Transfer, *client.Result)) error {
+func (a *App) settle(ctx context.Context, word string, do func(backend, context.Context, client.ID) (client.Result, error), judge func(*report.Transfer, *client.Result)) error {
 	id, err := a.knownID("transfer", word)
 	t := report.Transfer{ID: word}
 	if err == nil {
 		t.ID, t.SentID = id.String(), sentID(word, id)
 		var r client.Result
 		hold := ""
-		r, err = ask(ctx, a, func(c bank) (client.Result, error) {
+		r, err = ask(ctx, a, func(c backend) (client.Result, error) {
 			r, err := do(c, ctx, id)
 			r.Transfer.ID = id
 			if r.Outcome != "" && r.Outcome != client.NotFound {
@@ -265,7 +265,7 @@ func holdInstead(word, status string) *exit.Error {
 
 // holdStatus returns the status of the hold whose id is a text that was taken for a transfer's id,
 // or "" if there is none.
-func holdStatus(ctx context.Context, c bank, word string, id client.ID) string {
+func holdStatus(ctx context.Context, c backend, word string, id client.ID) string {
 	other, err := client.HoldID(word)
 	if err != nil || other == id {
 		return ""
@@ -278,6 +278,6 @@ func holdStatus(ctx context.Context, c bank, word string, id client.ID) string {
 }
 
 // isHold reports whether holdStatus finds a hold.
-func isHold(ctx context.Context, c bank, word string, id client.ID) bool {
+func isHold(ctx context.Context, c backend, word string, id client.ID) bool {
 	return holdStatus(ctx, c, word, id) != ""
 }

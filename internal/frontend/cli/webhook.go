@@ -98,7 +98,7 @@ func (a *App) runWebhook(ctx context.Context, file string, w webhookArgs) error 
 }
 
 // connectService opens a client whose token can be renewed while it runs. In an open bank, token is nil.
-func (a *App) connectService() (c bank, token *ownToken, err error) {
+func (a *App) connectService() (c backend, token *ownToken, err error) {
 	text, err := a.token()
 	if err != nil {
 		return nil, nil, err
