@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 
+	"raftbank/internal/client/session"
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
 )
