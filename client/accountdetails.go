@@ -174,7 +174,7 @@ func needsLevel(err error, feature string) error {
 		return err
 	}
 	explained := *e
-	explained.Message = fmt.Sprintf("cannot use %s yet: upgrade all servers, then run %s", feature, finishUpgrade)
+	explained.Message = fmt.Sprintf("cannot use %s yet: upgrade all servers, then run %s", feature, conn.FinishUpgrade)
 	explained.Detail = e.Message
 	return &explained
 }

@@ -172,7 +172,7 @@ func (c *Client) OpenAccounts(ctx context.Context, openings ...Opening) ([]Accou
 }
 
 func (c *Client) openAccounts(ctx context.Context, openings ...Opening) ([]Account, error) {
-	byShard, changes := map[shard.ID][]int{}, make([]ledger.Change, len(openings))
+	byShard, changes, codes := map[shard.ID][]int{}, make([]ledger.Change, len(openings)), make([]Currency, len(openings))
 	for i, o := range openings {
 		if err := shard.CheckName(o.Name); err != nil {
 			return nil, &Error{Code: CodeUsage, Phase: "open", Message: err.Error()}
@@ -183,9 +183,9 @@ func (c *Client) openAccounts(ctx context.Context, openings ...Opening) ([]Accou
 		}
 		changes[i] = ledger.Opening{Name: o.Name, Currency: shard.CurrencyOf(o.Currency), CreditLine: ledger.Amount(o.CreditLine), Metadata: metadata}.Change()
 		home := c.homeOf(o.Name)
-		byShard[home] = append(byShard[home], i)
+		byShard[home], codes[i] = append(byShard[home], i), o.Currency
 	}
-	entries, err := c.currenciesOf(ctx, openings)
+	entries, err := c.currencies().Prepare(ctx, codes)
 	if err != nil {
 		return nil, err
 	}
@@ -194,7 +194,7 @@ func (c *Client) openAccounts(ctx context.Context, openings ...Opening) ([]Accou
 	for home, places := range byShard {
 		wg.Go(func() {
 			for some := range slices.Chunk(places, opensAtOnce) {
-				if err := c.recordCurrencies(ctx, home, entries); err != nil {
+				if err := c.currencies().Record(ctx, home, entries); err != nil {
 					errs[some[0]] = err
 					return
 				}
@@ -240,8 +240,8 @@ func (c *Client) openSome(ctx context.Context, openings []Opening, all []ledger.
 // otherSettings says how the account that is there differs from one that was to be opened.
 func (c *Client) otherSettings(ctx context.Context, res *wire.Result, o *Opening) error {
 	if res.Reason == ledger.ReasonBadName && shard.BeginsWithDigit(o.Name) {
-		return &Error{Code: CodeUsage, Phase: "open", Hint: finishUpgrade,
-			Message: fmt.Sprintf("cannot open account %s: a name may begin with a digit only after the bank's upgrade is finished (%s)", o.Name, finishUpgrade)}
+		return &Error{Code: CodeUsage, Phase: "open", Hint: conn.FinishUpgrade,
+			Message: fmt.Sprintf("cannot open account %s: a name may begin with a digit only after the bank's upgrade is finished (%s)", o.Name, conn.FinishUpgrade)}
 	}
 	if res.Reason == ledger.ReasonFull {
 		return conn.RefusedChange(res, "cannot open account %s: %s has reached the limit of %d accounts", o.Name, c.homeOf(o.Name), shard.MaxAccounts)

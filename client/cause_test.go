@@ -35,10 +35,6 @@ func TestInputIsNoCause(t *testing.T) {
 }
 
 func TestStatusHasCauses(t *testing.T) {
-	s := ServerStatus{Server: 2, Up: true, Note: "lost data: entry 7"}
-	if explainStatus(&s, nil, ""); s.Cause != "" || s.Detail != "server 2 reports: lost data: entry 7" {
-		t.Errorf("a server with the alarm: %+v", s)
-	}
 	inBubble(t, Options{}, func(t *testing.T, n *network, c *Client) {
 		n.set(func() { n.named[1] = 7 })
 		v, err := c.Status(t.Context())

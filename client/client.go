@@ -9,6 +9,7 @@ import (
 
 	"raftbank/internal/client/clienthook"
 	"raftbank/internal/client/conn"
+	"raftbank/internal/client/decimals"
 	"raftbank/internal/core/shard"
 )
 
@@ -26,7 +27,7 @@ type Client struct {
 type shared struct {
 	o         Options
 	accounts  known
-	decimals  decimalsCache
+	decimals  *decimals.Cache
 	refunding refundQueues
 	verifier  verifier
 	holdWait  time.Duration // for slow clusters, in a search for a hold
@@ -57,7 +58,7 @@ func OpenWith(ctx context.Context, servers string, o Options) (*Client, error) {
 	}
 	s := &shared{o: o, holdWait: cmp.Or(options.Hook.HoldWait, conn.Patience)}
 	s.accounts.limit = options.Hook.KnownAccounts
-	s.decimals.init(view.Topology, options.Hook.Topology != nil)
+	s.decimals = decimals.NewCache(view.Topology, options.Hook.Topology != nil)
 	s.calls.New = func() any { return newCall() }
 	return s.at(view), nil
 }

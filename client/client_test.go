@@ -345,7 +345,7 @@ func TestCheckConservation(t *testing.T) {
 		{"no leader", func(n *network) { n.set(func() { n.bank.Leaders[1] = 0 }) }, "null", "cannot compare totals: C1 has no leader"},
 		{"prepared", func(n *network) {
 			twistCheck(n, func(to shard.ServerID, v *ServerCheck) { v.Prepared = 1 })
-		}, "null", noteRunning},
+		}, "null", "cannot compare totals while transfers are running"},
 		{"wrong total", func(n *network) {
 			twistCheck(n, func(to shard.ServerID, v *ServerCheck) {
 				if to == 1 {

@@ -1,20 +1,29 @@
 package client
 
 import (
-	"slices"
+	"context"
 
-	"raftbank/internal/core/shard"
+	"raftbank/internal/client/decimals"
 )
 
-// checkCurrency refuses what is no currency for a new account, since an account keeps its currency for ever: EURO, or none where the bank has one.
-func (c *Client) checkCurrency(code Currency) error {
-	if _, err := ParseCurrency(string(code)); err != nil {
-		return err
-	}
-	_, standard := code.Digits()
-	own := slices.ContainsFunc(c.topology.Decimals, func(d shard.Decimals) bool { return d.Currency == shard.CurrencyOf(code) })
-	if standard || own || shard.CurrencyOf(code) == c.topology.Currency {
-		return nil
-	}
-	return unknownCurrency(CodeUsage, code)
+func (c *Client) currencies() decimals.Table { return decimals.Table{View: c.view, Cache: c.decimals} }
+
+// DecimalPlaces returns how many decimal places a currency has in this bank: with 2, Units(1250) is
+// 12.50. A program must call it, and check the error, before it converts a decimal amount to minor
+// units. A currency's value is recorded before its first account is opened and never changes, so
+// the client asks for it only once. Until the upgrade from 0.2.0 is finished, the value is that of
+// the client's configuration.
+//
+// With an error, digits is the best value known. It may be used to display an amount, but not to pay.
+// Errors: ErrClosed; *Error: usage if configurations disagree with each other or with the bank,
+// refused if the currency is unknown, unavailable.
+func (c *Client) DecimalPlaces(ctx context.Context, code Currency) (digits int, err error) {
+	return c.currencies().DecimalPlaces(ctx, code)
+}
+
+// Decimals returns the decimal places of the bank's custom currencies, and of the standard ones for
+// which it overrides Currency.Digits. It is meant for display: it asks the bank at most every 10 s
+// and waits at most 1 s, so it can lack a new currency. To convert an amount, use DecimalPlaces.
+func (c *Client) Decimals() map[Currency]int {
+	return c.currencies().Decimals()
 }

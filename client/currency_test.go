@@ -33,11 +33,11 @@ func TestCurrenciesKeepTheirDigits(t *testing.T) {
 	}
 	inBubble(t, Options{}, func(t *testing.T, _ *network, c *Client) {
 		for code := range recorded {
-			if err := c.checkCurrency(code); err != nil {
+			if err := c.currencies().Check(code); err != nil {
 				t.Error(err)
 			}
 		}
-		if c.checkCurrency("EURO") == nil {
+		if c.currencies().Check("EURO") == nil {
 			t.Error("EURO was accepted")
 		}
 	})

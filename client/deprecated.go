@@ -6,7 +6,6 @@ package client
 import (
 	"context"
 	"errors"
-	"math/big"
 	"slices"
 
 	"raftbank/internal/client/clienthook"
@@ -178,60 +177,4 @@ func (c *Client) Fault(ctx context.Context, server int, f FaultRequest) (FaultRe
 		return FaultReply{}, err
 	}
 	return conn.AskServer[FaultReply](ctx, c.view, shard.ServerID(server), wire.AdminFault, f)
-}
-
-// addZeroCounters adds the counters that version 0.1.0 reported even when they were 0. Servers now
-// send a counter only after it has counted something. A nil map, of a server that is down, stays nil.
-func addZeroCounters(counters map[string]uint64) {
-	if counters == nil {
-		return
-	}
-	for _, name := range []string{
-		"audit_barriers", "audit_voids", "audit_withheld", "bad_messages", "busy", "deferred", "elections",
-		"finishes", "inquiries", "poisons", "prepares", "proposals", "reads", "snapshot_parts_sent",
-		"snapshot_parts_taken", "transfers", "unknown_here", "wrong_incarnation",
-	} {
-		counters[name] += 0
-	}
-}
-
-// foundingTotal returns the total in the currency of the founding accounts, with "0" for every sum
-// that is absent or not a number.
-func (c *Client) foundingTotal(totals []Total) Total {
-	currency := c.topology.Currency.String()
-	own := sums{currency: {}}
-	for _, t := range totals {
-		if t.Currency == currency {
-			_ = own.add([]Total{t}) // the audit and the check report a total that is not a number
-		}
-	}
-	all, _ := own.totals()
-	return all[0]
-}
-
-// opened returns the sum of the opening balances of a shard's founding accounts.
-func (c *Client) opened(s int) string {
-	own := shard.Topology{OpeningBalance: c.topology.OpeningBalance}
-	if cluster := c.topology.Cluster(shard.ID(s)); cluster != nil {
-		own.Clusters = []shard.Cluster{*cluster}
-	}
-	return own.Total().String()
-}
-
-// addAuditSums fills in the deprecated fields of a cluster's part of an audit.
-func (c *Client) addAuditSums(s *ShardAudit) {
-	t := c.foundingTotal(s.Totals)
-	s.Total, s.In, s.Out, s.Opened = t.Customers, t.In, t.Out, c.opened(s.Shard)
-	posted, _ := new(big.Int).SetString(t.Customers, 10) // foundingTotal returns numbers
-	s.Posted = posted.Sub(posted, inFlight(&t)).String()
-}
-
-// addCheckSums fills in the deprecated fields of a cluster's part of the conservation check.
-func (c *Client) addCheckSums(s *ShardCheck) {
-	s.Total = c.foundingTotal(s.Totals).Customers
-	for i := range s.Servers {
-		if v := &s.Servers[i]; v.Up {
-			v.Total, v.Expected = c.foundingTotal(v.Totals).Customers, c.opened(s.Shard)
-		}
-	}
 }

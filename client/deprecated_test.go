@@ -6,31 +6,6 @@ import (
 	"testing"
 )
 
-// TestDeprecatedSums: the audit and the check have the per-cluster sums of version 0.1.0.
-func TestDeprecatedSums(t *testing.T) {
-	inBubble(t, Options{}, func(t *testing.T, _ *network, c *Client) {
-		s := ShardAudit{Shard: 2, Totals: []Total{{Currency: "USD", Customers: "5"}, {Customers: "107", Bank: "-100", In: "9", Out: "2"}}}
-		c.addAuditSums(&s)
-		if got := fmt.Sprint(s.Posted, " ", s.In, " ", s.Out, " ", s.Total, " ", s.Opened); got != "100 9 2 107 100" {
-			t.Errorf("posted, in, out, total, opened: %s", got)
-		}
-		check := ShardCheck{Shard: 1, Servers: []ServerCheck{{Up: true, Totals: []Total{{Customers: "93", Bank: "-100"}}}, {}}}
-		c.addCheckSums(&check)
-		if up, down := check.Servers[0], check.Servers[1]; check.Total != "0" || up.Total != "93" || up.Expected != "100" || down.Total != "" {
-			t.Errorf("a cluster without a leader: %+v", check)
-		}
-	})
-}
-
-func TestZeroCounters(t *testing.T) {
-	counters := map[string]uint64{"reads": 3}
-	addZeroCounters(counters)
-	addZeroCounters(nil)
-	if n, ok := counters["poisons"]; !ok || n != 0 || counters["reads"] != 3 {
-		t.Errorf("%v", counters)
-	}
-}
-
 func TestReadOptions(t *testing.T) {
 	inBubble(t, Options{}, func(t *testing.T, _ *network, c *Client) {
 		id := mustTransfer(t, c, 1, 11, 3).Transfer.ID

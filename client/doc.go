@@ -12,8 +12,12 @@
 // A program that executes other people's requests, such as the HTTP API, applies the rules for
 // owners and retries with Gateway and RefuseMissing.
 //
-// A new operation is a file here, with its types and one method, which sends its requests through
-// package internal/client/conn.
+// Values such as ID and Amount, the type Error, and many answers are aliases of types in package
+// raftbank/api, which documents their fields and methods. Programs need to import only this package.
+//
+// A new operation on accounts or payments is a file here, and sends its requests through package
+// internal/client/conn. The operator's methods, in inspect.go and admin.go, forward to other
+// packages under internal/client.
 //
 // Read first: Open, Client.Transfer, Result.
 package client

@@ -117,32 +117,3 @@ func TestGrowRefusals(t *testing.T) {
 		})
 	}
 }
-
-func TestClusterCapacity(t *testing.T) {
-	before := ShardStatus{Servers: []ServerStatus{{Up: true, Transfers: 10}, {Up: true, Transfers: 100}, {}}}
-	now := ShardStatus{Shard: 1, Cluster: "C1", Servers: []ServerStatus{
-		{Up: true, Applied: 5, Accounts: 7, Transfers: 20, DiskBytes: 900}, {Up: true, Applied: 9, Accounts: 8, Transfers: 700, DiskBytes: 800}, {},
-	}}
-	if got, want := clusterCapacity(now, before, 2*time.Second), (ClusterCapacity{Shard: 1, Cluster: "C1", Accounts: 8, TransfersPerSecond: 300, DiskBytes: 900}); got != want {
-		t.Errorf("got %+v, want %+v", got, want)
-	}
-	now.Servers[1].Transfers = 3
-	if restarted, added := clusterCapacity(now, before, time.Second), clusterCapacity(now, ShardStatus{}, time.Second); restarted.TransfersPerSecond+added.TransfersPerSecond != 0 {
-		t.Errorf("after a restart %+v, for a new cluster %+v; want no load", restarted, added)
-	}
-}
-
-func TestLoopbackInABankOnSeveralMachines(t *testing.T) {
-	bank := shard.DefaultTopology()
-	for _, c := range bank.Clusters {
-		for i, s := range c.Servers {
-			c.Servers[i].Addr = "m" + s.ID.String() + ".example:9000"
-		}
-	}
-	for addr, refused := range map[string]bool{"127.0.0.2:1": true, "LocalHost:1": true, "[::1]:1": true, "0.0.0.0:1": true, "d.example:1": false} {
-		err := checkNewServers(bank, shard.Split{Parent: 1, Child: 4, Servers: []shard.Server{{ID: 10, Addr: addr}}})
-		if (err != nil) != refused || refused && !strings.Contains(err.Error(), "cannot reach") {
-			t.Errorf("%s: %v", addr, err)
-		}
-	}
-}

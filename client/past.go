@@ -109,8 +109,8 @@ func explainOldServer(err error) error {
 	if !errors.As(err, &e) || e.Code != CodeRefused {
 		return err
 	}
-	return &Error{Code: CodeUsage, Phase: e.Phase, Shard: e.Shard, Hint: finishUpgrade,
-		Message: fmt.Sprintf("%s cannot answer for a past time; upgrade all servers and run %q (%s)", shard.ID(e.Shard), finishUpgrade, e.Message)}
+	return &Error{Code: CodeUsage, Phase: e.Phase, Shard: e.Shard, Hint: conn.FinishUpgrade,
+		Message: fmt.Sprintf("%s cannot answer for a past time; upgrade all servers and run %q (%s)", shard.ID(e.Shard), conn.FinishUpgrade, e.Message)}
 }
 
 // rewind returns up to 256 accounts as they were at a time, in no particular order. For one of the

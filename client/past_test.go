@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"raftbank/internal/client/conn"
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/wire"
@@ -114,7 +115,7 @@ func TestAuditAtNamesTheClusterThatItWaitsFor(t *testing.T) {
 			}
 		})
 		_, err = c.AuditAt(t.Context(), at, o)
-		if e := apiError(t, err, CodeUsage); e.Hint != finishUpgrade {
+		if e := apiError(t, err, CodeUsage); e.Hint != conn.FinishUpgrade {
 			t.Errorf("with servers of 0.2.0: %+v", e)
 		}
 	})

@@ -7,6 +7,8 @@ import (
 	"fmt"
 	"time"
 
+	"raftbank/internal/client/audit"
+	"raftbank/internal/client/conn"
 	"raftbank/internal/client/pastaudit"
 	"raftbank/internal/client/session"
 	"raftbank/internal/core/shard"
@@ -87,15 +89,15 @@ func (c *Client) AuditAt(ctx context.Context, at time.Time, o AuditAtOptions) (P
 }
 
 func (c *Client) auditAt(ctx context.Context, at time.Time, o AuditAtOptions) (PastAudit, error) {
-	audit := pastaudit.New(c.routes, unixNs(at))
+	past := pastaudit.New(c.routes, unixNs(at))
 	w := auditWait{o: o, since: time.Now()}
-	for queries := audit.Round(); len(queries) > 0; queries = audit.Round() {
+	for queries := past.Round(); len(queries) > 0; queries = past.Round() {
 		bodies, err := c.askRound(ctx, queries, &w)
 		if err == nil {
-			err = auditError(audit.Take(bodies), at)
+			err = auditError(past.Take(bodies), at)
 		}
 		var silent *Error
-		switch wait := audit.Waiting(); {
+		switch wait := past.Waiting(); {
 		case c.view.Outdated():
 			return PastAudit{}, err
 		case errors.Is(err, ErrUnavailable) && errors.As(err, &silent):
@@ -114,12 +116,12 @@ func (c *Client) auditAt(ctx context.Context, at time.Time, o AuditAtOptions) (P
 			return PastAudit{At: at.UTC()}, explainOldServer(err)
 		}
 	}
-	return pastAuditOf(audit.Result(), at), nil
+	return pastAuditOf(past.Result(), at), nil
 }
 
 // futureError refuses to close the books at a time for which waiting would not help.
 func futureError(at time.Time) error {
-	return &Error{Code: CodeUsage, Phase: phaseAudit,
+	return &Error{Code: CodeUsage, Phase: audit.Phase,
 		Message: fmt.Sprintf("%s is in the future, so its books cannot be closed yet: choose a time that has passed", instantText(at))}
 }
 
@@ -152,7 +154,7 @@ func (w *auditWait) pause(ctx context.Context, s shard.ID, why string, cause *Er
 	if cause != nil {
 		e, why = *cause, cause.Message
 	}
-	e.Phase, e.Message = phaseAudit, fmt.Sprintf("the audit gave up after waiting %s for %s: %s", time.Since(w.since).Round(100*time.Millisecond), s, why)
+	e.Phase, e.Message = audit.Phase, fmt.Sprintf("the audit gave up after waiting %s for %s: %s", time.Since(w.since).Round(100*time.Millisecond), s, why)
 	return &e
 }
 
@@ -172,7 +174,7 @@ func (c *Client) askRound(ctx context.Context, queries []pastaudit.Query, w *aud
 				m := q.Request
 				m.Header = h
 				return &m
-			}}, phaseAudit)
+			}}, audit.Phase)
 			replies[i] <- reply{r, err}
 		}()
 	}
@@ -201,13 +203,13 @@ func auditError(err error, at time.Time) error {
 	case err == nil:
 		return nil
 	case errors.As(err, &level):
-		return &Error{Code: CodeUsage, Phase: phaseAudit, Shard: int(level.Shard), Hint: finishUpgrade,
-			Message: fmt.Sprintf("%v: upgrade all servers and run %q", level, finishUpgrade)}
+		return &Error{Code: CodeUsage, Phase: audit.Phase, Shard: int(level.Shard), Hint: conn.FinishUpgrade,
+			Message: fmt.Sprintf("%v: upgrade all servers and run %q", level, conn.FinishUpgrade)}
 	case errors.As(err, &early):
-		return &Error{Code: CodeUsage, Phase: phaseAudit,
+		return &Error{Code: CodeUsage, Phase: audit.Phase,
 			Message: fmt.Sprintf("the bank did not exist at %s: choose a time from %s on", instantText(at), instantText(time.Unix(0, early.FoundedNs)))}
 	}
-	return &Error{Code: CodeInternal, Phase: phaseAudit, Message: err.Error()}
+	return &Error{Code: CodeInternal, Phase: audit.Phase, Message: err.Error()}
 }
 
 func pastAuditOf(r pastaudit.Result, at time.Time) PastAudit {
@@ -216,9 +218,9 @@ func pastAuditOf(r pastaudit.Result, at time.Time) PastAudit {
 		out.Accounts, out.Totals[i].InTransit = out.Accounts+t.Accounts, t.InTransit.String()
 		if sum := t.Difference(); sum.Sign() != 0 && out.OK {
 			out.OK, out.Error = false, &Error{
-				Code: CodeViolation, Phase: phaseAudit,
+				Code: CodeViolation, Phase: audit.Phase,
 				Hint:    "do not change any data directory; compare the replicas: raftbank check conservation",
-				Message: fmt.Sprintf("at %s the accounts add up to %s instead of zero", instantText(at), money(sum.String(), t.Currency)),
+				Message: fmt.Sprintf("at %s the accounts add up to %s instead of zero", instantText(at), audit.Money(sum.String(), t.Currency)),
 			}
 		}
 	}

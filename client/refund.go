@@ -8,6 +8,7 @@ import (
 	"slices"
 	"time"
 
+	"raftbank/internal/client/conn"
 	"raftbank/internal/client/refund"
 )
 
@@ -107,7 +108,7 @@ func badRefund(format string, args ...any) *Error {
 }
 
 func errRefundsNeedUpgrade() *Error {
-	return badRefund("refunds are possible only after an upgrade: run %s, then send the refund again; its id is still unused", finishUpgrade)
+	return badRefund("refunds are possible only after an upgrade: run %s, then send the refund again; its id is still unused", conn.FinishUpgrade)
 }
 
 // Refunder is what Gateway.Refund needs from a client. *Client implements it.

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"raftbank/internal/client/conn"
 	"raftbank/internal/core/ledger"
 )
 
@@ -12,7 +13,7 @@ import (
 const alreadyTime = "2006-01-02 at 15:04 UTC"
 
 // needsUpgrade ends the refusals of transfers that clusters of version 0.2.0 cannot take part in.
-const needsUpgrade = ", which is possible only after an upgrade: run " + finishUpgrade + ", then send the transfer again; its id is still unused"
+const needsUpgrade = ", which is possible only after an upgrade: run " + conn.FinishUpgrade + ", then send the transfer again; its id is still unused"
 
 // When tells Already in words; empty if this call decided the transfer.
 func (r *Result) When() string {

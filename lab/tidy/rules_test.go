@@ -55,8 +55,13 @@ var layers = map[string]layer{
 	"internal/server/eventloop": {Pure: true, Own: own("core/shard", "core/ledger", "core/wire", "server/raftgroup", "server/replica", "storage/datadir", "storage/raftlog", "storage/store")},
 	"internal/server/search":    {Own: own("support/codec", "support/mix", "core/api", "core/shard", "core/ledger", "server/view")},
 	"internal/server/daemon":    {Own: own("server/search", "support/quota", "text/iso4217", "core/shard", "core/ledger", "core/txn", "core/wire", "core/api", "server/raftgroup", "server/replica", "storage/datadir", "storage/raftlog", "storage/store", "server/eventloop", "network/transport", "network/keys")},
-	"client":                    {Own: append(own("support/invariant", "core/shard", "core/ledger", "core/txn", "core/wire", "core/api", "client/growth", "client/pastaudit", "client/refund", "client/conn", "client/route", "client/session", "network/transport", "client/clienthook", "network/keys", "storage/backup", "support/config", "text/excerpt"), "api")},
+	"client":                    {Own: append(own("client/admin", "client/audit", "client/backups", "client/clienthook", "client/conn", "client/decimals", "client/inspect", "client/pastaudit", "client/refund", "client/route", "client/session", "core/api", "core/ledger", "core/shard", "core/txn", "core/wire", "network/keys", "network/transport"), "api")},
 	"internal/client/conn":      {Own: append(own("support/invariant", "core/shard", "core/ledger", "core/txn", "core/wire", "client/clienthook", "client/route", "client/session", "network/keys", "network/transport", "text/excerpt"), "api")},
+	"internal/client/inspect":   {Own: append(own("client/conn", "core/api", "core/shard", "core/wire"), "api")},
+	"internal/client/audit":     {Own: append(own("client/conn", "client/session", "core/shard", "core/wire"), "api")},
+	"internal/client/decimals":  {Own: append(own("client/conn", "client/session", "core/api", "core/ledger", "core/shard", "core/wire"), "api")},
+	"internal/client/admin":     {Own: append(own("client/conn", "client/decimals", "client/growth", "client/inspect", "client/session", "core/ledger", "core/shard", "core/wire", "text/excerpt"), "api")},
+	"internal/client/backups":   {Own: append(own("client/audit", "client/conn", "client/decimals", "client/session", "core/ledger", "core/shard", "core/wire", "storage/backup", "support/config"), "api")},
 	// What tests, the demo and the command line may do with a client, and others may not.
 	"internal/client/clienthook": {Own: own("core/shard", "core/ledger", "core/txn", "core/wire", "core/api", "network/transport")},
 	// The bank over HTTP, through the public client.

@@ -152,3 +152,6 @@ func ReasonOf(r ledger.Reason) api.Reason {
 	}
 	return api.Reason(r.String())
 }
+
+// FinishUpgrade is the command that errors suggest if a cluster's format level is too low.
+const FinishUpgrade = "raftbank upgrade finish"

@@ -1,30 +1,30 @@
-package client
+package inspect
 
 import (
 	"context"
 	"time"
 
+	"raftbank/api"
 	"raftbank/internal/client/conn"
 )
 
 // loadWindow is for how long Capacity measures the load.
 const loadWindow = time.Second
 
-// Capacity returns each cluster's load, accounts and disk use. It takes about a second.
-// Errors: ErrClosed; ErrUnavailable if ctx ends.
-func (c *Client) Capacity(ctx context.Context) (Capacity, error) {
+// Capacity implements Client.Capacity of package client, which documents it.
+func (in Inspector) Capacity(ctx context.Context) (api.Capacity, error) {
 	began := time.Now()
-	before, err := c.Status(ctx)
+	before, err := in.Status(ctx)
 	if err != nil {
-		return Capacity{}, err
+		return api.Capacity{}, err
 	}
 	if before.Error == nil && !conn.Pause(ctx, loadWindow-time.Since(began)) {
-		return Capacity{}, &Error{Code: CodeUnavailable, Phase: phaseGrow, Retryable: true, Message: "interrupted while measuring the load"}
+		return api.Capacity{}, &api.Error{Code: api.CodeUnavailable, Phase: "grow", Retryable: true, Message: "interrupted while measuring the load"}
 	}
 	elapsed := time.Since(began) // between the two requests, since a silent server delays only the result
-	return follow(c, func(c *Client) (Capacity, error) {
-		now, err := c.Status(ctx)
-		out := Capacity{Placement: int(c.routes.Version()), Clusters: []ClusterCapacity{}, Growth: now.Growth(), Error: now.Error}
+	return conn.Follow(in.View, func(v *conn.View) (api.Capacity, error) {
+		now, err := Inspector{v}.Status(ctx)
+		out := api.Capacity{Placement: int(v.Routes.Version()), Clusters: []api.ClusterCapacity{}, Growth: now.Growth(), Error: now.Error}
 		for _, cluster := range now.Shards {
 			out.Clusters = append(out.Clusters, clusterCapacity(cluster, before.Cluster(cluster.Shard), elapsed))
 		}
@@ -33,8 +33,8 @@ func (c *Client) Capacity(ctx context.Context) (Capacity, error) {
 }
 
 // clusterCapacity takes its counts from the server that has applied most.
-func clusterCapacity(now, before ShardStatus, elapsed time.Duration) ClusterCapacity {
-	v, furthest := ClusterCapacity{Shard: now.Shard, Cluster: now.Cluster, Parent: now.Parent}, -1
+func clusterCapacity(now, before api.ShardStatus, elapsed time.Duration) api.ClusterCapacity {
+	v, furthest := api.ClusterCapacity{Shard: now.Shard, Cluster: now.Cluster, Parent: now.Parent}, -1
 	for i := range now.Servers {
 		s := &now.Servers[i]
 		v.DiskBytes = max(v.DiskBytes, s.DiskBytes)

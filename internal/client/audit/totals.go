@@ -1,17 +1,19 @@
-package client
+package audit
 
 import (
 	"fmt"
 	"maps"
 	"math/big"
 	"slices"
+
+	"raftbank/api"
 )
 
 // sums are totals as numbers: customers, bank, in, out.
 type sums map[string]*[4]big.Int
 
 // add adds a cluster's totals. Error: one of them is no number.
-func (s sums) add(totals []Total) error {
+func (s sums) add(totals []api.Total) error {
 	for _, t := range totals {
 		if s[t.Currency] == nil {
 			s[t.Currency] = &[4]big.Int{}
@@ -31,11 +33,11 @@ func (s sums) add(totals []Total) error {
 }
 
 // totals returns the sums as text, and the first currency in which customers and bank do not add up to zero.
-func (s sums) totals() (all []Total, wrong *Total) {
-	all = []Total{}
+func (s sums) totals() (all []api.Total, wrong *api.Total) {
+	all = []api.Total{}
 	for _, currency := range slices.Sorted(maps.Keys(s)) {
 		n := s[currency]
-		all = append(all, Total{Currency: currency, Customers: n[0].String(), Bank: n[1].String(), In: n[2].String(), Out: n[3].String()})
+		all = append(all, api.Total{Currency: currency, Customers: n[0].String(), Bank: n[1].String(), In: n[2].String(), Out: n[3].String()})
 		if wrong == nil && new(big.Int).Add(&n[0], &n[1]).Sign() != 0 {
 			wrong = &all[len(all)-1]
 		}
@@ -44,20 +46,20 @@ func (s sums) totals() (all []Total, wrong *Total) {
 }
 
 // owed is what the bank's own accounts say that customers hold.
-func owed(t *Total) string {
+func owed(t *api.Total) string {
 	n, _ := new(big.Int).SetString(t.Bank, 10)
 	return new(big.Int).Neg(n).String()
 }
 
 // inFlight is the money of customers that was between clusters.
-func inFlight(t *Total) *big.Int {
+func inFlight(t *api.Total) *big.Int {
 	in, _ := new(big.Int).SetString(t.In, 10)
 	out, _ := new(big.Int).SetString(t.Out, 10)
 	return in.Sub(in, out)
 }
 
-// money names an amount's currency behind it, if it has a name.
-func money(amount, currency string) string {
+// Money names an amount's currency behind it, if it has a name.
+func Money(amount, currency string) string {
 	if currency == "" {
 		return amount
 	}

@@ -1,4 +1,4 @@
-package client
+package decimals
 
 import (
 	"cmp"
@@ -9,46 +9,43 @@ import (
 	"sync"
 	"time"
 
+	"raftbank/api"
 	"raftbank/internal/client/conn"
 	"raftbank/internal/client/session"
-	"raftbank/internal/core/api"
+	coreapi "raftbank/internal/core/api"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/wire"
 )
 
-// This file finds out how many decimal places a currency has (docs/PROTOCOL.md, "Decimal places").
-// An entry in any cluster's log is final, so any replica may report it. That a currency has no
-// entry is believed only of the first cluster's leader, because every entry is written there first.
-
 // phaseDecimals names the question for decimal places in errors.
 const phaseDecimals = "decimals"
 
-// decimalsCache is what a client has learned about decimal places.
-type decimalsCache struct {
+// Cache is what a client has learned about decimal places.
+type Cache struct {
 	// own is the [decimals] table of the caller's configuration. It is empty if the configuration
 	// came from a server. It never changes.
 	own      map[string]int
-	founding Currency // that of the founding accounts; it never changes either
+	founding api.Currency // that of the founding accounts; it never changes either
 
 	mu sync.Mutex
 	// guarded by mu
-	recorded map[Currency]int    // entries of the bank's logs
-	stored   map[currencyAt]bool // which clusters are known to have an entry
-	table    map[Currency]int    // the last result of Decimals; nil: there was none
-	triedAt  time.Time           // when Decimals last asked the bank
+	recorded map[api.Currency]int // entries of the bank's logs
+	stored   map[currencyAt]bool  // which clusters are known to have an entry
+	table    map[api.Currency]int // the last result of Decimals; nil: there was none
+	triedAt  time.Time            // when Decimals last asked the bank
 }
 
 // currencyAt is a currency on one cluster.
 type currencyAt struct {
-	code    Currency
+	code    api.Currency
 	cluster shard.ID
 }
 
 // bankTables is what the clusters have answered.
 type bankTables struct {
-	recorded   map[Currency]int
-	configured map[Currency]int    // by the servers that answered
-	disputed   map[Currency]*Error // clusters have recorded different values, or else servers are configured with them
+	recorded   map[api.Currency]int
+	configured map[api.Currency]int        // by the servers that answered
+	disputed   map[api.Currency]*api.Error // clusters have recorded different values, or else servers are configured with them
 	// unconfirmed says that the bank's upgrade is not finished, so that it has no table yet.
 	unconfirmed bool
 	// silent is why the first cluster's leader did not answer; nil if it did.
@@ -59,37 +56,35 @@ type bankTables struct {
 
 // decimalsAnswer is the answer of one cluster.
 type decimalsAnswer struct {
-	api.Decimals
+	coreapi.Decimals
 	cluster shard.ID
 	strong  bool
 	err     error
 }
 
-// DecimalPlaces returns how many decimal places a currency has in this bank: with 2, Units(1250) is
-// 12.50. A program must call it, and check the error, before it converts a decimal amount to minor
-// units. A currency's value is recorded before its first account is opened and never changes, so
-// the client asks for it only once. Until the upgrade from 0.2.0 is finished, the value is that of
-// the client's configuration.
-//
-// With an error, digits is the best value known. It may be used to display an amount, but not to pay.
-// Errors: ErrClosed; *Error: usage if configurations disagree with each other or with the bank,
-// refused if the currency is unknown, unavailable.
-func (c *Client) DecimalPlaces(ctx context.Context, code Currency) (digits int, err error) {
-	digits, _, err = c.decimalPlaces(ctx, code)
+// Table reads and writes the decimal places of a bank's currencies.
+type Table struct {
+	*conn.View
+	Cache *Cache
+}
+
+// DecimalPlaces implements Client.DecimalPlaces of package client, which documents it.
+func (tab Table) DecimalPlaces(ctx context.Context, code api.Currency) (digits int, err error) {
+	digits, _, err = tab.decimalPlaces(ctx, code)
 	return digits, err
 }
 
 // decimalPlaces also reports whether the bank keeps a table of decimal places.
-func (c *Client) decimalPlaces(ctx context.Context, code Currency) (digits int, confirmed bool, err error) {
-	digits, recorded := c.decimals.lookUp(code)
+func (tab Table) decimalPlaces(ctx context.Context, code api.Currency) (digits int, confirmed bool, err error) {
+	digits, recorded := tab.Cache.lookUp(code)
 	if recorded {
-		return digits, true, c.checkOwn(code, digits)
+		return digits, true, tab.checkOwn(code, digits)
 	}
-	t := c.askDecimals(ctx, &code)
+	t := tab.askDecimals(ctx, &code)
 	if digits, recorded = t.recorded[code]; recorded && t.disputed[code] == nil {
-		return digits, true, c.checkOwn(code, digits)
+		return digits, true, tab.checkOwn(code, digits)
 	}
-	digits, known := digitsIn(shard.DigitsByCode(c.topology.AllDecimals()), code)
+	digits, known := digitsIn(shard.DigitsByCode(tab.Topology.AllDecimals()), code)
 	configured, listed := t.configured[code]
 	switch {
 	case !recorded && t.unconfirmed:
@@ -99,15 +94,15 @@ func (c *Client) decimalPlaces(ctx context.Context, code Currency) (digits int, 
 	case t.silent != nil:
 		return digits, true, t.silent
 	case listed:
-		return configured, true, c.checkOwn(code, configured)
-	case !known && shard.CurrencyOf(code) != c.topology.Currency:
-		return 0, true, unknownCurrency(CodeRefused, code)
+		return configured, true, tab.checkOwn(code, configured)
+	case !known && shard.CurrencyOf(code) != tab.Topology.Currency:
+		return 0, true, unknownCurrency(api.CodeRefused, code)
 	}
 	return digits, true, nil
 }
 
 // digitsIn returns a currency's decimal places according to a [decimals] table and ISO 4217.
-func digitsIn(table map[string]int, code Currency) (digits int, ok bool) {
+func digitsIn(table map[string]int, code api.Currency) (digits int, ok bool) {
 	if digits, ok := table[string(code)]; ok {
 		return digits, true
 	}
@@ -115,8 +110,8 @@ func digitsIn(table map[string]int, code Currency) (digits int, ok bool) {
 }
 
 // checkOwn returns an error if the caller's own table contradicts the bank.
-func (c *Client) checkOwn(code Currency, digits int) error {
-	own, listed := c.decimals.own[string(code)]
+func (tab Table) checkOwn(code api.Currency, digits int) error {
+	own, listed := tab.Cache.own[string(code)]
 	if !listed || own == digits {
 		return nil
 	}
@@ -124,26 +119,26 @@ func (c *Client) checkOwn(code Currency, digits int) error {
 		fmt.Sprintf("set %s = %d under [decimals] in the configuration, or remove that line", code, digits))
 }
 
-func otherDecimals(message, hint string) *Error {
-	return &Error{Code: CodeUsage, Cause: CauseOtherConfiguration, Phase: phaseDecimals, Message: message, Hint: hint}
+func otherDecimals(message, hint string) *api.Error {
+	return &api.Error{Code: api.CodeUsage, Cause: api.CauseOtherConfiguration, Phase: phaseDecimals, Message: message, Hint: hint}
 }
 
 // loadDecimals returns the best table known for Decimals.
-func (c *Client) loadDecimals(ctx context.Context) map[Currency]int {
-	t := c.askDecimals(ctx, nil)
-	table := map[Currency]int{}
-	for code, digits := range shard.DigitsByCode(c.topology.AllDecimals()) {
-		table[Currency(code)] = digits
+func (tab Table) loadDecimals(ctx context.Context) map[api.Currency]int {
+	t := tab.askDecimals(ctx, nil)
+	table := map[api.Currency]int{}
+	for code, digits := range shard.DigitsByCode(tab.Topology.AllDecimals()) {
+		table[api.Currency(code)] = digits
 	}
 	if !t.unconfirmed {
 		maps.Copy(table, t.configured)
 	}
-	k := &c.decimals
+	k := tab.Cache
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	for code, digits := range k.recorded {
 		_, listed := table[code]
-		if usual, standard := code.Digits(); listed || digits != usual || !standard && shard.CurrencyOf(code) != c.topology.Currency {
+		if usual, standard := code.Digits(); listed || digits != usual || !standard && shard.CurrencyOf(code) != tab.Topology.Currency {
 			table[code] = digits
 		}
 	}
@@ -153,20 +148,18 @@ func (c *Client) loadDecimals(ctx context.Context) map[Currency]int {
 // decimalsAge is for how long Decimals reuses the bank's answer.
 const decimalsAge = 10 * time.Second
 
-// Decimals returns the decimal places of the bank's custom currencies, and of the standard ones for
-// which it overrides Currency.Digits. It is meant for display: it asks the bank at most every 10 s
-// and waits at most 1 s, so it can lack a new currency. To convert an amount, use DecimalPlaces.
-func (c *Client) Decimals() map[Currency]int {
-	k := &c.decimals
+// Decimals implements Client.Decimals of package client, which documents it.
+func (tab Table) Decimals() map[api.Currency]int {
+	k := tab.Cache
 	k.mu.Lock()
 	if k.table != nil && time.Since(k.triedAt) < decimalsAge {
 		defer k.mu.Unlock()
 		return maps.Clone(k.table)
 	}
 	k.mu.Unlock()
-	ctx, cancel := context.WithTimeout(c.view.Context(), conn.DialTimeout)
+	ctx, cancel := context.WithTimeout(tab.Context(), conn.DialTimeout)
 	defer cancel()
-	table := c.loadDecimals(ctx)
+	table := tab.loadDecimals(ctx)
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	k.table, k.triedAt = maps.Clone(table), time.Now()
@@ -175,46 +168,46 @@ func (c *Client) Decimals() map[Currency]int {
 
 // askDecimals asks every cluster twice at once: its leader, and whichever server answers. It returns
 // as soon as the answers settle one currency, or the whole table if code is nil.
-func (c *Client) askDecimals(ctx context.Context, code *Currency) *bankTables {
-	t, _ := follow(c, func(c *Client) (*bankTables, error) { return c.collectDecimals(ctx, code), nil })
-	c.decimals.note(t)
+func (tab Table) askDecimals(ctx context.Context, code *api.Currency) *bankTables {
+	t, _ := conn.Follow(tab.View, func(v *conn.View) (*bankTables, error) { return Table{v, tab.Cache}.collectDecimals(ctx, code), nil })
+	tab.Cache.note(t)
 	return t
 }
 
-func (c *Client) collectDecimals(ctx context.Context, code *Currency) *bankTables {
-	clusters := c.topology.Clusters
+func (tab Table) collectDecimals(ctx context.Context, code *api.Currency) *bankTables {
+	clusters := tab.Topology.Clusters
 	var questions []decimalsAnswer
 	for i := range clusters {
 		questions = append(questions, decimalsAnswer{cluster: clusters[i].Shard, strong: true}, decimalsAnswer{cluster: clusters[i].Shard})
 	}
-	t := &bankTables{recorded: map[Currency]int{}, configured: map[Currency]int{}, disputed: map[Currency]*Error{}, silent: conn.SilentCluster(&clusters[0], phaseDecimals)}
+	t := &bankTables{recorded: map[api.Currency]int{}, configured: map[api.Currency]int{}, disputed: map[api.Currency]*api.Error{}, silent: conn.SilentCluster(&clusters[0], phaseDecimals)}
 	settled := false
 	conn.GatherUntil(ctx, questions, func(ctx context.Context, q decimalsAnswer) (decimalsAnswer, error) {
-		a := c.askClusterDecimals(ctx, q.cluster, q.strong)
+		a := askCluster(ctx, tab.View, q.cluster, q.strong)
 		return a, a.err
 	}, func(_ int, a *decimalsAnswer, _ error) (time.Duration, bool) {
 		if settled {
 			return 0, false
 		}
 		t.add(a, a.cluster == clusters[0].Shard)
-		c.decimals.noteStored(a.cluster, a.Recorded)
+		tab.Cache.noteStored(a.cluster, a.Recorded)
 		recorded := false
 		if code != nil {
 			_, recorded = t.recorded[*code]
 		}
 		// Each cluster records the founding currency by itself, so their values must be compared.
-		if settled = t.unconfirmed || recorded && shard.CurrencyOf(*code) != c.topology.Currency; settled {
+		if settled = t.unconfirmed || recorded && shard.CurrencyOf(*code) != tab.Topology.Currency; settled {
 			return 0, true
 		}
 		return conn.Patience, recorded || t.silent == nil || code == nil && len(t.recorded) > 0
 	})
-	t.compared = !settled && !c.view.Outdated()
+	t.compared = !settled && !tab.Outdated()
 	return t
 }
 
-func (c *Client) askClusterDecimals(ctx context.Context, s shard.ID, strong bool) decimalsAnswer {
+func askCluster(ctx context.Context, v *conn.View, s shard.ID, strong bool) decimalsAnswer {
 	a := decimalsAnswer{cluster: s, strong: strong}
-	a.Decimals, a.err = conn.AskFor[api.Decimals](ctx, c.view, session.Call{Shard: s, Build: func(h wire.Header) wire.Message {
+	a.Decimals, a.err = conn.AskFor[coreapi.Decimals](ctx, v, session.Call{Shard: s, Build: func(h wire.Header) wire.Message {
 		return &wire.QueryRequest{Header: h, Kind: wire.QueryDecimals, Strong: strong}
 	}}, phaseDecimals)
 	return a
@@ -223,12 +216,12 @@ func (c *Client) askClusterDecimals(ctx context.Context, s shard.ID, strong bool
 // add takes in one answer. first says that it is from the first cluster.
 func (t *bankTables) add(a *decimalsAnswer, first bool) {
 	// Only a server of 0.2.0 rejects the query, and none of those runs once the upgrade is finished.
-	t.unconfirmed = t.unconfirmed || errors.Is(a.err, ErrRefused) || a.err == nil && a.strong && !a.Confirmed
+	t.unconfirmed = t.unconfirmed || errors.Is(a.err, conn.ErrRefused) || a.err == nil && a.strong && !a.Confirmed
 	if first && a.strong {
 		t.silent = a.err
 	}
 	for name, digits := range a.Recorded {
-		code := Currency(name)
+		code := api.Currency(name)
 		other, seen := t.recorded[code]
 		if !seen {
 			delete(t.disputed, code) // configurations no longer matter
@@ -239,7 +232,7 @@ func (t *bankTables) add(a *decimalsAnswer, first bool) {
 		t.recorded[code] = digits
 	}
 	for name, digits := range a.Configured {
-		code := Currency(name)
+		code := api.Currency(name)
 		_, recorded := t.recorded[code]
 		if other, seen := t.configured[code]; seen && other != digits && !recorded {
 			t.disputed[code] = otherDecimals(fmt.Sprintf("%s has %d decimal places in the configuration of a server of %s, but %d in that of another server", code, digits, a.cluster, other),
@@ -249,7 +242,7 @@ func (t *bankTables) add(a *decimalsAnswer, first bool) {
 	}
 }
 
-func (k *decimalsCache) lookUp(code Currency) (digits int, recorded bool) {
+func (k *Cache) lookUp(code api.Currency) (digits int, recorded bool) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	digits, recorded = k.recorded[code]
@@ -257,7 +250,7 @@ func (k *decimalsCache) lookUp(code Currency) (digits int, recorded bool) {
 }
 
 // note remembers the entries that the clusters agree on.
-func (k *decimalsCache) note(t *bankTables) {
+func (k *Cache) note(t *bankTables) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	for code, digits := range t.recorded {
@@ -268,30 +261,31 @@ func (k *decimalsCache) note(t *bankTables) {
 }
 
 // noteStored remembers that a cluster has entries for some currencies.
-func (k *decimalsCache) noteStored(s shard.ID, entries map[string]int) {
+func (k *Cache) noteStored(s shard.ID, entries map[string]int) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	for code := range entries {
-		k.stored[currencyAt{Currency(code), s}] = true
+		k.stored[currencyAt{api.Currency(code), s}] = true
 	}
 }
 
-func (k *decimalsCache) isStored(at currencyAt) bool {
+func (k *Cache) isStored(at currencyAt) bool {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	return k.stored[at]
 }
 
-// init prepares the cache of a client. own says that the topology is the caller's, not a server's.
-func (k *decimalsCache) init(t *shard.Topology, own bool) {
-	k.founding, k.recorded, k.stored = Currency(t.Currency.String()), map[Currency]int{}, map[currencyAt]bool{}
+// NewCache returns the empty cache of a client. own says that the topology is the caller's, not a server's.
+func NewCache(t *shard.Topology, own bool) *Cache {
+	k := &Cache{founding: api.Currency(t.Currency.String()), recorded: map[api.Currency]int{}, stored: map[currencyAt]bool{}}
 	if own {
 		k.own = shard.DigitsByCode(t.Decimals)
 	}
+	return k
 }
 
 // unknownCurrency is the error for a currency whose decimal places nothing defines.
-func unknownCurrency(errorCode string, code Currency) *Error {
-	return &Error{Code: errorCode, Reason: ReasonBadCurrency, Phase: "open", Message: fmt.Sprintf("unknown currency %q: not an ISO 4217 code", code),
+func unknownCurrency(errorCode string, code api.Currency) *api.Error {
+	return &api.Error{Code: errorCode, Reason: api.ReasonBadCurrency, Phase: "open", Message: fmt.Sprintf("unknown currency %q: not an ISO 4217 code", code),
 		Hint: fmt.Sprintf("to define a custom currency, set its decimal places in the [decimals] section of the configuration: %s = 2", cmp.Or(code, "CODE"))}
 }

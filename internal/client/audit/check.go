@@ -1,10 +1,11 @@
-package client
+package audit
 
 import (
 	"context"
 	"fmt"
 	"time"
 
+	"raftbank/api"
 	"raftbank/internal/client/conn"
 	"raftbank/internal/core/wire"
 )
@@ -20,23 +21,16 @@ const (
 // noteRunning is the check's answer while transfers run.
 const noteRunning = "cannot compare totals while transfers are running"
 
-// CheckConservation compares hashes and totals over all replicas, retrying for up to 10 s (or ctx)
-// until nothing is prepared and indexes stand still over two passes.
-//
-// OK is false only for a proven violation: two replicas with different hashes at one index, an
-// account below its floor, or a wrong total while nothing moved. It is nil if neither holds and the
-// total could not be compared. A cluster with servers down is checked from those that are up, as
-// long as they are a majority; Note says so.
-// Errors: ErrClosed.
-func (c *Client) CheckConservation(ctx context.Context) (Check, error) {
+// CheckConservation implements Client.CheckConservation of package client, which documents it.
+func (au Auditor) CheckConservation(ctx context.Context) (api.Check, error) {
 	end := time.Now().Add(checkBound)
-	var out Check
+	var out api.Check
 	var before *pass
 	minority := 0
 	for {
-		now, err := follow(c, func(c *Client) (*pass, error) { return c.checkPass(ctx) })
+		now, err := conn.Follow(au.View, func(v *conn.View) (*pass, error) { return Auditor{v}.checkPass(ctx) })
 		if err != nil {
-			return Check{}, err
+			return api.Check{}, err
 		}
 		if ctx.Err() != nil && before != nil {
 			return out, nil // this pass was cut short
@@ -75,28 +69,28 @@ type pass struct {
 	shards   []shardPass
 	down     int
 	minority bool // of some cluster no majority answered
-	silent   *Error
-	unfit    *Error // a server has another configuration
-	currency string // of the founding accounts
+	silent   *api.Error
+	unfit    *api.Error // a server has another configuration
+	currency string     // of the founding accounts
 }
 
 // shardPass is one cluster's part of a pass.
 type shardPass struct {
-	check ShardCheck
+	check api.ShardCheck
 	// authority is the leader of the highest term, if a majority answered; its total counts.
-	authority *ServerCheck
+	authority *api.ServerCheck
 	up        int
 	violation string
 }
 
-func (c *Client) checkPass(ctx context.Context) (*pass, error) {
-	all, err := conn.Survey[ServerCheck](ctx, c.view, wire.AdminCheck, nil)
+func (au Auditor) checkPass(ctx context.Context) (*pass, error) {
+	all, err := conn.Survey[api.ServerCheck](ctx, au.View, wire.AdminCheck, nil)
 	if err != nil {
 		return nil, err
 	}
-	p := &pass{silent: conn.Silent(all, wire.AdminCheck), currency: c.topology.Currency.String()}
+	p := &pass{silent: conn.Silent(all, wire.AdminCheck), currency: au.Topology.Currency.String()}
 	for _, cluster := range all {
-		s := shardPass{check: ShardCheck{Shard: int(cluster.Shard), Cluster: cluster.Shard.String(), Totals: []Total{}}}
+		s := shardPass{check: api.ShardCheck{Shard: int(cluster.Shard), Cluster: cluster.Shard.String(), Totals: []api.Total{}}}
 		for _, a := range cluster.Servers {
 			v := a.Value
 			v.Server, v.Shard, v.Up = int(a.Server.ID), int(cluster.Shard), a.Err == nil
@@ -111,7 +105,7 @@ func (c *Client) checkPass(ctx context.Context) (*pass, error) {
 			s.check.Servers = append(s.check.Servers, v)
 		}
 		s.inspect()
-		c.addCheckSums(&s.check)
+		au.addCheckSums(&s.check)
 		p.minority = p.minority || s.up <= len(cluster.Servers)/2
 		p.shards = append(p.shards, s)
 	}
@@ -156,7 +150,7 @@ func (s *shardPass) inspect() {
 func (s *shardPass) compareHashes() {
 	type point struct {
 		server int
-		hash   HashAt
+		hash   api.HashAt
 	}
 	seen := map[uint64]point{}
 	compared := 0
@@ -193,8 +187,8 @@ func (s *shardPass) compareHashes() {
 }
 
 // judge says what this pass and the one before prove.
-func (p *pass) judge(before *pass) Check {
-	out := Check{Shards: []ShardCheck{}, Total: "0", Expected: "0"}
+func (p *pass) judge(before *pass) api.Check {
+	out := api.Check{Shards: []api.ShardCheck{}, Total: "0", Expected: "0"}
 	all := sums{}
 	violation := ""
 	exact := before != nil && len(before.shards) == len(p.shards) && !p.minority // a split may lie between them
@@ -222,12 +216,12 @@ func (p *pass) judge(before *pass) Check {
 		}
 	}
 	if exact && wrong != nil && violation == "" {
-		violation = fmt.Sprintf("customer accounts hold %s, but the bank-owned accounts show %s", money(wrong.Customers, wrong.Currency), money(owed(wrong), wrong.Currency))
+		violation = fmt.Sprintf("customer accounts hold %s, but the bank-owned accounts show %s", Money(wrong.Customers, wrong.Currency), Money(owed(wrong), wrong.Currency))
 	}
 	switch {
 	case violation != "":
 		out.OK, out.Note = new(bool), violation
-		out.Error = &Error{Code: CodeViolation, Message: violation, Phase: wire.AdminCheck, Hint: "do not change any data directory; see \"check\" in docs/CLI.md"}
+		out.Error = &api.Error{Code: api.CodeViolation, Message: violation, Phase: wire.AdminCheck, Hint: "do not change any data directory; see \"check\" in docs/CLI.md"}
 	case exact:
 		ok := true
 		out.OK, out.Note = &ok, p.downNote()
@@ -240,17 +234,17 @@ func (p *pass) judge(before *pass) Check {
 		if !p.minority {
 			out.Note = fmt.Sprintf("cannot compare totals: %s has no leader", p.leaderless())
 		}
-		out.Error = &Error{Code: CodeUnavailable, Message: out.Note, Phase: wire.AdminCheck, Retryable: true, Hint: "check the servers: raftbank status"}
+		out.Error = &api.Error{Code: api.CodeUnavailable, Message: out.Note, Phase: wire.AdminCheck, Retryable: true, Hint: "check the servers: raftbank status"}
 	default:
 		out.Note = noteRunning
-		out.Error = &Error{Code: CodeUnavailable, Message: noteRunning, Phase: wire.AdminCheck, Retryable: true, Hint: "to get a consistent total under load: raftbank audit"}
+		out.Error = &api.Error{Code: api.CodeUnavailable, Message: noteRunning, Phase: wire.AdminCheck, Retryable: true, Hint: "to get a consistent total under load: raftbank audit"}
 	}
 	return out
 }
 
 // still reports whether the cluster is at rest: nothing is prepared, everything committed is
 // applied, and the same leader is where it was a pass ago.
-func (s *shardPass) still(before *ServerCheck) bool {
+func (s *shardPass) still(before *api.ServerCheck) bool {
 	a := s.authority
 	return before != nil && before.Server == a.Server && before.Term == a.Term && before.Applied == a.Applied &&
 		a.Prepared == 0 && a.Applied == a.Commit

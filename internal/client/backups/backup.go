@@ -1,4 +1,4 @@
-package client
+package backups
 
 import (
 	"context"
@@ -11,7 +11,10 @@ import (
 	"sync/atomic"
 	"time"
 
+	"raftbank/api"
+	"raftbank/internal/client/audit"
 	"raftbank/internal/client/conn"
+	"raftbank/internal/client/decimals"
 	"raftbank/internal/client/session"
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
@@ -32,40 +35,37 @@ const (
 	backupPause = 100 * time.Millisecond
 )
 
-// Backup copies the whole bank, as it is at one moment, into a directory, while it works. An audit proves the moment, for about one round trip. The
-// history before it is copied afterwards, from servers that do not lead, at a pace that the servers set. If the directory has earlier backups of this
-// bank, only what is new is copied. After an interruption the next call goes on.
-// Errors: ErrClosed; *Error: usage if the directory has another bank's backups, unavailable, violation if the books do not balance.
-func (c *Client) Backup(ctx context.Context, dir string, o BackupOptions) (Backup, error) {
+// Copier copies the history of a bank into a directory.
+type Copier struct{ *conn.View }
+
+// Backup implements Client.Backup of package client, which documents it.
+func (c Copier) Backup(ctx context.Context, dir string, o api.BackupOptions) (api.Backup, error) {
 	bank, err := c.bankID(ctx)
 	if err != nil {
-		return Backup{}, err
+		return api.Backup{}, err
 	}
 	if err := checkBackups(dir, bank); err != nil {
-		return Backup{}, err
+		return api.Backup{}, err
 	}
 	now := time.Now().UTC().Truncate(time.Millisecond)
-	a, err := c.Audit(ctx)
+	a, err := audit.Auditor{View: c.View}.Audit(ctx)
 	switch {
 	case err != nil:
-		return Backup{}, err
+		return api.Backup{}, err
 	case a.Error != nil:
-		return Backup{}, a.Error
+		return api.Backup{}, a.Error
 	}
-	p := backup.Point{Raftbank: o.Version, Bank: bank, Open: c.view.Options.Claims == nil, Time: now, Cut: a.Epoch}
+	p := backup.Point{Raftbank: o.Version, Bank: bank, Open: c.Options.Claims == nil, Time: now, Cut: a.Epoch}
 	var topology shard.Topology
-	if err := c.following(func(c *Client) (err error) {
-		p.Decimals, topology, err = c.decimalsForBackup(ctx) // after the cut, so that it has every currency before it
-		return err
-	}); err != nil {
-		return Backup{}, err
+	if p.Decimals, topology, err = decimals.ForBackup(ctx, c.View); err != nil { // after the cut, so that it has every currency before it
+		return api.Backup{}, err
 	}
 	// Each split since the cut has added one cluster that the audit does not have.
 	p.Configuration = config.Format(topology.At(topology.Version() - shard.Version(len(topology.Clusters)-len(a.Shards))))
-	slices.SortFunc(a.Shards, func(x, y ShardAudit) int { return x.Shard - y.Shard })
+	slices.SortFunc(a.Shards, func(x, y api.ShardAudit) int { return x.Shard - y.Shard })
 	for _, s := range a.Shards {
 		if s.CutRows == 0 {
-			return Backup{}, &Error{Code: CodeUsage, Phase: phaseBackup, Shard: s.Shard, Message: fmt.Sprintf("server %d of %s runs a version that does not support backups", s.Server, s.Cluster),
+			return api.Backup{}, &api.Error{Code: api.CodeUsage, Phase: phaseBackup, Shard: s.Shard, Message: fmt.Sprintf("server %d of %s runs a version that does not support backups", s.Server, s.Cluster),
 				Hint: "upgrade every server first: raftbank upgrade"}
 		}
 		p.Shards = append(p.Shards, backup.Shard{
@@ -73,25 +73,25 @@ func (c *Client) Backup(ctx context.Context, dir string, o BackupOptions) (Backu
 			Parent: int(topology.Cluster(shard.ID(s.Shard)).Parent), Inherited: s.InheritedRows,
 		})
 	}
-	out := Backup{Dir: dir, Point: p.Name(), Time: now, Bank: bank, Cut: a.Epoch, Rows: p.Rows(), Totals: a.Totals}
+	out := api.Backup{Dir: dir, Point: p.Name(), Time: now, Bank: bank, Cut: a.Epoch, Rows: p.Rows(), Totals: a.Totals}
 	if out.New, out.Bytes, err = c.copyRows(ctx, dir, &p, a.Shards, o.Progress); err != nil {
 		return out, err
 	}
 	if err := backup.Add(dir, p); err != nil {
 		return out, diskError(err)
 	}
-	lack, err := c.view.ChangeAll(ctx, ledger.Backup{Cut: a.Epoch, TimeNs: now.UnixNano()}.Change())
+	lack, err := c.ChangeAll(ctx, ledger.Backup{Cut: a.Epoch, TimeNs: now.UnixNano()}.Change())
 	out.Noted = err == nil && len(lack) == 0 // the backup is as good without
 	return out, nil
 }
 
 // bankID asks any server for the bank's id.
-func (c *Client) bankID(ctx context.Context) (string, error) {
+func (c Copier) bankID(ctx context.Context) (string, error) {
 	ctx, cancel := context.WithTimeout(ctx, backupPatience)
 	defer cancel()
 	var last error
-	for _, s := range c.latest().topology.Servers() {
-		hello, err := c.view.Options.Hello(ctx, s.Addr)
+	for _, s := range c.Latest().Topology.Servers() {
+		hello, err := c.Options.Hello(ctx, s.Addr)
 		if err != nil {
 			last = err
 			continue
@@ -101,7 +101,7 @@ func (c *Client) bankID(ctx context.Context) (string, error) {
 	if refused := conn.TurnedAway(last); refused != nil {
 		return "", conn.Unauthorised(refused.Error(), phaseBackup)
 	}
-	return "", &Error{Code: CodeUnavailable, Phase: phaseBackup, Message: fmt.Sprintf("no server answers: %v", last), Retryable: true}
+	return "", &api.Error{Code: api.CodeUnavailable, Phase: phaseBackup, Message: fmt.Sprintf("no server answers: %v", last), Retryable: true}
 }
 
 // checkBackups says whether a directory can take a backup of a bank.
@@ -117,18 +117,18 @@ func checkBackups(dir, bank string) error {
 		return diskError(err)
 	}
 	if last := points[len(points)-1]; last.Bank != bank {
-		return &Error{Code: CodeUsage, Phase: phaseBackup, Message: fmt.Sprintf("%s contains backups of bank %s, but this is bank %s", dir, last.Bank, bank),
+		return &api.Error{Code: api.CodeUsage, Phase: phaseBackup, Message: fmt.Sprintf("%s contains backups of bank %s, but this is bank %s", dir, last.Bank, bank),
 			Hint: "use a different directory; a restored bank has a new id"}
 	}
 	return nil
 }
 
-func diskError(err error) *Error {
-	return &Error{Code: CodeInternal, Phase: phaseBackup, Message: err.Error(), Hint: "fix the problem and run the command again; it resumes where it stopped"}
+func diskError(err error) *api.Error {
+	return &api.Error{Code: api.CodeInternal, Phase: phaseBackup, Message: err.Error(), Hint: "fix the problem and run the command again; it resumes where it stopped"}
 }
 
 // copyRows copies what a directory lacks of a point, all clusters at once.
-func (c *Client) copyRows(ctx context.Context, dir string, p *backup.Point, shards []ShardAudit, progress func(done, of uint64)) (rows uint64, bytes int64, err error) {
+func (c Copier) copyRows(ctx context.Context, dir string, p *backup.Point, shards []api.ShardAudit, progress func(done, of uint64)) (rows uint64, bytes int64, err error) {
 	copies, lacking := make([]rowCopy, len(p.Shards)), uint64(0)
 	var done atomic.Uint64
 	for i := range copies {
@@ -137,7 +137,7 @@ func (c *Client) copyRows(ctx context.Context, dir string, p *backup.Point, shar
 			return 0, 0, diskError(err)
 		}
 		copies[i] = rowCopy{c: c, dir: dir, bank: p.Bank, shard: &p.Shards[i], have: have, done: &done}
-		copies[i].order(c.latest().topology.Cluster(shard.ID(p.Shards[i].Shard)), shards[i].Server)
+		copies[i].order(c.Latest().Topology.Cluster(shard.ID(p.Shards[i].Shard)), shards[i].Server)
 		lacking += p.Shards[i].Rows - min(p.Shards[i].Rows, have)
 	}
 	ctx, cancel := context.WithCancelCause(ctx)
@@ -172,7 +172,7 @@ func (c *Client) copyRows(ctx context.Context, dir string, p *backup.Point, shar
 
 // rowCopy copies the rows of one cluster.
 type rowCopy struct {
-	c         *Client
+	c         Copier
 	dir, bank string
 	shard     *backup.Shard
 	servers   []shard.ServerID // in the order in which they are asked: the leader comes last
@@ -231,13 +231,13 @@ func (r *rowCopy) continues(ctx context.Context) error {
 			}
 		}
 		if !slices.Equal(raw, was) {
-			return &Error{Code: CodeRefused, Phase: phaseBackup, Shard: r.shard.Shard,
+			return &api.Error{Code: api.CodeRefused, Phase: phaseBackup, Shard: r.shard.Shard,
 				Message: fmt.Sprintf("row %d of C%d differs between the backup in %s and the bank: one of them has lost data", last, r.shard.Shard, r.dir),
 				Hint:    "keep that directory unchanged, and back up to a different one"}
 		}
 		return nil
 	})
-	var e *Error
+	var e *api.Error
 	if err != nil && !errors.As(err, &e) {
 		return diskError(err)
 	}
@@ -250,8 +250,8 @@ func (r *rowCopy) ask(ctx context.Context, first, n uint64) ([]byte, error) {
 	for began := time.Now(); time.Since(began) < backupPatience; {
 		for i, s := range r.servers {
 			q := &wire.QueryRequest{Kind: wire.QueryRows, Cursor: strconv.FormatUint(first, 10), Limit: uint32(n)}
-			res, err := follow(r.c, func(c *Client) (*session.Result, error) { // a split changes no row
-				return c.view.Ask(ctx, session.Call{Shard: shard.ID(r.shard.Shard), Server: s, Ticks: conn.SurveyTicks, Build: func(h wire.Header) wire.Message {
+			res, err := conn.Follow(r.c.View, func(v *conn.View) (*session.Result, error) { // a split changes no row
+				return v.Ask(ctx, session.Call{Shard: shard.ID(r.shard.Shard), Server: s, Ticks: conn.SurveyTicks, Build: func(h wire.Header) wire.Message {
 					m := *q
 					m.Header = h
 					return &m
@@ -260,7 +260,7 @@ func (r *rowCopy) ask(ctx context.Context, first, n uint64) ([]byte, error) {
 			switch {
 			case ctx.Err() != nil:
 				return nil, ctx.Err()
-			case errors.Is(err, ErrClosed) || conn.UsageOf(err) != nil:
+			case errors.Is(err, conn.ErrClosed) || conn.UsageOf(err) != nil:
 				return nil, err
 			case err != nil:
 				last = err
@@ -279,7 +279,7 @@ func (r *rowCopy) ask(ctx context.Context, first, n uint64) ([]byte, error) {
 		case <-time.After(backupPause):
 		}
 	}
-	return nil, &Error{Code: CodeUnavailable, Phase: phaseBackup, Shard: r.shard.Shard, Retryable: true,
+	return nil, &api.Error{Code: api.CodeUnavailable, Phase: phaseBackup, Shard: r.shard.Shard, Retryable: true,
 		Message: fmt.Sprintf("no server of C%d returned its history within %v: %v", r.shard.Shard, backupPatience, last),
 		Hint:    "run the command again; it resumes where it stopped"}
 }

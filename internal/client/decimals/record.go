@@ -1,4 +1,4 @@
-package client
+package decimals
 
 import (
 	"context"
@@ -8,9 +8,10 @@ import (
 	"slices"
 	"strings"
 
+	"raftbank/api"
 	"raftbank/internal/client/conn"
 	"raftbank/internal/client/session"
-	"raftbank/internal/core/api"
+	coreapi "raftbank/internal/core/api"
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/wire"
@@ -20,28 +21,28 @@ import (
 // opened, and an existing bank's whole table at the end of its upgrade. The first cluster is always
 // written first, so that it decides between clients that disagree.
 
-// currenciesOf checks the currencies of accounts that are to be opened, and returns the entries
+// Prepare checks the currencies of accounts that are to be opened, and returns the entries
 // that their clusters must have first. There are none while the bank keeps no table.
-func (c *Client) currenciesOf(ctx context.Context, openings []Opening) (map[Currency]int, error) {
-	entries, seen := map[Currency]int{}, map[Currency]bool{}
-	for _, o := range openings {
-		if seen[o.Currency] {
+func (tab Table) Prepare(ctx context.Context, codes []api.Currency) (map[api.Currency]int, error) {
+	entries, seen := map[api.Currency]int{}, map[api.Currency]bool{}
+	for _, code := range codes {
+		if seen[code] {
 			continue
 		}
-		seen[o.Currency] = true
-		if _, err := ParseCurrency(string(o.Currency)); err != nil {
+		seen[code] = true
+		if _, err := api.ParseCurrency(string(code)); err != nil {
 			return nil, err
 		}
-		digits, confirmed, err := c.decimalPlaces(ctx, o.Currency)
+		digits, confirmed, err := tab.decimalPlaces(ctx, code)
 		switch {
 		case !confirmed:
-			err = c.checkCurrency(o.Currency)
-		case errors.Is(err, ErrRefused):
-			err = unknownCurrency(CodeUsage, o.Currency)
+			err = tab.Check(code)
+		case errors.Is(err, conn.ErrRefused):
+			err = unknownCurrency(api.CodeUsage, code)
 		case err == nil:
-			entries[o.Currency] = digits
-			if _, recorded := c.decimals.lookUp(o.Currency); !recorded {
-				err = c.recordCurrency(ctx, currencyAt{o.Currency, c.topology.Clusters[0].Shard}, digits)
+			entries[code] = digits
+			if _, recorded := tab.Cache.lookUp(code); !recorded {
+				err = tab.recordCurrency(ctx, currencyAt{code, tab.Topology.Clusters[0].Shard}, digits)
 			}
 		}
 		if err != nil {
@@ -51,10 +52,10 @@ func (c *Client) currenciesOf(ctx context.Context, openings []Opening) (map[Curr
 	return entries, nil
 }
 
-// recordCurrencies makes sure that a cluster has the entries of currenciesOf.
-func (c *Client) recordCurrencies(ctx context.Context, s shard.ID, entries map[Currency]int) error {
+// Record makes sure that a cluster has the entries of Prepare.
+func (tab Table) Record(ctx context.Context, s shard.ID, entries map[api.Currency]int) error {
 	for code, digits := range entries {
-		if err := c.recordCurrency(ctx, currencyAt{code, s}, digits); err != nil {
+		if err := tab.recordCurrency(ctx, currencyAt{code, s}, digits); err != nil {
 			return err
 		}
 	}
@@ -62,11 +63,11 @@ func (c *Client) recordCurrencies(ctx context.Context, s shard.ID, entries map[C
 }
 
 // recordCurrency makes sure that a cluster has a currency's entry.
-func (c *Client) recordCurrency(ctx context.Context, at currencyAt, digits int) error {
-	if c.decimals.isStored(at) {
+func (tab Table) recordCurrency(ctx context.Context, at currencyAt, digits int) error {
+	if tab.Cache.isStored(at) {
 		return nil
 	}
-	res, err := c.view.Change(ctx, session.Call{Shard: at.cluster}, ledger.AddDecimals(shard.Decimals{Currency: shard.CurrencyOf(at.code), Digits: uint8(digits)}))
+	res, err := tab.Change(ctx, session.Call{Shard: at.cluster}, ledger.AddDecimals(shard.Decimals{Currency: shard.CurrencyOf(at.code), Digits: uint8(digits)}))
 	switch {
 	case err != nil:
 		return err
@@ -76,21 +77,21 @@ func (c *Client) recordCurrency(ctx context.Context, at currencyAt, digits int) 
 	case res.Reason == ledger.ReasonFull:
 		return conn.RefusedChange(res, "cannot add the currency %s: a bank can have at most %d", at.code, ledger.MaxCurrencies)
 	case res.Code == ledger.ResultChanged:
-		c.decimals.noteStored(at.cluster, map[string]int{string(at.code): digits})
+		tab.Cache.noteStored(at.cluster, map[string]int{string(at.code): digits})
 	}
 	return nil // a cluster without a table gets the first cluster's from `upgrade finish`
 }
 
 // serverDecimals asks every server for its tables and for the currencies in use.
-func (c *Client) serverDecimals(ctx context.Context) (map[int]*api.Decimals, error) {
-	servers := c.topology.Servers()
-	answers, errs := conn.Gather(ctx, servers, func(ctx context.Context, s shard.Server) (api.Decimals, error) {
-		_, cluster, _ := c.topology.Server(s.ID)
-		return conn.AskFor[api.Decimals](ctx, c.view, session.Call{Shard: cluster.Shard, Server: s.ID, Build: func(h wire.Header) wire.Message {
+func (tab Table) serverDecimals(ctx context.Context) (map[int]*coreapi.Decimals, error) {
+	servers := tab.Topology.Servers()
+	answers, errs := conn.Gather(ctx, servers, func(ctx context.Context, s shard.Server) (coreapi.Decimals, error) {
+		_, cluster, _ := tab.Topology.Server(s.ID)
+		return conn.AskFor[coreapi.Decimals](ctx, tab.View, session.Call{Shard: cluster.Shard, Server: s.ID, Build: func(h wire.Header) wire.Message {
 			return &wire.QueryRequest{Header: h, Kind: wire.QueryDecimals, Limit: 1}
 		}}, "upgrade")
 	})
-	byServer := map[int]*api.Decimals{}
+	byServer := map[int]*coreapi.Decimals{}
 	for i, s := range servers {
 		if errs[i] != nil {
 			return nil, errs[i]
@@ -100,14 +101,14 @@ func (c *Client) serverDecimals(ctx context.Context) (map[int]*api.Decimals, err
 	return byServer, nil
 }
 
-// tableToConfirm returns the table that an upgrade records. chosen is the operator's decision for
+// ToConfirm returns the table that an upgrade records. chosen is the operator's decision for
 // some currencies. Error: usage, with every currency that needs a decision.
-func (c *Client) tableToConfirm(ctx context.Context, chosen map[string]int) (map[string]int, error) {
-	servers, err := c.serverDecimals(ctx)
+func (tab Table) ToConfirm(ctx context.Context, chosen map[string]int) (map[string]int, error) {
+	servers, err := tab.serverDecimals(ctx)
 	if err != nil {
 		return nil, err
 	}
-	table, codes := map[string]int{}, slices.Collect(maps.Keys(c.decimals.own))
+	table, codes := map[string]int{}, slices.Collect(maps.Keys(tab.Cache.own))
 	resumed := false // an earlier call has decided
 	for _, s := range servers {
 		maps.Copy(table, s.Recorded)
@@ -116,7 +117,7 @@ func (c *Client) tableToConfirm(ctx context.Context, chosen map[string]int) (map
 	}
 	for _, code := range slices.Sorted(maps.Keys(chosen)) {
 		if digits, recorded := table[code]; recorded && digits != chosen[code] {
-			return nil, &Error{Code: CodeUsage, Phase: "upgrade", Hint: finishUpgrade,
+			return nil, &api.Error{Code: api.CodeUsage, Phase: "upgrade", Hint: conn.FinishUpgrade,
 				Message: fmt.Sprintf("%s is already recorded with %d decimal places, which cannot be changed to %d", code, digits, chosen[code])}
 		}
 		table[code] = chosen[code]
@@ -129,16 +130,16 @@ func (c *Client) tableToConfirm(ctx context.Context, chosen map[string]int) (map
 		if _, ok := table[code]; ok {
 			continue
 		}
-		if digits, problem := c.agreedDigits(Currency(code), servers); problem == "" {
+		if digits, problem := tab.agreedDigits(api.Currency(code), servers); problem == "" {
 			table[code] = digits
 		} else {
 			problems, flags = append(problems, problem), append(flags, code+"=N")
 		}
 	}
 	if len(problems) > 0 {
-		return nil, &Error{Code: CodeUsage, Phase: "upgrade",
+		return nil, &api.Error{Code: api.CodeUsage, Phase: "upgrade",
 			Message: "the upgrade records each currency's decimal places permanently, and needs your decision: " + strings.Join(problems, "; ") + ". Nothing was changed",
-			Hint:    fmt.Sprintf("give the numbers that the bank's amounts were entered with: %s --decimals %s", finishUpgrade, strings.Join(flags, ","))}
+			Hint:    fmt.Sprintf("give the numbers that the bank's amounts were entered with: %s --decimals %s", conn.FinishUpgrade, strings.Join(flags, ","))}
 	}
 	return table, nil
 }
@@ -146,8 +147,8 @@ func (c *Client) tableToConfirm(ctx context.Context, chosen map[string]int) (map
 // agreedDigits returns the decimal places that all configurations give a currency, or else says how
 // they differ. A client without a table has no opinion, and neither has a table that omits a custom
 // currency.
-func (c *Client) agreedDigits(code Currency, servers map[int]*api.Decimals) (digits int, problem string) {
-	founding := shard.CurrencyOf(code) == c.topology.Currency
+func (tab Table) agreedDigits(code api.Currency, servers map[int]*coreapi.Decimals) (digits int, problem string) {
+	founding := shard.CurrencyOf(code) == tab.Topology.Currency
 	byDigits := map[int][]int{}
 	for _, id := range slices.Sorted(maps.Keys(servers)) {
 		if n, ok := digitsIn(servers[id].Configured, code); ok || founding {
@@ -158,8 +159,8 @@ func (c *Client) agreedDigits(code Currency, servers map[int]*api.Decimals) (dig
 	for _, digits = range slices.Sorted(maps.Keys(byDigits)) {
 		opinions = append(opinions, fmt.Sprintf("%d on %s", digits, shard.ServerNames(byDigits[digits])))
 	}
-	own, ok := digitsIn(shard.DigitsByCode(c.topology.AllDecimals()), code)
-	if ok && len(c.decimals.own) > 0 && byDigits[own] == nil {
+	own, ok := digitsIn(shard.DigitsByCode(tab.Topology.AllDecimals()), code)
+	if ok && len(tab.Cache.own) > 0 && byDigits[own] == nil {
 		digits, opinions = own, append(opinions, fmt.Sprintf("%d in this command's configuration", own))
 	}
 	switch len(opinions) {
@@ -171,17 +172,17 @@ func (c *Client) agreedDigits(code Currency, servers map[int]*api.Decimals) (dig
 	return 0, fmt.Sprintf("%s has %s", code, strings.Join(opinions, ", but "))
 }
 
-// confirmDecimals gives every cluster a table, the first cluster first.
-func (c *Client) confirmDecimals(ctx context.Context, table map[string]int) error {
+// Confirm gives every cluster a table, the first cluster first.
+func (tab Table) Confirm(ctx context.Context, table map[string]int) error {
 	entries, err := shard.ParseDigits(table)
 	if err != nil {
-		return &Error{Code: CodeInternal, Phase: "upgrade", Message: err.Error()}
+		return &api.Error{Code: api.CodeInternal, Phase: "upgrade", Message: err.Error()}
 	}
-	for i := range c.topology.Clusters {
-		s := c.topology.Clusters[i].Shard
-		results, err := c.view.Changes(ctx, session.Call{Shard: s}, ledger.ConfirmDecimals(entries))
-		if e := (*Error)(nil); errors.As(err, &e) && e.Retryable {
-			return &Error{Code: e.Code, Cause: e.Cause, Phase: "upgrade", Retryable: true, Hint: finishUpgrade,
+	for i := range tab.Topology.Clusters {
+		s := tab.Topology.Clusters[i].Shard
+		results, err := tab.Changes(ctx, session.Call{Shard: s}, ledger.ConfirmDecimals(entries))
+		if e := (*api.Error)(nil); errors.As(err, &e) && e.Retryable {
+			return &api.Error{Code: e.Code, Cause: e.Cause, Phase: "upgrade", Retryable: true, Hint: conn.FinishUpgrade,
 				Message: fmt.Sprintf("the upgrade is not finished, because the decimal places have not reached %s: %s", s, e.Message)}
 		}
 		if err != nil {
@@ -190,7 +191,7 @@ func (c *Client) confirmDecimals(ctx context.Context, table map[string]int) erro
 		for j := range results {
 			if results[j].Code != ledger.ResultChanged {
 				e := conn.RefusedChange(&results[j], "%s refused the table of decimal places: it has recorded a different one in the meantime", s)
-				e.Hint = finishUpgrade
+				e.Hint = conn.FinishUpgrade
 				return e
 			}
 		}
@@ -198,12 +199,14 @@ func (c *Client) confirmDecimals(ctx context.Context, table map[string]int) erro
 	return nil
 }
 
-// decimalsForBackup returns the bank's recorded table, or nil if it keeps none yet, and the
+// ForBackup returns the bank's recorded table, or nil if it keeps none yet, and the
 // configuration with [decimals] corrected by that table.
-func (c *Client) decimalsForBackup(ctx context.Context) (recorded map[string]int, t shard.Topology, err error) {
-	t = *c.topology
-	a := c.askClusterDecimals(ctx, t.Clusters[0].Shard, true)
-	if errors.Is(a.err, ErrRefused) || a.err == nil && !a.Confirmed {
+func ForBackup(ctx context.Context, view *conn.View) (recorded map[string]int, t shard.Topology, err error) {
+	a, _ := conn.Follow(view, func(v *conn.View) (decimalsAnswer, error) {
+		t = *v.Topology
+		return askCluster(ctx, v, t.Clusters[0].Shard, true), nil
+	})
+	if errors.Is(a.err, conn.ErrRefused) || a.err == nil && !a.Confirmed {
 		return nil, t, nil
 	}
 	if a.err != nil {
@@ -212,10 +215,23 @@ func (c *Client) decimalsForBackup(ctx context.Context) (recorded map[string]int
 	listed := shard.DigitsByCode(t.Decimals)
 	implied := shard.DigitsByCode(t.AllDecimals())
 	for code, digits := range a.Recorded {
-		if n, known := digitsIn(implied, Currency(code)); n != digits || !known && code != t.Currency.String() {
+		if n, known := digitsIn(implied, api.Currency(code)); n != digits || !known && code != t.Currency.String() {
 			listed[code] = digits
 		}
 	}
 	t.Decimals, err = shard.ParseDigits(listed)
 	return a.Recorded, t, err
+}
+
+// Check refuses what is no currency for a new account, since an account keeps its currency for ever: EURO, or none where the bank has one.
+func (tab Table) Check(code api.Currency) error {
+	if _, err := api.ParseCurrency(string(code)); err != nil {
+		return err
+	}
+	_, standard := code.Digits()
+	own := slices.ContainsFunc(tab.Topology.Decimals, func(d shard.Decimals) bool { return d.Currency == shard.CurrencyOf(code) })
+	if standard || own || shard.CurrencyOf(code) == tab.Topology.Currency {
+		return nil
+	}
+	return unknownCurrency(api.CodeUsage, code)
 }

@@ -1,0 +1,91 @@
+package client
+
+import (
+	"context"
+	"time"
+
+	"raftbank/internal/client/admin"
+	"raftbank/internal/client/backups"
+)
+
+// The methods of this file back the bank up, and change its servers, format level and tokens.
+
+func (c *Client) operator() admin.Operator { return admin.Operator{View: c.view, Decimals: c.decimals} }
+
+// Backup copies the whole bank, as it is at one moment, into a directory, while it works. An audit proves the moment, for about one round trip. The
+// history before it is copied afterwards, from servers that do not lead, at a pace that the servers set. If the directory has earlier backups of this
+// bank, only what is new is copied. After an interruption the next call goes on.
+// Errors: ErrClosed; *Error: usage if the directory has another bank's backups, unavailable, violation if the books do not balance.
+func (c *Client) Backup(ctx context.Context, dir string, o BackupOptions) (Backup, error) {
+	return backups.Copier{View: c.view}.Backup(ctx, dir, o)
+}
+
+// Grow adds a cluster while payments continue: the new servers copy the parent's data, and then take
+// over half of its accounts. It returns when they serve them and every cluster knows that. The new
+// servers may be started before or during the call. progress, which may be nil, is called whenever
+// the state has changed. The accounts move only after the parent's leader has connected to every new
+// server at its address.
+//
+// Grow first makes the checks of CheckGrow. Once the split is planned, Grow waits for unavailable
+// servers until ctx ends, and the bank may finish the split even after that. Calling Grow again is
+// always safe: it continues the split, or reports AlreadyDone. A split cannot be undone.
+// Errors: those of CheckGrow; ErrRefused if the split was cancelled; ErrUnavailable if ctx ends.
+func (c *Client) Grow(ctx context.Context, s Split, progress func(Growth)) (Growth, error) {
+	return c.operator().Grow(ctx, s, progress)
+}
+
+// CheckGrow reports whether Grow would accept a split, how far that split is, and whether old
+// clients are connected. It changes nothing.
+// Errors: ErrClosed; *Error: usage if the split does not fit the bank; ErrRefused if another split
+// is under way or an upgrade is not finished; ErrUnavailable if a cluster has no majority.
+func (c *Client) CheckGrow(ctx context.Context, s Split) (Growth, error) {
+	return c.operator().CheckGrow(ctx, s)
+}
+
+// CancelGrow cancels the split that is under way. The stage is GrowCancelled, or GrowNotStarted if
+// there was none. It needs only the first cluster and the parent, and is safe to repeat.
+// Errors: ErrClosed; ErrRefused if the accounts have already moved; ErrUnavailable: call it again.
+func (c *Client) CancelGrow(ctx context.Context) (Growth, error) {
+	return c.operator().CancelGrow(ctx)
+}
+
+// Replace takes the next step of replacing a server that has lost its directory, and says how far that is: its old
+// incarnation is removed from its cluster, the process that was started with an empty directory is
+// added as a learner, gets a checkpoint and the log, and is made a voter once it has caught up. Call it until the phase is
+// ReplacePromoted, with one number as Attempt, drawn at random: done is said only of a server that has taken part since
+// the first call. All steps are on record in the cluster, so that anybody can go on at any time. Force replaces a server
+// that is alive.
+// Errors: ErrClosed, *Error: the cluster refuses, or has no leader at present (retryable).
+func (c *Client) Replace(ctx context.Context, q ReplaceRequest) (ReplaceReply, error) {
+	return c.operator().Replace(ctx, q)
+}
+
+// Upgrade asks every server which version it runs. Errors: ErrClosed.
+func (c *Client) Upgrade(ctx context.Context) (Upgrade, error) {
+	s, err := c.Status(ctx)
+	return s.Upgrade(), err
+}
+
+// FinishUpgrade lets every cluster use what a new version has brought. Every server must answer, and run the new version. From then on no older one can read the
+// bank's logs. Once more changes nothing; after an interruption it goes on.
+//
+// The upgrade from 0.2.0 also records the decimal places of the bank's currencies. If the configurations
+// disagree about them, nothing is changed and the usage error lists them: decide with FinishUpgradeWith.
+// The upgrade to format level 3 permanently records the list bank_accounts, which must be the same
+// for this client and every server.
+// Errors: ErrClosed, *Error: it names the servers that are old or silent, or the clusters that cannot be told yet.
+func (c *Client) FinishUpgrade(ctx context.Context) (Upgrade, error) {
+	return c.FinishUpgradeWith(ctx, UpgradeOptions{})
+}
+
+// FinishUpgradeWith is FinishUpgrade with options.
+func (c *Client) FinishUpgradeWith(ctx context.Context, o UpgradeOptions) (Upgrade, error) {
+	return c.operator().FinishUpgradeWith(ctx, o)
+}
+
+// RevokeToken ends a token before its time, by its id. Every cluster keeps the order in its log, and refuses the token from then on.
+// A program that serves others in front of the bank does within 10 s. until is the token's end. Once more changes nothing.
+// Errors: ErrClosed, *Error: one that can be retried names the clusters that do not know of it yet.
+func (c *Client) RevokeToken(ctx context.Context, id string, until time.Time) error {
+	return c.operator().RevokeToken(ctx, id, until)
+}

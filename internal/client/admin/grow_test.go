@@ -1,0 +1,23 @@
+package admin
+
+import (
+	"strings"
+	"testing"
+
+	"raftbank/internal/core/shard"
+)
+
+func TestLoopbackInABankOnSeveralMachines(t *testing.T) {
+	bank := shard.DefaultTopology()
+	for _, c := range bank.Clusters {
+		for i, s := range c.Servers {
+			c.Servers[i].Addr = "m" + s.ID.String() + ".example:9000"
+		}
+	}
+	for addr, refused := range map[string]bool{"127.0.0.2:1": true, "LocalHost:1": true, "[::1]:1": true, "0.0.0.0:1": true, "d.example:1": false} {
+		err := checkNewServers(bank, shard.Split{Parent: 1, Child: 4, Servers: []shard.Server{{ID: 10, Addr: addr}}})
+		if (err != nil) != refused || refused && !strings.Contains(err.Error(), "cannot reach") {
+			t.Errorf("%s: %v", addr, err)
+		}
+	}
+}

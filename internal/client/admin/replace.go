@@ -1,0 +1,57 @@
+package admin
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+
+	"raftbank/api"
+	"raftbank/internal/client/conn"
+	"raftbank/internal/core/wire"
+)
+
+// Replace implements Client.Replace of package client, which documents it.
+func (op Operator) Replace(ctx context.Context, q api.ReplaceRequest) (api.ReplaceReply, error) {
+	cluster, err := op.FindServer(ctx, q.Server)
+	if err != nil {
+		return api.ReplaceReply{}, &api.Error{Code: api.CodeUsage, Phase: wire.AdminReplace, Message: op.notAMember(ctx, q.Server)}
+	}
+	var last error
+	unusable := 0 // servers that have another configuration, or refuse the token
+	for i := range cluster.Servers {
+		reply, err := conn.AskServer[api.ReplaceReply](ctx, op.View, cluster.Servers[i].ID, wire.AdminReplace, q)
+		switch {
+		case errors.Is(err, conn.ErrClosed) || ctx.Err() != nil:
+			return reply, err
+		case err == nil && reply.Phase != "":
+			return reply, nil
+		case err != nil:
+			var e *api.Error
+			if errors.As(err, &e) && !e.Retryable && e.Code == api.CodeRefused {
+				return reply, err
+			}
+			if last = err; e != nil && conn.Unfit(e) {
+				unusable++
+			}
+		}
+	}
+	if unusable == len(cluster.Servers) {
+		return api.ReplaceReply{}, last
+	}
+	message := fmt.Sprintf("%s currently has no leader", cluster.Shard)
+	if last != nil {
+		message += ": " + last.Error()
+	}
+	return api.ReplaceReply{}, &api.Error{Code: api.CodeUnavailable, Phase: wire.AdminReplace, Message: message, Retryable: true}
+}
+
+// notAMember explains why a server that no cluster has cannot be replaced.
+func (op Operator) notAMember(ctx context.Context, server int) string {
+	status, _ := op.status(ctx) // silent servers report no split
+	if s := status.Split; s != nil && slices.ContainsFunc(s.Learners, func(l api.LearnerStatus) bool { return l.Server == server }) {
+		return fmt.Sprintf("server %d needs no replacement, because its split has not happened yet: "+
+			"start it again, with an empty data directory if it has lost its own", server)
+	}
+	return fmt.Sprintf("the configuration has no server %d", server)
+}

@@ -1,0 +1,98 @@
+package audit
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"math/big"
+	"time"
+
+	"raftbank/api"
+	"raftbank/internal/client/conn"
+	"raftbank/internal/client/session"
+	"raftbank/internal/core/wire"
+)
+
+// Phase names an audit in errors.
+const Phase = "audit"
+
+// Auditor adds up the books of a bank.
+type Auditor struct{ *conn.View }
+
+// Audit implements Client.Audit of package client, which documents it.
+func (au Auditor) Audit(ctx context.Context) (api.Audit, error) {
+	start := time.Now()
+	r, err := au.Do(ctx, &conn.Call{Asks: &wire.AuditRequest{}, Begin: func(e *session.Engine) session.OpID { return e.Audit() }})
+	if err != nil {
+		return api.Audit{}, err
+	}
+	var out api.Audit
+	if r.Audit != nil {
+		au.DropIfBehind() // inside follow, the cut must be of the view's shards
+		out = Auditor{&conn.View{Topology: au.Latest().Topology.At(r.Audit.Version)}}.judgeAudit(r.Audit)
+	} else {
+		out = api.Audit{Error: au.noCut(ctx, r)}
+	}
+	if out.Totals == nil {
+		out.Totals = []api.Total{}
+	}
+	if out.Shards == nil {
+		out.Shards = []api.ShardAudit{}
+	}
+	out.DurationUs = time.Since(start).Microseconds()
+	return out, nil
+}
+
+// noCut says why an audit came to nothing, and what to do.
+func (au Auditor) noCut(ctx context.Context, r *session.Result) *api.Error {
+	e := au.Unavailable(r, Phase)
+	what := "the audit could not take a consistent snapshot: "
+	if ctx.Err() != nil {
+		what = "the audit was cancelled or timed out: "
+	}
+	e.Message = what + e.Message
+	if e.Hint == "" {
+		e.Hint = "check the servers: raftbank status"
+	}
+	return e
+}
+
+// judgeAudit adds up the clusters' parts.
+func (au Auditor) judgeAudit(a *session.Audit) api.Audit {
+	out := api.Audit{Epoch: a.Number, Retries: a.Retries}
+	all := sums{}
+	for _, body := range a.Parts {
+		var s api.ShardAudit
+		err := json.Unmarshal(body, &s)
+		if err == nil {
+			err = all.add(s.Totals)
+		}
+		if err != nil {
+			out.Error = &api.Error{Code: api.CodeInternal, Phase: Phase, Shard: s.Shard, Message: fmt.Sprintf("cannot read a cluster's audit result: %v", err)}
+			return out
+		}
+		au.addAuditSums(&s)
+		out.Shards = append(out.Shards, s)
+		out.Accounts += s.Accounts
+		out.Unfinished += s.Unfinished
+	}
+	totals, wrong := all.totals()
+	ok := wrong == nil
+	out.OK, out.Totals = &ok, totals
+	for i := range totals {
+		if t := &totals[i]; t.Currency == au.Topology.Currency.String() {
+			out.Total, out.Expected, out.InFlight = t.Customers, owed(t), inFlight(t).String()
+			posted, _ := new(big.Int).SetString(t.Customers, 10)
+			out.Posted = posted.Sub(posted, inFlight(t)).String()
+		}
+	}
+	if !ok {
+		out.Error = &api.Error{
+			Code: api.CodeViolation, Phase: Phase,
+			Hint: "do not change any data directory; compare the replicas: raftbank check conservation",
+			Message: fmt.Sprintf("at cut %d customer accounts hold %s, but the bank-owned accounts show %s",
+				a.Number, Money(wrong.Customers, wrong.Currency), Money(owed(wrong), wrong.Currency)),
+		}
+	}
+	return out
+}

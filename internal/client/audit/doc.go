@@ -1,0 +1,6 @@
+// Package audit checks that the bank's money adds up: at one cut through all clusters' logs while
+// transfers run, or on all replicas of a bank at rest. It reports a violation only if it has proved one.
+// Package session takes the cut, and package pastaudit has the audit of a past time.
+//
+// Read first: Audit in audit.go, CheckConservation in check.go.
+package audit

@@ -1,0 +1,38 @@
+package backups
+
+import (
+	"context"
+	"errors"
+	"io"
+	"log/slog"
+	"testing"
+	"time"
+
+	"raftbank/api"
+	"raftbank/internal/client/clienthook"
+	"raftbank/internal/client/conn"
+	"raftbank/internal/core/shard"
+	"raftbank/internal/core/wire"
+	"raftbank/internal/storage/backup"
+)
+
+// TestInterruptedBackup ends a backup when one cluster is not copied, and another one is: that is no backup.
+func TestInterruptedBackup(t *testing.T) {
+	view, err := conn.Open(t.Context(), "", conn.Options{
+		Deadline: time.Second, Logger: slog.New(slog.DiscardHandler), Hook: clienthook.Hook{Topology: shard.DefaultTopology()},
+		Dial: func(context.Context, string) (conn.Link, wire.HelloReply, error) {
+			return nil, wire.HelloReply{}, io.EOF
+		},
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer view.Close()
+	c := Copier{view}
+	ctx, cancel := context.WithCancel(t.Context())
+	cancel()
+	p := &backup.Point{Bank: "000102030405060708090a0b0c0d0e0f", Shards: []backup.Shard{{Shard: 1, Rows: 10}, {Shard: 2}}}
+	if _, _, err := c.copyRows(ctx, t.TempDir(), p, []api.ShardAudit{{Server: 1}, {Server: 4}}, nil); !errors.Is(err, context.Canceled) {
+		t.Errorf("an interrupted copy of rows ends with %v", err)
+	}
+}

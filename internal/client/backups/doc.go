@@ -1,0 +1,5 @@
+// Package backups takes a backup of a running bank. An audit fixes the moment, and the rows before it
+// are then copied from the servers. Package storage/backup defines the files.
+//
+// Read first: Backup in backup.go.
+package backups

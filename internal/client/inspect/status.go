@@ -1,0 +1,93 @@
+package inspect
+
+import (
+	"cmp"
+	"context"
+	"errors"
+
+	"raftbank/api"
+	"raftbank/internal/client/conn"
+	coreapi "raftbank/internal/core/api"
+	"raftbank/internal/core/shard"
+	"raftbank/internal/core/wire"
+)
+
+// Inspector asks the servers of a bank about themselves.
+type Inspector struct{ *conn.View }
+
+// explainStatus fills in why a server does not serve. err is nil if the server has sent its status.
+func explainStatus(s *api.ServerStatus, err error, detail string) {
+	switch e := (*api.Error)(nil); {
+	case errors.As(err, &e):
+		s.Note, s.Cause, s.Detail = e.Message, e.Cause, cmp.Or(detail, e.Message)
+	case err != nil:
+		s.Note, s.Detail = err.Error(), err.Error()
+	case s.Note != "":
+		notice := wire.DecodeNotice(s.Note)
+		s.Note, s.Detail = notice.String(), notice.From(shard.ServerID(s.Server))
+	}
+}
+
+// Status implements Client.Status of package client, which documents it.
+func (in Inspector) Status(ctx context.Context) (api.Status, error) {
+	all, err := conn.Survey[api.ServerStatus](ctx, in.View, wire.AdminStatus, nil)
+	if err != nil {
+		return api.Status{}, err
+	}
+	out := api.Status{Shards: []api.ShardStatus{}, Error: conn.Silent(all, wire.AdminStatus), Placement: int(shard.FirstVersion)}
+	for _, cluster := range all {
+		if cluster.Parent != 0 {
+			out.Placement++
+		}
+		st := api.ShardStatus{
+			Shard: int(cluster.Shard), Cluster: cluster.Shard.String(), Parent: int(cluster.Parent),
+			First: cluster.Range.First.String(), Last: cluster.Range.Last.String(),
+		}
+		for _, a := range cluster.Servers {
+			s := a.Value
+			if a.Err != nil {
+				s = api.ServerStatus{Server: int(a.Server.ID), Shard: int(cluster.Shard), Role: "unknown"}
+			}
+			explainStatus(&s, a.Err, a.Detail)
+			s.Addr = a.Server.Addr
+			addZeroCounters(s.Counters)
+			st.Servers = append(st.Servers, s)
+		}
+		if leader := st.LeadingServer(); leader != nil {
+			st.Leader = &leader.Server
+		}
+		out.Shards = append(out.Shards, st)
+	}
+	out.Split = splitUnderWay(&out)
+	return out, nil
+}
+
+// splitUnderWay returns the split that is under way. A parent knows more of it than the first cluster, which
+// only opens the plan and may learn late that it has been carried out.
+func splitUnderWay(s *api.Status) (planned *api.SplitStatus) {
+	for _, c := range s.Shards {
+		switch v := newestSplit(&c); {
+		case v == nil:
+		case v.Stage != coreapi.SplitPlanned && v.Parent == c.Shard:
+			return v
+		case v.Stage == coreapi.SplitPlanned && s.Cluster(v.Child).Shard == 0:
+			planned = v
+		}
+	}
+	return planned
+}
+
+// newestSplit returns the split as the leader reports it or, without a leader, the server that has
+// applied most.
+func newestSplit(c *api.ShardStatus) (v *api.SplitStatus) {
+	if leader := c.LeadingServer(); leader != nil {
+		return leader.Split
+	}
+	applied := uint64(0)
+	for i := range c.Servers {
+		if s := &c.Servers[i]; s.Applied > applied {
+			applied, v = s.Applied, s.Split
+		}
+	}
+	return v
+}
