@@ -4,6 +4,7 @@ import (
 	"raftbank/internal/client/conn"
 	"raftbank/internal/client/session"
 	"raftbank/internal/core/ledger"
+	"raftbank/internal/core/shard"
 )
 
 // call is the sending of one transfer. Calls are pooled, so that a transfer allocates none.
@@ -12,12 +13,19 @@ type call struct {
 	drawn   bool             // the client has drawn its id
 	checked bool             // its id needs no check, although it was not drawn
 	origin  session.Origin   // what the engine is told
+	pin     shard.Version    // if not 0, see session.Engine.Pin
 	record  [1]ledger.Record // room for one that is plain
 }
 
 func newCall() *call {
 	k := &call{}
-	k.Begin = func(e *session.Engine) session.OpID { return e.Transfer(k.Op, k.origin) }
+	k.Begin = func(e *session.Engine) session.OpID {
+		id := e.Transfer(k.Op, k.origin)
+		if k.pin != 0 {
+			e.Pin(id, k.pin)
+		}
+		return id
+	}
 	return k
 }
 

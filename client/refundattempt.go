@@ -9,6 +9,7 @@ import (
 	"raftbank/internal/client/refund"
 	"raftbank/internal/client/session"
 	"raftbank/internal/core/ledger"
+	"raftbank/internal/core/txn"
 	"raftbank/internal/core/wire"
 )
 
@@ -81,9 +82,12 @@ func (r *refundCall) attempt(ctx context.Context, res *Result) (outcome error) {
 		case !ok:
 			return outcome
 		case step.Send != nil:
+			earlier := *res
 			*res = Result{}
-			outcome = r.send(ctx, step.Send, res)
-			a.Sent(res.Outcome == Aborted)
+			if outcome = r.send(ctx, step, res); earlier.Outcome == Unknown && res.Outcome == Unavailable {
+				*res, outcome = earlier, earlier.Err()
+			}
+			a.Sent(r.c.latest().routes, map[Outcome]txn.Decision{Committed: txn.DecidedCommitted, Aborted: txn.DecidedAborted}[res.Outcome])
 			continue
 		}
 		err := r.c.following(func(c *Client) error { return r.look(ctx, c, a) })
@@ -91,6 +95,8 @@ func (r *refundCall) attempt(ctx context.Context, res *Result) (outcome error) {
 		case err == nil:
 		case res.Outcome == "":
 			return err
+		case res.Outcome != Aborted: // a split has interrupted it
+			return outcome
 		default:
 			res.Outcome, res.Reason, res.Detail = Unknown, "", "this attempt was refused, but a copy of the refund may have committed: "+err.Error()
 			return res.Err()
@@ -126,11 +132,11 @@ func (r *refundCall) look(ctx context.Context, c *Client, a *refund.Attempt) err
 }
 
 // send submits a refund, and words a refusal in the terms of the request.
-func (r *refundCall) send(ctx context.Context, op ledger.Operation, res *Result) error {
-	t := transferOf(op)
+func (r *refundCall) send(ctx context.Context, step refund.Step, res *Result) error {
+	t := transferOf(step.Send)
 	t.Note = r.q.Note
 	k := r.c.calls.Get().(*call)
-	k.Op, k.drawn = op, r.drawn
+	k.Op, k.drawn, k.pin = step.Send, r.drawn, step.Pin
 	if err := r.c.execute(ctx, k, &t, res); res.Reason != ReasonRefundExceeded {
 		return err
 	}

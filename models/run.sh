@@ -227,6 +227,14 @@ small fail refund.pml -DCRASH -DBUG_LOSTKEY
 small fail refund.pml -DLIMIT=1 -DBUG_NOFINAL
 small reach refund.pml -DREACH1
 small reach refund.pml -DREACH2
+small pass refund_copies.pml -DSPLIT
+small pass refund_copies.pml -DSPLIT -DOLD
+small fail refund_copies.pml -DBUG_NOTOMB
+small fail refund_copies.pml -DOLD -DBUG_NOLOOK
+small fail refund_copies.pml -DBUG_OPENPART
+small fail refund_copies.pml -DSPLIT -DBUG_UNPINNED
+small reach refund_copies.pml -DREACH1
+small reach refund_copies.pml -DREACH2
 small pass time.pml -DRESTORE
 full  pass time.pml -DRESTORE -DMAXT=4
 small pass time.pml -DNS=3 -DMAXT=2

@@ -185,6 +185,14 @@ const (
 	RefundKeyUnfetched
 	RefundsUnsettled
 	RefundBeforeLevel
+	RefundNoTombstone
+	RefundCopyOverlooked
+	RefundRefusalNotFinal
+	RefundCrossesSplit
+	RefundIgnoresOwners
+	RefundDrifts
+	RefundUnbalanced
+	RefundShowsWholeOrder
 	OldVersionPoisons
 	OldVersionNone
 	NewerTableBelieved
@@ -419,6 +427,14 @@ func All() []Info {
 		{RefundKeyUnfetched, "refund-key-unfetched", "a replica that fetches a checkpoint does not index its refunds", ""},
 		{RefundsUnsettled, "refunds-unsettled", "a strong query for a payment's refunds does not settle what is prepared", ""},
 		{RefundBeforeLevel, "refund-before-level", "a refund needs no format level", ""},
+		{RefundNoTombstone, "refund-no-tombstone", "a copy of a refund writes no tombstones on the shards that it leaves out", "refund_copies.pml BUG_NOTOMB"},
+		{RefundCopyOverlooked, "refund-copy-overlooked", "a copy of a refund is sent although another one came before its tombstone", "refund_copies.pml BUG_NOLOOK"},
+		{RefundRefusalNotFinal, "refund-refusal-not-final", "the refusal of a refund is reported while another copy can still commit", "refund_copies.pml BUG_OPENPART"},
+		{RefundCrossesSplit, "refund-crosses-split", "a copy of a refund is sent under a newer table than that of its tombstones", "refund_copies.pml BUG_UNPINNED"},
+		{RefundIgnoresOwners, "refund-ignores-owners", "each account of an owner counts as a source of its own", ""},
+		{RefundDrifts, "refund-drifts", "each refund is rounded as if it were the first", ""},
+		{RefundUnbalanced, "refund-unbalanced", "rounding makes an account that only passed money on add some of its own", ""},
+		{RefundShowsWholeOrder, "refund-shows-whole-order", "an owner's refund and its whole include the parts of other owners", ""},
 		{OldVersionPoisons, "old-version-poisons", "an inquiry with poison that was routed by an older table writes a tombstone", "split.pml BUG_OLDINQ"},
 		{OldVersionNone, "old-version-none", "an inquiry that was routed by an older table is answered None", "split.pml BUG_OLDNONE"},
 		{NewerTableBelieved, "newer-table-believed", "a shard uses a certificate that was signed under a newer table", "split.pml BUG_NOVERSION"},

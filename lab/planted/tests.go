@@ -16,6 +16,7 @@ func CaughtBy(b Bug) (Test, bool) {
 const (
 	eventloop = "internal/server/eventloop"
 	ledger    = "internal/core/ledger"
+	refund    = "internal/client/refund"
 	replica   = "internal/server/replica"
 	session   = "internal/client/session"
 	transport = "internal/network/transport"
@@ -43,6 +44,13 @@ var caughtBy = map[Bug]Test{
 	GainedShardIgnored:    {session, "TestScripts/split"},
 	NewerVoteCounts:       {session, "TestScripts/split"},
 	TableNotDelivered:     {session, "TestScripts/split"},
+	RefundRefusalNotFinal: {refund, "TestCopiesHaveOneOutcome"},
+	RefundCopyOverlooked:  {refund, "TestCopiesHaveOneOutcome"},
+	RefundCrossesSplit:    {refund, "TestSplitRestartsACopy"},
+	RefundIgnoresOwners:   {refund, "TestRefundIsRefusedOrReturnsWhatWasAsked"},
+	RefundDrifts:          {refund, "TestProportionalRefunds"},
+	RefundUnbalanced:      {refund, "TestProportionalRefunds"},
+	RefundShowsWholeOrder: {refund, "TestOwnerSeesOnlyItsParts"},
 	OldClientAdmitted:     {transport, "TestOldClientsEndWithASplit"},
 	LearnersRemovedEarly:  {eventloop, "TestParentFeedsUntilTheChildHasALeader"},
 }

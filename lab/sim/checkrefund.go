@@ -1,6 +1,7 @@
 package sim
 
 import (
+	"cmp"
 	"encoding/json"
 	"math/big"
 	"slices"
@@ -53,6 +54,7 @@ func (k *checker) followRefunds(t *shardTruth, r *ledger.Row) {
 		if isRefund {
 			k.w.count("refund", "committed", 1)
 			k.refundFits(c, payment)
+			k.refundAnswersItsRequest(c)
 		}
 	}
 }
@@ -92,6 +94,51 @@ func (k *checker) refundFits(refund *content, id ledger.TransferID) {
 		if sum.Cmp(ledger.TransferOf(&payment.op[leg]).Amount.Big()) > 0 {
 			k.w.fail(CheckRefunds, "%s of leg %d of %s is refunded, last by %s", sum, leg+1, operationText(payment.op), refund.ID)
 		}
+	}
+}
+
+// refundAnswersItsRequest checks a refund at its commit point if package refund has planned it. No
+// other copy of its request has committed or ended as refused, and it returns what was asked.
+func (k *checker) refundAnswersItsRequest(c *content) {
+	q := k.w.load.refunder.requests[c.ID]
+	if q == nil || !slices.Contains(q.copies, c) {
+		return
+	}
+	k.w.count("refund", "planned and committed", 1)
+	if q.committed != nil && q.committed != c {
+		k.w.fail(CheckRefunds, "two copies of one request are committed: %s and %s", operationText(q.committed.op), operationText(c.op))
+	}
+	if q.committed = c; q.refusedBy != "" {
+		k.w.fail(CheckRefunds, "%s is committed after %s was told that the request is refused", operationText(c.op), q.refusedBy)
+	}
+	// Simulated accounts have no owners, so the sources are the accounts that paid in net.
+	paid, back := map[shard.Account]*big.Int{}, new(big.Int)
+	for i := range q.payment.op.Parts() {
+		t := ledger.TransferOf(&q.payment.op[i])
+		if !q.payment.op.LegRefundable(i) || q.payment.op.IsExchange() {
+			return
+		}
+		paid[t.Debit] = new(big.Int).Add(cmp.Or(paid[t.Debit], new(big.Int)), t.Amount.Big())
+		paid[t.Credit] = new(big.Int).Sub(cmp.Or(paid[t.Credit], new(big.Int)), t.Amount.Big())
+	}
+	for i := range c.op.Parts() {
+		t := ledger.TransferOf(&c.op[i])
+		if paid[t.Credit].Sign() > 0 {
+			back.Add(back, t.Amount.Big())
+		}
+		if paid[t.Debit].Sign() > 0 {
+			back.Sub(back, t.Amount.Big())
+		}
+	}
+	if !q.Total.IsZero() && back.Cmp(q.Total.Big()) != 0 {
+		k.w.fail(CheckRefunds, "%s returns %s to the sources of %s, but %s was asked", operationText(c.op), back, operationText(q.payment.op), q.Total)
+	}
+}
+
+// refundIsRefused takes the refusal with which a copy of a request has ended.
+func (k *checker) refundIsRefused(q *refundRequest, by string) {
+	if q.refusedBy = by; q.committed != nil {
+		k.w.fail(CheckRefunds, "%s was told that a request is refused, but its copy %s is committed", by, operationText(q.committed.op))
 	}
 }
 

@@ -24,6 +24,8 @@ var marks = []string{
 	"ledger: the end of a hold waited for a capture",
 	"ledger: tombstone by finish(abort)",
 	"pastaudit: a transfer from before the upgrade was in transit",
+	"refund: tombstoned the shards that a copy leaves out",
+	"refund: used up the id after a refusal",
 	"replica: a deferred refund fitted after settling",
 	"replica: a leader lacks what a follower knows as committed",
 	"replica: a strong read left out what was undecided and is posted by now",

@@ -18,11 +18,19 @@ type refunder struct {
 	share float64 // of the clients' operations
 	// payments have been refunded before. Clients return to them, also after restarts and checkpoints.
 	payments []*content
+	// planned: the clients make their ordinary refunds with package refund (refundplan.go). In other
+	// seeds they send amounts of their own, as any client may.
+	planned  bool
+	requests map[ledger.TransferID]*refundRequest
 }
 
 func newRefunder(w *world) refunder {
 	rng := newRandom(w.o.Seed, "refunds")
-	return refunder{rng: rng, share: pick(rng, []float64{0, 0.05, 0.15, 0.3})}
+	r := refunder{rng: rng, share: pick(rng, []float64{0, 0.05, 0.15, 0.3}), requests: map[ledger.TransferID]*refundRequest{}}
+	if r.planned = slices.Contains([]uint64{7, 15, 27, 31}, w.o.Seed%32); r.planned {
+		r.share = max(r.share, 0.15)
+	}
+	return r
 }
 
 // drawRefund may send refunds of a payment or ask for them, and reports whether it did.
@@ -45,6 +53,10 @@ func (l *workload) drawRefund(c *clientProc) bool {
 		return false
 	}
 	switch n := rng.IntN(100); {
+	case n < 30 && l.refunder.planned:
+		l.planRefunds(payment)
+	case n < 60 && l.refunder.planned:
+		l.payApart(c)
 	case n < 30:
 		l.submitRefund(c, l.refundOf(payment.op, l.partial(payment)))
 	case n < 40:

@@ -29,6 +29,7 @@ const (
 	askPast
 	askRefunds
 	askGrow
+	askRefundID
 )
 
 // submission is one call of one client.
@@ -46,7 +47,7 @@ type submission struct {
 	sweep    *sweep
 	query    *wire.QueryRequest
 	then     func(body []byte)     // continues after the query
-	answered func(*session.Result) // takes the result of an operator's request
+	answered func(*session.Result) // takes the result of an operator's request, or of a refund's step
 	over     bool                  // the shard had ended its withholding for that number before the question
 	// belowLevel: a shard of the transfer had not reached ledger.LevelFacts at the start.
 	belowLevel bool
@@ -75,6 +76,8 @@ func (s *submission) name() string {
 		return "transfer all " + operationText(s.sweep.request)
 	case askRefunds:
 		return fmt.Sprintf("read the refunds of %s on %s", s.id, s.shard)
+	case askRefundID:
+		return fmt.Sprintf("look up or use up the id of refund %s on %s", s.id, s.shard)
 	case askPast:
 		return fmt.Sprintf("query of kind %d about the time %q at %s", s.query.Kind, s.query.Text, s.shard)
 	case askAudit:
@@ -481,11 +484,14 @@ func (l *workload) done(c *clientProc, s *submission, r *session.Result) {
 		l.w.check.told(s.content, r.Decision, c.name())
 		l.clerks.told(s.content, r)
 		l.lastDone(s, r)
+		if s.answered != nil {
+			s.answered(r)
+		}
 	case askResolve, askCancel:
 		l.w.say(c.name(), "%s: told %s %s (not found: %v)", s.name(), r.Decision, reasonText(r.Reason), r.NotFound)
 		l.w.count("resolve or cancel", r.Decision.String(), 1)
 		l.settled(c, s, r)
-	case askGrow:
+	case askGrow, askRefundID:
 		s.answered(r)
 	case askSweep:
 		l.sweepAnswered(c, s, r)

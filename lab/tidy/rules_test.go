@@ -38,7 +38,7 @@ var layers = map[string]layer{
 	"internal/client/route":     {Pure: true, Own: own("core/shard", "core/wire")},
 	"internal/client/growth":    {Pure: true, Own: own("core/api", "core/shard", "core/ledger", "core/txn", "core/wire")},
 	"internal/client/pastaudit": {Pure: true, Own: append(own("support/invariant", "core/api", "core/shard", "core/ledger", "core/wire"), "api")},
-	"internal/client/refund":    {Pure: true, Own: own("support/invariant", "core/shard", "core/ledger", "core/wire")},
+	"internal/client/refund":    {Pure: true, Own: own("support/invariant", "core/shard", "core/ledger", "core/txn", "core/wire")},
 	"internal/client/lane":      {Pure: true, Own: own("core/txn", "core/wire")},
 	"internal/client/session":   {Pure: true, Own: own("support/invariant", "client/route", "client/lane", "core/shard", "core/ledger", "core/txn", "core/wire")},
 

@@ -6,7 +6,9 @@ import (
 
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
+	"raftbank/internal/core/txn"
 	"raftbank/internal/core/wire"
+	"raftbank/internal/support/invariant"
 )
 
 // Step is what the caller of an Attempt does next. If Send is set, it submits that operation and
@@ -16,7 +18,11 @@ import (
 // All requests of a step must use the placement table that Next was given. If the table changes,
 // the caller asks for the step again.
 type Step struct {
-	Send            ledger.Operation
+	Send ledger.Operation
+	// Pin, if not 0, is the only version of the table under which Send may be submitted, because a
+	// split can separate it from another copy. See session.Engine.Pin.
+	Pin shard.Version
+
 	Tombstone, Look []shard.ID
 }
 
@@ -26,11 +32,11 @@ var ErrNoTombstone = errors.New("a cluster has not recorded the refund's id")
 type stage uint8
 
 const (
-	look    stage = iota // for an earlier copy
-	fence                // tombstone the shards that this copy leaves out, and look again
-	send                 // Attempt.amounts
-	recheck              // after a refusal, look for another copy
-	seal                 // after a refusal that no shard has stored, tombstone all shards and look again
+	look     stage = iota // for an earlier copy
+	exclude               // tombstone the shards that this copy leaves out, and look again
+	send                  // Attempt.amounts
+	recheck               // after a refusal, look for another copy
+	finalize              // tombstone the keepers of the open parts, and look again
 	done
 )
 
@@ -45,6 +51,8 @@ type Attempt struct {
 	stage   stage
 	amounts []ledger.Amount // by part
 	op      ledger.Operation
+	pin     shard.Version
+	open    []int             // the parts that a later copy could still refund after a refusal
 	refused [][]ledger.Amount // the copies that this attempt has sent
 	err     error
 }
@@ -59,11 +67,11 @@ func (a *Attempt) Next(m shard.Map) (step Step, ok bool) {
 	case done:
 		return step, false
 	case send:
-		return Step{Send: a.op}, true
-	case fence:
+		return Step{Send: a.op, Pin: a.pin}, true
+	case exclude:
 		step.Tombstone = a.leftOut(m)
-	case seal:
-		step.Tombstone = a.plan.shards(m, a.plan.scope...)
+	case finalize:
+		step.Tombstone = a.plan.keepers(m, a.open)
 	case look, recheck:
 	}
 	step.Look = a.plan.shards(m, a.plan.scope...)
@@ -74,11 +82,17 @@ func (a *Attempt) Next(m shard.Map) (step Step, ok bool) {
 // returns ErrNoTombstone, whether or not something was sent, if a copy may still commit.
 func (a *Attempt) Err() error { return a.err }
 
-// Sent takes the outcome of Step.Send. After a refusal, a copy with other amounts may have committed.
-// The refusal need not be a conflict then: it can come from a shard that the copy does not reach.
-func (a *Attempt) Sent(refused bool) {
-	if a.stage = done; refused && !a.plan.request.Sole {
+// Sent takes the outcome of Step.Send, and the table that the caller has now.
+func (a *Attempt) Sent(m shard.Map, outcome txn.Decision) {
+	switch {
+	case outcome == txn.DecidedAborted && !a.plan.request.Sole:
+		// A copy with other amounts may have committed. The refusal need not be a conflict then: it
+		// can come from a shard that the copy does not reach.
 		a.stage, a.refused = recheck, append(a.refused, a.amounts)
+	case outcome != txn.DecidedCommitted && a.pin != 0 && a.pin != m.Version():
+		a.stage = look
+	default:
+		a.stage = done
 	}
 }
 
@@ -91,19 +105,27 @@ func (a *Attempt) Looked(m shard.Map, answers []wire.Result) {
 			return
 		}
 	}
-	stored, recorded, conflict := a.findCopy(answers)
+	stored, conflict := a.findCopy(answers)
 	switch {
 	case stored != nil:
 		a.prepare(stored)
-	case a.stage == recheck && !recorded && a.plan.byPart == nil && len(step.Look) > 1:
-		// A tombstone has refused this copy. A retry would not find it, and could avoid that shard.
-		a.stage = seal
-	case a.stage == recheck, a.stage == seal:
+	case a.stage == recheck:
+		// The refusal is final only if no other copy can commit later.
+		a.open = slices.DeleteFunc(a.plan.decisive(), func(i int) bool {
+			return slices.ContainsFunc(a.plan.shards(m, i), func(s shard.ID) bool {
+				return answers[slices.Index(step.Look, s)].StoredState() != ledger.None
+			})
+		})
+		if a.stage = done; len(a.open) > 0 {
+			invariant.Sometimes("refund: used up the id after a refusal")
+			a.stage = finalize
+		}
+	case a.stage == finalize:
 		a.stage = done
 	case conflict:
 		a.stage, a.err = done, &Refusal{Reason: ledger.ReasonIDConflict}
-	case a.stage == fence:
-		a.stage = send
+	case a.stage == exclude:
+		a.stage, a.pin = send, m.Version()
 	default:
 		a.begin(m)
 	}
@@ -116,22 +138,26 @@ func (a *Attempt) begin(m shard.Map) {
 		a.stage, a.err = done, err
 		return
 	}
-	if a.prepare(amounts); a.stage == send && fits && len(a.leftOut(m)) > 0 {
-		a.stage = fence
+	if a.prepare(amounts); a.stage != send || !fits || len(a.plan.decisive()) == 0 {
+		return
+	}
+	if a.pin = m.Version(); len(a.leftOut(m)) > 0 {
+		invariant.Sometimes("refund: tombstoned the shards that a copy leaves out")
+		a.stage = exclude
 	}
 }
 
 func (a *Attempt) prepare(amounts []ledger.Amount) {
-	a.stage, a.amounts = send, amounts
+	a.stage, a.amounts, a.pin = send, amounts, 0
 	if a.op, a.err = a.plan.operation(amounts); a.err != nil {
 		a.stage = done
 	}
 }
 
 // findCopy returns the amounts of a stored copy that this attempt has not sent, preferring one that
-// is committed, and then one that may still commit. recorded says that a shard has a copy that the
-// attempt has sent, and conflict that a shard has another request under the id.
-func (a *Attempt) findCopy(answers []wire.Result) (stored []ledger.Amount, recorded, conflict bool) {
+// is committed, and then one that may still commit. conflict says that a shard has another request
+// under the id.
+func (a *Attempt) findCopy(answers []wire.Result) (stored []ledger.Amount, conflict bool) {
 	state := ledger.None
 	for _, answer := range answers {
 		if answer.Content == nil || len(answer.Content.Records) == 0 {
@@ -141,26 +167,45 @@ func (a *Attempt) findCopy(answers []wire.Result) (stored []ledger.Amount, recor
 		case !same:
 			conflict = true
 		case slices.ContainsFunc(a.refused, func(sent []ledger.Amount) bool { return slices.Equal(sent, amounts) }):
-			recorded = true
 		case stored == nil || answer.State == ledger.Committed || state == ledger.Aborted && answer.State != ledger.Aborted:
 			stored, state = amounts, answer.State
 		}
 	}
-	return stored, recorded, conflict
+	return stored, conflict
 }
 
-// leftOut returns the shards of the parts that have no shard in common with this copy. A copy that
-// has none in common with this one consists of such parts, and includes one that counts.
+// leftOut returns the shards of the decisive parts that have no shard in common with this copy. Any
+// copy that has none in common with this one includes such a part.
 func (a *Attempt) leftOut(m shard.Map) []shard.ID {
 	plan := a.plan
-	if plan.request.Sole {
+	own := plan.shards(m, slices.DeleteFunc(slices.Clone(plan.scope), func(i int) bool { return a.amounts[i].IsZero() })...)
+	return plan.shards(m, slices.DeleteFunc(plan.decisive(), func(i int) bool {
+		return slices.ContainsFunc(plan.shards(m, i), func(s shard.ID) bool { return slices.Contains(own, s) })
+	})...)
+}
+
+// decisive returns parts of which every copy of the request includes at least one. It returns none
+// if all copies include the same part, or if there are no other copies.
+func (plan *Plan) decisive() []int {
+	if plan.request.Sole || plan.byPart != nil || plan.measure == nil {
 		return nil
 	}
-	own := plan.shards(m, slices.DeleteFunc(slices.Clone(plan.scope), func(i int) bool { return a.amounts[i].IsZero() })...)
-	return plan.shards(m, slices.DeleteFunc(slices.Clone(plan.scope), func(i int) bool {
-		needed := plan.request.All || plan.byPart == nil && plan.measure[i] > 0
-		return !needed || slices.ContainsFunc(plan.shards(m, i), func(s shard.ID) bool { return slices.Contains(own, s) })
-	})...)
+	parts := slices.DeleteFunc(slices.Clone(plan.scope), func(i int) bool { return !plan.request.All && plan.measure[i] <= 0 })
+	if len(parts) == 1 {
+		return nil
+	}
+	return parts
+}
+
+// keepers returns the shards that count the refunds of some parts, in ascending order.
+func (plan *Plan) keepers(m shard.Map, parts []int) (shards []shard.ID) {
+	payment := plan.payment.operation()
+	route, _ := ledger.Route(m, payment)
+	for _, i := range parts {
+		shards = append(shards, route.Side(i, false))
+	}
+	slices.Sort(shards)
+	return slices.Compact(shards)
 }
 
 // shards returns the shards that take part in a refund of some parts, in ascending order.

@@ -95,6 +95,7 @@ type op struct {
 	kind      opKind
 	admitted  bool // unused for transfers, which are admitted one by one
 	over      bool
+	pinned    bool // see Pin
 	startTick uint64
 	serial    uint64 // higher for operations that began later
 

@@ -24,6 +24,10 @@ func (e *Engine) settleRequests() {
 func (e *Engine) reroute(o *op, old shard.Map) {
 	switch o.kind {
 	case opTransfer:
+		if o.pinned {
+			e.each(o, e.giveUp)
+			return
+		}
 		e.each(o, func(t *transfer) { e.rerouteTransfer(t, old) })
 	case opResolve:
 		e.restartResolution(o)
@@ -36,6 +40,16 @@ func (e *Engine) reroute(o *op, old shard.Map) {
 		panic("unreachable: op kind")
 	}
 	e.arm(reachTicks, timerReach, uint64(o.id)) // for the new clusters
+}
+
+// Pin ties a transfer that has just begun to a version of the table. If the engine has or learns a
+// newer one, the transfer ends with what is known, and is not sent under that table.
+func (e *Engine) Pin(id OpID, v shard.Version) {
+	if o := e.ops.Get(uint64(id)); o != nil {
+		if o.pinned = true; v < e.placement.Version() {
+			e.each(o, e.giveUp)
+		}
+	}
 }
 
 // rerouteTransfer gives a transfer its new participants, if they have changed. One with a chosen

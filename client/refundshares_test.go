@@ -1,0 +1,143 @@
+package client
+
+import (
+	"errors"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+
+	"raftbank/internal/core/ledger"
+	"raftbank/internal/core/shard"
+	"raftbank/internal/core/wire"
+)
+
+// openFunded opens accounts in euros with 1,000.00 each.
+func openFunded(t *testing.T, c *Client, names ...string) (accounts []uint64) {
+	for _, name := range names {
+		a := must(c.OpenAccount(t.Context(), Opening{Name: name, Currency: "EUR"}))
+		must(c.Transfer(t.Context(), Transfer{From: World, To: a, Amount: Units(100_000)}))
+		accounts = append(accounts, uint64(a))
+	}
+	return accounts
+}
+
+func TestRefundReturnsWhatWasAsked(t *testing.T) {
+	inIndexedBank(t, func(t *testing.T, _ *indexedBank, c *Client) {
+		a := openFunded(t, c, "ann:gift", "ann:eur", "shop:eur", "platform:eur")
+		gift, ann, shop, platform, fees := a[0], a[1], a[2], a[3], uint64(Fees)
+		for _, test := range []struct {
+			name     string
+			payment  []uint64
+			refunds  []Refund
+			refunded []Amount
+			whole    uint64
+			left     uint64
+		}{
+			{"a gift card and an account", []uint64{gift, shop, 2000, ann, shop, 8000}, []Refund{{Amount: Units(1000)}}, units(200, 800), 10000, 9000},
+			{"the fee first", []uint64{shop, fees, 290, ann, shop, 10000}, []Refund{{Amount: Units(200)}}, units(6, 200), 10000, 9800},
+			{"a coupon", []uint64{platform, shop, 500, ann, shop, 9500}, []Refund{{Total: Units(500)}}, units(25, 475), 10000, 9500},
+			{"the first part is empty", []uint64{gift, shop, 2000, ann, shop, 8000}, []Refund{{Amounts: units(2000, 0)}, {Amount: Units(500)}}, units(2000, 500), 10000, 7500},
+			{"a kept fee", []uint64{ann, shop, 10000, shop, fees, 1000}, []Refund{{Amounts: units(9000, 0)}, {Amount: Units(500)}}, units(9500, 50), 10000, 500},
+			{"thirty small refunds", []uint64{ann, shop, 10000, shop, fees, 40}, slices.Repeat([]Refund{{Amount: Units(100)}}, 30), units(3000, 12), 10000, 7000},
+		} {
+			payment := pay(t, c, ID{}, test.payment...)
+			for _, q := range test.refunds {
+				q.ID, q.Payment = NewID(), payment
+				if first, again := must(c.Refund(t.Context(), q)), must(c.Refund(t.Context(), q)); !slices.Equal(moved(first), moved(again)) {
+					t.Errorf("%s: moved %v, but the retry reports %v", test.name, moved(first), moved(again))
+				}
+			}
+			got := must(c.Refunds(t.Context(), RefundQuery{Payment: payment}))
+			if !slices.Equal(got.Refunded, test.refunded) || got.Whole != Units(test.whole) || got.Left != Units(test.left) ||
+				got.Currency != "EUR" || got.ByTotal != (test.name == "a coupon") {
+				t.Errorf("%s: %+v", test.name, got)
+			}
+		}
+	})
+}
+
+func TestAmbiguousAmountLeavesTheIDUnused(t *testing.T) {
+	inIndexedBank(t, func(t *testing.T, _ *indexedBank, c *Client) {
+		q := Refund{ID: NewID(), Payment: pay(t, c, ID{}, 2, 11, 500, 1, 11, 9500), Amount: Units(500)}
+		if _, err := c.Refund(t.Context(), q); !errors.Is(err, ErrAmountAmbiguous) || !strings.Contains(err.Error(), "total") || !strings.Contains(err.Error(), "amounts") {
+			t.Errorf("the amount: %v", err)
+		}
+		q.Amount, q.Total = Amount{}, q.Amount
+		if r, err := c.Refund(t.Context(), q); err != nil || !slices.Equal(moved(r), units(25, 475)) {
+			t.Errorf("the total: moved %v, %v", moved(r), err)
+		}
+	})
+}
+
+func TestOwnerRefundsOnlyWhatItReceived(t *testing.T) {
+	inIndexedBank(t, func(t *testing.T, _ *indexedBank, c *Client) {
+		a := openFunded(t, c, "platform:eur", "other:eur", "ann:eur", "shop:eur")
+		payment := pay(t, c, ID{}, a[0], a[1], 9000, a[2], a[3], 1000, a[3], uint64(Fees), 30)
+		if r, err := c.Refund(t.Context(), Refund{Payment: payment, Owner: "shop", Amount: Units(100)}); err != nil || !slices.Equal(moved(r), units(100)) {
+			t.Errorf("moved %v, %v", moved(r), err)
+		}
+		for owner, want := range map[string][]Amount{"shop": units(1000, 900), "ann": units(0, 0), "": units(10000, 9900)} {
+			if got := must(c.Refunds(t.Context(), RefundQuery{Payment: payment, Owner: owner})); got.Whole != want[0] || got.Left != want[1] || got.ByTotal != (owner == "") {
+				t.Errorf("owner %q: %+v, want %v", owner, got, want)
+			}
+		}
+	})
+}
+
+// TestSimultaneousHalvesBothSucceed has both refunds read the payment before either is sent. Planned
+// from that state, both would take the odd cent of the same part.
+func TestSimultaneousHalvesBothSucceed(t *testing.T) {
+	inIndexedBank(t, func(t *testing.T, _ *indexedBank, c *Client) {
+		payment := pay(t, c, ID{}, uint64(World), 1, 101, uint64(World), 11, 101)
+		var wg, read sync.WaitGroup
+		read.Add(2)
+		for range 2 {
+			wg.Go(func() {
+				once := sync.OnceFunc(read.Done)
+				allow := func(Account) error { once(); read.Wait(); return nil }
+				if _, err := c.Refund(t.Context(), Refund{ID: NewID(), Payment: payment, Amount: Units(101), Allow: allow}); err != nil {
+					t.Error(err)
+				}
+			})
+		}
+		if wg.Wait(); len(c.refunding.byPayment) > 0 {
+			t.Error("the queue is left behind")
+		}
+	})
+}
+
+// TestCopyOnAnotherCluster commits a copy that refunds the other part, right after the request has
+// found its id unused. That part is on another cluster from the start, or after a split.
+func TestCopyOnAnotherCluster(t *testing.T) {
+	for _, other := range []Account{11, 9} {
+		inIndexedBank(t, func(t *testing.T, b *indexedBank, _ *Client) {
+			c := b.open(t, Options{SkipIDCheck: true}) // which misses a copy that is sent at the same moment
+			defer c.Close()
+			q := Refund{ID: NewID(), Payment: pay(t, c, ID{}, uint64(World), 1, 100, uint64(World), uint64(other), 100), Amount: Units(1)}
+			paid := ledger.Link(
+				ledger.Transfer{ID: ledger.TransferID(q.Payment), Debit: shard.World, Credit: 1, Amount: ledger.Units(100)}.Record(),
+				ledger.Transfer{ID: ledger.TransferID(q.Payment), Debit: shard.World, Credit: shard.Account(other), Amount: ledger.Units(100)}.Record())
+			copied, _ := ledger.NewRefund(ledger.TransferID(q.ID), paid, []ledger.Amount{{}, ledger.Units(1)})
+			last, _ := b.bank.Topology.ShardOf(shard.Account(other))
+			q.Allow = func(Account) error {
+				b.set(func() {
+					b.twist = func(to shard.ServerID, r *wire.Reply) error {
+						if to == b.bank.Leaders[last] && r.Level() >= ledger.LevelFacts && len(r.Results) == 1 {
+							if b.twist = nil; last == 1 {
+								last = b.bank.Split(1)
+							}
+							b.bank.Handle(b.bank.Leaders[last], &wire.TransferRequest{Header: wire.Header{Placement: b.bank.Topology.Version()}, Records: copied})
+						}
+						return nil
+					}
+				})
+				return nil
+			}
+			r, err := c.Refund(t.Context(), q)
+			if all := must(c.Refunds(t.Context(), RefundQuery{Payment: q.Payment})); err != nil || r.Transfer.From != other || !slices.Equal(all.Refunded, units(0, 1)) {
+				t.Errorf("account %d: the refund is from %d, %v, and %v is refunded", other, r.Transfer.From, err, all.Refunded)
+			}
+		})
+	}
+}
