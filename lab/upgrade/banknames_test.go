@@ -41,8 +41,10 @@ func TestUpgradeRecordsBankNames(t *testing.T) {
 	// One server with another list keeps the upgrade from recording anything.
 	u.must(u.Kill(u.All()...))
 	u.Program, u.Configs = u.new, map[int]string{9: sorted}
-	u.must(u.Start(u.All()...))
-	u.serving(1, 2, 3, 4, 5, 6, 7, 8)
+	others := u.All()[:8]
+	u.must(u.Start(others...))
+	u.serving(others...)
+	u.must(u.Start(9)) // last, so that it does not become a leader, which no client could use
 	_, err = process.Await(runBound, "server 9 answers", func() (bool, string) {
 		s := u.Status().Cluster(3).Servers[2]
 		return s.Cause == client.CauseOtherConfiguration, s.Note
