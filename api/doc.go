@@ -1,7 +1,7 @@
 // Package api declares the values, errors and answers of a raftbank: ids, accounts, amounts and
 // currencies, the lines of a statement, and the reports that an operator asks for.
 //
-// Programs need not import it. Package client has an alias for every name here, so client.Amount
+// Programs need not import it. Package client has an alias for every type here, so client.Amount
 // and api.Amount are the same type. The fields and methods are documented here.
 //
 // Servers, the client and its internal packages all use these declarations. The package is

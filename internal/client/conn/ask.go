@@ -14,7 +14,7 @@ import (
 )
 
 // Ask sends one request and returns its reply. If a server failed or refused, it returns the result
-// together with the error. Errors: ErrClosed, *Error.
+// together with the error. Errors: ErrClosed, *api.Error.
 func (v *View) Ask(ctx context.Context, q session.Call, phase string) (*session.Result, error) {
 	if _, admin := q.Build(wire.Header{}).(*wire.AdminRequest); !admin {
 		q.Version = v.Routes.Version()
@@ -57,7 +57,7 @@ func decode(r *session.Result, v any, phase string) error {
 	return nil
 }
 
-// Query puts a question to a shard's leader, which answers strongly, or to one server. Errors: ErrClosed, *Error.
+// Query puts a question to a shard's leader, which answers strongly, or to one server. Errors: ErrClosed, *api.Error.
 func Query[T any](ctx context.Context, v *View, s shard.ID, server shard.ServerID, q *wire.QueryRequest) (T, error) {
 	call := session.Call{Shard: s, Server: server, Build: func(h wire.Header) wire.Message {
 		m := *q
@@ -71,7 +71,7 @@ func Query[T any](ctx context.Context, v *View, s shard.ID, server shard.ServerI
 }
 
 // AskResults sends a request about some ids to a shard's leader, and returns one result for each id,
-// in their order. Errors: ErrClosed, *Error.
+// in their order. Errors: ErrClosed, *api.Error.
 func (v *View) AskResults(ctx context.Context, s shard.ID, ids int, request func(wire.Header) wire.Message) ([]wire.Result, error) {
 	r, err := v.Ask(ctx, session.Call{Shard: s, Build: request}, "read")
 	if err != nil {

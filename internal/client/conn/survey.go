@@ -42,7 +42,7 @@ func answerOf[T any](ctx context.Context, v *View, s shard.Server, kind string, 
 	return a
 }
 
-// Answer is what one server said to an administrative question; err if it did not.
+// Answer is what one server said to an administrative question, or why it said nothing.
 type Answer[T any] struct {
 	Server shard.Server
 	Value  T
