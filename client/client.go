@@ -25,14 +25,15 @@ type Client struct {
 
 // shared is what all views of a client have in common.
 type shared struct {
-	o         Options
-	accounts  known
-	decimals  *decimals.Cache
-	refunding refundQueues
-	verifier  verifier
-	holdWait  time.Duration // for slow clusters, in a search for a hold
-	silent    atomic.Uint64 // how many questions for events in a row a cluster has not answered
-	calls     sync.Pool     // of *call: those of transfers that are over
+	o          Options
+	accounts   known
+	decimals   *decimals.Cache
+	refunding  refundQueues
+	verifier   verifier
+	bystanders bystanders
+	holdWait   time.Duration // for slow clusters, in a search for a hold
+	silent     atomic.Uint64 // how many questions for events in a row a cluster has not answered
+	calls      sync.Pool     // of *call: those of transfers that are over
 }
 
 // Open returns a client of the bank to which the named servers belong: "host:9001,host:9002". One of them has to answer; it

@@ -46,23 +46,14 @@ func (g Gateway) Owns(ctx context.Context, a Account) (bool, error) {
 // VisibleParts returns the parts of a transfer that pay from or to one of the caller's accounts.
 // Errors: as those of Owns.
 func (g Gateway) VisibleParts(ctx context.Context, parts []Part) ([]Part, error) {
+	return g.visible(ctx, parts, standing{committed: true})
+}
+
+func (g Gateway) visible(ctx context.Context, parts []Part, s standing) ([]Part, error) {
 	if g.Owner == "" {
 		return parts, nil
 	}
-	var visible []Part
-	for _, p := range parts {
-		own, err := g.Owns(ctx, p.From)
-		if err == nil && !own {
-			own, err = g.Owns(ctx, p.To)
-		}
-		if err != nil {
-			return nil, err
-		}
-		if own {
-			visible = append(visible, p)
-		}
-	}
-	return visible, nil
+	return visibleParts(parts, s, func(a Account) (bool, error) { return g.Owns(ctx, a) })
 }
 
 // MayCapture reports whether the caller may capture and release a hold, which only its payee may.
@@ -116,6 +107,8 @@ type VisibleTransfer struct {
 	RefundOf    string    // of a refund: the key of the payment
 	Note        Note
 	Shards      []ShardTransfer // what each cluster recorded; nil if the caller has an owner
+	// Others are the further payments under the same id that the caller may see, as in TransferRecord.
+	Others []VisibleTransfer
 }
 
 // GetTransfer returns the transfer that the caller names by its id or key. An owner sees other
@@ -138,26 +131,32 @@ func (g Gateway) GetTransfer(ctx context.Context, text string) (VisibleTransfer,
 		return VisibleTransfer{}, err
 	case r.Error != nil:
 		return VisibleTransfer{}, r.Error
-	case r.Outcome == NotFound || placesHold(&r):
+	case r.Outcome == NotFound:
 		return VisibleTransfer{}, ErrNotFound
 	}
-	parts, err := g.VisibleParts(ctx, r.Parts)
-	switch {
-	case err != nil:
-		return VisibleTransfer{}, err
-	case sender && len(r.Parts) == 0: // it was cancelled before any cluster had seen its content
-	case g.Owner != "" && len(parts) == 0:
-		return VisibleTransfer{}, ErrNotFound
-	case !sender && r.Outcome != Committed:
-		if payer, _ := g.Owns(ctx, parts[0].From); !payer {
-			return VisibleTransfer{}, ErrNotFound
+	var all []VisibleTransfer
+	for _, r := range append([]TransferRecord{r}, r.Others...) {
+		parts, err := g.visible(ctx, r.Parts, standing{committed: r.Outcome == Committed, sender: sender})
+		if err != nil {
+			return VisibleTransfer{}, err
 		}
+		cancelledUnseen := sender && len(r.Parts) == 0 // before any cluster had seen its content
+		if placesHold(&r) || len(parts) == 0 && !cancelledUnseen {
+			continue
+		}
+		t := VisibleTransfer{Key: id, Outcome: r.Outcome, Reason: r.Reason, CommittedAt: committedAt(&r), Parts: parts, Hold: r.Hold, RefundOf: r.RefundOf, Note: ParseNote(r.Text)}
+		if g.Owner == "" {
+			t.Shards = r.Shards
+		}
+		all = append(all, t)
 	}
-	t := VisibleTransfer{Key: id, Outcome: r.Outcome, Reason: r.Reason, CommittedAt: committedAt(&r), Parts: parts, Hold: r.Hold, RefundOf: r.RefundOf, Note: ParseNote(r.Text)}
-	if g.Owner == "" {
-		t.Shards = r.Shards
+	if all == nil {
+		return VisibleTransfer{}, ErrNotFound
 	}
-	return t, nil
+	if len(all) > 1 {
+		all[0].Others = all[1:]
+	}
+	return all[0], nil
 }
 
 // placesHold reports whether the record is that of a hold, which moves no money.

@@ -33,11 +33,14 @@ type TransferRecord struct {
 	Error    *Error          `json:"error,omitempty"`
 	// CommittedAt is the commit time, as in Result. It is zero unless the transfer is committed.
 	CommittedAt time.Time `json:"committed_at,omitzero"`
+	// Others are further payments that have committed under this id, which is then ambiguous.
+	// docs/GUIDE.md says when that can happen.
+	Others []TransferRecord `json:"others,omitempty"`
 }
 
 // GetTransfer returns all that the bank knows under a transfer's id: the record, its outcome, and every row of it at every
-// shard. It asks the leaders of all shards, since an id does not say who takes part. Once all participants have answered it
-// waits for nobody else.
+// shard. It asks the leaders of all shards, since an id does not say who takes part. Once all participants have answered, it
+// waits only briefly for the others, and not at all for one that has just been silent.
 //
 // Outcome is not-found if no shard had decided anything about the id when the call began; it may still come, unless Cancel
 // rules it out. Error is set if a shard did not answer and the outcome cannot be told without it.
@@ -53,7 +56,7 @@ func (c *Client) getTransfer(ctx context.Context, id ID) (TransferRecord, error)
 		out.Shards[i] = unanswered(clusters[i].Shard)
 	}
 	var failed error
-	final := false
+	final, answered := false, make([]bool, len(clusters))
 	_, errs := conn.GatherUntil(ctx, clusters, func(ctx context.Context, cluster shard.Cluster) (ShardTransfer, error) {
 		return c.askTransfer(ctx, cluster.Shard, 0, id)
 	}, func(i int, t *ShardTransfer, err error) (time.Duration, bool) {
@@ -63,8 +66,20 @@ func (c *Client) getTransfer(ctx context.Context, id ID) (TransferRecord, error)
 		} else if !final {
 			failed = cmp.Or(failed, err)
 		}
-		return 0, final // a cluster that has not answered by then is a bystander
+		// A cluster that has not answered by then is a bystander, but may have another payment under the id.
+		answered[i] = true
+		for i := range clusters {
+			if !answered[i] && !c.bystanders.isLate(clusters[i].Shard) {
+				return c.holdWait, final
+			}
+		}
+		return 0, final
 	})
+	for i, err := range errs {
+		if s := clusters[i].Shard; err == conn.ErrNotAwaited && !c.bystanders.isLate(s) {
+			c.bystanders.noteLate(s)
+		}
+	}
 	if slices.Contains(errs, ErrClosed) {
 		return out, ErrClosed
 	}
@@ -84,19 +99,52 @@ func (c *Client) getTransfer(ctx context.Context, id ID) (TransferRecord, error)
 			out.Outcome = ""
 		}
 	}
-	c.chooseText(&out)
+	if out.Outcome == Committed {
+		out.Others = c.otherPayments(&out)
+	}
+	c.completeRecord(&out)
+	return out, nil
+}
+
+// completeRecord adds the text and the commit time to a record that has been judged, and keeps only the
+// shards that take part.
+func (c *Client) completeRecord(r *TransferRecord) {
+	c.chooseText(r)
 	// Whether a bystander answered before the participants did is chance: to name it as silent would be false.
-	var parts []shard.ID
-	for i := range out.Shards {
-		for _, p := range out.Shards[i].Participants {
-			parts = append(parts, shard.ID(p))
+	var parts []int
+	for i := range r.Shards {
+		if t := &r.Shards[i]; r.Outcome != Committed || r.isAt(t) {
+			parts = append(parts, t.Participants...)
 		}
 	}
 	if len(parts) > 0 {
-		out.Shards = slices.DeleteFunc(out.Shards, func(t ShardTransfer) bool { return !slices.Contains(parts, shard.ID(t.Shard)) })
+		r.Shards = slices.DeleteFunc(r.Shards, func(t ShardTransfer) bool { return !slices.Contains(parts, t.Shard) })
 	}
-	out.CommittedAt = committedAt(&out)
-	return out, nil
+	r.CommittedAt = committedAt(r)
+}
+
+// isAt reports whether a shard has the record's transfer, and not another with its id.
+func (r *TransferRecord) isAt(t *ShardTransfer) bool { return slices.Equal(t.Parts, r.Parts) }
+
+// otherPayments returns what else has committed under the id of a record that still has all shards.
+func (c *Client) otherPayments(r *TransferRecord) (others []TransferRecord) {
+	for rest := *r; ; {
+		judged := rest
+		rest = TransferRecord{ID: r.ID, Shards: slices.Clone(rest.Shards)}
+		for i := range rest.Shards {
+			if t := &rest.Shards[i]; judged.isAt(t) {
+				*t = ShardTransfer{Shard: t.Shard, Cluster: t.Cluster, Up: true, State: "none"}
+			}
+		}
+		if judgeTransfer(&rest); rest.Outcome != Committed {
+			return others
+		}
+		other := rest
+		other.Shards = slices.Clone(rest.Shards)
+		if c.completeRecord(&other); !placesHold(&other) {
+			others = append(others, other)
+		}
+	}
 }
 
 // askTransfer returns what a shard has recorded under an id. If server is 0, the leader answers

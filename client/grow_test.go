@@ -15,7 +15,7 @@ import (
 
 // thirdCluster splits C2 of the small bank. Its servers are not in the order of their numbers.
 func thirdCluster() Split {
-	return Split{Parent: 2, Child: 3, Servers: []SplitServer{{9, "127.0.0.1:9009"}, {7, "127.0.0.1:9007"}, {8, "127.0.0.1:9008"}}}
+	return Split{Parent: 2, Child: 3, Servers: []SplitServer{{Server: 9, Addr: "127.0.0.1:9009"}, {Server: 7, Addr: "127.0.0.1:9007"}, {Server: 8, Addr: "127.0.0.1:9008"}}}
 }
 
 func TestGrow(t *testing.T) {
@@ -71,7 +71,7 @@ func TestGrowWaitsAndIsCancelled(t *testing.T) {
 		if v, err := c.Capacity(t.Context()); err != nil || v.Growth == nil || v.Growth.Child != 3 || len(v.Growth.Servers) != 3 || v.Growth.Waiting != start {
 			t.Errorf("capacity: %+v, %v", v.Growth, err)
 		}
-		other := Split{Parent: 1, Child: 3, Servers: []SplitServer{{7, "h:1"}}}
+		other := Split{Parent: 1, Child: 3, Servers: []SplitServer{{Server: 7, Addr: "h:1"}}}
 		if _, err := c.CheckGrow(t.Context(), other); !errors.Is(err, ErrRefused) || !strings.Contains(err.Error(), "C3 from C2") {
 			t.Errorf("another split: %v", err)
 		}

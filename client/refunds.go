@@ -228,22 +228,29 @@ func orNeedsUpgrade(err error) error {
 func (c *Client) paymentIn(ctx context.Context, q RefundQuery, page *refundPage) (*payment, error) {
 	p := &payment{Payment: refund.Payment{ID: ledger.TransferID(q.Payment), Owners: map[shard.Account]string{}}}
 	named := q.From == 0
+	owns := func(a Account) (bool, error) {
+		if q.Owner == "" || shard.Account(a).Series() != shard.SeriesOf(q.Owner) {
+			return q.Owner == "", nil
+		}
+		owner, err := c.OwnerOf(ctx, a)
+		if errors.Is(err, ErrNoAccount) { // a payment in progress can name any account
+			return false, nil
+		}
+		return owner == q.Owner, err
+	}
 	for i, leg := range page.Legs {
-		var own [2]bool
-		for side, a := range []Account{leg.From, leg.To} {
-			if own[side] = q.Owner == ""; shard.Account(a).Series() != shard.SeriesOf(q.Owner) || own[side] {
-				continue
-			}
-			owner, err := c.OwnerOf(ctx, a)
-			if err != nil && !errors.Is(err, ErrNoAccount) { // a payment in progress can name any account
-				return nil, err
-			}
-			own[side] = owner == q.Owner
+		visible, err := visibleParts([]Part{leg.Part}, standing{committed: true}, owns)
+		if err != nil {
+			return nil, err
+		}
+		received, err := owns(leg.To)
+		if err != nil {
+			return nil, err
 		}
 		p.parts, p.keepers = append(p.parts, leg.Part), append(p.keepers, shard.ID(leg.Keeper))
 		p.Parts = append(p.Parts, refund.Part{
 			From: shard.Account(leg.From), To: shard.Account(leg.To), Amount: ledger.Amount(leg.Amount), Currency: shard.CurrencyOf(leg.Currency),
-			Hidden: !own[0] && !own[1], Foreign: !own[1],
+			Hidden: visible == nil, Foreign: !received,
 		})
 		if !p.Parts[i].Hidden {
 			p.visible = append(p.visible, i)

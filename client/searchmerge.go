@@ -229,20 +229,16 @@ func (c *Client) completeOutcomes(ctx context.Context, hits []searchHit) {
 }
 
 // restrictHit removes the parts that an owner may not see, and reports whether it may see the hit.
-// The rules are those of Gateway.GetTransfer.
 func (c *Client) restrictHit(ctx context.Context, h *searchHit, q *api.SearchQuery, owner string) (visible bool, err error) {
-	owns := func(a Account) bool {
-		if q.Accounts != nil || shard.Account(a).Series() != q.Series {
-			return slices.Contains(q.Accounts, uint64(a))
-		}
-		name, failed := c.OwnerOf(ctx, a)
-		err = cmp.Or(err, failed)
-		return name == owner
-	}
-	h.Parts = slices.DeleteFunc(h.Parts, func(p Part) bool { return !owns(p.From) && !owns(p.To) })
-	involved := slices.ContainsFunc(h.Parts, func(p Part) bool { return q.Account == 0 || p.From == Account(q.Account) || p.To == Account(q.Account) })
 	note, key := ParseNote(h.Text), h.ID.String()
 	sender := note.SentID(owner, key) != key
-	visible = involved && (sender || !h.ByID && (h.CommitNs != 0 || owns(h.Parts[0].From)))
-	return visible, err
+	h.Parts, err = visibleParts(h.Parts, standing{committed: h.CommitNs != 0, sender: sender}, func(a Account) (bool, error) {
+		if q.Accounts != nil || shard.Account(a).Series() != q.Series {
+			return slices.Contains(q.Accounts, uint64(a)), nil
+		}
+		name, err := c.OwnerOf(ctx, a)
+		return name == owner, err
+	})
+	involved := slices.ContainsFunc(h.Parts, func(p Part) bool { return q.Account == 0 || p.From == Account(q.Account) || p.To == Account(q.Account) })
+	return involved && (sender || !h.ByID), err // the text of an id is the sender's alone
 }

@@ -64,8 +64,10 @@ var layers = map[string]layer{
 	"internal/client/backups":   {Own: append(own("client/audit", "client/conn", "client/decimals", "client/session", "core/ledger", "core/shard", "core/wire", "storage/backup", "support/config"), "api")},
 	// What tests, the demo and the command line may do with a client, and others may not.
 	"internal/client/clienthook": {Own: own("core/shard", "core/ledger", "core/txn", "core/wire", "core/api", "network/transport")},
+	// The rules of payments, between the frontends and the public client.
+	"internal/bank": {Own: []string{"client"}},
 	// The bank over HTTP, through the public client.
-	"internal/frontend/httpapi": {Own: append(own("support/quota", "text/csvtable", "text/human", "text/spool", "text/safetext", "text/excerpt", "text/textenc"), "client")},
+	"internal/frontend/httpapi": {Own: append(own("bank", "support/quota", "text/csvtable", "text/human", "text/spool", "text/safetext", "text/excerpt", "text/textenc"), "client")},
 
 	"internal/text/iso4217": {},
 	// Tables of payments and accounts, and the temporary storage that they are read into.
@@ -79,7 +81,7 @@ var layers = map[string]layer{
 	"internal/text/csvtable": {Own: own("text/safetext")},
 	"internal/text/textenc":  {},
 	// The event feed, sent to the operator's endpoints.
-	"internal/frontend/webhook": {Own: append(own("core/shard", "frontend/httpapi", "storage/datadir", "text/textenc"), "client")},
+	"internal/frontend/webhook": {Own: append(own("bank", "core/shard", "text/safetext", "storage/datadir", "text/textenc"), "client")},
 	// The bank in a browser.
 	"internal/frontend/console": {Own: []string{"client"}},
 	// What commands print beside the client's own answers.
@@ -88,14 +90,14 @@ var layers = map[string]layer{
 	"internal/bench/loadtest": {Own: append(own("core/shard", "core/ledger", "frontend/report", "client/clienthook", "support/buildinfo"), "client")},
 	// The page of the deprecated bench --report.
 	"internal/bench/benchpage": {Own: own("frontend/report")},
-	"internal/frontend/cli": {Own: append(own("frontend/cli/exit", "frontend/cli/output", "frontend/cli/shell", "frontend/cli/precheck", "frontend/cli/payrun", "frontend/cli/deploy", "frontend/cli/supervisor", "frontend/cli/sandbox", "frontend/cli/demo",
+	"internal/frontend/cli": {Own: append(own("bank", "frontend/cli/exit", "frontend/cli/output", "frontend/cli/shell", "frontend/cli/precheck", "frontend/cli/payrun", "frontend/cli/deploy", "frontend/cli/supervisor", "frontend/cli/sandbox", "frontend/cli/demo",
 		"text/human", "text/wrap", "text/payfile", "text/safetext", "text/workbook", "bench/benchpage", "support/buildinfo", "support/invariant", "core/shard", "core/ledger", "core/txn", "core/api", "frontend/report", "client/clienthook", "support/config", "server/daemon", "bench/loadtest", "network/transport", "core/wire", "support/freeport", "frontend/httpapi", "frontend/console", "frontend/webhook", "network/keys", "storage/datadir", "storage/backup", "storage/restore", "storage/legacy", "text/excerpt", "text/textenc"),
 		"client", "examples")},
 	"internal/frontend/cli/exit":       {Own: []string{"client"}},
 	"internal/frontend/cli/output":     {Own: own("frontend/cli/exit", "text/csvtable", "text/human", "text/safetext", "text/workbook")},
 	"internal/frontend/cli/shell":      {Own: own("frontend/cli/exit", "text/safetext", "text/textenc", "text/wrap")},
 	"internal/frontend/cli/precheck":   {Own: append(own("core/shard", "frontend/report"), "client")},
-	"internal/frontend/cli/payrun":     {Own: append(own("core/shard", "frontend/cli/exit", "frontend/cli/precheck", "frontend/report", "storage/legacy", "text/excerpt", "text/human", "text/payfile", "text/spool"), "client")},
+	"internal/frontend/cli/payrun":     {Own: append(own("bank", "core/shard", "frontend/cli/exit", "frontend/cli/precheck", "frontend/report", "storage/legacy", "text/excerpt", "text/human", "text/payfile", "text/spool"), "client")},
 	"internal/frontend/cli/deploy":     {Own: append(own("core/shard", "frontend/cli/exit", "frontend/report", "server/daemon", "storage/datadir", "support/config", "text/human", "text/safetext"), "client")},
 	"internal/frontend/cli/supervisor": {Own: append(own("core/shard", "frontend/cli/exit"), "client")},
 	"internal/frontend/cli/sandbox":    {Own: append(own("client/clienthook", "core/ledger", "core/shard", "frontend/cli/deploy", "frontend/cli/exit", "frontend/cli/precheck", "frontend/cli/supervisor", "frontend/report", "network/transport", "support/config", "support/freeport", "text/human", "text/payfile"), "client")},

@@ -111,6 +111,7 @@ func check(t *testing.T, root, commandLine string) *tree {
 	}
 	for _, f := range all.files {
 		all.words(f)
+		all.layer(f)
 	}
 	all.mapOrder(t)
 	all.copies()

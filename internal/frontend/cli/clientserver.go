@@ -25,6 +25,7 @@ type clientArgs struct {
 	Port        int
 	Listen      string
 	StopOnError bool
+	SkipIDCheck bool
 	Serve       bool // no shell: serve the port until told to end
 	TLS         tlsArgs
 	KeyFile     func() string
@@ -50,6 +51,7 @@ func newClientCmd(a *App) *cobra.Command {
 	c.TLS.addCertificateFlags(f)
 	c.KeyFile = a.keyFileFlag(f)
 	f.StringVar(&c.Metrics, "metrics", "", metricsUsage)
+	f.BoolVar(&c.SkipIDCheck, "skip-id-check", false, "do not look up a payment's id on the other clusters; a reused id can then pay twice")
 	f.BoolVar(&c.StopOnError, "stop-on-error", false, "stop a script at the first line that fails, and exit with its code")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		switch given := f.Changed("port"); {
@@ -84,7 +86,7 @@ func (a *App) runClient(ctx context.Context, c clientArgs) error {
 	if err != nil {
 		return err
 	}
-	port := portOptions{Host: c.Listen, Port: c.Port, Certificate: certificate, Authority: authority, Token: token, LimitMemory: c.Serve}
+	port := portOptions{Host: c.Listen, Port: c.Port, Certificate: certificate, Authority: authority, Token: token, LimitMemory: c.Serve, SkipIDCheck: c.SkipIDCheck}
 	if file := a.TokenFile; file != "" {
 		port.Latest = func() (string, error) { return readTokenFile(file) }
 	}
@@ -159,6 +161,8 @@ type portOptions struct {
 	Port  int
 	Token string // with which it uses the bank; "" for an open bank
 	Trace bool   // record the steps of transfers that arrive over HTTP, which takes time
+	// SkipIDCheck is that of client.Options.
+	SkipIDCheck bool
 	// LimitMemory keeps the process below 1 GiB. A shell needs memory for its commands, so it has no limit.
 	LimitMemory bool
 	// Without either of these two, the port serves plain HTTP.
@@ -179,7 +183,7 @@ func (a *App) serveClient(o portOptions) (server *clientServer, stop func(), err
 	if err := server.listen(o.Host, o.Port); err != nil {
 		return nil, nil, portError(o.Port, err)
 	}
-	options, token := client.Options{}, &ownToken{latest: o.Latest, log: a.Err}
+	options, token := client.Options{SkipIDCheck: o.SkipIDCheck}, &ownToken{latest: o.Latest, log: a.Err}
 	if o.Token != "" { // an open bank takes no connection with one
 		if token.credential, err = client.NewCredential(o.Token); err != nil {
 			server.close()

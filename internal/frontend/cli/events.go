@@ -54,7 +54,7 @@ func (a *App) listEvents(ctx context.Context, q client.EventQuery, limit int) er
 				return err
 			}
 			if !e.begun {
-				e.beginWith(&v, "events", "time type from to #amount currency detail id", "id")
+				e.beginWith(&v, "events", "time type from to #amount currency detail id #total", "total id")
 			}
 			if len(page.Events) > limit {
 				page.Events, page.Next = page.Events[:limit], page.Events[limit-1].After
@@ -90,11 +90,15 @@ func (a *App) printEvents(ctx context.Context, c backend, e *export, events []cl
 	for i := range events {
 		x := &events[i]
 		if v := x.Account; v != nil {
-			e.row([]string{a.timeCell(x.Time), string(x.Type), "", "", "", string(v.Currency), changedText(&v.AccountChange), cmp.Or(v.Name, v.Account.String())})
+			e.row([]string{a.timeCell(x.Time), string(x.Type), "", "", "", string(v.Currency), changedText(&v.AccountChange), cmp.Or(v.Name, v.Account.String()), ""})
+		}
+		total := a.totalColumn(nil)
+		if x.Type == client.EventCommitted {
+			total = a.totalColumn(client.TotalOf(x.Parts))
 		}
 		for _, p := range x.Parts {
 			e.row([]string{a.timeCell(x.Time), string(x.Type), names[p.From], names[p.To], a.decimals(p.Amount.String(), p.Currency), string(p.Currency),
-				cmp.Or(x.EndedBy, x.Note.Reference), x.Note.SentID("", x.ID.String())})
+				cmp.Or(x.EndedBy, x.Note.Reference), x.Note.SentID("", x.ID.String()), total(p.Currency)})
 		}
 	}
 }

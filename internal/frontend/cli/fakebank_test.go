@@ -82,6 +82,9 @@ func (b *fakeBank) balance(a client.Account) uint64 {
 }
 
 func (b *fakeBank) Transfer(_ context.Context, t client.Transfer) (client.Result, error) {
+	if t.ID.IsZero() {
+		t.ID = client.NewID()
+	}
 	b.mu.Lock()
 	b.inFlight++
 	b.peak = max(b.peak, b.inFlight)

@@ -174,7 +174,7 @@ func findPage(ctx context.Context, c backend, q client.SearchQuery, holds bool) 
 	out := report.Found{Next: page.Next, Coverage: page.Coverage}
 	for _, t := range page.Transfers {
 		found := item(t.Key.String(), string(t.Outcome), t.CommittedAt, t.Note)
-		found.Hold, found.RefundOf = t.Hold, t.RefundOf
+		found.Hold, found.RefundOf, found.Total = t.Hold, t.RefundOf, client.TotalOf(t.Parts)
 		for _, p := range t.Parts {
 			found.Parts = append(found.Parts, report.FoundPart{From: p.From.String(), To: p.To.String(), Amount: p.Amount.String(), Currency: p.Currency})
 		}
@@ -197,7 +197,7 @@ func nameParts(ctx context.Context, c backend, items []report.FoundItem) {
 }
 
 func (a *App) beginFound(e *export, v *report.Found) {
-	columns := "time id status >from >to #amount currency reference value_date #part sent_id refund_of hold"
+	columns := "time id status >from >to #amount currency reference value_date #part sent_id refund_of hold #total"
 	if a.Format == output.Table {
 		columns = "time from to #amount .currency status reference id"
 	}
@@ -216,6 +216,7 @@ func (a *App) printFound(e *export, f *report.FoundItem) {
 		}
 		return id.String()
 	}
+	total := a.totalColumn(f.Total)
 	for i, p := range f.Parts {
 		at, amount := "", a.decimals(p.Amount, p.Currency)
 		switch {
@@ -223,7 +224,7 @@ func (a *App) printFound(e *export, f *report.FoundItem) {
 			if !f.Time.IsZero() {
 				at = stampText(f.Time.UnixNano())
 			}
-			e.row([]string{at, f.ID, f.Status, p.From, p.To, amount, string(p.Currency), f.Reference, f.Date, fmt.Sprint(i + 1), f.SentID, key(f.RefundOf), key(f.Hold)})
+			e.row([]string{at, f.ID, f.Status, p.From, p.To, amount, string(p.Currency), f.Reference, f.Date, fmt.Sprint(i + 1), f.SentID, key(f.RefundOf), key(f.Hold), total(p.Currency)})
 		case i > 0:
 			e.row([]string{"", p.From, p.To, amount, string(p.Currency), "", "", ""})
 		default:
@@ -237,6 +238,11 @@ func (a *App) printFound(e *export, f *report.FoundItem) {
 				}
 			}
 			e.row([]string{at, p.From, p.To, amount, string(p.Currency), status, safetext.Escape(f.Reference), f.ID})
+		}
+	}
+	if a.Format == output.Table && len(f.Parts) > 1 {
+		for _, m := range f.Total {
+			e.row([]string{"", "", "total", a.decimals(m.Amount.String(), m.Currency), string(m.Currency), "", "", ""})
 		}
 	}
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"raftbank/client"
+	"raftbank/internal/bank"
 	"raftbank/internal/frontend/cli/exit"
 	"raftbank/internal/frontend/cli/output"
 	"raftbank/internal/frontend/report"
@@ -36,6 +37,8 @@ type transferRecord struct {
 	client.Explain
 	report.Refunds
 	SentID string          `json:"sent_id,omitempty"` // as in report.Transfer
+	Total  []client.Money  `json:"total,omitempty"`   // of a payment that is not aborted
+	others [][]report.Part // the parts of Others, with the names of accounts
 	shown  report.Transfer // with the names of accounts
 }
 
@@ -107,7 +110,10 @@ func lookAtTransfer(ctx context.Context, c backend, id client.ID) (v transferRec
 			}
 		}
 	}
-	v.shown = report.Transfer{From: v.From, To: v.To, Amount: v.Amount, Currency: code}
+	if v.Outcome == client.Committed || v.Outcome == client.Undecided {
+		v.Total = client.TotalOf(v.Parts)
+	}
+	v.shown = report.Transfer{From: v.From, To: v.To, Amount: v.Amount, Currency: code, Total: v.Total}
 	texts := []*string{&v.shown.From, &v.shown.To}
 	for _, p := range v.Parts {
 		v.shown.Parts = append(v.shown.Parts, report.Part{From: p.From.String(), To: p.To.String(), Amount: p.Amount.String(), Currency: string(p.Currency)})
@@ -117,6 +123,13 @@ func lookAtTransfer(ctx context.Context, c backend, id client.ID) (v transferRec
 	}
 	for i := range v.shown.Parts {
 		texts = append(texts, &v.shown.Parts[i].From, &v.shown.Parts[i].To)
+	}
+	for _, other := range v.Others {
+		var parts []report.Part
+		for _, p := range bank.New(c, nil).NamedParts(ctx, other.Parts) {
+			parts = append(parts, report.Part{From: p.From, To: p.To, Amount: p.Amount.Units.String(), Currency: string(p.Currency)})
+		}
+		v.others = append(v.others, parts)
 	}
 	if err == nil {
 		named(ctx, c, texts...)
@@ -131,14 +144,15 @@ func (a *App) recordTable(w io.Writer, v transferRecord) {
 	columns := ">after_us cluster #index #term kind >from >to #amount outcome reason servers"
 	first := v.Events[0].TimeNs
 	if a.Format != output.Table {
-		columns += " #refundable refund refund_of"
+		columns += " #refundable refund refund_of #total"
+		total := a.totalColumn(v.Total)
 		for i, p := range payments(&v.shown) {
 			left := ""
 			if i < len(v.Refundable) {
 				left = a.decimals(v.Refundable[i].String(), client.Currency(p.Currency))
 			}
 			rows = append(rows, []string{"", "bank", "", "", string(v.Kind), p.From, p.To, a.decimals(p.Amount, client.Currency(p.Currency)), string(v.Outcome), string(v.Reason), "",
-				left, "", v.RefundOf})
+				left, "", v.RefundOf, total(client.Currency(p.Currency))})
 		}
 		rows = append(rows, a.refundRows(&v)...)
 	} else {
@@ -164,10 +178,13 @@ func (a *App) recordTable(w io.Writer, v transferRecord) {
 		if a.Format == output.Table {
 			after = human.Millis(float64(e.TimeNs-first) / 1000)
 		}
-		row := []string{after, e.Cluster, fmt.Sprint(e.Index), fmt.Sprint(e.Term), e.Kind, "", "", "", e.Outcome, e.Reason, human.Ranges(e.Servers), "", "", ""}
+		row := []string{after, e.Cluster, fmt.Sprint(e.Index), fmt.Sprint(e.Term), e.Kind, "", "", "", e.Outcome, e.Reason, human.Ranges(e.Servers), "", "", "", ""}
 		rows = append(rows, row[:len(strings.Fields(columns))])
 	}
 	a.grid(w, columns, "term", rows)
+	for _, other := range v.others {
+		a.tellf("warning: the id is ambiguous: another payment has committed under it: %s", strings.Join(a.partTexts(other), ", "))
+	}
 	if v.RefundsUnknown {
 		a.notef("the payment's refunds are not shown, because a cluster did not answer")
 	}

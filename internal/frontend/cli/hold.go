@@ -15,6 +15,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"raftbank/client"
+	"raftbank/internal/bank"
 	"raftbank/internal/client/clienthook"
 	"raftbank/internal/frontend/cli/exit"
 	"raftbank/internal/frontend/cli/output"
@@ -39,7 +40,7 @@ func newHoldCmd(a *App) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			return a.placeHold(ctx, args, id, client.Hold{End: end, For: lasts, Note: note})
+			return a.placeHold(ctx, args, id, bank.HoldOrder{End: end, For: lasts, Note: note})
 		})
 	cmd.Example = "  raftbank hold user-42:eur hotel:eur 80.00 --for 7d --id booking-12"
 	cmd.Flags().StringVar(&id, "id", "", "`ID` of the hold: 1 to 64 letters, digits and . _ - : @ (default: a generated id)")
@@ -81,17 +82,13 @@ func newHoldCmd(a *App) *cobra.Command {
 	release := a.newCommand("release ID", "End a hold and make the remainder available again",
 		"The release waits for any captures that are in progress.",
 		func(ctx context.Context, args []string) error {
-			return a.showHold(ctx, args[0], payer, func(c backend, q client.HoldQuery) (client.HoldInfo, error) {
-				return c.ReleaseHoldFrom(ctx, q.ID, q.From)
-			})
+			return a.showHold(ctx, args[0], payer, (*bank.Bank).ReleaseHold)
 		})
 	show := a.newCommand("show ID", "Show a hold",
 		"Shows the payer and payee, the original amount, how much has been captured, how much is left, and when "+
 			"the hold expires.",
 		func(ctx context.Context, args []string) error {
-			return a.showHold(ctx, args[0], payer, func(c backend, q client.HoldQuery) (client.HoldInfo, error) {
-				return c.SelectHold(ctx, q)
-			})
+			return a.showHold(ctx, args[0], payer, (*bank.Bank).Hold)
 		})
 	payerFlag(release, &payer)
 	payerFlag(show, &payer)
@@ -146,47 +143,39 @@ func (a *App) endOf(forHow, until string) (end time.Time, lasts time.Duration, e
 	return a.now().Add(lasts), lasts, nil
 }
 
-func (a *App) placeHold(ctx context.Context, args []string, word string, h client.Hold) error {
+func (a *App) placeHold(ctx context.Context, args []string, word string, o bank.HoldOrder) (err error) {
 	v := report.Transfer{ID: word, From: args[0], To: args[1], Amount: args[2]}
+	o.Part = bank.Part{From: args[0], To: args[1], Amount: a.typedAmount(args[2])}
+	if o.ID, err = a.attemptID("hold", word); err != nil {
+		return a.answer(&v, &v.Error, err, nil)
+	}
 	c, done, err := a.open(clienthook.Hook{})
 	if err != nil {
 		return err
 	}
 	defer done()
-	p := client.Part{}
-	if h.ID, err = a.namedID("hold", word, &h.Note); err == nil {
-		p, err = a.part(ctx, c, args[0], args[1], args[2], "")
-		err = refuseID(ctx, c, h.ID, word, err)
-	}
-	if err != nil {
-		return a.answer(&v, &v.Error, unsent(err, word, "hold show"), nil)
-	}
-	if !h.End.After(a.now()) { // valid only as a retry
-		if _, err := c.SelectHold(ctx, client.HoldQuery{ID: h.ID, From: p.From}); errors.Is(err, client.ErrNoHold) {
-			err = exit.Usagef("the hold's expiry time, %s, is in the past", a.timeText(h.End))
-			return a.answer(&v, &v.Error, unsent(err, word, "hold show"), nil)
+	b := bank.New(c, nil)
+	if !o.End.After(a.now()) { // valid only as a retry
+		if _, err := b.Hold(ctx, operator, bank.HoldRef{ID: o.ID.Key.String(), From: args[0]}); word == "" || errors.Is(err, client.ErrNoHold) {
+			return a.answer(&v, &v.Error, exit.Usagef("the hold's expiry time, %s, is in the past", a.timeText(o.End)), nil)
 		}
 	}
-	h.From, h.To, h.Amount, h.Currency = p.From, p.To, p.Amount, p.Currency
-	r, err := c.PlaceHold(ctx, h)
-	if r.Outcome == "" || r.Outcome == client.Unavailable && word != "" && h.For > 0 {
-		return a.answer(&v, &v.Error, unsent(err, word, "hold show"), nil)
+	h, err := b.PlaceHold(ctx, operator, o)
+	if !wasSent(h.Result) || h.Result.Outcome == client.Unavailable && word != "" && o.For > 0 {
+		return a.printUnsent(v, h.Result, unsent(err, word, "hold show"))
 	}
-	v = a.paymentOf(ctx, c, r, word)
-	if r.Outcome == client.Committed && a.Format == output.Table {
-		end, ended := int64(r.Transfer.UserData), ""
-		if !r.Already.IsZero() { // it may have been extended, or have ended, since the first request
-			if now, err := c.SelectHold(ctx, client.HoldQuery{ID: h.ID, From: h.From}); err == nil {
-				if end = now.End; now.Status != "held" {
-					ended = ". It has ended"
-				}
-			}
-		}
-		a.paymentLines(a.Out, &v, headline{verdict: "HELD", suffix: " until " + a.timeText(time.Unix(end, 0)) + ended, right: cmp.Or(v.SentID, a.ids.note(v.ID))})
-		a.warnOtherText(&v)
-		return nil
+	v = a.paymentOf(ctx, c, *h.Result, word)
+	if h.Result.Outcome != client.Committed || a.Format != output.Table {
+		return a.printTransfer(v)
 	}
-	return a.printTransfer(v)
+	// It may have been extended, or have ended, since the first request.
+	suffix := " until " + a.timeText(time.Unix(cmp.Or(h.Info.End, int64(h.Result.Transfer.UserData)), 0))
+	if h.Status == "ended" {
+		suffix += ". It has ended"
+	}
+	a.paymentLines(a.Out, &v, headline{verdict: "HELD", suffix: suffix, right: cmp.Or(v.SentID, a.ids.note(v.ID))})
+	a.warnOtherText(&v)
+	return nil
 }
 
 // printResolvedHold prints the result of resolving an id that is a hold's. Its outcome is the hold's
@@ -212,50 +201,32 @@ func (a *App) printResolvedHold(t report.Transfer, h *client.HoldInfo) error {
 }
 
 func (a *App) captureHold(ctx context.Context, args []string, o captureOptions) error {
-	word := o.id
-	v := report.Transfer{ID: word, Amount: args[1]}
+	v := report.Transfer{ID: o.id, Amount: args[1]}
+	also := slices.Index(append(slices.Clone(args), "+"), "+")
+	q := bank.CaptureOrder{Amount: a.typedAmount(args[1]), Parts: a.typedParts(args[also:], ""), ReleaseRest: o.release, Note: o.note}
+	if also > 2 {
+		q.To = args[2]
+	}
+	var err error
+	if q.Hold, err = a.holdRef(args[0], o.payer); err == nil {
+		q.ID, err = a.attemptID("transfer", o.id)
+	}
+	if err != nil {
+		return a.answer(&v, &v.Error, err, nil)
+	}
 	c, done, err := a.open(clienthook.Hook{})
 	if err != nil {
 		return err
 	}
 	defer done()
-	q := client.Capture{Note: o.note}
-	if q.Hold, err = a.knownID("hold", args[0]); err == nil {
-		q.ID, err = a.namedID("transfer", word, &q.Note)
+	p, err := bank.New(c, a.Recorder.Observe).Capture(ctx, operator, q)
+	if !wasSent(p.Result) {
+		return a.printUnsent(v, p.Result, unsent(err, o.id, "resolve"))
 	}
-	if err == nil && o.payer != "" {
-		q.From, err = find(ctx, c, o.payer)
-	}
-	also := slices.Index(append(slices.Clone(args), "+"), "+")
-	if err == nil && also > 2 {
-		q.To, err = find(ctx, c, args[2])
-	}
-	var h client.HoldInfo
-	if err == nil {
-		h, err = c.SelectHold(ctx, client.HoldQuery{ID: q.Hold, From: q.From, Capture: q.ID, PayTo: q.To})
-		q.From = h.Payer()
-	}
-	if err == nil {
-		q.Amount, err = a.parseMoney(args[1], client.Currency(h.Currency))
-	}
-	for words := args[also:]; err == nil && len(words) > 0; words = words[4:] {
-		var p client.Part
-		p, err = a.part(ctx, c, words[1], words[2], words[3], "")
-		q.And = append(q.And, p)
-	}
-	if err != nil {
-		err = asTyped(refuseID(ctx, c, q.ID, word, err), args[0], o.payer)
-		return a.answer(&v, &v.Error, unsent(err, word, "resolve"), nil)
-	}
-	r, err := c.CaptureHold(ctx, q)
-	if r.Outcome == "" {
-		return a.answer(&v, &v.Error, unsent(err, word, "resolve"), nil)
-	}
-	a.Recorder.Observe(r)
-	if err := a.printTransfer(a.paymentOf(ctx, c, r, word)); err != nil || !o.release {
+	if err := a.printTransfer(a.paymentOf(ctx, c, *p.Result, o.id)); err != nil {
 		return err
 	}
-	if _, err = c.ReleaseHoldFrom(ctx, q.Hold, q.From); err != nil { // not its code: unavailable would say that nothing was paid, and to try again
+	if err != nil { // of the release. Its own code, unavailable, would say that nothing was paid
 		which := args[0]
 		if o.payer != "" {
 			which += " --from " + o.payer
@@ -271,42 +242,33 @@ func (a *App) captureHold(ctx context.Context, args []string, o captureOptions) 
 	return nil
 }
 
+// holdRef reads the id of a hold that was placed before.
+func (a *App) holdRef(word, payer string) (bank.HoldRef, error) {
+	key, err := a.knownID("hold", word)
+	return bank.HoldRef{ID: cmp.Or(sentID(word, key), key.String()), From: payer}, err
+}
+
 // showHold does something with a hold, and shows it.
-func (a *App) showHold(ctx context.Context, word, payer string, do func(backend, client.HoldQuery) (client.HoldInfo, error)) error {
+func (a *App) showHold(ctx context.Context, word, payer string, do func(*bank.Bank, context.Context, bank.Caller, bank.HoldRef) (bank.Hold, error)) error {
 	v := report.Hold{HoldInfo: client.HoldInfo{ID: word}}
-	id, err := a.knownID("hold", word)
+	var h bank.Hold
+	ref, err := a.holdRef(word, payer)
 	if err == nil {
-		v.HoldInfo, err = ask(ctx, a, func(c backend) (client.HoldInfo, error) {
-			q := client.HoldQuery{ID: id}
-			if payer != "" {
-				var err error
-				if q.From, err = find(ctx, c, payer); err != nil {
-					return client.HoldInfo{}, err
-				}
-			}
-			h, err := do(c, q)
-			all := []client.HoldInfo{h}
-			nameHolds(ctx, c, all)
-			return all[0], err
-		})
+		h, err = ask(ctx, a, func(c backend) (bank.Hold, error) { return do(bank.New(c, nil), ctx, operator, ref) })
 	}
-	if err = asTyped(err, word, payer); err != nil {
+	if errors.Is(err, client.ErrHoldAmbiguous) {
+		err = holdAmbiguous(err)
+	}
+	if err != nil {
 		return a.answer(&v, &v.Error, err, nil)
 	}
+	v.HoldInfo = h.Info
+	v.From, v.To = h.From, h.To
 	return a.answer(&v, &v.Error, nil, func(w io.Writer) { a.holdTable(w, []client.HoldInfo{v.HoldInfo}) })
 }
 
-// asTyped words the failure to find one hold in terms of the user's arguments.
-func asTyped(err error, word, payer string) error {
-	switch {
-	case errors.Is(err, client.ErrHoldAmbiguous):
-		return exit.Errorf(client.CodeRefused, "%v with --from ACCOUNT", err)
-	case !errors.Is(err, client.ErrNoHold):
-		return err
-	case payer != "":
-		return exit.Errorf(client.CodeRefused, "there is no hold %s on account %s", word, payer)
-	}
-	return exit.Errorf(client.CodeRefused, "there is no hold %s", word)
+func holdAmbiguous(err error) *exit.Error {
+	return exit.Errorf(client.CodeRefused, "%v with --from ACCOUNT", err)
 }
 
 func (a *App) listHolds(ctx context.Context, word string, incoming bool) error {

@@ -2,12 +2,10 @@ package cli
 
 import (
 	"context"
-	"errors"
+
+	"raftbank/internal/bank"
 
 	"github.com/spf13/cobra"
-
-	"raftbank/client"
-	"raftbank/internal/frontend/cli/exit"
 )
 
 func newHoldExtendCmd(a *App) *cobra.Command {
@@ -23,12 +21,8 @@ func newHoldExtendCmd(a *App) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			return a.showHold(ctx, args[0], payer, func(c backend, q client.HoldQuery) (client.HoldInfo, error) {
-				h, err := c.ExtendHold(ctx, client.Extension{Hold: q.ID, From: q.From, End: end})
-				if h.ID != "" && errors.Is(err, client.ErrNoHold) { // it exists, but has ended
-					return h, exit.Errorf(client.CodeRefused, "%v", err)
-				}
-				return h, err
+			return a.showHold(ctx, args[0], payer, func(b *bank.Bank, ctx context.Context, who bank.Caller, ref bank.HoldRef) (bank.Hold, error) {
+				return b.ExtendHold(ctx, who, ref, end)
 			})
 		})
 	cmd.Example = "  raftbank hold extend booking-12 --for 14d"

@@ -12,6 +12,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"raftbank/client"
+	"raftbank/internal/bank"
 	"raftbank/internal/client/clienthook"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/frontend/cli/exit"
@@ -48,17 +49,18 @@ func noteFlags(f *pflag.FlagSet, n *client.Note) {
 	f.StringToStringVar(&n.Metadata, "metadata", nil, "comma-separated `KEY=VALUE` pairs; at most 1,024 bytes together with reference and date")
 }
 
-// namedID reads the id of an attempt: any text will do. Only with dots before it, it is the end of an id that was shown: a new payment must not get an
-// old one's id because both end with 4711.
-func (a *App) namedID(kind, word string, n *client.Note) (client.ID, error) {
+// attemptID reads the id of an attempt: any text will do, and none lets the client draw one. Only with dots before it, it is the end of an id that was
+// shown: a new payment must not get an old one's id because both end with 4711.
+func (a *App) attemptID(kind, word string) (bank.ID, error) {
 	if word == "" {
-		return client.NewID(), nil
+		return bank.ID{}, nil
 	}
 	if _, err := client.ParseID(word); err == nil || dotted(word) {
-		return a.parseID(word)
+		key, err := a.parseID(word)
+		return bank.ID{Text: key.String(), Key: key}, err
 	}
-	n.ID = word
-	return client.TextID(kind, "", word)
+	key, err := client.TextID(kind, "", word)
+	return bank.ID{Text: word, Key: key}, err
 }
 
 // knownID reads the id of a transfer or hold that was sent before. The end of one that was just shown needs no dots.
@@ -69,7 +71,8 @@ func (a *App) knownID(kind, word string) (client.ID, error) {
 	if end, short := endOfID(word); short && strings.Trim(end, "0123456789") != "" && len(a.ids.find(end)) > 0 { // a number is rather the user's own id
 		return a.parseID(word)
 	}
-	return a.namedID(kind, word, &client.Note{})
+	id, err := a.attemptID(kind, word)
+	return id.Key, err
 }
 
 // sentID returns word if it is the user's own text from which id is derived, and otherwise "".
@@ -94,64 +97,75 @@ func named(ctx context.Context, c backend, texts ...*string) {
 	}
 }
 
+// operator is the caller of every command. The servers check the rights of its token.
+var operator bank.Caller
+
 // runPayment carries out a transfer that names accounts, has several parts, or text.
 func (a *App) runPayment(ctx context.Context, t transferArgs) error {
 	v := report.Transfer{ID: t.ID, From: t.From, To: t.To, Amount: t.Amount}
-	transfer := client.Transfer{Note: t.Note}
-	var err error
-	if transfer.ID, err = a.namedID("transfer", t.ID, &transfer.Note); err != nil {
+	id, err := a.attemptID("transfer", t.ID)
+	if err != nil {
 		return a.answer(&v, &v.Error, err, nil)
 	}
+	o := bank.Order{ID: id, Note: t.Note, Parts: a.typedParts(append([]string{"+", t.From, t.To, t.Amount}, t.Also...), client.Currency(t.Currency))}
+	o.Offline = !slices.ContainsFunc(o.Parts, func(p bank.Part) bool { return shard.IsName(p.From) || shard.IsName(p.To) })
 	c, done, err := a.open(clienthook.Hook{CrashPoint: t.CrashPoint, Crash: killSelf})
 	if err != nil {
 		return err
 	}
 	defer done()
-	told := a.tellWaiting(ctx, c)
-	defer told()
-	words := append([]string{"+", t.From, t.To, t.Amount}, t.Also...)
-	for ; len(words) > 0; words = words[4:] {
-		amount := words[3]
-		if isAll(amount) {
-			transfer.All, amount = true, "0"
-		}
-		p, err := a.part(ctx, c, words[1], words[2], amount, client.Currency(t.Currency))
-		if err != nil {
-			if err = refuseID(ctx, c, transfer.ID, t.ID, err); errors.Is(err, client.ErrUnavailable) {
-				v.Outcome = client.Unavailable
-			}
-			return a.answer(&v, &v.Error, unsent(err, t.ID, "resolve"), nil)
-		}
-		if transfer.From == 0 {
-			transfer.From, transfer.To, transfer.Amount, transfer.Currency = p.From, p.To, p.Amount, p.Currency
-		} else {
-			transfer.And = append(transfer.And, p)
-		}
+	defer a.tellWaiting(ctx, c)()
+	p, err := bank.New(c, a.Recorder.Observe).Pay(ctx, operator, o)
+	if !wasSent(p.Result) {
+		return a.printUnsent(v, p.Result, unsent(err, t.ID, "resolve"))
 	}
-	result, err := c.Transfer(ctx, transfer)
-	if result.Outcome == "" {
-		return err
-	}
-	a.Recorder.Observe(result)
-	return a.printTransfer(a.paymentOf(ctx, c, result, t.ID))
+	return a.printTransfer(a.paymentOf(ctx, c, *p.Result, t.ID))
 }
 
-// missingReasons are those for which client.RefuseMissing uses up an id.
+// typedParts reads parts, each of which is a + and X Y AMT.
+func (a *App) typedParts(words []string, currency client.Currency) (parts []bank.Part) {
+	for w := range slices.Chunk(words, 4) {
+		parts = append(parts, bank.Part{From: w[1], To: w[2], Amount: a.amountOrAll(w[3]), Currency: currency})
+	}
+	return parts
+}
+
+// typedAmount is a decimal amount, which is read once its currency is known.
+func (a *App) typedAmount(word string) bank.Amount {
+	return bank.Amount{Decimal: func(currency client.Currency) (client.Amount, error) { return a.parseMoney(word, currency) }}
+}
+
+func (a *App) amountOrAll(word string) bank.Amount {
+	if isAll(word) {
+		return bank.Amount{All: true}
+	}
+	return a.typedAmount(word)
+}
+
+// wasSent reports whether a result describes a transfer, and not just the id of a request.
+func wasSent(r *client.Result) bool { return r != nil && r.Transfer.From != 0 }
+
+// missingReasons are the refusals of a request that was not sent, and whose id is used up all the same.
 var missingReasons = []client.Reason{client.ReasonNoAccount, client.ReasonNoHold, client.ReasonNoPayment}
 
-// refuseID uses up an id that the user chose, if err says that an account, hold or payment does not exist.
-// As after any other refusal, repeating the command then never moves money. word is the id as typed.
-func refuseID(ctx context.Context, c backend, id client.ID, word string, err error) error {
-	if word == "" {
-		return err
+// printUnsent prints the error of a request that was not sent. v has what the user typed, and r may be nil.
+func (a *App) printUnsent(v report.Transfer, r *client.Result, err error) error {
+	e := exit.From(err)
+	switch {
+	case errors.Is(err, client.ErrHoldAmbiguous):
+		e = holdAmbiguous(err)
+	case errors.Is(err, client.ErrPaymentAmbiguous):
+		e = e.Hint("add --from ACCOUNT")
+	case errors.Is(err, client.ErrAmountAmbiguous):
+	case e.Err.Code == client.CodeUnavailable:
+		v.Outcome = client.Unavailable
+	case r != nil && r.Outcome == client.Aborted:
+		v.Outcome, v.Reason = r.Outcome, r.Reason
+		if v.ID != "" && slices.Contains(missingReasons, r.Reason) {
+			e = e.Hint("%s", strings.TrimPrefix(e.Err.Hint+"; another attempt needs a new --id", "; "))
+		}
 	}
-	var e *client.Error
-	if err = client.RefuseMissing(ctx, c, id, err); !errors.As(err, &e) || !slices.Contains(missingReasons, e.Reason) {
-		return err
-	}
-	refused := *e
-	refused.Hint = strings.TrimPrefix(e.Hint+"; another attempt needs a new --id", "; ")
-	return &refused
+	return a.answer(&v, &v.Error, e, nil)
 }
 
 // unsent says of an error that came before anything was sent that an earlier attempt under the same id may have been applied. look tells about it.
@@ -167,21 +181,6 @@ func unsent(err error, id, look string) error {
 // attemptNotApplied words an error for a user who gave the id: an earlier attempt may have been applied.
 func attemptNotApplied(e *client.Error) string {
 	return "this attempt was not applied: " + cmp.Or(e.Detail, e.Message)
-}
-
-// part reads one payment, in the currency that its accounts have.
-func (a *App) part(ctx context.Context, c backend, from, to, amount string, code client.Currency) (client.Part, error) {
-	accounts, err := c.FindAll(ctx, from, to)
-	if err != nil {
-		return client.Part{}, err
-	}
-	if code == "" {
-		if code, err = c.CurrencyOf(ctx, accounts...); err != nil {
-			return client.Part{}, err
-		}
-	}
-	n, err := a.parseMoney(amount, code)
-	return client.Part{From: accounts[0], To: accounts[1], Amount: n, Currency: code}, err
 }
 
 // paymentOf is transferOf with the names of accounts, and amounts as people write them. id is as the user has written it.
@@ -202,6 +201,9 @@ func (a *App) paymentOf(ctx context.Context, c backend, r client.Result, id stri
 			v.Parts = []report.Part{{From: v.From, To: v.To, Amount: v.Amount, Currency: v.Currency}}
 		}
 		v.Parts = append(v.Parts, report.Part{From: names[p.From], To: names[p.To], Amount: p.Amount.String(), Currency: string(p.Currency)})
+	}
+	if r.Outcome == client.Committed && t.And != nil {
+		v.Total = client.TotalOf(append([]client.Part{{From: t.From, To: t.To, Amount: t.Amount, Currency: t.Currency}}, t.And...))
 	}
 	if r.Outcome == client.Aborted {
 		name := func(a client.Account) string { return names[a] }
@@ -238,11 +240,9 @@ type headline struct {
 // transfer gets its own line.
 func (a *App) paymentLines(w io.Writer, t *report.Transfer, h headline) {
 	verdict, suffix, right := "  "+h.verdict, h.suffix, h.right
-	var parts []string
-	for _, p := range payments(t) {
-		if p.From != "" { // a tombstone knows no more than the id
-			parts = append(parts, human.Transfer(p.From, p.To, a.money(p.Amount, client.Currency(p.Currency))))
-		}
+	parts := a.partTexts(payments(t))
+	if total := a.moneyText(t.Total); len(parts) > 1 && total != "" {
+		parts = append(parts, "total "+total)
 	}
 	fits := func(left string) bool { return output.TextWidth(left)+2+output.TextWidth(right) <= a.width() }
 	if line := strings.TrimRight(verdict+"  "+strings.Join(parts, ", "), " ") + suffix; fits(line) || len(parts) == 0 {
@@ -257,5 +257,39 @@ func (a *App) paymentLines(w io.Writer, t *report.Transfer, h headline) {
 	a.style().Spread(w, verdict, right)
 	for _, part := range parts {
 		_, _ = fmt.Fprintln(w, indent+part)
+	}
+}
+
+// partTexts words the parts of a transfer for people.
+func (a *App) partTexts(parts []report.Part) (texts []string) {
+	for _, p := range parts {
+		if p.From != "" { // a tombstone knows no more than the id
+			texts = append(texts, human.Transfer(p.From, p.To, a.money(p.Amount, client.Currency(p.Currency))))
+		}
+	}
+	return texts
+}
+
+// moneyText words the total of a payment for people.
+func (a *App) moneyText(total []client.Money) string {
+	words := make([]string, len(total))
+	for i, m := range total {
+		words[i] = a.money(m.Amount.String(), m.Currency)
+	}
+	return strings.Join(words, " and ")
+}
+
+// totalColumn returns a function that gives the cell of a payment's total for each of its parts in
+// turn. Only the first part in each currency has it, so that the column adds up.
+func (a *App) totalColumn(total []client.Money) func(client.Currency) string {
+	left := slices.Clone(total)
+	return func(currency client.Currency) string {
+		i := slices.IndexFunc(left, func(m client.Money) bool { return m.Currency == currency })
+		if i < 0 {
+			return ""
+		}
+		cell := a.decimals(left[i].Amount.String(), currency)
+		left = slices.Delete(left, i, i+1)
+		return cell
 	}
 }

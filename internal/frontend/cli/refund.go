@@ -5,13 +5,12 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"slices"
 	"strings"
-	"time"
 
 	"github.com/spf13/cobra"
 
 	"raftbank/client"
+	"raftbank/internal/bank"
 	"raftbank/internal/client/clienthook"
 	"raftbank/internal/frontend/cli/exit"
 	"raftbank/internal/frontend/report"
@@ -70,13 +69,21 @@ func newReverseCmd(a *App) *cobra.Command {
 
 // runRefund carries out one refund and prints its outcome.
 func (a *App) runRefund(ctx context.Context, payment string, amounts []string, o refundOptions) error {
-	v, q := report.Transfer{ID: o.id}, client.Refund{Note: o.note}
+	v, q := report.Transfer{ID: o.id}, bank.RefundOrder{From: o.payer, Note: o.note}
+	var key client.ID
 	var err error
-	if q.ID, err = a.namedID("transfer", o.id, &q.Note); err == nil {
-		q.Payment, err = a.knownID("transfer", payment)
+	if q.ID, err = a.attemptID("transfer", o.id); err == nil {
+		key, err = a.knownID("transfer", payment)
 	}
 	if err != nil {
 		return a.answer(&v, &v.Error, err, nil)
+	}
+	if q.Payment = key.String(); len(amounts) == 1 {
+		q.Amount = positive(amounts[0], a.amountOrAll(amounts[0]))
+	} else {
+		for _, word := range amounts {
+			q.Amounts = append(q.Amounts, a.typedAmount(word))
+		}
 	}
 	c, done, err := a.open(clienthook.Hook{})
 	if err != nil {
@@ -84,73 +91,41 @@ func (a *App) runRefund(ctx context.Context, payment string, amounts []string, o
 	}
 	defer done()
 	defer a.tellWaiting(ctx, c)()
-	var result client.Result
-	if err = a.completeRefund(ctx, c, &q, o.payer, amounts); err == nil {
-		result, err = c.Refund(ctx, q)
+	p, err := bank.New(c, a.Recorder.Observe).Refund(ctx, operator, q)
+	if wasSent(p.Result) {
+		return a.printTransfer(a.paymentOf(ctx, c, *p.Result, o.id))
 	}
-	if result.Transfer.From != 0 { // it was sent
-		a.Recorder.Observe(result)
-		return a.printTransfer(a.paymentOf(ctx, c, result, o.id))
+	if v.RefundOf = q.Payment; o.id != "" {
+		v.ID, v.SentID = q.ID.Key.String(), sentID(o.id, q.ID.Key)
 	}
-	v.ID, v.SentID, v.RefundOf = q.ID.String(), sentID(o.id, q.ID), q.Payment.String()
-	err = refuseID(ctx, c, q.ID, o.id, err)
-	switch e := (*client.Error)(nil); {
-	case errors.Is(err, client.ErrPaymentAmbiguous):
-		err = exit.From(err).Hint("add --from ACCOUNT")
-	case errors.Is(err, client.ErrUnavailable):
-		v.Outcome = client.Unavailable
-	case errors.As(err, &e) && e.Reason != "":
-		v.Outcome, v.Reason = client.Aborted, e.Reason
-	}
-	return a.answer(&v, &v.Error, unsent(err, o.id, "resolve"), nil)
+	return a.printUnsent(v, p.Result, unsent(err, o.id, "resolve"))
 }
 
-// completeRefund adds the payer and the amounts to a refund, as the user typed them.
-func (a *App) completeRefund(ctx context.Context, c backend, q *client.Refund, payer string, amounts []string) (err error) {
-	if payer != "" {
-		if q.From, err = a.accountOf(ctx, c, payer); err != nil {
-			return err
+// positive makes a decimal amount of zero a usage error.
+func positive(word string, amount bank.Amount) bank.Amount {
+	if parse := amount.Decimal; parse != nil {
+		amount.Decimal = func(currency client.Currency) (client.Amount, error) {
+			units, err := parse(currency)
+			if err == nil && units.IsZero() {
+				err = exit.Usagef("invalid amount %q: must be positive", word)
+			}
+			return units, err
 		}
 	}
-	if q.All = len(amounts) == 1 && isAll(amounts[0]); q.All {
-		return nil
-	}
-	paid, err := c.Refunds(ctx, client.RefundQuery{Payment: q.Payment, From: q.From, Refund: q.ID}) // for its currencies
-	if err != nil {
-		return err
-	}
-	if len(amounts) == 1 {
-		first := slices.IndexFunc(paid.Parts, func(p client.Part) bool { return !p.Customer().OfBank() })
-		if q.Amount, err = a.parseMoney(amounts[0], paid.Parts[first].Currency); err == nil && q.Amount.IsZero() {
-			err = exit.Usagef("invalid amount %q: must be positive", amounts[0])
-		}
-		return err
-	}
-	q.Amounts = make([]client.Amount, len(amounts))
-	for i := range min(len(amounts), len(paid.Parts)) { // the client reports a wrong number
-		if q.Amounts[i], err = a.parseMoney(amounts[i], paid.Parts[i].Currency); err != nil {
-			return err
-		}
-	}
-	return nil
+	return amount
 }
-
-// refundsTimeout bounds how long get-transfer waits for a payment's refunds.
-const refundsTimeout = 5 * time.Second
 
 // refundsOf reads the refunds of a committed payment. It returns nothing for any other transfer, and
 // for servers of version 0.2.0.
 func refundsOf(ctx context.Context, c backend, id client.ID, t *client.TransferRecord) (out report.Refunds) {
-	if t.Outcome != client.Committed || t.RefundOf != "" || len(t.Parts) == 0 {
+	if t.Outcome != client.Committed || t.RefundOf != "" {
 		return out
 	}
-	ctx, cancel := context.WithTimeout(ctx, refundsTimeout)
-	defer cancel()
-	all, err := c.Refunds(ctx, client.RefundQuery{Payment: id, From: t.Parts[0].Customer()})
+	all, err := bank.New(c, nil).RefundsOf(ctx, operator, id, t.Parts)
 	out.Refunded, out.Refundable, out.RefundsUnknown = all.Refunded, all.Refundable, errors.Is(err, client.ErrUnavailable)
 	for _, r := range all.Refunds {
 		out.Refunds = append(out.Refunds, report.Refund{
-			ID: r.ID.String(), SentID: sentID(r.Note.ID, r.ID), Outcome: r.Outcome, CommittedAt: r.CommittedAt, Amounts: r.Amounts, Reference: r.Note.Reference,
+			ID: r.Key.String(), SentID: sentID(r.ID, r.Key), Outcome: r.Status, CommittedAt: r.CommittedAt, Amounts: r.Amounts, Reference: r.Reference,
 		})
 	}
 	return out
@@ -184,7 +159,7 @@ func (a *App) refundRows(v *transferRecord) (rows [][]string) {
 		for i, amount := range r.Amounts {
 			if p := v.shown.Parts[i]; !amount.IsZero() {
 				money := a.decimals(amount.String(), client.Currency(p.Currency))
-				rows = append(rows, []string{"", "refund", "", "", "", p.To, p.From, money, string(r.Outcome), "", "", "", r.Name(), v.ID})
+				rows = append(rows, []string{"", "refund", "", "", "", p.To, p.From, money, string(r.Outcome), "", "", "", r.Name(), v.ID, ""})
 			}
 		}
 	}

@@ -45,8 +45,7 @@ func newTransferCmd(a *App) *cobra.Command {
 			"clusters.\n\n"+
 			"The id is the idempotency key. Repeating a transfer with the same id returns the first outcome, even if "+
 			"that was a refusal, and never moves money twice. A new attempt after a refusal therefore needs a new id. "+
-			"Never use one id for two different transfers: the second is aborted with id_conflict only by clusters "+
-			"that know the first, so if they involve different clusters, both are applied.\n\n"+
+			"A different transfer with an id that has been used is aborted with id_conflict.\n\n"+
 			"Exit codes: 0 committed; 3 aborted; 4 unavailable (this attempt was definitely not applied); 5 outcome "+
 			"unknown. After an unknown outcome, repeat the command with the same --id, or run \"raftbank resolve ID\".",
 		func(ctx context.Context, args []string) error {
@@ -130,7 +129,9 @@ func (a *App) runTransfer(ctx context.Context, t transferArgs) error {
 		a.Recorder.Observe(why.Result())
 		return a.printTransfer(r.Refused(id, why))
 	}
-	transfer.ID = id
+	if t.ID != "" { // an id that the client draws needs no check
+		transfer.ID = id
+	}
 	c, done, err := a.open(clienthook.Hook{CrashPoint: t.CrashPoint, Crash: killSelf})
 	if err != nil {
 		return err

@@ -8,9 +8,9 @@ import (
 	"github.com/spf13/cobra"
 
 	"raftbank/client"
+	"raftbank/internal/bank"
 	"raftbank/internal/client/clienthook"
 	"raftbank/internal/frontend/cli/exit"
-	"raftbank/internal/frontend/httpapi"
 	"raftbank/internal/frontend/webhook"
 	"raftbank/internal/text/human"
 )
@@ -70,9 +70,7 @@ func (a *App) runWebhook(ctx context.Context, file string, w webhookArgs) error 
 	}
 	defer c.Close()
 	sender, err := webhook.Open(webhook.Options{Endpoints: endpoints, Dir: w.DataDir, Log: log,
-		Feed: func(ctx context.Context, q httpapi.FeedQuery) (httpapi.FeedPage, error) {
-			return httpapi.ReadFeed(ctx, c, q)
-		}})
+		Feed: webhook.FeedOf(bank.New(c, nil))})
 	if err != nil {
 		return exit.Usagef("--data-dir: %v", err)
 	}

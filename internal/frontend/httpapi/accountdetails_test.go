@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"raftbank/client"
+	"raftbank/internal/bank"
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/wire"
 	"raftbank/lab/sessiontest"
@@ -100,7 +101,7 @@ func TestEventTypesAreOptIn(t *testing.T) {
 		{as(c, "eve"), all, "account_opened eve:eur"},
 		{as(c, "bob"), "?types=account_changed,account_opened", "account_opened bob:eur"},
 	} {
-		var page eventsAnswer
+		var page bank.Events
 		if err := json.Unmarshal([]byte(expect(t, x.api, "GET /v1/events/page"+x.query, 200)), &page); err != nil {
 			t.Fatal(err)
 		}

@@ -4,12 +4,12 @@ import (
 	"context"
 	"errors"
 	"net/http"
-	"strings"
 	"time"
 
 	"github.com/danielgtaylor/huma/v2"
 
 	"raftbank/client"
+	"raftbank/internal/bank"
 )
 
 // AccountPath names an account.
@@ -59,33 +59,6 @@ type accountAnswer struct {
 type accountsAnswer struct {
 	Accounts []client.AccountInfo `json:"accounts" nullable:"false" doc:"The accounts, sorted by name."`
 	Next     string               `json:"next,omitempty" doc:"Pass it as 'after' to get the next page. It is absent on the last page. With currency or state, a short or empty page is not necessarily the last."`
-}
-
-// entry is one line of a statement.
-type entry struct {
-	Time         time.Time         `json:"time" doc:"When the entry was written, by the bank's clock."`
-	CommittedAt  time.Time         `json:"committed_at,omitzero" doc:"For a posted entry, when its transfer committed. It is the same on every account of the transfer, and decides the period that the entry belongs to."`
-	Counterparty string            `json:"counterparty,omitempty"`
-	Parts        []part            `json:"parts,omitempty" doc:"The parts of the transfer, if it has more than one."`
-	Reference    string            `json:"reference,omitempty"`
-	Date         string            `json:"date,omitempty" doc:"The value date, if the sender gave one."`
-	Metadata     map[string]string `json:"metadata,omitempty"`
-	client.HistoryLine
-	TimeNs   *int64  `json:"time_ns,omitempty" hidden:"true"`   // never set: Time tells it
-	Text     *string `json:"text,omitempty" hidden:"true"`      // likewise Reference and the others
-	CommitNs *int64  `json:"commit_ns,omitempty" hidden:"true"` // likewise CommittedAt
-	TextAt   *int    `json:"text_at,omitempty" hidden:"true"`   // only stale reads have it
-}
-
-// entriesAnswer is a page of a statement.
-type entriesAnswer struct {
-	Account        client.Account `json:"account"`
-	Currency       string         `json:"currency,omitempty"`
-	Entries        []entry        `json:"entries" nullable:"false" doc:"The entries, newest first."`
-	Next           string         `json:"next,omitempty" doc:"Pass it as 'after' to get the next page. It is absent on the last page; a short page is not necessarily the last."`
-	OpeningBalance string         `json:"opening_balance,omitempty" doc:"With from or to, on the last page: the balance at the start of the period."`
-	ClosingBalance string         `json:"closing_balance,omitempty" doc:"With from or to, from the first page with entries on: opening_balance plus the amounts of all posted and opening entries."`
-	Provisional    bool           `json:"provisional,omitempty" doc:"True if the end of the period was not final, so the period may still get more entries."`
 }
 
 // entriesRequest chooses a page.
@@ -242,57 +215,10 @@ func readProblem(err error) *Problem {
 	return problemOf(err)
 }
 
-// historyProblem is readProblem for a statement. Servers refuse an unknown account number there
-// like any other bad request, so a second read tells the two apart.
-func (a *API) historyProblem(ctx context.Context, account client.Account, err error) *Problem {
-	if errors.Is(err, client.ErrRefused) && !account.OfBank() {
-		if _, missing := a.bank.Balance(ctx, account); isNoAccount(missing) {
-			err = missing
-		}
-	}
-	return readProblem(err)
-}
-
-func (a *API) getEntries(ctx context.Context, in *entriesRequest) (*body[entriesAnswer], error) {
+func (a *API) getEntries(ctx context.Context, in *entriesRequest) (*body[bank.Statement], error) {
 	if !in.From.IsZero() && !in.To.IsZero() && !in.From.Before(in.To) {
 		return nil, invalid("query.from: must be earlier than query.to")
 	}
-	account, err := a.account(ctx, in.Account)
-	if err != nil {
-		return nil, err
-	}
-	h, err := a.bank.History(ctx, account, client.HistoryOptions{Limit: in.Limit, Cursor: in.After, From: in.From, To: in.To,
-		Cluster: in.Cluster, Currency: client.Currency(in.Currency)})
-	if err == nil && len(h.Lines) == 0 && h.Error != nil {
-		err = h.Error
-	}
-	if err != nil {
-		return nil, a.historyProblem(ctx, account, err)
-	}
-	var all []client.Part
-	others := make([]client.Account, len(h.Lines))
-	for i, l := range h.Lines {
-		others[i], _ = client.ParseAccount(l.Counterparty) // an opening has none
-		all = append(append(all, l.Parts...), client.Part{From: others[i], To: account})
-	}
-	names := a.names(ctx, all)
-	out := entriesAnswer{Account: account, Currency: h.Currency, Entries: make([]entry, 0, len(h.Lines)), Next: h.Next}
-	out.OpeningBalance, out.ClosingBalance, out.Provisional = h.OpeningBalance, h.ClosingBalance, h.Provisional
-	for i, l := range h.Lines {
-		if callerOf(ctx).Owner != "" && !strings.HasPrefix(l.Amount, "-") && (l.Result == client.LineAnnounced || l.Result == client.LineReleased) {
-			continue // what others tried to pay is not his to know, nor why it failed
-		}
-		parts, err := a.gateway(ctx).VisibleParts(ctx, l.Parts)
-		if err != nil {
-			return nil, problemOf(err)
-		}
-		note := client.ParseNote(l.Text)
-		l.ID = note.SentID(callerOf(ctx).Owner, l.ID) // others know the transfer by its key
-		out.Entries = append(out.Entries, entry{Time: time.Unix(0, l.TimeNs).UTC(), CommittedAt: l.CommittedAt(), Parts: a.partsOf(ctx, parts), HistoryLine: l,
-			Reference: note.Reference, Date: note.Date, Metadata: note.Metadata})
-		if others[i] != 0 {
-			out.Entries[len(out.Entries)-1].Counterparty = names[others[i]]
-		}
-	}
-	return answer(out)
+	return answerRead(a.payments.Statement(ctx, callerOf(ctx), in.Account, client.HistoryOptions{Limit: in.Limit, Cursor: in.After, From: in.From, To: in.To,
+		Cluster: in.Cluster, Currency: client.Currency(in.Currency)}))
 }

@@ -13,42 +13,29 @@ import (
 	"github.com/danielgtaylor/huma/v2/adapters/humago"
 
 	"raftbank/client"
+	"raftbank/internal/bank"
 )
 
 // Bank is what the API needs of a client. *client.Client is one.
 type Bank interface {
-	Transfer(ctx context.Context, t client.Transfer) (client.Result, error)
-	TransferBatch(ctx context.Context, ts []client.Transfer) ([]client.Result, error)
-	LookUp(ctx context.Context, ts []client.Transfer) ([]client.Known, error)
-	Cancel(ctx context.Context, id client.ID) (client.Result, error)
-	Refuse(ctx context.Context, id client.ID, why client.Reason) (client.Result, error)
-	EraseText(ctx context.Context, ids ...client.ID) (unknown []client.ID, err error)
-	GetTransfer(ctx context.Context, id client.ID) (client.TransferRecord, error)
-	Balance(ctx context.Context, a client.Account) (client.AccountBalance, error)
-	History(ctx context.Context, a client.Account, o client.HistoryOptions) (client.History, error)
+	bank.Client
+
 	Status(ctx context.Context) (client.Status, error)
 	Capacity(ctx context.Context) (client.Capacity, error)
 	Audit(ctx context.Context) (client.Audit, error)
 	Closing(ctx context.Context, epoch uint32, each func([]client.AccountInfo) error) error
+	PaymentTotals(ctx context.Context, q client.TotalsQuery) (client.PaymentTotals, error)
 	ClosingPage(ctx context.Context, epoch uint32, after string, limit int) (accounts []client.AccountInfo, next string, err error)
-	EventsOf(ctx context.Context, q client.EventQuery) (client.Events, error)
 
 	Decimals() map[client.Currency]int
 	DecimalPlaces(ctx context.Context, code client.Currency) (int, error)
-	FindAll(ctx context.Context, texts ...string) ([]client.Account, error)
-	Names(ctx context.Context, accounts ...client.Account) map[client.Account]string
-	CurrencyOf(ctx context.Context, accounts ...client.Account) (client.Currency, error)
-	OwnerOf(ctx context.Context, a client.Account) (string, error)
 	OpenAccount(ctx context.Context, o client.Opening) (client.Account, error)
 	ChangeAccount(ctx context.Context, a client.Account, s client.Settings) error
 	Accounts(ctx context.Context, q client.AccountQuery) (infos []client.AccountInfo, next string, err error)
 	BankAccount(ctx context.Context, a client.Account) ([]client.AccountInfo, error)
 
 	accountDetailsBank
-	holdBank
 	pastBank
-	searchBank
-	refundBank
 }
 
 var _ Bank = (*client.Client)(nil)
@@ -68,13 +55,13 @@ type Options struct {
 
 // API is the handler of the port.
 type API struct {
-	bank    Bank
-	observe func(client.Result)
-	verify  func(token string) (client.Holder, error) // nil: the bank is open
-	local   bool                                      // every client is on this machine
-	mux     *http.ServeMux
-	origins *http.CrossOriginProtection
-	limits  limiters
+	bank     Bank // for accounts and audits
+	payments *bank.Bank
+	verify   func(token string) (client.Holder, error) // nil: the bank is open
+	local    bool                                      // every client is on this machine
+	mux      *http.ServeMux
+	origins  *http.CrossOriginProtection
+	limits   limiters
 }
 
 var problemType = reflect.TypeFor[Problem]()
@@ -82,16 +69,14 @@ var problemType = reflect.TypeFor[Problem]()
 // New returns the API of a bank. Other routes of the same port are added with HandleFunc.
 func New(o Options) *API {
 	speakOurWay()
-	a := &API{bank: o.Bank, observe: o.Observe, verify: o.Verify, mux: http.NewServeMux(), origins: http.NewCrossOriginProtection(),
+	a := &API{bank: o.Bank, payments: bank.New(o.Bank, o.Observe), verify: o.Verify, mux: http.NewServeMux(), origins: http.NewCrossOriginProtection(),
 		limits: newLimiters()}
-	if a.observe == nil {
-		a.observe = func(client.Result) {}
-	}
 	if tcp, ok := o.Listen.(*net.TCPAddr); ok {
 		a.local = tcp.IP.IsLoopback()
 	}
 	config := huma.DefaultConfig("raftbank", o.Version)
 	config.Components.Schemas = huma.NewMapRegistry(schemaPrefix, schemaName)
+	config.Components.Schemas.RegisterTypeAlias(reflect.TypeFor[bank.Payment](), reflect.TypeFor[transferAnswer]())
 	config.CreateHooks = nil                     // they put a $schema into every answer
 	config.DocsPath, config.SchemasPath = "", "" // its page loads from the internet; documentation.go has our own
 	config.OpenAPIPath = ""
@@ -139,7 +124,7 @@ func route[I, O any](api huma.API, op huma.Operation, codes []string, serve func
 		}
 		next(ctx)
 	})
-	huma.Register(api, op, serve)
+	huma.Register(api, op, exporting(serve))
 }
 
 // unread refuses what the library would pass over in silence: a body that nobody reads, and parameters that are empty, given twice or
@@ -179,3 +164,19 @@ func emptyBody(body io.Reader) bool {
 type body[T any] struct{ Body T }
 
 func answer[T any](v T) (*body[T], error) { return &body[T]{v}, nil }
+
+// answerRead answers with a value that was read from an account, or with the problem of the error.
+func answerRead[T any](v T, err error) (*body[T], error) {
+	if err != nil {
+		return nil, readProblem(err)
+	}
+	return answer(v)
+}
+
+// answerFor answers a request about an id with a value, or with the problem of the error.
+func answerFor[T any](id string, v T, err error) (*body[T], error) {
+	if err != nil {
+		return nil, named(problemOf(err), id)
+	}
+	return answer(v)
+}

@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"raftbank/client"
+	"raftbank/internal/bank"
 	"raftbank/lab/clienttest"
 )
 
@@ -276,7 +277,7 @@ func TestBounds(t *testing.T) {
 	for range maxLines + 1 {
 		fmt.Fprintf(&lines, `{"id":"%s",%s`+"\n", client.NewID(), five[1:])
 	}
-	if _, _, err := readBatch(t.Context(), []byte(lines.String())); err == nil || err.(*Problem).Code != codeTooLarge {
+	if _, err := readBatch(bank.Caller{}, []byte(lines.String())); err == nil || err.(*Problem).Code != codeTooLarge {
 		t.Errorf("a line more than the most: %v", err)
 	}
 }

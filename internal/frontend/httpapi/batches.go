@@ -14,6 +14,7 @@ import (
 	"github.com/danielgtaylor/huma/v2/adapters/humago"
 
 	"raftbank/client"
+	"raftbank/internal/bank"
 	"raftbank/internal/text/excerpt"
 )
 
@@ -66,12 +67,11 @@ func (a *API) postBatch(ctx context.Context, in *batchRequest) (*batchAnswer, er
 	if _, full := a.limits.responses.take(ctx, token, 0); full != nil {
 		return nil, full
 	}
-	lines, ts, err := readBatch(ctx, text)
+	b, err := readBatch(callerOf(ctx), text)
 	if err != nil {
 		return nil, err
 	}
-	form := lines[0].form
-	out, err := a.runBatch(context.WithoutCancel(ctx), lines, ts)
+	out, err := a.runBatch(context.WithoutCancel(ctx), b)
 	if err != nil {
 		return nil, problemOf(err)
 	}
@@ -80,127 +80,109 @@ func (a *API) postBatch(ctx context.Context, in *batchRequest) (*batchAnswer, er
 		defer response.release()
 		_, w := humago.Unwrap(ctx)
 		_ = http.NewResponseController(w).SetWriteDeadline(time.Now().Add(answerTimeout)) // the upload does not count
-		ctx.SetHeader("Content-Type", form.contentType)
+		ctx.SetHeader("Content-Type", b.form.contentType)
 		ctx.SetStatus(http.StatusOK)
 		_, _ = out.WriteTo(ctx.BodyWriter()) // a caller that has gone away sends the batch again
 	}}, nil
 }
 
+// batch is a request that has been read. It has at least one order.
+type batch struct {
+	form      *batchForm
+	orders    []bank.Order
+	positions []int // of the orders in the request's body
+}
+
 // runBatch sends the transfers of a batch and returns the body of the response.
-func (a *API) runBatch(ctx context.Context, lines []line, ts []client.Transfer) (*bytes.Buffer, error) {
-	missing, err := a.resolveLines(ctx, lines, ts)
+func (a *API) runBatch(ctx context.Context, b *batch) (*bytes.Buffer, error) {
+	payments, err := a.payments.PayAll(ctx, callerOf(ctx), b.orders)
+	if invalid, ok := errors.AsType[bank.InvalidOrdersError](err); ok {
+		var wrong []string
+		for i, err := range invalid {
+			if err != nil && len(wrong) < maxLinesNamed {
+				wrong = append(wrong, b.form.mistake(b.positions[i], err))
+			}
+		}
+		err = malformedBatch(wrong)
+	}
 	if err != nil {
 		return nil, err
 	}
-	refusals := a.refuseMissing(ctx, lines, ts, missing)
-	var sent []client.Transfer
-	for i := range ts {
-		if refusals[i] == nil {
-			sent = append(sent, ts[i])
+	out, before := bytes.NewBuffer(make([]byte, 0, 256*len(b.orders))), b.form.open
+	var line transferAnswer
+	for p, err := range payments {
+		if line = (transferAnswer{Payment: p}); err != nil {
+			line.Problem = named(problemOf(err), p.ID)
 		}
-	}
-	results, err := a.bank.TransferBatch(ctx, sent)
-	if results == nil && err != nil {
-		return nil, err
-	}
-	unconfirmed := a.confirmRefusals(ctx, results)
-	all := make([]*client.Result, len(results))
-	for i := range results {
-		all[i] = &results[i]
-	}
-	a.gateway(ctx).RestoreNotes(ctx, all...)
-	form, out := lines[0].form, bytes.NewBuffer(make([]byte, 0, 200*len(lines)))
-	out.WriteString(form.open)
-	for i := range lines {
-		if i > 0 {
-			out.WriteString(form.separator)
-		}
-		var r *client.Result
-		p := refusals[i]
-		if p != nil {
-			r = resultOf(&ts[i], p)
-		} else if r, results = &results[0], results[1:]; r.Err() != nil {
-			if p = a.problemOf(ctx, r.Err()); unconfirmed != nil && r.Kind == "" {
-				*p = *unconfirmed
-			}
-		}
-		if r.Outcome != "" {
-			a.observe(*r)
-		}
-		l := answerOf(lines[i].ID, lines[i].Parts, r)
-		if p != nil {
-			if l.Problem = named(p, l.ID); r.Outcome != client.Aborted {
-				l.Status = client.Unknown // an earlier copy of this line may have moved the money
-			}
-		}
-		if err := format.Marshal(out, l); err != nil {
+		out.WriteString(before)
+		if err := format.Marshal(out, &line); err != nil {
 			return nil, err
 		}
+		before = b.form.separator
 	}
-	out.WriteString(form.end)
+	out.WriteString(b.form.end)
 	return out, nil
 }
 
-// readBatch reads a batch in either form. It returns its lines, at least one, and the transfers
-// without their accounts. Errors: *Problem, which names the first transfers that are wrong.
-func readBatch(ctx context.Context, text []byte) (lines []line, ts []client.Transfer, err error) {
+// readBatch reads a batch in either form.
+// Errors: *Problem, which names the first transfers that are wrong.
+func readBatch(who bank.Caller, text []byte) (*batch, error) {
 	var wrong []string
-	form, positions, tooMany := formOf(text), map[client.ID]int{}, false
-	err = form.each(text, func(item []byte, position int) bool {
-		if tooMany = len(ts) == maxLines; tooMany {
+	b, used, tooMany := &batch{form: formOf(text)}, map[client.ID]int{}, false
+	err := b.form.each(text, func(item []byte, position int) bool {
+		if tooMany = len(b.orders) == maxLines; tooMany {
 			return false
 		}
-		var l line
-		t, err := l.read(ctx, item)
-		l.form, l.position = form, position // not before: decoding null clears the whole line
-		if earlier, used := positions[t.ID]; err == nil && used {
-			err = fmt.Errorf("the id is already used in "+form.place, earlier)
+		o, err := readLine(who, item)
+		if earlier, again := used[o.ID.Key]; err == nil && again {
+			err = fmt.Errorf("the id is already used in "+b.form.place, earlier)
 		}
 		if err != nil {
-			wrong = append(wrong, l.mistake(err.Error()))
+			wrong = append(wrong, b.form.mistake(position, err))
 			return len(wrong) < maxLinesNamed
 		}
-		positions[t.ID] = position
-		lines, ts = append(lines, l), append(ts, t)
+		used[o.ID.Key] = position
+		b.orders, b.positions = append(b.orders, o), append(b.positions, position)
 		return true
 	})
 	switch {
 	case tooMany:
-		return nil, nil, newProblem(codeTooLarge, "a batch can have at most %d transfers; split it into smaller batches", maxLines)
+		return nil, newProblem(codeTooLarge, "a batch can have at most %d transfers; split it into smaller batches", maxLines)
 	case wrong != nil:
-		return nil, nil, malformedBatch(wrong)
+		return nil, malformedBatch(wrong)
 	case err != nil:
-		return nil, nil, err
-	case ts == nil:
-		return nil, nil, invalid("the batch contains no transfers")
+		return nil, err
+	case b.orders == nil:
+		return nil, invalid("the batch contains no transfers")
 	}
-	return lines, ts, nil
+	return b, nil
 }
 
-// read decodes and checks one transfer of a batch, and returns it without its accounts.
-func (l *line) read(ctx context.Context, text []byte) (t client.Transfer, err error) {
+// readLine decodes and checks one transfer of a batch.
+func readLine(who bank.Caller, text []byte) (o bank.Order, err error) {
 	if len(text) > maxBodyBytes {
-		return t, fmt.Errorf("the transfer has %d bytes; the limit is %d", len(text), maxBodyBytes)
+		return o, fmt.Errorf("the transfer has %d bytes; the limit is %d", len(text), maxBodyBytes)
 	}
-	if err := decode(text, l); err != nil {
-		return t, err
+	var l line
+	if err := decode(text, &l); err != nil {
+		return o, err
 	}
 	if l.ID == "" {
-		return t, errors.New("id is missing")
+		return o, errors.New("id is missing")
 	}
-	if p := (*Problem)(nil); errors.As(checkParts(l.Parts), &p) {
-		return t, errors.New(p.Detail)
+	if p, wrong := errors.AsType[*Problem](checkParts(l.Parts)); wrong {
+		return o, errors.New(p.Detail)
 	}
-	if t.ID, err = client.TextID(kindTransfer, callerOf(ctx).Owner, l.ID); err != nil {
-		return t, err
+	o = bank.Order{Parts: l.Parts, Note: noteOf(l.Reference, l.Date, l.Metadata)}
+	if o.ID, err = who.TransferID(l.ID); err != nil {
+		return o, err
 	}
-	t.Note = noteOf(t.ID, l.ID, l.Reference, l.Date, l.Metadata)
-	return t, t.Note.Check()
+	return o, o.Check()
 }
 
-// mistake says what is wrong with a line.
-func (l *line) mistake(what string) string {
-	return fmt.Sprintf(l.form.place+": %s", l.position, excerpt.Message(what))
+// mistake says what is wrong with the transfer at a position.
+func (f *batchForm) mistake(position int, err error) string {
+	return fmt.Sprintf(f.place+": %s", position, excerpt.Message(err.Error()))
 }
 
 func malformedBatch(mistakes []string) *Problem {

@@ -12,37 +12,26 @@ import (
 	"github.com/go-json-experiment/json/jsontext"
 
 	"raftbank/client"
+	"raftbank/internal/bank"
 )
 
 // order is what a transfer moves, as it is asked for.
 type order struct {
 	_         struct{}          `additionalProperties:"false"`
-	Parts     []part            `json:"parts" minItems:"1" maxItems:"16" doc:"The movements of money, 1 to 16. They are applied atomically: all or none."`
+	Parts     []bank.Part       `json:"parts" minItems:"1" maxItems:"16" doc:"The movements of money, 1 to 16. They are applied atomically: all or none."`
 	Reference string            `json:"reference,omitempty" maxLength:"140" doc:"Free text shown in statements, such as an order number."`
 	Date      string            `json:"date,omitempty" pattern:"^([0-9]{4}-[0-9]{2}-[0-9]{2})?$" doc:"The value date, as YYYY-MM-DD. It is stored but does not affect when the money moves."`
 	Metadata  map[string]string `json:"metadata,omitempty" doc:"Your own string keys and values. The id, reference, date and metadata together may take up to 1,024 bytes as JSON."`
-}
-
-// part is one movement of money. Numbers are strings, since many readers of JSON lose digits.
-type part struct {
-	_        struct{}        `additionalProperties:"false"`
-	From     string          `json:"from" minLength:"1" maxLength:"64" example:"user-42:eur" doc:"The name or number of the payer's account."`
-	To       string          `json:"to" minLength:"1" maxLength:"64" example:"shop:eur" doc:"The name or number of the payee's account."`
-	Amount   partAmount      `json:"amount" maxLength:"39" example:"1250" doc:"A positive whole number in the currency's minor unit: 1250 is 12.50 EUR. The bank refuses amounts above 2^96 - 1. In a transfer with one part, all moves everything that the payer has, without its holds and its credit line; once it has committed, responses show the amount that moved."`
-	Currency client.Currency `json:"currency,omitempty" maxLength:"4" example:"EUR" doc:"Defaults to the currency of the customer account. Set it when both accounts are the bank's own."`
 }
 
 // line is a transfer of a batch.
 type line struct {
 	_         struct{}          `additionalProperties:"false"`
 	ID        string            `json:"id" maxLength:"64" example:"order-4711:1" doc:"Your id for this transfer, which is its idempotency key."`
-	Parts     []part            `json:"parts" minItems:"1" maxItems:"16"`
+	Parts     []bank.Part       `json:"parts" minItems:"1" maxItems:"16"`
 	Reference string            `json:"reference,omitempty" maxLength:"140"`
 	Date      string            `json:"date,omitempty" pattern:"^([0-9]{4}-[0-9]{2}-[0-9]{2})?$"`
 	Metadata  map[string]string `json:"metadata,omitempty"`
-
-	form     *batchForm
-	position int // in the request's body
 }
 
 // Limits that are enforced before a text is decoded.
@@ -162,7 +151,7 @@ func (w lossyWriter) Write(p []byte) (int, error) {
 }
 
 // checkParts says what is wrong with parts before anybody is asked.
-func checkParts(parts []part) error {
+func checkParts(parts []bank.Part) error {
 	if len(parts) == 0 {
 		return invalid("parts: a transfer needs at least one part")
 	}
@@ -175,11 +164,11 @@ func checkParts(parts []part) error {
 			return invalid("parts.%d.from is missing", i)
 		case p.To == "":
 			return invalid("parts.%d.to is missing", i)
-		case p.Amount.all && len(parts) > 1:
-			return errAllAmongParts()
-		case p.Amount.all && strings.HasPrefix(p.From, "@"):
+		case p.Amount.All && len(parts) > 1:
+			return invalid("the amount all must be in the only part of a transfer")
+		case p.Amount.All && strings.HasPrefix(p.From, "@"):
 			return invalid("parts.%d.amount: a bank-owned account has no limit, so it cannot transfer all", i)
-		case !p.Amount.all && p.Amount.units.IsZero():
+		case !p.Amount.All && p.Amount.Units.IsZero():
 			return invalid("parts.%d.amount: must be a positive whole number of minor units, such as \"1250\"", i)
 		}
 		if _, err := client.ParseCurrency(string(parts[i].Currency)); err != nil {

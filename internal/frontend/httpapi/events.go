@@ -14,15 +14,14 @@ import (
 	"github.com/danielgtaylor/huma/v2/adapters/humago"
 
 	"raftbank/client"
+	"raftbank/internal/bank"
 	"raftbank/internal/text/safetext"
 )
 
 // Bounds of events.
 const (
-	eventsPause  = 200 * time.Millisecond // between two questions, if nothing happened
-	streamWait   = 15 * time.Second       // then a stream says that it is alive
-	writeTimeout = 10 * time.Second       // for a reader who does not read
-	maxCatchUp   = 16                     // reads that a page makes without waiting, to skip rows that have no events
+	streamWait   = 15 * time.Second // then a stream says that it is alive
+	writeTimeout = 10 * time.Second // for a reader who does not read
 	streamType   = "text/event-stream"
 )
 
@@ -32,9 +31,9 @@ type EventFilter struct {
 	Types []string `query:"types" enum:"committed,hold_placed,hold_extended,hold_ended,account_opened,account_changed" minItems:"1" doc:"The types of events to return. The default is committed. All types share their positions."`
 }
 
-// query returns the client's query for the events after a position.
-func (f *EventFilter) query(after string) client.EventQuery {
-	q := client.EventQuery{After: after}
+// query returns the query for the events after a position.
+func (f *EventFilter) query(after string, limit int, wait time.Duration) bank.EventQuery {
+	q := bank.EventQuery{EventQuery: client.EventQuery{After: after}, Limit: limit, Wait: wait}
 	for _, t := range f.Types {
 		q.Types = append(q.Types, client.EventType(t))
 	}
@@ -75,24 +74,6 @@ func (in *eventPageRequest) Resolve(c huma.Context) []error {
 	return nil
 }
 
-// event is something that happened in the bank.
-type event struct {
-	ID       string                 `json:"id" doc:"Identifies the event. It is the same in every delivery, so you can use it to discard duplicates."`
-	Type     string                 `json:"type"`
-	Time     time.Time              `json:"time" doc:"When it happened, by the bank's clock."`
-	After    string                 `json:"after" doc:"The position just after this event. Store it to resume from here."`
-	Transfer transferAnswer         `json:"transfer,omitzero" doc:"Present if the type is committed."`
-	Hold     *holdAnswer            `json:"hold,omitempty" doc:"For the events of holds: the hold as the event left it."`
-	Account  *client.ChangedAccount `json:"account,omitempty" doc:"For the events of accounts: the account's new settings."`
-}
-
-// eventsAnswer is a page of events.
-type eventsAnswer struct {
-	Events []event  `json:"events" doc:"Each event is delivered at least once. Events are ordered within a cluster only, so two transfers of one account can arrive in a different order than in its statement."`
-	Next   string   `json:"next" doc:"The position to pass as 'after' in the next request."`
-	Silent []string `json:"silent,omitempty" doc:"Clusters that did not respond. Their events are delivered later."`
-}
-
 func (a *API) eventRoute(api huma.API) {
 	route(api, huma.Operation{
 		OperationID: "listEvents", Method: http.MethodGet, Path: "/v1/events/page", Summary: "Get a page of events",
@@ -108,12 +89,12 @@ func (a *API) eventRoute(api huma.API) {
 	api.OpenAPI().Paths["/v1/events"].Get.Responses["200"].Content = streamContent(streamType)
 }
 
-func (a *API) listEvents(ctx context.Context, in *eventPageRequest) (*body[eventsAnswer], error) {
+func (a *API) listEvents(ctx context.Context, in *eventPageRequest) (*body[bank.Events], error) {
 	wait := time.Duration(in.Wait) * time.Second
 	if in.head {
 		wait = 0
 	}
-	page, err := a.eventPage(ctx, in.query(in.After), in.Limit, wait)
+	page, err := a.payments.EventPage(ctx, callerOf(ctx), in.query(in.After, in.Limit, wait))
 	if err != nil {
 		return nil, eventsProblem(err)
 	}
@@ -136,11 +117,11 @@ func (a *API) getEvents(ctx context.Context, in *eventsRequest) (*body[func(huma
 		if in.contentType == jsonContentType && !in.head {
 			wait = time.Duration(in.Wait) * time.Second
 		}
-		read := a.awaitEvents
+		read := a.payments.AwaitEvents
 		if in.contentType == jsonContentType {
-			read = a.eventPage
+			read = a.payments.EventPage
 		}
-		first, err := read(ctx, in.query(cmp.Or(in.Last, in.After)), in.Limit, wait)
+		first, err := read(ctx, callerOf(ctx), in.query(cmp.Or(in.Last, in.After), in.Limit, wait))
 		switch {
 		case err != nil && in.eventSource && eventsProblem(err).temporary():
 			a.streamAfterOutage(ctx, w, in, err)
@@ -165,103 +146,9 @@ func eventsProblem(err error) *Problem {
 	return problemOf(err)
 }
 
-// eventPage is awaitEvents for a page. It reads on past rows without events, so that an empty page
-// usually means that the reader has caught up. A page for "now" is empty unless it waits, so that the
-// reader can save a position before it handles any event.
-func (a *API) eventPage(ctx context.Context, q client.EventQuery, limit int, wait time.Duration) (eventsAnswer, error) {
-	page, err := a.awaitEvents(ctx, q, limit, wait)
-	for reads := 1; err == nil && len(page.Events) == 0 && q.After != client.Now && page.Next != q.After && reads < maxCatchUp; reads++ {
-		q.After = page.Next
-		page, err = a.awaitEvents(ctx, q, limit, 0)
-	}
-	return page, err
-}
-
-// awaitEvents reads until there are events that the caller may see, or the time is over. It returns
-// at most limit events, unless limit is 0.
-func (a *API) awaitEvents(ctx context.Context, q client.EventQuery, limit int, wait time.Duration) (page eventsAnswer, err error) {
-	for end := time.Now().Add(wait); ; q.After = page.Next {
-		e, err := a.bank.EventsOf(ctx, q)
-		if err != nil {
-			return page, err
-		}
-		page = eventsAnswer{Next: e.Next, Silent: e.Silent}
-		if page.Events, err = a.eventsOf(ctx, &e, limit); err != nil {
-			return page, err
-		}
-		if n := len(page.Events); n > 0 && n == limit {
-			page.Next = page.Events[n-1].After
-		}
-		if len(page.Events) > 0 || !time.Now().Before(end) || ctx.Err() != nil {
-			return page, nil
-		}
-		if len(e.Events) > 0 || e.More {
-			continue // the rows were of other owners or types, and more may follow
-		}
-		select {
-		case <-time.After(eventsPause):
-		case <-ctx.Done():
-			return page, nil
-		}
-	}
-}
-
-// eventsOf returns the events that the caller may see, with the names of their accounts: at most
-// limit, unless that is 0.
-func (a *API) eventsOf(ctx context.Context, e *client.Events, limit int) ([]event, error) {
-	list, all := []event{}, []client.Part(nil)
-	for i := range e.Events {
-		all = append(all, involved(&e.Events[i])...)
-	}
-	a.names(ctx, all) // fills the client's cache in one request per cluster
-	for i := range e.Events {
-		x := &e.Events[i]
-		parts, err := a.gateway(ctx).VisibleParts(ctx, involved(x))
-		switch {
-		case err != nil:
-			return nil, err
-		case len(parts) == 0 && callerOf(ctx).Owner != "":
-			continue
-		}
-		if list = append(list, a.eventOf(ctx, x, parts)); len(list) == limit {
-			break
-		}
-	}
-	return list, nil
-}
-
-// involved returns the accounts whose owners may see an event, as parts.
-func involved(x *client.Event) []client.Part {
-	if x.Account != nil {
-		return []client.Part{{From: x.Account.Account, To: x.Account.Account}}
-	}
-	return x.Parts
-}
-
-// eventOf converts an event of which the caller may see some parts.
-func (a *API) eventOf(ctx context.Context, x *client.Event, parts []client.Part) event {
-	out := event{ID: x.EventID, Type: string(cmp.Or(x.Type, client.EventCommitted)), Time: x.Time, After: x.After, Account: x.Account}
-	switch {
-	case x.HoldInfo != nil:
-		out.Hold = &a.told(ctx, []client.HoldInfo{*x.HoldInfo}, "")[0]
-		out.Hold.EndedBy = x.EndedBy
-	case x.Account == nil:
-		out.Transfer = transferAnswer{
-			ID: x.Note.SentID(callerOf(ctx).Owner, x.ID.String()), Key: x.ID, Status: client.Committed, CommittedAt: x.Time, Parts: a.partsOf(ctx, parts),
-			Reference: x.Note.Reference, Date: x.Note.Date, Metadata: x.Note.Metadata}
-		if !x.RefundOf.IsZero() {
-			out.Transfer.RefundOf = x.RefundOf.String()
-		}
-		if x.Hold != (client.ID{}) {
-			out.Transfer.Hold = x.Hold.String()
-		}
-	}
-	return out
-}
-
 // stream sends events, starting with a page, until the reader goes away or in.Limit events have
 // been sent. A limit of 0 is none.
-func (a *API) stream(ctx context.Context, w http.ResponseWriter, e eventsAnswer, in *eventsRequest) {
+func (a *API) stream(ctx context.Context, w http.ResponseWriter, e bank.Events, in *eventsRequest) {
 	for limit := in.Limit; ; {
 		var text strings.Builder
 		for _, x := range e.Events {
@@ -284,7 +171,7 @@ func (a *API) stream(ctx context.Context, w http.ResponseWriter, e eventsAnswer,
 				return
 			}
 		}
-		next, err := a.awaitEvents(ctx, in.query(e.Next), limit, streamWait)
+		next, err := a.payments.AwaitEvents(ctx, callerOf(ctx), in.query(e.Next, limit, streamWait))
 		if err != nil { // whoever connects again is told why
 			return
 		}

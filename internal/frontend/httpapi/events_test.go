@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"raftbank/client"
+	"raftbank/internal/bank"
 )
 
 func oneEvent(position string) client.Events {
@@ -23,7 +24,7 @@ func TestPageOfEvents(t *testing.T) {
 			want   string
 			takes  time.Duration
 		}{
-			{[]client.Events{{Next: "a"}, {Next: "b"}, oneEvent("c")}, `"next":"c+"`, 2 * eventsPause},
+			{[]client.Events{{Next: "a"}, {Next: "b"}, oneEvent("c")}, `"next":"c+"`, 400 * time.Millisecond},
 			{[]client.Events{{Next: "a", More: true}, {Next: "b", More: true}, oneEvent("c")}, `"next":"c+"`, 0},
 			{nil, `{"events":[],"next":"start"}`, 30 * time.Second},
 		} {
@@ -43,7 +44,7 @@ func TestPageOfEvents(t *testing.T) {
 // each retry would start at a later "now".
 func TestTheFeedReturnsNowAsAPositionWithoutEvents(t *testing.T) {
 	busy := &fake{events: []client.Events{{Next: "a"}, oneEvent("b")}}
-	page, err := ReadFeed(t.Context(), busy, FeedQuery{After: client.Now})
+	page, err := bank.New(busy, nil).EventPage(t.Context(), bank.Caller{}, bank.EventQuery{EventQuery: client.EventQuery{After: client.Now}})
 	if err != nil || len(page.Events) > 0 || page.Next != "a" {
 		t.Errorf("page %+v, error %v", page, err)
 	}

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"raftbank/client"
+	"raftbank/internal/bank"
 )
 
 // reconnectDelay is how long an EventSource waits before it connects again, and how often a
@@ -65,7 +66,7 @@ func flushText(w http.ResponseWriter, text string) error {
 // that showed it, and then sends the events after a position. Any other error ends the stream, and
 // the next connection gets it as a status.
 func (a *API) streamAfterOutage(ctx context.Context, w http.ResponseWriter, in *eventsRequest, err error) {
-	var first eventsAnswer
+	var first bank.Events
 	for err != nil {
 		if p := eventsProblem(err); !p.temporary() || p.writeRetry(w) != nil || errors.Is(err, client.ErrClosed) {
 			return
@@ -75,7 +76,7 @@ func (a *API) streamAfterOutage(ctx context.Context, w http.ResponseWriter, in *
 		case <-ctx.Done():
 			return
 		}
-		first, err = a.awaitEvents(ctx, in.query(cmp.Or(in.Last, in.After)), in.Limit, 0)
+		first, err = a.payments.AwaitEvents(ctx, callerOf(ctx), in.query(cmp.Or(in.Last, in.After), in.Limit, 0))
 	}
 	a.stream(ctx, w, first, in)
 }

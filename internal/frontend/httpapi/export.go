@@ -3,11 +3,11 @@ package httpapi
 import (
 	"bytes"
 	"context"
-	"encoding/json"
 	"io"
 	"mime"
 	"net/http"
 	"net/url"
+	"reflect"
 	"slices"
 	"strconv"
 	"strings"
@@ -20,8 +20,8 @@ import (
 	"raftbank/internal/text/spool"
 )
 
-// An export is a whole list as CSV. It is made by requesting the route's JSON pages on the caller's
-// behalf, so it has the route's filters and errors, and contains only what the caller may see.
+// An export is a whole list as CSV. It is made by calling the route's handler for every page, so it has
+// the route's filters and errors, and contains only what the caller may see.
 //
 // The pages are collected in a spool before the first byte is sent. That reverses a list that the
 // bank returns newest first, turns a failure on any page into an error status, and gives the
@@ -39,6 +39,7 @@ type export struct {
 	exportForm
 	bank     Bank
 	request  *http.Request
+	response http.ResponseWriter
 	places   map[string]int // decimal places by currency
 	failure  *Problem       // the first failure to convert a line
 	pages    spool.Spool    // one record per page, with its lines in the order of the file
@@ -46,7 +47,11 @@ type export struct {
 	maxBytes int
 	// provisional is set if a page is of a time that was not final.
 	provisional bool
+	collected   bool // pages has the whole list
 }
+
+// exportKey finds the export in the context of a request.
+type exportKey struct{}
 
 // serveExport is the middleware that answers requests for a list as CSV, and passes on all others.
 func (a *API) serveExport(c huma.Context, next func(huma.Context)) {
@@ -61,18 +66,42 @@ func (a *API) serveExport(c huma.Context, next func(huma.Context)) {
 		next(c)
 		return
 	}
-	e := &export{exportForm: form, bank: a.bank, request: r, places: map[string]int{}, maxBytes: a.limits.exportBytes}
+	e := &export{exportForm: form, bank: a.bank, request: r, response: w, places: map[string]int{}, maxBytes: a.limits.exportBytes}
 	defer e.pages.Close()
 	slot, p := a.limits.exports.take(r.Context(), callerOf(r.Context()).Name, 1)
 	defer slot.release()
+	var query url.Values
 	if p == nil {
-		p = e.collect(w, func(w http.ResponseWriter, r *http.Request) { next(humago.NewContext(c.Operation(), r, w)) })
+		query, p = e.firstQuery()
 	}
 	if p != nil {
 		p.write(w)
 		return
 	}
-	e.send(w)
+	first := r.Clone(context.WithValue(r.Context(), exportKey{}, e))
+	first.URL.RawQuery, first.Header = query.Encode(), http.Header{"Accept": {jsonContentType}}
+	if next(humago.NewContext(c.Operation(), first, problemsOnly{w, e})); e.collected {
+		e.send(w)
+	}
+}
+
+// problemsOnly passes on the response of a route unless its export has been collected.
+type problemsOnly struct {
+	http.ResponseWriter
+	e *export
+}
+
+func (w problemsOnly) WriteHeader(status int) {
+	if !w.e.collected {
+		w.ResponseWriter.WriteHeader(status)
+	}
+}
+
+func (w problemsOnly) Write(b []byte) (int, error) {
+	if w.e.collected {
+		return len(b), nil
+	}
+	return w.ResponseWriter.Write(b)
 }
 
 // documentCSV describes the CSV form of an operation, if it has one. It does so only in words: a
@@ -84,32 +113,32 @@ func documentCSV(op *huma.Operation) {
 	}
 }
 
-// collect requests every page from serve and spools its lines.
-func (e *export) collect(w http.ResponseWriter, serve http.HandlerFunc) *Problem {
-	query, p := e.firstQuery()
-	if p != nil {
-		return p
-	}
-	ctx := e.request.Context()
-	for {
-		if ctx.Err() != nil {
-			return newProblem(codeUnavailable, "the export was interrupted, or its token has ended; request it again")
+// exporting makes a handler collect all its pages if the request is for an export. The input of every
+// list has its cursor in a field After.
+func exporting[I, O any](serve func(context.Context, *I) (*O, error)) func(context.Context, *I) (*O, error) {
+	return func(ctx context.Context, in *I) (*O, error) {
+		e, ok := ctx.Value(exportKey{}).(*export)
+		if !ok {
+			return serve(ctx, in)
 		}
-		extendWriteDeadline(w) // HTTP/2 ends a response at its deadline, even before the first byte
-		r, page := e.request.Clone(ctx), &pageRecorder{header: http.Header{}}
-		r.URL.RawQuery, r.Header = query.Encode(), http.Header{"Accept": {jsonContentType}}
-		if serve(page, r); page.status != http.StatusOK {
-			p := new(Problem)
-			if err := json.Unmarshal(page.Bytes(), p); err != nil {
-				return newProblem(codeInternal, "a page of the export failed with status %d", page.status)
+		for {
+			if ctx.Err() != nil {
+				return nil, newProblem(codeUnavailable, "the export was interrupted, or its token has ended; request it again")
 			}
-			return newProblem(p.Code, "%s", p.Detail)
+			extendWriteDeadline(e.response) // HTTP/2 ends a response at its deadline, even before the first byte
+			page, err := serve(ctx, in)
+			if err != nil {
+				return nil, err
+			}
+			next, p := e.add(ctx, page)
+			if p != nil {
+				return nil, p
+			}
+			if e.collected = next == ""; e.collected {
+				return new(O), nil
+			}
+			reflect.ValueOf(in).Elem().FieldByName("After").SetString(next)
 		}
-		next, p := e.add(ctx, page.Bytes())
-		if p != nil || next == "" {
-			return p
-		}
-		query.Set("after", next)
 	}
 }
 
@@ -136,8 +165,8 @@ func (e *export) firstQuery() (url.Values, *Problem) {
 	return query, nil
 }
 
-// add spools the lines of a JSON page, and returns the cursor of the next page.
-func (e *export) add(ctx context.Context, page []byte) (next string, p *Problem) {
+// add spools the lines of a page, and returns the cursor of the next page.
+func (e *export) add(ctx context.Context, page any) (next string, p *Problem) {
 	lines, next := e.convert(ctx, e, page)
 	if e.failure != nil {
 		return "", e.failure
@@ -219,13 +248,3 @@ func (f exportForm) header() []byte {
 	_, _ = out.WriteHeader(), out.Flush() // a bytes.Buffer does not fail
 	return text.Bytes()
 }
-
-// pageRecorder is an http.ResponseWriter that keeps one page in memory.
-type pageRecorder struct {
-	bytes.Buffer
-	header http.Header
-	status int
-}
-
-func (p *pageRecorder) Header() http.Header    { return p.header }
-func (p *pageRecorder) WriteHeader(status int) { p.status = status }

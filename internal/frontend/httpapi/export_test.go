@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"raftbank/client"
+	"raftbank/internal/bank"
 )
 
 // longStatement is a bank in which ann:eur has a statement of many pages.
@@ -115,9 +116,9 @@ func (b *twoPages) Search(_ context.Context, q client.SearchQuery) (client.Searc
 
 func TestExportOfASearchHasOneLinePerPayment(t *testing.T) {
 	_, text, _ := send(t, newAPI(&twoPages{}), request("GET", "/v1/transfers?reference=4711", "", "Accept: text/csv"))
-	want := `time,id,key,status,from,to,amount,currency,reference,value_date,metadata,parts,hold,refund_of
-2026-05-03T12:01:00.000000Z,K,K,committed,ann:eur,bob:eur + 2,10.50,EUR,'+4711,,,ann:eur -> bob:eur 9.00 EUR + ann:eur -> 2 1.50 EUR,,
-2026-05-03T12:02:00.000000Z,K,K,committed,ann:eur,1,1.00,EUR,'+4711,,,ann:eur -> 1 1.00 EUR + 1 -> ann:usd 1.10 USD,,
+	want := `time,id,key,status,from,to,amount,currency,reference,value_date,metadata,parts,hold,refund_of,total
+2026-05-03T12:01:00.000000Z,K,K,committed,ann:eur,bob:eur + 2,10.50,EUR,'+4711,,,ann:eur -> bob:eur 9.00 EUR + ann:eur -> 2 1.50 EUR,,,10.50
+2026-05-03T12:02:00.000000Z,K,K,committed,ann:eur,1,1.00,EUR,'+4711,,,ann:eur -> 1 1.00 EUR + 1 -> ann:usd 1.10 USD,,,1.00
 `
 	if got := strings.ReplaceAll(text, client.ID{1}.String(), "K"); got != want {
 		t.Errorf("got\n%swant\n%s", got, want)
@@ -125,8 +126,8 @@ func TestExportOfASearchHasOneLinePerPayment(t *testing.T) {
 }
 
 func TestSummaryOfARefundMirrorsItsPayment(t *testing.T) {
-	refund := transferAnswer{RefundOf: idA, Parts: []part{
-		{From: "shop", To: "ann", Amount: recordedAmount(client.Units(810))}, {From: "@fees", To: "ann", Amount: recordedAmount(client.Units(90))}}}
+	refund := bank.Payment{RefundOf: idA, Parts: []bank.Part{
+		{From: "shop", To: "ann", Amount: bank.Amount{Units: client.Units(810)}}, {From: "@fees", To: "ann", Amount: bank.Amount{Units: client.Units(90)}}}}
 	if from, to, amount, _ := summarize(&refund); from != "shop + @fees" || to != "ann" || amount != "900" {
 		t.Errorf("%s paid %s to %s", from, amount, to)
 	}

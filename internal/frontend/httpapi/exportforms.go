@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"raftbank/client"
+	"raftbank/internal/bank"
 	"raftbank/internal/text/human"
 )
 
@@ -25,43 +26,38 @@ type exportForm struct {
 	convert     pageConverter
 }
 
-// pageConverter returns the lines of a JSON page and the next cursor. It reports a failure in
+// pageConverter returns the lines of a page and the next cursor. It reports a failure in
 // e.failure.
-type pageConverter func(ctx context.Context, e *export, page []byte) (lines [][]string, next string)
+type pageConverter func(ctx context.Context, e *export, page any) (lines [][]string, next string)
 
 const holdColumns = "id from to #amount #captured #rest currency expires_at reference value_date metadata status"
 
 // exportForms has the lists that are available as CSV, by operation id.
 var exportForms = map[string]exportForm{
-	"listEntries": {name: "statement", pageSize: 1000, reversed: true, needsPeriod: true, convert: decoded(statementLines),
+	"listEntries": {name: "statement", pageSize: 1000, reversed: true, needsPeriod: true, convert: typed(statementLines),
 		columns: "time id counterparty #amount currency #balance reference value_date metadata refund_of"},
-	"listAccounts": {name: "accounts", pageSize: 256, convert: decoded(accountLines),
+	"listAccounts": {name: "accounts", pageSize: 256, convert: typed(accountLines),
 		columns: "name account currency state #balance #available #held #credit_line metadata"},
-	"searchTransfers": {name: "transfers", pageSize: 1000, reversed: true, convert: decoded(transferLines),
-		columns: "time id key status from to #amount currency reference value_date metadata parts hold refund_of"},
-	"searchHolds":       {name: "holds", pageSize: 1000, reversed: true, convert: decoded(foundHoldLines), columns: holdColumns},
-	"listHolds":         {name: "holds", reversed: true, convert: decoded(holdLines), columns: holdColumns},
-	"listIncomingHolds": {name: "incoming-holds", pageSize: 256, reversed: true, convert: decoded(holdLines), columns: holdColumns},
-	"listPastBalances":  {name: "closing", convert: decoded(closingLines), columns: "name currency #balance #credit_line state"},
-	"listClosingBalances": {name: "closing", pageSize: 1000, convert: decoded(closingLines),
+	"searchTransfers": {name: "transfers", pageSize: 1000, reversed: true, convert: typed(transferLines),
+		columns: "time id key status from to #amount currency reference value_date metadata parts hold refund_of #total"},
+	"searchHolds":       {name: "holds", pageSize: 1000, reversed: true, convert: typed(foundHoldLines), columns: holdColumns},
+	"listHolds":         {name: "holds", reversed: true, convert: typed(holdLines), columns: holdColumns},
+	"listIncomingHolds": {name: "incoming-holds", pageSize: 256, reversed: true, convert: typed(holdLines), columns: holdColumns},
+	"listPastBalances":  {name: "closing", convert: typed(closingLines), columns: "name currency #balance #credit_line state"},
+	"listClosingBalances": {name: "closing", pageSize: 1000, convert: typed(closingLines),
 		columns: "name currency #balance #credit_line state"},
 }
 
-// decoded adapts a function that takes the route's response type.
-func decoded[T any](convert func(context.Context, *export, *T) ([][]string, string)) pageConverter {
-	return func(ctx context.Context, e *export, text []byte) ([][]string, string) {
-		var page T
-		if err := json.Unmarshal(text, &page); err != nil {
-			e.failure = newProblem(codeInternal, "cannot read a page of the export: %v", err)
-			return nil, ""
-		}
-		return convert(ctx, e, &page)
+// typed adapts a function that takes the route's response type.
+func typed[T any](convert func(context.Context, *export, *T) ([][]string, string)) pageConverter {
+	return func(ctx context.Context, e *export, page any) ([][]string, string) {
+		return convert(ctx, e, &page.(*body[T]).Body)
 	}
 }
 
 // statementLines keeps only the entries that moved money, so that each payment has one line and the
 // amounts add up to the balance.
-func statementLines(ctx context.Context, e *export, page *entriesAnswer) (lines [][]string, next string) {
+func statementLines(ctx context.Context, e *export, page *bank.Statement) (lines [][]string, next string) {
 	money, own := e.money(ctx, page.Currency), e.bank.Names(ctx, page.Account)[page.Account]
 	e.provisional = e.provisional || page.Provisional
 	for _, x := range page.Entries {
@@ -75,7 +71,7 @@ func statementLines(ctx context.Context, e *export, page *entriesAnswer) (lines 
 }
 
 // counterparties lists the accounts that an account pays or is paid by.
-func counterparties(account string, parts []part) string {
+func counterparties(account string, parts []bank.Part) string {
 	var others []string
 	for _, p := range parts {
 		other := p.From
@@ -118,7 +114,7 @@ func transferLines(ctx context.Context, e *export, page *transfersAnswer) (lines
 	for _, x := range page.Transfers {
 		var details []string
 		for _, p := range x.Parts {
-			amount := e.money(ctx, string(p.Currency))(p.Amount.units.String())
+			amount := e.money(ctx, string(p.Currency))(p.Amount.Units.String())
 			details = append(details, strings.TrimSpace(fmt.Sprintf("%s -> %s %s %s", p.From, p.To, amount, p.Currency)))
 		}
 		if len(details) == 1 {
@@ -126,22 +122,22 @@ func transferLines(ctx context.Context, e *export, page *transfersAnswer) (lines
 		}
 		from, to, amount, currency := summarize(&x)
 		lines = append(lines, []string{timeCell(x.CommittedAt), x.ID, x.Key.String(), string(x.Status), from, to, e.money(ctx, currency)(amount), currency,
-			x.Reference, x.Date, metadataCell(x.Metadata), strings.Join(details, " + "), x.Hold, x.RefundOf})
+			x.Reference, x.Date, metadataCell(x.Metadata), strings.Join(details, " + "), x.Hold, x.RefundOf, e.money(ctx, currency)(x.TotalIn(client.Currency(currency)).String())})
 	}
 	return lines, page.Next
 }
 
 // summarize reduces a transfer to all that the payer of its first part pays in that part's currency.
 // For a refund it is all that the first payee gets back, so that it mirrors its payment.
-func summarize(t *transferAnswer) (from, to, amount, currency string) {
+func summarize(t *bank.Payment) (from, to, amount, currency string) {
 	if len(t.Parts) == 0 {
 		return "", "", "", ""
 	}
 	first, refund, total := t.Parts[0], t.RefundOf != "", new(big.Int)
-	var counted []part
+	var counted []bank.Part
 	for _, p := range t.Parts {
 		if p.Currency == first.Currency && (refund && p.To == first.To || !refund && p.From == first.From) {
-			units, _ := new(big.Int).SetString(p.Amount.units.String(), 10) // it is a whole number
+			units, _ := new(big.Int).SetString(p.Amount.Units.String(), 10) // it is a whole number
 			counted, total = append(counted, p), total.Add(total, units)
 		}
 	}

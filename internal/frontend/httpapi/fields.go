@@ -88,6 +88,7 @@ var fieldRules = map[string]fieldRule{
 	"unfinished":          {doc: "How many cross-cluster transfers were in progress at the time of the audit. The totals include them."},
 
 	"RefundRequest.amount": {pattern: `^([1-9][0-9]*|all)$`},
+	"Money.amount":         {doc: "The amount in minor units.", pattern: unsignedForm},
 	"TransferPart.amount":  {pattern: `^([1-9][0-9]*|all)$`},
 	"BatchTransfer.id":     {pattern: idForm},
 	"CaptureRequest.to":    {pattern: `^(` + accountText + `)?$`},

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"raftbank/client"
+	"raftbank/internal/bank"
 	"raftbank/lab/clienttest"
 )
 
@@ -199,7 +200,7 @@ func TestEventPageWaits(t *testing.T) {
 			{"", []client.Events{{Next: "a"}, {Next: "b"}, oneEvent("c")}, 1, 0},
 		} {
 			start := time.Now()
-			page := fetch[eventsAnswer](t, newAPI(&fake{events: x.events}), "GET", "/v1/events/page?after=start"+x.query, "")
+			page := fetch[bank.Events](t, newAPI(&fake{events: x.events}), "GET", "/v1/events/page?after=start"+x.query, "")
 			if took := time.Since(start); took != x.takes || len(page.Events) != x.want || page.Events == nil {
 				t.Errorf("%q: %+v after %v", x.query, page, took)
 			}
@@ -215,12 +216,12 @@ func TestEventPagesAndCaptures(t *testing.T) {
 	fetch[transferAnswer](t, api, "PUT", "/v1/transfers/plain", five)
 	for i, accounts := range []string{`"from":"2","to":"3"`, `"from":"4","to":"1004"`, `"from":"1005","to":"5"`} {
 		path := fmt.Sprint("/v1/holds/h", i)
-		hold := fetch[holdAnswer](t, api, "PUT", path, `{`+accounts+`,"amount":"5","expires_at":"`+time.Now().Add(time.Hour).Format(time.RFC3339)+`"}`)
+		hold := fetch[bank.Hold](t, api, "PUT", path, `{`+accounts+`,"amount":"5","expires_at":"`+time.Now().Add(time.Hour).Format(time.RFC3339)+`"}`)
 		want = append(want, fetch[transferAnswer](t, api, "PUT", fmt.Sprint(path, "/captures/c", i), `{"amount":"2"}`).ID+" "+hold.Key)
 	}
 	var got []string
 	for after := ""; len(got) < len(want); {
-		page := fetch[eventsAnswer](t, api, "GET", "/v1/events/page?limit=2&wait=30&after="+after, "")
+		page := fetch[bank.Events](t, api, "GET", "/v1/events/page?limit=2&wait=30&after="+after, "")
 		if after = page.Next; len(page.Events) == 0 || len(page.Events) > 2 {
 			t.Fatalf("a page has %d events", len(page.Events))
 		}
@@ -239,7 +240,7 @@ func TestEventPagesAndCaptures(t *testing.T) {
 // TestRetryReturnsStoredText: a retry gets the text that the bank has kept, not the one it sent.
 func TestRetryReturnsStoredText(t *testing.T) {
 	api := newAPI(clienttest.Open(t))
-	fetch[holdAnswer](t, api, "PUT", "/v1/holds/h", `{"from":"7","to":"8","amount":"5","expires_at":"`+time.Now().Add(time.Hour).Format(time.RFC3339)+`"}`)
+	fetch[bank.Hold](t, api, "PUT", "/v1/holds/h", `{"from":"7","to":"8","amount":"5","expires_at":"`+time.Now().Add(time.Hour).Format(time.RFC3339)+`"}`)
 	for _, x := range []struct{ method, path, body string }{
 		{"PUT", "/v1/transfers/a", `{"parts":[{"from":"1","to":"2","amount":"1"}],%s}`},
 		{"PUT", "/v1/transfers/b", `{"parts":[{"from":"1","to":"1001","amount":"1"}],%s}`},

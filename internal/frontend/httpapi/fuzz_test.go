@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"raftbank/client"
+	"raftbank/internal/bank"
 )
 
 // FuzzOrder: whatever our reader takes, every other reader of JSON understands in the same way.
@@ -39,10 +40,10 @@ func FuzzBatch(f *testing.F) {
 		f.Add([]byte(s))
 	}
 	f.Fuzz(func(t *testing.T, text []byte) {
-		names, ts, err := readBatch(t.Context(), text)
+		b, err := readBatch(bank.Caller{}, text)
 		if err != nil {
-			if names != nil || ts != nil {
-				t.Fatalf("%q: %v, and %d transfers", text, err, len(ts))
+			if b != nil {
+				t.Fatalf("%q: %v, and %d transfers", text, err, len(b.orders))
 			}
 			return
 		}
@@ -52,19 +53,19 @@ func FuzzBatch(f *testing.F) {
 				lines++
 			}
 		}
-		if names[0].form == documentForm {
+		if b.form == documentForm {
 			var whole batchDocument
 			if err := json.Unmarshal(text, &whole); err != nil {
 				t.Fatalf("%q: %v", text, err)
 			}
 			lines = len(whole.Transfers)
 		}
-		if len(names) != len(ts) || len(ts) != lines {
-			t.Fatalf("%q: %d names, %d transfers, %d lines", text, len(names), len(ts), lines)
+		if len(b.positions) != lines || len(b.orders) != lines {
+			t.Fatalf("%q: %d positions, %d transfers, %d lines", text, len(b.positions), len(b.orders), lines)
 		}
-		for i := range ts {
-			if id, err := client.TextID(kindTransfer, "", names[i].ID); err != nil || id != ts[i].ID {
-				t.Fatalf("%q: id %s is %s", text, names[i].ID, ts[i].ID)
+		for _, o := range b.orders {
+			if id, err := client.TransferID(o.ID.Text); err != nil || id != o.ID.Key {
+				t.Fatalf("%q: id %s is %s", text, o.ID.Text, o.ID.Key)
 			}
 		}
 	})

@@ -8,6 +8,7 @@ import (
 	"github.com/danielgtaylor/huma/v2"
 
 	"raftbank/client"
+	"raftbank/internal/bank"
 )
 
 // holdExtension moves the expiry of a hold.
@@ -32,23 +33,11 @@ func (a *API) extendHoldRoute(api huma.API) {
 func (a *API) putExpiry(ctx context.Context, in *struct {
 	HoldRef
 	Body holdExtension
-}) (*body[holdAnswer], error) {
+}) (*body[bank.Hold], error) {
 	if in.Body.ExpiresAt.IsZero() {
 		return nil, invalid("an extension requires expires_at")
 	}
-	ctx = context.WithoutCancel(ctx)
-	h, id, _, err := a.hold(ctx, &in.HoldRef, client.HoldQuery{})
-	if err != nil {
-		return nil, err
-	}
-	switch payer, err := a.gateway(ctx).MayExtend(ctx, h); {
-	case err != nil:
-		return nil, problemOf(err)
-	case !payer:
-		return nil, newProblem(codeForbidden, "only the payer of a hold can extend it")
-	}
-	if h, err = a.bank.ExtendHold(ctx, client.Extension{Hold: id, From: h.Payer(), End: in.Body.ExpiresAt}); err != nil {
-		return nil, named(a.problemOf(ctx, err), in.ID)
-	}
-	return answer(a.told(ctx, []client.HoldInfo{h}, in.ID)[0])
+	return onHold(context.WithoutCancel(ctx), &in.HoldRef, func(ctx context.Context, who bank.Caller, ref bank.HoldRef) (bank.Hold, error) {
+		return a.payments.ExtendHold(ctx, who, ref, in.Body.ExpiresAt)
+	})
 }

@@ -22,13 +22,6 @@ func (a *API) listIncomingHolds(ctx context.Context, in *struct {
 	After string `query:"after" pattern:"^[0-9.]*$" doc:"The 'next' value of the previous page."`
 	Limit int    `query:"limit" minimum:"1" maximum:"256" default:"100" doc:"The maximum number of holds to return."`
 }) (*body[holdsAnswer], error) {
-	account, err := a.account(ctx, in.Account)
-	if err != nil {
-		return nil, err
-	}
-	holds, next, err := a.bank.IncomingHolds(ctx, client.IncomingQuery{Payee: account, After: in.After, Limit: in.Limit})
-	if err != nil {
-		return nil, readProblem(err)
-	}
-	return answer(holdsAnswer{Holds: a.told(ctx, holds, ""), Next: next})
+	holds, next, err := a.payments.IncomingHolds(ctx, callerOf(ctx), in.Account, client.IncomingQuery{After: in.After, Limit: in.Limit})
+	return answerRead(holdsAnswer{Holds: holds, Next: next}, err)
 }

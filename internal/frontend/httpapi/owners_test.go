@@ -137,7 +137,7 @@ func TestWhatAPayeeSees(t *testing.T) {
 
 // TestWhoGivesUp: a payer sees what others take from his account, and must not stop it between two clusters.
 func TestWhoGivesUp(t *testing.T) {
-	key, err := client.TextID(kindTransfer, "ann", "rent")
+	key, err := client.TextID("transfer", "ann", "rent")
 	if err != nil {
 		t.Fatal(err)
 	}

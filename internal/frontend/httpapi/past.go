@@ -8,6 +8,7 @@ import (
 	"github.com/danielgtaylor/huma/v2"
 
 	"raftbank/client"
+	"raftbank/internal/bank"
 )
 
 // pastBank is what the API needs of a client to answer for past times.
@@ -38,10 +39,10 @@ type pastAuditAnswer struct {
 
 // inTransit is client.InTransit with the names of accounts.
 type inTransit struct {
-	Key       string   `json:"key" doc:"The transfer's key."`
-	Parts     []part   `json:"parts" nullable:"false" doc:"What the transfer moves."`
-	Posted    []string `json:"posted" nullable:"false" doc:"The clusters that had posted it."`
-	NotPosted []string `json:"not_posted" nullable:"false" doc:"The clusters that posted it later."`
+	Key       string      `json:"key" doc:"The transfer's key."`
+	Parts     []bank.Part `json:"parts" nullable:"false" doc:"What the transfer moves."`
+	Posted    []string    `json:"posted" nullable:"false" doc:"The clusters that had posted it."`
+	NotPosted []string    `json:"not_posted" nullable:"false" doc:"The clusters that posted it later."`
 }
 
 func (a *API) pastRoutes(api huma.API) {
@@ -65,7 +66,7 @@ func (a *API) getPastAudit(ctx context.Context, in *AtQuery) (*body[pastAuditAns
 	}
 	out := pastAuditAnswer{OK: v.OK, At: v.At, Accounts: v.Accounts, Totals: v.Totals, InTransit: []inTransit{}, Shards: v.Shards, Error: v.Error}
 	for _, t := range v.InTransit {
-		out.InTransit = append(out.InTransit, inTransit{t.ID, a.partsOf(ctx, t.Parts), t.Posted, t.NotPosted})
+		out.InTransit = append(out.InTransit, inTransit{t.ID, a.payments.NamedParts(ctx, t.Parts), t.Posted, t.NotPosted})
 	}
 	return answer(out)
 }

@@ -1,7 +1,6 @@
 package httpapi
 
 import (
-	"context"
 	"errors"
 	"fmt"
 	"maps"
@@ -13,6 +12,7 @@ import (
 	"github.com/danielgtaylor/huma/v2"
 
 	"raftbank/client"
+	"raftbank/internal/bank"
 	"raftbank/internal/text/excerpt"
 )
 
@@ -177,6 +177,10 @@ func problemOf(err error) *Problem {
 	switch {
 	case errors.As(err, &p):
 		return p
+	case errors.As(err, new(*bank.ForbiddenError)):
+		return newProblem(codeForbidden, "%v", err)
+	case errors.As(err, new(*bank.HoldNotFoundError)):
+		return newProblem(codeNoHold, "%v", err)
 	case errors.Is(err, client.ErrNotFound):
 		return newProblem(codeNoTransfer, "%v. If you sent it and got no response, retry with the same id", err)
 	case errors.Is(err, client.ErrCommitted):
@@ -200,17 +204,11 @@ func problemOf(err error) *Problem {
 	case e.Account != 0:
 		p.Account = e.Account.String()
 	}
-	return p
-}
-
-// problemOf is the function of that name, with the account's name instead of its number.
-func (a *API) problemOf(ctx context.Context, err error) *Problem {
-	p := problemOf(err)
-	if e := (*client.Error)(nil); errors.As(err, &e) && p.Account != "" {
-		if name := a.bank.Names(ctx, e.Account)[e.Account]; name != p.Account {
-			p.Detail = excerpt.Message(e.Naming(name))
-			p.Account = name
-		}
+	if named, ok := errors.AsType[*bank.AccountError](err); ok {
+		p.Account, p.Detail = named.Account, excerpt.Message(named.Error())
+	}
+	if p.Code == codeHoldAmbiguous || p.Code == codePaymentAmbiguous {
+		p.Detail += " with the query parameter from"
 	}
 	return p
 }

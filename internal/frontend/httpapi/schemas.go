@@ -9,6 +9,7 @@ import (
 	"github.com/danielgtaylor/huma/v2"
 
 	"raftbank/client"
+	"raftbank/internal/bank"
 )
 
 const schemaPrefix = "#/components/schemas/"
@@ -25,14 +26,16 @@ var schemaNames = map[reflect.Type]struct{ name, doc string }{
 	reflect.TypeFor[changesAnswer]():          {"AccountChangePage", "A page of an account's changes."},
 	reflect.TypeFor[client.ChangedAccount]():  {"ChangedAccount", "An account with the version that an event created."},
 	reflect.TypeFor[currencyAnswer]():         {"Currency", "How the bank writes the amounts of a currency."},
-	reflect.TypeFor[entry]():                  {"StatementEntry", "One change of an account."},
-	reflect.TypeFor[entriesAnswer]():          {"StatementPage", "A page of an account's statement."},
+	reflect.TypeFor[bank.Entry]():             {"StatementEntry", "One change of an account."},
+	reflect.TypeFor[bank.Statement]():         {"StatementPage", "A page of an account's statement."},
 	reflect.TypeFor[order]():                  {"TransferRequest", "A transfer to send."},
-	reflect.TypeFor[part]():                   {"TransferPart", "One movement of money within a transfer."},
+	reflect.TypeFor[bank.Part]():              {"TransferPart", "One movement of money within a transfer."},
 	reflect.TypeFor[transferAnswer]():         {"Transfer", "A transfer and its outcome."},
-	reflect.TypeFor[step]():                   {"TransferStep", "One row that a cluster has recorded about a transfer."},
+	reflect.TypeFor[bank.OtherPayment]():      {"OtherPayment", "A further payment under an ambiguous id."},
+	reflect.TypeFor[client.Money]():           {"Money", "An amount in minor units of a currency."},
+	reflect.TypeFor[bank.Step]():              {"TransferStep", "One row that a cluster has recorded about a transfer."},
 	reflect.TypeFor[refundOrder]():            {"RefundRequest", "A refund of a payment. It has exactly one of amount, amounts and all."},
-	reflect.TypeFor[refundSummary]():          {"RefundSummary", "A refund in the list of its payment."},
+	reflect.TypeFor[bank.RefundSummary]():     {"RefundSummary", "A refund in the list of its payment."},
 	reflect.TypeFor[transfersAnswer]():        {"TransferPage", "A page of the transfers that a search has found."},
 	reflect.TypeFor[foundHoldsAnswer]():       {"HoldSearchPage", "A page of the holds that a search has found."},
 	reflect.TypeFor[totalsAnswer]():           {"PaymentTotals", "The totals of the payments of some days."},
@@ -43,10 +46,10 @@ var schemaNames = map[reflect.Type]struct{ name, doc string }{
 	reflect.TypeFor[holdOrder]():              {"HoldRequest", "A hold to place."},
 	reflect.TypeFor[captureOrder]():           {"CaptureRequest", "A payment from a hold."},
 	reflect.TypeFor[holdExtension]():          {"HoldExtensionRequest", "A later expiry for a hold."},
-	reflect.TypeFor[holdAnswer]():             {"Hold", "Money that is set aside for a payee."},
+	reflect.TypeFor[bank.Hold]():              {"Hold", "Money that is set aside for a payee."},
 	reflect.TypeFor[holdsAnswer]():            {"HoldPage", "A page of holds."},
-	reflect.TypeFor[event]():                  {"Event", "Something that happened in the bank."},
-	reflect.TypeFor[eventsAnswer]():           {"EventPage", "A page of the event feed."},
+	reflect.TypeFor[bank.Event]():             {"Event", "Something that happened in the bank."},
+	reflect.TypeFor[bank.Events]():            {"EventPage", "A page of the event feed."},
 	reflect.TypeFor[client.Audit]():           {"Audit", "The totals of all accounts at one consistent point in time."},
 	reflect.TypeFor[client.ShardAudit]():      {"ClusterAudit", "One cluster's share of an audit."},
 	reflect.TypeFor[client.Total]():           {"CurrencyTotal", "The sum of all balances in one currency."},

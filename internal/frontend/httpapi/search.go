@@ -1,7 +1,6 @@
 package httpapi
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"net/http"
@@ -12,14 +11,8 @@ import (
 	"github.com/danielgtaylor/huma/v2/adapters/humago"
 
 	"raftbank/client"
+	"raftbank/internal/bank"
 )
-
-// searchBank is the part of Bank that search and totals use.
-type searchBank interface {
-	Search(ctx context.Context, q client.SearchQuery) (client.SearchPage, error)
-	SearchHolds(ctx context.Context, q client.SearchQuery) (client.HoldSearchPage, error)
-	PaymentTotals(ctx context.Context, q client.TotalsQuery) (client.PaymentTotals, error)
-}
 
 // SearchFilter has the parameters that the searches for transfers and holds share.
 type SearchFilter struct {
@@ -60,15 +53,15 @@ type transferSearch struct {
 
 // transfersAnswer is a page of a search for transfers.
 type transfersAnswer struct {
-	Transfers []transferAnswer `json:"transfers" nullable:"false" doc:"The transfers, newest first. Their status is committed or in-doubt."`
-	Next      string           `json:"next,omitempty" doc:"Pass it as 'after' to get the next page. It is absent on the last page; a short page is not necessarily the last."`
+	Transfers []bank.Payment `json:"transfers" nullable:"false" doc:"The transfers, newest first. Their status is committed or in-doubt."`
+	Next      string         `json:"next,omitempty" doc:"Pass it as 'after' to get the next page. It is absent on the last page; a short page is not necessarily the last."`
 	client.Coverage
 }
 
 // foundHoldsAnswer is a page of a search for holds.
 type foundHoldsAnswer struct {
-	Holds []holdAnswer `json:"holds" nullable:"false" doc:"The holds, active or ended, newest first."`
-	Next  string       `json:"next,omitempty" doc:"Pass it as 'after' to get the next page. It is absent on the last page; a short page is not necessarily the last."`
+	Holds []bank.Hold `json:"holds" nullable:"false" doc:"The holds, active or ended, newest first."`
+	Next  string      `json:"next,omitempty" doc:"Pass it as 'after' to get the next page. It is absent on the last page; a short page is not necessarily the last."`
 	client.Coverage
 }
 
@@ -87,82 +80,22 @@ func (a *API) searchRoutes(api huma.API) {
 	a.totalsRoute(api)
 }
 
-// ownerFilter returns the owner that a request is limited to, if any.
-func ownerFilter(ctx context.Context, requested string) (string, error) {
-	caller := callerOf(ctx)
-	if caller.Owner != "" && requested != "" && requested != caller.Owner {
-		return "", newProblem(codeForbidden, "token %s is restricted to the accounts of %s", caller.Name, caller.Owner)
-	}
-	return cmp.Or(caller.Owner, requested), nil
-}
-
-func (a *API) searchQuery(ctx context.Context, in *SearchFilter) (q client.SearchQuery, err error) {
-	q = client.SearchQuery{Text: in.Text, Reference: in.Reference, Metadata: in.Metadata, From: in.From, To: in.To, Limit: in.Limit, Cursor: in.After}
-	if q.Owner, err = ownerFilter(ctx, in.Owner); err == nil && in.Account != "" {
-		q.Account, err = a.account(ctx, in.Account)
-	}
-	return q, err
+func (in *SearchFilter) search() bank.Search {
+	return bank.Search{AccountName: in.Account, SearchQuery: client.SearchQuery{Text: in.Text, Reference: in.Reference, Metadata: in.Metadata,
+		Owner: in.Owner, From: in.From, To: in.To, Limit: in.Limit, Cursor: in.After}}
 }
 
 func (a *API) searchTransfers(ctx context.Context, in *transferSearch) (*body[transfersAnswer], error) {
-	q, err := a.searchQuery(ctx, &in.SearchFilter)
-	if err != nil {
-		return nil, err
-	}
-	q.Hold = in.Hold
-	page, err := a.bank.Search(ctx, q)
+	s := in.search()
+	s.Hold = in.Hold
+	found, err := a.payments.Search(ctx, callerOf(ctx), s)
 	if errors.Is(err, client.ErrNoHold) {
-		return nil, newProblem(codeNoHold, "query.hold: there is no hold %s", in.Hold)
+		return nil, newProblem(codeNoHold, "query.hold: %v", err)
 	}
-	if err != nil {
-		return nil, readProblem(err)
-	}
-	var all []client.Part
-	for _, t := range page.Transfers {
-		all = append(all, t.Parts...)
-	}
-	names := a.searchNames(ctx, all, page.Silent)
-	out := transfersAnswer{Transfers: []transferAnswer{}, Next: page.Next, Coverage: page.Coverage}
-	for _, t := range page.Transfers {
-		found := transferAnswer{
-			ID: t.Note.SentID(callerOf(ctx).Owner, t.Key.String()), Key: t.Key, Status: t.Outcome, CommittedAt: t.CommittedAt,
-			Hold: keyText(t.Hold), RefundOf: keyText(t.RefundOf), Reference: t.Note.Reference, Date: t.Note.Date, Metadata: t.Note.Metadata,
-		}
-		for _, p := range t.Parts {
-			found.Parts = append(found.Parts, part{From: names[p.From], To: names[p.To], Amount: recordedAmount(p.Amount), Currency: p.Currency})
-		}
-		out.Transfers = append(out.Transfers, found)
-	}
-	return answer(out)
-}
-
-// searchNames is names, but waits only briefly if a cluster is known to be silent. Its accounts then
-// appear as numbers.
-func (a *API) searchNames(ctx context.Context, parts []client.Part, silent []string) map[client.Account]string {
-	if len(silent) > 0 {
-		var cancel context.CancelFunc
-		ctx, cancel = context.WithTimeout(ctx, 500*time.Millisecond)
-		defer cancel()
-	}
-	return a.names(ctx, parts)
-}
-
-// keyText returns a key as text, or "" for the zero value.
-func keyText(key client.ID) string {
-	if key == (client.ID{}) {
-		return ""
-	}
-	return key.String()
+	return answerRead(transfersAnswer{Transfers: found.Items, Next: found.Next, Coverage: found.Coverage}, err)
 }
 
 func (a *API) searchHolds(ctx context.Context, in *SearchFilter) (*body[foundHoldsAnswer], error) {
-	q, err := a.searchQuery(ctx, in)
-	if err != nil {
-		return nil, err
-	}
-	page, err := a.bank.SearchHolds(ctx, q)
-	if err != nil {
-		return nil, readProblem(err)
-	}
-	return answer(foundHoldsAnswer{Holds: a.told(ctx, page.Holds, ""), Next: page.Next, Coverage: page.Coverage})
+	found, err := a.payments.SearchHolds(ctx, callerOf(ctx), in.search())
+	return answerRead(foundHoldsAnswer{Holds: found.Items, Next: found.Next, Coverage: found.Coverage}, err)
 }

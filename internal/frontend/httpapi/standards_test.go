@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"raftbank/client"
+	"raftbank/internal/bank"
 )
 
 var (
@@ -37,8 +38,8 @@ func TestEventSourceIsToldToRetry(t *testing.T) {
 		"readers":  {429, func(a *API) { exhaust(a.limits.readers) }},
 		"reads":    {429, func(a *API) { exhaust(a.limits.reads) }},
 		"requests": {429, func(a *API) { exhaust(a.limits.requests) }},
-		"clusters": {503, func(a *API) { a.bank = &fake{err: errOutage} }},
-		"shutdown": {503, func(a *API) { a.bank = &fake{err: client.ErrClosed} }},
+		"clusters": {503, func(a *API) { a.payments = bank.New(&fake{err: errOutage}, nil) }},
+		"shutdown": {503, func(a *API) { a.payments = bank.New(&fake{err: client.ErrClosed}, nil) }},
 		"tokens":   {503, func(a *API) { a.verify = func(string) (client.Holder, error) { return client.Holder{}, errOutage } }},
 	} {
 		synctest.Test(t, func(t *testing.T) {

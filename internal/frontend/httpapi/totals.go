@@ -35,9 +35,9 @@ func (a *API) totalsRoute(api huma.API) {
 }
 
 func (a *API) getTotals(ctx context.Context, in *totalsRequest) (*body[totalsAnswer], error) {
-	owner, err := ownerFilter(ctx, in.Owner)
+	owner, err := callerOf(ctx).Scope(in.Owner)
 	if err != nil {
-		return nil, err
+		return nil, problemOf(err)
 	}
 	zone, err := time.LoadLocation(in.TimeZone)
 	if err != nil || zone == time.Local {

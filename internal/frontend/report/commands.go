@@ -29,6 +29,7 @@ type Transfer struct {
 	Amount    string         `json:"amount"`
 	Currency  string         `json:"currency,omitempty"`
 	Parts     []Part         `json:"parts,omitempty"` // of a transfer with several
+	Total     []client.Money `json:"total,omitempty"` // with Parts, if it is committed: what its accounts pay in net, per currency
 	Kind      client.Kind    `json:"kind"`
 	Outcome   client.Outcome `json:"outcome,omitempty"` // absent: there is none to tell, Error says why
 	Reason    client.Reason  `json:"reason,omitempty"`

@@ -36,9 +36,10 @@ type Event struct {
 
 // EventTransfer is the transfer of an event.
 type EventTransfer struct {
-	Key   client.ID     `json:"key"`
-	Parts []client.Part `json:"parts"`
-	Hold  client.ID     `json:"hold,omitzero"`
+	Key   client.ID      `json:"key"`
+	Parts []client.Part  `json:"parts"`
+	Total []client.Money `json:"total"`
+	Hold  client.ID      `json:"hold,omitzero"`
 	client.Note
 }
 
@@ -46,7 +47,7 @@ type EventTransfer struct {
 func EventOf(e *client.Event) Event {
 	out := Event{ID: e.EventID, Type: e.Type, Time: e.Time, After: e.After, Hold: e.HoldInfo, EndedBy: e.EndedBy, Account: e.Account}
 	if e.Type == client.EventCommitted {
-		out.Transfer = &EventTransfer{Key: e.ID, Parts: e.Parts, Hold: e.Hold, Note: e.Note}
+		out.Transfer = &EventTransfer{Key: e.ID, Parts: e.Parts, Total: client.TotalOf(e.Parts), Hold: e.Hold, Note: e.Note}
 	}
 	return out
 }

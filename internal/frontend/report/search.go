@@ -22,6 +22,7 @@ type FoundItem struct {
 	Status    string            `json:"status"`            // committed or in-doubt; of a hold, held or ended
 	Time      time.Time         `json:"time,omitzero"`     // when it committed or was placed
 	Parts     []FoundPart       `json:"parts"`
+	Total     []client.Money    `json:"total,omitempty"` // of a payment: what its accounts pay in net, per currency
 	Reference string            `json:"reference,omitempty"`
 	Date      string            `json:"date,omitempty"`
 	Metadata  map[string]string `json:"metadata,omitempty"`

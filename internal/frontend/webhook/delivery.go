@@ -11,7 +11,6 @@ import (
 	"time"
 
 	"raftbank/client"
-	"raftbank/internal/frontend/httpapi"
 )
 
 const (
@@ -79,7 +78,7 @@ func (d *delivery) run(ctx context.Context) error {
 // sendPage reads one page of the feed and sends its events, up to the first that fails. A retry
 // reads the page again, so it does not send text that was erased in the meantime.
 func (d *delivery) sendPage(ctx context.Context) (*retry, error) {
-	query := httpapi.FeedQuery{After: d.position, Owner: d.Owner, Types: d.Types, Wait: feedWait}
+	query := FeedQuery{After: d.position, Owner: d.Owner, Types: d.Types, Wait: feedWait}
 	if d.position == "" { // "now" must become a saved position at once, or a restart would move it
 		query.After, query.Wait = d.start, 0
 	}
@@ -134,7 +133,7 @@ func (d *delivery) noteCompleteness(complete bool) {
 
 // noteWaiting dates the lag from the oldest event that is waiting. A cluster that does not answer
 // may have had such an event ever since it fell silent.
-func (d *delivery) noteWaiting(events []httpapi.FeedEvent) {
+func (d *delivery) noteWaiting(events []FeedEvent) {
 	oldest := d.incompleteSince
 	for _, event := range events {
 		if oldest.IsZero() || event.Time.Before(oldest) {

@@ -13,8 +13,6 @@ import (
 	"time"
 
 	standardwebhooks "github.com/standard-webhooks/standard-webhooks/libraries/go"
-
-	"raftbank/internal/frontend/httpapi"
 )
 
 const (
@@ -42,7 +40,7 @@ func (r *rejection) Error() string {
 }
 
 // post sends an event once. It returns nil if the receiver answered with 2xx.
-func (d *delivery) post(ctx context.Context, event httpapi.FeedEvent) error {
+func (d *delivery) post(ctx context.Context, event FeedEvent) error {
 	r, err := http.NewRequestWithContext(ctx, http.MethodPost, d.url, bytes.NewReader(event.JSON))
 	if err != nil {
 		return withoutURL(err)

@@ -8,12 +8,7 @@ import (
 	"sync"
 
 	"github.com/prometheus/client_golang/prometheus"
-
-	"raftbank/internal/frontend/httpapi"
 )
-
-// Feed reads a page of the bank's events, as httpapi.ReadFeed does. It is called concurrently.
-type Feed func(context.Context, httpapi.FeedQuery) (httpapi.FeedPage, error)
 
 // Options configure a Sender. All fields are required.
 type Options struct {

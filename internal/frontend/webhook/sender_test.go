@@ -21,7 +21,6 @@ import (
 	standardwebhooks "github.com/standard-webhooks/standard-webhooks/libraries/go"
 
 	"raftbank/client"
-	"raftbank/internal/frontend/httpapi"
 )
 
 // fakeFeed has events evt_1, evt_2 and so on. A position is the number of events before it.
@@ -42,7 +41,7 @@ func (f *fakeFeed) add(n int) {
 	f.change(func() { f.times = append(f.times, slices.Repeat([]time.Time{time.Now()}, n)...) })
 }
 
-func (f *fakeFeed) read(ctx context.Context, q httpapi.FeedQuery) (page httpapi.FeedPage, err error) {
+func (f *fakeFeed) read(ctx context.Context, q FeedQuery) (page FeedPage, err error) {
 	f.change(func() {
 		at, _ := strconv.Atoi(q.After)
 		if q.After == client.Now {
@@ -50,7 +49,7 @@ func (f *fakeFeed) read(ctx context.Context, q httpapi.FeedQuery) (page httpapi.
 		}
 		for ; at < len(f.times); at++ {
 			n := strconv.Itoa(at + 1)
-			page.Events = append(page.Events, httpapi.FeedEvent{ID: "evt_" + n, After: n, Time: f.times[at], JSON: fmt.Appendf(nil, `{"n":%s,"owner":%q}`, n, q.Owner)})
+			page.Events = append(page.Events, FeedEvent{ID: "evt_" + n, After: n, Time: f.times[at], JSON: fmt.Appendf(nil, `{"n":%s,"owner":%q}`, n, q.Owner)})
 		}
 		page.Next, page.Silent, err = strconv.Itoa(at), f.silent, f.err
 	})
@@ -282,7 +281,7 @@ func TestOverHTTP(t *testing.T) {
 	h.start("[[endpoint]]\nname = 'a'\nurl = '" + server.URL + "/hunter2'\nsecret_file = 'secrets'\nowner = 'shop'\n" + fromBeginning)
 	first, second := <-paths, <-paths
 	server.Close()
-	err := h.deliveries[0].post(t.Context(), httpapi.FeedEvent{})
+	err := h.deliveries[0].post(t.Context(), FeedEvent{})
 	if stopped := h.stop(); stopped != nil || first != "/hunter2" || second != first {
 		t.Errorf("requested %s, then %s: %v", first, second, stopped)
 	}

@@ -7,6 +7,7 @@ import (
 	"sync"
 
 	"raftbank/client"
+	"raftbank/internal/bank"
 	"raftbank/internal/frontend/cli/precheck"
 	"raftbank/internal/frontend/report"
 )
@@ -79,20 +80,11 @@ func (r *Run) markMissing(ctx context.Context, p *line, why error) (err error) {
 // refuseMissing uses up the id of a line whose account does not exist. Otherwise a user who opens
 // the account and pays the line separately would pay it again by resuming the batch.
 func (r *Run) refuseMissing(ctx context.Context, p *line) client.Result {
-	err := client.RefuseMissing(ctx, r.bank, p.transfer.ID, client.ErrNoAccount)
-	switch {
-	case errors.Is(err, client.ErrNoAccount):
+	result, err := bank.Refuse(ctx, r.bank, p.transfer, client.ErrNoAccount)
+	if errors.Is(err, client.ErrNoAccount) {
 		return p.refusal.Result()
-	case errors.Is(err, client.ErrIDConflict): // committed by another run, since this one's look-up
-		return client.Result{Transfer: p.transfer, Outcome: client.Aborted, Reason: client.ReasonIDConflict}
-	case errors.Is(err, client.ErrUnauthorised):
-		return client.Result{Transfer: p.transfer, Outcome: client.Unavailable, Cause: client.CauseUnauthorised, Detail: err.Error()}
 	}
-	result := client.Result{Transfer: p.transfer, Outcome: client.Unknown, Detail: err.Error()}
-	if e := (*client.Error)(nil); errors.As(err, &e) {
-		result.Cause = e.Cause
-	}
-	return result
+	return result // a conflict if another run has committed it since this one's look-up
 }
 
 // describeMissing returns the report of a result of refuseMissing.

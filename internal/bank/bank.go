@@ -1,0 +1,70 @@
+package bank
+
+import (
+	"context"
+
+	"raftbank/client"
+)
+
+// Client is what a Bank needs from a client. *client.Client implements it.
+type Client interface {
+	client.GatewayBank
+	client.Refunder
+
+	FindAll(ctx context.Context, texts ...string) ([]client.Account, error)
+	Names(ctx context.Context, accounts ...client.Account) map[client.Account]string
+	CurrencyOf(ctx context.Context, accounts ...client.Account) (client.Currency, error)
+	Balance(ctx context.Context, a client.Account) (client.AccountBalance, error)
+
+	Transfer(ctx context.Context, t client.Transfer) (client.Result, error)
+	TransferBatch(ctx context.Context, ts []client.Transfer) ([]client.Result, error)
+	Refunds(ctx context.Context, q client.RefundQuery) (client.Refunds, error)
+	EraseText(ctx context.Context, ids ...client.ID) (unknown []client.ID, err error)
+
+	PlaceHold(ctx context.Context, h client.Hold) (client.Result, error)
+	CaptureHold(ctx context.Context, q client.Capture) (client.Result, error)
+	ReleaseHoldFrom(ctx context.Context, id client.ID, from client.Account) (client.HoldInfo, error)
+	ExtendHold(ctx context.Context, q client.Extension) (client.HoldInfo, error)
+	Holds(ctx context.Context, a client.Account, before uint64) (holds []client.HoldInfo, next uint64, err error)
+	IncomingHolds(ctx context.Context, q client.IncomingQuery) (holds []client.HoldInfo, next string, err error)
+
+	History(ctx context.Context, a client.Account, o client.HistoryOptions) (client.History, error)
+	Search(ctx context.Context, q client.SearchQuery) (client.SearchPage, error)
+	SearchHolds(ctx context.Context, q client.SearchQuery) (client.HoldSearchPage, error)
+	EventsOf(ctx context.Context, q client.EventQuery) (client.Events, error)
+}
+
+// Bank executes callers' requests through a client. It is safe for concurrent use.
+type Bank struct {
+	client  Client
+	observe func(client.Result)
+}
+
+// New returns a Bank. Unless observe is nil, it is called, concurrently, with the result of every
+// transfer, hold, capture and refund.
+func New(c Client, observe func(client.Result)) *Bank {
+	if observe == nil {
+		observe = func(client.Result) {}
+	}
+	return &Bank{client: c, observe: observe}
+}
+
+func (b *Bank) gateway(who Caller) client.Gateway {
+	return client.Gateway{Bank: b.client, Owner: who.Owner}
+}
+
+// NamedParts returns parts with the names of their accounts.
+func (b *Bank) NamedParts(ctx context.Context, parts []client.Part) []Part {
+	return withNames(parts, b.names(ctx, parts))
+}
+
+// names returns the names of the accounts of some parts, with at most one request per cluster.
+func (b *Bank) names(ctx context.Context, parts []client.Part) map[client.Account]string {
+	all := make([]client.Account, 0, 2*len(parts))
+	for _, p := range parts {
+		all = append(all, p.From, p.To)
+	}
+	return b.client.Names(ctx, all...)
+}
+
+func (b *Bank) name(ctx context.Context, a client.Account) string { return b.client.Names(ctx, a)[a] }

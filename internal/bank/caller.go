@@ -1,0 +1,95 @@
+package bank
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"slices"
+	"strings"
+
+	"raftbank/client"
+)
+
+// Caller is on whose behalf a request is made. The zero value has no limits.
+type Caller struct {
+	Name   string   // of its token, for messages
+	Rights []string // of its token; nil: it needs none
+	Owner  string   // restricts it to this owner's accounts, unless it is empty
+}
+
+// rightAccounts allows payments from the bank's own accounts, which create money.
+const rightAccounts = "accounts"
+
+// ID identifies an attempt to move or hold money. With the zero value, the client draws a new key.
+type ID struct {
+	Text string    // as the sender wrote it
+	Key  client.ID // what the text stands for in the bank
+}
+
+// TransferID returns the id of a transfer, capture or refund. The same text stands for different
+// keys with different owners. Error: usage.
+func (c Caller) TransferID(text string) (ID, error) {
+	key, err := client.TextID("transfer", c.Owner, text)
+	return ID{text, key}, err
+}
+
+// HoldID is TransferID for a hold, which can have the same text as a transfer.
+func (c Caller) HoldID(text string) (ID, error) {
+	key, err := client.TextID("hold", c.Owner, text)
+	return ID{text, key}, err
+}
+
+// noted adds the id's text to a note, unless the text is the key itself.
+func (id ID) noted(n client.Note) client.Note {
+	if key, err := client.ParseID(id.Text); err != nil || key != id.Key {
+		n.ID = id.Text
+	}
+	return n
+}
+
+// Scope returns the owner to which a query is limited: the caller's, or else the requested one.
+// Error: *ForbiddenError if the caller asks for another owner than its own.
+func (c Caller) Scope(requested string) (string, error) {
+	if c.Owner != "" && requested != "" && requested != c.Owner {
+		return "", forbidden("token %s is restricted to the accounts of %s", c.Name, c.Owner)
+	}
+	return cmp.Or(c.Owner, requested), nil
+}
+
+// Account returns the account with a name or number, if the caller may see it.
+// Errors: those of client.Client.Find; ErrNoAccount also for another owner's account.
+func (b *Bank) Account(ctx context.Context, who Caller, text string) (client.Account, error) {
+	account, err := b.find(ctx, text)
+	if err != nil {
+		return 0, err
+	}
+	own, err := b.gateway(who).Owns(ctx, account)
+	if err == nil && !own {
+		err = missing(client.ReasonNoAccount, "there is no account %s", text)
+	}
+	return account, err
+}
+
+func (b *Bank) find(ctx context.Context, text string) (client.Account, error) {
+	found, err := b.client.FindAll(ctx, text)
+	if err != nil {
+		return 0, err
+	}
+	return found[0], nil
+}
+
+// mayPay returns a *ForbiddenError if the caller may not pay from an account.
+func (b *Bank) mayPay(ctx context.Context, who Caller, from client.Account) error {
+	if from.OfBank() && who.Rights != nil && !slices.Contains(who.Rights, rightAccounts) {
+		return forbidden("token %s has the rights %s, but paying from one of the bank's own accounts, such as @world, requires the right %s",
+			who.Name, strings.Join(who.Rights, ","), rightAccounts)
+	}
+	own, err := b.gateway(who).Owns(ctx, from)
+	if err != nil && !errors.Is(err, client.ErrNoAccount) {
+		return err
+	}
+	if !own {
+		return forbidden("token %s can pay only from the accounts of %s", who.Name, who.Owner)
+	}
+	return nil
+}

@@ -1,0 +1,94 @@
+package bank
+
+import (
+	"context"
+	"errors"
+	"slices"
+
+	"raftbank/client"
+)
+
+// CaptureOrder asks for a payment from a hold.
+type CaptureOrder struct {
+	ID          ID
+	Hold        HoldRef
+	To          string // the payee's name or number; "": that of the hold
+	Amount      Amount
+	Parts       []Part // further parts, such as a fee
+	ReleaseRest bool
+	Note        client.Note
+}
+
+// Capture pays from a hold. If the payment is committed and there is an error, only the release of
+// the rest has failed.
+// Errors: those of Pay, ReleaseHold and client.Client.CaptureHold. If there is no such hold, the
+// error is ErrNoHold, and a *HoldNotFoundError only if money has moved under the capture's id.
+func (b *Bank) Capture(ctx context.Context, who Caller, o CaptureOrder) (Payment, error) {
+	if slices.ContainsFunc(o.Parts, func(p Part) bool { return p.Amount.All }) {
+		return Payment{}, &client.Error{Code: client.CodeUsage, Phase: "route", Message: "the amount all must be in the only part of a transfer"}
+	}
+	which := client.HoldQuery{Capture: o.ID.Key, Amount: o.Amount.Units}
+	if o.To != "" {
+		which.PayTo, _ = b.find(ctx, o.To) // captureOf reports the error
+	}
+	info, key, err := b.selectHold(ctx, who, o.Hold, which)
+	if notFound, ok := errors.AsType[*HoldNotFoundError](err); ok {
+		p, err := b.unsent(ctx, o.ID, notFound.Err)
+		if errors.Is(err, client.ErrIDConflict) { // or a copy of this request has just found the hold
+			return Payment{}, notFound
+		}
+		return p, err
+	}
+	if err != nil {
+		return Payment{}, err
+	}
+	q, err := b.captureOf(ctx, who, &o, info)
+	if err != nil {
+		return b.unsent(ctx, o.ID, err)
+	}
+	q.Hold = key
+	r, err := b.client.CaptureHold(ctx, q)
+	var parts []Part
+	if err == nil {
+		b.gateway(who).RestoreNotes(ctx, &r)
+		first := client.Part{From: q.From, To: q.To, Amount: q.Amount, Currency: client.Currency(info.Currency)}
+		parts = slices.Concat(b.NamedParts(ctx, []client.Part{first}), o.Parts)
+	}
+	if err == nil && o.ReleaseRest {
+		_, err = b.client.ReleaseHoldFrom(ctx, key, q.From)
+	}
+	p := b.answer(ctx, o.ID, parts, &r)
+	p.Hold = key.String()
+	return p, b.named(ctx, err)
+}
+
+// captureOf converts an order, except for the hold's key, if the caller may make it.
+func (b *Bank) captureOf(ctx context.Context, who Caller, o *CaptureOrder, info client.HoldInfo) (q client.Capture, err error) {
+	if err := b.mayCapture(ctx, who, info, "capture"); err != nil {
+		return q, err
+	}
+	texts := []string{info.To}
+	if o.To != "" {
+		texts[0] = o.To
+	}
+	for i := range o.Parts {
+		texts = append(texts, o.Parts[i].From, o.Parts[i].To)
+	}
+	found, err := b.client.FindAll(ctx, texts...)
+	if err != nil {
+		return q, err
+	}
+	q = client.Capture{ID: o.ID.Key, From: info.Payer(), To: found[0], Note: o.ID.noted(o.Note)}
+	if who.Owner != "" { // an owner captures only into its own accounts
+		if err := b.mayPay(ctx, who, q.To); err != nil {
+			return q, err
+		}
+	}
+	q.Amount, err = o.Amount.in(client.Currency(info.Currency))
+	for i := 0; err == nil && i < len(o.Parts); i++ {
+		var p client.Part
+		p, err = b.part(ctx, who, &o.Parts[i], found[1+2*i:])
+		q.And = append(q.And, p)
+	}
+	return q, err
+}

@@ -1,0 +1,127 @@
+package bank
+
+import (
+	"cmp"
+	"context"
+	"time"
+
+	"raftbank/client"
+)
+
+const (
+	// eventsPause is the time between two reads that find nothing.
+	eventsPause = 200 * time.Millisecond
+	// maxCatchUp is how many reads a page makes without waiting, to skip rows that have no events.
+	maxCatchUp = 16
+)
+
+// Event is something that happened in the bank.
+type Event struct {
+	ID       string                 `json:"id" doc:"Identifies the event. It is the same in every delivery, so you can use it to discard duplicates."`
+	Type     string                 `json:"type"`
+	Time     time.Time              `json:"time" doc:"When it happened, by the bank's clock."`
+	After    string                 `json:"after" doc:"The position just after this event. Store it to resume from here."`
+	Transfer Payment                `json:"transfer,omitzero" doc:"Present if the type is committed."`
+	Hold     *Hold                  `json:"hold,omitempty" doc:"For the events of holds: the hold as the event left it."`
+	Account  *client.ChangedAccount `json:"account,omitempty" doc:"For the events of accounts: the account's new settings."`
+}
+
+// Events is a page of events.
+type Events struct {
+	Events []Event  `json:"events" doc:"Each event is delivered at least once. Events are ordered within a cluster only, so two transfers of one account can arrive in a different order than in its statement."`
+	Next   string   `json:"next" doc:"The position to pass as 'after' in the next request."`
+	Silent []string `json:"silent,omitempty" doc:"Clusters that did not respond. Their events are delivered later."`
+}
+
+// EventQuery selects a page of events.
+type EventQuery struct {
+	client.EventQuery
+	Limit int           // 0: none
+	Wait  time.Duration // for the first event
+}
+
+// EventPage is AwaitEvents for a reader that polls. It reads on past rows without events, so that an
+// empty page usually means that the reader has caught up. A page for client.Now is empty unless it
+// waits, so that the reader can save a position before it handles any event.
+func (b *Bank) EventPage(ctx context.Context, who Caller, q EventQuery) (Events, error) {
+	page, err := b.AwaitEvents(ctx, who, q)
+	for reads := 1; err == nil && len(page.Events) == 0 && q.After != client.Now && page.Next != q.After && reads < maxCatchUp; reads++ {
+		q.After, q.Wait = page.Next, 0
+		page, err = b.AwaitEvents(ctx, who, q)
+	}
+	return page, err
+}
+
+// AwaitEvents reads until there are events that the caller may see, or the wait is over.
+// Errors: those of client.Client.EventsOf.
+func (b *Bank) AwaitEvents(ctx context.Context, who Caller, q EventQuery) (page Events, err error) {
+	for end := time.Now().Add(q.Wait); ; q.After = page.Next {
+		e, err := b.client.EventsOf(ctx, q.EventQuery)
+		if err != nil {
+			return page, err
+		}
+		page = Events{Next: e.Next, Silent: e.Silent}
+		if page.Events, err = b.visibleEvents(ctx, who, e.Events, q.Limit); err != nil {
+			return page, err
+		}
+		if n := len(page.Events); n > 0 && n == q.Limit {
+			page.Next = page.Events[n-1].After
+		}
+		if len(page.Events) > 0 || !time.Now().Before(end) || ctx.Err() != nil {
+			return page, nil
+		}
+		if len(e.Events) > 0 || e.More {
+			continue // the rows were of other owners or types, and more may follow
+		}
+		select {
+		case <-time.After(eventsPause):
+		case <-ctx.Done():
+			return page, nil
+		}
+	}
+}
+
+// visibleEvents converts the events that the caller may see: at most limit, unless that is 0.
+func (b *Bank) visibleEvents(ctx context.Context, who Caller, events []client.Event, limit int) ([]Event, error) {
+	list, all := []Event{}, []client.Part(nil)
+	for i := range events {
+		all = append(all, involved(&events[i])...)
+	}
+	b.names(ctx, all) // fills the client's cache in one request per cluster
+	for i := range events {
+		x := &events[i]
+		parts, err := b.gateway(who).VisibleParts(ctx, involved(x))
+		switch {
+		case err != nil:
+			return nil, err
+		case len(parts) == 0 && who.Owner != "":
+			continue
+		}
+		if list = append(list, b.eventOf(ctx, who, x, parts)); len(list) == limit {
+			break
+		}
+	}
+	return list, nil
+}
+
+// involved returns the accounts whose owners may see an event, as parts.
+func involved(x *client.Event) []client.Part {
+	if x.Account != nil {
+		return []client.Part{{From: x.Account.Account, To: x.Account.Account}}
+	}
+	return x.Parts
+}
+
+// eventOf converts an event of which the caller may see some parts.
+func (b *Bank) eventOf(ctx context.Context, who Caller, x *client.Event, parts []client.Part) Event {
+	out := Event{ID: x.EventID, Type: string(cmp.Or(x.Type, client.EventCommitted)), Time: x.Time, After: x.After, Account: x.Account}
+	switch {
+	case x.HoldInfo != nil:
+		out.Hold = &b.namedHolds(ctx, who, []client.HoldInfo{*x.HoldInfo})[0]
+		out.Hold.EndedBy = x.EndedBy
+	case x.Account == nil:
+		t := client.FoundTransfer{Key: x.ID, Outcome: client.Committed, CommittedAt: x.Time, Parts: parts, Note: x.Note, Hold: x.Hold, RefundOf: x.RefundOf}
+		out.Transfer = seenAs(who, &t, b.names(ctx, parts))
+	}
+	return out
+}

@@ -1,0 +1,213 @@
+package bank
+
+import (
+	"context"
+	"errors"
+	"time"
+
+	"raftbank/client"
+)
+
+// Hold is money that is set aside, with the names of its accounts.
+type Hold struct {
+	ID          string            `json:"id" doc:"The id as you sent it."`
+	Key         string            `json:"key" doc:"The bank's 26-character identifier of the hold. It is accepted in place of the id."`
+	Status      string            `json:"status" enum:"held,ended"`
+	From        string            `json:"from"`
+	To          string            `json:"to"`
+	Currency    string            `json:"currency,omitempty"`
+	Amount      string            `json:"amount" doc:"The amount originally set aside."`
+	Captured    string            `json:"captured" doc:"The amount captured so far."`
+	Reserved    string            `json:"reserved" doc:"The amount reserved by captures that are in progress."`
+	Rest        string            `json:"rest" doc:"The amount still held. For a hold that has ended, the amount returned to the payer."`
+	ExpiresAt   time.Time         `json:"expires_at"`
+	PlacedAt    time.Time         `json:"placed_at,omitzero" doc:"When the hold was placed, by the bank's clock."`
+	EndedBy     string            `json:"ended_by,omitempty" doc:"Only in a hold_ended event: why the hold ended."`
+	Reference   string            `json:"reference,omitempty"`
+	Date        string            `json:"date,omitempty"`
+	Metadata    map[string]string `json:"metadata,omitempty"`
+	TextDiffers bool              `json:"text_differs,omitempty" doc:"True if the request had another reference, date or metadata than the stored ones, which the response has. The request succeeded: do not send it again under a new id."`
+
+	Info   client.HoldInfo `json:"-"` // as its cluster has it
+	Result *client.Result  `json:"-"` // of PlaceHold, as in Payment
+}
+
+// HoldOrder asks to set the amount of a part aside for its payee. End and For are those of client.Hold.
+type HoldOrder struct {
+	ID   ID
+	Part Part
+	End  time.Time
+	For  time.Duration
+	Note client.Note
+}
+
+// HoldRef names an existing hold.
+type HoldRef struct {
+	ID   string // its id or key
+	From string // the payer's name or number; needed only if several holds have the id
+}
+
+// PlaceHold places a hold and returns it as it is now. If only that last read fails, the hold's
+// Result is committed.
+// Errors: those of client.Client.PlaceHold and client.Client.Find; *ForbiddenError.
+func (b *Bank) PlaceHold(ctx context.Context, who Caller, o HoldOrder) (Hold, error) {
+	var p client.Part
+	found, err := b.client.FindAll(ctx, o.Part.From, o.Part.To)
+	if err == nil {
+		p, err = b.part(ctx, who, &o.Part, found)
+	}
+	if err != nil {
+		refused, err := b.unsent(ctx, o.ID, err)
+		return Hold{Result: refused.Result}, err
+	}
+	r, err := b.client.PlaceHold(ctx, client.Hold{ID: o.ID.Key, From: p.From, To: p.To, Amount: p.Amount, Currency: p.Currency,
+		End: o.End, For: o.For, Note: o.ID.noted(o.Note)})
+	if r.RefusedLocally() { // a client with another configuration may have placed it
+		final, failed := Refuse(ctx, b.client, client.Transfer{ID: o.ID.Key}, err)
+		if failed != err {
+			r, err = final, failed
+		}
+	}
+	placed := b.answer(ctx, o.ID, nil, &r)
+	if err != nil {
+		return Hold{Result: placed.Result}, b.named(ctx, err)
+	}
+	info, err := b.client.SelectHold(ctx, client.HoldQuery{ID: placed.Key, From: p.From})
+	h, err := b.oneHold(ctx, placed.ID, info, err)
+	h.Result, h.TextDiffers = &r, r.TextDiffers
+	return h, err
+}
+
+// Hold returns a hold, whether it is active or has ended.
+// Errors: *HoldNotFoundError; those of client.Gateway.SelectHold.
+func (b *Bank) Hold(ctx context.Context, who Caller, ref HoldRef) (Hold, error) {
+	info, _, err := b.selectHold(ctx, who, ref, client.HoldQuery{})
+	return b.oneHold(ctx, ref.ID, info, err)
+}
+
+// ReleaseHold ends a hold. Errors: those of Hold and client.Client.ReleaseHold; *ForbiddenError.
+func (b *Bank) ReleaseHold(ctx context.Context, who Caller, ref HoldRef) (Hold, error) {
+	info, key, err := b.selectHold(ctx, who, ref, client.HoldQuery{})
+	if err == nil {
+		err = b.mayCapture(ctx, who, info, "release")
+	}
+	if err == nil {
+		info, err = b.client.ReleaseHoldFrom(ctx, key, info.Payer())
+	}
+	return b.oneHold(ctx, ref.ID, info, err)
+}
+
+// ExtendHold makes a hold expire later.
+// Errors: those of Hold and client.Client.ExtendHold; *ForbiddenError.
+func (b *Bank) ExtendHold(ctx context.Context, who Caller, ref HoldRef, end time.Time) (Hold, error) {
+	info, key, err := b.selectHold(ctx, who, ref, client.HoldQuery{})
+	if err != nil {
+		return Hold{}, err
+	}
+	switch payer, err := b.gateway(who).MayExtend(ctx, info); {
+	case err != nil:
+		return Hold{}, err
+	case !payer:
+		return Hold{}, forbidden("only the payer of a hold can extend it")
+	}
+	info, err = b.client.ExtendHold(ctx, client.Extension{Hold: key, From: info.Payer(), End: end})
+	return b.oneHold(ctx, ref.ID, info, b.named(ctx, err))
+}
+
+// EraseHoldText erases the text of every hold with an id, and returns the first of them. It is not
+// for callers with an owner. Errors: those of Hold and client.Client.EraseText; *ForbiddenError.
+func (b *Bank) EraseHoldText(ctx context.Context, who Caller, ref HoldRef) (Hold, error) {
+	if who.Owner != "" {
+		return Hold{}, forbidden("token %s is restricted to the accounts of %s", who.Name, who.Owner)
+	}
+	seen := 0
+	info, key, err := b.selectHold(ctx, who, ref, client.HoldQuery{Visible: func(client.HoldInfo) (bool, error) {
+		seen++
+		return seen == 1, nil
+	}})
+	if err == nil {
+		_, err = b.client.EraseText(ctx, key)
+	}
+	if err == nil {
+		info, err = b.client.SelectHold(ctx, client.HoldQuery{ID: key, From: info.Payer()})
+	}
+	return b.oneHold(ctx, ref.ID, info, err)
+}
+
+// Holds returns a page of the active holds that an account pays, as client.Client.Holds does.
+// Errors: also those of Account.
+func (b *Bank) Holds(ctx context.Context, who Caller, account string, before uint64) (holds []Hold, next uint64, err error) {
+	payer, err := b.Account(ctx, who, account)
+	if err != nil {
+		return nil, 0, err
+	}
+	infos, next, err := b.client.Holds(ctx, payer, before)
+	return b.namedHolds(ctx, who, infos), next, err
+}
+
+// IncomingHolds returns a page of the active holds for a payee, which replaces q.Payee.
+// Errors: those of Account and client.Client.IncomingHolds.
+func (b *Bank) IncomingHolds(ctx context.Context, who Caller, payee string, q client.IncomingQuery) (holds []Hold, next string, err error) {
+	if q.Payee, err = b.Account(ctx, who, payee); err != nil {
+		return nil, "", err
+	}
+	infos, next, err := b.client.IncomingHolds(ctx, q)
+	return b.namedHolds(ctx, who, infos), next, err
+}
+
+// selectHold finds a hold among those that the caller may see, and returns its key too. q has what
+// else the request says about it.
+func (b *Bank) selectHold(ctx context.Context, who Caller, ref HoldRef, q client.HoldQuery) (info client.HoldInfo, key client.ID, err error) {
+	if ref.From != "" {
+		q.From, err = b.find(ctx, ref.From)
+	}
+	if err == nil {
+		info, key, err = b.gateway(who).SelectHold(ctx, ref.ID, q)
+	}
+	switch {
+	case !errors.Is(err, client.ErrNoHold) && !isNoAccount(err):
+	case ref.From != "": // the same answer whether or not the account exists
+		err = &HoldNotFoundError{missing(client.ReasonNoHold, "there is no hold %s on account %s", ref.ID, ref.From)}
+	default:
+		err = &HoldNotFoundError{missing(client.ReasonNoHold, "there is no hold %s", ref.ID)}
+	}
+	return info, key, err
+}
+
+// mayCapture returns a *ForbiddenError unless the caller may capture and release a hold.
+func (b *Bank) mayCapture(ctx context.Context, who Caller, info client.HoldInfo, verb string) error {
+	payee, err := b.gateway(who).MayCapture(ctx, info)
+	if err == nil && !payee {
+		err = forbidden("only the payee of a hold can %s it", verb)
+	}
+	return err
+}
+
+// oneHold returns the hold that a request has named by an id, unless the request has failed.
+func (b *Bank) oneHold(ctx context.Context, id string, info client.HoldInfo, err error) (Hold, error) {
+	if err != nil {
+		return Hold{}, err
+	}
+	h := b.namedHolds(ctx, Caller{}, []client.HoldInfo{info})[0]
+	h.ID = id
+	return h, nil
+}
+
+// namedHolds converts holds. Those that the caller did not place have their key as their id.
+func (b *Bank) namedHolds(ctx context.Context, who Caller, infos []client.HoldInfo) []Hold {
+	var all []client.Account
+	for _, h := range infos {
+		all = append(all, h.Payer(), h.Payee())
+	}
+	names, out := b.client.Names(ctx, all...), make([]Hold, len(infos))
+	for i, h := range infos {
+		note := client.ParseNote(h.Text)
+		out[i] = Hold{ID: note.SentID(who.Owner, h.ID), Key: h.ID, Status: h.Status, From: names[all[2*i]], To: names[all[2*i+1]],
+			Currency: h.Currency, Amount: h.Amount, Captured: h.Captured, Reserved: h.Reserved, Rest: h.Rest,
+			ExpiresAt: time.Unix(h.End, 0).UTC(), Reference: note.Reference, Date: note.Date, Metadata: note.Metadata, Info: h}
+		if h.PlacedNs != 0 {
+			out[i].PlacedAt = time.Unix(0, h.PlacedNs).UTC()
+		}
+	}
+	return out
+}

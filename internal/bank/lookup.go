@@ -1,0 +1,85 @@
+package bank
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"slices"
+	"time"
+
+	"raftbank/client"
+)
+
+// Step is one row that a cluster has written about a transfer.
+type Step struct {
+	Time    time.Time `json:"time"`
+	Cluster string    `json:"cluster" example:"C1"`
+	client.Entry
+	// These hide fields of Entry that Time and the payment have. They are never set.
+	TimeNs   *int64  `json:"time_ns,omitempty" hidden:"true"`
+	CommitNs *int64  `json:"commit_ns,omitempty" hidden:"true"`
+	Parts    []Part  `json:"parts,omitempty" hidden:"true"`
+	Text     *string `json:"text,omitempty" hidden:"true"`
+}
+
+// Payment returns the payment that the caller names by its id or key, with its refunds.
+// Errors: those of client.Gateway.GetTransfer.
+func (b *Bank) Payment(ctx context.Context, who Caller, id string) (Payment, error) {
+	t, err := b.gateway(who).GetTransfer(ctx, id)
+	if err != nil {
+		return Payment{}, err
+	}
+	found := client.FoundTransfer{Key: t.Key, Outcome: t.Outcome, CommittedAt: t.CommittedAt, Parts: t.Parts, Note: t.Note}
+	p := seenAs(who, &found, b.names(ctx, t.Parts))
+	p.ID, p.Reason, p.Hold, p.RefundOf, p.Steps = id, t.Reason, t.Hold, t.RefundOf, stepsOf(t.Shards)
+	if t.Outcome == client.Committed && t.RefundOf == "" {
+		p.Refunds, _ = b.RefundsOf(ctx, who, t.Key, t.Parts) // the outcome must be reported all the same
+	}
+	for _, o := range t.Others {
+		p.Ambiguous, p.Others = true, append(p.Others, OtherPayment{o.CommittedAt, b.NamedParts(ctx, o.Parts), client.TotalOf(o.Parts), o.Note.Reference})
+	}
+	return p, nil
+}
+
+// stepsOf merges the rows of a transfer's clusters by time.
+func stepsOf(shards []client.ShardTransfer) (steps []Step) {
+	for _, s := range shards {
+		for _, e := range s.Entries {
+			// Both sides of a split have the rows from before it.
+			same := func(x Step) bool {
+				return x.Row == e.Row && cmp.Or(x.WrittenBy, x.Cluster) == cmp.Or(e.WrittenBy, s.Cluster)
+			}
+			if !slices.ContainsFunc(steps, same) {
+				steps = append(steps, Step{Time: time.Unix(0, e.TimeNs).UTC(), Cluster: s.Cluster, Entry: e})
+			}
+		}
+	}
+	slices.SortStableFunc(steps, func(a, b Step) int { return a.Time.Compare(b.Time) })
+	return steps
+}
+
+// Cancel makes sure that no money moves under the id or key of a payment.
+// Errors: those of client.Gateway.Cancel; *ForbiddenError.
+func (b *Bank) Cancel(ctx context.Context, who Caller, id string) (Payment, error) {
+	r, err := b.gateway(who).Cancel(ctx, id)
+	if errors.Is(err, client.ErrNotSender) {
+		key, _ := client.ParseID(id)
+		err = forbidden("transfer %s is not recorded as sent with a token of %s; to cancel your own transfer, use the id that you sent", key, who.Owner)
+	}
+	p := Payment{ID: id, Key: r.Transfer.ID, Status: r.Outcome, Reason: r.Reason}
+	p.setNote(&r.Transfer.Note)
+	return p, err
+}
+
+// EraseText erases the reference, date and metadata of a payment, and returns what is left.
+// Errors: those of Payment and client.Client.EraseText.
+func (b *Bank) EraseText(ctx context.Context, who Caller, id string) (Payment, error) {
+	t, err := b.gateway(who).GetTransfer(ctx, id)
+	if err == nil {
+		_, err = b.client.EraseText(ctx, t.Key)
+	}
+	if err != nil {
+		return Payment{}, err
+	}
+	return b.Payment(ctx, who, id)
+}

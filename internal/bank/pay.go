@@ -1,0 +1,176 @@
+package bank
+
+import (
+	"context"
+	"errors"
+
+	"raftbank/client"
+)
+
+// Order asks for a payment of 1 to client.MaxParts parts.
+type Order struct {
+	ID    ID
+	Parts []Part
+	Note  client.Note
+	// Offline reports a transfer that is impossible in itself, or by this client's configuration, as
+	// refused without asking the bank whether its id has been used.
+	Offline bool
+}
+
+// Check reports whether the order's note is valid together with its id. Error: usage.
+func (o *Order) Check() error {
+	note := o.ID.noted(o.Note)
+	return note.Check()
+}
+
+// Pay carries out an order. The payment has the parts as the order names them. The error is nil if
+// and only if it has committed.
+// Errors: those of client.Client.Transfer and client.Client.Find; *ForbiddenError.
+func (b *Bank) Pay(ctx context.Context, who Caller, o Order) (Payment, error) {
+	var t [1]client.Transfer
+	if err := b.resolve(ctx, who, []Order{o}, t[:]); err != nil {
+		return b.unsent(ctx, o.ID, err)
+	}
+	r, err := b.client.Transfer(ctx, t[0])
+	if r.RefusedLocally() && !o.Offline && !o.ID.Key.IsZero() {
+		one := []client.Result{r}
+		if err = b.confirmRefusals(ctx, who, one); err == nil {
+			err = one[0].Err()
+		}
+		r = one[0]
+	}
+	if err == nil {
+		b.gateway(who).RestoreNotes(ctx, &r)
+	}
+	return b.answer(ctx, o.ID, o.Parts, &r), b.named(ctx, err)
+}
+
+// resolve makes transfers of orders. It finds their accounts with one request per cluster, and checks
+// that the caller may pay from them.
+func (b *Bank) resolve(ctx context.Context, who Caller, orders []Order, ts []client.Transfer) error {
+	texts := make([]string, 0, 2*len(orders))
+	for i := range orders {
+		o := &orders[i]
+		ts[i] = client.Transfer{ID: o.ID.Key, Note: o.ID.noted(o.Note)}
+		for j := range o.Parts {
+			texts = append(texts, o.Parts[j].From, o.Parts[j].To)
+		}
+	}
+	found, err := b.client.FindAll(ctx, texts...)
+	if err != nil {
+		return err
+	}
+	for i := range orders {
+		for j := range orders[i].Parts {
+			named, t := &orders[i].Parts[j], &ts[i]
+			p, err := b.part(ctx, who, named, found)
+			if err != nil {
+				return err
+			}
+			if t.All = t.All || named.Amount.All; j == 0 {
+				t.From, t.To, t.Amount, t.Currency = p.From, p.To, p.Amount, p.Currency
+			} else {
+				t.And = append(t.And, p)
+			}
+			found = found[2:]
+		}
+	}
+	return nil
+}
+
+// part converts a part whose accounts are the first two of found, if the caller may pay it.
+func (b *Bank) part(ctx context.Context, who Caller, named *Part, found []client.Account) (p client.Part, err error) {
+	p = client.Part{From: found[0], To: found[1], Currency: named.Currency}
+	if err = b.mayPay(ctx, who, p.From); err == nil && named.Amount.Decimal != nil && p.Currency == "" {
+		p.Currency, err = b.client.CurrencyOf(ctx, found[:2]...)
+	}
+	if err == nil {
+		p.Amount, err = named.Amount.in(p.Currency)
+	}
+	return p, err
+}
+
+// confirmRefusals asks the bank about the transfers that the client has refused by itself. If that
+// fails, the error never claims that they were not applied.
+func (b *Bank) confirmRefusals(ctx context.Context, who Caller, results []client.Result) error {
+	err := b.gateway(who).ConfirmRefusals(ctx, results)
+	if isInvalid(err) || errors.Is(err, client.ErrRefused) {
+		return &client.Error{Code: client.CodeUnavailable, Message: err.Error(), Retryable: true}
+	}
+	return err
+}
+
+// Refuse returns the result of a transfer that was not sent because of an error, and the error to
+// report. If an account, a hold or a payment does not exist, it first uses up the id. Otherwise the
+// caller could pay under a new id, and a copy of this request could later pay as well.
+//
+// The result has no outcome if the error is neither a refusal nor a failure to use up the id.
+func Refuse(ctx context.Context, c client.Refuser, t client.Transfer, cause error) (client.Result, error) {
+	r, err := client.Result{Transfer: t}, cause
+	if !t.ID.IsZero() {
+		err = client.RefuseMissing(ctx, c, t.ID, cause)
+	}
+	e, _ := errors.AsType[*client.Error](err)
+	switch {
+	case e != nil && e.Reason != "":
+		r.Outcome, r.Reason = client.Aborted, e.Reason
+	case err == cause:
+	case errors.Is(err, client.ErrUnauthorised):
+		r.Outcome, r.Cause, r.Detail = client.Unavailable, client.CauseUnauthorised, err.Error()
+	case e != nil:
+		r.Outcome, r.Cause, r.Detail = client.Unknown, e.Cause, err.Error()
+	default:
+		r.Outcome, r.Detail = client.Unknown, err.Error()
+	}
+	return r, err
+}
+
+// unsent answers a request that was not sent because of an error.
+func (b *Bank) unsent(ctx context.Context, id ID, cause error) (Payment, error) {
+	r, err := Refuse(ctx, b.client, client.Transfer{ID: id.Key}, cause)
+	return b.answer(ctx, id, nil, &r), err
+}
+
+// answer returns the payment of a result, with the parts that the request named. A retry gets the
+// same answer, so it has nothing of this moment.
+func (b *Bank) answer(ctx context.Context, id ID, parts []Part, r *client.Result) Payment {
+	t := &r.Transfer
+	p := Payment{ID: id.Text, Key: t.ID, Status: r.Outcome, Reason: r.Reason, CommittedAt: r.CommittedAt, Parts: parts,
+		RefundOf: keyText(r.RefundOf), TextDiffers: r.TextDiffers}
+	if p.setNote(&t.Note); p.ID == "" {
+		p.ID = keyText(t.ID)
+	}
+	if t.All && len(parts) == 1 {
+		p.Parts = []Part{{From: parts[0].From, To: parts[0].To, Amount: recorded(t.Amount), Currency: parts[0].Currency}}
+	}
+	if r.Outcome != "" {
+		p.Result = r
+		b.observe(*r)
+	}
+	if r.Outcome == client.Committed {
+		p.Total = b.totalOf(ctx, t)
+	} else if r.Outcome != client.Aborted {
+		p.Status = client.Unknown // an earlier copy of the request may have moved the money
+	}
+	return p
+}
+
+// totalOf returns the total of a transfer that was just sent. The client has had to find the
+// currencies that the request left out, so it knows them.
+func (b *Bank) totalOf(ctx context.Context, t *client.Transfer) []client.Money {
+	var room [client.MaxParts]client.Part
+	parts := appendParts(room[:0], t)
+	for i := range parts {
+		if p := &parts[i]; p.Currency == "" && i > 0 {
+			var err error
+			if p.Currency, err = b.client.CurrencyOf(ctx, p.From, p.To); err != nil {
+				return nil // the outcome must be reported all the same
+			}
+		}
+	}
+	return client.TotalOf(parts)
+}
+
+func appendParts(parts []client.Part, t *client.Transfer) []client.Part {
+	return append(append(parts, client.Part{From: t.From, To: t.To, Amount: t.Amount, Currency: t.Currency}), t.And...)
+}

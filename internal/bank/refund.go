@@ -1,0 +1,141 @@
+package bank
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"time"
+
+	"raftbank/client"
+)
+
+// refundsTimeout bounds how long the lookup of a payment waits for its refunds.
+const refundsTimeout = 5 * time.Second
+
+// RefundOrder asks to pay back all or part of a payment. It has the fields of client.Refund.
+type RefundOrder struct {
+	ID      ID
+	Payment string // its id or key
+	From    string // the payer's name or number; needed only if several payments have the id
+	Amount  Amount // its All refunds everything that is left
+	Amounts []Amount
+	Note    client.Note
+}
+
+// Refunds is what has been refunded of a payment.
+type Refunds struct {
+	Refunded   []client.Amount `json:"refunded,omitempty" doc:"For a committed payment, what has been refunded of each part. Returned only by GET, and absent if a cluster of the payment does not respond."`
+	Refundable []client.Amount `json:"refundable,omitempty" doc:"What is left to refund of each part. Present together with refunded."`
+	Refunds    []RefundSummary `json:"refunds,omitempty" doc:"The payment's refunds, oldest first. Returned only by GET."`
+}
+
+// RefundSummary is a refund as its payment lists it.
+type RefundSummary struct {
+	ID          string          `json:"id" doc:"The refund's id, or its key if another owner sent it."`
+	Key         client.ID       `json:"key" doc:"The bank's identifier of the refund. GET /v1/transfers/{id} accepts it."`
+	Status      client.Outcome  `json:"status" doc:"committed, or in-doubt while the refund is in progress."`
+	CommittedAt time.Time       `json:"committed_at,omitzero" doc:"When the refund committed, by the bank's clock."`
+	Amounts     []client.Amount `json:"amounts" doc:"What it pays back of each part, in the order of the payment's parts."`
+	Parts       []Part          `json:"parts"`
+	Reference   string          `json:"reference,omitempty"`
+}
+
+// Refund carries out a refund. The error is nil if and only if it has committed.
+// Errors: those of client.Gateway.Refund; *ForbiddenError.
+func (b *Bank) Refund(ctx context.Context, who Caller, o RefundOrder) (Payment, error) {
+	q, err := b.refundOf(ctx, who, &o)
+	if err != nil {
+		return b.unsent(ctx, o.ID, err)
+	}
+	r, err := b.gateway(who).Refund(ctx, b.client, o.Payment, q)
+	var parts []Part
+	switch {
+	case err == nil:
+		b.gateway(who).RestoreNotes(ctx, &r)
+		parts = b.NamedParts(ctx, appendParts(nil, &r.Transfer))
+	case errors.Is(err, client.ErrNotPayee):
+		err = forbidden("token %s can refund only what the accounts of %s have received", who.Name, who.Owner)
+	case errors.Is(err, client.ErrIDConflict): // also if the payment does not exist
+		r.Reason = client.ReasonIDConflict
+	case r.Outcome == client.Aborted && !errors.Is(err, client.ErrRefused): // its id could not be used up
+		r.Outcome, r.Reason, r.Detail = client.Unknown, "", err.Error()
+	}
+	return b.answer(ctx, o.ID, parts, &r), b.named(ctx, err)
+}
+
+// refundOf converts an order, except for the payment's id.
+func (b *Bank) refundOf(ctx context.Context, who Caller, o *RefundOrder) (q client.Refund, err error) {
+	q = client.Refund{ID: o.ID.Key, All: o.Amount.All, Note: o.ID.noted(o.Note)}
+	q.Allow = func(from client.Account) error { return b.mayRefund(ctx, who, from) }
+	if o.From != "" {
+		if q.From, err = b.find(ctx, o.From); isNoAccount(err) { // the same answer whether or not the account exists
+			err = missing(client.ReasonNoPayment, "%s", (&client.Result{Reason: client.ReasonNoPayment}).Why())
+		}
+		if err != nil {
+			return q, err
+		}
+	}
+	paid, err := b.paidParts(ctx, who, o, q.From)
+	if err != nil {
+		return q, err
+	}
+	currency := func(part int) client.Currency {
+		if part < 0 || len(paid) == 0 {
+			return ""
+		}
+		return paid[min(part, len(paid)-1)].Currency // the client reports a wrong number of amounts
+	}
+	q.Amount, err = o.Amount.in(currency(slices.IndexFunc(paid, func(p client.Part) bool { return !p.Customer().OfBank() })))
+	if o.Amounts != nil {
+		q.Amounts = make([]client.Amount, len(o.Amounts))
+	}
+	for i := 0; err == nil && i < len(o.Amounts); i++ {
+		q.Amounts[i], err = o.Amounts[i].in(currency(i))
+	}
+	return q, err
+}
+
+// paidParts returns the parts of an order's payment, if its amounts depend on their currencies.
+func (b *Bank) paidParts(ctx context.Context, who Caller, o *RefundOrder, from client.Account) ([]client.Part, error) {
+	isDecimal := func(a Amount) bool { return a.Decimal != nil }
+	if !isDecimal(o.Amount) && !slices.ContainsFunc(o.Amounts, isDecimal) {
+		return nil, nil
+	}
+	payment, err := who.TransferID(o.Payment)
+	if err != nil {
+		return nil, err
+	}
+	paid, err := b.client.Refunds(ctx, client.RefundQuery{Payment: payment.Key, From: from, Owner: who.Owner, Refund: o.ID.Key})
+	return paid.Parts, err
+}
+
+// mayRefund is mayPay for the account that received a part of a payment.
+func (b *Bank) mayRefund(ctx context.Context, who Caller, from client.Account) error {
+	err := b.mayPay(ctx, who, from)
+	if e, ok := errors.AsType[*ForbiddenError](err); ok && from.OfBank() {
+		e.Message += "; to refund only the other parts, send amounts with a 0 for the part that " + b.name(ctx, from) + " received"
+	}
+	return err
+}
+
+// RefundsOf returns the refunds of the committed payment with a key and these visible parts.
+// Errors: those of client.Client.Refunds.
+func (b *Bank) RefundsOf(ctx context.Context, who Caller, key client.ID, parts []client.Part) (Refunds, error) {
+	if len(parts) == 0 {
+		return Refunds{}, nil
+	}
+	ctx, cancel := context.WithTimeout(ctx, refundsTimeout)
+	defer cancel()
+	all, err := b.client.Refunds(ctx, client.RefundQuery{Payment: key, From: parts[0].Customer(), Owner: who.Owner})
+	if err != nil {
+		return Refunds{}, err
+	}
+	out := Refunds{Refunded: all.Refunded, Refundable: all.Refundable}
+	for _, r := range all.Refunds {
+		out.Refunds = append(out.Refunds, RefundSummary{
+			ID: r.Note.SentID(who.Owner, r.ID.String()), Key: r.ID, Status: r.Outcome, CommittedAt: r.CommittedAt,
+			Amounts: r.Amounts, Parts: b.NamedParts(ctx, r.Parts), Reference: r.Note.Reference,
+		})
+	}
+	return out, nil
+}

@@ -1,0 +1,98 @@
+package bank
+
+import (
+	"context"
+	"errors"
+	"strings"
+	"time"
+
+	"raftbank/client"
+)
+
+// Entry is one line of a statement.
+type Entry struct {
+	Time         time.Time         `json:"time" doc:"When the entry was written, by the bank's clock."`
+	CommittedAt  time.Time         `json:"committed_at,omitzero" doc:"For a posted entry, when its transfer committed. It is the same on every account of the transfer, and decides the period that the entry belongs to."`
+	Counterparty string            `json:"counterparty,omitempty"`
+	Parts        []Part            `json:"parts,omitempty" doc:"The parts of the transfer, if it has more than one."`
+	Reference    string            `json:"reference,omitempty"`
+	Date         string            `json:"date,omitempty" doc:"The value date, if the sender gave one."`
+	Metadata     map[string]string `json:"metadata,omitempty"`
+	client.HistoryLine
+	TimeNs   *int64  `json:"time_ns,omitempty" hidden:"true"`   // never set: Time tells it
+	Text     *string `json:"text,omitempty" hidden:"true"`      // likewise Reference and the others
+	CommitNs *int64  `json:"commit_ns,omitempty" hidden:"true"` // likewise CommittedAt
+	TextAt   *int    `json:"text_at,omitempty" hidden:"true"`   // only stale reads have it
+}
+
+// Statement is a page of a statement.
+type Statement struct {
+	Account        client.Account `json:"account"`
+	Currency       string         `json:"currency,omitempty"`
+	Entries        []Entry        `json:"entries" nullable:"false" doc:"The entries, newest first."`
+	Next           string         `json:"next,omitempty" doc:"Pass it as 'after' to get the next page. It is absent on the last page; a short page is not necessarily the last."`
+	OpeningBalance string         `json:"opening_balance,omitempty" doc:"With from or to, on the last page: the balance at the start of the period."`
+	ClosingBalance string         `json:"closing_balance,omitempty" doc:"With from or to, from the first page with entries on: opening_balance plus the amounts of all posted and opening entries."`
+	Provisional    bool           `json:"provisional,omitempty" doc:"True if the end of the period was not final, so the period may still get more entries."`
+}
+
+// Statement returns a page of an account's statement, with what the caller may see of each transfer.
+// Errors: those of Account and client.Client.History.
+func (b *Bank) Statement(ctx context.Context, who Caller, name string, o client.HistoryOptions) (Statement, error) {
+	account, err := b.Account(ctx, who, name)
+	if err != nil {
+		return Statement{}, err
+	}
+	h, err := b.history(ctx, account, o)
+	if err != nil {
+		return Statement{}, err
+	}
+	var all []client.Part
+	others := make([]client.Account, len(h.Lines))
+	for i, l := range h.Lines {
+		others[i], _ = client.ParseAccount(l.Counterparty) // an opening has none
+		all = append(append(all, l.Parts...), client.Part{From: others[i], To: account})
+	}
+	names := b.names(ctx, all)
+	out := Statement{Account: account, Currency: h.Currency, Entries: make([]Entry, 0, len(h.Lines)), Next: h.Next,
+		OpeningBalance: h.OpeningBalance, ClosingBalance: h.ClosingBalance, Provisional: h.Provisional}
+	for i, l := range h.Lines {
+		if who.Owner != "" && isAttemptToPay(&l) {
+			continue
+		}
+		parts, err := b.gateway(who).VisibleParts(ctx, l.Parts)
+		if err != nil {
+			return Statement{}, err
+		}
+		note := client.ParseNote(l.Text)
+		l.ID = note.SentID(who.Owner, l.ID) // others know the transfer by its key
+		e := Entry{Time: time.Unix(0, l.TimeNs).UTC(), CommittedAt: l.CommittedAt(), Parts: withNames(parts, names), HistoryLine: l,
+			Reference: note.Reference, Date: note.Date, Metadata: note.Metadata}
+		if others[i] != 0 {
+			e.Counterparty = names[others[i]]
+		}
+		out.Entries = append(out.Entries, e)
+	}
+	return out, nil
+}
+
+// isAttemptToPay reports whether a line is of a payment to the account that has not been posted. An
+// owner must not learn what others tried to pay, nor why it failed.
+func isAttemptToPay(l *client.HistoryLine) bool {
+	return !strings.HasPrefix(l.Amount, "-") && (l.Result == client.LineAnnounced || l.Result == client.LineReleased)
+}
+
+// history is client.Client.History with ErrNoAccount for an unknown account number. Servers refuse
+// that like any other bad request, so a second read tells the two apart.
+func (b *Bank) history(ctx context.Context, account client.Account, o client.HistoryOptions) (client.History, error) {
+	h, err := b.client.History(ctx, account, o)
+	if err == nil && len(h.Lines) == 0 && h.Error != nil {
+		err = h.Error
+	}
+	if errors.Is(err, client.ErrRefused) && !account.OfBank() {
+		if _, missing := b.client.Balance(ctx, account); isNoAccount(missing) {
+			err = missing
+		}
+	}
+	return h, err
+}

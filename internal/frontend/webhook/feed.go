@@ -1,0 +1,56 @@
+package webhook
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"time"
+
+	"raftbank/client"
+	"raftbank/internal/bank"
+	"raftbank/internal/text/safetext"
+)
+
+// Feed reads a page of the bank's events. It is called concurrently.
+type Feed func(context.Context, FeedQuery) (FeedPage, error)
+
+// FeedQuery selects events as the parameters and the token of GET /v1/events/page do.
+type FeedQuery struct {
+	After string
+	Owner string             // "": the events of all owners
+	Types []client.EventType // empty: the default types
+	Wait  time.Duration      // for the first event
+}
+
+// FeedPage is a page of events.
+type FeedPage struct {
+	Events []FeedEvent
+	Next   string
+	Silent []string // clusters that did not answer
+}
+
+// FeedEvent is an encoded event, with the fields that a delivery needs.
+type FeedEvent struct {
+	ID, After string
+	Time      time.Time
+	JSON      []byte
+}
+
+// FeedOf returns the feed of a bank. Its errors are those of bank.Bank.EventPage.
+func FeedOf(b *bank.Bank) Feed {
+	return func(ctx context.Context, q FeedQuery) (FeedPage, error) {
+		got, err := b.EventPage(ctx, bank.Caller{Owner: q.Owner}, bank.EventQuery{EventQuery: client.EventQuery{After: q.After, Types: q.Types}, Wait: q.Wait})
+		if err != nil {
+			return FeedPage{}, err
+		}
+		page := FeedPage{Next: got.Next, Silent: got.Silent}
+		for _, e := range got.Events {
+			var text bytes.Buffer
+			if err := json.NewEncoder(safetext.JSONWriter{To: &text}).Encode(e); err != nil {
+				return FeedPage{}, err
+			}
+			page.Events = append(page.Events, FeedEvent{ID: e.ID, After: e.After, Time: e.Time, JSON: bytes.TrimSpace(text.Bytes())})
+		}
+		return page, nil
+	}
+}
