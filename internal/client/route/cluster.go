@@ -54,9 +54,10 @@ func (c *Cluster) Servers() []*Server { return c.servers }
 // Reached reports whether any of the servers has ever been connected.
 func (c *Cluster) Reached() bool { return c.reached }
 
-// Unreachable reports whether the last attempt to connect has failed for every server.
+// Unreachable reports whether the last attempt to connect has failed for every server. A
+// connection that was lost is no such failure.
 func (c *Cluster) Unreachable() bool {
-	return !slices.ContainsFunc(c.servers, func(s *Server) bool { return s.up || s.connecting || s.failures == 0 })
+	return !slices.ContainsFunc(c.servers, func(s *Server) bool { return s.up || s.connecting || !s.dialFailed })
 }
 
 // Doubtful reports whether the cluster may be unable to serve: it has served nothing yet, or its

@@ -18,6 +18,7 @@ type Server struct {
 
 	up           bool
 	connecting   bool
+	dialFailed   bool   // the last attempt to connect has failed
 	dialTick     uint64 // when connecting began
 	retryTick    uint64 // Cluster.Dial skips the server before this tick
 	failures     uint64 // failed attempts and lost connections since the last message
@@ -61,6 +62,7 @@ func (s *Server) Up(now uint64) {
 // Down reports that a connection has ended or could not be established. The cause is CauseOther
 // unless connecting again cannot help.
 func (s *Server) Down(now uint64, cause Cause, reason string) {
+	s.dialFailed = !s.up
 	s.up, s.connecting, s.linkError, s.linkCause = false, false, reason, cause
 	s.retryTick = now + min(uint64(2)<<min(s.failures, 6), maxRetryTicks)
 	s.failures++

@@ -53,7 +53,7 @@ type Engine struct {
 	inFlight int       // admitted transfers and other operations
 	waiting  []pending // beyond MaxInFlight, oldest first
 	load     *lane.Load
-	claims   map[ledger.TransferID]*transfer // by chosen id: the transfer whose turn it is
+	claims   map[ledger.TransferID]claim // by chosen id
 
 	requests  Table[*request]
 	timers    map[uint64][]timer // by the tick at which they fire
@@ -121,7 +121,7 @@ func New(o Options) *Engine {
 	founding := o.Topology.Founding()
 	e := &Engine{
 		o: o, tables: tables{topology: founding, placement: founding.Map()}, servers: map[shard.ServerID]*route.Server{},
-		now: 1, load: lane.NewLoad(o.DeadlineTicks), timers: map[uint64][]timer{}, claims: map[ledger.TransferID]*transfer{},
+		now: 1, load: lane.NewLoad(o.DeadlineTicks), timers: map[uint64][]timer{}, claims: map[ledger.TransferID]claim{},
 	}
 	e.addClusters()
 	return e

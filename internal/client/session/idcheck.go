@@ -43,9 +43,15 @@ const (
 type idCheck struct {
 	origin  Origin
 	phase   checkPhase
-	claimed bool        // it is in Engine.claims, or among the followers of a transfer that is
-	missing uint16      // lookups that have not ended
-	follow  []*transfer // later transfers with its id, oldest first, if it is in Engine.claims
+	claimed bool   // it counts in the claim on its id
+	missing uint16 // lookups that have not ended
+}
+
+// claim orders the transfers that have one chosen id.
+type claim struct {
+	content ledger.Operation // whose turn it is
+	copies  int              // transfers with that content that are not over
+	waiting []*transfer      // with another content, oldest first; some may be over
 }
 
 // delays reports whether the transfer must not be sent now.
@@ -68,46 +74,55 @@ func (e *Engine) checkID(t *transfer) {
 	if t.check.origin == Drawn || len(e.clusters) == 1 || t.check.phase == checkQueued || t.check.phase == checkReused {
 		return
 	}
-	if t.check.claimed || e.claim(t) {
+	for _, id := range t.coord.Participants() {
+		if c := e.cluster(id); !c.route.Reached() {
+			e.probe(c) // connect meanwhile, or the transfer would be given up after reachTicks
+		}
+	}
+	if t.check.claimed || e.claimID(t) {
 		e.lookUp(t)
 	}
 }
 
-// claim puts a transfer in line for its id, and reports whether it may go ahead. Copies of one content
-// may, because they meet at their participants.
-func (e *Engine) claim(t *transfer) bool {
+// claimID puts a transfer in line for its id, and reports whether it may go ahead. Copies of one
+// content may, because they meet at their participants.
+func (e *Engine) claimID(t *transfer) bool {
 	op := t.coord.Operation()
-	first := e.claims[op.ID()]
-	if t.check.claimed = true; first == nil {
-		e.claims[op.ID()] = t
-		return true
+	k := e.claims[op.ID()]
+	if !k.admit(t) {
+		t.check.phase, k.waiting = checkQueued, append(k.waiting, t)
 	}
-	first.check.follow = append(first.check.follow, t)
-	if op.Same(first.coord.Operation()) {
-		return true
-	}
-	t.check.phase = checkQueued
-	return false
+	e.claims[op.ID()] = k
+	return t.check.claimed
 }
 
-// releaseID passes the id of a transfer that is over to those that follow it.
+// admit counts a transfer in the claim, unless another content has its turn.
+func (k *claim) admit(t *transfer) bool {
+	op := t.coord.Operation()
+	if k.copies > 0 && !op.Same(k.content) {
+		return false
+	}
+	k.content, k.copies, t.check.claimed = op, k.copies+1, true
+	return true
+}
+
+// releaseID takes a transfer that is over out of its claim. After the last copy, the next content
+// has its turn.
 func (e *Engine) releaseID(t *transfer) {
 	id := t.coord.Operation().ID()
-	if e.claims[id] != t {
-		return
-	}
-	delete(e.claims, id)
-	follow := slices.DeleteFunc(t.check.follow, func(next *transfer) bool { return next.over })
-	t.check.follow = nil
-	if i := slices.IndexFunc(follow, func(next *transfer) bool { return next.check.phase != checkQueued }); i >= 0 {
-		heir := follow[i] // a copy that is still running
-		e.claims[id], heir.check.follow = heir, slices.Delete(follow, i, i+1)
-		return
-	}
-	for _, next := range follow {
-		if e.claim(next) {
+	k := e.claims[id]
+	for k.copies--; len(k.waiting) > 0; k.waiting = k.waiting[1:] {
+		if next := k.waiting[0]; !next.over {
+			if !k.admit(next) {
+				break
+			}
 			e.lookUp(next)
 		}
+	}
+	if k.copies == 0 {
+		delete(e.claims, id)
+	} else {
+		e.claims[id] = k
 	}
 }
 
@@ -139,7 +154,8 @@ func (e *Engine) pass(t *transfer) {
 // flushLookups turns the queued ids into calls, so that all callers share one request per cluster.
 func (e *Engine) flushLookups() {
 	for _, c := range e.clusters {
-		for some := range slices.Chunk(c.lookups.unsent, wire.MaxLookedUp) {
+		wanted := slices.DeleteFunc(c.lookups.unsent, func(t *transfer) bool { return !t.looking() })
+		for some := range slices.Chunk(wanted, wire.MaxLookedUp) {
 			ids := make([]ledger.TransferID, len(some))
 			for i, t := range some {
 				ids[i] = t.coord.Operation().ID()
@@ -184,11 +200,8 @@ func (t *transfer) looking() bool { return !t.over && t.check.phase == checkLook
 // that does not take part has own itself if it inherited it in a split, or if it is the payee's shard
 // of a transfer of everything available.
 func isOtherPayment(found *wire.Result, own ledger.Operation) bool {
-	if found.Content == nil || len(found.Content.Records) == 0 || found.StoredState() == ledger.Aborted {
-		return false
-	}
-	other := ledger.Operation(found.Content.Records)
-	return !other.PlacesHold() && !own.Same(other) && !own.Same(other.Request())
+	other := found.Payment()
+	return other != nil && found.State != ledger.Aborted && !own.Same(other) && !own.Same(other.Request())
 }
 
 // refuseReuse poisons a transfer whose id another payment has. Refusing it here would be wrong: a

@@ -49,15 +49,32 @@ func (r *Result) StoredState() ledger.TransferState {
 // MaxLookedUp is how many ids a lookup has at most.
 const MaxLookedUp = MaxAsked - 1
 
-// NewLookup returns a STATUS for ids that the shard is not expected to know. It begins with the zero
-// id, which no transfer has, to ask that unknown ids be left out of the reply. Older servers report
-// them as None.
+// lookupMark is the first id of a lookup. It is not the zero id, because a released client sends
+// that for a transfer without an id, and needs a result for every id.
+const lookupMark = "\x00raftbank lookup"
+
+// NewLookup returns a STATUS for ids that the shard is not expected to know. It begins with a mark,
+// which asks that unknown ids be left out of the reply. Older servers report them as None.
 func NewLookup(h Header, ids []ledger.TransferID) *StatusRequest {
-	return &StatusRequest{Header: h, IDs: append(make([]ledger.TransferID, 1, 1+len(ids)), ids...)}
+	m := &StatusRequest{Header: h, IDs: append(make([]ledger.TransferID, 1, 1+len(ids)), ids...)}
+	copy(m.IDs[0][:], lookupMark)
+	return m
 }
 
 // IsLookup reports whether the request comes from NewLookup.
-func (m *StatusRequest) IsLookup() bool { return len(m.IDs) > 1 && m.IDs[0].IsZero() }
+func (m *StatusRequest) IsLookup() bool { return len(m.IDs) > 1 && string(m.IDs[0][:]) == lookupMark }
+
+// Payment returns the payment in the result of a StatusRequest, whatever its state. It returns nil
+// for an unknown id, a tombstone, and a hold, which has the record of its end once it has ended.
+func (r *Result) Payment() ledger.Operation {
+	if r.Content == nil || len(r.Content.Records) == 0 {
+		return nil
+	}
+	if op := ledger.Operation(r.Content.Records); !op.PlacesHold() && !op.ChangesHold() {
+		return op
+	}
+	return nil
+}
 
 // LookedUp yields the results in the reply to a lookup of n ids, each with the position of its id.
 func (m *Reply) LookedUp(n int) iter.Seq2[int, *Result] {
