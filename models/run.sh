@@ -254,6 +254,17 @@ small fail decimals.pml -DBUG_OVERWRITE
 small fail decimals.pml -DBUG_HOMEONLY
 small fail decimals.pml -DBUG_OPENFIRST
 small fail decimals.pml -DBUG_STALE
+small pass idcheck.pml
+small pass idcheck.pml -DSILENT
+small pass idcheck.pml -DTWICE
+small fail idcheck.pml -DBUG_LOCAL
+small fail idcheck.pml -DBUG_UNORDERED
+small fail idcheck.pml -DBUG_TOMBSTONE
+small fail idcheck.pml -DBUG_UNASKED
+small reach idcheck.pml -DREACH1
+small reach idcheck.pml -DSILENT -DREACH2
+small reach idcheck.pml -DREACH3
+small reach idcheck.pml -DREACH4
 small pass names.pml
 small fail names.pml -DBUG_OVERWRITE
 small fail names.pml -DBUG_APART

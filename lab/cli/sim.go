@@ -57,6 +57,7 @@ func simFlags(f *flag.FlagSet, o *sim.Options, duration time.Duration) {
 	f.Uint64Var(&o.Seed, "seed", 0, "`FIRST` seed (default: random)")
 	listFlag(f, &o.Faults, "faults", "comma-separated `KINDS` of faults, or none (default: chosen by the seed)")
 	f.BoolVar(&o.Splits, "splits", false, "add clusters at random moments while the bank runs")
+	f.BoolVar(&o.IDCheck, "id-check", false, "let clients check their ids on all clusters, and reuse more of them")
 	o.DurationMs = duration.Milliseconds()
 	f.Func("duration", fmt.Sprintf("simulated `TIME` under faults (default %s)", duration), func(s string) error {
 		d, err := time.ParseDuration(s)

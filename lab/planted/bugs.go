@@ -161,6 +161,12 @@ const (
 	NamesUnchecked
 	NamesUncheckedAtStart
 	PaysBeforeNames
+	HitAnsweredLocally
+	IDsUnordered
+	TombstoneIsHit
+	FirstLookupPasses
+	SkippedForGood
+	SplitUnchecked
 	SettingsUnscanned
 	PayersAtOnce
 	UnaskedNotPoisoned
@@ -403,6 +409,12 @@ func All() []Info {
 		{NamesUnchecked, "names-unchecked", "a server does not compare its bank_accounts with the names that it applies", "names.pml BUG_UNCHECKED"},
 		{NamesUncheckedAtStart, "names-unchecked-at-start", "a server does not compare its bank_accounts with the names in its checkpoint", "names.pml BUG_UNCHECKED"},
 		{PaysBeforeNames, "pays-before-names", "a new leader accepts operations before it has applied the recorded names", "names.pml BUG_EARLY"},
+		{HitAnsweredLocally, "hit-answered-locally", "the client refuses a reused id itself, without poisoning its content", "idcheck.pml BUG_LOCAL"},
+		{IDsUnordered, "ids-unordered", "a client checks and sends two payments with one id at once", "idcheck.pml BUG_UNORDERED"},
+		{TombstoneIsHit, "tombstone-is-hit", "the id check takes a tombstone or a refusal for another payment", "idcheck.pml BUG_TOMBSTONE"},
+		{FirstLookupPasses, "first-lookup-passes", "a payment is sent once one of the other clusters has answered", "idcheck.pml BUG_UNASKED"},
+		{SkippedForGood, "skipped-for-good", "the id check never asks a cluster again that has once failed to answer", ""},
+		{SplitUnchecked, "split-unchecked", "an id is not checked again under a new table", ""},
 		{SettingsUnscanned, "settings-unscanned", "rows that came with a fetched checkpoint are not searched for past credit lines", ""},
 		{PayersAtOnce, "payers-at-once", "a client asks all payer shards at once", "order.pml BUG_PARALLEL, order.pml BUG_ONEOLD"},
 		{UnaskedNotPoisoned, "unasked-not-poisoned", "at its deadline, a client takes a shard that it has not asked for one that has refused", ""},

@@ -25,6 +25,7 @@ const (
 
 var caughtBy = map[Bug]Test{
 	PaysBeforeNames:       {replica, "TestUpgradeRecordsBankNames"},
+	SplitUnchecked:        {session, "TestScripts/idcheck"},
 	NewerTableBelieved:    {replica, "TestNewerCertificateIsIgnored"},
 	SignedAfterSplit:      {replica, "TestCertificateKeepsItsVersion"},
 	DeferralSurvivesSplit: {replica, "TestWaitsEndAtSplit"},

@@ -24,6 +24,7 @@ type checker struct {
 	audits   []*auditFact
 	refusals refusals
 	refunds  refundFacts
+	payments payments
 }
 
 // shardTruth is a shard's committed log, applied once more on a state of its own that never crashes, and
@@ -61,7 +62,7 @@ type point struct {
 }
 
 func newChecker(w *world) *checker {
-	k := &checker{w: w, expected: w.topology.Total(), refunds: newRefundFacts(), refusals: refusals{
+	k := &checker{w: w, expected: w.topology.Total(), refunds: newRefundFacts(), payments: payments{}, refusals: refusals{
 		series: map[shard.Account][]spendable{}, effect: map[*content][]int64{}, reserved: map[shard.Account][]*content{},
 	}}
 	for _, c := range w.topology.Clusters {
@@ -282,6 +283,7 @@ func (k *checker) followRows(t *shardTruth) {
 		k.rowIsInTime(t, &rows[i])
 		k.holdKeepsItsTime(t, &rows[i])
 		k.postedOnce(t, &rows[i])
+		k.notePayment(t, &rows[i])
 		if _, known := t.voted[rows[i].Record.ID()]; !known {
 			t.voted[rows[i].Record.ID()] = rows[i].Index
 		}

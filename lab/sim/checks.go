@@ -17,6 +17,7 @@ const (
 	CheckFailure      Check = "failure"
 	CheckAgreement    Check = "agreement"
 	CheckOnce         Check = "once"
+	CheckIDs          Check = "ids"
 	CheckPendingAge   Check = "pending-age"
 	CheckReservations Check = "reservations"
 	CheckLinear       Check = "linear"
@@ -51,7 +52,7 @@ const (
 // Checks lists the checkers in the order of the invariants. docs/TESTING.md says what each holds.
 func Checks() []Check {
 	return []Check{
-		CheckConservation, CheckFloor, CheckAtomicity, CheckDurable, CheckFailure, CheckAgreement, CheckOnce, CheckPendingAge,
+		CheckConservation, CheckFloor, CheckAtomicity, CheckDurable, CheckFailure, CheckAgreement, CheckOnce, CheckIDs, CheckPendingAge,
 		CheckReservations, CheckLinear, CheckReads, CheckSnapshot, CheckBackup, CheckSession, CheckRefusal, CheckOrder, CheckHolds, CheckRefunds, CheckTime, CheckPast,
 		CheckPlacement, CheckEvents, CheckHash, CheckReplay, CheckChain, CheckLeader, CheckLog, CheckModel, CheckCertificates, CheckRecovery, CheckIdentity, CheckFrames, CheckStop, CheckProgress,
 		CheckPanic, CheckLoss,

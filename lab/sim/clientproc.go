@@ -26,6 +26,7 @@ type clientProc struct {
 	readsAt    int64     // a slow reader: when it reads again
 	crashPoint int       // of this incarnation, 0: none
 	operator   *operator // nil for a client of the workload
+	ids        *idWatch  // of this incarnation
 }
 
 // asked is an operation of the workload: one submission, or those of a batch by their places. nil: answered.
@@ -55,7 +56,7 @@ func (c *clientProc) start(crashPoint int) {
 	c.boot++
 	c.up, c.crashPoint = true, crashPoint
 	c.driver = session.NewDriver(session.Options{Topology: c.w.founding, CrashPoint: crashPoint, Trace: c.w.story != nil}, c)
-	c.flushDue, c.busy = false, 0
+	c.flushDue, c.busy, c.ids = false, 0, newIDWatch(c)
 	c.w.say(c.name(), "starts, crash point %d", crashPoint)
 	c.after(c.rng.between(0, clientTickUs), c.tick)
 	if c.operator != nil {
@@ -82,11 +83,13 @@ func (c *clientProc) soon() {
 func (c *clientProc) flush() {
 	c.flushDue = false
 	c.driver.Flush()
+	c.ids.flushed()
 }
 
 // ask begins to wait for an operation.
 func (c *clientProc) ask(op session.OpID, subs ...*submission) {
 	c.driver.Await(op, len(subs), (*asked)(&subs))
+	c.ids.begun(subs)
 	c.busy++
 	c.soon()
 }
@@ -116,6 +119,7 @@ func (c *clientProc) Send(k *conn, ms []wire.Message) {
 		if prepare, ok := m.(*wire.PrepareRequest); ok {
 			c.w.check.asksInOrder(c.name(), prepare)
 		}
+		c.ids.sent(m)
 		c.w.net.request(k, m)
 	}
 }
@@ -150,6 +154,7 @@ func (c *clientProc) ended(a *asked, place uint32, r *session.Result, last bool)
 	if last {
 		c.busy--
 	}
+	c.ids.ended(sub, r)
 	c.w.load.done(c, sub, r)
 }
 
@@ -199,11 +204,13 @@ func (c *clientProc) connected(k *conn) {
 }
 
 func (c *clientProc) down(k *conn, why string) {
+	c.ids.interrupted(k.server.shard)
 	c.driver.Down(k.server.id, k, route.CauseOther, why)
 	c.soon()
 }
 
 func (c *clientProc) receive(k *conn, m wire.Message) {
+	c.ids.received(k.server.shard, m)
 	c.driver.Receive(k.server.id, k, m)
 	c.soon()
 }

@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"slices"
 
-	"raftbank/internal/client/session"
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
 )
@@ -32,7 +31,7 @@ func (l *workload) sendTwins(c *clientProc) {
 	other := pick(rng, l.w.clients)
 	l.soon(other, pick(rng, []int64{100, millisecond, 50 * millisecond, 2 * second}), func() {
 		k.asks++
-		l.begun(other, other.driver.Transfer(withText(2), session.Drawn), &submission{kind: askTransfer, content: k, id: id, belowLevel: l.w.check.belowLevel(k)})
+		l.begun(other, other.driver.Transfer(withText(2), l.originOf(k.op)), &submission{kind: askTransfer, content: k, id: id, belowLevel: l.w.check.belowLevel(k)})
 	})
 	if rng.chance(0.2) {
 		l.clerks.texts = append(l.clerks.texts, id) // it may be erased

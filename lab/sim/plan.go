@@ -22,6 +22,8 @@ type Options struct {
 	Checkers []string
 	// Splits lets operators grow the bank while it runs. Without it, a seed draws nothing for splits.
 	Splits bool
+	// IDCheck lets the clients check their ids, and reuse more of them. Without it, a seed draws nothing for that.
+	IDCheck bool
 	// KeepGoing gathers every checker that fires, instead of ending the run at the first violation.
 	KeepGoing bool
 	// Planted names a bug of package planted that the run has; empty: none.

@@ -198,7 +198,7 @@ func (r *refundCopy) ask(m shard.Map, step refund.Step, answers []wire.Result) {
 // submitThen is submit for a transfer that may be pinned to a table, and passes its result on.
 func (l *workload) submitThen(c *clientProc, k *content, pin shard.Version, then func(*session.Result)) {
 	k.asks++
-	op := c.driver.Transfer(k.op, session.Drawn)
+	op := c.driver.Transfer(k.op, l.originOf(k.op))
 	if pin != 0 {
 		c.driver.Pin(op, pin)
 	}

@@ -65,6 +65,9 @@ func (o Options) Line() string {
 	if o.Splits {
 		b.WriteString(" --splits")
 	}
+	if o.IDCheck {
+		b.WriteString(" --id-check")
+	}
 	if len(o.Faults) > 0 {
 		fmt.Fprintf(&b, " --faults %s", strings.Join(o.Faults, ","))
 	}

@@ -62,6 +62,21 @@ func TestSeedsWithSplits(t *testing.T) {
 	}
 }
 
+// TestSeedsWithIDCheck is a smoke test too.
+func TestSeedsWithIDCheck(t *testing.T) {
+	totals := Counts{}
+	for seed := range uint64(3) {
+		r := Run(Options{Seed: seed, DurationMs: shortMs, Shards: 3, Splits: seed == 2, IDCheck: true}, nil)
+		totals.Add(r.Counts)
+		if v := r.Violation; v != nil {
+			t.Errorf("seed %d: %s at %d ms: %s\nrepeat: %s --trace", seed, v.Check, v.AtMs, v.Text, r.Repeat)
+		}
+	}
+	if totals["id check"]["refused as reused"] == 0 {
+		t.Errorf("no reused id was refused: %+v", totals)
+	}
+}
+
 // TestSeedsThatFoundSomething runs the seeds of testdata/seeds.txt. Without -regressions it only
 // checks the file's syntax.
 func TestSeedsThatFoundSomething(t *testing.T) {
@@ -114,6 +129,8 @@ func regression(fields []string) (Options, error) {
 			o.Faults, err = strings.Split(value, ","), nil
 		case name == "splits":
 			o.Splits, err = true, nil
+		case name == "id-check":
+			o.IDCheck, err = true, nil
 		case name == "shards":
 			o.Shards = n
 		case name == "replicas":

@@ -58,7 +58,7 @@ func (l *workload) drawSweep(c *clientProc) bool {
 }
 
 func (l *workload) sendSweep(c *clientProc, s *sweep) {
-	l.begun(c, c.driver.Transfer(s.request, session.Drawn), &submission{kind: askSweep, sweep: s, id: s.request.ID()})
+	l.begun(c, c.driver.Transfer(s.request, l.originOf(s.request)), &submission{kind: askSweep, sweep: s, id: s.request.ID()})
 }
 
 // sweepAnswered checks the payer's answer against earlier ones and against its log, and sends the

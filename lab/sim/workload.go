@@ -122,6 +122,7 @@ type workload struct {
 	clerks     clerks
 	historians historians
 	refunder   refunder
+	reuseRng   random
 	order      []*content
 	byID       map[ledger.TransferID][]*content
 	nextID     uint64
@@ -144,6 +145,7 @@ func newWorkload(w *world) *workload {
 		w: w, rng: newRandom(w.o.Seed, "workload"),
 		contents: map[ledger.Digest]*content{}, clerks: newClerks(w), byID: map[ledger.TransferID][]*content{},
 		traps: map[ledger.TransferID]*trap{}, historians: newHistorians(w.o.Seed), refunder: newRefunder(w),
+		reuseRng: newRandom(w.o.Seed, "reuse"),
 	}
 	for i := range w.topology.Clusters {
 		r := w.topology.Clusters[i].Range
@@ -203,7 +205,7 @@ func (l *workload) recent(n int) []*content {
 
 // operate draws one operation.
 func (l *workload) operate(c *clientProc) {
-	if l.readPast(c) {
+	if l.reuseID(c) || l.readPast(c) {
 		return
 	}
 	if l.rng.chance(l.w.plan.audits) {
@@ -359,27 +361,37 @@ func (l *workload) begun(c *clientProc, op session.OpID, s *submission) {
 
 func (l *workload) submit(c *clientProc, k *content) {
 	k.asks++
-	l.begun(c, c.driver.Transfer(k.op, session.Drawn), &submission{kind: askTransfer, content: k, id: k.ID, belowLevel: l.w.check.belowLevel(k)})
+	l.begun(c, c.driver.Transfer(k.op, l.originOf(k.op)), &submission{kind: askTransfer, content: k, id: k.ID, belowLevel: l.w.check.belowLevel(k)})
 }
 
 // submitBatch submits some transfers as one batch, now and then with one that is known or the same one twice.
 func (l *workload) submitBatch(c *clientProc, known []*content) {
-	var subs []*submission
-	var records []ledger.Record
+	var batch []*content
 	for range 2 + l.rng.IntN(4) {
 		k := l.draw(ledger.TransferID{})
 		switch n := l.rng.IntN(16); {
 		case n == 0 && len(known) > 0 && len(known[0].op) == 1:
 			k = known[0]
-		case n == 1 && len(subs) > 0:
-			k = subs[0].content
+		case n == 1 && len(batch) > 0:
+			k = batch[0]
 		}
+		batch = append(batch, k)
+	}
+	l.submitAll(c, batch)
+}
+
+// submitAll submits transfers of one record each as one batch.
+func (l *workload) submitAll(c *clientProc, batch []*content) {
+	var subs []*submission
+	var records []ledger.Record
+	var origins []session.Origin
+	for _, k := range batch {
 		k.asks++
 		s := &submission{kind: askTransfer, content: k, id: k.ID, client: c.id, start: l.w.now}
-		subs, records = append(subs, s), append(records, k.op...)
+		subs, records, origins = append(subs, s), append(records, k.op...), append(origins, l.originOf(k.op))
 		l.w.say(c.name(), "in a batch: %s", s.name())
 	}
-	c.ask(c.driver.TransferBatch(records, nil), subs...)
+	c.ask(c.driver.TransferBatch(records, origins), subs...)
 }
 
 func (l *workload) settle(c *clientProc, what kind, id ledger.TransferID) {

@@ -44,7 +44,8 @@ type idCheck struct {
 	origin  Origin
 	phase   checkPhase
 	claimed bool   // it counts in the claim on its id
-	missing uint16 // lookups that have not ended
+	round   uint16 // counts its checks: a new table starts another
+	missing uint16 // lookups of this round that have not ended
 }
 
 // claim orders the transfers that have one chosen id.
@@ -59,14 +60,25 @@ func (k *idCheck) delays() bool { return k.phase != checkPassed }
 
 // lookups is what the id check needs of one cluster.
 type lookups struct {
-	unsent []*transfer
+	unsent lookup
 	// skipped is set from the cluster's failure to answer a lookup until it serves anything again.
 	skipped bool
 	served  bool // it has served this engine before
 }
 
 // lookup is one STATUS request for the ids of several transfers.
-type lookup []*transfer
+type lookup []asker
+
+// asker is a transfer in one round of its check.
+type asker struct {
+	*transfer
+	round uint16
+}
+
+// waits reports whether the result of the lookup still matters.
+func (a asker) waits() bool {
+	return !a.over && a.check.phase == checkLooking && a.check.round == a.round
+}
 
 // checkID begins the id check of a transfer, or begins it again under a new table. A bank of one
 // cluster needs none.
@@ -128,11 +140,11 @@ func (e *Engine) releaseID(t *transfer) {
 
 // lookUp queues a transfer's id for the clusters that do not take part in it.
 func (e *Engine) lookUp(t *transfer) {
-	t.check.phase, t.check.missing = checkLooking, 0
+	t.check.phase, t.check.round, t.check.missing = checkLooking, t.check.round+1, 0
 	participants := t.coord.Participants()
 	for _, c := range e.clusters {
 		if !c.lookups.skipped && !slices.Contains(participants, c.id) {
-			c.lookups.unsent = append(c.lookups.unsent, t)
+			c.lookups.unsent = append(c.lookups.unsent, asker{t, t.check.round})
 			t.check.missing++
 		}
 	}
@@ -154,11 +166,11 @@ func (e *Engine) pass(t *transfer) {
 // flushLookups turns the queued ids into calls, so that all callers share one request per cluster.
 func (e *Engine) flushLookups() {
 	for _, c := range e.clusters {
-		wanted := slices.DeleteFunc(c.lookups.unsent, func(t *transfer) bool { return !t.looking() })
+		wanted := slices.DeleteFunc(c.lookups.unsent, func(a asker) bool { return !a.waits() })
 		for some := range slices.Chunk(wanted, wire.MaxLookedUp) {
 			ids := make([]ledger.TransferID, len(some))
-			for i, t := range some {
-				ids[i] = t.coord.Operation().ID()
+			for i, a := range some {
+				ids[i] = a.coord.Operation().ID()
 			}
 			o := e.ownCall(c, func(h wire.Header) wire.Message { return wire.NewLookup(h, ids) })
 			o.lookup, o.call.Version = some, e.placement.Version()
@@ -176,25 +188,22 @@ func (e *Engine) lookupEnded(c *cluster, l lookup, r *Result) {
 	}
 	if r.Reply != nil && r.Reply.Status == wire.StatusOK {
 		for i, found := range r.Reply.LookedUp(len(l)) {
-			if t := l[i]; t.looking() && isOtherPayment(found, t.coord.Operation()) {
-				e.refuseReuse(t)
+			if a := l[i]; a.waits() && isOtherPayment(found, a.coord.Operation()) {
+				e.refuseReuse(a.transfer)
 			}
 		}
 	} else if !e.isWorking(c) {
 		invariant.Sometimes("session: the id check began to skip a cluster")
 		c.lookups.skipped = true
 	}
-	for _, t := range l {
-		if t.looking() {
-			if t.check.missing--; t.check.missing == 0 {
-				e.pass(t)
+	for _, a := range l {
+		if a.waits() {
+			if a.check.missing--; a.check.missing == 0 {
+				e.pass(a.transfer)
 			}
 		}
 	}
 }
-
-// looking reports whether the result of a lookup still matters to the transfer.
-func (t *transfer) looking() bool { return !t.over && t.check.phase == checkLooking }
 
 // isOtherPayment reports whether a shard has a prepared or committed payment other than own. A shard
 // that does not take part has own itself if it inherited it in a split, or if it is the payee's shard

@@ -61,3 +61,23 @@ func TestBatchUnderOneID(t *testing.T) {
 		t.Errorf("%d transfers committed; %d claims and %d operations are left", n, len(w.e.claims), w.e.InFlight())
 	}
 }
+
+// A new table ends a pinned transfer, which hands its id on, and then reroutes the next one. That
+// one must still wait for every cluster.
+func TestIDHandedOnAtASplit(t *testing.T) {
+	w := newWorld(t, Options{})
+	w.ups(1, 4)
+	w.e.Pin(w.e.Transfer(ledger.Operation{record(w.id("a"), 3, 4, 1)}, Chosen), w.e.placement.Version())
+	w.ops[w.e.Transfer(ledger.Operation{record(w.id("a"), 1, 2, 1)}, Chosen)] = "next"
+	for _, line := range []string{"split C1", "spread", "hello 1", "live 5"} {
+		f := strings.Fields(line)
+		w.command(f[0], f[1:])
+	}
+	if out := w.out.String(); !strings.Contains(out, "LOOKUP a (v2)") || strings.Contains(out, "TRANSFER") {
+		t.Fatalf("while C3 is not connected:\n%s", out)
+	}
+	w.ups(7, 8, 9)
+	if w.live(5); !strings.Contains(w.out.String(), "done next committed") {
+		t.Fatalf("after C3 has answered:\n%s", &w.out)
+	}
+}

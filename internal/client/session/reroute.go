@@ -15,9 +15,6 @@ func (e *Engine) settleRequests() {
 			e.forget(r)
 		}
 	})
-	for _, c := range e.clusters {
-		c.lookups.unsent = nil
-	}
 }
 
 // reroute moves an operation from an old table to the present one. Its deadline stays.

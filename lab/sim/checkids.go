@@ -1,0 +1,199 @@
+package sim
+
+import (
+	"slices"
+
+	"raftbank/internal/client/session"
+	"raftbank/internal/core/ledger"
+	"raftbank/internal/core/shard"
+	"raftbank/internal/core/txn"
+	"raftbank/internal/core/wire"
+)
+
+// An id pays once (docs/PROTOCOL.md, "The id check"). A second payment can commit only if a client
+// sends it, so the checker fails as soon as one is sent outside the two exceptions. It judges from
+// the client's messages and the shards' logs, and asks the engine nothing.
+
+// promptUs is just below the time after which a client may stop waiting for a cluster.
+const promptUs = 490 * millisecond
+
+// payments has, by id, the payments that some shard has accepted.
+type payments map[ledger.TransferID][]*payment
+
+// payment is one of them.
+type payment struct {
+	op          ledger.Operation
+	committedAt int64 // on the first shard; 0: not yet
+}
+
+// notePayment takes a new row of history.
+func (k *checker) notePayment(t *shardTruth, r *ledger.Row) {
+	if !k.w.o.IDCheck || r.State == ledger.Aborted || r.Kind != ledger.RowIntra && r.Kind != ledger.RowPrepare && r.Kind != ledger.RowCommit {
+		return
+	}
+	op, id := t.state.OperationOf(r), r.Record.ID()
+	i := slices.IndexFunc(k.payments[id], func(p *payment) bool { return p.op.Same(op) })
+	if i < 0 {
+		i, k.payments[id] = len(k.payments[id]), append(k.payments[id], &payment{op: slices.Clone(op)})
+	}
+	if p := k.payments[id][i]; r.State == ledger.Committed && p.committedAt == 0 {
+		if slices.ContainsFunc(k.payments[id], func(p *payment) bool { return p.committedAt != 0 }) {
+			k.w.count("id check", "paid again, within the exceptions", 1)
+		}
+		p.committedAt = k.w.now
+	}
+}
+
+// others returns the accepted payments under the id of a request, apart from its own.
+func (ps payments) others(request ledger.Operation) []*payment {
+	return slices.DeleteFunc(slices.Clone(ps[request.ID()]), func(p *payment) bool { return p.op.Request().Same(request) })
+}
+
+// idWatch follows one incarnation of a client.
+type idWatch struct {
+	c        *clientProc
+	open     map[ledger.TransferID][]*submission // those whose id is checked, oldest first
+	running  map[ledger.TransferID]sending       // the last one that was sent, until a submission of it ends
+	sending  []sending                           // in this flush
+	statuses map[uint64]bool                     // STATUS requests without a reply
+	steady   map[shard.ID]span                   // when each cluster has last answered them without a break
+}
+
+// sending is a TRANSFER or PREPARE of one operation.
+type sending struct {
+	op      ledger.Operation
+	version shard.Version
+}
+
+// span is a time from one reply to another.
+type span struct{ first, last int64 }
+
+func newIDWatch(c *clientProc) *idWatch {
+	return &idWatch{
+		c: c, open: map[ledger.TransferID][]*submission{}, running: map[ledger.TransferID]sending{},
+		statuses: map[uint64]bool{}, steady: map[shard.ID]span{},
+	}
+}
+
+// request returns the operation that a submission sends, or nil if it is no transfer.
+func (s *submission) request() ledger.Operation {
+	switch s.kind {
+	case askTransfer:
+		return s.content.op
+	case askSweep:
+		return s.sweep.request
+	default:
+		return nil
+	}
+}
+
+func (w *idWatch) begun(subs []*submission) {
+	for _, s := range subs {
+		if op := s.request(); op != nil && w.c.w.load.originOf(op) == session.Chosen {
+			w.open[s.id] = append(w.open[s.id], s)
+		}
+	}
+}
+
+// ended checks that an id is refused as reused only if another payment has had it.
+func (w *idWatch) ended(s *submission, r *session.Result) {
+	i := slices.Index(w.open[s.id], s)
+	if i < 0 {
+		return
+	}
+	w.open[s.id] = slices.Delete(w.open[s.id], i, i+1)
+	if s.request().Same(w.running[s.id].op) {
+		delete(w.running, s.id)
+	}
+	if world := w.c.w; r.Reused {
+		world.count("id check", "refused as reused", 1)
+		if len(world.check.payments.others(s.request())) == 0 {
+			world.fail(CheckIDs, "%s was told that the id of %s is in use, but no shard has accepted another payment under it", w.c.name(), s.name())
+		}
+	}
+}
+
+func (w *idWatch) sent(m wire.Message) {
+	if !w.c.w.o.IDCheck {
+		return
+	}
+	var records []ledger.Record
+	switch m := m.(type) {
+	case *wire.StatusRequest:
+		w.statuses[m.Request] = true
+	case *wire.TransferRequest:
+		records = m.Records
+	case *wire.PrepareRequest:
+		records = m.Records
+	}
+	for len(records) > 0 {
+		s := sending{version: wire.HeaderOf(m).Placement}
+		s.op, records = ledger.First(records)
+		w.sending = append(w.sending, s)
+	}
+}
+
+func (w *idWatch) received(from shard.ID, m wire.Message) {
+	reply, ok := m.(*wire.Reply)
+	if !ok {
+		return
+	}
+	if now := w.c.w.now; reply.Status != wire.StatusOK {
+		w.interrupted(from)
+	} else if s, known := w.steady[from]; w.statuses[reply.Request] {
+		if !known || now-s.last >= promptUs {
+			s.first = now
+		}
+		w.steady[from] = span{s.first, now}
+	}
+	delete(w.statuses, reply.Request)
+}
+
+// interrupted takes a refusal or a failed connection, after which the client may skip the cluster.
+func (w *idWatch) interrupted(id shard.ID) { delete(w.steady, id) }
+
+// answers reports whether a cluster has answered so well since a time that the client cannot have
+// skipped it, or given up waiting for it.
+func (w *idWatch) answers(id shard.ID, since int64) bool {
+	s, known := w.steady[id]
+	return known && s.first < since && w.c.w.now-min(since, s.last) < promptUs
+}
+
+// flushed judges what a flush has sent. It runs after the flush has reported its outcomes.
+func (w *idWatch) flushed() {
+	for _, s := range w.sending {
+		id := s.op.ID()
+		i := slices.IndexFunc(w.open[id], func(sub *submission) bool { return sub.request().Same(s.op) })
+		if i < 0 {
+			continue
+		}
+		w.noPaymentBefore(w.open[id][i], s.version)
+		// A client that knows only one cluster leaves the order to that cluster.
+		if r := w.running[id]; r.version == s.version && !r.op.Same(s.op) && len(w.c.w.topology.At(s.version).Clusters) > 1 {
+			w.c.w.fail(CheckIDs, "%s sends %s while it waits for the outcome of %s", w.c.name(), operationText(s.op), operationText(r.op))
+		}
+		w.running[id] = s
+	}
+	w.sending = nil
+}
+
+// noPaymentBefore checks that a client sends no payment if another had committed under its id before
+// the request began, on a cluster that takes no part and that answers the client.
+func (w *idWatch) noPaymentBefore(s *submission, version shard.Version) {
+	world := w.c.w
+	table := world.table.At(version)
+	own, _ := ledger.Route(table, s.request())
+	for _, p := range world.check.payments.others(s.request()) {
+		c := world.load.contents[p.op.Digest()]
+		told := c != nil && c.told == txn.DecidedCommitted && c.toldAt < s.start // it may be only prepared
+		if !told && (p.committedAt == 0 || p.committedAt >= s.start) {
+			continue
+		}
+		route, _ := ledger.Route(table, p.op)
+		for _, id := range route.Shards() {
+			if !own.Has(id) && w.answers(id, s.start) {
+				world.fail(CheckIDs, "%s sends %s, although %s had committed and %s answers", w.c.name(), s.name(), operationText(p.op), id)
+			}
+		}
+	}
+}

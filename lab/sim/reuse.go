@@ -1,0 +1,66 @@
+package sim
+
+import (
+	"raftbank/internal/client/session"
+	"raftbank/internal/core/ledger"
+)
+
+// reuseShare is the share of the clients' operations that reuse an id, with Options.IDCheck.
+const reuseShare = 0.15
+
+// originOf says whether a client checks the id of an operation. Like package client, it leaves out
+// holds, and the second round of a transfer of everything available.
+func (l *workload) originOf(op ledger.Operation) session.Origin {
+	if !l.w.o.IDCheck || !isPayment(op) || !op.Same(op.Request()) {
+		return session.Drawn
+	}
+	return session.Chosen
+}
+
+func isPayment(op ledger.Operation) bool { return !op.PlacesHold() && !op.ChangesHold() }
+
+// reuseID may send other payments under an id, and reports whether it did.
+func (l *workload) reuseID(c *clientProc) bool {
+	rng := l.reuseRng
+	if !l.w.o.IDCheck || !rng.chance(reuseShare) {
+		return false
+	}
+	if known := l.recent(1); len(known) > 0 && rng.chance(0.5) { // in turn, mostly after another client
+		l.submit(c, l.drawLocal(known[0].ID))
+		if rng.chance(0.3) && isPayment(known[0].op) && !l.w.check.belowLevel(known[0]) {
+			l.soon(c, second, func() { l.submit(c, known[0]) }) // must still get its first outcome
+		}
+		return true
+	}
+	id := l.newID()
+	rivals := []*content{l.drawLocal(id), l.drawLocal(id), l.draw(id)}
+	if rng.chance(0.3) {
+		rivals = append(rivals, rivals[0])
+	}
+	switch n := rng.IntN(4); n {
+	case 0:
+		l.submitAll(c, rivals)
+	default: // at about the same time, mostly through one client
+		for _, k := range rivals {
+			through := c
+			if n == 1 {
+				through = pick(rng, l.w.clients)
+			}
+			l.soon(through, pick(rng, []int64{0, 5, 100})*millisecond, func() { l.submit(through, k) })
+		}
+	}
+	return true
+}
+
+// drawLocal makes a transfer within one cluster, which has none in common with most others.
+func (l *workload) drawLocal(id ledger.TransferID) *content {
+	r := pick(l.reuseRng, withAccounts(l.w.topology)).Range
+	t := ledger.Transfer{ID: id, Debit: l.inside(r), Credit: l.inside(r), Amount: ledger.Units(1)}
+	for t.Credit == t.Debit {
+		t.Credit = l.inside(r)
+		if r.Len() == 1 {
+			t.Credit = pick(l.reuseRng, l.accounts)
+		}
+	}
+	return l.content(t.Record())
+}
