@@ -69,6 +69,25 @@ type Check struct {
 	Error    *Error       `json:"error,omitempty"`
 }
 
+// IDCheck is the answer of check ids.
+type IDCheck struct {
+	Payments uint64     `json:"payments"` // committed payments that were looked at
+	Reused   []ReusedID `json:"reused"`   // in the order of the ids
+	// More is set if the check stopped early because it had found MaxReusedIDs ids.
+	More  bool   `json:"more,omitempty"`
+	Error *Error `json:"error,omitempty"`
+}
+
+// MaxReusedIDs is how many ids an IDCheck lists at most.
+const MaxReusedIDs = 100_000
+
+// ReusedID is an id under which more than one payment has committed.
+type ReusedID struct {
+	ID       ID       `json:"id"`
+	Payments int      `json:"payments"`
+	Clusters []string `json:"clusters"` // that store one of them
+}
+
 // ShardCheck is one cluster's part of the check.
 type ShardCheck struct {
 	Shard    int           `json:"shard"`

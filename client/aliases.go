@@ -34,6 +34,8 @@ type (
 	ShardAudit      = api.ShardAudit      // one cluster's part of an audit
 	Total           = api.Total           // what the accounts in one currency hold together
 	Check           = api.Check           // the result of the conservation check
+	IDCheck         = api.IDCheck         // the result of the search for ids that have paid more than once
+	ReusedID        = api.ReusedID        // one such id
 	ShardCheck      = api.ShardCheck      // one cluster's part of the check
 	ServerCheck     = api.ServerCheck     // one server's part of the check
 	HashAt          = api.HashAt          // a state hash at an index

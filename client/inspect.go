@@ -72,3 +72,11 @@ func (c *Client) Audit(ctx context.Context) (Audit, error) {
 func (c *Client) CheckConservation(ctx context.Context) (Check, error) {
 	return c.auditor().CheckConservation(ctx)
 }
+
+// CheckIDs lists the ids under which more than one payment has committed. It reads the whole history
+// of every cluster, a page at a time, so it takes long on a large bank. Payments continue meanwhile,
+// and those that finish after it has begun may be left out. It starts over if the bank splits.
+// Errors: ErrClosed; *Error, unavailable if a cluster does not answer.
+func (c *Client) CheckIDs(ctx context.Context) (IDCheck, error) {
+	return c.auditor().CheckIDs(ctx)
+}

@@ -58,7 +58,7 @@ var layers = map[string]layer{
 	"client":                    {Own: append(own("client/admin", "client/audit", "client/backups", "client/clienthook", "client/conn", "client/decimals", "client/inspect", "client/pastaudit", "client/refund", "client/route", "client/session", "core/api", "core/ledger", "core/shard", "core/txn", "core/wire", "network/keys", "network/transport"), "api")},
 	"internal/client/conn":      {Own: append(own("support/invariant", "core/shard", "core/ledger", "core/txn", "core/wire", "client/clienthook", "client/route", "client/session", "network/keys", "network/transport", "text/excerpt"), "api")},
 	"internal/client/inspect":   {Own: append(own("client/conn", "core/api", "core/shard", "core/wire"), "api")},
-	"internal/client/audit":     {Own: append(own("client/conn", "client/session", "core/shard", "core/wire"), "api")},
+	"internal/client/audit":     {Own: append(own("client/conn", "client/session", "core/api", "core/ledger", "core/shard", "core/wire"), "api")},
 	"internal/client/decimals":  {Own: append(own("client/conn", "client/session", "core/api", "core/ledger", "core/shard", "core/wire"), "api")},
 	"internal/client/admin":     {Own: append(own("client/conn", "client/decimals", "client/growth", "client/inspect", "client/session", "core/ledger", "core/shard", "core/wire", "text/excerpt"), "api")},
 	"internal/client/backups":   {Own: append(own("client/audit", "client/conn", "client/decimals", "client/session", "core/ledger", "core/shard", "core/wire", "storage/backup", "support/config"), "api")},

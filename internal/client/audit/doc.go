@@ -2,5 +2,7 @@
 // transfers run, or on all replicas of a bank at rest. It reports a violation only if it has proved one.
 // Package session takes the cut, and package pastaudit has the audit of a past time.
 //
-// Read first: Audit in audit.go, CheckConservation in check.go.
+// It also finds the ids that have paid more than once.
+//
+// Read first: Audit in audit.go, CheckConservation in check.go, CheckIDs in ids.go.
 package audit

@@ -65,6 +65,7 @@ type backend interface {
 	Verify(token string) (client.Holder, error)
 	InDoubt(ctx context.Context) (client.InDoubt, error)
 	CheckConservation(ctx context.Context) (client.Check, error)
+	CheckIDs(ctx context.Context) (client.IDCheck, error)
 	Replace(ctx context.Context, q client.ReplaceRequest) (client.ReplaceReply, error)
 	Upgrade(ctx context.Context) (client.Upgrade, error)
 	FinishUpgradeWith(ctx context.Context, o client.UpgradeOptions) (client.Upgrade, error)

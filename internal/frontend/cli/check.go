@@ -34,6 +34,7 @@ func newCheckCmd(a *App) *cobra.Command {
 			"bank to be idle. Use raftbank audit to check the sums under load.\n\n"+
 			"Exit codes: 0 the check passed, 4 the bank was not idle or a cluster has no majority, 7 a violation was found.",
 		func(ctx context.Context, _ []string) error { return a.runCheck(ctx) }))
+	check.AddCommand(newCheckIDsCmd(a))
 	return check
 }
 
@@ -140,6 +141,9 @@ func (a *App) checkTable(w io.Writer, v client.Check) {
 	if a.Format == output.Table {
 		a.totalText(w, t)
 		a.otherTotals(w, v.Totals)
+		if len(v.Shards) > 1 { // one cluster accepts an id only once
+			a.notef("to look for ids that have paid more than once, run: raftbank check ids")
+		}
 		return
 	}
 	a.grid(w, "cluster >server role #applied #prepared #customers #bank hash equal", "", rows)

@@ -514,3 +514,14 @@ func (b *fakeBank) Audit(context.Context) (client.Audit, error) {
 func (b *fakeBank) Refunds(context.Context, client.RefundQuery) (client.Refunds, error) {
 	return client.Refunds{}, &client.Error{Code: client.CodeUsage}
 }
+
+func (b *fakeBank) CheckIDs(context.Context) (client.IDCheck, error) {
+	v := client.IDCheck{Payments: 1204}
+	switch b.scenario {
+	case "down":
+		return client.IDCheck{}, noServer(1)
+	case "violation":
+		v.Reused = []client.ReusedID{{ID: client.ID{1}, Payments: 2, Clusters: []string{"C1", "C3"}}}
+	}
+	return v, nil
+}

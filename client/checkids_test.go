@@ -1,0 +1,60 @@
+package client
+
+import (
+	"errors"
+	"fmt"
+	"testing"
+	"time"
+
+	"raftbank/internal/core/wire"
+)
+
+func TestCheckIDs(t *testing.T) {
+	inBubble(t, Options{SkipIDCheck: true}, func(t *testing.T, n *network, c *Client) {
+		raiseLevel(t, c)
+		send := func(x Transfer) {
+			t.Helper()
+			if _, err := c.Transfer(t.Context(), x); err != nil {
+				t.Fatal(err)
+			}
+		}
+		check := func(when, want string) {
+			t.Helper()
+			<-time.After(30 * time.Millisecond) // of the bubble's clock: FINISH travels within 20 ms
+			v, err := c.CheckIDs(t.Context())
+			if got := fmt.Sprint(v.Payments, v.Reused); err != nil || got != want || v.More {
+				t.Errorf("%s: %s, more %t, error %v; want %s", when, got, v.More, err, want)
+			}
+		}
+		check("in an empty bank", "0 []")
+		for i := range 600 { // more than a page
+			send(Transfer{From: Account(1 + i%2), To: Account(2 - i%2), Amount: Units(1)})
+		}
+		twice, refused, held := ID{1}, ID{2}, ID{3}
+		send(Transfer{From: 3, To: 13, Amount: Units(1)})
+		send(Transfer{From: 4, To: 14, All: true})
+		for _, id := range []ID{twice, refused, held} {
+			send(Transfer{ID: id, From: 1, To: 2, Amount: Units(1)})
+		}
+		if _, err := c.Transfer(t.Context(), Transfer{ID: refused, From: 11, To: 12, Amount: Units(50)}); !errors.Is(err, ErrInsufficientFunds) {
+			t.Fatal(err)
+		}
+		if _, err := c.PlaceHold(t.Context(), Hold{ID: held, From: 11, To: 12, Amount: Units(1), End: time.Unix(1_700_003_600, 0)}); err != nil {
+			t.Fatal(err)
+		}
+		if _, err := c.ReleaseHoldFrom(t.Context(), held, 11); err != nil {
+			t.Fatal(err)
+		}
+		check("while every id has paid once", "605 []")
+
+		send(Transfer{ID: twice, From: 11, To: 12, Amount: Units(1)})
+		check("after a second payment", fmt.Sprintf("606 [{%s 2 [C1 C2]}]", twice))
+		n.set(func() { n.bank.Split(1) })
+		check("after a split", fmt.Sprintf("606 [{%s 2 [C1 C2 C3]}]", twice))
+
+		n.set(func() { n.bank.Status[2] = wire.StatusNotReady })
+		if v, err := c.CheckIDs(t.Context()); !errors.Is(err, ErrUnavailable) {
+			t.Errorf("without a cluster: %+v, %v", v, err)
+		}
+	})
+}

@@ -1,0 +1,134 @@
+package audit
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"strconv"
+	"sync"
+	"time"
+
+	"raftbank/api"
+	"raftbank/internal/client/conn"
+	"raftbank/internal/client/session"
+	coreapi "raftbank/internal/core/api"
+	"raftbank/internal/core/ledger"
+	"raftbank/internal/core/shard"
+	"raftbank/internal/core/wire"
+)
+
+// idScan reads every cluster's events, which report each committed payment once, and looks their ids
+// up on all clusters. It keeps one page per cluster and the ids that it has found, whatever the size
+// of the history. The servers ration the events as expensive queries, and that paces the lookups.
+type idScan struct {
+	view  *conn.View
+	limit int // of the ids to list
+
+	mu       sync.Mutex // guards the fields below
+	payments uint64
+	reused   map[api.ID]api.ReusedID
+	more     bool
+}
+
+// CheckIDs implements Client.CheckIDs of package client, which documents it.
+func (au Auditor) CheckIDs(ctx context.Context) (api.IDCheck, error) {
+	return conn.Follow(au.View, func(v *conn.View) (api.IDCheck, error) {
+		s := &idScan{view: v, limit: api.MaxReusedIDs, reused: map[api.ID]api.ReusedID{}}
+		return s.run(ctx)
+	})
+}
+
+func (s *idScan) run(ctx context.Context) (api.IDCheck, error) {
+	var failure error // the first, which ends the other scans
+	conn.GatherUntil(ctx, s.view.Topology.Clusters, s.scan, func(_ int, _ *struct{}, err error) (time.Duration, bool) {
+		failure = cmp.Or(failure, err)
+		return 0, err != nil
+	})
+	if failure != nil {
+		return api.IDCheck{}, failure
+	}
+	reused := slices.SortedFunc(maps.Values(s.reused), func(a, b api.ReusedID) int { return bytes.Compare(a.ID[:], b.ID[:]) })
+	return api.IDCheck{Payments: s.payments, Reused: reused, More: s.more}, nil
+}
+
+// scan checks the payments that one cluster reports, up to the end that its history has at the start.
+func (s *idScan) scan(ctx context.Context, c shard.Cluster) (none struct{}, err error) {
+	events := func(cursor string) (coreapi.Events, error) {
+		return conn.Query[coreapi.Events](ctx, s.view, c.Shard, 0, &wire.QueryRequest{Kind: wire.QueryEvents, Cursor: cursor})
+	}
+	end, err := events("")
+	if err != nil {
+		return none, err
+	}
+	for row := end.First; row < end.Next; {
+		page, err := events(strconv.FormatUint(row, 10))
+		if err != nil {
+			return none, err
+		}
+		ids := make([]ledger.TransferID, len(page.Entries))
+		for i := range ids {
+			if ids[i], err = ledger.ParseTransferID(page.Entries[i].ID); err != nil {
+				break
+			}
+		}
+		if err != nil || page.Next <= row {
+			return none, &api.Error{Code: api.CodeInternal, Phase: "read", Message: fmt.Sprintf("%s returned invalid events from row %d", c.Shard, row)}
+		}
+		for some := range slices.Chunk(ids, wire.MaxLookedUp) {
+			reused, err := s.lookUp(ctx, some)
+			if err != nil || !s.add(len(some), reused) {
+				return none, err
+			}
+		}
+		row = page.Next
+	}
+	return none, nil
+}
+
+// lookUp returns those of some ids that have several committed payments. The participants of a payment
+// and the shards that have inherited it all store the same records, so it counts once. So does a
+// transfer of everything available, which commits only in its fixed form.
+func (s *idScan) lookUp(ctx context.Context, ids []ledger.TransferID) (reused []api.ReusedID, err error) {
+	clusters := s.view.Topology.Clusters
+	answers, errs := conn.Gather(ctx, clusters, func(ctx context.Context, c shard.Cluster) (*session.Result, error) {
+		return s.view.Ask(ctx, session.Call{Shard: c.Shard, Build: func(h wire.Header) wire.Message { return wire.NewLookup(h, ids) }}, "read")
+	})
+	if err := cmp.Or(errs...); err != nil {
+		return nil, err
+	}
+	payments, where := make([][]ledger.Operation, len(ids)), make([][]string, len(ids))
+	for n, answer := range answers {
+		name := clusters[n].Shard.String()
+		for i, found := range answer.Reply.LookedUp(len(ids)) {
+			if op := found.Payment(); op != nil && found.State == ledger.Committed {
+				if where[i] = append(where[i], name); !slices.ContainsFunc(payments[i], op.Same) {
+					payments[i] = append(payments[i], op)
+				}
+			}
+		}
+	}
+	for i, id := range ids {
+		if len(payments[i]) > 1 {
+			reused = append(reused, api.ReusedID{ID: api.ID(id), Payments: len(payments[i]), Clusters: where[i]})
+		}
+	}
+	return reused, nil
+}
+
+// add takes the result for some payments, and reports whether the scan is to continue.
+func (s *idScan) add(payments int, reused []api.ReusedID) bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.payments += uint64(payments)
+	for _, r := range reused {
+		if _, listed := s.reused[r.ID]; listed || len(s.reused) < s.limit {
+			s.reused[r.ID] = r
+		} else {
+			s.more = true
+		}
+	}
+	return !s.more
+}

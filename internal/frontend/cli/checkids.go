@@ -1,0 +1,48 @@
+package cli
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"raftbank/client"
+	"raftbank/internal/frontend/cli/output"
+	"raftbank/internal/text/human"
+)
+
+func newCheckIDsCmd(a *App) *cobra.Command {
+	return a.newCommand("ids", "List the ids under which more than one payment has committed",
+		"An id can pay twice if it is used for payments on different clusters at the same moment through different clients, while the "+
+			"first payment's clusters do not answer, or through a client that does not check ids. No money is lost or created by that, so "+
+			"the list is a warning. The check reads the whole history while payments continue, which takes long on a large bank.\n\n"+
+			"Exit codes: 0 the check is complete, whether or not it lists ids, 4 a cluster did not answer.",
+		func(ctx context.Context, _ []string) error {
+			v, err := ask(ctx, a, func(c backend) (client.IDCheck, error) { return c.CheckIDs(ctx) })
+			if err != nil {
+				return a.answer(&v, &v.Error, err, nil)
+			}
+			return a.answer(&v, &v.Error, nil, func(w io.Writer) { a.reusedIDsTable(w, v) })
+		})
+}
+
+// reusedIDsTable prints one row per id, and the warning.
+func (a *App) reusedIDsTable(w io.Writer, v client.IDCheck) {
+	if len(v.Reused) == 0 && a.Format == output.Table {
+		_, _ = fmt.Fprintf(w, "  no id has paid more than once (payments checked: %s)\n", human.Count(v.Payments))
+		return
+	}
+	var rows [][]string
+	for _, r := range v.Reused {
+		rows = append(rows, []string{r.ID.String(), fmt.Sprint(r.Payments), strings.Join(r.Clusters, ",")})
+	}
+	a.grid(w, "id #payments clusters", "", rows)
+	if len(rows) > 0 {
+		a.tellf("warning: %s paid more than once. To see the payments under an id, run: raftbank get-transfer ID", human.Plural(len(rows), "id"))
+	}
+	if v.More {
+		a.tellf("warning: the check stopped at its limit, and there are more such ids")
+	}
+}
