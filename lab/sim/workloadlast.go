@@ -54,7 +54,8 @@ func (l *workload) lastDone(s *submission, r *session.Result) {
 		return
 	}
 	l.last--
-	if l.w.nemesis.lateLeader(s.content.parts...) {
+	// With the id check, a transfer also spends up to half of its deadline on the other shards.
+	if l.w.nemesis.lateLeader(s.content.parts...) || l.w.o.IDCheck && l.w.nemesis.lateLeader() {
 		if !definite(r) {
 			l.lastUnknown = append(l.lastUnknown, s.id)
 		}
