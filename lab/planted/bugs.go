@@ -173,6 +173,12 @@ const (
 	OneNone
 	OneYes
 	MajorityCommits
+	OwnerSeesLaterParts
+	OwnerSeesAttempts
+	EventShowsWholeOrder
+	LaterPartsUnchecked
+	MissingNotFinal
+	RetryEchoesNote
 	LevelUnasked
 	LevelUnchecked
 	AllAgain
@@ -439,6 +445,12 @@ func All() []Info {
 		{RefundKeyUnfetched, "refund-key-unfetched", "a replica that fetches a checkpoint does not index its refunds", ""},
 		{RefundsUnsettled, "refunds-unsettled", "a strong query for a payment's refunds does not settle what is prepared", ""},
 		{RefundBeforeLevel, "refund-before-level", "a refund needs no format level", ""},
+		{OwnerSeesLaterParts, "owner-sees-later-parts", "an owner sees every part that follows one of its own", ""},
+		{OwnerSeesAttempts, "owner-sees-attempts", "an owner sees the failed attempts of others to pay it", ""},
+		{EventShowsWholeOrder, "event-shows-whole-order", "an owner's event has the parts and the total of other owners", ""},
+		{LaterPartsUnchecked, "later-parts-unchecked", "the caller's right to pay is checked only for the first part", ""},
+		{MissingNotFinal, "missing-not-final", "a refusal for a missing account leaves the id unused", ""},
+		{RetryEchoesNote, "retry-echoes-note", "a retry is answered with its own reference instead of the stored one", ""},
 		{RefundNoTombstone, "refund-no-tombstone", "a copy of a refund writes no tombstones on the shards that it leaves out", "refund_copies.pml BUG_NOTOMB"},
 		{RefundCopyOverlooked, "refund-copy-overlooked", "a copy of a refund is sent although another one came before its tombstone", "refund_copies.pml BUG_NOLOOK"},
 		{RefundRefusalNotFinal, "refund-refusal-not-final", "the refusal of a refund is reported while another copy can still commit", "refund_copies.pml BUG_OPENPART"},

@@ -14,6 +14,7 @@ func CaughtBy(b Bug) (Test, bool) {
 }
 
 const (
+	bank      = "internal/bank"
 	eventloop = "internal/server/eventloop"
 	ledger    = "internal/core/ledger"
 	refund    = "internal/client/refund"
@@ -45,6 +46,12 @@ var caughtBy = map[Bug]Test{
 	GainedShardIgnored:    {session, "TestScripts/split"},
 	NewerVoteCounts:       {session, "TestScripts/split"},
 	TableNotDelivered:     {session, "TestScripts/split"},
+	OwnerSeesLaterParts:   {bank, "TestOwnerSeesOnlyItsParts"},
+	OwnerSeesAttempts:     {bank, "TestOwnerDoesNotSeeFailedAttemptsToPayIt"},
+	EventShowsWholeOrder:  {bank, "TestOwnerSeesOnlyItsParts"},
+	LaterPartsUnchecked:   {bank, "TestRightsToPay"},
+	MissingNotFinal:       {bank, "TestRefusalForAMissingAccountIsFinal"},
+	RetryEchoesNote:       {bank, "TestRetryGetsTheStoredNote"},
 	RefundRefusalNotFinal: {refund, "TestCopiesHaveOneOutcome"},
 	RefundCopyOverlooked:  {refund, "TestCopiesHaveOneOutcome"},
 	RefundCrossesSplit:    {refund, "TestSplitRestartsACopy"},

@@ -25,6 +25,10 @@ func (staysOpen) Close() error { return nil }
 func newBank(t *testing.T) *client.Client {
 	served, stop := sessiontest.Serve()
 	t.Cleanup(stop)
+	return clientOf(t, served)
+}
+
+func clientOf(t *testing.T, served *sessiontest.Bank) *client.Client {
 	c, err := client.OpenWith(clienthook.With(t.Context(), clienthook.Hook{Topology: served.Topology}), "", client.Options{})
 	if err != nil {
 		t.Fatal(err)

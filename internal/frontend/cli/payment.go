@@ -151,16 +151,16 @@ var missingReasons = []client.Reason{client.ReasonNoAccount, client.ReasonNoHold
 // printUnsent prints the error of a request that was not sent. v has what the user typed, and r may be nil.
 func (a *App) printUnsent(v report.Transfer, r *client.Result, err error) error {
 	e := exit.From(err)
-	switch {
+	switch v.Reason = e.Err.Reason; {
 	case errors.Is(err, client.ErrHoldAmbiguous):
 		e = holdAmbiguous(err)
 	case errors.Is(err, client.ErrPaymentAmbiguous):
 		e = e.Hint("add --from ACCOUNT")
-	case errors.Is(err, client.ErrAmountAmbiguous):
+	case errors.Is(err, client.ErrAmountAmbiguous): // like those, it leaves the id unused
 	case e.Err.Code == client.CodeUnavailable:
 		v.Outcome = client.Unavailable
 	case r != nil && r.Outcome == client.Aborted:
-		v.Outcome, v.Reason = r.Outcome, r.Reason
+		v.Outcome = r.Outcome
 		if v.ID != "" && slices.Contains(missingReasons, r.Reason) {
 			e = e.Hint("%s", strings.TrimPrefix(e.Err.Hint+"; another attempt needs a new --id", "; "))
 		}
