@@ -29,7 +29,7 @@ func TestConsole(t *testing.T) {
 			name string
 			test func(*page, *proxiedBank)
 		}{
-			{"empty", testEmptyBank}, {"pay", testPay}, {"refund", testRefund}, {"lost response", testLostResponse},
+			{"empty", testEmptyBank}, {"pay", testPay}, {"refund", testRefund}, {"refund shares", testRefundShares}, {"lost response", testLostResponse},
 			{"holds", testHolds}, {"search", testSearch}, {"account", testAccount}, {"past", testPast},
 			{"keyboard", testKeyboard}, {"phone", testPhone}, {"shop", testShop},
 		} {

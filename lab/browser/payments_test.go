@@ -124,18 +124,20 @@ func testRefund(p *page, b *proxiedBank) {
 	p.shows(hostile, "cem paid 64.00 EUR to books and post.", "59.10 to books, fee 1.18, 4.90 to post")
 
 	p.press("Refund")
+	p.shows("Amount (up to 64.00)")
+	p.fill("part", "1")
 	p.fill("amount", "59.11")
 	p.shows("Only 59.10 EUR can still be refunded.")
 	p.fill("amount", "12.50")
 	p.fill("reference", "A damaged book")
-	p.shows("cem gets 12.50 EUR: 12.26 from books, 0.24 from the fee.")
+	p.shows("cem gets 12.50 EUR from books.")
 	p.do("double-click", chromedp.DoubleClick(chromedp.CSS("dialog button.main")))
 	p.shows("Refunded 12.50 EUR.", "and was refunded 12.50.", "Refund: A damaged book")
-	equal(p.t, "the refunded amounts", b.get(p.t, "transfers/order-9").Refunded, "[1250 24 0]")
+	equal(p.t, "the refunded amounts", b.get(p.t, "transfers/order-9").Refunded, "[1250 0 0]")
 
 	// Another user refunds while the dialog is open.
 	p.press("Refund")
-	p.fill("part", "1")
+	p.fill("part", "2")
 	b.put(p.t, "transfers/order-9/refunds/order-9:postage", `{"amounts":["0","0","400"]}`)
 	p.press("Refund 4.90 EUR")
 	p.shows("only 0.90 EUR can still be refunded. No money was moved.")
@@ -145,7 +147,7 @@ func testRefund(p *page, b *proxiedBank) {
 	p.press("Refund 1")
 	p.until("probe.names('[aria-pressed=true]').join() === 'Refund 1'")
 	p.press("Reverse")
-	p.shows("books −45.66 EUR", "cem +47.50 EUR")
+	p.shows("books −45.42 EUR", "cem +47.50 EUR")
 	p.press("Reverse 47.50 EUR")
 	p.shows("and was refunded 64.00.")
 	p.offers("Search", "Sign out admin", "Payment", "Refund 1", "Refund 2", "Refund 3", "Erase the text")
@@ -171,6 +173,34 @@ func testRefund(p *page, b *proxiedBank) {
 	p.press("Reverse 10.00 EUR")
 	p.shows("and was refunded")
 	b.hasBalances(p.t, "cem:eur 10000", "cem:usd 0")
+}
+
+// testRefundShares checks that the console leaves shares and totals to the API.
+func testRefundShares(p *page, b *proxiedBank) {
+	b.open(p.t, "una:eur", "revenue:eur", "vat:eur", "psp:eur", "costs:eur")
+	b.pay(p.t, "una-top-up", "Top-up", "@world una:eur 2900", "@world psp:eur 10000", "@world costs:eur 175")
+	b.pay(p.t, "invoice-3", "Invoice 3", "una:eur revenue:eur 2437", "una:eur vat:eur 463")
+	p.visit("#/transfers/invoice-3")
+	p.press("Refund")
+	p.shows("Amount (up to 29.00)")
+	p.fill("amount", "10")
+	p.press("Refund 10.00 EUR")
+	p.shows("Refunded 10.00 EUR: 8.40 from revenue, 1.60 from vat.")
+	equal(p.t, "the refunded amounts", b.get(p.t, "transfers/invoice-3").Refunded, "[840 160]")
+
+	// The smaller of two sources comes first, so the API would refuse an amount.
+	b.pay(p.t, "card-7", "Card payment 7", "costs:eur psp:eur 175", "psp:eur una:eur 10000")
+	b.awaitIndex(p.t, "q=card-7", 1)
+	p.visit("#/transfers?q=card-7")
+	p.shows("Card payment 7", "100.00 EUR")
+	p.visit("#/transfers/card-7")
+	p.shows("paid 100.00 EUR")
+	p.press("Refund")
+	p.shows("Amount (up to 100.00)")
+	p.fill("amount", "40")
+	p.press("Refund 40.00 EUR")
+	p.shows("and was refunded 40.00.")
+	equal(p.t, "the refunded amounts", b.get(p.t, "transfers/card-7").Refunded, "[70 4000]")
 }
 
 // testLostResponse: the bank makes a refund, but the browser does not learn it.

@@ -6,10 +6,10 @@ import { button, card, columns, dot, el, heading, update } from "./dom.js";
 import { moment, money, moneyIn, signed, sum, when, words } from "./format.js";
 import { holdButtons } from "./holds.js";
 import { byTime, findHold, orderOfHold, orderOfTransfer } from "./order.js";
-import { hasUnansweredRefund, netChanges, openRefundDialog, openRetryDialog, openReverseDialog, refundableParts, reversiblePayments } from "./refund.js";
+import { hasUnansweredRefund, openRefundDialog, openRetryDialog, openReverseDialog, refundChoices, reversiblePayments } from "./refund.js";
 import { openSearch } from "./search.js";
 import { may, session } from "./session.js";
-import { accountLink, holdTitle, isPayeesFee, shortName, stateMark, summarize, titleOf } from "./summary.js";
+import { accountLink, holdTitle, isPayeesFee, netChanges, shortName, stateMark, summarize, titleOf } from "./summary.js";
 import { timelineCard } from "./timeline.js";
 import { every, showPage } from "./view.js";
 
@@ -100,7 +100,7 @@ function actions(current) {
     undecided && may("transfer") && !session.owner && resolveButton(undecided.key),
     ...(hold ? holdButtons(() => current().hold ?? hold) : []),
     reversiblePayments(payments).length > 0 && button("reverse", "Reverse", refund(openReverseDialog)),
-    (refundableParts(payments).length > 0 || hasUnansweredRefund(key)) && button("refund", "Refund", refund(openRefundDialog), { class: "main" }),
+    (refundChoices(payments).length > 0 || hasUnansweredRefund(key)) && button("refund", "Refund", refund(openRefundDialog), { class: "main" }),
   ];
 }
 

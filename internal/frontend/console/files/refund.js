@@ -1,4 +1,4 @@
-// The dialogs that refund and reverse a payment.
+// The dialogs that refund and reverse a payment. The API divides a refund over the parts.
 
 import { asProblem, invalid, url } from "./api.js";
 import { openDialog } from "./dialog.js";
@@ -7,7 +7,7 @@ import { invalidAmount, money, moneyIn, parseMoney, signed, sum } from "./format
 import { sendOnce, unansweredOrder } from "./once.js";
 import { explainRefusal } from "./pay.js";
 import { mayPayFrom, session } from "./session.js";
-import { isPayeesFee, shortName, summarize, titleOf } from "./summary.js";
+import { isPayeesFee, netChanges, shortName, summarize, titleOf } from "./summary.js";
 
 /**
  * A part of a payment of which something can still be refunded.
@@ -23,13 +23,41 @@ const openParts = (payment) => (payment.parts ?? [])
   .filter((part) => part.left > 0n);
 
 /**
- * Returns the parts that the user may refund one by one. An exchange can only be reversed whole.
+ * What the user can choose to refund: a whole payment, or one of its parts alone.
+ * @typedef {object} Choice
+ * @property {api.Transfer} payment
+ * @property {string} label
+ * @property {bigint} left
+ * @property {string} currency
+ * @property {api.Part[]} parts that may be refunded
+ * @property {(amount: string) => object} body returns the request for an amount
+ */
+
+/**
+ * @param {api.Transfer} payment
+ * @returns {Choice[]}
+ */
+function choicesOf(payment) {
+  const { refund_limit: limit } = payment;
+  const all = payment.parts ?? [];
+  // The API leaves out what an owner has not received. Anyone else needs the rights for every part.
+  const parts = openParts(payment).filter((part) => !session.owner || mayPayFrom(part.to));
+  const whole = limit && limit.left !== "0" && parts.every((part) => mayPayFrom(part.to))
+    ? [{ payment, parts, label: "The whole payment", left: BigInt(limit.left), currency: limit.currency ?? "", body: (/** @type {string} */ amount) => ({ [limit.field]: amount }) }]
+    : [];
+  if (whole.length > 0 && parts.length === 1) return whole;
+  return [...whole, ...parts.filter((part) => mayPayFrom(part.to) && !isPayeesFee(part, all)).map((part) => ({
+    payment, parts: [part], left: part.left, currency: part.currency ?? "",
+    label: `Only ${shortName(part.from, part.currency)} → ${shortName(part.to, part.currency)}`,
+    body: (/** @type {string} */ amount) => ({ amounts: all.map((_, i) => (i === part.index ? amount : "0")) }),
+  }))];
+}
+
+/**
+ * Returns what the user may refund of some payments. An exchange can only be reversed whole.
  * @param {api.Transfer[]} payments
  */
-export const refundableParts = (payments) => payments
-  .filter((payment) => !summarize(payment).exchange)
-  .flatMap(openParts)
-  .filter((part) => mayPayFrom(part.to) && !isPayeesFee(part, part.payment.parts ?? []));
+export const refundChoices = (payments) => payments.filter((payment) => !summarize(payment).exchange).flatMap(choicesOf);
 
 /**
  * Returns the payments that the user may reverse.
@@ -37,19 +65,6 @@ export const refundableParts = (payments) => payments
  */
 export const reversiblePayments = (payments) =>
   payments.filter((payment) => !session.owner && openParts(payment).length > 0 && openParts(payment).every((part) => mayPayFrom(part.to)));
-
-/**
- * Returns the fees that go back with a refund of an amount of a part. Each is returned in proportion,
- * rounded down, so the last refund returns all that is left.
- * @param {OpenPart} part
- * @param {bigint} amount
- */
-function feesReturned(part, amount) {
-  const parts = openParts(part.payment);
-  const received = sum(parts.filter((p) => p.to === part.to).map((p) => p.left));
-  return parts.filter((fee) => fee.to === "@fees" && fee.from === part.to && mayPayFrom(fee.to))
-    .map((fee) => ({ index: fee.index, amount: (fee.left * amount) / received }));
-}
 
 /**
  * @param {api.Transfer} payment
@@ -75,8 +90,10 @@ export const hasUnansweredRefund = (key) => unansweredOrder(subjectOf(key)) !== 
  */
 async function sendRefund(key, create, parts, progress) {
   try {
-    const { amount, currency } = summarize(await sendOnce(subjectOf(key), create, progress));
-    return `Refunded ${moneyIn(amount, currency)}.`;
+    const refund = await sendOnce(subjectOf(key), create, progress);
+    const { amount, currency, exchange } = summarize(refund);
+    const shares = (refund.parts ?? []).map((p) => `${money(p.amount, p.currency)} from ${shortName(p.from, p.currency)}`);
+    return `Refunded ${moneyIn(amount, currency)}${shares.length > 1 && !exchange ? `: ${shares.join(", ")}` : ""}.`;
   } catch (error) {
     if (!asProblem(error).fields.applied) throw error;
     throw explainRefusal(error, parts.map((p) => ({ ...p, from: p.to })));
@@ -103,20 +120,20 @@ export function openRetryDialog(key, payments) {
 /** @param {api.Transfer[]} payments */
 function refundedSoFar(payments) {
   const { currency } = summarize(payments[0]);
-  const paid = sum(payments.map((payment) => summarize(payment).amount));
-  const refunded = sum(payments.map(({ parts, refunded }) => summarize({ parts: parts?.map((part, i) => ({ ...part, amount: refunded?.[i] ?? "0" })) }).amount));
+  const paid = sum(payments.map((payment) => payment.refund_limit?.whole ?? "0"));
+  const refunded = paid - sum(payments.map((payment) => payment.refund_limit?.left ?? "0"));
   return `${refunded ? money(refunded, currency) : "Nothing"} of ${moneyIn(paid, currency)} has been refunded so far.`;
 }
 
 /**
- * Opens the dialog that refunds some or all of one part of an order's payments.
+ * Opens the dialog that refunds some or all of one of an order's payments.
  * @param {string} key
  * @param {api.Transfer[]} payments
  */
 export function openRefundDialog(key, payments) {
-  const parts = refundableParts(payments);
-  const choice = select("part", Object.fromEntries(parts.map((p, i) =>
-    [i, `${shortName(p.to, p.currency)}, ${money(p.left, p.currency)} left${payments.length > 1 ? ` of capture ${payments.indexOf(p.payment) + 1}` : ""}`])));
+  const choices = refundChoices(payments);
+  const choice = select("part", Object.fromEntries(choices.map((c, i) =>
+    [i, `${c.label}, ${money(c.left, c.currency)} left${payments.length > 1 ? ` of capture ${payments.indexOf(c.payment) + 1}` : ""}`])));
   const field = input("amount", { inputmode: "decimal", required: true, autofocus: true });
   const reference = input("reference", { maxlength: 140, autocapitalize: "sentences", placeholder: "A damaged book" });
   const [limit, code, payer] = [el("span"), el("span"), el("span")];
@@ -125,18 +142,19 @@ export function openRefundDialog(key, payments) {
 
   /** Returns the refund that the form describes. Throws a Problem if there is none. */
   const read = () => {
-    const part = parts[choice.selectedIndex];
-    const amount = parseMoney(field.value, part.currency);
-    if (!amount) throw invalid(field.value.trim() ? invalidAmount(field.value, part.currency) : "Enter an amount.");
-    if (amount > part.left) throw invalid(`Only ${moneyIn(part.left, part.currency)} can still be refunded.`);
-    return { part, amount, fees: feesReturned(part, amount) };
+    const chosen = choices[choice.selectedIndex];
+    const amount = parseMoney(field.value, chosen.currency);
+    if (!amount) throw invalid(field.value.trim() ? invalidAmount(field.value, chosen.currency) : "Enter an amount.");
+    if (amount > chosen.left) throw invalid(`Only ${moneyIn(chosen.left, chosen.currency)} can still be refunded.`);
+    return { ...chosen, amount };
   };
   const preview = () => {
     try {
-      const { part: { from, to, currency }, amount, fees } = read();
-      const fee = sum(fees.map((f) => f.amount));
-      const source = fee ? `: ${money(amount - fee, currency)} from ${shortName(to, currency)}, ${money(fee, currency)} from the fee` : ` from ${shortName(to, currency)}`;
-      fill(status, `${shortName(from, currency)} gets ${moneyIn(amount, currency)}${source}.`);
+      const { parts, amount, currency } = read();
+      const [{ from, to }] = parts;
+      fill(status, parts.length > 1
+        ? `${moneyIn(amount, currency)} is refunded. Every part, including any fee, goes back in proportion.`
+        : `${shortName(from, currency)} gets ${moneyIn(amount, currency)} from ${shortName(to, currency)}.`);
       update(submit, `Refund ${moneyIn(amount, currency)}`);
     } catch (error) {
       fill(status, dot("no", asProblem(error).message));
@@ -144,10 +162,10 @@ export function openRefundDialog(key, payments) {
     }
   };
   const choose = () => {
-    const { left, currency, from } = parts[choice.selectedIndex];
+    const { left, currency, parts } = choices[choice.selectedIndex];
     field.value = limit.textContent = money(left, currency);
     fill(code, currency);
-    fill(payer, shortName(from, currency));
+    fill(payer, summarize({ parts }).payers);
     preview();
   };
   choice.addEventListener("change", choose);
@@ -155,13 +173,13 @@ export function openRefundDialog(key, payments) {
   choose();
   openDialog({
     title: "Refund", intro: refundedSoFar(payments), status, submit,
-    body: [labelled("From", choice), labelled(["Amount (up to ", limit, ")"], el("span", "money", field, code)), labelled(["Reason (visible to ", payer, ")"], reference)],
+    body: [labelled("What to refund", choice), labelled(["Amount (up to ", limit, ")"], el("span", "money", field, code)), labelled(["Reason (visible to ", payer, ")"], reference)],
     run(progress) {
-      const { part, amount, fees } = read();
-      const amounts = (part.payment.parts ?? []).map((_, i) => String(i === part.index ? amount : fees.find((f) => f.index === i)?.amount ?? 0));
-      const body = { amounts, reference: reference.value.trim() || undefined };
-      const description = `refund of ${moneyIn(amount, part.currency)}`;
-      return sendRefund(key, (id) => ({ path: refundPath(part.payment, id), body, description }), [{ ...part, amount: String(amount) }], progress);
+      const { payment, parts, amount, currency, body: request } = read();
+      const body = { ...request(String(amount)), reference: reference.value.trim() || undefined };
+      const description = `refund of ${moneyIn(amount, currency)}`;
+      const asked = parts.map((part) => ({ ...part, amount: parts.length === 1 ? String(amount) : "" }));
+      return sendRefund(key, (id) => ({ path: refundPath(payment, id), body, description }), asked, progress);
     },
   });
   field.select();
@@ -204,21 +222,4 @@ export function openReverseDialog(key, payments) {
       return sendRefund(key, (id) => ({ path: refundPath(payment, id), body, description: `refund of ${total}` }), parts, progress);
     },
   });
-}
-
-/**
- * Returns how some parts change each account's balance, in order of first appearance.
- * @param {api.Part[]} parts
- */
-export function netChanges(parts) {
-  /** @type {Map<string, {account: string, currency: string, amount: bigint}>} */
-  const changes = new Map();
-  for (const { from, to, amount, currency = "" } of parts) {
-    for (const account of [from, to]) {
-      const change = changes.get(`${account} ${currency}`) ?? { account, currency, amount: 0n };
-      change.amount += account === to ? BigInt(amount) : -BigInt(amount);
-      changes.set(`${account} ${currency}`, change);
-    }
-  }
-  return [...changes.values()];
 }

@@ -51,11 +51,28 @@ export const isPayeesFee = (part, parts) =>
 const distinct = (names) => [...new Set(names)];
 
 /**
- * Sums up a transfer. Its amount is what the payers paid in the first currency, so money that a
- * payee passes on is counted once.
- * @param {Pick<api.Transfer, "parts" | "refund_of">} transfer
+ * Returns how some parts change each account's balance, in order of first appearance.
+ * @param {api.Part[]} parts
  */
-export function summarize({ parts: all, refund_of }) {
+export function netChanges(parts) {
+  /** @type {Map<string, {account: string, currency: string, amount: bigint}>} */
+  const changes = new Map();
+  for (const { from, to, amount, currency = "" } of parts) {
+    for (const account of [from, to]) {
+      const change = changes.get(`${account} ${currency}`) ?? { account, currency, amount: 0n };
+      change.amount += account === to ? BigInt(amount) : -BigInt(amount);
+      changes.set(`${account} ${currency}`, change);
+    }
+  }
+  return [...changes.values()];
+}
+
+/**
+ * Sums up a transfer. Its amount is the API's total in the first currency. A transfer that was refused
+ * or is not sent yet has no total, and shows what its accounts would pay in net.
+ * @param {Pick<api.Transfer, "parts" | "refund_of" | "total">} transfer
+ */
+export function summarize({ parts: all, refund_of, total }) {
   const parts = all ?? [];
   const main = parts.filter((p) => !isPayeesFee(p, parts));
   const currency = main.at(0)?.currency ?? "";
@@ -64,10 +81,10 @@ export function summarize({ parts: all, refund_of }) {
   const exchange = main.some((p) => p.from === "@fx") && main.some((p) => p.to === "@fx");
   /** @param {api.Part[]} list @param {"from" | "to"} side */
   const names = (list, side) => distinct(list.filter((p) => !exchange || p[side] !== "@fx").map((p) => (exchange ? p[side] : shortName(p[side], p.currency))));
-  const counted = exchange ? main.slice(0, 1) : first.filter((p) => (p.currency ?? "") === currency);
+  const paid = total ?? netChanges(parts.filter((p) => p.amount !== "all")).filter((c) => c.amount < 0n).map((c) => ({ ...c, amount: -c.amount }));
   return {
     currency, exchange,
-    amount: sum(counted.map((p) => p.amount)),
+    amount: sum(paid.filter((m) => (m.currency ?? "") === currency).map((m) => m.amount)),
     payers: listed(names(exchange ? main : first, "from")),
     payees: listed(names(refund_of && !exchange ? first : main, "to")),
   };
