@@ -55,7 +55,9 @@ func (b bank) run(a *Attempt, pause func() (refuse bool)) (sent ledger.Operation
 		if step.Send != nil {
 			route, _ := ledger.Route(m, step.Send)
 			sent, outcome = step.Send, txn.DecidedCommitted
-			if slices.ContainsFunc(route.Shards(), func(s shard.ID) bool {
+			keepersFirst := slices.Clone(route.Shards()) // in these tests, payees are on the higher shards
+			slices.Reverse(keepersFirst)
+			if slices.ContainsFunc(keepersFirst, func(s shard.ID) bool {
 				return !b.vote(s, sent, map[bool]ledger.TransferState{false: ledger.Prepared, true: ledger.Aborted}[pause()])
 			}) {
 				outcome = txn.DecidedAborted
@@ -122,7 +124,7 @@ func TestCopiesHaveOneOutcome(t *testing.T) {
 			send()
 		}
 		committed := len(b.committed())
-		if want := map[int]txn.Decision{0: txn.DecidedAborted, 1: txn.DecidedCommitted}[committed]; len(slices.Compact(append(outcomes, want))) != 1 {
+		if want := map[int]txn.Decision{0: txn.DecidedAborted, 1: txn.DecidedCommitted}[committed]; len(slices.Compact(append(slices.Clone(outcomes), want))) != 1 {
 			t.Fatalf("seed %d: %d copies are committed, and the callers were told %v", seed, committed, outcomes)
 		}
 	}
