@@ -18,6 +18,7 @@ type RefundOrder struct {
 	Payment string // its id or key
 	From    string // the payer's name or number; needed only if several payments have the id
 	Amount  Amount // its All refunds everything that is left
+	Total   Amount
 	Amounts []Amount
 	Note    client.Note
 }
@@ -26,7 +27,16 @@ type RefundOrder struct {
 type Refunds struct {
 	Refunded   []client.Amount `json:"refunded,omitempty" doc:"For a committed payment, what has been refunded of each part. Returned only by GET, and absent if a cluster of the payment does not respond."`
 	Refundable []client.Amount `json:"refundable,omitempty" doc:"What is left to refund of each part. Present together with refunded."`
+	Limit      *RefundLimit    `json:"refund_limit,omitempty" doc:"The whole and what is left, of the parts that the token can refund. Returned only by GET, and absent if there are none."`
 	Refunds    []RefundSummary `json:"refunds,omitempty" doc:"The payment's refunds, oldest first. Returned only by GET."`
+}
+
+// RefundLimit describes the parts that the caller can refund as one figure.
+type RefundLimit struct {
+	Field    string          `json:"field" doc:"The field of a refund that takes these figures: amount, or total if several owners paid."`
+	Currency client.Currency `json:"currency,omitempty"`
+	Whole    client.Amount   `json:"whole" doc:"The figure that refunds the payment in full, if it has no refunds yet."`
+	Left     client.Amount   `json:"left" doc:"The largest figure that can still be refunded."`
 }
 
 // RefundSummary is a refund as its payment lists it.
@@ -65,7 +75,7 @@ func (b *Bank) Refund(ctx context.Context, who Caller, o RefundOrder) (Payment, 
 
 // refundOf converts an order, except for the payment's id.
 func (b *Bank) refundOf(ctx context.Context, who Caller, o *RefundOrder) (q client.Refund, err error) {
-	q = client.Refund{ID: o.ID.Key, All: o.Amount.All, Note: o.ID.noted(o.Note)}
+	q = client.Refund{ID: o.ID.Key, All: o.Amount.All || o.Total.All, Note: o.ID.noted(o.Note)}
 	q.Allow = func(from client.Account) error { return b.mayRefund(ctx, who, from) }
 	if o.From != "" {
 		if q.From, err = b.find(ctx, o.From); isNoAccount(err) { // the same answer whether or not the account exists
@@ -75,17 +85,19 @@ func (b *Bank) refundOf(ctx context.Context, who Caller, o *RefundOrder) (q clie
 			return q, err
 		}
 	}
-	paid, err := b.paidParts(ctx, who, o, q.From)
+	paid, err := b.currenciesFor(ctx, who, o, q.From)
 	if err != nil {
 		return q, err
 	}
 	currency := func(part int) client.Currency {
-		if part < 0 || len(paid) == 0 {
+		if len(paid.Parts) == 0 {
 			return ""
 		}
-		return paid[min(part, len(paid)-1)].Currency // the client reports a wrong number of amounts
+		return paid.Parts[min(part, len(paid.Parts)-1)].Currency // the client reports a wrong number of amounts
 	}
-	q.Amount, err = o.Amount.in(currency(slices.IndexFunc(paid, func(p client.Part) bool { return !p.Customer().OfBank() })))
+	if q.Amount, err = o.Amount.in(paid.Currency); err == nil {
+		q.Total, err = o.Total.in(paid.Currency)
+	}
 	if o.Amounts != nil {
 		q.Amounts = make([]client.Amount, len(o.Amounts))
 	}
@@ -95,18 +107,16 @@ func (b *Bank) refundOf(ctx context.Context, who Caller, o *RefundOrder) (q clie
 	return q, err
 }
 
-// paidParts returns the parts of an order's payment, if its amounts depend on their currencies.
-func (b *Bank) paidParts(ctx context.Context, who Caller, o *RefundOrder, from client.Account) ([]client.Part, error) {
-	isDecimal := func(a Amount) bool { return a.Decimal != nil }
-	if !isDecimal(o.Amount) && !slices.ContainsFunc(o.Amounts, isDecimal) {
-		return nil, nil
+// currenciesFor reads an order's payment, if the order's amounts depend on their currencies.
+func (b *Bank) currenciesFor(ctx context.Context, who Caller, o *RefundOrder, from client.Account) (client.Refunds, error) {
+	if !slices.ContainsFunc(append([]Amount{o.Amount, o.Total}, o.Amounts...), func(a Amount) bool { return a.Decimal != nil }) {
+		return client.Refunds{}, nil
 	}
 	payment, err := who.TransferID(o.Payment)
 	if err != nil {
-		return nil, err
+		return client.Refunds{}, err
 	}
-	paid, err := b.client.Refunds(ctx, client.RefundQuery{Payment: payment.Key, From: from, Owner: who.Owner, Refund: o.ID.Key})
-	return paid.Parts, err
+	return b.client.Refunds(ctx, client.RefundQuery{Payment: payment.Key, From: from, Owner: who.Owner, Refund: o.ID.Key})
 }
 
 // mayRefund is mayPay for the account that received a part of a payment.
@@ -131,6 +141,12 @@ func (b *Bank) RefundsOf(ctx context.Context, who Caller, key client.ID, parts [
 		return Refunds{}, err
 	}
 	out := Refunds{Refunded: all.Refunded, Refundable: all.Refundable}
+	if !all.Whole.IsZero() {
+		out.Limit = &RefundLimit{Field: "amount", Currency: all.Currency, Whole: all.Whole, Left: all.Left}
+		if all.ByTotal {
+			out.Limit.Field = "total"
+		}
+	}
 	for _, r := range all.Refunds {
 		out.Refunds = append(out.Refunds, RefundSummary{
 			ID: r.Note.SentID(who.Owner, r.ID.String()), Key: r.ID, Status: r.Outcome, CommittedAt: r.CommittedAt,

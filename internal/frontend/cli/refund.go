@@ -21,6 +21,7 @@ import (
 type refundOptions struct {
 	id, payer string
 	note      client.Note
+	total     bool // only of refund
 }
 
 func (o *refundOptions) addTo(cmd *cobra.Command) {
@@ -34,9 +35,10 @@ func newRefundCmd(a *App) *cobra.Command {
 	cmd := a.newCommand("refund PAYMENT AMT", "Pay back all or part of a payment",
 		"PAYMENT is the id of a committed transfer or capture. Its refunds never add up to more than was paid, even if "+
 			"several run at once. \"raftbank get-transfer PAYMENT\" shows them, and what is left.\n\n"+
-			"AMT is what the payer gets back, or \"all\" for everything that is left, as with \"raftbank reverse\". "+
-			"If the payment has several parts, each of them, such as a fee, is refunded in "+
-			"proportion to what is left of it. To choose the amounts yourself, give one for each part, with 0 for a part "+
+			"AMT is what the owner who paid gets back, or \"all\" for everything that is left, as with \"raftbank reverse\". "+
+			"Every other part, such as a fee, is refunded in proportion. If several owners paid, add --total to divide AMT "+
+			"among them; without it, the refund is refused unless the payer of the first part paid the most. "+
+			"To choose the amounts yourself, give one for each part, with 0 for a part "+
 			"that is not refunded. A payment in several currencies can only be refunded whole.\n\n"+
 			"A refund is a transfer with its own id. Repeating it with the same --id returns the first outcome, and the "+
 			"same id with another amount is refused.\n\n"+
@@ -47,11 +49,16 @@ func newRefundCmd(a *App) *cobra.Command {
 		if len(args) < 2 {
 			return fmt.Errorf("missing %s", strings.Join([]string{"PAYMENT", "AMT"}[len(args):], " "))
 		}
+		if o.total && len(args) > 2 {
+			return errors.New("--total takes one amount, not one for each part")
+		}
 		return nil
 	}
 	cmd.Example = "  raftbank refund order-4711:1 12.50 --id order-4711:refund-1 --reference \"damaged book\"\n" +
-		"  raftbank refund order-4711:1 12.50 0    # the shop refunds, and the fee is kept"
+		"  raftbank refund order-4711:1 12.50 0    # the shop refunds, and the fee is kept\n" +
+		"  raftbank refund order-4713:1 10 --total    # a customer and a platform's coupon paid together"
 	o.addTo(cmd)
+	cmd.Flags().BoolVar(&o.total, "total", false, "AMT is what all owners who paid get back together")
 	return cmd
 }
 
@@ -80,6 +87,9 @@ func (a *App) runRefund(ctx context.Context, payment string, amounts []string, o
 	}
 	if q.Payment = key.String(); len(amounts) == 1 {
 		q.Amount = positive(amounts[0], a.amountOrAll(amounts[0]))
+		if o.total {
+			q.Amount, q.Total = bank.Amount{}, q.Amount
+		}
 	} else {
 		for _, word := range amounts {
 			q.Amounts = append(q.Amounts, a.typedAmount(word))

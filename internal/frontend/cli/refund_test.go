@@ -13,7 +13,13 @@ func TestRefund(t *testing.T) {
 		t.Skip("starts real servers")
 	}
 	t.Parallel()
-	c, _ := twoClusters(t)
+	_, topology := twoClusters(t)
+	// Without the id check, one id can name two payments, as it could in earlier releases.
+	c, err := client.OpenWith(t.Context(), topology.Clusters[0].Servers[0].Addr, client.Options{SkipIDCheck: true})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer c.Close()
 	order, _ := client.TransferID("order")
 	for _, step := range []struct {
 		line string
@@ -43,6 +49,13 @@ func TestRefund(t *testing.T) {
 		{"reverse order --id undo -o table", exit.OK, "shop:eur -> alice:eur: 30.00 EUR"},
 		{"reverse order -o table", exit.Refused, "already been refunded in full"},
 		{"balance alice:eur", exit.OK, "100.00"},
+
+		{"transfer @world shop:eur 5 + alice:eur shop:eur 95 --id coupon", exit.OK, ""},
+		{"refund coupon 5 --id r3 -o table", exit.Refused, "--total"},
+		{"refund coupon 5 --id r3 -o json", exit.Refused, `"reason":"amount_ambiguous"`},
+		{"refund coupon 10 --total --id r3 -o table", exit.OK, "shop:eur -> alice:eur: 9.50 EUR"},
+		{"refund coupon 91 --total -o table", exit.Refused, "90.00 EUR left to refund, 91.00 EUR requested"},
+		{"refund coupon 1 1 --total", exit.Usage, "takes one amount"},
 
 		{"reverse r1", exit.Refused, "a refund cannot be refunded"},
 		{"refund later 1 --id early", exit.Refused, "no committed payment"},

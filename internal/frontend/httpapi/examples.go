@@ -42,7 +42,7 @@ var examples = map[string]example{
 			`"result":"posted","balance":"8750","available":"8750",` + exampleText + `,"index":31,"term":1,"row":17}]}`},
 
 	"transfer":          {"transfers", `{` + exampleParts + `,` + exampleText + `}`, `{` + examplePayment + `,` + exampleText + `}`},
-	"getTransfer":       {"transfers", "", `{` + examplePayment + `,"refunded":["0"],"refundable":["1250"],` + exampleText + `,` + exampleStep + `}`},
+	"getTransfer":       {"transfers", "", `{` + examplePayment + `,"refunded":["0"],"refundable":["1250"],"refund_limit":{"field":"amount","currency":"EUR","whole":"1250","left":"1250"},` + exampleText + `,` + exampleStep + `}`},
 	"cancelTransfer":    {"transfers", "", `{"id":"order-4711:1","key":"5D2M7Q0XW3T9H4RZK8B6N1VCEA","status":"aborted","reason":"cancelled"}`},
 	"eraseTransferText": {"transfers", "", `{` + examplePayment + `,` + exampleStep + `}`},
 	"refund": {"transfers", `{"amount":"250","reference":"damaged book"}`,

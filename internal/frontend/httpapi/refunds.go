@@ -14,7 +14,8 @@ import (
 // refundOrder pays back all or part of a payment.
 type refundOrder struct {
 	_         struct{}          `additionalProperties:"false"`
-	Amount    *bank.Amount      `json:"amount,omitempty" maxLength:"39" example:"1250" doc:"What the payer gets back, in minor units. If the payment has several parts, each of them, such as a fee, is refunded in proportion to what is left of it. The value all refunds everything that is left, like the field all."`
+	Amount    *bank.Amount      `json:"amount,omitempty" maxLength:"39" example:"1250" doc:"What the owner who paid gets back, in minor units. Every other part, such as a fee, is refunded in proportion. If several owners paid, it is what the payer of the first part gets back, and is refused as amount_ambiguous unless that payer paid the most. The value all refunds everything that is left, like the field all."`
+	Total     *client.Amount    `json:"total,omitempty" maxLength:"39" doc:"What all owners who paid get back together, in minor units. It is divided among them in proportion."`
 	Amounts   []client.Amount   `json:"amounts,omitempty" minItems:"1" maxItems:"16" doc:"The amount to refund of each part, in the order of the payment's parts. A 0 leaves that part out."`
 	All       bool              `json:"all,omitempty" doc:"If true, refunds what is left of every part."`
 	Reference string            `json:"reference,omitempty" maxLength:"140"`
@@ -33,7 +34,7 @@ type refundRequest struct {
 func (a *API) refundRoute(api huma.API) {
 	route(api, huma.Operation{
 		OperationID: "refund", Method: http.MethodPut, Path: "/v1/transfers/{id}/refunds/{refund}", Summary: "Refund a payment",
-		Description: "Pays back all or part of a committed payment. Send exactly one of amount, amounts and all. The refunds of a part never add up to more than that part. " +
+		Description: "Pays back all or part of a committed payment. Send exactly one of amount, total, amounts and all. The refunds of a part never add up to more than that part. " +
 			"A token with an owner can refund only the parts that this owner received. Refunding a part that one of the bank's own accounts received, " +
 			"such as a fee, requires the right accounts. A refund is a transfer, so GET /v1/transfers/{refund} returns it.",
 		SkipValidateBody: true, MaxBodyBytes: maxBodyBytes, BodyReadTimeout: bodyReadTimeout,
@@ -66,10 +67,16 @@ func (in *refundRequest) order(who bank.Caller) (o bank.RefundOrder, err error) 
 	for i, units := range b.Amounts {
 		o.Amounts[i].Units = units
 	}
+	if b.Total != nil {
+		o.Total.Units = *b.Total
+	}
 	switch {
-	case err != nil || b.Amount == nil:
+	case err != nil:
+	case b.Total != nil && b.Total.IsZero():
+		err = invalid("total: must be a positive whole number of minor units, such as \"1250\"")
+	case b.Amount == nil:
 	case b.All:
-		err = invalid("send only one of amount, amounts and all")
+		err = invalid("send only one of amount, total, amounts and all")
 	case !b.Amount.All && b.Amount.Units.IsZero():
 		err = invalid("amount: must be \"all\" or a positive whole number of minor units, such as \"1250\"")
 	default:

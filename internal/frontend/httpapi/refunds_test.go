@@ -107,6 +107,7 @@ func TestRefunds(t *testing.T) {
 	m.want("platform", "PUT /v1/transfers/late/refunds/early", `{"all":true}`, 422, `"code":"no_payment"`)
 
 	for _, body := range []string{`{}`, `{"amount":"0"}`, `{"amount":1}`, `{"amount":"-1"}`, `{"all":false}`, `{"amount":"1","all":true}`,
+		`{"total":"0"}`, `{"total":"all"}`, `{"total":"1","amount":"1"}`, `{"total":"1","all":true}`,
 		`{"amount":"all","all":true}`, `{"amount":"all","amounts":["1"]}`, `{"amounts":["all"]}`,
 		`{"amounts":[]}`, `{"amounts":["0"]}`, `{"amounts":["1","1"]}`, `{"amounts":[1]}`, `{"all":true,"date":"soon"}`} {
 		m.want("platform", "PUT /v1/transfers/late/refunds/bad", body, 400)
@@ -182,4 +183,18 @@ func TestRefundRetryNeedsNoMoreRights(t *testing.T) {
 		}
 		m.want("clerk", rest+"-more", body, 422, `"code":"refund_exceeded"`)
 	}
+}
+
+func TestRefundOfSeveralSources(t *testing.T) {
+	m := newMarketplace(t)
+	m.want("platform", "GET /v1/transfers/order", "", 200, `"refund_limit":{"field":"amount","currency":"EUR","whole":"10000","left":"10000"}`)
+	m.want("bob", "GET /v1/transfers/"+keyOf("order"), "", 200, `"whole":"6000","left":"6000"`, "!10000")
+	m.want("ann", "GET /v1/transfers/"+keyOf("order"), "", 200, "!refund_limit")
+
+	m.want("platform", "PUT /v1/transfers/coupon", orderOf("@world dora:eur 500", "ann:eur dora:eur 9500"), 200)
+	m.want("platform", "PUT /v1/transfers/coupon/refunds/r", `{"amount":"1000"}`, 409, `"code":"amount_ambiguous"`, "total", "amounts")
+	m.want("platform", "PUT /v1/transfers/coupon/refunds/r", `{"total":"1000"}`, 200, `"to":"@world","amount":"50"`, `"to":"ann:eur","amount":"950"`)
+	m.want("platform", "PUT /v1/transfers/coupon/refunds/r", `{"total":"1001"}`, 409, `"code":"id_conflict"`)
+	m.want("platform", "PUT /v1/transfers/coupon/refunds/s", `{"total":"9001"}`, 422, `"refundable":"9000"`)
+	m.want("platform", "GET /v1/transfers/coupon", "", 200, `"refund_limit":{"field":"total","currency":"EUR","whole":"10000","left":"9000"}`)
 }
