@@ -42,7 +42,7 @@ function choicesOf(payment) {
   const all = payment.parts ?? [];
   // The API leaves out what an owner has not received. Anyone else needs the rights for every part.
   const parts = openParts(payment).filter((part) => !session.owner || mayPayFrom(part.to));
-  const whole = limit && limit.left !== "0" && parts.every((part) => mayPayFrom(part.to))
+  const whole = limit && limit.left !== "0" && parts.length > 0 && parts.every((part) => mayPayFrom(part.to))
     ? [{ payment, parts, label: "The whole payment", left: BigInt(limit.left), currency: limit.currency ?? "", body: (/** @type {string} */ amount) => ({ [limit.field]: amount }) }]
     : [];
   if (whole.length > 0 && parts.length === 1) return whole;
