@@ -17,13 +17,14 @@ import (
 
 // Bank is a running raftbank as a Target.
 type Bank struct {
-	topology *shard.Topology
-	clusters []shard.Cluster // those that Connect reaches
-	token    string
-	deadline time.Duration
-	inFlight int
-	control  *client.Client                  // asks for figures, beside the load
-	latest   *atomic.Pointer[shard.Topology] // what control has learned from the servers
+	topology  *shard.Topology
+	clusters  []shard.Cluster // those that Connect reaches
+	token     string
+	deadline  time.Duration
+	inFlight  int
+	unchecked bool                            // Options.SkipIDCheck
+	control   *client.Client                  // asks for figures, beside the load
+	latest    *atomic.Pointer[shard.Topology] // what control has learned from the servers
 	// Processes are the servers' processes, if they run on this machine and are known: the kernel then
 	// answers at once what a loaded server answers late. Set before the first use.
 	Processes []int
@@ -42,7 +43,7 @@ func OpenBank(t *shard.Topology, token string, o Options, deadline time.Duration
 	if err != nil {
 		return nil, err
 	}
-	return &Bank{topology: t, clusters: t.Clusters, token: token, deadline: deadline, inFlight: o.Batch * o.InFlight, control: control, latest: hook.Latest}, nil
+	return &Bank{topology: t, clusters: t.Clusters, token: token, deadline: deadline, inFlight: o.Batch * o.InFlight, unchecked: o.SkipIDCheck, control: control, latest: hook.Latest}, nil
 }
 
 // Topology asks the servers which clusters the bank has, since the configuration may lack a split
@@ -63,7 +64,7 @@ func (b *Bank) Close() error { return b.control.Close() }
 // Connect implements Target. It reads a balance of every cluster, so that the connections stand and the
 // leaders are known.
 func (b *Bank) Connect(ctx context.Context, _ int) (Session, error) {
-	c, err := client.OpenWith(clienthook.Topology(b.topology), "", client.Options{Token: b.token, Deadline: b.deadline, MaxInFlight: b.inFlight + 64})
+	c, err := client.OpenWith(clienthook.Topology(b.topology), "", client.Options{Token: b.token, Deadline: b.deadline, MaxInFlight: b.inFlight + 64, SkipIDCheck: b.unchecked})
 	if err != nil {
 		return nil, err
 	}

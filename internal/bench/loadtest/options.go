@@ -35,9 +35,10 @@ type Options struct {
 	Drain time.Duration
 	Seed  uint64
 
-	Workload  Workload // "": Plain
-	IDs       IDs      // "": text ids for Shop, else ordered ones
-	Customers int      // of Shop; 0: DefaultCustomers
+	Workload    Workload // "": Plain
+	IDs         IDs      // "": text ids for Shop, else ordered ones
+	SkipIDCheck bool     // as in client.Options
+	Customers   int      // of Shop; 0: DefaultCustomers
 	// Transfers ends a closed loop without warm-up when this many have been sent and answered, if
 	// that is before Duration; 0: only Duration ends it.
 	Transfers int

@@ -100,6 +100,7 @@ func newBenchCmd(a *App) *cobra.Command {
 func loadFlags(f *pflag.FlagSet, p *benchArgs) {
 	f.StringVar((*string)(&p.Load.Workload), "workload", string(loadtest.Plain), "send transfers of this `KIND`: plain or shop")
 	f.StringVar((*string)(&p.Load.IDs), "ids", "", "use ids of this `FORM`: ordered, uuid or text (default: text for shop, otherwise ordered)")
+	f.BoolVar(&p.Load.SkipIDCheck, "skip-id-check", false, "do not look up ids on the clusters that take no part, to measure what that costs")
 	f.IntVar(&p.Load.Customers, "customers", 0, "with --workload shop: use `N` customers, and one shop for every 100 (default: 10000)")
 	f.IntVar(&p.Load.Transfers, "transfers", 0, "stop after `N` transfers, without a warm-up; --duration, if given, limits the time")
 	f.IntVar(&p.Load.Stretch, "stretch", loadtest.DefaultStretch, "report the rate separately for every `N` committed transfers")

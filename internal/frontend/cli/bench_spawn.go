@@ -86,7 +86,7 @@ func (a *App) benchTarget(ctx context.Context, p benchArgs, bank *loadtest.Bank,
 	if !p.HTTP {
 		return bank, func() {}, nil
 	}
-	c, err := client.OpenWith(clienthook.Topology(t), "", client.Options{Deadline: p.Deadline})
+	c, err := client.OpenWith(clienthook.Topology(t), "", client.Options{Deadline: p.Deadline, SkipIDCheck: p.Load.SkipIDCheck})
 	if err != nil {
 		return nil, nil, err
 	}

@@ -1,4 +1,5 @@
-// Package httpapi translates HTTP requests into calls of package client.
+// Package httpapi translates HTTP requests into calls of package bank, which has the rules of
+// payments, and of package client for accounts and audits.
 //
 // One definition for each request, with the library huma, makes its route, its checks, and its page in the documentation. The
 // package keeps no state about money, so any number of processes can serve it.

@@ -1,0 +1,29 @@
+package client
+
+import (
+	"testing"
+	"time"
+
+	"raftbank/internal/client/conn"
+)
+
+// A lookup waits briefly for a cluster that takes no part, since that may have another payment under
+// the id. During an outage, only one lookup in every lateFor does.
+func TestLookupWaitsOnceForASilentBystander(t *testing.T) {
+	inBubble(t, Options{}, func(t *testing.T, n *network, c *Client) {
+		id := mustTransfer(t, c, 1, 2, 3).Transfer.ID
+		n.set(func() { n.mute[4], n.mute[5], n.mute[6] = true, true, true })
+		lookUp := func(want time.Duration) {
+			t.Helper()
+			start := time.Now()
+			r, err := c.GetTransfer(t.Context(), id)
+			if took := time.Since(start); err != nil || r.Outcome != Committed || r.Error != nil || took != want {
+				t.Errorf("%s after %v, want %v: %v, %v", r.Outcome, took, want, err, r.Error)
+			}
+		}
+		lookUp(conn.Patience)
+		lookUp(0)
+		<-time.After(lateFor) // of the bubble
+		lookUp(conn.Patience)
+	})
+}
