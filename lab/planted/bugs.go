@@ -173,12 +173,6 @@ const (
 	OneNone
 	OneYes
 	MajorityCommits
-	OwnerSeesLaterParts
-	OwnerSeesAttempts
-	EventShowsWholeOrder
-	LaterPartsUnchecked
-	MissingNotFinal
-	RetryEchoesNote
 	LevelUnasked
 	LevelUnchecked
 	AllAgain
@@ -197,6 +191,12 @@ const (
 	RefundKeyUnfetched
 	RefundsUnsettled
 	RefundBeforeLevel
+	OwnerSeesLaterParts
+	OwnerSeesAttempts
+	EventShowsWholeOrder
+	LaterPartsUnchecked
+	MissingNotFinal
+	RetryEchoesNote
 	RefundNoTombstone
 	RefundCopyOverlooked
 	RefundRefusalNotFinal
