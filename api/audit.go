@@ -84,6 +84,7 @@ const MaxReusedIDs = 100_000
 // ReusedID is an id under which more than one payment has committed.
 type ReusedID struct {
 	ID       ID       `json:"id"`
+	SentID   string   `json:"sent_id,omitempty"` // the sender's text for the id, unless it is erased
 	Payments int      `json:"payments"`
 	Clusters []string `json:"clusters"` // that store one of them
 }

@@ -1,6 +1,8 @@
 package client
 
 import (
+	"errors"
+	"strings"
 	"testing"
 	"time"
 
@@ -25,5 +27,17 @@ func TestLookupWaitsOnceForASilentBystander(t *testing.T) {
 		lookUp(0)
 		<-time.After(lateFor) // of the bubble
 		lookUp(conn.Patience)
+	})
+}
+
+// Resolve would report the other payment's outcome, so the advice must be a retry.
+func TestUnconfirmedConflictAdvisesARetry(t *testing.T) {
+	inBubble(t, Options{}, func(t *testing.T, n *network, c *Client) {
+		id := mustTransfer(t, c, 1, 2, 3).Transfer.ID
+		n.set(func() { n.down[4], n.down[5], n.down[6] = true, true, true })
+		_, err := c.Transfer(t.Context(), Transfer{ID: id, From: 3, To: 4, Amount: Units(1)})
+		if !errors.Is(err, ErrUnknownOutcome) || !strings.Contains(err.Error(), "repeat the request") || strings.Contains(err.Error(), "resolve") {
+			t.Error(err)
+		}
 	})
 }

@@ -34,7 +34,7 @@ func TestCheckIDs(t *testing.T) {
 		send(Transfer{From: 3, To: 13, Amount: Units(1)})
 		send(Transfer{From: 4, To: 14, All: true})
 		for _, id := range []ID{twice, refused, held} {
-			send(Transfer{ID: id, From: 1, To: 2, Amount: Units(1)})
+			send(Transfer{ID: id, From: 1, To: 2, Amount: Units(1), Note: Note{ID: "rent"}})
 		}
 		if _, err := c.Transfer(t.Context(), Transfer{ID: refused, From: 11, To: 12, Amount: Units(50)}); !errors.Is(err, ErrInsufficientFunds) {
 			t.Fatal(err)
@@ -48,9 +48,9 @@ func TestCheckIDs(t *testing.T) {
 		check("while every id has paid once", "605 []")
 
 		send(Transfer{ID: twice, From: 11, To: 12, Amount: Units(1)})
-		check("after a second payment", fmt.Sprintf("606 [{%s 2 [C1 C2]}]", twice))
+		check("after a second payment", fmt.Sprintf("606 [{%s rent 2 [C1 C2]}]", twice))
 		n.set(func() { n.bank.Split(1) })
-		check("after a split", fmt.Sprintf("606 [{%s 2 [C1 C2 C3]}]", twice))
+		check("after a split", fmt.Sprintf("606 [{%s rent 2 [C1 C2 C3]}]", twice))
 
 		n.set(func() { n.bank.Status[2] = wire.StatusNotReady })
 		if v, err := c.CheckIDs(t.Context()); !errors.Is(err, ErrUnavailable) {

@@ -218,7 +218,7 @@ func (b *batch) recognise(ctx context.Context, chosen func(at int) bool) {
 // correct does what recognise says with the clusters' answers about one id.
 func (c *Client) correct(op ledger.Operation, answers [][]wire.Result, item int, err error, res *Result) {
 	if err != nil {
-		res.Outcome, res.Reason, res.Detail = Unknown, "", "the id is already in use, possibly by this same transfer: "+err.Error()
+		res.refusalUnconfirmed("the id is already in use, possibly by this same transfer: " + err.Error())
 		return
 	}
 	for i := range answers {

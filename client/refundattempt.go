@@ -47,7 +47,15 @@ func (r *refundCall) run(ctx context.Context, res *Result) error {
 			return err
 		}
 	}
-	return r.attempt(ctx, res)
+	err := r.attempt(ctx, res)
+	if err == nil && r.q.Amounts == nil {
+		for _, i := range r.payment.visible {
+			if p := r.payment.parts[i]; p.From.OfBank() && p.To.OfBank() {
+				res.NotRefunded = append(res.NotRefunded, p)
+			}
+		}
+	}
+	return err
 }
 
 // read finds the payment, and plans the refund.
@@ -98,7 +106,7 @@ func (r *refundCall) attempt(ctx context.Context, res *Result) (outcome error) {
 		case res.Outcome != Aborted: // a split has interrupted it
 			return outcome
 		default:
-			res.Outcome, res.Reason, res.Detail = Unknown, "", "this attempt was refused, but a copy of the refund may have committed: "+err.Error()
+			res.refusalUnconfirmed("this attempt was refused, but a copy of the refund may have committed: " + err.Error())
 			return res.Err()
 		}
 	}

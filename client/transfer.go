@@ -218,6 +218,9 @@ func (r *Result) Err() error {
 	case Unknown:
 		e.Code, e.Hint, e.Retryable = CodeUnknown, "raftbank resolve "+e.ID, true
 		e.Message = "outcome unknown; to find out, run: " + e.Hint
+		if r.Hint != "" {
+			e.Hint, e.Message = r.Hint, "outcome unknown: "+r.Detail+"; "+r.Hint
+		}
 		if r.Unfit() { // the same command would end in the same way
 			e.Message = "outcome unknown: " + r.Detail
 			conn.Judge(e)
@@ -226,6 +229,12 @@ func (r *Result) Err() error {
 		panic("unreachable: outcome of a result")
 	}
 	return e
+}
+
+// refusalUnconfirmed makes the outcome of a refused request unknown, because what has its id may be a
+// copy of it. It may also be another payment, whose outcome Resolve would report.
+func (r *Result) refusalUnconfirmed(detail string) {
+	r.Outcome, r.Reason, r.Detail, r.Hint = Unknown, "", detail, "to find out, repeat the request with the same id"
 }
 
 // Unfit reports whether the client could not settle the transfer since its topology is not the bank's, or its token not good. Err

@@ -73,7 +73,7 @@ type Result struct {
 	Shard   int    // with Unavailable and Unknown: the cluster that did not answer
 	Cause   Cause  // with Unavailable and Unknown; may be empty
 	Detail  string // with Unavailable and Unknown: what was tried
-	Hint    string // with Unavailable: the next command
+	Hint    string // with Unavailable: the next command; with Unknown: set if that is not Resolve
 	Latency time.Duration
 	Steps   []Step // with Options.Trace
 	// Hold is set by Resolve and Cancel if the id is that of a hold. Outcome is then Committed, which
@@ -87,6 +87,9 @@ type Result struct {
 	StoredNote  *Note
 	// RefundOf is the id of the payment, if the transfer is a refund.
 	RefundOf ID
+	// NotRefunded are the parts of that payment between two of the bank's own accounts, which no refund
+	// pays back. It is set for a committed refund that does not give an amount for each part.
+	NotRefunded []Part
 
 	why    string        // the reason for a refusal, if more is known than Reason says
 	excess *excess       // with ReasonRefundExceeded, if the request is known

@@ -70,7 +70,11 @@ func (b *Bank) Refund(ctx context.Context, who Caller, o RefundOrder) (Payment, 
 	case r.Outcome == client.Aborted && !errors.Is(err, client.ErrRefused): // its id could not be used up
 		r.Outcome, r.Reason, r.Detail = client.Unknown, "", err.Error()
 	}
-	return b.answer(ctx, o.ID, parts, &r), b.named(ctx, err)
+	p := b.answer(ctx, o.ID, parts, &r)
+	if r.NotRefunded != nil {
+		p.NotRefunded = b.NamedParts(ctx, r.NotRefunded)
+	}
+	return p, b.named(ctx, err)
 }
 
 // refundOf converts an order, except for the payment's id.

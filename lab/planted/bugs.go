@@ -1,7 +1,7 @@
 package planted
 
 // Bug names one planted bug.
-type Bug uint8
+type Bug uint16
 
 // The bugs. What each breaks stands in the list that All returns.
 const (

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"cmp"
 	"context"
+	"encoding/json"
 	"fmt"
 	"maps"
 	"slices"
@@ -112,7 +113,9 @@ func (s *idScan) lookUp(ctx context.Context, ids []ledger.TransferID) (reused []
 	}
 	for i, id := range ids {
 		if len(payments[i]) > 1 {
-			reused = append(reused, api.ReusedID{ID: api.ID(id), Payments: len(payments[i]), Clusters: where[i]})
+			var note struct{ ID string }
+			_ = json.Unmarshal([]byte(payments[i][0].Text()), &note) // other text has no id
+			reused = append(reused, api.ReusedID{ID: api.ID(id), SentID: note.ID, Payments: len(payments[i]), Clusters: where[i]})
 		}
 	}
 	return reused, nil

@@ -11,6 +11,7 @@ import (
 	"raftbank/client"
 	"raftbank/internal/frontend/cli/output"
 	"raftbank/internal/text/human"
+	"raftbank/internal/text/safetext"
 )
 
 func newCheckIDsCmd(a *App) *cobra.Command {
@@ -36,9 +37,9 @@ func (a *App) reusedIDsTable(w io.Writer, v client.IDCheck) {
 	}
 	var rows [][]string
 	for _, r := range v.Reused {
-		rows = append(rows, []string{r.ID.String(), fmt.Sprint(r.Payments), strings.Join(r.Clusters, ",")})
+		rows = append(rows, []string{r.ID.String(), fmt.Sprint(r.Payments), strings.Join(r.Clusters, ","), safetext.Escape(r.SentID)})
 	}
-	a.grid(w, "id #payments clusters", "", rows)
+	a.grid(w, "id #payments clusters sent_id", "", rows)
 	if len(rows) > 0 {
 		a.tellf("warning: %s paid more than once. To see the payments under an id, run: raftbank get-transfer ID", human.Plural(len(rows), "id"))
 	}

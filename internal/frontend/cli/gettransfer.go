@@ -125,11 +125,7 @@ func lookAtTransfer(ctx context.Context, c backend, id client.ID) (v transferRec
 		texts = append(texts, &v.shown.Parts[i].From, &v.shown.Parts[i].To)
 	}
 	for _, other := range v.Others {
-		var parts []report.Part
-		for _, p := range bank.New(c, nil).NamedParts(ctx, other.Parts) {
-			parts = append(parts, report.Part{From: p.From, To: p.To, Amount: p.Amount.Units.String(), Currency: string(p.Currency)})
-		}
-		v.others = append(v.others, parts)
+		v.others = append(v.others, reportParts(bank.New(c, nil).NamedParts(ctx, other.Parts)))
 	}
 	if err == nil {
 		named(ctx, c, texts...)

@@ -50,6 +50,10 @@ var story = []struct{ request, outcome string }{
 	{"pay float @world shop:eur 1000", "@world shop:eur 1000"},
 	{"refund b3 b 500", "shop:eur ann:eur 500 + @fees shop:eur 50 = 500"},
 
+	// A part between the bank's own accounts is not paid back, and the answer says so.
+	{"pay tax ann:eur @fees 100 + @fees @world 19", "ann:eur @fees 100 + @fees @world 19 = 100"},
+	{"refund tax1 tax all", "@fees ann:eur 100 but not @fees @world 19"},
+
 	// An amount with two readings is refused, and its id stays unused.
 	{"pay c promo:eur shop:eur 500 + ann:eur shop:eur 9500", "promo:eur shop:eur 500 + ann:eur shop:eur 9500 = 10000"},
 	{"refund c1 c 500", "amount_ambiguous"},
@@ -107,15 +111,17 @@ type storyRequest struct {
 }
 
 type storyPart struct {
-	From   string `json:"from"`
-	To     string `json:"to"`
-	Amount string `json:"amount"`
+	From     string          `json:"from"`
+	To       string          `json:"to"`
+	Amount   string          `json:"amount"`
+	Currency client.Currency `json:"currency,omitempty"`
 }
 
 // storyAnswer has what the JSON of every interface has in common.
 type storyAnswer struct {
 	storyPart
 	Parts                 []storyPart
+	NotRefunded           []storyPart `json:"not_refunded"`
 	Total                 []client.Money
 	Reason, Code, Outcome string
 }
@@ -193,7 +199,11 @@ func parseStory(text string) storyRequest {
 	}
 	for _, piece := range pieces {
 		w := strings.Fields(piece)
-		q.parts = append(q.parts, storyPart{w[0], w[1], w[2]})
+		p := storyPart{From: w[0], To: w[1], Amount: w[2]}
+		if p.From[0] == '@' && p.To[0] == '@' {
+			p.Currency = "EUR"
+		}
+		q.parts = append(q.parts, p)
 	}
 	return q
 }
@@ -202,7 +212,7 @@ func (a storyAnswer) outcome(q storyRequest) string {
 	if refusal := cmp.Or(a.Reason, a.Code); refusal != "" {
 		return refusal
 	}
-	if q.verb == "hold" && a.storyPart == q.parts[0] {
+	if a.Currency = ""; q.verb == "hold" && a.storyPart == q.parts[0] {
 		return "held"
 	}
 	if a.Parts == nil {
@@ -211,6 +221,9 @@ func (a storyAnswer) outcome(q storyRequest) string {
 	var parts []string
 	for _, p := range a.Parts {
 		parts = append(parts, p.From+" "+p.To+" "+p.Amount)
+	}
+	for _, p := range a.NotRefunded {
+		parts[len(parts)-1] += " but not " + p.From + " " + p.To + " " + p.Amount
 	}
 	if len(parts) > 1 && len(a.Total) == 1 {
 		return strings.Join(parts, " + ") + " = " + a.Total[0].Amount.String()
@@ -235,7 +248,7 @@ func sendToBank(t *testing.T, b *bank.Bank, q storyRequest) storyAnswer {
 	}
 	var parts []bank.Part
 	for _, p := range q.parts {
-		parts = append(parts, bank.Part{From: p.From, To: p.To, Amount: amount(p.Amount)})
+		parts = append(parts, bank.Part{From: p.From, To: p.To, Amount: amount(p.Amount), Currency: p.Currency})
 	}
 	ctx := t.Context()
 	id, err := operator.TransferID(q.id)
@@ -297,7 +310,7 @@ func sendOverHTTP(t *testing.T, api *httpapi.API, q storyRequest) storyAnswer {
 func sendAsCommand(t *testing.T, c *client.Client, q storyRequest) storyAnswer {
 	euros := len(q.of) != 1 || !strings.Contains("ef", q.of) // those two are between numbered accounts
 	if q.verb == "pay" {
-		euros = strings.Contains(q.parts[0].To, ":")
+		euros = strings.Contains(q.parts[0].From+q.parts[0].To, ":")
 	}
 	decimal := func(cents string) string {
 		if !euros || cents == "all" {
@@ -317,7 +330,10 @@ func sendAsCommand(t *testing.T, c *client.Client, q storyRequest) storyAnswer {
 		parts = append([]string{first}, parts...)
 	}
 	command := map[string]string{"pay": "transfer", "hold": "hold --until " + storyExpiry.Format(time.RFC3339), "capture": "hold capture", "refund": "refund"}[q.verb]
-	code, text := runLine(t, connected{Client: c}, fmt.Sprintf("%s %s --id %s -o json", command, strings.Join(parts, " + "), q.id))
+	if command += " "; q.verb == "pay" && euros {
+		command += "--currency EUR " // for the parts between the bank's own accounts
+	}
+	code, text := runLine(t, connected{Client: c}, fmt.Sprintf("%s%s --id %s -o json", command, strings.Join(parts, " + "), q.id))
 	a := decodeStory(t, []byte(text))
 	if (code == 0) != (a.Outcome == "committed") || (code == 3) != (a.Reason != "") {
 		t.Errorf("exit code %d with %s", code, text)

@@ -48,7 +48,7 @@ func transferOf(r client.Result) report.Transfer {
 	}
 	t.Error = exit.From(r.Err()).Err
 	if r.Outcome == client.Unknown && !r.Unfit() {
-		t.Error.Message, t.Error.Hint = "outcome unknown: the transfer may or may not have been applied", "to find out, run: raftbank resolve "+t.ID
+		t.Error.Message, t.Error.Hint = "outcome unknown: the transfer may or may not have been applied", cmp.Or(r.Hint, "to find out, run: raftbank resolve "+t.ID)
 	}
 	return t
 }

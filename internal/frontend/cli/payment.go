@@ -261,6 +261,13 @@ func (a *App) paymentLines(w io.Writer, t *report.Transfer, h headline) {
 	}
 }
 
+func reportParts(parts []bank.Part) (out []report.Part) {
+	for _, p := range parts {
+		out = append(out, report.Part{From: p.From, To: p.To, Amount: p.Amount.Units.String(), Currency: string(p.Currency)})
+	}
+	return out
+}
+
 // partTexts words the parts of a transfer for people.
 func (a *App) partTexts(parts []report.Part) (texts []string) {
 	for _, p := range parts {

@@ -103,7 +103,13 @@ func (a *App) runRefund(ctx context.Context, payment string, amounts []string, o
 	defer a.tellWaiting(ctx, c)()
 	p, err := bank.New(c, a.Recorder.Observe).Refund(ctx, operator, q)
 	if wasSent(p.Result) {
-		return a.printTransfer(a.paymentOf(ctx, c, *p.Result, o.id))
+		v = a.paymentOf(ctx, c, *p.Result, o.id)
+		v.NotRefunded = reportParts(p.NotRefunded)
+		err = a.printTransfer(v)
+		if v.NotRefunded != nil && !a.Format.IsJSON() {
+			a.tellf("warning: a refund leaves out the parts between the bank's own accounts: %s. To undo them, use raftbank transfer", strings.Join(a.partTexts(v.NotRefunded), ", "))
+		}
+		return err
 	}
 	if v.RefundOf = q.Payment; o.id != "" {
 		v.ID, v.SentID = q.ID.Key.String(), sentID(o.id, q.ID.Key)

@@ -18,7 +18,7 @@ func newTotalsCmd(a *App) *cobra.Command {
 	var q client.TotalsQuery
 	var zone string
 	cmd := a.newCommand("totals", "Show the payment volume, fees, top-ups and payouts by day",
-		"The volume is what customers paid to other customers, minus refunds. Fees are what @fees kept, top-ups came from "+
+		"The volume is what customers paid to other customers, minus refunds. Fees are what customers paid to @fees, minus what it returned to them, top-ups came from "+
 			"@world, and payouts went to it. Exchanges do not count. With --owner, the volume is what that owner received, "+
 			"and the fees are what it paid.\n\n"+
 			"Days without any of these are left out. If a cluster does not respond or its search index is being rebuilt, "+
