@@ -54,6 +54,7 @@ type Engine struct {
 	waiting  []pending // beyond MaxInFlight, oldest first
 	load     *lane.Load
 	claims   map[ledger.TransferID]claim // by chosen id
+	wave     wave
 
 	requests  Table[*request]
 	timers    map[uint64][]timer // by the tick at which they fire

@@ -66,6 +66,18 @@ type lookups struct {
 	served  bool // it has served this engine before
 }
 
+// wave makes concurrent callers move together: their lookups are sent when the previous ones have
+// ended, and their transfers when all of theirs have. Otherwise each reply would release a few
+// transfers, and the clusters would sync almost twice as often.
+type wave struct {
+	open     int     // lookups that have not ended
+	sentTick uint64  // of the newest
+	passed   []asker // that are not sent yet
+}
+
+// waveTicks bounds how long a lookup delays other transfers than its own.
+const waveTicks = 2
+
 // lookup is one STATUS request for the ids of several transfers.
 type lookup []asker
 
@@ -163,8 +175,18 @@ func (e *Engine) pass(t *transfer) {
 	}
 }
 
-// flushLookups turns the queued ids into calls, so that all callers share one request per cluster.
+// flushLookups begins the next wave, if it is time. All callers share one request per cluster.
 func (e *Engine) flushLookups() {
+	w := &e.wave
+	if w.open > 0 && e.now < w.sentTick+waveTicks {
+		return
+	}
+	for _, a := range w.passed {
+		if a.waits() {
+			e.pass(a.transfer)
+		}
+	}
+	w.passed = nil
 	for _, c := range e.clusters {
 		wanted := slices.DeleteFunc(c.lookups.unsent, func(a asker) bool { return !a.waits() })
 		for some := range slices.Chunk(wanted, wire.MaxLookedUp) {
@@ -175,6 +197,7 @@ func (e *Engine) flushLookups() {
 			o := e.ownCall(c, func(h wire.Header) wire.Message { return wire.NewLookup(h, ids) })
 			o.lookup, o.call.Version = some, e.placement.Version()
 			e.arm(min(e.o.AnswerTicks, e.o.DeadlineTicks/2), timerLookup, uint64(o.id))
+			w.open, w.sentTick = w.open+1, e.now
 			e.startCall(o)
 		}
 		c.lookups.unsent = nil
@@ -183,7 +206,7 @@ func (e *Engine) flushLookups() {
 
 // lookupEnded takes the result of a lookup, which has no reply if the cluster has failed to give one.
 func (e *Engine) lookupEnded(c *cluster, l lookup, r *Result) {
-	if r.Outdated { // its transfers are checked again under the new table
+	if e.wave.open--; r.Outdated { // its transfers are checked again under the new table
 		return
 	}
 	if r.Reply != nil && r.Reply.Status == wire.StatusOK {
@@ -199,7 +222,7 @@ func (e *Engine) lookupEnded(c *cluster, l lookup, r *Result) {
 	for _, a := range l {
 		if a.waits() {
 			if a.check.missing--; a.check.missing == 0 {
-				e.pass(a.transfer)
+				e.wave.passed = append(e.wave.passed, a)
 			}
 		}
 	}
