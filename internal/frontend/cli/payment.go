@@ -157,7 +157,7 @@ func (a *App) printUnsent(v report.Transfer, r *client.Result, err error) error 
 	case errors.Is(err, client.ErrPaymentAmbiguous):
 		e = e.Hint("add --from ACCOUNT")
 	case errors.Is(err, client.ErrAmountAmbiguous): // like those, it leaves the id unused
-		v.Reason, e = client.ReasonAmountAmbiguous, e.Hint("add --total, or give one amount for each part")
+		e = e.Hint("for a total, add --total")
 	case e.Err.Code == client.CodeUnavailable:
 		v.Outcome = client.Unavailable
 	case r != nil && r.Outcome == client.Aborted:
