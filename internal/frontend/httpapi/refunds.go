@@ -75,12 +75,12 @@ func (in *refundRequest) order(who bank.Caller) (o bank.RefundOrder, err error) 
 	case b.Total != nil && b.Total.IsZero():
 		err = invalid("total: must be a positive whole number of minor units, such as \"1250\"")
 	case b.Amount == nil:
-	case b.All:
+	case b.All && b.Amount.All:
 		err = invalid("send only one of amount, total, amounts and all")
 	case !b.Amount.All && b.Amount.Units.IsZero():
 		err = invalid("amount: must be \"all\" or a positive whole number of minor units, such as \"1250\"")
-	default:
-		o.Amount = *b.Amount
+	default: // the client refuses an amount beside all
+		o.Amount = bank.Amount{Units: b.Amount.Units, All: b.Amount.All || b.All}
 	}
 	return o, err
 }
