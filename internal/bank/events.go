@@ -38,6 +38,8 @@ type EventQuery struct {
 	client.EventQuery
 	Limit int           // 0: none
 	Wait  time.Duration // for the first event
+	// Stop ends the wait when it is closed, without interrupting a read. It may be nil.
+	Stop <-chan struct{}
 }
 
 // EventPage is AwaitEvents for a reader that polls. It reads on past rows without events, so that an
@@ -75,6 +77,8 @@ func (b *Bank) AwaitEvents(ctx context.Context, who Caller, q EventQuery) (page 
 		}
 		select {
 		case <-time.After(eventsPause):
+		case <-q.Stop:
+			return page, nil
 		case <-ctx.Done():
 			return page, nil
 		}

@@ -130,7 +130,7 @@ func (s *clientServer) serve(bank servedBank) {
 	}()
 }
 
-// close stops serving and waits for the listener's goroutine.
+// close stops serving, and waits for the requests in progress and the listener's goroutine.
 func (s *clientServer) close() {
 	if s.server == nil {
 		if s.listener != nil {
@@ -138,8 +138,6 @@ func (s *clientServer) close() {
 		}
 		return
 	}
-	ctx, cancel := context.WithTimeout(context.Background(), time.Second)
-	defer cancel()
-	s.server.Shutdown(ctx)
+	s.server.Shutdown(context.Background())
 	<-s.done
 }

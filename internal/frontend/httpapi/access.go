@@ -248,6 +248,10 @@ var noStore, noSniff = []string{"no-store"}, []string{"nosniff"}
 
 // ServeHTTP implements http.Handler.
 func (a *API) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+	if r.Method != http.MethodGet && r.Method != http.MethodHead {
+		a.drain.changes.Add(1)
+		defer a.drain.changes.Add(-1)
+	}
 	h := w.Header()
 	h["Cache-Control"], h["X-Content-Type-Options"] = noStore, noSniff
 	if r.ContentLength != 0 { // Go's server waits for a body also if nobody reads it

@@ -62,6 +62,7 @@ type API struct {
 	mux      *http.ServeMux
 	origins  *http.CrossOriginProtection
 	limits   limiters
+	drain    *drain
 }
 
 var problemType = reflect.TypeFor[Problem]()
@@ -70,7 +71,7 @@ var problemType = reflect.TypeFor[Problem]()
 func New(o Options) *API {
 	speakOurWay()
 	a := &API{bank: o.Bank, payments: bank.New(o.Bank, o.Observe), verify: o.Verify, mux: http.NewServeMux(), origins: http.NewCrossOriginProtection(),
-		limits: newLimiters()}
+		limits: newLimiters(), drain: newDrain()}
 	if tcp, ok := o.Listen.(*net.TCPAddr); ok {
 		a.local = tcp.IP.IsLoopback()
 	}

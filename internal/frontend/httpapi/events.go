@@ -31,9 +31,9 @@ type EventFilter struct {
 	Types []string `query:"types" enum:"committed,hold_placed,hold_extended,hold_ended,account_opened,account_changed" minItems:"1" doc:"The types of events to return. The default is committed. All types share their positions."`
 }
 
-// query returns the query for the events after a position.
-func (f *EventFilter) query(after string, limit int, wait time.Duration) bank.EventQuery {
-	q := bank.EventQuery{EventQuery: client.EventQuery{After: after}, Limit: limit, Wait: wait}
+// query returns the query for the events after a position. Its wait ends with stop.
+func (f *EventFilter) query(stop context.Context, after string, limit int, wait time.Duration) bank.EventQuery {
+	q := bank.EventQuery{EventQuery: client.EventQuery{After: after}, Limit: limit, Wait: wait, Stop: stop.Done()}
 	for _, t := range f.Types {
 		q.Types = append(q.Types, client.EventType(t))
 	}
@@ -94,7 +94,7 @@ func (a *API) listEvents(ctx context.Context, in *eventPageRequest) (*body[bank.
 	if in.head {
 		wait = 0
 	}
-	page, err := a.payments.EventPage(ctx, callerOf(ctx), in.query(in.After, in.Limit, wait))
+	page, err := a.payments.EventPage(ctx, callerOf(ctx), in.query(a.drain.begun, in.After, in.Limit, wait))
 	if err != nil {
 		return nil, eventsProblem(err)
 	}
@@ -121,7 +121,7 @@ func (a *API) getEvents(ctx context.Context, in *eventsRequest) (*body[func(huma
 		if in.contentType == jsonContentType {
 			read = a.payments.EventPage
 		}
-		first, err := read(ctx, callerOf(ctx), in.query(cmp.Or(in.Last, in.After), in.Limit, wait))
+		first, err := read(ctx, callerOf(ctx), in.query(a.drain.begun, cmp.Or(in.Last, in.After), in.Limit, wait))
 		switch {
 		case err != nil && in.eventSource && eventsProblem(err).temporary():
 			a.streamAfterOutage(ctx, w, in, err)
@@ -163,7 +163,7 @@ func (a *API) stream(ctx context.Context, w http.ResponseWriter, e bank.Events, 
 		}
 		// An id alone is no event. It moves the position past rows that tell nothing, and shows that the stream is alive.
 		fmt.Fprintf(&text, "id: %s\n\n", e.Next)
-		if flushText(w, text.String()) != nil || ctx.Err() != nil {
+		if flushText(w, text.String()) != nil || ctx.Err() != nil || a.drain.begun.Err() != nil {
 			return
 		}
 		if limit > 0 {
@@ -171,7 +171,7 @@ func (a *API) stream(ctx context.Context, w http.ResponseWriter, e bank.Events, 
 				return
 			}
 		}
-		next, err := a.payments.AwaitEvents(ctx, callerOf(ctx), in.query(e.Next, limit, streamWait))
+		next, err := a.payments.AwaitEvents(ctx, callerOf(ctx), in.query(a.drain.begun, e.Next, limit, streamWait))
 		if err != nil { // whoever connects again is told why
 			return
 		}

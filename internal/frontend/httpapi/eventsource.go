@@ -73,10 +73,12 @@ func (a *API) streamAfterOutage(ctx context.Context, w http.ResponseWriter, in *
 		}
 		select {
 		case <-time.After(reconnectDelay):
+		case <-a.drain.begun.Done():
+			return
 		case <-ctx.Done():
 			return
 		}
-		first, err = a.payments.AwaitEvents(ctx, callerOf(ctx), in.query(cmp.Or(in.Last, in.After), in.Limit, 0))
+		first, err = a.payments.AwaitEvents(ctx, callerOf(ctx), in.query(a.drain.begun, cmp.Or(in.Last, in.After), in.Limit, 0))
 	}
 	a.stream(ctx, w, first, in)
 }

@@ -2,7 +2,6 @@ package httpapi
 
 import (
 	"bytes"
-	"context"
 	"crypto/tls"
 	"log"
 	"net"
@@ -14,12 +13,13 @@ import (
 type Server struct {
 	http  *http.Server
 	crowd *crowd
+	drain *drain
 	guard *memoryGuard // nil: LimitMemory was not called
 }
 
 // Server returns a server for the API. Its port uses TLS if config is not nil.
 func (a *API) Server(config *tls.Config) *Server {
-	s := &Server{crowd: newCrowd()}
+	s := &Server{crowd: newCrowd(), drain: a.drain}
 	if config != nil {
 		config = config.Clone()
 		config.NextProtos = []string{"h2", "http/1.1"}
@@ -48,16 +48,6 @@ func (s *Server) Serve(l net.Listener) error {
 		l = tls.NewListener(l, s.http.TLSConfig)
 	}
 	return s.http.Serve(l)
-}
-
-// Shutdown stops accepting requests and waits for those in progress. When the context ends, it
-// closes their connections.
-func (s *Server) Shutdown(ctx context.Context) {
-	s.crowd.dismiss(false)
-	if s.http.Shutdown(ctx) != nil {
-		s.crowd.dismiss(true)
-		_ = s.http.Close()
-	}
 }
 
 // faults writes the server's faults to standard error, but not the handshakes that strangers break off: each of them could fill a log.
