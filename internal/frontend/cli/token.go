@@ -7,15 +7,12 @@ import (
 	"io"
 	"os"
 	"path/filepath"
-	"slices"
 	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
-	"raftbank/client"
-	"raftbank/internal/client/clienthook"
 	"raftbank/internal/frontend/cli/exit"
 	"raftbank/internal/frontend/report"
 	"raftbank/internal/network/keys"
@@ -100,7 +97,7 @@ func newTokenCmd(a *App) *cobra.Command {
 	var rights []string
 	var owner string
 	var days int
-	var keyFile, listFile, revokeFile func() string
+	var keyFile, listFile func() string
 	create := a.newCommand("create NAME", "Create a token with the bank's key file",
 		"The token is printed on standard output. Anyone who has it can use its rights until it expires, so keep it in a file that others cannot "+
 			"read. Commands take it from --token-file FILE or the variable RAFTBANK_TOKEN, and Go programs from client.Options.\n\n"+
@@ -116,7 +113,7 @@ func newTokenCmd(a *App) *cobra.Command {
 				if t.Owner != "" {
 					whose = ", only for the accounts of " + t.Owner
 				}
-				a.notef("token %s: %s%s, until %s", t.Name, t.Rights, whose, t.Until.Format(time.DateOnly))
+				a.notef("token %s: %s%s, until %s, id %s", t.Name, t.Rights, whose, t.Until.Format(time.DateOnly), t.ID)
 				_, err := fmt.Fprintln(a.Out, text)
 				return err
 			}
@@ -160,57 +157,12 @@ func newTokenCmd(a *App) *cobra.Command {
 		})
 	listFile = a.keyFileFlag(list.Flags())
 
-	revoke := a.newCommand("revoke NAME", "Revoke a token before it expires",
-		"Run it where the token was created. NAME is a name or id from raftbank token list; a name revokes all valid tokens with that name.\n\n"+
-			"Every cluster records the revocation in its log. Servers refuse the token from then on, and client servers within 10 seconds. "+
-			"If a cluster cannot be reached, the command names it and exits with 4; run it again.",
-		func(ctx context.Context, args []string) error { return a.runRevoke(ctx, revokeFile(), args[0]) })
-	revokeFile = a.keyFileFlag(revoke.Flags())
-	g := group("token", "Create, list and revoke access tokens", create, list, revoke)
+	g := group("token", "Create, list and revoke access tokens", create, list, newRevokeCmd(a))
 	g.Annotations[needsNoConfig] = ""
 	for _, c := range []*cobra.Command{create, list} {
 		c.Annotations = map[string]string{needsNoConfig: ""}
 	}
 	return g
-}
-
-// runRevoke revokes every token of a name that is good, or the one of an id.
-func (a *App) runRevoke(ctx context.Context, keyFile, name string) error {
-	all, err := daemon.Tokens(keyFile)
-	if err != nil {
-		return a.keyUseFailure(err, keyFile)
-	}
-	mine := slices.DeleteFunc(all, func(t daemon.TokenNote) bool { return t.ID != name && t.Name != name || !a.now().Before(t.Until) })
-	if len(mine) == 0 {
-		return exit.Usagef("no valid token %s was created with this key file", name).Hint("see raftbank token list; if it was created on another machine, revoke it there")
-	}
-	token, err := daemon.ShortToken(keyFile, "token-revoke", keys.Operate)
-	if err != nil {
-		return a.keyUseFailure(err, keyFile)
-	}
-	c, done, err := a.openAs(token, clienthook.Hook{})
-	if err != nil {
-		return err
-	}
-	defer done()
-	var v report.Tokens
-	for _, t := range mine {
-		if err := c.RevokeToken(ctx, t.ID, t.Until); err != nil {
-			return exit.From(err)
-		}
-		if err := daemon.NoteRevoked(keyFile, t); err != nil {
-			return exit.Errorf(client.CodeInternal, "token revoke: the token was revoked, but the local list was not updated: %v", err)
-		}
-		v.Tokens = append(v.Tokens, report.Token{Name: t.Name, Rights: t.Rights.Names(), ID: t.ID,
-			From: t.From.Format(time.RFC3339), Until: t.Until.Format(time.RFC3339), State: "revoked"})
-		if !a.Format.IsJSON() {
-			_, _ = fmt.Fprintf(a.Out, "revoked: token %s (%s), id %s\n", t.Name, t.Rights, t.ID)
-		}
-	}
-	if a.Format.IsJSON() {
-		return a.print(&v)
-	}
-	return nil
 }
 
 // keyUseFailure says why a key file cannot be used.

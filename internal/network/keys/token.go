@@ -108,7 +108,7 @@ func (v *Verifier) Check(token string, now time.Time) (*Token, error) {
 		return nil, again(err, c)
 	}
 	rights, err := ParseRights(c.Rights...)
-	t := &Token{Name: c.Name, ID: c.ID, Rights: rights, From: time.Unix(c.From, 0), Until: time.Unix(c.Until, 0), Owner: c.Owner}
+	t := c.token(rights)
 	if err == nil {
 		err = t.Validate()
 	}
@@ -149,7 +149,7 @@ func (t *Token) Revoked() error {
 	return fmt.Errorf("%w. Create a new token on a machine that has bank.key: raftbank token create %s --rights %s", ErrRevoked, t.Name, t.Rights)
 }
 
-// Unproven returns the name, rights and expiry that a token claims, for its holder: only Check proves them.
+// Unproven returns what a token claims, for its holder: only Check proves it.
 // Errors: ErrTooLarge, ErrMalformed.
 func Unproven(token string) (*Token, error) {
 	c, err := read(token)
@@ -160,8 +160,22 @@ func Unproven(token string) (*Token, error) {
 	if err != nil {
 		return nil, again(fmt.Errorf("%w: %w", ErrMalformed, err), c)
 	}
-	return &Token{Name: c.Name, Rights: rights, Until: time.Unix(c.Until, 0)}, nil
+	return c.token(rights), nil
 }
+
+func (c *claims) token(rights Rights) *Token {
+	return &Token{Name: c.Name, ID: c.ID, Rights: rights, From: time.Unix(c.From, 0), Until: time.Unix(c.Until, 0), Owner: c.Owner}
+}
+
+// SameBank reports whether two tokens claim to be of the same bank.
+func SameBank(a, b string) bool {
+	x, _ := read(a)
+	y, _ := read(b)
+	return x != nil && y != nil && x.Bank == y.Bank
+}
+
+// LooksLikeToken reports whether text contains the beginning of a token.
+func LooksLikeToken(text string) bool { return strings.Contains(text, header) }
 
 // Clean returns the token in a text that was read from a file or copied from one: decoded, and
 // without a byte-order mark or surrounding white space. Text that cannot be decoded is only

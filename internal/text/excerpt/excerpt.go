@@ -1,6 +1,7 @@
 package excerpt
 
 import (
+	"regexp"
 	"strings"
 	"unicode/utf8"
 )
@@ -15,9 +16,15 @@ const (
 
 const ellipsis = "..."
 
-// Message returns an error message in which long quoted strings and long words are cut to about 100
-// bytes. The result has at most about 4 KiB, whatever the message contains.
+// token matches an access token, or the beginning of one. It is a JWT, so its header is a JSON
+// object in base64.
+var token = regexp.MustCompile(`eyJ[\w-]{20,}\.[\w.-]*[\w-]`)
+
+// Message returns an error message in which access tokens are hidden, and long quoted strings and
+// long words are cut to about 100 bytes. The result has at most about 4 KiB, whatever the message
+// contains.
 func Message(text string) string {
+	text = token.ReplaceAllLiteralString(text, "[token]")
 	if len(text) <= quotedBytes {
 		return text
 	}

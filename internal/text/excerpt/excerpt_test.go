@@ -15,6 +15,7 @@ func TestMessage(t *testing.T) {
 		{"escaped quotes", fmt.Sprintf("%q is wrong", r(`"`, 500)), `"` + r(`\"`, 49) + `..." is wrong`},
 		{"whole characters", fmt.Sprintf("%q", r("é", 500)), `"` + r("é", 49) + `..."`},
 		{"word", "no account " + r("x", 60_000) + " here", "no account " + r("x", 99) + "... here"},
+		{"token", "cannot open eyJhbGciOiJFZERTQSIsInR5cCI6IkpXVCJ9.eyJpc3Mi.c2ln-_. Try again", "cannot open [token]. Try again"},
 		{"many words", r("a ", 30_000), r("a ", 100) + "..." + r("a ", 100)},
 	} {
 		if got := Message(x.text); got != x.want {

@@ -1,0 +1,144 @@
+package cli
+
+import (
+	"context"
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"raftbank/client"
+	"raftbank/internal/client/clienthook"
+	"raftbank/internal/frontend/cli/exit"
+	"raftbank/internal/frontend/report"
+	"raftbank/internal/network/keys"
+	"raftbank/internal/server/daemon"
+)
+
+// tokenID is the form of the ids that token create draws.
+var tokenID = regexp.MustCompile(`^[A-Z2-7]{26}$`)
+
+func newRevokeCmd(a *App) *cobra.Command {
+	var keyFile func() string
+	cmd := a.newCommand("revoke NAME|ID|TOKEN", "Revoke a token before it expires",
+		"An id, or the token itself, works on any machine that has the key file or a token with the right operate. "+
+			"A name works only with the key file that created the token, and revokes all valid tokens that raftbank token list shows under it.\n\n"+
+			"Every cluster records the revocation in its log. Servers refuse the token from then on, and client servers within 10 seconds. "+
+			"If a cluster cannot be reached, the command names it and exits with 4; run it again.",
+		func(ctx context.Context, args []string) error {
+			r, err := newRevoker(a, keyFile())
+			if err != nil {
+				return err
+			}
+			return r.revoke(ctx, keys.Clean(args[0]))
+		})
+	cmd.Example = "  raftbank token revoke shop\n  raftbank token revoke \"$(cat shop.token)\" --token-file admin.token"
+	keyFile = a.keyFileFlag(cmd.Flags())
+	return cmd
+}
+
+// revoker revokes tokens with the bank's key, or else with the operator's own token.
+type revoker struct {
+	app     *App
+	keyFile string
+	created []daemon.TokenNote // with the key file
+	own     string             // the token with which it uses the bank
+}
+
+func newRevoker(a *App, keyFile string) (r *revoker, err error) {
+	r = &revoker{app: a, keyFile: keyFile}
+	if r.created, err = daemon.Tokens(keyFile); err == nil {
+		r.own, err = daemon.ShortToken(keyFile, "token-revoke", keys.Operate)
+	}
+	switch {
+	case (daemon.NoKey(err) || daemon.KeyLost(err)) && keyFile == a.usualKeyFile():
+		if r.own, err = a.token(); err == nil && r.own == "" {
+			err = exit.Usagef("revoking a token needs the bank's key or a token with the right operate").Hint("give --key-file FILE or --token-file FILE")
+		}
+		return r, err
+	case err != nil:
+		return nil, a.keyUseFailure(err, keyFile)
+	case r.own == "":
+		return nil, exit.Usagef("%s is the key of an open bank, which does not use tokens", keyFile)
+	}
+	return r, nil
+}
+
+// find returns the tokens that an argument means. Only the id is known of one that was created
+// elsewhere and is given by its id, so its revocation lasts as long as any token can.
+func (r *revoker) find(arg string) ([]keys.Token, error) {
+	if keys.LooksLikeToken(arg) {
+		arg = strings.TrimPrefix(arg, "Bearer ")
+		t, err := keys.Unproven(arg)
+		switch {
+		case err != nil:
+			return nil, exit.Usagef("the token to revoke is incomplete or has other text around it: nothing was revoked")
+		case !keys.SameBank(arg, r.own):
+			return nil, exit.Usagef("token %s belongs to another bank: nothing was revoked", t.Name)
+		}
+		return []keys.Token{*t}, nil
+	}
+	var valid []keys.Token
+	listed := false
+	for _, t := range r.created {
+		if t.ID == arg || t.Name == arg {
+			if listed = true; r.app.now().Before(t.Until) {
+				valid = append(valid, t.Token)
+			}
+		}
+	}
+	switch {
+	case len(valid) > 0:
+		return valid, nil
+	case !listed && tokenID.MatchString(arg):
+		return []keys.Token{{ID: arg, Until: r.app.now().Add(keys.MaxAge + day)}}, nil
+	}
+	return nil, exit.Usagef("no valid token %s was created with this key file", arg).
+		Hint("if it was created on another machine, give its id or the token itself. Without either, invalidate all tokens with: raftbank key change")
+}
+
+func (r *revoker) revoke(ctx context.Context, arg string) error {
+	tokens, err := r.find(arg)
+	if err != nil {
+		return err
+	}
+	c, done, err := r.app.openAs(r.own, clienthook.Hook{})
+	if err != nil {
+		return err
+	}
+	defer done()
+	var v report.Tokens
+	for _, t := range tokens {
+		if err := c.RevokeToken(ctx, t.ID, t.Until); err != nil {
+			return exit.From(err)
+		}
+		if i := slices.IndexFunc(r.created, func(n daemon.TokenNote) bool { return n.ID == t.ID }); i >= 0 {
+			if err := daemon.NoteRevoked(r.keyFile, r.created[i]); err != nil {
+				return exit.Errorf(client.CodeInternal, "token revoke: the token was revoked, but the local list was not updated: %v", err)
+			}
+		}
+		v.Tokens = append(v.Tokens, r.report(t))
+	}
+	if r.app.Format.IsJSON() {
+		return r.app.print(&v)
+	}
+	return nil
+}
+
+// report returns a revoked token as JSON shows it, and prints it in the other formats.
+func (r *revoker) report(t keys.Token) report.Token {
+	v, line := report.Token{ID: t.ID, Rights: []string{}, State: "revoked"}, "id "+t.ID
+	if t.Name == "" {
+		r.app.tellf("This machine has no record of id %s, so a mistyped id would go unnoticed. Check that the token is now refused", t.ID)
+	} else {
+		v.Name, v.Rights, v.From, v.Until = t.Name, t.Rights.Names(), t.From.UTC().Format(time.RFC3339), t.Until.UTC().Format(time.RFC3339)
+		line = fmt.Sprintf("token %s (%s), %s", t.Name, t.Rights, line)
+	}
+	if !r.app.Format.IsJSON() {
+		_, _ = fmt.Fprintln(r.app.Out, "revoked: "+line)
+	}
+	return v
+}

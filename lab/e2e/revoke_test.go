@@ -1,0 +1,58 @@
+//go:build e2e && linux
+
+package e2e
+
+import (
+	"os"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+)
+
+// TestRevokeFromAnotherMachine revokes tokens whose list was lost with the machine that created them.
+func TestRevokeFromAnotherMachine(t *testing.T) {
+	b := newProtectedBank(t)
+	created := b.want(0, "token create shop --rights read --key-file "+b.keyFile)
+	id := regexp.MustCompile(`id (\w+)`).FindStringSubmatch(created.Err)[1]
+	byID, byKey, byOperator, kept := strings.TrimSpace(created.Out), b.token("by-key"), b.token("by-operator"), b.token("kept")
+	reader := b.write("reader.token", b.want(0, "token create reader --rights read -q --key-file "+b.keyFile).Out)
+	b.must(os.Remove(b.keyFile + ".tokens"))
+
+	otherKey := filepath.Join(t.TempDir(), "bank.key")
+	b.want(0, "init --key-file "+otherKey)
+	foreign := strings.TrimSpace(b.want(0, "token create foreign --rights read -q --key-file "+otherKey).Out)
+
+	withKey := " --key-file " + b.keyFile
+	// The key is beside the bank's configuration, so a machine without it needs a copy of that.
+	config, err := os.ReadFile(b.Config)
+	b.must(err)
+	elsewhere := filepath.Join(t.TempDir(), "bank.toml")
+	b.must(os.WriteFile(elsewhere, config, 0o600))
+	withoutKey := " --config " + elsewhere
+	for _, x := range []struct {
+		line string
+		code int
+		says string
+	}{
+		{"token revoke shop" + withKey, 2, "its id or the token itself"},
+		{"token revoke " + id + withKey, 0, "revoked: id " + id},
+		{"token revoke " + byKey + withKey, 0, "revoked: token by-key"},
+		{"token revoke " + byOperator + withoutKey + " --token-file " + b.tokenFile, 0, "revoked: token by-operator"},
+		{"token revoke " + kept + withoutKey + " --token-file " + reader, 6, "operate"},
+		{"token revoke " + kept + withoutKey, 2, "--key-file FILE or --token-file FILE"},
+		{"token revoke " + foreign + withKey, 2, "another bank"},
+		{"token revoke " + kept[:100] + withKey, 2, "incomplete"},
+		{"token revoke Bearer " + kept + withKey, 2, "[token]"},
+		{"balance 1 --token-file " + kept, 2, "[token]"},
+		{"balance " + kept + " --token-file " + reader, 2, "[token]"},
+	} {
+		o := command(t, "", append([]string{"--config", b.Config}, strings.Fields(x.line)...)...)
+		if want(t, o, x.code); !strings.Contains(o.Out+o.Err, x.says) || strings.Contains(o.Out+o.Err, "eyJ") {
+			t.Errorf("%.40s printed %q, want %q and no token", x.line, o.Out+o.Err, x.says)
+		}
+	}
+	for token, code := range map[string]int{byID: 6, byKey: 6, byOperator: 6, kept: 0} {
+		b.want(code, "balance 1 --token-file "+b.write("tried.token", token))
+	}
+}
