@@ -13,7 +13,7 @@ FROM golang:1.26 AS build
 ARG COMMIT
 WORKDIR /source
 COPY . .
-RUN packaging/build.sh /made/image && mkdir -m 1777 /made/image/tmp && mkdir /made/data
+RUN packaging/image.sh /made/image && mkdir /made/data
 
 FROM scratch
 COPY --from=build /made/image /

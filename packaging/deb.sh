@@ -72,7 +72,7 @@ Version: $version
 Architecture: $arch
 Maintainer: $maintainer
 Installed-Size: $(find "$root" -type f -printf '%s\n' | awk '{ kb += int(($1 + 1023) / 1024) } END { print kb }')
-Depends: adduser
+Depends: adduser, ca-certificates, tzdata
 Section: net
 Priority: optional
 Description: replicated, sharded ledger for accounts and payments

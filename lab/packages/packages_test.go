@@ -12,6 +12,7 @@ import (
 	"path/filepath"
 	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 	"sync"
 	"testing"
@@ -147,6 +148,7 @@ func TestDebianPackage(t *testing.T) {
 		mkdir -p /old/DEBIAN; dpkg-deb --field /packages/*.deb | sed 's/^Version:.*/Version: 0.2.0/' >/old/DEBIAN/control
 		dpkg-deb --build /old /old.deb; dpkg --install /old.deb; rm -r /old /old.deb`)
 	m.want("cd /packages; "+installPage(t, `(?m)^sudo (apt install .*)$`), "1 upgraded")
+	m.want("dpkg-query --show --showformat '${Depends}' raftbank", "ca-certificates", "tzdata")
 	version := m.want("dpkg-query --show --showformat '${Version}' raftbank")
 	m.want("raftbank version", "raftbank "+version+" (")
 	m.want("raftlab version", "raftlab "+version)
@@ -174,7 +176,14 @@ func TestDebianPackage(t *testing.T) {
 	m.want(`cd /etc/raftbank; cp client.token webhook.token
 		printf '[[endpoint]]\nname="a"\nurl="http://127.0.0.1:9000/"\nstart="beginning"\nsecret="whsec_%s"\n' "$(head -c 32 /dev/urandom | base64)" >webhooks.toml
 		systemctl start raftbank-webhook
-		until curl --silent 127.0.0.1:9098/metrics | grep '^raftbank_webhook_failures_total.* [1-9]'; do sleep 0.1; done
+		until curl --silent 127.0.0.1:9098/metrics | grep '^raftbank_webhook_failures_total.* [1-9]'; do sleep 0.1; done`)
+	// It reads its own token, and no credential that can move money.
+	m.want(`cd /etc/raftbank; pid=$(systemctl show --value --property MainPID raftbank-webhook)
+		reads() { nsenter --mount --target $pid setpriv --reuid $(stat --format %u /proc/$pid) --clear-groups --regid nogroup cat "$1" >/dev/null; }
+		reads $PWD/webhook.token
+		for secret in $PWD/client.token $PWD/bank.key /proc/$(systemctl show --value --property MainPID raftbank-client)/root$PWD/client.token; do
+		  if reads $secret; then echo "the webhook service can read $secret"; exit 1; fi
+		done
 		systemctl stop raftbank-webhook; rm -r /var/lib/raftbank-webhook webhooks.toml webhook.token`)
 
 	// An upgrade lets the server run. The operator restarts it.
@@ -229,4 +238,11 @@ func TestImage(t *testing.T) {
 	m.want(in + "transfer 1 2 3 --config /data/bank.toml")
 	m.want(in+"status --config /data/bank.toml", "leader")
 	m.want("ls /image/data/1", "log-")
+
+	// British Columbia has kept UTC-7 in winter since 2026, which the zones built into Go 1.26 do not know.
+	m.want("TZ=America/Vancouver "+in+"audit --at 2099-01-01 --config /data/bank.toml 2>&1 || true", "2099-01-02T06:59:59")
+	bundle := m.want("grep -c -x -e '-----BEGIN CERTIFICATE-----' /image/etc/ssl/certs/ca-certificates.crt")
+	if roots, _ := strconv.Atoi(bundle); roots < 100 {
+		t.Errorf("the image has %s CA certificates", bundle)
+	}
 }
