@@ -47,7 +47,7 @@ type batch struct {
 // TransferBatch carries out transfers as one call and returns their results in the same order when
 // the last of them has ended. They are independent of each other: each ends as with Transfer, in no
 // particular order, and each Latency runs to its own end. A batch saves the caller a goroutine per
-// transfer; steps are not recorded.
+// transfer; steps are not recorded. A batch may have any size: see Options.MaxInFlight.
 //
 // ctx's end gives what is open then Unknown (or Unavailable if surely nothing was appended).
 // Errors: that of the first transfer that did not commit; every Result has its own, by Err. ErrClosed: there are no results.
@@ -168,13 +168,20 @@ func (b *batch) do(ctx context.Context) error {
 	if len(b.ended) == 0 {
 		return nil
 	}
-	_, err := b.c.view.Do(ctx, &conn.Call{Batch: b, Begin: func(e *session.Engine) session.OpID {
-		if b.ops != nil {
-			return e.TransferOperations(b.ops, b.origins)
-		}
-		return e.TransferBatch(b.records, b.origins)
-	}})
+	_, err := b.c.view.Do(ctx, &conn.Call{Batch: b})
 	return err
+}
+
+// Begin implements conn.Batch.
+func (b *batch) Begin(e *session.Engine, first, end int) session.OpID {
+	origins := b.origins
+	if origins != nil {
+		origins = origins[first:end]
+	}
+	if b.ops != nil {
+		return e.TransferOperations(b.ops[first:end], origins)
+	}
+	return e.TransferBatch(b.records[first:end], origins)
 }
 
 // Len implements conn.Batch.
@@ -184,12 +191,12 @@ func (b *batch) Len() int { return len(b.ended) }
 func (b *batch) Records() []ledger.Record { return b.records }
 
 // Committed implements conn.Batch.
-func (b *batch) Committed(c *session.Committed, latency time.Duration) {
+func (b *batch) Committed(first uint32, c *session.Committed, latency time.Duration) {
 	if b.results == nil {
 		b.tally.count(kindWhen(c.Cross), int(c.Count), latency)
 	}
 	for i := range c.Count {
-		at := c.Place(i)
+		at := first + c.Place(i)
 		b.ended[at] = true
 		if b.results != nil {
 			b.results[at] = Result{Transfer: b.transfer(at), Kind: kindWhen(c.Cross), Outcome: Committed, Latency: latency,

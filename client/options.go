@@ -14,11 +14,14 @@ import (
 
 // Options configure a Client. The zero value of a field takes its default.
 type Options struct {
-	Deadline    time.Duration // of a transfer, default 3 s; then it is poisoned, within 1 s more
-	MaxInFlight int           // operations in flight, default 65536; more wait in a queue
-	Trace       bool          // fill Result.Steps
-	Token       string        // who the caller is: of raftbank token create. Only an open bank needs none
-	Logger      *slog.Logger  // default: discard
+	Deadline time.Duration // of a transfer, default 3 s; then it is poisoned, within 1 s more
+	// MaxInFlight limits the transfers and other operations in flight; the default is 65536. Further
+	// ones wait for their turn, and their Deadline starts then. They end as unavailable if their
+	// context ends first, or if the bank answers nothing for a whole Deadline.
+	MaxInFlight int
+	Trace       bool         // fill Result.Steps
+	Token       string       // who the caller is: of raftbank token create. Only an open bank needs none
+	Logger      *slog.Logger // default: discard
 	// SkipIDCheck sends a payment with the caller's own id without first asking the other clusters
 	// whether they have a payment under it. That saves work in a bank with very many clusters, but an
 	// id that is reused for other accounts can then pay twice.

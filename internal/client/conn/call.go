@@ -15,7 +15,7 @@ import (
 
 // Call is one caller's operation. The loop owns it while Do runs.
 type Call struct {
-	Begin func(*session.Engine) session.OpID // starts the operation; called by the loop
+	Begin func(*session.Engine) session.OpID // starts the operation, unless it is a batch; called by the loop
 	Asks  wire.Message                       // a message whose right the call needs; nil: a transfer
 	Op    ledger.Operation                   // of a single transfer
 	Batch Batch                              // of many transfers; nil: it is one operation
@@ -25,8 +25,14 @@ type Call struct {
 
 	result    session.Result // written by the loop before done
 	done      chan struct{}  // capacity 1
-	number    session.OpID   // owned by the loop
 	abandoned bool           // owned by the caller: the loop may look at the call after done
+
+	// Owned by the loop's admission.
+	number   session.OpID   // of the newest operation
+	earlier  []session.OpID // of a batch that is sent in parts
+	unsent   int            // operations or transfers that the engine has not got yet
+	open     int            // outcomes that are missing
+	waitTick uint64         // since when it waits
 }
 
 // Step is a step of the engine, with the time from the start of its call.
@@ -40,8 +46,10 @@ type Batch interface {
 	Len() int
 	// Records returns the plain transfers, whose kinds decide the right that the call needs.
 	Records() []ledger.Record
-	// Committed takes transfers that committed together.
-	Committed(c *session.Committed, latency time.Duration)
+	// Begin starts the transfers at the positions from first up to, but not including, end.
+	Begin(e *session.Engine, first, end int) session.OpID
+	// Committed takes transfers that committed together. Their positions count from first.
+	Committed(first uint32, c *session.Committed, latency time.Duration)
 	// Answer takes the result of one transfer.
 	Answer(at uint32, r *session.Result, latency time.Duration)
 	// End gives one result to all transfers that have none yet.
@@ -75,8 +83,9 @@ func (c *Conn) submit(k *Call) error {
 	return nil
 }
 
-// Do carries out a call and returns its result, which is a part of the call. The end of ctx asks the engine for what it knows by
-// then. Errors: ErrClosed.
+// Do carries out a call and returns its result, which is a part of the call. If too many are in
+// flight, it waits first. The end of ctx asks the engine for what it knows by then.
+// Errors: ErrClosed.
 func (v *View) Do(ctx context.Context, k *Call) (*session.Result, error) {
 	invariant.Check(v.dropped == nil || k.Op == nil && k.Batch == nil, "no transfer is sent inside Follow, which may repeat it")
 	if why := v.forbidden(k); why != "" {

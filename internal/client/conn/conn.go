@@ -1,6 +1,7 @@
 package conn
 
 import (
+	"cmp"
 	"context"
 	"log/slog"
 	"sync"
@@ -60,13 +61,16 @@ func Open(ctx context.Context, servers string, o Options) (*View, error) {
 	c.setLatest(c.founding) // only servers can say which splits have happened
 	c.ctx, c.ends = context.WithCancel(context.Background())
 	l := &loop{c: c, away: map[shard.ServerID]string{}, seeker: seeker{configured: configured, down: map[shard.ServerID]bool{}}}
+	deadlineTicks, limit := uint64(max(o.Deadline/Tick, 1)), cmp.Or(max(o.MaxInFlight, 0), session.DefaultMaxInFlight)
 	l.driver = session.NewDriver(session.Options{
 		Topology:      configured,
-		DeadlineTicks: uint64(max(o.Deadline/Tick, 1)),
-		MaxInFlight:   o.MaxInFlight,
+		DeadlineTicks: deadlineTicks,
+		MaxInFlight:   limit,
 		Trace:         o.Trace,
 		CrashPoint:    o.Hook.CrashPoint,
 	}, l)
+	l.transfers = admission{driver: l.driver, limit: limit, deadlineTicks: deadlineTicks}
+	l.others = l.transfers
 	l.adopt(table)
 	l.publish()
 	go l.run()

@@ -3,7 +3,8 @@
 // cluster or to all of them.
 //
 // One goroutine, the loop, owns the engine. Callers and the readers of links reach it through an
-// inbox. Close ends every call and waits for every goroutine.
+// inbox. Calls beyond Options.MaxInFlight wait in an admission, and their deadline starts when they
+// leave it. Close ends every call and waits for every goroutine.
 //
 // Requests are sent through a View, which fixes one version of the placement table. A result that
 // combines several requests is computed inside Follow, which starts over if a cluster splits meanwhile.

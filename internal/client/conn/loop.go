@@ -55,8 +55,11 @@ type link struct {
 
 // loop owns the driver, and is its host. Everything reaches it through the client's inbox.
 type loop struct {
-	c       *Conn
-	driver  *session.Driver[*link, *Call]
+	c      *Conn
+	driver *session.Driver[*link, part]
+	// Transfers wait apart from other calls, so that a backlog of them does not delay reads.
+	transfers, others admission
+
 	closing bool
 	crashed bool
 	served  bool // a server has taken the client
@@ -86,6 +89,8 @@ func (l *loop) run() {
 					break
 				}
 				last = last.Add(Tick)
+				l.transfers.tick()
+				l.others.tick()
 				l.driver.Tick()
 			}
 		case <-giveUp:
@@ -95,6 +100,9 @@ func (l *loop) run() {
 		l.now = time.Time{}
 		l.publish()
 		l.driver.Flush()
+		if others, transfers := l.others.admit(), l.transfers.admit(); others || transfers {
+			l.c.poke() // the next turn sends them
+		}
 		if !l.closing {
 			continue
 		}
@@ -140,9 +148,9 @@ func (l *loop) drain() {
 func (l *loop) step(e *event) {
 	switch e.kind {
 	case eventCall:
-		l.begin(e.call)
+		l.admissionOf(e.call).add(e.call)
 	case eventAbandon:
-		l.driver.Abandon(e.call.number)
+		l.admissionOf(e.call).abandon(e.call)
 	case eventUp:
 		l.served = true
 		delete(l.seeker.down, e.link.server)
@@ -169,7 +177,7 @@ func (l *loop) step(e *event) {
 	case eventClose:
 		l.closing = true
 		l.driver.Drain()
-		l.driver.Calls(func(op session.OpID, _ *Call) { l.driver.Abandon(op) })
+		l.abandonAll()
 	default:
 		panic("unreachable: event kind")
 	}
@@ -189,13 +197,18 @@ func (l *loop) refusal(id shard.ServerID) (why string) {
 	return why
 }
 
-func (l *loop) begin(k *Call) {
-	k.number = k.Begin(l.driver.Engine)
-	outcomes := 1
-	if k.Batch != nil {
-		outcomes = k.Batch.Len()
+func (l *loop) admissionOf(k *Call) *admission {
+	if k.Op != nil || k.Batch != nil {
+		return &l.transfers
 	}
-	l.driver.Await(k.number, outcomes, k)
+	return &l.others
+}
+
+// abandonAll answers every call at once with what is known.
+func (l *loop) abandonAll() {
+	l.transfers.giveUpAll()
+	l.others.giveUpAll()
+	l.driver.Calls(func(op session.OpID, _ part) { l.driver.Abandon(op) })
 }
 
 // Dial implements session.Host. The connection's goroutine then reads from it.
@@ -216,29 +229,25 @@ func (l *loop) Send(k *link, ms []wire.Message) {
 }
 
 // Step implements session.Host.
-func (l *loop) Step(k *Call, s *session.Step) {
-	k.Steps = append(k.Steps, Step{*s, l.since(k)})
+func (l *loop) Step(p part, s *session.Step) {
+	p.Steps = append(p.Steps, Step{*s, l.since(p.Call)})
 }
 
 // Committed implements session.Host.
-func (l *loop) Committed(k *Call, c *session.Committed, last bool) {
-	k.Batch.Committed(c, l.since(k))
-	if last {
-		k.done <- struct{}{}
-	}
+func (l *loop) Committed(p part, c *session.Committed, _ bool) {
+	p.Batch.Committed(p.first, c, l.since(p.Call))
+	l.transfers.ended(p.Call, int(c.Count), true)
 }
 
 // Done implements session.Host.
-func (l *loop) Done(k *Call, d *session.Done, last bool) {
-	if k.Batch == nil {
-		k.result = d.Result
-		k.done <- struct{}{}
-		return
+func (l *loop) Done(p part, d *session.Done, _ bool) {
+	r := &d.Result
+	if p.Batch == nil {
+		p.result = *r
+	} else {
+		p.Batch.Answer(p.first+d.Place, r, l.since(p.Call))
 	}
-	k.Batch.Answer(d.Place, &d.Result, l.since(k))
-	if last {
-		k.done <- struct{}{}
-	}
+	l.admissionOf(p.Call).ended(p.Call, 1, r.Decision != txn.DecidedUnavailable && r.Decision != txn.DecidedUnknown)
 }
 
 // Crash implements session.Host.
@@ -331,8 +340,12 @@ func (c *Conn) compare(hello *wire.HelloReply, server shard.ServerID, s shard.ID
 func (l *loop) end() {
 	l.c.ends()
 	closed := session.Result{Decision: txn.DecidedUnknown, Detail: "the client was closed"}
-	l.driver.Calls(func(_ session.OpID, k *Call) {
-		if k.Batch != nil {
+	l.driver.Calls(func(_ session.OpID, p part) {
+		k := p.Call
+		if k.open == 0 { // another part of its batch has ended it
+			return
+		}
+		if k.open = 0; k.Batch != nil {
 			k.Batch.End(&closed, time.Since(k.Start))
 			closed.Operation = nil
 		} else {
@@ -348,5 +361,5 @@ func (l *loop) turnAway(why string) {
 	for _, s := range l.driver.Topology().Servers() {
 		l.driver.ConnFailed(s.ID, route.CauseUnauthorised, why)
 	}
-	l.driver.Calls(func(op session.OpID, _ *Call) { l.driver.Abandon(op) })
+	l.abandonAll()
 }

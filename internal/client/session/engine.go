@@ -13,6 +13,9 @@ import (
 // OpID identifies one operation of an engine.
 type OpID uint64
 
+// DefaultMaxInFlight is the default of Options.MaxInFlight.
+const DefaultMaxInFlight = 65536
+
 // Options configure an Engine. A zero field takes its default. A tick is 10 ms.
 type Options struct {
 	// Topology is required, and must be valid. Its splits only supply addresses: the engine routes
@@ -35,7 +38,7 @@ func (o Options) withDefaults() Options {
 	o.BusyTicks = cmp.Or(o.BusyTicks, 25)
 	o.AuditTicks = cmp.Or(o.AuditTicks, 1000)
 	if o.MaxInFlight <= 0 {
-		o.MaxInFlight = 65536
+		o.MaxInFlight = DefaultMaxInFlight
 	}
 	return o
 }
