@@ -6,6 +6,7 @@ import (
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 
+	"raftbank/internal/core/api"
 	"raftbank/internal/core/shard"
 )
 
@@ -32,6 +33,25 @@ func BenchmarkIndex(b *testing.B) {
 			b.ReportAllocs()
 			b.ResetTimer()
 			bank.flush()
+		})
+	}
+}
+
+// BenchmarkSearch measures searches among 300,000 payments, of which the newest are in memory.
+func BenchmarkSearch(b *testing.B) {
+	bank := newTestBank(b)
+	bank.options.FS, bank.options.Dir, bank.options.MemoryBytes = vfs.Default, b.TempDir(), 0
+	bank.restart()
+	defer bank.index.Close()
+	for i := range 300_000 {
+		bank.pay(fmt.Sprintf(`{"id":"order-k3x9f2a1-%d:1","reference":"Invoice %d"}`, i, 10_000_000+i*31), leg{mia, noah, 500})
+	}
+	bank.catchUp()
+	for _, text := range []string{"invoice", "4711", "10031000", "DE89370400440532013000", "2025550143202555014320"} {
+		b.Run(text, func(b *testing.B) {
+			for a := bank.state.Archive(); b.Loop(); {
+				bank.index.Search(a, &api.SearchQuery{Text: text, Limit: 50}, nil, a.Len())
+			}
 		})
 	}
 }

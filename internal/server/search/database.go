@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"hash/crc32"
 	"runtime"
+	"slices"
 	"sync"
 
 	"github.com/cockroachdb/pebble/v2"
@@ -15,9 +16,9 @@ import (
 	"raftbank/internal/core/ledger"
 )
 
-// formatVersion changes with the keys, the values or the words. An index of another version is
-// rebuilt, so there are no migrations.
-const formatVersion = 2
+// formatVersion changes with the keys, the values or the words. An index of another version, or
+// of another unicodeVersion, is rebuilt, so there are no migrations.
+const formatVersion = 3
 
 // maxOpenFiles is how many files the database keeps open at most.
 const maxOpenFiles = 80
@@ -68,7 +69,8 @@ func openDatabase(o *Options, fail context.CancelCauseFunc) (*database, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &database{pebble: db, header: append([]byte{formatVersion}, o.Identity...), fail: fail}, nil
+	header := slices.Concat([]byte{formatVersion}, []byte(unicodeVersion), o.Identity)
+	return &database{pebble: db, header: header, fail: fail}, nil
 }
 
 // progress returns how far the stored segments reach.

@@ -26,6 +26,9 @@
 // of its list. Each word is also posted under the series of each party, and a search for an owner
 // reads only those postings.
 //
+// A text is indexed under its words as it has them. A search that ignores how letters are grouped
+// into words therefore looks up the groupings that could match (pattern.go, spelling.go).
+//
 // Every key begins with a span, which is a range of 2^22 rows. A finished span is merged once, and
 // rewritten only when text in it is erased. Numbers in keys are big-endian, and the last one is the
 // offset in the span of the segment's first row:
@@ -35,7 +38,7 @@
 //	span 4, "f", list 2, tag 4, offset 4   a frequent word: offsets of 3 bytes
 //	span 4, "l", list 2, offset 4          a list: offsets of 3 bytes, each followed by a tag
 //	span 4, "t", series 2, offset 4        totals by account, quarter hour and currency
-//	span 4, "z"                            how far the index reaches; the last one counts
+//	span 4, "z"                            the versions, and how far it reaches; the last one counts
 //
 // Read first: index.go, then segment.go and query.go.
 package search

@@ -13,21 +13,21 @@ import (
 type matcher struct {
 	query           *api.SearchQuery
 	named           []uint64 // first rows of the ids that the free text stands for
-	text, reference []word
+	text, reference *pattern // nil if the query has none
 	hashes          []uint64 // that every match is indexed under, except the named ones
-	wordless        bool     // the query has a text without any word, which no text matches
 	accounts        []uint64 // query.Accounts, sorted
 	notes           noteReader
 }
 
 func newMatcher(q *api.SearchQuery, named []uint64) *matcher {
 	m := &matcher{
-		query: q, named: named, text: slices.Collect(words(q.Text)), reference: slices.Collect(words(q.Reference)),
+		query: q, named: named, text: newPattern(q.Text), reference: newPattern(q.Reference),
 		accounts: slices.Sorted(slices.Values(q.Accounts)),
 	}
-	m.wordless = q.Text != "" && len(m.text) == 0 || q.Reference != "" && len(m.reference) == 0
-	for _, w := range slices.Concat(m.text, m.reference) {
-		m.hashes = w.appendRequired(m.hashes)
+	for _, p := range m.patterns() {
+		for _, w := range p.others {
+			m.hashes = w.appendRequired(m.hashes)
+		}
 	}
 	for key, value := range q.Metadata {
 		m.hashes = append(m.hashes, hashPair(pair{key, value}))
@@ -37,9 +37,19 @@ func newMatcher(q *api.SearchQuery, named []uint64) *matcher {
 	return m
 }
 
+// patterns returns the patterns that the query has.
+func (m *matcher) patterns() []*pattern {
+	return slices.DeleteFunc([]*pattern{m.text, m.reference}, func(p *pattern) bool { return p == nil })
+}
+
+// readsText reports whether the query has a filter on a payment's text.
+func (m *matcher) readsText() bool {
+	return m.text != nil || m.reference != nil || len(m.query.Metadata) > 0
+}
+
 // listsAll reports whether the query has no filter that needs the index.
 func (m *matcher) listsAll() bool {
-	return len(m.hashes) == 0 && !m.wordless && m.query.Account == 0 && m.query.Series == 0
+	return !m.readsText() && m.query.Account == 0 && m.query.Series == 0
 }
 
 // match checks the operation that begins at a row. The outcome and date of a vote are not known
@@ -57,7 +67,7 @@ func (m *matcher) match(a *ledger.Archive, position uint64) (found view.Match, o
 	if route, _ := a.Route(found.Operation); route.TextShard() != a.Shard() || !m.matchParts(found.Operation.Parts()) {
 		return found, false
 	}
-	if len(m.hashes) == 0 && !m.wordless {
+	if !m.readsText() {
 		return found, true
 	}
 	n := m.notes.read(found.Operation.Text())
@@ -66,18 +76,18 @@ func (m *matcher) match(a *ledger.Archive, position uint64) (found view.Match, o
 			return found, false
 		}
 	}
-	if q.Reference != "" && (len(m.reference) == 0 || !containsAll(m.reference, n.reference)) {
+	if m.reference != nil && !m.reference.matches(n.reference) {
 		return found, false
 	}
-	if q.Text == "" || slices.Contains(m.named, position) {
+	if m.text == nil || slices.Contains(m.named, position) {
 		return found, true
 	}
 	texts := []string{n.reference}
 	for _, p := range n.metadata {
 		texts = append(texts, p.value)
 	}
-	found.ByID = !containsAll(m.text, texts...)
-	return found, len(m.text) > 0 && (!found.ByID || containsAll(m.text, append(texts, n.id)...))
+	found.ByID = !m.text.matches(texts...)
+	return found, !found.ByID || m.text.matches(append(texts, n.id)...)
 }
 
 // matchParts reports whether one part passes all filters on accounts. It must be the same part, or

@@ -13,7 +13,7 @@ import (
 const (
 	// searchTime is how long one query searches. The client then continues it with another.
 	searchTime = 100 * time.Millisecond
-	// maxTerms limits the words that are looked up. Further ones are only checked against the rows.
+	// maxTerms limits the hashes that are looked up. Further ones are only checked against the rows.
 	maxTerms = 32
 )
 
@@ -72,6 +72,11 @@ func (s *snapshot) candidates(m *matcher, deadline time.Time) rowSet {
 		}
 		all.sets = append(all.sets, s.termSet(seriesLists+listID(q.Series), tags))
 	}
+	for _, p := range m.patterns() {
+		if p.letters != "" {
+			all.sets = append(all.sets, s.spellingSet(p, series, deadline))
+		}
+	}
 	switch {
 	case q.Holds:
 		require(newTerm(holdList, 0))
@@ -84,7 +89,7 @@ func (s *snapshot) candidates(m *matcher, deadline time.Time) rowSet {
 	}
 	slices.Sort(named)
 	switch {
-	case m.wordless:
+	case slices.ContainsFunc(m.patterns(), (*pattern).wordless):
 		return named
 	case m.listsAll():
 		return union{rowsFrom(s.rows), all}

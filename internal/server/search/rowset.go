@@ -84,7 +84,12 @@ func (n *intersection) seek(from, floor uint64) uint64 {
 // termSet returns the rows that have one of some tags in a list, or any tag if tags is nil.
 func (s *snapshot) termSet(list listID, tags []uint32) rowSet {
 	slices.Sort(tags)
-	u := union{&recentSet{list: list, tags: tags, segments: s.recent}}
+	return s.withStored(&recentSet{list: list, tags: tags, segments: s.recent}, list, tags)
+}
+
+// withStored adds the rows in the database that have one of some sorted tags to those in memory.
+func (s *snapshot) withStored(recent rowSet, list listID, tags []uint32) rowSet {
+	u := union{recent}
 	if list < seriesLists {
 		u = append(u, &storedSet{snapshot: s, name: frequentName(newTerm(list, tags[0])), entryBytes: offsetBytes, unread: s.storedEnd})
 	}

@@ -12,16 +12,20 @@ import (
 
 // word is a run of letters and digits in folded form, or one symbol such as an emoji.
 type word struct {
-	text string
-	// unspaced is set for scripts that do not separate words, such as Chinese. The run is then a
-	// phrase, and any part of it matches.
-	unspaced bool
+	text  string
+	class runeClass
+	// attached is set if only punctuation is between this word and the previous one.
+	attached bool
 }
+
+// unicodeVersion names the tables that decide what words returns. They come with the compiler and
+// with golang.org/x/text, so they can change although this package does not.
+const unicodeVersion = "Unicode " + unicode.Version + "/" + norm.Version + "/" + cases.UnicodeVersion
 
 // words splits a text into words. Changing its result requires a new formatVersion.
 func words(text string) iter.Seq[word] {
 	return func(yield func(word) bool) {
-		folded, start, current := fold(text), 0, separator
+		folded, start, current, attached := fold(text), 0, space, false
 		for i, r := range folded {
 			class := classOf(r)
 			if class == mark {
@@ -30,13 +34,16 @@ func words(text string) iter.Seq[word] {
 			if class == current && class != symbol {
 				continue
 			}
-			if current != separator && !yield(word{folded[start:i], current == unspacedLetter}) {
-				return
+			if current >= letter {
+				if !yield(word{folded[start:i], current, attached}) {
+					return
+				}
+				attached = true
 			}
-			start, current = i, class
+			start, current, attached = i, class, attached && class != space
 		}
-		if current != separator {
-			yield(word{folded[start:], current == unspacedLetter})
+		if current >= letter {
+			yield(word{folded[start:], current, attached})
 		}
 	}
 }
@@ -44,11 +51,14 @@ func words(text string) iter.Seq[word] {
 type runeClass uint8
 
 const (
-	separator runeClass = iota
-	letter              // or digit
+	mark runeClass = iota
+	space
+	punctuation
+	letter // or digit; words have this class or a later one
+	// unspacedLetter belongs to a script that does not separate words, such as Chinese. A run of
+	// them is a phrase, and any part of it matches.
 	unspacedLetter
 	symbol
-	mark
 )
 
 // unspacedScripts includes Hangul, because Korean attaches particles to its words.
@@ -60,8 +70,10 @@ func classOf(r rune) runeClass {
 	switch {
 	case 'a' <= r && r <= 'z', '0' <= r && r <= '9':
 		return letter
-	case r < utf8.RuneSelf:
-		return separator
+	case unicode.IsSpace(r):
+		return space
+	case r < utf8.RuneSelf, r == 'ʼ', r == 'ʻ': // Unicode counts these apostrophes as letters
+		return punctuation
 	case unicode.IsMark(r):
 		return mark
 	case unicode.IsLetter(r) && (r == 'ー' || unicode.In(r, unspacedScripts...)): // ー has no script
@@ -71,23 +83,30 @@ func classOf(r rune) runeClass {
 	case unicode.Is(unicode.So, r):
 		return symbol
 	}
-	return separator
+	return punctuation
 }
 
 // plainLetters replaces the letters that people type without their stroke or ligature, but that
-// Unicode does not decompose.
-var plainLetters = strings.NewReplacer("ø", "o", "ł", "l", "đ", "d", "ð", "d", "ħ", "h", "ı", "i", "æ", "ae", "œ", "oe", "þ", "th")
+// Unicode does not decompose, and the Persian forms of the Arabic letters yeh and kaf.
+var plainLetters = strings.NewReplacer("ø", "o", "ł", "l", "đ", "d", "ð", "d", "ħ", "h", "ı", "i", "æ", "ae", "œ", "oe", "þ", "th",
+	"\u06cc", "\u064a", "\u06a9", "\u0643")
 
-// fold removes the differences of case, accents, width and Unicode normal form.
+// tatweel stretches an Arabic word, and is no part of its spelling.
+const tatweel = '\u0640'
+
+// fold removes the differences of case, accents, width, the script of digits and Unicode normal form.
 func fold(text string) string {
 	if !strings.ContainsFunc(text, func(r rune) bool { return r >= utf8.RuneSelf }) {
 		return strings.ToLower(text)
 	}
 	var spaced strings.Builder
 	for _, r := range text {
-		if unicode.Is(unicode.So, r) { // № decomposes into letters, which must not join the next word
-			spaced.WriteString(" " + string(r) + " ")
-		} else {
+		switch { // № and º decompose into letters, which must not join the next word
+		case unicode.Is(unicode.So, r):
+			spaced.WriteString("-" + string(r) + "-")
+		case r == 'º' || r == 'ª':
+			spaced.WriteString(string(r) + "-")
+		default:
 			spaced.WriteRune(r)
 		}
 	}
@@ -96,8 +115,11 @@ func fold(text string) string {
 		switch {
 		case r == '\u200b': // a space without width
 			return ' '
-		case unicode.In(r, unicode.Cf, unicode.Variation_Selector):
+		case r == tatweel || unicode.In(r, unicode.Cf, unicode.Variation_Selector):
 			return -1
+		case unicode.IsDigit(r):
+			base = asciiDigit(r)
+			return base
 		case !unicode.IsMark(r):
 			base = r
 		case base < '\u0900': // from Devanagari on, marks are part of the spelling
@@ -106,6 +128,15 @@ func fold(text string) string {
 		return r
 	}, cases.Fold().String(norm.NFKD.String(spaced.String())))
 	return norm.NFC.String(plainLetters.Replace(bare))
+}
+
+// asciiDigit converts a decimal digit of any script. Unicode encodes them in runs from 0 to 9.
+func asciiDigit(r rune) rune {
+	first := r
+	for unicode.IsDigit(first - 1) {
+		first--
+	}
+	return '0' + (r-first)%10
 }
 
 // grams returns the substrings of n characters of a text.
@@ -130,7 +161,7 @@ func grams(text string, n int) iter.Seq[string] {
 // appendIndexed appends the hashes under which a text is indexed.
 func appendIndexed(hashes []uint64, text string) []uint64 {
 	for w := range words(text) {
-		if !w.unspaced {
+		if w.class != unspacedLetter {
 			hashes = append(hashes, hashWord(w.text))
 			continue
 		}
@@ -145,31 +176,11 @@ func appendIndexed(hashes []uint64, text string) []uint64 {
 
 // appendRequired appends the hashes that every text with the word is indexed under.
 func (w word) appendRequired(hashes []uint64) []uint64 {
-	if !w.unspaced || utf8.RuneCountInString(w.text) == 1 {
+	if w.class != unspacedLetter || utf8.RuneCountInString(w.text) == 1 {
 		return append(hashes, hashWord(w.text))
 	}
 	for gram := range grams(w.text, 2) {
 		hashes = append(hashes, hashWord(gram))
 	}
 	return hashes
-}
-
-// containsAll reports whether every wanted word is in one of the texts.
-func containsAll(wanted []word, texts ...string) bool {
-	if len(wanted) == 0 {
-		return true
-	}
-	missing := append([]word(nil), wanted...)
-	for _, text := range texts {
-		for w := range words(text) {
-			kept := missing[:0]
-			for _, m := range missing {
-				if m != w && !(m.unspaced && strings.Contains(w.text, m.text)) {
-					kept = append(kept, m)
-				}
-			}
-			missing = kept
-		}
-	}
-	return len(missing) == 0
 }

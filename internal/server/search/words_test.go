@@ -2,18 +2,21 @@ package search
 
 import (
 	"encoding/json"
-	"slices"
 	"testing"
+	"time"
 
 	"raftbank/client"
+	"raftbank/internal/core/api"
 )
 
-// indexedUnder reports whether a text has all hashes that the words of a query require.
-func indexedUnder(text string, query []word) bool {
-	indexed := appendIndexed(nil, text)
-	return !slices.ContainsFunc(query, func(w word) bool {
-		return slices.ContainsFunc(w.appendRequired(nil), func(hash uint64) bool { return !slices.Contains(indexed, hash) })
-	})
+// indexedUnder reports whether the index proposes a text for a query.
+func indexedUnder(text, query string) bool {
+	var recent segment
+	for _, hash := range appendIndexed(nil, text) {
+		recent.postings = append(recent.postings, wordTerm(hash, 0).at(0))
+	}
+	s := &snapshot{recent: []segment{recent}, rows: 1}
+	return s.candidates(newMatcher(&api.SearchQuery{Text: query}, nil), time.Now().Add(time.Hour)).seek(1, 0) == 1
 }
 
 func TestWordsMatchAsPeopleTypeThem(t *testing.T) {
@@ -48,10 +51,44 @@ func TestWordsMatchAsPeopleTypeThem(t *testing.T) {
 		{"किताब", "किताब", true},
 		{"किताब", "कताब", false},
 		{"thanks❤️🍕", "🍕 ❤ thanks", true},
+		{"anything", "#", false},
+
+		{"IBAN DE89 3704 0044 0532 0130 00 2026", "DE89370400440532013000", true},
+		{"rent DE89370400440532013000", "DE89 3704 0044 0532 0130 00 rent", true},
+		{"GB29 NWBK 6016 1331 9268 19", "gb29nwbk60161331926819", true},
+		{"DE89 3704 0044 0532 0130 01", "DE89370400440532013000", false},
+		{"+1 (202) 555-0143", "2025550143", true},
+		{"2025550143", "(202) 555-0143", true},
+		{"(202) 555-0143", "025550143", false},
+		{"O'Brien's", "OBrien", true},
+		{"OʼBrien", "O’Brien", true},
+		{"OBrien", "O'Brien", true},
+		{"INV-000123", "INV000123", true},
+		{"INV000123", "inv 000123", true},
+		{"Nº4715", "4715", true},
+		{"No. 4715", "Nº4715", true},
+		{"طلب ٤٧١٥", "4715", true},
+		{"4715", "۴۷۱۵", true},
+		{"४७१५", "4715", true},
+		{"محـــمد", "محمد", true},
+		{"علی", "علي", true},
+		{"47.11", "4711", false},
+		{"150", "1.50", false},
+
+		{"to mia.berg@example.com", "mia.berg@example.com", true},
+		{"berg.mia@example.com", "mia.berg@example.com", false},
+		{"mia.berg@other.org, noah@example.com", "mia.berg@example.com", false},
+		{"berg.mia@example.com", "mia berg", true},
+		{"2026-12-01", "2026-01-12", false},
+		{"2026-11-2", "2026-1-12", false},
+		{"2026/01/12", "2026-01-12", true},
 	} {
-		query := slices.Collect(words(c.query))
-		if got := containsAll(query, c.text); got != c.want || c.want && !indexedUnder(c.text, query) {
-			t.Errorf("%q in %q: matches %v, indexed %v; want %v", c.query, c.text, got, indexedUnder(c.text, query), c.want)
+		b := newTestBank(t)
+		b.pay(c.text, leg{mia, books, 1})
+		for _, q := range []api.SearchQuery{{Text: c.query}, {Reference: c.query, Series: mia.Series()}} {
+			if got := len(b.search(q)) == 1; got != c.want {
+				t.Errorf("%+v finds %q: %v, want %v", q, c.text, got, c.want)
+			}
 		}
 	}
 }
@@ -59,9 +96,10 @@ func TestWordsMatchAsPeopleTypeThem(t *testing.T) {
 // A text that matches must be among the index's candidates, or a search would miss it.
 func FuzzMatchesAreIndexed(f *testing.F) {
 	f.Add("東京都の注文 4711 Café", "京都 cafe")
+	f.Add("O'Brien 555-0143 INV000123", "5550143 inv-000123 obrien")
 	f.Add("\xff\u0301a ก่", "ก")
 	f.Fuzz(func(t *testing.T, text, query string) {
-		if wanted := slices.Collect(words(query)); containsAll(wanted, text) && !indexedUnder(text, wanted) {
+		if query != "" && newPattern(query).matches(text) && !indexedUnder(text, query) {
 			t.Errorf("%q matches %q, but is not indexed under its words", text, query)
 		}
 	})

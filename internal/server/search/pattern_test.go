@@ -1,0 +1,176 @@
+package search
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"math/rand/v2"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+	"unicode"
+
+	"raftbank/internal/core/api"
+)
+
+// spells reports whether one word is the same as one or more others without their separators.
+func spells(one string, others []string) bool {
+	if one != strings.Join(others, "") {
+		return false
+	}
+	betweenDigits := regexpDigitGap.MatchString(strings.Join(others, " "))
+	return len(others) == 1 || len(one) <= 40 && (len(one) >= 6 || !betweenDigits)
+}
+
+var regexpDigitGap = regexp.MustCompile(`\d \d`)
+
+// sameWords reports whether two lists of words differ only in that some words of either list are
+// spelled by several of the other.
+func sameWords(a, b []string) bool {
+	if len(a) == 0 || len(b) == 0 {
+		return len(a) == len(b)
+	}
+	for n := 1; n <= max(len(a), len(b)); n++ {
+		if n <= len(b) && spells(a[0], b[:n]) && sameWords(a[1:], b[n:]) || n <= len(a) && spells(b[0], a[:n]) && sameWords(a[n:], b[1:]) {
+			return true
+		}
+	}
+	return false
+}
+
+func plainWords(text string) []string {
+	return strings.FieldsFunc(text, func(r rune) bool { return strings.ContainsRune(" -.", r) })
+}
+
+// referenceMatch is the documented rule for lower-case ASCII. It tries every way to divide a query at
+// its spaces, and looks for each part in every run of words of each text.
+func referenceMatch(typed []string, texts [][]string) bool {
+	for n := 1; n <= len(typed); n++ {
+		part := plainWords(strings.Join(typed[:n], " "))
+		for _, text := range texts {
+			for i := range text {
+				for j := i + 1; j <= len(text); j++ {
+					if sameWords(part, text[i:j]) && referenceMatch(typed[n:], texts) {
+						return true
+					}
+				}
+			}
+		}
+	}
+	return len(typed) == 0
+}
+
+// TestSearchAgreesWithTheMatchingRule searches for pieces of the stored texts, with other separators
+// and in other orders. The alphabet is small, so that many texts nearly match.
+func TestSearchAgreesWithTheMatchingRule(t *testing.T) {
+	b, random := newTestBank(t), rand.New(rand.NewPCG(3, 4))
+	separate := func(letters string, oneIn int) string {
+		text := letters[:1]
+		for _, r := range letters[1:] {
+			if random.IntN(oneIn) == 0 {
+				text += []string{" ", "-", ".", ". "}[random.IntN(4)]
+			}
+			text += string(r)
+		}
+		return text
+	}
+	randomText := func() string {
+		letters := make([]byte, 2+random.IntN(12))
+		for i := range letters {
+			letters[i] = "ab1122"[random.IntN(6)]
+		}
+		return separate(string(letters), 2+random.IntN(5))
+	}
+	var rows []uint64
+	var texts [][][]string
+	for i := range 90 {
+		reference, value := randomText(), randomText()
+		rows = append(rows, b.pay(fmt.Sprintf(`{"reference":%q,"metadata":{"k":%q}}`, reference, value), leg{mia, books, 1}))
+		texts = append(texts, [][]string{plainWords(reference), plainWords(value)})
+		switch i {
+		case 20:
+			b.skip(spanRows)
+		case 40, 60:
+			b.flush()
+		}
+	}
+	matched := 0
+	const queries = 300
+	for range queries {
+		source := slices.Concat(oneOf(random, texts)...)
+		start := random.IntN(len(source))
+		source = source[start:min(len(source), start+1+random.IntN(4))]
+		if random.IntN(4) == 0 {
+			slices.Reverse(source)
+		}
+		query := strings.Join(source, oneOf(random, []string{"", "-", " "}))
+		if random.IntN(2) == 0 {
+			query = separate(strings.Join(source, ""), 4)
+		}
+		var want []uint64
+		for i := range slices.Backward(rows) {
+			if referenceMatch(strings.Fields(query), texts[i]) {
+				want = append(want, rows[i])
+			}
+		}
+		b.expect(api.SearchQuery{Text: query}, want...)
+		matched += min(1, len(want))
+	}
+	if matched < queries/3 || matched > queries*9/10 {
+		t.Errorf("%d of %d queries match something; the test needs many of both kinds", matched, queries)
+	}
+}
+
+func oneOf[T any](random *rand.Rand, all []T) T { return all[random.IntN(len(all))] }
+
+func TestWordsBeyondTheLookupLimitAreChecked(t *testing.T) {
+	b := newTestBank(t)
+	long := strings.Repeat("abcdefghij0123456789klmnopqrst0123456789 ", 3)
+	row := b.pay(long+"last", leg{mia, books, 1})
+	b.pay(long+"other", leg{mia, books, 1})
+	b.expect(api.SearchQuery{Text: long + "last"}, row)
+}
+
+func TestAWordWithOtherSeparatorsIsFoundWithoutReadingOtherRows(t *testing.T) {
+	b := newTestBank(t)
+	var rows []uint64
+	for i := range 2000 {
+		rows = append(rows, b.pay(fmt.Sprintf("INV-%06d", i), leg{mia, books, 1}))
+	}
+	b.catchUp()
+	b.history.reads = 0
+	if b.expect(api.SearchQuery{Text: "INV000123"}, rows[123]); b.history.reads > 10 {
+		t.Errorf("the search read %d rows", b.history.reads)
+	}
+}
+
+// Indexing costs every replica time for every payment, so spellings must not add postings.
+func TestEachWordIsPostedOnce(t *testing.T) {
+	b := newTestBank(t)
+	b.pay("", leg{mia, noah, 1})
+	b.catchUp()
+	before := len(b.index.open.postings)
+	b.pay(`{"id":"order-k3x9f2a1-17:1","reference":"DE89 3704 0044"}`, leg{mia, noah, 1})
+	b.catchUp()
+	if got := len(b.index.open.postings) - before; got != 2+7*3 {
+		t.Errorf("%d postings, want one for each of 2 accounts, and 7 words for the bank and for 2 owners", got)
+	}
+}
+
+func TestAnIndexOfAnotherUnicodeVersionIsRebuilt(t *testing.T) {
+	b := newTestBank(t)
+	b.catchUp()
+	b.index.db.header = bytes.Replace(b.index.db.header, []byte(unicode.Version), []byte("99.0.0"), 1)
+	b.pay("4711", leg{mia, books, 1})
+	b.flush()
+	b.index.Close()
+	db, err := openDatabase(&b.options, func(error) {})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer db.pebble.Close()
+	if _, err := db.progress(); !errors.Is(err, errOtherHistory) {
+		t.Errorf("opening the index: %v, want %v", err, errOtherHistory)
+	}
+}
