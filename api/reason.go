@@ -33,6 +33,10 @@ const (
 	ReasonTooManyRefunds  Reason = "too_many_refunds" // after 100 refunds, the next must take all that is left
 	ReasonBadRefund       Reason = "bad_refund"       // the records do not mirror the payment; this client never sends such
 
+	// ReasonDeclined is never recorded. An owner sees it in place of a reason that describes
+	// the funds or the state of another party's account.
+	ReasonDeclined Reason = "declined"
+
 	// The ambiguous requests are never recorded by the bank, so they do not use up an id.
 	ReasonHoldAmbiguous    Reason = "hold_ambiguous"
 	ReasonPaymentAmbiguous Reason = "payment_ambiguous"

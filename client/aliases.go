@@ -102,6 +102,7 @@ const (
 	ReasonPartialExchange   = api.ReasonPartialExchange
 	ReasonTooManyRefunds    = api.ReasonTooManyRefunds
 	ReasonBadRefund         = api.ReasonBadRefund
+	ReasonDeclined          = api.ReasonDeclined
 	ReasonHoldAmbiguous     = api.ReasonHoldAmbiguous
 	ReasonPaymentAmbiguous  = api.ReasonPaymentAmbiguous
 	ReasonAmountAmbiguous   = api.ReasonAmountAmbiguous

@@ -99,8 +99,8 @@ func asKey(text string, id ID) (ID, bool) {
 // VisibleTransfer is what a caller may know about a transfer.
 type VisibleTransfer struct {
 	Key         ID
-	Outcome     Outcome // Committed, Aborted or Undecided
-	Reason      Reason
+	Outcome     Outcome   // Committed, Aborted or Undecided
+	Reason      Reason    // see VisibleReason
 	CommittedAt time.Time // by the bank's clock, in UTC; zero unless the transfer is committed
 	Parts       []Part    // those that involve the caller's accounts
 	Hold        string    // of a capture: the key of the hold
@@ -144,8 +144,8 @@ func (g Gateway) GetTransfer(ctx context.Context, text string) (VisibleTransfer,
 		if placesHold(&r) || len(parts) == 0 && !cancelledUnseen {
 			continue
 		}
-		t := VisibleTransfer{Key: id, Outcome: r.Outcome, Reason: r.Reason, CommittedAt: committedAt(&r), Parts: parts, Hold: r.Hold, RefundOf: r.RefundOf, Note: ParseNote(r.Text)}
-		if g.Owner == "" {
+		t := VisibleTransfer{Key: id, Outcome: r.Outcome, CommittedAt: committedAt(&r), Parts: parts, Hold: r.Hold, RefundOf: r.RefundOf, Note: ParseNote(r.Text)}
+		if t.Reason = g.VisibleReason(ctx, r.Reason, r.cause, r.Parts); g.Owner == "" {
 			t.Shards = r.Shards
 		}
 		all = append(all, t)
@@ -179,6 +179,10 @@ func (g Gateway) Cancel(ctx context.Context, text string) (Result, error) {
 		if _, none := g.Bank.SelectHold(ctx, HoldQuery{ID: id}); none == nil || errors.Is(none, ErrHoldAmbiguous) {
 			err = ErrNotFound
 		}
+	}
+	t := &r.Transfer
+	if t.From != 0 && g.VisibleReason(ctx, r.Reason, r.Account, append([]Part{{From: t.From, To: t.To}}, t.And...)) != r.Reason {
+		r.Reason, r.Account, r.Available, r.why = ReasonDeclined, 0, Amount{}, ""
 	}
 	return r, err
 }

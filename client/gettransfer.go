@@ -36,6 +36,8 @@ type TransferRecord struct {
 	// Others are further payments that have committed under this id, which is then ambiguous.
 	// docs/GUIDE.md says when that can happen.
 	Others []TransferRecord `json:"others,omitempty"`
+
+	cause Account // see findCause
 }
 
 // GetTransfer returns all that the bank knows under a transfer's id: the record, its outcome, and every row of it at every
@@ -103,6 +105,7 @@ func (c *Client) getTransfer(ctx context.Context, id ID) (TransferRecord, error)
 		out.Others = c.otherPayments(&out)
 	}
 	c.completeRecord(&out)
+	out.cause = c.findCause(ctx, id, &out)
 	return out, nil
 }
 

@@ -64,6 +64,8 @@ func (b *Bank) Statement(ctx context.Context, who Caller, name string, o client.
 		if err != nil {
 			return Statement{}, err
 		}
+		// The account's cluster had voted yes, so none of its owner's accounts is the cause.
+		l.Reason = string(b.gateway(who).VisibleReason(ctx, client.Reason(l.Reason), 0, l.Parts))
 		note := client.ParseNote(l.Text)
 		l.ID = note.SentID(who.Owner, l.ID) // others know the transfer by its key
 		e := Entry{Time: time.Unix(0, l.TimeNs).UTC(), CommittedAt: l.CommittedAt(), Parts: withNames(parts, names), HistoryLine: l,

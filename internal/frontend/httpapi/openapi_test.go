@@ -251,6 +251,9 @@ func TestValueSetsAreComplete(t *testing.T) {
 			for prefix, set := range sets {
 				if literal, ok := spec.Values[0].(*ast.BasicLit); ok && literal.Kind == token.STRING && strings.HasPrefix(spec.Names[0].Name, prefix) {
 					value, _ := strconv.Unquote(literal.Value)
+					if value == string(client.ReasonDeclined) { // only lookups have it, and no request fails with it
+						set = abortReasons
+					}
 					if checked++; !slices.Contains(set.values, value) {
 						t.Errorf("%s lacks %s, the value of %s", set.name, value, spec.Names[0].Name)
 					}

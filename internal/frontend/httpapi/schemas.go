@@ -93,7 +93,7 @@ var (
 	accountStates  = &valueSet{name: "AccountState", doc: "What an account allows.", values: strings.Fields("open no_debits no_credits frozen closed")}
 	transferStates = &valueSet{name: "TransferStatus", doc: "The outcome of a transfer.", values: strings.Fields("committed aborted in-doubt unknown")}
 	holdStates     = &valueSet{name: "HoldStatus", doc: "Whether a hold is active.", values: strings.Fields("held ended")}
-	abortReasons   = &valueSet{name: "AbortReason", doc: "Why a transfer was aborted.", values: append(refusals(), codeIDConflict)}
+	abortReasons   = &valueSet{name: "AbortReason", doc: "Why a transfer was aborted.", values: append(refusals(), codeIDConflict, string(client.ReasonDeclined))}
 	entryResults   = &valueSet{name: "StatementEntryResult", doc: "What a statement entry did.", values: strings.Fields("opening posted reserved announced released held hold_ended")}
 	stepKinds      = &valueSet{name: "TransferStepKind", doc: "What a cluster recorded.", values: strings.Fields("intra prepare commit abort tombstone erase moved")}
 	stepOutcomes   = &valueSet{name: "TransferStepOutcome", doc: "A cluster's vote or decision.", values: strings.Fields("committed yes no aborted moved")}
