@@ -24,7 +24,7 @@ var accountStates = []string{string(client.AccountOpen), string(client.AccountNo
 
 func newAccountCmd(a *App) *cobra.Command {
 	var currency, line string
-	var metadata, newMetadata map[string]string
+	var metadata map[string]string
 	var open *cobra.Command
 	open = a.newCommand("open NAME", "Open an account",
 		"NAME has 1 to 64 characters: lower-case letters, digits, dots, underscores and hyphens, with colons as "+
@@ -68,50 +68,6 @@ func newAccountCmd(a *App) *cobra.Command {
 		func(ctx context.Context, args []string) error {
 			return a.accountDo(ctx, args[0], func(c backend) (client.Account, error) { return find(ctx, c, args[0]) })
 		})
-
-	var state, newLine string
-	var clearMetadata bool
-	set := a.newCommand("set ACCOUNT", "Change an account's credit line, state or metadata",
-		"The credit line may be set lower than the amount the account currently owes. The account then cannot pay "+
-			"until its balance is back within the limit.\n\n"+
-			"The state determines what the account allows: open (everything), no_debits (no outgoing payments), "+
-			"no_credits (no incoming payments), frozen (neither) or closed. An account can be closed only when its "+
-			"balance is zero and nothing is held or pending. Closing is permanent.\n\n"+
-			"--metadata replaces all of the account's metadata, and --clear-metadata removes it. Both permanently erase the previous metadata.",
-		func(ctx context.Context, args []string) error {
-			metadata := metadataFlag(newMetadata)
-			switch {
-			case clearMetadata && metadata != nil:
-				return exit.Usagef("--metadata and --clear-metadata cannot be combined")
-			case clearMetadata:
-				metadata = &client.Metadata{}
-			case state == "" && newLine == "" && metadata == nil:
-				return exit.Usagef("nothing to change: specify --state or --credit-line, or --metadata")
-			}
-			return a.accountDo(ctx, args[0], func(c backend) (client.Account, error) {
-				account, err := find(ctx, c, args[0])
-				if err != nil || account.OfBank() {
-					return account, err
-				}
-				now, err := c.Balance(ctx, account)
-				s := client.Settings{Version: now.Version, CreditLine: now.CreditLine, State: now.State, Metadata: metadata}
-				if err == nil && newLine != "" {
-					s.CreditLine, err = a.parseMoney(newLine, now.Currency)
-				}
-				if state != "" {
-					s.State = client.AccountState(state)
-				}
-				if err != nil {
-					return account, err
-				}
-				return account, c.ChangeAccount(ctx, account, s)
-			})
-		})
-	set.Flags().StringVar(&state, "state", "", "new `STATE`: open, no_debits, no_credits, frozen or closed")
-	set.Flags().StringVar(&newLine, "credit-line", "", "let the balance go below zero by up to `AMT`")
-	set.Flags().StringToStringVar(&newMetadata, "metadata", nil, "replace the metadata with these comma-separated `KEY=VALUE` pairs")
-	set.Flags().BoolVar(&clearMetadata, "clear-metadata", false, "erase the metadata")
-	set.Example = "  raftbank account set user-42:eur --credit-line 500 --state no_credits"
 
 	var q client.AccountQuery
 	var at string
@@ -158,7 +114,7 @@ func newAccountCmd(a *App) *cobra.Command {
 		})
 	file.addFlags(load.Flags(), "name, currency, balance, credit_line, state")
 	load.Example = "  raftbank account import accounts.csv"
-	return group("account", "Open, show, change, list and import accounts", open, show, set, list, newAccountChangesCmd(a), load)
+	return group("account", "Open, show, change, list and import accounts", open, show, newAccountSetCmd(a), list, newAccountChangesCmd(a), load)
 }
 
 // find looks up an account that a command reads or changes. The client's advice to open a missing

@@ -32,6 +32,8 @@ type settings struct {
 	CreditLine *client.Amount       `json:"credit_line,omitempty" pattern:"^[0-9]+$" maxLength:"39" doc:"How far the balance may go below zero. If it is set below the amount already drawn, the account cannot pay until its balance has recovered."`
 	State      *client.AccountState `json:"state,omitempty" enum:"open,no_debits,no_credits,frozen,closed" doc:"no_debits blocks outgoing payments, no_credits incoming ones, and frozen both. closed is permanent, and requires a zero balance with nothing held or pending."`
 	Metadata   *client.Metadata     `json:"metadata,omitempty"`
+
+	merge *client.AccountPatch // replaces the other fields if the body is a merge patch
 }
 
 // accountAnswer is an account, as it is or was.
@@ -82,7 +84,10 @@ func (a *API) accountRoutes(api huma.API) {
 		"All accounts of one owner are on the same cluster. Metadata is stored as version 1 of a new account, and is ignored if the account exists."
 	route(api, open, changes, a.putAccount)
 	change.OperationID, change.Method, change.Path, change.Summary = "changeAccount", http.MethodPatch, "/v1/accounts/{account}", "Change an account"
-	change.Description = "Changes the credit line, the state or the metadata. New metadata replaces all of the previous one, which is permanently erased. It is safe to repeat the request."
+	change.Description = "Changes the credit line, the state or the metadata. New metadata replaces all of the previous one, which is permanently erased. It is safe to repeat the request. " +
+		"With the content type application/merge-patch+json, the metadata is merged instead (RFC 7396): other keys are kept, and null removes a key or all metadata. " +
+		"The version is then optional, and concurrent patches of different keys are all kept."
+	change.Middlewares = huma.Middlewares{selectMergePatch}
 	route(api, change, append(changes, string(client.ReasonNotEmpty), string(client.ReasonAccountClosed)), a.patchAccount)
 	route(api, huma.Operation{
 		OperationID: "getAccount", Method: http.MethodGet, Path: "/v1/accounts/{account}", Summary: "Get an account",
@@ -119,12 +124,18 @@ func (a *API) patchAccount(ctx context.Context, in *struct {
 	Body settings
 }) (*body[accountAnswer], error) {
 	ctx = context.WithoutCancel(ctx)
-	if in.Body.Version == nil {
+	if in.Body.Version == nil && in.Body.merge == nil {
 		return nil, invalid("version is missing: read the account first and send its current version")
 	}
 	account, err := a.account(ctx, in.Account)
 	if err != nil {
 		return nil, err
+	}
+	if in.Body.merge != nil {
+		if err := in.Body.merge.Apply(ctx, a.bank, account); err != nil {
+			return nil, readProblem(err)
+		}
+		return a.accountNow(ctx, account)
 	}
 	now, err := a.bank.Balance(ctx, account)
 	if err != nil {

@@ -81,7 +81,7 @@ func New(o Options) *API {
 	config.CreateHooks = nil                     // they put a $schema into every answer
 	config.DocsPath, config.SchemasPath = "", "" // its page loads from the internet; documentation.go has our own
 	config.OpenAPIPath = ""
-	config.Formats = map[string]huma.Format{"application/json": format, "json": format}
+	config.Formats = map[string]huma.Format{"application/json": format, "json": format, mergePatchKey: mergePatchFormat}
 	config.RejectUnknownQueryParameters = true
 	config.AllowAdditionalPropertiesByDefault = true // answers will have more fields one day; what is sent to us says no itself
 	api := huma.NewAPI(config, humago.NewAdapter(a, ""))

@@ -1,0 +1,80 @@
+package client
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+)
+
+// patchAttempts is how often a change without a version is tried while others are changing the account.
+const patchAttempts = 16
+
+// AccountPatch changes some of an account's settings and metadata, and keeps the rest. It is the
+// meaning of a JSON merge patch (RFC 7396).
+type AccountPatch struct {
+	// Version, if set, is the version that the account must have. Without it, the patch is applied to
+	// the account as it is then, so concurrent patches of different keys are all kept.
+	Version    *uint32
+	CreditLine *Amount
+	State      *AccountState
+	// The metadata is changed in the order of these fields. Removing a key that is absent does nothing.
+	ClearMetadata  bool
+	RemoveMetadata []string
+	SetMetadata    map[string]string
+}
+
+// AccountChanger is what AccountPatch.Apply needs from a client. *Client implements it.
+type AccountChanger interface {
+	Describe(ctx context.Context, accounts ...Account) ([]AccountInfo, error)
+	ChangeAccount(ctx context.Context, a Account, v Settings) error
+}
+
+// Apply changes an account. Values that it replaces or removes are permanently erased.
+// Errors: as those of Client.ChangeAccount. Without a Version, ErrOtherSettings means that other changes
+// kept coming first.
+func (p AccountPatch) Apply(ctx context.Context, c AccountChanger, a Account) (err error) {
+	if a.OfBank() {
+		return &Error{Code: CodeUsage, Phase: "change", Message: "a bank-owned account has no settings"}
+	}
+	for range patchAttempts {
+		if err = p.applyOnce(ctx, c, a); p.Version != nil || !errors.Is(err, ErrOtherSettings) {
+			break
+		}
+	}
+	return err
+}
+
+func (p *AccountPatch) applyOnce(ctx context.Context, c AccountChanger, a Account) error {
+	refused := func(why Reason, text string) error {
+		return &Error{Code: CodeRefused, Phase: "change", Reason: why, Account: a, Message: accountText(a.String()) + text}
+	}
+	infos, err := c.Describe(ctx, a)
+	if len(infos) == 0 {
+		return cmp.Or(err, refused(ReasonNoAccount, " does not exist"))
+	}
+	now := &infos[0]
+	line, err := ParseAmount(now.CreditLine)
+	if err != nil {
+		return err
+	}
+	v := Settings{Version: *cmp.Or(p.Version, &now.Version), CreditLine: *cmp.Or(p.CreditLine, &line), State: *cmp.Or(p.State, &now.State)}
+	// An older version may be a retry, which ChangeAccount recognizes. A newer one could come to exist
+	// before the change arrives, and would be overwritten with what was read here.
+	if v.Version > now.Version {
+		return refused(ReasonOtherSettings, fmt.Sprintf(" is not at version %d. Read it again and retry", v.Version))
+	}
+	if p.ClearMetadata || len(p.RemoveMetadata) > 0 || len(p.SetMetadata) > 0 {
+		merged := Metadata{}
+		if !p.ClearMetadata {
+			maps.Copy(merged, now.Metadata.Map())
+		}
+		for _, key := range p.RemoveMetadata {
+			delete(merged, key)
+		}
+		maps.Copy(merged, p.SetMetadata)
+		v.Metadata = &merged
+	}
+	return c.ChangeAccount(ctx, a, v)
+}

@@ -1,0 +1,88 @@
+package cli
+
+import (
+	"context"
+
+	"github.com/spf13/cobra"
+
+	"raftbank/client"
+	"raftbank/internal/frontend/cli/exit"
+)
+
+// accountSetFlags are the flags of "account set".
+type accountSetFlags struct {
+	state, creditLine string
+	replace, merge    map[string]string
+	remove            []string
+	clear             bool
+}
+
+func newAccountSetCmd(a *App) *cobra.Command {
+	var f accountSetFlags
+	cmd := a.newCommand("set ACCOUNT", "Change an account's credit line, state or metadata",
+		"The credit line may be set lower than the amount the account currently owes. The account then cannot pay "+
+			"until its balance is back within the limit.\n\n"+
+			"The state determines what the account allows: open (everything), no_debits (no outgoing payments), "+
+			"no_credits (no incoming payments), frozen (neither) or closed. An account can be closed only when its "+
+			"balance is zero and nothing is held or pending. Closing is permanent.\n\n"+
+			"--metadata replaces all of the account's metadata, and --clear-metadata removes it. --merge-metadata and "+
+			"--remove-metadata change single keys and keep the others, also those that another caller sets at the same time. "+
+			"Values that are replaced or removed are permanently erased.",
+		func(ctx context.Context, args []string) error { return a.setAccount(ctx, args[0], &f) })
+	cmd.Flags().StringVar(&f.state, "state", "", "new `STATE`: open, no_debits, no_credits, frozen or closed")
+	cmd.Flags().StringVar(&f.creditLine, "credit-line", "", "let the balance go below zero by up to `AMT`")
+	cmd.Flags().StringToStringVar(&f.replace, "metadata", nil, "replace the metadata with these comma-separated `KEY=VALUE` pairs")
+	cmd.Flags().StringToStringVar(&f.merge, "merge-metadata", nil, "set these comma-separated `KEY=VALUE` pairs, and keep the other keys")
+	cmd.Flags().StringSliceVar(&f.remove, "remove-metadata", nil, "erase these comma-separated `KEYS` of the metadata")
+	cmd.Flags().BoolVar(&f.clear, "clear-metadata", false, "erase the metadata")
+	cmd.Example = "  raftbank account set user-42:eur --credit-line 500 --state no_credits\n" +
+		"  raftbank account set user-42:eur --merge-metadata tier=gold --remove-metadata trial"
+	return cmd
+}
+
+// patch returns the change without the credit line, which depends on the account's currency.
+func (f *accountSetFlags) patch() (client.AccountPatch, error) {
+	p := client.AccountPatch{ClearMetadata: f.clear || f.replace != nil, RemoveMetadata: f.remove, SetMetadata: f.merge}
+	merges := f.merge != nil || len(f.remove) > 0
+	switch {
+	case f.clear && f.replace != nil:
+		return p, exit.Usagef("--metadata and --clear-metadata cannot be combined")
+	case p.ClearMetadata && merges:
+		return p, exit.Usagef("--merge-metadata and --remove-metadata cannot be combined with --metadata or --clear-metadata")
+	case f.state == "" && f.creditLine == "" && !p.ClearMetadata && !merges:
+		return p, exit.Usagef("nothing to change: specify --state or --credit-line, or --metadata")
+	case f.replace != nil:
+		p.SetMetadata = f.replace
+	}
+	for _, key := range f.remove {
+		if _, both := f.merge[key]; both {
+			return p, exit.Usagef("the key %q is in both --merge-metadata and --remove-metadata", key)
+		}
+	}
+	if f.state != "" {
+		p.State = new(client.AccountState(f.state))
+	}
+	return p, nil
+}
+
+func (a *App) setAccount(ctx context.Context, word string, f *accountSetFlags) error {
+	p, err := f.patch()
+	if err != nil {
+		return err
+	}
+	return a.accountDo(ctx, word, func(c backend) (client.Account, error) {
+		account, err := find(ctx, c, word)
+		if err != nil || account.OfBank() {
+			return account, err
+		}
+		now, err := c.Balance(ctx, account)
+		if err == nil && f.creditLine != "" {
+			p.CreditLine = new(client.Amount)
+			*p.CreditLine, err = a.parseMoney(f.creditLine, now.Currency)
+		}
+		if err != nil {
+			return account, err
+		}
+		return account, p.Apply(ctx, c, account)
+	})
+}

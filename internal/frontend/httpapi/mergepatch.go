@@ -1,0 +1,78 @@
+package httpapi
+
+import (
+	"cmp"
+	"errors"
+	"mime"
+
+	"github.com/danielgtaylor/huma/v2"
+	"github.com/danielgtaylor/huma/v2/adapters/humago"
+	strict "github.com/go-json-experiment/json"
+	"github.com/go-json-experiment/json/jsontext"
+
+	"raftbank/client"
+)
+
+const (
+	mergePatchContentType = "application/merge-patch+json"
+	// mergePatchKey selects mergePatchFormat. The library reads every type that ends in +json as JSON.
+	mergePatchKey = "application/x-raftbank-merge-patch"
+)
+
+var mergePatchFormat = huma.Format{Marshal: format.Marshal, Unmarshal: decodeMergePatch}
+
+// selectMergePatch is the middleware of a route that accepts a JSON merge patch (RFC 7396).
+func selectMergePatch(c huma.Context, next func(huma.Context)) {
+	r, _ := humago.Unwrap(c)
+	if kind, _, _ := mime.ParseMediaType(r.Header.Get("Content-Type")); kind == mergePatchContentType {
+		r.Header.Set("Content-Type", mergePatchKey)
+	}
+	next(c)
+}
+
+// mergePatch is the body of a merge patch of an account. Only metadata can be removed with null.
+type mergePatch struct {
+	Version    *uint32              `json:"version"`
+	CreditLine *client.Amount       `json:"credit_line"`
+	State      *client.AccountState `json:"state"`
+	Metadata   map[string]*string   `json:"metadata"`
+}
+
+// decodeMergePatch reads a merge patch into the field merge of settings.
+func decodeMergePatch(body []byte, v any) error {
+	into, ok := v.(*settings)
+	if !ok {
+		return huma.ErrUnknownContentType
+	}
+	text, err := bodyText(body)
+	if err != nil {
+		return err
+	}
+	var in mergePatch
+	var members map[string]jsontext.Value
+	if err := checkCounts(text); err != nil {
+		return err
+	}
+	if err := cmp.Or(strict.Unmarshal(text, &in, strict.RejectUnknownMembers(true)), strict.Unmarshal(text, &members)); err != nil {
+		return explain(err)
+	}
+	if members == nil {
+		return errors.New("must be an object, not null")
+	}
+	for _, name := range []string{"version", "credit_line", "state"} {
+		if members[name].Kind() == 'n' {
+			return errors.New(name + ": must not be null, because only metadata can be removed; omit the field instead")
+		}
+	}
+	p := &client.AccountPatch{Version: in.Version, CreditLine: in.CreditLine, State: in.State,
+		ClearMetadata: members["metadata"].Kind() == 'n', SetMetadata: map[string]string{}}
+	for key, value := range in.Metadata {
+		if value == nil {
+			p.RemoveMetadata = append(p.RemoveMetadata, key)
+		} else {
+			p.SetMetadata[key] = *value
+		}
+	}
+	into.merge = p
+	return nil
+}
