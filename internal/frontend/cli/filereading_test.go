@@ -57,6 +57,16 @@ func TestFilesAreReadByTheirHeaders(t *testing.T) {
 	})
 }
 
+func TestUnclearDirectionIsRefusedWithoutATerminal(t *testing.T) {
+	const file = "merchant,customer,refund\nann:eur,bob:eur,3\n"
+	runFileSteps(t, bankOfAnnAndBob(t), []fileStep{
+		{"file-transfer FILE", file, 2, `--columns from=A,to=B if column A ("merchant") pays, or --columns from=B,to=A`, "0"},
+		{"file-transfer FILE --dry-run", file, 2, "does not say who pays", "0"},
+		{"file-transfer FILE --columns from=A,to=B", file, 0, "", "300"},
+		{"file-transfer FILE --batch b --from ann:eur", "Name,Account,Amount\nBob Ott,bob:eur,1.50\n", 0, `payee "Account" (B)`, "450"},
+	})
+}
+
 func TestPayerFromTheCommandLine(t *testing.T) {
 	const file = "payee;amount\nbob:eur;2,00\n"
 	runFileSteps(t, bankOfAnnAndBob(t), []fileStep{

@@ -63,6 +63,7 @@ func (t *tableArgs) flags() (line string) {
 func (a *App) readTable(t *tableArgs, read func(io.Reader, payfile.Options) error) error {
 	o := payfile.Options{Columns: t.Columns, Sheet: t.Sheet, From: t.From, Unitless: a.Topology.Currency == 0, DateOrder: payfile.DateOrder(t.DateOrder)}
 	o.IsCurrency = func(code string) bool { return code == a.Topology.Currency.String() || a.isCurrency(code) }
+	o.CanConfirm = a.canAsk(t)
 	switch t.DecimalMark {
 	case "":
 	case ".", ",":
@@ -153,13 +154,17 @@ func (a *App) explainTable(file string, s *payfile.Summary, thing string) (v rep
 
 // confirmGuess asks a user at a terminal whether an unclear header was read correctly.
 func (a *App) confirmGuess(ctx context.Context, t *tableArgs, s *payfile.Summary) error {
-	if s.Guess == "" || t.DryRun || t.File == "-" || !isTerminal(a.In) || !isTerminal(a.Err) {
+	if s.Guess == "" || t.DryRun || !a.canAsk(t) {
 		return nil
 	}
 	if !a.askYes(ctx, "Is that correct?") {
 		return exit.Usagef("the columns of %s were not confirmed; nothing was sent", t.File).Hint("name them with --columns")
 	}
 	return nil
+}
+
+func (a *App) canAsk(t *tableArgs) bool {
+	return t.File != "-" && isTerminal(a.In) && isTerminal(a.Err)
 }
 
 // askYes asks a question on the terminal, and reports whether the answer is yes.

@@ -110,6 +110,11 @@ var states = func() map[string]client.AccountState {
 	return all
 }()
 
+var underscores = strings.NewReplacer(" ", "_", "-", "_")
+
+// stateOf returns the state that a cell names, or "".
+func stateOf(text string) client.AccountState { return states[underscores.Replace(fold(text))] }
+
 func (t *table) readAccount(cells []cell) (a Account, err error) {
 	l := t.layout
 	get := func(r role) cell { return at(cells, l.index[r]) }
@@ -145,7 +150,7 @@ func (t *table) readAccount(cells []cell) (a Account, err error) {
 		}
 	}
 	state := get(roleState).text
-	if a.State = states[strings.NewReplacer(" ", "_", "-", "_").Replace(fold(state))]; a.State == "" {
+	if a.State = stateOf(state); a.State == "" {
 		return a, l.blame(l.index[roleState], fmt.Errorf("invalid state %s: must be one of open, no_debits, no_credits, frozen, closed", quote(state)))
 	}
 	return a, nil

@@ -5,10 +5,8 @@ package payfile
 import (
 	"cmp"
 	"fmt"
-	"math"
 	"regexp"
 	"slices"
-	"strconv"
 	"strings"
 )
 
@@ -25,14 +23,27 @@ var (
 	signHeader     = regexp.MustCompile(`^(s h|h s|d c|c d|dc|sh|dr cr|cr dr|drcr|af bij|bij af|wn ma|sign|signe|signo|segno|sens|znak)( (ind\w*|kz|kennzeichen|flag|code))?$|` +
 		`vorzeichen|soll ?haben|cdt ?dbt|^(debit|debet) (or )?credit( (ind\w*|flag|code))?$|^credit (or )?debit( (ind\w*|flag|code))?$|dare avere|debe haber`)
 	quantityHeader = regexp.MustCompile(`^(quantity|menge|anzahl|hours|stunden)$`)
+	priceHeader    = regexp.MustCompile(`\b(price|per|pro|je|hourly)\b|preis\b`)
 	debtHeader     = regexp.MustCompile(`\b(soll|debit|debet|dr\b|debt|schuld|deudor|owed|owing|(wn|winien|dare|debe)\b)`)
-	dueHeader      = regexp.MustCompile(`\b(to pay|(^|net |amount |total )payable|a payer|d?a pagare?|a percibir|te betalen|zu zahlen|auszuzahlen|do (wy|za)platy)( \S{1,3})?$`)
+	dueHeader      = regexp.MustCompile(`\b(to pay|net pay|(^|net |amount |total )payable|a payer|d?a pagare?|a percibir|te betalen|zu zahlen|auszuzahlen|do (wy|za)platy)( \S{1,3})?$`)
 )
 
 func (h heading) is(pattern *regexp.Regexp) bool { return pattern.MatchString(h.words) }
 
 func (h heading) isNet() bool   { return h.is(netHeader) || h.is(beforeVAT) }
 func (h heading) isGross() bool { return !h.isNet() && (h.is(grossHeader) || h.is(totalHeader)) }
+
+func (h heading) isPrice() bool { return h.is(priceHeader) && !h.is(totalHeader) }
+
+// isFinal reports whether a header names what a payee gets in the end, such as a salary or a payout.
+func (h heading) isFinal() bool {
+	return h.due || (h.has(wageWord) || h.is(netHeader)) && !h.has(unknownWord|otherWord)
+}
+
+// namesOtherThing reports whether a header says that its numbers are not the money of the table.
+func (h heading) namesOtherThing() bool {
+	return h.text == "#" || h.has(otherWord|dateWord|idWord|numberWord|accountWord|noteWord|referenceWord) && !h.has(amountWord)
+}
 
 // looksPayable reports whether a header names a sum of money other than a tax.
 func (h heading) looksPayable() bool {
@@ -46,7 +57,7 @@ func (h heading) looksPayable() bool {
 func (l *layout) offer(r role, columns []int) string {
 	var first, last []string
 	for _, i := range columns {
-		text := fmt.Sprintf("--columns %s=%s for %s", roleKeys[r], columnLetter(i), quote(l.columns[i].text))
+		text := fmt.Sprintf("--columns %s=%s for %s", roleKeys[r], columnLetter(i), quote(cmp.Or(l.columns[i].text, l.columns[i].first)))
 		if l.columns[i].isNet() {
 			last = append(last, text)
 		} else {
@@ -56,10 +67,10 @@ func (l *layout) offer(r role, columns []int) string {
 	return strings.Join(append(first, last...), ", or ")
 }
 
-// where returns the columns that the user has not chosen and whose headers pass a test.
-func (l *layout) where(test func(heading) bool) (found []int) {
+// where returns the columns that the user has not chosen and that pass a test.
+func (l *layout) where(test func(column) bool) (found []int) {
 	for i, c := range l.columns {
-		if !c.chosen && test(c.heading) {
+		if !c.chosen && test(c) {
 			found = append(found, i)
 		}
 	}
@@ -73,9 +84,9 @@ func (l *layout) checkVAT() error {
 	hasVAT := slices.ContainsFunc(l.columns, func(c column) bool {
 		return (c.is(vatHeader) || invoices && c.is(taxHeader)) && !c.has(idWord|numberWord) && !strings.Contains(c.words, " id")
 	})
-	payable := l.where(heading.looksPayable)
-	net := l.where(func(h heading) bool { return h.looksPayable() && h.isNet() })
-	gross := l.where(func(h heading) bool { return h.looksPayable() && h.isGross() })
+	payable := l.where(column.looksPayable)
+	net := l.where(func(h column) bool { return h.looksPayable() && h.isNet() })
+	gross := l.where(func(h column) bool { return h.looksPayable() && h.isGross() })
 	switch {
 	case len(gross) > 0 && len(payable) > len(gross) && (hasVAT || len(net) > 0 && (invoices || l.columns[net[0]].is(beforeVAT))):
 		others := slices.DeleteFunc(payable, func(i int) bool { return slices.Contains(gross, i) })
@@ -89,9 +100,10 @@ func (l *layout) checkVAT() error {
 
 // checkGuessedMoney refuses to take a column for the amount or balance by its position alone if a
 // header speaks against that.
-func (l *layout) checkGuessedMoney(k *kind, i int) error {
+func (l *layout) checkGuessedMoney(k *kind) error {
+	i := l.index[k.money]
 	c := l.columns[i]
-	payable := l.where(heading.looksPayable)
+	payable := l.where(column.looksPayable)
 	if slices.ContainsFunc(payable, func(j int) bool { return j != i }) {
 		return fmt.Errorf("no header clearly names the %s: choose it with %s", k.money, l.offer(k.money, payable))
 	}
@@ -109,7 +121,7 @@ func (l *layout) checkGuessedMoney(k *kind, i int) error {
 
 // checkDebts refuses a column of balances whose header says that they are owed.
 func (l *layout) checkDebts() error {
-	if debts := l.where(func(h heading) bool { return h.has(balanceWord|amountWord) && h.is(debtHeader) && !h.has(limitWord) }); debts != nil {
+	if debts := l.where(func(h column) bool { return h.has(balanceWord|amountWord) && h.is(debtHeader) && !h.has(limitWord) }); debts != nil {
 		return fmt.Errorf("%s holds debit balances, which may be debts: put all balances in one column named balance, and write debts with a minus", l.label(debts[0]))
 	}
 	return nil
@@ -134,7 +146,7 @@ func (t *table) checkIgnored(line int, cells []cell) error {
 			continue
 		}
 		value := strings.TrimRight(fold(c.text), ".!")
-		if err := cmp.Or(t.checkMark(line, i, c, value), t.checkParty(i, cells)); err != nil {
+		if err := cmp.Or(t.checkMark(line, i, c, value), t.checkParty(i, cells), t.compare(line, i, cells)); err != nil {
 			return l.blame(i, err)
 		}
 		if c.text == "" {
@@ -142,7 +154,7 @@ func (t *table) checkIgnored(line int, cells []cell) error {
 		}
 		s := &col.signs
 		if s.line == 0 {
-			s.line, s.example, col.numeric = line, c.text, isNumber(c.text)
+			s.line, s.example = line, c.text
 		}
 		s.other = s.other || !signValues[value]
 		s.sure = s.sure || value != "-" && (value != "c" && value != "d" || s.example != "-" && !strings.EqualFold(value, s.example))
@@ -186,63 +198,4 @@ func (t *table) checkParty(i int, cells []cell) error {
 		return nil
 	}
 	return fmt.Errorf("%s could be the %s instead of %s: put the right account in one column, or pass --columns ignore=%s", other, r, used, columnLetter(i))
-}
-
-// remainder is a pair of ignored columns that has added up to the amount in every row so far.
-type remainder struct {
-	first, second int
-	line          int // the first in which neither is zero
-}
-
-// maxRemainderColumns bounds the pairs of columns that are tried.
-const maxRemainderColumns = 64
-
-// trackRemainders keeps the pairs of columns that add up to the amount in this row too, as a
-// deduction and what is left to pay do. It only raises a doubt, so floating point is exact enough.
-func (t *table) trackRemainders(line int, cells []cell) {
-	l := t.layout
-	if t.kind != paymentKind || l.columns[l.index[roleAmount]].chosen {
-		return
-	}
-	if t.remainders == nil {
-		t.remainders = []remainder{}
-		fits := func(i int) bool {
-			c := &l.columns[i]
-			return c.role == roleNone && !c.chosen && !c.isCounter() && !c.is(vatHeader)
-		}
-		for second := range min(len(l.columns), maxRemainderColumns) {
-			for first := range second {
-				if fits(first) && fits(second) {
-					t.remainders = append(t.remainders, remainder{first: first, second: second})
-				}
-			}
-		}
-	}
-	number := func(i int) float64 { // 0 for an empty cell or a dash
-		a, _ := t.options.amountOf(at(cells, i))
-		f, _ := strconv.ParseFloat(a.Number, 64)
-		return math.Abs(f)
-	}
-	kept := t.remainders[:0]
-	for _, r := range t.remainders {
-		if a, b := number(r.first), number(r.second); math.Abs(a+b-number(l.index[roleAmount])) < 1e-6 {
-			if r.line == 0 && a != 0 && b != 0 {
-				r.line = line
-			}
-			kept = append(kept, r)
-		}
-	}
-	t.remainders = kept
-}
-
-// checkRemainders reports a column that is the amount minus another column in every row.
-func (t *table) checkRemainders() {
-	l := t.layout
-	for _, r := range t.remainders {
-		if r.line > 0 && !l.columns[r.first].blamed && !l.columns[r.second].blamed {
-			t.summary.Problems.Add(r.line, fmt.Sprintf("%s is the amount minus %s in every line, so it could be what is left to pay: choose with %s",
-				l.label(r.second), l.label(r.first), l.offer(roleAmount, []int{r.second, l.index[roleAmount]})))
-			return
-		}
-	}
 }

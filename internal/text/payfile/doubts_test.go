@@ -81,7 +81,7 @@ func TestRemarksAndOtherColumnsAreRead(t *testing.T) {
 		{"Dbtr;Cdtr;Amt/InstdAmt;Amt/InstdAmt/@Ccy;Data esecuzione\na:x;b:x;7.50;EUR;2026-03-02", Options{}, one + " EUR 2026-03-02"},
 		{"payee;amount\nb:x;7,50\nTotal;7,50", Options{From: "a:x"}, one},
 		{"b:x;7,50", Options{From: "a:x", Columns: []string{"to=A", "amount=B"}}, one},
-		{"Konto;Betrag\nb:x;7,50", Options{From: "a:x"}, one + "; guess"},
+		{"Konto;Betrag\nb:x;7,50", Options{From: "a:x"}, one},
 		{oneLineFile, Options{From: "a:x"}, one},
 		{oneLineFile, Options{From: "c:x"}, "bad line 2: the file names the payer a:x, but --from gives c:x: correct one of them"},
 	} {

@@ -55,14 +55,16 @@ var (
 // column is one column of a table.
 type column struct {
 	heading
-	role    role
-	chosen  bool // by the user, with --columns
-	guess   bool // its role follows from its position or from a header that is only partly known
-	used    bool // it has a value in some row
-	blamed  bool // it has been reported for holding money
-	signs   signs
-	marks   marks
-	numeric bool // it is ignored, and its first value is a number
+	content
+	role      role
+	chosen    bool // by the user, with --columns
+	guess     bool // its role follows from its position, its cells or a header that is only partly known
+	used      bool // it has a value in some row
+	blamed    bool // it has been reported for holding money
+	explained bool // the amount is calculated from it
+	signs     signs
+	marks     marks
+	compared  comparison
 }
 
 // layout says what the columns of a table are.
@@ -70,7 +72,10 @@ type layout struct {
 	columns   []column
 	index     [roleCount]int // of the column with each role; -1: none
 	separator byte
-	header    []cell // nil: the table has none
+	header    []cell      // nil: the table has none
+	subheader int         // the line of the header's second row; 0: none
+	numbers   [][]float64 // the magnitudes in the sample, by row and column
+	doubt     error       // about the direction, for the user to confirm
 }
 
 func columnLetter(i int) string {
@@ -88,21 +93,33 @@ func (l *layout) label(i int) string {
 
 func (l *layout) assign(i int, r role) { l.columns[i].role, l.index[r] = r, i }
 
+func (l *layout) guess(i int, r role) {
+	l.assign(i, r)
+	l.columns[i].guess = l.header != nil
+}
+
+func (l *layout) unassign(r role) {
+	if i := l.index[r]; i >= 0 {
+		l.columns[i].role, l.columns[i].guess, l.index[r] = roleNone, false, -1
+	}
+}
+
 // positional reports whether the first three columns are those of a file without a header.
 func (l *layout) positional(k *kind) bool {
 	return l.index[k.roles[0]] == 0 && l.index[k.roles[1]] == 1 && l.index[k.roles[2]] == 2
 }
 
-// newLayout works out the columns from the user's choices, then from the header, then by position.
-// header is nil if there is none. sample is the first row of data.
-func (t *table) newLayout(header, sample []cell) (*layout, error) {
-	l := &layout{header: header, columns: make([]column, len(header))}
-	if header == nil {
-		l.columns = make([]column, max(len(sample), len(t.kind.roles)))
-	}
-	for i, c := range header {
-		l.columns[i].heading = t.options.readHeading(c.text)
-		l.columns[i].marks = t.marksOf(l.columns[i].heading)
+// newLayout works out the columns from the user's choices, the header and a sample of the entries.
+// header is nil if there is none.
+func (t *table) newLayout(header []cell, width int, sample [][]cell) (*layout, error) {
+	l := &layout{header: header, columns: make([]column, width), numbers: make([][]float64, len(sample))}
+	for i := range l.columns {
+		c := &l.columns[i]
+		c.heading, c.content = t.options.readHeading(at(header, i).text), contentOf(sample, i)
+		c.marks = t.marksOf(c.heading)
+		for row, cells := range sample {
+			l.numbers[row] = append(l.numbers[row], t.options.magnitude(at(cells, i)))
+		}
 	}
 	for r := range l.index {
 		l.index[r] = -1
@@ -119,15 +136,7 @@ func (t *table) newLayout(header, sample []cell) (*layout, error) {
 	if err != nil {
 		return nil, err
 	}
-	for _, r := range t.kind.roles {
-		if !settled[r] {
-			if err := t.assignByHeader(l, r, sample); err != nil {
-				return nil, err
-			}
-		}
-	}
-	t.dropLonePreposition(l)
-	if err := t.assignByPosition(l, settled); err != nil {
+	if err := t.assignRoles(l, settled); err != nil {
 		return nil, err
 	}
 	for i, c := range l.columns {
@@ -179,105 +188,6 @@ func (l *layout) find(name string) (int, error) {
 		return n - 1, nil
 	}
 	return 0, fmt.Errorf("there is no such column; give a header, or a letter from A to %s", columnLetter(len(l.columns)-1))
-}
-
-// assignByHeader gives a role to the column whose header fits best. Between a party's name and its
-// account, the first row of data decides.
-func (t *table) assignByHeader(l *layout, r role, sample []cell) error {
-	best, tied, bestScore, bestRank := -1, -1, 0, 0
-	for i, c := range l.columns {
-		value := at(sample, i).text
-		named, rank := t.kind.classify(c.heading, value)
-		if named != r || c.chosen || c.role != roleNone {
-			continue
-		}
-		score := rank
-		if _, err := parseAccount(at(sample, i)); r.isAccount() && err == nil && rank > rankGuess {
-			if score += 10; r == roleName && strings.Contains(value, ":") {
-				score += 2
-			}
-		}
-		if score > bestScore {
-			best, tied, bestScore, bestRank = i, -1, score, rank
-		} else if score == bestScore {
-			tied = i
-		}
-	}
-	switch {
-	case best < 0:
-		return nil
-	case tied >= 0 && r != roleReference && r != roleDate && r != roleCurrency:
-		return fmt.Errorf("both %s and %s could be the %s: choose one with %s",
-			l.label(best), l.label(tied), r, l.offer(r, []int{best, tied}))
-	}
-	l.assign(best, r)
-	l.columns[best].guess = bestRank == rankGuess && (r.isAccount() || r.isMoney())
-	return nil
-}
-
-// dropLonePreposition takes a role away from a header such as "a" unless the other direction is named
-// too: in "a,b,c" it is only a letter.
-func (t *table) dropLonePreposition(l *layout) {
-	for _, pair := range [][2]role{{roleFrom, roleTo}, {roleTo, roleFrom}} {
-		i := l.index[pair[0]]
-		if i >= 0 && l.index[pair[1]] < 0 && !l.columns[i].chosen && !l.columns[i].has(payerWord|payerHint|payerParty|payeeWord|payeeHint|payeeParty) {
-			l.columns[i].role, l.index[pair[0]] = roleNone, -1
-		}
-	}
-}
-
-const passFrom = "if one account pays every line, pass --from ACCOUNT"
-
-// assignByPosition gives the required roles that no header names to the columns that are left.
-func (t *table) assignByPosition(l *layout, settled [roleCount]bool) error {
-	var missing []role
-	var free []int
-	inPlace := true
-	for i, r := range t.kind.roles[:3] {
-		switch {
-		case l.index[r] >= 0:
-			inPlace = inPlace && l.index[r] == i
-		case r == roleFrom && t.options.From != "":
-			inPlace = false
-		case r == roleCurrency && (settled[r] || l.header != nil && l.index[roleBalance] >= 0 && (l.index[roleBalance] != 2 || l.columns[1].senses != unknownWord)):
-			// The balances have to name their currencies.
-		default:
-			missing = append(missing, r)
-			inPlace = inPlace && i < len(l.columns) && l.columns[i].role == roleNone && !l.columns[i].chosen && !l.columns[i].isCounter()
-		}
-	}
-	for i, c := range l.columns {
-		if c.role == roleNone && !c.chosen && c.text != "" && !c.isCounter() && !c.has(dateWord|otherWord|noteWord|referenceWord) {
-			free = append(free, i)
-		}
-	}
-	for n, r := range missing {
-		i := slices.Index(t.kind.roles, r)
-		if !inPlace {
-			if payable := l.where(heading.looksPayable); len(missing) == 1 && r.isMoney() && len(payable) > 0 && !slices.Equal(free, payable) {
-				return fmt.Errorf("no header clearly names the %s: choose it with %s", r, l.offer(r, payable))
-			}
-			if len(free) != len(missing) && r == roleFrom && len(missing) == 1 {
-				return fmt.Errorf("no header says which column is the payer: %s, or name the column with --columns from=COLUMN", passFrom)
-			}
-			if len(free) != len(missing) {
-				return fmt.Errorf("no header says which column is the %s: name the columns, as in --columns %s", r, t.kind.example)
-			}
-			i = free[n]
-		}
-		if r.isMoney() {
-			if err := l.checkGuessedMoney(t.kind, i); err != nil {
-				return err
-			}
-		}
-		l.assign(i, r)
-		l.columns[i].guess = l.header != nil
-	}
-	if l.header == nil && len(t.choices) == 0 && t.kind == accountKind {
-		l.assign(3, roleCreditLine)
-		l.assign(4, roleState)
-	}
-	return nil
 }
 
 // isCounter reports whether a header is that of row numbers or similar, which are never accounts.
@@ -369,4 +279,7 @@ func (l *layout) describe(k *kind, s *Summary) {
 	}
 	s.Guess = fmt.Sprintf("the header does not clearly name the %s, so %s. To confirm or change this, pass --columns %s",
 		strings.Join(guessed, " or the "), reading, strings.Join(fix, ","))
+	if l.doubt != nil {
+		s.Guess = fmt.Sprintf("%v. As the file is read now, %s", l.doubt, reading)
+	}
 }

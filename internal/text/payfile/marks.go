@@ -107,6 +107,8 @@ func (t *table) judge(c *column, value string) verdict {
 	switch m := &c.marks; {
 	case t.kind == paymentKind && cancelledValue.MatchString(value):
 		return stop
+	case t.kind == accountKind && t.layout.index[roleState] < 0 && stateOf(value) != "" && stateOf(value) != states[""]:
+		return stop
 	case t.kind == paymentKind && c.has(stateWord):
 		return statusOf(value)
 	case m.flag == stop && !noValue.MatchString(value) && statusOf(value) != proceed && (m.onlyFlag || yesValues[value]),
@@ -149,7 +151,7 @@ func (t *table) checkMixedMarks() {
 
 func (t *table) markFix(i int) string {
 	if t.kind == accountKind {
-		return "write open, frozen or closed in a column named state, then pass --columns ignore=" + columnLetter(i)
+		return fmt.Sprintf("write open, frozen or closed in a column named state, then pass --columns ignore=%s. If this is that column, pass --columns state=%[1]s", columnLetter(i))
 	}
 	return "delete it if it is not to be paid, or pay every line with --columns ignore=" + columnLetter(i)
 }

@@ -17,7 +17,7 @@ func TestLinesThatMayNotCountAreRefused(t *testing.T) {
 		{"Memo,Payee,Amount\n# 7 rent,b:x,1.50\nx,b:x,2", `line 2: "# 7 rent" can be a value`},
 		{"Memo,Payee,Amount\nx,b:x,2\n# rent,b:x,1.50", `line 3: "# rent" can be a value`},
 		{"Memo;Konto;Betrag\nx;b:x;2\n# 7 rent;b:x;1,50", `line 3: "# 7 rent" can be a value`},
-		{withColumns("Anzahlung;Rest", ";100", "30;70"), `line 3: column D ("Rest") is the amount minus column C`},
+		{withColumns("Anzahlung;Rest", ";100", "30;70"), `column D ("Rest") is the amount minus column C`},
 		{withColumns("Uit te betalen (EUR)", "70"), "could be money"},
 		{withColumns("Bezahlt", "nein", "ja"), `line 3: column C ("Bezahlt"): the line is marked "ja"`},
 		{withColumns("Approved", "x", ""), "line 3: column C (\"Approved\"): the lines differ"},
@@ -27,7 +27,7 @@ func TestLinesThatMayNotCountAreRefused(t *testing.T) {
 		{withColumns("Type", "Invoice", "Credit Note"), `line 3: column C ("Type"): the line is marked`},
 		{withColumns("Abweichender Zahlungsempfänger", "", "c:x"), "line 3: column C (\"Abweichender Zahlungsempfänger\"): c:x could be the payee instead of b:x"},
 		{"Payee;Amount\nb:x;1 234,50 z\xb3", "looks like Windows-1250"},
-		{"B\x8en\x8eficiaire;Montant;Service;Ville\nb:x;5;IT;Lyon", "such as Mac Roman"},
+		{"B\x8en\x8eficiaire;Montant;Service;Ville\n17;5;IT;Lyon", "such as Mac Roman"},
 	}
 	for header, value := range map[string]string{"Paid": "yes", "Cancelled": "TRUE", "Approved": "FALSE", "Zahlsperre": "X", "Bezahlt am": "15.01.2026", "Invoice paid?": "Y"} {
 		cases = append(cases, [2]string{withColumns(header, value), "the line is marked"})

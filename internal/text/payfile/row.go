@@ -32,7 +32,7 @@ func (t *table) prepare(r row) (cells []cell, skip bool, err error) {
 	if cells, err = t.splitRow(r); err != nil {
 		return nil, false, err
 	}
-	if l.header != nil && sameCells(cells, l.header) {
+	if l.header != nil && sameCells(cells, l.header) || r.line == l.subheader {
 		return nil, true, nil
 	}
 	if first := at(cells, 0).text; commentAt(first) && !cells[0].quoted {
@@ -42,6 +42,10 @@ func (t *table) prepare(r row) (cells []cell, skip bool, err error) {
 		return nil, false, fmt.Errorf("%s can be a value or the start of a comment: remove the # if the line counts, or begin the line with // if it does not", quote(first))
 	}
 	if t.readUnits(cells) {
+		return nil, true, nil
+	}
+	if t.isUnused(cells) {
+		t.skip(r, "unused row")
 		return nil, true, nil
 	}
 	if isTotal, err := t.readTotal(r, cells); isTotal {
@@ -60,8 +64,29 @@ func (t *table) prepare(r row) (cells []cell, skip bool, err error) {
 	if err := t.checkShape(cells); err != nil {
 		return nil, false, err
 	}
-	t.trackRemainders(r.line, cells)
+	t.previous = cells
 	return cells, false, t.checkIgnored(r.line, cells)
+}
+
+// isUnused reports whether a row of a template was not filled in. It has no payee or name, and only its
+// number, zeros, and values that the last entry has too, such as the currency.
+func (t *table) isUnused(cells []cell) bool {
+	for i, c := range cells {
+		if c.text == "" {
+			continue
+		}
+		if t.previous == nil || i >= len(t.layout.columns) {
+			return false
+		}
+		switch col := &t.layout.columns[i]; {
+		case col.role == roleTo || col.role == roleName:
+			return false
+		case isNumber(c.text) && !strings.ContainsAny(c.text, "123456789"), c.text == "-":
+		case col.role.isMoney(), c.text != at(t.previous, i).text && !(allDigits(c.text) && col.role != roleFrom && (col.isCounter() || col.counts)):
+			return false
+		}
+	}
+	return true
 }
 
 func sameCells(a, b []cell) bool {
@@ -186,15 +211,24 @@ func (t *table) checkShape(cells []cell) error {
 			col := &l.columns[i]
 			if col.used = true; col.role == roleNone && !col.blamed && t.couldBeMoney(col, c) {
 				col.blamed = true
-				if money := l.index[t.kind.money]; col.looksPayable() {
-					return l.blame(i, fmt.Errorf("this column could be the %s too: choose one with %s", t.kind.money, l.offer(t.kind.money, []int{money, i})))
-				}
-				return l.blame(i, fmt.Errorf("the column is unknown, and %s could be money: leave it out with --columns ignore=%s, or say what it is, as in --columns %s=%[2]s",
-					quote(c.text), columnLetter(i), roleKeys[map[*kind]role{paymentKind: roleAmount, accountKind: roleCreditLine}[t.kind]]))
+				return l.blame(i, t.otherMoney(i, c))
 			}
 		}
 	}
 	return nil
+}
+
+// otherMoney is the error for a value in the ignored column i that could be money.
+func (t *table) otherMoney(i int, c cell) error {
+	l := t.layout
+	choose := l.offer(t.kind.money, []int{l.index[t.kind.money], i})
+	if l.columns[i].looksPayable() {
+		return fmt.Errorf("this column could be the %s too: choose one with %s", t.kind.money, choose)
+	}
+	if t.kind == accountKind {
+		choose = fmt.Sprintf("--columns credit_line=%s, or leave it out with --columns ignore=%[1]s", columnLetter(i))
+	}
+	return fmt.Errorf("the column is unknown, and %s could be money: choose with %s", quote(c.text), choose)
 }
 
 // isSplitNumber reports whether the amount at index i and the next cell may be one number with a comma.
@@ -222,8 +256,14 @@ func (t *table) isSplitNumber(cells []cell, i int) bool {
 // their header or number format says otherwise.
 func (t *table) couldBeMoney(c *column, value cell) bool {
 	money, text := t.layout.columns[t.layout.index[t.kind.money]], value.text
-	if c.chosen || money.chosen || c.text == "#" || c.has(otherWord|dateWord|idWord|numberWord|accountWord|noteWord|referenceWord) && !c.has(amountWord) || !isNumber(text) {
+	if c.chosen || money.chosen || c.explained || !isNumber(text) {
 		return false
+	}
+	if allDigits(text) && (c.counts || c == &t.layout.columns[0] && c.text == "" && c.form == formInteger) && !money.guess && !c.looksPayable() {
+		return false // row numbers
+	}
+	if c.namesOtherThing() { // in a file of accounts, a credit line can hide under such a header too
+		return t.kind == accountKind && (c.words == "line" || c.has(payeeHint) && !c.has(idWord|numberWord|accountWord) || !c.has(otherWord|dateWord) && formOf(value) == formDecimal && !strings.ContainsAny(text, " -"))
 	}
 	if t.kind == paymentKind && c.has(balanceWord|limitWord|otherWord|payerWord|payeeWord) {
 		return false
@@ -234,12 +274,7 @@ func (t *table) couldBeMoney(c *column, value cell) bool {
 	if money.due && money.has(amountHint) && !c.has(amountWord) { // "Net à payer" already includes the other columns of a payroll
 		return false
 	}
-	if value.shown != "" && value.shown != text {
-		if shown, err := (&Options{DecimalMark: '.'}).parseAmount(value.shown); err == nil && (shown.Currencies != "" || strings.Contains(shown.Number, ".")) {
-			return true
-		}
-	}
-	return !allDigits(text) || c.has(amountWord|amountHint)
+	return !allDigits(text) || showsMoney(value) || c.has(amountWord|amountHint)
 }
 
 // amount reads the cell of a role, with the units that its header, its row and the titles give.
@@ -260,7 +295,7 @@ func (t *table) amount(cells []cell, r role) (Amount, error) {
 			col = l.columns[j]
 		}
 		switch {
-		case c.text == "" || col.chosen && col.role == roleNone:
+		case c.text == "" || col.chosen && col.role == roleNone || col.explained:
 		case col.role == roleCurrency || col.role == roleNone && col.has(currencyWord):
 			u, ok := t.options.unitsOf(c.text)
 			// "Unit" and "Business unit" may well be something else.
@@ -375,7 +410,7 @@ func (t *table) readTotal(r row, cells []cell) (isTotal bool, err error) {
 // withoutIgnoredNumbers blanks a row of totals whose sums belong to ignored columns of numbers.
 func (t *table) withoutIgnoredNumbers(r row, cells []cell) row {
 	for i, c := range t.layout.columns {
-		if c.role == roleNone && c.numeric && isNumber(at(cells, i).text) {
+		if c.role == roleNone && c.form.isNumber() && isNumber(at(cells, i).text) {
 			return row{}
 		}
 	}

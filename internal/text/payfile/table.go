@@ -33,6 +33,9 @@ type Options struct {
 	DateOrder   DateOrder
 	// From is the payer of every payment. A file that names another one is refused; "": the file says.
 	From string
+	// CanConfirm says that the user will be asked about Summary.Guess. Otherwise a guess that could
+	// reverse the payments is an error.
+	CanConfirm bool
 	// Unitless says that the founding accounts have no named currency, so that a comment may call their
 	// unit anything.
 	Unitless bool
@@ -120,7 +123,7 @@ type table struct {
 	started      bool  // a row below the header has been read
 	footers      []row // text that is a footer unless entries follow it
 	totals       totals
-	remainders   []remainder // nil until the first entry
+	previous     []cell // the last entry
 }
 
 // read calls entry for each row that should hold an entry, and notes the errors of entry as problems.
@@ -162,7 +165,7 @@ func (t *table) read(ctx context.Context, entry func(r row, cells []cell) error)
 	if t.layout != nil {
 		t.checkSigns()
 		t.checkMixedMarks()
-		t.checkRemainders()
+		t.checkOpenAmounts()
 		t.layout.describe(t.kind, t.summary)
 	}
 	return nil
@@ -276,7 +279,7 @@ func (t *table) next() (row, error) {
 			return r, err
 		}
 		text := clean(r.text)
-		blank := strings.Trim(text, "\t;,|\" -\x1a") == "" || strings.HasPrefix(text, "```") && !strings.ContainsAny(text, separators+" ")
+		blank := isBlank(text)
 		if !blank && (!commentAt(text) || t.hidesRow(r)) {
 			return r, nil
 		}
@@ -289,6 +292,10 @@ func (t *table) next() (row, error) {
 	}
 }
 
+func isBlank(text string) bool {
+	return strings.Trim(text, "\t;,|\" -\x1a") == "" || strings.HasPrefix(text, "```") && !strings.ContainsAny(text, separators+" ")
+}
+
 // hidesRow reports whether a line that begins like a comment may be something else: a spreadsheet
 // error, a header, or a value such as #1001 in a first column of free text.
 func (t *table) hidesRow(r row) bool {
@@ -299,7 +306,7 @@ func (t *table) hidesRow(r row) bool {
 	case knownError.MatchString(text), len(cells) >= 3 && anyError.MatchString(first) && hasDigit(text):
 		return true
 	case t.layout == nil && !t.started && t.namesColumns(cells):
-		l, err := t.newLayout(cells, nil)
+		l, err := t.newLayout(cells, len(cells), nil)
 		return err == nil && !slices.ContainsFunc(l.columns, func(c column) bool { return c.guess }) &&
 			(!l.positional(t.kind) || l.columns[2].unit.isScaled()) // else it changes nothing
 	case t.layout == nil:

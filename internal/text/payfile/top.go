@@ -144,25 +144,13 @@ func (t *table) readHeader() error {
 		t.courseHeader = header
 		return nil
 	}
-	if index < 0 && len(t.queue) > 0 && t.options.From != "" && len(t.choices) == 0 && !t.isEntry(t.queue[0]) {
-		return &Problem{t.queue[0].line, "with --from, the file needs a header, or its columns have to be named, as in --columns to=A,amount=B"}
-	}
-	if index < 0 && (len(t.queue) == 0 || t.kind == paymentKind && len(t.choices) == 0) {
+	if index < 0 && (len(t.queue) == 0 || t.kind == paymentKind && len(t.choices) == 0 && (t.options.From == "" || t.isEntry(t.queue[0]))) {
 		return nil
 	}
 	first := top[max(index, titles)]
-	sample, separator := t.headerCells(first)
-	if index >= 0 {
-		if sample, err = t.sample(separator); err != nil {
-			return err
-		}
-	} else if separator == ' ' {
-		sample, _ = split(first.text, ' ')
-	}
-	if t.layout, err = t.newLayout(header, sample); err != nil {
+	if err := t.setLayout(top[:titles], first, header); err != nil {
 		return &Problem{first.line, err.Error()}
 	}
-	t.layout.separator = separator
 	for _, r := range t.comments {
 		if index >= 0 && r.line > first.line && t.hidesRow(r) {
 			t.queue = append(t.queue, r)
@@ -179,23 +167,30 @@ func spaceForSeparator(r rune) rune {
 	return r
 }
 
-// sample returns the cells of the first row below a header, and leaves that row to be read.
-func (t *table) sample(separator byte) ([]cell, error) {
-	if len(t.queue) == 0 {
-		r, err := t.next()
-		if errors.Is(err, io.EOF) {
-			return nil, nil
-		}
-		if err != nil {
-			return nil, err
-		}
-		t.queue = []row{r}
+// setLayout sets the layout of a table that begins with the row first, which is its header if it has one.
+func (t *table) setLayout(titles []row, first row, header []cell) (err error) {
+	cells, separator := t.headerCells(first)
+	rows, subheader := t.peek(), 0
+	if header == nil && separator == ' ' {
+		cells = first.split(' ')
 	}
-	if r := t.queue[0]; r.cells != nil {
-		return r.cells, nil
+	if header != nil && len(rows) > 0 {
+		if joined := t.joinHeader(header, rows[0].split(separator)); joined != nil {
+			header, subheader = joined, rows[0].line
+		} else if n := len(titles) - 1; n >= 0 && !t.namesColumns(header) {
+			if joined = t.joinHeader(titles[n].split(separator), header); t.namesColumns(joined) && t.directions(joined) != t.directions(header) {
+				header = joined
+			}
+		}
 	}
-	cells, _ := split(t.queue[0].text, separator) // the error is reported when the row is read
-	return cells, nil
+	width := len(header)
+	if header == nil {
+		width = max(len(cells), len(t.kind.roles))
+	}
+	if t.layout, err = t.newLayout(header, width, t.sample(rows, header, separator)); err == nil {
+		t.layout.separator, t.layout.subheader = separator, subheader
+	}
+	return err
 }
 
 // isDamagedEntry reports whether a row above the table looks like an entry with a fault.

@@ -23,6 +23,7 @@ const (
 	payeeParty
 	amountWord
 	amountHint // an amount if there is no better column: net, total
+	wageWord   // an amount that goes from a business to a person: salary, payout
 	currencyWord
 	referenceWord
 	noteWord
@@ -38,6 +39,9 @@ const (
 	otherWord      // marks a column that is known not to be needed: tax, postcode
 	fillerWord
 	unknownWord
+
+	payerSide = payerWord | payerHint | payerParty
+	payeeSide = payeeWord | payeeHint | payeeParty
 )
 
 // vocabulary has the words of English, German, French, Spanish, Italian, Portuguese, Dutch, Polish,
@@ -63,10 +67,11 @@ var vocabulary = func() map[string]sense {
 		payeeSmall: "a para aan do",
 		payeeParty: "employee mitarbeiter arbeitnehmer salarie empleado dipendente werknemer vendor supplier lieferant fournisseur proveedor fornitore haben seller merchant",
 		amountWord: `amount amt betrag montant importe monto importo ammontare montante quantia bedrag kwota castka
-			belopp belob belop summa maara payout auszahlung сумма`,
-		amountHint: `sum value total net netto neto nett salary wage wages summe wert umsatz gehalt lohn somme valeur salaire
-			cantidad valor salario valore somma stipendio salaris price preis`,
-		currencyWord: "currency ccy cur curr wahrung waehrung wkz whg devise monnaie moneda divisa moeda valuta munt munteenheid waluta mena valuutta unit einheit валюта",
+			belopp belob belop summa maara сумма`,
+		amountWord | wageWord: "payout auszahlung",
+		amountHint:            "sum value total net netto neto nett summe wert umsatz somme valeur cantidad valor valore somma price preis",
+		amountHint | wageWord: "salary wage wages gehalt lohn salaire salario stipendio salaris",
+		currencyWord:          "currency ccy cur curr wahrung waehrung wkz whg devise monnaie moneda divisa moeda valuta munt munteenheid waluta mena valuutta unit einheit валюта",
 		referenceWord: `reference ref remittance rmt ustrd unstructured purpose verwendungszweck zweck vwz referenz libelle motif communication
 			referencia concepto causale riferimento omschrijving mededeling kenmerk referentie tytul tytulem referens viite назначение`,
 		noteWord: `note notes memo description desc comment comments message remark remarks narrative details text subject reason
@@ -252,12 +257,14 @@ func paymentRole(h heading, sample string) (role, int) {
 	case h.has(dateWord):
 	case h.has(amountWord) && !(h.has(currencyWord) && (strings.Contains(h.text, "@") || commonCodes[sample])): // not Amt/@Ccy
 		return roleAmount, rank(rankSure)
-	case h.has(currencyWord):
+	case h.has(currencyWord) && !h.isPrice(): // not Unit price
 		return roleCurrency, rank(rankSure)
 	case h.has(referenceWord):
 		return roleReference, max(rank(rankSure), rankPartial)
 	case h.has(noteWord) && known:
 		return roleReference, rankLikely
+	case h.has(amountHint) && h.isPrice():
+		return roleAmount, rank(rankPartial)
 	case h.has(amountHint):
 		return roleAmount, rank(rankLikely)
 	case h.has(payer) && h.has(payee):

@@ -197,7 +197,7 @@ func (w *workbook) chooseSheet(t *table) (name string, others []string, err erro
 		}
 		if len(top) > 0 {
 			used = append(used, sheet)
-			if i, _ := probe.findHeader(top); i >= 0 || probe.isEntry(top[len(top)-1]) {
+			if probe.holdsEntries(top) {
 				tables = append(tables, sheet)
 			}
 		}

@@ -1,0 +1,191 @@
+package payfile
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"regexp"
+	"strings"
+	"testing"
+
+	"github.com/xuri/excelize/v2"
+)
+
+var fromShop = Options{From: "shop:eur"}
+
+// imported reads a file of accounts, and returns its accounts or its first problem.
+func imported(in io.Reader, o Options) string {
+	var out []string
+	f, err := ReadAccounts(context.Background(), in, o, func(a Account) error {
+		out = append(out, fmt.Sprint(a.Name, " ", a.Balance, " ", a.CreditLine, " ", a.State))
+		return nil
+	})
+	if err != nil {
+		return "error: " + err.Error()
+	}
+	if f.Close(); f.Problems.Count > 0 {
+		return "bad " + f.Problems.First[0].Error()
+	}
+	return strings.Join(out, "; ")
+}
+
+func wantRead(t *testing.T, o Options, cases [][2]string) {
+	t.Helper()
+	for _, c := range cases {
+		if got := said(strings.NewReader(c[0]), o); got != c[1] {
+			t.Errorf("%q\n got %s\nwant %s", c[0], got, c[1])
+		}
+	}
+}
+
+var offered = regexp.MustCompile(`--columns (\w+=[A-Z](,\w+=[A-Z])*)`)
+
+// wantChoice checks that each file is refused, and what it pays with each --columns value that the
+// refusal offers, in their order.
+func wantChoice(t *testing.T, o Options, cases [][]string) {
+	t.Helper()
+	for _, c := range cases {
+		refusal := said(strings.NewReader(c[0]), o)
+		var got []string
+		for _, m := range offered.FindAllStringSubmatch(refusal, -1) {
+			with := o
+			with.Columns = strings.Split(m[1], ",")
+			got = append(got, strings.TrimSuffix(said(strings.NewReader(c[0]), with), "; guess"))
+		}
+		if fmt.Sprintf("%q", got) != fmt.Sprintf("%q", c[1:]) {
+			t.Errorf("%q: %s\n got %q\nwant %q", c[0], refusal, got, c[1:])
+		}
+	}
+}
+
+func TestGuessDoesNotReverseTheColumns(t *testing.T) {
+	wantChoice(t, Options{}, [][]string{
+		{"merchant,customer,refund\n1,2,3", "1>2 3", "2>1 3"},
+		{"vendor,platform,fee\na:x,b:x,3", "a:x>b:x 3", "b:x>a:x 3"},
+		{"employee,employer,repayment\na:x,b:x,3", "a:x>b:x 3", "b:x>a:x 3"},
+		{"customer,employer,amount\na:x,b:x,3", "a:x>b:x 3", "b:x>a:x 3"},
+		{"employee,employer,salary overpayment\na:x,b:x,3", "a:x>b:x 3", "b:x>a:x 3"},
+		{"Name,Account,Other account,Amount\nAnna,a:x,b:x,3", "a:x>b:x 3", "b:x>a:x 3"},
+	})
+	wantRead(t, Options{}, [][2]string{
+		{"employee,employer,salary\na:x,b:x,3", "b:x>a:x 3; guess"},
+		{"Mitarbeiter;Firma;Nettolohn\na:x;b:x;3", "b:x>a:x 3; guess"},
+		{"seller,platform,payout\n1,2,3", "2>1 3; guess"},
+		{"payee,account,amount\na:x,b:x,3", "b:x>a:x 3; guess"},
+		{"customer,merchant,refund\n1,2,3", "1>2 3; guess"},
+	})
+	wantRead(t, Options{CanConfirm: true}, [][2]string{{"merchant,customer,refund\n1,2,3", "2>1 3; guess"}})
+}
+
+func TestNumberOfAPayeeIsNotTakenForItsAccount(t *testing.T) {
+	wantChoice(t, Options{From: "1"}, [][]string{
+		{"Payee ID,Payee Name,Account Number,Amount\n17,Anna Weber,1005,1250", "1>17 1250", "1>1005 1250"},
+		{"Supplier,Amount,Account\n17,5,1005", "1>17 5", "1>1005 5"},
+		{"Kreditor;Betrag;Konto\n17;5;a:x", "1>17 5", "1>a:x 5"},
+	})
+	wantRead(t, Options{From: "1"}, [][2]string{
+		{"Payee ID,Account,Amount\n17,a:x,5", "1>a:x 5"},
+		{"Payee ID,Name,Amount\n17,Anna Weber,5", "1>17 5"},
+		{"Payee ID,Amount,Expense account\n17,5,costs:x", "1>17 5"},
+		{"Payee,Amount,Account\n17,5,4400", "1>17 5"},
+	})
+	wantRead(t, Options{}, [][2]string{{"payer_id,payee_id,amount,account\n1,2,5,costs:eur", "1>2 5"}})
+	if got := said(strings.NewReader("Payee ID,Account Number,Amount\n17,1005,5"), Options{}); !strings.Contains(got, "--from ACCOUNT and --columns to=B") {
+		t.Errorf("without a payer: %s", got)
+	}
+}
+
+func TestAmountBesideAnOpenBalanceOrQuantityIsRefused(t *testing.T) {
+	wantChoice(t, fromShop, [][]string{
+		{"Payee,Amount,Open balance\na:x,500.00,20.00", "shop:eur>a:x 20.00", "shop:eur>a:x 500.00"},
+		{"Payee;Betrag;Offen\na:x;80;80\nb:x;500;20", "shop:eur>a:x 80; shop:eur>b:x 20", "shop:eur>a:x 80; shop:eur>b:x 500"},
+		{"Payee,Quantity,Price\na:x,20,61.00", "shop:eur>a:x 61.00"},
+		{"Empfänger;Stück;Preis\na:x;20;61", "shop:eur>a:x 61"},
+		{"Payee,Hours,Amount per hour\na:x,20,61", "shop:eur>a:x 61"},
+	})
+	wantRead(t, fromShop, [][2]string{
+		{"Payee;Amount;Balance\na:x;5;995\nb:x;990;5", "shop:eur>a:x 5; shop:eur>b:x 990"},
+		{"Payee;Amount;Open balance\na:x;5;5", "shop:eur>a:x 5"},
+		{"Payee;Quantity;Price;Order\na:x;1;61;17", "shop:eur>a:x 61"},
+	})
+}
+
+func TestStateOrCreditLineUnderAnUnknownHeaderIsNotDropped(t *testing.T) {
+	for text, want := range map[string]string{
+		"name,currency,balance,credit_line,flag\nz:x,EUR,1.00,5.00,frozen": "z:x 1.00 5.00 frozen",
+		"name,currency,balance,flag\ny:x,EUR,1,\nz:x,EUR,1,no_debits":      "--columns state=D",
+		"name;currency;balance;line\nz:x;EUR;1;500":                        "--columns credit_line=D",
+		"name;currency;balance;account floor\nz:x;EUR;1;500.00":            "--columns credit_line=D",
+		"name;currency;balance;bank credit\nz:x;EUR;1;500":                 "--columns credit_line=D",
+		"name,currency,balance,credit_line,team\nz:x,EUR,1,0,sales":        "z:x 1 0 open",
+		"Name,Handle,Currency,Balance\nZoe Ott,z:x,EUR,1":                  "z:x 1 0 open",
+		",name,currency,balance\n0,z:x,EUR,1":                              "z:x 1 0 open",
+	} {
+		if got := imported(strings.NewReader(text), Options{}); !strings.Contains(got, want) {
+			t.Errorf("%q\n got %s\nwant %s", text, got, want)
+		}
+	}
+}
+
+func TestAccountBesideANameIsPaid(t *testing.T) {
+	const paid = "shop:eur>a:x 12.50"
+	wantRead(t, fromShop, [][2]string{
+		{"Name,Account,Amount\nAnna Weber,a:x,12.50", paid},
+		{"Payee Name,Account Number,Amount,Details\nAnna Weber,a:x,12.50,", paid},
+		{"Payee Name,Account Number,Amount\nAnna Weber,1005,12.50", "shop:eur>1005 12.50; guess"},
+		{"name,recipientEmail,receiverType,amountCurrency,amount,IBAN\na:x,a@example.org,PERSON,source,12.50,DE89370400440532013000", paid},
+		{"recipientId,name,account,amount\n5f2c1a7e-0b1d,Anna Weber,a:x,12.50", paid},
+		{"Name,Our account,Account,Amount\nAnna Weber,shop:eur,a:x,12.50", paid},
+		{"Wer;Wohin;Team;Prämie\nAnna Weber;a:x;IT;12,50", paid + "; guess"},
+		{"Anna Weber,a:x,12.50", paid},
+		{"ID,Name,Account,Amount\n17,Anna,a:x,12.50\n17,Anna,a:x,12.50", paid + " 17; " + paid + ` 17; bad line 3: column A ("ID"): line 2 has the same id: ` +
+			"give each line an id of its own, or leave the column out with --columns id="},
+	})
+	wantRead(t, Options{}, [][2]string{{"Payee,Account,Payer,Account,Amount\nAnna,a:x,Shop,shop:eur,12.50", paid + "; guess"}})
+	wantChoice(t, fromShop, [][]string{
+		{"Name,Account,Cost account,Amount\nAnna,a:x,costs:x,12.50", paid, "shop:eur>costs:x 12.50"},
+		{"Name,Login,Tag,Amount\nAnna,anna,team:x,5", "shop:eur>anna 5", "shop:eur>team:x 5"},
+		{"Name,Login,Amount\nAnna Weber,anna,5", "shop:eur>anna 5"},
+	})
+	for text, want := range map[string]string{
+		"Name,Account,Amount\nAnna Weber,a:x,5":                 "--from ACCOUNT",
+		"Payee,Account,Amount\nAnna Weber,a:x,5":                "--from ACCOUNT",
+		"from,to,amount,tag\n1,Anna,5,costs:x\n1,Ben,5,costs:x": "no capital letters",
+	} {
+		if got := said(strings.NewReader(text), Options{}); !strings.Contains(got, want) {
+			t.Errorf("%q\n got %s\nwant %s", text, got, want)
+		}
+	}
+}
+
+func TestTemplatesAndCalculationsAreRead(t *testing.T) {
+	const paid = "shop:eur>a:x 12.50"
+	wantRead(t, fromShop, [][2]string{
+		{"No.,Payee,Amount,Currency\n1,a:x,12.50,EUR\n2,,,EUR\n3,,0.00,EUR\n,Total,12.50,", paid + " EUR"},
+		{"No.,Name,Payee,Amount\n1,Anna,a:x,12.50\n2,Ben,,", paid + `; bad line 3: column C ("Payee"): the account is empty`},
+		{"Payer,,Payee,,Amount\nName,Account,Name,Account,\nShop,shop:eur,Anna,a:x,12.50", paid},
+		{"Payee,,Payer,,\nName,Account,Name,Account,Amount\nAnna,a:x,Shop,shop:eur,12.50", paid},
+		{",seller_id,seller_account,orders,payout_amount\n0,17,a:x,12,12.50", paid},
+		{"Seller,Gross sales,Commission,Refunds,Payout\na:x,15.00,1.50,1.00,12.50", paid},
+		{"Payee,Amount,Fee,Payout\na:x,15.00,2.50,12.50", paid},
+		{"Payee,Quantity,Unit price,Total\na:x,5,2.50,12.50", paid},
+		{"Payee,Invoice currency,Invoice amount,Rate,Amount EUR\na:x,USD,13.75,1.1,12.50", paid + " EUR"},
+	})
+	wantChoice(t, fromShop, [][]string{
+		{"Payee,Commission,Refunds,Payout\na:x,1.50,1.00,12.50", paid, "shop:eur>a:x 1.50"},
+		{"Payee,Deposit,Rest,Total\na:x,2.50,10.00,12.50", paid, "shop:eur>a:x 10.00"},
+	})
+}
+
+func TestSheetWithoutMoneyIsNotATable(t *testing.T) {
+	for third, want := range map[[2]any]string{{"Ort", "Bonn"}: "1>2 5", {"PLZ", 53111}: "1>2 5", {"Prämie", 100}: "--sheet NAME"} {
+		in := workbookOf(t, [][]any{{"from", "to", "amount"}, {1, 2, 5}}, func(f *excelize.File) {
+			_, _ = f.NewSheet("Other")
+			_ = f.SetSheetRow("Other", "A1", &[]any{"Name", "Konto", third[0]})
+			_ = f.SetSheetRow("Other", "A2", &[]any{"Anna", "a:x", third[1]})
+		})
+		if got := said(in, Options{}); !strings.Contains(got, want) {
+			t.Errorf("%v: got %s, want %s", third, got, want)
+		}
+	}
+}

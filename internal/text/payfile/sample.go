@@ -1,0 +1,183 @@
+package payfile
+
+// This file looks at the first rows of a table to find out what its columns hold.
+
+import (
+	"math"
+	"slices"
+	"strconv"
+	"strings"
+)
+
+// sampleRows is how many rows are read ahead before the columns get their roles.
+const sampleRows = 200
+
+// form is what a cell, or most cells of a column, look like. It never depends on the bank's accounts.
+type form uint8
+
+const (
+	formUnknown form = iota // empty, or mixed
+	formName                // only an account looks like this: anna:eur, @fees
+	formWord                // an account, or a code: anna, inv-17
+	formInteger             // an account, an amount or a code
+	formDecimal             // a number that is not an account, or that a sheet shows as money
+	formText                // anything else, such as a person's name or a date
+	formCount
+)
+
+func (f form) isAccount() bool { return f == formName || f == formWord || f == formInteger }
+func (f form) isNumber() bool  { return f == formInteger || f == formDecimal }
+
+func formOf(c cell) form {
+	account, err := parseAccount(c)
+	switch _, number := integer(account); {
+	case c.text == "" || c.text == "-":
+		return formUnknown
+	case c.shown != "" && isNumber(c.text) && !isNumber(c.shown), clockTime.MatchString(c.text):
+		return formText
+	case number && !showsMoney(c):
+		return formInteger
+	case number || err != nil && isNumber(c.text):
+		return formDecimal
+	case err != nil:
+		return formText
+	case strings.ContainsAny(account, ":@"):
+		return formName
+	}
+	return formWord
+}
+
+// showsMoney reports whether a cell's number format adds a currency or decimal places.
+func showsMoney(c cell) bool {
+	shown, err := (&Options{DecimalMark: '.'}).parseAmount(c.shown)
+	return c.shown != c.text && err == nil && (shown.Currencies != "" || strings.Contains(shown.Number, "."))
+}
+
+// magnitude returns the absolute value of a cell, or 0 if it has none. It is only used to compare
+// columns, so floating point is exact enough.
+func (o *Options) magnitude(c cell) float64 {
+	a, _ := o.amountOf(c)
+	f, _ := strconv.ParseFloat(a.Number, 64)
+	return math.Abs(f)
+}
+
+// content is what the sample says about a column.
+type content struct {
+	form     form
+	first    string // the first value
+	constant bool   // every row has that value
+	counts   bool   // the rows are numbered in it, from 0 or 1
+}
+
+func contentOf(sample [][]cell, i int) content {
+	var n [formCount]int
+	c := content{constant: true, counts: len(sample) > 1}
+	for row, cells := range sample {
+		value := at(cells, i)
+		if n[formOf(value)]++; c.first == "" {
+			c.first = value.text
+		}
+		c.constant = c.constant && value.text == at(sample[0], i).text
+		c.counts = c.counts && (c.first == "0" && value.text == strconv.Itoa(row) || c.first == "1" && value.text == strconv.Itoa(row+1))
+	}
+	accounts, others := n[formName]+n[formWord]+n[formInteger], n[formDecimal]+n[formText]
+	switch {
+	case n[formName] > 0 && accounts >= others:
+		c.form = formName
+	case n[formName] > 0 || accounts+others == 0:
+	case n[formDecimal] > 0 && n[formDecimal]+n[formInteger] >= n[formText]+n[formWord]:
+		c.form = formDecimal
+	case others > accounts:
+		c.form = formText
+	case n[formWord] > 0:
+		c.form = formWord
+	default:
+		c.form = formInteger
+	}
+	return c
+}
+
+// peek returns the next rows, without comments and blank rows, and leaves them to be read.
+func (t *table) peek() []row {
+	var ahead []row
+	var failure error
+	source := t.source
+	for failure == nil && len(t.queue)+len(ahead) < sampleRows {
+		var r row
+		if r, failure = source(); failure == nil {
+			ahead = append(ahead, r)
+		}
+	}
+	t.source = func() (r row, err error) {
+		switch {
+		case len(ahead) > 0:
+			r, ahead = ahead[0], ahead[1:]
+			return r, nil
+		case failure != nil:
+			return r, failure
+		}
+		return source()
+	}
+	return slices.DeleteFunc(slices.Concat(t.queue, ahead), func(r row) bool { return isBlank(clean(r.text)) || commentAt(r.text) && r.cells == nil })
+}
+
+func (r row) split(separator byte) []cell {
+	if r.cells != nil {
+		return r.cells
+	}
+	cells, _ := split(r.text, separator) // the error is reported when the row is read
+	return cells
+}
+
+// sample splits the rows that look like entries in the columns of a header.
+func (t *table) sample(rows []row, header []cell, separator byte) (sample [][]cell) {
+	aligned := separator == '\t' && filled(header) == 3 && filled(header[:3]) < 3 && header[0].text != ""
+	for _, r := range rows {
+		cells := r.split(separator)
+		if n := filled(cells); n < 2 || aligned && n == 3 || strings.HasPrefix(r.text, "(") || len(t.claimsIn(r)) > 0 || slices.ContainsFunc(cells, isTotalLabel) {
+			continue
+		}
+		if slices.ContainsFunc(cells, func(c cell) bool { return isNumber(c.text) }) {
+			sample = append(sample, cells)
+		}
+	}
+	return sample
+}
+
+// joinHeader returns the header that two rows form, or nil if they do not: the upper row names groups
+// of columns, such as Payer and Payee, and the lower one the columns in each, such as Name and Account.
+func (t *table) joinHeader(upper, lower []cell) []cell {
+	if filled(upper) < 2 || filled(lower) < 2 || slices.ContainsFunc(slices.Concat(upper, lower), isValue) || sameCells(upper, lower) {
+		return nil
+	}
+	joined, group, grouped, known := make([]cell, max(len(upper), len(lower))), "", false, false
+	for i := range joined {
+		above, below := at(upper, i).text, at(lower, i).text
+		if below != "" && group != "" && (above == "" || above == group) {
+			above, grouped = group, true
+		}
+		known = known || t.options.readHeading(below).has(accountWord|nameWord|amountWord|amountHint|payeeWord)
+		joined[i].text, group = strings.TrimSpace(above+" "+below), above
+	}
+	if !grouped || !known {
+		return nil
+	}
+	return joined
+}
+
+// holdsEntries reports whether the top rows of a sheet can be the table to read. A list that has no
+// column for money, such as the master data that formulas look up, cannot.
+func (t *table) holdsEntries(top []row) bool {
+	index, header := t.findHeader(top)
+	if index < 0 || t.namesColumns(header) || isCourseHeader(header) {
+		return index >= 0 || t.isEntry(top[len(top)-1])
+	}
+	sample := t.sample(top[index+1:], header, 0)
+	for i := range max(len(header), len(top[len(top)-1].cells)) {
+		h, f := t.options.readHeading(at(header, i).text), contentOf(sample, i).form
+		if h.looksPayable() || h.has(balanceWord) || f == formDecimal || f == formInteger && !h.namesOtherThing() {
+			return true
+		}
+	}
+	return false
+}
