@@ -3,6 +3,7 @@ package client
 import (
 	"fmt"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -115,7 +116,7 @@ func TestAuditAtNamesTheClusterThatItWaitsFor(t *testing.T) {
 			}
 		})
 		_, err = c.AuditAt(t.Context(), at, o)
-		if e := apiError(t, err, CodeUsage); e.Hint != conn.FinishUpgrade {
+		if e := apiError(t, err, CodeUsage); e.Hint != conn.FinishUpgrade || e.Shard != 1 || !strings.HasPrefix(e.Message, "C1 cannot") {
 			t.Errorf("with servers of 0.2.0: %+v", e)
 		}
 	})

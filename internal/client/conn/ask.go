@@ -1,6 +1,7 @@
 package conn
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
@@ -23,6 +24,7 @@ func (v *View) Ask(ctx context.Context, q session.Call, phase string) (*session.
 	if err != nil {
 		return nil, err
 	}
+	r.Shard = cmp.Or(r.Shard, q.Shard) // the engine names only a cluster that did not answer
 	switch {
 	case r.Outdated:
 		v.DropIfBehind()
