@@ -28,6 +28,27 @@ func (p *position) reached(parent int, first uint64) bool {
 	return err == nil && row >= first
 }
 
+// inherit converts the position of an ancestor to one of a bank with some clusters. shared has the rows
+// that both banks have; a cluster that either of them added later has none. clamped reports whether
+// the position was beyond those on any cluster. ok is false if a row is not a number.
+func (p *position) inherit(bank string, shared []uint64, clusters int) (own position, clamped, ok bool) {
+	own.bank = bank
+	for i, text := range p.rows {
+		row, err := strconv.ParseUint(text, 10, 64)
+		if err != nil {
+			return own, false, false
+		}
+		limit := uint64(0)
+		if i < len(shared) {
+			limit = shared[i]
+		}
+		if clamped = clamped || row > limit; i < clusters {
+			own.rows = append(own.rows, strconv.FormatUint(min(row, limit), 10))
+		}
+	}
+	return own, clamped, true
+}
+
 // position reads a position. It has a row for every cluster, and more if it is from a newer table.
 // Error: *Error, refused.
 func (c *Client) position(text string) (p position, err error) {

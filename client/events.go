@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"raftbank/internal/client/conn"
+	"raftbank/internal/core/api"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/wire"
 )
@@ -16,13 +17,15 @@ import (
 // Now is the position behind all that has happened.
 const Now = "now"
 
-// ErrOtherBank: the position of events is of another bank.
+// ErrOtherBank means that an event position is not in this bank's feed. A restored bank accepts the
+// positions of the old bank up to the backup. For a later one, Events.Resume says where to continue.
 var ErrOtherBank = errors.New("this event position belongs to another bank")
 
 // Event is something that happened in the bank. Unless EventQuery.Types asks for more, it is a
 // transfer that committed.
 type Event struct {
-	// EventID identifies the event. It is the same for every reader, and after a restore.
+	// EventID identifies the event. It is the same for every reader, and after a restore. A transfer
+	// that a restored bank finishes or gets again has a new event, so recognize transfers by ID.
 	EventID string
 	Type    EventType
 	After   string    // the position behind it
@@ -50,6 +53,9 @@ type Events struct {
 	Next   string   // the position to go on from
 	Silent []string // clusters that did not answer; their events come later
 	More   bool     // a cluster that answered has further rows, which the next call reads
+	// Resume is set only beside ErrOtherBank, if this bank was restored from the position's bank and
+	// lacks events that precede the position. A reader that continues there misses no event of this bank.
+	Resume string
 }
 
 // Events returns the next transfers that committed after a position: empty for the first of all, Now, or one that an earlier call
@@ -68,7 +74,52 @@ func (c *Client) EventsOf(ctx context.Context, q EventQuery) (Events, error) {
 	return follow(c, func(c *Client) (Events, error) { return c.eventsOf(ctx, q) })
 }
 
+// eventsOf reads events, and translates the position if it turns out to be another bank's.
 func (c *Client) eventsOf(ctx context.Context, q EventQuery) (Events, error) {
+	out, err := c.readEvents(ctx, q)
+	if !errors.Is(err, ErrOtherBank) && !errors.Is(err, ErrRefused) { // a server refuses a row that it lacks
+		return out, err
+	}
+	p, invalid := c.position(q.After)
+	if invalid != nil || p.bank == "" {
+		return out, err
+	}
+	feed, silent := c.askAncestors(ctx)
+	switch {
+	case silent != nil:
+		return out, silent
+	case feed.Bank == p.bank:
+		return out, err
+	}
+	i := slices.IndexFunc(feed.Ancestors, func(a api.Ancestor) bool { return a.Bank == p.bank })
+	if i < 0 {
+		return out, ErrOtherBank
+	}
+	own, clamped, ok := p.inherit(feed.Bank, feed.Ancestors[i].Rows, len(c.topology.Clusters))
+	switch {
+	case !ok:
+		return out, badPosition(q.After)
+	case clamped:
+		out.Resume = own.String()
+		return out, ErrOtherBank
+	}
+	q.After = own.String()
+	return c.readEvents(ctx, q)
+}
+
+// askAncestors returns the bank's id and ancestors from the first cluster that answers.
+func (c *Client) askAncestors(ctx context.Context) (*eventPage, error) {
+	pages, errs := conn.QueryAll(ctx, c.view, 0, func(int) *wire.QueryRequest {
+		return &wire.QueryRequest{Kind: wire.QueryEvents}
+	}, func(*eventPage) bool { return true })
+	if i := slices.Index(errs, nil); i >= 0 {
+		return &pages[i], nil
+	}
+	return nil, errs[0]
+}
+
+// readEvents reads the events after a position of this bank.
+func (c *Client) readEvents(ctx context.Context, q EventQuery) (Events, error) {
 	after := q.After
 	out := Events{Next: after}
 	p, invalid := c.position(after)
@@ -79,7 +130,8 @@ func (c *Client) eventsOf(ctx context.Context, q EventQuery) (Events, error) {
 	}
 	clusters := c.topology.Clusters
 	if len(p.rows) > len(clusters) {
-		return out, c.explainLongPosition(ctx, &p)
+		c.view.Refresh(ctx) // if the bank has grown, follow drops the error and starts over
+		return out, badPosition(after)
 	}
 	wait := conn.Patience
 	if c.silent.Load()%16 == 0 { // a cluster that was silent may have come back, and be far away
@@ -135,20 +187,6 @@ func (c *Client) eventsOf(ctx context.Context, q EventQuery) (Events, error) {
 	return out, nil
 }
 
-// explainLongPosition returns the error for a position with more clusters than the table has. If the
-// bank has grown, follow drops that error and starts over.
-func (c *Client) explainLongPosition(ctx context.Context, p *position) error {
-	c.view.Refresh(ctx)
-	page, err := conn.Query[eventPage](ctx, c.view, c.routes.First(), 0, &wire.QueryRequest{Kind: wire.QueryEvents})
-	switch {
-	case err != nil:
-		return err
-	case page.Bank != p.bank: // such as the bank whose backup from before a split this one was restored from
-		return ErrOtherBank
-	}
-	return badPosition(p.String())
-}
-
 // eventPage is api.Events with the types of this package.
 type eventPage struct {
 	Bank    string     `json:"bank"`
@@ -157,6 +195,8 @@ type eventPage struct {
 	Typed   bool       `json:"typed,omitempty"`
 	More    bool       `json:"more,omitempty"`
 	First   uint64     `json:"first,omitempty"`
+
+	Ancestors []api.Ancestor `json:"ancestors,omitempty"`
 }
 
 // eventRow is api.Event with the types of this package.

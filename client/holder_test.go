@@ -18,8 +18,8 @@ import (
 func TestVerify(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := newNetwork()
-		old := keys.New(&txn.KeyRing{Keys: []txn.Key{{ID: 1, Secret: [32]byte{1}}}})
-		next := keys.New(&txn.KeyRing{Keys: []txn.Key{{ID: 2, Secret: [32]byte{2}}}})
+		old := keys.New(&txn.KeyRing{Bank: n.bank.Keys.Bank, Keys: []txn.Key{{ID: 1, Secret: [32]byte{1}}}})
+		next := keys.New(&txn.KeyRing{Bank: n.bank.Keys.Bank, Keys: []txn.Key{{ID: 2, Secret: [32]byte{2}}}})
 		id := "here"
 		sign := func(a *keys.Authority, owner string) string {
 			text, err := a.Sign(keys.Token{Name: "shop", ID: id, Rights: keys.Transfer, From: time.Now(), Until: time.Now().Add(time.Minute), Owner: owner})

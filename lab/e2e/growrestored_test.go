@@ -6,15 +6,18 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"testing"
 
 	"raftbank/internal/core/shard"
+	"raftbank/internal/frontend/report"
 	"raftbank/internal/support/config"
 	"raftbank/lab/process"
 )
 
 // TestRestoredChild replaces a server of a child in a restored bank, where the child has founders of
 // its own and no SPLIT in its log. It then splits that child, and replaces a server of the grandchild.
+// The new servers still know the old bank's event positions.
 func TestRestoredChild(t *testing.T) {
 	t.Parallel()
 	grow := func(b *bank, parent shard.ID) {
@@ -35,7 +38,10 @@ func TestRestoredChild(t *testing.T) {
 	old, backups, dir := newBank(t), t.TempDir(), filepath.Join(t.TempDir(), "restored")
 	grow(old, 1)
 	old.want(0, "transfer 1 900 3")
+	early := decode[report.Events](t, old.want(0, "events --after now -o json")).Next
 	old.want(0, "backup "+backups)
+	old.want(0, "transfer 900 901 1")
+	late := decode[report.Events](t, old.want(0, "events --after now -o json")).Next
 	old.must(old.Kill(old.All()...))
 	old.want(0, "restore "+backups+" --to "+dir)
 
@@ -52,4 +58,8 @@ func TestRestoredChild(t *testing.T) {
 	b.want(0, "balance 600", "23")
 	b.serving(b.All()...)
 	b.conserved()
+	b.must(b.Kill(slices.Concat(process.ServersOf(1), process.ServersOf(2), process.ServersOf(3))...)) // only children can answer
+	b.want(0, "events -o json --after "+early, `"amount":"13"`)
+	resume := decode[report.Events](t, b.want(3, "events -o json --after "+late)).Resume
+	b.want(0, "events -o json --after "+resume, `"amount":"13"`)
 }

@@ -52,7 +52,7 @@ func (b *Bank) Spread() {
 func (b *Bank) Hello(server shard.ServerID) wire.HelloReply {
 	_, cluster, _ := b.Topology.Server(server)
 	table := b.table(cluster.Shard)
-	return wire.HelloReply{Server: server, Shard: cluster.Shard, Placement: table.Version(), Topology: *b.Topology.Founding(), Table: table}
+	return wire.HelloReply{Bank: b.Keys.Bank, Server: server, Shard: cluster.Shard, Placement: table.Version(), Topology: *b.Topology.Founding(), Table: table}
 }
 
 // table returns the table that a shard has logged.

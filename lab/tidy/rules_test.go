@@ -47,7 +47,7 @@ var layers = map[string]layer{
 	"internal/storage/raftlog":   {Own: own("support/codec", "support/invariant", "storage/datadir")},
 	"internal/storage/store":     {Own: own("support/codec", "support/invariant", "core/shard", "core/ledger", "core/wire", "storage/datadir", "storage/raftlog")},
 	"internal/storage/backup":    {Own: own("core/api")},
-	"internal/storage/restore":   {Own: own("core/api", "core/shard", "core/ledger", "support/config", "storage/backup", "storage/datadir", "storage/raftlog", "storage/store", "storage/legacy")},
+	"internal/storage/restore":   {Own: own("text/iso4217", "core/api", "core/shard", "core/ledger", "support/config", "storage/backup", "storage/datadir", "storage/raftlog", "storage/store", "storage/legacy")},
 	"internal/storage/legacy":    {Own: own("support/codec", "core/shard", "core/ledger", "storage/datadir", "storage/raftlog", "storage/store")},
 	"internal/network/keys":      {Own: own("core/txn", "text/textenc")},
 	"internal/network/transport": {Own: own("support/invariant", "core/shard", "core/ledger", "core/txn", "core/wire", "network/keys")},

@@ -37,6 +37,14 @@ type Events struct {
 	// First is the first row that a child wrote itself, and 0 on a founding shard. Its parent reports the
 	// earlier ones, so a request for one of those starts here.
 	First uint64 `json:"first,omitempty"`
+	// Ancestors are the banks from which this one was restored. Only a request without a row gets them.
+	Ancestors []Ancestor `json:"ancestors,omitempty"`
+}
+
+// Ancestor is a bank from which another one was restored.
+type Ancestor struct {
+	Bank string   `json:"bank"` // its id, in hex
+	Rows []uint64 `json:"rows"` // that both banks have, for each cluster of that time in the order of their ids
 }
 
 // Event is a row that committed a transfer, or changed a hold or an account.

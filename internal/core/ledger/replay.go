@@ -141,6 +141,10 @@ func (p *Replay) carryOut(rows []Row) error {
 		if !s.writeName(r.Record.Credit(), op.Text()) {
 			return fmt.Errorf("cannot give account %s the name %q", r.Record.Credit(), op.Text())
 		}
+	case r.Kind == RowAncestor:
+		if !s.writeAncestor(r.Record) {
+			return errors.New("it does not continue the list of the bank's ancestors")
+		}
 	case r.Kind == RowSet:
 		s.replaySettings(op)
 	case r.Kind == RowErase:

@@ -35,6 +35,7 @@ type State struct {
 	marks     Marks
 	decimals  decimalsTable
 	bankNames bankNames
+	ancestry  ancestry
 	settings  SettingsIndex
 	erased    []uint64 // positions of text that the entry erases
 

@@ -85,7 +85,7 @@ var rowKindNames = [...]string{
 	RowCommit: "commit", RowAbort: "abort", RowTombstone: "tombstone",
 	RowHold: "hold", RowHoldEnd: "hold-end", RowOpen: "open", RowSet: "set", RowErase: "erase",
 	RowExtend: "hold-extend", RowSplit: "split", RowHandover: "handover", RowMoved: "moved",
-	RowName: "name",
+	RowName: "name", RowAncestor: "ancestor",
 }
 
 // String returns the kind as PrintDatastore shows it, for example "prepare".

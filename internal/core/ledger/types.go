@@ -298,6 +298,7 @@ const (
 	RowHandover // follows the RowSplit on the parent alone: here its history parts from the child's
 	RowMoved    // a split changed what a vote has pending on the bank's own accounts (split.go)
 	RowName     // one of the bank's own accounts gets its name (banknames.go)
+	RowAncestor // a restore took the rows of one shard from another bank (ancestors.go)
 )
 
 // Row is one line of history: a record of an operation, or a state change of one. An operation of several records has as many rows, which follow each

@@ -5,8 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"slices"
-	"strings"
 	"sync"
 	"time"
 
@@ -51,7 +49,7 @@ func newBackupCmd(a *App) *cobra.Command {
 }
 
 func pointFlag(cmd *cobra.Command, point *string) {
-	cmd.Flags().StringVar(point, "point", "", "use the backup taken at `TIME`, as shown by backup list; a unique prefix is enough (default: the newest)")
+	cmd.Flags().StringVar(point, "point", "", "use the backup taken at `TIME`, such as 2026-12-26T13:09, or a unique prefix of a name in backup list (default: the newest)")
 }
 
 func (a *App) runBackup(ctx context.Context, dir string) error {
@@ -100,32 +98,6 @@ func pointsOf(dir string) ([]backup.Point, error) {
 		return nil, exit.Errorf(client.CodeInternal, "%v", err)
 	}
 	return points, nil
-}
-
-// pointOf finds a backup by the beginning of its name; "": the newest.
-func pointOf(dir, name string) (*backup.Point, error) {
-	points, err := pointsOf(dir)
-	if err != nil {
-		return nil, err
-	}
-	other := func(p backup.Point) bool { return p.Bank != points[0].Bank }
-	if name == "" && slices.ContainsFunc(points, other) { // their cuts cannot be compared
-		return nil, exit.Usagef("%s contains backups of several banks: select one with --point", dir).Hint("to list the backups, run: raftbank backup list %s", safetext.ShellWord(dir))
-	}
-	var found []string
-	var p *backup.Point
-	for i := range points {
-		if strings.HasPrefix(points[i].Name(), name) {
-			p, found = &points[i], append(found, points[i].Name())
-		}
-	}
-	switch {
-	case p == nil:
-		return nil, exit.Usagef("%s contains no backup that matches %s", dir, name).Hint("to list the backups, run: raftbank backup list %s", safetext.ShellWord(dir))
-	case name != "" && len(found) > 1:
-		return nil, exit.Usagef("ambiguous --point: %d backups begin with %s: %s", len(found), name, strings.Join(found, ", "))
-	}
-	return p, nil
 }
 
 // earlier says what may help if a backup is not good.

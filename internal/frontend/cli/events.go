@@ -3,6 +3,7 @@ package cli
 import (
 	"cmp"
 	"context"
+	"errors"
 	"math"
 	"strings"
 
@@ -50,7 +51,10 @@ func (a *App) listEvents(ctx context.Context, q client.EventQuery, limit int) er
 	return a.export(ctx, &v, &v.Error, func(c backend, e *export) error {
 		for more := true; more && e.err == nil; q.After = v.Next {
 			page, err := c.EventsOf(ctx, q)
-			if err != nil {
+			if errors.Is(err, client.ErrOtherBank) {
+				v.Resume = page.Resume
+				return otherBank(page.Resume)
+			} else if err != nil {
 				return err
 			}
 			if !e.begun {
@@ -71,6 +75,15 @@ func (a *App) listEvents(ctx context.Context, q client.EventQuery, limit int) er
 		}
 		return nil
 	})
+}
+
+// otherBank explains client.ErrOtherBank, given the Resume of its page.
+func otherBank(resume string) error {
+	if resume == "" {
+		return exit.Errorf(client.CodeRefused, "%v", client.ErrOtherBank).Hint("omit --after to start from this bank's first event")
+	}
+	return exit.Errorf(client.CodeRefused, "this bank was restored from a backup that is older than the event position, so some events before the position were lost").
+		Hint("to continue from the backup, use: --after %s", resume)
 }
 
 func (a *App) printEvents(ctx context.Context, c backend, e *export, events []client.Event) {

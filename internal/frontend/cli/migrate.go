@@ -41,7 +41,8 @@ func (a *App) refuseOldData(dataDir string) error {
 
 // migrate creates a bank from the data directories of raftbank 0.1. If some servers' directories are
 // missing, the user confirms with the bank's id.
-func (a *App) migrate(ctx context.Context, paths []string, to, bank string) error {
+func (a *App) migrate(ctx context.Context, paths []string, o restoreArgs) error {
+	to, bank := o.To, o.Bank
 	if err := a.loadConfig(); err != nil {
 		return err
 	}
@@ -74,7 +75,7 @@ func (a *App) migrate(ctx context.Context, paths []string, to, bank string) erro
 		},
 	}, func() (restore.Restored, error) {
 		return restore.Migrate(ctx, restore.MigrateOptions{
-			From: paths, To: to, Topology: a.Topology, Open: open, Confirm: confirm, Progress: a.working("migrating"),
+			From: paths, To: to, Topology: a.Topology, Decimals: o.Decimals, Open: open, Confirm: confirm, Progress: a.working("migrating"),
 		})
 	})
 }

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
+	"maps"
 	"os"
 	"path/filepath"
 	"slices"
@@ -31,8 +32,14 @@ import (
 	"raftbank/internal/text/safetext"
 )
 
+// restoreArgs are the flags of restore.
+type restoreArgs struct {
+	Point, To, Bank string
+	Decimals        map[string]int
+}
+
 func newRestoreCmd(a *App) *cobra.Command {
-	var point, to, bank string
+	var o restoreArgs
 	cmd := a.newCommand("restore DIR", "Create a new bank from a backup or from data directories",
 		"Writes a key, a configuration and a data directory for each server, and prints how to start them. The "+
 			"new bank has the same accounts, statements, holds and ids, but needs new tokens. Anything sent after the "+
@@ -41,6 +48,9 @@ func newRestoreCmd(a *App) *cobra.Command {
 			"A backup contains its own configuration. Use --config to give the new bank different addresses or a "+
 			"different number of servers; its clusters, accounts and currencies must stay the same. A backup from "+
 			"before a split restores the clusters of that time.\n\n"+
+			"If the old bank had not recorded its currencies' decimal places, as in a backup by raftbank 0.2.0, the new "+
+			"bank records those of the configuration and of ISO 4217, and the command lists them. Use --decimals to "+
+			"correct them, or for a currency that is in neither.\n\n"+
 			"If a cluster has permanently lost a majority of its servers, stop all servers and specify the surviving "+
 			"data directories, at least one per cluster. Anything that only the lost servers stored is lost. A lost "+
 			"account that was paid from another cluster is recreated as lost-N:NUMBER. The command shows what would "+
@@ -49,42 +59,43 @@ func newRestoreCmd(a *App) *cobra.Command {
 			"majority of each cluster. They are not changed. If the bank has a configuration file, add --config.",
 		func(ctx context.Context, args []string) error {
 			if _, err := backup.Points(args[0]); err == nil && len(args) == 1 {
-				if bank != "" {
+				if o.Bank != "" {
 					return exit.Usagef("--bank applies only to data directories, but %s contains backups", args[0]).Hint("to select a backup, use --point TIME")
 				}
-				return a.runRestore(ctx, args[0], point, to)
+				return a.runRestore(ctx, args[0], o)
 			}
 			left, without := dataDirs(args)
 			switch {
-			case len(left) > 0 && without == "" && point != "":
+			case len(left) > 0 && without == "" && o.Point != "":
 				return exit.Usagef("--point applies only to backups: data directories are always restored to their latest state")
 			case without == "" && slices.ContainsFunc(left, legacy.Wrote):
-				return a.migrate(ctx, left, to, bank)
+				return a.migrate(ctx, left, o)
 			case len(left) > 0 && without == "":
-				return a.restoreLeft(ctx, left, to, bank)
+				return a.restoreLeft(ctx, left, o)
 			case len(args) > 1:
 				return exit.Usagef("%s contains no readable server data: specify either one backup directory or only data directories", without)
 			}
-			return a.runRestore(ctx, args[0], point, to)
+			return a.runRestore(ctx, args[0], o)
 		})
 	cmd.Use, cmd.Args = "restore DIR...", cobra.MinimumNArgs(1)
 	cmd.Example = "  raftbank restore /backups/bank\n  raftbank restore /backups/bank --point 2026-12-24 --to /var/lib/raftbank\n" +
 		"  raftbank restore raftbank-data --to new-bank"
-	pointFlag(cmd, &point)
-	cmd.Flags().StringVar(&to, "to", defaultDataDir, "create the new bank in `DIR`, which must be empty or not exist")
-	cmd.Flags().StringVar(&bank, "bank", "", "when restoring from data directories, confirm with the old bank's `ID` instead of at the prompt")
+	pointFlag(cmd, &o.Point)
+	cmd.Flags().StringVar(&o.To, "to", defaultDataDir, "create the new bank in `DIR`, which must be empty or not exist")
+	cmd.Flags().StringVar(&o.Bank, "bank", "", "when restoring from data directories, confirm with the old bank's `ID` instead of at the prompt")
+	cmd.Flags().StringToIntVar(&o.Decimals, "decimals", nil, "if the old bank had not recorded decimal places, record these comma-separated `CODE=N` pairs")
 	cmd.Annotations = map[string]string{needsNoConfig: ""}
 	return cmd
 }
 
-func (a *App) runRestore(ctx context.Context, dir, name, to string) error {
+func (a *App) runRestore(ctx context.Context, dir string, o restoreArgs) error {
 	if _, err := os.Stat(dir); errors.Is(err, fs.ErrNotExist) {
 		return exit.Usagef("%s does not exist", dir)
 	}
 	if _, err := backup.Points(dir); errors.Is(err, backup.ErrNone) {
 		return exit.Usagef("%s contains no backup and no server data that this user can read", dir)
 	}
-	p, err := pointOf(dir, name)
+	p, err := pointOf(dir, o.Point)
 	if err != nil {
 		return err
 	}
@@ -95,9 +106,9 @@ func (a *App) runRestore(ctx context.Context, dir, name, to string) error {
 		}
 		other = a.Topology
 	}
-	return a.makeBank(report.Restored{Point: p.Name(), To: to}, newBankNotes{source: "backup " + p.Name(), open: p.Open}, func() (restore.Restored, error) {
-		r, err := restore.Restore(ctx, restore.Options{From: dir, Point: p, To: to, Topology: other, Progress: a.working("restoring")})
-		if err != nil && !errors.Is(err, context.Canceled) && !errors.As(err, &restore.MismatchError{}) {
+	return a.makeBank(report.Restored{Point: p.Name(), To: o.To}, newBankNotes{source: "backup " + p.Name(), open: p.Open}, func() (restore.Restored, error) {
+		r, err := restore.Restore(ctx, restore.Options{From: dir, Point: p, To: o.To, Topology: other, Decimals: o.Decimals, Progress: a.working("restoring")})
+		if err != nil && !errors.Is(err, context.Canceled) && !errors.As(err, &restore.MismatchError{}) && !errors.As(err, &restore.InputError{}) {
 			err = fmt.Errorf("%w. If the backup is damaged, %s", err, earlier(dir))
 		}
 		return r, err
@@ -117,6 +128,10 @@ func (a *App) makeBank(v report.Restored, notes newBankNotes, write func() (rest
 	r, err := write()
 	a.progress("")
 	v.Bank, v.ElapsedMs = r.Bank, a.now().Sub(began).Milliseconds()
+	if err == nil && len(r.Decimals) > 0 {
+		a.tellf("the old bank had not recorded decimal places, so the new one has recorded %s permanently. "+
+			"If amounts were entered with others, restore again with --decimals CODE=N", decimalsText(r.Decimals))
+	}
 	const unchanged = "nothing was created, and the source is unchanged"
 	switch {
 	case err == nil || errors.As(err, new(*exit.Error)):
@@ -152,6 +167,15 @@ func (a *App) makeBank(v report.Restored, notes newBankNotes, write func() (rest
 		}
 		_, _ = io.WriteString(w, b.String())
 	})
+}
+
+// decimalsText lists decimal places, such as "EUR = 2, JPY = 0".
+func decimalsText(table map[string]int) string {
+	var entries []string
+	for _, code := range slices.Sorted(maps.Keys(table)) {
+		entries = append(entries, fmt.Sprintf("%s = %d", code, table[code]))
+	}
+	return strings.Join(entries, ", ")
 }
 
 // takeOver lets a machine take its part of a restored bank from standard input. What an earlier run has kept gets a number.
@@ -213,7 +237,7 @@ func dataDirsIn(path string, depth int) (found []string) {
 }
 
 // restoreLeft makes a bank of the data directories that are left.
-func (a *App) restoreLeft(ctx context.Context, paths []string, to, bank string) error {
+func (a *App) restoreLeft(ctx context.Context, paths []string, o restoreArgs) error {
 	if err := a.loadConfig(); err != nil {
 		return err
 	}
@@ -224,11 +248,12 @@ func (a *App) restoreLeft(ctx context.Context, paths []string, to, bank string) 
 	}
 	defer func() { _ = left.Close() }() // they were only read
 	a.leftText(left)
-	if err := a.confirmBank(ctx, left.Bank(), bank, to); err != nil {
+	if err := a.confirmBank(ctx, left.Bank(), o.Bank, o.To); err != nil {
 		return err
 	}
-	return a.makeBank(report.Restored{To: to}, newBankNotes{source: "the surviving data", open: left.Open()}, func() (restore.Restored, error) {
-		return left.Restore(ctx, to, a.working("restoring"))
+	left.Decimals = o.Decimals
+	return a.makeBank(report.Restored{To: o.To}, newBankNotes{source: "the surviving data", open: left.Open()}, func() (restore.Restored, error) {
+		return left.Restore(ctx, o.To, a.working("restoring"))
 	})
 }
 

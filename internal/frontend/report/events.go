@@ -19,6 +19,7 @@ type Events struct {
 	Events []Event       `json:"events"`
 	Next   string        `json:"next"`             // the position to continue from
 	Silent []string      `json:"silent,omitempty"` // clusters whose events are missing so far
+	Resume string        `json:"resume,omitempty"` // beside an error: where to continue after a restore
 	Error  *client.Error `json:"error,omitempty"`
 }
 

@@ -39,6 +39,11 @@ func (v *View) Events(m *wire.QueryRequest) (*api.Events, error) {
 	}
 	bank := v.State.Genesis().Bank
 	page := &api.Events{Bank: hex.EncodeToString(bank[:]), Next: first + uint64(n), Entries: []api.Event{}, Typed: true, First: v.State.FirstOwnRow()}
+	if m.Cursor == "" {
+		for _, a := range v.State.Ancestors() {
+			page.Ancestors = append(page.Ancestors, api.Ancestor{Bank: hex.EncodeToString(a.Bank[:]), Rows: a.Rows})
+		}
+	}
 	rows := v.State.Rows(first, n)
 	for i := range rows {
 		row := &rows[i]

@@ -114,9 +114,13 @@ func Lines(m *wire.QueryRequest) int {
 // Statement returns a page of an account's history, and the account as it is.
 func (v *View) Statement(m *wire.QueryRequest) (*api.History, error) {
 	h, err := v.statementHead(m)
+	if err != nil {
+		return nil, err
+	}
 	var from *ledger.Cursor
-	if err == nil && m.Cursor != "" {
-		from, err = ledger.ParseCursor(m.Cursor)
+	cursor, err := v.State.UntagCursor(m.Cursor)
+	if cursor != "" {
+		from, err = ledger.ParseCursor(cursor)
 	}
 	if err != nil {
 		return nil, err
@@ -130,7 +134,7 @@ func (v *View) Statement(m *wire.QueryRequest) (*api.History, error) {
 	}
 	v.markVotes(lines, h.Lines)
 	if next != nil {
-		h.Next = next.String()
+		h.Next = v.State.TagCursor(next.String())
 	}
 	return h, nil
 }

@@ -163,7 +163,11 @@ func (v *View) Period(m *wire.QueryRequest) (*Scan, error) {
 		out := &api.Period{History: *head, Provisional: !v.State.Final(toNs - 1), OpeningBalance: "0", ClosingBalance: "0"}
 		return &Scan{Run: func(*ledger.Archive) {}, Answer: func(*View) (any, error) { return out, nil }}, nil
 	}
-	from, err := v.State.PeriodCursor(m.Account, m.Currency, m.Cursor)
+	cursor, err := v.State.UntagCursor(m.Cursor)
+	if err != nil {
+		return nil, err
+	}
+	from, err := v.State.PeriodCursor(m.Account, m.Currency, cursor)
 	if err != nil {
 		return nil, err
 	}
@@ -187,7 +191,7 @@ func (v *View) Period(m *wire.QueryRequest) (*Scan, error) {
 			out.ClosingBalance = page.Closing.String()
 		}
 		if page.Next != nil {
-			out.Next = page.Next.String()
+			out.Next = v.State.TagCursor(page.Next.String())
 		} else {
 			out.OpeningBalance = page.Opening.String()
 		}

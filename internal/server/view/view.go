@@ -303,6 +303,9 @@ func entryOf(row *ledger.Row) api.Entry {
 		e.ID, e.From, e.To, e.Amount, e.Currency = "", parent.String(), child.String(), "", ""
 	case row.Kind == ledger.RowGenesis:
 		e.ID, e.To = "", "all"
+	case row.Kind == ledger.RowAncestor:
+		e.ID, e.From, e.To, e.Amount = "", "", "", ""
+		e.Text = fmt.Sprintf("%d rows of C%d are from bank %x", t.UserData, t.Code+1, t.ID[:])
 	case row.Kind == ledger.RowName:
 		e.ID, e.From, e.Amount = "", "", ""
 	case row.Kind == ledger.RowOpen || row.Kind == ledger.RowSet:

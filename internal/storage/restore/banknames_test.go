@@ -30,7 +30,7 @@ func TestBankNamesOfSurvivors(t *testing.T) {
 	}
 	b.log(1, 0, ledger.Command{Kind: ledger.CmdChange, Changes: append([]ledger.Change{ledger.RaiseLevel(ledger.LevelNames)}, ledger.NameBankAccounts(names)...)})
 	paths := []string{b.whole(1), b.whole(2)}
-	for range 2 {
+	for restores := uint64(1); restores <= 2; restores++ {
 		for _, other := range [][]string{{"@escrow", "@tax"}, {"@tax"}} {
 			b.founding.BankAccounts = other
 			if _, err := OpenLeft(paths, b.founding); !errors.Is(err, shard.ErrOtherBankAccounts) || !strings.HasSuffix(err.Error(), `["@tax", "@escrow"]`) {
@@ -58,7 +58,7 @@ func TestBankNamesOfSurvivors(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			if got := m.state.BankAccounts(); !slices.Equal(got, names) || m.state.RowCount() != 5 {
+			if got := m.state.BankAccounts(); !slices.Equal(got, names) || m.state.RowCount() != 5+2*restores { // an ancestor has a row per cluster
 				t.Errorf("%s has the names %q in %d rows", id.Shard, got, m.state.RowCount())
 			}
 			if err := m.close(); err != nil {

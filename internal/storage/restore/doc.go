@@ -2,7 +2,8 @@
 //
 // Everything rests on ledger.Replay: each balance is worked out from every row that led to it, and compared with what an audit has proven. What was
 // only prepared when the backup was taken ends by the rule of ledger.Endings, which looks at all clusters. The history keeps its positions and times,
-// so statements go on, and an id that was used is still known.
+// so statements go on, and an id that was used is still known. The new bank records the old one as
+// its ancestor, so event positions go on too.
 //
 // Read first: Verify, then Restore.
 package restore

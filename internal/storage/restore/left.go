@@ -26,6 +26,8 @@ type Left struct {
 	Undecided int
 	// LeftOut says of each directory that is of no use why.
 	LeftOut []error
+	// Decimals is as in Options. The caller may set it before Restore.
+	Decimals map[string]int
 
 	books     *books
 	members   []*member // the best of each cluster that has one
@@ -129,6 +131,7 @@ func (l *Left) add(c *shard.Cluster, h history, given map[shard.ServerID]bool) e
 	}
 	l.Clusters, l.histories = append(l.Clusters, at), append(l.histories, h)
 	l.books.point.Shards = append(l.books.point.Shards, backup.Shard{Shard: int(c.Shard), Rows: h.Rows, BookNs: h.State.BookNs()})
+	l.books.shared = append(l.books.shared, min(h.Rows, h.member.certainRows(given)))
 	l.books.point.Cut = max(l.books.point.Cut, h.State.Epoch()+1)
 	return nil
 }
@@ -234,7 +237,7 @@ func IsDataDir(path string) bool {
 // Errors: as there.
 func (l *Left) Restore(ctx context.Context, to string, progress Progress) (r Restored, err error) {
 	err = into(to, func(to string) error {
-		l.books.progress, l.books.rows = progress, until(ctx, l.rows)
+		l.books.progress, l.books.rows, l.books.chosen = progress, until(ctx, l.rows), l.Decimals
 		if err := l.books.work(); err != nil {
 			return err
 		}

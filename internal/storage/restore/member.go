@@ -25,6 +25,8 @@ type member struct {
 	store *store.Store
 	log   *raftlog.Log
 	state *ledger.State
+	// committedRows is the length of the history at the last entry that the disk knows as committed.
+	committedRows uint64
 
 	reading sync.Mutex // held by rows, which the replays of several clusters may call at once
 }
@@ -44,6 +46,32 @@ func (m *member) committed() (e ledger.EntryID) {
 		}
 	}
 	return e
+}
+
+// certainRows returns how many rows the old bank cannot have had differently. The most up-to-date log
+// of a majority has every committed entry. With fewer servers, a later leader may have replaced the
+// end of the log, and readers may have seen its rows instead.
+func (m *member) certainRows(given map[shard.ServerID]bool) uint64 {
+	voters, n := m.members().Voters, 0
+	for _, id := range voters {
+		if given[shard.ServerID(id>>32)] {
+			n++
+		}
+	}
+	if 2*n > len(voters) {
+		return m.state.RowCount()
+	}
+	return m.committedRows
+}
+
+// members returns the cluster's membership as of the last applied entry.
+func (m *member) members() ledger.Members {
+	now, changed := m.state.Members()
+	if !changed {
+		founders, _ := m.dir.Members()
+		now.Voters = slices.Clone(founders)
+	}
+	return now
 }
 
 func (m *member) rows(from uint64, n int) (raw []byte, err error) {
@@ -117,6 +145,7 @@ func (m *member) catchUp() error {
 	if err != nil {
 		return err
 	}
+	m.committedRows = m.state.RowCount()
 	for applied < last {
 		entries, err := m.log.Entries(applied+1, last+1, 64<<20)
 		if err != nil {
@@ -128,6 +157,9 @@ func (m *member) catchUp() error {
 			}
 			if err := m.apply(e); err != nil {
 				return fmt.Errorf("%s: entry %d: %w", m.path, applied, err)
+			}
+			if applied <= hard.GetCommit() {
+				m.committedRows = m.state.RowCount()
 			}
 		}
 	}
@@ -155,12 +187,7 @@ func (m *member) changeMembers(e *raftpb.Entry) error {
 	if err := proto.Unmarshal(e.GetData(), &change); err != nil {
 		return err
 	}
-	now, changed := m.state.Members()
-	if !changed {
-		founders, _ := m.dir.Members()
-		now.Voters = slices.Clone(founders)
-	}
-	id := change.GetNodeId()
+	now, id := m.members(), change.GetNodeId()
 	is := func(other uint64) bool { return other == id }
 	now.Voters, now.Learners = slices.DeleteFunc(now.Voters, is), slices.DeleteFunc(now.Learners, is)
 	switch change.GetType() {

@@ -18,6 +18,7 @@ type MigrateOptions struct {
 	From     []string        // data directories
 	To       string          // as in Options
 	Topology *shard.Topology // the old bank's
+	Decimals map[string]int  // as in Options
 	// Open makes the new bank usable without tokens, as every bank of 0.1 was.
 	Open bool
 	// Confirm is called once the directories have been read. An error stops the migration.
@@ -52,7 +53,7 @@ func Migrate(ctx context.Context, o MigrateOptions) (r Restored, err error) {
 			return err
 		}
 		b := &books{
-			topology: o.Topology, progress: o.Progress, point: &backup.Point{Bank: old.ID, Open: o.Open, Cut: old.Audits() + 1},
+			topology: o.Topology, progress: o.Progress, chosen: o.Decimals, point: &backup.Point{Bank: old.ID, Open: o.Open, Cut: old.Audits() + 1},
 			rows: func(id int, from, to uint64, each func(raw []byte) error) error {
 				return old.Rows(ctx, shard.ID(id), from, to, each)
 			},

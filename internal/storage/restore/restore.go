@@ -34,6 +34,9 @@ type Options struct {
 	To string
 	// Topology may give the servers other addresses, and clusters other numbers of servers. Nil: as it was.
 	Topology *shard.Topology
+	// Decimals are decimal places by currency, for an old bank that had not recorded any. They take
+	// precedence over the configuration.
+	Decimals map[string]int
 	Progress Progress
 }
 
@@ -41,6 +44,8 @@ type Options struct {
 type Restored struct {
 	Bank     string // id
 	Topology *shard.Topology
+	// Decimals are the decimal places that were recorded although the old bank had not recorded them.
+	Decimals map[string]int
 }
 
 // Restore writes the data directories of a new bank, with everything that a backup holds. Every balance is worked out and checked on the way.
@@ -51,6 +56,7 @@ func Restore(ctx context.Context, o Options) (r Restored, err error) {
 		if err != nil {
 			return err
 		}
+		b.chosen = o.Decimals
 		if o.Topology != nil {
 			other := o.Topology.At(b.topology.Version()) // the bank may have grown since the backup
 			if err := sameBooks(b.topology, other); err != nil && b.topology.Version() > shard.FirstVersion {
@@ -171,6 +177,10 @@ func (b *books) write(to string, r *Restored) error {
 	if err := b.mark(time.Now()); err != nil {
 		return err
 	}
+	var err error
+	if r.Decimals, err = b.settleDecimals(); err != nil {
+		return err
+	}
 	b.done.Store(0)
 	b.of = 0
 	for _, s := range b.point.Shards {
@@ -254,11 +264,14 @@ func (b *books) server(path string, id datadir.Identity, g ledger.Genesis, s *ba
 		return err
 	}
 	state.SetMarks(b.marks)
-	if err := b.restoreDecimals(state); err != nil {
-		return err
+	if !state.RestoreDecimals(b.decimals) {
+		return fmt.Errorf("the backup has decimal places for %d currencies, but a bank can have at most %d", len(b.decimals), ledger.MaxCurrencies)
 	}
 	if !state.RestoreBankAccounts(b.topology.BankAccounts) {
 		return shard.CompareBankAccounts(b.topology.BankAccounts, state.BankAccounts())
+	}
+	if err := b.restoreAncestor(state); err != nil {
+		return err
 	}
 	if err := checkpoint(st); err != nil {
 		return err
@@ -270,18 +283,17 @@ func (b *books) server(path string, id datadir.Identity, g ledger.Genesis, s *ba
 	return log.Close()
 }
 
-// restoreDecimals gives a shard the decimal places that the old bank had recorded. If it had none,
-// the operator confirms them with `upgrade finish`.
-func (b *books) restoreDecimals(state *ledger.State) error {
-	if b.point.Decimals == nil {
+// restoreAncestor records the old bank in a shard, so that the new one can read its event positions.
+func (b *books) restoreAncestor(state *ledger.State) error {
+	if b.shared == nil {
 		return nil
 	}
-	table, err := shard.ParseDigits(b.point.Decimals)
-	if err != nil {
-		return fmt.Errorf("the recorded decimal places are damaged: %w", err)
+	id, err := hex.DecodeString(b.point.Bank)
+	if err != nil || len(id) != len(ledger.Ancestor{}.Bank) {
+		return fmt.Errorf("the old bank's id, %q, is damaged", b.point.Bank)
 	}
-	if !state.RestoreDecimals(table) {
-		return fmt.Errorf("the backup has decimal places for %d currencies, but a bank can have at most %d", len(table), ledger.MaxCurrencies)
+	if !state.RestoreAncestor(ledger.Ancestor{Bank: [16]byte(id), Rows: b.shared}) {
+		return fmt.Errorf("the history of bank %s names that bank as its own ancestor", b.point.Bank)
 	}
 	return nil
 }

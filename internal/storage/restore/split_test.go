@@ -30,6 +30,7 @@ type grownBank struct {
 	founding, grown *shard.Topology
 	logs            map[shard.ID][]*raftpb.Entry
 	marks           map[string]int
+	voters          []uint64 // of the directories that are written; nil: the only server
 }
 
 func raftID(s shard.ID) uint64 { return uint64(s)<<32 | 7 }
@@ -108,6 +109,9 @@ func (b *grownBank) dir(s shard.ID, entries, committed int) string {
 		b.t.Fatal(err)
 	}
 	founders := []uint64{raftID(ledger.Lineage(b.grown.Map(), s)[0])}
+	if b.voters != nil {
+		founders = b.voters
+	}
 	if err := d.SetMembers(founders); err != nil {
 		b.t.Fatal(err)
 	}

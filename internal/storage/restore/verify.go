@@ -47,6 +47,12 @@ type books struct {
 	newest  int64  // Unix nanoseconds of the newest row: no single clock can move it
 	bookNs  int64  // the latest book time of any cluster
 	marks   ledger.Marks
+	// shared has, for each cluster, the rows that the old bank is known to have had as they are here.
+	// It is nil in a migration, which renumbers the rows.
+	shared     []uint64
+	currencies []shard.Currency // that have accounts, in no order
+	chosen     map[string]int   // the operator's decimal places
+	decimals   []shard.Decimals // that the new bank records
 
 	progress Progress
 	done     atomic.Uint64
@@ -77,6 +83,9 @@ func open(ctx context.Context, dir string, p *backup.Point, progress Progress) (
 	b := &books{point: p, topology: t, progress: progress, rows: until(ctx, func(shard int, from, to uint64, each func(raw []byte) error) error {
 		return p.Read(dir, shard, from, to, each)
 	})}
+	for _, s := range p.Shards {
+		b.shared = append(b.shared, s.Rows)
+	}
 	return b, nil
 }
 
@@ -118,7 +127,7 @@ func (b *books) work() error {
 		}
 		for _, t := range replays[i].State().Totals() {
 			if sums[t.Currency] == nil {
-				sums[t.Currency] = new(big.Int)
+				sums[t.Currency], b.currencies = new(big.Int), append(b.currencies, t.Currency)
 			}
 			sums[t.Currency].Add(sums[t.Currency], t.Customers.Add(t.Customers, t.Bank))
 		}

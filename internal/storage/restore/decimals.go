@@ -1,0 +1,67 @@
+package restore
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"raftbank/internal/core/shard"
+	"raftbank/internal/text/iso4217"
+)
+
+// settleDecimals decides which decimal places the new bank records: those that the old bank had
+// recorded, or else those of the operator, the configuration and ISO 4217, in that order. In the
+// second case it returns them. A bank without a table would leave them to each client's configuration.
+// Errors: InputError; the recorded table is damaged.
+func (b *books) settleDecimals() (added map[string]int, err error) {
+	if _, err := shard.ParseDigits(b.chosen); err != nil {
+		return nil, InputError{fmt.Errorf("--decimals: %w", err)}
+	}
+	table := maps.Clone(b.point.Decimals)
+	if table == nil {
+		if table, err = b.configuredDecimals(); err != nil {
+			return nil, err
+		}
+		added = maps.Clone(table)
+		delete(added, "") // the unnamed currency
+	}
+	listed := shard.DigitsByCode(b.topology.Decimals)
+	for _, code := range slices.Sorted(maps.Keys(b.chosen)) {
+		if digits, recorded := table[code]; recorded && digits != b.chosen[code] {
+			return nil, InputError{fmt.Errorf("%s is already recorded with %d decimal places, which cannot be changed to %d", code, digits, b.chosen[code])}
+		}
+		table[code], listed[code] = b.chosen[code], b.chosen[code]
+	}
+	if b.decimals, err = shard.ParseDigits(table); err != nil {
+		return nil, fmt.Errorf("the recorded decimal places are damaged: %w", err)
+	}
+	if len(b.chosen) > 0 { // the new bank.toml must agree with the bank
+		t := *b.topology
+		t.Decimals, err = shard.ParseDigits(listed)
+		b.topology = &t
+	}
+	return added, err
+}
+
+// configuredDecimals returns the table for an old bank that had none.
+// Error: InputError, if the decimal places of a currency with accounts are unknown.
+func (b *books) configuredDecimals() (map[string]int, error) {
+	table := shard.DigitsByCode(b.topology.AllDecimals())
+	maps.Copy(table, b.chosen)
+	var unknown []string
+	for _, c := range b.currencies {
+		if _, listed := table[c.String()]; listed {
+			continue
+		}
+		digits, standard := iso4217.Digits(c.String())
+		if table[c.String()] = digits; !standard && c != b.topology.Currency {
+			unknown = append(unknown, c.String())
+		}
+	}
+	if slices.Sort(unknown); len(unknown) > 0 {
+		return nil, InputError{fmt.Errorf("the old bank has accounts in %s, but neither it nor the configuration records their decimal places. "+
+			"Give the numbers that the amounts were entered with: --decimals %s=N", strings.Join(unknown, ", "), strings.Join(unknown, "=N,"))}
+	}
+	return table, nil
+}
