@@ -36,10 +36,20 @@ func (g *Group) Checkpointed(index, term uint64) {
 // Options.SilentTicks, and without the learners of a split: if the log up to it is cut, those fetch a checkpoint. While a
 // checkpoint is being fetched from this replica, both stop at it, so that the receiver can continue from there.
 //
-// A learner that is catching up after a fetch does count in live, unless the disk is nearly full. If the log
-// grows by more than its limit during every fetch, it would otherwise never get past a checkpoint.
+// A learner that is catching up after a fetch does count in live. If the log grows by more than its
+// limit during every fetch, it would otherwise never get past a checkpoint.
+//
+// On a disk that is nearly full, both count only the voters that take entries.
 func (g *Group) Needless() (all, live uint64) {
 	all = g.checkpoints.reach[g.id]
+	if g.DiskNearlyFull() {
+		for _, id := range g.members.current.Voters {
+			if g.tellsCheckpoints(id) && !g.fetches(id) {
+				all = min(all, g.checkpoints.reach[id])
+			}
+		}
+		return all, all
+	}
 	if g.feeder.pins {
 		all = min(all, g.feeder.pinned.Index)
 	}
@@ -47,12 +57,16 @@ func (g *Group) Needless() (all, live uint64) {
 	for _, id := range g.members.all {
 		reach := g.checkpoints.reach[id]
 		all = min(all, reach)
-		speaks := g.has(ServerOf(id)) && g.now-g.checkpoints.heard[id] <= uint64(g.options.SilentTicks)
-		if id == g.id || speaks || g.handover.gaining(id) && !g.DiskNearlyFull() {
+		if id == g.id || g.tellsCheckpoints(id) || g.handover.gaining(id) {
 			live = min(live, reach)
 		}
 	}
 	return all, live
+}
+
+// tellsCheckpoints reports whether a member belongs to this cluster and is not silent.
+func (g *Group) tellsCheckpoints(id uint64) bool {
+	return g.has(ServerOf(id)) && g.now-g.checkpoints.heard[id] <= uint64(g.options.SilentTicks)
 }
 
 func (g *Group) tellCheckpoint() {

@@ -3,6 +3,8 @@ package raftgroup
 import (
 	"fmt"
 
+	"go.etcd.io/raft/v3/tracker"
+
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/wire"
 )
@@ -10,14 +12,18 @@ import (
 // Disks fill up. A server whose disk is nearly full tells the others of its shard. Their leader takes nothing new once it cannot do without such
 // a server, so that what is under way still finds room. If only a minority is short of room, the cluster goes on as ever: a server whose disk is
 // full ends, and the others do not need it.
+//
+// The copy of a checkpoint must not fill a disk either. A source that is short of room keeps no log
+// for it (Needless), and a server that does not vote cancels a copy that does not fit (fetcher.fits).
 
 // scarceBytes free are enough on any disk, a twentieth of it on a smaller one.
 const scarceBytes = 2 << 30
 
 // disks is what a replica knows of its shard's disks.
 type disks struct {
-	own  string                    // what is free here, if that is too little; else ""
-	told map[shard.ServerID]scarce // by the others
+	free, size uint64                    // bytes; 0, 0: not known
+	own        string                    // what is free here, if that is too little; else ""
+	told       map[shard.ServerID]scarce // by the others
 }
 
 // scarce is the word of a server that its disk is nearly full.
@@ -26,11 +32,21 @@ type scarce struct {
 	at   uint64 // tick
 }
 
+// hasRoom reports whether the disk is not nearly full after that many more bytes.
+func (d *disks) hasRoom(bytes uint64) bool {
+	return d.size == 0 || d.free >= min(d.size/20, scarceBytes)+bytes
+}
+
 // SetDisk tells how many bytes are free of the disk with this server's data.
 func (g *Group) SetDisk(free, size uint64) {
+	g.disks.free, g.disks.size = free, size
 	text := ""
-	if free < min(size/20, scarceBytes) {
-		text = fmt.Sprintf("server %s has only %d of %d MiB free on its disk: free some space", g.options.Server, free>>20, size>>20)
+	if need := g.fetcher.needBytes(); !g.disks.hasRoom(need) {
+		text = fmt.Sprintf("server %s has only %d of %d MiB free on its disk", g.options.Server, free>>20, size>>20)
+		if need > 0 {
+			text += fmt.Sprintf(", too little to fetch a checkpoint of %d MiB", need>>20)
+		}
+		text += ": free some space"
 	}
 	before := g.disks.own
 	g.disks.own = text
@@ -73,6 +89,7 @@ func (g *Group) stepDisk(from shard.ServerID, m *wire.Reply) {
 }
 
 // NoRoom says whose disk is nearly full, if this leader needs that server for its majority; else "".
+// A voter that is fetching a checkpoint cannot stand in for it.
 func (g *Group) NoRoom() string {
 	if g.disks.own == "" && len(g.disks.told) == 0 {
 		return ""
@@ -86,7 +103,7 @@ func (g *Group) NoRoom() string {
 		switch {
 		case text != "":
 			why = text
-		case g.members.alive(id):
+		case g.members.alive(id) && !g.fetches(id):
 			fit++
 		}
 	}
@@ -94,4 +111,19 @@ func (g *Group) NoRoom() string {
 		return ""
 	}
 	return why + ". Until then, new transfers are refused"
+}
+
+// fetches reports whether a member cannot take entries until it has fetched a checkpoint. Only the
+// leader and the source of the checkpoint know.
+func (g *Group) fetches(id uint64) bool {
+	if at, asked := g.feeder.askedAt[id]; asked && g.now-at <= snapshotTicks {
+		return true
+	}
+	if !g.IsLeader() || id == g.id {
+		return false
+	}
+	// Raft leaves StateSnapshot whenever it offers the checkpoint again.
+	pr := g.progress(id)
+	first, err := g.disk.log.FirstIndex()
+	return pr.State == tracker.StateSnapshot || err == nil && pr.Next < first
 }

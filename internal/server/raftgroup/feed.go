@@ -89,6 +89,15 @@ func (f *feeder) unpin() {
 	f.pins = false
 }
 
+// dropOvertakenPin ends the copy of a checkpoint behind which the log has been cut for lack of room.
+// The receivers continue with the newest checkpoint, and keep the rows that they have.
+func (f *feeder) dropOvertakenPin() {
+	if first, err := f.disk.log.FirstIndex(); f.pins && err == nil && f.pinned.Index+1 < first {
+		f.out.Event(LevelWarn, "cancelled the copy of a checkpoint, because the disk has no room for the log behind it", "index", f.pinned.Index)
+		f.unpin()
+	}
+}
+
 // stepAsk takes a question for a part of this replica's checkpoint.
 func (g *Group) stepAsk(m *wire.CheckpointAsk) {
 	if g.disk.lacks(m.Known) {
@@ -133,6 +142,7 @@ func (f *feeder) serve() {
 }
 
 func (f *feeder) tick() {
+	f.dropOvertakenPin()
 	f.budget = f.options.PartsPerTick
 	f.serve()
 	if f.pins && f.now-f.usedAt > pinTicks {

@@ -1,6 +1,8 @@
 package raftgroup
 
 import (
+	"slices"
+
 	"go.etcd.io/raft/v3/raftpb"
 
 	"raftbank/internal/core/wire"
@@ -46,12 +48,16 @@ const (
 // fetcher is a checkpoint under way to this replica.
 type fetcher struct {
 	*core
-	active     bool
-	target     wire.Manifest
-	from       uint64 // raft id
-	heardAt    uint64 // tick
-	askedAt    uint64
-	installing bool
+	members *members
+	disks   *disks
+	// cancelledBytes is the size of target, if its copy was cancelled because it did not fit.
+	cancelledBytes uint64
+	active         bool
+	target         wire.Manifest
+	from           uint64 // raft id
+	heardAt        uint64 // tick
+	askedAt        uint64
+	installing     bool
 }
 
 // manifestOf returns the manifest of a snapshot message; ok is false if it is none of this program.
@@ -71,7 +77,7 @@ func (f *fetcher) offered(msg *raftpb.Message) bool {
 	if term, err := f.disk.log.Term(m.Index); err == nil && term == m.Term {
 		return false
 	}
-	if f.options.Intake != nil && !f.IsLeader() && !f.installing && !(f.active && f.now-f.heardAt <= sourceTicks) {
+	if f.options.Intake != nil && (f.cancelledBytes == 0 || f.fits()) && !f.IsLeader() && !f.installing && !(f.active && f.now-f.heardAt <= sourceTicks) {
 		f.aim(msg.GetFrom(), m)
 	}
 	return true
@@ -87,7 +93,7 @@ func (f *fetcher) aim(from uint64, m wire.Manifest) {
 	}
 	have, of := f.options.Intake.Done()
 	f.out.Event(LevelInfo, "fetching a checkpoint", "index", m.Index, "from", uint64(ServerOf(from)), "bytes", of, "there", have, EventKey, EventFetching)
-	*f = fetcher{core: f.core, active: true, target: m, from: from, heardAt: f.now}
+	*f = fetcher{core: f.core, members: f.members, disks: f.disks, active: true, target: m, from: from, heardAt: f.now}
 	f.ask()
 }
 
@@ -133,6 +139,10 @@ func (f *fetcher) tick() {
 		f.overtaken()
 		return
 	}
+	if !f.fits() {
+		f.cancel()
+		return
+	}
 	if err := f.options.Intake.Work(copyRows); err != nil {
 		f.out.Fail(err)
 		return
@@ -147,6 +157,32 @@ func (f *fetcher) tick() {
 	if f.askedAt == 0 || f.now-f.askedAt >= askTicks {
 		f.ask()
 	}
+}
+
+// votes reports whether this server is a voter. Its cluster may need it, so it fetches at any cost.
+func (f *fetcher) votes() bool { return slices.Contains(f.members.current.Voters, f.id) }
+
+// needBytes returns how much disk space a server that does not vote still needs for a checkpoint.
+func (f *fetcher) needBytes() uint64 {
+	switch {
+	case f.votes() || !f.behind():
+		return 0
+	case f.active:
+		have, of := f.options.Intake.Done()
+		return of - min(have, of)
+	}
+	return f.cancelledBytes
+}
+
+// fits reports whether the copy may go on. Running servers may share this server's disk.
+func (f *fetcher) fits() bool { return f.votes() || f.disks.hasRoom(f.needBytes()) }
+
+// cancel removes a copy that does not fit. It begins again once there is room for all of it.
+func (f *fetcher) cancel() {
+	_, f.cancelledBytes = f.options.Intake.Done()
+	f.active = false
+	f.out.Event(LevelWarn, "cancelled the copy of a checkpoint, because it would fill the disk", "index", f.target.Index, "bytes", f.cancelledBytes)
+	f.out.Fail(f.options.Intake.Drop())
 }
 
 func (f *fetcher) behind() bool { return !f.IsLeader() && f.commit() < f.target.Index }

@@ -95,6 +95,7 @@ func New(o Options, out *Output) (*Group, error) {
 	g := &Group{core: c, members: newMembers(c), feeder: newFeeder(c), fetcher: &fetcher{core: c},
 		peers: newPeerMemory(), checkpoints: newCheckpoints(), states: newComparison(), reads: readPoints{core: c}, clocks: map[shard.ServerID]int64{},
 		appends: appends{core: c, sent: map[uint64]sentAppend{}}, disks: disks{told: map[shard.ServerID]scarce{}}}
+	g.fetcher.members, g.fetcher.disks = g.members, &g.disks
 	g.replacement = newReplacement(g.members, g.feeder)
 	g.handover, g.learner = &handover{core: c, reports: map[shard.ServerID]report{}, gains: map[uint64]gain{}}, newLearner(c)
 	if slices.Contains(g.members.current.Removed, g.id) {

@@ -146,6 +146,9 @@ func (g *Group) Replace(s shard.ServerID, number uint64, force bool) (Replacemen
 	}
 	var err error
 	reply.Phase, reply.Percent, err = g.replacement.step(attempt{s, number}, force)
+	if full := g.disks.told[s].text; err == nil && reply.Phase == Streaming && full != "" {
+		err = fmt.Errorf("%s, and then run again: raftbank replace %s", full, s)
+	}
 	return reply, err
 }
 
