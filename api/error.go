@@ -67,4 +67,5 @@ const (
 	CauseUnauthorised       Cause = "unauthorised"        // the token is missing, invalid, or lacks a right
 	CauseOverloaded         Cause = "overloaded"          // a cluster is too busy to take the request in time
 	CauseOldServer          Cause = "old_server"          // a server runs release 0.1, which this client cannot talk to
+	CauseMemoryFull         Cause = "memory_full"         // a cluster takes no new accounts or holds until it has more memory
 )

@@ -153,7 +153,8 @@ type Opening struct {
 
 // OpenAccount opens an account, or finds the one that has been opened with the same settings: so it can be repeated.
 // The first account in a currency records its decimal places (see DecimalPlaces), which needs the first cluster.
-// Errors: ErrClosed; *Error: usage for what is no name or if [decimals] contradicts the bank, ErrOtherSettings, unavailable.
+// Errors: ErrClosed; *Error: usage for what is no name or if [decimals] contradicts the bank, ErrOtherSettings, unavailable
+// (with CauseMemoryFull if the cluster has no memory for a new account).
 func (c *Client) OpenAccount(ctx context.Context, o Opening) (Account, error) {
 	accounts, err := c.OpenAccounts(ctx, o)
 	if len(accounts) == 0 {
@@ -242,6 +243,11 @@ func (c *Client) otherSettings(ctx context.Context, res *wire.Result, o *Opening
 	if res.Reason == ledger.ReasonBadName && shard.BeginsWithDigit(o.Name) {
 		return &Error{Code: CodeUsage, Phase: "open", Hint: conn.FinishUpgrade,
 			Message: fmt.Sprintf("cannot open account %s: a name may begin with a digit only after the bank's upgrade is finished (%s)", o.Name, conn.FinishUpgrade)}
+	}
+	if res.Code == ledger.ResultDefer && res.Reason == ledger.ReasonFull {
+		e := conn.MemoryFull(c.homeOf(o.Name), "open")
+		e.Message = fmt.Sprintf("cannot open account %s: %s", o.Name, e.Message)
+		return e
 	}
 	if res.Reason == ledger.ReasonFull {
 		return conn.RefusedChange(res, "cannot open account %s: %s has reached the limit of %d accounts", o.Name, c.homeOf(o.Name), shard.MaxAccounts)

@@ -3,6 +3,7 @@ package client
 import (
 	"errors"
 
+	"raftbank/api"
 	"raftbank/internal/client/conn"
 )
 
@@ -53,6 +54,10 @@ var (
 	ErrOtherSettings error = refusedFor(ReasonOtherSettings)
 	ErrNotEmpty      error = refusedFor(ReasonNotEmpty)
 )
+
+// CauseMemoryFull is the cause of an ErrUnavailable for a new account or hold, if its cluster has
+// no memory for more. The same request can succeed later.
+const CauseMemoryFull = api.CauseMemoryFull
 
 func refusedFor(r Reason) *Error { return &Error{Code: CodeRefused, Message: string(r), Reason: r} }
 

@@ -246,6 +246,9 @@ const (
 	LearnerUnfenced
 	LearnersRemovedEarly
 	OldClientAdmitted
+	FetcherHasRoom
+	FullDiskKeepsLog
+	ProposedTakeNoMemory
 )
 
 // Info describes a planted bug.
@@ -500,6 +503,9 @@ func All() []Info {
 		{LearnerUnfenced, "learner-unfenced", "a learner stores the parent's entries behind SPLIT", "handover.pml BUG_NOFENCE"},
 		{LearnersRemovedEarly, "learners-removed-early", "the parent stops feeding the learners as soon as it has applied SPLIT", "handover.pml BUG_DISMISS"},
 		{OldClientAdmitted, "old-client-admitted", "a client that cannot follow a split is not told so when it connects after one", ""},
+		{FetcherHasRoom, "fetcher-has-room", "a voter that is fetching a checkpoint counts towards the majority with disk space", ""},
+		{FullDiskKeepsLog, "full-disk-keeps-log", "a server whose disk is nearly full keeps its log for the copy of a checkpoint", ""},
+		{ProposedTakeNoMemory, "proposed-take-no-memory", "accounts that are proposed and not yet applied do not count against the memory limit", ""},
 	}
 }
 

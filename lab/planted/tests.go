@@ -17,6 +17,7 @@ const (
 	bank      = "internal/bank"
 	eventloop = "internal/server/eventloop"
 	ledger    = "internal/core/ledger"
+	raftgroup = "internal/server/raftgroup"
 	refund    = "internal/client/refund"
 	replica   = "internal/server/replica"
 	session   = "internal/client/session"
@@ -60,5 +61,8 @@ var caughtBy = map[Bug]Test{
 	RefundUnbalanced:      {refund, "TestProportionalRefunds"},
 	RefundShowsWholeOrder: {refund, "TestOwnerSeesOnlyItsParts"},
 	OldClientAdmitted:     {transport, "TestOldClientsEndWithASplit"},
+	FetcherHasRoom:        {raftgroup, "TestFetchingVoterDoesNotStandInForAFullDisk"},
+	FullDiskKeepsLog:      {eventloop, "TestFullSourceKeepsNoLogForACopy"},
+	ProposedTakeNoMemory:  {replica, "TestNewAccountsAreRefusedAtTheMemoryLimit"},
 	LearnersRemovedEarly:  {eventloop, "TestParentFeedsUntilTheChildHasALeader"},
 }

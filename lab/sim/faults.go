@@ -41,6 +41,7 @@ const (
 	faultRead       fault = "read-error"
 	faultWrite      fault = "write-error"
 	faultFull       fault = "disk-full"
+	faultScarce     fault = "scarce"
 	faultNoFiles    fault = "no-files"
 	faultBitFlip    fault = "bit-flip"
 	faultTruncate   fault = "truncate"
@@ -116,6 +117,7 @@ func Faults() []FaultInfo {
 		{string(faultRead), "reading fails (EIO)", true},
 		{string(faultWrite), "writing fails (EIO), after a part of it or none", true},
 		{string(faultFull), "the disk is full (ENOSPC) for a while", true},
+		{string(faultScarce), "only if named: disks are nearly full at times, and servers have memory for few accounts and holds", false},
 		{string(faultNoFiles), "no file can be opened (EMFILE) for a while", true},
 		{string(faultBitFlip), "a bit of the log flips", true},
 		{string(faultTruncate), "a file is cut short", true},

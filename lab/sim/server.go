@@ -187,7 +187,7 @@ func (s *server) open() {
 		return
 	}
 	p, limits := &s.w.plan, s.w.plan.fetches.limits
-	limits.ScanBudget = s.w.load.historians.scanBudget
+	limits.ScanBudget, limits.StateBytes = s.w.load.historians.scanBudget, s.stateBytes()
 	s.life, err = eventloop.New(eventloop.Options{
 		Dir: s.dir, Replace: s.replacing, Random: s.rng.Uint64(),
 		Clock: eventloop.ClockOptions{LastsNs: jumpLastsUs * 1000, OffsetNs: s.offsetNs},
@@ -262,6 +262,7 @@ func (s *server) handOver() error {
 	s.inbox = nil
 	if s.tickDue {
 		s.tickDue = false
+		s.measureDisk()
 		if err := s.life.Tick(); err != nil {
 			return err
 		}

@@ -53,6 +53,7 @@ var causes = [...]api.Cause{
 	route.CauseUnauthorised:       api.CauseUnauthorised,
 	route.CauseOverloaded:         api.CauseOverloaded,
 	route.CauseOldServer:          api.CauseOldServer,
+	route.CauseMemoryFull:         api.CauseMemoryFull,
 }
 
 // Unavailable says that a cluster or a server did not answer a question, and what to do.
@@ -84,6 +85,11 @@ func Judge(e *api.Error) {
 
 // Unfit reports whether Judge found that no server can be asked as the client is.
 func Unfit(e *api.Error) bool { return e.Code == api.CodeUsage || e.Code == api.CodeUnauthorised }
+
+// MemoryFull is the error of a request for which a cluster has no memory.
+func MemoryFull(s shard.ID, phase string) *api.Error {
+	return &api.Error{Code: api.CodeUnavailable, Cause: api.CauseMemoryFull, Shard: int(s), Phase: phase, Retryable: true, Message: route.MemoryFull(s)}
+}
 
 // StartHint says how to start the first server of a cluster, if none answered; else it is empty.
 func (c *Conn) StartHint(r *session.Result) string {

@@ -1,6 +1,10 @@
 package route
 
-import "fmt"
+import (
+	"fmt"
+
+	"raftbank/internal/core/shard"
+)
 
 // Cause identifies why a request was not answered.
 type Cause uint8
@@ -14,7 +18,13 @@ const (
 	CauseUnauthorised             // the servers refuse the client's token
 	CauseOverloaded               // the transfer waited behind others, or a server was busy
 	CauseOldServer                // the servers run a release that this client cannot talk to
+	CauseMemoryFull               // the leader takes no new accounts or holds
 )
+
+// MemoryFull is the message for CauseMemoryFull.
+func MemoryFull(id shard.ID) string {
+	return fmt.Sprintf("%s has no memory for more accounts or holds: raise the memory limit of its servers or add a cluster, and then retry", id)
+}
 
 // permanent reports whether connecting again cannot help.
 func (c Cause) permanent() bool {

@@ -134,12 +134,17 @@ func (e *Engine) onVote(r *request, it *item, res *wire.Result, votes *voteFinde
 	}
 	var actions [txn.MaxActions]txn.Action
 	e.act(t, t.coord.OnAnswer(actions[:0], from, &a))
-	dropped := res.Code == ledger.ResultDefer && res.Reason == ledger.ReasonTimedOut && r.kind.carriesTransfers()
+	full := res.Reason == ledger.ReasonFull
+	dropped := res.Code == ledger.ResultDefer && (res.Reason == ledger.ReasonTimedOut || full) && r.kind.carriesTransfers()
 	if dropped {
 		t.coord.Refused()
 	}
 	switch {
 	case t.over || it.requestKind() != r.kind: // the item asks for something else by now
+	case dropped && full && !t.coord.MayBeApplied():
+		e.endTransfer(t, &Result{
+			Decision: txn.DecidedUnavailable, Operation: t.coord.Operation(), Shard: from, Cause: route.CauseMemoryFull, Detail: route.MemoryFull(from),
+		})
 	case dropped && !t.coord.MayBeApplied() && e.now+deferTicks >= t.op.startTick+e.o.DeadlineTicks:
 		e.endTransfer(t, &Result{
 			Decision: txn.DecidedUnavailable, Operation: t.coord.Operation(), Cross: t.coord.Cross(), Shard: from, Cause: route.CauseOther,

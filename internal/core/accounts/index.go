@@ -24,6 +24,7 @@ type index struct {
 	bySeries   []seriesRuns
 	bank       map[uint64]int32 // by bankKey
 	bankSlots  []int32          // ascending
+	nameBytes  int              // the sum of the lengths of the names
 }
 
 // seriesRuns has the accounts of a series. It has one run, or several if the bank was restored: a
@@ -53,7 +54,7 @@ func (x *index) add(slot int, id Identity, c shard.Currency) {
 
 // addNumber is add without the index of names.
 func (x *index) addNumber(slot int, id Identity, c shard.Currency) {
-	x.identities = append(x.identities, id)
+	x.identities, x.nameBytes = append(x.identities, id), x.nameBytes+len(id.Name)
 	if id.Name == "" {
 		if x.bank == nil {
 			x.bank = map[uint64]int32{}
@@ -73,6 +74,12 @@ func (x *index) addNumber(slot int, id Identity, c shard.Currency) {
 		runs.newest = numberRun{first: n}
 	}
 	runs.newest.slots = append(runs.newest.slots, int32(slot))
+}
+
+// Sizes returns how many accounts were added after the founding ones, the total length of their
+// names, and how many accounts have metadata.
+func (t *Table) Sizes() (added, nameBytes, withMetadata int) {
+	return len(t.index.identities), t.index.nameBytes, len(t.metadata)
 }
 
 func (x *index) find(a shard.Account, c shard.Currency) int {

@@ -43,6 +43,7 @@ func (r *Replica) apply(e raftgroup.Entry) {
 	var waiters []waiter
 	if p != nil {
 		waiters = p.waiters
+		r.refuseForMemory(p.refused...)
 	}
 	replayed := e.Index <= r.Group.ReplaysTo() // an earlier process has counted it
 	rest, items := results, r.scratch.items[:0]

@@ -19,7 +19,7 @@ func (r *Replica) change(c call, m *wire.ChangeRequest) {
 			r.answers.status(c, wire.StatusBadRequest, fmt.Sprintf("change %d: %v", i, err))
 			return
 		}
-		opens = opens || change.Kind() == ledger.ChangeOpen
+		opens = opens || change.Kind() == ledger.ChangeOpen || change.Kind() == ledger.ChangeOpenWithMetadata
 		level = max(level, change.Level())
 		if id, _, ok := change.Refused(); ok {
 			refused = append(refused, id)
@@ -35,7 +35,30 @@ func (r *Replica) change(c call, m *wire.ChangeRequest) {
 	if refused != nil && !r.mayCancel(c, refused) {
 		return
 	}
-	r.proposeChanges(m.Changes, []waiter{{call: c, count: uint32(len(m.Changes)), some: true}})
+	r.takeChanges(c, m.Changes)
+}
+
+// takeChanges proposes the changes for which there is memory, and refuses the others.
+func (r *Replica) takeChanges(c call, all []ledger.Change) {
+	var (
+		changes []ledger.Change
+		waiters []waiter
+		grows   growth
+		refused []waiter
+	)
+	for i, change := range all {
+		if grows.admitChange(r, change) {
+			changes, waiters = append(changes, change), append(waiters, one(c, uint32(i)))
+		} else {
+			refused = append(refused, one(c, uint32(i)))
+		}
+	}
+	if len(changes) == 0 {
+		r.refuseForMemory(refused...)
+		return
+	}
+	r.proposeChanges(changes, waiters)
+	r.queue.expect(grows, refused)
 }
 
 // atLevel refuses what the shard's log may not hold yet.

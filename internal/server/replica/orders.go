@@ -17,6 +17,7 @@ func (r *Replica) take(c call, cmd ledger.Command, again bool) {
 	r.Group.Counters[cmd.Kind.String()+"s"] += uint64(cmd.Items())
 	records, digests := cmd.Records[:0], cmd.Digests[:0] // that go into the log
 	var ws []waiter
+	var grows growth
 	for item, rest := uint32(0), cmd.Records; len(rest) > 0; item++ {
 		op, others := ledger.First(rest)
 		rest = others
@@ -26,6 +27,10 @@ func (r *Replica) take(c call, cmd ledger.Command, again bool) {
 		}
 		w := one(c, item)
 		if r.answeredAtOnce(op, digest, w, again) {
+			continue
+		}
+		if !grows.admitOperation(r, op) {
+			r.refuseForMemory(w)
 			continue
 		}
 		records = append(records, op...)
@@ -41,6 +46,7 @@ func (r *Replica) take(c call, cmd ledger.Command, again bool) {
 	if len(records) > 0 && r.roomOnDisk(c) {
 		cmd.Records, cmd.Digests = slices.Clip(records), slices.Clip(digests)
 		r.queue.add(cmd, ws, len(records)*ledger.RecordSize+len(digests)*len(ledger.Digest{}))
+		r.queue.expect(grows, nil)
 	}
 }
 

@@ -29,9 +29,11 @@ type proposal struct {
 	waiters   []waiter // of all items, in the entry's order
 	bytes     int
 	prepares  int
-	term, seq uint64 // of the leader that gave it to raft, and its number
-	since     uint64 // tick at which that was
-	sinceNs   int64  // likewise, by the clock: a turn that takes long has no ticks
+	growth    growth
+	refused   []waiter // for lack of memory; a request for changes gets a single reply
+	term, seq uint64   // of the leader that gave it to raft, and its number
+	since     uint64   // tick at which that was
+	sinceNs   int64    // likewise, by the clock: a turn that takes long has no ticks
 	// alone marks a ledger.CmdPlacement, which shares its entry with nothing: the other commands'
 	// answers would be made under the wrong table. then, if not nil, takes its result.
 	alone bool
@@ -44,8 +46,9 @@ type queue struct {
 	open     []*proposal // the last one still grows
 	proposed []*proposal // oldest first
 	seq      uint64
-	bytes    int // of proposed
-	prepares int // items of PREPARE in open and proposed
+	bytes    int    // of proposed
+	prepares int    // items of PREPARE in open and proposed
+	growth   growth // of open and proposed
 	// version is that of the applied table. Commands carry it, and have no effect under another.
 	version shard.Version
 }
@@ -110,6 +113,7 @@ func (q *queue) take(term, seq uint64) *proposal {
 	q.proposed = q.proposed[1:]
 	q.bytes -= p.bytes
 	q.prepares -= p.prepares
+	q.growth.remove(p.growth)
 	return p
 }
 
@@ -137,6 +141,7 @@ func (q *queue) drop(proposed bool) (calls []call) {
 	}
 	for _, p := range *ps {
 		q.prepares -= p.prepares
+		q.growth.remove(p.growth)
 		calls = append(calls, p.calls()...)
 	}
 	*ps = nil

@@ -25,6 +25,9 @@ type Limits struct {
 	PartBytes     int // as in raftgroup.Options, with the next two
 	PartsPerTick  int
 	SilentTicks   int
+	// StateBytes limits the ledger.Footprint: the leader proposes no new accounts or holds beyond it.
+	// 0: there is no limit.
+	StateBytes uint64
 }
 
 // Limits that nobody sets.

@@ -1,0 +1,40 @@
+package client
+
+import (
+	"errors"
+	"strings"
+	"testing"
+	"time"
+
+	"raftbank/internal/core/ledger"
+	"raftbank/internal/core/shard"
+	"raftbank/internal/core/wire"
+)
+
+func TestLackOfMemoryIsNoFinalRefusal(t *testing.T) {
+	inBubble(t, Options{}, func(t *testing.T, n *network, c *Client) {
+		mustTransfer(t, c, 2, 3, 1) // connects
+		full := wire.Result{Code: ledger.ResultDefer, Reason: ledger.ReasonFull}
+		requests := 0
+		n.set(func() {
+			n.twist = func(_ shard.ServerID, r *wire.Reply) error {
+				requests++
+				*r = wire.Reply{Request: r.Request, Status: wire.StatusOK, Results: []wire.Result{full}}
+				return nil
+			}
+		})
+		start := time.Now()
+		_, sent := c.Transfer(t.Context(), Transfer{From: 1, To: 2, Amount: Units(1)})
+		n.set(func() {
+			if requests != 1 || time.Since(start) > 0 {
+				t.Errorf("%d requests in %v: the client must not wait, nor use up the id", requests, time.Since(start))
+			}
+		})
+		for _, err := range []error{sent, c.otherSettings(t.Context(), &full, &Opening{Name: "ann:eur"})} {
+			e := apiError(t, err, CodeUnavailable)
+			if errors.Is(err, ErrRefused) || !e.Retryable || e.Cause != CauseMemoryFull || !strings.Contains(e.Message, "has no memory for more accounts or holds") {
+				t.Errorf("got %+v", *e)
+			}
+		}
+	})
+}

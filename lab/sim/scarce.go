@@ -1,0 +1,46 @@
+package sim
+
+import "slices"
+
+// With the fault "scarce", servers have little memory for accounts and holds, and their disks are
+// nearly full at times. The fault happens only if it is named, so recorded seeds are not affected.
+
+// scarceTurnUs is how long a disk stays as it is drawn.
+const scarceTurnUs = 3 * second
+
+// refusedForMemory is the count of the accounts and holds that a leader has refused.
+const refusedForMemory = "refused for lack of memory"
+
+func (w *world) scarce() bool { return slices.Contains(w.o.Faults, string(faultScarce)) }
+
+// stateBytes returns the limit on accounts and holds: room for a few beside the founding accounts.
+func (s *server) stateBytes() uint64 {
+	if !s.w.scarce() {
+		return 0
+	}
+	const foundingBytes = 280
+	founding := s.config.Founding().Clusters[0].Range.Len()
+	return founding*foundingBytes + 1000*uint64(1+newRandom(s.w.o.Seed, "memory").IntN(8))
+}
+
+// measureDisk tells the replica how full its disk is, as the daemon does, and collects its
+// count of refusals.
+func (s *server) measureDisk() {
+	if !s.w.scarce() || s.machine == nil {
+		return
+	}
+	if n := s.machine.Group.Counters["refused_for_memory"]; n > 0 {
+		s.w.count("bank", refusedForMemory, int(n))
+		delete(s.machine.Group.Counters, "refused_for_memory")
+	}
+	const size = 1 << 30
+	free := uint64(size / 2)
+	turn := s.w.o.Seed<<24 ^ uint64(s.w.now/scarceTurnUs)<<8 ^ uint64(s.id)
+	if !s.w.calm && newRandom(turn, "disk").chance(0.3) {
+		free = size / 100
+		if !s.machine.Group.DiskNearlyFull() {
+			s.w.struck(faultScarce)
+		}
+	}
+	s.machine.Group.SetDisk(free, size)
+}

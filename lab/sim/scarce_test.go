@@ -1,0 +1,27 @@
+package sim
+
+import (
+	"flag"
+	"testing"
+)
+
+var scarceSeeds = flag.Uint64("scarce-seeds", 2, "how many seeds TestSeedsWithScarceDisksAndMemory runs")
+
+func TestSeedsWithScarceDisksAndMemory(t *testing.T) {
+	var all []string
+	for _, f := range Faults() {
+		all = append(all, f.Name)
+	}
+	totals := Counts{}
+	for seed := range *scarceSeeds {
+		r := Run(Options{Seed: seed, DurationMs: shortMs, Splits: seed%2 == 1, Faults: all}, nil)
+		totals.Add(r.Counts)
+		if v := r.Violation; v != nil {
+			t.Errorf("seed %d: %s at %d ms: %s\nrepeat: %s --trace", seed, v.Check, v.AtMs, v.Text, r.Repeat)
+		}
+	}
+	if totals["fault"][string(faultScarce)] == 0 || totals["bank"][refusedForMemory] == 0 {
+		t.Errorf("no disk was nearly full, or nothing was refused for lack of memory: %+v", totals)
+	}
+	t.Log(totals["fault"][string(faultScarce)], "full disks,", totals["bank"][refusedForMemory], "refusals")
+}
