@@ -1,6 +1,7 @@
 """Plays one day of a marketplace and checks every result. See README.md."""
 
 import argparse
+import json
 import os
 import secrets
 import tempfile
@@ -102,6 +103,13 @@ class Day:
             time.sleep(0.1)
         print(f"A signed webhook arrived for each of the {len(expected)} payments")
 
+        # After a restore, a payment that is resent arrives again under another event id.
+        before = inbox.payments()
+        again = json.dumps({"id": "evt_resent", "type": "committed", "transfer": before[0]})
+        inbox.add("", again)
+        inbox.add("bookshop", again)  # for another owner, it is not a duplicate
+        assert inbox.payments().count(before[0]) == 1 and inbox.payments("bookshop") == before[:1]
+
 
 def check_wrong_signature(port: int) -> None:
     connection = HTTPConnection("127.0.0.1", port, timeout=10)
@@ -119,7 +127,7 @@ def main() -> None:
     args = parser.parse_args()
     with tempfile.TemporaryDirectory() as directory:
         inbox = Inbox(Path(directory) / "inbox.db")
-        with listen(args.port, args.secret_file.read_text().strip(), inbox) as server:
+        with listen(args.port, {"": args.secret_file.read_text().strip()}, inbox) as server:
             threading.Thread(target=server.serve_forever, daemon=True).start()
             check_wrong_signature(args.port)
             day = Day(Bank(args.url, os.environ.get("RAFTBANK_TOKEN", "")))

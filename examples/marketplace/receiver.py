@@ -2,6 +2,7 @@
 
 import json
 import sqlite3
+from collections.abc import Mapping
 from contextlib import closing
 from http import HTTPStatus
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
@@ -15,17 +16,25 @@ MAX_BODY_BYTES = 64 * 1024
 
 
 class Inbox:
-    """The events received so far. An event can arrive twice, so its id is the primary key."""
+    """The events received so far, without duplicates.
+
+    Committed events are duplicates if their owner and the transfer's key are equal, because a payment
+    that is resent after a restore gets a new event id. Other events are duplicates if their owner and
+    event id are equal. The owner counts because each owner gets its own view of the same event.
+    """
 
     def __init__(self, path: Path) -> None:
         self._path = path
-        self._execute("CREATE TABLE IF NOT EXISTS events (id TEXT PRIMARY KEY, body TEXT NOT NULL)")
+        self._execute("CREATE TABLE IF NOT EXISTS events (owner TEXT, id TEXT, body TEXT, PRIMARY KEY (owner, id))")
 
-    def add(self, event_id: str, body: str) -> None:
-        self._execute("INSERT OR IGNORE INTO events VALUES (?, ?)", event_id, body)
+    def add(self, owner: str, body: str) -> None:
+        event = json.loads(body)
+        identity = event["transfer"]["key"] if event["type"] == "committed" else event["id"]
+        self._execute("INSERT OR IGNORE INTO events VALUES (?, ?, ?)", owner, identity, body)
 
-    def payments(self) -> list[Transfer]:
-        events = [json.loads(body) for (body,) in self._execute("SELECT body FROM events ORDER BY rowid")]
+    def payments(self, owner: str = "") -> list[Transfer]:
+        rows = self._execute("SELECT body FROM events WHERE owner = ? ORDER BY rowid", owner)
+        events = [json.loads(body) for (body,) in rows]
         return [event["transfer"] for event in events if event["type"] == "committed"]
 
     def _execute(self, statement: str, *values: str) -> list[tuple[str]]:
@@ -33,9 +42,13 @@ class Inbox:
             return db.execute(statement, values).fetchall()
 
 
-def listen(port: int, secret: str, inbox: Inbox) -> ThreadingHTTPServer:
-    """Returns a server on the loopback interface. Call its serve_forever."""
-    webhook = Webhook(secret)
+def listen(port: int, secrets: Mapping[str, str], inbox: Inbox) -> ThreadingHTTPServer:
+    """Returns a server on the loopback interface. Call its serve_forever.
+
+    Each owner's endpoint posts to /OWNER and has its own secret, because the path is not signed.
+    An endpoint without an owner posts to /, and its secret is secrets[""].
+    """
+    webhooks = {owner: Webhook(secret) for owner, secret in secrets.items()}
 
     class Handler(BaseHTTPRequestHandler):
         timeout = 10
@@ -49,11 +62,14 @@ def listen(port: int, secret: str, inbox: Inbox) -> ThreadingHTTPServer:
             if not length.isdecimal() or int(length) > MAX_BODY_BYTES:
                 return HTTPStatus.BAD_REQUEST
             body = self.rfile.read(int(length))
+            owner = self.path.removeprefix("/")
+            if owner not in webhooks:
+                return HTTPStatus.NOT_FOUND
             try:  # on the bytes as they arrived; it also refuses an old timestamp
-                webhook.verify(body, dict(self.headers.items()))
+                webhooks[owner].verify(body, dict(self.headers.items()))
             except WebhookVerificationError:
                 return HTTPStatus.UNAUTHORIZED
-            inbox.add(self.headers["webhook-id"], body.decode())
+            inbox.add(owner, body.decode())
             return HTTPStatus.NO_CONTENT
 
         def log_request(self, code: int | str = "-", size: int | str = "-") -> None:
