@@ -249,6 +249,7 @@ const (
 	FetcherHasRoom
 	FullDiskKeepsLog
 	ProposedTakeNoMemory
+	UncommittedRowsShared
 )
 
 // Info describes a planted bug.
@@ -506,6 +507,7 @@ func All() []Info {
 		{FetcherHasRoom, "fetcher-has-room", "a voter that is fetching a checkpoint counts towards the majority with disk space", ""},
 		{FullDiskKeepsLog, "full-disk-keeps-log", "a server whose disk is nearly full keeps its log for the copy of a checkpoint", ""},
 		{ProposedTakeNoMemory, "proposed-take-no-memory", "accounts that are proposed and not yet applied do not count against the memory limit", ""},
+		{UncommittedRowsShared, "uncommitted-rows-shared", "a restore from a minority accepts the old bank's event positions in rows that may not have committed", ""},
 	}
 }
 

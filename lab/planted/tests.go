@@ -20,6 +20,7 @@ const (
 	raftgroup = "internal/server/raftgroup"
 	refund    = "internal/client/refund"
 	replica   = "internal/server/replica"
+	restore   = "internal/storage/restore"
 	session   = "internal/client/session"
 	transport = "internal/network/transport"
 	txn       = "internal/core/txn"
@@ -64,5 +65,6 @@ var caughtBy = map[Bug]Test{
 	FetcherHasRoom:        {raftgroup, "TestFetchingVoterDoesNotStandInForAFullDisk"},
 	FullDiskKeepsLog:      {eventloop, "TestFullSourceKeepsNoLogForACopy"},
 	ProposedTakeNoMemory:  {replica, "TestNewAccountsAreRefusedAtTheMemoryLimit"},
+	UncommittedRowsShared: {restore, "TestUncommittedRowsOfAMinorityAreNotShared"},
 	LearnersRemovedEarly:  {eventloop, "TestParentFeedsUntilTheChildHasALeader"},
 }
