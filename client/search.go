@@ -31,7 +31,11 @@ type SearchQuery struct {
 	// Owner limits the search to what that owner may see, as Gateway.Owner does.
 	Owner string
 	// Hold is the id or key of a hold, and selects its captures. SearchHolds does not accept it.
-	Hold     string
+	Hold string
+	// RefundOf is the id or key of a payment, and selects its refunds. It cannot be combined with Text,
+	// Reference or Hold, and SearchHolds does not accept it. If the id is ambiguous, Account chooses
+	// the payment by its payer.
+	RefundOf string
 	From, To time.Time // the period in which it committed; To is excluded
 	Limit    int       // per page, up to MaxSearchLimit; 0 means DefaultSearchLimit
 	// Cursor is the Next of the previous page. It keeps that page's filters, unless they are set again.
@@ -74,7 +78,8 @@ type HoldSearchPage struct {
 // Search finds committed and in-doubt payments on all clusters. Following Next returns each of them
 // once. Refused payments and erased text are not found. A cluster that does not respond within two
 // seconds is left out and named in the page.
-// Errors: ErrClosed, ErrNoHold; ErrUnavailable if no cluster responds, or not that of Owner;
+// Errors: ErrClosed, ErrNoHold; ErrNoPayment and ErrPaymentAmbiguous for RefundOf;
+// ErrUnavailable if no cluster responds, or not that of Owner;
 // ErrRefused if a leader runs version 0.2.0; *Error, usage, for an invalid query or cursor.
 func (c *Client) Search(ctx context.Context, q SearchQuery) (SearchPage, error) {
 	found, err := c.search(ctx, q, false)

@@ -87,6 +87,10 @@ func (c *Client) mergeHits(ctx context.Context, q SearchQuery, holds bool) (out 
 	if err != nil {
 		return out, err
 	}
+	limit := cmp.Or(q.Limit, DefaultSearchLimit)
+	if at.RefundOf != "" {
+		return c.searchRefunds(ctx, &at, limit)
+	}
 	query, err := c.serverQuery(ctx, &at)
 	if err != nil {
 		return out, err
@@ -95,7 +99,6 @@ func (c *Client) mergeHits(ctx context.Context, q SearchQuery, holds bool) (out 
 	for _, id := range slices.Sorted(maps.Keys(at.Before)) {
 		streams = append(streams, &searchStream{shard: id, before: at.Before[id]})
 	}
-	limit := cmp.Or(q.Limit, DefaultSearchLimit)
 	for end := time.Now().Add(searchPageTime); ; {
 		if slices.ContainsFunc(streams, (*searchStream).starved) {
 			if time.Now().After(end) {

@@ -28,6 +28,9 @@ type searchCursor struct {
 	Before map[shard.ID]uint64 `json:"r"`
 	// Splits is how many splits the bank had when Before was written.
 	Splits uint `json:"s,omitempty"`
+	// A search for refunds continues after LastRefund, and has no Before.
+	RefundOf   string       `json:"p,omitempty"`
+	LastRefund *refundPlace `json:"l,omitempty"`
 }
 
 // inherit continues the children of later splits where their parents stopped. Each now lists the
@@ -49,7 +52,8 @@ func (c *searchCursor) String() string {
 func parseSearchCursor(text string) (c searchCursor, err error) {
 	b, err := base64.RawURLEncoding.DecodeString(text)
 	n := len(b) - 4
-	if err != nil || n < 0 || binary.LittleEndian.Uint32(b[n:]) != crc32.ChecksumIEEE(b[:n]) || json.Unmarshal(b[:n], &c) != nil || len(c.Before) == 0 {
+	if err != nil || n < 0 || binary.LittleEndian.Uint32(b[n:]) != crc32.ChecksumIEEE(b[:n]) || json.Unmarshal(b[:n], &c) != nil ||
+		(len(c.Before) == 0) != (c.RefundOf != "" && c.LastRefund != nil) {
 		return c, badSearchCursor(text)
 	}
 	return c, nil
@@ -85,7 +89,11 @@ func (c *Client) startOf(ctx context.Context, q *SearchQuery, holds bool) (at se
 			return at, badSearchCursor(q.Cursor)
 		}
 	}
+	if q.Cursor != "" && q.RefundOf != "" && at.RefundOf == "" {
+		return at, badSearchCursor(q.Cursor)
+	}
 	kept := at.Filters
+	at.RefundOf = cmp.Or(q.RefundOf, at.RefundOf)
 	at.Owner, at.Hold = cmp.Or(q.Owner, at.Owner), cmp.Or(q.Hold, at.Hold)
 	at.Filters = api.SearchQuery{
 		Text: cmp.Or(q.Text, kept.Text), Reference: cmp.Or(q.Reference, kept.Reference), Metadata: q.Metadata,

@@ -47,6 +47,15 @@ func (id ID) noted(n client.Note) client.Note {
 	return n
 }
 
+// VisibleSentID returns the text that was sent as the id of the transfer or hold with a key, if there
+// was one. A caller with an owner sees only its own texts.
+func (c Caller) VisibleSentID(n *client.Note, key string) string {
+	if c.Owner != "" && n.SentID(c.Owner, key) == key {
+		return ""
+	}
+	return n.ID
+}
+
 // Scope returns the owner to which a query is limited: the caller's, or else the requested one.
 // Error: *ForbiddenError if the caller asks for another owner than its own.
 func (c Caller) Scope(requested string) (string, error) {

@@ -31,6 +31,7 @@ type Events struct {
 	Events []Event  `json:"events" doc:"Each event is delivered at least once. Events are ordered within a cluster only, so two transfers of one account can arrive in a different order than in its statement."`
 	Next   string   `json:"next" doc:"The position to pass as 'after' in the next request."`
 	Silent []string `json:"silent,omitempty" doc:"Clusters that did not respond. Their events are delivered later."`
+	More   bool     `json:"-"` // the reader has not caught up with the clusters that responded
 }
 
 // EventQuery selects a page of events.
@@ -62,12 +63,12 @@ func (b *Bank) AwaitEvents(ctx context.Context, who Caller, q EventQuery) (page 
 		if err != nil {
 			return page, err
 		}
-		page = Events{Next: e.Next, Silent: e.Silent}
+		page = Events{Next: e.Next, Silent: e.Silent, More: e.More}
 		if page.Events, err = b.visibleEvents(ctx, who, e.Events, q.Limit); err != nil {
 			return page, err
 		}
 		if n := len(page.Events); n > 0 && n == q.Limit {
-			page.Next = page.Events[n-1].After
+			page.Next, page.More = page.Events[n-1].After, true
 		}
 		if len(page.Events) > 0 || !time.Now().Before(end) || ctx.Err() != nil {
 			return page, nil
@@ -128,4 +129,10 @@ func (b *Bank) eventOf(ctx context.Context, who Caller, x *client.Event, parts [
 		out.Transfer = seenAs(who, &t, b.names(ctx, parts))
 	}
 	return out
+}
+
+// NamedEvents converts those of a client's events that the caller may see.
+// Errors: those of client.Gateway.VisibleParts.
+func (b *Bank) NamedEvents(ctx context.Context, who Caller, events []client.Event) ([]Event, error) {
+	return b.visibleEvents(ctx, who, events, 0)
 }

@@ -28,6 +28,8 @@ type Payment struct {
 	Ambiguous bool           `json:"ambiguous,omitempty" doc:"True if more than one payment has committed under this id. The other fields describe one of them, and others has the rest. Returned only by GET."`
 	Others    []OtherPayment `json:"others,omitempty" doc:"If the id is ambiguous, the other payments with this id."`
 
+	// SentID is set in searches and events; see Caller.VisibleSentID.
+	SentID string `json:"-"`
 	// Result is set in the answer to a request that moves money, also beside an error, if the request
 	// has an outcome. Its accounts are zero if it was not sent.
 	Result *client.Result `json:"-"`
@@ -98,7 +100,7 @@ func withNames(parts []client.Part, names map[client.Account]string) (out []Part
 // sent it, and otherwise the key.
 func seenAs(who Caller, t *client.FoundTransfer, names map[client.Account]string) Payment {
 	p := Payment{ID: t.Note.SentID(who.Owner, t.Key.String()), Key: t.Key, Status: t.Outcome, CommittedAt: t.CommittedAt,
-		Parts: withNames(t.Parts, names), Hold: keyText(t.Hold), RefundOf: keyText(t.RefundOf)}
+		Parts: withNames(t.Parts, names), Hold: keyText(t.Hold), RefundOf: keyText(t.RefundOf), SentID: who.VisibleSentID(&t.Note, t.Key.String())}
 	if p.setNote(&t.Note); t.Outcome != client.Aborted {
 		p.Total = client.TotalOf(t.Parts)
 	}

@@ -13,6 +13,7 @@ import (
 type Entry struct {
 	Time         time.Time         `json:"time" doc:"When the entry was written, by the bank's clock."`
 	CommittedAt  time.Time         `json:"committed_at,omitzero" doc:"For a posted entry, when its transfer committed. It is the same on every account of the transfer, and decides the period that the entry belongs to."`
+	Key          string            `json:"key,omitempty" doc:"The key of the transfer or hold, by which refund_of and hold refer to it. It is absent for the opening."`
 	Counterparty string            `json:"counterparty,omitempty"`
 	Parts        []Part            `json:"parts,omitempty" doc:"The parts of the transfer, if it has more than one."`
 	Reference    string            `json:"reference,omitempty"`
@@ -66,16 +67,22 @@ func (b *Bank) Statement(ctx context.Context, who Caller, name string, o client.
 		}
 		// The account's cluster had voted yes, so none of its owner's accounts is the cause.
 		l.Reason = string(b.gateway(who).VisibleReason(ctx, client.Reason(l.Reason), 0, l.Parts))
-		note := client.ParseNote(l.Text)
-		l.ID = note.SentID(who.Owner, l.ID) // others know the transfer by its key
-		e := Entry{Time: time.Unix(0, l.TimeNs).UTC(), CommittedAt: l.CommittedAt(), Parts: withNames(parts, names), HistoryLine: l,
-			Reference: note.Reference, Date: note.Date, Metadata: note.Metadata}
+		e := EntryOf(who, l)
+		e.Parts = withNames(parts, names)
 		if others[i] != 0 {
 			e.Counterparty = names[others[i]]
 		}
 		out.Entries = append(out.Entries, e)
 	}
 	return out, nil
+}
+
+// EntryOf converts a line of a statement, except for its counterparty and its parts, which need names.
+func EntryOf(who Caller, l client.HistoryLine) Entry {
+	note, key := client.ParseNote(l.Text), l.ID
+	l.ID = note.SentID(who.Owner, key) // others know the transfer by its key
+	return Entry{Time: time.Unix(0, l.TimeNs).UTC(), CommittedAt: l.CommittedAt(), Key: key, HistoryLine: l,
+		Reference: note.Reference, Date: note.Date, Metadata: note.Metadata}
 }
 
 // isAttemptToPay reports whether a line is of a payment to the account that has not been posted. An

@@ -69,7 +69,7 @@ func TestLogin(t *testing.T) {
 		}
 		p.visit("#/accounts/1")
 		p.shows("Opening balance")
-		p.offers("Search", "Sign out reader", "CSV", "Show")
+		p.offers("Search", "Sign out reader", "CSV", "Excel", "Show")
 		p.press("Sign out reader")
 		p.signIn(payer)
 
@@ -87,6 +87,6 @@ func TestLogin(t *testing.T) {
 		p.do("lose the cookie", chromedp.Evaluate[chromedp.Void](`fetch("console/logout", {method: "POST"}).then(() => 0)`))
 		p.signIn(reader)
 		p.shows("Opening balance")
-		p.offers("Search", "Sign out reader", "CSV", "Show")
+		p.offers("Search", "Sign out reader", "CSV", "Excel", "Show")
 	}
 }

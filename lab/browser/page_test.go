@@ -215,8 +215,12 @@ func (p *page) download(name string) string {
 	p.t.Helper()
 	p.press(name)
 	var files []string
+	pattern := "*.csv"
+	if strings.HasSuffix(name, "Excel") {
+		pattern = "*.xlsx"
+	}
 	_, err := process.Await(bound, "a file is saved", func() (bool, string) {
-		files, _ = filepath.Glob(filepath.Join(p.downloads, "*.csv"))
+		files, _ = filepath.Glob(filepath.Join(p.downloads, pattern))
 		refusal := evaluate[string](p, "document.querySelector('#toast .no')?.innerText ?? ''")
 		if refusal != "" {
 			p.t.Fatalf("the download failed: %s", refusal)

@@ -310,9 +310,15 @@ func testSearch(p *page, b *proxiedBank) {
 	if csv := p.download("CSV"); !strings.Contains(csv, "an atlas") || strings.Contains(csv, "4712") {
 		p.t.Errorf("the download ignores the filters:\n%s", csv)
 	}
+	if book := p.download("Excel"); !strings.HasPrefix(book, "PK") {
+		p.t.Errorf("the download is not a workbook: %.100q", book)
+	}
 	p.fill("metadata", "")
 	p.fill("kind", "holds")
 	p.shows("A globe held")
+	if csv := p.download("CSV"); !strings.Contains(csv, "A globe") || !strings.Contains(csv, "+01:00,") && !strings.Contains(csv, "+02:00,") {
+		p.t.Errorf("the download lacks the hold, or is not in the browser's time zone:\n%s", csv)
+	}
 	p.fill("to", "2001-01-01")
 	p.shows("Nothing matches.")
 	p.fill("account", "nobody:eur")

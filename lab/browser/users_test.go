@@ -90,7 +90,7 @@ func testShop(p *page, b *proxiedBank) {
 	p.signIn(b.newToken(p.t, "florist-web", "--rights", "transfer", "--owner", "florist"))
 	p.shows("Balance 29.40EUR", "Earned today 29.40EUR", "Order 20: roses from kim 30.00 −0.60 29.40 EUR", "No recent refunds.")
 	p.lacks(private...)
-	p.offers("Search", "Sign out florist-web", "Pay out", "CSV")
+	p.offers("Search", "Sign out florist-web", "Pay out", "CSV", "Excel")
 
 	p.follow("Order 20: roses")
 	p.shows("kim paid 30.00 EUR to florist.")
@@ -141,14 +141,14 @@ func testShop(p *page, b *proxiedBank) {
 	p.visit("#/accounts/florist:eur")
 	p.shows("Wilted", "Opened")
 	p.lacks(private...)
-	p.offers("Search", "Sign out florist-web", "Move money", "CSV", "Show")
+	p.offers("Search", "Sign out florist-web", "Move money", "CSV", "Excel", "Show")
 
 	// A token that may only read has no button that moves money. This is also the shop on a phone.
 	p.press("Sign out florist-web")
 	p.do("use a phone", chromedp.EmulateViewport(390, 844))
 	p.signIn(b.newToken(p.t, "accountant", "--rights", "read", "--owner", "florist"))
 	p.shows("Order 20: roses", "Wilted")
-	p.offers("Search", "Sign out accountant", "CSV")
+	p.offers("Search", "Sign out accountant", "CSV", "Excel")
 	p.follow("Order 20: roses")
 	p.shows("kim paid")
 	p.offers("Search", "Sign out accountant")

@@ -67,7 +67,7 @@ var layers = map[string]layer{
 	// The rules of payments, between the frontends and the public client.
 	"internal/bank": {Own: []string{"client"}},
 	// The bank over HTTP, through the public client.
-	"internal/frontend/httpapi": {Own: append(own("bank", "support/quota", "text/csvtable", "text/human", "text/spool", "text/safetext", "text/excerpt", "text/textenc"), "client")},
+	"internal/frontend/httpapi": {Own: append(own("bank", "frontend/lists", "text/workbook", "support/quota", "text/csvtable", "text/human", "text/spool", "text/safetext", "text/excerpt", "text/textenc"), "client")},
 
 	"internal/text/iso4217": {},
 	// Tables of payments and accounts, and the temporary storage that they are read into.
@@ -78,26 +78,28 @@ var layers = map[string]layer{
 	"internal/text/excerpt":  {Pure: true},
 	"internal/text/safetext": {Pure: true},
 	"internal/text/workbook": {},
-	"internal/text/csvtable": {Own: own("text/safetext")},
+	"internal/text/csvtable": {Own: own("text/safetext", "text/workbook")},
 	"internal/text/textenc":  {},
 	// The event feed, sent to the operator's endpoints.
 	"internal/frontend/webhook": {Own: append(own("bank", "core/shard", "text/safetext", "storage/datadir", "text/textenc"), "client")},
 	// The bank in a browser.
 	"internal/frontend/console": {Own: []string{"client"}},
 	// What commands print beside the client's own answers.
-	"internal/frontend/report": {Own: append(own("core/api"), "client")},
+	"internal/frontend/report": {Own: append(own("bank", "core/api"), "client")},
+	// The columns and rows that the command line and HTTP export.
+	"internal/frontend/lists": {Own: append(own("bank", "text/human"), "client")},
 	// Load and its measurement, through the public client.
 	"internal/bench/loadtest": {Own: append(own("core/shard", "core/ledger", "frontend/report", "client/clienthook", "support/buildinfo"), "client")},
 	// The page of the deprecated bench --report.
 	"internal/bench/benchpage": {Own: own("frontend/report")},
-	"internal/frontend/cli": {Own: append(own("bank", "frontend/cli/exit", "frontend/cli/output", "frontend/cli/shell", "frontend/cli/precheck", "frontend/cli/payrun", "frontend/cli/deploy", "frontend/cli/supervisor", "frontend/cli/sandbox", "frontend/cli/demo",
+	"internal/frontend/cli": {Own: append(own("bank", "frontend/lists", "frontend/cli/exit", "frontend/cli/output", "frontend/cli/shell", "frontend/cli/precheck", "frontend/cli/payrun", "frontend/cli/deploy", "frontend/cli/supervisor", "frontend/cli/sandbox", "frontend/cli/demo",
 		"text/human", "text/wrap", "text/payfile", "text/safetext", "text/workbook", "bench/benchpage", "support/buildinfo", "support/invariant", "core/shard", "core/ledger", "core/txn", "core/api", "frontend/report", "client/clienthook", "support/config", "server/daemon", "bench/loadtest", "network/transport", "core/wire", "support/freeport", "frontend/httpapi", "frontend/console", "frontend/webhook", "network/keys", "storage/datadir", "storage/backup", "storage/restore", "storage/legacy", "text/excerpt", "text/textenc"),
 		"client", "examples")},
 	"internal/frontend/cli/exit":       {Own: []string{"client"}},
 	"internal/frontend/cli/output":     {Own: own("frontend/cli/exit", "text/csvtable", "text/human", "text/safetext", "text/workbook")},
 	"internal/frontend/cli/shell":      {Own: own("frontend/cli/exit", "text/safetext", "text/textenc", "text/wrap")},
 	"internal/frontend/cli/precheck":   {Own: append(own("core/shard", "frontend/report"), "client")},
-	"internal/frontend/cli/payrun":     {Own: append(own("bank", "core/shard", "frontend/cli/exit", "frontend/cli/precheck", "frontend/report", "storage/legacy", "text/excerpt", "text/human", "text/payfile", "text/spool"), "client")},
+	"internal/frontend/cli/payrun":     {Own: append(own("bank", "core/shard", "text/workbook", "frontend/cli/output", "frontend/cli/exit", "frontend/cli/precheck", "frontend/report", "storage/legacy", "text/excerpt", "text/human", "text/payfile", "text/spool"), "client")},
 	"internal/frontend/cli/deploy":     {Own: append(own("core/shard", "frontend/cli/exit", "frontend/report", "server/daemon", "storage/datadir", "support/config", "text/human", "text/safetext"), "client")},
 	"internal/frontend/cli/supervisor": {Own: append(own("core/shard", "frontend/cli/exit"), "client")},
 	"internal/frontend/cli/sandbox":    {Own: append(own("client/clienthook", "core/ledger", "core/shard", "frontend/cli/deploy", "frontend/cli/exit", "frontend/cli/precheck", "frontend/cli/supervisor", "frontend/report", "network/transport", "support/config", "support/freeport", "text/human", "text/payfile"), "client")},

@@ -7,14 +7,13 @@ import (
 	"maps"
 	"math"
 	"slices"
-	"strings"
-	"time"
 
 	"github.com/spf13/cobra"
 
 	"raftbank/client"
 	"raftbank/internal/frontend/cli/exit"
 	"raftbank/internal/frontend/cli/output"
+	"raftbank/internal/frontend/lists"
 	"raftbank/internal/frontend/report"
 	"raftbank/internal/text/safetext"
 )
@@ -74,13 +73,13 @@ func (a *App) listAccountChanges(ctx context.Context, word string, q client.Chan
 				return err
 			}
 			if !e.begun {
-				e.beginWith(&v, "changes", "time #version state #credit_line changed", "")
+				e.beginWith(&v, "changes", lists.Changes.Command.String(), "")
 			}
 			for _, x := range page {
 				if a.Format.IsJSON() {
 					e.item(&x)
 				} else {
-					e.row([]string{a.timeCell(x.Time), fmt.Sprint(x.Version), string(x.State), a.decimals(x.CreditLine.String(), currency), changedText(&x)})
+					e.timedRow(lists.Changes.Command, a.listFormat().Change(&x, currency), x.Time)
 				}
 			}
 			v.Next, q.After, q.Limit = next, next, q.Limit-len(page)
@@ -90,20 +89,4 @@ func (a *App) listAccountChanges(ctx context.Context, word string, q client.Chan
 		}
 		return nil
 	})
-}
-
-// changedText says what a version of an account changed.
-func changedText(x *client.AccountChange) string {
-	if x.Version == 0 {
-		return "opened"
-	}
-	return strings.Join(x.Changed, "+")
-}
-
-// timeCell formats a time for the command's output format.
-func (a *App) timeCell(t time.Time) string {
-	if a.Format == output.Table {
-		return a.clockText(t.UnixNano())
-	}
-	return stampText(t.UnixNano())
 }

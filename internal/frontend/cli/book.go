@@ -3,65 +3,112 @@ package cli
 import (
 	"cmp"
 	"context"
-	"encoding/csv"
 	"errors"
 	"io"
 	"io/fs"
 	"os"
 	"path/filepath"
+	"time"
 
 	"raftbank/client"
 	"raftbank/internal/frontend/cli/exit"
+	"raftbank/internal/frontend/cli/output"
+	"raftbank/internal/frontend/lists"
+	"raftbank/internal/text/workbook"
 )
 
-// A book is every account as CSV: audit --accounts writes one, account import takes one over.
-
-var bookColumns = []string{"name", "currency", "balance", "credit_line", "state"}
-
-// bookRow returns the cells of bookColumns.
-func (a *App) bookRow(x *client.AccountInfo) []string {
-	money := func(n string) string { return a.decimals(n, client.Currency(x.Currency)) }
-	return []string{cmp.Or(x.Name, x.Account), x.Currency, money(x.Balance), money(x.CreditLine), string(x.State)}
+// book is the table of all balances that audit --accounts writes and account import reads. A nil
+// book stands for an audit without that flag.
+type book struct {
+	app   *App
+	path  string           // "-" is stdout
+	out   io.Writer        // part, or stdout
+	part  *os.File         // the temporary file
+	sheet *workbook.Writer // nil for CSV
+	rows  *output.Rows     // nil before the first page
 }
 
-// closeBooks writes every account as a cut found it.
-func (a *App) closeBooks(ctx context.Context, c backend, cut uint32, out io.Writer) error {
-	w := csv.NewWriter(out)
-	_ = w.Write(bookColumns) // Flush tells
-	err := c.Closing(ctx, cut, func(accounts []client.AccountInfo) error {
-		for _, x := range accounts {
-			if x.State == client.AccountClosed && x.Balance != "0" {
-				x.State = client.AccountOpen // it was closed after the cut
-			}
-			_ = w.Write(a.bookRow(&x))
-		}
-		return nil
-	})
-	w.Flush()
-	return cmp.Or(err, w.Error())
-}
-
-// newBook makes the file of a closing. It gets its name with done, once it is whole: half a book would be imported like a small one.
-func (a *App) newBook(path string) (out io.Writer, done func(whole bool) error, err error) {
-	if path == "-" {
-		return a.Out, func(bool) error { return nil }, nil
+// newBook begins a book, unless path is empty. The file gets its name only when it is complete,
+// because half a book would be imported like a small one. Error: usage.
+func (a *App) newBook(path string) (*book, error) {
+	switch path {
+	case "":
+		return nil, nil
+	case "-":
+		return &book{app: a, path: path, out: a.Out}, nil
+	}
+	if err := output.CheckExtension("--accounts", path, ".csv", ".xlsx"); err != nil {
+		return nil, err
 	}
 	if _, err := os.Lstat(path); err == nil {
-		return nil, nil, exit.Usagef("--accounts: %s already exists", path).Hint("choose a different file name")
+		return nil, exit.Usagef("--accounts: %s already exists", path).Hint("choose a different file name")
 	}
 	f, err := os.CreateTemp(filepath.Dir(path), filepath.Base(path)+".*.part")
 	if err != nil {
-		return nil, nil, exit.Usagef("--accounts: %v", err)
+		return nil, exit.Usagef("--accounts: %v", err)
 	}
-	return f, func(whole bool) error {
-		err := errors.Join(f.Sync(), f.Close())
-		if whole && err == nil {
-			err = os.Link(f.Name(), path) // Rename would overwrite what has come meanwhile
-			if _, missing := os.Lstat(path); err != nil && errors.Is(missing, fs.ErrNotExist) {
-				err = os.Rename(f.Name(), path) // some file systems have no links
-			}
+	b := &book{app: a, path: path, out: f, part: f}
+	if output.IsWorkbookName(path) {
+		b.sheet = workbook.NewWriter(f, "balances")
+	}
+	return b, nil
+}
+
+// add writes a page of accounts, which may be empty.
+func (b *book) add(accounts []client.AccountInfo) (err error) {
+	if b.rows == nil {
+		style := output.Style{Format: output.CSV, Workbook: b.sheet, IsBankAccount: func(string) bool { return true }} // the bank named them all
+		b.rows = new(style.NewRows(b.out, lists.Closing.Command.String(), ""))
+	}
+	format := b.app.listFormat()
+	for i := range accounts {
+		err = cmp.Or(err, b.rows.Write(lists.Closing.Command.Cells(format.ClosingBalance(&accounts[i]))))
+	}
+	return err
+}
+
+// addAt writes every account as it was at a final time.
+func (b *book) addAt(ctx context.Context, c backend, at time.Time) error {
+	for after := ""; ; {
+		accounts, next, err := c.ClosingAt(ctx, at, after)
+		if err == nil {
+			err = b.add(accounts)
 		}
-		_ = os.Remove(f.Name())
+		if after = next; err != nil || next == "" {
+			return err
+		}
+	}
+}
+
+// close ends the book. Unless it is complete, its file is removed, and stdout gets a last line that
+// says so.
+func (b *book) close(complete bool) (err error) {
+	if b == nil {
+		return nil
+	}
+	if complete {
+		err = b.add(nil) // a bank without accounts still has a header
+	}
+	if b.rows != nil {
+		err = cmp.Or(err, b.rows.Close())
+		if !complete && b.part == nil {
+			_, _ = io.WriteString(b.out, incompleteLine) // the command fails anyway
+		}
+	}
+	if b.part == nil {
 		return err
-	}, nil
+	}
+	if b.sheet != nil {
+		err = cmp.Or(err, b.sheet.Close())
+		b.app.warnOfLongNumbers(b.sheet)
+	}
+	defer func() { _ = os.Remove(b.part.Name()) }()
+	if err = errors.Join(err, b.part.Sync(), b.part.Close()); !complete || err != nil {
+		return err
+	}
+	err = os.Link(b.part.Name(), b.path) // Rename would overwrite a file that has appeared meanwhile
+	if _, missing := os.Lstat(b.path); err != nil && errors.Is(missing, fs.ErrNotExist) {
+		err = os.Rename(b.part.Name(), b.path) // some file systems have no links
+	}
+	return err
 }

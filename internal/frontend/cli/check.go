@@ -57,7 +57,7 @@ func newAuditCmd(a *App) *cobra.Command {
 	cmd.Example = "  raftbank audit\n  raftbank audit --at 2026-12-31 --accounts closing.csv"
 	cmd.Flags().StringVar(&at, "at", "", "close the books"+atUsage)
 	cmd.Flags().DurationVar(&wait, "wait", client.DefaultAuditWait, "with --at, give up after waiting `DURATION` for a cluster")
-	cmd.Flags().StringVar(&books, "accounts", "", "write every account's balance at the cut to a new CSV `FILE`; with -, write the balances to stdout and the totals to stderr")
+	cmd.Flags().StringVar(&books, "accounts", "", "write every account's balance at the cut to a new `FILE`: a workbook if its name ends in .xlsx, otherwise CSV; with -, write CSV to stdout and the totals to stderr")
 	return cmd
 }
 
@@ -200,22 +200,18 @@ func verdict(ok *bool, yes, no string) string {
 
 // runAudit prints the total at one cut.
 func (a *App) runAudit(ctx context.Context, books string) error {
-	var out io.Writer
-	done := func(bool) error { return nil }
-	if books != "" {
-		var err error
-		if out, done, err = a.newBook(books); err != nil {
-			return err
-		}
+	out, err := a.newBook(books)
+	if err != nil {
+		return err
 	}
 	v, err := ask(ctx, a, func(c backend) (client.Audit, error) {
 		v, err := c.Audit(ctx)
 		if err == nil && v.OK != nil && out != nil {
-			err = a.closeBooks(ctx, c, v.Epoch, out)
+			err = c.Closing(ctx, v.Epoch, out.add)
 		}
 		return v, err
 	})
-	err = cmp.Or(err, done(err == nil && v.OK != nil))
+	err = cmp.Or(err, out.close(err == nil && v.OK != nil))
 	if err == nil {
 		err = judged(v.Error)
 	}

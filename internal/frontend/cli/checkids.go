@@ -9,6 +9,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"raftbank/client"
+	"raftbank/internal/frontend/cli/exit"
 	"raftbank/internal/frontend/cli/output"
 	"raftbank/internal/text/human"
 	"raftbank/internal/text/safetext"
@@ -25,7 +26,10 @@ func newCheckIDsCmd(a *App) *cobra.Command {
 			if err != nil {
 				return a.answer(&v, &v.Error, err, nil)
 			}
-			return a.answer(&v, &v.Error, nil, func(w io.Writer) { a.reusedIDsTable(w, v) })
+			if v.More && a.Format.IsSpreadsheet() {
+				err = exit.Errorf(client.CodeUnavailable, "the list is incomplete").Hint("to see its first ids, use -o table or -o json")
+			}
+			return a.answerList(&v, &v.Error, err, func(w io.Writer) { a.reusedIDsTable(w, v) })
 		})
 }
 

@@ -33,7 +33,7 @@ func newDatastoreCmd(a *App) *cobra.Command {
 			switch {
 			case all && cmd.Flags().Changed("limit"):
 				return exit.Usagef("--all and --limit %d cannot be used together", q.Limit)
-			case all:
+			case all || a.exportsAll(cmd):
 				q.Limit = 0
 			case q.Limit <= 0:
 				return exit.Usagef("--limit must be positive: %d", q.Limit).Hint("to show all rows, use --all")
@@ -44,7 +44,8 @@ func newDatastoreCmd(a *App) *cobra.Command {
 	f := cmd.Flags()
 	f.IntVar(&server, "server", 0, "query only server `N` (default: all servers)")
 	f.BoolVar(&all, "all", false, "show all rows")
-	f.IntVar(&q.Limit, "limit", 50, "show the newest `N` rows per server")
+	f.IntVar(&q.Limit, "limit", 50, "show the newest `N` rows per server (default: all in plain, CSV and xlsx output, otherwise 50)")
+	cmd.Flag("limit").DefValue = "0" // the text says it
 	f.Uint64Var(&q.From, "from", 0, "show only rows at or after log `INDEX`")
 	f.StringVar(&q.ID, "id", "", "show only the rows of transfer `ID`")
 	f.StringVar(&q.Account, "account", "", "show only rows that involve `ACCOUNT`")
@@ -94,8 +95,21 @@ func (a *App) runDatastore(ctx context.Context, server int, q client.DatastoreQu
 		if !slices.ContainsFunc(newest.Servers, func(s client.ServerDatastore) bool { return s.Up }) {
 			return a.noDatastore(c.Topology(), server, newest.Error)
 		}
+		if a.Format.IsSpreadsheet() && err == nil {
+			return silentCluster(newest.Servers)
+		}
 		return err
 	})
+}
+
+// silentCluster returns an error if none of a cluster's servers has answered in full.
+func silentCluster(servers []client.ServerDatastore) error {
+	for _, s := range servers {
+		if !slices.ContainsFunc(servers, func(other client.ServerDatastore) bool { return other.Up && other.Shard == s.Shard }) {
+			return coverageError(client.Coverage{Silent: []string{s.Cluster}}, "")
+		}
+	}
+	return nil
 }
 
 // noDatastore reports that none of the servers that were asked has answered in full.

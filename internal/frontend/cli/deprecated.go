@@ -5,6 +5,7 @@ package cli
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -24,6 +25,7 @@ import (
 	"raftbank/client"
 	"raftbank/internal/bench/benchpage"
 	"raftbank/internal/frontend/cli/exit"
+	"raftbank/internal/frontend/cli/output"
 	"raftbank/internal/frontend/cli/payrun"
 	"raftbank/internal/frontend/report"
 	"raftbank/internal/support/config"
@@ -162,6 +164,9 @@ func (a *App) addBenchFiles(cmd *cobra.Command) {
 		f.StringVar(&pageFile, "report", "", "Deprecated: write the result to `FILE` as an HTML page")
 	})
 	around(cmd, func(ctx context.Context, _ []string, run func(context.Context) error) error {
+		if err := cmp.Or(output.CheckExtension("--json", jsonFile, ".json"), output.CheckExtension("--report", pageFile, ".html", ".htm")); err != nil {
+			return err
+		}
 		if err := errors.Join(checkWritable(jsonFile), checkWritable(pageFile)); err != nil {
 			return exit.Usagef("cannot write the result: %v", err).Hint("nothing was measured; choose a file in a writable directory")
 		}

@@ -1,7 +1,6 @@
 package cli
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"math"
@@ -10,8 +9,10 @@ import (
 	"github.com/spf13/cobra"
 
 	"raftbank/client"
+	"raftbank/internal/bank"
 	"raftbank/internal/frontend/cli/exit"
 	"raftbank/internal/frontend/cli/output"
+	"raftbank/internal/frontend/lists"
 	"raftbank/internal/frontend/report"
 )
 
@@ -58,12 +59,14 @@ func (a *App) listEvents(ctx context.Context, q client.EventQuery, limit int) er
 				return err
 			}
 			if !e.begun {
-				e.beginWith(&v, "events", "time type from to #amount currency detail id #total", "total id")
+				e.beginWith(&v, "events", a.eventColumns().String(), "total refund_of id")
 			}
 			if len(page.Events) > limit {
 				page.Events, page.Next = page.Events[:limit], page.Events[limit-1].After
 			}
-			a.printEvents(ctx, c, e, page.Events)
+			if err := a.printEvents(ctx, c, e, page.Events); err != nil {
+				return err
+			}
 			v.Next, v.Silent, limit = page.Next, page.Silent, limit-len(page.Events)
 			more = limit > 0 && page.More
 		}
@@ -72,6 +75,9 @@ func (a *App) listEvents(ctx context.Context, q client.EventQuery, limit int) er
 				a.tellf("%s did not answer; those events follow the position below", strings.Join(v.Silent, " and "))
 			}
 			a.notef("to continue, add: --after %s", v.Next)
+		}
+		if limit > 0 && a.Format.IsSpreadsheet() { // the other formats are read as a feed, which continues
+			return coverageError(client.Coverage{Silent: v.Silent}, "")
 		}
 		return nil
 	})
@@ -86,32 +92,26 @@ func otherBank(resume string) error {
 		Hint("to continue from the backup, use: --after %s", resume)
 }
 
-func (a *App) printEvents(ctx context.Context, c backend, e *export, events []client.Event) {
+func (a *App) eventColumns() lists.Columns {
+	if a.Format == output.Table {
+		return strings.Fields("time type from to #amount currency detail id #total refund_of")
+	}
+	return lists.Events.Command
+}
+
+func (a *App) printEvents(ctx context.Context, c backend, e *export, events []client.Event) error {
 	if a.Format.IsJSON() {
 		for i := range events {
 			e.item(report.EventOf(&events[i]))
 		}
-		return
+		return nil
 	}
-	var accounts []client.Account
-	for i := range events {
-		for _, p := range events[i].Parts {
-			accounts = append(accounts, p.From, p.To)
-		}
-	}
-	names := c.Names(ctx, accounts...)
-	for i := range events {
-		x := &events[i]
-		if v := x.Account; v != nil {
-			e.row([]string{a.timeCell(x.Time), string(x.Type), "", "", "", string(v.Currency), changedText(&v.AccountChange), cmp.Or(v.Name, v.Account.String()), ""})
-		}
-		total := a.totalColumn(nil)
-		if x.Type == client.EventCommitted {
-			total = a.totalColumn(client.TotalOf(x.Parts))
-		}
-		for _, p := range x.Parts {
-			e.row([]string{a.timeCell(x.Time), string(x.Type), names[p.From], names[p.To], a.decimals(p.Amount.String(), p.Currency), string(p.Currency),
-				cmp.Or(x.EndedBy, x.Note.Reference), x.Note.SentID("", x.ID.String()), total(p.Currency)})
+	named, err := bank.New(c, nil).NamedEvents(ctx, operator, events)
+	columns := a.eventColumns()
+	for i := range named {
+		for _, row := range a.listFormat().Event(&named[i]) {
+			e.timedRow(columns, row, named[i].Time)
 		}
 	}
+	return err
 }

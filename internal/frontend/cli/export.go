@@ -5,10 +5,16 @@ import (
 	"bytes"
 	"cmp"
 	"context"
+	"io"
+	"math"
+	"time"
+
+	"github.com/spf13/cobra"
 
 	"raftbank/client"
 	"raftbank/internal/client/clienthook"
 	"raftbank/internal/frontend/cli/output"
+	"raftbank/internal/frontend/lists"
 )
 
 // exportKnownAccounts bounds the account names that the client of an export remembers.
@@ -28,8 +34,8 @@ type export struct {
 }
 
 // export runs a command that prints through an export, and returns how the command ends. v points
-// to the result without its list, and field to its error. A failure after the first page leaves
-// what was printed in place, as a complete JSON value or workbook.
+// to the result without its list, and field to its error. After a failure past the first page, JSON
+// is still a complete value, and other formats are marked as incomplete.
 func (a *App) export(ctx context.Context, v any, field **client.Error, run func(backend, *export) error) error {
 	c, done, err := a.open(clienthook.Hook{KnownAccounts: exportKnownAccounts})
 	if err != nil {
@@ -46,7 +52,9 @@ func (a *App) export(ctx context.Context, v any, field **client.Error, run func(
 		e.endList(v)
 		e.write([]byte("\n"))
 	}
-	e.endTable()
+	if e.endTable(); end != nil || e.err != nil {
+		a.markIncomplete()
+	}
 	switch {
 	case e.err != nil:
 		return errOutput(e.err)
@@ -55,6 +63,40 @@ func (a *App) export(ctx context.Context, v any, field **client.Error, run func(
 		return end
 	}
 	return nil
+}
+
+// incompleteLine ends CSV or plain output that lacks rows. It is not a comment, which a reader would skip.
+const incompleteLine = "INCOMPLETE: the export failed and rows are missing\n"
+
+// markIncomplete keeps the list of a command that fails from looking whole: text gets a last line
+// that says so, and a workbook is not written.
+func (a *App) markIncomplete() {
+	if out, ok := a.Out.(*workbookOutput); ok {
+		out.incomplete = true
+	} else if a.Format.IsExport() {
+		_, _ = io.WriteString(a.Out, incompleteLine) // the command fails anyway
+	}
+}
+
+// answerList is answer for a list, which lacks rows if the command fails.
+func (a *App) answerList(v any, field **client.Error, err error, text func(w io.Writer)) error {
+	if err = a.answer(v, field, err, text); err != nil {
+		a.markIncomplete()
+	}
+	return err
+}
+
+// allRows is the limit of a list that is to be complete.
+const allRows = math.MaxInt
+
+// exportsAll reports whether a list is to be complete, whatever the default of its flag --limit.
+func (a *App) exportsAll(cmd *cobra.Command) bool {
+	return a.Format.IsExport() && !cmd.Flags().Changed("limit")
+}
+
+// listFormat returns how the items of lists become rows.
+func (a *App) listFormat() lists.Format {
+	return lists.Format{Caller: operator, Zone: time.Local, Places: a.digits}
 }
 
 // begin must be called once the first page has arrived, before anything is printed.
@@ -80,6 +122,14 @@ func (e *export) table(names, spare string) {
 }
 
 func (e *export) row(cells []string) { e.err = cmp.Or(e.err, e.rows.Write(cells)) }
+
+// timedRow prints a row of a list, in the table format with its time in the short form.
+func (e *export) timedRow(columns lists.Columns, row lists.Row, at time.Time) {
+	if e.app.Format == output.Table {
+		row["time"] = e.app.timeText(at.Local())
+	}
+	e.row(columns.Cells(row))
+}
 
 // endTable prints everything that is buffered, so that a note can follow it.
 func (e *export) endTable() {

@@ -72,7 +72,7 @@ func TestUsersTextInExports(t *testing.T) {
 			t.Errorf("json: %q, %v", out, err)
 		}
 	}
-	number := strings.Fields(mustRun(t, c, "account", "list"))[9]
+	number := csvOf(t, mustRun(t, c, "account", "list", "-o", "csv"))[1][1]
 	if !slices.ContainsFunc(sheetOf(t, mustRun(t, c, "datastore", "-o", "xlsx")), func(row []string) bool {
 		return len(row) == 15 && row[7] == number && slices.Equal(row[12:], []string{"ann:eur", "@fees", "EUR"})
 	}) {

@@ -74,7 +74,7 @@ func newFileTransferCmd(a *App) *cobra.Command {
 	flags.IntVar(&f.Concurrency, "concurrency", 256, "keep at most `N` transfers in flight, from 1 to 65536")
 	flags.BoolVar(&f.Unordered, "unordered", false, "do not preserve the order of lines that share an account")
 	flags.BoolVar(&f.FailOnAbort, "fail-on-abort", false, "exit with code 3 if any transfer is aborted")
-	flags.StringVar(&f.Rejected, "rejected", "", "write refused transfers and their reasons to the new `FILE`, so that you can fix and run them")
+	flags.StringVar(&f.Rejected, "rejected", "", "write refused transfers and their reasons to the new `FILE`, a workbook if its name ends in .xlsx, so that you can fix and run them")
 	return cmd
 }
 
@@ -114,7 +114,10 @@ func (r *fileRun) RejectedCommand() string {
 // runFileTransfer runs a payment file and prints the summary.
 func (a *App) runFileTransfer(ctx context.Context, f fileTransferArgs) error {
 	r := &fileRun{app: a, args: f, rec: NewRecorder(), v: report.FileTransfer{Batch: f.Batch}}
-	err := r.read(ctx)
+	err := output.CheckExtension("--rejected", f.Rejected, ".csv", ".xlsx")
+	if err == nil {
+		err = r.read(ctx)
+	}
 	if r.file != nil {
 		defer r.file.Close()
 	}

@@ -2,6 +2,7 @@ package cli
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -10,8 +11,10 @@ import (
 	"github.com/spf13/cobra"
 
 	"raftbank/client"
+	"raftbank/internal/bank"
 	"raftbank/internal/frontend/cli/exit"
 	"raftbank/internal/frontend/cli/output"
+	"raftbank/internal/frontend/lists"
 	"raftbank/internal/frontend/report"
 	"raftbank/internal/text/safetext"
 )
@@ -31,12 +34,14 @@ func newFindCmd(a *App) *cobra.Command {
 		"Lists the payments of all clusters that have every word in their reference, their metadata values or the id "+
 			"that they were sent with, newest first. Only whole words match; case, accents and punctuation are ignored. "+
 			"Without words or flags, it lists the newest payments of the bank.\n\n"+
-			"Refused transfers and erased text are not found. If there are more results, the command for the next "+
-			"page is printed on stderr.\n\n"+
+			"Refused transfers and erased text are not found. Plain, CSV and xlsx output has all results unless --limit is set. "+
+			"If there are more results, the command for the next page is printed on stderr.\n\n"+
 			"If a cluster does not respond or its search index is being rebuilt, the command prints what it has found, "+
 			"names the cluster, and exits with code 4.",
 		func(ctx context.Context, args []string) error {
-			q.Text = strings.Join(args, " ")
+			if q.Text = strings.Join(args, " "); a.exportsAll(cmd) {
+				q.Limit = allRows
+			}
 			return a.runFind(ctx, q, &flags, givenFlags(cmd, "holds", "limit", "output"))
 		})
 	cmd.Args = cobra.ArbitraryArgs
@@ -47,10 +52,12 @@ func newFindCmd(a *App) *cobra.Command {
 	f.StringVar(&flags.account, "account", "", "only payments from or to this `ACCOUNT`")
 	f.StringVar(&q.Owner, "owner", "", "only what this `OWNER` sees: the payments of its accounts")
 	f.StringVar(&q.Hold, "hold", "", "only the captures of the hold with this `ID`")
+	f.StringVar(&q.RefundOf, "refund-of", "", "only the refunds of the payment with this `ID`")
 	f.StringVar(&flags.from, "from", "", "omit payments before `TIME`, such as 2026-12-01 or 2026-12-01T18:00:00Z")
 	f.StringVar(&flags.to, "to", "", "omit payments from `TIME` on; a date includes the whole day")
 	f.BoolVar(&flags.holds, "holds", false, "find holds instead of payments")
-	f.IntVar(&q.Limit, "limit", client.DefaultSearchLimit, "show the newest `N` results")
+	f.IntVar(&q.Limit, "limit", client.DefaultSearchLimit, "show the newest `N` results (default: all in plain, CSV and xlsx output, otherwise 50)")
+	cmd.Flag("limit").DefValue = "0" // the text says it
 	f.StringVar(&q.Cursor, "cursor", "", "continue from the `CURSOR` printed with the previous page")
 	return cmd
 }
@@ -89,21 +96,20 @@ func (a *App) runFind(ctx context.Context, q client.SearchQuery, flags *findFlag
 				return err
 			}
 		}
-		wanted, printed := q.Limit, 0
+		wanted, printed, columns := q.Limit, 0, a.foundColumns(flags.holds)
 		for ; !e.begun || v.Next != "" && printed < wanted && e.err == nil; q.Cursor = v.Next {
 			q.Limit = min(wanted-printed, client.MaxSearchLimit)
-			page, err := findPage(ctx, c, q, flags.holds)
+			page, err := a.findPage(ctx, c, q, flags.holds)
 			if err != nil {
 				return err
 			}
 			if !e.begun {
-				a.beginFound(e, &v)
+				e.beginWith(&v, "results", columns.String(), "")
 			}
-			nameParts(ctx, c, page.Results)
-			for i := range page.Results {
-				a.printFound(e, &page.Results[i])
+			for i := range page.Items {
+				a.printFound(e, columns, &page.Items[i])
 			}
-			v.Next, printed = page.Next, printed+len(page.Results)
+			v.Next, printed = page.Next, printed+len(page.Items)
 			v.Silent, v.Behind = mergeSorted(v.Silent, page.Silent), mergeSorted(v.Behind, page.Behind)
 		}
 		e.endTable()
@@ -152,79 +158,67 @@ func coverageError(v client.Coverage, behind string) error {
 	return exit.Errorf(client.CodeUnavailable, "the result may be incomplete: %s", strings.Join(reasons, "; ")).Hint("try again, or check the clusters: raftbank status")
 }
 
-// findPage reads a page of payments or holds. Its accounts are numbers.
-func findPage(ctx context.Context, c backend, q client.SearchQuery, holds bool) (report.Found, error) {
-	item := func(key, status string, at time.Time, note client.Note) report.FoundItem {
-		return report.FoundItem{
-			ID: note.SentID("", key), Key: key, SentID: note.ID, Status: status, Time: at,
-			Reference: note.Reference, Date: note.Date, Metadata: note.Metadata,
-		}
-	}
+// searchResult is a payment or a hold.
+type searchResult struct {
+	report.FoundItem
+	rows []lists.Row // for an export
+}
+
+// findPage reads a page of payments or holds.
+func (a *App) findPage(ctx context.Context, c backend, q client.SearchQuery, holds bool) (bank.Found[searchResult], error) {
+	b, format := bank.New(c, nil), a.listFormat()
 	if holds {
-		page, err := c.SearchHolds(ctx, q)
-		out := report.Found{Next: page.Next, Coverage: page.Coverage}
-		for _, h := range page.Holds {
-			found := item(h.ID, h.Status, time.Unix(0, h.PlacedNs).UTC(), client.ParseNote(h.Text))
-			found.Parts = []report.FoundPart{{From: h.From, To: h.To, Amount: h.Amount, Currency: client.Currency(h.Currency)}}
-			out.Results = append(out.Results, found)
-		}
-		return out, err
+		page, err := b.SearchHolds(ctx, operator, bank.Search{SearchQuery: q})
+		return convertPage(page, func(h *bank.Hold) searchResult {
+			return searchResult{report.FoundHold(h), []lists.Row{format.Hold(h)}}
+		}), err
 	}
-	page, err := c.Search(ctx, q)
-	out := report.Found{Next: page.Next, Coverage: page.Coverage}
-	for _, t := range page.Transfers {
-		found := item(t.Key.String(), string(t.Outcome), t.CommittedAt, t.Note)
-		found.Hold, found.RefundOf, found.Total = t.Hold, t.RefundOf, client.TotalOf(t.Parts)
-		for _, p := range t.Parts {
-			found.Parts = append(found.Parts, report.FoundPart{From: p.From.String(), To: p.To.String(), Amount: p.Amount.String(), Currency: p.Currency})
-		}
-		out.Results = append(out.Results, found)
+	page, err := b.Search(ctx, operator, bank.Search{SearchQuery: q})
+	if errors.Is(err, client.ErrPaymentAmbiguous) {
+		err = exit.Errorf(client.CodeRefused, "%v with --account ACCOUNT", err)
 	}
-	return out, err
+	return convertPage(page, func(p *bank.Payment) searchResult {
+		return searchResult{report.FoundPayment(p), format.PaymentParts(p)}
+	}), err
 }
 
-// nameParts puts the names of accounts in place of their numbers.
-func nameParts(ctx context.Context, c backend, items []report.FoundItem) {
-	var accounts []*string
-	for _, item := range items {
-		for i := range item.Parts {
-			accounts = append(accounts, &item.Parts[i].From, &item.Parts[i].To)
-		}
+func convertPage[T any](page bank.Found[T], convert func(*T) searchResult) bank.Found[searchResult] {
+	out := bank.Found[searchResult]{Next: page.Next, Coverage: page.Coverage}
+	for i := range page.Items {
+		out.Items = append(out.Items, convert(&page.Items[i]))
 	}
-	ctx, cancel := context.WithTimeout(ctx, 2*time.Second) // a silent cluster's accounts keep their numbers
-	defer cancel()
-	named(ctx, c, accounts...)
+	return out
 }
 
-func (a *App) beginFound(e *export, v *report.Found) {
-	columns := "time id status >from >to #amount currency reference value_date #part sent_id refund_of hold #total"
-	if a.Format == output.Table {
-		columns = "time from to #amount .currency status reference id"
+func (a *App) foundColumns(holds bool) lists.Columns {
+	switch {
+	case a.Format == output.Table:
+		return strings.Fields("time from to #amount .currency status reference id")
+	case holds:
+		return lists.FoundHolds.Command
 	}
-	e.beginWith(v, "results", columns, "")
+	return lists.Payments.Command
 }
 
 // printFound prints one row for each part of a result.
-func (a *App) printFound(e *export, f *report.FoundItem) {
-	if a.Format.IsJSON() {
-		e.item(f)
-		return
-	}
-	key := func(id client.ID) string {
-		if id == (client.ID{}) {
-			return ""
+func (a *App) printFound(e *export, columns lists.Columns, f *searchResult) {
+	switch {
+	case a.Format.IsJSON():
+		e.item(&f.FoundItem)
+	case a.Format == output.Table:
+		a.foundLines(e, &f.FoundItem)
+	default:
+		for _, row := range f.rows {
+			e.row(columns.Cells(row))
 		}
-		return id.String()
 	}
-	total := a.totalColumn(f.Total)
+}
+
+// foundLines prints a result in the table format.
+func (a *App) foundLines(e *export, f *report.FoundItem) {
 	for i, p := range f.Parts {
 		at, amount := "", a.decimals(p.Amount, p.Currency)
 		switch {
-		case a.Format != output.Table:
-			if !f.Time.IsZero() {
-				at = stampText(f.Time.UnixNano())
-			}
-			e.row([]string{at, f.ID, f.Status, p.From, p.To, amount, string(p.Currency), f.Reference, f.Date, fmt.Sprint(i + 1), f.SentID, key(f.RefundOf), key(f.Hold), total(p.Currency)})
 		case i > 0:
 			e.row([]string{"", p.From, p.To, amount, string(p.Currency), "", "", ""})
 		default:
@@ -233,14 +227,14 @@ func (a *App) printFound(e *export, f *report.FoundItem) {
 			}
 			status := f.Status
 			if status == string(client.Committed) { // the usual case needs no word
-				if status = ""; f.RefundOf != (client.ID{}) {
+				if status = ""; f.RefundOf != "" {
 					status = "refund"
 				}
 			}
 			e.row([]string{at, p.From, p.To, amount, string(p.Currency), status, safetext.Escape(f.Reference), f.ID})
 		}
 	}
-	if a.Format == output.Table && len(f.Parts) > 1 {
+	if len(f.Parts) > 1 {
 		for _, m := range f.Total {
 			e.row([]string{"", "", "total", a.decimals(m.Amount.String(), m.Currency), string(m.Currency), "", "", ""})
 		}

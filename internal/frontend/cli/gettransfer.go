@@ -140,7 +140,7 @@ func (a *App) recordTable(w io.Writer, v transferRecord) {
 	columns := ">after_us cluster #index #term kind >from >to #amount outcome reason servers"
 	first := v.Events[0].TimeNs
 	if a.Format != output.Table {
-		columns += " #refundable refund refund_of #total"
+		columns += " #refundable refund refund_of #total key"
 		total := a.totalColumn(v.Total)
 		for i, p := range payments(&v.shown) {
 			left := ""
@@ -148,7 +148,7 @@ func (a *App) recordTable(w io.Writer, v transferRecord) {
 				left = a.decimals(v.Refundable[i].String(), client.Currency(p.Currency))
 			}
 			rows = append(rows, []string{"", "bank", "", "", string(v.Kind), p.From, p.To, a.decimals(p.Amount, client.Currency(p.Currency)), string(v.Outcome), string(v.Reason), "",
-				left, "", v.RefundOf, total(client.Currency(p.Currency))})
+				left, "", v.RefundOf, total(client.Currency(p.Currency)), v.ID})
 		}
 		rows = append(rows, a.refundRows(&v)...)
 	} else {
@@ -174,7 +174,7 @@ func (a *App) recordTable(w io.Writer, v transferRecord) {
 		if a.Format == output.Table {
 			after = human.Millis(float64(e.TimeNs-first) / 1000)
 		}
-		row := []string{after, e.Cluster, fmt.Sprint(e.Index), fmt.Sprint(e.Term), e.Kind, "", "", "", e.Outcome, e.Reason, human.Ranges(e.Servers), "", "", "", ""}
+		row := []string{after, e.Cluster, fmt.Sprint(e.Index), fmt.Sprint(e.Term), e.Kind, "", "", "", e.Outcome, e.Reason, human.Ranges(e.Servers), "", "", "", "", ""}
 		rows = append(rows, row[:len(strings.Fields(columns))])
 	}
 	a.grid(w, columns, "term", rows)

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"math"
 	"slices"
 	"strings"
 	"time"
@@ -12,8 +11,10 @@ import (
 	"github.com/spf13/cobra"
 
 	"raftbank/client"
+	"raftbank/internal/bank"
 	"raftbank/internal/frontend/cli/exit"
 	"raftbank/internal/frontend/cli/output"
+	"raftbank/internal/frontend/lists"
 	"raftbank/internal/text/human"
 	"raftbank/internal/text/safetext"
 )
@@ -51,15 +52,16 @@ func newHistoryCmd(a *App) *cobra.Command {
 			if to != "" && !o.From.Before(o.To) { // not an error, because 0.2.0 exits with 0
 				a.tellf("warning: the period is empty, because --from %s is not before --to %s", from, to)
 			}
-			if from != "" && !cmd.Flags().Changed("limit") {
-				o.Limit = wholePeriod
+			if a.exportsAll(cmd) || from != "" && !cmd.Flags().Changed("limit") {
+				o.Limit = allRows
 			}
 			o.Currency = client.Currency(code)
 			return a.runHistory(ctx, args[0], o, givenFlags(cmd, "from", "to", "cluster", "currency", "server", "stale", "limit", "output"))
 		})
 	cmd.Example = "  raftbank history 17 --limit 100\n  raftbank history user-42:eur --from 2026-12-01 --to 2026-12-31 -o csv"
 	f := cmd.Flags()
-	f.IntVar(&o.Limit, "limit", client.DefaultHistoryLines, "show the newest `N` lines; with --from, all lines unless this flag is set")
+	f.IntVar(&o.Limit, "limit", client.DefaultHistoryLines, "show the newest `N` lines (default: all with --from and in plain, CSV and xlsx output, otherwise 50)")
+	cmd.Flag("limit").DefValue = "0" // the text says it
 	f.StringVar(&o.Cursor, "cursor", "", "continue from the `CURSOR` printed with the previous page")
 	f.BoolVar(&o.Stale, "stale", false, "read from any replica, and report how far behind it is")
 	f.IntVar(&o.Server, "server", 0, "read from server `N`, and report how far behind it is")
@@ -82,9 +84,6 @@ func givenFlags(cmd *cobra.Command, names ...string) (given string) {
 	}
 	return given
 }
-
-// wholePeriod is the limit of a statement that is to have all lines of its time.
-const wholePeriod = math.MaxInt
 
 // runHistory prints an account's statement. flags are those for the command that prints the next page.
 func (a *App) runHistory(ctx context.Context, word string, o client.HistoryOptions, flags string) error {
@@ -208,7 +207,7 @@ func freshText(f client.Freshness) string {
 }
 
 func (s *statement) printHeader() {
-	names := "time id >counterparty #amount #pending result reason #balance #available reference value_date committed_at refund_of"
+	names := lists.Statement.Command.String()
 	if s.app.Format == output.Table {
 		names = "time with #amount #balance result reference id"
 	}
@@ -227,19 +226,14 @@ func (s *statement) printLine(l *client.HistoryLine) {
 		}{l, l.CommittedAt()})
 		return
 	}
-	money := func(n string) string { return a.decimals(n, client.Currency(s.head.Currency)) }
-	note, amount := client.ParseNote(l.Text), money(l.Amount)
 	if a.Format != output.Table {
-		pending, committedAt := "", ""
-		if l.Result == client.LinePosted {
-			committedAt = stampText(l.CommittedAt().UnixNano())
-		}
-		if l.Result != client.LinePosted && l.Result != client.LineOpening {
-			amount, pending = "", amount
-		}
-		s.row([]string{stampText(l.TimeNs), note.SentID("", l.ID), l.Counterparty, amount, pending, l.Result, l.Reason, money(l.Balance), money(l.Available), note.Reference, note.Date, committedAt, l.RefundOf})
+		entry := bank.EntryOf(operator, *l)
+		entry.Counterparty = l.Counterparty
+		s.row(lists.Statement.Command.Cells(a.listFormat().Entry(&entry, s.head.Currency)))
 		return
 	}
+	money := func(n string) string { return a.decimals(n, client.Currency(s.head.Currency)) }
+	note, amount := client.ParseNote(l.Text), money(l.Amount)
 	if l.ID != "" && (s.shown[0][l.ID] || s.shown[1][l.ID]) {
 		return
 	}

@@ -19,6 +19,7 @@ import (
 	"raftbank/internal/client/clienthook"
 	"raftbank/internal/frontend/cli/exit"
 	"raftbank/internal/frontend/cli/output"
+	"raftbank/internal/frontend/lists"
 	"raftbank/internal/frontend/report"
 )
 
@@ -264,7 +265,7 @@ func (a *App) showHold(ctx context.Context, word, payer string, do func(*bank.Ba
 	}
 	v.HoldInfo = h.Info
 	v.From, v.To = h.From, h.To
-	return a.answer(&v, &v.Error, nil, func(w io.Writer) { a.holdTable(w, []client.HoldInfo{v.HoldInfo}) })
+	return a.answer(&v, &v.Error, nil, func(w io.Writer) { a.holdTable(w, []bank.Hold{h}) })
 }
 
 func holdAmbiguous(err error) *exit.Error {
@@ -273,23 +274,27 @@ func holdAmbiguous(err error) *exit.Error {
 
 func (a *App) listHolds(ctx context.Context, word string, incoming bool) error {
 	v := report.Holds{Account: word}
-	holds, err := ask(ctx, a, func(c backend) (all []client.HoldInfo, err error) {
+	holds, err := ask(ctx, a, func(c backend) (all []bank.Hold, err error) {
+		b := bank.New(c, nil)
 		account, err := find(ctx, c, word)
 		if err == nil && incoming {
-			return incomingHolds(ctx, c, account)
+			return incomingHolds(ctx, b, word)
 		}
 		if err == nil && account.OfBank() {
 			err = exit.Usagef("%s is a bank-owned account: only customer accounts can have holds", word)
 		}
 		for more := true; more && err == nil; more = v.Next != 0 {
-			var page []client.HoldInfo
-			page, v.Next, err = c.Holds(ctx, account, v.Next)
+			var page []bank.Hold
+			page, v.Next, err = b.Holds(ctx, operator, word, v.Next)
 			all = append(all, page...)
 		}
-		nameHolds(ctx, c, all)
 		return all, err
 	})
-	if v.Holds = holds; err != nil {
+	for _, h := range holds {
+		h.Info.From, h.Info.To = h.From, h.To
+		v.Holds = append(v.Holds, h.Info)
+	}
+	if err != nil {
 		return a.answer(&v, &v.Error, err, nil)
 	}
 	return a.answer(&v, &v.Error, nil, func(w io.Writer) {
@@ -305,42 +310,34 @@ func (a *App) listHolds(ctx context.Context, word string, incoming bool) error {
 	})
 }
 
-// incomingHolds returns all active holds for a payee, with the names of their accounts.
-func incomingHolds(ctx context.Context, c backend, payee client.Account) ([]client.HoldInfo, error) {
-	all := []client.HoldInfo{}
-	for q := (client.IncomingQuery{Payee: payee}); ; {
-		page, next, err := c.IncomingHolds(ctx, q)
+// incomingHolds returns all active holds for a payee.
+func incomingHolds(ctx context.Context, b *bank.Bank, payee string) (all []bank.Hold, err error) {
+	for q := (client.IncomingQuery{}); ; {
+		page, next, err := b.IncomingHolds(ctx, operator, payee, q)
 		if err != nil {
 			return nil, err
 		}
-		nameHolds(ctx, c, page)
 		if all, q.After = append(all, page...), next; next == "" {
 			return all, nil
 		}
 	}
 }
 
-// nameHolds puts names in place of numbers.
-func nameHolds(ctx context.Context, c backend, holds []client.HoldInfo) {
-	var texts []*string
-	for i := range holds {
-		texts = append(texts, &holds[i].From, &holds[i].To)
+func (a *App) holdTable(w io.Writer, holds []bank.Hold) {
+	columns := lists.ActiveHolds.Command
+	if a.Format == output.Table {
+		columns = strings.Fields("from to #amount #captured #rest currency status ended_by until id")
 	}
-	named(ctx, c, texts...)
-}
-
-func (a *App) holdTable(w io.Writer, holds []client.HoldInfo) {
 	rows := make([][]string, len(holds))
 	for i, h := range holds {
-		money := func(n string) string { return a.decimals(n, client.Currency(h.Currency)) }
-		end := time.Unix(h.End, 0).UTC().Format(time.RFC3339)
+		row := a.listFormat().Hold(&h)
+		row["id"] = h.Key // as released; sent_id has the sender's text
 		if a.Format == output.Table {
-			end = a.timeText(time.Unix(h.End, 0))
-			if h.Status == "held" { // it says something of those that have ended
-				h.Status = ""
+			if row["until"] = a.timeText(h.ExpiresAt.Local()); h.Status == "held" { // the usual case needs no word
+				delete(row, "status")
 			}
 		}
-		rows[i] = []string{h.From, h.To, money(h.Amount), money(h.Captured), money(h.Rest), h.Currency, h.Status, end, h.ID}
+		rows[i] = columns.Cells(row)
 	}
-	a.grid(w, "from to #amount #captured #rest currency status until id", "id currency", rows)
+	a.grid(w, columns.String(), "id currency", rows)
 }

@@ -9,6 +9,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"raftbank/client"
+	"raftbank/internal/frontend/cli/exit"
 	"raftbank/internal/frontend/cli/output"
 	"raftbank/internal/text/human"
 )
@@ -29,7 +30,14 @@ func newInDoubtCmd(a *App) *cobra.Command {
 			if err == nil && v.Error != nil {
 				err = v.Error
 			}
-			return a.answer(&v, &v.Error, err, func(w io.Writer) { a.inDoubtTable(w, v) })
+			total := 0
+			for _, sh := range v.Shards {
+				total += sh.Total
+			}
+			if err == nil && total > len(v.Transfers) && a.Format.IsSpreadsheet() {
+				err = exit.Errorf(client.CodeUnavailable, "the servers list only %d of %d transfers in doubt", len(v.Transfers), total).Hint("to see those, use -o table or -o json")
+			}
+			return a.answerList(&v, &v.Error, err, func(w io.Writer) { a.inDoubtTable(w, v) })
 		})
 }
 

@@ -71,9 +71,9 @@ func (a *App) printTransfer(t report.Transfer) error {
 	case a.Format != output.Table:
 		var rows [][]string
 		for _, p := range payments(&t) {
-			rows = append(rows, []string{t.ID, p.From, p.To, a.decimals(p.Amount, client.Currency(p.Currency)), string(t.Kind), string(t.Outcome), string(t.Reason), fmt.Sprint(t.LatencyUs), t.SentID})
+			rows = append(rows, []string{t.ID, p.From, p.To, a.decimals(p.Amount, client.Currency(p.Currency)), string(t.Kind), string(t.Outcome), string(t.Reason), fmt.Sprint(t.LatencyUs), t.SentID, t.RefundOf})
 		}
-		a.grid(a.Out, "id >from >to #amount kind outcome reason #latency_us sent_id", "", rows)
+		a.grid(a.Out, "id >from >to #amount kind outcome reason #latency_us sent_id refund_of", "", rows)
 		if t.Error == nil && t.Detail != "" || t.Outcome == client.Unknown {
 			a.notef("%s", t.Detail)
 		}

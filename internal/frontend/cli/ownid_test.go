@@ -19,7 +19,7 @@ func TestCommandsShowTheUsersID(t *testing.T) {
 		{"hold customer-4711:eur marketplace:eur 1250 --until 2099-01-01 --id booking-7", "booking-7"},
 		{"resolve order-4711:9", "order-4711:9"},
 		{"resolve order-4711:9 -o json", `"sent_id":"order-4711:9"`},
-		{"resolve order-4711:9 -o csv", ",order-4711:9\n"},
+		{"resolve order-4711:9 -o csv", ",order-4711:9,\n"},
 		{"get-transfer order-4711:9", "order-4711:9"},
 		{"resolve order-0000", "no cluster knows transfer order-0000: "},
 		{"get-transfer order-0000", "raftbank cancel order-0000"},

@@ -3,7 +3,6 @@ package cli
 import (
 	"cmp"
 	"context"
-	"encoding/csv"
 	"fmt"
 	"io"
 	"strings"
@@ -128,15 +127,14 @@ func (a *App) auditAt(ctx context.Context, text string, wait time.Duration, book
 	var failed struct {
 		Error *client.Error `json:"error"`
 	}
-	var out io.Writer
-	done := func(bool) error { return nil }
+	var out *book
 	at, err := a.parseMoment(text)
 	switch {
 	case err != nil:
 	case wait <= 0:
 		err = exit.Usagef("--wait must be positive: %s", wait)
-	case books != "":
-		out, done, err = a.newBook(books)
+	default:
+		out, err = a.newBook(books)
 	}
 	if err != nil {
 		return a.answer(&failed, &failed.Error, err, nil)
@@ -144,11 +142,11 @@ func (a *App) auditAt(ctx context.Context, text string, wait time.Duration, book
 	v, err := ask(ctx, a, func(c backend) (client.PastAudit, error) {
 		v, err := c.AuditAt(ctx, at, client.AuditAtOptions{Wait: wait, Waiting: func(cluster, why string) { a.notef("waiting for %s: %s", cluster, why) }})
 		if err == nil && out != nil {
-			err = a.closeBooksAt(ctx, c, at, out)
+			err = out.addAt(ctx, c, at)
 		}
 		return v, err
 	})
-	if err = cmp.Or(err, done(err == nil)); err != nil {
+	if err = cmp.Or(err, out.close(err == nil)); err != nil {
 		return a.answer(&failed, &failed.Error, err, nil)
 	}
 	if books == "-" { // one stream has one table
@@ -156,24 +154,6 @@ func (a *App) auditAt(ctx context.Context, text string, wait time.Duration, book
 		own.Out, a = a.Err, &own
 	}
 	return a.answer(&v, &v.Error, judged(v.Error), func(w io.Writer) { a.pastAuditTable(w, &v) })
-}
-
-// closeBooksAt writes every account as it was at a final time.
-func (a *App) closeBooksAt(ctx context.Context, c backend, at time.Time, out io.Writer) error {
-	w := csv.NewWriter(out)
-	_ = w.Write(bookColumns) // Error reports a failure
-	for after, more := "", true; more; more = after != "" {
-		accounts, next, err := c.ClosingAt(ctx, at, after)
-		if err != nil {
-			return err
-		}
-		for i := range accounts {
-			_ = w.Write(a.bookRow(&accounts[i]))
-		}
-		after = next
-	}
-	w.Flush()
-	return w.Error()
 }
 
 // inTransitShown is how many transfers in transit the formats other than JSON name.

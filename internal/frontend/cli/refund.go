@@ -175,7 +175,7 @@ func (a *App) refundRows(v *transferRecord) (rows [][]string) {
 		for i, amount := range r.Amounts {
 			if p := v.shown.Parts[i]; !amount.IsZero() {
 				money := a.decimals(amount.String(), client.Currency(p.Currency))
-				rows = append(rows, []string{"", "refund", "", "", "", p.To, p.From, money, string(r.Outcome), "", "", "", r.Name(), v.ID, ""})
+				rows = append(rows, []string{"", "refund", "", "", "", p.To, p.From, money, string(r.Outcome), "", "", "", r.Name(), v.ID, "", r.ID})
 			}
 		}
 	}

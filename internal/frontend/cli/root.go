@@ -166,7 +166,7 @@ func (a *App) prepareAll(cmd *cobra.Command) {
 
 // neverEmpty are flags without which a command does something else: it pays once more, or shows everybody's accounts. A script whose variable is empty
 // must not get that.
-var neverEmpty = []string{"id", "batch", "owner", "account", "at", "from", "to"}
+var neverEmpty = []string{"id", "batch", "owner", "account", "at", "from", "to", "hold", "refund-of"}
 
 // prepare reads the environment, the output format and the configuration.
 func (a *App) prepare(cmd *cobra.Command) error {

@@ -11,6 +11,7 @@ import (
 	"raftbank/client"
 	"raftbank/internal/frontend/cli/exit"
 	"raftbank/internal/frontend/cli/output"
+	"raftbank/internal/frontend/lists"
 	"raftbank/internal/frontend/report"
 )
 
@@ -55,22 +56,15 @@ func (a *App) runTotals(ctx context.Context, q client.TotalsQuery, zone string) 
 	}
 	v.Totals, v.Coverage = append(v.Totals, got.Totals...), got.Coverage
 	err = coverageError(v.Coverage, "%s has unfinished transfers that could count, or its search index is not up to date")
-	return a.answer(&v, &v.Error, err, func(w io.Writer) {
+	return a.answerList(&v, &v.Error, err, func(w io.Writer) {
 		var rows [][]string
-		for _, t := range v.Totals {
-			row := []string{t.Date, string(t.Currency), fmt.Sprint(t.Payments), fmt.Sprint(t.Refunds)}
-			if q.Interval != client.ByDay {
-				row[0] = t.Start.Format(time.RFC3339)
-			}
-			for _, amount := range []string{t.Paid, t.Refunded, t.Volume, t.Fees, t.TopUps, t.Payouts} {
-				row = append(row, a.decimals(amount, t.Currency))
-			}
-			rows = append(rows, row)
+		for i := range v.Totals {
+			rows = append(rows, lists.Totals.Command.Cells(a.listFormat().Total(&v.Totals[i], q.Interval)))
 		}
 		if rows == nil && a.Format == output.Table {
 			_, _ = fmt.Fprintln(w, "  no payments were found in this period")
 			return
 		}
-		a.grid(w, "date currency #payments #refunds #paid #refunded #volume #fees #top_ups #payouts", "refunds paid payments refunded", rows)
+		a.grid(w, lists.Totals.Command.String(), "refunds paid payments refunded", rows)
 	})
 }

@@ -24,7 +24,8 @@ var paying = []string{"transfer", "resolve", "cancel", "hold", "hold capture", "
 // goes to stderr, where it cannot damage the file.
 type workbookOutput struct {
 	io.Writer
-	book *workbook.Writer
+	book       *workbook.Writer
+	incomplete bool // a list has broken off, so the workbook must not be written
 }
 
 // runFormatted runs a command, and with -o xlsx collects its tables in a workbook on Out.
@@ -38,10 +39,12 @@ func (a *App) runFormatted(cmd *cobra.Command, run func() error) error {
 	}
 	out := a.Out
 	book := workbook.NewWriter(out, name)
-	a.Out = &workbookOutput{Writer: a.Err, book: book}
+	tables := &workbookOutput{Writer: a.Err, book: book}
+	a.Out = tables
 	err := run()
 	a.Out = out
-	if err != nil && book.Sheets() == 0 {
+	if err != nil && (book.Sheets() == 0 || tables.incomplete) {
+		book.Discard()
 		return err
 	}
 	switch failed := book.Close(); {
@@ -50,14 +53,18 @@ func (a *App) runFormatted(cmd *cobra.Command, run func() error) error {
 	case failed != nil && slices.Contains(paying, name):
 		a.tellf("%v", errOutput(failed))
 	case failed == nil:
-		if n := book.LongNumbers(); n > 0 {
-			a.tellf("the workbook stores %s as text, because spreadsheets keep only 15 digits; sums leave such cells out", human.Plural(n, "number"))
-		}
+		a.warnOfLongNumbers(book)
 		if n := book.Sheets(); n > 1 {
 			a.notef("the workbook has %d sheets", n)
 		}
 	}
 	return err
+}
+
+func (a *App) warnOfLongNumbers(book *workbook.Writer) {
+	if n := book.LongNumbers(); n > 0 {
+		a.tellf("the workbook stores %s as text, because spreadsheets keep only 15 digits; sums leave such cells out", human.Plural(n, "number"))
+	}
 }
 
 // checkWorkbook refuses -o xlsx where it cannot work, before the command does anything.

@@ -1,9 +1,8 @@
 package httpapi
 
 import (
-	"bytes"
+	"cmp"
 	"context"
-	"io"
 	"mime"
 	"net/http"
 	"net/url"
@@ -16,12 +15,13 @@ import (
 	"github.com/danielgtaylor/huma/v2"
 	"github.com/danielgtaylor/huma/v2/adapters/humago"
 
-	"raftbank/internal/text/csvtable"
+	"raftbank/client"
+	"raftbank/internal/frontend/lists"
 	"raftbank/internal/text/spool"
 )
 
-// An export is a whole list as CSV. It is made by calling the route's handler for every page, so it has
-// the route's filters and errors, and contains only what the caller may see.
+// An export is a whole list as CSV or as a workbook. It is made by calling the route's handler for
+// every page, so it has the route's filters and errors, and contains only what the caller may see.
 //
 // The pages are collected in a spool before the first byte is sent. That reverses a list that the
 // bank returns newest first, turns a failure on any page into an error status, and gives the
@@ -29,9 +29,8 @@ import (
 
 const (
 	csvContentType    = "text/csv"
+	xlsxContentType   = "application/vnd.openxmlformats-officedocument.spreadsheetml.sheet"
 	provisionalHeader = "Raftbank-Provisional"
-	// byteOrderMark makes Excel read a file as UTF-8.
-	byteOrderMark = "\ufeff"
 )
 
 // export is one export in progress.
@@ -40,20 +39,22 @@ type export struct {
 	bank     Bank
 	request  *http.Request
 	response http.ResponseWriter
-	places   map[string]int // decimal places by currency
-	failure  *Problem       // the first failure to convert a line
-	pages    spool.Spool    // one record per page, with its lines in the order of the file
-	bytes    int            // in pages
+	format   lists.Format
+	xlsx     bool
+	places   map[client.Currency]int // decimal places by currency
+	failure  *Problem                // the first failure to convert a line
+	pages    spool.Spool             // one record per page: its number of rows, and their cells in the order of the file
+	bytes    int                     // of the cells in pages, with a separator each
 	maxBytes int
 	// provisional is set if a page is of a time that was not final.
 	provisional bool
-	collected   bool // pages has the whole list
+	file        *exportFile // set once the whole list has been collected
 }
 
 // exportKey finds the export in the context of a request.
 type exportKey struct{}
 
-// serveExport is the middleware that answers requests for a list as CSV, and passes on all others.
+// serveExport is the middleware that answers requests for an export, and passes on all others.
 func (a *API) serveExport(c huma.Context, next func(huma.Context)) {
 	form, ok := exportForms[c.Operation().OperationID]
 	if !ok {
@@ -62,12 +63,13 @@ func (a *API) serveExport(c huma.Context, next func(huma.Context)) {
 	}
 	r, w := humago.Unwrap(c)
 	w.Header().Add("Vary", "Accept")
-	if !r.URL.Query().Has("format") && negotiate(r, jsonContentType, csvContentType) != csvContentType {
+	wanted := negotiate(r, jsonContentType, csvContentType, xlsxContentType)
+	if !r.URL.Query().Has("format") && wanted != csvContentType && wanted != xlsxContentType {
 		next(c)
 		return
 	}
-	e := &export{exportForm: form, bank: a.bank, request: r, response: w, places: map[string]int{}, maxBytes: a.limits.exportBytes}
-	defer e.pages.Close()
+	e := &export{exportForm: form, bank: a.bank, request: r, response: w, xlsx: wanted == xlsxContentType, places: map[client.Currency]int{}, maxBytes: a.limits.exportBytes}
+	defer e.close()
 	slot, p := a.limits.exports.take(r.Context(), callerOf(r.Context()).Name, 1)
 	defer slot.release()
 	var query url.Values
@@ -80,7 +82,7 @@ func (a *API) serveExport(c huma.Context, next func(huma.Context)) {
 	}
 	first := r.Clone(context.WithValue(r.Context(), exportKey{}, e))
 	first.URL.RawQuery, first.Header = query.Encode(), http.Header{"Accept": {jsonContentType}}
-	if next(humago.NewContext(c.Operation(), first, problemsOnly{w, e})); e.collected {
+	if next(humago.NewContext(c.Operation(), first, problemsOnly{w, e})); e.file != nil {
 		e.send(w)
 	}
 }
@@ -92,24 +94,25 @@ type problemsOnly struct {
 }
 
 func (w problemsOnly) WriteHeader(status int) {
-	if !w.e.collected {
+	if w.e.file == nil {
 		w.ResponseWriter.WriteHeader(status)
 	}
 }
 
 func (w problemsOnly) Write(b []byte) (int, error) {
-	if w.e.collected {
+	if w.e.file != nil {
 		return len(b), nil
 	}
 	return w.ResponseWriter.Write(b)
 }
 
-// documentCSV describes the CSV form of an operation, if it has one. It does so only in words: a
+// documentExport describes the exports of an operation, if it has any. It does so only in words: a
 // second media type would change the operation's return type in generated clients.
-func documentCSV(op *huma.Operation) {
+func documentExport(op *huma.Operation) {
 	if form, ok := exportForms[op.OperationID]; ok {
-		op.Description += " With the header Accept: text/csv, or format=csv in the query, the response is the whole list as CSV, and limit and after are refused. " +
-			"Its columns are " + strings.Join(strings.Fields(strings.ReplaceAll(form.columns, "#", "")), ", ") + "."
+		op.Description += " With the header Accept: text/csv, or format=csv or format=xlsx in the query, the response is the whole list as a file, " +
+			"with its times in time_zone (by default UTC). It refuses " + strings.Join(form.refused(), " and ") + ". " +
+			"Its columns are " + strings.ReplaceAll(strings.Join(form.HTTP, ", "), "#", "") + "."
 	}
 }
 
@@ -134,8 +137,8 @@ func exporting[I, O any](serve func(context.Context, *I) (*O, error)) func(conte
 			if p != nil {
 				return nil, p
 			}
-			if e.collected = next == ""; e.collected {
-				return new(O), nil
+			if next == "" {
+				return new(O), e.finish(ctx)
 			}
 			reflect.ValueOf(in).Elem().FieldByName("After").SetString(next)
 		}
@@ -148,13 +151,22 @@ func (e *export) firstQuery() (url.Values, *Problem) {
 		return nil, p
 	}
 	query := e.request.URL.Query()
-	if query.Has("format") && query.Get("format") != "csv" {
-		return nil, invalid("query.format: must be csv; omit it to get JSON")
-	}
-	for _, name := range []string{"limit", "after"} {
-		if query.Get(name) != "" {
-			return nil, invalid("query.%s: a CSV export always has the whole list; remove %[1]s, or request JSON", name)
+	if format := query.Get("format"); format != "" {
+		if e.xlsx = format == "xlsx"; !e.xlsx && format != "csv" {
+			return nil, invalid("query.format: must be csv or xlsx; omit it to get JSON")
 		}
+	}
+	for _, name := range e.refused() {
+		if query.Get(name) != "" {
+			return nil, invalid("query.%s: an export always has the whole list; remove %[1]s, or request JSON", name)
+		}
+	}
+	zone, p := timeZone(query.Get("time_zone"))
+	if p != nil {
+		return nil, p
+	}
+	if e.format.Zone = zone; !e.takesZone {
+		query.Del("time_zone")
 	}
 	if e.needsPeriod && !query.Has("from") && !query.Has("to") {
 		query.Set("from", "1970-01-01T00:00:00Z")
@@ -165,86 +177,112 @@ func (e *export) firstQuery() (url.Values, *Problem) {
 	return query, nil
 }
 
-// add spools the lines of a page, and returns the cursor of the next page.
+// add spools the rows of a page, and returns the cursor of the next page.
 func (e *export) add(ctx context.Context, page any) (next string, p *Problem) {
-	lines, next := e.convert(ctx, e, page)
+	e.format.Caller, e.format.Places = callerOf(ctx), func(currency client.Currency) int { return e.decimalPlaces(ctx, currency) }
+	rows, next := e.convert(ctx, e, page)
 	if e.failure != nil {
 		return "", e.failure
 	}
 	if e.reversed {
-		slices.Reverse(lines)
+		slices.Reverse(rows)
 	}
-	var text bytes.Buffer
-	out := e.writer(&text)
-	for _, line := range lines {
-		_ = out.Write(line) // a bytes.Buffer does not fail
+	record := spool.Record(nil).Uint(uint64(len(rows)))
+	for _, row := range rows {
+		record = record.Text(e.HTTP.Cells(row)...)
 	}
-	_ = out.Flush()
-	if e.bytes += text.Len(); e.bytes > e.maxBytes {
+	if e.bytes += len(record); e.bytes > e.maxBytes {
 		return "", invalid("the export is larger than the limit of %d MiB; narrow it with a filter, such as a shorter period", e.maxBytes>>20)
 	}
-	if err := e.pages.Add(spool.Record(nil).Text(text.String())); err != nil {
-		return "", newProblem(codeUnavailable, "the client server cannot prepare the export: %v", err)
+	if err := e.pages.Add(record); err != nil {
+		return "", exportFailed(err)
 	}
 	return next, nil
 }
 
+// decimalPlaces returns those of a currency. If the bank cannot confirm them, the export fails.
+func (e *export) decimalPlaces(ctx context.Context, currency client.Currency) int {
+	places, known := e.places[currency]
+	if !known {
+		var err error
+		if places, err = e.bank.DecimalPlaces(ctx, currency); err != nil {
+			e.failure = cmp.Or(e.failure, problemOf(err))
+		}
+		e.places[currency] = places
+	}
+	return places
+}
+
+// finish turns the collected pages into the file.
+func (e *export) finish(ctx context.Context) error {
+	pages := e.pages.All()
+	if e.reversed {
+		pages = e.pages.Backward()
+	}
+	file := newExportFile(e.HTTP, e.name, e.xlsx, e.request.URL.Query().Has("format"))
+	var err error
+	for page, failed := range pages {
+		if err = cmp.Or(failed, ctx.Err()); err == nil {
+			extendWriteDeadline(e.response)
+			err = file.addPage(page)
+		}
+		if err != nil {
+			break
+		}
+	}
+	if err = file.end(err); err != nil {
+		file.content.Close()
+		return exportFailed(err)
+	}
+	e.file = file
+	return nil
+}
+
+func exportFailed(err error) *Problem {
+	return newProblem(codeUnavailable, "the client server cannot prepare the export: %v", err)
+}
+
+// close removes the temporary files.
+func (e *export) close() {
+	if e.pages.Close(); e.file != nil {
+		e.file.content.Close()
+	}
+}
+
 // send writes the response.
 func (e *export) send(w http.ResponseWriter) {
-	head := e.header()
-	if e.request.URL.Query().Has("format") {
-		head = append([]byte(byteOrderMark), head...)
+	contentType, extension := csvContentType+"; charset=utf-8", ".csv"
+	if e.xlsx {
+		contentType, extension = xlsxContentType, ".xlsx"
 	}
 	h := w.Header()
-	h.Set("Content-Type", csvContentType+"; charset=utf-8")
-	h.Set("Content-Length", strconv.Itoa(len(head)+e.bytes))
-	h.Set("Content-Disposition", mime.FormatMediaType("attachment", map[string]string{"filename": e.fileName()}))
+	h.Set("Content-Type", contentType)
+	h.Set("Content-Length", strconv.Itoa(e.file.size))
+	h.Set("Content-Disposition", mime.FormatMediaType("attachment", map[string]string{"filename": e.fileName() + extension}))
 	if e.provisional {
 		h.Set(provisionalHeader, "true")
 	}
 	if e.request.Method == http.MethodHead {
 		return
 	}
-	_, err := w.Write(head)
-	pages := e.pages.All()
-	if e.reversed {
-		pages = e.pages.Backward()
-	}
-	for page, failed := range pages {
-		if failed != nil || err != nil {
+	for chunk, err := range e.file.content.All() {
+		if err == nil {
+			extendWriteDeadline(w)
+			_, err = w.Write(chunk.Bytes())
+		}
+		if err != nil {
 			panic(http.ErrAbortHandler) // the response stays shorter than its Content-Length
 		}
-		extendWriteDeadline(w)
-		_, err = w.Write(page.Bytes())
 	}
 }
 
-// fileName returns a name such as statement-shop-eur.csv, which every file system allows.
+// fileName returns a name such as statement-shop-eur, which every file system allows.
 func (e *export) fileName() string {
 	subject := e.request.PathValue("account") + e.request.PathValue("audit")
 	words := strings.FieldsFunc(subject, func(r rune) bool { return (r < 'a' || r > 'z') && (r < '0' || r > '9') })
-	return strings.Join(append([]string{e.name}, words...), "-") + ".csv"
+	return strings.Join(append([]string{e.name}, words...), "-")
 }
 
 func extendWriteDeadline(w http.ResponseWriter) {
 	_ = http.NewResponseController(w).SetWriteDeadline(time.Now().Add(answerTimeout)) // not every writer has one
-}
-
-// writer returns a writer for the form's columns.
-func (f exportForm) writer(w io.Writer) *csvtable.Writer {
-	var columns []csvtable.Column
-	for name := range strings.FieldsSeq(f.columns) {
-		name, numeric := strings.CutPrefix(name, "#")
-		columns = append(columns, csvtable.Column{Name: name, Numeric: numeric})
-	}
-	// Every account in an export was named by the bank, and a customer's name never begins with @.
-	return csvtable.NewWriter(w, columns, func(string) bool { return true })
-}
-
-// header returns the first line of the file.
-func (f exportForm) header() []byte {
-	var text bytes.Buffer
-	out := f.writer(&text)
-	_, _ = out.WriteHeader(), out.Flush() // a bytes.Buffer does not fail
-	return text.Bytes()
 }

@@ -10,10 +10,10 @@ import (
 	"strconv"
 	"strings"
 	"testing"
-	"time"
+
+	"github.com/xuri/excelize/v2"
 
 	"raftbank/client"
-	"raftbank/internal/bank"
 )
 
 // longStatement is a bank in which ann:eur has a statement of many pages.
@@ -65,7 +65,7 @@ func TestExportIsWholeAndOldestFirst(t *testing.T) {
 		t.Fatalf("%d lines: %v", len(lines), err)
 	}
 	for i := 1; i <= payments; i++ {
-		want := []string{timeCell(at(i)), fmt.Sprint("p", i), "bob:eur", "0.01", "EUR", fmt.Sprintf("%d.%02d", i/100, i%100)}
+		want := []string{at(i).UTC().Format("2006-01-02T15:04:05.000000Z"), fmt.Sprint("p", i), "bob:eur", "0.01", "EUR", fmt.Sprintf("%d.%02d", i/100, i%100)}
 		if !slices.Equal(lines[i][:len(want)], want) {
 			t.Fatalf("line %d is %q, want %q", i, lines[i], want)
 		}
@@ -82,8 +82,8 @@ func TestExportKeepsTextAsText(t *testing.T) {
 		Text:  `{"reference":"=HYPERLINK(\"x\",\"Café\")","date":"2026-05-01","metadata":{"k":"<b>"}}`}}}}
 	w := httptest.NewRecorder()
 	newAPI(b).ServeHTTP(w, request("GET", annsStatement+"?format=csv", "", "Accept: text/html"))
-	want := "\ufefftime,id,counterparty,amount,currency,balance,reference,value_date,metadata,refund_of\n" +
-		`2026-05-03T12:01:00.000000Z,` + idA + `,bob:eur + 1,-12.50,EUR,-0.05,"'=HYPERLINK(""x"",""Café"")",2026-05-01,"{""k"":""<b>""}",` + "\n"
+	want := "\ufefftime,id,counterparty,amount,currency,balance,reference,value_date,metadata,refund_of,key,hold,result,available,committed_at\n" +
+		`2026-05-03T12:01:00.000000Z,` + idA + `,bob:eur + 1,-12.50,EUR,-0.05,"'=HYPERLINK(""x"",""Café"")",2026-05-01,"{""k"":""<b>""}",,` + idA + ",,posted,,2026-05-03T12:01:00.000000Z\n"
 	if w.Body.String() != want {
 		t.Errorf("got  %q\nwant %q", w.Body, want)
 	}
@@ -92,6 +92,29 @@ func TestExportKeepsTextAsText(t *testing.T) {
 	}
 	if got := w.Header().Get("Content-Disposition"); got != "attachment; filename=statement-ann-eur.csv" {
 		t.Errorf("Content-Disposition: %s", got)
+	}
+}
+
+func TestExportAsAWorkbookInATimeZone(t *testing.T) {
+	api := newAPI(statementOf(1))
+	if _, text, _ := send(t, api, request("GET", annsStatement+"?time_zone=Asia/Tokyo", "", "Accept: text/csv")); !strings.Contains(text, "\n2026-05-03T21:01:00.000000+09:00,p1,") {
+		t.Errorf("the CSV is not in the time zone:\n%s", text)
+	}
+	for query, accept := range map[string]string{"&format=xlsx": "text/csv", "": xlsxContentType} {
+		w := httptest.NewRecorder()
+		api.ServeHTTP(w, request("GET", annsStatement+"?time_zone=Asia/Tokyo"+query, "", "Accept: "+accept))
+		h := w.Header()
+		if h.Get("Content-Type") != xlsxContentType || h.Get("Content-Disposition") != "attachment; filename=statement-ann-eur.xlsx" || h.Get("Content-Length") != strconv.Itoa(w.Body.Len()) {
+			t.Errorf("%d bytes with %v", w.Body.Len(), h)
+		}
+		book, err := excelize.OpenReader(w.Body)
+		if err != nil {
+			t.Fatal(err)
+		}
+		rows, err := book.GetRows("statement")
+		if want := []string{"2026-05-03 21:01:00", "p1", "bob:eur", "0.01"}; errors.Join(err, book.Close()) != nil || len(rows) != 2 || !slices.Equal(rows[1][:4], want) {
+			t.Errorf("rows %q, %v", rows, err)
+		}
 	}
 }
 
@@ -116,20 +139,12 @@ func (b *twoPages) Search(_ context.Context, q client.SearchQuery) (client.Searc
 
 func TestExportOfASearchHasOneLinePerPayment(t *testing.T) {
 	_, text, _ := send(t, newAPI(&twoPages{}), request("GET", "/v1/transfers?reference=4711", "", "Accept: text/csv"))
-	want := `time,id,key,status,from,to,amount,currency,reference,value_date,metadata,parts,hold,refund_of,total
-2026-05-03T12:01:00.000000Z,K,K,committed,ann:eur,bob:eur + 2,10.50,EUR,'+4711,,,ann:eur -> bob:eur 9.00 EUR + ann:eur -> 2 1.50 EUR,,,10.50
-2026-05-03T12:02:00.000000Z,K,K,committed,ann:eur,1,1.00,EUR,'+4711,,,ann:eur -> 1 1.00 EUR + 1 -> ann:usd 1.10 USD,,,1.00
+	want := `time,id,key,status,from,to,amount,currency,reference,value_date,metadata,parts,hold,refund_of,total,sent_id
+2026-05-03T12:01:00.000000Z,K,K,committed,ann:eur,bob:eur + 2,10.50,EUR,'+4711,,,ann:eur -> bob:eur 9.00 EUR + ann:eur -> 2 1.50 EUR,,,10.50,
+2026-05-03T12:02:00.000000Z,K,K,committed,ann:eur,1,1.00,EUR,'+4711,,,ann:eur -> 1 1.00 EUR + 1 -> ann:usd 1.10 USD,,,1.00,
 `
 	if got := strings.ReplaceAll(text, client.ID{1}.String(), "K"); got != want {
 		t.Errorf("got\n%swant\n%s", got, want)
-	}
-}
-
-func TestSummaryOfARefundMirrorsItsPayment(t *testing.T) {
-	refund := bank.Payment{RefundOf: idA, Parts: []bank.Part{
-		{From: "shop", To: "ann", Amount: bank.Amount{Units: client.Units(810)}}, {From: "@fees", To: "ann", Amount: bank.Amount{Units: client.Units(90)}}}}
-	if from, to, amount, _ := summarize(&refund); from != "shop + @fees" || to != "ann" || amount != "900" {
-		t.Errorf("%s paid %s to %s", from, amount, to)
 	}
 }
 
@@ -146,8 +161,11 @@ func TestExportFailsAsAWhole(t *testing.T) {
 		{newAPI(&twoPages{last: client.Coverage{Behind: []string{"C1"}}}), "/v1/transfers", codeUnavailable, "index of C1 is behind"},
 		{small, annsStatement, codeInvalid, "larger than the limit"},
 		{busy, annsStatement, codeBusy, "too many concurrent exports"},
-		{small, annsStatement + "?limit=5", codeInvalid, "query.limit: a CSV export always has the whole list"},
-		{small, annsStatement + "?after=5", codeInvalid, "query.after: a CSV export"},
+		{small, annsStatement + "?limit=5", codeInvalid, "query.limit: an export always has the whole list"},
+		{small, annsStatement + "?after=5", codeInvalid, "query.after: an export"},
+		{small, annsStatement + "?format=xlsx", codeInvalid, "larger than the limit"},
+		{newAPI(down), annsStatement + "?format=xlsx", codeUnavailable, "C2 has no leader"},
+		{small, annsStatement + "?time_zone=Local", codeInvalid, "query.time_zone: unknown time zone"},
 		{small, annsStatement + "?format=xml", codeInvalid, "query.format: must be csv"},
 		{small, annsStatement + "?form=2026-01-01T00:00:00Z", codeInvalid, "query.form"},
 		{as(statementOf(1), "bob"), annsStatement, codeNoAccount, "there is no account ann:eur"},
@@ -163,8 +181,8 @@ func TestExportFailsAsAWhole(t *testing.T) {
 
 func TestExportNeedsAPreferenceForCSV(t *testing.T) {
 	api := newAPI(&fake{})
-	holds := "id,from,to,amount,captured,rest,currency,expires_at,reference,value_date,metadata,status\n" +
-		idA + ",ann:eur,bob:eur,0.05,,0.05,," + timeCell(time.Unix(0, 0)) + ",,,,held\n"
+	holds := "id,from,to,amount,captured,rest,currency,expires_at,reference,value_date,metadata,status,key,time,sent_id,ended_by\n" +
+		idA + ",ann:eur,bob:eur,0.05,,0.05,,1970-01-01T00:00:00.000000Z,,,,held," + idA + ",,,\n"
 	for accept, wantCSV := range map[string]bool{
 		"text/csv": true, "text/csv, */*;q=0.1": true, "": false, "*/*": false, "text/csv, application/json": false, "text/csv;q=0": false,
 	} {

@@ -3,202 +3,145 @@ package httpapi
 import (
 	"cmp"
 	"context"
-	"encoding/json"
-	"fmt"
-	"math/big"
-	"slices"
 	"strings"
-	"time"
 
 	"raftbank/client"
 	"raftbank/internal/bank"
-	"raftbank/internal/text/human"
+	"raftbank/internal/frontend/lists"
 )
 
-// exportForm says how the pages of a list become lines of CSV.
+// exportForm says how the pages of a route become the rows of a list.
 type exportForm struct {
+	lists.List
 	name     string // the start of the file name
-	columns  string // separated by spaces; # marks a number. New columns go at the end.
 	pageSize int    // the largest limit of the route; 0: it has none
 	reversed bool   // the route lists the newest first
 	// needsPeriod says that the route sorts by commit time only if it is given a period.
 	needsPeriod bool
+	takesZone   bool // the route has a parameter time_zone of its own
+	feed        bool // after is where the list begins, and the list ends when it has caught up
 	convert     pageConverter
 }
 
-// pageConverter returns the lines of a page and the next cursor. It reports a failure in
-// e.failure.
-type pageConverter func(ctx context.Context, e *export, page any) (lines [][]string, next string)
+// refused returns the parameters that would select a part of the list.
+func (f exportForm) refused() []string {
+	if f.feed {
+		return []string{"limit", "wait"}
+	}
+	return []string{"limit", "after"}
+}
 
-const holdColumns = "id from to #amount #captured #rest currency expires_at reference value_date metadata status"
+// pageConverter returns the rows of a page and the next cursor. It reports a failure in e.failure.
+type pageConverter func(ctx context.Context, e *export, page any) (rows []lists.Row, next string)
 
-// exportForms has the lists that are available as CSV, by operation id.
+// exportForms has the lists that can be exported, by operation id.
 var exportForms = map[string]exportForm{
-	"listEntries": {name: "statement", pageSize: 1000, reversed: true, needsPeriod: true, convert: typed(statementLines),
-		columns: "time id counterparty #amount currency #balance reference value_date metadata refund_of"},
-	"listAccounts": {name: "accounts", pageSize: 256, convert: typed(accountLines),
-		columns: "name account currency state #balance #available #held #credit_line metadata"},
-	"searchTransfers": {name: "transfers", pageSize: 1000, reversed: true, convert: typed(transferLines),
-		columns: "time id key status from to #amount currency reference value_date metadata parts hold refund_of #total"},
-	"searchHolds":       {name: "holds", pageSize: 1000, reversed: true, convert: typed(foundHoldLines), columns: holdColumns},
-	"listHolds":         {name: "holds", reversed: true, convert: typed(holdLines), columns: holdColumns},
-	"listIncomingHolds": {name: "incoming-holds", pageSize: 256, reversed: true, convert: typed(holdLines), columns: holdColumns},
-	"listPastBalances":  {name: "closing", convert: typed(closingLines), columns: "name currency #balance #credit_line state"},
-	"listClosingBalances": {name: "closing", pageSize: 1000, convert: typed(closingLines),
-		columns: "name currency #balance #credit_line state"},
+	"listEntries":         {List: lists.Statement, name: "statement", pageSize: 1000, reversed: true, needsPeriod: true, convert: typed(statementRows)},
+	"listAccounts":        {List: lists.Accounts, name: "accounts", pageSize: 256, convert: typed(accountRows)},
+	"listAccountChanges":  {List: lists.Changes, name: "changes", pageSize: 256, reversed: true, convert: typed(changeRows)},
+	"searchTransfers":     {List: lists.Payments, name: "transfers", pageSize: 1000, reversed: true, convert: typed(transferRows)},
+	"searchHolds":         {List: lists.FoundHolds, name: "holds", pageSize: 1000, reversed: true, convert: typed(foundHoldRows)},
+	"listHolds":           {List: lists.ActiveHolds, name: "holds", reversed: true, convert: typed(holdRows)},
+	"listIncomingHolds":   {List: lists.ActiveHolds, name: "incoming-holds", pageSize: 256, reversed: true, convert: typed(holdRows)},
+	"listPastBalances":    {List: lists.Closing, name: "closing", convert: typed(closingRows)},
+	"listClosingBalances": {List: lists.Closing, name: "closing", pageSize: 1000, convert: typed(closingRows)},
+	"getTotals":           {List: lists.Totals, name: "totals", takesZone: true, convert: typed(totalRows)},
+	"listEvents":          {List: lists.Events, name: "events", pageSize: 1000, feed: true, convert: typed(eventRows)},
 }
 
 // typed adapts a function that takes the route's response type.
-func typed[T any](convert func(context.Context, *export, *T) ([][]string, string)) pageConverter {
-	return func(ctx context.Context, e *export, page any) ([][]string, string) {
+func typed[T any](convert func(context.Context, *export, *T) ([]lists.Row, string)) pageConverter {
+	return func(ctx context.Context, e *export, page any) ([]lists.Row, string) {
 		return convert(ctx, e, &page.(*body[T]).Body)
 	}
 }
 
-// statementLines keeps only the entries that moved money, so that each payment has one line and the
-// amounts add up to the balance.
-func statementLines(ctx context.Context, e *export, page *bank.Statement) (lines [][]string, next string) {
-	money, own := e.money(ctx, page.Currency), e.bank.Names(ctx, page.Account)[page.Account]
+// rowsOf converts each item to one row.
+func rowsOf[T any](items []T, convert func(*T) lists.Row) []lists.Row {
+	rows := make([]lists.Row, len(items))
+	for i := range items {
+		rows[i] = convert(&items[i])
+	}
+	return rows
+}
+
+// statementRows keeps only the entries that moved money, at their commit times, so that each payment
+// has one line and the amounts add up to the balance.
+func statementRows(ctx context.Context, e *export, page *bank.Statement) (rows []lists.Row, next string) {
+	own := e.bank.Names(ctx, page.Account)[page.Account]
 	e.provisional = e.provisional || page.Provisional
 	for _, x := range page.Entries {
-		if x.Result != client.LinePosted && x.Result != client.LineOpening {
-			continue
-		}
-		lines = append(lines, []string{timeCell(cmp.Or(x.CommittedAt, x.Time)), x.ID, cmp.Or(counterparties(own, x.Parts), x.Counterparty),
-			money(x.Amount), page.Currency, money(x.Balance), x.Reference, x.Date, metadataCell(x.Metadata), x.RefundOf})
-	}
-	return lines, page.Next
-}
-
-// counterparties lists the accounts that an account pays or is paid by.
-func counterparties(account string, parts []bank.Part) string {
-	var others []string
-	for _, p := range parts {
-		other := p.From
-		if other == account {
-			other = p.To
-		}
-		if (p.From == account || p.To == account) && !slices.Contains(others, other) {
-			others = append(others, other)
+		if x.Result == client.LinePosted || x.Result == client.LineOpening {
+			x.Time, x.Counterparty = cmp.Or(x.CommittedAt, x.Time), cmp.Or(lists.Counterparties(own, x.Parts), x.Counterparty)
+			rows = append(rows, e.format.Entry(&x, page.Currency))
 		}
 	}
-	return strings.Join(others, " + ")
+	return rows, page.Next
 }
 
-func accountLines(ctx context.Context, e *export, page *accountsAnswer) (lines [][]string, next string) {
-	for _, x := range page.Accounts {
-		money := e.money(ctx, x.Currency)
-		lines = append(lines, []string{x.Name, x.Account, x.Currency, string(x.State), money(x.Balance), money(x.Available), money(x.Held), money(x.CreditLine),
-			metadataCell(x.Metadata.Map())})
-		e.provisional = e.provisional || x.Provisional
+func accountRows(_ context.Context, e *export, page *accountsAnswer) ([]lists.Row, string) {
+	for i := range page.Accounts {
+		e.provisional = e.provisional || page.Accounts[i].Provisional
 	}
-	return lines, page.Next
+	return rowsOf(page.Accounts, e.format.Account), page.Next
 }
 
-func holdLines(ctx context.Context, e *export, page *holdsAnswer) (lines [][]string, next string) {
-	for _, x := range page.Holds {
-		money := e.money(ctx, x.Currency)
-		lines = append(lines, []string{x.ID, x.From, x.To, money(x.Amount), money(x.Captured), money(x.Rest), x.Currency,
-			timeCell(x.ExpiresAt), x.Reference, x.Date, metadataCell(x.Metadata), x.Status})
+func changeRows(ctx context.Context, e *export, page *changesAnswer) ([]lists.Row, string) {
+	currency, err := e.bank.CurrencyOf(ctx, page.Account)
+	if err != nil {
+		e.failure = problemOf(err)
 	}
-	return lines, page.Next
+	return rowsOf(page.Changes, func(x *client.AccountChange) lists.Row { return e.format.Change(x, currency) }), page.Next
 }
 
-func foundHoldLines(ctx context.Context, e *export, page *foundHoldsAnswer) (lines [][]string, next string) {
-	e.requireAll(page.Coverage)
-	return holdLines(ctx, e, &holdsAnswer{Holds: page.Holds, Next: page.Next})
+func holdRows(_ context.Context, e *export, page *holdsAnswer) ([]lists.Row, string) {
+	return rowsOf(page.Holds, e.format.Hold), page.Next
 }
 
-func transferLines(ctx context.Context, e *export, page *transfersAnswer) (lines [][]string, next string) {
-	e.requireAll(page.Coverage)
-	for _, x := range page.Transfers {
-		var details []string
-		for _, p := range x.Parts {
-			amount := e.money(ctx, string(p.Currency))(p.Amount.Units.String())
-			details = append(details, strings.TrimSpace(fmt.Sprintf("%s -> %s %s %s", p.From, p.To, amount, p.Currency)))
-		}
-		if len(details) == 1 {
-			details = nil
-		}
-		from, to, amount, currency := summarize(&x)
-		lines = append(lines, []string{timeCell(x.CommittedAt), x.ID, x.Key.String(), string(x.Status), from, to, e.money(ctx, currency)(amount), currency,
-			x.Reference, x.Date, metadataCell(x.Metadata), strings.Join(details, " + "), x.Hold, x.RefundOf, e.money(ctx, currency)(x.TotalIn(client.Currency(currency)).String())})
-	}
-	return lines, page.Next
+func foundHoldRows(_ context.Context, e *export, page *foundHoldsAnswer) ([]lists.Row, string) {
+	e.requireAll(page.Coverage, indexBehind)
+	return rowsOf(page.Holds, e.format.Hold), page.Next
 }
 
-// summarize reduces a transfer to all that the payer of its first part pays in that part's currency.
-// For a refund it is all that the first payee gets back, so that it mirrors its payment.
-func summarize(t *bank.Payment) (from, to, amount, currency string) {
-	if len(t.Parts) == 0 {
-		return "", "", "", ""
-	}
-	first, refund, total := t.Parts[0], t.RefundOf != "", new(big.Int)
-	var counted []bank.Part
-	for _, p := range t.Parts {
-		if p.Currency == first.Currency && (refund && p.To == first.To || !refund && p.From == first.From) {
-			units, _ := new(big.Int).SetString(p.Amount.Units.String(), 10) // it is a whole number
-			counted, total = append(counted, p), total.Add(total, units)
-		}
-	}
-	if refund {
-		return counterparties(first.To, counted), first.To, total.String(), string(first.Currency)
-	}
-	return first.From, counterparties(first.From, counted), total.String(), string(first.Currency)
+func transferRows(_ context.Context, e *export, page *transfersAnswer) ([]lists.Row, string) {
+	e.requireAll(page.Coverage, indexBehind)
+	return rowsOf(page.Transfers, e.format.Payment), page.Next
 }
 
-// requireAll fails the export if a page of a search lacks a cluster.
-func (e *export) requireAll(c client.Coverage) {
+func closingRows(_ context.Context, e *export, page *closingAnswer) ([]lists.Row, string) {
+	return rowsOf(page.Accounts, func(x *closedAccount) lists.Row {
+		return e.format.ClosingBalance(&client.AccountInfo{Account: x.Account, Name: x.Name, Currency: x.Currency, Balance: x.Balance, CreditLine: x.CreditLine, State: x.State})
+	}), page.Next
+}
+
+func totalRows(_ context.Context, e *export, page *totalsAnswer) ([]lists.Row, string) {
+	e.requireAll(page.Coverage, "%s has unfinished transfers that could count, or its search index is behind")
+	interval := cmp.Or(client.Interval(e.request.URL.Query().Get("interval")), client.ByDay)
+	return rowsOf(page.Totals, func(x *client.PeriodTotal) lists.Row { return e.format.Total(x, interval) }), ""
+}
+
+// eventRows ends the list once it has caught up. A cluster that was silent for an earlier page does
+// no harm, because its events follow that page's position.
+func eventRows(_ context.Context, e *export, page *bank.Events) (rows []lists.Row, next string) {
+	for i := range page.Events {
+		rows = append(rows, e.format.Event(&page.Events[i])...)
+	}
+	if page.More {
+		return rows, page.Next
+	}
+	e.requireAll(client.Coverage{Silent: page.Silent}, "")
+	return rows, ""
+}
+
+const indexBehind = "the search index of %s is behind"
+
+// requireAll fails the export if a page lacks a cluster. The format behind says what it means that
+// a cluster is behind.
+func (e *export) requireAll(c client.Coverage, behind string) {
 	switch {
 	case len(c.Silent) > 0:
 		e.failure = newProblem(codeUnavailable, "the export would be incomplete, because %s did not respond; retry later", strings.Join(c.Silent, " and "))
 	case len(c.Behind) > 0:
-		e.failure = newProblem(codeUnavailable, "the export would be incomplete, because the search index of %s is behind; retry later", strings.Join(c.Behind, " and "))
+		e.failure = newProblem(codeUnavailable, "the export would be incomplete, because "+behind+"; retry later", strings.Join(c.Behind, " and "))
 	}
-}
-
-// closingLines writes the table of "raftbank audit --accounts", which "raftbank account import" reads.
-func closingLines(ctx context.Context, e *export, page *closingAnswer) (lines [][]string, next string) {
-	for _, x := range page.Accounts {
-		if x.State == client.AccountClosed && x.Balance != "0" {
-			x.State = client.AccountOpen // it was closed after the audit
-		}
-		money := e.money(ctx, x.Currency)
-		lines = append(lines, []string{cmp.Or(x.Name, x.Account), x.Currency, money(x.Balance), money(x.CreditLine), string(x.State)})
-	}
-	return lines, page.Next
-}
-
-// money returns a function that converts minor units of a currency to a decimal amount. If the bank
-// cannot confirm the currency's decimal places, the export fails.
-func (e *export) money(ctx context.Context, currency string) func(minorUnits string) string {
-	places, known := e.places[currency]
-	if !known {
-		var err error
-		if places, err = e.bank.DecimalPlaces(ctx, client.Currency(currency)); err != nil {
-			e.failure = cmp.Or(e.failure, problemOf(err))
-		}
-		e.places[currency] = places
-	}
-	return func(minorUnits string) string { return human.Decimal(minorUnits, places) }
-}
-
-// timeCell has a fixed width, so that the cells sort in the order of time.
-func timeCell(t time.Time) string {
-	if t.IsZero() {
-		return ""
-	}
-	return t.UTC().Format("2006-01-02T15:04:05.000000Z07:00")
-}
-
-// metadataCell returns the metadata as a JSON object, or nothing.
-func metadataCell(metadata map[string]string) string {
-	if len(metadata) == 0 {
-		return ""
-	}
-	var text strings.Builder
-	out := json.NewEncoder(&text)
-	out.SetEscapeHTML(false)
-	_ = out.Encode(metadata) // a map of strings always encodes
-	return strings.TrimSuffix(text.String(), "\n")
 }

@@ -54,7 +54,7 @@ func (a *API) describe(doc *huma.OpenAPI) (list []*huma.Operation) {
 			}
 			describeParameters(op)
 			addExample(op)
-			documentCSV(op)
+			documentExport(op)
 			list = append(list, op)
 		}
 	}

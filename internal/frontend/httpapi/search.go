@@ -48,7 +48,8 @@ func (in *SearchFilter) Resolve(c huma.Context) []error {
 
 type transferSearch struct {
 	SearchFilter
-	Hold string `query:"hold" pattern:"^[A-Za-z0-9._:@-]{1,64}$" doc:"The id or key of a hold. Return only its captures."`
+	Hold     string `query:"hold" pattern:"^[A-Za-z0-9._:@-]{1,64}$" doc:"The id or key of a hold. Return only its captures."`
+	RefundOf string `query:"refund_of" pattern:"^[A-Za-z0-9._:@-]{1,64}$" doc:"The id or key of a payment. Return only its refunds. It cannot be combined with q, reference or hold."`
 }
 
 // transfersAnswer is a page of a search for transfers.
@@ -72,7 +73,7 @@ func (a *API) searchRoutes(api huma.API) {
 		Description: "Finds transfers on all clusters, newest first. All filters must match; without any, it lists the newest transfers. " +
 			"Words match as a whole, ignoring case, accents and punctuation. Refused transfers and erased text are not found. " +
 			"Unless 'silent' or 'behind' names a cluster, the result includes every transfer that was acknowledged before the request.",
-	}, append([]string{codeNoHold, codeHoldAmbiguous}, problems...), a.searchTransfers)
+	}, append([]string{codeNoHold, codeHoldAmbiguous, codeNoTransfer, codePaymentAmbiguous}, problems...), a.searchTransfers)
 	route(api, huma.Operation{
 		OperationID: "searchHolds", Method: http.MethodGet, Path: "/v1/holds", Summary: "Search holds",
 		Description: "Finds active and ended holds with the filters of searchTransfers. 'from' and 'to' refer to the time when a hold was placed.",
@@ -87,10 +88,15 @@ func (in *SearchFilter) search() bank.Search {
 
 func (a *API) searchTransfers(ctx context.Context, in *transferSearch) (*body[transfersAnswer], error) {
 	s := in.search()
-	s.Hold = in.Hold
+	s.Hold, s.RefundOf = in.Hold, in.RefundOf
 	found, err := a.payments.Search(ctx, callerOf(ctx), s)
-	if errors.Is(err, client.ErrNoHold) {
+	switch {
+	case errors.Is(err, client.ErrNoHold):
 		return nil, newProblem(codeNoHold, "query.hold: %v", err)
+	case errors.Is(err, client.ErrNoPayment):
+		return nil, newProblem(codeNoTransfer, "query.refund_of: %v", err)
+	case errors.Is(err, client.ErrPaymentAmbiguous):
+		return nil, newProblem(codePaymentAmbiguous, "query.refund_of: %v with the query parameter account", err)
 	}
 	return answerRead(transfersAnswer{Transfers: found.Items, Next: found.Next, Coverage: found.Coverage}, err)
 }

@@ -34,14 +34,23 @@ func (a *API) totalsRoute(api huma.API) {
 	}, []string{codeBusy, codeUnavailable, codeConfigurations}, a.getTotals)
 }
 
+// timeZone returns the zone that the parameter time_zone names. Without a name it is UTC.
+func timeZone(name string) (*time.Location, *Problem) {
+	zone, err := time.LoadLocation(name)
+	if err != nil || name == "Local" {
+		return nil, invalid("query.time_zone: unknown time zone %.100q; use an IANA name such as Europe/Berlin", name)
+	}
+	return zone, nil
+}
+
 func (a *API) getTotals(ctx context.Context, in *totalsRequest) (*body[totalsAnswer], error) {
 	owner, err := callerOf(ctx).Scope(in.Owner)
 	if err != nil {
 		return nil, problemOf(err)
 	}
-	zone, err := time.LoadLocation(in.TimeZone)
-	if err != nil || zone == time.Local {
-		return nil, invalid("query.time_zone: unknown time zone %q; use an IANA name such as Europe/Berlin", in.TimeZone)
+	zone, p := timeZone(in.TimeZone)
+	if p != nil {
+		return nil, p
 	}
 	v, err := a.bank.PaymentTotals(ctx, client.TotalsQuery{From: in.From, To: in.To, Location: zone, Interval: client.Interval(in.Interval), Owner: owner})
 	if err != nil {

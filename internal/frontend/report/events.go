@@ -41,6 +41,8 @@ type EventTransfer struct {
 	Parts []client.Part  `json:"parts"`
 	Total []client.Money `json:"total"`
 	Hold  client.ID      `json:"hold,omitzero"`
+	// RefundOf is the key of the payment that a refund pays back.
+	RefundOf client.ID `json:"refund_of,omitzero"`
 	client.Note
 }
 
@@ -48,7 +50,7 @@ type EventTransfer struct {
 func EventOf(e *client.Event) Event {
 	out := Event{ID: e.EventID, Type: e.Type, Time: e.Time, After: e.After, Hold: e.HoldInfo, EndedBy: e.EndedBy, Account: e.Account}
 	if e.Type == client.EventCommitted {
-		out.Transfer = &EventTransfer{Key: e.ID, Parts: e.Parts, Total: client.TotalOf(e.Parts), Hold: e.Hold, Note: e.Note}
+		out.Transfer = &EventTransfer{Key: e.ID, Parts: e.Parts, Total: client.TotalOf(e.Parts), Hold: e.Hold, RefundOf: e.RefundOf, Note: e.Note}
 	}
 	return out
 }

@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"raftbank/client"
+	"raftbank/internal/bank"
 )
 
 // Found is what find prints.
@@ -26,8 +27,26 @@ type FoundItem struct {
 	Reference string            `json:"reference,omitempty"`
 	Date      string            `json:"date,omitempty"`
 	Metadata  map[string]string `json:"metadata,omitempty"`
-	Hold      client.ID         `json:"hold,omitzero"`
-	RefundOf  client.ID         `json:"refund_of,omitzero"`
+	Hold      string            `json:"hold,omitempty"`
+	RefundOf  string            `json:"refund_of,omitempty"`
+	EndedBy   string            `json:"ended_by,omitempty"` // of a hold that has ended
+}
+
+// FoundPayment converts a payment that a search has found.
+func FoundPayment(p *bank.Payment) FoundItem {
+	out := FoundItem{ID: p.ID, Key: p.Key.String(), SentID: p.SentID, Status: string(p.Status), Time: p.CommittedAt, Total: p.Total,
+		Reference: p.Reference, Date: p.Date, Metadata: p.Metadata, Hold: p.Hold, RefundOf: p.RefundOf}
+	for _, x := range p.Parts {
+		out.Parts = append(out.Parts, FoundPart{From: x.From, To: x.To, Amount: x.Amount.Units.String(), Currency: x.Currency})
+	}
+	return out
+}
+
+// FoundHold converts a hold that a search has found.
+func FoundHold(h *bank.Hold) FoundItem {
+	return FoundItem{ID: h.ID, Key: h.Key, SentID: client.ParseNote(h.Info.Text).ID, Status: h.Status, EndedBy: h.EndedBy, Time: h.PlacedAt,
+		Parts:     []FoundPart{{From: h.From, To: h.To, Amount: h.Amount, Currency: client.Currency(h.Currency)}},
+		Reference: h.Reference, Date: h.Date, Metadata: h.Metadata}
 }
 
 // FoundPart is a movement of money between accounts that are given by name.

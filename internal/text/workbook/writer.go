@@ -3,6 +3,7 @@ package workbook
 import (
 	"archive/zip"
 	"cmp"
+	"errors"
 	"fmt"
 	"io"
 	"slices"
@@ -74,7 +75,8 @@ func (w *Writer) Row(cells []string) error {
 	return w.err
 }
 
-// Close completes the workbook and removes its temporary files. It must be called, also after an error.
+// Close completes the workbook and removes its temporary files. It or Discard must be called, also
+// after an error.
 func (w *Writer) Close() error {
 	if w.sheets == 0 {
 		w.Table(nil) // a workbook needs a sheet
@@ -85,6 +87,15 @@ func (w *Writer) Close() error {
 	}
 	return w.archive.Close()
 }
+
+// Discard ends the Writer in place of Close, and removes its temporary files. What has been written,
+// if anything, is not a workbook that can be opened.
+func (w *Writer) Discard() {
+	w.err = cmp.Or(w.err, errDiscarded)
+	w.endSheet(true)
+}
+
+var errDiscarded = errors.New("the workbook was discarded")
 
 // beginSheet creates the current sheet and writes the header and the sample.
 func (w *Writer) beginSheet() (err error) {

@@ -34,6 +34,13 @@ func ParseFormat(s string) (Format, error) {
 // IsJSON reports whether the format is JSON or JSONL.
 func (f Format) IsJSON() bool { return f == JSON || f == JSONL }
 
+// IsExport reports whether the format is a table for a file or a program. Such a table has no place
+// for the cursor of a next page.
+func (f Format) IsExport() bool { return f == Plain || f == CSV || f == XLSX }
+
+// IsSpreadsheet reports whether the format is CSV or XLSX.
+func (f Format) IsSpreadsheet() bool { return f == CSV || f == XLSX }
+
 // WriteJSON writes v and a newline. Lists are never null, and control characters are escaped.
 func WriteJSON(w io.Writer, v any) error {
 	fillLists(reflect.ValueOf(v))

@@ -9,7 +9,6 @@ import (
 
 	"raftbank/internal/text/csvtable"
 	"raftbank/internal/text/safetext"
-	"raftbank/internal/text/workbook"
 )
 
 // alignedRowsMax is how many rows of the table format are aligned together. A longer table is
@@ -41,7 +40,7 @@ func (s Style) Print(w io.Writer, columns, optional string, rows [][]string) {
 func (s Style) NewRows(w io.Writer, columns, optional string) Rows {
 	cols := parseColumns(columns)
 	if s.Workbook != nil {
-		return sheetRows(s.Workbook, cols)
+		return Rows{Write: csvtable.NewSheet(s.Workbook, exported(cols)), Close: func() error { return nil }}
 	}
 	if s.Format == CSV {
 		return s.csvRows(w, cols)
@@ -73,12 +72,17 @@ func plainCell(s string) string {
 	return strings.Join(strings.Fields(safetext.Escape(s)), "_")
 }
 
-func (s Style) csvRows(w io.Writer, cols []column) Rows {
+// exported returns the columns of CSV or a workbook.
+func exported(cols []column) []csvtable.Column {
 	columns := make([]csvtable.Column, len(cols))
 	for i, c := range cols {
 		columns[i] = csvtable.Column{Name: c.name, Numeric: c.right}
 	}
-	out := csvtable.NewWriter(w, columns, s.IsBankAccount)
+	return columns
+}
+
+func (s Style) csvRows(w io.Writer, cols []column) Rows {
+	out := csvtable.NewWriter(w, exported(cols), s.IsBankAccount)
 	_ = out.WriteHeader() // the buffer keeps the error
 	return Rows{Write: out.Write, Close: out.Flush}
 }
@@ -98,26 +102,5 @@ func (s Style) alignedRows(w *bufio.Writer, cols []column, optional string) Rows
 		}
 		rows = append(rows, row)
 		return err
-	}}
-}
-
-func sheetRows(book *workbook.Writer, cols []column) Rows {
-	header := make([]workbook.Column, len(cols))
-	for i, c := range cols {
-		header[i].Name = c.name
-		switch {
-		case csvtable.IsAccountColumn(c.name): // an account number is not a quantity
-		case c.right:
-			header[i].Kind = workbook.Number
-		case slices.Contains([]string{"time", "at", "until", "date", "value_date", "committed_at"}, c.name):
-			header[i].Kind = workbook.Time
-		}
-	}
-	book.Table(header)
-	return Rows{Close: func() error { return nil }, Write: func(row []string) error {
-		for i, cell := range row {
-			row[i] = safetext.Escape(cell)
-		}
-		return book.Row(row)
 	}}
 }

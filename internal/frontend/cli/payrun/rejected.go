@@ -1,7 +1,6 @@
 package payrun
 
 import (
-	"bufio"
 	"cmp"
 	"context"
 	"errors"
@@ -13,6 +12,7 @@ import (
 
 	"raftbank/client"
 	"raftbank/internal/frontend/cli/exit"
+	"raftbank/internal/frontend/cli/output"
 	"raftbank/internal/frontend/report"
 	"raftbank/internal/text/human"
 	"raftbank/internal/text/payfile"
@@ -102,8 +102,11 @@ func (r *Run) WriteRejected(ctx context.Context, open int) error {
 	if r.refused.count == 0 {
 		return errors.Join(r.rejected.Close(), os.Remove(r.rejected.Name()))
 	}
-	w := bufio.NewWriter(r.rejected)
-	printf := func(format string, args ...any) { _, _ = fmt.Fprintf(w, format+"\n", args...) } // Flush has the error
+	w := textLines(r.rejected)
+	if output.IsWorkbookName(r.o.Rejected) {
+		w = sheetLines(r.rejected)
+	}
+	printf := w.printf
 	printf("# %s from %s, refused in batch %s. No money was moved for them.", human.Plural(r.refused.count, "transfer"), r.o.Name, r.batch.name)
 	printf("# Fix them, then run this file with the command below. Repeating that command pays nothing twice:")
 	printf("#   %s", r.host.RejectedCommand())
@@ -112,14 +115,14 @@ func (r *Run) WriteRejected(ctx context.Context, open int) error {
 		printf("#   %s", r.resumeCommand())
 	}
 	// Lines are copied as they are if they mean the same without the rest of the file.
-	asTable := r.file.Columns != nil || r.file.Sheet != "" || len(r.file.Skipped) > 0 || r.o.DecimalMarkGiven
+	asTable := r.file.Columns != nil || r.file.Sheet != "" || len(r.file.Skipped) > 0 || r.o.DecimalMarkGiven || output.IsWorkbookName(r.o.Rejected)
 	if asTable {
 		printf("%s", payfile.Header)
 	}
 	unreachable := false // a cluster did not answer, and would delay every further line
 	for p, err := range spooled(&r.refused.all) {
 		if err != nil {
-			return errors.Join(err, r.rejected.Close())
+			return errors.Join(err, w.close(), r.rejected.Close(), os.Remove(r.rejected.Name()))
 		}
 		set, text, paid := "", p.Text, false
 		if p.Set != "" {
@@ -145,9 +148,15 @@ func (r *Run) WriteRejected(ctx context.Context, open int) error {
 				text = "# " + text + "   (fix it in the original file: batch " + r.batch.name + " can still pay it)"
 			}
 		}
-		printf("\n# line %d%s: %s\n%s", p.Line, set, p.why(), text)
+		printf("")
+		printf("# line %d%s: %s", p.Line, set, p.why())
+		printf("%s", text)
 	}
-	return errors.Join(w.Flush(), r.rejected.Sync(), r.rejected.Close())
+	err := errors.Join(w.close(), r.rejected.Sync(), r.rejected.Close())
+	if err != nil {
+		_ = os.Remove(r.rejected.Name()) // a part of the lines would look like all of them
+	}
+	return err
 }
 
 // refusedLocally lists the reasons for which a line is refused without the bank learning its id.

@@ -6,7 +6,7 @@ import { button, card, columns, dot, el, heading, input, labelled, select, updat
 import { money, words } from "./format.js";
 import { may } from "./session.js";
 import { accountLink, amountCells } from "./summary.js";
-import { csvButton, every, filterForm, PagedList, showPage, timestamp } from "./view.js";
+import { downloadButtons, every, filterForm, PagedList, showPage, timestamp } from "./view.js";
 
 /** The states of an account, with what they mean. */
 export const states = {
@@ -42,7 +42,7 @@ export async function accountsPage(view) {
         el("label", "grow", "Name starts with", input("prefix", { type: "search" })),
         labelled("Owner", input("owner")), labelled("Currency", input("currency", { maxlength: 4 })),
         labelled("State", select("state", { "": "Any", ...Object.fromEntries(Object.keys(states).map((state) => [state, words(state)])) })),
-        labelled("Moment", input("at", { type: "datetime-local", step: "any" })), csvButton("v1/accounts", filters)),
+        labelled("Moment", input("at", { type: "datetime-local", step: "any" })), downloadButtons("v1/accounts", filters)),
       list.note, table, list.more),
     others);
   await Promise.all([

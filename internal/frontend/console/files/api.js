@@ -196,14 +196,17 @@ export function withQuery(path, parameters) {
 }
 
 /**
- * Saves a whole list as a CSV file. Throws a Problem, which a plain link could not show.
+ * Saves a whole list as a file, with its times in the browser's time zone.
+ * Throws a Problem, which a plain link could not show.
  * @param {string} path
  * @param {Query} filters
+ * @param {"csv" | "xlsx"} format
  */
-export async function download(path, filters) {
-  const { headers, content } = await request("GET", withQuery(path, { ...filters, format: "csv" }), {});
+export async function download(path, filters, format) {
+  const zone = Intl.DateTimeFormat().resolvedOptions().timeZone;
+  const { headers, content } = await request("GET", withQuery(path, { ...filters, format, time_zone: zone }), {});
   const link = document.createElement("a");
-  link.download = /filename="?([^";]+)/.exec(headers.get("Content-Disposition") ?? "")?.[1] ?? "raftbank.csv";
+  link.download = /filename="?([^";]+)/.exec(headers.get("Content-Disposition") ?? "")?.[1] ?? `raftbank.${format}`;
   link.href = URL.createObjectURL(content);
   link.click();
   setTimeout(() => { URL.revokeObjectURL(link.href); }, 60_000);

@@ -4,7 +4,7 @@ import { asProblem, call, get, withQuery } from "./api.js";
 import { button, columns, dot, el, fill, heading, input, labelled } from "./dom.js";
 import { clock, counted, day, digits, duration, isoDate, midnight, money, sum } from "./format.js";
 import { may } from "./session.js";
-import { csvButton, showPage } from "./view.js";
+import { downloadButtons, showPage } from "./view.js";
 
 /** @param {import("./view.js").View} view */
 export async function auditsPage(view) {
@@ -53,7 +53,7 @@ export async function auditsPage(view) {
 const currentCard = (audit) => resultCard(audit, `at ${clock(Date.now(), "seconds")}`,
   `Audit ${audit.epoch} added up ${counted(audit.accounts, "account")} in ${duration(audit.duration_us)}. ` +
     `The totals include ${counted(audit.unfinished, "transfer")} in progress between clusters.`,
-  csvButton(`v1/audits/${audit.epoch}/balances`, () => ({}), "Balances as CSV"));
+  downloadButtons(`v1/audits/${audit.epoch}/balances`, () => ({}), "Balances as "));
 
 /**
  * @param {api.PastAudit} audit
@@ -62,7 +62,7 @@ const currentCard = (audit) => resultCard(audit, `at ${clock(Date.now(), "second
  */
 const closingCard = (audit, label, at) => resultCard(audit, label,
   `${counted(audit.accounts, "account")}${audit.in_transit.length ? `, and ${counted(audit.in_transit.length, "transfer")} in transit between clusters` : ""}.`,
-  csvButton("v1/audit/balances", () => ({ at }), "Balances as CSV"));
+  downloadButtons("v1/audit/balances", () => ({ at }), "Balances as "));
 
 /** @typedef {{currency?: string, customers: string, bank: string, in_transit?: string}} Total */
 

@@ -6,7 +6,7 @@ import { moneyIn, words } from "./format.js";
 import { openPayDialog } from "./pay.js";
 import { may, session } from "./session.js";
 import { amountCells, holdRow, leadingCells, paymentRow, shortName, transferAddress } from "./summary.js";
-import { csvButton, every, filterForm, incomplete, PagedList, period, showPage } from "./view.js";
+import { downloadButtons, every, filterForm, incomplete, PagedList, period, showPage } from "./view.js";
 
 /**
  * Reads one page of the payments that match some filters, newest first.
@@ -49,13 +49,12 @@ export async function paymentsPage(view) {
     return { q: words, owner: query.get("owner"), account: query.get("account"), ...period(query), ...(value ? { [`metadata[${key}]`]: value } : {}) };
   };
   const body = el("tbody");
-  const csv = csvButton("v1/transfers", filters);
+  const holds = () => query.get("kind") === "holds";
   const list = new PagedList({
     empty: "Nothing matches.",
     /** @returns {Promise<import("./view.js").Page<api.Transfer | api.Hold>>} */
     read(after) {
-      const holds = (csv.disabled = query.get("kind") === "holds");
-      return (holds ? searchHolds : searchPayments)({ ...filters(), limit: 25 }, after, signal);
+      return (holds() ? searchHolds : searchPayments)({ ...filters(), limit: 25 }, after, signal);
     },
     show: (items) => { update(body, items.map((item) => ("expires_at" in item ? holdRow(item) : paymentRow(item)))); },
   });
@@ -70,7 +69,8 @@ export async function paymentsPage(view) {
         !session.owner && labelled("Owner", input("owner", { placeholder: "mia" })),
         labelled("Metadata", input("metadata", { placeholder: "order=4711" })),
         labelled("From", input("from", { type: "date" })), labelled("To", input("to", { type: "date" })),
-        labelled("Kind", select("kind", { "": "Payments", holds: "Holds" })), csv),
+        labelled("Kind", select("kind", { "": "Payments", holds: "Holds" })),
+        downloadButtons(() => (holds() ? "v1/holds" : "v1/transfers"), filters)),
       list.note, el("table", {}, body), list.more),
     refusals);
   await Promise.all([

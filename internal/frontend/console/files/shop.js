@@ -9,7 +9,7 @@ import { inUse, searchPayments } from "./payments.js";
 import { may, session } from "./session.js";
 import { accountLink, amountCells, leadingCells, stateMark, summarize, titleOf, transferAddress } from "./summary.js";
 import { figure, readTotals } from "./totals.js";
-import { csvButton, every, incomplete, PagedList, showPage } from "./view.js";
+import { downloadButtons, every, incomplete, PagedList, showPage } from "./view.js";
 
 /** @typedef {import("./view.js").View} View */
 
@@ -41,7 +41,7 @@ export async function shopPage(view) {
       may("transfer") && button("pay-out", "Pay out", () => { openPayDialog({ from: accounts.at(0)?.name, to: "@world" }); })),
     el("div", {}, sums, note),
     el("div", "two",
-      card("Payments", el("span", "line", el("a", { class: "button", href: "#/transfers" }, "Filter"), csvButton("v1/transfers", () => ({}))),
+      card("Payments", el("span", "line", el("a", { class: "button", href: "#/transfers" }, "Filter"), downloadButtons("v1/transfers", () => ({}))),
         el("table", {}, columns(["Time", "wide"], ["Order"], ["Paid", "n wide"], ["Fee", "n wide"], ["Net", "n"], ["", "code"]), payments.body),
         payments.list.note, payments.list.more),
       el("div", "stack", holds.map((h) => h.element), side("Payouts to your bank", payouts, "payouts"), side("Refunds", refunds, "refunds"))));

@@ -4,7 +4,7 @@ import { get, url, withQuery } from "./api.js";
 import { card, columns, el, input, select, update } from "./dom.js";
 import { abs, counted, listed, money, signed, sum } from "./format.js";
 import { holdAddress, leadingCells, shortName, titleOf, transferAddress } from "./summary.js";
-import { csvButton, filterForm, PagedList, period } from "./view.js";
+import { downloadButtons, filterForm, PagedList, period } from "./view.js";
 
 const kinds = { "": "All kinds", payment: "Payments", refund: "Refunds", world: "Top-ups, payouts", pending: "Holds, pending" };
 
@@ -61,7 +61,7 @@ export function statementCard(view, name, currency) {
   const element = card("Statement", totals,
     filterForm(view, () => list.load(),
       input("text", { type: "search", placeholder: "Order, name or amount", "aria-label": "Search this statement" }),
-      input("from", { type: "date", "aria-label": "From" }), input("to", { type: "date", "aria-label": "To" }), kind, csvButton(path, () => period(query))),
+      input("from", { type: "date", "aria-label": "From" }), input("to", { type: "date", "aria-label": "To" }), kind, downloadButtons(path, () => period(query))),
     el("table", {}, columns(["Time", "wide"], ["What"], ["Amount", "n"], ["Balance", "n"]), body), balances, list.note, list.more);
   return { element, body, refresh: () => list.refresh() };
 }

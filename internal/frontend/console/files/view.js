@@ -194,23 +194,31 @@ export function period(query) {
 }
 
 /**
- * Creates a button that downloads a list.
- * @param {string} path
+ * Creates the buttons that download a list as CSV and as a workbook.
+ * @param {string | (() => string)} path
  * @param {() => import("./api.js").Query} filters
+ * @param {string} [prefix] of their labels
  */
-export function csvButton(path, filters, label = "CSV") {
-  const self = button("csv", label, async () => {
-    if (self.ariaDisabled) return;
-    self.ariaDisabled = "true";
-    try {
-      await download(path, filters());
-    } catch (error) {
-      toast(dot("no", asProblem(error).message));
-    } finally {
-      self.ariaDisabled = null;
-    }
-  });
-  return self;
+export function downloadButtons(path, filters, prefix = "") {
+  /**
+   * @param {"csv" | "xlsx"} format
+   * @param {string} label
+   */
+  const create = (format, label) => {
+    const self = button(format, prefix + label, async () => {
+      if (self.ariaDisabled) return;
+      self.ariaDisabled = "true";
+      try {
+        await download(typeof path === "string" ? path : path(), filters(), format);
+      } catch (error) {
+        toast(dot("no", asProblem(error).message));
+      } finally {
+        self.ariaDisabled = null;
+      }
+    }, { title: "Download the whole list. Times are in this browser's time zone." });
+    return self;
+  };
+  return el("span", "line", create("csv", "CSV"), create("xlsx", "Excel"));
 }
 
 /**

@@ -1,0 +1,98 @@
+package client
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"math"
+	"slices"
+
+	"raftbank/internal/core/api"
+)
+
+// A search for the refunds of a payment reads the ledger's index of refunds instead of the search
+// index, and applies the other filters here. So it is never incomplete, but cannot match words.
+
+// refundPlace is the place of a refund in the results.
+type refundPlace struct {
+	CommitNs int64  `json:"t"` // the largest value while the refund is in doubt
+	Key      string `json:"k"`
+}
+
+func placeOfRefund(h *searchHit) refundPlace {
+	return refundPlace{cmp.Or(h.CommitNs, math.MaxInt64), h.ID.String()}
+}
+
+func (p refundPlace) compare(other refundPlace) int {
+	return cmp.Or(cmp.Compare(p.CommitNs, other.CommitNs), cmp.Compare(p.Key, other.Key))
+}
+
+// searchRefunds returns a page of the refunds of at.RefundOf, newest first.
+func (c *Client) searchRefunds(ctx context.Context, at *searchCursor, limit int) (out searchResult, err error) {
+	if f := &at.Filters; f.Text != "" || f.Reference != "" || at.Hold != "" || f.Holds {
+		return out, badQuery("a search for the refunds of a payment cannot also select words or holds")
+	}
+	payment, all, err := c.refundsByText(ctx, at)
+	if err != nil {
+		return out, err
+	}
+	for _, r := range all {
+		text, _ := json.Marshal(r.Note) // it has only strings and numbers
+		h := searchHit{ID: r.ID, Parts: r.Parts, Text: string(text), RefundOf: payment}
+		if r.Outcome == Committed {
+			h.CommitNs = r.CommittedAt.UnixNano()
+		}
+		if refundMatches(&r, &at.Filters) && (at.LastRefund == nil || placeOfRefund(&h).compare(*at.LastRefund) < 0) {
+			out.hits = append(out.hits, h)
+		}
+	}
+	slices.SortFunc(out.hits, func(a, b searchHit) int { return placeOfRefund(&b).compare(placeOfRefund(&a)) })
+	if len(out.hits) > limit {
+		// Without Before, older versions refuse the cursor instead of ignoring its filter.
+		at.Before, at.LastRefund = nil, new(placeOfRefund(&out.hits[limit-1]))
+		out.hits, out.next = out.hits[:limit], at.String()
+	}
+	return out, nil
+}
+
+// refundsByText returns the key and the refunds of the payment that a search names by its id or key.
+// The search's account chooses among several payments with that id.
+func (c *Client) refundsByText(ctx context.Context, at *searchCursor) (ID, []RefundInfo, error) {
+	id, err := TextID("transfer", at.Owner, at.RefundOf)
+	if err != nil {
+		return id, nil, err
+	}
+	q := RefundQuery{Payment: id, Owner: at.Owner}
+	found, err := c.refunds(ctx, q)
+	if key, differs := asKey(at.RefundOf, id); differs && errors.Is(err, ErrNoPayment) {
+		q.Payment = key
+		found, err = c.refunds(ctx, q)
+	}
+	if q.From = Account(at.Filters.Account); q.From != 0 && errors.Is(err, ErrPaymentAmbiguous) {
+		found, err = c.refunds(ctx, q)
+	}
+	switch {
+	case errors.Is(err, ErrNotRefundable): // it has no refunds
+		err = nil
+	case errors.Is(err, ErrNoPayment):
+		err = &Error{Code: CodeRefused, Reason: ReasonNoPayment, Phase: "route", Message: "there is no committed payment " + at.RefundOf}
+	}
+	return q.Payment, found.Refunds, err
+}
+
+// refundMatches applies the filters for account, metadata and period. A refund in doubt can only
+// commit later, so it matches the periods without an end.
+func refundMatches(r *RefundInfo, q *api.SearchQuery) bool {
+	for key, want := range q.Metadata {
+		if value, ok := r.Note.Metadata[key]; !ok || value != want {
+			return false
+		}
+	}
+	inPeriod := q.ToNs == 0
+	if r.Outcome == Committed {
+		inPeriod = q.Includes(r.CommittedAt.UnixNano())
+	}
+	account := Account(q.Account)
+	return inPeriod && slices.ContainsFunc(r.Parts, func(p Part) bool { return account == 0 || p.From == account || p.To == account })
+}

@@ -1,0 +1,77 @@
+package client
+
+import (
+	"errors"
+	"reflect"
+	"slices"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+)
+
+func TestSearchListsTheRefundsOfAPayment(t *testing.T) {
+	inIndexedBank(t, func(t *testing.T, _ *indexedBank, c *Client) {
+		a := openFunded(t, c, "ann:eur", "shop:eur", "rival:eur")
+		ann, shop, fees := a[0], a[1], uint64(Fees)
+		order := pay(t, c, must(TextID("transfer", "ann", "order")), ann, shop, 1000, shop, fees, 100)
+		other := pay(t, c, ID{}, ann, shop, 500)
+		refund := func(payment ID, reference string, amounts ...uint64) Result {
+			time.Sleep(time.Second)
+			synctest.Wait()
+			note := Note{Reference: reference, Metadata: map[string]string{"why": reference}}
+			return must(c.Refund(t.Context(), Refund{ID: NewID(), Payment: payment, Amounts: units(amounts...), Note: note}))
+		}
+		first := refund(order, "first", 10, 1)
+		refund(other, "other", 10)
+		second := refund(order, "second", 10, 0)
+		refund(order, "fee", 0, 5)
+
+		key := order.String()
+		for _, x := range []struct {
+			q    SearchQuery
+			want string
+		}{
+			{SearchQuery{RefundOf: key}, "fee second first"},
+			{SearchQuery{RefundOf: key, Owner: "shop"}, "fee second first"},
+			{SearchQuery{RefundOf: "order", Owner: "ann"}, "second first"},
+			{SearchQuery{RefundOf: key, Account: Fees}, "fee first"},
+			{SearchQuery{RefundOf: key, Metadata: map[string]string{"why": "second"}}, "second"},
+			{SearchQuery{RefundOf: key, From: second.CommittedAt}, "fee second"},
+			{SearchQuery{RefundOf: key, To: second.CommittedAt}, "first"},
+			{SearchQuery{RefundOf: first.Transfer.ID.String()}, ""},
+		} {
+			var got []string
+			for q := x.q; ; {
+				q.Limit = 1
+				page := must(c.Search(t.Context(), q))
+				for _, found := range page.Transfers {
+					got = append(got, found.Note.Reference)
+				}
+				if q = (SearchQuery{Cursor: page.Next}); page.Next == "" { // the cursor keeps the filters
+					break
+				}
+			}
+			if !slices.Equal(got, strings.Fields(x.want)) {
+				t.Errorf("%+v found %q, want %s", x.q, got, x.want)
+			}
+		}
+
+		filtered := must(c.Search(t.Context(), SearchQuery{RefundOf: key, Owner: "ann"})).Transfers[1]
+		if indexed := must(c.Search(t.Context(), SearchQuery{Text: "first", Owner: "ann"})).Transfers[0]; !reflect.DeepEqual(filtered, indexed) {
+			t.Errorf("the filter finds %+v, and the words find %+v", filtered, indexed)
+		}
+		for _, q := range []SearchQuery{{RefundOf: "unknown"}, {RefundOf: key, Owner: "rival"}, {RefundOf: "order", Owner: "shop"}} {
+			if _, err := c.Search(t.Context(), q); !errors.Is(err, ErrNoPayment) {
+				t.Errorf("%+v: %v, want ErrNoPayment", q, err)
+			}
+		}
+		unfiltered := must(c.Search(t.Context(), SearchQuery{Limit: 1})).Next
+		for _, q := range []SearchQuery{{RefundOf: key, Text: "first"}, {RefundOf: key, Cursor: unfiltered}} {
+			_, err := c.Search(t.Context(), q)
+			if e, ok := errors.AsType[*Error](err); !ok || e.Code != CodeUsage {
+				t.Errorf("%+v: %v, want a usage error", q, err)
+			}
+		}
+	})
+}

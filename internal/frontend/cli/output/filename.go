@@ -1,0 +1,25 @@
+package output
+
+import (
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"raftbank/internal/frontend/cli/exit"
+)
+
+// formatExtensions are the extensions that promise a format. Any other, such as .txt, promises none.
+var formatExtensions = strings.Fields(".csv .tsv .xlsx .xls .xlsm .xlsb .ods .numbers .json .jsonl .xml .html .htm .pdf .zip .gz")
+
+// IsWorkbookName reports whether a file's name promises a workbook.
+func IsWorkbookName(name string) bool { return strings.EqualFold(filepath.Ext(name), ".xlsx") }
+
+// CheckExtension returns a usage error if the file name in a flag promises another format than those
+// that the command writes, which are given by their extensions.
+func CheckExtension(flag, name string, written ...string) error {
+	extension := strings.ToLower(filepath.Ext(name))
+	if !slices.Contains(formatExtensions, extension) || slices.Contains(written, extension) {
+		return nil
+	}
+	return exit.Usagef("%s cannot write a %s file: %s", flag, extension, name).Hint("use a name that ends in %s", strings.Join(written, " or "))
+}

@@ -1,0 +1,72 @@
+package lists
+
+import (
+	"slices"
+	"strings"
+)
+
+// Row has the cells of one row by column name. A missing cell is empty.
+type Row map[string]string
+
+// Columns are the names of a table's columns. The prefix # marks a number.
+type Columns []string
+
+// String returns the columns separated by spaces.
+func (c Columns) String() string { return strings.Join(c, " ") }
+
+// Cells returns a row's cells in the order of the columns.
+func (c Columns) Cells(row Row) []string {
+	cells := make([]string, len(c))
+	for i, name := range c {
+		cells[i] = row[strings.TrimPrefix(name, "#")]
+	}
+	return cells
+}
+
+// List has a list's columns in each interface.
+type List struct{ Command, HTTP Columns }
+
+// The fields that every export of a list has, in the order of HTTP.
+const (
+	statementFields = "time id counterparty #amount currency #balance reference value_date metadata refund_of key hold result #available committed_at"
+	paymentFields   = "time id key status from to #amount currency reference value_date metadata hold refund_of #total sent_id"
+	holdFields      = "id from to #amount #captured #rest currency expires_at reference value_date metadata status key time sent_id ended_by"
+	accountFields   = "name account currency state #balance #available #held #credit_line metadata"
+	changeFields    = "time #version state #credit_line changed currency"
+	closingFields   = "name currency #balance #credit_line state"
+	totalFields     = "date currency #payments #refunds #paid #refunded #volume #fees #top_ups #payouts"
+	eventFields     = "time type from to #amount currency detail id #total key refund_of hold reference value_date metadata event_id after"
+)
+
+// findColumns are the released columns of find, for payments and for holds.
+const findColumns = "time id status from to #amount currency reference value_date #part sent_id refund_of hold #total"
+
+// The lists. They must not be modified.
+var (
+	// Statement has lines for money that has not moved, and so pending and reason, only on the command line.
+	Statement = define(statementFields, "time id counterparty #amount #pending result reason #balance #available reference value_date committed_at refund_of", "")
+	// Payments has a row for each part on the command line, and for each payment in HTTP.
+	Payments    = define(paymentFields, findColumns, "time id key status from to #amount currency reference value_date metadata parts")
+	FoundHolds  = define(holdFields, findColumns, "")
+	ActiveHolds = define(holdFields, "from to #amount #captured #rest currency status until id", "")
+	Accounts    = define(accountFields, "", "")
+	Changes     = define(changeFields, "", "")
+	Closing     = define(closingFields, "", "")
+	Totals      = define(totalFields, "", "")
+	Events      = define(eventFields, "", "")
+)
+
+// define returns a list whose columns begin with the released ones of each interface, and continue
+// with the remaining fields.
+func define(fields, command, http string) List {
+	after := func(released string) Columns {
+		columns := strings.Fields(released)
+		for name := range strings.FieldsSeq(fields) {
+			if !slices.Contains(columns, name) {
+				columns = append(columns, name)
+			}
+		}
+		return columns
+	}
+	return List{Command: after(command), HTTP: after(http)}
+}

@@ -1,0 +1,83 @@
+package lists
+
+import (
+	"fmt"
+	"math/big"
+	"slices"
+	"strings"
+
+	"raftbank/client"
+	"raftbank/internal/bank"
+)
+
+// PaymentParts returns a row of Payments for each part of a payment. Only the first part in each
+// currency has the total, so that the column can be added up.
+func (f Format) PaymentParts(x *bank.Payment) []Row {
+	rows := make([]Row, len(x.Parts))
+	for i, p := range x.Parts {
+		row := f.movement(x, p.From, p.To, p.Amount.Units.String(), p.Currency)
+		if slices.ContainsFunc(x.Parts[:i], func(earlier bank.Part) bool { return earlier.Currency == p.Currency }) {
+			delete(row, "total")
+		}
+		row["part"], rows[i] = fmt.Sprint(i+1), row
+	}
+	return rows
+}
+
+// Payment returns one row of Payments for a whole payment. If it has several parts, the column parts
+// lists them.
+func (f Format) Payment(x *bank.Payment) Row {
+	from, to, amount, currency := summarize(x)
+	row := f.movement(x, from, to, amount, currency)
+	if len(x.Parts) > 1 {
+		var parts []string
+		for _, p := range x.Parts {
+			parts = append(parts, strings.TrimSpace(fmt.Sprintf("%s -> %s %s %s", p.From, p.To, f.money(string(p.Currency))(p.Amount.Units.String()), p.Currency)))
+		}
+		row["parts"] = strings.Join(parts, " + ")
+	}
+	return row
+}
+
+// movement returns the row for some of a payment's money.
+func (f Format) movement(x *bank.Payment, from, to, amount string, currency client.Currency) Row {
+	money := f.money(string(currency))
+	return Row{"time": f.time(x.CommittedAt), "id": x.ID, "key": x.Key.String(), "sent_id": x.SentID, "status": string(x.Status),
+		"from": from, "to": to, "amount": money(amount), "currency": string(currency), "total": money(x.TotalIn(currency).String()),
+		"hold": x.Hold, "refund_of": x.RefundOf}.withText(x.Reference, x.Date, x.Metadata)
+}
+
+// summarize reduces a transfer to all that the payer of its first part pays in that part's currency.
+// For a refund it is all that the first payee gets back, so that it mirrors its payment.
+func summarize(t *bank.Payment) (from, to, amount string, currency client.Currency) {
+	if len(t.Parts) == 0 {
+		return "", "", "", ""
+	}
+	first, refund, total := t.Parts[0], t.RefundOf != "", new(big.Int)
+	var counted []bank.Part
+	for _, p := range t.Parts {
+		if p.Currency == first.Currency && (refund && p.To == first.To || !refund && p.From == first.From) {
+			units, _ := new(big.Int).SetString(p.Amount.Units.String(), 10) // it is a whole number
+			counted, total = append(counted, p), total.Add(total, units)
+		}
+	}
+	if refund {
+		return Counterparties(first.To, counted), first.To, total.String(), first.Currency
+	}
+	return first.From, Counterparties(first.From, counted), total.String(), first.Currency
+}
+
+// Counterparties returns the cell with the accounts that an account pays or is paid by.
+func Counterparties(account string, parts []bank.Part) string {
+	var others []string
+	for _, p := range parts {
+		other := p.From
+		if other == account {
+			other = p.To
+		}
+		if (p.From == account || p.To == account) && !slices.Contains(others, other) {
+			others = append(others, other)
+		}
+	}
+	return strings.Join(others, " + ")
+}

@@ -1,0 +1,132 @@
+package lists
+
+import (
+	"cmp"
+	"encoding/json"
+	"fmt"
+	"strings"
+	"time"
+
+	"raftbank/client"
+	"raftbank/internal/bank"
+	"raftbank/internal/text/human"
+)
+
+// Format converts the items of lists to rows.
+type Format struct {
+	Caller bank.Caller               // who reads the rows
+	Zone   *time.Location            // of all times
+	Places func(client.Currency) int // the decimal places of a currency
+}
+
+// Entry returns a row of Statement. The amount of a line that moved no money is in pending, so that
+// the column amount adds up to the balance.
+func (f Format) Entry(x *bank.Entry, currency string) Row {
+	money := f.money(currency)
+	row := Row{"time": f.time(x.Time), "committed_at": f.time(x.CommittedAt), "id": x.ID, "key": x.Key, "counterparty": x.Counterparty,
+		"currency": currency, "balance": money(x.Balance), "available": money(x.Available), "result": x.Result, "reason": x.Reason,
+		"refund_of": x.RefundOf, "hold": x.Hold}
+	if x.Result == client.LinePosted || x.Result == client.LineOpening {
+		row["amount"] = money(x.Amount)
+	} else {
+		row["pending"] = money(x.Amount)
+	}
+	return row.withText(x.Reference, x.Date, x.Metadata)
+}
+
+// Hold returns a row of FoundHolds or ActiveHolds.
+func (f Format) Hold(x *bank.Hold) Row {
+	money, note := f.money(x.Currency), client.ParseNote(x.Info.Text)
+	return Row{"time": f.time(x.PlacedAt), "id": x.ID, "key": x.Key, "sent_id": f.Caller.VisibleSentID(&note, x.Key), "status": x.Status, "ended_by": x.EndedBy,
+		"from": x.From, "to": x.To, "amount": money(x.Amount), "captured": money(x.Captured), "rest": money(x.Rest), "currency": x.Currency, "part": "1",
+		"expires_at": f.time(x.ExpiresAt), "until": x.ExpiresAt.UTC().Format(time.RFC3339)}.withText(x.Reference, x.Date, x.Metadata)
+}
+
+// Account returns a row of Accounts.
+func (f Format) Account(x *client.AccountInfo) Row {
+	money := f.money(x.Currency)
+	return Row{"name": x.Name, "account": x.Account, "currency": x.Currency, "state": string(x.State), "balance": money(x.Balance),
+		"available": money(x.Available), "held": money(x.Held), "credit_line": money(x.CreditLine), "metadata": metadataCell(x.Metadata.Map())}
+}
+
+// ClosingBalance returns a row of Closing, which "raftbank account import" reads.
+func (f Format) ClosingBalance(x *client.AccountInfo) Row {
+	money, state := f.money(x.Currency), x.State
+	if state == client.AccountClosed && x.Balance != "0" {
+		state = client.AccountOpen // it was closed after the audit
+	}
+	return Row{"name": cmp.Or(x.Name, x.Account), "currency": x.Currency, "balance": money(x.Balance), "credit_line": money(x.CreditLine), "state": string(state)}
+}
+
+// Change returns a row of Changes.
+func (f Format) Change(x *client.AccountChange, currency client.Currency) Row {
+	return Row{"time": f.time(x.Time), "version": fmt.Sprint(x.Version), "state": string(x.State), "changed": changedCell(x),
+		"credit_line": f.money(string(currency))(x.CreditLine.String()), "currency": string(currency)}
+}
+
+// Total returns a row of Totals. The date of a period shorter than a day is the time when it begins.
+func (f Format) Total(x *client.PeriodTotal, interval client.Interval) Row {
+	money, date := f.money(string(x.Currency)), x.Date
+	if interval != client.ByDay {
+		date = x.Start.Format(time.RFC3339)
+	}
+	return Row{"date": date, "currency": string(x.Currency), "payments": fmt.Sprint(x.Payments), "refunds": fmt.Sprint(x.Refunds), "paid": money(x.Paid),
+		"refunded": money(x.Refunded), "volume": money(x.Volume), "fees": money(x.Fees), "top_ups": money(x.TopUps), "payouts": money(x.Payouts)}
+}
+
+// Event returns rows of Events: one for each part of a transfer, and one for any other event.
+func (f Format) Event(x *bank.Event) []Row {
+	rows := []Row{{}}
+	switch {
+	case x.Hold != nil:
+		rows[0] = f.Hold(x.Hold)
+	case x.Account != nil:
+		rows[0] = Row{"id": cmp.Or(x.Account.Name, x.Account.Account.String()), "currency": string(x.Account.Currency), "detail": changedCell(&x.Account.AccountChange)}
+	case len(x.Transfer.Parts) > 0:
+		rows = f.PaymentParts(&x.Transfer)
+	}
+	for _, row := range rows {
+		row["time"], row["type"], row["event_id"], row["after"] = f.time(x.Time), x.Type, x.ID, x.After
+		row["detail"] = cmp.Or(row["detail"], row["ended_by"], row["reference"])
+	}
+	return rows
+}
+
+func (r Row) withText(reference, date string, metadata map[string]string) Row {
+	r["reference"], r["value_date"], r["metadata"] = reference, date, metadataCell(metadata)
+	return r
+}
+
+// money returns a function that converts minor units of a currency to a decimal amount.
+func (f Format) money(currency string) func(minorUnits string) string {
+	places := f.Places(client.Currency(currency))
+	return func(minorUnits string) string { return human.Decimal(minorUnits, places) }
+}
+
+// time has a fixed width, so that cells with the same offset sort in the order of time.
+func (f Format) time(t time.Time) string {
+	if t.IsZero() {
+		return ""
+	}
+	return t.In(f.Zone).Format("2006-01-02T15:04:05.000000Z07:00")
+}
+
+// changedCell says what a version of an account changed.
+func changedCell(x *client.AccountChange) string {
+	if x.Version == 0 {
+		return "opened"
+	}
+	return strings.Join(x.Changed, "+")
+}
+
+// metadataCell returns the metadata as a JSON object, or nothing.
+func metadataCell(metadata map[string]string) string {
+	if len(metadata) == 0 {
+		return ""
+	}
+	var text strings.Builder
+	out := json.NewEncoder(&text)
+	out.SetEscapeHTML(false)
+	_ = out.Encode(metadata) // a map of strings always encodes
+	return strings.TrimSuffix(text.String(), "\n")
+}
