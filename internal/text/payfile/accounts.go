@@ -124,6 +124,9 @@ func (t *table) readAccount(cells []cell) (a Account, err error) {
 	if a.Name, err = parseAccount(get(roleName)); err != nil {
 		return a, l.blame(l.index[roleName], err)
 	}
+	if allDigits(a.Name) && l.index[roleBalance] < 0 {
+		return a, errors.New("a founding account has money already, so it needs a balance: add a column named balance")
+	}
 	if a.Balance, err = t.amount(cells, roleBalance); err != nil {
 		return a, err
 	}

@@ -85,10 +85,18 @@ func columnLetter(i int) string {
 
 // label names a column in a message.
 func (l *layout) label(i int) string {
-	if i < len(l.columns) && l.columns[i].text != "" {
+	if i >= 0 && i < len(l.columns) && l.columns[i].text != "" {
 		return fmt.Sprintf("column %s (%s)", columnLetter(i), quote(l.columns[i].text))
 	}
 	return "column " + columnLetter(i)
+}
+
+// column returns the column with a role, or an empty one.
+func (l *layout) column(r role) *column {
+	if l.index[r] < 0 {
+		return &column{}
+	}
+	return &l.columns[l.index[r]]
 }
 
 func (l *layout) assign(i int, r role) { l.columns[i].role, l.index[r] = r, i }
@@ -234,7 +242,7 @@ func parseChoices(k *kind, entries []string) (choices []choice, err error) {
 			return nil, fmt.Errorf("invalid --columns entry %s: must be KEY=COLUMN, where KEY is %s or ignore", quote(entry), strings.Join(keys, ", "))
 		case r != roleNone && slices.ContainsFunc(choices, func(c choice) bool { return c.role == r }):
 			return nil, fmt.Errorf("--columns gives %s more than once", key)
-		case name == "" && (r.isAccount() || r == k.money):
+		case name == "" && (r.isAccount() || r == roleAmount):
 			return nil, fmt.Errorf("--columns %s= needs a column", key)
 		}
 		choices = append(choices, choice{r, name})
@@ -243,7 +251,7 @@ func parseChoices(k *kind, entries []string) (choices []choice, err error) {
 }
 
 // describe fills in what the summary says about the columns.
-func (l *layout) describe(k *kind, s *Summary) {
+func (l *layout) describe(k *kind, choices []choice, s *Summary) {
 	var guessed, fix []string
 	for _, r := range k.roles {
 		i := l.index[r]
@@ -265,6 +273,12 @@ func (l *layout) describe(k *kind, s *Summary) {
 		if c.role == roleNone && (c.used || c.text != "") {
 			s.Ignored = append(s.Ignored, Column{Letter: columnLetter(i), Header: c.text})
 		}
+	}
+	if l.index[k.money] < 0 {
+		if !slices.Contains(choices, choice{role: roleBalance}) {
+			s.Guess = "no column holds balances, so every account opens with 0. To confirm this, pass --columns balance="
+		}
+		return
 	}
 	if guessed == nil {
 		return

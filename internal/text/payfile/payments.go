@@ -147,6 +147,9 @@ func (r *paymentReader) addTransfer(p *Payment) error {
 		}
 	}
 	if o := r.table.options; o.From != "" && p.From != o.From {
+		if r.table.layout == nil {
+			return fmt.Errorf("%w. If the first column is not the payer, name the columns, as in --columns to=B,amount=C", o.otherPayer(p.From))
+		}
 		return o.otherPayer(p.From)
 	}
 	r.table.hasUnits = r.table.hasUnits || !p.Integer || !p.Founding()

@@ -73,6 +73,7 @@ func TestAccepted(t *testing.T) {
 		{"from,to,amountcents\na:x,b:x,1250", "a:x>b:x 1250 cents"},
 		{"from,to,Amount ($)\na:x,b:x,12.50", one + " $"},
 		{"from,to,amount\n,,USD\na:x,b:x,12.50", one + " USD"},
+		{"from,to,amount,currency\na:x,b:x,12.50,ＥＵＲ.", one + " EUR"},
 		{"from,to,amount,source\na:x,b:x,12.50,web", one},
 		{"from,to,amount\nA:X,b:x,12.50", one},
 		{"from,to,amount,note\na:x,b:x,12.50,Order #4711", one + " Order #4711"},

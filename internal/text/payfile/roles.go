@@ -7,6 +7,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"regexp"
 	"slices"
 )
 
@@ -140,6 +141,9 @@ func (t *table) candidates(l *layout, r role) []int {
 // under a header that suggests nothing else.
 func (l *layout) take(i int, r role) {
 	c := &l.columns[i]
+	if old := l.index[r]; old >= 0 {
+		c.senses |= l.columns[old].senses & (payerSide | payeeSide) // "Account" beside "Payee" is the payee's
+	}
 	l.unassign(r)
 	l.assign(i, r)
 	c.guess = r == roleFrom || c.form != formName || c.has(unknownWord)
@@ -178,6 +182,7 @@ func (t *table) missingRoles(l *layout, settled [roleCount]bool) (missing []role
 			inPlace = inPlace && l.index[r] == i
 		case r == roleFrom && t.options.From != "":
 			inPlace = false
+		case r == roleBalance && settled[r]:
 		case r == roleCurrency && (settled[r] || l.header != nil && l.index[roleBalance] >= 0 && (l.index[roleBalance] != 2 || l.columns[1].senses != unknownWord || !l.columns[1].isFree())):
 			// The balances have to name their currencies.
 		default:
@@ -195,6 +200,12 @@ func (t *table) missingRoles(l *layout, settled [roleCount]bool) (missing []role
 // columns that are left if there are just enough, or else to those whose cells fit.
 func (t *table) assignMissing(l *layout, settled [roleCount]bool) error {
 	missing, places := t.missingRoles(l, settled)
+	if slices.Equal(missing, []role{roleBalance}) && places == nil && l.index[roleCurrency] >= 0 &&
+		l.where(func(c column) bool {
+			return c.isFree() && (c.looksPayable() || c.has(balanceWord) || c.form != formText && isNumber(c.first) && !c.isCounter() && !c.has(idWord|dateWord))
+		}) == nil {
+		return nil // a list of new accounts
+	}
 	inPlace := places != nil
 	if !inPlace {
 		places = l.where(func(c column) bool { return c.text != "" && c.isSpare() })
@@ -305,25 +316,30 @@ func (t *table) checkRivals(l *layout, r role) error {
 	return l.either(r, append([]int{i}, rivals...))
 }
 
+// numbered matches what tells "Account 1" from "Account 2", or "Party A" from "Party B".
+var numbered = regexp.MustCompile(`[ _.]?\d$|[ _]\pL$`)
+
 // checkDirection doubts a guess that puts the payer after the payee, which is the reverse of a file
-// without a header. "Employee" and "Employer" say who pays a salary, but not who pays a repayment.
+// without a header. "Employee" and "Employer" say who pays a salary, but not who pays a repayment. It
+// also doubts two headers that are alike, unless the columns are those of such a file.
 func (t *table) checkDirection(l *layout) error {
 	from, to := l.index[roleFrom], l.index[roleTo]
-	if from < to {
+	if from < 0 || l.positional(t.kind) {
 		return nil
 	}
 	payer, payee, amount := l.columns[from], l.columns[to], l.columns[l.index[roleAmount]]
+	alike := payer.guess && payee.guess && !payer.has(payerSide) && numbered.ReplaceAllString(payer.text, "") == numbered.ReplaceAllString(payee.text, "")
 	switch {
+	case from < to && !alike:
 	case payer.chosen || payee.chosen || !payer.guess || payer.has(payerWord|payerHint):
 	case payee.form != formName && !payer.has(payerSide) && (payer.form == formName || payee.has(idWord|numberWord)):
 		return fmt.Errorf("%s could be the payer or the payee's account: %s and --columns to=%s, or else pass --columns from=%[3]s", l.label(from), passFrom, columnLetter(from))
 	case payee.has(payeeWord|payeeHint) || payee.has(payeeSmall) && payer.has(payerSmall) || amount.isFinal():
-	case !payee.guess && !payee.has(payeeParty): // it was found beside a header that names the payee
 	case t.options.From != "": // every line has to name that payer
 	case t.options.CanConfirm:
-		l.doubt = l.whoPays(to, from)
+		l.doubt = l.whoPays(min(from, to), max(from, to))
 	default:
-		return l.whoPays(to, from)
+		return l.whoPays(min(from, to), max(from, to))
 	}
 	return nil
 }

@@ -7,6 +7,7 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/xuri/excelize/v2"
 )
@@ -65,6 +66,7 @@ func TestGuessDoesNotReverseTheColumns(t *testing.T) {
 		{"employee,employer,repayment\na:x,b:x,3", "a:x>b:x 3", "b:x>a:x 3"},
 		{"customer,employer,amount\na:x,b:x,3", "a:x>b:x 3", "b:x>a:x 3"},
 		{"employee,employer,salary overpayment\na:x,b:x,3", "a:x>b:x 3", "b:x>a:x 3"},
+		{"Date,Account 1,Account 2,Amount\n,a:x,b:x,3", "a:x>b:x 3", "b:x>a:x 3"},
 		{"Name,Account,Other account,Amount\nAnna,a:x,b:x,3", "a:x>b:x 3", "b:x>a:x 3"},
 	})
 	wantRead(t, Options{}, [][2]string{
@@ -72,6 +74,7 @@ func TestGuessDoesNotReverseTheColumns(t *testing.T) {
 		{"Mitarbeiter;Firma;Nettolohn\na:x;b:x;3", "b:x>a:x 3; guess"},
 		{"seller,platform,payout\n1,2,3", "2>1 3; guess"},
 		{"payee,account,amount\na:x,b:x,3", "b:x>a:x 3; guess"},
+		{"Account 1,Account 2,Amount\n1,2,3", "1>2 3; guess"},
 		{"customer,merchant,refund\n1,2,3", "1>2 3; guess"},
 	})
 	wantRead(t, Options{CanConfirm: true}, [][2]string{{"merchant,customer,refund\n1,2,3", "2>1 3; guess"}})
@@ -124,6 +127,30 @@ func TestStateOrCreditLineUnderAnUnknownHeaderIsNotDropped(t *testing.T) {
 		if got := imported(strings.NewReader(text), Options{}); !strings.Contains(got, want) {
 			t.Errorf("%q\n got %s\nwant %s", text, got, want)
 		}
+	}
+}
+
+func TestAccountsWithoutBalancesOpenWithZero(t *testing.T) {
+	for text, want := range map[string]string{
+		"Name,Account,Currency,Credit limit,Signed on\nZoe Ott,z:x,EUR,50,2026-12-01": "z:x 0 50 open",
+		"user_id,account_name,currency,state\n88,z:x,eur,frozen":                      "z:x 0 0 frozen",
+		"First name,Last name,Ledger account,Currency\nZoe,Ott,z:x,EUR":               "z:x 0 0 open",
+		"name,currency\nz:x,EUR":                                   "z:x 0 0 open",
+		"name,currency,state,available\nz:x,EUR,open,5":            "error: ",
+		"name,currency,state,funds\ny:x,EUR,open,\nz:x,EUR,open,5": "bad line 2",
+		"name,currency,state\n17,EUR,open":                         "bad line 2: a founding account",
+		"name,currency,state\nx:x,EUR,open\ny:x,EUR,open\nZoe,,":   "bad line 4",
+	} {
+		if got := imported(strings.NewReader(text), Options{}); !strings.HasPrefix(got, want) {
+			t.Errorf("%q\n got %s\nwant %s", text, got, want)
+		}
+	}
+	sheet := workbookOf(t, [][]any{{"name", "currency", "state", "Signed on"}, {"z:x", "EUR", "open", time.Date(2026, 12, 1, 0, 0, 0, 0, time.UTC)}}, func(*excelize.File) {})
+	if got := imported(sheet, Options{}); got != "z:x 0 0 open" {
+		t.Errorf("with a date cell: %s", got)
+	}
+	if got := imported(strings.NewReader("name,currency,team\nz:x,EUR,IT"), Options{Columns: []string{"balance="}}); got != "z:x 0 0 open" {
+		t.Errorf("with --columns balance=: %s", got)
 	}
 }
 

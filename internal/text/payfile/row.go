@@ -10,6 +10,8 @@ import (
 	"unicode"
 	"unicode/utf8"
 
+	"golang.org/x/text/width"
+
 	"raftbank/internal/core/shard"
 )
 
@@ -221,7 +223,7 @@ func (t *table) checkShape(cells []cell) error {
 // otherMoney is the error for a value in the ignored column i that could be money.
 func (t *table) otherMoney(i int, c cell) error {
 	l := t.layout
-	choose := l.offer(t.kind.money, []int{l.index[t.kind.money], i})
+	choose := l.offer(t.kind.money, slices.DeleteFunc([]int{l.index[t.kind.money], i}, func(j int) bool { return j < 0 }))
 	if l.columns[i].looksPayable() {
 		return fmt.Errorf("this column could be the %s too: choose one with %s", t.kind.money, choose)
 	}
@@ -255,8 +257,8 @@ func (t *table) isSplitNumber(cells []cell, i int) bool {
 // a table of payments whose amount column is certain, whole numbers are taken for codes, unless
 // their header or number format says otherwise.
 func (t *table) couldBeMoney(c *column, value cell) bool {
-	money, text := t.layout.columns[t.layout.index[t.kind.money]], value.text
-	if c.chosen || money.chosen || c.explained || !isNumber(text) {
+	money, text := t.layout.column(t.kind.money), value.text
+	if c.chosen || money.chosen || c.explained || !isNumber(text) || formOf(value) == formText {
 		return false
 	}
 	if allDigits(text) && (c.counts || c == &t.layout.columns[0] && c.text == "" && c.form == formInteger) && !money.guess && !c.looksPayable() {
@@ -282,13 +284,16 @@ func (t *table) amount(cells []cell, r role) (Amount, error) {
 	l := t.layout
 	i := l.index[r]
 	a, err := t.options.amountOf(at(cells, i))
+	if i < 0 { // a list of accounts without balances
+		a, err = Amount{Number: "0"}, nil
+	}
 	if errors.Is(err, errEmpty) && t.summary.Sheet != "" {
 		err = fmt.Errorf("%w; if it is a formula, open the workbook in a spreadsheet and save it, so that it has a value", err)
 	}
 	if err != nil {
 		return a, l.blame(i, err)
 	}
-	a = a.with(l.columns[i].unit)
+	a = a.with(l.column(r).unit)
 	for j, c := range cells {
 		col := column{}
 		if j < len(l.columns) {
@@ -297,7 +302,7 @@ func (t *table) amount(cells []cell, r role) (Amount, error) {
 		switch {
 		case c.text == "" || col.chosen && col.role == roleNone || col.explained:
 		case col.role == roleCurrency || col.role == roleNone && col.has(currencyWord):
-			u, ok := t.options.unitsOf(c.text)
+			u, ok := t.options.unitsOf(strings.TrimSuffix(width.Fold.String(c.text), "."))
 			// "Unit" and "Business unit" may well be something else.
 			if !ok && col.role == roleCurrency && (col.chosen || col.guess || !col.has(unknownWord) && !unitHeaders[fold(col.text)]) {
 				return a, l.blame(j, fmt.Errorf("unknown currency %s: must be an ISO 4217 code or be defined under [decimals] in the configuration", quote(c.text)))
@@ -383,7 +388,7 @@ func isTotalLabel(c cell) bool {
 // readTotal recognises a row of totals and checks its sum. Such a row has no valid accounts, and it has
 // either a label or nothing but the sum.
 func (t *table) readTotal(r row, cells []cell) (isTotal bool, err error) {
-	if t.hasAccounts(cells) {
+	if t.hasAccounts(cells) || t.layout.index[t.kind.money] < 0 {
 		return false, nil
 	}
 	labelled := slices.ContainsFunc(cells, isTotalLabel) && !slices.ContainsFunc(cells, func(c cell) bool { return isValue(c) && !isNumber(c.text) })

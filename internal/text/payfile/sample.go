@@ -4,6 +4,7 @@ package payfile
 
 import (
 	"math"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -28,12 +29,14 @@ const (
 func (f form) isAccount() bool { return f == formName || f == formWord || f == formInteger }
 func (f form) isNumber() bool  { return f == formInteger || f == formDecimal }
 
+var dateLike = regexp.MustCompile(`\d[-/. ]\w+[-/. ]\d`)
+
 func formOf(c cell) form {
 	account, err := parseAccount(c)
 	switch _, number := integer(account); {
 	case c.text == "" || c.text == "-":
 		return formUnknown
-	case c.shown != "" && isNumber(c.text) && !isNumber(c.shown), clockTime.MatchString(c.text):
+	case dateLike.MatchString(c.shown) && isNumber(c.text) && !isNumber(c.shown), clockTime.MatchString(c.text):
 		return formText
 	case number && !showsMoney(c):
 		return formInteger
@@ -137,7 +140,7 @@ func (t *table) sample(rows []row, header []cell, separator byte) (sample [][]ce
 		if n := filled(cells); n < 2 || aligned && n == 3 || strings.HasPrefix(r.text, "(") || len(t.claimsIn(r)) > 0 || slices.ContainsFunc(cells, isTotalLabel) {
 			continue
 		}
-		if slices.ContainsFunc(cells, func(c cell) bool { return isNumber(c.text) }) {
+		if slices.ContainsFunc(cells, isValue) {
 			sample = append(sample, cells)
 		}
 	}
@@ -175,7 +178,7 @@ func (t *table) holdsEntries(top []row) bool {
 	sample := t.sample(top[index+1:], header, 0)
 	for i := range max(len(header), len(top[len(top)-1].cells)) {
 		h, f := t.options.readHeading(at(header, i).text), contentOf(sample, i).form
-		if h.looksPayable() || h.has(balanceWord) || f == formDecimal || f == formInteger && !h.namesOtherThing() {
+		if h.looksPayable() || t.kind == accountKind && h.has(balanceWord|currencyWord) || f == formDecimal || f == formInteger && !h.namesOtherThing() {
 			return true
 		}
 	}

@@ -99,7 +99,7 @@ type comparison struct {
 func (t *table) compare(line, i int, cells []cell) error {
 	l := t.layout
 	money := l.index[t.kind.money]
-	c, amount := &l.columns[i], &l.columns[money]
+	c, amount := &l.columns[i], l.column(t.kind.money)
 	if t.kind != paymentKind || amount.chosen || c.explained || c.blamed || c.isCounter() || c.has(dateWord|idWord|accountWord) || c.is(vatHeader) ||
 		!c.form.isNumber() && (c.form != formUnknown || !hasDigit(at(cells, i).text)) {
 		return nil

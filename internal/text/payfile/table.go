@@ -166,7 +166,7 @@ func (t *table) read(ctx context.Context, entry func(r row, cells []cell) error)
 		t.checkSigns()
 		t.checkMixedMarks()
 		t.checkOpenAmounts()
-		t.layout.describe(t.kind, t.summary)
+		t.layout.describe(t.kind, t.choices, t.summary)
 	}
 	return nil
 }

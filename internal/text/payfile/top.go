@@ -92,7 +92,7 @@ func (t *table) findHeader(top []row) (index int, cells []cell) {
 			index, cells = i, words
 		} else if !values && isCourseHeader(words) {
 			index, cells = i, words
-		} else if !values && filled(words) == 2 && index < 0 && t.namesPayeeAndAmount(words) {
+		} else if !values && filled(words) == 2 && index < 0 && t.namesTwoColumns(words) {
 			index, cells = i, words
 		} else if !values && filled(words) == 2 && at(words, 1).text != "" && words[0].text != "" && len(t.directions(words)) == 2 {
 			index, cells = i, []cell{words[0], words[1], {text: roleKeys[roleAmount]}} // the amounts have no header
@@ -101,12 +101,16 @@ func (t *table) findHeader(top []row) (index int, cells []cell) {
 	return index, cells
 }
 
-// namesPayeeAndAmount reports whether two cells can be the header of a file that has no payer column.
-func (t *table) namesPayeeAndAmount(cells []cell) bool {
-	return t.kind == paymentKind && (t.options.From != "" || t.directions(cells) == ">") && slices.ContainsFunc(cells, func(c cell) bool {
-		r, _ := paymentRole(t.options.readHeading(c.text), "")
-		return r == roleAmount
-	})
+// namesTwoColumns reports whether two cells can be the header of payments that have no payer column, or
+// of accounts that have no balances.
+func (t *table) namesTwoColumns(cells []cell) bool {
+	has := func(want role) bool {
+		return slices.ContainsFunc(cells, func(c cell) bool {
+			r, _ := t.kind.classify(t.options.readHeading(c.text), "")
+			return r == want
+		})
+	}
+	return has(roleAmount) && (t.options.From != "" || t.directions(cells) == ">") || has(roleName) && has(roleCurrency)
 }
 
 // directions returns which of some cells name the payer (<) and the payee (>), in their order.
