@@ -22,8 +22,8 @@ var (
 	documentHeader = regexp.MustCompile(`\b(order|bestellung|auftrag|beleg|voucher|document|contract|vertrag|customer|kunde|personal|matricule|period|week|woche)\b`)
 	signHeader     = regexp.MustCompile(`^(s h|h s|d c|c d|dc|sh|dr cr|cr dr|drcr|af bij|bij af|wn ma|sign|signe|signo|segno|sens|znak)( (ind\w*|kz|kennzeichen|flag|code))?$|` +
 		`vorzeichen|soll ?haben|cdt ?dbt|^(debit|debet) (or )?credit( (ind\w*|flag|code))?$|^credit (or )?debit( (ind\w*|flag|code))?$|dare avere|debe haber`)
-	quantityHeader = regexp.MustCompile(`^(quantity|menge|anzahl|hours|stunden)$`)
-	priceHeader    = regexp.MustCompile(`\b(price|per|pro|je|hourly)\b|preis\b`)
+	quantityHeader = regexp.MustCompile(`^(quantity|qty|menge|anzahl|hours|stunden)$`)
+	priceHeader    = regexp.MustCompile(`\b(price|prix|precio|prezzo|per|pro|je|hourly)\b|(preis|prijs)\b|^unit \pL`)
 	debtHeader     = regexp.MustCompile(`\b(soll|debit|debet|dr\b|debt|schuld|deudor|owed|owing|(wn|winien|dare|debe)\b)`)
 	dueHeader      = regexp.MustCompile(`\b(to pay|net pay|(^|net |amount |total )payable|a payer|d?a pagare?|a percibir|te betalen|zu zahlen|auszuzahlen|do (wy|za)platy)( \S{1,3})?$`)
 )

@@ -161,12 +161,12 @@ func (t *table) replaceNames(l *layout) error {
 		switch {
 		case len(found) == 2 && len(named) == 2 && !slices.ContainsFunc(named, func(j int) bool { return !slices.Contains(found, j+1) }):
 			l.take(i+1, r) // Payer, Account, Payee, Account
+		case r == roleFrom && t.options.From != "" && l.columns[i].constant && !slices.ContainsFunc(found, func(j int) bool { return l.columns[j].has(payerSide) }):
+			l.unassign(r) // the name of the account that --from gives
 		case len(found) > 1:
 			return l.either(r, found)
 		case len(found) == 1:
 			l.take(found[0], r)
-		case r == roleFrom && t.options.From != "" && l.columns[i].guess:
-			l.unassign(r)
 		}
 	}
 	return nil
@@ -247,12 +247,16 @@ func (t *table) assignByCells(l *layout, r role, missing []role) error {
 		found, possible = t.candidates(l, r), l.where(func(c column) bool { return c.isSpare() && c.form.isAccount() })
 		if len(found) == 1 && len(possible) > 0 && possible[0] < found[0] && (l.columns[found[0]].form != formName || l.columns[found[0]].has(unknownWord)) {
 			found = []int{possible[0], found[0]}
+		} else if len(found) == 1 && len(l.numbers) > 1 && l.columns[found[0]].constant && l.columns[found[0]].form != formName {
+			found = nil // one number in every line is more likely a code
 		}
 	case r.isMoney():
 		possible = l.where(func(c column) bool { return c.isFree() && (c.looksPayable() || c.form.isNumber() && c.isSpare()) })
 		found = slices.DeleteFunc(slices.Clone(possible), func(i int) bool {
-			c := l.columns[i]
-			return !c.isSpare() || c.form != formDecimal && !c.looksPayable() && l.header != nil
+			if l.header == nil { // a title could be a header that says something else
+				return len(t.top) > 0 || i < l.index[roleTo] || len(possible) > 1
+			}
+			return !l.columns[i].isSpare() || !l.columns[i].looksPayable()
 		})
 	}
 	switch {

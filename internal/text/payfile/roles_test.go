@@ -102,6 +102,10 @@ func TestAmountBesideAnOpenBalanceOrQuantityIsRefused(t *testing.T) {
 	wantChoice(t, fromShop, [][]string{
 		{"Payee,Amount,Open balance\na:x,500.00,20.00", "shop:eur>a:x 20.00", "shop:eur>a:x 500.00"},
 		{"Payee;Betrag;Offen\na:x;80;80\nb:x;500;20", "shop:eur>a:x 80; shop:eur>b:x 20", "shop:eur>a:x 80; shop:eur>b:x 500"},
+		{"Payee;Amount;Outstanding\na:x;80;20", "shop:eur>a:x 20", "shop:eur>a:x 80"},
+		{"Payee;Quantity;Cost\na:x;20;61", "shop:eur>a:x 61"},
+		{"Payee;Qty;Unit cost\na:x;20;61", "shop:eur>a:x 20", "shop:eur>a:x 61"},
+		{"Payee;Cantidad;Precio\na:x;20;61", "shop:eur>a:x 20", "shop:eur>a:x 61"},
 		{"Payee,Quantity,Price\na:x,20,61.00", "shop:eur>a:x 61.00"},
 		{"Empfänger;Stück;Preis\na:x;20;61", "shop:eur>a:x 61"},
 		{"Payee,Hours,Amount per hour\na:x,20,61", "shop:eur>a:x 61"},
@@ -163,7 +167,8 @@ func TestAccountBesideANameIsPaid(t *testing.T) {
 		{"name,recipientEmail,receiverType,amountCurrency,amount,IBAN\na:x,a@example.org,PERSON,source,12.50,DE89370400440532013000", paid},
 		{"recipientId,name,account,amount\n5f2c1a7e-0b1d,Anna Weber,a:x,12.50", paid},
 		{"Name,Our account,Account,Amount\nAnna Weber,shop:eur,a:x,12.50", paid},
-		{"Wer;Wohin;Team;Prämie\nAnna Weber;a:x;IT;12,50", paid + "; guess"},
+		{"Wer;Wohin;Team;Betrag\nAnna Weber;a:x;IT;12,50", paid + "; guess"},
+		{"Employer,Employee,Account,Amount\nShop Ltd,Anna Weber,a:x,12.50", paid},
 		{"Anna Weber,a:x,12.50", paid},
 		{"ID,Name,Account,Amount\n17,Anna,a:x,12.50\n17,Anna,a:x,12.50", paid + " 17; " + paid + ` 17; bad line 3: column A ("ID"): line 2 has the same id: ` +
 			"give each line an id of its own, or leave the column out with --columns id="},
@@ -172,6 +177,9 @@ func TestAccountBesideANameIsPaid(t *testing.T) {
 	wantChoice(t, fromShop, [][]string{
 		{"Name,Account,Cost account,Amount\nAnna,a:x,costs:x,12.50", paid, "shop:eur>costs:x 12.50"},
 		{"Name,Login,Tag,Amount\nAnna,anna,team:x,5", "shop:eur>anna 5", "shop:eur>team:x 5"},
+		{"Name;Account;Balance\nAnna Weber;a:x;12,50", paid},
+		{"Account;Hours\na:x;12,50", paid},
+		{"Name;Account;Amount\nAnna;4400;5\nBen;4400;6", "shop:eur>4400 5; shop:eur>4400 6"},
 		{"Name,Login,Amount\nAnna Weber,anna,5", "shop:eur>anna 5"},
 	})
 	for text, want := range map[string]string{

@@ -276,7 +276,7 @@ func (t *table) couldBeMoney(c *column, value cell) bool {
 	if money.due && money.has(amountHint) && !c.has(amountWord) { // "Net à payer" already includes the other columns of a payroll
 		return false
 	}
-	return !allDigits(text) || showsMoney(value) || c.has(amountWord|amountHint)
+	return !allDigits(text) || showsMoney(value) || c.has(amountWord|amountHint) || c.isPrice() && !money.has(amountWord)
 }
 
 // amount reads the cell of a role, with the units that its header, its row and the titles give.

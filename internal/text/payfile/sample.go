@@ -29,7 +29,7 @@ const (
 func (f form) isAccount() bool { return f == formName || f == formWord || f == formInteger }
 func (f form) isNumber() bool  { return f == formInteger || f == formDecimal }
 
-var dateLike = regexp.MustCompile(`\d[-/. ]\w+[-/. ]\d`)
+var dateLike = regexp.MustCompile(`\d[-/. ]\w+[-/. ]\d|\pL{3}-\d|\d-\pL{3}`)
 
 func formOf(c cell) form {
 	account, err := parseAccount(c)

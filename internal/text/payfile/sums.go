@@ -92,6 +92,7 @@ func (l *layout) explainAmount() error {
 type comparison struct {
 	lower         int // the first line in which it is lower
 	equal, higher bool
+	aboveOne      bool // it is not a flag
 }
 
 // compare notes how the cell in the ignored column i compares with the amount. It refuses what may be
@@ -105,7 +106,8 @@ func (t *table) compare(line, i int, cells []cell) error {
 		return nil
 	}
 	value, due := t.options.magnitude(at(cells, i)), t.options.magnitude(at(cells, money))
-	if amount.isPrice() && value != 0 && value != 1 && (c.is(quantityHeader) || value < 1000 && !c.counts && !c.has(otherWord|balanceWord) && !c.is(documentHeader) && !c.is(invoiceHeader)) {
+	isPrice := amount.isPrice() || amount.guess && !amount.looksPayable() && c.is(quantityHeader) && c.words != "hours" && c.words != "stunden"
+	if isPrice && value != 0 && value != 1 && (c.is(quantityHeader) || value < 1000 && !c.counts && !c.has(otherWord|balanceWord) && !c.is(documentHeader) && !c.is(invoiceHeader)) {
 		c.blamed = true
 		return fmt.Errorf("this could be a quantity, and %s the price of one unit: add a column named amount, or pay the price once with --columns amount=%s", l.label(money), columnLetter(money))
 	}
@@ -113,6 +115,7 @@ func (t *table) compare(line, i int, cells []cell) error {
 		c.compared.lower = line
 	}
 	c.compared.equal, c.compared.higher = c.compared.equal || value == due && due != 0, c.compared.higher || value > due
+	c.compared.aboveOne = c.compared.aboveOne || value > 1
 	return nil
 }
 
@@ -122,7 +125,8 @@ func (t *table) checkOpenAmounts() {
 	l := t.layout
 	money := l.index[t.kind.money]
 	for i, c := range l.columns {
-		x, balance := c.compared, c.has(balanceWord)
+		x := c.compared
+		balance := c.has(balanceWord) || x.aboveOne && statusOf(c.words) == proceed // Outstanding, Offen
 		if x.lower > 0 && !c.blamed && (x.equal && (balance || !x.higher && !c.has(otherWord)) || balance && !x.higher && !l.columns[money].isFinal()) {
 			t.summary.Problems.Add(x.lower, fmt.Sprintf("%s is less than %s, and could be what is left to pay: choose with %s", l.label(i), l.label(money), l.offer(roleAmount, []int{i, money})))
 		}
