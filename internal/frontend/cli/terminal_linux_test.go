@@ -45,3 +45,29 @@ func TestProgressIsNoData(t *testing.T) {
 		}
 	}
 }
+
+func TestUnclearDirectionIsAskedOnATerminal(t *testing.T) {
+	for answer, sent := range map[string]int{"y\n": 1, "n\n": 0} {
+		user, program, err := process.Terminal()
+		if err != nil {
+			t.Skip(err)
+		}
+		a, b := NewApp(program, program, program), newFakeBank("")
+		a.Getenv = func(string) string { return "" }
+		a.ids.file = ""
+		a.connect = func(clienthook.Hook, client.Options) (backend, error) { return b, nil }
+		read := make(chan string)
+		go func() {
+			text, _ := io.ReadAll(user)
+			read <- string(text)
+		}()
+		_, _ = user.WriteString(answer)
+		a.main(t.Context(), []string{"file-transfer", newFile(t, "pay.csv", "merchant,customer,refund\n1,2,3\n")})
+		_ = program.Close()
+		text := <-read
+		_ = user.Close()
+		if len(b.sent) != sent || !strings.Contains(text, "--columns from=A,to=B") || !strings.Contains(text, "Is that correct?") {
+			t.Errorf("after %q, %d sent\n%s", answer, len(b.sent), text)
+		}
+	}
+}

@@ -161,7 +161,7 @@ func (t *table) replaceNames(l *layout) error {
 		switch {
 		case len(found) == 2 && len(named) == 2 && !slices.ContainsFunc(named, func(j int) bool { return !slices.Contains(found, j+1) }):
 			l.take(i+1, r) // Payer, Account, Payee, Account
-		case r == roleFrom && t.options.From != "" && l.columns[i].constant && !slices.ContainsFunc(found, func(j int) bool { return l.columns[j].has(payerSide) }):
+		case r == roleFrom && t.options.From != "" && l.columns[i].constant && !slices.ContainsFunc(found, func(j int) bool { return j == i+1 || l.columns[j].has(payerSide) }):
 			l.unassign(r) // the name of the account that --from gives
 		case len(found) > 1:
 			return l.either(r, found)

@@ -170,6 +170,7 @@ func TestAccountBesideANameIsPaid(t *testing.T) {
 		{"Wer;Wohin;Team;Betrag\nAnna Weber;a:x;IT;12,50", paid + "; guess"},
 		{"Employer,Employee,Account,Amount\nShop Ltd,Anna Weber,a:x,12.50", paid},
 		{"Anna Weber,a:x,12.50", paid},
+		{"Payer,Account,Payee,Amount\nOther Ltd,other:x,a:x,5", "guess; bad line 2: the file names the payer other:x, but --from gives shop:eur: correct one of them"},
 		{"ID,Name,Account,Amount\n17,Anna,a:x,12.50\n17,Anna,a:x,12.50", paid + " 17; " + paid + ` 17; bad line 3: column A ("ID"): line 2 has the same id: ` +
 			"give each line an id of its own, or leave the column out with --columns id="},
 	})
