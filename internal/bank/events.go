@@ -17,7 +17,7 @@ const (
 
 // Event is something that happened in the bank.
 type Event struct {
-	ID       string                 `json:"id" doc:"Identifies the event. It is the same in every delivery, so you can use it to discard duplicates."`
+	ID       string                 `json:"id" doc:"Identifies the event. It is the same in every delivery and for every owner. Committed events are duplicates if the owner and transfer.key are equal, and other events if the owner and this id are."`
 	Type     string                 `json:"type"`
 	Time     time.Time              `json:"time" doc:"When it happened, by the bank's clock."`
 	After    string                 `json:"after" doc:"The position just after this event. Store it to resume from here."`
@@ -31,7 +31,10 @@ type Events struct {
 	Events []Event  `json:"events" doc:"Each event is delivered at least once. Events are ordered within a cluster only, so two transfers of one account can arrive in a different order than in its statement."`
 	Next   string   `json:"next" doc:"The position to pass as 'after' in the next request."`
 	Silent []string `json:"silent,omitempty" doc:"Clusters that did not respond. Their events are delivered later."`
-	More   bool     `json:"-"` // the reader has not caught up with the clusters that responded
+
+	// Resume is set only beside client.ErrOtherBank, as in client.Events.
+	Resume string `json:"-"`
+	More   bool   `json:"-"` // the reader has not caught up with the clusters that responded
 }
 
 // EventQuery selects a page of events.
@@ -61,7 +64,7 @@ func (b *Bank) AwaitEvents(ctx context.Context, who Caller, q EventQuery) (page 
 	for end := time.Now().Add(q.Wait); ; q.After = page.Next {
 		e, err := b.client.EventsOf(ctx, q.EventQuery)
 		if err != nil {
-			return page, err
+			return Events{Resume: e.Resume}, err
 		}
 		page = Events{Next: e.Next, Silent: e.Silent, More: e.More}
 		if page.Events, err = b.visibleEvents(ctx, who, e.Events, q.Limit); err != nil {

@@ -114,7 +114,10 @@ var occasions = map[string]occasion{
 		},
 	},
 	"Restoring from a backup": {
-		before: func(s *site) { s.boot(hosts...) },
+		before: func(s *site) {
+			s.sendWebhooks()
+			s.boot(hosts...)
+		},
 		after: func(s *site, said string) {
 			s.install(hosts...)
 			s.run(printed(said))
@@ -124,6 +127,7 @@ var occasions = map[string]occasion{
 			s.want("raftbank balance 1007", " 13")
 		},
 	},
+	"Webhooks after a restore": {after: (*site).checkWebhooksResumed},
 	"Recovering from the loss of two machines": {
 		before: func(s *site) {
 			s.want("raftbank check conservation", "OK") // so all servers have all that was paid

@@ -83,11 +83,15 @@ func (d *delivery) sendPage(ctx context.Context) (*retry, error) {
 		query.After, query.Wait = d.start, 0
 	}
 	page, err := d.feed(ctx, query)
+	if errors.Is(err, client.ErrOtherBank) && page.Resume != "" {
+		d.log.Warn("the bank was restored and has lost events that may have been delivered; resuming at the restore", "position", d.position, "resume", page.Resume)
+		return nil, d.advance(page.Resume)
+	}
 	d.noteCompleteness(err == nil && len(page.Silent) == 0)
 	if err != nil {
 		d.behindSinceNs.CompareAndSwap(0, d.incompleteSince.UnixNano())
 		if errors.Is(err, client.ErrOtherBank) {
-			err = fmt.Errorf("%w: to send this bank's events, stop this process and delete %s", err, d.positions.file(d.Name))
+			err = fmt.Errorf("%w. To send all events of this bank, stop this process, set start = 'beginning' for the endpoint, and delete %s", err, d.positions.file(d.Name))
 		}
 		return &retry{message: "cannot read the event feed", attributes: []any{"err", err}, maxBackoff: maxFeedBackoff}, nil
 	}

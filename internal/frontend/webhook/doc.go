@@ -7,6 +7,8 @@
 //   - An endpoint's saved position never passes an event that it has not answered with 2xx. Delivery
 //     is therefore at least once, and in the feed's order.
 //   - The position is on disk before the next event is sent, so a crash repeats at most one event.
+//   - The position moves back only after a restore, to where the restored bank says. It never moves
+//     to a bank that does not descend from the position's.
 //   - Requests go only to the configured URL: no redirect is followed, and no proxy is used.
 //   - Secrets and URLs, which can contain credentials, appear in no log line, metric or error.
 //

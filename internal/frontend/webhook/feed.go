@@ -27,6 +27,7 @@ type FeedPage struct {
 	Events []FeedEvent
 	Next   string
 	Silent []string // clusters that did not answer
+	Resume string   // beside client.ErrOtherBank, as in client.Events
 }
 
 // FeedEvent is an encoded event, with the fields that a delivery needs.
@@ -41,7 +42,7 @@ func FeedOf(b *bank.Bank) Feed {
 	return func(ctx context.Context, q FeedQuery) (FeedPage, error) {
 		got, err := b.EventPage(ctx, bank.Caller{Owner: q.Owner}, bank.EventQuery{EventQuery: client.EventQuery{After: q.After, Types: q.Types}, Wait: q.Wait})
 		if err != nil {
-			return FeedPage{}, err
+			return FeedPage{Resume: got.Resume}, err
 		}
 		page := FeedPage{Next: got.Next, Silent: got.Silent}
 		for _, e := range got.Events {

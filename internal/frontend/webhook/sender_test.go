@@ -29,6 +29,7 @@ type fakeFeed struct {
 	times  []time.Time
 	err    error
 	silent []string
+	resume map[string]string // by position of another bank
 }
 
 func (f *fakeFeed) change(do func()) {
@@ -43,6 +44,10 @@ func (f *fakeFeed) add(n int) {
 
 func (f *fakeFeed) read(ctx context.Context, q FeedQuery) (page FeedPage, err error) {
 	f.change(func() {
+		if resume, other := f.resume[q.After]; other {
+			page.Resume, err = resume, client.ErrOtherBank
+			return
+		}
 		at, _ := strconv.Atoi(q.After)
 		if q.After == client.Now {
 			at = len(f.times)
@@ -291,5 +296,27 @@ func TestOverHTTP(t *testing.T) {
 	}
 	if newTransport().Proxy != nil {
 		t.Error("the transport uses a proxy")
+	}
+}
+
+func TestResumesAfterARestore(t *testing.T) {
+	for resume, want := range map[string]struct{ ids, log string }{
+		"1": {"2 3", "position=old resume=1"},
+		"":  {"", "set start = 'beginning'"}, // an unrelated bank
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			h, r := newHarness(t), &receiver{}
+			h.feed.add(3)
+			h.feed.resume = map[string]string{"old": resume}
+			if err := (&positions{dir: h.dir}).save("a", "old"); err != nil {
+				t.Fatal(err)
+			}
+			h.start(endpointText("a", unusedURL, ""), r)
+			pass(time.Minute)
+			r.want(t, want.ids)
+			if err := h.stop(); err != nil || !strings.Contains(h.log.String(), want.log) {
+				t.Errorf("%v, the log lacks %q:\n%s", err, want.log, &h.log)
+			}
+		})
 	}
 }
