@@ -61,7 +61,7 @@ type column struct {
 	guess     bool // its role follows from its position, its cells or a header that is only partly known
 	used      bool // it has a value in some row
 	blamed    bool // it has been reported for holding money
-	explained bool // the amount is calculated from it
+	explained bool // the amount is calculated from it, or it is the currency of such a column
 	signs     signs
 	marks     marks
 	compared  comparison

@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"regexp"
 	"slices"
+	"strings"
 )
 
 const passFrom = "if one account pays every line, pass --from ACCOUNT"
@@ -200,14 +201,10 @@ func (t *table) missingRoles(l *layout, settled [roleCount]bool) (missing []role
 // columns that are left if there are just enough, or else to those whose cells fit.
 func (t *table) assignMissing(l *layout, settled [roleCount]bool) error {
 	missing, places := t.missingRoles(l, settled)
-	if slices.Equal(missing, []role{roleBalance}) && places == nil && l.index[roleCurrency] >= 0 &&
-		l.where(func(c column) bool {
-			return c.isFree() && (c.looksPayable() || c.has(balanceWord) || c.form != formText && isNumber(c.first) && !c.isCounter() && !c.has(idWord|dateWord))
-		}) == nil {
+	if slices.Equal(missing, []role{roleBalance}) && places == nil && l.index[roleCurrency] >= 0 && l.where(column.couldBeBalance) == nil {
 		return nil // a list of new accounts
 	}
-	inPlace := places != nil
-	if !inPlace {
+	if places == nil {
 		places = l.where(func(c column) bool { return c.text != "" && c.isSpare() })
 	}
 	fit := len(places) == len(missing)
@@ -232,6 +229,10 @@ func (t *table) assignMissing(l *layout, settled [roleCount]bool) error {
 		l.columns[i].guess = l.columns[i].guess && l.columns[i].has(unknownWord)
 	}
 	return nil
+}
+
+func (c column) couldBeBalance() bool {
+	return c.isFree() && (c.looksPayable() || c.has(balanceWord) || c.form != formText && isNumber(c.first) && !c.isCounter() && !c.has(idWord|dateWord))
 }
 
 // isSpare reports whether a column has no role, and its header does not rule out a required one.
@@ -333,12 +334,14 @@ func (t *table) checkDirection(l *layout) error {
 	}
 	payer, payee, amount := l.columns[from], l.columns[to], l.columns[l.index[roleAmount]]
 	alike := payer.guess && payee.guess && !payer.has(payerSide) && numbered.ReplaceAllString(payer.text, "") == numbered.ReplaceAllString(payee.text, "")
+	isBusiness := !strings.Contains(payer.words, "customer") // a payout can also go to a customer
 	switch {
 	case from < to && !alike:
 	case payer.chosen || payee.chosen || !payer.guess || payer.has(payerWord|payerHint):
 	case payee.form != formName && !payer.has(payerSide) && (payer.form == formName || payee.has(idWord|numberWord)):
 		return fmt.Errorf("%s could be the payer or the payee's account: %s and --columns to=%s, or else pass --columns from=%[3]s", l.label(from), passFrom, columnLetter(from))
-	case payee.has(payeeWord|payeeHint) || payee.has(payeeSmall) && payer.has(payerSmall) || amount.isFinal():
+	case payee.has(payeeWord|payeeHint) || payee.has(payeeSmall) && payer.has(payerSmall):
+	case amount.isFinal() && isBusiness && (amount.has(wageWord) || amount.isNet() && (amount.due || payer.has(payerParty))):
 	case t.options.From != "": // every line has to name that payer
 	case t.options.CanConfirm:
 		l.doubt = l.whoPays(min(from, to), max(from, to))

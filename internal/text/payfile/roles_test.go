@@ -64,6 +64,8 @@ func TestGuessDoesNotReverseTheColumns(t *testing.T) {
 		{"merchant,customer,refund\n1,2,3", "1>2 3", "2>1 3"},
 		{"vendor,platform,fee\na:x,b:x,3", "a:x>b:x 3", "b:x>a:x 3"},
 		{"employee,employer,repayment\na:x,b:x,3", "a:x>b:x 3", "b:x>a:x 3"},
+		{"merchant,customer,payout\na:x,b:x,3", "a:x>b:x 3", "b:x>a:x 3"},
+		{"vendor,platform,to pay\na:x,b:x,3", "a:x>b:x 3", "b:x>a:x 3"},
 		{"customer,employer,amount\na:x,b:x,3", "a:x>b:x 3", "b:x>a:x 3"},
 		{"employee,employer,salary overpayment\na:x,b:x,3", "a:x>b:x 3", "b:x>a:x 3"},
 		{"Date,Account 1,Account 2,Amount\n,a:x,b:x,3", "a:x>b:x 3", "b:x>a:x 3"},

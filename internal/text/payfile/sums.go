@@ -76,6 +76,9 @@ func (l *layout) explainAmount() error {
 		c := &l.columns[j]
 		c.explained = amount.isFinal() || amount.looksPayable() && !c.isNet() && !c.isFinal() && !c.has(balanceWord) && statusOf(c.words) == unclear
 	}
+	for j, c := range l.columns {
+		l.columns[j].compared = c.comparisonWith(amount)
+	}
 	others := slices.DeleteFunc(l.numberColumns(), func(j int) bool { return l.columns[j].is(vatHeader) || amount.isFinal() && l.columns[j].explained })
 	for n, second := range others {
 		for _, first := range others[:n] {
@@ -90,24 +93,35 @@ func (l *layout) explainAmount() error {
 
 // comparison is how the numbers of an ignored column have compared with the amounts so far.
 type comparison struct {
-	lower         int // the first line in which it is lower
+	wanted        bool
+	maxQuantity   float64 // smaller numbers may be the quantity of a price
+	lower         int     // the first line in which it is lower
 	equal, higher bool
 	aboveOne      bool // it is not a flag
+}
+
+// comparisonWith says how an ignored column has to be compared with the column of amounts.
+func (c column) comparisonWith(amount column) comparison {
+	x := comparison{wanted: !c.explained && !c.isCounter() && !c.has(dateWord|idWord|accountWord) && !c.is(vatHeader) && (c.form.isNumber() || c.form == formUnknown)}
+	switch unclear := amount.guess && !amount.looksPayable(); {
+	case c.is(quantityHeader) && (amount.isPrice() || unclear && c.words != "hours" && c.words != "stunden"):
+		x.maxQuantity = math.Inf(1)
+	case amount.isPrice() && !c.counts && !c.has(otherWord|balanceWord) && !c.is(documentHeader) && !c.is(invoiceHeader):
+		x.maxQuantity = 1000 // larger numbers are taken for codes
+	}
+	return x
 }
 
 // compare notes how the cell in the ignored column i compares with the amount. It refuses what may be
 // the quantity of a price.
 func (t *table) compare(line, i int, cells []cell) error {
 	l := t.layout
-	money := l.index[t.kind.money]
-	c, amount := &l.columns[i], l.column(t.kind.money)
-	if t.kind != paymentKind || amount.chosen || c.explained || c.blamed || c.isCounter() || c.has(dateWord|idWord|accountWord) || c.is(vatHeader) ||
-		!c.form.isNumber() && (c.form != formUnknown || !hasDigit(at(cells, i).text)) {
+	c, money := &l.columns[i], l.index[roleAmount]
+	if !c.compared.wanted || c.blamed || c.form == formUnknown && !hasDigit(at(cells, i).text) {
 		return nil
 	}
 	value, due := t.options.magnitude(at(cells, i)), t.options.magnitude(at(cells, money))
-	isPrice := amount.isPrice() || amount.guess && !amount.looksPayable() && c.is(quantityHeader) && c.words != "hours" && c.words != "stunden"
-	if isPrice && value != 0 && value != 1 && (c.is(quantityHeader) || value < 1000 && !c.counts && !c.has(otherWord|balanceWord) && !c.is(documentHeader) && !c.is(invoiceHeader)) {
+	if value != 0 && value != 1 && value < c.compared.maxQuantity {
 		c.blamed = true
 		return fmt.Errorf("this could be a quantity, and %s the price of one unit: add a column named amount, or pay the price once with --columns amount=%s", l.label(money), columnLetter(money))
 	}
