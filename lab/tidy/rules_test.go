@@ -71,15 +71,16 @@ var layers = map[string]layer{
 
 	"internal/text/iso4217": {},
 	// Tables of payments and accounts, and the temporary storage that they are read into.
-	"internal/text/payfile": {Own: append(own("core/shard", "text/spool", "text/textenc"), "client")},
+	"internal/text/payfile": {Own: append(own("core/shard", "text/spool", "text/textenc", "text/worksheet"), "client")},
 	"internal/text/spool":   {},
 
-	"internal/support/quota": {Pure: true},
-	"internal/text/excerpt":  {Pure: true},
-	"internal/text/safetext": {Pure: true},
-	"internal/text/workbook": {},
-	"internal/text/csvtable": {Own: own("text/safetext", "text/workbook")},
-	"internal/text/textenc":  {},
+	"internal/support/quota":  {Pure: true},
+	"internal/text/excerpt":   {Pure: true},
+	"internal/text/safetext":  {Pure: true},
+	"internal/text/workbook":  {},
+	"internal/text/worksheet": {},
+	"internal/text/csvtable":  {Own: own("text/safetext", "text/workbook")},
+	"internal/text/textenc":   {},
 	// The event feed, sent to the operator's endpoints.
 	"internal/frontend/webhook": {Own: append(own("bank", "core/shard", "text/safetext", "storage/datadir", "text/textenc"), "client")},
 	// The bank in a browser.

@@ -24,6 +24,7 @@ import (
 type fileTransferArgs struct {
 	tableArgs
 	GlobalIDs   bool   // the id column holds bank-wide ids
+	EarlierIDs  bool   // lines count as sent under the ids that an earlier version read
 	Batch       string // "": the file's own name, for a file that was not run before
 	Unchanged   bool   // send the file though a cluster cannot be asked what earlier runs did
 	Concurrency int    // transfers in flight
@@ -69,6 +70,7 @@ func newFileTransferCmd(a *App) *cobra.Command {
 	flags.StringVar(&f.From, "from", "", "the `ACCOUNT` that pays every line, for a file without a payer column")
 	flags.StringVar(&f.DateOrder, "date-order", "", "the `ORDER` of day and month, dmy or mdy (needed only if no date in the file shows it)")
 	flags.BoolVar(&f.GlobalIDs, "global-ids", false, "treat the id column like transfer --id: an id is paid once in the whole bank, not once per batch")
+	flags.BoolVar(&f.EarlierIDs, "earlier-ids", false, "count a workbook's line as sent if the bank has it under the rounded or unformatted id that an earlier version read")
 	flags.StringVar(&f.Batch, "batch", "", "batch `NAME`; the same name resumes the file, and a new name pays it again (default: the file's name, valid for one run)")
 	flags.BoolVar(&f.Unchanged, "unchanged", false, "send the file even if a cluster cannot be checked for earlier runs; use only if the file is new or unchanged since its last run")
 	flags.IntVar(&f.Concurrency, "concurrency", 256, "keep at most `N` transfers in flight, from 1 to 65536")
@@ -155,7 +157,7 @@ func (r *fileRun) options() payrun.Options {
 	o := payrun.Options{
 		Topology: a.Topology, Now: a.now, Name: f.File, Batch: r.v.Batch,
 		BatchGiven: f.Batch != "", PayerGiven: f.From != "", DecimalMarkGiven: f.DecimalMark != "",
-		DryRun: f.DryRun, GlobalIDs: f.GlobalIDs, Unchanged: f.Unchanged, Unordered: f.Unordered,
+		DryRun: f.DryRun, GlobalIDs: f.GlobalIDs, EarlierIDs: f.EarlierIDs, Unchanged: f.Unchanged, Unordered: f.Unordered,
 		Concurrency: f.Concurrency, Rejected: f.Rejected,
 	}
 	if a.Format == output.JSONL {
@@ -179,7 +181,7 @@ func (r *fileRun) read(ctx context.Context) (err error) {
 		}
 	}
 	err = a.readTable(&f.tableArgs, func(in io.Reader, o payfile.Options) (err error) {
-		o.PlainOnly = f.SkipBad
+		o.PlainOnly, o.EarlierIDs = f.SkipBad, f.EarlierIDs
 		r.file, err = payfile.ReadPayments(ctx, in, o)
 		return err
 	})
@@ -253,6 +255,9 @@ func (r *fileRun) Command(batch string) string {
 	line := fmt.Sprintf("file-transfer %s --batch %s", safetext.ShellWord(r.args.File), safetext.ShellWord(batch)) + r.args.flags()
 	if r.args.GlobalIDs {
 		line += " --global-ids"
+	}
+	if r.args.EarlierIDs {
+		line += " --earlier-ids"
 	}
 	if r.args.Unordered {
 		line += " --unordered"

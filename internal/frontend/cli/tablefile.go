@@ -141,7 +141,7 @@ func (a *App) explainTable(file string, s *payfile.Summary, thing string) (v rep
 			a.notef("%s:%d: skipped %s", file, p.Line, p.Text)
 		}
 	}
-	for _, warning := range []string{s.EncodingWarning, s.NoteWarning} {
+	for _, warning := range []string{s.EncodingWarning, s.NoteWarning, s.IDWarning} {
 		if warning != "" {
 			a.tellf("warning: %s: %s", file, warning)
 		}

@@ -298,27 +298,33 @@ func (o *Options) amountOf(c cell) (Amount, error) {
 	if c.shown == "" || notStored != nil {
 		return o.parseAmount(c.text)
 	}
-	// Text such as 1.000 or 1.500 is never how a sheet stores a number, so it keeps its two readings.
-	isText := strings.Contains(c.text, ".") && strings.HasSuffix(c.text, "0") && len(c.text)-strings.Index(c.text, ".") == 4
-	point := *o
-	if point.DecimalMark = '.'; isText && o.DecimalMark != '.' {
+	point := Options{DecimalMark: '.', IsCurrency: o.IsCurrency}
+	if !c.number && o.DecimalMark != '.' { // text such as 1.500 keeps its two readings
 		point.DecimalMark = 0
-		return point.parseAmount(c.text)
 	}
 	a, err := point.parseAmount(c.text)
 	if err != nil || c.shown == c.text || stored == 0 {
 		return a, err
 	}
-	shown, err := point.parseAmount(c.shown)
+	shown, err := point.parseAmount(c.shownNumber())
 	value, _ := strconv.ParseFloat(shown.Number, 64)
 	if err != nil || math.Abs(math.Abs(value)-math.Abs(stored)) >= 1 {
 		return a, fmt.Errorf("the cell holds %s but shows %s: format it as a number, and check its value", a.Number, quote(c.shown))
 	}
 	// Subtraction leaves noise within the 15 digits of a spreadsheet: 1004.46-1000 is 4.46000000000004.
-	if len(c.text) >= 14 && value != 0 && math.Abs(math.Abs(value)-math.Abs(stored)) < 1e-9 {
+	if c.number && len(c.text) >= 14 && value != 0 && math.Abs(math.Abs(value)-math.Abs(stored)) < 1e-9 {
 		a.Number = strconv.FormatFloat(math.Copysign(value, stored), 'f', -1, 64)
 	}
 	return a.with(unit{shown.Scale, shown.Currencies}), nil
+}
+
+// shownNumber returns what a cell shows, without the separators of a format such as #\ ##0.00, which
+// need not stand between thousands.
+func (c cell) shownNumber() string {
+	if !c.number || isNumber(c.shown) {
+		return c.shown
+	}
+	return strings.ReplaceAll(strings.ReplaceAll(typography.Replace(c.shown), " ", ""), "'", "")
 }
 
 // isNumber reports whether a text could be an amount, in any reading.

@@ -28,17 +28,18 @@ type Payment struct {
 	Reference string
 	Date      string // as 2026-12-31
 	ID        string // as the file has it
+	EarlierID string // what commit 718673ab read instead, rounded or without its number format; else ""
 	Set       string // of a course file
 	Text      string // the line itself, if it has the form payer, payee, amount and no header applies
 	Step      *Step  // comes before the transfer; nil: none
 }
 
-// Key returns the ID in a form that survives a spreadsheet, which saves 007 as 7.
-func (p *Payment) Key() string {
-	if number, ok := integer(strings.TrimSuffix(p.ID, ".0")); ok {
+// Key returns an id in a form that survives a spreadsheet, which saves 007 as 7.
+func Key(id string) string {
+	if number, ok := integer(strings.TrimSuffix(id, ".0")); ok {
 		return number
 	}
-	return p.ID
+	return id
 }
 
 // Payments is a payment file that has been read.
@@ -159,7 +160,10 @@ func (r *paymentReader) addTransfer(p *Payment) error {
 	r.table.totals.add(p.Amount)
 	if p.ID != "" {
 		r.HasIDs = true
-		return stored(r.ids.add(p.Key(), p.Line))
+		if r.table.options.EarlierIDs && p.EarlierID != "" && Key(p.EarlierID) != Key(p.ID) {
+			return stored(errors.Join(r.ids.add(Key(p.ID), p.Line), r.ids.add(Key(p.EarlierID), p.Line)))
+		}
+		return stored(r.ids.add(Key(p.ID), p.Line))
 	}
 	if l := r.table.layout; l != nil && l.index[roleID] >= 0 {
 		r.withoutID.Add(p.Line, "")
@@ -201,14 +205,8 @@ func (r *paymentReader) readCells(line row, cells []cell) (p Payment, err error)
 	if p.Date, err = r.dates.read(get(roleDate), line.line); err != nil {
 		return p, l.blame(l.index[roleDate], err)
 	}
-	if p.ID = get(roleID).text; p.ID == "NOTPROVIDED" { // ISO 20022 requires an EndToEndId
-		p.ID = ""
-	}
-	if err = spreadsheetError(p.ID); err != nil && knownError.MatchString(p.ID) {
+	if err = r.identify(&p, get(roleID), line.line); err != nil {
 		return p, l.blame(l.index[roleID], err)
-	}
-	if scientific.MatchString(p.ID) {
-		return p, l.blame(l.index[roleID], fmt.Errorf("a spreadsheet has turned the id into %s: format the column as text", p.ID))
 	}
 	reference := get(roleReference)
 	if p.Reference = reference.text; reference.shown != "" && !scientific.MatchString(reference.shown) {
@@ -307,7 +305,7 @@ func (f *Payments) All() iter.Seq2[Payment, error] {
 
 // Append appends the payment to a record of a spool.
 func (p *Payment) Append(r spool.Record) spool.Record {
-	r = p.Amount.append(r).Uint(uint64(p.Line), uint64(p.Place)).Text(p.From, p.To, p.Reference, p.Date, p.ID, p.Set, p.Text).Bool(p.Integer, p.Step != nil)
+	r = p.Amount.append(r).Uint(uint64(p.Line), uint64(p.Place)).Text(p.From, p.To, p.Reference, p.Date, p.ID, p.EarlierID, p.Set, p.Text).Bool(p.Integer, p.Step != nil)
 	if s := p.Step; s != nil {
 		r = r.Uint(uint64(s.Fails), uint64(s.Returns)).Text(s.Balance).Bool(s.Live != nil).Uint(uint64(len(s.Live)))
 		for _, n := range s.Live {
@@ -320,7 +318,7 @@ func (p *Payment) Append(r spool.Record) spool.Record {
 // ParsePayment reads what Append wrote.
 func ParsePayment(f *spool.Fields) Payment {
 	p := Payment{Amount: parseStoredAmount(f), Line: int(f.Uint()), Place: int(f.Uint()), From: f.Text(), To: f.Text(),
-		Reference: f.Text(), Date: f.Text(), ID: f.Text(), Set: f.Text(), Text: f.Text(), Integer: f.Bool()}
+		Reference: f.Text(), Date: f.Text(), ID: f.Text(), EarlierID: f.Text(), Set: f.Text(), Text: f.Text(), Integer: f.Bool()}
 	if f.Bool() {
 		p.Step = &Step{Fails: int(f.Uint()), Returns: int(f.Uint()), Balance: f.Text()}
 		if f.Bool() {

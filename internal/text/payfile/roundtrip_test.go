@@ -14,6 +14,8 @@ import (
 	"golang.org/x/text/encoding/charmap"
 	"golang.org/x/text/encoding/unicode"
 	"pgregory.net/rapid"
+
+	"raftbank/internal/text/worksheet"
 )
 
 // workbookOf returns an .xlsx file with rows on its first sheet, after edit has changed it.
@@ -128,7 +130,7 @@ func TestWorkbooks(t *testing.T) {
 		{func(f *excelize.File) {
 			_ = f.SetCellValue("Sheet1", "C2", nil)
 			_ = f.SetCellFormula("Sheet1", "C2", "1+1")
-		}, "if it is a formula"},
+		}, "never calculated"},
 	} {
 		if got := said(workbookOf(t, [][]any{{"from", "to", "amount"}, {1, 2, 1234.5}}, c.edit), Options{}); !strings.Contains(got, c.want) {
 			t.Errorf("got %s, want %s", got, c.want)
@@ -141,7 +143,7 @@ func TestOtherArchives(t *testing.T) {
 		name string
 		size uint64
 		want string
-	}{{"content.xml", 0, ".ods"}, {"Index/Document.iwa", 0, "Numbers"}, {"xl/worksheets/sheet1.xml", MaxWorkbookBytes + 1, "limit of 512 MiB"}, {"xl/worksheets/sheet1.xml", 5, "damaged"}} {
+	}{{"content.xml", 0, ".ods"}, {"Index/Document.iwa", 0, "Numbers"}, {"xl/worksheets/sheet1.xml", worksheet.MaxWorkbookBytes + 1, "limit of 512 MiB"}, {"xl/worksheets/sheet1.xml", 5, "damaged"}} {
 		var b bytes.Buffer
 		w := zip.NewWriter(&b)
 		part, _ := w.CreateRaw(&zip.FileHeader{Name: c.name, UncompressedSize64: c.size, CompressedSize64: 5})

@@ -19,11 +19,8 @@ import (
 // header, units, totals and footers. cells is nil for a row that has to be read on its own.
 func (t *table) prepare(r row) (cells []cell, skip bool, err error) {
 	l := t.layout
-	if r.hidden {
-		return nil, false, errors.New("the row is hidden or filtered out, so it is unclear whether it counts: show it or delete it")
-	}
-	if r.struck {
-		return nil, false, errors.New("the row has struck-through text, so it is unclear whether it counts: delete the row or remove the strikethrough")
+	if skip, err = t.checkSheetRow(r); skip || err != nil {
+		return nil, skip, err
 	}
 	if l == nil {
 		if t.courseHeader != nil && !hasDigit(r.text) {
@@ -287,9 +284,6 @@ func (t *table) amount(cells []cell, r role) (Amount, error) {
 	if i < 0 { // a list of accounts without balances
 		a, err = Amount{Number: "0"}, nil
 	}
-	if errors.Is(err, errEmpty) && t.summary.Sheet != "" {
-		err = fmt.Errorf("%w; if it is a formula, open the workbook in a spreadsheet and save it, so that it has a value", err)
-	}
 	if err != nil {
 		return a, l.blame(i, err)
 	}
@@ -467,7 +461,7 @@ var scientific = regexp.MustCompile(`^\d[.,]\d+[eE]\+?\d+$|^\d[eE]\+\d+$`)
 func parseAccount(c cell) (string, error) {
 	text := c.text
 	if number, ok := integer(strings.TrimSuffix(text, ".0")); ok {
-		if c.shown != "" && len(number) > 15 && strings.HasSuffix(number, "0") {
+		if c.number && len(number) > 15 && strings.HasSuffix(number, "0") {
 			return "", fmt.Errorf("spreadsheets keep only 15 digits, so the account number %s may have been rounded: use the account's name", number)
 		}
 		return number, nil

@@ -36,7 +36,7 @@ func formOf(c cell) form {
 	switch _, number := integer(account); {
 	case c.text == "" || c.text == "-":
 		return formUnknown
-	case dateLike.MatchString(c.shown) && isNumber(c.text) && !isNumber(c.shown), clockTime.MatchString(c.text):
+	case dateLike.MatchString(c.shown) && isNumber(c.text) && !isNumber(c.shownNumber()), clockTime.MatchString(c.text):
 		return formText
 	case number && !showsMoney(c):
 		return formInteger
@@ -52,7 +52,7 @@ func formOf(c cell) form {
 
 // showsMoney reports whether a cell's number format adds a currency or decimal places.
 func showsMoney(c cell) bool {
-	shown, err := (&Options{DecimalMark: '.'}).parseAmount(c.shown)
+	shown, err := (&Options{DecimalMark: '.'}).parseAmount(c.shownNumber())
 	return c.shown != c.text && err == nil && (shown.Currencies != "" || strings.Contains(shown.Number, "."))
 }
 

@@ -43,6 +43,8 @@ type Options struct {
 	IsCurrency func(code string) bool
 	// PlainOnly makes a Problem of every payment that is not three integers on one line.
 	PlainOnly bool
+	// EarlierIDs makes a Problem of two payments whose ids differ, but whose EarlierIDs do not.
+	EarlierIDs bool
 	// Progress is called now and then with the number of the line that is being read; nil: never.
 	Progress func(line int)
 }
@@ -92,6 +94,8 @@ type Summary struct {
 	EncodingWarning string
 	// NoteWarning is set if notes were too long to be stored as references.
 	NoteWarning string
+	// IDWarning is set if a sheet may not store an id as it was meant.
+	IDWarning   string
 	OtherSheets []string // that have content and were not read
 	Columns     []Column // nil: the file has no header, and is read by position
 	Ignored     []Column
@@ -109,9 +113,9 @@ type table struct {
 	summary *Summary
 	close   func()
 
-	queue        []row    // rows that were read ahead
-	comments     []row    // before the layout was known; they may turn out to be rows
-	hidden       [][2]int // ranges of a sheet's hidden columns, from 1
+	queue        []row                 // rows that were read ahead
+	comments     []row                 // before the layout was known; they may turn out to be rows
+	hides        func(column int) bool // nil in a text file
 	notUnicode   bool
 	separator    byte    // of a sep= line; 0: none
 	layout       *layout // nil: each line is read on its own, see freeform.go
@@ -242,28 +246,6 @@ func (r interruptible) Read(b []byte) (int, error) {
 		return 0, err
 	}
 	return r.Reader.Read(b)
-}
-
-func (t *table) openSheet(in io.Reader) error {
-	w, err := openWorkbook(in)
-	if err != nil {
-		return err
-	}
-	t.close, t.from1904 = w.close, w.uses1904()
-	if t.summary.Sheet, t.summary.OtherSheets, err = w.chooseSheet(t); err != nil {
-		return err
-	}
-	t.remarks.title = t.currenciesIn(1, "sheet's name", t.summary.Sheet)
-	struck, hidden, err := w.formatting(t.summary.Sheet)
-	if err != nil {
-		return damaged(err)
-	}
-	rows, err := w.rows(t.summary.Sheet)
-	if err == nil {
-		rows.struck, t.hidden = struck, hidden
-		t.source, t.close = rows.next, func() { rows.close(); w.close() }
-	}
-	return err
 }
 
 // next returns the next row that is neither blank nor a comment.

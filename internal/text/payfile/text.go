@@ -10,6 +10,8 @@ import (
 	"slices"
 	"strings"
 	"unicode"
+
+	"raftbank/internal/text/worksheet"
 )
 
 // MaxLineBytes limits a row of a text file, including line breaks in quotes. Comments may be longer.
@@ -20,17 +22,17 @@ const separators = "\t;,|"
 
 // row is one line of a text, several if a quoted cell spans them, or one row of a sheet.
 type row struct {
-	line   int    // from 1
-	text   string // of a sheet: the cells, joined by tabs
-	cells  []cell // of a sheet; nil for text, which is split once the separator is known
-	hidden bool
-	struck bool // some value is struck through
+	line  int           // from 1
+	text  string        // of a sheet: the cells, joined by tabs
+	cells []cell        // of a sheet; nil for text, which is split once the separator is known
+	sheet worksheet.Row // zero for text
 }
 
 // cell is a value without its quotes and surrounding spaces.
 type cell struct {
 	text   string
 	shown  string // as a sheet displays it; "" in a text file
+	number bool   // a sheet stores it as one
 	quoted bool
 }
 

@@ -1,27 +1,16 @@
 package payfile
 
 import (
-	"archive/zip"
-	"encoding/xml"
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
-	"os"
 	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 
-	"github.com/xuri/excelize/v2"
-)
-
-// Limits of a workbook, in bytes. Sheets and their strings are streamed from temporary files; the
-// library keeps all other parts in memory.
-const (
-	MaxWorkbookBytes = 512 << 20 // unpacked
-	maxResidentBytes = 32 << 20
-	streamedBytes    = 1 << 20 // larger sheets are streamed
-	maxRowXMLBytes   = 4 << 20
+	"raftbank/internal/text/worksheet"
 )
 
 const saveAs = "save it as .xlsx or CSV"
@@ -43,136 +32,27 @@ func otherFormat(head string) error {
 	return nil
 }
 
-// workbook is an open .xlsx file.
-type workbook struct {
-	file *excelize.File
-	dir  string // for temporary files
-}
-
-// openWorkbook copies a ZIP archive to a temporary file and opens it.
-func openWorkbook(in io.Reader) (_ *workbook, err error) {
-	w := &workbook{}
-	if w.dir, err = os.MkdirTemp("", "raftbank-xlsx-"); err != nil {
-		return nil, err
-	}
-	defer func() {
-		if err != nil {
-			w.close()
-		}
-	}()
-	copied, err := os.CreateTemp(w.dir, "*.xlsx")
-	if err != nil {
-		return nil, err
-	}
-	defer func() { _ = copied.Close() }()
-	size, err := io.Copy(copied, io.LimitReader(in, MaxWorkbookBytes+1))
-	if err != nil {
-		return nil, err
-	}
-	if size > MaxWorkbookBytes {
-		return nil, errTooLarge
-	}
-	archive, err := zip.NewReader(copied, size)
-	if err != nil {
-		return nil, damaged(err)
-	}
-	if err := checkArchive(archive); err != nil {
-		return nil, err
-	}
-	w.file, err = excelize.OpenFile(copied.Name(), excelize.Options{UnzipSizeLimit: MaxWorkbookBytes, UnzipXMLSizeLimit: streamedBytes, TmpDir: w.dir})
-	if err != nil {
-		return nil, damaged(err)
-	}
-	return w, nil
-}
-
-func (w *workbook) close() {
-	if w.file != nil {
-		_ = w.file.Close() // it was only read
-	}
-	_ = os.RemoveAll(w.dir)
-}
-
-var errTooLarge = fmt.Errorf("the workbook unpacks to more than the limit of %d MiB, or %d MiB apart from its large sheets: save the sheet as CSV",
-	MaxWorkbookBytes>>20, maxResidentBytes>>20)
-
-func damaged(err error) error {
-	return fmt.Errorf("the workbook is damaged or incomplete (%w): save it again", err)
-}
-
-// checkArchive refuses archives that are not .xlsx workbooks, are too large, or have a broken sheet.
-func checkArchive(archive *zip.Reader) error {
-	var total, resident uint64
-	var sheets []*zip.File
-	other := errors.New("this is a ZIP archive without an Excel workbook: unpack it, or " + saveAs)
-	isWorkbook := false
-	for _, part := range archive.File {
-		name := strings.ToLower(strings.ReplaceAll(part.Name, `\`, "/"))
-		isSheet := strings.HasPrefix(name, "xl/worksheets/") && strings.HasSuffix(name, ".xml") || name == "xl/sharedstrings.xml"
-		switch {
-		case isSheet:
-			sheets, isWorkbook = append(sheets, part), true
-		case name == "content.xml":
-			other = errors.New("this is an OpenDocument file (.ods): " + saveAs)
-		case strings.HasSuffix(name, ".iwa"):
-			other = errors.New("this is a Numbers document: export it as .xlsx or CSV")
-		case name == "xl/workbook.bin":
-			other = errors.New("this is a binary Excel workbook (.xlsb): " + saveAs)
-		}
-		size := min(part.UncompressedSize64, MaxWorkbookBytes+1)
-		streamed := size > streamedBytes && (strings.HasPrefix(name, "xl/worksheets/sheet") || name == "xl/sharedstrings.xml")
-		if total += size; !streamed {
-			resident += size
-		}
-	}
-	switch {
-	case !isWorkbook:
-		return other
-	case total > MaxWorkbookBytes || resident > maxResidentBytes:
-		return errTooLarge
-	}
-	for _, part := range sheets {
-		if err := checkXML(part); err != nil {
-			return damaged(fmt.Errorf("%.60s: %w", part.Name, err))
-		}
-	}
-	return nil
-}
-
-// checkXML reads a part to its end. The library takes a syntax error for the end of the sheet, which
-// would drop the remaining rows silently, and it does not limit the size of a row.
-func checkXML(part *zip.File) error {
-	in, err := part.Open()
+func (t *table) openSheet(in io.Reader) error {
+	book, err := worksheet.Open(in)
 	if err != nil {
 		return err
 	}
-	defer func() { _ = in.Close() }()
-	limited := &io.LimitedReader{R: in, N: maxRowXMLBytes}
-	for decoder, depth := xml.NewDecoder(limited), 0; ; {
-		token, err := decoder.Token()
-		switch {
-		case limited.N == 0:
-			return fmt.Errorf("a row takes more than %d MiB", maxRowXMLBytes>>20)
-		case errors.Is(err, io.EOF):
-			return nil
-		case err != nil:
-			return err
-		}
-		switch token.(type) {
-		case xml.StartElement:
-			depth++
-		case xml.EndElement:
-			if depth--; depth <= 2 { // worksheet, sheetData, row
-				limited.N = maxRowXMLBytes
-			}
-		}
+	t.close, t.from1904 = book.Close, book.Uses1904()
+	if t.summary.Sheet, t.summary.OtherSheets, err = t.chooseSheet(book); err != nil {
+		return err
 	}
+	t.remarks.title = t.currenciesIn(1, "sheet's name", t.summary.Sheet)
+	rows, err := book.Rows(t.summary.Sheet)
+	if err == nil {
+		t.source, t.hides, t.close = sheetSource(rows), rows.Hides, func() { rows.Close(); book.Close() }
+	}
+	return err
 }
 
 // chooseSheet returns the sheet to read: the one that was asked for, the only visible one with
 // content, or the only one of those that has a header.
-func (w *workbook) chooseSheet(t *table) (name string, others []string, err error) {
-	all := w.file.GetSheetList()
+func (t *table) chooseSheet(book *worksheet.Book) (name string, others []string, err error) {
+	all := book.Sheets()
 	wanted := slices.IndexFunc(all, func(s string) bool { return strings.EqualFold(s, t.options.Sheet) })
 	if n, _ := strconv.Atoi(t.options.Sheet); wanted < 0 && n >= 1 && n <= len(all) {
 		wanted = n - 1
@@ -182,16 +62,16 @@ func (w *workbook) chooseSheet(t *table) (name string, others []string, err erro
 	}
 	var used, tables []string
 	for _, sheet := range all {
-		if visible, _ := w.file.GetSheetVisible(sheet); !visible {
+		if !book.Visible(sheet) {
 			continue
 		}
-		rows, err := w.rows(sheet)
+		rows, err := book.Rows(sheet)
 		if err != nil {
 			return "", nil, err
 		}
-		probe := &table{kind: t.kind, options: t.options, source: rows.next, summary: &Summary{}}
+		probe := &table{kind: t.kind, options: t.options, source: sheetSource(rows), summary: &Summary{}}
 		top, err := probe.readTop()
-		rows.close()
+		rows.Close()
 		if err != nil {
 			return "", nil, err
 		}
@@ -203,7 +83,7 @@ func (w *workbook) chooseSheet(t *table) (name string, others []string, err erro
 		}
 	}
 	if len(tables) == 0 {
-		tables = used
+		tables = slices.Clone(used)
 	}
 	if wanted >= 0 {
 		return all[wanted], nil, nil
@@ -217,55 +97,34 @@ func (w *workbook) chooseSheet(t *table) (name string, others []string, err erro
 	return "", nil, fmt.Errorf("the workbook has several sheets, %q: choose one with --sheet NAME", tables)
 }
 
-// sheetRows reads a sheet twice in step: the stored values, and what the number formats display.
-type sheetRows struct {
-	stored, shown *excelize.Rows
-	line          int
-	struck        map[int]bool // by line
-}
-
-func (w *workbook) rows(sheet string) (*sheetRows, error) {
-	stored, err := w.file.Rows(sheet)
-	if err != nil {
-		return nil, damaged(err)
-	}
-	shown, err := w.file.Rows(sheet)
-	if err != nil {
-		_ = stored.Close()
-		return nil, damaged(err)
-	}
-	return &sheetRows{stored: stored, shown: shown}, nil
-}
-
-func (s *sheetRows) close() { _, _ = s.stored.Close(), s.shown.Close() }
-
-func (s *sheetRows) next() (row, error) {
-	if !s.stored.Next() || !s.shown.Next() {
-		if err := s.stored.Error(); err != nil {
-			return row{}, damaged(err)
+// sheetSource returns a function that reads the next row of a sheet.
+func sheetSource(rows *worksheet.Rows) func() (row, error) {
+	return func() (row, error) {
+		in, err := rows.Next()
+		if err != nil {
+			return row{}, err
 		}
-		return row{}, io.EOF
-	}
-	s.line++
-	r := row{line: s.line, hidden: s.stored.GetRowOpts().Hidden, struck: s.struck[s.line]}
-	stored, err := s.stored.Columns(excelize.Options{RawCellValue: true})
-	shown, errShown := s.shown.Columns()
-	if err = errors.Join(err, errShown); err != nil {
-		return r, damaged(err)
-	}
-	r.cells = make([]cell, len(stored))
-	for i := range stored {
-		c := cell{text: clean(stored[i]), quoted: true}
-		if c.shown = c.text; i < len(shown) && clean(shown[i]) != "" {
-			c.shown = clean(shown[i])
+		r := row{line: in.Line, cells: make([]cell, len(in.Cells)), sheet: in}
+		texts, formulas := make([]string, len(in.Cells)), 0
+		for i, c := range in.Cells {
+			texts[i] = clean(c.Stored)
+			shown := cmp.Or(clean(c.Shown), texts[i])
+			if c.Number {
+				texts[i] = withoutNoise(texts[i])
+			}
+			if c.Uncalculated {
+				formulas++
+			}
+			r.cells[i] = cell{text: texts[i], shown: shown, number: c.Number, quoted: true}
 		}
-		c.text = withoutNoise(c.text)
-		r.cells[i], stored[i] = c, c.text
+		if r.text = strings.Join(texts, "\t"); len(r.text) > MaxLineBytes {
+			return r, &Problem{r.line, fmt.Sprintf("the row is longer than the limit of %d bytes", MaxLineBytes)}
+		}
+		if formulas >= 2 && filled(r.cells) == 0 { // not blank: it may be an account and an amount
+			r.text = fmt.Sprintf("%d formulas without results", formulas)
+		}
+		return r, nil
 	}
-	if r.text = strings.Join(stored, "\t"); len(r.text) > MaxLineBytes {
-		return r, &Problem{r.line, fmt.Sprintf("the row is longer than the limit of %d bytes", MaxLineBytes)}
-	}
-	return r, nil
 }
 
 var longFloat = regexp.MustCompile(`^-?\d{1,13}\.\d+([eE]-\d+)?$`)
@@ -281,8 +140,91 @@ func withoutNoise(s string) string {
 	return strconv.FormatFloat(f, 'f', -1, 64)
 }
 
-// uses1904 reports whether the workbook counts days from 1904 instead of 1900.
-func (w *workbook) uses1904() bool {
-	props, err := w.file.GetWorkbookProps()
-	return err == nil && props.Date1904 != nil && *props.Date1904
+// sheetColumns returns the table's layout, or the one that a sheet has if it is read by position.
+func (t *table) sheetColumns() *layout {
+	if t.layout != nil {
+		return t.layout
+	}
+	return &layout{columns: []column{{role: roleFrom}, {role: roleTo}, {role: roleAmount}}}
 }
+
+// checkHidden refuses to take accounts or money from a hidden column that the user has not chosen.
+func (t *table) checkHidden() error {
+	l := t.sheetColumns()
+	for i, c := range l.columns {
+		if (c.role.isAccount() || c.role.isMoney()) && !c.chosen && t.hides != nil && t.hides(i) {
+			return fmt.Errorf("%s would be read as the %s, but is hidden: show or delete it, or choose a column, as in --columns %s=%s",
+				l.label(i), c.role, roleKeys[c.role], columnLetter(i))
+		}
+	}
+	return nil
+}
+
+// checkSheetRow refuses a row of a sheet whose stored values may not be what a person sees in it.
+// skip is set for a row that has only formulas without results, and none of them for an account.
+func (t *table) checkSheetRow(r row) (skip bool, err error) {
+	switch in := r.sheet; {
+	case in.Cells == nil:
+		return false, nil
+	case in.Hidden:
+		return false, errors.New("the row is hidden or filtered out, so it is unclear whether it counts: show it or delete it")
+	case in.Struck:
+		return false, errors.New("the row has struck-through text, so it is unclear whether it counts: delete the row or remove the strikethrough")
+	case in.Condition != "":
+		return false, fmt.Errorf("the conditional format %s may strike the row through: delete the rows that do not count, and remove that rule", quote(in.Condition))
+	}
+	l, counts := t.sheetColumns(), false
+	var uncalculated error
+	for i, c := range r.sheet.Cells[:min(len(r.sheet.Cells), len(l.columns))] {
+		role := l.columns[i].role
+		counts = counts || role.isAccount() && (c.Uncalculated || isAccount(strings.ToLower(r.cells[i].text)) && !isTotalLabel(r.cells[i]))
+		switch { // an ignored column matters only if a number in it would be refused
+		case role == roleNone && !(c.Uncalculated && c.Stored == "" && t.couldBeMoney(&l.columns[i], cell{text: "2"})):
+		case c.Mixed:
+			return false, l.blame(i, fmt.Errorf("part of %s is struck through or raised: delete the part that does not count", quote(c.Stored)))
+		case c.Boolean && role.isAccount():
+			return false, l.blame(i, fmt.Errorf("the cell holds %s, not an account", c.Shown))
+		case c.Uncalculated:
+			uncalculated = cmp.Or(uncalculated, l.blame(i, errors.New("the formula was never calculated: open the workbook in a spreadsheet, recalculate it and save it")))
+			counts = counts || c.Stored != ""
+		}
+	}
+	if counts { // else it is at most a row of totals that claims no sum
+		return false, uncalculated
+	}
+	return filled(r.cells) == 0, nil
+}
+
+// identify sets the id of a payment from its cell. A number counts with the zeros or letters that
+// its format adds, because the sheet has them too when it is saved as CSV.
+func (r *paymentReader) identify(p *Payment, c cell, line int) error {
+	earlier, problem := c.text, ""
+	switch p.ID = c.text; {
+	case c.text == "NOTPROVIDED": // ISO 20022 requires an EndToEndId
+		p.ID = ""
+		return nil
+	case knownError.MatchString(c.text):
+		return spreadsheetError(c.text)
+	case scientific.MatchString(c.text):
+		return fmt.Errorf("a spreadsheet has turned the id into %s: format the column as text", c.text)
+	case c.shown != "" && !c.number:
+		earlier = withoutNoise(c.text)
+	case c.number && len(strings.Trim(strings.Replace(c.text, ".", "", 1), "-")) > 15:
+		problem = "is stored as a number, of which spreadsheets keep only 15 digits, so it may have lost some"
+	case c.shown == "" || c.shown == c.text || scientific.MatchString(c.shown):
+	case allDigits(c.text) && decoratedID.MatchString(c.shown) && strings.Contains(c.shown, c.text):
+		p.ID = c.shown
+	default:
+		problem = "is shown as " + quote(c.shown) + ", so a CSV file of this sheet would have another id"
+	}
+	if p.ID != earlier {
+		p.EarlierID = earlier
+	}
+	if problem != "" && r.IDWarning == "" {
+		r.IDWarning = fmt.Sprintf("line %d: the id %s %s; store ids as text", line, p.ID, problem)
+	}
+	return nil
+}
+
+// decoratedID matches a valid bank-wide id without a decimal point.
+var decoratedID = regexp.MustCompile(`^[\w:@-]{1,64}$`)

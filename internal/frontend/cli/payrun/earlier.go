@@ -52,6 +52,9 @@ func (r *Run) Check(ctx context.Context) error {
 		}
 		// With the same ids as before, nothing is applied twice.
 	}
+	if r.plan.doubtful.Count > 0 {
+		return r.refuseDoubtful()
+	}
 	n := r.plan.changed.Count
 	if n == 0 {
 		return nil
@@ -74,6 +77,9 @@ func (r *Run) Check(ctx context.Context) error {
 
 // lookUp records the outcomes that the bank already has for lines.
 func (r *Run) lookUp(ctx context.Context, lines []*line) error {
+	if err := r.keepEarlierIDs(ctx, lines); err != nil {
+		return err
+	}
 	known, err := r.bank.LookUp(ctx, transfersOf(lines))
 	if err != nil {
 		return err

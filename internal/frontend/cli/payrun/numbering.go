@@ -11,6 +11,7 @@ import (
 	"raftbank/internal/frontend/cli/exit"
 	"raftbank/internal/storage/legacy"
 	"raftbank/internal/text/human"
+	"raftbank/internal/text/payfile"
 )
 
 // numbering says what the ids of a batch's transfers are derived from. A batch keeps the numbering
@@ -51,7 +52,7 @@ func (r *Run) identify(p *line) (err error) {
 			t.Note.ID = p.ID
 		}
 	case byBatchID:
-		t.ID = r.batch.keyID(p.Key())
+		t.ID = r.batch.keyID(payfile.Key(p.ID))
 	default:
 		t.ID = r.batch.id(r.numbering.of(p))
 	}
@@ -102,7 +103,7 @@ func (r *Run) chooseNumbering(ctx context.Context) (n numbering, lookUpErr, err 
 		if lookUpErr != nil {
 			return n, lookUpErr, nil
 		}
-		if slices.ContainsFunc(known, func(k client.Known) bool { return k.Other != nil || k.Result.Outcome != "" }) {
+		if slices.ContainsFunc(known, isUsed) {
 			r.host.Warnf("batch %s was started without the id column, so its lines are still identified by their position", r.batch.name)
 			return byPlace, nil, nil
 		}

@@ -44,6 +44,7 @@ type plan struct {
 	lines     spool.Spool // of lines
 	bad       payfile.Problems
 	changed   payfile.Problems // lines whose id belongs to a different transfer
+	doubtful  payfile.Problems // lines that may have been sent under their earlier ids
 	unmatched int              // transfers of the batch whose ids no line has
 	removed   int              // the unmatched transfers that were not refused
 	done      int              // lines that have an outcome from an earlier run

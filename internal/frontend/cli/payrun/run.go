@@ -63,6 +63,7 @@ type Options struct {
 
 	DryRun      bool
 	GlobalIDs   bool   // the id column has bank-wide ids
+	EarlierIDs  bool   // a transfer under the earlier id of a line is that line's
 	Unchanged   bool   // send the file even if a cluster cannot be checked for earlier runs
 	Unordered   bool   // do not preserve the order of lines that share an account
 	Concurrency int    // transfers in flight
