@@ -201,24 +201,26 @@ export function period(query) {
  */
 export function downloadButtons(path, filters, prefix = "") {
   /**
+   * @param {HTMLElement} pressed
    * @param {"csv" | "xlsx"} format
-   * @param {string} label
    */
-  const create = (format, label) => {
-    const self = button(format, prefix + label, async () => {
-      if (self.ariaDisabled) return;
-      self.ariaDisabled = "true";
-      try {
-        await download(typeof path === "string" ? path : path(), filters(), format);
-      } catch (error) {
-        toast(dot("no", asProblem(error).message));
-      } finally {
-        self.ariaDisabled = null;
-      }
-    }, { title: "Download the whole list. Times are in this browser's time zone." });
-    return self;
+  const save = async (pressed, format) => {
+    if (pressed.ariaDisabled) return;
+    pressed.ariaDisabled = "true";
+    try {
+      await download(typeof path === "string" ? path : path(), filters(), format);
+    } catch (error) {
+      toast(dot("no", asProblem(error).message));
+    } finally {
+      pressed.ariaDisabled = null;
+    }
   };
-  return el("span", "line", create("csv", "CSV"), create("xlsx", "Excel"));
+  const hint = { title: "Download the whole list. Times are in this browser's time zone." };
+  /** @type {HTMLElement} */
+  const csv = button("csv", `${prefix}CSV`, () => save(csv, "csv"), hint);
+  /** @type {HTMLElement} */
+  const xlsx = button("xlsx", `${prefix}Excel`, () => save(xlsx, "xlsx"), hint);
+  return el("span", "line", csv, xlsx);
 }
 
 /**
