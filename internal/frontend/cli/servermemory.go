@@ -1,11 +1,14 @@
 package cli
 
 import (
+	"cmp"
 	"os"
 	"reflect"
 	"regexp"
 	"runtime/debug"
 	"strconv"
+
+	"github.com/KimMachineGun/automemlimit/memlimit"
 
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
@@ -14,21 +17,27 @@ import (
 	"raftbank/internal/text/human"
 )
 
-// memoryLimit returns the smallest memory limit, in bytes, that Linux sets for this process or its
-// container. It returns 0 if none is known.
-func memoryLimit() (limit uint64) {
-	for path, pattern := range map[string]string{
-		"/proc/self/limits":         `Max data size +(\d+)`,
-		"/sys/fs/cgroup/memory.max": `^(\d+)`,
-	} {
-		text, _ := os.ReadFile(path) // other systems have no such file
-		if m := regexp.MustCompile(pattern).FindSubmatch(text); m != nil {
-			if n, err := strconv.ParseUint(string(m[1]), 10, 64); err == nil && (limit == 0 || n < limit) {
-				limit = n
-			}
-		}
+// memoryLimit returns the smallest memory limit, in bytes, that Linux sets for this process, for its
+// cgroup or for an ancestor of that. It returns 0 if none is known.
+func memoryLimit() uint64 {
+	cgroup, _ := memlimit.FromCgroup()          // 0 without a limit, and on other systems
+	text, _ := os.ReadFile("/proc/self/limits") // other systems have no such file
+	var data uint64
+	if m := regexp.MustCompile(`Max data size +(\d+)`).FindSubmatch(text); m != nil {
+		data, _ = strconv.ParseUint(string(m[1]), 10, 64)
 	}
-	return limit
+	return lowerLimit(cgroup, data)
+}
+
+// lowerLimit returns the lower of two limits, where 0 means none.
+func lowerLimit(a, b uint64) uint64 { return min(cmp.Or(a, b), cmp.Or(b, a)) }
+
+// stateLimit returns how much memory a server's accounts and holds may take: half of its memory
+// limit or of the machine's memory, whichever is less. The rest is for prepared transfers, caches and
+// requests. It returns 0 if neither is known.
+func stateLimit(limit uint64) uint64 {
+	machine, _ := memlimit.FromSystem() // 0 if it is not known
+	return lowerLimit(limit, machine) / 2
 }
 
 // limitGarbage makes the garbage collector keep the process within three quarters of its memory
