@@ -53,7 +53,7 @@ func TestBackupsAroundASplit(t *testing.T) {
 		p.Backup, err = b.Client.Backup(ctx, dir, client.BackupOptions{})
 		p.most = paid.Load() + 1
 		b.must(err)
-		points, err := backup.Points(dir)
+		points, err := backup.Points(t.Context(), backup.Dir(dir))
 		b.must(err)
 		p.clusters = len(points[len(points)-1].Shards)
 		return p

@@ -39,12 +39,12 @@ const (
 type Copier struct{ *conn.View }
 
 // Backup implements Client.Backup of package client, which documents it.
-func (c Copier) Backup(ctx context.Context, dir string, o api.BackupOptions) (api.Backup, error) {
+func (c Copier) Backup(ctx context.Context, dir backup.Dir, o api.BackupOptions) (api.Backup, error) {
 	bank, err := c.bankID(ctx)
 	if err != nil {
 		return api.Backup{}, err
 	}
-	if err := checkBackups(dir, bank); err != nil {
+	if err := checkBackups(ctx, dir, bank); err != nil {
 		return api.Backup{}, err
 	}
 	now := time.Now().UTC().Truncate(time.Millisecond)
@@ -73,11 +73,11 @@ func (c Copier) Backup(ctx context.Context, dir string, o api.BackupOptions) (ap
 			Parent: int(topology.Cluster(shard.ID(s.Shard)).Parent), Inherited: s.InheritedRows,
 		})
 	}
-	out := api.Backup{Dir: dir, Point: p.Name(), Time: now, Bank: bank, Cut: a.Epoch, Rows: p.Rows(), Totals: a.Totals}
+	out := api.Backup{Dir: dir.String(), Point: p.Name(), Time: now, Bank: bank, Cut: a.Epoch, Rows: p.Rows(), Totals: a.Totals}
 	if out.New, out.Bytes, err = c.copyRows(ctx, dir, &p, a.Shards, o.Progress); err != nil {
 		return out, err
 	}
-	if err := backup.Add(dir, p); err != nil {
+	if err := backup.Add(ctx, dir, p); err != nil {
 		return out, diskError(err)
 	}
 	lack, err := c.ChangeAll(ctx, ledger.Backup{Cut: a.Epoch, TimeNs: now.UnixNano()}.Change())
@@ -105,11 +105,11 @@ func (c Copier) bankID(ctx context.Context) (string, error) {
 }
 
 // checkBackups says whether a directory can take a backup of a bank.
-func checkBackups(dir, bank string) error {
-	if err := backup.Make(dir); err != nil {
+func checkBackups(ctx context.Context, dir backup.Dir, bank string) error {
+	if err := dir.Make(); err != nil {
 		return diskError(err)
 	}
-	points, err := backup.Points(dir)
+	points, err := backup.Points(ctx, dir)
 	if errors.Is(err, backup.ErrNone) {
 		return nil
 	}
@@ -128,15 +128,16 @@ func diskError(err error) *api.Error {
 }
 
 // copyRows copies what a directory lacks of a point, all clusters at once.
-func (c Copier) copyRows(ctx context.Context, dir string, p *backup.Point, shards []api.ShardAudit, progress func(done, of uint64)) (rows uint64, bytes int64, err error) {
+func (c Copier) copyRows(ctx context.Context, store backup.Store, p *backup.Point, shards []api.ShardAudit, progress func(done, of uint64)) (rows uint64, bytes int64, err error) {
+	stored, err := backup.ListRows(ctx, store)
+	if err != nil {
+		return 0, 0, diskError(err)
+	}
 	copies, lacking := make([]rowCopy, len(p.Shards)), uint64(0)
 	var done atomic.Uint64
 	for i := range copies {
-		have, err := backup.Have(dir, &p.Shards[i])
-		if err != nil {
-			return 0, 0, diskError(err)
-		}
-		copies[i] = rowCopy{c: c, dir: dir, bank: p.Bank, shard: &p.Shards[i], have: have, done: &done}
+		have := stored.Have(&p.Shards[i])
+		copies[i] = rowCopy{c: c, store: store, stored: stored, point: p, shard: &p.Shards[i], have: have, done: &done}
 		copies[i].order(c.Latest().Topology.Cluster(shard.ID(p.Shards[i].Shard)), shards[i].Server)
 		lacking += p.Shards[i].Rows - min(p.Shards[i].Rows, have)
 	}
@@ -172,13 +173,15 @@ func (c Copier) copyRows(ctx context.Context, dir string, p *backup.Point, shard
 
 // rowCopy copies the rows of one cluster.
 type rowCopy struct {
-	c         Copier
-	dir, bank string
-	shard     *backup.Shard
-	servers   []shard.ServerID // in the order in which they are asked: the leader comes last
-	have      uint64
-	done      *atomic.Uint64
-	bytes     int64
+	c       Copier
+	store   backup.Store
+	stored  *backup.Rows
+	point   *backup.Point
+	shard   *backup.Shard
+	servers []shard.ServerID // in the order in which they are asked: the leader comes last
+	have    uint64
+	done    *atomic.Uint64
+	bytes   int64
 }
 
 func (r *rowCopy) order(cluster *shard.Cluster, leader int) {
@@ -196,21 +199,21 @@ func (r *rowCopy) run(ctx context.Context) error {
 			return err
 		}
 	}
-	w := backup.NewWriter(r.dir, r.bank, r.shard.Shard, r.have)
+	w := backup.NewWriter(r.store, r.point.Bank, r.shard.Shard, r.have)
 	var err error
 	for next := r.have; next < r.shard.Rows && err == nil; {
 		var raw []byte
 		if raw, err = r.ask(ctx, next, min(backupRows, r.shard.Rows-next)); err != nil {
 			break
 		}
-		if writeErr := w.Write(raw); writeErr != nil {
+		if writeErr := w.Write(ctx, raw); writeErr != nil {
 			err = diskError(writeErr)
 		}
 		n := uint64(len(raw) / ledger.RowSize)
 		next += n
 		r.done.Add(n)
 	}
-	if closeErr := w.Close(); closeErr != nil && err == nil {
+	if closeErr := w.Close(context.WithoutCancel(ctx)); closeErr != nil && err == nil { // the next backup resumes from these rows
 		err = diskError(closeErr)
 	}
 	r.bytes = w.Bytes
@@ -224,7 +227,7 @@ func (r *rowCopy) continues(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	err = backup.Read(r.dir, r.bank, r.shard.Shard, last, last+1, func(was []byte) error {
+	err = r.stored.Read(ctx, r.point, backup.Range{Shard: r.shard.Shard, From: last, To: last + 1}, func(was []byte) error {
 		for _, row := range [][]byte{raw, was} {
 			if ledger.TransferOf((*ledger.Record)(row)).Kind == ledger.KindText {
 				ledger.EraseRow(row) // it may have been erased since
@@ -232,7 +235,7 @@ func (r *rowCopy) continues(ctx context.Context) error {
 		}
 		if !slices.Equal(raw, was) {
 			return &api.Error{Code: api.CodeRefused, Phase: phaseBackup, Shard: r.shard.Shard,
-				Message: fmt.Sprintf("row %d of C%d differs between the backup in %s and the bank: one of them has lost data", last, r.shard.Shard, r.dir),
+				Message: fmt.Sprintf("row %d of C%d differs between the backup in %s and the bank: one of them has lost data", last, r.shard.Shard, r.store),
 				Hint:    "keep that directory unchanged, and back up to a different one"}
 		}
 		return nil

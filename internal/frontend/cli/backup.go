@@ -39,7 +39,7 @@ func newBackupCmd(a *App) *cobra.Command {
 	list := a.newCommand("list DIR", "List the backups in a directory",
 		"Each backup is named after the time at which it was taken. Pass that name to --point of \"raftbank backup "+
 			"verify\" or \"raftbank restore\". No running bank is needed.",
-		func(_ context.Context, args []string) error { return a.listBackups(args[0]) })
+		func(ctx context.Context, args []string) error { return a.listBackups(ctx, args[0]) })
 	pointFlag(verify, &point)
 	for _, c := range []*cobra.Command{verify, list} {
 		c.Annotations = map[string]string{needsNoConfig: ""}
@@ -89,8 +89,8 @@ func sizeText(n int64) string {
 }
 
 // pointsOf returns the backups of a directory: one at least.
-func pointsOf(dir string) ([]backup.Point, error) {
-	points, err := backup.Points(dir)
+func pointsOf(ctx context.Context, dir string) ([]backup.Point, error) {
+	points, err := backup.Points(ctx, backup.Dir(dir))
 	if errors.Is(err, backup.ErrNone) {
 		return nil, exit.Usagef("%v", err).Hint("to create one, run: raftbank backup %s", safetext.ShellWord(dir))
 	}
@@ -105,8 +105,8 @@ func earlier(dir string) string {
 	return fmt.Sprintf("try an earlier backup with --point; to list the backups, run: raftbank backup list %s", safetext.ShellWord(dir))
 }
 
-func (a *App) listBackups(dir string) error {
-	points, err := pointsOf(dir)
+func (a *App) listBackups(ctx context.Context, dir string) error {
+	points, err := pointsOf(ctx, dir)
 	if err != nil {
 		return err
 	}
@@ -139,12 +139,12 @@ func (a *App) working(doing string) restore.Progress {
 }
 
 func (a *App) verifyBackup(ctx context.Context, dir, name string) error {
-	p, err := pointOf(dir, name)
+	p, err := pointOf(ctx, dir, name)
 	if err != nil {
 		return err
 	}
 	v, began := report.Verified{Point: p.Name(), Rows: p.Rows()}, a.now()
-	err = restore.Verify(ctx, dir, p, a.working("verifying"))
+	err = restore.Verify(ctx, backup.Dir(dir), p, a.working("verifying"))
 	a.progress("")
 	if err != nil && !errors.Is(err, context.Canceled) {
 		err = exit.Errorf(client.CodeViolation, "backup %s failed verification: %v", p.Name(), err).Hint("%s", earlier(dir))

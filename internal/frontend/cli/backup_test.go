@@ -16,6 +16,7 @@ import (
 	"raftbank/internal/client/clienthook"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/server/daemon"
+	"raftbank/internal/storage/backup"
 	"raftbank/internal/storage/restore"
 	"raftbank/internal/support/config"
 	"raftbank/internal/support/freeport"
@@ -161,13 +162,13 @@ func TestBackup(t *testing.T) {
 	run(0, "from the surviving data", "restore", restored, "--config", configFile, "--to", again, "--bank", id, "-o", "table")
 	shop(again, [][]string{{"balance 55.00", "balance", "ann:eur", "-o", "table"}, {"none lost, none added", "audit", "-o", "table"}})
 
-	p, err := pointOf(backups, "")
+	p, err := pointOf(t.Context(), backups, "")
 	if err != nil {
 		t.Fatal(err)
 	}
 	ctx, interrupt := context.WithCancel(t.Context())
 	interrupt()
-	if err := restore.Verify(ctx, backups, p, nil); !errors.Is(err, context.Canceled) {
+	if err := restore.Verify(ctx, backup.Dir(backups), p, nil); !errors.Is(err, context.Canceled) {
 		t.Errorf("interrupted, verify ends with %v", err)
 	}
 	files, err := filepath.Glob(filepath.Join(backups, "C2-*.rows"))

@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"context"
 	"slices"
 	"strings"
 	"time"
@@ -11,8 +12,8 @@ import (
 )
 
 // pointOf finds the backup that --point selects; "" selects the newest.
-func pointOf(dir, text string) (*backup.Point, error) {
-	points, err := pointsOf(dir)
+func pointOf(ctx context.Context, dir, text string) (*backup.Point, error) {
+	points, err := pointsOf(ctx, dir)
 	if err != nil {
 		return nil, err
 	}

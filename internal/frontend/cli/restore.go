@@ -58,7 +58,7 @@ func newRestoreCmd(a *App) *cobra.Command {
 			"To migrate a bank of raftbank 0.1, stop its servers and specify their data directories, at least a "+
 			"majority of each cluster. They are not changed. If the bank has a configuration file, add --config.",
 		func(ctx context.Context, args []string) error {
-			if _, err := backup.Points(args[0]); err == nil && len(args) == 1 {
+			if _, err := backup.Points(ctx, backup.Dir(args[0])); err == nil && len(args) == 1 {
 				if o.Bank != "" {
 					return exit.Usagef("--bank applies only to data directories, but %s contains backups", args[0]).Hint("to select a backup, use --point TIME")
 				}
@@ -92,10 +92,10 @@ func (a *App) runRestore(ctx context.Context, dir string, o restoreArgs) error {
 	if _, err := os.Stat(dir); errors.Is(err, fs.ErrNotExist) {
 		return exit.Usagef("%s does not exist", dir)
 	}
-	if _, err := backup.Points(dir); errors.Is(err, backup.ErrNone) {
+	if _, err := backup.Points(ctx, backup.Dir(dir)); errors.Is(err, backup.ErrNone) {
 		return exit.Usagef("%s contains no backup and no server data that this user can read", dir)
 	}
-	p, err := pointOf(dir, o.Point)
+	p, err := pointOf(ctx, dir, o.Point)
 	if err != nil {
 		return err
 	}
@@ -107,7 +107,7 @@ func (a *App) runRestore(ctx context.Context, dir string, o restoreArgs) error {
 		other = a.Topology
 	}
 	return a.makeBank(report.Restored{Point: p.Name(), To: o.To}, newBankNotes{source: "backup " + p.Name(), open: p.Open}, func() (restore.Restored, error) {
-		r, err := restore.Restore(ctx, restore.Options{From: dir, Point: p, To: o.To, Topology: other, Decimals: o.Decimals, Progress: a.working("restoring")})
+		r, err := restore.Restore(ctx, restore.Options{From: backup.Dir(dir), Point: p, To: o.To, Topology: other, Decimals: o.Decimals, Progress: a.working("restoring")})
 		if err != nil && !errors.Is(err, context.Canceled) && !errors.As(err, &restore.MismatchError{}) && !errors.As(err, &restore.InputError{}) {
 			err = fmt.Errorf("%w. If the backup is damaged, %s", err, earlier(dir))
 		}

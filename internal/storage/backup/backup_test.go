@@ -22,22 +22,31 @@ func row(n uint64) []byte {
 // write adds rows from first up to end.
 func write(t *testing.T, dir string, first, end uint64) {
 	t.Helper()
-	w := NewWriter(dir, testBank, 1, first)
+	w := NewWriter(Dir(dir), testBank, 1, first)
 	for n := first; n < end; n++ {
-		if err := w.Write(row(n)); err != nil {
+		if err := w.Write(t.Context(), row(n)); err != nil {
 			t.Fatal(err)
 		}
 	}
 	for range 2 {
-		if err := w.Close(); err != nil {
+		if err := w.Close(t.Context()); err != nil {
 			t.Fatal(err)
 		}
 	}
 }
 
+func listed(t *testing.T, dir string) *Rows {
+	t.Helper()
+	rows, err := ListRows(t.Context(), Dir(dir))
+	if err != nil {
+		t.Fatal(err)
+	}
+	return rows
+}
+
 // readBack reads rows and says how many were right.
-func readBack(dir, bank string, from, to uint64) (n uint64, err error) {
-	err = Read(dir, bank, 1, from, to, func(raw []byte) error {
+func readBack(t *testing.T, dir, bank string, from, to uint64) (n uint64, err error) {
+	err = listed(t, dir).Read(t.Context(), &Point{Bank: bank, Shards: []Shard{{Shard: 1}}}, Range{1, from, to}, func(raw []byte) error {
 		for ; len(raw) > 0; raw = raw[rowSize:] {
 			if !bytes.Equal(raw[:rowSize], row(from+n)) {
 				return fmt.Errorf("row %d is another one", from+n)
@@ -51,29 +60,29 @@ func readBack(dir, bank string, from, to uint64) (n uint64, err error) {
 
 func TestRows(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "a [strange] name*")
-	if err := Make(dir); err != nil {
+	if err := Dir(dir).Make(); err != nil {
 		t.Fatal(err)
 	}
 	write(t, dir, 0, 10_000)
 	write(t, dir, 10_000, 10_001)
 	write(t, dir, 5, 20_000) // of a backup that ran at the same time
 	write(t, dir, 30_000, 30_100)
-	if have, err := Have(dir, &Shard{Shard: 1}); have != 20_000 || err != nil {
-		t.Errorf("%d rows, %v", have, err)
+	if have := listed(t, dir).Have(&Shard{Shard: 1}); have != 20_000 {
+		t.Errorf("%d rows", have)
 	}
 	for _, x := range [][2]uint64{{0, 20_000}, {0, 1}, {9_999, 10_001}, {19_999, 20_000}, {30_050, 30_100}, {7, 7}} {
-		if n, err := readBack(dir, testBank, x[0], x[1]); n != x[1]-x[0] || err != nil {
+		if n, err := readBack(t, dir, testBank, x[0], x[1]); n != x[1]-x[0] || err != nil {
 			t.Errorf("rows %d to %d: %d, %v", x[0], x[1], n, err)
 		}
 	}
-	if _, err := readBack(dir, testBank, 0, 20_001); err == nil || !strings.Contains(err.Error(), "lacks row 20000 of C1") {
+	if _, err := readBack(t, dir, testBank, 0, 20_001); err == nil || !strings.Contains(err.Error(), "lacks row 20000 of C1") {
 		t.Errorf("a missing row: %v", err)
 	}
-	if _, err := readBack(dir, strings.Repeat("ff", 16), 0, 9); err == nil || !strings.Contains(err.Error(), "belongs to another bank") {
+	if _, err := readBack(t, dir, strings.Repeat("ff", 16), 0, 9); err == nil || !strings.Contains(err.Error(), "belongs to another bank") {
 		t.Errorf("another bank: %v", err)
 	}
 	mine := errors.New("mine")
-	if err := Read(dir, testBank, 1, 0, 9, func([]byte) error { return mine }); !errors.Is(err, mine) {
+	if err := listed(t, dir).Read(t.Context(), &Point{Bank: testBank, Shards: []Shard{{Shard: 1}}}, Range{1, 0, 9}, func([]byte) error { return mine }); !errors.Is(err, mine) {
 		t.Errorf("%v", err)
 	}
 }
@@ -94,7 +103,7 @@ func TestDamagedRows(t *testing.T) {
 		if err := os.WriteFile(name, bad, 0o600); err != nil {
 			t.Fatal(err)
 		}
-		if n, err := readBack(dir, testBank, 0, 300); err == nil && n != 300 {
+		if n, err := readBack(t, dir, testBank, 0, 300); err == nil && n != 300 {
 			t.Errorf("%s: nobody noticed, %d rows", what, n)
 		} else if err != nil && strings.Contains(err.Error(), "is another one") {
 			t.Errorf("%s: %v", what, err)
@@ -110,25 +119,25 @@ func TestDamagedRows(t *testing.T) {
 
 func TestPoints(t *testing.T) {
 	dir := t.TempDir()
-	if _, err := Points(dir); !errors.Is(err, ErrNone) {
+	if _, err := Points(t.Context(), Dir(dir)); !errors.Is(err, ErrNone) {
 		t.Errorf("an empty directory: %v", err)
 	}
-	if _, err := Points(filepath.Join(dir, "none")); !errors.Is(err, ErrNone) {
+	if _, err := Points(t.Context(), Dir(filepath.Join(dir, "none"))); !errors.Is(err, ErrNone) {
 		t.Errorf("no directory: %v", err)
 	}
 	totals := []api.Total{{Customers: "10", Bank: "-10"}}
 	at := time.Date(2026, 12, 24, 18, 0, 0, 0, time.UTC)
 	for i := range 3 {
 		p := Point{Bank: testBank, Time: at.Add(time.Duration(i) * time.Hour), Cut: uint32(i + 1), Shards: []Shard{{Shard: 1, Rows: 5, Totals: totals}, {Shard: 2, Rows: 6, Totals: totals}}}
-		if err := Add(dir, p); err != nil {
+		if err := Add(t.Context(), Dir(dir), p); err != nil {
 			t.Fatal(err)
 		}
 	}
 	late := Point{Bank: testBank, Time: at.Add(-time.Hour), Cut: 4, Shards: []Shard{{Shard: 1, Rows: 5, Totals: totals}}}
-	if err := Add(dir, late); err != nil { // the clock was put back
+	if err := Add(t.Context(), Dir(dir), late); err != nil { // the clock was put back
 		t.Fatal(err)
 	}
-	if points, err := Points(dir); err != nil || points[3].Cut != 4 {
+	if points, err := Points(t.Context(), Dir(dir)); err != nil || points[3].Cut != 4 {
 		t.Errorf("the newest backup is another one: %+v, %v", points, err)
 	}
 	if err := os.Remove(filepath.Join(dir, late.Name()+pointSuffix)); err != nil {
@@ -138,7 +147,7 @@ func TestPoints(t *testing.T) {
 	if err := os.WriteFile(filepath.Join(dir, "mine.json"), []byte("{"), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	points, err := Points(dir)
+	points, err := Points(t.Context(), Dir(dir))
 	if err != nil || len(points) != 3 || points[2].Cut != 3 || points[0].Rows() != 11 || points[0].Name() != "2026-12-24T18-00-00.000Z" {
 		t.Errorf("%+v, %v", points, err)
 	}
@@ -146,7 +155,7 @@ func TestPoints(t *testing.T) {
 		if err := os.WriteFile(filepath.Join(dir, points[1].Name()+pointSuffix), []byte(text), 0o600); err != nil {
 			t.Fatal(err)
 		}
-		if _, err := Points(dir); err == nil || !strings.Contains(err.Error(), want) {
+		if _, err := Points(t.Context(), Dir(dir)); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: %v, want %q", text, err, want)
 		}
 	}
@@ -161,19 +170,19 @@ func TestInheritedRowsAreStoredOnce(t *testing.T) {
 		{Shard: 2, Rows: 60, Totals: totals, Parent: 1, Inherited: 60},
 		{Shard: 3, Rows: 61, Totals: totals, Parent: 2, Inherited: 60},
 	}}
-	if have, err := Have(dir, &p.Shards[2]); have != 60 || err != nil || p.Rows() != 101 {
-		t.Errorf("the grandchild has %d of the backup's %d rows: %v", have, p.Rows(), err)
+	if have := listed(t, dir).Have(&p.Shards[2]); have != 60 || p.Rows() != 101 {
+		t.Errorf("the grandchild has %d of the backup's %d rows", have, p.Rows())
 	}
 	read := 0
-	err := p.Read(dir, 3, 10, 61, func(raw []byte) error { read += len(raw) / rowSize; return nil })
+	err := listed(t, dir).Read(t.Context(), &p, Range{3, 10, 61}, func(raw []byte) error { read += len(raw) / rowSize; return nil })
 	if read != 50 || err == nil || !strings.Contains(err.Error(), "lacks row 60 of C3") {
 		t.Errorf("read %d inherited rows, then %v", read, err)
 	}
 	p.Shards[1].Parent = 3
-	if err := Add(dir, p); err != nil {
+	if err := Add(t.Context(), Dir(dir), p); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := Points(dir); err == nil || !strings.Contains(err.Error(), "C2 cannot have inherited") {
+	if _, err := Points(t.Context(), Dir(dir)); err == nil || !strings.Contains(err.Error(), "C2 cannot have inherited") {
 		t.Errorf("a cycle of parents: %v", err)
 	}
 }

@@ -1,4 +1,4 @@
-// Package backup reads and writes a directory of backups. It treats history rows as bytes; package
+// Package backup reads and writes backups in a Store, such as a directory. It treats history rows as bytes; package
 // restore interprets them.
 //
 // # Files
@@ -14,5 +14,5 @@
 //
 // A file appears under its name when it is whole and on disk. What an interrupted backup has copied is of use to the next one.
 //
-// Read first: Point, then Dir.
+// Read first: Point, Store, then Rows.
 package backup

@@ -2,13 +2,16 @@ package backup
 
 import (
 	"bufio"
+	"cmp"
+	"context"
 	"encoding/binary"
 	"encoding/hex"
 	"errors"
 	"fmt"
 	"io"
-	"os"
-	"path/filepath"
+	"slices"
+	"sort"
+	"strings"
 
 	"github.com/klauspost/compress/zstd"
 )
@@ -23,7 +26,8 @@ const (
 	rowsMagic   = "RBANKROW"
 	rowsVersion = 1
 	headerSize  = len(rowsMagic) + 4 + 16 + 4 + 8
-	rowsPattern = "C%d-%012d-%012d.rows"
+	rowsSuffix  = ".rows"
+	rowsPattern = "C%d-%012d-%012d" + rowsSuffix
 )
 
 // header is what the rows of a bank's shard begin with.
@@ -43,66 +47,102 @@ type span struct {
 	first, end uint64
 }
 
-// spans returns a cluster's files.
-func spans(dir string, shard int) (all []span, err error) {
-	names, err := files(dir, ".rows")
+// Rows are the files of rows that a store had when they were listed. It is safe for concurrent use.
+type Rows struct {
+	store Store
+	// spans has each cluster's files in order. A file that another one covers is left out, so both
+	// the first rows and the ends ascend.
+	spans map[int][]span
+}
+
+// ListRows lists the files of rows in a store.
+func ListRows(ctx context.Context, store Store) (*Rows, error) {
+	names, err := store.List(ctx)
+	r := &Rows{store: store, spans: map[int][]span{}}
 	for _, name := range names {
-		s, of := span{name: filepath.Join(dir, name)}, 0
-		if n, _ := fmt.Sscanf(name, rowsPattern, &of, &s.first, &s.end); n == 3 && of == shard {
-			all = append(all, s)
+		s, shard := span{name: name}, 0
+		if n, _ := fmt.Sscanf(name, rowsPattern, &shard, &s.first, &s.end); n == 3 && s.first < s.end && strings.HasSuffix(name, rowsSuffix) {
+			r.spans[shard] = append(r.spans[shard], s)
 		}
 	}
-	return all, err
-}
-
-// at returns the file that has a row, and reaches furthest; false: none has it.
-func at(all []span, row uint64) (best span, ok bool) {
-	for _, s := range all {
-		if s.first <= row && row < s.end && s.end > best.end {
-			best, ok = s, true
+	for shard, all := range r.spans {
+		slices.SortFunc(all, func(a, b span) int { return cmp.Or(cmp.Compare(a.first, b.first), cmp.Compare(b.end, a.end)) })
+		var needed []span
+		for _, s := range all {
+			if len(needed) == 0 || s.end > needed[len(needed)-1].end {
+				needed = append(needed, s)
+			}
 		}
+		r.spans[shard] = needed
 	}
-	return best, ok
+	return r, err
 }
 
-// Have returns the first row of a cluster that the directory lacks. Inherited rows count as present.
-func Have(dir string, cluster *Shard) (rows uint64, err error) {
-	all, err := spans(dir, cluster.Shard)
-	rows = cluster.Inherited
-	for s, ok := at(all, rows); ok; s, ok = at(all, rows) {
+// at returns the file that has a row and reaches furthest, or false if none has it.
+func (r *Rows) at(shard int, row uint64) (span, bool) {
+	all := r.spans[shard]
+	after := sort.Search(len(all), func(i int) bool { return all[i].first > row })
+	if after == 0 || all[after-1].end <= row {
+		return span{}, false
+	}
+	return all[after-1], true
+}
+
+// Have returns the first row of a cluster that the store lacks. Inherited rows count as present.
+func (r *Rows) Have(cluster *Shard) uint64 {
+	rows := cluster.Inherited
+	for s, ok := r.at(cluster.Shard, rows); ok; s, ok = r.at(cluster.Shard, rows) {
 		rows = s.end
 	}
-	return rows, err
+	return rows
 }
 
-// Read gives the rows of a cluster from one on up to but without another, some at a time. What each gets is its own until it returns.
-// Errors: a row is missing, or a file is damaged, of another bank or of a newer format; the one that each returns.
-func Read(dir, bank string, shard int, from, to uint64, each func(raw []byte) error) error {
-	all, err := spans(dir, shard)
-	for err == nil && from < to {
-		s, ok := at(all, from)
-		if !ok {
-			return fmt.Errorf("%s lacks row %d of C%d: a file C%d-*.rows is missing. Restore the file from a copy, or take a new backup", dir, from, shard, shard)
+// Range is rows of a cluster, from From up to but without To.
+type Range struct {
+	Shard    int
+	From, To uint64
+}
+
+// Read passes rows of a point's cluster to each, some at a time, including those that the cluster
+// has inherited. each may change the bytes, but must not keep them.
+// Errors: a row is missing, or a file is damaged, of another bank or of a newer format; that of each.
+func (r *Rows) Read(ctx context.Context, p *Point, want Range, each func(raw []byte) error) error {
+	if s := p.Shard(want.Shard); want.From < s.Inherited {
+		if err := r.Read(ctx, p, Range{s.Parent, want.From, min(want.To, s.Inherited)}, each); err != nil {
+			return err
 		}
-		err = s.read(bank, shard, from, min(to, s.end), each)
-		from = min(to, s.end)
+		want.From = s.Inherited
 	}
-	return err
+	for want.From < want.To {
+		s, ok := r.at(want.Shard, want.From)
+		if !ok {
+			return fmt.Errorf("%s lacks row %d of C%d: a file C%[3]d-*.rows is missing. Restore the file from a copy, or take a new backup", r.store, want.From, want.Shard)
+		}
+		f, err := r.store.Open(ctx, s.name)
+		if err != nil {
+			return err
+		}
+		s.name = pathOf(r.store, s.name)
+		err = s.read(f, p.Bank, want, each)
+		_ = f.Close() // it was only read
+		if err != nil {
+			return err
+		}
+		want.From = s.end
+	}
+	return nil
 }
 
 // readRows is how many rows are read at a time.
 const readRows = 8192
 
-func (s *span) read(bank string, shard int, from, to uint64, each func(raw []byte) error) error {
-	f, err := os.Open(s.name)
-	if err != nil {
-		return err
-	}
-	defer func() { _ = f.Close() }()
+// read passes on the wanted rows that the file has, and checks the whole file.
+func (s *span) read(f io.Reader, bank string, wanted Range, each func(raw []byte) error) error {
+	shard, from, to := wanted.Shard, wanted.From, wanted.To
 	damaged := func(err error) error {
 		return fmt.Errorf("%s is damaged: %w. Replace it with an intact copy, or move it out of the directory and take a new backup", s.name, err)
 	}
-	z, err := zstd.NewReader(bufio.NewReaderSize(f, 1<<20), zstd.WithDecoderConcurrency(1))
+	z, err := zstd.NewReader(bufio.NewReaderSize(f, int(min(s.end-s.first, readRows))*rowSize), zstd.WithDecoderConcurrency(1))
 	if err != nil {
 		return damaged(err)
 	}
@@ -121,7 +161,7 @@ func (s *span) read(bank string, shard int, from, to uint64, each func(raw []byt
 	if string(head) != string(want) {
 		return fmt.Errorf("%s belongs to another bank or was renamed. Move it out of the directory", s.name)
 	}
-	buf := make([]byte, readRows*rowSize)
+	buf := make([]byte, min(s.end-s.first, readRows)*rowSize)
 	for row := s.first; row < s.end; {
 		n := min(readRows, s.end-row)
 		raw := buf[:n*rowSize]
@@ -139,75 +179,4 @@ func (s *span) read(bank string, shard int, from, to uint64, each func(raw []byt
 		return damaged(errors.Join(errors.New("it contains more rows than its name indicates"), err))
 	}
 	return nil
-}
-
-// Writer adds rows of a cluster behind those that a directory has.
-type Writer struct {
-	dir, bank   string
-	shard       int
-	first, next uint64 // of the file that is being written, and of what comes next
-	file        *os.File
-	buffer      *bufio.Writer
-	zstd        *zstd.Encoder
-	// Bytes is what has been written to the disk.
-	Bytes int64
-}
-
-// NewWriter returns a writer whose first row has that number.
-func NewWriter(dir, bank string, shard int, first uint64) *Writer {
-	return &Writer{dir: dir, bank: bank, shard: shard, first: first, next: first}
-}
-
-// Write takes whole rows.
-func (w *Writer) Write(raw []byte) error {
-	for len(raw) > 0 {
-		if w.file == nil {
-			if err := w.begin(); err != nil {
-				return err
-			}
-		}
-		n := min(uint64(len(raw)/rowSize), fileRows-(w.next-w.first))
-		if _, err := w.zstd.Write(raw[:n*rowSize]); err != nil {
-			return err
-		}
-		raw, w.next = raw[n*rowSize:], w.next+n
-		if w.next-w.first == fileRows {
-			if err := w.Close(); err != nil {
-				return err
-			}
-		}
-	}
-	return nil
-}
-
-func (w *Writer) begin() (err error) {
-	head, err := header(w.bank, w.shard, w.first)
-	if err != nil {
-		return err
-	}
-	if w.file, err = os.CreateTemp(w.dir, fmt.Sprintf("C%d-*%s", w.shard, tempSuffix)); err != nil {
-		return err
-	}
-	w.buffer = bufio.NewWriterSize(w.file, 1<<20)
-	if w.zstd, err = zstd.NewWriter(w.buffer, zstd.WithEncoderLevel(zstd.SpeedFastest), zstd.WithEncoderConcurrency(1)); err != nil {
-		return err
-	}
-	_, err = w.zstd.Write(head)
-	return err
-}
-
-// Close gives the file its name, with all rows that were written. It may be called again.
-func (w *Writer) Close() error {
-	if w.file == nil {
-		return nil
-	}
-	f := w.file
-	w.file = nil
-	err := errors.Join(w.zstd.Close(), w.buffer.Flush())
-	if info, statErr := f.Stat(); statErr == nil {
-		w.Bytes += info.Size()
-	}
-	name := filepath.Join(w.dir, fmt.Sprintf(rowsPattern, w.shard, w.first, w.next))
-	w.first = w.next
-	return finish(f, name, err)
 }

@@ -8,6 +8,7 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 
 	"raftbank/internal/core/ledger"
+	"raftbank/internal/storage/backup"
 	"raftbank/internal/storage/datadir"
 )
 
@@ -35,7 +36,7 @@ func eachCluster(t *testing.T, dir string, r Restored, f func(*ledger.State)) {
 func TestTransfersInFlightFollowTheSharedRows(t *testing.T) {
 	from, point := newGrownBank(t).backUp()
 	to := filepath.Join(t.TempDir(), "new")
-	r, err := Restore(t.Context(), Options{From: from, Point: point, To: to})
+	r, err := Restore(t.Context(), Options{From: backup.Dir(from), Point: point, To: to})
 	if err != nil {
 		t.Fatal(err)
 	}

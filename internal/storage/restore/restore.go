@@ -28,7 +28,7 @@ import (
 
 // Options say what is restored, and where.
 type Options struct {
-	From  string // directory of backups
+	From  backup.Store
 	Point *backup.Point
 	// To is made, or empty: it gets bank.key, bank.toml, and a data directory for each server, named by its number.
 	To string

@@ -240,16 +240,16 @@ func (b *grownBank) backUp() (dir string, p *backup.Point) {
 		// The open votes commit, and the bank's own accounts stay on the parent.
 		totals := []api.Total{{Customers: "4990", Bank: "-10000"}, {Customers: "10012", Bank: "-10000"}, {Customers: "4998", Bank: "0"}}
 		s := backup.Shard{Shard: int(h.Shard), Rows: h.Rows, Parent: int(b.grown.Clusters[i].Parent), Inherited: h.State.FirstOwnRow(), Totals: totals[i : i+1]}
-		w := backup.NewWriter(dir, point.Bank, s.Shard, s.Inherited)
-		if err := errors.Join(l.rows(s.Shard, s.Inherited, s.Rows, w.Write), w.Close()); err != nil {
+		w := backup.NewWriter(backup.Dir(dir), point.Bank, s.Shard, s.Inherited)
+		if err := errors.Join(l.rows(s.Shard, s.Inherited, s.Rows, w.Write), w.Close(b.t.Context())); err != nil {
 			b.t.Fatal(err)
 		}
 		point.Shards = append(point.Shards, s)
 	}
-	if err := backup.Add(dir, point); err != nil {
+	if err := backup.Add(b.t.Context(), backup.Dir(dir), point); err != nil {
 		b.t.Fatal(err)
 	}
-	points, err := backup.Points(dir)
+	points, err := backup.Points(b.t.Context(), backup.Dir(dir))
 	if err != nil || points[0].Format != 2 {
 		b.t.Fatalf("%+v, %v", points, err)
 	}
@@ -269,7 +269,7 @@ func TestBackupOfAGrownBank(t *testing.T) {
 	}
 	for _, other := range []*shard.Topology{nil, later} {
 		to := filepath.Join(t.TempDir(), "new")
-		r, err := Restore(context.Background(), Options{From: from, Point: point, To: to, Topology: other})
+		r, err := Restore(context.Background(), Options{From: backup.Dir(from), Point: point, To: to, Topology: other})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -278,7 +278,7 @@ func TestBackupOfAGrownBank(t *testing.T) {
 			t.Errorf("the restored bank has the splits %v", r.Topology.Splits())
 		}
 	}
-	_, err = Restore(context.Background(), Options{From: from, Point: point, To: filepath.Join(t.TempDir(), "new"), Topology: b.founding})
+	_, err = Restore(context.Background(), Options{From: backup.Dir(from), Point: point, To: filepath.Join(t.TempDir(), "new"), Topology: b.founding})
 	if !errors.As(err, &InputError{}) || !errors.As(err, &MismatchError{}) || !strings.Contains(err.Error(), "the configuration lacks C3") {
 		t.Errorf("a configuration without the new cluster: %v", err)
 	}

@@ -19,7 +19,7 @@ import (
 // Progress is called now and then with the rows that are worked out, and how many there are. It may come from several goroutines.
 type Progress func(done, of uint64)
 
-// source gives rows of a cluster, as backup.Read does.
+// source gives rows of a cluster, as backup.Rows.Read does.
 type source func(shard int, from, to uint64, each func(raw []byte) error) error
 
 // until is a source that ends with a context.
@@ -62,15 +62,15 @@ type books struct {
 // Verify works out every balance of a backup from the rows that led to it, and compares the totals with those that the audit has proven. It needs about
 // as much memory as a server of each cluster.
 // Errors: say what is damaged, missing or wrong; the end of ctx.
-func Verify(ctx context.Context, dir string, p *backup.Point, progress Progress) error {
-	b, err := open(ctx, dir, p, progress)
+func Verify(ctx context.Context, store backup.Store, p *backup.Point, progress Progress) error {
+	b, err := open(ctx, store, p, progress)
 	if err != nil {
 		return err
 	}
 	return b.work()
 }
 
-func open(ctx context.Context, dir string, p *backup.Point, progress Progress) (*books, error) {
+func open(ctx context.Context, store backup.Store, p *backup.Point, progress Progress) (*books, error) {
 	t, _, err := config.Parse([]byte(p.Configuration), "configuration of backup "+p.Name())
 	if err != nil {
 		return nil, err
@@ -80,8 +80,12 @@ func open(ctx context.Context, dir string, p *backup.Point, progress Progress) (
 	}) {
 		return nil, fmt.Errorf("backup %s is damaged: its clusters differ from those of its configuration", p.Name())
 	}
+	rows, err := backup.ListRows(ctx, store)
+	if err != nil {
+		return nil, err
+	}
 	b := &books{point: p, topology: t, progress: progress, rows: until(ctx, func(shard int, from, to uint64, each func(raw []byte) error) error {
-		return p.Read(dir, shard, from, to, each)
+		return rows.Read(ctx, p, backup.Range{Shard: shard, From: from, To: to}, each)
 	})}
 	for _, s := range p.Shards {
 		b.shared = append(b.shared, s.Rows)

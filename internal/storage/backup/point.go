@@ -1,0 +1,147 @@
+package backup
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io/fs"
+	"slices"
+	"time"
+
+	"raftbank/internal/core/api"
+)
+
+// Versions of a point. A point has the lowest version that can describe it.
+const (
+	formatFounding = 1
+	formatSplit    = 2 // a cluster has inherited rows
+)
+
+// Point is one backup: the whole bank at an audit's cut.
+type Point struct {
+	Format   int       `json:"format"`
+	Raftbank string    `json:"raftbank"` // version that took it
+	Bank     string    `json:"bank"`     // id
+	Open     bool      `json:"open"`     // nobody needed a token
+	Time     time.Time `json:"time"`     // of the cut, by the clock of the one who took it
+	Cut      uint32    `json:"cut"`      // the audit's number
+	Shards   []Shard   `json:"shards"`
+	// Configuration is the bank's, as the file that config writes.
+	Configuration string `json:"configuration"`
+	// Decimals are the decimal places that the bank had recorded, by currency; nil: it kept no table yet.
+	Decimals map[string]int `json:"decimals,omitzero"`
+}
+
+// Shard is a cluster's part of a Point.
+type Shard struct {
+	Shard    int         `json:"shard"`
+	Rows     uint64      `json:"rows"` // of history, before the cut
+	Accounts uint64      `json:"accounts"`
+	Totals   []api.Total `json:"totals"` // as the audit has proven them
+	// BookNs is the cluster's book time, at the cut or later. Backups by 0.2.0 lack it.
+	BookNs int64 `json:"book_time_ns,omitempty"`
+	// A cluster that came from a split has the first Inherited rows in common with the cluster Parent.
+	// They count in Rows, but are stored only in the parent's files.
+	Parent    int    `json:"split_from,omitempty"`
+	Inherited uint64 `json:"inherited_rows,omitempty"`
+}
+
+// Shard returns a cluster's part of the point, or nil if it has none.
+func (p *Point) Shard(id int) *Shard {
+	if i := slices.IndexFunc(p.Shards, func(s Shard) bool { return s.Shard == id }); i >= 0 {
+		return &p.Shards[i]
+	}
+	return nil
+}
+
+// inherits reports whether a cluster's inherited rows are rows of an older cluster of the point.
+func (p *Point) inherits(s Shard) bool {
+	parent := p.Shard(s.Parent)
+	return parent != nil && s.Parent < s.Shard && s.Inherited <= min(s.Rows, parent.Rows)
+}
+
+// Rows returns the rows of all clusters together. An inherited row counts once.
+func (p *Point) Rows() (n uint64) {
+	for i := range p.Shards {
+		n += p.Shards[i].Rows - p.Shards[i].Inherited
+	}
+	return n
+}
+
+// timeLayout is that of a point's file name, which works on every system.
+const timeLayout = "2006-01-02T15-04-05.000Z"
+
+const pointSuffix = ".json"
+
+// Name returns what people call the point by: its time.
+func (p *Point) Name() string { return p.Time.UTC().Format(timeLayout) }
+
+// ErrNone says that a store has no backup.
+var ErrNone = errors.New("no backup")
+
+// Points returns the backups of a store, the oldest first: by the number of the cut, for clocks are put back.
+// Errors: ErrNone; a file that cannot be read; a newer format.
+func Points(ctx context.Context, s Store) ([]Point, error) {
+	names, err := s.List(ctx)
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil, fmt.Errorf("%w: %w", ErrNone, err)
+	} else if err != nil {
+		return nil, err
+	}
+	slices.Sort(names)
+	var points []Point
+	for _, name := range names {
+		if _, err := time.Parse(timeLayout+pointSuffix, name); err != nil {
+			continue // somebody else's
+		}
+		p, err := readPoint(ctx, s, name)
+		if err != nil {
+			return nil, err
+		}
+		points = append(points, p)
+	}
+	if len(points) == 0 {
+		return nil, fmt.Errorf("%w in %s", ErrNone, s)
+	}
+	slices.SortFunc(points, func(a, b Point) int { return cmp.Or(cmp.Compare(a.Cut, b.Cut), a.Time.Compare(b.Time)) })
+	return points, nil
+}
+
+func readPoint(ctx context.Context, store Store, name string) (p Point, err error) {
+	const remedy = ". Replace it with an intact copy, or move it out of the directory; the other backups are not affected"
+	data, err := readFile(ctx, store, name)
+	if err != nil {
+		return p, err
+	}
+	name = pathOf(store, name)
+	if err := json.Unmarshal(data, &p); err != nil {
+		return p, fmt.Errorf("%s is damaged: %w%s", name, err, remedy)
+	}
+	if p.Format > formatSplit {
+		return p, fmt.Errorf("%s has format %d, but this raftbank reads formats up to %d: use the newer raftbank that wrote it", name, p.Format, formatSplit)
+	}
+	if p.Format < 1 || p.Bank == "" || p.Cut == 0 || len(p.Shards) == 0 || slices.ContainsFunc(p.Shards, func(s Shard) bool { return len(s.Totals) == 0 }) {
+		return p, fmt.Errorf("%s is damaged: required fields are missing%s", name, remedy)
+	}
+	for _, s := range p.Shards {
+		if s.Inherited > 0 && !p.inherits(s) {
+			return p, fmt.Errorf("%s is damaged: C%d cannot have inherited %d rows from C%d%s", name, s.Shard, s.Inherited, s.Parent, remedy)
+		}
+	}
+	return p, nil
+}
+
+// Add writes a point, whole and durable, and sets its format. Its rows must be there.
+func Add(ctx context.Context, store Store, p Point) error {
+	p.Format = formatFounding
+	if slices.ContainsFunc(p.Shards, func(s Shard) bool { return s.Inherited > 0 }) {
+		p.Format = formatSplit
+	}
+	data, err := json.MarshalIndent(p, "", "  ")
+	if err != nil {
+		return err
+	}
+	return writeFile(ctx, store, p.Name()+pointSuffix, append(data, '\n'))
+}
