@@ -6,7 +6,6 @@ import (
 
 	"raftbank/internal/client/admin"
 	"raftbank/internal/client/backups"
-	"raftbank/internal/storage/backup"
 )
 
 // The methods of this file back the bank up, and change its servers, format level and tokens.
@@ -18,7 +17,7 @@ func (c *Client) operator() admin.Operator { return admin.Operator{View: c.view,
 // bank, only what is new is copied. After an interruption the next call goes on.
 // Errors: ErrClosed; *Error: usage if the directory has another bank's backups, unavailable, violation if the books do not balance.
 func (c *Client) Backup(ctx context.Context, dir string, o BackupOptions) (Backup, error) {
-	return backups.Copier{View: c.view}.Backup(ctx, backup.Dir(dir), o)
+	return backups.Copier{View: c.view}.Backup(ctx, dir, o)
 }
 
 // Grow adds a cluster while payments continue: the new servers copy the parent's data, and then take

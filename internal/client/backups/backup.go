@@ -39,7 +39,8 @@ const (
 type Copier struct{ *conn.View }
 
 // Backup implements Client.Backup of package client, which documents it.
-func (c Copier) Backup(ctx context.Context, dir backup.Dir, o api.BackupOptions) (api.Backup, error) {
+func (c Copier) Backup(ctx context.Context, path string, o api.BackupOptions) (api.Backup, error) {
+	dir := backup.Dir(path)
 	bank, err := c.bankID(ctx)
 	if err != nil {
 		return api.Backup{}, err
@@ -73,7 +74,7 @@ func (c Copier) Backup(ctx context.Context, dir backup.Dir, o api.BackupOptions)
 			Parent: int(topology.Cluster(shard.ID(s.Shard)).Parent), Inherited: s.InheritedRows,
 		})
 	}
-	out := api.Backup{Dir: dir.String(), Point: p.Name(), Time: now, Bank: bank, Cut: a.Epoch, Rows: p.Rows(), Totals: a.Totals}
+	out := api.Backup{Dir: path, Point: p.Name(), Time: now, Bank: bank, Cut: a.Epoch, Rows: p.Rows(), Totals: a.Totals}
 	if out.New, out.Bytes, err = c.copyRows(ctx, dir, &p, a.Shards, o.Progress); err != nil {
 		return out, err
 	}

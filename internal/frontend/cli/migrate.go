@@ -5,10 +5,8 @@ import (
 	"fmt"
 	"io"
 	"path/filepath"
-	"slices"
 	"strings"
 
-	"raftbank/internal/frontend/cli/deploy"
 	"raftbank/internal/frontend/cli/exit"
 	"raftbank/internal/frontend/report"
 	"raftbank/internal/storage/legacy"
@@ -46,10 +44,7 @@ func (a *App) migrate(ctx context.Context, paths []string, o restoreArgs) error 
 	if err := a.loadConfig(); err != nil {
 		return err
 	}
-	a.noteDefaultAddresses()
-	// 0.1 had no tokens. Its key file looks like that of a protected bank of later releases, so only
-	// the format of the data may be taken as proof that the bank was open.
-	open := !slices.ContainsFunc(deploy.Machines(a.Topology), func(m deploy.Machine) bool { return !m.Local() })
+	a.noteDefaultAddresses(o)
 	var rows uint64
 	confirm := func(old *legacy.Bank) error {
 		for _, c := range a.Topology.Clusters {
@@ -67,7 +62,7 @@ func (a *App) migrate(ctx context.Context, paths []string, o restoreArgs) error 
 		return a.confirmBank(ctx, old.ID, bank, to)
 	}
 	return a.makeBank(report.Restored{To: to}, newBankNotes{
-		source: "the data of raftbank 0.1", open: open,
+		source: "the data of raftbank 0.1",
 		more: func(w io.Writer) {
 			_, _ = fmt.Fprintf(w, "\nThe migration is complete: every balance was recomputed from %s of history.\n"+
 				"The old directories are unchanged. Do not start servers on them again: the two banks would diverge.\n"+
@@ -75,7 +70,7 @@ func (a *App) migrate(ctx context.Context, paths []string, o restoreArgs) error 
 		},
 	}, func() (restore.Restored, error) {
 		return restore.Migrate(ctx, restore.MigrateOptions{
-			From: paths, To: to, Topology: a.Topology, Decimals: o.Decimals, Open: open, Confirm: confirm, Progress: a.working("migrating"),
+			From: paths, To: to, Topology: a.Topology, Choices: o.Choices, Confirm: confirm, Progress: a.working("migrating"),
 		})
 	})
 }

@@ -35,7 +35,7 @@ import (
 // restoreArgs are the flags of restore.
 type restoreArgs struct {
 	Point, To, Bank string
-	Decimals        map[string]int
+	restore.Choices
 }
 
 func newRestoreCmd(a *App) *cobra.Command {
@@ -48,6 +48,8 @@ func newRestoreCmd(a *App) *cobra.Command {
 			"A backup contains its own configuration. Use --config to give the new bank different addresses or a "+
 			"different number of servers; its clusters, accounts and currencies must stay the same. A backup from "+
 			"before a split restores the clusters of that time.\n\n"+
+			"With --hosts, each of these machines gets one server of every cluster. To move a bank from \"raftbank start\" "+
+			"to them, stop it and specify its data directory. A bank that other machines can reach is always protected.\n\n"+
 			"If the old bank had not recorded its currencies' decimal places, as in a backup by raftbank 0.2.0, the new "+
 			"bank records those of the configuration and of ISO 4217, and the command lists them. Use --decimals to "+
 			"correct them, or for a currency that is in neither.\n\n"+
@@ -58,6 +60,14 @@ func newRestoreCmd(a *App) *cobra.Command {
 			"To migrate a bank of raftbank 0.1, stop its servers and specify their data directories, at least a "+
 			"majority of each cluster. They are not changed. If the bank has a configuration file, add --config.",
 		func(ctx context.Context, args []string) error {
+			if len(o.Hosts) > 0 {
+				if err := deploy.NormalizeHosts(o.Hosts); err != nil {
+					return err
+				}
+				if own := ownConfig(args[0]); a.ConfigPath == "" && exists(own) { // that of raftbank start
+					a.ConfigPath = own
+				}
+			}
 			if _, err := backup.Points(ctx, backup.Dir(args[0])); err == nil && len(args) == 1 {
 				if o.Bank != "" {
 					return exit.Usagef("--bank applies only to data directories, but %s contains backups", args[0]).Hint("to select a backup, use --point TIME")
@@ -79,10 +89,11 @@ func newRestoreCmd(a *App) *cobra.Command {
 		})
 	cmd.Use, cmd.Args = "restore DIR...", cobra.MinimumNArgs(1)
 	cmd.Example = "  raftbank restore /backups/bank\n  raftbank restore /backups/bank --point 2026-12-24 --to /var/lib/raftbank\n" +
-		"  raftbank restore raftbank-data --to new-bank"
+		"  raftbank restore raftbank-data --hosts a.example,b.example,c.example --to moved"
 	pointFlag(cmd, &o.Point)
 	cmd.Flags().StringVar(&o.To, "to", defaultDataDir, "create the new bank in `DIR`, which must be empty or not exist")
 	cmd.Flags().StringVar(&o.Bank, "bank", "", "when restoring from data directories, confirm with the old bank's `ID` instead of at the prompt")
+	cmd.Flags().StringSliceVar(&o.Hosts, "hosts", nil, "run the new bank on 1, 3 or 5 machines with these comma-separated `NAMES`; server N listens on port 9000 + N")
 	cmd.Flags().StringToIntVar(&o.Decimals, "decimals", nil, "if the old bank had not recorded decimal places, record these comma-separated `CODE=N` pairs")
 	cmd.Annotations = map[string]string{needsNoConfig: ""}
 	return cmd
@@ -106,8 +117,8 @@ func (a *App) runRestore(ctx context.Context, dir string, o restoreArgs) error {
 		}
 		other = a.Topology
 	}
-	return a.makeBank(report.Restored{Point: p.Name(), To: o.To}, newBankNotes{source: "backup " + p.Name(), open: p.Open}, func() (restore.Restored, error) {
-		r, err := restore.Restore(ctx, restore.Options{From: backup.Dir(dir), Point: p, To: o.To, Topology: other, Decimals: o.Decimals, Progress: a.working("restoring")})
+	return a.makeBank(report.Restored{Point: p.Name(), To: o.To}, newBankNotes{source: "backup " + p.Name()}, func() (restore.Restored, error) {
+		r, err := restore.Restore(ctx, restore.Options{From: backup.Dir(dir), Point: p, To: o.To, Topology: other, Choices: o.Choices, Progress: a.working("restoring")})
 		if err != nil && !errors.Is(err, context.Canceled) && !errors.As(err, &restore.MismatchError{}) && !errors.As(err, &restore.InputError{}) {
 			err = fmt.Errorf("%w. If the backup is damaged, %s", err, earlier(dir))
 		}
@@ -118,7 +129,6 @@ func (a *App) runRestore(ctx context.Context, dir string, o restoreArgs) error {
 // newBankNotes is what the user is told about a new bank.
 type newBankNotes struct {
 	source string          // what it was created from
-	open   bool            // it needs no tokens
 	more   func(io.Writer) // writes further advice; may be nil
 }
 
@@ -157,9 +167,9 @@ func (a *App) makeBank(v report.Restored, notes newBankNotes, write func() (rest
 		}
 		var b strings.Builder
 		a.restoredText(&b, r.Topology, v.To)
-		if !notes.open {
+		if !r.Open {
 			firstSteps(&b, filepath.Join(v.To, "bank.key"), filepath.Join(v.To, "bank.toml"), "restored.token") // the old bank may still need its own
-			fmt.Fprintf(&b, "\nThe bank has a new key. From now on, use the files in %s instead of those in raftbank-machines.\n", v.To)
+			fmt.Fprintf(&b, "\nThe bank has a new key. From now on, use the files in %s instead of the old bank's.\n", v.To)
 		}
 		b.WriteString("Use a new directory for this bank's backups.\n")
 		if notes.more != nil {
@@ -241,25 +251,25 @@ func (a *App) restoreLeft(ctx context.Context, paths []string, o restoreArgs) er
 	if err := a.loadConfig(); err != nil {
 		return err
 	}
-	a.noteDefaultAddresses()
+	a.noteDefaultAddresses(o)
 	left, err := restore.OpenLeft(paths, a.Topology)
 	if err != nil {
 		return exit.Usagef("%v", err).Hint("nothing was changed")
 	}
 	defer func() { _ = left.Close() }() // they were only read
+	left.Choices = o.Choices
 	a.leftText(left)
 	if err := a.confirmBank(ctx, left.Bank(), o.Bank, o.To); err != nil {
 		return err
 	}
-	left.Decimals = o.Decimals
-	return a.makeBank(report.Restored{To: o.To}, newBankNotes{source: "the surviving data", open: left.Open()}, func() (restore.Restored, error) {
+	return a.makeBank(report.Restored{To: o.To}, newBankNotes{source: "the surviving data"}, func() (restore.Restored, error) {
 		return left.Restore(ctx, o.To, a.working("restoring"))
 	})
 }
 
 // noteDefaultAddresses is for data directories, which do not record their servers' addresses.
-func (a *App) noteDefaultAddresses() {
-	if a.ConfigPath == "" {
+func (a *App) noteDefaultAddresses(o restoreArgs) {
+	if a.ConfigPath == "" && len(o.Hosts) == 0 {
 		a.notef("No --config was given: the new bank's servers will use the default addresses on this machine")
 	}
 }
@@ -328,6 +338,8 @@ func (a *App) leftText(left *restore.Left) {
 	}
 	if slices.ContainsFunc(left.Clusters, func(c restore.LeftCluster) bool { return len(c.Without) > 0 || c.From != 0 }) {
 		say("Anything that was stored only on the servers not included is lost.")
+	} else if len(left.Hosts) > 0 {
+		say("No server's directory is missing, so nothing is lost. Do not start the old bank again once the new one runs.")
 	} else {
 		say("No server's directory is missing, and the data needs no migration. Servers can run on it as it is.")
 	}

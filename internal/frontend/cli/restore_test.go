@@ -59,7 +59,7 @@ func (g generation) backUp() (dir string) {
 // restore starts a bank from a backup, on other ports. The output of the command must have some words.
 func (g generation) restore(backups, words string, flags ...string) generation {
 	g.Helper()
-	p, err := pointOf(t.Context(), backups, "")
+	p, err := pointOf(g.Context(), backups, "")
 	g.must(err)
 	topology, _, err := config.Parse([]byte(p.Configuration), "backup")
 	g.must(err)

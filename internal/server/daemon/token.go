@@ -40,7 +40,8 @@ func CreateToken(o NewToken) (text string, t keys.Token, err error) {
 		return "", t, err
 	}
 	if ring.Open {
-		return "", t, fmt.Errorf("%w: %s is the key of an open bank, which does not use tokens. To create a protected bank, run raftbank init", datadir.ErrKeyFile, o.KeyFile)
+		return "", t, fmt.Errorf("%w: %s is the key of an open bank, which does not use tokens. "+
+			"To protect this bank, stop it, delete the line \"open = true\" from that file, and start it again", datadir.ErrKeyFile, o.KeyFile)
 	}
 	rights, err := keys.ParseRights(o.Rights...)
 	if err != nil {

@@ -15,7 +15,7 @@ import (
 // second case it returns them. A bank without a table would leave them to each client's configuration.
 // Errors: InputError; the recorded table is damaged.
 func (b *books) settleDecimals() (added map[string]int, err error) {
-	if _, err := shard.ParseDigits(b.chosen); err != nil {
+	if _, err := shard.ParseDigits(b.chosen.Decimals); err != nil {
 		return nil, InputError{fmt.Errorf("--decimals: %w", err)}
 	}
 	table := maps.Clone(b.point.Decimals)
@@ -27,16 +27,16 @@ func (b *books) settleDecimals() (added map[string]int, err error) {
 		delete(added, "") // the unnamed currency
 	}
 	listed := shard.DigitsByCode(b.topology.Decimals)
-	for _, code := range slices.Sorted(maps.Keys(b.chosen)) {
-		if digits, recorded := table[code]; recorded && digits != b.chosen[code] {
-			return nil, InputError{fmt.Errorf("%s is already recorded with %d decimal places, which cannot be changed to %d", code, digits, b.chosen[code])}
+	for _, code := range slices.Sorted(maps.Keys(b.chosen.Decimals)) {
+		if digits, recorded := table[code]; recorded && digits != b.chosen.Decimals[code] {
+			return nil, InputError{fmt.Errorf("%s is already recorded with %d decimal places, which cannot be changed to %d", code, digits, b.chosen.Decimals[code])}
 		}
-		table[code], listed[code] = b.chosen[code], b.chosen[code]
+		table[code], listed[code] = b.chosen.Decimals[code], b.chosen.Decimals[code]
 	}
 	if b.decimals, err = shard.ParseDigits(table); err != nil {
 		return nil, fmt.Errorf("the recorded decimal places are damaged: %w", err)
 	}
-	if len(b.chosen) > 0 { // the new bank.toml must agree with the bank
+	if len(b.chosen.Decimals) > 0 { // the new bank.toml must agree with the bank
 		t := *b.topology
 		t.Decimals, err = shard.ParseDigits(listed)
 		b.topology = &t
@@ -48,7 +48,7 @@ func (b *books) settleDecimals() (added map[string]int, err error) {
 // Error: InputError, if the decimal places of a currency with accounts are unknown.
 func (b *books) configuredDecimals() (map[string]int, error) {
 	table := shard.DigitsByCode(b.topology.AllDecimals())
-	maps.Copy(table, b.chosen)
+	maps.Copy(table, b.chosen.Decimals)
 	var unknown []string
 	for _, c := range b.currencies {
 		if _, listed := table[c.String()]; listed {

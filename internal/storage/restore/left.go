@@ -26,8 +26,8 @@ type Left struct {
 	Undecided int
 	// LeftOut says of each directory that is of no use why.
 	LeftOut []error
-	// Decimals is as in Options. The caller may set it before Restore.
-	Decimals map[string]int
+	// The caller may set Choices before Restore.
+	Choices
 
 	books     *books
 	members   []*member // the best of each cluster that has one
@@ -224,9 +224,6 @@ func (l *Left) Name(a shard.Account) string {
 // Bank returns the id of the bank.
 func (l *Left) Bank() string { return l.books.point.Bank }
 
-// Open reports whether nobody needed a token there.
-func (l *Left) Open() bool { return l.books.point.Open }
-
 // IsDataDir reports whether a directory is that of a server of a bank.
 func IsDataDir(path string) bool {
 	_, err := datadir.Whose(vfs.Default, path)
@@ -237,7 +234,7 @@ func IsDataDir(path string) bool {
 // Errors: as there.
 func (l *Left) Restore(ctx context.Context, to string, progress Progress) (r Restored, err error) {
 	err = into(to, func(to string) error {
-		l.books.progress, l.books.rows, l.books.chosen = progress, until(ctx, l.rows), l.Decimals
+		l.books.progress, l.books.rows, l.books.chosen = progress, until(ctx, l.rows), l.Choices
 		if err := l.books.work(); err != nil {
 			return err
 		}

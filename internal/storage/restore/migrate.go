@@ -18,9 +18,7 @@ type MigrateOptions struct {
 	From     []string        // data directories
 	To       string          // as in Options
 	Topology *shard.Topology // the old bank's
-	Decimals map[string]int  // as in Options
-	// Open makes the new bank usable without tokens, as every bank of 0.1 was.
-	Open bool
+	Choices
 	// Confirm is called once the directories have been read. An error stops the migration.
 	Confirm  func(*legacy.Bank) error
 	Progress Progress
@@ -52,8 +50,10 @@ func Migrate(ctx context.Context, o MigrateOptions) (r Restored, err error) {
 		if err := o.Confirm(old); err != nil {
 			return err
 		}
+		// 0.1 had no tokens. Its key file looks like that of a protected bank of later releases, so only
+		// the format of the data proves that the bank was open.
 		b := &books{
-			topology: o.Topology, progress: o.Progress, chosen: o.Decimals, point: &backup.Point{Bank: old.ID, Open: o.Open, Cut: old.Audits() + 1},
+			topology: o.Topology, progress: o.Progress, chosen: o.Choices, point: &backup.Point{Bank: old.ID, Open: true, Cut: old.Audits() + 1},
 			rows: func(id int, from, to uint64, each func(raw []byte) error) error {
 				return old.Rows(ctx, shard.ID(id), from, to, each)
 			},

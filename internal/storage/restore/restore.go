@@ -10,6 +10,7 @@ import (
 	"fmt"
 	"io/fs"
 	mrand "math/rand/v2"
+	"net"
 	"os"
 	"path/filepath"
 	"slices"
@@ -34,16 +35,26 @@ type Options struct {
 	To string
 	// Topology may give the servers other addresses, and clusters other numbers of servers. Nil: as it was.
 	Topology *shard.Topology
+	Choices
+	Progress Progress
+}
+
+// Choices are what the operator decides about the new bank, whatever it is created from.
+type Choices struct {
 	// Decimals are decimal places by currency, for an old bank that had not recorded any. They take
 	// precedence over the configuration.
 	Decimals map[string]int
-	Progress Progress
+	// Hosts, if there are any, each get one server of every cluster, in place of the configured ones.
+	Hosts []string
 }
 
 // Restored says what was made.
 type Restored struct {
 	Bank     string // id
 	Topology *shard.Topology
+	// Open means that clients need no token. The new bank is open only if the old one was, and all of
+	// its servers listen on loopback.
+	Open bool
 	// Decimals are the decimal places that were recorded although the old bank had not recorded them.
 	Decimals map[string]int
 }
@@ -56,7 +67,7 @@ func Restore(ctx context.Context, o Options) (r Restored, err error) {
 		if err != nil {
 			return err
 		}
-		b.chosen = o.Decimals
+		b.chosen = o.Choices
 		if o.Topology != nil {
 			other := o.Topology.At(b.topology.Version()) // the bank may have grown since the backup
 			if err := sameBooks(b.topology, other); err != nil && b.topology.Version() > shard.FirstVersion {
@@ -181,14 +192,20 @@ func (b *books) write(to string, r *Restored) error {
 	if r.Decimals, err = b.settleDecimals(); err != nil {
 		return err
 	}
+	if len(b.chosen.Hosts) > 0 {
+		placed := *b.topology
+		placed.Clusters = slices.Clone(placed.Clusters)
+		placed.Place(b.chosen.Hosts...)
+		b.topology = &placed
+	}
 	b.done.Store(0)
 	b.of = 0
 	for _, s := range b.point.Shards {
 		b.of += s.Rows * uint64(len(b.topology.Cluster(shard.ID(s.Shard)).Servers))
 	}
-	r.Topology = b.topology
+	r.Topology, r.Open = b.topology, b.point.Open && onLoopback(b.topology)
 	keyFile := filepath.Join(to, "bank.key")
-	ring, _, err := datadir.NewKeyFile(vfs.Default, keyFile, "", b.point.Open, rand.Reader)
+	ring, _, err := datadir.NewKeyFile(vfs.Default, keyFile, "", r.Open, rand.Reader)
 	if err != nil {
 		return err
 	}
@@ -216,6 +233,14 @@ func (b *books) write(to string, r *Restored) error {
 		}
 	}
 	return nil
+}
+
+// onLoopback reports whether only this machine can reach a bank's servers.
+func onLoopback(t *shard.Topology) bool {
+	return !slices.ContainsFunc(t.Servers(), func(s shard.Server) bool {
+		host, _, _ := net.SplitHostPort(s.Addr) // it was validated
+		return host != "localhost" && !net.ParseIP(host).IsLoopback()
+	})
 }
 
 // incarnation draws a number for a new directory; 0 means none.

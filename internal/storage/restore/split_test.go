@@ -241,7 +241,7 @@ func (b *grownBank) backUp() (dir string, p *backup.Point) {
 		totals := []api.Total{{Customers: "4990", Bank: "-10000"}, {Customers: "10012", Bank: "-10000"}, {Customers: "4998", Bank: "0"}}
 		s := backup.Shard{Shard: int(h.Shard), Rows: h.Rows, Parent: int(b.grown.Clusters[i].Parent), Inherited: h.State.FirstOwnRow(), Totals: totals[i : i+1]}
 		w := backup.NewWriter(backup.Dir(dir), point.Bank, s.Shard, s.Inherited)
-		if err := errors.Join(l.rows(s.Shard, s.Inherited, s.Rows, w.Write), w.Close(b.t.Context())); err != nil {
+		if err := errors.Join(l.rows(s.Shard, s.Inherited, s.Rows, func(raw []byte) error { return w.Write(b.t.Context(), raw) }), w.Close(b.t.Context())); err != nil {
 			b.t.Fatal(err)
 		}
 		point.Shards = append(point.Shards, s)

@@ -51,7 +51,7 @@ type books struct {
 	// It is nil in a migration, which renumbers the rows.
 	shared     []uint64
 	currencies []shard.Currency // that have accounts, in no order
-	chosen     map[string]int   // the operator's decimal places
+	chosen     Choices
 	decimals   []shard.Decimals // that the new bank records
 
 	progress Progress

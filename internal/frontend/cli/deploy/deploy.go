@@ -84,17 +84,27 @@ func Place(bank *shard.Topology, hosts []string, clusters int) (*shard.Topology,
 	if clusters > 0 {
 		t.Clusters = shard.NewClusters(clusters)
 	}
-	if err := checkHostCount(len(hosts)); err != nil {
+	if err := NormalizeHosts(hosts); err != nil {
 		return nil, err
+	}
+	t.Place(hosts...)
+	return &t, nil
+}
+
+// NormalizeHosts checks the value of --hosts, and gives each host the form that it has in an
+// address. Errors are usage errors.
+func NormalizeHosts(hosts []string) error {
+	if err := checkHostCount(len(hosts)); err != nil {
+		return err
 	}
 	loopback := 0
 	for i, text := range hosts {
 		host, err := parseHost(text)
 		if err != nil {
-			return nil, err
+			return err
 		}
 		if slices.Contains(hosts[:i], host) {
-			return nil, exit.Usagef("--hosts: %s is listed twice: each machine runs one server of every cluster", text)
+			return exit.Usagef("--hosts: %s is listed twice: each machine runs one server of every cluster", text)
 		}
 		if ip, err := netip.ParseAddr(strings.Trim(host, "[]")); host == "localhost" || err == nil && ip.IsLoopback() {
 			loopback++
@@ -102,10 +112,9 @@ func Place(bank *shard.Topology, hosts []string, clusters int) (*shard.Topology,
 		hosts[i] = host
 	}
 	if loopback > 0 && loopback < len(hosts) {
-		return nil, exit.Usagef("--hosts: loopback addresses cannot be mixed with other hosts: name every machine as the others reach it")
+		return exit.Usagef("--hosts: loopback addresses cannot be mixed with other hosts: name every machine as the others reach it")
 	}
-	t.Place(hosts...)
-	return &t, nil
+	return nil
 }
 
 func checkHostCount(n int) error {
