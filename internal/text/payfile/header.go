@@ -252,7 +252,7 @@ func parseChoices(k *kind, entries []string) (choices []choice, err error) {
 
 // describe fills in what the summary says about the columns.
 func (l *layout) describe(k *kind, choices []choice, s *Summary) {
-	var guessed, fix []string
+	var guessed, readings, fix []string
 	for _, r := range k.roles {
 		i := l.index[r]
 		if i < 0 || l.header == nil && !l.columns[i].chosen && !l.columns[i].used {
@@ -263,7 +263,7 @@ func (l *layout) describe(k *kind, choices []choice, s *Summary) {
 			c.Unit = l.columns[i].unit.String()
 		}
 		if s.Columns = append(s.Columns, c); l.columns[i].guess {
-			guessed = append(guessed, r.String())
+			guessed, readings = append(guessed, r.String()), append(readings, l.label(i)+" is read as the "+r.String())
 		}
 		if l.columns[i].guess || slices.Contains(k.roles[:3], r) {
 			fix = append(fix, roleKeys[r]+"="+c.Letter)
@@ -283,7 +283,7 @@ func (l *layout) describe(k *kind, choices []choice, s *Summary) {
 	if guessed == nil {
 		return
 	}
-	reading := fmt.Sprintf("%s is read as the name and %s as the balance", l.label(max(l.index[roleName], 0)), l.label(l.index[k.money]))
+	reading := strings.Join(readings, " and ")
 	if k == paymentKind {
 		payer := "the account of --from"
 		if l.index[roleFrom] >= 0 {
