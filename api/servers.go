@@ -35,16 +35,16 @@ type Datastore struct {
 
 // InDoubtTransfer is a prepared transfer that is not finished at a shard.
 type InDoubtTransfer struct {
-	ID           string `json:"id"`
+	ID           string `json:"id" doc:"The transfer's key."`
 	Shard        int    `json:"shard"`
 	Cluster      string `json:"cluster"`
 	From         string `json:"from"`
 	To           string `json:"to"`
-	Amount       string `json:"amount"`
+	Amount       string `json:"amount" doc:"The amount of its first part, in minor units."`
 	Currency     string `json:"currency,omitempty"`
 	Index        uint64 `json:"index"`
-	AgeMs        int64  `json:"age_ms"` // since this leader knows it
-	Participants []int  `json:"participants"`
+	AgeMs        int64  `json:"age_ms" doc:"How long the cluster's leader has known it, in milliseconds."`
+	Participants []int  `json:"participants" doc:"The numbers of the clusters that take part."`
 }
 
 // InDoubtShard says how far one cluster's part of the list can be relied on.
@@ -111,6 +111,9 @@ type ReplaceReply struct {
 	Phase  string `json:"phase,omitempty"` // of raftgroup.Replacement
 	// Percent of the checkpoint, or of the log, that the new incarnation has.
 	Percent int `json:"percent"`
+	// Obstacle says, for people, why the leader cannot reach the server: its address differs from this
+	// client's, or the server is running and does not answer there.
+	Obstacle string `json:"obstacle,omitempty"`
 }
 
 // Phases of a replacement, in their order.

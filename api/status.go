@@ -10,6 +10,10 @@ type Status struct {
 	Placement int `json:"placement_version"`
 	// Split is the split that is under way, or nil. Its new cluster is in Shards from the handover on.
 	Split *SplitStatus `json:"split,omitempty"`
+	// BrokenLinks are the links between running servers that have been down for 3 s or more.
+	BrokenLinks []BrokenLink `json:"broken_links,omitempty" doc:"Links between running servers that have been down for 3 seconds or more."`
+	// LongInDoubt are the oldest transfers, at most 5, that have been in doubt for 10 s or more.
+	LongInDoubt []InDoubtTransfer `json:"long_in_doubt,omitempty" doc:"The oldest transfers, at most 5, that have been in doubt for 10 seconds or more."`
 }
 
 // ShardStatus is one cluster.
@@ -63,6 +67,14 @@ type ServerStatus struct {
 	OldClients int `json:"old_clients,omitempty"`
 	// Split is the unfinished split in which the server's cluster has a part.
 	Split *SplitStatus `json:"split,omitempty"`
+
+	// UptimeMs is the time since the server opened its port. Older servers report neither it nor the
+	// next two fields.
+	UptimeMs int64 `json:"uptime_ms,omitempty" doc:"The time since the server opened its port, in milliseconds."`
+	// Unreached has every server to which this one has no connection, including those that are down.
+	Unreached []BrokenLink `json:"unreached,omitempty" doc:"The servers to which this one has no connection, including those that are down."`
+	// OldestPreparedMs is for how long a leader has known its oldest prepared transfer.
+	OldestPreparedMs int64 `json:"oldest_prepared_ms,omitempty" doc:"How long a leader has known its oldest unfinished transfer, in milliseconds."`
 
 	// Cause says why the server is not Up: CauseNotServing if it runs but is not ready yet.
 	Cause Cause `json:"-"`

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"raftbank/internal/client/conn"
+	"raftbank/internal/core/shard"
 	"raftbank/internal/core/wire"
 	"raftbank/internal/network/keys"
 )
@@ -31,6 +32,7 @@ type presented struct {
 	replaced bool
 	conns    map[*presentedConn]struct{} // open connections
 	answers  map[string]error            // the latest handshake by address; nil: accepted
+	addrs    map[shard.ServerID]string   // where each server last accepted the token
 }
 
 // NewCredential returns a credential that starts with the given token.
@@ -62,7 +64,8 @@ func (c *Credential) Replace(token string) error {
 	if err != nil {
 		return conn.Unauthorised(conn.NotAuthorised+err.Error(), "open")
 	}
-	old := c.current.Swap(&presented{text: token, claims: claims, conns: map[*presentedConn]struct{}{}, answers: map[string]error{}})
+	old := c.current.Swap(&presented{text: token, claims: claims, conns: map[*presentedConn]struct{}{}, answers: map[string]error{},
+		addrs: map[shard.ServerID]string{}})
 	if old == nil {
 		return nil
 	}
@@ -98,7 +101,7 @@ func (c *Credential) Refused() error {
 // dial connects, and records the server's response to the token.
 func (p *presented) dial(ctx context.Context, addr string, dial conn.DialFunc) (conn.Link, wire.HelloReply, error) {
 	nc, hello, err := dial(ctx, addr)
-	p.record(addr, err)
+	p.record(addr, hello.Server, err)
 	if err != nil {
 		return nil, hello, err
 	}
@@ -115,9 +118,13 @@ func (p *presented) dial(ctx context.Context, addr string, dial conn.DialFunc) (
 
 // record notes the result of a handshake. One server's refusal is not the bank's: that server may
 // have another key than the rest.
-func (p *presented) record(addr string, err error) {
+func (p *presented) record(addr string, server shard.ServerID, err error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
+	if err == nil { // if the server has moved, its previous address is not dialled again
+		delete(p.answers, p.addrs[server])
+		p.addrs[server] = addr
+	}
 	if why := conn.TurnedAway(err); err == nil || why != nil {
 		p.answers[addr] = why
 	} else if p.answers[addr] == nil { // an unreachable server no longer vouches for the token

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"raftbank/internal/client/conn"
+	"raftbank/internal/core/shard"
 	"raftbank/internal/core/txn"
 	"raftbank/internal/core/wire"
 	"raftbank/internal/network/keys"
@@ -40,8 +41,10 @@ func TestCredentialRefused(t *testing.T) {
 		{"a", io.EOF, true},
 		{"b", io.EOF, true},
 		{"b", nil, false},
+		{"b, moved", nil, false},
+		{"b, moved", revoked, true}, // the old address does not vouch for the token
 	} {
-		c.current.Load().record(step.addr, step.err)
+		c.current.Load().record(step.addr, shard.ServerID(step.addr[0]), step.err)
 		if err := c.Refused(); errors.Is(err, ErrUnauthorised) != step.refused {
 			t.Errorf("step %d: %v", i, err)
 		}

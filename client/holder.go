@@ -93,7 +93,7 @@ func (c *Client) askForKeys() {
 	answer := v.asking // written before this goroutine began
 	first := sync.OnceFunc(func() { close(answer) })
 	conn.Gather(ctx, c.latest().topology.Servers(), func(ctx context.Context, s shard.Server) (*wire.HelloReply, error) {
-		hello, err := c.view.Options.Hello(ctx, s.Addr)
+		hello, err := c.view.Hello(ctx, s)
 		if err == nil {
 			v.take(hello)
 			first()

@@ -13,7 +13,8 @@ func (c *Client) inspector() inspect.Inspector { return inspect.Inspector{View: 
 func (c *Client) auditor() audit.Auditor       { return audit.Auditor{View: c.view} }
 
 // Status asks every server. A server that does not answer is listed as down; Error is set if none
-// of some cluster answers.
+// of some cluster answers. Servers that cannot reach each other, and transfers that stay in doubt,
+// are in BrokenLinks and LongInDoubt. Status.Health describes all problems.
 // Errors: ErrClosed.
 func (c *Client) Status(ctx context.Context) (Status, error) {
 	return c.inspector().Status(ctx)

@@ -24,6 +24,20 @@ groups:
         annotations:
           summary: "The server at {{ $labels.instance }} is not responding. Check the end of its log for the cause, fix it, and restart the server."
 
+      # A peer that is down exports no metrics, so it raises only RaftbankServerDown.
+      - alert: RaftbankPeerUnreachable
+        expr: raftbank_server_peer_unreachable_seconds and on (peer) label_replace(raftbank_server_serving, "peer", "$1", "server", "(.+)")
+        for: 1m
+        labels: {severity: page}
+        annotations:
+          summary: "Server {{ $labels.server }} of {{ $labels.shard }} cannot reach server {{ $labels.peer }} at {{ $labels.addr }}, although both are running. Payments can hang. Check the firewall and that address in bank.toml; raftbank status shows the cause."
+
+      - alert: RaftbankTransferInDoubt
+        expr: max by (shard) (raftbank_server_oldest_prepared_seconds) > 30
+        labels: {severity: page}
+        annotations:
+          summary: "A transfer has been in doubt on {{ $labels.shard }} for {{ $value | humanizeDuration }}, and its money is reserved. Run raftbank status to see the transfer and which cluster is down or unreachable."
+
       - alert: RaftbankNotServing
         expr: raftbank_server_serving == 0 unless raftbank_server_learner == 1
         for: 5m

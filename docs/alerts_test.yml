@@ -187,3 +187,28 @@ tests:
           - exp_labels: {severity: page, shard: C1}
             exp_annotations:
               summary: "C1 has been split, but the new cluster has no leader, so the accounts that moved are unavailable. Run raftbank status to see which new servers are down, and start them."
+
+  - name: server 1 is cut off from server 4, which is running, and from server 5, which is down
+    interval: 15s
+    input_series:
+      - {series: 'raftbank_server_peer_unreachable_seconds{server="1", shard="C1", peer="4", addr="b.example:9004"}', values: "5+15x11 stale"}
+      - {series: 'raftbank_server_peer_unreachable_seconds{server="1", shard="C1", peer="5", addr="c.example:9005"}', values: "5+15x20"}
+      - {series: 'raftbank_server_serving{server="4", shard="C2"}', values: "1x20"}
+      - {series: 'raftbank_server_oldest_prepared_seconds{server="1", shard="C1"}', values: "0+15x11 0x9"}
+    alert_rule_test:
+      - {eval_time: 30s, alertname: RaftbankPeerUnreachable}
+      - {eval_time: 30s, alertname: RaftbankTransferInDoubt}
+      - eval_time: 2m
+        alertname: RaftbankPeerUnreachable
+        exp_alerts:
+          - exp_labels: {severity: page, server: "1", shard: C1, peer: "4", addr: "b.example:9004"}
+            exp_annotations:
+              summary: "Server 1 of C1 cannot reach server 4 at b.example:9004, although both are running. Payments can hang. Check the firewall and that address in bank.toml; raftbank status shows the cause."
+      - eval_time: 2m
+        alertname: RaftbankTransferInDoubt
+        exp_alerts:
+          - exp_labels: {severity: page, shard: C1}
+            exp_annotations:
+              summary: "A transfer has been in doubt on C1 for 2m 0s, and its money is reserved. Run raftbank status to see the transfer and which cluster is down or unreachable."
+      - {eval_time: 4m, alertname: RaftbankPeerUnreachable}
+      - {eval_time: 4m, alertname: RaftbankTransferInDoubt}

@@ -188,7 +188,8 @@ func (r *run) openLoad() {
 	}
 	var clients []*client.Client
 	for i := range workers {
-		c, err := client.Open(clienthook.Topology([]*shard.Topology{r.bank.Topology, through}[i%2]), "")
+		hook := clienthook.Hook{Topology: []*shard.Topology{r.bank.Topology, through}[i%2], ConfiguredOnly: true}
+		c, err := client.Open(clienthook.With(context.Background(), hook), "")
 		r.must(err)
 		clients = append(clients, c)
 	}

@@ -43,12 +43,25 @@ const (
 // hosts are the machines of the bank.
 var hosts = []string{"a.example", "b.example", "c.example"}
 
+// What the tests share. This process has only one network card to give to a network.
+var (
+	sharedDir     string
+	sharedNetwork *network
+)
+
 func TestMain(m *testing.M) {
 	flag.Parse()
 	if os.Getenv(inside) == "" {
 		os.Exit(inOwnNetwork())
 	}
-	os.Exit(m.Run())
+	var err error
+	if sharedDir, err = os.MkdirTemp("", "raftbank-machines-"); err != nil {
+		fmt.Fprintln(os.Stderr, "machines:", err)
+		os.Exit(1)
+	}
+	code := m.Run()
+	_ = os.RemoveAll(sharedDir) // a leftover is no failure
+	os.Exit(code)
 }
 
 // trial is a bank on three machines, and who uses it.
@@ -63,16 +76,25 @@ type trial struct {
 	pulse    []*pulse
 }
 
-// TestMachines does what the messages of init say, and what they say of lost machines.
-func TestMachines(t *testing.T) {
+// newTrial prepares a test. All tests use the same network and program, one after the other.
+func newTrial(t *testing.T) *trial {
 	r := &trial{t: t, dir: t.TempDir(), servers: map[int]*process.Process{}}
 	var err error
-	if r.program = *program; r.program == "" {
-		r.program, err = process.Build(r.dir, "raftbank")
+	if *program == "" {
+		*program, err = process.Build(sharedDir, "raftbank")
 		r.must(err)
 	}
-	r.network, err = newNetwork(r.dir, *delay)
-	r.must(err)
+	if sharedNetwork == nil {
+		sharedNetwork, err = newNetwork(sharedDir, *delay)
+		r.must(err)
+	}
+	r.program, r.network = *program, sharedNetwork
+	return r
+}
+
+// TestMachines does what the messages of init say, and what they say of lost machines.
+func TestMachines(t *testing.T) {
+	r := newTrial(t)
 	defer r.end()
 
 	r.open()
@@ -160,31 +182,39 @@ func (r *trial) whole() {
 
 // open makes the bank, and starts it.
 func (r *trial) open() {
+	r.initFiles()
+	for _, m := range r.network.machines[:len(hosts)] {
+		r.start(m)
+	}
+	r.whole()
+	r.run(0, "transfer", "1000", "2000", "1")
+	r.run(0, "transfer", "2000", "1000", "1")
+	var err error
+	r.topology, _, err = config.Load(r.made("bank.toml"))
+	r.must(err)
+}
+
+// initFiles makes the bank's configuration, its key and the user's token.
+func (r *trial) initFiles() {
 	o, err := process.Command(r.program, "", bound, "init", "--hosts", strings.Join(hosts, ","), "--out", r.made(""))
 	r.must(err)
 	if o.Code != 0 {
 		r.t.Fatal(o)
 	}
-	for _, m := range r.network.machines[:len(hosts)] {
-		r.start(m)
-	}
 	token := r.run(0, "token", "create", "admin", "--rights", "accounts,operate", "--key-file", r.made("bank.key"))
 	r.token = filepath.Join(r.dir, "admin.token")
 	r.must(os.WriteFile(r.token, []byte(token), 0o600))
-	r.whole()
-	r.run(0, "transfer", "1000", "2000", "1")
-	r.run(0, "transfer", "2000", "1000", "1")
-	r.topology, _, err = config.Load(r.made("bank.toml"))
-	r.must(err)
 }
 
 // start copies a machine's files, if it has none, and starts its servers.
-func (r *trial) start(m *machine) {
+func (r *trial) start(m *machine) { r.startServers(m, serversOf(m)...) }
+
+func (r *trial) startServers(m *machine, servers ...int) {
 	if _, err := os.Stat(r.home(m)); err != nil {
 		r.must(os.MkdirAll(filepath.Dir(r.home(m)), 0o700))
 		r.must(exec.Command("cp", "-r", r.made(""), r.home(m)).Run()) // as scp does
 	}
-	for _, n := range serversOf(m) {
+	for _, n := range servers {
 		cmd := exec.Command(r.program, "server", fmt.Sprint(n), "--config", "bank.toml", "--data-dir", fmt.Sprint(n), "--exit-with-stdin")
 		cmd.Dir, cmd.Env = r.home(m), process.CleanEnviron()
 		var p *process.Process

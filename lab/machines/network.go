@@ -3,6 +3,7 @@
 package machines
 
 import (
+	"encoding/binary"
 	"fmt"
 	"os"
 	"os/exec"
@@ -38,6 +39,23 @@ type network struct {
 	machines []*machine
 	// split drops the frames between the bank's machines. The user still reaches each of them.
 	split atomic.Bool
+	// firewall, if set, silently drops what one machine sends to one port.
+	firewall atomic.Pointer[rule]
+}
+
+// rule selects the TCP segments that a machine sends to a port, over IPv4.
+type rule struct {
+	from *machine
+	port uint16
+}
+
+func (r *rule) matches(from *machine, frame []byte) bool {
+	const ipAt, ipv4, tcp = 14, 0x0800, 6
+	if r == nil || from != r.from || len(frame) < ipAt+20 || binary.BigEndian.Uint16(frame[ipAt-2:]) != ipv4 || frame[ipAt+9] != tcp {
+		return false
+	}
+	tcpAt := ipAt + 4*int(frame[ipAt]&0x0f)
+	return binary.BigEndian.Uint16(frame[tcpAt+2:]) == r.port
 }
 
 // frame is on its way until it is due.
@@ -152,7 +170,7 @@ func (n *network) take(m *machine, frames chan<- frame) {
 		if err != nil {
 			return // the test has ended
 		}
-		if m.cut.Load() {
+		if m.cut.Load() || n.firewall.Load().matches(m, data[:size]) {
 			continue
 		}
 		select {

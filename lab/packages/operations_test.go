@@ -105,6 +105,22 @@ var occasions = map[string]occasion{
 		says:   "Any one machine may be stopped now: yes",
 		after:  func(s *site, _ string) { s.without("a.example") },
 	},
+	"Replacing a machine by one with another address": {
+		before: func(s *site) {
+			s.machines["c.example"].burn()
+			delete(s.machines, "c.example")
+			s.boot("g.example")
+			s.run("cp raftbank-machines/bank.toml stale.toml")
+			s.served = s.unrestarted("a.example", "b.example")
+		},
+		says: "Any one machine may be stopped now: yes",
+		after: func(s *site, _ string) {
+			s.want("raftbank status --wait; raftbank status --wait --config stale.toml -o plain", "g.example:9003", "g.example:9009")
+			s.machines["a.example"].want("journalctl -u raftbank-client", "Loaded a new address for server 9: g.example:9009")
+			s.served()
+			s.moveBack()
+		},
+	},
 	"Rotating a compromised key": {
 		before: func(s *site) { s.run("cp admin.token old.token") },
 		after: func(s *site, _ string) {
@@ -174,6 +190,39 @@ func (s *site) without(name string) {
 	first := slices.Index(hosts, name) + 1
 	s.machines[name].want(fmt.Sprintf("systemctl start raftbank@%d raftbank@%d raftbank@%d", first, first+3, first+6))
 	s.run("raftbank status --wait")
+}
+
+// unrestarted returns a function that checks that the machines still run the same raftbank processes.
+func (s *site) unrestarted(names ...string) (check func()) {
+	processes := func() (ids string) {
+		for _, name := range names {
+			ids += s.machines[name].want("systemctl show --property MainPID 'raftbank*' | sort", "MainPID=")
+		}
+		return ids
+	}
+	before := processes()
+	return func() {
+		if after := processes(); after != before {
+			s.t.Errorf("a service was restarted. Before:\n%s\nAfter:\n%s", before, after)
+		}
+	}
+}
+
+// moveBack moves the servers of g.example to a new c.example, which the rest of the page needs. They
+// keep their data this time.
+func (s *site) moveBack() {
+	s.t.Helper()
+	s.boot("c.example")
+	s.install("c.example")
+	s.want(`ssh root@g.example 'systemctl stop "raftbank@*"'
+		ssh root@g.example tar -C /var/lib -c raftbank | ssh root@c.example tar -C /var/lib -x
+		cp stale.toml raftbank-machines/bank.toml
+		scp raftbank-machines/bank.* root@c.example:/etc/raftbank/
+		for m in a b; do scp raftbank-machines/bank.toml root@$m.example:/etc/raftbank/; done
+		ssh root@c.example systemctl enable --now raftbank@3 raftbank@6 raftbank@9
+		raftbank status --wait`, "Any one machine may be stopped now: yes")
+	s.machines["g.example"].burn()
+	delete(s.machines, "g.example")
 }
 
 // followGuide sends the first requests of docs/GUIDE.md, which open accounts and pay from @world,

@@ -36,9 +36,9 @@ type site struct {
 
 // The machines' addresses are 192.0.2.1 and up, in the order of allHosts.
 var (
-	allHosts = []string{"a.example", "b.example", "c.example", "d.example", "e.example", "f.example"}
-	hosts    = allHosts[:3] // on which the bank is founded
-	newHosts = allHosts[3:] // onto which it grows
+	allHosts = []string{"a.example", "b.example", "c.example", "d.example", "e.example", "f.example", "g.example"}
+	hosts    = allHosts[:3]  // on which the bank is founded
+	newHosts = allHosts[3:6] // onto which it grows
 )
 
 // newSite starts all machines. The operator has the package.

@@ -8,6 +8,7 @@ import (
 
 	"raftbank/api"
 	"raftbank/internal/client/conn"
+	"raftbank/internal/core/shard"
 	"raftbank/internal/core/wire"
 )
 
@@ -25,6 +26,9 @@ func (op Operator) Replace(ctx context.Context, q api.ReplaceRequest) (api.Repla
 		case errors.Is(err, conn.ErrClosed) || ctx.Err() != nil:
 			return reply, err
 		case err == nil && reply.Phase != "":
+			if reply.Phase != api.ReplacePromoted {
+				reply.Obstacle = op.obstacle(ctx, cluster.Servers[i].ID, shard.ServerID(q.Server))
+			}
 			return reply, nil
 		case err != nil:
 			var e *api.Error

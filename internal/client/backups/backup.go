@@ -92,7 +92,7 @@ func (c Copier) bankID(ctx context.Context) (string, error) {
 	defer cancel()
 	var last error
 	for _, s := range c.Latest().Topology.Servers() {
-		hello, err := c.Options.Hello(ctx, s.Addr)
+		hello, err := c.Hello(ctx, s)
 		if err != nil {
 			last = err
 			continue

@@ -14,6 +14,11 @@ type Hook struct {
 	// Latest, if not nil, is kept at the bank's topology under the newest placement table that the
 	// client knows. The caller must not change that topology.
 	Latest *atomic.Pointer[shard.Topology]
+	// Addresses, if not nil, has the servers' current addresses, which replace those of Topology.
+	Addresses *atomic.Pointer[shard.Addresses]
+	// ConfiguredOnly keeps the client from dialling addresses that it learns from servers. Tests set
+	// it so that the client does not bypass their proxies.
+	ConfiguredOnly bool
 	// CrashPoint makes Crash be called at one crash point of docs/PROTOCOL.md, section 11 (1 to 8; point 9 is Lie); 0: never.
 	CrashPoint int
 	// Crash ends the process; it must not return. Required with CrashPoint. If the caller has just been given an outcome,

@@ -32,6 +32,7 @@ type Conn struct {
 	Options  Options
 	founding *shard.Topology // the configuration that servers must agree with
 	newest   atomic.Pointer[View]
+	book     addressBook
 	// ends cancels what dials; ended is closed when the loop has ended.
 	ctx   context.Context
 	ends  context.CancelFunc
@@ -61,6 +62,7 @@ func Open(ctx context.Context, servers string, o Options) (*View, error) {
 	c.setLatest(c.founding) // only servers can say which splits have happened
 	c.ctx, c.ends = context.WithCancel(context.Background())
 	l := &loop{c: c, away: map[shard.ServerID]string{}, seeker: seeker{configured: configured, down: map[shard.ServerID]bool{}}}
+	l.connected = map[shard.ServerID]*link{}
 	deadlineTicks, limit := uint64(max(o.Deadline/Tick, 1)), cmp.Or(max(o.MaxInFlight, 0), session.DefaultMaxInFlight)
 	l.driver = session.NewDriver(session.Options{
 		Topology:      configured,

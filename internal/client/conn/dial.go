@@ -67,22 +67,13 @@ func (o *Options) discover(ctx context.Context, servers string) (*wire.HelloRepl
 func (o *Options) configurationAt(ctx context.Context, addr string) (*wire.HelloReply, error) {
 	ctx, cancel := context.WithTimeout(ctx, DialTimeout)
 	defer cancel()
-	hello, err := o.Hello(ctx, addr)
-	if err != nil {
-		return nil, err
-	}
-	if err := hello.Topology.Validate(); err != nil {
-		return nil, fmt.Errorf("the configuration of server %s: %w", hello.Server, err)
-	}
-	return hello, nil
-}
-
-// Hello connects to a server only for its greeting.
-func (o *Options) Hello(ctx context.Context, addr string) (*wire.HelloReply, error) {
 	link, hello, err := o.Dial(ctx, addr)
 	if err != nil {
 		return nil, err
 	}
 	link.Close()
+	if err := hello.Topology.Validate(); err != nil {
+		return nil, fmt.Errorf("the configuration of server %s: %w", hello.Server, err)
+	}
 	return &hello, nil
 }

@@ -61,7 +61,7 @@ func (l *loop) seekTable(id shard.ServerID) {
 func (c *Conn) fetchTable(s shard.Server, of shard.ID) {
 	ctx, cancel := context.WithTimeout(c.ctx, DialTimeout)
 	defer cancel()
-	if hello, err := c.Options.Hello(ctx, s.Addr); err == nil && c.compare(hello, s.ID, of, s.Addr) == nil {
+	if hello, err := c.Hello(ctx, s); err == nil && c.compare(hello, s.ID, of, s.Addr) == nil {
 		c.post(event{kind: eventTable, table: &hello.Table})
 	}
 }

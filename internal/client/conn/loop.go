@@ -66,8 +66,11 @@ type loop struct {
 	// away are the servers that have not, with what they say if they refuse its token.
 	away   map[shard.ServerID]string
 	seeker seeker
-	spare  []event
-	now    time.Time // one look at the clock for all of a turn's results; zero: not yet
+	// connected has the links that are up, and addresses the last value of Hook.Addresses.
+	connected map[shard.ServerID]*link
+	addresses *shard.Addresses
+	spare     []event
+	now       time.Time // one look at the clock for all of a turn's results; zero: not yet
 }
 
 // run is the client's one goroutine beside those of its connections.
@@ -98,6 +101,7 @@ func (l *loop) run() {
 			return
 		}
 		l.now = time.Time{}
+		l.followAddresses()
 		l.publish()
 		l.driver.Flush()
 		if others, transfers := l.others.admit(), l.transfers.admit(); others || transfers {
@@ -152,12 +156,13 @@ func (l *loop) step(e *event) {
 	case eventAbandon:
 		l.admissionOf(e.call).abandon(e.call)
 	case eventUp:
-		l.served = true
+		l.served, l.connected[e.link.server] = true, e.link
 		delete(l.seeker.down, e.link.server)
 		l.adopt(*e.table)
 		l.driver.Up(e.link.server, e.link)
 	case eventDown:
 		l.c.Options.Logger.Debug("connection ended", "node", e.link.server, "err", e.err)
+		delete(l.connected, e.link.server)
 		l.driver.Down(e.link.server, e.link, e.cause, linkError(e.err))
 		if _, known := l.away[e.link.server]; e.cause == route.CauseUnauthorised {
 			l.away[e.link.server] = e.err.Error()
@@ -216,7 +221,7 @@ func (l *loop) Dial(id shard.ServerID) *link {
 	s, cluster, _ := l.driver.Topology().Server(id)
 	k := &link{server: id}
 	l.c.links.Add(1)
-	go l.c.serve(k, s.Addr, cluster.Shard)
+	go l.c.serve(k, s, cluster.Shard)
 	return k
 }
 
@@ -272,14 +277,15 @@ func (l *loop) since(k *Call) time.Duration {
 }
 
 // serve is the goroutine of one connection.
-func (c *Conn) serve(k *link, addr string, s shard.ID) {
+func (c *Conn) serve(k *link, server shard.Server, s shard.ID) {
 	defer c.links.Done()
 	ctx, cancel := context.WithTimeout(c.ctx, DialTimeout)
-	nc, hello, err := c.Options.Dial(ctx, addr)
+	reached := c.reach(ctx, server)
 	cancel()
+	nc, hello, err := reached.link, reached.hello, reached.err
 	cause := route.CauseOther
 	if err == nil {
-		if err = c.compare(&hello, k.server, s, addr); err != nil {
+		if err = c.compare(&hello, k.server, s, reached.addr); err != nil {
 			cause = route.CauseOtherConfiguration
 			nc.Close()
 		}

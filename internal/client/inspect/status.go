@@ -49,7 +49,7 @@ func (in Inspector) Status(ctx context.Context) (api.Status, error) {
 				s = api.ServerStatus{Server: int(a.Server.ID), Shard: int(cluster.Shard), Role: "unknown"}
 			}
 			explainStatus(&s, a.Err, a.Detail)
-			s.Addr = a.Server.Addr
+			s.Addr = in.AddrOf(a.Server)
 			addZeroCounters(s.Counters)
 			st.Servers = append(st.Servers, s)
 		}
@@ -59,6 +59,7 @@ func (in Inspector) Status(ctx context.Context) (api.Status, error) {
 		out.Shards = append(out.Shards, st)
 	}
 	out.Split = splitUnderWay(&out)
+	out.BrokenLinks, out.LongInDoubt = brokenLinks(&out), in.longInDoubt(ctx, &out)
 	return out, nil
 }
 

@@ -47,6 +47,14 @@ func New(config *shard.Cluster) *Cluster {
 	return c
 }
 
+// SetAddresses replaces the configuration by one that differs only in addresses.
+func (c *Cluster) SetAddresses(config *shard.Cluster) {
+	c.config = config
+	for i, s := range c.servers {
+		s.addr = config.Servers[i].Addr
+	}
+}
+
 // Servers returns the servers in the order of the configuration. The caller must not change the
 // slice.
 func (c *Cluster) Servers() []*Server { return c.servers }

@@ -10,6 +10,7 @@ type (
 	HashAt          = public.HashAt
 	HistoryLine     = public.HistoryLine
 	InDoubtTransfer = public.InDoubtTransfer
+	BrokenLink      = public.BrokenLink
 	LearnerStatus   = public.LearnerStatus
 	ReplaceReply    = public.ReplaceReply
 	ReplaceRequest  = public.ReplaceRequest

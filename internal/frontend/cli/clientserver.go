@@ -37,7 +37,7 @@ func newClientCmd(a *App) *cobra.Command {
 	var c clientArgs
 	cmd := a.newCommand("client", "Run the HTTP API, the console and a shell for a running bank",
 		"Runs a client server. Its port serves the HTTP API (documented at /docs), the web console, /metrics and /performance. "+
-			"With --serve it does only that, until Ctrl-C or SIGTERM; without a terminal, SIGHUP reloads its token and certificate.\n\nWithout --serve it also runs a shell, with history and completion on a "+
+			"With --serve it does only that, until Ctrl-C or SIGTERM; without a terminal, SIGHUP reloads its token, its certificate and the servers' addresses.\n\nWithout --serve it also runs a shell, with history and completion on a "+
 			"terminal. From a pipe or file it runs one command per line, continues after a failure, and exits at the end of the input. "+
 			"Comments begin with # or //.",
 		nil)
@@ -191,9 +191,15 @@ func (a *App) serveClient(o portOptions) (server *clientServer, stop func(), err
 		}
 		options = options.WithCredential(token.credential)
 	}
+	addresses, unwatchAddresses := a.watchClientAddresses()
+	defer func() {
+		if err != nil {
+			unwatchAddresses()
+		}
+	}()
 	connect := func(trace bool) (backend, error) {
 		options.Trace = trace
-		return a.connect(clienthook.Hook{Topology: a.Topology}, options)
+		return a.connect(clienthook.Hook{Topology: a.Topology, Addresses: addresses}, options)
 	}
 	session, err := connect(true)
 	if err != nil {
@@ -219,7 +225,14 @@ func (a *App) serveClient(o portOptions) (server *clientServer, stop func(), err
 		unwatchCertificate = a.keepReloading(func(now time.Time, asked bool) { c.check(log, now, asked) })
 	}
 	server.serve(own)
-	return server, func() { server.close(); unwatchToken(); unwatchCertificate(); _ = own.Close(); _ = session.Close() }, nil
+	return server, func() {
+		server.close()
+		unwatchToken()
+		unwatchCertificate()
+		unwatchAddresses()
+		_ = own.Close()
+		_ = session.Close()
+	}, nil
 }
 
 // portError says why a client server cannot have its port.

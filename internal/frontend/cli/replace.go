@@ -47,7 +47,8 @@ func newReplaceCmd(a *App) *cobra.Command {
 			"as long as a majority of its servers is running. If the command is interrupted, run it again to resume.\n\n"+
 			"To replace a whole machine, give the new machine the old one's host name, configuration and key file, "+
 			"start its servers, and use --host. The servers are replaced one at a time, and the command then reports "+
-			"whether any one machine may be stopped.\n\n"+
+			"whether any one machine may be stopped. If the new machine has another address, first change it in the "+
+			"configuration file on every machine; running servers load it without a restart. The command names a mismatch while it waits.\n\n"+
 			"Exit code 3 means that the cluster refused: the server is still running with its data, another "+
 			"replacement is in progress, or the remaining servers are not a majority. Exit code 4 means that the "+
 			"cluster has no leader or the timeout expired.",
@@ -147,6 +148,8 @@ func (a *App) replaceServer(ctx context.Context, c backend, n int, args replaceA
 			return r, exit.From(err)
 		case r.Phase == client.ReplacePromoted:
 			return r, nil
+		case r.Obstacle != "":
+			doing = fmt.Sprintf("server %d: %s", n, r.Obstacle)
 		case asked <= replaceQuietly && (r.Phase == client.ReplaceWaiting || r.Phase == client.ReplaceLearner && r.Percent == 100):
 		default:
 			if r.Phase == client.ReplaceStreaming {

@@ -170,6 +170,9 @@ func (a *App) runServer(ctx context.Context, s serverArgs) error {
 		defer stop()
 		shows = ". Metrics on " + url
 	}
+	var unwatch func()
+	s.Addresses, unwatch = a.watchServerAddresses(me, s.Logger)
+	defer unwatch()
 	s.Server, s.Topology, s.Version = me.ID, a.Topology, version
 	s.Ready = func(addr string) {
 		_, _ = fmt.Fprintf(a.Out, "server %s of %s, accounts %s, on %s. Data in %s%s\n", me.ID, cluster.Shard, cluster.Range, addr, s.DataDir, shows)

@@ -33,7 +33,9 @@ func newStatusCmd(a *App) *cobra.Command {
 			"Use --wait between the steps of a rolling restart. It waits until any one machine can be stopped, for up "+
 			"to 10 minutes. To set another limit, write it with an equals sign: --wait=1h. If the bank is too small "+
 			"ever to tolerate the loss of a machine, the wait ends once all servers are up to date.\n\n"+
-			"The exit code is 0 even if some servers are down. It is 4 if no server answers or if --wait times out.",
+			"It also names running servers that cannot reach each other, and transfers that have been in doubt for 10 seconds.\n\n"+
+			"The exit code is 0 even if some servers are down. It is 4 if no server answers, if a running server cannot reach "+
+			"another, if transfers stay in doubt although every cluster has a leader, or if --wait times out.",
 		func(ctx context.Context, _ []string) error {
 			if wait != 0 {
 				if err := a.waitForSpare(ctx, wait); err != nil {
@@ -140,16 +142,20 @@ func (a *App) runStatus(ctx context.Context) error {
 	if err == nil && !up {
 		err = a.noServerAtAll(v.Error)
 	}
+	complete := err == nil && v.Error == nil // answer stores its error in v
+	if err == nil {
+		err = stallError(&v)
+	}
 	return a.answer(&v, &v.Error, err, func(w io.Writer) {
 		if a.Format == output.Table {
-			a.statusText(w, v)
+			a.statusText(w, v, complete)
 			return
 		}
 		a.statusRows(w, v)
-		for _, note := range clockNotes(v) {
+		for _, note := range slices.Concat(v.Stalls(), clockNotes(v)) {
 			a.notef("%s", note)
 		}
-		if v.Error == nil && a.Format == output.Plain {
+		if complete && a.Format == output.Plain {
 			a.notef("%s", spareText(v)+a.backupText(v.Backup()))
 		}
 	})
@@ -177,7 +183,8 @@ func (a *App) statusRows(w io.Writer, v client.Status) {
 }
 
 // statusText prints one line per cluster: who leads, who follows, who does not; then what servers say, and what may still fail.
-func (a *App) statusText(w io.Writer, v client.Status) {
+// complete says that every cluster has answered.
+func (a *App) statusText(w io.Writer, v client.Status, complete bool) {
 	var rows [][]string
 	var notes []string
 	for _, sh := range v.Shards {
@@ -221,10 +228,10 @@ func (a *App) statusText(w io.Writer, v client.Status) {
 		rows = append(rows, append(row, index))
 	}
 	a.grid(w, ". >. . . . .index", "index", rows)
-	for _, note := range slices.Concat(notes, clockNotes(v), a.splitNotes(v)) {
+	for _, note := range slices.Concat(notes, v.Stalls(), clockNotes(v), a.splitNotes(v)) {
 		_, _ = fmt.Fprintln(w, "  "+note)
 	}
-	if v.Error == nil {
+	if complete {
 		if u := v.Upgrade(); u.Next != "" {
 			_, _ = fmt.Fprintln(w, "  An upgrade is in progress. For the next step, run: "+a.command("upgrade"))
 		} else if len(u.Versions) > 1 {
@@ -324,8 +331,12 @@ func spare(v client.Status) (text string, settled bool) {
 	if len(needed) > 0 {
 		why = append(why, "it needs "+serversText(needed))
 	}
+	if len(v.BrokenLinks) > 0 {
+		l := v.BrokenLinks[0]
+		why = append(why, fmt.Sprintf("server %d cannot reach server %d", l.Server, l.Peer))
+	}
 	if len(why) > 0 {
-		return fmt.Sprintf("Any one %s may be stopped now: no, %s", what, human.List(why)), len(leaderless)+len(needed) == 0
+		return fmt.Sprintf("Any one %s may be stopped now: no, %s", what, human.List(why)), len(leaderless)+len(needed)+len(v.BrokenLinks) == 0
 	}
 	return fmt.Sprintf("Any one %s may be stopped now: yes", what), true
 }

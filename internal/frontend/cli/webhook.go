@@ -64,7 +64,9 @@ func (a *App) runWebhook(ctx context.Context, file string, w webhookArgs) error 
 	if err := a.checkAdmitted(ctx); err != nil {
 		return err
 	}
-	c, token, err := a.connectService()
+	addresses, unwatch := a.watchClientAddresses()
+	defer unwatch()
+	c, token, err := a.connectService(clienthook.Hook{Topology: a.Topology, Addresses: addresses, KnownAccounts: exportKnownAccounts})
 	if err != nil {
 		return err
 	}
@@ -96,7 +98,7 @@ func (a *App) runWebhook(ctx context.Context, file string, w webhookArgs) error 
 }
 
 // connectService opens a client whose token can be renewed while it runs. In an open bank, token is nil.
-func (a *App) connectService() (c backend, token *ownToken, err error) {
+func (a *App) connectService(hook clienthook.Hook) (c backend, token *ownToken, err error) {
 	text, err := a.token()
 	if err != nil {
 		return nil, nil, err
@@ -112,7 +114,7 @@ func (a *App) connectService() (c backend, token *ownToken, err error) {
 		}
 		options = options.WithCredential(token.credential)
 	}
-	if c, err = a.connect(clienthook.Hook{Topology: a.Topology, KnownAccounts: exportKnownAccounts}, options); err != nil {
+	if c, err = a.connect(hook, options); err != nil {
 		return nil, nil, fmt.Errorf("cannot connect to the bank: %w", err)
 	}
 	if token != nil {

@@ -63,6 +63,8 @@ var schemaNames = map[reflect.Type]struct{ name, doc string }{
 	reflect.TypeFor[statusAnswer]():           {"BankStatus", "The state of all clusters and servers."},
 	reflect.TypeFor[client.ShardStatus]():     {"ClusterStatus", "The state of one cluster."},
 	reflect.TypeFor[client.ServerStatus]():    {"ServerStatus", "The state of one server."},
+	reflect.TypeFor[client.BrokenLink]():      {"BrokenLink", "One server cannot connect to another."},
+	reflect.TypeFor[client.InDoubtTransfer](): {"TransferInDoubt", "A transfer between clusters that is prepared and not finished."},
 	reflect.TypeFor[clustersAnswer]():         {"ClusterList", "The load and size of all clusters."},
 	reflect.TypeFor[client.ClusterCapacity](): {"ClusterCapacity", "The load and size of one cluster."},
 	reflect.TypeFor[client.SplitStatus]():     {"SplitStatus", "A split that is under way: a new cluster takes over half of a cluster's accounts."},

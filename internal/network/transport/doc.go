@@ -9,7 +9,8 @@
 // in its log, and answers a server of a new cluster at the address that it announces. A parent
 // talks to a planned server only while it reaches it at the planned or the configured address, so a
 // split to wrong addresses never happens. Clients that cannot follow a split are refused after one
-// (placement.go).
+// (placement.go). Configured addresses can change while the server runs, and a server reports the
+// peers that it cannot reach (unreached.go).
 //
 // Whoever sends writes to the socket itself, as far as the socket takes it at once: a goroutine between would cost a switch
 // on each hop. The rest is left to the connection's writer.

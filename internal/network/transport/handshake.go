@@ -128,7 +128,7 @@ func (s *Server) accept(nc net.Conn, r *bufio.Reader) (*wire.Hello, *keys.Token,
 	table := s.table.Load()
 	reply := &wire.HelloReply{
 		Bank: s.o.Keys.Bank, Server: s.o.Server, Shard: s.o.Shard, Nonce: nonce(),
-		Topology: *s.founding, Placement: table.Version(), Table: *table, Legacy: h.Legacy,
+		Topology: *s.founding.Load(), Placement: table.Version(), Table: *table, Legacy: h.Legacy,
 	}
 	if s.o.Authority != nil {
 		reply.Keys, reply.Revoked = s.o.Authority.Keys, s.revokedIDs()

@@ -38,6 +38,8 @@ type link struct {
 	// planned says that the other server waits for a split of this cluster.
 	planned atomic.Bool
 	failure atomic.Pointer[error] // of the last attempt to connect; nil if it succeeded
+	// down is the latest downtime, which is over if conn is set. It is nil before the first failure.
+	down atomic.Pointer[downtime]
 }
 
 // splitBytes is the size up to which raft messages share a frame.
@@ -103,18 +105,22 @@ func (l *link) run(ctx context.Context) {
 	for attempt := 0; ; attempt++ {
 		addrs, started := *l.addrs.Load(), time.Now()
 		addr := addrs[attempt%len(addrs)]
-		err := l.once(ctx, addr)
+		lasted, err := l.once(ctx, addr)
+		cause, worked := causeOf(err), lasted >= backoffMax
+		l.noteDown(addr, cause, started, worked && ctx.Err() == nil)
 		l.conn.Store(nil)
 		if ctx.Err() != nil {
 			return
 		}
 		if time.Since(started) >= backoffMax {
 			backoff = backoffMin
+		}
+		if worked {
 			clear(lastErr)
 		}
 		// One line for each new cause, not one for each attempt.
-		if err.Error() != lastErr[addr] {
-			lastErr[addr] = err.Error()
+		if cause != lastErr[addr] {
+			lastErr[addr] = cause
 			l.s.o.Logger.Info("no connection to peer", "peer", l.to, "addr", addr, "err", err, "event", EventPeerDown)
 		}
 		select {
@@ -126,14 +132,15 @@ func (l *link) run(ctx context.Context) {
 	}
 }
 
-// once dials and holds the link until it breaks, and returns why it did.
-func (l *link) once(ctx context.Context, addr string) error {
+// once dials and holds the link until it breaks, and returns how long it lasted and why it broke.
+func (l *link) once(ctx context.Context, addr string) (lasted time.Duration, err error) {
 	nc, r, err := l.connect(ctx, addr)
 	if err != nil {
 		l.failure.Store(&err)
-		return err
+		return 0, err
 	}
 	l.failure.Store(nil)
+	connected := time.Now()
 	c := newConn(nc, r, l.s.o.QueueBytes)
 	c.delay, c.kept = l.s.delay, keptDialledBufferBytes
 	defer afterFunc(ctx, func() { c.Close() })()
@@ -147,7 +154,7 @@ func (l *link) once(ctx context.Context, addr string) error {
 	if ctx.Err() == nil {
 		c.end(0)
 	}
-	return err
+	return time.Since(connected), err
 }
 
 // connect dials and does both sides' proofs.
@@ -165,7 +172,7 @@ func (l *link) connect(ctx context.Context, addr string) (net.Conn, *bufio.Reade
 	if err != nil {
 		return nil, nil, err
 	}
-	if what := l.s.founding.Difference(l.to, &reply.Topology); what != "" && reply.Shard != l.s.o.Shard {
+	if what := l.s.founding.Load().Difference(l.to, &reply.Topology); what != "" && reply.Shard != l.s.o.Shard {
 		nc.Close()
 		return nil, nil, fmt.Errorf("the configurations differ: %s", what)
 	}

@@ -3,6 +3,7 @@ package transport
 import (
 	"context"
 	"fmt"
+	"maps"
 	"net"
 	"slices"
 	"sync"
@@ -24,11 +25,13 @@ const (
 type peers struct {
 	s *Server
 	// links is replaced and never changed, so that sending takes no lock.
-	links atomic.Pointer[map[shard.ServerID]*link]
+	links   atomic.Pointer[map[shard.ServerID]*link]
+	callers callers
 
 	mu sync.Mutex
 	// guarded by mu
 	ctx       context.Context // ends all links; set by start
+	reloaded  shard.Addresses // of the configuration file as it is now
 	logged    []shard.Server  // of the table
 	planned   []shard.Server  // of a split that this cluster has planned and not yet logged
 	announced []*shard.Server // one for each open connection, the oldest first
@@ -43,6 +46,25 @@ func (p *peers) start(ctx context.Context) { p.change(func() { p.ctx = ctx }) }
 // setLogged replaces the servers that the log names.
 func (p *peers) setLogged(logged, planned []shard.Server) {
 	p.change(func() { p.logged, p.planned = logged, planned })
+}
+
+// SetAddresses replaces the configured addresses of other servers. Links to a previous address end,
+// and clients are told the new ones. It adds no peer, and must be called after Serve.
+func (s *Server) SetAddresses(addresses shard.Addresses) {
+	others := maps.Clone(addresses)
+	delete(others, s.o.Server) // the listener stays where it is
+	s.founding.Store(s.o.Topology.Founding().WithAddresses(others))
+	s.peers.change(func() { s.peers.reloaded = others })
+}
+
+// Addresses returns where this server listens, according to its configuration, and where it dials
+// each of the others first.
+func (s *Server) Addresses() shard.Addresses {
+	all := s.o.Topology.Addresses()
+	for id, l := range *s.peers.links.Load() {
+		all[id] = (*l.addrs.Load())[0]
+	}
+	return all
 }
 
 // announce adds a server that has proved its key, until withdraw is called.
@@ -115,10 +137,10 @@ func (p *peers) addresses() map[shard.ServerID][]string {
 			all[s.ID] = append(all[s.ID], s.Addr)
 		}
 	}
-	for _, s := range p.s.o.Peers {
+	for _, s := range p.reloaded.Apply(p.s.o.Peers) {
 		add(s)
 	}
-	for _, s := range p.logged {
+	for _, s := range p.reloaded.Apply(p.logged) {
 		if all[s.ID] == nil {
 			add(s)
 		}

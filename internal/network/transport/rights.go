@@ -68,6 +68,7 @@ var rights = map[any]keys.Rights{
 	wire.AdminExplain:   keys.Read,
 	wire.AdminInDoubt:   keys.Read,
 	wire.AdminCheck:     keys.Read,
+	wire.AdminAddresses: keys.Read,
 	wire.AdminReplace:   keys.Operate,
 	wire.AdminGrow:      keys.Operate,
 	wire.AdminFault:     keys.Operate,

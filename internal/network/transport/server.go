@@ -77,7 +77,7 @@ type Server struct {
 	o            Options
 	handler      Handler
 	listener     net.Listener
-	founding     *shard.Topology
+	founding     atomic.Pointer[shard.Topology] // with the addresses in force
 	peers        peers
 	table        atomic.Pointer[txn.Table]
 	peerTable    atomic.Pointer[txn.Table] // the newest of a peer's handshake
@@ -130,10 +130,11 @@ func Listen(o Options) (*Server, error) {
 		return nil, fmt.Errorf("%w on %s: %w", ErrListen, o.Listen, err)
 	}
 	s := &Server{
-		o: o, listener: l, founding: o.Topology.Founding(),
+		o: o, listener: l,
 		clients: map[uint64]*Conn{},
 		working: make(chan struct{}, max(1, runtime.GOMAXPROCS(0)/2)),
 	}
+	s.founding.Store(o.Topology.Founding())
 	s.faults.Store(&Faults{})
 	s.table.Store(&txn.Table{})
 	s.peerTable.Store(&txn.Table{})
@@ -311,6 +312,7 @@ func wentAway(err error) bool {
 // servePeer reads another server's link. One that hangs half-open after a crash ends when TCP finds out.
 func (s *Server) servePeer(ctx context.Context, nc net.Conn, r *bufio.Reader, h *wire.Hello) {
 	defer afterFunc(ctx, func() { nc.Close() })()
+	defer s.peers.callers.add(h.Server, nc.RemoteAddr())()
 	err := s.readPeer(r, h.Server, h.Addr())
 	if ctx.Err() == nil && !errors.Is(err, io.EOF) && !errors.Is(err, net.ErrClosed) {
 		s.o.Logger.Warn("peer connection closed", "peer", h.Server, "err", err)

@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"log/slog"
 	"net"
+	"sync/atomic"
 	"time"
 
 	"github.com/cockroachdb/pebble/v2/vfs"
@@ -32,6 +33,8 @@ const tickInterval = 50 * time.Millisecond
 type Options struct {
 	Server   shard.ServerID
 	Topology *shard.Topology
+	// Addresses, if not nil, has the other servers' current addresses, which replace those of Topology.
+	Addresses *atomic.Pointer[shard.Addresses]
 	// DataDir is made if it is missing.
 	DataDir string
 	// KeyFile must exist if it is given. Empty: bank.key beside DataDir, which a new bank on loopback makes for itself.
@@ -86,6 +89,8 @@ type node struct {
 	dir       *datadir.Dir
 	clock     *hostClock
 	net       *transport.Server
+	listening time.Time        // when the port was opened
+	addresses *shard.Addresses // that net was given last
 	front     *front
 	server    *eventloop.Server
 	search    indexFeed
@@ -206,6 +211,7 @@ func (n *node) listen(addr string) (err error) {
 		return err
 	}
 	n.front = newFront(n.net, wire.Notice{Server: n.o.Server, Detail: "is reading its log"}.Encode())
+	n.listening = time.Now()
 	n.net.Serve(n.front)
 	if n.o.Ready != nil {
 		n.o.Ready(n.net.Addr())

@@ -10,6 +10,8 @@ import (
 // describe adds to a status what the replica does not know. The loop's goroutine calls it.
 func (n *node) describe(s *api.ServerStatus) {
 	n.explainWaiting(s.Split)
+	n.describeLinks(s)
+	s.OldestPreparedMs = n.server.Replica().OldestPreparedMs()
 	s.DiskBytes, s.OldClients = n.diskBytes, n.net.LegacyClients()
 	m, w := s.Counters, n.server.Log().Written()
 	n.addNetworkCounters(m)

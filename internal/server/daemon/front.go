@@ -14,6 +14,7 @@ import (
 type network interface {
 	Send(es ...transport.Envelope)
 	SetFaults(transport.Faults) error
+	Addresses() shard.Addresses
 }
 
 // front takes what arrives on connections, on their own goroutines: it answers what needs no
@@ -46,6 +47,9 @@ func (f *front) Client(conn uint64, token string, m wire.Message) {
 	reply := wire.Reply{Request: wire.HeaderOf(m).Request}
 	if a, ok := m.(*wire.AdminRequest); ok && a.Kind == wire.AdminFault {
 		f.fault(a, &reply)
+	} else if ok && a.Kind == wire.AdminAddresses {
+		reply.Status = wire.StatusOK
+		reply.Body, _ = json.Marshal(f.net.Addresses()) // a map of strings
 	} else if text := f.closedText.Load(); text != nil {
 		reply.Status, reply.Text = wire.StatusNotReady, *text
 	} else if f.inbox.putClient(conn, token, m) {

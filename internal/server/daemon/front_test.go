@@ -116,6 +116,9 @@ func TestFrontAnswersWhatNeedsNoReplica(t *testing.T) {
 	if !reflect.DeepEqual(got, want) {
 		t.Errorf("before the replica runs: %+v", got)
 	}
+	if got := ask(&wire.AdminRequest{Header: header, Kind: wire.AdminAddresses}); string(got.Body) != `{"10":"d.example:9010"}` {
+		t.Errorf("addresses: %+v, body %s", got, got.Body)
+	}
 	f.open()
 	if got := ask(&wire.TransferRequest{Header: header}); got != nil {
 		t.Errorf("answered without the replica: %+v", got)
@@ -154,6 +157,8 @@ func (n *replyNet) SetFaults(f transport.Faults) error {
 	n.faults = f
 	return f.Validate()
 }
+
+func (n *replyNet) Addresses() shard.Addresses { return shard.Addresses{10: "d.example:9010"} }
 
 func (n *replyNet) Send(es ...transport.Envelope) {
 	for _, e := range es {

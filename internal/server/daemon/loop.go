@@ -122,6 +122,7 @@ func (l *loop) wait(done *<-chan struct{}, ticks <-chan time.Time, busy bool) er
 			r.OfferTable(l.node.net.PeerTable())
 		}
 		in.resume()
+		l.node.followAddresses()
 		l.watch.tick()
 		l.node.search.tick(l.server.Replica())
 		l.node.o.Monitor.tick(l.figures)

@@ -9,6 +9,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"raftbank/internal/core/shard"
+	"raftbank/internal/network/transport"
 	"raftbank/internal/server/replica"
 )
 
@@ -33,6 +34,7 @@ type figures struct {
 	dataBytes        uint64
 	oldClients       int
 	learner          bool
+	unreached        []transport.Unreached
 }
 
 // NewMonitor returns a monitor for Options.Monitor of one server.
@@ -99,7 +101,7 @@ func (f *figures) ready() error {
 // figures returns what the server shows now.
 func (l *loop) figures() *figures {
 	n := l.node
-	f := &figures{server: n.me.ID, disk: l.disk, dataBytes: n.diskBytes, oldClients: n.net.LegacyClients()}
+	f := &figures{server: n.me.ID, disk: l.disk, dataBytes: n.diskBytes, oldClients: n.net.LegacyClients(), unreached: n.net.Unreached()}
 	if r := l.server.Replica(); r != nil {
 		f.Figures, f.written, f.checkpoint = r.Figures(), l.server.Log().Written().Bytes, l.server.Store().Last().Index
 		f.unindexed = n.search.behind(r)
@@ -122,6 +124,7 @@ func (m *Monitor) Collect(to chan<- prometheus.Metric) {
 	}
 	s.gauge("learner", "1 if the server belongs to a new cluster and the split has not happened yet.", flag(f.learner))
 	s.gauge("old_clients", "Connected clients of version 0.2, which are refused after a split.", float64(f.oldClients))
+	s.unreached(f.unreached)
 	if f.disk.TotalBytes > 0 {
 		s.gauge("disk_size_bytes", "Total size of the disk that stores the server's data.", float64(f.disk.TotalBytes))
 		s.gauge("disk_free_bytes", "Free space on the disk that stores the server's data. New transfers are rejected below 5%.", float64(f.disk.AvailBytes))

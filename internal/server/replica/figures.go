@@ -47,9 +47,7 @@ func (r *Replica) Figures() *Figures {
 	}
 	f.Applied, _ = r.state.Applied()
 	f.Queued, f.Bytes = r.queue.size()
-	if id, ok := r.state.OldestPrepared(); ok && r.lead.part != nil {
-		f.OldestMs = r.ageMs(id)
-	}
+	f.OldestMs = r.OldestPreparedMs()
 	for kind := range r.ends {
 		for reason, n := range r.ends[kind] {
 			switch e := (Ends{Cross: kind == 1, Outcome: ledger.Aborted.String(), Reason: ledger.Reason(reason).String(), Count: n}); {

@@ -71,6 +71,13 @@ export function health(status) {
       detail: `${capital(names(down))} ${are(down)} down. Accounts on the other clusters can still be used.`,
     };
   }
+  const [link] = status.broken_links ?? [];
+  if (link) {
+    return {
+      state: "no", sentence: `Server ${link.server} cannot reach server ${link.peer} at ${link.addr}.`,
+      detail: `${capital(link.cause)}. Payments can hang until the network or the address is fixed.`,
+    };
+  }
   if (electing.length) {
     return { state: "warn", sentence: `${clusterNames(electing)} ${are(electing)} electing a leader.`, detail: "Payments wait for about a second." };
   }

@@ -1,0 +1,88 @@
+package inspect
+
+import (
+	"cmp"
+	"context"
+	"slices"
+
+	"raftbank/api"
+	"raftbank/internal/client/conn"
+	coreapi "raftbank/internal/core/api"
+	"raftbank/internal/core/shard"
+	"raftbank/internal/core/wire"
+)
+
+const (
+	// LinkGraceMs is how long a link may be down while both of its servers are running. A server
+	// dials at least once a second, so this covers a restart.
+	LinkGraceMs = 3000
+	// longInDoubtMs is well above the time in which leaders finish a transfer whose client has crashed.
+	longInDoubtMs = 10_000
+	// maxLongInDoubt bounds the transfers that a status names.
+	maxLongInDoubt = 5
+)
+
+// brokenLinks returns the links that have been down for a while although their peer is running. A
+// server that is simply down is reported as such, and not once more by everyone who dials it.
+func brokenLinks(s *api.Status) (broken []api.BrokenLink) {
+	servers := map[int]*api.ServerStatus{}
+	for _, c := range s.Shards {
+		for i := range c.Servers {
+			servers[c.Servers[i].Server] = &c.Servers[i]
+		}
+	}
+	for _, v := range servers {
+		for _, l := range v.Unreached {
+			if peer := servers[l.Peer]; peer != nil && l.DownMs >= LinkGraceMs && hasRunForGrace(peer, l) {
+				broken = append(broken, l)
+			}
+		}
+	}
+	slices.SortFunc(broken, func(a, b api.BrokenLink) int { return cmp.Or(a.Peer-b.Peer, a.Server-b.Server) })
+	return broken
+}
+
+// hasRunForGrace reports whether the peer of a link has been running for LinkGraceMs.
+func hasRunForGrace(peer *api.ServerStatus, l api.BrokenLink) bool {
+	switch {
+	case peer.UptimeMs > 0:
+		return peer.UptimeMs >= LinkGraceMs
+	case peer.Cause == api.CauseNotServing, peer.Cause == api.CauseUnreachable, peer.Up && l.PeerHost != "":
+		return l.PeerConnectedMs >= LinkGraceMs
+	}
+	return peer.Up // an older release, which has not just started, or it would have connected
+}
+
+// longInDoubt returns the oldest transfers that have been in doubt for longInDoubtMs. It asks only
+// the leaders that have one.
+func (in Inspector) longInDoubt(ctx context.Context, s *api.Status) (long []api.InDoubtTransfer) {
+	var leaders []shard.ServerID
+	for _, c := range s.Shards {
+		if l := c.LeadingServer(); l != nil && l.OldestPreparedMs >= longInDoubtMs {
+			leaders = append(leaders, shard.ServerID(l.Server))
+		}
+	}
+	// A leader that fails to answer now is listed as down by the next status.
+	lists, _ := conn.Gather(ctx, leaders, func(ctx context.Context, id shard.ServerID) (coreapi.ServerInDoubt, error) {
+		return conn.AskServer[coreapi.ServerInDoubt](ctx, in.View, id, wire.AdminInDoubt, nil)
+	})
+	return oldestTransfers(lists)
+}
+
+// oldestTransfers lists each transfer once, even if several clusters have prepared it.
+func oldestTransfers(lists []coreapi.ServerInDoubt) (long []api.InDoubtTransfer) {
+	var all []api.InDoubtTransfer
+	for _, list := range lists {
+		all = append(all, list.Transfers...)
+	}
+	slices.SortStableFunc(all, func(a, b api.InDoubtTransfer) int { return cmp.Compare(b.AgeMs, a.AgeMs) })
+	for _, t := range all {
+		if t.AgeMs < longInDoubtMs || len(long) == maxLongInDoubt {
+			break
+		}
+		if !slices.ContainsFunc(long, func(other api.InDoubtTransfer) bool { return other.ID == t.ID }) {
+			long = append(long, t)
+		}
+	}
+	return long
+}

@@ -1,0 +1,63 @@
+package inspect
+
+import (
+	"slices"
+	"strconv"
+	"testing"
+
+	"raftbank/api"
+	coreapi "raftbank/internal/core/api"
+)
+
+func TestOnlyLinksBetweenRunningServersAreBroken(t *testing.T) {
+	const cut = "server 1 (leader of C1) cannot reach server 4 (C2) at b:9004: no response"
+	running := api.ServerStatus{Up: true, UptimeMs: 60_000, Addr: "b:9004"}
+	for _, x := range []struct {
+		name                string
+		downMs, connectedMs int64
+		peer                api.ServerStatus
+		want                string
+	}{
+		{"cut off", 3000, 0, running, cut},
+		{"a brief interruption", 2999, 0, running, ""},
+		{"down", 60_000, 0, api.ServerStatus{Cause: api.CauseUnreachable}, ""},
+		{"just restarted", 60_000, 0, api.ServerStatus{Up: true, UptimeMs: 900}, ""},
+		{"still starting", 60_000, 900, api.ServerStatus{Cause: api.CauseNotServing}, ""},
+		{"an older release, just restarted", 60_000, 900, api.ServerStatus{Up: true}, ""},
+		{"an older release, cut off", 3000, 0, api.ServerStatus{Up: true, Addr: "b:9004"}, cut},
+		{"moved", 60_000, 3000, api.ServerStatus{Cause: api.CauseNotServing, Addr: "g:9004"}, cut + ". Server 4 answers at g:9004"},
+		{"moved, and in no configuration", 60_000, 3000, api.ServerStatus{Cause: api.CauseUnreachable}, cut + ". Server 4 is running, and connects from 192.0.2.7"},
+	} {
+		link := api.BrokenLink{Server: 1, Peer: 4, Addr: "b:9004", Cause: "no response", DownMs: x.downMs, PeerConnectedMs: x.connectedMs}
+		if x.connectedMs > 0 {
+			link.PeerHost = "192.0.2.7"
+		}
+		x.peer.Server = 4
+		leader := api.ServerStatus{Server: 1, Up: true, Unreached: []api.BrokenLink{link}}
+		s := api.Status{Shards: []api.ShardStatus{
+			{Cluster: "C1", Leader: &leader.Server, Servers: []api.ServerStatus{leader}}, {Cluster: "C2", Servers: []api.ServerStatus{x.peer}},
+		}}
+		s.BrokenLinks = brokenLinks(&s)
+		problems, _ := s.Health()
+		if x.want == "" && len(s.BrokenLinks) > 0 || x.want != "" && !slices.Contains(problems, x.want) {
+			t.Errorf("%s: got %q, want %q", x.name, problems, x.want)
+		}
+	}
+}
+
+func TestLongInDoubtNamesTheOldestTransfersOnce(t *testing.T) {
+	list := func(agesMs ...int64) (l coreapi.ServerInDoubt) {
+		for i, age := range agesMs {
+			l.Transfers = append(l.Transfers, api.InDoubtTransfer{ID: strconv.Itoa(i), AgeMs: age, Participants: []int{1, 2}})
+		}
+		return l
+	}
+	s := api.Status{LongInDoubt: oldestTransfers([]coreapi.ServerInDoubt{list(11_000, 10_000, 9_999), list(65_400)})}
+	want := []string{"transfer 0 between C1 and C2 has been in doubt for 1m5s", "transfer 1 between C1 and C2 has been in doubt for 10s"}
+	if got := s.Stalls(); !slices.Equal(got, want) {
+		t.Errorf("got %q, want %q", got, want)
+	}
+	if many := oldestTransfers([]coreapi.ServerInDoubt{list(slices.Repeat([]int64{20_000}, 9)...)}); len(many) != 5 {
+		t.Errorf("got %d of 9 transfers, want 5", len(many))
+	}
+}

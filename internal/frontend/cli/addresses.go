@@ -1,0 +1,51 @@
+package cli
+
+import (
+	"fmt"
+	"log/slog"
+	"sync/atomic"
+	"time"
+
+	"raftbank/internal/core/shard"
+	"raftbank/internal/support/config"
+)
+
+// watchAddresses follows the servers' addresses in the configuration file until stop is called. It
+// calls report after a change, or if the file cannot be used. Without a file, addresses is nil.
+func (a *App) watchAddresses(report func(moved []shard.Server, err error)) (addresses *atomic.Pointer[shard.Addresses], stop func()) {
+	w := config.NewWatcher(a.ConfigPath, a.Topology)
+	if w == nil {
+		return nil, func() {}
+	}
+	return &w.Addresses, a.keepReloading(func(_ time.Time, asked bool) { report(w.Check(asked)) })
+}
+
+// watchServerAddresses is watchAddresses for a server, which keeps listening at its own address.
+func (a *App) watchServerAddresses(me shard.Server, log *slog.Logger) (addresses *atomic.Pointer[shard.Addresses], stop func()) {
+	log = log.With("node", me.ID)
+	return a.watchAddresses(func(moved []shard.Server, err error) {
+		if err != nil {
+			log.Warn("cannot reload the configuration, so the previous addresses stay in use", "err", err)
+		}
+		for _, s := range moved {
+			if s.ID != me.ID {
+				log.Info("loaded a new address", "peer", s.ID, "addr", s.Addr)
+			} else if s.Addr != me.Addr {
+				log.Warn("the configuration has a new address for this server: restart the server to listen there", "addr", s.Addr)
+			}
+		}
+	})
+}
+
+// watchClientAddresses is watchAddresses for a process that runs clients.
+func (a *App) watchClientAddresses() (addresses *atomic.Pointer[shard.Addresses], stop func()) {
+	log := a.Err
+	return a.watchAddresses(func(moved []shard.Server, err error) {
+		if err != nil {
+			_, _ = fmt.Fprintf(log, "warning: cannot reload the configuration, so the previous addresses stay in use: %v\n", err)
+		}
+		for _, s := range moved {
+			_, _ = fmt.Fprintf(log, "Loaded a new address for server %s: %s\n", s.ID, s.Addr)
+		}
+	})
+}

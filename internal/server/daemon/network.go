@@ -1,0 +1,39 @@
+package daemon
+
+import (
+	"time"
+
+	"raftbank/internal/core/api"
+	"raftbank/internal/network/transport"
+)
+
+// describeLinks adds to a status the peers that this server cannot reach. Whether such a peer is
+// down or cut off is for the client to judge, which hears from both.
+func (n *node) describeLinks(s *api.ServerStatus) {
+	s.UptimeMs = max(time.Since(n.listening).Milliseconds(), 1)
+	for _, u := range n.net.Unreached() {
+		s.Unreached = append(s.Unreached, api.BrokenLink{
+			Server: int(n.me.ID), Peer: int(u.Peer), Addr: u.Addr, Cause: u.Cause, DownMs: u.For.Milliseconds(),
+			PeerHost: u.Caller, PeerConnectedMs: u.CallerFor.Milliseconds(),
+		})
+	}
+}
+
+// followAddresses gives the transport the addresses of the configuration file when they change.
+func (n *node) followAddresses() {
+	if n.o.Addresses == nil {
+		return
+	}
+	if now := n.o.Addresses.Load(); now != n.addresses {
+		n.addresses = now
+		n.net.SetAddresses(*now)
+	}
+}
+
+// unreached shows the peers without a link.
+func (s sheet) unreached(peers []transport.Unreached) {
+	for _, u := range peers {
+		s.gauge("peer_unreachable_seconds", "How long this server has been unable to connect to another, which may be down. Absent while it is connected.",
+			u.For.Seconds(), "peer", u.Peer.String(), "addr", u.Addr)
+	}
+}

@@ -1,0 +1,99 @@
+package config
+
+import (
+	"bytes"
+	"fmt"
+	"maps"
+	"os"
+	"slices"
+	"strings"
+	"sync/atomic"
+
+	"github.com/pelletier/go-toml/v2"
+
+	"raftbank/internal/core/shard"
+)
+
+// Watcher follows the servers' addresses in the configuration file of a running process. Nothing
+// else in the file takes effect before a restart.
+type Watcher struct {
+	// Addresses has the addresses in force, and may be read by any goroutine. A server that
+	// disappears from the file keeps its address.
+	Addresses atomic.Pointer[shard.Addresses]
+
+	path     string
+	founding *shard.Topology
+	seen     reading // at the last check
+	judged   bool    // seen has been applied or refused
+}
+
+// reading is the content of the file, or why it cannot be read.
+type reading struct {
+	data    []byte
+	failure string
+}
+
+// NewWatcher returns a watcher of the file from which t was loaded, or nil if path is not a regular
+// file. A pipe cannot be read twice.
+func NewWatcher(path string, t *shard.Topology) *Watcher {
+	if info, err := os.Stat(path); err != nil || !info.Mode().IsRegular() {
+		return nil
+	}
+	w, addresses := &Watcher{path: path, founding: t.Founding()}, t.Addresses()
+	w.Addresses.Store(&addresses)
+	return w
+}
+
+// Check reads the file, and returns the servers whose address has changed, by id. New content counts
+// only once two checks in a row have seen it, because a file that is being overwritten can be valid
+// by chance. With force it counts at once.
+//
+// After an error the previous addresses stay in force. Each content is reported once, unless force
+// is set. Check must be called from one goroutine at a time.
+func (w *Watcher) Check(force bool) (moved []shard.Server, err error) {
+	var now reading
+	if now.data, err = read(w.path); err != nil {
+		now.failure = err.Error()
+	}
+	changed := now.failure != w.seen.failure || !bytes.Equal(now.data, w.seen.data)
+	skip := !force && (changed || w.judged)
+	w.seen, w.judged = now, force || !changed
+	if skip {
+		return nil, nil
+	}
+	if err != nil {
+		return nil, err
+	}
+	return w.apply(now.data)
+}
+
+func (w *Watcher) apply(data []byte) (moved []shard.Server, err error) {
+	t, _, err := Parse(data, w.path)
+	if err != nil {
+		return nil, lines(err)[0] // one line for the log
+	}
+	old, listed := *w.Addresses.Load(), t.Addresses()
+	next := old.With(listed)
+	// The beginning of a file is a valid configuration of the default bank, on loopback.
+	if !listsFoundingClusters(data) && !maps.Equal(old, old.With(t.Founding().Addresses())) {
+		return nil, fmt.Errorf("%s does not list the bank's clusters, so it seems to be incomplete", w.path)
+	}
+	if what, _, _ := strings.Cut(w.founding.Difference(0, t.Founding()), ":"); what != "" {
+		return nil, fmt.Errorf("%s differs from the running configuration in more than addresses (%s)", w.path, what)
+	}
+	for _, id := range slices.Sorted(maps.Keys(listed)) {
+		if was, ok := old[id]; ok && was != listed[id] {
+			moved = append(moved, shard.Server{ID: id, Addr: listed[id]})
+		}
+	}
+	if !maps.Equal(old, next) {
+		w.Addresses.Store(&next)
+	}
+	return moved, nil
+}
+
+// listsFoundingClusters takes a file that Parse has accepted.
+func listsFoundingClusters(data []byte) bool {
+	var f file
+	return toml.Unmarshal(data, &f) == nil && slices.ContainsFunc(f.Clusters, func(c fileCluster) bool { return c.Parent == 0 })
+}
