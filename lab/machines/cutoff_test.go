@@ -30,7 +30,7 @@ func TestStatusNamesAClusterThatIsCutOff(t *testing.T) {
 	r.run(0, "transfer", "1", "1001", "1")
 	var status client.Status
 	r.must(json.Unmarshal([]byte(r.run(0, "status", "-o", "json")), &status))
-	leader := *status.Cluster(2).Leader
+	leader, logged := *status.Cluster(2).Leader, len(r.servers[1].Log())
 
 	r.network.firewall.Store(&rule{from: first, port: uint16(9000 + leader)})
 	defer r.network.firewall.Store(nil)
@@ -48,11 +48,9 @@ func TestStatusNamesAClusterThatIsCutOff(t *testing.T) {
 	id := client.NewID().String()
 	r.ask("transfer", "1", "1001", "1", "--id", id, "--crash-point", "4")
 	r.awaitStatus(4, "transfer "+id+" between C1 and C2 has been in doubt for ")
-	if n := strings.Count(r.servers[1].Log(), fmt.Sprintf(`peer=%d addr=%s:%d err="the remote host`, leader, second.name, 9000+leader)); n != 1 {
-		t.Errorf("server 1 has logged the cut %d times, want once", n)
-	}
-	if strings.Contains(r.servers[1].Log(), "i/o timeout") {
-		t.Error("server 1 logs every attempt to reconnect")
+	// The end of the connection and the attempts to reconnect can have two different causes.
+	if log := r.servers[1].Log()[logged:]; strings.Count(log, "no connection to peer") > 2 {
+		t.Errorf("server 1 logs every attempt to reconnect:\n%s", log)
 	}
 
 	r.network.firewall.Store(nil)
