@@ -130,6 +130,10 @@ type BackupOptions struct {
 	Version string // of this program, for the record
 	// Progress is called now and then with the rows that are copied, and how many there are to copy. May be nil.
 	Progress func(done, of uint64)
+	// SkipListing relies on the store's record of its last backup instead of listing its files, so
+	// that the cost does not grow with their number. The backup then does not notice and replace
+	// files that have been deleted: leave it off for the first of a series, and now and then.
+	SkipListing bool
 }
 
 // Backup is a backup that was taken.

@@ -5,20 +5,11 @@ import (
 	"time"
 
 	"raftbank/internal/client/admin"
-	"raftbank/internal/client/backups"
 )
 
-// The methods of this file back the bank up, and change its servers, format level and tokens.
+// The methods of this file change the bank's servers, format level and tokens.
 
 func (c *Client) operator() admin.Operator { return admin.Operator{View: c.view, Decimals: c.decimals} }
-
-// Backup copies the whole bank, as it is at one moment, into a directory, while it works. An audit proves the moment, for about one round trip. The
-// history before it is copied afterwards, from servers that do not lead, at a pace that the servers set. If the directory has earlier backups of this
-// bank, only what is new is copied. After an interruption the next call goes on.
-// Errors: ErrClosed; *Error: usage if the directory has another bank's backups, unavailable, violation if the books do not balance.
-func (c *Client) Backup(ctx context.Context, dir string, o BackupOptions) (Backup, error) {
-	return backups.Copier{View: c.view}.Backup(ctx, dir, o)
-}
 
 // Grow adds a cluster while payments continue: the new servers copy the parent's data, and then take
 // over half of its accounts. It returns when they serve them and every cluster knows that. The new

@@ -32,7 +32,7 @@ func TestInterruptedBackup(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
 	p := &backup.Point{Bank: "000102030405060708090a0b0c0d0e0f", Shards: []backup.Shard{{Shard: 1, Rows: 10}, {Shard: 2}}}
-	if _, _, err := c.copyRows(ctx, t.TempDir(), p, []api.ShardAudit{{Server: 1}, {Server: 4}}, nil); !errors.Is(err, context.Canceled) {
+	if _, _, err := copyRows(ctx, c.plan(&earlier{store: backup.Dir(t.TempDir())}, p, []api.ShardAudit{{Server: 1}, {Server: 4}}), nil); !errors.Is(err, context.Canceled) {
 		t.Errorf("an interrupted copy of rows ends with %v", err)
 	}
 }

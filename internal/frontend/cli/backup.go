@@ -21,27 +21,30 @@ import (
 )
 
 func newBackupCmd(a *App) *cobra.Command {
-	cmd := a.newCommand("backup DIR", "Back up the bank to a directory",
+	var where storeFlags
+	cmd := a.newCommand("backup DIR", "Back up the bank to a directory or an S3 bucket",
 		"Takes a consistent backup of all clusters while the bank keeps running. An audit fixes the point in "+
 			"time, and the history up to that point is copied from followers. On a protected bank, the token needs "+
 			"the operate right.\n\n"+
 			"Backups are incremental: a backup into the same directory copies only what is new, and every earlier "+
 			"backup there remains usable. If the command is interrupted, run it again to resume.\n\n"+
 			"The files contain customer data, but no keys. To use a backup, run \"raftbank restore\".",
-		func(ctx context.Context, args []string) error { return a.runBackup(ctx, args[0]) })
+		where.with(a.runBackup))
+	where.forWriting(cmd)
 	cmd.Example = "  raftbank backup /backups/bank\n  raftbank backup verify /backups/bank"
 	var point string
 	verify := a.newCommand("verify DIR", "Check that a backup is complete and consistent",
 		"Recomputes every balance from the rows of the backup, and compares the totals with those of the audit "+
 			"that was recorded with it. No running bank is needed.\n\n"+
 			"Exit code 7 means that the backup is damaged or that a file is missing.",
-		func(ctx context.Context, args []string) error { return a.verifyBackup(ctx, args[0], point) })
+		where.with(func(ctx context.Context, store backup.Store) error { return a.verifyBackup(ctx, store, point) }))
 	list := a.newCommand("list DIR", "List the backups in a directory",
 		"Each backup is named after the time at which it was taken. Pass that name to --point of \"raftbank backup "+
 			"verify\" or \"raftbank restore\". No running bank is needed.",
-		func(ctx context.Context, args []string) error { return a.listBackups(ctx, args[0]) })
+		where.with(a.listBackups))
 	pointFlag(verify, &point)
 	for _, c := range []*cobra.Command{verify, list} {
+		where.forReading(c)
 		c.Annotations = map[string]string{needsNoConfig: ""}
 	}
 	cmd.AddCommand(verify, list)
@@ -52,10 +55,10 @@ func pointFlag(cmd *cobra.Command, point *string) {
 	cmd.Flags().StringVar(point, "point", "", "use the backup taken at `TIME`, such as 2026-12-26T13:09, or a unique prefix of a name in backup list (default: the newest)")
 }
 
-func (a *App) runBackup(ctx context.Context, dir string) error {
+func (a *App) runBackup(ctx context.Context, store backup.Store) error {
 	v, began := report.Backup{}, a.now()
 	taken, err := ask(ctx, a, func(c backend) (client.Backup, error) {
-		return c.Backup(ctx, dir, client.BackupOptions{Version: version, Progress: func(done, of uint64) {
+		return c.BackupTo(ctx, store, client.BackupOptions{Version: version, Progress: func(done, of uint64) {
 			a.progress(fmt.Sprintf("%s of %s", human.Count(done), human.Plural(int(of), "row")))
 		}})
 	})
@@ -88,11 +91,14 @@ func sizeText(n int64) string {
 	return fmt.Sprintf("%s MB", human.Count(uint64(n/1_000_000)))
 }
 
-// pointsOf returns the backups of a directory: one at least.
-func pointsOf(ctx context.Context, dir string) ([]backup.Point, error) {
-	points, err := backup.Points(ctx, backup.Dir(dir))
+// pointsOf returns the backups of a store: one at least.
+func pointsOf(ctx context.Context, store backup.Store) ([]backup.Point, error) {
+	points, err := backup.Points(ctx, store)
+	if denied := accessError(err); denied != nil {
+		return nil, denied
+	}
 	if errors.Is(err, backup.ErrNone) {
-		return nil, exit.Usagef("%v", err).Hint("to create one, run: raftbank backup %s", safetext.ShellWord(dir))
+		return nil, exit.Usagef("%v", err).Hint("to create one, run: raftbank backup %s", safetext.ShellWord(store.String()))
 	}
 	if err != nil {
 		return nil, exit.Errorf(client.CodeInternal, "%v", err)
@@ -105,12 +111,12 @@ func earlier(dir string) string {
 	return fmt.Sprintf("try an earlier backup with --point; to list the backups, run: raftbank backup list %s", safetext.ShellWord(dir))
 }
 
-func (a *App) listBackups(ctx context.Context, dir string) error {
-	points, err := pointsOf(ctx, dir)
+func (a *App) listBackups(ctx context.Context, store backup.Store) error {
+	points, err := pointsOf(ctx, store)
 	if err != nil {
 		return err
 	}
-	v := report.Backups{Dir: dir}
+	v := report.Backups{Dir: store.String()}
 	for i := range points {
 		p := &points[i]
 		v.Points = append(v.Points, report.BackupPoint{Point: p.Name(), Time: p.Time, Bank: p.Bank, Cut: p.Cut, Rows: p.Rows()})
@@ -138,16 +144,18 @@ func (a *App) working(doing string) restore.Progress {
 	}
 }
 
-func (a *App) verifyBackup(ctx context.Context, dir, name string) error {
-	p, err := pointOf(ctx, dir, name)
+func (a *App) verifyBackup(ctx context.Context, store backup.Store, name string) error {
+	p, err := pointOf(ctx, store, name)
 	if err != nil {
 		return err
 	}
 	v, began := report.Verified{Point: p.Name(), Rows: p.Rows()}, a.now()
-	err = restore.Verify(ctx, backup.Dir(dir), p, a.working("verifying"))
+	err = restore.Verify(ctx, store, p, a.working("verifying"))
 	a.progress("")
-	if err != nil && !errors.Is(err, context.Canceled) {
-		err = exit.Errorf(client.CodeViolation, "backup %s failed verification: %v", p.Name(), err).Hint("%s", earlier(dir))
+	if denied := accessError(err); denied != nil {
+		err = denied
+	} else if err != nil && !errors.Is(err, context.Canceled) {
+		err = exit.Errorf(client.CodeViolation, "backup %s failed verification: %v", p.Name(), err).Hint("%s", earlier(store.String()))
 	}
 	v.OK, v.ElapsedMs = err == nil, a.now().Sub(began).Milliseconds()
 	return a.answer(&v, &v.Error, err, func(w io.Writer) {

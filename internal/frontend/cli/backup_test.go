@@ -162,7 +162,7 @@ func TestBackup(t *testing.T) {
 	run(0, "from the surviving data", "restore", restored, "--config", configFile, "--to", again, "--bank", id, "-o", "table")
 	shop(again, [][]string{{"balance 55.00", "balance", "ann:eur", "-o", "table"}, {"none lost, none added", "audit", "-o", "table"}})
 
-	p, err := pointOf(t.Context(), backups, "")
+	p, err := pointOf(t.Context(), backup.Dir(backups), "")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -12,8 +12,9 @@ import (
 )
 
 // pointOf finds the backup that --point selects; "" selects the newest.
-func pointOf(ctx context.Context, dir, text string) (*backup.Point, error) {
-	points, err := pointsOf(ctx, dir)
+func pointOf(ctx context.Context, store backup.Store, text string) (*backup.Point, error) {
+	dir := store.String()
+	points, err := pointsOf(ctx, store)
 	if err != nil {
 		return nil, err
 	}

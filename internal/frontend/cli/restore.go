@@ -36,6 +36,7 @@ import (
 type restoreArgs struct {
 	Point, To, Bank string
 	restore.Choices
+	where storeFlags
 }
 
 func newRestoreCmd(a *App) *cobra.Command {
@@ -68,11 +69,15 @@ func newRestoreCmd(a *App) *cobra.Command {
 					a.ConfigPath = own
 				}
 			}
-			if _, err := backup.Points(ctx, backup.Dir(args[0])); err == nil && len(args) == 1 {
+			store, err := o.where.open(args[0])
+			if err != nil {
+				return err
+			}
+			if len(args) == 1 && (isURL(args[0]) || o.where.keys.IdentityFile != "" || hasBackups(ctx, store)) {
 				if o.Bank != "" {
 					return exit.Usagef("--bank applies only to data directories, but %s contains backups", args[0]).Hint("to select a backup, use --point TIME")
 				}
-				return a.runRestore(ctx, args[0], o)
+				return a.runRestore(ctx, store, o)
 			}
 			left, without := dataDirs(args)
 			switch {
@@ -85,12 +90,13 @@ func newRestoreCmd(a *App) *cobra.Command {
 			case len(args) > 1:
 				return exit.Usagef("%s contains no readable server data: specify either one backup directory or only data directories", without)
 			}
-			return a.runRestore(ctx, args[0], o)
+			return a.runRestore(ctx, store, o)
 		})
 	cmd.Use, cmd.Args = "restore DIR...", cobra.MinimumNArgs(1)
 	cmd.Example = "  raftbank restore /backups/bank\n  raftbank restore /backups/bank --point 2026-12-24 --to /var/lib/raftbank\n" +
 		"  raftbank restore raftbank-data --hosts a.example,b.example,c.example --to moved"
 	pointFlag(cmd, &o.Point)
+	o.where.forReading(cmd)
 	cmd.Flags().StringVar(&o.To, "to", defaultDataDir, "create the new bank in `DIR`, which must be empty or not exist")
 	cmd.Flags().StringVar(&o.Bank, "bank", "", "when restoring from data directories, confirm with the old bank's `ID` instead of at the prompt")
 	cmd.Flags().StringSliceVar(&o.Hosts, "hosts", nil, "run the new bank on 1, 3 or 5 machines with these comma-separated `NAMES`; server N listens on port 9000 + N")
@@ -99,14 +105,23 @@ func newRestoreCmd(a *App) *cobra.Command {
 	return cmd
 }
 
-func (a *App) runRestore(ctx context.Context, dir string, o restoreArgs) error {
-	if _, err := os.Stat(dir); errors.Is(err, fs.ErrNotExist) {
-		return exit.Usagef("%s does not exist", dir)
+// hasBackups reports whether a store has backups that can be read.
+func hasBackups(ctx context.Context, store backup.Store) bool {
+	_, err := backup.Points(ctx, store)
+	return err == nil
+}
+
+func (a *App) runRestore(ctx context.Context, store backup.Store, o restoreArgs) error {
+	dir := store.String()
+	if !isURL(dir) {
+		if _, err := os.Stat(dir); errors.Is(err, fs.ErrNotExist) {
+			return exit.Usagef("%s does not exist", dir)
+		}
+		if _, err := backup.Points(ctx, store); errors.Is(err, backup.ErrNone) {
+			return exit.Usagef("%s contains no backup and no server data that this user can read", dir)
+		}
 	}
-	if _, err := backup.Points(ctx, backup.Dir(dir)); errors.Is(err, backup.ErrNone) {
-		return exit.Usagef("%s contains no backup and no server data that this user can read", dir)
-	}
-	p, err := pointOf(ctx, dir, o.Point)
+	p, err := pointOf(ctx, store, o.Point)
 	if err != nil {
 		return err
 	}
@@ -118,7 +133,10 @@ func (a *App) runRestore(ctx context.Context, dir string, o restoreArgs) error {
 		other = a.Topology
 	}
 	return a.makeBank(report.Restored{Point: p.Name(), To: o.To}, newBankNotes{source: "backup " + p.Name()}, func() (restore.Restored, error) {
-		r, err := restore.Restore(ctx, restore.Options{From: backup.Dir(dir), Point: p, To: o.To, Topology: other, Choices: o.Choices, Progress: a.working("restoring")})
+		r, err := restore.Restore(ctx, restore.Options{From: store, Point: p, To: o.To, Topology: other, Choices: o.Choices, Progress: a.working("restoring")})
+		if denied := accessError(err); denied != nil {
+			return r, denied
+		}
 		if err != nil && !errors.Is(err, context.Canceled) && !errors.As(err, &restore.MismatchError{}) && !errors.As(err, &restore.InputError{}) {
 			err = fmt.Errorf("%w. If the backup is damaged, %s", err, earlier(dir))
 		}

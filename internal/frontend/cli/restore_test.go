@@ -59,7 +59,7 @@ func (g generation) backUp() (dir string) {
 // restore starts a bank from a backup, on other ports. The output of the command must have some words.
 func (g generation) restore(backups, words string, flags ...string) generation {
 	g.Helper()
-	p, err := pointOf(g.Context(), backups, "")
+	p, err := pointOf(g.Context(), backup.Dir(backups), "")
 	g.must(err)
 	topology, _, err := config.Parse([]byte(p.Configuration), "backup")
 	g.must(err)
@@ -179,7 +179,7 @@ func TestRestoreRecordsDecimalPlaces(t *testing.T) {
 	backups := a.backUp()
 	// rewrite replaces the backup's table.
 	rewrite := func(backups string, table map[string]int, listed []shard.Decimals) {
-		p, err := pointOf(t.Context(), backups, "")
+		p, err := pointOf(t.Context(), backup.Dir(backups), "")
 		a.must(err)
 		topology, _, err := config.Parse([]byte(p.Configuration), "backup")
 		a.must(err)
@@ -197,7 +197,7 @@ func TestRestoreRecordsDecimalPlaces(t *testing.T) {
 	b := a.restore(backups, "recorded EUR = 2, JPY = 3, PTS = 1 permanently", "--decimals", "JPY=3")
 	b.run(0, "", "account", "open", "ann:pts", "--currency", "PTS")
 	again := b.backUp()
-	p, err := pointOf(t.Context(), again, "")
+	p, err := pointOf(t.Context(), backup.Dir(again), "")
 	a.must(err)
 	if got := fmt.Sprint(p.Decimals); got != "map[:0 EUR:2 JPY:3 PTS:1]" {
 		t.Errorf("the restored bank has recorded %s", got)

@@ -32,8 +32,8 @@ type Draft interface {
 
 // pathOf returns how a message names a file.
 func pathOf(s Store, name string) string {
-	if dir, ok := s.(Dir); ok {
-		return filepath.Join(string(dir), name)
+	if !strings.Contains(s.String(), "://") {
+		return filepath.Join(s.String(), name)
 	}
 	return strings.TrimSuffix(s.String(), "/") + "/" + name
 }

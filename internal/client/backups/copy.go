@@ -1,0 +1,188 @@
+package backups
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strconv"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"raftbank/api"
+	"raftbank/internal/client/conn"
+	"raftbank/internal/client/session"
+	"raftbank/internal/core/ledger"
+	"raftbank/internal/core/shard"
+	"raftbank/internal/core/wire"
+	"raftbank/internal/storage/backup"
+)
+
+const (
+	// backupRows is how many rows of history are asked for at once: 512 KiB.
+	backupRows = 4096
+	// backupPatience is for how long no server may tell rows of a cluster before a backup is given up.
+	backupPatience = 30 * time.Second
+	// backupPause follows when a server has none to tell.
+	backupPause = 100 * time.Millisecond
+)
+
+// plan returns the copies that a point needs, one for each cluster.
+func (c Copier) plan(e *earlier, p *backup.Point, shards []api.ShardAudit) []rowCopy {
+	copies := make([]rowCopy, len(p.Shards))
+	for i := range copies {
+		s := &p.Shards[i]
+		copies[i] = rowCopy{c: c, earlier: e, point: p, shard: s, have: e.have(s), head: e.head.Shard(s.Shard)}
+		copies[i].order(c.Latest().Topology.Cluster(shard.ID(s.Shard)), shards[i].Server)
+	}
+	return copies
+}
+
+// copyRows copies what a store lacks of a point, all clusters at once.
+func copyRows(ctx context.Context, copies []rowCopy, progress func(done, of uint64)) (rows uint64, bytes int64, err error) {
+	var done atomic.Uint64
+	var lacking uint64
+	for i := range copies {
+		r := &copies[i]
+		r.done = &done
+		lacking += r.shard.Rows - min(r.shard.Rows, r.have)
+	}
+	ctx, cancel := context.WithCancelCause(ctx)
+	defer cancel(nil)
+	var wg sync.WaitGroup
+	for i := range copies {
+		wg.Go(func() {
+			if err := copies[i].run(ctx); err != nil {
+				cancel(err) // the others keep what they have
+			}
+		})
+	}
+	ended := make(chan struct{})
+	go func() { wg.Wait(); close(ended) }()
+	ticker := time.NewTicker(time.Second)
+	defer ticker.Stop()
+	for waits := true; waits; {
+		select {
+		case <-ended:
+			waits = false
+		case <-ticker.C:
+			if progress != nil {
+				progress(done.Load(), lacking)
+			}
+		}
+	}
+	for i := range copies {
+		bytes += copies[i].bytes
+	}
+	return done.Load(), bytes, context.Cause(ctx) // the first error, or that of the caller's context
+}
+
+// rowCopy copies the rows of one cluster.
+type rowCopy struct {
+	c       Copier
+	earlier *earlier
+	point   *backup.Point
+	shard   *backup.Shard
+	servers []shard.ServerID // in the order in which they are asked: the leader comes last
+	have    uint64
+	done    *atomic.Uint64
+	bytes   int64
+	head    backup.HeadShard // the earlier one until run has succeeded
+	// copied, if not nil, is given all newly copied rows in order, with the number of the first.
+	copied func(first uint64, raw []byte)
+}
+
+func (r *rowCopy) order(cluster *shard.Cluster, leader int) {
+	for _, s := range cluster.Servers {
+		if int(s.ID) != leader {
+			r.servers = append(r.servers, s.ID)
+		}
+	}
+	r.servers = append(r.servers, shard.ServerID(leader))
+}
+
+func (r *rowCopy) run(ctx context.Context) error {
+	if err := r.continues(ctx); err != nil {
+		return err
+	}
+	w := backup.NewWriter(r.earlier.store, r.point.Bank, r.shard.Shard, r.have)
+	var last []byte
+	var err error
+	for next := r.have; next < r.shard.Rows && err == nil; {
+		var raw []byte
+		if raw, err = r.ask(ctx, next, min(backupRows, r.shard.Rows-next)); err != nil {
+			break
+		}
+		if writeErr := w.Write(ctx, raw); writeErr != nil {
+			err = storeError(writeErr)
+		}
+		if r.copied != nil {
+			r.copied(next, raw)
+		}
+		last = raw[len(raw)-ledger.RowSize:]
+		n := uint64(len(raw) / ledger.RowSize)
+		next += n
+		r.done.Add(n)
+	}
+	if closeErr := w.Close(context.WithoutCancel(ctx)); closeErr != nil && err == nil { // the next backup resumes from these rows
+		err = storeError(closeErr)
+	}
+	if r.bytes = w.Bytes; err != nil {
+		return err
+	}
+	return r.advanceHead(ctx, last)
+}
+
+// advanceHead moves the head to the point. last is the point's last row, or nil if it was not copied now.
+func (r *rowCopy) advanceHead(ctx context.Context, last []byte) (err error) {
+	if r.head.Rows == r.shard.Rows {
+		return nil
+	}
+	if last == nil {
+		if last, err = r.ask(ctx, r.shard.Rows-1, 1); err != nil {
+			return err
+		}
+	}
+	r.head.Rows, r.head.LastRow = r.shard.Rows, rowHash(last)
+	return nil
+}
+
+// ask gets rows from a server that has them.
+func (r *rowCopy) ask(ctx context.Context, first, n uint64) ([]byte, error) {
+	var last error
+	for began := time.Now(); time.Since(began) < backupPatience; {
+		for i, s := range r.servers {
+			q := &wire.QueryRequest{Kind: wire.QueryRows, Cursor: strconv.FormatUint(first, 10), Limit: uint32(n)}
+			res, err := conn.Follow(r.c.View, func(v *conn.View) (*session.Result, error) { // a split changes no row
+				return v.Ask(ctx, session.Call{Shard: shard.ID(r.shard.Shard), Server: s, Ticks: conn.SurveyTicks, Build: func(h wire.Header) wire.Message {
+					m := *q
+					m.Header = h
+					return &m
+				}}, phaseBackup)
+			})
+			switch {
+			case ctx.Err() != nil:
+				return nil, ctx.Err()
+			case errors.Is(err, conn.ErrClosed) || conn.UsageOf(err) != nil:
+				return nil, err
+			case err != nil:
+				last = err
+			case len(res.Reply.Body) == 0 || len(res.Reply.Body)%ledger.RowSize != 0:
+				last = fmt.Errorf("server %s has not reached row %d", s, first)
+			default:
+				if i > 0 { // the next rows come from here, too
+					r.servers = append(append([]shard.ServerID{s}, r.servers[:i]...), r.servers[i+1:]...)
+				}
+				return res.Reply.Body, nil
+			}
+		}
+		select {
+		case <-ctx.Done():
+			return nil, ctx.Err()
+		case <-time.After(backupPause):
+		}
+	}
+	return nil, &api.Error{Code: api.CodeUnavailable, Phase: phaseBackup, Shard: r.shard.Shard, Retryable: true,
+		Message: fmt.Sprintf("no server of C%d returned its history within %v: %v", r.shard.Shard, backupPatience, last),
+		Hint:    "run the command again; it resumes where it stopped"}
+}

@@ -1,0 +1,137 @@
+package backups
+
+import (
+	"bytes"
+	"context"
+	"crypto/sha256"
+	"errors"
+	"fmt"
+	"slices"
+
+	"raftbank/api"
+	"raftbank/internal/core/ledger"
+	"raftbank/internal/storage/backup"
+)
+
+// earlier is what a backup knows about the earlier ones in its store.
+type earlier struct {
+	store backup.Store
+	head  backup.Head  // zero if the store has none for this bank
+	rows  *backup.Rows // nil if the store was not listed
+}
+
+// readEarlier checks that a store can take a backup of a bank. Unless it may trust the head, it
+// lists the store, so that the backup copies rows again whose files have been removed.
+func readEarlier(ctx context.Context, store backup.Store, bank string, trustHead bool) (e earlier, err error) {
+	e.store = store
+	if e.head, err = backup.ReadHead(ctx, store); err != nil {
+		return e, storeError(err)
+	}
+	if trustHead && e.head.Bank == bank {
+		return e, nil
+	}
+	if err := backup.Prepare(store); err != nil {
+		return e, storeError(err)
+	}
+	if e.rows, err = backup.ListRows(ctx, store); err != nil {
+		return e, storeError(err)
+	}
+	if e.head.Bank == bank {
+		return e, nil
+	}
+	points, err := backup.Points(ctx, store)
+	switch {
+	case errors.Is(err, backup.ErrNone) && e.rows.Empty():
+		e.head = backup.Head{Bank: bank} // the only file that names the bank without a secret key
+		if err := backup.WriteHead(ctx, store, e.head); err != nil {
+			return e, storeError(err)
+		}
+		return e, nil
+	case (errors.Is(err, backup.ErrNone) || errors.Is(err, backup.ErrEncrypted)) && e.head.Bank != "":
+		return e, otherBank(store, e.head.Bank, bank)
+	case errors.Is(err, backup.ErrEncrypted):
+		return e, &api.Error{Code: api.CodeUsage, Phase: phaseBackup,
+			Message: fmt.Sprintf("%s is encrypted and its file %s is missing or damaged, so it is unknown which bank it belongs to", store, backup.HeadName),
+			Hint:    "take one backup with --identity as well as --recipient, or use a new location"}
+	case errors.Is(err, backup.ErrNone): // an older release was interrupted; reading its rows checks the bank
+	case err != nil:
+		return e, storeError(err)
+	case points[len(points)-1].Bank != bank:
+		return e, otherBank(store, points[len(points)-1].Bank, bank)
+	}
+	e.head = backup.Head{}
+	return e, nil
+}
+
+func otherBank(store backup.Store, theirs, ours string) error {
+	return &api.Error{Code: api.CodeUsage, Phase: phaseBackup, Message: fmt.Sprintf("%s contains backups of bank %s, but this is bank %s", store, theirs, ours),
+		Hint: "use a different directory; a restored bank has a new id"}
+}
+
+// have returns the first row of a cluster that must be copied.
+func (e *earlier) have(s *backup.Shard) uint64 {
+	if e.rows != nil {
+		return e.rows.Have(s)
+	}
+	return max(s.Inherited, e.head.Shard(s.Shard).Rows)
+}
+
+// rowHash returns the hash of a row without its text, which may be erased at any time.
+func rowHash(row []byte) []byte {
+	row = slices.Clone(row)
+	if ledger.TransferOf((*ledger.Record)(row)).Kind == ledger.KindText {
+		ledger.EraseRow(row)
+	}
+	sum := sha256.Sum256(row)
+	return sum[:]
+}
+
+// continues checks that the bank has the last row that was copied before.
+func (r *rowCopy) continues(ctx context.Context) error {
+	end, head := min(r.have, r.shard.Rows), r.earlier.head.Shard(r.shard.Shard)
+	if r.earlier.rows == nil {
+		end = head.Rows
+	}
+	if end <= r.shard.Inherited {
+		return nil
+	}
+	want := head.LastRow
+	if head.Rows != end {
+		err := r.earlier.rows.Read(ctx, r.point, backup.Range{Shard: r.shard.Shard, From: end - 1, To: end}, func(row []byte) error {
+			want = rowHash(row)
+			return nil
+		})
+		switch unreadable := errors.Is(err, backup.ErrEncrypted); {
+		case unreadable && head.Rows == 0 && r.earlier.head.Bank != "":
+			return nil // the first backup of this cluster was interrupted
+		case unreadable && head.Rows > 0:
+			end = head.Rows
+		case err != nil:
+			return storeError(err)
+		}
+	}
+	row, err := r.ask(ctx, end-1, 1)
+	if err != nil {
+		return err
+	}
+	if !bytes.Equal(rowHash(row), want) {
+		return &api.Error{Code: api.CodeRefused, Phase: phaseBackup, Shard: r.shard.Shard,
+			Message: fmt.Sprintf("row %d of C%d differs between the backup in %s and the bank: one of them has lost data", end-1, r.shard.Shard, r.earlier.store),
+			Hint:    "keep that directory unchanged, and back up to a different one"}
+	}
+	return nil
+}
+
+// storeError turns a store's error into one of the API.
+func storeError(err error) error {
+	var access *backup.AccessError
+	switch {
+	case errors.Is(err, context.Canceled):
+		return err
+	case !errors.As(err, &access):
+		return &api.Error{Code: api.CodeInternal, Phase: phaseBackup, Message: err.Error(), Hint: "fix the problem and run the command again; it resumes where it stopped"}
+	case access.Temporary:
+		return &api.Error{Code: api.CodeUnavailable, Phase: phaseBackup, Message: access.Error(), Retryable: true, Hint: "run the command again; it resumes where it stopped"}
+	}
+	return &api.Error{Code: api.CodeUsage, Phase: phaseBackup, Message: access.Error()}
+}

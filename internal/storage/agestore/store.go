@@ -1,0 +1,156 @@
+package agestore
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"strings"
+
+	"filippo.io/age"
+
+	"raftbank/internal/storage/backup"
+)
+
+const suffix = backup.EncryptedSuffix
+
+// Keys say how a store is encrypted. The zero value stands for a plain store.
+type Keys struct {
+	Recipients   []string // public keys, for writing
+	IdentityFile string   // the path of a file of secret keys, for reading
+}
+
+// Wrap returns a store that encrypts and decrypts the files of another. Without keys it leaves
+// them plain, and refuses to list an encrypted store. Errors never quote a key.
+func Wrap(inner backup.Store, keys Keys) (backup.Store, error) {
+	if len(keys.Recipients) == 0 && keys.IdentityFile == "" {
+		return backup.Plain(inner), nil
+	}
+	s := &encrypted{Store: inner}
+	for i, text := range keys.Recipients {
+		parsed, err := age.ParseRecipients(strings.NewReader(text))
+		if err != nil { // its text may quote a secret key that was given by mistake
+			return nil, fmt.Errorf("recipient %d is not an age public key: it must start with age1, as printed by age-keygen", i+1)
+		}
+		s.recipients = append(s.recipients, parsed...)
+	}
+	if keys.IdentityFile == "" {
+		return s, nil
+	}
+	if strings.HasPrefix(keys.IdentityFile, "AGE-SECRET-KEY-") {
+		return nil, errors.New("the identity must be the name of a file, not the secret key itself")
+	}
+	f, err := os.Open(keys.IdentityFile)
+	if err != nil {
+		return nil, fmt.Errorf("cannot read the identity: %w", err)
+	}
+	defer func() { _ = f.Close() }() // it was only read
+	if s.identities, err = age.ParseIdentities(f); err != nil {
+		return nil, fmt.Errorf("%s is not an age identity file, as written by age-keygen", keys.IdentityFile)
+	}
+	return s, nil
+}
+
+func refusal(format string, args ...any) error {
+	return &backup.AccessError{Err: fmt.Errorf(format, args...)}
+}
+
+// encrypted is a store whose files are all encrypted, except for the head.
+type encrypted struct {
+	backup.Store
+	recipients []age.Recipient
+	identities []age.Identity
+}
+
+func (s *encrypted) Make() error { return backup.Prepare(s.Store) }
+
+func (s *encrypted) List(ctx context.Context) ([]string, error) {
+	stored, err := s.Store.List(ctx)
+	if err != nil {
+		return nil, err
+	}
+	if err := backup.CheckEncryption(s, stored, true); err != nil {
+		return nil, err
+	}
+	var names []string
+	for _, name := range stored {
+		if name, ok := strings.CutSuffix(name, suffix); ok || name == backup.HeadName {
+			names = append(names, name)
+		}
+	}
+	return names, nil
+}
+
+func (s *encrypted) Open(ctx context.Context, name string) (io.ReadCloser, error) {
+	if name == backup.HeadName {
+		return s.Store.Open(ctx, name)
+	}
+	f, err := s.Store.Open(ctx, name+suffix)
+	if err != nil {
+		return nil, err
+	}
+	r, err := s.decrypt(f, name+suffix)
+	if err != nil {
+		_ = f.Close() // it was only read
+		return nil, err
+	}
+	return struct {
+		io.Reader
+		io.Closer
+	}{r, f}, nil
+}
+
+func (s *encrypted) decrypt(f io.Reader, name string) (io.Reader, error) {
+	if len(s.identities) == 0 {
+		return nil, refusal("%s %w: use --identity to read it", s, backup.ErrEncrypted)
+	}
+	r, err := age.Decrypt(f, s.identities...)
+	switch {
+	case errors.As(err, new(*age.NoIdentityMatchError)):
+		return nil, refusal("%s in %s was not encrypted for any key in the identity file", name, s)
+	case err != nil:
+		return nil, fmt.Errorf("cannot decrypt %s in %s: %w", name, s, err)
+	}
+	return r, nil
+}
+
+func (s *encrypted) Remove(ctx context.Context, name string) error {
+	if name != backup.HeadName {
+		name += suffix
+	}
+	return s.Store.Remove(ctx, name)
+}
+
+// Unencrypted returns the underlying store, to which backup.WriteHead writes.
+func (s *encrypted) Unencrypted() backup.Store { return s.Store }
+
+func (s *encrypted) Create(ctx context.Context) (backup.Draft, error) {
+	if len(s.recipients) == 0 {
+		return nil, refusal("%s %w: use --recipient to write to it", s, backup.ErrEncrypted)
+	}
+	file, err := s.Store.Create(ctx)
+	if err != nil {
+		return nil, err
+	}
+	w, err := age.Encrypt(file, s.recipients...)
+	if err != nil {
+		return nil, errors.Join(err, file.Discard())
+	}
+	return draft{w, file}, nil
+}
+
+// draft encrypts what is written to a file.
+type draft struct {
+	io.WriteCloser
+	file backup.Draft
+}
+
+func (d draft) Commit(ctx context.Context, name string) error {
+	if err := d.Close(); err != nil {
+		return errors.Join(err, d.file.Discard())
+	}
+	return d.file.Commit(ctx, name+suffix)
+}
+
+func (d draft) Discard() error { return d.file.Discard() }
