@@ -1,8 +1,11 @@
 package client
 
 import (
+	"cmp"
 	"context"
+	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
@@ -16,20 +19,97 @@ import (
 // erasedAtOnce is how many texts a cluster erases in one entry of its log.
 const erasedAtOnce = 64
 
-// EraseText permanently erases the Note of transfers and holds on every cluster, including Note.ID,
-// the text of the sender's id. Amounts, accounts and the ID are kept. Repeating it changes nothing.
-// The clusters' logs have the text until they are cut, and earlier backups have it always. A bank that is restored from a later backup has none.
-// unknown are the ids that no cluster knows.
-// Errors: ErrClosed; *Error: one that can be retried names the clusters that may have the text still.
+// Erasure says what Client.Erase erases. Set IDs, Account or both.
+type Erasure struct {
+	// IDs are transfers and holds. The erasure includes the refunds and reversals of a payment, and the
+	// captures of a hold with their refunds, also those that were refused.
+	IDs []ID
+	// Account is a customer's account. The erasure includes its metadata, and every transfer and hold
+	// that names it, as if IDs had them all.
+	Account Account
+	// StatementOnly limits Account to its metadata and to what its statement shows, which is faster in a
+	// large bank. That leaves out most refused transfers, and the holds in its favour.
+	StatementOnly bool
+}
+
+// Erased says what an erasure has covered. It counts operations whether or not they had text.
+type Erased struct {
+	Unknown         []ID // those of Erasure.IDs that no cluster knows
+	Operations      int  // the others of Erasure.IDs, and the operations that name Erasure.Account
+	Related         int  // further captures and refunds of those
+	AccountMetadata bool // the account had metadata
+}
+
+// Erase permanently erases the Note of transfers and holds on every cluster, including Note.ID, the
+// text of the sender's id. Amounts, accounts and the ID are kept. The text remains in the clusters'
+// logs until they are truncated, and in earlier backups.
+//
+// It reads the history that follows a payment or hold, and the whole history for an account, so only
+// ctx bounds its time. If the error is nil, everything that existed when the call began is erased.
+// Otherwise some of it may be: repeat the call.
+// Errors: ErrClosed, ErrNoAccount; ErrUnavailable, which names a cluster that may still have text;
+// *Error, usage, for one of the bank's own accounts.
+func (c *Client) Erase(ctx context.Context, q Erasure) (done Erased, err error) {
+	if q.Account.OfBank() {
+		return done, &Error{Code: CodeUsage, Phase: "change", Message: c.NameOf(ctx, q.Account) + " is a bank-owned account: erase its transfers by id"}
+	}
+	var failed error // does not keep the rest from being erased
+	if q.Account != 0 {
+		if done.AccountMetadata, failed = c.EraseMetadata(ctx, q.Account); errors.Is(failed, ErrNoAccount) {
+			return done, failed
+		}
+	}
+	err = c.following(func(c *Client) error {
+		done = Erased{AccountMetadata: done.AccountMetadata}
+		return newEraser(c).run(ctx, &q, &done)
+	})
+	return done, cmp.Or(failed, err)
+}
+
+// EraseText is Erase for some ids. unknown are those that no cluster knows.
 func (c *Client) EraseText(ctx context.Context, ids ...ID) (unknown []ID, err error) {
+	done, err := c.Erase(ctx, Erasure{IDs: ids})
+	if err != nil {
+		return nil, err
+	}
+	return done.Unknown, nil
+}
+
+// run carries out an erasure. What the caller has named goes first, since the search may take long.
+func (e *eraser) run(ctx context.Context, q *Erasure, done *Erased) (err error) {
+	if done.Unknown, err = e.eraseIDs(ctx, q.IDs); err != nil {
+		return err
+	}
+	known := slices.Collect(maps.Keys(e.found))
+	if q.Account != 0 && q.StatementOnly {
+		err = e.eraseStatement(ctx, q.Account)
+	} else if q.Account != 0 {
+		err = e.searchAccount(ctx, q.Account)
+	}
+	if err != nil {
+		return err
+	}
+	done.Operations = len(e.found)
+	if err = e.lookUp(ctx, known); err == nil {
+		err = e.followLeads(ctx)
+	}
+	if err == nil {
+		done.Related = len(e.found) - done.Operations
+	}
+	return err
+}
+
+// eraseIDs erases some operations, and returns the ids that no cluster knows.
+func (e *eraser) eraseIDs(ctx context.Context, ids []ID) (unknown []ID, err error) {
 	for some := range slices.Chunk(ids, erasedAtOnce) {
-		// All clusters of one table must have answered. One that splits afterwards passes the erasure on.
-		known, err := follow(c, func(c *Client) ([]bool, error) { return c.eraseSome(ctx, some) })
+		known, err := e.c.eraseSome(ctx, some)
 		if err != nil {
 			return nil, err
 		}
 		for i, id := range some {
-			if !known[i] {
+			if known[i] {
+				e.found[id] = true
+			} else {
 				unknown = append(unknown, id)
 			}
 		}
@@ -37,6 +117,32 @@ func (c *Client) EraseText(ctx context.Context, ids ...ID) (unknown []ID, err er
 	return unknown, nil
 }
 
+// eraseStatement erases the operations in an account's statement.
+func (e *eraser) eraseStatement(ctx context.Context, a Account) error {
+	for o, more := (HistoryOptions{Limit: MaxHistoryLines}), true; more; more = o.Cursor != "" {
+		page, err := e.c.History(ctx, a, o)
+		if err == nil && page.Error != nil {
+			err = page.Error
+		}
+		if err != nil {
+			return err
+		}
+		var ids []ID
+		for _, line := range page.Lines {
+			if id, bad := ParseID(line.ID); bad == nil && !e.found[id] { // the opening has no id
+				ids, e.found[id] = append(ids, id), true
+			}
+		}
+		if _, err := e.eraseIDs(ctx, ids); err != nil {
+			return err
+		}
+		o.Cursor = page.Next
+	}
+	return nil
+}
+
+// eraseSome erases operations on all clusters of one table. One that splits afterwards passes the
+// erasure on.
 func (c *Client) eraseSome(ctx context.Context, ids []ID) (known []bool, err error) {
 	changes := make([]ledger.Change, len(ids))
 	for i, id := range ids {
@@ -75,6 +181,7 @@ func (c *Client) eraseOn(ctx context.Context, clusters []shard.ID, changes []led
 	if e, ok := err.(*Error); ok && e.Retryable {
 		slices.Sort(lack)
 		told := *e
+		told.Detail = "" // or a frontend would report it without the clusters
 		told.Message = fmt.Sprintf("%s may not be erased yet on %s: %s", what, strings.Join(lack, " and "), e.Message)
 		return nil, &told
 	}

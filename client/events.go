@@ -45,6 +45,7 @@ type Event struct {
 	HoldInfo *HoldInfo       // for the event of a hold: the hold as the event left it
 	EndedBy  string          // for EventHoldEnded: "captured", "released" or "expired"
 	Account  *ChangedAccount // for the event of an account
+	Erased   *ErasedText     // for EventTextErased. Of a transfer or hold, ID and Parts are set too
 }
 
 // Events are what happened between two positions.
@@ -69,7 +70,7 @@ func (c *Client) Events(ctx context.Context, after string) (Events, error) {
 // EventsOf is Events for a choice of event types. All types share their positions, so a reader can
 // add a type and continue from its saved position.
 // Errors: as those of Events; *Error: usage for an unknown type, refused if a type other than
-// EventCommitted is requested and a cluster's leader runs version 0.2.0.
+// EventCommitted is requested and a cluster's leader runs a release that lacks it.
 func (c *Client) EventsOf(ctx context.Context, q EventQuery) (Events, error) {
 	return follow(c, func(c *Client) (Events, error) { return c.eventsOf(ctx, q) })
 }
@@ -152,6 +153,9 @@ func (c *Client) readEvents(ctx context.Context, q EventQuery) (Events, error) {
 		if types != nil && !told[i].Typed {
 			return out, needsLevel(&Error{Code: CodeRefused, Phase: "read", Message: "the leader of " + name + " reports only transfers"}, "events of holds and accounts")
 		}
+		if slices.Contains(q.Types, EventTextErased) && !told[i].Erasures {
+			return out, needsLevel(&Error{Code: CodeRefused, Phase: "read", Message: "the leader of " + name + " does not report erasures"}, "events of erasures")
+		}
 		if p.bank == "" {
 			p.bank = told[i].Bank
 		}
@@ -173,6 +177,9 @@ func (c *Client) readEvents(ctx context.Context, q EventQuery) (Events, error) {
 			return Events{Next: after}, err
 		}
 		for _, row := range told[i].Entries {
+			if row.Erased != nil && row.Erased.duplicate {
+				continue
+			}
 			p.rows[i] = fmt.Sprint(row.Row + 1)
 			e, err := row.event(clusters[i].Shard)
 			if err != nil {
@@ -196,6 +203,7 @@ type eventPage struct {
 	More    bool       `json:"more,omitempty"`
 	First   uint64     `json:"first,omitempty"`
 
+	Erasures  bool           `json:"erasures,omitempty"`
 	Ancestors []api.Ancestor `json:"ancestors,omitempty"`
 }
 
@@ -209,6 +217,7 @@ type eventRow struct {
 	HoldInfo *HoldInfo          `json:"hold_info,omitempty"`
 	EndedBy  string             `json:"ended_by,omitempty"`
 	Account  *changedAccountRow `json:"account,omitempty"`
+	Erased   *erasedRow         `json:"erased,omitempty"`
 	TextAt   int                `json:"text_at,omitempty"`
 }
 
@@ -217,6 +226,10 @@ func (row *eventRow) event(cluster shard.ID) (Event, error) {
 	e := Event{
 		EventID: eventID(cluster, &row.Entry), Type: cmp.Or(row.Type, EventCommitted), Cluster: cluster.String(), Time: time.Unix(0, cmp.Or(row.CommitNs, row.TimeNs)).UTC(),
 		Hold: row.Hold, HoldInfo: row.HoldInfo, EndedBy: row.EndedBy,
+	}
+	if row.Erased != nil {
+		e.Erased, e.ID, e.Parts = row.Erased.text(), row.Erased.Key, row.Parts
+		return e, nil
 	}
 	if a := row.Account; a != nil {
 		e.Account = &ChangedAccount{Account: a.Account, Name: a.Name, Currency: a.Currency, AccountChange: a.Change.change()}
@@ -246,7 +259,7 @@ const eventsAtOnce = 16
 func (c *Client) completeEvents(ctx context.Context, page *eventPage, silent []string) ([]string, error) {
 	var lacking []int
 	for i := range page.Entries {
-		if row := &page.Entries[i]; row.Capture && row.Hold == (ID{}) || row.TextAt != 0 || row.Account != nil && row.Account.Moved {
+		if row := &page.Entries[i]; row.Capture && row.Hold == (ID{}) || row.TextAt != 0 || row.Account != nil && row.Account.Moved || row.Erased.incomplete() {
 			lacking = append(lacking, i)
 		}
 	}
@@ -289,6 +302,9 @@ func (c *Client) completeChange(ctx context.Context, row *changedAccountRow, sil
 
 // completeEvent asks the cluster that knows what an event lacks, and returns that cluster's name.
 func (c *Client) completeEvent(ctx context.Context, row *eventRow, silent []string) (cluster string, err error) {
+	if row.Erased != nil {
+		return c.completeErasure(ctx, row.Erased, silent)
+	}
 	if row.Account != nil {
 		return c.completeChange(ctx, row.Account, silent)
 	}

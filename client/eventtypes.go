@@ -20,12 +20,18 @@ const (
 	EventHoldEnded      EventType = api.EventHoldEnded // it was captured in full or released, or it expired
 	EventAccountOpened  EventType = api.EventAccountOpened
 	EventAccountChanged EventType = api.EventAccountChanged // its credit line, state or metadata
+	// EventTextErased tells those who keep copies that some text was erased. It can come more than once.
+	EventTextErased EventType = api.EventTextErased
 )
 
-// EventTypes returns all types of events.
+// EventTypes returns the types that report payments, holds and accounts. The list does not grow, so
+// a program that asks for it never gets a type that it does not know.
 func EventTypes() []EventType {
 	return []EventType{EventCommitted, EventHoldPlaced, EventHoldExtended, EventHoldEnded, EventAccountOpened, EventAccountChanged}
 }
+
+// AllEventTypes returns every type of event that this version knows.
+func AllEventTypes() []EventType { return append(EventTypes(), EventTextErased) }
 
 // EventQuery selects events.
 type EventQuery struct {
@@ -53,8 +59,8 @@ type changedAccountRow struct {
 // typeNames returns the types for a request, or nil if every release of the server reports them.
 func (q *EventQuery) typeNames() (names []string, err error) {
 	for _, t := range q.Types {
-		if !slices.Contains(EventTypes(), t) {
-			return nil, &Error{Code: CodeUsage, Phase: "read", Message: fmt.Sprintf("invalid event type %.100q: must be one of %v", t, EventTypes())}
+		if !slices.Contains(AllEventTypes(), t) {
+			return nil, &Error{Code: CodeUsage, Phase: "read", Message: fmt.Sprintf("invalid event type %.100q: must be one of %v", t, AllEventTypes())}
 		}
 		if !slices.Contains(names, string(t)) {
 			names = append(names, string(t))

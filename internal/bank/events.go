@@ -3,6 +3,7 @@ package bank
 import (
 	"cmp"
 	"context"
+	"slices"
 	"time"
 
 	"raftbank/client"
@@ -24,6 +25,7 @@ type Event struct {
 	Transfer Payment                `json:"transfer,omitzero" doc:"Present if the type is committed."`
 	Hold     *Hold                  `json:"hold,omitempty" doc:"For the events of holds: the hold as the event left it."`
 	Account  *client.ChangedAccount `json:"account,omitempty" doc:"For the events of accounts: the account's new settings."`
+	Erased   *client.ErasedText     `json:"erased,omitempty" doc:"For text_erased: whose text to erase from your own copies. The same erasure can be reported more than once."`
 }
 
 // Events is a page of events.
@@ -117,17 +119,29 @@ func involved(x *client.Event) []client.Part {
 	if x.Account != nil {
 		return []client.Part{{From: x.Account.Account, To: x.Account.Account}}
 	}
-	return x.Parts
+	if x.Erased == nil {
+		return x.Parts
+	}
+	parts := slices.Clone(x.Parts)
+	for i := range parts {
+		if x.Erased.Refused { // what others tried to pay an owner is not its business
+			parts[i].To = parts[i].From
+		}
+	}
+	if a := x.Erased.Account; a != 0 {
+		parts = append(parts, client.Part{From: a, To: a})
+	}
+	return parts
 }
 
 // eventOf converts an event of which the caller may see some parts.
 func (b *Bank) eventOf(ctx context.Context, who Caller, x *client.Event, parts []client.Part) Event {
-	out := Event{ID: x.EventID, Type: string(cmp.Or(x.Type, client.EventCommitted)), Time: x.Time, After: x.After, Account: x.Account}
+	out := Event{ID: x.EventID, Type: string(cmp.Or(x.Type, client.EventCommitted)), Time: x.Time, After: x.After, Account: x.Account, Erased: x.Erased}
 	switch {
 	case x.HoldInfo != nil:
 		out.Hold = &b.namedHolds(ctx, who, []client.HoldInfo{*x.HoldInfo})[0]
 		out.Hold.EndedBy = x.EndedBy
-	case x.Account == nil:
+	case x.Account == nil && x.Erased == nil:
 		t := client.FoundTransfer{Key: x.ID, Outcome: client.Committed, CommittedAt: x.Time, Parts: parts, Note: x.Note, Hold: x.Hold, RefundOf: x.RefundOf}
 		out.Transfer = seenAs(who, &t, b.names(ctx, parts))
 	}

@@ -1,6 +1,7 @@
 package bank
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"time"
@@ -125,8 +126,13 @@ func (b *Bank) EraseHoldText(ctx context.Context, who Caller, ref HoldRef) (Hold
 		seen++
 		return seen == 1, nil
 	}})
+	// A hold that was refused is not found, but has text. A key that is not a hold's may be a transfer's.
+	_, notKey := client.ParseID(ref.ID)
 	if err == nil {
 		_, err = b.client.EraseText(ctx, key)
+	} else if errors.As(err, new(*HoldNotFoundError)) && notKey != nil && ref.From == "" {
+		_, failed := b.client.EraseText(ctx, key)
+		err = cmp.Or(failed, err)
 	}
 	if err == nil {
 		info, err = b.client.SelectHold(ctx, client.HoldQuery{ID: key, From: info.Payer()})

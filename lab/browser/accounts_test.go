@@ -61,6 +61,10 @@ func testAccount(p *page, b *proxiedBank) {
 	p.press("Erase permanently")
 	p.lacks("crm")
 	equal(p.t, "the metadata", b.get(p.t, "accounts/gil:chf").Metadata, "map[]")
+	p.press("Erase all text")
+	p.press("Erase permanently")
+	p.shows("All text is erased.")
+	equal(p.t, "the refund's reference", b.get(p.t, "transfers/gil-1:r").Reference, "")
 
 	p.visit("#/accounts/@world")
 	p.shows("−50.00 CHF")

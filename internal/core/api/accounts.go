@@ -8,6 +8,7 @@ const (
 	EventHoldEnded      = "hold_ended"
 	EventAccountOpened  = "account_opened"
 	EventAccountChanged = "account_changed"
+	EventTextErased     = "text_erased"
 )
 
 // AccountChange is one version of an account's settings. Version 0 is the opening.

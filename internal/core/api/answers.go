@@ -34,6 +34,8 @@ type Events struct {
 	// Typed is absent from servers of 0.2.0, which ignore the requested types.
 	Typed bool `json:"typed,omitempty"`
 	More  bool `json:"more,omitempty"` // the history has rows from Next on, and they can be read now
+	// Erasures is absent from servers that ignore the type EventTextErased.
+	Erasures bool `json:"erasures,omitempty"`
 	// First is the first row that a child wrote itself, and 0 on a founding shard. Its parent reports the
 	// earlier ones, so a request for one of those starts here.
 	First uint64 `json:"first,omitempty"`
@@ -47,7 +49,7 @@ type Ancestor struct {
 	Rows []uint64 `json:"rows"` // that both banks have, for each cluster of that time in the order of their ids
 }
 
-// Event is a row that committed a transfer, or changed a hold or an account.
+// Event is a row that committed a transfer, changed a hold or an account, or erased text.
 type Event struct {
 	Entry
 	Capture bool   `json:"capture,omitempty"`
@@ -57,6 +59,7 @@ type Event struct {
 	HoldInfo *Hold           `json:"hold_info,omitempty"`
 	EndedBy  string          `json:"ended_by,omitempty"` // captured, released or expired
 	Account  *ChangedAccount `json:"account,omitempty"`
+	Erased   *ErasedText     `json:"erased,omitempty"`
 	// TextAt is the shard whose text counts, if Text may differ from it.
 	TextAt int `json:"text_at,omitempty"`
 }

@@ -339,6 +339,7 @@ const (
 	QueryRefunds   QueryKind = 30 // api.Refunds: those of the payment with ID
 
 	QueryAccountChanges QueryKind = 40 // api.AccountChanges: the versions of Account below the one in Cursor
+	QueryRelated        QueryKind = 45 // api.RelatedPage: of the api.RelatedQuery in Text
 
 	// Queries about a past time, which Text has in Unix nanoseconds. Cursor is "" or an answer's Next.
 	QueryFinality     QueryKind = 50 // api.Finality

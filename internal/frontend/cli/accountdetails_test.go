@@ -1,11 +1,8 @@
 package cli
 
 import (
-	"context"
 	"strings"
 	"testing"
-
-	"raftbank/client"
 )
 
 func TestAccountDetailsAndEvents(t *testing.T) {
@@ -39,25 +36,5 @@ func TestAccountDetailsAndEvents(t *testing.T) {
 		if code != x.code || !strings.Contains(text, x.want) || x.absent != "" && strings.Contains(text, x.absent) {
 			t.Errorf("%s: exit %d, want %d with %q and without %q: %s", x.line, code, x.code, x.want, x.absent, text)
 		}
-	}
-}
-
-// keepsMetadata is a bank that fails to erase the metadata of accounts.
-type keepsMetadata struct{ *client.Client }
-
-func (keepsMetadata) EraseMetadata(context.Context, client.Account) (bool, error) {
-	return false, &client.Error{Code: client.CodeUnavailable, Message: "C2 is down"}
-}
-
-func TestEraseContinuesAfterAFailure(t *testing.T) {
-	c := newBank(t)
-	if code, text := runLine(t, c, "transfer 1 2 1 --reference secret"); code != 0 {
-		t.Fatal(text)
-	}
-	if code, text := runLine(t, keepsMetadata{c}, "erase --account 1"); code != 4 || !strings.Contains(text, "C2 is down") {
-		t.Errorf("exit %d: %s", code, text)
-	}
-	if code, text := runLine(t, c, "history 1"); code != 0 || strings.Contains(text, "secret") {
-		t.Errorf("exit %d: %s", code, text)
 	}
 }

@@ -124,9 +124,9 @@ func TestBank(t *testing.T) {
 		{"history user-42:eur -o table", 0, "shop:eur -22.10 15.40 1 night"},
 		{"get-transfer order-4711:1 -o table", 0, "COMMITTED user-42:eur -> shop:eur: 12.50 EUR, shop:eur -> @fees: 0.25 EUR"},
 		{"erase", 2, "specify either the ids to erase or --account"},
-		{"erase nothing booking", 3, "erased 1"},
+		{"erase nothing booking", 3, "erased related 1 3"},
 		{"erase nothing", 3, "there is no transfer or hold nothing"},
-		{"erase --account user-42:eur", 0, "erased 10"}, // 6 in its statement, and 4 that were refused
+		{"erase --account user-42:eur", 0, "erased related 10 0"}, // 6 in its statement, and 4 that were refused
 		{"account list --owner user-42", 0, "user-42:eur"},
 		{"account import " + book, 0, "accounts deposits elapsed_ms 3 2"},
 		{"account import " + book, 0, "accounts deposits elapsed_ms 3 2"},

@@ -1,7 +1,6 @@
 package cli
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"io"
@@ -23,18 +22,20 @@ func newEraseCmd(a *App) *cobra.Command {
 		"This erases the reference, value date and metadata, and the text of your own id, which can be personal "+
 			"data too. Statements then show the key instead of that id, and a search no longer matches parts of it. The "+
 			"exact id still works for lookups and retries. Amounts and accounts are kept, and account names cannot be erased.\n\n"+
-			"Specify either ids or --account. That erases the account's own metadata, the text of everything in its "+
-			"statement, and the text of its refused transfers, which the other party's statement can show. To find those, "+
-			"it reads all that the account's cluster has recorded since the account was opened, which takes long in a large "+
-			"bank. A transfer that never reached that cluster must be erased by id.\n\n"+
+			"Specify either ids or --account. An id includes the refunds and reversals of a payment, and the captures of a hold "+
+			"with their refunds. --account includes the account's metadata, and every transfer and hold that names the account, with "+
+			"their captures and refunds. Refused attempts are included too. To find all this, the clusters read their history since "+
+			"the payment or hold, or their whole history for an account, which takes long in a large bank. If the command fails or "+
+			"is interrupted, run it again.\n\n"+
 			"The text remains in the Raft logs until they are truncated, which takes up to about 128 MiB of new "+
 			"entries (512 MiB with a million accounts). It also remains in earlier backups for as long as you keep "+
-			"them. A bank restored from a later backup does not contain it.",
+			"them, and a later backup into the same directory shares their files. A backup into a new directory does not contain it, and "+
+			"neither does a bank that is restored from any later backup.",
 		func(ctx context.Context, args []string) error { return a.erase(ctx, args, account, statementOnly) })
 	cmd.Args = cobra.ArbitraryArgs
 	cmd.Example = "  raftbank erase order-4711:1 booking-12\n  raftbank erase --account user-42:eur"
 	cmd.Flags().StringVar(&account, "account", "", "erase the metadata of `ACCOUNT` and the text of its transfers and holds")
-	cmd.Flags().BoolVar(&statementOnly, "statement-only", false, "with --account, do not search for refused transfers")
+	cmd.Flags().BoolVar(&statementOnly, "statement-only", false, "with --account, erase only the metadata and what the statement shows: not the holds in its favour, nor most refused transfers")
 	return cmd
 }
 
@@ -52,98 +53,43 @@ func (a *App) erase(ctx context.Context, words []string, account string, stateme
 		}
 	}
 	var v report.Erased
-	var err error
-	v.Erased, err = ask(ctx, a, func(c backend) (n int, err error) {
-		if account != "" {
-			number, err := find(ctx, c, account)
-			if err != nil {
-				return 0, err
-			}
-			var failed error // does not keep the transfers' text from being erased
-			v.AccountMetadata, failed = c.EraseMetadata(ctx, number)
-			n, err = eraseAccountText(ctx, c, number, statementOnly)
-			return n, cmp.Or(failed, err)
-		}
-		var all []client.ID
+	done, err := ask(ctx, a, func(c backend) (_ client.Erased, err error) {
+		q := client.Erasure{StatementOnly: statementOnly}
 		for _, pair := range ids {
-			all = append(all, slices.Compact(pair[:])...)
+			q.IDs = append(q.IDs, slices.Compact([]client.ID{pair[0], pair[1]})...)
 		}
-		unknown, err := c.EraseText(ctx, all...)
-		if err != nil {
-			return 0, err
-		}
-		for i, pair := range ids {
-			if slices.Contains(unknown, pair[0]) && slices.Contains(unknown, pair[1]) {
-				err = exit.Errorf(client.CodeRefused, "there is no transfer or hold %s", words[i])
-				continue
+		if account != "" {
+			if q.Account, err = find(ctx, c, account); err != nil {
+				return client.Erased{}, err
 			}
-			n++
 		}
-		return n, err
+		return c.Erase(ctx, q)
 	})
+	v.Related, v.AccountMetadata = done.Related, done.AccountMetadata
+	if account != "" {
+		v.Erased = done.Operations
+	} else if err == nil {
+		for i, pair := range ids {
+			if slices.Contains(done.Unknown, pair[0]) && slices.Contains(done.Unknown, pair[1]) {
+				err = exit.Errorf(client.CodeRefused, "there is no transfer or hold %s", words[i])
+			} else {
+				v.Erased++
+			}
+		}
+	}
 	return a.answer(&v, &v.Error, err, func(w io.Writer) {
 		if a.Format != output.Table {
-			a.grid(w, "#erased", "", [][]string{{fmt.Sprint(v.Erased)}})
-		} else if v.Erased > 0 || err == nil {
+			a.grid(w, "#erased #related", "", [][]string{{fmt.Sprint(v.Erased), fmt.Sprint(v.Related)}})
+			return
+		}
+		if v.Erased > 0 || err == nil {
 			_, _ = fmt.Fprintf(w, "erased the text of %s\n", human.Plural(v.Erased, "operation"))
 		}
-		if a.Format == output.Table && v.AccountMetadata {
+		if v.Related > 0 {
+			_, _ = fmt.Fprintf(w, "erased the text of %s (captures and refunds)\n", human.Plural(v.Related, "related operation"))
+		}
+		if v.AccountMetadata {
 			_, _ = fmt.Fprintf(w, "erased the metadata of %s\n", account)
 		}
 	})
-}
-
-// eraseAccountText erases the text of everything in an account's statement and, unless
-// statementOnly is set, of the operations that its cluster refused. It returns their number.
-func eraseAccountText(ctx context.Context, c backend, account client.Account, statementOnly bool) (n int, err error) {
-	seen := map[client.ID]bool{}
-	erase := func(keys []string) error {
-		var ids []client.ID
-		for _, key := range keys {
-			if id, bad := client.ParseID(key); bad == nil && !seen[id] {
-				seen[id] = true
-				ids = append(ids, id)
-			}
-		}
-		_, err := c.EraseText(ctx, ids...)
-		if err == nil {
-			n += len(ids)
-		}
-		return err
-	}
-	leader, rows := 0, client.DatastoreQuery{Account: account.String(), Limit: datastorePageRows}
-	for o, more := (client.HistoryOptions{Limit: client.MaxHistoryLines}), true; more; more = o.Cursor != "" {
-		page, err := c.History(ctx, account, o)
-		if err != nil {
-			return n, err
-		}
-		var keys []string
-		for _, line := range page.Lines {
-			if keys = append(keys, line.ID); line.Result == client.LineOpening {
-				rows.From = line.Index
-			}
-		}
-		if err := erase(keys); err != nil {
-			return n, err
-		}
-		leader, o.Cursor = page.Server, page.Next
-	}
-	// Refusals are in no index, so the leader searches its history, which is known to be up to date.
-	for more := !statementOnly; more; more = rows.Before != 0 {
-		page, err := readPage(ctx, c, leader, rows)
-		if err != nil {
-			return n, exit.Errorf(client.CodeUnavailable, "the text of refused transfers may not be erased yet: %v", err).Hint("run the command again")
-		}
-		var keys []string
-		for _, row := range page.Entries {
-			if row.Outcome == "no" || row.Outcome == "aborted" {
-				keys = append(keys, row.ID)
-			}
-		}
-		if err := erase(keys); err != nil {
-			return n, err
-		}
-		rows.Before = page.Next
-	}
-	return n, nil
 }

@@ -25,7 +25,7 @@ func newEventsCmd(a *App) *cobra.Command {
 		"Events are listed oldest first within each cluster. The command ends when it has caught up, and prints the position "+
 			"to continue from on stderr. Positions are the same as those of GET /v1/events.\n\n"+
 			"By default only committed transfers are listed. The other types are hold_placed, hold_extended, hold_ended, "+
-			"account_opened and account_changed.",
+			"account_opened, account_changed and text_erased.",
 		func(ctx context.Context, _ []string) error {
 			if a.Format != output.Table && !cmd.Flags().Changed("limit") {
 				limit = math.MaxInt

@@ -85,6 +85,7 @@ var rights = map[string]right{
 	"GET /v1/accounts/{account}/incoming-holds": read,
 	"GET /v1/accounts/{account}/changes":        read,
 	"DELETE /v1/accounts/{account}/metadata":    accounts,
+	"DELETE /v1/accounts/{account}/text":        accounts,
 	"PUT /v1/holds/{id}/expiry":                 transfer,
 	"PUT /v1/holds/{id}":                        transfer,
 	"GET /v1/holds/{id}":                        read,

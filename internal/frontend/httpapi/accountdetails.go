@@ -13,6 +13,7 @@ import (
 type accountDetailsBank interface {
 	Describe(ctx context.Context, accounts ...client.Account) ([]client.AccountInfo, error)
 	EraseMetadata(ctx context.Context, a client.Account) (erased bool, err error)
+	Erase(ctx context.Context, q client.Erasure) (client.Erased, error)
 	AccountChanges(ctx context.Context, a client.Account, q client.ChangesQuery) (changes []client.AccountChange, next string, err error)
 }
 
@@ -32,6 +33,7 @@ func (a *API) accountDetailRoutes(api huma.API, problems []string) {
 		OperationID: "eraseAccountMetadata", Method: http.MethodDelete, Path: "/v1/accounts/{account}/metadata", Summary: "Erase an account's metadata",
 		Description: "Permanently erases the metadata, also that of a closed account. Earlier backups still contain it.",
 	}, append([]string{string(client.ReasonOtherSettings)}, problems...), a.eraseAccountMetadata)
+	a.eraseAccountRoute(api, append([]string{string(client.ReasonOtherSettings)}, problems...))
 }
 
 func (a *API) listAccountChanges(ctx context.Context, in *struct {

@@ -253,6 +253,10 @@ func (b *fake) Describe(context.Context, ...client.Account) ([]client.AccountInf
 	return nil, b.err
 }
 
+func (b *fake) Erase(context.Context, client.Erasure) (client.Erased, error) {
+	return client.Erased{}, b.err
+}
+
 func (b *fake) EraseMetadata(context.Context, client.Account) (bool, error) { return false, b.err }
 
 func (b *fake) AccountChanges(context.Context, client.Account, client.ChangesQuery) ([]client.AccountChange, string, error) {

@@ -60,6 +60,8 @@ var fieldRules = map[string]fieldRule{
 	"ended_by":            {values: holdEnds},
 	"AccountChange.time":  {doc: "When the change was made, by the bank's clock."},
 	"ChangedAccount.time": {doc: "When the change was made, by the bank's clock."},
+	"ErasedText.kind":     {doc: "Whose text was erased: transfer (which includes captures and refunds), hold, or account. For an account, the metadata was removed or replaced."},
+	"ErasedText.key":      {doc: "The key of the transfer or hold.", pattern: keyForm},
 	"Event.id":            {pattern: `^evt_[0-9A-HJKMNP-TV-Z]{26}$`},
 	"amount":              {pattern: positiveForm},
 	"balance":             {doc: "Posted credits minus posted debits, in minor units.", pattern: signedForm},

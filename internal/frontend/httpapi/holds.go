@@ -74,7 +74,9 @@ func (a *API) holdRoutes(api huma.API) {
 	}, append(rare, codeNoHold, codeHoldAmbiguous), a.getHold)
 	route(api, huma.Operation{
 		OperationID: "eraseHoldText", Method: http.MethodDelete, Path: "/v1/holds/{id}/text", Summary: "Erase a hold's reference and metadata",
-		Description: eraseDescription + " If several holds have this id, it applies to all of them.",
+		Description: eraseDescription + " It includes the hold's captures and their refunds, also refused ones. If several holds have this id, it applies to all of them. " +
+			"The text of a hold that was refused is erased too, but the response is 404.",
+		Middlewares: huma.Middlewares{mayTakeLong},
 	}, append(rare, codeNoHold), a.eraseHoldText)
 	route(api, huma.Operation{
 		OperationID: "listHolds", Method: http.MethodGet, Path: "/v1/accounts/{account}/holds", Summary: "List an account's holds",

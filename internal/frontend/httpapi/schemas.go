@@ -25,6 +25,8 @@ var schemaNames = map[reflect.Type]struct{ name, doc string }{
 	reflect.TypeFor[client.AccountChange]():   {"AccountChange", "One version of an account's settings. Version 0 is the opening."},
 	reflect.TypeFor[changesAnswer]():          {"AccountChangePage", "A page of an account's changes."},
 	reflect.TypeFor[client.ChangedAccount]():  {"ChangedAccount", "An account with the version that an event created."},
+	reflect.TypeFor[erasedAnswer]():           {"AccountErasure", "What the erasure of all text about an account has covered."},
+	reflect.TypeFor[client.ErasedText]():      {"ErasedText", "The transfer, hold or account whose text was erased."},
 	reflect.TypeFor[currencyAnswer]():         {"Currency", "How the bank writes the amounts of a currency."},
 	reflect.TypeFor[bank.Entry]():             {"StatementEntry", "One change of an account."},
 	reflect.TypeFor[bank.Statement]():         {"StatementPage", "A page of an account's statement."},
@@ -99,7 +101,7 @@ var (
 	entryResults   = &valueSet{name: "StatementEntryResult", doc: "What a statement entry did.", values: strings.Fields("opening posted reserved announced released held hold_ended")}
 	stepKinds      = &valueSet{name: "TransferStepKind", doc: "What a cluster recorded.", values: strings.Fields("intra prepare commit abort tombstone erase moved")}
 	stepOutcomes   = &valueSet{name: "TransferStepOutcome", doc: "A cluster's vote or decision.", values: strings.Fields("committed yes no aborted moved")}
-	eventTypes     = &valueSet{name: "EventType", doc: "What an event reports.", values: strings.Fields("committed hold_placed hold_extended hold_ended account_opened account_changed")}
+	eventTypes     = &valueSet{name: "EventType", doc: "What an event reports.", values: strings.Fields("committed hold_placed hold_extended hold_ended account_opened account_changed text_erased")}
 	holdEnds       = &valueSet{name: "HoldEnd", doc: "Why a hold ended.", values: strings.Fields("captured released expired")}
 	serverRoles    = &valueSet{name: "ServerRole", doc: "A server's role in its cluster.", values: strings.Fields("leader follower candidate learner unknown")}
 	splitStages    = &valueSet{name: "SplitStage", doc: "How far a split is.", values: strings.Fields("planned copying handover cancelled")}

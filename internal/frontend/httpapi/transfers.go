@@ -42,11 +42,13 @@ func (a *API) transferRoutes(api huma.API) {
 	}, []string{codeCommitted, codeNoTransfer, codeBusy, codeUnavailable, codeConfigurations, codeOutcomeUnknown}, onTransfer(a.payments.Cancel))
 	route(api, huma.Operation{
 		OperationID: "eraseTransferText", Method: http.MethodDelete, Path: "/v1/transfers/{id}/text", Summary: "Erase a transfer's reference and metadata",
-		Description: eraseDescription,
+		Description: eraseDescription + " It includes the payment's refunds and reversals, also refused ones.",
+		Middlewares: huma.Middlewares{mayTakeLong},
 	}, []string{codeNoTransfer, codeBusy, codeUnavailable, codeConfigurations}, onTransfer(a.payments.EraseText))
 }
 
-const eraseDescription = "Permanently erases the reference, date and metadata. The text of the id is erased too, so lists show the key instead, but the id still works for lookups and retries. The amounts and accounts are kept. Earlier backups still contain the erased fields."
+const eraseDescription = "Permanently erases the reference, date and metadata. The text of the id is erased too, so lists show the key instead, but the id still works for lookups and retries. The amounts and accounts are kept. Earlier backups still contain the erased fields. " +
+	"It reads the history since then, which takes long in a large bank. After an error, repeat the request."
 
 // refusals are the codes with which the bank refuses a transfer for good.
 func refusals() (list []string) {

@@ -82,6 +82,10 @@ func (f Format) Event(x *bank.Event) []Row {
 		rows[0] = f.Hold(x.Hold)
 	case x.Account != nil:
 		rows[0] = Row{"id": cmp.Or(x.Account.Name, x.Account.Account.String()), "currency": string(x.Account.Currency), "detail": changedCell(&x.Account.AccountChange)}
+	case x.Erased != nil && x.Erased.Account != 0:
+		rows[0] = Row{"id": cmp.Or(x.Erased.Name, x.Erased.Account.String()), "detail": x.Erased.Kind}
+	case x.Erased != nil:
+		rows[0] = Row{"id": x.Erased.Key.String(), "key": x.Erased.Key.String(), "detail": x.Erased.Kind}
 	case len(x.Transfer.Parts) > 0:
 		rows = f.PaymentParts(&x.Transfer)
 	}

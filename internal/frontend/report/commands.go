@@ -241,6 +241,8 @@ type Hold struct {
 // Erased says of how many operations the text was erased.
 type Erased struct {
 	Erased int `json:"erased"`
+	// Related is how many captures and refunds of those operations were erased with them.
+	Related int `json:"related,omitempty"`
 	// AccountMetadata says that the metadata of the account was erased as well.
 	AccountMetadata bool          `json:"account_metadata,omitempty"`
 	Error           *client.Error `json:"error,omitempty"`

@@ -23,7 +23,7 @@ type Events struct {
 	Error  *client.Error `json:"error,omitempty"`
 }
 
-// Event is one event. Which of Transfer, Hold and Account is set depends on its type.
+// Event is one event. Which of Transfer, Hold, Account and Erased is set depends on its type.
 type Event struct {
 	ID       string                 `json:"id"`
 	Type     client.EventType       `json:"type"`
@@ -33,6 +33,7 @@ type Event struct {
 	Hold     *client.HoldInfo       `json:"hold,omitempty"`
 	EndedBy  string                 `json:"ended_by,omitempty"`
 	Account  *client.ChangedAccount `json:"account,omitempty"`
+	Erased   *client.ErasedText     `json:"erased,omitempty"`
 }
 
 // EventTransfer is the transfer of an event.
@@ -48,7 +49,7 @@ type EventTransfer struct {
 
 // EventOf converts an event of the client.
 func EventOf(e *client.Event) Event {
-	out := Event{ID: e.EventID, Type: e.Type, Time: e.Time, After: e.After, Hold: e.HoldInfo, EndedBy: e.EndedBy, Account: e.Account}
+	out := Event{ID: e.EventID, Type: e.Type, Time: e.Time, After: e.After, Hold: e.HoldInfo, EndedBy: e.EndedBy, Account: e.Account, Erased: e.Erased}
 	if e.Type == client.EventCommitted {
 		out.Transfer = &EventTransfer{Key: e.ID, Parts: e.Parts, Total: client.TotalOf(e.Parts), Hold: e.Hold, RefundOf: e.RefundOf, Note: e.Note}
 	}

@@ -136,7 +136,7 @@ func (t *endpointTable) validate(dir string) (e Endpoint, mistakes []error) {
 	}
 	if t.Types != nil {
 		e.Types = *t.Types
-		known := client.EventTypes()
+		known := client.AllEventTypes()
 		if len(e.Types) == 0 {
 			fail("types is empty: list some of %v, or remove the key to send payments only", known)
 		}

@@ -39,6 +39,7 @@ var rights = map[any]keys.Rights{
 	wire.QueryRows:      keys.Operate, // the whole history, for backups
 
 	wire.QueryAccountChanges: keys.Read,
+	wire.QueryRelated:        keys.Read,
 
 	ledger.ChangeOpenWithMetadata: keys.Accounts,
 	ledger.ChangeSetWithMetadata:  keys.Accounts,

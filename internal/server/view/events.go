@@ -38,7 +38,7 @@ func (v *View) Events(m *wire.QueryRequest) (*api.Events, error) {
 		types = []string{api.EventCommitted}
 	}
 	bank := v.State.Genesis().Bank
-	page := &api.Events{Bank: hex.EncodeToString(bank[:]), Next: first + uint64(n), Entries: []api.Event{}, Typed: true, First: v.State.FirstOwnRow()}
+	page := &api.Events{Bank: hex.EncodeToString(bank[:]), Next: first + uint64(n), Entries: []api.Event{}, Typed: true, Erasures: true, First: v.State.FirstOwnRow()}
 	if m.Cursor == "" {
 		for _, a := range v.State.Ancestors() {
 			page.Ancestors = append(page.Ancestors, api.Ancestor{Bank: hex.EncodeToString(a.Bank[:]), Rows: a.Rows})
@@ -54,6 +54,10 @@ func (v *View) Events(m *wire.QueryRequest) (*api.Events, error) {
 		switch kind {
 		case api.EventCommitted:
 			if e, own := v.transferEvent(row); own {
+				page.Entries = append(page.Entries, e)
+			}
+		case api.EventTextErased:
+			if e, own := v.erasureEvent(row); own {
 				page.Entries = append(page.Entries, e)
 			}
 		case api.EventAccountOpened, api.EventAccountChanged:
@@ -80,6 +84,7 @@ var eventTypes = map[ledger.RowKind]string{
 	ledger.RowHoldEnd: api.EventHoldEnded,
 	ledger.RowOpen:    api.EventAccountOpened,
 	ledger.RowSet:     api.EventAccountChanged,
+	ledger.RowErase:   api.EventTextErased,
 }
 
 // transferEvent returns the event of a row that commits a transfer. Every participant has such a
@@ -88,7 +93,7 @@ var eventTypes = map[ledger.RowKind]string{
 func (v *View) transferEvent(row *ledger.Row) (e api.Event, own bool) {
 	op, table := v.State.OperationOf(row), v.State.TableAt(row.Position)
 	route, _ := ledger.Route(table, op)
-	if slices.MinFunc(route.Shards(), func(a, b shard.ID) int { return table.Position(a) - table.Position(b) }) != v.State.Shard() {
+	if reporter(table, &route) != v.State.Shard() {
 		return e, false
 	}
 	content := ledger.TransferOf(&row.Record)
@@ -98,6 +103,11 @@ func (v *View) transferEvent(row *ledger.Row) (e api.Event, own bool) {
 		e.Parts = partsOf(parts)
 	}
 	return e, true
+}
+
+// reporter returns the participant that reports an operation.
+func reporter(table shard.Map, route *ledger.Routing) shard.ID {
+	return slices.MinFunc(route.Shards(), func(a, b shard.ID) int { return table.Position(a) - table.Position(b) })
 }
 
 func (v *View) holdEvent(row *ledger.Row) api.Event {

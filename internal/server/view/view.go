@@ -87,6 +87,8 @@ func (v *View) Query(m *wire.QueryRequest) (any, error) {
 		return v.Transfer(m.ID, m.Strong), nil
 	case wire.QueryRefunds:
 		return v.Refunds(m.ID, m.Strong), nil
+	case wire.QueryRelated:
+		return v.Related(m), nil
 	case wire.QueryEvents:
 		return v.Events(m)
 	case wire.QueryAccounts:

@@ -11,6 +11,7 @@ from raftbank_client import models as m
 from raftbank_client.api.accounts import (
     change_account,
     erase_account_metadata,
+    erase_account_text,
     get_account,
     get_currency,
     list_account_changes,
@@ -178,3 +179,4 @@ account_details()
 refunds_and_search()
 past()
 audits()
+assert expect(m.AccountErasure, erase_account_text.sync(BOB, client=bank)).erased > 0

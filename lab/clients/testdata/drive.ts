@@ -155,3 +155,4 @@ await accountDetails();
 await refundsAndSearch();
 await past();
 await audits();
+assert((await ok(bank.DELETE("/v1/accounts/{account}/text", byAccount(bob)))).erased > 0);

@@ -76,6 +76,8 @@ function settingsCard(current) {
     card("State and credit line", may("accounts") && state !== "closed" && button("change", "Change", () => { openChangeDialog(current()); }),
       definitions([["State", words(state)], ["Credit line", moneyIn(credit_line, currency)]])),
     pairs.length > 0 && card("Metadata", may("accounts") && button("erase-metadata", "Erase", () => { openEraseDialog(current()); }), definitions(pairs)),
+    may("accounts") && card("Personal data", button("erase-account", "Erase all text", () => { openEraseAllDialog(current()); }),
+      el("p", "soft", "Erases the metadata, and the text of every payment and hold of this account.")),
   ];
 }
 
@@ -108,6 +110,21 @@ function parseMetadata(text) {
     if (at < 1) throw invalid(`"${line}" is not a pair: write metadata as key=value`);
     return [line.slice(0, at).trim(), line.slice(at + 1).trim()];
   }));
+}
+
+/** @param {api.Account} account */
+function openEraseAllDialog({ account, name = account }) {
+  openDialog({
+    title: `Erase all text about ${name}?`,
+    intro: "The account's metadata is erased permanently, and so are the references, value dates and metadata of its payments and holds, " +
+      "with their captures and refunds. The other parties lose that text too. Names and amounts are kept, and so are earlier backups.",
+    submit: button("confirm-erase-account", "Erase permanently", null),
+    async run({ signal, say }) {
+      say("Searching the bank's history. Keep this dialog open …");
+      await call("DELETE", url`v1/accounts/${account}/text`, { signal });
+      return "All text is erased.";
+    },
+  });
 }
 
 /** @param {api.Account} account */

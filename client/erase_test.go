@@ -1,0 +1,140 @@
+package client
+
+import (
+	"errors"
+	"fmt"
+	"strings"
+	"testing"
+	"time"
+
+	"raftbank/internal/core/ledger"
+	"raftbank/internal/core/shard"
+	"raftbank/internal/core/wire"
+)
+
+// orderAcrossClusters makes a hold of account 9 for account 1. Its capture pays account 11 instead, on
+// another cluster, and a fee to account 12. Only the fee is refunded. All three have the text "secret".
+func orderAcrossClusters(t *testing.T, c *Client) (hold ID) {
+	ctx, note := t.Context(), Note{Reference: "secret"}
+	must(c.PlaceHold(ctx, Hold{ID: ID{1}, From: 9, To: 1, Amount: Units(9), End: time.Date(2030, 1, 1, 0, 0, 0, 0, time.UTC), Note: note}))
+	must(c.CaptureHold(ctx, Capture{ID: ID{2}, Hold: ID{1}, To: 11, Amount: Units(9), And: []Part{{From: 11, To: 12, Amount: Units(2)}}, Note: note}))
+	must(c.Refund(ctx, Refund{ID: ID{3}, Payment: ID{2}, Amounts: []Amount{{}, Units(1)}, Note: note}))
+	return ID{1}
+}
+
+// TestInterruptedErasureIsCompletedByARepeat silences a cluster, or splits one, after each possible
+// number of replies.
+func TestInterruptedErasureIsCompletedByARepeat(t *testing.T) {
+	for _, q := range []Erasure{{IDs: []ID{{1}}}, {Account: 1}} {
+		for replies, finished := 1, false; !finished; replies++ {
+			inIndexedBank(t, func(t *testing.T, b *indexedBank, c *Client) {
+				orderAcrossClusters(t, c)
+				left := replies
+				b.set(func() {
+					b.twist = func(shard.ServerID, *wire.Reply) error {
+						if left--; left == 0 {
+							b.mute[4], b.mute[5], b.mute[6] = true, true, true
+						}
+						return nil
+					}
+				})
+				_, err := c.Erase(t.Context(), q)
+				b.set(func() { finished, b.twist = left > 0, nil })
+				if b.silence(2, false); err != nil {
+					if !errors.Is(err, ErrUnavailable) || !strings.Contains(err.Error(), "C2") {
+						t.Errorf("%+v, silent after %d replies: %v", q, replies, err)
+					}
+					must(c.Erase(t.Context(), q))
+				}
+				if text := b.storedText(); strings.Contains(text, "secret") {
+					t.Errorf("%+v, silent after %d replies (%v): the clusters still have %s", q, replies, err, text)
+				}
+			})
+			inIndexedBank(t, func(t *testing.T, b *indexedBank, c *Client) {
+				orderAcrossClusters(t, c)
+				b.splitAfter(replies, 1, false)
+				done := must(c.Erase(t.Context(), q))
+				b.set(func() { b.twist = nil })
+				if text := b.storedText(); strings.Contains(text, "secret") || done.Operations != 1 || done.Related != 2 {
+					t.Errorf("%+v, split after %d replies: %+v, and the clusters have %s", q, replies, done, text)
+				}
+			})
+		}
+	}
+}
+
+func TestErasureOfAHoldFindsACaptureThatNeverReachedIt(t *testing.T) {
+	inIndexedBank(t, func(t *testing.T, b *indexedBank, c *Client) {
+		hold := orderAcrossClusters(t, c)
+		capture := ledger.Transfer{ID: ledger.TransferID{4}, Debit: 9, Credit: 13, Amount: ledger.Units(1), Kind: ledger.KindCapture,
+			UserData: must(c.FindHold(t.Context(), hold)).Row + 1}
+		b.vote(ledger.Operation{capture.Record()}.WithText("stray"), 2)
+		if !strings.Contains(b.storedText(), "stray") {
+			t.Fatal("the payee's cluster does not have the text")
+		}
+		must(c.EraseText(t.Context(), hold))
+		if text := b.storedText(); text != "" {
+			t.Errorf("the clusters still have %s", text)
+		}
+	})
+}
+
+// TestErasureReadsLongHistories has operations across the ends of pages, also with leaders of an earlier
+// release, which refuse the search.
+func TestErasureReadsLongHistories(t *testing.T) {
+	for _, earlier := range []bool{false, true} {
+		inIndexedBank(t, func(t *testing.T, b *indexedBank, c *Client) {
+			hold := orderAcrossClusters(t, c)
+			var ts []Transfer
+			for i := range 1500 { // three rows each
+				ts = append(ts, Transfer{From: 2, To: 3, Amount: Units(1), Note: Note{Reference: fmt.Sprintf("secret %80d", i)}})
+			}
+			must(c.TransferBatch(t.Context(), ts))
+			refusals := 0
+			b.set(func() {
+				b.twist = func(_ shard.ServerID, r *wire.Reply) error {
+					if earlier && strings.HasPrefix(string(r.Body), `{"found"`) {
+						r.Status, r.Text, r.Body, refusals = wire.StatusBadRequest, "unknown query", nil, refusals+1
+					}
+					return nil
+				}
+			})
+			done := must(c.Erase(t.Context(), Erasure{IDs: []ID{hold, {9}}, Account: 3}))
+			if text := b.storedText(); text != "" || done.Operations != 1501 || done.Related != 2 || len(done.Unknown) != 1 || earlier != (refusals > 0) {
+				t.Errorf("%+v after %d refusals, and the clusters have %.100s", done, refusals, text)
+			}
+		})
+	}
+}
+
+func TestErasureOfAStatementOrABankOwnedAccount(t *testing.T) {
+	inIndexedBank(t, func(t *testing.T, b *indexedBank, c *Client) {
+		orderAcrossClusters(t, c)
+		_, err := c.Erase(t.Context(), Erasure{Account: Fees})
+		wantError(t, "a bank-owned account", err, &Error{Code: CodeUsage})
+		_, err = c.Erase(t.Context(), Erasure{Account: 99})
+		wantError(t, "an unknown account", err, ErrNoAccount)
+		done := must(c.Erase(t.Context(), Erasure{Account: 12, StatementOnly: true}))
+		if text := b.storedText(); done.Operations != 2 || strings.Count(text, "secret") != 3 { // the hold's, on three servers
+			t.Errorf("%+v, and the clusters have %s", done, text)
+		}
+	})
+}
+
+func TestErasureContinuesAfterTheMetadataHasFailed(t *testing.T) {
+	inIndexedBank(t, func(t *testing.T, b *indexedBank, c *Client) {
+		orderAcrossClusters(t, c)
+		failed := false
+		b.set(func() {
+			b.twist = func(_ shard.ServerID, r *wire.Reply) error {
+				if !failed && strings.HasPrefix(string(r.Body), `{"accounts"`) {
+					r.Body, failed = []byte("{"), true
+				}
+				return nil
+			}
+		})
+		if _, err := c.Erase(t.Context(), Erasure{Account: 9}); err == nil || b.storedText() != "" {
+			t.Errorf("%v, and the clusters have %s", err, b.storedText())
+		}
+	})
+}

@@ -1,0 +1,60 @@
+package client
+
+import (
+	"context"
+	"slices"
+
+	"raftbank/internal/core/api"
+	"raftbank/internal/core/shard"
+)
+
+// ErasedText says whose text an EventTextErased reports as erased.
+type ErasedText struct {
+	// Kind is "transfer" (which includes captures and refunds), "hold" or "account". An account's event
+	// means that its metadata was removed or replaced.
+	Kind    string  `json:"kind"`
+	Key     ID      `json:"key,omitzero"`     // of a transfer or hold
+	Account Account `json:"account,omitzero"` // of an account
+	Name    string  `json:"name,omitempty"`   // of an account, unless it is a founding one
+	Refused bool    `json:"-"`                // the transfer or hold was refused
+}
+
+// erasedRow is api.ErasedText with the types of this package.
+type erasedRow struct {
+	ErasedText
+	Refused bool `json:"refused,omitempty"`
+	Unless  int  `json:"unless,omitempty"`
+
+	duplicate bool // another cluster reports this erasure
+}
+
+func (r *erasedRow) text() *ErasedText {
+	t := r.ErasedText
+	t.Refused = r.Refused
+	return &t
+}
+
+func (r *erasedRow) incomplete() bool {
+	return r != nil && (r.Unless != 0 || r.Kind == api.ErasedOfAccount)
+}
+
+// completeErasure asks another cluster for an account's name, or whether it reports the erasure itself,
+// and returns that cluster's name.
+func (c *Client) completeErasure(ctx context.Context, r *erasedRow, silent []string) (cluster string, err error) {
+	asked := shard.ID(r.Unless)
+	if r.Unless == 0 {
+		asked, _ = c.routes.Shard(shard.Account(r.Account))
+	}
+	if slices.Contains(silent, asked.String()) {
+		return asked.String(), ErrUnavailable
+	}
+	if r.Unless == 0 {
+		info, err := c.infoOf(ctx, r.Account)
+		r.Name = info.Name
+		return asked.String(), err
+	}
+	// If that cluster has not confirmed its copy of the text, it may have none, and so no event.
+	t, err := c.askTransfer(ctx, asked, 0, r.Key)
+	r.duplicate = t.State == string(Committed) && t.TextAt == 0
+	return asked.String(), err
+}

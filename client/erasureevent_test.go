@@ -1,0 +1,91 @@
+package client
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+
+	"raftbank/internal/core/ledger"
+	"raftbank/internal/core/shard"
+	"raftbank/internal/core/wire"
+)
+
+// erasureEvents returns the ids of a bank's erasure events, and their subjects in sorted order.
+func erasureEvents(t *testing.T, c *Client) (ids []string, subjects string) {
+	var list []string
+	for _, e := range must(c.EventsOf(t.Context(), EventQuery{Types: []EventType{EventTextErased}})).Events {
+		ids, list = append(ids, e.EventID), append(list, fmt.Sprint(e.Erased.Kind, " ", e.Erased.Key[0], " ", e.Erased.Account))
+	}
+	slices.Sort(list)
+	return ids, strings.Join(list, ", ")
+}
+
+func TestEachErasureHasOneEventForThoseWhoAsk(t *testing.T) {
+	for _, splitFirst := range []bool{false, true} {
+		inIndexedBank(t, func(t *testing.T, b *indexedBank, c *Client) {
+			ctx := t.Context()
+			orderAcrossClusters(t, c)
+			// C1 reports this payment, although its text counts on C2.
+			must(c.Transfer(ctx, Transfer{ID: ID{4}, From: 11, To: 9, Amount: Units(1), Note: Note{Reference: "secret"}}))
+			must(c.Transfer(ctx, Transfer{ID: ID{5}, From: 9, To: 10, Amount: Units(1)}))
+			must(0, c.ChangeAccount(ctx, 9, Settings{State: AccountOpen, Metadata: &Metadata{"a": "secret"}}))
+			b.set(b.bank.Recover)
+			if splitFirst {
+				b.set(func() { b.split(1, true) })
+			}
+			others := func() (ids []string) {
+				for _, e := range must(c.EventsOf(ctx, EventQuery{Types: EventTypes()})).Events {
+					ids = append(ids, e.EventID)
+				}
+				return ids
+			}
+			before := others()
+			must(c.Erase(ctx, Erasure{Account: 9}))
+			must(c.Erase(ctx, Erasure{Account: 9}))
+			ids, subjects := erasureEvents(t, c)
+			if want := "account 0 9, hold 1 0, transfer 2 0, transfer 3 0, transfer 4 0"; subjects != want {
+				t.Errorf("got %s, want %s", subjects, want)
+			}
+			if after := others(); len(slices.DeleteFunc(after, func(id string) bool { return slices.Contains(before, id) })) != 1 {
+				t.Errorf("besides the change of the account, other readers got %q", after)
+			}
+			if !splitFirst {
+				b.set(func() { b.split(1, true) })
+				if again, _ := erasureEvents(t, c); !slices.Equal(again, ids) {
+					t.Errorf("a split changed the events from %q to %q", ids, again)
+				}
+			}
+		})
+	}
+}
+
+// TestErasureHasAnEventIfOnlyThePayersClusterHasText: two senders of one id have raced.
+func TestErasureHasAnEventIfOnlyThePayersClusterHasText(t *testing.T) {
+	inIndexedBank(t, func(t *testing.T, b *indexedBank, c *Client) {
+		op := func() ledger.Operation {
+			return ledger.Operation{ledger.Transfer{ID: ledger.TransferID{1}, Debit: 11, Credit: 1, Amount: ledger.Units(1)}.Record()}
+		}
+		b.vote(op().WithText("secret"), 2)
+		b.vote(op(), 1)
+		b.set(b.bank.Recover)
+		must(c.EraseText(t.Context(), ID{1}))
+		if _, subjects := erasureEvents(t, c); subjects != "transfer 1 0" {
+			t.Errorf("got %q", subjects)
+		}
+	})
+}
+
+func TestErasureEventsAreRefusedIfALeaderWouldIgnoreThem(t *testing.T) {
+	inIndexedBank(t, func(t *testing.T, b *indexedBank, c *Client) {
+		b.set(func() {
+			b.twist = func(_ shard.ServerID, r *wire.Reply) error {
+				r.Body = []byte(strings.Replace(string(r.Body), `,"erasures":true`, "", 1))
+				return nil
+			}
+		})
+		must(c.EventsOf(t.Context(), EventQuery{Types: EventTypes()}))
+		_, err := c.EventsOf(t.Context(), EventQuery{Types: AllEventTypes()})
+		wantError(t, "erasure events", err, ErrRefused)
+	})
+}

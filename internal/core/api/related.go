@@ -1,0 +1,47 @@
+package api
+
+// RelatedQuery asks a shard for the operations that an erasure covers.
+type RelatedQuery struct {
+	// The search begins at row From, or at the first row that was written at SinceNs or later if that
+	// is set and comes first.
+	From    uint64 `json:"from"`
+	SinceNs int64  `json:"since_ns,omitempty"`
+
+	Account  uint64      `json:"account,omitempty"`  // the operations that name it
+	Payments []string    `json:"payments,omitempty"` // the refunds of these ids
+	Holds    [][2]uint64 `json:"holds,omitempty"`    // the captures of these holds, each a payer and a row
+}
+
+// RelatedPage is a part of the answer to a RelatedQuery.
+type RelatedPage struct {
+	Found []Related `json:"found"`
+	Next  uint64    `json:"next"` // the From of the next page
+	Rows  uint64    `json:"rows"` // of the whole history
+}
+
+// Related is ledger.Related.
+type Related struct {
+	ID      string `json:"id"`
+	Row     uint64 `json:"row"`
+	TimeNs  int64  `json:"time_ns"`
+	Payer   uint64 `json:"payer,omitempty"`
+	HasText bool   `json:"has_text,omitempty"`
+	Leads   bool   `json:"leads,omitempty"`
+}
+
+// Kinds of an ErasedText.
+const (
+	ErasedOfTransfer = "transfer"
+	ErasedOfHold     = "hold"
+	ErasedOfAccount  = "account"
+)
+
+// ErasedText is the subject of an EventTextErased.
+type ErasedText struct {
+	Kind    string `json:"kind"`
+	Key     string `json:"key,omitempty"`
+	Account string `json:"account,omitempty"`
+	Refused bool   `json:"refused,omitempty"`
+	// Unless is a shard that reports the same erasure, unless it has no copy of the text.
+	Unless int `json:"unless,omitempty"`
+}

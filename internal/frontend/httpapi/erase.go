@@ -1,0 +1,50 @@
+package httpapi
+
+import (
+	"context"
+	"net/http"
+	"time"
+
+	"github.com/danielgtaylor/huma/v2"
+	"github.com/danielgtaylor/huma/v2/adapters/humago"
+
+	"raftbank/client"
+)
+
+// erasedAnswer says what an erasure by account has covered.
+type erasedAnswer struct {
+	Account         client.Account `json:"account"`
+	Erased          int            `json:"erased" doc:"The number of transfers and holds that name the account. None of them has text now."`
+	Related         int            `json:"related" doc:"The number of their captures and refunds that do not name the account. None of them has text now."`
+	AccountMetadata bool           `json:"account_metadata" doc:"True if the account had metadata, which is now erased."`
+}
+
+func (a *API) eraseAccountRoute(api huma.API, problems []string) {
+	route(api, huma.Operation{
+		OperationID: "eraseAccountText", Method: http.MethodDelete, Path: "/v1/accounts/{account}/text", Summary: "Erase all text about an account",
+		Description: "Permanently erases the account's metadata, and the reference, date, metadata and id text of every transfer and hold that names the account, " +
+			"including refused ones, and of their captures and refunds. The account's name and all amounts are kept. Earlier backups still contain the text. " +
+			"It reads the whole history of every cluster, which takes long in a large bank. After an error, repeat the request.",
+		Middlewares: huma.Middlewares{mayTakeLong},
+	}, problems, a.eraseAccountText)
+}
+
+// mayTakeLong is the middleware of an erasure, which reads the history and so may need more than
+// answerTimeout. It still ends when the caller disconnects.
+func mayTakeLong(c huma.Context, next func(huma.Context)) {
+	_, w := humago.Unwrap(c)
+	_ = http.NewResponseController(w).SetWriteDeadline(time.Now().Add(eraseTimeout)) // not every writer has one
+	next(c)
+}
+
+// eraseTimeout is answerTimeout for an erasure.
+const eraseTimeout = 6 * time.Hour
+
+func (a *API) eraseAccountText(ctx context.Context, in *AccountPath) (*body[erasedAnswer], error) {
+	account, err := a.account(ctx, in.Account)
+	if err != nil {
+		return nil, err
+	}
+	done, err := a.bank.Erase(ctx, client.Erasure{Account: account})
+	return answerRead(erasedAnswer{account, done.Operations, done.Related, done.AccountMetadata}, err)
+}

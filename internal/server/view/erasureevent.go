@@ -1,0 +1,39 @@
+package view
+
+import (
+	"raftbank/internal/core/api"
+	"raftbank/internal/core/ledger"
+)
+
+// erasureEvent returns the event of a row that erases text. Every shard with a copy of the text has
+// such a row, and own is false on those that leave the event to another.
+func (v *View) erasureEvent(row *ledger.Row) (e api.Event, own bool) {
+	erasure, table, here := ledger.TransferOf(&row.Record), v.State.TableAt(row.Position), v.State.Shard()
+	e = api.Event{Entry: entryOf(row), Type: api.EventTextErased}
+	if erasure.ID.IsZero() {
+		home, _ := table.Shard(erasure.Credit)
+		e.Erased = &api.ErasedText{Kind: api.ErasedOfAccount, Account: erasure.Credit.String()}
+		return e, home == here
+	}
+	text := &v.State.Rows(erasure.UserData, 1)[0]
+	op := v.State.OperationOf(text)
+	e.Erased, e.Parts = &api.ErasedText{Kind: api.ErasedOfTransfer, Key: erasure.ID.String()}, partsOf(op.Parts())
+	if op.PlacesHold() {
+		e.Erased.Kind = api.ErasedOfHold
+	}
+	state := text.State
+	if now, _ := v.State.Lookup(erasure.ID); state == ledger.Prepared && !now.Moved() {
+		state = now.State
+	}
+	if state != ledger.Committed { // it may be on this shard only
+		e.Erased.Refused = state == ledger.Aborted
+		return e, true
+	}
+	// The shard that has reported the operation reports its erasure, so that the two stay in order.
+	route, _ := ledger.Route(table, op)
+	first := reporter(table, &route)
+	if first != here {
+		e.Erased.Unless = int(first)
+	}
+	return e, first == here || route.TextShard() == here
+}
