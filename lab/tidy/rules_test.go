@@ -50,6 +50,7 @@ var layers = map[string]layer{
 	"internal/storage/agestore":  {Own: own("storage/backup")},
 	"internal/storage/s3store":   {Own: own("storage/backup")},
 	"internal/storage/restore":   {Own: own("text/iso4217", "core/api", "core/shard", "core/ledger", "support/config", "storage/backup", "storage/datadir", "storage/raftlog", "storage/store", "storage/legacy")},
+	"internal/storage/proof":     {Own: own("text/iso4217", "core/shard", "core/ledger", "support/config", "storage/backup")},
 	"internal/storage/legacy":    {Own: own("support/codec", "core/shard", "core/ledger", "storage/datadir", "storage/raftlog", "storage/store")},
 	"internal/network/keys":      {Own: own("core/txn", "text/textenc")},
 	"internal/network/transport": {Own: own("support/invariant", "core/shard", "core/ledger", "core/txn", "core/wire", "network/keys")},

@@ -1,0 +1,241 @@
+package proof
+
+import (
+	"bytes"
+	"cmp"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	"golang.org/x/mod/sumdb/note"
+
+	"raftbank/internal/core/ledger"
+	"raftbank/internal/core/shard"
+	"raftbank/internal/storage/backup"
+	"raftbank/internal/storage/restore"
+)
+
+// story is the history of a bank with four backups and a split. Its zero value is what really
+// happened, and each field is a forgery.
+type story struct {
+	amount, childAmount uint64
+	name                string
+	drop, swap          bool
+	restoreAt           int // claims a restore from this backup, counted from 1
+	configure           func(*bank)
+}
+
+func (s story) run(t *testing.T) *bank {
+	b := newBank(t, s.configure)
+	backUp := func() {
+		if b.backUp(); s.restoreAt == len(b.points) {
+			b.claimRestore(b.last())
+		}
+	}
+	b.pay(1, 1, 1, "Ann's rent") // rows 1 and 2 of C1
+	backUp()
+	b.pay(2, 3, cmp.Or(s.amount, 2), "") // row 3
+	ids := []byte{3, 4}
+	if s.swap {
+		slices.Reverse(ids)
+	} else if s.drop {
+		ids = ids[1:]
+	}
+	for _, id := range ids {
+		b.pay(id, 10*shard.Account(id), 1, "") // rows 4 and 5
+	}
+	backUp()
+	b.pay(5, 1, 1, "") // row 6
+	b.split()          // rows 7 and 8; C3 inherits 8 rows
+	b.pay(6, 600, cmp.Or(s.childAmount, 2), "")
+	backUp()
+	b.open(cmp.Or(s.name, "bob:savings"), "USD", `{"city":"Oslo"}`)
+	b.pay(7, 1001, 1, "")
+	backUp()
+	return b
+}
+
+func summary(r *Report) (lines []string) {
+	for _, p := range r.Problems {
+		line := string(p.Kind)
+		if p.Rows != nil {
+			line += fmt.Sprintf(" C%d %s", p.Shard, p.Rows)
+		}
+		lines = append(lines, strings.TrimSpace(line+" "+p.Setting))
+	}
+	return lines
+}
+
+func wantProblems(t *testing.T, r *Report, want ...string) {
+	t.Helper()
+	if got := summary(r); !slices.Equal(got, want) || r.Proven != (len(want) == 0) {
+		t.Errorf("proven: %t, with the problems %q, want %q\n%+v", r.Proven, got, want, r)
+	}
+}
+
+func TestForgeriesAreLocated(t *testing.T) {
+	honest := story{}.run(t)
+	wantProblems(t, honest.audit(honest))
+	owner, _ := honest.topology.ShardOf(shard.InSeries(shard.SeriesOf("bob"), 1))
+	renamed := Span{honest.points[2].Shard(int(owner)).Rows, honest.points[3].Shard(int(owner)).Rows - 1}
+	inherited := []string{"changed C1 rows 3 to 5", "changed C3 rows 3 to 5"}
+	for name, c := range map[string]struct {
+		story
+		want []string
+	}{
+		"an amount":               {story{amount: 3}, inherited},
+		"two rows swapped":        {story{swap: true}, inherited},
+		"a payment dropped":       {story{drop: true}, inherited},
+		"an amount after a split": {story{childAmount: 3}, []string{"changed C3 row 8"}},
+		"an account renamed":      {story{name: "bob:secrets"}, []string{fmt.Sprintf("changed %s %s", owner, renamed)}},
+		"decimal places":          {story{configure: func(b *bank) { b.decimals["USD"] = 3 }}, []string{"setting decimals USD 2"}},
+		"decimal places removed":  {story{configure: func(b *bank) { b.decimals = nil }}, []string{"setting decimals PTS 0"}},
+		"configured decimal places": {
+			story{configure: func(b *bank) { b.topology.Decimals = must(shard.ParseDigits(map[string]int{"USD": 0})) }}, []string{"setting decimals USD 2"},
+		},
+		"configured names swapped": {
+			story{configure: func(b *bank) { slices.Reverse(b.topology.BankAccounts) }}, []string{"setting bank-accounts @world @fees @fx @tax @tips"},
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			forged := c.run(t)
+			if err := restore.Verify(t.Context(), forged.store, forged.last(), nil); err != nil {
+				t.Fatalf("the forgery is not consistent in itself: %v", err)
+			}
+			wantProblems(t, honest.audit(forged), c.want...)
+		})
+	}
+}
+
+func TestCheckpointsOfAnotherKeyProveNothing(t *testing.T) {
+	honest, forged := story{}.run(t), story{amount: 3}.run(t)
+	honest.signed = forged.signed
+	r := honest.audit(forged)
+	wantProblems(t, r, "invalid_checkpoint")
+	if len(r.Problems[0].Files) != 10 || r.Clusters[0].ProvenRows != 0 || !strings.Contains(r.Problems[0].Message, "unknown key") {
+		t.Errorf("%+v", r)
+	}
+}
+
+func TestErasedTextIsNotReported(t *testing.T) {
+	b := story{}.run(t)
+	b.change(1, ledger.EraseText(ledger.TransferID{15: 1}))
+	b.store, b.saved = backup.Dir(t.TempDir()), map[int][]byte{} // so that the erased rows are copied and hashed again
+	if b.backUp(); bytes.Contains(b.states[1].RawRows(0, 100), []byte("rent")) {
+		t.Fatal("the text was not erased")
+	}
+	wantProblems(t, b.audit(b))
+}
+
+func TestAChildCannotDisownItsInheritedRows(t *testing.T) {
+	b := newBank(t, nil)
+	b.pay(1, 600, 1, "")
+	b.backUp()
+	b.split()
+	b.signer.to = backup.Dir(t.TempDir()) // the auditor has only checkpoints from before the split
+	b.backUp()
+	r := b.audit(b)
+	if want := []Cluster{{1, 4, 2}, {2, 2, 1}, {3, 3, 2}}; r.Proven || r.Problems != nil || !slices.Equal(r.Clusters, want) {
+		t.Errorf("%+v, want the clusters %v", r, want)
+	}
+	b.rewrite(func(s *backup.Shard, raw []byte) []byte {
+		if s.Shard == 3 {
+			s.Inherited, raw[ledger.RowSize+32] = 0, 9
+		}
+		return raw
+	})
+	wantProblems(t, b.audit(b), "changed C3 rows 0 to 1")
+}
+
+func TestRestores(t *testing.T) {
+	old := story{}.run(t)
+	t.Run("a restore that loses no signed row", func(t *testing.T) {
+		restored := story{restoreAt: 4}.run(t)
+		restored.signer = old.signer
+		restored.backUp()
+		r := old.audit(restored)
+		if wantProblems(t, r); len(r.Restores) != 1 || r.Restores[0].Bank != old.last().Bank || r.Restores[0].Rows[2] != old.last().Shards[2].Rows {
+			t.Errorf("the restores are %+v", r.Restores)
+		}
+	})
+	old = story{}.run(t)
+	t.Run("a forgery behind a restore", func(t *testing.T) {
+		r := old.audit(story{restoreAt: 1, amount: 3}.run(t))
+		wantProblems(t, r, "forked C1 rows 3 to 5", "forked C2 row 1", "forked C3 rows 3 to 5")
+		if !strings.Contains(r.Problems[0].Message, "kept the first 3 of these 6 rows") {
+			t.Error(r.Problems[0].Message)
+		}
+	})
+	t.Run("a forgery before a restore", func(t *testing.T) {
+		forged := story{restoreAt: 4, amount: 3}.run(t)
+		forged.backUp()
+		wantProblems(t, old.audit(forged), "changed C1 rows 3 to 5", "changed C3 rows 3 to 5")
+	})
+	t.Run("a restore from before a split", func(t *testing.T) {
+		restored := newBank(t, nil)
+		restored.pay(1, 1, 1, "")
+		restored.claimRestore(restored.backUp())
+		restored.backUp()
+		if r := old.audit(restored); r.Proven || !slices.Contains(summary(r), "forked C3 row 0") {
+			t.Errorf("%q", summary(r))
+		}
+	})
+	t.Run("another id without a restore", func(t *testing.T) {
+		r := old.audit(story{configure: func(b *bank) { b.id[0] = 9 }}.run(t))
+		if wantProblems(t, r, "unknown_bank"); r.Clusters[0].ProvenRows != 0 {
+			t.Errorf("%+v", r.Clusters)
+		}
+	})
+}
+
+func TestCurrenciesMayBeAddedButNotChanged(t *testing.T) {
+	b := newBank(t, func(b *bank) { b.decimals = nil })
+	b.open("ann:yen", "JPY", "")
+	b.backUp()
+	b.decimals = map[string]int{"USD": 2, "JPY": 0, "PTS": 3}
+	b.open("ann:points", "PTS", "")
+	p := b.backUp()
+	wantProblems(t, b.audit(b))
+	p.Decimals["JPY"] = 2
+	if r := b.audit(b); r.Clusters[0].ProvenRows != 0 || !slices.Equal(summary(r), []string{"setting decimals JPY 0"}) || len(r.Problems[0].Files) != 4 {
+		t.Errorf("%+v", r)
+	}
+	p.Decimals["JPY"] = 0
+	b.open("ann:miles", "MLS", "") // without known decimal places
+	b.backUp()
+	if r := b.audit(b); r.Proven || r.Problems != nil || !slices.Equal(r.Unsigned, []string{"MLS"}) {
+		t.Errorf("%+v", r)
+	}
+}
+
+func TestMissingEvidenceIsNoProof(t *testing.T) {
+	b, ctx := story{}.run(t), t.Context()
+	if _, err := ReadCheckpoints(ctx, b.store, b.keys); !errors.Is(err, ErrNoCheckpoints) {
+		t.Errorf("a directory without checkpoints: %v", err)
+	}
+	older := must(must(ReadCheckpoints(ctx, b.signed, b.keys)).Verify(ctx, b.store, b.points[2], nil))
+	if older.Proven || len(older.Problems) == 0 || older.Problems[0].Kind != KindShorter {
+		t.Errorf("a backup that is older than a checkpoint: %+v", older)
+	}
+	files := must(filepath.Glob(filepath.Join(string(b.signed), "*.C2"+Suffix)))
+	signed := string(must(os.ReadFile(files[0])))
+	text, _, _ := strings.Cut(signed, "\n—")
+	for _, bad := range []string{
+		"", strings.Replace(signed, "\n1\n", "\n2\n", 1),
+		string(must(note.Sign(&note.Note{Text: strings.Replace(text, "opening-balance 100\n", "", 1)}, b.signer.key))),
+		string(must(note.Sign(&note.Note{Text: text + "interest 5\n"}, b.signer.key))),
+	} {
+		check(os.WriteFile(files[0], []byte(bad), 0o600))
+		wantProblems(t, b.audit(b), "invalid_checkpoint")
+	}
+	for _, file := range files {
+		check(os.Remove(file))
+	}
+	if _, err := must(ReadCheckpoints(ctx, b.signed, b.keys)).Verify(ctx, b.store, b.last(), nil); !errors.Is(err, ErrNoCheckpoints) {
+		t.Errorf("no checkpoint of C2: %v", err)
+	}
+}
