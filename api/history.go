@@ -136,6 +136,9 @@ type HoldInfo struct {
 	Text     string `json:"text,omitempty"` // that came with it: client.ParseNote reads it
 	// PlacedNs is when it was placed, in Unix nanoseconds by its cluster's time. Servers of 0.2.0 do not send it.
 	PlacedNs int64 `json:"placed_ns,omitempty"`
+	// EndedBy says how it ended: "captured" (in full), "released" or "expired". It is empty while the
+	// hold is active, and in answers of servers that are older than this field.
+	EndedBy string `json:"ended_by,omitempty"`
 }
 
 // Payer returns the number of the account whose money is held.

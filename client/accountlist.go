@@ -27,9 +27,13 @@ type AccountQuery struct {
 	Limit    int    // at most 256, which 0 means
 	Currency Currency
 	State    AccountState
+	// Text has words that must all be in the metadata values. They match as in a SearchQuery.
+	Text     string
+	Metadata *Metadata // up to MaxSearchMetadata pairs that must be present exactly
 	// At, if it is not zero, lists the accounts as they were at that time, as AccountAt does, without
 	// their metadata. State then means the state at that time. Accounts that were opened later are
-	// left out, so a page that is not the last can be short or empty.
+	// left out, so a page that is not the last can be short or empty. It cannot be combined with
+	// Text or Metadata.
 	At time.Time
 }
 
@@ -37,11 +41,11 @@ type AccountQuery struct {
 // the last page. It remembers the filters, which apply to the next page unless that call sets them
 // itself.
 //
-// Owner and Prefix are looked up in an index. Currency and State are checked account by account, and
+// Owner and Prefix are looked up in an index. The other filters are checked account by account, and
 // one call examines at most 131,072 accounts per cluster. With those filters, a page that is not the
 // last can be short or empty.
 // Errors: ErrClosed; *Error: usage for an invalid filter, unavailable if a cluster that may have
-// matching accounts does not answer.
+// matching accounts does not answer, refused for Text and Metadata if its leader is too old for them.
 func (c *Client) Accounts(ctx context.Context, q AccountQuery) (infos []AccountInfo, next string, err error) {
 	return followPage(c, func(c *Client) ([]AccountInfo, string, error) { return c.listAccounts(ctx, q) })
 }
@@ -66,7 +70,7 @@ func (c *Client) listAccounts(ctx context.Context, q AccountQuery) (infos []Acco
 			request.Text = q.Owner + ":"
 		}
 		if q.After < q.Owner && len(q.Prefix) <= len(q.Owner) {
-			page, err := c.askAccounts(ctx, clusters[0], &wire.QueryRequest{Names: []string{q.Owner}, Account: request.Account})
+			page, err := c.askFiltered(ctx, clusters[0], &q, wire.QueryRequest{Names: []string{q.Owner}, Account: request.Account})
 			if err != nil {
 				return nil, "", err
 			}
@@ -77,7 +81,7 @@ func (c *Client) listAccounts(ctx context.Context, q AccountQuery) (infos []Acco
 	}
 	for range maxListRounds {
 		request.Limit = uint32(q.Limit - len(infos))
-		page, err := c.mergedPage(ctx, clusters, request)
+		page, err := c.mergedPage(ctx, clusters, &q, request)
 		if err != nil {
 			return nil, "", err
 		}
@@ -95,6 +99,9 @@ func (q *AccountQuery) request() (r wire.QueryRequest, err error) {
 	}
 	if q.Currency, err = ParseCurrency(string(q.Currency)); err != nil {
 		return r, &Error{Code: CodeUsage, Phase: "read", Message: err.Error()}
+	}
+	if err := q.checkSearch(); err != nil {
+		return r, err
 	}
 	o := wire.AccountOptions{Metadata: true, ByState: q.State != ""}
 	o.State, err = cmp.Or(q.State, AccountOpen).parse("read")
@@ -121,10 +128,9 @@ func (c *Client) clustersWith(q *AccountQuery) (clusters []shard.ID) {
 
 // mergedPage sends a request to some clusters and merges their pages. The result ends at the first
 // name at which one of them stopped, since that cluster may have further accounts after it.
-func (c *Client) mergedPage(ctx context.Context, clusters []shard.ID, request wire.QueryRequest) (merged accountPage, err error) {
+func (c *Client) mergedPage(ctx context.Context, clusters []shard.ID, q *AccountQuery, request wire.QueryRequest) (merged accountPage, err error) {
 	pages, errs := conn.Gather(ctx, clusters, func(ctx context.Context, s shard.ID) (*accountPage, error) {
-		own := request
-		return c.askAccounts(ctx, s, &own)
+		return c.askFiltered(ctx, s, q, request)
 	})
 	if err := cmp.Or(errs...); err != nil {
 		return merged, err

@@ -81,12 +81,15 @@ func parseInstant(text string) (time.Time, error) {
 }
 
 // cursorAt returns the cursor NAME,OWNER,PREFIX of a list of accounts, followed by ,CURRENCY,STATE if
-// one of those is set. Owner and prefix are prefixes of the name, so their lengths are enough. A comma
+// one of those is set, and by ,SEARCH for filters on metadata. Earlier releases refuse that field.
+// Owner and prefix are prefixes of the name, so their lengths are enough. A comma
 // sorts before every character of a name: an earlier release, which takes the whole cursor for a name,
 // continues at the right account.
 func (q *AccountQuery) cursorAt(name string) string {
 	switch {
 	case name == "":
+	case q.search() != nil:
+		return fmt.Sprintf("%s,%d,%d,%s,%s,%s", name, len(q.Owner), len(q.Prefix), q.Currency, q.State, q.searchField())
 	case q.Currency != "" || q.State != "":
 		return fmt.Sprintf("%s,%d,%d,%s,%s", name, len(q.Owner), len(q.Prefix), q.Currency, q.State)
 	case q.Owner != "" || q.Prefix != "":
@@ -97,7 +100,7 @@ func (q *AccountQuery) cursorAt(name string) string {
 
 // resume moves the filters from q.After into the query. Error: *Error, refused.
 func (q *AccountQuery) resume() error {
-	fields := strings.SplitN(q.After, ",", 5)
+	fields := strings.SplitN(q.After, ",", 6)
 	switch len(fields) {
 	case 1:
 		return nil
@@ -105,6 +108,10 @@ func (q *AccountQuery) resume() error {
 		fields = append(fields, "", "")
 	case 2, 4:
 		return badCursor(q.After)
+	case 6:
+		if !q.resumeSearch(fields[5]) {
+			return badCursor(q.After)
+		}
 	}
 	name, state := fields[0], AccountState(fields[4])
 	owner, badOwner := strconv.ParseUint(fields[1], 10, 8)

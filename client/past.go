@@ -219,6 +219,9 @@ func (c *Client) accountsAt(ctx context.Context, q AccountQuery) (infos []Accoun
 			at = was
 		}
 	}
+	if resumed := q; resumed.resume() == nil && resumed.search() != nil {
+		return nil, "", badQuery("past metadata is not kept, so accounts at a past time cannot be filtered by it")
+	}
 	if _, err := (&AccountQuery{State: state}).request(); err != nil {
 		return nil, "", err
 	}

@@ -21,7 +21,8 @@ const (
 //
 // Words match as a whole and in any order, ignoring case, accents and punctuation: "4711" finds
 // "Order #4711" and "INV/2026/4711", but not "47110". In scripts without spaces, such as Chinese,
-// any part of a phrase matches.
+// any part of a phrase matches. Words without a space between them, as in an e-mail address, must be
+// adjacent and in order. A word also matches its parts: "OBrien" and "O'Brien" find each other.
 type SearchQuery struct {
 	// Text has words from the reference, the metadata values or Note.ID. It may also be an id.
 	Text      string

@@ -157,7 +157,11 @@ func (c *Client) serverQuery(ctx context.Context, at *searchCursor) (q api.Searc
 		}
 	}
 	if at.Hold != "" {
-		h, _, err := Gateway{Bank: c, Owner: at.Owner}.SelectHold(ctx, at.Hold, HoldQuery{})
+		gateway := Gateway{Bank: c, Owner: at.Owner}
+		h, _, err := gateway.SelectHold(ctx, at.Hold, HoldQuery{})
+		if errors.Is(err, ErrHoldAmbiguous) && q.Account != 0 {
+			h, _, err = gateway.SelectHold(ctx, at.Hold, HoldQuery{From: Account(q.Account)})
+		}
 		if errors.Is(err, ErrNoHold) { // that error has the key, which the caller may never have seen
 			err = &Error{Code: CodeRefused, Reason: ReasonNoHold, Phase: "route", Message: "there is no hold " + at.Hold}
 		}

@@ -23,11 +23,14 @@ type Hold struct {
 	Rest        string            `json:"rest" doc:"The amount still held. For a hold that has ended, the amount returned to the payer."`
 	ExpiresAt   time.Time         `json:"expires_at"`
 	PlacedAt    time.Time         `json:"placed_at,omitzero" doc:"When the hold was placed, by the bank's clock."`
-	EndedBy     string            `json:"ended_by,omitempty" doc:"Only in a hold_ended event: why the hold ended."`
+	EndedBy     string            `json:"ended_by,omitempty" doc:"How the hold ended: captured (in full), released or expired. It is absent while the hold is active."`
 	Reference   string            `json:"reference,omitempty"`
 	Date        string            `json:"date,omitempty"`
 	Metadata    map[string]string `json:"metadata,omitempty"`
 	TextDiffers bool              `json:"text_differs,omitempty" doc:"True if the request had another reference, date or metadata than the stored ones, which the response has. The request succeeded: do not send it again under a new id."`
+
+	Captures     []Payment `json:"captures,omitempty" doc:"Only in a search with related=true: the newest 20 captures, with their refunds."`
+	MoreCaptures string    `json:"more_captures,omitempty" doc:"Present if captures may be incomplete. Pass it as 'after' to GET /v1/transfers for the older ones."`
 
 	Info   client.HoldInfo `json:"-"` // as its cluster has it
 	Result *client.Result  `json:"-"` // of PlaceHold, as in Payment
@@ -208,7 +211,7 @@ func (b *Bank) namedHolds(ctx context.Context, who Caller, infos []client.HoldIn
 	names, out := b.client.Names(ctx, all...), make([]Hold, len(infos))
 	for i, h := range infos {
 		note := client.ParseNote(h.Text)
-		out[i] = Hold{ID: note.SentID(who.Owner, h.ID), Key: h.ID, Status: h.Status, From: names[all[2*i]], To: names[all[2*i+1]],
+		out[i] = Hold{ID: note.SentID(who.Owner, h.ID), Key: h.ID, Status: h.Status, EndedBy: h.EndedBy, From: names[all[2*i]], To: names[all[2*i+1]],
 			Currency: h.Currency, Amount: h.Amount, Captured: h.Captured, Reserved: h.Reserved, Rest: h.Rest,
 			ExpiresAt: time.Unix(h.End, 0).UTC(), Reference: note.Reference, Date: note.Date, Metadata: note.Metadata, Info: h}
 		if h.PlacedNs != 0 {

@@ -16,6 +16,8 @@ const silentNamesTimeout = 500 * time.Millisecond
 type Search struct {
 	client.SearchQuery
 	AccountName string // the name or number of an account; it replaces Account
+	// Related adds the refunds of each payment and the captures of each hold, and shortens the page.
+	Related bool
 }
 
 // Found is a page of a search, newest first.
@@ -31,9 +33,13 @@ func (b *Bank) Search(ctx context.Context, who Caller, s Search) (Found[Payment]
 	if err := b.restrict(ctx, who, &s); err != nil {
 		return Found[Payment]{}, err
 	}
-	page, err := b.client.Search(ctx, s.SearchQuery)
+	return b.searchPayments(ctx, who, s.SearchQuery, s.Related)
+}
+
+func (b *Bank) searchPayments(ctx context.Context, who Caller, q client.SearchQuery, withRefunds bool) (Found[Payment], error) {
+	page, err := b.client.Search(ctx, q)
 	if errors.Is(err, client.ErrNoHold) {
-		err = &HoldNotFoundError{missing(client.ReasonNoHold, "there is no hold %s", s.Hold)}
+		err = &HoldNotFoundError{missing(client.ReasonNoHold, "there is no hold %s", q.Hold)}
 	}
 	if err != nil {
 		return Found[Payment]{}, err
@@ -42,13 +48,16 @@ func (b *Bank) Search(ctx context.Context, who Caller, s Search) (Found[Payment]
 	for i := range page.Transfers {
 		all = append(all, page.Transfers[i].Parts...)
 	}
-	ctx, cancel := namesContext(ctx, page.Coverage)
+	namesCtx, cancel := namesContext(ctx, page.Coverage)
 	defer cancel()
-	names, items := b.names(ctx, all), make([]Payment, len(page.Transfers))
+	names, items := b.names(namesCtx, all), make([]Payment, len(page.Transfers))
 	for i := range items {
 		items[i] = seenAs(who, &page.Transfers[i], names)
 	}
-	return Found[Payment]{items, page.Next, page.Coverage}, nil
+	if withRefunds {
+		err = b.addRefunds(ctx, who, page.Transfers, items)
+	}
+	return Found[Payment]{items, page.Next, page.Coverage}, err
 }
 
 // SearchHolds is Search for holds, whether they are active or have ended.
@@ -57,13 +66,20 @@ func (b *Bank) SearchHolds(ctx context.Context, who Caller, s Search) (Found[Hol
 		return Found[Hold]{}, err
 	}
 	page, err := b.client.SearchHolds(ctx, s.SearchQuery)
-	ctx, cancel := namesContext(ctx, page.Coverage)
+	namesCtx, cancel := namesContext(ctx, page.Coverage)
 	defer cancel()
-	return Found[Hold]{b.namedHolds(ctx, who, page.Holds), page.Next, page.Coverage}, err
+	found := Found[Hold]{b.namedHolds(namesCtx, who, page.Holds), page.Next, page.Coverage}
+	if err == nil && s.Related {
+		err = b.addCaptures(ctx, who, s.Owner, &found)
+	}
+	return found, err
 }
 
-// restrict limits a search to the caller's owner, and finds its account.
+// restrict limits a search to the caller's owner and to the size of a page, and finds its account.
 func (b *Bank) restrict(ctx context.Context, who Caller, s *Search) (err error) {
+	if s.Related && (s.Limit == 0 || s.Limit > maxRelatedResults) {
+		s.Limit = maxRelatedResults
+	}
 	if s.Owner, err = who.Scope(s.Owner); err == nil && s.AccountName != "" {
 		s.Account, err = b.Account(ctx, who, s.AccountName)
 	}

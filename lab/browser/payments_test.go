@@ -266,7 +266,7 @@ func testHolds(p *page, b *proxiedBank) {
 	p.shows("Held: 50.00 EUR", "eli paid 70.00 EUR.")
 	p.press("Release")
 	p.press("Release 50.00 EUR")
-	p.shows("The hold ended")
+	p.shows("The hold was released")
 	b.hasBalances(p.t, "eli:eur 13000", "inn:eur 7000")
 	equal(p.t, "what eli has available", b.get(p.t, "accounts/eli:eur").Available, "13000")
 
@@ -282,6 +282,7 @@ func testSearch(p *page, b *proxiedBank) {
 	b.pay(p.t, "order-4711", "Order 4711: an atlas", "fay:eur maps:eur 3150")
 	b.pay(p.t, "order-4712", "Order 4712: "+hostile, "fay:eur maps:eur 100")
 	b.put(p.t, "holds/globe", `{"from":"fay:eur","to":"maps:eur","amount":"900","expires_at":"2100-01-01T00:00:00Z","reference":"A globe"}`)
+	b.put(p.t, "accounts/c-17:eur", `{"currency":"EUR","metadata":{"email":"ida.berg@example.com","crm":"88417"}}`)
 	b.awaitIndex(p.t, "account=fay:eur", 3)
 	p.visit("#/audits")
 	p.press("Search")
@@ -290,6 +291,8 @@ func testSearch(p *page, b *proxiedBank) {
 		{"#order-4712", hostile},
 		{"globe", "Holds A globe 9.00 EUR held"},
 		{"Fay", "Order 4711: an atlas", "Holds A globe", "Accounts fay:eur 67.50 EUR"},
+		{"Ida.Berg@example.com", "Accounts c-17:eur 0.00 EUR"},
+		{"berg.ida@example.com", "No payments, holds or accounts match."},
 		{"2,021", "Account 2021 10"},
 		{"<b>nothing", "No payments, holds or accounts match."},
 	} {
@@ -298,6 +301,11 @@ func testSearch(p *page, b *proxiedBank) {
 		p.shows(c[1:]...)
 	}
 	p.press("Close")
+
+	p.visit("#/accounts")
+	p.fill("metadata", "crm=88417")
+	p.shows("c-17:eur")
+	p.lacks("fay:eur")
 
 	p.visit("#/transfers")
 	p.fill("account", "maps:eur")

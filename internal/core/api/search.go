@@ -57,6 +57,14 @@ type SearchHit struct {
 	Hold     *Hold  `json:"hold,omitempty"` // in a search for holds
 }
 
+// AccountSearch selects named accounts of one shard by their metadata. All filters must match.
+type AccountSearch struct {
+	Prefix   string            `json:"prefix,omitempty"` // of the name
+	Exact    bool              `json:"exact,omitempty"`  // Prefix is the whole name
+	Text     string            `json:"text,omitempty"`   // words of the values
+	Metadata map[string]string `json:"metadata,omitempty"`
+}
+
 // TotalsQuery asks a shard for its share of the payment totals.
 type TotalsQuery struct {
 	// Bounds are ascending quarter hours in Unix nanoseconds. Period i is [Bounds[i], Bounds[i+1]).

@@ -68,6 +68,12 @@ func (s *State) endIfEmptied(postings []posting) {
 	}
 }
 
+// HoldExpired reports whether the hold with an id has ended because its time had passed.
+func (s *State) HoldExpired(id TransferID) bool {
+	row, ended := s.readEnd(id)
+	return ended && row.Record.kind() == KindExpire
+}
+
 // dueAt returns the Unix second at which the leader should end a hold; 0 means at once.
 func (s *State) dueAt(h *hold) int64 {
 	if h.Rest.IsZero() && s.marks.Level >= LevelFacts {

@@ -349,6 +349,7 @@ const (
 
 	QuerySearch        QueryKind = 60 // api.SearchPage: up to Limit matches of the api.SearchQuery in Text
 	QueryPaymentTotals QueryKind = 61 // api.PaymentTotals: those of the api.TotalsQuery in Text
+	QueryAccountSearch QueryKind = 62 // api.Accounts: as QueryAccounts, those that match the api.AccountSearch in Text
 )
 
 // QueryRequest asks a shard for rows of its history: linearizably, then the leader answers, or of what the asked

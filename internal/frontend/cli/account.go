@@ -71,6 +71,7 @@ func newAccountCmd(a *App) *cobra.Command {
 
 	var q client.AccountQuery
 	var at string
+	var pairs []string
 	var list *cobra.Command
 	list = a.newCommand("list", "List named accounts, sorted by name",
 		"Founding accounts have only a number and are not listed. If there are more accounts than the limit, the "+
@@ -78,7 +79,11 @@ func newAccountCmd(a *App) *cobra.Command {
 			"With --at, the accounts are listed with the balances, credit lines and states of that time. To get the founding "+
 			"accounts and the bank's own too, run \"raftbank audit --at TIME --accounts FILE\".",
 		func(ctx context.Context, _ []string) (err error) {
-			if at != "" {
+			wanted, err := metadataFilter(pairs)
+			if err != nil {
+				return err
+			}
+			if q.Metadata = (*client.Metadata)(&wanted); at != "" {
 				if q.At, err = a.parseMoment(at); err != nil {
 					return err
 				}
@@ -93,10 +98,13 @@ func newAccountCmd(a *App) *cobra.Command {
 	list.Flags().StringVar(&q.Prefix, "prefix", "", "list only accounts whose names begin with `TEXT`")
 	list.Flags().StringVar((*string)(&q.Currency), "currency", "", "list only accounts in the currency `CODE`")
 	list.Flags().StringVar((*string)(&q.State), "state", "", "list only accounts in `STATE`: open, no_debits, no_credits, frozen or closed")
+	list.Flags().StringArrayVar(&pairs, "metadata", nil, "list only accounts with exactly this `KEY=VALUE` in their metadata; may be repeated")
+	list.Flags().StringVar(&q.Text, "words", "", "list only accounts with these `WORDS` in their metadata values; they match as in find")
 	list.Flags().StringVar(&q.After, "after", "", "start after the account `NAME`, or at the cursor printed with the previous page")
 	list.Flags().IntVar(&q.Limit, "limit", 100, "list at most `N` accounts (default: 100 in table format, otherwise all)")
 	list.Flag("limit").DefValue = "0" // the text says it
-	list.Example = "  raftbank account list --owner user-42\n  raftbank account list --currency EUR --state frozen"
+	list.Example = "  raftbank account list --owner user-42\n  raftbank account list --currency EUR --state frozen\n" +
+		"  raftbank account list --metadata crm=8841\n  raftbank account list --words mia.berg@example.com"
 
 	var file tableArgs
 	load := a.newCommand("import FILE", "Open and fund accounts from a CSV file or workbook",

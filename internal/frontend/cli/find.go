@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -23,7 +24,7 @@ import (
 type findFlags struct {
 	account, from, to string
 	metadata          []string
-	holds             bool
+	holds, related    bool
 }
 
 func newFindCmd(a *App) *cobra.Command {
@@ -33,6 +34,7 @@ func newFindCmd(a *App) *cobra.Command {
 	cmd = a.newCommand("find [WORDS]", "Find payments by reference, metadata, id, account or time",
 		"Lists the payments of all clusters that have every word in their reference, their metadata values or the id "+
 			"that they were sent with, newest first. Only whole words match; case, accents and punctuation are ignored. "+
+			"Words that are joined by punctuation, as in an e-mail address, must be adjacent and in order. "+
 			"Without words or flags, it lists the newest payments of the bank.\n\n"+
 			"Refused transfers and erased text are not found. Plain, CSV and xlsx output has all results unless --limit is set. "+
 			"If there are more results, the command for the next page is printed on stderr.\n\n"+
@@ -42,10 +44,10 @@ func newFindCmd(a *App) *cobra.Command {
 			if q.Text = strings.Join(args, " "); a.exportsAll(cmd) {
 				q.Limit = allRows
 			}
-			return a.runFind(ctx, q, &flags, givenFlags(cmd, "holds", "limit", "output"))
+			return a.runFind(ctx, q, &flags, givenFlags(cmd, "holds", "related", "limit", "output"))
 		})
 	cmd.Args = cobra.ArbitraryArgs
-	cmd.Example = "  raftbank find 4711\n  raftbank find --metadata order=4711\n  raftbank find book --account mia:eur --from 2026-12-01 -o csv"
+	cmd.Example = "  raftbank find 4711\n  raftbank find --metadata order=4711 --related\n  raftbank find book --account mia:eur --from 2026-12-01 -o csv"
 	f := cmd.Flags()
 	f.StringVar(&q.Reference, "reference", "", "only payments with these `WORDS` in their reference")
 	f.StringArrayVar(&flags.metadata, "metadata", nil, "only payments with exactly this `KEY=VALUE` in their metadata; may be repeated")
@@ -56,6 +58,7 @@ func newFindCmd(a *App) *cobra.Command {
 	f.StringVar(&flags.from, "from", "", "omit payments before `TIME`, such as 2026-12-01 or 2026-12-01T18:00:00Z")
 	f.StringVar(&flags.to, "to", "", "omit payments from `TIME` on; a date includes the whole day")
 	f.BoolVar(&flags.holds, "holds", false, "find holds instead of payments")
+	f.BoolVar(&flags.related, "related", false, "add the refunds of each payment and the captures of each hold, in table or JSON output")
 	f.IntVar(&q.Limit, "limit", client.DefaultSearchLimit, "show the newest `N` results (default: all in plain, CSV and xlsx output, otherwise 50)")
 	cmd.Flag("limit").DefValue = "0" // the text says it
 	f.StringVar(&q.Cursor, "cursor", "", "continue from the `CURSOR` printed with the previous page")
@@ -67,15 +70,11 @@ func (a *App) completeSearch(q *client.SearchQuery, f *findFlags) (err error) {
 	if q.Limit <= 0 {
 		return exit.Usagef("--limit must be positive: %d", q.Limit)
 	}
-	q.Metadata = map[string]string{}
-	for _, pair := range f.metadata {
-		key, value, ok := strings.Cut(pair, "=")
-		if _, repeated := q.Metadata[key]; !ok || repeated {
-			return exit.Usagef("--metadata: invalid value %q: use KEY=VALUE, and each key once", pair)
-		}
-		q.Metadata[key] = value
+	if f.related && a.Format != output.Table && !a.Format.IsJSON() {
+		return exit.Usagef("--related needs -o table or -o json; to export captures or refunds, use --hold or --refund-of")
 	}
-	if f.from != "" {
+	q.Metadata, err = metadataFilter(f.metadata)
+	if f.from != "" && err == nil {
 		q.From, err = a.parseStart(f.from)
 	}
 	if f.to != "" && err == nil {
@@ -99,7 +98,7 @@ func (a *App) runFind(ctx context.Context, q client.SearchQuery, flags *findFlag
 		wanted, printed, columns := q.Limit, 0, a.foundColumns(flags.holds)
 		for ; !e.begun || v.Next != "" && printed < wanted && e.err == nil; q.Cursor = v.Next {
 			q.Limit = min(wanted-printed, client.MaxSearchLimit)
-			page, err := a.findPage(ctx, c, q, flags.holds)
+			page, err := a.findPage(ctx, c, q, flags)
 			if err != nil {
 				return err
 			}
@@ -110,7 +109,7 @@ func (a *App) runFind(ctx context.Context, q client.SearchQuery, flags *findFlag
 				a.printFound(e, columns, &page.Items[i])
 			}
 			v.Next, printed = page.Next, printed+len(page.Items)
-			v.Silent, v.Behind = mergeSorted(v.Silent, page.Silent), mergeSorted(v.Behind, page.Behind)
+			v.Coverage = bank.MergeCoverage(v.Coverage, page.Coverage)
 		}
 		e.endTable()
 		if printed == 0 {
@@ -123,6 +122,9 @@ func (a *App) runFind(ctx context.Context, q client.SearchQuery, flags *findFlag
 			a.notef("older results: %s", a.command("find --cursor %s%s", v.Next, again))
 		case printed == 0 && err == nil:
 			a.notef("nothing matches")
+		}
+		if err == nil && e.err == nil {
+			a.suggestRelated(ctx, c, q, flags, printed > 0)
 		}
 		return err
 	})
@@ -138,8 +140,20 @@ func (a *App) warnOfUnknownOwner(ctx context.Context, c backend, owner string) {
 	}
 }
 
-func mergeSorted(a, b []string) []string {
-	return slices.Compact(slices.Sorted(slices.Values(slices.Concat(a, b))))
+// suggestRelated says how to see the rest of an order after a search by its text. Captures and refunds
+// have their own text, and holds are a list of their own.
+func (a *App) suggestRelated(ctx context.Context, c backend, q client.SearchQuery, flags *findFlags, found bool) {
+	if a.Format != output.Table || q.Text == "" && q.Reference == "" && len(q.Metadata) == 0 || q.Hold != "" || q.RefundOf != "" {
+		return
+	}
+	if found && !flags.related {
+		a.notef("to see captures and refunds too, add --related")
+	}
+	if q.Limit, q.Cursor = 1, ""; !flags.holds {
+		if page, err := c.SearchHolds(ctx, q); err == nil && len(page.Holds) > 0 {
+			a.notef("a hold matches; to see it with its captures, add --holds --related")
+		}
+	}
 }
 
 // coverageError returns the error of an answer that may lack some cluster's payments, or nil.
@@ -165,15 +179,15 @@ type searchResult struct {
 }
 
 // findPage reads a page of payments or holds.
-func (a *App) findPage(ctx context.Context, c backend, q client.SearchQuery, holds bool) (bank.Found[searchResult], error) {
-	b, format := bank.New(c, nil), a.listFormat()
-	if holds {
-		page, err := b.SearchHolds(ctx, operator, bank.Search{SearchQuery: q})
+func (a *App) findPage(ctx context.Context, c backend, q client.SearchQuery, flags *findFlags) (bank.Found[searchResult], error) {
+	b, format, search := bank.New(c, nil), a.listFormat(), bank.Search{SearchQuery: q, Related: flags.related}
+	if flags.holds {
+		page, err := b.SearchHolds(ctx, operator, search)
 		return convertPage(page, func(h *bank.Hold) searchResult {
 			return searchResult{report.FoundHold(h), []lists.Row{format.Hold(h)}}
 		}), err
 	}
-	page, err := b.Search(ctx, operator, bank.Search{SearchQuery: q})
+	page, err := b.Search(ctx, operator, search)
 	if errors.Is(err, client.ErrPaymentAmbiguous) {
 		err = exit.Errorf(client.CodeRefused, "%v with --account ACCOUNT", err)
 	}
@@ -214,7 +228,7 @@ func (a *App) printFound(e *export, columns lists.Columns, f *searchResult) {
 	}
 }
 
-// foundLines prints a result in the table format.
+// foundLines prints a result in the table format, followed by its captures and refunds.
 func (a *App) foundLines(e *export, f *report.FoundItem) {
 	for i, p := range f.Parts {
 		at, amount := "", a.decimals(p.Amount, p.Currency)
@@ -225,10 +239,12 @@ func (a *App) foundLines(e *export, f *report.FoundItem) {
 			if !f.Time.IsZero() {
 				at = f.Time.Local().Format(time.DateTime)
 			}
-			status := f.Status
+			status := cmp.Or(f.EndedBy, f.Status)
 			if status == string(client.Committed) { // the usual case needs no word
 				if status = ""; f.RefundOf != "" {
 					status = "refund"
+				} else if f.Hold != "" {
+					status = "capture"
 				}
 			}
 			e.row([]string{at, p.From, p.To, amount, string(p.Currency), status, safetext.Escape(f.Reference), f.ID})
@@ -238,5 +254,11 @@ func (a *App) foundLines(e *export, f *report.FoundItem) {
 		for _, m := range f.Total {
 			e.row([]string{"", "", "total", a.decimals(m.Amount.String(), m.Currency), string(m.Currency), "", "", ""})
 		}
+	}
+	for _, related := range slices.Concat(f.Captures, f.Refunds) {
+		a.foundLines(e, &related)
+	}
+	if f.MoreCaptures != "" {
+		a.notef("older captures: %s", a.command("find --cursor %s --related", f.MoreCaptures))
 	}
 }

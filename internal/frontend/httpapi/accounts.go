@@ -60,7 +60,7 @@ type accountAnswer struct {
 // accountsAnswer is a page of accounts.
 type accountsAnswer struct {
 	Accounts []client.AccountInfo `json:"accounts" nullable:"false" doc:"The accounts, sorted by name."`
-	Next     string               `json:"next,omitempty" doc:"Pass it as 'after' to get the next page. It is absent on the last page. With currency or state, a short or empty page is not necessarily the last."`
+	Next     string               `json:"next,omitempty" doc:"Pass it as 'after' to get the next page. It is absent on the last page. With currency, state, q or metadata, a short or empty page is not necessarily the last."`
 }
 
 // entriesRequest chooses a page.
@@ -192,15 +192,20 @@ func (a *API) accountNow(ctx context.Context, account client.Account) (*body[acc
 		PendingIn: &b.PendingIn, PendingOut: &b.PendingOut, CreditLine: &b.CreditLine, State: b.State, Version: &b.Version, Server: b.Server, Applied: b.Applied})
 }
 
-func (a *API) listAccounts(ctx context.Context, in *struct {
-	Owner    string    `query:"owner" minLength:"1" maxLength:"64" doc:"Return only the accounts of this owner."`
-	Prefix   string    `query:"prefix" minLength:"1" maxLength:"64" doc:"Return only accounts whose names start with this prefix."`
-	Currency string    `query:"currency" pattern:"^[A-Z][A-Z0-9]{0,3}$" doc:"Return only accounts in this currency, such as EUR."`
-	State    string    `query:"state" enum:"open,no_debits,no_credits,frozen,closed" doc:"Return only accounts in this state."`
-	At       time.Time `query:"at" doc:"Return the accounts as they were at this time, without their metadata. The filter state then means the state at that time, and a short or empty page is not necessarily the last."`
-	After    string    `query:"after" maxLength:"160" doc:"The 'next' value of the previous page. It keeps that page's filters, unless you set them again."`
-	Limit    int       `query:"limit" default:"100" minimum:"1" maximum:"256" doc:"The maximum number of accounts per page."`
-}) (*body[accountsAnswer], error) {
+// accountsRequest chooses a page of accounts.
+type accountsRequest struct {
+	Owner    string `query:"owner" minLength:"1" maxLength:"64" doc:"Return only the accounts of this owner."`
+	Prefix   string `query:"prefix" minLength:"1" maxLength:"64" doc:"Return only accounts whose names start with this prefix."`
+	Currency string `query:"currency" pattern:"^[A-Z][A-Z0-9]{0,3}$" doc:"Return only accounts in this currency, such as EUR."`
+	State    string `query:"state" enum:"open,no_debits,no_credits,frozen,closed" doc:"Return only accounts in this state."`
+	Text     string `query:"q" minLength:"1" maxLength:"256" doc:"Words that must all occur in the metadata values. They match as in a search for transfers."`
+	MetadataFilter
+	At    time.Time `query:"at" doc:"Return the accounts as they were at this time, without their metadata, so q and metadata are refused. The filter state then means the state at that time, and a short or empty page is not necessarily the last."`
+	After string    `query:"after" maxLength:"16000" doc:"The 'next' value of the previous page. It keeps that page's filters, unless you set them again."`
+	Limit int       `query:"limit" default:"100" minimum:"1" maximum:"256" doc:"The maximum number of accounts per page."`
+}
+
+func (a *API) listAccounts(ctx context.Context, in *accountsRequest) (*body[accountsAnswer], error) {
 	if own := callerOf(ctx).Owner; own != "" {
 		if in.Owner != "" && in.Owner != own {
 			return answer(accountsAnswer{Accounts: []client.AccountInfo{}})
@@ -208,7 +213,7 @@ func (a *API) listAccounts(ctx context.Context, in *struct {
 		in.Owner = own
 	}
 	list, next, err := a.bank.Accounts(ctx, client.AccountQuery{Owner: in.Owner, Prefix: in.Prefix, After: in.After, Limit: in.Limit,
-		Currency: client.Currency(in.Currency), State: client.AccountState(in.State), At: in.At})
+		Currency: client.Currency(in.Currency), State: client.AccountState(in.State), At: in.At, Text: in.Text, Metadata: (*client.Metadata)(&in.Metadata)})
 	if err != nil {
 		return nil, readProblem(err)
 	}

@@ -4,11 +4,9 @@ import (
 	"context"
 	"errors"
 	"net/http"
-	"strings"
 	"time"
 
 	"github.com/danielgtaylor/huma/v2"
-	"github.com/danielgtaylor/huma/v2/adapters/humago"
 
 	"raftbank/client"
 	"raftbank/internal/bank"
@@ -16,34 +14,16 @@ import (
 
 // SearchFilter has the parameters that the searches for transfers and holds share.
 type SearchFilter struct {
-	Text      string            `query:"q" minLength:"1" maxLength:"256" example:"4711" doc:"Words that must all occur in the reference, the metadata values or the sender's id. It also matches an id or a key."`
-	Reference string            `query:"reference" minLength:"1" maxLength:"256" doc:"Words that must all occur in the reference."`
-	Metadata  map[string]string `query:"metadata,deepObject,explode" maxProperties:"8" doc:"Up to 8 pairs that the metadata must contain exactly, as metadata[order]=4711."`
-	Account   string            `query:"account" minLength:"1" maxLength:"64" doc:"The name or number of an account that pays or is paid."`
-	Owner     string            `query:"owner" minLength:"1" maxLength:"64" doc:"Return what this owner sees. A token with an owner is always limited to that owner."`
-	From      time.Time         `query:"from" doc:"Return only what was committed at or after this time."`
-	To        time.Time         `query:"to" doc:"Return only what was committed before this time."`
-	Limit     int               `query:"limit" default:"50" minimum:"1" maximum:"1000" doc:"The maximum number of results per page."`
-	After     string            `query:"after" maxLength:"16000" doc:"The 'next' value of the previous page. It keeps that page's filters, unless you set them again."`
-}
-
-// Resolve implements huma.Resolver. It reads the metadata itself, because the library drops keys
-// that contain brackets and ignores malformed parameters, which would widen the search.
-func (in *SearchFilter) Resolve(c huma.Context) []error {
-	r, _ := humago.Unwrap(c)
-	in.Metadata = map[string]string{}
-	for name, values := range r.URL.Query() {
-		if !strings.HasPrefix(name, "metadata") {
-			continue
-		}
-		key, opens := strings.CutPrefix(name, "metadata[")
-		key, closes := strings.CutSuffix(key, "]")
-		if !opens || !closes {
-			return []error{&huma.ErrorDetail{Location: "query." + name, Message: "must have the form metadata[KEY]=VALUE"}}
-		}
-		in.Metadata[key] = values[0]
-	}
-	return nil
+	Text      string `query:"q" minLength:"1" maxLength:"256" example:"4711" doc:"Words that must all occur in the reference, the metadata values or the sender's id. It also matches an id or a key."`
+	Reference string `query:"reference" minLength:"1" maxLength:"256" doc:"Words that must all occur in the reference."`
+	MetadataFilter
+	Account string    `query:"account" minLength:"1" maxLength:"64" doc:"The name or number of an account that pays or is paid."`
+	Owner   string    `query:"owner" minLength:"1" maxLength:"64" doc:"Return what this owner sees. A token with an owner is always limited to that owner."`
+	From    time.Time `query:"from" doc:"Return only what was committed at or after this time."`
+	To      time.Time `query:"to" doc:"Return only what was committed before this time."`
+	Related bool      `query:"related" doc:"Add the refunds of each transfer, and the captures of each hold with their refunds. A page then has at most 10 results. Exports refuse it."`
+	Limit   int       `query:"limit" default:"50" minimum:"1" maximum:"1000" doc:"The maximum number of results per page."`
+	After   string    `query:"after" maxLength:"16000" doc:"The 'next' value of the previous page. It keeps that page's filters, unless you set them again."`
 }
 
 type transferSearch struct {
@@ -71,7 +51,8 @@ func (a *API) searchRoutes(api huma.API) {
 	route(api, huma.Operation{
 		OperationID: "searchTransfers", Method: http.MethodGet, Path: "/v1/transfers", Summary: "Search transfers",
 		Description: "Finds transfers on all clusters, newest first. All filters must match; without any, it lists the newest transfers. " +
-			"Words match as a whole, ignoring case, accents and punctuation. Refused transfers and erased text are not found. " +
+			"Words match as a whole, ignoring case, accents and punctuation. Words that are joined by punctuation, as in an e-mail address, must be adjacent and in order. " +
+			"Refused transfers and erased text are not found. " +
 			"Unless 'silent' or 'behind' names a cluster, the result includes every transfer that was acknowledged before the request.",
 	}, append([]string{codeNoHold, codeHoldAmbiguous, codeNoTransfer, codePaymentAmbiguous}, problems...), a.searchTransfers)
 	route(api, huma.Operation{
@@ -81,12 +62,24 @@ func (a *API) searchRoutes(api huma.API) {
 	a.totalsRoute(api)
 }
 
+// check refuses what an export cannot show. A refund would have a row of its own and one as a related
+// transfer, and count twice in a sum.
+func (in *SearchFilter) check(ctx context.Context) error {
+	if in.Related && ctx.Value(exportKey{}) != nil {
+		return invalid("query.related: an export has no nested lists; request JSON, or export with the filter hold or refund_of")
+	}
+	return nil
+}
+
 func (in *SearchFilter) search() bank.Search {
-	return bank.Search{AccountName: in.Account, SearchQuery: client.SearchQuery{Text: in.Text, Reference: in.Reference, Metadata: in.Metadata,
+	return bank.Search{AccountName: in.Account, Related: in.Related, SearchQuery: client.SearchQuery{Text: in.Text, Reference: in.Reference, Metadata: in.Metadata,
 		Owner: in.Owner, From: in.From, To: in.To, Limit: in.Limit, Cursor: in.After}}
 }
 
 func (a *API) searchTransfers(ctx context.Context, in *transferSearch) (*body[transfersAnswer], error) {
+	if err := in.check(ctx); err != nil {
+		return nil, err
+	}
 	s := in.search()
 	s.Hold, s.RefundOf = in.Hold, in.RefundOf
 	found, err := a.payments.Search(ctx, callerOf(ctx), s)
@@ -102,6 +95,9 @@ func (a *API) searchTransfers(ctx context.Context, in *transferSearch) (*body[tr
 }
 
 func (a *API) searchHolds(ctx context.Context, in *SearchFilter) (*body[foundHoldsAnswer], error) {
+	if err := in.check(ctx); err != nil {
+		return nil, err
+	}
 	found, err := a.payments.SearchHolds(ctx, callerOf(ctx), in.search())
 	return answerRead(foundHoldsAnswer{Holds: found.Items, Next: found.Next, Coverage: found.Coverage}, err)
 }

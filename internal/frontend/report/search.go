@@ -30,6 +30,11 @@ type FoundItem struct {
 	Hold      string            `json:"hold,omitempty"`
 	RefundOf  string            `json:"refund_of,omitempty"`
 	EndedBy   string            `json:"ended_by,omitempty"` // of a hold that has ended
+
+	// These are set by --related.
+	Refunds      []FoundItem `json:"refunds,omitempty"`
+	Captures     []FoundItem `json:"captures,omitempty"`
+	MoreCaptures string      `json:"more_captures,omitempty"` // the cursor of the older ones
 }
 
 // FoundPayment converts a payment that a search has found.
@@ -39,14 +44,22 @@ func FoundPayment(p *bank.Payment) FoundItem {
 	for _, x := range p.Parts {
 		out.Parts = append(out.Parts, FoundPart{From: x.From, To: x.To, Amount: x.Amount.Units.String(), Currency: x.Currency})
 	}
+	for _, r := range p.Refunds.Refunds {
+		refund := FoundPayment(&bank.Payment{ID: r.ID, Key: r.Key, Status: r.Status, CommittedAt: r.CommittedAt, Parts: r.Parts, Reference: r.Reference, RefundOf: out.Key})
+		out.Refunds = append(out.Refunds, refund)
+	}
 	return out
 }
 
 // FoundHold converts a hold that a search has found.
 func FoundHold(h *bank.Hold) FoundItem {
-	return FoundItem{ID: h.ID, Key: h.Key, SentID: client.ParseNote(h.Info.Text).ID, Status: h.Status, EndedBy: h.EndedBy, Time: h.PlacedAt,
+	out := FoundItem{ID: h.ID, Key: h.Key, SentID: client.ParseNote(h.Info.Text).ID, Status: h.Status, EndedBy: h.EndedBy, Time: h.PlacedAt,
 		Parts:     []FoundPart{{From: h.From, To: h.To, Amount: h.Amount, Currency: client.Currency(h.Currency)}},
-		Reference: h.Reference, Date: h.Date, Metadata: h.Metadata}
+		Reference: h.Reference, Date: h.Date, Metadata: h.Metadata, MoreCaptures: h.MoreCaptures}
+	for i := range h.Captures {
+		out.Captures = append(out.Captures, FoundPayment(&h.Captures[i]))
+	}
+	return out
 }
 
 // FoundPart is a movement of money between accounts that are given by name.

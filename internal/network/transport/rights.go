@@ -52,6 +52,7 @@ var rights = map[any]keys.Rights{
 
 	wire.QuerySearch:        keys.Read,
 	wire.QueryPaymentTotals: keys.Read,
+	wire.QueryAccountSearch: keys.Read,
 
 	ledger.ChangeRefuse:          keys.Transfer,
 	ledger.ChangeOpen:            keys.Accounts,

@@ -58,6 +58,7 @@ const (
 	cutRowsWork  = 10 // rows of an audit's cut that are scanned in a microsecond
 	accountsWork = 50 // accounts that are summed in a microsecond
 	filterWork   = 20 // accounts that are checked against a filter in a microsecond
+	placesWork   = 5  // accounts whose metadata is located, and later confirmed, in a microsecond
 	rawRowsWork  = 3  // raw rows that are returned in a microsecond
 
 	unknownIDsWork = 2 // ids of a lookup that are ruled out in a microsecond
@@ -115,6 +116,9 @@ func (r *Replica) workOf(m wire.Message) int {
 		}
 		if m.Kind == wire.QuerySearch { // the search itself runs outside the loop
 			return jsonWork + len(m.Text)/jsonBytesWork + lookupWork*view.Lines(m)
+		}
+		if m.Kind == wire.QueryAccountSearch { // the metadata is read outside the loop
+			return jsonWork + len(m.Text)/jsonBytesWork + rowsWork*view.Lines(m) + min(r.state.Customers(), ledger.MaxAccountsScanned)/placesWork
 		}
 		if m.Kind == wire.QueryPaymentTotals { // the answer grows with the periods in the request
 			return jsonWork + len(m.Text)/periodBytesWork + min(r.state.PreparedCount(), maxSettledForTotals)/settledWork

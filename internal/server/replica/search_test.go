@@ -25,6 +25,8 @@ func (oldestVoteIndex) Totals(*ledger.Archive, *api.TotalsQuery) *api.PaymentTot
 	return &api.PaymentTotals{}
 }
 
+func (oldestVoteIndex) MetadataFilter(*api.AccountSearch) func(map[string]string) bool { return nil }
+
 // askIndex sends a query for the search index to the leader of the first shard.
 func askIndex[T any](b *bank, kind wire.QueryKind, query any) (answer T) {
 	b.t.Helper()

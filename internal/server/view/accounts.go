@@ -89,9 +89,7 @@ func (v *View) Accounts(m *wire.QueryRequest) *api.Accounts {
 		}
 	}
 	if len(m.Names)+len(m.Accounts) == 0 {
-		list, out.Next = v.State.Filter(m.Text, m.Cursor, Lines(m), func(a *ledger.Account) bool {
-			return (m.Currency == 0 || a.Currency == m.Currency) && (!o.ByState || a.State == o.State)
-		})
+		list, out.Next = v.State.Filter(m.Text, m.Cursor, Lines(m), accountFilter(m))
 	}
 	for i := range list {
 		a := accountOf(&list[i])
@@ -101,6 +99,14 @@ func (v *View) Accounts(m *wire.QueryRequest) *api.Accounts {
 		out.Accounts = append(out.Accounts, a)
 	}
 	return out
+}
+
+// accountFilter returns a request's filter on currency and state.
+func accountFilter(m *wire.QueryRequest) func(*ledger.Account) bool {
+	o := m.AccountOptions()
+	return func(a *ledger.Account) bool {
+		return (m.Currency == 0 || a.Currency == m.Currency) && (!o.ByState || a.State == o.State)
+	}
 }
 
 // metadataOf reads the JSON object that clients store as metadata. The ledger accepts any text,
@@ -188,7 +194,21 @@ func (v *View) Holds(m *wire.QueryRequest) *api.Holds {
 	if h, ok := v.State.Hold(m.ID); ok {
 		out.Holds = append(out.Holds, v.hold(&h, "held"))
 	} else if h, ok := v.State.EndedHold(m.ID); ok && v.has(h.Payer) { // both sides of a split have its rows
-		out.Holds = append(out.Holds, v.hold(&h, "ended"))
+		out.Holds = append(out.Holds, v.endedHold(&h, v.State.HoldExpired(m.ID)))
+	}
+	return out
+}
+
+// endedHold converts a hold that has ended, and says how.
+func (v *View) endedHold(h *ledger.Hold, expired bool) api.Hold {
+	out := v.hold(h, "ended")
+	switch {
+	case h.Rest.IsZero():
+		out.EndedBy = "captured"
+	case expired:
+		out.EndedBy = "expired"
+	default:
+		out.EndedBy = "released"
 	}
 	return out
 }

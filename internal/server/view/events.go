@@ -111,17 +111,13 @@ func reporter(table shard.Map, route *ledger.Routing) shard.ID {
 }
 
 func (v *View) holdEvent(row *ledger.Row) api.Event {
-	e, h, status := api.Event{Entry: entryOf(row), Type: eventTypes[row.Kind]}, v.State.HoldAt(row), "held"
+	e, h := api.Event{Entry: entryOf(row), Type: eventTypes[row.Kind]}, v.State.HoldAt(row)
 	if row.Kind == ledger.RowHoldEnd {
-		status, e.EndedBy = "ended", "released"
-		if h.Rest.IsZero() {
-			e.EndedBy = "captured"
-		} else if ledger.TransferOf(&row.Record).Kind == ledger.KindExpire {
-			e.EndedBy = "expired"
-		}
+		e.HoldInfo = new(v.endedHold(&h, ledger.TransferOf(&row.Record).Kind == ledger.KindExpire))
+	} else {
+		e.HoldInfo = new(v.hold(&h, "held"))
 	}
-	hold := v.hold(&h, status)
-	e.HoldInfo = &hold
+	e.EndedBy = e.HoldInfo.EndedBy
 	return e
 }
 

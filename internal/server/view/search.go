@@ -21,6 +21,9 @@ type SearchIndex interface {
 	Search(a *ledger.Archive, q *api.SearchQuery, named []uint64, oldestPrepared uint64) Matches
 	// Totals returns the totals of a query.
 	Totals(a *ledger.Archive, q *api.TotalsQuery) *api.PaymentTotals
+	// MetadataFilter returns a function that reports whether an account's metadata matches a query.
+	// That function reads nothing, so the event loop may call it too.
+	MetadataFilter(q *api.AccountSearch) func(metadata map[string]string) bool
 }
 
 // Matches is what a SearchIndex has found. Next and Behind are those of api.SearchPage.

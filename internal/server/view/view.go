@@ -93,6 +93,8 @@ func (v *View) Query(m *wire.QueryRequest) (any, error) {
 		return v.Events(m)
 	case wire.QueryAccounts:
 		return v.Accounts(m), nil
+	case wire.QueryAccountSearch:
+		return v.SearchAccounts(m)
 	case wire.QueryAccountChanges:
 		return v.AccountChanges(m)
 	case wire.QueryHolds, wire.QueryHoldsFor:

@@ -18,6 +18,7 @@ BEYOND_THE_SCHEMA = re.compile(
             r"a refund needs exactly one of|at least one of the amounts must be positive",
             r"the period (ends before it begins|has \d+ days)",
             r"unknown time zone",
+            r"past metadata is not kept",
             r"refunds of a payment cannot also select",
             r"is in the future|the bank did not exist at",
         ]

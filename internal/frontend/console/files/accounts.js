@@ -6,7 +6,7 @@ import { button, card, columns, dot, el, heading, input, labelled, select, updat
 import { money, words } from "./format.js";
 import { may } from "./session.js";
 import { accountLink, amountCells } from "./summary.js";
-import { downloadButtons, every, filterForm, PagedList, showPage, timestamp } from "./view.js";
+import { downloadButtons, every, filterForm, metadataFilter, PagedList, showPage, timestamp } from "./view.js";
 
 /** The states of an account, with what they mean. */
 export const states = {
@@ -18,9 +18,10 @@ export async function accountsPage(view) {
   const { query, signal } = view;
   const filters = () => {
     const at = query.get("at");
+    const { q, pair } = metadataFilter(query.get("metadata"));
     return {
       prefix: query.get("prefix")?.toLowerCase(), owner: query.get("owner"), currency: query.get("currency")?.toUpperCase(), state: query.get("state"),
-      at: at && timestamp(new Date(at), at),
+      at: at && timestamp(new Date(at), at), q, ...pair,
     };
   };
   const table = el("div");
@@ -40,7 +41,8 @@ export async function accountsPage(view) {
     el("section", { class: "card", "aria-label": "Named accounts" },
       filterForm(view, () => list.load(),
         el("label", "grow", "Name starts with", input("prefix", { type: "search" })),
-        labelled("Owner", input("owner")), labelled("Currency", input("currency", { maxlength: 4 })),
+        labelled("Owner", input("owner")), labelled("Metadata", input("metadata", { placeholder: "crm=8841" })),
+        labelled("Currency", input("currency", { maxlength: 4 })),
         labelled("State", select("state", { "": "Any", ...Object.fromEntries(Object.keys(states).map((state) => [state, words(state)])) })),
         labelled("Moment", input("at", { type: "datetime-local", step: "any" })), downloadButtons("v1/accounts", filters)),
       list.note, table, list.more),

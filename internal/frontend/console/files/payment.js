@@ -126,6 +126,9 @@ export const resolveButton = (key) => button("resolve", "Resolve", () => {
   });
 }, { "data-key": key });
 
+/** @param {api.Hold} hold that has ended without being captured in full */
+const endOf = ({ ended_by }) => `The hold ${ended_by === "released" ? "was released" : ended_by === "expired" ? "expired" : "has ended"}`;
+
 /**
  * Sums up an order in one sentence.
  * @param {Order} order
@@ -140,7 +143,7 @@ function sentence({ hold, payments, refunds }) {
     const payer = shortName(hold.from, hold.currency);
     const paid = total(payments) ? `${payer} paid ${moneyIn(total(payments), currency)}${back}.` : "";
     if (hold.status === "held") return [dot("open", "Held"), `: ${moneyIn(hold.rest, hold.currency)} until ${moment(hold.expires_at)}. ${paid}`];
-    return paid || `The hold has ended, and ${moneyIn(hold.rest, hold.currency)} is available to ${payer} again.`;
+    return paid || `${endOf(hold)}, and ${moneyIn(hold.rest, hold.currency)} is available to ${payer} again.`;
   }
   if (first?.status === "aborted") return [dot("no", "Refused"), `: ${words(first.reason)}. No money was moved.`];
   if (first?.status === "in-doubt") return [dot("warn", "In doubt"), ": not every cluster has voted yet. The money is set aside until they have."];
@@ -175,7 +178,7 @@ function storyCard({ hold, payments, partial }, steps) {
       return item(kind, [title, [transfer.status !== "committed" && stateMark(transfer), " ", describeParts(transfer)]],
         [transfer.refund_of ? -amount : amount, currency], transfer.committed_at);
     }),
-    hold?.status === "ended" && hold.rest !== "0" && item("ended", ["The hold ended", `The rest is available to ${payer ?? ""} again`], [hold.rest, hold.currency])),
+    hold?.status === "ended" && hold.rest !== "0" && item("ended", [endOf(hold), `The rest is available to ${payer ?? ""} again`], [hold.rest, hold.currency])),
   partial && el("p", "note soft", dot("warn", "Some captures of this hold are not listed.")));
 }
 

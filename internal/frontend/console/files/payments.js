@@ -6,7 +6,7 @@ import { moneyIn, words } from "./format.js";
 import { openPayDialog } from "./pay.js";
 import { may, session } from "./session.js";
 import { amountCells, holdRow, leadingCells, paymentRow, shortName, transferAddress } from "./summary.js";
-import { downloadButtons, every, filterForm, incomplete, PagedList, period, showPage } from "./view.js";
+import { downloadButtons, every, filterForm, incomplete, metadataFilter, PagedList, period, showPage } from "./view.js";
 
 /**
  * Reads one page of the payments that match some filters, newest first.
@@ -44,9 +44,8 @@ export const inUse = (list) => list.matches(":focus-within") || (list.matches(":
 export async function paymentsPage(view) {
   const { query, signal } = view;
   const filters = () => {
-    const [, key, value] = /^(.*?)\s*=\s*(.*)$/.exec(query.get("metadata") ?? "") ?? [];
-    const words = [query.get("q"), !value && query.get("metadata")].filter(Boolean).join(" "); // "order=4711" is a pair, and "4711" a word
-    return { q: words, owner: query.get("owner"), account: query.get("account"), ...period(query), ...(value ? { [`metadata[${key}]`]: value } : {}) };
+    const { q, pair } = metadataFilter(query.get("metadata"));
+    return { q: [query.get("q"), q].filter(Boolean).join(" "), owner: query.get("owner"), account: query.get("account"), ...period(query), ...pair };
   };
   const body = el("tbody");
   const holds = () => query.get("kind") === "holds";

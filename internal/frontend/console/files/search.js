@@ -1,11 +1,11 @@
 // One search for payments, holds and accounts, in a dialog over any page.
 
-import { asProblem, find, url, withQuery } from "./api.js";
+import { asProblem, find, get, url, withQuery } from "./api.js";
 import { button, dot, el, fill, input, svg } from "./dom.js";
 import { day, money, when, words } from "./format.js";
 import { findHold } from "./order.js";
 import { searchHolds, searchPayments } from "./payments.js";
-import { holdAddress, holdTitle, isReadable, shortName, stateMark, summarize, titleOf, transferAddress } from "./summary.js";
+import { holdAddress, holdEnd, holdTitle, isReadable, shortName, stateMark, summarize, titleOf, transferAddress } from "./summary.js";
 
 /**
  * @typedef {object} Hit
@@ -26,7 +26,7 @@ const typingPauseMs = 150;
 /** Opens the search, with this text in its field. */
 export function openSearch(preset = "") {
   const field = input("search", {
-    value: preset, placeholder: "Order, name or id", enterkeyhint: "search", autofocus: true,
+    value: preset, placeholder: "Order, name, e-mail or id", enterkeyhint: "search", autofocus: true,
     "aria-label": "Search", role: "combobox", "aria-expanded": "true", "aria-controls": "found",
   });
   const results = el("div", { class: "found", id: "found", role: "listbox", "aria-label": "Results", tabindex: -1 });
@@ -44,6 +44,15 @@ export function openSearch(preset = "") {
     field.setAttribute("aria-activedescendant", chosen?.id ?? "");
     chosen?.scrollIntoView({ block: "nearest" });
   };
+  /**
+   * @param {string} text
+   * @param {{groups: Record<string, Hit[]>, warnings: string[]}} found
+   * @param {number} [chosen] the position of the hit to select
+   */
+  const show = (text, found, chosen) => {
+    fill(results, ...listOf(text, found));
+    choose(options().at(chosen ?? Math.max(0, Object.values(found.groups).flat().findIndex((hit) => hit.exact))));
+  };
 
   let current = new AbortController();
   let shown = Promise.resolve();
@@ -55,15 +64,22 @@ export function openSearch(preset = "") {
     signal.throwIfAborted();
     const text = field.value.trim().replace(/^#/, "");
     fill(status, "Searching …");
-    const { groups, warnings } = await findAll(text, signal);
+    const byMetadata = findByMetadata(text, signal);
+    const found = await findAll(text, signal);
     signal.throwIfAborted();
-    const hits = Object.values(groups).flat();
-    fill(results, warnings.map((warning) => el("p", "soft none", dot("warn", warning))),
-      Object.entries(groups).filter(([, list]) => list.length).map(([name, list]) => el("section", { role: "group", "aria-label": name },
-        el("h3", { "aria-hidden": "true" }, name), el("ul", { role: "presentation" }, list.map((hit) => option(hit, text, hits.indexOf(hit)))))),
-      !hits.length && !warnings.length && el("p", "soft none", "No payments, holds or accounts match. Search finds whole words and whole ids."));
-    fill(status, text && `Results for “${text.slice(0, 24)}”`);
-    choose(options().at(Math.max(0, hits.findIndex((hit) => hit.exact))));
+    // The search by metadata takes seconds in a large bank, so what else was found does not wait for it.
+    const early = Object.values(found.groups).flat().length > 0;
+    if (early) show(text, found);
+    const complete = byMetadata.then(({ hits, warnings }) => {
+      if (signal.aborted) return;
+      const more = hits.filter((hit) => !found.groups.Accounts.some((a) => a.address === hit.address));
+      const chosen = early ? options().findIndex((option) => option.ariaSelected === "true") : undefined;
+      if (!early || more.length || warnings.length) {
+        show(text, { groups: { ...found.groups, Accounts: [...found.groups.Accounts, ...more] }, warnings: [...new Set([...found.warnings, ...warnings])] }, chosen);
+      }
+      fill(status, text && `Results for “${text.slice(0, 24)}”`);
+    });
+    if (!early) await complete;
   };
   field.addEventListener("input", () => { shown = search(typingPauseMs); });
   field.addEventListener("keydown", (event) => {
@@ -85,6 +101,18 @@ export function openSearch(preset = "") {
   dialog.showModal();
   field.select();
   shown = search(0);
+}
+
+/**
+ * @param {string} text that was searched for
+ * @param {{groups: Record<string, Hit[]>, warnings: string[]}} found
+ */
+function listOf(text, { groups, warnings }) {
+  const hits = Object.values(groups).flat();
+  return [warnings.map((warning) => el("p", "soft none", dot("warn", warning))),
+    Object.entries(groups).filter(([, list]) => list.length).map(([name, list]) => el("section", { role: "group", "aria-label": name },
+      el("h3", { "aria-hidden": "true" }, name), el("ul", { role: "presentation" }, list.map((hit) => option(hit, text, hits.indexOf(hit)))))),
+    !hits.length && !warnings.length && el("p", "soft none", "No payments, holds or accounts match. Search finds whole words and whole ids.")];
 }
 
 /**
@@ -136,7 +164,7 @@ async function findAll(text, signal) {
   const name = text.toLowerCase().replace(/(?<=\d),(?=\d{3})/g, "");
   const isID = /^(?!\.+$)[\w.:@-]{1,64}$/.test(text);
   const [byWords, transfer, hold, named, account] = await Promise.all([
-    search((!text || /[\p{L}\p{N}]/u.test(text)) && { q: text }),
+    search((!text || hasWords(text)) && { q: text }),
     attempt(isID && /** @type {Promise<api.Transfer | null>} */ (find(url`v1/transfers/${text}`, signal))), // also finds a refused one
     attempt(isID && findHold(text, null, signal)),
     attempt(isID && /** @type {Promise<api.AccountPage | null>} */ (find(withQuery("v1/accounts", { prefix: name, limit: maxOthers }), signal))),
@@ -158,6 +186,31 @@ async function findAll(text, signal) {
   };
   return { groups, warnings: [...warnings] };
 }
+
+/**
+ * Finds the accounts whose metadata has some words. One request may not reach every account, so a
+ * last hit then leads to the list that continues the search.
+ * @param {string} text
+ * @param {AbortSignal} signal
+ * @returns {Promise<{hits: Hit[], warnings: string[]}>}
+ */
+async function findByMetadata(text, signal) {
+  if (!hasWords(text)) return { hits: [], warnings: [] };
+  try {
+    /** @type {api.AccountPage} */
+    const { accounts, next } = await get(withQuery("v1/accounts", { q: text, limit: maxOthers }), signal);
+    /** @type {Hit[]} */
+    const hits = accounts.map((a) => ({ ...accountHit(a), detail: [words(a.state), ...Object.values(a.metadata ?? {})].join(" · ") }));
+    const more = withQuery("#/accounts", { metadata: text.replaceAll("=", "-") }); // there, = would make it a pair
+    if (next) hits.push({ address: more, title: "More accounts", detail: "not all accounts were searched" });
+    return { hits, warnings: [] };
+  } catch (error) {
+    return { hits: [], warnings: signal.aborted ? [] : [asProblem(error).message] };
+  }
+}
+
+/** @param {string} text */
+const hasWords = (text) => /[\p{L}\p{N}]/u.test(text);
 
 /**
  * Removes what was not found, and what was found twice.
@@ -185,7 +238,7 @@ function paymentHit(transfer) {
  */
 function holdHit(hold) {
   const { from, to, currency, status, rest, amount } = hold;
-  const state = status === "held" ? `until ${day(hold.expires_at)}` : rest === "0" ? "captured in full" : "ended";
+  const state = status === "held" ? `until ${day(hold.expires_at)}` : holdEnd(hold);
   return {
     address: holdAddress(hold), title: holdTitle(hold), mark: status === "held" ? dot("open", "held") : null, amount: status === "held" ? rest : amount, currency,
     detail: `${shortName(from, currency)} → ${shortName(to, currency)} · ${state}`, aside: hold.placed_at && when(hold.placed_at),

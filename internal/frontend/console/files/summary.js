@@ -107,6 +107,12 @@ export function titleOf(transfer) {
 export const holdTitle = (hold) => hold.reference ?? (isReadable(hold.id) ? hold.id : "Hold");
 
 /**
+ * Says how a hold has ended. Older servers do not report that.
+ * @param {api.Hold} hold
+ */
+export const holdEnd = ({ ended_by, rest }) => (rest === "0" ? "captured in full" : ended_by ?? "ended");
+
+/**
  * Returns the mark of a transfer that is not an ordinary, completed payment.
  * @param {api.Transfer} transfer
  */
@@ -150,7 +156,7 @@ export function paymentRow(transfer) {
 /** @param {api.Hold} hold */
 export function holdRow(hold) {
   const { from, to, currency, status } = hold;
-  const detail = [status === "held" ? dot("open", "held") : "ended: ", `${shortName(from, currency)} → ${shortName(to, currency)}`];
+  const detail = [status === "held" ? dot("open", "held") : `${holdEnd(hold)}: `, `${shortName(from, currency)} → ${shortName(to, currency)}`];
   return el("tr", {}, leadingCells({ time: hold.placed_at, address: holdAddress(hold), title: holdTitle(hold), detail }),
     amountCells(status === "held" ? hold.rest : hold.amount, currency));
 }

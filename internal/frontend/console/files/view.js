@@ -234,3 +234,12 @@ export function showPage({ main, signal }, title, ...children) {
   document.title = `${title} – raftbank`;
   fill(main, ...children);
 }
+
+/**
+ * Reads a field that filters by metadata: "order=4711" is an exact pair, and "4711" a word.
+ * @param {string | null} text
+ */
+export function metadataFilter(text) {
+  const [, key, value] = /^(.*?)\s*=\s*(.*)$/.exec(text ?? "") ?? [];
+  return value ? { q: null, pair: { [`metadata[${key}]`]: value } } : { q: text, pair: {} };
+}

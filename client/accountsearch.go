@@ -1,0 +1,68 @@
+package client
+
+import (
+	"cmp"
+	"context"
+	"encoding/base64"
+	"encoding/json"
+	"errors"
+
+	"raftbank/internal/client/conn"
+	"raftbank/internal/core/api"
+	"raftbank/internal/core/shard"
+	"raftbank/internal/core/wire"
+)
+
+// search returns the query's filters on metadata, or nil if it has none.
+func (q *AccountQuery) search() *api.AccountSearch {
+	if q.Text == "" && len(q.Metadata.Map()) == 0 {
+		return nil
+	}
+	return &api.AccountSearch{Text: q.Text, Metadata: q.Metadata.Map()}
+}
+
+// checkSearch applies the limits of a search for payments to the filters on metadata.
+func (q *AccountQuery) checkSearch() error {
+	return (&searchCursor{Filters: api.SearchQuery{Text: q.Text, Metadata: q.Metadata.Map()}}).check()
+}
+
+// searchField returns the filters on metadata as a field of a cursor.
+func (q *AccountQuery) searchField() string {
+	b, _ := json.Marshal(q.search()) // it has only strings
+	return base64.RawURLEncoding.EncodeToString(b)
+}
+
+// resumeSearch sets the filters of a searchField that the query does not have. It reports whether
+// the field is valid.
+func (q *AccountQuery) resumeSearch(field string) bool {
+	var kept api.AccountSearch
+	b, err := base64.RawURLEncoding.DecodeString(field)
+	if err != nil || json.Unmarshal(b, &kept) != nil || kept.Text == "" && len(kept.Metadata) == 0 {
+		return false
+	}
+	if q.Text = cmp.Or(q.Text, kept.Text); len(q.Metadata.Map()) == 0 {
+		q.Metadata = (*Metadata)(&kept.Metadata)
+	}
+	return true
+}
+
+// askFiltered is askAccounts for a page or one name, with the query's filters on metadata. Those
+// travel in a query of another kind, which older servers refuse instead of ignoring the filters.
+func (c *Client) askFiltered(ctx context.Context, s shard.ID, q *AccountQuery, r wire.QueryRequest) (*accountPage, error) {
+	search := q.search()
+	if search == nil {
+		return c.askAccounts(ctx, s, &r)
+	}
+	if search.Prefix = r.Text; len(r.Names) > 0 {
+		search.Prefix, search.Exact = r.Names[0], true
+	}
+	text, _ := json.Marshal(search) // as above
+	r.Kind, r.Names, r.Text = wire.QueryAccountSearch, nil, string(text)
+	page, err := conn.Query[accountPage](ctx, c.view, s, 0, &r)
+	if e, ok := errors.AsType[*Error](err); ok && e.Code == CodeRefused {
+		explained := *e
+		explained.Message, explained.Detail = "cannot find accounts by their metadata until the servers of "+s.String()+" are upgraded", e.Message
+		return nil, &explained
+	}
+	return &page, err
+}

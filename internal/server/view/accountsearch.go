@@ -1,0 +1,95 @@
+package view
+
+import (
+	"errors"
+	"unicode/utf8"
+
+	"raftbank/internal/core/api"
+	"raftbank/internal/core/ledger"
+	"raftbank/internal/core/wire"
+)
+
+// Metadata is in the history, so a search by it is a Scan. One request examines at most
+// ledger.MaxAccountsScanned accounts, and the client continues after the last one.
+const (
+	// maxMetadataBytes ends a scan early if the accounts have much metadata.
+	maxMetadataBytes = 1 << 20
+	// maxRechecked limits the accounts that are read in the event loop because they have changed.
+	maxRechecked = 16
+)
+
+// accountSearch is a QueryAccountSearch in progress.
+type accountSearch struct {
+	request *wire.QueryRequest
+	matches func(metadata map[string]string) bool
+	places  []ledger.MetadataPlace
+	matched []bool // for each place that the scan has read
+	next    string // the name to continue after if all places are read
+}
+
+// SearchAccounts returns the scan that answers a QueryAccountSearch.
+func (v *View) SearchAccounts(m *wire.QueryRequest) (any, error) {
+	q, err := indexQuery[api.AccountSearch](v, m)
+	if err != nil {
+		return nil, err
+	}
+	if utf8.RuneCountInString(q.Text) > api.MaxSearchText || len(q.Metadata) > api.MaxSearchPairs {
+		return nil, errors.New("the search has too much text, or too many metadata pairs")
+	}
+	s, index := &accountSearch{request: m}, v.Index
+	if !q.Exact {
+		s.places, s.next = v.State.MetadataPlaces(q.Prefix, m.Cursor, ledger.MaxAccountsScanned, accountFilter(m))
+	} else if first, _ := v.State.MetadataPlaces(q.Prefix, "", 1, accountFilter(m)); len(first) == 1 && first[0].Name == q.Prefix {
+		s.places = first
+	}
+	return &Scan{Answer: s.answer, Run: func(a *ledger.Archive) {
+		s.matches = index.MetadataFilter(&q)
+		s.read(a)
+	}}, nil
+}
+
+// read checks the places in order, until it has one more match than a page holds.
+func (s *accountSearch) read(a *ledger.Archive) {
+	for i, found, bytes := 0, 0, 0; i < len(s.places) && found <= Lines(s.request) && bytes < maxMetadataBytes; i++ {
+		text := a.MetadataAt(&s.places[i])
+		s.matched, bytes = append(s.matched, s.matchesText(text)), bytes+len(text)
+		if s.matched[i] {
+			found++
+		}
+	}
+}
+
+func (s *accountSearch) matchesText(text string) bool {
+	metadata := metadataOf(text)
+	return metadata != nil && s.matches(*metadata)
+}
+
+// answer returns the matches as they are now. A change of the metadata erases the text that the
+// scan was to read, so such an account is checked again: it may match both before and after.
+func (s *accountSearch) answer(v *View) (any, error) {
+	out, keep, rechecked := &api.Accounts{Accounts: []api.Account{}}, accountFilter(s.request), 0
+	for i := range s.places {
+		p := &s.places[i]
+		if i == len(s.matched) || rechecked == maxRechecked {
+			return out, nil
+		}
+		if changed := !v.State.IsCurrent(p); changed || s.matched[i] {
+			n, _ := v.State.Find(p.Name)
+			text := v.State.MetadataOf(&n)
+			if changed {
+				rechecked++
+			}
+			if keep(&n.Account) && (!changed || s.matchesText(text)) {
+				if len(out.Accounts) == Lines(s.request) {
+					return out, nil
+				}
+				a := accountOf(&n)
+				a.Metadata = metadataOf(text)
+				out.Accounts = append(out.Accounts, a)
+			}
+		}
+		out.Next = p.Name
+	}
+	out.Next = s.next
+	return out, nil
+}
