@@ -9,12 +9,14 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"path/filepath"
+	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
 	"testing"
 
 	"raftbank/client"
+	"raftbank/internal/core/shard"
 	"raftbank/lab/process"
 )
 
@@ -39,7 +41,26 @@ func (in *inbox) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	in.processed[r.URL.Path+" "+event.Transfer.Key], in.eventIDs[r.URL.Path+" "+r.Header.Get("webhook-id")] = true, true
 }
 
-// payers sends payments from alice to the bookshop, which are on different clusters.
+// await waits until both owners have processed some payments, for as long as new events arrive.
+func (in *inbox) await(ids []client.ID, sender *process.Process) (err error) {
+	for events, done := -1, false; !done && err == nil; {
+		_, err = process.Await(runBound, "a webhook for every payment", func() (bool, string) {
+			in.mu.Lock()
+			defer in.mu.Unlock()
+			i := slices.IndexFunc(ids, func(id client.ID) bool {
+				return !in.processed["/carl "+id.String()] || !in.processed["/bookshop "+id.String()]
+			})
+			progress := len(in.eventIDs) > events+len(ids)/4
+			if done = i < 0; progress {
+				events = len(in.eventIDs)
+			}
+			return done || progress, fmt.Sprintf("%d events, but none for payment %d of %d\n%s", len(in.eventIDs), i, len(ids), sender.Log())
+		})
+	}
+	return err
+}
+
+// payers sends payments from carl to the bookshop, which are on different clusters.
 type payers struct {
 	*bank
 	c        *client.Client
@@ -51,13 +72,39 @@ func newPayers(b *bank) *payers {
 	b.must(err)
 	b.t.Cleanup(func() { _ = c.Close() })
 	accounts, err := c.OpenAccounts(b.t.Context(),
-		client.Opening{Name: "alice:eur", Currency: "EUR", CreditLine: client.Units(1 << 40)}, client.Opening{Name: "bookshop:eur", Currency: "EUR"})
+		client.Opening{Name: "carl:eur", Currency: "EUR", CreditLine: client.Units(1 << 40)}, client.Opening{Name: "bookshop:eur", Currency: "EUR"})
 	b.must(err)
+	first, _ := b.Topology.ShardOf(shard.Account(accounts[0]))
+	if second, _ := b.Topology.ShardOf(shard.Account(accounts[1])); first == second {
+		b.t.Fatalf("both accounts are on %s, so no payment would be in flight between clusters", first)
+	}
 	return &payers{b, c, accounts[0], accounts[1]}
 }
 
-// pay sends a payment for each id, several at a time.
-func (p *payers) pay(ids []client.ID) {
+func newIDs(n int) (ids []client.ID) {
+	for range n {
+		ids = append(ids, client.NewID())
+	}
+	return ids
+}
+
+// payDuring sends new payments, up to a limit, for as long as a command runs.
+func (p *payers) payDuring(limit int, line string) (ids []client.ID) {
+	var ended atomic.Bool
+	var wg sync.WaitGroup
+	defer wg.Wait()
+	defer ended.Store(true)
+	wg.Go(func() {
+		for !ended.Load() && len(ids) < limit {
+			ids = append(ids, p.pay(newIDs(4))...)
+		}
+	})
+	p.want(0, line)
+	return // the deferred calls wait for ids
+}
+
+// pay sends a payment for each id, several at a time, and returns the ids.
+func (p *payers) pay(ids []client.ID) []client.ID {
 	var wg sync.WaitGroup
 	var next atomic.Int64
 	for range 8 {
@@ -70,6 +117,7 @@ func (p *payers) pay(ids []client.ID) {
 		})
 	}
 	wg.Wait()
+	return ids
 }
 
 // TestWebhooksAcrossARestore takes a backup while payments are in flight, pays on, restores the
@@ -77,12 +125,8 @@ func (p *payers) pay(ids []client.ID) {
 func TestWebhooksAcrossARestore(t *testing.T) {
 	t.Parallel()
 	n, old, backups, dir := *restorePayments, newBank(t), t.TempDir(), filepath.Join(t.TempDir(), "restored")
-	ids := make([]client.ID, 4*n)
-	for i := range ids {
-		ids[i] = client.NewID()
-	}
 	in := &inbox{processed: map[string]bool{}, eventIDs: map[string]bool{}}
-	receiver, file, owners := httptest.NewServer(in), "", []string{"alice", "bookshop"}
+	receiver, file, owners := httptest.NewServer(in), "", []string{"carl", "bookshop"}
 	defer receiver.Close()
 	for _, owner := range owners {
 		file += fmt.Sprintf("[[endpoint]]\nname = '%s'\nowner = '%[1]s'\nurl = '%s/%[1]s'\nsecret = '%[3]s'\nstart = 'beginning'\n", owner, receiver.URL, webhookSecret)
@@ -91,30 +135,10 @@ func TestWebhooksAcrossARestore(t *testing.T) {
 		"webhook", old.write("webhooks.toml", file), "--config", old.Config, "--data-dir", t.TempDir())
 	old.must(err)
 	defer sender.Kill()
-	await := func(want []client.ID) {
-		t.Helper()
-		_, err := process.Await(runBound, "a webhook for every payment", func() (bool, string) {
-			in.mu.Lock()
-			defer in.mu.Unlock()
-			for _, id := range want {
-				if !in.processed["/alice "+id.String()] || !in.processed["/bookshop "+id.String()] {
-					return false, fmt.Sprintf("%d processed, but not %s\n%s", len(in.processed), id, sender.Log())
-				}
-			}
-			return true, ""
-		})
-		old.must(err)
-	}
 
 	before := newPayers(old)
-	before.pay(ids[:n])
-	var during sync.WaitGroup
-	defer during.Wait()
-	during.Go(func() { before.pay(ids[n : 2*n]) })
-	old.want(0, "backup "+backups)
-	during.Wait()
-	before.pay(ids[2*n : 3*n])
-	await(ids[:3*n])
+	ids := slices.Concat(before.pay(newIDs(n)), before.payDuring(10*n, "backup "+backups), before.pay(newIDs(n)))
+	old.must(in.await(ids, sender))
 	old.must(old.Kill(old.All()...))
 
 	old.want(0, "restore "+backups+" --to "+dir)
@@ -125,12 +149,12 @@ func TestWebhooksAcrossARestore(t *testing.T) {
 	b.must(b.Start(b.All()...))
 	b.serving(b.All()...)
 	after := newPayers(b)
-	after.pay(ids[3*n : 4*n-1]) // they take rows that the sender has passed in the old bank
-	after.pay(ids[:3*n])
+	fresh := after.pay(newIDs(n)) // they take rows that the sender has passed in the old bank
+	after.pay(ids)
 	_, err = b.Settled()
 	b.must(err)
-	after.pay(ids[4*n-1:]) // its event is the last one
-	await(ids)
+	ids = slices.Concat(ids, fresh, after.pay(newIDs(1))) // its event is the last one
+	old.must(in.await(ids, sender))
 
 	b.want(0, "balance bookshop:eur -o json", fmt.Sprintf(`"balance":"%d"`, len(ids)))
 	in.mu.Lock()
