@@ -24,6 +24,9 @@ func newEventsCmd(a *App) *cobra.Command {
 	cmd = a.newCommand("events", "List what has happened since a position in the event feed",
 		"Events are listed oldest first within each cluster. The command ends when it has caught up, and prints the position "+
 			"to continue from on stderr. Positions are the same as those of GET /v1/events.\n\n"+
+			"A restored bank accepts the old bank's positions up to the backup. For a later one, the command exits with code 3 and "+
+			"prints the position at which to resume. Committed events are duplicates if the token's owner and the transfer's key "+
+			"are equal, and other events if the owner and the event's id are.\n\n"+
 			"By default only committed transfers are listed. The other types are hold_placed, hold_extended, hold_ended, "+
 			"account_opened, account_changed and text_erased.",
 		func(ctx context.Context, _ []string) error {

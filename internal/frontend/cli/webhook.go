@@ -31,6 +31,8 @@ func newWebhookCmd(a *App) *cobra.Command {
 	cmd := a.newCommand("webhook FILE", "Send the bank's events to HTTP endpoints",
 		"Posts every event to the endpoints that FILE lists, signed according to the Standard Webhooks specification, until Ctrl-C or SIGTERM. "+
 			"An event is retried until the endpoint answers with 2xx, so it arrives at least once. A failing endpoint does not delay the others.\n\n"+
+			"Receivers must discard duplicates: committed events with the same owner and transfer key, and other events with the same owner and event id. "+
+			"After a restore, keep the data directory: each endpoint resumes by itself.\n\n"+
 			"FILE is in TOML, with one [[endpoint]] table per receiver. Its keys are name, url, secret or secret_file, and optionally "+
 			"owner (send only this owner's events), types (default: [\"committed\"]) and start (\"now\", the default, or \"beginning\"). "+
 			"Create a secret with: echo \"whsec_$(openssl rand -base64 32)\"\n\n"+

@@ -96,7 +96,7 @@ func (a *API) listEvents(ctx context.Context, in *eventPageRequest) (*body[bank.
 	}
 	page, err := a.payments.EventPage(ctx, callerOf(ctx), in.query(a.drain.begun, in.After, in.Limit, wait))
 	if err != nil {
-		return nil, eventsProblem(err)
+		return nil, eventsProblem(page, err)
 	}
 	return answer(page)
 }
@@ -123,10 +123,10 @@ func (a *API) getEvents(ctx context.Context, in *eventsRequest) (*body[func(huma
 		}
 		first, err := read(ctx, callerOf(ctx), in.query(a.drain.begun, cmp.Or(in.Last, in.After), in.Limit, wait))
 		switch {
-		case err != nil && in.eventSource && eventsProblem(err).temporary():
+		case err != nil && in.eventSource && eventsProblem(first, err).temporary():
 			a.streamAfterOutage(ctx, w, in, err)
 		case err != nil:
-			eventsProblem(err).write(w)
+			eventsProblem(first, err).write(w)
 		case in.contentType == jsonContentType:
 			w.Header().Set("Content-Type", jsonContentType)
 			_ = newEncoder(w).Encode(first) // the caller may have gone away
@@ -139,11 +139,18 @@ func (a *API) getEvents(ctx context.Context, in *eventsRequest) (*body[func(huma
 	})
 }
 
-func eventsProblem(err error) *Problem {
-	if errors.Is(err, client.ErrOtherBank) {
+// eventsProblem converts the results of a failed read.
+func eventsProblem(page bank.Events, err error) *Problem {
+	switch {
+	case !errors.Is(err, client.ErrOtherBank):
+		return problemOf(err)
+	case page.Resume == "":
 		return newProblem(codeOtherBank, "%v; omit 'after' to start from this bank's first event", err)
 	}
-	return problemOf(err)
+	p := newProblem(codeOtherBank, "this bank was restored from a backup that is older than the event position, so some events before the position were lost; "+
+		"to continue from the backup, pass 'resume' as 'after'")
+	p.Resume = page.Resume
+	return p
 }
 
 // stream sends events, starting with a page, until the reader goes away or in.Limit events have

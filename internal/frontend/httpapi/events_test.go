@@ -1,7 +1,9 @@
 package httpapi
 
 import (
+	"context"
 	"encoding/json"
+	"net/http"
 	"net/http/httptest"
 	"strings"
 	"testing"
@@ -75,6 +77,25 @@ func TestStreamOfEvents(t *testing.T) {
 	})
 	if status, _, p := send(t, newAPI(&fake{err: client.ErrOtherBank}), request("GET", "/v1/events?after=x", "")); status != 410 || p.Code != codeOtherBank {
 		t.Errorf("another bank: %d %+v", status, p)
+	}
+}
+
+// restoredBank is older than every event position.
+type restoredBank struct{ *fake }
+
+func (restoredBank) EventsOf(context.Context, client.EventQuery) (client.Events, error) {
+	return client.Events{Resume: "backup"}, client.ErrOtherBank
+}
+
+func TestPositionAfterTheBackupSaysWhereToResume(t *testing.T) {
+	for _, r := range []*http.Request{
+		request("GET", "/v1/events/page?after=x", ""),
+		request("GET", "/v1/events?after=x", "", "Accept: application/json"),
+		request("GET", "/v1/events?after=x", "", eventSourceHeaders...),
+	} {
+		if status, _, p := send(t, newAPI(restoredBank{&fake{}}), r); status != 410 || p.Code != codeOtherBank || p.Resume != "backup" {
+			t.Errorf("%s with %v: %d %+v", r.URL, r.Header, status, p)
+		}
 	}
 }
 

@@ -68,7 +68,7 @@ func flushText(w http.ResponseWriter, text string) error {
 func (a *API) streamAfterOutage(ctx context.Context, w http.ResponseWriter, in *eventsRequest, err error) {
 	var first bank.Events
 	for err != nil {
-		if p := eventsProblem(err); !p.temporary() || p.writeRetry(w) != nil || errors.Is(err, client.ErrClosed) {
+		if p := eventsProblem(first, err); !p.temporary() || p.writeRetry(w) != nil || errors.Is(err, client.ErrClosed) {
 			return
 		}
 		select {

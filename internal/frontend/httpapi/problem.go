@@ -148,6 +148,8 @@ type Problem struct {
 	Available  string `json:"available,omitempty" doc:"With insufficient_funds, the amount that the account had available when the transfer was refused."`
 	Refundable string `json:"refundable,omitempty" doc:"With refund_exceeded, what is left to refund: to the payer, or of the part that the detail names if the request has amounts."`
 
+	Resume string `json:"resume,omitempty" doc:"With other_bank, if this bank was restored from the position's bank: the position from which to continue without missing an event."`
+
 	allow    string // methods that a path has
 	anyToken bool   // a 403 that the caller would get with any other token too
 }
