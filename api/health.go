@@ -19,6 +19,7 @@ func (s *Status) Health() (problems []string, anyServerMayStop bool) {
 			newest = max(newest, c.Servers[j].Commit)
 		}
 		for j := range c.Servers {
+			anyServerMayStop = anyServerMayStop && !c.Servers[j].DiskNearlyFull // it may not start again
 			switch v := &c.Servers[j]; {
 			case !v.Up || v.Note != "":
 				problems = append(problems, cmp.Or(v.Note, fmt.Sprintf("server %d of %s does not answer", v.Server, c.Cluster)))
@@ -37,6 +38,7 @@ func (s *Status) Health() (problems []string, anyServerMayStop bool) {
 		}
 		anyServerMayStop = anyServerMayStop && c.Leader != nil && able > len(c.Servers)/2+1
 	}
+	problems = append(problems, s.MemoryWarnings()...)
 	// With a broken link, the next leader may be one that cannot reach the others.
 	return append(problems, s.Stalls()...), anyServerMayStop && len(s.BrokenLinks) == 0
 }

@@ -63,6 +63,12 @@ type ServerStatus struct {
 	Accounts  uint64 `json:"accounts,omitempty"`   // customer accounts in the cluster
 	Transfers uint64 `json:"transfers,omitempty"`  // committed transfers that the server has applied since its start
 	DiskBytes uint64 `json:"disk_bytes,omitempty"` // size of the data directory, up to 5 s ago
+	// DiskNearlyFull says that the server is so short of disk space that it may not start again.
+	DiskNearlyFull bool `json:"disk_nearly_full,omitempty" doc:"True if the server is so short of disk space that it may not start again."`
+	// StateBytes estimates the memory that the cluster's accounts and holds take. As leader, the
+	// server refuses new ones beyond StateLimitBytes, unless that is 0.
+	StateBytes      uint64 `json:"state_bytes,omitempty" doc:"An estimate of the memory that the cluster's accounts and holds take."`
+	StateLimitBytes uint64 `json:"state_limit_bytes,omitempty" doc:"The value of state_bytes beyond which the server, as leader, refuses new accounts and holds."`
 	// OldClients counts the connected clients that cannot follow a split.
 	OldClients int `json:"old_clients,omitempty"`
 	// Split is the unfinished split in which the server's cluster has a part.

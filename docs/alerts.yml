@@ -79,6 +79,13 @@ groups:
         annotations:
           summary: "The disk of server {{ $labels.server }} has only {{ $value | humanizePercentage }} free space. Free up space or enlarge the disk: new transfers are rejected below 5%."
 
+      - alert: RaftbankMemoryFillsUp
+        expr: max by (shard) (raftbank_server_state_bytes / (raftbank_server_state_limit_bytes > 0)) >= 0.8
+        for: 1m
+        labels: {severity: ticket}
+        annotations:
+          summary: "The accounts and holds of {{ $labels.shard }} take {{ $value | humanizePercentage }} of the memory for them, and new ones are refused at 100%. Raise the memory limit of its servers, or add a cluster with raftbank grow."
+
       - alert: RaftbankSlowDisk
         expr: histogram_quantile(0.99, sum by (server, shard, le) (rate(raftbank_server_log_write_seconds_bucket[5m]))) > 0.1
         for: 10m

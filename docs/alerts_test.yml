@@ -11,6 +11,10 @@ tests:
       - {series: 'raftbank_server_has_leader{server="2", shard="C1"}', values: "0x480"}
       - {series: 'raftbank_server_alarm{server="1", shard="C1", alarm="lost_data"}', values: "0x480"}
       - {series: 'raftbank_server_follower_behind_entries{server="1", shard="C1", follower="2"}', values: "0x40 5000x10 0x430"}
+      - {series: 'raftbank_server_state_bytes{server="1", shard="C1"}', values: "79x480"}
+      - {series: 'raftbank_server_state_limit_bytes{server="1", shard="C1"}', values: "100x480"}
+      - {series: 'raftbank_server_state_bytes{server="2", shard="C1"}', values: "79x480"}
+      - {series: 'raftbank_server_state_limit_bytes{server="2", shard="C1"}', values: "0x480"}
       - {series: 'raftbank_server_disk_free_bytes{server="1", shard="C1"}', values: "21x480"}
       - {series: 'raftbank_server_disk_size_bytes{server="1", shard="C1"}', values: "100x480"}
       - {series: 'raftbank_server_log_write_seconds_bucket{server="1", shard="C1", le="0.0512"}', values: "0+100x480"}
@@ -31,6 +35,7 @@ tests:
       - {eval_time: 2h, alertname: RaftbankReplicaBehind}
       - {eval_time: 13m, alertname: RaftbankReplicaBehind}
       - {eval_time: 2h, alertname: RaftbankDiskFillsUp}
+      - {eval_time: 2h, alertname: RaftbankMemoryFillsUp}
       - {eval_time: 2h, alertname: RaftbankSlowDisk}
       - {eval_time: 2h, alertname: RaftbankClockOff}
       - {eval_time: 2h, alertname: RaftbankTimeAhead}
@@ -63,6 +68,8 @@ tests:
       - {series: 'raftbank_server_serving{instance="a:9101", server="1", shard="C1"}', values: "0x80"}
       - {series: 'raftbank_server_alarm{server="1", shard="C1", alarm="lost_data"}', values: "1x80"}
       - {series: 'raftbank_server_follower_behind_entries{server="1", shard="C1", follower="2"}', values: "5000x80"}
+      - {series: 'raftbank_server_state_bytes{server="1", shard="C1"}', values: "85x80"}
+      - {series: 'raftbank_server_state_limit_bytes{server="1", shard="C1"}', values: "100x80"}
       - {series: 'raftbank_server_disk_free_bytes{server="1", shard="C1"}', values: "19x80"}
       - {series: 'raftbank_server_disk_size_bytes{server="1", shard="C1"}', values: "100x80"}
       - {series: 'raftbank_server_log_write_seconds_bucket{server="1", shard="C1", le="0.1024"}', values: "0+90x80"}
@@ -94,6 +101,12 @@ tests:
           - exp_labels: {severity: ticket, server: 1, shard: C1}
             exp_annotations:
               summary: "The disk of server 1 has only 19% free space. Free up space or enlarge the disk: new transfers are rejected below 5%."
+      - eval_time: 15m
+        alertname: RaftbankMemoryFillsUp
+        exp_alerts:
+          - exp_labels: {severity: ticket, shard: C1}
+            exp_annotations:
+              summary: "The accounts and holds of C1 take 85% of the memory for them, and new ones are refused at 100%. Raise the memory limit of its servers, or add a cluster with raftbank grow."
       - eval_time: 15m
         alertname: RaftbankSlowDisk
         exp_alerts:

@@ -26,6 +26,11 @@ func cappedBank(t *testing.T) *bank { return cappedClusters(t, 1) }
 
 // cappedClusters is cappedBank with n clusters, each of one server and 100 accounts.
 func cappedClusters(t *testing.T, n int, serverFlags ...string) *bank {
+	return cappedBankOf(t, n, 100, serverFlags...)
+}
+
+// cappedBankOf is cappedClusters with that many accounts in each cluster.
+func cappedBankOf(t *testing.T, n, accounts int, serverFlags ...string) *bank {
 	if os.Getenv("E2E_RACE") != "" {
 		t.Skip("the race detector needs more memory than the cap allows")
 	}
@@ -37,8 +42,8 @@ func cappedClusters(t *testing.T, n int, serverFlags ...string) *bank {
 	b.must(os.WriteFile(program, fmt.Appendf(nil, "#!/bin/sh\nulimit -d 1048576 && exec '%s' \"$@\"\n", binary), 0o700))
 	topology := &shard.Topology{OpeningBalance: 1 << 40}
 	for i, port := range ports {
-		first := shard.Account(100*i + 1)
-		topology.Clusters = append(topology.Clusters, shard.Cluster{Shard: shard.ID(i + 1), Range: shard.Range{First: first, Last: first + 99},
+		first := shard.Account(accounts*i + 1)
+		topology.Clusters = append(topology.Clusters, shard.Cluster{Shard: shard.ID(i + 1), Range: shard.Range{First: first, Last: first + shard.Account(accounts-1)},
 			Servers: []shard.Server{{ID: shard.ServerID(i + 1), Addr: fmt.Sprintf("127.0.0.1:%d", port)}}})
 	}
 	b.Bank, err = process.NewBank(program, dir, topology)

@@ -125,7 +125,10 @@ func TestSpare(t *testing.T) {
 		change func(of func(server int) *client.ServerStatus)
 	}{
 		{"yes", func(func(int) *client.ServerStatus) {}},
-		{"yes", func(of func(int) *client.ServerStatus) { of(2).Applied, of(3).Note = 300, "its disk is nearly full" }},
+		{"yes", func(of func(int) *client.ServerStatus) { of(2).Applied = 300 }},
+		{"no, disk space is nearly used up on servers 1 and 5", func(of func(int) *client.ServerStatus) { of(1).DiskNearlyFull, of(5).DiskNearlyFull = true, true }},
+		{"no, it needs server 3", func(of func(int) *client.ServerStatus) { of(3).Note = "is far behind and is fetching a checkpoint" }},
+		{"no, it needs server 1", func(of func(int) *client.ServerStatus) { of(1).Note = "an older server's disk is nearly full" }},
 		{"no, it needs server 3", func(of func(int) *client.ServerStatus) { of(3).Up = false }},
 		{"no, it needs servers 3 and 6", func(of func(int) *client.ServerStatus) { of(3).Up, of(6).Role = false, "learner" }},
 		{"no, it needs server 2", func(of func(int) *client.ServerStatus) { of(2).Applied = 100 }},

@@ -152,7 +152,7 @@ func (a *App) runStatus(ctx context.Context) error {
 			return
 		}
 		a.statusRows(w, v)
-		for _, note := range slices.Concat(v.Stalls(), clockNotes(v)) {
+		for _, note := range slices.Concat(v.Stalls(), v.MemoryWarnings(), clockNotes(v)) {
 			a.notef("%s", note)
 		}
 		if complete && a.Format == output.Plain {
@@ -228,7 +228,7 @@ func (a *App) statusText(w io.Writer, v client.Status, complete bool) {
 		rows = append(rows, append(row, index))
 	}
 	a.grid(w, ". >. . . . .index", "index", rows)
-	for _, note := range slices.Concat(notes, v.Stalls(), clockNotes(v), a.splitNotes(v)) {
+	for _, note := range slices.Concat(notes, v.Stalls(), v.MemoryWarnings(), clockNotes(v), a.splitNotes(v)) {
 		_, _ = fmt.Fprintln(w, "  "+note)
 	}
 	if complete {
@@ -296,7 +296,7 @@ func spare(v client.Status) (text string, settled bool) {
 		what, host = "server", func(s client.ServerStatus) string { return s.Addr }
 	}
 	var leaderless, why []string
-	var needed []int // servers
+	var needed, full []int // servers
 	for _, sh := range v.Shards {
 		leader := sh.LeadingServer()
 		if leader == nil {
@@ -306,7 +306,9 @@ func spare(v client.Status) (text string, settled bool) {
 		var away []int
 		most, on := 0, map[string]int{} // servers that take part, by machine
 		for _, s := range sh.Servers {
-			if s.Server != leader.Server && (!s.Up || s.Role != "follower" || s.Leader == nil || lacks(s, leader) > 0) {
+			if s.DiskNearlyFull { // it may not start again, so the answer is no whatever the others can do
+				full = append(full, s.Server)
+			} else if s.Note != "" || s.Server != leader.Server && (!s.Up || s.Role != "follower" || s.Leader == nil || lacks(s, leader) > 0) {
 				away = append(away, s.Server)
 				continue
 			}
@@ -331,12 +333,15 @@ func spare(v client.Status) (text string, settled bool) {
 	if len(needed) > 0 {
 		why = append(why, "it needs "+serversText(needed))
 	}
+	if len(full) > 0 {
+		why = append(why, "disk space is nearly used up on "+serversText(full))
+	}
 	if len(v.BrokenLinks) > 0 {
 		l := v.BrokenLinks[0]
 		why = append(why, fmt.Sprintf("server %d cannot reach server %d", l.Server, l.Peer))
 	}
 	if len(why) > 0 {
-		return fmt.Sprintf("Any one %s may be stopped now: no, %s", what, human.List(why)), len(leaderless)+len(needed)+len(v.BrokenLinks) == 0
+		return fmt.Sprintf("Any one %s may be stopped now: no, %s", what, human.List(why)), len(leaderless)+len(needed)+len(full)+len(v.BrokenLinks) == 0
 	}
 	return fmt.Sprintf("Any one %s may be stopped now: yes", what), true
 }

@@ -62,6 +62,9 @@ type Options struct {
 	// MaxPrepared is how many transfers may be prepared before this server, as leader, refuses
 	// more. 0 selects the default of replica.Limits.
 	MaxPrepared int
+	// MaxStateBytes is how much memory accounts and holds may take before this server, as leader,
+	// refuses new ones. 0: there is no limit.
+	MaxStateBytes uint64
 }
 
 // Storage bounds what a server holds in memory, whatever the history's length, and its log on disk. Zero fields take the defaults.
@@ -136,7 +139,7 @@ func (n *node) serverOptions(ctx context.Context) eventloop.Options {
 			Debug:            n.o.Logger.Enabled(ctx, slog.LevelDebug),
 			FoundingDecimals: foundingDecimals(n.o.Topology),
 			MoreStatus:       n.describe, Unsent: n.net.Unsent, Search: n.search.index,
-			Limits: replica.Limits{Prepared: n.o.MaxPrepared, SilentTicks: int(n.o.SilentAfter / tickInterval)},
+			Limits: replica.Limits{Prepared: n.o.MaxPrepared, StateBytes: n.o.MaxStateBytes, SilentTicks: int(n.o.SilentAfter / tickInterval)},
 		},
 	}
 }

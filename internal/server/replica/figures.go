@@ -23,8 +23,9 @@ type Figures struct {
 	Counters   map[string]uint64
 	Marks      ledger.Marks
 	Placement  PlacementFigures
-	// TimeAheadNs and ClockJumpNs are those of api.ServerStatus.
-	TimeAheadNs, ClockJumpNs int64
+	// These are as in api.ServerStatus.
+	StateBytes, StateLimitBytes uint64
+	TimeAheadNs, ClockJumpNs    int64
 }
 
 // Ends says how many transfers and holds have ended in one way that this replica has applied since its start.
@@ -45,6 +46,7 @@ func (r *Replica) Figures() *Figures {
 		DueHolds: len(r.state.DueHolds(r.Group.Time(), maxExpiring)), Counters: r.counters(), Marks: r.state.Marks(),
 		TimeAheadNs: r.timeAheadNs(), ClockJumpNs: r.jumpNs, Placement: r.placementFigures(),
 	}
+	f.StateBytes, f.StateLimitBytes = r.state.Footprint().Total(), r.options.Limits.StateBytes
 	f.Applied, _ = r.state.Applied()
 	f.Queued, f.Bytes = r.queue.size()
 	f.OldestMs = r.OldestPreparedMs()

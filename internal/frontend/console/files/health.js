@@ -58,6 +58,10 @@ export function health(status) {
   if (split?.stage === "handover" && halted.length === 1 && halted[0].shard === split.child) {
     return { state: "warn", sentence: splitSentence(split), detail: `They are available once C${split.child} has a leader.` };
   }
+  const full = away.filter((s) => s.disk_nearly_full);
+  if (full.length && full.length === away.length && !status.broken_links?.length && !electing.length) {
+    return { state: stopped.length ? "no" : "warn", sentence: `Disk space is nearly used up on ${names(full)}.`, detail: `${capital(full[0].note ?? "")}.` };
+  }
   if (alarm) {
     return { state: "no", sentence: `${clusterNames(stopped)} ${are(stopped)} not serving requests.`, detail: `Server ${alarm.server}: ${alarm.note ?? ""}` };
   }
@@ -97,6 +101,6 @@ export function health(status) {
   return {
     state: status.problems.length ? "warn" : "",
     sentence: `${status.problems.length ? "Available" : "All is well"}: ${servers} of ${servers} servers${clusters.every((c) => c.spare) ? ", any one may fail" : ""}`,
-    detail: split ? splitSentence(split) : backup ? `Last backup: ${moment(backup)}` : "",
+    detail: split ? splitSentence(split) : status.problems.length ? `${capital(status.problems[0])}.` : backup ? `Last backup: ${moment(backup)}` : "",
   };
 }
