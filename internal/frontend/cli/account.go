@@ -15,6 +15,7 @@ import (
 	"raftbank/internal/frontend/cli/exit"
 	"raftbank/internal/frontend/cli/output"
 	"raftbank/internal/frontend/httpapi"
+	"raftbank/internal/frontend/lists"
 	"raftbank/internal/frontend/report"
 	"raftbank/internal/text/human"
 )
@@ -204,13 +205,16 @@ func (a *App) listAccounts(ctx context.Context, q client.AccountQuery, given str
 		return exit.Usagef("--limit must be positive: %d", q.Limit)
 	}
 	var v report.Accounts
-	provisional := false
+	provisional, columns := false, lists.Accounts.Command
+	if a.Format == output.Table {
+		columns = strings.Fields(accountColumns)
+	}
 	return a.export(ctx, &v, &v.Error, func(c backend, e *export) error {
 		for left, more := q.Limit, true; more && e.err == nil; more = v.Next != "" && left > 0 {
 			q.Limit = min(left, 256)
 			page, next, err := c.Accounts(ctx, q)
 			if !e.begun {
-				e.beginWith(&v, "accounts", accountColumns, "account credit_line")
+				e.beginWith(&v, "accounts", columns.String(), "account credit_line")
 			}
 			if err != nil {
 				return err
@@ -220,7 +224,7 @@ func (a *App) listAccounts(ctx context.Context, q client.AccountQuery, given str
 				if a.Format.IsJSON() {
 					e.item(&page[i])
 				} else {
-					e.row(a.accountRow(&page[i]))
+					e.row(columns.Cells(a.accountRow(&page[i])))
 				}
 			}
 			v.Next, q.After, left = next, next, left-len(page)
@@ -235,12 +239,11 @@ func (a *App) listAccounts(ctx context.Context, q client.AccountQuery, given str
 	})
 }
 
-// accountRow returns the cells of accountColumns.
-func (a *App) accountRow(x *client.AccountInfo) []string {
-	money := func(n string) string { return a.decimals(n, client.Currency(x.Currency)) }
-	state := string(x.State)
+// accountRow returns the row of an account. The table format shows only unusual states.
+func (a *App) accountRow(x *client.AccountInfo) lists.Row {
+	row := a.listFormat().Account(x)
 	if a.Format == output.Table && x.State == client.AccountOpen {
-		state = ""
+		delete(row, "state")
 	}
-	return []string{x.Name, x.Account, x.Currency, state, money(x.Balance), money(x.Available), money(x.Held), money(x.CreditLine)}
+	return row
 }

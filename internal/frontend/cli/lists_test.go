@@ -51,7 +51,7 @@ var exportedLists = []exportedList{
 	{command: "history shop:eur --to AT", route: "/v1/accounts/shop:eur/entries?to=AT", identity: "key", items: 1 + listedPayments + listedRefunds, own: "pending reason", differ: "time"},
 	{command: "hold list ann:eur", route: "/v1/accounts/ann:eur/holds", identity: "key", items: annsHolds, own: "until", differ: "id"},
 	{command: "hold list hotel:eur --incoming", route: "/v1/accounts/hotel:eur/incoming-holds", identity: "key", items: annsHolds, own: "until", differ: "id"},
-	{command: "account list", route: "/v1/accounts", identity: "name", items: listedAccounts, own: "metadata"},
+	{command: "account list", route: "/v1/accounts", identity: "name", items: listedAccounts},
 	{command: "account changes hotel:eur", route: "/v1/accounts/hotel:eur/changes", identity: "version", items: 1 + listedChanges},
 	{command: "audit --accounts FILE", route: "/v1/audits/AUDIT/balances", identity: "name", items: listedAccounts + foundingAccounts + 1},
 	{command: "audit --at AT --accounts FILE", route: "/v1/audit/balances?at=AT", identity: "name", items: listedAccounts + foundingAccounts + 1},

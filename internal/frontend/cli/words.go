@@ -10,9 +10,6 @@ func sum(counts map[string]int) int {
 	return total
 }
 
-// stampText is a leader's clock as one word, in the time zone in which dates are read.
-func stampText(ns int64) string { return time.Unix(0, ns).Format("2006-01-02T15:04:05.000000Z07:00") }
-
 // clockText tells people when something was: the time alone, if it was today.
 func (a *App) clockText(ns int64) string { return a.timeText(time.Unix(0, ns)) }
 
