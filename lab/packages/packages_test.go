@@ -154,7 +154,7 @@ func TestDebianPackage(t *testing.T) {
 	m.want("raftlab version", "raftlab "+version)
 	m.want("PATH=/nowhere /usr/bin/raftbank sim --seed 1 --seeds 1") // forwarded to the raftlab beside it
 	m.want("systemctl list-units --all 'raftbank*'", "0 loaded units")
-	m.want("systemd-analyze verify raftbank@1.service raftbank-client.service raftbank-webhook.service")
+	m.want("systemd-analyze verify raftbank@1.service raftbank-client.service raftbank-webhook.service raftbank-backup.service")
 	m.want("gzip -dc /usr/share/man/man1/raftbank.1.gz | grep -e ^.SH -e '^raftbank server'", "raftbank server ID [PORT]", ".SH USAGE")
 	m.want("bash -c '. /usr/share/bash-completion/completions/raftbank'")
 

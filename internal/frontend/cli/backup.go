@@ -22,23 +22,35 @@ import (
 
 func newBackupCmd(a *App) *cobra.Command {
 	var where storeFlags
-	cmd := a.newCommand("backup DIR", "Back up the bank to a directory or an S3 bucket",
+	var service backupService
+	var cmd *cobra.Command
+	cmd = a.newCommand("backup DIR", "Back up the bank to a directory or an S3 bucket",
 		"Takes a consistent backup of all clusters while the bank keeps running. An audit fixes the point in "+
 			"time, and the history up to that point is copied from followers. On a protected bank, the token needs "+
 			"the operate right.\n\n"+
 			"Backups are incremental: a backup into the same directory copies only what is new, and every earlier "+
 			"backup there remains usable. If the command is interrupted, run it again to resume.\n\n"+
-			"The files contain customer data, but no keys. To use a backup, run \"raftbank restore\".",
-		where.with(a.runBackup))
+			"DIR may be s3://BUCKET/PREFIX. Credentials come from AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, the "+
+			"shared credentials file, or the machine's role, in that order.\n\n"+
+			"With --every, the command runs until Ctrl-C or SIGTERM, and retries through outages of the bank and the store.\n\n"+
+			"The files contain customer data, but no keys; --recipient encrypts them. To use a backup, run \"raftbank restore\".",
+		where.with(func(ctx context.Context, store backup.Store) error {
+			o := client.BackupOptions{Version: version}
+			if cmd.Flags().Changed("every") {
+				return service.run(ctx, a, store, o)
+			}
+			return a.runBackup(ctx, store, o)
+		}))
 	where.forWriting(cmd)
-	cmd.Example = "  raftbank backup /backups/bank\n  raftbank backup verify /backups/bank"
+	service.addFlags(cmd)
+	cmd.Example = "  raftbank backup /backups/bank\n  raftbank backup s3://acme-backups/bank --every 1m\n  raftbank backup verify /backups/bank"
 	var point string
 	verify := a.newCommand("verify DIR", "Check that a backup is complete and consistent",
 		"Recomputes every balance from the rows of the backup, and compares the totals with those of the audit "+
 			"that was recorded with it. No running bank is needed.\n\n"+
 			"Exit code 7 means that the backup is damaged or that a file is missing.",
 		where.with(func(ctx context.Context, store backup.Store) error { return a.verifyBackup(ctx, store, point) }))
-	list := a.newCommand("list DIR", "List the backups in a directory",
+	list := a.newCommand("list DIR", "List the backups in a directory or an S3 bucket",
 		"Each backup is named after the time at which it was taken. Pass that name to --point of \"raftbank backup "+
 			"verify\" or \"raftbank restore\". No running bank is needed.",
 		where.with(a.listBackups))
@@ -55,13 +67,12 @@ func pointFlag(cmd *cobra.Command, point *string) {
 	cmd.Flags().StringVar(point, "point", "", "use the backup taken at `TIME`, such as 2026-12-26T13:09, or a unique prefix of a name in backup list (default: the newest)")
 }
 
-func (a *App) runBackup(ctx context.Context, store backup.Store) error {
+func (a *App) runBackup(ctx context.Context, store backup.Store, o client.BackupOptions) error {
 	v, began := report.Backup{}, a.now()
-	taken, err := ask(ctx, a, func(c backend) (client.Backup, error) {
-		return c.BackupTo(ctx, store, client.BackupOptions{Version: version, Progress: func(done, of uint64) {
-			a.progress(fmt.Sprintf("%s of %s", human.Count(done), human.Plural(int(of), "row")))
-		}})
-	})
+	o.Progress = func(done, of uint64) {
+		a.progress(fmt.Sprintf("%s of %s", human.Count(done), human.Plural(int(of), "row")))
+	}
+	taken, err := ask(ctx, a, func(c backend) (client.Backup, error) { return c.BackupTo(ctx, store, o) })
 	a.progress("")
 	v.Backup, v.ElapsedMs = taken, a.now().Sub(began).Milliseconds()
 	return a.answer(&v, &v.Error, err, func(w io.Writer) {

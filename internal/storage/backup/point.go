@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"io/fs"
 	"slices"
+	"sync"
 	"time"
 
 	"raftbank/internal/core/api"
@@ -90,22 +91,39 @@ func Points(ctx context.Context, s Store) ([]Point, error) {
 	} else if err != nil {
 		return nil, err
 	}
+	names = slices.DeleteFunc(names, func(name string) bool {
+		_, err := time.Parse(timeLayout+pointSuffix, name)
+		return err != nil
+	})
 	slices.Sort(names)
-	var points []Point
-	for _, name := range names {
-		if _, err := time.Parse(timeLayout+pointSuffix, name); err != nil {
-			continue // somebody else's
-		}
-		p, err := readPoint(ctx, s, name)
-		if err != nil {
-			return nil, err
-		}
-		points = append(points, p)
+	points, err := readPoints(ctx, s, names)
+	if err != nil {
+		return nil, err
 	}
 	if len(points) == 0 {
 		return nil, fmt.Errorf("%w in %s", ErrNone, s)
 	}
 	slices.SortFunc(points, func(a, b Point) int { return cmp.Or(cmp.Compare(a.Cut, b.Cut), a.Time.Compare(b.Time)) })
+	return points, nil
+}
+
+// pointReaders is how many points are read at once, because each takes a round trip to a remote store.
+const pointReaders = 16
+
+// readPoints reads the named points. Its error is that of the first one that cannot be read.
+func readPoints(ctx context.Context, store Store, names []string) ([]Point, error) {
+	points, errs := make([]Point, len(names)), make([]error, len(names))
+	for first := 0; first < len(names); first += pointReaders {
+		var wg sync.WaitGroup
+		end := min(first+pointReaders, len(names))
+		for i := first; i < end; i++ {
+			wg.Go(func() { points[i], errs[i] = readPoint(ctx, store, names[i]) })
+		}
+		wg.Wait()
+		if err := cmp.Or(errs[first:end]...); err != nil {
+			return nil, err
+		}
+	}
 	return points, nil
 }
 

@@ -1,0 +1,148 @@
+package backuploop
+
+import (
+	"context"
+	"errors"
+	"log/slog"
+	"sync"
+	"time"
+
+	"github.com/prometheus/client_golang/prometheus"
+
+	"raftbank/client"
+)
+
+const (
+	// MinInterval is the shortest interval. Each backup pauses payments for about one round trip.
+	MinInterval = time.Second
+	// firstRetry follows the first failure. The pause then doubles, up to the interval.
+	firstRetry = 2 * time.Second
+	// listEvery is how often a backup lists the store, to replace files that have been deleted.
+	listEvery = time.Hour
+)
+
+// Options configure a Loop.
+type Options struct {
+	// Every is the time from the start of one backup to that of the next, at least MinInterval.
+	Every time.Duration
+	// Take takes one backup; see client.BackupOptions for skipListing.
+	Take func(ctx context.Context, skipListing bool) (client.Backup, error)
+	Log  *slog.Logger
+}
+
+// Loop takes backups until it is stopped.
+type Loop struct {
+	o        Options
+	failures prometheus.Counter
+
+	mu      sync.Mutex // guards the two fields below, which only Run changes
+	last    time.Time  // the moment of the newest backup; zero before the first
+	failure error      // of the latest attempt
+
+	failed   int                  // attempts since the last success
+	reported map[string]bool // the kinds of errors that were logged since then
+}
+
+// New returns a loop that has not started yet.
+func New(o Options) *Loop {
+	return &Loop{o: o, reported: map[string]bool{}, failures: prometheus.NewCounter(prometheus.CounterOpts{
+		Name: "raftbank_backup_failures_total", Help: "Attempts to take a backup that failed."})}
+}
+
+// Run takes a backup at once and then one in every interval, until ctx ends. It retries failures,
+// except that it returns an error that is due to its settings if no backup has succeeded yet.
+func (l *Loop) Run(ctx context.Context) error {
+	var listed time.Time
+	for retry := firstRetry; ; {
+		began := time.Now()
+		// Only a listing finds the rows that a failed attempt has stored.
+		skipListing := l.failed == 0 && !listed.IsZero() && began.Sub(listed) < listEvery
+		taken, err := l.o.Take(ctx, skipListing)
+		pause := l.o.Every - time.Since(began)
+		switch code := codeOf(err); {
+		case ctx.Err() != nil:
+			return nil
+		case err == nil:
+			l.succeeded(taken, time.Since(began))
+			if retry = firstRetry; !skipListing {
+				listed = began
+			}
+		case listed.IsZero() && (code == client.CodeUsage || code == client.CodeUnauthorised):
+			return err
+		default:
+			l.fail(err)
+			pause = min(retry, l.o.Every)
+			retry = 2 * pause
+		}
+		select {
+		case <-ctx.Done():
+			return nil
+		case <-time.After(pause):
+		}
+	}
+}
+
+func codeOf(err error) string {
+	var e *client.Error
+	if errors.As(err, &e) {
+		return e.Code
+	}
+	return client.CodeInternal
+}
+
+func (l *Loop) succeeded(b client.Backup, took time.Duration) {
+	log := l.o.Log.With("point", b.Point, "new_rows", b.New, "bytes", b.Bytes, "took", took.Round(time.Millisecond))
+	switch {
+	case l.failed > 0:
+		log.Info("backups work again", "failed_attempts", l.failed)
+	case l.last.IsZero():
+		log.Info("took the first backup")
+	default:
+		log.Debug("took a backup")
+	}
+	l.failed = 0
+	clear(l.reported)
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.last, l.failure = b.Time, nil
+}
+
+// fail logs each kind of error once per outage. The text of an error varies between attempts.
+func (l *Loop) fail(err error) {
+	if code := codeOf(err); l.reported[code] {
+		l.o.Log.Debug("backup failed again", "err", err)
+	} else {
+		l.reported[code] = true
+		l.o.Log.Error("backup failed; retrying until it succeeds", "err", err)
+	}
+	l.failed++
+	l.failures.Inc()
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.failure = err
+}
+
+// Ready returns nil if the latest attempt has succeeded.
+func (l *Loop) Ready() error {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if l.failure == nil && l.last.IsZero() {
+		return errors.New("the first backup has not finished yet")
+	}
+	return l.failure
+}
+
+// RegisterMetrics adds the loop's metrics to a registry.
+func (l *Loop) RegisterMetrics(r prometheus.Registerer) {
+	r.MustRegister(l.failures,
+		prometheus.NewGaugeFunc(prometheus.GaugeOpts{Name: "raftbank_backup_interval_seconds", Help: "The interval between backups."}, l.o.Every.Seconds),
+		prometheus.NewGaugeFunc(prometheus.GaugeOpts{Name: "raftbank_backup_last_success_timestamp_seconds",
+			Help: "Unix time up to which this process has backed up the bank, or 0 before its first backup."}, func() float64 {
+			l.mu.Lock()
+			defer l.mu.Unlock()
+			if l.last.IsZero() {
+				return 0
+			}
+			return float64(l.last.UnixMilli()) / 1000
+		}))
+}

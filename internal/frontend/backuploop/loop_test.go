@@ -1,0 +1,100 @@
+package backuploop
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"slices"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/prometheus/client_golang/prometheus"
+
+	"raftbank/client"
+)
+
+// script is a loop whose backups take a second, and fail when fails says so.
+type script struct {
+	*Loop
+	log      strings.Builder
+	attempts []string // when each began, and whether it listed the store
+}
+
+func newScript(fails func(at time.Duration) error) *script {
+	s, began := &script{}, time.Now()
+	s.Loop = New(Options{Every: time.Minute, Log: slog.New(slog.NewTextHandler(&s.log, nil)),
+		Take: func(_ context.Context, skipListing bool) (client.Backup, error) {
+			now := time.Now()
+			s.attempts = append(s.attempts, now.Sub(began).String()+map[bool]string{false: " listed"}[skipListing])
+			<-time.After(time.Second)
+			return client.Backup{Time: now}, fails(now.Sub(began))
+		}})
+	return s
+}
+
+func (s *script) runFor(t *testing.T, d time.Duration) error {
+	ctx, cancel := context.WithTimeout(t.Context(), d)
+	defer cancel()
+	return s.Run(ctx)
+}
+
+func TestOutageIsRetriedAndLoggedOnce(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		began := time.Now()
+		s := newScript(func(at time.Duration) error {
+			if 2*time.Minute <= at && at < 5*time.Minute {
+				return &client.Error{Code: client.CodeUnavailable, Message: fmt.Sprint("down at ", at)}
+			}
+			return nil
+		})
+		if s.Ready() == nil {
+			t.Error("ready before the first backup")
+		}
+		if err := errors.Join(s.runFor(t, 7*time.Minute), s.Ready()); err != nil {
+			t.Fatal(err)
+		}
+		want := []string{"0s listed", "1m0s", "2m0s", "2m3s listed", "2m8s listed", "2m17s listed", "2m34s listed", "3m7s listed", "4m8s listed", "5m9s listed", "6m9s"}
+		if !slices.Equal(s.attempts, want) {
+			t.Errorf("attempts: %q\nwant:     %q", s.attempts, want)
+		}
+		if log := s.log.String(); strings.Count(log, "\n") != 3 || !strings.Contains(log, "down at 2m0s") || !strings.Contains(log, "failed_attempts=7") {
+			t.Errorf("want the first backup, the failure and the recovery:\n%s", log)
+		}
+		registry := prometheus.NewRegistry()
+		s.RegisterMetrics(registry)
+		families, err := registry.Gather()
+		var got []float64
+		for _, f := range families {
+			got = append(got, f.Metric[0].GetCounter().GetValue()+f.Metric[0].GetGauge().GetValue())
+		}
+		if want := []float64{7, 60, float64(began.Unix() + 369)}; err != nil || !slices.Equal(got, want) {
+			t.Errorf("failures, interval and last success: %v (%v), want %v", got, err, want)
+		}
+	})
+}
+
+func TestStoreIsListedEveryHour(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := newScript(func(time.Duration) error { return nil })
+		err := s.runFor(t, 150*time.Minute+time.Second/2)
+		listed := slices.DeleteFunc(s.attempts, func(a string) bool { return !strings.HasSuffix(a, "listed") })
+		if want := []string{"0s listed", "1h0m0s listed", "2h0m0s listed"}; err != nil || !slices.Equal(listed, want) {
+			t.Errorf("%q (%v), want %q", listed, err, want)
+		}
+	})
+}
+
+func TestWrongSettingsEndOnlyAServiceThatNeverWorked(t *testing.T) {
+	wrong := &client.Error{Code: client.CodeUsage, Message: "access denied"}
+	for from, want := range map[time.Duration]error{0: wrong, time.Minute: nil} {
+		synctest.Test(t, func(t *testing.T) {
+			s := newScript(func(at time.Duration) error { return map[bool]error{true: wrong}[at >= from] })
+			if err := s.runFor(t, time.Hour); !errors.Is(err, want) || s.Ready() == nil {
+				t.Errorf("failing from %v: ended with %v, want %v; ready: %v", from, err, want, s.Ready())
+			}
+		})
+	}
+}

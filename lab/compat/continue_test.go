@@ -1,0 +1,52 @@
+//go:build compat
+
+package compat
+
+import (
+	"fmt"
+	"testing"
+
+	"raftbank/client"
+)
+
+// TestBackupsContinue has a release and this program take turns to back up into one directory,
+// before and after the servers are upgraded. Each backup must copy only what is new.
+func TestBackupsContinue(t *testing.T) {
+	for _, r := range releases(t) {
+		if !r.has("backup.script") {
+			continue
+		}
+		t.Run(string(r), func(t *testing.T) {
+			old := r.build(t)
+			b := newBank(t, old)
+			b.do("start")
+			var taken []client.Backup
+			var rows uint64
+			for i, program := range []string{old.client, current.client, old.client, current.client} {
+				if i == 2 {
+					b.do("kill")
+					b.programs = current
+					b.do("start")
+				}
+				var next client.Backup
+				b.client = program
+				b.ask(new(any), "transfer", "1", "11", "5", "--reference", fmt.Sprint("payment ", i))
+				if b.ask(&next, "backup", "backups"); next.New == 0 || next.New != next.Rows-rows {
+					t.Errorf("backup %d copied %d rows, but has %d after %d", i, next.New, next.Rows, rows)
+				}
+				taken, rows = append(taken, next), next.Rows
+			}
+			b.do("kill")
+			for _, backup := range taken {
+				b.ask(new(any), "backup", "verify", "backups", "--point", backup.Point)
+			}
+			b.ask(new(any), "restore", "backups", "--to", "restored")
+			b.do("data restored")
+			b.do("start")
+			var payee struct{ Balance string }
+			if b.ask(&payee, "balance", "11"); payee.Balance != "1000020" {
+				t.Errorf("the restored balance is %q, want 1000020", payee.Balance)
+			}
+		})
+	}
+}
