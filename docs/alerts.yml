@@ -1,5 +1,5 @@
 # Prometheus alerting rules for raftbank. Configure Prometheus to load this file and to scrape
-# each server and client server at the address given by its --metrics flag:
+# each server, client server and backup service at the address given by its --metrics flag:
 #
 #   rule_files: [alerts.yml]
 #   scrape_configs:
@@ -113,6 +113,14 @@ groups:
         labels: {severity: ticket}
         annotations:
           summary: "{{ $labels.shard }} has not been backed up for more than a day. Run raftbank backup, and check why the scheduled backup did not run."
+
+      # From raftbank backup --every. If that process is down, RaftbankServerDown fires instead.
+      - alert: RaftbankBackupLate
+        expr: time() - raftbank_backup_last_success_timestamp_seconds > 3 * raftbank_backup_interval_seconds
+        for: 2m
+        labels: {severity: page}
+        annotations:
+          summary: "The backup service at {{ $labels.instance }} has missed several backups, so a disaster would lose more payments than planned. Its log says whether the bank or the store is failing."
 
       - alert: RaftbankTokenExpires
         expr: raftbank_client_token_expiry_timestamp_seconds - time() < 14 * 86400

@@ -148,6 +148,21 @@ tests:
             exp_annotations:
               summary: "C1 has not been backed up for more than a day. Run raftbank backup, and check why the scheduled backup did not run."
 
+  - name: backups every minute that fail from minute 10 to minute 20
+    interval: 1m
+    input_series:
+      - {series: 'raftbank_backup_last_success_timestamp_seconds{instance="b:9097"}', values: "0+60x10 600x8 1200+60x10"}
+      - {series: 'raftbank_backup_interval_seconds{instance="b:9097"}', values: "60x30"}
+    alert_rule_test:
+      - {eval_time: 14m, alertname: RaftbankBackupLate}
+      - eval_time: 17m
+        alertname: RaftbankBackupLate
+        exp_alerts:
+          - exp_labels: {severity: page, instance: "b:9097"}
+            exp_annotations:
+              summary: "The backup service at b:9097 has missed several backups, so a disaster would lose more payments than planned. Its log says whether the bank or the store is failing."
+      - {eval_time: 22m, alertname: RaftbankBackupLate}
+
   - name: a token that expires in 14 days and one hour, and is renewed two hours from now
     interval: 1m
     input_series:
