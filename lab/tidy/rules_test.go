@@ -86,6 +86,8 @@ var layers = map[string]layer{
 	"internal/text/textenc":   {},
 	// The event feed, sent to the operator's endpoints.
 	"internal/frontend/webhook": {Own: append(own("bank", "core/shard", "text/safetext", "storage/datadir", "text/textenc"), "client")},
+	// The schedule of backup --every.
+	"internal/frontend/backuploop": {Own: []string{"client"}},
 	// The bank in a browser.
 	"internal/frontend/console": {Own: []string{"client"}},
 	// What commands print beside the client's own answers.
@@ -97,7 +99,7 @@ var layers = map[string]layer{
 	// The page of the deprecated bench --report.
 	"internal/bench/benchpage": {Own: own("frontend/report")},
 	"internal/frontend/cli": {Own: append(own("bank", "frontend/lists", "frontend/cli/exit", "frontend/cli/output", "frontend/cli/shell", "frontend/cli/precheck", "frontend/cli/payrun", "frontend/cli/deploy", "frontend/cli/supervisor", "frontend/cli/sandbox", "frontend/cli/demo",
-		"text/human", "text/wrap", "text/payfile", "text/safetext", "text/workbook", "bench/benchpage", "support/buildinfo", "support/invariant", "core/shard", "core/ledger", "core/txn", "core/api", "frontend/report", "client/clienthook", "support/config", "server/daemon", "bench/loadtest", "network/transport", "core/wire", "support/freeport", "frontend/httpapi", "frontend/console", "frontend/webhook", "network/keys", "storage/datadir", "storage/agestore", "storage/s3store", "storage/backup", "storage/restore", "storage/legacy", "text/excerpt", "text/textenc"),
+		"text/human", "text/wrap", "text/payfile", "text/safetext", "text/workbook", "bench/benchpage", "support/buildinfo", "support/invariant", "core/shard", "core/ledger", "core/txn", "core/api", "frontend/report", "client/clienthook", "support/config", "server/daemon", "bench/loadtest", "network/transport", "core/wire", "support/freeport", "frontend/httpapi", "frontend/backuploop", "frontend/console", "frontend/webhook", "network/keys", "storage/datadir", "storage/agestore", "storage/s3store", "storage/backup", "storage/restore", "storage/legacy", "text/excerpt", "text/textenc"),
 		"client", "examples")},
 	"internal/frontend/cli/exit":       {Own: []string{"client"}},
 	"internal/frontend/cli/output":     {Own: own("frontend/cli/exit", "text/csvtable", "text/human", "text/safetext", "text/workbook")},
@@ -143,6 +145,7 @@ var layers = map[string]layer{
 	"lab/clients":         {},
 	"lab/machines":        {},
 	"lab/packages":        {},
+	"lab/offsite":         {},
 	"lab/install":         {},
 	"cmd/raftlab":         {},
 
