@@ -134,6 +134,10 @@ type BackupOptions struct {
 	// that the cost does not grow with their number. The backup then does not notice and replace
 	// files that have been deleted: leave it off for the first of a series, and now and then.
 	SkipListing bool
+	// SigningKeyFile and CheckpointDir are both set or both empty. With them, the backup writes a
+	// signed checkpoint of each cluster's history to that directory, for an auditor. The command
+	// "raftbank backup keygen" creates the key.
+	SigningKeyFile, CheckpointDir string
 }
 
 // Backup is a backup that was taken.
@@ -149,4 +153,6 @@ type Backup struct {
 	Totals []Total   `json:"totals"`   // what customers and bank held
 	// Noted says that the clusters keep the time in their logs, for status and metrics.
 	Noted bool `json:"noted"`
+	// Checkpoints are the names of the files that were written to BackupOptions.CheckpointDir.
+	Checkpoints []string `json:"checkpoint_files,omitempty"`
 }

@@ -64,7 +64,7 @@ var layers = map[string]layer{
 	"internal/client/audit":     {Own: append(own("client/conn", "client/session", "core/api", "core/ledger", "core/shard", "core/wire"), "api")},
 	"internal/client/decimals":  {Own: append(own("client/conn", "client/session", "core/api", "core/ledger", "core/shard", "core/wire"), "api")},
 	"internal/client/admin":     {Own: append(own("client/conn", "client/decimals", "client/growth", "client/inspect", "client/session", "core/ledger", "core/shard", "core/wire", "text/excerpt"), "api")},
-	"internal/client/backups":   {Own: append(own("client/audit", "client/conn", "client/decimals", "client/session", "core/ledger", "core/shard", "core/wire", "storage/backup", "support/config"), "api")},
+	"internal/client/backups":   {Own: append(own("client/audit", "client/conn", "client/decimals", "client/session", "core/ledger", "core/shard", "core/wire", "storage/backup", "storage/proof", "support/config"), "api")},
 	// What tests, the demo and the command line may do with a client, and others may not.
 	"internal/client/clienthook": {Own: own("core/shard", "core/ledger", "core/txn", "core/wire", "core/api", "network/transport")},
 	// The rules of payments, between the frontends and the public client.
@@ -91,7 +91,7 @@ var layers = map[string]layer{
 	// The bank in a browser.
 	"internal/frontend/console": {Own: []string{"client"}},
 	// What commands print beside the client's own answers.
-	"internal/frontend/report": {Own: append(own("bank", "core/api"), "client")},
+	"internal/frontend/report": {Own: append(own("bank", "core/api", "storage/proof"), "client")},
 	// The columns and rows that the command line and HTTP export.
 	"internal/frontend/lists": {Own: append(own("bank", "text/human"), "client")},
 	// Load and its measurement, through the public client.
@@ -99,7 +99,7 @@ var layers = map[string]layer{
 	// The page of the deprecated bench --report.
 	"internal/bench/benchpage": {Own: own("frontend/report")},
 	"internal/frontend/cli": {Own: append(own("bank", "frontend/lists", "frontend/cli/exit", "frontend/cli/output", "frontend/cli/shell", "frontend/cli/precheck", "frontend/cli/payrun", "frontend/cli/deploy", "frontend/cli/supervisor", "frontend/cli/sandbox", "frontend/cli/demo",
-		"text/human", "text/wrap", "text/payfile", "text/safetext", "text/workbook", "bench/benchpage", "support/buildinfo", "support/invariant", "core/shard", "core/ledger", "core/txn", "core/api", "frontend/report", "client/clienthook", "support/config", "server/daemon", "bench/loadtest", "network/transport", "core/wire", "support/freeport", "frontend/httpapi", "frontend/backuploop", "frontend/console", "frontend/webhook", "network/keys", "storage/datadir", "storage/agestore", "storage/s3store", "storage/backup", "storage/restore", "storage/legacy", "text/excerpt", "text/textenc"),
+		"text/human", "text/wrap", "text/payfile", "text/safetext", "text/workbook", "bench/benchpage", "support/buildinfo", "support/invariant", "core/shard", "core/ledger", "core/txn", "core/api", "frontend/report", "client/clienthook", "support/config", "server/daemon", "bench/loadtest", "network/transport", "core/wire", "support/freeport", "frontend/httpapi", "frontend/backuploop", "frontend/console", "frontend/webhook", "network/keys", "storage/datadir", "storage/agestore", "storage/s3store", "storage/backup", "storage/proof", "storage/restore", "storage/legacy", "text/excerpt", "text/textenc"),
 		"client", "examples")},
 	"internal/frontend/cli/exit":       {Own: []string{"client"}},
 	"internal/frontend/cli/output":     {Own: own("frontend/cli/exit", "text/csvtable", "text/human", "text/safetext", "text/workbook")},

@@ -25,6 +25,10 @@ type Copier struct{ *conn.View }
 
 // Backup implements Client.BackupTo of package client, which documents it.
 func (c Copier) Backup(ctx context.Context, store backup.Store, o api.BackupOptions) (api.Backup, error) {
+	signed, err := newSigning(o)
+	if err != nil {
+		return api.Backup{}, err
+	}
 	bank, err := c.bankID(ctx)
 	if err != nil {
 		return api.Backup{}, err
@@ -61,6 +65,9 @@ func (c Copier) Backup(ctx context.Context, store backup.Store, o api.BackupOpti
 	}
 	out := api.Backup{Dir: store.String(), Point: p.Name(), Time: now, Bank: bank, Cut: a.Epoch, Rows: p.Rows(), Totals: a.Totals}
 	copies := c.plan(&before, &p, a.Shards)
+	if err := signed.follow(ctx, copies, o.Progress); err != nil {
+		return out, err
+	}
 	if out.New, out.Bytes, err = copyRows(ctx, copies, o.Progress); err != nil {
 		return out, err
 	}
@@ -68,11 +75,15 @@ func (c Copier) Backup(ctx context.Context, store backup.Store, o api.BackupOpti
 	for i := range copies {
 		head.Shards = append(head.Shards, copies[i].head)
 	}
+	signed.save(&head)
 	if err := backup.Add(ctx, store, p); err != nil {
 		return out, storeError(err)
 	}
 	if err := backup.WriteHead(ctx, store, head); err != nil {
 		return out, storeError(err)
+	}
+	if out.Checkpoints, err = signed.sign(ctx, &p); err != nil {
+		return out, err
 	}
 	lack, err := c.ChangeAll(ctx, ledger.Backup{Cut: a.Epoch, TimeNs: now.UnixNano()}.Change())
 	out.Noted = err == nil && len(lack) == 0 // the backup is as good without

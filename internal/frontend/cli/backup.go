@@ -24,6 +24,7 @@ func newBackupCmd(a *App) *cobra.Command {
 	var where storeFlags
 	var service backupService
 	var cmd *cobra.Command
+	o := client.BackupOptions{Version: version}
 	cmd = a.newCommand("backup DIR", "Back up the bank to a directory or an S3 bucket",
 		"Takes a consistent backup of all clusters while the bank keeps running. An audit fixes the point in "+
 			"time, and the history up to that point is copied from followers. On a protected bank, the token needs "+
@@ -35,7 +36,9 @@ func newBackupCmd(a *App) *cobra.Command {
 			"With --every, the command runs until Ctrl-C or SIGTERM, and retries through outages of the bank and the store.\n\n"+
 			"The files contain customer data, but no keys; --recipient encrypts them. To use a backup, run \"raftbank restore\".",
 		where.with(func(ctx context.Context, store backup.Store) error {
-			o := client.BackupOptions{Version: version}
+			if isURL(o.CheckpointDir) {
+				return exit.Usagef("--checkpoints must be a local directory")
+			}
 			if cmd.Flags().Changed("every") {
 				return service.run(ctx, a, store, o)
 			}
@@ -43,23 +46,15 @@ func newBackupCmd(a *App) *cobra.Command {
 		}))
 	where.forWriting(cmd)
 	service.addFlags(cmd)
+	signingFlags(cmd, &o)
 	cmd.Example = "  raftbank backup /backups/bank\n  raftbank backup s3://acme-backups/bank --every 1m\n  raftbank backup verify /backups/bank"
-	var point string
-	verify := a.newCommand("verify DIR", "Check that a backup is complete and consistent",
-		"Recomputes every balance from the rows of the backup, and compares the totals with those of the audit "+
-			"that was recorded with it. No running bank is needed.\n\n"+
-			"Exit code 7 means that the backup is damaged or that a file is missing.",
-		where.with(func(ctx context.Context, store backup.Store) error { return a.verifyBackup(ctx, store, point) }))
 	list := a.newCommand("list DIR", "List the backups in a directory or an S3 bucket",
 		"Each backup is named after the time at which it was taken. Pass that name to --point of \"raftbank backup "+
 			"verify\" or \"raftbank restore\". No running bank is needed.",
 		where.with(a.listBackups))
-	pointFlag(verify, &point)
-	for _, c := range []*cobra.Command{verify, list} {
-		where.forReading(c)
-		c.Annotations = map[string]string{needsNoConfig: ""}
-	}
-	cmd.AddCommand(verify, list)
+	where.forReading(list)
+	list.Annotations = map[string]string{needsNoConfig: ""}
+	cmd.AddCommand(newVerifyCmd(a), list, newKeygenCmd(a))
 	return cmd
 }
 
@@ -85,6 +80,9 @@ func (a *App) runBackup(ctx context.Context, store backup.Store, o client.Backup
 		}
 		a.style().Spread(w, fmt.Sprintf("  backup %s at audit cut %d: %s, %s new", v.Point, v.Cut, human.Plural(int(v.Rows), "row"), human.Count(v.New)), "OK")
 		_, _ = fmt.Fprintf(w, "  %s written in %s\n", sizeText(v.Bytes), human.Duration(time.Duration(v.ElapsedMs)*time.Millisecond))
+		if n := len(v.Checkpoints); n > 0 {
+			_, _ = fmt.Fprintf(w, "  %s written to %s\n", human.Plural(n, "signed checkpoint"), o.CheckpointDir)
+		}
 		if !v.Noted {
 			a.notef("the backup succeeded, but not every cluster could record its time, so status and metrics may show an earlier backup")
 		}
@@ -153,29 +151,4 @@ func (a *App) working(doing string) restore.Progress {
 			a.progress(fmt.Sprintf("%s: %d%%", doing, 100*done/max(of, 1)))
 		}
 	}
-}
-
-func (a *App) verifyBackup(ctx context.Context, store backup.Store, name string) error {
-	p, err := pointOf(ctx, store, name)
-	if err != nil {
-		return err
-	}
-	v, began := report.Verified{Point: p.Name(), Rows: p.Rows()}, a.now()
-	err = restore.Verify(ctx, store, p, a.working("verifying"))
-	a.progress("")
-	if denied := accessError(err); denied != nil {
-		err = denied
-	} else if err != nil && !errors.Is(err, context.Canceled) {
-		err = exit.Errorf(client.CodeViolation, "backup %s failed verification: %v", p.Name(), err).Hint("%s", earlier(store.String()))
-	}
-	v.OK, v.ElapsedMs = err == nil, a.now().Sub(began).Milliseconds()
-	return a.answer(&v, &v.Error, err, func(w io.Writer) {
-		switch {
-		case err != nil:
-		case a.Format != output.Table:
-			a.grid(w, "point #rows #elapsed_ms", "", [][]string{{v.Point, fmt.Sprint(v.Rows), fmt.Sprint(v.ElapsedMs)}})
-		default:
-			a.style().Spread(w, fmt.Sprintf("  %s: %s verified, totals match the audit", v.Point, human.Plural(int(v.Rows), "row")), "OK")
-		}
-	})
 }

@@ -5,6 +5,7 @@ import (
 
 	"raftbank/client"
 	"raftbank/internal/core/api"
+	"raftbank/internal/storage/proof"
 )
 
 // Step is one part of a transfer's latency, counted from the client's initiation.
@@ -301,7 +302,16 @@ type Verified struct {
 	OK        bool          `json:"ok"`
 	Rows      uint64        `json:"rows"`
 	ElapsedMs int64         `json:"elapsed_ms"`
+	History   *proof.Report `json:"history,omitempty"` // only with --checkpoints
 	Error     *client.Error `json:"error,omitempty"`
+}
+
+// SigningKey is a new key pair for signing backups.
+type SigningKey struct {
+	File       string        `json:"key_file"`
+	PublicFile string        `json:"public_key_file"`
+	Public     string        `json:"public_key"`
+	Error      *client.Error `json:"error,omitempty"`
 }
 
 // Restored is a bank that was made of a backup.

@@ -25,6 +25,8 @@ type HeadShard struct {
 	Rows  uint64 `json:"rows"` // stored, including inherited ones
 	// LastRow is the SHA-256 hash of row Rows-1 without erasable text.
 	LastRow []byte `json:"last_row_sha256"`
+	// Tree is the Merkle tree as of the last signed backup, in the encoding of package proof.
+	Tree []byte `json:"tree,omitempty"`
 }
 
 // Shard returns a cluster's part of the head, which has no rows if the cluster is new.

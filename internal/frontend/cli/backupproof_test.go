@@ -1,0 +1,102 @@
+package cli
+
+import (
+	"encoding/json"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	"raftbank/internal/core/shard"
+	"raftbank/internal/frontend/report"
+	"raftbank/internal/storage/backup"
+	"raftbank/internal/support/config"
+	"raftbank/internal/support/freeport"
+	"raftbank/lab/sessiontest"
+)
+
+// TestSignedBackups follows an operator and an auditor. Package proof tests the forgeries of rows.
+func TestSignedBackups(t *testing.T) {
+	if testing.Short() {
+		t.Skip("starts servers")
+	}
+	served, stop := sessiontest.Serve()
+	t.Cleanup(stop)
+	c := openBank(t, served.Topology)
+	run := func(want int, words string, args ...string) string {
+		t.Helper()
+		code, out, errs := runFake(staysOpen{c}, "", map[string]string{"COLUMNS": "200"}, args...)
+		if text := strings.Join(strings.Fields(out+errs), " "); code != want || !strings.Contains(text, words) {
+			t.Fatalf("%s: exit %d, want %d with %q:\n%s%s", strings.Join(args, " "), code, want, words, out, errs)
+		}
+		return out
+	}
+	check := func(err error) {
+		t.Helper()
+		if err != nil {
+			t.Fatal(err)
+		}
+	}
+	dir := t.TempDir()
+	in := func(name string) string { return filepath.Join(dir, name) }
+	sign := func(to string) {
+		run(0, "", "backup", in(to), "--signing-key", in("key"), "--checkpoints", in("signed"))
+	}
+	verify := func(want int, words, from string, more ...string) string {
+		t.Helper()
+		return run(want, words, append([]string{"backup", "verify", in(from), "--checkpoints", in("signed"), "--public-key", in("key.pub")}, more...)...)
+	}
+	run(0, "raftbank+", "backup", "keygen", in("key"))
+	run(2, "exists", "backup", "keygen", in("key"))
+	run(0, "raftbank+", "backup", "keygen", in("other"))
+	run(2, "needs both", "backup", in("b"), "--signing-key", in("key"))
+	run(2, "is not a signing key", "backup", in("b"), "--signing-key", in("key.pub"), "--checkpoints", in("signed"))
+
+	// Signing begins in a directory without a head, as a released program leaves it.
+	run(0, "EUR", "account", "open", "ann:eur", "--currency", "EUR")
+	run(0, "committed", "transfer", "@world", "ann:eur", "50", "--id", "one", "--reference", "Ann's rent")
+	run(0, "", "backup", in("b"))
+	check(os.Remove(filepath.Join(in("b"), backup.HeadName)))
+	sign("b")
+	verify(0, "the whole history is proven by 2 checkpoints", "b")
+	run(0, "committed", "transfer", "1", "2", "3")
+	run(0, "", "backup", in("b"))
+	verify(0, "proven only as far as they cover it", "b")
+	run(0, "committed", "transfer", "1", "2", "1")
+	files, err := filepath.Glob(filepath.Join(in("b"), "C1-000000000000-*.rows"))
+	check(err)
+	check(os.Remove(files[0])) // its rows are copied again, but not hashed again
+	sign("b")
+	verify(0, "the whole history is proven by 4 checkpoints", "b")
+
+	verify(7, "unknown key", "b", "--public-key", in("other.pub"))
+	verify(2, "no checkpoint in", "b", "--checkpoints", t.TempDir())
+	verify(2, "cannot be empty", "b", "--checkpoints", "", "--public-key", "")
+	points, err := backup.Points(t.Context(), backup.Dir(in("b")))
+	check(err)
+	verify(7, "older than the checkpoint", "b", "--point", points[1].Name())
+
+	// A restore from the first signed backup drops two payments that the auditor has seen.
+	moved := *served.Topology
+	moved.Clusters = slices.Clone(moved.Clusters)
+	ports, err := freeport.Take(2)
+	check(err)
+	for i := range moved.Clusters {
+		moved.Clusters[i].Servers = []shard.Server{{ID: shard.ServerID(i + 1), Addr: fmt.Sprintf("127.0.0.1:%d", ports[i])}}
+	}
+	check(os.WriteFile(in("bank.toml"), []byte(config.Format(&moved)), 0o600))
+	run(0, "", "restore", in("b"), "--config", in("bank.toml"), "--point", points[1].Name(), "--to", in("restored"))
+	defer runServers(t, &moved, in("restored"))()
+	c = openBank(t, &moved)
+	run(0, "committed", "transfer", "1", "2", "4")
+	sign("b2")
+	var v report.Verified
+	check(json.Unmarshal([]byte(verify(7, "forked", "b2", "-o", "json")), &v))
+	if h := v.History; v.OK || h.Proven || len(h.Problems) != 1 || h.Problems[0].Rows.First != points[1].Shards[0].Rows || h.Restores[0].Bank != points[1].Bank {
+		t.Fatalf("%+v", h)
+	}
+	check(os.Remove(filepath.Join(in("signed"), v.History.Problems[0].Files[0])))
+	verify(0, "records a restore from bank "+points[1].Bank, "b2", "-o", "table")
+}

@@ -1,0 +1,92 @@
+package cli
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+
+	"github.com/spf13/cobra"
+
+	"raftbank/client"
+	"raftbank/internal/frontend/cli/exit"
+	"raftbank/internal/frontend/cli/output"
+	"raftbank/internal/frontend/report"
+	"raftbank/internal/storage/backup"
+	"raftbank/internal/storage/proof"
+	"raftbank/internal/storage/restore"
+	"raftbank/internal/text/human"
+)
+
+func newVerifyCmd(a *App) *cobra.Command {
+	var where storeFlags
+	var auditor auditorFlags
+	var point string
+	cmd := a.newCommand("verify DIR", "Check that a backup is complete and consistent",
+		"Recomputes every balance from the rows of the backup, and compares the totals with those of the audit "+
+			"that was recorded with it. No running bank is needed.\n\n"+
+			"With --checkpoints, it also proves that no row covered by those signed checkpoints has changed since, and "+
+			"shows how many rows they do not cover.\n\n"+
+			"Exit code 7 means that the backup is damaged, that a file is missing, or that it does not match a checkpoint.",
+		where.with(func(ctx context.Context, store backup.Store) error {
+			checkpoints, err := auditor.read(ctx)
+			if err != nil {
+				return err
+			}
+			return a.verifyBackup(ctx, store, point, checkpoints)
+		}))
+	cmd.Example = "  raftbank backup verify /backups/bank\n  raftbank backup verify copy --checkpoints received --public-key acme.pub"
+	cmd.Annotations = map[string]string{needsNoConfig: ""}
+	pointFlag(cmd, &point)
+	auditor.addTo(cmd)
+	where.forReading(cmd)
+	return cmd
+}
+
+// verifyBackup compares a backup with the checkpoints, unless they are nil, and then replays it. In
+// that order, a forgery is located even if it also breaks the replay.
+func (a *App) verifyBackup(ctx context.Context, store backup.Store, name string, checkpoints *proof.Checkpoints) error {
+	p, err := pointOf(ctx, store, name)
+	if err != nil {
+		return err
+	}
+	v, began := report.Verified{Point: p.Name(), Rows: p.Rows()}, a.now()
+	if checkpoints != nil {
+		v.History, err = checkpoints.Verify(ctx, store, p, a.working("comparing with the checkpoints"))
+		if err = verifyError(store, p, err); err == nil {
+			err = historyError(p, v.History)
+		}
+	}
+	if err == nil {
+		if err = verifyError(store, p, restore.Verify(ctx, store, p, a.working("verifying"))); err != nil {
+			v.History = nil // signed rows that break the ledger's rules must not appear as proven
+		}
+	}
+	a.progress("")
+	v.OK, v.ElapsedMs = err == nil, a.now().Sub(began).Milliseconds()
+	return a.answer(&v, &v.Error, err, func(w io.Writer) {
+		switch {
+		case err != nil:
+		case a.Format == output.Table:
+			a.style().Spread(w, fmt.Sprintf("  %s: %s verified, totals match the audit", v.Point, human.Plural(int(v.Rows), "row")), "OK")
+		case v.History == nil:
+			a.grid(w, "point #rows #elapsed_ms", "", [][]string{{v.Point, fmt.Sprint(v.Rows), fmt.Sprint(v.ElapsedMs)}})
+		}
+		if v.History != nil {
+			a.printHistory(w, v.History)
+		}
+	})
+}
+
+// verifyError returns the error for the user if a step of the verification has failed.
+func verifyError(store backup.Store, p *backup.Point, err error) error {
+	switch denied := accessError(err); {
+	case err == nil || errors.Is(err, context.Canceled):
+		return err
+	case denied != nil:
+		return denied
+	case errors.Is(err, proof.ErrNoCheckpoints):
+		return exit.Usagef("--checkpoints: %v", err).Hint("ask the operator for the checkpoints of all clusters")
+	}
+	return exit.Errorf(client.CodeViolation, "backup %s failed verification: %v", p.Name(), err).Hint("%s", earlier(store.String()))
+}
