@@ -15,7 +15,10 @@ type AccessError struct {
 	Temporary bool
 }
 
+// Error implements error.
 func (e *AccessError) Error() string { return e.Err.Error() }
+
+// Unwrap returns the cause.
 func (e *AccessError) Unwrap() error { return e.Err }
 
 // ErrEncrypted says that a store's files cannot be read without an identity.
