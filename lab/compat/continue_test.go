@@ -31,7 +31,14 @@ func TestBackupsContinue(t *testing.T) {
 				var next client.Backup
 				b.client = program
 				b.ask(new(any), "transfer", "1", "11", "5", "--reference", fmt.Sprint("payment ", i))
-				if b.ask(&next, "backup", "backups"); next.New == 0 || next.New != next.Rows-rows {
+				args := []string{"backup", "backups"}
+				if i%2 == 1 { // this program signs rows that the release has copied
+					args = append(args, "--signing-key", "audit.key", "--checkpoints", "signed")
+				}
+				if i == 1 {
+					b.ask(new(any), "backup", "keygen", "audit.key")
+				}
+				if b.ask(&next, args...); next.New == 0 || next.New != next.Rows-rows {
 					t.Errorf("backup %d copied %d rows, but has %d after %d", i, next.New, next.Rows, rows)
 				}
 				taken, rows = append(taken, next), next.Rows
@@ -39,6 +46,10 @@ func TestBackupsContinue(t *testing.T) {
 			b.do("kill")
 			for _, backup := range taken {
 				b.ask(new(any), "backup", "verify", "backups", "--point", backup.Point)
+			}
+			var verified struct{ History struct{ Proven bool } }
+			if b.ask(&verified, "backup", "verify", "backups", "--checkpoints", "signed", "--public-key", "audit.key.pub"); !verified.History.Proven {
+				t.Error("the checkpoints do not prove the whole history")
 			}
 			b.ask(new(any), "restore", "backups", "--to", "restored")
 			b.do("data restored")

@@ -70,6 +70,7 @@ type Span struct {
 	Last  uint64 `json:"last"`
 }
 
+// String returns the span as messages name it.
 func (s Span) String() string {
 	if s.First == s.Last {
 		return fmt.Sprintf("row %d", s.First)

@@ -111,6 +111,26 @@ func TestForgeriesAreLocated(t *testing.T) {
 	}
 }
 
+func TestTheConfigurationCannotChange(t *testing.T) {
+	b := story{}.run(t)
+	was := b.last().Configuration
+	for _, c := range []struct {
+		edit *strings.Replacer
+		want []string
+	}{
+		{strings.NewReplacer("opening_balance = 100", "opening_balance = 101"), []string{"setting opening-balance 100"}},
+		{strings.NewReplacer(`currency = "USD"`, `currency = "EUR"`), []string{"setting currency USD"}},
+		{strings.NewReplacer("1-1000", "1-999", "1001-", "1000-"), []string{"setting clusters C1=1-1000 C2=1001-2000"}},
+		{strings.NewReplacer("split_from = 1", "split_from = 2"), []string{"setting split 1 C1 C3"}},
+		{strings.NewReplacer("127.0.0.1", "192.0.2.1"), nil}, // servers may move
+	} {
+		if b.last().Configuration = c.edit.Replace(was); b.last().Configuration == was {
+			t.Fatalf("the edit for %q does not apply to\n%s", c.want, was)
+		}
+		wantProblems(t, b.audit(b), c.want...)
+	}
+}
+
 func TestCheckpointsOfAnotherKeyProveNothing(t *testing.T) {
 	honest, forged := story{}.run(t), story{amount: 3}.run(t)
 	honest.signed = forged.signed
