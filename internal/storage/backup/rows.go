@@ -9,6 +9,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"io/fs"
 	"slices"
 	"sort"
 	"strings"
@@ -53,6 +54,7 @@ type Rows struct {
 	// spans has each cluster's files in order. A file that another one covers is left out, so both
 	// the first rows and the ends ascend.
 	spans map[int][]span
+	files []File // all of them
 }
 
 // ListRows lists the files of rows in a store.
@@ -63,6 +65,7 @@ func ListRows(ctx context.Context, store Store) (*Rows, error) {
 		s, shard := span{name: name}, 0
 		if n, _ := fmt.Sscanf(name, rowsPattern, &shard, &s.first, &s.end); n == 3 && s.first < s.end && strings.HasSuffix(name, rowsSuffix) {
 			r.spans[shard] = append(r.spans[shard], s)
+			r.files = append(r.files, File{name, Range{shard, s.first, s.end}})
 		}
 	}
 	for shard, all := range r.spans {
@@ -119,6 +122,15 @@ func (r *Rows) Read(ctx context.Context, p *Point, want Range, each func(raw []b
 			return fmt.Errorf("%s lacks row %d of C%d: a file C%[3]d-*.rows is missing. Restore the file from a copy, or take a new backup", r.store, want.From, want.Shard)
 		}
 		f, err := r.store.Open(ctx, s.name)
+		if errors.Is(err, fs.ErrNotExist) { // a prune may have merged it since the listing
+			now, err := ListRows(ctx, r.store)
+			if err != nil {
+				return err
+			}
+			if other, ok := now.at(want.Shard, want.From); ok && other.name != s.name {
+				return now.Read(ctx, p, want, each)
+			}
+		}
 		if err != nil {
 			return err
 		}

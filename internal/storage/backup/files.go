@@ -1,0 +1,39 @@
+package backup
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+)
+
+// File is one file of rows.
+type File struct {
+	Name string
+	Range
+}
+
+// FileOf returns the file that has exactly the rows of a range.
+func FileOf(r Range) File { return File{fmt.Sprintf(rowsPattern, r.Shard, r.From, r.To), r} }
+
+// Files returns all listed files, ordered by cluster and first row. A file comes before those that
+// it covers.
+func (r *Rows) Files() []File {
+	return slices.SortedFunc(slices.Values(r.files), func(a, b File) int {
+		return cmp.Or(cmp.Compare(a.Shard, b.Shard), cmp.Compare(a.From, b.From), cmp.Compare(b.To, a.To), cmp.Compare(a.Name, b.Name))
+	})
+}
+
+// Read passes all rows of the file to each, as Rows.Read does.
+func (f File) Read(ctx context.Context, store Store, bank string, each func(raw []byte) error) error {
+	content, err := store.Open(ctx, f.Name)
+	if err != nil {
+		return err
+	}
+	defer func() { _ = content.Close() }() // it was only read
+	s := span{pathOf(store, f.Name), f.From, f.To}
+	return s.read(content, bank, f.Range, each)
+}
+
+// FileName returns the name of the point's file.
+func (p *Point) FileName() string { return p.Name() + pointSuffix }

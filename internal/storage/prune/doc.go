@@ -1,0 +1,15 @@
+// Package prune removes old backups from a store, merges its small files of rows, and blanks the
+// text that the bank has erased since it was copied. It also makes copies without any erasable text.
+//
+// A prune never renumbers or drops a row, and changes none except for blanking text. Replay does not
+// depend on erasable text, so a backup that ends before an erasure stays valid with the text blanked.
+//
+// A prune needs no lock and no journal, because the store is valid after each of its steps:
+//
+//   - It changes nothing until it has read every file and verified the newest backup.
+//   - It removes a file only after it has read back another one that covers it.
+//   - It overwrites a file only while a checked spare copy exists.
+//   - It ignores the head, and the backups and files that follow the newest backup it has seen.
+//
+// Read first: Run, then survey.
+package prune

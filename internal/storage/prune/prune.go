@@ -1,0 +1,155 @@
+package prune
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"raftbank/internal/storage/backup"
+	"raftbank/internal/storage/proof"
+	"raftbank/internal/storage/restore"
+)
+
+// Options say what a prune does.
+type Options struct {
+	Rule Rule
+	Now  time.Time
+	// DryRun makes all checks and returns the result, but changes nothing.
+	DryRun bool
+	// Progress, if not nil, returns the function that is told how far a stage has come.
+	Progress func(stage string) restore.Progress
+}
+
+func (o *Options) stage(name string) restore.Progress {
+	if o.Progress == nil {
+		return func(_, _ uint64) {}
+	}
+	return o.Progress(name)
+}
+
+// Result is what a prune has done, or would do.
+type Result struct {
+	// Newest is the backup whose erasures were applied.
+	Newest  string   `json:"point"`
+	Kept    int      `json:"kept"`
+	Removed []string `json:"removed"` // backups, the oldest first
+	// FilesBefore and FilesAfter count the files of rows, and FilesWritten the new or changed ones.
+	FilesBefore  int `json:"files_before"`
+	FilesAfter   int `json:"files_after"`
+	FilesWritten int `json:"files_written"`
+	// Blanked counts the stored rows whose text was removed.
+	Blanked uint64 `json:"blanked_rows"`
+}
+
+// ErrUnsound says that a store was left unchanged because it is damaged or incomplete.
+var ErrUnsound = errors.New("nothing was pruned")
+
+// Run prunes a store, whose backups are points as backup.Points has returned them. After an error the
+// result counts what was completed, and running it again continues.
+// Errors: ErrUnsound; those of the store; the end of ctx.
+func Run(ctx context.Context, store backup.Store, points []backup.Point, o Options) (Result, error) {
+	newest := &points[len(points)-1]
+	result := Result{Newest: newest.Name(), Kept: len(points), Removed: []string{}}
+	w, names, err := inspect(ctx, store, points, &o)
+	if err != nil {
+		return result, fmt.Errorf("%w: %w", ErrUnsound, err)
+	}
+	result.FilesBefore, result.FilesAfter = len(w.files), len(w.files)
+	if !o.DryRun {
+		if err := w.prepare(ctx); err != nil {
+			return result, err
+		}
+	}
+	for _, p := range o.Rule.expired(points, o.Now) {
+		if !o.DryRun {
+			if err := removePoint(ctx, store, &p, names); err != nil {
+				return result, err
+			}
+		}
+		result.Kept, result.Removed = result.Kept-1, append(result.Removed, p.Name())
+	}
+	all, progress := groups(w.files), o.stage("rewriting")
+	for i, g := range all {
+		if !o.DryRun {
+			if err := w.replace(ctx, g); err != nil {
+				return result, err
+			}
+		}
+		if w.mustWrite(g) {
+			result.FilesWritten++
+		}
+		for _, f := range g.files {
+			result.Blanked += w.stale(f)
+		}
+		result.FilesAfter -= len(g.files) - 1
+		progress(uint64(i+1), uint64(len(all)))
+	}
+	return result, nil
+}
+
+// inspect makes all checks that precede the first change. It also returns the store's sorted names.
+func inspect(ctx context.Context, store backup.Store, points []backup.Point, o *Options) (*rewriter, []string, error) {
+	names, err := store.List(ctx)
+	if err != nil {
+		return nil, nil, err
+	}
+	slices.Sort(names)
+	if err := checkPoints(points, names); err != nil {
+		return nil, nil, err
+	}
+	newest := &points[len(points)-1]
+	if err := restore.Verify(ctx, store, newest, o.stage("verifying")); err != nil {
+		return nil, nil, fmt.Errorf("backup %s failed verification: %w", newest.Name(), err)
+	}
+	w := &rewriter{store: store}
+	if w.rows, err = backup.ListRows(ctx, store); err != nil {
+		return nil, nil, err
+	}
+	w.survey, err = newSurvey(ctx, store, w.rows, newest, o.stage("finding erased text"))
+	return w, names, err
+}
+
+// checkPoints checks that the newest backup contains every other one, and that each is stored under
+// its own name, so that removing one cannot remove another.
+func checkPoints(points []backup.Point, names []string) error {
+	newest, seen := &points[len(points)-1], map[string]bool{}
+	for _, p := range points {
+		if _, ok := slices.BinarySearch(names, p.FileName()); !ok || seen[p.Name()] {
+			return fmt.Errorf("the file of backup %s was renamed, copied or removed: it must exist once, as %s", p.Name(), p.FileName())
+		}
+		seen[p.Name()] = true
+		if p.Bank != newest.Bank {
+			return fmt.Errorf("backups %s and %s are of different banks: keep each bank in its own location", p.Name(), newest.Name())
+		}
+		for _, s := range p.Shards {
+			if now := newest.Shard(s.Shard); now == nil || now.Rows < s.Rows {
+				return fmt.Errorf("backup %s has rows of C%d that the newest backup, %s, lacks", p.Name(), s.Shard, newest.Name())
+			}
+		}
+	}
+	return nil
+}
+
+// removePoint removes a backup, after any of its signed checkpoints that are among the sorted names.
+func removePoint(ctx context.Context, store backup.Store, p *backup.Point, names []string) error {
+	prefix := p.Name() + ".C"
+	for i, _ := slices.BinarySearch(names, prefix); i < len(names) && strings.HasPrefix(names[i], prefix); i++ {
+		if strings.HasSuffix(names[i], proof.Suffix) {
+			if err := remove(ctx, store, names[i]); err != nil {
+				return err
+			}
+		}
+	}
+	return remove(ctx, store, p.FileName())
+}
+
+// remove stops at the end of ctx, which a directory ignores.
+func remove(ctx context.Context, store backup.Store, name string) error {
+	if err := ctx.Err(); err != nil {
+		return err
+	}
+	return store.Remove(ctx, name)
+}

@@ -1,0 +1,367 @@
+package prune
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"maps"
+	"math/rand/v2"
+	"path/filepath"
+	"reflect"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/klauspost/compress/zstd"
+
+	"raftbank/internal/core/ledger"
+	"raftbank/internal/storage/backup"
+	"raftbank/internal/storage/proof"
+	"raftbank/internal/storage/restore"
+)
+
+// memory is a store that can fail.
+type memory struct {
+	mu    sync.Mutex
+	files map[string][]byte
+	// after is called when an operation has taken effect. Once it has returned an error, the store
+	// is dead, as for a killed process.
+	after func(operation, name string) error
+	dead  error
+}
+
+func load(from backup.Store) *memory {
+	m := &memory{files: map[string][]byte{}}
+	for _, name := range must(from.List(context.Background())) {
+		f := must(from.Open(context.Background(), name))
+		m.files[name] = must(io.ReadAll(f))
+		check(f.Close())
+	}
+	return m
+}
+
+func (m *memory) do(operation, name string, effect func()) error {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if m.dead == nil {
+		if effect(); m.after != nil {
+			m.dead = m.after(operation, name)
+		}
+	}
+	return m.dead
+}
+
+func (m *memory) String() string { return "memory" }
+
+func (m *memory) List(context.Context) (names []string, err error) {
+	err = m.do("list", "", func() { names = slices.Collect(maps.Keys(m.files)) })
+	return names, err
+}
+
+func (m *memory) Open(_ context.Context, name string) (io.ReadCloser, error) {
+	var data []byte
+	if err := m.do("open", name, func() { data = m.files[name] }); err != nil {
+		return nil, err
+	} else if data == nil {
+		return nil, fs.ErrNotExist
+	}
+	return io.NopCloser(bytes.NewReader(data)), nil
+}
+
+func (m *memory) Remove(_ context.Context, name string) error {
+	return m.do("remove", name, func() { delete(m.files, name) })
+}
+
+func (m *memory) Create(context.Context) (backup.Draft, error) { return &memoryDraft{to: m}, nil }
+
+type memoryDraft struct {
+	bytes.Buffer
+	to *memory
+}
+
+func (d *memoryDraft) Commit(_ context.Context, name string) error {
+	return d.to.do("commit", name, func() { d.to.files[name] = d.Bytes() })
+}
+
+func (d *memoryDraft) Discard() error { return nil }
+
+// words returns the planted words that any file of a store contains, whatever its name.
+func words(s backup.Store) string {
+	var all []byte
+	z := must(zstd.NewReader(nil))
+	defer z.Close()
+	for _, data := range load(s).files {
+		all, _ = z.DecodeAll(data, append(all, data...)) // not every file is compressed
+	}
+	planted := []string{"Aardvark", "Beaver", "Cheetah", "Dolphin", "Elephant", "Flamingo", "Giraffe", "owner"}
+	return strings.Join(slices.DeleteFunc(planted, func(w string) bool { return !bytes.Contains(all, []byte(w)) }), " ")
+}
+
+const (
+	allWords  = "Aardvark Beaver Cheetah Dolphin Elephant Flamingo Giraffe owner"
+	keptWords = "Beaver Flamingo Giraffe owner"
+)
+
+// story returns a bank with five backups, a split, and erasures of text that was copied before.
+func story(t *testing.T) *bank {
+	b := newBank(t)
+	b.pay(1, 1, 1, strings.Repeat("Aardvark ", 20))
+	b.pay(2, 3, 1, "Beaver")
+	moving := b.open(`{"a":"Cheetah"}`, 3)
+	b.backUp()
+	staying := b.open(`{"a":"Dolphin"}`, 2)
+	b.backUp()
+	b.split()
+	b.pay(3, 600, 1, "Elephant")
+	b.pay(4, 5, 1, "Flamingo") // in the same rows of the parent
+	b.backUp()
+	b.change(1, ledger.EraseText(ledger.TransferID{15: 1}))
+	b.change(3, ledger.EraseText(ledger.TransferID{15: 3}))
+	b.backUp()
+	b.change(3, ledger.Settings{Account: moving, Version: 1, SetsMetadata: true, Metadata: `{"a":"Giraffe"}`}.Change())
+	b.change(2, ledger.Settings{Account: staying, Version: 1, SetsMetadata: true}.Change())
+	b.backUp()
+	wantWords(t, b.store, allWords)
+	return b
+}
+
+func wantWords(t *testing.T, s backup.Store, want string) {
+	t.Helper()
+	if got := words(s); got != want {
+		t.Fatalf("the files contain %q, want %q", got, want)
+	}
+}
+
+func run(s backup.Store, o Options) (Result, error) {
+	points, err := backup.Points(context.Background(), s)
+	if err != nil {
+		return Result{}, err
+	}
+	o.Now = epoch.AddDate(1, 0, 0)
+	return Run(context.Background(), s, points, o)
+}
+
+// wantValid verifies every backup of a store, and returns them.
+func wantValid(t *testing.T, s backup.Store) []backup.Point {
+	t.Helper()
+	points := must(backup.Points(t.Context(), s))
+	for _, p := range points {
+		if err := restore.Verify(t.Context(), s, &p, nil); err != nil {
+			t.Fatalf("backup %s: %v", p.Name(), err)
+		}
+	}
+	return points
+}
+
+func (b *bank) wantProven(s backup.Store) {
+	b.t.Helper()
+	if r := must(must(proof.ReadCheckpoints(b.t.Context(), b.signed, b.keys)).Verify(b.t.Context(), s, b.last(), nil)); !r.Proven {
+		b.t.Fatalf("the history is not proven: %+v", r)
+	}
+}
+
+func TestPruneRemovesErasedTextAndKeepsTheProof(t *testing.T) {
+	b := story(t)
+	before, listed := load(b.store).files, must(backup.ListRows(t.Context(), b.store))
+	planned := must(run(b.store, Options{DryRun: true}))
+	if !reflect.DeepEqual(load(b.store).files, before) {
+		t.Fatal("a dry run changed the store")
+	}
+	want := Result{Newest: b.last().Name(), Kept: 5, Removed: []string{}, FilesBefore: len(listed.Files()), FilesAfter: 3, FilesWritten: 3, Blanked: 6}
+	if got := must(run(b.store, Options{})); !reflect.DeepEqual(got, want) || !reflect.DeepEqual(planned, want) {
+		t.Errorf("got %+v after planning %+v, want %+v", got, planned, want)
+	}
+	wantWords(t, b.store, keptWords)
+	b.wantProven(b.store)
+	points := wantValid(t, b.store)
+	for _, p := range []*backup.Point{&points[0], &points[4]} { // before and after the erasures
+		must(restore.Restore(t.Context(), restore.Options{From: b.store, Point: p, To: filepath.Join(t.TempDir(), "new")}))
+	}
+	if err := listed.Read(t.Context(), b.last(), backup.Range{Shard: 3, To: b.last().Shard(3).Rows}, func([]byte) error { return nil }); err != nil {
+		t.Errorf("a reader that began before the prune: %v", err)
+	}
+	again := load(b.store)
+	again.after = func(operation, name string) error {
+		if name != spareName && (operation == "commit" || operation == "remove") {
+			t.Errorf("a second prune: %s %s", operation, name)
+		}
+		return nil
+	}
+	must(run(again, Options{}))
+}
+
+func TestPruneSurvivesAFailureAfterEachOperation(t *testing.T) {
+	b := story(t)
+	must(run(b.store, Options{}))
+	b.change(3, ledger.EraseText(ledger.TransferID{15: 2})) // C1 has no new rows, so its file is overwritten
+	b.backUp()
+	start, o := load(b.store), Options{Rule: Rule{Last: 2}}
+	maps.Copy(start.files, load(b.signed).files)
+	start.files["notes.txt"] = []byte("not ours")
+	whole := load(start)
+	must(run(whole, o))
+	wantWords(t, whole, "Flamingo Giraffe owner")
+	if n := len(whole.files); n != 3+2+2*3+1 {
+		t.Fatalf("want 3 files of rows, 2 points with 3 checkpoints each, and the notes: %q", slices.Sorted(maps.Keys(whole.files)))
+	}
+	var last map[string][]byte
+	for steps := 1; ; steps++ {
+		s, left := load(start), steps
+		s.after = func(string, string) error {
+			if left--; left == 0 {
+				return errors.New("killed")
+			}
+			return nil
+		}
+		if _, err := run(s, o); (err == nil) != (left > 0) {
+			t.Fatalf("killed after %d operations, with %d left: %v", steps, left, err)
+		} else if err == nil {
+			return
+		}
+		if reflect.DeepEqual(s.files, last) {
+			continue
+		}
+		last, s.after, s.dead = maps.Clone(s.files), nil, nil
+		wantValid(t, s)
+		if must(run(s, o)); !reflect.DeepEqual(s.files, whole.files) {
+			t.Fatalf("killed after %d operations and repeated: %q", steps, slices.Sorted(maps.Keys(s.files)))
+		}
+	}
+}
+
+func TestPruneLeavesALaterBackupAlone(t *testing.T) {
+	b := story(t)
+	seen := must(backup.Points(t.Context(), b.store))
+	b.change(1, ledger.EraseText(ledger.TransferID{15: 2}))
+	b.backUp()
+	must(Run(t.Context(), b.store, seen, Options{Rule: Rule{Last: 1}}))
+	wantWords(t, b.store, keptWords)
+	b.pay(9, 1, 1, "")
+	b.backUp()
+	if n := len(wantValid(t, b.store)); n != 3 {
+		t.Errorf("%d backups are left, want 3", n)
+	}
+	b.wantProven(b.store)
+}
+
+func TestPruneChangesNothingInAnUnsoundStore(t *testing.T) {
+	b := story(t)
+	first, newest := must(backup.ListRows(t.Context(), b.store)).Files()[0], b.last().FileName()
+	edit := func(m *memory, change func(*backup.Point)) {
+		p := must(backup.Points(t.Context(), m))[0]
+		change(&p)
+		check(backup.Add(t.Context(), m, p))
+	}
+	for name, damage := range map[string]func(*memory){
+		"missing rows":   func(m *memory) { delete(m.files, first.Name) },
+		"truncated rows": func(m *memory) { m.files[first.Name] = m.files[first.Name][:len(m.files[first.Name])-1] },
+		"bad cover":      func(m *memory) { m.files[backup.FileOf(backup.Range{Shard: 1, To: first.To + 1}).Name] = []byte("x") },
+		"foreign file":   func(m *memory) { m.files[backup.FileOf(backup.Range{Shard: 1, To: 1}).Name] = []byte("x") },
+		"copied point":   func(m *memory) { m.files["2020-01-01T00-00-00.000Z.json"] = m.files[newest] },
+		"other bank":     func(m *memory) { edit(m, func(p *backup.Point) { p.Bank = strings.Repeat("f", 32) }) },
+		"longer history": func(m *memory) { edit(m, func(p *backup.Point) { p.Shards[0].Rows = 1000 }) },
+		"wrong totals": func(m *memory) {
+			m.files[newest] = bytes.Replace(m.files[newest], []byte(`"customers": "`), []byte(`"customers": "1`), 1)
+		},
+	} {
+		s := load(b.store)
+		damage(s)
+		before := maps.Clone(s.files)
+		if _, err := run(s, Options{Rule: Rule{Last: 1}}); !errors.Is(err, ErrUnsound) || !reflect.DeepEqual(s.files, before) {
+			t.Errorf("%s: %v, leaving %q", name, err, slices.Sorted(maps.Keys(s.files)))
+		}
+	}
+}
+
+func TestPruneKeepsTheSourcesOfAFileThatItCannotReadBack(t *testing.T) {
+	b := story(t)
+	for _, spoiled := range []string{spareName, ".rows"} {
+		s := load(b.store)
+		s.after = func(operation, name string) error {
+			if operation == "commit" && strings.HasSuffix(name, spoiled) {
+				s.files[name] = s.files[name][1:]
+			}
+			return nil
+		}
+		if _, err := run(s, Options{}); err == nil || !reflect.DeepEqual(s.files, load(b.store).files) {
+			t.Errorf("spoiling %s: %v, leaving %q", spoiled, err, slices.Sorted(maps.Keys(s.files)))
+		}
+	}
+}
+
+func TestCopyHasNamesButNoTextAndTheSameRoots(t *testing.T) {
+	b := story(t)
+	c := Copy{From: b.store, To: backup.Dir(filepath.Join(t.TempDir(), "copy")), Point: b.last()}
+	if blanked := must(c.Run(t.Context())); blanked != 9 {
+		t.Errorf("blanked %d rows, want 9", blanked)
+	}
+	wantWords(t, c.To, "owner")
+	wantWords(t, c.From, allWords)
+	wantValid(t, c.To)
+	b.wantProven(c.To)
+	if _, err := c.Run(t.Context()); !errors.Is(err, ErrNotEmpty) {
+		t.Errorf("a second copy: %v", err)
+	}
+}
+
+func TestRule(t *testing.T) {
+	var points []backup.Point
+	for i, at := range []string{"2025-06-01T00:00", "2025-12-31T23:59", "2026-11-29T10:00", "2026-11-30T10:00", "2026-12-01T09:00", "2026-12-01T09:59", "2026-12-01T10:00", "2026-12-01T10:01"} {
+		points = append(points, backup.Point{Cut: uint32(i), Time: must(time.Parse("2006-01-02T15:04", at))})
+	}
+	later := epoch.AddDate(1, 0, 0)
+	for _, c := range []struct {
+		rule    Rule
+		now     time.Time
+		expired string
+	}{
+		{Rule{}, later, ""},
+		{Rule{Last: 3}, later, "01234"},
+		{Rule{Within: 2 * time.Minute}, later, "01234"},
+		{Rule{Within: time.Minute}, points[3].Time, "012"},
+		{Rule{Hourly: 3}, later, "01246"},
+		{Rule{Daily: 2}, later, "012456"},
+		{Rule{Weekly: 2}, later, "013456"},
+		{Rule{Monthly: 3}, later, "02456"},
+		{Rule{Yearly: 9, Last: 2}, later, "02345"},
+	} {
+		got := ""
+		for _, p := range c.rule.expired(points, c.now) {
+			got += fmt.Sprint(p.Cut)
+		}
+		if got != c.expired {
+			t.Errorf("%+v expires %q, want %q", c.rule, got, c.expired)
+		}
+	}
+}
+
+func TestAYearOfDailyPrunesLeavesFewFilesAndRewritesLittle(t *testing.T) {
+	random := rand.New(rand.NewPCG(1, 2))
+	var files []backup.File
+	var rows, written uint64
+	for range 365 {
+		for range 24 * 60 {
+			next := rows + 1 + random.Uint64N(100)
+			files, rows = append(files, backup.File{Range: backup.Range{Shard: 1, From: rows, To: next}}), next
+		}
+		all := groups(files)
+		files = nil
+		for _, g := range all {
+			if files = append(files, backup.File{Range: g.Range}); len(g.files) > 1 {
+				written += g.To - g.From
+			}
+		}
+		if len(groups(files)) != len(files) {
+			t.Fatal("a second prune would merge again")
+		}
+	}
+	t.Logf("%d rows in %d files, each written %.1f times", rows, len(files), float64(written)/float64(rows))
+	if len(files) > 60 || written > 6*rows {
+		t.Error("want at most 60 files, and each row written at most 6 times")
+	}
+}

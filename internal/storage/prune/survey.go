@@ -1,0 +1,153 @@
+package prune
+
+import (
+	"context"
+	"slices"
+
+	"raftbank/internal/core/ledger"
+	"raftbank/internal/storage/backup"
+)
+
+const (
+	// smallRows is the size up to which neighboring files are always merged: 1 MiB of rows.
+	smallRows = 8 << 10
+	// mergedRows bounds a merged file, and so what one erasure rewrites: 128 MiB of rows.
+	mergedRows = 1 << 20
+)
+
+// bitset is a set of small numbers.
+type bitset []uint64
+
+func (b *bitset) add(n uint64) {
+	for uint64(len(*b)) <= n/64 {
+		*b = append(*b, 0)
+	}
+	(*b)[n/64] |= 1 << (n % 64)
+}
+
+func (b bitset) has(n uint64) bool { return n/64 < uint64(len(b)) && b[n/64]>>(n%64)&1 == 1 }
+
+// survey is what the files of the newest backup contain.
+type survey struct {
+	newest *backup.Point
+	files  []backup.File     // in the order of backup.Rows.Files
+	text   map[string]bitset // by file: the rows with erasable text, counted from its first row
+	erased map[int]bitset    // by the cluster that wrote them: the rows that an erasure names
+}
+
+// newSurvey reads every file that has rows of the newest backup.
+func newSurvey(ctx context.Context, store backup.Store, rows *backup.Rows, newest *backup.Point, progress func(done, of uint64)) (*survey, error) {
+	s := &survey{newest: newest, text: map[string]bitset{}, erased: map[int]bitset{}}
+	s.files = slices.DeleteFunc(rows.Files(), func(f backup.File) bool {
+		cluster := newest.Shard(f.Shard)
+		return cluster == nil || f.From >= cluster.Rows
+	})
+	var done, of uint64
+	for _, f := range s.files {
+		of += f.To - f.From
+	}
+	for _, f := range s.files {
+		if err := s.read(ctx, store, f); err != nil {
+			return nil, err
+		}
+		done += f.To - f.From
+		progress(done, of)
+	}
+	return s, nil
+}
+
+func (s *survey) read(ctx context.Context, store backup.Store, f backup.File) error {
+	var text bitset
+	position, end := f.From, s.newest.Shard(f.Shard).Rows
+	err := f.Read(ctx, store, s.newest.Bank, func(raw []byte) error {
+		for row := range slices.Chunk(raw, ledger.RowSize) {
+			for _, erased := range ledger.ErasedBy(row) {
+				// An erasure after the newest backup does not count yet: that backup would lose
+				// an account's metadata without having its replacement.
+				if erased < position && position < end {
+					s.markErased(f.Shard, erased)
+				}
+			}
+			if blank(row) {
+				text.add(position - f.From)
+			}
+			position++
+		}
+		return ctx.Err()
+	})
+	s.text[f.Name] = text
+	return err
+}
+
+// blank removes a row's erasable text, and reports whether it had any.
+func blank(row []byte) bool { return ledger.Erasable(row) && ledger.EraseRow(row) }
+
+// author returns the cluster that wrote a row: an ancestor, if the row is inherited.
+func (s *survey) author(shard int, position uint64) int {
+	cluster := s.newest.Shard(shard)
+	for position < cluster.Inherited {
+		cluster = s.newest.Shard(cluster.Parent)
+	}
+	return cluster.Shard
+}
+
+// markErased notes an erasure. Both sides of a split share one copy of the earlier rows, so an
+// erasure by either side counts.
+func (s *survey) markErased(shard int, position uint64) {
+	author := s.author(shard, position)
+	erased := s.erased[author]
+	erased.add(position)
+	s.erased[author] = erased
+}
+
+func (s *survey) isErased(shard int, position uint64) bool {
+	return s.erased[s.author(shard, position)].has(position)
+}
+
+// stale returns how many rows of a file still have text that is erased.
+func (s *survey) stale(f backup.File) (rows uint64) {
+	text := s.text[f.Name]
+	for i := range uint64(len(text)) * 64 {
+		if text.has(i) && s.isErased(f.Shard, f.From+i) {
+			rows++
+		}
+	}
+	return rows
+}
+
+// group is files that become one.
+type group struct {
+	backup.Range
+	files []backup.File
+}
+
+// groups divides files, in the order of backup.Rows.Files, into those that become one. Grouping the
+// resulting files again merges none of them.
+func groups(files []backup.File) (all []group) {
+	var covering []group
+	for _, f := range files {
+		if n := len(covering); n > 0 && covering[n-1].Shard == f.Shard && f.To <= covering[n-1].To {
+			covering[n-1].files = append(covering[n-1].files, f)
+		} else {
+			covering = append(covering, group{f.Range, []backup.File{f}})
+		}
+	}
+	for _, g := range covering {
+		for n := len(all); n > 0 && worthMerging(all[n-1].Range, g.Range); n-- {
+			g.From, g.files = all[n-1].From, append(all[n-1].files, g.files...)
+			all = all[:n-1]
+		}
+		all = append(all, g)
+	}
+	return all
+}
+
+// worthMerging reports whether a file should be merged with the next one. A large file waits until
+// half as many rows follow it, so a row is rewritten only a few times however often prunes run.
+func worthMerging(a, b backup.Range) bool {
+	if a.Shard != b.Shard || a.To < b.From {
+		return false
+	}
+	rows := b.To - a.From
+	return rows <= smallRows || rows <= mergedRows && a.To-a.From <= 2*(b.To-b.From)
+}
