@@ -113,9 +113,23 @@ func testCommands(t *testing.T) {
 	run(t, "backup"+secret+config+recipient+identity, 0, "")
 	run(t, "backup"+secret+config+recipient, 0, "")
 
-	// The head detects a history that differs from the bank's.
+	// A prune merges the files, and the machine without the identity continues them.
+	for range 2 {
+		run(t, "transfer 1 1001 1 --reference rent"+config, 0, "")
+		run(t, "backup"+secret+config+recipient, 0, "")
+		run(t, "backup prune"+secret+" --keep-last 1"+recipient+identity, 0, "")
+	}
 	head, err := backup.ReadHead(t.Context(), store)
 	must(t, err)
+	names, err = store.List(t.Context())
+	must(t, err)
+	if len(names) != len(head.Shards)+2 {
+		t.Errorf("want one file for each cluster, one point and the head: %q", names)
+	}
+	run(t, "backup redact"+secret+" s3://backups/redacted"+identity, 0, "")
+	run(t, "backup verify s3://backups/redacted", 0, "")
+
+	// The head detects a history that differs from the bank's.
 	head.Shards[0].LastRow[0]++
 	must(t, backup.WriteHead(t.Context(), store, head))
 	run(t, "backup"+secret+config+recipient, 3, "differs between the backup")

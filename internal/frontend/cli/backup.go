@@ -54,7 +54,7 @@ func newBackupCmd(a *App) *cobra.Command {
 		where.with(a.listBackups))
 	where.forReading(list)
 	list.Annotations = map[string]string{needsNoConfig: ""}
-	cmd.AddCommand(newVerifyCmd(a), list, newKeygenCmd(a))
+	cmd.AddCommand(newVerifyCmd(a), list, newPruneCmd(a), newRedactCmd(a), newKeygenCmd(a))
 	return cmd
 }
 

@@ -10,6 +10,8 @@
 // Rows never change, so each backup adds those that are new, and the earlier points stay good. A file of rows is a zstd stream with a checksum: magic
 // RBANKROW, version 4, bank 16, shard 4, number of the first row 8, and then ledger.RowSize bytes for each row. Numbers are little endian.
 //
+// Package prune merges files and blanks erased text, also while others read them.
+//
 // The files of a cluster that came from a split begin with its first own row. The rows before it are
 // read from the parent's files, so the backup after a split is incremental too.
 //

@@ -110,9 +110,11 @@ func Points(ctx context.Context, s Store) ([]Point, error) {
 // pointReaders is how many points are read at once, because each takes a round trip to a remote store.
 const pointReaders = 16
 
-// readPoints reads the named points. Its error is that of the first one that cannot be read.
+// readPoints reads the named points. Its error is that of the first one that cannot be read,
+// unless a prune has removed that point since the listing.
 func readPoints(ctx context.Context, store Store, names []string) ([]Point, error) {
 	points, errs := make([]Point, len(names)), make([]error, len(names))
+	missing := map[string]error{}
 	for first := 0; first < len(names); first += pointReaders {
 		var wg sync.WaitGroup
 		end := min(first+pointReaders, len(names))
@@ -120,11 +122,22 @@ func readPoints(ctx context.Context, store Store, names []string) ([]Point, erro
 			wg.Go(func() { points[i], errs[i] = readPoint(ctx, store, names[i]) })
 		}
 		wg.Wait()
-		if err := cmp.Or(errs[first:end]...); err != nil {
-			return nil, err
+		for i := first; i < end; i++ {
+			if errors.Is(errs[i], fs.ErrNotExist) {
+				missing[names[i]] = errs[i]
+			} else if errs[i] != nil {
+				return nil, errs[i]
+			}
 		}
 	}
-	return points, nil
+	if len(missing) == 0 {
+		return points, nil
+	}
+	listed, err := store.List(ctx)
+	for _, name := range listed {
+		err = cmp.Or(err, missing[name])
+	}
+	return slices.DeleteFunc(points, func(p Point) bool { return p.Format == 0 }), err
 }
 
 func readPoint(ctx context.Context, store Store, name string) (p Point, err error) {

@@ -249,6 +249,22 @@ func TestPruneLeavesALaterBackupAlone(t *testing.T) {
 	b.wantProven(b.store)
 }
 
+func TestAListingSkipsABackupThatIsPrunedMeanwhile(t *testing.T) {
+	b := story(t)
+	s := load(b.store)
+	s.after = func(string, string) error {
+		delete(s.files, b.points[0].FileName())
+		return nil
+	}
+	if n := len(wantValid(t, s)); n != 4 {
+		t.Errorf("%d backups are listed, want 4", n)
+	}
+	s.files[b.last().FileName()] = nil // listed, but cannot be opened
+	if _, err := backup.Points(t.Context(), s); !errors.Is(err, fs.ErrNotExist) {
+		t.Errorf("an unreadable backup: %v", err)
+	}
+}
+
 func TestPruneChangesNothingInAnUnsoundStore(t *testing.T) {
 	b := story(t)
 	first, newest := must(backup.ListRows(t.Context(), b.store)).Files()[0], b.last().FileName()
