@@ -246,8 +246,9 @@ func (t *table) assignByCells(l *layout, r role, missing []role) error {
 	switch {
 	case r.isAccount():
 		found, possible = t.candidates(l, r), l.where(func(c column) bool { return c.isSpare() && c.form.isAccount() })
-		if len(found) == 1 && len(possible) > 0 && possible[0] < found[0] && (l.columns[found[0]].form != formName || l.columns[found[0]].has(unknownWord)) {
-			found = []int{possible[0], found[0]}
+		other := slices.IndexFunc(possible, func(i int) bool { return !slices.Contains(found, i) })
+		if len(found) == 1 && other >= 0 && (l.columns[found[0]].form != formName || l.columns[found[0]].has(unknownWord)) {
+			found = []int{min(found[0], possible[other]), max(found[0], possible[other])}
 		} else if len(found) == 1 && len(l.numbers) > 1 && l.columns[found[0]].constant && l.columns[found[0]].form != formName {
 			found = nil // one number in every line is more likely a code
 		}
