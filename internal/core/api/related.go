@@ -39,8 +39,8 @@ const (
 // ErasedText is the subject of an EventTextErased.
 type ErasedText struct {
 	Kind    string `json:"kind"`
-	Key     string `json:"key,omitempty"`
-	Account string `json:"account,omitempty"`
+	Key     string `json:"key,omitzero"`
+	Account string `json:"account,omitzero"`
 	Refused bool   `json:"refused,omitempty"`
 	// Unless is a shard that reports the same erasure, unless it has no copy of the text.
 	Unless int `json:"unless,omitempty"`

@@ -87,6 +87,7 @@ func TestNumberOfAPayeeIsNotTakenForItsAccount(t *testing.T) {
 		{"Payee ID,Payee Name,Account Number,Amount\n17,Anna Weber,1005,1250", "1>17 1250", "1>1005 1250"},
 		{"Supplier,Amount,Account\n17,5,1005", "1>17 5", "1>1005 5"},
 		{"Kreditor;Betrag;Konto\n17;5;a:x", "1>17 5", "1>a:x 5"},
+		{"Expense account;y;Salary\ncosts:x;anna;5", "1>costs:x 5", "1>anna 5"},
 	})
 	wantRead(t, Options{From: "1"}, [][2]string{
 		{"Payee ID,Account,Amount\n17,a:x,5", "1>a:x 5"},
