@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 
 	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
 
 	"raftbank/client"
 	"raftbank/internal/client/clienthook"
@@ -66,11 +67,8 @@ func newFileTransferCmd(a *App) *cobra.Command {
 	cmd.Example = "  raftbank file-transfer payroll.xlsx --dry-run\n  raftbank file-transfer transactions.txt --batch payday-7 -o json\n" +
 		"  raftbank file-transfer export.csv --columns from=B,to=A,amount=Net\n  raftbank file-transfer salaries.csv --from shop:eur"
 	flags := cmd.Flags()
-	f.addFlags(flags, "from, to, amount, currency, reference, date, id")
+	f.addReadingFlags(flags)
 	flags.StringVar(&f.From, "from", "", "the `ACCOUNT` that pays every line, for a file without a payer column")
-	flags.StringVar(&f.DateOrder, "date-order", "", "the `ORDER` of day and month, dmy or mdy (needed only if no date in the file shows it)")
-	flags.BoolVar(&f.GlobalIDs, "global-ids", false, "treat the id column like transfer --id: an id is paid once in the whole bank, not once per batch")
-	flags.BoolVar(&f.EarlierIDs, "earlier-ids", false, "count a workbook's line as sent if the bank has it under the rounded or unformatted id that an earlier version read")
 	flags.StringVar(&f.Batch, "batch", "", "batch `NAME`; the same name resumes the file, and a new name pays it again (default: the file's name, valid for one run)")
 	flags.BoolVar(&f.Unchanged, "unchanged", false, "send the file even if a cluster cannot be checked for earlier runs; use only if the file is new or unchanged since its last run")
 	flags.IntVar(&f.Concurrency, "concurrency", 256, "keep at most `N` transfers in flight, from 1 to 65536")
@@ -78,6 +76,15 @@ func newFileTransferCmd(a *App) *cobra.Command {
 	flags.BoolVar(&f.FailOnAbort, "fail-on-abort", false, "exit with code 3 if any transfer is aborted")
 	flags.StringVar(&f.Rejected, "rejected", "", "write refused transfers and their reasons to the new `FILE`, a workbook if its name ends in .xlsx, so that you can fix and run them")
 	return cmd
+}
+
+// addReadingFlags adds the flags that determine a file's transfers and their ids, other than --from
+// and --batch.
+func (f *fileTransferArgs) addReadingFlags(flags *pflag.FlagSet) {
+	f.addFlags(flags, "from, to, amount, currency, reference, date, id")
+	flags.StringVar(&f.DateOrder, "date-order", "", "the `ORDER` of day and month, dmy or mdy (needed only if no date in the file shows it)")
+	flags.BoolVar(&f.GlobalIDs, "global-ids", false, "treat the id column like transfer --id: an id is paid once in the whole bank, not once per batch")
+	flags.BoolVar(&f.EarlierIDs, "earlier-ids", false, "count a workbook's line as sent if the bank has it under the rounded or unformatted id that an earlier version read")
 }
 
 // fileRun is one file-transfer command. It implements payrun.Host.
@@ -252,7 +259,12 @@ func (r *fileRun) again() string { return r.Command(r.v.Batch) }
 
 // Command returns the command that runs the same file under a batch's name.
 func (r *fileRun) Command(batch string) string {
-	line := fmt.Sprintf("file-transfer %s --batch %s", safetext.ShellWord(r.args.File), safetext.ShellWord(batch)) + r.args.flags()
+	return r.app.command("file-transfer %s", r.words(batch))
+}
+
+// words returns the file's name and the flags with which it is run again under a batch's name.
+func (r *fileRun) words(batch string) string {
+	line := fmt.Sprintf("%s --batch %s", safetext.ShellWord(r.args.File), safetext.ShellWord(batch)) + r.args.flags()
 	if r.args.GlobalIDs {
 		line += " --global-ids"
 	}
@@ -265,7 +277,7 @@ func (r *fileRun) Command(batch string) string {
 	if r.args.SkipBad {
 		line += " --on-error=skip"
 	}
-	return r.app.command("%s", line)
+	return line
 }
 
 // ownName returns the default batch name of a file: its base name, after following symbolic links.

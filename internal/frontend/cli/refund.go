@@ -62,18 +62,6 @@ func newRefundCmd(a *App) *cobra.Command {
 	return cmd
 }
 
-func newReverseCmd(a *App) *cobra.Command {
-	var o refundOptions
-	cmd := a.newCommand("reverse PAYMENT", "Pay back what is left of a payment",
-		"Refunds everything that earlier refunds have left of each part of PAYMENT. Repeating the command with the same "+
-			"--id reports what it paid back the first time. If nothing is left, it is refused.\n\n"+
-			"Exit codes are the same as for \"raftbank transfer\".",
-		func(ctx context.Context, args []string) error { return a.runRefund(ctx, args[0], []string{"all"}, o) })
-	cmd.Example = "  raftbank reverse order-4712:1 --id order-4712:undo"
-	o.addTo(cmd)
-	return cmd
-}
-
 // runRefund carries out one refund and prints its outcome.
 func (a *App) runRefund(ctx context.Context, payment string, amounts []string, o refundOptions) error {
 	v, q := report.Transfer{ID: o.id}, bank.RefundOrder{From: o.payer, Note: o.note}

@@ -5,5 +5,7 @@
 // time, so its memory does not grow with the file. Call these methods in order: Check, CheckRerun,
 // and then either Preview, or Begin, Send and WriteRejected.
 //
+// A Reversal pays back what a run paid. It derives the same ids, and also works in windows.
+//
 // Read first: batch in batch.go, which explains how lines get their ids.
 package payrun

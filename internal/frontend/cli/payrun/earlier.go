@@ -26,10 +26,7 @@ func (r *Run) Check(ctx context.Context) error {
 			return err
 		}
 	}
-	err = r.makePlan(ctx, number, lookUpErr)
-	if err == nil && r.plan.lookUpErr == nil && r.plan.bad.Count == 0 && !r.plan.matches() && r.numberingsDiffer() {
-		err = r.tryLineNumbers(ctx)
-	}
+	err = r.findPlan(ctx, number, lookUpErr)
 	switch {
 	case ctx.Err() != nil:
 		return exit.Errorf(exit.CodeInterrupted, "interrupted while looking up batch %s; nothing was sent", r.batch.name)
@@ -73,6 +70,15 @@ func (r *Run) Check(ctx context.Context) error {
 	}
 	return exit.Usagef("%s differs from what batch %s sent in %s; nothing was sent", r.o.Name, r.batch.name, human.Plural(n, "line")).
 		Hint("%s. To pay the whole file as new payments, run: %s", restore, r.newBatchCommand())
+}
+
+// findPlan is makePlan, with line numbers instead if those explain what the batch has sent.
+func (r *Run) findPlan(ctx context.Context, number numbering, lookUpErr error) error {
+	err := r.makePlan(ctx, number, lookUpErr)
+	if err == nil && r.plan.lookUpErr == nil && r.plan.bad.Count == 0 && !r.plan.matches() && r.numberingsDiffer() {
+		err = r.tryLineNumbers(ctx)
+	}
+	return err
 }
 
 // lookUp records the outcomes that the bank already has for lines.

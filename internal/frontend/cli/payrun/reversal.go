@@ -1,0 +1,277 @@
+package payrun
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"iter"
+	"slices"
+
+	"raftbank/client"
+	"raftbank/internal/bank"
+	"raftbank/internal/frontend/report"
+	"raftbank/internal/text/human"
+	"raftbank/internal/text/payfile"
+	"raftbank/internal/text/spool"
+)
+
+// ReversalBank is the part of *client.Client that a reversal needs.
+type ReversalBank interface {
+	Bank
+	bank.Client
+}
+
+// ReversalOptions are the settings of a reversal. Of Options, those that concern sending the file's
+// own lines have no effect.
+type ReversalOptions struct {
+	Options
+	Note client.Note // of every refund
+	// Observe receives the result of every refund, concurrently.
+	Observe func(client.Result)
+}
+
+// Reversal pays back what one run of a file paid. Call Check, then Send unless it is a dry run, and
+// then Finish. Host.Command must return the command that reverses the file.
+//
+// It sends nothing under the id of a line, so it can neither pay a line nor use up its id. Every
+// refund has a newly drawn id and asks for all that is left of its payment. The bank never refunds
+// more than was paid, so no derived id is needed to make a repeat safe, and a refusal does not
+// stand in the way of a later attempt.
+type Reversal struct {
+	run     *Run // derives the ids and looks them up; it is never sent
+	client  ReversalBank
+	bank    *bank.Bank
+	o       ReversalOptions
+	summary *report.FileReversal
+
+	// open has the payments that are not reversed. They are in the file's order until Send has made
+	// a pass, and in the opposite order afterwards.
+	open     spool.Spool
+	backward bool
+	paid     int // lines that are paid as the file has them, or in doubt
+	pending  int // lines that Check found reversible
+	unsent   int // lines that a continuation of the run would send
+	reversed Totals
+}
+
+// NewReversal prepares a reversal, which records its outcome in summary.
+func NewReversal(file *payfile.Payments, c ReversalBank, host Host, summary *report.FileReversal, o ReversalOptions) *Reversal {
+	lookUp := o.Options
+	lookUp.DryRun = false // the run would not keep its lines
+	summary.Batch, summary.Total, summary.DryRun = o.Batch, file.Entries, o.DryRun
+	return &Reversal{
+		run:    New(file, c, host, &report.FileTransfer{Total: file.Entries}, lookUp),
+		client: c, bank: bank.New(c, o.Observe), o: o, summary: summary, reversed: Totals{},
+	}
+}
+
+// Close removes the reversal's temporary files.
+func (v *Reversal) Close() {
+	v.run.Close()
+	v.open.Close()
+}
+
+// payment is what the bank has recorded under the id of a line.
+type payment struct {
+	line           int
+	lineID         string
+	id             client.ID
+	from, to       client.Account
+	payer, payee   string // their names
+	currency       client.Currency
+	left           client.Amount // not refunded yet
+	committedNs    int64
+	reason, detail string // why it is not reversed; empty until it has been tried
+}
+
+// Reasons for not reversing a line, besides the bank's refusals and the codes of errors.
+const (
+	reasonDiffers  = "differs"
+	reasonOtherRun = "other_run"
+	reasonInDoubt  = "in_doubt"
+)
+
+// reversible reports whether the payment is untried, or failed in a way that the reversal of
+// another line can cure.
+func (p *payment) reversible() bool {
+	return p.reason == "" || p.reason == string(client.ReasonInsufficientFunds)
+}
+
+// customer returns the account that selects the payment if several have its id, or 0.
+func (p *payment) customer() client.Account {
+	if a := (client.Part{From: p.from, To: p.to}).Customer(); !a.OfBank() {
+		return a
+	}
+	return 0
+}
+
+// fail records an error as the reason why the payment is not reversed.
+func (p *payment) fail(err error) {
+	p.reason, p.detail = client.CodeInternal, err.Error()
+	if e, ok := errors.AsType[*client.Error](err); ok {
+		p.reason = cmp.Or(string(e.Reason), e.Code)
+	}
+}
+
+func (p *payment) append(r spool.Record) spool.Record {
+	return r.Uint(uint64(p.line), uint64(p.from), uint64(p.to), p.left.Hi, p.left.Lo, uint64(p.committedNs)).
+		Text(string(p.id[:]), p.lineID, p.payer, p.payee, string(p.currency), p.reason, p.detail)
+}
+
+func parsePayment(f *spool.Fields) payment {
+	p := payment{line: int(f.Uint()), from: client.Account(f.Uint()), to: client.Account(f.Uint())}
+	p.left.Hi, p.left.Lo, p.committedNs = f.Uint(), f.Uint(), int64(f.Uint())
+	p.id, p.lineID, p.payer, p.payee = client.ID(f.Bytes()), f.Text(), f.Text(), f.Text()
+	p.currency, p.reason, p.detail = client.Currency(f.Text()), f.Text(), f.Text()
+	return p
+}
+
+// keep adds the payments of which something is left to a spool.
+func keep(s *spool.Spool, payments []*payment) error {
+	var record spool.Record
+	for _, p := range payments {
+		if p.left.IsZero() {
+			continue
+		}
+		record = p.append(record[:0])
+		if err := s.Add(record); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// records yields the open payments in the file's order, or in the opposite one.
+func (v *Reversal) records(backward bool) iter.Seq2[*spool.Fields, error] {
+	if backward == v.backward {
+		return v.open.All()
+	}
+	return v.open.Backward()
+}
+
+// Send reverses the payments that Check has found, last line first. That undoes a chain of payments
+// if the lines were paid in the file's order. They may not have been, so lines that lack funds are
+// tried again for as long as other lines succeed. Send stops early if ctx ends, and fails only if a
+// temporary file does.
+func (v *Reversal) Send(ctx context.Context) error {
+	defer v.run.host.Progress("")
+	for ctx.Err() == nil {
+		before := v.summary.Reversed.Lines + v.summary.AlreadyReversed
+		if err := v.pass(ctx); err != nil || v.summary.Reversed.Lines+v.summary.AlreadyReversed == before {
+			return err
+		}
+	}
+	return nil
+}
+
+// pass tries every reversible payment once.
+func (v *Reversal) pass(ctx context.Context) error {
+	var rest spool.Spool
+	defer func() { rest.Close() }()
+	var window []*payment
+	flush := func() error {
+		v.sendWindow(ctx, window)
+		err := keep(&rest, window)
+		window = window[:0]
+		return err
+	}
+	for f, err := range v.records(true) {
+		if err != nil {
+			return err
+		}
+		p := parsePayment(f)
+		if window = append(window, &p); len(window) == max(WindowLines, v.o.Concurrency) {
+			if err := flush(); err != nil {
+				return err
+			}
+		}
+	}
+	if err := flush(); err != nil {
+		return err
+	}
+	v.open, rest, v.backward = rest, v.open, true
+	return nil
+}
+
+// sendWindow reverses some payments, newest first, and waits for the answers.
+func (v *Reversal) sendWindow(ctx context.Context, window []*payment) {
+	if ctx.Err() != nil {
+		return
+	}
+	payments := slices.DeleteFunc(slices.Clone(window), func(p *payment) bool { return !p.reversible() })
+	slices.SortStableFunc(payments, func(a, b *payment) int { return cmp.Compare(b.committedNs, a.committedNs) })
+	refunds, jobs := make([]*line, len(payments)), make([]job, len(payments))
+	var accounts []client.Account
+	for i, p := range payments {
+		refunds[i] = &line{transfer: client.Transfer{From: p.to, To: p.from, Amount: p.left}}
+		accounts = append(accounts, p.from, p.to)
+	}
+	v.run.findSolvent(ctx, refunds)
+	for i := range refunds {
+		jobs[i] = v.run.job(refunds[i])
+	}
+	v.client.Names(ctx, accounts...) // fills the client's cache, so that no answer has to ask for a name
+	uninterrupted := context.WithoutCancel(ctx)
+	runSchedule(ctx, newSchedule(jobs, false), v.o.Concurrency,
+		func(i int) client.Result { return v.reverse(uninterrupted, payments[i]) },
+		func(i int, result client.Result) { v.count(payments[i], &result) })
+}
+
+// contendedTries bounds how often a reversal is sent when other refunds keep changing what is left.
+const contendedTries = 3
+
+// reverse reverses one payment, and records in it what is left and why. It runs on many goroutines,
+// and changes no shared state.
+func (v *Reversal) reverse(ctx context.Context, p *payment) (result client.Result) {
+	order := bank.RefundOrder{Payment: p.id.String(), Amount: bank.Amount{All: true}, Note: v.o.Note}
+	if a := p.customer(); a != 0 {
+		order.From = a.String()
+	}
+	for range contendedTries {
+		answer, err := v.bank.Refund(ctx, bank.Caller{}, order)
+		if result = (client.Result{}); answer.Result != nil {
+			result = *answer.Result
+		}
+		if err == nil {
+			p.left = client.Amount{}
+			break
+		}
+		if p.fail(err); result.Outcome != client.Aborted {
+			break
+		}
+		// Another command may have refunded the payment meanwhile, and so also have taken the funds.
+		was := p.left
+		if v.readLeft(ctx, p) != nil || p.left.IsZero() || p.left == was && result.Reason != client.ReasonRefundExceeded {
+			break
+		}
+	}
+	return result
+}
+
+// readLeft reads what is left of a payment. Errors: those of client.Client.Refunds.
+func (v *Reversal) readLeft(ctx context.Context, p *payment) error {
+	refunds, err := v.client.Refunds(ctx, client.RefundQuery{Payment: p.id, From: p.customer()})
+	if err == nil && len(refunds.Refundable) == 1 {
+		p.left = refunds.Refundable[0]
+	}
+	return err
+}
+
+// count adds the outcome of reverse to the summary.
+func (v *Reversal) count(p *payment, result *client.Result) {
+	switch s := v.summary; {
+	case result.Outcome == client.Committed:
+		v.reversed.Add(p.currency, result.Transfer.Amount.Big())
+		if s.Reversed.Lines++; s.Reversed.Lines%100 == 0 {
+			v.run.host.Progress(fmt.Sprintf("reversed %s of %s", human.Count(s.Reversed.Lines), human.Plural(v.pending, "line")))
+		}
+	case p.left.IsZero():
+		s.AlreadyReversed++
+	case result.Outcome == client.Aborted:
+		names := map[client.Account]string{p.from: p.payer, p.to: p.payee}
+		p.detail = result.ReasonIn(
+			func(a client.Account) string { return cmp.Or(names[a], a.String()) },
+			func(n client.Amount) string { return v.run.host.Money(n.String(), p.currency) })
+	}
+}

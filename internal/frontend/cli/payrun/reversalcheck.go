@@ -1,0 +1,243 @@
+package payrun
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"raftbank/client"
+	"raftbank/internal/frontend/cli/exit"
+	"raftbank/internal/text/human"
+)
+
+// Check finds out what the run paid, and what is left of each payment. It sends nothing. It fails
+// if the file and the flags do not identify one run that paid something.
+func (v *Reversal) Check(ctx context.Context) error {
+	defer v.run.host.Progress("")
+	err := v.findRun(ctx)
+	if err == nil {
+		err = v.survey(ctx)
+	}
+	if err == nil {
+		err = v.checkMatch()
+	}
+	switch {
+	case ctx.Err() != nil:
+		return exit.Errorf(exit.CodeInterrupted, "interrupted while looking up batch %s; nothing was reversed", v.o.Batch)
+	case err != nil:
+		e := exit.From(err)
+		e.Err.Message += "; nothing was reversed"
+		return e
+	}
+	if v.unsent > 0 {
+		v.run.host.Warnf("warning: batch %s has not sent %s, and can still do so. If file-transfer is still running, stop it and repeat this command",
+			v.o.Batch, human.Plural(v.unsent, "line"))
+	}
+	return nil
+}
+
+// findRun gives every line the id with which the batch would send it, and looks these up.
+func (v *Reversal) findRun(ctx context.Context) error {
+	r := v.run
+	if r.summary.Total == 0 {
+		return exit.Usagef("%s has no transfers", r.o.Name)
+	}
+	number, lookUpErr, mismatch := r.chooseNumbering(ctx)
+	switch {
+	case lookUpErr != nil:
+		return lookUpErr
+	case mismatch != nil:
+		how := map[numbering]string{byPlace: "with an id column", byBatchID: "with --global-ids", byGlobalID: "without --global-ids"}[number]
+		return exit.Usagef("batch %s was sent %s", r.batch.name, how).Hint("use the same file and flags as for file-transfer")
+	case number == byGlobalID && r.marked.IsZero(): // the ids alone do not say which run paid them
+		return exit.Usagef("the bank has no record of a batch %s with --global-ids", r.batch.name).Hint("%s", nameTheBatch)
+	}
+	if err := r.findPlan(ctx, number, nil); err != nil || r.plan.lookUpErr != nil {
+		return cmp.Or(err, r.plan.lookUpErr)
+	}
+	switch {
+	case r.plan.bad.Count > 0:
+		v.summary.BadLines = ProblemLines(r.o.Name, r.plan.bad.First)
+		return exit.Usagef("%s in %s", human.Plural(r.plan.bad.Count, "bad line"), r.o.Name)
+	case r.plan.doubtful.Count > 0:
+		v.summary.BadLines = ProblemLines(r.o.Name, r.plan.doubtful.First)
+		return exit.Usagef("%s of %s may or may not have been paid, because an earlier version shortened such ids", human.Plural(r.plan.doubtful.Count, "line"), r.o.Name).
+			Hint("check the payees' history. If the listed lines were all sent, run: %s --earlier-ids", r.resumeCommand())
+	}
+	v.summary.NotInFile = r.plan.removed
+	return nil
+}
+
+const nameTheBatch = "give the batch name that file-transfer printed with --batch NAME, and the same file and flags"
+
+// checkMatch refuses a file that has no payment in the batch. If the user did not name the batch,
+// it also refuses one that is not exactly what the batch sent: next month's payroll has the same
+// file name and mostly the same lines, but was paid under another batch name.
+func (v *Reversal) checkMatch() error {
+	r := v.run
+	switch {
+	case v.paid == 0:
+		v.summary.BadLines = ProblemLines(r.o.Name, r.plan.changed.First)
+		return exit.Usagef("batch %s paid no line of %s (changed lines: %s, refused: %s, not sent: %s)", r.batch.name, r.o.Name,
+			human.Count(r.plan.changed.Count), human.Count(v.summary.Refused), human.Count(v.summary.NotSent)).Hint("%s", nameTheBatch)
+	case !r.o.BatchGiven && (!r.plan.matches() || v.unsent > 0):
+		return exit.Usagef("%s is not exactly what batch %s sent (changed lines: %s, not sent: %s, removed: %s), so it may have been paid under another batch name",
+			r.o.Name, r.batch.name, human.Count(r.plan.changed.Count), human.Count(v.unsent), human.Count(r.plan.unmatched)).
+			Hint("name the batch with --batch. To see what this one paid, run: %s --dry-run", r.resumeCommand())
+	}
+	return nil
+}
+
+// survey fills open with the lines' payments, and counts the other lines.
+func (v *Reversal) survey(ctx context.Context) error {
+	seen := 0
+	for window, err := range windows(spooled(&v.run.plan.lines), WindowLines) {
+		if err != nil {
+			return err
+		}
+		var lines []*line
+		for i := range window {
+			if window[i].Place > 0 {
+				lines = append(lines, &window[i])
+			}
+		}
+		payments, err := v.paymentsOf(ctx, lines)
+		if err != nil {
+			return err
+		}
+		if err := v.readRefunds(ctx, payments); err != nil {
+			return err
+		}
+		if err := keep(&v.open, payments); err != nil {
+			return err
+		}
+		seen += len(lines)
+		v.run.host.Progress(fmt.Sprintf("looked up the refunds of %s of %s", human.Count(seen), human.Plural(v.summary.Total, "line")))
+	}
+	return nil
+}
+
+// paymentsOf returns the payments under the ids of some lines, and counts the lines that have none.
+func (v *Reversal) paymentsOf(ctx context.Context, lines []*line) (payments []*payment, err error) {
+	var ids []client.ID
+	for _, p := range lines {
+		if p.finishedAt.IsZero() {
+			ids = append(ids, p.transfer.ID)
+		}
+	}
+	probed, err := v.run.probe(ctx, ids...) // tells an unfinished transfer from an unused id
+	if err != nil {
+		return nil, err
+	}
+	foreign, err := v.paidByOtherRuns(ctx, lines)
+	if err != nil {
+		return nil, err
+	}
+	for _, p := range lines {
+		var known client.Known
+		if p.finishedAt.IsZero() {
+			known, probed = probed[0], probed[1:]
+		}
+		switch {
+		case known.Other != nil && known.Other.Outcome != client.Aborted:
+			payments = append(payments, v.unmatched(ctx, p, known.Other))
+		case p.refused != nil || isUsed(known):
+			v.summary.Refused++
+		case p.finishedAt.IsZero():
+			if v.summary.NotSent++; p.refusal == nil || p.missing() {
+				v.unsent++
+			}
+		default:
+			paid := v.paymentOf(p, &p.transfer, p.finishedAt)
+			if foreign[p] {
+				paid.reason, paid.detail = reasonOtherRun, "its id was paid outside batch "+v.o.Batch
+			}
+			payments = append(payments, paid)
+		}
+	}
+	return payments, nil
+}
+
+func (v *Reversal) paymentOf(p *line, t *client.Transfer, committed time.Time) *payment {
+	return &payment{
+		line: p.Line, lineID: p.ID, id: p.transfer.ID, from: t.From, to: t.To, payer: p.From, payee: p.To, left: t.Amount,
+		currency: cmp.Or(t.Currency, client.Currency(v.o.Topology.Currency.String())), committedNs: committed.UnixNano(),
+	}
+}
+
+// unmatched returns the payment under the id of a line that the plan did not find committed.
+func (v *Reversal) unmatched(ctx context.Context, p *line, recorded *client.Result) *payment {
+	t := &recorded.Transfer
+	paid := v.paymentOf(p, t, recorded.Already)
+	names := v.client.Names(ctx, t.From, t.To)
+	paid.payer, paid.payee = names[t.From], names[t.To]
+	paid.reason, paid.detail = reasonDiffers, "the file now has "+human.Transfer(p.From, p.To, p.Amount.String())
+	if recorded.Outcome == "" || sameTransfer(t, &p.transfer) && v.run.plan.changed.Count == 0 {
+		// It is unfinished, or has committed since the plan was made. Resolving it could complete
+		// it, so it is left to the bank.
+		paid.reason, paid.detail = reasonInDoubt, "the payment was still in progress"
+	}
+	return paid
+}
+
+func sameTransfer(a, b *client.Transfer) bool {
+	return a.From == b.From && a.To == b.To && a.Amount == b.Amount && len(a.And) == len(b.And)
+}
+
+// paidByOtherRuns finds the lines that the batch skipped, because their bank-wide ids had been paid
+// before it started.
+func (v *Reversal) paidByOtherRuns(ctx context.Context, lines []*line) (map[*line]bool, error) {
+	r, foreign := v.run, map[*line]bool{}
+	var paid []*line
+	var markers []client.Transfer
+	for _, p := range lines {
+		switch {
+		case !r.o.GlobalIDs || p.finishedAt.IsZero() || p.refused != nil:
+		case r.numbering != byGlobalID:
+			foreign[p] = p.transfer.ID != r.batch.id(r.numbering.of(p))
+		default:
+			// Clocks differ between clusters, so the start is read from one of the payment's own.
+			t := p.transfer
+			t.ID = r.batch.marker(byGlobalID)
+			paid, markers = append(paid, p), append(markers, t)
+		}
+	}
+	starts, err := v.client.LookUp(ctx, markers)
+	for i := range starts {
+		foreign[paid[i]] = paid[i].finishedAt.Before(starts[i].Result.Already)
+	}
+	return foreign, err
+}
+
+// readRefunds reads what is left of some payments, concurrently.
+func (v *Reversal) readRefunds(ctx context.Context, payments []*payment) error {
+	ctx, stop := context.WithCancelCause(ctx)
+	defer stop(nil)
+	runSchedule(ctx, newSchedule(make([]job, len(payments)), true), v.o.Concurrency, func(i int) (_ client.Result) {
+		p := payments[i]
+		if p.reason == reasonInDoubt {
+			return
+		}
+		switch err := v.readLeft(ctx, p); {
+		case err == nil:
+		case !errors.Is(err, client.ErrRefused):
+			stop(err)
+		case p.reason == "":
+			p.fail(err)
+		}
+		return
+	}, func(i int, _ client.Result) {
+		p := payments[i]
+		if p.reason != reasonDiffers {
+			v.paid++
+		}
+		if p.left.IsZero() {
+			v.summary.AlreadyReversed++
+		} else if p.reason == "" {
+			v.pending++
+		}
+	})
+	return context.Cause(ctx)
+}
