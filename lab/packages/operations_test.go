@@ -170,6 +170,7 @@ var occasions = map[string]occasion{
 			s.without("c.example")
 		},
 	},
+	"Moving a bank from one machine to three": {before: (*site).runLocalBank, says: "nothing is lost", after: (*site).checkMoved},
 	"Growing the bank": {
 		before: func(s *site) {
 			s.run("cp rescued/bank.* raftbank-machines; cp $RAFTBANK_TOKEN_FILE new.token; mv new.token admin.token\n" +
