@@ -91,7 +91,7 @@ var layers = map[string]layer{
 	// The bank in a browser.
 	"internal/frontend/console": {Own: []string{"client"}},
 	// What commands print beside the client's own answers.
-	"internal/frontend/report": {Own: append(own("bank", "core/api", "storage/proof"), "client")},
+	"internal/frontend/report": {Own: append(own("bank", "core/api", "storage/restore", "storage/proof"), "client")},
 	// The columns and rows that the command line and HTTP export.
 	"internal/frontend/lists": {Own: append(own("bank", "text/human"), "client")},
 	// Load and its measurement, through the public client.

@@ -230,6 +230,11 @@ func (p *Replay) Votes() (votes []Vote) {
 	return votes
 }
 
+// Prepared returns the operation of one of the Votes, without its text. Call it before End.
+func (p *Replay) Prepared(id TransferID) Operation {
+	return p.operation(&p.state.prepared.nodes[p.state.prepared.at(id)])
+}
+
 func (p *Replay) operation(n *node) Operation {
 	if n.record.Linked() {
 		return p.linked[n.record.ID()]

@@ -58,7 +58,10 @@ func (a *App) verifyBackup(ctx context.Context, store backup.Store, name string,
 		}
 	}
 	if err == nil {
-		if err = verifyError(store, p, restore.Verify(ctx, store, p, a.working("verifying"))); err != nil {
+		var warnings restore.Warnings
+		warnings, err = restore.Inspect(ctx, store, p, a.working("verifying"))
+		v.Warnings, v.WarningCount = warnings.List, warnings.Count
+		if err = verifyError(store, p, err); err != nil {
 			v.History = nil // signed rows that break the ledger's rules must not appear as proven
 		}
 	}
@@ -74,6 +77,12 @@ func (a *App) verifyBackup(ctx context.Context, store backup.Store, name string,
 		}
 		if v.History != nil {
 			a.printHistory(w, v.History)
+		}
+		for _, warning := range v.Warnings {
+			a.notef("warning: %s", warning.Message)
+		}
+		if more := v.WarningCount - len(v.Warnings); more > 0 {
+			a.notef("warning: %s not listed", human.Plural(more, "more warning"))
 		}
 	})
 }

@@ -6,6 +6,7 @@ import (
 	"raftbank/client"
 	"raftbank/internal/core/api"
 	"raftbank/internal/storage/proof"
+	"raftbank/internal/storage/restore"
 )
 
 // Step is one part of a transfer's latency, counted from the client's initiation.
@@ -303,7 +304,10 @@ type Verified struct {
 	Rows      uint64        `json:"rows"`
 	ElapsedMs int64         `json:"elapsed_ms"`
 	History   *proof.Report `json:"history,omitempty"` // only with --checkpoints
-	Error     *client.Error `json:"error,omitempty"`
+	// Warnings has the first 1,000 of WarningCount. They do not affect OK.
+	Warnings     []restore.Warning `json:"warnings,omitempty"`
+	WarningCount int               `json:"warning_count,omitempty"`
+	Error        *client.Error     `json:"error,omitempty"`
 }
 
 // SigningKey is a new key pair for signing backups.

@@ -5,5 +5,8 @@
 // so statements go on, and an id that was used is still known. The new bank records the old one as
 // its ancestor, so event positions go on too.
 //
+// The writer of a backup is not trusted: each transfer must be committed on all of its clusters or on
+// none (onesided.go). Inspect also lists what is suspicious but can be honest (warnings.go).
+//
 // Read first: Verify, then Restore.
 package restore

@@ -282,7 +282,7 @@ func (b *books) server(path string, id datadir.Identity, g ledger.Genesis, s *ba
 		return err
 	}
 	r := ledger.NewReplay(state, g)
-	if err := b.replay(r, s); err != nil {
+	if err := b.replay(r, s, nil); err != nil {
 		return err
 	}
 	if err := b.end(r, s); err != nil {

@@ -217,6 +217,7 @@ func TestSurvivorsOfASplit(t *testing.T) {
 				t.Fatalf("%v; %d lost sides, want %d", err, len(l.OneSided), c.again)
 			}
 			wantPaid(t, to, r, c.clusters, c.paid...)
+			wantSound(t, to, r)
 		})
 	}
 	if _, err := OpenLeft([]string{b.whole(1), b.whole(2)}, b.founding); err == nil || !strings.Contains(err.Error(), "no usable data directory for C3") {

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"hash/maphash"
 	"math/big"
 	"slices"
 	"sync"
@@ -39,13 +40,16 @@ type books struct {
 	rows     source
 	point    *backup.Point
 	topology *shard.Topology
+	// ofBackup says that the histories end at one cut. Data directories do not, and have other checks.
+	ofBackup bool
 	// lost are what clusters have lost of transfers that others have committed.
 	lost map[shard.ID][]ledger.Lost
 	// endings say for each shard how what was prepared ends.
 	endings map[shard.ID][]ledger.Ending
-	last    uint64 // highest account number of any series
-	newest  int64  // Unix nanoseconds of the newest row: no single clock can move it
-	bookNs  int64  // the latest book time of any cluster
+	ended   map[shard.ID][]ledger.Operation // what the endings commit; only of a backup
+	last    uint64                          // highest account number of any series
+	newest  int64                           // Unix nanoseconds of the newest row: no single clock can move it
+	bookNs  int64                           // the latest book time of any cluster
 	marks   ledger.Marks
 	// shared has, for each cluster, the rows that the old bank is known to have had as they are here.
 	// It is nil in a migration, which renumbers the rows.
@@ -60,14 +64,29 @@ type books struct {
 }
 
 // Verify works out every balance of a backup from the rows that led to it, and compares the totals with those that the audit has proven. It needs about
-// as much memory as a server of each cluster.
+// as much memory as a server of each cluster. It also checks that every transfer is committed on all of its
+// clusters or on none.
 // Errors: say what is damaged, missing or wrong; the end of ctx.
 func Verify(ctx context.Context, store backup.Store, p *backup.Point, progress Progress) error {
+	_, err := verify(ctx, store, p, progress)
+	return err
+}
+
+// Inspect is Verify, and then reads the rows again to look for warnings. Progress restarts with each pass.
+func Inspect(ctx context.Context, store backup.Store, p *backup.Point, progress Progress) (Warnings, error) {
+	b, err := verify(ctx, store, p, progress)
+	if err != nil {
+		return Warnings{}, err
+	}
+	return b.warnings(roundRows)
+}
+
+func verify(ctx context.Context, store backup.Store, p *backup.Point, progress Progress) (*books, error) {
 	b, err := open(ctx, store, p, progress)
 	if err != nil {
-		return err
+		return nil, err
 	}
-	return b.work()
+	return b, b.work()
 }
 
 func open(ctx context.Context, store backup.Store, p *backup.Point, progress Progress) (*books, error) {
@@ -84,7 +103,7 @@ func open(ctx context.Context, store backup.Store, p *backup.Point, progress Pro
 	if err != nil {
 		return nil, err
 	}
-	b := &books{point: p, topology: t, progress: progress, rows: until(ctx, func(shard int, from, to uint64, each func(raw []byte) error) error {
+	b := &books{point: p, topology: t, ofBackup: true, progress: progress, rows: until(ctx, func(shard int, from, to uint64, each func(raw []byte) error) error {
 		return rows.Read(ctx, p, backup.Range{Shard: shard, From: from, To: to}, each)
 	})}
 	for _, s := range p.Shards {
@@ -100,9 +119,11 @@ func (b *books) work() error {
 		b.of += s.Rows
 	}
 	replays, votes := make([]*ledger.Replay, len(p.Shards)), map[shard.ID][]ledger.Vote{}
+	committedBy, seed := make([]*sides, len(p.Shards)), maphash.MakeSeed()
 	if err := each(len(p.Shards), func(i int) (err error) {
 		replays[i] = ledger.NewReplay(nil, b.genesis(&p.Shards[i], [16]byte{}, nil))
-		return b.replay(replays[i], &p.Shards[i])
+		committedBy[i] = newSides(seed)
+		return b.replay(replays[i], &p.Shards[i], b.filter(&p.Shards[i], committedBy[i].add))
 	}); err != nil {
 		return err
 	}
@@ -124,6 +145,11 @@ func (b *books) work() error {
 		c, ok := committed[s][id]
 		return c, ok
 	})
+	if b.ofBackup { // before the totals, which cannot say which transfer is wrong
+		if err := b.checkSides(replays, committedBy); err != nil {
+			return err
+		}
+	}
 	sums := map[shard.Currency]*big.Int{}
 	for i := range p.Shards {
 		if err := b.end(replays[i], &p.Shards[i]); err != nil {
@@ -163,45 +189,32 @@ func (b *books) genesis(s *backup.Shard, bank [16]byte, members []uint64) ledger
 	}
 }
 
-// replay carries out the rows of a cluster.
-func (b *books) replay(r *ledger.Replay, s *backup.Shard) error {
+// replay carries out the rows of a cluster. commits, unless it is nil, sees those that are valid.
+func (b *books) replay(r *ledger.Replay, s *backup.Shard, commits *commitFilter) error {
 	r.Lose(b.lost[shard.ID(s.Shard)])
-	var rows []ledger.Row // of the operation that is read
-	position := uint64(0)
-	add := func() error {
-		if len(rows) == 0 {
-			return nil
-		}
+	return b.operations(s, func(rows []ledger.Row) error {
 		err := r.Add(rows)
-		rows = rows[:0]
+		if err == nil && commits != nil {
+			commits.rows(rows)
+		}
 		return err
-	}
-	err := b.rows(s.Shard, 0, s.Rows, func(raw []byte) error {
-		if n := uint64(len(raw) / ledger.RowSize); b.progress != nil {
-			b.progress(b.done.Add(n), b.of)
-		}
-		for ; len(raw) > 0; raw = raw[ledger.RowSize:] {
-			var row ledger.Row
-			if err := row.Decode(raw[:ledger.RowSize]); err != nil {
-				return fmt.Errorf("row %d: %w", position, err)
-			}
-			if row.Position = position; !row.Later {
-				if err := add(); err != nil {
-					return err
-				}
-			}
-			rows = append(rows, row)
-			position++
-		}
-		return nil
 	})
-	if err == nil {
-		err = add()
+}
+
+// checkSides adds what the endings commit to the sides of each cluster, and compares them.
+func (b *books) checkSides(replays []*ledger.Replay, all []*sides) error {
+	b.ended = map[shard.ID][]ledger.Operation{}
+	for i := range b.point.Shards {
+		s := &b.point.Shards[i]
+		id := shard.ID(s.Shard)
+		for _, e := range b.endings[id] {
+			if e.Commit {
+				b.ended[id] = append(b.ended[id], replays[i].Prepared(e.ID))
+			}
+		}
+		b.filter(s, all[i].add).ended(b.ended[id], s.Rows)
 	}
-	if err != nil {
-		return fmt.Errorf("%s: %w", shard.ID(s.Shard), err)
-	}
-	return nil
+	return b.compareSides(all)
 }
 
 // end ends what was prepared, and compares the totals with those that were proven.

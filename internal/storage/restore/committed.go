@@ -1,0 +1,103 @@
+package restore
+
+import (
+	"fmt"
+
+	"raftbank/internal/core/ledger"
+	"raftbank/internal/core/shard"
+	"raftbank/internal/storage/backup"
+)
+
+// commit is a transfer that one cluster has committed.
+type commit struct {
+	op ledger.Operation // without text; valid until the function that receives it returns
+	// route is by the backup's placement table, whichever table the transfer was made under. A new
+	// cluster inherits its parent's rows, so each cluster of the route has the commit in its history.
+	route ledger.Routing
+	shard shard.ID
+	row   uint64 // the length of the history, if an ending commits it
+}
+
+// operations reads a cluster's history, and passes on the rows of one operation at a time.
+func (b *books) operations(s *backup.Shard, each func(rows []ledger.Row) error) error {
+	var rows []ledger.Row
+	position := uint64(0)
+	err := b.rows(s.Shard, 0, s.Rows, func(raw []byte) error {
+		if n := uint64(len(raw) / ledger.RowSize); b.progress != nil {
+			b.progress(b.done.Add(n), b.of)
+		}
+		for ; len(raw) > 0; raw = raw[ledger.RowSize:] {
+			var row ledger.Row
+			if err := row.Decode(raw[:ledger.RowSize]); err != nil {
+				return fmt.Errorf("row %d: %w", position, err)
+			}
+			if row.Position = position; !row.Later && len(rows) > 0 {
+				if err := each(rows); err != nil {
+					return err
+				}
+				rows = rows[:0]
+			}
+			rows = append(rows, row)
+			position++
+		}
+		return nil
+	})
+	if err == nil && len(rows) > 0 {
+		err = each(rows)
+	}
+	if err != nil {
+		return fmt.Errorf("%s: %w", shard.ID(s.Shard), err)
+	}
+	return nil
+}
+
+// commitFilter passes on the commits of one cluster in which it takes part. That leaves out what
+// only concerns accounts on the other side of a split.
+type commitFilter struct {
+	table shard.Map
+	each  func(*commit)
+	next  commit
+}
+
+func (b *books) filter(s *backup.Shard, each func(*commit)) *commitFilter {
+	return &commitFilter{table: b.topology.Map(), each: each, next: commit{shard: shard.ID(s.Shard)}}
+}
+
+// rows takes the rows of any operation.
+func (f *commitFilter) rows(rows []ledger.Row) {
+	r := &rows[0]
+	if r.State != ledger.Committed || r.Kind != ledger.RowIntra && r.Kind != ledger.RowCommit {
+		return
+	}
+	op := f.next.op[:0]
+	for i := range rows {
+		op = append(op, rows[i].Record)
+	}
+	f.pass(op, r.Position)
+}
+
+// ended takes the operations that the cluster's endings commit.
+func (f *commitFilter) ended(ops []ledger.Operation, rows uint64) {
+	for _, op := range ops {
+		f.pass(append(f.next.op[:0], op...), rows)
+	}
+}
+
+func (f *commitFilter) pass(op ledger.Operation, row uint64) {
+	c := &f.next
+	c.op, c.row = op.WithoutText(), row
+	if c.route, _ = ledger.Route(f.table, c.op); c.route.Has(c.shard) {
+		f.each(c)
+	}
+}
+
+// commits reads all that a cluster has committed, including its endings. The histories must have been
+// replayed.
+func (b *books) commits(s *backup.Shard, each func(*commit)) error {
+	f := b.filter(s, each)
+	if err := b.operations(s, func(rows []ledger.Row) error { f.rows(rows); return nil }); err != nil {
+		return err
+	}
+	f.ended(b.ended[shard.ID(s.Shard)], s.Rows)
+	return nil
+}

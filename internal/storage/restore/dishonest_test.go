@@ -1,0 +1,151 @@
+package restore
+
+import (
+	"fmt"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	"raftbank/internal/core/ledger"
+	"raftbank/internal/core/shard"
+	"raftbank/internal/storage/backup"
+	"raftbank/internal/support/config"
+)
+
+// commitOn commits an operation on one cluster, with a vote of the other that was never cast.
+func (b *grownBank) commitOn(s, other shard.ID, op ledger.Operation) {
+	yes := b.vote(s, 2, op)
+	yes.Shard = other
+	b.commit(s, 2, op, yes)
+}
+
+func (b *grownBank) transfer(s shard.ID, op ledger.Operation) {
+	b.log(s, 2, ledger.Command{Kind: ledger.CmdTransfer, Records: op})
+}
+
+// forge writes a backup without totals of the bank's logs. edit, unless nil, may change any row.
+func (b *grownBank) forge(edit func(*ledger.Row)) (backup.Store, *backup.Point) {
+	l, err := OpenLeft([]string{b.whole(1), b.whole(2), b.whole(3)}, b.grown)
+	if err != nil {
+		b.t.Fatal(err)
+	}
+	defer l.Close()
+	store, ctx := backup.Dir(b.t.TempDir()), b.t.Context()
+	p := &backup.Point{Bank: l.Bank(), Cut: 1, Configuration: config.Format(b.grown)}
+	for i, h := range l.histories {
+		s := backup.Shard{Shard: int(h.Shard), Rows: h.Rows, Parent: int(b.grown.Clusters[i].Parent), Inherited: h.State.FirstOwnRow()}
+		var raw []byte
+		for _, row := range h.State.Rows(s.Inherited, int(s.Rows-s.Inherited)) {
+			if edit != nil {
+				edit(&row)
+			}
+			raw = append(raw, make([]byte, ledger.RowSize)...)
+			row.Encode(raw[len(raw)-ledger.RowSize:])
+		}
+		w := backup.NewWriter(store, p.Bank, s.Shard, s.Inherited)
+		if err := w.Write(ctx, raw); err != nil {
+			b.t.Fatal(err)
+		}
+		if err := w.Close(ctx); err != nil {
+			b.t.Fatal(err)
+		}
+		p.Shards = append(p.Shards, s)
+	}
+	return store, p
+}
+
+func TestOneSidedTransfersAreNamed(t *testing.T) {
+	for name, c := range map[string]struct {
+		story func(*grownBank)
+		want  string // empty: the backup is sound
+	}{
+		"still prepared on the other cluster": {story: func(b *grownBank) {
+			b.vote(2, 2, pay(8, 10, 1010, 1))
+			b.commitOn(1, 2, pay(8, 10, 1010, 1))
+		}},
+		"prepared on one cluster only": {story: func(b *grownBank) { b.vote(2, 2, pay(8, 10, 1010, 1)) }},
+		"between parent and child": {
+			func(b *grownBank) { b.commitOn(3, 1, pay(8, 10, 910, 1)) }, `on C3 (row`,
+		},
+		"the totals balance": {func(b *grownBank) {
+			b.commitOn(1, 2, pay(8, 10, 1010, 1))
+			b.commitOn(2, 3, pay(9, 910, 1011, 1))
+		}, "but not on C"},
+		"another payee under the same id": {func(b *grownBank) {
+			b.commitOn(1, 2, pay(8, 10, 1010, 1))
+			b.commitOn(2, 1, pay(8, 10, 1011, 1))
+		}, "but not on C"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			b := newGrownBank(t)
+			c.story(b)
+			store, p := b.forge(nil)
+			w, err := Inspect(t.Context(), store, p, nil)
+			if c.want == "" {
+				if err != nil || w.Count > 0 {
+					t.Fatalf("%v, %+v", err, w)
+				}
+				return
+			}
+			_, restoring := Restore(t.Context(), Options{From: store, Point: p, To: filepath.Join(t.TempDir(), "new")})
+			for _, err := range []error{err, restoring} {
+				if text := fmt.Sprint(err); !strings.Contains(text, c.want) || !strings.Contains(text, ledger.TransferID{15: 8}.String()) {
+					t.Errorf("got %v, want transfer 8 and %q", err, c.want)
+				}
+			}
+		})
+	}
+}
+
+func TestWarningsStopNothing(t *testing.T) {
+	b := newGrownBank(t)
+	b.transfer(2, pay(4, 1020, 1021, 1)) // C1 has used this id
+	payments := []ledger.Operation{pay(10, 20, 21, 5), pay(11, 22, 23, 5)}
+	for i, payment := range payments {
+		refund, _ := ledger.NewRefund(ledger.TransferID{15: 20 + byte(i)}, payment, []ledger.Amount{ledger.Units(5)})
+		b.transfer(1, payment)
+		b.transfer(1, refund)
+	}
+	store, p := b.forge(func(r *ledger.Row) {
+		if r.Record == payments[1][0] {
+			r.Record = pay(11, 22, 23, 3)[0]
+		}
+	})
+	got, err := Inspect(t.Context(), store, p, nil)
+	if err != nil || got.Count != 2 || got.List[0].Kind != ExcessRefund || got.List[0].ID != payments[1].ID().String() ||
+		!strings.Contains(got.List[0].Message, "paid 3 minor units, and 5") || got.List[1].Kind != ReusedID || got.List[1].ID != (ledger.TransferID{15: 4}).String() {
+		t.Fatalf("%v, %+v", err, got)
+	}
+	books, err := verify(t.Context(), store, p, nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if inRounds, err := books.warnings(10); err != nil || !slices.Equal(inRounds.List, got.List) {
+		t.Errorf("in several rounds: %v, %+v", err, inRounds)
+	}
+	if _, err := Restore(t.Context(), Options{From: store, Point: p, To: filepath.Join(t.TempDir(), "new")}); err != nil {
+		t.Error(err)
+	}
+}
+
+// wantSound checks the histories of a restored bank as if they were a backup of it.
+func wantSound(t *testing.T, dir string, r Restored) {
+	t.Helper()
+	var paths []string
+	for _, c := range r.Topology.Clusters {
+		paths = append(paths, filepath.Join(dir, c.Servers[0].ID.String()))
+	}
+	l, err := OpenLeft(paths, r.Topology)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer l.Close()
+	l.books.rows, l.books.ofBackup = l.rows, true
+	if err := l.books.work(); err != nil {
+		t.Fatalf("a backup of the restored bank would fail: %v", err)
+	}
+	if w, err := l.books.warnings(roundRows); err != nil || w.Count > 0 {
+		t.Errorf("%v, %+v", err, w)
+	}
+}
