@@ -265,6 +265,11 @@ small reach idcheck.pml -DREACH1
 small reach idcheck.pml -DSILENT -DREACH2
 small reach idcheck.pml -DREACH3
 small reach idcheck.pml -DREACH4
+small pass cuts.pml
+small fail cuts.pml -DBUG_OLDEST
+small fail cuts.pml -DBUG_NOROOM
+small fail cuts.pml -DBUG_UNMARKED
+small reach cuts.pml -DREACH1
 small pass names.pml
 small fail names.pml -DBUG_OVERWRITE
 small fail names.pml -DBUG_APART

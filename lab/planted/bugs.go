@@ -250,6 +250,10 @@ const (
 	FullDiskKeepsLog
 	ProposedTakeNoMemory
 	UncommittedRowsShared
+	BackupsEvictAudits
+	BackupMarkForgotten
+	RunningBackupsEvict
+	AbandonedCutUnmarked
 )
 
 // Info describes a planted bug.
@@ -508,6 +512,10 @@ func All() []Info {
 		{FullDiskKeepsLog, "full-disk-keeps-log", "a server whose disk is nearly full keeps its log for the copy of a checkpoint", ""},
 		{ProposedTakeNoMemory, "proposed-take-no-memory", "accounts that are proposed and not yet applied do not count against the memory limit", ""},
 		{UncommittedRowsShared, "uncommitted-rows-shared", "a restore from a minority accepts the old bank's event positions in rows that may not have committed", ""},
+		{BackupsEvictAudits, "backups-evict-audits", "a shard forgets its oldest cut, though it has newer ones of backups", "cuts.pml BUG_OLDEST"},
+		{BackupMarkForgotten, "backup-mark-forgotten", "a checkpoint does not say which cuts are those of backups", ""},
+		{RunningBackupsEvict, "running-backups-evict", "a shard has no room for the cuts of backups that are not marked yet", "cuts.pml BUG_NOROOM"},
+		{AbandonedCutUnmarked, "abandoned-cut-unmarked", "a backup does not mark the cuts of its failed attempts", "cuts.pml BUG_UNMARKED"},
 	}
 }
 

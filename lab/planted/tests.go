@@ -66,5 +66,9 @@ var caughtBy = map[Bug]Test{
 	FullDiskKeepsLog:      {eventloop, "TestFullSourceKeepsNoLogForACopy"},
 	ProposedTakeNoMemory:  {replica, "TestNewAccountsAreRefusedAtTheMemoryLimit"},
 	UncommittedRowsShared: {restore, "TestUncommittedRowsOfAMinorityAreNotShared"},
+	BackupsEvictAudits:    {ledger, "TestBackupsKeepAudits"},
+	BackupMarkForgotten:   {ledger, "TestBackupsKeepAudits"},
+	RunningBackupsEvict:   {ledger, "TestBackupsKeepAudits"},
+	AbandonedCutUnmarked:  {"client", "TestAnAuditOutlastsBackups"},
 	LearnersRemovedEarly:  {eventloop, "TestParentFeedsUntilTheChildHasALeader"},
 }

@@ -30,6 +30,8 @@ type clerks struct {
 	texts     []ledger.TransferID // operations that were sent with text
 	erased    []*submission       // acknowledged
 	sentTexts []sentText
+
+	backupAtUs int64 // when the next backup is due
 }
 
 // heldMoney is a hold that was placed.
@@ -264,6 +266,7 @@ func (k *checker) clerksAreRight() {
 			k.sameHolds(t, s.machine.State(), s.name())
 			k.factsAreRight(t, s)
 			k.metadataIsRight(t, s)
+			k.cutsAreRight(t, s)
 			revoked := map[string]bool{}
 			for _, v := range s.machine.State().Revoked() {
 				revoked[v.Token] = true

@@ -71,6 +71,7 @@ const (
 	faultTorn       fault = "torn-copy"
 	faultEmptied    fault = "emptied"
 	faultAimed      fault = "at-split"
+	faultBackups    fault = "backups"
 )
 
 // FaultInfo describes a kind of fault.
@@ -147,6 +148,7 @@ func Faults() []FaultInfo {
 		{string(faultTorn), "all directories of the bank are replaced by copies that were taken one after the other", false},
 		{string(faultEmptied), "all directories of a shard are emptied", false},
 		{string(faultAimed), "with --splits: faults hit the parent and the new servers at the critical moments of a split", false},
+		{string(faultBackups), "only if named: a backup begins every 400 ms, and some do not mark their cuts", false},
 	}
 }
 

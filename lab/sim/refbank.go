@@ -320,6 +320,9 @@ func (s *refShard) change(c ledger.Change) verdict {
 		s.eraseCopy(c)
 	case ledger.ChangeBackup:
 		s.backup = max(s.backup, le.Uint32(c[1:]))
+		s.markBackup(le.Uint32(c[1:]))
+	case ledger.ChangeBackupCut:
+		s.markBackup(le.Uint32(c[1:]))
 	case ledger.ChangeRefuse:
 		return s.cancel(ledger.TransferID(c[1:]), ledger.Reason(c[17]))
 	case ledger.ChangeErase:

@@ -44,9 +44,10 @@ type refShard struct {
 type refCut struct {
 	number uint32
 	code   ledger.ResultCode
+	backup bool
 }
 
-// refCuts is how many cuts a shard remembers.
+// refCuts is how many cuts a shard below ledger.LevelNames remembers.
 const refCuts = 16
 
 // refKey names an account. The bank's own ones have a part for each currency.
@@ -252,8 +253,8 @@ func (s *refShard) withheld(number uint32) ledger.ResultCode {
 // cut takes a cut; an older one that still withholds is void.
 func (s *refShard) cut(number uint32, code ledger.ResultCode) {
 	s.endWithholding()
-	s.cuts = append(s.cuts, refCut{number, code})
-	s.cuts = s.cuts[max(0, len(s.cuts)-refCuts):]
+	s.cuts = append(s.cuts, refCut{number: number, code: code})
+	s.forgetCut()
 	s.epoch = number
 }
 

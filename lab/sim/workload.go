@@ -205,7 +205,7 @@ func (l *workload) recent(n int) []*content {
 
 // operate draws one operation.
 func (l *workload) operate(c *clientProc) {
-	if l.reuseID(c) || l.readPast(c) {
+	if l.beginBackup(c) || l.reuseID(c) || l.readPast(c) {
 		return
 	}
 	if l.rng.chance(l.w.plan.audits) {
@@ -463,6 +463,7 @@ func (l *workload) audited(c *clientProc, s *submission, r *session.Result) {
 		l.w.count("audit", "number that proved nothing", r.Audit.Retries)
 		l.w.say(c.name(), "audit: number %d: %s", r.Audit.Number, r.Audit.Parts)
 		l.w.check.auditEnds(s, c.name(), r.Audit)
+		l.backUp(c, r.Audit)
 	}
 	if l.open == 0 || !l.w.calm {
 		return

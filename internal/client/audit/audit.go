@@ -10,6 +10,7 @@ import (
 	"raftbank/api"
 	"raftbank/internal/client/conn"
 	"raftbank/internal/client/session"
+	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/wire"
 )
 
@@ -21,13 +22,32 @@ type Auditor struct{ *conn.View }
 
 // Audit implements Client.Audit of package client, which documents it.
 func (au Auditor) Audit(ctx context.Context) (api.Audit, error) {
+	out, _, err := au.audit(ctx)
+	return out, err
+}
+
+// ForBackup is Audit for a backup. It marks the cuts that it has taken, including those of failed
+// attempts, so that they do not push out an operator's audits.
+func (au Auditor) ForBackup(ctx context.Context) (api.Audit, error) {
+	out, numbers, err := au.audit(ctx)
+	for _, number := range numbers {
+		// A cluster below ledger.LevelNames refuses the mark. The backup does not depend on it.
+		if _, err := au.ChangeAll(ctx, ledger.MarkBackupCut(number)); err != nil {
+			break
+		}
+	}
+	return out, err
+}
+
+// audit also returns the numbers that a completed audit has used.
+func (au Auditor) audit(ctx context.Context) (out api.Audit, numbers []uint32, err error) {
 	start := time.Now()
 	r, err := au.Do(ctx, &conn.Call{Asks: &wire.AuditRequest{}, Begin: func(e *session.Engine) session.OpID { return e.Audit() }})
 	if err != nil {
-		return api.Audit{}, err
+		return api.Audit{}, nil, err
 	}
-	var out api.Audit
 	if r.Audit != nil {
+		numbers = append([]uint32{r.Audit.Number}, r.Audit.Abandoned...)
 		au.DropIfBehind() // inside follow, the cut must be of the view's shards
 		out = Auditor{&conn.View{Topology: au.Latest().Topology.At(r.Audit.Version)}}.judgeAudit(r.Audit)
 	} else {
@@ -40,7 +60,7 @@ func (au Auditor) Audit(ctx context.Context) (api.Audit, error) {
 		out.Shards = []api.ShardAudit{}
 	}
 	out.DurationUs = time.Since(start).Microseconds()
-	return out, nil
+	return out, numbers, nil
 }
 
 // noCut says why an audit came to nothing, and what to do.

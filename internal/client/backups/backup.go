@@ -38,7 +38,7 @@ func (c Copier) Backup(ctx context.Context, store backup.Store, o api.BackupOpti
 		return api.Backup{}, err
 	}
 	now := time.Now().UTC().Truncate(time.Millisecond)
-	a, err := audit.Auditor{View: c.View}.Audit(ctx)
+	a, err := audit.Auditor{View: c.View}.ForBackup(ctx)
 	switch {
 	case err != nil:
 		return api.Backup{}, err

@@ -51,6 +51,8 @@ type Audit struct {
 	Version shard.Version // of the placement table whose shards took part
 	Retries int           // failed attempts before this one
 	Parts   [][]byte      // api.ShardAudit as JSON, one per shard in the order of their ids
+	// Abandoned are the numbers of the failed attempts. Shards may have taken cuts for them.
+	Abandoned []uint32
 }
 
 // audit is one audit in progress (docs/PROTOCOL.md, section 9). It succeeds once every shard has
@@ -65,6 +67,8 @@ type audit struct {
 	open    []*cluster // have not answered in this phase
 	parts   map[shard.ID][]byte
 	why     string // the last attempt failed
+
+	abandoned []uint32 // as in Audit
 }
 
 // Audit takes the total of the whole bank at one cut.
@@ -181,6 +185,9 @@ func (e *Engine) auditAnswer(o *op, from *cluster, res *wire.Result, reply *wire
 
 // nextNumber begins again, after a pause.
 func (e *Engine) nextNumber(o *op) {
+	if a := o.audit; a.number != 0 {
+		a.abandoned = append(a.abandoned, a.number)
+	}
 	o.audit.waiting, o.audit.number = true, 0
 	o.closeItems()
 	clear(o.audit.parts)
@@ -197,7 +204,7 @@ func (e *Engine) resumeAudit(o *op) {
 // audited completes an audit.
 func (e *Engine) audited(o *op) {
 	a := o.audit
-	res := &Audit{Number: a.number, Version: e.placement.Version(), Retries: a.retries}
+	res := &Audit{Number: a.number, Version: e.placement.Version(), Retries: a.retries, Abandoned: a.abandoned}
 	for _, c := range e.clusters {
 		res.Parts = append(res.Parts, a.parts[c.id])
 	}

@@ -25,18 +25,16 @@ const (
 )
 
 // Cut is where an audit's number cuts this shard's log. Votes before it have lower epochs, votes
-// after it have this one or a higher one. But for Stage it never changes.
+// after it have this one or a higher one. Only Stage and Backup change.
 type Cut struct {
 	Number uint32
 	Stage  Stage
+	Backup bool   // a backup took it, and no longer needs it (backupcuts.go)
 	Index  uint64 // raft index of the entry that took it
 	Term   uint64
 	Item   uint32 // position in the entry
 	Rows   uint64 // rows of history before the cut
 }
-
-// keptCuts bounds the cuts that a shard remembers.
-const keptCuts = 16
 
 // audit is what a shard knows of audits. It allocates nothing per transfer: what a cut contains is
 // worked out from the history when somebody asks.
@@ -45,7 +43,7 @@ type audit struct {
 	allocated uint32
 	// epoch is the number of the newest cut: every vote carries it.
 	epoch uint32
-	// cuts are the newest ones, by number. Only the last may be withholding.
+	// cuts are those that are kept, by number. The newest is always among them. Only the last may be withholding.
 	cuts []Cut
 }
 
@@ -74,7 +72,7 @@ func (a *audit) hash() uint64 {
 	h := mix.Fold(uint64(a.allocated)^mix.K0, mix.K1)
 	for i := range a.cuts {
 		c := &a.cuts[i]
-		h = mix.Fold(h^uint64(c.Number), uint64(c.Stage)^mix.K2)
+		h = mix.Fold(h^uint64(c.Number), uint64(c.stageByte())^mix.K2)
 		h = mix.Fold(h^c.Index, uint64(c.Item)^mix.K3) ^ mix.Fold(c.Rows^mix.K4, mix.K5)
 	}
 	return h
@@ -142,8 +140,8 @@ func (s *State) advance(number uint32, stage Stage) {
 		invariant.Sometimes("ledger: a higher number voided an audit")
 		c.Stage = StageVoid
 	}
-	if len(a.cuts) == keptCuts {
-		a.cuts = a.cuts[:copy(a.cuts, a.cuts[1:])]
+	if len(a.cuts) == maxCuts(s.marks.Level) {
+		a.forgetCut()
 	}
 	a.cuts = append(a.cuts, Cut{
 		Number: number, Stage: stage, Index: s.index, Term: s.term, Item: s.item, Rows: s.history.Len(),
@@ -426,7 +424,7 @@ func (a *audit) appendTo(b []byte) []byte {
 	for i := range a.cuts {
 		c := &a.cuts[i]
 		b = binary.LittleEndian.AppendUint32(b, c.Number)
-		b = append(b, byte(c.Stage))
+		b = append(b, c.stageByte())
 		b = binary.LittleEndian.AppendUint64(b, c.Index)
 		b = binary.LittleEndian.AppendUint64(b, c.Term)
 		b = binary.LittleEndian.AppendUint32(b, c.Item)
@@ -435,18 +433,21 @@ func (a *audit) appendTo(b []byte) []byte {
 	return b
 }
 
-// decodeAudit reads the audit's part.
-func (s *State) decodeAudit(r *codec.Reader) {
+// decodeAudit reads the audit's part of a checkpoint of a format level.
+func (s *State) decodeAudit(r *codec.Reader, level uint32) {
 	a := &s.audit
 	a.allocated = r.Uint32()
 	n := r.Count(cutSize)
-	if n > keptCuts || n > 0 && s.genesis == nil || a.allocated != 0 && !s.allocates() {
+	if n > maxCuts(level) || n > 0 && s.genesis == nil || a.allocated != 0 && !s.allocates() {
 		r.Invalid("invalid audit state")
 		return
 	}
 	var last Cut
 	for i := range n {
 		c := Cut{Number: r.Uint32(), Stage: Stage(r.Byte()), Index: r.Uint64(), Term: r.Uint64(), Item: r.Uint32(), Rows: r.Uint64()}
+		if level >= LevelNames {
+			c.Stage, c.Backup = c.Stage&^backupMark, c.Stage&backupMark != 0
+		}
 		inOrder := c.Number > last.Number && c.Rows >= last.Rows && c.Rows > 0 && c.Term >= last.Term && c.Term <= s.term &&
 			(c.Index > last.Index || c.Index == last.Index && c.Item > last.Item) && c.Index <= s.index
 		known := c.Stage == StageReleased || c.Stage == StageVoid || c.Stage == StageWithholding && i == n-1

@@ -36,6 +36,8 @@ const (
 	ChangeEraseMetadata ChangeKind = 12 // account 8, version 4
 
 	ChangeName ChangeKind = 13 // account 8, name (banknames.go)
+
+	ChangeBackupCut ChangeKind = 14 // cut 4 (backupcuts.go)
 )
 
 // MaxChangeBytes bounds a Change.
@@ -50,7 +52,7 @@ func (c Change) Kind() ChangeKind {
 }
 
 // Known reports whether this program knows the kind. A replica that meets another one stops, as with records.
-func (c Change) Known() bool { return c.Kind() >= ChangeRevoke && c.Kind() <= ChangeName }
+func (c Change) Known() bool { return c.Kind() >= ChangeRevoke && c.Kind() <= ChangeBackupCut }
 
 func (s *State) applyChange(c Change) Result {
 	r := codec.NewReader(c)
@@ -79,6 +81,8 @@ func (s *State) applyChange(c Change) Result {
 		return s.refuseID(c)
 	case ChangeName:
 		return s.nameAccount(r)
+	case ChangeBackupCut:
+		return s.applyBackupCut(r)
 	}
 	panic("unreachable: change kind")
 }

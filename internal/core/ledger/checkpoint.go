@@ -182,7 +182,7 @@ func Restore(id shard.ID, h History, x Index, c Saved) (*State, error) {
 	s.decodeMembers(r)
 	s.decodeWitnesses(r)
 	s.decodeRevoked(r)
-	s.decodeAudit(r)
+	s.decodeAudit(r, level)
 	if level >= LevelMarks {
 		s.decodeMarks(r)
 	}

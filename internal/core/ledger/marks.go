@@ -80,7 +80,7 @@ func (c Change) Level() uint32 {
 		return LevelMarks
 	case ChangeRefuse, ChangeConfirmDecimals, ChangeAddDecimals, ChangeOpenWithMetadata, ChangeSetWithMetadata, ChangeEraseMetadata:
 		return LevelFacts
-	case ChangeName:
+	case ChangeName, ChangeBackupCut:
 		return LevelNames
 	}
 	return LevelFirst // the change of the level itself, too: whoever does not know it must stop
@@ -119,6 +119,7 @@ func (s *State) noteBackup(r *codec.Reader) Result {
 	if v.Cut > s.marks.Backup.Cut {
 		s.marks.Backup = v
 	}
+	s.markBackupCut(v.Cut) // older clients do not send ChangeBackupCut
 	return Result{Code: ResultChanged}
 }
 

@@ -64,6 +64,7 @@ var rights = map[any]keys.Rights{
 	ledger.ChangeLevel:           keys.Operate,
 	ledger.ChangeName:            keys.Operate,
 	ledger.ChangeBackup:          keys.Operate,
+	ledger.ChangeBackupCut:       keys.Operate,
 
 	wire.AdminStatus:    keys.Read,
 	wire.AdminDatastore: keys.Read,
