@@ -51,6 +51,7 @@ var layers = map[string]layer{
 	"internal/storage/s3store":   {Own: own("storage/backup")},
 	"internal/storage/restore":   {Own: own("text/iso4217", "core/api", "core/shard", "core/ledger", "support/config", "storage/backup", "storage/datadir", "storage/raftlog", "storage/store", "storage/legacy")},
 	"internal/storage/proof":     {Own: own("text/iso4217", "core/shard", "core/ledger", "support/config", "storage/backup")},
+	"internal/storage/prune":     {Own: own("core/ledger", "storage/backup", "storage/proof", "storage/restore")},
 	"internal/storage/legacy":    {Own: own("support/codec", "core/shard", "core/ledger", "storage/datadir", "storage/raftlog", "storage/store")},
 	"internal/network/keys":      {Own: own("core/txn", "text/textenc")},
 	"internal/network/transport": {Own: own("support/invariant", "core/shard", "core/ledger", "core/txn", "core/wire", "network/keys")},
@@ -99,7 +100,7 @@ var layers = map[string]layer{
 	// The page of the deprecated bench --report.
 	"internal/bench/benchpage": {Own: own("frontend/report")},
 	"internal/frontend/cli": {Own: append(own("bank", "frontend/lists", "frontend/cli/exit", "frontend/cli/output", "frontend/cli/shell", "frontend/cli/precheck", "frontend/cli/payrun", "frontend/cli/deploy", "frontend/cli/supervisor", "frontend/cli/sandbox", "frontend/cli/demo",
-		"text/human", "text/wrap", "text/payfile", "text/safetext", "text/workbook", "bench/benchpage", "support/buildinfo", "support/invariant", "core/shard", "core/ledger", "core/txn", "core/api", "frontend/report", "client/clienthook", "support/config", "server/daemon", "bench/loadtest", "network/transport", "core/wire", "support/freeport", "frontend/httpapi", "frontend/backuploop", "frontend/console", "frontend/webhook", "network/keys", "storage/datadir", "storage/agestore", "storage/s3store", "storage/backup", "storage/proof", "storage/restore", "storage/legacy", "text/excerpt", "text/textenc"),
+		"text/human", "text/wrap", "text/payfile", "text/safetext", "text/workbook", "bench/benchpage", "support/buildinfo", "support/invariant", "core/shard", "core/ledger", "core/txn", "core/api", "frontend/report", "client/clienthook", "support/config", "server/daemon", "bench/loadtest", "network/transport", "core/wire", "support/freeport", "frontend/httpapi", "frontend/backuploop", "frontend/console", "frontend/webhook", "network/keys", "storage/datadir", "storage/agestore", "storage/s3store", "storage/prune", "storage/backup", "storage/proof", "storage/restore", "storage/legacy", "text/excerpt", "text/textenc"),
 		"client", "examples")},
 	"internal/frontend/cli/exit":       {Own: []string{"client"}},
 	"internal/frontend/cli/output":     {Own: own("frontend/cli/exit", "text/csvtable", "text/human", "text/safetext", "text/workbook")},
