@@ -69,8 +69,13 @@ func testDisaster(t *testing.T, s3 *process.Proxy) {
 	recipient, identity := newKeys(t)
 	service := backUpThroughFaults(t, b, s3, "backup"+location+recipient)
 
-	// The worst moment to lose everything is just before the next backup.
-	<-time.After(*every * 9 / 10)
+	// Everything is lost just when the next backup is due.
+	newest := func() time.Time {
+		var list struct{ Points []struct{ Time time.Time } }
+		must(t, json.Unmarshal([]byte(run(t, "backup list -o json"+location+identity, 0, "").Out), &list))
+		return list.Points[len(list.Points)-1].Time
+	}
+	<-time.After(time.Until(newest().Add(*every)))
 	service.Kill()
 	must(t, b.Kill(b.All()...))
 	disaster := time.Now()
@@ -81,9 +86,7 @@ func testDisaster(t *testing.T, s3 *process.Proxy) {
 	}
 	must(t, os.Remove(filepath.Join(b.Dir, "bank.key")))
 
-	var list struct{ Points []struct{ Time time.Time } }
-	must(t, json.Unmarshal([]byte(run(t, "backup list -o json"+location+identity, 0, "").Out), &list))
-	cut, dir := list.Points[len(list.Points)-1].Time, filepath.Join(t.TempDir(), "restored")
+	cut, dir := newest(), filepath.Join(t.TempDir(), "restored")
 	run(t, "backup verify"+location+identity, 0, "")
 	took := run(t, "restore"+location+identity+" --to "+dir, 0, "").Took
 	restored, err := process.NewBank(binary, dir, b.Topology)
