@@ -39,7 +39,7 @@ type Loop struct {
 	last    time.Time  // the moment of the newest backup; zero before the first
 	failure error      // of the latest attempt
 
-	failed   int                  // attempts since the last success
+	failed   int             // attempts since the last success
 	reported map[string]bool // the kinds of errors that were logged since then
 }
 

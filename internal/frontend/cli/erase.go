@@ -28,9 +28,8 @@ func newEraseCmd(a *App) *cobra.Command {
 			"the payment or hold, or their whole history for an account, which takes long in a large bank. If the command fails or "+
 			"is interrupted, run it again.\n\n"+
 			"The text remains in the Raft logs until they are truncated, which takes up to about 128 MiB of new "+
-			"entries (512 MiB with a million accounts). It also remains in earlier backups for as long as you keep "+
-			"them, and a later backup into the same directory shares their files. A backup into a new directory does not contain it, and "+
-			"neither does a bank that is restored from any later backup.",
+			"entries (512 MiB with a million accounts). It also remains in backups. To remove it there, take a new "+
+			"backup, and then run \"raftbank backup prune\". If you restore a backup from before the erasure, erase the text again.",
 		func(ctx context.Context, args []string) error { return a.erase(ctx, args, account, statementOnly) })
 	cmd.Args = cobra.ArbitraryArgs
 	cmd.Example = "  raftbank erase order-4711:1 booking-12\n  raftbank erase --account user-42:eur"

@@ -190,6 +190,9 @@ func (a *App) makeBank(v report.Restored, notes newBankNotes, write func() (rest
 			fmt.Fprintf(&b, "\nThe bank has a new key. From now on, use the files in %s instead of the old bank's.\n", v.To)
 		}
 		b.WriteString("Use a new directory for this bank's backups.\n")
+		if v.Point != "" {
+			b.WriteString("Resend the payments made since the backup, and repeat any erasures and account changes since then.\n")
+		}
 		if notes.more != nil {
 			notes.more(&b)
 		}

@@ -95,6 +95,28 @@ func TestReverseFile(t *testing.T) {
 	}
 }
 
+func TestReversalKeepsItsKeyAfterARestore(t *testing.T) {
+	g := newGeneration(t)
+	file := newFile(t, "pay.csv", "1,2,3\n")
+	g.run(exit.OK, "", "file-transfer", file)
+	backups := g.backUp()
+	var keys []client.ID
+	for range 2 {
+		restored := g.restore(backups, "repeat any erasures")
+		restored.run(exit.OK, "reversed", "reverse", "--file", file)
+		page, err := restored.c.Events(t.Context(), "")
+		g.must(err)
+		for _, e := range page.Events {
+			if !e.RefundOf.IsZero() {
+				keys = append(keys, e.ID)
+			}
+		}
+	}
+	if len(keys) != 2 || keys[0] != keys[1] {
+		t.Errorf("the reversals have the keys %v, want the same one twice", keys)
+	}
+}
+
 func reverseSpent(b reversalBank) {
 	b.open("firm:eur", "ann:eur", "bob:eur", "cy:usd")
 	b.want(exit.OK, "transfer @world firm:eur 100")

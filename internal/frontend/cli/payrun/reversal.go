@@ -3,6 +3,7 @@ package payrun
 import (
 	"cmp"
 	"context"
+	"crypto/sha256"
 	"errors"
 	"fmt"
 	"iter"
@@ -35,9 +36,8 @@ type ReversalOptions struct {
 // then Finish. Host.Command must return the command that reverses the file.
 //
 // It sends nothing under the id of a line, so it can neither pay a line nor use up its id. Every
-// refund has a newly drawn id and asks for all that is left of its payment. The bank never refunds
-// more than was paid, so no derived id is needed to make a repeat safe, and a refusal does not
-// stand in the way of a later attempt.
+// refund asks for all that is left of its payment, and the bank never refunds more than was paid, so
+// a repeat is safe.
 type Reversal struct {
 	run     *Run // derives the ids and looks them up; it is never sent
 	client  ReversalBank
@@ -82,6 +82,7 @@ type payment struct {
 	currency       client.Currency
 	left           client.Amount // not refunded yet
 	committedNs    int64
+	refusals       uint64 // of its reversals, as far as this command has seen them
 	reason, detail string // why it is not reversed; empty until it has been tried
 }
 
@@ -106,6 +107,16 @@ func (p *payment) customer() client.Account {
 	return 0
 }
 
+// reversalID returns the id of the next attempt to reverse the payment. It is derived, so that a
+// reversal that is repeated after a restore has the same key in the events. A refusal uses up its id,
+// so each one leads to another.
+func (p *payment) reversalID() bank.ID {
+	sum := sha256.Sum256(fmt.Appendf(nil, "raftbank reverse --file 1\x00%s\x00%s\x00%d", p.id, p.from, p.refusals))
+	key := client.ID(sum[:16])
+	copy(key[:6], p.id[:]) // keeps the ids of a batch together in the id index
+	return bank.ID{Text: key.String(), Key: key}
+}
+
 // fail records an error as the reason why the payment is not reversed.
 func (p *payment) fail(err error) {
 	p.reason, p.detail = client.CodeInternal, err.Error()
@@ -115,13 +126,13 @@ func (p *payment) fail(err error) {
 }
 
 func (p *payment) append(r spool.Record) spool.Record {
-	return r.Uint(uint64(p.line), uint64(p.from), uint64(p.to), p.left.Hi, p.left.Lo, uint64(p.committedNs)).
+	return r.Uint(uint64(p.line), uint64(p.from), uint64(p.to), p.left.Hi, p.left.Lo, uint64(p.committedNs), p.refusals).
 		Text(string(p.id[:]), p.lineID, p.payer, p.payee, string(p.currency), p.reason, p.detail)
 }
 
 func parsePayment(f *spool.Fields) payment {
 	p := payment{line: int(f.Uint()), from: client.Account(f.Uint()), to: client.Account(f.Uint())}
-	p.left.Hi, p.left.Lo, p.committedNs = f.Uint(), f.Uint(), int64(f.Uint())
+	p.left.Hi, p.left.Lo, p.committedNs, p.refusals = f.Uint(), f.Uint(), int64(f.Uint()), f.Uint()
 	p.id, p.lineID, p.payer, p.payee = client.ID(f.Bytes()), f.Text(), f.Text(), f.Text()
 	p.currency, p.reason, p.detail = client.Currency(f.Text()), f.Text(), f.Text()
 	return p
@@ -229,11 +240,8 @@ func (v *Reversal) reverse(ctx context.Context, p *payment) (result client.Resul
 		order.From = a.String()
 	}
 	for range contendedTries {
-		answer, err := v.bank.Refund(ctx, bank.Caller{}, order)
-		if result = (client.Result{}); answer.Result != nil {
-			result = *answer.Result
-		}
-		if err == nil {
+		var err error
+		if result, err = v.attempt(ctx, p, order); err == nil {
 			p.left = client.Amount{}
 			break
 		}
@@ -249,6 +257,21 @@ func (v *Reversal) reverse(ctx context.Context, p *payment) (result client.Resul
 	return result
 }
 
+// attempt sends a reversal under the first of its ids that no earlier refusal has used up.
+func (v *Reversal) attempt(ctx context.Context, p *payment, order bank.RefundOrder) (client.Result, error) {
+	for {
+		order.ID = p.reversalID()
+		answer, err := v.bank.Refund(ctx, bank.Caller{}, order)
+		result := *cmp.Or(answer.Result, &client.Result{})
+		if result.Outcome != client.Aborted {
+			return result, err
+		}
+		if p.refusals++; result.Already.IsZero() && result.Reason != client.ReasonIDConflict {
+			return result, err
+		}
+	}
+}
+
 // readLeft reads what is left of a payment. Errors: those of client.Client.Refunds.
 func (v *Reversal) readLeft(ctx context.Context, p *payment) error {
 	refunds, err := v.client.Refunds(ctx, client.RefundQuery{Payment: p.id, From: p.customer()})
@@ -261,7 +284,7 @@ func (v *Reversal) readLeft(ctx context.Context, p *payment) error {
 // count adds the outcome of reverse to the summary.
 func (v *Reversal) count(p *payment, result *client.Result) {
 	switch s := v.summary; {
-	case result.Outcome == client.Committed:
+	case result.Outcome == client.Committed && result.Already.IsZero():
 		v.reversed.Add(p.currency, result.Transfer.Amount.Big())
 		if s.Reversed.Lines++; s.Reversed.Lines%100 == 0 {
 			v.run.host.Progress(fmt.Sprintf("reversed %s of %s", human.Count(s.Reversed.Lines), human.Plural(v.pending, "line")))
