@@ -53,7 +53,7 @@ func values(t *testing.T, m *Monitor) map[string]float64 {
 	return all
 }
 
-// TestMetrics looks at a running bank: what alerts and documents name is there, and a full disk is noticed.
+// TestMetrics looks at a running bank: what alerts and documents name is there, and a full disk and a stopped peer are noticed.
 func TestMetrics(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t)
@@ -85,6 +85,31 @@ func TestMetrics(t *testing.T) {
 	if shown["raftbank_server_log_write_seconds"] == 0 || shown["raftbank_server_commit_index"] == 0 {
 		t.Errorf("no write is shown: %v", shown)
 	}
+
+	for _, p := range c.running {
+		p.full.Store(true)
+	}
+	next := uint16(0)
+	c.waitFor("transfers to be refused", func() (bool, string) {
+		record := ledger.Transfer{ID: ledger.TransferID{2, byte(next >> 8), byte(next)}, Debit: 1, Credit: 2, Amount: ledger.Units(1)}.Record()
+		next++
+		reply, err := c.ask(leader, &wire.TransferRequest{Records: []ledger.Record{record}})
+		return err == nil && reply.Status == wire.StatusBusy && strings.Contains(reply.Text, "has only 1 of 1024 MiB free"), ""
+	})
+	c.waitFor("the alarm, while the server serves on", func() (bool, string) {
+		v := values(t, c.monitors[leader])
+		return v["raftbank_server_alarm disk_nearly_full"] == 1 && v["raftbank_server_serving"] == 1, fmt.Sprint(v)
+	})
+
+	follower := leader%3 + 1
+	c.wipe(follower)
+	c.waitFor("the stopped follower to be unreachable", func() (bool, string) {
+		v := values(t, c.monitors[leader])
+		maps.Copy(shown, v)
+		return slices.ContainsFunc(slices.Collect(maps.Keys(v)), func(name string) bool {
+			return strings.HasPrefix(name, "raftbank_server_peer_unreachable_seconds ") && strings.HasSuffix(name, " "+follower.String())
+		}), fmt.Sprint(v)
+	})
 	for _, page := range []string{"alerts.yml", "alerts_test.yml", "CLI.md"} {
 		text, err := os.ReadFile("../../../docs/" + page)
 		if err != nil {
@@ -101,21 +126,6 @@ func TestMetrics(t *testing.T) {
 			}
 		}
 	}
-
-	for _, p := range c.running {
-		p.full.Store(true)
-	}
-	next := uint16(0)
-	c.waitFor("transfers to be refused", func() (bool, string) {
-		record := ledger.Transfer{ID: ledger.TransferID{2, byte(next >> 8), byte(next)}, Debit: 1, Credit: 2, Amount: ledger.Units(1)}.Record()
-		next++
-		reply, err := c.ask(leader, &wire.TransferRequest{Records: []ledger.Record{record}})
-		return err == nil && reply.Status == wire.StatusBusy && strings.Contains(reply.Text, "has only 1 of 1024 MiB free"), ""
-	})
-	c.waitFor("the alarm, while the server serves on", func() (bool, string) {
-		v := values(t, c.monitors[leader])
-		return v["raftbank_server_alarm disk_nearly_full"] == 1 && v["raftbank_server_serving"] == 1, fmt.Sprint(v)
-	})
 }
 
 // TestMonitorOfNobody: a server that does not answer is not ready, and says nothing else.
