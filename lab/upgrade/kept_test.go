@@ -140,7 +140,10 @@ func look(t *testing.T, dir string, about *facts) *facts {
 		must(t, err)
 		info, err := b.FindHold(ctx, id)
 		must(t, err)
-		info.PlacedNs = 0 // 0.2.0 did not report it
+		if (info.EndedBy != "") != (info.Status == "ended") {
+			t.Errorf("hold %s is %s, and ended by %q", h.ID, info.Status, info.EndedBy)
+		}
+		info.PlacedNs, info.EndedBy = 0, "" // 0.2.0 did not report them
 		f.Holds = append(f.Holds, info)
 	}
 	for _, x := range about.Transfers {
