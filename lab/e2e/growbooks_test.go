@@ -4,6 +4,7 @@ package e2e
 
 import (
 	"fmt"
+	"regexp"
 	"strings"
 	"testing"
 	"time"
@@ -28,9 +29,13 @@ func TestBooksSurviveASplit(t *testing.T) {
 		fmt.Sprintf("totals --from %s --to %s -o csv", at.AddDate(0, 0, -1).Format(time.DateOnly), day),
 		"events --types committed,account_changed -o csv",
 	}
+	// A position in the events has a part for each cluster.
+	read := func(line string) string {
+		return regexp.MustCompile(`(?m),[0-9a-f]{32}(\.\d+)+\r?$`).ReplaceAllString(b.want(0, line).Out, "")
+	}
 	var before []string
 	for _, line := range reads {
-		before = append(before, b.want(0, line).Out)
+		before = append(before, read(line))
 	}
 	position := decode[report.Events](t, b.want(0, "events -o json")).Next
 
@@ -40,7 +45,7 @@ func TestBooksSurviveASplit(t *testing.T) {
 	b.must(b.Start(10, 11, 12))
 	b.want(0, "grow C1 --yes")
 	for i, line := range reads {
-		if after := b.want(0, line).Out; after != before[i] || len(after) < 80 {
+		if after := read(line); after != before[i] || len(after) < 80 {
 			t.Errorf("%s printed\n%s\nand now prints\n%s", line, before[i], after)
 		}
 	}
