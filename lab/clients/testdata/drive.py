@@ -109,7 +109,6 @@ def holds() -> str:
     assert paid.hold == placed.key
     assert expect(m.Hold, release_hold.sync("py-hold", client=bank)).status == m.HoldStatus.ENDED
     assert expect(m.Hold, get_hold.sync("py-hold", client=bank)).captured == "60"
-    assert expect(m.Hold, erase_hold_text.sync("py-hold", client=bank)).reference is UNSET
     return placed.key
 
 
@@ -179,4 +178,5 @@ account_details()
 refunds_and_search()
 past()
 audits()
+assert expect(m.Hold, erase_hold_text.sync("py-hold", client=bank)).reference is UNSET
 assert expect(m.AccountErasure, erase_account_text.sync(BOB, client=bank)).erased > 0

@@ -75,7 +75,6 @@ async function holds(): Promise<string> {
   assert.equal(paid.hold, placed.key);
   assert.equal((await ok(bank.PUT("/v1/holds/{id}/release", hold))).status, "ended");
   assert.equal((await ok(bank.GET("/v1/holds/{id}", hold))).captured, "60");
-  assert.equal((await ok(bank.DELETE("/v1/holds/{id}/text", hold))).reference, undefined);
   return placed.key;
 }
 
@@ -155,4 +154,5 @@ await accountDetails();
 await refundsAndSearch();
 await past();
 await audits();
+assert.equal((await ok(bank.DELETE("/v1/holds/{id}/text", byID("ts-hold")))).reference, undefined);
 assert((await ok(bank.DELETE("/v1/accounts/{account}/text", byAccount(bob)))).erased > 0);
