@@ -60,7 +60,10 @@ func (a *App) verifyBackup(ctx context.Context, store backup.Store, name string,
 	if err == nil {
 		var warnings restore.Warnings
 		warnings, err = restore.Inspect(ctx, store, p, a.working("verifying"))
-		v.Warnings, v.WarningCount = warnings.List, warnings.Count
+		v.WarningCount = warnings.Count
+		for _, w := range warnings.List {
+			v.Warnings = append(v.Warnings, report.Warning{Kind: string(w.Kind), ID: w.ID, Message: w.Message})
+		}
 		if err = verifyError(store, p, err); err != nil {
 			v.History = nil // signed rows that break the ledger's rules must not appear as proven
 		}

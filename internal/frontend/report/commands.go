@@ -6,7 +6,6 @@ import (
 	"raftbank/client"
 	"raftbank/internal/core/api"
 	"raftbank/internal/storage/proof"
-	"raftbank/internal/storage/restore"
 )
 
 // Step is one part of a transfer's latency, counted from the client's initiation.
@@ -305,9 +304,16 @@ type Verified struct {
 	ElapsedMs int64         `json:"elapsed_ms"`
 	History   *proof.Report `json:"history,omitempty"` // only with --checkpoints
 	// Warnings has the first 1,000 of WarningCount. They do not affect OK.
-	Warnings     []restore.Warning `json:"warnings,omitempty"`
-	WarningCount int               `json:"warning_count,omitempty"`
-	Error        *client.Error     `json:"error,omitempty"`
+	Warnings     []Warning     `json:"warnings,omitempty"`
+	WarningCount int           `json:"warning_count,omitempty"`
+	Error        *client.Error `json:"error,omitempty"`
+}
+
+// Warning is a restore.Warning. Importing that package would add the storage engine to every user of this one.
+type Warning struct {
+	Kind    string `json:"kind"`
+	ID      string `json:"id"`
+	Message string `json:"message"`
 }
 
 // SigningKey is a new key pair for signing backups.
