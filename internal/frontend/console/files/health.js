@@ -75,7 +75,7 @@ export function health(status) {
       detail: `${capital(names(down))} ${are(down)} down. Accounts on the other clusters can still be used.`,
     };
   }
-  const [link] = status.broken_links ?? [];
+  const link = status.broken_links?.at(0);
   if (link) {
     return {
       state: "no", sentence: `Server ${link.server} cannot reach server ${link.peer} at ${link.addr}.`,
