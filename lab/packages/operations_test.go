@@ -95,7 +95,7 @@ var occasions = map[string]occasion{
 			s.machines["b.example"].want(`until curl --silent --fail 127.0.0.1:9097/readyz; do sleep 0.2; done
 				raftbank backup verify /var/lib/raftbank-backup/bank
 				pid=$(systemctl show --value --property MainPID raftbank-backup)
-				reads() { nsenter --mount --target $pid setpriv --reuid $(stat --format %u /proc/$pid) --clear-groups --regid nogroup cat "$1" >/dev/null; }
+				reads() { nsenter --mount --root --target $pid setpriv --reuid $(stat --format %u /proc/$pid) --clear-groups --regid nogroup cat "$1" >/dev/null; }
 				reads /etc/raftbank/backup.token
 				if reads /etc/raftbank/bank.key; then echo "the backup service can read bank.key"; exit 1; fi
 				systemctl disable --now raftbank-backup; rm -r /var/lib/raftbank-backup /etc/raftbank/backup.*`)

@@ -179,7 +179,7 @@ func TestDebianPackage(t *testing.T) {
 		until curl --silent 127.0.0.1:9098/metrics | grep '^raftbank_webhook_failures_total.* [1-9]'; do sleep 0.1; done`)
 	// It reads its own token, and no credential that can move money.
 	m.want(`cd /etc/raftbank; pid=$(systemctl show --value --property MainPID raftbank-webhook)
-		reads() { nsenter --mount --target $pid setpriv --reuid $(stat --format %u /proc/$pid) --clear-groups --regid nogroup cat "$1" >/dev/null; }
+		reads() { nsenter --mount --root --target $pid setpriv --reuid $(stat --format %u /proc/$pid) --clear-groups --regid nogroup cat "$1" >/dev/null; }
 		reads $PWD/webhook.token
 		for secret in $PWD/client.token $PWD/bank.key /proc/$(systemctl show --value --property MainPID raftbank-client)/root$PWD/client.token; do
 		  if reads $secret; then echo "the webhook service can read $secret"; exit 1; fi
