@@ -107,7 +107,7 @@ func fromPackage(u user, earlier, later string) {
 // aptInstall asks apt what it would do with later.deb on a machine that has another version.
 func aptInstall(installed string) string {
 	return `printf 'Package: %s\nStatus: install ok installed\nArchitecture: %s\nVersion: %s\n\n' \
-			adduser all 1 raftbank "$(dpkg --print-architecture)" ` + installed + ` >status
+			adduser all 1 ca-certificates all 1 tzdata all 1 raftbank "$(dpkg --print-architecture)" ` + installed + ` >status
 		LC_ALL=C apt-get --simulate -o Dir::State::status="$PWD/status" -o Dir::Etc::SourceList=/dev/null -o Dir::Etc::SourceParts=/dev/null \
 			-o Dir::Cache::pkgcache= -o Dir::Cache::srcpkgcache= install ./later.deb`
 }
