@@ -1,7 +1,6 @@
 package ledger
 
 import (
-	"encoding/binary"
 	"encoding/hex"
 	"fmt"
 	"slices"
@@ -70,13 +69,8 @@ func (t *ancestry) note(r *Record, position uint64) bool {
 	return true
 }
 
-// appendTo encodes number of rows 4, and for each its position 8.
 func (t *ancestry) appendTo(b []byte) []byte {
-	b = binary.LittleEndian.AppendUint32(b, uint32(len(t.rows)))
-	for _, position := range t.rows {
-		b = binary.LittleEndian.AppendUint64(b, position)
-	}
-	return b
+	return appendPositions(b, t.rows)
 }
 
 // decodeAncestry reads the ancestors from the rows that a checkpoint points to.

@@ -84,10 +84,14 @@ func (s *State) RestoreBankAccounts(names []string) bool {
 	return slices.Equal(s.bankNames.names, names)
 }
 
-// appendTo encodes number of rows 4, and for each its position 8.
 func (t bankNames) appendTo(b []byte) []byte {
-	b = binary.LittleEndian.AppendUint32(b, uint32(len(t.rows)))
-	for _, position := range t.rows {
+	return appendPositions(b, t.rows)
+}
+
+// appendPositions encodes the number of rows in 4 bytes, and the position of each in 8.
+func appendPositions(b []byte, rows []uint64) []byte {
+	b = binary.LittleEndian.AppendUint32(b, uint32(len(rows)))
+	for _, position := range rows {
 		b = binary.LittleEndian.AppendUint64(b, position)
 	}
 	return b
