@@ -5,14 +5,20 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"net"
+	"runtime"
+	"syscall"
+	"time"
 )
 
 // Ports lie below the range from which the kernel draws the ports of outgoing connections (32768 to 60999 by default on
 // Linux): a server's port must still be free when the server listens, and when it restarts.
 const first, end = 12000, 32000
 
-// Take returns n different ports of the loopback address that nobody listens on now. Nothing holds them: another process
-// that looks for ports at the same time may draw the same.
+// reservedFor outlasts any test, which may leave a port unused while it restarts a server.
+const reservedFor = time.Hour
+
+// Take returns n different TCP ports of the loopback address that are not in use. No other call
+// returns them for an hour, or until this process exits.
 // Error: there are not enough, or n is more than half of all.
 func Take(n int) ([]int, error) {
 	var ports []int
@@ -22,13 +28,38 @@ func Take(n int) ([]int, error) {
 			return nil, errors.Join(fmt.Errorf("no %d free ports between %d and %d", n, first, end-1), err)
 		}
 		port := first + rand.IntN(end-first)
-		l, listenErr := net.Listen("tcp", fmt.Sprintf("127.0.0.1:%d", port))
-		if listenErr != nil {
-			err = listenErr
-			continue
+		if err = reserve(fmt.Sprintf("127.0.0.1:%d", port)); err == nil {
+			ports = append(ports, port)
 		}
-		defer func() { _ = l.Close() }() // held until the last is known: a port drawn twice is taken
-		ports = append(ports, port)
 	}
 	return ports, nil
+}
+
+// reserve binds the UDP port of the same number, which serves as a lock between processes and leaves
+// the TCP port to the caller.
+func reserve(address string) error {
+	lock, err := net.ListenPacket("udp", address)
+	if err != nil {
+		return err
+	}
+	if err := probe(address); err != nil {
+		return errors.Join(err, lock.Close())
+	}
+	time.AfterFunc(reservedFor, func() { _ = lock.Close() })
+	return nil
+}
+
+// probe reports whether the address can be listened on.
+func probe(address string) error {
+	// A child that is forked meanwhile would keep the listener open until it calls exec. On some other
+	// systems, package net takes this lock itself.
+	if runtime.GOOS == "linux" {
+		syscall.ForkLock.RLock()
+		defer syscall.ForkLock.RUnlock()
+	}
+	l, err := net.Listen("tcp", address)
+	if err != nil {
+		return err
+	}
+	return l.Close()
 }
