@@ -3,7 +3,6 @@ package client
 import (
 	"cmp"
 	"context"
-	"encoding/binary"
 	"fmt"
 	"slices"
 	"sync"
@@ -57,86 +56,6 @@ type AccountInfo struct {
 func (i *AccountInfo) Number() Account {
 	a, _ := ParseAccount(i.Account)
 	return a
-}
-
-// known remembers what never changes: which number and currency an account has, and where a hold is. That a name is not there it does not remember.
-type known struct {
-	limit int // of accounts; 0: maxKnownAccounts
-
-	mu sync.RWMutex
-	// guarded by mu
-	byName   map[string]Account
-	byNumber map[Account]named
-
-	holdsMu sync.Mutex
-	// holds are by the hash of their ids: a new one takes the place of an old one. nil: there was none. Guarded by holdsMu
-	holds []heldAt
-}
-
-// named is what never changes of an account that was opened by name.
-type named struct{ Name, Currency string }
-
-// knownHolds is how many holds a client remembers at most. Of others it asks the bank where they are.
-const knownHolds = 1 << 16
-
-// maxKnownAccounts bounds what a client remembers of accounts.
-const maxKnownAccounts = 1 << 20
-
-func (k *known) note(infos []AccountInfo) {
-	k.mu.Lock()
-	defer k.mu.Unlock()
-	if k.byName == nil || len(k.byNumber) > cmp.Or(k.limit, maxKnownAccounts) {
-		k.byName, k.byNumber = map[string]Account{}, map[Account]named{}
-	}
-	for _, i := range infos {
-		if i.Name != "" {
-			k.byName[i.Name] = i.Number()
-		}
-		k.byNumber[i.Number()] = named{i.Name, i.Currency}
-	}
-}
-
-func (k *known) noteHold(at heldAt) {
-	k.holdsMu.Lock()
-	if k.holds == nil {
-		k.holds = make([]heldAt, knownHolds)
-	}
-	*k.placeOf(at.id) = at
-	k.holdsMu.Unlock()
-}
-
-// placeOf spreads ids that follow each other, at any distance.
-func (k *known) placeOf(id ID) *heldAt {
-	return &k.holds[binary.BigEndian.Uint64(id[8:])*0x9e3779b97f4a7c15>>48]
-}
-
-// hold returns the cached hold with an id and a payer. A zero payer matches none.
-func (k *known) hold(id ID, from Account) (at heldAt, ok bool) {
-	k.holdsMu.Lock()
-	if k.holds != nil {
-		at = *k.placeOf(id)
-	}
-	k.holdsMu.Unlock()
-	if at.id != id || at.from != from || id.IsZero() {
-		return heldAt{}, false
-	}
-	return at, true
-}
-
-func (k *known) of(a Account) (named, bool) {
-	k.mu.RLock()
-	i, ok := k.byNumber[a]
-	k.mu.RUnlock()
-	return i, ok
-}
-
-// fill sets the account of each name that is cached, and zero for the others.
-func (k *known) fill(accounts []Account, names []string) {
-	k.mu.RLock()
-	defer k.mu.RUnlock()
-	for i, name := range names {
-		accounts[i] = k.byName[name]
-	}
 }
 
 // Opening says which account is to be opened.
@@ -336,6 +255,9 @@ func (c *Client) askAccounts(ctx context.Context, s shard.ID, q *wire.QueryReque
 	return &page, nil
 }
 
+// identityOnly asks for what the client caches. The other fields of the answer may be empty.
+var identityOnly = wire.AccountOptions{Identity: true}
+
 // accountPage is api.Accounts with the types of this package.
 type accountPage struct {
 	Accounts []AccountInfo `json:"accounts"`
@@ -392,7 +314,7 @@ func (c *Client) infoOf(ctx context.Context, a Account) (named, error) {
 	if info, ok := c.accounts.of(a); ok {
 		return info, nil
 	}
-	infos, err := c.describe(ctx, wire.AccountOptions{}, a)
+	infos, err := c.describe(ctx, identityOnly, a)
 	if err == nil && len(infos) == 0 {
 		err = c.noAccount(a)
 	}
@@ -430,8 +352,8 @@ func (c *Client) Names(ctx context.Context, accounts ...Account) map[Account]str
 			unknown = append(unknown, a)
 		}
 	}
-	// The cache may be emptied while Describe fills it, so it is only the fallback.
-	infos, err := c.describe(ctx, wire.AccountOptions{}, unknown...)
+	// The cache may evict what describe has just added, so it is only the fallback.
+	infos, err := c.describe(ctx, identityOnly, unknown...)
 	for i := range infos {
 		a := infos[i].Number()
 		names[a] = cmp.Or(infos[i].Name, names[a])

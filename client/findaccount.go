@@ -1,11 +1,14 @@
 package client
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
+	"sync"
 
 	"raftbank/internal/client/conn"
 	"raftbank/internal/core/shard"
@@ -71,31 +74,35 @@ func (c *Client) FindAll(ctx context.Context, texts ...string) ([]Account, error
 	return out, nil
 }
 
-// findNames asks the bank for the accounts of some names. Those that do not exist are left out.
+// findNames asks all their clusters at once for the accounts of some names. Those that do not exist are left out.
 func (c *Client) findNames(ctx context.Context, names []string) (map[string]Account, error) {
 	byHome := map[shard.ID][]string{}
 	for _, name := range names {
 		home := c.homeOf(name)
 		byHome[home] = append(byHome[home], name)
 	}
-	found := map[string]Account{}
-	for home, wanted := range byHome {
-		for part := range slices.Chunk(wanted, wire.MaxAsked) {
+	var mu sync.Mutex // guards found
+	found := make(map[string]Account, len(names))
+	_, errs := conn.Gather(ctx, slices.Sorted(maps.Keys(byHome)), func(ctx context.Context, home shard.ID) (none struct{}, _ error) {
+		for part := range slices.Chunk(byHome[home], wire.MaxAsked) {
 			page, err := c.learn(ctx, home, part)
 			if err != nil {
-				return nil, err
+				return none, err
 			}
+			mu.Lock()
 			for i := range page.Accounts {
 				found[page.Accounts[i].Name] = page.Accounts[i].Number()
 			}
+			mu.Unlock()
 		}
-	}
-	return found, nil
+		return none, nil
+	})
+	return found, cmp.Or(errs...)
 }
 
 // learn asks a cluster which accounts have some names. If it has no leader, a replica that has them all will do: a name keeps its account for ever.
 func (c *Client) learn(ctx context.Context, home shard.ID, names []string) (*accountPage, error) {
-	q := &wire.QueryRequest{Kind: wire.QueryAccounts, Names: names}
+	q := &wire.QueryRequest{Kind: wire.QueryAccounts, Names: names, Account: identityOnly.Encode()}
 	page, err := c.askAccounts(ctx, home, q)
 	if !errors.Is(err, ErrUnavailable) {
 		return page, err

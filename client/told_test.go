@@ -108,10 +108,7 @@ func TestFindAllForgets(t *testing.T) {
 		}
 		c2 := n.open(t, Options{})
 		defer c2.Close()
-		c2.accounts.byName, c2.accounts.byNumber = map[string]Account{}, map[Account]named{}
-		for i := range maxKnownAccounts {
-			c2.accounts.byNumber[Account(1<<60+i)] = named{}
-		}
+		c2.accounts.limit = 100
 		if _, err := c2.FindAll(t.Context(), names...); err != nil {
 			t.Errorf("all are there: %v", err)
 		}

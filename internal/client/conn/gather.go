@@ -15,6 +15,10 @@ var ErrNotAwaited = errors.New("the answer was no longer awaited")
 // Gather calls ask for all targets at once, such as every cluster or every server. It returns their
 // values and errors in the order of the targets, when all calls have returned.
 func Gather[K, T any](ctx context.Context, targets []K, ask func(context.Context, K) (T, error)) ([]T, []error) {
+	if len(targets) == 1 {
+		value, err := ask(ctx, targets[0])
+		return []T{value}, []error{err}
+	}
 	return GatherUntil(ctx, targets, ask, func(int, *T, error) (time.Duration, bool) { return 0, false })
 }
 

@@ -141,6 +141,18 @@ type Accounts struct {
 	NextRank uint64 `json:"next_rank,omitempty"`
 }
 
+// Identity has the fields of an Account that never change.
+type Identity struct {
+	Account  string `json:"account"`
+	Name     string `json:"name,omitempty"`
+	Currency string `json:"currency,omitempty"`
+}
+
+// Identities answer a query for accounts with wire.AccountOptions.Identity.
+type Identities struct {
+	Accounts []Identity `json:"accounts"`
+}
+
 // Holds are those that were asked for, the newest first.
 type Holds struct {
 	Holds []Hold `json:"holds"`

@@ -10,6 +10,9 @@ import (
 // client must also filter the answer itself.
 type AccountOptions struct {
 	Metadata bool // include the accounts' metadata
+	// Identity asks for api.Identities instead of api.Accounts. A server of an earlier release
+	// answers with the whole accounts, which have the same fields and more.
+	Identity bool
 	ByState  bool // list only the accounts in State
 	State    ledger.AccountState
 }
@@ -18,6 +21,7 @@ type AccountOptions struct {
 const (
 	optionByState  = 1 << 8
 	optionMetadata = 1 << 9
+	optionIdentity = 1 << 10
 )
 
 // Encode returns the value for QueryRequest.Account.
@@ -29,10 +33,16 @@ func (o AccountOptions) Encode() shard.Account {
 	if o.Metadata {
 		bits |= optionMetadata
 	}
+	if o.Identity {
+		bits |= optionIdentity
+	}
 	return bits
 }
 
 // AccountOptions returns the options of a QueryAccounts.
 func (m *QueryRequest) AccountOptions() AccountOptions {
-	return AccountOptions{Metadata: m.Account&optionMetadata != 0, ByState: m.Account&optionByState != 0, State: ledger.AccountState(m.Account)}
+	return AccountOptions{
+		Metadata: m.Account&optionMetadata != 0, Identity: m.Account&optionIdentity != 0,
+		ByState: m.Account&optionByState != 0, State: ledger.AccountState(m.Account),
+	}
 }

@@ -25,6 +25,11 @@ const (
 	// idWork is available to the lookups of the id check in each tick, which is a quarter of the time,
 	// or 500,000 unknown ids a second. Payments wait for them, so they cannot count as expensive.
 	idWork = 12_500
+	// nameWork is available to lookups of names in each tick, which is a tenth of the time. Payments
+	// wait for those too, so each one that the leader takes adds paymentNameWork to the next tick,
+	// up to quietWork. That covers its payer and its payee, however fast the machine is.
+	nameWork        = 5_000
+	paymentNameWork = 2 * identityWork
 )
 
 // Quotas, which package quota divides among the token holders.
@@ -54,6 +59,7 @@ const (
 	statusWork   = 300 // a server's status, which needs system calls
 	checkWork    = 60
 	rowsWork     = 4  // of the datastore, with its JSON
+	identityWork = 1  // an account's number, name and currency, with their JSON
 	lineWork     = 1  // of a statement
 	cutRowsWork  = 10 // rows of an audit's cut that are scanned in a microsecond
 	accountsWork = 50 // accounts that are summed in a microsecond
@@ -77,10 +83,19 @@ func (r *Replica) classOf(m wire.Message) queryClass {
 	if q, ok := m.(*wire.StatusRequest); ok && q.IsLookup() {
 		return idQuery
 	}
-	if r.workOf(m) > cheapWork {
-		return expensiveQuery
+	if r.workOf(m) <= cheapWork {
+		return cheapQuery
 	}
-	return cheapQuery
+	if q, ok := m.(*wire.QueryRequest); ok && isNameLookup(q) {
+		return nameQuery
+	}
+	return expensiveQuery
+}
+
+// isNameLookup reports whether a query finds accounts by name or number, as a payment has to.
+// Clients of earlier releases do so without AccountOptions.Identity.
+func isNameLookup(m *wire.QueryRequest) bool {
+	return m.Kind == wire.QueryAccounts && len(m.Names)+len(m.Accounts) > 0 && !m.AccountOptions().Metadata
 }
 
 // workOf estimates what a query costs.
@@ -96,6 +111,9 @@ func (r *Replica) workOf(m wire.Message) int {
 			return askWork + len(m.IDs)/unknownIDsWork
 		}
 	case *wire.QueryRequest:
+		if isNameLookup(m) && m.AccountOptions().Identity {
+			return jsonWork + identityWork*(len(m.Names)+len(m.Accounts))
+		}
 		if m.Kind == wire.QueryPastAccounts { // the scans themselves run outside the loop
 			return jsonWork + rowsWork*wire.Items(m)
 		}

@@ -2,9 +2,12 @@ package replica
 
 import (
 	"maps"
+	"slices"
+	"strconv"
 	"testing"
 
 	"raftbank/internal/core/ledger"
+	"raftbank/internal/core/shard"
 	"raftbank/internal/core/wire"
 )
 
@@ -67,6 +70,12 @@ func TestLookupsHaveTheirOwnAllowance(t *testing.T) {
 }
 
 func TestFloodOfLookupsStarvesNobody(t *testing.T) {
+	t.Run("ids", func(t *testing.T) { testFlood(t, 2000, func() wire.Message { return fullLookup() }) })
+	t.Run("names", func(t *testing.T) { testFlood(t, 1000, func() wire.Message { return fullNameLookup() }) })
+}
+
+// testFlood sends n lookups with one token, and then a payment and its lookups with another.
+func testFlood(t *testing.T, n uint64, lookup func() wire.Message) {
 	b := newBank(t).boot()
 	lead := b.leader(1)
 	r := b.replicas[lead]
@@ -79,12 +88,12 @@ func TestFloodOfLookupsStarvesNobody(t *testing.T) {
 		return h.Request
 	}
 	var flood []uint64
-	for i := range uint64(2000) {
-		flood = append(flood, send(100+i%100, "greedy", fullLookup()))
+	for i := range n {
+		flood = append(flood, send(100+i%100, "greedy", lookup()))
 	}
 	b.settle()
 	payment := send(2, "other", &wire.TransferRequest{Records: []ledger.Record{record(1, 1, 2, 1)}})
-	lookups := []uint64{send(2, "other", fullLookup()), send(2, "other", fullLookup()), send(2, "other", fullLookup())}
+	lookups := []uint64{send(2, "other", lookup()), send(2, "other", lookup()), send(2, "other", lookup())}
 	b.settle()
 	if got := b.one(payment); len(got.Committed) != 1 {
 		t.Errorf("a payment during the flood: %+v", got)
@@ -111,4 +120,51 @@ func (b *bank) answered(requests []uint64) (ok, busy int) {
 		}
 	}
 	return ok, busy
+}
+
+// fullNameLookup returns a lookup of 1,000 names.
+func fullNameLookup() *wire.QueryRequest {
+	m := &wire.QueryRequest{Kind: wire.QueryAccounts, Strong: true, Account: wire.AccountOptions{Identity: true}.Encode()}
+	for i := range 1000 {
+		m.Names = append(m.Names, "customer-"+strconv.Itoa(i))
+	}
+	return m
+}
+
+func TestNameLookupsGrowWithPayments(t *testing.T) {
+	for _, x := range []struct{ payments, want int }{{1, 5}, {4000, 13}, {16_000, 25}} {
+		b := newBank(t).boot()
+		lead := b.leader(1)
+		b.rows(1) // the log has advanced, so the shard is not quiet
+		var lookups []uint64
+		for range 40 {
+			lookups = append(lookups, b.call(lead, fullNameLookup()))
+		}
+		m := &wire.TransferRequest{}
+		for i := range x.payments {
+			r := record(0, 1, 2, 1)
+			r[0], r[1], r[2] = 3, byte(i>>8), byte(i)
+			m.Records = append(m.Records, r)
+		}
+		for part := range slices.Chunk(m.Records, wire.MaxBatch) {
+			b.call(lead, &wire.TransferRequest{Records: part})
+		}
+		b.settle()
+		before, _ := b.answered(lookups)
+		b.tick(1)
+		if after, busy := b.answered(lookups); after-before != x.want || busy != 0 {
+			t.Errorf("after %d payments, a tick answered %d lookups and refused %d, want %d and 0", x.payments, after-before, busy, x.want)
+		}
+	}
+}
+
+func TestNameLookupReturnsOnlyIdentities(t *testing.T) {
+	b := newBank(t).boot()
+	opening := ledger.Opening{Name: "customer-7", Currency: shard.CurrencyOf("EUR")}.Change()
+	home, _ := b.replicas[b.leader(1)].smap.Shard(shard.InSeries(shard.SeriesOf("customer-7"), 1))
+	number := b.ask(b.leader(home), &wire.ChangeRequest{Changes: []ledger.Change{opening}}).Results[0].Account
+	want := `{"accounts":[{"account":"` + number.String() + `","name":"customer-7","currency":"EUR"}]}`
+	if got := string(b.ask(b.leader(home), fullNameLookup()).Body); got != want {
+		t.Errorf("got %s, want %s", got, want)
+	}
 }

@@ -14,7 +14,9 @@ func (r *Replica) take(c call, cmd ledger.Command, again bool) {
 	if !r.leading(c) || !r.acceptable(c, &cmd) || !r.room(c, len(cmd.Digests)) {
 		return
 	}
-	r.Group.Counters[cmd.Kind.String()+"s"] += uint64(cmd.Items())
+	items := cmd.Items()
+	r.Group.Counters[cmd.Kind.String()+"s"] += uint64(items)
+	r.queries.payments += items
 	records, digests := cmd.Records[:0], cmd.Digests[:0] // that go into the log
 	var ws []waiter
 	var grows growth

@@ -16,6 +16,7 @@ const (
 	cheapQuery queryClass = iota
 	poisonQuery
 	idQuery
+	nameQuery
 	expensiveQuery
 	queryClasses
 )
@@ -29,6 +30,7 @@ type queries struct {
 	tokens  map[uint64]string // token name by connection; empty in an open bank
 	// applied is the applied index at the last tick, and moved the tick at which it last changed.
 	applied, moved uint64
+	payments       int // that the leader has taken since the last tick
 }
 
 // rotation serves the connections that have queries of one class in round-robin order.
@@ -54,7 +56,7 @@ func (q *queries) init() {
 		q.classes[i].all = map[uint64]*backlog{}
 	}
 	q.classes[expensiveQuery].allowance, q.classes[poisonQuery].allowance = expensiveWork, poisonSaved
-	q.classes[idQuery].allowance = idWork
+	q.classes[idQuery].allowance, q.classes[nameQuery].allowance = idWork, nameWork
 }
 
 // Identify records the name of a connection's token, so that all connections with that name share
@@ -78,18 +80,21 @@ func (q *queries) tick(now, applied uint64) {
 	if applied != q.applied {
 		q.applied, q.moved = applied, now
 	}
-	work := expensiveWork
-	if now-q.moved >= quietTicks {
-		work = quietWork
+	expensive, names := expensiveWork, min(nameWork+paymentNameWork*q.payments, quietWork)
+	if q.payments = 0; now-q.moved >= quietTicks {
+		expensive, names = quietWork, quietWork
 	}
-	expensive, poison := &q.classes[expensiveQuery], &q.classes[poisonQuery]
-	expensive.allowance = min(expensive.allowance+work, work)
-	poison.allowance = min(poison.allowance+poisonWork, poisonSaved)
-	q.classes[idQuery].allowance = min(q.classes[idQuery].allowance+idWork, idWork)
+	q.classes[expensiveQuery].grant(expensive, expensive)
+	q.classes[poisonQuery].grant(poisonWork, poisonSaved)
+	q.classes[idQuery].grant(idWork, idWork)
+	q.classes[nameQuery].grant(names, names)
 	for i := range q.classes {
 		q.classes[i].unread = false
 	}
 }
+
+// grant adds work to the allowance, up to a limit.
+func (c *rotation) grant(work, limit int) { c.allowance = min(c.allowance+work, limit) }
 
 // conns returns the connections that are waiting for a reply.
 func (q *queries) conns() (conns []uint64) {

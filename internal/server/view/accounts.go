@@ -77,17 +77,7 @@ func (v *View) Closing(m *wire.QueryRequest) (*api.Accounts, error) {
 // Without either, it returns a page of the accounts that match the filters, sorted by name.
 func (v *View) Accounts(m *wire.QueryRequest) *api.Accounts {
 	out, o := &api.Accounts{Accounts: []api.Account{}}, m.AccountOptions()
-	var list []ledger.Named
-	for _, name := range m.Names {
-		if n, ok := v.State.Find(name); ok {
-			list = append(list, n)
-		}
-	}
-	for _, number := range slices.Compact(slices.Sorted(slices.Values(m.Accounts))) {
-		for _, a := range v.State.Parts(number) {
-			list = append(list, ledger.Named{Name: v.State.NameOf(number), Number: number, Account: a})
-		}
-	}
+	list := v.named(m)
 	if len(m.Names)+len(m.Accounts) == 0 {
 		list, out.Next = v.State.Filter(m.Text, m.Cursor, Lines(m), accountFilter(m))
 	}
@@ -99,6 +89,33 @@ func (v *View) Accounts(m *wire.QueryRequest) *api.Accounts {
 		out.Accounts = append(out.Accounts, a)
 	}
 	return out
+}
+
+// Identities returns what never changes of the accounts with some names and numbers.
+func (v *View) Identities(m *wire.QueryRequest) *api.Identities {
+	list := v.named(m)
+	out := &api.Identities{Accounts: make([]api.Identity, len(list))}
+	for i := range list {
+		n := &list[i]
+		out.Accounts[i] = api.Identity{Account: n.Number.String(), Name: n.Name, Currency: n.Account.Currency.String()}
+	}
+	return out
+}
+
+// named returns the accounts that a request gives by name or number, if they exist.
+func (v *View) named(m *wire.QueryRequest) []ledger.Named {
+	list := make([]ledger.Named, 0, len(m.Names)+len(m.Accounts))
+	for _, name := range m.Names {
+		if n, ok := v.State.Find(name); ok {
+			list = append(list, n)
+		}
+	}
+	for _, number := range slices.Compact(slices.Sorted(slices.Values(m.Accounts))) {
+		for _, a := range v.State.Parts(number) {
+			list = append(list, ledger.Named{Name: v.State.NameOf(number), Number: number, Account: a})
+		}
+	}
+	return list
 }
 
 // accountFilter returns a request's filter on currency and state.

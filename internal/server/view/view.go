@@ -92,6 +92,9 @@ func (v *View) Query(m *wire.QueryRequest) (any, error) {
 	case wire.QueryEvents:
 		return v.Events(m)
 	case wire.QueryAccounts:
+		if m.AccountOptions().Identity {
+			return v.Identities(m), nil
+		}
 		return v.Accounts(m), nil
 	case wire.QueryAccountSearch:
 		return v.SearchAccounts(m)
