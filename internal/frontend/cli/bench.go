@@ -134,6 +134,7 @@ func (a *App) runBench(ctx context.Context, p benchArgs) error {
 		p.Load.Seed, p.Drawn = uint64(rand.Uint32()), true
 	}
 	if !p.Spawn {
+		a.findLocalBank(defaultDataDir)
 		if err := a.loadConfig(); err != nil {
 			return err
 		}

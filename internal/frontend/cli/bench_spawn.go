@@ -1,10 +1,10 @@
 package cli
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"path/filepath"
-	"runtime"
 	"time"
 
 	"raftbank/client"
@@ -13,6 +13,7 @@ import (
 	"raftbank/internal/core/shard"
 	"raftbank/internal/frontend/cli/exit"
 	"raftbank/internal/frontend/cli/sandbox"
+	"raftbank/internal/frontend/cli/supervisor"
 	"raftbank/internal/support/freeport"
 	"raftbank/internal/text/human"
 )
@@ -48,13 +49,9 @@ const benchReplayTimeout = 2 * time.Minute
 // benchSegmentMiB is the size of the log's files in a bank of the bench: large loads fill the default every 50,000 transfers.
 const benchSegmentMiB = 64
 
-// serverProcs returns GOMAXPROCS of every server: if they outnumber the cores, more threads per server
-// only take turns.
+// serverProcs returns GOMAXPROCS of every server, or 0 to leave it to Go.
 func serverProcs(b benchBankArgs) int {
-	if b.ServerProcs == 0 && b.Shards*b.Replicas > runtime.NumCPU() {
-		return 1
-	}
-	return b.ServerProcs
+	return cmp.Or(b.ServerProcs, supervisor.ServerProcs(b.Shards*b.Replicas))
 }
 
 // benchTopology returns a bank on free ports of this machine, with accounts dealt evenly.

@@ -86,6 +86,7 @@ func newRestoreCmd(a *App) *cobra.Command {
 			case without == "" && slices.ContainsFunc(left, legacy.Wrote):
 				return a.migrate(ctx, left, o)
 			case len(left) > 0 && without == "":
+				a.findLocalBank(filepath.Dir(filepath.Clean(left[0])))
 				return a.restoreLeft(ctx, left, o)
 			case len(args) > 1:
 				return exit.Usagef("%s contains no readable server data: specify either one backup directory or only data directories", without)

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"os/signal"
+	"path/filepath"
 	"slices"
 	"strings"
 	"sync"
@@ -195,6 +196,12 @@ func (a *App) prepare(cmd *cobra.Command) error {
 	if _, ok := cmd.Annotations[needsNoConfig]; ok {
 		return nil
 	}
+	dataDir := defaultDataDir
+	// The --data-dir of these commands is that of one server.
+	if f := cmd.Flags().Lookup("data-dir"); (cmd.Name() == "server" || cmd.Name() == "init") && f.Value.String() != "" {
+		dataDir = filepath.Dir(filepath.Clean(f.Value.String()))
+	}
+	a.findLocalBank(dataDir)
 	a.known = a.newBankDecimals()
 	return a.loadConfig()
 }

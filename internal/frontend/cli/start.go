@@ -38,27 +38,39 @@ type startArgs struct {
 	Port     int
 	TLS      tlsArgs
 	LogLevel string
+	Clusters *int // nil: as in the configuration
 
 	certificate *portCertificate // loaded from TLS; nil: none was given
+	unsaved     bool             // Clusters has changed the configuration
 }
 
 // newStartCmd builds the command start.
 func newStartCmd(a *App) *cobra.Command {
 	var s startArgs
-	cmd := a.newCommand("start", "Run a bank on this machine, with HTTP API and console",
+	var clusters int
+	var cmd *cobra.Command
+	cmd = a.newCommand("start", "Run a bank on this machine, with HTTP API and console",
 		"Starts every server of the bank as a child process and serves the HTTP API and the web console until Ctrl-C or SIGTERM. "+
 			"The data is kept, and the next start continues with it. A server that crashes is restarted, and the servers that \"raftbank grow\" adds are started.\n\n"+
 			"The configuration is the file given with --config, or else bank.toml in the data directory, or else the default: "+
 			"nine servers on ports 9001-9009. All of its servers must be on this machine.\n\n"+
+			"--clusters chooses the size of a new bank, and saves it in bank.toml. On one machine, a single cluster is the fastest "+
+			"and takes the least disk, and \"raftbank grow\" can add clusters later.\n\n"+
 			"On a loopback address, a new bank is open: requests need no token. With any other --listen address, a new bank is "+
 			"protected: it uses TLS and requires tokens, and the first token is written to admin.token in the data directory. "+
 			"An existing open bank is never served beyond loopback.",
-		func(ctx context.Context, _ []string) error { return a.runStart(ctx, s) })
-	cmd.Example = "  raftbank start\n  raftbank start --data-dir /srv/bank --port 8080\n  raftbank start --listen 0.0.0.0"
+		func(ctx context.Context, _ []string) error {
+			if cmd.Flags().Changed("clusters") {
+				s.Clusters = &clusters
+			}
+			return a.runStart(ctx, s)
+		})
+	cmd.Example = "  raftbank start\n  raftbank start --clusters 1\n  raftbank start --data-dir /srv/bank --port 8080\n  raftbank start --listen 0.0.0.0"
 	// The default configuration depends on --data-dir.
 	cmd.Annotations = map[string]string{needsNoConfig: ""}
 	f := cmd.Flags()
 	f.StringVar(&s.DataDir, "data-dir", defaultDataDir, "`DIR` for the bank's key and one subdirectory per server")
+	f.IntVar(&clusters, "clusters", 0, "create a new bank with `N` clusters of 3 servers and 1,000 accounts each (default: as in the configuration, normally 3)")
 	f.StringVar(&s.Listen, "listen", "127.0.0.1", "serve HTTP on interface `HOST`")
 	f.IntVar(&s.Port, "port", clientPort, "serve HTTP on port `N`")
 	f.BoolVar(&s.TLS.PlainHTTP, "plain-http", false, plainHTTPUsage)
@@ -86,6 +98,11 @@ func (a *App) runStart(ctx context.Context, s startArgs) error {
 	access, err := a.prepareAccess(s)
 	if err != nil {
 		return err
+	}
+	if s.unsaved {
+		if err := a.saveClusters(s.DataDir); err != nil {
+			return err
+		}
 	}
 	a.steady("text")
 	servers, err := supervisor.NewBank(supervisor.BankOptions{
@@ -140,7 +157,10 @@ func (a *App) configureStart(s *startArgs) (err error) {
 	if s.certificate, err = s.TLS.certificate(); err != nil {
 		return err
 	}
-	return a.loadConfigIn(s.DataDir)
+	if err = a.loadConfigIn(s.DataDir); err == nil && s.Clusters != nil {
+		s.unsaved, err = a.chooseClusters(*s.Clusters, s.DataDir)
+	}
+	return err
 }
 
 // watchConfig returns a function that reads a configuration file if it has changed since the last

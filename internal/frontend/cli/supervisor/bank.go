@@ -93,6 +93,9 @@ func NewBank(o BankOptions) (*Bank, error) {
 			return b.stdout[n], o.Log
 		},
 	}
+	if n := ServerProcs(len(o.Topology.Servers())); n > 0 && os.Getenv("GOMAXPROCS") == "" {
+		b.sup.Env = append(b.sup.Env, "GOMAXPROCS="+strconv.Itoa(n))
+	}
 	return b, nil
 }
 

@@ -1,0 +1,79 @@
+package cli
+
+import (
+	"path/filepath"
+	"slices"
+
+	"github.com/cockroachdb/pebble/v2/vfs"
+
+	"raftbank/internal/core/shard"
+	"raftbank/internal/frontend/cli/exit"
+	"raftbank/internal/storage/datadir"
+	"raftbank/internal/support/config"
+	"raftbank/internal/text/human"
+)
+
+// maxStartClusters bounds start --clusters, so that a typing error does not start thousands of
+// processes on one machine.
+const maxStartClusters = 16
+
+// localBank returns the default configuration with another number of clusters.
+func localBank(clusters int) *shard.Topology {
+	t := shard.DefaultTopology()
+	t.Clusters = shard.NewClusters(clusters)
+	t.Place("127.0.0.1", "127.0.0.1", "127.0.0.1")
+	return t
+}
+
+// chooseClusters applies --clusters to the loaded configuration. It reports whether that has
+// changed, and must be saved with saveClusters.
+func (a *App) chooseClusters(clusters int, dataDir string) (changed bool, err error) {
+	if clusters < 1 || clusters > maxStartClusters {
+		return false, exit.Usagef("--clusters must be between 1 and %d, got %d", maxStartClusters, clusters)
+	}
+	// The command line that created a bank stays valid after the bank has grown.
+	have := len(a.Topology.Clusters)
+	if clusters == have || clusters == len(a.Topology.Founding().Clusters) {
+		return false, nil
+	}
+	const existing = "omit --clusters to start this bank, or create another with --data-dir DIR. To add a cluster, use: raftbank grow"
+	hasData := func(s shard.Server) bool { return !isEmptyDir(filepath.Join(dataDir, s.ID.String())) }
+	switch has := human.Plural(have, "cluster"); {
+	case a.ConfigPath == ownConfig(dataDir):
+		return false, exit.Usagef("--clusters %d contradicts the bank in %s, which has %s", clusters, dataDir, has).Hint(existing)
+	case a.ConfigPath != "":
+		return false, exit.Usagef("--clusters %d contradicts the configuration %s, which has %s", clusters, a.ConfigPath, has).
+			Hint("omit --clusters, or omit --config and unset %s", envName("config"))
+	case slices.ContainsFunc(a.Topology.Servers(), hasData):
+		return false, exit.Usagef("--clusters %d applies only to a new bank, but %s already contains one", clusters, dataDir).Hint(existing)
+	}
+	a.Topology = localBank(clusters)
+	return true, nil
+}
+
+// saveClusters writes the configuration to the data directory, for the servers and the next start.
+func (a *App) saveClusters(dataDir string) error {
+	a.ConfigPath = ownConfig(dataDir)
+	if err := datadir.WriteAtomic(vfs.Default, a.ConfigPath, []byte(config.Format(a.Topology))); err != nil {
+		return exit.Usagef("cannot write the configuration: %v", err).Hint("choose a writable directory with --data-dir DIR")
+	}
+	return nil
+}
+
+// findLocalBank makes the file that start --clusters has left in a data directory the default
+// configuration. That bank has the default addresses, where it would refuse a client with the
+// default configuration. Any other file counts only with --config: it may describe a remote bank.
+func (a *App) findLocalBank(dataDir string) {
+	if a.ConfigPath != "" || a.Topology != nil {
+		return
+	}
+	t, _, err := config.Load(ownConfig(dataDir))
+	if err != nil {
+		return
+	}
+	t = t.Founding()
+	n := len(t.Clusters)
+	if n != len(shard.DefaultTopology().Clusters) && slices.Equal(t.Servers(), localBank(n).Servers()) {
+		a.ConfigPath = ownConfig(dataDir)
+	}
+}
