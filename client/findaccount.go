@@ -49,6 +49,9 @@ func (c *Client) FindAll(ctx context.Context, texts ...string) ([]Account, error
 			if bad := shard.CheckName(text); bad != nil {
 				return nil, &Error{Code: CodeUsage, Phase: "route", Message: bad.Error()}
 			}
+			if misses := c.view.Options.Hook.NameMisses; misses != nil {
+				misses.Add(1)
+			}
 			if !wanted[text] {
 				names, wanted[text] = append(names, text), true
 			}

@@ -204,4 +204,11 @@ func TestBench(t *testing.T) {
 			t.Errorf("%s: %+v", line, v)
 		}
 	}
+	// The 3,000 payments would warm a cache of 500 customers, unless it is kept cold.
+	for cache, want := range map[string][2]float64{"warm": {0, 0}, "cold": {0.4, 1}} {
+		v := decode[report.Bench](t, b.want(0, "bench --workload shop --customers 500 --batch 10 --transfers 3000 -o json --name-cache "+cache))
+		if v.Committed != 3000 || v.NameMissShare == nil || *v.NameMissShare < want[0] || *v.NameMissShare > want[1] {
+			t.Errorf("%s name cache: %+v", cache, v)
+		}
+	}
 }

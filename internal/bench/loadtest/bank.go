@@ -17,14 +17,18 @@ import (
 
 // Bank is a running raftbank as a Target.
 type Bank struct {
-	topology  *shard.Topology
-	clusters  []shard.Cluster // those that Connect reaches
-	token     string
-	deadline  time.Duration
-	inFlight  int
-	unchecked bool                            // Options.SkipIDCheck
-	control   *client.Client                  // asks for figures, beside the load
-	latest    *atomic.Pointer[shard.Topology] // what control has learned from the servers
+	topology *shard.Topology
+	clusters []shard.Cluster // those that Connect reaches
+	token    string
+	deadline time.Duration
+	o        Options
+	control  *client.Client                  // asks for figures, beside the load
+	latest   *atomic.Pointer[shard.Topology] // what control has learned from the servers
+	misses   *atomic.Uint64                  // names that the load's clients did not find in their caches
+
+	opener             *client.Client // that OpenShop has used, or nil
+	openerSkipsIDCheck bool
+
 	// Processes are the servers' processes, if they run on this machine and are known: the kernel then
 	// answers at once what a loaded server answers late. Set before the first use.
 	Processes []int
@@ -43,8 +47,19 @@ func OpenBank(t *shard.Topology, token string, o Options, deadline time.Duration
 	if err != nil {
 		return nil, err
 	}
-	return &Bank{topology: t, clusters: t.Clusters, token: token, deadline: deadline, inFlight: o.Batch * o.InFlight, unchecked: o.SkipIDCheck, control: control, latest: hook.Latest}, nil
+	return &Bank{topology: t, clusters: t.Clusters, token: token, deadline: deadline, o: o, control: control, latest: hook.Latest, misses: new(atomic.Uint64)}, nil
 }
+
+// With returns the same bank as a target for another load, which must have the same customers. The
+// two share their connections, so close only b.
+func (b *Bank) With(o Options) *Bank {
+	other := *b
+	other.o = o
+	return &other
+}
+
+// inFlight returns the number of transfers that a client has in flight.
+func (b *Bank) inFlight() int { return b.o.Batch * b.o.InFlight }
 
 // Topology asks the servers which clusters the bank has, since the configuration may lack a split
 // or list one that has not happened. Call it before the first Connect.
@@ -58,22 +73,27 @@ func (b *Bank) Topology(ctx context.Context) (*shard.Topology, error) {
 	return t, nil
 }
 
-// Close ends the connections for figures; sessions are closed by Run.
-func (b *Bank) Close() error { return b.control.Close() }
+// Close ends the bank's own connections; sessions are closed by Run.
+func (b *Bank) Close() error {
+	if b.opener != nil {
+		return errors.Join(b.opener.Close(), b.control.Close())
+	}
+	return b.control.Close()
+}
 
 // Connect implements Target. It reads a balance of every cluster, so that the connections stand and the
 // leaders are known.
-func (b *Bank) Connect(ctx context.Context, _ int) (Session, error) {
-	c, err := client.OpenWith(clienthook.Topology(b.topology), "", client.Options{Token: b.token, Deadline: b.deadline, MaxInFlight: b.inFlight + 64, SkipIDCheck: b.unchecked})
+func (b *Bank) Connect(ctx context.Context, n int) (Session, error) {
+	c, release, err := b.Client(ctx, n)
 	if err != nil {
 		return nil, err
 	}
 	for i := range b.clusters {
 		if _, err := c.Balance(ctx, client.Account(b.clusters[i].Range.First)); err != nil {
-			return nil, errors.Join(err, c.Close())
+			return nil, errors.Join(err, release())
 		}
 	}
-	return &bankSession{c}, nil
+	return &bankSession{c, release}, nil
 }
 
 // Usage implements Target from the counters of status, and from the kernel for processes that are known.
@@ -94,12 +114,15 @@ func (b *Bank) Usage(ctx context.Context) (map[string]uint64, error) {
 	if len(b.Dirs) > 0 {
 		out[UsageStored] = storedBytes(b.Dirs...)
 	}
+	if b.o.Workload == Shop {
+		out[UsageNameMisses] = b.misses.Load()
+	}
 	return out, err
 }
 
-// storedBytes returns the size of the history, id index and checkpoints in some data directories.
-// They are in subdirectories; the files at the top are the Raft log, whose size is bounded. It
-// skips files that it cannot read, because a running server deletes files at any time.
+// storedBytes returns the size of the history, all indexes and the checkpoints in some data
+// directories. They are in subdirectories; the files at the top are the Raft log, whose size is
+// bounded. It skips files that it cannot read, because a running server deletes files at any time.
 func storedBytes(dirs ...string) (sum uint64) {
 	for _, dir := range dirs {
 		_ = filepath.WalkDir(dir, func(path string, e fs.DirEntry, err error) error {
@@ -186,7 +209,10 @@ func (b *Bank) Versions(ctx context.Context) (string, error) {
 	return text, nil
 }
 
-type bankSession struct{ c *client.Client }
+type bankSession struct {
+	c       *client.Client
+	release func() error
+}
 
 // Transfer implements Session. One transfer takes the way that a caller with one transfer would.
 func (s *bankSession) Transfer(ctx context.Context, ts []client.Transfer) (client.Tally, error) {
@@ -216,4 +242,4 @@ func (s *bankSession) Read(ctx context.Context, a client.Account) error {
 }
 
 // Close implements Session.
-func (s *bankSession) Close() error { return s.c.Close() }
+func (s *bankSession) Close() error { return s.release() }

@@ -14,7 +14,8 @@
 // that was not measured shown as 0; it is nil instead.
 //
 // There are two workloads: plain transfers between founding accounts (draw.go), and the payments of
-// a shop, which have names, text ids, a reference and a fee (shop.go).
+// a shop, which have names, text ids, a reference and a fee (shop.go). names.go opens the shop's
+// accounts, and keeps the clients' name caches warm or cold.
 //
 // Read first: Options, Target, Run.
 package loadtest

@@ -15,15 +15,11 @@ type accounts struct {
 	o      Options
 	ids    *idSource
 
-	customers, shops []party // of the shop workload
+	topology *shard.Topology
 }
 
 func newAccounts(t *shard.Topology, o Options) *accounts {
-	a := &accounts{o: o, ids: newIDSource(o.ids())}
-	if o.Workload == Shop {
-		customers, shops := ShopAccounts(o)
-		a.customers, a.shops = partiesOf(t, customers), partiesOf(t, shops)
-	}
+	a := &accounts{o: o, ids: newIDSource(o.ids()), topology: t}
 	for i := range t.Clusters {
 		r := t.Clusters[i].Range
 		a.ranges = append(a.ranges, r)

@@ -22,7 +22,7 @@ type HTTP struct {
 
 // Connect implements Target. Connections are opened by the first requests and then kept.
 func (h *HTTP) Connect(context.Context, int) (Session, error) {
-	return &httpSession{url: h.URL, c: &http.Client{Transport: &http.Transport{MaxIdleConnsPerHost: h.inFlight}}}, nil
+	return &httpSession{url: h.URL, c: &http.Client{Transport: &http.Transport{MaxIdleConnsPerHost: h.inFlight()}}}, nil
 }
 
 type httpSession struct {

@@ -35,10 +35,11 @@ type Options struct {
 	Drain time.Duration
 	Seed  uint64
 
-	Workload    Workload // "": Plain
-	IDs         IDs      // "": text ids for Shop, else ordered ones
-	SkipIDCheck bool     // as in client.Options
-	Customers   int      // of Shop; 0: DefaultCustomers
+	Workload    Workload  // "": Plain
+	IDs         IDs       // "": text ids for Shop, else ordered ones
+	SkipIDCheck bool      // as in client.Options
+	Customers   int       // of Shop; 0: DefaultCustomers
+	NameCache   NameCache // of Shop; "": Warm
 	// Transfers ends a closed loop without warm-up when this many have been sent and answered, if
 	// that is before Duration; 0: only Duration ends it.
 	Transfers int
@@ -46,6 +47,16 @@ type Options struct {
 }
 
 func (o *Options) customers() int { return cmp.Or(o.Customers, DefaultCustomers) }
+
+func (o *Options) shops() int { return (o.customers() + customersPerShop - 1) / customersPerShop }
+
+// nameCache is empty for a workload without names.
+func (o *Options) nameCache() NameCache {
+	if o.Workload == Shop {
+		return cmp.Or(o.NameCache, Warm)
+	}
+	return ""
+}
 
 func (o *Options) ids() IDs {
 	if o.Workload == Shop {
@@ -65,8 +76,12 @@ func (o *Options) validateWorkload() error {
 		return errors.New("the shop workload cannot be combined with cross, skew, hot or reads")
 	case o.Workload != Shop && o.Customers != 0:
 		return errors.New("customers needs the shop workload")
-	case o.Customers < 0 || o.Customers > maxCustomers:
-		return fmt.Errorf("invalid customers %d: must be from 1 to %d", o.Customers, maxCustomers)
+	case o.Workload != Shop && o.NameCache != "":
+		return errors.New("name-cache needs the shop workload")
+	case o.NameCache != "" && o.NameCache != Warm && o.NameCache != Cold:
+		return fmt.Errorf("invalid name-cache %.100q: must be warm or cold", o.NameCache)
+	case o.Customers < 0 || o.Customers > MaxCustomers:
+		return fmt.Errorf("invalid customers %d: must be from 1 to %d", o.Customers, MaxCustomers)
 	case o.Transfers < 0 || o.Stretch < 0:
 		return fmt.Errorf("invalid transfers %d or stretch %d: must not be negative", o.Transfers, o.Stretch)
 	case o.Transfers > 0 && (o.Rate != 0 || o.Warmup != 0 || o.Reads == 100):

@@ -27,7 +27,7 @@ func ConfigOf(t *shard.Topology, o Options, deadline time.Duration) report.Bench
 		Workload: string(cmp.Or(o.Workload, Plain)), IDs: string(o.ids()), Transfers: o.Transfers,
 	}
 	if o.Workload == Shop {
-		c.Customers = o.customers()
+		c.Customers, c.NameCache = o.customers(), string(o.nameCache())
 	}
 	if o.Cross != AsPairsFall {
 		cross := o.Cross
@@ -110,6 +110,10 @@ func (m *Measured) usage(out *report.Bench, committed int) {
 	out.LogBytesPerTransfer = per(m.before, m.after, UsageLog)
 	out.SyncsPerTransfer = per(m.before, m.after, UsageSync)
 	out.StoredBytesPerTransfer = per(m.before, m.after, UsageStored)
+	if misses := per(m.before, m.after, UsageNameMisses); misses != nil {
+		// A payment names two accounts. Payments in flight at the window's ends make this inexact.
+		out.NameMissShare = new(min(*misses/2, 1))
+	}
 	samples := []map[string]uint64{m.before, m.after}
 	for _, s := range m.stretches.ended {
 		samples = append(samples, s.usage)

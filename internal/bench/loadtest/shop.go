@@ -3,7 +3,7 @@ package loadtest
 import (
 	"context"
 	"fmt"
-	"slices"
+	"math/rand/v2"
 	"strconv"
 
 	"raftbank/client"
@@ -24,14 +24,16 @@ const (
 // Constants of the shop workload.
 const (
 	DefaultCustomers = 10_000
+	MaxCustomers     = 1_000_000
 	FeeAccount       = "@fees"
 
-	maxCustomers     = 1_000_000
 	customersPerShop = 100
+	// One customer in customersPerBusy is busy, and the busy ones make busyPercent of the payments.
+	customersPerBusy = 10_000
+	busyPercent      = 10
 	shopCurrency     = "EUR"
 	minPrice         = 100 // cents
 	maxPrice         = 10_000
-	depositsAtOnce   = 1000
 )
 
 // Payment is a transfer of the shop workload, as an application has it: a customer pays Amount to a
@@ -54,68 +56,73 @@ type Payer interface {
 // Opening cents, and every shop with none.
 func ShopAccounts(o Options) (customers, shops []string) {
 	for i := range o.customers() {
-		customers = append(customers, fmt.Sprintf("bench-user-%d:eur", i+1))
+		customers = append(customers, customerName(i))
 	}
-	for i := range (o.customers() + customersPerShop - 1) / customersPerShop {
-		shops = append(shops, fmt.Sprintf("bench-shop-%d:eur", i+1))
+	for i := range o.shops() {
+		shops = append(shops, shopName(i))
 	}
 	return customers, shops
 }
 
-// party is an account of the shop workload.
-type party struct {
-	name string
-	home shard.ID
+func customerName(i int) string { return "bench-user-" + strconv.Itoa(i+1) + ":eur" }
+func shopName(i int) string     { return "bench-shop-" + strconv.Itoa(i+1) + ":eur" }
+
+// home returns the shard of a named account.
+func (a *accounts) home(name string) shard.ID {
+	id, _ := a.topology.ShardOf(shard.InSeries(shard.SeriesOf(shard.OwnerOf(name)), 1))
+	return id
 }
 
-func partiesOf(t *shard.Topology, names []string) []party {
-	out := make([]party, len(names))
-	for i, name := range names {
-		home, _ := t.ShardOf(shard.InSeries(shard.SeriesOf(shard.OwnerOf(name)), 1))
-		out[i] = party{name, home}
-	}
-	return out
-}
-
-// FillPayments draws payments of the shop workload: any customer pays any shop, with a fee of 2%.
+// FillPayments draws payments of the shop workload: a customer pays any shop, with a fee of 2%.
 func (g *Generator) FillPayments(ps []Payment) {
+	o := &g.a.o
 	for i := range ps {
-		customer, shop := &g.a.customers[g.rng.IntN(len(g.a.customers))], &g.a.shops[g.rng.IntN(len(g.a.shops))]
+		among := o.customers()
+		if g.rng.IntN(100) < busyPercent {
+			among = (among + customersPerBusy - 1) / customersPerBusy
+		}
 		amount := minPrice + g.rng.Uint64N(maxPrice-minPrice+1)
-		ps[i] = Payment{
-			ID: g.a.ids.text(), Customer: customer.name, Shop: shop.name, Amount: amount, Fee: amount / 50,
-			Reference: "Invoice " + strconv.Itoa(10_000_000+g.rng.IntN(90_000_000)), Kind: client.Cross,
+		p := Payment{
+			ID: g.a.ids.text(), Customer: customerName(g.rng.IntN(among)), Shop: shopName(g.rng.IntN(o.shops())),
+			Amount: amount, Fee: amount / 50, Reference: drawReference(g.rng), Kind: client.Intra,
 		}
-		if customer.home == shop.home {
-			ps[i].Kind = client.Intra
+		if len(g.a.ranges) > 1 && g.a.home(p.Customer) != g.a.home(p.Shop) {
+			p.Kind = client.Cross
 		}
+		ps[i] = p
 	}
 }
 
-// OpenShop opens the accounts of the shop workload and deposits each customer's money from @world.
-// On a bank that already has them it changes nothing.
-// Errors: those of the client.
-func (b *Bank) OpenShop(ctx context.Context, o Options) error {
-	customers, shops := ShopAccounts(o)
-	var openings []client.Opening
-	for _, name := range slices.Concat(customers, shops) {
-		openings = append(openings, client.Opening{Name: name, Currency: shopCurrency})
+// drawReference returns a reference of 10 to about 110 characters, and 28 on average. It has a kind
+// of document and a number of 4 to 8 digits. Six in ten references go on with up to 14 words.
+func drawReference(rng *rand.Rand) string {
+	kinds := [...]string{"Invoice ", "Order ", "Booking ", "Subscription "}
+	lowest := [...]int{1e3, 1e4, 1e5, 1e6, 1e7}[rng.IntN(5)]
+	var room [160]byte
+	text := append(room[:0], kinds[rng.IntN(len(kinds))]...)
+	text = strconv.AppendInt(text, int64(lowest+rng.IntN(9*lowest)), 10)
+	words := 0
+	switch n := rng.IntN(100); {
+	case n < 15:
+		words = 5 + rng.IntN(10)
+	case n < 60:
+		words = 1 + rng.IntN(4)
 	}
-	accounts, err := b.control.OpenAccounts(ctx, openings...)
-	if err != nil {
-		return fmt.Errorf("open the accounts of the shop workload: %w", err)
+	for range words {
+		text = appendWord(append(text, ' '), rng)
 	}
-	deposits := make([]client.Transfer, len(customers))
-	for i, name := range customers {
-		id, _ := client.TransferID("deposit:" + name) // the text is valid
-		deposits[i] = client.Transfer{ID: id, From: client.World, To: accounts[i], Amount: client.Units(Opening), Currency: shopCurrency}
+	return string(text)
+}
+
+// appendWord appends one of 8,160 invented words. As in a language, a word's frequency is inversely
+// proportional to its rank, and the frequent words are the short ones.
+func appendWord(text []byte, rng *rand.Rand) []byte {
+	const consonants, vowels = "bdfklmnprstv", "aeiou"
+	lowest := 32 << rng.IntN(8)
+	for n := lowest + rng.IntN(lowest); n > 0; n /= len(consonants) * len(vowels) {
+		text = append(text, consonants[n%len(consonants)], vowels[n/len(consonants)%len(vowels)])
 	}
-	for some := range slices.Chunk(deposits, depositsAtOnce) {
-		if _, err := b.control.TransferMany(ctx, some); err != nil {
-			return fmt.Errorf("deposit the money of the shop workload: %w", err)
-		}
-	}
-	return nil
+	return text
 }
 
 // Pay implements Payer with the calls that an application makes: it looks up the names, hashes the
@@ -136,9 +143,9 @@ func (s *bankSession) Pay(ctx context.Context, ps []Payment) (client.Tally, erro
 		if err != nil {
 			return client.Tally{}, err
 		}
-		fees[i] = client.Part{From: customer, To: client.Fees, Amount: client.Units(p.Fee)}
+		fees[i] = client.Part{From: customer, To: client.Fees, Amount: client.Units(p.Fee), Currency: shopCurrency}
 		ts[i] = client.Transfer{
-			ID: id, From: customer, To: shop, Amount: client.Units(p.Amount), And: fees[i : i+1],
+			ID: id, From: customer, To: shop, Amount: client.Units(p.Amount), Currency: shopCurrency, And: fees[i : i+1],
 			Note: client.Note{ID: p.ID, Reference: p.Reference},
 		}
 	}

@@ -87,15 +87,40 @@ func TestShopSpreadsOverClusters(t *testing.T) {
 	}
 }
 
+func TestShopHasBusyCustomersAndVaryingReferences(t *testing.T) {
+	ps := make([]Payment, 20_000)
+	NewGenerator(testTopology(1, 100), Options{Workload: Shop, Customers: MaxCustomers}, 0, 0).FillPayments(ps)
+	paid, lengths, sum := map[string]int{}, map[int]bool{}, 0
+	for _, p := range ps {
+		paid[p.Customer]++
+		lengths[len(p.Reference)], sum = true, sum+len(p.Reference)
+		if len(p.Reference) > 140 || strings.ContainsAny(p.Reference, `"\`) {
+			t.Fatalf("reference %q is too long, or needs escaping", p.Reference)
+		}
+	}
+	busy := 0
+	for i := range 100 {
+		busy += paid[customerName(i)]
+	}
+	if busy < 1800 || busy > 2200 || len(paid) < 17_000 {
+		t.Errorf("the 100 busy customers made %d of %d payments, and %d customers paid", busy, len(ps), len(paid))
+	}
+	if mean := sum / len(ps); len(lengths) < 80 || mean < 25 || mean > 30 {
+		t.Errorf("references have %d different lengths, with a mean of %d", len(lengths), mean)
+	}
+}
+
 func TestInvalidWorkloads(t *testing.T) {
 	for want, change := range map[string]func(*Options){
-		"invalid workload":  func(o *Options) { o.Workload = "bank" },
-		"invalid ids":       func(o *Options) { o.IDs = "ulid" },
-		"with cross, skew":  func(o *Options) { o.Workload, o.Hot = Shop, 1 },
-		"needs the shop":    func(o *Options) { o.Customers = 5 },
-		"invalid customers": func(o *Options) { o.Workload, o.Cross, o.Customers = Shop, AsPairsFall, -1 },
-		"invalid transfers": func(o *Options) { o.Transfers = -1 },
-		"with a rate":       func(o *Options) { o.Transfers, o.Rate = 5, 5 },
+		"invalid workload":   func(o *Options) { o.Workload = "bank" },
+		"invalid ids":        func(o *Options) { o.IDs = "ulid" },
+		"with cross, skew":   func(o *Options) { o.Workload, o.Hot = Shop, 1 },
+		"needs the shop":     func(o *Options) { o.Customers = 5 },
+		"invalid customers":  func(o *Options) { o.Workload, o.Cross, o.Customers = Shop, AsPairsFall, -1 },
+		"invalid name-cache": func(o *Options) { o.Workload, o.Cross, o.NameCache = Shop, AsPairsFall, "hot" },
+		"name-cache needs":   func(o *Options) { o.NameCache = Cold },
+		"invalid transfers":  func(o *Options) { o.Transfers = -1 },
+		"with a rate":        func(o *Options) { o.Transfers, o.Rate = 5, 5 },
 	} {
 		o := load(change)
 		if err := o.Validate(testTopology(1, 100)); err == nil || !strings.Contains(err.Error(), want) {

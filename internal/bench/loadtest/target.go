@@ -36,6 +36,8 @@ const (
 
 	UsageStored = "stored_bytes"   // size of the stored state, without the log
 	UsagePeak   = "peak_rss_bytes" // the most resident memory of any one server; not a sum
+
+	UsageNameMisses = "name_misses" // names that the clients did not find in their caches
 )
 
 // usageNames lists what a result shows.

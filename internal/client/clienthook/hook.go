@@ -30,6 +30,8 @@ type Hook struct {
 	// KnownAccounts bounds the accounts whose names the client remembers; 0: the default. Commands
 	// that pass over all accounts once lower it to save memory.
 	KnownAccounts int
+	// NameMisses, if not nil, counts the names that FindAll did not find in the client's cache.
+	NameMisses *atomic.Uint64
 	// NoSteps asks the command line for a client without Options.Trace, which saves CPU time when
 	// many transfers are sent and their steps are not shown.
 	NoSteps bool

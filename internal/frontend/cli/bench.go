@@ -79,6 +79,10 @@ func newBenchCmd(a *App) *cobra.Command {
 		if p.Load.Transfers > 0 && !cmd.Flags().Changed("duration") {
 			p.Load.Duration = benchLongest
 		}
+		if p.Spawn && p.Load.Workload == loadtest.Shop && p.Load.Customers == 0 {
+			// Every client caches all names. A running bank gets fewer customers, because they stay.
+			p.Load.Customers = max(loadtest.MaxCustomers/max(p.Load.Clients, 1), loadtest.DefaultCustomers)
+		}
 		return a.runBench(cmd.Context(), p)
 	}
 	cmd.Example = "  raftbank bench --spawn --workload shop --batch 1000 --in-flight 4 --transfers 5000000\n" +
@@ -101,7 +105,9 @@ func loadFlags(f *pflag.FlagSet, p *benchArgs) {
 	f.StringVar((*string)(&p.Load.Workload), "workload", string(loadtest.Plain), "send transfers of this `KIND`: plain or shop")
 	f.StringVar((*string)(&p.Load.IDs), "ids", "", "use ids of this `FORM`: ordered, uuid or text (default: text for shop, otherwise ordered)")
 	f.BoolVar(&p.Load.SkipIDCheck, "skip-id-check", false, "do not look up ids on the clusters that take no part, to measure what that costs")
-	f.IntVar(&p.Load.Customers, "customers", 0, "with --workload shop: use `N` customers, and one shop for every 100 (default: 10000)")
+	f.IntVar(&p.Load.Customers, "customers", 0, "with --workload shop: use `N` customers, and one shop for every 100 "+
+		"(default: 10000; with --spawn, 1000000 divided by --clients)")
+	f.StringVar((*string)(&p.Load.NameCache), "name-cache", "", "with --workload shop: keep the clients' caches of account names in this `STATE`: warm or cold (default: warm)")
 	f.IntVar(&p.Load.Transfers, "transfers", 0, "stop after `N` transfers, without a warm-up; --duration, if given, limits the time")
 	f.IntVar(&p.Load.Stretch, "stretch", loadtest.DefaultStretch, "report the rate separately for every `N` committed transfers")
 	f.IntVar(&p.Load.Clients, "clients", p.Load.Clients, "run `N` independent clients, each with its own connections")
@@ -218,7 +224,7 @@ func (a *App) measure(ctx context.Context, p benchArgs, t *shard.Topology, own *
 		}
 	}
 	bank.Processes, bank.Dirs = own.PIDs(), own.DataDirs()
-	target, stop, err := a.benchTarget(ctx, p, bank, t)
+	target, stop, err := a.benchTarget(ctx, p, bank)
 	if err != nil {
 		return nil, err
 	}

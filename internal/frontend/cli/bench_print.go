@@ -98,6 +98,9 @@ func benchFigures(r *report.Bench) [][]string {
 	if r.StoredBytesPerTransfer != nil {
 		number("stored per transfer", r.StoredBytesPerTransfer, "%.0f", "bytes")
 	}
+	if r.NameMissShare != nil {
+		number("name lookups that missed the cache", new(100**r.NameMissShare), "%.1f", "%")
+	}
 	if r.RestartMs != nil {
 		number("restart of all servers", r.RestartMs, "%.0f", "ms")
 	}
@@ -108,7 +111,7 @@ func benchFigures(r *report.Bench) [][]string {
 func loadText(c *report.BenchConfig) string {
 	text := fmt.Sprintf("%s, batches of %d, %d in flight each", human.Plural(c.Clients, "client"), c.Batch, c.InFlight)
 	if c.Workload == string(loadtest.Shop) {
-		text += ", shop workload with " + human.Plural(c.Customers, "customer")
+		text += ", shop workload with " + human.Plural(c.Customers, "customer") + ", " + c.NameCache + " name cache"
 	}
 	if c.IDs != "" && c.IDs != string(loadtest.OrderedIDs) {
 		text += ", " + c.IDs + " ids"

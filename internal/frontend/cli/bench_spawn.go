@@ -74,26 +74,27 @@ func benchTopology(b benchBankArgs) (*shard.Topology, error) {
 
 // benchTarget prepares a bank for the workload, and returns what the load is sent to. With --http
 // that is a client server in this process, on a free loopback port, until stop is called.
-func (a *App) benchTarget(ctx context.Context, p benchArgs, bank *loadtest.Bank, t *shard.Topology) (target loadtest.Target, stop func(), err error) {
+func (a *App) benchTarget(ctx context.Context, p benchArgs, bank *loadtest.Bank) (target loadtest.Target, stop func(), err error) {
 	if p.Load.Workload == loadtest.Shop {
-		if err := bank.OpenShop(ctx, p.Load); err != nil {
+		a.notef("opening the accounts of %s", human.Plural(cmp.Or(p.Load.Customers, loadtest.DefaultCustomers), "customer"))
+		if err := bank.OpenShop(ctx); err != nil {
 			return nil, nil, err
 		}
 	}
 	if !p.HTTP {
 		return bank, func() {}, nil
 	}
-	c, err := client.OpenWith(clienthook.Topology(t), "", client.Options{Deadline: p.Deadline, SkipIDCheck: p.Load.SkipIDCheck})
+	c, release, err := bank.Client(ctx, 0)
 	if err != nil {
 		return nil, nil, err
 	}
 	server := newClientServer(NewRecorder())
 	if err := server.listen("127.0.0.1", 0); err != nil {
-		_ = c.Close()
+		_ = release()
 		return nil, nil, exit.Errorf(client.CodeInternal, "cannot start the HTTP server: %v", err)
 	}
 	server.serve(c)
-	return &loadtest.HTTP{Bank: bank, URL: "http://" + server.addr}, func() { server.close(); _ = c.Close() }, nil
+	return &loadtest.HTTP{Bank: bank, URL: "http://" + server.addr}, func() { server.close(); _ = release() }, nil
 }
 
 // timeRestart kills all servers, starts them again, and returns the milliseconds until every

@@ -36,6 +36,8 @@ type Bench struct {
 	StoredBytesPerTransfer *float64 `json:"stored_bytes_per_transfer"` // growth of all servers' data, without the logs
 	RestartMs              *float64 `json:"restart_ms"`                // from killing all servers until the bank serves again
 
+	NameMissShare *float64 `json:"name_miss_share"` // of the shop workload's name lookups, from 0 to 1
+
 	ConservationOK *bool  `json:"conservation_ok"`
 	HashesOK       *bool  `json:"hashes_ok"`
 	CheckNote      string `json:"check_note,omitempty"`
@@ -66,11 +68,12 @@ type BenchConfig struct {
 	Seed         uint64  `json:"seed"`
 	DeadlineMs   int64   `json:"deadline_ms"`
 
-	Workload  string `json:"workload"`  // plain or shop
-	IDs       string `json:"ids"`       // ordered, uuid or text
-	Customers int    `json:"customers"` // of the shop workload
-	Transfers int    `json:"transfers"` // after which the run ends; 0: only the duration ends it
-	HTTP      bool   `json:"http"`      // through the HTTP API instead of the Go client
+	Workload  string `json:"workload"`   // plain or shop
+	IDs       string `json:"ids"`        // ordered, uuid or text
+	Customers int    `json:"customers"`  // of the shop workload
+	NameCache string `json:"name_cache"` // of the shop workload: warm or cold
+	Transfers int    `json:"transfers"`  // after which the run ends; 0: only the duration ends it
+	HTTP      bool   `json:"http"`       // through the HTTP API instead of the Go client
 
 	Shards         int    `json:"shards"`
 	Replicas       int    `json:"replicas"`
