@@ -18,7 +18,7 @@ import (
 
 // formatVersion changes with the keys, the values or the words. An index of another version, or
 // of another unicodeVersion, is rebuilt, so there are no migrations.
-const formatVersion = 3
+const formatVersion = 4
 
 // maxOpenFiles is how many files the database keeps open at most.
 const maxOpenFiles = 80
@@ -39,8 +39,7 @@ func fingerprint(row []byte) uint32 { return crc32.ChecksumIEEE(row[ledger.Recor
 // database is one life of the Pebble database, which ends at its first failure.
 type database struct {
 	pebble *pebble.DB
-	header []byte    // begins the record of progress
-	sorted []posting // memory that write reuses
+	header []byte // begins the record of progress
 	// fail ends the life. Whatever could wait for Pebble forever also waits for that.
 	fail  context.CancelCauseFunc
 	users sync.WaitGroup // that may access pebble
@@ -93,13 +92,13 @@ func (d *database) progress() (p progress, err error) {
 // write stores a segment.
 func (d *database) write(ctx context.Context, s *segment) error {
 	span := s.first / spanRows
-	batch := d.pebble.NewBatchWithSize(6*len(s.postings) + 1024)
-	for name, value := range s.values(&d.sorted) {
-		_ = batch.Set(name.key(span, s.first%spanRows), value, nil) // only an indexed batch can fail
+	batch := d.pebble.NewBatchWithSize(s.bytes()/memoryPerByte + 1024)
+	s.store(func(key, value []byte) {
+		_ = batch.Set(key, value, nil) // only an indexed batch can fail
 		if batch.Count()%256 == 0 {
 			runtime.Gosched() // as in Index.Update
 		}
-	}
+	})
 	value := binary.LittleEndian.AppendUint64(append([]byte(nil), d.header...), s.end.rows)
 	_ = batch.Set(progressName.prefix(span), binary.LittleEndian.AppendUint32(value, s.end.last), nil)
 	return d.commit(ctx, batch)

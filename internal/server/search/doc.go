@@ -19,25 +19,25 @@
 //
 // # Layout
 //
-// A posting says that a row has a term: a word, a metadata pair or an account. New postings are
-// appended to a segment in memory. A full segment is written with one key per list, where a list
-// has all terms with the same hash prefix, so a payment costs a few bytes and no key of its own. A
-// word that is frequent in a segment gets its own key, so that it does not slow down the rare words
-// of its list. Each word is also posted under the series of each party, and a search for an owner
-// reads only those postings.
+// A posting says that a row has a term: a word, a metadata pair or an account. A list has all terms
+// with the same hash prefix, or all accounts of a series. New postings are appended to their list in
+// a segment in memory, already in their stored form (run.go). A full segment is written with about
+// one key per list, so a posting costs 1 to 5 bytes and no key of its own. A word that is frequent
+// gets its own key, so that it does not slow down the rare words of its list. A search for an owner's
+// payments intersects the words with the owner's accounts.
 //
 // A text is indexed under its words as it has them. A search that ignores how letters are grouped
 // into words therefore looks up the groupings that could match (pattern.go, spelling.go).
 //
 // Every key begins with a span, which is a range of 2^22 rows. A finished span is merged once, and
 // rewritten only when text in it is erased. Numbers in keys are big-endian, and the last one is the
-// offset in the span of the segment's first row:
+// offset in the span at which the segment or the run begins:
 //
 //	span 4, "c", offset 4                  pairs of a commit row and its vote row (late.go)
 //	span 4, "e", offset 4                  the first rows of payments whose text was erased
-//	span 4, "f", list 2, tag 4, offset 4   a frequent word: offsets of 3 bytes
-//	span 4, "l", list 2, offset 4          a list: offsets of 3 bytes, each followed by a tag
-//	span 4, "t", series 2, offset 4        totals by account, quarter hour and currency
+//	span 4, "f", list 2, tag 2, offset 4   a run of a frequent word, without tags
+//	span 4, "l", list 2, offset 4          a run of a list
+//	span 4, "t", series 2, offset 4        totals by account, quarter hour and currency (tallylog.go)
 //	span 4, "z"                            the versions, and how far it reaches; the last one counts
 //
 // Read first: index.go, then segment.go and query.go.

@@ -130,7 +130,6 @@ func (x *Index) step(a *ledger.Archive, complete bool) (more bool, blocked <-cha
 		if !x.seal() {
 			return true, x.changed
 		}
-		x.open.postings = make([]posting, 0, len(s.postings)+len(s.postings)/8)
 	}
 	x.indexer.addChunk(x.open, a)
 	x.indexed.Store(x.open.end.rows)

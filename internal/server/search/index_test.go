@@ -152,6 +152,87 @@ func TestOtherMatchesAreNotRead(t *testing.T) {
 	}
 }
 
+// TestLongListsAreSearchedAndSwept has lists of several runs, with frequent and rare words in one.
+func TestLongListsAreSearchedAndSwept(t *testing.T) {
+	b := newTestBank(t)
+	b.options.MemoryBytes = 2 << 20
+	b.restart()
+	rare := "rare"
+	for i := 0; wordTerm(hashWord(rare)).list() != wordTerm(hashWord("order")).list(); i++ {
+		rare = fmt.Sprint("rare", i)
+	}
+	var orders, rares, ofNoah []uint64
+	for i := range 6000 {
+		switch {
+		case i%500 == 7:
+			rares = append(rares, b.pay(rare, leg{mia, books, 1}))
+		case i%100 == 1:
+			ofNoah = append(ofNoah, b.pay("order, order", leg{mia, noah, 1}))
+			orders = append(orders, ofNoah[len(ofNoah)-1])
+		default:
+			orders = append(orders, b.pay("order", leg{mia, books, 1}))
+		}
+	}
+	for _, rows := range [][]uint64{orders, rares, ofNoah} {
+		slices.Reverse(rows)
+	}
+	check := func() {
+		t.Helper()
+		b.expect(api.SearchQuery{Text: "order"}, orders...)
+		b.expect(api.SearchQuery{Text: "order", Series: noah.Series()}, ofNoah...)
+		b.history.reads = 0
+		if b.expect(api.SearchQuery{Text: rare}, rares...); b.history.reads > 5*len(rares) {
+			t.Errorf("the search for %d rows read %d", len(rares), b.history.reads)
+		}
+	}
+	if check(); len(b.index.open.full[wordTerm(hashWord(rare)).list()]) < 2 {
+		t.Fatal("the list does not have several runs")
+	}
+	b.flush()
+	check()
+
+	erased := []uint64{orders[3000], rares[5], ofNoah[20]}
+	for _, row := range erased {
+		b.erase(row)
+	}
+	b.flush()
+	if err := b.index.db.sweep(t.Context()); err != nil {
+		t.Fatal(err)
+	}
+	isErased := func(row uint64) bool { return slices.Contains(erased, row) }
+	orders, rares, ofNoah = slices.DeleteFunc(orders, isErased), slices.DeleteFunc(rares, isErased), slices.DeleteFunc(ofNoah, isErased)
+	check()
+	err := b.index.db.scan(name("f").prefix(0), listName(seriesLists).prefix(0), func(key, value []byte) error {
+		for offset := range storedRun(key, value).postings(key[4] == listKind) {
+			if isErased(uint64(offset)) {
+				return fmt.Errorf("key %x still has the erased row %d", key, offset)
+			}
+		}
+		return nil
+	})
+	if err != nil {
+		t.Error(err)
+	}
+}
+
+func TestAnOwnersSearchThatRunsOutOfTimeStopsAtOneOfItsRows(t *testing.T) {
+	b := newTestBank(t)
+	var own []uint64
+	for range 500 {
+		own = append(own, b.pay("cake", leg{noah, 5, 1}))
+		b.pay("secret", leg{mia, books, 1})
+	}
+	b.catchUp()
+	var set rowSet
+	s := b.index.snapshot(b.state.Archive(), func(s *snapshot, recent []*segment) {
+		set = lookup{s, recent, time.Time{}}.candidates(newMatcher(&api.SearchQuery{Text: "secret", Series: noah.Series()}, nil))
+	})
+	defer s.release()
+	if stop := set.seek(b.history.Len(), 0); !slices.Contains(own, stop-1) {
+		t.Errorf("the search stopped at position %d", stop)
+	}
+}
+
 // tables returns the names and contents of the index's tables.
 func (b *testBank) tables() map[string][]byte {
 	fs, tables := b.options.FS, map[string][]byte{}
@@ -171,7 +252,7 @@ func TestErasedWordsAreHiddenAtOnceAndThenLeaveTheDisk(t *testing.T) {
 		b.restart() // which waits for the deletion of old files
 		b.catchUp()
 		for _, content := range b.tables() {
-			if bytes.Contains(content, binary.LittleEndian.AppendUint32(nil, wordTerm(hashWord("zacharias"), 0).tag())) {
+			if bytes.Contains(content, binary.LittleEndian.AppendUint16([]byte{byte(erased)}, wordTerm(hashWord("zacharias")).tag())) {
 				return true
 			}
 		}

@@ -15,9 +15,9 @@ const chunkRows = 2048
 type indexer struct {
 	raw     []byte
 	op      ledger.Operation
+	text    []byte
 	notes   noteReader
 	hashes  []uint64
-	series  []uint32
 	parties []shard.Account
 }
 
@@ -36,6 +36,7 @@ func (x *indexer) addChunk(s *segment, a *ledger.Archive) {
 		x.addOperation(s, a, start+uint64(done), &head)
 		done += len(x.op)
 	}
+	s.totals.flushBank()
 	s.end = progress{rows: start + uint64(done), last: fingerprint(x.raw[(done-1)*ledger.RowSize:])}
 }
 
@@ -53,7 +54,11 @@ func (x *indexer) addOperation(s *segment, a *ledger.Archive, row uint64, head *
 	local := head.Kind == ledger.RowHold || head.Kind == ledger.RowIntra && head.Reason != ledger.ReasonRestored
 	keeps, writer := local, a.ShardAt(row)
 	if !local {
-		route, _ := a.RouteAt(row, x.op)
+		op := x.op
+		if !op[0].Debit().OfBank() {
+			op = op[:1] // the text is at this account's shard, whatever the other parts are
+		}
+		route, _ := a.RouteAt(row, op)
 		keeps = route.TextShard() == writer
 	}
 	if committed {
@@ -84,12 +89,14 @@ func isListed(kind ledger.RowKind, state ledger.TransferState) bool {
 func (x *indexer) post(s *segment, row uint64, hold bool) {
 	switch {
 	case hold:
-		s.postings = append(s.postings, newTerm(holdList, 0).at(row))
+		s.post(newTerm(holdList, 0), row)
 	case row >= s.markedEnd:
-		s.postings, s.markedEnd = append(s.postings, newTerm(paymentList, 0).at(row)), row+markRows
+		s.post(newTerm(paymentList, 0), row)
+		s.markedEnd = row + markRows
 	}
 	if r := &x.op[0]; len(x.op) == 1 {
-		s.postings = append(s.postings, accountTerm(r.Debit()).at(row), accountTerm(r.Credit()).at(row))
+		s.post(accountTerm(r.Debit()), row)
+		s.post(accountTerm(r.Credit()), row)
 		return
 	}
 	x.parties = x.parties[:0]
@@ -98,25 +105,15 @@ func (x *indexer) post(s *segment, row uint64, hold bool) {
 		for _, a := range [2]shard.Account{parts[i].Debit(), parts[i].Credit()} {
 			if !slices.Contains(x.parties, a) {
 				x.parties = append(x.parties, a)
-				s.postings = append(s.postings, accountTerm(a).at(row))
+				s.post(accountTerm(a), row)
 			}
 		}
 	}
-	if len(parts) == len(x.op) {
-		return
-	}
-	x.hashes = x.notes.read(x.op.Text()).appendHashes(x.hashes[:0])
-	slices.Sort(x.hashes)
-	x.hashes, x.series = slices.Compact(x.hashes), append(x.series[:0], 0)
-	for _, a := range x.parties {
-		if !slices.Contains(x.series, a.Series()) {
-			x.series = append(x.series, a.Series())
-		}
-	}
-	for _, series := range x.series {
-		for _, hash := range x.hashes {
-			s.postings = append(s.postings, wordTerm(hash, series).at(row))
-		}
+	// A word that the text repeats is posted again, which costs less than looking for repetitions.
+	x.text = x.op.AppendText(x.text[:0])
+	x.hashes = x.notes.read(string(x.text)).appendHashes(x.hashes[:0])
+	for _, hash := range x.hashes {
+		s.post(wordTerm(hash), row)
 	}
 }
 

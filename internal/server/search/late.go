@@ -43,10 +43,8 @@ func (s *snapshot) oldestVote(from uint64) uint64 {
 			consider(lateCommit{commit: r.Uvarint(), vote: r.Uvarint()})
 		}
 	}
-	for _, recent := range s.recent {
-		for _, c := range recent.late {
-			consider(c)
-		}
+	for _, c := range s.late {
+		consider(c)
 	}
 	return oldest
 }

@@ -150,11 +150,19 @@ func TestEachWordIsPostedOnce(t *testing.T) {
 	b := newTestBank(t)
 	b.pay("", leg{mia, noah, 1})
 	b.catchUp()
-	before := len(b.index.open.postings)
+	postings := func() (n int) {
+		for list, r := range b.index.open.lists {
+			for range r.postings(listID(list).tagged()) {
+				n++
+			}
+		}
+		return n
+	}
+	before := postings()
 	b.pay(`{"id":"order-k3x9f2a1-17:1","reference":"DE89 3704 0044"}`, leg{mia, noah, 1})
 	b.catchUp()
-	if got := len(b.index.open.postings) - before; got != 2+7*3 {
-		t.Errorf("%d postings, want one for each of 2 accounts, and 7 words for the bank and for 2 owners", got)
+	if got := postings() - before; got != 2+7 {
+		t.Errorf("%d postings, want one for each of 2 accounts and 7 words", got)
 	}
 }
 

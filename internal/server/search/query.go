@@ -19,9 +19,14 @@ const (
 
 // Search implements view.SearchIndex. The query must be valid.
 func (x *Index) Search(a *ledger.Archive, q *api.SearchQuery, named []uint64, oldestPrepared uint64) (out view.Matches) {
-	s := x.snapshot(a, nil)
+	m := newMatcher(q, named)
+	var set rowSet
+	var deadline time.Time
+	s := x.snapshot(a, func(s *snapshot, recent []*segment) {
+		deadline = time.Now().Add(searchTime)
+		set = lookup{s, recent, deadline}.candidates(m)
+	})
 	defer s.release()
-	deadline, m := time.Now().Add(searchTime), newMatcher(q, named)
 	from, floor := a.Len(), uint64(0)
 	if q.Before != 0 {
 		from = min(from, q.Before)
@@ -34,7 +39,7 @@ func (x *Index) Search(a *ledger.Archive, q *api.SearchQuery, named []uint64, ol
 	if q.FromNs != 0 {
 		floor = min(s.oldestVote(firstRowSince(a, q.FromNs)), oldestPrepared)
 	}
-	for set := s.candidates(m, deadline); ; {
+	for {
 		if from = set.seek(from, floor); from == 0 {
 			break
 		}
@@ -50,38 +55,44 @@ func (x *Index) Search(a *ledger.Archive, q *api.SearchQuery, named []uint64, ol
 	return out
 }
 
+// lookup builds the sets of one search. Building them reads nothing from the database, and they do
+// not refer to the segments afterwards.
+type lookup struct {
+	snapshot *snapshot
+	recent   []*segment
+	deadline time.Time
+}
+
 // candidates returns a set with all indexed rows that match.
-func (s *snapshot) candidates(m *matcher, deadline time.Time) rowSet {
+func (l lookup) candidates(m *matcher) rowSet {
 	q := m.query
-	all := &intersection{deadline: deadline}
-	require := func(t term) { all.sets = append(all.sets, s.termSet(t.list(), []uint32{t.tag()})) }
-	series := q.Series
-	if series == 0 {
-		series = shard.Account(q.Account).Series()
-	}
-	for _, hash := range m.hashes[:min(len(m.hashes), maxTerms)] {
-		require(wordTerm(hash, series))
+	all := &intersection{deadline: l.deadline}
+	require := func(t term) { all.sets = append(all.sets, l.termSet(t)) }
+	// The owner's set is first, so that a search that runs out of time stops at a row of that set.
+	// Its cursor would otherwise tell where other payments have a word.
+	if q.Series != 0 {
+		var tags []uint16
+		for _, a := range q.Accounts {
+			tags = append(tags, accountTerm(shard.Account(a)).tag())
+		}
+		all.sets = append(all.sets, l.listSet(seriesLists+listID(q.Series), tags))
 	}
 	if q.Account != 0 {
 		require(accountTerm(shard.Account(q.Account)))
 	}
-	if q.Series != 0 {
-		var tags []uint32
-		for _, a := range q.Accounts {
-			tags = append(tags, accountTerm(shard.Account(a)).tag())
-		}
-		all.sets = append(all.sets, s.termSet(seriesLists+listID(q.Series), tags))
+	for _, hash := range m.hashes[:min(len(m.hashes), maxTerms)] {
+		require(wordTerm(hash))
 	}
 	for _, p := range m.patterns() {
 		if p.letters != "" {
-			all.sets = append(all.sets, s.spellingSet(p, series, deadline))
+			all.sets = append(all.sets, l.spellingSet(p))
 		}
 	}
 	switch {
 	case q.Holds:
 		require(newTerm(holdList, 0))
 	case m.listsAll():
-		all.sets = append(all.sets, marked{s.termSet(paymentList, nil)})
+		all.sets = append(all.sets, marked{l.listSet(paymentList, nil)})
 	}
 	var named positions
 	for _, row := range m.named {
@@ -92,7 +103,7 @@ func (s *snapshot) candidates(m *matcher, deadline time.Time) rowSet {
 	case slices.ContainsFunc(m.patterns(), (*pattern).wordless):
 		return named
 	case m.listsAll():
-		return union{rowsFrom(s.rows), all}
+		return union{rowsFrom(l.snapshot.rows), all}
 	}
 	return union{named, all}
 }

@@ -1,7 +1,6 @@
 package search
 
 import (
-	"cmp"
 	"slices"
 	"time"
 
@@ -20,10 +19,22 @@ type rowSet interface {
 type positions []uint64
 
 func (p positions) seek(from, floor uint64) uint64 {
-	if i, _ := slices.BinarySearch(p, from+1); i > 0 && p[i-1] > floor {
-		return p[i-1]
+	if p = p.upTo(from); len(p) > 0 && p[len(p)-1] > floor {
+		return p[len(p)-1]
 	}
 	return 0
+}
+
+// upTo returns the positions that are not after from. It is fastest if only a few are.
+func (p positions) upTo(from uint64) positions {
+	for range 8 {
+		if len(p) == 0 || p[len(p)-1] <= from {
+			return p
+		}
+		p = p[:len(p)-1]
+	}
+	end, _ := slices.BinarySearch(p, from+1)
+	return p[:end]
 }
 
 // rowsFrom is the set of all rows from one on.
@@ -58,7 +69,8 @@ func (u union) seek(from, floor uint64) (found uint64) {
 }
 
 // intersection has the rows that are in all of its sets. Each set skips to where the previous one
-// stopped, so a common word is read only near the rows of a rare one.
+// stopped, so a common word is read only near the rows of a rare one. After the deadline it stops
+// at a row of its first set.
 type intersection struct {
 	sets     []rowSet
 	deadline time.Time
@@ -74,29 +86,34 @@ func (n *intersection) seek(from, floor uint64) uint64 {
 		default:
 			from, agreeing = next, 1
 		}
-		if i%256 == 255 && time.Now().After(n.deadline) {
+		if i > 0 && i%(32*len(n.sets)) == 0 && time.Now().After(n.deadline) {
 			break
 		}
 	}
 	return from
 }
 
-// termSet returns the rows that have one of some tags in a list, or any tag if tags is nil.
-func (s *snapshot) termSet(list listID, tags []uint32) rowSet {
+// termSet returns the rows that have a term.
+func (l lookup) termSet(t term) rowSet { return l.listSet(t.list(), []uint16{t.tag()}) }
+
+// listSet returns the rows that have one of some tags in a list, or any tag if tags is nil. A list
+// of words takes exactly one tag.
+func (l lookup) listSet(list listID, tags []uint16) rowSet {
 	slices.Sort(tags)
-	return s.withStored(&recentSet{list: list, tags: tags, segments: s.recent}, list, tags)
-}
-
-// withStored adds the rows in the database that have one of some sorted tags to those in memory.
-func (s *snapshot) withStored(recent rowSet, list listID, tags []uint32) rowSet {
-	u := union{recent}
-	if list < seriesLists {
-		u = append(u, &storedSet{snapshot: s, name: frequentName(newTerm(list, tags[0])), entryBytes: offsetBytes, unread: s.storedEnd})
+	var u union
+	for _, s := range slices.Backward(l.recent) {
+		if runs := slices.Collect(s.runs(list)); len(runs) > 0 {
+			u = append(u, &recentSet{runs: runs, span: s.first / spanRows, tagged: list.tagged(), tags: tags})
+		}
 	}
-	return append(u, &storedSet{snapshot: s, name: listName(list), entryBytes: offsetBytes + list.tagBytes(), tags: tags, unread: s.storedEnd})
+	s := l.snapshot
+	if list < seriesLists {
+		u = append(u, &storedSet{snapshot: s, name: frequentName(newTerm(list, tags[0])), unread: s.storedEnd})
+	}
+	return append(u, &storedSet{snapshot: s, name: listName(list), tagged: list.tagged(), tags: tags, unread: s.storedEnd})
 }
 
-func hasTag(tags []uint32, tag uint32) bool {
+func hasTag(tags []uint16, tag uint16) bool {
 	if len(tags) <= 1 {
 		return tags == nil || tags[0] == tag
 	}
@@ -104,47 +121,39 @@ func hasTag(tags []uint32, tag uint32) bool {
 	return found
 }
 
-// recentSet reads the segments in memory.
+// recentSet reads one list of a segment in memory, a run at a time.
 type recentSet struct {
-	list     listID
-	tags     []uint32
-	segments []segment
-	skipped  int // postings at the end of the last segment that are not needed again
+	runs   []run // that have not been read, oldest first
+	span   uint64
+	tagged bool
+	tags   []uint16
+	loaded positions // of the run that was read last
 }
 
 func (r *recentSet) seek(from, floor uint64) uint64 {
-	for ; len(r.segments) > 0; r.segments, r.skipped = r.segments[:len(r.segments)-1], 0 {
-		s := &r.segments[len(r.segments)-1]
-		base := s.first - s.first%spanRows + 1
-		postings := s.postings[:len(s.postings)-r.skipped]
-		end := len(postings)
-		if end > 0 && base+uint64(postings[end-1].offset()) > from {
-			end, _ = slices.BinarySearchFunc(postings, from+1, func(p posting, at uint64) int { return cmp.Compare(base+uint64(p.offset()), at) })
-		}
-		for ; end > 0; end-- {
-			if t := postings[end-1].term(); t.list() == r.list && hasTag(r.tags, t.tag()) {
-				r.skipped = len(s.postings) - end
-				return positions{base + uint64(postings[end-1].offset())}.seek(from, floor)
-			}
+	for r.loaded = r.loaded.upTo(from); len(r.loaded) == 0 && len(r.runs) > 0; r.runs = r.runs[:len(r.runs)-1] {
+		if last := r.runs[len(r.runs)-1]; r.span*spanRows+uint64(last.first) < from {
+			r.loaded = last.appendPositions(r.loaded, r.span, r.tagged, r.tags).upTo(from)
 		}
 	}
-	return 0
+	return r.loaded.seek(from, floor)
 }
 
-// storedSet reads the values of one name from the database, a segment at a time.
+// storedSet reads the values of one name from the database, a run at a time.
 type storedSet struct {
-	snapshot   *snapshot
-	name       name
-	entryBytes int
-	tags       []uint32
-	iterator   *pebble.Iterator
-	adjacent   bool      // the iterator is at the segment that begins at row unread
-	loaded     positions // of the segment that was read last
-	unread     uint64    // the rows before this one have not been read
+	snapshot *snapshot
+	name     name
+	tagged   bool
+	tags     []uint16
+	iterator *pebble.Iterator
+	adjacent bool      // the iterator is at the run that begins at row unread
+	loaded   positions // of the run that was read last
+	unread   uint64    // the rows before this one have not been read
 }
 
 func (s *storedSet) seek(from, floor uint64) uint64 {
 	for {
+		s.loaded = s.loaded.upTo(from)
 		if found := s.loaded.seek(from, floor); found != 0 {
 			return found
 		}
@@ -154,7 +163,7 @@ func (s *storedSet) seek(from, floor uint64) uint64 {
 	}
 }
 
-// load reads the newest segment that begins before a row, within the span of the row before it.
+// load reads the newest run that begins before a row, within the span of the row before it.
 func (s *storedSet) load(before uint64) bool {
 	if s.iterator == nil {
 		s.iterator = s.snapshot.newIterator()
@@ -172,11 +181,7 @@ func (s *storedSet) load(before uint64) bool {
 	s.loaded, s.unread = s.loaded[:0], span*spanRows
 	if s.adjacent {
 		s.unread = firstRowOf(it.Key())
-		for value := it.Value(); len(value) >= s.entryBytes; value = value[s.entryBytes:] {
-			if offset, tag := readEntry(value[:s.entryBytes]); hasTag(s.tags, tag) {
-				s.loaded = append(s.loaded, span*spanRows+offset+1)
-			}
-		}
+		s.loaded = storedRun(it.Key(), it.Value()).appendPositions(s.loaded, span, s.tagged, s.tags)
 	}
 	s.snapshot.err = it.Error()
 	return s.snapshot.err == nil

@@ -12,35 +12,34 @@ import (
 // snapshot is the index as one query sees it. Without a usable database it covers no rows.
 type snapshot struct {
 	db        *database
-	storedEnd uint64    // rows before it are read from db, later ones from recent
-	recent    []segment // oldest first, without their totals
-	rows      uint64    // how many it covers
+	storedEnd uint64       // rows before it are read from db, later ones from memory
+	late      []lateCommit // of the segments in memory
+	rows      uint64       // how many it covers
 	iterators []*pebble.Iterator
 	err       error // the first failure to read db, after which results are incomplete
 }
 
 // snapshot brings the index up to date and returns its state, which the caller must release. The
-// totals in memory can change afterwards, so they are passed to recentTotals, unless that is nil.
-func (x *Index) snapshot(a *ledger.Archive, recentTotals func(tallyKey, *tally)) *snapshot {
+// segments in memory can change afterwards, so it passes them to take, oldest first, which copies the
+// slices that the query needs. take runs under the lock and must not read the database.
+func (x *Index) snapshot(a *ledger.Archive, take func(s *snapshot, recent []*segment)) *snapshot {
 	x.catchUp(a)
 	x.mu.Lock()
 	defer x.mu.Unlock()
-	if !x.verified {
-		return &snapshot{}
-	}
-	x.db.users.Add(1)
-	s := &snapshot{db: x.db, storedEnd: cmp.Or(x.sealed, x.open).first, rows: x.open.end.rows}
-	for _, recent := range []*segment{x.sealed, x.open} {
-		if recent == nil {
-			continue
+	s := &snapshot{}
+	var recent []*segment
+	if x.verified {
+		x.db.users.Add(1)
+		s.db, s.storedEnd, s.rows = x.db, cmp.Or(x.sealed, x.open).first, x.open.end.rows
+		if x.sealed != nil {
+			recent = append(recent, x.sealed)
 		}
-		s.recent = append(s.recent, segment{first: recent.first, postings: recent.postings, late: recent.late})
-		if recentTotals != nil {
-			for key, t := range recent.totals.all {
-				recentTotals(key, t)
-			}
-		}
+		recent = append(recent, x.open)
 	}
+	for _, segment := range recent {
+		s.late = append(s.late, segment.late...)
+	}
+	take(s, recent)
 	return s
 }
 

@@ -1,18 +1,13 @@
 package search
 
 import (
-	"cmp"
 	"slices"
 	"time"
 )
 
-const (
-	// maxSteps limits the words that are looked up for a pattern. The letters after those are only
-	// checked against the rows. The longest word that a text may divide needs 820.
-	maxSteps = 1024
-	// scanPostings is how many postings in memory are examined at once.
-	scanPostings = 1024
-)
+// maxSteps limits the words that are looked up for a pattern. The letters after those are only
+// checked against the rows. The longest word that a text may divide needs 820.
+const maxSteps = 1024
 
 // spellings is the set of rows whose words can spell the letters of a pattern. The index does not
 // know the order of a row's words, so the matcher checks that.
@@ -28,19 +23,19 @@ type step struct {
 	rows       rowSet
 }
 
-// spellingSet returns the candidates for the letters of a pattern, under a series or 0.
-func (s *snapshot) spellingSet(p *pattern, series uint32, deadline time.Time) rowSet {
+// spellingSet returns the candidates for the letters of a pattern.
+func (l lookup) spellingSet(p *pattern) rowSet {
 	goal := 0
 	for n := 0; goal < len(p.letters) && n < maxSteps; goal++ {
 		n += len(p.ends[goal])
 	}
-	set := &spellings{best: make([]uint64, goal+1), deadline: deadline}
-	scan, sets := &recentScan{segments: slices.Clone(s.recent), terms: map[term]*recentTerm{}}, map[term]rowSet{}
+	set := &spellings{best: make([]uint64, goal+1), deadline: l.deadline}
+	sets := map[term]rowSet{}
 	for start, ends := range p.ends[:goal] {
 		for _, end := range slices.Backward(ends) {
-			t := wordTerm(hashWord(p.letters[start:end]), series)
+			t := wordTerm(hashWord(p.letters[start:end]))
 			if sets[t] == nil {
-				sets[t] = s.withStored(scan.add(t), t.list(), []uint32{t.tag()})
+				sets[t] = l.termSet(t)
 			}
 			set.steps = append(set.steps, step{start, min(end, goal), sets[t]})
 		}
@@ -76,59 +71,4 @@ func (s *spellings) bound(from, floor uint64) uint64 {
 		}
 	}
 	return max(floor, *goal)
-}
-
-// recentScan finds many terms in one pass over the segments in memory, newest first.
-type recentScan struct {
-	segments []segment // with the postings that have not been examined
-	terms    map[term]*recentTerm
-	filter   [1 << 10]uint64 // has a bit for the low 16 bits of each term
-}
-
-// recentTerm is the rows in memory that have one term of a scan.
-type recentTerm struct {
-	scan  *recentScan
-	found []uint64 // positions, in descending order
-}
-
-// add returns the rows of a term. All terms must be added before any is read.
-func (r *recentScan) add(t term) rowSet {
-	r.filter[uint16(t)/64] |= 1 << (t % 64)
-	r.terms[t] = &recentTerm{scan: r}
-	return r.terms[t]
-}
-
-// advance examines some more postings. It reports false if none after floor are left.
-func (r *recentScan) advance(floor uint64) bool {
-	if len(r.segments) == 0 {
-		return false
-	}
-	s := &r.segments[len(r.segments)-1]
-	if len(s.postings) == 0 {
-		r.segments = r.segments[:len(r.segments)-1]
-		return true
-	}
-	base, rest := s.first-s.first%spanRows+1, max(0, len(s.postings)-scanPostings)
-	if base+uint64(s.postings[len(s.postings)-1].offset()) <= floor {
-		return false
-	}
-	for _, p := range slices.Backward(s.postings[rest:]) {
-		if t := p.term(); r.filter[uint16(t)/64]&(1<<(t%64)) != 0 && r.terms[t] != nil {
-			r.terms[t].found = append(r.terms[t].found, base+uint64(p.offset()))
-		}
-	}
-	s.postings = s.postings[:rest]
-	return true
-}
-
-func (r *recentTerm) seek(from, floor uint64) uint64 {
-	for {
-		i, _ := slices.BinarySearchFunc(r.found, from, func(a, b uint64) int { return cmp.Compare(b, a) })
-		if r.found = r.found[i:]; len(r.found) > 0 {
-			return positions(r.found[:1]).seek(from, floor)
-		}
-		if !r.scan.advance(floor) {
-			return 0
-		}
-	}
 }

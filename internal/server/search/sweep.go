@@ -2,7 +2,6 @@ package search
 
 import (
 	"context"
-	"encoding/binary"
 	"errors"
 	"slices"
 	"time"
@@ -74,23 +73,21 @@ func (d *database) sweep(ctx context.Context) error {
 func (d *database) sweepSpan(ctx context.Context, span uint64, offsets []uint64) error {
 	from, to := name([]byte{frequentKind}).prefix(span), listName(seriesLists).prefix(span)
 	batch := d.pebble.NewBatch()
-	var kept []byte
+	var kept run
 	err := d.scan(from, to, func(key, value []byte) (err error) {
-		size := offsetBytes
-		if key[4] == listKind {
-			size += listID(binary.BigEndian.Uint16(key[5:])).tagBytes()
-		}
-		kept = kept[:0]
-		for entry := range slices.Chunk(value, size) {
-			offset, _ := readEntry(entry)
-			if _, erased := slices.BinarySearch(offsets, offset); !erased {
-				kept = append(kept, entry...)
+		stored, tagged, changed := storedRun(key, value), key[4] == listKind, false
+		kept = run{data: kept.data[:0], first: stored.first, last: stored.first}
+		for offset, tag := range stored.postings(tagged) {
+			if _, erased := slices.BinarySearch(offsets, uint64(offset)); erased {
+				changed = true
+			} else {
+				kept.add(offset, tag, tagged)
 			}
 		}
-		if len(kept) == 0 {
+		if len(kept.data) == 0 {
 			err = batch.Delete(key, nil)
-		} else if len(kept) < len(value) {
-			err = batch.Set(key, kept, nil)
+		} else if changed {
+			err = batch.Set(key, kept.data, nil)
 		}
 		if err == nil && batch.Len() >= sweepBatchBytes {
 			err, batch = d.commit(ctx, batch), d.pebble.NewBatch()

@@ -1,13 +1,11 @@
 package search
 
 import (
-	"encoding/binary"
 	"slices"
 	"time"
 
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
-	"raftbank/internal/support/codec"
 )
 
 // quarterNs is the resolution of totals. Every time zone's midnight is a multiple of it.
@@ -43,7 +41,12 @@ func (t *tally) addPaid(amount ledger.Amount) {
 
 // tallyKey says what a tally is about. Account 0 is the whole bank.
 type tallyKey struct {
-	account  shard.Account
+	account shard.Account
+	tallyScope
+}
+
+// tallyScope is the part of a key that consecutive tallies usually share.
+type tallyScope struct {
 	quarter  uint32 // since 1970
 	currency shard.Currency
 	// keeper is set in the bank's tallies: the shard that wrote their rows. A child has those of its
@@ -53,28 +56,43 @@ type tallyKey struct {
 
 // tallies are the totals of a segment.
 type tallies struct {
-	all map[tallyKey]*tally
-	// bank is the bank's tally that was used last, and bankKey its key.
-	bank    *tally
-	bankKey tallyKey
+	series []tallyLog // with the bank's under 0
+	bytes  int        // of all logs
+	// bank adds up consecutive payments in bankScope until flushBank. It is unused if that is zero.
+	bank      tally
+	bankScope tallyScope
 }
 
-func (t *tallies) get(key tallyKey) *tally {
-	if t.bank != nil && key == t.bankKey {
-		return t.bank
+func newTallies() tallies { return tallies{series: make([]tallyLog, shard.Series+1)} }
+
+func (t *tallies) add(key tallyKey, share *tally) {
+	series := key.account.Series()
+	log := &t.series[series]
+	if log.data == nil {
+		log.data = make([]byte, 0, firstBytes)
 	}
-	found := t.all[key]
-	if found == nil {
-		if t.all == nil {
-			t.all = map[tallyKey]*tally{}
-		}
-		found = &tally{}
-		t.all[key] = found
+	t.bytes -= len(log.data)
+	if log.add(key, share); len(log.data) >= max(mergeBytes, 2*int(log.mergedBytes)) {
+		*log = log.merged(series)
 	}
-	if key.account == 0 {
-		t.bank, t.bankKey = found, key
+	t.bytes += len(log.data)
+}
+
+// ofBank returns the bank's tally in a scope. It is valid until the next call.
+func (t *tallies) ofBank(scope tallyScope) *tally {
+	if scope != t.bankScope {
+		t.flushBank()
+		t.bankScope = scope
 	}
-	return found
+	return &t.bank
+}
+
+// flushBank moves the bank's tally to its log, where queries find it.
+func (t *tallies) flushBank() {
+	if t.bankScope != (tallyScope{}) {
+		t.add(tallyKey{0, t.bankScope}, &t.bank)
+		t.bank, t.bankScope = tally{}, tallyScope{}
+	}
 }
 
 // addPayment adds a committed payment to the totals of its opened accounts on this shard and, if
@@ -84,16 +102,18 @@ func (t *tallies) addPayment(op ledger.Operation, dateNs int64, keeper shard.ID,
 	if r := &op[0]; len(op) == 1 && !r.Debit().OfBank() && !r.Credit().OfBank() {
 		// The code below gives the same, but would add a fifth to the cost of a plain transfer.
 		if keeper != 0 {
-			t.get(tallyKey{0, quarter, r.Currency(), keeper}).addPaid(r.Amount())
+			t.ofBank(tallyScope{quarter, r.Currency(), keeper}).addPaid(r.Amount())
 		}
 		if r.Credit().Series() != 0 && a.Has(r.Credit()) {
-			t.get(tallyKey{r.Credit(), quarter, r.Currency(), 0}).addPaid(r.Amount())
+			var share tally
+			share.addPaid(r.Amount())
+			t.add(tallyKey{r.Credit(), tallyScope{quarter, r.Currency(), 0}}, &share)
 		}
 		return
 	}
 	_, refund := op.RefundOf()
 	parts := op.Parts()
-	var counted [2 * ledger.MaxParts]*tally
+	var counted [2 * ledger.MaxParts]shard.Currency
 	bankCounted := counted[:0] // the bank counts a payment once per currency
 	for i := range parts {
 		for _, account := range [2]shard.Account{parts[i].Debit(), parts[i].Credit()} {
@@ -104,21 +124,19 @@ func (t *tallies) addPayment(op ledger.Operation, dateNs int64, keeper shard.ID,
 			if !share.setShare(parts[i:], account, refund) {
 				continue
 			}
-			key := tallyKey{account, quarter, parts[i].Currency(), 0}
+			currency := parts[i].Currency()
 			if account.Series() != 0 && a.Has(account) {
-				t.get(key).add(&share)
+				t.add(tallyKey{account, tallyScope{quarter, currency, 0}}, &share)
 			}
 			if keeper == 0 {
 				continue
 			}
-			key.account, key.keeper = 0, keeper
-			bank := t.get(key)
-			if slices.Contains(bankCounted, bank) {
+			if slices.Contains(bankCounted, currency) {
 				share.payments, share.refunds = 0, 0
 			} else if share.payments+share.refunds > 0 {
-				bankCounted = append(bankCounted, bank)
+				bankCounted = append(bankCounted, currency)
 			}
-			bank.add(&share)
+			t.ofBank(tallyScope{quarter, currency, keeper}).add(&share)
 		}
 	}
 }
@@ -165,33 +183,4 @@ func (t *tally) setShare(parts ledger.Operation, a shard.Account, refund bool) (
 		return counts
 	}
 	return true
-}
-
-// encode returns the stored form of the tallies by series, with the bank's under 0.
-func (t *tallies) encode() map[uint32][]byte {
-	values := map[uint32][]byte{}
-	for key, v := range t.all {
-		b := values[key.account.Series()]
-		for _, n := range [...]uint64{uint64(key.account), uint64(key.quarter), uint64(key.currency), uint64(key.keeper), v.payments, v.refunds} {
-			b = binary.AppendUvarint(b, n)
-		}
-		for _, sum := range v.sums {
-			b = binary.AppendUvarint(binary.AppendUvarint(b, sum.Lo), sum.Hi)
-		}
-		values[key.account.Series()] = b
-	}
-	return values
-}
-
-// decodeTallies calls each for the tallies of a value that encode returned.
-func decodeTallies(value []byte, each func(tallyKey, *tally)) {
-	var v tally
-	for r := codec.NewReader(value); r.Len() > 0 && r.Err() == nil; {
-		key := tallyKey{shard.Account(r.Uvarint()), uint32(r.Uvarint()), shard.Currency(r.Uvarint()), shard.ID(r.Uvarint())}
-		v.payments, v.refunds = r.Uvarint(), r.Uvarint()
-		for i := range v.sums {
-			v.sums[i] = ledger.Amount{Lo: r.Uvarint(), Hi: r.Uvarint()}
-		}
-		each(key, &v)
-	}
 }

@@ -33,15 +33,23 @@ func (x *Index) Totals(a *ledger.Archive, q *api.TotalsQuery) *api.PaymentTotals
 		}
 		sums[p].add(t)
 	}
-	s := x.snapshot(a, add)
-	defer s.release()
 	series := uint32(0)
 	if len(accounts) > 0 {
 		series = shard.Account(accounts[0]).Series()
 	}
+	var recent [][]byte
+	s := x.snapshot(a, func(_ *snapshot, segments []*segment) {
+		for _, segment := range segments {
+			recent = append(recent, segment.totals.series[series].data)
+		}
+	})
+	defer s.release()
+	for _, data := range recent {
+		decodeTallies(series, data, add)
+	}
 	// A payment is never dated after the row that commits it, so earlier rows do not count.
 	for value := range s.stored(totalsName(series), firstRowSince(a, q.Bounds[0])) {
-		decodeTallies(value, add)
+		decodeTallies(series, value, add)
 	}
 	out := &api.PaymentTotals{Behind: s.rows < a.Len() || s.err != nil}
 	for _, p := range slices.SortedFunc(maps.Keys(sums), func(a, b period) int {

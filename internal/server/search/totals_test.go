@@ -1,6 +1,8 @@
 package search
 
 import (
+	"maps"
+	"math/rand/v2"
 	"slices"
 	"testing"
 	"time"
@@ -44,5 +46,41 @@ func TestTotals(t *testing.T) {
 			api.PeriodTotal{Period: 1, Currency: "EUR", Payments: 1, Refunds: 1, Paid: "7", Refunded: "250", Fees: "-5", TopUps: "0", Payouts: "0"})
 		b.flush()
 		b.restart()
+	}
+}
+
+// TestTalliesKeepTheirSums adds tallies of every shape, for so few keys that the logs are merged often.
+func TestTalliesKeepTheirSums(t *testing.T) {
+	random, logs := rand.New(rand.NewPCG(1, 2)), newTallies()
+	sometimes := func() uint64 { return random.Uint64() >> random.IntN(64) * uint64(random.IntN(4)/3) }
+	addTo := func(sums map[tallyKey]tally) func(tallyKey, *tally) {
+		return func(key tallyKey, share *tally) {
+			sum := sums[key]
+			sum.add(share)
+			sums[key] = sum
+		}
+	}
+	got, want := map[tallyKey]tally{}, map[tallyKey]tally{}
+	for range 5000 {
+		key := tallyKey{
+			oneOf(random, []shard.Account{0, mia, books, shard.InSeries(shard.Series, 1<<39)}),
+			tallyScope{random.Uint32N(3) << 20, oneOf(random, []shard.Currency{0, eur}), shard.ID(random.IntN(2))},
+		}
+		share := tally{payments: sometimes(), refunds: sometimes()}
+		for i := range share.sums {
+			share.sums[i] = ledger.Amount{Lo: sometimes(), Hi: sometimes() & sometimes()}
+		}
+		logs.add(key, &share)
+		addTo(want)(key, &share)
+	}
+	entries := 0
+	for series, log := range logs.series {
+		decodeTallies(uint32(series), log.data, func(key tallyKey, share *tally) {
+			addTo(got)(key, share)
+			entries++
+		})
+	}
+	if !maps.Equal(got, want) || entries > 500 {
+		t.Errorf("got %d entries, want at most 500, with the sums\n%v, want\n%v", entries, got, want)
 	}
 }

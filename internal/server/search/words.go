@@ -158,8 +158,37 @@ func grams(text string, n int) iter.Seq[string] {
 	}
 }
 
-// appendIndexed appends the hashes under which a text is indexed.
+// appendIndexed appends the hashes under which a text is indexed. Every replica does this for every
+// payment, so it reads ASCII in one pass, which is several times as fast as appendWordHashes.
 func appendIndexed(hashes []uint64, text string) []uint64 {
+	before := len(hashes)
+	for i := 0; i < len(text); i++ {
+		hash, start := uint64(fnvBasis), i
+		for ; i < len(text) && foldedASCII[text[i]] != 0; i++ {
+			hash = (hash ^ uint64(foldedASCII[text[i]])) * fnvPrime
+		}
+		if i < len(text) && text[i] >= utf8.RuneSelf {
+			return appendWordHashes(hashes[:before], text)
+		}
+		if i > start {
+			hashes = append(hashes, hash)
+		}
+	}
+	return hashes
+}
+
+// foldedASCII has the folded form of each ASCII letter and digit, and 0 for any other byte.
+var foldedASCII = func() (folded [256]byte) {
+	for c := range rune(utf8.RuneSelf) {
+		if lower := unicode.ToLower(c); classOf(lower) == letter {
+			folded[c] = byte(lower)
+		}
+	}
+	return folded
+}()
+
+// appendWordHashes is appendIndexed for any text.
+func appendWordHashes(hashes []uint64, text string) []uint64 {
 	for w := range words(text) {
 		if w.class != unspacedLetter {
 			hashes = append(hashes, hashWord(w.text))

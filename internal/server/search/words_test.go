@@ -2,6 +2,7 @@ package search
 
 import (
 	"encoding/json"
+	"slices"
 	"testing"
 	"time"
 
@@ -11,12 +12,12 @@ import (
 
 // indexedUnder reports whether the index proposes a text for a query.
 func indexedUnder(text, query string) bool {
-	var recent segment
+	recent := newSegment(progress{})
 	for _, hash := range appendIndexed(nil, text) {
-		recent.postings = append(recent.postings, wordTerm(hash, 0).at(0))
+		recent.post(wordTerm(hash), 0)
 	}
-	s := &snapshot{recent: []segment{recent}, rows: 1}
-	return s.candidates(newMatcher(&api.SearchQuery{Text: query}, nil), time.Now().Add(time.Hour)).seek(1, 0) == 1
+	l := lookup{&snapshot{rows: 1}, []*segment{recent}, time.Now().Add(time.Hour)}
+	return l.candidates(newMatcher(&api.SearchQuery{Text: query}, nil)).seek(1, 0) == 1
 }
 
 func TestWordsMatchAsPeopleTypeThem(t *testing.T) {
@@ -99,6 +100,9 @@ func FuzzMatchesAreIndexed(f *testing.F) {
 	f.Add("O'Brien 555-0143 INV000123", "5550143 inv-000123 obrien")
 	f.Add("\xff\u0301a ก่", "ก")
 	f.Fuzz(func(t *testing.T, text, query string) {
+		if got, want := appendIndexed(nil, text), appendWordHashes(nil, text); !slices.Equal(got, want) {
+			t.Errorf("%q has the hashes %x, want %x", text, got, want)
+		}
 		if query != "" && newPattern(query).matches(text) && !indexedUnder(text, query) {
 			t.Errorf("%q matches %q, but is not indexed under its words", text, query)
 		}
@@ -108,9 +112,20 @@ func FuzzMatchesAreIndexed(f *testing.F) {
 func FuzzNoteIsReadAsTheClientReadsIt(f *testing.F) {
 	f.Add("order-1", "a \"book\"\n<b>", "order", "4711")
 	f.Add("", "{", "", "")
+	const usual = `{"id":"a","date":"b","metadata":{"id":"c","metadata":"é"},"reference":"d"}`
+	for i := range len(usual) {
+		f.Add("a", usual[:i], "b", "c")
+		for _, replacement := range []string{"", " ", "\\", "\n", "\xff", "}", `"`} {
+			f.Add("a", usual[:i]+replacement+usual[i+1:], "b", "c")
+		}
+	}
 	f.Fuzz(func(t *testing.T, id, reference, key, value string) {
-		var r noteReader
-		r.read(reference) // any text must be safe, and leave nothing behind
+		var r, general noteReader
+		// Any text must be safe, and leave nothing behind.
+		if got, want := r.read(reference), general.readJSON(reference); got.id != want.id || got.reference != want.reference ||
+			!slices.Equal(got.metadata, want.metadata) {
+			t.Errorf("%q was read as %+v, want %+v", reference, got, want)
+		}
 		text, _ := json.Marshal(client.Note{ID: id, Reference: reference, Date: "2026-12-21", Metadata: map[string]string{key: value}, HoldSeconds: 1})
 		got, want := r.read(string(text)), client.ParseNote(string(text))
 		if got.id != want.ID || got.reference != want.Reference || len(got.metadata) != 1 || want.Metadata[got.metadata[0].key] != got.metadata[0].value {

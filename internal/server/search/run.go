@@ -1,0 +1,107 @@
+package search
+
+import (
+	"encoding/binary"
+	"iter"
+)
+
+const (
+	// runBytes is the size from which a list continues in a new run, so that a search can read a
+	// common word near one row without decoding the whole segment.
+	runBytes = 4 << 10
+	// runRows divides the row at which such a run begins. Its key remains after an erasure, and
+	// must not identify a payment.
+	runRows = 1024
+	// frequentPostings is how often a word must occur in a run to get its own key.
+	frequentPostings = 128
+)
+
+// run is the postings of one list in a range of rows, in the same form in memory and on disk. Each
+// is a varint with the distance from the previous posting's row, or from first, and then 2 bytes of
+// a tag if the run is tagged.
+type run struct {
+	data        []byte
+	first, last uint32 // offsets in the span: where the range begins, and of the last posting added
+}
+
+func newRun(first uint32) run { return run{first: first, last: first} }
+
+// storedRun returns the run in a value of the database, for reading.
+func storedRun(key, value []byte) run {
+	return run{data: value, first: uint32(firstRowOf(key) % spanRows)}
+}
+
+// add appends a posting. Its offset must not be below that of the previous one.
+func (r *run) add(offset uint32, tag uint16, tagged bool) {
+	data := binary.AppendUvarint(r.data, uint64(offset-r.last))
+	if tagged {
+		data = append(data, byte(tag), byte(tag>>8))
+	}
+	r.data, r.last = data, offset
+}
+
+// postings returns the offsets and tags in ascending order of the offsets.
+func (r run) postings(tagged bool) iter.Seq2[uint32, uint16] {
+	return func(yield func(uint32, uint16) bool) {
+		offset, shift := r.first, 0
+		for i := 0; i < len(r.data); i++ {
+			b, tag := r.data[i], uint16(0)
+			offset += uint32(b&0x7f) << (shift & 31)
+			if shift += 7; b >= 0x80 {
+				continue
+			}
+			if tagged && i+2 < len(r.data) {
+				tag, i = uint16(r.data[i+1])|uint16(r.data[i+2])<<8, i+2
+			}
+			if shift = 0; !yield(offset, tag) {
+				return
+			}
+		}
+	}
+}
+
+// appendPositions appends the positions of the postings that have one of some sorted tags, or of
+// all if tags is nil.
+func (r run) appendPositions(p positions, span uint64, tagged bool, tags []uint16) positions {
+	for offset, tag := range r.postings(tagged) {
+		if hasTag(tags, tag) {
+			p = append(p, span*spanRows+uint64(offset)+1)
+		}
+	}
+	return p
+}
+
+// splitFrequent divides a run of words into an untagged run for each frequent one, and the rest. It
+// counts by a part of the tag, so a rare word is occasionally moved too. Readers look in both places.
+func (r run) splitFrequent() (rest run, frequent map[uint16]*run) {
+	if len(r.data) < 3*frequentPostings {
+		return r, nil
+	}
+	var counts [512]uint32
+	most := uint32(0)
+	for _, tag := range r.postings(true) {
+		counts[int(tag)%len(counts)]++
+		most = max(most, counts[int(tag)%len(counts)])
+	}
+	if most < frequentPostings {
+		return r, nil
+	}
+	rest, frequent = newRun(r.first), map[uint16]*run{}
+	var word *run // of wordTag, which is usually also the next one
+	var wordTag uint16
+	for offset, tag := range r.postings(true) {
+		count := counts[int(tag)%len(counts)]
+		if count < frequentPostings {
+			rest.add(offset, tag, true)
+			continue
+		}
+		if word == nil || tag != wordTag {
+			if word, wordTag = frequent[tag], tag; word == nil {
+				word = &run{data: make([]byte, 0, count), first: r.first, last: r.first}
+				frequent[tag] = word
+			}
+		}
+		word.add(offset, 0, false)
+	}
+	return rest, frequent
+}

@@ -1,0 +1,126 @@
+package search
+
+import (
+	"encoding/binary"
+
+	"raftbank/internal/core/shard"
+	"raftbank/internal/support/codec"
+)
+
+// mergeBytes is the size from which a tallyLog is merged whenever it has doubled.
+const mergeBytes = 2 << 10
+
+// The bits of the varint that begins a tally. They say which of its fields are stored. Fields that
+// are zero, or the same as in the previous tally, are not.
+const (
+	hasScope    = 1 << 0
+	hasPayments = 1 << 1
+	hasSum      = 1 << 2 // and a further bit for each other sum
+	hasRefunds  = hasSum << sumCount
+	hasHighBits = hasRefunds << 1 // the sums have their upper 64 bits too
+)
+
+// tallyLog is the tallies of one series in a segment, in the same form in memory and on disk. Most
+// accounts occur once in a segment, so a tally is appended without looking for an earlier one with
+// its key, and readers add them up.
+type tallyLog struct {
+	data        []byte
+	scope       tallyScope // of the last tally
+	mergedBytes uint32     // the size after the last merge
+}
+
+// add appends a tally. Each field is a varint, and the account is its number within the series.
+func (l *tallyLog) add(key tallyKey, t *tally) {
+	var has uint64
+	if key.tallyScope != l.scope {
+		has |= hasScope
+	}
+	if t.payments != 0 {
+		has |= hasPayments
+	}
+	if t.refunds != 0 {
+		has |= hasRefunds
+	}
+	for i := range t.sums {
+		if t.sums[i].Hi != 0 {
+			has |= hasSum<<i | hasHighBits
+		} else if t.sums[i].Lo != 0 {
+			has |= hasSum << i
+		}
+	}
+	b := binary.AppendUvarint(l.data, has)
+	b = binary.AppendUvarint(b, uint64(key.account-shard.InSeries(key.account.Series(), 0)))
+	if has&hasScope != 0 {
+		for _, n := range [...]uint32{key.quarter, uint32(key.currency), uint32(key.keeper)} {
+			b = binary.AppendUvarint(b, uint64(n))
+		}
+	}
+	if has&hasPayments != 0 {
+		b = binary.AppendUvarint(b, t.payments)
+	}
+	if has&hasRefunds != 0 {
+		b = binary.AppendUvarint(b, t.refunds)
+	}
+	for i := range t.sums {
+		if has&(hasSum<<i) == 0 {
+			continue
+		}
+		if b = binary.AppendUvarint(b, t.sums[i].Lo); has&hasHighBits != 0 {
+			b = binary.AppendUvarint(b, t.sums[i].Hi)
+		}
+	}
+	l.data, l.scope = b, key.tallyScope
+}
+
+// decodeTallies calls each for the tallies in the data of a series' tallyLog.
+func decodeTallies(series uint32, data []byte, each func(tallyKey, *tally)) {
+	var key tallyKey
+	var t tally
+	for r := codec.NewReader(data); r.Len() > 0 && r.Err() == nil; {
+		has := r.Uvarint()
+		key.account, t = shard.InSeries(series, r.Uvarint()), tally{}
+		if has&hasScope != 0 {
+			key.tallyScope = tallyScope{uint32(r.Uvarint()), shard.Currency(r.Uvarint()), shard.ID(r.Uvarint())}
+		}
+		if has&hasPayments != 0 {
+			t.payments = r.Uvarint()
+		}
+		if has&hasRefunds != 0 {
+			t.refunds = r.Uvarint()
+		}
+		for i := range t.sums {
+			if has&(hasSum<<i) == 0 {
+				continue
+			}
+			if t.sums[i].Lo = r.Uvarint(); has&hasHighBits != 0 {
+				t.sums[i].Hi = r.Uvarint()
+			}
+		}
+		each(key, &t)
+	}
+}
+
+// merged returns a new log with one tally for each key, so that a busy account's totals stay short.
+func (l *tallyLog) merged(series uint32) tallyLog {
+	type keyed struct {
+		key tallyKey
+		sum tally
+	}
+	var all []keyed
+	index, last := map[tallyKey]int{}, -1
+	decodeTallies(series, l.data, func(key tallyKey, t *tally) {
+		if last < 0 || all[last].key != key {
+			var known bool
+			if last, known = index[key]; !known {
+				last, index[key], all = len(all), len(all), append(all, keyed{key: key})
+			}
+		}
+		all[last].sum.add(t)
+	})
+	out := tallyLog{data: make([]byte, 0, cap(l.data))}
+	for i := range all {
+		out.add(all[i].key, &all[i].sum)
+	}
+	out.mergedBytes = uint32(len(out.data))
+	return out
+}
