@@ -82,15 +82,16 @@ func (c *Conn) writeAndWatch() {
 // watch fails the connection when its packets go unacknowledged, and returns when it closes. It
 // counts checks rather than time, so a pause of this process is not mistaken for an outage.
 func (c *Conn) watch(tcp *net.TCPConn) {
-	ticker := time.NewTicker(outageInterval)
-	defer ticker.Stop()
+	timer := time.NewTimer(untilCheck(time.Now()))
+	defer timer.Stop()
 	var waited time.Duration
 	for {
 		select {
 		case <-c.quit:
 			return
-		case <-ticker.C:
+		case <-timer.C:
 		}
+		timer.Reset(untilCheck(time.Now()))
 		silence, err := unacknowledged(tcp)
 		if err != nil {
 			return // closed, or this system does not report it
@@ -101,4 +102,10 @@ func (c *Conn) watch(tcp *net.TCPConn) {
 			return
 		}
 	}
+}
+
+// untilCheck returns the time until the next multiple of outageInterval on the wall clock. All
+// connections are checked at those instants, so an idle process wakes once for all of them.
+func untilCheck(now time.Time) time.Duration {
+	return now.Truncate(outageInterval).Add(outageInterval).Sub(now)
 }

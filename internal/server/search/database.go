@@ -63,6 +63,8 @@ func openDatabase(o *Options, fail context.CancelCauseFunc) (*database, error) {
 	}
 	options.TargetFileSizes[0] = 16 << 20            // few files, so that a search rarely has to open one
 	options.Experimental.ReadSamplingMultiplier = -1 // searches must not cause writes
+	// As for the id index: one compaction runs at a time, so the scheduler needs no timer.
+	options.Experimental.CompactionScheduler = pebble.NewConcurrencyLimitSchedulerWithNoPeriodicGrantingForTest()
 	options.ApplyCompressionSettings(func() pebble.DBCompressionSettings { return pebble.DBCompressionNone })
 	db, err := pebble.Open(o.Dir, options)
 	if err != nil {

@@ -101,6 +101,9 @@ func pebbleOptions(fsys vfs.FS, o PebbleOptions, failure *pebbleFailure) *pebble
 	}
 	// Loading the id filter scans every bucket, which must not trigger compactions.
 	options.Experimental.ReadSamplingMultiplier = -1
+	// The default scheduler wakes ten times a second to see whether the limit on concurrent
+	// compactions has risen. Ours is always 1, so this is the same scheduler without that timer.
+	options.Experimental.CompactionScheduler = pebble.NewConcurrencyLimitSchedulerWithNoPeriodicGrantingForTest()
 	// Ids do not compress.
 	options.ApplyCompressionSettings(func() pebble.DBCompressionSettings { return pebble.DBCompressionNone })
 	return options
