@@ -123,20 +123,24 @@ func (m Map) Version() Version { return FirstVersion + Version(len(m.splits)) }
 func (m Map) Assignments() []Assignment { return m.parts }
 
 // Shard returns the shard that holds a, and whether any does. The bank's own accounts are on all of them.
-func (m Map) Shard(a Account) (ID, bool) {
+func (m Map) Shard(a Account) (ID, bool) { return shardOf(m.rows, m.parts, a) }
+
+// shardOf is Map.Shard, which the compiler then inlines without copying the map. It runs several
+// times for each payment. Its searches are written by hand and do not branch on the account, which
+// a processor could not predict.
+func shardOf(rows []row, parts []Assignment, a Account) (ID, bool) {
 	if a >= seriesSize {
-		return seriesShard(m.rows, a.Series())
+		return seriesShard(rows, a.Series())
 	}
-	from, to := 0, len(m.parts) // by hand: it is looked up several times per transfer
-	for from < to {
-		switch i := int(uint(from+to) / 2); {
-		case m.parts[i].Range.Last < a:
-			from = i + 1
-		case m.parts[i].Range.First > a:
-			to = i
-		default:
-			return m.parts[i].Shard, true
-		}
+	if len(parts) == 0 {
+		return 0, false
+	}
+	at := 0
+	for n := len(parts); n > 1; n -= n / 2 {
+		at += n / 2 * oneIf(parts[at+n/2].Range.First <= a)
+	}
+	if p := &parts[at]; p.Range.First <= a && a <= p.Range.Last {
+		return p.Shard, true
 	}
 	return 0, false
 }
@@ -146,15 +150,18 @@ func seriesShard(rows []row, series uint32) (ID, bool) {
 	if series == 0 || len(rows) == 0 {
 		return 0, false
 	}
-	from, to := 0, len(rows)-1
-	for from < to {
-		if i := int(uint(from+to) / 2); rows[i].lastSeries < series {
-			from = i + 1
-		} else {
-			to = i
-		}
+	at := 0
+	for n := len(rows); n > 1; n -= n / 2 {
+		at += n / 2 * oneIf(rows[at+n/2-1].lastSeries < series)
 	}
-	return rows[from].shard, true
+	return rows[at].shard, true
+}
+
+func oneIf(b bool) int {
+	if b {
+		return 1
+	}
+	return 0
 }
 
 // First returns the first shard of the table. It has the lowest id, and no split changes it.
