@@ -2,19 +2,32 @@ package accounts
 
 import (
 	"math/bits"
+	"slices"
 
 	"raftbank/internal/core/shard"
 	"raftbank/internal/support/mix"
 )
 
+// hashAhead is how many accounts Hash loads at a time.
+const hashAhead = 128
+
 // Hash returns the sum modulo 2^64 of the hashes of all accounts. Only the accounts that were edited
 // since the last call are hashed again: a busy account changes many times between two calls.
 func (t *Table) Hash() uint64 {
-	for _, slot := range t.stale {
-		c, i := &t.chunks[slot/chunkSlots], slot%chunkSlots
-		h := hashAccount(t.Number(int(slot)), &c.slots[i].Account)
-		t.hash += h - c.hashes[i]
-		c.hashes[i], c.stale[i] = h, false
+	for slots := range slices.Chunk(t.stale, hashAhead) {
+		// Most of these accounts have left the cache. Short loops load them first, with their misses overlapping.
+		var numbers [hashAhead]shard.Account
+		for i, slot := range slots {
+			numbers[i] = t.Number(int(slot))
+			t.hash -= t.chunks[slot/chunkSlots].hashes[slot%chunkSlots]
+		}
+		t.warmed += t.Warm(slots)
+		for i, slot := range slots {
+			c, at := &t.chunks[slot/chunkSlots], slot%chunkSlots
+			h := hashAccount(numbers[i], &c.slots[at].Account)
+			t.hash += h
+			c.hashes[at], c.stale[at] = h, 0
+		}
 	}
 	t.stale = t.stale[:0]
 	return t.hash

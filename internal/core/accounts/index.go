@@ -89,11 +89,19 @@ func (x *index) find(a shard.Account, c shard.Currency) int {
 		}
 		return NoSlot
 	}
+	if slot := x.opened(a); slot != nil {
+		return int(*slot)
+	}
+	return NoSlot
+}
+
+// opened returns where the slot of an opened account is stored, or nil.
+func (x *index) opened(a shard.Account) *int32 {
 	if series := a.Series(); int(series) < len(x.bySeries) {
 		n, runs := uint64(a-shard.InSeries(series, 0)), &x.bySeries[series]
 		for run, i := &runs.newest, len(runs.older); ; i-- {
 			if at := n - run.first; at < uint64(len(run.slots)) {
-				return int(run.slots[at])
+				return &run.slots[at]
 			}
 			if i == 0 {
 				break
@@ -101,7 +109,7 @@ func (x *index) find(a shard.Account, c shard.Currency) int {
 			run = &runs.older[i-1]
 		}
 	}
-	return NoSlot
+	return nil
 }
 
 // NoSlot is the slot of an account that the table does not have.
@@ -114,6 +122,26 @@ func (t *Table) Find(a shard.Account, c shard.Currency) int {
 		return int(i)
 	}
 	return t.index.find(a, c)
+}
+
+// findAhead is how many accounts AppendSlots looks up without allocating.
+const findAhead = 128
+
+// AppendSlots appends the slots of those customers' accounts that the table has, in any order. It is
+// faster than Find for each, because the cache misses overlap.
+func (t *Table) AppendSlots(slots []int32, numbers []shard.Account) []int32 {
+	stored := make([]*int32, 0, findAhead)
+	for _, a := range numbers {
+		if i := a - t.first; i < shard.Account(t.founding) {
+			slots = append(slots, int32(i))
+		} else if slot := t.index.opened(a); slot != nil {
+			stored = append(stored, slot)
+		}
+	}
+	for _, slot := range stored {
+		slots = append(slots, *slot)
+	}
+	return slots
 }
 
 // FindName returns the slot of the account with a name, or NoSlot.

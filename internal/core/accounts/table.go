@@ -32,7 +32,7 @@ const chunkSlots = 1 << 12
 type chunk struct {
 	slots  []Slot
 	hashes []uint64
-	stale  []bool // the slot was edited after its hash was computed
+	stale  []uint8 // 1 if the slot was edited after its hash was computed
 }
 
 // Table holds the accounts of one shard. The founding accounts have the first slots, in the order of
@@ -47,8 +47,9 @@ type Table struct {
 	// metadata has the position of the history row with the metadata, by slot. It is saved, but not hashed.
 	metadata map[int]uint64
 
-	hash  uint64  // sum of the cached hashes
-	stale []int32 // slots whose cached hash is out of date
+	hash   uint64  // sum of the cached hashes
+	stale  []int32 // slots whose cached hash is out of date
+	warmed uint64  // keeps the loads of Warm in Hash
 
 	pages      []pageState
 	checkpoint *Checkpoint // the running one, or nil
@@ -104,7 +105,7 @@ func (t *Table) grow(n int) int {
 		}
 		c.slots = append(c.slots, make([]Slot, size-have)...)
 		c.hashes = append(c.hashes, make([]uint64, size-have)...)
-		c.stale = append(c.stale, make([]bool, size-have)...)
+		c.stale = append(c.stale, make([]uint8, size-have)...)
 	}
 	for len(t.pages)*PageSlots < t.count {
 		t.pages = append(t.pages, pageDirty)
@@ -130,10 +131,20 @@ func (t *Table) Edit(slot int) *Slot {
 		t.markDirty(int(page))
 	}
 	c, i := &t.chunks[uint(slot)/chunkSlots], uint(slot)%chunkSlots
-	if !c.stale[i] {
-		c.stale[i], t.stale = true, append(t.stale, int32(slot))
+	if c.stale[i] == 0 {
+		c.stale[i], t.stale = 1, append(t.stale, int32(slot))
 	}
 	return &c.slots[i]
+}
+
+// Warm loads what Edit needs for some slots, so that their cache misses overlap. It changes
+// nothing. The caller must use the result, or the compiler may drop the loads.
+func (t *Table) Warm(slots []int32) (loaded uint64) {
+	for _, slot := range slots {
+		c, i := &t.chunks[uint(slot)/chunkSlots], uint(slot)%chunkSlots
+		loaded += c.slots[i].DebitsPosted.Lo + c.slots[i].LastRow + uint64(c.stale[i])
+	}
+	return loaded
 }
 
 // MetadataRow returns the position of the history row with an account's metadata, if it has any.

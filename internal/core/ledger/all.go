@@ -100,8 +100,7 @@ func (s *State) submitAll(request Operation, settled shard.Account) Result {
 	case no.reason != ReasonNone:
 		return s.refuse(request, nil, refusal{reason: no.reason, account: no.account})
 	case route.Cross():
-		digest := op.Digest()
-		return s.prepare(op, postings, &digest, s.newVote(s.audit.epoch))
+		return s.prepare(op, postings, &node{digest: op.Digest(), peer: route.peerOf(s.shard)}, s.newVote(s.audit.epoch))
 	}
 	return s.post(op, postings, s.audit.epoch)
 }

@@ -66,7 +66,7 @@ func (s *State) submit(op Operation, digest *Digest, settled shard.Account) Resu
 	case no.reason != ReasonNone:
 		return s.refuse(op, digest, no)
 	case digest != nil:
-		return s.prepare(op, postings, digest, s.newVote(s.audit.epoch))
+		return s.prepare(op, postings, &node{digest: *digest, peer: route.peerOf(s.shard)}, s.newVote(s.audit.epoch))
 	}
 	result := s.post(op, postings, s.audit.epoch)
 	s.endIfEmptied(postings)

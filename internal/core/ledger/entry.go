@@ -316,15 +316,9 @@ func (c *Command) decodeItems(r *codec.Reader, m *memory) {
 		}
 		c.Genesis = decodeGenesis(r)
 	case CmdTransfer:
-		c.Records = room(&m.records, r.Count(RecordSize))
-		for i := range c.Records {
-			readRecord(r, &c.Records[i])
-		}
+		c.Records = readRecords(r, m)
 	case CmdPrepare:
-		c.Records = room(&m.records, r.Count(RecordSize))
-		for i := range c.Records {
-			readRecord(r, &c.Records[i])
-		}
+		c.Records = readRecords(r, m)
 		c.Digests = room(&m.digests, r.Count(digestSize))
 		for i := range c.Digests {
 			r.Fill(c.Digests[i][:])
@@ -403,10 +397,16 @@ func (f *FinishVotes) decode(r *codec.Reader, m *memory) {
 	f.Facts = decodeFacts(r, m)
 }
 
-func readRecord(r *codec.Reader, to *Record) {
-	if r.Fill(to[:]); !to.Known() {
-		r.Fail(unknownKind("record kind", uint8(to.kind())))
+func readRecords(r *codec.Reader, m *memory) []Record {
+	records := room(&m.records, r.Count(RecordSize))
+	b := r.Bytes(uint64(len(records)) * RecordSize) // Count has checked the length
+	for i := range records {
+		if records[i] = Record(b[i*RecordSize:]); !records[i].Known() {
+			r.Fail(unknownKind("record kind", uint8(records[i].kind())))
+			break
+		}
 	}
+	return records
 }
 
 func decodeFacts(r *codec.Reader, m *memory) []ShardFact {

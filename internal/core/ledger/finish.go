@@ -42,17 +42,26 @@ func (s *State) finishPrepared(at ref, f *Finish) Result {
 }
 
 // decision is what the facts of a FINISH decided for one operation. It also holds for the next one
-// with the same participants and vote epoch.
+// with the same peer and vote epoch, which then need not be routed.
 type decision struct {
-	route         Routing
+	peer          shard.ID
 	own, epoch    uint32
 	othersNs      int64 // what the other participants' times give for the commit time
 	ok            bool
 	textElsewhere bool // of the run of votes
 }
 
-func (d *decision) holdsFor(route *Routing, own uint32) bool {
-	return d.own == own && slices.Equal(d.route.Shards(), route.Shards())
+func (d *decision) holdsFor(peer shard.ID, own uint32) bool {
+	return peer != 0 && d.peer == peer && d.own == own
+}
+
+// peerOf returns the only other participant of a prepared operation, or 0 if that is not known. A
+// split since the vote, also of another shard, may have changed the participants.
+func (s *State) peerOf(n *node) shard.ID {
+	if eras := s.placement.eras; n.position < eras[len(eras)-1].first {
+		return 0
+	}
+	return n.peer
 }
 
 // Finished returns the prepared transfers that the last applied entry finished, and those that it could not finish since its facts
@@ -62,12 +71,11 @@ func (s *State) Finished() (done, insufficient []TransferID) { return s.finished
 // finishVote gives a transfer in P its outcome, if the facts suffice. vote is as in preparedSet.remove.
 // last is what f decided for another transfer, if it did, and becomes what it decides for this one.
 func (s *State) finishVote(at ref, vote int, f *Finish, last *decision) Result {
-	n := &s.prepared.nodes[at]
-	op := s.prepared.appendParts(s.scratch.parts[:0], n)
-	route, unroutable := s.Route(op)
-	invariant.Check(unroutable == ReasonNone, "the participants of a prepared transfer are known")
-	if !last.holdsFor(&route, n.epoch) {
-		last.route, last.own = route, n.epoch
+	n, v := &s.prepared.nodes[at], s.preparedAt(at, vote)
+	if peer := s.peerOf(n); !last.holdsFor(peer, n.epoch) {
+		route, unroutable := s.Route(v.op)
+		invariant.Check(unroutable == ReasonNone, "the participants of a prepared transfer are known")
+		last.peer, last.own = peer, n.epoch
 		if last.epoch, last.ok = s.decides(f, route.Shards(), n.epoch); last.ok {
 			s.noteFacts(f.Facts)
 			last.othersNs = s.certifiedByOthers(f.Facts, &route)
@@ -85,7 +93,6 @@ func (s *State) finishVote(at ref, vote int, f *Finish, last *decision) Result {
 		invariant.Sometimes("ledger: a FINISH advanced the audit epoch")
 		s.advance(epoch, StageVoid)
 	}
-	v := preparedOp{at: at, vote: vote, op: op, postings: s.preparedPostings(n, op, &route)}
 	if !f.Commit {
 		return s.conclude(&v, Aborted, f.Reason, epoch)
 	}

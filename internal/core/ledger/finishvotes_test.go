@@ -99,7 +99,7 @@ func TestVotesInOrder(t *testing.T) {
 		if len(in) == 0 || rng.IntN(2) == 0 {
 			position += 1 + uint64(rng.IntN(3))
 			id := testID(position)
-			p.add(node{record: Transfer{ID: id}.Record(), position: position}, 0, &x.At(0).Prepared)
+			p.add(&node{record: Transfer{ID: id}.Record(), position: position}, []posting{{slot: 0}}, &x)
 			in[position] = id
 			if p.left > len(p.votes)/2 {
 				t.Fatalf("%d of %d places are of votes that have left P", p.left, len(p.votes))
@@ -239,5 +239,25 @@ func TestFinishVotesOfSeveralParts(t *testing.T) {
 	}
 	if n := len(s.prepared.later); n > perRound*maxParts {
 		t.Errorf("%d elements for the later parts of %d operations at a time", n, perRound)
+	}
+}
+
+// TestFinishVotesAfterPeerSplit prepares two transfers with C2, which then splits. The second payee
+// moves to the child, so C2's vote suffices only for the first transfer.
+func TestFinishVotesAfterPeerSplit(t *testing.T) {
+	m := open(1, 20)
+	first := m.RowCount()
+	for _, r := range []Record{testRecord(1, 1, 11, 1), testRecord(2, 1, 20, 1)} {
+		m.do(Command{Kind: CmdPrepare, Records: []Record{r}, Digests: []Digest{DigestOf(r)}})
+	}
+	child := m.Table().Shards()[len(m.Table().Shards())-1] + 1
+	m.logSplit(shard.Split{Parent: 2, Child: child, Servers: []shard.Server{{ID: 99}}})
+	if home, _ := m.Table().Shard(20); home != child {
+		t.Fatalf("account 20 is on %s, want %s", home, child)
+	}
+	votes := []FinishVotes{{First: first, Count: 2, Facts: []ShardFact{{Shard: 2, Fact: FactYes}}}}
+	got := m.Apply(m.next, 1, &Entry{Commands: []Command{{Kind: CmdFinishVotes, Version: m.Version(), Votes: votes}}})
+	if got[0].State != Committed || got[1].State != Prepared {
+		t.Errorf("got %s and %s, want committed and prepared", got[0].State, got[1].State)
 	}
 }

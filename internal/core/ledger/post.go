@@ -78,11 +78,11 @@ func (s *State) postPlain(op Operation) (Result, bool) {
 	return row.result(), true
 }
 
-// prepare votes YES: the postings become pending, and the operation joins the prepared set. row
-// comes from newVote.
-func (s *State) prepare(op Operation, postings []posting, digest *Digest, row *Row) Result {
+// prepare votes YES: the postings become pending, and the operation joins the prepared set. n has
+// the digest and the peer, and row comes from newVote.
+func (s *State) prepare(op Operation, postings []posting, n *node, row *Row) Result {
 	s.addBankShares(postings)
-	row.makeVote(op, digest)
+	row.makeVote(op, &n.digest)
 	s.write(row, op, postings)
 	for i := range postings {
 		p := &postings[i]
@@ -92,25 +92,18 @@ func (s *State) prepare(op Operation, postings []posting, digest *Digest, row *R
 		}
 		s.accounts.CheckFloor(p.slot)
 	}
-	s.addPrepared(op, postings, &node{
-		record: op[0], digest: *digest, epoch: row.Epoch, position: row.Position, timeNs: row.TimeNs, timed: row.Timed,
-	})
+	n.record, n.epoch, n.position, n.timeNs, n.timed = op[0], row.Epoch, row.Position, row.TimeNs, row.Timed
+	s.addPrepared(op, postings, n)
 	return row.result()
 }
 
-// addPrepared adds an operation to the prepared set, with a copy of n for each posting.
+// addPrepared adds an operation to the prepared set.
 func (s *State) addPrepared(op Operation, postings []posting, n *node) {
-	var head ref
-	n.plain = len(op) == 1 && op[0].kind() == KindTransfer
 	n.later = s.prepared.keepParts(op.WithoutText()[1:])
 	if len(op) > 1 {
 		s.addPreparedRefund(op)
 	}
-	for i := range postings {
-		p := &postings[i]
-		n.slot, n.side = int32(p.slot), p.side
-		head = s.prepared.add(*n, head, &s.accounts.At(p.slot).Prepared)
-	}
+	s.prepared.add(n, postings, &s.accounts)
 }
 
 // addBankShares adds the shares of the bank's own accounts that an accepted operation is the first
@@ -133,16 +126,13 @@ type preparedOp struct {
 	textElsewhere bool  // as in Row, if it commits
 }
 
-// preparedPostings returns the postings of the prepared operation with the node n. They are valid
+// preparedAt returns an operation in the prepared set. vote is as in preparedOp. The result is valid
 // until the next call of this method or of postings.
-func (s *State) preparedPostings(n *node, op Operation, route *Routing) []posting {
-	if !n.plain {
-		return s.postings(op, route)
-	}
-	s.scratch.postings = append(s.scratch.postings[:0], posting{})
-	p := &s.scratch.postings[0]
-	p.debit, p.amount, p.slot, p.side = n.side == 0, n.record.amount(), int(n.slot), n.side
-	return s.scratch.postings
+func (s *State) preparedAt(at ref, vote int) preparedOp {
+	n := &s.prepared.nodes[at]
+	op := s.prepared.appendParts(s.scratch.parts[:0], n)
+	s.scratch.postings = s.prepared.appendPostings(s.scratch.postings[:0], n, op)
+	return preparedOp{at: at, vote: vote, op: op, postings: s.scratch.postings}
 }
 
 // conclude gives a prepared operation its outcome, and writes the rows that say so.

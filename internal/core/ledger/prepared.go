@@ -5,31 +5,38 @@ import (
 	"slices"
 
 	"raftbank/internal/core/accounts"
+	"raftbank/internal/core/shard"
 	"raftbank/internal/support/invariant"
 )
 
-// ref names a node of the prepared set; 0 is none.
+// ref names a node, a posting or a later part of the prepared set; 0 is none.
 type ref = int32
 
-// links are a node's neighbours in its account's list.
-type links struct {
-	prev, next ref
-}
-
-// node is an account's share in an operation in P. A plain transfer has exactly one side here, and so one node. Others may have more: the
-// first one stands for the operation, next leads from it to the others.
+// node is an operation in P.
 type node struct {
 	record   Record
 	digest   Digest
-	epoch    uint32 // of the vote
-	later    ref    // the operation's second part in preparedSet.later; 0: it has one part
 	position uint64 // of the vote's row
 	timeNs   int64  // of the vote's row
-	slot     int32  // the local account
-	side     uint8  // 0: the transfer debits it; 1: credits
-	plain    bool   // one record that only moves money: what it does follows from these fields
-	timed    bool   // the vote certifies timeNs
-	next     ref
+	epoch    uint32 // of the vote
+	later    ref    // the operation's second part in preparedSet.later; 0: it has one part
+	postings ref    // its first posting in preparedSet.postings
+	// peer is the only other participant under the table of the vote. It is 0 if there are several,
+	// or if the node was rebuilt. It is not saved, and no result depends on it.
+	peer  shard.ID
+	timed bool // the vote certifies timeNs
+}
+
+// keptPosting is a posting of an operation in P, and its place in the list of the account.
+type keptPosting struct {
+	amount     Amount // net
+	slot       int32
+	node       ref
+	sibling    ref // the operation's next posting, or the next free element; 0: none
+	prev, next ref // in the account's list
+	part, side uint8
+	debit      bool
+	captures   bool // the operation's capture is from this account
 }
 
 // laterPart is a part of a prepared operation other than its first. Keeping it saves a read of the
@@ -50,17 +57,18 @@ type vote struct {
 type preparedSet struct {
 	byID  IDTable // of refs
 	nodes []node  // nodes[0] is unused
-	held  []links // a node's place among those of its account. Apart from the nodes and close together: to take a node out touches its neighbours
 	free  []ref
 	votes []vote // by position
 	left  int    // how many of votes have left P
 
-	later     []laterPart // later[0] is unused
-	freeLater ref
+	postings    []keptPosting // postings[0] is unused
+	freePosting ref
+	later       []laterPart // later[0] is unused
+	freeLater   ref
 }
 
 func newPreparedSet() preparedSet {
-	return preparedSet{byID: NewIDTable(), nodes: make([]node, 1), held: make([]links, 1), later: make([]laterPart, 1)}
+	return preparedSet{byID: NewIDTable(), nodes: make([]node, 1), postings: make([]keptPosting, 1), later: make([]laterPart, 1)}
 }
 
 // find returns the position of the vote of a transfer in P.
@@ -72,24 +80,17 @@ func (p *preparedSet) find(id TransferID) (position uint64, ok bool) {
 // at returns the node of a transfer in P; 0: it is not there.
 func (p *preparedSet) at(id TransferID) ref { return p.byID.Get(id) }
 
-// add puts n at the end of its account's list. head is the node that stands for the operation; 0: n is that, and comes at the end of the set.
-// It returns the operation's head.
-func (p *preparedSet) add(n node, head ref, held *accounts.List) ref {
+// add puts an operation at the end of the set, and of the lists of the accounts in its postings.
+func (p *preparedSet) add(n *node, postings []posting, x *accounts.Table) {
 	var at ref
 	if last := len(p.free) - 1; last >= 0 {
 		at, p.free = p.free[last], p.free[:last]
-		p.nodes[at] = n
+		p.nodes[at] = *n
 	} else {
 		at = ref(len(p.nodes))
-		p.nodes = append(p.nodes, n)
-		p.held = append(p.held, links{})
+		p.nodes = append(p.nodes, *n)
 	}
-	p.link(at, held)
-	if head != 0 {
-		p.nodes[at].next = p.nodes[head].next
-		p.nodes[head].next = at
-		return head
-	}
+	p.nodes[at].postings = p.keepPostings(at, postings, x)
 	twice := p.byID.Put(n.record.ID(), at)
 	invariant.Check(twice == 0, "a transfer is prepared twice")
 	if last := len(p.votes) - 1; last >= 0 {
@@ -100,7 +101,40 @@ func (p *preparedSet) add(n node, head ref, held *accounts.List) ref {
 		p.left = 0
 	}
 	p.votes = append(p.votes, vote{position: n.position, at: at})
-	return at
+}
+
+// keepPostings stores the postings of a node until remove, and returns the value for node.postings.
+func (p *preparedSet) keepPostings(node ref, postings []posting, x *accounts.Table) (first ref) {
+	for i := len(postings) - 1; i >= 0; i-- {
+		at := p.freePosting
+		if at == 0 {
+			at = ref(len(p.postings))
+			p.postings = append(p.postings, keptPosting{})
+		}
+		to, from := &p.postings[at], &postings[i]
+		p.freePosting = to.sibling
+		to.amount, to.slot, to.node, to.sibling = from.amount, int32(from.slot), node, first
+		to.part, to.side, to.debit, to.captures = from.part, from.side, from.debit, !from.captured.IsZero()
+		p.link(at, &x.At(from.slot).Prepared)
+		first = at
+	}
+	return first
+}
+
+// appendPostings appends the postings of a prepared operation, without the fields that only decide
+// reads. op comes from appendParts.
+func (p *preparedSet) appendPostings(list []posting, n *node, op Operation) []posting {
+	for at := n.postings; at != 0; at = p.postings[at].sibling {
+		list = append(list, posting{})
+		to, from := &list[len(list)-1], &p.postings[at]
+		to.debit, to.amount, to.slot, to.part, to.side = from.debit, from.amount, int(from.slot), from.part, from.side
+		for i := 0; from.captures && i < len(op); i++ {
+			if op[i].kind() == KindCapture {
+				to.add(&op[i], true)
+			}
+		}
+	}
+	return list
 }
 
 // keepParts stores the later parts of an operation until remove, and returns the value for node.later.
@@ -141,10 +175,12 @@ func (p *preparedSet) remove(at ref, vote int, x *accounts.Table) {
 		next := p.later[part].next
 		p.later[part].next, p.freeLater, part = p.freeLater, part, next
 	}
-	for ; at != 0; at = p.nodes[at].next {
-		p.unlink(at, &x.At(int(p.nodes[at].slot)).Prepared)
-		p.free = append(p.free, at)
+	for next := n.postings; next != 0; {
+		this, kept := next, &p.postings[next]
+		p.unlink(this, &x.At(int(kept.slot)).Prepared)
+		next, kept.sibling, p.freePosting = kept.sibling, p.freePosting, this
 	}
+	p.free = append(p.free, at)
 	if vote < 0 {
 		vote = p.search(n.position)
 	}
@@ -153,26 +189,26 @@ func (p *preparedSet) remove(at ref, vote int, x *accounts.Table) {
 }
 
 func (p *preparedSet) link(at ref, l *accounts.List) {
-	p.held[at] = links{prev: l.Tail}
+	p.postings[at].prev, p.postings[at].next = l.Tail, 0
 	if l.Tail == 0 {
 		l.Head = at
 	} else {
-		p.held[l.Tail].next = at
+		p.postings[l.Tail].next = at
 	}
 	l.Tail = at
 }
 
 func (p *preparedSet) unlink(at ref, l *accounts.List) {
-	n := p.held[at]
+	n := &p.postings[at]
 	if n.prev == 0 {
 		l.Head = n.next
 	} else {
-		p.held[n.prev].next = n.next
+		p.postings[n.prev].next = n.next
 	}
 	if n.next == 0 {
 		l.Tail = n.prev
 	} else {
-		p.held[n.next].prev = n.prev
+		p.postings[n.next].prev = n.prev
 	}
 }
 
@@ -188,8 +224,8 @@ func (p *preparedSet) all(yield func(*node) bool) {
 // ids returns the ids of an account's list, oldest vote first.
 func (p *preparedSet) ids(l accounts.List) []TransferID {
 	var out []TransferID
-	for at := l.Head; at != 0; at = p.held[at].next {
-		out = append(out, p.nodes[at].record.ID())
+	for at := l.Head; at != 0; at = p.postings[at].next {
+		out = append(out, p.nodes[p.postings[at].node].record.ID())
 	}
 	return out
 }

@@ -192,10 +192,9 @@ func (p *Replay) submit(op Operation, r *Row) error {
 	if len(op) > 1 {
 		p.linked[op.ID()] = op.WithoutText()
 	}
-	digest := op.Digest()
 	vote := s.newVote(r.Epoch)
 	vote.Timed = r.Timed
-	s.prepare(op, postings, &digest, vote)
+	s.prepare(op, postings, &node{digest: op.Digest()}, vote)
 	return nil
 }
 

@@ -164,6 +164,17 @@ func (r *Routing) Has(id shard.ID) bool { return slices.Contains(r.Shards(), id)
 // Cross reports whether more than one shard takes part.
 func (r *Routing) Cross() bool { return r.count > 1 }
 
+// peerOf returns the other participant if there are two and id is one of them, otherwise 0.
+func (r *Routing) peerOf(id shard.ID) shard.ID {
+	switch {
+	case r.count == 2 && r.shards[0] == id:
+		return r.shards[1]
+	case r.count == 2 && r.shards[1] == id:
+		return r.shards[0]
+	}
+	return 0
+}
+
 // Pays reports whether a shard is a payer shard: a customer on it has a negative net, or a hold
 // there is placed or captured, or it keeps a leg that is refunded. Only payer shards can lack
 // funds. The bank's own accounts never do.

@@ -132,7 +132,6 @@ func (s *State) keepVotes(votes []openVote, parent bool) {
 			s.write(row, v.op, changed)
 		}
 		if route.Has(s.shard) {
-			v.next = 0
 			s.addPrepared(v.op, postings, &v.node)
 		} else {
 			s.keepID(v.op.ID(), v.digest, v.position)

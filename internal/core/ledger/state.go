@@ -56,6 +56,7 @@ type scratch struct {
 	parts    [MaxParts + 1]Record
 	votes    []int    // of applyFinishVotes
 	ahead    []Record // of warmVotes
+	slots    []int32  // of warmAccounts and warmVotes
 	warmed   uint64   // see warm.go
 	alone    bool     // the entry has one command with one item
 }

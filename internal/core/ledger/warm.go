@@ -1,6 +1,6 @@
 package ledger
 
-import "raftbank/internal/core/accounts"
+import "raftbank/internal/core/shard"
 
 // Applying a batch is limited by cache misses. The functions in this file load the memory that the
 // next items will need. Those loads do not depend on each other, so their misses overlap. Nothing
@@ -17,50 +17,49 @@ func (s *State) warm(records []Record, i, warmed int) int {
 		return warmed
 	}
 	next := records[i:min(i+warmAhead, len(records))]
-	loaded := s.warmAccounts(next)
-	s.ids.Warm(next)
+	s.warmAccounts(next)
+	s.warmIDs(next)
+	return i + len(next)
+}
+
+// warmIDs loads what is kept under the ids of the records, and the holds that they place or capture.
+func (s *State) warmIDs(records []Record) {
+	var loaded uint64
+	s.ids.Warm(records)
 	if s.prepared.byID.Len() > 0 {
-		for i := range next {
-			if i == 0 || !next[i-1].Linked() {
-				loaded += uint64(s.prepared.byID.warm(next[i].ID()))
+		for i := range records {
+			if i == 0 || !records[i-1].Linked() {
+				loaded += uint64(s.prepared.byID.warm(records[i].ID()))
 			}
 		}
 	}
 	if s.holds.byID.used > 0 {
-		loaded += s.holds.warmFor(next)
+		loaded += s.holds.warmFor(records)
 	}
 	s.scratch.warmed += loaded
-	return i + len(next)
 }
 
-// warmAccounts loads both cache lines of each account that the records change. It finds all slots
-// first, so that a mispredicted branch in the search does not hold up the loads.
-func (s *State) warmAccounts(records []Record) (loaded uint64) {
-	var memory [2 * warmAhead]int
-	slots := memory[:0]
+// warmAccounts loads the customers' accounts that the records change. Each step has a short loop of
+// its own, so that the processor has many loads under way at once.
+func (s *State) warmAccounts(records []Record) {
+	numbers, holds := make([]shard.Account, 0, 2*warmAhead), false
 	for i := range records {
-		r := &records[i]
-		if r.kind() == KindText {
-			continue
-		}
-		alone := kinds[r.kind()].alone
-		if slot := s.accounts.Find(r.Debit(), r.currency()); slot != accounts.NoSlot {
-			if slots = append(slots, slot); alone {
-				loaded += uint64(s.holds.of(slot).newest)
-			}
-		}
-		if alone {
-			continue // only the payer changes
-		}
-		if slot := s.accounts.Find(r.Credit(), r.currency()); slot != accounts.NoSlot {
-			slots = append(slots, slot)
+		switch r := &records[i]; {
+		case r.kind() == KindText:
+		case kinds[r.kind()].alone: // only the payer changes
+			numbers, holds = append(numbers, r.Debit()), true
+		case i > 0 && r.Debit() == records[i-1].Debit():
+			numbers = append(numbers, r.Credit())
+		default:
+			numbers = append(numbers, r.Debit(), r.Credit())
 		}
 	}
-	for _, slot := range slots {
-		a := s.accounts.At(slot)
-		loaded += a.DebitsPosted.Lo + a.LastRow
+	slots := s.accounts.AppendSlots(s.scratch.slots[:0], numbers)
+	s.scratch.slots = slots
+	s.scratch.warmed += s.accounts.Warm(slots)
+	for i := 0; holds && i < len(slots); i++ {
+		s.scratch.warmed += uint64(s.holds.of(int(slots[i])).newest)
 	}
-	return loaded
 }
 
 // warmFinishes loads what the finishes from i on need, if i begins a group of warmAhead.
@@ -75,7 +74,7 @@ func (s *State) warmFinishes(finishes []Finish, i int) {
 	for i := range next {
 		if at := s.prepared.at(next[i].ID); at != 0 {
 			n := &s.prepared.nodes[at]
-			s.scratch.warmed += n.position + s.accounts.At(int(n.slot)).LastRow
+			s.scratch.warmed += n.position + s.accounts.At(int(s.prepared.postings[n.postings].slot)).LastRow
 		}
 	}
 }
@@ -83,16 +82,19 @@ func (s *State) warmFinishes(finishes []Finish, i int) {
 // warmVotes loads what is needed to finish the votes at some indexes in preparedSet.votes.
 func (s *State) warmVotes(indexes []int) {
 	p := &s.prepared
-	records := s.scratch.ahead[:0]
+	records, slots := s.scratch.ahead[:0], s.scratch.slots[:0]
 	for _, x := range indexes {
-		if x >= 0 && p.votes[x].at != 0 {
-			first := len(records)
-			records = p.appendParts(records, &p.nodes[p.votes[x].at])
-			Link(records[first:]...) // no text follows the last part here
+		if x < 0 || p.votes[x].at == 0 {
+			continue
+		}
+		n := &p.nodes[p.votes[x].at]
+		records = append(records, n.record)
+		records[len(records)-1][62] &^= byte(FlagLinked) // no other part follows here
+		for at := n.postings; at != 0; at = p.postings[at].sibling {
+			slots = append(slots, p.postings[at].slot)
 		}
 	}
-	for warmed := 0; warmed < len(records); {
-		warmed = s.warm(records, warmed, warmed)
-	}
-	s.scratch.ahead = records
+	s.scratch.warmed += s.accounts.Warm(slots)
+	s.warmIDs(records)
+	s.scratch.ahead, s.scratch.slots = records, slots
 }
