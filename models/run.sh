@@ -161,6 +161,13 @@ small fail audit_total.pml -DNT=1 -DNA=1 -DBUG_NOPATIENCE
 small reach audit_total.pml -DNT=2 -DNA=1 -DLOCAL -DREACH1
 small reach audit_total.pml -DNT=1 -DNA=2 -DREACH2
 small reach audit_total.pml -DNT=2 -DNA=1 -DLOCAL -DREACH3
+small pass pack.pml
+small fail pack.pml -DBUG_NOSYNC
+small fail pack.pml -DBUG_NOCANCEL
+small fail pack.pml -DBUG_NOZERO
+small fail pack.pml -DBUG_NOJOURNAL
+small reach pack.pml -DREACH1
+small reach pack.pml -DREACH2
 small pass torn.pml -DN=1
 small pass torn.pml
 small pass torn.pml -DREPLACE

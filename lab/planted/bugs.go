@@ -118,6 +118,10 @@ const (
 	RevocationForgotten
 	BackupForgotten
 	ErasedComesBack
+	PackUnsynced
+	PackOutlivesErasure
+	PackedTextKept
+	PatchesUnlogged
 	VotesLeftOut
 	LoneVoteKept
 	BankSideByTable
@@ -380,6 +384,10 @@ func All() []Info {
 		{RevocationForgotten, "revocation-forgotten", "a checkpoint lacks the revoked tokens", ""},
 		{BackupForgotten, "backup-forgotten", "a checkpoint lacks the note of the last backup", ""},
 		{ErasedComesBack, "erased-comes-back", "a replica that fetches a checkpoint keeps rows from before a text was erased", ""},
+		{PackUnsynced, "pack-unsynced", "a packed file replaces the original before it is synced", "pack.pml BUG_NOSYNC"},
+		{PackOutlivesErasure, "pack-outlives-erasure", "a file is replaced with a packed copy from before an erasure", "pack.pml BUG_NOCANCEL"},
+		{PackedTextKept, "packed-text-kept", "an erasure leaves the old bytes of a packed block in its file", "pack.pml BUG_NOZERO"},
+		{PatchesUnlogged, "patches-unlogged", "a packed block is overwritten without a copy in ERASING", "pack.pml BUG_NOJOURNAL"},
 		{VotesLeftOut, "votes-left-out", "a restore leaves out transfers that were prepared everywhere", "restore.pml BUG_LEFTOUT"},
 		{LoneVoteKept, "lone-vote-kept", "a restore commits what one cluster has voted for", "restore.pml BUG_LONE"},
 		{BankSideByTable, "bank-side-by-table", "a side of the bank's own account happens wherever the table has it", "parts.pml BUG_TABLE"},

@@ -22,12 +22,17 @@ const (
 	replica   = "internal/server/replica"
 	restore   = "internal/storage/restore"
 	session   = "internal/client/session"
+	store     = "internal/storage/store"
 	transport = "internal/network/transport"
 	txn       = "internal/core/txn"
 )
 
 var caughtBy = map[Bug]Test{
 	PaysBeforeNames:       {replica, "TestUpgradeRecordsBankNames"},
+	PackUnsynced:          {store, "TestCrashAtEveryStepOfPacking"},
+	PatchesUnlogged:       {store, "TestCrashAtEveryStepOfPacking"},
+	PackOutlivesErasure:   {store, "TestErasedTextIsInNoFile"},
+	PackedTextKept:        {store, "TestErasedTextIsInNoFile"},
 	SplitUnchecked:        {session, "TestScripts/idcheck"},
 	NewerTableBelieved:    {replica, "TestNewerCertificateIsIgnored"},
 	SignedAfterSplit:      {replica, "TestCertificateKeepsItsVersion"},

@@ -59,6 +59,7 @@ var marks = []string{
 	"storage: cut the log",
 	"storage: cut the log without regard to a silent member",
 	"storage: ended an erasure that was interrupted",
+	"storage: erased text in a packed file",
 	"storage: found an id in an older tier of buckets",
 	"storage: installed another replica's checkpoint",
 	"storage: refused a damaged log",

@@ -24,6 +24,8 @@ type Options struct {
 	Splits bool
 	// IDCheck lets the clients check their ids, and reuse more of them. Without it, a seed draws nothing for that.
 	IDCheck bool
+	// Pack lets servers pack their full history files, which are small then. Without it, they pack none.
+	Pack bool
 	// KeepGoing gathers every checker that fires, instead of ending the run at the first violation.
 	KeepGoing bool
 	// Planted names a bug of package planted that the run has; empty: none.
@@ -151,7 +153,9 @@ func drawPlan(o Options, rng random) plan {
 	p.drawFaults(o, rng)
 	p.checkpointBytes = pick(rng, []int64{1 << 10, 8 << 10, 64 << 10, 1 << 20})
 	p.logMemory = pick(rng, []int64{1, 8 << 10, 1 << 20})
-	p.historyBytes = pick(rng, []int64{4 << 10, 16 << 10, 1 << 20})
+	if p.historyBytes = pick(rng, []int64{4 << 10, 16 << 10, 1 << 20}); o.Pack {
+		p.historyBytes = min(p.historyBytes, 32<<10)
+	}
 	p.ids = drawIDs(o, pick(rng, []int{4, 64, 512}))
 	p.fetches = drawFetches(o, p.segmentBytes)
 	if slices.Contains(p.faults, faultDiskCrash) {

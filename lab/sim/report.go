@@ -68,6 +68,9 @@ func (o Options) Line() string {
 	if o.IDCheck {
 		b.WriteString(" --id-check")
 	}
+	if o.Pack {
+		b.WriteString(" --pack")
+	}
 	if len(o.Faults) > 0 {
 		fmt.Fprintf(&b, " --faults %s", strings.Join(o.Faults, ","))
 	}

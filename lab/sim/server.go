@@ -3,6 +3,7 @@ package sim
 import (
 	"errors"
 	"fmt"
+	"path"
 
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/wire"
@@ -106,6 +107,9 @@ func newServer(w *world, id shard.ServerID, s shard.ID, config *shard.Topology) 
 	}
 	v.disk = newDisk(newRandom(w.o.Seed, fmt.Sprintf("disk %d", id)), func(op byte, name string, offset int64, size int) {
 		w.noteDisk(id, op, name, offset, size)
+		if op == opRename && path.Base(name) == "PACKING.tmp" {
+			w.count("bank", "history files packed", 1)
+		}
 	})
 	return v
 }
@@ -193,7 +197,7 @@ func (s *server) open() {
 		Clock: eventloop.ClockOptions{LastsNs: jumpLastsUs * 1000, OffsetNs: s.offsetNs},
 		Store: store.Options{
 			Table: s.disk.openTable, Window: p.ids.window, Buckets: p.ids.buckets, FilterBytes: p.ids.filterBytes,
-			CacheBytes: 4096, HistoryBytes: p.historyBytes,
+			CacheBytes: 4096, HistoryBytes: p.historyBytes, WithoutPacking: !s.w.o.Pack,
 		},
 		Log:    raftlog.Options{SegmentBytes: p.segmentBytes, MemoryBytes: p.logMemory},
 		Keeper: store.KeeperOptions{EveryBytes: p.checkpointBytes, MaxLogBytes: p.fetches.logBytes},

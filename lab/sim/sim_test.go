@@ -77,6 +77,21 @@ func TestSeedsWithIDCheck(t *testing.T) {
 	}
 }
 
+// TestSeedsWithPacking is a smoke test too.
+func TestSeedsWithPacking(t *testing.T) {
+	totals := Counts{}
+	for seed := range uint64(3) {
+		r := Run(Options{Seed: seed, DurationMs: shortMs, Splits: seed == 2, Pack: true}, nil)
+		totals.Add(r.Counts)
+		if v := r.Violation; v != nil {
+			t.Errorf("seed %d: %s at %d ms: %s\nrepeat: %s --trace", seed, v.Check, v.AtMs, v.Text, r.Repeat)
+		}
+	}
+	if totals["bank"]["history files packed"] == 0 {
+		t.Errorf("no file was packed: %+v", totals)
+	}
+}
+
 // TestSeedsThatFoundSomething runs the seeds of testdata/seeds.txt. Without -regressions it only
 // checks the file's syntax.
 func TestSeedsThatFoundSomething(t *testing.T) {
@@ -131,6 +146,8 @@ func regression(fields []string) (Options, error) {
 			o.Splits, err = true, nil
 		case name == "id-check":
 			o.IDCheck, err = true, nil
+		case name == "pack":
+			o.Pack, err = true, nil
 		case name == "shards":
 			o.Shards = n
 		case name == "replicas":

@@ -4,9 +4,11 @@
 // The tests with the tag upgrade start from each release in lab/compat/testdata/releases.txt except
 // 0.1.0. TestUpgrade upgrades a bank of nine server processes under load, server by server.
 // TestRefundsUnderKill refunds payments of both versions twice at once while processes are killed.
-// TestUpgradeThenGrow splits a cluster that the release has written.
+// TestUpgradeThenGrow splits a cluster that the release has written. TestUpgradeThenPack packs the
+// history of the newest release under load.
 //
 //	go test -tags upgrade -count=1 -v ./lab/upgrade
 //	go test -tags upgrade -count=1 -v -timeout 0 ./lab/upgrade -pace 1m
 //	go test -tags upgrade -count=1 -v -timeout 0 ./lab/upgrade -run Refunds -refunds 1000
+//	go test -tags upgrade -count=1 -v -timeout 0 ./lab/upgrade -run Pack -pack-payments 5000000 -pack-replicas 3 -pace 5s
 package upgrade

@@ -85,10 +85,10 @@ func (w *watch) tick() {
 	go func() { w.found <- w.look(files) }()
 }
 
-// judge takes the result of a look. A file that the server has given up meanwhile is no loss.
+// judge takes the result of a look. A file that the server has given up or replaced meanwhile is no loss.
 func (w *watch) judge(lost string) error {
-	isLost := func(f datadir.Watched) bool { return f.Name == lost }
-	givenUp := slices.ContainsFunc(w.asked, isLost) && !slices.ContainsFunc(w.files(), isLost)
+	i := slices.IndexFunc(w.asked, func(f datadir.Watched) bool { return f.Name == lost })
+	givenUp := i >= 0 && !slices.Contains(w.files(), w.asked[i])
 	w.asked = nil
 	if lost == "" || givenUp {
 		return nil

@@ -11,7 +11,7 @@ import (
 type Watch struct {
 	dir *Dir // of which it uses only what never changes
 	// seen has the number of the file that stood behind each name at the last look; 0: it is not known, or may change.
-	seen map[string]uint64
+	seen map[Watched]uint64
 }
 
 // Watched is the name of a file that a server counts on.
@@ -19,12 +19,15 @@ type Watched struct {
 	Name string
 	// Open files keep their number. Of others some file systems forget it, so only that they are there can be told.
 	Open bool
+	// Replaced is set once the server itself has put another file under the name.
+	Replaced bool
 }
 
 // Watch returns a Watch for the directory as it is now.
 func (d *Dir) Watch() *Watch {
-	w := &Watch{dir: d, seen: map[string]uint64{}}
-	w.seen[d.path], _ = w.file(Watched{Name: d.path, Open: true}) // LOCK is open in it
+	w := &Watch{dir: d, seen: map[Watched]uint64{}}
+	dir := Watched{Name: d.path, Open: true} // LOCK is open in it
+	w.seen[dir], _ = w.file(dir)
 	return w
 }
 
@@ -32,14 +35,14 @@ func (d *Dir) Watch() *Watch {
 // Log.Files and Store.Files returned a moment ago: one that was given up since then may be among the lost.
 func (w *Watch) Look(files []Watched) (lost string) {
 	last := w.seen
-	w.seen = map[string]uint64{}
+	w.seen = map[Watched]uint64{}
 	for _, f := range append([]Watched{{Name: w.dir.path, Open: true}}, files...) {
 		number, there := w.file(f)
-		if !there || number != 0 && last[f.Name] != 0 && number != last[f.Name] {
+		if !there || number != 0 && last[f] != 0 && number != last[f] {
 			w.seen = last
 			return f.Name
 		}
-		w.seen[f.Name] = number
+		w.seen[f] = number
 	}
 	// This file is replaced by the server itself, so its content counts.
 	id, _, err := w.dir.read(identityName, identityMagic)

@@ -37,11 +37,13 @@
 //	state*/CHECKPOINT        index of a checkpoint that was durable: the table must hold it, or a later one
 //	state*/PROGRESS          of a checkpoint that is being fetched: rows that are durable, rows whose ids are in the table,
 //	                         the state of the index (Intake.readProgress)
-//	state*/ERASING           blocks of history that are written again without their text: number 8, block 4096
-//	state*/history-*.seg     rows of history
+//	state*/ERASING           blocks of history that are written again without their text: number 8, block 4096; or,
+//	                         under another magic, patches of packed files: number 8, old and new extent 8 each, packed block
+//	state*/history-*.seg     rows of history, plain or packed
+//	state*/PACKING.tmp       the packed copy of a history file, until it replaces the original
 //	state*/index/            the table, a pebble database without a log of its own
 //
-// A history file begins with datadir's header, in 4096 bytes. The header's body is the file's number 8, from 0, and its room in
+// A plain history file begins with datadir's header, in 4096 bytes. The header's body is the file's number 8, from 0, and its room in
 // blocks 8. Blocks of 4096 bytes follow, little endian:
 //
 //	3968  31 rows of 128 bytes (ledger.Row.Encode)
@@ -50,6 +52,13 @@
 //	 116  zeros
 //
 // The rows behind the last full block stand in the checkpoint. So a torn write harms no row that counts.
+//
+// From format level 3 on, full files before the last checkpoint are packed in the background. docs/FORMATS.md has their format.
+//
+//	packer.go       decides which file is packed when
+//	packjob.go      writes the packed copy of one file, and replaces the original
+//	packedfile.go   encodes and reads packed blocks
+//	packederase.go  erases text in packed files
 //
 // The table's keys and values, with numbers in keys big endian:
 //

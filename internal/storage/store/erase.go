@@ -50,7 +50,29 @@ func (h *History) EraseText(positions []uint64) {
 // erasing returns the name of ERASING in the data directory.
 func (h *History) erasing() string { return h.fs.PathJoin(h.fs.PathBase(h.path), erasingName) }
 
+// rewrite replaces blocks that are in files, in whichever form each file has.
 func (h *History) rewrite(blocks []byte) error {
+	var plain, packed []byte
+	for b := range slices.Chunk(blocks, erasingSize) {
+		file := binary.LittleEndian.Uint64(b) / h.fileBlocks
+		if job := h.packing; job != nil && job.number == file {
+			if err := job.cancel(); err != nil {
+				return err
+			}
+		}
+		if h.isPacked(file) {
+			packed = append(packed, b...)
+		} else {
+			plain = append(plain, b...)
+		}
+	}
+	if err := h.erasePlain(plain); err != nil {
+		return err
+	}
+	return h.erasePacked(packed)
+}
+
+func (h *History) erasePlain(blocks []byte) error {
 	if len(blocks) == 0 {
 		return nil
 	}
@@ -79,16 +101,24 @@ func (h *History) writeAgain(blocks []byte) error {
 }
 
 // endErasing ends what a crash has interrupted. Blocks behind the checkpoint do not count: the log leads to them, and to the erasure, again.
+// Nor do those of a file that was packed since: that happened after the erasure had ended.
 func (h *History) endErasing() error {
 	blocks, err := h.dir.Read(h.erasing(), erasingMagic)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil
 	}
+	if errors.Is(err, datadir.ErrDamaged) { // or of the other kind
+		if patches, other := h.dir.Read(h.erasing(), patchesMagic); !errors.Is(other, datadir.ErrDamaged) {
+			if err = other; err == nil {
+				err = h.endPatching(patches)
+			}
+		}
+	}
 	if err != nil {
 		return err
 	}
 	for ; len(blocks) >= erasingSize; blocks = blocks[erasingSize:] {
-		if binary.LittleEndian.Uint64(blocks) < h.rows/blockRows {
+		if n := binary.LittleEndian.Uint64(blocks); n < h.rows/blockRows && !h.isPacked(n/h.fileBlocks) {
 			invariant.Sometimes("storage: ended an erasure that was interrupted")
 			if err := h.writeAgain(blocks[:erasingSize]); err != nil {
 				return err

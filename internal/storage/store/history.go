@@ -24,8 +24,8 @@ const (
 	blockRows     = 31
 	trailerOffset = blockRows * ledger.RowSize
 
-	// defaultHistoryBytes is the size of a history file: two million rows.
-	defaultHistoryBytes = 256 << 20
+	// defaultHistoryBytes is the size of a history file before it is packed: half a million rows.
+	defaultHistoryBytes = 64 << 20
 	// writeBehind is how many bytes of full blocks wait to be written together.
 	writeBehind = 256 << 10
 )
@@ -36,7 +36,8 @@ const (
 //
 // Only full blocks are written, and none is written again once a checkpoint relies on it, but by EraseText: the rows behind the last
 // full block are part of the checkpoint. So a torn write can harm no row that counts. What lies behind the
-// checkpoint's length is never read; it is overwritten.
+// checkpoint's length is never read; it is overwritten. A packer replaces the full files before
+// that length with packed ones.
 //
 // A block that cannot be read or verified panics with a *datadir.ReadError: nothing may be answered after it.
 type History struct {
@@ -51,13 +52,17 @@ type History struct {
 	// without being cleared: every row is written whole, and what follows the trailer stays zero.
 	buf []byte
 
-	files []vfs.File // by number
+	files []*historyFile // by number
 	// synced is how many of them were there when a Job took what must be synced: all but the last of these are full and durable.
 	synced  int
 	cache   []cachedBlock // block n can lie in one place only, so that finding it is one look
 	written uint64
-	// rewriting keeps snapshots from reading a block while an erasure overwrites it.
+	// rewriting keeps snapshots from reading a block while an erasure overwrites it, or while its
+	// file is replaced.
 	rewriting *sync.RWMutex
+	packing   *packJob // under way, or nil
+
+	extents, run []byte // buffers of loadPacked
 }
 
 // cachedBlock is a verified block.
@@ -111,6 +116,9 @@ func openHistory(d *datadir.Dir, path string, end historyEnd, o Options) (*Histo
 		}
 	}
 	h.synced = len(h.files)
+	if err := h.removePacking(); err != nil {
+		return nil, errors.Join(err, h.Close())
+	}
 	if err := h.endErasing(); err != nil {
 		return nil, errors.Join(err, h.Close())
 	}
@@ -119,9 +127,21 @@ func openHistory(d *datadir.Dir, path string, end historyEnd, o Options) (*Histo
 
 var historyFiles = datadir.Series{Prefix: "history-", Suffix: ".seg"}
 
+func (h *History) fileName(n uint64) string { return h.fs.PathJoin(h.path, historyFiles.Name(n)) }
+
+// fullFiles returns how many files that many rows fill.
+func (h *History) fullFiles(rows uint64) uint64 { return rows / blockRows / h.fileBlocks }
+
+// isPacked reports whether file n exists and is packed.
+func (h *History) isPacked(n uint64) bool {
+	h.rewriting.RLock()
+	defer h.rewriting.RUnlock()
+	return n < uint64(len(h.files)) && h.files[n].packed != nil
+}
+
 // open opens a file that must hold that many blocks, or be full.
 func (h *History) open(n, blocks uint64) error {
-	name := h.fs.PathJoin(h.path, historyFiles.Name(n))
+	name := h.fileName(n)
 	if _, err := h.fs.Stat(name); errors.Is(err, fs.ErrNotExist) { // opening would make it
 		return datadir.Damaged(name, "is missing, but the checkpoint depends on it")
 	}
@@ -134,11 +154,16 @@ func (h *History) open(n, blocks uint64) error {
 	if _, err := f.ReadAt(head, 0); err != nil && !errors.Is(err, io.EOF) {
 		return fmt.Errorf("read %s: %w", name, err)
 	}
-	body, err := h.dir.CheckHeader(name, head, historyMagic)
+	magic, bodySize := historyMagic, 16
+	if datadir.Magic(head[:len(packedMagic)]) == packedMagic {
+		magic, bodySize = packedMagic, 24
+		h.files[n] = &historyFile{packed: f, closed: true}
+	}
+	body, err := h.dir.CheckHeader(name, head, magic)
 	if err != nil {
 		return err
 	}
-	if len(body) != 16 || binary.LittleEndian.Uint64(body) != n || binary.LittleEndian.Uint64(body[8:]) == 0 {
+	if len(body) != bodySize || binary.LittleEndian.Uint64(body) != n || binary.LittleEndian.Uint64(body[8:]) == 0 {
 		return datadir.Damaged(name, "has an invalid header")
 	}
 	if size := binary.LittleEndian.Uint64(body[8:]); n > 0 && size != h.fileBlocks {
@@ -146,12 +171,18 @@ func (h *History) open(n, blocks uint64) error {
 	} else if n == 0 {
 		h.fileBlocks = size // the size with which the history began counts for ever
 	}
-	blocks = min(blocks, h.fileBlocks)
+	want := int64(1+min(blocks, h.fileBlocks)) * historyBlock
+	if magic == packedMagic {
+		if blocks < h.fileBlocks {
+			return datadir.Damaged(name, "is packed, but the checkpoint ends within it")
+		}
+		want = int64(binary.LittleEndian.Uint64(body[16:]))
+	}
 	info, err := f.Stat()
 	if err != nil {
 		return fmt.Errorf("stat %s: %w", name, err)
 	}
-	if want := int64(1+blocks) * historyBlock; info.Size() < want {
+	if info.Size() < want {
 		return datadir.Damaged(name, "is %d bytes long, but the checkpoint requires %d", info.Size(), want)
 	}
 	return nil
@@ -259,7 +290,7 @@ func (h *History) writeOut() error {
 }
 
 func (h *History) create(n uint64) error {
-	name := h.fs.PathJoin(h.path, historyFiles.Name(n))
+	name := h.fileName(n)
 	f, err := h.fs.Create(name, vfs.WriteCategoryUnspecified)
 	if err != nil {
 		return fmt.Errorf("create %s: %w", name, err)
@@ -281,10 +312,10 @@ func (h *History) end() historyEnd {
 	return historyEnd{rows: h.rows, tail: slices.Clone(h.tail()[:h.rows%blockRows*ledger.RowSize])}
 }
 
-// last returns the file that is being written, and its length; nil: there is none.
+// last returns the file that is being written, and its length; nil: there is none, or it is full.
 func (h *History) last() (f vfs.File, length int64) {
 	n := len(h.files)
-	if n == 0 {
+	if n == 0 || h.firstWaiting() == uint64(n)*h.fileBlocks {
 		return nil, 0
 	}
 	blocks := h.firstWaiting() - uint64(n-1)*h.fileBlocks
@@ -293,7 +324,7 @@ func (h *History) last() (f vfs.File, length int64) {
 
 // takeUnsynced returns what must be synced to make everything written so far durable. The caller does it, on
 // whatever goroutine.
-func (h *History) takeUnsynced() (files []vfs.File, names bool) {
+func (h *History) takeUnsynced() (files []*historyFile, names bool) {
 	files, names = slices.Clone(h.files[max(0, h.synced-1):]), len(h.files) > h.synced
 	h.synced = len(h.files)
 	return files, names
@@ -353,15 +384,22 @@ func (h *History) load(n uint64, data []byte) error {
 	file, in := n/h.fileBlocks, n%h.fileBlocks
 	h.rewriting.RLock()
 	defer h.rewriting.RUnlock()
+	if packed := h.files[file].packed; packed != nil {
+		return h.loadPacked(packed, n, data)
+	}
 	if _, err := h.files[file].ReadAt(data, int64(1+in)*historyBlock); err != nil {
 		return fmt.Errorf("read %s, block %d: %w (this server must stop)", historyFiles.Name(file), in, err)
 	}
-	for le := binary.LittleEndian; len(data) > 0; data, n, in = data[historyBlock:], n+1, in+1 {
+	for le := binary.LittleEndian; len(data) > 0; data, n = data[historyBlock:], n+1 {
 		if le.Uint64(data[trailerOffset:]) != n || le.Uint32(data[trailerOffset+8:]) != h.sum(data) {
-			return datadir.Damaged(h.fs.PathJoin(h.path, historyFiles.Name(file)), "has a wrong checksum or block number in block %d", in)
+			return h.damagedBlock(n)
 		}
 	}
 	return nil
+}
+
+func (h *History) damagedBlock(n uint64) error {
+	return datadir.Damaged(h.fileName(n/h.fileBlocks), "has a wrong checksum or block number in block %d", n%h.fileBlocks)
 }
 
 // Close closes the files. What no checkpoint has made durable is lost, and comes again from the log.

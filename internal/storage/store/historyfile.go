@@ -1,6 +1,7 @@
 package store
 
 import (
+	"errors"
 	"sync"
 
 	"github.com/cockroachdb/pebble/v2/vfs"
@@ -11,26 +12,52 @@ import (
 // comes first, and later calls succeed although the pages are lost. So each sync waits for the one
 // under way, and after one has failed, all later ones return its error.
 type historyFile struct {
+	// File is the plain form, which is closed once the file is packed. It is nil if the file was packed
+	// when it was opened.
 	vfs.File
+	// packed is the packed form, or nil. History.rewriting guards it while a packJob runs.
+	packed vfs.File
 
-	mu  sync.Mutex
-	err error // guarded by mu
+	mu     sync.Mutex // guards err and closed
+	err    error
+	closed bool // the plain form
+}
+
+// closePlain closes the plain form. A checkpoint or the write-back may still sync it, to no effect.
+func (f *historyFile) closePlain() error {
+	f.mu.Lock()
+	was := f.closed
+	f.closed = true
+	f.mu.Unlock()
+	if was {
+		return nil
+	}
+	return f.File.Close()
+}
+
+// Close implements vfs.File.
+func (f *historyFile) Close() error {
+	err := f.closePlain()
+	if f.packed != nil {
+		err = errors.Join(err, f.packed.Close())
+	}
+	return err
 }
 
 func (f *historyFile) sync(call func() error) error {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	if f.err == nil {
+	if f.err == nil && !f.closed {
 		f.err = call()
 	}
 	return f.err
 }
 
 // Sync implements vfs.File.
-func (f *historyFile) Sync() error { return f.sync(f.File.Sync) }
+func (f *historyFile) Sync() error { return f.sync(func() error { return f.File.Sync() }) }
 
 // SyncData implements vfs.File.
-func (f *historyFile) SyncData() error { return f.sync(f.File.SyncData) }
+func (f *historyFile) SyncData() error { return f.sync(func() error { return f.File.SyncData() }) }
 
 // SyncTo implements vfs.File.
 func (f *historyFile) SyncTo(length int64) (fullSync bool, err error) {

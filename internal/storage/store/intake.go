@@ -231,6 +231,8 @@ func (in *Intake) Wants() (kind wire.PartKind, position uint64) {
 	switch m := &in.target; {
 	case in.next == nil || in.next.history.Len() < in.local():
 		return wire.PartNone, 0
+	case in.needsLevel():
+		return wire.PartHead, uint64(len(in.head))
 	case in.next.history.Len() < m.Rows:
 		return wire.PartRows, in.next.history.Len()
 	case in.pages < m.Pages:
@@ -241,20 +243,40 @@ func (in *Intake) Wants() (kind wire.PartKind, position uint64) {
 	return wire.PartNone, 0
 }
 
+// level returns the shard's format level, as far as it is known.
+func (in *Intake) level() uint32 {
+	return max(in.store.packer.level, in.next.packer.level, ledger.SavedLevel(in.head))
+}
+
+// needsLevel reports whether the head is to be fetched before the rows, because its format level
+// says whether they may be packed as they arrive.
+func (in *Intake) needsLevel() bool {
+	return in.mayPack() && in.level() < packLevel && uint64(len(in.head)) < in.target.HeadBytes
+}
+
+// mayPack reports whether the target fills a file that could be packed.
+func (in *Intake) mayPack() bool {
+	return !in.next.packer.off && in.next.history.fullFiles(in.target.Rows) > 0
+}
+
 // Complete reports whether every part is there.
 func (in *Intake) Complete() bool {
 	m := &in.target
 	return in.next != nil && m.Index > 0 && in.next.history.Len() == m.Rows && in.pages == m.Pages && uint64(len(in.head)) == m.HeadBytes
 }
 
-// Done returns how many bytes of the target are there, and how many it has, about.
+// Done estimates how many bytes of disk the target has taken, and how many it takes in all.
 func (in *Intake) Done() (have, of uint64) {
 	if in.next == nil {
 		return 0, 0
 	}
 	const page = pageBytes
-	have = in.next.history.Len()*ledger.RowSize + uint64(in.pages)*page + uint64(len(in.head))
-	return have, in.target.Rows*ledger.RowSize + uint64(in.target.Pages)*page + in.target.HeadBytes
+	row := uint64(ledger.RowSize)
+	if in.needsLevel() || in.mayPack() && in.level() >= packLevel {
+		row = in.next.packer.rowBytes()
+	}
+	have = in.next.history.Len()*row + uint64(in.pages)*page + uint64(len(in.head))
+	return have, in.target.Rows*row + uint64(in.target.Pages)*page + in.target.HeadBytes
 }
 
 // pageBytes is about what a page of accounts takes.
@@ -356,7 +378,7 @@ func (in *Intake) takePages(data []byte) (bool, error) {
 	return true, in.next.table.Apply(b)
 }
 
-// save makes the rows durable, and then their number.
+// save makes the rows durable, and then their number, and packs the files that they fill.
 func (in *Intake) save() error {
 	rows := in.next.history.Len() / blockRows * blockRows
 	if err := in.sync(); err != nil {
@@ -377,7 +399,8 @@ func (in *Intake) save() error {
 		return err
 	}
 	in.saved = rows
-	return nil
+	in.next.packer.cover(rows, in.level()) // or the copy would need several times the space of the original
+	return in.next.packer.catchUp()
 }
 
 // sync makes the full blocks durable.

@@ -84,7 +84,7 @@ func (k *Keeper) Step(needless, live uint64) (*Job, error) {
 	if err := k.cut(min(needless, k.store.last.Index)); err != nil {
 		return nil, err
 	}
-	due := k.log.Appended() >= k.next || k.store.last.Index < k.due
+	due := k.log.Appended() >= k.next || k.store.last.Index < k.due || k.store.packingWaits()
 	if !k.store.Busy() && due && !k.paused && applied > k.store.last.Index && applied >= k.known {
 		k.began = k.log.Appended()
 		k.next = k.began + uint64(k.every)

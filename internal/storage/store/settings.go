@@ -91,10 +91,6 @@ func (x *settingsIndex) save(b *Batch, rows uint64) {
 	b.Set(settingsScannedKey, binary.LittleEndian.AppendUint64(nil, rows))
 }
 
-// Tick scans a part of the history that the index of account settings lacks, if there is one. It
-// must be called after State, and fails like History.Read.
-func (s *Store) Tick() { s.settings.scan() }
-
 // Complete implements ledger.SettingsIndex.
 func (x *settingsIndex) Complete() {
 	for x.next < x.end {
@@ -102,6 +98,7 @@ func (x *settingsIndex) Complete() {
 	}
 }
 
+// scan indexes a part of the history that the index lacks, if there is one.
 func (x *settingsIndex) scan() {
 	if x.next < x.end {
 		n := min(x.end-x.next, scanRowsPerTick)

@@ -14,16 +14,22 @@ const snapshotBlocks = 64
 // Snapshot implements ledger.Snapshotter. The snapshot copies the blocks that are not written yet
 // and shares the files, so it must not be used after Close.
 func (h *History) Snapshot() ledger.History {
-	return snapshot{&History{
-		fs: h.fs, path: h.path, seed: h.seed, fileBlocks: h.fileBlocks, rewriting: h.rewriting,
-		rows: h.rows, buf: slices.Clone(h.buf), files: slices.Clone(h.files), cache: make([]cachedBlock, snapshotBlocks),
-	}}
+	r := h.reader()
+	r.rows, r.buf, r.cache = h.rows, slices.Clone(h.buf), make([]cachedBlock, snapshotBlocks)
+	return snapshot{r}
+}
+
+// reader returns a History with which another goroutine can load the blocks that are in files now.
+func (h *History) reader() *History {
+	return &History{
+		fs: h.fs, path: h.path, dir: h.dir, seed: h.seed, fileBlocks: h.fileBlocks, rewriting: h.rewriting, files: slices.Clone(h.files),
+	}
 }
 
 // snapshot is a History that is only read, often from one end to the other.
 type snapshot struct{ *History }
 
-// Raw implements ledger.History. It reads whole blocks with one system call, bypassing the cache.
+// Raw implements ledger.History. It reads whole blocks in bulk, bypassing the cache.
 func (s snapshot) Raw(b []byte, position uint64, n int) []byte {
 	first, written := position/blockRows, s.firstWaiting()
 	if position%blockRows != 0 || n < blockRows || first >= written {

@@ -5,8 +5,6 @@ import (
 	"errors"
 	"fmt"
 
-	"github.com/cockroachdb/pebble/v2/vfs"
-
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/storage/datadir"
@@ -52,8 +50,10 @@ type Options struct {
 	Place, Places int
 	// CacheBytes is the memory for blocks of history that were read. Default 4 MiB.
 	CacheBytes int64
-	// HistoryBytes is the size of a history file. Default 256 MiB.
+	// HistoryBytes is the size of a new history's files before they are packed. Default 64 MiB.
 	HistoryBytes int64
+	// WithoutPacking leaves full history files as they are. The simulator's older seeds need it.
+	WithoutPacking bool
 }
 
 // Checkpoint says up to where the store's last durable checkpoint reaches. The zero value says that
@@ -84,6 +84,7 @@ type Store struct {
 	refunds    refundIndex
 	state      *ledger.State
 	back       writeBack
+	packer     packer
 	last       Checkpoint
 	head       []byte // of the checkpoint that was read; nil once the state is made
 
@@ -146,7 +147,11 @@ func (s *Store) open(o Options) (err error) {
 	if err != nil {
 		return err
 	}
-	return s.openParts(v.end, ids, o)
+	if err := s.openParts(v.end, ids, o); err != nil {
+		return err
+	}
+	s.packer.cover(v.at.Rows, ledger.SavedLevel(v.head))
+	return nil
 }
 
 // openParts opens history and index as a checkpoint has them.
@@ -154,9 +159,11 @@ func (s *Store) openParts(end historyEnd, ids indexState, o Options) (err error)
 	if o.CacheBytes == 0 {
 		o.CacheBytes = defaultCacheBytes
 	}
-	s.history, err = openHistory(s.dir, s.path, end, o)
-	if err != nil || o.WithoutIndex {
+	if s.history, err = openHistory(s.dir, s.path, end, o); err != nil {
 		return err
+	}
+	if s.packer = newPacker(s.history, o); o.WithoutIndex {
+		return nil
 	}
 	s.index = openIndex(s.table, s.history, ids, indexOptions{
 		Window: o.Window, Aside: o.Table == nil, Place: o.Place, Places: o.Places, FilterBytes: o.FilterBytes, Layout: o.Buckets,
@@ -337,14 +344,29 @@ func (s *Store) Step(n int) *Job {
 func (s *Store) Done(j *Job) {
 	invariant.Check(j == s.job, "the job is the one under way")
 	s.job, s.last, s.settings.saving, s.refunds.saving = nil, j.to, nil, nil
+	s.packer.cover(j.to.Rows, j.level)
+}
+
+// Tick continues the work in the background: it packs the history, and scans a part of it that the
+// index of account settings lacks. It must be called after State, and fails like History.Read.
+func (s *Store) Tick() {
+	s.settings.scan()
+	s.packer.tick()
 }
 
 // Health returns the error that has stopped work in the background, if one has.
-func (s *Store) Health() error { return errors.Join(s.table.Health(), s.back.err, s.settings.err) }
+func (s *Store) Health() error {
+	return errors.Join(s.table.Health(), s.back.err, s.settings.err, s.packer.err)
+}
 
 // Figures returns what the store has done since it was opened.
 func (s *Store) Figures() map[string]uint64 {
+	queued, level := uint64(len(s.packer.queue)), s.packer.level
+	if s.state != nil {
+		level = s.state.Marks().Level
+	}
 	return map[string]uint64{
+		"history_files_packed": s.packer.covered - queued, "history_files_to_pack": queued + s.packer.uncovered(level),
 		"history_bytes": s.history.written, "index_puts": s.index.puts, "index_lookups": s.index.lookups, "index_waits": s.index.waits,
 		"checkpoint_index": s.last.Index, "index_filter_bytes": uint64(s.index.filter.usedBlocks * blockBytes),
 	}
@@ -356,7 +378,7 @@ func (s *Store) Close() error {
 	if s.index != nil {
 		err = errors.Join(err, s.index.close())
 	}
-	err = errors.Join(err, s.back.wait())
+	err = errors.Join(err, s.back.wait(), s.packer.close())
 	if s.history != nil {
 		err = errors.Join(err, s.history.Close())
 	}
@@ -369,7 +391,7 @@ func (s *Store) Close() error {
 // Job is the part of a checkpoint that waits for the disk. It may run on any goroutine.
 type Job struct {
 	store *Store // of which it uses only what never changes
-	files []vfs.File
+	files []*historyFile
 	names bool
 	batch Batch
 	bytes uint64 // of accounts
@@ -418,8 +440,8 @@ func (j *Job) Checkpoint() Checkpoint { return j.to }
 // Files returns the files that the store counts on, but for those that its table removes by itself.
 func (s *Store) Files() []datadir.Watched {
 	files := []datadir.Watched{{Name: s.dir.FS().PathJoin(s.path, indexName), Open: true}}
-	for n := range s.history.files {
-		files = append(files, datadir.Watched{Name: s.dir.FS().PathJoin(s.path, historyFiles.Name(uint64(n))), Open: true})
+	for n := range uint64(len(s.history.files)) {
+		files = append(files, datadir.Watched{Name: s.history.fileName(n), Open: true, Replaced: s.history.isPacked(n)})
 	}
 	return files
 }

@@ -1,0 +1,173 @@
+package store
+
+import (
+	"errors"
+	"runtime"
+	"syscall"
+
+	"raftbank/internal/core/ledger"
+)
+
+const (
+	// packLevel is the format level from which files are packed. It must be that of a durable
+	// checkpoint, which older releases refuse before they look at the history.
+	packLevel = ledger.LevelNames
+
+	// A step packs twice the blocks that were added since the last one, so that it keeps pace with any
+	// load, and busyBlocks more: 40 MB/s, for about 3 ms of processor time per tick.
+	busyBlocks = 512
+	// idleBlocks is the size of a step after idleTicks without a new row.
+	idleBlocks = 4096
+	idleTicks  = 20
+	// fullDiskTicks is how long packing pauses when the disk has no room for a copy: one minute.
+	fullDiskTicks = 1200
+)
+
+// packer decides which history file is packed when. It packs only files that are wholly before
+// the last durable checkpoint, because a start writes later blocks again. It belongs to the
+// goroutine that owns the Store.
+type packer struct {
+	history *History
+	off     bool
+	aside   bool // steps run on a goroutine of their own
+
+	level   uint32   // of the last durable checkpoint
+	covered uint64   // files that may be packed, or are
+	queue   []uint64 // those of them that are not packed; history.packing works on the first
+
+	done  chan error // the result of the step under way; nil: there is none
+	rows  uint64     // at the last tick
+	paced uint64     // rows at the last step
+	idle  int        // ticks without a new row
+	pause int        // ticks until the next step
+	err   error
+
+	packedRows, packedBytes uint64 // since the start
+}
+
+func newPacker(h *History, o Options) packer {
+	off := o.WithoutPacking || runtime.GOOS == "windows" // which cannot replace an open file
+	return packer{history: h, off: off, aside: o.Table == nil, rows: h.rows, paced: h.rows}
+}
+
+// cover notes that a start will keep that many rows, and that the shard has a format level.
+func (p *packer) cover(rows uint64, level uint32) {
+	if p.level = level; !p.packsAt(level) {
+		return
+	}
+	for ; p.covered < p.history.fullFiles(rows); p.covered++ {
+		if !p.history.isPacked(p.covered) {
+			p.queue = append(p.queue, p.covered)
+		}
+	}
+}
+
+func (p *packer) packsAt(level uint32) bool { return !p.off && level >= packLevel }
+
+// uncovered returns how many full files wait for a checkpoint, in a shard of that format level.
+func (p *packer) uncovered(level uint32) uint64 {
+	if !p.packsAt(level) {
+		return 0
+	}
+	return p.history.fullFiles(p.history.rows) - p.covered
+}
+
+// packingWaits reports whether files wait for a checkpoint that the growth of the log may not
+// bring soon: the first one after an upgrade, or one of an idle shard.
+func (s *Store) packingWaits() bool {
+	p := &s.packer
+	upgraded := s.last.Index > 0 && p.level < packLevel
+	return (upgraded || p.idle >= idleTicks) && p.uncovered(s.state.Marks().Level) > 0
+}
+
+// tick takes the result of the last step, and begins the next one.
+func (p *packer) tick() {
+	h := p.history
+	if p.idle++; h.rows != p.rows {
+		p.rows, p.idle = h.rows, 0
+	}
+	if p.done != nil {
+		select {
+		case err := <-p.done:
+			p.stepped(err)
+		default:
+			return
+		}
+	}
+	blocks := busyBlocks + 2*(h.rows-p.paced)/blockRows
+	if p.idle >= idleTicks {
+		blocks = idleBlocks
+	}
+	if p.paced, p.pause = h.rows, max(0, p.pause-1); !p.hasWork() {
+		return
+	}
+	job := p.job()
+	if !p.aside {
+		p.stepped(job.step(blocks))
+		return
+	}
+	done := make(chan error, 1)
+	p.done = done
+	go func() { done <- job.step(blocks) }()
+}
+
+// catchUp packs all files that may be packed, on the caller's goroutine. It is for a history
+// that gets no ticks.
+func (p *packer) catchUp() error {
+	for p.pause = 0; p.hasWork(); {
+		p.stepped(p.job().step(idleBlocks))
+	}
+	return p.err
+}
+
+func (p *packer) hasWork() bool { return len(p.queue) > 0 && p.pause == 0 && p.err == nil }
+
+// job returns the job under way, or begins one.
+func (p *packer) job() *packJob {
+	if p.history.packing == nil {
+		p.history.packing = newPackJob(p.history, p.queue[0])
+	}
+	return p.history.packing
+}
+
+// stepped takes the result of a step. A file whose job was cancelled goes to the end of the queue,
+// so that erasures in one file do not hold up the others.
+func (p *packer) stepped(err error) {
+	h, job := p.history, p.history.packing
+	if p.done = nil; err == nil && !job.hasEnded() {
+		return
+	}
+	closeErr := job.close()
+	h.packing, p.queue = nil, p.queue[1:]
+	if h.isPacked(job.number) {
+		p.packedRows, p.packedBytes = p.packedRows+h.fileBlocks*blockRows, p.packedBytes+uint64(job.size)
+	} else {
+		p.queue = append(p.queue, job.number)
+		if errors.Is(err, syscall.ENOSPC) { // the original is intact, and the server can still answer reads
+			p.pause, err = fullDiskTicks, nil
+		}
+	}
+	p.err = errors.Join(err, closeErr)
+}
+
+// rowBytes estimates the size of a packed row: from the files packed so far, or as a third.
+func (p *packer) rowBytes() uint64 {
+	if p.packedRows == 0 {
+		return ledger.RowSize / 3
+	}
+	return p.packedBytes/p.packedRows + 1
+}
+
+// close abandons the job under way.
+func (p *packer) close() error {
+	if p.history == nil || p.history.packing == nil {
+		return nil
+	}
+	job := p.history.packing
+	err := job.cancel()
+	if p.done != nil {
+		err = errors.Join(err, <-p.done)
+	}
+	p.history.packing, p.done = nil, nil
+	return errors.Join(err, job.close())
+}
