@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"io/fs"
 	"math/rand/v2"
 	"path/filepath"
@@ -154,10 +153,12 @@ func (b *SearchBench) cases() []searchCase {
 	}
 }
 
-// Measure runs each kind of search for some random payments, checks the results, and prints the latencies.
-func (b *SearchBench) Measure(ctx context.Context, w io.Writer, searches int) error {
+// SearchColumns is the header of the rows that Measure returns, for Table.
+var SearchColumns = []string{">payments", "search", ">p50 ms", ">p99 ms"}
+
+// Measure runs each kind of search for some random payments, checks the results, and returns the latencies.
+func (b *SearchBench) Measure(ctx context.Context, searches int) (rows [][]string, err error) {
 	random := rand.New(rand.NewPCG(uint64(b.payments), 1))
-	var rows [][]string
 	for _, c := range b.cases() {
 		var took []time.Duration
 		for range searches {
@@ -165,7 +166,7 @@ func (b *SearchBench) Measure(ctx context.Context, w io.Writer, searches int) er
 			page, err := b.bank.Client.Search(ctx, q)
 			took = append(took, time.Since(began))
 			if n := len(page.Transfers); err != nil || len(page.Behind)+len(page.Silent) > 0 || n != c.hits && (c.hits >= 0 || n == 0) {
-				return errors.Join(fmt.Errorf("the search %+v found %d payments, with coverage %+v", q, n, page.Coverage), err)
+				return nil, errors.Join(fmt.Errorf("the search %+v found %d payments, with coverage %+v", q, n, page.Coverage), err)
 			}
 		}
 		slices.Sort(took)
@@ -174,8 +175,7 @@ func (b *SearchBench) Measure(ctx context.Context, w io.Writer, searches int) er
 		}
 		rows = append(rows, []string{Thousands(fmt.Sprint(b.payments)), c.name, ms(50), ms(99)})
 	}
-	Table(w, []string{">payments", "search", ">p50 ms", ">p99 ms"}, rows)
-	return nil
+	return rows, nil
 }
 
 // IndexBytes returns the size of all servers' search indexes on disk.

@@ -90,6 +90,9 @@ func Standard(quick bool, seed uint64) []Row {
 	shop := func(name, load string, batch, inFlight int) {
 		r := row(name, "shop payments, three shards, "+load, tps, unitRate, 3,
 			loadtest.Options{Workload: loadtest.Shop, Clients: 1, Batch: batch, InFlight: inFlight, Cross: loadtest.AsPairsFall})
+		if quick {
+			r.Options.Customers = loadtest.DefaultCustomers
+		}
 		viaHTTP := r
 		viaHTTP.Name, viaHTTP.Load, viaHTTP.HTTP = name+"-http", r.Load+", over HTTP", true
 		rows = append(rows, r, viaHTTP)
@@ -174,6 +177,7 @@ func (r *Row) Args() []string {
 	flag("rate", o.Rate, 0.0)
 	flag("queue", o.Queue, 0)
 	flag("workload", string(o.Workload), "")
+	flag("customers", o.Customers, 0)
 	flag("ids", string(o.IDs), "")
 	flag("transfers", o.Transfers, 0)
 	if r.HTTP {

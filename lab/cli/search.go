@@ -99,9 +99,11 @@ func (a *App) runSearch(ctx context.Context, p searchArgs) error {
 			return err
 		}
 		a.notef("filled to %s in %.0f s; the indexes take %d MB", plural(size, "payment"), time.Since(began).Seconds(), b.IndexBytes()/1e6)
-		if err := b.Measure(ctx, a.Out, p.searches); err != nil {
+		rows, err := b.Measure(ctx, p.searches)
+		if err != nil {
 			return err
 		}
+		bench.Table(a.Out, bench.SearchColumns, rows)
 	}
 	return nil
 }

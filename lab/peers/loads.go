@@ -82,19 +82,20 @@ type starter func(ctx context.Context, o *options, dir string, t *shard.Topology
 const (
 	pgSingle = "postgres"
 	pgSync   = "postgres-sync"
+	pgFair   = "postgres-fair"
 	pgTwo    = "postgres-2pc"
 	etcdName = "etcd"
 )
 
-var peers = map[string]starter{pgSingle: startPostgres, pgSync: startPostgresSync, pgTwo: startPostgresTwo, etcdName: startEtcd}
+var peers = map[string]starter{pgSingle: startPostgres, pgSync: startPostgresSync, pgFair: startPostgresFair, pgTwo: startPostgresTwo, etcdName: startEtcd}
 
 var loads = []load{
 	{name: "shop", text: "shop payments in batches of 1000", shards: 1, cross: loadtest.AsPairsFall, workload: loadtest.Shop,
-		systems: []string{raftbankName, raftbankHTTP, raftbankOneShard, pgSync}, shape: alone(1, 1000, 4),
-		shapes: map[string]shape{pgSync: tried(1000, 1, 2, 4, 8)}},
+		systems: []string{raftbankName, raftbankHTTP, raftbankOneShard, pgFair, pgSync}, shape: alone(1, 1000, 4),
+		shapes: map[string]shape{pgFair: tried(1000, 1, 2, 4, 8), pgSync: tried(1000, 1, 2, 4, 8)}},
 	{name: "shop-singles", text: "shop payments from 64 callers, one in flight each", shards: 1, cross: loadtest.AsPairsFall, workload: loadtest.Shop,
-		systems: []string{raftbankName, raftbankHTTP, raftbankOneShard, pgSync}, shape: alone(1, 1, 64),
-		shapes: map[string]shape{pgSync: alone(64, 1, 1)}},
+		systems: []string{raftbankName, raftbankHTTP, raftbankOneShard, pgFair, pgSync}, shape: alone(1, 1, 64),
+		shapes: map[string]shape{pgFair: alone(64, 1, 1), pgSync: alone(64, 1, 1)}},
 	{name: "one", text: "one client, one transfer in flight", shards: 1,
 		systems: []string{raftbankName, pgSync, pgSingle, etcdName}, shape: alone(1, 1, 1)},
 	{name: "clients", text: "64 clients, one transfer in flight each", shards: 1,
@@ -127,8 +128,12 @@ func (l *load) options(o *options, system string) loadtest.Options {
 	if n, ok := l.chosen[system]; ok {
 		clients = n
 	}
-	return loadtest.Options{Clients: clients, Batch: s.batch, InFlight: s.inFlight, Cross: l.cross, Workload: l.workload,
+	load := loadtest.Options{Clients: clients, Batch: s.batch, InFlight: s.inFlight, Cross: l.cross, Workload: l.workload,
 		Warmup: o.warmup, Duration: o.duration, Seed: o.seed}
+	if l.workload == loadtest.Shop {
+		load.Customers = o.customers
+	}
+	return load
 }
 
 // measure puts a load on one system that runs for this alone, and adds the run to the table.

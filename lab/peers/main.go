@@ -31,6 +31,7 @@ type options struct {
 	systems, loads   string // separated by commas; "": all
 	duration, warmup time.Duration
 	accounts, seed   uint64
+	customers        int // of the shop workload
 	runs             int // of every load on every system
 	json             string
 }
@@ -40,24 +41,35 @@ func main() {
 		etcdmain.Main(append([]string{"etcd"}, os.Args[2:]...))
 		return
 	}
-	o := &options{}
+	o, command := &options{}, run
 	flag.StringVar(&o.postgres, "postgres", "", "directory of PostgreSQL's programs (default: looked for)")
-	flag.StringVar(&o.systems, "systems", "", "only these peers, separated by commas: postgres-sync, postgres, postgres-2pc, etcd, raftbank-http, raftbank-1-shard")
-	flag.StringVar(&o.loads, "loads", "", "only these loads, separated by commas: shop, shop-singles, one, clients, many, batches, cross-one, cross-many")
-	flag.IntVar(&o.runs, "runs", 1, "runs of every load on every system, in turn; medians are shown")
-	flag.DurationVar(&o.duration, "duration", 10*time.Second, "measured window")
-	flag.DurationVar(&o.warmup, "warmup", 3*time.Second, "load before it")
 	flag.Uint64Var(&o.accounts, "accounts", 3000, "accounts of every system")
 	flag.Uint64Var(&o.seed, "seed", 1, "seed of accounts and amounts")
-	flag.StringVar(&o.json, "json", "", "write all runs to this file, for raftlab bench compare")
-	flag.Parse()
+	args := os.Args[1:]
+	if len(args) > 0 && args[0] == "report" {
+		args, command = args[1:], reportFlags(o)
+	} else {
+		tableFlags(o)
+	}
+	_ = flag.CommandLine.Parse(args) // it exits on an error
 	ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGINT, syscall.SIGTERM)
 	defer stop()
-	if err := run(ctx, o); err != nil {
+	if err := command(ctx, o); err != nil {
 		stop()
 		fmt.Fprintln(os.Stderr, "peers:", err)
 		os.Exit(1)
 	}
+}
+
+// tableFlags defines the flags of the program without a command.
+func tableFlags(o *options) {
+	flag.StringVar(&o.systems, "systems", "", "only these peers, separated by commas: postgres-fair, postgres-sync, postgres, postgres-2pc, etcd, raftbank-http, raftbank-1-shard")
+	flag.StringVar(&o.loads, "loads", "", "only these loads, separated by commas: shop, shop-singles, one, clients, many, batches, cross-one, cross-many")
+	flag.IntVar(&o.runs, "runs", 1, "runs of every load on every system, in turn; medians are shown")
+	flag.DurationVar(&o.duration, "duration", 10*time.Second, "measured window")
+	flag.DurationVar(&o.warmup, "warmup", 3*time.Second, "load before it")
+	flag.StringVar(&o.json, "json", "", "write all runs to this file, for raftlab bench compare")
+	flag.IntVar(&o.customers, "customers", loadtest.DefaultCustomers, "customers of the shop loads")
 }
 
 // chosen reports whether a list of names, empty for all, has a name.
@@ -68,22 +80,33 @@ func chosen(list, name string) bool {
 // run measures every load on raftbank and then on every peer that takes it, and prints the table. What fails late, or is
 // interrupted, loses nothing that was measured.
 func run(ctx context.Context, o *options) error {
-	dir, err := os.MkdirTemp("", "raftbank-peers-")
+	dir, err := o.prepare()
+	defer os.RemoveAll(dir)
 	if err != nil {
 		return err
-	}
-	defer os.RemoveAll(dir)
-	if err := os.Chmod(dir, 0o755); err != nil { // servers of another user work below it
-		return err
-	}
-	if o.raftbank, err = process.Build(dir, "raftbank", "-C", "../.."); err != nil {
-		return fmt.Errorf("%w (run this in lab/peers)", err)
 	}
 	out := &bench.Suite{Versions: map[string]string{}, Machine: loadtest.Machine()}
 	err = o.measureAll(ctx, dir, out)
 	out.Print(os.Stdout)
 	fmt.Println("A row is one system: connections x transfers per request x requests in flight on each. The first of each load is raftbank.")
 	return err
+}
+
+// prepare makes a temporary directory and builds raftbank in it. Remove it after an error too.
+func (o *options) prepare() (dir string, err error) {
+	if o.customers < 1 || o.customers > loadtest.MaxCustomers || o.runs < 1 {
+		return "", fmt.Errorf("--customers must be from 1 to %d, and --runs at least 1", loadtest.MaxCustomers)
+	}
+	if dir, err = os.MkdirTemp("", "raftbank-peers-"); err != nil {
+		return "", err
+	}
+	if err := os.Chmod(dir, 0o755); err != nil { // servers of another user work below it
+		return dir, err
+	}
+	if o.raftbank, err = process.Build(dir, "raftbank", "-C", "../.."); err != nil {
+		return dir, fmt.Errorf("%w (run this in lab/peers)", err)
+	}
+	return dir, nil
 }
 
 func (o *options) measureAll(ctx context.Context, dir string, out *bench.Suite) error {

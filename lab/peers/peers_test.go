@@ -13,7 +13,7 @@ import (
 )
 
 func sampleOptions() *options {
-	return &options{seed: 5, duration: time.Second, accounts: 3001, runs: 1}
+	return &options{seed: 5, duration: time.Second, accounts: 3001, customers: 1000, runs: 1}
 }
 
 func TestLoadsAreValid(t *testing.T) {
@@ -58,10 +58,8 @@ func TestSystemsGetTheSameTransfers(t *testing.T) {
 	}
 }
 
-// TestPostgresBatches has batches that pass each other on several connections, and one with a transfer that lacks money.
-func TestPostgresBatches(t *testing.T) {
-	o := sampleOptions()
-	o.accounts = 20
+// startForTest starts a PostgreSQL peer for the rest of a test, below the directory that it returns.
+func startForTest(t *testing.T, o *options, name string) (*postgres, string) {
 	dir, err := os.MkdirTemp("", "peers-test-") // PostgreSQL's user must get there
 	if err == nil {
 		err = os.Chmod(dir, 0o755)
@@ -70,15 +68,23 @@ func TestPostgresBatches(t *testing.T) {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { _ = os.RemoveAll(dir) })
-	bank := topology(o, 1)
-	p, err := startPostgres(t.Context(), o, dir, bank)
+	p, stop, err := start(t.Context(), o, dir, topology(o, 1), name)
 	if errors.Is(err, errNotHere) {
 		t.Skip(err)
 	}
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer p.stop()
+	t.Cleanup(stop)
+	return p.(*postgres), dir
+}
+
+// TestPostgresBatches has batches that pass each other on several connections, and one with a transfer that lacks money.
+func TestPostgresBatches(t *testing.T) {
+	o := sampleOptions()
+	o.accounts = 20
+	p, dir := startForTest(t, o, pgSingle)
+	bank := topology(o, 1)
 	l := load{name: "few", shards: 1, shape: tried(200, 2, 4)}
 	o.duration = 200 * time.Millisecond
 	if err := choose(t.Context(), o, dir, &l, pgSingle); err != nil || l.chosen[pgSingle] < 2 || l.options(o, pgSingle).Clients != l.chosen[pgSingle] {

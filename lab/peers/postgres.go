@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -27,8 +28,9 @@ const postgresUser = "bank"
 // commonSettings are those of every server. Everything that makes an acknowledged commit durable keeps
 // its default: fsync, full_page_writes and synchronous_commit are on.
 var commonSettings = []string{
-	"shared_buffers=512MB", "max_wal_size=8GB", "checkpoint_timeout=15min", "wal_buffers=64MB", "jit=off",
-	"max_connections=400", "max_prepared_transactions=400", "listen_addresses=", "wal_compression=lz4", "random_page_cost=1.1",
+	"shared_buffers=2GB", "work_mem=64MB", "maintenance_work_mem=256MB", "max_wal_size=8GB", "checkpoint_timeout=15min", "wal_buffers=64MB",
+	"jit=off", "max_connections=400", "max_prepared_transactions=400", "listen_addresses=", "wal_compression=lz4", "random_page_cost=1.1",
+	"wal_sender_timeout=0", "wal_receiver_timeout=0", // the report suspends servers while others are measured
 }
 
 // schema: a table of balances that leaves room for updates in place, the history with the id as its key,
@@ -99,6 +101,8 @@ type postgres struct {
 	servers    []*process.Process
 	accounts   uint64
 	text       string
+	shop       loadtest.Options // which customers it has
+	indexed    bool             // with shopIndexes
 	numbers    map[string]int64 // of the shop workload's accounts, by name
 }
 
@@ -128,7 +132,7 @@ func newPostgres(o *options, dir string, t *shard.Topology) (*postgres, error) {
 	if err != nil {
 		return nil, err
 	}
-	p := &postgres{bin: bin, dir: dir, accounts: o.accounts}
+	p := &postgres{bin: bin, dir: dir, accounts: o.accounts, shop: loadtest.Options{Customers: o.customers}}
 	if p.credential, err = unprivileged(); err != nil {
 		return nil, err
 	}
@@ -166,12 +170,25 @@ func settingsText(more ...string) string {
 // startPostgresSync starts a server with two standbys, of which one must have synced before a commit is
 // acknowledged: like a majority of three.
 func startPostgresSync(ctx context.Context, o *options, dir string, t *shard.Topology) (peer, error) {
+	return startReplicated(ctx, o, dir, t, false)
+}
+
+// startPostgresFair is startPostgresSync with the indexes for statements and search, so that it does
+// the same job as raftbank.
+func startPostgresFair(ctx context.Context, o *options, dir string, t *shard.Topology) (peer, error) {
+	return startReplicated(ctx, o, dir, t, true)
+}
+
+func startReplicated(ctx context.Context, o *options, dir string, t *shard.Topology, indexed bool) (peer, error) {
 	p, err := newPostgres(o, dir, t)
 	if err != nil {
 		return nil, err
 	}
 	const any1 = "synchronous_standby_names=ANY 1 (s1, s2)"
 	p.text = "one server and two standbys; " + calls + settingsText(any1)
+	if p.indexed = indexed; indexed {
+		p.text += "; indexes on customer, shop, time and words"
+	}
 	if err := p.withStandbys(ctx, t.Clusters[0].Range); err != nil {
 		p.stop()
 		return nil, err
@@ -209,6 +226,25 @@ func (p *postgres) withStandbys(ctx context.Context, accounts shard.Range) error
 		return n == 2, fmt.Sprint(n, err)
 	})
 	return err
+}
+
+// awaitStandbys waits until both standbys have replayed all that the primary has synced by now.
+func (p *postgres) awaitStandbys(ctx context.Context) error {
+	c, err := p.connect(ctx, 0)
+	if err != nil {
+		return err
+	}
+	defer c.Close(ctx)
+	var end string
+	if err := c.QueryRow(ctx, "SELECT pg_current_wal_flush_lsn()::text").Scan(&end); err != nil {
+		return err
+	}
+	_, err = process.Await(2*startBound, "the standbys catch up", func() (bool, string) {
+		n := 0
+		err := c.QueryRow(ctx, "SELECT count(*) FROM pg_stat_replication WHERE replay_lsn >= $1::text::pg_lsn", end).Scan(&n)
+		return n == 2 || ctx.Err() != nil, fmt.Sprint(n, err)
+	})
+	return cmp.Or(ctx.Err(), err)
 }
 
 // primary makes and starts a server that holds a range of accounts.
@@ -264,7 +300,7 @@ func (p *postgres) serve(ctx context.Context, data string, settings ...string) e
 	cmd := exec.Command(filepath.Join(p.bin, "postgres"), args...)
 	cmd.Dir = p.dir
 	cmd.SysProcAttr = &syscall.SysProcAttr{Credential: p.credential}
-	s, err := process.StartCommand(cmd, filepath.Join(filepath.Dir(p.dir), filepath.Base(data)+".log"))
+	s, err := process.StartCommand(cmd, p.dir+"-"+filepath.Base(data)+".log")
 	if err != nil {
 		return err
 	}

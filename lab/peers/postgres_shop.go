@@ -20,7 +20,7 @@ const feeRows = 64
 const stateCheck = "23514"
 
 // shopSchema is the shop workload in PostgreSQL. A payment is one row, with a unique index on its
-// id and no other index, although an application would also need one per account for statements.
+// id. That is the minimal peer, which cannot list a statement or search; the fair one adds shopIndexes.
 //
 // A single payment updates its three accounts in a fixed order, so two cannot deadlock. A batch
 // first inserts its rows, which other connections can do at the same time, and then updates every
@@ -28,7 +28,7 @@ const stateCheck = "23514"
 // row locks. A batch that contains a known id or an overdraft fails as a whole, and the caller then
 // sends its payments one by one.
 const shopSchema = `
-CREATE TABLE shop_accounts (id bigint PRIMARY KEY, name text NOT NULL UNIQUE, balance bigint NOT NULL CHECK (balance >= 0)) WITH (fillfactor = 30);
+CREATE TABLE shop_accounts (id bigint PRIMARY KEY, name text NOT NULL UNIQUE, balance bigint NOT NULL CHECK (balance >= 0)) WITH (fillfactor = 50);
 CREATE TABLE payments (id text PRIMARY KEY, customer bigint NOT NULL, shop bigint NOT NULL, amount bigint NOT NULL, fee bigint NOT NULL,
   reference text NOT NULL, paid_at timestamptz NOT NULL DEFAULT now());
 CREATE FUNCTION pay(payment text, customer bigint, shop bigint, amount bigint, fee bigint, reference text, fee_row bigint) RETURNS void LANGUAGE plpgsql AS $$
@@ -50,14 +50,39 @@ BEGIN
 END $$;
 `
 
+// shopIndexes gives PostgreSQL what raftbank maintains for every payment: the statements of both
+// accounts, the payments of a period (which are the fee account's statement), and a search for the
+// words of the id and the reference.
+//
+// Splitting the text at punctuation is much cheaper than to_tsvector, and finds the same words here.
+// A long pending list lets GIN insert in bulk; searches read that list too.
+const shopIndexes = `
+CREATE INDEX payments_customer ON payments (customer, paid_at);
+CREATE INDEX payments_shop ON payments (shop, paid_at);
+CREATE INDEX payments_time ON payments (paid_at);
+CREATE FUNCTION words(t text) RETURNS text[] LANGUAGE sql IMMUTABLE RETURN string_to_array(replace(replace(lower(t), '-', ' '), ':', ' '), ' ');
+CREATE INDEX payments_words ON payments USING gin (words(id || ' ' || reference)) WITH (gin_pending_list_limit = 16384);
+CREATE FUNCTION statement(account bigint) RETURNS SETOF payments LANGUAGE sql STABLE AS $$
+  (SELECT * FROM payments WHERE customer = account ORDER BY paid_at DESC LIMIT 50) UNION ALL
+  (SELECT * FROM payments WHERE shop = account ORDER BY paid_at DESC LIMIT 50) ORDER BY paid_at DESC LIMIT 50
+$$;
+CREATE FUNCTION search(query text) RETURNS SETOF payments LANGUAGE sql STABLE AS $$
+  SELECT * FROM payments WHERE words(id || ' ' || reference) @> words(query)
+$$;
+`
+
 // openShop creates the tables and the accounts of the shop workload. The fee account has the rows
 // -1 to -feeRows. The numbers of the others are kept, as raftbank's client caches them too.
 func (p *postgres) openShop(ctx context.Context, c *pgx.Conn) error {
-	if _, err := c.Exec(ctx, shopSchema); err != nil {
+	tables := shopSchema
+	if p.indexed {
+		tables += shopIndexes
+	}
+	if _, err := c.Exec(ctx, tables); err != nil {
 		return err
 	}
-	customers, shops := loadtest.ShopAccounts(loadtest.Options{})
-	p.numbers = map[string]int64{}
+	customers, shops := loadtest.ShopAccounts(p.shop)
+	p.numbers = make(map[string]int64, len(customers)+len(shops))
 	var rows [][]any
 	for i, name := range slices.Concat(customers, shops) {
 		balance := int64(0)
@@ -83,8 +108,19 @@ func (p *postgres) checkShop(ctx context.Context) (ok bool, err error) {
 	defer c.Close(ctx)
 	const query = `SELECT sum(balance) = $1 AND sum(balance) FILTER (WHERE id < 0 OR id >= $2) =
   (SELECT coalesce(sum(amount + fee), 0) FROM payments) FROM shop_accounts`
-	err = c.QueryRow(ctx, query, int64(loadtest.DefaultCustomers*loadtest.Opening), loadtest.DefaultCustomers).Scan(&ok)
+	err = c.QueryRow(ctx, query, int64(p.shop.Customers)*loadtest.Opening, p.shop.Customers).Scan(&ok)
 	return ok, err
+}
+
+// bytesPerPayment returns the size of the table of payments with its indexes, per row.
+func (p *postgres) bytesPerPayment(ctx context.Context) (size float64, err error) {
+	c, err := p.connect(ctx, 0)
+	if err != nil {
+		return 0, err
+	}
+	defer c.Close(ctx)
+	err = c.QueryRow(ctx, "SELECT pg_total_relation_size('payments')::float8 / count(*) FROM payments").Scan(&size)
+	return size, err
 }
 
 // Pay implements loadtest.Payer.

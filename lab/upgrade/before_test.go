@@ -4,10 +4,7 @@ package upgrade
 
 import (
 	"flag"
-	"fmt"
 	"os"
-	"os/exec"
-	"path/filepath"
 	"strings"
 	"sync"
 	"testing"
@@ -42,7 +39,7 @@ func TestMain(m *testing.M) {
 	defer os.RemoveAll(dir)
 	newProgram = sync.OnceValues(func() (string, error) { return process.Build(dir, "raftbank") })
 	for _, commit := range strings.Fields(string(commits))[1:] { // 0.1.0 has no rolling upgrade
-		releases = append(releases, release{commit[:7], sync.OnceValues(func() (string, error) { return buildRelease(dir, commit) })})
+		releases = append(releases, release{commit[:7], sync.OnceValues(func() (string, error) { return process.BuildRelease(dir, commit) })})
 	}
 	if *oldProgram != "" {
 		releases = []release{{"given", func() (string, error) { return *oldProgram, nil }}}
@@ -77,37 +74,4 @@ func fromEachRelease(t *testing.T, test func(*testing.T, *upgrade), flags ...str
 			test(t, u)
 		})
 	}
-}
-
-// buildRelease builds the program of a release. A clone without its history fetches the commit.
-func buildRelease(dir, commit string) (string, error) {
-	git := func(args ...string) error {
-		out, err := exec.Command("git", args...).CombinedOutput()
-		if err != nil {
-			return fmt.Errorf("git %v: %w: %s", args, err, out)
-		}
-		return nil
-	}
-	if git("cat-file", "-e", commit+"^{commit}") != nil {
-		if err := git("fetch", "--quiet", "--depth", "1", "origin", commit); err != nil {
-			return "", err
-		}
-	}
-	source, packed := filepath.Join(dir, commit), filepath.Join(dir, commit+".tar")
-	if err := os.Mkdir(source, 0o700); err != nil {
-		return "", err
-	}
-	if err := git("-C", "../..", "archive", "--output", packed, commit); err != nil {
-		return "", err
-	}
-	if out, err := exec.Command("tar", "-xf", packed, "-C", source).CombinedOutput(); err != nil {
-		return "", fmt.Errorf("unpack %s: %w: %s", packed, err, out)
-	}
-	program := filepath.Join(dir, "raftbank-"+commit[:7])
-	build := exec.Command("go", "build", "-buildvcs=false", "-o", program, "./cmd/raftbank")
-	build.Dir = source
-	if out, err := build.CombinedOutput(); err != nil {
-		return "", fmt.Errorf("build %s: %w: %s", commit, err, out)
-	}
-	return program, nil
 }

@@ -4,8 +4,10 @@ import (
 	"bytes"
 	"errors"
 	"fmt"
+	"maps"
 	"os"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 	"syscall"
@@ -81,6 +83,26 @@ func parseStat(text string) (process, error) {
 // ProcessUsage returns what processes and all their descendants have used. Errors: a process that is
 // not there or belongs to someone else.
 func ProcessUsage(pids ...int) (map[string]uint64, error) {
+	tree, err := processTree(pids)
+	if err != nil {
+		return nil, err
+	}
+	m := map[string]uint64{UsageCPU: 0, UsageRSS: 0, UsageDisk: 0}
+	for pid, p := range tree {
+		m[UsageCPU] += p.cpuUs
+		addMemoryAndDisk(m, strconv.Itoa(pid))
+	}
+	return m, nil
+}
+
+// ProcessTree returns the ids of processes and of all their descendants.
+// Errors: those of ProcessUsage.
+func ProcessTree(pids ...int) ([]int, error) {
+	tree, err := processTree(pids)
+	return slices.Sorted(maps.Keys(tree)), err
+}
+
+func processTree(pids []int) (map[int]process, error) {
 	entries, err := os.ReadDir("/proc")
 	if err != nil {
 		return nil, err
@@ -106,17 +128,16 @@ func ProcessUsage(pids ...int) (map[string]uint64, error) {
 		}
 		wanted[pid] = true
 	}
-	m := map[string]uint64{UsageCPU: 0, UsageRSS: 0, UsageDisk: 0}
+	tree := map[int]process{}
 	for pid, p := range all {
 		for at, depth := pid, 0; at > 1 && depth < 64; at, depth = all[at].parent, depth+1 {
 			if wanted[at] {
-				m[UsageCPU] += p.cpuUs
-				addMemoryAndDisk(m, strconv.Itoa(pid))
+				tree[pid] = p
 				break
 			}
 		}
 	}
-	return m, nil
+	return tree, nil
 }
 
 func addMemoryAndDisk(m map[string]uint64, pid string) {

@@ -14,5 +14,10 @@ func ownUsage() map[string]uint64 { return nil }
 
 // ProcessUsage fails: only Linux is asked for other processes' figures.
 func ProcessUsage(...int) (map[string]uint64, error) {
-	return nil, errors.New("process metrics are not supported on this operating system")
+	return nil, errNoProcesses
 }
+
+// ProcessTree fails like ProcessUsage.
+func ProcessTree(...int) ([]int, error) { return nil, errNoProcesses }
+
+var errNoProcesses = errors.New("process metrics are not supported on this operating system")

@@ -80,6 +80,10 @@ func (a *App) benchTarget(ctx context.Context, p benchArgs, bank *loadtest.Bank)
 		if err := bank.OpenShop(ctx); err != nil {
 			return nil, nil, err
 		}
+		if p.Spawn {
+			// If the servers cannot be observed, the load starts while they still index the set-up.
+			_, _ = loadtest.AwaitQuiet(ctx, bank.Processes...)
+		}
 	}
 	if !p.HTTP {
 		return bank, func() {}, nil

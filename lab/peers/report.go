@@ -1,0 +1,179 @@
+package main
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"flag"
+	"fmt"
+	"io"
+	"os"
+	"slices"
+	"strings"
+	"time"
+
+	"raftbank/internal/bench/loadtest"
+	"raftbank/internal/frontend/report"
+	"raftbank/lab/process"
+)
+
+// The releases that the report compares with: the last one before packing and the present shop
+// workload, and the last one without a search index.
+const (
+	previousRelease = "718673aba0e19055d0fa40156f9baa8feb1ab06d"
+	plainRelease    = "8c4924efb01d57bb22836e75ceebadab56de82c1"
+)
+
+// clusterCounts are the sizes of bank for which the comparisons are made.
+var clusterCounts = []int{1, 3}
+
+// section is a part of the report that can be measured alone.
+type section struct {
+	name string
+	run  func(*sitting, context.Context) error
+}
+
+var sections = []section{
+	{"shop", (*sitting).shop}, {"disk", (*sitting).disk}, {"plain", (*sitting).plain}, {"summary", (*sitting).summary},
+	{"latency", (*sitting).latency}, {"idle", (*sitting).idle}, {"clusters", (*sitting).clusters},
+	{"ids", (*sitting).ids}, {"search", (*sitting).search}, {"peers", (*sitting).peers},
+}
+
+// sitting is one invocation of the report. Its exported fields are the JSON output.
+type sitting struct {
+	Started    time.Time           `json:"started"`
+	Machine    report.BenchMachine `json:"machine"`
+	Tables     []*table            `json:"tables"`
+	Contenders []*contender        `json:"contenders"`
+	Failures   []string            `json:"failures"`
+
+	o        *options
+	payments int // of a run that has a fixed size
+	dir      string
+	out, log io.Writer
+	releases map[string]string // programs, by commit
+	ratios   [][]string        // rows of the summary
+	cleanups []func()          // of the current section
+}
+
+// reportFlags defines the flags of the report, and returns the command.
+func reportFlags(o *options) func(context.Context, *options) error {
+	var names []string
+	for _, section := range sections {
+		names = append(names, section.name)
+	}
+	only := flag.String("sections", "", "only these sections, separated by commas: "+strings.Join(names, ", "))
+	payments := flag.Int("payments", 200_000, "payments of a run in the section disk; ids and search use multiples of it")
+	flag.IntVar(&o.customers, "customers", loadtest.MaxCustomers, "customers in the section shop; disk and clusters have a tenth of them")
+	flag.IntVar(&o.runs, "runs", 5, "alternating runs behind each ratio")
+	flag.DurationVar(&o.duration, "duration", 3*time.Second, "measured window in the sections shop and idle; the others use a part of it")
+	flag.DurationVar(&o.warmup, "warmup", 500*time.Millisecond, "load before it")
+	flag.StringVar(&o.json, "json", "", "write the tables and all runs to this file")
+	return func(ctx context.Context, o *options) error {
+		for name := range strings.SplitSeq(*only, ",") {
+			if *only != "" && !slices.Contains(names, name) {
+				return fmt.Errorf("unknown section %q: must be one of %s", name, strings.Join(names, ", "))
+			}
+		}
+		if *payments < 1 || o.duration < 10*time.Millisecond || o.warmup < 0 {
+			return errors.New("--payments must be positive, --duration at least 10ms, and --warmup at least 0")
+		}
+		s := &sitting{Started: time.Now(), Machine: loadtest.Machine(), o: o, payments: *payments, out: os.Stdout, log: os.Stderr, releases: map[string]string{}}
+		var err error
+		s.dir, err = o.prepare()
+		defer os.RemoveAll(s.dir)
+		if err != nil {
+			return err
+		}
+		_, _ = fmt.Fprintf(s.out, "%s, %d cores, %d GiB, %s; load average before: %s\n\n",
+			s.Machine.CPU, s.Machine.Cores, s.Machine.MemoryBytes>>30, s.Machine.System, number(measured(s.Machine.Load1m)))
+		return s.measure(ctx, slices.DeleteFunc(slices.Clone(sections), func(x section) bool { return !chosen(*only, x.name) }))
+	}
+}
+
+// measure runs sections, and goes on after one that fails.
+func (s *sitting) measure(ctx context.Context, sections []section) error {
+	if err := s.save(); err != nil { // a wrong path must not show only after the first section
+		return err
+	}
+	for _, section := range sections {
+		s.logf("section %s", section.name)
+		if err := section.run(s, ctx); err != nil {
+			s.fail(fmt.Errorf("section %s: %w", section.name, err))
+		}
+		s.cleanUp()
+		if err := s.save(); err != nil {
+			s.fail(err)
+		}
+		if ctx.Err() != nil {
+			return ctx.Err()
+		}
+	}
+	if s.logf("finished"); len(s.Failures) > 0 {
+		return fmt.Errorf("the report is incomplete:\n%s", strings.Join(s.Failures, "\n"))
+	}
+	return nil
+}
+
+// cleanUp stops the systems that the section has started so far, and removes their data.
+func (s *sitting) cleanUp() {
+	for _, clean := range slices.Backward(s.cleanups) {
+		clean()
+	}
+	s.cleanups = nil
+}
+
+func (s *sitting) save() error {
+	if s.o.json == "" {
+		return nil
+	}
+	text, err := json.Marshal(s)
+	if err != nil {
+		return err
+	}
+	return os.WriteFile(s.o.json, text, 0o644)
+}
+
+func (s *sitting) logf(format string, args ...any) {
+	_, _ = fmt.Fprintf(s.log, "%4.0f s  %s\n", time.Since(s.Started).Seconds(), fmt.Sprintf(format, args...))
+}
+
+// fail notes a failure, also among the tables, where a reader of the figures sees it.
+func (s *sitting) fail(err error) {
+	s.Failures = append(s.Failures, err.Error())
+	_, _ = fmt.Fprintf(s.out, "**Failed:** %v\n\n", err)
+}
+
+func (s *sitting) print(tables ...*table) {
+	s.Tables = append(s.Tables, tables...)
+	for _, t := range tables {
+		t.markdown(s.out)
+	}
+}
+
+// printRatios prints rows with a ratio for each of clusterCounts, and keeps them for the summary.
+func (s *sitting) printRatios(title string, rows ...[]string) {
+	s.print(ratioTable(title, rows))
+	s.ratios = append(s.ratios, rows...)
+}
+
+func ratioTable(title string, rows [][]string) *table {
+	return &table{Title: title, Header: []string{"Ratio: median (range)", ">One cluster", ">Three clusters"}, Rows: rows}
+}
+
+// summary prints the ratios of the sections before it in one table.
+func (s *sitting) summary(context.Context) error {
+	s.print(ratioTable("Summary", s.ratios))
+	return nil
+}
+
+// release returns the program of a release, which it builds the first time.
+func (s *sitting) release(commit string) (program string, err error) {
+	if s.releases[commit] == "" {
+		s.logf("building %s", short(commit))
+		s.releases[commit], err = process.BuildRelease(s.dir, commit)
+	}
+	return s.releases[commit], err
+}
+
+func short(commit string) string { return commit[:7] }
