@@ -2,8 +2,6 @@ package search
 
 import (
 	"bytes"
-	"strings"
-	"unicode/utf8"
 
 	"github.com/go-json-experiment/json/jsontext"
 )
@@ -28,66 +26,9 @@ type noteReader struct {
 // is valid until the next call.
 func (r *noteReader) read(text string) *note {
 	r.note = note{metadata: r.note.metadata[:0]}
-	if text == "" || r.note.readSimple(text) {
+	if text == "" {
 		return &r.note
 	}
-	return r.readJSON(text)
-}
-
-// readSimple reads the usual note, which has only strings, no escapes and no white space, in a
-// fraction of the decoder's time. It returns false for any other text, and leaves n undefined then.
-func (n *note) readSimple(text string) bool {
-	rest, ok := strings.CutPrefix(text, "{")
-	for inMetadata := false; ok; rest, ok = strings.CutPrefix(rest, ",") {
-		var key, value string
-		if key, rest, ok = cutSimpleString(rest); !ok || !strings.HasPrefix(rest, ":") {
-			return false
-		}
-		if rest = rest[1:]; key == "metadata" && !inMetadata {
-			if !strings.HasPrefix(rest, "{") {
-				return false
-			}
-			if key, rest, ok = cutSimpleString(rest[1:]); !ok || !strings.HasPrefix(rest, ":") {
-				return false
-			}
-			rest, inMetadata = rest[1:], true
-		}
-		switch value, rest, ok = cutSimpleString(rest); {
-		case !ok:
-			return false
-		case inMetadata:
-			n.metadata = append(n.metadata, pair{key, value})
-		case key == "id":
-			n.id = value
-		case key == "reference":
-			n.reference = value
-		}
-		if inMetadata && strings.HasPrefix(rest, "}") {
-			rest, inMetadata = rest[1:], false
-		}
-		if rest == "}" && !inMetadata {
-			return utf8.ValidString(text)
-		}
-	}
-	return false
-}
-
-// cutSimpleString cuts a JSON string without escapes from the beginning of a text.
-func cutSimpleString(text string) (content, rest string, ok bool) {
-	if !strings.HasPrefix(text, `"`) {
-		return "", "", false
-	}
-	for i := 1; i < len(text) && text[i] >= ' ' && text[i] != '\\'; i++ {
-		if text[i] == '"' {
-			return text[1:i], text[i+1:], true
-		}
-	}
-	return "", "", false
-}
-
-// readJSON is read for any text.
-func (r *noteReader) readJSON(text string) *note {
-	r.note = note{metadata: r.note.metadata[:0]}
 	r.input.Reset()
 	r.input.WriteString(text)
 	r.decoder.Reset(&r.input, jsontext.AllowDuplicateNames(true), jsontext.AllowInvalidUTF8(true))
