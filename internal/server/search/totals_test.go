@@ -68,7 +68,7 @@ func TestTalliesKeepTheirSums(t *testing.T) {
 		}
 		share := tally{payments: sometimes(), refunds: sometimes()}
 		for i := range share.sums {
-			share.sums[i] = ledger.Amount{Lo: sometimes(), Hi: sometimes() & sometimes()}
+			share.sums[i] = ledger.Amount{Lo: sometimes(), Hi: sometimes()}
 		}
 		logs.add(key, &share)
 		addTo(want)(key, &share)
