@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 	"testing/synctest"
+	"time"
 
 	"raftbank/internal/core/api"
 	"raftbank/internal/core/shard"
@@ -67,6 +68,11 @@ func TestRetriesAfterSplits(t *testing.T) {
 					r, err := request(c)
 					if r.Outcome == Committed {
 						r.Available = Amount{} // it explains refusals
+					}
+					if i == 0 && round > 0 {
+						// The split happens during this request. If its refusal overtakes the other shard's
+						// answer, the client cannot rule out that its own copy has paid.
+						r.Already = time.Time{}
 					}
 					return []any{r.Outcome, r.Reason, r.Account, r.Available, r.Transfer.Amount, r.CommittedAt, r.Already, err == nil, errors.Is(err, ErrCommitted)}
 				})
