@@ -200,10 +200,18 @@ func (v pebbleView) Close() error {
 	return v.table.await("close a snapshot of the id index", v.snapshot.Close)
 }
 
+// batchOverhead is more bytes than a pebble batch needs for its header, or for that of one pair.
+const batchOverhead = 32
+
 // Apply implements Table.
 func (t *pebbleTable) Apply(b Batch) error {
 	return t.call("write id index", func() error {
-		batch := t.db.NewBatch()
+		// A checkpoint can have hundreds of megabytes, which a growing batch would copy repeatedly.
+		size := batchOverhead
+		for _, p := range b {
+			size += batchOverhead + len(p.Key) + len(p.Value)
+		}
+		batch := t.db.NewBatchWithSize(size)
 		for _, p := range b {
 			if err := batch.Set(p.Key, p.Value, nil); err != nil {
 				return errors.Join(err, batch.Close())
