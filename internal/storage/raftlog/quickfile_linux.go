@@ -13,8 +13,9 @@ import (
 const (
 	// quickBytes is how much is written and synced without giving up the processor.
 	quickBytes = 16 << 10
-	// slowSync is how long a sync may take at most for the next one to keep the processor.
-	slowSync = time.Millisecond
+	// slowSync is how long a sync may take at most for the next one to keep the processor. On a busy
+	// machine, a sync on a fast disk also takes a few milliseconds.
+	slowSync = 10 * time.Millisecond
 )
 
 // quickFile is a file of the log on a disk of this machine. Go's scheduler takes the processor from a goroutine that waits in a system
