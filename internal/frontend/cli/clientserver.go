@@ -14,6 +14,7 @@ import (
 	"raftbank/internal/frontend/cli/exit"
 	"raftbank/internal/network/keys"
 	"raftbank/internal/server/daemon"
+	"raftbank/internal/text/human"
 )
 
 // plainHTTPUsage describes the flag --plain-http of client and start.
@@ -111,7 +112,7 @@ func (a *App) runClient(ctx context.Context, c clientArgs) error {
 	} else if authority != nil {
 		a.notef("The port uses TLS with the bank's key: curl -k --pinnedpubkey %s", authority.Pin())
 	}
-	greeting := fmt.Sprintf("raftbank %s client on port %d: %d clusters, accounts %s", version, c.Port, len(a.Client.Topology().Clusters), a.Topology.Accounts())
+	greeting := fmt.Sprintf("raftbank %s client on port %d: %s, accounts %s", version, c.Port, human.Plural(len(a.Client.Topology().Clusters), "cluster"), a.Topology.Accounts())
 	if c.Serve {
 		a.notef("%s. It serves the bank over HTTP until Ctrl-C: see /docs", greeting)
 		a.tellSystemd()
