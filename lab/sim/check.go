@@ -261,7 +261,7 @@ func (k *checker) apply(t *shardTruth, e *raftpb.Entry) {
 }
 
 // noOutcome lists the kinds of rows that change the state of no id.
-var noOutcome = []ledger.RowKind{ledger.RowOpen, ledger.RowSet, ledger.RowErase, ledger.RowExtend, ledger.RowSplit, ledger.RowHandover, ledger.RowMoved, ledger.RowName}
+var noOutcome = []ledger.RowKind{ledger.RowChart, ledger.RowOpen, ledger.RowSet, ledger.RowErase, ledger.RowExtend, ledger.RowSplit, ledger.RowHandover, ledger.RowMoved, ledger.RowName}
 
 // followRows takes the chain and the rows that the last entry has added.
 func (k *checker) followRows(t *shardTruth) {

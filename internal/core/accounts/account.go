@@ -14,8 +14,8 @@ type Account struct {
 	Version    uint32 // grows with each change of credit line or state
 	State      State
 	Bank       bool // the bank's own account: it has no floor and is not in the customers' totals
-	// Lowered says that the credit line was lowered below what is drawn. Nothing may be debited
-	// until the balance has recovered.
+	// Lowered says that the credit line was lowered below what is drawn, or that the account was
+	// overdrawn on purpose. Nothing may be debited until the balance has recovered.
 	Lowered bool
 }
 

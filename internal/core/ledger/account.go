@@ -12,6 +12,8 @@ type (
 	Sums = accounts.Sums
 	// Amount is an unsigned 128-bit number of minor units.
 	Amount = accounts.Amount
+	// Names is a snapshot of the accounts' names.
+	Names = accounts.Names
 	// Page is an encoded run of accounts in a checkpoint.
 	Page = accounts.Page
 )

@@ -78,6 +78,9 @@ func (s *State) submitAll(request Operation, settled shard.Account) Result {
 	if home, _ := s.placement.table.Shard(payer); home != s.shard || s.marks.Level < LevelFacts {
 		return Result{Code: ResultNoEffect}
 	}
+	if s.locked(request) {
+		return s.refuse(request, nil, refusal{reason: ReasonPeriodLocked})
+	}
 	if slot := s.accounts.Find(payer, 0); slot != accounts.NoSlot {
 		amount = ownFunds(&s.accounts.At(slot).Account)
 	}

@@ -41,5 +41,11 @@ func (a *Archive) OperationOf(r *Row) Operation { return a.rows.OperationOf(r) }
 // TextOf returns the text that came with the operation of a row.
 func (a *Archive) TextOf(r *Row) string { return a.rows.TextOf(r) }
 
+// TextAt is State.TextAt.
+func (a *Archive) TextAt(r *Row) shard.ID { return a.rows.TextAt(r) }
+
+// Rows is State.Rows.
+func (a *Archive) Rows(from uint64, n int) []Row { return a.rows.Rows(from, n) }
+
 // Route is the function Route with the newest table. See also RouteAt.
 func (a *Archive) Route(op Operation) (Routing, Reason) { return a.rows.Route(op) }

@@ -62,7 +62,7 @@ func TestBankNamesSurviveCheckpointAndReplay(t *testing.T) {
 		t.Fatalf("the checkpoint does not have %q: %v", want, err)
 	}
 	for _, position := range []uint64{0, 1, 2, 99} { // genesis, the other name, its text, no row
-		binary.LittleEndian.PutUint64(saved.Head[len(saved.Head)-16:], position)
+		binary.LittleEndian.PutUint64(saved.Head[len(saved.Head)-20:], position)
 		if _, err := Restore(1, s.history, s.ids, saved); !errors.Is(err, ErrBadState) {
 			t.Errorf("a checkpoint whose second name is in row %d: %v", position, err)
 		}

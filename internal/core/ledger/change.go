@@ -38,6 +38,8 @@ const (
 	ChangeName ChangeKind = 13 // account 8, name (banknames.go)
 
 	ChangeBackupCut ChangeKind = 14 // cut 4 (backupcuts.go)
+
+	ChangeChart ChangeKind = 15 // index 4, entry (chart.go)
 )
 
 // MaxChangeBytes bounds a Change.
@@ -52,7 +54,7 @@ func (c Change) Kind() ChangeKind {
 }
 
 // Known reports whether this program knows the kind. A replica that meets another one stops, as with records.
-func (c Change) Known() bool { return c.Kind() >= ChangeRevoke && c.Kind() <= ChangeBackupCut }
+func (c Change) Known() bool { return c.Kind() >= ChangeRevoke && c.Kind() <= ChangeChart }
 
 func (s *State) applyChange(c Change) Result {
 	r := codec.NewReader(c)
@@ -83,6 +85,8 @@ func (s *State) applyChange(c Change) Result {
 		return s.nameAccount(r)
 	case ChangeBackupCut:
 		return s.applyBackupCut(r)
+	case ChangeChart:
+		return s.changeChart(c)
 	}
 	panic("unreachable: change kind")
 }

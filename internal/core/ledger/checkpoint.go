@@ -97,8 +97,8 @@ func (f *Frozen) Head() []byte {
 // appendHead encodes, little endian: magic 7, version 1, shard 4, index 8, term 8, time 8, rows 8, state hash of the
 // accounts 8, CRC 4, chain 32, number of hash points 4, hash points, genesis flag 1, genesis, number of accounts 4,
 // with headGrown the placement and the plans, members, terms and witnesses, revoked tokens, audits, and
-// marks from LevelMarks on, decimal places and book time 8 from LevelFacts on, the rows of the bank's names
-// and of its ancestors from LevelNames on. The transfers in P follow.
+// marks from LevelMarks on, decimal places and book time 8 from LevelFacts on, the rows of the bank's names,
+// of its ancestors and of the chart from LevelNames on. The transfers in P follow.
 func (s *State) appendHead(b []byte, rows uint64) []byte {
 	invariant.Check(s.marks.Level >= LevelMarks || s.marks == Marks{}, "without a level there are no marks")
 	b = append(append(b, checkpointMagic...), byte(checkpointVersion+s.marks.Level))
@@ -130,7 +130,7 @@ func (s *State) appendHead(b []byte, rows uint64) []byte {
 		b = binary.LittleEndian.AppendUint64(b, uint64(s.bookNs))
 	}
 	if s.marks.Level >= LevelNames {
-		b = s.ancestry.appendTo(s.bankNames.appendTo(b))
+		b = appendPositions(s.ancestry.appendTo(s.bankNames.appendTo(b)), s.chart.rows)
 	}
 	return b
 }
@@ -197,6 +197,7 @@ func Restore(id shard.ID, h History, x Index, c Saved) (*State, error) {
 	if level >= LevelNames {
 		s.decodeBankNames(r)
 		s.decodeAncestry(r)
+		s.decodeChart(r)
 	}
 	s.restorePrepared(r, rows)
 	s.scheduleEmptyHolds()

@@ -18,6 +18,9 @@ func (s *State) submit(op Operation, digest *Digest, settled shard.Account) Resu
 	if reason := Check(op); reason != ReasonNone {
 		return Result{Code: ResultNoEffect, Reason: reason}
 	}
+	if s.marks.Level < LevelNames && op.Terms() != (Terms{}) {
+		return Result{Code: ResultNoEffect, Reason: ReasonBadFlags} // as a replica of an earlier release decides
+	}
 	if op.EndsHold() {
 		return s.endHold(&op[0], s.marks.Level >= LevelFacts)
 	}
@@ -30,7 +33,8 @@ func (s *State) submit(op Operation, digest *Digest, settled shard.Account) Resu
 	if op.AwaitsAmount() {
 		return s.submitAll(op, settled)
 	}
-	if digest == nil {
+	locked := s.locked(op)
+	if digest == nil && !locked {
 		if result, posted := s.postPlain(op); posted {
 			return result
 		}
@@ -43,6 +47,9 @@ func (s *State) submit(op Operation, digest *Digest, settled shard.Account) Resu
 	no := s.decide(postings, s.holdClock(s.timeNs))
 	if s.misrouted(&route, digest != nil, no.reason) {
 		return Result{Code: ResultNoEffect}
+	}
+	if locked {
+		return s.refuse(op, digest, refusal{reason: ReasonPeriodLocked})
 	}
 	if payment, ok := op.RefundOf(); ok {
 		if s.marks.Level < LevelFacts {
@@ -131,7 +138,7 @@ func (s *State) decide(postings []posting, now int64) refusal {
 			return refusal{reason: ReasonNoHold, account: p.account}
 		case placesHold && s.holds.of(p.slot).count == MaxHolds:
 			return refusal{reason: ReasonFull, account: p.account}
-		case !p.spends().IsZero() && p.spends().Cmp(a.Spendable()) > 0:
+		case !p.overdraw && !p.spends().IsZero() && p.spends().Cmp(a.Spendable()) > 0:
 			return refusal{reason: ReasonInsufficientFunds, account: p.account, available: a.Spendable()}
 		case !a.HasRoom(p.debit || placesHold, p.amount.WideAdd(p.held)):
 			return refusal{reason: ReasonOverflow, account: p.account}

@@ -80,6 +80,8 @@ type posting struct {
 	// own accounts that no operation has used yet.
 	slot    int
 	missing bool // the bank has no such account
+	// overdraw is that of the operation's Terms. Only a vote needs it.
+	overdraw bool
 	// part and side say where the operation first names the account. The row of that part is linked
 	// to the account's previous row. Side 0 is the debit, 1 the credit.
 	part, side uint8
@@ -97,7 +99,7 @@ func (s *State) postings(op Operation, route *Routing) []posting {
 				break
 			}
 			home := route.Side(part, side == 0)
-			unknown := home == 0 || a.OfBank() && int(a-shard.World) >= s.genesis.BankAccounts
+			unknown := home == 0 || a.OfBank() && !s.hasBankAccount(a)
 			if home != s.shard && !unknown {
 				continue
 			}
@@ -110,6 +112,7 @@ func (s *State) postings(op Operation, route *Routing) []posting {
 				p := &list[i]
 				p.account, p.currency, p.part, p.side = a, r.currency(), uint8(part), uint8(side)
 				p.slot = s.accounts.Find(a, p.currency)
+				p.overdraw = r.Terms().Overdraw
 				p.missing = unknown || p.slot == accounts.NoSlot && !a.OfBank()
 			}
 			list[i].add(r, side == 0)

@@ -80,7 +80,7 @@ func (c Change) Level() uint32 {
 		return LevelMarks
 	case ChangeRefuse, ChangeConfirmDecimals, ChangeAddDecimals, ChangeOpenWithMetadata, ChangeSetWithMetadata, ChangeEraseMetadata:
 		return LevelFacts
-	case ChangeName, ChangeBackupCut:
+	case ChangeName, ChangeBackupCut, ChangeChart:
 		return LevelNames
 	}
 	return LevelFirst // the change of the level itself, too: whoever does not know it must stop

@@ -3,7 +3,6 @@ package ledger
 import (
 	"maps"
 	"math/big"
-	"math/bits"
 	"slices"
 
 	"raftbank/internal/core/shard"
@@ -96,7 +95,7 @@ func (a *Archive) Subtract(t *Tally, atNs int64, rows RowRange, budget int) (nex
 		}
 		sums := t.sums.of(r.Record.currency())
 		for side, account := range r.Record.Accounts() {
-			if a.counts(&route, int(next-first), side, &r) {
+			if a.counts(&route, int(next-first), side, account, r.Position) {
 				sums[class(account.OfBank())].add(side != 0, r.Record.amount())
 			}
 		}
@@ -106,11 +105,11 @@ func (a *Archive) Subtract(t *Tally, atNs int64, rows RowRange, budget int) (nex
 
 // counts reports whether a side of a row's part is in this shard's present sums. A customer's side
 // has moved with the account. The bank's side has stayed on the shard that wrote the row.
-func (a *Archive) counts(route *Routing, part, side int, r *Row) bool {
-	if account := r.Record.Accounts()[side]; !account.OfBank() {
+func (a *Archive) counts(route *Routing, part, side int, account shard.Account, position uint64) bool {
+	if !account.OfBank() {
 		return a.Has(account)
 	}
-	return route.Side(part, side == 0) == a.Shard() && !a.Inherited(r.Position)
+	return route.Side(part, side == 0) == a.Shard() && !a.Inherited(position)
 }
 
 // subtractFirst handles the first row of an operation that is subtracted. It reports whether the
@@ -120,10 +119,8 @@ func (a *Archive) subtractFirst(t *Tally, r *Row, route *Routing) (posted bool) 
 	switch {
 	case r.Kind == RowGenesis:
 		founding, _ := a.Table().Range(a.Shard())
-		var opened Amount
-		opened.Hi, opened.Lo = bits.Mul64(founding.Len(), a.rows.genesis.OpeningBalance)
 		t.accounts[currency] -= int64(founding.Len())
-		t.sums.of(currency)[class(false)].add(true, opened)
+		t.sums.of(currency)[class(false)].add(true, a.foundingTotal())
 		if !a.Inherited(r.Position) {
 			t.sums.of(currency)[class(true)].add(false, r.Record.amount())
 		}

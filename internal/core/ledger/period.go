@@ -251,11 +251,8 @@ func (p *periodReader) pass(l *link) error {
 
 func (p *periodReader) line(l *link) StatementLine {
 	c := &p.at.chain
-	line := StatementLine{Row: l.row, After: Account{Sums: c.Sums}}
-	if line.Opening = l.row.Kind == RowGenesis || l.row.Kind == RowOpen; !line.Opening {
-		op, e := p.archive.rows.share(c.Account, c.Currency, &l.row)
-		line.describe(op, e)
-	}
+	line := p.archive.Line(c.Account, c.Currency, &l.row)
+	line.After.Sums = c.Sums
 	return line
 }
 

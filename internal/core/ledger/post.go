@@ -43,9 +43,18 @@ func (s *State) post(op Operation, postings []posting, epoch uint32) Result {
 			s.holds.capturedBy(&p.effect).take(p.captured)
 			a.Capture(p.captured)
 		}
-		s.accounts.CheckFloor(p.slot)
+		s.checkFloor(p)
 	}
 	return row.result()
+}
+
+// checkFloor ends the edit of an account by a vote. Only an overdraw may take it below its floor.
+func (s *State) checkFloor(p *posting) {
+	if p.overdraw {
+		a := s.accounts.Edit(p.slot)
+		a.Lowered = a.BelowFloor()
+	}
+	s.accounts.CheckFloor(p.slot)
 }
 
 // postPlain is a shortcut for the most common operation: one transfer between two customers of this
@@ -90,7 +99,7 @@ func (s *State) prepare(op Operation, postings []posting, n *node, row *Row) Res
 		if !p.captured.IsZero() {
 			s.holds.capturedBy(&p.effect).reserve(p.captured)
 		}
-		s.accounts.CheckFloor(p.slot)
+		s.checkFloor(p)
 	}
 	n.record, n.epoch, n.position, n.timeNs, n.timed = op[0], row.Epoch, row.Position, row.TimeNs, row.Timed
 	s.addPrepared(op, postings, n)

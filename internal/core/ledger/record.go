@@ -26,6 +26,9 @@ const (
 	FlagLinked Flags = 1 // the next record belongs to the same operation
 	FlagAll    Flags = 2 // the transfer moves everything available (all.go)
 	FlagRefund Flags = 4 // the record links a refund to its payment (refund.go)
+
+	FlagDated    Flags = 8  // the code is the effective date (terms.go)
+	FlagOverdraw Flags = 16 // the payers' funds are not checked (terms.go)
 )
 
 // Kind says what a record does. The numbers are wire and log format.
@@ -163,6 +166,9 @@ func (o Operation) Level() uint32 {
 		if o[i].all() || o[i].IsRefundLink() {
 			level = max(level, LevelFacts)
 		}
+		if Flags(o[i][62])&termFlags != 0 {
+			level = max(level, LevelNames)
+		}
 	}
 	return level
 }
@@ -218,6 +224,8 @@ func Check(op Operation) Reason {
 			continue
 		case i > 0 && r.ID() != op.ID():
 			return ReasonBadID
+		case r.Terms() != op.Terms():
+			return ReasonBadFlags
 		}
 		if reason := checkPart(r, i < len(op)-1); reason != ReasonNone {
 			return reason
@@ -236,9 +244,11 @@ func checkPart(r *Record, linked bool) Reason {
 	switch {
 	case r.ID().IsZero():
 		return ReasonBadID
-	case !r.Known() || r.kind() == KindText || Flags(r[62])&^(FlagLinked|FlagAll) != 0 || r.Linked() != linked:
+	case !r.Known() || r.kind() == KindText || Flags(r[62])&^(FlagLinked|FlagAll|termFlags) != 0 || r.Linked() != linked:
 		return ReasonBadFlags
 	case r.all() && (r.kind() != KindTransfer || r.Debit().OfBank()):
+		return ReasonBadFlags
+	case Flags(r[62])&termFlags != 0 && !r.termsFit():
 		return ReasonBadFlags
 	}
 	return kinds[r.kind()].check(r)

@@ -29,24 +29,21 @@ func refundLink(first *Record, payment TransferID, legs uint16) Record {
 	return link
 }
 
-// linkReversal is set in the low byte of a link's code, at linkCodeOffset, if the refund is a reversal.
-const (
-	linkReversal   = 1
-	linkCodeOffset = 60
-)
+// linkReversal is set in the low byte of a link's code if the refund is a reversal.
+const linkReversal = 1
 
 // AsReversal returns a copy of a refund that is marked as a reversal: its caller asked for all that
 // was left, not for these amounts. The mark decides nothing, but lets a retry recognise its request.
 func (o Operation) AsReversal() Operation {
 	o = slices.Clone(o)
-	o.link()[linkCodeOffset] |= linkReversal
+	o.link()[codeOffset] |= linkReversal
 	return o
 }
 
 // IsReversal reports whether the operation is a refund that AsReversal has marked.
 func (o Operation) IsReversal() bool {
 	link := o.link()
-	return link != nil && link[linkCodeOffset]&linkReversal != 0
+	return link != nil && link[codeOffset]&linkReversal != 0
 }
 
 // link returns the link record of a refund, or nil for any other operation.
@@ -148,7 +145,7 @@ func NewRefund(id TransferID, payment Operation, amounts []Amount) (Operation, R
 func checkRefund(parts Operation, link *Record, more bool) Reason {
 	legs := uint16(link.data())
 	want := refundLink(&parts[0], link.ID(), legs)
-	want[linkCodeOffset] = link[linkCodeOffset] & linkReversal
+	want[codeOffset] = link[codeOffset] & linkReversal
 	if more {
 		want[62] |= byte(FlagLinked)
 	}

@@ -22,6 +22,7 @@ type Replay struct {
 	linked map[TransferID]Operation
 	lost   []Lost // what End carries out again
 	isLost map[TransferID]bool
+	chart  *Chart // see CompleteChart
 }
 
 // replayedRows is the history of a replay.
@@ -144,6 +145,10 @@ func (p *Replay) carryOut(rows []Row) error {
 	case r.Kind == RowAncestor:
 		if !s.writeAncestor(r.Record) {
 			return errors.New("it does not continue the list of the bank's ancestors")
+		}
+	case r.Kind == RowChart:
+		if s.writeChart(ChartEntryOf(op)) != ReasonNone {
+			return errors.New("it does not continue the chart of accounts")
 		}
 	case r.Kind == RowSet:
 		s.replaySettings(op)
@@ -325,6 +330,9 @@ func (p *Replay) End(number uint32, endings []Ending) error {
 	}
 	if n := s.PreparedCount(); n > 0 {
 		return fmt.Errorf("%d transfers are still prepared", n)
+	}
+	if err := p.completeChart(); err != nil {
+		return err
 	}
 	for _, l := range p.lost {
 		s.item++

@@ -7,5 +7,5 @@ func KindOfRow(row []byte) RowKind { return RowKind(row[96]) }
 // reference or metadata. Account names are text too, but are never erased.
 func Erasable(row []byte) bool {
 	kind := KindOfRow(row)
-	return (*Record)(row).kind() == KindText && kind != RowOpen && kind != RowName
+	return (*Record)(row).kind() == KindText && kind != RowOpen && kind != RowName && kind != RowChart
 }

@@ -64,7 +64,7 @@ func (r *Row) result() Result {
 // Outcome reports whether the row holds the final outcome of an id. For a hold, that is its end.
 func (r *Row) Outcome() bool {
 	switch r.Kind {
-	case RowGenesis, RowHold, RowOpen, RowSet, RowErase, RowExtend, RowSplit, RowHandover, RowMoved, RowName, RowAncestor:
+	case RowGenesis, RowHold, RowOpen, RowSet, RowErase, RowExtend, RowSplit, RowHandover, RowMoved, RowName, RowAncestor, RowChart:
 		return false
 	case RowIntra, RowPrepare, RowCommit, RowAbort, RowTombstone, RowHoldEnd:
 	}
@@ -80,7 +80,7 @@ func (r *Row) moves() bool {
 		return r.State == Prepared
 	case RowCommit, RowAbort, RowHold, RowHoldEnd, RowOpen, RowMoved:
 		return true
-	case RowGenesis, RowTombstone, RowSet, RowErase, RowExtend, RowSplit, RowHandover, RowName, RowAncestor:
+	case RowGenesis, RowTombstone, RowSet, RowErase, RowExtend, RowSplit, RowHandover, RowName, RowAncestor, RowChart:
 	}
 	return false
 }

@@ -36,6 +36,7 @@ type State struct {
 	decimals  decimalsTable
 	bankNames bankNames
 	ancestry  ancestry
+	chart     chartRows
 	settings  SettingsIndex
 	erased    []uint64 // positions of text that the entry erases
 

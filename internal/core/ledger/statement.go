@@ -78,7 +78,7 @@ func sumsBefore(s Sums, r *Row, e *effect) (Sums, bool) {
 		take(&s.Held, r.Record.amount())
 	case RowHoldEnd:
 		give(&s.Held, r.Record.amount())
-	case RowGenesis, RowTombstone, RowOpen, RowSet, RowErase, RowExtend, RowSplit, RowHandover, RowMoved, RowName, RowAncestor:
+	case RowGenesis, RowTombstone, RowOpen, RowSet, RowErase, RowExtend, RowSplit, RowHandover, RowMoved, RowName, RowAncestor, RowChart:
 		ok = false
 	}
 	return s, ok

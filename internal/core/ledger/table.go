@@ -125,6 +125,9 @@ func (s *State) Inherited(position uint64) bool { return position < s.FirstOwnRo
 // Table is State.Table when the archive was made.
 func (a *Archive) Table() shard.Map { return a.rows.Table() }
 
+// TableAt is State.TableAt.
+func (a *Archive) TableAt(position uint64) shard.Map { return a.rows.TableAt(position) }
+
 // ShardAt is State.ShardAt.
 func (a *Archive) ShardAt(position uint64) shard.ID { return a.rows.ShardAt(position) }
 

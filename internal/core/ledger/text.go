@@ -39,6 +39,7 @@ var reasonNames = [...]string{
 	ReasonRefundExceeded:    "refund_exceeded",
 	ReasonTooManyRefunds:    "too_many_refunds",
 	ReasonMoved:             "moved",
+	ReasonPeriodLocked:      "period_locked",
 }
 
 // String returns the stable text form, for example "insufficient_funds"; "none" for ReasonNone.
@@ -85,7 +86,7 @@ var rowKindNames = [...]string{
 	RowCommit: "commit", RowAbort: "abort", RowTombstone: "tombstone",
 	RowHold: "hold", RowHoldEnd: "hold-end", RowOpen: "open", RowSet: "set", RowErase: "erase",
 	RowExtend: "hold-extend", RowSplit: "split", RowHandover: "handover", RowMoved: "moved",
-	RowName: "name", RowAncestor: "ancestor",
+	RowName: "name", RowAncestor: "ancestor", RowChart: "chart",
 }
 
 // String returns the kind as PrintDatastore shows it, for example "prepare".

@@ -16,7 +16,8 @@ type Transfer struct {
 	Currency shard.Currency
 	Code     uint16
 	Kind     Kind
-	All      bool // sets FlagAll
+	All      bool  // sets FlagAll
+	Terms    Terms // a Day replaces Code
 }
 
 // Record returns the canonical form: id 16, debit 8, credit 8, amount 16 (low word first), user data 8, currency 4, code 2, flags 1,
@@ -36,16 +37,21 @@ func (t Transfer) Record() Record {
 		r[62] = byte(FlagAll)
 	}
 	r[63] = byte(t.Kind)
+	r.setTerms(t.Terms)
 	return r
 }
 
 // TransferOf reads what Transfer.Record wrote. Every record reads as some transfer; Check says whether it is one.
 func TransferOf(r *Record) Transfer {
 	le := binary.LittleEndian
-	return Transfer{
+	t := Transfer{
 		ID: r.ID(), Debit: r.Debit(), Credit: r.Credit(), Amount: r.amount(),
-		UserData: r.data(), Currency: r.currency(), Code: le.Uint16(r[60:]), Kind: r.kind(), All: r.all(),
+		UserData: r.data(), Currency: r.currency(), Code: le.Uint16(r[60:]), Kind: r.kind(), All: r.all(), Terms: r.Terms(),
 	}
+	if t.Terms.Day != 0 {
+		t.Code = 0
+	}
+	return t
 }
 
 // Link makes one operation of records: it flags all but the last.

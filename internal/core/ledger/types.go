@@ -54,6 +54,7 @@ const (
 	ReasonRefundExceeded    Reason = 29 // a leg has less left
 	ReasonTooManyRefunds    Reason = 30 // see MaxPartialRefunds
 	ReasonMoved             Reason = 31 // a split moved the transfer to another shard: this is not its outcome
+	ReasonPeriodLocked      Reason = 32 // its effective date is in a period that is locked
 )
 
 // Digest is the SHA-256 of an operation's parts.
@@ -299,6 +300,7 @@ const (
 	RowMoved    // a split changed what a vote has pending on the bank's own accounts (split.go)
 	RowName     // one of the bank's own accounts gets its name (banknames.go)
 	RowAncestor // a restore took the rows of one shard from another bank (ancestors.go)
+	RowChart    // an entry of the chart (chartrows.go)
 )
 
 // Row is one line of history: a record of an operation, or a state change of one. An operation of several records has as many rows, which follow each

@@ -244,6 +244,9 @@ type TransferRequest struct {
 	Header
 	Again   bool
 	Records []ledger.Record
+	// Restricted is not sent. The server that receives the request sets it if the sender's token may pay
+	// from the bank's own accounts only by refunds, and only from those that the chart allows.
+	Restricted bool
 }
 
 // PrepareRequest asks one participant for its votes. There is a digest for each operation of Records. Again is as in TransferRequest.
@@ -252,6 +255,8 @@ type PrepareRequest struct {
 	Again   bool
 	Records []ledger.Record
 	Digests []ledger.Digest
+	// Restricted is as in TransferRequest.
+	Restricted bool
 }
 
 // ChangeRequest asks a shard's leader for changes that move no money. The reply has a result for each.
@@ -350,6 +355,14 @@ const (
 	QuerySearch        QueryKind = 60 // api.SearchPage: up to Limit matches of the api.SearchQuery in Text
 	QueryPaymentTotals QueryKind = 61 // api.PaymentTotals: those of the api.TotalsQuery in Text
 	QueryAccountSearch QueryKind = 62 // api.Accounts: as QueryAccounts, those that match the api.AccountSearch in Text
+
+	// QueryChart is answered by an api.ChartCopy. If Text has a time, the leader waits for it to be final.
+	QueryChart QueryKind = 70
+	// The company's reports. Text is an api.ReportQuery.
+	QueryTrialBalance QueryKind = 71 // api.TrialPage
+	QueryJournal      QueryKind = 72 // api.JournalPage
+	QueryDated        QueryKind = 73 // api.DatedPage: of Account, and Currency if it is the bank's own
+	QueryGroup        QueryKind = 74 // api.GroupPage
 )
 
 // QueryRequest asks a shard for rows of its history: linearizably, then the leader answers, or of what the asked

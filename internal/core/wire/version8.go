@@ -81,6 +81,8 @@ func legacyFields(t reflect.Type) int {
 		return t.NumField() - 2
 	case reflect.TypeFor[Hello](), reflect.TypeFor[Greet](), reflect.TypeFor[GreetReply]():
 		return t.NumField() - 1
+	case reflect.TypeFor[TransferRequest](), reflect.TypeFor[PrepareRequest](): // Restricted is never sent
+		return t.NumField() - 1
 	case reflect.TypeFor[shard.Cluster](): // a HelloReply has only founding clusters, which have no Parent
 		return t.NumField() - 1
 	}

@@ -217,6 +217,9 @@ func (l *Left) Name(a shard.Account) string {
 		if name := m.state.NameOf(a); name != "" {
 			return name
 		}
+		if own := m.state.Chart().Account(a); own != nil {
+			return own.Name
+		}
 	}
 	return cmp.Or(l.books.topology.NameOf(a), a.String())
 }

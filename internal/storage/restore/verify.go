@@ -51,6 +51,7 @@ type books struct {
 	newest  int64                           // Unix nanoseconds of the newest row: no single clock can move it
 	bookNs  int64                           // the latest book time of any cluster
 	marks   ledger.Marks
+	chart   *ledger.Chart // the longest of any cluster
 	// shared has, for each cluster, the rows that the old bank is known to have had as they are here.
 	// It is nil in a migration, which renumbers the rows.
 	shared     []uint64
@@ -132,6 +133,9 @@ func (b *books) work() error {
 			if err := shard.CompareBankAccounts(b.topology.BankAccounts, recorded); err != nil {
 				return fmt.Errorf("%s: %w", shard.ID(p.Shards[i].Shard), err)
 			}
+		}
+		if chart := replays[i].State().Chart(); b.chart == nil || len(chart.Entries) > len(b.chart.Entries) {
+			b.chart = chart
 		}
 		votes[shard.ID(p.Shards[i].Shard)] = replays[i].Votes()
 		b.last, b.newest = max(b.last, replays[i].State().LastNumber()), max(b.newest, replays[i].State().TimeNs())
@@ -220,6 +224,7 @@ func (b *books) checkSides(replays []*ledger.Replay, all []*sides) error {
 // end ends what was prepared, and compares the totals with those that were proven.
 func (b *books) end(r *ledger.Replay, s *backup.Shard) error {
 	r.ResumeAfter(b.bookNs)
+	r.CompleteChart(b.chart)
 	if err := r.End(b.point.Cut, b.endings[shard.ID(s.Shard)]); err != nil {
 		return fmt.Errorf("%s: %w", shard.ID(s.Shard), err)
 	}

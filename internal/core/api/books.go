@@ -1,0 +1,115 @@
+package api
+
+import (
+	"cmp"
+	"math/big"
+
+	"raftbank/internal/core/ledger"
+	"raftbank/internal/core/shard"
+)
+
+// Limits of the company's reports.
+const (
+	MaxGroups      = 1000 // of customers, in all currencies together
+	MaxReportLines = 1024 // of a JournalPage, a DatedPage or a GroupPage
+)
+
+// ChartCopy is a shard's copy of the chart, and how far its books are final.
+type ChartCopy struct {
+	Bank    string `json:"bank"` // the bank's id, in hex
+	Level   uint32 `json:"level"`
+	Entries []byte `json:"entries,omitempty"`  // for ledger.ReadChart
+	TimesNs []byte `json:"times_ns,omitempty"` // when the shard wrote each entry, in 8 little-endian bytes
+	// FoundedNs is the time of the shard's first row. The first Rows rows have every payment that is
+	// committed before FinalBeforeNs.
+	FoundedNs     int64  `json:"founded_ns"`
+	BookNs        int64  `json:"book_ns"`
+	FinalBeforeNs int64  `json:"final_before_ns"`
+	Rows          uint64 `json:"rows"`
+}
+
+// ReportQuery asks a shard for a page of a report. Span.KnownNs must be final there.
+type ReportQuery struct {
+	ledger.Span
+	// Row is where the page begins: 0, or the Next of the one before. A trial balance and a journal end
+	// before the row End.
+	Row uint64 `json:"row,omitempty"`
+	End uint64 `json:"end,omitempty"`
+	// Patterns group the customers of a trial balance. A GroupPage has the names in Group that follow AfterName.
+	Patterns  shard.Grouping `json:"patterns,omitempty"`
+	Group     string         `json:"group,omitempty"`
+	AfterName string         `json:"after_name,omitempty"`
+	// Below limits the lines of a DatedPage to those with a lower key.
+	Below *LineKey `json:"below,omitempty"`
+	Limit int      `json:"limit,omitempty"` // of lines or names; at most MaxReportLines
+}
+
+// TrialPage is one term of a trial balance, which is the sum of all pages of all shards.
+type TrialPage struct {
+	Sums []TrialSum `json:"sums"`
+	Next uint64     `json:"next,omitempty"`
+	// TooManyGroups is set instead if the page alone has more than MaxGroups.
+	TooManyGroups bool `json:"too_many_groups,omitempty"`
+}
+
+// TrialKey names a line of a trial balance: one of the bank's own accounts, a group of customers, or
+// with neither, the money in transit.
+type TrialKey struct {
+	Account  shard.Account  `json:"account,omitempty"`
+	Group    string         `json:"group,omitempty"`
+	Currency shard.Currency `json:"currency,omitempty"`
+}
+
+// TrialSum adds up the sides of payments.
+type TrialSum struct {
+	TrialKey
+	Opening *big.Int `json:"opening"` // debits minus credits before the period
+	Debits  *big.Int `json:"debits"`
+	Credits *big.Int `json:"credits"`
+}
+
+// JournalPage has the payments of a period that one shard reports, in the order of their rows. Each
+// line has all Parts, and neither an amount nor a balance.
+type JournalPage struct {
+	Lines []HistoryLine `json:"lines"`
+	// Next is the row at which the shard continues, and NextNs the time of that row.
+	Next   uint64 `json:"next,omitempty"`
+	NextNs int64  `json:"next_ns,omitempty"`
+}
+
+// LineKey orders the lines of an account's statement by effective date.
+type LineKey struct {
+	Day      ledger.Day `json:"day"`
+	CommitNs int64      `json:"commit_ns"`
+	Row      uint64     `json:"row"`
+	Shard    shard.ID   `json:"shard"` // that wrote the row
+}
+
+// Compare returns a negative number if k is earlier than other, 0 if they are equal, and otherwise a
+// positive number.
+func (k LineKey) Compare(other LineKey) int {
+	return cmp.Or(cmp.Compare(k.Day, other.Day), cmp.Compare(k.CommitNs, other.CommitNs), cmp.Compare(k.Row, other.Row), cmp.Compare(k.Shard, other.Shard))
+}
+
+// DatedPage is what a run of an account's rows contributes to its statement by effective date.
+type DatedPage struct {
+	// Head is the account as it is now. Only the first page has it, and only if the shard has the account.
+	Head *History `json:"head,omitempty"`
+	// Later is the credits minus the debits of the payments after the span. Debits and Credits are those in it.
+	Later   *big.Int    `json:"later"`
+	Debits  *big.Int    `json:"debits"`
+	Credits *big.Int    `json:"credits"`
+	Lines   []DatedLine `json:"lines"` // those with the highest keys, in descending order
+	Next    uint64      `json:"next,omitempty"`
+}
+
+// DatedLine is a posted line without a balance.
+type DatedLine struct {
+	Key  LineKey     `json:"key"`
+	Line HistoryLine `json:"line"`
+}
+
+// GroupPage has names of accounts, in ascending order.
+type GroupPage struct {
+	Names []string `json:"names"`
+}

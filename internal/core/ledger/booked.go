@@ -1,0 +1,169 @@
+package ledger
+
+import (
+	"fmt"
+	"math/big"
+	"math/bits"
+
+	"raftbank/internal/core/shard"
+)
+
+// This file reads committed payments for the company's reports.
+
+// Booked is a committed payment as one shard has recorded it. It is valid until the next one is read.
+type Booked struct {
+	Row      uint64 // position of its first row
+	CommitNs int64
+	Parts    Operation // without a refund's link, and without text
+	// Founding marks the opening balances of the founding accounts. Its one part has no credit account.
+	Founding bool
+	// Untimed marks a transfer between shards that has no commit time. Each participant dates it by its
+	// own row, so at a period's boundary some may count it and others not.
+	Untimed bool
+}
+
+// bookedChunk is how many rows Payments reads at once.
+const bookedChunk = 2048
+
+// maxOperationRows is the most rows of one operation.
+const maxOperationRows = MaxParts + 1 + maxTextRecords
+
+// Payments calls visit for the committed payments whose first rows are in a range, until it returns
+// false. rows.To must not exceed Len. It returns the position at which to continue: that of the
+// payment that visit has declined, or rows.To.
+func (a *Archive) Payments(rows RowRange, visit func(*Booked) bool) (next uint64) {
+	var raw []byte
+	var op Operation
+	var head RowHead
+	var b Booked
+	for next = rows.From; next < rows.To; {
+		// The extra rows complete the last operation that begins in this chunk.
+		first, end := next, min(next+bookedChunk, rows.To)
+		raw = a.Raw(raw[:0], first, int(min(end+maxOperationRows, a.Len())-first))
+		for ; next < end; next++ {
+			row := raw[(next-first)*RowSize:]
+			kind, flags := RowKind(row[96]), row[99]
+			if kind != RowIntra && kind != RowCommit && kind != RowGenesis || flags&rowLater != 0 || TransferState(row[97]) != Committed {
+				continue
+			}
+			op = SkimOperation(op[:0], row, &head)
+			b = Booked{Row: next, CommitNs: head.DateNs, Parts: op.Parts(), Founding: kind == RowGenesis}
+			b.Untimed = flags&rowDated == 0 && (kind == RowCommit || head.Reason == ReasonRestored)
+			if !visit(&b) {
+				return next
+			}
+		}
+	}
+	return rows.To
+}
+
+// Side is the debit or the credit side of one part of a payment.
+type Side struct {
+	Account  shard.Account // 0 stands for the shard's founding accounts together
+	Currency shard.Currency
+	Debit    bool
+	Amount   Amount
+}
+
+// Sides appends the sides of a payment that are in this shard's present sums, so that all shards
+// together have each side once. A customer's side has moved with the account in a split. The bank's
+// side has stayed on the shard that wrote the row.
+func (a *Archive) Sides(sides []Side, b *Booked) []Side {
+	if b.Founding {
+		return a.foundingSides(sides, b)
+	}
+	var route Routing
+	routed := false
+	for i := range b.Parts {
+		r := &b.Parts[i]
+		for side, account := range r.Accounts() {
+			if account.OfBank() && !routed {
+				route, _ = a.RouteAt(b.Row, b.Parts)
+				routed = true
+			}
+			if a.counts(&route, i, side, account, b.Row) {
+				sides = append(sides, Side{account, r.currency(), side == 0, r.amount()})
+			}
+		}
+	}
+	return sides
+}
+
+func (a *Archive) foundingSides(sides []Side, b *Booked) []Side {
+	r := &b.Parts[0]
+	if !a.Inherited(b.Row) {
+		sides = append(sides, Side{shard.World, r.currency(), true, r.amount()})
+	}
+	return append(sides, Side{0, r.currency(), false, a.foundingTotal()})
+}
+
+// foundingTotal returns the opening balances of the founding accounts that the shard has now.
+func (a *Archive) foundingTotal() (total Amount) {
+	founding, _ := a.Table().Range(a.Shard())
+	total.Hi, total.Lo = bits.Mul64(founding.Len(), a.rows.genesis.OpeningBalance)
+	return total
+}
+
+// AccountPayment is a committed payment of one account, with what it debited and credited to it.
+type AccountPayment struct {
+	Booked
+	Debits, Credits Amount
+	Link            Row // the row that is in the account's chain
+}
+
+// AccountPayments follows an account's chain of rows from at.Row on, newest first, and calls visit for
+// its committed payments. It stops when budget is used up, and sets at.Row to where it continues. That
+// is 0 after the account's first row, and once the rows are older than sinceNs. Errors: ErrCursor.
+func (a *Archive) AccountPayments(at *Cursor, sinceNs int64, budget int, visit func(*AccountPayment)) error {
+	var p AccountPayment
+	var sides []Side
+	for last := uint64(0); at.Row > 0 && budget > 0; {
+		budget, last = budget-readCost(last, at.Row), at.Row
+		before, ok := a.rows.rowOf(at.Account, at.Row, &p.Link)
+		r := &p.Link
+		switch {
+		case !ok:
+			return fmt.Errorf("%w: row %d of %s does not belong to account %s", ErrCursor, at.Row-1, a.Shard(), at.Account)
+		case r.TimeNs < sinceNs:
+			at.Row = 0
+			return nil
+		}
+		if at.Row = before; r.State != Committed || r.Kind != RowIntra && r.Kind != RowCommit && r.Kind != RowGenesis {
+			continue
+		}
+		op, part := a.rows.operationOf(r)
+		p.Booked = Booked{Row: r.Position - uint64(part), CommitNs: r.DateNs(), Parts: op.Parts(), Founding: r.Kind == RowGenesis}
+		p.Debits, p.Credits, sides = Amount{}, Amount{}, a.Sides(sides[:0], &p.Booked)
+		for _, side := range sides {
+			switch {
+			case side.Account == 0 && !at.Account.OfBank():
+				p.Credits = Units(a.rows.genesis.OpeningBalance)
+			case side.Account != at.Account || side.Currency != at.Currency:
+			case side.Debit:
+				p.Debits = p.Debits.WideAdd(side.Amount)
+			default:
+				p.Credits = p.Credits.WideAdd(side.Amount)
+			}
+		}
+		visit(&p)
+	}
+	return nil
+}
+
+// Line returns the statement line of a row in an account's chain, without the account's sums.
+func (a *Archive) Line(account shard.Account, c shard.Currency, r *Row) StatementLine {
+	line := StatementLine{Row: *r, Opening: r.Kind == RowGenesis || r.Kind == RowOpen}
+	if !line.Opening {
+		line.describe(a.rows.share(account, c, r))
+	}
+	return line
+}
+
+// Sum adds up amounts without a bound that payments can reach. The zero Sum is 0.
+type Sum struct{ wide wideSum }
+
+// Add adds an amount.
+func (s *Sum) Add(a Amount) { s.wide.add(a) }
+
+// Big returns the sum.
+func (s *Sum) Big() *big.Int { return s.wide.big() }

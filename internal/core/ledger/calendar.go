@@ -1,0 +1,45 @@
+package ledger
+
+import "math"
+
+// ZoneOffset is a time zone's distance from UTC, from a time on.
+type ZoneOffset struct {
+	SinceNs int64 `json:"since_ns"`
+	Seconds int32 `json:"seconds"` // east of UTC
+}
+
+// Calendar gives times their days in the bank's time zone. A report's client computes it once and
+// sends it to every shard, because servers can have different zone data. Its offsets are in the order
+// of their times, and the first one also applies before its time. Without any, it is UTC.
+type Calendar []ZoneOffset
+
+// DayOf returns the day of a time. Times outside the range of Day get the first or the last one.
+func (c Calendar) DayOf(timeNs int64) Day {
+	if i := len(c) - 1; i >= 0 {
+		for i > 0 && c[i].SinceNs > timeNs {
+			i--
+		}
+		timeNs += int64(c[i].Seconds) * 1e9
+	}
+	return Day(min(max(timeNs/DayNs, 1), math.MaxUint16))
+}
+
+// Span selects the payments of a report: those that count from one day to another, both included, and
+// were committed at or before KnownNs.
+type Span struct {
+	From     Day      `json:"from"`
+	To       Day      `json:"to"`
+	KnownNs  int64    `json:"known_ns"`
+	Calendar Calendar `json:"calendar,omitempty"`
+}
+
+// DayOf returns the day on which a payment counts: its effective date, or else the day of its commit.
+func (p *Span) DayOf(b *Booked) Day {
+	if day := b.Parts.Terms().Day; day != 0 {
+		return day
+	}
+	return p.Calendar.DayOf(b.CommitNs)
+}
+
+// After reports whether a payment that counts on a day is in neither the span nor its opening balances.
+func (p *Span) After(b *Booked, day Day) bool { return day > p.To || b.CommitNs > p.KnownNs }

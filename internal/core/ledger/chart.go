@@ -1,0 +1,226 @@
+package ledger
+
+import (
+	"encoding/binary"
+	"slices"
+
+	"raftbank/internal/core/shard"
+	"raftbank/internal/support/codec"
+)
+
+// The chart is what all shards must agree on about the company's books: its accounts, their types,
+// the time zone and the period lock. It is the result of a list of ChartEntry values. The first shard
+// decides their order, and clients copy them to the other shards, so that each shard has a prefix of
+// the first one's list (docs/PROTOCOL.md, "The chart").
+
+// AccountType says where reports show one of the bank's own accounts. The numbers are log format.
+type AccountType uint8
+
+// Types of accounts.
+const (
+	TypeUnclassified AccountType = iota // an account of the configuration that has not been given a type
+	TypeAsset
+	TypeLiability
+	TypeEquity
+	TypeRevenue
+	TypeExpense
+)
+
+var accountTypeNames = [...]string{"unclassified", "asset", "liability", "equity", "revenue", "expense"}
+
+// String returns the type's public name.
+func (t AccountType) String() string { return accountTypeNames[t] }
+
+// ParseAccountType reads the name of a type that an account can be given.
+func ParseAccountType(name string) (t AccountType, ok bool) {
+	t = AccountType(max(0, slices.Index(accountTypeNames[:], name)))
+	return t, t.assignable()
+}
+
+func (t AccountType) assignable() bool { return TypeAsset <= t && t <= TypeExpense }
+
+// ChartKind says what a ChartEntry does. The numbers are log format.
+type ChartKind uint8
+
+// Kinds of entries.
+const (
+	ChartOpen   ChartKind = 1 // Account, the next free number, gets the name Text and a Type
+	ChartType   ChartKind = 2 // Account gets another Type
+	ChartZone   ChartKind = 3 // Text is the bank's time zone
+	ChartLock   ChartKind = 4 // payments dated up to Day are refused from here on
+	ChartReopen ChartKind = 5 // the lock moves back to Day, which may be 0
+	// ChartConfirm says that every shard has the earlier entries, and has finished the transfers that
+	// it had prepared before them.
+	ChartConfirm ChartKind = 6
+)
+
+// MaxChartEntries bounds the entries of a chart.
+const MaxChartEntries = 1 << 16
+
+// ChartEntry is one change of the chart. Fields that its kind does not use are zero.
+type ChartEntry struct {
+	Kind    ChartKind
+	Account shard.Account
+	Type    AccountType
+	Day     Day
+	Text    string // at most maxChartText bytes
+}
+
+const maxChartText = 1 + shard.MaxName
+
+// AppendTo encodes kind 1, account 8, type 1, day 2, length of the text 1, text.
+func (e ChartEntry) AppendTo(b []byte) []byte {
+	b = binary.LittleEndian.AppendUint64(append(b, byte(e.Kind)), uint64(e.Account))
+	b = binary.LittleEndian.AppendUint16(append(b, byte(e.Type)), uint16(e.Day))
+	return append(append(b, byte(len(e.Text))), e.Text...)
+}
+
+func readChartEntry(r *codec.Reader) ChartEntry {
+	e := ChartEntry{Kind: ChartKind(r.Byte()), Account: shard.Account(r.Uint64()), Type: AccountType(r.Byte()), Day: Day(r.Uint16())}
+	e.Text = string(r.Bytes(uint64(r.Byte())))
+	return e
+}
+
+// Change returns the change that makes the entry the one with an index, from 0, in a shard's chart.
+func (e ChartEntry) Change(index int) Change {
+	return e.AppendTo(binary.LittleEndian.AppendUint32([]byte{byte(ChangeChart)}, uint32(index)))
+}
+
+// ChartEntry is the inverse of ChartEntry.Change. ok is false for any other change, or a malformed one.
+func (c Change) ChartEntry() (e ChartEntry, index int, ok bool) {
+	r := codec.NewReader(c)
+	if ChangeKind(r.Byte()) != ChangeChart {
+		return e, 0, false
+	}
+	index = int(min(r.Uint32(), MaxChartEntries))
+	e = readChartEntry(r)
+	return e, index, r.End() == nil
+}
+
+// CompanyAccount is one of the bank's own accounts.
+type CompanyAccount struct {
+	Number shard.Account
+	Name   string
+	Type   AccountType
+}
+
+// Chart is the result of some entries. Only Add changes it.
+type Chart struct {
+	Entries []ChartEntry
+	// Accounts are all of the bank's own accounts, in the order of their numbers. The first Usable
+	// ones are known to exist on every shard.
+	Accounts []CompanyAccount
+	Usable   int
+	Zone     string // "": UTC
+	// ZoneFixed is set by a zone and by the first lock, because another zone would move payments
+	// between days.
+	ZoneFixed bool
+	// Locked is the last day for which dated payments are refused. Closed is the last one whose amounts
+	// are known to be final, and is never later.
+	Locked, Closed Day
+}
+
+// NewChart returns the chart without entries of a bank that was founded with a list bank_accounts.
+func NewChart(configured []string) *Chart {
+	c := &Chart{}
+	for i, name := range (&shard.Topology{BankAccounts: configured}).BankNames() {
+		c.Accounts = append(c.Accounts, CompanyAccount{Number: shard.World + shard.Account(i), Name: name})
+	}
+	c.Account(shard.World).Type, c.Account(shard.Fees).Type, c.Account(shard.Exchange).Type = TypeAsset, TypeRevenue, TypeAsset
+	c.Usable = len(c.Accounts)
+	return c
+}
+
+// ReadChart returns the chart of encoded entries. ok is false if they are not valid.
+func ReadChart(configured []string, encoded []byte) (c *Chart, ok bool) {
+	c = NewChart(configured)
+	for r := codec.NewReader(encoded); r.Len() > 0; {
+		if e := readChartEntry(r); r.Err() != nil || c.Add(e) != ReasonNone {
+			return nil, false
+		}
+	}
+	return c, true
+}
+
+// Account returns the account with a number, or nil.
+func (c *Chart) Account(a shard.Account) *CompanyAccount {
+	if i := a - shard.World; i < shard.Account(len(c.Accounts)) { // below World, i wraps to a large number
+		return &c.Accounts[i]
+	}
+	return nil
+}
+
+// Named returns the account with a name, or nil.
+func (c *Chart) Named(name string) *CompanyAccount {
+	if i := slices.IndexFunc(c.Accounts, func(a CompanyAccount) bool { return a.Name == name }); i >= 0 {
+		return &c.Accounts[i]
+	}
+	return nil
+}
+
+// NextNumber returns the number of the next account to be opened.
+func (c *Chart) NextNumber() shard.Account { return shard.World + shard.Account(len(c.Accounts)) }
+
+// Refundable reports whether the right refund may take money from one of the bank's own accounts.
+// An asset stands for money outside the bank, so a refund from it would create money. An account
+// without a type may be one.
+func (c *Chart) Refundable(a shard.Account) bool {
+	own := c.Account(a)
+	return own != nil && a != shard.World && a != shard.Exchange && own.Type != TypeAsset && own.Type != TypeUnclassified
+}
+
+// Refusal returns why an entry cannot be the next one, or ReasonNone.
+func (c *Chart) Refusal(e ChartEntry) Reason {
+	valid := false
+	switch e.Kind {
+	case ChartOpen:
+		if !c.NextNumber().OfBank() {
+			return ReasonFull
+		}
+		valid = e.Account == c.NextNumber() && e.Type.assignable() && e.Day == 0 && shard.IsBankName(e.Text) && c.Named(e.Text) == nil
+	case ChartType:
+		valid = c.Account(e.Account) != nil && e.Type.assignable() && e.Day == 0 && e.Text == ""
+	case ChartZone:
+		valid = !c.ZoneFixed && isZoneName(e.Text) && e == ChartEntry{Kind: e.Kind, Text: e.Text}
+	case ChartLock:
+		valid = e.Day > c.Locked && e == ChartEntry{Kind: e.Kind, Day: e.Day}
+	case ChartReopen:
+		valid = e.Day < c.Locked && e == ChartEntry{Kind: e.Kind, Day: e.Day}
+	case ChartConfirm:
+		valid = e == ChartEntry{Kind: e.Kind}
+	}
+	switch {
+	case !valid:
+		return ReasonSettings
+	case len(c.Entries) == MaxChartEntries:
+		return ReasonFull
+	}
+	return ReasonNone
+}
+
+// isZoneName checks only the form of a name, because replicas can have different zone data.
+func isZoneName(name string) bool {
+	return name != "" && len(name) <= maxChartText && !slices.ContainsFunc([]byte(name), func(b byte) bool { return b <= ' ' || b > '~' })
+}
+
+// Add adds the next entry, or returns its Refusal.
+func (c *Chart) Add(e ChartEntry) Reason {
+	if reason := c.Refusal(e); reason != ReasonNone {
+		return reason
+	}
+	switch c.Entries = append(c.Entries, e); e.Kind {
+	case ChartOpen:
+		c.Accounts = append(c.Accounts, CompanyAccount{Number: e.Account, Name: e.Text, Type: e.Type})
+	case ChartType:
+		c.Account(e.Account).Type = e.Type
+	case ChartZone:
+		c.Zone, c.ZoneFixed = e.Text, true
+	case ChartLock:
+		c.Locked, c.ZoneFixed = e.Day, true
+	case ChartReopen:
+		c.Locked, c.Closed = e.Day, min(c.Closed, e.Day)
+	case ChartConfirm:
+		c.Usable, c.Closed = len(c.Accounts), c.Locked
+	}
+	return ReasonNone
+}

@@ -1,0 +1,126 @@
+package ledger
+
+import (
+	"encoding/binary"
+	"fmt"
+
+	"raftbank/internal/core/shard"
+	"raftbank/internal/support/codec"
+)
+
+// chartRows is a shard's copy of the chart. Each entry is a RowChart, so splits, backups and restores
+// carry it.
+type chartRows struct {
+	chart   *Chart   // nil until the first entry
+	rows    []uint64 // the entries' positions; a checkpoint has only these
+	encoded []byte   // for ReadChart
+	timesNs []byte   // the times of the entries' rows, in 8 bytes each
+}
+
+// Chart returns the shard's copy of the chart. The caller must not change or keep it.
+func (s *State) Chart() *Chart {
+	if s.chart.chart == nil {
+		return NewChart(s.bankNames.names)
+	}
+	return s.chart.chart
+}
+
+// EncodedChart returns the entries for ReadChart, and the time of each one's row as 8 little-endian
+// bytes. The caller must not change them.
+func (s *State) EncodedChart() (entries, timesNs []byte) { return s.chart.encoded, s.chart.timesNs }
+
+// hasBankAccount reports whether a number of the bank's own accounts is in use.
+func (s *State) hasBankAccount(a shard.Account) bool {
+	return int(a-shard.World) < s.genesis.BankAccounts || s.chart.chart != nil && s.chart.chart.Account(a) != nil
+}
+
+// locked reports whether an operation is dated in a period that is locked. Only a vote on an unknown
+// id may ask: a vote that was given before the lock must still be finished.
+func (s *State) locked(op Operation) bool {
+	day := op.Terms().Day
+	return day != 0 && s.chart.chart != nil && day <= s.chart.chart.Locked
+}
+
+// changeChart applies a ChangeChart. The result is ResultConflict if another entry has the index.
+func (s *State) changeChart(c Change) Result {
+	e, index, ok := c.ChartEntry()
+	switch count := len(s.chart.rows); {
+	case !ok || s.marks.Level < LevelNames || index > count:
+		return Result{Code: ResultNoEffect, Reason: ReasonSettings}
+	case index < count && s.chart.chart.Entries[index] != e:
+		return Result{Code: ResultConflict, Reason: ReasonSettings}
+	case index < count:
+		return Result{Code: ResultChanged}
+	}
+	if reason := s.writeChart(e); reason != ReasonNone {
+		return Result{Code: ResultNoEffect, Reason: reason}
+	}
+	return Result{Code: ResultChanged}
+}
+
+// writeChart adds the next entry with its rows, or returns why it does not fit.
+func (s *State) writeChart(e ChartEntry) Reason {
+	reason := s.noteChart(e, s.history.Len(), s.bookNs)
+	if reason == ReasonNone {
+		record := Transfer{Credit: e.Account, UserData: uint64(e.Type)<<16 | uint64(e.Day), Code: uint16(e.Kind)}.Record()
+		s.write(s.newRow(RowChart, Committed, s.audit.epoch), Operation{record}.WithText(e.Text), nil)
+	}
+	return reason
+}
+
+// ChartEntryOf returns the entry of a RowChart's operation. Its first record alone has all but the text.
+func ChartEntryOf(op Operation) ChartEntry {
+	t := TransferOf(&op[0])
+	return ChartEntry{Kind: ChartKind(t.Code), Account: t.Credit, Type: AccountType(t.UserData >> 16), Day: Day(t.UserData), Text: op.Text()}
+}
+
+func (s *State) noteChart(e ChartEntry, position uint64, timeNs int64) Reason {
+	t, chart := &s.chart, s.Chart()
+	if len(chart.Accounts) < s.genesis.BankAccounts { // the configured names are not recorded yet
+		return ReasonSettings
+	}
+	if reason := chart.Add(e); reason != ReasonNone {
+		return reason
+	}
+	t.chart, t.rows, t.encoded = chart, append(t.rows, position), e.AppendTo(t.encoded)
+	t.timesNs = binary.LittleEndian.AppendUint64(t.timesNs, uint64(timeNs))
+	return ReasonNone
+}
+
+// decodeChart reads the entries from the rows that a checkpoint points to.
+func (s *State) decodeChart(r *codec.Reader) {
+	for range r.Count(8) {
+		position, row := r.Uint64(), Row{}
+		if r.Err() == nil && s.genesis != nil && position < s.history.Len() {
+			s.history.Read(position, &row)
+		}
+		if row.Kind != RowChart || row.Later || s.noteChart(ChartEntryOf(s.OperationOf(&row)), position, row.TimeNs) != ReasonNone {
+			r.Invalid("row %d is not the next entry of the chart", position)
+			return
+		}
+	}
+}
+
+// CompleteChart makes End add the entries of a chart that the shard lacks. A shard that has lost rows
+// may lack accounts that its lost transfers name, and locks that the other shards have confirmed.
+func (p *Replay) CompleteChart(longest *Chart) { p.chart = longest }
+
+func (p *Replay) completeChart() error {
+	s := p.state
+	if p.chart == nil || len(p.chart.Entries) == 0 {
+		return nil
+	}
+	for i := len(s.bankNames.names) + int(firstNamed-shard.World); i < s.genesis.BankAccounts; i++ {
+		s.item++
+		s.writeName(p.chart.Accounts[i].Number, p.chart.Accounts[i].Name)
+	}
+	for i, e := range p.chart.Entries {
+		if i < len(s.chart.rows) && s.chart.chart.Entries[i] == e {
+			continue
+		}
+		if s.item++; i < len(s.chart.rows) || s.writeChart(e) != ReasonNone {
+			return fmt.Errorf("entry %d of its chart of accounts differs from another cluster's", i+1)
+		}
+	}
+	return nil
+}
