@@ -43,6 +43,10 @@ type HistoryLine struct {
 	// TextAt is the cluster whose text counts, if Text may differ from it. The client fetches that
 	// text, so callers see TextAt only in a stale read, with an empty Text, if the cluster did not answer.
 	TextAt int `json:"text_at,omitempty"`
+	// EffectiveDate is the day in whose books the transfer counts, if its sender gave one. In a statement
+	// by effective date, every line has it.
+	EffectiveDate string `json:"effective_date,omitempty"`
+	Overdraw      bool   `json:"overdraw,omitempty"` // the transfer was made without a check of the payer's funds
 }
 
 // CommittedAt returns the commit time of a posted line in UTC, and the zero time for other lines. It
@@ -74,7 +78,7 @@ type Entry struct {
 	Index    uint64 `json:"index"`
 	Position uint32 `json:"position"` // of the row in its entry
 	Term     uint64 `json:"term"`
-	Kind     string `json:"kind"`            // genesis, intra, prepare, commit, abort, tombstone, hold, hold-extend, hold-end, open, set, split, handover, moved, name
+	Kind     string `json:"kind"`            // genesis, intra, prepare, commit, abort, tombstone, hold, hold-extend, hold-end, open, set, split, handover, moved, name, ancestor, chart
 	Later    bool   `json:"later,omitempty"` // the row goes on with the transfer of the row before
 	ID       string `json:"id"`
 	From     string `json:"from"`
@@ -93,6 +97,9 @@ type Entry struct {
 	CommitNs int64 `json:"commit_ns,omitempty"`
 	// WrittenBy is set in a row that the cluster inherited in a split: the cluster that wrote it.
 	WrittenBy string `json:"written_by,omitempty"`
+	// EffectiveDate and Overdraw are those of the transfer, if its sender set them.
+	EffectiveDate string `json:"effective_date,omitempty"`
+	Overdraw      bool   `json:"overdraw,omitempty"`
 }
 
 // ShardTransfer is what one shard knows under a transfer's id.
@@ -118,6 +125,9 @@ type ShardTransfer struct {
 	RefundLegs []int `json:"refund_legs,omitempty"`
 	// TextAt is the shard whose text counts, if Text may differ from it.
 	TextAt int `json:"text_at,omitempty"`
+	// EffectiveDate and Overdraw are those of the transfer, if its sender set them.
+	EffectiveDate string `json:"effective_date,omitempty"`
+	Overdraw      bool   `json:"overdraw,omitempty"`
 }
 
 // HoldInfo is a hold as its cluster has it.

@@ -25,6 +25,7 @@ const (
 	ReasonHoldExceeded      Reason = "hold_exceeded"   // it has less left
 	ReasonOtherSettings     Reason = "other_settings"
 	ReasonNotEmpty          Reason = "not_empty"
+	ReasonPeriodLocked      Reason = "period_locked" // the effective date is in a period that has been closed
 
 	ReasonNoPayment       Reason = "no_payment"       // no committed payment has the id that a refund names
 	ReasonNotRefundable   Reason = "not_refundable"   // a hold, a refund, or a part between the bank's own accounts

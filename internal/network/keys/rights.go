@@ -14,12 +14,15 @@ const (
 	Transfer Rights = 1<<1 | Read     // also moves customers' money
 	Accounts Rights = 1<<2 | Transfer // also opens and changes accounts, and makes money
 	Operate  Rights = 1<<3 | Read     // also audits, and replaces servers
+	// Refund also refunds payments, and moves money in no other way. Transfer and Accounts allow refunds
+	// too, but do not include it: earlier releases reject a token that lists it.
+	Refund Rights = 1<<4 | Read
 )
 
 var rightNames = []struct {
 	name string
 	Rights
-}{{"read", Read}, {"transfer", Transfer}, {"accounts", Accounts}, {"operate", Operate}}
+}{{"read", Read}, {"refund", Refund}, {"transfer", Transfer}, {"accounts", Accounts}, {"operate", Operate}}
 
 // ParseRights reads names of rights.
 func ParseRights(names ...string) (Rights, error) {
@@ -32,7 +35,7 @@ next:
 				continue next
 			}
 		}
-		return 0, fmt.Errorf("unknown right %q: valid rights are read, transfer, accounts and operate", name)
+		return 0, fmt.Errorf("unknown right %q: valid rights are read, refund, transfer, accounts and operate", name)
 	}
 	return all, nil
 }

@@ -19,7 +19,7 @@ const noToken = "this bank requires a token: pass --token-file FILE or set RAFTB
 var rights = map[any]keys.Rights{
 	wire.TypeBalance:  keys.Read,
 	wire.TypeStatus:   keys.Read,
-	wire.TypeTransfer: keys.Transfer, // keys.Accounts if a bank-owned account pays
+	wire.TypeTransfer: keys.Transfer, // but see operationRight
 	wire.TypePrepare:  keys.Transfer, // likewise
 	wire.TypeFinish:   keys.Transfer,
 	wire.TypeInquire:  keys.Transfer, // may abort a transfer that no shard knows
@@ -54,6 +54,14 @@ var rights = map[any]keys.Rights{
 	wire.QueryPaymentTotals: keys.Read,
 	wire.QueryAccountSearch: keys.Read,
 
+	wire.QueryChart:        keys.Read,
+	wire.QueryTrialBalance: keys.Read,
+	wire.QueryJournal:      keys.Read,
+	wire.QueryDated:        keys.Read,
+	wire.QueryGroup:        keys.Read,
+
+	ledger.ChangeChart: keys.Accounts, // but see changeRight
+
 	ledger.ChangeRefuse:          keys.Transfer,
 	ledger.ChangeOpen:            keys.Accounts,
 	ledger.ChangeSet:             keys.Accounts,
@@ -77,16 +85,61 @@ var rights = map[any]keys.Rights{
 	wire.AdminFault:     keys.Operate,
 }
 
-// fromBank reports whether an account of the bank itself pays something: that makes money.
-func fromBank(records []ledger.Record) bool {
-	return slices.ContainsFunc(records, func(r ledger.Record) bool { return r.Accounts()[0].OfBank() })
+// operationRight returns the right that the holder of some rights needs for an operation, and what about
+// the operation needs more than keys.Transfer.
+func operationRight(held keys.Rights, op ledger.Operation) (need keys.Rights, what string) {
+	terms := func(r ledger.Record) bool { return r.Terms() != ledger.Terms{} }
+	_, refund := op.RefundOf()
+	switch {
+	case op.Terms().Overdraw:
+		return keys.Accounts, " with overdraw"
+	case slices.ContainsFunc(op, terms):
+		return keys.Accounts, " with an effective date"
+	case refund && held.Allow(keys.Refund): // the leader checks its accounts; see Restrict
+		return keys.Refund, ""
+	case slices.ContainsFunc(op, func(r ledger.Record) bool { return r.Accounts()[0].OfBank() }): // that makes money
+		return keys.Accounts, " from a bank-owned account"
+	}
+	return keys.Transfer, ""
 }
 
-// rightFor returns the right that a request needs, and the request's name for messages. If no right
-// allows the request, ok is false.
-func rightFor(m wire.Message) (need keys.Rights, what string, ok bool) {
+// operationsRight returns operationRight of the first operation that the holder may not send, if there is one.
+func operationsRight(held keys.Rights, records []ledger.Record) (need keys.Rights, what string) {
+	if need = orRefund(held, keys.Transfer); held.Allow(keys.Accounts) {
+		return need, ""
+	}
+	for len(records) > 0 {
+		var op ledger.Operation
+		op, records = ledger.First(records)
+		if need, what := operationRight(held, op); !held.Allow(need) {
+			return need, what
+		}
+	}
+	return need, ""
+}
+
+// orRefund lets keys.Refund stand in for keys.Transfer. The requests that finish, resolve and cancel
+// transfers move no money by themselves, and a refund needs them too.
+func orRefund(held, need keys.Rights) keys.Rights {
+	if need == keys.Transfer && held.Allow(keys.Refund) {
+		return keys.Refund
+	}
+	return need
+}
+
+// changeRight returns the right that a change needs. ok is false if no right allows it.
+func changeRight(c ledger.Change) (need keys.Rights, ok bool) {
+	if e, _, _ := c.ChartEntry(); e.Kind == ledger.ChartReopen {
+		return keys.Operate, true
+	}
+	need, ok = rights[c.Kind()]
+	return need, ok
+}
+
+// rightFor returns the right that the holder of some rights needs for a request, and the request's name
+// for messages. If no right allows the request, ok is false.
+func rightFor(held keys.Rights, m wire.Message) (need keys.Rights, what string, ok bool) {
 	what = wire.TypeOf(m).String()
-	var records []ledger.Record
 	switch m := m.(type) {
 	case *wire.AdminRequest:
 		need, ok = rights[m.Kind]
@@ -96,23 +149,34 @@ func rightFor(m wire.Message) (need keys.Rights, what string, ok bool) {
 		return rights[m.Kind] | keys.Read, queryName(m.Kind), true
 	case *wire.ChangeRequest:
 		for _, c := range m.Changes {
-			one, known := rights[c.Kind()]
+			one, known := changeRight(c)
 			if !known {
 				return 0, what, false
 			}
-			need |= one
+			need |= orRefund(held, one)
 		}
 		return need, what, need != 0
 	case *wire.TransferRequest:
-		records = m.Records
+		need, detail := operationsRight(held, m.Records)
+		return need, what + detail, true
 	case *wire.PrepareRequest:
-		records = m.Records
-	}
-	if fromBank(records) {
-		return keys.Accounts, what + " from a bank-owned account", true
+		need, detail := operationsRight(held, m.Records)
+		return need, what + detail, true
 	}
 	need, ok = rights[wire.TypeOf(m)]
-	return need, what, ok
+	return orRefund(held, need), what, ok
+}
+
+// Restrict marks the payments of a token that can pay from the bank's own accounts only by refunds. Which
+// of them it may debit depends on their types, which only the replica knows.
+func Restrict(held keys.Rights, m wire.Message) {
+	restricted := held.Allow(keys.Refund) && !held.Allow(keys.Accounts)
+	switch m := m.(type) {
+	case *wire.TransferRequest:
+		m.Restricted = restricted
+	case *wire.PrepareRequest:
+		m.Restricted = restricted
+	}
 }
 
 // queryName names the queries that need more than the right to read.
@@ -130,7 +194,7 @@ func queryName(kind wire.QueryKind) string {
 
 // Refusal says why the holder of a token may not send a request; "" if it may. Clients ask it too, so that they need not try.
 func Refusal(name string, held keys.Rights, m wire.Message) string {
-	need, what, ok := rightFor(m)
+	need, what, ok := rightFor(held, m)
 	switch {
 	case !ok:
 		return fmt.Sprintf("no right allows a %q request", what)

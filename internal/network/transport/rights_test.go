@@ -88,7 +88,7 @@ func TestRightsOfQueries(t *testing.T) {
 	for kind, want := range map[wire.QueryKind]keys.Rights{
 		wire.QueryStatement: keys.Read, wire.QueryClosing: keys.Operate, wire.QueryRows: keys.Operate, unknown: keys.Read,
 	} {
-		if got, _, ok := rightFor(&wire.QueryRequest{Kind: kind}); !ok || got != want {
+		if got, _, ok := rightFor(keys.Read, &wire.QueryRequest{Kind: kind}); !ok || got != want {
 			t.Errorf("query kind %d needs %s (allowed: %t), want %s", kind, got, ok, want)
 		}
 	}

@@ -397,6 +397,7 @@ func (s *Server) readClient(in *meter, id uint64, token *keys.Token) error {
 				s.Send(Envelope{Conn: id, Message: &wire.Reply{Request: wire.HeaderOf(m).Request, Status: wire.StatusBadRequest, Text: why}})
 				continue
 			}
+			Restrict(token.Rights, m)
 		}
 		s.handler.Client(id, in.c.token, m)
 	}

@@ -58,21 +58,23 @@ const (
 	poisonedWork = 8   // an id that may get a row, on every replica, and a certificate
 	statusWork   = 300 // a server's status, which needs system calls
 	checkWork    = 60
-	rowsWork     = 4  // of the datastore, with its JSON
-	identityWork = 1  // an account's number, name and currency, with their JSON
-	lineWork     = 1  // of a statement
-	cutRowsWork  = 10 // rows of an audit's cut that are scanned in a microsecond
-	accountsWork = 50 // accounts that are summed in a microsecond
-	filterWork   = 20 // accounts that are checked against a filter in a microsecond
-	placesWork   = 5  // accounts whose metadata is located, and later confirmed, in a microsecond
-	rawRowsWork  = 3  // raw rows that are returned in a microsecond
+	reportWork   = 100 // a snapshot of the names for a page of a report
+	rowsWork     = 4   // of the datastore, with its JSON
+	identityWork = 1   // an account's number, name and currency, with their JSON
+	lineWork     = 1   // of a statement
+	cutRowsWork  = 10  // rows of an audit's cut that are scanned in a microsecond
+	accountsWork = 50  // accounts that are summed in a microsecond
+	filterWork   = 20  // accounts that are checked against a filter in a microsecond
+	placesWork   = 5   // accounts whose metadata is located, and later confirmed, in a microsecond
+	rawRowsWork  = 3   // raw rows that are returned in a microsecond
 
 	unknownIDsWork = 2 // ids of a lookup that are ruled out in a microsecond
 	foundIDWork    = 4 // an id that a lookup finds, which is charged afterwards
 
-	jsonBytesWork   = 64 // bytes of a search that are decoded in a microsecond
-	periodBytesWork = 16 // bytes of a query for totals that are decoded and answered in a microsecond
-	settledWork     = 4  // prepared transfers that are queued for settling in a microsecond
+	jsonBytesWork    = 64  // bytes of a search that are decoded in a microsecond
+	periodBytesWork  = 16  // bytes of a query for totals that are decoded and answered in a microsecond
+	encodedBytesWork = 512 // bytes of the chart that are returned in a microsecond
+	settledWork      = 4   // prepared transfers that are queued for settling in a microsecond
 )
 
 // classOf returns the class whose time a query uses.
@@ -140,6 +142,13 @@ func (r *Replica) workOf(m wire.Message) int {
 		}
 		if m.Kind == wire.QueryPaymentTotals { // the answer grows with the periods in the request
 			return jsonWork + len(m.Text)/periodBytesWork + min(r.state.PreparedCount(), maxSettledForTotals)/settledWork
+		}
+		if m.Kind == wire.QueryChart {
+			entries, timesNs := r.state.EncodedChart()
+			return jsonWork + (len(entries)+len(timesNs))/encodedBytesWork
+		}
+		if m.Kind >= wire.QueryTrialBalance && m.Kind <= wire.QueryGroup { // all but this runs outside the loop
+			return reportWork + len(m.Text)/jsonBytesWork
 		}
 		if m.Kind == wire.QueryRows {
 			return askWork + min(int(m.Limit), maxRawRows)/rawRowsWork

@@ -108,7 +108,7 @@ func (r *Replica) acceptable(c call, cmd *ledger.Command) bool {
 		r.answers.status(c, status, fmt.Sprintf("transfer %s: %s", op.ID(), why))
 		return false
 	}
-	return r.atLevel(c, level) && r.namesChecked(c)
+	return r.atLevel(c, level) && r.namesChecked(c) && (level < ledger.LevelNames || r.datesPlausible(c, cmd.Records))
 }
 
 // mayVoteOn reports whether this leader may vote on an operation yet.

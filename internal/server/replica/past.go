@@ -15,7 +15,7 @@ func (r *Replica) answerPast(c call, m *wire.QueryRequest, atNs int64, answer fu
 		if m.Kind == wire.QueryPeriod {
 			accounts = []shard.Account{m.Account}
 		}
-		if r.state.Final(atNs) {
+		if r.state.Final(atNs) || m.Kind == wire.QueryChart {
 			answer()
 			return
 		}

@@ -63,9 +63,13 @@ func (r *Replica) serve(conn uint64, m wire.Message) {
 	}
 	switch m := m.(type) {
 	case *wire.TransferRequest:
-		r.take(c, ledger.Command{Kind: ledger.CmdTransfer, Records: m.Records}, m.Again)
+		if !m.Restricted || r.mayDebit(c, m.Records) {
+			r.take(c, ledger.Command{Kind: ledger.CmdTransfer, Records: m.Records}, m.Again)
+		}
 	case *wire.PrepareRequest:
-		r.take(c, ledger.Command{Kind: ledger.CmdPrepare, Records: m.Records, Digests: m.Digests}, m.Again)
+		if !m.Restricted || r.mayDebit(c, m.Records) {
+			r.take(c, ledger.Command{Kind: ledger.CmdPrepare, Records: m.Records, Digests: m.Digests}, m.Again)
+		}
 	case *wire.FinishRequest:
 		r.finish(c, m)
 	case *wire.ChangeRequest:

@@ -97,7 +97,7 @@ func (v *View) transferEvent(row *ledger.Row) (e api.Event, own bool) {
 		return e, false
 	}
 	content := ledger.TransferOf(&row.Record)
-	e = api.Event{Entry: entryOf(row), Capture: content.Kind == ledger.KindCapture, Hold: v.holdOf(&content)}
+	e = api.Event{Entry: entryOf(row), Capture: content.Kind == ledger.KindCapture, Hold: holdOf(v.State, &content)}
 	e.Text, e.TextAt, e.RefundOf = v.State.TextOf(row), int(v.State.TextAt(row)), refundOf(op)
 	if parts := op.Parts(); len(parts) > 1 {
 		e.Parts = partsOf(parts)

@@ -6,6 +6,7 @@ import (
 	"sort"
 	"strconv"
 
+	public "raftbank/api"
 	"raftbank/internal/core/api"
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
@@ -130,7 +131,7 @@ func (v *View) Statement(m *wire.QueryRequest) (*api.History, error) {
 		return nil, err
 	}
 	for i := range lines {
-		h.Lines = append(h.Lines, v.historyLine(&lines[i]))
+		h.Lines = append(h.Lines, historyLine(v.State, &lines[i]))
 	}
 	v.markVotes(lines, h.Lines)
 	if next != nil {
@@ -194,7 +195,14 @@ func availableOf(a *ledger.Account) string {
 	return a.Spendable().String()
 }
 
-func (v *View) historyLine(l *ledger.StatementLine) api.HistoryLine {
+// rowSource is a ledger.State or a ledger.Archive.
+type rowSource interface {
+	Rows(from uint64, n int) []ledger.Row
+	TextOf(*ledger.Row) string
+	TextAt(*ledger.Row) shard.ID
+}
+
+func historyLine(rows rowSource, l *ledger.StatementLine) api.HistoryLine {
 	row := &l.Row
 	out := api.HistoryLine{
 		TimeNs: row.TimeNs, Index: row.Index, Term: raftgroup.Elections(row.Term), Row: row.Position,
@@ -208,9 +216,10 @@ func (v *View) historyLine(l *ledger.StatementLine) api.HistoryLine {
 		return out
 	}
 	t := ledger.TransferOf(&row.Record)
-	out.ID, out.Amount, out.Counterparty, out.Text = t.ID.String(), l.Amount.String(), t.Debit.String(), v.State.TextOf(row)
-	if out.TextAt = int(v.State.TextAt(row)); l.Debit {
-		out.Hold = v.holdOf(&t)
+	out.ID, out.Amount, out.Counterparty, out.Text = t.ID.String(), l.Amount.String(), t.Debit.String(), rows.TextOf(row)
+	out.EffectiveDate, out.Overdraw = public.DateOf(t.Terms.Day), t.Terms.Overdraw
+	if out.TextAt = int(rows.TextAt(row)); l.Debit {
+		out.Hold = holdOf(rows, &t)
 	}
 	if l.Debit && !l.Amount.IsZero() {
 		out.Amount = "-" + out.Amount

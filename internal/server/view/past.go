@@ -28,7 +28,7 @@ const provisionalMark = "~"
 func Moment(m *wire.QueryRequest) (atNs int64, ok bool) {
 	var err error
 	switch m.Kind {
-	case wire.QueryPastAccounts, wire.QueryFinality:
+	case wire.QueryPastAccounts, wire.QueryFinality, wire.QueryChart:
 		atNs, err = parseNs(m.Text)
 	case wire.QueryPeriod:
 		_, atNs, err = parsePeriod(m.Text)
@@ -185,7 +185,7 @@ func (v *View) Period(m *wire.QueryRequest) (*Scan, error) {
 		out := &api.Period{History: *head, Provisional: from.Provisional}
 		v.State.CompletePeriod(m.Account, m.Currency, page.Lines)
 		for i := range page.Lines {
-			out.Lines = append(out.Lines, v.historyLine(&page.Lines[i]))
+			out.Lines = append(out.Lines, historyLine(v.State, &page.Lines[i]))
 		}
 		if page.Closing != nil {
 			out.ClosingBalance = page.Closing.String()

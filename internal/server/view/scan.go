@@ -11,3 +11,21 @@ type Scan struct {
 	// advanced since the query arrived.
 	Answer func(*View) (any, error)
 }
+
+// encoded is an answer that Encode has already been applied to.
+type encoded []byte
+
+// scanOnly returns a scan whose whole answer is built and encoded outside the event loop.
+func scanOnly[T any](answer func(*ledger.Archive) (T, error)) *Scan {
+	var body encoded
+	var err error
+	return &Scan{
+		Run: func(a *ledger.Archive) {
+			var v T
+			if v, err = answer(a); err == nil {
+				body = Encode(v)
+			}
+		},
+		Answer: func(*View) (any, error) { return body, err },
+	}
+}

@@ -120,7 +120,7 @@ func (v *View) searchHit(q *api.SearchQuery, m *Match) (api.SearchHit, bool) {
 		hit.Hold = &holds[0]
 	}
 	first := ledger.TransferOf(&op[0])
-	hit.HoldID = v.holdOf(&first)
+	hit.HoldID = holdOf(v.State, &first)
 	if payment, ok := op.RefundOf(); ok {
 		hit.RefundOf = payment.String()
 	}

@@ -41,6 +41,9 @@ type View struct {
 
 // Encode returns an answer as it travels.
 func Encode(v any) []byte {
+	if body, ok := v.(encoded); ok {
+		return body
+	}
 	body, err := json.Marshal(v)
 	if err != nil {
 		panic(fmt.Sprintf("view: marshal %T: %v", v, err))
@@ -116,6 +119,10 @@ func (v *View) Query(m *wire.QueryRequest) (any, error) {
 		return v.PaymentTotals(m)
 	case wire.QueryClosing:
 		return v.Closing(m)
+	case wire.QueryChart:
+		return v.Chart(), nil
+	case wire.QueryTrialBalance, wire.QueryJournal, wire.QueryDated, wire.QueryGroup:
+		return v.Report(m)
 	}
 	return nil, fmt.Errorf("server %s does not support queries of kind %d", v.Server, m.Kind)
 }
@@ -147,7 +154,8 @@ func (v *View) Transfer(id ledger.TransferID, strong bool) *api.ShardTransfer {
 		for _, s := range route.Shards() {
 			t.Participants = append(t.Participants, int(s))
 		}
-		t.Hold = v.holdOf(&content)
+		t.Hold = holdOf(v.State, &content)
+		t.EffectiveDate, t.Overdraw = public.DateOf(content.Terms.Day), content.Terms.Overdraw
 		t.RefundOf, t.RefundLegs = refundOf(op), legNumbers(op)
 	}
 	rows := v.State.RowsOf(id)
@@ -164,11 +172,11 @@ func (v *View) Transfer(id ledger.TransferID, strong bool) *api.ShardTransfer {
 }
 
 // holdOf returns the id of the hold that a capture names by its row. "": it is no capture, or the hold is on another shard.
-func (v *View) holdOf(t *ledger.Transfer) string {
+func holdOf(rows rowSource, t *ledger.Transfer) string {
 	if t.Kind != ledger.KindCapture || t.UserData == 0 {
 		return ""
 	}
-	for _, row := range v.State.Rows(t.UserData-1, 1) {
+	for _, row := range rows.Rows(t.UserData-1, 1) {
 		if row.Kind == ledger.RowHold && row.Record.Debit() == t.Debit { // each shard has rows of its own
 			return row.Record.ID().String()
 		}
@@ -298,7 +306,7 @@ func entryOf(row *ledger.Row) api.Entry {
 	case row.State == ledger.Committed:
 		e.Outcome = "committed"
 	}
-	e.Currency = t.Currency.String()
+	e.Currency, e.EffectiveDate, e.Overdraw = t.Currency.String(), public.DateOf(t.Terms.Day), t.Terms.Overdraw
 	switch {
 	case t.Kind == ledger.KindText:
 		e.ID, e.From, e.To, e.Amount, e.Currency = "", "", "", "", ""
@@ -313,6 +321,8 @@ func entryOf(row *ledger.Row) api.Entry {
 	case row.Kind == ledger.RowAncestor:
 		e.ID, e.From, e.To, e.Amount = "", "", "", ""
 		e.Text = fmt.Sprintf("%d rows of C%d are from bank %x", t.UserData, t.Code+1, t.ID[:])
+	case row.Kind == ledger.RowChart:
+		describeChartRow(&e, ledger.ChartEntryOf(ledger.Operation{row.Record}))
 	case row.Kind == ledger.RowName:
 		e.ID, e.From, e.Amount = "", "", ""
 	case row.Kind == ledger.RowOpen || row.Kind == ledger.RowSet:

@@ -1,0 +1,112 @@
+package view
+
+import (
+	"encoding/hex"
+	"fmt"
+	"slices"
+	"strings"
+
+	public "raftbank/api"
+	"raftbank/internal/core/api"
+	"raftbank/internal/core/ledger"
+	"raftbank/internal/core/shard"
+	"raftbank/internal/core/wire"
+)
+
+// Chart returns the shard's copy of the chart.
+func (v *View) Chart() *api.ChartCopy {
+	s := v.State
+	c := &api.ChartCopy{
+		Bank: hex.EncodeToString(s.Genesis().Bank[:]), Level: s.Marks().Level,
+		FoundedNs: s.Rows(0, 1)[0].TimeNs, BookNs: s.BookNs(), FinalBeforeNs: s.FinalBeforeNs(), Rows: s.RowCount(),
+	}
+	c.Entries, c.TimesNs = s.EncodedChart()
+	return c
+}
+
+// describeChartRow words an entry of the chart for the datastore. A name follows in the next row.
+func describeChartRow(e *api.Entry, c ledger.ChartEntry) {
+	if e.ID, e.From, e.Amount = "", "", ""; c.Account == 0 {
+		e.To = ""
+	}
+	switch c.Kind {
+	case ledger.ChartOpen:
+		e.Text = "opened as " + c.Type.String()
+	case ledger.ChartType:
+		e.Text = "type set to " + c.Type.String()
+	case ledger.ChartZone:
+		e.Text = "time zone"
+	case ledger.ChartLock:
+		e.Text = "locked through " + public.DateOf(c.Day)
+	case ledger.ChartReopen:
+		e.Text = "reopened from " + public.DateOf(c.Day+1)
+	case ledger.ChartConfirm:
+		e.Text = "confirmed by every cluster"
+	}
+}
+
+// maxZoneOffsets bounds a calendar, which is searched for each payment. It allows for two centuries.
+const maxZoneOffsets = 400
+
+// Report returns a scan for a page of one of the company's reports.
+func (v *View) Report(m *wire.QueryRequest) (*Scan, error) {
+	q, err := Decode[api.ReportQuery]([]byte(m.Text))
+	if err == nil {
+		err = q.Patterns.Check()
+	}
+	switch s := v.State; {
+	case err != nil:
+		return nil, err
+	case q.Limit < 0 || q.Limit > api.MaxReportLines || len(q.Calendar) > maxZoneOffsets:
+		return nil, fmt.Errorf("a page of a report has at most %d lines, and its calendar at most %d offsets", api.MaxReportLines, maxZoneOffsets)
+	case q.End > s.RowCount():
+		return nil, fmt.Errorf("%w: %s has %d rows, not %d", ledger.ErrCursor, s.Shard(), s.RowCount(), q.End)
+	case m.Kind == wire.QueryGroup:
+		names := s.Names()
+		return scanOnly(func(*ledger.Archive) (*api.GroupPage, error) { return groupPage(names, &q), nil }), nil
+	case !s.Final(q.KnownNs):
+		return nil, fmt.Errorf("time %d is not final on %s: wait until it is", q.KnownNs, s.Shard())
+	case m.Kind == wire.QueryDated:
+		return v.dated(m, &q), nil
+	case m.Kind == wire.QueryJournal:
+		first, budget := s.FirstOwnRow(), v.budget()
+		return scanOnly(func(a *ledger.Archive) (*api.JournalPage, error) { return journalPage(a, &q, first, budget), nil }), nil
+	}
+	names, budget := v.State.Names(), v.budget()
+	return scanOnly(func(a *ledger.Archive) (*api.TrialPage, error) { return trialPage(a, names, &q, budget), nil }), nil
+}
+
+// groupPage returns the first names in a group that follow q.AfterName.
+func groupPage(names *ledger.Names, q *api.ReportQuery) *api.GroupPage {
+	page := best[string]{n: q.Limit, compare: strings.Compare}
+	for name := range names.All {
+		if name > q.AfterName && page.wants(name) && shard.GroupName(q.Patterns.Key(name)) == q.Group {
+			page.add(name)
+		}
+	}
+	return &api.GroupPage{Names: page.sorted()}
+}
+
+// best keeps the n lowest of the values that it is given.
+type best[T any] struct {
+	n       int
+	compare func(a, b T) int
+	values  []T
+	full    bool // the first n values are sorted, and nothing above them can be kept
+}
+
+// wants reports whether a value may be among the lowest.
+func (b *best[T]) wants(value T) bool {
+	return b.n > 0 && (!b.full || b.compare(value, b.values[b.n-1]) < 0)
+}
+
+func (b *best[T]) add(value T) {
+	if b.values = append(b.values, value); len(b.values) == 2*b.n {
+		b.values, b.full = b.sorted(), true
+	}
+}
+
+func (b *best[T]) sorted() []T {
+	slices.SortFunc(b.values, b.compare)
+	return b.values[:min(len(b.values), b.n)]
+}

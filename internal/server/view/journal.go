@@ -1,0 +1,53 @@
+package view
+
+import (
+	public "raftbank/api"
+	"raftbank/internal/core/api"
+	"raftbank/internal/core/ledger"
+	"raftbank/internal/server/raftgroup"
+)
+
+// journalPage returns the next payments of a period. As with events, one participant reports each
+// payment whole, and a child skips the rows before firstOwn, which it has inherited.
+func journalPage(a *ledger.Archive, q *api.ReportQuery, firstOwn uint64, budget int) *api.JournalPage {
+	page := &api.JournalPage{}
+	from := min(max(q.Row, firstOwn, a.RowsUntil(q.From.EarliestNs())), q.End)
+	next := a.Payments(ledger.RowRange{From: from, To: min(from+uint64(budget), q.End)}, func(b *ledger.Booked) bool {
+		day := q.DayOf(b)
+		if day < q.From || q.After(b, day) || !reports(a, b) {
+			return true
+		}
+		if len(page.Lines) == max(q.Limit, 1) {
+			return false
+		}
+		page.Lines = append(page.Lines, journalLine(a, b, day))
+		return true
+	})
+	if next < q.End {
+		page.Next, page.NextNs = next, a.Rows(next, 1)[0].TimeNs
+	}
+	return page
+}
+
+// reports reports whether this shard's journal has a payment that it wrote.
+func reports(a *ledger.Archive, b *ledger.Booked) bool {
+	if b.Founding {
+		return !b.Parts[0].Amount().IsZero()
+	}
+	table := a.TableAt(b.Row)
+	route, _ := ledger.Route(table, b.Parts)
+	return reporter(table, &route) == a.Shard()
+}
+
+func journalLine(a *ledger.Archive, b *ledger.Booked, day ledger.Day) api.HistoryLine {
+	row := &a.Rows(b.Row, 1)[0]
+	l := api.HistoryLine{
+		TimeNs: row.TimeNs, CommitNs: b.CommitNs, Index: row.Index, Term: raftgroup.Elections(row.Term), Row: b.Row, Result: api.LineOpening,
+		Parts: partsOf(b.Parts), EffectiveDate: public.DateOf(day), Overdraw: b.Parts.Terms().Overdraw,
+	}
+	if !b.Founding {
+		l.Result, l.ID, l.RefundOf = api.LinePosted, b.Parts.ID().String(), refundOf(a.OperationOf(row))
+		l.Text, l.TextAt = a.TextOf(row), int(a.TextAt(row))
+	}
+	return l
+}
