@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"strings"
 	"sync"
 
 	"raftbank/internal/client/conn"
@@ -94,6 +95,9 @@ func (c *Client) OpenAccounts(ctx context.Context, openings ...Opening) ([]Accou
 func (c *Client) openAccounts(ctx context.Context, openings ...Opening) ([]Account, error) {
 	byShard, changes, codes := map[shard.ID][]int{}, make([]ledger.Change, len(openings)), make([]Currency, len(openings))
 	for i, o := range openings {
+		if strings.HasPrefix(o.Name, "@") {
+			return nil, &Error{Code: CodeUsage, Phase: "open", Message: fmt.Sprintf("%.100s is the name of a company account, which is opened with a type and without a currency", o.Name)}
+		}
 		if err := shard.CheckName(o.Name); err != nil {
 			return nil, &Error{Code: CodeUsage, Phase: "open", Message: err.Error()}
 		}
@@ -298,11 +302,8 @@ func (c *Client) describeInView(ctx context.Context, o wire.AccountOptions, acco
 
 // NameOf returns how people call an account: its name, or else its number. It asks the bank at most once, and if that fails the number does.
 func (c *Client) NameOf(ctx context.Context, a Account) string {
-	if own := c.topology.NameOf(shard.Account(a)); own != "" {
-		return own
-	}
 	if shard.Account(a).Series() == 0 {
-		return a.String()
+		return cmp.Or(c.Books().nameOf(ctx, a), a.String())
 	}
 	info, _ := c.infoOf(ctx, a)
 	return cmp.Or(info.Name, a.String())
@@ -343,11 +344,17 @@ const (
 
 // Names returns how people call accounts. It asks each cluster once for those whose names it does not know yet.
 func (c *Client) Names(ctx context.Context, accounts ...Account) map[Account]string {
+	names, _ := c.requireNames(ctx, accounts) // a number stands in for a name that is not known
+	return names
+}
+
+// requireNames is Names with the error of a cluster that did not answer.
+func (c *Client) requireNames(ctx context.Context, accounts []Account) (map[Account]string, error) {
 	names := map[Account]string{}
 	var unknown []Account
 	for _, a := range slices.Compact(slices.Sorted(slices.Values(accounts))) {
 		info, known := c.accounts.of(a)
-		names[a] = cmp.Or(c.topology.NameOf(shard.Account(a)), info.Name, a.String())
+		names[a] = cmp.Or(c.Books().nameOf(ctx, a), info.Name, a.String())
 		if !known && a.Opened() {
 			unknown = append(unknown, a)
 		}
@@ -364,5 +371,5 @@ func (c *Client) Names(ctx context.Context, accounts ...Account) map[Account]str
 			names[a] = cmp.Or(info.Name, names[a])
 		}
 	}
-	return names
+	return names, err
 }

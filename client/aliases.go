@@ -103,6 +103,7 @@ const (
 	ReasonPartialExchange   = api.ReasonPartialExchange
 	ReasonTooManyRefunds    = api.ReasonTooManyRefunds
 	ReasonBadRefund         = api.ReasonBadRefund
+	ReasonPeriodLocked      = api.ReasonPeriodLocked
 	ReasonDeclined          = api.ReasonDeclined
 	ReasonHoldAmbiguous     = api.ReasonHoldAmbiguous
 	ReasonPaymentAmbiguous  = api.ReasonPaymentAmbiguous

@@ -28,6 +28,7 @@ type shared struct {
 	o          Options
 	accounts   known
 	decimals   *decimals.Cache
+	chart      chartCache
 	refunding  refundQueues
 	verifier   verifier
 	bystanders bystanders

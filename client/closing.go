@@ -34,7 +34,7 @@ func (c *Client) Closing(ctx context.Context, epoch uint32, each func([]AccountI
 		}
 	}
 	if c.latest().routes.Version() == version {
-		return each(own.accounts(c))
+		return each(own.accounts(ctx, c))
 	}
 	accounts, err := c.bankClosing(ctx, epoch) // a walk that crosses a split can meet a share twice
 	if err != nil {
@@ -143,7 +143,7 @@ func (c *Client) sumShares(ctx context.Context, read func(context.Context, shard
 	for _, share := range slices.Concat(shares...) {
 		own.take(share)
 	}
-	return own.accounts(c), nil
+	return own.accounts(ctx, c), nil
 }
 
 // bankSums adds up the parts of the bank's own accounts, by number and currency.
@@ -163,10 +163,10 @@ func (own bankSums) take(a AccountInfo) bool {
 	return true
 }
 
-func (own bankSums) accounts(c *Client) (infos []AccountInfo) {
+func (own bankSums) accounts(ctx context.Context, c *Client) (infos []AccountInfo) {
 	for key, sum := range own {
 		a := AccountInfo{Account: key[0], Currency: key[1], State: AccountOpen, Balance: sum.String()}
-		a.Name = c.topology.NameOf(shard.Account(a.Number()))
+		a.Name = c.Books().nameOf(ctx, a.Number())
 		infos = append(infos, a)
 	}
 	slices.SortFunc(infos, func(a, b AccountInfo) int {

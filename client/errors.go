@@ -35,6 +35,7 @@ var (
 	ErrNoHold            error = refusedFor(ReasonNoHold)
 	ErrHoldExceeded      error = refusedFor(ReasonHoldExceeded)
 
+	ErrPeriodLocked error = refusedFor(ReasonPeriodLocked)
 	// ErrHoldAmbiguous means that holds of several payers have the id. Nothing was sent, and unlike
 	// other refusals it does not use up the id of a capture. Repeat the call with the payer: set
 	// Capture.From, or use ReleaseHoldFrom or SelectHold.

@@ -41,6 +41,9 @@ type Event struct {
 	Note     Note
 	Hold     ID // of a capture; zero for other transfers, and from servers of version 0.2
 	RefundOf ID // of a refund: the payment; zero for other transfers
+	// EffectiveDate and Overdraw are as in Transfer.
+	EffectiveDate string
+	Overdraw      bool
 
 	HoldInfo *HoldInfo       // for the event of a hold: the hold as the event left it
 	EndedBy  string          // for EventHoldEnded: "captured", "released" or "expired"
@@ -242,7 +245,7 @@ func (row *eventRow) event(cluster shard.ID) (Event, error) {
 		e.To.UnmarshalText([]byte(row.To)), e.Amount.UnmarshalText([]byte(row.Amount))); err != nil {
 		return e, &Error{Code: CodeInternal, Phase: "read", Message: fmt.Sprintf("row %d of %s: %v", row.Row, e.Cluster, err)}
 	}
-	e.Note = ParseNote(row.Text)
+	e.Note, e.EffectiveDate, e.Overdraw = ParseNote(row.Text), row.EffectiveDate, row.Overdraw
 	e.RefundOf, _ = ParseID(row.RefundOf) // zero unless it is a refund
 	if e.Parts = row.Parts; e.Parts == nil {
 		e.Parts = []Part{{From: e.From, To: e.To, Amount: e.Amount, Currency: Currency(row.Currency)}}

@@ -41,8 +41,9 @@ func (c *Client) FindAll(ctx context.Context, texts ...string) ([]Account, error
 		case ofBank:
 			out[i] = Account(own)
 		case strings.HasPrefix(text, "@"):
-			return nil, &Error{Code: CodeRefused, Reason: ReasonNoAccount, Phase: "route",
-				Message: fmt.Sprintf("bank-owned account %.100s does not exist; this bank has %s", text, strings.Join(c.topology.BankNames(), ", "))}
+			if out[i], err = c.Books().find(ctx, text); err != nil {
+				return nil, err
+			}
 		case err == nil:
 			out[i] = number
 		default:

@@ -107,6 +107,9 @@ type VisibleTransfer struct {
 	RefundOf    string    // of a refund: the key of the payment
 	Note        Note
 	Shards      []ShardTransfer // what each cluster recorded; nil if the caller has an owner
+	// EffectiveDate and Overdraw are as in Transfer.
+	EffectiveDate string
+	Overdraw      bool
 	// Others are the further payments under the same id that the caller may see, as in TransferRecord.
 	Others []VisibleTransfer
 }
@@ -144,7 +147,8 @@ func (g Gateway) GetTransfer(ctx context.Context, text string) (VisibleTransfer,
 		if placesHold(&r) || len(parts) == 0 && !cancelledUnseen {
 			continue
 		}
-		t := VisibleTransfer{Key: id, Outcome: r.Outcome, CommittedAt: committedAt(&r), Parts: parts, Hold: r.Hold, RefundOf: r.RefundOf, Note: ParseNote(r.Text)}
+		t := VisibleTransfer{Key: id, Outcome: r.Outcome, CommittedAt: committedAt(&r), Parts: parts, Hold: r.Hold, RefundOf: r.RefundOf, Note: ParseNote(r.Text),
+			EffectiveDate: r.EffectiveDate, Overdraw: r.Overdraw}
 		if t.Reason = g.VisibleReason(ctx, r.Reason, r.cause, r.Parts); g.Owner == "" {
 			t.Shards = r.Shards
 		}

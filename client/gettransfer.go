@@ -33,6 +33,9 @@ type TransferRecord struct {
 	Error    *Error          `json:"error,omitempty"`
 	// CommittedAt is the commit time, as in Result. It is zero unless the transfer is committed.
 	CommittedAt time.Time `json:"committed_at,omitzero"`
+	// EffectiveDate and Overdraw are as in Transfer.
+	EffectiveDate string `json:"effective_date,omitempty"`
+	Overdraw      bool   `json:"overdraw,omitempty"`
 	// Others are further payments that have committed under this id, which is then ambiguous.
 	// docs/GUIDE.md says when that can happen.
 	Others []TransferRecord `json:"others,omitempty"`
@@ -172,7 +175,7 @@ type content struct {
 }
 
 func contentOf(t *ShardTransfer) (content, bool) {
-	return content{fmt.Sprint(t.Parts), t.Digest}, len(t.Parts) > 0
+	return content{fmt.Sprint(t.Parts, t.EffectiveDate, t.Overdraw), t.Digest}, len(t.Parts) > 0
 }
 
 // judgeTransfer fills in the transfer and its outcome from what the shards have answered so far; final: no answer that
@@ -215,6 +218,7 @@ func judgeTransfer(out *TransferRecord) (final bool) {
 			first := &t.Parts[0]
 			out.From, out.To, out.Amount, out.Parts, out.Text = first.From.String(), first.To.String(), first.Amount.String(), t.Parts, t.Text
 			out.Kind, out.RefundOf = kindWhen(len(t.Participants) > 1 && !inheritedIntra(out.Shards, r)), t.RefundOf
+			out.EffectiveDate, out.Overdraw = t.EffectiveDate, t.Overdraw
 			out.Outcome, out.Reason, out.Hold = outcome, why, ""
 			for j := range out.Shards {
 				if own, _ := contentOf(&out.Shards[j]); own == r {

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"math"
 	"slices"
+	"strings"
 	"time"
 
 	"raftbank/internal/client/conn"
@@ -37,7 +38,7 @@ type History struct {
 	Next       string        `json:"next,omitempty"` // cursor of the next page; absent: the opening was reached
 	Error      *Error        `json:"error,omitempty"`
 
-	// With From or To: the opening balance plus the amounts of all posted and opening lines is the
+	// With a period: the opening balance plus the amounts of all posted and opening lines is the
 	// closing balance. OpeningBalance is on the last page, and ClosingBalance on every page from the
 	// first one with lines. Servers of 0.2.0 send neither.
 	OpeningBalance string `json:"opening_balance,omitempty"`
@@ -57,7 +58,12 @@ type HistoryOptions struct {
 	// lines are selected and sorted by their commit times. Finding old lines can take long, so a page
 	// can be short or empty and still have a Next.
 	From, To time.Time
-	// Cluster and Currency choose the part of one of the bank's own accounts: it has one on each cluster for each currency.
+	// Effective, if it is not zero, selects and sorts the lines by effective date instead. The statement then
+	// has only the lines that moved money, and they have no Available.
+	Effective Period
+	// Currency chooses the statement of one of the bank's own accounts, and is needed if it has been used in
+	// several. That statement covers the whole bank, and has only the lines that moved money. With a
+	// Cluster, it has all lines of that cluster's share instead.
 	Cluster  int
 	Currency Currency
 
@@ -90,6 +96,27 @@ func (c *Client) history(ctx context.Context, a Account, o HistoryOptions) (Hist
 	if err := o.resume(); err != nil {
 		return out, err
 	}
+	if o.Limit = cmp.Or(o.Limit, DefaultHistoryLines); o.Limit < 0 || o.Limit > MaxHistoryLines {
+		return out, &Error{Code: CodeUsage, Message: fmt.Sprintf("statement page size must be 1 to %d lines, got %d", MaxHistoryLines, o.Limit)}
+	}
+	read := c.clusterHistory
+	if o.Effective != (Period{}) || strings.HasPrefix(o.Cursor, datedPrefix) {
+		read = c.Books().statement
+	} else if a.OfBank() && o.Cluster == 0 {
+		read = c.Books().merged
+	}
+	out, err := read(ctx, a, o)
+	if err == nil {
+		if err = c.completeLines(ctx, out.Lines); errors.Is(err, ErrUnavailable) && !out.Strong {
+			err = nil // a stale read is for outages, so it shows what it has
+		}
+	}
+	return out, err
+}
+
+// clusterHistory reads a page of the statement that one cluster has.
+func (c *Client) clusterHistory(ctx context.Context, a Account, o HistoryOptions) (History, error) {
+	out := History{Account: a.String(), Lines: []HistoryLine{}}
 	cluster, err := c.historyCluster(a, &o)
 	if err != nil {
 		if _, _, known := c.topology.Server(shard.ServerID(o.Server)); o.Server > 0 && !known || shard.Account(a).OfBank() && c.topology.Cluster(shard.ID(o.Cluster)) == nil {
@@ -103,11 +130,6 @@ func (c *Client) history(ctx context.Context, a Account, o HistoryOptions) (Hist
 		out, err = c.historyOfPeriod(ctx, cluster, a, o)
 	}
 	out.Next = o.cursorAt(a, out.Next)
-	if err == nil {
-		if err = c.completeLines(ctx, out.Lines); errors.Is(err, ErrUnavailable) && !out.Strong {
-			err = nil // a stale read is for outages, so it shows what it has
-		}
-	}
 	return out, err
 }
 
@@ -220,19 +242,13 @@ func (c *Client) historyCluster(a Account, o *HistoryOptions) (*shard.Cluster, e
 	s, ok := c.routes.Shard(shard.Account(a))
 	if shard.Account(a).OfBank() {
 		if ok = c.topology.Cluster(shard.ID(o.Cluster)) != nil; !ok {
-			return nil, &Error{Code: CodeUsage, Message: fmt.Sprintf("%s has a separate statement on each cluster: choose a cluster from 1 to %d", c.topology.NameOf(shard.Account(a)), len(c.topology.Clusters))}
+			return nil, &Error{Code: CodeUsage, Message: fmt.Sprintf("this bank has no cluster %d: choose a cluster from 1 to %d, or none for the whole bank", o.Cluster, len(c.topology.Clusters))}
 		}
 		s = shard.ID(o.Cluster)
 		o.Currency = cmp.Or(o.Currency, Currency(c.topology.Currency.String()))
 	}
 	if !ok {
 		return nil, c.noAccount(a)
-	}
-	if o.Limit == 0 {
-		o.Limit = DefaultHistoryLines
-	}
-	if o.Limit < 0 || o.Limit > MaxHistoryLines {
-		return nil, &Error{Code: CodeUsage, Message: fmt.Sprintf("statement page size must be 1 to %d lines, got %d", MaxHistoryLines, o.Limit)}
 	}
 	if o.Server != 0 {
 		at, err := c.view.ClusterOf(o.Server)

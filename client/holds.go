@@ -105,6 +105,8 @@ type Capture struct {
 	// From is the hold's payer. It is required only if the hold's id is ambiguous, but a capture
 	// that sets it is faster and does not wait for unrelated clusters.
 	From Account
+	// EffectiveDate is as in Transfer.
+	EffectiveDate string
 }
 
 // CaptureHold pays out of a hold, all of it or a part, as often as there is something left.
@@ -121,7 +123,8 @@ func (c *Client) CaptureHold(ctx context.Context, q Capture) (res Result, err er
 		c.accounts.noteHold(h)
 	}
 	q.To = cmp.Or(q.To, h.to)
-	t := Transfer{ID: q.ID, From: h.from, To: q.To, Amount: q.Amount, Currency: Currency(h.currency.String()), UserData: h.row + 1, And: q.And, Note: q.Note}
+	t := Transfer{ID: q.ID, From: h.from, To: q.To, Amount: q.Amount, Currency: Currency(h.currency.String()), UserData: h.row + 1, And: q.And, Note: q.Note,
+		EffectiveDate: q.EffectiveDate}
 	err = c.carryOut(ctx, &t, ledger.KindCapture, &res)
 	if res.Reason == ReasonNoHold && res.Already.IsZero() {
 		res.why = c.explainNoHold(ctx, q.Hold, h.from, 0)

@@ -66,10 +66,11 @@ func (c *Client) transferChunk(ctx context.Context, results []Result, places []i
 	defer alone.Wait()
 	b := &batch{c: c, ops: make([]ledger.Operation, 0, len(places)), origins: make([]session.Origin, 0, len(places))}
 	sent, drawn := make([]*Result, 0, len(places)), make([]bool, 0, len(places))
+	warm := sync.OnceValue(func() bool { return c.Books().warm(ctx) })
 	for _, at := range places {
 		res := &results[at]
 		t := &res.Transfer
-		if t.All || c.needsLookup(t) { // it takes several requests, which must not delay the others
+		if t.All || c.needsLookup(t) || t.hasTerms() && !warm() { // it takes several requests, which must not delay the others
 			alone.Go(func() { *res, _ = c.Transfer(ctx, *t) }) // the result has the error
 			continue
 		}
@@ -78,6 +79,9 @@ func (c *Client) transferChunk(ctx context.Context, results []Result, places []i
 			t.ID = NewID()
 		}
 		op, err := c.operation(ctx, make(ledger.Operation, 0, 1+len(t.And)+usualTextRecords), t, ledger.KindTransfer)
+		if err == nil {
+			err = c.Books().admitOperation(ctx, op)
+		}
 		if err != nil {
 			_ = unsent(res, t, err) // the result keeps it
 			continue

@@ -18,6 +18,10 @@ func (c *Client) operation(ctx context.Context, op ledger.Operation, t *Transfer
 	if err != nil {
 		return nil, err
 	}
+	terms, err := t.terms()
+	if err != nil {
+		return nil, err
+	}
 	if len(t.And) >= ledger.MaxParts {
 		return nil, &Error{Code: CodeUsage, Phase: "route", Message: fmt.Sprintf("the transfer has %d parts; the limit is %d", len(t.And)+1, ledger.MaxParts)}
 	}
@@ -26,7 +30,7 @@ func (c *Client) operation(ctx context.Context, op ledger.Operation, t *Transfer
 	}
 	first := ledger.Transfer{
 		ID: ledger.TransferID(t.ID), Debit: shard.Account(t.From), Credit: shard.Account(t.To), Amount: ledger.Amount(t.Amount),
-		UserData: t.UserData, Code: t.Code, Currency: shard.CurrencyOf(t.Currency), Kind: kind, All: t.All,
+		UserData: t.UserData, Code: t.Code, Currency: shard.CurrencyOf(t.Currency), Kind: kind, All: t.All, Terms: terms,
 	}
 	op = append(op, first.Record())
 	for i := range t.And {
@@ -37,6 +41,7 @@ func (c *Client) operation(ctx context.Context, op ledger.Operation, t *Transfer
 		}
 		op = append(op, ledger.Transfer{
 			ID: ledger.TransferID(t.ID), Debit: shard.Account(p.From), Credit: shard.Account(p.To), Amount: ledger.Amount(p.Amount), Currency: shard.CurrencyOf(currency),
+			Terms: terms,
 		}.Record())
 	}
 	return ledger.Link(op...).WithText(text), nil
@@ -73,7 +78,7 @@ func (c *Client) currencyOf(ctx context.Context, given Currency, accounts ...Acc
 
 // plain reports whether a transfer is one record and needs no lookup.
 func (t *Transfer) plain() bool {
-	return len(t.And) == 0 && !t.All && t.Note.empty() && (t.Currency != "" || shard.Account(t.From).Series() == 0 && shard.Account(t.To).Series() == 0)
+	return len(t.And) == 0 && !t.All && !t.hasTerms() && t.Note.empty() && (t.Currency != "" || shard.Account(t.From).Series() == 0 && shard.Account(t.To).Series() == 0)
 }
 
 // recordOf returns the record of a plain transfer.
@@ -93,7 +98,7 @@ func transferOf(op ledger.Operation) Transfer {
 	t := ledger.TransferOf(&op[0])
 	out := Transfer{
 		ID: ID(t.ID), From: Account(t.Debit), To: Account(t.Credit), Amount: Amount(t.Amount), UserData: t.UserData, Code: t.Code,
-		Currency: Currency(t.Currency.String()), All: t.All,
+		Currency: Currency(t.Currency.String()), All: t.All, EffectiveDate: dateOf(t.Terms.Day), Overdraw: t.Terms.Overdraw,
 	}
 	for i := range op.Parts()[1:] {
 		p := ledger.TransferOf(&op[i+1])

@@ -174,7 +174,7 @@ func (c *Client) bankAccountsAt(ctx context.Context, accounts []Account, at time
 			own.take(share)
 		}
 	}
-	infos := own.accounts(c)
+	infos := own.accounts(ctx, c)
 	for i := range infos {
 		infos[i].Provisional = provisional
 	}
@@ -270,9 +270,13 @@ func (c *Client) closingAt(ctx context.Context, at time.Time, after string) (inf
 			next = "named." + next
 		}
 	case after == "bank":
-		numbers := make([]Account, len(c.topology.BankNames()))
-		for i := range numbers {
-			numbers[i] = Account(shard.World) + Account(i)
+		var own Chart
+		if own, err = c.Books().Chart(ctx); err != nil {
+			break
+		}
+		var numbers []Account
+		for _, a := range own.Accounts {
+			numbers = append(numbers, a.Account)
 		}
 		infos, err = c.bankAccountsAt(ctx, numbers, at)
 	default:

@@ -36,6 +36,9 @@ type Refund struct {
 	// Allow, if set, is called before anything is sent with each account that may have to pay. Its
 	// error is returned as it is.
 	Allow func(from Account) error
+	// EffectiveDate and Overdraw are as in Transfer. A refund does not inherit them from its payment.
+	EffectiveDate string
+	Overdraw      bool
 }
 
 // ErrNotPayee means that an owner tried to refund a part of a payment that it did not receive.
@@ -54,7 +57,7 @@ func (c *Client) Refund(ctx context.Context, q Refund) (res Result, err error) {
 	}
 	r := refundCall{c: c, q: &q, drawn: drawn}
 	if err = r.run(ctx, &res); err != nil && res.Outcome == "" {
-		res.Transfer = Transfer{ID: q.ID, Amount: cmp.Or(q.Amount, q.Total), Note: q.Note}
+		res.Transfer = Transfer{ID: q.ID, Amount: cmp.Or(q.Amount, q.Total), Note: q.Note, EffectiveDate: q.EffectiveDate, Overdraw: q.Overdraw}
 		err = unsent(&res, &res.Transfer, err)
 		if res.Outcome == Aborted && res.Reason != ReasonIDConflict {
 			res.why = err.Error()

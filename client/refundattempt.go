@@ -18,12 +18,16 @@ type refundCall struct {
 	c       *Client
 	q       *Refund
 	drawn   bool // the client has drawn the refund's id
+	terms   ledger.Terms
 	payment *payment
 	plan    *refund.Plan
 }
 
-func (r *refundCall) run(ctx context.Context, res *Result) error {
+func (r *refundCall) run(ctx context.Context, res *Result) (err error) {
 	if err := r.q.check(); err != nil {
+		return err
+	}
+	if r.terms, err = (&Transfer{EffectiveDate: r.q.EffectiveDate, Overdraw: r.q.Overdraw}).terms(); err != nil {
 		return err
 	}
 	queue, leave := r.c.refunding.join(r.q.Payment)
@@ -33,13 +37,8 @@ func (r *refundCall) run(ctx context.Context, res *Result) error {
 		return err
 	}
 	// Allow is the caller's code, and may be slow or make refunds itself, so it runs before the turn.
-	for _, from := range r.plan.Payers() {
-		if r.q.Allow == nil {
-			break
-		}
-		if err := r.q.Allow(Account(from)); err != nil {
-			return err
-		}
+	if err := r.allowed(ctx); err != nil {
+		return err
 	}
 	defer queue.wait(ctx, r.c.o.Deadline)()
 	if queue.ended.Load() != ended {
@@ -47,7 +46,7 @@ func (r *refundCall) run(ctx context.Context, res *Result) error {
 			return err
 		}
 	}
-	err := r.attempt(ctx, res)
+	err = r.attempt(ctx, res)
 	if err == nil && r.q.Amounts == nil {
 		for _, i := range r.payment.visible {
 			if p := r.payment.parts[i]; p.From.OfBank() && p.To.OfBank() {
@@ -58,12 +57,26 @@ func (r *refundCall) run(ctx context.Context, res *Result) error {
 	return err
 }
 
+// allowed checks all that must not use up the refund's id: its payers and its terms.
+func (r *refundCall) allowed(ctx context.Context) error {
+	for _, from := range r.plan.Payers() {
+		err := r.c.Books().mayRefundFrom(ctx, Account(from))
+		if err == nil && r.q.Allow != nil {
+			err = r.q.Allow(Account(from))
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return r.c.Books().admit(ctx, r.terms, r.plan.Shards)
+}
+
 // read finds the payment, and plans the refund.
 func (r *refundCall) read(ctx context.Context, query RefundQuery) (err error) {
 	if r.payment, err = r.c.findPayment(ctx, query); err != nil {
 		return err
 	}
-	q := refund.Request{ID: ledger.TransferID(r.q.ID), Amount: ledger.Amount(r.q.Amount), Total: ledger.Amount(r.q.Total), All: r.q.All, Sole: r.drawn}
+	q := refund.Request{ID: ledger.TransferID(r.q.ID), Amount: ledger.Amount(r.q.Amount), Total: ledger.Amount(r.q.Total), All: r.q.All, Sole: r.drawn, Terms: r.terms}
 	for _, a := range r.q.Amounts {
 		q.Amounts = append(q.Amounts, ledger.Amount(a))
 	}

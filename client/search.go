@@ -59,6 +59,9 @@ type FoundTransfer struct {
 	Note        Note
 	Hold        ID // of a capture
 	RefundOf    ID // of a refund
+	// EffectiveDate and Overdraw are as in Transfer.
+	EffectiveDate string
+	Overdraw      bool
 }
 
 // SearchPage is a page of payments, newest first.

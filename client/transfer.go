@@ -37,6 +37,9 @@ func (c *Client) carryOut(ctx context.Context, t *Transfer, kind ledger.Kind, re
 	}
 	k := c.calls.Get().(*call)
 	op, err := c.operation(ctx, k.record[:0], t, kind)
+	if err == nil {
+		err = c.Books().admitOperation(ctx, op)
+	}
 	if err != nil {
 		return unsent(res, t, err)
 	}

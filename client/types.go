@@ -21,6 +21,13 @@ type Transfer struct {
 	All  bool
 	And  []Part // further movements, at most 15: all happen, or none
 	Note Note
+	// EffectiveDate, such as 2026-12-31, is the day in whose books the transfer counts; by default that
+	// is the day of its commit. Funds are checked as they are now, whatever the date. It cannot be in the
+	// future, in a closed period, or combined with Code. It needs the right accounts.
+	EffectiveDate string
+	// Overdraw skips the check of the payers' funds, and no other. An account that is overdrawn pays
+	// nothing until it is covered again. It needs the right accounts.
+	Overdraw bool
 }
 
 // Note is text that is kept beside a transfer and decides nothing. As JSON it has 1,024 bytes at most.

@@ -150,6 +150,8 @@ func (r *Result) reason(account func(Account) string, amount func(Amount) string
 		return "a payment in several currencies can only be refunded whole"
 	case ReasonTooManyRefunds:
 		return fmt.Sprintf("the payment already has %d refunds, so the next one must take all that is left", ledger.MaxPartialRefunds)
+	case ReasonPeriodLocked:
+		return "the books are closed for the effective date" + strings.TrimRight(" "+r.Transfer.EffectiveDate, " ")
 	case ReasonIDConflict:
 		return "this id belongs to another transfer"
 	case ReasonCancelled:

@@ -31,6 +31,7 @@ type Client interface {
 	History(ctx context.Context, a client.Account, o client.HistoryOptions) (client.History, error)
 	Search(ctx context.Context, q client.SearchQuery) (client.SearchPage, error)
 	SearchHolds(ctx context.Context, q client.SearchQuery) (client.HoldSearchPage, error)
+	Books() client.Books
 	EventsOf(ctx context.Context, q client.EventQuery) (client.Events, error)
 }
 

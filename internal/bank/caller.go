@@ -17,8 +17,53 @@ type Caller struct {
 	Owner  string   // restricts it to this owner's accounts, unless it is empty
 }
 
-// rightAccounts allows payments from the bank's own accounts, which create money.
-const rightAccounts = "accounts"
+// Rights that this package checks.
+const (
+	rightAccounts = "accounts" // allows payments from the bank's own accounts, which create money, and Terms
+	rightRefund   = "refund"   // allows refunds from those of them that are refundable
+)
+
+func (c Caller) has(right string) bool { return c.Rights == nil || slices.Contains(c.Rights, right) }
+
+// Terms are the choices for a whole payment that need the right accounts. See client.Transfer.
+type Terms struct {
+	EffectiveDate string
+	Overdraw      bool
+}
+
+// maySet returns a *ForbiddenError if the caller may not choose these terms.
+func (c Caller) maySet(t Terms) error {
+	what := "an effective date"
+	if t.Overdraw {
+		what = "overdraw"
+	}
+	switch {
+	case t == Terms{}:
+	case c.Owner != "":
+		return forbidden("token %s is restricted to the accounts of %s, so it cannot use %s", c.Name, c.Owner, what)
+	case !c.has(rightAccounts):
+		return forbidden("token %s has the rights %s, but %s requires the right %s", c.Name, strings.Join(c.Rights, ","), what, rightAccounts)
+	}
+	return nil
+}
+
+// checkTerms checks the caller's right to choose terms, and their date. It comes before the lookups whose
+// failure would use up the request's id.
+func (b *Bank) checkTerms(ctx context.Context, who Caller, t Terms) error {
+	if err := who.maySet(t); err != nil || t.EffectiveDate == "" {
+		return err
+	}
+	return b.client.Books().CheckEffectiveDate(ctx, t.EffectiveDate)
+}
+
+// Books returns the company's books. Error: *ForbiddenError if the caller has an owner. The caller's
+// rights are left to the frontend, as for other requests.
+func (b *Bank) Books(who Caller) (client.Books, error) {
+	if who.Owner != "" {
+		return client.Books{}, forbidden("token %s is restricted to the accounts of %s, so it cannot use the company's books", who.Name, who.Owner)
+	}
+	return b.client.Books(), nil
+}
 
 // ID identifies an attempt to move or hold money. With the zero value, the client draws a new key.
 type ID struct {
@@ -89,7 +134,7 @@ func (b *Bank) find(ctx context.Context, text string) (client.Account, error) {
 
 // mayPay returns a *ForbiddenError if the caller may not pay from an account.
 func (b *Bank) mayPay(ctx context.Context, who Caller, from client.Account) error {
-	if from.OfBank() && who.Rights != nil && !slices.Contains(who.Rights, rightAccounts) {
+	if from.OfBank() && !who.has(rightAccounts) {
 		return forbidden("token %s has the rights %s, but paying from one of the bank's own accounts, such as @world, requires the right %s",
 			who.Name, strings.Join(who.Rights, ","), rightAccounts)
 	}

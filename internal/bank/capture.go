@@ -17,6 +17,8 @@ type CaptureOrder struct {
 	Parts       []Part // further parts, such as a fee
 	ReleaseRest bool
 	Note        client.Note
+	// EffectiveDate is as in Terms.
+	EffectiveDate string
 }
 
 // Capture pays from a hold. If the payment is committed and there is an error, only the release of
@@ -26,6 +28,9 @@ type CaptureOrder struct {
 func (b *Bank) Capture(ctx context.Context, who Caller, o CaptureOrder) (Payment, error) {
 	if slices.ContainsFunc(o.Parts, func(p Part) bool { return p.Amount.All }) {
 		return Payment{}, &client.Error{Code: client.CodeUsage, Phase: "route", Message: "the amount all must be in the only part of a transfer"}
+	}
+	if err := b.checkTerms(ctx, who, Terms{EffectiveDate: o.EffectiveDate}); err != nil {
+		return Payment{}, err
 	}
 	which := client.HoldQuery{Capture: o.ID.Key, Amount: o.Amount.Units}
 	if o.To != "" {
@@ -78,7 +83,7 @@ func (b *Bank) captureOf(ctx context.Context, who Caller, o *CaptureOrder, info 
 	if err != nil {
 		return q, err
 	}
-	q = client.Capture{ID: o.ID.Key, From: info.Payer(), To: found[0], Note: o.ID.noted(o.Note)}
+	q = client.Capture{ID: o.ID.Key, From: info.Payer(), To: found[0], Note: o.ID.noted(o.Note), EffectiveDate: o.EffectiveDate}
 	if who.Owner != "" { // an owner captures only into its own accounts
 		if err := b.mayPay(ctx, who, q.To); err != nil {
 			return q, err

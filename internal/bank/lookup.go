@@ -29,7 +29,7 @@ func (b *Bank) Payment(ctx context.Context, who Caller, id string) (Payment, err
 	if err != nil {
 		return Payment{}, err
 	}
-	found := client.FoundTransfer{Key: t.Key, Outcome: t.Outcome, CommittedAt: t.CommittedAt, Parts: t.Parts, Note: t.Note}
+	found := client.FoundTransfer{Key: t.Key, Outcome: t.Outcome, CommittedAt: t.CommittedAt, Parts: t.Parts, Note: t.Note, EffectiveDate: t.EffectiveDate, Overdraw: t.Overdraw}
 	p := seenAs(who, &found, b.names(ctx, t.Parts))
 	p.ID, p.Reason, p.Hold, p.RefundOf, p.Steps = id, t.Reason, t.Hold, t.RefundOf, stepsOf(t.Shards)
 	if t.Outcome == client.Committed && t.RefundOf == "" {

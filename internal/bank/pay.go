@@ -12,6 +12,7 @@ type Order struct {
 	ID    ID
 	Parts []Part
 	Note  client.Note
+	Terms
 	// Offline reports a transfer that is impossible in itself, or by this client's configuration, as
 	// refused without asking the bank whether its id has been used.
 	Offline bool
@@ -51,7 +52,10 @@ func (b *Bank) resolve(ctx context.Context, who Caller, orders []Order, ts []cli
 	texts := make([]string, 0, 2*len(orders))
 	for i := range orders {
 		o := &orders[i]
-		ts[i] = client.Transfer{ID: o.ID.Key, Note: o.ID.noted(o.Note)}
+		ts[i] = client.Transfer{ID: o.ID.Key, Note: o.ID.noted(o.Note), EffectiveDate: o.EffectiveDate, Overdraw: o.Overdraw}
+		if err := b.checkTerms(ctx, who, o.Terms); err != nil {
+			return err
+		}
 		for j := range o.Parts {
 			texts = append(texts, o.Parts[j].From, o.Parts[j].To)
 		}
@@ -136,7 +140,7 @@ func (b *Bank) unsent(ctx context.Context, id ID, cause error) (Payment, error) 
 func (b *Bank) answer(ctx context.Context, id ID, parts []Part, r *client.Result) Payment {
 	t := &r.Transfer
 	p := Payment{ID: id.Text, Key: t.ID, Status: r.Outcome, Reason: r.Reason, CommittedAt: r.CommittedAt, Parts: parts,
-		RefundOf: keyText(r.RefundOf), TextDiffers: r.TextDiffers}
+		RefundOf: keyText(r.RefundOf), TextDiffers: r.TextDiffers, EffectiveDate: t.EffectiveDate, Overdraw: t.Overdraw}
 	if p.setNote(&t.Note); p.ID == "" {
 		p.ID = keyText(t.ID)
 	}

@@ -25,6 +25,9 @@ type Payment struct {
 	Steps       []Step            `json:"steps,omitempty" doc:"What each cluster recorded about the transfer. Returned only by GET."`
 	TextDiffers bool              `json:"text_differs,omitempty" doc:"True if the request had another reference, date or metadata than the stored ones, which the response has. The request succeeded: do not send it again under a new id."`
 
+	EffectiveDate string `json:"effective_date,omitempty" doc:"The day in whose books the transfer counts, if its sender gave one."`
+	Overdraw      bool   `json:"overdraw,omitempty" doc:"True if the transfer was sent without a check of the payer's funds."`
+
 	Ambiguous bool           `json:"ambiguous,omitempty" doc:"True if more than one payment has committed under this id. The other fields describe one of them, and others has the rest. Returned only by GET."`
 	Others    []OtherPayment `json:"others,omitempty" doc:"If the id is ambiguous, the other payments with this id."`
 
@@ -100,7 +103,8 @@ func withNames(parts []client.Part, names map[client.Account]string) (out []Part
 // sent it, and otherwise the key.
 func seenAs(who Caller, t *client.FoundTransfer, names map[client.Account]string) Payment {
 	p := Payment{ID: t.Note.SentID(who.Owner, t.Key.String()), Key: t.Key, Status: t.Outcome, CommittedAt: t.CommittedAt,
-		Parts: withNames(t.Parts, names), Hold: keyText(t.Hold), RefundOf: keyText(t.RefundOf), SentID: who.VisibleSentID(&t.Note, t.Key.String())}
+		Parts: withNames(t.Parts, names), Hold: keyText(t.Hold), RefundOf: keyText(t.RefundOf), SentID: who.VisibleSentID(&t.Note, t.Key.String()),
+		EffectiveDate: t.EffectiveDate, Overdraw: t.Overdraw}
 	if p.setNote(&t.Note); t.Outcome != client.Aborted {
 		p.Total = client.TotalOf(t.Parts)
 	}

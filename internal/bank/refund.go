@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"slices"
+	"strings"
 	"time"
 
 	"raftbank/client"
@@ -21,6 +22,7 @@ type RefundOrder struct {
 	Total   Amount
 	Amounts []Amount
 	Note    client.Note
+	Terms
 }
 
 // Refunds is what has been refunded of a payment.
@@ -79,7 +81,10 @@ func (b *Bank) Refund(ctx context.Context, who Caller, o RefundOrder) (Payment, 
 
 // refundOf converts an order, except for the payment's id.
 func (b *Bank) refundOf(ctx context.Context, who Caller, o *RefundOrder) (q client.Refund, err error) {
-	q = client.Refund{ID: o.ID.Key, All: o.Amount.All || o.Total.All, Note: o.ID.noted(o.Note)}
+	q = client.Refund{ID: o.ID.Key, All: o.Amount.All || o.Total.All, Note: o.ID.noted(o.Note), EffectiveDate: o.EffectiveDate, Overdraw: o.Overdraw}
+	if err := b.checkTerms(ctx, who, o.Terms); err != nil {
+		return q, err
+	}
 	q.Allow = func(from client.Account) error { return b.mayRefund(ctx, who, from) }
 	if o.From != "" {
 		if q.From, err = b.find(ctx, o.From); isNoAccount(err) { // the same answer whether or not the account exists
@@ -126,10 +131,23 @@ func (b *Bank) currenciesFor(ctx context.Context, who Caller, o *RefundOrder, fr
 // mayRefund is mayPay for the account that received a part of a payment.
 func (b *Bank) mayRefund(ctx context.Context, who Caller, from client.Account) error {
 	err := b.mayPay(ctx, who, from)
+	if from.OfBank() && !who.has(rightAccounts) && who.has(rightRefund) && who.Owner == "" {
+		err = b.refundable(ctx, who, from)
+	}
 	if e, ok := errors.AsType[*ForbiddenError](err); ok && from.OfBank() {
 		e.Message += "; to refund only the other parts, send amounts with a 0 for the part that " + b.name(ctx, from) + " received"
 	}
 	return err
+}
+
+// refundable returns a *ForbiddenError unless the right refund may pay from one of the bank's own accounts.
+func (b *Bank) refundable(ctx context.Context, who Caller, from client.Account) error {
+	chart, err := b.client.Books().Chart(ctx)
+	if err != nil || slices.ContainsFunc(chart.Accounts, func(a client.CompanyAccount) bool { return a.Account == from && a.Refundable }) {
+		return err
+	}
+	return forbidden("token %s has the rights %s, but a refund from %s requires the right %s: %s",
+		who.Name, strings.Join(who.Rights, ","), b.name(ctx, from), rightAccounts, client.WhyNotRefundable)
 }
 
 // RefundsOf returns the refunds of the committed payment with a key and these visible parts.

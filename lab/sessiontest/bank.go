@@ -19,6 +19,8 @@ type Bank struct {
 	StepNs int64
 	// NowNs, if not 0, is the time of all new entries instead.
 	NowNs int64
+	// ScanBudget is that of view.View.
+	ScanBudget int
 	// Search has the search indexes of the shards. Without one, a shard refuses searches.
 	Search   map[shard.ID]view.SearchIndex
 	Topology *shard.Topology
@@ -425,6 +427,15 @@ func (b *Bank) query(to shard.ServerID, s shard.ID, m *wire.QueryRequest, reply 
 	if m.Kind == wire.QueryRefunds {
 		b.settleAll(s, b.states[s].PreparedAbout(m.ID))
 	}
+	if atNs, ok := view.Moment(m); ok && m.Kind == wire.QueryChart { // as a leader does, if its clock has passed that time
+		b.settleAll(s, b.states[s].Prepared())
+		if now := b.NowNs; !b.states[s].Final(atNs) && (now == 0 || atNs <= now) {
+			b.NowNs = max(now, atNs+1)
+			if b.apply(s, ledger.Command{Kind: ledger.CmdChange}); now == 0 {
+				b.NowNs = 0
+			}
+		}
+	}
 	if m.Kind == wire.QueryDecimals {
 		recorded, confirmed := b.states[s].Decimals()
 		answer(reply)(api.Decimals{Confirmed: confirmed, Recorded: shard.DigitsByCode(recorded)}, nil)
@@ -436,6 +447,9 @@ func (b *Bank) query(to shard.ServerID, s shard.ID, m *wire.QueryRequest, reply 
 		return
 	}
 	v := b.view(to, s)
+	if b.ScanBudget != 0 {
+		v.ScanBudget = b.ScanBudget
+	}
 	body, err := v.Query(m)
 	if scan, ok := body.(*view.Scan); ok && err == nil {
 		scan.Run(v.State.Archive())

@@ -33,10 +33,17 @@ func (b *Bank) Split(parent shard.ID) shard.ID {
 }
 
 // RaiseLevel raises every shard to ledger.LevelFacts, if it is lower.
-func (b *Bank) RaiseLevel() {
+func (b *Bank) RaiseLevel() { b.RaiseTo(ledger.LevelFacts) }
+
+// RaiseTo raises every shard to a format level, if it is lower.
+func (b *Bank) RaiseTo(level uint32) {
+	changes := append([]ledger.Change{ledger.RaiseLevel(level)}, ledger.NameBankAccounts(b.Topology.BankAccounts)...)
+	if level < ledger.LevelNames {
+		changes = changes[:1]
+	}
 	for _, s := range b.Topology.Map().Shards() {
-		if b.states[s].Marks().Level < ledger.LevelFacts {
-			b.apply(s, ledger.Command{Kind: ledger.CmdChange, Changes: []ledger.Change{ledger.RaiseLevel(ledger.LevelFacts)}})
+		if b.states[s].Marks().Level < level {
+			b.apply(s, ledger.Command{Kind: ledger.CmdChange, Changes: changes})
 		}
 	}
 }

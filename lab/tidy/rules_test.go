@@ -20,7 +20,7 @@ type layer struct {
 var layers = map[string]layer{
 	"internal/support/invariant": {Pure: true, Allow: []string{"sync/atomic"}}, // the register of reached lines
 	"api":                        {Pure: true, Own: own("core/shard", "core/ledger", "text/iso4217"), Allow: []string{"time"}},
-	"internal/core/api":          {Pure: true, Own: []string{"api"}},
+	"internal/core/api":          {Pure: true, Own: append(own("core/shard", "core/ledger"), "api")},
 	"internal/core/shard":        {Pure: true, Own: own("support/invariant")},
 	"internal/support/codec":     {Pure: true},
 	"internal/support/mix":       {Pure: true},
@@ -38,6 +38,7 @@ var layers = map[string]layer{
 	"internal/client/route":     {Pure: true, Own: own("core/shard", "core/wire")},
 	"internal/client/growth":    {Pure: true, Own: own("core/api", "core/shard", "core/ledger", "core/txn", "core/wire")},
 	"internal/client/pastaudit": {Pure: true, Own: append(own("support/invariant", "core/api", "core/shard", "core/ledger", "core/wire"), "api")},
+	"internal/client/chart":     {Pure: true, Own: own("core/api", "core/shard", "core/ledger")},
 	"internal/client/refund":    {Pure: true, Own: own("support/invariant", "core/shard", "core/ledger", "core/txn", "core/wire")},
 	"internal/client/lane":      {Pure: true, Own: own("core/txn", "core/wire")},
 	"internal/client/session":   {Pure: true, Own: own("support/invariant", "client/route", "client/lane", "core/shard", "core/ledger", "core/txn", "core/wire")},
@@ -59,7 +60,7 @@ var layers = map[string]layer{
 	"internal/server/eventloop": {Pure: true, Own: own("core/shard", "core/ledger", "core/wire", "server/raftgroup", "server/replica", "storage/datadir", "storage/raftlog", "storage/store")},
 	"internal/server/search":    {Own: own("support/codec", "support/mix", "core/api", "core/shard", "core/ledger", "server/view")},
 	"internal/server/daemon":    {Own: own("server/search", "support/quota", "text/iso4217", "core/shard", "core/ledger", "core/txn", "core/wire", "core/api", "server/raftgroup", "server/replica", "storage/datadir", "storage/raftlog", "storage/store", "server/eventloop", "network/transport", "network/keys")},
-	"client":                    {Own: append(own("client/admin", "client/audit", "client/backups", "client/clienthook", "client/conn", "client/decimals", "client/inspect", "client/pastaudit", "client/refund", "client/route", "client/session", "core/api", "core/ledger", "core/shard", "core/txn", "core/wire", "network/keys", "network/transport", "storage/backup"), "api")},
+	"client":                    {Own: append(own("client/admin", "client/audit", "client/backups", "client/chart", "client/clienthook", "client/conn", "client/decimals", "client/inspect", "client/pastaudit", "client/refund", "client/route", "client/session", "core/api", "core/ledger", "core/shard", "core/txn", "core/wire", "network/keys", "network/transport", "storage/backup"), "api")},
 	"internal/client/conn":      {Own: append(own("support/invariant", "core/shard", "core/ledger", "core/txn", "core/wire", "client/clienthook", "client/route", "client/session", "network/keys", "network/transport", "text/excerpt"), "api")},
 	"internal/client/inspect":   {Own: append(own("client/conn", "core/api", "core/shard", "core/wire"), "api")},
 	"internal/client/audit":     {Own: append(own("client/conn", "client/session", "core/api", "core/ledger", "core/shard", "core/wire"), "api")},

@@ -99,3 +99,10 @@ func isLoopback(addr string) bool {
 	host, _, _ := net.SplitHostPort(addr)
 	return host == "localhost" || net.ParseIP(host).IsLoopback()
 }
+
+// Bank returns the id of the bank whose server the connection has reached last. It changes when the
+// bank is restored.
+func (c *Conn) Bank() txn.BankID {
+	bank, _ := c.book.learnedFor(0)
+	return bank
+}

@@ -18,6 +18,7 @@ type Request struct {
 	Amounts []ledger.Amount // one for each part that is not hidden; at least one is positive
 	All     bool
 	Text    string
+	Terms   ledger.Terms
 	Sole    bool // the id was just drawn, so there is no other copy of the request
 }
 
@@ -103,6 +104,9 @@ func (plan *Plan) nameParts() error {
 // Scope returns the indexes of the parts to which the request applies.
 func (plan *Plan) Scope() []int { return plan.scope }
 
+// Shards returns the shards that can take part in the refund.
+func (plan *Plan) Shards(m shard.Map) []shard.ID { return plan.shards(m, plan.scope...) }
+
 // Payers returns the accounts from which the caller must be allowed to pay. Rights do not depend on
 // the amount, so a part counts even if its share rounds to zero. A part with nothing left can never
 // pay again, so a retry needs no more rights than the first request.
@@ -178,7 +182,7 @@ func (plan *Plan) operation(amounts []ledger.Amount) (ledger.Operation, error) {
 	if no != ledger.ReasonNone {
 		return nil, &Refusal{Reason: no, Amount: slices.MaxFunc(amounts, ledger.Amount.Cmp)}
 	}
-	if plan.request.All {
+	if op.SetTerms(plan.request.Terms); plan.request.All {
 		op = op.AsReversal()
 	}
 	return op.WithText(plan.request.Text), nil
@@ -188,7 +192,7 @@ func (plan *Plan) operation(amounts []ledger.Amount) (ledger.Operation, error) {
 // their amounts by part of the payment. These may differ from what the request comes to now, because
 // they were derived from the refunds that were committed then.
 func (plan *Plan) sameRequest(op ledger.Operation) (amounts []ledger.Amount, same bool) {
-	if of, ok := op.RefundOf(); !ok || of != plan.payment.ID {
+	if of, ok := op.RefundOf(); !ok || of != plan.payment.ID || op.Terms() != plan.request.Terms {
 		return nil, false
 	}
 	q, parts := &plan.request, plan.payment.Parts

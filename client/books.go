@@ -1,0 +1,279 @@
+package client
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"raftbank/internal/client/chart"
+	"raftbank/internal/client/conn"
+	"raftbank/internal/client/session"
+	"raftbank/internal/core/ledger"
+	"raftbank/internal/core/shard"
+)
+
+// Books are the company's books: its own accounts, the period lock and the reports. Dates are days in
+// the bank's time zone, in the form 2026-12-31. It is safe for concurrent use.
+//
+// The methods that change something need every cluster, and the right accounts unless they say otherwise.
+// They can be repeated, and a repetition completes a change that was interrupted.
+type Books struct{ c *Client }
+
+// Books returns the company's books.
+func (c *Client) Books() Books { return Books{c} }
+
+// AccountType says where reports show a company account. It changes no balance.
+type AccountType string
+
+// Types of accounts.
+const (
+	Asset     AccountType = "asset"
+	Liability AccountType = "liability"
+	Equity    AccountType = "equity"
+	Revenue   AccountType = "revenue"
+	Expense   AccountType = "expense"
+	// Unclassified is the type of an account in the configuration's bank_accounts, until it is given one.
+	Unclassified AccountType = "unclassified"
+)
+
+func (t AccountType) parse() (ledger.AccountType, error) {
+	parsed, ok := ledger.ParseAccountType(string(t))
+	if !ok {
+		return 0, badBooks("invalid account type %.100q: must be asset, liability, equity, revenue or expense", t)
+	}
+	return parsed, nil
+}
+
+// CompanyAccount is one of the bank's own accounts. It takes every currency, and has no limit.
+type CompanyAccount struct {
+	Account    Account     `json:"account"`
+	Name       string      `json:"name" example:"@vat"`
+	Type       AccountType `json:"type" enum:"asset,liability,equity,revenue,expense,unclassified"`
+	Refundable bool        `json:"refundable" doc:"True if a token with the right refund may refund what this account has received."`
+}
+
+// Chart is the company's accounts, and the state of its periods.
+type Chart struct {
+	Accounts []CompanyAccount `json:"accounts" nullable:"false" doc:"In the order in which they were opened."`
+	TimeZone string           `json:"time_zone" example:"Europe/Berlin" doc:"The zone in which a payment without an effective date gets its day."`
+	// TimeZoneFixed is set once a zone has been set or a period closed.
+	TimeZoneFixed bool   `json:"time_zone_fixed" doc:"True once a zone has been set or a period closed. The zone cannot change then."`
+	Today         string `json:"today" doc:"The present day in that zone."`
+	ClosedThrough string `json:"closed_through,omitempty" doc:"The last day whose amounts are final."`
+	// ClosingThrough is set while a close is running, or if it was interrupted.
+	ClosingThrough string         `json:"closing_through,omitempty" doc:"The last day of a close that is running or was interrupted. Repeat the close to complete it."`
+	Changes        []PeriodChange `json:"changes" nullable:"false" doc:"Every close and reopening, oldest first."`
+}
+
+// PeriodChange is a close through a date, or a reopening from one.
+type PeriodChange struct {
+	Time   time.Time `json:"time" doc:"By the bank's clock."`
+	Action string    `json:"action" enum:"closed,reopened"`
+	Date   string    `json:"date" doc:"The last day that was closed, or the first that was reopened."`
+}
+
+// Chart returns the company's accounts and the state of its periods.
+// Errors: ErrClosed; *Error, unavailable if no cluster answers.
+func (b Books) Chart(ctx context.Context) (Chart, error) {
+	c, err := b.current(ctx, conn.Patience)
+	if err != nil {
+		return Chart{}, err
+	}
+	return chartOf(c), nil
+}
+
+func chartOf(c chart.Copy) Chart {
+	out := Chart{TimeZone: chart.ZoneOf(c.Chart), TimeZoneFixed: c.Chart.ZoneFixed, ClosedThrough: dateOf(c.Chart.Closed), Changes: []PeriodChange{}}
+	if z, err := zoneOf(c.Chart); err == nil { // otherwise reports say what is wrong
+		out.Today = dateOf(z.dayOf(max(time.Now().UnixNano(), c.BookNs)))
+	}
+	if c.Chart.Locked > c.Chart.Closed {
+		out.ClosingThrough = dateOf(c.Chart.Locked)
+	}
+	for _, a := range c.Chart.Accounts[:c.Chart.Usable] {
+		out.Accounts = append(out.Accounts, CompanyAccount{Account(a.Number), a.Name, AccountType(a.Type.String()), c.Chart.Refundable(a.Number)})
+	}
+	for i, e := range c.Chart.Entries {
+		switch at := time.Unix(0, c.TimeNs(i)).UTC(); e.Kind {
+		case ledger.ChartLock:
+			out.Changes = append(out.Changes, PeriodChange{at, "closed", dateOf(e.Day)})
+		case ledger.ChartReopen:
+			out.Changes = append(out.Changes, PeriodChange{at, "reopened", dateOf(e.Day + 1)})
+		}
+	}
+	return out
+}
+
+// Named returns the account with a name.
+func (c *Chart) Named(name string) (a CompanyAccount, ok bool) {
+	for _, a := range c.Accounts {
+		if a.Name == name {
+			return a, true
+		}
+	}
+	return a, false
+}
+
+// OpenAccount adds a company account, such as @vat or @revenue:usage, or finds the one that has this
+// name and type. A bank can have 1,000 of them beside @world, @fees and @fx.
+// Errors: ErrClosed; *Error: usage, ErrOtherSettings if it exists with another type, unavailable.
+func (b Books) OpenAccount(ctx context.Context, name string, t AccountType) (CompanyAccount, error) {
+	if _, builtIn := b.c.topology.BankAccount(name); !builtIn && !shard.IsBankName(name) {
+		return CompanyAccount{}, badBooks("invalid company account name %.100q: must be @ and a letter, followed by at most %d lower-case letters, digits "+
+			"and . _ -, with : between segments, for example @revenue:usage", name, shard.MaxName-1)
+	}
+	return b.updateAccount(ctx, ledger.ChartOpen, name, t)
+}
+
+// SetType gives a company account another type, also in the reports of closed periods.
+// Errors: ErrClosed; *Error: usage, ErrNoAccount, unavailable.
+func (b Books) SetType(ctx context.Context, name string, t AccountType) (CompanyAccount, error) {
+	if _, err := b.find(ctx, name); err != nil {
+		return CompanyAccount{}, err
+	}
+	return b.updateAccount(ctx, ledger.ChartType, name, t)
+}
+
+func (b Books) updateAccount(ctx context.Context, kind ledger.ChartKind, name string, t AccountType) (CompanyAccount, error) {
+	parsed, err := t.parse()
+	if err != nil {
+		return CompanyAccount{}, err
+	}
+	c, err := b.update(ctx, ledger.ChartEntry{Kind: kind, Type: parsed, Text: name})
+	a, _ := c.Named(name)
+	return a, err
+}
+
+// SetTimeZone sets the zone, such as Europe/Berlin, in which a payment without an effective date gets its
+// day. It applies to earlier payments too. It is UTC until then, and can be set once, before the first Close.
+// Errors: ErrClosed; *Error: usage, ErrOtherSettings, unavailable.
+func (b Books) SetTimeZone(ctx context.Context, name string) (Chart, error) {
+	e := ledger.ChartEntry{Kind: ledger.ChartZone, Text: name}
+	if _, err := time.LoadLocation(name); err != nil || name == "Local" || name == "localtime" || ledger.NewChart(nil).Refusal(e) != ledger.ReasonNone {
+		return Chart{}, badBooks("unknown time zone %.100q: use an IANA name, such as Europe/Berlin or UTC", name)
+	}
+	return b.update(ctx, e)
+}
+
+// Close locks the books through a day that has ended: payments with an effective date up to it are
+// refused with ErrPeriodLocked. When it returns, the amounts of those days are final. It waits up to
+// DefaultAuditWait for the transfers that were under way. Closing a day that is closed changes nothing.
+// Errors: ErrClosed; *Error: usage, unavailable.
+func (b Books) Close(ctx context.Context, through string) (Chart, error) {
+	day, err := parseDay("date", through)
+	if err != nil || day == 0 {
+		return Chart{}, cmp.Or(err, error(badBooks("give the last day to close, for example 2026-11-30")))
+	}
+	return b.update(ctx, ledger.ChartEntry{Kind: ledger.ChartLock, Day: day})
+}
+
+// Reopen unlocks a day and all later ones. It needs the right operate, and is recorded in Chart.Changes.
+// Errors: ErrClosed; *Error: usage, unavailable.
+func (b Books) Reopen(ctx context.Context, from string) (Chart, error) {
+	day, err := parseDay("date", from)
+	if err != nil || day == 0 {
+		return Chart{}, cmp.Or(err, error(badBooks("give the first day to reopen, for example 2026-11-01")))
+	}
+	return b.update(ctx, ledger.ChartEntry{Kind: ledger.ChartReopen, Day: day - 1})
+}
+
+// update carries out the steps of a chart.Update.
+func (b Books) update(ctx context.Context, e ledger.ChartEntry) (Chart, error) {
+	u := &chart.Update{Entry: e}
+	return follow(b.c, func(c *Client) (Chart, error) {
+		b, wait := c.Books(), finalWait{since: time.Now()}
+		for step := (chart.Step{}); ; {
+			copies, err := b.copies(ctx, c.routes.Shards(), step.FinalNs)
+			if err == nil && e.Kind == ledger.ChartLock {
+				u.EndNs, err = endOfPeriod(copies, e.Day)
+			}
+			if err != nil {
+				return Chart{}, err
+			}
+			switch step, err = u.Next(copies); {
+			case err != nil:
+				return Chart{}, updateError(err, e, chart.Longest(copies).Chart)
+			case step.Done():
+				return chartOf(copies[0]), nil
+			case step.Waiting != 0:
+				err = wait.pause(ctx, step)
+			default:
+				err = b.send(ctx, u, step)
+			}
+			if err != nil {
+				return Chart{}, err
+			}
+		}
+	})
+}
+
+// send sends the changes of a step.
+func (b Books) send(ctx context.Context, u *chart.Update, step chart.Step) error {
+	_, errs := conn.Gather(ctx, step.Send, func(ctx context.Context, s chart.Send) (none struct{}, _ error) {
+		results, err := b.c.view.Changes(ctx, session.Call{Shard: s.Shard}, s.Changes)
+		switch {
+		case err != nil:
+		case results[0].Code == ledger.ResultNoEffect: // the same step would follow again
+			err = conn.RefusedChange(&results[0], "%s refused the change of the chart of accounts", s.Shard)
+		case results[0].Code == ledger.ResultChanged && step.Adds:
+			u.Added = true
+		}
+		return none, err
+	})
+	return cmp.Or(errs...)
+}
+
+// endOfPeriod returns the end of a day that is to be closed. Error: usage if it has not ended.
+func endOfPeriod(copies []chart.Copy, day ledger.Day) (endNs int64, err error) {
+	z, err := zoneOf(chart.Longest(copies).Chart)
+	if err != nil {
+		return 0, err
+	}
+	nowNs := max(time.Now().UnixNano(), chart.NewestNs(copies))
+	if endNs = z.endOf(day); endNs > nowNs+int64(auditAhead) {
+		err = badBooks("cannot close %s before it has ended: it is %s in the bank's time zone, %s", dateOf(day), dateOf(z.dayOf(nowNs)), z)
+	}
+	return endNs, err
+}
+
+// updateError converts an error of package chart.
+func updateError(err error, e ledger.ChartEntry, c *ledger.Chart) error {
+	refused := func(reason Reason, format string, args ...any) error {
+		return &Error{Code: CodeRefused, Phase: "change", Reason: reason, Message: fmt.Sprintf(format, args...)}
+	}
+	switch {
+	case errors.Is(err, chart.ErrLevel):
+		return needsBooksLevel("changes to the company's books are")
+	case errors.Is(err, chart.ErrNoAccount):
+		return noCompanyAccount(e.Text, c)
+	case errors.Is(err, chart.ErrOtherType):
+		return refused(ReasonOtherSettings, "account %s already exists with the type %s. To change it: raftbank account set %s --type %s", e.Text, c.Named(e.Text).Type, e.Text, e.Type)
+	case errors.Is(err, chart.ErrZoneFixed):
+		return refused(ReasonOtherSettings, "the bank's time zone is %s. It can be set only once, and only before the first close", chart.ZoneOf(c))
+	case errors.Is(err, chart.ErrReopened):
+		return refused(ReasonOtherSettings, "%s was reopened while it was being closed", dateOf(e.Day))
+	case errors.Is(err, chart.ErrFull) && len(c.Entries) < ledger.MaxChartEntries:
+		return refused(ReasonFull, "cannot open account %s: a bank can have at most %d company accounts beside @world, @fees and @fx", e.Text, shard.MaxBankAccounts)
+	case errors.Is(err, chart.ErrFull):
+		return refused(ReasonFull, "the company's books have reached their limit of %d changes", ledger.MaxChartEntries)
+	}
+	return &Error{Code: CodeInternal, Phase: "change", Message: err.Error()}
+}
+
+// finalWait bounds how long a call waits for times to become final.
+type finalWait struct{ since time.Time }
+
+// pause waits before the next round, or returns an error if the call has waited long enough.
+func (w finalWait) pause(ctx context.Context, step chart.Step) error {
+	if time.Since(w.since) < DefaultAuditWait {
+		select {
+		case <-time.After(auditPause):
+			return nil
+		case <-ctx.Done():
+		}
+	}
+	return &Error{Code: CodeUnavailable, Phase: "read", Shard: int(step.Waiting), Retryable: true, Hint: "check the servers: raftbank status",
+		Message: fmt.Sprintf("%s is not final on %s yet: a transfer is unfinished there, or its clock is behind. Repeat the request", instantText(time.Unix(0, step.FinalNs)), step.Waiting)}
+}

@@ -1,0 +1,168 @@
+package client
+
+import (
+	"context"
+	"encoding/base64"
+	"encoding/binary"
+	"encoding/json"
+	"hash/crc32"
+	"slices"
+	"strings"
+	"time"
+
+	"raftbank/internal/client/chart"
+	"raftbank/internal/client/conn"
+	"raftbank/internal/core/api"
+	"raftbank/internal/core/ledger"
+	"raftbank/internal/core/shard"
+	"raftbank/internal/core/wire"
+)
+
+// Period selects the payments of a report by the day on which they count: their effective date, or else
+// the day of their commit in the bank's time zone.
+type Period struct {
+	From string // the first day; "": the beginning
+	To   string // the last day; "": today, or the day of KnownAt
+	// KnownAt leaves out the payments that were committed later, so that the report is as it stood then.
+	// If it is zero, the report has every payment that was acknowledged before the call.
+	KnownAt time.Time
+}
+
+// ReportHead says what a report covers.
+type ReportHead struct {
+	From     string    `json:"from,omitempty" doc:"The first day. It is absent if the period starts at the beginning."`
+	To       string    `json:"to" doc:"The last day."`
+	TimeZone string    `json:"time_zone"`
+	KnownAt  time.Time `json:"known_at" doc:"The report has the payments that were committed up to this time. Pass it as known_at to get the same amounts again."`
+	Closed   bool      `json:"closed" doc:"True if the books are closed through the last day, and the report has all of its payments."`
+}
+
+// moment is a period, fixed at a time that is final on every cluster.
+type moment struct {
+	Bank string
+	Head ReportHead
+	Span ledger.Span
+	Rows map[shard.ID]uint64 // that hold every payment up to that time
+
+	chart *ledger.Chart // not in cursors
+}
+
+// fix waits until the period's time is final on all clusters of the view.
+func (b Books) fix(ctx context.Context, p Period) (m moment, err error) {
+	if m.Span.From, err = parseDay("first day", p.From); err != nil {
+		return m, err
+	}
+	if m.Span.To, err = parseDay("last day", p.To); err != nil {
+		return m, err
+	}
+	first, err := b.copies(ctx, b.c.routes.Shards(), 0)
+	if err != nil {
+		return m, err
+	}
+	if slices.ContainsFunc(first, func(c chart.Copy) bool { return c.Level < ledger.LevelFacts }) {
+		return m, needsBooksLevel("the company's reports are")
+	}
+	m.Span.KnownNs = chart.NewestNs(first)
+	todayNs, whole := max(time.Now().UnixNano(), m.Span.KnownNs), true
+	if !p.KnownAt.IsZero() {
+		if unixNs(p.KnownAt) > todayNs+int64(auditAhead) {
+			return m, badBooks("known_at %s is in the future: choose a time that has passed", instantText(p.KnownAt))
+		}
+		whole = unixNs(p.KnownAt) >= lastLockChangeNs(chart.Longest(first))
+		m.Span.KnownNs, todayNs = max(unixNs(p.KnownAt), 1), max(unixNs(p.KnownAt), 1)
+	}
+	copies := first
+	for wait := (finalWait{since: time.Now()}); ; {
+		step := chart.AwaitFinal(copies, m.Span.KnownNs)
+		if step.Done() {
+			break
+		}
+		if err := wait.pause(ctx, step); err != nil {
+			return m, err
+		}
+		if copies, err = b.copies(ctx, b.c.routes.Shards(), step.FinalNs); err != nil {
+			return m, err
+		}
+	}
+	if err := m.complete(copies, todayNs); err != nil {
+		return m, err
+	}
+	// A close that ended after the time was chosen says nothing about the payments up to that time.
+	m.Head.Closed = whole && m.Span.To <= min(chart.Longest(first).Chart.Closed, m.chart.Closed)
+	return m, nil
+}
+
+// lastLockChangeNs returns a time since which no payment has been committed in the closed period.
+func lastLockChangeNs(c chart.Copy) (ns int64) {
+	locking := false
+	for i, e := range c.Chart.Entries {
+		if locking = locking || e.Kind == ledger.ChartLock; locking && e.Kind == ledger.ChartConfirm {
+			ns, locking = c.TimeNs(i), false
+		}
+	}
+	return ns
+}
+
+// complete adds what follows from the clusters' answers once the time is final.
+func (m *moment) complete(copies []chart.Copy, todayNs int64) error {
+	m.Bank, m.chart, m.Rows = copies[0].Bank, chart.Longest(copies).Chart, map[shard.ID]uint64{}
+	z, err := zoneOf(m.chart)
+	if err != nil {
+		return err
+	}
+	foundedNs := m.Span.KnownNs
+	for _, c := range copies {
+		m.Rows[c.Shard], foundedNs = c.Rows, min(foundedNs, c.FoundedNs)
+	}
+	if m.Span.Calendar = z.calendar(foundedNs, m.Span.KnownNs); m.Span.To == 0 {
+		m.Span.To = z.dayOf(todayNs)
+	}
+	if m.Span.From > m.Span.To {
+		return badBooks("the period begins on %s, after its last day, %s", dateOf(m.Span.From), dateOf(m.Span.To))
+	}
+	m.Head = ReportHead{From: dateOf(m.Span.From), To: dateOf(m.Span.To), TimeZone: z.String(), KnownAt: time.Unix(0, m.Span.KnownNs).UTC()}
+	return nil
+}
+
+// resume checks that a moment from a cursor is of this bank, and that a request names no other period.
+func (b Books) resume(ctx context.Context, m *moment, p Period, cursor string) error {
+	if p.From != "" && p.From != m.Head.From || p.To != "" && p.To != m.Head.To || !p.KnownAt.IsZero() && !p.KnownAt.Equal(m.Head.KnownAt) {
+		return badBooks("the cursor belongs to another period: pass it with the period of its first page, or with none")
+	}
+	c, err := b.cached(ctx, func(*ledger.Chart) bool { return true })
+	if err == nil && c.Bank != m.Bank {
+		err = badCursor(cursor)
+	}
+	return err
+}
+
+// askReport asks a cluster for a page of a report. m has the kind, and the account if the kind needs one.
+func askReport[T any](ctx context.Context, c *Client, s shard.ID, m wire.QueryRequest, q *api.ReportQuery) (T, error) {
+	text, err := json.Marshal(q)
+	if err != nil {
+		panic("unreachable: numbers and strings always marshal: " + err.Error())
+	}
+	m.Text = string(text)
+	return conn.Query[T](ctx, c.view, s, 0, &m)
+}
+
+// sealCursor returns a value as one word that begins with a prefix. Its checksum detects a mistyped
+// or truncated cursor. Like other cursors, it grants no access.
+func sealCursor(prefix string, value any) string {
+	b, err := json.Marshal(value)
+	if err != nil {
+		panic("unreachable: cursors always marshal: " + err.Error())
+	}
+	return prefix + base64.RawURLEncoding.EncodeToString(binary.LittleEndian.AppendUint32(b, crc32.ChecksumIEEE(b)))
+}
+
+// openCursor is the inverse of sealCursor. Error: *Error, refused.
+func openCursor(prefix, cursor string, value any) error {
+	text, ok := strings.CutPrefix(cursor, prefix)
+	b, err := base64.RawURLEncoding.DecodeString(text)
+	end := len(b) - 4
+	if !ok || err != nil || end < 0 || binary.LittleEndian.Uint32(b[end:]) != crc32.ChecksumIEEE(b[:end]) || json.Unmarshal(b[:end], value) != nil {
+		return badCursor(cursor)
+	}
+	return nil
+}

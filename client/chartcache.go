@@ -1,0 +1,175 @@
+package client
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strconv"
+	"sync"
+	"time"
+
+	"raftbank/internal/client/chart"
+	"raftbank/internal/client/conn"
+	"raftbank/internal/core/api"
+	"raftbank/internal/core/ledger"
+	"raftbank/internal/core/shard"
+	"raftbank/internal/core/txn"
+	"raftbank/internal/core/wire"
+)
+
+// chartMaxAge is how long payments use a cached chart. A restored bank can give a company account's
+// number to another name, and an idle client notices the restore only when it connects again.
+const chartMaxAge = 5 * time.Second
+
+// chartCache has the longest copy of the chart that the client has read lately.
+type chartCache struct {
+	mu sync.Mutex
+	// guarded by mu
+	copy   chart.Copy
+	readAt time.Time
+	bank   txn.BankID        // of the connection then
+	ready  map[shard.ID]bool // the clusters that are known to have ledger.LevelNames
+}
+
+// note takes copies that were requested at a time.
+func (k *chartCache) note(copies []chart.Copy, at time.Time, bank txn.BankID) {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	longest := chart.Longest(copies)
+	if k.ready == nil || longest.Bank != k.copy.Bank {
+		k.copy, k.ready = longest, map[shard.ID]bool{}
+	}
+	if len(longest.Chart.Entries) >= len(k.copy.Chart.Entries) {
+		k.copy = longest
+	}
+	k.readAt, k.bank = at, bank
+	for _, c := range copies {
+		k.ready[c.Shard] = c.Level >= ledger.LevelNames
+	}
+}
+
+// fresh returns the cached copy, if payments may use it.
+func (k *chartCache) fresh(bank txn.BankID) (c chart.Copy, ok bool) {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	return k.copy, k.copy.Chart != nil && k.bank == bank && time.Since(k.readAt) < chartMaxAge
+}
+
+// unready returns those of some clusters that may lack ledger.LevelNames.
+func (k *chartCache) unready(shards []shard.ID) []shard.ID {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	return slices.DeleteFunc(slices.Clone(shards), func(s shard.ID) bool { return k.ready[s] })
+}
+
+// askChart reads one cluster's copy strongly. Unless finalNs is 0, the cluster first waits briefly for
+// that time to be final. A server of an earlier release has an empty chart at level 0.
+func (b Books) askChart(ctx context.Context, s shard.ID, finalNs int64) (chart.Copy, error) {
+	q := &wire.QueryRequest{Kind: wire.QueryChart}
+	if finalNs != 0 {
+		q.Text = strconv.FormatInt(finalNs, 10)
+	}
+	answer, err := conn.Query[api.ChartCopy](ctx, b.c.view, s, 0, q)
+	if err != nil && !errors.Is(err, ErrRefused) {
+		return chart.Copy{}, err
+	}
+	c, err := chart.Read(s, answer, b.c.topology.BankAccounts)
+	if err != nil {
+		return c, &Error{Code: CodeInternal, Phase: "read", Shard: int(s), Message: err.Error()}
+	}
+	return c, nil
+}
+
+// copies reads the copies of some clusters, which must all answer.
+func (b Books) copies(ctx context.Context, shards []shard.ID, finalNs int64) ([]chart.Copy, error) {
+	began := time.Now()
+	copies, errs := conn.Gather(ctx, shards, func(ctx context.Context, s shard.ID) (chart.Copy, error) { return b.askChart(ctx, s, finalNs) })
+	if err := cmp.Or(errs...); err != nil {
+		return nil, err
+	}
+	b.c.chart.note(copies, began, b.c.view.Bank())
+	return copies, nil
+}
+
+// current reads the chart strongly. One cluster's answer is enough, because a change is reported as
+// done only when all have it. The others have wait longer to answer.
+func (b Books) current(ctx context.Context, wait time.Duration) (chart.Copy, error) {
+	return follow(b.c, func(c *Client) (chart.Copy, error) {
+		began := time.Now()
+		copies, errs := conn.GatherUntil(ctx, c.routes.Shards(), func(ctx context.Context, s shard.ID) (chart.Copy, error) {
+			return c.Books().askChart(ctx, s, 0)
+		}, func(_ int, _ *chart.Copy, err error) (time.Duration, bool) { return wait, err == nil })
+		if copies = slices.DeleteFunc(copies, func(c chart.Copy) bool { return c.Chart == nil }); len(copies) == 0 {
+			return chart.Copy{}, cmp.Or(errs...)
+		}
+		c.chart.note(copies, began, c.view.Bank())
+		return chart.Longest(copies), nil
+	})
+}
+
+// cached returns a chart for which enough is true, or else the current one.
+func (b Books) cached(ctx context.Context, enough func(*ledger.Chart) bool) (chart.Copy, error) {
+	if c, ok := b.c.chart.fresh(b.c.view.Bank()); ok && enough(c.Chart) {
+		return c, nil
+	}
+	return b.current(ctx, 0)
+}
+
+// find returns the company account with a name, once every cluster has it. A refusal uses up the id of
+// a payment, so it never rests on the cache.
+func (b Books) find(ctx context.Context, name string) (Account, error) {
+	usable := func(c *ledger.Chart) bool {
+		a := c.Named(name)
+		return a != nil && int(a.Number-shard.World) < c.Usable
+	}
+	c, err := b.cached(ctx, usable)
+	if err == nil && !usable(c.Chart) && c.Chart.Named(name) != nil { // the first cluster has the confirmation first
+		c, err = follow(b.c, func(c *Client) (chart.Copy, error) { return c.Books().askChart(ctx, c.routes.First(), 0) })
+	}
+	switch {
+	case err != nil:
+		return 0, err
+	case !usable(c.Chart):
+		return 0, noCompanyAccount(name, c.Chart)
+	}
+	return Account(c.Chart.Named(name).Number), nil
+}
+
+// noCompanyAccount is the error for a name that a chart cannot resolve.
+func noCompanyAccount(name string, c *ledger.Chart) error {
+	const listed = 12
+	e := &Error{Code: CodeRefused, Reason: ReasonNoAccount, Phase: "route"}
+	if shard.IsBankName(name) {
+		e.Hint = "open it: raftbank account open " + name + " --type TYPE"
+	}
+	if c.Named(name) != nil {
+		e.Message = fmt.Sprintf("bank-owned account %s does not exist yet: its opening is still running, or was interrupted and must be repeated", name)
+		return e
+	}
+	e.Message = fmt.Sprintf("bank-owned account %.100s does not exist; this bank has %s", name, c.Accounts[0].Name)
+	for _, a := range c.Accounts[1:min(c.Usable, listed)] {
+		e.Message += ", " + a.Name
+	}
+	if c.Usable > listed {
+		e.Message += fmt.Sprintf(" and %d more", c.Usable-listed)
+	}
+	return e
+}
+
+// nameOf returns the name of one of the bank's own accounts, or "" if it has none or no cluster answers.
+func (b Books) nameOf(ctx context.Context, a Account) string {
+	number := shard.Account(a)
+	if name := b.c.topology.NameOf(number); name != "" || !number.OfBank() {
+		return name
+	}
+	c, err := b.cached(ctx, func(c *ledger.Chart) bool { return c.Account(number) != nil })
+	if err != nil {
+		c, _ = b.c.chart.fresh(b.c.view.Bank()) // an older name is good enough for display
+	}
+	if c.Chart == nil || c.Chart.Account(number) == nil {
+		return ""
+	}
+	return c.Chart.Account(number).Name
+}

@@ -1,0 +1,124 @@
+package client
+
+import (
+	"cmp"
+	"context"
+	"slices"
+
+	"raftbank/internal/client/conn"
+	"raftbank/internal/core/api"
+	"raftbank/internal/core/shard"
+	"raftbank/internal/core/wire"
+)
+
+// GroupQuery asks for the accounts behind a group's line of a trial balance.
+type GroupQuery struct {
+	ReportQuery        // of that trial balance
+	Group       string // the line's name
+	After       string // the Next of the previous page; "": the first page
+	Limit       int    // accounts that are examined: at most MaxGroupPage, which 0 means
+}
+
+// MaxGroupPage is the most accounts of a GroupPage.
+const MaxGroupPage = 256
+
+// GroupPage has lines of single accounts, in the order of their names or numbers.
+type GroupPage struct {
+	ReportHead
+	Lines []TrialLine `json:"lines" nullable:"false" doc:"An account without a balance or a movement has no line."`
+	Next  string      `json:"next,omitempty" doc:"Pass it as 'after' to get the next page. It is absent on the last page; a short or empty page is not necessarily the last."`
+}
+
+// groupCursor says where the list of a group's accounts continues.
+type groupCursor struct {
+	Moment moment
+	Groups []string
+	Group  string
+	After  string // a name or number
+}
+
+const groupPrefix = "G"
+
+// GroupAccounts returns a page of the accounts in a group, in all currencies, with the columns of a trial
+// balance. The lines of all pages add up to the group's line.
+// Errors: ErrClosed; *Error: usage, refused for an invalid cursor, unavailable.
+func (b Books) GroupAccounts(ctx context.Context, q GroupQuery) (GroupPage, error) {
+	if err := shard.Grouping(q.Groups).Check(); err != nil {
+		return GroupPage{}, badBooks("%v", err)
+	}
+	if q.Limit = cmp.Or(q.Limit, MaxGroupPage); q.Limit < 0 || q.Limit > MaxGroupPage {
+		return GroupPage{}, badBooks("group page size must be 1 to %d accounts, got %d", MaxGroupPage, q.Limit)
+	}
+	return follow(b.c, func(c *Client) (GroupPage, error) { return c.Books().groupAccounts(ctx, q) })
+}
+
+func (b Books) groupAccounts(ctx context.Context, q GroupQuery) (page GroupPage, err error) {
+	at, err := b.groupStart(ctx, q)
+	if err != nil {
+		return page, err
+	}
+	names, err := b.groupNames(ctx, &at, q.Limit+1)
+	if err != nil {
+		return page, err
+	}
+	if page = (GroupPage{ReportHead: at.Moment.Head, Lines: []TrialLine{}}); len(names) > q.Limit {
+		names, at.After = names[:q.Limit], names[q.Limit-1]
+		page.Next = sealCursor(groupPrefix, at)
+	}
+	accounts, err := b.c.FindAll(ctx, names...)
+	if err != nil {
+		return page, err
+	}
+	const atOnce = 16 // well below what a server queues for one caller
+	for some := range slices.Chunk(accounts, atOnce) {
+		read, errs := conn.Gather(ctx, some, func(ctx context.Context, a Account) (*datedAccount, error) {
+			return b.dated(ctx, a, "", api.ReportQuery{Span: at.Moment.Span})
+		})
+		if err := cmp.Or(errs...); err != nil {
+			return page, err
+		}
+		for _, d := range read {
+			opening := d.opening()
+			if sums, ok := trialSumsOf(opening.Neg(opening), &d.debits, &d.credits); ok {
+				page.Lines = append(page.Lines, TrialLine{cmp.Or(d.head.Name, d.head.Account), LineCustomer, Liability, Currency(d.head.Currency), sums})
+			}
+		}
+	}
+	return page, nil
+}
+
+func (b Books) groupStart(ctx context.Context, q GroupQuery) (at groupCursor, err error) {
+	if q.After != "" {
+		if err := openCursor(groupPrefix, q.After, &at); err != nil || q.Group != "" && q.Group != at.Group || q.Groups != nil && !slices.Equal(q.Groups, at.Groups) {
+			return at, badCursor(q.After)
+		}
+		return at, b.resume(ctx, &at.Moment, q.Period, q.After)
+	}
+	if !shard.Grouping(q.Groups).Has(q.Group) {
+		return at, badBooks("%.100q is not a group of this report: use the name of a group's line, such as *:wallet, with the same patterns", q.Group)
+	}
+	at = groupCursor{Groups: q.Groups, Group: q.Group}
+	at.Moment, err = b.fix(ctx, q.Period)
+	at.Moment.Rows = nil
+	return at, err
+}
+
+// groupNames returns the first names or numbers in a group after a cursor.
+func (b Books) groupNames(ctx context.Context, at *groupCursor, limit int) (names []string, err error) {
+	if at.Group == shard.GroupNumbered {
+		after, _ := ParseAccount(at.After) // it is empty on the first page
+		for _, a := range b.c.foundingFrom(shard.Account(after) + 1) {
+			names = append(names, a.String())
+		}
+		return names[:min(len(names), limit)], nil
+	}
+	pages, errs := conn.Gather(ctx, b.c.routes.Shards(), func(ctx context.Context, s shard.ID) (api.GroupPage, error) {
+		q := &api.ReportQuery{Patterns: at.Groups, Group: at.Group, AfterName: at.After, Limit: limit}
+		return askReport[api.GroupPage](ctx, b.c, s, wire.QueryRequest{Kind: wire.QueryGroup}, q)
+	})
+	for _, page := range pages {
+		names = append(names, page.Names...)
+	}
+	slices.Sort(names)
+	return names[:min(len(names), limit)], cmp.Or(errs...)
+}

@@ -1,0 +1,140 @@
+package client
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"time"
+
+	"raftbank/internal/client/chart"
+	"raftbank/internal/client/conn"
+	"raftbank/internal/core/ledger"
+	"raftbank/internal/core/shard"
+	"raftbank/internal/network/keys"
+)
+
+// A leader refuses a whole request if one of its payments has terms that it cannot accept, and one
+// request has the payments of many callers. So the client checks each payment before it sends it.
+
+func (t *Transfer) hasTerms() bool { return t.EffectiveDate != "" || t.Overdraw }
+
+// terms returns the terms of a transfer of a kind. Error: usage.
+func (t *Transfer) terms() (ledger.Terms, error) {
+	day, err := parseDay("effective date", t.EffectiveDate)
+	switch {
+	case day != 0 && t.Code != 0:
+		err = badBooks("a transfer cannot have both an effective date and a code")
+	case t.Overdraw && t.All:
+		err = badBooks("a transfer of everything available cannot overdraw; give an amount")
+	}
+	return ledger.Terms{Day: day, Overdraw: t.Overdraw}, err
+}
+
+// CheckEffectiveDate reports what Client.Transfer would find wrong with an effective date: it is no
+// date, in the future in the bank's time zone, or more than 30 years ago. It does not look at the lock.
+// Errors: ErrClosed; *Error: usage, unavailable.
+func (b Books) CheckEffectiveDate(ctx context.Context, date string) error {
+	day, err := parseDay("effective date", date)
+	if err != nil || day == 0 {
+		return err
+	}
+	return b.checkDay(ctx, day)
+}
+
+func (b Books) checkDay(ctx context.Context, day ledger.Day) error {
+	c, err := b.cached(ctx, func(*ledger.Chart) bool { return true })
+	if err != nil {
+		return err
+	}
+	if err = dayError(c, day); err != nil { // the zone may just have been set, or this machine's clock may be behind
+		if c, err = b.current(ctx, 0); err == nil {
+			err = dayError(c, day)
+		}
+	}
+	return err
+}
+
+func dayError(c chart.Copy, day ledger.Day) error {
+	nowNs := max(time.Now().UnixNano(), c.BookNs)
+	switch today := nowNs / ledger.DayNs; { // in UTC, which is at most a day from any zone
+	case int64(day) < today-ledger.MaxDaysBack:
+		return badBooks("the effective date %s is more than 30 years ago", dateOf(day))
+	case int64(day) < today:
+		return nil
+	}
+	z, err := zoneOf(c.Chart)
+	if err == nil && day > z.dayOf(nowNs) {
+		err = badBooks("the effective date %s is in the future: it is %s in the bank's time zone, %s", dateOf(day), dateOf(z.dayOf(nowNs)), z)
+	}
+	return err
+}
+
+// admit checks that some clusters can accept a payment with these terms.
+// Errors: ErrClosed; *Error: usage, unavailable.
+func (b Books) admit(ctx context.Context, terms ledger.Terms, participants func(shard.Map) []shard.ID) error {
+	if terms == (ledger.Terms{}) {
+		return nil
+	}
+	err := b.c.following(func(c *Client) error {
+		unready := c.chart.unready(participants(c.routes))
+		if len(unready) == 0 {
+			return nil
+		}
+		copies, err := c.Books().copies(ctx, unready, 0)
+		if slices.ContainsFunc(copies, func(c chart.Copy) bool { return c.Level < ledger.LevelNames }) {
+			return needsBooksLevel("effective dates and overdraw are")
+		}
+		return err
+	})
+	if err != nil || terms.Day == 0 {
+		return err
+	}
+	return b.checkDay(ctx, terms.Day)
+}
+
+// admitOperation is admit for the participants of an operation.
+func (b Books) admitOperation(ctx context.Context, op ledger.Operation) error {
+	if op.Terms() == (ledger.Terms{}) {
+		return nil
+	}
+	return b.admit(ctx, op.Terms(), func(m shard.Map) []shard.ID {
+		route, _ := ledger.Route(m, op.Eventual())
+		return route.Shards()
+	})
+}
+
+// warm reports whether admit needs no request for any payment, after it has tried to make that so.
+func (b Books) warm(ctx context.Context) bool {
+	isWarm := func() bool {
+		_, fresh := b.c.chart.fresh(b.c.view.Bank())
+		return fresh && len(b.c.chart.unready(b.c.latest().routes.Shards())) == 0
+	}
+	if !isWarm() {
+		_, _ = b.current(ctx, conn.Patience) // each payment reports its own error
+	}
+	return isWarm()
+}
+
+// needsBooksLevel is the error for a feature of format level 3. subject ends with "is" or "are".
+func needsBooksLevel(subject string) *Error {
+	e := badBooks("%s possible only after an upgrade: upgrade all servers, then run %s", subject, conn.FinishUpgrade)
+	e.Hint = conn.FinishUpgrade
+	return e
+}
+
+// mayRefundFrom returns an error if the client's own token may not refund what an account has received.
+func (b Books) mayRefundFrom(ctx context.Context, from Account) error {
+	claims := b.c.view.Options.Claims
+	if !from.OfBank() || claims == nil || !claims().Rights.Allow(keys.Refund) || claims().Rights.Allow(keys.Accounts) {
+		return nil // the general check of the token's rights applies
+	}
+	c, err := b.current(ctx, 0)
+	if err != nil || c.Chart.Refundable(shard.Account(from)) {
+		return err
+	}
+	return conn.Unauthorised(fmt.Sprintf("%stoken %s has the rights %s, but a refund from %s requires accounts: %s",
+		conn.NotAuthorised, claims().Name, claims().Rights, b.c.NameOf(ctx, from), WhyNotRefundable), "route")
+}
+
+// WhyNotRefundable explains, for messages, why a CompanyAccount is not Refundable.
+const WhyNotRefundable = "the right refund cannot pay from @world, @fx, an asset account or an account without a type"

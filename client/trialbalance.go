@@ -1,0 +1,221 @@
+package client
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"maps"
+	"math/big"
+	"slices"
+	"sync"
+
+	"raftbank/internal/client/conn"
+	"raftbank/internal/core/api"
+	"raftbank/internal/core/ledger"
+	"raftbank/internal/core/shard"
+	"raftbank/internal/core/wire"
+)
+
+// ReportQuery asks for a trial balance.
+type ReportQuery struct {
+	Period
+	// Groups are patterns for the names of customers' accounts, in which * stands for any characters. An
+	// account is in the first one that matches, or else in the group "other". Without patterns, accounts
+	// are grouped by what follows their owner: ana:wallet is in *:wallet. Accounts without a name are
+	// always in the group "numbered".
+	Groups []string
+}
+
+// Kinds of the lines of a report.
+const (
+	LineCompany   = "company"    // one of the bank's own accounts
+	LineGroup     = "group"      // customers' accounts together
+	LineCustomer  = "customer"   // one customer's account, in Books.GroupAccounts
+	LineInTransit = "in_transit" // transfers from before version 0.2.1 that only some clusters had posted
+)
+
+// TrialBalance has every account's movements in a period, and its balances before and after.
+type TrialBalance struct {
+	ReportHead
+	Currencies []TrialCurrency `json:"currencies" nullable:"false"`
+}
+
+// TrialCurrency is the trial balance of one currency.
+type TrialCurrency struct {
+	Currency Currency    `json:"currency,omitempty"`
+	Lines    []TrialLine `json:"lines" nullable:"false" doc:"By type and name. An account without a balance or a movement has no line."`
+	Total    TrialSums   `json:"total" doc:"Each debit column equals its credit column."`
+}
+
+// TrialLine is an account, or a group of them.
+type TrialLine struct {
+	Name     string      `json:"name"`
+	Kind     string      `json:"kind" enum:"company,group,customer,in_transit"`
+	Type     AccountType `json:"type" enum:"asset,liability,equity,revenue,expense,unclassified" doc:"Customers' accounts are liabilities."`
+	Currency Currency    `json:"currency,omitempty"`
+	TrialSums
+}
+
+// TrialSums are amounts in minor units, none of them negative. A payment debits the account that pays,
+// and credits the one that is paid. A balance is in either its debit or its credit column.
+type TrialSums struct {
+	OpeningDebit  string `json:"opening_debit"`
+	OpeningCredit string `json:"opening_credit"`
+	Debits        string `json:"debits" doc:"The sum of the parts that the account paid in the period. Parts are not netted."`
+	Credits       string `json:"credits" doc:"The sum of the parts that it received."`
+	ClosingDebit  string `json:"closing_debit"`
+	ClosingCredit string `json:"closing_credit"`
+}
+
+// TrialBalance returns the trial balance of a period. The servers add up their whole histories for it,
+// while payments continue. The same period and KnownAt always give the same amounts.
+// Errors: ErrClosed; *Error: usage, unavailable; a violation if debits and credits differ.
+func (b Books) TrialBalance(ctx context.Context, q ReportQuery) (TrialBalance, error) {
+	if err := shard.Grouping(q.Groups).Check(); err != nil {
+		return TrialBalance{}, badBooks("%v", err)
+	}
+	return follow(b.c, func(c *Client) (TrialBalance, error) {
+		m, err := c.Books().fix(ctx, q.Period)
+		if err != nil {
+			return TrialBalance{}, err
+		}
+		sums := trialSums{lines: map[api.TrialKey]*api.TrialSum{}}
+		ctx, fail := context.WithCancelCause(ctx)
+		defer fail(nil)
+		conn.Gather(ctx, c.routes.Shards(), func(ctx context.Context, s shard.ID) (none struct{}, _ error) {
+			if err := sums.read(ctx, c, s, api.ReportQuery{Span: m.Span, End: m.Rows[s], Patterns: q.Groups}); err != nil {
+				sums.failed.Do(func() { sums.err = err })
+				fail(err) // the other clusters need not go on
+			}
+			return none, nil
+		})
+		if sums.err != nil {
+			return TrialBalance{}, sums.err
+		}
+		return sums.report(&m)
+	})
+}
+
+// trialSums adds up the pages of all clusters.
+type trialSums struct {
+	mu sync.Mutex
+	// guarded by mu
+	lines  map[api.TrialKey]*api.TrialSum
+	groups int
+
+	failed sync.Once
+	err    error // the first
+}
+
+// read adds all pages of one cluster.
+func (t *trialSums) read(ctx context.Context, c *Client, s shard.ID, q api.ReportQuery) error {
+	for {
+		page, err := askReport[api.TrialPage](ctx, c, s, wire.QueryRequest{Kind: wire.QueryTrialBalance}, &q)
+		switch {
+		case err != nil:
+			return err
+		case page.TooManyGroups || t.add(page.Sums) > api.MaxGroups:
+			return badBooks("the customers' accounts fall into more than %d groups: give patterns for the groups, for example *:wallet, or * for all", api.MaxGroups)
+		case page.Next == 0:
+			return nil
+		}
+		q.Row = page.Next
+	}
+}
+
+// add adds sums, and returns the number of groups so far.
+func (t *trialSums) add(sums []api.TrialSum) int {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	for _, s := range sums {
+		if l := t.lines[s.TrialKey]; l != nil {
+			l.Opening.Add(l.Opening, s.Opening)
+			l.Debits.Add(l.Debits, s.Debits)
+			l.Credits.Add(l.Credits, s.Credits)
+		} else if t.lines[s.TrialKey] = &s; s.Group != "" {
+			t.groups++
+		}
+	}
+	return t.groups
+}
+
+func (t *trialSums) report(m *moment) (TrialBalance, error) {
+	byCurrency := map[Currency][]TrialLine{}
+	for _, s := range t.lines {
+		if l, ok := trialLineOf(s, m.chart); ok {
+			byCurrency[l.Currency] = append(byCurrency[l.Currency], l)
+		}
+	}
+	out := TrialBalance{ReportHead: m.Head, Currencies: []TrialCurrency{}}
+	for _, currency := range slices.Sorted(maps.Keys(byCurrency)) {
+		c := TrialCurrency{Currency: currency, Lines: byCurrency[currency]}
+		slices.SortFunc(c.Lines, compareLines)
+		for i := range c.Lines {
+			c.Total.add(&c.Lines[i].TrialSums)
+		}
+		if s := &c.Total; s.OpeningDebit != s.OpeningCredit || s.Debits != s.Credits || s.ClosingDebit != s.ClosingCredit {
+			return TrialBalance{}, &Error{Code: CodeViolation, Phase: "read", Hint: "do not change any data directory; compare the replicas: raftbank check conservation",
+				Message: fmt.Sprintf("the trial balance in %q does not add up: its totals are %+v", currency, *s)}
+		}
+		out.Currencies = append(out.Currencies, c)
+	}
+	return out, nil
+}
+
+// typeOrder is the order of the types in reports.
+var typeOrder = []AccountType{Asset, Liability, Equity, Revenue, Expense, Unclassified}
+
+func compareLines(a, b TrialLine) int {
+	return cmp.Or(slices.Index(typeOrder, a.Type)-slices.Index(typeOrder, b.Type), cmp.Compare(a.Kind, b.Kind), cmp.Compare(a.Name, b.Name))
+}
+
+// trialLineOf returns the line of some sums. ok is false if they are all zero.
+func trialLineOf(s *api.TrialSum, c *ledger.Chart) (l TrialLine, ok bool) {
+	l = TrialLine{Name: s.Group, Kind: LineGroup, Type: Liability, Currency: Currency(s.Currency.String())}
+	switch own := c.Account(s.Account); {
+	case own != nil:
+		l.Name, l.Kind, l.Type = own.Name, LineCompany, AccountType(own.Type.String())
+	case s.Group == "":
+		// Each of these transfers is on both sides, so only the difference means anything.
+		l.Name, l.Kind = "in transit", LineInTransit
+		s.Debits, s.Credits = bySign(s.Debits.Sub(s.Debits, s.Credits))
+	}
+	l.TrialSums, ok = trialSumsOf(s.Opening, s.Debits, s.Credits)
+	return l, ok
+}
+
+// trialSumsOf returns the columns of an account whose opening is debits minus credits. ok is false if
+// they are all zero.
+func trialSumsOf(opening, debits, credits *big.Int) (s TrialSums, ok bool) {
+	closing := new(big.Int).Add(opening, debits)
+	openingDebit, openingCredit := bySign(opening)
+	closingDebit, closingCredit := bySign(closing.Sub(closing, credits))
+	s = TrialSums{openingDebit.String(), openingCredit.String(), debits.String(), credits.String(), closingDebit.String(), closingCredit.String()}
+	return s, opening.Sign() != 0 || debits.Sign() != 0 || credits.Sign() != 0
+}
+
+// bySign returns the magnitude of a number as the first result if it is positive, and else as the second.
+func bySign(n *big.Int) (positive, negative *big.Int) {
+	if n.Sign() < 0 {
+		return new(big.Int), new(big.Int).Neg(n)
+	}
+	return n, new(big.Int)
+}
+
+func (s *TrialSums) add(o *TrialSums) {
+	*s = TrialSums{
+		plus(s.OpeningDebit, o.OpeningDebit), plus(s.OpeningCredit, o.OpeningCredit), plus(s.Debits, o.Debits), plus(s.Credits, o.Credits),
+		plus(s.ClosingDebit, o.ClosingDebit), plus(s.ClosingCredit, o.ClosingCredit),
+	}
+}
+
+// bigOf reads a whole number. An empty text is zero.
+func bigOf(text string) *big.Int {
+	if n, ok := new(big.Int).SetString(text, 10); ok {
+		return n
+	}
+	return new(big.Int)
+}
+
+func plus(a, b string) string  { return new(big.Int).Add(bigOf(a), bigOf(b)).String() }
+func minus(a, b string) string { return new(big.Int).Sub(bigOf(a), bigOf(b)).String() }

@@ -1,0 +1,18 @@
+// Package chart changes the bank's chart on all shards: it opens a company account, sets a type or the
+// time zone, and locks or reopens a period (docs/PROTOCOL.md, "The chart").
+//
+// An Update does no I/O, so the Go client and the simulator run the same code. Its caller reads every
+// shard's copy under one placement table, passes them to Next, carries out the step, and repeats. The
+// steps are:
+//
+//  1. Copy the entries that some shards lack. This also finishes the work of a client that has died.
+//  2. For a lock, wait until the end of its day is final on every shard. No payment without an effective
+//     date can be committed in the period afterwards.
+//  3. Add the entry on the first shard, at the index that is next. If another client was faster, the
+//     shard refuses it, and the update starts over. Step 1 then copies it.
+//  4. After a lock, wait until every shard has finished the transfers that it had prepared before it.
+//  5. Add and copy the entry that confirms an account or a lock. From then on, a single shard's copy
+//     shows that the account exists everywhere, or that the period's amounts are final.
+//
+// Each copy only grows, so it does not matter that they are read at different moments.
+package chart

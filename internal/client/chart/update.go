@@ -1,0 +1,212 @@
+package chart
+
+import (
+	"encoding/binary"
+	"errors"
+	"fmt"
+	"slices"
+
+	"raftbank/internal/core/api"
+	"raftbank/internal/core/ledger"
+	"raftbank/internal/core/shard"
+)
+
+// Errors of Read and Update.Next.
+var (
+	ErrInvalid   = errors.New("the clusters' charts of accounts are invalid or contradict each other")
+	ErrLevel     = errors.New("a cluster's format level is too low")
+	ErrOtherType = errors.New("the account exists with another type")
+	ErrNoAccount = errors.New("there is no such account")
+	ErrZoneFixed = errors.New("the time zone can no longer change")
+	ErrFull      = errors.New("the chart is full")
+	ErrReopened  = errors.New("the period was reopened meanwhile")
+)
+
+// Copy is one shard's answer to wire.QueryChart.
+type Copy struct {
+	api.ChartCopy
+	Shard shard.ID
+	Chart *ledger.Chart
+}
+
+// Read decodes a shard's answer. configured is the bank's list bank_accounts. Errors: ErrInvalid.
+func Read(s shard.ID, answer api.ChartCopy, configured []string) (Copy, error) {
+	c, ok := ledger.ReadChart(configured, answer.Entries)
+	if !ok || len(answer.TimesNs) != 8*len(c.Entries) {
+		return Copy{}, fmt.Errorf("%s: %w", s, ErrInvalid)
+	}
+	return Copy{answer, s, c}, nil
+}
+
+// TimeNs returns when the shard wrote the entry with an index.
+func (c *Copy) TimeNs(index int) int64 { return int64(binary.LittleEndian.Uint64(c.TimesNs[8*index:])) }
+
+// Longest returns the first of the copies with the most entries. There must be one.
+func Longest(copies []Copy) Copy {
+	return slices.MaxFunc(copies, func(a, b Copy) int { return len(a.Chart.Entries) - len(b.Chart.Entries) })
+}
+
+// Update is one change on its way to all shards.
+type Update struct {
+	// Entry is what is wanted. For ledger.ChartOpen and ledger.ChartType, Text names the account and
+	// Account is zero.
+	Entry ledger.ChartEntry
+	// EndNs is, for a lock, the first moment after its day in the zone of the longest copy.
+	EndNs int64
+	// Added is set by the caller when a Step with Adds has succeeded. The update then adds its entry
+	// no more, so it never undoes a later change by another client.
+	Added bool
+}
+
+// Step is what the caller does next. If it is zero, the update is complete.
+type Step struct {
+	// Send has changes for some shards. A refusal by a shard is no error: the next step follows from
+	// the copies that are read afterwards.
+	Send []Send
+	Adds bool // Send has only the update's own entry
+	// Waiting, if not 0, is a shard on which FinalNs must become final first.
+	Waiting shard.ID
+	FinalNs int64
+}
+
+// Send is changes for one shard, in one request.
+type Send struct {
+	Shard   shard.ID
+	Changes []ledger.Change
+}
+
+// Done reports whether the update is complete.
+func (s *Step) Done() bool { return s.Send == nil && s.Waiting == 0 }
+
+// copiedAtOnce bounds the changes of a Send.
+const copiedAtOnce = 512
+
+// Next returns the next step. copies has all shards, beginning with the first of the table.
+func (u *Update) Next(copies []Copy) (Step, error) {
+	chart := Longest(copies).Chart
+	var behind []Send
+	for _, c := range copies {
+		have := len(c.Chart.Entries)
+		switch {
+		case c.Level < ledger.LevelNames:
+			return Step{}, ErrLevel
+		case !slices.Equal(c.Chart.Entries, chart.Entries[:have]):
+			return Step{}, fmt.Errorf("%s: %w", c.Shard, ErrInvalid)
+		case have < len(chart.Entries):
+			behind = append(behind, Send{c.Shard, changesFrom(chart, have)})
+		}
+	}
+	entry, needed, err := u.entryFor(chart)
+	switch {
+	case err != nil:
+		return Step{}, err
+	case behind != nil:
+		return Step{Send: behind}, nil
+	case needed:
+		return u.add(copies, entry)
+	case u.Entry.Kind == ledger.ChartOpen && chart.Usable < len(chart.Accounts), u.Entry.Kind == ledger.ChartLock && chart.Closed < u.Entry.Day:
+		return confirm(copies)
+	}
+	return Step{}, nil
+}
+
+func changesFrom(chart *ledger.Chart, index int) (changes []ledger.Change) {
+	for ; index < len(chart.Entries) && len(changes) < copiedAtOnce; index++ {
+		changes = append(changes, chart.Entries[index].Change(index))
+	}
+	return changes
+}
+
+// entryFor returns the entry to add to a chart, unless the chart is as wanted already.
+func (u *Update) entryFor(chart *ledger.Chart) (e ledger.ChartEntry, needed bool, err error) {
+	e = u.Entry
+	switch there := chart.Named(e.Text); e.Kind {
+	case ledger.ChartOpen:
+		if there != nil && there.Type != e.Type && !u.Added {
+			return e, false, ErrOtherType
+		}
+		e.Account, needed = chart.NextNumber(), there == nil
+	case ledger.ChartType:
+		if there == nil {
+			return e, false, ErrNoAccount
+		}
+		e.Account, e.Text, needed = there.Number, "", there.Type != e.Type
+	case ledger.ChartZone:
+		if needed = !chart.ZoneFixed; !needed && e.Text != ZoneOf(chart) {
+			return e, false, ErrZoneFixed
+		}
+	case ledger.ChartLock:
+		if needed = chart.Locked < e.Day; needed && u.Added {
+			return e, false, ErrReopened
+		}
+	case ledger.ChartReopen:
+		needed = chart.Locked > e.Day
+	default:
+		panic("unreachable: kind of an update")
+	}
+	return e, needed && !u.Added, nil
+}
+
+// ZoneOf returns the name of a chart's time zone.
+func ZoneOf(chart *ledger.Chart) string {
+	if chart.Zone == "" {
+		return "UTC"
+	}
+	return chart.Zone
+}
+
+// add adds the update's entry to copies that are all the same.
+func (u *Update) add(copies []Copy, e ledger.ChartEntry) (Step, error) {
+	if wait := AwaitFinal(copies, u.EndNs-1); e.Kind == ledger.ChartLock && !wait.Done() {
+		return wait, nil
+	}
+	step, err := propose(copies, e)
+	step.Adds = true
+	return step, err
+}
+
+// confirm confirms the entries of copies that are all the same.
+func confirm(copies []Copy) (Step, error) {
+	if chart := copies[0].Chart; chart.Closed < chart.Locked {
+		// A vote that was given before a shard's lock is no later than that shard's last entry.
+		var lastNs int64
+		for _, c := range copies {
+			lastNs = max(lastNs, c.TimeNs(len(chart.Entries)-1))
+		}
+		if wait := AwaitFinal(copies, lastNs); !wait.Done() {
+			return wait, nil
+		}
+	}
+	return propose(copies, ledger.ChartEntry{Kind: ledger.ChartConfirm})
+}
+
+// propose sends the next entry to the first shard.
+func propose(copies []Copy, e ledger.ChartEntry) (Step, error) {
+	first := &copies[0]
+	switch first.Chart.Refusal(e) {
+	case ledger.ReasonNone:
+		return Step{Send: []Send{{first.Shard, []ledger.Change{e.Change(len(first.Chart.Entries))}}}}, nil
+	case ledger.ReasonFull:
+		return Step{}, ErrFull
+	}
+	return Step{}, fmt.Errorf("invalid entry %+v", e)
+}
+
+// AwaitFinal returns the step that waits for a time to be final on all shards. It is zero if that is so.
+func AwaitFinal(copies []Copy, atNs int64) Step {
+	for _, c := range copies {
+		if c.FinalBeforeNs <= atNs {
+			return Step{Waiting: c.Shard, FinalNs: atNs}
+		}
+	}
+	return Step{}
+}
+
+// NewestNs returns the latest book time of the copies. No payment that had been acknowledged before
+// they were read has a later commit time.
+func NewestNs(copies []Copy) (ns int64) {
+	for _, c := range copies {
+		ns = max(ns, c.BookNs)
+	}
+	return ns
+}
