@@ -38,7 +38,10 @@ type SearchQuery struct {
 	// the payment by its payer.
 	RefundOf string
 	From, To time.Time // the period in which it committed; To is excluded
-	Limit    int       // per page, up to MaxSearchLimit; 0 means DefaultSearchLimit
+	// EffectiveFrom and EffectiveTo are the first and the last day on which a payment counts, as in
+	// Period. SearchHolds does not accept them.
+	EffectiveFrom, EffectiveTo string
+	Limit                      int // per page, up to MaxSearchLimit; 0 means DefaultSearchLimit
 	// Cursor is the Next of the previous page. It keeps that page's filters, unless they are set again.
 	Cursor string
 }

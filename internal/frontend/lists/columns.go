@@ -28,14 +28,14 @@ type List struct{ Command, HTTP Columns }
 
 // The fields that every export of a list has, in the order of HTTP.
 const (
-	statementFields = "time id counterparty #amount currency #balance reference value_date metadata refund_of key hold result #available committed_at"
-	paymentFields   = "time id key status from to #amount currency reference value_date metadata hold refund_of #total sent_id"
+	statementFields = "time id counterparty #amount currency #balance reference value_date metadata refund_of key hold result #available committed_at effective_date overdraw"
+	paymentFields   = "time id key status from to #amount currency reference value_date metadata hold refund_of #total sent_id effective_date overdraw"
 	holdFields      = "id from to #amount #captured #rest currency expires_at reference value_date metadata status key time sent_id ended_by"
 	accountFields   = "name account currency state #balance #available #held #credit_line metadata"
 	changeFields    = "time #version state #credit_line changed currency"
 	closingFields   = "name currency #balance #credit_line state"
 	totalFields     = "date currency #payments #refunds #paid #refunded #volume #fees #top_ups #payouts"
-	eventFields     = "time type from to #amount currency detail id #total key refund_of hold reference value_date metadata event_id after"
+	eventFields     = "time type from to #amount currency detail id #total key refund_of hold reference value_date metadata event_id after effective_date overdraw"
 )
 
 // findColumns are the released columns of find, for payments and for holds.

@@ -4,5 +4,6 @@
 // The interfaces were released with their columns in different orders. Each keeps its order, and
 // the fields that it lacked follow. A new field goes at the end of its list's fields.
 //
-// Read first: columns.go, then rows.go.
+// Read first: columns.go, then rows.go. books.go has the company's reports, and hledger.go writes the
+// journal for hledger.
 package lists

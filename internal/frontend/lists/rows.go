@@ -31,7 +31,7 @@ func (f Format) Entry(x *bank.Entry, currency string) Row {
 	} else {
 		row["pending"] = money(x.Amount)
 	}
-	return row.withText(x.Reference, x.Date, x.Metadata)
+	return row.withText(x.Reference, x.Date, x.Metadata).withTerms(x.EffectiveDate, x.Overdraw)
 }
 
 // Hold returns a row of FoundHolds or ActiveHolds.
@@ -99,6 +99,19 @@ func (f Format) Event(x *bank.Event) []Row {
 func (r Row) withText(reference, date string, metadata map[string]string) Row {
 	r["reference"], r["value_date"], r["metadata"] = reference, date, metadataCell(metadata)
 	return r
+}
+
+func (r Row) withTerms(effectiveDate string, overdraw bool) Row {
+	r["effective_date"], r["overdraw"] = effectiveDate, flagCell(overdraw)
+	return r
+}
+
+// flagCell marks the rare rows for which something is true, and leaves the others empty.
+func flagCell(set bool) string {
+	if set {
+		return "true"
+	}
+	return ""
 }
 
 // money returns a function that converts minor units of a currency to a decimal amount.

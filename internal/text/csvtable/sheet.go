@@ -17,7 +17,7 @@ func NewSheet(book *workbook.Writer, columns []Column) (write func(row []string)
 		case IsAccountColumn(c.Name): // an account number is not a quantity
 		case c.Numeric:
 			header[i].Kind = workbook.Number
-		case slices.Contains([]string{"time", "at", "until", "date", "value_date", "committed_at", "expires_at"}, c.Name):
+		case slices.Contains([]string{"time", "at", "until", "date", "value_date", "committed_at", "expires_at", "effective_date"}, c.Name):
 			header[i].Kind = workbook.Time
 		}
 	}

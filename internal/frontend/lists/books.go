@@ -1,0 +1,101 @@
+package lists
+
+import (
+	"fmt"
+
+	"raftbank/client"
+)
+
+// The fields of the company's books.
+const (
+	trialFields   = "currency type kind account #opening_debit #opening_credit #debits #credits #closing_debit #closing_credit"
+	reportFields  = "currency section kind account #amount"
+	chartFields   = "name type account refundable"
+	journalFields = "id key effective_date committed_at account type #amount currency reference refund_of overdraw"
+)
+
+// The lists of the company's books. They must not be modified.
+var (
+	TrialBalance    = define(trialFields, "", "")
+	GroupAccounts   = define(trialFields, "", "")
+	IncomeStatement = define(reportFields, "", "")
+	BalanceSheet    = define(reportFields, "", "")
+	Chart           = define(chartFields, "", "")
+	Journal         = define(journalFields, "", "")
+)
+
+// KindTotal is the kind of a row that sums up other rows. Leave these rows out to add up a column.
+const KindTotal = "total"
+
+// TrialBalance returns the rows of TrialBalance: the lines of each currency, and then their total.
+func (f Format) TrialBalance(x *client.TrialBalance) (rows []Row) {
+	for _, c := range x.Currencies {
+		for i := range c.Lines {
+			rows = append(rows, f.TrialLine(&c.Lines[i]))
+		}
+		rows = append(rows, f.TrialLine(&client.TrialLine{Name: "Total", Kind: KindTotal, Currency: c.Currency, TrialSums: c.Total}))
+	}
+	return rows
+}
+
+// TrialLine returns a row of GroupAccounts or TrialBalance.
+func (f Format) TrialLine(x *client.TrialLine) Row {
+	money := f.money(string(x.Currency))
+	return Row{"currency": string(x.Currency), "type": string(x.Type), "kind": x.Kind, "account": x.Name,
+		"opening_debit": money(x.OpeningDebit), "opening_credit": money(x.OpeningCredit), "debits": money(x.Debits), "credits": money(x.Credits),
+		"closing_debit": money(x.ClosingDebit), "closing_credit": money(x.ClosingCredit)}
+}
+
+// IncomeStatement returns the rows of IncomeStatement: for each currency the sections revenue and
+// expenses with their totals, and net_income.
+func (f Format) IncomeStatement(x *client.IncomeStatement) (rows []Row) {
+	for _, c := range x.Currencies {
+		rows = append(rows, f.section(c.Currency, "revenue", &c.Revenue)...)
+		rows = append(rows, f.section(c.Currency, "expenses", &c.Expenses)...)
+		rows = append(rows, f.reportLine(c.Currency, "net_income", client.ReportLine{Name: "Net income", Kind: KindTotal, Amount: c.NetIncome}))
+	}
+	return rows
+}
+
+// BalanceSheet returns the rows of BalanceSheet: for each currency the sections assets, liabilities,
+// equity and, if it has lines, unclassified, each with its total, and claims, which equals the assets.
+func (f Format) BalanceSheet(x *client.BalanceSheet) (rows []Row) {
+	for _, c := range x.Currencies {
+		rows = append(rows, f.section(c.Currency, "assets", &c.Assets)...)
+		rows = append(rows, f.section(c.Currency, "liabilities", &c.Liabilities)...)
+		rows = append(rows, f.section(c.Currency, "equity", &c.Equity)...)
+		claims := "Total liabilities and equity"
+		if len(c.Unclassified.Lines) > 0 {
+			rows, claims = append(rows, f.section(c.Currency, "unclassified", &c.Unclassified)...), "Total liabilities, equity and unclassified"
+		}
+		rows = append(rows, f.reportLine(c.Currency, "claims", client.ReportLine{Name: claims, Kind: KindTotal, Amount: c.Claims}))
+	}
+	return rows
+}
+
+func (f Format) section(currency client.Currency, name string, s *client.ReportSection) (rows []Row) {
+	for _, l := range s.Lines {
+		rows = append(rows, f.reportLine(currency, name, l))
+	}
+	return append(rows, f.reportLine(currency, name, client.ReportLine{Name: "Total " + name, Kind: KindTotal, Amount: s.Total}))
+}
+
+func (f Format) reportLine(currency client.Currency, section string, l client.ReportLine) Row {
+	return Row{"currency": string(currency), "section": section, "kind": l.Kind, "account": l.Name, "amount": f.money(string(currency))(l.Amount)}
+}
+
+// CompanyAccount returns a row of Chart.
+func (f Format) CompanyAccount(x *client.CompanyAccount) Row {
+	return Row{"name": x.Name, "type": string(x.Type), "account": fmt.Sprint(uint64(x.Account)), "refundable": fmt.Sprint(x.Refundable)}
+}
+
+// Postings returns a row of Journal for each posting of a payment. A debit is positive.
+func (f Format) Postings(x *client.JournalPayment) []Row {
+	rows := make([]Row, len(x.Postings))
+	for i, p := range x.Postings {
+		rows[i] = Row{"id": x.ID, "key": x.Key, "committed_at": f.time(x.CommittedAt), "account": p.Account, "type": string(p.Type),
+			"amount": f.money(string(p.Currency))(p.Amount), "currency": string(p.Currency), "reference": x.Reference,
+			"refund_of": x.RefundOf}.withTerms(x.EffectiveDate, x.Overdraw)
+	}
+	return rows
+}

@@ -1,0 +1,129 @@
+package lists
+
+import (
+	"encoding/csv"
+	"os"
+	"os/exec"
+	"strings"
+	"testing"
+	"time"
+
+	"raftbank/client"
+)
+
+var booksFormat = Format{Zone: time.UTC, Places: func(c client.Currency) int { return map[client.Currency]int{"EUR": 2, "KWD": 3, "E5": 1}[c] }}
+
+func wantTable(t *testing.T, l List, rows []Row, want string) {
+	t.Helper()
+	got := "\n"
+	for _, row := range rows {
+		got += strings.Join(l.HTTP.Cells(row), ",") + "\n"
+	}
+	if got != want {
+		t.Errorf("got%swant%s", got, want)
+	}
+}
+
+func TestRowsOfReports(t *testing.T) {
+	sums := func(debits, credits string) client.TrialSums {
+		return client.TrialSums{OpeningDebit: "0", OpeningCredit: "0", Debits: debits, Credits: credits, ClosingDebit: debits, ClosingCredit: credits}
+	}
+	trial := client.TrialBalance{Currencies: []client.TrialCurrency{{Currency: "EUR", Total: sums("1000", "1000"), Lines: []client.TrialLine{
+		{Name: "@world", Kind: client.LineCompany, Type: client.Asset, Currency: "EUR", TrialSums: sums("1000", "0")},
+		{Name: "*:wallet", Kind: client.LineGroup, Type: client.Liability, Currency: "EUR", TrialSums: sums("0", "750")},
+		{Name: "@fees", Kind: client.LineCompany, Type: client.Revenue, Currency: "EUR", TrialSums: sums("0", "250")},
+	}}}}
+	wantTable(t, TrialBalance, booksFormat.TrialBalance(&trial), `
+EUR,asset,company,@world,0.00,0.00,10.00,0.00,10.00,0.00
+EUR,liability,group,*:wallet,0.00,0.00,0.00,7.50,0.00,7.50
+EUR,revenue,company,@fees,0.00,0.00,0.00,2.50,0.00,2.50
+EUR,,total,Total,0.00,0.00,10.00,10.00,10.00,10.00
+`)
+	wantTable(t, IncomeStatement, booksFormat.IncomeStatement(new(trial.IncomeStatement())), `
+EUR,revenue,company,@fees,2.50
+EUR,revenue,total,Total revenue,2.50
+EUR,expenses,total,Total expenses,0.00
+EUR,net_income,total,Net income,2.50
+`)
+	wantTable(t, BalanceSheet, booksFormat.BalanceSheet(new(trial.BalanceSheet())), `
+EUR,assets,company,@world,10.00
+EUR,assets,total,Total assets,10.00
+EUR,liabilities,group,*:wallet,7.50
+EUR,liabilities,total,Total liabilities,7.50
+EUR,equity,earnings,retained earnings,2.50
+EUR,equity,total,Total equity,2.50
+EUR,claims,total,Total liabilities and equity,10.00
+`)
+}
+
+// journalPayment returns a payment from the customer ana.
+func journalPayment(id, reference, to string, toType client.AccountType, currency client.Currency) client.JournalPayment {
+	return client.JournalPayment{ID: id, Key: "K", EffectiveDate: "2026-03-01", CommittedAt: time.Date(2026, 4, 2, 9, 0, 0, 0, time.UTC), Reference: reference,
+		Postings: []client.Posting{{Account: "ana", Type: client.Liability, Amount: "1000", Currency: currency}, {Account: to, Type: toType, Amount: "-1000", Currency: currency}}}
+}
+
+func TestRowsOfAJournal(t *testing.T) {
+	p := journalPayment("a", "March", "@vat", client.Liability, "EUR")
+	p.Overdraw = true
+	wantTable(t, Journal, booksFormat.Postings(&p), `
+a,K,2026-03-01,2026-04-02T09:00:00.000000Z,ana,liability,10.00,EUR,March,,true
+a,K,2026-03-01,2026-04-02T09:00:00.000000Z,@vat,liability,-10.00,EUR,March,,true
+`)
+}
+
+func TestHledgerReadsTheJournal(t *testing.T) {
+	if _, err := exec.LookPath("hledger"); err != nil {
+		t.Skip("hledger is not installed")
+	}
+	opening := journalPayment("", "", "@old", client.Unclassified, "")
+	opening.Key = ""
+	var journal strings.Builder
+	w := booksFormat.Hledger(&journal)
+	for _, payments := range [][]client.JournalPayment{nil, {
+		opening,
+		journalPayment("a,date:2020-01-01", "x\n    assets:world  5 EUR\r\ninclude y", "@fees", client.Revenue, "EUR"),
+		journalPayment("b", "* (1) a; date:2020-01-01 | b", "@customers:ana", client.Liability, "KWD"),
+	}, {
+		journalPayment("c", "! (", "@world", client.Asset, "E5"),
+		journalPayment("d", "", "@rent", client.Expense, "JPY"),
+		journalPayment("e", "Müller", "@capital", client.Equity, "EUR"),
+	}} {
+		if err := w.WritePage(&client.JournalPage{ReportHead: client.ReportHead{From: "2026-01-01", To: "2026-12-31", TimeZone: "UTC"}, Payments: payments}); err != nil {
+			t.Fatal(err)
+		}
+	}
+	hledger := func(args ...string) string {
+		cmd := exec.Command("hledger", append([]string{"-f", "-"}, args...)...)
+		cmd.Stdin, cmd.Env = strings.NewReader(journal.String()), append(os.Environ(), "LC_ALL=C.UTF-8")
+		out, err := cmd.CombinedOutput()
+		if err != nil {
+			t.Fatalf("hledger %v: %v\n%s\n%s", args, err, out, &journal)
+		}
+		return string(out)
+	}
+	records, err := csv.NewReader(strings.NewReader(hledger("register", "-O", "csv", "not:liabilities:customers:"))).ReadAll()
+	if err != nil {
+		t.Fatal(err)
+	}
+	got := "\n"
+	for _, r := range records[1:] {
+		got += strings.Join([]string{r[1], r[3], r[4], r[5]}, " ~ ") + "\n"
+	}
+	const want = `
+2026-03-01 ~ opening balances ~ unclassified:old ~ -1000
+2026-03-01 ~ x\n    assets:world  5 EUR\r\ninclude y ~ revenues:fees ~ -10.00 EUR
+2026-03-01 ~ * (1) a, date:2020-01-01 / b ~ liabilities:@customers:ana ~ -1.000 KWD
+2026-03-01 ~ ! ( ~ assets:world ~ -100.0 "E5"
+2026-03-01 ~ d ~ expenses:rent ~ -1000 JPY
+2026-03-01 ~ Müller ~ equity:capital ~ -10.00 EUR
+`
+	if got != want {
+		t.Errorf("hledger read%swant%s", got, want)
+	}
+	if got := hledger("tags"); strings.Contains(got, "date") || !strings.Contains(got, "id\nkey\n") {
+		t.Errorf("hledger found the tags\n%s", got)
+	}
+	if got := hledger("incomestatement", "cur:EUR", "-O", "csv"); !strings.Contains(got, `"Net:","10.00 EUR"`) {
+		t.Errorf("the income statement is\n%s", got)
+	}
+}

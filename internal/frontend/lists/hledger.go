@@ -1,0 +1,125 @@
+package lists
+
+import (
+	"bufio"
+	"cmp"
+	"fmt"
+	"io"
+	"strings"
+	"time"
+
+	"raftbank/client"
+	"raftbank/internal/text/safetext"
+)
+
+// hledgerRoots declares the top-level accounts, whose types their subaccounts inherit.
+const hledgerRoots = `account assets       ; type: A
+account liabilities  ; type: L
+account equity       ; type: E
+account revenues     ; type: R
+account expenses     ; type: X
+account unclassified
+`
+
+// Hledger writes the pages of a journal in the journal format of hledger.
+type Hledger struct {
+	out      *bufio.Writer
+	format   Format
+	begun    bool
+	declared map[client.Currency]bool
+}
+
+// Hledger returns a writer for one journal.
+func (f Format) Hledger(w io.Writer) *Hledger {
+	return &Hledger{out: bufio.NewWriter(w), format: f, declared: map[client.Currency]bool{}}
+}
+
+// WritePage writes the next page, and leaves nothing buffered. Pass it every page, also an empty one.
+func (h *Hledger) WritePage(page *client.JournalPage) error {
+	if !h.begun {
+		h.begun = true
+		h.writeHead(&page.ReportHead)
+	}
+	for i := range page.Payments {
+		h.writePayment(&page.Payments[i])
+	}
+	return h.out.Flush()
+}
+
+func (h *Hledger) writeHead(head *client.ReportHead) {
+	fmt.Fprintf(h.out, "; raftbank journal from %s to %s (%s), as known at %s\n",
+		cmp.Or(head.From, "the beginning"), head.To, head.TimeZone, head.KnownAt.UTC().Format(time.RFC3339Nano))
+	if head.From != "" {
+		fmt.Fprintln(h.out, "; It has the payments of this period, and no opening balances.")
+	}
+	fmt.Fprint(h.out, "\n", hledgerRoots)
+}
+
+func (h *Hledger) writePayment(x *client.JournalPayment) {
+	for _, p := range x.Postings {
+		if !h.declared[p.Currency] {
+			// The directive also tells hledger that the point in 1.000 is a decimal mark.
+			h.declared[p.Currency] = true
+			fmt.Fprintf(h.out, "\ncommodity 1000.%s%s\n", strings.Repeat("0", h.format.Places(p.Currency)), commodity(p.Currency))
+		}
+	}
+	// With a status and a code before it, no description can be mistaken for either.
+	description := descriptionEscapes.Replace(safetext.Escape(cmp.Or(x.Reference, x.ID, "opening balances")))
+	fmt.Fprintf(h.out, "\n%s * (%s) %s\n", x.EffectiveDate, x.Key, description)
+	h.writeTag("id", x.ID)
+	h.writeTag("key", x.Key)
+	h.writeTag("committed_at", h.format.time(x.CommittedAt))
+	h.writeTag("refund_of", x.RefundOf)
+	h.writeTag("overdraw", flagCell(x.Overdraw))
+	for _, p := range x.Postings {
+		fmt.Fprintf(h.out, "    %-40s  %14s%s\n", hledgerAccount(&p), h.format.money(string(p.Currency))(p.Amount), commodity(p.Currency))
+	}
+}
+
+var (
+	// In a description, a semicolon would begin a comment with tags, and a bar would end the payee.
+	descriptionEscapes = strings.NewReplacer(";", ",", "|", "/")
+	// In the value of a tag, a comma would begin another tag.
+	tagEscapes = strings.NewReplacer(",", `\x2c`)
+)
+
+func (h *Hledger) writeTag(name, value string) {
+	if value != "" {
+		fmt.Fprintf(h.out, "    ; %s: %s\n", name, tagEscapes.Replace(safetext.Escape(value)))
+	}
+}
+
+// commodity returns what follows the number of an amount.
+func commodity(c client.Currency) string {
+	switch {
+	case c == "":
+		return ""
+	case strings.ContainsAny(string(c), "0123456789"):
+		return ` "` + string(c) + `"`
+	}
+	return " " + string(c)
+}
+
+// hledgerAccount returns the name of a posting's account below the top-level account of its type.
+func hledgerAccount(p *client.Posting) string {
+	name, isCompany := strings.CutPrefix(p.Account, "@")
+	if !isCompany {
+		return "liabilities:customers:" + name
+	}
+	switch p.Type {
+	case client.Asset:
+		return "assets:" + name
+	case client.Liability:
+		if first, _, _ := strings.Cut(name, ":"); first == "customers" {
+			name = p.Account // the @ keeps it apart from the customers' accounts
+		}
+		return "liabilities:" + name
+	case client.Equity:
+		return "equity:" + name
+	case client.Revenue:
+		return "revenues:" + name
+	case client.Expense:
+		return "expenses:" + name
+	}
+	return "unclassified:" + name
+}
