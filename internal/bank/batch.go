@@ -38,6 +38,27 @@ type refusal struct {
 // An order that names an unknown account is refused. Any other failure before sending stops them all.
 // Errors: InvalidOrdersError; *ForbiddenError; ErrUnavailable; ErrClosed.
 func (b *Bank) PayAll(ctx context.Context, who Caller, orders []Order) (iter.Seq2[Payment, error], error) {
+	return b.payBatch(ctx, who, orders, b.sendTogether)
+}
+
+// sentBatch has a result for each transfer of a batch.
+type sentBatch struct {
+	results     []client.Result
+	unconfirmed error // why the client's own refusals could not be confirmed
+}
+
+// batchSender sends the transfers of a batch. It returns an error only if there are no results.
+type batchSender func(context.Context, Caller, []client.Transfer) (sentBatch, error)
+
+func (b *Bank) sendTogether(ctx context.Context, who Caller, ts []client.Transfer) (sentBatch, error) {
+	results, err := b.client.TransferBatch(ctx, ts)
+	if results == nil && err != nil {
+		return sentBatch{}, err
+	}
+	return sentBatch{results, b.confirmRefusals(ctx, who, results)}, nil
+}
+
+func (b *Bank) payBatch(ctx context.Context, who Caller, orders []Order, send batchSender) (iter.Seq2[Payment, error], error) {
 	ts := make([]client.Transfer, len(orders))
 	var refusals []*refusal // nil, or one for each order
 	if err := b.resolve(ctx, who, orders, ts); isNoAccount(err) || isInvalid(err) {
@@ -47,11 +68,11 @@ func (b *Bank) PayAll(ctx context.Context, who Caller, orders []Order) (iter.Seq
 	} else if err != nil {
 		return nil, err
 	}
-	results, err := b.client.TransferBatch(ctx, ts)
-	if results == nil && err != nil {
+	sent, err := send(ctx, who, ts)
+	if err != nil {
 		return nil, err
 	}
-	unconfirmed := b.confirmRefusals(ctx, who, results)
+	results, unconfirmed := sent.results, sent.unconfirmed
 	all := make([]*client.Result, len(results))
 	for i := range results {
 		all[i] = &results[i]

@@ -95,7 +95,7 @@ var layers = map[string]layer{
 	// What commands print beside the client's own answers.
 	"internal/frontend/report": {Own: append(own("bank", "core/api", "storage/restore", "storage/proof"), "client")},
 	// The columns and rows that the command line and HTTP export.
-	"internal/frontend/lists": {Own: append(own("bank", "text/human"), "client")},
+	"internal/frontend/lists": {Own: append(own("bank", "text/human", "text/safetext"), "client")},
 	// Load and its measurement, through the public client.
 	"internal/bench/loadtest": {Own: append(own("core/shard", "core/ledger", "frontend/report", "client/clienthook", "support/buildinfo"), "client")},
 	// The page of the deprecated bench --report.

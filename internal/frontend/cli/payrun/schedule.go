@@ -4,22 +4,16 @@ import (
 	"context"
 
 	"raftbank/client"
+	"raftbank/internal/bank"
 )
-
-// none means no line.
-const none = int32(-1)
 
 // job has the accounts on which a line's order depends. 0 means none.
 type job struct {
 	from, to client.Account
 }
 
-// schedule orders the lines of a file so that the result is the same as running them one at a time.
-// Whether a payment is refused depends on its payer's balance. A line that spends from an account
-// therefore waits for all earlier lines that involve it, and a line that pays into an account waits
-// for the last earlier line that spends from it. Lines that pay into the same account do not wait
-// for each other, because their sum is the same in any order. Any answer ends the wait, including
-// an unknown outcome.
+// schedule orders the lines of a file so that the result is the same as running them one at a time;
+// see bank.Sequence. Any answer ends a wait, including an unknown outcome.
 type schedule struct {
 	waiters [][]int32 // lines that wait for line i
 	waits   []int32   // answers that line i waits for
@@ -29,42 +23,16 @@ type schedule struct {
 // newSchedule builds the order. unordered lets every line go at once.
 func newSchedule(jobs []job, unordered bool) *schedule {
 	s := &schedule{waiters: make([][]int32, len(jobs)), waits: make([]int32, len(jobs))}
-	type account struct {
-		spent int32   // the last line that spends from it
-		paid  []int32 // lines that pay into it since then
-	}
-	accounts := map[client.Account]*account{}
-	get := func(a client.Account) *account {
-		if accounts[a] == nil {
-			accounts[a] = &account{spent: none}
-		}
-		return accounts[a]
-	}
-	wait := func(line, before int32) {
-		if before != none && before != line {
-			s.waiters[before] = append(s.waiters[before], line)
-			s.waits[line]++
-		}
-	}
-	for n, j := range jobs {
-		i := int32(n)
-		if j.from != 0 && !unordered {
-			a := get(j.from)
-			for _, before := range a.paid {
-				wait(i, before)
+	var sequence bank.Sequence
+	for i, j := range jobs {
+		if !unordered {
+			for _, before := range sequence.Add(client.Part{From: j.from, To: j.to}) {
+				s.waiters[before] = append(s.waiters[before], int32(i))
+				s.waits[i]++
 			}
-			if len(a.paid) == 0 { // otherwise those lines waited for it
-				wait(i, a.spent)
-			}
-			a.spent, a.paid = i, nil
-		}
-		if j.to != 0 && j.to != j.from && !unordered {
-			a := get(j.to)
-			wait(i, a.spent)
-			a.paid = append(a.paid, i)
 		}
 		if s.waits[i] == 0 {
-			s.ready = append(s.ready, n)
+			s.ready = append(s.ready, i)
 		}
 	}
 	return s

@@ -1,0 +1,92 @@
+package bank
+
+import (
+	"errors"
+	"fmt"
+	"math/rand/v2"
+	"slices"
+	"strings"
+	"testing"
+
+	"raftbank/client"
+)
+
+func TestOrderedBatchEqualsOneOrderAtATime(t *testing.T) {
+	names := []string{"@world", "ann:eur", "bob:eur", "carl:eur", "dora:eur", "nobody:eur"}
+	random := rand.New(rand.NewPCG(1, 2))
+	var orders []Order
+	for i := range 150 {
+		var parts []string
+		for range 1 + random.IntN(2) {
+			pair := random.Perm(len(names) - min(i%20, 1))
+			parts = append(parts, fmt.Sprint(names[pair[0]], " ", names[pair[1]], " ", 1+random.IntN(20000)))
+		}
+		orders = append(orders, order(operator, fmt.Sprint("o", i), parts...))
+	}
+	var want []string
+	single := newMarket(t, client.Options{})
+	for _, o := range orders {
+		p, _ := single.Pay(t.Context(), operator, o)
+		want = append(want, fmt.Sprint(p.ID, " ", p.Status, " ", p.Reason))
+	}
+	if all := strings.Join(want, ","); strings.Count(all, "committed") < 30 || strings.Count(all, "insufficient") < 10 {
+		t.Fatalf("the orders test too little: %s", all)
+	}
+	batch := newMarket(t, client.Options{})
+	for range 2 { // a repetition gets the same answers
+		payments, err := batch.PayInOrder(t.Context(), operator, orders)
+		if err != nil {
+			t.Fatal(err)
+		}
+		var got []string
+		for p := range payments {
+			got = append(got, fmt.Sprint(p.ID, " ", p.Status, " ", p.Reason))
+		}
+		if !slices.Equal(got, want) {
+			t.Fatalf("got  %q\nwant %q", got, want)
+		}
+	}
+}
+
+func TestRoundsOfAnOrderedBatch(t *testing.T) {
+	for _, c := range []struct{ name, transfers, open, rounds, heldBack string }{
+		{"independent ones go together", "a:w1 b:w2 c:13 d:23 e:34 f:w5", "", "abf cd e", ""},
+		{"dependent ones are held back", "a:w1 b:w2 c:13 d:24 e:35 f:46", "a", "ab d f", "c<a e<a"},
+		{"a deposit does not overtake a payment", "a:12 b:w1", "a", "a", "b<a"},
+		{"repeated failures end the batch", "a:12 b:34 c:56 d:34 e:56 f:56", "ad", "abc de", "f<d"},
+	} {
+		account := func(b byte) client.Account {
+			if b == 'w' {
+				return client.World
+			}
+			return client.Account(b - '0')
+		}
+		var ts []client.Transfer
+		for text := range strings.FieldsSeq(c.transfers) {
+			id, _ := operator.TransferID(text[:1])
+			ts = append(ts, client.Transfer{ID: id.Key, Note: client.Note{ID: id.Text}, From: account(text[2]), To: account(text[3])})
+		}
+		var rounds, heldBack []string
+		sent := sendInOrder(operator, ts, func(round []client.Transfer) (s sentBatch, _ error) {
+			ids := ""
+			for _, t := range round {
+				r := client.Result{Transfer: t, Outcome: client.Committed}
+				if ids += t.Note.ID; strings.Contains(c.open, t.Note.ID) {
+					r.Outcome = client.Unknown
+				}
+				s.results = append(s.results, r)
+			}
+			rounds = append(rounds, ids)
+			return s, nil
+		})
+		for _, r := range sent.results {
+			if e, ok := errors.AsType[*client.Error](r.Err()); ok && errors.Is(e, client.ErrUnavailable) && e.Retryable {
+				_, cause, _ := strings.Cut(e.Message, "because transfer ")
+				heldBack = append(heldBack, r.Transfer.Note.ID+"<"+cause[:1])
+			}
+		}
+		if strings.Join(rounds, " ") != c.rounds || strings.Join(heldBack, " ") != c.heldBack {
+			t.Errorf("%s: sent %q and held back %q, want %q and %q", c.name, rounds, heldBack, c.rounds, c.heldBack)
+		}
+	}
+}
