@@ -23,10 +23,28 @@ type right string
 const (
 	open     right = "" // anybody: the answer tells nothing about the bank
 	read     right = "read"
+	refund   right = "refund"
 	transfer right = "transfer"
 	accounts right = "accounts"
 	operate  right = "operate"
 )
+
+// alternatives returns the rights of which a token needs one. Tokens list the rights that theirs include,
+// except for refund, which earlier releases would reject.
+func (r right) alternatives() []string {
+	if r == refund {
+		return []string{string(refund), string(transfer)}
+	}
+	return []string{string(r)}
+}
+
+// String names the right for people.
+func (r right) String() string { return strings.Join(r.alternatives(), " or ") }
+
+// heldBy reports whether a token allows what needs the right.
+func (r right) heldBy(h client.Holder) bool {
+	return slices.Contains(h.Rights, string(r)) || r == refund && transfer.heldBy(h)
+}
 
 // forOwners are the routes that a token with an owner can use: they hold it to the owner's accounts.
 var forOwners = map[string]bool{
@@ -35,6 +53,7 @@ var forOwners = map[string]bool{
 	"GET /v1/accounts":                          true,
 	"GET /v1/accounts/{account}":                true,
 	"GET /v1/accounts/{account}/entries":        true,
+	"GET /v1/accounts/{account}/balance":        true,
 	"GET /v1/accounts/{account}/changes":        true,
 	"GET /v1/accounts/{account}/holds":          true,
 	"GET /v1/accounts/{account}/incoming-holds": true,
@@ -81,6 +100,7 @@ var rights = map[string]right{
 	"PATCH /v1/accounts/{account}":              accounts,
 	"GET /v1/accounts/{account}":                read,
 	"GET /v1/accounts/{account}/entries":        read,
+	"GET /v1/accounts/{account}/balance":        read,
 	"GET /v1/accounts/{account}/holds":          read,
 	"GET /v1/accounts/{account}/incoming-holds": read,
 	"GET /v1/accounts/{account}/changes":        read,
@@ -95,7 +115,7 @@ var rights = map[string]right{
 	"GET /v1/transfers/{id}":                    read,
 	"PUT /v1/transfers/{id}":                    transfer,
 	"DELETE /v1/transfers/{id}":                 transfer,
-	"PUT /v1/transfers/{id}/refunds/{refund}":   transfer,
+	"PUT /v1/transfers/{id}/refunds/{refund}":   refund,
 	"DELETE /v1/transfers/{id}/text":            accounts,
 	"GET /v1/transfers":                         read,
 	"GET /v1/holds":                             read,
@@ -104,6 +124,17 @@ var rights = map[string]right{
 	"GET /v1/events":                            read,
 	"GET /v1/events/page":                       read,
 	"GET /v1/currencies/{currency}":             read,
+	"GET /v1/books":                             read,
+	"POST /v1/books/accounts":                   accounts,
+	"PATCH /v1/books/accounts/{name}":           accounts,
+	"PUT /v1/books/time-zone":                   accounts,
+	"POST /v1/books/close":                      accounts,
+	"POST /v1/books/reopen":                     operate,
+	"GET /v1/books/trial-balance":               read,
+	"GET /v1/books/income-statement":            read,
+	"GET /v1/books/balance-sheet":               read,
+	"GET /v1/books/group":                       read,
+	"GET /v1/books/journal":                     read,
 	"GET /v1/clusters":                          read,
 	"GET /v1/status":                            read,
 	"GET /v1/audit":                             operate,
@@ -129,16 +160,16 @@ func (a *API) admit(r *http.Request, need right) (client.Holder, *Problem) {
 	token := tokenOf(r)
 	if token == "" {
 		return nobody, newProblem(codeUnauthorized, "this bank requires a token: send the header Authorization: Bearer TOKEN. "+
-			"Create one on a machine that has bank.key: raftbank token create NAME --rights %s", need)
+			"Create one on a machine that has bank.key: raftbank token create NAME --rights %s", string(need))
 	}
 	holder, err := a.verify(token)
 	switch {
 	case err != nil:
 		return nobody, refusedToken(err)
-	case !slices.Contains(holder.Rights, string(need)):
+	case !need.heldBy(holder):
 		return nobody, newProblem(codeForbidden, "token %s has the rights %s, but %s %s requires the right %s. "+
 			"Create another token on a machine that has bank.key: raftbank token create NAME --rights %s",
-			holder.Name, strings.Join(holder.Rights, ","), r.Method, r.URL.Path, need, need)
+			holder.Name, strings.Join(holder.Rights, ","), r.Method, r.URL.Path, need, string(need))
 	}
 	return holder, nil
 }

@@ -116,7 +116,7 @@ func TestEveryRouteAsksForAToken(t *testing.T) {
 	b := &fake{}
 	api, sign, foreign := withKeys(t, b)
 	// A right that each one lacks; nothing lacks "read".
-	without := map[right]string{transfer: "operate", operate: "accounts"}
+	without := map[right]string{refund: "operate", transfer: "refund", operate: "accounts"}
 	for pattern, need := range rights {
 		method, path, _ := strings.Cut(pattern, " ")
 		if need == open {

@@ -67,11 +67,15 @@ type accountsAnswer struct {
 type entriesRequest struct {
 	AccountPath
 	Limit    int       `query:"limit" default:"50" minimum:"1" maximum:"1000" doc:"The maximum number of entries per page."`
-	After    string    `query:"after" maxLength:"1500" doc:"The 'next' value of the previous page. It keeps that page's from, to, cluster and currency, unless you set them again."`
+	After    string    `query:"after" maxLength:"16000" doc:"The 'next' value of the previous page. It keeps that page's from, to, cluster and currency, unless you set them again."`
 	From     time.Time `query:"from" doc:"Return only entries at or after this time. With from or to, posted entries are selected and sorted by committed_at."`
 	To       time.Time `query:"to" doc:"Return only entries before this time."`
-	Cluster  int       `query:"cluster" minimum:"1" doc:"Only for the bank's own accounts, which have one statement per cluster and currency: the cluster's number."`
-	Currency string    `query:"currency" minLength:"1" maxLength:"4" doc:"Only for the bank's own accounts: the currency of the statement, such as EUR. It is ignored for other accounts."`
+	Cluster  int       `query:"cluster" minimum:"1" doc:"Only for a company account: return the statement of this cluster's share, instead of the one for the whole bank."`
+	Currency string    `query:"currency" minLength:"1" maxLength:"4" doc:"The currency of a company account's statement, such as EUR. It is required if the account has several, and is ignored for customers' accounts."`
+
+	EffectiveFrom string    `query:"effective_from" format:"date" doc:"The first day of a statement by effective date, which has only the entries that moved money. It cannot be combined with from, to or cluster."`
+	EffectiveTo   string    `query:"effective_to" format:"date" doc:"The last day of a statement by effective date, which is included."`
+	KnownAt       time.Time `query:"known_at" doc:"Return the statement by effective date as it stood at this time, without the payments that were committed later."`
 }
 
 func (a *API) accountRoutes(api huma.API) {
@@ -82,6 +86,7 @@ func (a *API) accountRoutes(api huma.API) {
 	open.OperationID, open.Method, open.Path, open.Summary = "openAccount", http.MethodPut, "/v1/accounts/{account}", "Open an account"
 	open.Description = "Repeating the request returns the existing account, or 409 if the settings differ. The part of the name before the first colon is the owner. " +
 		"All accounts of one owner are on the same cluster. Metadata is stored as version 1 of a new account, and is ignored if the account exists."
+	open.Middlewares = huma.Middlewares{customersOnly}
 	route(api, open, changes, a.putAccount)
 	change.OperationID, change.Method, change.Path, change.Summary = "changeAccount", http.MethodPatch, "/v1/accounts/{account}", "Change an account"
 	change.Description = "Changes the credit line, the state or the metadata. New metadata replaces all of the previous one, which is permanently erased. It is safe to repeat the request. " +
@@ -100,8 +105,11 @@ func (a *API) accountRoutes(api huma.API) {
 	route(api, huma.Operation{
 		OperationID: "listEntries", Method: http.MethodGet, Path: "/v1/accounts/{account}/entries", Summary: "Get an account's statement",
 		Description: "Only entries with the result 'posted' or 'opening' change the balance. A cross-cluster transfer first appears as 'reserved' (payer) or " +
-			"'announced' (payee), and then as 'posted' or 'released'. A hold appears as 'held' and later as 'hold_ended'.",
+			"'announced' (payee), and then as 'posted' or 'released'. A hold appears as 'held' and later as 'hold_ended'. " +
+			"A company account has one statement for the whole bank, with the entries that moved money.",
+		Middlewares: huma.Middlewares{readsHistory},
 	}, reads, a.getEntries)
+	a.datedBalanceRoute(api, reads)
 	a.accountDetailRoutes(api, reads)
 }
 
@@ -236,5 +244,5 @@ func (a *API) getEntries(ctx context.Context, in *entriesRequest) (*body[bank.St
 		return nil, invalid("query.from: must be earlier than query.to")
 	}
 	return answerRead(a.payments.Statement(ctx, callerOf(ctx), in.Account, client.HistoryOptions{Limit: in.Limit, Cursor: in.After, From: in.From, To: in.To,
-		Cluster: in.Cluster, Currency: client.Currency(in.Currency)}))
+		Cluster: in.Cluster, Currency: client.Currency(in.Currency), Effective: client.Period{From: in.EffectiveFrom, To: in.EffectiveTo, KnownAt: in.KnownAt}}))
 }

@@ -93,6 +93,8 @@ func New(o Options) *API {
 	a.searchRoutes(api)
 	a.batchRoute(api)
 	a.bankRoutes(api)
+	books{a.payments}.chartRoutes(api)
+	books{a.payments}.reportRoutes(api, a.limits.reports)
 	a.eventRoute(api)
 	a.document(api)
 	alive := func(w http.ResponseWriter, _ *http.Request) { _, _ = io.WriteString(w, "ok\n") }

@@ -16,6 +16,7 @@ type limiters struct {
 	reads     *limiter // those of them that only read; the difference is reserved for writes
 	readers   *limiter // event readers, each of which polls every cluster
 	audits    *limiter
+	reports   *limiter // for which every cluster adds up its whole history
 	lists     *limiter // memory of list responses until they are sent, by listBytes
 	uploads   *limiter // memory of batch bodies, at least minUploadBytes each
 	running   *limiter // bodies of the batches in progress, which take many times their size
@@ -32,6 +33,7 @@ func newLimiters() limiters {
 		reads:     countLimiter("read requests", 4096),
 		readers:   countLimiter("event readers", 64),
 		audits:    countLimiter("audits", 1),
+		reports:   countLimiter("reports", 16),
 		lists:     memoryLimiter("list responses", 128<<20, 10*time.Second),
 		uploads:   memoryLimiter("batch uploads", 128<<20, 0),
 		running:   memoryLimiter("processing batches", 20<<20, 30*time.Second),
@@ -69,11 +71,11 @@ func listBytes(r *http.Request) int {
 		return 256 * textItemBytes
 	case "GET /v1/audit":
 		return pastAuditBytes
-	case "GET /v1/audit/balances":
+	case "GET /v1/audit/balances", "GET /v1/books/group":
 		return 256 * plainItemBytes
 	case "GET /v1/audits/{audit}/balances":
 		return limit(1000) * plainItemBytes
-	case "GET /v1/accounts":
+	case "GET /v1/accounts", "GET /v1/books/journal":
 		return limit(100) * textItemBytes
 	case "GET /v1/accounts/{account}/changes", "GET /v1/audits/{audit}/accounts":
 		return limit(256) * plainItemBytes

@@ -22,6 +22,9 @@ type order struct {
 	Reference string            `json:"reference,omitempty" maxLength:"140" doc:"Free text shown in statements, such as an order number."`
 	Date      string            `json:"date,omitempty" pattern:"^([0-9]{4}-[0-9]{2}-[0-9]{2})?$" doc:"The value date, as YYYY-MM-DD. It is stored but does not affect when the money moves."`
 	Metadata  map[string]string `json:"metadata,omitempty" doc:"Your own string keys and values. The id, reference, date and metadata together may take up to 1,024 bytes as JSON."`
+
+	EffectiveDate string `json:"effective_date,omitempty"`
+	Overdraw      bool   `json:"overdraw,omitempty"`
 }
 
 // line is a transfer of a batch.
@@ -32,6 +35,9 @@ type line struct {
 	Reference string            `json:"reference,omitempty" maxLength:"140"`
 	Date      string            `json:"date,omitempty" pattern:"^([0-9]{4}-[0-9]{2}-[0-9]{2})?$"`
 	Metadata  map[string]string `json:"metadata,omitempty"`
+
+	EffectiveDate string `json:"effective_date,omitempty"`
+	Overdraw      bool   `json:"overdraw,omitempty"`
 }
 
 // Limits that are enforced before a text is decoded.

@@ -18,6 +18,14 @@ const (
 	examplePosition   = `8f3a1c5e9b7d40268f3a1c5e9b7d4026.4.18.2`
 	exampleEvent      = `{"id":"evt_3F8K1V6ZC0M4T9XQ2B7HWN5DRA","type":"committed","time":"2026-05-03T12:00:00Z","after":"` + examplePosition + `","transfer":{` + examplePayment + `,"committed_at":"2026-05-03T12:00:00Z",` + exampleText + `}}`
 	exampleClosing    = `{"account":"412000000000001","name":"user-42:eur","currency":"EUR","balance":"8750","credit_line":"0","state":"open"}`
+	exampleVAT        = `{"account":"9007199254740004","name":"@vat","type":"liability","refundable":true}`
+	exampleChart      = `"accounts":[` + exampleVAT + `],"time_zone":"Europe/Berlin","time_zone_fixed":true,"today":"2026-05-03"`
+	exampleClose      = `{"time":"2026-05-03T12:00:00Z","action":"closed","date":"2026-04-30"}`
+	exampleClosed     = `{` + exampleChart + `,"closed_through":"2026-04-30","changes":[` + exampleClose + `]}`
+	exampleMoment     = `"time_zone":"Europe/Berlin","known_at":"2026-05-03T12:00:00Z","closed":true`
+	examplePeriod     = `"from":"2026-04-01","to":"2026-04-30",` + exampleMoment
+	exampleWallet     = `"type":"liability","currency":"EUR","opening_debit":"0","opening_credit":"10000","debits":"1250","credits":"0","closing_debit":"0","closing_credit":"8750"`
+	exampleNoLines    = `{"lines":[],"total":"0"}`
 	exampleTotals     = `"totals":[{"currency":"EUR","customers":"10000","bank":"-10000"}]`
 )
 
@@ -70,6 +78,32 @@ var examples = map[string]example{
 	"searchHolds":     {"holds", "", `{"holds":[` + exampleActiveHold + `]}`},
 	"getTotals": {"transfers", "", `{"time_zone":"Europe/Berlin","totals":[{"date":"2026-05-03","start":"2026-05-03T00:00:00+02:00","currency":"EUR",` +
 		`"payments":12,"refunds":1,"paid":"23243","refunded":"1250","volume":"21993","fees":"414","top_ups":"5000","payouts":"0"}]}`},
+
+	"getDatedBalance": {"accounts", "",
+		`{"account":"412000000000001","name":"user-42:eur","effective_date":"2026-04-30",` + exampleMoment + `,"currency":"EUR","balance":"8750"}`},
+	"getBooks":             {"books", "", exampleClosed},
+	"openCompanyAccount":   {"books", `{"name":"@vat","type":"liability"}`, exampleVAT},
+	"changeCompanyAccount": {"books", `{"type":"liability"}`, exampleVAT},
+	"setTimeZone":          {"books", `{"time_zone":"Europe/Berlin"}`, `{` + exampleChart + `,"changes":[]}`},
+	"closePeriod":          {"books", `{"through":"2026-04-30"}`, exampleClosed},
+	"reopenPeriod": {"books", `{"from":"2026-04-01"}`,
+		`{` + exampleChart + `,"closed_through":"2026-03-31","changes":[` + exampleClose + `,{"time":"2026-05-03T13:00:00Z","action":"reopened","date":"2026-04-01"}]}`},
+	"getTrialBalance": {"books", "", `{` + examplePeriod + `,"currencies":[{"currency":"EUR","lines":[` +
+		`{"name":"@world","kind":"company","type":"asset","currency":"EUR","opening_debit":"10000","opening_credit":"0","debits":"0","credits":"0","closing_debit":"10000","closing_credit":"0"},` +
+		`{"name":"*:eur","kind":"group",` + exampleWallet + `},` +
+		`{"name":"@sales","kind":"company","type":"revenue","currency":"EUR","opening_debit":"0","opening_credit":"0","debits":"0","credits":"1250","closing_debit":"0","closing_credit":"1250"}],` +
+		`"total":{"opening_debit":"10000","opening_credit":"10000","debits":"1250","credits":"1250","closing_debit":"10000","closing_credit":"10000"}}]}`},
+	"getIncomeStatement": {"books", "", `{` + examplePeriod + `,"currencies":[{"currency":"EUR",` +
+		`"revenue":{"lines":[{"name":"@sales","kind":"company","amount":"1250"}],"total":"1250"},"expenses":` + exampleNoLines + `,"net_income":"1250"}]}`},
+	"getBalanceSheet": {"books", "", `{"to":"2026-04-30",` + exampleMoment + `,"currencies":[{"currency":"EUR",` +
+		`"assets":{"lines":[{"name":"@world","kind":"company","amount":"10000"}],"total":"10000"},` +
+		`"liabilities":{"lines":[{"name":"*:eur","kind":"group","amount":"8750"}],"total":"8750"},` +
+		`"equity":{"lines":[{"name":"retained earnings","kind":"earnings","amount":"1250"}],"total":"1250"},` +
+		`"unclassified":` + exampleNoLines + `,"claims":"10000","owed_to_customers":"8750"}]}`},
+	"listGroupAccounts": {"books", "", `{` + examplePeriod + `,"lines":[{"name":"user-42:eur","kind":"customer",` + exampleWallet + `}]}`},
+	"listJournal": {"books", "", `{` + examplePeriod + `,"payments":[{"id":"order-4711:1","key":"5D2M7Q0XW3T9H4RZK8B6N1VCEA",` +
+		`"effective_date":"2026-04-30","committed_at":"2026-05-02T09:00:00Z","reference":"Order 4711","postings":[` +
+		`{"account":"user-42:eur","type":"liability","amount":"1250","currency":"EUR"},{"account":"@sales","type":"revenue","amount":"-1250","currency":"EUR"}]}]}`},
 
 	"listEvents": {"events", "", `{"events":[` + exampleEvent + `],"next":"` + examplePosition + `"}`},
 	"getEvents":  {"streams", "", "id: " + examplePosition + "\ndata: " + exampleEvent + "\n\n"},

@@ -128,7 +128,7 @@ func exporting[I, O any](serve func(context.Context, *I) (*O, error)) func(conte
 			if ctx.Err() != nil {
 				return nil, newProblem(codeUnavailable, "the export was interrupted, or its token has ended; request it again")
 			}
-			extendWriteDeadline(e.response) // HTTP/2 ends a response at its deadline, even before the first byte
+			allowReportTime(e.response) // HTTP/2 ends a response at its deadline, even before the first byte
 			page, err := serve(ctx, in)
 			if err != nil {
 				return nil, err

@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"raftbank/client"
+	"raftbank/lab/sessiontest"
 )
 
 const (
@@ -148,6 +149,20 @@ func (b *fake) OwnerOf(ctx context.Context, a client.Account) (string, error) {
 }
 
 func (b *fake) DecimalPlaces(context.Context, client.Currency) (int, error) { return 2, b.err }
+
+// Books are those of a client that has been closed. Tests of the books use a marketplace.
+func (b *fake) Books() client.Books { return closedClient().Books() }
+
+var closedClient = sync.OnceValue(func() *client.Client {
+	bank, stop := sessiontest.Serve()
+	defer stop()
+	c, err := client.Open(context.Background(), bank.Topology.Clusters[0].Servers[0].Addr)
+	if err != nil {
+		panic(err)
+	}
+	_ = c.Close()
+	return c
+})
 
 func (b *fake) Decimals() map[client.Currency]int { return nil }
 

@@ -14,7 +14,11 @@ const (
 	positiveForm = `^[1-9][0-9]*$`
 	unsignedForm = `^(0|[1-9][0-9]*)$`
 	signedForm   = `^-?(0|[1-9][0-9]*)$`
-	dateForm     = `^([0-9]{4}-((0[1-9]|1[0-2])-(0[1-9]|[12][0-9])|(0[13-9]|1[0-2])-30|(0[13578]|1[02])-31))?$`
+	dayText      = `[0-9]{4}-((0[1-9]|1[0-2])-(0[1-9]|[12][0-9])|(0[13-9]|1[0-2])-30|(0[13578]|1[02])-31)`
+	dayForm      = `^` + dayText + `$`
+	dateForm     = `^(` + dayText + `)?$`
+	companyForm  = `^@[a-z][a-z0-9._-]*(:[a-z0-9._-]+)*$`
+	groupText    = `[a-z0-9*][a-z0-9.:_*-]*`
 	keyForm      = `^[0-9A-HJKMNP-TV-Z]{26}$`
 )
 
@@ -35,17 +39,19 @@ func lookUpField(schema, name string) fieldRule {
 
 // parameterPatterns has the patterns of parameters, by "operation.name" or by name alone.
 var parameterPatterns = map[string]string{
-	"id":                    idForm,
-	"capture":               idForm,
-	"refund":                idForm,
-	"account":               accountForm,
-	"openAccount.account":   nameForm,
-	"from":                  accountForm, // unless it is a time
-	"getTotals.owner":       ownerForm,
-	"searchTransfers.owner": ownerForm,
-	"searchTransfers.after": base64Form,
-	"searchHolds.owner":     ownerForm,
-	"searchHolds.after":     base64Form,
+	"id":                        idForm,
+	"capture":                   idForm,
+	"refund":                    idForm,
+	"account":                   accountForm,
+	"openAccount.account":       nameForm,
+	"from":                      accountForm, // unless it is a time
+	"changeCompanyAccount.name": companyForm,
+	"groups":                    `^` + groupText + `(,` + groupText + `)*$`,
+	"getTotals.owner":           ownerForm,
+	"searchTransfers.owner":     ownerForm,
+	"searchTransfers.after":     base64Form,
+	"searchHolds.owner":         ownerForm,
+	"searchHolds.after":         base64Form,
 }
 
 // fieldRules has the fields by "Schema.name", or by name alone for all other schemas. A new type
@@ -77,6 +83,8 @@ var fieldRules = map[string]fieldRule{
 	"parts":               {doc: "The movements of money. They are applied atomically: all or none."},
 	"reference":           {doc: "Free text shown in statements, such as an order number."},
 	"date":                {doc: "The value date, as YYYY-MM-DD. It is stored but does not affect when the money moves.", pattern: dateForm},
+	"effective_date":      {doc: "The day in whose books the payment counts, as YYYY-MM-DD. Funds are still checked when it commits. Setting it requires the right accounts.", pattern: dateForm},
+	"overdraw":            {doc: "If true, the payer's funds are not checked, as for a chargeback. Setting it requires the right accounts."},
 	"reason":              {values: abortReasons},
 	"expires_at":          {doc: "When the uncaptured amount becomes available again."},
 	"cluster":             {doc: "The cluster's name, such as C1."},
@@ -115,7 +123,7 @@ var fieldRules = map[string]fieldRule{
 	"StatementEntry.amount":       {doc: "The amount in minor units, negative if the account pays.", pattern: signedForm},
 	"StatementEntry.result":       {values: entryResults},
 	"StatementEntry.balance":      {doc: "The balance after this entry.", pattern: signedForm},
-	"StatementEntry.available":    {doc: "The available amount after this entry.", pattern: signedForm},
+	"StatementEntry.available":    {doc: "The available amount after this entry. It is empty in a statement by effective date, and in that of a company account for the whole bank.", pattern: `^(-?(0|[1-9][0-9]*))?$`},
 
 	"TransferStep.time":       {doc: "When the row was written, by the bank's clock."},
 	"TransferStep.id":         {doc: "The transfer's key. It is empty in a row that only stores text."},
@@ -128,6 +136,56 @@ var fieldRules = map[string]fieldRule{
 	"TransferStep.written_by": {doc: "Present if the cluster inherited the row in a split: the name of the cluster that wrote it."},
 	"TransferStep.later":      {doc: "True if the row continues the transfer of the row before it."},
 	"TransferStep.epoch":      {doc: "The number of the last audit before the row."},
+
+	"time_zone":         {doc: "The time zone of the days."},
+	"currencies":        {doc: "The report of each currency."},
+	"opening_debit":     {doc: "The balance before the period, if the account had paid more than it had received.", pattern: unsignedForm},
+	"opening_credit":    {doc: "The balance before the period, if the account had received more than it had paid.", pattern: unsignedForm},
+	"debits":            {pattern: unsignedForm},
+	"credits":           {pattern: unsignedForm},
+	"closing_debit":     {doc: "The balance after the period, if it is a debit.", pattern: unsignedForm},
+	"closing_credit":    {doc: "The balance after the period, if it is a credit.", pattern: unsignedForm},
+	"net_income":        {pattern: signedForm},
+	"claims":            {pattern: signedForm},
+	"owed_to_customers": {pattern: signedForm},
+
+	"CompanyAccount.name":              {doc: "The account's name, which begins with @."},
+	"CompanyAccount.type":              {values: accountTypes},
+	"OpenCompanyAccountRequest.name":   {pattern: companyForm},
+	"OpenCompanyAccountRequest.type":   {doc: "Where reports show the account.", values: chosenTypes},
+	"ChangeCompanyAccountRequest.type": {doc: "Where reports show the account.", values: chosenTypes},
+	"ClosePeriodRequest.through":       {pattern: dayForm},
+	"ReopenPeriodRequest.from":         {pattern: dayForm},
+	"PeriodChange.action":              {values: periodActions},
+
+	"TrialBalance.from":    {pattern: dayForm},
+	"TrialBalance.to":      {pattern: dayForm},
+	"IncomeStatement.from": {pattern: dayForm},
+	"IncomeStatement.to":   {pattern: dayForm},
+	"BalanceSheet.from":    {pattern: dayForm},
+	"BalanceSheet.to":      {pattern: dayForm},
+	"GroupPage.from":       {pattern: dayForm},
+	"GroupPage.to":         {pattern: dayForm},
+	"JournalPage.from":     {pattern: dayForm},
+	"JournalPage.to":       {pattern: dayForm},
+
+	"TrialBalanceLine.name":            {doc: "The name of the account or group."},
+	"TrialBalanceLine.kind":            {values: lineKinds},
+	"TrialBalanceLine.type":            {values: accountTypes},
+	"IncomeStatementCurrency.revenue":  {doc: "What the revenue accounts received, minus what they paid back."},
+	"IncomeStatementCurrency.expenses": {doc: "What the expense accounts paid, minus what they got back."},
+	"BalanceSheetCurrency.assets":      {doc: "What the company has."},
+	"BalanceSheetCurrency.liabilities": {doc: "What it owes, also to its customers."},
+	"ReportSection.lines":              {doc: "The accounts and groups."},
+	"ReportSection.total":              {doc: "The sum of the lines.", pattern: signedForm},
+	"ReportLine.name":                  {doc: "The name of the account or group."},
+	"ReportLine.kind":                  {values: lineKinds},
+	"ReportLine.amount":                {doc: "In minor units. It is positive on the type's usual side: for an asset with money in it, a debt, revenue that was earned, and a cost.", pattern: signedForm},
+	"JournalPage.payments":             {doc: "The payments, in the order in which the bank recorded them."},
+	"JournalPayment.key":               {doc: "The bank's identifier of the payment. GET /v1/transfers/{id} accepts it.", pattern: keyForm},
+	"JournalPayment.committed_at":      {doc: "When the payment committed, by the bank's clocks."},
+	"Posting.type":                     {values: accountTypes},
+	"Posting.amount":                   {pattern: signedForm},
 
 	"Audit.ok":          {doc: "True if the books balance in every currency."},
 	"Audit.epoch":       {doc: "The audit's number, with which its closing balances are read."},

@@ -34,6 +34,8 @@ type captureOrder struct {
 	Reference string            `json:"reference,omitempty" maxLength:"140"`
 	Date      string            `json:"date,omitempty" pattern:"^([0-9]{4}-[0-9]{2}-[0-9]{2})?$"`
 	Metadata  map[string]string `json:"metadata,omitempty"`
+
+	EffectiveDate string `json:"effective_date,omitempty"`
 }
 
 // HoldPath names a hold.
@@ -125,7 +127,8 @@ func (a *API) putCapture(ctx context.Context, in *struct {
 	Body    captureOrder
 }) (*body[bank.Payment], error) {
 	who, b := callerOf(ctx), &in.Body
-	o := bank.CaptureOrder{To: b.To, Amount: bank.Amount{Units: b.Amount}, Parts: b.Parts, ReleaseRest: b.Release, Note: noteOf(b.Reference, b.Date, b.Metadata)}
+	o := bank.CaptureOrder{To: b.To, Amount: bank.Amount{Units: b.Amount}, Parts: b.Parts, ReleaseRest: b.Release, Note: noteOf(b.Reference, b.Date, b.Metadata),
+		EffectiveDate: b.EffectiveDate}
 	var err error
 	if o.ID, err = validID(who.TransferID(in.Capture)); err == nil && b.Amount.IsZero() {
 		err = invalid("a capture requires a positive amount")

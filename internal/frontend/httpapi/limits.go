@@ -23,6 +23,7 @@ const (
 	idleTimeout     = 2 * time.Minute  // of a connection without a request
 	strangerTimeout = 15 * time.Second // to send a body or read a response without a valid token
 	answerTimeout   = 2 * time.Minute  // to read a response with one; what lasts longer sets its own
+	reportTimeout   = 30 * time.Minute // to compute a report, or one page of an export
 )
 
 // checkHeaderSize refuses a request whose method, URL and headers exceed maxHeaderBytes.

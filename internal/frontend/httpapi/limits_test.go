@@ -50,6 +50,8 @@ func TestReferenceLimits(t *testing.T) {
 		row("| Concurrent read requests | %d |", l.reads.quota.Size()),
 		row("| Concurrent event readers | %d |", l.readers.quota.Size()),
 		row("| Concurrent audits | %d |", l.audits.quota.Size()),
+		row("| Concurrent reports | %d |", l.reports.quota.Size()),
+		row("| Time to compute a report, or one page of an export | %.0f min |", reportTimeout.Minutes()),
 		row("| Concurrent exports | %d |", l.exports.quota.Size()),
 		row("| Export, before compression | %d MiB |", l.exportBytes>>20),
 		row("| Lists being built or sent | %d MiB |", l.lists.quota.Size()>>20),

@@ -26,6 +26,7 @@ var tags = []*huma.Tag{
 	{Name: "accounts", Description: "Accounts, their balances and their statements."},
 	{Name: "transfers", Description: "Payments, one at a time or in batches."},
 	{Name: "holds", Description: "Money that is set aside to be paid later."},
+	{Name: "books", Description: "The company's accounts, its reports and the period lock."},
 	{Name: "events", Description: "The feed of committed transfers."},
 	{Name: "audits", Description: "Consistent totals and closing balances."},
 	{Name: "status", Description: "The health of the bank."},
@@ -48,7 +49,9 @@ func (a *API) describe(doc *huma.OpenAPI) (list []*huma.Operation) {
 			if op == nil {
 				continue
 			}
-			op.Security = []map[string][]string{{bearer: {string(rights[op.Method+" "+op.Path])}}}
+			for _, name := range rights[op.Method+" "+op.Path].alternatives() {
+				op.Security = append(op.Security, map[string][]string{bearer: {name}})
+			}
 			if a.verify == nil {
 				op.Security = append(op.Security, map[string][]string{}) // or nothing
 			}

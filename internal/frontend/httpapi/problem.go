@@ -128,9 +128,10 @@ var meanings = map[string]meaning{
 	string(client.ReasonRefundExceeded):    {422, "The refund exceeds what is left of the payment", appliedNo, retryNew},
 	string(client.ReasonPartialExchange):   {422, "A payment in several currencies can only be refunded whole", appliedNo, retryNew},
 	string(client.ReasonTooManyRefunds):    {422, "The limit on partial refunds of the payment is reached", appliedNo, retryNew},
+	string(client.ReasonPeriodLocked):      {422, "The effective date is in a closed period", appliedNo, retryNew},
 	string(client.ReasonBadRefund):         {422, "The refund does not match the payment", appliedNo, retryNew},
 
-	string(client.ReasonOtherSettings): {409, "The account has different settings or a different version", appliedNo, retryNo},
+	string(client.ReasonOtherSettings): {409, "The existing settings or their version are different", appliedNo, retryNo},
 	string(client.ReasonNotEmpty):      {409, "The account is not empty", appliedNo, retryNo},
 }
 

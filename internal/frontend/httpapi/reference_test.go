@@ -51,7 +51,7 @@ func TestReferenceRoutes(t *testing.T) {
 		if need == open {
 			need = "none"
 		}
-		want = append(want, fmt.Sprintf("| %s | %s | %s |", pattern, need, owner))
+		want = append(want, fmt.Sprintf("| %s | %s | %s |", pattern, string(need), owner))
 	}
 	wantRows(t, tableRows(t, `\| [A-Z]+ /\S* \| \w+ \| \w+ \|`), want)
 }

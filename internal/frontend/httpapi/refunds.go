@@ -21,6 +21,9 @@ type refundOrder struct {
 	Reference string            `json:"reference,omitempty" maxLength:"140"`
 	Date      string            `json:"date,omitempty" pattern:"^([0-9]{4}-[0-9]{2}-[0-9]{2})?$"`
 	Metadata  map[string]string `json:"metadata,omitempty"`
+
+	EffectiveDate string `json:"effective_date,omitempty"`
+	Overdraw      bool   `json:"overdraw,omitempty"`
 }
 
 // refundRequest is a request to refund a payment.
@@ -36,7 +39,7 @@ func (a *API) refundRoute(api huma.API) {
 		OperationID: "refund", Method: http.MethodPut, Path: "/v1/transfers/{id}/refunds/{refund}", Summary: "Refund a payment",
 		Description: "Pays back all or part of a committed payment. Send exactly one of amount, total, amounts and all. The refunds of a part never add up to more than that part. " +
 			"A token with an owner can refund only the parts that this owner received. Refunding a part that one of the bank's own accounts received, " +
-			"such as a fee, requires the right accounts. A refund is a transfer, so GET /v1/transfers/{refund} returns it.",
+			"such as a fee, requires the right accounts, or the right refund if that account is refundable. A refund is a transfer, so GET /v1/transfers/{refund} returns it.",
 		SkipValidateBody: true, MaxBodyBytes: maxBodyBytes, BodyReadTimeout: bodyReadTimeout,
 	}, append(refusals(), codePaymentAmbiguous, codeAmountAmbiguous, codeIDConflict, codeTooLarge, codeMediaType, codeSlow, codeBusy, codeUnavailable, codeConfigurations, codeOutcomeUnknown), a.putRefund)
 }
@@ -57,7 +60,8 @@ func (a *API) putRefund(ctx context.Context, in *refundRequest) (*body[bank.Paym
 // order validates a request and converts it.
 func (in *refundRequest) order(who bank.Caller) (o bank.RefundOrder, err error) {
 	b := &in.Body
-	o = bank.RefundOrder{Payment: in.ID, From: in.From, Amount: bank.Amount{All: b.All}, Note: noteOf(b.Reference, b.Date, b.Metadata)}
+	o = bank.RefundOrder{Payment: in.ID, From: in.From, Amount: bank.Amount{All: b.All}, Note: noteOf(b.Reference, b.Date, b.Metadata),
+		Terms: bank.Terms{EffectiveDate: b.EffectiveDate, Overdraw: b.Overdraw}}
 	if _, err = validID(who.TransferID(in.ID)); err == nil {
 		o.ID, err = validID(who.TransferID(in.Refund))
 	}

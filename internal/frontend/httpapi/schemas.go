@@ -53,6 +53,29 @@ var schemaNames = map[reflect.Type]struct{ name, doc string }{
 	reflect.TypeFor[holdsAnswer]():            {"HoldPage", "A page of holds."},
 	reflect.TypeFor[bank.Event]():             {"Event", "Something that happened in the bank."},
 	reflect.TypeFor[bank.Events]():            {"EventPage", "A page of the event feed."},
+	reflect.TypeFor[client.Chart]():           {"Chart", "The company's accounts, and the state of its periods."},
+	reflect.TypeFor[client.CompanyAccount]():  {"CompanyAccount", "One of the bank's own accounts. It takes every currency, and has no limit."},
+	reflect.TypeFor[client.PeriodChange]():    {"PeriodChange", "A close through a day, or a reopening from one."},
+	reflect.TypeFor[companyOpening]():         {"OpenCompanyAccountRequest", "A company account to open."},
+	reflect.TypeFor[companySettings]():        {"ChangeCompanyAccountRequest", "The new type of a company account."},
+	reflect.TypeFor[zoneSetting]():            {"TimeZoneRequest", "The bank's time zone."},
+	reflect.TypeFor[periodClosing]():          {"ClosePeriodRequest", "A period to lock."},
+	reflect.TypeFor[periodReopening]():        {"ReopenPeriodRequest", "A period to unlock."},
+	reflect.TypeFor[datedBalanceAnswer]():     {"DatedBalance", "An account's balance at the end of a day, by effective date."},
+	reflect.TypeFor[client.TrialBalance]():    {"TrialBalance", "Every account's movements in a period, and its balances before and after."},
+	reflect.TypeFor[client.TrialCurrency]():   {"TrialBalanceCurrency", "The trial balance of one currency."},
+	reflect.TypeFor[client.TrialLine]():       {"TrialBalanceLine", "An account or a group of accounts, with amounts in minor units."},
+	reflect.TypeFor[client.TrialSums]():       {"TrialBalanceTotal", "The sums of the columns of a trial balance, in minor units."},
+	reflect.TypeFor[client.IncomeStatement](): {"IncomeStatement", "What the company earned and spent in a period."},
+	reflect.TypeFor[client.IncomeCurrency]():  {"IncomeStatementCurrency", "The income statement of one currency."},
+	reflect.TypeFor[client.BalanceSheet]():    {"BalanceSheet", "What the company has and owes at the end of a day."},
+	reflect.TypeFor[client.BalanceCurrency](): {"BalanceSheetCurrency", "The balance sheet of one currency."},
+	reflect.TypeFor[client.ReportSection]():   {"ReportSection", "The lines of one type of account, and their total."},
+	reflect.TypeFor[client.ReportLine]():      {"ReportLine", "An account or a group with one amount."},
+	reflect.TypeFor[client.GroupPage]():       {"GroupPage", "A page of the accounts in a group."},
+	reflect.TypeFor[client.JournalPage]():     {"JournalPage", "A page of the journal."},
+	reflect.TypeFor[client.JournalPayment]():  {"JournalPayment", "A committed payment with its postings."},
+	reflect.TypeFor[client.Posting]():         {"Posting", "One side of one part of a payment."},
 	reflect.TypeFor[client.Audit]():           {"Audit", "The totals of all accounts at one consistent point in time."},
 	reflect.TypeFor[client.ShardAudit]():      {"ClusterAudit", "One cluster's share of an audit."},
 	reflect.TypeFor[client.Total]():           {"CurrencyTotal", "The sum of all balances in one currency."},
@@ -103,6 +126,10 @@ var (
 	stepOutcomes   = &valueSet{name: "TransferStepOutcome", doc: "A cluster's vote or decision.", values: strings.Fields("committed yes no aborted moved")}
 	eventTypes     = &valueSet{name: "EventType", doc: "What an event reports.", values: strings.Fields("committed hold_placed hold_extended hold_ended account_opened account_changed text_erased")}
 	holdEnds       = &valueSet{name: "HoldEnd", doc: "Why a hold ended.", values: strings.Fields("captured released expired")}
+	accountTypes   = &valueSet{name: "AccountType", doc: "Where reports show an account.", values: strings.Fields("asset liability equity revenue expense unclassified")}
+	chosenTypes    = &valueSet{name: "CompanyAccountType", doc: "A type that a company account can be given.", values: strings.Fields("asset liability equity revenue expense")}
+	lineKinds      = &valueSet{name: "ReportLineKind", doc: "What a line of a report stands for.", values: strings.Fields("company group customer in_transit earnings")}
+	periodActions  = &valueSet{name: "PeriodAction", doc: "What was done to a period.", values: strings.Fields("closed reopened")}
 	serverRoles    = &valueSet{name: "ServerRole", doc: "A server's role in its cluster.", values: strings.Fields("leader follower candidate learner unknown")}
 	splitStages    = &valueSet{name: "SplitStage", doc: "How far a split is.", values: strings.Fields("planned copying handover cancelled")}
 	learnerPhases  = &valueSet{name: "LearnerPhase", doc: "How far a new server is.", values: strings.Fields("waiting streaming learner caught_up promoted")}

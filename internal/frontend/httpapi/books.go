@@ -1,0 +1,131 @@
+package httpapi
+
+import (
+	"context"
+	"net/http"
+	"strings"
+
+	"github.com/danielgtaylor/huma/v2"
+	"github.com/danielgtaylor/huma/v2/adapters/humago"
+
+	"raftbank/client"
+	"raftbank/internal/bank"
+)
+
+// books serves the company's books: the chart of accounts and the lock in this file, and the reports
+// in reports.go.
+type books struct{ bank *bank.Bank }
+
+// companyOpening says which company account is wanted.
+type companyOpening struct {
+	_    struct{}           `additionalProperties:"false"`
+	Name string             `json:"name" maxLength:"64" example:"@vat" doc:"It begins with @ and a letter, and can have segments, as in @revenue:usage."`
+	Type client.AccountType `json:"type"`
+}
+
+// companySettings are what is to be changed of a company account.
+type companySettings struct {
+	_    struct{}           `additionalProperties:"false"`
+	Type client.AccountType `json:"type"`
+}
+
+// zoneSetting is the bank's time zone.
+type zoneSetting struct {
+	_        struct{} `additionalProperties:"false"`
+	TimeZone string   `json:"time_zone" minLength:"1" maxLength:"64" example:"Europe/Berlin" doc:"An IANA time zone name."`
+}
+
+// periodClosing locks a period.
+type periodClosing struct {
+	_       struct{} `additionalProperties:"false"`
+	Through string   `json:"through" example:"2026-04-30" doc:"The last day to close. It must have ended in the bank's time zone."`
+}
+
+// periodReopening unlocks a period.
+type periodReopening struct {
+	_    struct{} `additionalProperties:"false"`
+	From string   `json:"from" example:"2026-04-01" doc:"The first day to reopen. All later days are reopened too."`
+}
+
+// companyChange is a request to change a company account.
+type companyChange struct {
+	Name string `path:"name" maxLength:"64" example:"@vat" doc:"The company account's name."`
+	Body companySettings
+}
+
+func (b books) chartRoutes(api huma.API) {
+	change := func(id, method, path, summary, description string) huma.Operation {
+		return huma.Operation{OperationID: id, Method: method, Path: path, Summary: summary,
+			Description:      description + " Every cluster must be available. After an error, repeat the request to complete the change.",
+			SkipValidateBody: true, MaxBodyBytes: maxBodyBytes, BodyReadTimeout: bodyReadTimeout}
+	}
+	problems := []string{codeConfigurations, codeOutcomeUnknown, string(client.ReasonOtherSettings), string(client.ReasonFull)}
+	route(api, huma.Operation{
+		OperationID: "getBooks", Method: http.MethodGet, Path: "/v1/books", Summary: "Get the chart of accounts",
+		Description: "Returns the company's accounts with their types, the bank's time zone, and the day through which the books are closed.",
+	}, []string{codeConfigurations}, onBooks(b, getChart))
+	route(api, change("openCompanyAccount", http.MethodPost, "/v1/books/accounts", "Open a company account",
+		"A company account takes every currency and has no limit. If it exists with this type, it is returned; with another type, the response is 409."),
+		problems, onBooks(b, openCompanyAccount))
+	route(api, change("changeCompanyAccount", http.MethodPatch, "/v1/books/accounts/{name}", "Change a company account's type",
+		"The type says where reports show the account, also for closed periods. No balance changes."),
+		append([]string{codeNoAccount}, problems...), onBooks(b, changeCompanyAccount))
+	route(api, change("setTimeZone", http.MethodPut, "/v1/books/time-zone", "Set the bank's time zone",
+		"A payment without an effective date counts on the day of its commit in this zone, which is UTC until it is set. It can be set once, before the first close."),
+		problems, onBooks(b, setTimeZone))
+	route(api, change("closePeriod", http.MethodPost, "/v1/books/close", "Close a period",
+		"Locks the books through a day: a payment with an effective date up to it is refused with period_locked. "+
+			"The request waits for the transfers that are under way, and the period's amounts are then final. Closing a closed day changes nothing."),
+		problems, onBooks(b, closePeriod))
+	route(api, change("reopenPeriod", http.MethodPost, "/v1/books/reopen", "Reopen a period",
+		"Unlocks a day and all later ones. The reopening is recorded in the chart's changes."),
+		problems, onBooks(b, reopenPeriod))
+}
+
+// onBooks returns the handler of a request about the books.
+func onBooks[I, O any](b books, do func(context.Context, client.Books, *I) (O, error)) func(context.Context, *I) (*body[O], error) {
+	return func(ctx context.Context, in *I) (*body[O], error) {
+		own, err := b.bank.Books(callerOf(ctx))
+		if err != nil {
+			return nil, problemOf(err)
+		}
+		return answerRead(do(ctx, own, in))
+	}
+}
+
+func getChart(ctx context.Context, b client.Books, _ *struct{}) (client.Chart, error) {
+	return b.Chart(ctx)
+}
+
+// A change of the books takes several steps on every cluster, so it continues if its caller goes away.
+
+func openCompanyAccount(ctx context.Context, b client.Books, in *body[companyOpening]) (client.CompanyAccount, error) {
+	return b.OpenAccount(context.WithoutCancel(ctx), in.Body.Name, in.Body.Type)
+}
+
+func changeCompanyAccount(ctx context.Context, b client.Books, in *companyChange) (client.CompanyAccount, error) {
+	return b.SetType(context.WithoutCancel(ctx), in.Name, in.Body.Type)
+}
+
+func setTimeZone(ctx context.Context, b client.Books, in *body[zoneSetting]) (client.Chart, error) {
+	return b.SetTimeZone(context.WithoutCancel(ctx), in.Body.TimeZone)
+}
+
+func closePeriod(ctx context.Context, b client.Books, in *body[periodClosing]) (client.Chart, error) {
+	return b.Close(context.WithoutCancel(ctx), in.Body.Through)
+}
+
+func reopenPeriod(ctx context.Context, b client.Books, in *body[periodReopening]) (client.Chart, error) {
+	return b.Reopen(context.WithoutCancel(ctx), in.Body.From)
+}
+
+// customersOnly is the middleware that sends a caller who opens a company account as a customer's to
+// the right route. It runs before the body is read, whose fields would be the first mistake.
+func customersOnly(c huma.Context, next func(huma.Context)) {
+	if name := c.Param("account"); strings.HasPrefix(name, "@") {
+		_, w := humago.Unwrap(c)
+		invalid("%.64s is the name of a company account: open it with POST /v1/books/accounts and a type", name).write(w)
+		return
+	}
+	next(c)
+}
