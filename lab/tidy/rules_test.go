@@ -100,11 +100,12 @@ var layers = map[string]layer{
 	"internal/bench/loadtest": {Own: append(own("core/shard", "core/ledger", "frontend/report", "client/clienthook", "support/buildinfo"), "client")},
 	// The page of the deprecated bench --report.
 	"internal/bench/benchpage": {Own: own("frontend/report")},
-	"internal/frontend/cli": {Own: append(own("bank", "frontend/lists", "frontend/cli/exit", "frontend/cli/output", "frontend/cli/shell", "frontend/cli/precheck", "frontend/cli/payrun", "frontend/cli/deploy", "frontend/cli/supervisor", "frontend/cli/sandbox", "frontend/cli/demo",
+	"internal/frontend/cli": {Own: append(own("bank", "frontend/lists", "frontend/cli/bookstable", "frontend/cli/exit", "frontend/cli/output", "frontend/cli/shell", "frontend/cli/precheck", "frontend/cli/payrun", "frontend/cli/deploy", "frontend/cli/supervisor", "frontend/cli/sandbox", "frontend/cli/demo",
 		"text/human", "text/wrap", "text/payfile", "text/safetext", "text/workbook", "bench/benchpage", "support/buildinfo", "support/invariant", "core/shard", "core/ledger", "core/txn", "core/api", "frontend/report", "client/clienthook", "support/config", "server/daemon", "bench/loadtest", "network/transport", "core/wire", "support/freeport", "frontend/httpapi", "frontend/backuploop", "frontend/console", "frontend/webhook", "network/keys", "storage/datadir", "storage/agestore", "storage/s3store", "storage/prune", "storage/backup", "storage/proof", "storage/restore", "storage/legacy", "text/excerpt", "text/textenc"),
 		"client", "examples")},
 	"internal/frontend/cli/exit":       {Own: []string{"client"}},
 	"internal/frontend/cli/output":     {Own: own("frontend/cli/exit", "text/csvtable", "text/human", "text/safetext", "text/workbook")},
+	"internal/frontend/cli/bookstable": {Own: append(own("frontend/cli/output", "frontend/lists", "text/human"), "client")},
 	"internal/frontend/cli/shell":      {Own: own("frontend/cli/exit", "text/safetext", "text/textenc", "text/wrap")},
 	"internal/frontend/cli/precheck":   {Own: append(own("core/shard", "frontend/report"), "client")},
 	"internal/frontend/cli/payrun":     {Own: append(own("bank", "core/shard", "text/workbook", "frontend/cli/output", "frontend/cli/exit", "frontend/cli/precheck", "frontend/report", "storage/legacy", "text/excerpt", "text/human", "text/payfile", "text/spool"), "client")},

@@ -280,6 +280,7 @@ func (f *file) declares(name string) bool {
 
 // commands checks that a document names, in backquotes, every command and flag of the command line and every JSON field of servers'
 // answers. Files named deprecated*.go and fields tagged as deprecated are exempt: the manual hides them.
+// So are the servers' pages of the company's books, which only the client reads.
 func (t *tree) commands(document string) {
 	named := map[string]bool{}
 	for _, span := range regexp.MustCompile("`[^`\n]+`").FindAllString(document, -1) {
@@ -297,7 +298,7 @@ func (t *tree) commands(document string) {
 	}
 	flag := regexp.MustCompile(`^(String|Bool|Int|Uint|Float|Duration)[A-Za-z0-9]*(Var)?P?$`)
 	for _, f := range t.files {
-		answers := f.dir == "api" || f.dir == "internal/core/api"
+		answers := f.dir == "api" || f.dir == "internal/core/api" && path.Base(f.path) != "books.go"
 		if f.test || f.dir != "internal/frontend/cli" && !answers || strings.HasPrefix(path.Base(f.path), "deprecated") {
 			continue
 		}

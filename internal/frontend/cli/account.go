@@ -35,8 +35,13 @@ func newAccountCmd(a *App) *cobra.Command {
 			"changed later. The first account in a currency fixes the currency's decimal places for the whole bank. A withdrawn "+
 			"currency, such as HRK, is accepted with a warning.\n\n"+
 			"The command is idempotent: if the account already exists with the same settings, it succeeds and shows "+
-			"the account. Its metadata is then left unchanged.",
+			"the account. Its metadata is then left unchanged.\n\n"+
+			"A name that begins with @, such as @vat or @revenue:usage, opens a company account. It needs --type, which "+
+			"says where reports show it. It takes every currency and has no limit. Every cluster must be available.",
 		func(ctx context.Context, args []string) error {
+			if isCompanyName(args[0]) || open.Flags().Changed("type") {
+				return companyAccounts{a}.change(open, args[0], client.Books.OpenAccount)
+			}
 			return a.accountDo(ctx, args[0], func(c backend) (client.Account, error) {
 				o := client.Opening{Name: args[0], Currency: client.Currency(currency), Metadata: metadataFlag(metadata)}
 				if !open.Flags().Changed("currency") {
@@ -58,15 +63,19 @@ func newAccountCmd(a *App) *cobra.Command {
 				return account, err
 			})
 		})
-	open.Example = "  raftbank account open user-42:eur --currency EUR"
+	open.Example = "  raftbank account open user-42:eur --currency EUR\n  raftbank account open @vat --type liability"
+	open.Flags().String("type", "", typeUsage)
 	open.Flags().StringVar(&currency, "currency", "", "currency `CODE`, such as EUR; required unless the configuration sets a currency")
 	open.Flags().StringVar(&line, "credit-line", "", "let the balance go below zero by up to `AMT` (default: 0)")
 	open.Flags().StringToStringVar(&metadata, "metadata", nil, "comma-separated `KEY=VALUE` pairs, at most 1,024 bytes; unlike the name, they can be erased")
 
 	show := a.newCommand("show ACCOUNT", "Show an account's balance, credit line, state and metadata",
 		"ACCOUNT is a name or a number. The available amount is the balance plus the credit line, minus what is "+
-			"held or reserved for unfinished transfers.",
+			"held or reserved for unfinished transfers. For a company account, the command shows its type.",
 		func(ctx context.Context, args []string) error {
+			if isCompanyName(args[0]) {
+				return companyAccounts{a}.show(ctx, args[0])
+			}
 			return a.accountDo(ctx, args[0], func(c backend) (client.Account, error) { return find(ctx, c, args[0]) })
 		})
 
@@ -75,7 +84,7 @@ func newAccountCmd(a *App) *cobra.Command {
 	var pairs []string
 	var list *cobra.Command
 	list = a.newCommand("list", "List named accounts, sorted by name",
-		"Founding accounts have only a number and are not listed. If there are more accounts than the limit, the "+
+		"Founding accounts have only a number and are not listed, and \"raftbank books\" lists the company's accounts. If there are more accounts than the limit, the "+
 			"command for the next page is printed on stderr.\n\n"+
 			"With --at, the accounts are listed with the balances, credit lines and states of that time. To get the founding "+
 			"accounts and the bank's own too, run \"raftbank audit --at TIME --accounts FILE\".",
@@ -158,7 +167,7 @@ func (a *App) accountDo(ctx context.Context, word string, do func(backend) (clie
 			return client.AccountBalance{}, err
 		}
 		if account.OfBank() {
-			return client.AccountBalance{}, exit.Errorf(client.CodeUsage, "%s is a bank-owned account and has no settings", word).Hint("to see its balance, run: raftbank balance %s", word)
+			return client.AccountBalance{}, exit.Errorf(client.CodeUsage, "%s is a bank-owned account and has no settings but its type", word).Hint("to see its name and type, run: raftbank books")
 		}
 		now, err := c.Balance(ctx, account)
 		if err == nil {

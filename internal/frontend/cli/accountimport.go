@@ -288,8 +288,12 @@ func change(ctx context.Context, c backend, l *bookLine, state client.AccountSta
 func (a *App) bookLine(x payfile.Account) (l bookLine, err error) {
 	l = bookLine{number: x.Line, opening: client.Opening{Name: x.Name, Currency: x.Currency}, owes: x.Balance.Negative(), state: x.State}
 	o, founding := &l.opening, client.Currency(a.Topology.Currency.String())
-	if own, ok := a.Topology.BankAccount(o.Name); ok {
-		l.account = client.Account(own)
+	if own, ok, err := (companyAccounts{a}).number(o.Name); err != nil {
+		return l, err
+	} else if ok {
+		l.account = own
+	} else if shard.IsBankName(o.Name) {
+		return l, fmt.Errorf("company account %s does not exist; open it first: %s", o.Name, a.command("account open %s --type TYPE", o.Name))
 	} else if number, ok := precheck.Integer(o.Name); ok {
 		if l.account, ok = precheck.Account(a.Topology, number); !ok || l.account.Opened() {
 			return l, errors.New(precheck.NoAccount(a.Topology, number))

@@ -19,7 +19,8 @@ type accountSetFlags struct {
 
 func newAccountSetCmd(a *App) *cobra.Command {
 	var f accountSetFlags
-	cmd := a.newCommand("set ACCOUNT", "Change an account's credit line, state or metadata",
+	var cmd *cobra.Command
+	cmd = a.newCommand("set ACCOUNT", "Change an account's credit line, state, metadata or type",
 		"The credit line may be set lower than the amount the account currently owes. The account then cannot pay "+
 			"until its balance is back within the limit.\n\n"+
 			"The state determines what the account allows: open (everything), no_debits (no outgoing payments), "+
@@ -27,8 +28,15 @@ func newAccountSetCmd(a *App) *cobra.Command {
 			"balance is zero and nothing is held or pending. Closing is permanent.\n\n"+
 			"--metadata replaces all of the account's metadata, and --clear-metadata removes it. --merge-metadata and "+
 			"--remove-metadata change single keys and keep the others, also those that another caller sets at the same time. "+
-			"Values that are replaced or removed are permanently erased.",
-		func(ctx context.Context, args []string) error { return a.setAccount(ctx, args[0], &f) })
+			"Values that are replaced or removed are permanently erased.\n\n"+
+			"A company account has only a type. A new type also applies to the reports of closed periods.",
+		func(ctx context.Context, args []string) error {
+			if isCompanyName(args[0]) || cmd.Flags().Changed("type") {
+				return companyAccounts{a}.change(cmd, args[0], client.Books.SetType)
+			}
+			return a.setAccount(ctx, args[0], &f)
+		})
+	cmd.Flags().String("type", "", "new "+typeUsage)
 	cmd.Flags().StringVar(&f.state, "state", "", "new `STATE`: open, no_debits, no_credits, frozen or closed")
 	cmd.Flags().StringVar(&f.creditLine, "credit-line", "", "let the balance go below zero by up to `AMT`")
 	cmd.Flags().StringToStringVar(&f.replace, "metadata", nil, "replace the metadata with these comma-separated `KEY=VALUE` pairs")
@@ -36,7 +44,8 @@ func newAccountSetCmd(a *App) *cobra.Command {
 	cmd.Flags().StringSliceVar(&f.remove, "remove-metadata", nil, "erase these comma-separated `KEYS` of the metadata")
 	cmd.Flags().BoolVar(&f.clear, "clear-metadata", false, "erase the metadata")
 	cmd.Example = "  raftbank account set user-42:eur --credit-line 500 --state no_credits\n" +
-		"  raftbank account set user-42:eur --merge-metadata tier=gold --remove-metadata trial"
+		"  raftbank account set user-42:eur --merge-metadata tier=gold --remove-metadata trial\n" +
+		"  raftbank account set @salaries --type expense"
 	return cmd
 }
 

@@ -19,7 +19,8 @@ import (
 )
 
 func newBalanceCmd(a *App) *cobra.Command {
-	var at string
+	var at, knownAt string
+	var period client.Period
 	cmd := a.newCommand("balance ACCOUNT", "Show an account's balance and each replica's view of it",
 		"ACCOUNT is a name or a number. The balance comes from a strong (linearizable) read, and is followed by "+
 			"what each replica of the account's cluster has applied.\n\n"+
@@ -29,15 +30,24 @@ func newBalanceCmd(a *App) *cobra.Command {
 			"is not a consistent snapshot while transfers are running; use \"raftbank audit --accounts FILE\" for that.\n\n"+
 			"With --at, it shows the balance, credit line and state of that time, counting the payments that were committed "+
 			"by then. The result never changes, unless it is marked as provisional: the time has not passed yet, or a "+
-			"payment from before it is unfinished.",
+			"payment from before it is unfinished.\n\n"+
+			"With --effective-date, it shows the balance in the books at the end of that day, counting each payment on its "+
+			"effective date. That balance can change until the day is closed; --known-at shows it as it stood earlier.",
 		func(ctx context.Context, args []string) error {
-			if at != "" {
+			switch dated := period.To != "" || knownAt != ""; {
+			case dated && at != "":
+				return exit.Usagef("--at goes by commit time, and cannot be combined with --effective-date or --known-at")
+			case dated:
+				return booksCommands{a}.balance(ctx, args[0], period, knownAt)
+			case at != "":
 				return a.balanceAt(ctx, args[0], at)
 			}
 			return a.runBalance(ctx, args[0])
 		})
 	cmd.Flags().StringVar(&at, "at", "", "show the balance"+atUsage)
-	cmd.Example = "  raftbank balance user-42:eur\n  raftbank balance user-42:eur --at 2026-12-31"
+	cmd.Flags().StringVar(&period.To, "effective-date", "", "show the balance in the books at the end of `DATE`")
+	knownAtFlag(cmd.Flags(), &knownAt)
+	cmd.Example = "  raftbank balance user-42:eur\n  raftbank balance user-42:eur --at 2026-12-31\n  raftbank balance @vat --effective-date 2026-11-30"
 	return cmd
 }
 

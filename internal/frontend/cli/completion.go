@@ -13,6 +13,7 @@ import (
 // flagValues are the values of the flags that take one of a few.
 var flagValues = map[string][]string{
 	"output":     {string(output.Table), string(output.Plain), string(output.CSV), string(output.XLSX), string(output.JSON), string(output.JSONL)},
+	"type":       accountTypes,
 	"state":      accountStates,
 	"log-level":  {"debug", "info", "warn", "error"},
 	"log-format": {"text", "json"},

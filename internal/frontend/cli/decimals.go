@@ -12,9 +12,9 @@ import (
 	"raftbank/internal/core/shard"
 )
 
-// bankDecimals is what one command has learned from the bank about decimal places. Amounts are
-// converted deep inside parsers and printers, so the bank is asked on first use. The client's
-// deadline bounds the wait.
+// bankDecimals is what one command has learned from the bank about decimal places and company
+// accounts. They are needed deep inside parsers and printers, so the bank is asked on first use. The
+// client's deadline bounds the wait.
 type bankDecimals struct {
 	// token reads the token once for all clients of the command, because --token-file may be a pipe.
 	token func() (string, error)
@@ -23,6 +23,9 @@ type bankDecimals struct {
 	// guarded by mu
 	byCode map[client.Currency]decimalPlaces
 	table  map[client.Currency]int // nil until isCurrency needs it
+	// company is nil until companyAccounts.number needs it.
+	company    map[string]client.Account
+	companyErr error
 }
 
 func (a *App) newBankDecimals() *bankDecimals {
@@ -122,7 +125,7 @@ func (a *App) warnWithdrawn(code client.Currency) {
 
 // placesError returns why some currency's amounts could not be converted, if the reason is not the
 // user's input: the tables disagree, or the bank cannot be asked. Commands that read files report it
-// once, instead of a bad line for each amount.
+// once, instead of a bad line for each amount. The same goes for the names of company accounts.
 func (a *App) placesError() error {
 	if a.known == nil {
 		return nil
@@ -134,5 +137,5 @@ func (a *App) placesError() error {
 			return err
 		}
 	}
-	return nil
+	return a.known.companyErr
 }

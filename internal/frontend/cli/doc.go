@@ -3,6 +3,7 @@
 //
 //   - exit: exit codes, and the error that carries one
 //   - output: tables and JSON in the format of -o
+//   - bookstable: the company's chart and reports as tables
 //   - shell: the interactive shell and scripts
 //   - precheck: checks of a transfer that need no server
 //   - payrun: running a payment file

@@ -97,7 +97,7 @@ func otherBank(resume string) error {
 
 func (a *App) eventColumns() lists.Columns {
 	if a.Format == output.Table {
-		return strings.Fields("time type from to #amount currency detail id #total refund_of")
+		return strings.Fields("time effective_date type from to #amount currency detail id #total refund_of")
 	}
 	return lists.Events.Command
 }
@@ -113,6 +113,9 @@ func (a *App) printEvents(ctx context.Context, c backend, e *export, events []cl
 	columns := a.eventColumns()
 	for i := range named {
 		for _, row := range a.listFormat().Event(&named[i]) {
+			if a.Format == output.Table {
+				row["detail"] = withOverdraw(row["detail"], named[i].Transfer.Overdraw)
+			}
 			e.timedRow(columns, row, named[i].Time)
 		}
 	}

@@ -57,6 +57,7 @@ func newFindCmd(a *App) *cobra.Command {
 	f.StringVar(&q.RefundOf, "refund-of", "", "only the refunds of the payment with this `ID`")
 	f.StringVar(&flags.from, "from", "", "omit payments before `TIME`, such as 2026-12-01 or 2026-12-01T18:00:00Z")
 	f.StringVar(&flags.to, "to", "", "omit payments from `TIME` on; a date includes the whole day")
+	effectiveFlags(f, &q.EffectiveFrom, &q.EffectiveTo)
 	f.BoolVar(&flags.holds, "holds", false, "find holds instead of payments")
 	f.BoolVar(&flags.related, "related", false, "add the refunds of each payment and the captures of each hold, in table or JSON output")
 	f.IntVar(&q.Limit, "limit", client.DefaultSearchLimit, "show the newest `N` results (default: all in plain, CSV and xlsx output, otherwise 50)")
@@ -207,7 +208,7 @@ func convertPage[T any](page bank.Found[T], convert func(*T) searchResult) bank.
 func (a *App) foundColumns(holds bool) lists.Columns {
 	switch {
 	case a.Format == output.Table:
-		return strings.Fields("time from to #amount .currency status reference id")
+		return strings.Fields("time effective_date from to #amount .currency status reference id")
 	case holds:
 		return lists.FoundHolds.Command
 	}
@@ -234,7 +235,7 @@ func (a *App) foundLines(e *export, f *report.FoundItem) {
 		at, amount := "", a.decimals(p.Amount, p.Currency)
 		switch {
 		case i > 0:
-			e.row([]string{"", p.From, p.To, amount, string(p.Currency), "", "", ""})
+			e.row([]string{"", "", p.From, p.To, amount, string(p.Currency), "", "", ""})
 		default:
 			if !f.Time.IsZero() {
 				at = f.Time.Local().Format(time.DateTime)
@@ -247,12 +248,12 @@ func (a *App) foundLines(e *export, f *report.FoundItem) {
 					status = "capture"
 				}
 			}
-			e.row([]string{at, p.From, p.To, amount, string(p.Currency), status, safetext.Escape(f.Reference), f.ID})
+			e.row([]string{at, f.EffectiveDate, p.From, p.To, amount, string(p.Currency), withOverdraw(status, f.Overdraw), safetext.Escape(f.Reference), f.ID})
 		}
 	}
 	if len(f.Parts) > 1 {
 		for _, m := range f.Total {
-			e.row([]string{"", "", "total", a.decimals(m.Amount.String(), m.Currency), string(m.Currency), "", "", ""})
+			e.row([]string{"", "", "", "total", a.decimals(m.Amount.String(), m.Currency), string(m.Currency), "", "", ""})
 		}
 	}
 	for _, related := range slices.Concat(f.Captures, f.Refunds) {

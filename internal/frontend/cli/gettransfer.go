@@ -140,15 +140,18 @@ func (a *App) recordTable(w io.Writer, v transferRecord) {
 	columns := ">after_us cluster #index #term kind >from >to #amount outcome reason servers"
 	first := v.Events[0].TimeNs
 	if a.Format != output.Table {
-		columns += " #refundable refund refund_of #total key"
-		total := a.totalColumn(v.Total)
+		columns += " #refundable refund refund_of #total key effective_date overdraw"
+		total, overdraw := a.totalColumn(v.Total), ""
+		if v.Overdraw {
+			overdraw = "true"
+		}
 		for i, p := range payments(&v.shown) {
 			left := ""
 			if i < len(v.Refundable) {
 				left = a.decimals(v.Refundable[i].String(), client.Currency(p.Currency))
 			}
 			rows = append(rows, []string{"", "bank", "", "", string(v.Kind), p.From, p.To, a.decimals(p.Amount, client.Currency(p.Currency)), string(v.Outcome), string(v.Reason), "",
-				left, "", v.RefundOf, total(client.Currency(p.Currency)), v.ID})
+				left, "", v.RefundOf, total(client.Currency(p.Currency)), v.ID, v.EffectiveDate, overdraw})
 		}
 		rows = append(rows, a.refundRows(&v)...)
 	} else {
@@ -158,6 +161,9 @@ func (a *App) recordTable(w io.Writer, v transferRecord) {
 		}
 		a.paymentLines(w, &v.shown, h)
 		_, _ = fmt.Fprintf(w, "  first seen at %s\n", a.clockText(first))
+		if terms := termsText(v.EffectiveDate, v.Overdraw); terms != "" {
+			_, _ = fmt.Fprintf(w, "  %s\n", terms)
+		}
 		if v.Hold != "" {
 			_, _ = fmt.Fprintf(w, "  paid out of hold %s\n", v.Hold)
 		}
@@ -174,7 +180,7 @@ func (a *App) recordTable(w io.Writer, v transferRecord) {
 		if a.Format == output.Table {
 			after = human.Millis(float64(e.TimeNs-first) / 1000)
 		}
-		row := []string{after, e.Cluster, fmt.Sprint(e.Index), fmt.Sprint(e.Term), e.Kind, "", "", "", e.Outcome, e.Reason, human.Ranges(e.Servers), "", "", "", "", ""}
+		row := []string{after, e.Cluster, fmt.Sprint(e.Index), fmt.Sprint(e.Term), e.Kind, "", "", "", e.Outcome, e.Reason, human.Ranges(e.Servers), "", "", "", "", "", "", ""}
 		rows = append(rows, row[:len(strings.Fields(columns))])
 	}
 	a.grid(w, columns, "term", rows)

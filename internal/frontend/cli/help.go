@@ -23,6 +23,7 @@ type commandGroup struct {
 var tasks = []struct{ title, names string }{
 	{"Get started", "start demo"},
 	{"Accounts and payments", "account balance history transfer hold refund reverse file-transfer get-transfer find totals events erase"},
+	{"Accounting", "books"},
 	{"Unfinished transfers", "resolve cancel in-doubt"},
 	{"Deploy a bank", "init server client webhook config token key"},
 	{"Operate a bank", "status backup restore replace upgrade grow"},

@@ -21,7 +21,7 @@ import (
 
 func newHistoryCmd(a *App) *cobra.Command {
 	var o client.HistoryOptions
-	var from, to, code string
+	var from, to, code, knownAt string
 	var cmd *cobra.Command
 	cmd = a.newCommand("history ACCOUNT", "Show an account's statement, newest first",
 		"Each line shows the running balance. A transfer within one cluster is a single line with the result "+
@@ -37,8 +37,11 @@ func newHistoryCmd(a *App) *cobra.Command {
 			"run \"raftbank datastore --account ACCOUNT\".\n\n"+
 			"If there are older lines, the command for the next page is printed on stderr. All pages show the "+
 			"statement as it was when the first page was read.\n\n"+
-			"A bank-owned account such as @fees has a separate statement for each cluster and currency. Select one "+
-			"with --cluster and --currency.",
+			"With --effective-from, --effective-to or --known-at, payments are selected and sorted by the day on which they "+
+			"count in the books, and only the lines that moved money are listed.\n\n"+
+			"A bank-owned account such as @fees has one statement for each currency, which covers the whole bank and lists "+
+			"the lines that moved money. Choose it with --currency if the account has several. With --cluster, the statement "+
+			"has all lines of that cluster's share instead.",
 		func(ctx context.Context, args []string) (err error) {
 			if from != "" {
 				o.From, err = a.parseStart(from)
@@ -46,29 +49,35 @@ func newHistoryCmd(a *App) *cobra.Command {
 			if to != "" && err == nil {
 				o.To, err = a.parseEnd(to)
 			}
+			if err == nil {
+				o.Effective, err = a.knownAt(o.Effective, knownAt)
+			}
 			if err != nil {
 				return err
 			}
 			if to != "" && !o.From.Before(o.To) { // not an error, because 0.2.0 exits with 0
 				a.tellf("warning: the period is empty, because --from %s is not before --to %s", from, to)
 			}
-			if a.exportsAll(cmd) || from != "" && !cmd.Flags().Changed("limit") {
+			if a.exportsAll(cmd) || (from != "" || o.Effective.From != "") && !cmd.Flags().Changed("limit") {
 				o.Limit = allRows
 			}
 			o.Currency = client.Currency(code)
-			return a.runHistory(ctx, args[0], o, givenFlags(cmd, "from", "to", "cluster", "currency", "server", "stale", "limit", "output"))
+			return a.runHistory(ctx, args[0], o, givenFlags(cmd, "from", "to", "effective-from", "effective-to", "cluster", "currency", "server", "stale", "limit", "output"))
 		})
-	cmd.Example = "  raftbank history 17 --limit 100\n  raftbank history user-42:eur --from 2026-12-01 --to 2026-12-31 -o csv"
+	cmd.Example = "  raftbank history 17 --limit 100\n  raftbank history user-42:eur --from 2026-12-01 --to 2026-12-31 -o csv\n" +
+		"  raftbank history @vat --effective-from 2026-11-01 --effective-to 2026-11-30"
 	f := cmd.Flags()
-	f.IntVar(&o.Limit, "limit", client.DefaultHistoryLines, "show the newest `N` lines (default: all with --from and in plain, CSV and xlsx output, otherwise 50)")
+	f.IntVar(&o.Limit, "limit", client.DefaultHistoryLines, "show the newest `N` lines (default: all with --from or --effective-from and in plain, CSV and xlsx output, otherwise 50)")
 	cmd.Flag("limit").DefValue = "0" // the text says it
 	f.StringVar(&o.Cursor, "cursor", "", "continue from the `CURSOR` printed with the previous page")
 	f.BoolVar(&o.Stale, "stale", false, "read from any replica, and report how far behind it is")
 	f.IntVar(&o.Server, "server", 0, "read from server `N`, and report how far behind it is")
 	f.StringVar(&from, "from", "", "omit lines before `TIME`, such as 2026-12-01 or 2026-12-01T18:00:00Z")
 	f.StringVar(&to, "to", "", "omit lines after `TIME`; a date includes the whole day")
-	f.IntVar(&o.Cluster, "cluster", 0, "for a bank-owned account, show its share on cluster `N`")
-	f.StringVar(&code, "currency", "", "for a bank-owned account, show its share in currency `CODE`")
+	effectiveFlags(f, &o.Effective.From, &o.Effective.To)
+	knownAtFlag(f, &knownAt)
+	f.IntVar(&o.Cluster, "cluster", 0, "for a bank-owned account, show only its share on cluster `N`")
+	f.StringVar(&code, "currency", "", "for a bank-owned account, show its statement in currency `CODE`")
 	return cmd
 }
 
@@ -100,7 +109,10 @@ func (a *App) runHistory(ctx context.Context, word string, o client.HistoryOptio
 	}
 	return a.export(ctx, &v, &v.Error, func(c backend, e *export) error {
 		err := a.exportStatement(ctx, c, &statement{export: e, word: word, head: &v}, o)
-		if end := exit.From(err); end != nil && end.Code == exit.Unavailable && !e.begun && !o.Stale && o.Server == 0 && end.Err.Hint == "" {
+		if end := exit.From(err); end != nil && end.Code == exit.Unavailable && !e.begun && !o.Stale && o.Server == 0 && end.Err.Hint == "" && o.Effective == (client.Period{}) {
+			if isCompanyName(word) {
+				word += " --cluster " + fmt.Sprint(cmp.Or(o.Cluster, end.Err.Shard, 1))
+			}
 			return end.Hint("to read possibly stale data from a replica, run: raftbank history %s --stale", word)
 		}
 		if e.endTable(); a.Format == output.Table && v.OpeningBalance != "" && e.err == nil {
@@ -209,7 +221,7 @@ func freshText(f client.Freshness) string {
 func (s *statement) printHeader() {
 	names := lists.Statement.Command.String()
 	if s.app.Format == output.Table {
-		names = "time with #amount #balance result reference id"
+		names = "time effective_date with #amount #balance result reference id"
 	}
 	s.beginWith(s.head, "lines", names, "id")
 	if !s.head.Strong && !s.app.Format.IsJSON() {
@@ -254,5 +266,5 @@ func (s *statement) printLine(l *client.HistoryLine) {
 	case client.LineReleased:
 		result = human.Words(l.Reason) + ", nothing moved"
 	}
-	s.row([]string{a.clockText(cmp.Or(l.CommitNs, l.TimeNs)), with, amount, money(l.Balance), result, note.Reference, note.SentID("", l.ID)})
+	s.row([]string{a.clockText(cmp.Or(l.CommitNs, l.TimeNs)), l.EffectiveDate, with, amount, money(l.Balance), withOverdraw(result, l.Overdraw), note.Reference, note.SentID("", l.ID)})
 }

@@ -77,6 +77,7 @@ func newHoldCmd(a *App) *cobra.Command {
 	capture.Flags().StringVar(&o.id, "id", "", "`ID` of the capture; reuse it to retry safely (default: a generated id)")
 	capture.Flags().BoolVar(&o.release, "release-rest", false, "release the remainder of the hold after the capture")
 	noteFlags(capture.Flags(), &o.note)
+	effectiveDateFlag(capture.Flags(), &o.effectiveDate)
 	payerFlag(capture, &o.payer)
 
 	var payer string
@@ -108,10 +109,11 @@ func newHoldCmd(a *App) *cobra.Command {
 
 // captureOptions are the flags of "hold capture".
 type captureOptions struct {
-	id      string
-	payer   string
-	release bool
-	note    client.Note
+	id            string
+	payer         string
+	release       bool
+	note          client.Note
+	effectiveDate string
 }
 
 func payerFlag(cmd *cobra.Command, payer *string) {
@@ -204,7 +206,7 @@ func (a *App) printResolvedHold(t report.Transfer, h *client.HoldInfo) error {
 func (a *App) captureHold(ctx context.Context, args []string, o captureOptions) error {
 	v := report.Transfer{ID: o.id, Amount: args[1]}
 	also := slices.Index(append(slices.Clone(args), "+"), "+")
-	q := bank.CaptureOrder{Amount: a.typedAmount(args[1]), Parts: a.typedParts(args[also:], ""), ReleaseRest: o.release, Note: o.note}
+	q := bank.CaptureOrder{Amount: a.typedAmount(args[1]), Parts: a.typedParts(args[also:], ""), ReleaseRest: o.release, Note: o.note, EffectiveDate: o.effectiveDate}
 	if also > 2 {
 		q.To = args[2]
 	}

@@ -26,7 +26,7 @@ func transferOf(r client.Result) report.Transfer {
 		t.RefundOf = r.RefundOf.String()
 	}
 	t.Steps, t.TextDiffers, t.Stored = foldSteps(r.Steps), r.TextDiffers, r.StoredNote
-	t.CommittedAt = r.CommittedAt
+	t.CommittedAt, t.EffectiveDate, t.Overdraw = r.CommittedAt, r.Transfer.EffectiveDate, r.Transfer.Overdraw
 	if !r.Already.IsZero() {
 		t.AlreadyNs = r.Already.UnixNano()
 	}
@@ -44,6 +44,9 @@ func transferOf(r client.Result) report.Transfer {
 			t.Available = r.Available.String()
 		}
 		t.Error = &client.Error{Code: client.CodeRefused, Message: t.Detail, ID: t.ID, Detail: r.ReasonIn(client.Account.String, client.Amount.String)}
+		if r.Reason == client.ReasonPeriodLocked {
+			t.Error.Hint = periodLockedHint(t.EffectiveDate)
+		}
 		return t
 	}
 	t.Error = exit.From(r.Err()).Err
@@ -126,6 +129,11 @@ func (a *App) outcomeText(w io.Writer, t report.Transfer) {
 	switch {
 	case t.Outcome == client.Aborted:
 		_, _ = fmt.Fprintf(w, "  %s. Nothing moved\n", t.Detail)
+		if t.Reason == client.ReasonPeriodLocked && t.Error != nil {
+			_, _ = fmt.Fprintf(w, "  %s\n", t.Error.Hint)
+		}
+	case t.Outcome == client.Committed && (t.EffectiveDate != "" || t.Overdraw):
+		_, _ = fmt.Fprintf(w, "  %s\n", termsText(t.EffectiveDate, t.Overdraw))
 	case t.Outcome == client.Unknown && t.Detail != "":
 		_, _ = fmt.Fprintf(w, "  %s\n", t.Detail)
 	}

@@ -24,7 +24,7 @@ import (
 
 // simple reports whether a transfer is one between founding accounts, in a currency of whole numbers: nobody is asked before it is sent.
 func (a *App) simple(t *transferArgs) bool {
-	if !a.wholeUnits() {
+	if t.Terms != (bank.Terms{}) || !a.wholeUnits() {
 		return false
 	}
 	for _, word := range []string{t.From, t.To} {
@@ -107,7 +107,7 @@ func (a *App) runPayment(ctx context.Context, t transferArgs) error {
 	if err != nil {
 		return a.answer(&v, &v.Error, err, nil)
 	}
-	o := bank.Order{ID: id, Note: t.Note, Parts: a.typedParts(append([]string{"+", t.From, t.To, t.Amount}, t.Also...), client.Currency(t.Currency))}
+	o := bank.Order{ID: id, Note: t.Note, Terms: t.Terms, Parts: a.typedParts(append([]string{"+", t.From, t.To, t.Amount}, t.Also...), client.Currency(t.Currency))}
 	o.Offline = !slices.ContainsFunc(o.Parts, func(p bank.Part) bool { return shard.IsName(p.From) || shard.IsName(p.To) })
 	c, done, err := a.open(clienthook.Hook{CrashPoint: t.CrashPoint, Crash: killSelf})
 	if err != nil {

@@ -21,6 +21,7 @@ import (
 type refundOptions struct {
 	id, payer string
 	note      client.Note
+	terms     bank.Terms
 	total     bool // only of refund
 }
 
@@ -28,6 +29,7 @@ func (o *refundOptions) addTo(cmd *cobra.Command) {
 	cmd.Flags().StringVar(&o.id, "id", "", "`ID` of the refund; reuse it to retry safely (default: a generated id)")
 	cmd.Flags().StringVar(&o.payer, "from", "", "the payer's `ACCOUNT`, or the payee's if a bank-owned account paid; needed only if several payments have the id")
 	noteFlags(cmd.Flags(), &o.note)
+	termsFlags(cmd.Flags(), &o.terms)
 }
 
 func newRefundCmd(a *App) *cobra.Command {
@@ -64,7 +66,7 @@ func newRefundCmd(a *App) *cobra.Command {
 
 // runRefund carries out one refund and prints its outcome.
 func (a *App) runRefund(ctx context.Context, payment string, amounts []string, o refundOptions) error {
-	v, q := report.Transfer{ID: o.id}, bank.RefundOrder{From: o.payer, Note: o.note}
+	v, q := report.Transfer{ID: o.id}, bank.RefundOrder{From: o.payer, Note: o.note, Terms: o.terms}
 	var key client.ID
 	var err error
 	if q.ID, err = a.attemptID("transfer", o.id); err == nil {
@@ -163,7 +165,7 @@ func (a *App) refundRows(v *transferRecord) (rows [][]string) {
 		for i, amount := range r.Amounts {
 			if p := v.shown.Parts[i]; !amount.IsZero() {
 				money := a.decimals(amount.String(), client.Currency(p.Currency))
-				rows = append(rows, []string{"", "refund", "", "", "", p.To, p.From, money, string(r.Outcome), "", "", "", r.Name(), v.ID, "", r.ID})
+				rows = append(rows, []string{"", "refund", "", "", "", p.To, p.From, money, string(r.Outcome), "", "", "", r.Name(), v.ID, "", r.ID, "", ""})
 			}
 		}
 	}

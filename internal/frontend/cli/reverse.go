@@ -14,6 +14,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"raftbank/client"
+	"raftbank/internal/bank"
 	"raftbank/internal/client/clienthook"
 	"raftbank/internal/frontend/cli/exit"
 	"raftbank/internal/frontend/cli/output"
@@ -42,9 +43,10 @@ func newReverseCmd(a *App) *cobra.Command {
 				return a.runRefund(ctx, args[0], []string{"all"}, o)
 			}
 			f.From, f.SkipBad = o.payer, skipsBadLines(ctx)
-			return a.runFileReversal(ctx, f, o.note)
+			return a.runFileReversal(ctx, f, o)
 		})
-	cmd.Example = "  raftbank reverse order-4712:1 --id order-4712:undo\n  raftbank reverse --file payroll.xlsx --dry-run\n" +
+	cmd.Example = "  raftbank reverse order-4712:1 --id order-4712:undo\n  raftbank reverse top-up-88 --overdraw --id chargeback-88\n" +
+		"  raftbank reverse --file payroll.xlsx --dry-run\n" +
 		"  raftbank reverse --file payroll.xlsx --batch may --reference \"paid in error\""
 	o.addTo(cmd)
 	cmd.Flag("from").Usage += ". With --file, the account that paid every line"
@@ -83,13 +85,14 @@ func newReverseCmd(a *App) *cobra.Command {
 type fileReversal struct {
 	*fileRun
 	note     client.Note
+	terms    bank.Terms
 	reversal *payrun.Reversal
 	summary  report.FileReversal
 }
 
 // Command returns the command that reverses the same file under a batch's name.
 func (r *fileReversal) Command(batch string) string {
-	return r.app.command("reverse --file %s%s", r.words(batch), noteWords(r.note))
+	return r.app.command("reverse --file %s%s%s", r.words(batch), noteWords(r.note), termsWords(r.terms))
 }
 
 // noteWords returns the flags that give a note.
@@ -110,12 +113,12 @@ func noteWords(n client.Note) (line string) {
 }
 
 // runFileReversal reverses a run of a payment file and prints the summary.
-func (a *App) runFileReversal(ctx context.Context, f fileTransferArgs, note client.Note) error {
-	r := &fileReversal{fileRun: &fileRun{app: a, args: f}, note: note}
+func (a *App) runFileReversal(ctx context.Context, f fileTransferArgs, o refundOptions) error {
+	r := &fileReversal{fileRun: &fileRun{app: a, args: f}, note: o.note, terms: o.terms}
 	if _, err := a.ownName(f.File); err != nil && f.Batch == "" {
 		return r.nothingReversed(exit.Usagef("%s has no file name to identify its run; nothing was reversed", f.File).Hint("name the run with --batch NAME"))
 	}
-	if err := note.Check(); err != nil {
+	if err := o.note.Check(); err != nil {
 		return r.nothingReversed(err)
 	}
 	err := r.read(ctx)
@@ -130,8 +133,13 @@ func (a *App) runFileReversal(ctx context.Context, f fileTransferArgs, note clie
 		return r.nothingReversed(err)
 	}
 	defer done()
+	if date := o.terms.EffectiveDate; date != "" { // once, and not as the reason of every line
+		if err := c.Books().CheckEffectiveDate(ctx, date); err != nil {
+			return r.nothingReversed(err)
+		}
+	}
 	r.bank, r.summary.Reading = c, r.v.Reading
-	r.reversal = payrun.NewReversal(r.file, c, r, &r.summary, payrun.ReversalOptions{Options: r.options(), Note: note, Observe: a.Recorder.Observe})
+	r.reversal = payrun.NewReversal(r.file, c, r, &r.summary, payrun.ReversalOptions{Options: r.options(), Note: o.note, Terms: o.terms, Observe: a.Recorder.Observe})
 	defer r.reversal.Close()
 	if err := r.reversal.Check(ctx); err != nil {
 		return r.nothingReversed(err)

@@ -92,13 +92,13 @@ func newRootCmd(a *App) *cobra.Command {
 	root.SetVersionTemplate("raftbank {{.Version}}\n")
 	useOwnHelp(root)
 	flags := root.PersistentFlags()
-	flags.StringP("output", "o", "", "output `FORMAT`: table, plain, csv, xlsx, json or jsonl (default: table on a terminal, otherwise plain)")
+	flags.StringP("output", "o", "", "output `FORMAT`: table, plain, csv, xlsx, json or jsonl, or hledger for books journal (default: table on a terminal, otherwise plain)")
 	flags.StringVar(&a.ConfigPath, "config", a.ConfigPath, "configuration `FILE` (default: 3 clusters of 3 servers on ports 9001-9009)")
 	flags.StringVar(&a.TokenFile, "token-file", a.TokenFile, "read the access token from `FILE` (default: the token in RAFTBANK_TOKEN)")
 	flags.BoolVarP(&a.Quiet, "quiet", "q", a.Quiet, "do not print notes or progress on stderr")
 	flags.BoolVar(&a.NoColor, "no-color", a.NoColor, "disable colours; setting NO_COLOR does the same")
 	root.AddCommand(
-		newTransferCmd(a), newAccountCmd(a), newHoldCmd(a), newRefundCmd(a), newReverseCmd(a), newFileTransferCmd(a), newBalanceCmd(a), newHistoryCmd(a), newGetTransferCmd(a), newFindCmd(a), newTotalsCmd(a), newEventsCmd(a), newEraseCmd(a), newDatastoreCmd(a),
+		newTransferCmd(a), newAccountCmd(a), newHoldCmd(a), newRefundCmd(a), newReverseCmd(a), newFileTransferCmd(a), newBalanceCmd(a), newHistoryCmd(a), newGetTransferCmd(a), newFindCmd(a), newTotalsCmd(a), newBooksCmd(a), newEventsCmd(a), newEraseCmd(a), newDatastoreCmd(a),
 		newPerformanceCmd(a), newStatusCmd(a), newResolveCmd(a), newCancelCmd(a), newInDoubtCmd(a),
 		newAuditCmd(a), newCheckCmd(a), newReplaceCmd(a), newUpgradeCmd(a), newGrowCmd(a), newBackupCmd(a), newRestoreCmd(a), newBenchCmd(a), newConfigCmd(a), newVersionCmd(a),
 		newStartCmd(a), newInitCmd(a), newTokenCmd(a), newKeyCmd(a), newServerCmd(a), newClientCmd(a), newWebhookCmd(a), newDemoCmd(a),
@@ -167,7 +167,8 @@ func (a *App) prepareAll(cmd *cobra.Command) {
 
 // neverEmpty are flags without which a command does something else: it pays once more, or shows everybody's accounts. A script whose variable is empty
 // must not get that.
-var neverEmpty = []string{"id", "batch", "owner", "account", "at", "from", "to", "hold", "refund-of"}
+var neverEmpty = []string{"id", "batch", "owner", "account", "at", "from", "to", "hold", "refund-of",
+	"effective-date", "effective-from", "effective-to", "known-at", "month", "type"}
 
 // prepare reads the environment, the output format and the configuration.
 func (a *App) prepare(cmd *cobra.Command) error {
@@ -189,6 +190,9 @@ func (a *App) prepare(cmd *cobra.Command) error {
 			return err
 		}
 		a.Format = format
+	}
+	if a.Format == output.Hledger && cmd.Name() != "journal" {
+		return exit.Usagef("-o hledger is available only for the journal").Hint("raftbank books journal -o hledger")
 	}
 	if a.Getenv("NO_COLOR") != "" || !isTerminal(a.screen) {
 		a.NoColor = true

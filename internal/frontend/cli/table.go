@@ -13,10 +13,8 @@ import (
 // style returns how this command prints tables.
 func (a *App) style() output.Style {
 	s := output.Style{Format: a.Format, Width: a.width(), NoColor: a.NoColor, ShortenIDs: a.ids.shorten}
-	s.IsBankAccount = func(name string) (ok bool) {
-		if a.Topology != nil {
-			_, ok = a.Topology.BankAccount(name)
-		}
+	s.IsBankAccount = func(name string) bool {
+		_, ok, _ := companyAccounts{a}.number(name) // a name that cannot be confirmed is escaped
 		return ok
 	}
 	if out, ok := a.Out.(*workbookOutput); ok {

@@ -12,6 +12,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"raftbank/client"
+	"raftbank/internal/bank"
 	"raftbank/internal/client/clienthook"
 	"raftbank/internal/frontend/cli/exit"
 	"raftbank/internal/frontend/cli/precheck"
@@ -29,6 +30,7 @@ type transferArgs struct {
 	ID               string   // "" draws one
 	Currency         string   // where no customer's account says it
 	Note             client.Note
+	Terms            bank.Terms
 	CrashPoint       int // hidden: kill this process at a crash point of docs/PROTOCOL.md, section 11
 }
 
@@ -84,10 +86,12 @@ func newTransferCmd(a *App) *cobra.Command {
 		"  raftbank transfer alice:eur shop:eur 12.50 --id order-7 --reference Books\n" +
 		"  raftbank transfer alice:eur shop:eur 12.50 + shop:eur @fees 0.25\n" +
 		"  raftbank transfer alice:eur @world all --id payout-7\n" +
+		"  raftbank transfer alice:eur @revenue 80.00 --effective-date 2026-11-30\n" +
 		"  raftbank transfer alice:eur @fx 10.00 + @fx alice:usd 11.00"
 	cmd.Flags().StringVar(&t.ID, "id", "", "`ID` of the transfer: 1 to 64 letters, digits and . _ - : @ (default: a generated id)")
 	cmd.Flags().StringVar(&t.Currency, "currency", "", "currency `CODE`; needed only if both accounts are bank-owned")
 	noteFlags(cmd.Flags(), &t.Note)
+	termsFlags(cmd.Flags(), &t.Terms)
 	cmd.Flags().IntVar(&t.CrashPoint, "crash-point", 0, "kill this client at a crash point of docs/PROTOCOL.md, section 11")
 	_ = cmd.Flags().MarkHidden("crash-point") // the flag exists, so this cannot fail
 	return cmd

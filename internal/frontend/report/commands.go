@@ -54,6 +54,9 @@ type Transfer struct {
 	// TextDiffers says that the transfer has another reference, date or metadata than the command gave.
 	TextDiffers bool         `json:"text_differs,omitempty"`
 	Stored      *client.Note `json:"stored,omitempty"` // with TextDiffers: the text that counts
+	// EffectiveDate and Overdraw are as in client.Transfer.
+	EffectiveDate string `json:"effective_date,omitempty"`
+	Overdraw      bool   `json:"overdraw,omitempty"`
 }
 
 // LatencyUs summarises latencies in microseconds.

@@ -30,6 +30,9 @@ type FoundItem struct {
 	Hold      string            `json:"hold,omitempty"`
 	RefundOf  string            `json:"refund_of,omitempty"`
 	EndedBy   string            `json:"ended_by,omitempty"` // of a hold that has ended
+	// EffectiveDate and Overdraw are as in client.Transfer.
+	EffectiveDate string `json:"effective_date,omitempty"`
+	Overdraw      bool   `json:"overdraw,omitempty"`
 
 	// These are set by --related.
 	Refunds      []FoundItem `json:"refunds,omitempty"`
@@ -40,7 +43,7 @@ type FoundItem struct {
 // FoundPayment converts a payment that a search has found.
 func FoundPayment(p *bank.Payment) FoundItem {
 	out := FoundItem{ID: p.ID, Key: p.Key.String(), SentID: p.SentID, Status: string(p.Status), Time: p.CommittedAt, Total: p.Total,
-		Reference: p.Reference, Date: p.Date, Metadata: p.Metadata, Hold: p.Hold, RefundOf: p.RefundOf}
+		Reference: p.Reference, Date: p.Date, Metadata: p.Metadata, Hold: p.Hold, RefundOf: p.RefundOf, EffectiveDate: p.EffectiveDate, Overdraw: p.Overdraw}
 	for _, x := range p.Parts {
 		out.Parts = append(out.Parts, FoundPart{From: x.From, To: x.To, Amount: x.Amount.Units.String(), Currency: x.Currency})
 	}

@@ -20,12 +20,14 @@ const (
 	JSONL Format = "jsonl" // one value per line
 	CSV   Format = "csv"   // for scripts, and safe to open in a spreadsheet
 	XLSX  Format = "xlsx"  // a workbook for people
+	// Hledger is a journal for the accounting program of that name. Only books journal writes it.
+	Hledger Format = "hledger"
 )
 
 // ParseFormat parses the value of -o. Its error is a usage error.
 func ParseFormat(s string) (Format, error) {
 	switch f := Format(s); f {
-	case Table, Plain, JSON, JSONL, CSV, XLSX:
+	case Table, Plain, JSON, JSONL, CSV, XLSX, Hledger:
 		return f, nil
 	}
 	return "", exit.Usagef("invalid output format %q: must be table, plain, csv, xlsx, json or jsonl", s)
@@ -36,7 +38,7 @@ func (f Format) IsJSON() bool { return f == JSON || f == JSONL }
 
 // IsExport reports whether the format is a table for a file or a program. Such a table has no place
 // for the cursor of a next page.
-func (f Format) IsExport() bool { return f == Plain || f == CSV || f == XLSX }
+func (f Format) IsExport() bool { return f == Plain || f == CSV || f == XLSX || f == Hledger }
 
 // IsSpreadsheet reports whether the format is CSV or XLSX.
 func (f Format) IsSpreadsheet() bool { return f == CSV || f == XLSX }

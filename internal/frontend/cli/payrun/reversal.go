@@ -27,7 +27,8 @@ type ReversalBank interface {
 // own lines have no effect.
 type ReversalOptions struct {
 	Options
-	Note client.Note // of every refund
+	Note  client.Note // of every refund
+	Terms bank.Terms  // likewise
 	// Observe receives the result of every refund, concurrently.
 	Observe func(client.Result)
 }
@@ -235,7 +236,7 @@ const contendedTries = 3
 // reverse reverses one payment, and records in it what is left and why. It runs on many goroutines,
 // and changes no shared state.
 func (v *Reversal) reverse(ctx context.Context, p *payment) (result client.Result) {
-	order := bank.RefundOrder{Payment: p.id.String(), Amount: bank.Amount{All: true}, Note: v.o.Note}
+	order := bank.RefundOrder{Payment: p.id.String(), Amount: bank.Amount{All: true}, Note: v.o.Note, Terms: v.o.Terms}
 	if a := p.customer(); a != 0 {
 		order.From = a.String()
 	}

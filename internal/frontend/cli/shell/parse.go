@@ -37,6 +37,7 @@ func commands() []*command {
 		{name: "Hold", args: "X Y AMT --for 7d", help: "set money aside; also: Hold capture ID AMT, Hold release ID, Hold list ID", oneShot: "hold"},
 		{name: "Refund", args: "ID AMT", help: "pay back all or part of a payment", oneShot: "refund"},
 		{name: "Reverse", args: "ID", help: "pay back what is left of a payment", oneShot: "reverse"},
+		{name: "Books", args: "[REPORT]", help: "show the company's accounts, or a report such as trial-balance; also: Books close DATE", oneShot: "books"},
 		{name: "Performance", args: "[reset]", help: "show the throughput and latency of this session", oneShot: "performance"},
 		{name: "Leaders", aliases: "status leader servers", help: "show clusters, leaders and servers; also: Status", oneShot: "status"},
 		{name: "Resolve", args: "ID", help: "determine the outcome of a transfer", oneShot: "resolve"},

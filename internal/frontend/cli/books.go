@@ -1,0 +1,123 @@
+package cli
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"raftbank/client"
+	"raftbank/internal/frontend/cli/bookstable"
+	"raftbank/internal/frontend/cli/exit"
+	"raftbank/internal/frontend/cli/output"
+	"raftbank/internal/frontend/report"
+)
+
+// booksCommands runs books and its subcommands.
+type booksCommands struct{ app *App }
+
+func newBooksCmd(a *App) *cobra.Command {
+	b := booksCommands{a}
+	var cmd *cobra.Command
+	cmd = a.newCommand("books", "Show the company's accounts and reports, and close periods",
+		"Without a subcommand, it lists the company's accounts with their types, the bank's time zone, and the closed "+
+			"period. To add an account, run \"raftbank account open @vat --type liability\".\n\n"+
+			"A payment counts in the books on its effective date, or else on the day of its commit in the bank's time zone.",
+		func(ctx context.Context, args []string) error {
+			if len(args) > 0 {
+				return unknownSubcommand(cmd, args[0])
+			}
+			return b.chart(ctx, bookstable.Printer.Chart, func(k client.Books) (client.Chart, error) { return k.Chart(ctx) })
+		})
+	cmd.Args = cobra.ArbitraryArgs
+	cmd.Example = "  raftbank books\n  raftbank books income-statement --month 2026-11\n  raftbank books close 2026-11-30"
+	change := func(use, short, more string, do func(client.Books, context.Context, string) (client.Chart, error)) *cobra.Command {
+		return a.newCommand(use, short, more, func(ctx context.Context, args []string) error {
+			return b.chart(ctx, bookstable.Printer.Periods, func(k client.Books) (client.Chart, error) { return do(k, ctx, args[0]) })
+		})
+	}
+	cmd.AddCommand(
+		change("zone ZONE", "Set the bank's time zone",
+			"ZONE is an IANA name such as Europe/Berlin. It decides on which day a payment without an effective date counts, "+
+				"also for earlier payments. The default is UTC. It can be set only once, and only before the first close. "+
+				"It needs the right accounts.", client.Books.SetTimeZone),
+		change("close DATE", "Lock the books through a day",
+			"From now on, a payment with an effective date up to DATE is refused with period_locked. DATE must have ended in "+
+				"the bank's time zone. The command waits for transfers that are under way; when it succeeds, the amounts of "+
+				"the period are final.\n\nIt needs the right accounts, and every cluster. If it is interrupted, run it again.", client.Books.Close),
+		change("reopen DATE", "Unlock a day and all later ones",
+			"Payments can then be dated DATE or later again. It needs the right operate, and \"raftbank books\" lists every "+
+				"close and reopening.", client.Books.Reopen),
+	)
+	cmd.AddCommand(b.reportCommands()...)
+	return cmd
+}
+
+func unknownSubcommand(cmd *cobra.Command, word string) error {
+	var names []string
+	for _, c := range cmd.Commands() {
+		names = append(names, c.Name())
+	}
+	return exit.Usagef("%s %s: unknown command", cmd.Name(), word).Hint("available commands: %s", strings.Join(names, ", "))
+}
+
+func (b booksCommands) printer() bookstable.Printer {
+	return bookstable.Printer{Style: b.app.style(), Rows: b.app.listFormat()}
+}
+
+// answer prints a result that has no field for an error. A failure is printed without the result.
+func (b booksCommands) answer(v any, err error, text func(io.Writer)) error {
+	var failed struct {
+		Error *client.Error `json:"error"`
+	}
+	if err != nil || b.app.interrupted() {
+		v, text = &failed, nil
+	}
+	return b.app.answer(v, &failed.Error, err, text)
+}
+
+// chart reads or changes the chart, and prints it.
+func (b booksCommands) chart(ctx context.Context, show func(bookstable.Printer, io.Writer, *client.Chart), do func(client.Books) (client.Chart, error)) error {
+	chart, err := ask(ctx, b.app, func(c backend) (client.Chart, error) { return do(c.Books()) })
+	return b.answer(&chart, err, func(w io.Writer) {
+		if show(b.printer(), w, &chart); chart.ClosingThrough != "" {
+			b.app.tellf("a close is running or was interrupted; to complete it, run: raftbank books close %s", chart.ClosingThrough)
+		}
+	})
+}
+
+// heading says what a report covers: above it in the table format, and as a note beside an export.
+func (b booksCommands) heading(w io.Writer, title string, h *client.ReportHead) {
+	switch text := bookstable.Heading(title, h); {
+	case b.app.Format == output.Table:
+		_, _ = fmt.Fprintln(w, "  "+strings.ReplaceAll(text, "\n", "\n  "))
+	case !b.app.Format.IsJSON():
+		b.app.notef("%s", strings.ReplaceAll(text, "\n", "; "))
+	}
+}
+
+// balance prints an account's balance by effective date.
+func (b booksCommands) balance(ctx context.Context, word string, p client.Period, knownAt string) error {
+	a, v := b.app, report.DatedBalances{Account: word}
+	p, err := a.knownAt(p, knownAt)
+	if err == nil {
+		v.Balances, err = ask(ctx, a, func(c backend) (balances []client.DatedBalance, _ error) {
+			account, err := a.accountOf(ctx, c, word)
+			if err == nil {
+				v.ReportHead, balances, err = c.Books().Balance(ctx, account, p)
+			}
+			return balances, err
+		})
+	}
+	return b.answer(&v, err, func(w io.Writer) {
+		var rows [][]string
+		for _, x := range v.Balances {
+			rows = append(rows, []string{word, v.To, string(x.Currency), a.decimals(x.Balance, x.Currency)})
+		}
+		if a.grid(w, "account effective_date currency #balance", "", rows); len(rows) == 0 {
+			a.notef("%s has never been used, so its balance is 0", word)
+		}
+	})
+}

@@ -1,0 +1,204 @@
+package cli
+
+import (
+	"context"
+	"io"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"raftbank/client"
+	"raftbank/internal/frontend/cli/exit"
+	"raftbank/internal/frontend/cli/output"
+	"raftbank/internal/frontend/report"
+	"raftbank/internal/text/safetext"
+)
+
+// reportFlags are the flags of the company's reports.
+type reportFlags struct {
+	client.ReportQuery
+	month, knownAt string
+	limit          int // of a list
+	cursor         string
+	again          string // the flags of the command for the next page
+}
+
+// tableRows is the default length of a journal or a group in the table format.
+const tableRows = 100
+
+func (b booksCommands) reportCommands() []*cobra.Command {
+	trial := b.newReport("trial-balance", "Show every account's movements and balances in a period",
+		"For each currency, it shows the opening balance, the debits, the credits and the closing balance of each company "+
+			"account and of each group of customers' accounts. A payment debits the account that pays, and credits the one "+
+			"that is paid, so each debit column adds up to its credit column.\n\n"+
+			"Customers' accounts are grouped by what follows their owner: ana:wallet is in *:wallet. With --group, an account "+
+			"is in the first pattern that matches, or else in \"other\". Accounts without a name are in \"numbered\".",
+		b.summary("Trial balance", func(t *client.TrialBalance) (any, *client.ReportHead, func(io.Writer)) {
+			return t, &t.ReportHead, func(w io.Writer) { b.printer().TrialBalance(w, t) }
+		}))
+	trial.Example = "  raftbank books trial-balance --month 2026-11\n  raftbank books trial-balance --group '*:wallet' --group 'shop-*' -o csv"
+
+	income := b.newReport("income-statement", "Show revenue and expenses in a period",
+		"It lists the company accounts of the types revenue and expense. The net income is their difference.",
+		b.summary("Income statement", func(t *client.TrialBalance) (any, *client.ReportHead, func(io.Writer)) {
+			s := t.IncomeStatement()
+			return &s, &s.ReportHead, func(w io.Writer) { b.printer().IncomeStatement(w, &s) }
+		}))
+	income.Example = "  raftbank books income-statement --from 2026-01-01 --to 2026-12-31"
+
+	sheet := b.newReport("balance-sheet", "Show assets, liabilities and equity at the end of a day",
+		"It shows the closing balances of the trial balance by type, so only the period's last day matters. Customers' "+
+			"accounts are liabilities. Equity includes the retained earnings: all revenue minus all expenses so far.",
+		b.summary("Balance sheet", func(t *client.TrialBalance) (any, *client.ReportHead, func(io.Writer)) {
+			s := t.BalanceSheet()
+			return &s, &s.ReportHead, func(w io.Writer) { b.printer().BalanceSheet(w, &s) }
+		}))
+	sheet.Example = "  raftbank books balance-sheet --to 2026-12-31 -o xlsx > balance-sheet.xlsx"
+
+	journal := b.newReport("journal", "List every posting of a period",
+		"Each part of a payment has two postings: a debit of the account that pays, and a credit of the one that is paid. "+
+			"In exports, a debit is a positive amount and a credit a negative one. Payments are listed in the order in "+
+			"which the bank recorded them.\n\nWith -o hledger, the command writes a journal for the accounting program hledger. "+
+			"Without --from or --month, that journal has the whole history, and so gives the same balances as the reports.", b.journal)
+	journal.Example = "  raftbank books journal --month 2026-11 -o csv\n  raftbank books journal -o hledger > books.journal"
+
+	group := b.newReport("group NAME", "List the customers' accounts in a group of the trial balance",
+		"NAME is the name of a group's line, such as *:wallet. Give the same period and --group patterns as for the trial "+
+			"balance; the accounts then add up to that line.", b.group)
+	group.Example = "  raftbank books group '*:wallet' --month 2026-11"
+	return []*cobra.Command{trial, income, sheet, journal, group}
+}
+
+type reportFunc func(ctx context.Context, args []string, f *reportFlags) error
+
+// newReport makes the command of a report, with its flags.
+func (b booksCommands) newReport(use, short, more string, run reportFunc) (cmd *cobra.Command) {
+	var f reportFlags
+	cmd = b.app.newCommand(use, short, more, func(ctx context.Context, args []string) error {
+		if !cmd.Flags().Changed("limit") {
+			if f.limit = allRows; b.app.Format == output.Table {
+				f.limit = tableRows
+			}
+		}
+		if err := f.complete(b.app); err != nil {
+			return err
+		}
+		f.again = givenFlags(cmd, "limit", "output")
+		return run(ctx, args, &f)
+	})
+	flags := cmd.Flags()
+	flags.StringVar(&f.From, "from", "", "the period's first day, a `DATE` in the bank's time zone (default: the beginning)")
+	flags.StringVar(&f.To, "to", "", "the period's last day, a `DATE` in the bank's time zone (default: today)")
+	flags.StringVar(&f.month, "month", "", "the period is this `MONTH`, such as 2026-11")
+	knownAtFlag(flags, &f.knownAt)
+	if cmd.Name() != "journal" {
+		flags.StringSliceVar(&f.Groups, "group", nil, "group the customers' accounts whose names match `PATTERN`, in which * is any text; may be repeated")
+	}
+	if item := map[string]string{"journal": "payments", "group": "accounts"}[cmd.Name()]; item != "" {
+		flags.IntVar(&f.limit, "limit", 0, "list at most `N` "+item+" (default: 100 in table format, otherwise all)")
+		flags.StringVar(&f.cursor, "cursor", "", "continue from the `CURSOR` printed with the previous page")
+	}
+	return cmd
+}
+
+// complete puts --month and --known-at into the period. Error: usage.
+func (f *reportFlags) complete(a *App) (err error) {
+	if f.limit <= 0 {
+		return exit.Usagef("--limit must be positive: %d", f.limit)
+	}
+	if f.month != "" {
+		first, err := time.Parse("2006-01", f.month)
+		if err != nil {
+			return exit.Usagef("invalid month %q: use the format 2026-11", f.month)
+		}
+		if f.From != "" || f.To != "" {
+			return exit.Usagef("--month cannot be combined with --from or --to")
+		}
+		f.From, f.To = first.Format(time.DateOnly), first.AddDate(0, 1, -1).Format(time.DateOnly)
+	}
+	f.Period, err = a.knownAt(f.Period, f.knownAt)
+	return err
+}
+
+// summary returns a report that is derived from the trial balance. derive returns its JSON value, its
+// head and its printer.
+func (b booksCommands) summary(title string, derive func(*client.TrialBalance) (any, *client.ReportHead, func(io.Writer))) reportFunc {
+	return func(ctx context.Context, _ []string, f *reportFlags) error {
+		trial, err := ask(ctx, b.app, func(c backend) (client.TrialBalance, error) { return c.Books().TrialBalance(ctx, f.ReportQuery) })
+		v, head, text := derive(&trial)
+		return b.answer(v, err, func(w io.Writer) {
+			b.heading(w, title, head)
+			text(w)
+		})
+	}
+}
+
+func (b booksCommands) journal(ctx context.Context, _ []string, f *reportFlags) error {
+	a, p := b.app, b.printer()
+	v := report.Journal{JournalPage: client.JournalPage{Next: f.cursor}}
+	return a.export(ctx, &v, &v.Error, func(c backend, e *export) error {
+		columns, hledger := p.JournalColumns(), p.Rows.Hledger(e.out)
+		for left := f.limit; !e.begun || v.Next != "" && left > 0 && e.err == nil; {
+			page, err := c.Books().Journal(ctx, client.JournalQuery{Period: f.Period, After: v.Next, Limit: min(left, client.MaxJournalPage)})
+			if err != nil {
+				return err
+			}
+			v.ReportHead, v.Next, left = page.ReportHead, page.Next, left-len(page.Payments)
+			if a.Format == output.Hledger {
+				e.begin()
+				e.err = hledger.WritePage(&page)
+				continue
+			}
+			if !e.begun {
+				e.beginWith(&v, "payments", columns.String(), "id")
+				b.heading(e.out, "Journal", &v.ReportHead)
+			}
+			for i := range page.Payments {
+				if a.Format.IsJSON() {
+					e.item(&page.Payments[i])
+					continue
+				}
+				for _, row := range p.Postings(&page.Payments[i]) {
+					e.row(columns.Cells(row))
+				}
+			}
+		}
+		b.endList(e, v.Next, "journal", f)
+		return nil
+	})
+}
+
+func (b booksCommands) group(ctx context.Context, args []string, f *reportFlags) error {
+	a, p := b.app, b.printer()
+	v := report.Group{GroupPage: client.GroupPage{Next: f.cursor}}
+	return a.export(ctx, &v, &v.Error, func(c backend, e *export) error {
+		columns := p.TrialColumns()
+		for left := f.limit; !e.begun || v.Next != "" && left > 0 && e.err == nil; {
+			page, err := c.Books().GroupAccounts(ctx, client.GroupQuery{ReportQuery: f.ReportQuery, Group: args[0], After: v.Next, Limit: min(left, client.MaxGroupPage)})
+			if err != nil {
+				return err
+			}
+			v.ReportHead, v.Next, left = page.ReportHead, page.Next, left-len(page.Lines)
+			if !e.begun {
+				e.beginWith(&v, "lines", columns.String(), "")
+				b.heading(e.out, "Group "+args[0], &v.ReportHead)
+			}
+			for i := range page.Lines {
+				if a.Format.IsJSON() {
+					e.item(&page.Lines[i])
+				} else {
+					e.row(columns.Cells(p.TrialLine(&page.Lines[i])))
+				}
+			}
+		}
+		b.endList(e, v.Next, "group "+safetext.ShellWord(args[0]), f)
+		return nil
+	})
+}
+
+// endList ends a list, and prints the command for its next page. The cursor has the period.
+func (b booksCommands) endList(e *export, next, command string, f *reportFlags) {
+	if e.endTable(); next != "" && !b.app.Format.IsJSON() && e.err == nil {
+		b.app.notef("next page: %s", b.app.command("books %s --cursor %s%s", command, next, f.again))
+	}
+}

@@ -1,0 +1,207 @@
+package bookstable
+
+import (
+	"cmp"
+	"fmt"
+	"io"
+	"strings"
+	"time"
+
+	"raftbank/client"
+	"raftbank/internal/frontend/cli/output"
+	"raftbank/internal/frontend/lists"
+	"raftbank/internal/text/human"
+)
+
+// Printer prints in one format. The caller learns of write errors through its writer.
+type Printer struct {
+	Style output.Style
+	Rows  lists.Format
+}
+
+func (p Printer) forPeople() bool { return p.Style.Format == output.Table }
+
+func (p Printer) print(w io.Writer, columns lists.Columns, optional string, rows []lists.Row) {
+	cells := make([][]string, len(rows))
+	for i, row := range rows {
+		cells[i] = columns.Cells(row)
+	}
+	p.Style.Print(w, columns.String(), optional, cells)
+}
+
+// Accounts prints company accounts.
+func (p Printer) Accounts(w io.Writer, accounts []client.CompanyAccount) {
+	rows, columns := make([]lists.Row, len(accounts)), lists.Chart.Command
+	for i := range accounts {
+		rows[i] = p.Rows.CompanyAccount(&accounts[i])
+	}
+	if p.forPeople() {
+		columns = lists.Columns{"name", "type"}
+	}
+	p.print(w, columns, "", rows)
+}
+
+// Chart prints the company's accounts, and for people also the state of the periods and its changes.
+func (p Printer) Chart(w io.Writer, c *client.Chart) {
+	if p.Accounts(w, c.Accounts); !p.forPeople() {
+		return
+	}
+	_, _ = fmt.Fprintln(w)
+	p.Periods(w, c)
+	for _, x := range c.Changes {
+		what := "closed through"
+		if x.Action != "closed" {
+			what = "reopened from"
+		}
+		_, _ = fmt.Fprintf(w, "    %s  %s %s\n", x.Time.In(p.Rows.Zone).Format(time.DateTime), what, x.Date)
+	}
+}
+
+// Periods prints the time zone and the period lock.
+func (p Printer) Periods(w io.Writer, c *client.Chart) {
+	if !p.forPeople() {
+		p.Style.Print(w, "time_zone time_zone_fixed today closed_through closing_through", "",
+			[][]string{{c.TimeZone, fmt.Sprint(c.TimeZoneFixed), c.Today, c.ClosedThrough, c.ClosingThrough}})
+		return
+	}
+	zone, lock := c.TimeZone, "no period is closed"
+	if !c.TimeZoneFixed {
+		zone += " (the default)"
+	}
+	if c.ClosedThrough != "" {
+		lock = "closed through " + c.ClosedThrough
+	}
+	_, _ = fmt.Fprintf(w, "  time zone %s; today is %s\n  %s\n", zone, c.Today, lock)
+}
+
+// Heading says what a report covers, in two lines.
+func Heading(title string, h *client.ReportHead) string {
+	period, state := "through "+h.To, "open"
+	if h.From != "" {
+		period = "from " + h.From + " " + period
+	}
+	if h.Closed {
+		state = "closed"
+	}
+	return fmt.Sprintf("%s %s (%s)\nperiod %s, as known at %s", title, period, h.TimeZone, state, h.KnownAt.UTC().Format(time.RFC3339Nano))
+}
+
+// TrialColumns returns the columns of a trial balance or a group.
+func (p Printer) TrialColumns() lists.Columns {
+	if p.forPeople() {
+		return strings.Fields("account #opening_debit #opening_credit #debits #credits #closing_debit #closing_credit currency")
+	}
+	return lists.GroupAccounts.Command
+}
+
+// TrialLine returns the row of one account of a group.
+func (p Printer) TrialLine(l *client.TrialLine) lists.Row {
+	if p.forPeople() {
+		return withoutZeros(p.Rows.TrialLine(l))
+	}
+	return p.Rows.TrialLine(l)
+}
+
+// withoutZeros empties the amounts of a trial balance's row that are zero, so that the others stand out.
+func withoutZeros(row lists.Row) lists.Row {
+	for _, column := range lists.TrialBalance.Command {
+		if name, number := strings.CutPrefix(column, "#"); number && strings.Trim(row[name], "0.") == "" {
+			delete(row, name)
+		}
+	}
+	return row
+}
+
+// TrialBalance prints a trial balance.
+func (p Printer) TrialBalance(w io.Writer, t *client.TrialBalance) {
+	rows := p.Rows.TrialBalance(t)
+	if !p.forPeople() {
+		p.print(w, lists.TrialBalance.Command, "", rows)
+		return
+	}
+	columns := strings.Fields("account type #opening_debit #opening_credit #debits #credits #closing_debit #closing_credit")
+	perCurrency(w, rows, func(rows []lists.Row) {
+		for _, row := range rows {
+			withoutZeros(row)
+		}
+		p.print(w, columns, "type", rows)
+	})
+}
+
+// IncomeStatement prints an income statement.
+func (p Printer) IncomeStatement(w io.Writer, s *client.IncomeStatement) {
+	p.sections(w, lists.IncomeStatement, p.Rows.IncomeStatement(s))
+}
+
+// BalanceSheet prints a balance sheet.
+func (p Printer) BalanceSheet(w io.Writer, s *client.BalanceSheet) {
+	p.sections(w, lists.BalanceSheet, p.Rows.BalanceSheet(s))
+}
+
+// sections prints a report whose lines are in sections. For people, they are indented under a title.
+func (p Printer) sections(w io.Writer, list lists.List, rows []lists.Row) {
+	if !p.forPeople() {
+		p.print(w, list.Command, "", rows)
+		return
+	}
+	perCurrency(w, rows, func(rows []lists.Row) {
+		var cells [][]string
+		for i, row := range rows {
+			name, section := row["account"], row["section"]
+			if row["kind"] != lists.KindTotal {
+				if name = "  " + name; i == 0 || rows[i-1]["section"] != section {
+					cells = append(cells, []string{strings.ToUpper(section[:1]) + human.Words(section[1:]), ""})
+				}
+			}
+			cells = append(cells, []string{name, row["amount"]})
+		}
+		p.Style.Print(w, ".account #.amount", "", cells)
+	})
+}
+
+// perCurrency prints each currency's name, and passes its rows to block.
+func perCurrency(w io.Writer, rows []lists.Row, block func([]lists.Row)) {
+	if len(rows) == 0 {
+		_, _ = fmt.Fprintln(w, "\n  nothing to report")
+	}
+	for len(rows) > 0 {
+		currency, n := rows[0]["currency"], 1
+		for n < len(rows) && rows[n]["currency"] == currency {
+			n++
+		}
+		_, _ = fmt.Fprintf(w, "\n  %s\n", cmp.Or(currency, "Unnamed currency"))
+		block(rows[:n])
+		rows = rows[n:]
+	}
+}
+
+// JournalColumns returns the columns of the journal.
+func (p Printer) JournalColumns() lists.Columns {
+	if p.forPeople() {
+		return strings.Fields("date account #debit #credit .currency .overdraw reference id")
+	}
+	return lists.Journal.Command
+}
+
+// Postings returns the rows of a payment in the journal. For people, only the first has its date and text.
+func (p Printer) Postings(x *client.JournalPayment) []lists.Row {
+	rows := p.Rows.Postings(x)
+	if !p.forPeople() {
+		return rows
+	}
+	for i, row := range rows {
+		rows[i] = lists.Row{"account": row["account"], ".currency": row["currency"]}
+		if amount, credit := strings.CutPrefix(row["amount"], "-"); credit {
+			rows[i]["credit"] = amount
+		} else {
+			rows[i]["debit"] = amount
+		}
+	}
+	if len(rows) > 0 {
+		rows[0]["date"], rows[0]["reference"], rows[0]["id"] = x.EffectiveDate, x.Reference, x.ID
+		if x.Overdraw {
+			rows[0][".overdraw"] = "overdraw"
+		}
+	}
+	return rows
+}

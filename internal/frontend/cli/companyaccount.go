@@ -1,0 +1,119 @@
+package cli
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"strings"
+
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+
+	"raftbank/client"
+	"raftbank/internal/client/clienthook"
+	"raftbank/internal/core/shard"
+	"raftbank/internal/frontend/cli/exit"
+	"raftbank/internal/frontend/cli/output"
+	"raftbank/internal/frontend/report"
+)
+
+// accountTypes are the values of --type.
+var accountTypes = []string{string(client.Asset), string(client.Liability), string(client.Equity), string(client.Revenue), string(client.Expense)}
+
+const typeUsage = "`TYPE` of a company account: asset, liability, equity, revenue or expense"
+
+func isCompanyName(word string) bool { return strings.HasPrefix(word, "@") }
+
+// companyAccounts runs the subcommands of account for the bank's own accounts.
+type companyAccounts struct{ app *App }
+
+// change runs account open or account set. The name begins with @, or --type was given.
+func (k companyAccounts) change(cmd *cobra.Command, name string, do func(client.Books, context.Context, string, client.AccountType) (client.CompanyAccount, error)) error {
+	t := cmd.Flag("type").Value.String()
+	var err error
+	cmd.LocalFlags().VisitAll(func(f *pflag.Flag) {
+		// A variable such as RAFTBANK_CURRENCY is meant for customers' accounts.
+		if f.Changed && f.Name != "type" && k.app.Getenv(envName(f.Name)) == "" {
+			err = exit.Usagef("--%s does not apply to %s: a bank-owned account takes every currency, has no limit, and has no settings but its --type", f.Name, name)
+		}
+	})
+	switch {
+	case !isCompanyName(name):
+		err = exit.Usagef("--type applies only to company accounts, whose names begin with @; a customer's account is always a liability")
+	case err == nil && t == "":
+		err = exit.Usagef("--type is required for a company account: asset, liability, equity, revenue or expense")
+	}
+	if err != nil {
+		return k.print(client.CompanyAccount{Name: name}, err)
+	}
+	account, err := ask(cmd.Context(), k.app, func(c backend) (client.CompanyAccount, error) {
+		return do(c.Books(), cmd.Context(), name, client.AccountType(t))
+	})
+	account.Name = name
+	return k.print(account, err)
+}
+
+func (k companyAccounts) show(ctx context.Context, name string) error {
+	account, err := ask(ctx, k.app, func(c backend) (none client.CompanyAccount, _ error) {
+		if _, err := find(ctx, c, name); err != nil {
+			return none, err
+		}
+		chart, err := c.Books().Chart(ctx)
+		account, _ := chart.Named(name)
+		return account, err
+	})
+	account.Name = name
+	if err = k.print(account, err); err == nil && k.app.Format == output.Table {
+		k.app.notef("to see its balance, run: raftbank balance %s", name)
+	}
+	return err
+}
+
+func (k companyAccounts) print(account client.CompanyAccount, err error) error {
+	a := k.app
+	if err != nil {
+		v := client.Balance{Account: account.Name}
+		return a.answer(&v, &v.Error, err, nil)
+	}
+	v := report.CompanyAccount{CompanyAccount: account}
+	return a.answer(&v, &v.Error, nil, func(w io.Writer) {
+		if a.Format == output.Table {
+			_, _ = fmt.Fprintf(w, "  %s: company account, type %s\n", account.Name, account.Type)
+		} else {
+			booksCommands{a}.printer().Accounts(w, []client.CompanyAccount{account})
+		}
+	})
+}
+
+// number returns the bank's own account with a name. ok is false if it has none, and err says why
+// the bank could not be asked. One command asks at most once.
+func (k companyAccounts) number(name string) (account client.Account, ok bool, err error) {
+	a := k.app
+	if a.Topology == nil {
+		return 0, false, nil
+	}
+	if own, ok := a.Topology.BankAccount(name); ok || !shard.IsBankName(name) || a.known == nil {
+		return client.Account(own), ok, nil
+	}
+	a.known.mu.Lock()
+	defer a.known.mu.Unlock()
+	if a.known.company == nil {
+		a.known.company = map[string]client.Account{}
+		a.known.companyErr = k.read(a.known.company)
+	}
+	account, ok = a.known.company[name]
+	return account, ok, a.known.companyErr
+}
+
+func (k companyAccounts) read(into map[string]client.Account) error {
+	c, done, err := k.app.open(clienthook.Hook{})
+	if err != nil {
+		return err
+	}
+	defer done()
+	chart, err := c.Books().Chart(context.Background())
+	for _, x := range chart.Accounts {
+		into[x.Name] = x.Account
+	}
+	return err
+}

@@ -1,0 +1,75 @@
+package cli
+
+import (
+	"strings"
+
+	"github.com/spf13/pflag"
+
+	"raftbank/client"
+	"raftbank/internal/bank"
+	"raftbank/internal/text/safetext"
+)
+
+func effectiveDateFlag(f *pflag.FlagSet, date *string) {
+	f.StringVar(date, "effective-date", "", "count the payment in the books of `DATE`, such as 2026-11-30; needs the right accounts (default: the day of its commit)")
+}
+
+// termsFlags adds --effective-date and --overdraw.
+func termsFlags(f *pflag.FlagSet, t *bank.Terms) {
+	effectiveDateFlag(f, &t.EffectiveDate)
+	f.BoolVar(&t.Overdraw, "overdraw", false, "pay even without sufficient funds, as for a chargeback; needs the right accounts")
+}
+
+// termsWords returns the flags that give some terms.
+func termsWords(t bank.Terms) (line string) {
+	if t.EffectiveDate != "" {
+		line += " --effective-date " + safetext.ShellWord(t.EffectiveDate)
+	}
+	if t.Overdraw {
+		line += " --overdraw"
+	}
+	return line
+}
+
+// termsText describes a payment's terms for people. It is empty if the payment has none.
+func termsText(effectiveDate string, overdraw bool) string {
+	if effectiveDate != "" {
+		effectiveDate = "effective " + effectiveDate
+	}
+	return withOverdraw(effectiveDate, overdraw)
+}
+
+// withOverdraw adds the mark of an overdraw to a cell of the table format.
+func withOverdraw(cell string, overdraw bool) string {
+	if !overdraw {
+		return cell
+	}
+	return strings.TrimPrefix(cell+", overdraw", ", ")
+}
+
+// periodLockedHint says what to do about a payment that the period lock has refused.
+func periodLockedHint(effectiveDate string) string {
+	hint := "repeat it with a new --id and an --effective-date after the closed period, which \"raftbank books\" shows"
+	if effectiveDate != "" {
+		hint += "; or first run: raftbank books reopen " + effectiveDate
+	}
+	return hint
+}
+
+// effectiveFlags adds the flags that select payments by the day on which they count.
+func effectiveFlags(f *pflag.FlagSet, from, to *string) {
+	f.StringVar(from, "effective-from", "", "omit payments that count in the books before `DATE`")
+	f.StringVar(to, "effective-to", "", "omit payments that count in the books after `DATE`")
+}
+
+func knownAtFlag(f *pflag.FlagSet, text *string) {
+	f.StringVar(text, "known-at", "", "go by the books as they stood"+atUsage)
+}
+
+// knownAt returns a period with the value of --known-at, which may be empty. Error: usage.
+func (a *App) knownAt(p client.Period, text string) (_ client.Period, err error) {
+	if text != "" {
+		p.KnownAt, err = a.parseMoment(text)
+	}
+	return p, err
+}
