@@ -13,13 +13,14 @@ import (
 
 // catchHeader heads the file of known catching seeds.
 const catchHeader = `# Planted bugs, with a seed that catches each, and the checkers that fire at it. Written by ` + "`make planted`" + `, replayed by CI.
-# name	seed	ms under faults	seeds tried	checkers	the only kinds of faults, if it is not what the seed draws	"splits", if the bank grows	"id-check", if clients check their ids
+# name	seed	ms under faults	seeds tried	checkers	the only kinds of faults, if it is not what the seed draws	"splits", if the bank grows	"id-check", if clients check their ids	"books", if they keep books
 `
 
-// The last fields of a catch that needs sim.Options.Splits or IDCheck, in this order.
+// The last fields of a catch that needs sim.Options.Splits, IDCheck or Books, in this order.
 const (
 	withSplits  = "splits"
 	withIDCheck = "id-check"
+	withBooks   = "books"
 )
 
 // line is a catch in the file.
@@ -33,6 +34,9 @@ func (c *catch) line() string {
 	}
 	if c.ids {
 		line += "\t" + withIDCheck
+	}
+	if c.books {
+		line += "\t" + withBooks
 	}
 	return line + "\n"
 }
@@ -48,6 +52,9 @@ func parseCatch(line string) (c catch, err error) {
 	c.seed, seedErr = strconv.ParseUint(fields[1], 10, 64)
 	c.ms, msErr = strconv.ParseInt(fields[2], 10, 64)
 	c.tried, triedErr = strconv.Atoi(fields[3])
+	if c.books = len(fields) > 5 && fields[len(fields)-1] == withBooks; c.books {
+		fields = fields[:len(fields)-1]
+	}
 	if c.ids = len(fields) > 5 && fields[len(fields)-1] == withIDCheck; c.ids {
 		fields = fields[:len(fields)-1]
 	}

@@ -59,6 +59,7 @@ func simFlags(f *flag.FlagSet, o *sim.Options, duration time.Duration) {
 	listFlag(f, &o.Faults, "faults", "comma-separated `KINDS` of faults, or none (default: chosen by the seed)")
 	f.BoolVar(&o.Splits, "splits", false, "add clusters at random moments while the bank runs")
 	f.BoolVar(&o.IDCheck, "id-check", false, "let clients check their ids on all clusters, and reuse more of them")
+	f.BoolVar(&o.Books, "books", false, "let clients date payments, overdraw, open company accounts, close periods and read trial balances")
 	o.DurationMs = duration.Milliseconds()
 	f.Func("duration", fmt.Sprintf("simulated `TIME` under faults (default %s)", duration), func(s string) error {
 		d, err := time.ParseDuration(s)

@@ -25,6 +25,8 @@ type checker struct {
 	refusals refusals
 	refunds  refundFacts
 	payments payments
+	// belowFloor has the accounts that have a reason to be below their floor.
+	belowFloor map[shard.Account]bool
 }
 
 // shardTruth is a shard's committed log, applied once more on a state of its own that never crashes, and
@@ -65,6 +67,7 @@ func newChecker(w *world) *checker {
 	k := &checker{w: w, expected: w.topology.Total(), refunds: newRefundFacts(), payments: payments{}, refusals: refusals{
 		series: map[shard.Account][]spendable{}, effect: map[*content][]int64{}, reserved: map[shard.Account][]*content{},
 	}}
+	k.belowFloor = map[shard.Account]bool{}
 	for _, c := range w.topology.Clusters {
 		t := &shardTruth{
 			id: c.Shard, state: ledger.New(c.Shard), chains: [][32]byte{{}},
@@ -276,6 +279,7 @@ func (k *checker) followRows(t *shardTruth) {
 		if rows[i].Kind == ledger.RowMoved && !rows[i].Later {
 			k.w.count("split", "votes with amounts on the bank's own accounts", 1)
 		}
+		k.followBooks(t, &rows[i])
 		if rows[i].Later || slices.Contains(noOutcome, rows[i].Kind) {
 			continue
 		}
@@ -297,6 +301,7 @@ func (k *checker) followRows(t *shardTruth) {
 	if len(rows) > 0 {
 		k.holdsAreModelled(t)
 		k.noOverdraft(t)
+		k.onlyOverdrawsGoBelow(t)
 		k.conservation()
 	}
 }

@@ -22,6 +22,7 @@ func (k *checker) backupsAreRight() {
 			return
 		}
 		k.sameHolds(t, p.State(), "a backup")
+		k.sameChart(t, p.State(), "a backup")
 		k.refundIndexIsRight(t, p.State(), "a backup")
 		for key := range t.ref.accounts { // order does not show, but in the text of a failure
 			for _, want := range t.state.Parts(key.account) {

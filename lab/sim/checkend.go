@@ -66,6 +66,7 @@ func (k *checker) atEnd() {
 	k.statementsAreRight()
 	k.clerksAreRight()
 	k.pastIsRight()
+	k.trialsAreRight()
 	k.backupsAreRight()
 	for _, c := range k.w.load.order {
 		k.outcomeStands(c)

@@ -11,6 +11,7 @@ import (
 	"raftbank/internal/core/api"
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
+	"raftbank/internal/core/wire"
 	"raftbank/internal/server/view"
 	"raftbank/internal/support/invariant"
 )
@@ -89,22 +90,31 @@ func (k *checker) auditOn(states map[shard.ID]*ledger.State, atNs int64) (result
 			if states[q.Shard].Genesis() == nil {
 				return "", false
 			}
-			v := &view.View{State: states[q.Shard]}
-			answer, err := v.Query(&q.Request)
-			if scan, long := answer.(*view.Scan); long && err == nil {
-				scan.Run(v.State.Archive())
-				answer, err = scan.Answer(v)
-			}
+			body, err := queryState(states[q.Shard], &q.Request)
 			if err != nil {
 				return err.Error(), true
 			}
-			bodies = append(bodies, view.Encode(answer))
+			bodies = append(bodies, body)
 		}
 		if a.Take(bodies) != nil || a.Waiting() != nil {
 			return "", false
 		}
 	}
 	return auditText(a.Result()), true
+}
+
+// queryState answers a query without a server.
+func queryState(state *ledger.State, q *wire.QueryRequest) ([]byte, error) {
+	v := &view.View{State: state}
+	answer, err := v.Query(q)
+	if scan, long := answer.(*view.Scan); long && err == nil {
+		scan.Run(state.Archive())
+		answer, err = scan.Answer(v)
+	}
+	if err != nil {
+		return nil, err
+	}
+	return view.Encode(answer), nil
 }
 
 // auditText describes an audit as refBooks.auditAt does.

@@ -31,6 +31,7 @@ const (
 	CheckTime         Check = "time"
 	CheckRefunds      Check = "refunds"
 	CheckPast         Check = "past"
+	CheckBooks        Check = "books"
 	CheckPlacement    Check = "placement"
 	CheckEvents       Check = "events"
 	CheckHash         Check = "hash"
@@ -53,7 +54,7 @@ const (
 func Checks() []Check {
 	return []Check{
 		CheckConservation, CheckFloor, CheckAtomicity, CheckDurable, CheckFailure, CheckAgreement, CheckOnce, CheckIDs, CheckPendingAge,
-		CheckReservations, CheckLinear, CheckReads, CheckSnapshot, CheckBackup, CheckSession, CheckRefusal, CheckOrder, CheckHolds, CheckRefunds, CheckTime, CheckPast,
+		CheckReservations, CheckLinear, CheckReads, CheckSnapshot, CheckBackup, CheckSession, CheckRefusal, CheckOrder, CheckHolds, CheckRefunds, CheckTime, CheckPast, CheckBooks,
 		CheckPlacement, CheckEvents, CheckHash, CheckReplay, CheckChain, CheckLeader, CheckLog, CheckModel, CheckCertificates, CheckRecovery, CheckIdentity, CheckFrames, CheckStop, CheckProgress,
 		CheckPanic, CheckLoss,
 	}

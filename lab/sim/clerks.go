@@ -60,6 +60,9 @@ func newClerks(w *world) clerks {
 		c.share = c.rng.Float64() * 0.6
 		c.upgrade = drawUpgrade(w)
 	}
+	if w.o.Books {
+		c.share = max(c.share, 0.5)
+	}
 	return c
 }
 
@@ -69,6 +72,7 @@ func (l *workload) clerk(c *clientProc) {
 	switch n := k.rng.IntN(100); {
 	case l.raiseLevel(c):
 	case l.drawSweep(c):
+	case l.drawCompanyPayment(c):
 	case n >= 97:
 		l.recordDecimals(c)
 	case n >= 82:
@@ -109,9 +113,9 @@ func (l *workload) clerk(c *clientProc) {
 		l.endHold(c, pick(k.rng, k.holds), pick(k.rng, []ledger.Kind{ledger.KindRelease, ledger.KindRelease, ledger.KindExpire}))
 	case n < 36 && len(k.holds) > 0:
 		h := k.recentHold()
-		l.changeHold(c, ledger.Transfer{ID: h.ID, Debit: h.Debit, Kind: ledger.KindExtend, UserData: uint64(l.w.now/second + k.rng.between(1, 20))})
+		l.changeHold(c, ledger.Transfer{ID: h.ID, Debit: h.Debit, Kind: ledger.KindExtend, UserData: uint64(l.w.wallUs()/second + k.rng.between(1, 20))})
 	default:
-		op := l.drawParts()
+		op := l.withTerms(l.drawParts())
 		l.submit(c, l.content(op...))
 		if first := ledger.TransferOf(&op[0]); first.Kind == ledger.KindCapture && k.rng.chance(0.3) { // the hold's end is to wait
 			for _, h := range k.holds {
@@ -159,7 +163,7 @@ func (l *workload) drawParts() ledger.Operation {
 	case n < 6: // a payment with a fee
 		op = ledger.Operation{pay.Record(), part(b.Number, shard.Fees, b.Currency, 3).Record()}
 	case n == 6:
-		pay.Kind, pay.UserData = ledger.KindHold, uint64(l.w.now/second+k.rng.between(1, 20))
+		pay.Kind, pay.UserData = ledger.KindHold, uint64(l.w.wallUs()/second+k.rng.between(1, 20))
 		op = ledger.Operation{pay.Record()}
 	case n < 9 && len(k.holds) > 0:
 		h := k.recentHold()
@@ -264,6 +268,7 @@ func (k *checker) clerksAreRight() {
 				continue
 			}
 			k.sameHolds(t, s.machine.State(), s.name())
+			k.sameChart(t, s.machine.State(), s.name())
 			k.factsAreRight(t, s)
 			k.metadataIsRight(t, s)
 			k.cutsAreRight(t, s)
@@ -295,7 +300,7 @@ func (k *checker) clerksAreRight() {
 				right++
 			}
 		}
-		due := t.state.DueHolds((k.w.now-lossNoticeUs)*1000, 1)
+		due := t.state.DueHolds((k.w.wallUs()-lossNoticeUs)*1000, 1)
 		if len(due) > 0 && !k.w.plan.skew && right > len(k.w.of(t.id))/2 {
 			k.w.fail(CheckProgress, "a hold of %s has not ended %d s after its time: %s", t.id, lossNoticeUs/second, due[0].ID())
 		}

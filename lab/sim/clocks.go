@@ -36,7 +36,7 @@ func (s *server) readClocks() eventloop.Reading {
 	if s.offsetNs == nil && s.briefNs != 0 {
 		s.bootedInJump, s.lastingNs = true, max(s.lastingNs, offNs+s.briefNs)
 	}
-	return eventloop.Reading{WallNs: s.w.now*1000 + offNs + s.briefNs, MonotonicNs: s.w.now * 1000}
+	return eventloop.Reading{WallNs: s.w.wallUs()*1000 + offNs + s.briefNs, MonotonicNs: s.w.now * 1000}
 }
 
 // saveClock keeps the server's trusted offset, as package daemon does in the data directory.
@@ -91,7 +91,7 @@ func (w *world) jumpBriefly(rng random) {
 func (k *checker) majorityTime(t *shardTruth, aheadNs func(*server) int64) int64 {
 	var latest []int64
 	for _, s := range k.w.of(t.id) {
-		latest = append(latest, k.w.now*1000+aheadNs(s))
+		latest = append(latest, k.w.wallUs()*1000+aheadNs(s))
 	}
 	slices.Sort(latest)
 	return latest[len(latest)-1-len(latest)/2]

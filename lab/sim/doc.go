@@ -19,7 +19,8 @@
 // With Options.Splits the bank grows while it runs: grow.go has the new servers, operator.go drives
 // the split, and checksplit.go lets the checkers follow it. A run without that option draws nothing for
 // splits, because planted bugs and regression tests are recorded by seed. The same holds for
-// Options.IDCheck, whose workload is in reuse.go and whose checker is in checkids.go.
+// Options.IDCheck, whose workload is in reuse.go and whose checker is in checkids.go, and for
+// Options.Books: accountant.go, terms.go and checkbooks.go.
 //
 // What a fault may do follows docs/PROTOCOL.md: at most a minority of a shard's replicas loses its
 // disk, and everything else may happen to everybody.

@@ -26,6 +26,8 @@ type Options struct {
 	IDCheck bool
 	// Pack lets servers pack their full history files, which are small then. Without it, they pack none.
 	Pack bool
+	// Books lets clients keep the company's books. Without it, a seed draws nothing for them.
+	Books bool
 	// KeepGoing gathers every checker that fires, instead of ending the run at the first violation.
 	KeepGoing bool
 	// Planted names a bug of package planted that the run has; empty: none.
@@ -124,6 +126,7 @@ type plan struct {
 	linger bool
 	// bankAccounts is the configuration's list bank_accounts.
 	bankAccounts []string
+	calendar     calendarPlan
 }
 
 func drawPlan(o Options, rng random) plan {
@@ -180,6 +183,7 @@ func drawPlan(o Options, rng random) plan {
 	if p.durationUs == 0 {
 		p.durationUs = defaultMs * millisecond
 	}
+	p.calendar = drawCalendar(o, p.durationUs)
 	return p
 }
 

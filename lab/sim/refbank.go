@@ -62,6 +62,7 @@ type refShare struct {
 	net, held, captured *big.Int // net above 0: comes in
 	hold                *refHold
 	end                 uint64 // of a hold that is placed
+	overdraw            bool
 }
 
 // shares adds up what an operation does to each account here. reason: one does not exist, or has another currency.
@@ -69,14 +70,16 @@ func (s *refShard) shares(op ledger.Operation) (shares []*refShare, mine, others
 	for _, side := range s.sides(op) {
 		switch {
 		case side.home != 0 && side.home != s.id:
-			others++
+			if others++; s.lacksBankAccount(side.of) {
+				reason = ledger.ReasonNoAccount
+			}
 			continue
 		case side.home == s.id:
 			mine++
 		}
 		key := keyOf(side.of, side.Currency)
 		a := s.accounts[key]
-		if a == nil && side.home == s.id && side.of.OfBank() && int(side.of-shard.World) < s.bank {
+		if a == nil && side.home == s.id && side.of.OfBank() && !s.lacksBankAccount(side.of) {
 			a = newRefAccount(side.Currency)
 			a.bank = true
 			s.accounts[key] = a
@@ -95,7 +98,7 @@ func (s *refShard) shares(op ledger.Operation) (shares []*refShare, mine, others
 			}
 		}
 		if share == nil {
-			share = &refShare{number: side.of, account: a, net: new(big.Int), held: new(big.Int), captured: new(big.Int)}
+			share = &refShare{number: side.of, account: a, net: new(big.Int), held: new(big.Int), captured: new(big.Int), overdraw: overdraws(op)}
 			shares = append(shares, share)
 		}
 		amount := side.Amount.Big()
@@ -138,7 +141,7 @@ func (h *refShare) refuses(timeNs int64) (reason ledger.Reason, wait bool) {
 	}
 	left := new(big.Int).Sub(a.in, a.out)
 	left.Sub(left, a.reserved).Sub(left, a.held).Add(left, a.line)
-	if !a.bank && leaves.Sign() > 0 && left.Cmp(leaves) < 0 {
+	if !a.bank && !h.overdraw && leaves.Sign() > 0 && left.Cmp(leaves) < 0 {
 		return ledger.ReasonInsufficientFunds, a.pending > 0
 	}
 	out := new(big.Int).Add(a.out, a.reserved)
@@ -185,7 +188,9 @@ func (s *refShard) submit(op ledger.Operation, cross bool, settled shard.Account
 	if !cross && others > 0 || cross && (mine == 0 || others == 0 && reason != ledger.ReasonNoAccount) {
 		return verdict{code: ledger.ResultNoEffect}
 	}
-	if unfit, wait := s.refusesRefund(op); wait && settled != ledger.SettledFor(unfit) {
+	if s.inLockedPeriod(op) {
+		reason = ledger.ReasonPeriodLocked
+	} else if unfit, wait := s.refusesRefund(op); wait && settled != ledger.SettledFor(unfit) {
 		return verdict{code: ledger.ResultDefer, reason: unfit}
 	} else if unfit != ledger.ReasonNone {
 		reason = unfit
@@ -316,6 +321,8 @@ func (s *refShard) change(c ledger.Change) verdict {
 		return s.recordDecimals(c)
 	case ledger.ChangeName:
 		return s.nameAccount(c)
+	case ledger.ChangeChart:
+		return s.changeChart(c)
 	case ledger.ChangeEraseMetadata:
 		s.eraseCopy(c)
 	case ledger.ChangeBackup:

@@ -30,6 +30,7 @@ type refShard struct {
 	votes    map[uint64]*refOutcome // those in P, by the position of the vote's row
 
 	bankNames []string // the recorded list bank_accounts
+	chart     refChart
 
 	// Audits (docs/PROTOCOL.md, section 9): the highest number given out, the newest cut's number, and how each
 	// of the newest cuts stands.

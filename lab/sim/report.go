@@ -71,6 +71,9 @@ func (o Options) Line() string {
 	if o.Pack {
 		b.WriteString(" --pack")
 	}
+	if o.Books {
+		b.WriteString(" --books")
+	}
 	if len(o.Faults) > 0 {
 		fmt.Fprintf(&b, " --faults %s", strings.Join(o.Faults, ","))
 	}

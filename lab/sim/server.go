@@ -169,7 +169,7 @@ func (s *server) start() {
 	s.up, s.paused = true, false
 	s.process = process{}
 	if s.w.plan.skew {
-		s.skewNs, s.driftUs = s.rng.between(-10, 10)*3600*1e9, s.rng.between(-millisecond, millisecond)
+		s.skewNs, s.driftUs = s.rng.between(-10, 10)*s.w.plan.calendar.skewUnitNs, s.rng.between(-millisecond, millisecond)
 		s.w.struck(faultSkew)
 	}
 	s.w.count("bank", "starts of servers", 1)

@@ -92,6 +92,21 @@ func TestSeedsWithPacking(t *testing.T) {
 	}
 }
 
+// TestSeedsWithBooks is a smoke test too.
+func TestSeedsWithBooks(t *testing.T) {
+	totals := Counts{}
+	for seed := range uint64(3) {
+		r := Run(Options{Seed: seed, DurationMs: shortMs, Splits: seed == 2, Books: true}, nil)
+		totals.Add(r.Counts)
+		if v := r.Violation; v != nil {
+			t.Errorf("seed %d: %s at %d ms: %s\nrepeat: %s --trace", seed, v.Check, v.AtMs, v.Text, r.Repeat)
+		}
+	}
+	if books := totals["books"]; books["completed: close"] == 0 || books["trial balances"] == 0 {
+		t.Errorf("no period was closed, or no trial balance read: %+v", books)
+	}
+}
+
 // TestSeedsThatFoundSomething runs the seeds of testdata/seeds.txt. Without -regressions it only
 // checks the file's syntax.
 func TestSeedsThatFoundSomething(t *testing.T) {
@@ -146,6 +161,8 @@ func regression(fields []string) (Options, error) {
 			o.Splits, err = true, nil
 		case name == "id-check":
 			o.IDCheck, err = true, nil
+		case name == "books":
+			o.Books, err = true, nil
 		case name == "pack":
 			o.Pack, err = true, nil
 		case name == "shards":

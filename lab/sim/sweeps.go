@@ -45,7 +45,7 @@ func (l *workload) drawSweep(c *clientProc) bool {
 		return false
 	}
 	t.Debit, t.Credit, t.Currency = from.Number, to.Number, from.Currency
-	s := &sweep{request: ledger.Operation{t.Record()}}
+	s := &sweep{request: l.withTerms(ledger.Operation{t.Record()})}
 	if rng.chance(0.3) {
 		s.request = s.request.WithText("closing the account")
 	}
@@ -125,7 +125,7 @@ func (s *refShard) submitAll(request ledger.Operation, settled shard.Account) ve
 			reason = h.forbids()
 		}
 	}
-	if reason == ledger.ReasonNone && settled == 0 && shares[0].account.pending > 0 {
+	if reason == ledger.ReasonNone && !s.inLockedPeriod(op) && settled == 0 && shares[0].account.pending > 0 {
 		return verdict{code: ledger.ResultDefer, reason: ledger.ReasonInsufficientFunds}
 	}
 	v := s.submit(op, others > 0, settled)

@@ -30,6 +30,7 @@ const (
 	askRefunds
 	askGrow
 	askRefundID
+	askChart
 )
 
 // submission is one call of one client.
@@ -47,7 +48,7 @@ type submission struct {
 	sweep    *sweep
 	query    *wire.QueryRequest
 	then     func(body []byte)     // continues after the query
-	answered func(*session.Result) // takes the result of an operator's request, or of a refund's step
+	answered func(*session.Result) // takes the result of an operator's request, or of a step of a refund or of the chart
 	over     bool                  // the shard had ended its withholding for that number before the question
 	// belowLevel: a shard of the transfer had not reached ledger.LevelFacts at the start.
 	belowLevel bool
@@ -84,7 +85,7 @@ func (s *submission) name() string {
 		return "audit"
 	case askGrow:
 		return "a step of growing at " + s.shard.String()
-	case askChange:
+	case askChange, askChart:
 		return fmt.Sprintf("change of kind %d at %s", s.change.Kind(), s.shard)
 	}
 	panic("unreachable: kind")
@@ -116,22 +117,23 @@ type content struct {
 
 // workload makes the clients' operations and keeps what they were told.
 type workload struct {
-	w          *world
-	rng        random
-	contents   map[ledger.Digest]*content
-	clerks     clerks
-	historians historians
-	refunder   refunder
-	reuseRng   random
-	order      []*content
-	byID       map[ledger.TransferID][]*content
-	nextID     uint64
-	blocks     []txn.Block // certificates that went over the network, for liars
-	tables     []txn.Table // likewise
-	plans      []api.Plan  // likewise
-	traps      map[ledger.TransferID]*trap
-	open       int // resolveAll: what is not resolved yet
-	last       int // lastTransfers: what is not answered yet
+	w           *world
+	rng         random
+	contents    map[ledger.Digest]*content
+	clerks      clerks
+	historians  historians
+	accountants accountants
+	refunder    refunder
+	reuseRng    random
+	order       []*content
+	byID        map[ledger.TransferID][]*content
+	nextID      uint64
+	blocks      []txn.Block // certificates that went over the network, for liars
+	tables      []txn.Table // likewise
+	plans       []api.Plan  // likewise
+	traps       map[ledger.TransferID]*trap
+	open        int // resolveAll: what is not resolved yet
+	last        int // lastTransfers: what is not answered yet
 	// lastUnknown are those of them whose outcome a late leader has left unknown.
 	lastUnknown []ledger.TransferID
 	// unaudited: the audit of resolveAll came to nothing, and is due again.
@@ -145,7 +147,7 @@ func newWorkload(w *world) *workload {
 		w: w, rng: newRandom(w.o.Seed, "workload"),
 		contents: map[ledger.Digest]*content{}, clerks: newClerks(w), byID: map[ledger.TransferID][]*content{},
 		traps: map[ledger.TransferID]*trap{}, historians: newHistorians(w.o.Seed), refunder: newRefunder(w),
-		reuseRng: newRandom(w.o.Seed, "reuse"),
+		reuseRng: newRandom(w.o.Seed, "reuse"), accountants: newAccountants(w.o),
 	}
 	for i := range w.topology.Clusters {
 		r := w.topology.Clusters[i].Range
@@ -205,7 +207,7 @@ func (l *workload) recent(n int) []*content {
 
 // operate draws one operation.
 func (l *workload) operate(c *clientProc) {
-	if l.beginBackup(c) || l.reuseID(c) || l.readPast(c) {
+	if l.beginBackup(c) || l.reuseID(c) || l.readPast(c) || l.keepBooks(c) {
 		return
 	}
 	if l.rng.chance(l.w.plan.audits) {
@@ -504,7 +506,7 @@ func (l *workload) done(c *clientProc, s *submission, r *session.Result) {
 		l.w.say(c.name(), "%s: told %s %s (not found: %v)", s.name(), r.Decision, reasonText(r.Reason), r.NotFound)
 		l.w.count("resolve or cancel", r.Decision.String(), 1)
 		l.settled(c, s, r)
-	case askGrow, askRefundID:
+	case askGrow, askRefundID, askChart:
 		s.answered(r)
 	case askSweep:
 		l.sweepAnswered(c, s, r)

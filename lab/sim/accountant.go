@@ -1,0 +1,219 @@
+package sim
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"slices"
+	"strconv"
+
+	"raftbank/internal/client/chart"
+	"raftbank/internal/client/session"
+	"raftbank/internal/core/api"
+	"raftbank/internal/core/ledger"
+	"raftbank/internal/core/shard"
+	"raftbank/internal/core/wire"
+)
+
+// With Options.Books, clients are also accountants. They change the chart with package chart, as
+// package client does, and read trial balances. checkbooks.go has what must hold.
+
+// accountants is what those clients do, and what they were told.
+type accountants struct {
+	rng      random
+	share    float64         // of the clients' operations
+	accounts []shard.Account // whose opening has completed
+	trials   []*trial        // that were read to the end
+}
+
+// maxChartRounds is how often an accountant reads the charts for one task before it gives up.
+const maxChartRounds = 30
+
+var chartKindNames = map[ledger.ChartKind]string{
+	ledger.ChartOpen: "open", ledger.ChartType: "type", ledger.ChartZone: "zone", ledger.ChartLock: "close", ledger.ChartReopen: "reopen",
+}
+
+func newAccountants(o Options) accountants {
+	a := accountants{rng: newRandom(o.Seed, "accountants")}
+	if o.Books {
+		a.share = pick(a.rng, []float64{0.03, 0.08, 0.15})
+	}
+	return a
+}
+
+// keepBooks may begin a task of an accountant, and reports whether it did.
+func (l *workload) keepBooks(c *clientProc) bool {
+	rng := l.accountants.rng
+	if !rng.chance(l.accountants.share) {
+		return false
+	}
+	if rng.chance(0.35) {
+		l.beginTrial(c, l.drawTrial(c.name()), maxChartRounds)
+		return true
+	}
+	l.updateChart(c, &chart.Update{Entry: l.drawChartEntry()}, 0, maxChartRounds)
+	if other := pick(rng, l.w.clients); rng.chance(0.3) {
+		l.soon(other, 20*millisecond, func() { l.updateChart(other, &chart.Update{Entry: l.drawChartEntry()}, 0, maxChartRounds) })
+	}
+	return true
+}
+
+func (l *workload) drawChartEntry() ledger.ChartEntry {
+	rng := l.accountants.rng
+	name, accountType := fmt.Sprintf("@books:%d", rng.IntN(8)), ledger.AccountType(rng.between(int64(ledger.TypeAsset), int64(ledger.TypeExpense)))
+	switch n := rng.IntN(100); {
+	case n < 25:
+		return ledger.ChartEntry{Kind: ledger.ChartOpen, Text: name, Type: accountType}
+	case n < 32:
+		return ledger.ChartEntry{Kind: ledger.ChartType, Text: pick(rng, []string{name, "@fees"}), Type: accountType}
+	case n < 45:
+		return ledger.ChartEntry{Kind: ledger.ChartZone, Text: pick(rng, []string{"Sim/East", "Sim/West"})}
+	case n < 80: // firstDay may not have ended yet
+		return ledger.ChartEntry{Kind: ledger.ChartLock, Day: firstDay - ledger.Day(rng.IntN(3))}
+	}
+	return ledger.ChartEntry{Kind: ledger.ChartReopen, Day: pick(rng, []ledger.Day{0, firstDay - 3, firstDay - 2, firstDay - 1})}
+}
+
+// readCharts reads every shard's copy under the client's table. then gets nil if one has not answered.
+func (l *workload) readCharts(c *clientProc, finalNs int64, then func([]chart.Copy, shard.Version)) {
+	table, q := c.view().Map(), wire.QueryRequest{Kind: wire.QueryChart}
+	if finalNs != 0 {
+		q.Text = strconv.FormatInt(finalNs, 10)
+	}
+	copies := make([]chart.Copy, len(table.Shards()))
+	open, failed := len(copies), false
+	for i, s := range table.Shards() {
+		l.query(c, place{s, table.Version()}, q, func(body []byte) {
+			var answer api.ChartCopy
+			var err error
+			if json.Unmarshal(body, &answer) != nil {
+				failed = true
+			} else if copies[i], err = chart.Read(s, answer, l.w.plan.bankAccounts); err != nil {
+				failed = true
+				l.w.fail(CheckBooks, "%s read the chart: %v", c.name(), err)
+			}
+			if open--; open == 0 && failed {
+				then(nil, 0)
+			} else if open == 0 {
+				then(copies, table.Version())
+			}
+		})
+	}
+}
+
+// updateChart runs the next round of an update. Clients are killed too rarely to leave one at every
+// step, so some updates are simply abandoned.
+func (l *workload) updateChart(c *clientProc, u *chart.Update, finalNs int64, rounds int) {
+	rng := l.accountants.rng
+	if rounds == 0 || rng.chance(0.04) {
+		l.w.count("books", "updates abandoned", 1)
+		return
+	}
+	again := func(withinUs, finalNs int64) { l.soon(c, withinUs, func() { l.updateChart(c, u, finalNs, rounds-1) }) }
+	l.readCharts(c, finalNs, func(copies []chart.Copy, version shard.Version) {
+		if copies == nil {
+			again(400*millisecond, finalNs)
+			return
+		}
+		u.EndNs = endIn(chart.Longest(copies).Chart.Zone, u.Entry.Day)
+		switch step, err := u.Next(copies); {
+		case errors.Is(err, chart.ErrInvalid):
+			l.w.fail(CheckBooks, "%s, update %+v: %v", c.name(), u.Entry, err)
+		case err != nil:
+			l.w.count("books", "updates refused", 1)
+		case step.Done():
+			l.updated(u.Entry, copies[0].Chart)
+		case step.Waiting != 0:
+			l.w.count("books", "waits for a final time", 1)
+			again(400*millisecond, step.FinalNs)
+		default: // the copies may be old by the time that the step is sent
+			if step.Adds && u.Entry.Kind == ledger.ChartLock && rng.chance(0.5) {
+				l.payAcrossLock(u.Entry.Day)
+			}
+			l.soon(c, pick(rng, []int64{0, 0, 0, 500 * millisecond}), func() { l.sendStep(c, u, step, version, func() { again(0, 0) }) })
+		}
+	})
+}
+
+// sendStep sends the changes of a step, and calls then when all shards have answered or failed.
+func (l *workload) sendStep(c *clientProc, u *chart.Update, step chart.Step, version shard.Version, then func()) {
+	open := len(step.Send)
+	for _, s := range step.Send {
+		op := c.call(session.Call{Shard: s.Shard, Version: version, Build: func(h wire.Header) wire.Message {
+			return &wire.ChangeRequest{Header: h, Changes: s.Changes}
+		}})
+		l.begun(c, op, &submission{kind: askChart, shard: s.Shard, change: s.Changes[0], answered: func(r *session.Result) {
+			if r.Reply != nil && len(r.Reply.Results) > 0 {
+				code := r.Reply.Results[0].Code
+				if u.Added = u.Added || step.Adds && code == ledger.ResultChanged; code == ledger.ResultConflict {
+					l.w.count("books", "entries that lost a race", 1)
+				}
+			}
+			if open--; open == 0 && !l.w.calm {
+				then()
+			}
+		}})
+	}
+}
+
+// updated takes an update that has completed, and the chart that its client would return.
+func (l *workload) updated(e ledger.ChartEntry, result *ledger.Chart) {
+	l.w.count("books", "completed: "+chartKindNames[e.Kind], 1)
+	switch a := result.Named(e.Text); {
+	case e.Kind == ledger.ChartLock && result.Closed < e.Day:
+		l.w.fail(CheckBooks, "a close through day %d has completed, but the books are closed through %d", e.Day, result.Closed)
+	case e.Kind == ledger.ChartOpen && (a == nil || int(a.Number-shard.World) >= result.Usable):
+		l.w.fail(CheckBooks, "the opening of %s has completed, but the account is not usable", e.Text)
+	case e.Kind == ledger.ChartOpen && !slices.Contains(l.accountants.accounts, a.Number):
+		l.accountants.accounts = append(l.accountants.accounts, a.Number)
+	}
+}
+
+// drawTrial draws the period and the groups of a trial balance.
+func (l *workload) drawTrial(by string) *trial {
+	rng := l.accountants.rng
+	t := &trial{by: by, lines: trialLines{}}
+	t.query.To = firstDay + 1 - ledger.Day(rng.IntN(4))
+	t.query.From = pick(rng, []ledger.Day{0, t.query.To - 1, t.query.To})
+	if rng.chance(0.3) {
+		t.query.Patterns = shard.Grouping{trialPattern}
+	}
+	return t
+}
+
+// beginTrial chooses a trial balance's time, waits until it is final, and then reads all pages.
+func (l *workload) beginTrial(c *clientProc, t *trial, rounds int) {
+	l.readCharts(c, t.query.KnownNs, func(copies []chart.Copy, version shard.Version) {
+		if slices.ContainsFunc(copies, func(c chart.Copy) bool { return c.Level < ledger.LevelFacts }) {
+			return
+		}
+		if rng := l.accountants.rng; copies != nil && t.query.KnownNs == 0 {
+			t.query.KnownNs = max(1, chart.NewestNs(copies)-pick(rng, []int64{0, 0, rng.between(0, 10e9)}))
+		}
+		if wait := chart.AwaitFinal(copies, t.query.KnownNs); copies != nil && wait.Done() {
+			t.setZone(chart.Longest(copies).Chart.Zone)
+			l.readTrial(c, t, copies, version, 0)
+		} else if rounds > 0 {
+			l.soon(c, 400*millisecond, func() { l.beginTrial(c, t, rounds-1) })
+		}
+	})
+}
+
+// readTrial reads the pages that are left, from a row of the first of the shards on.
+func (l *workload) readTrial(c *clientProc, t *trial, left []chart.Copy, version shard.Version, row uint64) {
+	if len(left) == 0 {
+		l.w.count("books", "trial balances", 1)
+		l.w.check.trialAddsUp(t)
+		l.accountants.trials = append(l.accountants.trials, t)
+		return
+	}
+	l.query(c, place{left[0].Shard, version}, t.request(row, left[0].Rows), func(body []byte) {
+		next, ok := t.take(body)
+		if ok && next == 0 {
+			left = left[1:]
+		}
+		if ok {
+			l.readTrial(c, t, left, version, next)
+		}
+	})
+}

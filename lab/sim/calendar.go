@@ -1,0 +1,47 @@
+package sim
+
+import "raftbank/internal/core/ledger"
+
+// Without Options.Books, wall clocks start at 0, where no effective date is plausible. With it, they
+// start shortly before the end of firstDay, so that the run crosses midnight.
+
+const (
+	firstDay ledger.Day = 20_000
+	dayUs               = 24 * 3600 * second
+)
+
+// zoneSeconds has the distances from UTC of the simulated time zones. They are so small that each
+// zone's midnight is in the run. The empty name is that of a bank without a zone.
+var zoneSeconds = map[string]int32{"": 0, "Sim/East": 2, "Sim/West": -2}
+
+// calendarPlan is how a run's clocks relate to the calendar.
+type calendarPlan struct {
+	startUs int64 // Unix time at the start of the run
+	// skewUnitNs is the unit of the servers' skew. Clocks that are hours apart keep most times from
+	// becoming final, so most runs with books have seconds instead.
+	skewUnitNs int64
+}
+
+func drawCalendar(o Options, durationUs int64) calendarPlan {
+	if !o.Books {
+		return calendarPlan{skewUnitNs: 3600e9}
+	}
+	rng := newRandom(o.Seed, "calendar")
+	return calendarPlan{
+		startUs:    int64(firstDay+1)*dayUs - rng.between(durationUs/5, durationUs*4/5),
+		skewUnitNs: pick(rng, []int64{1e7, 1e8, 1e9, 3600e9}),
+	}
+}
+
+// wallUs returns the true Unix time.
+func (w *world) wallUs() int64 { return w.plan.calendar.startUs + w.now }
+
+// dayIn returns the day of a time in a zone. Day 0 is no date, so times before day 1 count on it.
+func dayIn(zone string, timeNs int64) ledger.Day {
+	return ledger.Day(max(1, (timeNs/1e9+int64(zoneSeconds[zone]))/(dayUs/second)))
+}
+
+// endIn returns the first nanosecond after a day in a zone.
+func endIn(zone string, day ledger.Day) int64 {
+	return (int64(day+1)*dayUs - int64(zoneSeconds[zone])*second) * 1000
+}

@@ -1,0 +1,144 @@
+package sim
+
+import (
+	"slices"
+	"strings"
+
+	"raftbank/internal/core/ledger"
+	"raftbank/internal/core/shard"
+)
+
+// followBooks takes the first row of an operation or of a change.
+func (k *checker) followBooks(t *shardTruth, r *ledger.Row) {
+	if !k.w.o.Books || r.Later {
+		return
+	}
+	switch r.Kind {
+	case ledger.RowChart:
+		k.chartsAgree(t)
+	case ledger.RowSet: // it may lower the credit line
+		k.belowFloor[r.Record.Credit()] = true
+	case ledger.RowIntra, ledger.RowPrepare, ledger.RowCommit:
+		op := t.state.OperationOf(r)
+		if r.Reason == ledger.ReasonPeriodLocked {
+			k.w.count("books", "refused for the lock", 1)
+		}
+		if r.State == ledger.Committed {
+			k.closedStaysClosed(t, r, op)
+		}
+		if r.State != ledger.Aborted && r.Kind != ledger.RowCommit && overdraws(op) {
+			k.w.count("books", "overdraws accepted", 1)
+			for i := range op.Parts() {
+				k.belowFloor[op[i].Debit()] = true
+			}
+		}
+	default:
+	}
+}
+
+// chartsAgree: a shard's chart is a prefix of the first one's, and every shard has the accounts that
+// it calls usable.
+func (k *checker) chartsAgree(t *shardTruth) {
+	own, first := &t.ref.chart, &k.truth(k.w.table.First()).ref.chart
+	if n := len(own.entries); n > len(first.entries) || !slices.Equal(own.entries, first.entries[:n]) {
+		k.w.fail(CheckBooks, "the chart of %s is %q, which is not a prefix of the first shard's %q", t.id, own.entries, first.entries)
+	}
+	for _, o := range k.shards {
+		if have := len(o.ref.chart.opened); have < own.confirmed {
+			k.w.fail(CheckBooks, "%s is usable on %s, but %s does not have it", own.opened[have], t.id, o.id)
+		}
+	}
+	k.sameChart(t, t.state, t.id.String())
+}
+
+// sameChart: a state at the end of its shard's log has the chart of the reference, also if it came
+// from a checkpoint or a backup.
+func (k *checker) sameChart(t *shardTruth, state *ledger.State, whose string) {
+	want, got := &t.ref.chart, state.Chart()
+	encoded, _ := state.EncodedChart()
+	if string(encoded) != strings.Join(want.entries, "") || got.Zone != want.zone || got.Locked != want.locked || got.Closed != want.closed ||
+		len(got.Accounts)-got.Usable != len(want.opened)-want.confirmed {
+		k.w.fail(CheckBooks, "%s has the chart %+v, the model says %+v", whose, got, want)
+	}
+}
+
+// closedStaysClosed: no shard posts a payment that counts on a day which the first shard calls closed.
+func (k *checker) closedStaysClosed(t *shardTruth, r *ledger.Row, op ledger.Operation) {
+	first, day := &k.truth(k.w.table.First()).ref.chart, dateOfTerms(op)
+	if day == 0 {
+		day = dayIn(first.zone, r.DateNs())
+	} else if k.w.count("books", "dated payments posted", 1); day <= t.ref.chart.locked {
+		k.w.count("books", "posted behind the lock, by an earlier vote", 1)
+	}
+	if day <= first.closed {
+		k.w.fail(CheckBooks, "%s posts %s on day %d, but the books are closed through day %d", t.id, op.ID(), day, first.closed)
+	}
+}
+
+// onlyOverdrawsGoBelow: an account is below its floor only if it was overdrawn, or its credit line
+// was set, since it was last above it.
+func (k *checker) onlyOverdrawsGoBelow(t *shardTruth) {
+	if !k.w.o.Books {
+		return
+	}
+	for _, named := range k.w.load.clerks.accounts {
+		switch a, here := t.state.Account(named.Number); {
+		case !here:
+		case !a.BelowFloor():
+			delete(k.belowFloor, named.Number)
+		case !k.belowFloor[named.Number]:
+			k.w.fail(CheckFloor, "account %s of %s is below its floor without an overdraw: %+v", named.Name, t.id, a)
+		}
+	}
+}
+
+// trialsAreRight compares the trial balances that clients have read with the model of the whole
+// history. What was committed after a client had read one must therefore not change it.
+func (k *checker) trialsAreRight() {
+	if !k.w.o.Books {
+		return
+	}
+	trials := k.w.load.accountants.trials
+	if t := k.lastTrial(); t != nil {
+		trials = append(trials, t)
+	}
+	sides := k.bookedSides()
+	for _, t := range trials {
+		if got, want := t.lines.String(), t.modelled(sides).String(); got != want {
+			k.w.fail(CheckBooks, "%s, trial balance %+v:\n%s\nthe model says:\n%s", t.by, t.query, got, want)
+		}
+	}
+}
+
+// lastTrial reads a trial balance of all that is final, directly on the shards' states. It returns
+// nil if the bank cannot give one.
+func (k *checker) lastTrial() *trial {
+	states := map[shard.ID]*ledger.State{}
+	for _, t := range k.shards {
+		if states[t.id] = t.state; t.ref.level < ledger.LevelFacts || t.version() != k.w.table.Version() {
+			return nil
+		}
+	}
+	t := k.w.load.drawTrial("at the end")
+	t.query.KnownNs = finalBefore(states) - 1
+	t.setZone(k.shards[0].ref.chart.zone)
+	for _, s := range k.shards {
+		for row, more := uint64(0), true; more; more = row != 0 {
+			q := t.request(row, s.state.RowCount())
+			body, err := queryState(s.state, &q)
+			if err != nil {
+				k.w.fail(CheckBooks, "the trial balance of %s at the end: %v", s.id, err)
+			}
+			row, _ = t.take(body)
+		}
+	}
+	k.trialAddsUp(t)
+	return t
+}
+
+// trialAddsUp: in each currency, the opening balances add up to zero, and the debits equal the credits.
+func (k *checker) trialAddsUp(t *trial) {
+	if !t.lines.balanced() {
+		k.w.fail(CheckBooks, "%s, trial balance %+v does not add up to zero:\n%s", t.by, t.query, t.lines)
+	}
+}

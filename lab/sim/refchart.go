@@ -1,0 +1,79 @@
+package sim
+
+import (
+	"encoding/binary"
+	"slices"
+
+	"raftbank/internal/core/ledger"
+	"raftbank/internal/core/shard"
+)
+
+// The rules for the chart and for a payment's terms, written down once more for the reference model.
+
+// refChart is a shard's copy of the chart.
+type refChart struct {
+	entries        []string // as in their changes
+	opened         []string // names, in the order of their numbers
+	confirmed      int      // how many of those every shard is said to have
+	zone           string
+	zoneFixed      bool
+	locked, closed ledger.Day
+}
+
+// dateOfTerms returns an operation's effective date, or 0.
+func dateOfTerms(op ledger.Operation) ledger.Day {
+	if op[0][62]&8 == 0 {
+		return 0
+	}
+	return ledger.Day(binary.LittleEndian.Uint16(op[0][60:]))
+}
+
+func overdraws(op ledger.Operation) bool { return op[0][62]&16 != 0 }
+
+// inLockedPeriod reports whether the shard refuses an operation with an unused id for its date.
+func (s *refShard) inLockedPeriod(op ledger.Operation) bool {
+	day := dateOfTerms(op)
+	return day != 0 && day <= s.chart.locked
+}
+
+// bankAccounts returns how many accounts the bank itself has on this shard.
+func (s *refShard) bankAccounts() int { return s.bank + len(s.chart.opened) }
+
+// lacksBankAccount reports whether a number is reserved for the bank, and not in use on this shard.
+func (s *refShard) lacksBankAccount(a shard.Account) bool {
+	return a.OfBank() && int(a-shard.World) >= s.bankAccounts()
+}
+
+// changeChart is the reference for ChangeChart. Simulated clients send only well-formed entries.
+func (s *refShard) changeChart(change ledger.Change) verdict {
+	le, c := binary.LittleEndian, &s.chart
+	index, entry := int(le.Uint32(change[1:])), change[5:]
+	account, day, text := shard.Account(le.Uint64(entry[1:])), ledger.Day(le.Uint16(entry[10:])), string(entry[13:])
+	unfit := verdict{code: ledger.ResultNoEffect, reason: ledger.ReasonSettings}
+	switch kind := ledger.ChartKind(entry[0]); {
+	case s.level < ledger.LevelNames || index > len(c.entries):
+		return unfit
+	case index < len(c.entries) && c.entries[index] != string(entry):
+		return verdict{code: ledger.ResultConflict, reason: ledger.ReasonSettings}
+	case index < len(c.entries):
+		return verdict{code: ledger.ResultChanged}
+	case len(s.bankNames) < s.bank-int(shard.Exchange+1-shard.World):
+		return unfit
+	case kind == ledger.ChartOpen && int(account-shard.World) == s.bankAccounts() && !slices.Contains(c.opened, text):
+		c.opened = append(c.opened, text)
+	case kind == ledger.ChartType && !s.lacksBankAccount(account):
+	case kind == ledger.ChartZone && !c.zoneFixed:
+		c.zone, c.zoneFixed = text, true
+	case kind == ledger.ChartLock && day > c.locked:
+		c.locked, c.zoneFixed = day, true
+	case kind == ledger.ChartReopen && day < c.locked:
+		c.locked, c.closed = day, min(c.closed, day)
+	case kind == ledger.ChartConfirm:
+		c.confirmed, c.closed = len(c.opened), c.locked
+	default:
+		return unfit
+	}
+	c.entries = append(c.entries, string(entry))
+	s.rows += uint64(len(ledger.Operation{ledger.Record{}}.WithText(text)))
+	return verdict{code: ledger.ResultChanged}
+}

@@ -1,0 +1,82 @@
+package sim
+
+import (
+	"slices"
+
+	"raftbank/internal/core/ledger"
+	"raftbank/internal/core/shard"
+)
+
+// With Options.Books, the clerks' payments have effective dates, overdraw their payers, and use the
+// company's accounts. The founding accounts take no part, since other checkers rely on their floor.
+
+// booksAreKept reports whether clients may use the books: package client does so only when every
+// shard has the format level for them.
+func (l *workload) booksAreKept() bool {
+	return l.w.o.Books && !slices.ContainsFunc(l.w.check.shards, func(t *shardTruth) bool { return t.ref.level < ledger.LevelNames })
+}
+
+// withTerms may give terms to a clerk's operation that has none. It returns a copy then.
+func (l *workload) withTerms(op ledger.Operation) ledger.Operation {
+	rng, first := l.accountants.rng, ledger.TransferOf(&op[0])
+	if !l.booksAreKept() || first.Currency == 0 || op.PlacesHold() {
+		return op
+	}
+	var terms ledger.Terms
+	if rng.chance(0.6) {
+		terms.Day = firstDay + 1 - ledger.Day(rng.IntN(5))
+	} else if rng.chance(0.03) {
+		terms.Day = pick(rng, []ledger.Day{1, firstDay + 3}) // not plausible, unless clocks have jumped
+	}
+	terms.Overdraw = first.Kind == ledger.KindTransfer && !first.All && rng.chance(0.15)
+	op = slices.Clone(op)
+	op.SetTerms(terms)
+	return op
+}
+
+// drawCompanyPayment may send a payment to or from a company account, and reports whether it did.
+func (l *workload) drawCompanyPayment(c *clientProc) bool {
+	a, rng := &l.accountants, l.accountants.rng
+	if !l.booksAreKept() || len(l.clerks.accounts) < 2 || !rng.chance(0.3) {
+		return false
+	}
+	// Any client can send the number of an account that is still being opened, or that nobody has opened.
+	own := shard.World + shard.Account(l.w.check.shards[0].ref.bankAccounts()-rng.IntN(2))
+	if len(a.accounts) > 0 && rng.chance(0.85) {
+		own = pick(rng, a.accounts)
+	}
+	id, one, other := l.newID(), pick(rng, l.clerks.accounts), pick(rng, l.clerks.accounts)
+	part := func(from, to shard.Account, currency shard.Currency) ledger.Record {
+		return ledger.Transfer{ID: id, Debit: from, Credit: to, Currency: currency, Amount: ledger.Units(uint64(rng.between(1, 15)))}.Record()
+	}
+	pays, isPaid, internal := part(one.Number, own, one.Currency), part(own, other.Number, other.Currency), part(shard.World, own, one.Currency)
+	op := ledger.Link(pick(rng, []ledger.Operation{{pays}, {isPaid}, {internal}, {pays, isPaid}, {pays, isPaid, internal}})...)
+	l.submit(c, l.content(l.withTerms(op)...))
+	if rival := pick(rng, l.w.clients); rng.chance(0.15) { // the same id and parts, mostly with other terms
+		l.soon(rival, 50*millisecond, func() { l.submit(rival, l.content(l.withTerms(op)...)) })
+	}
+	return true
+}
+
+// payAcrossLock sends the votes of a dated payment between shards while a lock is on its way, and
+// leaves it to the shards to finish it. The close has to wait for that.
+func (l *workload) payAcrossLock(day ledger.Day) {
+	rng := l.accountants.rng
+	if len(l.clerks.accounts) < 2 || !l.booksAreKept() {
+		return
+	}
+	from := pick(rng, l.clerks.accounts)
+	for _, to := range l.clerks.accounts {
+		if to.Currency != from.Currency || l.w.home(to.Number) == l.w.home(from.Number) {
+			continue
+		}
+		k := l.content(ledger.Transfer{
+			ID: l.newID(), Debit: from.Number, Credit: to.Number, Currency: from.Currency, Amount: ledger.Units(1),
+			Terms: ledger.Terms{Day: day, Overdraw: true},
+		}.Record())
+		for _, s := range k.parts {
+			l.half(k, s)
+		}
+		return
+	}
+}

@@ -1,0 +1,185 @@
+package sim
+
+import (
+	"cmp"
+	"encoding/json"
+	"fmt"
+	"math/big"
+	"slices"
+	"strings"
+
+	"raftbank/internal/core/api"
+	"raftbank/internal/core/ledger"
+	"raftbank/internal/core/shard"
+	"raftbank/internal/core/wire"
+	"raftbank/internal/server/view"
+)
+
+// trial is a trial balance as a client has read it.
+type trial struct {
+	by    string
+	query api.ReportQuery
+	zone  string
+	lines trialLines
+}
+
+// trialPattern is the only pattern by which simulated clients group customers.
+const trialPattern = "owner-1:*"
+
+func (t *trial) setZone(zone string) {
+	t.zone, t.query.Calendar = zone, ledger.Calendar{{Seconds: zoneSeconds[zone]}}
+}
+
+// request returns the query for a shard's page that begins at a row.
+func (t *trial) request(row, end uint64) wire.QueryRequest {
+	q := t.query
+	q.Row, q.End = row, end
+	return wire.QueryRequest{Kind: wire.QueryTrialBalance, Text: string(view.Encode(q))}
+}
+
+// take adds a page, and returns the row of the next one. ok is false if the query has failed.
+func (t *trial) take(body []byte) (next uint64, ok bool) {
+	var page api.TrialPage
+	if json.Unmarshal(body, &page) != nil {
+		return 0, false
+	}
+	for _, s := range page.Sums {
+		t.lines.of(s.TrialKey).add(s.Opening, s.Debits, s.Credits)
+	}
+	return page.Next, true
+}
+
+type trialLines map[api.TrialKey]*trialLine
+
+type trialLine struct{ opening, debits, credits big.Int }
+
+func (l *trialLine) add(opening, debits, credits *big.Int) {
+	l.opening.Add(&l.opening, opening)
+	l.debits.Add(&l.debits, debits)
+	l.credits.Add(&l.credits, credits)
+}
+
+func (lines trialLines) of(key api.TrialKey) *trialLine {
+	lines[key] = cmp.Or(lines[key], &trialLine{})
+	return lines[key]
+}
+
+func (lines trialLines) balanced() bool {
+	totals := trialLines{}
+	for key, l := range lines { // order does not show in sums
+		totals.of(api.TrialKey{Currency: key.Currency}).add(&l.opening, &l.debits, &l.credits)
+	}
+	for _, l := range totals { // order does not show: a conjunction
+		if l.opening.Sign() != 0 || l.debits.Cmp(&l.credits) != 0 {
+			return false
+		}
+	}
+	return true
+}
+
+func (lines trialLines) String() string {
+	var text []string
+	for key, l := range lines { // order does not show: it is sorted below
+		text = append(text, fmt.Sprintf("%+v: opening %s, debits %s, credits %s", key, &l.opening, &l.debits, &l.credits))
+	}
+	slices.Sort(text)
+	return strings.Join(text, "\n")
+}
+
+// bookedSide is a side of a committed payment in the model.
+type bookedSide struct {
+	key      api.TrialKey // without the group; with no account and no name, it is money in transit
+	name     string       // of a customer's account
+	day      ledger.Day   // the effective date, or 0
+	commitNs int64
+	debit    bool
+	amount   *big.Int
+}
+
+// bookedSides returns all sides of all committed payments. The model takes each from the shard that
+// posted it. The product takes a customer's from the shard that has the account now.
+func (k *checker) bookedSides() (sides []bookedSide) {
+	names := map[shard.Account]string{}
+	for _, t := range k.shards {
+		for name, a := range t.ref.names { // order does not show
+			names[a] = name
+		}
+	}
+	books := k.books()
+	for _, t := range k.shards {
+		origin, isChild := books.origins[t.id]
+		version := shard.FirstVersion
+		for _, r := range t.state.Rows(0, int(t.state.RowCount())) {
+			switch {
+			case r.Later:
+			case r.Kind == ledger.RowSplit:
+				version++
+			case isChild && r.Position <= origin.row:
+			case r.Kind == ledger.RowGenesis:
+				total := big.NewInt(int64(k.w.plan.opening) * int64(k.w.plan.accounts))
+				sides = append(sides, bookedSide{key: api.TrialKey{Account: shard.World}, commitNs: r.TimeNs, debit: true, amount: total},
+					bookedSide{name: shard.GroupNumbered, commitNs: r.TimeNs, amount: total})
+			case r.Kind == ledger.RowCommit || r.Kind == ledger.RowIntra && r.State == ledger.Committed:
+				op, commitNs := t.state.OperationOf(&r), r.TimeNs
+				if r.Kind == ledger.RowCommit {
+					commitNs = k.dateOf(books, t, &r)
+				}
+				for _, s := range (&refShard{smap: k.w.table.At(version)}).sides(op) {
+					if s.home == t.id {
+						side := bookedSide{api.TrialKey{Currency: s.Currency}, "", dateOfTerms(op), commitNs, !s.debit, s.Amount.Big()}
+						if r.Kind == ledger.RowCommit && books.untimed[op.Digest()] != nil {
+							sides = append(sides, side)
+						}
+						sides = append(sides, side.on(s, names))
+					}
+				}
+			}
+		}
+	}
+	return sides
+}
+
+// on returns the same amount as a side of an account.
+func (b bookedSide) on(s refSide, names map[shard.Account]string) bookedSide {
+	if b.debit = s.debit; s.of.OfBank() {
+		b.key.Account = s.of
+	} else {
+		b.name = cmp.Or(names[s.of], shard.GroupNumbered)
+	}
+	return b
+}
+
+// modelled returns the lines that the trial balance must have.
+func (t *trial) modelled(sides []bookedSide) trialLines {
+	lines := trialLines{}
+	for _, s := range sides {
+		day := cmp.Or(s.day, dayIn(t.zone, s.commitNs))
+		if day > t.query.To || s.commitNs > t.query.KnownNs {
+			continue
+		}
+		s.key.Group = t.groupOf(s.name)
+		switch l := lines.of(s.key); {
+		case day < t.query.From && s.debit:
+			l.opening.Add(&l.opening, s.amount)
+		case day < t.query.From:
+			l.opening.Sub(&l.opening, s.amount)
+		case s.debit:
+			l.debits.Add(&l.debits, s.amount)
+		default:
+			l.credits.Add(&l.credits, s.amount)
+		}
+	}
+	return lines
+}
+
+func (t *trial) groupOf(name string) string {
+	switch owner, rest, ok := strings.Cut(name, ":"); {
+	case !ok: // every name of a clerk's account has a colon
+		return name
+	case len(t.query.Patterns) == 0:
+		return "*:" + rest
+	case owner+":*" == trialPattern:
+		return trialPattern
+	}
+	return shard.GroupOther
+}
