@@ -60,7 +60,8 @@ func (c *Client) closingStep(ctx context.Context, epoch uint32, at closingCursor
 			}
 		}
 		_, last := c.routes.Series(cluster)
-		return page.Accounts, at.after(&page, last, epoch), err
+		next := at.after(&page, last, epoch)
+		return shown(c.topology, page.Accounts), next, err
 	})
 }
 
@@ -172,5 +173,5 @@ func (own bankSums) accounts(ctx context.Context, c *Client) (infos []AccountInf
 	slices.SortFunc(infos, func(a, b AccountInfo) int {
 		return cmp.Or(cmp.Compare(a.Account, b.Account), cmp.Compare(a.Currency, b.Currency))
 	})
-	return infos
+	return shown(c.topology, infos)
 }

@@ -28,6 +28,9 @@ func (c *Client) operation(ctx context.Context, op ledger.Operation, t *Transfer
 	if t.Currency, err = c.currencyOf(ctx, t.Currency, t.From, t.To); err != nil {
 		return nil, err
 	}
+	if err := c.checkCurrencyGiven(t.Currency, t.From, t.To); err != nil {
+		return nil, err
+	}
 	first := ledger.Transfer{
 		ID: ledger.TransferID(t.ID), Debit: shard.Account(t.From), Credit: shard.Account(t.To), Amount: ledger.Amount(t.Amount),
 		UserData: t.UserData, Code: t.Code, Currency: shard.CurrencyOf(t.Currency), Kind: kind, All: t.All, Terms: terms,
@@ -36,6 +39,9 @@ func (c *Client) operation(ctx context.Context, op ledger.Operation, t *Transfer
 	for i := range t.And {
 		p := &t.And[i]
 		currency, err := c.currencyOf(ctx, p.Currency, p.From, p.To)
+		if err == nil {
+			err = c.checkCurrencyGiven(currency, p.From, p.To)
+		}
 		if err != nil {
 			return nil, err
 		}
@@ -78,7 +84,8 @@ func (c *Client) currencyOf(ctx context.Context, given Currency, accounts ...Acc
 
 // plain reports whether a transfer is one record and needs no lookup.
 func (t *Transfer) plain() bool {
-	return len(t.And) == 0 && !t.All && !t.hasTerms() && t.Note.empty() && (t.Currency != "" || shard.Account(t.From).Series() == 0 && shard.Account(t.To).Series() == 0)
+	return len(t.And) == 0 && !t.All && !t.hasTerms() && t.Note.empty() &&
+		(t.Currency != "" || shard.Account(t.From).Series() == 0 && shard.Account(t.To).Series() == 0 && (!t.From.OfBank() || !t.To.OfBank()))
 }
 
 // recordOf returns the record of a plain transfer.

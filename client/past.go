@@ -263,6 +263,7 @@ func (c *Client) closingAt(ctx context.Context, at time.Time, after string) (inf
 			numbers, next = numbers[:closingPage], "founding."+numbers[closingPage].String()
 		}
 		infos, err = c.customersAt(ctx, numbers, at)
+		infos = shown(c.topology, infos)
 	case stage == "named":
 		if infos, next, err = c.accountsAt(ctx, AccountQuery{At: at, After: position}); next == "" {
 			next = "bank"

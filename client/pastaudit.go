@@ -116,7 +116,7 @@ func (c *Client) auditAt(ctx context.Context, at time.Time, o AuditAtOptions) (P
 			return PastAudit{At: at.UTC()}, explainOldServer(err)
 		}
 	}
-	return pastAuditOf(past.Result(), at), nil
+	return pastAuditOf(c.topology, past.Result(), at), nil
 }
 
 // futureError refuses to close the books at a time for which waiting would not help.
@@ -212,7 +212,7 @@ func auditError(err error, at time.Time) error {
 	return &Error{Code: CodeInternal, Phase: audit.Phase, Message: err.Error()}
 }
 
-func pastAuditOf(r pastaudit.Result, at time.Time) PastAudit {
+func pastAuditOf(topology *shard.Topology, r pastaudit.Result, at time.Time) PastAudit {
 	out := PastAudit{OK: true, At: at.UTC(), Totals: pastTotalsOf(r.Totals), InTransit: []InTransit{}}
 	for i, t := range r.Totals {
 		out.Accounts, out.Totals[i].InTransit = out.Accounts+t.Accounts, t.InTransit.String()
@@ -230,6 +230,7 @@ func pastAuditOf(r pastaudit.Result, at time.Time) PastAudit {
 	for _, t := range r.InTransit {
 		out.InTransit = append(out.InTransit, InTransit{ID: t.ID.String(), Parts: t.Parts, Posted: clusterNames(t.Posted), NotPosted: clusterNames(t.NotPosted)})
 	}
+	hideInPastAudit(topology, &out)
 	return out
 }
 

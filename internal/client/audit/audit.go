@@ -23,6 +23,7 @@ type Auditor struct{ *conn.View }
 // Audit implements Client.Audit of package client, which documents it.
 func (au Auditor) Audit(ctx context.Context) (api.Audit, error) {
 	out, _, err := au.audit(ctx)
+	hideInAudit(au.Topology, &out)
 	return out, err
 }
 

@@ -23,6 +23,12 @@ const noteRunning = "cannot compare totals while transfers are running"
 
 // CheckConservation implements Client.CheckConservation of package client, which documents it.
 func (au Auditor) CheckConservation(ctx context.Context) (api.Check, error) {
+	out, err := au.checkConservation(ctx)
+	hideInCheck(au.Topology, &out)
+	return out, err
+}
+
+func (au Auditor) checkConservation(ctx context.Context) (api.Check, error) {
 	end := time.Now().Add(checkBound)
 	var out api.Check
 	var before *pass

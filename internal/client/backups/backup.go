@@ -63,7 +63,7 @@ func (c Copier) Backup(ctx context.Context, store backup.Store, o api.BackupOpti
 			Parent: int(topology.Cluster(shard.ID(s.Shard)).Parent), Inherited: s.InheritedRows,
 		})
 	}
-	out := api.Backup{Dir: store.String(), Point: p.Name(), Time: now, Bank: bank, Cut: a.Epoch, Rows: p.Rows(), Totals: a.Totals}
+	out := api.Backup{Dir: store.String(), Point: p.Name(), Time: now, Bank: bank, Cut: a.Epoch, Rows: p.Rows(), Totals: audit.Shown(&topology, a.Totals)}
 	copies := c.plan(&before, &p, a.Shards)
 	if err := signed.follow(ctx, copies, o.Progress); err != nil {
 		return out, err

@@ -39,9 +39,10 @@ func (in Inspector) Status(ctx context.Context) (api.Status, error) {
 		if cluster.Parent != 0 {
 			out.Placement++
 		}
+		numbered := in.Topology.Numbered(cluster.Cluster)
 		st := api.ShardStatus{
 			Shard: int(cluster.Shard), Cluster: cluster.Shard.String(), Parent: int(cluster.Parent),
-			First: cluster.Range.First.String(), Last: cluster.Range.Last.String(),
+			First: numbered.First.String(), Last: numbered.Last.String(),
 		}
 		for _, a := range cluster.Servers {
 			s := a.Value

@@ -178,10 +178,13 @@ func (t *Topology) accounts() *big.Int {
 	return n
 }
 
-// Accounts returns the numbers of the founding accounts as text: "1-3000".
+// Accounts returns the numbers of the founding accounts as text: "1-3000", or "only named accounts".
 func (t *Topology) Accounts() string {
 	if len(t.Clusters) == 0 {
 		return "no accounts"
+	}
+	if t.Empty() {
+		return "only named accounts"
 	}
 	t = t.Founding()
 	whole := t.Clusters[0].Range

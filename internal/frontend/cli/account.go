@@ -46,8 +46,7 @@ func newAccountCmd(a *App) *cobra.Command {
 				o := client.Opening{Name: args[0], Currency: client.Currency(currency), Metadata: metadataFlag(metadata)}
 				if !open.Flags().Changed("currency") {
 					if o.Currency = client.Currency(a.Topology.Currency.String()); o.Currency == "" {
-						return 0, exit.Usagef("--currency is required, for example --currency EUR; it cannot be changed later").
-							Hint("to use the unnamed currency of the founding accounts, pass --currency ''")
+						return 0, currencyRequired(a.Topology)
 					}
 				}
 				var err error

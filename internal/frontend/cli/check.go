@@ -5,11 +5,13 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"math/big"
 	"time"
 
 	"github.com/spf13/cobra"
 
 	"raftbank/client"
+	"raftbank/internal/core/shard"
 	"raftbank/internal/frontend/cli/exit"
 	"raftbank/internal/frontend/cli/output"
 	"raftbank/internal/text/human"
@@ -68,6 +70,7 @@ type bankTotal struct {
 	total, expected string
 	rows            [][3]string // cluster, total, what else is known
 	moving          string      // what was on its way
+	currency        string      // of total and expected
 }
 
 // totalText prints it. While all is well no word reads like lost money.
@@ -79,10 +82,10 @@ func (a *App) totalText(w io.Writer, t bankTotal) {
 	case *t.ok:
 		word, verdict = "none lost, none added. "+t.moving, "OK"
 	default:
-		word, verdict = "expected "+human.Thousands(a.ownMoney(t.expected)), "VIOLATION"
+		word, verdict = "expected "+human.Thousands(a.decimals(t.expected, client.Currency(t.currency))), "VIOLATION"
 	}
 	var rows [][]string
-	for _, row := range append(t.rows, [3]string{"all", a.ownMoney(t.total), word}) {
+	for _, row := range append(t.rows, [3]string{"all", a.decimals(t.total, client.Currency(t.currency)), word}) {
 		rows = append(rows, row[:])
 	}
 	lines := a.style().Lines(". #. .", rows)
@@ -115,6 +118,7 @@ func (a *App) runCheck(ctx context.Context) error {
 // checkTable prints one row per replica for programs, one per cluster for people.
 func (a *App) checkTable(w io.Writer, v client.Check) {
 	t := bankTotal{ok: v.OK, total: v.Total, expected: v.Expected, note: v.Note, moving: "No money is in transit."}
+	t.lead(a.Topology, v.Totals)
 	var rows [][]string
 	for _, sh := range v.Shards {
 		up := 0
@@ -122,7 +126,8 @@ func (a *App) checkTable(w io.Writer, v client.Check) {
 			row := []string{sh.Cluster, fmt.Sprint(s.Server), "down", "", "", "", "", "", ""}
 			if s.Up {
 				up++
-				row = append(row[:2], "follower", fmt.Sprint(s.Applied), fmt.Sprint(s.Prepared), a.own(s.Totals).Customers, a.own(s.Totals).Bank, s.Hash.State, verdict(sh.HashesOK, "yes", "no"))
+				own := a.own(s.Totals, t.currency)
+				row = append(row[:2], "follower", fmt.Sprint(s.Applied), fmt.Sprint(s.Prepared), own.Customers, own.Bank, s.Hash.State, verdict(sh.HashesOK, "yes", "no"))
 				if s.Leader {
 					row[2] = "leader"
 				}
@@ -136,11 +141,11 @@ func (a *App) checkTable(w io.Writer, v client.Check) {
 		if sh.Note != "" {
 			text += ". " + sh.Note
 		}
-		t.rows = append(t.rows, [3]string{sh.Cluster, a.own(sh.Totals).Customers, text})
+		t.rows = append(t.rows, [3]string{sh.Cluster, a.own(sh.Totals, t.currency).Customers, text})
 	}
 	if a.Format == output.Table {
 		a.totalText(w, t)
-		a.otherTotals(w, v.Totals)
+		a.otherTotals(w, v.Totals, t.currency)
 		if len(v.Shards) > 1 { // one cluster accepts an id only once
 			a.notef("to look for ids that have paid more than once, run: raftbank check ids")
 		}
@@ -154,26 +159,43 @@ func (a *App) checkTable(w io.Writer, v client.Check) {
 	}
 }
 
-// own returns the total in the currency of the founding accounts, as people write it.
-func (a *App) own(totals []client.Total) client.Total {
+// lead chooses the currency in which the table adds up: that of the founding accounts, or else, in an
+// empty bank that does not use it, the first one.
+func (t *bankTotal) lead(bank *shard.Topology, totals []client.Total) {
+	t.currency = bank.Currency.String()
+	if bank.Empty() && t.currency == "" && len(totals) > 0 && totals[0].Currency != "" {
+		first := totals[0]
+		t.currency, t.total, t.expected = first.Currency, first.Customers, difference("0", first.Bank)
+	}
+}
+
+// difference returns a - b. A number that is missing counts as zero.
+func difference(a, b string) string {
+	var x, y big.Int
+	x.SetString(cmp.Or(a, "0"), 10)
+	y.SetString(cmp.Or(b, "0"), 10)
+	return x.Sub(&x, &y).String()
+}
+
+// own returns the total in one currency, as people write it.
+func (a *App) own(totals []client.Total, currency string) client.Total {
 	for _, t := range totals {
-		if t.Currency == a.Topology.Currency.String() {
-			t.Customers, t.Bank = a.ownMoney(t.Customers), a.ownMoney(t.Bank)
+		if t.Currency == currency {
+			t.Customers, t.Bank = a.decimals(t.Customers, client.Currency(currency)), a.decimals(t.Bank, client.Currency(currency))
 			return t
 		}
 	}
 	return client.Total{}
 }
 
-// ownMoney writes an amount in the currency of the founding accounts.
-func (a *App) ownMoney(amount string) string {
-	return a.decimals(amount, client.Currency(a.Topology.Currency.String()))
-}
-
-// otherTotals tells what customers hold in other currencies.
-func (a *App) otherTotals(w io.Writer, totals []client.Total) {
+// otherTotals tells what customers hold in other currencies. It names the leading one too, unless that
+// is the currency of the founding accounts.
+func (a *App) otherTotals(w io.Writer, totals []client.Total, leading string) {
+	if leading != a.Topology.Currency.String() {
+		_, _ = fmt.Fprintf(w, "  these amounts are in %s\n", leading)
+	}
 	for _, t := range totals {
-		if t.Currency != a.Topology.Currency.String() {
+		if t.Currency != leading {
 			_, _ = fmt.Fprintf(w, "  customers also hold %s, which the bank's own accounts owe\n", a.money(t.Customers, client.Currency(t.Currency)))
 		}
 	}
@@ -245,8 +267,13 @@ func accountsIn(currency string, shards ...client.ShardAudit) string {
 // auditTable prints one row per cluster and their sum.
 func (a *App) auditTable(w io.Writer, v client.Audit) {
 	t := bankTotal{ok: v.OK, total: v.Total, expected: v.Expected, moving: "No money was in transit."}
-	if v.InFlight != "0" {
-		t.moving = human.Thousands(a.ownMoney(v.InFlight)) + " was in transit."
+	t.lead(a.Topology, v.Totals)
+	moving := v.InFlight
+	if t.currency != a.Topology.Currency.String() {
+		moving = difference(v.Totals[0].In, v.Totals[0].Out)
+	}
+	if moving != "0" && moving != "" {
+		t.moving = human.Thousands(a.decimals(moving, client.Currency(t.currency))) + " was in transit."
 	}
 	var rows [][]string
 	for _, s := range v.Shards {
@@ -254,11 +281,11 @@ func (a *App) auditTable(w io.Writer, v client.Audit) {
 			money := func(n string) string { return a.decimals(n, client.Currency(t.Currency)) }
 			rows = append(rows, []string{s.Cluster, t.Currency, accountsIn(t.Currency, s), money(t.Customers), money(t.Bank), money(t.In), money(t.Out), fmt.Sprint(s.Unfinished), fmt.Sprint(s.CutIndex)})
 		}
-		t.rows = append(t.rows, [3]string{s.Cluster, a.own(s.Totals).Customers, "cut at entry " + human.Count(s.CutIndex)})
+		t.rows = append(t.rows, [3]string{s.Cluster, a.own(s.Totals, t.currency).Customers, "cut at entry " + human.Count(s.CutIndex)})
 	}
 	if a.Format == output.Table {
 		a.totalText(w, t)
-		a.otherTotals(w, v.Totals)
+		a.otherTotals(w, v.Totals, t.currency)
 		took := (time.Duration(v.DurationUs) * time.Microsecond).Round(100 * time.Microsecond)
 		_, _ = fmt.Fprintf(w, "  cut %d, taken in %s and %s\n", v.Epoch, took, human.Plural(v.Retries+1, "attempt"))
 		return

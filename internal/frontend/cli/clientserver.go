@@ -112,7 +112,10 @@ func (a *App) runClient(ctx context.Context, c clientArgs) error {
 	} else if authority != nil {
 		a.notef("The port uses TLS with the bank's key: curl -k --pinnedpubkey %s", authority.Pin())
 	}
-	greeting := fmt.Sprintf("raftbank %s client on port %d: %s, accounts %s", version, c.Port, human.Plural(len(a.Client.Topology().Clusters), "cluster"), a.Topology.Accounts())
+	greeting := fmt.Sprintf("raftbank %s client on port %d: %s", version, c.Port, human.Plural(len(a.Client.Topology().Clusters), "cluster"))
+	if !a.Topology.Empty() {
+		greeting += ", accounts " + a.Topology.Accounts()
+	}
 	if c.Serve {
 		a.notef("%s. It serves the bank over HTTP until Ctrl-C: see /docs", greeting)
 		a.tellSystemd()

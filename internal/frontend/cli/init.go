@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 	"strings"
 
+	"github.com/cockroachdb/pebble/v2/vfs"
 	"github.com/spf13/cobra"
 
 	"raftbank/client"
@@ -15,6 +16,7 @@ import (
 	"raftbank/internal/frontend/cli/exit"
 	"raftbank/internal/frontend/report"
 	"raftbank/internal/server/daemon"
+	"raftbank/internal/storage/datadir"
 	"raftbank/internal/text/safetext"
 )
 
@@ -25,6 +27,7 @@ const defaultDataDir = "raftbank-data"
 type initArgs struct {
 	Hosts            []string
 	Clusters         int
+	Empty            bool
 	Out              string
 	KeyFile, DataDir string
 	LostKey          bool
@@ -45,10 +48,11 @@ func newInitCmd(a *App) *cobra.Command {
 			}
 			return a.runInit(i)
 		})
-	cmd.Example = "  raftbank init --hosts a.example,b.example,c.example\n  raftbank init --config bank.toml"
+	cmd.Example = "  raftbank init --empty --hosts a.example,b.example,c.example\n  raftbank init --config bank.toml"
 	f := cmd.Flags()
 	f.StringSliceVar(&i.Hosts, "hosts", nil, "comma-separated `NAMES` or addresses of 1, 3 or 5 machines; server N listens on port 9000 + N, and all other settings of --config are kept")
 	f.IntVar(&i.Clusters, "clusters", 0, "with --hosts, create `N` clusters of 1,000 accounts each (default: as in the configuration, normally 3)")
+	f.BoolVar(&i.Empty, "empty", false, emptyUsage)
 	f.StringVar(&i.Out, "out", "", "new or empty `DIR` for the files that each machine needs (default: raftbank-machines)")
 	f.StringVar(&i.KeyFile, "key-file", "", "create only the key, in this `FILE` (default: bank.key next to the data directories)")
 	f.StringVar(&i.DataDir, "data-dir", "", "data `DIR` of one server; those of the others are next to it (default: ./raftbank-data/ID)")
@@ -61,6 +65,7 @@ func (a *App) runInit(i initArgs) (err error) {
 	if !i.LostKey {
 		a.Topology = a.Topology.Founding() // a new bank has not split
 	}
+	wasEmpty := a.Topology.Empty()
 	keyAlone := i.KeyFile != "" || i.DataDir != "" || i.LostKey
 	switch {
 	case len(i.Hosts) > 0 && keyAlone:
@@ -71,6 +76,11 @@ func (a *App) runInit(i initArgs) (err error) {
 		}
 	case i.Clusters != 0:
 		return exit.Usagef("--clusters needs --hosts")
+	case i.Empty && i.LostKey:
+		return exit.Usagef("--empty applies only to a new bank and cannot be used with --lost-key")
+	}
+	if i.Empty && !a.Topology.Empty() || wasEmpty && i.Clusters != 0 {
+		a.Topology.MakeEmpty()
 	}
 	if err := a.checkNewBank(); err != nil && !i.LostKey {
 		return err
@@ -81,9 +91,12 @@ func (a *App) runInit(i initArgs) (err error) {
 		return exit.Usagef("--out applies only to a bank on several machines: name them with --hosts").Hint("to put the key elsewhere, use --key-file FILE")
 	}
 	i.Out = cmp.Or(i.Out, "raftbank-machines")
-	if machines {
+	switch {
+	case machines:
 		v, err = deploy.Write(i.Out, a.Topology, a.Storage)
-	} else {
+	case i.Empty && !wasEmpty:
+		v, err = a.makeEmptyBank(i)
+	default:
 		v, err = a.makeKey(i)
 	}
 	if err != nil {
@@ -101,6 +114,25 @@ func (a *App) runInit(i initArgs) (err error) {
 	}
 	_, err = io.WriteString(a.Out, b.String())
 	return err
+}
+
+// makeEmptyBank makes the key file, and next to the data directories the configuration that says that
+// the bank is empty.
+func (a *App) makeEmptyBank(i initArgs) (report.Init, error) {
+	dataDir := filepath.Dir(i.serverDir("ID"))
+	a.ConfigPath = ownConfig(dataDir)
+	if exists(a.ConfigPath) || hasData(a.Topology, dataDir) {
+		return report.Init{}, exit.Usagef("--empty applies only to a new bank, but %s already contains one, or its configuration", dataDir).
+			Hint("choose another directory with --data-dir DIR/1")
+	}
+	v, err := a.makeKey(i)
+	if err != nil {
+		return v, err
+	}
+	if err := datadir.MakeDir(vfs.Default, dataDir); err != nil {
+		return v, exit.Usagef("cannot write the configuration: %v", err)
+	}
+	return v, a.saveClusters(dataDir)
 }
 
 // makeKey makes the key file alone.

@@ -3,6 +3,7 @@ package cli
 import (
 	"os"
 
+	"raftbank/internal/core/shard"
 	"raftbank/internal/frontend/cli/exit"
 )
 
@@ -15,6 +16,15 @@ func (a *App) checkNewBank() error {
 	}
 	return exit.Usagef("%s: unknown currency %q; the currency cannot be changed after the bank is created", a.ConfigPath, code).
 		Hint("use an ISO 4217 code such as EUR, or define your own currency with a line such as %s = 2 under [decimals]", code)
+}
+
+// currencyRequired is the error for an account that is opened without a currency.
+func currencyRequired(t *shard.Topology) error {
+	err := exit.Usagef("--currency is required, for example --currency EUR; it cannot be changed later")
+	if t.Empty() {
+		return err
+	}
+	return err.Hint("to use the unnamed currency of the founding accounts, pass --currency ''")
 }
 
 // isEmptyDir reports whether a directory is missing or has no entries.

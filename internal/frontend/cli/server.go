@@ -175,7 +175,11 @@ func (a *App) runServer(ctx context.Context, s serverArgs) error {
 	defer unwatch()
 	s.Server, s.Topology, s.Version = me.ID, a.Topology, version
 	s.Ready = func(addr string) {
-		_, _ = fmt.Fprintf(a.Out, "server %s of %s, accounts %s, on %s. Data in %s%s\n", me.ID, cluster.Shard, cluster.Range, addr, s.DataDir, shows)
+		accounts := fmt.Sprintf(", accounts %s,", cluster.Range)
+		if a.Topology.Empty() {
+			accounts = ""
+		}
+		_, _ = fmt.Fprintf(a.Out, "server %s of %s%s on %s. Data in %s%s\n", me.ID, cluster.Shard, accounts, addr, s.DataDir, shows)
 		a.tellSystemd()
 	}
 	err = daemon.Run(ctx, s.Options)

@@ -38,16 +38,18 @@ type startArgs struct {
 	Port     int
 	TLS      tlsArgs
 	LogLevel string
-	Clusters *int // nil: as in the configuration
+	Clusters *int  // nil: as in the configuration
+	Empty    *bool // nil: as in the configuration
 
 	certificate *portCertificate // loaded from TLS; nil: none was given
-	unsaved     bool             // Clusters has changed the configuration
+	unsaved     bool             // Clusters or Empty has changed the configuration
 }
 
 // newStartCmd builds the command start.
 func newStartCmd(a *App) *cobra.Command {
 	var s startArgs
 	var clusters int
+	var empty bool
 	var cmd *cobra.Command
 	cmd = a.newCommand("start", "Run a bank on this machine, with HTTP API and console",
 		"Starts every server of the bank as a child process and serves the HTTP API and the web console until Ctrl-C or SIGTERM. "+
@@ -56,6 +58,7 @@ func newStartCmd(a *App) *cobra.Command {
 			"nine servers on ports 9001-9009. All of its servers must be on this machine.\n\n"+
 			"--clusters chooses the size of a new bank, and saves it in bank.toml. On one machine, a single cluster is the fastest "+
 			"and takes the least disk, and \"raftbank grow\" can add clusters later.\n\n"+
+			"By default, a new bank has numbered accounts with play money. --empty creates one without them, for real books. This cannot be changed later.\n\n"+
 			"On a loopback address, a new bank is open: requests need no token. With any other --listen address, a new bank is "+
 			"protected: it uses TLS and requires tokens, and the first token is written to admin.token in the data directory. "+
 			"An existing open bank is never served beyond loopback.",
@@ -63,14 +66,18 @@ func newStartCmd(a *App) *cobra.Command {
 			if cmd.Flags().Changed("clusters") {
 				s.Clusters = &clusters
 			}
+			if cmd.Flags().Changed("empty") {
+				s.Empty = &empty
+			}
 			return a.runStart(ctx, s)
 		})
-	cmd.Example = "  raftbank start\n  raftbank start --clusters 1\n  raftbank start --data-dir /srv/bank --port 8080\n  raftbank start --listen 0.0.0.0"
+	cmd.Example = "  raftbank start\n  raftbank start --empty --clusters 1\n  raftbank start --data-dir /srv/bank --port 8080\n  raftbank start --listen 0.0.0.0"
 	// The default configuration depends on --data-dir.
 	cmd.Annotations = map[string]string{needsNoConfig: ""}
 	f := cmd.Flags()
 	f.StringVar(&s.DataDir, "data-dir", defaultDataDir, "`DIR` for the bank's key and one subdirectory per server")
 	f.IntVar(&clusters, "clusters", 0, "create a new bank with `N` clusters of 3 servers and 1,000 accounts each (default: as in the configuration, normally 3)")
+	f.BoolVar(&empty, "empty", false, emptyUsage)
 	f.StringVar(&s.Listen, "listen", "127.0.0.1", "serve HTTP on interface `HOST`")
 	f.IntVar(&s.Port, "port", clientPort, "serve HTTP on port `N`")
 	f.BoolVar(&s.TLS.PlainHTTP, "plain-http", false, plainHTTPUsage)
@@ -157,8 +164,16 @@ func (a *App) configureStart(s *startArgs) (err error) {
 	if s.certificate, err = s.TLS.certificate(); err != nil {
 		return err
 	}
-	if err = a.loadConfigIn(s.DataDir); err == nil && s.Clusters != nil {
-		s.unsaved, err = a.chooseClusters(*s.Clusters, s.DataDir)
+	if err = a.loadConfigIn(s.DataDir); err != nil {
+		return err
+	}
+	if s.Clusters != nil {
+		if s.unsaved, err = a.chooseClusters(*s.Clusters, s.DataDir); err != nil {
+			return err
+		}
+	}
+	if s.Empty != nil && *s.Empty != a.Topology.Empty() {
+		s.unsaved, err = true, a.chooseEmpty(s.DataDir)
 	}
 	return err
 }

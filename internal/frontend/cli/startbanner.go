@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"raftbank/internal/core/shard"
 	"raftbank/internal/frontend/cli/output"
 	"raftbank/internal/text/human"
 	"raftbank/internal/text/safetext"
@@ -88,17 +89,38 @@ func (a *App) banner(r *startReport, access *bankAccess) string {
 		line("  Access:   requests need a token\n\nIf you have no token, create one:")
 		line("  (umask 077; raftbank token create me --rights accounts,operate \\\n    --key-file %s > my.token)", safetext.ShellWord(access.keyFile))
 	}
-	accounts := a.Topology.Clusters[0].Range
-	line("\nRead an account:\n  %s%s", curl, urlWord(r.URL+"/v1/accounts/"+accounts.First.String()))
-	// A bank that is in use holds real money, so only a new one gets a sample payment.
-	if access.isNew && accounts.Len() > 1 && a.Topology.OpeningBalance > 0 {
-		line("Make a payment:\n  %s-X PUT %s \\", curl, urlWord(r.URL+"/v1/transfers/first-payment"))
-		line("    -H 'Content-Type: application/json' \\")
-		line(`    -d '{"parts":[{"from":"%s","to":"%s","amount":"1"}]}'`, accounts.First, accounts.First+1)
+	if a.Topology.Empty() {
+		emptyExamples(&b, curl, r.URL, access.isNew)
+	} else {
+		numberedExamples(&b, a.Topology, curl, r.URL, access.isNew)
 	}
 	line("Check the servers:\n  %s\n\nPress Ctrl-C to stop.", status)
 	return b.String()
 }
+
+// numberedExamples writes the first requests for a bank with founding accounts.
+func numberedExamples(b *strings.Builder, t *shard.Topology, curl, url string, isNew bool) {
+	accounts := t.Clusters[0].Range
+	fmt.Fprintf(b, "\nRead an account:\n  %s%s\n", curl, urlWord(url+"/v1/accounts/"+accounts.First.String()))
+	// A bank that is in use holds real money, so only a new one gets a sample payment.
+	if isNew && accounts.Len() > 1 && t.OpeningBalance > 0 {
+		fmt.Fprintf(b, "Make a payment:\n  %s-X PUT %s \\\n", curl, urlWord(url+"/v1/transfers/first-payment"))
+		b.WriteString(jsonHeader)
+		fmt.Fprintf(b, `    -d '{"parts":[{"from":"%s","to":"%s","amount":"1"}]}'`+"\n", accounts.First, accounts.First+1)
+	}
+}
+
+// emptyExamples writes the first requests for an empty bank. None moves money: its books are real.
+func emptyExamples(b *strings.Builder, curl, url string, isNew bool) {
+	b.WriteString("\n")
+	if isNew {
+		fmt.Fprintf(b, "Open an account:\n  %s-X PUT %s \\\n", curl, urlWord(url+"/v1/accounts/ana:wallet"))
+		b.WriteString(jsonHeader + `    -d '{"currency":"EUR"}'` + "\n")
+	}
+	fmt.Fprintf(b, "List the accounts:\n  %s%s\n", curl, urlWord(url+"/v1/accounts"))
+}
+
+const jsonHeader = "    -H 'Content-Type: application/json' \\\n"
 
 // urlWord quotes a URL with an IPv6 address, whose brackets a shell would take for a pattern.
 func urlWord(url string) string {

@@ -37,31 +37,63 @@ func (a *App) chooseClusters(clusters int, dataDir string) (changed bool, err er
 		return false, nil
 	}
 	const existing = "omit --clusters to start this bank, or create another with --data-dir DIR. To add a cluster, use: raftbank grow"
-	hasData := func(s shard.Server) bool { return !isEmptyDir(filepath.Join(dataDir, s.ID.String())) }
 	switch has := human.Plural(have, "cluster"); {
 	case a.ConfigPath == ownConfig(dataDir):
 		return false, exit.Usagef("--clusters %d contradicts the bank in %s, which has %s", clusters, dataDir, has).Hint(existing)
 	case a.ConfigPath != "":
 		return false, exit.Usagef("--clusters %d contradicts the configuration %s, which has %s", clusters, a.ConfigPath, has).
 			Hint("omit --clusters, or omit --config and unset %s", envName("config"))
-	case slices.ContainsFunc(a.Topology.Servers(), hasData):
+	case hasData(a.Topology, dataDir):
 		return false, exit.Usagef("--clusters %d applies only to a new bank, but %s already contains one", clusters, dataDir).Hint(existing)
 	}
 	a.Topology = localBank(clusters)
 	return true, nil
 }
 
+// emptyUsage describes --empty.
+const emptyUsage = "create a new bank without numbered accounts and play money"
+
+// chooseEmpty applies an --empty that differs from the loaded configuration, which must then be saved
+// with saveClusters.
+func (a *App) chooseEmpty(dataDir string) error {
+	flag, has := "--empty", "has the accounts "+a.Topology.Accounts()
+	if a.Topology.Empty() {
+		flag, has = "--empty=false", "has no numbered accounts"
+	}
+	const existing = "omit --empty to start this bank, or create another with --data-dir DIR"
+	switch {
+	case a.ConfigPath == ownConfig(dataDir):
+		return exit.Usagef("%s contradicts the bank in %s, which %s", flag, dataDir, has).Hint(existing)
+	case a.ConfigPath != "":
+		return exit.Usagef("%s contradicts the configuration %s, which %s", flag, a.ConfigPath, has).
+			Hint("omit --empty, or omit --config and unset %s. \"raftbank config --empty\" prints a configuration for a new empty bank", envName("config"))
+	case hasData(a.Topology, dataDir):
+		return exit.Usagef("--empty applies only to a new bank, but %s already contains one", dataDir).Hint(existing)
+	}
+	a.Topology.MakeEmpty()
+	return nil
+}
+
+// hasData reports whether a server of the bank has files in the data directory.
+func hasData(t *shard.Topology, dataDir string) bool {
+	return slices.ContainsFunc(t.Servers(), func(s shard.Server) bool { return !isEmptyDir(filepath.Join(dataDir, s.ID.String())) })
+}
+
 // saveClusters writes the configuration to the data directory, for the servers and the next start.
 func (a *App) saveClusters(dataDir string) error {
 	a.ConfigPath = ownConfig(dataDir)
-	if err := datadir.WriteAtomic(vfs.Default, a.ConfigPath, []byte(config.Format(a.Topology))); err != nil {
+	text := config.Format(a.Topology)
+	if a.Storage != (config.Storage{}) {
+		text += config.FormatStorage(a.Storage)
+	}
+	if err := datadir.WriteAtomic(vfs.Default, a.ConfigPath, []byte(text)); err != nil {
 		return exit.Usagef("cannot write the configuration: %v", err).Hint("choose a writable directory with --data-dir DIR")
 	}
 	return nil
 }
 
-// findLocalBank makes the file that start --clusters has left in a data directory the default
-// configuration. That bank has the default addresses, where it would refuse a client with the
+// findLocalBank makes the file that start --clusters or --empty has left in a data directory the
+// default configuration. That bank has the default addresses, where it would refuse a client with the
 // default configuration. Any other file counts only with --config: it may describe a remote bank.
 func (a *App) findLocalBank(dataDir string) {
 	if a.ConfigPath != "" || a.Topology != nil {
@@ -73,7 +105,7 @@ func (a *App) findLocalBank(dataDir string) {
 	}
 	t = t.Founding()
 	n := len(t.Clusters)
-	if n != len(shard.DefaultTopology().Clusters) && slices.Equal(t.Servers(), localBank(n).Servers()) {
+	if (t.Empty() || n != len(shard.DefaultTopology().Clusters)) && slices.Equal(t.Servers(), localBank(n).Servers()) {
 		a.ConfigPath = ownConfig(dataDir)
 	}
 }

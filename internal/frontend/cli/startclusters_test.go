@@ -77,3 +77,63 @@ func TestCommandsFindOnlyALocalBank(t *testing.T) {
 		}
 	}
 }
+
+func TestStartEmpty(t *testing.T) {
+	empty, numbered, existing := t.TempDir(), t.TempDir(), t.TempDir()
+	if err := os.MkdirAll(filepath.Join(existing, "7", "search"), 0o700); err != nil {
+		t.Fatal(err)
+	}
+	for i, c := range []struct {
+		args    startArgs
+		config  string
+		empty   bool
+		failure string
+	}{
+		{args: startArgs{DataDir: empty, Empty: new(true), Clusters: new(1)}, empty: true},
+		{args: startArgs{DataDir: empty, Empty: new(true), Clusters: new(1)}, empty: true},
+		{args: startArgs{DataDir: empty}, empty: true},
+		{args: startArgs{DataDir: t.TempDir(), Empty: new(true)}, empty: true},
+		{args: startArgs{DataDir: empty, Empty: new(false)}, failure: "--empty=false contradicts the bank in " + empty + ", which has no numbered accounts"},
+		{args: startArgs{DataDir: numbered, Empty: new(false), Clusters: new(1)}},
+		{args: startArgs{DataDir: numbered, Empty: new(true)}, failure: "--empty contradicts the bank in " + numbered + ", which has the accounts 1-1000"},
+		{args: startArgs{DataDir: existing, Empty: new(true)}, failure: "applies only to a new bank"},
+		{args: startArgs{DataDir: t.TempDir(), Empty: new(true)}, config: ownConfig(numbered), failure: "contradicts the configuration"},
+		{args: startArgs{DataDir: t.TempDir(), Empty: new(true)}, config: ownConfig(empty), empty: true},
+	} {
+		a, s := NewApp(nil, io.Discard, io.Discard), c.args
+		a.ConfigPath, s.Port, s.LogLevel = c.config, clientPort, "warn"
+		err := a.configureStart(&s)
+		if err == nil && s.unsaved {
+			err = a.saveClusters(s.DataDir)
+			found := NewApp(nil, io.Discard, io.Discard)
+			if found.findLocalBank(s.DataDir); found.ConfigPath == "" {
+				t.Errorf("case %d: other commands do not find the configuration", i)
+			}
+		}
+		if c.failure != "" {
+			if err == nil || !strings.Contains(err.Error(), c.failure) {
+				t.Errorf("case %d: %v, want %q", i, err, c.failure)
+			}
+		} else if err != nil || a.Topology.Empty() != c.empty {
+			t.Errorf("case %d: %+v, %v, want empty: %v", i, a.Topology, err, c.empty)
+		}
+	}
+}
+
+func TestInitEmpty(t *testing.T) {
+	dir := t.TempDir()
+	machines, local := filepath.Join(dir, "machines"), filepath.Join(dir, "local")
+	for path, args := range map[string]initArgs{
+		machines: {Empty: true, Hosts: []string{"a.example"}, Clusters: 2, Out: machines},
+		local:    {Empty: true, DataDir: filepath.Join(local, "1")},
+	} {
+		a := NewApp(nil, io.Discard, io.Discard)
+		a.Topology, a.Storage = shard.DefaultTopology(), config.DefaultStorage()
+		if err := a.runInit(args); err != nil {
+			t.Fatal(err)
+		}
+		if got, _, err := config.Load(ownConfig(path)); err != nil || !got.Empty() {
+			t.Errorf("%s: %+v, %v, want an empty bank", path, got, err)
+		}
+	}
+}

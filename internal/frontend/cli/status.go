@@ -225,9 +225,16 @@ func (a *App) statusText(w io.Writer, v client.Status, complete bool) {
 			}
 		}
 		row[4] = strings.Join(away, ", ")
+		if a.Topology.Empty() {
+			row = slices.Delete(row, 1, 2)
+		}
 		rows = append(rows, append(row, index))
 	}
-	a.grid(w, ". >. . . . .index", "index", rows)
+	columns := ". >. . . . .index"
+	if a.Topology.Empty() {
+		columns = ". . . . .index"
+	}
+	a.grid(w, columns, "index", rows)
 	for _, note := range slices.Concat(notes, v.Stalls(), v.MemoryWarnings(), clockNotes(v), a.splitNotes(v)) {
 		_, _ = fmt.Fprintln(w, "  "+note)
 	}

@@ -31,7 +31,12 @@ func newVersionCmd(a *App) *cobra.Command {
 }
 
 func newConfigCmd(a *App) *cobra.Command {
-	return a.newCommand("config", "Print the effective configuration, as TOML that --config reads", "", func(context.Context, []string) error {
+	var empty bool
+	cmd := a.newCommand("config", "Print the effective configuration, as TOML that --config reads", "", func(context.Context, []string) error {
+		if empty && !a.Topology.Empty() {
+			a.Topology = a.Topology.Founding()
+			a.Topology.MakeEmpty()
+		}
 		if a.Format.IsJSON() {
 			v := a.configuration()
 			return a.print(&v)
@@ -42,12 +47,15 @@ func newConfigCmd(a *App) *cobra.Command {
 		}
 		return nil
 	})
+	cmd.Flags().BoolVar(&empty, "empty", false, "print it for a new bank without numbered accounts and play money")
+	return cmd
 }
 
 func (a *App) configuration() report.Config {
 	v := report.Config{OpeningBalance: fmt.Sprint(a.Topology.OpeningBalance), Total: a.Topology.Total().String()}
 	for _, c := range a.Topology.Clusters {
-		cluster := report.ConfigCluster{Shard: int(c.Shard), Cluster: c.Shard.String(), First: c.Range.First.String(), Last: c.Range.Last.String()}
+		numbered := a.Topology.Numbered(&c)
+		cluster := report.ConfigCluster{Shard: int(c.Shard), Cluster: c.Shard.String(), First: numbered.First.String(), Last: numbered.Last.String()}
 		for _, s := range c.Servers {
 			cluster.Servers = append(cluster.Servers, client.SplitServer{Server: int(s.ID), Addr: s.Addr})
 		}

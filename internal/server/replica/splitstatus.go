@@ -18,6 +18,9 @@ type PlacementFigures struct {
 
 func (r *Replica) placementFigures() PlacementFigures {
 	f := PlacementFigures{Version: r.smap.Version(), Accounts: uint64(r.state.Customers())}
+	if _, ok := r.options.Topology.Placeholder(r.state.Shard()); ok && f.Accounts > 0 {
+		f.Accounts--
+	}
 	if own, ok := r.Group.Joining(); ok { // its state has the parent's plans, perhaps old ones
 		me, cluster, _ := r.options.Topology.Server(r.options.Server)
 		applied, _ := r.state.Applied()

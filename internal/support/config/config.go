@@ -241,6 +241,9 @@ func lines(err error) []error {
 // Format returns the topology as TOML that Parse reads back.
 func Format(t *shard.Topology) string {
 	var b strings.Builder
+	if t.Empty() {
+		b.WriteString("# An empty bank. The account number of each cluster is a placeholder: do not change it.\n")
+	}
 	fmt.Fprintf(&b, "opening_balance = %d\n", t.OpeningBalance)
 	if t.Currency != 0 {
 		fmt.Fprintf(&b, "currency = %q\n", t.Currency)

@@ -60,9 +60,15 @@ export async function accountsPage(view) {
 const otherAccounts = ({ shards }, { bank_accounts }) => [
   card("The bank's own accounts", null, el("table", {}, el("tbody", {}, bank_accounts.map((name) =>
     el("tr", {}, el("td", {}, accountLink(name)), el("td", "soft", purposes.get(name))))))),
-  card("Founding accounts", null, el("table", {}, el("tbody", {}, shards.filter((s) => s.first_account !== "0").map((s) =>
-    el("tr", {}, el("td", {}, accountLink(s.first_account), " to ", accountLink(s.last_account)), el("td", "soft", `on ${s.cluster}`)))))),
+  ...foundingCard(shards.filter((s) => s.first_account !== "0")),
 ];
+
+/**
+ * An empty bank has no founding accounts, and so no card.
+ * @param {api.Status["shards"]} shards
+ */
+const foundingCard = (shards) => shards.length === 0 ? [] : [card("Founding accounts", null, el("table", {}, el("tbody", {}, shards.map((s) =>
+  el("tr", {}, el("td", {}, accountLink(s.first_account), " to ", accountLink(s.last_account)), el("td", "soft", `on ${s.cluster}`))))))];
 
 const purposes = new Map([["@world", "everything outside the bank"], ["@fees", "what the bank earns"], ["@fx", "exchanges between currencies"]]);
 

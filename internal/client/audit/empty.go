@@ -1,0 +1,77 @@
+package audit
+
+import (
+	"slices"
+
+	"raftbank/api"
+	"raftbank/internal/core/shard"
+)
+
+// The reports of an empty bank do not count its placeholders, and leave out a total in the unnamed
+// currency that has neither accounts nor money. They are judged before that.
+
+// hideInAudit removes the placeholders from an audit.
+func hideInAudit(t *shard.Topology, a *api.Audit) {
+	if !t.Empty() {
+		return
+	}
+	inUse := false
+	for i := range a.Shards {
+		s := &a.Shards[i]
+		if _, ok := t.Placeholder(shard.ID(s.Shard)); ok {
+			a.Accounts, s.Accounts = a.Accounts-1, s.Accounts-1
+			if founding := t.Currency.String(); s.AccountsByCurrency[founding] > 0 {
+				s.AccountsByCurrency[founding]--
+			}
+		}
+		if s.AccountsByCurrency[""] == 0 {
+			s.Totals = withoutUnused(s.Totals)
+		}
+		if hasUnnamed(s.Totals) {
+			inUse = true
+		} else {
+			delete(s.AccountsByCurrency, "")
+		}
+	}
+	if !inUse {
+		a.Totals = withoutUnused(a.Totals)
+	}
+}
+
+// Shown returns the totals that a report of the bank shows.
+func Shown(t *shard.Topology, totals []api.Total) []api.Total {
+	if t.Empty() {
+		return withoutUnused(totals)
+	}
+	return totals
+}
+
+// hideInCheck removes the placeholders from a conservation check.
+func hideInCheck(t *shard.Topology, c *api.Check) {
+	if !t.Empty() {
+		return
+	}
+	inUse := false
+	for i := range c.Shards {
+		s := &c.Shards[i]
+		s.Totals = withoutUnused(s.Totals)
+		inUse = inUse || hasUnnamed(s.Totals)
+		for j := range s.Servers {
+			s.Servers[j].Totals = withoutUnused(s.Servers[j].Totals)
+		}
+	}
+	if !inUse {
+		c.Totals = withoutUnused(c.Totals)
+	}
+}
+
+func hasUnnamed(totals []api.Total) bool {
+	return slices.ContainsFunc(totals, func(t api.Total) bool { return t.Currency == "" })
+}
+
+// withoutUnused returns a copy without the unnamed currency, if all its sums are zero.
+func withoutUnused(totals []api.Total) []api.Total {
+	return slices.DeleteFunc(slices.Clone(totals), func(t api.Total) bool {
+		return t.Currency == "" && !slices.ContainsFunc([]string{t.Customers, t.Bank, t.In, t.Out}, func(n string) bool { return n != "" && n != "0" })
+	})
+}
