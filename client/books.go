@@ -120,9 +120,9 @@ func (c *Chart) Named(name string) (a CompanyAccount, ok bool) {
 // name and type. A bank can have 1,000 of them beside @world, @fees and @fx.
 // Errors: ErrClosed; *Error: usage, ErrOtherSettings if it exists with another type, unavailable.
 func (b Books) OpenAccount(ctx context.Context, name string, t AccountType) (CompanyAccount, error) {
-	if _, builtIn := b.c.topology.BankAccount(name); !builtIn && !shard.IsBankName(name) {
+	if _, builtIn := b.c.topology.BankAccount(name); !builtIn && (!shard.IsBankName(name) || len(name) > shard.MaxName) {
 		return CompanyAccount{}, badBooks("invalid company account name %.100q: must be @ and a letter, followed by at most %d lower-case letters, digits "+
-			"and . _ -, with : between segments, for example @revenue:usage", name, shard.MaxName-1)
+			"and . _ -, with : between segments, for example @revenue:usage", name, shard.MaxName-2)
 	}
 	return b.updateAccount(ctx, ledger.ChartOpen, name, t)
 }

@@ -16,12 +16,28 @@ import (
 
 // batchRequest is a batch whose body has not been read. The library would read it into a buffer
 // that no quota knows about.
-type batchRequest struct{ ctx huma.Context }
+type batchRequest struct {
+	Ordered bool `query:"ordered" doc:"The same as the field ordered, for a body with one transfer per line."`
+
+	ctx huma.Context
+}
 
 // Resolve implements huma.Resolver.
 func (in *batchRequest) Resolve(ctx huma.Context) []error {
 	in.ctx = ctx
 	return nil
+}
+
+// isOrdered combines the query parameter ordered with the body's field, which is nil if it is absent.
+// Errors: *Problem.
+func (in *batchRequest) isOrdered(field *bool) (bool, error) {
+	if field == nil {
+		return in.Ordered, nil
+	}
+	if *field != in.Ordered && in.ctx.Query("ordered") != "" {
+		return false, malformedBatch([]string{"ordered: the query and the body disagree"})
+	}
+	return *field, nil
 }
 
 // read returns the body and the grant for its memory, which the caller releases after an error too.

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"iter"
 	"net/http"
 	"reflect"
 	"strings"
@@ -34,7 +35,7 @@ func (a *API) batchRoute(api huma.API) {
 	route(api, huma.Operation{
 		OperationID: "batch", Method: http.MethodPost, Path: "/v1/batches", Summary: "Send a batch of transfers",
 		Description: "Sends up to 10,000 transfers, each with its own id. The batch is not atomic: each transfer commits or is refused on its own, " +
-			"so status 200 does not mean that all have committed. " +
+			"so status 200 does not mean that all have committed. Unless the batch is ordered, they may be applied in any order. " +
 			"The whole batch is refused, and nothing is sent, if a transfer is malformed, an id is repeated, the token may not pay from one of the accounts, " +
 			"or a name cannot be looked up because its cluster is unreachable. " +
 			"A transfer that names an unknown account is refused with no_account. It is always safe to retry the same batch. " +
@@ -71,7 +72,22 @@ func (a *API) postBatch(ctx context.Context, in *batchRequest) (*batchAnswer, er
 	if err != nil {
 		return nil, err
 	}
-	out, err := a.runBatch(context.WithoutCancel(ctx), b)
+	ordered, err := in.isOrdered(b.ordered)
+	if err != nil {
+		return nil, err
+	}
+	pay := a.payments.PayAll
+	if ordered { // it can keep its turn for minutes, so not all turns may go to such batches
+		slot, full := a.limits.ordered.take(ctx, token, 1)
+		if full != nil {
+			return nil, full
+		}
+		defer slot.release()
+		_, w := humago.Unwrap(in.ctx)
+		allowWorkTime(w)
+		pay = a.payments.PayInOrder
+	}
+	out, err := b.run(context.WithoutCancel(ctx), pay)
 	if err != nil {
 		return nil, problemOf(err)
 	}
@@ -91,11 +107,15 @@ type batch struct {
 	form      *batchForm
 	orders    []bank.Order
 	positions []int // of the orders in the request's body
+	ordered   *bool // the body's field; nil: it has none
 }
 
-// runBatch sends the transfers of a batch and returns the body of the response.
-func (a *API) runBatch(ctx context.Context, b *batch) (*bytes.Buffer, error) {
-	payments, err := a.payments.PayAll(ctx, callerOf(ctx), b.orders)
+// batchPayer is bank.Bank.PayAll or PayInOrder.
+type batchPayer func(context.Context, bank.Caller, []bank.Order) (iter.Seq2[bank.Payment, error], error)
+
+// run sends the transfers and returns the body of the response.
+func (b *batch) run(ctx context.Context, pay batchPayer) (*bytes.Buffer, error) {
+	payments, err := pay(ctx, callerOf(ctx), b.orders)
 	if invalid, ok := errors.AsType[bank.InvalidOrdersError](err); ok {
 		var wrong []string
 		for i, err := range invalid {
@@ -129,7 +149,7 @@ func (a *API) runBatch(ctx context.Context, b *batch) (*bytes.Buffer, error) {
 func readBatch(who bank.Caller, text []byte) (*batch, error) {
 	var wrong []string
 	b, used, tooMany := &batch{form: formOf(text)}, map[client.ID]int{}, false
-	err := b.form.each(text, func(item []byte, position int) bool {
+	ordered, err := b.form.each(text, func(item []byte, position int) bool {
 		if tooMany = len(b.orders) == maxLines; tooMany {
 			return false
 		}
@@ -155,6 +175,7 @@ func readBatch(who bank.Caller, text []byte) (*batch, error) {
 	case b.orders == nil:
 		return nil, invalid("the batch contains no transfers")
 	}
+	b.ordered = ordered
 	return b, nil
 }
 

@@ -141,7 +141,7 @@ func TestUnreadBatchAnswersAreBounded(t *testing.T) {
 		api, line := newAPI(instant{}), batchLine("a", "1", "2")
 		post := func(w http.ResponseWriter) error {
 			ctx := humago.NewContext(&huma.Operation{}, request("POST", "/v1/batches", line), w)
-			answer, err := api.postBatch(t.Context(), &batchRequest{ctx})
+			answer, err := api.postBatch(t.Context(), &batchRequest{ctx: ctx})
 			if err == nil {
 				answer.Body(ctx)
 			}

@@ -12,6 +12,7 @@ import (
 type batchDocument struct {
 	_         struct{} `additionalProperties:"false"`
 	Transfers []line   `json:"transfers" minItems:"1" maxItems:"10000" doc:"The transfers, each with a different id."`
+	Ordered   bool     `json:"ordered,omitempty" doc:"If true, the results are those of sending each transfer after the previous one has ended. A refusal does not stop the others."`
 }
 
 // batchResults describes the response to a batchDocument.
@@ -22,9 +23,10 @@ type batchResults struct {
 // batchForm is one of the two encodings of a batch. The response has the form of the request.
 type batchForm struct {
 	contentType string
-	// each calls do with the text and the position of every transfer, until do returns false.
+	// each calls do with the text and the position of every transfer, until do returns false. It
+	// returns the field ordered, or nil if the body has none.
 	// Errors: *Problem.
-	each func(text []byte, do func(item []byte, position int) bool) error
+	each func(text []byte, do func(item []byte, position int) bool) (ordered *bool, err error)
 	// place is the format of a position in an error message.
 	place string
 	// The response is open, the results with separator between them, and end.
@@ -46,7 +48,7 @@ func formOf(text []byte) *batchForm {
 	}
 	for inObject := first.Kind() == '{'; inObject && d.PeekKind() == '"'; {
 		name, err := d.ReadValue()
-		if isTransfers(name) {
+		if isName(name, "transfers") {
 			return documentForm
 		}
 		inObject = err == nil && d.SkipValue() == nil
@@ -59,8 +61,7 @@ func scanner(text []byte) *jsontext.Decoder {
 	return jsontext.NewDecoder(bytes.NewBuffer(text), jsontext.AllowDuplicateNames(true), jsontext.AllowInvalidUTF8(true))
 }
 
-func isTransfers(name jsontext.Value) bool {
-	const want = "transfers"
+func isName(name jsontext.Value, want string) bool {
 	if len(name) > 2+len(`\u0000`)*len(want) {
 		return false
 	}
@@ -68,42 +69,57 @@ func isTransfers(name jsontext.Value) bool {
 	return string(text) == want
 }
 
-func eachLine(text []byte, do func([]byte, int) bool) error {
+func eachLine(text []byte, do func([]byte, int) bool) (ordered *bool, err error) {
 	number := 0
 	for l := range bytes.Lines(text) {
 		if number++; len(bytes.TrimSpace(l)) > 0 && !do(l, number) {
 			break
 		}
 	}
-	return nil
+	return nil, nil
 }
 
-func eachListed(text []byte, do func([]byte, int) bool) error {
+func eachListed(text []byte, do func([]byte, int) bool) (ordered *bool, err error) {
 	d := scanner(text)
 	if first, _ := d.ReadToken(); first.Kind() != '{' {
-		return malformedBatch([]string{`the body must be an object: {"transfers": [...]}`})
+		return nil, malformedBatch([]string{`the body must be an object: {"transfers": [...]}`})
 	}
-	for seen := false; d.PeekKind() != '}'; seen = true {
-		switch name, err := d.ReadValue(); {
-		case err != nil:
-			return malformedBatch([]string{explain(err).Error()})
-		case !isTransfers(name):
-			return invalid("no transfer was sent: unknown field %.100s", []byte(name))
-		case seen:
-			return malformedBatch([]string{"transfers: given more than once"})
+	for seen := false; d.PeekKind() != '}'; {
+		more := true
+		switch name, failed := d.ReadValue(); {
+		case failed != nil:
+			err = malformedBatch([]string{explain(failed).Error()})
+		case isName(name, "ordered") && ordered == nil:
+			ordered, err = readOrdered(d)
+		case isName(name, "transfers") && !seen:
+			seen = true
+			more, err = eachElement(d, do)
+		case isName(name, "ordered"):
+			err = malformedBatch([]string{"ordered: given more than once"})
+		case isName(name, "transfers"):
+			err = malformedBatch([]string{"transfers: given more than once"})
+		default:
+			err = invalid("no transfer was sent: unknown field %.100s", []byte(name))
 		}
-		if more, err := eachElement(d, do); err != nil || !more {
-			return err
+		if err != nil || !more {
+			return nil, err
 		}
 	}
-	_, err := d.ReadToken()
-	if err != nil {
-		return malformedBatch([]string{explain(err).Error()})
+	if _, err = d.ReadToken(); err != nil {
+		return nil, malformedBatch([]string{explain(err).Error()})
 	}
 	if _, err = d.ReadToken(); err != io.EOF {
-		return malformedBatch([]string{"unexpected text after the JSON object"})
+		return nil, malformedBatch([]string{"unexpected text after the JSON object"})
 	}
-	return nil
+	return ordered, nil
+}
+
+func readOrdered(d *jsontext.Decoder) (*bool, error) {
+	token, err := d.ReadToken()
+	if err != nil || token.Kind() != 't' && token.Kind() != 'f' {
+		return nil, malformedBatch([]string{"ordered: must be true or false"})
+	}
+	return new(token.Bool()), nil
 }
 
 // eachElement reads the array of transfers. more is false if do has stopped it.

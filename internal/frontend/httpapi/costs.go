@@ -20,6 +20,7 @@ type limiters struct {
 	lists     *limiter // memory of list responses until they are sent, by listBytes
 	uploads   *limiter // memory of batch bodies, at least minUploadBytes each
 	running   *limiter // bodies of the batches in progress, which take many times their size
+	ordered   *limiter // those of them that are ordered
 	responses *limiter // memory of batch responses until they are sent
 	exports   *limiter // CSV exports, each with one page in memory and the rest in a temporary file
 
@@ -37,6 +38,7 @@ func newLimiters() limiters {
 		lists:     memoryLimiter("list responses", 128<<20, 10*time.Second),
 		uploads:   memoryLimiter("batch uploads", 128<<20, 0),
 		running:   memoryLimiter("processing batches", 20<<20, 30*time.Second),
+		ordered:   countLimiter("ordered batches", 6),
 		responses: memoryLimiter("unread batch responses", 64<<20, 0),
 		exports:   countLimiter("exports", 8),
 

@@ -20,5 +20,5 @@
 // and returns next. Then run "go test ./internal/frontend/httpapi -run OpenAPI -rewrite", which names what
 // is missing and updates docs/openapi.json, and call the route in both drivers of lab/clients.
 //
-// Read first: New in api.go, then transfers.go.
+// Read first: New in api.go, then transfers.go. books.go and reports.go have the company's books.
 package httpapi

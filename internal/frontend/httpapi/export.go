@@ -20,7 +20,7 @@ import (
 	"raftbank/internal/text/spool"
 )
 
-// An export is a whole list as CSV or as a workbook. It is made by calling the route's handler for
+// An export is a whole list as CSV, as a workbook or for hledger. It is made by calling the route's handler for
 // every page, so it has the route's filters and errors, and contains only what the caller may see.
 //
 // The pages are collected in a spool before the first byte is sent. That reverses a list that the
@@ -33,6 +33,15 @@ const (
 	provisionalHeader = "Raftbank-Provisional"
 )
 
+// fileKind is a format of exports.
+type fileKind struct{ contentType, extension string }
+
+var (
+	csvFile     = fileKind{csvContentType + "; charset=utf-8", ".csv"}
+	xlsxFile    = fileKind{xlsxContentType, ".xlsx"}
+	hledgerFile = fileKind{"text/plain; charset=utf-8", ".journal"}
+)
+
 // export is one export in progress.
 type export struct {
 	exportForm
@@ -40,7 +49,7 @@ type export struct {
 	request  *http.Request
 	response http.ResponseWriter
 	format   lists.Format
-	xlsx     bool
+	kind     fileKind
 	places   map[client.Currency]int // decimal places by currency
 	failure  *Problem                // the first failure to convert a line
 	pages    spool.Spool             // one record per page: its number of rows, and their cells in the order of the file
@@ -48,7 +57,9 @@ type export struct {
 	maxBytes int
 	// provisional is set if a page is of a time that was not final.
 	provisional bool
-	file        *exportFile // set once the whole list has been collected
+	report      *client.ReportHead // nil unless the list is a report of the books
+	journal     *journalFile       // replaces pages in an export for hledger
+	file        *exportFile        // set once the whole list has been collected
 }
 
 // exportKey finds the export in the context of a request.
@@ -68,8 +79,11 @@ func (a *API) serveExport(c huma.Context, next func(huma.Context)) {
 		next(c)
 		return
 	}
-	e := &export{exportForm: form, bank: a.bank, request: r, response: w, xlsx: wanted == xlsxContentType, places: map[client.Currency]int{}, maxBytes: a.limits.exportBytes}
+	e := &export{exportForm: form, bank: a.bank, request: r, response: w, kind: csvFile, places: map[client.Currency]int{}, maxBytes: a.limits.exportBytes}
 	defer e.close()
+	if wanted == xlsxContentType {
+		e.kind = xlsxFile
+	}
 	slot, p := a.limits.exports.take(r.Context(), callerOf(r.Context()).Name, 1)
 	defer slot.release()
 	var query url.Values
@@ -113,6 +127,9 @@ func documentExport(op *huma.Operation) {
 		op.Description += " With the header Accept: text/csv, or format=csv or format=xlsx in the query, the response is the whole list as a file, " +
 			"with its times in time_zone (by default UTC). It refuses " + strings.Join(form.refused(), " and ") + ". " +
 			"Its columns are " + strings.ReplaceAll(strings.Join(form.HTTP, ", "), "#", "") + "."
+		if form.hledger {
+			op.Description += " With format=hledger, the file is a journal for hledger."
+		}
 	}
 }
 
@@ -128,7 +145,7 @@ func exporting[I, O any](serve func(context.Context, *I) (*O, error)) func(conte
 			if ctx.Err() != nil {
 				return nil, newProblem(codeUnavailable, "the export was interrupted, or its token has ended; request it again")
 			}
-			allowReportTime(e.response) // HTTP/2 ends a response at its deadline, even before the first byte
+			allowWorkTime(e.response)
 			page, err := serve(ctx, in)
 			if err != nil {
 				return nil, err
@@ -151,10 +168,8 @@ func (e *export) firstQuery() (url.Values, *Problem) {
 		return nil, p
 	}
 	query := e.request.URL.Query()
-	if format := query.Get("format"); format != "" {
-		if e.xlsx = format == "xlsx"; !e.xlsx && format != "csv" {
-			return nil, invalid("query.format: must be csv or xlsx; omit it to get JSON")
-		}
+	if p := e.chooseKind(query.Get("format")); p != nil {
+		return nil, p
 	}
 	for _, name := range e.refused() {
 		if query.Get(name) != "" {
@@ -168,13 +183,31 @@ func (e *export) firstQuery() (url.Values, *Problem) {
 	if e.format.Zone = zone; !e.takesZone {
 		query.Del("time_zone")
 	}
-	if e.needsPeriod && !query.Has("from") && !query.Has("to") {
+	if e.needsPeriod && !slices.ContainsFunc([]string{"from", "to", "effective_from", "effective_to", "known_at"}, query.Has) {
 		query.Set("from", "1970-01-01T00:00:00Z")
 	}
 	if query.Del("format"); e.pageSize > 0 {
 		query.Set("limit", strconv.Itoa(e.pageSize))
 	}
 	return query, nil
+}
+
+// chooseKind applies the parameter format, which takes precedence over the header Accept.
+func (e *export) chooseKind(format string) *Problem {
+	switch {
+	case format == "":
+	case format == "csv":
+		e.kind = csvFile
+	case format == "xlsx":
+		e.kind = xlsxFile
+	case format == "hledger" && e.hledger:
+		e.kind = hledgerFile
+	case e.hledger:
+		return invalid("query.format: must be csv, xlsx or hledger; omit it to get JSON")
+	default:
+		return invalid("query.format: must be csv or xlsx; omit it to get JSON")
+	}
+	return nil
 }
 
 // add spools the rows of a page, and returns the cursor of the next page.
@@ -215,11 +248,15 @@ func (e *export) decimalPlaces(ctx context.Context, currency client.Currency) in
 
 // finish turns the collected pages into the file.
 func (e *export) finish(ctx context.Context) error {
+	if e.journal != nil {
+		e.file, e.journal = &e.journal.exportFile, nil
+		return nil
+	}
 	pages := e.pages.All()
 	if e.reversed {
 		pages = e.pages.Backward()
 	}
-	file := newExportFile(e.HTTP, e.name, e.xlsx, e.request.URL.Query().Has("format"))
+	file := newExportFile(e.HTTP, e.name, e.kind == xlsxFile, e.request.URL.Query().Has("format"))
 	var err error
 	for page, failed := range pages {
 		if err = cmp.Or(failed, ctx.Err()); err == nil {
@@ -247,20 +284,22 @@ func (e *export) close() {
 	if e.pages.Close(); e.file != nil {
 		e.file.content.Close()
 	}
+	if e.journal != nil {
+		e.journal.content.Close()
+	}
 }
 
 // send writes the response.
 func (e *export) send(w http.ResponseWriter) {
-	contentType, extension := csvContentType+"; charset=utf-8", ".csv"
-	if e.xlsx {
-		contentType, extension = xlsxContentType, ".xlsx"
-	}
 	h := w.Header()
-	h.Set("Content-Type", contentType)
+	h.Set("Content-Type", e.kind.contentType)
 	h.Set("Content-Length", strconv.Itoa(e.file.size))
-	h.Set("Content-Disposition", mime.FormatMediaType("attachment", map[string]string{"filename": e.fileName() + extension}))
+	h.Set("Content-Disposition", mime.FormatMediaType("attachment", map[string]string{"filename": e.fileName() + e.kind.extension}))
 	if e.provisional {
 		h.Set(provisionalHeader, "true")
+	}
+	if e.report != nil {
+		h.Set(knownAtHeader, knownAtText(e.report))
 	}
 	if e.request.Method == http.MethodHead {
 		return
@@ -276,9 +315,13 @@ func (e *export) send(w http.ResponseWriter) {
 	}
 }
 
-// fileName returns a name such as statement-shop-eur, which every file system allows.
+// fileName returns a name such as statement-shop-eur or balance-sheet-2026-04-30, which every file
+// system allows.
 func (e *export) fileName() string {
 	subject := e.request.PathValue("account") + e.request.PathValue("audit")
+	if e.report != nil {
+		subject = e.request.URL.Query().Get("name") + " " + e.report.From + " " + e.report.To
+	}
 	words := strings.FieldsFunc(subject, func(r rune) bool { return (r < 'a' || r > 'z') && (r < '0' || r > '9') })
 	return strings.Join(append([]string{e.name}, words...), "-")
 }

@@ -20,6 +20,7 @@ type exportForm struct {
 	needsPeriod bool
 	takesZone   bool // the route has a parameter time_zone of its own
 	feed        bool // after is where the list begins, and the list ends when it has caught up
+	hledger     bool // the list can also be exported for hledger
 	convert     pageConverter
 }
 
@@ -47,6 +48,12 @@ var exportForms = map[string]exportForm{
 	"listClosingBalances": {List: lists.Closing, name: "closing", pageSize: 1000, convert: typed(closingRows)},
 	"getTotals":           {List: lists.Totals, name: "totals", takesZone: true, convert: typed(totalRows)},
 	"listEvents":          {List: lists.Events, name: "events", pageSize: 1000, feed: true, convert: typed(eventRows)},
+	"getBooks":            {List: lists.Chart, name: "chart", convert: typed(chartRows)},
+	"getTrialBalance":     {List: lists.TrialBalance, name: "trial-balance", convert: typed(trialRows)},
+	"getIncomeStatement":  {List: lists.IncomeStatement, name: "income-statement", convert: typed(incomeRows)},
+	"getBalanceSheet":     {List: lists.BalanceSheet, name: "balance-sheet", convert: typed(balanceRows)},
+	"listGroupAccounts":   {List: lists.GroupAccounts, name: "group", pageSize: client.MaxGroupPage, convert: typed(groupRows)},
+	"listJournal":         {List: lists.Journal, name: "journal", pageSize: client.MaxJournalPage, hledger: true, convert: typed(journalRows)},
 }
 
 // typed adapts a function that takes the route's response type.

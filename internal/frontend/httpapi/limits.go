@@ -23,8 +23,13 @@ const (
 	idleTimeout     = 2 * time.Minute  // of a connection without a request
 	strangerTimeout = 15 * time.Second // to send a body or read a response without a valid token
 	answerTimeout   = 2 * time.Minute  // to read a response with one; what lasts longer sets its own
-	reportTimeout   = 30 * time.Minute // to compute a report, or one page of an export
+	workTimeout     = 30 * time.Minute // to compute a report or one page of an export, or to run an ordered batch
 )
+
+// allowWorkTime postpones the write deadline, at which HTTP/2 ends a response even before its first byte.
+func allowWorkTime(w http.ResponseWriter) {
+	_ = http.NewResponseController(w).SetWriteDeadline(time.Now().Add(workTimeout)) // not every writer has one
+}
 
 // checkHeaderSize refuses a request whose method, URL and headers exceed maxHeaderBytes.
 func checkHeaderSize(r *http.Request) *Problem {

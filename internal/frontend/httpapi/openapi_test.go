@@ -254,6 +254,9 @@ func TestValueSetsAreComplete(t *testing.T) {
 					if value == string(client.ReasonDeclined) { // only lookups have it, and no request fails with it
 						set = abortReasons
 					}
+					if strings.HasSuffix(name, "trialbalance.go") || strings.HasSuffix(name, "financials.go") { // lines of reports
+						set = lineKinds
+					}
 					if checked++; !slices.Contains(set.values, value) {
 						t.Errorf("%s lacks %s, the value of %s", set.name, value, spec.Names[0].Name)
 					}

@@ -14,8 +14,8 @@ import (
 )
 
 // marketplace is a bank in which ann has paid the shops bob and carl, and a fee, in the transfer
-// "order". Its tokens are "platform" with all rights, "clerk" without the right accounts, and one
-// for each owner.
+// "order". Its tokens are "platform" with the right accounts, "clerk" with transfer, "support" with
+// refund, "operator" with operate, and one for each owner.
 type marketplace struct {
 	t   *testing.T
 	api *API
@@ -32,9 +32,15 @@ func newMarketplace(t *testing.T) marketplace {
 	}
 	m := marketplace{t, New(Options{Bank: clientOf(t, bank), Listen: loopback, Verify: func(token string) (client.Holder, error) {
 		h := client.Holder{Name: token, Rights: []string{"read", "transfer"}, Until: time.Now().Add(time.Hour)}
-		if token == "platform" {
+		switch token {
+		case "clerk":
+		case "platform":
 			h.Rights = append(h.Rights, "accounts")
-		} else if token != "clerk" {
+		case "support":
+			h.Rights = []string{"read", "refund"}
+		case "operator":
+			h.Rights = []string{"read", "operate"}
+		default:
 			h.Owner = token
 		}
 		return h, nil

@@ -118,12 +118,8 @@ func journal(ctx context.Context, b client.Books, in *journalRequest) (client.Jo
 // begins with the response. The read still ends when the caller disconnects.
 func readsHistory(c huma.Context, next func(huma.Context)) {
 	r, w := humago.Unwrap(c)
-	allowReportTime(w)
+	allowWorkTime(w)
 	next(humago.NewContext(c.Operation(), r.WithContext(c.Context()), timedResponse{w}))
-}
-
-func allowReportTime(w http.ResponseWriter) {
-	_ = http.NewResponseController(w).SetWriteDeadline(time.Now().Add(reportTimeout)) // not every writer has one
 }
 
 // timedResponse gives the caller answerTimeout from the start of the response.

@@ -30,6 +30,9 @@ type transferSearch struct {
 	SearchFilter
 	Hold     string `query:"hold" pattern:"^[A-Za-z0-9._:@-]{1,64}$" doc:"The id or key of a hold. Return only its captures."`
 	RefundOf string `query:"refund_of" pattern:"^[A-Za-z0-9._:@-]{1,64}$" doc:"The id or key of a payment. Return only its refunds. It cannot be combined with q, reference or hold."`
+
+	EffectiveFrom string `query:"effective_from" format:"date" doc:"Return only what counts on this day or later: by its effective date, or else by the day of its commit in the bank's time zone."`
+	EffectiveTo   string `query:"effective_to" format:"date" doc:"Return only what counts on this day or earlier."`
 }
 
 // transfersAnswer is a page of a search for transfers.
@@ -82,6 +85,7 @@ func (a *API) searchTransfers(ctx context.Context, in *transferSearch) (*body[tr
 	}
 	s := in.search()
 	s.Hold, s.RefundOf = in.Hold, in.RefundOf
+	s.EffectiveFrom, s.EffectiveTo = in.EffectiveFrom, in.EffectiveTo
 	found, err := a.payments.Search(ctx, callerOf(ctx), s)
 	switch {
 	case errors.Is(err, client.ErrNoHold):

@@ -14,12 +14,26 @@ from raftbank_client.api.accounts import (
     erase_account_text,
     get_account,
     get_currency,
+    get_dated_balance,
     list_account_changes,
     list_accounts,
     list_entries,
     open_account,
 )
 from raftbank_client.api.audits import audit, get_past_audit, list_closing_balances, list_past_balances
+from raftbank_client.api.books import (
+    change_company_account,
+    close_period,
+    get_balance_sheet,
+    get_books,
+    get_income_statement,
+    get_trial_balance,
+    list_group_accounts,
+    list_journal,
+    open_company_account,
+    reopen_period,
+    set_time_zone,
+)
 from raftbank_client.api.events import list_events
 from raftbank_client.api.holds import (
     capture,
@@ -148,6 +162,41 @@ def refunds_and_search() -> None:
     assert sum(int(t.volume) for t in totals) == 235
 
 
+def books() -> None:
+    day = datetime.datetime.now(datetime.UTC).date() - datetime.timedelta(days=20)
+    date, sales = day.isoformat(), "@py-sales"
+    opening = m.OpenCompanyAccountRequest(name=sales, type_=m.CompanyAccountType.LIABILITY)
+    expect(m.CompanyAccount, open_company_account.sync(client=bank, body=opening))
+    change = m.ChangeCompanyAccountRequest(type_=m.CompanyAccountType.REVENUE)
+    account = expect(m.CompanyAccount, change_company_account.sync(sales, client=bank, body=change))
+    assert account.type_ == m.AccountType.REVENUE and account in expect(m.Chart, get_books.sync(client=bank)).accounts
+    assert expect(m.Chart, set_time_zone.sync(client=bank, body=m.TimeZoneRequest(time_zone="UTC"))).time_zone_fixed
+
+    lines = [
+        m.BatchTransfer(id="py-old:1", parts=part("@world", BOB, 9000), effective_date=date),
+        m.BatchTransfer(id="py-old:2", parts=part(BOB, sales, 7000), effective_date=date),
+    ]
+    imported = expect(m.BatchResult, batch.sync(client=bank, body=m.BatchRequest(transfers=lines, ordered=True)))
+    assert [r.status for r in imported.results] == ["committed"] * 2
+    closed = expect(m.Chart, close_period.sync(client=bank, body=m.ClosePeriodRequest(through=date)))
+    late = m.TransferRequest(parts=part(BOB, sales, 1), effective_date=date)
+    assert expect(m.Problem, transfer.sync("py-late", client=bank, body=late)).code == m.ProblemCode.PERIOD_LOCKED
+
+    trial = expect(m.TrialBalance, get_trial_balance.sync(client=bank, from_=day, to=day, groups="py-*"))
+    assert (closed.closed_through, trial.closed, trial.currencies[0].total.debits) == (date, True, "16000")
+    income = expect(m.IncomeStatement, get_income_statement.sync(client=bank, from_=day, to=day))
+    assert income.currencies[0].net_income == "7000"
+    sheet = expect(m.BalanceSheet, get_balance_sheet.sync(client=bank, to=day, known_at=trial.known_at))
+    assert sheet.currencies[0].claims == sheet.currencies[0].assets.total
+    group = expect(m.GroupPage, list_group_accounts.sync(client=bank, name="py-*", groups="py-*", to=day))
+    assert [(line.name, line.closing_credit) for line in group.lines] == [(BOB, "2000")]
+    journal = expect(m.JournalPage, list_journal.sync(client=bank, from_=day, to=day))
+    assert sorted(str(p.id) for p in journal.payments) == [line.id for line in lines]
+    assert expect(m.DatedBalance, get_dated_balance.sync(BOB, client=bank, effective_date=day)).balance == "2000"
+    reopened = expect(m.Chart, reopen_period.sync(client=bank, body=m.ReopenPeriodRequest(from_=date)))
+    assert reopened.changes[-1].action == m.PeriodAction.REOPENED
+
+
 def past() -> None:
     at = datetime.datetime.now(datetime.UTC)
     assert expect(m.PastAudit, get_past_audit.sync(client=bank, at=at)).ok
@@ -176,6 +225,7 @@ transfers()
 events(start, holds())
 account_details()
 refunds_and_search()
+books()
 past()
 audits()
 assert expect(m.Hold, erase_hold_text.sync("py-hold", client=bank)).reference is UNSET

@@ -121,6 +121,34 @@ async function refundsAndSearch() {
   assert.equal(csv.match(/,committed,/g)?.length, 202);
 }
 
+async function books() {
+  const day = new Date(Date.now() - 30 * 86_400_000).toISOString().slice(0, 10); // before that of drive.py, which runs later
+  const [sales, period] = ["@ts-sales", { from: day, to: day }];
+  await ok(bank.POST("/v1/books/accounts", { body: { name: sales, type: "liability" } }));
+  const account = await ok(bank.PATCH("/v1/books/accounts/{name}", { params: { path: { name: sales } }, body: { type: "revenue" } }));
+  assert.deepEqual((await ok(bank.GET("/v1/books"))).accounts.at(-1), account);
+  assert((await ok(bank.PUT("/v1/books/time-zone", { body: { time_zone: "UTC" } }))).time_zone_fixed);
+
+  const lines = [part("@world", bob, 9000), part(bob, sales, 7000)].map((parts, i) => ({ id: `ts-old:${String(i)}`, parts, effective_date: day }));
+  const { results } = await ok(bank.POST("/v1/batches", { body: { transfers: lines, ordered: true } }));
+  assert.deepEqual(results.map((r) => r.status), ["committed", "committed"]);
+  assert.equal((await ok(bank.POST("/v1/books/close", { body: { through: day } }))).closed_through, day);
+  await fails(bank.PUT("/v1/transfers/{id}", { ...byID("ts-late"), body: { parts: part(bob, sales, 1), effective_date: day } }), "period_locked");
+
+  const params = { query: { ...period, groups: "ts-*" } };
+  const trial = await ok(bank.GET("/v1/books/trial-balance", { params }));
+  assert.deepEqual([trial.closed, trial.currencies[0]?.total.debits], [true, "16000"]);
+  assert.equal((await ok(bank.GET("/v1/books/income-statement", { params }))).currencies[0]?.net_income, "7000");
+  assert.equal((await ok(bank.GET("/v1/books/balance-sheet", { params }))).currencies[0]?.owed_to_customers, "2000");
+  const group = await ok(bank.GET("/v1/books/group", { params: { query: { ...params.query, name: "ts-*" } } }));
+  assert.deepEqual(group.lines.map((l) => [l.name, l.closing_credit]), [[bob, "2000"]]);
+  const journal = await ok(bank.GET("/v1/books/journal", { params: { query: period } }));
+  assert.deepEqual(journal.payments.map((p) => p.id).sort(), lines.map((l) => l.id));
+  const dated = await ok(bank.GET("/v1/accounts/{account}/balance", { params: { path: { account: bob }, query: { effective_date: day } } }));
+  assert.equal(dated.balance, "2000");
+  assert.equal((await ok(bank.POST("/v1/books/reopen", { body: { from: day } }))).changes.at(-1)?.action, "reopened");
+}
+
 async function past() {
   const params = { query: { at: new Date().toISOString() } };
   assert((await ok(bank.GET("/v1/audit", { params }))).ok);
@@ -152,6 +180,7 @@ await transfers();
 await events(start, await holds());
 await accountDetails();
 await refundsAndSearch();
+await books();
 await past();
 await audits();
 assert.equal((await ok(bank.DELETE("/v1/holds/{id}/text", byID("ts-hold")))).reference, undefined);

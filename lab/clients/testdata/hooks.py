@@ -16,10 +16,15 @@ BEYOND_THE_SCHEMA = re.compile(
             r"take \d+ bytes together",
             r"invalid value date \S+-02-29",
             r"a refund needs exactly one of|at least one of the amounts must be positive",
-            r"the period (ends before it begins|has \d+ days)",
+            r"the period (ends before it begins|begins on|has \d+ days)",
             r"unknown time zone",
             r"past metadata is not kept",
             r"refunds of a payment cannot also select",
+            r"invalid [\w ]*(date|day) (\S+-02-29|\S+: must be from)",
+            r"more than 30 years ago|before it has ended",
+            r"give only one period|by effective date is read from the leaders|has a statement in each currency",
+            r"group pattern|built-in group|is not a group of this report|query.name is missing",
+            r"everything available cannot overdraw|the query and the body disagree",
             r"is in the future|the bank did not exist at",
         ]
     )

@@ -1,0 +1,66 @@
+package httpapi
+
+import (
+	"cmp"
+	"context"
+	"time"
+
+	"raftbank/client"
+	"raftbank/internal/frontend/lists"
+)
+
+// knownAtHeader has the known_at of a report that is sent as a file.
+const knownAtHeader = "Raftbank-Known-At"
+
+func chartRows(_ context.Context, e *export, chart *client.Chart) ([]lists.Row, string) {
+	return rowsOf(chart.Accounts, e.format.CompanyAccount), ""
+}
+
+func trialRows(_ context.Context, e *export, report *client.TrialBalance) ([]lists.Row, string) {
+	e.report = &report.ReportHead
+	return e.format.TrialBalance(report), ""
+}
+
+func incomeRows(_ context.Context, e *export, report *client.IncomeStatement) ([]lists.Row, string) {
+	e.report = &report.ReportHead
+	return e.format.IncomeStatement(report), ""
+}
+
+func balanceRows(_ context.Context, e *export, report *client.BalanceSheet) ([]lists.Row, string) {
+	e.report = &report.ReportHead
+	return e.format.BalanceSheet(report), ""
+}
+
+func groupRows(_ context.Context, e *export, page *client.GroupPage) ([]lists.Row, string) {
+	e.report = &page.ReportHead
+	return rowsOf(page.Lines, e.format.TrialLine), page.Next
+}
+
+// journalRows returns no rows for hledger, whose format is no table: it writes the page to the file.
+func journalRows(_ context.Context, e *export, page *client.JournalPage) (rows []lists.Row, next string) {
+	if e.report = &page.ReportHead; e.kind != hledgerFile {
+		for i := range page.Payments {
+			rows = append(rows, e.format.Postings(&page.Payments[i])...)
+		}
+		return rows, page.Next
+	}
+	if e.journal == nil {
+		e.journal = &journalFile{}
+		e.journal.writer = e.format.Hledger(&e.journal.exportFile)
+	}
+	before := e.journal.size
+	if err := e.journal.writer.WritePage(page); err != nil {
+		e.failure = cmp.Or(e.failure, exportFailed(err))
+	}
+	e.bytes += e.journal.size - before
+	return nil, page.Next
+}
+
+// journalFile is a journal for hledger that is being written.
+type journalFile struct {
+	exportFile
+	writer *lists.Hledger
+}
+
+// knownAtText returns a report's known_at as its JSON form has it.
+func knownAtText(h *client.ReportHead) string { return h.KnownAt.UTC().Format(time.RFC3339Nano) }
