@@ -148,8 +148,12 @@ func (p Printer) sections(w io.Writer, list lists.List, rows []lists.Row) {
 		var cells [][]string
 		for i, row := range rows {
 			name, section := row["account"], row["section"]
+			begins := i == 0 || rows[i-1]["section"] != section
+			if begins && i > 0 {
+				cells = append(cells, []string{"", ""})
+			}
 			if row["kind"] != lists.KindTotal {
-				if name = "  " + name; i == 0 || rows[i-1]["section"] != section {
+				if name = "  " + name; begins {
 					cells = append(cells, []string{strings.ToUpper(section[:1]) + human.Words(section[1:]), ""})
 				}
 			}
@@ -199,6 +203,9 @@ func (p Printer) Postings(x *client.JournalPayment) []lists.Row {
 	}
 	if len(rows) > 0 {
 		rows[0]["date"], rows[0]["reference"], rows[0]["id"] = x.EffectiveDate, x.Reference, x.ID
+		if x.ID == "" {
+			rows[0]["reference"] = "opening balances"
+		}
 		if x.Overdraw {
 			rows[0][".overdraw"] = "overdraw"
 		}
