@@ -11,5 +11,8 @@
 // responses to test the example's retries, and plays a later version with new fields and values.
 // Schemathesis then sends generated requests, and compares the responses with the document.
 //
+// TestBooks runs examples/books, and compares its reports with those that hledger computes from the
+// exported journal. It needs hledger.
+//
 // Read first: TestClients.
 package clients
