@@ -31,11 +31,21 @@ func (t *Transfer) terms() (ledger.Terms, error) {
 }
 
 // CheckEffectiveDate reports what Client.Transfer would find wrong with an effective date: it is no
-// date, in the future in the bank's time zone, or more than 30 years ago. It does not look at the lock.
+// date, in the future in the bank's time zone, or more than 30 years ago, or the bank needs an
+// upgrade. It does not look at the lock.
 // Errors: ErrClosed; *Error: usage, unavailable.
 func (b Books) CheckEffectiveDate(ctx context.Context, date string) error {
 	day, err := parseDay("effective date", date)
 	if err != nil || day == 0 {
+		return err
+	}
+	c, err := b.cached(ctx, func(*ledger.Chart) bool { return true })
+	if err == nil && c.Level < ledger.LevelNames { // the upgrade may just have finished
+		if c, err = b.current(ctx, 0); err == nil && c.Level < ledger.LevelNames {
+			err = needsBooksLevel("effective dates and overdraw are")
+		}
+	}
+	if err != nil {
 		return err
 	}
 	return b.checkDay(ctx, day)

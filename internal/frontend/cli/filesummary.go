@@ -168,9 +168,17 @@ func (r *fileRun) finishDryRun(wouldRefuse int, end error) error {
 	return a.answer(v, &v.Error, end, func(w io.Writer) {
 		var rows [][]string
 		for _, p := range v.Preview {
-			rows = append(rows, []string{fmt.Sprint(p.Line), p.From, p.To, a.decimals(p.Amount, client.Currency(p.Currency)), p.Currency, p.Reference, p.Date, p.LineID, p.Status})
+			row := []string{fmt.Sprint(p.Line), p.From, p.To, a.decimals(p.Amount, client.Currency(p.Currency)), p.Currency, p.Reference, p.Date, p.LineID, p.Status}
+			if r.file.HasTerms {
+				row = append(row, p.EffectiveDate, map[bool]string{true: "true"}[p.Overdraw])
+			}
+			rows = append(rows, row)
 		}
-		a.grid(w, ">line from to #amount currency reference date id status", "id date", rows)
+		columns := ">line from to #amount currency reference date id status"
+		if r.file.HasTerms {
+			columns += " effective_date overdraw"
+		}
+		a.grid(w, columns, "id date effective_date overdraw", rows)
 		var notes []string
 		if done := v.AlreadyCommitted + v.AlreadyAborted; done > 0 {
 			notes = append(notes, fmt.Sprintf("not in the total: %s from earlier runs of batch %s", human.Plural(done, "line"), v.Batch))

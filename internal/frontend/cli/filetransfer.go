@@ -40,7 +40,7 @@ func newFileTransferCmd(a *App) *cobra.Command {
 	cmd := a.newCommand("file-transfer FILE", "Run the transfers in a file",
 		"FILE is a table of transfers: CSV in any common encoding and with any common separator, or an .xlsx workbook. Use - to read "+
 			"standard input, which requires --batch. The header says which columns hold the payer, the payee and the amount, and "+
-			"optionally the currency, reference, date and id. Common words of the major European languages are understood; "+
+			"optionally the currency, reference, date, id, effective date and overdraw. Common words of the major European languages are understood; "+
 			"--columns settles the rest. Without a header, each line is x,y,amt or (x,y,amt) or x y amt. Accounts are names or numbers.\n\n"+
 			"The whole file is checked first. If any line is invalid or has two readings, those lines are listed and nothing is sent. "+
 			"A line whose account does not exist is refused, and the other lines are sent. Use --dry-run to see what would be paid.\n\n"+
@@ -81,7 +81,7 @@ func newFileTransferCmd(a *App) *cobra.Command {
 // addReadingFlags adds the flags that determine a file's transfers and their ids, other than --from
 // and --batch.
 func (f *fileTransferArgs) addReadingFlags(flags *pflag.FlagSet) {
-	f.addFlags(flags, "from, to, amount, currency, reference, date, id")
+	f.addFlags(flags, "from, to, amount, currency, reference, date, id, effective_date, overdraw")
 	flags.StringVar(&f.DateOrder, "date-order", "", "the `ORDER` of day and month, dmy or mdy (needed only if no date in the file shows it)")
 	flags.BoolVar(&f.GlobalIDs, "global-ids", false, "treat the id column like transfer --id: an id is paid once in the whole bank, not once per batch")
 	flags.BoolVar(&f.EarlierIDs, "earlier-ids", false, "count a workbook's line as sent if the bank has it under the rounded or unformatted id that an earlier version read")

@@ -28,6 +28,9 @@ type PlannedTransfer struct {
 	Date      string `json:"date,omitempty"`
 	LineID    string `json:"line_id,omitempty"`
 	Status    string `json:"status"` // new, paid_before, refused_before, or the reason why it would be refused
+
+	EffectiveDate string `json:"effective_date,omitempty"`
+	Overdraw      bool   `json:"overdraw,omitempty"`
 }
 
 // PlannedAccount is a line of a file of accounts as it would be imported. Amounts are in minor units.

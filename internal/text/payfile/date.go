@@ -19,12 +19,13 @@ const (
 	MonthFirst DateOrder = "mdy"
 )
 
-// dates reads the dates of one file.
+// dates reads the dates of one file. All its columns have the same order of day and month.
 type dates struct {
 	given    DateOrder
 	from1904 bool
 	seen     map[DateOrder]int // the first line that can only be read in this order
 	open     *Problem          // the first date with two readings
+	openRole role              // of its column
 }
 
 var (
@@ -48,7 +49,7 @@ func monthOf(word string) int {
 
 // read returns a date as 2026-12-31. If its order is still open, it returns both readings, day first,
 // separated by a space; choose picks one when the whole file has been read.
-func (d *dates) read(c cell, line int) (string, error) {
+func (d *dates) read(c cell, r role, line int) (string, error) {
 	if _, err := time.Parse(time.DateOnly, c.text); err == nil || c.text == "" {
 		return c.text, nil
 	}
@@ -85,21 +86,22 @@ func (d *dates) read(c cell, line int) (string, error) {
 	case d.given == DayFirst || strings.Contains(text, "."):
 		date = isoDate(n[2], n[1], n[0])
 	default:
-		date = d.either(isoDate(n[2], n[1], n[0]), isoDate(n[2], n[0], n[1]), c.text, line)
+		date = d.either(isoDate(n[2], n[1], n[0]), isoDate(n[2], n[0], n[1]), c.text, r, line)
 	}
 	if date == "" {
-		return "", fmt.Errorf("invalid date %s: write it as 2026-12-31, or leave the column out with --columns date=", quote(c.text))
+		return "", fmt.Errorf("invalid date %s: write it as 2026-12-31, or leave the column out with --columns %s=", quote(c.text), roleKeys[r])
 	}
 	return date, nil
 }
 
 // either notes what a date shows about the order of day and month.
-func (d *dates) either(dayFirst, monthFirst, text string, line int) string {
+func (d *dates) either(dayFirst, monthFirst, text string, r role, line int) string {
 	switch {
 	case dayFirst == monthFirst:
 		return dayFirst
 	case dayFirst != "" && monthFirst != "":
 		if d.open == nil {
+			d.openRole = r
 			d.open = &Problem{line, fmt.Sprintf("the date %s can mean %s or %s: pass --date-order dmy or --date-order mdy", quote(text), dayFirst, monthFirst)}
 		}
 		return dayFirst + " " + monthFirst

@@ -26,14 +26,17 @@ const (
 	roleReference
 	roleDate
 	roleID
+	roleEffectiveDate
+	roleOverdraw
 	roleCount
 )
 
 // roleKeys are the names of the roles in --columns.
-var roleKeys = [roleCount]string{"ignore", "from", "to", "amount", "name", "currency", "balance", "credit_line", "state", "reference", "date", "id"}
+var roleKeys = [roleCount]string{"ignore", "from", "to", "amount", "name", "currency", "balance", "credit_line", "state", "reference", "date", "id",
+	"effective_date", "overdraw"}
 
 func (r role) String() string {
-	return cmp.Or(map[role]string{roleFrom: "payer", roleTo: "payee", roleCreditLine: "credit line"}[r], roleKeys[r])
+	return cmp.Or(map[role]string{roleFrom: "payer", roleTo: "payee", roleCreditLine: "credit line", roleEffectiveDate: "effective date"}[r], roleKeys[r])
 }
 
 func (r role) isAccount() bool { return r == roleFrom || r == roleTo || r == roleName }
@@ -48,7 +51,8 @@ type kind struct {
 }
 
 var (
-	paymentKind = &kind{[]role{roleFrom, roleTo, roleAmount, roleCurrency, roleReference, roleDate, roleID}, roleAmount, paymentRole, "from=A,to=B,amount=C"}
+	paymentKind = &kind{[]role{roleFrom, roleTo, roleAmount, roleCurrency, roleReference, roleDate, roleID, roleEffectiveDate, roleOverdraw},
+		roleAmount, paymentRole, "from=A,to=B,amount=C"}
 	accountKind = &kind{[]role{roleName, roleCurrency, roleBalance, roleCreditLine, roleState}, roleBalance, accountRole, "name=A,currency=B,balance=C"}
 )
 

@@ -32,6 +32,9 @@ type Payment struct {
 	Set       string // of a course file
 	Text      string // the line itself, if it has the form payer, payee, amount and no header applies
 	Step      *Step  // comes before the transfer; nil: none
+
+	EffectiveDate string // as 2026-12-31
+	Overdraw      bool
 }
 
 // Key returns an id in a form that survives a spreadsheet, which saves 007 as 7.
@@ -46,6 +49,7 @@ func Key(id string) string {
 type Payments struct {
 	Summary
 	HasIDs      bool // every payment has an ID, and no two have the same Key
+	HasTerms    bool // some payment has an effective date or may overdraw
 	ServerLines int  // of a course file, that start or stop servers
 	Queries     int  // of a course file, that ask for a balance
 	// LastPlace and LastLine are those of the last transfer. They are equal only if every transfer's
@@ -202,8 +206,11 @@ func (r *paymentReader) readCells(line row, cells []cell) (p Payment, err error)
 		return p, err
 	}
 	_, p.Integer = integer(get(roleAmount).text)
-	if p.Date, err = r.dates.read(get(roleDate), line.line); err != nil {
+	if p.Date, err = r.dates.read(get(roleDate), roleDate, line.line); err != nil {
 		return p, l.blame(l.index[roleDate], err)
+	}
+	if err = r.readTerms(&p, cells, line.line); err != nil {
+		return p, err
 	}
 	if err = r.identify(&p, get(roleID), line.line); err != nil {
 		return p, l.blame(l.index[roleID], err)
@@ -256,7 +263,7 @@ func (r *paymentReader) finish() error {
 		r.amountLabel = l.label(l.index[roleAmount])
 	}
 	if p := r.dates.problem(); p != nil {
-		r.Problems.Add(p.Line, l.label(l.index[roleDate])+": "+p.Text)
+		r.Problems.Add(p.Line, l.label(l.index[r.dates.openRole])+": "+p.Text)
 	}
 	if long := r.longNotes; long.Count > 0 {
 		r.NoteWarning = fmt.Sprintf("%s: notes above %d characters are not stored as references (%d in all, the first in line %d)",
@@ -294,7 +301,8 @@ func (f *Payments) All() iter.Seq2[Payment, error] {
 			var p Payment
 			if err == nil {
 				p = ParsePayment(fields)
-				p.Date, p.Amount = f.dates.choose(p.Date), f.spans.apply(p.Line, p.Amount)
+				p.Date, p.EffectiveDate = f.dates.choose(p.Date), f.dates.choose(p.EffectiveDate)
+				p.Amount = f.spans.apply(p.Line, p.Amount)
 			}
 			if !yield(p, err) {
 				return
@@ -305,7 +313,8 @@ func (f *Payments) All() iter.Seq2[Payment, error] {
 
 // Append appends the payment to a record of a spool.
 func (p *Payment) Append(r spool.Record) spool.Record {
-	r = p.Amount.append(r).Uint(uint64(p.Line), uint64(p.Place)).Text(p.From, p.To, p.Reference, p.Date, p.ID, p.EarlierID, p.Set, p.Text).Bool(p.Integer, p.Step != nil)
+	r = p.Amount.append(r).Uint(uint64(p.Line), uint64(p.Place)).Text(p.From, p.To, p.Reference, p.Date, p.ID, p.EarlierID, p.Set, p.Text, p.EffectiveDate).
+		Bool(p.Integer, p.Overdraw, p.Step != nil)
 	if s := p.Step; s != nil {
 		r = r.Uint(uint64(s.Fails), uint64(s.Returns)).Text(s.Balance).Bool(s.Live != nil).Uint(uint64(len(s.Live)))
 		for _, n := range s.Live {
@@ -318,7 +327,8 @@ func (p *Payment) Append(r spool.Record) spool.Record {
 // ParsePayment reads what Append wrote.
 func ParsePayment(f *spool.Fields) Payment {
 	p := Payment{Amount: parseStoredAmount(f), Line: int(f.Uint()), Place: int(f.Uint()), From: f.Text(), To: f.Text(),
-		Reference: f.Text(), Date: f.Text(), ID: f.Text(), EarlierID: f.Text(), Set: f.Text(), Text: f.Text(), Integer: f.Bool()}
+		Reference: f.Text(), Date: f.Text(), ID: f.Text(), EarlierID: f.Text(), Set: f.Text(), Text: f.Text(), EffectiveDate: f.Text(),
+		Integer: f.Bool(), Overdraw: f.Bool()}
 	if f.Bool() {
 		p.Step = &Step{Fails: int(f.Uint()), Returns: int(f.Uint()), Balance: f.Text()}
 		if f.Bool() {
@@ -339,12 +349,19 @@ func parseStoredAmount(f *spool.Fields) Amount {
 	return Amount{Number: f.Text(), Currencies: f.Text(), Scale: Scale(f.Uint()), Unsure: f.Bool()}
 }
 
-// Header is the header of a file whose lines come from Payment.Row.
-const Header = "from,to,amount,currency,reference,date,id"
+// Header is the header of a file whose lines come from Payment.Row. It needs TermsHeader instead if
+// some have terms.
+const (
+	Header      = "from,to,amount,currency,reference,date,id"
+	TermsHeader = Header + ",effective_date,overdraw"
+)
 
-// Row returns the payment as a line of CSV that reads back the same below Header.
+// Row returns the payment as a line of CSV that reads back the same below its header.
 func (p *Payment) Row() string {
 	cells := []string{p.From, p.To, p.Amount.String(), p.Amount.Currencies, p.Reference, p.Date, p.ID}
+	if p.HasTerms() {
+		cells = append(cells, p.EffectiveDate, map[bool]string{true: "yes"}[p.Overdraw])
+	}
 	for i, text := range cells {
 		if i >= 4 && strings.IndexAny(text, "=+-@") == 0 { // a spreadsheet would take it for a formula
 			text = "'" + text

@@ -22,6 +22,12 @@ func said(in io.Reader, o Options) string {
 		}
 		if p.Place > 0 {
 			out = append(out, strings.Join(strings.Fields(strings.Join([]string{p.From + ">" + p.To, p.Amount.String(), p.Amount.Currencies, p.Reference, p.Date, p.ID}, " ")), " "))
+			if p.EffectiveDate != "" {
+				out[len(out)-1] += " effective " + p.EffectiveDate
+			}
+			if p.Overdraw {
+				out[len(out)-1] += " overdraw"
+			}
 		}
 	}
 	if f.Guess != "" {

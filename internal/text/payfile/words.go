@@ -246,6 +246,9 @@ func paymentRole(h heading, sample string) (role, int) {
 		}
 		return rank(rankLikely)
 	}
+	if r := termRole(h); r != roleNone {
+		return r, rankSure
+	}
 	switch {
 	case h.has(otherWord) && !h.has(accountWord), h.has(balanceWord | limitWord | stateWord):
 		// "Payee bank" is used only for want of a better column, but then never as the payer.

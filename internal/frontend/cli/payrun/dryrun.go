@@ -47,6 +47,8 @@ func (r *Run) preview(p *line) {
 			refused = &precheck.Refusal{Reason: client.ReasonBadAmount, Message: "amount must be positive: 0"}
 		} else if p.transfer.From == p.transfer.To {
 			refused = &precheck.Refusal{Reason: client.ReasonSameAccount, Message: p.From + " cannot pay itself"}
+		} else {
+			refused = r.dates.refusal(p.EffectiveDate)
 		}
 		if refused != nil {
 			r.plan.invalid++
@@ -66,7 +68,8 @@ func (r *Run) preview(p *line) {
 		r.plan.totals.Add(r.currency(p), p.transfer.Amount.Big())
 	}
 	if len(r.plan.first) < PreviewLines {
-		shown := report.PlannedTransfer{Line: p.Line, From: p.From, To: p.To, Currency: string(r.currency(p)), Reference: p.Reference, Date: p.Date, LineID: p.ID, Status: status}
+		shown := report.PlannedTransfer{Line: p.Line, From: p.From, To: p.To, Currency: string(r.currency(p)), Reference: p.Reference, Date: p.Date, LineID: p.ID, Status: status,
+			EffectiveDate: p.EffectiveDate, Overdraw: p.Overdraw}
 		if !p.transfer.Amount.IsZero() {
 			shown.Amount = p.transfer.Amount.String()
 		}

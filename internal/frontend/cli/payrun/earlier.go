@@ -228,13 +228,14 @@ func (r *Run) newBatchCommand() string {
 // returns a description of the difference.
 func (r *Run) applyKnown(p *line, known *client.Known) string {
 	if other := known.Other; other != nil {
-		was, how := "another transfer", "not finished"
+		was, how, terms := "another transfer", "not finished", ""
 		if t := other.Transfer; t.From != 0 {
 			was = human.Transfer(t.From.String(), t.To.String(), t.Amount.String())
 			if p.named || t.Currency != "" {
 				names := r.bank.Names(context.Background(), t.From, t.To)
 				was = human.Transfer(names[t.From], names[t.To], r.host.Money(t.Amount.String(), t.Currency))
 			}
+			was, terms = was+termsBeside(&t, &p.transfer), termsBeside(&p.transfer, &t)
 		}
 		if other.Outcome != "" {
 			how = string(other.Outcome)
@@ -246,7 +247,7 @@ func (r *Run) applyKnown(p *line, known *client.Known) string {
 		if p.named && !p.missing() {
 			is = r.host.Money(p.transfer.Amount.String(), p.transfer.Currency)
 		}
-		return fmt.Sprintf("was %s, %s; now it is %s", was, how, human.Transfer(p.From, p.To, is))
+		return fmt.Sprintf("was %s, %s; now it is %s", was, how, human.Transfer(p.From, p.To, is)+terms)
 	}
 	switch known.Result.Outcome {
 	case client.Committed:

@@ -173,7 +173,12 @@ func (r *Run) resolve(ctx context.Context, lines []*line) error {
 			invalid = r.checkFounding(p)
 		}
 		p.transfer.Note = client.Note{Reference: p.Reference, Date: p.Date}
-		if invalid = cmp.Or(invalid, r.identify(p)); invalid != nil {
+		p.transfer.EffectiveDate, p.transfer.Overdraw = p.EffectiveDate, p.Overdraw
+		badDate, err := r.dates.check(ctx, r.bank, p)
+		if err != nil {
+			return err
+		}
+		if invalid = cmp.Or(invalid, badDate, r.identify(p)); invalid != nil {
 			r.plan.bad.Add(p.Line, invalid.Error())
 		}
 	}
@@ -253,6 +258,7 @@ func spooled(s *spool.Spool) iter.Seq2[line, error] {
 			}
 			p := line{Payment: payfile.ParsePayment(f)}
 			t := &p.transfer
+			t.EffectiveDate, t.Overdraw = p.EffectiveDate, p.Overdraw
 			t.ID, t.Currency, t.Note = client.ID(f.Bytes()), client.Currency(f.Text()), client.Note{ID: f.Text(), Reference: f.Text(), Date: f.Text()}
 			t.From, t.To, t.Amount.Hi, t.Amount.Lo, p.named = client.Account(f.Uint()), client.Account(f.Uint()), f.Uint(), f.Uint(), f.Bool()
 			if f.Bool() {

@@ -102,9 +102,12 @@ func (r *Run) WriteRejected(ctx context.Context, open int) error {
 	if r.refused.count == 0 {
 		return errors.Join(r.rejected.Close(), os.Remove(r.rejected.Name()))
 	}
-	w := textLines(r.rejected)
+	w, header := textLines(r.rejected), payfile.Header
+	if r.file.HasTerms {
+		header = payfile.TermsHeader
+	}
 	if output.IsWorkbookName(r.o.Rejected) {
-		w = sheetLines(r.rejected)
+		w = sheetLines(r.rejected, header)
 	}
 	printf := w.printf
 	printf("# %s from %s, refused in batch %s. No money was moved for them.", human.Plural(r.refused.count, "transfer"), r.o.Name, r.batch.name)
@@ -117,7 +120,7 @@ func (r *Run) WriteRejected(ctx context.Context, open int) error {
 	// Lines are copied as they are if they mean the same without the rest of the file.
 	asTable := r.file.Columns != nil || r.file.Sheet != "" || len(r.file.Skipped) > 0 || r.o.DecimalMarkGiven || output.IsWorkbookName(r.o.Rejected)
 	if asTable {
-		printf("%s", payfile.Header)
+		printf("%s", header)
 	}
 	unreachable := false // a cluster did not answer, and would delay every further line
 	for p, err := range spooled(&r.refused.all) {

@@ -8,7 +8,6 @@ import (
 	"io"
 	"strings"
 
-	"raftbank/internal/text/payfile"
 	"raftbank/internal/text/workbook"
 )
 
@@ -25,11 +24,11 @@ func textLines(out io.Writer) lineWriter {
 	return lineWriter{close: w.Flush, printf: func(format string, args ...any) { _, _ = fmt.Fprintf(w, format+"\n", args...) }}
 }
 
-// sheetLines writes a workbook that begins with payfile.Header. A comment takes one cell, and other
+// sheetLines writes a workbook that begins with a header. A comment takes one cell, and other
 // lines must come from payfile.Payment.Row. All cells are text, so that they read back exactly.
-func sheetLines(out io.Writer) lineWriter {
+func sheetLines(out io.Writer, header string) lineWriter {
 	var columns []workbook.Column
-	for name := range strings.SplitSeq(payfile.Header, ",") {
+	for name := range strings.SplitSeq(header, ",") {
 		columns = append(columns, workbook.Column{Name: name})
 	}
 	book := workbook.NewWriter(out, "rejected")
@@ -38,7 +37,7 @@ func sheetLines(out io.Writer) lineWriter {
 	return lineWriter{close: func() error { return cmp.Or(book.Close(), failed) }, printf: func(format string, args ...any) {
 		line, row := fmt.Sprintf(format, args...), make([]string, len(columns))
 		switch {
-		case line == "" || line == payfile.Header:
+		case line == "" || line == header:
 			return
 		case line[0] == '#':
 			row[0] = line

@@ -173,7 +173,7 @@ func (v *Reversal) unmatched(ctx context.Context, p *line, recorded *client.Resu
 	paid := v.paymentOf(p, t, recorded.Already)
 	names := v.client.Names(ctx, t.From, t.To)
 	paid.payer, paid.payee = names[t.From], names[t.To]
-	paid.reason, paid.detail = reasonDiffers, "the file now has "+human.Transfer(p.From, p.To, p.Amount.String())
+	paid.reason, paid.detail = reasonDiffers, "the file now has "+human.Transfer(p.From, p.To, p.Amount.String())+termsBeside(&p.transfer, t)
 	if recorded.Outcome == "" || sameTransfer(t, &p.transfer) && v.run.plan.changed.Count == 0 {
 		// It is unfinished, or has committed since the plan was made. Resolving it could complete
 		// it, so it is left to the bank.
@@ -183,7 +183,7 @@ func (v *Reversal) unmatched(ctx context.Context, p *line, recorded *client.Resu
 }
 
 func sameTransfer(a, b *client.Transfer) bool {
-	return a.From == b.From && a.To == b.To && a.Amount == b.Amount && len(a.And) == len(b.And)
+	return a.From == b.From && a.To == b.To && a.Amount == b.Amount && len(a.And) == len(b.And) && a.EffectiveDate == b.EffectiveDate && a.Overdraw == b.Overdraw
 }
 
 // paidByOtherRuns finds the lines that the batch skipped, because their bank-wide ids had been paid

@@ -26,6 +26,7 @@ type Bank interface {
 	FindAll(context.Context, ...string) ([]client.Account, error)
 	Names(context.Context, ...client.Account) map[client.Account]string
 	CurrencyOf(context.Context, ...client.Account) (client.Currency, error)
+	Books() client.Books
 }
 
 // Host is the command that runs the file. It prints messages, and knows how the user writes amounts
@@ -88,6 +89,7 @@ type Run struct {
 	marked    time.Time // when the batch recorded its numbering; zero if it has not
 	alias     string    // what the file calls the bank's unnamed currency
 	plan      plan
+	dates     effectiveDates
 
 	solvent  map[client.Account]bool // payers that can pay all their lines of the window
 	began    time.Time

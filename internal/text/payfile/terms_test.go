@@ -1,0 +1,30 @@
+package payfile
+
+import (
+	"strings"
+	"testing"
+)
+
+func TestTerms(t *testing.T) {
+	const head, line = "from,to,amount,", "\na:x,b:x,1,"
+	for _, c := range []struct{ text, columns, want string }{
+		{"effective_date" + line + "2026-01-31" + line, "", "a:x>b:x 1 effective 2026-01-31; a:x>b:x 1"},
+		{"EffectiveDate" + line + "31.01.2026", "", "a:x>b:x 1 effective 2026-01-31"},
+		{"EFFECTIVEDATE" + line + "20260131", "", "a:x>b:x 1 effective 2026-01-31"},
+		{"Effective date (DD/MM/YYYY)" + line + "31 Jan 2026", "", "a:x>b:x 1 effective 2026-01-31"},
+		{"Date d'effet,date" + line + "01/02/2026,1/31/2026", "", "a:x>b:x 1 2026-01-31 effective 2026-01-02"},
+		{"Buchungsdatum" + line + "31.01.2026", "", "a:x>b:x 1 2026-01-31"},
+		{"Buchungsdatum" + line + "31.01.2026", "effective-date=Buchungsdatum", "a:x>b:x 1 effective 2026-01-31"},
+		{"effective_date" + line + "2026-01-31", "effective_date=", "a:x>b:x 1"},
+		{"date,effective_date" + line + "2026-01-31,01/02/2026", "", `bad line 2: column E ("effective_date"): the date "01/02/2026" can mean`},
+		{"effective_date" + line + "2026-02-30", "", "leave the column out with --columns effective_date="},
+		{"effective_date,Effective Date" + line + "2026-01-31,2026-01-30", "", "could be the effective date"},
+		{"overdraw" + line + "TRUE" + line + "no" + line + "0" + line, "", "a:x>b:x 1 overdraw; a:x>b:x 1; a:x>b:x 1; a:x>b:x 1"},
+		{"overdraw" + line + "500", "", `invalid value "500": write yes or no`},
+	} {
+		got := said(strings.NewReader(head+c.text), Options{Columns: strings.Fields(c.columns)})
+		if isResult := strings.HasPrefix(c.want, "a:x"); got != c.want && (isResult || !strings.Contains(got, c.want)) {
+			t.Errorf("%q: got %s, want %s", c.text, got, c.want)
+		}
+	}
+}
