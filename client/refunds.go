@@ -53,6 +53,9 @@ type RefundInfo struct {
 	Parts       []Part    // what it pays back
 	Amounts     []Amount  // the same amounts, with one entry for each part of the payment
 	Note        Note
+	// EffectiveDate and Overdraw are as in Refund.
+	EffectiveDate string
+	Overdraw      bool
 }
 
 // Refunds returns the refunds of a payment, and what is left of each of its parts. The answer
@@ -84,7 +87,8 @@ func (c *Client) refunds(ctx context.Context, q RefundQuery) (Refunds, error) {
 				return Refunds{}, textUnavailable(r.ID.String(), shard.ID(r.TextAt), err)
 			}
 		}
-		info := RefundInfo{ID: r.ID, Outcome: Undecided, Amounts: make([]Amount, len(p.visible)), Note: ParseNote(r.Text)}
+		info := RefundInfo{ID: r.ID, Outcome: Undecided, Amounts: make([]Amount, len(p.visible)), Note: ParseNote(r.Text),
+			EffectiveDate: r.EffectiveDate, Overdraw: r.Overdraw}
 		if r.State == string(Committed) {
 			info.Outcome, info.CommittedAt = Committed, time.Unix(0, r.TimeNs).UTC()
 		}
@@ -124,6 +128,9 @@ type refundRow struct {
 	Parts  []Part `json:"parts"`
 	Legs   []int  `json:"legs"` // for each part, the payment's part that it refunds, from 1
 	TextAt int    `json:"text_at"`
+
+	EffectiveDate string `json:"effective_date"`
+	Overdraw      bool   `json:"overdraw"`
 }
 
 // payment is a committed payment, as far as a RefundQuery may see it.

@@ -97,7 +97,8 @@ func (c *Client) Search(ctx context.Context, q SearchQuery) (SearchPage, error) 
 	slices.SortStableFunc(found.hits, func(a, b searchHit) int { return b.date().Compare(a.date()) })
 	page := SearchPage{Next: found.next, Coverage: found.Coverage}
 	for _, h := range found.hits {
-		t := FoundTransfer{Key: h.ID, Outcome: Undecided, Parts: h.Parts, Note: ParseNote(h.Text), Hold: h.HoldID, RefundOf: h.RefundOf}
+		t := FoundTransfer{Key: h.ID, Outcome: Undecided, Parts: h.Parts, Note: ParseNote(h.Text), Hold: h.HoldID, RefundOf: h.RefundOf,
+			EffectiveDate: h.EffectiveDate, Overdraw: h.Overdraw}
 		if h.CommitNs != 0 {
 			t.Outcome, t.CommittedAt = Committed, h.date()
 		}

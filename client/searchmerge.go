@@ -40,6 +40,9 @@ type searchHit struct {
 	RefundOf ID       `json:"refund_of"`
 	Hold     HoldInfo `json:"hold"`
 
+	EffectiveDate string `json:"effective_date"`
+	Overdraw      bool   `json:"overdraw"`
+
 	aborted bool
 }
 
@@ -179,7 +182,7 @@ func (c *Client) readStream(ctx context.Context, s *searchStream, q api.SearchQu
 	c.completeOutcomes(ctx, page.Hits)
 	var hits []searchHit
 	for _, h := range page.Hits {
-		visible := !h.aborted && q.Includes(h.date().UnixNano())
+		visible := !h.aborted && q.Includes(h.date().UnixNano()) && h.countsIn(q.Days)
 		if visible && owner != "" {
 			if visible, err = c.restrictHit(ctx, &h, &q, owner); err != nil {
 				return err

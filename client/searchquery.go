@@ -44,13 +44,21 @@ func (c *searchCursor) inherit(splits []shard.Split) {
 	c.Splits = uint(len(splits))
 }
 
+// daysPrefix begins a cursor with a filter on days. Earlier versions refuse such a cursor, and so cannot
+// continue the search without its filter. Other cursors begin with "ey", the encoding of {".
+const daysPrefix = "D"
+
 func (c *searchCursor) String() string {
 	b, _ := json.Marshal(c) // it has only strings and numbers
-	return base64.RawURLEncoding.EncodeToString(binary.LittleEndian.AppendUint32(b, crc32.ChecksumIEEE(b)))
+	prefix := ""
+	if c.Filters.Days != nil {
+		prefix = daysPrefix
+	}
+	return prefix + base64.RawURLEncoding.EncodeToString(binary.LittleEndian.AppendUint32(b, crc32.ChecksumIEEE(b)))
 }
 
 func parseSearchCursor(text string) (c searchCursor, err error) {
-	b, err := base64.RawURLEncoding.DecodeString(text)
+	b, err := base64.RawURLEncoding.DecodeString(strings.TrimPrefix(text, daysPrefix))
 	n := len(b) - 4
 	if err != nil || n < 0 || binary.LittleEndian.Uint32(b[n:]) != crc32.ChecksumIEEE(b[:n]) || json.Unmarshal(b[:n], &c) != nil ||
 		(len(c.Before) == 0) != (c.RefundOf != "" && c.LastRefund != nil) {
@@ -100,6 +108,9 @@ func (c *Client) startOf(ctx context.Context, q *SearchQuery, holds bool) (at se
 		Account: cmp.Or(uint64(q.Account), kept.Account), Holds: holds,
 		FromNs: cmp.Or(boundNs(q.From), kept.FromNs), ToNs: cmp.Or(boundNs(q.To), kept.ToNs),
 	}
+	if at.Filters.Days, err = searchDays(q, kept.Days); err != nil {
+		return at, err
+	}
 	if len(q.Metadata) == 0 {
 		at.Filters.Metadata = kept.Metadata
 	}
@@ -138,6 +149,8 @@ func (c *searchCursor) check() error {
 		return badQuery("the period ends before it begins: from must not be later than to")
 	case f.Holds && c.Hold != "":
 		return badQuery("a search for holds cannot select the captures of a hold")
+	case f.Holds && f.Days != nil:
+		return badQuery("holds have no effective date: select them by the time when they were placed")
 	}
 	return nil
 }
@@ -145,6 +158,9 @@ func (c *searchCursor) check() error {
 // serverQuery completes a cursor's filters with what the clusters cannot look up themselves.
 func (c *Client) serverQuery(ctx context.Context, at *searchCursor) (q api.SearchQuery, err error) {
 	q = at.Filters
+	if q.Days, err = c.Books().withTimes(ctx, q.Days); err != nil {
+		return q, err
+	}
 	if at.Owner != "" {
 		q.Series = shard.SeriesOf(at.Owner)
 		if q.Accounts, err = c.ownerAccounts(ctx, at.Owner, api.MaxSearchAccounts); err != nil {

@@ -37,13 +37,19 @@ func (c *Client) searchRefunds(ctx context.Context, at *searchCursor, limit int)
 	if err != nil {
 		return out, err
 	}
+	days, err := c.Books().withTimes(ctx, at.Filters.Days)
+	if err != nil {
+		return out, err
+	}
 	for _, r := range all {
 		text, _ := json.Marshal(r.Note) // it has only strings and numbers
-		h := searchHit{ID: r.ID, Parts: r.Parts, Text: string(text), RefundOf: payment}
+		h := searchHit{ID: r.ID, Parts: r.Parts, Text: string(text), RefundOf: payment, EffectiveDate: r.EffectiveDate, Overdraw: r.Overdraw}
 		if r.Outcome == Committed {
 			h.CommitNs = r.CommittedAt.UnixNano()
 		}
-		if refundMatches(&r, &at.Filters) && (at.LastRefund == nil || placeOfRefund(&h).compare(*at.LastRefund) < 0) {
+		day, _ := parseDay("", r.EffectiveDate) // a server wrote it
+		counts := days.Includes(day, placeOfRefund(&h).CommitNs)
+		if counts && refundMatches(&r, &at.Filters) && (at.LastRefund == nil || placeOfRefund(&h).compare(*at.LastRefund) < 0) {
 			out.hits = append(out.hits, h)
 		}
 	}

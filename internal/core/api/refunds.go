@@ -37,4 +37,7 @@ type Refund struct {
 	Parts  []Part `json:"parts"`
 	Legs   []int  `json:"legs"`              // for each of Parts, the number of the leg that it mirrors, from 1
 	TextAt int    `json:"text_at,omitempty"` // as in HistoryLine
+
+	EffectiveDate string `json:"effective_date,omitempty"` // if its sender gave one
+	Overdraw      bool   `json:"overdraw,omitempty"`
 }

@@ -1,5 +1,7 @@
 package api
 
+import "raftbank/internal/core/ledger"
+
 // Limits of a SearchQuery and a TotalsQuery.
 const (
 	MaxSearchHits     = 256
@@ -18,10 +20,11 @@ type SearchQuery struct {
 	Metadata  map[string]string `json:"metadata,omitempty"`
 	Account   uint64            `json:"account,omitempty"`
 	// Series and Accounts select an owner. Without Accounts, every account of the series counts.
-	Series   uint32   `json:"series,omitempty"`
-	Accounts []uint64 `json:"accounts,omitempty"`
-	FromNs   int64    `json:"from_ns,omitempty"`
-	ToNs     int64    `json:"to_ns,omitempty"` // excluded
+	Series   uint32      `json:"series,omitempty"`
+	Accounts []uint64    `json:"accounts,omitempty"`
+	FromNs   int64       `json:"from_ns,omitempty"`
+	ToNs     int64       `json:"to_ns,omitempty"` // excluded
+	Days     *SearchDays `json:"days,omitempty"`
 	// Hold and HoldPayer select the captures of a hold: its row plus 1, and its payer.
 	Hold      uint64 `json:"hold,omitempty"`
 	HoldPayer uint64 `json:"hold_payer,omitempty"`
@@ -33,6 +36,35 @@ type SearchQuery struct {
 // Includes reports whether a time is in the query's period.
 func (q *SearchQuery) Includes(timeNs int64) bool {
 	return timeNs >= q.FromNs && (q.ToNs == 0 || timeNs < q.ToNs)
+}
+
+// EarliestNs returns a time before which no match can have committed, or 0.
+func (q *SearchQuery) EarliestNs() int64 {
+	if q.Days == nil {
+		return q.FromNs
+	}
+	return max(q.FromNs, q.Days.From.EarliestNs())
+}
+
+// SearchDays selects payments by the day on which they count. A zero bound is none.
+type SearchDays struct {
+	From ledger.Day `json:"from,omitempty"`
+	To   ledger.Day `json:"to,omitempty"` // included
+	// FromNs and ToNs are the same period in the bank's time zone, for payments without an effective date.
+	FromNs int64 `json:"from_ns,omitempty"`
+	ToNs   int64 `json:"to_ns,omitempty"` // excluded
+}
+
+// Includes reports whether a payment with an effective date, which may be 0, and a commit time counts in
+// the period. A nil filter includes all.
+func (d *SearchDays) Includes(day ledger.Day, commitNs int64) bool {
+	switch {
+	case d == nil:
+		return true
+	case day != 0:
+		return day >= d.From && (d.To == 0 || day <= d.To)
+	}
+	return commitNs >= d.FromNs && (d.ToNs == 0 || commitNs < d.ToNs)
 }
 
 // SearchPage answers a SearchQuery. It can have fewer hits than the limit, even none, and a Next.
@@ -55,6 +87,9 @@ type SearchHit struct {
 	HoldID   string `json:"hold_id,omitempty"` // of a capture
 	RefundOf string `json:"refund_of,omitempty"`
 	Hold     *Hold  `json:"hold,omitempty"` // in a search for holds
+
+	EffectiveDate string `json:"effective_date,omitempty"` // if its sender gave one
+	Overdraw      bool   `json:"overdraw,omitempty"`
 }
 
 // AccountSearch selects named accounts of one shard by their metadata. All filters must match.

@@ -64,6 +64,9 @@ func (m *matcher) match(a *ledger.Archive, position uint64) (found view.Match, o
 		return found, false
 	}
 	found.Operation = a.OperationOf(r)
+	if day := found.Operation.Terms().Day; (day != 0 || r.Kind != ledger.RowPrepare) && !q.Days.Includes(day, r.DateNs()) {
+		return found, false
+	}
 	if route, _ := a.Route(found.Operation); route.TextShard() != a.Shard() || !m.matchParts(found.Operation.Parts()) {
 		return found, false
 	}

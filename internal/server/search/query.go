@@ -32,12 +32,12 @@ func (x *Index) Search(a *ledger.Archive, q *api.SearchQuery, named []uint64, ol
 		from = min(from, q.Before)
 	}
 	// Rows that the index lacks matter for words and accounts, and for votes before the period.
-	out.Behind = s.rows < from && !m.listsAll() || s.rows < a.Len() && q.FromNs != 0
-	if q.ToNs != 0 {
+	out.Behind = s.rows < from && !m.listsAll() || s.rows < a.Len() && q.EarliestNs() != 0
+	if q.ToNs != 0 { // the last of Days is no such bound: any later row can be dated back
 		from = min(from, rowsDatedBefore(a, q.ToNs))
 	}
-	if q.FromNs != 0 {
-		floor = min(s.oldestVote(firstRowSince(a, q.FromNs)), oldestPrepared)
+	if q.EarliestNs() != 0 {
+		floor = min(s.oldestVote(firstRowSince(a, q.EarliestNs())), oldestPrepared)
 	}
 	for {
 		if from = set.seek(from, floor); from == 0 {

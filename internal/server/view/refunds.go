@@ -1,6 +1,7 @@
 package view
 
 import (
+	public "raftbank/api"
 	"raftbank/internal/core/api"
 	"raftbank/internal/core/ledger"
 )
@@ -36,6 +37,7 @@ func (v *View) Refunds(id ledger.TransferID, strong bool) *api.Refunds {
 		out.Refunds = append(out.Refunds, api.Refund{
 			ID: r.Operation.ID().String(), State: r.Row.State.String(), TimeNs: r.Row.DateNs(), Text: v.State.TextOf(&r.Row),
 			Parts: partTexts(r.Operation.Parts()), Legs: legNumbers(r.Operation), TextAt: int(v.State.TextAt(&r.Row)),
+			EffectiveDate: public.DateOf(r.Operation.Terms().Day), Overdraw: r.Operation.Terms().Overdraw,
 		})
 	}
 	for i, part := range partTexts(payment.Parts()) {

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"unicode/utf8"
 
+	public "raftbank/api"
 	"raftbank/internal/core/api"
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
@@ -93,17 +94,18 @@ func (v *View) searchPage(q *api.SearchQuery, matches *Matches) *api.SearchPage 
 
 // searchHit adds what only the state knows to a match, and reports whether it still matches.
 func (v *View) searchHit(q *api.SearchQuery, m *Match) (api.SearchHit, bool) {
-	op, row := m.Operation, &m.Row
+	op, row, terms := m.Operation, &m.Row, m.Operation.Terms()
 	hit := api.SearchHit{
 		Row: row.Position, TimeNs: row.TimeNs, CommitNs: row.DateNs(),
 		ID: op.ID().String(), Parts: partTexts(op.Parts()), Text: op.Text(), ByID: m.ByID,
+		EffectiveDate: public.DateOf(terms.Day), Overdraw: terms.Overdraw,
 	}
 	if row.Kind == ledger.RowPrepare {
 		o, _ := v.State.Lookup(op.ID())
 		switch {
 		case o.VotePos != row.Position: // a restore has dropped this vote
 			return hit, false
-		case o.State == ledger.Committed && q.Includes(o.DateNs):
+		case o.State == ledger.Committed && q.Includes(o.DateNs) && q.Days.Includes(terms.Day, o.DateNs):
 			hit.CommitNs = o.DateNs
 		case o.State == ledger.Prepared && (q.ToNs == 0 || row.TimeNs < q.ToNs):
 			// Another shard's vote may date it later, so the client checks the start of the period.
