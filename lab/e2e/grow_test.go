@@ -48,7 +48,8 @@ func TestGrow(t *testing.T) {
 	}
 
 	b.write("bank.toml", founding)
-	b.want(2, "history @world", "from 1 to 4")
+	b.want(0, "history @world")
+	b.want(2, "history @world --cluster 5", "from 1 to 4")
 	b.want(0, "history @world --cluster 4")
 	b.want(0, "history @world --cluster 4 --from 2020-01-01 -o json", `"closing_balance":"0"`)
 	b.want(0, "transfer 1 900 3 --id before", "already")

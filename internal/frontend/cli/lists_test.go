@@ -58,6 +58,7 @@ var exportedLists = []exportedList{
 	{command: "totals --from YESTERDAY", route: "/v1/totals?from=YESTERDAY", identity: "currency", items: 1},
 	{command: "events", route: "/v1/events/page", identity: "event_id", items: listedPayments + listedRefunds, differ: "after"},
 	{command: "events --types account_opened", route: "/v1/events/page?types=account_opened", identity: "event_id", items: listedAccounts, differ: "after"},
+	{command: "books", route: "/v1/books", identity: "name", items: 3},
 	{command: "books journal", route: "/v1/books/journal", identity: "key", items: 1 + listedPayments + listedRefunds},
 	{command: "books group numbered", route: "/v1/books/group?name=numbered", identity: "account", items: foundingAccounts},
 	{command: "books trial-balance", route: "/v1/books/trial-balance", identity: "account", items: 4},

@@ -24,6 +24,7 @@ func TestParseShellLine(t *testing.T) {
 		{"tRaNsFeR\t1  2 3", "transfer 1 2 3"},
 		{"transfer 1 2 3 # why not", "transfer 1 2 3"},
 		{"transfer 1 2 -4", "transfer 1 2 -4"},
+		{"Books group '*:wallet' --month 2026-11", "books group *:wallet --month 2026-11"},
 		{"(1,2,3)", "transfer 1 2 3"},
 		{"  ( 1 , 2 , 3 )  // comment", "transfer 1 2 3"},
 		{"Transfer(1,2,3)", "transfer 1 2 3"},
