@@ -123,7 +123,7 @@ var fieldRules = map[string]fieldRule{
 	"StatementEntry.amount":       {doc: "The amount in minor units, negative if the account pays.", pattern: signedForm},
 	"StatementEntry.result":       {values: entryResults},
 	"StatementEntry.balance":      {doc: "The balance after this entry.", pattern: signedForm},
-	"StatementEntry.available":    {doc: "The available amount after this entry. It is empty in a statement by effective date, and in that of a company account for the whole bank.", pattern: `^(-?(0|[1-9][0-9]*))?$`},
+	"StatementEntry.available":    {doc: "The available amount after this entry. It is unlimited for a company account, and empty in a statement by effective date.", pattern: `^(-?(0|[1-9][0-9]*)|unlimited)?$`},
 
 	"TransferStep.time":       {doc: "When the row was written, by the bank's clock."},
 	"TransferStep.id":         {doc: "The transfer's key. It is empty in a row that only stores text."},
