@@ -2,6 +2,7 @@ package httpapi
 
 import (
 	"bytes"
+	"context"
 	"encoding/json"
 	"fmt"
 	"net/http/httptest"
@@ -168,6 +169,8 @@ func TestReadsByEffectiveDate(t *testing.T) {
 	c.want("dora", "GET /v1/accounts/@vat/balance", "", 404)
 	c.want("clerk", "GET /v1/accounts/@vat/balance?effective_date="+sold, "", 200, `"balances":{"EUR":"190"}`)
 
+	c.want("clerk", "GET /v1/books/journal?from="+sold+"&to="+paidIn, "", 400, "after its last day")
+
 	entries := "/v1/accounts/dora:eur/entries?effective_to=" + sold
 	var ids []string
 	for _, e := range get[bank.Statement](c, entries).Entries {
@@ -255,4 +258,56 @@ func TestOrderedBatch(t *testing.T) {
 	if n := used(m.api.limits.ordered); n != 0 {
 		t.Errorf("%d ordered batches still count", n)
 	}
+}
+
+// searchRecorder remembers the last search.
+type searchRecorder struct {
+	fake
+	query client.SearchQuery
+}
+
+func (b *searchRecorder) Search(_ context.Context, q client.SearchQuery) (client.SearchPage, error) {
+	b.query = q
+	return client.SearchPage{}, nil
+}
+
+func TestSearchByEffectiveDate(t *testing.T) {
+	b := &searchRecorder{}
+	m := marketplace{t, newAPI(b)}
+	m.want("", "GET /v1/transfers?effective_from="+paidIn+"&effective_to="+sold, "", 200)
+	if b.query.EffectiveFrom != paidIn || b.query.EffectiveTo != sold {
+		t.Errorf("the bank was asked for %+v", b.query)
+	}
+	m.want("", "GET /v1/holds?effective_from="+paidIn, "", 400, "query.effective_from")
+}
+
+// deadlineRecorder remembers how much time each write deadline left, in minutes.
+type deadlineRecorder struct {
+	*httptest.ResponseRecorder
+	minutes []int
+}
+
+func (w *deadlineRecorder) SetWriteDeadline(at time.Time) error {
+	w.minutes = append(w.minutes, int(time.Until(at).Round(time.Minute).Minutes()))
+	return nil
+}
+
+// A report may take long, but its reader may not.
+func TestReportsHaveTimeAndAQuota(t *testing.T) {
+	t.Parallel()
+	m := newMarketplace(t)
+	for _, path := range []string{"trial-balance", "trial-balance?format=csv", "journal"} {
+		w := &deadlineRecorder{ResponseRecorder: httptest.NewRecorder()}
+		m.api.ServeHTTP(w, request("GET", "/v1/books/"+path, "", "Authorization: Bearer clerk"))
+		if got := slices.Compact(w.minutes); w.Code != 200 || !slices.Equal(got, []int{30, 2}) {
+			t.Errorf("%s: status %d, deadlines in %v minutes", path, w.Code, got)
+		}
+	}
+	share, full := m.api.limits.reports.take(t.Context(), "clerk", m.api.limits.reports.quota.Size()/2)
+	if full != nil {
+		t.Fatal(full)
+	}
+	defer share.release()
+	m.want("clerk", "GET /v1/books/balance-sheet", "", 429, "concurrent reports")
+	m.want("platform", "GET /v1/books/balance-sheet", "", 200)
 }

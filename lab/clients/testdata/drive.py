@@ -192,6 +192,8 @@ def books() -> None:
     assert [(line.name, line.closing_credit) for line in group.lines] == [(BOB, "2000")]
     journal = expect(m.JournalPage, list_journal.sync(client=bank, from_=day, to=day))
     assert sorted(str(p.id) for p in journal.payments) == [line.id for line in lines]
+    found = expect(m.TransferPage, search_transfers.sync(client=bank, effective_from=day, effective_to=day)).transfers
+    assert [t.effective_date for t in found] == [date] * 2
     assert expect(m.DatedBalance, get_dated_balance.sync(BOB, client=bank, effective_date=day)).balance == "2000"
     reopened = expect(m.Chart, reopen_period.sync(client=bank, body=m.ReopenPeriodRequest(from_=date)))
     assert reopened.changes[-1].action == m.PeriodAction.REOPENED
