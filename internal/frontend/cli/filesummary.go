@@ -178,7 +178,7 @@ func (r *fileRun) finishDryRun(wouldRefuse int, end error) error {
 		if r.file.HasTerms {
 			columns += " effective_date overdraw"
 		}
-		a.grid(w, columns, "id date effective_date overdraw", rows)
+		a.grid(w, columns, "id date", rows)
 		var notes []string
 		if done := v.AlreadyCommitted + v.AlreadyAborted; done > 0 {
 			notes = append(notes, fmt.Sprintf("not in the total: %s from earlier runs of batch %s", human.Plural(done, "line"), v.Batch))

@@ -3,6 +3,8 @@ package payfile
 import (
 	"strings"
 	"testing"
+
+	"github.com/xuri/excelize/v2"
 )
 
 func TestTerms(t *testing.T) {
@@ -26,5 +28,20 @@ func TestTerms(t *testing.T) {
 		if isResult := strings.HasPrefix(c.want, "a:x"); got != c.want && (isResult || !strings.Contains(got, c.want)) {
 			t.Errorf("%q: got %s, want %s", c.text, got, c.want)
 		}
+	}
+}
+
+func TestTermsInAWorkbook(t *testing.T) {
+	book := excelize.NewFile()
+	_ = book.SetSheetRow("Sheet1", "A1", &[]any{"from", "to", "amount", "Effective date", "Overdraw"})
+	_ = book.SetSheetRow("Sheet1", "A2", &[]any{"a:x", "b:x", 1, 46053, true})
+	_ = book.SetSheetRow("Sheet1", "A3", &[]any{"a:x", "b:x", 2, 46053.99, false})
+	allEdits(setFormat("D2", "dd.mm.yyyy"), setFormat("D3", "m/d/yy h:mm"))(book)
+	saved, err := book.WriteToBuffer()
+	if err != nil {
+		t.Fatal(err)
+	}
+	if got, want := said(saved, Options{}), "a:x>b:x 1 effective 2026-01-31 overdraw; a:x>b:x 2 effective 2026-01-31"; got != want {
+		t.Errorf("got %s, want %s", got, want)
 	}
 }
