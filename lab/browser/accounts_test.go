@@ -99,12 +99,12 @@ func testPast(p *page, b *proxiedBank) {
 	if csv := p.download("Balances as CSV"); !strings.Contains(csv, "hana:sek") {
 		p.t.Errorf("the closing balances lack an account:\n%.500s", csv)
 	}
-	p.press("Close the books") // yesterday, before the bank existed
+	p.press("Audit this day") // yesterday, before the bank existed
 	p.shows("the bank did not exist at")
 	date, clock, _ := strings.Cut(local, "T")
 	p.fill("day", date)
 	p.fill("time", clock)
-	p.press("Close the books")
+	p.press("Audit this day")
 	p.shows("The books balance on", "SEK 7.00 −7.00 0.00")
 	if csv := p.download("Balances as CSV"); !strings.Contains(csv, "7.00") {
 		p.t.Errorf("the download lacks the past balance:\n%s", csv)

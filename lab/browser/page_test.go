@@ -218,6 +218,8 @@ func (p *page) download(name string) string {
 	pattern := "*.csv"
 	if strings.HasSuffix(name, "Excel") {
 		pattern = "*.xlsx"
+	} else if name == "hledger" {
+		pattern = "*.journal"
 	}
 	_, err := process.Await(bound, "a file is saved", func() (bool, string) {
 		files, _ = filepath.Glob(filepath.Join(p.downloads, pattern))

@@ -38,12 +38,12 @@ func testEmptyBank(p *page, b *proxiedBank) {
 	p.press("Cancel")
 	p.press("Pay in")
 	p.send("", "mia:eur", "50")
-	p.shows("Moved 50.00 EUR", "Latest payments", "@world → mia", "Customers hold 50.00EUR")
+	p.shows("Moved 50.00 EUR", "Latest payments", "@world → mia", "Owed to customers 50.00EUR")
 	b.hasBalances(p.t, "mia:eur 5000", "bakery:eur 0")
 
 	b.pay(p.t, "bread", "Bread", "mia:eur bakery:eur 683", "bakery:eur @fees 13")
 	p.visit("#/")
-	p.shows("Volume 6.83EUR", "Fees 0.13EUR", "Customers hold 49.87EUR", "Bread mia → bakery 6.83 EUR")
+	p.shows("Volume 6.83EUR", "Fees 0.13EUR", "Owed to customers 49.87EUR", "Bread mia → bakery 6.83 EUR")
 
 	p.visit("#/accounts/mai:eur")
 	p.shows("There is no account mai:eur.", "Did you mean one of these?", "mia:eur 43.17")
@@ -101,7 +101,10 @@ func testPay(p *page, b *proxiedBank) {
 	p.press("Remove part")
 	p.press("Send 3 parts")
 	p.follow("View details")
-	p.shows("account 31, account 1031 and account 2031 paid 6 to account 30.", "All 3 clusters prepared it")
+	p.shows("account 31, account 1031 and account 2031 paid 6 to account 30.")
+	p.lacks("All 3 clusters prepared it")
+	p.follow("Across the clusters")
+	p.shows("All 3 clusters prepared it")
 	p.follow("Log entries")
 	p.shows("prepared, voted YES")
 	b.hasBalances(p.t, "30 16", "31 8", "32 10", "1031 8", "2031 8")
@@ -144,6 +147,7 @@ func testRefund(p *page, b *proxiedBank) {
 	p.press("Cancel")
 
 	p.visit("#/transfers/order-9:postage") // a refund leads to its payment
+	p.follow("Across the clusters")        // it stays open when the page changes
 	p.press("Refund 1")
 	p.until("probe.names('[aria-pressed=true]').join() === 'Refund 1'")
 	p.press("Reverse")

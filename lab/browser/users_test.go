@@ -62,6 +62,11 @@ func testPhone(p *page, b *proxiedBank) {
 		{"#/accounts/" + long, word, []string{"Change"}},
 		{"#/accounts/jo:eur", word, nil},
 		{"#/accounts/@fees", "EUR", nil},
+		{"#/books", "Closing balance", []string{"Close a period"}},
+		{"#/books/balance-sheet", "Total assets", nil},
+		{"#/books/group?name=*:eur&currency=EUR", long, nil},
+		{"#/books/journal", "Payment and accounts", nil},
+		{"#/books/accounts", "@fees", []string{"Open an account"}},
 		{"#/audits", "The books balance", nil},
 	} {
 		p.visit(c.hash)
@@ -84,7 +89,7 @@ func testShop(p *page, b *proxiedBank) {
 	b.put(p.t, "transfers/order-21/refunds/order-21:r", `{"amount":"444","reference":"A secret refund"}`)
 	b.pay(p.t, "rival-payout", "A secret payout", "rival:eur @world 1111")
 	b.awaitIndex(p.t, "q=secret", 3)
-	private := []string{"rival", "secret", "Private", "7.77", "44.44", "Server", "server", "cluster", "Audits"}
+	private := []string{"rival", "secret", "Private", "7.77", "44.44", "Server", "server", "cluster", "Audits", "Books"}
 
 	p.press("Sign out admin")
 	p.signIn(b.newToken(p.t, "florist-web", "--rights", "transfer", "--owner", "florist"))
@@ -134,6 +139,7 @@ func testShop(p *page, b *proxiedBank) {
 	}
 	for hash, want := range map[string]string{
 		"#/transfers/" + secret.Key: "There is no payment or hold", "#/accounts/rival:eur": "You have no account rival:eur.", "#/audits": "Page not found",
+		"#/books": "Page not found",
 	} {
 		p.visit(hash)
 		p.shows(want)

@@ -4,7 +4,6 @@ import (
 	"context"
 	"net/http"
 	"slices"
-	"strings"
 	"time"
 
 	"raftbank/client"
@@ -22,6 +21,7 @@ const (
 type Bank interface {
 	Names(context.Context, ...client.Account) map[client.Account]string
 	InDoubt(context.Context) (client.InDoubt, error)
+	Books() client.Books
 }
 
 // inDoubtList is the response of InDoubt.
@@ -34,7 +34,7 @@ type inDoubtList struct {
 func (c *Console) InDoubt(w http.ResponseWriter, r *http.Request) {
 	all, err := c.Bank.InDoubt(r.Context())
 	if err != nil {
-		write(w, http.StatusServiceUnavailable, map[string]string{"title": "Unavailable", "detail": err.Error(), "retry": "same_id"})
+		unavailable(w, err)
 		return
 	}
 	slices.SortStableFunc(all.Transfers, func(a, b client.InDoubtTransfer) int { return int(b.AgeMs - a.AgeMs) })
@@ -63,14 +63,21 @@ func (c *Console) name(ctx context.Context, numbers ...*string) {
 	}
 }
 
-// bankAccounts returns the names of the bank's own accounts, which have consecutive numbers.
-func (c *Console) bankAccounts(ctx context.Context) (names []string) {
-	for a := client.World; a.OfBank(); a++ {
-		name := c.Bank.Names(ctx, a)[a]
-		if !strings.HasPrefix(name, "@") {
-			break
-		}
-		names = append(names, name)
+// Owed responds with what the company owes its customers, now or at the time in the parameter at.
+func (c *Console) Owed(w http.ResponseWriter, r *http.Request) {
+	var at time.Time
+	if text := r.URL.Query().Get("at"); text != "" && at.UnmarshalText([]byte(text)) != nil {
+		write(w, http.StatusBadRequest, map[string]string{"title": "Invalid request", "detail": "at must be a time in RFC 3339", "retry": "no"})
+		return
 	}
-	return names
+	owed, err := c.Bank.Books().Owed(r.Context(), at)
+	if err != nil {
+		unavailable(w, err)
+		return
+	}
+	write(w, http.StatusOK, map[string]any{"balances": owed})
+}
+
+func unavailable(w http.ResponseWriter, err error) {
+	write(w, http.StatusServiceUnavailable, map[string]string{"title": "Unavailable", "detail": err.Error(), "retry": "same_id"})
 }

@@ -27,6 +27,8 @@ func (b fakeBank) InDoubt(context.Context) (client.InDoubt, error) {
 	return client.InDoubt{Transfers: b}, nil
 }
 
+func (fakeBank) Books() client.Books { return client.Books{} }
+
 func TestInDoubt(t *testing.T) {
 	for _, c := range []struct {
 		agesMs map[string][]int64 // by id, one for each cluster that has prepared it

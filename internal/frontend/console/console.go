@@ -166,13 +166,11 @@ func (c *Console) advance(at time.Time) {
 
 // live is the response of Live.
 type live struct {
-	Seconds      []second  `json:"seconds"` // those that are over, oldest first
-	Failed       []failure `json:"failed"`  // newest first
-	BankAccounts []string  `json:"bank_accounts"`
+	Seconds []second  `json:"seconds"` // those that are over, oldest first
+	Failed  []failure `json:"failed"`  // newest first
 }
 
-// Live responds with the last minute's metrics, the latest failures, and the names of the bank's
-// own accounts.
+// Live responds with the last minute's metrics and the latest failures.
 func (c *Console) Live(w http.ResponseWriter, r *http.Request) {
 	c.mu.Lock()
 	c.advance(c.now())
@@ -182,7 +180,6 @@ func (c *Console) Live(w http.ResponseWriter, r *http.Request) {
 	for i := range v.Failed {
 		c.name(r.Context(), &v.Failed[i].From, &v.Failed[i].To)
 	}
-	v.BankAccounts = c.bankAccounts(r.Context())
 	write(w, http.StatusOK, v)
 }
 

@@ -37,7 +37,7 @@ func look(t *testing.T, c *Console) (v live) {
 func TestLive(t *testing.T) {
 	c := &clock{time.Unix(1000, 0)}
 	s := New(c.now)
-	if v := look(t, s); len(v.Seconds) != maxSeconds || len(v.Failed) != 0 || !slices.Equal(v.BankAccounts, []string{"@world", "@fees"}) {
+	if v := look(t, s); len(v.Seconds) != maxSeconds || len(v.Failed) != 0 {
 		t.Errorf("at first: %+v", v)
 	}
 	for range 3 {

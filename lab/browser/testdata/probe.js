@@ -54,7 +54,8 @@
     fill(field, value) {
       const element = /** @type {HTMLInputElement | undefined} */ (visible(`[name=${field}]:enabled`).at(-1));
       if (!element) return false;
-      element.value = value;
+      if (element.type === "checkbox") element.checked = value === "on";
+      else element.value = value;
       for (const type of ["input", "change"]) element.dispatchEvent(new Event(type, { bubbles: true }));
       return true;
     },

@@ -26,12 +26,12 @@ export async function accountPage(view, asked) {
   const found = await find(path, signal);
   if (!found) return missingAccountPage(view, asked);
   const name = found.name ?? found.account;
-  if (isBanks(name)) return banksAccountPage(view, name);
+  if (isBanks(name)) return banksAccountPage(view, name, found.balances ?? {});
   let account = found;
   const currency = account.currency ?? "";
   const title = account.name ?? `Account ${name}`;
   const [state, equation, settings] = [el("span"), el("section", { class: "card equation", "aria-label": "Balance" }), el("div", "stack")];
-  const statement = statementCard(view, name, currency);
+  const statement = statementCard(view, name, [currency]);
   const lists = [holdsCard(name, "holds", signal), holdsCard(name, "incoming-holds", signal)];
   const changes = changesCard(path, currency, signal);
   showPage(view, title,
@@ -198,23 +198,37 @@ function pastBalanceCard(path, currency, signal) {
 }
 
 /**
- * One of the bank's own accounts has a balance in each currency.
+ * One of the bank's own accounts has a balance and a statement in each currency.
  * @param {View} view
  * @param {string} name
+ * @param {Record<string, string>} used its balances when the page was opened
  */
-async function banksAccountPage(view, name) {
+async function banksAccountPage(view, name, used) {
+  const { signal } = view;
   const body = el("tbody");
   const path = url`v1/accounts/${name}`;
+  /** @type {api.Chart} */
+  const chart = await get("v1/books", signal);
+  const type = chart.accounts.find((a) => a.name === name)?.type ?? "unclassified";
+  const statement = statementCard(view, name, Object.keys(used).filter((code) => code || used[code] !== "0").sort((a, b) => Number(!a) - Number(!b)));
   showPage(view, name,
-    heading(name, "One of the bank's own accounts. Its balances are added up from all clusters, and can be inexact while transfers run; an audit is exact."),
+    heading(name, [`A company account of the type ${type}. `,
+      (type === "asset" || type === "expense") && "What it pays out is negative here, and positive in the reports."],
+    mayPayFrom(name) && button("pay-from-company", "Move money", () => { openPayDialog({ from: name }); }, { class: "main" })),
     el("div", "two",
-      el("section", "card", el("table", {}, columns(["Balance", "n"], ["", "code"]), body), el("a", { class: "more", href: url`#/transfers?account=${name}` }, "Its payments")),
-      pastBalanceCard(path, "", view.signal)));
-  await every(2000, view.signal, async () => {
-    /** @type {api.Account} */
-    const { balances = {} } = await get(path, view.signal);
-    update(body, Object.entries(balances).map(([currency, balance]) => el("tr", {}, amountCells(balance, currency))));
-  });
+      el("div", "stack side",
+        card("Balance", null, el("table", {}, body), el("p", "note soft", "Added up from all clusters, so it can be inexact while transfers run. Reports are exact."),
+          el("a", { class: "more", href: url`#/transfers?account=${name}` }, "Search its payments")),
+        pastBalanceCard(path, "", signal)),
+      statement.element));
+  await Promise.all([
+    every(2000, signal, async () => {
+      /** @type {api.Account} */
+      const { balances = {} } = await get(path, signal);
+      update(body, Object.entries(balances).map(([currency, balance]) => el("tr", {}, amountCells(balance, currency))));
+    }),
+    every(10_000, signal, async () => inUse(statement.body) || statement.refresh()),
+  ]);
 }
 
 /**

@@ -49,17 +49,17 @@ export async function accountsPage(view) {
     others);
   await Promise.all([
     every(30_000, signal, () => list.refresh()),
-    every(30_000, signal, async () => { update(others, otherAccounts(await get("v1/status", signal), await get("console/live", signal))); }),
+    every(30_000, signal, async () => { update(others, otherAccounts(await get("v1/status", signal), await get("v1/books", signal))); }),
   ]);
 }
 
 /**
  * @param {api.Status} status
- * @param {api.Live} live
+ * @param {api.Chart} chart
  */
-const otherAccounts = ({ shards }, { bank_accounts }) => [
-  card("The bank's own accounts", null, el("table", {}, el("tbody", {}, bank_accounts.map((name) =>
-    el("tr", {}, el("td", {}, accountLink(name)), el("td", "soft", purposes.get(name))))))),
+const otherAccounts = ({ shards }, { accounts }) => [
+  card("The bank's own accounts", el("a", { class: "soft", href: "#/books/accounts" }, "Chart of accounts"), el("table", {}, el("tbody", {}, accounts.map(({ name, type }) =>
+    el("tr", {}, el("td", {}, accountLink(name)), el("td", "soft", [type, purposes.get(name)].filter(Boolean).join(": "))))))),
   ...foundingCard(shards.filter((s) => s.first_account !== "0")),
 ];
 

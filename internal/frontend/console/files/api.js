@@ -196,15 +196,15 @@ export function withQuery(path, parameters) {
 }
 
 /**
- * Saves a whole list as a file, with its times in the browser's time zone.
+ * Saves a whole list as a file, with its times in the browser's time zone unless the filters have one.
  * Throws a Problem, which a plain link could not show.
  * @param {string} path
  * @param {Query} filters
- * @param {"csv" | "xlsx"} format
+ * @param {"csv" | "xlsx" | "hledger"} format
  */
 export async function download(path, filters, format) {
   const zone = Intl.DateTimeFormat().resolvedOptions().timeZone;
-  const { headers, content } = await request("GET", withQuery(path, { ...filters, format, time_zone: zone }), {});
+  const { headers, content } = await request("GET", withQuery(path, { time_zone: zone, ...filters, format }), {});
   const link = document.createElement("a");
   link.download = /filename="?([^";]+)/.exec(headers.get("Content-Disposition") ?? "")?.[1] ?? `raftbank.${format}`;
   link.href = URL.createObjectURL(content);

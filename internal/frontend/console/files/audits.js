@@ -34,7 +34,7 @@ export async function auditsPage(view) {
   const yesterday = isoDate(midnight(isoDate(Date.now()), -1));
   const date = input("day", { type: "date", required: true, value: yesterday, max: isoDate(Date.now()) });
   const time = input("time", { type: "time", step: "any" });
-  const form = el("form", "filter flush", labelled("Day", date), labelled("Time (optional)", time), button("close-day", "Close the books", null), status);
+  const form = el("form", "filter flush", labelled("Day", date), labelled("Time (optional)", time), button("audit-day", "Audit this day", null), status);
   form.addEventListener("submit", (event) => {
     event.preventDefault();
     const lastNanosecond = new Date(midnight(date.value, 1).getTime() - 1).toISOString().replace("Z", "999999Z");
@@ -43,8 +43,9 @@ export async function auditsPage(view) {
     void run(async () => closingCard(await get(withQuery("v1/audit", { at }), signal), label, at));
   });
   showPage(view, "Audits", heading("Audits", sentence, button("audit", "Run audit", auditNow, { class: "main" })),
-    el("section", "card", el("h2", {}, "Close a past day"),
-      el("p", "soft lead", `The books at the end of a day, or at a time of that day, in ${Intl.DateTimeFormat().resolvedOptions().timeZone}. Closing changes nothing, and gives the same result every time.`), form),
+    el("section", "card", el("h2", {}, "Audit a past day"),
+      el("p", "soft lead", `The books at the end of a day, or at a time of that day, in ${Intl.DateTimeFormat().resolvedOptions().timeZone}. This goes by commit time and changes nothing. `,
+        "To lock a period, use ", el("a", { href: "#/books/periods" }, "Books"), "."), form),
     results);
   await auditNow();
 }
@@ -53,7 +54,7 @@ export async function auditsPage(view) {
 const currentCard = (audit) => resultCard(audit, `at ${clock(Date.now(), "seconds")}`,
   `Audit ${audit.epoch} added up ${counted(audit.accounts, "account")} in ${duration(audit.duration_us)}. ` +
     `The totals include ${counted(audit.unfinished, "transfer")} in progress between clusters.`,
-  downloadButtons(`v1/audits/${audit.epoch}/balances`, () => ({}), "Balances as "));
+  downloadButtons(`v1/audits/${audit.epoch}/balances`, () => ({}), { prefix: "Balances as " }));
 
 /**
  * @param {api.PastAudit} audit
@@ -62,7 +63,7 @@ const currentCard = (audit) => resultCard(audit, `at ${clock(Date.now(), "second
  */
 const closingCard = (audit, label, at) => resultCard(audit, label,
   `${counted(audit.accounts, "account")}${audit.in_transit.length ? `, and ${counted(audit.in_transit.length, "transfer")} in transit between clusters` : ""}.`,
-  downloadButtons("v1/audit/balances", () => ({ at }), "Balances as "));
+  downloadButtons("v1/audit/balances", () => ({ at }), { prefix: "Balances as " }));
 
 /** @typedef {{currency?: string, customers: string, bank: string, in_transit?: string}} Total */
 

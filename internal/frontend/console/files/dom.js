@@ -103,6 +103,9 @@ export function update(parent, ...children) {
  */
 export const dot = (kind, ...words) => el("span", `dot ${kind}`, ...words);
 
+/** Says that a request is under way. The tables of its card are dimmed meanwhile. */
+export const loading = () => el("span", "loading", "Loading …");
+
 /**
  * Creates a card with a title, and something small beside the title.
  * @param {string} title

@@ -113,6 +113,13 @@ export function day(at, month = "long") {
 }
 
 /**
+ * Returns a day of the books in words: "30 November 2026". It is the same in every time zone.
+ * @param {string} iso YYYY-MM-DD
+ * @param {"long" | "short"} month
+ */
+export const date = (iso, month = "long") => new Date(`${iso}T00:00Z`).toLocaleDateString("en-GB", { day: "numeric", month, year: "numeric", timeZone: "UTC" });
+
+/**
  * Returns a time for a list: "15:20" today, and "20 Dec, 17:20" on other days.
  * @param {Moment} at
  */

@@ -8,6 +8,7 @@ import { sendOnce } from "./once.js";
 import { explainRefusal } from "./pay.js";
 import { may, mayPayFrom, session } from "./session.js";
 import { holdAddress, holdTitle, shortName } from "./summary.js";
+import { termsFields } from "./terms.js";
 import { PagedList } from "./view.js";
 
 /**
@@ -98,6 +99,7 @@ function openCaptureDialog(hold) {
   const { currency, from } = hold;
   const field = input("amount", { inputmode: "decimal", required: true, value: money(hold.rest, currency) });
   const reference = input("reference", { maxlength: 140, value: hold.reference });
+  const terms = termsFields({ overdraw: false });
   const submit = button("confirm-capture", "Capture", null);
   const preview = () => {
     const amount = parseMoney(field.value, currency);
@@ -108,13 +110,13 @@ function openCaptureDialog(hold) {
   openDialog({
     title: "Capture from the hold",
     intro: `${shortName(from, currency)} pays ${shortName(hold.to, currency)}. The rest stays held.`,
-    body: [labelled(`Amount (up to ${money(hold.rest, currency)})`, el("span", "money", field, el("span", {}, currency))), labelled("Reference", reference)],
+    body: [labelled(`Amount (up to ${money(hold.rest, currency)})`, el("span", "money", field, el("span", {}, currency))), labelled("Reference", reference), terms.element],
     submit,
     async run(progress) {
       const amount = parseMoney(field.value, currency);
       if (!amount) throw invalid(invalidAmount(field.value, currency));
       if (amount > BigInt(hold.rest)) throw invalid(`Only ${moneyIn(hold.rest, currency)} is still held.`);
-      const body = { amount: String(amount), reference: reference.value.trim() || undefined };
+      const body = { amount: String(amount), reference: reference.value.trim() || undefined, ...terms.read() };
       try {
         const capture = await sendOnce(`capture ${hold.key}`, (id) => ({ path: pathOf(hold, `captures/${id}`), body, description: "capture" }), progress);
         return `Captured ${moneyIn(capture.parts?.at(0)?.amount ?? amount, currency)}.`;

@@ -4,7 +4,8 @@ import { accountPage } from "./account.js";
 import { accountsPage } from "./accounts.js";
 import { Problem } from "./api.js";
 import { auditsPage } from "./audits.js";
-import { button, byID, el, fill, heading } from "./dom.js";
+import { booksPage } from "./books.js";
+import { button, byID, el, fill, heading, loading } from "./dom.js";
 import { overviewPage } from "./overview.js";
 import { holdPage, paymentPage } from "./payment.js";
 import { paymentsPage } from "./payments.js";
@@ -19,8 +20,8 @@ import { reportFailure } from "./view.js";
 const commonPages = { "accounts/": accountPage, transfers: paymentsPage, "transfers/": paymentPage, "holds/": holdPage };
 
 const bank = {
-  pages: { ...commonPages, "": overviewPage, accounts: accountsPage, audits: auditsPage },
-  menu: { "": "Overview", accounts: "Accounts", transfers: "Payments", audits: "Audits" },
+  pages: { ...commonPages, "": overviewPage, accounts: accountsPage, books: booksPage, "books/": booksPage, audits: auditsPage },
+  menu: { "": "Overview", accounts: "Accounts", transfers: "Payments", books: "Books", audits: "Audits" },
 };
 
 const shop = {
@@ -47,7 +48,7 @@ async function navigate() {
   const address = new URL(location.hash.replace(/^#\/*/, "/") || "/", location.origin);
   const [, section, ...rest] = address.pathname.split("/");
   document.title = "raftbank";
-  fill(main);
+  fill(main, el("p", { class: "soft", role: "status" }, loading()));
   try {
     if (!started) await start();
     reportFailure(navigate);

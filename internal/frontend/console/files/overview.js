@@ -1,10 +1,10 @@
 // The overview: how the money moves today, how the servers are, and what needs attention.
 
 import { openAccountDialog } from "./accounts.js";
-import { asProblem, get, orNull, url, withQuery } from "./api.js";
+import { asProblem, get, orNull, withQuery } from "./api.js";
 import { attentionCard } from "./attention.js";
 import { button, card, dot, el, heading, update } from "./dom.js";
-import { clock, day, sum } from "./format.js";
+import { clock, day } from "./format.js";
 import { openPayDialog } from "./pay.js";
 import { inUse, searchHolds, searchPayments } from "./payments.js";
 import { Servers } from "./servers.js";
@@ -53,25 +53,25 @@ export async function overviewPage(view) {
     every(servers.demo ? 1000 : 5000, signal, () => money.refresh()),
     every(2000, signal, () => attention.refresh(servers.status)),
     every(2000, signal, async () => {
-      if (!inUse(body)) await latest.load();
+      if (!inUse(body)) await latest.refresh();
       layOut();
     }),
   ]);
 }
 
+const owedTitle = () => el("h2", {}, el("a", { href: "#/books/balance-sheet" }, "Owed to customers"));
+
 /** The three cards of amounts. They keep their last values while a cluster is unavailable, and say so. */
 class Money {
   #volume = el("div", "card drawn", el("h2", {}, "Volume"));
   #fees = el("div", "card", el("h2", {}, "Fees"));
-  #customers = el("div", "card", el("h2", {}, "Customers hold"));
+  #customers = el("div", "card", owedTitle());
   #note = el("p", { class: "note soft", role: "status" });
   element = el("div", {}, el("section", { class: "sums", "aria-label": "Money" }, this.#volume, this.#fees, this.#customers), this.#note);
   /** Whether yesterday had payments. */
   compared = false;
   /** @type {Map<string, [number, bigint][]>} the volume of each currency whenever it was read */
   #readings = new Map();
-  /** @type {string[] | undefined} */
-  #bankAccounts;
   /** @type {{at: number, balances: Map<string, bigint> | null} | undefined} */
   #yesterday;
   #signal;
@@ -116,27 +116,25 @@ class Money {
 
   /** @param {TwoDays} days */
   async #showCustomers(days) {
-    const now = await this.#customersHold("");
+    const now = await this.#owed("");
     if (this.compared && days.then - (this.#yesterday?.at ?? 0) > 5 * 60_000) {
       // A bank that has not finished its upgrade cannot read its own accounts in the past.
-      const balances = await orNull(this.#customersHold(new Date(days.then).toISOString()));
+      const balances = await orNull(this.#owed(new Date(days.then).toISOString()));
       this.#yesterday = { at: days.then, balances };
     }
     const then = this.#yesterday?.balances;
     const currencies = [...new Set([...days.currencies, ...now.keys()])].slice(0, days.currencies.length ? Math.min(days.currencies.length, maxCurrencies) : maxCurrencies);
-    update(this.#customers, el("h2", {}, "Customers hold"), currencies.map((code) => figure(now.get(code) ?? 0n, code, then ? then.get(code) ?? 0n : undefined)));
+    update(this.#customers, owedTitle(), currencies.map((code) => figure(now.get(code) ?? 0n, code, then ? then.get(code) ?? 0n : undefined)));
   }
 
   /**
-   * Returns what all customers hold in each currency: the opposite of the bank's own balances.
+   * Returns what the company owes its customers in each currency.
    * @param {string} at a moment in the past, or "" for now
    */
-  async #customersHold(at) {
-    this.#bankAccounts ??= /** @type {api.Live} */ (await get("console/live", this.#signal)).bank_accounts;
-    /** @type {api.Account[]} */
-    const accounts = await Promise.all(this.#bankAccounts.map((name) => get(withQuery(url`v1/accounts/${name}`, { at }), this.#signal)));
-    const balances = accounts.flatMap((account) => Object.entries(account.balances ?? {}));
-    return new Map(balances.map(([code]) => [code, -sum(balances.filter(([other]) => other === code).map(([, balance]) => balance))]));
+  async #owed(at) {
+    /** @type {api.Owed} */
+    const { balances } = await get(withQuery("console/owed", { at }), this.#signal);
+    return new Map(Object.entries(balances).map(([code, amount]) => [code, BigInt(amount)]));
   }
 }
 

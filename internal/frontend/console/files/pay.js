@@ -7,6 +7,7 @@ import { invalidAmount, money, moneyIn, parseMoney } from "./format.js";
 import { sendOnce, unansweredOrder } from "./once.js";
 import { isBanks, summarize, transferAddress } from "./summary.js";
 import { session } from "./session.js";
+import { termsFields } from "./terms.js";
 
 const maxParts = 16;
 
@@ -58,6 +59,7 @@ async function toPart({ from, to, amount: typed }, signal) {
 export function openPayDialog({ from = "", to = "" } = {}) {
   const list = el("fieldset");
   const reference = input("reference", { maxlength: 140, placeholder: "Optional", autocapitalize: "sentences" });
+  const terms = termsFields({ overdraw: true });
   const submit = button("send", "Send", null);
   const typedParts = () => [...list.children].map((part) => {
     const [from, to, amount] = [...part.querySelectorAll("input")].map((field) => field.value.trim());
@@ -88,12 +90,12 @@ export function openPayDialog({ from = "", to = "" } = {}) {
   openDialog({
     title: "Move money",
     intro: session.owner ? "To pay out, send money to @world." : "@world stands for everything outside the bank.",
-    body: [list, labelled("Reference", reference)],
+    body: [list, labelled("Reference", reference), terms.element],
     submit,
     extra: more,
     async run(progress) {
       const parts = await Promise.all(typedParts().map((part) => toPart(part, progress.signal)));
-      const body = { parts, reference: reference.value.trim() || undefined };
+      const body = { parts, reference: reference.value.trim() || undefined, ...terms.read() };
       const subject = JSON.stringify(parts);
       const repeated = unansweredOrder(subject) !== null;
       try {

@@ -8,8 +8,8 @@ import { holdButtons } from "./holds.js";
 import { byTime, findHold, orderOfHold, orderOfTransfer } from "./order.js";
 import { hasUnansweredRefund, openRefundDialog, openRetryDialog, openReverseDialog, refundChoices, reversiblePayments } from "./refund.js";
 import { openSearch } from "./search.js";
-import { may, session } from "./session.js";
-import { accountLink, holdTitle, isPayeesFee, netChanges, shortName, stateMark, summarize, titleOf } from "./summary.js";
+import { isDemo, learnRefundable, may, session } from "./session.js";
+import { accountLink, effectiveNote, holdTitle, isPayeesFee, netChanges, overdrawMark, shortName, stateMark, summarize, titleOf } from "./summary.js";
 import { timelineCard } from "./timeline.js";
 import { every, showPage } from "./view.js";
 
@@ -51,8 +51,11 @@ async function showOrder(view, id, read) {
   let order;
   let shown = "";
   let rereads = 0;
+  const demo = !session.owner && await isDemo(view.signal);
+  /** @type {HTMLDetailsElement | null} */
+  let timeline = null;
   await every(30_000, view.signal, async () => {
-    const found = await read();
+    const [found] = await Promise.all([read(), learnRefundable(view.signal)]);
     if (!found) {
       showPage(view, "Not found", heading(`There is no payment or hold ${id}.`, "A payment that is still on its way to the bank can appear later.",
         button("search-instead", "Search", () => { openSearch(id); })));
@@ -70,9 +73,11 @@ async function showOrder(view, id, read) {
     if (shown === JSON.stringify(order)) return; // keeps the selected tab
     shown = JSON.stringify(order);
     const steps = transfers.map((transfer) => ({ transfer, label: labelOf(transfer, order) }));
+    const open = timeline?.open ?? demo;
+    timeline = session.owner ? null : timelineCard(steps, id, view.signal);
+    if (timeline) timeline.open = open;
     details.replaceChildren();
-    update(details, el("div", "two half", storyCard(order, steps), sharesCard(steps)),
-      !session.owner && timelineCard(steps, id, view.signal), textCard(order, transfers));
+    update(details, el("div", "two half", storyCard(order, steps), sharesCard(steps)), timeline, textCard(order, transfers));
   });
 }
 
@@ -175,7 +180,8 @@ function storyCard({ hold, payments, partial }, steps) {
       const { reference = "" } = transfer;
       const own = reference.slice(reference.startsWith(shared) ? shared.length : 0);
       const title = own && steps.length + Number(!!hold) > 1 ? `${label}: ${own}` : label;
-      return item(kind, [title, [transfer.status !== "committed" && stateMark(transfer), " ", describeParts(transfer)]],
+      const marks = [transfer.status !== "committed" && stateMark(transfer), " ", transfer.overdraw && overdrawMark()];
+      return item(kind, [title, [...marks, describeParts(transfer), transfer.effective_date && el("span", "each", effectiveNote(transfer))]],
         [transfer.refund_of ? -amount : amount, currency], transfer.committed_at);
     }),
     hold?.status === "ended" && hold.rest !== "0" && item("ended", [endOf(hold), `The rest is available to ${payer ?? ""} again`], [hold.rest, hold.currency])),

@@ -43,12 +43,13 @@ export const inUse = (list) => list.matches(":focus-within") || (list.matches(":
 /** @param {import("./view.js").View} view */
 export async function paymentsPage(view) {
   const { query, signal } = view;
+  const holds = () => query.get("kind") === "holds";
+  const days = () => (query.get("by") === "effective" && !holds() ? { effective_from: query.get("from"), effective_to: query.get("to") } : period(query));
   const filters = () => {
     const { q, pair } = metadataFilter(query.get("metadata"));
-    return { q: [query.get("q"), q].filter(Boolean).join(" "), owner: query.get("owner"), account: query.get("account"), ...period(query), ...pair };
+    return { q: [query.get("q"), q].filter(Boolean).join(" "), owner: query.get("owner"), account: query.get("account"), ...days(), ...pair };
   };
   const body = el("tbody");
-  const holds = () => query.get("kind") === "holds";
   const list = new PagedList({
     empty: "Nothing matches.",
     /** @returns {Promise<import("./view.js").Page<api.Transfer | api.Hold>>} */
@@ -67,6 +68,7 @@ export async function paymentsPage(view) {
         labelled("Account", input("account", { placeholder: "mia:eur" })),
         !session.owner && labelled("Owner", input("owner", { placeholder: "mia" })),
         labelled("Metadata", input("metadata", { placeholder: "order=4711" })),
+        labelled("By", select("by", { "": "Commit time", effective: "Effective date" })),
         labelled("From", input("from", { type: "date" })), labelled("To", input("to", { type: "date" })),
         labelled("Kind", select("kind", { "": "Payments", holds: "Holds" })),
         downloadButtons(() => (holds() ? "v1/holds" : "v1/transfers"), filters)),

@@ -6,8 +6,9 @@ import { button, dot, el, fill, input, labelled, select, update } from "./dom.js
 import { invalidAmount, money, moneyIn, parseMoney, signed, sum } from "./format.js";
 import { sendOnce, unansweredOrder } from "./once.js";
 import { explainRefusal } from "./pay.js";
-import { mayPayFrom, session } from "./session.js";
+import { mayRefundFrom, session } from "./session.js";
 import { isPayeesFee, netChanges, shortName, summarize, titleOf } from "./summary.js";
+import { termsFields } from "./terms.js";
 
 /**
  * A part of a payment of which something can still be refunded.
@@ -41,12 +42,12 @@ function choicesOf(payment) {
   const { refund_limit: limit } = payment;
   const all = payment.parts ?? [];
   // The API leaves out what an owner has not received. Anyone else needs the rights for every part.
-  const parts = openParts(payment).filter((part) => !session.owner || mayPayFrom(part.to));
-  const whole = limit && limit.left !== "0" && parts.length > 0 && parts.every((part) => mayPayFrom(part.to))
+  const parts = openParts(payment).filter((part) => !session.owner || mayRefundFrom(part.to));
+  const whole = limit && limit.left !== "0" && parts.length > 0 && parts.every((part) => mayRefundFrom(part.to))
     ? [{ payment, parts, label: "The whole payment", left: BigInt(limit.left), currency: limit.currency ?? "", body: (/** @type {string} */ amount) => ({ [limit.field]: amount }) }]
     : [];
   if (whole.length > 0 && parts.length === 1) return whole;
-  return [...whole, ...parts.filter((part) => mayPayFrom(part.to) && !isPayeesFee(part, all)).map((part) => ({
+  return [...whole, ...parts.filter((part) => mayRefundFrom(part.to) && !isPayeesFee(part, all)).map((part) => ({
     payment, parts: [part], left: part.left, currency: part.currency ?? "",
     label: `Only ${shortName(part.from, part.currency)} → ${shortName(part.to, part.currency)}`,
     body: (/** @type {string} */ amount) => ({ amounts: all.map((_, i) => (i === part.index ? amount : "0")) }),
@@ -64,7 +65,7 @@ export const refundChoices = (payments) => payments.filter((payment) => !summari
  * @param {api.Transfer[]} payments
  */
 export const reversiblePayments = (payments) =>
-  payments.filter((payment) => !session.owner && openParts(payment).length > 0 && openParts(payment).every((part) => mayPayFrom(part.to)));
+  payments.filter((payment) => !session.owner && openParts(payment).length > 0 && openParts(payment).every((part) => mayRefundFrom(part.to)));
 
 /**
  * @param {api.Transfer} payment
@@ -139,6 +140,7 @@ export function openRefundDialog(key, payments) {
   const reference = input("reference", { maxlength: 140, autocapitalize: "sentences", placeholder: "A damaged book" });
   const [limit, code, payer] = [el("span"), el("span"), el("span")];
   const status = el("p", { class: "result", role: "status" });
+  const terms = termsFields({ overdraw: true });
   const submit = button("confirm-refund", "Refund", null);
 
   /** Returns the refund that the form describes. Throws a Problem if there is none. */
@@ -174,10 +176,11 @@ export function openRefundDialog(key, payments) {
   choose();
   openDialog({
     title: "Refund", intro: refundedSoFar(payments), status, submit,
-    body: [labelled("What to refund", choice), labelled(["Amount (up to ", limit, ")"], el("span", "money", field, code)), labelled(["Reason (visible to ", payer, ")"], reference)],
+    body: [labelled("What to refund", choice), labelled(["Amount (up to ", limit, ")"], el("span", "money", field, code)), labelled(["Reason (visible to ", payer, ")"], reference),
+      terms.element],
     run(progress) {
       const { payment, parts, amount, currency, body: request } = read();
-      const body = { ...request(String(amount)), reference: reference.value.trim() || undefined };
+      const body = { ...request(String(amount)), reference: reference.value.trim() || undefined, ...terms.read() };
       const description = `refund of ${moneyIn(amount, currency)}`;
       const asked = parts.map((part) => ({ ...part, amount: parts.length === 1 ? String(amount) : "" }));
       return sendRefund(key, (id) => ({ path: refundPath(payment, id), body, description }), asked, progress);
@@ -196,6 +199,7 @@ export function openReverseDialog(key, payments) {
   const choice = select("payment", Object.fromEntries(candidates.map((payment, i) => [i, titleOf(payment)])));
   const reference = input("reference", { maxlength: 140, autocapitalize: "sentences", placeholder: "Sent by mistake" });
   const effects = el("tbody");
+  const terms = termsFields({ overdraw: true });
   const submit = button("confirm-reverse", "Reverse", null);
   const read = () => {
     const payment = candidates[choice.selectedIndex];
@@ -215,11 +219,11 @@ export function openReverseDialog(key, payments) {
   openDialog({
     title: "Reverse this payment?",
     intro: "Use this if the payment was a mistake. Everyone returns what they received, in one transfer.",
-    body: [payments.length > 1 && labelled("Payment", choice), el("table", {}, effects), labelled("Reason", reference)],
+    body: [payments.length > 1 && labelled("Payment", choice), el("table", {}, effects), labelled("Reason", reference), terms.element],
     submit,
     run(progress) {
       const { payment, parts, total } = read();
-      const body = { all: true, reference: reference.value.trim() || undefined };
+      const body = { all: true, reference: reference.value.trim() || undefined, ...terms.read() };
       return sendRefund(key, (id) => ({ path: refundPath(payment, id), body, description: `refund of ${total}` }), parts, progress);
     },
   });

@@ -168,7 +168,7 @@ async function findAll(text, signal) {
     attempt(isID && /** @type {Promise<api.Transfer | null>} */ (find(url`v1/transfers/${text}`, signal))), // also finds a refused one
     attempt(isID && findHold(text, null, signal)),
     attempt(isID && /** @type {Promise<api.AccountPage | null>} */ (find(withQuery("v1/accounts", { prefix: name, limit: maxOthers }), signal))),
-    attempt(/^(\d+|@[\w.-]+)$/.test(name) && /** @type {Promise<api.Account | null>} */ (find(url`v1/accounts/${name}`, signal))),
+    attempt(/^(\d+|@[\w.:-]+)$/.test(name) && /** @type {Promise<api.Account | null>} */ (find(url`v1/accounts/${name}`, signal))),
   ]);
   const accounts = [...(account ? [account] : []), ...named?.accounts ?? []];
   const isParty = named?.accounts.some((a) => a.name === name || a.name?.startsWith(`${name}:`)) ?? false;

@@ -1,10 +1,10 @@
 // The card with the clusters and their servers. In the demo it has buttons that inject faults.
 
-import { asProblem, call, find, get } from "./api.js";
+import { asProblem, call, get } from "./api.js";
 import { button, dot, el, fill, svg, update } from "./dom.js";
 import { clock, counted, digits, duration } from "./format.js";
 import { assess, farBehind, health, serves } from "./health.js";
-import { may } from "./session.js";
+import { isDemo, may } from "./session.js";
 import { learnersRow } from "./split.js";
 
 /** @typedef {ReturnType<typeof assess>} Cluster */
@@ -34,7 +34,7 @@ export class Servers {
   }
 
   async detectDemo() {
-    this.demo = await find("demo", this.#signal) !== null;
+    this.demo = await isDemo(this.#signal);
     if (!this.demo || !may("operate")) return;
     /** @type {HTMLButtonElement} */
     const grow = button("grow", "Grow", () => this.#grow(grow), { title: "Starts three more servers and moves half of C1's accounts to them" });

@@ -1,6 +1,6 @@
 // Signs users in and out. The server keeps the token in a cookie that scripts cannot read.
 
-import { asProblem, call, get, onUnauthorized } from "./api.js";
+import { asProblem, call, find, get, onUnauthorized } from "./api.js";
 import { button, dot, el, fill, input, labelled } from "./dom.js";
 
 /** The user of this page. It does not change: signing in as another user reloads the page. */
@@ -15,7 +15,7 @@ export const session = {
 
 /**
  * Reports whether the user has a right. It only decides what is offered: the server checks again.
- * @param {"transfer" | "accounts" | "operate"} right
+ * @param {"refund" | "transfer" | "accounts" | "operate"} right
  */
 export const may = (right) => !session.name || (session.rights.includes(right) && (!session.owner || right === "transfer"));
 
@@ -27,6 +27,35 @@ export function mayPayFrom(account) {
   if (account.startsWith("@")) return may("accounts");
   return may("transfer") && (!session.owner || account.split(":")[0] === session.owner);
 }
+
+/** @type {Set<string>} the company accounts whose receipts the right refund can return */
+let refundable = new Set();
+
+/**
+ * Reads which company accounts the user may refund from, if that depends on the account.
+ * @param {AbortSignal} signal
+ */
+export async function learnRefundable(signal) {
+  if (!may("refund") || may("accounts")) return;
+  /** @type {api.Chart} */
+  const { accounts } = await get("v1/books", signal);
+  refundable = new Set(accounts.filter((a) => a.refundable).map((a) => a.name));
+}
+
+/**
+ * Reports whether the user may refund what an account has received. Call learnRefundable first.
+ * @param {string} account
+ */
+export const mayRefundFrom = (account) => mayPayFrom(account) || (may("refund") && (!account.startsWith("@") || refundable.has(account)));
+
+/** @type {boolean | undefined} */
+let demo;
+
+/**
+ * Reports whether this is the bank of raftbank demo.
+ * @param {AbortSignal} signal
+ */
+export const isDemo = async (signal) => (demo ??= await find("demo", signal) !== null);
 
 /** Finds out who is signed in, asking for a token if the bank requires one. */
 export async function startSession() {

@@ -1,9 +1,9 @@
 // An account's statement.
 
-import { get, url, withQuery } from "./api.js";
-import { card, columns, el, input, select, update } from "./dom.js";
-import { abs, counted, listed, money, signed, sum } from "./format.js";
-import { holdAddress, leadingCells, shortName, titleOf, transferAddress } from "./summary.js";
+import { get, invalid, url, withQuery } from "./api.js";
+import { card, columns, el, input, labelled, select, update } from "./dom.js";
+import { abs, counted, date, listed, moment, money, signed, sum, when } from "./format.js";
+import { effectiveNote, holdAddress, leadingCells, overdrawMark, plainUnits, shortName, titleOf, transferAddress } from "./summary.js";
 import { downloadButtons, filterForm, PagedList, period } from "./view.js";
 
 const kinds = { "": "All kinds", payment: "Payments", refund: "Refunds", world: "Top-ups, payouts", pending: "Holds, pending" };
@@ -14,16 +14,44 @@ const pendingWords = { reserved: "reserved for", announced: "expected from", rel
 /** @param {api.Entry} entry */
 const kindOf = (entry) => (pendingWords[entry.result] ? "pending" : entry.refund_of ? "refund" : entry.counterparty === "@world" || entry.result === "opening" ? "world" : "payment");
 
+/** Precedes every effective date. Without any period, the API would go by commit time. */
+const earliestDay = "1971-01-01";
+
+/** @param {URLSearchParams} query */
+const byEffectiveDate = (query) => query.get("by") === "effective";
+
+/**
+ * Returns the parameters that select the statement in a page's address.
+ * @param {URLSearchParams} query
+ */
+function selection(query) {
+  const [from, to, known_at, currency] = ["from", "to", "known_at", "currency"].map((name) => query.get(name) ?? "");
+  return { currency: currency === plainUnits ? "" : currency, ...(byEffectiveDate(query) ? { effective_from: from || (to ? "" : earliestDay), effective_to: to, known_at } : period(query)) };
+}
+
+/**
+ * Says that a statement leaves out later payments, like the report that has led to it.
+ * @param {URLSearchParams} query
+ */
+function knownAtNote(query) {
+  const knownAt = query.get("known_at");
+  const href = withQuery(location.hash.split("?")[0], { ...Object.fromEntries(query), known_at: null });
+  return byEffectiveDate(query) && knownAt && !Number.isNaN(Date.parse(knownAt)) && [`As known at ${moment(knownAt)}. `, el("a", { href }, "Include later payments")];
+}
+
 /**
  * Returns the card with an account's statement and its filters.
  * @param {import("./view.js").View} view
  * @param {string} name
- * @param {string} currency
+ * @param {string[]} currencies the account's own, or all in which a company account has been used
  */
-export function statementCard(view, name, currency) {
+export function statementCard(view, name, currencies) {
   const { query, signal } = view;
+  if (currencies.length > 1 && !query.get("currency")) query.set("currency", currencies[0] || plainUnits);
+  let currency = "";
   const path = url`v1/accounts/${name}/entries`;
-  const [body, totals, balances] = [el("tbody"), el("span", "soft"), el("p", "note soft")];
+  const [body, totals, balances, known] = [el("tbody"), el("span", "soft"), el("p", "note soft"), el("p", "note soft")];
+  const table = el("table", {}, columns(["Time", "wide"], ["What"], ["Amount", "n"], ["Balance", "n"]), body);
   /** @type {string | undefined} the balance at the end of a period */
   let closing;
   /** @param {api.Entry} entry */
@@ -38,7 +66,9 @@ export function statementCard(view, name, currency) {
     atLeast: 10,
     async read(after) {
       /** @type {api.StatementPage} */
-      const page = await get(withQuery(path, { ...period(query), after, limit: query.get("text") || query.get("kind") ? 200 : 40 }), signal);
+      const page = await get(withQuery(path, { ...selection(query), after, limit: query.get("text") || query.get("kind") ? 200 : 40 }), signal);
+      if (page.currency && query.get("currency") === plainUnits) throw invalid("This account has a statement in plain units only while it has some.");
+      currency = page.currency ?? "";
       if (!after) closing = undefined;
       closing ??= page.closing_balance;
       update(balances, [page.opening_balance && `Opening balance ${money(page.opening_balance, currency)}. `, closing && `Closing balance ${money(closing, currency)}.`]);
@@ -48,22 +78,40 @@ export function statementCard(view, name, currency) {
       const amounts = entries.filter((entry) => kindOf(entry) !== "pending").map((entry) => BigInt(entry.amount));
       const [credits, debits] = [sum(amounts.filter((n) => n > 0n)), sum(amounts.filter((n) => n < 0n))];
       update(totals, amounts.length > 0 && `${complete ? "" : "Latest "}${counted(amounts.length, "line")}: ${money(credits, currency)} in, ${money(-debits, currency)} out`);
+      update(known, knownAtNote(query));
+      update(/** @type {HTMLElement} */ (table.querySelector("th")), byEffectiveDate(query) ? "Date" : "Time");
       update(body, entries.map((entry) => {
         const posted = kindOf(entry) !== "pending";
-        return el("tr", {}, leadingCells(describe(entry, name, currency)),
+        return el("tr", {}, entryCells(entry, describe(entry, name, currency), byEffectiveDate(query)),
           el("td", posted ? "n" : "n soft", posted ? signed(entry.amount, currency) : money(abs(BigInt(entry.amount)), currency)),
           el("td", "n", posted && money(entry.balance, currency)));
       }));
     },
   });
-  const kind = select("kind", kinds);
-  kind.ariaLabel = "Kind";
   const element = card("Statement", totals,
     filterForm(view, () => list.load(),
-      input("text", { type: "search", placeholder: "Order, name or amount", "aria-label": "Search this statement" }),
-      input("from", { type: "date", "aria-label": "From" }), input("to", { type: "date", "aria-label": "To" }), kind, downloadButtons(path, () => period(query))),
-    el("table", {}, columns(["Time", "wide"], ["What"], ["Amount", "n"], ["Balance", "n"]), body), balances, list.note, list.more);
-  return { element, body, refresh: () => list.refresh() };
+      el("label", "grow", "Search", input("text", { type: "search", placeholder: "Order, name or amount" })), labelled("Kind", select("kind", kinds)),
+      currencies.length > 1 && labelled("Currency", select("currency", Object.fromEntries(currencies.map((code) => [code || plainUnits, code || "Units"])))),
+      el("span", "break"),
+      labelled("By", select("by", { "": "Commit time", effective: "Effective date" })),
+      labelled("From", input("from", { type: "date" })), labelled("To", input("to", { type: "date" })), downloadButtons(path, () => selection(query))),
+    table, balances, known, list.note, list.more);
+  // By effective date, every read goes through all of the account's rows since the period began.
+  addEventListener("bankchange", () => void (byEffectiveDate(query) && list.load()), { signal });
+  if (byEffectiveDate(query)) void list.load();
+  return { element, body, refresh: async () => byEffectiveDate(query) || list.refresh() };
+}
+
+/**
+ * Returns the first two cells of an entry. They lead with the time by which the statement is sorted.
+ * @param {api.Entry} entry
+ * @param {ReturnType<typeof describe>} row
+ * @param {boolean} effective
+ */
+function entryCells(entry, row, effective) {
+  const detail = [entry.overdraw && overdrawMark(), row.detail];
+  if (!effective || !entry.effective_date) return leadingCells({ ...row, detail, note: effectiveNote(entry) });
+  return leadingCells({ ...row, day: date(entry.effective_date, "short"), detail, note: `Committed ${when(row.time)}` });
 }
 
 /**

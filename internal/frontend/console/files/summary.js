@@ -2,8 +2,11 @@
 
 import { url } from "./api.js";
 import { dot, el } from "./dom.js";
-import { listed, money, sum, when } from "./format.js";
+import { date, listed, money, sum, when } from "./format.js";
 import { session } from "./session.js";
+
+/** Stands for the currency without a name in the address of a statement. */
+export const plainUnits = "units";
 
 /** @param {string} account */
 export const isBanks = (account) => account.startsWith("@");
@@ -122,9 +125,20 @@ export function stateMark({ status, refund_of }) {
   return refund_of ? dot("open", "refund") : null;
 }
 
+/** Returns the mark of a payment that skipped the check of its payer's funds. */
+export const overdrawMark = () => el("span", {}, dot("warn", "overdraw"), " ");
+
+/**
+ * Returns the line below the description of a payment with an effective date.
+ * @param {{effective_date?: string}} payment
+ */
+export const effectiveNote = ({ effective_date }) => (effective_date ? `Effective ${date(effective_date, "short")}` : "");
+
 /**
  * @typedef {object} Row
  * @property {string} [time]
+ * @property {string} [day] is shown in place of the time
+ * @property {string} [note] a further line
  * @property {string} address
  * @property {string} title
  * @property {import("./dom.js").Child} detail
@@ -134,9 +148,10 @@ export function stateMark({ status, refund_of }) {
  * Returns the first two cells of a row in a list of payments. On a phone, the time is part of the second.
  * @param {Row} row
  */
-export const leadingCells = ({ time, address, title, detail }) => [
-  el("td", "when wide", time && when(time)),
-  el("td", {}, address ? el("a", { href: address }, title) : title, el("small", {}, detail, time && el("span", "thin", `${detail ? ", " : ""}${when(time)}`))),
+export const leadingCells = ({ time, day = time && when(time), address, title, detail, note }) => [
+  el("td", "when wide", day),
+  el("td", {}, address ? el("a", { href: address }, title) : title, el("small", {}, detail, day && el("span", "thin", `${[detail].flat(2).some(Boolean) ? ", " : ""}${day}`)),
+    note && el("small", {}, note)),
 ];
 
 /**
@@ -148,8 +163,8 @@ export const amountCells = (amount, currency = "") => [el("td", "n", money(amoun
 /** @param {api.Transfer} transfer */
 export function paymentRow(transfer) {
   const { payers, payees, amount, currency } = summarize(transfer);
-  return el("tr", {},
-    leadingCells({ time: transfer.committed_at, address: transferAddress(transfer), title: titleOf(transfer), detail: [stateMark(transfer), `${payers} → ${payees}`] }),
+  const detail = [stateMark(transfer), transfer.overdraw && overdrawMark(), `${payers} → ${payees}`];
+  return el("tr", {}, leadingCells({ time: transfer.committed_at, address: transferAddress(transfer), title: titleOf(transfer), detail, note: effectiveNote(transfer) }),
     amountCells(amount, currency));
 }
 

@@ -1,11 +1,11 @@
 // Draws a transfer's way through the clusters, from the rows that each of them has written.
 
 import { get, orNull, url } from "./api.js";
-import { button, card, columns, el, svg } from "./dom.js";
+import { button, columns, el, svg } from "./dom.js";
 import { clock, digits, duration, listed, words } from "./format.js";
 
 /**
- * Returns the card with a timeline for each transfer of an order, or null if it has none.
+ * Returns a collapsed card with a timeline for each transfer of an order, or null if it has none.
  * @param {import("./payment.js").Step[]} steps
  * @param {string} selectedID the id or key of the transfer to show first
  * @param {AbortSignal} signal
@@ -23,7 +23,8 @@ export function timelineCard(steps, selectedID, signal) {
     }
   };
   show(Math.max(0, drawn.findIndex(({ transfer }) => [transfer.id, transfer.key].includes(selectedID))));
-  return card("Across the clusters", tabs.length > 1 && el("div", { class: "tabs", role: "group", "aria-label": "Step" }, tabs), el("div", "views", views));
+  return el("details", "card folded", el("summary", {}, "Across the clusters"),
+    tabs.length > 1 && el("div", { class: "tabs", role: "group", "aria-label": "Step" }, tabs), el("div", "views", views));
 }
 
 /**

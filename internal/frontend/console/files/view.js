@@ -1,7 +1,7 @@
 // What all pages share: polling, paged lists and filters.
 
 import { asProblem, download, withQuery } from "./api.js";
-import { button, byID, dot, el, fill, toast, update } from "./dom.js";
+import { button, byID, dot, el, fill, loading, toast, update } from "./dom.js";
 import { listed, midnight } from "./format.js";
 
 /**
@@ -91,8 +91,8 @@ const maxPagesAtOnce = 10;
 export class PagedList {
   /** @type {T[]} */
   items = [];
-  note = el("p", { class: "note soft", role: "status" });
-  more = button("show-more", "Show more", () => this.#read(this.#next), { class: "more", hidden: true });
+  note = el("p", { class: "note soft", role: "status" }, loading());
+  more = button("show-more", "Show more", () => this.#readMore(), { class: "more", hidden: true });
   #next = "";
   #reads = 0;
   #extended = false;
@@ -109,14 +109,28 @@ export class PagedList {
     this.#options = options;
   }
 
-  /** Shows the first page. */
+  /** Shows the first page, and until then that it is loading. */
   load() {
+    update(this.note, loading());
+    this.more.hidden = true;
     return this.#read("");
   }
 
-  /** Reads the first page again, unless the user has asked for more. */
+  /** Reads the first page again in the background, unless the user has asked for more. */
   async refresh() {
-    if (!this.#extended) await this.load();
+    if (!this.#extended) await this.#read("");
+  }
+
+  async #readMore() {
+    if (this.more.ariaDisabled) return;
+    this.more.ariaDisabled = "true";
+    fill(this.more, loading());
+    try {
+      await this.#read(this.#next);
+    } finally {
+      this.more.ariaDisabled = null;
+      fill(this.more, "Show more");
+    }
   }
 
   /** @param {string} cursor */
@@ -197,12 +211,15 @@ export function period(query) {
  * Creates the buttons that download a list as CSV and as a workbook.
  * @param {string | (() => string)} path
  * @param {() => import("./api.js").Query} filters
- * @param {string} [prefix] of their labels
+ * @param {object} options
+ * @param {string} [options.prefix] of their labels
+ * @param {string} [options.hint]
+ * @param {boolean} [options.hledger] adds a button for hledger's journal format
  */
-export function downloadButtons(path, filters, prefix = "") {
+export function downloadButtons(path, filters, { prefix = "", hint = "Download the whole list. Times are in this browser's time zone.", hledger = false } = {}) {
   /**
    * @param {HTMLElement} pressed
-   * @param {"csv" | "xlsx"} format
+   * @param {"csv" | "xlsx" | "hledger"} format
    */
   const save = async (pressed, format) => {
     if (pressed.ariaDisabled) return;
@@ -215,12 +232,13 @@ export function downloadButtons(path, filters, prefix = "") {
       pressed.ariaDisabled = null;
     }
   };
-  const hint = { title: "Download the whole list. Times are in this browser's time zone." };
   /** @type {HTMLElement} */
-  const csv = button("csv", `${prefix}CSV`, () => save(csv, "csv"), hint);
+  const csv = button("csv", `${prefix}CSV`, () => save(csv, "csv"), { title: hint });
   /** @type {HTMLElement} */
-  const xlsx = button("xlsx", `${prefix}Excel`, () => save(xlsx, "xlsx"), hint);
-  return el("span", "line", csv, xlsx);
+  const xlsx = button("xlsx", `${prefix}Excel`, () => save(xlsx, "xlsx"), { title: hint });
+  /** @type {HTMLElement} */
+  const journal = button("hledger", "hledger", () => save(journal, "hledger"), { title: hint });
+  return el("span", "line", csv, xlsx, hledger && journal);
 }
 
 /**

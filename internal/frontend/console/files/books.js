@@ -1,0 +1,201 @@
+// The company's books: reports for a period, the chart of accounts and the period lock.
+//
+// A report reads the bank's whole history. It is therefore read when the user asks, and never polled.
+
+import { get, withQuery } from "./api.js";
+import { chartCard } from "./chart.js";
+import { card, dot, el, heading, update } from "./dom.js";
+import { date, moment } from "./format.js";
+import { journalTable } from "./journal.js";
+import { lockButtons, lockCards, lockState } from "./lock.js";
+import { covered, periodForm, periodOf } from "./periods.js";
+import { balanceSheet, Figures, incomeStatement, trialBalance, trialTable } from "./reports.js";
+import { downloadButtons, every, PagedList, showPage } from "./view.js";
+
+/** @typedef {import("./view.js").View} View */
+/** @typedef {import("./reports.js").Head & {closed: boolean, time_zone: string}} Head */
+
+/** The tabs, by the end of their address. Those of reports are also the ends of their routes. */
+const tabs = new Map([
+  ["trial-balance", "Trial balance"], ["income-statement", "Income statement"], ["balance-sheet", "Balance sheet"], ["journal", "Journal"],
+  ["accounts", "Chart of accounts"], ["periods", "Periods"],
+]);
+
+/**
+ * @param {View} view
+ * @param {string} name of a tab, or "group"
+ */
+export async function booksPage(view, name) {
+  const { query, signal } = view;
+  if (name === "group") return groupPage(view);
+  const tab = name || "trial-balance";
+  const title = tabs.get(tab);
+  if (!title) throw new URIError(`the books have no page ${name}`);
+  /** @type {api.Chart} */
+  let chart = await get("v1/books", signal);
+  if (!query.get("from") && !query.get("to")) {
+    for (const [end, day] of Object.entries(periodOf(chart.today, 1))) query.set(end, day);
+  }
+  const [top, menu, body] = [el("div"), el("nav", { class: "tabs", "aria-label": "Books" }), el("div")];
+  const showMenu = () => {
+    update(menu, [...tabs].map(([path, label]) => el("a", { href: withQuery(`#/books/${path}`, Object.fromEntries(query)), "aria-current": path === tab && "page" }, label)));
+  };
+  const showChart = () => {
+    update(top, heading("Books", lockState(chart), lockButtons(() => chart)));
+    if (tab === "accounts") update(body, chartCard(chart));
+    if (tab === "periods") update(body, lockCards(chart));
+  };
+  showMenu();
+  showChart();
+  showPage(view, title, top, menu, body);
+  if (tab !== "accounts" && tab !== "periods") {
+    const report = new Report(view, tab, chart.time_zone);
+    const form = periodForm(query, { today: chart.today, hasFrom: tab !== "balance-sheet", hasGroups: report.hasGroups }, () => {
+      showMenu();
+      return report.load();
+    });
+    body.append(el("section", { class: "card", "aria-label": title }, form, report.elements));
+    addEventListener("bankchange", () => void report.load(), { signal });
+    void report.load();
+  }
+  await every(30_000, signal, async () => {
+    chart = await get("v1/books", signal);
+    showChart();
+  });
+}
+
+/**
+ * Says whether a report can still change, and which payments it has.
+ * @param {Head} head
+ */
+const standing = ({ closed, time_zone, known_at }) =>
+  [dot(closed ? "" : "open", closed ? "Closed: these amounts are final." : "Open: these amounts can still change."), ` Days in ${time_zone}. As known at ${moment(known_at)}.`];
+
+/** One of the four reports, for the period in the page's address. */
+class Report {
+  #title = el("div");
+  #tables = el("div", "stack");
+  /** @type {Head | undefined} of what is shown */
+  #head;
+  /** @type {import("./api.js").Query} the parameters that it was asked with */
+  #asked = {};
+  #reading = new AbortController();
+  #view;
+  #name;
+  #downloads;
+  /** @type {PagedList<HTMLElement> | PagedList<api.JournalPayment>} */
+  #list;
+
+  /**
+   * @param {View} view
+   * @param {string} name
+   * @param {string} zone the bank's
+   */
+  constructor(view, name, zone) {
+    this.#view = view;
+    this.#name = name;
+    this.hasGroups = name === "trial-balance" || name === "balance-sheet";
+    // With the time of the report on the page, a download has the same amounts.
+    this.#downloads = downloadButtons(`v1/books/${name}`, () => ({ ...this.#asked, known_at: this.#head?.known_at, time_zone: zone }),
+      { hint: `Download this report. Times are in ${zone}.`, hledger: name === "journal" });
+    this.#downloads.hidden = true;
+    this.#list = name === "journal" ? this.#journal() : this.#sums();
+    this.elements = [el("div", "head wrap", this.#title, this.#downloads), this.#list.note, this.#tables, this.#list.more];
+  }
+
+  /** Reads the report, and cancels an earlier read. */
+  load() {
+    const { query } = this.#view;
+    this.#reading.abort();
+    this.#reading = new AbortController();
+    this.#asked = {
+      from: this.#name === "balance-sheet" ? null : query.get("from"), to: query.get("to"), known_at: query.get("known_at"),
+      groups: this.hasGroups ? query.get("groups") : null,
+    };
+    this.#head = undefined;
+    this.#downloads.hidden = true;
+    return this.#list.load();
+  }
+
+  /**
+   * @template {Head} T
+   * @param {import("./api.js").Query} page
+   * @returns {Promise<T>}
+   */
+  async #read(page) {
+    /** @type {T} */
+    const response = await get(withQuery(`v1/books/${this.#name}`, { ...this.#asked, ...page }), AbortSignal.any([this.#view.signal, this.#reading.signal]));
+    this.#head = response;
+    return response;
+  }
+
+  /** @param {import("./dom.js").Child} tables */
+  #show(tables) {
+    const head = this.#head;
+    update(this.#title, head && [el("h2", {}, this.#name === "balance-sheet" ? `At the end of ${date(head.to)}` : covered(head)), el("p", "soft", standing(head))]);
+    update(this.#tables, tables);
+    this.#downloads.hidden = !head;
+  }
+
+  #sums() {
+    const read = async () => {
+      const groups = this.#view.query.get("groups");
+      if (this.#name === "trial-balance") return trialBalance(await this.#read({}), groups);
+      if (this.#name === "income-statement") return incomeStatement(await this.#read({}), groups);
+      return balanceSheet(await this.#read({}), groups);
+    };
+    /** @type {PagedList<HTMLElement>} a table for each currency */
+    const list = new PagedList({
+      empty: this.#name === "income-statement" ? "No revenue or expenses in this period." : "No account had money by then.",
+      read: async () => ({ items: await read() }),
+      show: (tables) => { this.#show(tables); },
+    });
+    return list;
+  }
+
+  #journal() {
+    /** @type {PagedList<api.JournalPayment>} */
+    const list = new PagedList({
+      empty: "No payments in this period.",
+      read: async (after) => {
+        /** @type {api.JournalPage} */
+        const page = await this.#read({ after, limit: 50 });
+        return { items: page.payments, next: page.next };
+      },
+      show: (payments) => { this.#show(this.#head && payments.length > 0 && journalTable(this.#head, payments)); },
+    });
+    return list;
+  }
+}
+
+/**
+ * Lists the accounts behind a group's figures.
+ * @param {View} view
+ */
+async function groupPage(view) {
+  const { query, signal } = view;
+  const [name, currency, groups] = ["name", "currency", "groups"].map((parameter) => query.get(parameter) ?? "");
+  const period = { from: query.get("from"), to: query.get("to"), groups };
+  const [sentence, state, table] = [el("span"), el("p", "soft lead"), el("div")];
+  /** @type {Head | undefined} */
+  let head;
+  /** @type {PagedList<api.TrialLine>} */
+  const list = new PagedList({
+    empty: "No account of this group had money in this period.",
+    atLeast: 20,
+    async read(after) {
+      /** @type {api.GroupPage} */
+      const page = await get(withQuery("v1/books/group", { name, ...period, known_at: query.get("known_at"), after, limit: 100 }), signal);
+      head = page;
+      return { items: page.lines.filter((line) => (line.currency ?? "") === currency), next: page.next };
+    },
+    show(lines) {
+      update(sentence, head && `${covered(head)}.`);
+      update(state, head && standing(head));
+      update(table, head && lines.length > 0 && trialTable(new Figures(head, groups, currency), lines));
+    },
+  });
+  showPage(view, `Group ${name}`, heading(`Customers in ${name}`, sentence, el("a", { class: "button", href: withQuery("#/books", period) }, "Trial balance")),
+    card(`Accounts in ${currency || "units"}`, null, state, list.note, table, list.more));
+  await list.load();
+}

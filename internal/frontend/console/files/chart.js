@@ -1,0 +1,63 @@
+// The chart of accounts, and the dialogs that open a company account and set its type.
+
+import { call, url } from "./api.js";
+import { openDialog } from "./dialog.js";
+import { button, card, columns, el, input, labelled, select } from "./dom.js";
+import { capital } from "./format.js";
+import { may } from "./session.js";
+import { accountLink } from "./summary.js";
+
+const types = {
+  asset: "Asset: money that you have", liability: "Liability: money that you owe", equity: "Equity: the owners' capital",
+  revenue: "Revenue: what you earn", expense: "Expense: what you spend",
+};
+
+/** @param {api.Chart} chart */
+export const chartCard = ({ accounts }) => card("Company accounts",
+  may("accounts") && button("open-company-account", "Open an account", openCompanyAccountDialog, { class: "main" }),
+  el("p", "soft lead", "Each takes every currency and has no limit. Its type says where reports show it. Customers' accounts are liabilities."),
+  el("table", {}, columns(["Account"], ["Type"], [""]), el("tbody", {}, accounts.map(({ name, type }) => el("tr", {},
+    el("td", {}, accountLink(name)), el("td", "whole", capital(type)),
+    el("td", "n", may("accounts") && button("set-type", "Set type", () => { openTypeDialog(name, type); }, { "aria-label": `Set the type of ${name}` })))))));
+
+/** @param {string} selected */
+function typeField(selected) {
+  const field = select("type", Object.hasOwn(types, selected) ? types : { "": "Choose a type", ...types }, selected);
+  field.required = true;
+  return field;
+}
+
+function openCompanyAccountDialog() {
+  const name = input("name", { required: true, placeholder: "@vat or @revenue:usage" });
+  const type = typeField("");
+  openDialog({
+    title: "Open a company account",
+    intro: "Its name begins with @. It cannot be renamed or removed later.",
+    body: [labelled("Name", name), labelled("Type", type)],
+    submit: button("confirm-open-company-account", "Open", null),
+    async run({ signal }) {
+      /** @type {api.CompanyAccount} */
+      const opened = await call("POST", "v1/books/accounts", { body: { name: name.value.trim(), type: type.value }, signal });
+      return ["Opened ", accountLink(opened.name), "."];
+    },
+  });
+}
+
+/**
+ * @param {string} name
+ * @param {string} current
+ */
+function openTypeDialog(name, current) {
+  const type = typeField(current);
+  openDialog({
+    title: `Set the type of ${name}`,
+    intro: "No balance changes. The account moves to another section of every report, also for closed periods.",
+    body: labelled("Type", type),
+    submit: button("confirm-set-type", "Save", null),
+    async run({ signal }) {
+      /** @type {api.CompanyAccount} */
+      const changed = await call("PATCH", url`v1/books/accounts/${name}`, { body: { type: type.value }, signal });
+      return `${changed.name} has the type ${changed.type}.`;
+    },
+  });
+}

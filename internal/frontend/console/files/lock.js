@@ -1,0 +1,96 @@
+// The period lock: its state and history, the bank's time zone, and the dialogs that change them.
+
+import { call } from "./api.js";
+import { openDialog } from "./dialog.js";
+import { button, card, columns, dot, el, input, labelled, update } from "./dom.js";
+import { date, moment } from "./format.js";
+import { periodOf } from "./periods.js";
+import { may } from "./session.js";
+
+/**
+ * Says up to which day the books are closed.
+ * @param {api.Chart} chart
+ */
+export const lockState = ({ closed_through, closing_through }) => [
+  closed_through ? `The books are closed through ${date(closed_through)}.` : "No period is closed.",
+  closing_through && " ",
+  closing_through && dot("warn", `Closing through ${date(closing_through)} has not finished. If it was interrupted, close that period again.`),
+];
+
+/**
+ * Returns the buttons that close and reopen a period.
+ * @param {() => api.Chart} current
+ */
+export const lockButtons = (current) => [
+  may("operate") && (current().closed_through ?? current().closing_through) && button("reopen", "Reopen", () => { openReopenDialog(current()); }),
+  may("accounts") && button("close-period", "Close a period", () => { openCloseDialog(current()); }),
+];
+
+/** @param {api.Chart} chart */
+export const lockCards = ({ changes, time_zone, time_zone_fixed }) => el("div", "two",
+  card("Closes and reopenings", null, changes.length === 0
+    ? el("p", "soft", "No period has been closed yet. Closing one makes its amounts final.")
+    : el("table", {}, columns(["When"], ["What"]), el("tbody", {}, [...changes].reverse().map((change) => el("tr", {}, el("td", "when", moment(change.time)),
+      el("td", {}, change.action === "closed" ? dot("", `Closed through ${date(change.date)}`) : dot("warn", `Reopened from ${date(change.date)}`))))))),
+  card("Time zone", may("accounts") && !time_zone_fixed && button("set-zone", "Set time zone", openZoneDialog),
+    el("p", {}, time_zone),
+    el("p", "soft", "A payment without an effective date counts on the day of its commit in this zone. ",
+      time_zone_fixed ? "The zone can no longer be changed." : "You can set it once, before the first close.")));
+
+/**
+ * Repeats a date field's day on the button that confirms it.
+ * @param {HTMLButtonElement} submit
+ * @param {string} label
+ * @param {HTMLInputElement} field
+ */
+function confirming(submit, label, field) {
+  const preview = () => { update(submit, `${label} ${field.value ? date(field.value, "short") : "…"}`); };
+  field.addEventListener("input", preview);
+  preview();
+  return submit;
+}
+
+/** @param {api.Chart} chart */
+function openCloseDialog({ today, closing_through, time_zone, time_zone_fixed }) {
+  const through = input("through", { type: "date", required: true, value: closing_through ?? periodOf(today, 1, 1).to });
+  openDialog({
+    title: "Close the books?",
+    intro: "Payments dated on this day or earlier are refused from now on, and the amounts of those days become final. Reopening needs the right operate.",
+    body: [labelled("Last day to close", through), !time_zone_fixed && el("p", {}, dot("warn", `The first close fixes the bank's time zone as ${time_zone}.`))],
+    submit: confirming(button("confirm-close-period", "", null), "Close through", through),
+    async run({ signal, say }) {
+      say("Waiting for the transfers that are under way …");
+      return lockState(await call("POST", "v1/books/close", { body: { through: through.value }, signal }));
+    },
+  });
+}
+
+/** @param {api.Chart} chart */
+function openReopenDialog({ closed_through, closing_through, today }) {
+  const last = closing_through ?? closed_through ?? today;
+  const from = input("from", { type: "date", required: true, max: last, value: periodOf(last, 1).from });
+  openDialog({
+    title: "Reopen the books?",
+    intro: "This day and all later ones accept payments again, so reports that you have handed out can change. The reopening is recorded.",
+    body: labelled("First day to reopen", from),
+    submit: confirming(button("confirm-reopen", "", null), "Reopen from", from),
+    async run({ signal }) {
+      return ["Reopened. ", ...lockState(await call("POST", "v1/books/reopen", { body: { from: from.value }, signal }))];
+    },
+  });
+}
+
+function openZoneDialog() {
+  const zone = input("time_zone", { required: true, list: "zones", value: Intl.DateTimeFormat().resolvedOptions().timeZone });
+  openDialog({
+    title: "Set the time zone?",
+    intro: "It also applies to earlier payments, and cannot be changed afterwards.",
+    body: [labelled("Time zone", zone), el("datalist", { id: "zones" }, Intl.supportedValuesOf("timeZone").map((value) => el("option", { value })))],
+    submit: button("confirm-set-zone", "Set permanently", null),
+    async run({ signal }) {
+      /** @type {api.Chart} */
+      const chart = await call("PUT", "v1/books/time-zone", { body: { time_zone: zone.value.trim() }, signal });
+      return `The bank's time zone is ${chart.time_zone}.`;
+    },
+  });
+}
