@@ -3,7 +3,7 @@
 import { asProblem, call, find, get, invalid, url, withQuery } from "./api.js";
 import { accountsTable, openAccountDialog, states } from "./accounts.js";
 import { openDialog } from "./dialog.js";
-import { button, card, columns, dot, el, fill, heading, input, labelled, select, update } from "./dom.js";
+import { button, card, dot, el, fill, heading, input, labelled, select, update } from "./dom.js";
 import { capital, invalidAmount, localTime, moment, money, moneyIn, parseMoney, words } from "./format.js";
 import { holdsCard } from "./holds.js";
 import { openPayDialog } from "./pay.js";
