@@ -2,6 +2,7 @@ package client
 
 import (
 	"cmp"
+	"context"
 	"errors"
 	"fmt"
 	"log/slog"
@@ -9,6 +10,7 @@ import (
 
 	"raftbank/internal/client/clienthook"
 	"raftbank/internal/client/conn"
+	"raftbank/internal/core/wire"
 	"raftbank/internal/network/keys"
 )
 
@@ -66,6 +68,11 @@ func (o *Options) connection(hook clienthook.Hook) (conn.Options, error) {
 	}
 	if out.Dial == nil {
 		out.Dial = conn.DialWith(token)
+	}
+	if dial := out.Dial; hook.LogsCallers {
+		out.Dial = func(ctx context.Context, addr string) (conn.Link, wire.HelloReply, error) {
+			return dial(clienthook.With(ctx, hook), addr)
+		}
 	}
 	return out, checkHook(&out.Hook)
 }

@@ -55,11 +55,11 @@ var layers = map[string]layer{
 	"internal/storage/prune":     {Own: own("core/ledger", "storage/backup", "storage/proof", "storage/restore")},
 	"internal/storage/legacy":    {Own: own("support/codec", "core/shard", "core/ledger", "storage/datadir", "storage/raftlog", "storage/store")},
 	"internal/network/keys":      {Own: own("core/txn", "text/textenc")},
-	"internal/network/transport": {Own: own("support/invariant", "core/shard", "core/ledger", "core/txn", "core/wire", "network/keys")},
+	"internal/network/transport": {Own: own("support/requestlog", "support/invariant", "core/shard", "core/ledger", "core/txn", "core/wire", "network/keys")},
 	// It accesses the disk through the storage packages, and does no other I/O.
 	"internal/server/eventloop": {Pure: true, Own: own("core/shard", "core/ledger", "core/wire", "server/raftgroup", "server/replica", "storage/datadir", "storage/raftlog", "storage/store")},
 	"internal/server/search":    {Own: own("support/codec", "support/mix", "core/api", "core/shard", "core/ledger", "server/view")},
-	"internal/server/daemon":    {Own: own("server/search", "support/quota", "text/iso4217", "core/shard", "core/ledger", "core/txn", "core/wire", "core/api", "server/raftgroup", "server/replica", "storage/datadir", "storage/raftlog", "storage/store", "server/eventloop", "network/transport", "network/keys")},
+	"internal/server/daemon":    {Own: own("support/requestlog", "server/search", "support/quota", "text/iso4217", "core/shard", "core/ledger", "core/txn", "core/wire", "core/api", "server/raftgroup", "server/replica", "storage/datadir", "storage/raftlog", "storage/store", "server/eventloop", "network/transport", "network/keys")},
 	"client":                    {Own: append(own("client/admin", "client/audit", "client/backups", "client/chart", "client/clienthook", "client/conn", "client/decimals", "client/inspect", "client/pastaudit", "client/refund", "client/route", "client/session", "core/api", "core/ledger", "core/shard", "core/txn", "core/wire", "network/keys", "network/transport", "storage/backup"), "api")},
 	"internal/client/conn":      {Own: append(own("support/invariant", "core/shard", "core/ledger", "core/txn", "core/wire", "client/clienthook", "client/route", "client/session", "network/keys", "network/transport", "text/excerpt"), "api")},
 	"internal/client/inspect":   {Own: append(own("client/conn", "core/api", "core/shard", "core/wire"), "api")},
@@ -72,20 +72,21 @@ var layers = map[string]layer{
 	// The rules of payments, between the frontends and the public client.
 	"internal/bank": {Own: []string{"client"}},
 	// The bank over HTTP, through the public client.
-	"internal/frontend/httpapi": {Own: append(own("bank", "frontend/lists", "text/workbook", "support/quota", "text/csvtable", "text/human", "text/spool", "text/safetext", "text/excerpt", "text/textenc"), "client")},
+	"internal/frontend/httpapi": {Own: append(own("support/requestlog", "bank", "frontend/lists", "text/workbook", "support/quota", "text/csvtable", "text/human", "text/spool", "text/safetext", "text/excerpt", "text/textenc"), "client")},
 
 	"internal/text/iso4217": {},
 	// Tables of payments and accounts, and the temporary storage that they are read into.
 	"internal/text/payfile": {Own: append(own("core/shard", "text/spool", "text/textenc", "text/worksheet"), "client")},
 	"internal/text/spool":   {},
 
-	"internal/support/quota":  {Pure: true},
-	"internal/text/excerpt":   {Pure: true},
-	"internal/text/safetext":  {Pure: true},
-	"internal/text/workbook":  {},
-	"internal/text/worksheet": {},
-	"internal/text/csvtable":  {Own: own("text/safetext", "text/workbook")},
-	"internal/text/textenc":   {},
+	"internal/support/requestlog": {},
+	"internal/support/quota":      {Pure: true},
+	"internal/text/excerpt":       {Pure: true},
+	"internal/text/safetext":      {Pure: true},
+	"internal/text/workbook":      {},
+	"internal/text/worksheet":     {},
+	"internal/text/csvtable":      {Own: own("text/safetext", "text/workbook")},
+	"internal/text/textenc":       {},
 	// The event feed, sent to the operator's endpoints.
 	"internal/frontend/webhook": {Own: append(own("bank", "core/shard", "text/safetext", "storage/datadir", "text/textenc"), "client")},
 	// The schedule of backup --every.
@@ -100,7 +101,7 @@ var layers = map[string]layer{
 	"internal/bench/loadtest": {Own: append(own("core/shard", "core/ledger", "frontend/report", "client/clienthook", "support/buildinfo"), "client")},
 	// The page of the deprecated bench --report.
 	"internal/bench/benchpage": {Own: own("frontend/report")},
-	"internal/frontend/cli": {Own: append(own("bank", "frontend/lists", "frontend/cli/bookstable", "frontend/cli/exit", "frontend/cli/output", "frontend/cli/shell", "frontend/cli/precheck", "frontend/cli/payrun", "frontend/cli/deploy", "frontend/cli/supervisor", "frontend/cli/sandbox", "frontend/cli/demo",
+	"internal/frontend/cli": {Own: append(own("support/requestlog", "bank", "frontend/lists", "frontend/cli/bookstable", "frontend/cli/exit", "frontend/cli/output", "frontend/cli/shell", "frontend/cli/precheck", "frontend/cli/payrun", "frontend/cli/deploy", "frontend/cli/supervisor", "frontend/cli/sandbox", "frontend/cli/demo",
 		"text/human", "text/wrap", "text/payfile", "text/safetext", "text/workbook", "bench/benchpage", "support/buildinfo", "support/invariant", "core/shard", "core/ledger", "core/txn", "core/api", "frontend/report", "client/clienthook", "support/config", "server/daemon", "bench/loadtest", "network/transport", "core/wire", "support/freeport", "frontend/httpapi", "frontend/backuploop", "frontend/console", "frontend/webhook", "network/keys", "storage/datadir", "storage/agestore", "storage/s3store", "storage/prune", "storage/backup", "storage/proof", "storage/restore", "storage/legacy", "text/excerpt", "text/textenc"),
 		"client", "examples")},
 	"internal/frontend/cli/exit":       {Own: []string{"client"}},

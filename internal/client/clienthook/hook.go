@@ -35,6 +35,8 @@ type Hook struct {
 	// NoSteps asks the command line for a client without Options.Trace, which saves CPU time when
 	// many transfers are sent and their steps are not shown.
 	NoSteps bool
+	// LogsCallers tells the servers that every payment of this client is in its own request log.
+	LogsCallers bool
 }
 
 type key struct{}

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"raftbank/api"
+	"raftbank/internal/client/clienthook"
 	"raftbank/internal/core/wire"
 	"raftbank/internal/network/transport"
 )
@@ -17,6 +18,9 @@ import (
 func DialWith(token string) DialFunc {
 	return func(ctx context.Context, addr string) (Link, wire.HelloReply, error) {
 		h := wire.Hello{Role: wire.RoleClient, Token: token}
+		if clienthook.Of(ctx).LogsCallers {
+			h.SetLogsCallers()
+		}
 		rand.Read(h.Nonce[:]) // never fails
 		c, reply, err := transport.Dial(ctx, addr, h)
 		if err != nil {

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"raftbank/internal/core/shard"
 	"raftbank/internal/support/codec"
 )
 
@@ -51,6 +52,18 @@ func (c Change) Kind() ChangeKind {
 		return 0
 	}
 	return ChangeKind(c[0])
+}
+
+// Subject returns the id, or the number of the account, that a change is about, for logs. Both are
+// zero for other kinds and for a change that is too short.
+func (c Change) Subject() (id TransferID, account string) {
+	switch k := c.Kind(); {
+	case (k == ChangeErase || k == ChangeRefuse) && len(c) > len(id):
+		id = TransferID(c[1:])
+	case (k == ChangeSet || k == ChangeSetWithMetadata || k == ChangeEraseMetadata || k == ChangeName) && len(c) > 8:
+		account = shard.Account(binary.LittleEndian.Uint64(c[1:])).String()
+	}
+	return id, account
 }
 
 // Known reports whether this program knows the kind. A replica that meets another one stops, as with records.

@@ -58,6 +58,13 @@ func (h *Hello) SetAddr(addr string) { h.Token = addr }
 // Addr returns what SetAddr has added to a peer's Hello, or "".
 func (h *Hello) Addr() string { return h.Token }
 
+// SetLogsCallers says in a client's Hello that it has a request log with every payment that it sends.
+// It takes the place of the server's id, which clients do not have and older servers ignore.
+func (h *Hello) SetLogsCallers() { h.Server = 1 }
+
+// LogsCallers reports whether a client has called SetLogsCallers.
+func (h *Hello) LogsCallers() bool { return h.Role == RoleClient && h.Server == 1 }
+
 // HelloReply answers Hello. For peers both sides then prove that they hold the key: Proof is the
 // HMAC over the dialler's nonce, and the dialler answers with a Proof message over Nonce.
 type HelloReply struct {

@@ -14,6 +14,7 @@ import (
 	"raftbank/internal/frontend/cli/exit"
 	"raftbank/internal/network/keys"
 	"raftbank/internal/server/daemon"
+	"raftbank/internal/support/requestlog"
 	"raftbank/internal/text/human"
 )
 
@@ -31,6 +32,7 @@ type clientArgs struct {
 	TLS         tlsArgs
 	KeyFile     func() string
 	Metrics     string // address
+	Requests    requestLogArgs
 }
 
 // newClientCmd builds the command client.
@@ -52,6 +54,7 @@ func newClientCmd(a *App) *cobra.Command {
 	c.TLS.addCertificateFlags(f)
 	c.KeyFile = a.keyFileFlag(f)
 	f.StringVar(&c.Metrics, "metrics", "", metricsUsage)
+	c.Requests.addFlags(f, "stderr with --serve, otherwise off")
 	f.BoolVar(&c.SkipIDCheck, "skip-id-check", false, "do not look up a payment's id on the other clusters; a reused id can then pay twice")
 	f.BoolVar(&c.StopOnError, "stop-on-error", false, "stop a script at the first line that fails, and exit with its code")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
@@ -72,9 +75,16 @@ func newClientCmd(a *App) *cobra.Command {
 
 // runClient serves the port and runs the shell.
 func (a *App) runClient(ctx context.Context, c clientArgs) error {
+	stderr, logTo := a.Err, requestLogOff
 	if c.Serve {
 		a.steady("text")
+		logTo = requestLogStderr
 	}
+	requests, err := c.Requests.open(logTo, stderr, warnOfLostRequests(a.Err))
+	if err != nil {
+		return err
+	}
+	defer requests.Close()
 	certificate, err := c.TLS.certificate()
 	if err != nil {
 		return err
@@ -87,7 +97,8 @@ func (a *App) runClient(ctx context.Context, c clientArgs) error {
 	if err != nil {
 		return err
 	}
-	port := portOptions{Host: c.Listen, Port: c.Port, Certificate: certificate, Authority: authority, Token: token, LimitMemory: c.Serve, SkipIDCheck: c.SkipIDCheck}
+	port := portOptions{Host: c.Listen, Port: c.Port, Certificate: certificate, Authority: authority, Token: token, LimitMemory: c.Serve, SkipIDCheck: c.SkipIDCheck,
+		Requests: requests}
 	if file := a.TokenFile; file != "" {
 		port.Latest = func() (string, error) { return readTokenFile(file) }
 	}
@@ -174,13 +185,15 @@ type portOptions struct {
 	Authority   *keys.Authority
 	// Latest returns the token that should replace Token, or the same one. nil: it cannot change.
 	Latest func() (string, error)
+	// Requests gets the changing HTTP requests. If it is nil, the servers log the payments.
+	Requests *requestlog.Log
 }
 
 // serveClient opens the session's client and its port. stop ends both.
 func (a *App) serveClient(o portOptions) (server *clientServer, stop func(), err error) {
 	a.Recorder = NewRecorder()
 	server = newClientServer(a.Recorder)
-	server.tls = portTLS(o.Certificate, o.Authority)
+	server.tls, server.requests = portTLS(o.Certificate, o.Authority), o.Requests
 	if o.LimitMemory {
 		server.memoryLog = a.Err
 	}
@@ -201,17 +214,17 @@ func (a *App) serveClient(o portOptions) (server *clientServer, stop func(), err
 			unwatchAddresses()
 		}
 	}()
-	connect := func(trace bool) (backend, error) {
+	connect := func(trace, logsCallers bool) (backend, error) {
 		options.Trace = trace
-		return a.connect(clienthook.Hook{Topology: a.Topology, Addresses: addresses}, options)
+		return a.connect(clienthook.Hook{Topology: a.Topology, Addresses: addresses, LogsCallers: logsCallers}, options)
 	}
-	session, err := connect(true)
+	session, err := connect(true, false)
 	if err != nil {
 		server.close()
 		return nil, nil, fmt.Errorf("cannot connect to the bank: %w", err)
 	}
 	a.Client = session
-	own, err := connect(o.Trace)
+	own, err := connect(o.Trace, o.Requests != nil)
 	if err != nil {
 		_ = session.Close()
 		server.close()

@@ -15,6 +15,7 @@ import (
 	"raftbank/client"
 	"raftbank/internal/frontend/console"
 	"raftbank/internal/frontend/httpapi"
+	"raftbank/internal/support/requestlog"
 )
 
 // Ports of the client servers.
@@ -40,6 +41,7 @@ type clientServer struct {
 	done     chan struct{}
 	// memoryLog gets the reports of the memory limit. nil: the process has no limit.
 	memoryLog io.Writer
+	requests  *requestlog.Log // may be nil
 }
 
 // newClientServer returns a client server that reports what recorder counts; it serves nothing yet.
@@ -83,7 +85,8 @@ func (s *clientServer) observe(r client.Result) {
 
 // handler serves the bank, and beside it this process's figures.
 func (s *clientServer) handler(bank httpapi.Bank) *httpapi.API {
-	api := httpapi.New(httpapi.Options{Bank: bank, Version: version, Listen: s.listener.Addr(), Verify: s.verify, Ready: s.ready, Observe: s.recorder.Observe})
+	api := httpapi.New(httpapi.Options{Bank: bank, Version: version, Listen: s.listener.Addr(), Verify: s.verify, Ready: s.ready, Observe: s.recorder.Observe,
+		Requests: s.requests})
 	api.HandleFunc("GET /metrics", metricsOf(s.registry).ServeHTTP)
 	api.HandleFunc("GET /performance", func(w http.ResponseWriter, _ *http.Request) {
 		p := s.recorder.Performance()

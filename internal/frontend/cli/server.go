@@ -25,6 +25,7 @@ import (
 	"raftbank/internal/network/transport"
 	"raftbank/internal/server/daemon"
 	"raftbank/internal/support/config"
+	"raftbank/internal/support/requestlog"
 )
 
 // serverArgs are the arguments of server.
@@ -34,7 +35,8 @@ type serverArgs struct {
 	ExitWithStdin       bool // end at once when standard input closes: a child of the demo
 	CPUProfile          string
 	Metrics             string // address
-	daemon.Options             // flags fill in what they are about
+	RequestLog          requestLogArgs
+	daemon.Options      // flags fill in what they are about
 }
 
 // newServerCmd builds the command server.
@@ -63,6 +65,7 @@ func newServerCmd(a *App) *cobra.Command {
 	f.StringVar(&s.KeyFile, "key-file", "", "`FILE` with the bank's key (default: bank.key next to the data directory)")
 	f.StringVar(&s.LogLevel, "log-level", "info", "log `LEVEL`: debug, info, warn or error")
 	f.StringVar(&s.LogFormat, "log-format", "", "log `FORMAT`: text or json (default: short lines on a terminal, otherwise text)")
+	s.RequestLog.addFlags(f, requestlog.FileName+" in the data directory")
 	f.StringVar(&s.Metrics, "metrics", "", metricsUsage)
 	f.BoolVar(&s.AllowFaults, "allow-faults", false, "let clients inject network faults into this server; for the demo and tests only")
 	f.BoolVar(&s.ForceBootstrap, "force-bootstrap", false, "create a new cluster even if some of its servers do not answer; if one of those has data, this can lose an existing bank")
@@ -126,6 +129,7 @@ func (a *App) runServer(ctx context.Context, s serverArgs) error {
 	if s.SilentAfter <= 0 {
 		return exit.Usagef("--silent-after must be positive: %v", s.SilentAfter)
 	}
+	stderr := a.Err
 	a.steady(s.LogFormat)
 	if s.Logger, err = newLogger(a.Err, s.LogLevel, s.LogFormat); err != nil {
 		return err
@@ -150,6 +154,10 @@ func (a *App) runServer(ctx context.Context, s serverArgs) error {
 		_, err := os.Stat(s.DataDir)
 		s.Logger = peopleLogger(a.Err, s.Logger.Handler(), me, cluster, errors.Is(err, fs.ErrNotExist))
 	}
+	if s.Requests, err = s.RequestLog.open(filepath.Join(s.DataDir, requestlog.FileName), stderr, logLostRequests(s.Logger)); err != nil {
+		return err
+	}
+	defer s.Requests.Close()
 	context.AfterFunc(ctx, func() { a.interrupted() }) // leaves the line with ^C
 	if s.CPUProfile != "" {
 		stopProfile, err := startProfile(s.CPUProfile)

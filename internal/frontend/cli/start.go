@@ -26,6 +26,7 @@ import (
 	"raftbank/internal/frontend/cli/supervisor"
 	"raftbank/internal/storage/datadir"
 	"raftbank/internal/support/config"
+	"raftbank/internal/support/requestlog"
 )
 
 // startLockName is the file in the data directory that a running start keeps locked.
@@ -33,15 +34,17 @@ const startLockName = "start.lock"
 
 // startArgs are the arguments of start.
 type startArgs struct {
-	DataDir  string // holds bank.key and one subdirectory per server
-	Listen   string
-	Port     int
-	TLS      tlsArgs
-	LogLevel string
-	Clusters *int  // nil: as in the configuration
-	Empty    *bool // nil: as in the configuration
+	DataDir    string // holds bank.key and one subdirectory per server
+	Listen     string
+	Port       int
+	TLS        tlsArgs
+	LogLevel   string
+	RequestLog requestLogArgs
+	Clusters   *int  // nil: as in the configuration
+	Empty      *bool // nil: as in the configuration
 
 	certificate *portCertificate // loaded from TLS; nil: none was given
+	requests    *requestlog.Log  // opened from RequestLog; nil: it is off
 	unsaved     bool             // Clusters or Empty has changed the configuration
 }
 
@@ -82,6 +85,7 @@ func newStartCmd(a *App) *cobra.Command {
 	f.IntVar(&s.Port, "port", clientPort, "serve HTTP on port `N`")
 	f.BoolVar(&s.TLS.PlainHTTP, "plain-http", false, plainHTTPUsage)
 	s.TLS.addCertificateFlags(f)
+	s.RequestLog.addFlags(f, requestlog.FileName+" in the data directory")
 	f.StringVar(&s.LogLevel, "log-level", "warn", "`LEVEL` of the servers' log on stderr: debug, info, warn or error")
 	return cmd
 }
@@ -111,9 +115,14 @@ func (a *App) runStart(ctx context.Context, s startArgs) error {
 			return err
 		}
 	}
+	stderr := a.Err
 	a.steady("text")
+	if s.requests, err = s.RequestLog.open(filepath.Join(s.DataDir, requestlog.FileName), stderr, warnOfLostRequests(a.Err)); err != nil {
+		return err
+	}
+	defer s.requests.Close()
 	servers, err := supervisor.NewBank(supervisor.BankOptions{
-		Topology: a.Topology, ConfigPath: a.ConfigPath, DataDir: s.DataDir, LogLevel: s.LogLevel,
+		Topology: a.Topology, ConfigPath: a.ConfigPath, DataDir: s.DataDir, LogLevel: s.LogLevel, Env: s.RequestLog.serverEnv(),
 		Log: a.Err, Notef: a.notef, Warnf: a.tellf,
 		Reload:    watchConfig(cmp.Or(a.ConfigPath, ownConfig(s.DataDir))),
 		Cancelled: func(ctx context.Context, c shard.Cluster) bool { return a.lacksCluster(ctx, access, c) },
@@ -308,7 +317,7 @@ func (a *App) serveStartedHTTP(s startArgs, access *bankAccess) (stop func(), er
 	if err != nil {
 		return nil, err
 	}
-	port := portOptions{Host: s.Listen, Port: s.Port, Certificate: s.certificate, Token: token, Latest: latest, LimitMemory: true}
+	port := portOptions{Host: s.Listen, Port: s.Port, Certificate: s.certificate, Token: token, Latest: latest, LimitMemory: true, Requests: s.requests}
 	if !s.TLS.PlainHTTP {
 		port.Authority = access.authority
 	}

@@ -215,8 +215,16 @@ func (a *API) HandleFunc(pattern string, serve func(http.ResponseWriter, *http.R
 	if !ok {
 		panic("httpapi: no right is named for " + pattern)
 	}
+	isLogged := a.requests != nil && changes(pattern, need)
 	a.mux.HandleFunc(pattern, func(w http.ResponseWriter, r *http.Request) {
 		holder, p := a.admit(r, need)
+		if isLogged {
+			var logged *loggedRequest
+			if logged, r = a.beginLog(w, r, holder); logged != nil {
+				w = logged
+				defer logged.end(a.requests)
+			}
+		}
 		if p == nil && holder.Owner != "" && !forOwners[pattern] {
 			p = newProblem(codeForbidden, "token %s is restricted to the accounts of %s and cannot use %s %s", holder.Name, holder.Owner, r.Method, r.URL.Path)
 		}

@@ -14,6 +14,7 @@ import (
 
 	"raftbank/client"
 	"raftbank/internal/bank"
+	"raftbank/internal/support/requestlog"
 )
 
 // Bank is what the API needs of a client. *client.Client is one.
@@ -51,6 +52,8 @@ type Options struct {
 	Observe func(client.Result)
 	// Ready returns why this client server cannot serve although others might. nil: it always can.
 	Ready func() error
+	// Requests gets a line for every changing request. nil: there is no request log.
+	Requests *requestlog.Log
 }
 
 // API is the handler of the port.
@@ -63,6 +66,7 @@ type API struct {
 	origins  *http.CrossOriginProtection
 	limits   limiters
 	drain    *drain
+	requests *requestlog.Log // may be nil
 }
 
 var problemType = reflect.TypeFor[Problem]()
@@ -71,7 +75,7 @@ var problemType = reflect.TypeFor[Problem]()
 func New(o Options) *API {
 	speakOurWay()
 	a := &API{bank: o.Bank, payments: bank.New(o.Bank, o.Observe), verify: o.Verify, mux: http.NewServeMux(), origins: http.NewCrossOriginProtection(),
-		limits: newLimiters(), drain: newDrain()}
+		limits: newLimiters(), drain: newDrain(), requests: o.Requests}
 	if tcp, ok := o.Listen.(*net.TCPAddr); ok {
 		a.local = tcp.IP.IsLoopback()
 	}

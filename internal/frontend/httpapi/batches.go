@@ -130,10 +130,13 @@ func (b *batch) run(ctx context.Context, pay batchPayer) (*bytes.Buffer, error) 
 	}
 	out, before := bytes.NewBuffer(make([]byte, 0, 256*len(b.orders))), b.form.open
 	var line transferAnswer
+	logged := logEntry(ctx)
+	logged.ID, logged.Items = b.orders[0].ID.Key, len(b.orders)
 	for p, err := range payments {
 		if line = (transferAnswer{Payment: p}); err != nil {
 			line.Problem = named(problemOf(err), p.ID)
 		}
+		countInBatch(logged, line.Problem)
 		out.WriteString(before)
 		if err := format.Marshal(out, &line); err != nil {
 			return nil, err

@@ -100,6 +100,7 @@ func getChart(ctx context.Context, b client.Books, _ *struct{}) (client.Chart, e
 // A change of the books takes several steps on every cluster, so it continues if its caller goes away.
 
 func openCompanyAccount(ctx context.Context, b client.Books, in *body[companyOpening]) (client.CompanyAccount, error) {
+	logEntry(ctx).Subject = subject(in.Body.Name)
 	return b.OpenAccount(context.WithoutCancel(ctx), in.Body.Name, in.Body.Type)
 }
 
@@ -112,10 +113,12 @@ func setTimeZone(ctx context.Context, b client.Books, in *body[zoneSetting]) (cl
 }
 
 func closePeriod(ctx context.Context, b client.Books, in *body[periodClosing]) (client.Chart, error) {
+	logEntry(ctx).Subject = subject(in.Body.Through)
 	return b.Close(context.WithoutCancel(ctx), in.Body.Through)
 }
 
 func reopenPeriod(ctx context.Context, b client.Books, in *body[periodReopening]) (client.Chart, error) {
+	logEntry(ctx).Subject = subject(in.Body.From)
 	return b.Reopen(context.WithoutCancel(ctx), in.Body.From)
 }
 

@@ -69,6 +69,7 @@ type Conn struct {
 	quit    chan struct{}        // closed with closing
 	use     use                  // of a client's connection that was accepted
 	token   string               // name of an accepted client's token; "" in an open bank
+	log     *clientLog           // of an accepted client; nil: there is no request log
 	legacy  bool                 // the accepted client cannot follow a split
 	written chan struct{}        // closed when the writer has ended
 	watcher sync.WaitGroup       // the goroutine that watches a dialled connection for outages

@@ -12,6 +12,8 @@
 // (placement.go). Configured addresses can change while the server runs, and a server reports the
 // peers that it cannot reach (unreached.go).
 //
+// A server logs the changing requests of its clients with their answers (requestlog.go).
+//
 // Whoever sends writes to the socket itself, as far as the socket takes it at once: a goroutine between would cost a switch
 // on each hop. The rest is left to the connection's writer.
 //

@@ -18,6 +18,7 @@ import (
 	"raftbank/internal/core/txn"
 	"raftbank/internal/core/wire"
 	"raftbank/internal/network/keys"
+	"raftbank/internal/support/requestlog"
 )
 
 // Handler takes what arrives. Its methods are called from the connections' own goroutines, one
@@ -46,6 +47,7 @@ type Options struct {
 	Peers     []shard.Server // the servers of the configuration; this one is skipped. SetPlacement adds more
 	Listen    string         // host:port; port 0 takes a free one
 	Logger    *slog.Logger
+	Requests  *requestlog.Log // gets the changing requests of clients; may be nil
 
 	AllowFaults bool
 	// MaxClients bounds client connections; 0: 1024. Over it the one that has been silent for longest makes room.
@@ -226,6 +228,7 @@ func (s *Server) sendClient(e *Envelope) *Conn {
 	r, ok := e.Message.(*wire.Reply)
 	if ok {
 		c.use.answer(r.Request)
+		c.log.reply(r)
 	}
 	if ok && errors.Is(err, wire.ErrTooLarge) && len(r.Body) > 0 {
 		// Only answers about a server's insides have no bound of their own; the caller can ask for less.
@@ -296,7 +299,7 @@ func (s *Server) serve(ctx context.Context, nc net.Conn) {
 	case h.Role == wire.RolePeer:
 		s.servePeer(ctx, nc, r, h)
 	default:
-		s.serveClient(ctx, in, r, h.Legacy, token)
+		s.serveClient(ctx, in, r, h, token)
 	}
 }
 
@@ -345,9 +348,10 @@ func (s *Server) readPeer(r *bufio.Reader, from shard.ServerID, addr string) err
 }
 
 // serveClient reads a client's requests, as long as its token is good.
-func (s *Server) serveClient(ctx context.Context, in *meter, r *bufio.Reader, legacy bool, token *keys.Token) {
+func (s *Server) serveClient(ctx context.Context, in *meter, r *bufio.Reader, h *wire.Hello, token *keys.Token) {
 	c := newConn(in.nc, r, s.o.QueueBytes)
-	c.budget, c.legacy, in.c = &s.budget, legacy, c
+	c.budget, c.legacy, in.c = &s.budget, h.Legacy, c
+	c.log = newClientLog(s.o.Requests, c.Remote(), h, token)
 	if token != nil {
 		c.token = token.Name
 	}
@@ -369,6 +373,7 @@ func (s *Server) serveClient(ctx context.Context, in *meter, r *bufio.Reader, le
 	delete(s.clients, id)
 	s.mu.Unlock()
 	s.handler.ClientClosed(id)
+	c.log.close()
 	unwatch()
 	c.end(0)
 	c.refund(c.charged()) // of a request that never became whole
@@ -394,11 +399,13 @@ func (s *Server) readClient(in *meter, id uint64, token *keys.Token) error {
 				return keys.ErrRevoked
 			}
 			if why := Refusal(token.Name, token.Rights, m); why != "" {
+				in.c.log.forbidden(m)
 				s.Send(Envelope{Conn: id, Message: &wire.Reply{Request: wire.HeaderOf(m).Request, Status: wire.StatusBadRequest, Text: why}})
 				continue
 			}
 			Restrict(token.Rights, m)
 		}
+		in.c.log.request(m)
 		s.handler.Client(id, in.c.token, m)
 	}
 }

@@ -24,6 +24,7 @@ import (
 	"raftbank/internal/storage/datadir"
 	"raftbank/internal/storage/raftlog"
 	"raftbank/internal/storage/store"
+	"raftbank/internal/support/requestlog"
 )
 
 // tickInterval is the length of the replica's tick.
@@ -49,7 +50,9 @@ type Options struct {
 	// With any other directory it changes nothing.
 	Replace bool
 	Logger  *slog.Logger
-	Storage Storage
+	// Requests gets the changing requests of clients, from when DataDir exists. May be nil.
+	Requests *requestlog.Log
+	Storage  Storage
 	// SilentAfter is after how long without a word another server counts as away. Default 30 s.
 	SilentAfter time.Duration
 	// Version of the program, for status.
@@ -208,7 +211,7 @@ func (n *node) listen(addr string) (err error) {
 	n.net, err = transport.Listen(transport.Options{
 		Server: n.o.Server, Shard: n.cluster.Shard, Topology: *n.o.Topology, Keys: n.keys, Authority: n.authority,
 		Peers: n.o.Topology.Servers(), Listen: addr, Logger: n.o.Logger, AllowFaults: n.o.AllowFaults,
-		MaxClients: places,
+		MaxClients: places, Requests: n.o.Requests,
 	})
 	if err != nil {
 		return err

@@ -38,6 +38,7 @@ type BankOptions struct {
 	ConfigPath string // "": the default configuration
 	DataDir    string // has one subdirectory per server
 	LogLevel   string
+	Env        []string // further variables of the servers
 	// Log receives the servers' logs. It must be safe for concurrent use.
 	Log io.Writer
 	// Notef reports progress, and Warnf reports servers that were restarted or stay down.
@@ -93,6 +94,7 @@ func NewBank(o BankOptions) (*Bank, error) {
 			return b.stdout[n], o.Log
 		},
 	}
+	b.sup.Env = append(b.sup.Env, o.Env...)
 	if n := ServerProcs(len(o.Topology.Servers())); n > 0 && os.Getenv("GOMAXPROCS") == "" {
 		b.sup.Env = append(b.sup.Env, "GOMAXPROCS="+strconv.Itoa(n))
 	}

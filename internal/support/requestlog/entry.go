@@ -1,0 +1,94 @@
+package requestlog
+
+import (
+	"encoding/json"
+	"strconv"
+	"time"
+
+	"github.com/oklog/ulid/v2"
+)
+
+// Outcomes that client servers and servers have in common.
+const (
+	OK      = "ok"      // the request has taken effect, now or earlier
+	Refused = "refused" // Reason says why
+	Unknown = "unknown" // it may have taken effect
+	// Answered is the outcome of several items that were all answered. The counts say how.
+	Answered = "answered"
+)
+
+// Entry is one request. Fields with the zero value are left out.
+type Entry struct {
+	Time      time.Time // of the answer; Add sets it
+	Token     string    // its name; "" in an open bank
+	Owner     string    // of the token
+	Remote    string    // the caller's address
+	Operation string
+	ID        [16]byte // the key of the transfer or hold, or of the first of several
+	Of        [16]byte // the key of the payment that is refunded, or of the hold that is captured
+	Subject   string   // an account's name or number, or a date
+	Outcome   string
+	Reason    string // an error code, never a message
+	Status    int    // of HTTP
+	Counts
+}
+
+// Counts describe a request with several items. Those in none of the last three have no known outcome.
+type Counts struct {
+	Items, Committed, Prepared, Refused int
+}
+
+// appendTo appends the entry's line.
+func (e *Entry) appendTo(b []byte) []byte {
+	b = e.Time.UTC().AppendFormat(append(b, `{"time":"`...), time.RFC3339Nano)
+	b = append(b, '"')
+	b = appendText(b, "token", e.Token)
+	b = appendText(b, "owner", e.Owner)
+	b = appendText(b, "remote", e.Remote)
+	b = appendText(b, "operation", e.Operation)
+	b = appendKey(b, "id", e.ID)
+	b = appendKey(b, "of", e.Of)
+	b = appendText(b, "subject", e.Subject)
+	b = appendText(b, "outcome", e.Outcome)
+	b = appendText(b, "reason", e.Reason)
+	b = appendNumber(b, "status", e.Status)
+	b = appendNumber(b, "items", e.Items)
+	b = appendNumber(b, "committed", e.Committed)
+	b = appendNumber(b, "prepared", e.Prepared)
+	b = appendNumber(b, "refused", e.Refused)
+	return append(b, "}\n"...)
+}
+
+func appendName(b []byte, name string) []byte {
+	return append(append(append(b, `,"`...), name...), `":`...)
+}
+
+func appendText(b []byte, name, text string) []byte {
+	if text == "" {
+		return b
+	}
+	b = appendName(b, name)
+	for i := range len(text) {
+		if c := text[i]; c < ' ' || c > '~' || c == '"' || c == '\\' {
+			quoted, _ := json.Marshal(text) // a string always has an encoding
+			return append(b, quoted...)
+		}
+	}
+	return append(append(append(b, '"'), text...), '"')
+}
+
+func appendKey(b []byte, name string, key ulid.ULID) []byte {
+	if key.IsZero() {
+		return b
+	}
+	var text [ulid.EncodedSize]byte
+	_ = key.MarshalTextTo(text[:]) // the size is right
+	return append(append(append(appendName(b, name), '"'), text[:]...), '"')
+}
+
+func appendNumber(b []byte, name string, n int) []byte {
+	if n == 0 {
+		return b
+	}
+	return strconv.AppendInt(appendName(b, name), int64(n), 10)
+}
