@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"raftbank/internal/core/ledger"
+	"raftbank/internal/storage/backup"
 	"raftbank/lab/sessiontest"
 )
 
@@ -60,4 +61,21 @@ func TestAPastAuditOfAnEmptyBankHasNoPlaceholders(t *testing.T) {
 	if a.Accounts != 2 || len(a.Totals) != 1 || a.Totals[0].Accounts != 2 || len(a.Shards[0].Totals) != 0 {
 		t.Errorf("got %+v, want only the two accounts in EUR", a)
 	}
+}
+
+func TestABackupHasAClusterThatASplitLeftWithoutAccounts(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		n, topology, ctx, dir := newNetwork(), smallTopology(), t.Context(), t.TempDir()
+		topology.MakeEmpty()
+		n.bank = sessiontest.New(topology)
+		n.bank.Split(1)
+		c := n.open(t, Options{})
+		defer c.Close()
+		if b := ok[Backup](t)(c.Backup(ctx, dir, BackupOptions{})); len(b.Totals) != 0 {
+			t.Errorf("the backup reports the totals %+v", b.Totals)
+		}
+		if points := ok[[]backup.Point](t)(backup.Points(ctx, backup.Plain(backup.Dir(dir)))); len(points[0].Shards) != len(topology.Founding().Clusters)+1 {
+			t.Errorf("the backup has the clusters %+v", points[0].Shards)
+		}
+	})
 }

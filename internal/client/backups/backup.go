@@ -58,6 +58,9 @@ func (c Copier) Backup(ctx context.Context, store backup.Store, o api.BackupOpti
 			return api.Backup{}, &api.Error{Code: api.CodeUsage, Phase: phaseBackup, Shard: s.Shard, Message: fmt.Sprintf("server %d of %s runs a version that does not support backups", s.Server, s.Cluster),
 				Hint: "upgrade every server first: raftbank upgrade"}
 		}
+		if len(s.Totals) == 0 { // a split has given it no account; readers require a total
+			s.Totals = []api.Total{{Currency: topology.Currency.String(), Customers: "0", Bank: "0"}}
+		}
 		p.Shards = append(p.Shards, backup.Shard{
 			Shard: s.Shard, Rows: s.CutRows, Accounts: s.Accounts, BookNs: s.BookNs, Totals: s.Totals,
 			Parent: int(topology.Cluster(shard.ID(s.Shard)).Parent), Inherited: s.InheritedRows,
