@@ -18,6 +18,9 @@ import (
 // once, without an outcome.
 const maxUnanswered = 1 << 14
 
+// maxStepBytes is how much of a request about a split is kept to recognize its repetition.
+const maxStepBytes = 256
+
 // clientLog logs the changing requests of one client's connection, each when its last answer is sent.
 // The sender of an answer only counts; the log's goroutine does the rest. A nil clientLog logs nothing.
 type clientLog struct {
@@ -30,12 +33,14 @@ type clientLog struct {
 	// guarded by mu
 	open      map[uint64]*openRequest // by request number
 	announced bool                    // a line has said that payments are left out
+	lastStep  openRequest             // the last step of a split that was logged
 }
 
 type openRequest struct {
 	requestlog.Entry
 	payments bool // the answers can come in several replies
 	answered int
+	step     string // the body of a step of a split
 }
 
 // newClientLog returns nil if the server has no request log. Any client can claim to log its callers,
@@ -107,6 +112,12 @@ func (l *clientLog) reply(m *wire.Reply) {
 	defer l.mu.Unlock()
 	if r := l.open[m.Request]; r != nil && r.count(m) {
 		delete(l.open, m.Request)
+		if r.step != "" {
+			if *r == l.lastStep { // grow repeats a step until it is done
+				return
+			}
+			l.lastStep = *r
+		}
 		l.add(r)
 	}
 }
@@ -156,7 +167,9 @@ func (r *openRequest) describe(m wire.Message) bool {
 		r.Operation = "audit"
 		return m.Step == wire.AuditAllocate || m.Step == wire.AuditBarrier
 	case *wire.AdminRequest:
-		r.Operation = m.Kind
+		if r.Operation = m.Kind; m.Kind == wire.AdminGrow {
+			r.step = string(m.Body[:min(len(m.Body), maxStepBytes)])
+		}
 		return rights[m.Kind] == keys.Operate
 	default:
 		return false
