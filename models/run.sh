@@ -283,6 +283,21 @@ small fail names.pml -DBUG_APART
 small fail names.pml -DBUG_PARALLEL
 small fail names.pml -DBUG_UNCHECKED
 small fail names.pml -DBUG_EARLY
+small pass lock.pml
+small pass lock.pml -DTWO
+small fail lock.pml -DBUG_NOLOCK
+small fail lock.pml -DBUG_ATFINISH
+small fail lock.pml -DBUG_NOEND
+small fail lock.pml -DBUG_NOCOPY
+small fail lock.pml -DBUG_NOWAIT
+small reach lock.pml -DREACH1
+small reach lock.pml -DREACH2
+small pass open.pml
+small fail open.pml -DBUG_ANYSHARD
+small fail open.pml -DBUG_NOINDEX
+small fail open.pml -DBUG_NOCOPY
+small fail open.pml -DBUG_NOVERSION
+small reach open.pml -DREACH1
 small pass hold.pml -DNK=2 -DNPAY=0 -DREADER
 small pass hold.pml -DNK=1 -DNPAY=1 -DREADER
 full  pass hold.pml -DNK=2 -DNPAY=1

@@ -258,6 +258,24 @@ const (
 	BackupMarkForgotten
 	RunningBackupsEvict
 	AbandonedCutUnmarked
+	LockIgnored
+	LockAtFinish
+	ClosedBeforeMidnight
+	ClosedWhilePrepared
+	ConfirmedUncopied
+	ChartAddedAnywhere
+	DateOverdraws
+	OverdrawSkipsAll
+	DateOutsideDigest
+	TermsMixed
+	SideCountedTwice
+	RestoreLosesChart
+	RefundDebitsAsset
+	FutureDateAccepted
+	RefundUnrestricted
+	AnyoneOverdraws
+	AnyoneBackdates
+	AccountantReopens
 )
 
 // Info describes a planted bug.
@@ -524,6 +542,24 @@ func All() []Info {
 		{BackupMarkForgotten, "backup-mark-forgotten", "a checkpoint does not say which cuts are those of backups", ""},
 		{RunningBackupsEvict, "running-backups-evict", "a shard has no room for the cuts of backups that are not marked yet", "cuts.pml BUG_NOROOM"},
 		{AbandonedCutUnmarked, "abandoned-cut-unmarked", "a backup does not mark the cuts of its failed attempts", "cuts.pml BUG_UNMARKED"},
+		{LockIgnored, "lock-ignored", "a vote ignores the period lock", "lock.pml BUG_NOLOCK"},
+		{LockAtFinish, "lock-at-finish", "FINISH aborts a transfer whose period was locked after its votes", "lock.pml BUG_ATFINISH"},
+		{ClosedBeforeMidnight, "closed-before-midnight", "a day is locked before its end is final on every shard", "lock.pml BUG_NOEND"},
+		{ClosedWhilePrepared, "closed-while-prepared", "a lock is confirmed before the transfers that were prepared before it have ended", "lock.pml BUG_NOWAIT"},
+		{ConfirmedUncopied, "confirmed-uncopied", "an account or a lock is confirmed before every shard has it", "lock.pml BUG_NOCOPY, open.pml BUG_NOCOPY"},
+		{ChartAddedAnywhere, "chart-added-anywhere", "a new entry of the chart goes to the last shard instead of the first", "open.pml BUG_ANYSHARD"},
+		{DateOverdraws, "date-overdraws", "an effective date also skips the check of the payer's funds", ""},
+		{OverdrawSkipsAll, "overdraw-skips-all", "an overdraw skips every check of its accounts", ""},
+		{DateOutsideDigest, "date-outside-digest", "the digest does not cover the effective date", ""},
+		{TermsMixed, "terms-mixed", "the parts of one payment may have different terms", ""},
+		{SideCountedTwice, "side-counted-twice", "a child's trial balance also has the bank's sides of the rows that it inherited", ""},
+		{RestoreLosesChart, "restore-loses-chart", "a restore does not add the entries of the chart that a shard lacks", ""},
+		{RefundDebitsAsset, "refund-debits-asset", "the right refund may take money from an asset account", ""},
+		{FutureDateAccepted, "future-date-accepted", "a leader accepts any effective date", ""},
+		{RefundUnrestricted, "refund-unrestricted", "a server does not tell the leader that a token has only the right refund", ""},
+		{AnyoneOverdraws, "anyone-overdraws", "the right transfer may overdraw", ""},
+		{AnyoneBackdates, "anyone-backdates", "the right transfer may give an effective date", ""},
+		{AccountantReopens, "accountant-reopens", "the right accounts may reopen a period", ""},
 	}
 }
 
