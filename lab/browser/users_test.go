@@ -65,7 +65,7 @@ func testPhone(p *page, b *proxiedBank) {
 		{"#/books", "Closing balance", []string{"Close a period"}},
 		{"#/books/balance-sheet", "Total assets", nil},
 		{"#/books/group?name=*:eur&currency=EUR", long, nil},
-		{"#/books/journal", "Payment and accounts", nil},
+		{"#/books/journal", "Debit Credit", nil},
 		{"#/books/accounts", "@fees", []string{"Open an account"}},
 		{"#/audits", "The books balance", nil},
 	} {

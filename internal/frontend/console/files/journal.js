@@ -10,7 +10,7 @@ import { isReadable, overdrawMark, transferAddress } from "./summary.js";
  * @param {api.JournalPayment[]} payments
  */
 export const journalTable = (head, payments) => el("div", "scroll", el("table", "journal",
-  columns(["Date", "wide"], ["Payment and accounts"], ["Debit", "n"], ["Credit", "n"], ["", "code"]),
+  columns(["Date", "wide"], ["Payment"], ["Debit", "n"], ["Credit", "n"], ["", "code"]),
   payments.map((payment) => el("tbody", {}, paymentRow(payment), payment.postings.map((posting) => postingRow(head, posting))))));
 
 /** @param {api.JournalPayment} payment */
