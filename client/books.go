@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"raftbank/internal/client/chart"
@@ -214,6 +215,9 @@ func (b Books) send(ctx context.Context, u *chart.Update, step chart.Step) error
 	_, errs := conn.Gather(ctx, step.Send, func(ctx context.Context, s chart.Send) (none struct{}, _ error) {
 		results, err := b.c.view.Changes(ctx, session.Call{Shard: s.Shard}, s.Changes)
 		switch {
+		case errors.Is(err, ErrUnauthorised) && u.Entry.Kind != ledger.ChartReopen && slices.ContainsFunc(s.Changes, reopens):
+			err = &Error{Code: CodeUnavailable, Phase: "change", Shard: int(s.Shard), Retryable: true,
+				Message: fmt.Sprintf("a reopening of the books has not reached %s. If it was interrupted, repeat it with a token that has the right operate", s.Shard)}
 		case err != nil:
 		case results[0].Code == ledger.ResultNoEffect: // the same step would follow again
 			err = conn.RefusedChange(&results[0], "%s refused the change of the chart of accounts", s.Shard)
@@ -223,6 +227,11 @@ func (b Books) send(ctx context.Context, u *chart.Update, step chart.Step) error
 		return none, err
 	})
 	return cmp.Or(errs...)
+}
+
+func reopens(c ledger.Change) bool {
+	e, _, _ := c.ChartEntry()
+	return e.Kind == ledger.ChartReopen
 }
 
 // endOfPeriod returns the end of a day that is to be closed. Error: usage if it has not ended.
