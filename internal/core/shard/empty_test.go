@@ -18,7 +18,7 @@ func TestEmpty(t *testing.T) {
 		t.Error("it hides other accounts than the unused ones")
 	}
 	for name, change := range map[string]func(*Topology){
-		"opening balance": func(t *Topology) { t.OpeningBalance = 1 },
+		"opening balance":  func(t *Topology) { t.OpeningBalance = 1 },
 		"a second account": func(t *Topology) { t.Clusters[2].Range.Last++ },
 		"small numbers": func(t *Topology) {
 			for i := range t.Clusters {

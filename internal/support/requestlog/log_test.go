@@ -49,7 +49,7 @@ func TestASlowDestinationDelaysNobodyAndLossesAreCounted(t *testing.T) {
 		d, warned := &disk{stall: make(chan struct{}), room: 1 << 30}, 0
 		l := New(d, func(lost int, _ error) { warned += lost })
 		l.Add(&Entry{Operation: "first"})
-		time.Sleep(2 * gather)
+		<-time.After(2 * gather) // on the fake clock
 		for range maxQueued + 7 {
 			l.Add(&Entry{Operation: "later"})
 		}
@@ -70,11 +70,11 @@ func TestAFullDiskIsReportedAndTheGapIsMarked(t *testing.T) {
 		for range 3 {
 			l.Add(&Entry{Operation: "a"})
 		}
-		time.Sleep(10 * time.Second)
+		<-time.After(10 * time.Second) // on the fake clock
 		d.mu.Lock()
 		d.room = 1000
 		d.mu.Unlock()
-		time.Sleep(2 * retryAfter)
+		<-time.After(2 * retryAfter) // on the fake clock
 		l.Close()
 		lines := strings.Split(d.text.String(), "\n")
 		if len(lines) != 4 || !strings.HasSuffix(lines[2], `"lines_lost","items":2}`) || !slices.Equal(warnings, []string{"2 disk full"}) {
