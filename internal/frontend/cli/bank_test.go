@@ -236,7 +236,7 @@ func TestMistakes(t *testing.T) {
 		{"account import " + file("abc.csv", "zed:eur,EUR,5\nzed:abc,ABC,5\n"), 2, "unknown currency \"ABC\": must be an ISO 4217 code or be defined under [decimals] in the configuration. Nothing was sent"},
 		{"account import " + file("commas.csv", "name,currency,balance\nzed:eur,EUR,12,50\n"), 2, "line 2: column C (\"balance\"): 12,50 can be one number or two cells"},
 		{"cancel order-77", 0, "a different id: use the key shown in the statement"},
-		{"file-transfer " + file("own.csv", "@world,@fees,5,EUR,rent\n"), 2, "own.csv:1: 5 EUR: these accounts use the bank's unnamed currency"},
+		{"file-transfer " + file("own.csv", "@world,@fees,5,EUR,rent\n") + " --dry-run -o table", 0, "5.00 EUR"},
 		{"file-transfer " + file("comma.csv", "ann:eur;bob:eur;1,500\n"), 2, "comma.csv:1: invalid amount \"1,500\": it can mean 1500 or 1.500"},
 		{"file-transfer " + file("nobody.csv", "ann:eur,nobody:eur,1\n"), 0, "nobody.csv:1: ann:eur -> nobody:eur: 1: there is no account nobody:eur"},
 		{"balance bob:eur -o table", 0, "balance 4.50"},

@@ -144,7 +144,10 @@ func (a *App) runFileTransfer(ctx context.Context, f fileTransferArgs) error {
 	if err := run.Check(ctx); err != nil {
 		return r.nothingSent(err)
 	}
-	if err = run.CheckRerun(); f.DryRun {
+	if err = run.CheckRerun(); err == nil {
+		run.NoteStoredDates(ctx)
+	}
+	if f.DryRun {
 		return r.finishDryRun(run.Preview(), err)
 	}
 	if err == nil {

@@ -206,7 +206,8 @@ func (a *App) printResolvedHold(t report.Transfer, h *client.HoldInfo) error {
 func (a *App) captureHold(ctx context.Context, args []string, o captureOptions) error {
 	v := report.Transfer{ID: o.id, Amount: args[1]}
 	also := slices.Index(append(slices.Clone(args), "+"), "+")
-	q := bank.CaptureOrder{Amount: a.typedAmount(args[1]), Parts: a.typedParts(args[also:], ""), ReleaseRest: o.release, Note: o.note, EffectiveDate: o.effectiveDate}
+	parts := a.typedParts(args[also:], "", "a currency, so send it separately with raftbank transfer --currency")
+	q := bank.CaptureOrder{Amount: a.typedAmount(args[1]), Parts: parts, ReleaseRest: o.release, Note: o.note, EffectiveDate: o.effectiveDate}
 	if also > 2 {
 		q.To = args[2]
 	}

@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"raftbank/client"
+	"raftbank/internal/bank"
 	"raftbank/internal/frontend/cli/exit"
 	"raftbank/internal/text/human"
 )
@@ -46,6 +47,24 @@ func (a *App) parseMoney(text string, code client.Currency) (client.Amount, erro
 		return amount, exit.Usagef("invalid amount %q: %v", text, err)
 	}
 	return amount, nil
+}
+
+// isCompanyAccount reports whether a word has the form of a company account's name or number.
+func isCompanyAccount(word string) bool {
+	account, err := client.ParseAccount(word)
+	return strings.HasPrefix(word, "@") || err == nil && account.OfBank()
+}
+
+// companyAmount is typedAmount between two company accounts, without --currency. It is in the currency
+// of the founding accounts. If that has no name, decimals show that another one is meant. needs ends
+// the error.
+func (a *App) companyAmount(word, needs string) bank.Amount {
+	return bank.Amount{Decimal: func(founding client.Currency) (client.Amount, error) {
+		if founding == "" && (a.Topology.Empty() || strings.ContainsAny(word, ".,")) {
+			return client.Amount{}, exit.Usagef("a transfer between two company accounts needs %s", needs)
+		}
+		return a.parseMoney(word, founding)
+	}}
 }
 
 func orBank(code client.Currency) string {

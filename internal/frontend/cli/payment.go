@@ -107,7 +107,8 @@ func (a *App) runPayment(ctx context.Context, t transferArgs) error {
 	if err != nil {
 		return a.answer(&v, &v.Error, err, nil)
 	}
-	o := bank.Order{ID: id, Note: t.Note, Terms: t.Terms, Parts: a.typedParts(append([]string{"+", t.From, t.To, t.Amount}, t.Also...), client.Currency(t.Currency))}
+	parts := a.typedParts(append([]string{"+", t.From, t.To, t.Amount}, t.Also...), client.Currency(t.Currency), "--currency, for example --currency EUR")
+	o := bank.Order{ID: id, Note: t.Note, Terms: t.Terms, Parts: parts}
 	o.Offline = !slices.ContainsFunc(o.Parts, func(p bank.Part) bool { return shard.IsName(p.From) || shard.IsName(p.To) })
 	c, done, err := a.open(clienthook.Hook{CrashPoint: t.CrashPoint, Crash: killSelf})
 	if err != nil {
@@ -122,10 +123,14 @@ func (a *App) runPayment(ctx context.Context, t transferArgs) error {
 	return a.printTransfer(a.paymentOf(ctx, c, *p.Result, t.ID))
 }
 
-// typedParts reads parts, each of which is a + and X Y AMT.
-func (a *App) typedParts(words []string, currency client.Currency) (parts []bank.Part) {
+// typedParts reads parts, each of which is a + and X Y AMT. needs says how to give a missing currency.
+func (a *App) typedParts(words []string, currency client.Currency, needs string) (parts []bank.Part) {
 	for w := range slices.Chunk(words, 4) {
-		parts = append(parts, bank.Part{From: w[1], To: w[2], Amount: a.amountOrAll(w[3]), Currency: currency})
+		amount := a.amountOrAll(w[3])
+		if currency == "" && !amount.All && isCompanyAccount(w[1]) && isCompanyAccount(w[2]) {
+			amount = a.companyAmount(w[3], needs)
+		}
+		parts = append(parts, bank.Part{From: w[1], To: w[2], Amount: amount, Currency: currency})
 	}
 	return parts
 }

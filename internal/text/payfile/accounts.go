@@ -1,7 +1,6 @@
 package payfile
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -130,7 +129,7 @@ func (t *table) readAccount(cells []cell) (a Account, err error) {
 	if a.Balance, err = t.amount(cells, roleBalance); err != nil {
 		return a, err
 	}
-	if a.Currency, err = currencyOf(a.Balance); err != nil {
+	if a.Currency, err = a.Balance.Currency(); err != nil {
 		return a, l.blame(max(l.index[roleCurrency], 0), err)
 	}
 	if a.Currency == "" && l.index[roleCurrency] < 0 && !allDigits(a.Name) {
@@ -157,21 +156,4 @@ func (t *table) readAccount(cells []cell) (a Account, err error) {
 		return a, l.blame(l.index[roleState], fmt.Errorf("invalid state %s: must be one of open, no_debits, no_credits, frozen, closed", quote(state)))
 	}
 	return a, nil
-}
-
-// currencyOf returns the one currency that a balance names, or "" if it names none.
-func currencyOf(balance Amount) (client.Currency, error) {
-	code := ""
-	for mark := range strings.FieldsSeq(balance.Currencies) {
-		if meaning := cmp.Or(symbols[mark], mark); code == "" && !strings.Contains(meaning, " ") {
-			code = meaning
-		}
-	}
-	if code == "" && balance.Currencies != "" {
-		return "", fmt.Errorf("%s can mean several currencies: give the ISO 4217 code in a column named currency", balance.Currencies)
-	}
-	if balance.CheckCurrency(client.Currency(code)) != nil {
-		return "", fmt.Errorf("the line and its header name different currencies: %s", balance.Currencies)
-	}
-	return client.Currency(code), nil
 }

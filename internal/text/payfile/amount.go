@@ -55,6 +55,24 @@ func (a Amount) CheckCurrency(code client.Currency) error {
 	return nil
 }
 
+// Currency returns the one currency that the file gives for the amount, or "" if it gives none.
+// Error: it gives several, or only a sign that several have.
+func (a Amount) Currency() (client.Currency, error) {
+	code := ""
+	for mark := range strings.FieldsSeq(a.Currencies) {
+		if meaning := cmp.Or(symbols[mark], mark); code == "" && !strings.Contains(meaning, " ") {
+			code = meaning
+		}
+	}
+	if code == "" && a.Currencies != "" {
+		return "", fmt.Errorf("%s can mean several currencies: give the ISO 4217 code in a column named currency", a.Currencies)
+	}
+	if a.CheckCurrency(client.Currency(code)) != nil {
+		return "", fmt.Errorf("the line and its header name different currencies: %s", a.Currencies)
+	}
+	return client.Currency(code), nil
+}
+
 // MinorUnits returns the absolute value in the smallest unit of a currency with the given number of
 // decimal places. It never rounds. Error: the amount does not fit the currency, or has two readings.
 func (a Amount) MinorUnits(code client.Currency, decimals int) (client.Amount, error) {

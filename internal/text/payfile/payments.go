@@ -56,10 +56,11 @@ type Payments struct {
 	// place is its line.
 	LastPlace, LastLine int
 
-	amountLabel string
-	entries     spool.Spool
-	dates       dates
-	spans       spans
+	amountLabel      string
+	storedDateColumn string
+	entries          spool.Spool
+	dates            dates
+	spans            spans
 }
 
 // Close removes the temporary files.
@@ -260,7 +261,7 @@ func (r *paymentReader) finish() error {
 	l := r.table.layout
 	r.spans = r.table.remarks.spans
 	if l != nil {
-		r.amountLabel = l.label(l.index[roleAmount])
+		r.amountLabel, r.storedDateColumn = l.label(l.index[roleAmount]), r.table.storedDateColumn()
 	}
 	if p := r.dates.problem(); p != nil {
 		r.Problems.Add(p.Line, l.label(l.index[r.dates.openRole])+": "+p.Text)

@@ -5,6 +5,8 @@ package payfile
 import (
 	"fmt"
 	"regexp"
+	"slices"
+	"strings"
 )
 
 // effectiveHeader matches the words of a header that says "effective date", perhaps with the form of
@@ -25,6 +27,23 @@ func termRole(h heading) role {
 
 // HasTerms reports whether the payment has an effective date or may overdraw.
 func (p *Payment) HasTerms() bool { return p.EffectiveDate != "" || p.Overdraw }
+
+// StoredDateColumn returns the column of dates that are only stored, as --columns names it. It returns ""
+// if there is none, or if the header or the user has settled which column has the effective dates.
+func (f *Payments) StoredDateColumn() string { return f.storedDateColumn }
+
+func (t *table) storedDateColumn() string {
+	l := t.layout
+	if l.index[roleDate] < 0 || l.index[roleEffectiveDate] >= 0 || slices.Contains(t.choices, choice{role: roleEffectiveDate}) {
+		return ""
+	}
+	i := l.index[roleDate]
+	header := l.columns[i].text
+	if found, err := l.find(header); err != nil || found != i || header == "" || strings.ContainsAny(header, ",\"\n") {
+		return columnLetter(i)
+	}
+	return header
+}
 
 // readTerms reads a row's effective date and its mark for overdrawing.
 func (r *paymentReader) readTerms(p *Payment, cells []cell, line int) (err error) {

@@ -8,6 +8,7 @@ import (
 
 	"raftbank/client"
 	"raftbank/internal/frontend/cli/precheck"
+	"raftbank/internal/text/safetext"
 )
 
 // effectiveDates checks the effective dates of a file. The zero value is ready, and asks the bank
@@ -51,6 +52,24 @@ func (d *effectiveDates) refusal(date string) *precheck.Refusal {
 	}
 	return &precheck.Refusal{Reason: client.ReasonPeriodLocked,
 		Message: fmt.Sprintf("its effective date is %s, but the books are closed through %s", date, d.lockedThrough)}
+}
+
+// NoteStoredDates says so if lines with dates in an earlier month would count in today's books. It is
+// silent in a bank that does not use its books. Call it after Check.
+func (r *Run) NoteStoredDates(ctx context.Context) {
+	column, oldest := r.file.StoredDateColumn(), r.plan.oldestDate
+	if column == "" || oldest == "" {
+		return
+	}
+	chart, err := r.bank.Books().Chart(ctx)
+	if err != nil { // advice must not stop a run
+		return
+	}
+	inUse := chart.TimeZoneFixed || len(chart.Accounts) > len(r.o.Topology.BankNames())
+	if month := len("2006-01"); inUse && chart.Today != "" && oldest[:month] < chart.Today[:month] {
+		r.host.Notef("%s has dates back to %s, but its lines count in the books of today, %s. To book them on their dates, pass --columns %s",
+			r.o.Name, oldest, chart.Today, safetext.ShellWord("effective_date="+column))
+	}
 }
 
 // termsBeside describes a transfer's effective date and overdraw if another transfer has different ones.

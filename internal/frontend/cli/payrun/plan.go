@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"iter"
+	"strings"
 	"time"
 
 	"raftbank/client"
@@ -41,16 +42,17 @@ func (p *line) request() precheck.Request {
 
 // plan is a file after every line has been checked against the bank.
 type plan struct {
-	lines     spool.Spool // of lines
-	bad       payfile.Problems
-	changed   payfile.Problems // lines whose id belongs to a different transfer
-	doubtful  payfile.Problems // lines that may have been sent under their earlier ids
-	unmatched int              // transfers of the batch whose ids no line has
-	removed   int              // the unmatched transfers that were not refused
-	done      int              // lines that have an outcome from an earlier run
-	open      int              // lines that the bank has yet to decide
-	last      time.Time        // of the newest outcome of an earlier run
-	lookUpErr error            // why the earlier runs could not be looked up; nil if they were
+	lines      spool.Spool // of lines
+	bad        payfile.Problems
+	changed    payfile.Problems // lines whose id belongs to a different transfer
+	doubtful   payfile.Problems // lines that may have been sent under their earlier ids
+	unmatched  int              // transfers of the batch whose ids no line has
+	removed    int              // the unmatched transfers that were not refused
+	done       int              // lines that have an outcome from an earlier run
+	open       int              // lines that the bank has yet to decide
+	last       time.Time        // of the newest outcome of an earlier run
+	oldestDate string           // of the open lines
+	lookUpErr  error            // why the earlier runs could not be looked up; nil if they were
 
 	// For --dry-run.
 	first      []report.PlannedTransfer
@@ -114,6 +116,9 @@ func (r *Run) makePlan(ctx context.Context, number numbering, lookUpErr error) e
 		for _, p := range transfers {
 			if p.finishedAt.IsZero() && p.refusal == nil {
 				r.plan.open++
+				if p.Date != "" {
+					r.plan.oldestDate = min(cmp.Or(r.plan.oldestDate, p.Date), p.Date)
+				}
 			}
 			if r.o.DryRun {
 				r.preview(p)
@@ -195,6 +200,11 @@ func (r *Run) resolveNamed(ctx context.Context, p *line, notFound error) (invali
 	if t.Currency, err = r.bank.CurrencyOf(ctx, t.From, t.To); err != nil || notFound != nil {
 		return notFound, err
 	}
+	if t.From.OfBank() && t.To.OfBank() {
+		if t.Currency, invalid = r.companyCurrency(p.Amount, t.Currency); invalid != nil {
+			return invalid, nil
+		}
+	}
 	places, err := r.host.Places(t.Currency)
 	if err != nil {
 		return nil, err
@@ -204,6 +214,18 @@ func (r *Run) resolveNamed(ctx context.Context, p *line, notFound error) (invali
 	}
 	t.Amount, invalid = p.Amount.MinorUnits(t.Currency, places)
 	return r.file.BlameAmount(cmp.Or(p.Amount.CheckCurrency(t.Currency), invalid)), nil
+}
+
+// companyCurrency returns the currency of a line between two company accounts, which take any. It is
+// the founding accounts' unless the line names another.
+func (r *Run) companyCurrency(amount payfile.Amount, founding client.Currency) (client.Currency, error) {
+	if amount.CheckCurrency(founding) != nil {
+		return amount.Currency()
+	}
+	if _, fraction, _ := strings.Cut(amount.Number, "."); founding == "" && (r.o.Topology.Empty() || strings.Trim(fraction, "0") != "") {
+		return "", fmt.Errorf("a transfer between two company accounts needs a currency: add a column named currency, or write it after the amount, as in %s EUR", amount)
+	}
+	return founding, nil
 }
 
 // checkFounding checks the currency of a line between founding accounts. If the bank has not named
