@@ -25,7 +25,7 @@ type command struct {
 }
 
 func commands() []command {
-	return []command{simCommand(), plantedCommand(), linearCommand(), suiteCommand(), searchCommand(), compareCommand()}
+	return []command{simCommand(), plantedCommand(), linearCommand(), suiteCommand(), searchCommand(), booksCommand(), compareCommand()}
 }
 
 // Main runs the command line and returns the exit code. The first interrupt ends the command in order; a second one
