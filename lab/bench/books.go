@@ -62,7 +62,9 @@ func (b *BooksBench) Measure(ctx context.Context, load BooksLoad) (row []string,
 	if err != nil {
 		return nil, err
 	}
-	ms := func(took []time.Duration, p int) string { return fmt.Sprintf("%.1f", percentile(took, p).Seconds()*1000) }
+	ms := func(took []time.Duration, p int) string {
+		return fmt.Sprintf("%.1f", percentile(took, p).Seconds()*1000)
+	}
 	return []string{
 		Thousands(fmt.Sprint(b.size.Customers)), Thousands(fmt.Sprint(b.size.Payments)), fmt.Sprintf("%.2f", percentile(reports, 50).Seconds()), cpu,
 		ms(usual, 50), ms(during, 50), ms(usual, 99), ms(during, 99),

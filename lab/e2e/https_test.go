@@ -18,6 +18,7 @@ import (
 	"testing"
 	"time"
 
+	"raftbank/internal/support/config"
 	"raftbank/lab/certs"
 	"raftbank/lab/process"
 )
@@ -28,11 +29,14 @@ type protectedBank struct {
 	keyFile, tokenFile string
 }
 
-func newProtectedBank(t *testing.T) *protectedBank {
+// newProtectedBank starts a bank that needs tokens, with some bank_accounts.
+func newProtectedBank(t *testing.T, bankAccounts ...string) *protectedBank {
 	files, err := process.NewBank(binary, t.TempDir(), nil)
 	b := &protectedBank{bank: &bank{files, t}}
 	b.must(err)
 	t.Cleanup(func() { b.must(b.Close()) })
+	b.Topology.BankAccounts = bankAccounts
+	b.write("bank.toml", config.Format(b.Topology))
 	b.keyFile = filepath.Join(b.Dir, "bank.key")
 	b.want(0, "init --data-dir "+b.DataDir(1))
 	b.tokenFile = b.write("client.token", b.token("http"))

@@ -53,11 +53,16 @@ func buildSkewed(t *testing.T) string {
 // and those within a cluster differ by 20 ms.
 func (b *bank) startSkewed(program string) {
 	b.Program = program
-	for _, n := range b.All() {
-		b.Env = []string{fmt.Sprintf("%s=%dms", skewVariable, 800*(int(process.ShardOf(n))-2)+20*(n%3-1))}
+	b.startWithSkew(b.All()...)
+	b.serving(b.All()...)
+}
+
+// startWithSkew starts some servers as startSkewed does. Clusters from splits have the clocks of C3.
+func (b *bank) startWithSkew(servers ...int) {
+	for _, n := range servers {
+		b.Env = []string{fmt.Sprintf("%s=%dms", skewVariable, 800*(min(int(process.ShardOf(n)), 3)-2)+20*(n%3-1))}
 		b.must(b.Start(n))
 	}
-	b.serving(b.All()...)
 }
 
 // traffic pays between accounts on different clusters until it is stopped. Every fourth payment is
