@@ -32,6 +32,9 @@ var BooksColumns = []string{">customers", ">payments", ">report s", ">servers' C
 // load, first alone and then while one report follows another. The time of a report is the median
 // under that load, and its CPU time is that of a report without it.
 func (b *BooksBench) Measure(ctx context.Context, load BooksLoad) (row []string, err error) {
+	if err := awaitIndexed(ctx, b.bank.Client); err != nil { // indexing would count as the usual latency
+		return nil, err
+	}
 	steady, err := newSteadyLoad(ctx, b.bank.Client, load.Rate)
 	if err != nil {
 		return nil, err

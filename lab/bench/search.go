@@ -103,8 +103,13 @@ func (b *SearchBench) Fill(ctx context.Context, payments int) error {
 	}
 	wg.Wait()
 	b.payments = payments
+	return awaitIndexed(ctx, b.bank.Client)
+}
+
+// awaitIndexed waits until the search indexes have all payments.
+func awaitIndexed(ctx context.Context, c *client.Client) error {
 	for context.Cause(ctx) == nil {
-		page, err := b.bank.Client.Search(ctx, client.SearchQuery{Text: "order", Limit: 1})
+		page, err := c.Search(ctx, client.SearchQuery{Text: "order", Limit: 1})
 		if err != nil || len(page.Behind)+len(page.Silent) == 0 {
 			return err
 		}
