@@ -68,6 +68,8 @@ func Query[T any](ctx context.Context, v *View, s shard.ID, server shard.ServerI
 	}}
 	if server != 0 {
 		call.Ticks = SurveyTicks
+	} else if q.Kind >= wire.QueryTrialBalance && q.Kind <= wire.QueryGroup { // a page of a report
+		call.Slow = true
 	}
 	return AskFor[T](ctx, v, call, "read")
 }

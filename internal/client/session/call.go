@@ -14,6 +14,9 @@ type Call struct {
 	Shard  shard.ID       // its leader is asked, unless Server is set
 	Server shard.ServerID // the only server to ask, whatever its role
 	Ticks  uint64         // how long to wait: default DeadlineTicks
+	// Slow marks a request that can keep a leader busy for long. It is repeated only if another server
+	// leads, because the copies would queue up behind it. It waits at least AuditTicks.
+	Slow bool
 	// Version is that of the placement table by which the caller chose the shard. If the engine has
 	// or learns a newer table, the call ends with Result.Outdated. 0: the call suits any version.
 	Version shard.Version
@@ -23,7 +26,11 @@ type Call struct {
 
 // Call sends one request to a shard's leader or to a specific server.
 func (e *Engine) Call(c Call) OpID {
-	return e.beginOp(&op{kind: opCall, call: &c}, cmp.Or(c.Ticks, e.o.DeadlineTicks))
+	ticks := cmp.Or(c.Ticks, e.o.DeadlineTicks)
+	if c.Slow {
+		ticks = max(ticks, e.o.AuditTicks)
+	}
+	return e.beginOp(&op{kind: opCall, call: &c}, ticks)
 }
 
 // probe sends a harmless query that only a leader with a majority can answer. The reply includes

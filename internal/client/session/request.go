@@ -33,6 +33,9 @@ type request struct {
 // direct reports whether the request is a call that no other server can answer.
 func (r *request) direct() bool { return r.kind == itemCall && r.items[0].server != nil }
 
+// slow reports whether the request is a call that is expensive to repeat.
+func (r *request) slow() bool { return r.kind == itemCall && r.items[0].op.call.Slow }
+
 // awaited reports whether a reply still matters.
 func (r *request) awaited() bool {
 	return r.kind == itemFinish || r.bulk != nil || slices.ContainsFunc(r.items, func(it *item) bool { return it != nil && !it.over() })

@@ -1,0 +1,65 @@
+package session
+
+import (
+	"slices"
+	"testing"
+
+	"raftbank/internal/core/shard"
+	"raftbank/internal/core/wire"
+)
+
+// slowCall starts a slow call, and runs the engine for longer than its usual deadline. The call is never
+// answered. Other requests get the reply that answer returns, if any. It returns the servers that got the call.
+func slowCall(t *testing.T, answer func(first, to shard.ServerID) *wire.Reply) (asked []shard.ServerID) {
+	e := New(Options{Topology: smallBank()})
+	e.Call(Call{Shard: 1, Slow: true, Build: func(h wire.Header) wire.Message { return &wire.QueryRequest{Header: h} }})
+	e.Flush()
+	for _, s := range smallBank().Clusters[0].Servers {
+		e.ConnUp(s.ID)
+	}
+	for range 2 * e.o.DeadlineTicks {
+		var deliveries []func()
+		for _, send := range e.Flush().Sends {
+			for _, m := range send.Messages {
+				if _, ok := m.(*wire.QueryRequest); ok {
+					asked = append(asked, send.Server)
+				} else if reply := answer(asked[0], send.Server); reply != nil {
+					reply.Request = wire.HeaderOf(m).Request
+					deliveries = append(deliveries, func() { e.StepReply(send.Server, reply) })
+				}
+			}
+		}
+		for _, deliver := range deliveries {
+			deliver()
+		}
+		e.Tick()
+	}
+	if e.InFlight() == 0 {
+		t.Error("the call was given up")
+	}
+	return asked
+}
+
+func TestASlowCallIsNotRepeatedToItsLeader(t *testing.T) {
+	asked := slowCall(t, func(first, to shard.ServerID) *wire.Reply {
+		if to != first {
+			return &wire.Reply{Status: wire.StatusNotLeader, Leader: first}
+		}
+		return &wire.Reply{Status: wire.StatusOK}
+	})
+	if len(asked) != 1 {
+		t.Errorf("the call went to the servers %v, want it sent once", asked)
+	}
+}
+
+func TestASlowCallFollowsANewLeader(t *testing.T) {
+	asked := slowCall(t, func(first, to shard.ServerID) *wire.Reply {
+		if to == first {
+			return nil
+		}
+		return &wire.Reply{Status: wire.StatusOK}
+	})
+	if !slices.ContainsFunc(asked, func(s shard.ServerID) bool { return s != asked[0] }) {
+		t.Errorf("the call went only to the servers %v", asked)
+	}
+}
