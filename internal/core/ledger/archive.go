@@ -8,6 +8,14 @@ import "raftbank/internal/core/shard"
 type Archive struct {
 	// rows has only a shard, a genesis, a placement and a history. Methods that need more must not be called.
 	rows State
+	// Pause, if set, is called between the chunks of a report's read, which can take seconds. It may sleep.
+	Pause func()
+}
+
+func (a *Archive) pause() {
+	if a.Pause != nil {
+		a.Pause()
+	}
 }
 
 // Snapshotter is a History that can be read by another goroutine while rows are appended.

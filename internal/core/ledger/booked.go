@@ -22,8 +22,8 @@ type Booked struct {
 	Untimed bool
 }
 
-// bookedChunk is how many rows Payments reads at once.
-const bookedChunk = 2048
+// bookedChunk is how many rows Payments reads at once. It takes about 0.1 ms.
+const bookedChunk = 1024
 
 // maxOperationRows is the most rows of one operation.
 const maxOperationRows = MaxParts + 1 + maxTextRecords
@@ -37,6 +37,7 @@ func (a *Archive) Payments(rows RowRange, visit func(*Booked) bool) (next uint64
 	var head RowHead
 	var b Booked
 	for next = rows.From; next < rows.To; {
+		a.pause()
 		// The extra rows complete the last operation that begins in this chunk.
 		first, end := next, min(next+bookedChunk, rows.To)
 		raw = a.Raw(raw[:0], first, int(min(end+maxOperationRows, a.Len())-first))
@@ -118,7 +119,11 @@ func (a *Archive) AccountPayments(at *Cursor, sinceNs int64, budget int, visit f
 	var p AccountPayment
 	var sides []Side
 	for last := uint64(0); at.Row > 0 && budget > 0; {
-		budget, last = budget-readCost(last, at.Row), at.Row
+		cost := readCost(last, at.Row)
+		if budget%bookedChunk < cost {
+			a.pause()
+		}
+		budget, last = budget-cost, at.Row
 		before, ok := a.rows.rowOf(at.Account, at.Row, &p.Link)
 		r := &p.Link
 		switch {

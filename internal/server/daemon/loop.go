@@ -31,6 +31,7 @@ type loop struct {
 	saving    bool            // one is under way
 	worked    chan workResult // has room for every running job
 	working   int             // jobs whose results have not been taken
+	pace      scanPace
 	busy      chan struct{}   // closed
 	disk      vfs.DiskUsage   // at the last look
 	envelopes []transport.Envelope
@@ -83,6 +84,8 @@ func (l *loop) run(ctx context.Context, ticks <-chan time.Time) (err error) {
 			go step.Segment.Run()
 		case eventloop.Work:
 			l.working++
+			archive := step.Job.Archive()
+			archive.Pause = l.pace.pauses(archive.Len())
 			go l.work(step.Job)
 		case eventloop.Serve:
 			if l.watch == nil {

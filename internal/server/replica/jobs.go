@@ -37,6 +37,9 @@ type lane struct {
 // Run does the work, on any goroutine. A failed read panics, as it does in the event loop.
 func (j *Job) Run() { j.run(j.archive) }
 
+// Archive returns the snapshot that the job reads.
+func (j *Job) Archive() *ledger.Archive { return j.archive }
+
 // jobs holds the jobs that wait and those that run.
 type jobs struct {
 	queued, running []*Job
