@@ -66,6 +66,8 @@ type Chart struct {
 	// ClosingThrough is set while a close is running, or if it was interrupted.
 	ClosingThrough string         `json:"closing_through,omitempty" doc:"The last day of a close that is running or was interrupted. Repeat the close to complete it."`
 	Changes        []PeriodChange `json:"changes" nullable:"false" doc:"Every close and reopening, oldest first."`
+	// Unchanged is set by SetTimeZone, Close and Reopen if they had nothing to do.
+	Unchanged bool `json:"unchanged,omitempty" doc:"True in the response to a change if the books were already as requested."`
 }
 
 // PeriodChange is a close through a date, or a reopening from one.
@@ -182,7 +184,7 @@ func (b Books) Reopen(ctx context.Context, from string) (Chart, error) {
 
 // update carries out the steps of a chart.Update.
 func (b Books) update(ctx context.Context, e ledger.ChartEntry) (Chart, error) {
-	u := &chart.Update{Entry: e}
+	u, unchanged := &chart.Update{Entry: e}, true
 	return follow(b.c, func(c *Client) (Chart, error) {
 		b, wait := c.Books(), finalWait{since: time.Now()}
 		for step := (chart.Step{}); ; {
@@ -197,12 +199,15 @@ func (b Books) update(ctx context.Context, e ledger.ChartEntry) (Chart, error) {
 			case err != nil:
 				return Chart{}, updateError(err, e, chart.Longest(copies).Chart)
 			case step.Done():
-				return chartOf(copies[0]), nil
+				out := chartOf(copies[0])
+				out.Unchanged = unchanged
+				return out, nil
 			case step.Waiting != 0:
 				err = wait.pause(ctx, step)
 			default:
 				err = b.send(ctx, u, step)
 			}
+			unchanged = false
 			if err != nil {
 				return Chart{}, err
 			}

@@ -239,6 +239,7 @@ func (c *Client) correct(op ledger.Operation, answers [][]wire.Result, item int,
 		*res = first
 		return
 	}
+	res.holder = c.holderOf(op, answers, item)
 }
 
 // displaced reports whether an operation can never commit, also because one of its clusters has used

@@ -16,6 +16,12 @@ import (
 	"raftbank/internal/core/wire"
 )
 
+const reasonCurrencyNeeded Reason = "currency_needed"
+
+// ErrCurrencyNeeded is the usage error for the statement of a company account that has several
+// currencies, if HistoryOptions.Currency is empty.
+var ErrCurrencyNeeded error = &Error{Code: CodeUsage, Reason: reasonCurrencyNeeded, Message: "the account has a statement in each currency"}
+
 // This file merges the clusters' statements of one of the bank's own accounts by commit time.
 
 // shares returns the currency of a statement, and the balance of each cluster that has a share of the
@@ -50,7 +56,9 @@ func (b Books) shares(ctx context.Context, a Account, given Currency) (Currency,
 	switch {
 	case given != "":
 	case len(inUse) > 1:
-		return "", nil, badBooks("%s has a statement in each currency: choose one of %s", name, strings.Join(inUse, ", "))
+		e := badBooks("%s has a statement in each currency: choose one of %s", name, strings.Join(inUse, ", "))
+		e.Reason = reasonCurrencyNeeded
+		return "", nil, e
 	case len(inUse) == 1:
 		given = Currency(inUse[0])
 	default:

@@ -126,7 +126,7 @@ func (r *refundCall) attempt(ctx context.Context, res *Result) (outcome error) {
 }
 
 // look carries out a step that asks clusters about the refund's id, under the table of a view.
-// Errors: those of refundError; a usage error below ledger.LevelFacts; ErrUnavailable; ErrClosed.
+// Errors: those of refundError; ErrIDConflict; a usage error below ledger.LevelFacts; ErrUnavailable; ErrClosed.
 func (r *refundCall) look(ctx context.Context, c *Client, a *refund.Attempt) error {
 	step, _ := a.Next(c.routes)
 	ids := []ledger.TransferID{ledger.TransferID(r.q.ID)}
@@ -149,6 +149,9 @@ func (r *refundCall) look(ctx context.Context, c *Client, a *refund.Attempt) err
 		}
 	}
 	a.Looked(c.routes, answers)
+	if no, ok := errors.AsType[*refund.Refusal](a.Err()); ok && no.Reason == ledger.ReasonIDConflict {
+		return r.conflict(answers)
+	}
 	return refundError(a.Err())
 }
 
@@ -185,8 +188,6 @@ func refundError(err error) error {
 		return badRefund("%s", usage)
 	case !errors.As(err, &no):
 		return err
-	case no.Reason == ledger.ReasonIDConflict:
-		return refusedRefund(ReasonIDConflict, "this id belongs to another transfer, or to a refund of another amount; use a new id")
 	case no.Part != 0:
 		return refusedRefund(ReasonNotRefundable, fmt.Sprintf("part %d is between two of the bank's own accounts and cannot be refunded", no.Part))
 	}

@@ -99,6 +99,7 @@ type Result struct {
 	NotRefunded []Part
 
 	why    string        // the reason for a refusal, if more is known than Reason says
+	holder *idHolder     // with ReasonIDConflict, if the transfer that has the id is known
 	excess *excess       // with ReasonRefundExceeded, if the request is known
 	row    uint64        // of a hold that was placed
 	err    error         // why nobody was asked

@@ -35,10 +35,8 @@ func (r *Result) WhyIn(account func(Account) string, amount func(Amount) string)
 		return why + "; use a new id to try again"
 	case r.Reason == ReasonIDConflict && r.why != "":
 		return why + ", or use a new id"
-	case r.Reason == ReasonIDConflict && len(r.Transfer.And) > 0 && r.RefundOf.IsZero():
-		return why + "; a retry must list the same parts in the same order, and a different payment needs a new id"
 	case r.Reason == ReasonIDConflict:
-		return why + "; use a new id"
+		return why + r.conflictAdvice()
 	case r.Reason == ReasonTimedOut:
 		return why + "; try again with a new id"
 	}
@@ -153,7 +151,7 @@ func (r *Result) reason(account func(Account) string, amount func(Amount) string
 	case ReasonPeriodLocked:
 		return "the books are closed for the effective date" + strings.TrimRight(" "+r.Transfer.EffectiveDate, " ")
 	case ReasonIDConflict:
-		return "this id belongs to another transfer"
+		return r.conflictReason()
 	case ReasonCancelled:
 		return "the transfer was cancelled before every shard had voted"
 	case ReasonTimedOut:

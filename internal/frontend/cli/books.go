@@ -33,26 +33,61 @@ func newBooksCmd(a *App) *cobra.Command {
 		})
 	cmd.Args = cobra.ArbitraryArgs
 	cmd.Example = "  raftbank books\n  raftbank books income-statement --month 2026-11\n  raftbank books close 2026-11-30"
-	change := func(use, short, more string, do func(client.Books, context.Context, string) (client.Chart, error)) *cobra.Command {
-		return a.newCommand(use, short, more, func(ctx context.Context, args []string) error {
-			return b.chart(ctx, bookstable.Printer.Periods, func(k client.Books) (client.Chart, error) { return do(k, ctx, args[0]) })
-		})
-	}
 	cmd.AddCommand(
-		change("zone ZONE", "Set the bank's time zone",
+		a.newCommand("zone ZONE", "Set the bank's time zone",
 			"ZONE is an IANA name such as Europe/Berlin. It decides on which day a payment without an effective date counts, "+
 				"also for earlier payments. The default is UTC. It can be set only once, and only before the first close. "+
-				"It needs the right accounts.", client.Books.SetTimeZone),
-		change("close DATE", "Lock the books through a day",
-			"From now on, a payment with an effective date up to DATE is refused with period_locked. DATE must have ended in "+
-				"the bank's time zone. The command waits for transfers that are under way; when it succeeds, the amounts of "+
-				"the period are final.\n\nIt needs the right accounts, and every cluster. If it is interrupted, run it again.", client.Books.Close),
-		change("reopen DATE", "Unlock a day and all later ones",
+				"It needs the right accounts.",
+			func(ctx context.Context, args []string) error {
+				return b.change(ctx, client.Books.SetTimeZone, args[0], "the time zone")
+			}),
+		b.closeCommand(),
+		a.newCommand("reopen DATE", "Unlock a day and all later ones",
 			"Payments can then be dated DATE or later again. It needs the right operate, and \"raftbank books\" lists every "+
-				"close and reopening.", client.Books.Reopen),
+				"close and reopening.",
+			func(ctx context.Context, args []string) error {
+				return b.change(ctx, client.Books.Reopen, args[0], "open")
+			}),
 	)
 	cmd.AddCommand(b.reportCommands()...)
 	return cmd
+}
+
+func (b booksCommands) closeCommand() *cobra.Command {
+	var month string
+	cmd := b.app.newCommand("close [DATE]", "Lock the books through a day",
+		"From now on, a payment with an effective date up to DATE is refused with period_locked. DATE must have ended in "+
+			"the bank's time zone. The command waits for transfers that are under way; when it succeeds, the amounts of "+
+			"the period are final.\n\nIt needs the right accounts, and every cluster. If it is interrupted, run it again.",
+		func(ctx context.Context, args []string) (err error) {
+			var through string
+			switch {
+			case month != "" && len(args) > 0:
+				return exit.Usagef("--month cannot be combined with DATE")
+			case len(args) > 0:
+				through = args[0]
+			case month == "":
+				return exit.Usagef("close: missing DATE or --month")
+			default:
+				if _, through, err = daysOfMonth(month); err != nil {
+					return err
+				}
+			}
+			return b.change(ctx, client.Books.Close, through, "closed")
+		})
+	cmd.Example = "  raftbank books close 2026-11-30\n  raftbank books close --month 2026-11"
+	cmd.Flags().StringVar(&month, "month", "", "close through the last day of this `MONTH`, such as 2026-11")
+	return cmd
+}
+
+// change sets the time zone or moves the period lock, and prints them. state is what value is afterwards.
+func (b booksCommands) change(ctx context.Context, do func(client.Books, context.Context, string) (client.Chart, error), value, state string) error {
+	show := func(p bookstable.Printer, w io.Writer, c *client.Chart) {
+		if p.Periods(w, c); c.Unchanged {
+			b.app.notef("nothing changed: %s is already %s", value, state)
+		}
+	}
+	return b.chart(ctx, show, func(k client.Books) (client.Chart, error) { return do(k, ctx, value) })
 }
 
 func unknownSubcommand(cmd *cobra.Command, word string) error {

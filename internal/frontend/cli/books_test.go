@@ -53,7 +53,7 @@ func TestBooksReports(t *testing.T) {
 	runBooksSteps(t, c, []booksStep{
 		{"books trial-balance --month 2025-11 -o table", exit.OK, "EUR account type opening debit opening credit debits credits closing debit closing credit " +
 			"@world asset 1,200.00 12.00 1,188.00 @vat liability 19.00 19.00 *:wallet liability 1,200.00 119.00 1,081.00"},
-		{"books trial-balance --month 2025-11 -o csv", exit.OK, "EUR,liability,company,@vat,0.00,0.00,0.00,19.00,0.00,19.00"},
+		{"books trial-balance --month 2025-11 -o csv", exit.OK, "EUR,liability,company,@vat,0.00,0.00,0.00,19.00,0.00,19.00,2025-11-01,2025-11-30,false,2"},
 		{"books trial-balance --month 2024-02 -o table", exit.OK, "Trial balance from 2024-02-01 through 2024-02-29 (UTC) period open"},
 		{"books trial-balance --to 2025-10-31 --group 'b*' -o csv", exit.OK, "EUR,liability,group,other,0.00,0.00,0.00,1200.00,0.00,1200.00"},
 		{"books income-statement --month 2025-11 -o table", exit.OK, "Revenue @revenue:usage 100.00 Total revenue 100.00 Expenses @rent 12.00 Total expenses 12.00 Net income 88.00"},
@@ -75,6 +75,7 @@ func TestBooksReports(t *testing.T) {
 		{"balance @vat --effective-date 2025-11-30 -o json", exit.OK, `"balances":[{"currency":"EUR","balance":"1900"}]`},
 		{"history ana:wallet --effective-from 2025-11-01 --effective-to 2025-11-29 -o table", exit.OK, "opening balance 1,200.00 EUR, closing balance 1,199.00 EUR"},
 		{"history ana:wallet -o table --known-at " + known, exit.OK, "closing balance 1,081.00 EUR"},
+		{"history ana:wallet --from 2025-01-01 --to 2025-12-31 -o table", exit.OK, "use --effective-from and --effective-to"},
 		{"history @vat -o table", exit.OK, "2025-11-30 ana:wallet 19.00 19.00 @vat use"},
 		{"find --effective-to 2025-10-31 -o json", exit.OK, `{"results":[{"id":"top",`},
 		{"find --effective-to 2025-10-31 -o table", exit.OK, "2025-10-05 @world ana:wallet 1,200.00 EUR top"},
@@ -92,7 +93,7 @@ func TestBooksReports(t *testing.T) {
 	})
 
 	// The command that is printed for the next page continues the same list.
-	for _, line := range []string{"books journal --to 2025-12-31 -o csv", "books group numbered --group x* -o csv", "history ana:wallet --effective-to 2025-12-31 -o csv"} {
+	for _, line := range []string{"books journal --to 2025-12-31 -o csv", "books group numbered --group x* -o csv --known-at " + known, "history ana:wallet --effective-to 2025-12-31 -o csv"} {
 		_, want, _ := strings.Cut(mustRun(t, c, strings.Fields(line)...), "\n")
 		got := ""
 		for next := line + " --limit 2"; next != ""; {
@@ -125,7 +126,7 @@ func TestCompanyAccountsAndPeriods(t *testing.T) {
 		{"account import " + newFile(t, "new.csv", "name,currency,balance\n@new,EUR,5\n"), exit.Usage, "raftbank account open @new --type TYPE"},
 		{"account import " + newFile(t, "vat.csv", "name,currency,balance\n@vat,USD,5\n"), exit.OK, ""},
 		{"balance @vat -o csv", exit.OK, "@vat,EUR,19.00 @vat,USD,5.00"},
-		{"history @vat", exit.Usage, "choose one of EUR, USD"},
+		{"history @vat", exit.Usage, "choose one of EUR, USD with --currency"},
 		{"history @vat --currency USD -o csv", exit.OK, ",@world,5.00,"},
 		{"transfer @new ana:wallet 1 -o table", exit.Refused, "does not exist"},
 
@@ -133,13 +134,19 @@ func TestCompanyAccountsAndPeriods(t *testing.T) {
 		{"books zone Europe/Berlin -o table", exit.OK, "time zone Europe/Berlin"},
 		{"books zone UTC", exit.Refused, "only once"},
 		{"books close 2100-01-01", exit.Usage, "before it has ended"},
-		{"books close 2025-11-30 -o json", exit.OK, `"closed_through":"2025-11-30"`},
+		{"books close", exit.Usage, "missing DATE or --month"},
+		{"books close 2025-11-30 --month 2025-11", exit.Usage, "cannot be combined"},
+		{"books close --month 2025-11 -o json", exit.OK, `"action":"closed","date":"2025-11-30"}]}`},
+		{"books close 2025-11-15 -o table", exit.OK, "nothing changed: 2025-11-15 is already closed"},
+		{"books reopen 2025-12-01 -o json", exit.OK, `"unchanged":true`},
 		{"transfer 1 11 1 --effective-date 2025-11-30 --id late", exit.Refused, "period_locked"},
 		{"transfer 1 11 1 --effective-date 2025-11-30 -o table", exit.Refused, "raftbank books reopen 2025-11-30"},
 		{"refund use 1 --effective-date 2025-11-30 -o json", exit.Refused, "raftbank books reopen 2025-11-30"},
 		{"transfer 1 11 1 --effective-date 2100-01-01", exit.Usage, "in the future"},
 		{"transfer 1 11 1 --effective-date ''", exit.Usage, "is empty"},
 		{"books reopen 2025-11-30 -o csv", exit.OK, ",2025-11-29,"},
+		{"transfer 1 11 1 --effective-date 2025-11-30 --id late -o json", exit.Refused, `use a new id to try again","retryable":false,"id"`},
+		{"transfer 1 11 1 --id late", exit.Refused, "a refused transfer with the same parts, but with the effective date 2025-11-30; use a new id"},
 		{"books -o table", exit.OK, "reopened from 2025-11-30"},
 		{"books -o csv", exit.OK, "@revenue:usage,revenue,"},
 		{"transfer 1 11 1 --effective-date 2025-11-30", exit.OK, ""},
@@ -154,7 +161,12 @@ func TestEffectiveDatesAndOverdraw(t *testing.T) {
 		{"hold capture h 5 --effective-date 2025-12-01 --id c", exit.OK, ""},
 		{"get-transfer c -o table", exit.OK, "effective 2025-12-01"},
 		{"reverse top", exit.Refused, "insufficient_funds"},
+		{"reverse top -o table", exit.Refused, "a new --id and --overdraw"},
+		{"transfer @world ana:wallet 1200 --id top", exit.Refused, "same parts, but with the effective date 2025-10-05; a retry must have the same effective date"},
+		{"transfer @world ana:wallet 1200 --effective-date 2025-10-05 --overdraw --id top", exit.Refused, "same parts, but without overdraw;"},
+		{"transfer ana:wallet @vat 19 + ana:wallet @revenue:usage 100 --id use", exit.Refused, "in the same order, with the same effective date and overdraw"},
 		{"reverse top --overdraw --effective-date 2025-12-02 --id back", exit.OK, ""},
+		{"reverse top --id back", exit.Refused, "a refund with the effective date 2025-12-02 and with overdraw; a retry must"},
 		{"get-transfer back -o table", exit.OK, "effective 2025-12-02, overdraw"},
 		{"get-transfer back -o csv", exit.OK, ",2025-12-02,true"},
 		{"history ana:wallet -o table", exit.OK, "2025-12-02 @world -1,200.00 -124.00 refund, overdraw back"},

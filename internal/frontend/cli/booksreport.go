@@ -3,7 +3,6 @@ package cli
 import (
 	"context"
 	"io"
-	"time"
 
 	"github.com/spf13/cobra"
 
@@ -107,14 +106,12 @@ func (f *reportFlags) complete(a *App) (err error) {
 		return exit.Usagef("--limit must be positive: %d", f.limit)
 	}
 	if f.month != "" {
-		first, err := time.Parse("2006-01", f.month)
-		if err != nil {
-			return exit.Usagef("invalid month %q: use the format 2026-11", f.month)
-		}
 		if f.From != "" || f.To != "" {
 			return exit.Usagef("--month cannot be combined with --from or --to")
 		}
-		f.From, f.To = first.Format(time.DateOnly), first.AddDate(0, 1, -1).Format(time.DateOnly)
+		if f.From, f.To, err = daysOfMonth(f.month); err != nil {
+			return err
+		}
 	}
 	f.Period, err = a.knownAt(f.Period, f.knownAt)
 	return err
@@ -187,7 +184,7 @@ func (b booksCommands) group(ctx context.Context, args []string, f *reportFlags)
 				if a.Format.IsJSON() {
 					e.item(&page.Lines[i])
 				} else {
-					e.row(columns.Cells(p.TrialLine(&page.Lines[i])))
+					e.row(columns.Cells(p.TrialLine(&page.ReportHead, &page.Lines[i])))
 				}
 			}
 		}

@@ -37,6 +37,15 @@ func (a *App) parseTime(text string, daysLater int) (time.Time, error) {
 	return time.Time{}, exit.Usagef("invalid time %q: use the format 2026-12-31 or 2026-12-31T18:00:00Z", text)
 }
 
+// daysOfMonth returns the first and the last day of a month such as 2026-11. Error: usage.
+func daysOfMonth(month string) (first, last string, err error) {
+	start, err := time.Parse("2006-01", month)
+	if err != nil {
+		return "", "", exit.Usagef("invalid month %q: use the format 2026-11", month)
+	}
+	return start.Format(time.DateOnly), start.AddDate(0, 1, -1).Format(time.DateOnly), nil
+}
+
 // checkLocalZone returns a usage error if package time could not load the zone that the variable TZ
 // names. It then silently uses a local zone with the name UTC.
 func checkLocalZone(tz string, local *time.Location) error {

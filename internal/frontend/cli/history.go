@@ -3,6 +3,7 @@ package cli
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -108,7 +109,11 @@ func (a *App) runHistory(ctx context.Context, word string, o client.HistoryOptio
 		return a.answer(&v, &v.Error, err, nil)
 	}
 	return a.export(ctx, &v, &v.Error, func(c backend, e *export) error {
-		err := a.exportStatement(ctx, c, &statement{export: e, word: word, head: &v}, o)
+		s := &statement{export: e, word: word, head: &v}
+		err := a.exportStatement(ctx, c, s, o)
+		if errors.Is(err, client.ErrCurrencyNeeded) {
+			return exit.Usagef("%s with --currency", exit.From(err).Err.Message)
+		}
 		if end := exit.From(err); end != nil && end.Code == exit.Unavailable && !e.begun && !o.Stale && o.Server == 0 && end.Err.Hint == "" && o.Effective == (client.Period{}) {
 			if isCompanyName(word) {
 				word += " --cluster " + fmt.Sprint(cmp.Or(o.Cluster, end.Err.Shard, 1))
@@ -118,6 +123,9 @@ func (a *App) runHistory(ctx context.Context, word string, o client.HistoryOptio
 		if e.endTable(); a.Format == output.Table && v.OpeningBalance != "" && e.err == nil {
 			code := client.Currency(v.Currency)
 			a.notef("opening balance %s, closing balance %s", a.money(v.OpeningBalance, code), a.money(v.ClosingBalance, code))
+		}
+		if byCommit := !o.From.IsZero() || !o.To.IsZero(); byCommit && a.Format == output.Table && s.lines == 0 && o.Cursor == "" && err == nil {
+			a.notef("--from and --to go by commit time; for backdated or imported payments, use --effective-from and --effective-to")
 		}
 		if v.Provisional && !o.To.IsZero() && !a.Format.IsJSON() {
 			a.notef(provisionalNote)
@@ -132,8 +140,9 @@ func (a *App) runHistory(ctx context.Context, word string, o client.HistoryOptio
 // statement is a statement that is being printed.
 type statement struct {
 	*export
-	word string          // the account, as the user typed it
-	head *client.History // the first page without its lines, and with the latest cursor
+	word  string          // the account, as the user typed it
+	head  *client.History // the first page without its lines, and with the latest cursor
+	lines int             // how many were read
 	// shown has the ids in the table format, which shows each transfer once. It has two generations,
 	// so that it stays small; the lines of one transfer are close together.
 	shown [2]map[string]bool
@@ -168,6 +177,7 @@ func (a *App) exportStatement(ctx context.Context, c backend, s *statement, o cl
 		for i := range page.Lines {
 			s.printLine(&page.Lines[i])
 		}
+		s.lines += len(page.Lines)
 		s.head.Next, left = page.Next, left-len(page.Lines)
 		s.head.OpeningBalance, s.head.ClosingBalance = page.OpeningBalance, page.ClosingBalance
 		if page.Error != nil { // the page broke off

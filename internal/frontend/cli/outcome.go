@@ -44,9 +44,7 @@ func transferOf(r client.Result) report.Transfer {
 			t.Available = r.Available.String()
 		}
 		t.Error = &client.Error{Code: client.CodeRefused, Message: t.Detail, ID: t.ID, Detail: r.ReasonIn(client.Account.String, client.Amount.String)}
-		if r.Reason == client.ReasonPeriodLocked {
-			t.Error.Hint = periodLockedHint(t.EffectiveDate)
-		}
+		t.Error.Hint = termsHint(&r)
 		return t
 	}
 	t.Error = exit.From(r.Err()).Err
@@ -129,7 +127,7 @@ func (a *App) outcomeText(w io.Writer, t report.Transfer) {
 	switch {
 	case t.Outcome == client.Aborted:
 		_, _ = fmt.Fprintf(w, "  %s. Nothing moved\n", t.Detail)
-		if t.Reason == client.ReasonPeriodLocked && t.Error != nil {
+		if t.Error != nil && t.Error.Hint != "" {
 			_, _ = fmt.Fprintf(w, "  %s\n", t.Error.Hint)
 		}
 	case t.Outcome == client.Committed && (t.EffectiveDate != "" || t.Overdraw):

@@ -47,6 +47,17 @@ func withOverdraw(cell string, overdraw bool) string {
 	return strings.TrimPrefix(cell+", overdraw", ", ")
 }
 
+// termsHint names the terms with which a refused payment could succeed. It is empty if there are none.
+func termsHint(r *client.Result) string {
+	switch {
+	case r.Reason == client.ReasonPeriodLocked && r.Already.IsZero(): // since an earlier refusal, the period may have been reopened
+		return periodLockedHint(r.Transfer.EffectiveDate)
+	case r.Reason == client.ReasonInsufficientFunds && !r.RefundOf.IsZero():
+		return "to refund even without sufficient funds, repeat it with a new --id and --overdraw, which needs the right accounts"
+	}
+	return ""
+}
+
 // periodLockedHint says what to do about a payment that the period lock has refused.
 func periodLockedHint(effectiveDate string) string {
 	hint := "repeat it with a new --id and an --effective-date after the closed period, which \"raftbank books\" shows"

@@ -119,11 +119,11 @@ func TestReportsAndTheirFiles(t *testing.T) {
 	days := sold + "-" + sold
 	for _, x := range []struct{ path, file, text string }{
 		{"?format=csv", "chart.csv", "\n@vat,liability,"},
-		{"/trial-balance" + period + "&format=csv", "trial-balance-" + days + ".csv", "\nEUR,,total,Total,50.00,50.00,11.90,11.90,50.00,50.00\n"},
+		{"/trial-balance" + period + "&format=csv", "trial-balance-" + days + ".csv", "\nEUR,,total,Total,50.00,50.00,11.90,11.90,50.00,50.00," + sold + "," + sold + ",false,2"},
 		{"/trial-balance" + period + "&format=xlsx", "trial-balance-" + days + ".xlsx", "xl/workbook.xml"},
-		{"/income-statement" + period + "&format=csv", "income-statement-" + days + ".csv", "\nEUR,revenue,company,@revenue:usage,10.00\n"},
-		{"/balance-sheet" + period + "&format=csv", "balance-sheet-" + sold + ".csv", "\nEUR,liabilities,company,@vat,1.90\n"},
-		{"/group" + period + "&name=*:eur&format=csv", "group-eur-" + days + ".csv", ",dora:eur,0.00,50.00,11.90,0.00,0.00,38.10\n"},
+		{"/income-statement" + period + "&format=csv", "income-statement-" + days + ".csv", "\nEUR,revenue,company,@revenue:usage,10.00," + sold},
+		{"/balance-sheet" + period + "&format=csv", "balance-sheet-" + sold + ".csv", "\nEUR,liabilities,company,@vat,1.90,," + sold},
+		{"/group" + period + "&name=*:eur&format=csv", "group-eur-" + days + ".csv", ",dora:eur,0.00,50.00,11.90,0.00,0.00,38.10," + sold},
 		{"/journal" + period + "&format=csv", "journal-" + days + ".csv", ",@vat,liability,-1.90,EUR,'=1+1; May,"},
 		{"/journal" + period + "&format=hledger", "journal-" + days + ".journal", " liabilities:vat -1.90 EUR\n"},
 	} {

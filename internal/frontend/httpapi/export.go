@@ -299,7 +299,7 @@ func (e *export) send(w http.ResponseWriter) {
 		h.Set(provisionalHeader, "true")
 	}
 	if e.report != nil {
-		h.Set(knownAtHeader, knownAtText(e.report))
+		h.Set(knownAtHeader, lists.KnownAt(e.report))
 	}
 	if e.request.Method == http.MethodHead {
 		return

@@ -3,7 +3,6 @@ package httpapi
 import (
 	"cmp"
 	"context"
-	"time"
 
 	"raftbank/client"
 	"raftbank/internal/frontend/lists"
@@ -33,7 +32,7 @@ func balanceRows(_ context.Context, e *export, report *client.BalanceSheet) ([]l
 
 func groupRows(_ context.Context, e *export, page *client.GroupPage) ([]lists.Row, string) {
 	e.report = &page.ReportHead
-	return rowsOf(page.Lines, e.format.TrialLine), page.Next
+	return rowsOf(page.Lines, func(l *client.TrialLine) lists.Row { return e.format.TrialLine(e.report, l) }), page.Next
 }
 
 // journalRows returns no rows for hledger, whose format is no table: it writes the page to the file.
@@ -61,6 +60,3 @@ type journalFile struct {
 	exportFile
 	writer *lists.Hledger
 }
-
-// knownAtText returns a report's known_at as its JSON form has it.
-func knownAtText(h *client.ReportHead) string { return h.KnownAt.UTC().Format(time.RFC3339Nano) }

@@ -213,6 +213,9 @@ func problemOf(err error) *Problem {
 	if p.Code == codeHoldAmbiguous || p.Code == codePaymentAmbiguous {
 		p.Detail += " with the query parameter from"
 	}
+	if errors.Is(err, client.ErrCurrencyNeeded) {
+		p.Detail += " with the query parameter currency"
+	}
 	return p
 }
 

@@ -2,14 +2,16 @@ package lists
 
 import (
 	"fmt"
+	"time"
 
 	"raftbank/client"
 )
 
 // The fields of the company's books.
 const (
-	trialFields   = "currency type kind account #opening_debit #opening_credit #debits #credits #closing_debit #closing_credit"
-	reportFields  = "currency section kind account #amount"
+	coverFields   = " from to closed known_at" // what a report covers
+	trialFields   = "currency type kind account #opening_debit #opening_credit #debits #credits #closing_debit #closing_credit" + coverFields
+	reportFields  = "currency section kind account #amount" + coverFields
 	chartFields   = "name type account refundable"
 	journalFields = "id key effective_date committed_at account type #amount currency reference refund_of overdraw"
 )
@@ -27,23 +29,34 @@ var (
 // KindTotal is the kind of a row that sums up other rows. Leave these rows out to add up a column.
 const KindTotal = "total"
 
+// KnownAt returns a report's known_at as its JSON form has it. A rounded time would select other payments.
+func KnownAt(h *client.ReportHead) string { return h.KnownAt.UTC().Format(time.RFC3339Nano) }
+
+// covering adds to each row what its report covers.
+func covering(h *client.ReportHead, rows ...Row) []Row {
+	for _, row := range rows {
+		row["from"], row["to"], row["closed"], row["known_at"] = h.From, h.To, fmt.Sprint(h.Closed), KnownAt(h)
+	}
+	return rows
+}
+
 // TrialBalance returns the rows of TrialBalance: the lines of each currency, and then their total.
 func (f Format) TrialBalance(x *client.TrialBalance) (rows []Row) {
 	for _, c := range x.Currencies {
 		for i := range c.Lines {
-			rows = append(rows, f.TrialLine(&c.Lines[i]))
+			rows = append(rows, f.TrialLine(&x.ReportHead, &c.Lines[i]))
 		}
-		rows = append(rows, f.TrialLine(&client.TrialLine{Name: "Total", Kind: KindTotal, Currency: c.Currency, TrialSums: c.Total}))
+		rows = append(rows, f.TrialLine(&x.ReportHead, &client.TrialLine{Name: "Total", Kind: KindTotal, Currency: c.Currency, TrialSums: c.Total}))
 	}
 	return rows
 }
 
 // TrialLine returns a row of GroupAccounts or TrialBalance.
-func (f Format) TrialLine(x *client.TrialLine) Row {
+func (f Format) TrialLine(h *client.ReportHead, x *client.TrialLine) Row {
 	money := f.money(string(x.Currency))
-	return Row{"currency": string(x.Currency), "type": string(x.Type), "kind": x.Kind, "account": x.Name,
+	return covering(h, Row{"currency": string(x.Currency), "type": string(x.Type), "kind": x.Kind, "account": x.Name,
 		"opening_debit": money(x.OpeningDebit), "opening_credit": money(x.OpeningCredit), "debits": money(x.Debits), "credits": money(x.Credits),
-		"closing_debit": money(x.ClosingDebit), "closing_credit": money(x.ClosingCredit)}
+		"closing_debit": money(x.ClosingDebit), "closing_credit": money(x.ClosingCredit)})[0]
 }
 
 // IncomeStatement returns the rows of IncomeStatement: for each currency the sections revenue and
@@ -54,7 +67,7 @@ func (f Format) IncomeStatement(x *client.IncomeStatement) (rows []Row) {
 		rows = append(rows, f.section(c.Currency, "expenses", &c.Expenses)...)
 		rows = append(rows, f.reportLine(c.Currency, "net_income", client.ReportLine{Name: "Net income", Kind: KindTotal, Amount: c.NetIncome}))
 	}
-	return rows
+	return covering(&x.ReportHead, rows...)
 }
 
 // BalanceSheet returns the rows of BalanceSheet: for each currency the sections assets, liabilities,
@@ -70,7 +83,7 @@ func (f Format) BalanceSheet(x *client.BalanceSheet) (rows []Row) {
 		}
 		rows = append(rows, f.reportLine(c.Currency, "claims", client.ReportLine{Name: claims, Kind: KindTotal, Amount: c.Claims}))
 	}
-	return rows
+	return covering(&x.ReportHead, rows...)
 }
 
 func (f Format) section(currency client.Currency, name string, s *client.ReportSection) (rows []Row) {

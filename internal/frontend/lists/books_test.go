@@ -33,26 +33,27 @@ func TestRowsOfReports(t *testing.T) {
 		{Name: "*:wallet", Kind: client.LineGroup, Type: client.Liability, Currency: "EUR", TrialSums: sums("0", "750")},
 		{Name: "@fees", Kind: client.LineCompany, Type: client.Revenue, Currency: "EUR", TrialSums: sums("0", "250")},
 	}}}}
+	trial.ReportHead = client.ReportHead{From: "2026-03-01", To: "2026-03-31", Closed: true, KnownAt: time.Date(2026, 4, 2, 9, 0, 0, 1, time.UTC)}
 	wantTable(t, TrialBalance, booksFormat.TrialBalance(&trial), `
-EUR,asset,company,@world,0.00,0.00,10.00,0.00,10.00,0.00
-EUR,liability,group,*:wallet,0.00,0.00,0.00,7.50,0.00,7.50
-EUR,revenue,company,@fees,0.00,0.00,0.00,2.50,0.00,2.50
-EUR,,total,Total,0.00,0.00,10.00,10.00,10.00,10.00
+EUR,asset,company,@world,0.00,0.00,10.00,0.00,10.00,0.00,2026-03-01,2026-03-31,true,2026-04-02T09:00:00.000000001Z
+EUR,liability,group,*:wallet,0.00,0.00,0.00,7.50,0.00,7.50,2026-03-01,2026-03-31,true,2026-04-02T09:00:00.000000001Z
+EUR,revenue,company,@fees,0.00,0.00,0.00,2.50,0.00,2.50,2026-03-01,2026-03-31,true,2026-04-02T09:00:00.000000001Z
+EUR,,total,Total,0.00,0.00,10.00,10.00,10.00,10.00,2026-03-01,2026-03-31,true,2026-04-02T09:00:00.000000001Z
 `)
 	wantTable(t, IncomeStatement, booksFormat.IncomeStatement(new(trial.IncomeStatement())), `
-EUR,revenue,company,@fees,2.50
-EUR,revenue,total,Total revenue,2.50
-EUR,expenses,total,Total expenses,0.00
-EUR,net_income,total,Net income,2.50
+EUR,revenue,company,@fees,2.50,2026-03-01,2026-03-31,true,2026-04-02T09:00:00.000000001Z
+EUR,revenue,total,Total revenue,2.50,2026-03-01,2026-03-31,true,2026-04-02T09:00:00.000000001Z
+EUR,expenses,total,Total expenses,0.00,2026-03-01,2026-03-31,true,2026-04-02T09:00:00.000000001Z
+EUR,net_income,total,Net income,2.50,2026-03-01,2026-03-31,true,2026-04-02T09:00:00.000000001Z
 `)
 	wantTable(t, BalanceSheet, booksFormat.BalanceSheet(new(trial.BalanceSheet())), `
-EUR,assets,company,@world,10.00
-EUR,assets,total,Total assets,10.00
-EUR,liabilities,group,*:wallet,7.50
-EUR,liabilities,total,Total liabilities,7.50
-EUR,equity,earnings,retained earnings,2.50
-EUR,equity,total,Total equity,2.50
-EUR,claims,total,Total liabilities and equity,10.00
+EUR,assets,company,@world,10.00,,2026-03-31,true,2026-04-02T09:00:00.000000001Z
+EUR,assets,total,Total assets,10.00,,2026-03-31,true,2026-04-02T09:00:00.000000001Z
+EUR,liabilities,group,*:wallet,7.50,,2026-03-31,true,2026-04-02T09:00:00.000000001Z
+EUR,liabilities,total,Total liabilities,7.50,,2026-03-31,true,2026-04-02T09:00:00.000000001Z
+EUR,equity,earnings,retained earnings,2.50,,2026-03-31,true,2026-04-02T09:00:00.000000001Z
+EUR,equity,total,Total equity,2.50,,2026-03-31,true,2026-04-02T09:00:00.000000001Z
+EUR,claims,total,Total liabilities and equity,10.00,,2026-03-31,true,2026-04-02T09:00:00.000000001Z
 `)
 }
 

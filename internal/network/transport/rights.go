@@ -1,6 +1,7 @@
 package transport
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"time"
@@ -127,6 +128,16 @@ func orRefund(held, need keys.Rights) keys.Rights {
 	return need
 }
 
+// chartChanges names the changes of the chart for messages.
+var chartChanges = map[ledger.ChartKind]string{
+	ledger.ChartOpen:    "opening a company account",
+	ledger.ChartType:    "setting an account's type",
+	ledger.ChartZone:    "setting the time zone",
+	ledger.ChartLock:    "closing the books",
+	ledger.ChartReopen:  "reopening the books",
+	ledger.ChartConfirm: "completing a change of the books",
+}
+
 // changeRight returns the right that a change needs. ok is false if no right allows it.
 func changeRight(c ledger.Change) (need keys.Rights, ok bool) {
 	if e, _, _ := c.ChartEntry(); e.Kind == ledger.ChartReopen {
@@ -152,6 +163,10 @@ func rightFor(held keys.Rights, m wire.Message) (need keys.Rights, what string, 
 			one, known := changeRight(c)
 			if !known {
 				return 0, what, false
+			}
+			// A request may also carry earlier entries that a cluster lacks. Refusal names the highest right.
+			if e, _, ok := c.ChartEntry(); ok && !held.Allow(one) && what != chartChanges[ledger.ChartReopen] {
+				what = cmp.Or(chartChanges[e.Kind], what)
 			}
 			need |= orRefund(held, one)
 		}

@@ -103,3 +103,19 @@ func TestEveryChangeHasARight(t *testing.T) {
 		}
 	}
 }
+
+func TestRefusalNamesAChangeOfTheChart(t *testing.T) {
+	for want, kinds := range map[string][]ledger.ChartKind{
+		`"closing the books" requires accounts`:         {ledger.ChartLock},
+		`"opening a company account" requires accounts`: {ledger.ChartOpen},
+		`"reopening the books" requires operate`:        {ledger.ChartReopen, ledger.ChartLock},
+	} {
+		var m wire.ChangeRequest
+		for i, kind := range kinds {
+			m.Changes = append(m.Changes, ledger.ChartEntry{Kind: kind}.Change(i))
+		}
+		if got := Refusal("clerk", keys.Read, &m); !strings.Contains(got, want) {
+			t.Errorf("got %q, want %q", got, want)
+		}
+	}
+}

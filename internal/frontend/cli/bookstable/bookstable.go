@@ -83,7 +83,7 @@ func Heading(title string, h *client.ReportHead) string {
 	if h.Closed {
 		state = "closed"
 	}
-	return fmt.Sprintf("%s %s (%s)\nperiod %s, as known at %s", title, period, h.TimeZone, state, h.KnownAt.UTC().Format(time.RFC3339Nano))
+	return fmt.Sprintf("%s %s (%s)\nperiod %s, as known at %s", title, period, h.TimeZone, state, lists.KnownAt(h))
 }
 
 // TrialColumns returns the columns of a trial balance or a group.
@@ -95,11 +95,11 @@ func (p Printer) TrialColumns() lists.Columns {
 }
 
 // TrialLine returns the row of one account of a group.
-func (p Printer) TrialLine(l *client.TrialLine) lists.Row {
+func (p Printer) TrialLine(h *client.ReportHead, l *client.TrialLine) lists.Row {
 	if p.forPeople() {
-		return withoutZeros(p.Rows.TrialLine(l))
+		return withoutZeros(p.Rows.TrialLine(h, l))
 	}
-	return p.Rows.TrialLine(l)
+	return p.Rows.TrialLine(h, l)
 }
 
 // withoutZeros empties the amounts of a trial balance's row that are zero, so that the others stand out.

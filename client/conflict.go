@@ -1,0 +1,110 @@
+package client
+
+import (
+	"fmt"
+	"reflect"
+
+	"raftbank/internal/core/ledger"
+	"raftbank/internal/core/wire"
+)
+
+// newIDAdvice ends the advice on an id conflict that may be a mistaken retry, which a new id would pay twice.
+const newIDAdvice = "; use a new id only for a different payment, or if the first one was refused"
+
+// idHolder describes the transfer that has the id of a refused one.
+type idHolder struct {
+	sameTerms bool
+	// difference has its effective date and overdraw in words, if nothing else differs. Otherwise the
+	// transfer may be none of the caller's business.
+	difference string
+	outcome    Outcome // empty if it is not finished
+}
+
+// holderOf finds the transfer that has an operation's id in the clusters' answers. It is nil if none has its content.
+func (c *Client) holderOf(op ledger.Operation, answers [][]wire.Result, item int) *idHolder {
+	other := c.known(op, answers, item).Other
+	if other == nil || other.Transfer.From == 0 {
+		return nil
+	}
+	stored, asked := other.Transfer, transferOf(op)
+	difference := termsDifference(&stored, &asked)
+	h := &idHolder{sameTerms: difference == "", outcome: other.Outcome}
+	stored.EffectiveDate, stored.Overdraw, stored.Note = asked.EffectiveDate, asked.Overdraw, asked.Note
+	if stored.All {
+		stored.Amount = asked.Amount
+	}
+	if reflect.DeepEqual(stored, asked) {
+		h.difference = difference
+	}
+	return h
+}
+
+// termsDifference words those terms of a stored payment that a request does not have. It is empty if they agree.
+func termsDifference(stored, asked *Transfer) (text string) {
+	switch {
+	case stored.EffectiveDate == asked.EffectiveDate:
+	case stored.EffectiveDate == "":
+		text = "without an effective date"
+	default:
+		text = "with the effective date " + stored.EffectiveDate
+	}
+	if stored.Overdraw == asked.Overdraw {
+		return text
+	}
+	if text != "" {
+		text += " and "
+	}
+	if stored.Overdraw {
+		return text + "with overdraw"
+	}
+	return text + "without overdraw"
+}
+
+// conflictReason words an id conflict.
+func (r *Result) conflictReason() string {
+	switch h := r.holder; {
+	case h == nil || h.difference == "":
+		return "this id belongs to another transfer"
+	case h.outcome == Aborted:
+		return "this id belongs to a refused transfer with the same parts, but " + h.difference
+	default:
+		return "this id belongs to a transfer with the same parts, but " + h.difference
+	}
+}
+
+// conflictAdvice returns what follows conflictReason.
+func (r *Result) conflictAdvice() string {
+	h, ordered := r.holder, len(r.Transfer.And) > 0 && r.RefundOf.IsZero()
+	termsAgree := h != nil && h.sameTerms
+	switch {
+	case h != nil && h.difference != "" && h.outcome == Aborted:
+		return "; use a new id to try again"
+	case h != nil && h.difference != "":
+		return "; a retry must have the same effective date and overdraw, and only a different payment needs a new id"
+	case termsAgree && ordered:
+		return "; a retry must list the same parts in the same order, and a different payment needs a new id"
+	case termsAgree:
+		return "; use a new id"
+	case ordered:
+		return "; a retry must list the same parts in the same order, with the same effective date and overdraw" + newIDAdvice
+	}
+	return "; a retry must have the same accounts, amount, effective date and overdraw" + newIDAdvice
+}
+
+// conflict is the error for a refund whose id is in use. answers are the clusters' answers about the id.
+func (r *refundCall) conflict(answers []wire.Result) error {
+	holder := "another transfer, or to a refund of another amount"
+	asked := Transfer{EffectiveDate: dateOf(r.terms.Day), Overdraw: r.terms.Overdraw}
+	for _, a := range answers {
+		if a.Content == nil || len(a.Content.Records) == 0 {
+			continue
+		}
+		stored := transferOf(a.Content.Records)
+		payment, isRefund := ledger.Operation(a.Content.Records).RefundOf()
+		if difference := termsDifference(&stored, &asked); isRefund && ID(payment) == r.q.Payment && difference != "" {
+			holder = "a refund " + difference
+		}
+	}
+	return refusedRefund(ReasonIDConflict,
+		fmt.Sprintf("this id belongs to %s; a retry must have the same amount, effective date and overdraw%s", holder, newIDAdvice))
+}
