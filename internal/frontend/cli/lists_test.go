@@ -60,9 +60,9 @@ var exportedLists = []exportedList{
 	{command: "events --types account_opened", route: "/v1/events/page?types=account_opened", identity: "event_id", items: listedAccounts, differ: "after"},
 	{command: "books", route: "/v1/books", identity: "name", items: 3},
 	{command: "books journal", route: "/v1/books/journal", identity: "key", items: 1 + listedPayments + listedRefunds},
-	{command: "books group numbered", route: "/v1/books/group?name=numbered", identity: "account", items: foundingAccounts},
-	{command: "books trial-balance", route: "/v1/books/trial-balance", identity: "account", items: 4},
-	{command: "books balance-sheet", route: "/v1/books/balance-sheet", identity: "account", items: 6},
+	{command: "books group numbered --known-at AT", route: "/v1/books/group?name=numbered&known_at=AT", identity: "account", items: foundingAccounts},
+	{command: "books trial-balance --known-at AT", route: "/v1/books/trial-balance?known_at=AT", identity: "account", items: 4},
+	{command: "books balance-sheet --known-at AT", route: "/v1/books/balance-sheet?known_at=AT", identity: "account", items: 6},
 	{command: "books income-statement", route: "/v1/books/income-statement", identity: "account"},
 	{command: "datastore --account shop:eur", identity: "id", items: 1 + listedPayments + listedRefunds},
 }

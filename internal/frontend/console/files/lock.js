@@ -60,7 +60,9 @@ function openCloseDialog({ today, closing_through, time_zone, time_zone_fixed })
     submit: confirming(button("confirm-close-period", "", null), "Close through", through),
     async run({ signal, say }) {
       say("Waiting for the transfers that are under way …");
-      return lockState(await call("POST", "v1/books/close", { body: { through: through.value }, signal }));
+      /** @type {api.Chart} */
+      const chart = await call("POST", "v1/books/close", { body: { through: through.value }, signal });
+      return [chart.unchanged ? "Nothing changed. " : "", ...lockState(chart)];
     },
   });
 }
@@ -75,7 +77,9 @@ function openReopenDialog({ closed_through, closing_through, today }) {
     body: labelled("First day to reopen", from),
     submit: confirming(button("confirm-reopen", "", null), "Reopen from", from),
     async run({ signal }) {
-      return ["Reopened. ", ...lockState(await call("POST", "v1/books/reopen", { body: { from: from.value }, signal }))];
+      /** @type {api.Chart} */
+      const chart = await call("POST", "v1/books/reopen", { body: { from: from.value }, signal });
+      return [chart.unchanged ? "Nothing changed. " : "Reopened. ", ...lockState(chart)];
     },
   });
 }
