@@ -188,8 +188,14 @@ func (l exportedList) check(t *testing.T, text, book string) map[string]map[stri
 	}
 	for i, row := range rows {
 		shown := append(sheet[i], make([]string, len(row)-len(sheet[i]))...) // empty cells at the end are absent
-		if !slices.EqualFunc(row, shown, sameInSheet) {
-			t.Fatalf("row %d is %q in the CSV, and %q in the workbook", i, row, shown)
+		for c, name := range rows[0] {
+			same := sameInSheet(row[c], shown[c])
+			if name == "known_at" { // it stays text, because a spreadsheet would round it
+				same = row[c] == shown[c]
+			}
+			if !same {
+				t.Fatalf("row %d is %q in the CSV, and %q in the workbook", i, row, shown)
+			}
 		}
 	}
 	items := itemsBy(l.identity, rows)
@@ -241,7 +247,7 @@ func (l exportedList) compare(t *testing.T, command, route map[string]map[string
 			x, inCommand := a[name]
 			y, inRoute := b[name]
 			at, err := time.Parse(time.RFC3339, x)
-			if err == nil { // the command line has the local zone
+			if err == nil && name != "known_at" { // the command line has the local zone
 				x = at.UTC().Format("2006-01-02T15:04:05.000000Z")
 			}
 			switch {

@@ -184,7 +184,7 @@ func TestReadsByEffectiveDate(t *testing.T) {
 	c.want("clerk", "GET "+entries+"&from=2020-01-01T00:00:00Z", "", 400, "only one period")
 	c.want("clerk", "GET /v1/accounts/@world/entries?currency=EUR", "", 200, `"id":"top-up"`, `"id":"paid-in"`, `"balance":"-25007"`)
 	c.want("clerk", "GET /v1/accounts/@vat/entries?format=csv", "", 200, ",sale,dora:eur,1.90,EUR,1.90,")
-	c.want("keeper", "PUT /v1/transfers/dollars", `{"parts":[{"from":"@world","to":"@vat","amount":"1","currency":"USD"}]}`, 200)
+	c.want("platform", "PUT /v1/transfers/dollars", `{"parts":[{"from":"@world","to":"@vat","amount":"1","currency":"USD"}]}`, 200)
 	c.want("clerk", "GET /v1/accounts/@vat/entries", "", 400, "choose one of EUR, USD with the query parameter currency")
 }
 
