@@ -22,7 +22,7 @@ type Booked struct {
 	Untimed bool
 }
 
-// bookedChunk is how many rows Payments reads at once. It takes about 0.1 ms.
+// bookedChunk is how many rows Payments reads at once. It takes about 0.5 ms.
 const bookedChunk = 1024
 
 // maxOperationRows is the most rows of one operation.

@@ -5,7 +5,7 @@ import "time"
 const (
 	// scanBurst is how long a report's scan works before it sleeps for scanRest. Yielding would not be
 	// enough: Go polls the network when a processor is idle, and otherwise only every 10 ms.
-	scanBurst = 300 * time.Microsecond
+	scanBurst = time.Millisecond
 	scanRest  = 300 * time.Microsecond
 	// quietAfter is how long after the last new row scans run at full speed.
 	quietAfter = time.Second
