@@ -101,7 +101,7 @@ func newPlantedBank(t *testing.T) *plantedBank {
 		served.Search[s+1] = x
 	}
 	served.StepNs = 1e9 // from 2023-11-14T22:13:20Z on
-	served.RaiseLevel()
+	served.RaiseTo(ledger.Level)
 	b := &plantedBank{T: t, client: clientOf(t, served)}
 	b.api = httpapi.New(httpapi.Options{Bank: b.client, Listen: &net.TCPAddr{IP: net.IPv4(127, 0, 0, 1)}})
 	b.accounts = []string{
@@ -264,6 +264,8 @@ func (b *plantedBank) readRoutes(all readings) {
 				query += "wait=0&"
 			case p.Name == "at" && p.Required:
 				query += "at=2023-11-14T22:13:35Z&"
+			case path == "/v1/books/group":
+				query = "?name=other&"
 			case path == "/v1/totals":
 				query = "?from=2023-11-14&to=2023-11-14&"
 			}
@@ -481,6 +483,8 @@ func (b *plantedBank) checkOtherRoutes(words []string) {
 		`PUT /v1/holds/` + hold + `/expiry {"expires_at":"3000-01-01T00:00:00Z"}`, "PUT /v1/holds/" + hold + "/release",
 		"DELETE /v1/holds/" + hold + "/text", "DELETE /v1/transfers/" + refused, "DELETE /v1/transfers/" + refused + "/text",
 		`PUT /v1/accounts/ANN {"currency":"EUR","credit_line":"1000"}`, "DELETE /v1/accounts/ANN/metadata", "DELETE /v1/accounts/ANN/text",
+		`POST /v1/books/accounts {"name":"@vat","type":"liability"}`, `PATCH /v1/books/accounts/@vat {"type":"equity"}`,
+		`PUT /v1/books/time-zone {"time_zone":"UTC"}`, `POST /v1/books/close {"through":"2023-10-31"}`, `POST /v1/books/reopen {"from":"2023-10-01"}`,
 	} {
 		request := append(strings.SplitN(line, " ", 3), "")
 		text := b.must(200, request[0], request[1], request[2])
