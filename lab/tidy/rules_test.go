@@ -109,7 +109,7 @@ var layers = map[string]layer{
 	"internal/frontend/cli/bookstable": {Own: append(own("frontend/cli/output", "frontend/lists", "text/human"), "client")},
 	"internal/frontend/cli/shell":      {Own: own("frontend/cli/exit", "text/safetext", "text/textenc", "text/wrap")},
 	"internal/frontend/cli/precheck":   {Own: append(own("core/shard", "frontend/report"), "client")},
-	"internal/frontend/cli/payrun":     {Own: append(own("bank", "core/shard", "text/workbook", "frontend/cli/output", "frontend/cli/exit", "frontend/cli/precheck", "frontend/report", "storage/legacy", "text/excerpt", "text/human", "text/payfile", "text/spool"), "client")},
+	"internal/frontend/cli/payrun":     {Own: append(own("bank", "core/shard", "text/workbook", "frontend/cli/output", "frontend/cli/exit", "frontend/cli/precheck", "frontend/report", "storage/legacy", "text/excerpt", "text/human", "text/payfile", "text/safetext", "text/spool"), "client")},
 	"internal/frontend/cli/deploy":     {Own: append(own("core/shard", "frontend/cli/exit", "frontend/report", "server/daemon", "storage/datadir", "support/config", "text/human", "text/safetext"), "client")},
 	"internal/frontend/cli/supervisor": {Own: append(own("core/shard", "frontend/cli/exit"), "client")},
 	"internal/frontend/cli/sandbox":    {Own: append(own("client/clienthook", "core/ledger", "core/shard", "frontend/cli/deploy", "frontend/cli/exit", "frontend/cli/precheck", "frontend/cli/supervisor", "frontend/report", "network/transport", "support/config", "support/freeport", "text/human", "text/payfile"), "client")},
