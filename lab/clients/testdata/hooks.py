@@ -47,7 +47,7 @@ def valid_requests_are_accepted(ctx, response, case):
 
 def use_real_accounts(value):
     """Replaces the accounts of most movements, so that they get past no_account."""
-    if len(value.get("from", "")) % 4:
+    if "amount" in value and len(value.get("from", "")) % 4:
         value.update({"from": "user-42:eur", "to": "shop:eur", "amount": value["amount"][:3]})
         value.pop("currency", None)
     for key in "parts", "transfers":
