@@ -22,7 +22,7 @@ func (b *Bank) Split(parent shard.ID) shard.ID {
 		defer b.served.mu.Unlock()
 		split.Servers[0].Addr = b.listen(split.Servers[0].ID)
 	}
-	b.RaiseLevel()
+	b.raiseTo(ledger.LevelFacts)
 	b.adopt(parent, b.Topology.Splits())
 	b.plans++
 	plan := ledger.Plan{Number: b.plans, Version: b.Topology.Version() + 1, Split: split}
@@ -35,8 +35,17 @@ func (b *Bank) Split(parent shard.ID) shard.ID {
 // RaiseLevel raises every shard to ledger.LevelFacts, if it is lower.
 func (b *Bank) RaiseLevel() { b.RaiseTo(ledger.LevelFacts) }
 
-// RaiseTo raises every shard to a format level, if it is lower.
+// RaiseTo raises every shard to a format level, if it is lower. Like Split, it may be called while
+// clients run.
 func (b *Bank) RaiseTo(level uint32) {
+	if b.served != nil {
+		b.served.mu.Lock()
+		defer b.served.mu.Unlock()
+	}
+	b.raiseTo(level)
+}
+
+func (b *Bank) raiseTo(level uint32) {
 	changes := append([]ledger.Change{ledger.RaiseLevel(level)}, ledger.NameBankAccounts(b.Topology.BankAccounts)...)
 	if level < ledger.LevelNames {
 		changes = changes[:1]
