@@ -31,7 +31,7 @@ type holder struct {
 type rightsBank struct {
 	*protectedBank
 	accounts, transfer, refund, operate holder
-	revenue, vat, cash, untyped         client.Account
+	revenue, vat, cash                  client.Account
 	yesterday, closed                   string
 	// payouts are payments to the accounts that the right refund must not debit, by name.
 	payouts map[string]client.Transfer

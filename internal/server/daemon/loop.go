@@ -32,8 +32,8 @@ type loop struct {
 	worked    chan workResult // has room for every running job
 	working   int             // jobs whose results have not been taken
 	pace      scanPace
-	busy      chan struct{}   // closed
-	disk      vfs.DiskUsage   // at the last look
+	busy      chan struct{} // closed
+	disk      vfs.DiskUsage // at the last look
 	envelopes []transport.Envelope
 }
 
