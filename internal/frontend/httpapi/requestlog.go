@@ -94,7 +94,7 @@ func (l *loggedRequest) WriteHeader(status int) {
 	l.ResponseWriter.WriteHeader(status)
 }
 
-// Write implements http.ResponseWriter. It takes the code from a Problem, whoever writes it.
+// Write implements http.ResponseWriter. It takes the code from any Problem in the response.
 func (l *loggedRequest) Write(b []byte) (int, error) {
 	if e := &l.entry; e.Status == 0 {
 		e.Status = http.StatusOK
