@@ -69,7 +69,7 @@ type Balance struct {
 	Error      *Error           `json:"error,omitempty"`
 }
 
-// Balance reads an account strongly (docs/PROTOCOL.md, section 7).
+// Balance reads an account strongly (docs/internals/protocol.md, section 7).
 // Errors: ErrClosed; *Error with code unavailable, or refused for an account that no shard has.
 func (c *Client) Balance(ctx context.Context, a Account) (AccountBalance, error) {
 	return follow(c, func(c *Client) (AccountBalance, error) { return c.strongBalance(ctx, a) })

@@ -1,7 +1,7 @@
 package client
 
 // This file keeps the names and fields of version 0.1.0 that can coexist with today's.
-// docs/UPGRADING.md lists them with their replacements.
+// docs/manual/10-upgrading.md lists them with their replacements.
 
 import (
 	"context"
@@ -137,7 +137,7 @@ type ShardAnswer = clienthook.ShardAnswer
 // Deprecated: Use the demo's CrashClient command.
 type LieReport = clienthook.LieReport
 
-// Lie plays a client that breaks the commit protocol (docs/PROTOCOL.md, crash point 9). It needs
+// Lie plays a client that breaks the commit protocol (docs/internals/protocol.md, crash point 9). It needs
 // a bank without tokens and a transfer between two shards.
 //
 // Deprecated: Use CrashClient 9 in the demo.
@@ -149,7 +149,7 @@ func (c *Client) Lie(ctx context.Context, t Transfer) (LieReport, error) {
 }
 
 // SendLatePrepare sends one PREPARE to the last participant of a transfer between two shards, as a
-// delayed copy would arrive (docs/PROTOCOL.md, crash point 7). It needs a bank without tokens.
+// delayed copy would arrive (docs/internals/protocol.md, crash point 7). It needs a bank without tokens.
 //
 // Deprecated: Use CrashClient 7 in the demo.
 func (c *Client) SendLatePrepare(ctx context.Context, t Transfer) (ShardAnswer, error) {

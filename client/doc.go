@@ -4,7 +4,7 @@
 // A Client is safe for concurrent use; concurrent callers share frames. It keeps no state on disk:
 // a caller that wants to survive its own restart stores a transfer with its id before the first
 // call, and calls again with the same id afterwards. The same id is never applied twice, and another
-// payment under it is refused with ErrIDConflict (docs/GUIDE.md, "An id pays once", has the exceptions).
+// payment under it is refused with ErrIDConflict (docs/manual/03-payments.md, "An id pays once", has the exceptions).
 //
 // Every transfer ends in exactly one of four outcomes: Committed, Aborted with a reason,
 // Unavailable (surely not applied) or Unknown (ask again: Resolve). A deadline ends the wait, not

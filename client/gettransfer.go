@@ -37,7 +37,7 @@ type TransferRecord struct {
 	EffectiveDate string `json:"effective_date,omitempty"`
 	Overdraw      bool   `json:"overdraw,omitempty"`
 	// Others are further payments that have committed under this id, which is then ambiguous.
-	// docs/GUIDE.md says when that can happen.
+	// docs/manual/03-payments.md says when that can happen.
 	Others []TransferRecord `json:"others,omitempty"`
 
 	cause Account // see findCause

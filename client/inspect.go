@@ -50,7 +50,7 @@ func (c *Client) Explain(ctx context.Context, id ID) (Explain, error) {
 }
 
 // Audit adds up the whole bank at one cut through all clusters' logs while transfers run
-// (docs/PROTOCOL.md, section 9): everything that was acknowledged, or seen by a finished read, before the call
+// (docs/internals/protocol.md, section 9): everything that was acknowledged, or seen by a finished read, before the call
 // is in the total; nothing is that begins after it; and no transfer is in it by half. For about one round trip every
 // cluster withholds its answers. A number that proves nothing (a cluster lost patience) is tried again with the
 // next one, for up to 10 s or until ctx ends.

@@ -33,7 +33,7 @@ type Options struct {
 	//
 	// Deprecated: Pass the address of a server to Open.
 	Topology *Topology
-	// CrashPoint makes the client call Crash at crash point 1 to 8 of docs/PROTOCOL.md.
+	// CrashPoint makes the client call Crash at crash point 1 to 8 of docs/internals/protocol.md.
 	//
 	// Deprecated: Use the demo's CrashClient command.
 	CrashPoint int

@@ -18,7 +18,7 @@ import (
 
 // Two senders of one id can leave different texts on the clusters of a transfer. The text on the
 // cluster of the first part's debit side counts, and this file fetches it where a cluster says that
-// its own copy may differ (docs/PROTOCOL.md, "One text per transfer").
+// its own copy may differ (docs/internals/protocol.md, "One text per transfer").
 
 const (
 	// textsAtOnce is how many texts one call fetches concurrently.

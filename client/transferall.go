@@ -11,7 +11,7 @@ import (
 
 // transferAll carries out a transfer of everything available. The payer's cluster fixes the amount
 // and, if the payee is on the same cluster, moves it. Otherwise it votes on it, and a second round
-// completes the transfer like any other retry (docs/PROTOCOL.md, section 8).
+// completes the transfer like any other retry (docs/internals/protocol.md, section 8).
 func (c *Client) transferAll(ctx context.Context, t *Transfer, res *Result) error {
 	start, drawn := time.Now(), t.ID.IsZero()
 	if drawn {

@@ -1,4 +1,4 @@
-/* commit.pml - client-driven, implicit-commit protocol for a sharded escrow ledger: docs/PROTOCOL.md, sections 2 to 6.
+/* commit.pml - client-driven, implicit-commit protocol for a sharded escrow ledger: docs/internals/protocol.md, sections 2 to 6.
  *
  * Assumption modelled, not verified here: each shard is ONE durable, linearizable state machine (Raft inside the
  * shard gives that).  What can fail: clients (stop for ever at any step), leaders (lose all volatile resolver

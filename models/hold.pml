@@ -8,7 +8,7 @@
  * Rules checked (default): a hold has a rest of its own.
  *   a. Placing moves money from the payer's account to the hold in one entry.  It is refused like a payment.
  *   b. A capture is a transfer that the hold pays, under the rules for every account: its vote reserves, and who finds too little while others are
- *      prepared on the hold is deferred (PROTOCOL.md, section 8).  Captures go side by side.
+ *      prepared on the hold is deferred (docs/internals/protocol.md, section 8).  Captures go side by side.
  *   c. Release and expiry move the rest back, in one entry, and only while nothing is prepared on the hold.  A release waits, expiry passes by.
  *   d. Once its time has passed a hold takes no new capture.
  *   e. The entry that captures the last of a hold ends it.  This applies from a format level on, which is raised at any instant (-DRAISE) or

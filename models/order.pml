@@ -5,7 +5,7 @@
  *
  * Rules:
  *   a. The client asks the payer shards in ascending order, each after the one before has voted yes.  It asks the other shards at any time.
- *   b. A shard that lacks funds follows section 8 of PROTOCOL.md: it defers, settles what is prepared, and proposes again, flagged or not.
+ *   b. A shard that lacks funds follows section 8 of docs/internals/protocol.md: it defers, settles what is prepared, and proposes again, flagged or not.
  *   c. Settling calls an operation undecided when BOTH other shards have answered: each with a fresh None or a YES of any age, at least one with None.
  * Checked: an operation commits on all three shards or on none; nothing stays prepared or waits forever; money is conserved and no balance is
  *   negative; a refusal for insufficient funds was true at some instant of the request.  If no client dies: of contending operations that could
@@ -14,7 +14,7 @@
  * -DDIE     any client may die or give up at any step; shards that have not voted may then be poisoned at any time
  * -DLIE     clients ask in any order and poison at any time; the checks that assume live clients do not apply
  * -DFORGET  a leader may forget a deferral and the answers that it has collected; the client then sends the request again
- * Two alternatives that also hold, and were rejected (docs/DECISIONS.md):
+ * Two alternatives that also hold, and were rejected (docs/internals/decisions.md):
  * -DWAIT    a shard that lacks funds waits until undecided debits have ended.  A dead client then delays others until it is poisoned
  * -DWOUND   all shards are asked at once, and one that lacks funds poisons operations with a higher id, although their clients are alive
  *

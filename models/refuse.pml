@@ -1,4 +1,4 @@
-/* refuse.pml - a refusal must be justified: docs/PROTOCOL.md, section 8.  Account B on shard 0 receives two credits T0, T1 from shard 1 (implicit
+/* refuse.pml - a refusal must be justified: docs/internals/protocol.md, section 8.  Account B on shard 0 receives two credits T0, T1 from shard 1 (implicit
  * commit) and has two debits D0, D1 of one unit each (single-shard).  An acknowledged credit counts as money at once:
  * if c credits were acknowledged (or aborted ones: none count) before a debit was submitted and fewer than c other debits
  * have been taken when it is refused, the refusal is wrong.

@@ -1,11 +1,11 @@
 #!/bin/sh
-# Prints the manual page, made of docs/COMMANDS.md and docs/CLI.md: packaging/manual.sh VERSION
+# Prints the manual page, made of docs/reference/commands.md and docs/reference/cli.md: packaging/manual.sh VERSION
 set -eu
 cd "$(dirname "$0")/.."
 {
   printf '%% raftbank 1 "" "raftbank %s"\n\n# NAME\n\nraftbank - replicated, sharded ledger for accounts and payments\n\n' "$1"
   # Links lose their targets. Each table row becomes a term and its definition, because tables are wider than a terminal.
-  { sed '1s/.*/# DESCRIPTION/; /^<!--.*-->$/d' docs/COMMANDS.md; echo; sed '1s/.*/# USAGE/' docs/CLI.md; } |
+  { sed '1s/.*/# DESCRIPTION/; /^<!--.*-->$/d' docs/reference/commands.md; echo; sed '1s/.*/# USAGE/' docs/reference/cli.md; } |
     sed -E 's/\[([^]]+)\]\([^)]*\)/\1/g; s/\\[|]/\x01/g' | awk -F ' *[|] *' '
     /^[|]-/ { split(heading, head); line = ""; next }
     { print line; line = heading = $0 }

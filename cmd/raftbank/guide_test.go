@@ -21,9 +21,9 @@ import (
 // it. Every right includes read, so its counterpart is to send no token.
 var allRightsBut = map[string]string{"read": "", "transfer": "operate", "accounts": "transfer,operate"}
 
-// TestGuide runs every example of docs/GUIDE.md in order and compares the responses with the page.
+// TestGuide runs every example of docs/manual/03-payments.md in order and compares the responses with the page.
 // It does so against the open bank that the page starts, and against a protected bank served as in
-// docs/HTTP.md, where each example must fail without its stated right and succeed with only that.
+// docs/reference/http.md, where each example must fail without its stated right and succeed with only that.
 func TestGuide(t *testing.T) {
 	if testing.Short() {
 		t.Skip("starts real servers")
@@ -32,7 +32,7 @@ func TestGuide(t *testing.T) {
 		t.Skip("needs curl 7.82 or later: ", err)
 	}
 	t.Parallel()
-	examples := readExamples(t, "GUIDE.md")
+	examples := readExamples(t, "manual/03-payments.md")
 	start, address, steps := examples[0], examples[1], examples[2:]
 
 	t.Run("open", func(t *testing.T) {
@@ -67,7 +67,7 @@ func TestGuide(t *testing.T) {
 			}
 			lesser, ok := allRightsBut[e.right]
 			if !ok {
-				t.Fatalf("GUIDE.md:%d: the text does not say which right this example requires", e.line)
+				t.Fatalf("docs/manual/03-payments.md:%d: the text does not say which right this example requires", e.line)
 			}
 			for _, request := range e.requests() {
 				if strings.Contains(request.code, "shop.token") { // it brings its own options
@@ -150,12 +150,12 @@ func (r *guideReader) serve(script string, port int, ready string) (match string
 	return match
 }
 
-// startProtected starts a protected bank, and in front of it the client server of docs/HTTP.md.
+// startProtected starts a protected bank, and in front of it the client server of docs/reference/http.md.
 func (r *guideReader) startProtected() {
 	r.t.Helper()
-	examples := readExamples(r.t, "HTTP.md")
+	examples := readExamples(r.t, "reference/http.md")
 	if len(examples) != 1 {
-		r.t.Fatalf("HTTP.md has %d examples, but only one is run", len(examples))
+		r.t.Fatalf("docs/reference/http.md has %d examples, but only one is run", len(examples))
 	}
 	r.shell("raftbank init --data-dir " + r.bank.DataDir(1))
 	r.serve("raftbank start --data-dir .", r.bank.Ports[0], "https://")
@@ -231,7 +231,7 @@ func (r *guideReader) wantShown(e pageExample, token string) {
 		}
 		again := strings.Contains(output, `"retry":"same_id"`) || status == "200" && strings.Contains(e.code, "/v1/events")
 		if !again || time.Now().After(end) {
-			r.t.Fatalf("GUIDE.md:%d:\n%s\ngot %s %s\nwant %s %s", e.line, e.code, status, output, e.wantStatus(), e.want)
+			r.t.Fatalf("docs/manual/03-payments.md:%d:\n%s\ngot %s %s\nwant %s %s", e.line, e.code, status, output, e.wantStatus(), e.want)
 		}
 	}
 }
@@ -248,6 +248,6 @@ func (r *guideReader) wantDenied(e pageExample, token string) {
 		denied = status == "401"
 	}
 	if !denied {
-		r.t.Fatalf("GUIDE.md:%d: not denied without the right %s:\n%s\ngot %s %s", e.line, e.right, e.code, status, output)
+		r.t.Fatalf("docs/manual/03-payments.md:%d: not denied without the right %s:\n%s\ngot %s %s", e.line, e.right, e.code, status, output)
 	}
 }

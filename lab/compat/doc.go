@@ -1,4 +1,4 @@
-// Package compat checks that this version keeps the two compatibility promises of docs/FORMATS.md
+// Package compat checks that this version keeps the two compatibility promises of docs/reference/formats.md
 // for every release:
 //
 //	go test -tags compat ./lab/compat

@@ -49,7 +49,7 @@ func TestDemo(t *testing.T) {
 	}
 }
 
-// TestLessonsRun runs every lesson of the examples in the demo, as docs/LABS.md says. Each ends with the check.
+// TestLessonsRun runs every lesson of the examples in the demo, as docs/internals/labs.md says. Each ends with the check.
 func TestLessonsRun(t *testing.T) {
 	lessons, err := filepath.Glob("../../examples/lessons/*.txt")
 	if err != nil || len(lessons) == 0 {

@@ -1,4 +1,4 @@
-// Package install runs the commands of docs/INSTALL.md outside the checkout: a build from a git
+// Package install runs the commands of docs/manual/01-install.md outside the checkout: a build from a git
 // URL, the Debian package, and a module that imports the Go client. It also checks that every kind
 // of build reports its commit's version, and that apt accepts a later commit as an upgrade.
 //

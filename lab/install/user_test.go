@@ -88,7 +88,7 @@ func (u user) want(dir, commands, text string) {
 // blocks returns the code blocks under a heading of the page, of which there must be count.
 func blocks(t *testing.T, heading string, count int) []string {
 	t.Helper()
-	page, err := os.ReadFile("../../docs/INSTALL.md")
+	page, err := os.ReadFile("../../docs/manual/01-install.md")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -99,7 +99,7 @@ func blocks(t *testing.T, heading string, count int) []string {
 		all = append(all, m[1])
 	}
 	if len(all) != count {
-		t.Fatalf("docs/INSTALL.md has %d code blocks under %q, and the test expects %d", len(all), heading, count)
+		t.Fatalf("docs/manual/01-install.md has %d code blocks under %q, and the test expects %d", len(all), heading, count)
 	}
 	return all
 }

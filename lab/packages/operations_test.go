@@ -14,7 +14,7 @@ import (
 	"testing"
 )
 
-// block is a block of commands in docs/OPERATIONS.md.
+// block is a block of commands in docs/manual/07-operations.md.
 type block struct{ title, commands string }
 
 // blocksOf finds the blocks of a page. The title of a block is the heading above it.
@@ -239,17 +239,17 @@ func (s *site) moveBack() {
 	delete(s.machines, "g.example")
 }
 
-// followGuide sends the first requests of docs/GUIDE.md, which open accounts and pay from @world,
+// followGuide sends the first requests of docs/manual/03-payments.md, which open accounts and pay from @world,
 // with the application's token to the client server that the page has set up.
 func (s *site) followGuide() {
 	s.t.Helper()
-	guide, err := os.ReadFile("../../docs/GUIDE.md")
+	guide, err := os.ReadFile("../../docs/manual/03-payments.md")
 	if err != nil {
 		s.t.Fatal(err)
 	}
 	requests := slices.DeleteFunc(blocksOf(string(guide)), func(b block) bool { return !strings.Contains(b.commands, "$BANK/v1/") })
 	if len(requests) < 2 {
-		s.t.Fatal("docs/GUIDE.md has fewer than two blocks of requests to $BANK/v1/")
+		s.t.Fatal("docs/manual/03-payments.md has fewer than two blocks of requests to $BANK/v1/")
 	}
 	token := s.operator.want("cat ~/shop.token")
 	s.machines["a.example"].want(`BANK=https://localhost:9000
@@ -304,10 +304,10 @@ func (s *site) giveNext() {
 	s.operator.want("cp /packages/raftbank.deb ~")
 }
 
-// TestOperations runs every block of commands of docs/OPERATIONS.md, in its order, in one shell.
+// TestOperations runs every block of commands of docs/manual/07-operations.md, in its order, in one shell.
 func TestOperations(t *testing.T) {
 	needDebian(t)
-	page, err := os.ReadFile("../../docs/OPERATIONS.md")
+	page, err := os.ReadFile("../../docs/manual/07-operations.md")
 	if err != nil {
 		t.Fatal(err)
 	}

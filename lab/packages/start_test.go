@@ -8,16 +8,16 @@ import (
 	"testing"
 )
 
-// installPage returns what the pattern's group matches in docs/INSTALL.md.
+// installPage returns what the pattern's group matches in docs/manual/01-install.md.
 func installPage(t *testing.T, pattern string) string {
 	t.Helper()
-	page, err := os.ReadFile("../../docs/INSTALL.md")
+	page, err := os.ReadFile("../../docs/manual/01-install.md")
 	if err != nil {
 		t.Fatal(err)
 	}
 	found := regexp.MustCompile(pattern).FindSubmatch(page)
 	if found == nil {
-		t.Fatalf("nothing in docs/INSTALL.md matches %s", pattern)
+		t.Fatalf("nothing in docs/manual/01-install.md matches %s", pattern)
 	}
 	return string(found[1])
 }

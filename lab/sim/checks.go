@@ -50,7 +50,7 @@ const (
 	CheckLoss         Check = "loss"
 )
 
-// Checks lists the checkers in the order of the invariants. docs/TESTING.md says what each holds.
+// Checks lists the checkers in the order of the invariants. docs/internals/testing.md says what each holds.
 func Checks() []Check {
 	return []Check{
 		CheckConservation, CheckFloor, CheckAtomicity, CheckDurable, CheckFailure, CheckAgreement, CheckOnce, CheckIDs, CheckPendingAge,

@@ -61,7 +61,7 @@ func (k *checker) abortIsRecorded(c *content, by string) {
 }
 
 // oneRivalIsPaid checks that operations which could each be paid alone did not all refuse each
-// other (docs/PROTOCOL.md, section 8).
+// other (docs/internals/protocol.md, section 8).
 func (k *checker) oneRivalIsPaid(race contention) {
 	if len(race.rivals) == 0 {
 		return

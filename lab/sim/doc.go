@@ -22,7 +22,7 @@
 // Options.IDCheck, whose workload is in reuse.go and whose checker is in checkids.go, and for
 // Options.Books: accountant.go, terms.go and checkbooks.go.
 //
-// What a fault may do follows docs/PROTOCOL.md: at most a minority of a shard's replicas loses its
+// What a fault may do follows docs/internals/protocol.md: at most a minority of a shard's replicas loses its
 // disk, and everything else may happen to everybody.
 //
 // Read first: Run in world.go, then server.go (a process), then check.go (what must hold).

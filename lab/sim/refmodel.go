@@ -8,7 +8,7 @@ import (
 	"raftbank/internal/core/shard"
 )
 
-// refShard is the transition table of docs/PROTOCOL.md, section 4, written down once more as naively as
+// refShard is the transition table of docs/internals/protocol.md, section 4, written down once more as naively as
 // possible: maps, big numbers, no reuse. It replays a shard's committed log and says what each item must answer.
 type refShard struct {
 	id       shard.ID
@@ -32,7 +32,7 @@ type refShard struct {
 	bankNames []string // the recorded list bank_accounts
 	chart     refChart
 
-	// Audits (docs/PROTOCOL.md, section 9): the highest number given out, the newest cut's number, and how each
+	// Audits (docs/internals/protocol.md, section 9): the highest number given out, the newest cut's number, and how each
 	// of the newest cuts stands.
 	allocated, epoch uint32
 	cuts             []refCut

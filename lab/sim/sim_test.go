@@ -187,13 +187,13 @@ func regression(fields []string) (Options, error) {
 
 // TestDocumentsNameCheckers keeps the table of the documents complete.
 func TestDocumentsNameCheckers(t *testing.T) {
-	text, err := os.ReadFile("../../docs/TESTING.md")
+	text, err := os.ReadFile("../../docs/internals/testing.md")
 	if err != nil {
 		t.Fatal(err)
 	}
 	for _, c := range Checks() {
 		if !strings.Contains(string(text), "| `"+string(c)+"` | ") {
-			t.Errorf("docs/TESTING.md lacks a line of %s", c)
+			t.Errorf("docs/internals/testing.md lacks a line of %s", c)
 		}
 	}
 }

@@ -16,7 +16,7 @@ type layer struct {
 	Allow []string
 }
 
-// layers is the picture of docs/ARCHITECTURE.md: arrows point inward only. Tests are free.
+// layers is the picture of docs/internals/architecture.md: arrows point inward only. Tests are free.
 var layers = map[string]layer{
 	"internal/support/invariant": {Pure: true, Allow: []string{"sync/atomic"}}, // the register of reached lines
 	"api":                        {Pure: true, Own: own("core/shard", "core/ledger", "text/iso4217"), Allow: []string{"time"}},

@@ -119,7 +119,7 @@ func check(t *testing.T, root, commandLine string) *tree {
 		all.links(name, text)
 	}
 	if commandLine == "" {
-		commandLine = documents["docs/CLI.md"] + documents["docs/COMMANDS.md"]
+		commandLine = documents["docs/reference/cli.md"] + documents["docs/reference/commands.md"]
 	}
 	all.commands(commandLine)
 	slices.Sort(all.problems)
@@ -292,7 +292,7 @@ func (t *tree) commands(document string) {
 		if l, ok := e.(*ast.BasicLit); ok && l.Kind == token.STRING {
 			s, _ := strconv.Unquote(l.Value)
 			if words := strings.Fields(s); len(words) > 0 && !named[words[0]] {
-				t.say(pos, "command", "%s is in neither docs/COMMANDS.md nor docs/CLI.md", words[0])
+				t.say(pos, "command", "%s is in neither docs/reference/commands.md nor docs/reference/cli.md", words[0])
 			}
 		}
 	}
@@ -322,7 +322,7 @@ func (t *tree) commands(document string) {
 					tag, _ := strconv.Unquote(n.Tag.Value)
 					name, _, _ := strings.Cut(reflect.StructTag(tag).Get("json"), ",")
 					if name != "" && name != "-" && !named[name] && reflect.StructTag(tag).Get("deprecated") == "" {
-						t.say(n.Pos(), "command", "field %s is not in docs/CLI.md", name)
+						t.say(n.Pos(), "command", "field %s is not in docs/reference/cli.md", name)
 					}
 				}
 			}

@@ -1,5 +1,5 @@
 // Package chart changes the bank's chart on all shards: it opens a company account, sets a type or the
-// time zone, and locks or reopens a period (docs/PROTOCOL.md, "The chart").
+// time zone, and locks or reopens a period (docs/internals/protocol.md, "The chart").
 //
 // An Update does no I/O, so the Go client and the simulator run the same code. Its caller reads every
 // shard's copy under one placement table, passes them to Next, carries out the step, and repeats. The

@@ -19,7 +19,7 @@ type Hook struct {
 	// ConfiguredOnly keeps the client from dialling addresses that it learns from servers. Tests set
 	// it so that the client does not bypass their proxies.
 	ConfiguredOnly bool
-	// CrashPoint makes Crash be called at one crash point of docs/PROTOCOL.md, section 11 (1 to 8; point 9 is Lie); 0: never.
+	// CrashPoint makes Crash be called at one crash point of docs/internals/protocol.md, section 11 (1 to 8; point 9 is Lie); 0: never.
 	CrashPoint int
 	// Crash ends the process; it must not return. Required with CrashPoint. If the caller has just been given an outcome,
 	// it is called 100 ms later, so that it can be said.

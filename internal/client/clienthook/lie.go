@@ -21,7 +21,7 @@ type ShardAnswer struct {
 }
 
 // SendLatePrepare sends one PREPARE to the last participant of a transfer between two shards, as a copy that the network
-// delivers late, and returns the answer. It finishes nothing (docs/PROTOCOL.md, section 11, point 7).
+// delivers late, and returns the answer. It finishes nothing (docs/internals/protocol.md, section 11, point 7).
 func SendLatePrepare(ctx context.Context, config *shard.Topology, r ledger.Record) (ShardAnswer, error) {
 	t, parts, err := crossParts(ctx, config, &r)
 	if err != nil {
@@ -78,7 +78,7 @@ type LieReport struct {
 	Bank txn.BankID
 }
 
-// Lie plays a client that breaks the protocol (docs/PROTOCOL.md, section 11, point 9): it sends two contents under one id, a
+// Lie plays a client that breaks the protocol (docs/internals/protocol.md, section 11, point 9): it sends two contents under one id, a
 // FINISH with forged certificates, both ways, and a cancel without certificate. Nothing of it may move or release money;
 // recovery, or a client's Resolve, then aborts both contents.
 func Lie(ctx context.Context, config *shard.Topology, r ledger.Record) (LieReport, error) {

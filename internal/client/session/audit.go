@@ -55,7 +55,7 @@ type Audit struct {
 	Abandoned []uint32
 }
 
-// audit is one audit in progress (docs/PROTOCOL.md, section 9). It succeeds once every shard has
+// audit is one audit in progress (docs/internals/protocol.md, section 9). It succeeds once every shard has
 // answered BARRIER and has then confirmed that it is still paused. At the instant of the last
 // BARRIER, no client had then learned of anything beyond the cut.
 type audit struct {

@@ -8,7 +8,7 @@ import (
 	"raftbank/internal/core/wire"
 )
 
-// Crash points of docs/PROTOCOL.md, section 11. Point 9, a client that lies, is not a crash.
+// Crash points of docs/internals/protocol.md, section 11. Point 9, a client that lies, is not a crash.
 const (
 	crashBeforeSend   = 1
 	crashAfterFirst   = 2 // one PREPARE has arrived

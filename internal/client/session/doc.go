@@ -18,7 +18,7 @@
 //
 //   - A transfer is retried only with the same id and content, so it is applied at most once.
 //   - A transfer ends as unavailable only if every copy that was handed to a connection was
-//     certainly refused without effect (docs/PROTOCOL.md, section 5).
+//     certainly refused without effect (docs/internals/protocol.md, section 5).
 //   - A transfer with a chosen id is sent only after the id check (idcheck.go).
 //   - An audit has a result only if every shard confirmed that it stayed paused until all had
 //     paused (section 9).

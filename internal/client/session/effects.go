@@ -52,7 +52,7 @@ type Step struct {
 	Actor   shard.ID // 0: the client
 	Kind    StepKind
 	To      shard.ID // with StepSent
-	Request string   // with StepSent: its name in docs/PROTOCOL.md
+	Request string   // with StepSent: its name in docs/internals/protocol.md
 	Text    string   // for the user
 }
 

@@ -28,7 +28,7 @@ type Options struct {
 	AuditTicks    uint64 // how long an audit may try: default 1000 (10 s)
 	MaxInFlight   int    // operations in flight; more wait in a queue: default 65536
 	Trace         bool   // emit steps
-	CrashPoint    int    // docs/PROTOCOL.md, section 11: 1 to 8; 0: never
+	CrashPoint    int    // docs/internals/protocol.md, section 11: 1 to 8; 0: never
 }
 
 func (o Options) withDefaults() Options {

@@ -10,7 +10,7 @@ import (
 )
 
 // A shard accepts an id once, but two payments with no shard in common could both commit under one
-// id. This file prevents that (docs/PROTOCOL.md, "The id check"). No TRANSFER or PREPARE of a
+// id. This file prevents that (docs/internals/protocol.md, "The id check"). No TRANSFER or PREPARE of a
 // transfer with a chosen id is sent until
 //
 //  1. the engine's earlier transfers with that id and another content are over, and

@@ -16,7 +16,7 @@ const patienceTicks = 100
 // maxResolveRounds limits how often a resolution starts over because the transfer changed state.
 const maxResolveRounds = 3
 
-// resolution is a Resolve or Cancel (docs/PROTOCOL.md, section 3). It first sends STATUS to every
+// resolution is a Resolve or Cancel (docs/internals/protocol.md, section 3). It first sends STATUS to every
 // shard. Each content that is found under the id gets a recovery coordinator. An id that no shard
 // knows is reported as not found, or is used up with a wildcard tombstone on every shard.
 type resolution struct {

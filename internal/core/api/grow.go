@@ -22,7 +22,7 @@ const (
 	GrowCancelled = "cancelled" // the split will never happen under this number
 )
 
-// GrowRequest is one step of adding a cluster (docs/PROTOCOL.md, section 17).
+// GrowRequest is one step of adding a cluster (docs/internals/protocol.md, section 17).
 type GrowRequest struct {
 	Step string `json:"step"`
 	Plan Plan   `json:"plan"`

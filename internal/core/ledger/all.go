@@ -9,7 +9,7 @@ import (
 	"raftbank/internal/support/invariant"
 )
 
-// A transfer of everything available has FlagAll, and two forms (docs/PROTOCOL.md, section 8):
+// A transfer of everything available has FlagAll, and two forms (docs/internals/protocol.md, section 8):
 //
 //   - The request has the amount 0, and goes to the payer's shard alone.
 //   - That shard fixes the amount, and posts or prepares the fixed form. This is an ordinary

@@ -11,7 +11,7 @@ import (
 
 // A restored bank continues the histories of another bank, which may have gone on after the backup.
 // From some row on, the same position therefore means different things in the two banks. Every shard
-// records where that is for all shards (docs/PROTOCOL.md, "Positions after a restore"). The record is
+// records where that is for all shards (docs/internals/protocol.md, "Positions after a restore"). The record is
 // in the history, so it reaches new servers, children and later backups like any other row.
 
 // Ancestor is a bank from which this one was restored, directly or through other banks.

@@ -14,7 +14,7 @@ import (
 	"raftbank/internal/support/mix"
 )
 
-// Stage is how an audit's number stands at a shard (docs/PROTOCOL.md, section 9).
+// Stage is how an audit's number stands at a shard (docs/internals/protocol.md, section 9).
 type Stage uint8
 
 // Stages of a number that cut the log here. Withholding is the only one that changes.
@@ -171,7 +171,7 @@ func (s *State) auditResult(number uint32) Result {
 func (s *State) Epoch() uint32 { return s.audit.epoch }
 
 // Withholding returns the number for which the shard withholds, 0 if it does not: what depends on
-// an entry after that number's BARRIER must not leave any replica (docs/PROTOCOL.md, section 9).
+// an entry after that number's BARRIER must not leave any replica (docs/internals/protocol.md, section 9).
 func (s *State) Withholding() uint32 {
 	if c := s.audit.newest(); c != nil && c.Stage == StageWithholding {
 		return c.Number

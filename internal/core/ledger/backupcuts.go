@@ -7,7 +7,7 @@ import (
 	"raftbank/internal/support/codec"
 )
 
-// This file decides which cuts a shard keeps (docs/PROTOCOL.md, "Which cuts are kept").
+// This file decides which cuts a shard keeps (docs/internals/protocol.md, "Which cuts are kept").
 //
 // A backup begins as an ordinary audit, and marks its cut once that audit is over. It does not need
 // the cut afterwards, so forgetting a marked cut cannot make a backup fail.

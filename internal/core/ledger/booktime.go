@@ -1,6 +1,6 @@
 package ledger
 
-// This file has the times of the books (docs/PROTOCOL.md, "Commit time"). All are Unix nanoseconds.
+// This file has the times of the books (docs/internals/protocol.md, "Commit time"). All are Unix nanoseconds.
 //
 // A shard has two times. Its clock is the latest time of a log entry, and decides when holds expire.
 // Its book time dates the rows: it follows the clock, and also the commit times of the transfers

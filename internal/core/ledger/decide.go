@@ -7,7 +7,7 @@ import (
 )
 
 // submit applies one operation. If digest is nil, all its accounts are on this shard and it is
-// posted at once. Otherwise it gets this shard's vote, which never changes (docs/PROTOCOL.md, V1).
+// posted at once. Otherwise it gets this shard's vote, which never changes (docs/internals/protocol.md, V1).
 // settled is an account on which the leader has settled all prepared operations, or 0.
 //
 // Every answer before the last switch leaves no trace, so the id stays unused.
@@ -64,7 +64,7 @@ func (s *State) submit(op Operation, digest *Digest, settled shard.Account) Resu
 		}
 	}
 	if no.lacksFunds() && settled != no.account && s.busy(no.account) {
-		// A prepared operation may still free or bring funds (docs/PROTOCOL.md, section 8).
+		// A prepared operation may still free or bring funds (docs/internals/protocol.md, section 8).
 		invariant.Sometimes("ledger: deferred a refusal")
 		return Result{Code: ResultDefer, Reason: no.reason, Account: no.account, Available: no.available}
 	}

@@ -10,7 +10,7 @@ import (
 )
 
 // The ledger counts in minor units and never uses decimal places. It keeps them so that all clients
-// convert "12.50" in the same way. docs/PROTOCOL.md, "Decimal places", says how clients keep the
+// convert "12.50" in the same way. docs/internals/protocol.md, "Decimal places", says how clients keep the
 // shards in agreement.
 
 const (

@@ -5,7 +5,7 @@
 // clock, no randomness and no map in range order, and it starts no goroutine. Apply never panics on
 // input that a client can cause: a refusal is a Result, replicated like a success.
 //
-// The transition table of the commit protocol (docs/PROTOCOL.md) is evaluated here, at apply.
+// The transition table of the commit protocol (docs/internals/protocol.md) is evaluated here, at apply.
 // Certificates are not: a leader verifies them before it proposes, so that replicas do not depend
 // on key files. Package accounts, below this one, stores, hashes and saves the accounts.
 //

@@ -26,7 +26,7 @@ type Marks struct {
 const (
 	LevelFirst uint32 = 0 // a shard before its first upgrade
 	LevelMarks uint32 = 1 // 0.2: backups are noted, text can be erased
-	LevelFacts uint32 = 2 // everything that 0.2.0 cannot read or decides differently; see docs/FORMATS.md
+	LevelFacts uint32 = 2 // everything that 0.2.0 cannot read or decides differently; see docs/reference/formats.md
 	LevelNames uint32 = 3 // everything that release 718673ab cannot read or decides differently
 	Level             = LevelNames
 )

@@ -5,7 +5,7 @@ import "raftbank/internal/core/shard"
 // Text is not part of an operation's digest, so two senders of one id can leave different texts on
 // its participants. One of them counts: that on the operation's text shard. Another participant
 // flags its commit if it could not confirm that its copy is the same, and readers then ask the text
-// shard (docs/PROTOCOL.md, "One text per transfer").
+// shard (docs/internals/protocol.md, "One text per transfer").
 //
 // Apply must never decide anything by stored text. After a restart, it replays entries over rows whose
 // text a later entry has already erased.

@@ -4,7 +4,7 @@ import "raftbank/internal/core/shard"
 
 // Each leg of a payment has one keeper: the shard of its credit side, which is the debit side of
 // its refunds. Only the keeper knows all refunds of the leg, so it alone decides whether one more
-// fits (docs/PROTOCOL.md, "Refunds"). Other participants treat a refund as an ordinary transfer.
+// fits (docs/internals/protocol.md, "Refunds"). Other participants treat a refund as an ordinary transfer.
 
 // MaxPartialRefunds is how many refunds of one payment a keeper accepts freely. Any further refund
 // must take all that is left of the legs that it names there. This bounds the rows that apply reads.

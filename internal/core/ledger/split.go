@@ -9,7 +9,7 @@ import (
 	"raftbank/internal/support/invariant"
 )
 
-// This file divides a shard's state at SPLIT (docs/PROTOCOL.md, "Splitting a cluster"). Parent and
+// This file divides a shard's state at SPLIT (docs/internals/protocol.md, "Splitting a cluster"). Parent and
 // child run the same code on the same state, and each keeps its part:
 //
 //   - A customer's account, with its name, holds and rows, goes to the shard that the new table names.

@@ -4,7 +4,7 @@ import (
 	"raftbank/internal/core/shard"
 )
 
-// TransferState is what a shard knows of a transfer id (docs/PROTOCOL.md, section 2).
+// TransferState is what a shard knows of a transfer id (docs/internals/protocol.md, section 2).
 type TransferState uint8
 
 // The states of an id at a shard. Prepared leaves only by a certified FINISH; Committed and
@@ -20,7 +20,7 @@ const (
 // result; the numbers are wire format and never change.
 type Reason uint8
 
-// Reasons. The text forms are stable and documented in docs/CLI.md.
+// Reasons. The text forms are stable and documented in docs/reference/cli.md.
 const (
 	ReasonNone              Reason = 0
 	ReasonInsufficientFunds Reason = 1
@@ -71,7 +71,7 @@ const (
 	CmdFinish   CommandKind = 4
 	CmdPoison   CommandKind = 5 // tombstone for one digest
 	CmdCancel   CommandKind = 6 // wildcard tombstone: any content
-	// The audit (docs/PROTOCOL.md, section 9).
+	// The audit (docs/internals/protocol.md, section 9).
 	CmdBarrier  CommandKind = 7  // cut the log and withhold
 	CmdVoid     CommandKind = 8  // stop withholding: the audit proves nothing
 	CmdRelease  CommandKind = 9  // stop withholding: the audit is proven

@@ -16,7 +16,7 @@ type EntryID struct {
 }
 
 // Witness is what a shard knows of another shard's log. It stands in its own log, so it does not depend on the other one's
-// disks (docs/PROTOCOL.md, section 10).
+// disks (docs/internals/protocol.md, section 10).
 type Witness struct {
 	Shard shard.ID // the other one
 	// GreetedIn is the newest term whose leader has greeted this shard. What was certified in an earlier term has no effect here.

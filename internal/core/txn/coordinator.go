@@ -85,7 +85,7 @@ const (
 // With room for that many, only transfers over more shards make it allocate.
 const MaxActions = 3
 
-// Coordinator is the client's side of one transfer (docs/PROTOCOL.md, sections 3 and 5).
+// Coordinator is the client's side of one transfer (docs/internals/protocol.md, sections 3 and 5).
 //
 // It carries messages and never decides: a transfer is committed because every participant voted
 // YES, aborted because one participant entered A. What it adds is the rule for silence: a transfer

@@ -1,4 +1,4 @@
-// Package txn implements the cross-shard commit protocol of docs/PROTOCOL.md: certificates, the
+// Package txn implements the cross-shard commit protocol of docs/internals/protocol.md: certificates, the
 // coordinator that a client runs for each transfer, and the participant with which a leader
 // finishes the transfers of a crashed client. It also signs placement tables and the plans of
 // splits. The transition table is in package ledger.

@@ -53,7 +53,7 @@ type Timing struct {
 	SettleTicks  uint64 // how often a settlement asks again (default 4: 200 ms)
 }
 
-// DefaultTiming is the timing of docs/PROTOCOL.md, section 5, for ticks of 50 ms.
+// DefaultTiming is the timing of docs/internals/protocol.md, section 5, for ticks of 50 ms.
 var DefaultTiming = Timing{InquireTicks: 20, PoisonTicks: 100, SettleTicks: 4}
 
 // maxAsk bounds the items of one inquiry.

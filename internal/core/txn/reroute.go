@@ -8,7 +8,7 @@ import (
 )
 
 // This file says what happens to open transfers when a newer placement table arrives
-// (docs/PROTOCOL.md, section 17).
+// (docs/internals/protocol.md, section 17).
 
 // OrderBy makes the coordinator ask payer shards in table order. Call it before Start, with the map
 // of the routing. Without it the order is by id, which is the same until the first split.

@@ -2,7 +2,7 @@ package txn
 
 import "raftbank/internal/core/ledger"
 
-// Verdict applies the commit rule of docs/PROTOCOL.md, section 3, to a transfer with a number of
+// Verdict applies the commit rule of docs/internals/protocol.md, section 3, to a transfer with a number of
 // participants. facts has at most one fact from each of them, in any order. A participant that has
 // not voted, or not answered, is left out or given as FactNone.
 //

@@ -104,7 +104,7 @@ func readFrame(r *bufio.Reader, maxBytes, firstBytes int) (Message, error) {
 	if sum := crc32.Checksum(body, castagnoli); sum != binary.LittleEndian.Uint32(prefix[4:]) {
 		return nil, fmt.Errorf("%w: frame of %d bytes", ErrChecksum, size)
 	}
-	// A newer program that dials learns from the answer which version to speak (docs/FORMATS.md).
+	// A newer program that dials learns from the answer which version to speak (docs/reference/formats.md).
 	version, typ := body[0], Type(body[1])
 	if version == Version+1 && typ == TypeHello {
 		version = Version

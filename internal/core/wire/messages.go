@@ -194,7 +194,7 @@ type ProbeReply struct {
 	Lost []uint64
 }
 
-// Greet asks a server of another shard what that shard knows of the asker's log (docs/PROTOCOL.md, section 10).
+// Greet asks a server of another shard what that shard knows of the asker's log (docs/internals/protocol.md, section 10).
 type Greet struct {
 	Shard shard.ID // of the asker
 	Term  uint64   // of the asking leader; 0: a server asks whose cluster has no log yet
@@ -313,7 +313,7 @@ type BalanceRequest struct {
 	Accounts []shard.Account
 }
 
-// AuditStep is what an AuditRequest asks for (docs/PROTOCOL.md, section 9).
+// AuditStep is what an AuditRequest asks for (docs/internals/protocol.md, section 9).
 type AuditStep uint8
 
 // Steps of an audit, in their order. Void is sent instead of the last two if one shard did not confirm.

@@ -17,7 +17,7 @@
 // to Err. The shell and the demo run the same commands.
 //
 // To add a command, add its file, a line in newRootCmd and in the shell's list of commands, and its
-// name in tasks. Help texts need no line breaks. TestCommandReference generates docs/COMMANDS.md
+// name in tasks. Help texts need no line breaks. TestCommandReference generates docs/reference/commands.md
 // from them. Write advice as it is typed on the system's command line ("raftbank resolve ID");
 // localCommands translates it for the shell.
 //

@@ -15,11 +15,11 @@ import (
 )
 
 const (
-	referencePath = "../../../docs/COMMANDS.md"
+	referencePath = "../../../docs/reference/commands.md"
 	regenerate    = "go test ./internal/frontend/cli -run TestCommandReference -rewrite"
 )
 
-// TestCommandReference checks that docs/COMMANDS.md matches the commands. With -rewrite, the flag
+// TestCommandReference checks that docs/reference/commands.md matches the commands. With -rewrite, the flag
 // that also rewrites the golden files, it generates the page.
 func TestCommandReference(t *testing.T) {
 	want := commandReference(fullTree())
@@ -29,7 +29,7 @@ func TestCommandReference(t *testing.T) {
 		}
 	}
 	if got, err := os.ReadFile(referencePath); err != nil || string(got) != want {
-		t.Errorf("docs/COMMANDS.md is out of date or unreadable (%v). Run: %s", err, regenerate)
+		t.Errorf("docs/reference/commands.md is out of date or unreadable (%v). Run: %s", err, regenerate)
 	}
 }
 
@@ -38,7 +38,7 @@ func commandReference(root *cobra.Command) string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "# Command reference\n\n<!-- Generated from the commands. Do not edit; run: %s -->\n\n", regenerate)
 	b.WriteString("This page lists every command of `raftbank` with its flags, as `raftbank COMMAND --help` does.\n" +
-		"[CLI.md](CLI.md) covers output formats, exit codes, JSON fields, file formats and the shell.\n\n| Task | Commands |\n|---|---|\n")
+		"[Command line](cli.md) covers output formats, exit codes, JSON fields, file formats and the shell.\n\n| Task | Commands |\n|---|---|\n")
 	groups := groupsOf(root)
 	for _, g := range groups {
 		var links []string

@@ -31,7 +31,7 @@ type transferArgs struct {
 	Currency         string   // where no customer's account says it
 	Note             client.Note
 	Terms            bank.Terms
-	CrashPoint       int // hidden: kill this process at a crash point of docs/PROTOCOL.md, section 11
+	CrashPoint       int // hidden: kill this process at a crash point of docs/internals/protocol.md, section 11
 }
 
 func newTransferCmd(a *App) *cobra.Command {
@@ -92,7 +92,7 @@ func newTransferCmd(a *App) *cobra.Command {
 	cmd.Flags().StringVar(&t.Currency, "currency", "", "currency `CODE`; needed only if both accounts are bank-owned")
 	noteFlags(cmd.Flags(), &t.Note)
 	termsFlags(cmd.Flags(), &t.Terms)
-	cmd.Flags().IntVar(&t.CrashPoint, "crash-point", 0, "kill this client at a crash point of docs/PROTOCOL.md, section 11")
+	cmd.Flags().IntVar(&t.CrashPoint, "crash-point", 0, "kill this client at a crash point of docs/internals/protocol.md, section 11")
 	_ = cmd.Flags().MarkHidden("crash-point") // the flag exists, so this cannot fail
 	return cmd
 }

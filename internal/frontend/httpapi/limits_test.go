@@ -19,9 +19,9 @@ import (
 	"raftbank/internal/core/shard"
 )
 
-// TestReferenceLimits compares the table of limits in docs/HTTP.md with the code.
+// TestReferenceLimits compares the table of limits in docs/reference/http.md with the code.
 func TestReferenceLimits(t *testing.T) {
-	page, err := os.ReadFile("../../../docs/HTTP.md")
+	page, err := os.ReadFile("../../../docs/reference/http.md")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -110,7 +110,7 @@ func TestMetrics(t *testing.T) {
 			return strings.HasPrefix(name, "raftbank_server_peer_unreachable_seconds ") && strings.HasSuffix(name, " "+follower.String())
 		}), fmt.Sprint(v)
 	})
-	for _, page := range []string{"alerts.yml", "alerts_test.yml", "CLI.md"} {
+	for _, page := range []string{"alerts.yml", "alerts_test.yml", "reference/cli.md"} {
 		text, err := os.ReadFile("../../../docs/" + page)
 		if err != nil {
 			t.Fatal(err)

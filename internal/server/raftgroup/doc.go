@@ -26,5 +26,5 @@
 //
 // The package does no I/O, reads no clock and starts no goroutine. The raft library draws election jitter from crypto/rand.Reader.
 //
-// Read first: Group in group.go, then core.go, which all its parts share. docs/PROTOCOL.md, section 10, has the rules on lost data.
+// Read first: Group in group.go, then core.go, which all its parts share. docs/internals/protocol.md, section 10, has the rules on lost data.
 package raftgroup

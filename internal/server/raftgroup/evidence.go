@@ -13,7 +13,7 @@ import (
 
 // Data directories are put back to earlier moments, copied while servers run, and lost. No replica can tell that of its own. It is
 // noticed by whoever knows an entry as committed that the others lack: that can never be while all disks are whole. Silence proves
-// nothing. docs/PROTOCOL.md, section 10, has the rules, and models/torn.pml searches them.
+// nothing. docs/internals/protocol.md, section 10, has the rules, and models/torn.pml searches them.
 
 // alarmEveryTicks is how often a replica with the alarm tells the others of its shard.
 const alarmEveryTicks = 20

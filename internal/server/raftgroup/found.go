@@ -16,7 +16,7 @@ import (
 	"raftbank/internal/support/invariant"
 )
 
-// What a Former finds out about lost data, before its replica votes (docs/PROTOCOL.md, section 10).
+// What a Former finds out about lost data, before its replica votes (docs/internals/protocol.md, section 10).
 
 // votersAt returns who could vote when the entry at an index was committed: the membership of the checkpoint with the changes behind it.
 func votersAt(log raft.Storage, s State, founding []uint64, index uint64) []uint64 {

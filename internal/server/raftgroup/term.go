@@ -5,7 +5,7 @@ import "math"
 // A term has two parts. The lower one counts elections, as in plain raft; the upper one is drawn anew whenever a server starts and no
 // leader is followed. Disks that were put back to an earlier moment would else elect a leader in a term that was used before,
 // and index and term would name two entries. What depends on that: the question at the start, what a follower compares, and what
-// other shards remember (docs/PROTOCOL.md, section 10).
+// other shards remember (docs/internals/protocol.md, section 10).
 
 // electionBits is the width of the lower part.
 const electionBits = 24

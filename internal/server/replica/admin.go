@@ -154,7 +154,7 @@ func (r *Replica) query(c call, m *wire.QueryRequest) {
 				return
 			}
 			// The newest page of a statement first settles what is prepared on the account, as a strong read of its balance does
-			// (docs/PROTOCOL.md, section 7): a transfer that was answered before must be told as posted, not as reserved. An outcome
+			// (docs/internals/protocol.md, section 7): a transfer that was answered before must be told as posted, not as reserved. An outcome
 			// needs no settling: the votes of all participants are one. Nor does a page behind a cursor, whose rows are what they are.
 			r.settlePrepared(c, []shard.Account{m.Account}, func(*txn.Settlement) { answer() })
 		})

@@ -25,7 +25,7 @@ type patience struct {
 	since  uint64 // tick
 }
 
-// audit serves the steps of an audit (docs/PROTOCOL.md, section 9). What they are answered says nothing of
+// audit serves the steps of an audit (docs/internals/protocol.md, section 9). What they are answered says nothing of
 // any entry after a BARRIER, so these answers are never withheld.
 func (r *Replica) audit(c call, m *wire.AuditRequest) {
 	if !r.leading(c) || !r.room(c, 0) {

@@ -8,7 +8,7 @@ import (
 	"raftbank/internal/core/shard"
 )
 
-// This file keeps the server's list bank_accounts and the log's in agreement (docs/PROTOCOL.md,
+// This file keeps the server's list bank_accounts and the log's in agreement (docs/internals/protocol.md,
 // "Names of the bank's own accounts"). Clients compare their list with the server's when they connect.
 
 // proposeChanges queues changes for the log. If they raise the shard to ledger.LevelNames, this

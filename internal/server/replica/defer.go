@@ -11,7 +11,7 @@ import (
 )
 
 // A transfer that lacks funds is not refused while others are prepared on its account: they may end so that the money is there. It is
-// deferred until it is known how they ended, and then proposed again (docs/PROTOCOL.md, section 8).
+// deferred until it is known how they ended, and then proposed again (docs/internals/protocol.md, section 8).
 
 // maxDeferrals bounds how often a transfer is deferred. Each time others have taken the money that it was waiting for.
 const maxDeferrals = 16

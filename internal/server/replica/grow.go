@@ -14,7 +14,7 @@ import (
 )
 
 // The first shard opens one plan at a time, and the parent accepts or cancels it. A client carries
-// the certificates between them (docs/PROTOCOL.md, section 17; models/plan.pml).
+// the certificates between them (docs/internals/protocol.md, section 17; models/plan.pml).
 
 // grow serves wire.AdminGrow. Every step starts from a read point, so a repeated one writes nothing.
 func (r *Replica) grow(c call, m *wire.AdminRequest) {

@@ -12,7 +12,7 @@ import (
 )
 
 // A request is served only under the version of the table by which its caller routed it
-// (docs/PROTOCOL.md, section 17). admit checks the version on arrival. Log commands carry it, so the
+// (docs/internals/protocol.md, section 17). admit checks the version on arrival. Log commands carry it, so the
 // ledger checks it again when they are applied. Everything else that waits is refused when the table
 // changes, by changeTable; a scan, when it has run.
 

@@ -15,7 +15,7 @@ import (
 )
 
 // Some answers wait until other shards have said how prepared transfers ended: a deferred transfer, a strong read, an audit's part.
-// The participant asks for them, and finishes what is decided (docs/PROTOCOL.md, sections 7 to 9).
+// The participant asks for them, and finishes what is decided (docs/internals/protocol.md, sections 7 to 9).
 
 // settleReadTicks is for how long a strong read waits for other shards before it is given up.
 const settleReadTicks = 100

@@ -18,7 +18,7 @@ import (
 	"raftbank/internal/core/ledger"
 )
 
-// referenceRoot follows docs/FORMATS.md and section 2.1 of RFC 6962, and shares no code with Tree.
+// referenceRoot follows docs/reference/formats.md and section 2.1 of RFC 6962, and shares no code with Tree.
 func referenceRoot(rows []byte) [32]byte {
 	n := len(rows) / 128
 	switch n {

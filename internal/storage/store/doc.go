@@ -53,7 +53,7 @@
 //
 // The rows behind the last full block stand in the checkpoint. So a torn write harms no row that counts.
 //
-// From format level 3 on, full files before the last checkpoint are packed in the background. docs/FORMATS.md has their format.
+// From format level 3 on, full files before the last checkpoint are packed in the background. docs/reference/formats.md has their format.
 //
 //	packer.go       decides which file is packed when
 //	packjob.go      writes the packed copy of one file, and replaces the original

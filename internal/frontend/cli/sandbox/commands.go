@@ -23,7 +23,7 @@ type Faults interface {
 	Partition(ctx context.Context, groups [][]int) (string, error)
 	// Heal removes all partitions.
 	Heal(ctx context.Context) (string, error)
-	// CrashClient kills a coordinator at a crash point of docs/PROTOCOL.md, section 11. args has
+	// CrashClient kills a coordinator at a crash point of docs/internals/protocol.md, section 11. args has
 	// the transfer's accounts and amount, or is empty.
 	CrashClient(ctx context.Context, point int, args []string) (string, error)
 	// Leader returns the leader of a cluster.

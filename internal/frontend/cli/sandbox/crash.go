@@ -21,7 +21,7 @@ import (
 	"raftbank/internal/text/human"
 )
 
-// The crash points of docs/PROTOCOL.md, section 11. At points 1 to 6 a client just dies. The last
+// The crash points of docs/internals/protocol.md, section 11. At points 1 to 6 a client just dies. The last
 // three also need a late message, a second client, or a client that breaks the protocol.
 const (
 	crashAfterNo    = 6
