@@ -7,8 +7,8 @@ import (
 	"encoding/json"
 	"errors"
 
+	"raftbank/internal/api"
 	"raftbank/internal/client/conn"
-	"raftbank/internal/core/api"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/wire"
 )

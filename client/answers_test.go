@@ -5,7 +5,7 @@ import (
 	"reflect"
 	"testing"
 
-	"raftbank/internal/core/api"
+	"raftbank/internal/api"
 )
 
 // TestAnswersHaveTheServersFields checks that the client decodes every field that a server sends,

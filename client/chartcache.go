@@ -10,9 +10,9 @@ import (
 	"sync"
 	"time"
 
+	"raftbank/internal/api"
 	"raftbank/internal/client/chart"
 	"raftbank/internal/client/conn"
-	"raftbank/internal/core/api"
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/txn"

@@ -3,7 +3,7 @@ package client
 import (
 	"time"
 
-	"raftbank/internal/core/api"
+	"raftbank/internal/api"
 )
 
 // committedAt returns a transfer's commit time, which is the time of its last vote. Entries of the

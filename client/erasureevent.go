@@ -4,7 +4,7 @@ import (
 	"context"
 	"slices"
 
-	"raftbank/internal/core/api"
+	"raftbank/internal/api"
 	"raftbank/internal/core/shard"
 )
 

@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"slices"
 
-	"raftbank/internal/core/api"
+	"raftbank/internal/api"
 	"raftbank/internal/core/shard"
 )
 

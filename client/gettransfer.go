@@ -8,8 +8,8 @@ import (
 	"slices"
 	"time"
 
+	"raftbank/internal/api"
 	"raftbank/internal/client/conn"
-	"raftbank/internal/core/api"
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/txn"

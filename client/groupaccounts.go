@@ -5,8 +5,8 @@ import (
 	"context"
 	"slices"
 
+	"raftbank/internal/api"
 	"raftbank/internal/client/conn"
-	"raftbank/internal/core/api"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/wire"
 )

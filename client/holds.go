@@ -7,8 +7,8 @@ import (
 	"strconv"
 	"time"
 
+	"raftbank/internal/api"
 	"raftbank/internal/client/session"
-	"raftbank/internal/core/api"
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/wire"

@@ -8,8 +8,8 @@ import (
 	"strconv"
 	"strings"
 
+	"raftbank/internal/api"
 	"raftbank/internal/client/conn"
-	"raftbank/internal/core/api"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/wire"
 )

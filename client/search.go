@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"raftbank/internal/core/api"
+	"raftbank/internal/api"
 )
 
 // Limits of a search.

@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"context"
 
-	"raftbank/internal/core/api"
+	"raftbank/internal/api"
 	"raftbank/internal/core/ledger"
 )
 

@@ -10,8 +10,8 @@ import (
 	"sync"
 	"time"
 
+	"raftbank/internal/api"
 	"raftbank/internal/client/conn"
-	"raftbank/internal/core/api"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/wire"
 )

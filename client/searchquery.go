@@ -13,7 +13,7 @@ import (
 	"time"
 	"unicode/utf8"
 
-	"raftbank/internal/core/api"
+	"raftbank/internal/api"
 	"raftbank/internal/core/shard"
 )
 

@@ -8,7 +8,7 @@ import (
 	"math"
 	"slices"
 
-	"raftbank/internal/core/api"
+	"raftbank/internal/api"
 )
 
 // A search for the refunds of a payment reads the ledger's index of refunds instead of the search

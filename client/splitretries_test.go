@@ -8,7 +8,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"raftbank/internal/core/api"
+	"raftbank/internal/api"
 	"raftbank/internal/core/shard"
 )
 

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"raftbank/client"
-	"raftbank/internal/bench/loadtest"
+	"raftbank/internal/frontend/loadtest"
 )
 
 // The payments whose latency is measured have accounts and a currency of their own, so they do not

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"time"
 
-	"raftbank/internal/bench/loadtest"
+	"raftbank/internal/frontend/loadtest"
 	"raftbank/internal/frontend/report"
 )
 

@@ -3,8 +3,8 @@ package bench
 import (
 	"testing"
 
-	"raftbank/internal/bench/loadtest"
 	"raftbank/internal/core/shard"
+	"raftbank/internal/frontend/loadtest"
 	"raftbank/internal/frontend/report"
 )
 

@@ -13,8 +13,8 @@ import (
 	"time"
 
 	"raftbank/client"
-	"raftbank/internal/bench/loadtest"
 	"raftbank/internal/core/shard"
+	"raftbank/internal/frontend/loadtest"
 	"raftbank/lab/process"
 )
 

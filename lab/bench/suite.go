@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"raftbank/internal/bench/loadtest"
+	"raftbank/internal/frontend/loadtest"
 	"raftbank/internal/frontend/report"
 )
 

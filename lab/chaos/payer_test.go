@@ -16,7 +16,7 @@ import (
 
 	"raftbank/client"
 	"raftbank/internal/client/clienthook"
-	"raftbank/internal/support/config"
+	"raftbank/internal/config"
 )
 
 const (

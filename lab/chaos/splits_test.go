@@ -18,8 +18,8 @@ import (
 	"time"
 
 	"raftbank/client"
+	"raftbank/internal/config"
 	"raftbank/internal/core/shard"
-	"raftbank/internal/support/config"
 	"raftbank/lab/process"
 )
 

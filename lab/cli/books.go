@@ -9,7 +9,7 @@ import (
 	"strconv"
 	"time"
 
-	"raftbank/internal/bench/loadtest"
+	"raftbank/internal/frontend/loadtest"
 	"raftbank/internal/support/freeport"
 	"raftbank/lab/bench"
 	"raftbank/lab/process"

@@ -10,7 +10,7 @@ import (
 
 	"raftbank/client"
 	"raftbank/internal/client/clienthook"
-	"raftbank/internal/support/config"
+	"raftbank/internal/config"
 	"raftbank/lab/deprecated/linear"
 )
 

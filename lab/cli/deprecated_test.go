@@ -8,8 +8,8 @@ import (
 	"testing"
 
 	"raftbank/client"
+	"raftbank/internal/config"
 	"raftbank/internal/frontend/report"
-	"raftbank/internal/support/config"
 	"raftbank/lab/bench"
 	"raftbank/lab/deprecated/linear"
 	"raftbank/lab/sessiontest"

@@ -9,8 +9,8 @@ import (
 
 	"raftbank/client"
 	"raftbank/internal/client/clienthook"
+	"raftbank/internal/config"
 	"raftbank/internal/core/shard"
-	"raftbank/internal/support/config"
 	"raftbank/lab/linear"
 	"raftbank/lab/recorder"
 )

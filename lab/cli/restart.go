@@ -7,7 +7,7 @@ import (
 	"os"
 	"time"
 
-	"raftbank/internal/bench/loadtest"
+	"raftbank/internal/frontend/loadtest"
 	"raftbank/internal/support/freeport"
 	"raftbank/lab/bench"
 	"raftbank/lab/process"

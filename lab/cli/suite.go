@@ -9,7 +9,7 @@ import (
 	"slices"
 	"strings"
 
-	"raftbank/internal/bench/loadtest"
+	"raftbank/internal/frontend/loadtest"
 	"raftbank/lab/bench"
 	"raftbank/lab/process"
 )

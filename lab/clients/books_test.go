@@ -18,7 +18,7 @@ import (
 	"time"
 
 	"raftbank/client"
-	"raftbank/internal/support/config"
+	"raftbank/internal/config"
 	"raftbank/lab/process"
 )
 

@@ -12,9 +12,9 @@ import (
 	"testing"
 
 	"raftbank/client"
+	"raftbank/internal/config"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/frontend/report"
-	"raftbank/internal/support/config"
 	"raftbank/lab/process"
 )
 

@@ -14,10 +14,10 @@ import (
 	"testing"
 
 	"raftbank/client"
+	"raftbank/internal/config"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/frontend/cli/deploy"
 	"raftbank/internal/storage/backup"
-	"raftbank/internal/support/config"
 	"raftbank/lab/process"
 )
 

@@ -9,9 +9,9 @@ import (
 	"slices"
 	"testing"
 
+	"raftbank/internal/config"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/frontend/report"
-	"raftbank/internal/support/config"
 	"raftbank/lab/process"
 )
 

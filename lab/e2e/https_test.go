@@ -18,7 +18,7 @@ import (
 	"testing"
 	"time"
 
-	"raftbank/internal/support/config"
+	"raftbank/internal/config"
 	"raftbank/lab/certs"
 	"raftbank/lab/process"
 )

@@ -16,9 +16,9 @@ import (
 	"time"
 
 	"raftbank/client"
+	"raftbank/internal/config"
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
-	"raftbank/internal/support/config"
 	"raftbank/lab/linear"
 	"raftbank/lab/process"
 	"raftbank/lab/recorder"

@@ -16,7 +16,7 @@ import (
 	"time"
 
 	"raftbank/client"
-	"raftbank/internal/bench/loadtest"
+	"raftbank/internal/frontend/loadtest"
 	"raftbank/internal/support/freeport"
 	"raftbank/internal/text/human"
 	"raftbank/lab/process"

@@ -19,8 +19,8 @@ import (
 	"go.uber.org/zap"
 
 	"raftbank/client"
-	"raftbank/internal/bench/loadtest"
 	"raftbank/internal/core/shard"
+	"raftbank/internal/frontend/loadtest"
 	"raftbank/internal/support/freeport"
 	"raftbank/lab/process"
 )

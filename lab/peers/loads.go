@@ -9,8 +9,8 @@ import (
 	"slices"
 	"time"
 
-	"raftbank/internal/bench/loadtest"
 	"raftbank/internal/core/shard"
+	"raftbank/internal/frontend/loadtest"
 	"raftbank/internal/frontend/report"
 	"raftbank/lab/bench"
 )

@@ -11,7 +11,7 @@ import (
 	"github.com/jackc/pgx/v5/pgtype"
 
 	"raftbank/client"
-	"raftbank/internal/bench/loadtest"
+	"raftbank/internal/frontend/loadtest"
 )
 
 // States of PostgreSQL's errors.

@@ -9,7 +9,7 @@ import (
 	"github.com/jackc/pgx/v5"
 
 	"raftbank/client"
-	"raftbank/internal/bench/loadtest"
+	"raftbank/internal/frontend/loadtest"
 )
 
 // feeRows is the number of rows over which the fee account is spread, so that it is not a lock

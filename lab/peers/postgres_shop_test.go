@@ -7,7 +7,7 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
-	"raftbank/internal/bench/loadtest"
+	"raftbank/internal/frontend/loadtest"
 )
 
 // TestFairPostgres checks statements and searches against the generated payments. It asks a standby,

@@ -11,8 +11,8 @@ import (
 	"github.com/jackc/pgx/v5/pgconn"
 
 	"raftbank/client"
-	"raftbank/internal/bench/loadtest"
 	"raftbank/internal/core/shard"
+	"raftbank/internal/frontend/loadtest"
 )
 
 // lockTimeout ends a wait that may be half of a deadlock between the two servers, which neither sees.

@@ -12,7 +12,7 @@ import (
 	"strings"
 	"time"
 
-	"raftbank/internal/bench/loadtest"
+	"raftbank/internal/frontend/loadtest"
 	"raftbank/internal/frontend/report"
 	"raftbank/lab/process"
 )

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"raftbank/internal/bench/loadtest"
+	"raftbank/internal/frontend/loadtest"
 	"raftbank/lab/bench"
 )
 

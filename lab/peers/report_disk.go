@@ -8,7 +8,7 @@ import (
 	"strings"
 	"time"
 
-	"raftbank/internal/bench/loadtest"
+	"raftbank/internal/frontend/loadtest"
 	"raftbank/lab/process"
 )
 

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"time"
 
-	"raftbank/internal/bench/loadtest"
+	"raftbank/internal/frontend/loadtest"
 	"raftbank/lab/bench"
 )
 

@@ -7,7 +7,7 @@ import (
 	"slices"
 	"syscall"
 
-	"raftbank/internal/bench/loadtest"
+	"raftbank/internal/frontend/loadtest"
 )
 
 // The two loads of the shop workload.

@@ -14,7 +14,7 @@ import (
 	"testing"
 	"time"
 
-	"raftbank/internal/bench/loadtest"
+	"raftbank/internal/frontend/loadtest"
 	"raftbank/internal/frontend/report"
 	"raftbank/lab/process"
 )

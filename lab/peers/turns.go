@@ -8,8 +8,8 @@ import (
 	"syscall"
 	"time"
 
-	"raftbank/internal/bench/loadtest"
 	"raftbank/internal/core/shard"
+	"raftbank/internal/frontend/loadtest"
 	"raftbank/internal/frontend/report"
 )
 

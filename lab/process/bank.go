@@ -15,8 +15,8 @@ import (
 
 	"raftbank/client"
 	"raftbank/internal/client/clienthook"
+	"raftbank/internal/config"
 	"raftbank/internal/core/shard"
-	"raftbank/internal/support/config"
 	"raftbank/internal/support/freeport"
 )
 

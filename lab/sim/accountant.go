@@ -7,9 +7,9 @@ import (
 	"slices"
 	"strconv"
 
+	"raftbank/internal/api"
 	"raftbank/internal/client/chart"
 	"raftbank/internal/client/session"
-	"raftbank/internal/core/api"
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/wire"

@@ -7,8 +7,8 @@ import (
 	"slices"
 	"strings"
 
+	"raftbank/internal/api"
 	"raftbank/internal/client/pastaudit"
-	"raftbank/internal/core/api"
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/wire"

@@ -5,9 +5,9 @@ import (
 	"fmt"
 	"strconv"
 
+	"raftbank/internal/api"
 	"raftbank/internal/client/pastaudit"
 	"raftbank/internal/client/session"
-	"raftbank/internal/core/api"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/wire"
 )

@@ -5,8 +5,8 @@ import (
 	"fmt"
 	"slices"
 
+	"raftbank/internal/api"
 	"raftbank/internal/client/session"
-	"raftbank/internal/core/api"
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/txn"

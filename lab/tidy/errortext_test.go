@@ -21,7 +21,7 @@ var readsText = map[string]string{
 	"api/error.go":                            "Naming replaces the account number that the client wrote",
 	"internal/frontend/cli/errors.go":         "adapts the commands in a hint to the shell and the demo",
 	"internal/frontend/cli/payment.go":        "replaces the id in a hint with the text that the user typed",
-	"internal/support/config/config.go":       "the TOML library has no error codes",
+	"internal/config/config.go":               "the TOML library has no error codes",
 	"internal/frontend/httpapi/problem.go":    "the HTTP library has no codes for its validation errors",
 	"internal/storage/store/pebblefailure.go": "puts an error of Pebble on one line",
 }

@@ -298,7 +298,7 @@ func (t *tree) commands(document string) {
 	}
 	flag := regexp.MustCompile(`^(String|Bool|Int|Uint|Float|Duration)[A-Za-z0-9]*(Var)?P?$`)
 	for _, f := range t.files {
-		answers := f.dir == "api" || f.dir == "internal/core/api" && path.Base(f.path) != "books.go"
+		answers := f.dir == "api" || f.dir == "internal/api" && path.Base(f.path) != "books.go"
 		if f.test || f.dir != "internal/frontend/cli" && !answers || strings.HasPrefix(path.Base(f.path), "deprecated") {
 			continue
 		}

@@ -8,7 +8,7 @@ import (
 	"testing"
 
 	"raftbank/client"
-	"raftbank/internal/support/config"
+	"raftbank/internal/config"
 	"raftbank/lab/process"
 )
 

@@ -12,10 +12,10 @@ import (
 	"time"
 
 	"raftbank/client"
+	"raftbank/internal/config"
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/frontend/cli"
-	"raftbank/internal/support/config"
 )
 
 // table is a [decimals] table.

@@ -11,10 +11,10 @@ import (
 	"raftbank/internal/client/audit"
 	"raftbank/internal/client/conn"
 	"raftbank/internal/client/decimals"
+	"raftbank/internal/config"
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/storage/backup"
-	"raftbank/internal/support/config"
 )
 
 // phaseBackup names a backup in errors.

@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"slices"
 
-	"raftbank/internal/core/api"
+	"raftbank/internal/api"
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
 )

@@ -10,9 +10,9 @@ import (
 	"time"
 
 	"raftbank/api"
+	coreapi "raftbank/internal/api"
 	"raftbank/internal/client/conn"
 	"raftbank/internal/client/session"
-	coreapi "raftbank/internal/core/api"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/wire"
 )

@@ -9,9 +9,9 @@ import (
 	"strings"
 
 	"raftbank/api"
+	coreapi "raftbank/internal/api"
 	"raftbank/internal/client/conn"
 	"raftbank/internal/client/session"
-	coreapi "raftbank/internal/core/api"
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/wire"

@@ -4,8 +4,8 @@ import (
 	"context"
 
 	"raftbank/api"
+	coreapi "raftbank/internal/api"
 	"raftbank/internal/client/conn"
-	coreapi "raftbank/internal/core/api"
 	"raftbank/internal/core/wire"
 )
 

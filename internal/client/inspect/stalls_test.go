@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"raftbank/api"
-	coreapi "raftbank/internal/core/api"
+	coreapi "raftbank/internal/api"
 )
 
 func TestOnlyLinksBetweenRunningServersAreBroken(t *testing.T) {

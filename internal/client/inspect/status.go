@@ -6,8 +6,8 @@ import (
 	"errors"
 
 	"raftbank/api"
+	coreapi "raftbank/internal/api"
 	"raftbank/internal/client/conn"
-	coreapi "raftbank/internal/core/api"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/wire"
 )

@@ -8,7 +8,7 @@ import (
 	"slices"
 
 	public "raftbank/api"
-	"raftbank/internal/core/api"
+	"raftbank/internal/api"
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/support/invariant"

@@ -16,9 +16,9 @@ import (
 	"raftbank/internal/frontend/cli/output"
 	"raftbank/internal/frontend/cli/payrun"
 	"raftbank/internal/frontend/cli/precheck"
+	"raftbank/internal/frontend/payfile"
 	"raftbank/internal/frontend/report"
 	"raftbank/internal/text/human"
-	"raftbank/internal/text/payfile"
 )
 
 // importedAtOnce is how many lines of a book are carried out together.

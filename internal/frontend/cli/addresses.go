@@ -6,8 +6,8 @@ import (
 	"sync/atomic"
 	"time"
 
+	"raftbank/internal/config"
 	"raftbank/internal/core/shard"
-	"raftbank/internal/support/config"
 )
 
 // watchAddresses follows the servers' addresses in the configuration file until stop is called. It

@@ -13,11 +13,11 @@ import (
 
 	"raftbank/client"
 	"raftbank/internal/client/clienthook"
+	"raftbank/internal/config"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/frontend/cli/output"
 	"raftbank/internal/frontend/cli/sandbox"
 	"raftbank/internal/frontend/httpapi"
-	"raftbank/internal/support/config"
 )
 
 // App carries what the commands of one process share. The shell and the demo run the same commands

@@ -14,11 +14,11 @@ import (
 
 	"raftbank/client"
 	"raftbank/internal/client/clienthook"
+	"raftbank/internal/config"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/server/daemon"
 	"raftbank/internal/storage/backup"
 	"raftbank/internal/storage/restore"
-	"raftbank/internal/support/config"
 	"raftbank/internal/support/freeport"
 	"raftbank/lab/process"
 	"raftbank/lab/sessiontest"

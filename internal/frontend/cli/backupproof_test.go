@@ -9,10 +9,10 @@ import (
 	"strings"
 	"testing"
 
+	"raftbank/internal/config"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/frontend/report"
 	"raftbank/internal/storage/backup"
-	"raftbank/internal/support/config"
 	"raftbank/internal/support/freeport"
 	"raftbank/lab/sessiontest"
 )

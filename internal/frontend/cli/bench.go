@@ -15,10 +15,10 @@ import (
 	"github.com/spf13/pflag"
 
 	"raftbank/client"
-	"raftbank/internal/bench/loadtest"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/frontend/cli/exit"
 	"raftbank/internal/frontend/cli/sandbox"
+	"raftbank/internal/frontend/loadtest"
 	"raftbank/internal/frontend/report"
 	"raftbank/internal/text/human"
 )

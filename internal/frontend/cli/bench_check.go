@@ -5,8 +5,8 @@ import (
 	"time"
 
 	"raftbank/client"
-	"raftbank/internal/bench/loadtest"
 	"raftbank/internal/frontend/cli/exit"
+	"raftbank/internal/frontend/loadtest"
 	"raftbank/internal/frontend/report"
 )
 

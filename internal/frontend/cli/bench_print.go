@@ -6,8 +6,8 @@ import (
 	"slices"
 	"strings"
 
-	"raftbank/internal/bench/loadtest"
 	"raftbank/internal/frontend/cli/output"
+	"raftbank/internal/frontend/loadtest"
 	"raftbank/internal/frontend/report"
 	"raftbank/internal/text/human"
 )

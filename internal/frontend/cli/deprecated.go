@@ -23,12 +23,12 @@ import (
 	"github.com/spf13/pflag"
 
 	"raftbank/client"
-	"raftbank/internal/bench/benchpage"
+	"raftbank/internal/config"
+	"raftbank/internal/frontend/benchpage"
 	"raftbank/internal/frontend/cli/exit"
 	"raftbank/internal/frontend/cli/output"
 	"raftbank/internal/frontend/cli/payrun"
 	"raftbank/internal/frontend/report"
-	"raftbank/internal/support/config"
 	"raftbank/internal/text/human"
 )
 

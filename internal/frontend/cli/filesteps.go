@@ -6,7 +6,7 @@ import (
 
 	"raftbank/client"
 	"raftbank/internal/frontend/cli/supervisor"
-	"raftbank/internal/text/payfile"
+	"raftbank/internal/frontend/payfile"
 )
 
 // runStep carries out a step of a course file.

@@ -15,9 +15,9 @@ import (
 	"raftbank/internal/frontend/cli/exit"
 	"raftbank/internal/frontend/cli/output"
 	"raftbank/internal/frontend/cli/payrun"
+	"raftbank/internal/frontend/payfile"
 	"raftbank/internal/frontend/report"
 	"raftbank/internal/text/human"
-	"raftbank/internal/text/payfile"
 	"raftbank/internal/text/safetext"
 )
 

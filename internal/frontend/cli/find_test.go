@@ -12,10 +12,10 @@ import (
 	"time"
 
 	"raftbank/client"
-	"raftbank/internal/bench/loadtest"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/frontend/cli/exit"
 	"raftbank/internal/frontend/httpapi"
+	"raftbank/internal/frontend/loadtest"
 	"raftbank/internal/support/freeport"
 )
 

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"raftbank/client"
-	"raftbank/internal/bench/loadtest"
+	"raftbank/internal/frontend/loadtest"
 	"raftbank/internal/support/freeport"
 )
 

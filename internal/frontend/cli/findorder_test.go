@@ -11,9 +11,9 @@ import (
 
 	"raftbank/client"
 	"raftbank/internal/bank"
-	"raftbank/internal/bench/loadtest"
 	"raftbank/internal/frontend/cli/exit"
 	"raftbank/internal/frontend/httpapi"
+	"raftbank/internal/frontend/loadtest"
 	"raftbank/internal/support/freeport"
 )
 

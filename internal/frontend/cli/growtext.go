@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"raftbank/client"
-	"raftbank/internal/core/api"
+	"raftbank/internal/api"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/frontend/cli/deploy"
 	"raftbank/internal/frontend/cli/output"

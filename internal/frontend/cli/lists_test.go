@@ -18,8 +18,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"raftbank/client"
-	"raftbank/internal/bench/loadtest"
 	"raftbank/internal/frontend/httpapi"
+	"raftbank/internal/frontend/loadtest"
 	"raftbank/internal/support/freeport"
 )
 

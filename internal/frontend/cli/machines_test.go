@@ -11,9 +11,9 @@ import (
 	"testing"
 
 	"raftbank/client"
+	"raftbank/internal/config"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/frontend/cli/exit"
-	"raftbank/internal/support/config"
 )
 
 // TestInitHosts: each machine has one server of every cluster, and the configuration says what the given one said.

@@ -8,8 +8,8 @@ import (
 	"testing"
 
 	"raftbank/client"
+	"raftbank/internal/config"
 	"raftbank/internal/frontend/cli/exit"
-	"raftbank/internal/support/config"
 )
 
 // TestReplace follows a replacement to its end, and tells a refusal, a wrong number and the end of its time.

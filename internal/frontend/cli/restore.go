@@ -17,6 +17,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"raftbank/client"
+	"raftbank/internal/config"
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/frontend/cli/deploy"
@@ -27,7 +28,6 @@ import (
 	"raftbank/internal/storage/backup"
 	"raftbank/internal/storage/legacy"
 	"raftbank/internal/storage/restore"
-	"raftbank/internal/support/config"
 	"raftbank/internal/text/human"
 	"raftbank/internal/text/safetext"
 )

@@ -12,9 +12,9 @@ import (
 	"time"
 
 	"raftbank/client"
+	"raftbank/internal/config"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/storage/backup"
-	"raftbank/internal/support/config"
 	"raftbank/internal/support/freeport"
 	"raftbank/lab/process"
 	"raftbank/lab/sessiontest"

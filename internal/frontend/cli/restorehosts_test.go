@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"raftbank/internal/support/config"
+	"raftbank/internal/config"
 )
 
 func TestRestoreProtectsABankThatLeavesLoopback(t *testing.T) {

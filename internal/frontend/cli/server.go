@@ -20,11 +20,11 @@ import (
 	"github.com/spf13/pflag"
 
 	"raftbank/client"
+	"raftbank/internal/config"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/frontend/cli/exit"
 	"raftbank/internal/network/transport"
 	"raftbank/internal/server/daemon"
-	"raftbank/internal/support/config"
 	"raftbank/internal/support/requestlog"
 )
 

@@ -6,7 +6,7 @@ import (
 
 	"github.com/spf13/pflag"
 
-	"raftbank/internal/support/config"
+	"raftbank/internal/config"
 )
 
 // TestStorageFlagsOverrideTheConfiguration wants a flag before the file, and the file before the default.

@@ -20,12 +20,12 @@ import (
 
 	"raftbank/client"
 	"raftbank/internal/client/clienthook"
+	"raftbank/internal/config"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/frontend/cli/deploy"
 	"raftbank/internal/frontend/cli/exit"
 	"raftbank/internal/frontend/cli/supervisor"
 	"raftbank/internal/storage/datadir"
-	"raftbank/internal/support/config"
 	"raftbank/internal/support/requestlog"
 )
 

@@ -7,8 +7,8 @@ import (
 	"strings"
 	"testing"
 
+	"raftbank/internal/config"
 	"raftbank/internal/core/shard"
-	"raftbank/internal/support/config"
 )
 
 // configuredStart returns what start would run, and saves the configuration as start does.

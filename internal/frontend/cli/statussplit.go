@@ -4,7 +4,7 @@ import (
 	"fmt"
 
 	"raftbank/client"
-	"raftbank/internal/core/api"
+	"raftbank/internal/api"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/text/human"
 )

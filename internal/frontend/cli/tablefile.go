@@ -13,9 +13,9 @@ import (
 	"raftbank/internal/frontend/cli/exit"
 	"raftbank/internal/frontend/cli/payrun"
 	"raftbank/internal/frontend/cli/shell"
+	"raftbank/internal/frontend/payfile"
 	"raftbank/internal/frontend/report"
 	"raftbank/internal/text/human"
-	"raftbank/internal/text/payfile"
 	"raftbank/internal/text/safetext"
 )
 

@@ -16,8 +16,8 @@ import (
 	"raftbank/internal/client/clienthook"
 	"raftbank/internal/frontend/cli/exit"
 	"raftbank/internal/frontend/cli/precheck"
+	"raftbank/internal/frontend/payfile"
 	"raftbank/internal/frontend/report"
-	"raftbank/internal/text/payfile"
 )
 
 // crashWait bounds the wait for a crash point that lies behind the outcome.

@@ -8,9 +8,9 @@ import (
 	"testing"
 
 	"raftbank/client"
-	"raftbank/internal/bench/loadtest"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/frontend/cli/exit"
+	"raftbank/internal/frontend/loadtest"
 	"raftbank/internal/support/freeport"
 )
 

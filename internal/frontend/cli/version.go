@@ -9,9 +9,9 @@ import (
 	"github.com/spf13/cobra"
 
 	"raftbank/client"
+	"raftbank/internal/config"
 	"raftbank/internal/frontend/report"
 	"raftbank/internal/support/buildinfo"
-	"raftbank/internal/support/config"
 )
 
 // version is this program's version.

@@ -4,7 +4,7 @@ import (
 	"time"
 
 	"raftbank/client"
-	"raftbank/internal/core/api"
+	"raftbank/internal/api"
 	"raftbank/internal/storage/proof"
 )
 

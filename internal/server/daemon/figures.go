@@ -4,7 +4,7 @@ import (
 	"maps"
 	"runtime"
 
-	"raftbank/internal/core/api"
+	"raftbank/internal/api"
 )
 
 // describe adds to a status what the replica does not know. The loop's goroutine calls it.

@@ -3,7 +3,7 @@ package daemon
 import (
 	"time"
 
-	"raftbank/internal/core/api"
+	"raftbank/internal/api"
 	"raftbank/internal/network/transport"
 )
 

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"slices"
 
-	"raftbank/internal/core/api"
+	"raftbank/internal/api"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/server/replica"
 )

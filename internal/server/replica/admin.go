@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"strconv"
 
-	"raftbank/internal/core/api"
+	"raftbank/internal/api"
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/txn"

@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"slices"
 
-	"raftbank/internal/core/api"
+	"raftbank/internal/api"
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/wire"

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"raftbank/internal/core/api"
+	"raftbank/internal/api"
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/wire"

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"testing"
 
-	"raftbank/internal/core/api"
+	"raftbank/internal/api"
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/wire"
 )

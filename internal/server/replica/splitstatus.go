@@ -1,7 +1,7 @@
 package replica
 
 import (
-	"raftbank/internal/core/api"
+	"raftbank/internal/api"
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/server/raftgroup"

@@ -4,7 +4,7 @@ import (
 	"maps"
 	"slices"
 
-	"raftbank/internal/core/api"
+	"raftbank/internal/api"
 )
 
 // MetadataFilter implements view.SearchIndex. Accounts have no postings, so it does not use the

@@ -11,7 +11,7 @@ import (
 	"testing"
 	"unicode"
 
-	"raftbank/internal/core/api"
+	"raftbank/internal/api"
 )
 
 // spells reports whether one word is the same as one or more others without their separators.

@@ -6,7 +6,7 @@ import (
 	"math/big"
 	"slices"
 
-	"raftbank/internal/core/api"
+	"raftbank/internal/api"
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
 )

@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"raftbank/internal/core/api"
+	"raftbank/internal/api"
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
 )

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"raftbank/client"
-	"raftbank/internal/core/api"
+	"raftbank/internal/api"
 )
 
 // indexedUnder reports whether the index proposes a text for a query.

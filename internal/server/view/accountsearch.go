@@ -4,7 +4,7 @@ import (
 	"errors"
 	"unicode/utf8"
 
-	"raftbank/internal/core/api"
+	"raftbank/internal/api"
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/wire"
 )

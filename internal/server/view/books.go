@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	public "raftbank/api"
-	"raftbank/internal/core/api"
+	"raftbank/internal/api"
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/wire"

@@ -2,7 +2,7 @@ package view
 
 import (
 	public "raftbank/api"
-	"raftbank/internal/core/api"
+	"raftbank/internal/api"
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/server/raftgroup"
 )

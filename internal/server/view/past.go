@@ -9,7 +9,7 @@ import (
 	"strconv"
 	"strings"
 
-	"raftbank/internal/core/api"
+	"raftbank/internal/api"
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/wire"
 )

@@ -1,7 +1,7 @@
 package view
 
 import (
-	"raftbank/internal/core/api"
+	"raftbank/internal/api"
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
 )

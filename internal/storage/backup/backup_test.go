@@ -10,7 +10,7 @@ import (
 	"testing"
 	"time"
 
-	"raftbank/internal/core/api"
+	"raftbank/internal/api"
 )
 
 const testBank = "000102030405060708090a0b0c0d0e0f"

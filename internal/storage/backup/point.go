@@ -11,7 +11,7 @@ import (
 	"sync"
 	"time"
 
-	"raftbank/internal/core/api"
+	"raftbank/internal/api"
 )
 
 // Versions of a point. A point has the lowest version that can describe it.

@@ -7,9 +7,9 @@ import (
 	"slices"
 	"strings"
 
+	"raftbank/internal/config"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/storage/backup"
-	"raftbank/internal/support/config"
 	"raftbank/internal/text/iso4217"
 )
 

@@ -9,12 +9,12 @@ import (
 	"testing"
 	"time"
 
-	"raftbank/internal/core/api"
+	"raftbank/internal/api"
+	"raftbank/internal/config"
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/storage/backup"
 	"raftbank/internal/storage/proof"
-	"raftbank/internal/support/config"
 )
 
 func must[T any](v T, err error) T {

@@ -7,10 +7,10 @@ import (
 	"strings"
 	"testing"
 
+	"raftbank/internal/config"
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/storage/backup"
-	"raftbank/internal/support/config"
 )
 
 // commitOn commits an operation on one cluster, with a vote of the other that was never cast.

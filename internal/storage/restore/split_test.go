@@ -14,13 +14,13 @@ import (
 	"go.etcd.io/raft/v3/raftpb"
 	"google.golang.org/protobuf/proto"
 
-	"raftbank/internal/core/api"
+	"raftbank/internal/api"
+	"raftbank/internal/config"
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/storage/backup"
 	"raftbank/internal/storage/datadir"
 	"raftbank/internal/storage/raftlog"
-	"raftbank/internal/support/config"
 )
 
 // grownBank has the logs of a bank whose C1 (accounts 1-1000) was split into C1 and C3. Server N is

@@ -10,11 +10,11 @@ import (
 	"sync"
 	"sync/atomic"
 
-	"raftbank/internal/core/api"
+	"raftbank/internal/api"
+	"raftbank/internal/config"
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/storage/backup"
-	"raftbank/internal/support/config"
 )
 
 // Progress is called now and then with the rows that are worked out, and how many there are. It may come from several goroutines.

@@ -13,12 +13,12 @@ import (
 	"slices"
 	"strings"
 
+	"raftbank/internal/config"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/frontend/cli/exit"
 	"raftbank/internal/frontend/report"
 	"raftbank/internal/server/daemon"
 	"raftbank/internal/storage/datadir"
-	"raftbank/internal/support/config"
 	"raftbank/internal/text/human"
 	"raftbank/internal/text/safetext"
 )

@@ -9,8 +9,8 @@ import (
 	"strings"
 	"testing"
 
+	"raftbank/internal/config"
 	"raftbank/internal/core/shard"
-	"raftbank/internal/support/config"
 )
 
 func onMachines() *shard.Topology {

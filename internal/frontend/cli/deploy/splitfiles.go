@@ -11,9 +11,9 @@ import (
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 
+	"raftbank/internal/config"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/storage/datadir"
-	"raftbank/internal/support/config"
 	"raftbank/internal/text/safetext"
 )
 

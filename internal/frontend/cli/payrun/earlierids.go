@@ -7,8 +7,8 @@ import (
 
 	"raftbank/client"
 	"raftbank/internal/frontend/cli/exit"
+	"raftbank/internal/frontend/payfile"
 	"raftbank/internal/text/human"
-	"raftbank/internal/text/payfile"
 )
 
 // keepEarlierIDs finds the lines that were sent under another spelling of their ids, and gives them

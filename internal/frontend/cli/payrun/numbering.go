@@ -9,9 +9,9 @@ import (
 	"raftbank/client"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/frontend/cli/exit"
+	"raftbank/internal/frontend/payfile"
 	"raftbank/internal/storage/legacy"
 	"raftbank/internal/text/human"
-	"raftbank/internal/text/payfile"
 )
 
 // numbering says what the ids of a batch's transfers are derived from. A batch keeps the numbering

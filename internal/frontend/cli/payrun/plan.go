@@ -13,9 +13,9 @@ import (
 	"raftbank/client"
 	"raftbank/internal/frontend/cli/exit"
 	"raftbank/internal/frontend/cli/precheck"
+	"raftbank/internal/frontend/payfile"
 	"raftbank/internal/frontend/report"
 	"raftbank/internal/text/human"
-	"raftbank/internal/text/payfile"
 	"raftbank/internal/text/spool"
 )
 

@@ -11,9 +11,9 @@ import (
 
 	"raftbank/client"
 	"raftbank/internal/bank"
+	"raftbank/internal/frontend/payfile"
 	"raftbank/internal/frontend/report"
 	"raftbank/internal/text/human"
-	"raftbank/internal/text/payfile"
 	"raftbank/internal/text/spool"
 )
 

@@ -9,10 +9,10 @@ import (
 	"raftbank/client"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/frontend/cli/exit"
+	"raftbank/internal/frontend/payfile"
 	"raftbank/internal/frontend/report"
 	"raftbank/internal/text/excerpt"
 	"raftbank/internal/text/human"
-	"raftbank/internal/text/payfile"
 )
 
 // Bank is the part of *client.Client that a run needs.

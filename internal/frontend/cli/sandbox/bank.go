@@ -15,10 +15,10 @@ import (
 	"time"
 
 	"raftbank/client"
+	"raftbank/internal/config"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/frontend/cli/exit"
 	"raftbank/internal/frontend/cli/supervisor"
-	"raftbank/internal/support/config"
 )
 
 // Timeout limits the wait for a start, and for the recovery from a fault.

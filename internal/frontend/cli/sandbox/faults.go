@@ -8,11 +8,11 @@ import (
 
 	"raftbank/client"
 	"raftbank/internal/client/clienthook"
+	"raftbank/internal/config"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/frontend/cli/exit"
 	"raftbank/internal/frontend/cli/supervisor"
 	"raftbank/internal/network/transport"
-	"raftbank/internal/support/config"
 	"raftbank/internal/text/human"
 )
 

@@ -7,11 +7,11 @@ import (
 	"time"
 
 	"raftbank/client"
+	"raftbank/internal/config"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/frontend/cli/deploy"
 	"raftbank/internal/frontend/cli/exit"
 	"raftbank/internal/frontend/cli/supervisor"
-	"raftbank/internal/support/config"
 	"raftbank/internal/support/freeport"
 )
 

@@ -1,6 +1,6 @@
 package cli
 
-import answers "raftbank/internal/core/api"
+import answers "raftbank/internal/api"
 
 type code = answers.Code
 
