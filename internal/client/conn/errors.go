@@ -74,7 +74,7 @@ func Judge(e *api.Error) {
 	case api.CauseOtherConfiguration:
 		code, e.Hint = api.CodeUsage, "use the configuration of the bank's servers: --config FILE"
 	case api.CauseOldServer:
-		code, e.Hint = api.CodeUsage, "upgrade the servers as docs/manual/10-upgrading.md describes, or use the client of raftbank 0.1"
+		code, e.Hint = api.CodeUsage, "migrate the servers as docs/internals/migration.md describes, or use the client of raftbank 0.1"
 	default:
 		return
 	}
