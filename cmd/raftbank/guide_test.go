@@ -19,11 +19,13 @@ import (
 
 // allRightsBut lists, for a right that an example requires, the most that a token can have without
 // it. Every right includes read, so its counterpart is to send no token.
-var allRightsBut = map[string]string{"read": "", "transfer": "operate", "accounts": "transfer,operate"}
+// The right transfer allows some refunds, so the counterpart of refund lacks it too.
+var allRightsBut = map[string]string{"read": "", "refund": "operate", "transfer": "operate", "accounts": "transfer,operate"}
 
-// TestGuide runs every example of docs/manual/03-payments.md in order and compares the responses with the page.
-// It does so against the open bank that the page starts, and against a protected bank served as in
-// docs/reference/http.md, where each example must fail without its stated right and succeed with only that.
+// TestGuide runs every example of docs/manual/03-payments.md and then of 05-search-events-exports.md,
+// in order, and compares the responses with the pages. It does so against the open bank that the first
+// page starts, and against a protected bank served as in docs/reference/http.md, where each example
+// must fail without its stated right and succeed with only that.
 func TestGuide(t *testing.T) {
 	if testing.Short() {
 		t.Skip("starts real servers")
@@ -32,7 +34,7 @@ func TestGuide(t *testing.T) {
 		t.Skip("needs curl 7.82 or later: ", err)
 	}
 	t.Parallel()
-	examples := readExamples(t, "manual/03-payments.md")
+	examples := append(readExamples(t, "manual/03-payments.md"), readExamples(t, "manual/05-search-events-exports.md")...)
 	start, address, steps := examples[0], examples[1], examples[2:]
 
 	t.Run("open", func(t *testing.T) {
@@ -56,7 +58,7 @@ func TestGuide(t *testing.T) {
 		r := newGuideReader(t)
 		r.startProtected()
 		tokens := map[string]string{}
-		for _, rights := range []string{"read", "transfer", "accounts", "operate", "transfer,operate"} {
+		for _, rights := range []string{"read", "refund", "transfer", "accounts", "operate", "transfer,operate"} {
 			name := "only-" + strings.ReplaceAll(rights, ",", "-")
 			tokens[rights] = r.shell("raftbank token create " + name + " --rights " + rights + " --key-file bank.key")
 		}
@@ -67,7 +69,7 @@ func TestGuide(t *testing.T) {
 			}
 			lesser, ok := allRightsBut[e.right]
 			if !ok {
-				t.Fatalf("docs/manual/03-payments.md:%d: the text does not say which right this example requires", e.line)
+				t.Fatalf("%s: the text does not say which right this example requires", e.place)
 			}
 			for _, request := range e.requests() {
 				if strings.Contains(request.code, "shop.token") { // it brings its own options
@@ -231,7 +233,7 @@ func (r *guideReader) wantShown(e pageExample, token string) {
 		}
 		again := strings.Contains(output, `"retry":"same_id"`) || status == "200" && strings.Contains(e.code, "/v1/events")
 		if !again || time.Now().After(end) {
-			r.t.Fatalf("docs/manual/03-payments.md:%d:\n%s\ngot %s %s\nwant %s %s", e.line, e.code, status, output, e.wantStatus(), e.want)
+			r.t.Fatalf("%s:\n%s\ngot %s %s\nwant %s %s", e.place, e.code, status, output, e.wantStatus(), e.want)
 		}
 	}
 }
@@ -248,6 +250,6 @@ func (r *guideReader) wantDenied(e pageExample, token string) {
 		denied = status == "401"
 	}
 	if !denied {
-		r.t.Fatalf("docs/manual/03-payments.md:%d: not denied without the right %s:\n%s\ngot %s %s", e.line, e.right, e.code, status, output)
+		r.t.Fatalf("%s: not denied without the right %s:\n%s\ngot %s %s", e.place, e.right, e.code, status, output)
 	}
 }

@@ -2,6 +2,7 @@ package main
 
 import (
 	"encoding/json"
+	"fmt"
 	"os"
 	"regexp"
 	"slices"
@@ -14,7 +15,7 @@ const omitted = "…"
 
 // pageExample is a code block of a page that a reader runs.
 type pageExample struct {
-	line     int    // of the page, from 1
+	place    string // the page and line, for messages
 	language string // sh or go
 	code     string
 	right    string // that the text before it says it requires; "": none
@@ -27,7 +28,8 @@ var (
 	requiredRight = regexp.MustCompile("\\(requires\\s+`(\\w+)`\\):\\s*$")
 )
 
-// readExamples returns every example of a page in docs. A block of any other kind fails the test.
+// readExamples returns every example of a page in docs. A fenced block of any other kind fails
+// the test. Indented blocks are illustrations, and are not run.
 func readExamples(t *testing.T, name string) (examples []pageExample) {
 	t.Helper()
 	data, err := os.ReadFile("../../docs/" + name)
@@ -37,11 +39,11 @@ func readExamples(t *testing.T, name string) (examples []pageExample) {
 	page, end := string(data), 0
 	for _, at := range codeBlock.FindAllStringSubmatchIndex(page, -1) {
 		before, language, code := page[end:at[0]], page[at[2]:at[3]], page[at[4]:at[5]]
-		line := 1 + strings.Count(page[:at[0]], "\n")
+		place := fmt.Sprintf("docs/%s:%d", name, 1+strings.Count(page[:at[0]], "\n"))
 		end = at[1]
 		switch last := len(examples) - 1; {
 		case language == "sh" || language == "go":
-			e := pageExample{line: line, language: language, code: code}
+			e := pageExample{place: place, language: language, code: code}
 			if m := requiredRight.FindStringSubmatch(before); m != nil {
 				e.right = m[1]
 			}
@@ -49,7 +51,7 @@ func readExamples(t *testing.T, name string) (examples []pageExample) {
 		case last >= 0 && examples[last].want == "" && strings.TrimSpace(before) == "":
 			examples[last].want, examples[last].wantJSON = code, language == "json"
 		default:
-			t.Fatalf("%s:%d: this block is neither an example nor the output of one", name, line)
+			t.Fatalf("%s: this block is neither an example nor the output of one", place)
 		}
 	}
 	return examples
@@ -61,7 +63,7 @@ func (e pageExample) requests() (list []pageExample) {
 		return []pageExample{e}
 	}
 	for _, command := range strings.Split("\n"+e.code, "\ncurl ")[1:] {
-		list = append(list, pageExample{line: e.line, language: e.language, code: "curl " + command, right: e.right})
+		list = append(list, pageExample{place: e.place, language: e.language, code: "curl " + command, right: e.right})
 	}
 	last := &list[len(list)-1]
 	last.want, last.wantJSON = e.want, e.wantJSON
