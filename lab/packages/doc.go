@@ -1,6 +1,7 @@
-// Package packages tests how raftbank comes to a machine: the Debian package with its units, and the image of the Dockerfile. It also runs
-// docs/manual/07-operations.md, block by block, on three machines, later six, and the operator's own. All are copies of this machine that are thrown away
-// (machine.sh). That needs root, or sudo, and openssh-server.
+// Package packages tests the Debian package with its units, and the image of the Dockerfile. It also
+// runs docs/manual/07-operations.md and docs/reference/operations.md, block by block, on three
+// machines, later six, and the operator's own. All are disposable copies of this machine
+// (machine.sh). That needs root or sudo, openssh-server and python3.
 //
 //	go test -tags packages ./lab/packages
 package packages

@@ -6,6 +6,7 @@ import (
 	"bytes"
 	"context"
 	"fmt"
+	"maps"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -14,7 +15,31 @@ import (
 	"testing"
 )
 
-// block is a block of commands in docs/manual/07-operations.md.
+// pages are the documents whose commands TestOperations runs.
+var pages = []string{"docs/manual/07-operations.md", "docs/reference/operations.md"}
+
+// order has every title of the pages that has commands under it. Those of the manual keep their
+// order, and those of the reference come where the bank is in the state that they need.
+var order = []string{
+	"Production deployment",
+	"HTTP API and console",
+	"Backups",
+	"Continuous backups",
+	"Verifying backups",
+	"Retention",
+	"Rolling upgrade",
+	"Replacing a machine",
+	"Replacing a machine by one with another address",
+	"Rotating a compromised key",
+	"Restoring from a backup",
+	"After a restore",
+	"Webhooks after a restore",
+	"Recovering from the loss of two machines",
+	"Growing the bank",
+	"Moving a bank from one machine to three",
+}
+
+// block is a block of commands on a page.
 type block struct{ title, commands string }
 
 // blocksOf finds the blocks of a page. The title of a block is the heading above it.
@@ -52,8 +77,8 @@ func printed(said string) (commands string) {
 // occasion is what has happened when people need the commands under a title of the page, and what the page promises of them.
 type occasion struct {
 	before func(*site)
-	says   string // the commands must print this
-	after  func(s *site, said string)
+	says   string                     // the commands must print this
+	after  func(s *site, said string) // said is the output of the last block
 }
 
 // occasions are by title. Commands under another one are run as they are.
@@ -83,24 +108,22 @@ var occasions = map[string]occasion{
 	"Backups": {
 		before: func(s *site) { s.want(early, "COMMITTED") },
 		says:   "totals match the audit",
-		after: func(s *site, _ string) {
-			s.want("raftbank status", "Last backup: ")
-			s.want(late, "COMMITTED")
-		},
+		after:  func(s *site, _ string) { s.want("raftbank status", "Last backup: ") },
 	},
 	"Continuous backups": {
-		// The site has no S3 server; lab/offsite tests with one.
-		before: func(s *site) { s.run("echo BACKUP_TO=/var/lib/raftbank-backup/bank >backup.env") },
+		before: (*site).createBucket,
 		after: func(s *site, _ string) {
 			s.machines["b.example"].want(`until curl --silent --fail 127.0.0.1:9097/readyz; do sleep 0.2; done
-				raftbank backup verify /var/lib/raftbank-backup/bank
+				journalctl -u raftbank-backup | grep 'took the first backup'
 				pid=$(systemctl show --value --property MainPID raftbank-backup)
 				reads() { nsenter --mount --root --target $pid setpriv --reuid $(stat --format %u /proc/$pid) --clear-groups --regid nogroup cat "$1" >/dev/null; }
 				reads /etc/raftbank/backup.token
 				if reads /etc/raftbank/bank.key; then echo "the backup service can read bank.key"; exit 1; fi
+				# The restore must find no later backup.
 				systemctl disable --now raftbank-backup; rm -r /var/lib/raftbank-backup /etc/raftbank/backup.*`)
 		},
 	},
+	"Verifying backups": {says: "totals match the audit", after: func(s *site, _ string) { s.want(late, "COMMITTED") }},
 	"Rolling upgrade": {
 		before: func(s *site) {
 			s.giveNext()
@@ -146,9 +169,9 @@ var occasions = map[string]occasion{
 		before: func(s *site) {
 			s.sendWebhooks()
 			s.boot(hosts...)
+			s.run("unset $(cut -d = -f 1 backup.env)") // as in a new shell
 		},
 		after: func(s *site, said string) {
-			s.install(hosts...)
 			s.run(printed(said))
 			s.want("raftbank balance 1007", " 12")
 			s.want(early, "already COMMITTED")
@@ -156,6 +179,11 @@ var occasions = map[string]occasion{
 			s.want("raftbank balance 1007", " 13")
 		},
 	},
+	"After a restore": {says: "none lost, none added", after: func(s *site, _ string) {
+		s.followGuide()
+		s.machines["b.example"].want("until curl --silent --fail 127.0.0.1:9097/readyz; do sleep 0.2; done")
+		s.want(`raftbank backup verify "$BACKUP_TO-2"`, "totals match the audit")
+	}},
 	"Webhooks after a restore": {after: (*site).checkWebhooksResumed},
 	"Recovering from the loss of two machines": {
 		before: func(s *site) {
@@ -222,7 +250,7 @@ func (s *site) unrestarted(names ...string) (check func()) {
 	}
 }
 
-// moveBack moves the servers of g.example to a new c.example, which the rest of the page needs. They
+// moveBack moves the servers of g.example to a new c.example, which the later commands need. They
 // keep their data this time.
 func (s *site) moveBack() {
 	s.t.Helper()
@@ -304,40 +332,53 @@ func (s *site) giveNext() {
 	s.operator.want("cp /packages/raftbank.deb ~")
 }
 
-// TestOperations runs every block of commands of docs/manual/07-operations.md, in its order, in one shell.
+// blocksByTitle reads the commands of the pages, and checks that order has exactly their titles.
+func blocksByTitle(t *testing.T) map[string][]string {
+	t.Helper()
+	commands := map[string][]string{}
+	for _, name := range pages {
+		page, err := os.ReadFile("../../" + name)
+		if err != nil {
+			t.Fatal(err)
+		}
+		previous := 0
+		for _, b := range blocksOf(string(page)) {
+			at := slices.Index(order, b.title)
+			if at < previous {
+				t.Fatalf("%s: the title %q is missing from order, or out of place", name, b.title)
+			}
+			previous, commands[b.title] = at, append(commands[b.title], b.commands)
+		}
+	}
+	for _, title := range slices.AppendSeq(slices.Clone(order), maps.Keys(occasions)) {
+		if commands[title] == nil {
+			t.Fatalf("no page has commands under %q any more", title)
+		}
+	}
+	return commands
+}
+
+// TestOperations runs every block of commands of the pages, in one shell.
 func TestOperations(t *testing.T) {
 	needDebian(t)
-	page, err := os.ReadFile("../../docs/manual/07-operations.md")
-	if err != nil {
-		t.Fatal(err)
-	}
+	blocks := blocksByTitle(t)
 	dir := t.TempDir()
 	packaging(t, "packaging/deb.sh '' "+dir+" && mv "+dir+"/*.deb "+dir+"/raftbank.deb")
 	s := newSite(t, filepath.Join(dir, "raftbank.deb"))
-	blocks := blocksOf(string(page))
-	for title := range occasions {
-		if !slices.ContainsFunc(blocks, func(b block) bool { return b.title == title }) {
-			t.Errorf("the page has no commands under %q any more", title)
+	for _, title := range order {
+		o := occasions[title]
+		if o.before != nil {
+			o.before(s)
 		}
-	}
-	said := ""
-	for i, b := range blocks {
-		o := occasions[b.title]
-		if first := i == 0 || blocks[i-1].title != b.title; first {
-			said = ""
-			if o.before != nil {
-				o.before(s)
-			}
+		var said []string
+		for _, commands := range blocks[title] {
+			said = append(said, s.run(commands))
 		}
-		said += s.run(b.commands)
-		if last := i == len(blocks)-1 || blocks[i+1].title != b.title; !last {
-			continue
-		}
-		if !strings.Contains(said, o.says) {
-			t.Errorf("%s: the commands did not print %q", b.title, o.says)
+		if !strings.Contains(strings.Join(said, ""), o.says) {
+			t.Errorf("%s: the commands did not print %q", title, o.says)
 		}
 		if o.after != nil {
-			o.after(s, said)
+			o.after(s, said[len(said)-1])
 		}
 	}
 }
