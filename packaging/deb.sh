@@ -54,7 +54,11 @@ The licences of everything that the programs contain are in /usr/share/doc/raftb
 END
 gzip -9n "$share/doc/raftbank/licences"
 gzip -9n <CHANGELOG.md >"$share/doc/raftbank/CHANGELOG.md.gz"
-install -m 644 docs/*.md docs/alerts.yml "$share/doc/raftbank/"
+# The pages keep their folders, so that the links between them work.
+install -m 644 docs/README.md docs/openapi.json docs/alerts.yml "$share/doc/raftbank/"
+for folder in manual reference internals pictures; do
+  install -D -m 644 -t "$share/doc/raftbank/$folder" "docs/$folder"/*
+done
 case $version in *-*) changelog=changelog.Debian.gz ;; *) changelog=changelog.gz ;; esac
 gzip -9n >"$share/doc/raftbank/$changelog" <<END
 raftbank ($version) stable; urgency=medium
