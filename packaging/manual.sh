@@ -1,11 +1,25 @@
 #!/bin/sh
-# Prints the manual page, made of docs/reference/commands.md and docs/reference/cli.md: packaging/manual.sh VERSION
+# Prints the manual page, made of the pages in docs/reference: packaging/manual.sh VERSION
 set -eu
 cd "$(dirname "$0")/.."
+
+# section PAGE TITLE prints a page under another title, without its comments.
+section() {
+  sed "1s/.*/# $2/; /^<!--.*-->\$/d" "docs/reference/$1.md"
+  echo
+}
+
 {
   printf '%% raftbank 1 "" "raftbank %s"\n\n# NAME\n\nraftbank - replicated, sharded ledger for accounts and payments\n\n' "$1"
   # Links lose their targets. Each table row becomes a term and its definition, because tables are wider than a terminal.
-  { sed '1s/.*/# DESCRIPTION/; /^<!--.*-->$/d' docs/reference/commands.md; echo; sed '1s/.*/# USAGE/' docs/reference/cli.md; } |
+  {
+    section commands DESCRIPTION
+    section cli USAGE
+    section errors ERRORS
+    section configuration CONFIGURATION
+    section metrics METRICS
+    section limits LIMITS
+  } |
     sed -E 's/\[([^]]+)\]\([^)]*\)/\1/g; s/\\[|]/\x01/g' | awk -F ' *[|] *' '
     /^[|]-/ { split(heading, head); line = ""; next }
     { print line; line = heading = $0 }

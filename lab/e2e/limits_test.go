@@ -37,7 +37,7 @@ type capped struct {
 	web    *http.Client // for well-behaved requests
 }
 
-// TestHTTPLimits tries the limits of docs/reference/http.md just below and far above, and then all at once.
+// TestHTTPLimits tries the limits of docs/reference/limits.md just below and far above, and then all at once.
 // The timeouts of a minute or more are left to the tests of internal/frontend/httpapi.
 func TestHTTPLimits(t *testing.T) {
 	if os.Getenv("E2E_RACE") != "" {

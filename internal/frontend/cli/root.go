@@ -217,7 +217,7 @@ func (a *App) loadConfig() error {
 	}
 	topology, storage, err := config.Load(a.ConfigPath)
 	if err != nil {
-		return exit.Usagef("%v", err).Hint("see \"Configuration\" in docs/reference/cli.md")
+		return exit.Usagef("%v", err).Hint("see docs/reference/configuration.md")
 	}
 	a.Topology, a.Storage = topology, storage
 	return nil

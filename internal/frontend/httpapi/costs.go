@@ -9,7 +9,7 @@ import (
 // limiters are all the quotas of a client server. Each is divided among token names by the rule of
 // package quota. They are separate so that no number of callers of one kind can starve another
 // kind: unread lists do not delay batches, and neither delays single payments.
-// TestReferenceLimits compares them with the table in docs/reference/http.md.
+// TestReferenceLimits compares them with the table in docs/reference/limits.md.
 type limiters struct {
 	anonymous *limiter // requests without a valid token
 	requests  *limiter // requests with one

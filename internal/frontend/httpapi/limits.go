@@ -6,7 +6,7 @@ import (
 )
 
 // Limits of the port. TestReferenceLimits compares them, and those of batches and events, with the
-// table in docs/reference/http.md.
+// table in docs/reference/limits.md.
 const (
 	maxConns = 4096 // open at once, with or without a token
 

@@ -15,27 +15,58 @@ import (
 	"time"
 
 	"raftbank/client"
+	bankapi "raftbank/internal/api"
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
+	"raftbank/internal/core/wire"
+	"raftbank/internal/frontend/payfile"
+	"raftbank/internal/network/keys"
+	"raftbank/internal/text/worksheet"
 )
 
-// TestReferenceLimits compares the table of limits in docs/reference/http.md with the code.
-func TestReferenceLimits(t *testing.T) {
-	page, err := os.ReadFile("../../../docs/reference/http.md")
-	if err != nil {
-		t.Fatal(err)
-	}
-	_, section, _ := strings.Cut(string(page), "\n## Limits\n")
-	section, _, _ = strings.Cut(section, "\n### Memory")
-	section = regexp.MustCompile(`(\d),(\d{3})`).ReplaceAllString(section, "$1$2")
-	l, row := newLimiters(), fmt.Sprintf
-	wantRows(t, regexp.MustCompile(`(?m)^\| [^|]+ \| [^|]*\d[^|]* \|`).FindAllString(section, -1), []string{
+// limitsPage returns docs/reference/limits.md without the commas in its numbers.
+func limitsPage(t *testing.T) string {
+	t.Helper()
+	return regexp.MustCompile(`,(\d{3})`).ReplaceAllString(referencePage(t, "limits.md"), "$1")
+}
+
+// TestReferenceBankLimits compares the limits that apply to every interface with the code.
+func TestReferenceBankLimits(t *testing.T) {
+	page, row := limitsPage(t), fmt.Sprintf
+	for _, want := range []string{
 		row("| Parts in a transfer | %d |", client.MaxParts),
 		row("| Id or account name | %d characters |", shard.MaxName),
+		row("| Id or account name | %d characters |", client.MaxTextID),
 		row("| Reference | %d characters |", client.MaxReference),
 		row("| Id, reference, date and metadata together, as JSON | %d bytes |", client.MaxNote),
-		row("| Search | %d characters in `q` or `reference`; %d metadata pairs with %d bytes together |", client.MaxSearchText, client.MaxSearchMetadata, client.MaxNote),
 		row("| Active holds of an account | %d |", ledger.MaxHolds),
+		row("| Partial refunds of a payment | %d |", ledger.MaxPartialRefunds),
+		row("| Decimal places of a currency | %d |", shard.MaxDigits),
+		row("| Search | %d characters in `q` or `reference`; %d metadata pairs with %d bytes together |", client.MaxSearchText, client.MaxSearchMetadata, client.MaxNote),
+		row("| Company accounts beside `@world`, `@fees` and `@fx` | %d |", shard.MaxBankAccounts),
+		row("| Groups in a report, counted once for each currency | %d |", bankapi.MaxGroups),
+		row("| Patterns for the groups of a report | %d |", shard.MaxPatterns),
+		row("| Effective date | From %d days ", ledger.MaxDaysBack),
+		row("| Rows of a payment or account file | %d |", payfile.MaxEntries),
+		row("| One row, without a comment | %d KiB |", payfile.MaxLineBytes>>10),
+		row("| A workbook, unpacked | %d MiB,", worksheet.MaxWorkbookBytes>>20),
+		row("| Lifetime of a token | %.0f days |", keys.MaxAge.Hours()/24),
+		row("| Size of a token | %d bytes,", keys.MaxTokenBytes),
+		row("| Revoked tokens that have not expired | %d |", ledger.MaxRevoked),
+		row("| Clusters per bank | %d |", shard.MaxClusters),
+		row("| Transfers per request from a client to a server | %d |", wire.MaxBatch),
+	} {
+		if !strings.Contains(page, want) {
+			t.Errorf("docs/reference/limits.md lacks the row %s", want)
+		}
+	}
+}
+
+// TestReferenceLimits compares the limits and quotas of a client server with the code.
+func TestReferenceLimits(t *testing.T) {
+	section := between(limitsPage(t), "## HTTP requests", "### Quotas of a server")
+	l, row := newLimiters(), fmt.Sprintf
+	wantRows(t, regexp.MustCompile(`(?m)^\| [^|]+ \| [^|]*\d[^|]* \|`).FindAllString(section, -1), []string{
 		row("| URL and headers | %d KiB |", maxHeaderBytes>>10),
 		row("| Request body, or one transfer of a batch | %d KiB |", maxBodyBytes>>10),
 		row("| Batch | %d transfers and %d MiB |", maxLines, maxBatchBytes>>20),

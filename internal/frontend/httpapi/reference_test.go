@@ -2,22 +2,30 @@ package httpapi
 
 import (
 	"fmt"
+	"maps"
 	"os"
+	"path"
 	"regexp"
 	"slices"
 	"strings"
 	"testing"
 )
 
-// tableRows returns the rows of the tables in docs/reference/http.md that match a pattern, as far as they
-// match, without backquotes and sorted.
-func tableRows(t *testing.T, pattern string) []string {
+const referenceDir = "../../../docs/reference/"
+
+func referencePage(t *testing.T, name string) string {
 	t.Helper()
-	page, err := os.ReadFile("../../../docs/reference/http.md")
+	page, err := os.ReadFile(referenceDir + name)
 	if err != nil {
 		t.Fatal(err)
 	}
-	rows := regexp.MustCompile("(?m)^"+pattern).FindAllString(strings.ReplaceAll(string(page), "`", ""), -1)
+	return string(page)
+}
+
+// tableRows returns the rows of a page's tables that match a pattern, as far as they match, without
+// backquotes and sorted.
+func tableRows(page, pattern string) []string {
+	rows := regexp.MustCompile("(?m)^"+pattern).FindAllString(strings.ReplaceAll(page, "`", ""), -1)
 	slices.Sort(rows)
 	return rows
 }
@@ -26,12 +34,12 @@ func wantRows(t *testing.T, got, want []string) {
 	t.Helper()
 	for _, row := range want {
 		if !slices.Contains(got, row) {
-			t.Errorf("docs/reference/http.md lacks the row %s", row)
+			t.Errorf("the page lacks the row %s", row)
 		}
 	}
 	for _, row := range got {
 		if !slices.Contains(want, row) {
-			t.Errorf("docs/reference/http.md has a row that the code does not: %s", row)
+			t.Errorf("the page has a row that the code does not: %s", row)
 		}
 	}
 }
@@ -53,19 +61,103 @@ func TestReferenceRoutes(t *testing.T) {
 		}
 		want = append(want, fmt.Sprintf("| %s | %s | %s |", pattern, string(need), owner))
 	}
-	wantRows(t, tableRows(t, `\| [A-Z]+ /\S* \| \w+ \| \w+ \|`), want)
+	wantRows(t, tableRows(referencePage(t, "http.md"), `\| [A-Z]+ /\S* \| \w+ \| \w+ \|`), want)
 }
 
-// TestReferenceErrors compares the error codes of docs/reference/http.md with the code.
+// TestReferenceDescriptions checks that the routes in docs/reference/http.md are described as in the
+// OpenAPI document. With -rewrite, it generates the descriptions.
+func TestReferenceDescriptions(t *testing.T) {
+	doc, got := servedDocument(t), referencePage(t, "http.md")
+	route := regexp.MustCompile("(?m)^(\\| `([A-Z]+) (/\\S*)` \\|[^|]+\\|[^|]+\\|).*")
+	want := route.ReplaceAllStringFunc(got, func(row string) string {
+		m := route.FindStringSubmatch(row)
+		if op := doc.at("paths", m[3], strings.ToLower(m[2])); op != nil {
+			return m[1] + " " + describeOperation(doc, op) + " |"
+		}
+		return row
+	})
+	switch {
+	case got == want:
+	case *rewrite:
+		if err := os.WriteFile(referenceDir+"http.md", []byte(want), 0o644); err != nil {
+			t.Fatal(err)
+		}
+	default:
+		t.Error("docs/reference/http.md is out of date. Run: go test ./internal/frontend/httpapi -run TestReference -rewrite")
+	}
+}
+
+// describeOperation returns an operation's summary, its query parameters and the fields of its body.
+func describeOperation(doc, op object) string {
+	var query, required, optional []string
+	parameters, _ := op["parameters"].([]any)
+	for _, p := range parameters {
+		if p := object(p.(map[string]any)); p["in"] == "query" {
+			query = append(query, describeParameter(p))
+		}
+	}
+	ref, _ := op.at("requestBody", "content", jsonContentType, "schema")["$ref"].(string)
+	body := doc.at("components", "schemas", path.Base(ref))
+	needed, _ := body["required"].([]any)
+	for _, name := range slices.Sorted(maps.Keys(body.at("properties"))) {
+		if slices.Contains(needed, any(name)) {
+			required = append(required, "**`"+name+"`**")
+		} else {
+			optional = append(optional, "`"+name+"`")
+		}
+	}
+	text := fmt.Sprint(op["summary"], ".")
+	if fields := slices.Concat(required, optional); len(fields) > 0 {
+		text += " Body: " + strings.Join(fields, ", ") + "."
+	}
+	if len(query) > 0 {
+		text += " Query: " + strings.Join(query, ", ") + "."
+	}
+	if strings.Contains(fmt.Sprint(op["description"]), "format=csv") {
+		text += " Exportable."
+	}
+	return text
+}
+
+func describeParameter(p object) string {
+	text, schema := fmt.Sprintf("`%s`", p["name"]), p.at("schema")
+	if p["style"] == "deepObject" {
+		text = fmt.Sprintf("`%s[KEY]`", p["name"])
+	}
+	if p["required"] == true {
+		text = "**" + text + "**"
+	}
+	var notes []string
+	if value, ok := schema["default"]; ok {
+		notes = append(notes, fmt.Sprint("default ", value))
+	}
+	if value, ok := schema["maximum"]; ok {
+		notes = append(notes, fmt.Sprint("at most ", value))
+	}
+	if len(notes) > 0 {
+		text += " (" + strings.Join(notes, ", ") + ")"
+	}
+	return text
+}
+
+// TestReferenceErrors compares the error codes of docs/reference/errors.md with the code.
 func TestReferenceErrors(t *testing.T) {
-	var want []string
-	named := tableRows(t, `\| \w+ \|`)
+	page := referencePage(t, "errors.md")
+	var want, refusals []string
 	for code, m := range meanings {
 		if m.Status != 422 || m.Applied != appliedNo || m.Retry != retryNew {
 			want = append(want, fmt.Sprintf("| %s | %d | %s | %s |", code, m.Status, m.Applied, m.Retry))
-		} else if !slices.Contains(named, "| "+code+" |") {
-			t.Errorf("docs/reference/http.md lacks the refusal %s", code)
+		} else {
+			refusals = append(refusals, "| "+code+" |")
 		}
 	}
-	wantRows(t, tableRows(t, `\| \w+ \| \d{3} \| \w+ \| \w+ \|`), want)
+	wantRows(t, tableRows(page, `\| \w+ \| \d{3} \| \w+ \| \w+ \|`), want)
+	wantRows(t, tableRows(between(page, "### Final refusals", "### Conflicts"), `\| [a-z_]+ \|`), refusals)
+}
+
+// between returns the text of a page from one heading to another.
+func between(page, first, next string) string {
+	_, text, _ := strings.Cut(page, "\n"+first+"\n")
+	text, _, _ = strings.Cut(text, "\n"+next+"\n")
+	return text
 }

@@ -110,7 +110,7 @@ func TestMetrics(t *testing.T) {
 			return strings.HasPrefix(name, "raftbank_server_peer_unreachable_seconds ") && strings.HasSuffix(name, " "+follower.String())
 		}), fmt.Sprint(v)
 	})
-	for _, page := range []string{"alerts.yml", "alerts_test.yml", "reference/cli.md"} {
+	for _, page := range []string{"alerts.yml", "alerts_test.yml", "reference/metrics.md"} {
 		text, err := os.ReadFile("../../../docs/" + page)
 		if err != nil {
 			t.Fatal(err)
@@ -124,6 +124,33 @@ func TestMetrics(t *testing.T) {
 			if !slices.ContainsFunc(slices.Collect(maps.Keys(shown)), func(s string) bool { return s == name || strings.HasPrefix(s, name+" ") }) {
 				t.Errorf("%s names %s, which a running server does not have", page, name)
 			}
+		}
+	}
+	wantDocumented(t, c.monitors[leader])
+}
+
+// wantDocumented checks that docs/reference/metrics.md has every metric of a server's registry, with its
+// type, labels and help.
+func wantDocumented(t *testing.T, m *Monitor) {
+	t.Helper()
+	page, err := os.ReadFile("../../../docs/reference/metrics.md")
+	if err != nil {
+		t.Fatal(err)
+	}
+	r := prometheus.NewPedanticRegistry()
+	r.MustRegister(m)
+	families, err := r.Gather()
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, f := range families {
+		var labels []string
+		for _, l := range f.Metric[0].Label {
+			labels = append(labels, l.GetName())
+		}
+		row := fmt.Sprintf("| `%s` | %s | %s | %s |", f.GetName(), strings.ToLower(f.GetType().String()), strings.Join(labels, ", "), f.GetHelp())
+		if !strings.Contains(string(page), row) {
+			t.Errorf("docs/reference/metrics.md lacks the row %s", row)
 		}
 	}
 }
