@@ -35,8 +35,8 @@ type section struct {
 
 var sections = []section{
 	{"shop", (*sitting).shop}, {"disk", (*sitting).disk}, {"plain", (*sitting).plain}, {"summary", (*sitting).summary},
-	{"latency", (*sitting).latency}, {"idle", (*sitting).idle}, {"clusters", (*sitting).clusters},
-	{"ids", (*sitting).ids}, {"search", (*sitting).search}, {"peers", (*sitting).peers},
+	{"latency", (*sitting).latency}, {"idle", (*sitting).idle}, {"failover", (*sitting).failover}, {"clusters", (*sitting).clusters},
+	{"ids", (*sitting).ids}, {"search", (*sitting).search}, {"books", (*sitting).books}, {"peers", (*sitting).peers},
 }
 
 // sitting is one invocation of the report. Its exported fields are the JSON output.
@@ -63,7 +63,7 @@ func reportFlags(o *options) func(context.Context, *options) error {
 		names = append(names, section.name)
 	}
 	only := flag.String("sections", "", "only these sections, separated by commas: "+strings.Join(names, ", "))
-	payments := flag.Int("payments", 200_000, "payments of a run in the section disk; ids and search use multiples of it")
+	payments := flag.Int("payments", 200_000, "payments of a run in the section disk; ids, search and books use multiples of it")
 	flag.IntVar(&o.customers, "customers", loadtest.MaxCustomers, "customers in the section shop; disk and clusters have a tenth of them")
 	flag.IntVar(&o.runs, "runs", 5, "alternating runs behind each ratio")
 	flag.DurationVar(&o.duration, "duration", 3*time.Second, "measured window in the sections shop and idle; the others use a part of it")

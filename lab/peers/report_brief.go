@@ -59,6 +59,28 @@ func (s *sitting) search(ctx context.Context) error {
 	})
 }
 
+// books times a trial balance as raftlab bench books does.
+func (s *sitting) books(ctx context.Context) error {
+	b, err := s.startBank(ctx, s.o.raftbank, 3, 1)
+	if err != nil {
+		return err
+	}
+	return b.during(ctx, func() error {
+		books, err := bench.NewBooksBench(b.servers, bench.BooksSize{Customers: max(s.o.customers/10, 1), Payments: 5 * s.payments})
+		if err != nil {
+			return err
+		}
+		if err := books.Fill(ctx, func(int) {}); err != nil {
+			return err
+		}
+		row, err := books.Measure(ctx, bench.BooksLoad{Rate: 200, Duration: 3 * s.o.duration})
+		if err == nil {
+			s.print(&table{Title: "Trial balance", Header: bench.BooksColumns, Rows: [][]string{row}})
+		}
+		return err
+	})
+}
+
 // peers compares plain transfers with PostgreSQL and etcd, as the program does without a command.
 func (s *sitting) peers(ctx context.Context) error {
 	o := *s.o

@@ -76,6 +76,8 @@ type result struct {
 	// Stored is set by the section on disk space, and IdlePercent by that on an idle bank.
 	Stored      *stored `json:"stored,omitempty"`
 	IdlePercent float64 `json:"idle_percent,omitempty"`
+	// FailoverMs is set by the section on failover.
+	FailoverMs float64 `json:"failover_ms,omitempty"`
 }
 
 // loadSeconds is the length of the load, whose warm-up has deferred work too.
