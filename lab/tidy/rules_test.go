@@ -1,6 +1,10 @@
 package tidy
 
-import "strings"
+import (
+	"slices"
+	"strings"
+	"testing"
+)
 
 // layer says what a package may import.
 type layer struct {
@@ -154,6 +158,33 @@ var layers = map[string]layer{
 	"cmd/raftlab":         {},
 
 	"lab/deprecated/linear": {},
+}
+
+// folders lists the product's folders from the bottom up. A package imports only from its own folder
+// and from earlier ones.
+var folders = []string{
+	"internal/support", "internal/text", "internal/core", "api", "internal/api", "internal/config", "internal/network",
+	"internal/storage", "internal/server", "internal/client", "client", "internal/bank", "internal/frontend", "raftbanktest", "cmd",
+}
+
+// TestFoldersPointOneWay checks that the table of layers allows no import from a higher folder.
+func TestFoldersPointOneWay(t *testing.T) {
+	height := func(dir string) int {
+		return slices.IndexFunc(folders, func(f string) bool { return strings.HasPrefix(dir+"/", f+"/") })
+	}
+	for dir, l := range layers {
+		if isLab(dir) || strings.HasPrefix(dir, "examples") {
+			continue
+		}
+		if height(dir) < 0 {
+			t.Errorf("%s is in none of the folders", dir)
+		}
+		for _, imported := range l.Own {
+			if height(imported) > height(dir) {
+				t.Errorf("%s may import %s, which is in a higher folder", dir, imported)
+			}
+		}
+	}
 }
 
 // isLab reports whether a directory belongs to the laboratory.

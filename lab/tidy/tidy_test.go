@@ -112,11 +112,12 @@ func check(t *testing.T, root, commandLine string) *tree {
 	for _, f := range all.files {
 		all.words(f)
 		all.layer(f)
+		all.citations(f, documents)
 	}
 	all.mapOrder(t)
 	all.copies()
-	for name, text := range documents {
-		all.links(name, text)
+	for name := range documents {
+		all.links(name, documents)
 	}
 	if commandLine == "" {
 		commandLine = documents["docs/reference/cli.md"] + documents["docs/reference/commands.md"]
@@ -235,49 +236,6 @@ func (t *tree) words(f *file) {
 	})
 }
 
-var (
-	link     = regexp.MustCompile(`\]\(([^)\s#]+)[^)\s]*\)`)
-	testName = regexp.MustCompile(`\b((?:Test|Fuzz|Example)[A-Z][A-Za-z0-9]+)(\.\.\.)?`)
-	place    = regexp.MustCompile("`([a-z/]+\\.go)`: `(\\w+)`")
-)
-
-// links checks that what a document points to is there: files, tests by name (dots stand for the rest of a name), and functions that
-// are named behind their file.
-func (t *tree) links(name, text string) {
-	say := func(i int, what string) {
-		t.problems = append(t.problems, fmt.Sprintf("%s:%d: link: nothing is at %s", name, i+1, what))
-	}
-	for i, line := range strings.Split(text, "\n") {
-		for _, m := range link.FindAllStringSubmatch(line, -1) {
-			if _, err := os.Stat(filepath.Join(t.root, path.Dir(name), m[1])); err != nil && !strings.Contains(m[1], "://") {
-				say(i, m[1])
-			}
-		}
-		for _, m := range testName.FindAllStringSubmatch(line, -1) {
-			if !slices.ContainsFunc(t.files, func(f *file) bool {
-				return f.test && slices.ContainsFunc(f.lines, func(l string) bool {
-					return strings.HasPrefix(l, "func "+m[1]) && (m[2] != "" || strings.HasPrefix(l, "func "+m[1]+"("))
-				})
-			}) {
-				say(i, m[0])
-			}
-		}
-		for _, m := range place.FindAllStringSubmatch(line, -1) {
-			if !slices.ContainsFunc(t.files, func(f *file) bool { return f.path == m[1] && f.declares(m[2]) }) {
-				say(i, m[0])
-			}
-		}
-	}
-}
-
-// declares reports whether a file has a function or method of a name.
-func (f *file) declares(name string) bool {
-	return slices.ContainsFunc(f.Decls, func(d ast.Decl) bool {
-		fn, ok := d.(*ast.FuncDecl)
-		return ok && fn.Name.Name == name
-	})
-}
-
 // commands checks that a document names, in backquotes, every command and flag of the command line and every JSON field of servers'
 // answers. Files named deprecated*.go and fields tagged as deprecated are exempt: the manual hides them.
 // So are the servers' pages of the company's books, which only the client reads.
@@ -344,6 +302,7 @@ func TestRulesFire(t *testing.T) {
 	want := []string{
 		"internal/core/shard: doc", "internal/stray: doc", "internal/util: doc", "internal/stray: table", "internal/util: table",
 		"internal/util/util.go:1: name", "guide.md:2: link", "guide.md:3: link", "guide.md:3: link", "guide.md:4: link",
+		"guide.md:5: link", "guide.md:5: link", "guide.md:6: link", "guide.md:6: link",
 		// A mark beside these would be their docstring.
 		"internal/core/shard/bad.go:24: doc", "internal/core/shard/bad.go:33: doc",
 	}

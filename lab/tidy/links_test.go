@@ -1,0 +1,122 @@
+package tidy
+
+import (
+	"fmt"
+	"go/ast"
+	"os"
+	"path"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+)
+
+var (
+	link     = regexp.MustCompile(`(?:\]\(|\bsrc(?:set)?=")([^)"\s]+)[)"]`)
+	testName = regexp.MustCompile(`\b((?:Test|Fuzz|Example)[A-Z][A-Za-z0-9]+)(\.\.\.)?`)
+	place    = regexp.MustCompile("`([a-z/]+\\.go)`: `(\\w+)`")
+
+	heading   = regexp.MustCompile(`^#{1,6} +(.*)`)
+	notInSlug = regexp.MustCompile(`[^\p{L}\p{N}_ -]`)
+
+	// citation matches the name of a page in Go source, with the title of a section before or after it.
+	citation = regexp.MustCompile(`(?:\\?"([^"\\]+)\\?" in )?(docs/[\w/.-]+\.md)(?:, \\?"([A-Z][^"\\]+)\\?")?`)
+)
+
+// slug returns the anchor that GitHub gives a heading.
+func slug(title string) string {
+	return strings.ReplaceAll(notInSlug.ReplaceAllString(strings.ToLower(title), ""), " ", "-")
+}
+
+// anchors returns the anchors of a document's headings. A repeated heading gets a number.
+func anchors(text string) []string {
+	var found []string
+	seen, inCode := map[string]int{}, false
+	for line := range strings.Lines(text) {
+		if strings.HasPrefix(strings.TrimSpace(line), "```") {
+			inCode = !inCode
+		}
+		m := heading.FindStringSubmatch(line)
+		if m == nil || inCode {
+			continue
+		}
+		name := slug(m[1])
+		if seen[name]++; seen[name] > 1 {
+			name = fmt.Sprintf("%s-%d", name, seen[name]-1)
+		}
+		found = append(found, name)
+	}
+	return found
+}
+
+// links checks that what a document points to exists: files, headings, tests by name (dots stand for
+// the rest of a name), and functions that are named after their file.
+func (t *tree) links(name string, documents map[string]string) {
+	say := func(i int, what string) {
+		t.problems = append(t.problems, fmt.Sprintf("%s:%d: link: nothing is at %s", name, i+1, what))
+	}
+	for i, line := range strings.Split(documents[name], "\n") {
+		for _, m := range link.FindAllStringSubmatch(line, -1) {
+			if !t.resolves(name, m[1], documents) {
+				say(i, m[1])
+			}
+		}
+		for _, m := range testName.FindAllStringSubmatch(line, -1) {
+			if !slices.ContainsFunc(t.files, func(f *file) bool {
+				return f.test && slices.ContainsFunc(f.lines, func(l string) bool {
+					return strings.HasPrefix(l, "func "+m[1]) && (m[2] != "" || strings.HasPrefix(l, "func "+m[1]+"("))
+				})
+			}) {
+				say(i, m[0])
+			}
+		}
+		for _, m := range place.FindAllStringSubmatch(line, -1) {
+			if !slices.ContainsFunc(t.files, func(f *file) bool { return f.path == m[1] && f.declares(m[2]) }) {
+				say(i, m[0])
+			}
+		}
+	}
+}
+
+// resolves reports whether the target of a link in a document exists. Other sites are not contacted.
+func (t *tree) resolves(from, target string, documents map[string]string) bool {
+	if strings.Contains(target, "://") {
+		return true
+	}
+	name, anchor, hasAnchor := strings.Cut(target, "#")
+	if name == "" {
+		name = path.Base(from)
+	}
+	name = path.Join(path.Dir(from), name)
+	if text, isDocument := documents[name]; isDocument && hasAnchor {
+		return slices.Contains(anchors(text), anchor)
+	}
+	_, err := os.Stat(filepath.Join(t.root, name))
+	return err == nil
+}
+
+// citations checks the pages and sections that comments and messages name.
+func (t *tree) citations(f *file, documents map[string]string) {
+	for i, line := range f.lines {
+		if !strings.Contains(line, "docs/") {
+			continue
+		}
+		for _, m := range citation.FindAllStringSubmatch(line, -1) {
+			text, found := documents[m[2]]
+			for _, title := range []string{m[1], m[3]} {
+				found = found && (title == "" || slices.Contains(anchors(text), slug(title)))
+			}
+			if !found {
+				t.problems = append(t.problems, fmt.Sprintf("%s:%d: link: nothing is at %s", f.path, i+1, m[0]))
+			}
+		}
+	}
+}
+
+// declares reports whether a file has a function or method of a name.
+func (f *file) declares(name string) bool {
+	return slices.ContainsFunc(f.Decls, func(d ast.Decl) bool {
+		fn, ok := d.(*ast.FuncDecl)
+		return ok && fn.Name.Name == name
+	})
+}
