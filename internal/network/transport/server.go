@@ -46,6 +46,7 @@ type Options struct {
 	Authority *keys.Authority
 	Peers     []shard.Server // the servers of the configuration; this one is skipped. SetPlacement adds more
 	Listen    string         // host:port; port 0 takes a free one
+	Listener  net.Listener   // if not nil, it is used in place of Listen, and Close closes it
 	Logger    *slog.Logger
 	Requests  *requestlog.Log // gets the changing requests of clients; may be nil
 
@@ -119,7 +120,11 @@ func Listen(o Options) (*Server, error) {
 	if o.ClientsBytes == 0 {
 		o.ClientsBytes = defaultTotalBytes
 	}
-	l, err := net.Listen("tcp", o.Listen)
+	l := o.Listener
+	var err error
+	if l == nil {
+		l, err = net.Listen("tcp", o.Listen)
+	}
 	if errors.Is(err, syscall.EADDRINUSE) {
 		advice := "stop it, or give the server another address in the configuration"
 		if _, cluster, ok := o.Topology.Server(o.Server); ok && cluster.Parent != 0 {

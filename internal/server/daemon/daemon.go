@@ -94,6 +94,7 @@ type node struct {
 	authority *keys.Authority // nil: the bank is open
 	dir       *datadir.Dir
 	clock     *hostClock
+	listener  net.Listener // of a temporary server; nil: the server opens its port
 	net       *transport.Server
 	listening time.Time        // when the port was opened
 	addresses *shard.Addresses // that net was given last
@@ -111,8 +112,12 @@ type node struct {
 // process must end then, and nothing that was acknowledged is lost.
 func Run(ctx context.Context, o Options) error { return run(ctx, o, vfs.Default) }
 
-func run(ctx context.Context, o Options, fs vfs.FS) (err error) {
-	n := &node{o: o}
+func run(ctx context.Context, o Options, fs vfs.FS) error {
+	return (&node{o: o}).run(ctx, fs, tickInterval)
+}
+
+// run runs the server. Its ticks have the length firstTicks until it leads, and tickInterval from then on.
+func (n *node) run(ctx context.Context, fs vfs.FS, firstTicks time.Duration) (err error) {
 	defer n.close()
 	if err := n.open(fs); err != nil {
 		return err
@@ -121,9 +126,12 @@ func run(ctx context.Context, o Options, fs vfs.FS) (err error) {
 	if n.server, err = eventloop.New(n.serverOptions(ctx)); err != nil {
 		return err
 	}
-	ticker := time.NewTicker(tickInterval)
+	l, ticker := newLoop(n), time.NewTicker(firstTicks)
 	defer ticker.Stop()
-	return newLoop(n).run(ctx, ticker.C)
+	if firstTicks != tickInterval {
+		l.hurried = ticker
+	}
+	return l.run(ctx, ticker.C)
 }
 
 // serverOptions says what this process decides about the server's parts.
@@ -210,7 +218,7 @@ func (n *node) listen(addr string) (err error) {
 	}
 	n.net, err = transport.Listen(transport.Options{
 		Server: n.o.Server, Shard: n.cluster.Shard, Topology: *n.o.Topology, Keys: n.keys, Authority: n.authority,
-		Peers: n.o.Topology.Servers(), Listen: addr, Logger: n.o.Logger, AllowFaults: n.o.AllowFaults,
+		Peers: n.o.Topology.Servers(), Listen: addr, Listener: n.listener, Logger: n.o.Logger, AllowFaults: n.o.AllowFaults,
 		MaxClients: places, Requests: n.o.Requests,
 	})
 	if err != nil {

@@ -35,6 +35,7 @@ type loop struct {
 	busy      chan struct{} // closed
 	disk      vfs.DiskUsage // at the last look
 	envelopes []transport.Envelope
+	hurried   *time.Ticker // ticks too fast, until this server leads; nil: ticks have their usual length
 }
 
 func newLoop(n *node) *loop {
@@ -123,6 +124,10 @@ func (l *loop) wait(done *<-chan struct{}, ticks <-chan time.Time, busy bool) er
 		}
 		if r := l.server.Replica(); r != nil {
 			r.OfferTable(l.node.net.PeerTable())
+			if l.hurried != nil && r.Group.IsLeader() {
+				l.hurried.Reset(tickInterval)
+				l.hurried = nil
+			}
 		}
 		in.resume()
 		l.node.followAddresses()

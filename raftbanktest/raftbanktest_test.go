@@ -1,0 +1,153 @@
+package raftbanktest_test
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"os"
+	"path/filepath"
+	"runtime"
+	"strings"
+	"testing"
+	"time"
+
+	"raftbank/client"
+	"raftbank/lab/process"
+	"raftbank/raftbanktest"
+)
+
+// TestExample runs the example, which go test only compiles.
+func TestExample(test *testing.T) {
+	t = test
+	ExampleNew()
+}
+
+func must(t *testing.T, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
+// request sends an HTTP request, and checks that it succeeds with a response that contains want.
+func request(t *testing.T, methodAndURL, body, want string) {
+	t.Helper()
+	method, url, _ := strings.Cut(methodAndURL, " ")
+	r, err := http.NewRequestWithContext(t.Context(), method, url, strings.NewReader(body))
+	must(t, err)
+	r.Header.Set("Content-Type", "application/json")
+	response, err := http.DefaultClient.Do(r)
+	must(t, err)
+	defer func() { _ = response.Body.Close() }()
+	text, err := io.ReadAll(response.Body)
+	if err != nil || response.StatusCode >= 300 || !strings.Contains(string(text), want) {
+		t.Fatalf("%s: %d %s, %v; want %s", methodAndURL, response.StatusCode, text, err, want)
+	}
+}
+
+// wallets opens two accounts on different clusters, and gives the first one 100 cents.
+func wallets(t *testing.T, bank *client.Client) (ana, ben client.Account) {
+	t.Helper()
+	accounts, err := bank.OpenAccounts(t.Context(),
+		client.Opening{Name: "ana:wallet", Currency: "EUR"}, client.Opening{Name: "ben:wallet", Currency: "EUR"})
+	must(t, err)
+	_, err = bank.Transfer(t.Context(), client.Transfer{From: client.World, To: accounts[0], Amount: client.Units(100)})
+	must(t, err)
+	return accounts[0], accounts[1]
+}
+
+func TestPaymentsBetweenClusters(t *testing.T) {
+	t.Parallel()
+	bank, url := raftbanktest.New(t)
+	ana, ben := wallets(t, bank)
+	paid, err := bank.Transfer(t.Context(), client.Transfer{From: ana, To: ben, Amount: client.Units(30)})
+	if err != nil || paid.Kind != "cross" {
+		t.Fatalf("a payment of kind %q, %v; want one between clusters", paid.Kind, err)
+	}
+	request(t, "GET "+url+"/v1/accounts/ben:wallet", "", `"balance":"30"`)
+	request(t, "PUT "+url+"/v1/transfers/order-1", `{"parts":[{"from":"ana:wallet","to":"ben:wallet","amount":"12"}]}`, `"committed"`)
+	if b, err := bank.Balance(t.Context(), ben); err != nil || b.Balance != "42" {
+		t.Errorf("balance %s, %v; want 42", b.Balance, err)
+	}
+	must(t, bank.Close())
+	request(t, "GET "+url+"/v1/accounts/ana:wallet", "", `"balance":"58"`)
+}
+
+// TestReportsShowOnlyTheTest also shows that features of the newest format level work.
+func TestReportsShowOnlyTheTest(t *testing.T) {
+	t.Parallel()
+	bank, url := raftbanktest.New(t)
+	ctx := t.Context()
+	request(t, "GET "+url+"/v1/accounts", "", `"accounts":[]`)
+	request(t, "GET "+url+"/v1/books/trial-balance", "", `"currencies":[]`)
+
+	ana, ben := wallets(t, bank)
+	request(t, "POST "+url+"/v1/books/accounts", `{"name":"@sales","type":"revenue"}`, "@sales")
+	sales, err := bank.Find(ctx, "@sales")
+	must(t, err)
+	paid, err := bank.Transfer(ctx, client.Transfer{From: ana, To: ben, Amount: client.Units(30),
+		And: []client.Part{{From: ana, To: sales, Amount: client.Units(10)}}, Note: client.Note{Reference: "order 4711"}})
+	must(t, err)
+	_, err = bank.Refund(ctx, client.Refund{Payment: paid.Transfer.ID, Amount: client.Units(4)})
+	must(t, err)
+	trial, err := bank.Books().TrialBalance(ctx, client.ReportQuery{})
+	if err != nil || len(trial.Currencies) != 1 || trial.Currencies[0].Total.ClosingCredit != "100" {
+		t.Errorf("trial balance: %+v, %v; want 100 cents", trial, err)
+	}
+	_, err = process.Await(time.Minute, "the search finds 1 payment, and there are 3 events", func() (bool, string) {
+		found, err := bank.Search(ctx, client.SearchQuery{Text: "4711"})
+		must(t, err)
+		feed, err := bank.Events(ctx, "")
+		must(t, err)
+		return len(found.Transfers) == 1 && len(feed.Events) == 3, fmt.Sprintf("%+v\n%+v", found, feed)
+	})
+	must(t, err)
+}
+
+func TestBanksAreIndependent(t *testing.T) {
+	t.Parallel()
+	first, _ := raftbanktest.New(t)
+	second, _ := raftbanktest.New(t)
+	wallets(t, first)
+	if a, err := second.Find(t.Context(), "ana:wallet"); !errors.Is(err, client.ErrNoAccount) {
+		t.Errorf("the second bank has account %s of the first: %v", a, err)
+	}
+}
+
+// TestLeavesNothing is not parallel, so no other bank runs meanwhile.
+func TestLeavesNothing(t *testing.T) {
+	dir := t.TempDir()
+	t.Chdir(dir)
+	for _, name := range []string{"TMPDIR", "HOME", "RAFTBANK_DATA_DIR", "RAFTBANK_CONFIG", "RAFTBANK_TOKEN"} {
+		t.Setenv(name, dir)
+	}
+	descriptors := func() int {
+		open, _ := filepath.Glob("/proc/self/fd/*") // none on other systems than Linux
+		return len(open)
+	}
+	use := func(t *testing.T) {
+		bank, url := raftbanktest.New(t)
+		wallets(t, bank)
+		request(t, "GET "+url+"/v1/transfers", "", "ana:wallet")
+	}
+	t.Run("first", use) // the runtime keeps descriptors for polling the network
+	before := descriptors()
+	t.Run("second", use)
+
+	if files, err := os.ReadDir(dir); err != nil || len(files) > 0 {
+		t.Errorf("files are left: %v, %v", files, err)
+	}
+	// A goroutine may still be listed just after it has reported its end.
+	_, err := process.Await(time.Minute, "goroutines have ended and ports are closed", func() (bool, string) {
+		stacks := make([]byte, 1<<20)
+		stacks = stacks[:runtime.Stack(stacks, true)]
+		for stack := range strings.SplitSeq(string(stacks), "\n\n") {
+			if !strings.Contains(stack, "\ntesting.") {
+				return false, stack
+			}
+		}
+		return descriptors() <= before, "file descriptors are left"
+	})
+	must(t, err)
+}
