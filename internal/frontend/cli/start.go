@@ -17,6 +17,7 @@ import (
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
 
 	"raftbank/client"
 	"raftbank/internal/client/clienthook"
@@ -52,7 +53,8 @@ type startArgs struct {
 func newStartCmd(a *App) *cobra.Command {
 	var s startArgs
 	var clusters int
-	var empty bool
+	var empty, temporary bool
+	var given []string // flags on the command line, as opposed to the environment
 	var cmd *cobra.Command
 	cmd = a.newCommand("start", "Run a bank on this machine, with HTTP API and console",
 		"Starts every server of the bank as a child process and serves the HTTP API and the web console until Ctrl-C or SIGTERM. "+
@@ -64,7 +66,11 @@ func newStartCmd(a *App) *cobra.Command {
 			"By default, a new bank has numbered accounts with play money. --empty creates one without them, for real books. This cannot be changed later.\n\n"+
 			"On a loopback address, a new bank is open: requests need no token. With any other --listen address, a new bank is "+
 			"protected: it uses TLS and requires tokens, and the first token is written to admin.token in the data directory. "+
-			"An existing open bank is never served beyond loopback.",
+			"An existing open bank is never served beyond loopback.\n\n"+
+			"--temporary runs a new, open bank for tests: in memory, on free loopback ports, with one server per cluster, all in this process. "+
+			"Once payments work, it prints one line of JSON with url (the HTTP address), servers (for the Go client) and config (a file for --config). "+
+			"SIGINT, SIGTERM or SIGHUP stops the bank and discards it. Of this command's flags, only --clusters, --empty and --log-level apply: "+
+			"the others and --config are refused, and their environment variables are ignored.",
 		func(ctx context.Context, _ []string) error {
 			if cmd.Flags().Changed("clusters") {
 				s.Clusters = &clusters
@@ -72,15 +78,22 @@ func newStartCmd(a *App) *cobra.Command {
 			if cmd.Flags().Changed("empty") {
 				s.Empty = &empty
 			}
+			if temporary {
+				return runTemporary(ctx, a, s, given)
+			}
 			return a.runStart(ctx, s)
 		})
-	cmd.Example = "  raftbank start\n  raftbank start --empty --clusters 1\n  raftbank start --data-dir /srv/bank --port 8080\n  raftbank start --listen 0.0.0.0"
+	cmd.PreRun = func(*cobra.Command, []string) { // before the environment is applied
+		cmd.Flags().Visit(func(f *pflag.Flag) { given = append(given, f.Name) })
+	}
+	cmd.Example = "  raftbank start\n  raftbank start --empty --clusters 1\n  raftbank start --data-dir /srv/bank --port 8080\n  raftbank start --listen 0.0.0.0\n  raftbank start --temporary --empty"
 	// The default configuration depends on --data-dir.
 	cmd.Annotations = map[string]string{needsNoConfig: ""}
 	f := cmd.Flags()
 	f.StringVar(&s.DataDir, "data-dir", defaultDataDir, "`DIR` for the bank's key and one subdirectory per server")
 	f.IntVar(&clusters, "clusters", 0, "create a new bank with `N` clusters of 3 servers and 1,000 accounts each (default: as in the configuration, normally 3)")
 	f.BoolVar(&empty, "empty", false, emptyUsage)
+	f.BoolVar(&temporary, "temporary", false, "run a bank for tests, in memory and on free ports, and print its addresses as JSON")
 	f.StringVar(&s.Listen, "listen", "127.0.0.1", "serve HTTP on interface `HOST`")
 	f.IntVar(&s.Port, "port", clientPort, "serve HTTP on port `N`")
 	f.BoolVar(&s.TLS.PlainHTTP, "plain-http", false, plainHTTPUsage)

@@ -17,6 +17,14 @@ import (
 // processes on one machine.
 const maxStartClusters = 16
 
+// checkStartClusters checks the value of start --clusters.
+func checkStartClusters(clusters int) error {
+	if clusters < 1 || clusters > maxStartClusters {
+		return exit.Usagef("--clusters must be between 1 and %d, got %d", maxStartClusters, clusters)
+	}
+	return nil
+}
+
 // localBank returns the default configuration with another number of clusters.
 func localBank(clusters int) *shard.Topology {
 	t := shard.DefaultTopology()
@@ -28,8 +36,8 @@ func localBank(clusters int) *shard.Topology {
 // chooseClusters applies --clusters to the loaded configuration. It reports whether that has
 // changed, and must be saved with saveClusters.
 func (a *App) chooseClusters(clusters int, dataDir string) (changed bool, err error) {
-	if clusters < 1 || clusters > maxStartClusters {
-		return false, exit.Usagef("--clusters must be between 1 and %d, got %d", maxStartClusters, clusters)
+	if err := checkStartClusters(clusters); err != nil {
+		return false, err
 	}
 	// The command line that created a bank stays valid after the bank has grown.
 	have := len(a.Topology.Clusters)

@@ -94,6 +94,11 @@ func (w *steadyWriter) flush(ctx context.Context) {
 // without a terminal stops it. format is that of the log.
 func (a *App) steady(format string) {
 	a.becomeService()
+	steadyStreams(a, format)
+}
+
+// steadyStreams keeps a reader of the App's output from stopping this process.
+func steadyStreams(a *App, format string) {
 	signal.Ignore(syscall.SIGPIPE) // else a reader that is gone would end the process
 	tell := func(w io.Writer, lost int) {
 		if l, err := newLogger(w, "info", format); err == nil {
