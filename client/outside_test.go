@@ -9,26 +9,24 @@ import (
 	"strings"
 	"testing"
 
-	"raftbank/internal/client/clienthook"
-	"raftbank/internal/core/ledger"
-	"raftbank/internal/core/wire"
-	"raftbank/lab/sessiontest"
+	"raftbank/internal/frontend/tempbank"
 )
 
 // servers are those of the examples' bank. A real program names its own.
 var servers string
 
 func TestMain(m *testing.M) {
-	bank, stop := sessiontest.Serve()
-	defer stop()
-	servers = bank.Topology.Clusters[0].Servers[0].Addr
-	for _, c := range bank.Topology.Clusters { // as in any new bank
-		raise := &wire.ChangeRequest{Changes: []ledger.Change{ledger.RaiseLevel(ledger.Level)}}
-		if _, err := clienthook.Ask(context.Background(), c.Servers[0].Addr, raise); err != nil {
-			log.Fatal(err)
-		}
+	// The examples use numbered accounts and have no testing.T, so they cannot use raftbanktest.
+	bank, err := tempbank.Start(context.Background(), tempbank.Options{Clusters: 2})
+	if err != nil {
+		log.Fatal(err)
 	}
-	os.Exit(m.Run())
+	servers = bank.Servers()
+	code := m.Run()
+	if err := bank.Close(); err != nil {
+		log.Fatal(err)
+	}
+	os.Exit(code)
 }
 
 // TestExamplesCompileOutside compiles the examples in a module of somebody else, who cannot import anything internal.

@@ -4,7 +4,6 @@ import (
 	"bufio"
 	"html"
 	"io"
-	"net"
 	"net/http"
 	"net/http/httptest"
 	"net/url"
@@ -14,8 +13,7 @@ import (
 	"testing"
 
 	"raftbank/client"
-	"raftbank/internal/frontend/httpapi"
-	"raftbank/lab/clienttest"
+	"raftbank/raftbanktest"
 )
 
 var form = regexp.MustCompile(`action="(/\w+/([\w-]+))"><input type=hidden name=id value="([^"]+)"><input type=hidden name=drawn value="([^"]+)">`)
@@ -78,7 +76,8 @@ func visit(t *testing.T, shop string) {
 // TestWallet visits the shop in Go, and the one in Python if Python is there.
 func TestWallet(t *testing.T) {
 	t.Run("go", func(t *testing.T) {
-		s := httptest.NewServer(handler(clienttest.Open(t)))
+		bank, _ := raftbanktest.New(t)
+		s := httptest.NewServer(handler(bank))
 		defer s.Close()
 		visit(t, s.URL+"/ann")
 	})
@@ -87,9 +86,8 @@ func TestWallet(t *testing.T) {
 		if err != nil {
 			t.Skip(err)
 		}
-		api := httptest.NewServer(httpapi.New(httpapi.Options{Bank: clienttest.Open(t), Listen: &net.TCPAddr{IP: net.IPv4(127, 0, 0, 1)}}))
-		defer api.Close()
-		shop := exec.CommandContext(t.Context(), python, "wallet.py", api.URL, "0")
+		_, api := raftbanktest.New(t)
+		shop := exec.CommandContext(t.Context(), python, "wallet.py", api, "0")
 		out, err := shop.StdoutPipe()
 		if err == nil {
 			err = shop.Start()

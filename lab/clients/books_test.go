@@ -5,10 +5,10 @@ package clients
 import (
 	"encoding/csv"
 	"encoding/json"
-	"fmt"
 	"maps"
 	"net/url"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"slices"
 	"strconv"
@@ -18,7 +18,6 @@ import (
 	"time"
 
 	"raftbank/client"
-	"raftbank/internal/config"
 	"raftbank/lab/process"
 )
 
@@ -78,30 +77,25 @@ func TestBooks(t *testing.T) {
 	}
 }
 
-// startEmptyBank runs raftbank start --empty on free ports. The bank has three clusters, so that its
-// reports must merge their shares of the company accounts.
+// startEmptyBank runs a temporary bank. It has three clusters, so that its reports must merge their
+// shares of the company accounts.
 func startEmptyBank(t *testing.T, program string) bank {
 	t.Helper()
-	b, err := process.NewBank(program, t.TempDir(), nil)
+	cmd := exec.Command(program, "start", "--temporary", "--empty", "--clusters", "3")
+	cmd.Stderr = t.Output()
+	out, err := cmd.StdoutPipe()
+	if err == nil {
+		err = cmd.Start()
+	}
 	if err != nil {
 		t.Fatal(err)
 	}
-	t.Cleanup(func() { _ = b.Close() })
-	empty := *b.Topology
-	empty.MakeEmpty()
-	if err := os.WriteFile(b.Config, []byte(config.Format(&empty)), 0o600); err != nil {
+	t.Cleanup(func() { _, _ = cmd.Process.Signal(syscall.SIGTERM), cmd.Wait() })
+	var ready struct{ URL string }
+	if err := json.NewDecoder(out).Decode(&ready); err != nil {
 		t.Fatal(err)
 	}
-	p, err := process.Start(program, filepath.Join(t.TempDir(), "start.log"), nil,
-		"start", "--empty", "--data-dir", b.Dir, "--port", fmt.Sprint(b.Ports[0]))
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() { p.Stop(syscall.SIGTERM) })
-	if _, err := process.Await(bound, "the bank is ready", func() (bool, string) { return strings.Contains(p.Log(), "Press Ctrl-C"), p.Log() }); err != nil {
-		t.Fatal(err)
-	}
-	return bank{Bank: b, url: fmt.Sprintf("http://127.0.0.1:%d", b.Ports[0])}
+	return bank{url: ready.URL}
 }
 
 // raftbankReports also returns the lines of the income statement, by section and name.
