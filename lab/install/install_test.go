@@ -7,6 +7,9 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
+	"strings"
+	"syscall"
 	"testing"
 	"time"
 
@@ -33,9 +36,11 @@ func TestInstall(t *testing.T) {
 
 func fromClone(u user, version string) {
 	dir := u.t.TempDir()
-	u.want(dir, blocks(u.t, "Build from source", 2)[0], "raftbank "+version+" (")
+	u.want(dir, blocks(u.t, "Build from source", 1)[0], "raftbank "+version+" (")
 	u.want(dir, "raftbank --version", "raftbank "+version+"\n")
 	u.want(dir, "raftlab version", "raftlab "+version+"\n")
+	firstPayment(u)
+	testWithPytest(u)
 	// The other kinds of build need only this much of the program, which is much quicker to build.
 	write(u.t, filepath.Join(dir, "main.go"), `package main; import "raftbank/internal/support/buildinfo"; func main() { print(buildinfo.Version()) }`)
 	const probe = "mkdir probe; cp ../main.go probe; go build $flags -o ../version ./probe; ../version 2>&1"
@@ -47,22 +52,67 @@ func fromClone(u user, version string) {
 	}
 }
 
-// fromModule installs raftbank without a clone, and pays through it with the page's Go program.
+// firstPayment makes the page's first payment twice, in a bank on free ports instead of the default ones.
+func firstPayment(u user) {
+	t, dir := u.t, u.t.TempDir()
+	steps := blocks(t, "Your first payment", 3)
+	ports, err := freeport.Take(2)
+	if err != nil {
+		t.Fatal(err)
+	}
+	config := writeConfig(t, dir, fmt.Sprint("127.0.0.1:", ports[0]))
+	u.env = slices.Concat(u.env, []string{"RAFTBANK_CONFIG=" + config, "no_proxy=127.0.0.1"})
+	start := exec.Command("sh", "-c", fmt.Sprintf("exec %s --port %d", strings.TrimSpace(steps[0]), ports[1]))
+	start.Dir, start.Env = dir, u.env
+	bank, err := process.StartCommand(start, filepath.Join(dir, "log"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer bank.Stop(syscall.SIGTERM)
+	if _, err := process.Await(time.Minute, "the bank starts", func() (bool, string) {
+		return strings.Contains(bank.Log(), " is ready at "), bank.Log()
+	}); err != nil {
+		t.Fatal(err)
+	}
+	pay := strings.ReplaceAll(steps[1], ":9000", fmt.Sprint(":", ports[1]))
+	for range 2 {
+		u.want(dir, pay, `"balance":"5000"`)
+	}
+	u.want(dir, steps[2], "deposit-1")
+}
+
+// testWithPytest runs the page's Python test, with the version of pytest that lab/clients pins.
+func testWithPytest(u user) {
+	t, dir := u.t, u.t.TempDir()
+	pins, err := filepath.Abs("../clients/testdata/tools.txt")
+	if err != nil {
+		t.Fatal(err)
+	}
+	u.run(dir, fmt.Sprintf("python3 -m venv venv; venv/bin/pip install --quiet --no-compile --constraint %q pytest", pins))
+	write(t, filepath.Join(dir, "test_shop.py"), blocks(t, "Testing your application", 3)[2])
+	u.want(dir, "no_proxy=127.0.0.1 venv/bin/pytest", "1 passed")
+}
+
+// fromModule installs raftbank without a clone, and runs the page's Go program and its Go test.
 func fromModule(u user, version string) {
 	t, dir := u.t, u.t.TempDir()
-	u.want(dir, blocks(t, "Build from source", 2)[1], "raftbank "+version+" (")
+	u.want(dir, blocks(t, "Install without a clone", 1)[0], "raftbank "+version+" (")
 
 	client := blocks(t, "Go client", 2)
 	write(t, filepath.Join(dir, "main.go"), client[0])
 	u.run(dir, client[1])
 	u.want(dir, "cat go.mod", "replace raftbank => git.example.com/raftbank.git v0.0.0-20260104093001-")
 
+	test := blocks(t, "Testing your application", 3)
+	write(t, filepath.Join(dir, "main_test.go"), test[0])
+	u.want(dir, test[1], "PASS\nok  \tshop\t")
+
 	ports, err := freeport.Take(1)
 	if err != nil {
 		t.Fatal(err)
 	}
-	addr, config := fmt.Sprint("127.0.0.1:", ports[0]), filepath.Join(dir, "bank.toml")
-	write(t, config, fmt.Sprintf("opening_balance = 10\n[[cluster]]\nshard = 1\naccounts = \"1-10\"\n[[cluster.server]]\nid = 1\naddr = %q\n", addr))
+	addr := fmt.Sprint("127.0.0.1:", ports[0])
+	config := writeConfig(t, dir, addr)
 	raftbank := u.run(dir, `echo "$GOBIN/raftbank"`)
 	server, err := process.Start(raftbank, filepath.Join(dir, "log"), nil,
 		"server", "1", "--config", config, "--data-dir", filepath.Join(dir, "data", "1"), "--exit-with-stdin")
@@ -110,6 +160,14 @@ func aptInstall(installed string) string {
 			adduser all 1 ca-certificates all 1 tzdata all 1 raftbank "$(dpkg --print-architecture)" ` + installed + ` >status
 		LC_ALL=C apt-get --simulate -o Dir::State::status="$PWD/status" -o Dir::Etc::SourceList=/dev/null -o Dir::Etc::SourceParts=/dev/null \
 			-o Dir::Cache::pkgcache= -o Dir::Cache::srcpkgcache= install ./later.deb`
+}
+
+// writeConfig writes the configuration of a bank with one server at addr, and returns its path.
+func writeConfig(t *testing.T, dir, addr string) string {
+	t.Helper()
+	config := filepath.Join(dir, "bank.toml")
+	write(t, config, fmt.Sprintf("opening_balance = 10\n[[cluster]]\nshard = 1\naccounts = \"1-10\"\n[[cluster.server]]\nid = 1\naddr = %q\n", addr))
+	return config
 }
 
 func write(t *testing.T, name, text string) {
