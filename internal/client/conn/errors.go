@@ -100,7 +100,11 @@ func (c *Conn) StartHint(r *session.Result) string {
 }
 
 func startServer(cluster *shard.Cluster) string {
-	return fmt.Sprintf("start a server with raftbank server %s, or a whole bank on this machine with raftbank start", cluster.Servers[0].ID)
+	first := cluster.Servers[0]
+	if !isLoopback(first.Addr) {
+		return fmt.Sprintf("check that server %s runs and that this machine can reach %s", first.ID, first.Addr)
+	}
+	return fmt.Sprintf("start a server with raftbank server %s, or a whole bank on this machine with raftbank start", first.ID)
 }
 
 // SilentCluster says that no server of a cluster answers.
