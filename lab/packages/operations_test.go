@@ -85,13 +85,13 @@ type occasion struct {
 var occasions = map[string]occasion{
 	"Production deployment": {after: func(s *site, _ string) {
 		s.want("raftbank balance user-42:eur", "50.00")
-		for _, name := range hosts {
-			s.without(name)
-		}
-		// What init prints makes a bank as well.
+		// What init prints makes a bank as well. This one has the numbered accounts that later checks use.
 		s.each("systemctl stop 'raftbank@*'; rm -r /etc/raftbank/* /var/lib/raftbank/* /etc/systemd/system/*.wants/raftbank@*")
 		s.run(printed(s.run("rm -r raftbank-machines; unset RAFTBANK_CONFIG; raftbank init --hosts " + strings.Join(hosts, ","))))
 		s.want("raftbank balance 1002", " 10")
+		for _, name := range hosts {
+			s.without(name)
+		}
 	}},
 	"HTTP API and console": {says: `"status":"committed"`, after: func(s *site, _ string) {
 		s.want("raftbank balance alice:eur", "100.00")
@@ -182,7 +182,7 @@ var occasions = map[string]occasion{
 	"After a restore": {says: "none lost, none added", after: func(s *site, _ string) {
 		s.followGuide()
 		s.machines["b.example"].want("until curl --silent --fail 127.0.0.1:9097/readyz; do sleep 0.2; done")
-		s.want(`raftbank backup verify "$BACKUP_TO-2"`, "totals match the audit")
+		s.want(`echo "$BACKUP_TO."; raftbank backup verify "$BACKUP_TO"`, "-2.", "totals match the audit")
 	}},
 	"Webhooks after a restore": {after: (*site).checkWebhooksResumed},
 	"Recovering from the loss of two machines": {

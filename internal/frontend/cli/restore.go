@@ -43,8 +43,9 @@ func newRestoreCmd(a *App) *cobra.Command {
 	var o restoreArgs
 	cmd := a.newCommand("restore DIR", "Create a new bank from a backup or from data directories",
 		"Writes a key, a configuration and a data directory for each server, and prints how to start them. The "+
-			"new bank has the same accounts, statements, holds and ids, but needs new tokens. Anything sent after the "+
-			"backup can be sent again with the same ids, and nothing is applied twice. No hold expires during the first 24 "+
+			"new bank has the same accounts, statements, holds and ids, but needs new tokens. Repeat the requests made since the "+
+			"backup in their original order, including those that opened accounts, and with the same ids: nothing is applied twice. "+
+			"Leave out those that were refused or cancelled, because the new bank may pay them. No hold expires during the first 24 "+
 			"hours after the restore, so resend captures within that time.\n\n"+
 			"A backup contains its own configuration. Use --config to give the new bank different addresses or a "+
 			"different number of servers; its clusters, accounts and currencies must stay the same. A backup from "+
@@ -192,7 +193,8 @@ func (a *App) makeBank(v report.Restored, notes newBankNotes, write func() (rest
 		}
 		b.WriteString("Use a new directory for this bank's backups.\n")
 		if v.Point != "" {
-			b.WriteString("Resend the payments made since the backup, and repeat any erasures and account changes since then.\n")
+			b.WriteString("Repeat the requests made since the backup in their original order: opened and changed accounts, payments and erasures.\n" +
+				"Leave out those that were refused or cancelled, because this bank may pay them.\n")
 		}
 		if notes.more != nil {
 			notes.more(&b)
