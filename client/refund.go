@@ -13,7 +13,8 @@ import (
 )
 
 // Refund asks to pay back all or part of a committed payment. Set exactly one of Amount, Total,
-// Amounts and All. docs/manual/05-search-events-exports.md explains how Amount and Total are divided over the parts.
+// Amounts and All. docs/reference/payments.md, "Refunds of several parts", explains how Amount and
+// Total are divided over the parts.
 type Refund struct {
 	ID      ID // of this refund; zero: NewID draws one
 	Payment ID

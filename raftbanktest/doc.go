@@ -11,8 +11,8 @@
 // money. Lists of accounts, searches, events and the trial balance contain only what the test has
 // done. Open accounts with [client.Client.OpenAccount], and fund them from [client.World].
 //
-// As in production, a balance shows a payment as soon as the call has returned, but events and
-// searches can show a payment between clusters a moment later. Poll for those.
+// As in production, balances and searches show a payment as soon as the call has returned. The event
+// of a payment between clusters can follow a moment later, so poll for events.
 //
 // It differs from a production bank in these ways:
 //

@@ -95,12 +95,13 @@ func TestReportsShowOnlyTheTest(t *testing.T) {
 	if err != nil || len(trial.Currencies) != 1 || trial.Currencies[0].Total.ClosingCredit != "100" {
 		t.Errorf("trial balance: %+v, %v; want 100 cents", trial, err)
 	}
-	_, err = process.Await(time.Minute, "the search finds 1 payment, and there are 3 events", func() (bool, string) {
-		found, err := bank.Search(ctx, client.SearchQuery{Text: "4711"})
-		must(t, err)
+	if found, err := bank.Search(ctx, client.SearchQuery{Text: "4711"}); err != nil || len(found.Transfers) != 1 {
+		t.Errorf("search: %+v, %v; want 1 payment", found, err)
+	}
+	_, err = process.Await(time.Minute, "there are 3 events", func() (bool, string) {
 		feed, err := bank.Events(ctx, "")
 		must(t, err)
-		return len(found.Transfers) == 1 && len(feed.Events) == 3, fmt.Sprintf("%+v\n%+v", found, feed)
+		return len(feed.Events) == 3, fmt.Sprintf("%+v", feed)
 	})
 	must(t, err)
 }

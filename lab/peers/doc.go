@@ -5,7 +5,7 @@
 // PostgreSQL driver. Load, clocks and histograms are those of raftbank's package loadtest: only the
 // target differs.
 //
-// The command "report" measures every figure of docs/manual/09-performance.md and prints Markdown tables.
+// The command "report" measures every figure of docs/internals/benchmarks.md and prints Markdown tables.
 // report.go lists its sections, and turns.go has the method by which they compare systems.
 //
 // Fairness: every system runs with the same durability (what is acknowledged has been synced to disk, by

@@ -16,8 +16,9 @@ var (
 	testName = regexp.MustCompile(`\b((?:Test|Fuzz|Example)[A-Z][A-Za-z0-9]+)(\.\.\.)?`)
 	place    = regexp.MustCompile("`([a-z/]+\\.go)`: `(\\w+)`")
 
-	heading   = regexp.MustCompile(`^#{1,6} +(.*)`)
-	notInSlug = regexp.MustCompile(`[^\p{L}\p{N}_ -]`)
+	heading       = regexp.MustCompile(`^#{1,6} +(.*)`)
+	sectionNumber = regexp.MustCompile(`^\d+-`)
+	notInSlug     = regexp.MustCompile(`[^\p{L}\p{N}_ -]`)
 
 	// citation matches the name of a page in Go source, with the title of a section before or after it.
 	citation = regexp.MustCompile(`(?:\\?"([^"\\]+)\\?" in )?(docs/[\w/.-]+\.md)(?:, \\?"([A-Z][^"\\]+)\\?")?`)
@@ -62,7 +63,8 @@ func (t *tree) links(name string, documents map[string]string) {
 			}
 		}
 		for _, m := range testName.FindAllStringSubmatch(line, -1) {
-			if !slices.ContainsFunc(t.files, func(f *file) bool {
+			ownExample := strings.Contains(documents[name], "func "+m[1]+"(")
+			if !ownExample && !slices.ContainsFunc(t.files, func(f *file) bool {
 				return f.test && slices.ContainsFunc(f.lines, func(l string) bool {
 					return strings.HasPrefix(l, "func "+m[1]) && (m[2] != "" || strings.HasPrefix(l, "func "+m[1]+"("))
 				})
@@ -104,7 +106,9 @@ func (t *tree) citations(f *file, documents map[string]string) {
 		for _, m := range citation.FindAllStringSubmatch(line, -1) {
 			text, found := documents[m[2]]
 			for _, title := range []string{m[1], m[3]} {
-				found = found && (title == "" || slices.Contains(anchors(text), slug(title)))
+				found = found && (title == "" || slices.ContainsFunc(anchors(text), func(anchor string) bool {
+					return sectionNumber.ReplaceAllString(anchor, "") == slug(title)
+				}))
 			}
 			if !found {
 				t.problems = append(t.problems, fmt.Sprintf("%s:%d: link: nothing is at %s", f.path, i+1, m[0]))

@@ -1,5 +1,5 @@
 // Package refund decides what a request for a refund pays back, and how it is sent so that at most
-// one copy of the request commits. docs/manual/05-search-events-exports.md states the rules for users, and
+// one copy of the request commits. docs/reference/payments.md states the rules for users, and
 // docs/internals/protocol.md, "Refunds", explains the tombstones.
 //
 // The package does no I/O, so the Go client and the simulator run the same code. Its caller:

@@ -127,7 +127,7 @@ func (m *Monitor) Collect(to chan<- prometheus.Metric) {
 	s.unreached(f.unreached)
 	if f.disk.TotalBytes > 0 {
 		s.gauge("disk_size_bytes", "Total size of the disk that stores the server's data.", float64(f.disk.TotalBytes))
-		s.gauge("disk_free_bytes", "Free space on the disk that stores the server's data. New transfers are rejected below 5%.", float64(f.disk.AvailBytes))
+		s.gauge("disk_free_bytes", "Free space on the disk that stores the server's data. New transfers are rejected below 5% or 2 GiB, whichever is smaller.", float64(f.disk.AvailBytes))
 	}
 	if f.Figures == nil {
 		return

@@ -12,7 +12,7 @@ const writeBackBytes = 4 << 20
 
 // keptBytes is how much of the newest history stays in the kernel's cache. What is older is dropped once it is on the disk, so that
 // the kernel uses its pages again: pages that were never used, or long ago, cost a virtual machine more than all else that is done
-// for a transfer (docs/manual/09-performance.md).
+// for a transfer.
 const keptBytes = 16 << 20
 
 // writeBack has the kernel write files early, on a goroutine of its own, once at a time. It makes nothing durable.
