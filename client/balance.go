@@ -69,7 +69,8 @@ type Balance struct {
 	Error      *Error           `json:"error,omitempty"`
 }
 
-// Balance reads an account strongly (docs/internals/protocol.md, section 7).
+// Balance reads an account strongly (docs/internals/protocol.md, section 7). For a company account
+// such as Fees, use BankAccount.
 // Errors: ErrClosed; *Error with code unavailable, or refused for an account that no shard has.
 func (c *Client) Balance(ctx context.Context, a Account) (AccountBalance, error) {
 	return follow(c, func(c *Client) (AccountBalance, error) { return c.strongBalance(ctx, a) })
@@ -78,7 +79,11 @@ func (c *Client) Balance(ctx context.Context, a Account) (AccountBalance, error)
 func (c *Client) strongBalance(ctx context.Context, a Account) (AccountBalance, error) {
 	s, ok := c.routes.Shard(shard.Account(a))
 	if !ok {
-		return AccountBalance{Account: a}, c.noAccount(a)
+		err := c.noAccount(a)
+		if shard.Account(a).OfBank() {
+			err.Message = "a company account has a balance for each currency: read it with Client.BankAccount"
+		}
+		return AccountBalance{Account: a}, err
 	}
 	b, err := c.balance(ctx, session.Call{Shard: s}, a)
 	switch {

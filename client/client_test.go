@@ -436,6 +436,24 @@ func TestTraceAndCrash(t *testing.T) {
 	}
 }
 
+// TestSilentClusterOfAnotherBank has a configuration with a cluster that the running bank lacks.
+func TestSilentClusterOfAnotherBank(t *testing.T) {
+	inBubble(t, Options{}, func(t *testing.T, n *network, c *Client) {
+		n.set(func() {
+			n.named[1], n.named[2], n.named[3] = 7, 8, 9
+			for server := range shard.ServerID(6) {
+				n.down[4+server] = true
+			}
+		})
+		_, err := c.Balance(t.Context(), 1)
+		apiError(t, err, "usage")
+		_, err = c.Balance(t.Context(), 11)
+		if e := apiError(t, err, "unavailable"); !strings.Contains(e.Hint, "--config FILE") {
+			t.Errorf("got %+v", e)
+		}
+	})
+}
+
 func TestWrongServerAtAddress(t *testing.T) {
 	inBubble(t, Options{}, func(t *testing.T, n *network, c *Client) {
 		n.set(func() { n.named[1] = 7 })

@@ -84,7 +84,7 @@ func (r *Result) conflictAdvice() string {
 	case termsAgree && ordered:
 		return "; a retry must list the same parts in the same order, and a different payment needs a new id"
 	case termsAgree:
-		return "; use a new id"
+		return "; a retry must have the same accounts and amount, and a different payment needs a new id"
 	case ordered:
 		return "; a retry must list the same parts in the same order, with the same effective date and overdraw" + newIDAdvice
 	}

@@ -28,7 +28,8 @@ type Hold struct {
 	For time.Duration
 }
 
-// PlaceHold sets money aside: the balance stays, what is available falls. The same again changes nothing.
+// PlaceHold sets money aside: the balance stays, what is available falls. The same again changes nothing,
+// and succeeds even if the hold has ended since: FindHold shows whether it still holds money.
 // It returns ErrIDConflict if another hold has the id, even if only the expiry or duration differs:
 // use ExtendHold to change that. It can miss a hold on another cluster that is
 // placed at the same moment, or while that cluster is unreachable: see ErrHoldAmbiguous.

@@ -106,6 +106,15 @@ func TestReportsShowOnlyTheTest(t *testing.T) {
 	must(t, err)
 }
 
+// TestBalanceOfFees makes the first mistake of a user who tests a fee.
+func TestBalanceOfFees(t *testing.T) {
+	t.Parallel()
+	bank, _ := raftbanktest.New(t)
+	if _, err := bank.Balance(t.Context(), client.Fees); err == nil || !strings.Contains(err.Error(), "Client.BankAccount") {
+		t.Errorf("got %v, want an error that names the right method", err)
+	}
+}
+
 func TestBanksAreIndependent(t *testing.T) {
 	t.Parallel()
 	first, _ := raftbanktest.New(t)

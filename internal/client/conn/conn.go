@@ -33,6 +33,7 @@ type Conn struct {
 	founding *shard.Topology // the configuration that servers must agree with
 	newest   atomic.Pointer[View]
 	book     addressBook
+	differs  atomic.Bool // the server that answered last has another configuration
 	// ends cancels what dials; ended is closed when the loop has ended.
 	ctx   context.Context
 	ends  context.CancelFunc

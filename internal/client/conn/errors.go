@@ -26,6 +26,8 @@ var (
 // NotAuthorised begins the text of everything that a client may not do, or not without another token.
 const NotAuthorised = "not authorised: "
 
+const configurationHint = "use the configuration of the bank's servers: --config FILE"
+
 // TurnedAway words the error of a connection that was refused for want of a good token; nil: it is about something else.
 func TurnedAway(err error) error {
 	switch refused := (*transport.RefusedError)(nil); {
@@ -72,7 +74,7 @@ func Judge(e *api.Error) {
 	case api.CauseUnauthorised: // the text has the next step
 		code, e.Message, e.Hint = api.CodeUnauthorised, cmp.Or(e.Detail, e.Message), ""
 	case api.CauseOtherConfiguration:
-		code, e.Hint = api.CodeUsage, "use the configuration of the bank's servers: --config FILE"
+		code, e.Hint = api.CodeUsage, configurationHint
 	case api.CauseOldServer:
 		code, e.Hint = api.CodeUsage, "migrate the servers as docs/internals/migration.md describes, or use the client of raftbank 0.1"
 	default:
@@ -92,8 +94,12 @@ func MemoryFull(s shard.ID, phase string) *api.Error {
 }
 
 // StartHint says how to start the first server of a cluster, if none answered; else it is empty.
+// If another cluster has shown that the configuration is wrong, the bank may not have this one.
 func (c *Conn) StartHint(r *session.Result) string {
 	if cluster := c.Latest().Topology.Cluster(r.Shard); cluster != nil && r.Cause == route.CauseNoServer {
+		if c.differs.Load() {
+			return "other servers answer, but have another configuration; " + configurationHint
+		}
 		return startServer(cluster)
 	}
 	return ""

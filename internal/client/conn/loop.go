@@ -289,6 +289,7 @@ func (c *Conn) serve(k *link, server shard.Server, s shard.ID) {
 			cause = route.CauseOtherConfiguration
 			nc.Close()
 		}
+		c.differs.Store(err != nil)
 	} else if why := TurnedAway(err); why != nil {
 		err, cause = why, route.CauseUnauthorised
 	} else if errors.Is(err, transport.ErrOldServer) {

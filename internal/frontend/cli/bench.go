@@ -56,7 +56,10 @@ func newBenchCmd(a *App) *cobra.Command {
 			"With --spawn, it starts a temporary bank on free ports and stops it at the end.\n\n"+
 			"The plain workload sends transfers without text. The shop workload sends what an application would: a customer pays a shop and a fee, "+
 			"with named accounts, a text id and a reference. It first opens the accounts bench-user-N:eur and bench-shop-N:eur, "+
-			"and deposits money for the customers from @world.\n\n"+
+			"and deposits money for the customers from @world. A warm name cache knows every account before the load starts; "+
+			"a cold one starts empty and keeps at most 2% of them.\n\n"+
+			"A shard is the part of the bank that one cluster stores. Bytes per transfer are summed over all replicas: \"stored\" is what stays on "+
+			"disk, while \"log\" and \"disk\" count what was written. To size a bank, see docs/manual/09-performance.md.\n\n"+
 			"After the load, it checks that no money was lost and that the replicas agree.\n\n"+
 			"Exit codes: 0 success, 1 a spawned server exited, 4 the spawned bank could not be checked, 7 the check found a violation, "+
 			"130 interrupted (the partial result is printed).",

@@ -185,4 +185,9 @@ func TestValidate(t *testing.T) {
 	if err := o.Validate(testTopology(2, 1)); err == nil || !strings.Contains(err.Error(), "C1 has only 1 account: the load needs at least 2") {
 		t.Errorf("clusters of one account: %v", err)
 	}
+	empty := testTopology(2, 10)
+	empty.MakeEmpty()
+	if err := o.Validate(empty); err == nil || !strings.Contains(err.Error(), "with --spawn") {
+		t.Errorf("an empty bank: %v", err)
+	}
 }

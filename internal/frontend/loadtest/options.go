@@ -124,6 +124,9 @@ func (o *Options) Validate(t *shard.Topology) error {
 	if o.Cross != AsPairsFall {
 		errs = append(errs, percent("cross", o.Cross))
 	}
+	if t.Empty() {
+		return errors.New("this bank was created with --empty, for real money; measure a temporary bank with --spawn")
+	}
 	var accounts uint64
 	for i := range t.Clusters {
 		n := t.Clusters[i].Range.Len()
