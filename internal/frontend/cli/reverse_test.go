@@ -102,7 +102,7 @@ func TestReversalKeepsItsKeyAfterARestore(t *testing.T) {
 	backups := g.backUp()
 	var keys []client.ID
 	for range 2 {
-		restored := g.restore(backups, "repeat any erasures")
+		restored := g.restore(backups, "payments and erasures")
 		restored.run(exit.OK, "reversed", "reverse", "--file", file)
 		page, err := restored.c.Events(t.Context(), "")
 		g.must(err)
