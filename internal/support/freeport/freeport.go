@@ -5,7 +5,9 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"net"
+	"os"
 	"runtime"
+	"sync"
 	"syscall"
 	"time"
 )
@@ -54,6 +56,7 @@ func probe(address string) error {
 	// A child that is forked meanwhile would keep the listener open until it calls exec. On some other
 	// systems, package net takes this lock itself.
 	if runtime.GOOS == "linux" {
+		awaitPidfdCheck()
 		syscall.ForkLock.RLock()
 		defer syscall.ForkLock.RUnlock()
 	}
@@ -63,3 +66,11 @@ func probe(address string) error {
 	}
 	return l.Close()
 }
+
+// awaitPidfdCheck makes package os test for pidfd support now. It does so once, by forking without
+// syscall.ForkLock, when the first process is started or looked up.
+var awaitPidfdCheck = sync.OnceFunc(func() {
+	if self, err := os.FindProcess(os.Getpid()); err == nil {
+		_ = self.Release()
+	}
+})
