@@ -6,7 +6,7 @@ type Audit struct {
 	OK         *bool        `json:"ok"` // null: no cut could be had
 	Epoch      uint32       `json:"epoch"`
 	Total      string       `json:"total,omitempty"`    // what customers hold
-	Expected   string       `json:"expected,omitempty"` // what the bank's own accounts say that they hold
+	Expected   string       `json:"expected,omitempty"` // what the company accounts say that they hold
 	Posted     string       `json:"posted,omitempty"`
 	InFlight   string       `json:"in_flight,omitempty"` // total - posted: money between clusters at the cut
 	Totals     []Total      `json:"totals"`              // by currency
@@ -52,7 +52,7 @@ type ShardAudit struct {
 type Total struct {
 	Currency  string `json:"currency,omitempty"`
 	Customers string `json:"customers"`
-	Bank      string `json:"bank"`          // the bank's own accounts: @world, @fees, @fx, ...
+	Bank      string `json:"bank"`          // the company accounts: @world, @fees, @fx, ...
 	In        string `json:"in,omitempty"`  // of Customers: credits that were under way between clusters at the cut
 	Out       string `json:"out,omitempty"` // and debits
 }
@@ -61,7 +61,7 @@ type Total struct {
 type Check struct {
 	OK       *bool        `json:"ok"`
 	Total    string       `json:"total"`    // what customers hold in the currency of the founding accounts
-	Expected string       `json:"expected"` // what the bank's own accounts say that they hold
+	Expected string       `json:"expected"` // what the company accounts say that they hold
 	Totals   []Total      `json:"totals"`   // by currency
 	InFlight int          `json:"in_flight"`
 	Note     string       `json:"note,omitempty"`

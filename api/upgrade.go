@@ -20,7 +20,7 @@ type Upgrade struct {
 	Error    *Error         `json:"error,omitempty"`
 	// Decimals are the decimal places of each currency, if FinishUpgrade has just recorded them.
 	Decimals map[Currency]int `json:"decimals,omitempty"`
-	// BankAccounts are the names of the bank's own accounts in the order of their numbers, if
+	// BankAccounts are the names of the company accounts in the order of their numbers, if
 	// FinishUpgrade has just recorded them.
 	BankAccounts []string `json:"bank_accounts,omitempty"`
 }

@@ -135,7 +135,7 @@ type Part struct {
 	Currency Currency `json:"currency,omitempty"` // "": that of the accounts
 }
 
-// Customer returns the part's payer, or its payee if one of the bank's own accounts pays. That is the
+// Customer returns the part's payer, or its payee if a company account pays. That is the
 // account by which RefundQuery.From selects a payment.
 func (p Part) Customer() Account {
 	if p.From.OfBank() {

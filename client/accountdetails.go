@@ -125,7 +125,7 @@ type changePage struct {
 
 // AccountChanges lists when an account's credit line, state or metadata changed, newest first and
 // ending with its opening. next is "" on the last page.
-// Errors: ErrClosed, ErrNoAccount, ErrUnavailable; *Error: usage for one of the bank's own accounts,
+// Errors: ErrClosed, ErrNoAccount, ErrUnavailable; *Error: usage for a company account,
 // refused for an invalid After or if the cluster's leader runs version 0.2.0.
 func (c *Client) AccountChanges(ctx context.Context, a Account, q ChangesQuery) (changes []AccountChange, next string, err error) {
 	rows, err := follow(c, func(c *Client) ([]changeRow, error) { return c.changeRows(ctx, a, q) })
@@ -146,7 +146,7 @@ func (c *Client) changeRows(ctx context.Context, a Account, q ChangesQuery) ([]c
 	home, known := c.routes.Shard(shard.Account(a))
 	switch before, err := strconv.ParseUint(q.After, 10, 32); {
 	case a.OfBank():
-		return nil, &Error{Code: CodeUsage, Phase: "read", Message: fmt.Sprintf("%s is a bank-owned account and has no settings", c.NameOf(ctx, a))}
+		return nil, &Error{Code: CodeUsage, Phase: "read", Message: fmt.Sprintf("%s is a company account and has no settings", c.NameOf(ctx, a))}
 	case !known:
 		return nil, c.noAccount(a)
 	case q.After != "" && (err != nil || before == 0):

@@ -36,7 +36,7 @@ type AccountChanger interface {
 // kept coming first.
 func (p AccountPatch) Apply(ctx context.Context, c AccountChanger, a Account) (err error) {
 	if a.OfBank() {
-		return &Error{Code: CodeUsage, Phase: "change", Message: "a bank-owned account has no settings"}
+		return &Error{Code: CodeUsage, Phase: "change", Message: "a company account has no settings"}
 	}
 	for range patchAttempts {
 		if err = p.applyOnce(ctx, c, a); p.Version != nil || !errors.Is(err, ErrOtherSettings) {

@@ -44,7 +44,7 @@ func TestAuditProvesAViolation(t *testing.T) {
 	}
 	a, err := n.open(t, Options{}).Audit(t.Context())
 	if err != nil || a.OK == nil || *a.OK || a.Error == nil || a.Error.Code != "violation" ||
-		a.Error.Message != "at cut 1 customer accounts hold 203, but the bank-owned accounts show 200" {
+		a.Error.Message != "at cut 1 customer accounts hold 203, but the company accounts show 200" {
 		t.Errorf("%+v %v %v", a, a.Error, err)
 	}
 }

@@ -47,7 +47,7 @@ func (t AccountType) parse() (ledger.AccountType, error) {
 	return parsed, nil
 }
 
-// CompanyAccount is one of the bank's own accounts. It takes every currency, and has no limit.
+// CompanyAccount is a company account. It takes every currency, and has no limit.
 type CompanyAccount struct {
 	Account    Account     `json:"account"`
 	Name       string      `json:"name" example:"@vat"`

@@ -145,10 +145,10 @@ func noCompanyAccount(name string, c *ledger.Chart) error {
 		e.Hint = "open it: raftbank account open " + name + " --type TYPE"
 	}
 	if c.Named(name) != nil {
-		e.Message = fmt.Sprintf("bank-owned account %s does not exist yet: its opening is still running, or was interrupted and must be repeated", name)
+		e.Message = fmt.Sprintf("company account %s does not exist yet: its opening is still running, or was interrupted and must be repeated", name)
 		return e
 	}
-	e.Message = fmt.Sprintf("bank-owned account %.100s does not exist; this bank has %s", name, c.Accounts[0].Name)
+	e.Message = fmt.Sprintf("company account %.100s does not exist; this bank has %s", name, c.Accounts[0].Name)
 	for _, a := range c.Accounts[1:min(c.Usable, listed)] {
 		e.Message += ", " + a.Name
 	}
@@ -158,7 +158,7 @@ func noCompanyAccount(name string, c *ledger.Chart) error {
 	return e
 }
 
-// nameOf returns the name of one of the bank's own accounts, or "" if it has none or no cluster answers.
+// nameOf returns the name of a company account, or "" if it has none or no cluster answers.
 func (b Books) nameOf(ctx context.Context, a Account) string {
 	number := shard.Account(a)
 	if name := b.c.topology.NameOf(number); name != "" || !number.OfBank() {

@@ -352,7 +352,7 @@ func TestCheckConservation(t *testing.T) {
 					v.Totals[0].Customers = "99"
 				}
 			})
-		}, "false", "customer accounts hold 199, but the bank-owned accounts show 200"},
+		}, "false", "customer accounts hold 199, but the company accounts show 200"},
 		{"overdraft", func(n *network) {
 			twistCheck(n, func(to shard.ServerID, v *ServerCheck) {
 				if to == 5 {

@@ -65,7 +65,7 @@ func (c *Client) closingStep(ctx context.Context, epoch uint32, at closingCursor
 	})
 }
 
-// bankClosing returns the bank's own accounts at an audit's cut, added up over all clusters.
+// bankClosing returns the company accounts at an audit's cut, added up over all clusters.
 func (c *Client) bankClosing(ctx context.Context, epoch uint32) ([]AccountInfo, error) {
 	return follow(c, func(c *Client) ([]AccountInfo, error) {
 		return c.sumShares(ctx, func(ctx context.Context, cluster shard.Cluster) (shares []AccountInfo, err error) {
@@ -120,7 +120,7 @@ func (c *Client) ClosingPage(ctx context.Context, epoch uint32, after string, li
 	return append(accounts, own[from:to]...), next, nil
 }
 
-// BankAccount returns one of the bank's own accounts: its balance in each currency, added up over all clusters as they have it now. An audit has it
+// BankAccount returns a company account: its balance in each currency, added up over all clusters as they have it now. An audit has it
 // exactly.
 // Errors: ErrClosed; *Error, unavailable.
 func (c *Client) BankAccount(ctx context.Context, a Account) ([]AccountInfo, error) {
@@ -134,7 +134,7 @@ func (c *Client) bankAccount(ctx context.Context, a Account) ([]AccountInfo, err
 	})
 }
 
-// sumShares reads every cluster's shares of the bank's own accounts, and adds them up.
+// sumShares reads every cluster's shares of the company accounts, and adds them up.
 func (c *Client) sumShares(ctx context.Context, read func(context.Context, shard.Cluster) ([]AccountInfo, error)) ([]AccountInfo, error) {
 	shares, errs := conn.Gather(ctx, c.topology.Clusters, read)
 	if err := cmp.Or(errs...); err != nil {
@@ -147,7 +147,7 @@ func (c *Client) sumShares(ctx context.Context, read func(context.Context, shard
 	return own.accounts(ctx, c), nil
 }
 
-// bankSums adds up the parts of the bank's own accounts, by number and currency.
+// bankSums adds up the parts of the company accounts, by number and currency.
 type bankSums map[[2]string]*big.Int
 
 // take adds an account, if it is the bank's.

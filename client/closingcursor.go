@@ -28,7 +28,7 @@ type closingMark struct {
 	rank uint64 // 0: a server of 0.2.0 did not say
 }
 
-// atBank reports whether only the bank's own accounts are left.
+// atBank reports whether only the company accounts are left.
 func (c closingCursor) atBank() bool { return c.done == shard.Series }
 
 // place returns the cluster to ask and the cursor to send. ok is false if c does not fit the table.

@@ -45,7 +45,7 @@ func (d *datedAccount) add(p *api.DatedPage, limit int) {
 	d.lines = d.lines[:min(len(d.lines), limit)]
 }
 
-// dated reads an account from the clusters that have it. The currency counts for the bank's own accounts.
+// dated reads an account from the clusters that have it. The currency counts for the company accounts.
 func (b Books) dated(ctx context.Context, a Account, currency Currency, q api.ReportQuery) (*datedAccount, error) {
 	shards := b.c.routes.Shards()
 	if home, ok := b.c.routes.Shard(shard.Account(a)); ok {
@@ -82,7 +82,7 @@ type DatedBalance struct {
 }
 
 // Balance returns an account's balance at the end of p.To, by effective date. p.From must be empty. One
-// of the bank's own accounts has an entry for each currency in which it has ever been used.
+// of the company accounts has an entry for each currency in which it has ever been used.
 // Errors: ErrClosed; *Error: usage, ErrNoAccount, unavailable.
 func (b Books) Balance(ctx context.Context, a Account, p Period) (head ReportHead, balances []DatedBalance, err error) {
 	if p.From != "" {

@@ -48,10 +48,10 @@ type Erased struct {
 // ctx bounds its time. If the error is nil, everything that existed when the call began is erased.
 // Otherwise some of it may be: repeat the call.
 // Errors: ErrClosed, ErrNoAccount; ErrUnavailable, which names a cluster that may still have text;
-// *Error, usage, for one of the bank's own accounts.
+// *Error, usage, for a company account.
 func (c *Client) Erase(ctx context.Context, q Erasure) (done Erased, err error) {
 	if q.Account.OfBank() {
-		return done, &Error{Code: CodeUsage, Phase: "change", Message: c.NameOf(ctx, q.Account) + " is a bank-owned account: erase its transfers by id"}
+		return done, &Error{Code: CodeUsage, Phase: "change", Message: c.NameOf(ctx, q.Account) + " is a company account: erase its transfers by id"}
 	}
 	var failed error // does not keep the rest from being erased
 	if q.Account != 0 {

@@ -111,7 +111,7 @@ func TestErasureOfAStatementOrABankOwnedAccount(t *testing.T) {
 	inIndexedBank(t, func(t *testing.T, b *indexedBank, c *Client) {
 		orderAcrossClusters(t, c)
 		_, err := c.Erase(t.Context(), Erasure{Account: Fees})
-		wantError(t, "a bank-owned account", err, &Error{Code: CodeUsage})
+		wantError(t, "a company account", err, &Error{Code: CodeUsage})
 		_, err = c.Erase(t.Context(), Erasure{Account: 99})
 		wantError(t, "an unknown account", err, ErrNoAccount)
 		done := must(c.Erase(t.Context(), Erasure{Account: 12, StatementOnly: true}))

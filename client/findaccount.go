@@ -15,7 +15,7 @@ import (
 	"raftbank/internal/core/wire"
 )
 
-// Find returns the account that a text names: its name, its number, or one of the bank's own accounts, such as @world.
+// Find returns the account that a text names: its name, its number, or a company account, such as @world.
 // Errors: ErrClosed; *Error: usage for what is neither, ErrNoAccount, unavailable.
 func (c *Client) Find(ctx context.Context, text string) (Account, error) {
 	found, err := c.FindAll(ctx, text)

@@ -61,7 +61,7 @@ type HistoryOptions struct {
 	// Effective, if it is not zero, selects and sorts the lines by effective date instead. The statement then
 	// has only the lines that moved money, and they have no Available.
 	Effective Period
-	// Currency chooses the statement of one of the bank's own accounts, and is needed if it has been used in
+	// Currency chooses the statement of a company account, and is needed if it has been used in
 	// several. That statement covers the whole bank, and has only the lines that moved money. With a
 	// Cluster, it has all lines of that cluster's share instead.
 	Cluster  int

@@ -46,7 +46,7 @@ func (c *Client) placeHold(ctx context.Context, h *Hold, res *Result) error {
 	end := h.End.Unix()
 	t := Transfer{ID: h.ID, From: h.From, To: h.To, Amount: h.Amount, Currency: h.Currency, UserData: uint64(end), Note: h.Note}
 	if h.From.OfBank() {
-		return unsent(res, &t, &Error{Code: CodeUsage, Phase: "route", Message: "a hold can be placed only on a customer account, not on a bank-owned account"})
+		return unsent(res, &t, &Error{Code: CodeUsage, Phase: "route", Message: "a hold can be placed only on a customer account, not on a company account"})
 	}
 	if h.To.Opened() { // its shard is not asked, and who is not there, or has another currency, can never capture
 		payee, err := c.infoOf(ctx, h.To)

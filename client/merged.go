@@ -22,7 +22,7 @@ const reasonCurrencyNeeded Reason = "currency_needed"
 // currencies, if HistoryOptions.Currency is empty.
 var ErrCurrencyNeeded error = &Error{Code: CodeUsage, Reason: reasonCurrencyNeeded, Message: "the account has a statement in each currency"}
 
-// This file merges the clusters' statements of one of the bank's own accounts by commit time.
+// This file merges the clusters' statements of a company account by commit time.
 
 // shares returns the currency of a statement, and the balance of each cluster that has a share of the
 // account in it. If no currency is given, the account must not have been used in several.
@@ -101,7 +101,7 @@ func (r *shareReader) key() api.LineKey {
 	return api.LineKey{CommitNs: cmp.Or(l.CommitNs, l.TimeNs), Row: l.Row, Shard: r.shard}
 }
 
-// merged reads a page of the statement of one of the bank's own accounts for the whole bank. It has only
+// merged reads a page of the statement of a company account for the whole bank. It has only
 // the lines that moved money.
 func (b Books) merged(ctx context.Context, a Account, o HistoryOptions) (History, error) {
 	out := History{Account: a.String(), Lines: []HistoryLine{}}

@@ -23,7 +23,7 @@ func unixNs(t time.Time) int64 {
 
 // AccountAt returns an account as it was at a time: the sum of the payments that were committed at
 // or before it, what was held and pending then, and the credit line and state of that time. The
-// result is empty if the account did not exist yet. One of the bank's own accounts has an entry for
+// result is empty if the account did not exist yet. One of the company accounts has an entry for
 // each currency, with only its balance, added up over all clusters.
 //
 // The result never changes unless it is marked Provisional, which it is for a time in the future or
@@ -154,7 +154,7 @@ func (c *Client) rewindOn(ctx context.Context, s shard.ID, q wire.QueryRequest) 
 	}
 }
 
-// bankAccountsAt returns some of the bank's own accounts at a time, added up over all clusters.
+// bankAccountsAt returns some of the company accounts at a time, added up over all clusters.
 func (c *Client) bankAccountsAt(ctx context.Context, accounts []Account, at time.Time) ([]AccountInfo, error) {
 	type finality struct{ Final bool }
 	// Every cluster is asked, because one without a share can still get one.

@@ -32,7 +32,7 @@ type PastTotal struct {
 	Currency  string `json:"currency,omitempty"`
 	Accounts  int64  `json:"accounts"` // of customers
 	Customers string `json:"customers"`
-	Bank      string `json:"bank"` // the bank's own accounts
+	Bank      string `json:"bank"` // the company accounts
 	// InTransit had left one account and not arrived in the other; it is negative for the reverse.
 	// It is absent from the totals of one cluster.
 	InTransit string `json:"in_transit,omitempty"`

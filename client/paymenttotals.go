@@ -39,7 +39,7 @@ type TotalsQuery struct {
 }
 
 // PeriodTotal adds up the payments that committed in one period, in one currency. Amounts are in
-// minor units. Exchanges, and movements of bank-owned accounts other than those below, do not count.
+// minor units. Exchanges, and movements of company accounts other than those below, do not count.
 type PeriodTotal struct {
 	Date     string    `json:"date"`  // the day, in the form 2026-12-31
 	Start    time.Time `json:"start"` // of the period, in the query's time zone

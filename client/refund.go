@@ -100,7 +100,7 @@ func (q *Refund) check() error {
 // Messages that a refusal has whether the client or the bank finds it.
 const (
 	noPaymentText     = "there is no committed payment with this id"
-	notRefundableText = "holds, refunds and payments between the bank's own accounts cannot be refunded"
+	notRefundableText = "holds, refunds and payments between the company accounts cannot be refunded"
 )
 
 func refusedRefund(reason Reason, message string) *Error {

@@ -189,7 +189,7 @@ func refundError(err error) error {
 	case !errors.As(err, &no):
 		return err
 	case no.Part != 0:
-		return refusedRefund(ReasonNotRefundable, fmt.Sprintf("part %d is between two of the bank's own accounts and cannot be refunded", no.Part))
+		return refusedRefund(ReasonNotRefundable, fmt.Sprintf("part %d is between two company accounts and cannot be refunded", no.Part))
 	}
 	refused := Result{Reason: conn.ReasonOf(no.Reason), Transfer: Transfer{Amount: Amount(no.Amount)}}
 	return refusedRefund(refused.Reason, refused.reason(Account.String, Amount.String))

@@ -19,7 +19,7 @@ import (
 // RefundQuery describes the payment whose refunds are wanted. Only Payment is required.
 type RefundQuery struct {
 	Payment ID
-	// From is the payer, or the payee if one of the bank's own accounts paid. It is required only if
+	// From is the payer, or the payee if a company account paid. It is required only if
 	// the id is ambiguous, but with it no unrelated cluster is queried.
 	From Account
 	// Owner, if set, limits the query to the parts that pay from or to this owner's accounts. Other
@@ -34,7 +34,7 @@ type RefundQuery struct {
 type Refunds struct {
 	Parts []Part // of the payment
 	// Refunded and Refundable have one amount for each part: the sum of its committed refunds, and
-	// what is left. Nothing is refundable between two of the bank's own accounts.
+	// what is left. Nothing is refundable between two company accounts.
 	Refunded, Refundable []Amount
 	Refunds              []RefundInfo // oldest first
 	// Whole and Left describe the parts that the caller can refund as one figure: the request that

@@ -112,7 +112,7 @@ func TestCursorsFromANewerTable(t *testing.T) {
 			t.Errorf("closing: %+v, %v", accounts, err)
 		}
 		if h, err := behind[4].History(ctx, Fees, HistoryOptions{Cluster: 3}); err != nil || len(h.Lines) != 1 {
-			t.Errorf("statement of a bank-owned account: %+v, %v", h, err)
+			t.Errorf("statement of a company account: %+v, %v", h, err)
 		}
 
 		// A bank that was restored from a backup before the split has fewer clusters, and another id.

@@ -276,7 +276,7 @@ func (w *twins) compareAnswers() {
 	}
 	w.compareSearches()
 	for _, a := range []Account{World, Fees} {
-		w.same("bank-owned account", func(c *Client) any { return []any{must(c.BankAccount(ctx, a)), postedByID(ctx, c, a)} })
+		w.same("company account", func(c *Client) any { return []any{must(c.BankAccount(ctx, a)), postedByID(ctx, c, a)} })
 	}
 	w.same("list of accounts", func(c *Client) any {
 		accounts, _, err := c.Accounts(ctx, AccountQuery{})

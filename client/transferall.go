@@ -56,7 +56,7 @@ func (c *Client) checkAll(ctx context.Context, t *Transfer) error {
 	case !t.Amount.IsZero():
 		return invalid("a transfer of everything available cannot also have an amount")
 	case t.From.OfBank():
-		return invalid("a bank-owned account has no limit, so it cannot transfer everything available; give an amount")
+		return invalid("a company account has no limit, so it cannot transfer everything available; give an amount")
 	}
 	request := ledger.Operation{c.recordOf(t, ledger.KindTransfer)}
 	route, no := ledger.Route(c.routes, request)

@@ -28,7 +28,7 @@ type ReportQuery struct {
 
 // Kinds of the lines of a report.
 const (
-	LineCompany   = "company"    // one of the bank's own accounts
+	LineCompany   = "company"    // a company account
 	LineGroup     = "group"      // customers' accounts together
 	LineCustomer  = "customer"   // one customer's account, in Books.GroupAccounts
 	LineInTransit = "in_transit" // transfers from before version 0.2.1 that only some clusters had posted

@@ -94,7 +94,7 @@ type Result struct {
 	StoredNote  *Note
 	// RefundOf is the id of the payment, if the transfer is a refund.
 	RefundOf ID
-	// NotRefunded are the parts of that payment between two of the bank's own accounts, which no refund
+	// NotRefunded are the parts of that payment between two company accounts, which no refund
 	// pays back. It is set for a committed refund that does not give an amount for each part.
 	NotRefunded []Part
 

@@ -135,7 +135,7 @@ func (b *Bank) find(ctx context.Context, text string) (client.Account, error) {
 // mayPay returns a *ForbiddenError if the caller may not pay from an account.
 func (b *Bank) mayPay(ctx context.Context, who Caller, from client.Account) error {
 	if from.OfBank() && !who.has(rightAccounts) {
-		return forbidden("token %s has the rights %s, but paying from one of the bank's own accounts, such as @world, requires the right %s",
+		return forbidden("token %s has the rights %s, but paying from a company account, such as @world, requires the right %s",
 			who.Name, strings.Join(who.Rights, ","), rightAccounts)
 	}
 	own, err := b.gateway(who).Owns(ctx, from)

@@ -17,7 +17,7 @@ type Payment struct {
 	Total       []client.Money    `json:"total,omitempty" doc:"What the accounts of the parts pay in net, per currency. It does not depend on the order of the parts. It is absent if the transfer is aborted."`
 	Hold        string            `json:"hold,omitempty" doc:"For a capture, the key of the hold that it was paid from. GET /v1/holds/{id} accepts it."`
 	RefundOf    string            `json:"refund_of,omitempty"`
-	NotRefunded []Part            `json:"not_refunded,omitempty" doc:"In the response to a refund: the payment's parts between two of the bank's own accounts, which no refund pays back. To undo one, send a transfer."`
+	NotRefunded []Part            `json:"not_refunded,omitempty" doc:"In the response to a refund: the payment's parts between two company accounts, which no refund pays back. To undo one, send a transfer."`
 	Refunds                       // only from Bank.Payment
 	Reference   string            `json:"reference,omitempty"`
 	Date        string            `json:"date,omitempty"`

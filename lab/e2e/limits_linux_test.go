@@ -106,7 +106,7 @@ func TestLimitsOfCommands(t *testing.T) {
 		{"mistakes in the configuration", config(""), config(repeated("k%d=1\n", 9e4)), "unknown key"},
 		{"clusters", clusters(1024), clusters(9000), "1024"},
 		{"founding accounts", accounts(1 << 26), accounts(1 << 49), "67108864"},
-		{"bank-owned accounts", bankAccounts(1000), bankAccounts(9e4), "1000"},
+		{"company accounts", bankAccounts(1000), bankAccounts(9e4), "1000"},
 		{"decimal places", config("[decimals]\nETH=18"), config("[decimals]\nETH=9999999999"), "18"},
 		{"opening balance", config("opening_balance=9223372036854775807"), config("opening_balance=" + strings.Repeat("9", 1e5)), "opening_balance"},
 		{"token lifetime", token + "a --days 400", token + "b --days 9223372036854775807", "400"},

@@ -277,7 +277,7 @@ func (k *checker) followRows(t *shardTruth) {
 			t.changes = append(t.changes, tableChange{rows[i].Index, rows[i].Position, rows[i].TimeNs})
 		}
 		if rows[i].Kind == ledger.RowMoved && !rows[i].Later {
-			k.w.count("split", "votes with amounts on the bank's own accounts", 1)
+			k.w.count("split", "votes with amounts on the company accounts", 1)
 		}
 		k.followBooks(t, &rows[i])
 		if rows[i].Later || slices.Contains(noOutcome, rows[i].Kind) {

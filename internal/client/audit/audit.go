@@ -111,7 +111,7 @@ func (au Auditor) judgeAudit(a *session.Audit) api.Audit {
 		out.Error = &api.Error{
 			Code: api.CodeViolation, Phase: Phase,
 			Hint: "do not change any data directory; compare the replicas: raftbank check conservation",
-			Message: fmt.Sprintf("at cut %d customer accounts hold %s, but the bank-owned accounts show %s",
+			Message: fmt.Sprintf("at cut %d customer accounts hold %s, but the company accounts show %s",
 				a.Number, Money(wrong.Customers, wrong.Currency), Money(owed(wrong), wrong.Currency)),
 		}
 	}

@@ -222,7 +222,7 @@ func (p *pass) judge(before *pass) api.Check {
 		}
 	}
 	if exact && wrong != nil && violation == "" {
-		violation = fmt.Sprintf("customer accounts hold %s, but the bank-owned accounts show %s", Money(wrong.Customers, wrong.Currency), Money(owed(wrong), wrong.Currency))
+		violation = fmt.Sprintf("customer accounts hold %s, but the company accounts show %s", Money(wrong.Customers, wrong.Currency), Money(owed(wrong), wrong.Currency))
 	}
 	switch {
 	case violation != "":

@@ -300,7 +300,7 @@ func (s *State) restorePrepared(r *codec.Reader, rows uint64) {
 		for i := range postings {
 			e := &postings[i]
 			if e.slot == accounts.NoSlot {
-				r.Invalid("a prepared transfer refers to a missing share of a bank-owned account")
+				r.Invalid("a prepared transfer refers to a missing share of a company account")
 				return
 			}
 			sums := pending[e.slot]

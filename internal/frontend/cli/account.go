@@ -166,7 +166,7 @@ func (a *App) accountDo(ctx context.Context, word string, do func(backend) (clie
 			return client.AccountBalance{}, err
 		}
 		if account.OfBank() {
-			return client.AccountBalance{}, exit.Errorf(client.CodeUsage, "%s is a bank-owned account and has no settings but its type", word).Hint("to see its name and type, run: raftbank books")
+			return client.AccountBalance{}, exit.Errorf(client.CodeUsage, "%s is a company account and has no settings but its type", word).Hint("to see its name and type, run: raftbank books")
 		}
 		now, err := c.Balance(ctx, account)
 		if err == nil {

@@ -26,7 +26,7 @@ func newBalanceCmd(a *App) *cobra.Command {
 			"what each replica of the account's cluster has applied.\n\n"+
 			"If a majority of the cluster is unreachable, a strong read is impossible. The command then shows the "+
 			"balance on the most up-to-date replica, marks it as stale, and exits with code 4.\n\n"+
-			"For a bank-owned account such as @fees, it shows the sum over all clusters for each currency. This sum "+
+			"For a company account such as @fees, it shows the sum over all clusters for each currency. This sum "+
 			"is not a consistent snapshot while transfers are running; use \"raftbank audit --accounts FILE\" for that.\n\n"+
 			"With --at, it shows the balance, credit line and state of that time, counting the payments that were committed "+
 			"by then. The result never changes, unless it is marked as provisional: the time has not passed yet, or a "+

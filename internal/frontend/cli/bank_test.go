@@ -92,7 +92,7 @@ func TestBank(t *testing.T) {
 		{"transfer user-42:eur shop:eur 1000", 3, "user-42:eur has 37.50 EUR available, 1,000.00 EUR requested"},
 		{"transfer user-42:eur shop:eur 1.005", 2, "EUR has 2 decimal places"},
 		{"transfer user-42:eur nobody:eur 1", 3, "there is no account nobody:eur"},
-		{"transfer user-42:eur @wages 1", 3, "bank-owned account @wages does not exist"},
+		{"transfer user-42:eur @wages 1", 3, "company account @wages does not exist"},
 		{"hold user-42:eur shop:eur 30 --until 2099-01-01 --id booking -o table", 0, "HELD user-42:eur -> shop:eur: 30.00 EUR until"},
 		{"hold user-42:eur shop:eur 30 --until 2099-01-01 --id booking", 0, "committed"},
 		{"hold user-42:eur shop:eur 30", 2, "specify exactly one of --for and --until"},
@@ -254,7 +254,7 @@ func TestMistakes(t *testing.T) {
 		{"balance @world --at 2020-01-01", 0, "@world had not been used at that time"},
 		{"balance @world --at 2030-01-01", 0, "@world EUR -53.00 provisional"},
 		{"balance ann:eur --at 2999-01-01", 0, "ann:eur 1970-01-01T00:"}, // which is now
-		{"history ann:eur --cluster 1", 2, "--cluster and --currency apply only to bank-owned accounts"},
+		{"history ann:eur --cluster 1", 2, "--cluster and --currency apply only to company accounts"},
 		{"history ann:eur --limit 1 --stale", 0, "older lines: raftbank history ann:eur --cursor"},
 		{"history ann:eur --limit 1 --stale", 0, "--stale --limit 1"},
 		{"datastore --all --limit 2", 2, "--all and --limit 2 cannot be used together"},

@@ -196,7 +196,7 @@ func (a *App) otherTotals(w io.Writer, totals []client.Total, leading string) {
 	}
 	for _, t := range totals {
 		if t.Currency != leading {
-			_, _ = fmt.Fprintf(w, "  customers also hold %s, which the bank's own accounts owe\n", a.money(t.Customers, client.Currency(t.Currency)))
+			_, _ = fmt.Fprintf(w, "  customers also hold %s, which the company accounts owe\n", a.money(t.Customers, client.Currency(t.Currency)))
 		}
 	}
 }

@@ -34,7 +34,7 @@ func (k companyAccounts) change(cmd *cobra.Command, name string, do func(client.
 	cmd.LocalFlags().VisitAll(func(f *pflag.Flag) {
 		// A variable such as RAFTBANK_CURRENCY is meant for customers' accounts.
 		if f.Changed && f.Name != "type" && k.app.Getenv(envName(f.Name)) == "" {
-			err = exit.Usagef("--%s does not apply to %s: a bank-owned account takes every currency, has no limit, and has no settings but its --type", f.Name, name)
+			err = exit.Usagef("--%s does not apply to %s: a company account takes every currency, has no limit, and has no settings but its --type", f.Name, name)
 		}
 	})
 	switch {

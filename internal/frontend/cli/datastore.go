@@ -25,7 +25,7 @@ func newDatastoreCmd(a *App) *cobra.Command {
 	cmd = a.newCommand("datastore", "Show the newest committed history rows on each server",
 		"There is one row for each operation and for each change of its state, including transfers that were "+
 			"refused. The kinds of row are genesis, intra (a single-shard transfer), prepare, commit, abort, "+
-			"tombstone, hold, hold-end, open, set, erase and name (of a bank-owned account). "+
+			"tombstone, hold, hold-end, open, set, erase and name (of a company account). "+
 			"A split adds split, handover and moved, and the new cluster also has the rows that its parent wrote before.\n\n"+
 			"Each server reports its own copy, so you can use this command to compare replicas. For an account "+
 			"statement, use \"raftbank history\".",

@@ -40,7 +40,7 @@ func newHistoryCmd(a *App) *cobra.Command {
 			"statement as it was when the first page was read.\n\n"+
 			"With --effective-from, --effective-to or --known-at, payments are selected and sorted by the day on which they "+
 			"count in the books, and only the lines that moved money are listed.\n\n"+
-			"A bank-owned account such as @fees has one statement for each currency, which covers the whole bank and lists "+
+			"A company account such as @fees has one statement for each currency, which covers the whole bank and lists "+
 			"the lines that moved money. Choose it with --currency if the account has several. With --cluster, the statement "+
 			"has all lines of that cluster's share instead.",
 		func(ctx context.Context, args []string) (err error) {
@@ -77,8 +77,8 @@ func newHistoryCmd(a *App) *cobra.Command {
 	f.StringVar(&to, "to", "", "omit lines after `TIME`; a date includes the whole day")
 	effectiveFlags(f, &o.Effective.From, &o.Effective.To)
 	knownAtFlag(f, &knownAt)
-	f.IntVar(&o.Cluster, "cluster", 0, "for a bank-owned account, show only its share on cluster `N`")
-	f.StringVar(&code, "currency", "", "for a bank-owned account, show its statement in currency `CODE`")
+	f.IntVar(&o.Cluster, "cluster", 0, "for a company account, show only its share on cluster `N`")
+	f.StringVar(&code, "currency", "", "for a company account, show its statement in currency `CODE`")
 	return cmd
 }
 
@@ -158,7 +158,7 @@ func (a *App) exportStatement(ctx context.Context, c backend, s *statement, o cl
 		return err
 	}
 	if !account.OfBank() && (o.Cluster != 0 || o.Currency != "") {
-		return exit.Usagef("%s is a customer account: --cluster and --currency apply only to bank-owned accounts", s.word)
+		return exit.Usagef("%s is a customer account: --cluster and --currency apply only to company accounts", s.word)
 	}
 	for left := o.Limit; ; o.Cursor = s.head.Next {
 		o.Limit = min(left, client.MaxHistoryLines)

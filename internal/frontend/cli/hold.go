@@ -284,7 +284,7 @@ func (a *App) listHolds(ctx context.Context, word string, incoming bool) error {
 			return incomingHolds(ctx, b, word)
 		}
 		if err == nil && account.OfBank() {
-			err = exit.Usagef("%s is a bank-owned account: only customer accounts can have holds", word)
+			err = exit.Usagef("%s is a company account: only customer accounts can have holds", word)
 		}
 		for more := true; more && err == nil; more = v.Next != 0 {
 			var page []bank.Hold

@@ -48,7 +48,7 @@ func TestFileWithMissingAccounts(t *testing.T) {
 		{"account open bob:eur --currency EUR", 0, ""},
 		{"file-transfer " + file + " --batch may.csv --rejected " + rejected, 0, "2 already done, 1 previously refused"},
 		{"balance ann:eur -o table", 0, "balance 7.00"},
-		{"file-transfer " + rejected + " --batch may.csv-again", 0, "bank-owned account @nobody does not exist"},
+		{"file-transfer " + rejected + " --batch may.csv-again", 0, "company account @nobody does not exist"},
 		{"file-transfer " + rejected + " --batch may.csv-again", 0, "1 already done"},
 		{"file-transfer " + file + " --batch may.csv", 0, "2 already done"},
 		{"balance ann:eur -o table", 0, "balance 5.50"},

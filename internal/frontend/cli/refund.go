@@ -27,7 +27,7 @@ type refundOptions struct {
 
 func (o *refundOptions) addTo(cmd *cobra.Command) {
 	cmd.Flags().StringVar(&o.id, "id", "", "`ID` of the refund; reuse it to retry safely (default: a generated id)")
-	cmd.Flags().StringVar(&o.payer, "from", "", "the payer's `ACCOUNT`, or the payee's if a bank-owned account paid; needed only if several payments have the id")
+	cmd.Flags().StringVar(&o.payer, "from", "", "the payer's `ACCOUNT`, or the payee's if a company account paid; needed only if several payments have the id")
 	noteFlags(cmd.Flags(), &o.note)
 	termsFlags(cmd.Flags(), &o.terms)
 }
@@ -97,7 +97,7 @@ func (a *App) runRefund(ctx context.Context, payment string, amounts []string, o
 		v.NotRefunded = reportParts(p.NotRefunded)
 		err = a.printTransfer(v)
 		if v.NotRefunded != nil && !a.Format.IsJSON() {
-			a.tellf("warning: a refund leaves out the parts between the bank's own accounts: %s. To undo them, use raftbank transfer", strings.Join(a.partTexts(v.NotRefunded), ", "))
+			a.tellf("warning: a refund leaves out the parts between the company accounts: %s. To undo them, use raftbank transfer", strings.Join(a.partTexts(v.NotRefunded), ", "))
 		}
 		return err
 	}

@@ -89,7 +89,7 @@ func newTransferCmd(a *App) *cobra.Command {
 		"  raftbank transfer alice:eur @revenue 80.00 --effective-date 2026-11-30\n" +
 		"  raftbank transfer alice:eur @fx 10.00 + @fx alice:usd 11.00"
 	cmd.Flags().StringVar(&t.ID, "id", "", "`ID` of the transfer: 1 to 64 letters, digits and . _ - : @ (default: a generated id)")
-	cmd.Flags().StringVar(&t.Currency, "currency", "", "currency `CODE`; needed only if both accounts are bank-owned")
+	cmd.Flags().StringVar(&t.Currency, "currency", "", "currency `CODE`; needed only if both accounts are company accounts")
 	noteFlags(cmd.Flags(), &t.Note)
 	termsFlags(cmd.Flags(), &t.Terms)
 	cmd.Flags().IntVar(&t.CrashPoint, "crash-point", 0, "kill this client at a crash point of docs/internals/protocol.md, section 11")

@@ -71,7 +71,7 @@ func (a *App) runUpgrade(ctx context.Context, call func(backend, context.Context
 			a.notef("Recorded decimal places: %s", strings.Join(recorded, ", "))
 		}
 		if len(u.BankAccounts) > 0 {
-			a.notef("Recorded names of the bank's own accounts, in order: %s", strings.Join(u.BankAccounts, ", "))
+			a.notef("Recorded names of the company accounts, in order: %s", strings.Join(u.BankAccounts, ", "))
 		}
 		switch {
 		case err != nil:

@@ -52,7 +52,7 @@ type accountAnswer struct {
 	State       client.AccountState `json:"state,omitempty"`
 	Version     *uint32             `json:"version,omitempty" doc:"Increases with each change of the credit line, state or metadata."`
 	Metadata    *client.Metadata    `json:"metadata,omitempty"`
-	Balances    map[string]string   `json:"balances,omitzero" doc:"The balance in each currency. Only for the bank's own accounts, such as @fees."`
+	Balances    map[string]string   `json:"balances,omitzero" doc:"The balance in each currency. Only for the company accounts, such as @fees."`
 	Server      int                 `json:"server,omitempty" doc:"The server that answered. The read was confirmed by a majority of its cluster."`
 	Applied     uint64              `json:"applied,omitempty" doc:"The index of the last log entry that the response reflects."`
 }

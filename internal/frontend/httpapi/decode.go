@@ -173,7 +173,7 @@ func checkParts(parts []bank.Part) error {
 		case p.Amount.All && len(parts) > 1:
 			return invalid("the amount all must be in the only part of a transfer")
 		case p.Amount.All && strings.HasPrefix(p.From, "@"):
-			return invalid("parts.%d.amount: a bank-owned account has no limit, so it cannot transfer all", i)
+			return invalid("parts.%d.amount: a company account has no limit, so it cannot transfer all", i)
 		case !p.Amount.All && p.Amount.Units.IsZero():
 			return invalid("parts.%d.amount: must be a positive whole number of minor units, such as \"1250\"", i)
 		}

@@ -30,7 +30,7 @@ type refundOrder struct {
 type refundRequest struct {
 	ID     string `path:"id" maxLength:"64" example:"order-4711:1" doc:"The payment's id or key. A token with an owner needs the key for a payment that it did not send."`
 	Refund string `path:"refund" maxLength:"64" example:"order-4711:refund-1" doc:"Your id for this refund, which is its idempotency key. It must differ from the ids of all your other transfers. Use the same id for a retry, and a new id after a refusal."`
-	From   string `query:"from" maxLength:"64" doc:"The payer's account, or the payee's if one of the bank's own accounts paid. It is required only if several payments have this id."`
+	From   string `query:"from" maxLength:"64" doc:"The payer's account, or the payee's if a company account paid. It is required only if several payments have this id."`
 	Body   refundOrder
 }
 
@@ -38,7 +38,7 @@ func (a *API) refundRoute(api huma.API) {
 	route(api, huma.Operation{
 		OperationID: "refund", Method: http.MethodPut, Path: "/v1/transfers/{id}/refunds/{refund}", Summary: "Refund a payment",
 		Description: "Pays back all or part of a committed payment. Send exactly one of amount, total, amounts and all. The refunds of a part never add up to more than that part. " +
-			"A token with an owner can refund only the parts that this owner received. Refunding a part that one of the bank's own accounts received, " +
+			"A token with an owner can refund only the parts that this owner received. Refunding a part that a company account received, " +
 			"such as a fee, requires the right accounts, or the right refund if that account is refundable. A refund is a transfer, so GET /v1/transfers/{refund} returns it.",
 		SkipValidateBody: true, MaxBodyBytes: maxBodyBytes, BodyReadTimeout: bodyReadTimeout,
 	}, append(refusals(), codePaymentAmbiguous, codeAmountAmbiguous, codeIDConflict, codeTooLarge, codeMediaType, codeSlow, codeBusy, codeUnavailable, codeConfigurations, codeOutcomeUnknown), a.putRefund)

@@ -54,7 +54,7 @@ var schemaNames = map[reflect.Type]struct{ name, doc string }{
 	reflect.TypeFor[bank.Event]():             {"Event", "Something that happened in the bank."},
 	reflect.TypeFor[bank.Events]():            {"EventPage", "A page of the event feed."},
 	reflect.TypeFor[client.Chart]():           {"Chart", "The company's accounts, and the state of its periods."},
-	reflect.TypeFor[client.CompanyAccount]():  {"CompanyAccount", "One of the bank's own accounts. It takes every currency, and has no limit."},
+	reflect.TypeFor[client.CompanyAccount]():  {"CompanyAccount", "One of the company accounts. It takes every currency, and has no limit."},
 	reflect.TypeFor[client.PeriodChange]():    {"PeriodChange", "A close through a day, or a reopening from one."},
 	reflect.TypeFor[companyOpening]():         {"OpenCompanyAccountRequest", "A company account to open."},
 	reflect.TypeFor[companySettings]():        {"ChangeCompanyAccountRequest", "The new type of a company account."},

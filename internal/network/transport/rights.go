@@ -99,7 +99,7 @@ func operationRight(held keys.Rights, op ledger.Operation) (need keys.Rights, wh
 	case refund && held.Allow(keys.Refund): // the leader checks its accounts; see Restrict
 		return keys.Refund, ""
 	case slices.ContainsFunc(op, func(r ledger.Record) bool { return r.Accounts()[0].OfBank() }): // that makes money
-		return keys.Accounts, " from a bank-owned account"
+		return keys.Accounts, " from a company account"
 	}
 	return keys.Transfer, ""
 }

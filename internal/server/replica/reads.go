@@ -123,7 +123,7 @@ func (r *Replica) balances(c call, m *wire.BalanceRequest) {
 		return
 	}
 	if slices.ContainsFunc(m.Accounts, shard.Account.OfBank) { // what a transfer does to them depends on its other accounts
-		r.answers.status(c, wire.StatusBadRequest, "a bank-owned account has one balance per currency: query the account instead of a single balance")
+		r.answers.status(c, wire.StatusBadRequest, "a company account has one balance per currency: query the account instead of a single balance")
 		return
 	}
 	if !m.Strong {
