@@ -158,6 +158,7 @@ var layers = map[string]layer{
 	"lab/packages":        {},
 	"lab/offsite":         {},
 	"lab/install":         {},
+	"lab/fields":          {},
 	"cmd/raftlab":         {},
 
 	"lab/deprecated/linear": {},
