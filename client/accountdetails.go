@@ -10,26 +10,14 @@ import (
 	"strings"
 	"time"
 
+	"raftbank/internal/api"
 	"raftbank/internal/client/conn"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/wire"
 )
 
-// Metadata is an account's own data, such as the customer's number in another system. It affects no
-// decision and can be erased. As JSON it has at most MaxNote bytes. Structs hold it by pointer, which
-// keeps them comparable.
-type Metadata map[string]string
-
-// Map returns the pairs. m may be nil.
-func (m *Metadata) Map() map[string]string {
-	if m == nil {
-		return nil
-	}
-	return *m
-}
-
-// text returns the metadata as it is stored. Error: *Error, usage.
-func (m *Metadata) text() (string, error) {
+// metadataText returns the metadata as it is stored. Error: *Error, usage.
+func metadataText(m *Metadata) (string, error) {
 	if len(m.Map()) == 0 {
 		return "", nil
 	}
@@ -104,23 +92,8 @@ type ChangesQuery struct {
 	Limit int    // at most 256, which 0 means
 }
 
-// changeRow is api.AccountChange with the types of this package.
-type changeRow struct {
-	Version    uint32       `json:"version"`
-	TimeNs     int64        `json:"time_ns"`
-	CreditLine Amount       `json:"credit_line"`
-	State      AccountState `json:"state"`
-	Changed    []string     `json:"changed"`
-}
-
-func (r *changeRow) change() AccountChange {
+func accountChangeOf(r *api.AccountChange) AccountChange {
 	return AccountChange{Version: r.Version, Time: time.Unix(0, r.TimeNs).UTC(), CreditLine: r.CreditLine, State: r.State, Changed: r.Changed}
-}
-
-// changePage is api.AccountChanges with the types of this package.
-type changePage struct {
-	Changes  []changeRow `json:"changes"`
-	Indexing bool        `json:"indexing,omitempty"`
 }
 
 // AccountChanges lists when an account's credit line, state or metadata changed, newest first and
@@ -128,7 +101,7 @@ type changePage struct {
 // Errors: ErrClosed, ErrNoAccount, ErrUnavailable; *Error: usage for a company account,
 // refused for an invalid After or if the cluster's leader runs version 0.2.0.
 func (c *Client) AccountChanges(ctx context.Context, a Account, q ChangesQuery) (changes []AccountChange, next string, err error) {
-	rows, err := follow(c, func(c *Client) ([]changeRow, error) { return c.changeRows(ctx, a, q) })
+	rows, err := follow(c, func(c *Client) ([]api.AccountChange, error) { return c.changeRows(ctx, a, q) })
 	if err != nil {
 		return nil, "", err
 	}
@@ -136,13 +109,13 @@ func (c *Client) AccountChanges(ctx context.Context, a Account, q ChangesQuery) 
 		next = strconv.FormatUint(uint64(oldest), 10)
 	}
 	for i := range rows {
-		changes = append(changes, rows[i].change())
+		changes = append(changes, accountChangeOf(&rows[i]))
 	}
 	return changes, next, nil
 }
 
 // changeRows returns a page of an account's changes, which is never empty.
-func (c *Client) changeRows(ctx context.Context, a Account, q ChangesQuery) ([]changeRow, error) {
+func (c *Client) changeRows(ctx context.Context, a Account, q ChangesQuery) ([]api.AccountChange, error) {
 	home, known := c.routes.Shard(shard.Account(a))
 	switch before, err := strconv.ParseUint(q.After, 10, 32); {
 	case a.OfBank():
@@ -153,7 +126,7 @@ func (c *Client) changeRows(ctx context.Context, a Account, q ChangesQuery) ([]c
 		return nil, badCursor(q.After)
 	}
 	request := &wire.QueryRequest{Kind: wire.QueryAccountChanges, Account: shard.Account(a), Cursor: q.After, Limit: uint32(min(max(q.Limit, 0), maxAccountsPage))}
-	switch page, err := conn.Query[changePage](ctx, c.view, home, 0, request); {
+	switch page, err := conn.Query[api.AccountChanges](ctx, c.view, home, 0, request); {
 	case err != nil:
 		return nil, needsLevel(err, "the list of an account's changes")
 	case page.Indexing:

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"raftbank/internal/api"
 	"raftbank/internal/client/conn"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/wire"
@@ -104,7 +105,7 @@ func (q *AccountQuery) request() (r wire.QueryRequest, err error) {
 		return r, err
 	}
 	o := wire.AccountOptions{Metadata: true, ByState: q.State != ""}
-	o.State, err = cmp.Or(q.State, AccountOpen).parse("read")
+	o.State, err = parseState(cmp.Or(q.State, AccountOpen), "read")
 	return wire.QueryRequest{Text: q.Prefix, Cursor: q.After, Currency: shard.CurrencyOf(q.Currency), Account: o.Encode()}, err
 }
 
@@ -128,8 +129,8 @@ func (c *Client) clustersWith(q *AccountQuery) (clusters []shard.ID) {
 
 // mergedPage sends a request to some clusters and merges their pages. The result ends at the first
 // name at which one of them stopped, since that cluster may have further accounts after it.
-func (c *Client) mergedPage(ctx context.Context, clusters []shard.ID, q *AccountQuery, request wire.QueryRequest) (merged accountPage, err error) {
-	pages, errs := conn.Gather(ctx, clusters, func(ctx context.Context, s shard.ID) (*accountPage, error) {
+func (c *Client) mergedPage(ctx context.Context, clusters []shard.ID, q *AccountQuery, request wire.QueryRequest) (merged api.Accounts, err error) {
+	pages, errs := conn.Gather(ctx, clusters, func(ctx context.Context, s shard.ID) (*api.Accounts, error) {
 		return c.askFiltered(ctx, s, q, request)
 	})
 	if err := cmp.Or(errs...); err != nil {

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"sync"
 
+	"raftbank/internal/api"
 	"raftbank/internal/client/conn"
 	"raftbank/internal/client/session"
 	"raftbank/internal/core/ledger"
@@ -15,48 +16,12 @@ import (
 	"raftbank/internal/core/wire"
 )
 
-// AccountState says what an account allows.
-type AccountState string
-
-// States of an account.
-const (
-	AccountOpen      AccountState = "open"
-	AccountNoDebits  AccountState = "no_debits"  // nothing leaves
-	AccountNoCredits AccountState = "no_credits" // nothing comes in
-	AccountFrozen    AccountState = "frozen"     // neither
-	AccountClosed    AccountState = "closed"     // for ever; only an account that is zero everywhere can be closed
-)
-
-func (s AccountState) parse(phase string) (ledger.AccountState, error) {
+func parseState(s AccountState, phase string) (ledger.AccountState, error) {
 	state, ok := ledger.ParseAccountState(string(s))
 	if !ok {
 		return 0, &Error{Code: CodeUsage, Phase: phase, Message: fmt.Sprintf("invalid account state %.100q: must be open, no_debits, no_credits, frozen or closed", s)}
 	}
 	return state, nil
-}
-
-// AccountInfo is an account as its cluster has it. Amounts are in the smallest unit.
-type AccountInfo struct {
-	Account    string       `json:"account"`        // its number
-	Name       string       `json:"name,omitempty"` // absent: a founding account
-	Currency   string       `json:"currency,omitempty"`
-	State      AccountState `json:"state"`
-	Version    uint32       `json:"version"` // grows with each change of credit line, state or metadata
-	Balance    string       `json:"balance"`
-	Available  string       `json:"available"` // balance - held - pending out + credit line
-	Held       string       `json:"held"`
-	PendingIn  string       `json:"pending_in"`
-	PendingOut string       `json:"pending_out"`
-	CreditLine string       `json:"credit_line"`
-	Metadata   *Metadata    `json:"metadata,omitempty"` // set by Describe and Accounts; nil if there is none
-	// Provisional is set for an account at a past time that is not final on its cluster yet.
-	Provisional bool `json:"provisional,omitempty"`
-}
-
-// Number returns the account's number.
-func (i *AccountInfo) Number() Account {
-	a, _ := ParseAccount(i.Account)
-	return a
 }
 
 // Opening says which account is to be opened.
@@ -101,7 +66,7 @@ func (c *Client) openAccounts(ctx context.Context, openings ...Opening) ([]Accou
 		if err := shard.CheckName(o.Name); err != nil {
 			return nil, &Error{Code: CodeUsage, Phase: "open", Message: err.Error()}
 		}
-		metadata, err := o.Metadata.text()
+		metadata, err := metadataText(o.Metadata)
 		if err != nil {
 			return nil, err
 		}
@@ -211,7 +176,7 @@ func (c *Client) ChangeAccount(ctx context.Context, a Account, v Settings) error
 }
 
 func (c *Client) changeAccount(ctx context.Context, a Account, v Settings) error {
-	state, err := v.State.parse("change")
+	state, err := parseState(v.State, "change")
 	if err != nil {
 		return err
 	}
@@ -219,7 +184,7 @@ func (c *Client) changeAccount(ctx context.Context, a Account, v Settings) error
 	if !ok {
 		return c.noAccount(a)
 	}
-	metadata, err := v.Metadata.text()
+	metadata, err := metadataText(v.Metadata)
 	if err != nil {
 		return err
 	}
@@ -249,9 +214,9 @@ func (c *Client) changeAccount(ctx context.Context, a Account, v Settings) error
 }
 
 // askAccounts asks a cluster for accounts, and remembers them.
-func (c *Client) askAccounts(ctx context.Context, s shard.ID, q *wire.QueryRequest) (*accountPage, error) {
+func (c *Client) askAccounts(ctx context.Context, s shard.ID, q *wire.QueryRequest) (*api.Accounts, error) {
 	q.Kind = wire.QueryAccounts
-	page, err := conn.Query[accountPage](ctx, c.view, s, 0, q)
+	page, err := conn.Query[api.Accounts](ctx, c.view, s, 0, q)
 	if err != nil {
 		return nil, err
 	}
@@ -261,13 +226,6 @@ func (c *Client) askAccounts(ctx context.Context, s shard.ID, q *wire.QueryReque
 
 // identityOnly asks for what the client caches. The other fields of the answer may be empty.
 var identityOnly = wire.AccountOptions{Identity: true}
-
-// accountPage is api.Accounts with the types of this package.
-type accountPage struct {
-	Accounts []AccountInfo `json:"accounts"`
-	Next     string        `json:"next,omitempty"`
-	NextRank uint64        `json:"next_rank,omitempty"`
-}
 
 // Describe returns accounts as they are, in the order of their numbers: name, currency, state, balances and metadata. What does not exist is left out.
 // Errors: ErrClosed; *Error, unavailable.

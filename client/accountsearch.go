@@ -48,7 +48,7 @@ func (q *AccountQuery) resumeSearch(field string) bool {
 
 // askFiltered is askAccounts for a page or one name, with the query's filters on metadata. Those
 // travel in a query of another kind, which older servers refuse instead of ignoring the filters.
-func (c *Client) askFiltered(ctx context.Context, s shard.ID, q *AccountQuery, r wire.QueryRequest) (*accountPage, error) {
+func (c *Client) askFiltered(ctx context.Context, s shard.ID, q *AccountQuery, r wire.QueryRequest) (*api.Accounts, error) {
 	search := q.search()
 	if search == nil {
 		return c.askAccounts(ctx, s, &r)
@@ -58,7 +58,7 @@ func (c *Client) askFiltered(ctx context.Context, s shard.ID, q *AccountQuery, r
 	}
 	text, _ := json.Marshal(search) // as above
 	r.Kind, r.Names, r.Text = wire.QueryAccountSearch, nil, string(text)
-	page, err := conn.Query[accountPage](ctx, c.view, s, 0, &r)
+	page, err := conn.Query[api.Accounts](ctx, c.view, s, 0, &r)
 	if e, ok := errors.AsType[*Error](err); ok && e.Code == CodeRefused {
 		explained := *e
 		explained.Message, explained.Detail = "cannot find accounts by their metadata until the servers of "+s.String()+" are upgraded", e.Message

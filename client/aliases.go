@@ -16,6 +16,9 @@ type (
 
 // Answers about accounts and transfers. For the fields and methods of each, run: go doc raftbank/api.NAME
 type (
+	AccountInfo   = api.AccountInfo   // an account as its cluster has it
+	AccountState  = api.AccountState  // what an account allows
+	Metadata      = api.Metadata      // an account's own data
 	HistoryLine   = api.HistoryLine   // one change of an account
 	HoldInfo      = api.HoldInfo      // a hold as its cluster has it
 	ShardTransfer = api.ShardTransfer // what one shard knows under a transfer's id
@@ -62,6 +65,15 @@ type (
 	GrowStage       = api.GrowStage       // how far a split is
 	SplitStatus     = api.SplitStatus     // a split that has been planned and is not finished
 	LearnerStatus   = api.LearnerStatus   // the progress of a new cluster's server
+)
+
+// States of an account, which package api explains.
+const (
+	AccountOpen      = api.AccountOpen
+	AccountNoDebits  = api.AccountNoDebits
+	AccountNoCredits = api.AccountNoCredits
+	AccountFrozen    = api.AccountFrozen
+	AccountClosed    = api.AccountClosed
 )
 
 // Codes of an Error, which package api explains.

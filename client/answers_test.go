@@ -12,8 +12,7 @@ import (
 // including those of nested types. These are the types that differ between the two.
 func TestAnswersHaveTheServersFields(t *testing.T) {
 	for _, c := range []struct{ server, client any }{
-		{api.Accounts{}, accountPage{}}, {api.Events{}, eventPage{}}, {api.History{}, History{}},
-		{api.ShardAudit{}, ShardAudit{}}, {api.AccountChanges{}, changePage{}}, {api.ServerCheck{}, ServerCheck{}},
+		{api.History{}, History{}}, {api.ShardAudit{}, ShardAudit{}}, {api.ServerCheck{}, ServerCheck{}},
 	} {
 		server := reflect.TypeOf(c.server)
 		compareJSON(t, server.Name(), server, reflect.TypeOf(c.client))

@@ -10,6 +10,7 @@ import (
 	"strconv"
 	"strings"
 
+	"raftbank/internal/api"
 	"raftbank/internal/client/conn"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/wire"
@@ -52,10 +53,10 @@ func (c *Client) closingStep(ctx context.Context, epoch uint32, at closingCursor
 			return nil, at, badClosingCursor(at.String(), epoch)
 		}
 		q, start := wire.QueryRequest{Kind: wire.QueryClosing, Limit: uint32(limit), Cursor: position}, fmt.Sprint(epoch)
-		page, err := conn.Query[accountPage](ctx, c.view, cluster, 0, &q)
+		page, err := conn.Query[api.Accounts](ctx, c.view, cluster, 0, &q)
 		if errors.Is(err, ErrRefused) && position != start { // either the audit or the position is unknown
 			q.Limit, q.Cursor = 1, start
-			if _, err = conn.Query[accountPage](ctx, c.view, cluster, 0, &q); err == nil {
+			if _, err = conn.Query[api.Accounts](ctx, c.view, cluster, 0, &q); err == nil {
 				err = badClosingCursor(at.String(), epoch)
 			}
 		}
@@ -71,8 +72,8 @@ func (c *Client) bankClosing(ctx context.Context, epoch uint32) ([]AccountInfo, 
 		return c.sumShares(ctx, func(ctx context.Context, cluster shard.Cluster) (shares []AccountInfo, err error) {
 			q := wire.QueryRequest{Kind: wire.QueryClosing, Limit: closingPage, Cursor: fmt.Sprint(epoch), Text: wire.BankOnly}
 			for q.Cursor != "" && err == nil {
-				var page accountPage
-				page, err = conn.Query[accountPage](ctx, c.view, cluster.Shard, 0, &q)
+				var page api.Accounts
+				page, err = conn.Query[api.Accounts](ctx, c.view, cluster.Shard, 0, &q)
 				shares, q.Cursor = append(shares, page.Accounts...), page.Next
 			}
 			return shares, err
@@ -129,7 +130,7 @@ func (c *Client) BankAccount(ctx context.Context, a Account) ([]AccountInfo, err
 
 func (c *Client) bankAccount(ctx context.Context, a Account) ([]AccountInfo, error) {
 	return c.sumShares(ctx, func(ctx context.Context, cluster shard.Cluster) ([]AccountInfo, error) {
-		page, err := conn.Query[accountPage](ctx, c.view, cluster.Shard, 0, &wire.QueryRequest{Kind: wire.QueryAccounts, Accounts: []shard.Account{shard.Account(a)}})
+		page, err := conn.Query[api.Accounts](ctx, c.view, cluster.Shard, 0, &wire.QueryRequest{Kind: wire.QueryAccounts, Accounts: []shard.Account{shard.Account(a)}})
 		return page.Accounts, err
 	})
 }

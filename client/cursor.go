@@ -117,7 +117,7 @@ func (q *AccountQuery) resume() error {
 	owner, badOwner := strconv.ParseUint(fields[1], 10, 8)
 	prefix, badPrefix := strconv.ParseUint(fields[2], 10, 8)
 	currency, badCurrency := ParseCurrency(fields[3])
-	_, badState := cmp.Or(state, AccountOpen).parse("read")
+	_, badState := parseState(cmp.Or(state, AccountOpen), "read")
 	if cmp.Or(badOwner, badPrefix, badCurrency, badState, shard.CheckName(name)) != nil || int(max(owner, prefix)) > len(name) {
 		return badCursor(q.After)
 	}

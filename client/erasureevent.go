@@ -19,28 +19,13 @@ type ErasedText struct {
 	Refused bool    `json:"-"`                // the transfer or hold was refused
 }
 
-// erasedRow is api.ErasedText with the types of this package.
-type erasedRow struct {
-	ErasedText
-	Refused bool `json:"refused,omitempty"`
-	Unless  int  `json:"unless,omitempty"`
-
-	duplicate bool // another cluster reports this erasure
-}
-
-func (r *erasedRow) text() *ErasedText {
-	t := r.ErasedText
-	t.Refused = r.Refused
-	return &t
-}
-
-func (r *erasedRow) incomplete() bool {
+func erasureIncomplete(r *api.ErasedText) bool {
 	return r != nil && (r.Unless != 0 || r.Kind == api.ErasedOfAccount)
 }
 
 // completeErasure asks another cluster for an account's name, or whether it reports the erasure itself,
-// and returns that cluster's name.
-func (c *Client) completeErasure(ctx context.Context, r *erasedRow, silent []string) (cluster string, err error) {
+// and returns that cluster's name. It clears r.Unless if that cluster does not report it.
+func (c *Client) completeErasure(ctx context.Context, r *api.ErasedText, silent []string) (cluster string, err error) {
 	asked := shard.ID(r.Unless)
 	if r.Unless == 0 {
 		asked, _ = c.routes.Shard(shard.Account(r.Account))
@@ -55,6 +40,8 @@ func (c *Client) completeErasure(ctx context.Context, r *erasedRow, silent []str
 	}
 	// If that cluster has not confirmed its copy of the text, it may have none, and so no event.
 	t, err := c.askTransfer(ctx, asked, 0, r.Key)
-	r.duplicate = t.State == string(Committed) && t.TextAt == 0
+	if t.State != string(Committed) || t.TextAt != 0 {
+		r.Unless = 0
+	}
 	return asked.String(), err
 }

@@ -21,36 +21,6 @@ const Now = "now"
 // positions of the old bank up to the backup. For a later one, Events.Resume says where to continue.
 var ErrOtherBank = errors.New("this event position belongs to another bank")
 
-// Event is something that happened in the bank. Unless EventQuery.Types asks for more, it is a
-// transfer that committed.
-type Event struct {
-	// EventID identifies the event. It is the same for every reader, and after a restore. A transfer
-	// that a restored bank finishes or gets again has a new event, so recognize transfers by ID.
-	EventID string
-	Type    EventType
-	After   string    // the position behind it
-	Cluster string    // that reports it
-	Time    time.Time // for a transfer, when it committed, as in Result.CommittedAt
-
-	// The transfer of an EventCommitted. For the event of a hold, these fields describe the hold as it
-	// was placed.
-	ID       ID
-	From, To Account // Parts has more, if there are several
-	Amount   Amount
-	Parts    []Part
-	Note     Note
-	Hold     ID // of a capture; zero for other transfers, and from servers of version 0.2
-	RefundOf ID // of a refund: the payment; zero for other transfers
-	// EffectiveDate and Overdraw are as in Transfer.
-	EffectiveDate string
-	Overdraw      bool
-
-	HoldInfo *HoldInfo       // for the event of a hold: the hold as the event left it
-	EndedBy  string          // for EventHoldEnded: "captured", "released" or "expired"
-	Account  *ChangedAccount // for the event of an account
-	Erased   *ErasedText     // for EventTextErased. Of a transfer or hold, ID and Parts are set too
-}
-
 // Events are what happened between two positions.
 type Events struct {
 	Events []Event  // in order within a cluster; those of a new cluster follow its parent's from before the split
@@ -112,10 +82,10 @@ func (c *Client) eventsOf(ctx context.Context, q EventQuery) (Events, error) {
 }
 
 // askAncestors returns the bank's id and ancestors from the first cluster that answers.
-func (c *Client) askAncestors(ctx context.Context) (*eventPage, error) {
+func (c *Client) askAncestors(ctx context.Context) (*api.Events, error) {
 	pages, errs := conn.QueryAll(ctx, c.view, 0, func(int) *wire.QueryRequest {
 		return &wire.QueryRequest{Kind: wire.QueryEvents}
-	}, func(*eventPage) bool { return true })
+	}, func(*api.Events) bool { return true })
 	if i := slices.Index(errs, nil); i >= 0 {
 		return &pages[i], nil
 	}
@@ -143,7 +113,7 @@ func (c *Client) readEvents(ctx context.Context, q EventQuery) (Events, error) {
 	}
 	told, errs := conn.QueryAll(ctx, c.view, wait, func(i int) *wire.QueryRequest {
 		return &wire.QueryRequest{Kind: wire.QueryEvents, Cursor: p.rows[i], Names: types}
-	}, func(*eventPage) bool { return after != Now })
+	}, func(*api.Events) bool { return after != Now })
 	for i := range clusters {
 		name := clusters[i].Shard.String()
 		if e := (*Error)(nil); errs[i] != nil {
@@ -180,11 +150,11 @@ func (c *Client) readEvents(ctx context.Context, q EventQuery) (Events, error) {
 			return Events{Next: after}, err
 		}
 		for _, row := range told[i].Entries {
-			if row.Erased != nil && row.Erased.duplicate {
+			if row.Erased != nil && row.Erased.Unless != 0 { // that cluster reports it
 				continue
 			}
 			p.rows[i] = fmt.Sprint(row.Row + 1)
-			e, err := row.event(clusters[i].Shard)
+			e, err := eventOf(clusters[i].Shard, &row)
 			if err != nil {
 				return out, err
 			}
@@ -197,59 +167,30 @@ func (c *Client) readEvents(ctx context.Context, q EventQuery) (Events, error) {
 	return out, nil
 }
 
-// eventPage is api.Events with the types of this package.
-type eventPage struct {
-	Bank    string     `json:"bank"`
-	Next    uint64     `json:"next"`
-	Entries []eventRow `json:"entries"`
-	Typed   bool       `json:"typed,omitempty"`
-	More    bool       `json:"more,omitempty"`
-	First   uint64     `json:"first,omitempty"`
-
-	Erasures  bool           `json:"erasures,omitempty"`
-	Ancestors []api.Ancestor `json:"ancestors,omitempty"`
-}
-
-// eventRow is api.Event with the types of this package.
-type eventRow struct {
-	Entry
-	Capture bool `json:"capture,omitempty"`
-	Hold    ID   `json:"hold,omitempty"`
-
-	Type     EventType          `json:"type,omitempty"`
-	HoldInfo *HoldInfo          `json:"hold_info,omitempty"`
-	EndedBy  string             `json:"ended_by,omitempty"`
-	Account  *changedAccountRow `json:"account,omitempty"`
-	Erased   *erasedRow         `json:"erased,omitempty"`
-	TextAt   int                `json:"text_at,omitempty"`
-}
-
-// event converts a row of a cluster. The caller sets After.
-func (row *eventRow) event(cluster shard.ID) (Event, error) {
+// eventOf converts a row of a cluster. The caller sets After.
+func eventOf(cluster shard.ID, row *api.Event) (Event, error) {
 	e := Event{
-		EventID: eventID(cluster, &row.Entry), Type: cmp.Or(row.Type, EventCommitted), Cluster: cluster.String(), Time: time.Unix(0, cmp.Or(row.CommitNs, row.TimeNs)).UTC(),
-		Hold: row.Hold, HoldInfo: row.HoldInfo, EndedBy: row.EndedBy,
+		EventID:  eventID(cluster, row),
+		Type:     cmp.Or(EventType(row.Type), EventCommitted),
+		Cluster:  cluster.String(),
+		Time:     time.Unix(0, cmp.Or(row.CommitNs, row.TimeNs)).UTC(),
+		HoldInfo: row.HoldInfo,
+		EndedBy:  row.EndedBy,
 	}
-	if row.Erased != nil {
-		e.Erased, e.ID, e.Parts = row.Erased.text(), row.Erased.Key, row.Parts
+	if r := row.Erased; r != nil {
+		e.Erased = &ErasedText{Kind: r.Kind, Key: r.Key, Account: r.Account, Name: r.Name, Refused: r.Refused}
+		e.ID, e.Parts = r.Key, row.Parts
 		return e, nil
 	}
 	if a := row.Account; a != nil {
-		e.Account = &ChangedAccount{Account: a.Account, Name: a.Name, Currency: a.Currency, AccountChange: a.Change.change()}
+		e.Account = &ChangedAccount{Account: a.Account, Name: a.Name, Currency: a.Currency, AccountChange: accountChangeOf(&a.Change)}
 		return e, nil
 	}
-	if h := e.HoldInfo; h != nil {
-		row.Amount, row.Text = h.Amount, h.Text
-	}
-	if err := errors.Join(e.ID.UnmarshalText([]byte(row.ID)), e.From.UnmarshalText([]byte(row.From)),
-		e.To.UnmarshalText([]byte(row.To)), e.Amount.UnmarshalText([]byte(row.Amount))); err != nil {
+	p, err := row.StoredPayment()
+	if err != nil {
 		return e, &Error{Code: CodeInternal, Phase: "read", Message: fmt.Sprintf("row %d of %s: %v", row.Row, e.Cluster, err)}
 	}
-	e.Note, e.EffectiveDate, e.Overdraw = ParseNote(row.Text), row.EffectiveDate, row.Overdraw
-	e.RefundOf, _ = ParseID(row.RefundOf) // zero unless it is a refund
-	if e.Parts = row.Parts; e.Parts == nil {
-		e.Parts = []Part{{From: e.From, To: e.To, Amount: e.Amount, Currency: Currency(row.Currency)}}
-	}
+	e.setPayment(&p)
 	return e, nil
 }
 
@@ -259,10 +200,10 @@ const eventsAtOnce = 16
 // completeEvents fills in what only another cluster knows: the hold of a capture, the text of a
 // flagged transfer, and the change of an account that has moved. If that cluster does not answer, it
 // is added to silent and the page ends before the event, so that none is delivered incomplete.
-func (c *Client) completeEvents(ctx context.Context, page *eventPage, silent []string) ([]string, error) {
+func (c *Client) completeEvents(ctx context.Context, page *api.Events, silent []string) ([]string, error) {
 	var lacking []int
 	for i := range page.Entries {
-		if row := &page.Entries[i]; row.Capture && row.Hold == (ID{}) || row.TextAt != 0 || row.Account != nil && row.Account.Moved || row.Erased.incomplete() {
+		if row := &page.Entries[i]; row.Capture && row.Hold == (ID{}) || row.TextAt != 0 || row.Account != nil && row.Account.Moved || erasureIncomplete(row.Erased) {
 			lacking = append(lacking, i)
 		}
 	}
@@ -289,7 +230,7 @@ func (c *Client) completeEvents(ctx context.Context, page *eventPage, silent []s
 
 // completeChange asks the cluster that has an account now about one of its versions, and returns that
 // cluster's name.
-func (c *Client) completeChange(ctx context.Context, row *changedAccountRow, silent []string) (cluster string, err error) {
+func (c *Client) completeChange(ctx context.Context, row *api.ChangedAccount, silent []string) (cluster string, err error) {
 	home, _ := c.routes.Shard(shard.Account(row.Account))
 	if slices.Contains(silent, home.String()) {
 		return home.String(), ErrUnavailable
@@ -304,19 +245,18 @@ func (c *Client) completeChange(ctx context.Context, row *changedAccountRow, sil
 }
 
 // completeEvent asks the cluster that knows what an event lacks, and returns that cluster's name.
-func (c *Client) completeEvent(ctx context.Context, row *eventRow, silent []string) (cluster string, err error) {
+func (c *Client) completeEvent(ctx context.Context, row *api.Event, silent []string) (cluster string, err error) {
 	if row.Erased != nil {
 		return c.completeErasure(ctx, row.Erased, silent)
 	}
 	if row.Account != nil {
 		return c.completeChange(ctx, row.Account, silent)
 	}
-	var id ID
-	var payer Account
-	if err := errors.Join(id.UnmarshalText([]byte(row.ID)), payer.UnmarshalText([]byte(row.From))); err != nil {
+	p, err := row.StoredPayment()
+	if err != nil {
 		return "", &Error{Code: CodeInternal, Phase: "read", Message: fmt.Sprintf("row %d: %v", row.Row, err)}
 	}
-	home, known := c.routes.Shard(shard.Account(payer))
+	home, known := c.routes.Shard(shard.Account(p.Parts[0].From))
 	if row.TextAt != 0 {
 		home = shard.ID(row.TextAt)
 	} else if !known {
@@ -325,13 +265,13 @@ func (c *Client) completeEvent(ctx context.Context, row *eventRow, silent []stri
 	if slices.Contains(silent, home.String()) {
 		return home.String(), ErrUnavailable
 	}
-	found, err := c.askTransfer(ctx, home, 0, id)
+	found, err := c.askTransfer(ctx, home, 0, p.ID)
 	if err == nil && row.TextAt != 0 {
 		row.Text = found.Text
 	}
 	if err == nil && found.Hold != "" {
 		if row.Hold, err = ParseID(found.Hold); err != nil {
-			err = &Error{Code: CodeInternal, Phase: "read", Message: fmt.Sprintf("the hold of capture %s: %v", id, err)}
+			err = &Error{Code: CodeInternal, Phase: "read", Message: fmt.Sprintf("the hold of capture %s: %v", p.ID, err)}
 		}
 	}
 	return home.String(), err

@@ -47,15 +47,6 @@ type ChangedAccount struct {
 	AccountChange
 }
 
-// changedAccountRow is api.ChangedAccount with the types of this package.
-type changedAccountRow struct {
-	Account  Account   `json:"account"`
-	Name     string    `json:"name,omitempty"`
-	Currency Currency  `json:"currency,omitempty"`
-	Change   changeRow `json:"change"`
-	Moved    bool      `json:"moved,omitempty"`
-}
-
 // typeNames returns the types for a request, or nil if every release of the server reports them.
 func (q *EventQuery) typeNames() (names []string, err error) {
 	for _, t := range q.Types {
@@ -74,7 +65,7 @@ func (q *EventQuery) typeNames() (names []string, err error) {
 
 // eventID derives an event's id from its row. A restore keeps the rows of the backup, but reuses the
 // positions after them, so the row's time and subject are included.
-func eventID(cluster shard.ID, row *Entry) string {
+func eventID(cluster shard.ID, row *api.Event) string {
 	sum := sha256.Sum256(fmt.Appendf(nil, "raftbank event %d %d %d %s %s", uint32(cluster), row.Row, row.TimeNs, row.ID, row.To))
 	return "evt_" + ID(sum[:16]).String()
 }

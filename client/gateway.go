@@ -5,7 +5,6 @@ import (
 	"errors"
 	"slices"
 	"strings"
-	"time"
 )
 
 // GatewayBank is what a Gateway needs from a client. *Client implements it.
@@ -96,24 +95,6 @@ func asKey(text string, id ID) (ID, bool) {
 	return key, err == nil && key != id
 }
 
-// VisibleTransfer is what a caller may know about a transfer.
-type VisibleTransfer struct {
-	Key         ID
-	Outcome     Outcome   // Committed, Aborted or Undecided
-	Reason      Reason    // see VisibleReason
-	CommittedAt time.Time // by the bank's clock, in UTC; zero unless the transfer is committed
-	Parts       []Part    // those that involve the caller's accounts
-	Hold        string    // of a capture: the key of the hold
-	RefundOf    string    // of a refund: the key of the payment
-	Note        Note
-	Shards      []ShardTransfer // what each cluster recorded; nil if the caller has an owner
-	// EffectiveDate and Overdraw are as in Transfer.
-	EffectiveDate string
-	Overdraw      bool
-	// Others are the further payments under the same id that the caller may see, as in TransferRecord.
-	Others []VisibleTransfer
-}
-
 // GetTransfer returns the transfer that the caller names by its id or key. An owner sees other
 // owners' transfers only if they involve its accounts, and not their failed attempts to pay it.
 // Errors: ErrNotFound, also if the id is a hold's; ErrUnavailable if a silent cluster may know more;
@@ -147,8 +128,7 @@ func (g Gateway) GetTransfer(ctx context.Context, text string) (VisibleTransfer,
 		if placesHold(&r) || len(parts) == 0 && !cancelledUnseen {
 			continue
 		}
-		t := VisibleTransfer{Key: id, Outcome: r.Outcome, CommittedAt: committedAt(&r), Parts: parts, Hold: r.Hold, RefundOf: r.RefundOf, Note: ParseNote(r.Text),
-			EffectiveDate: r.EffectiveDate, Overdraw: r.Overdraw}
+		t := visibleTransferOf(id, &r, parts)
 		if t.Reason = g.VisibleReason(ctx, r.Reason, r.cause, r.Parts); g.Owner == "" {
 			t.Shards = r.Shards
 		}

@@ -16,33 +16,6 @@ import (
 	"raftbank/internal/core/wire"
 )
 
-// TransferRecord is all that the bank knows about one id.
-type TransferRecord struct {
-	ID       string          `json:"id"`
-	From     string          `json:"from,omitempty"`
-	To       string          `json:"to,omitempty"`
-	Amount   string          `json:"amount,omitempty"`    // "all" if a transfer of everything available was refused
-	Parts    []Part          `json:"parts,omitempty"`     // all that it moves; From, To and Amount are of the first
-	Text     string          `json:"text,omitempty"`      // that came with it: ParseNote reads it
-	Hold     string          `json:"hold,omitempty"`      // of a capture: the id of the hold
-	RefundOf string          `json:"refund_of,omitempty"` // of a refund: the id of the payment. Client.Refunds has the refunds of a payment
-	Kind     Kind            `json:"kind,omitempty"`
-	Outcome  Outcome         `json:"outcome,omitempty"` // committed, aborted, in-doubt, not-found; absent: Error says why
-	Reason   Reason          `json:"reason,omitempty"`
-	Shards   []ShardTransfer `json:"shards"` // the participants; of an unknown transfer all
-	Error    *Error          `json:"error,omitempty"`
-	// CommittedAt is the commit time, as in Result. It is zero unless the transfer is committed.
-	CommittedAt time.Time `json:"committed_at,omitzero"`
-	// EffectiveDate and Overdraw are as in Transfer.
-	EffectiveDate string `json:"effective_date,omitempty"`
-	Overdraw      bool   `json:"overdraw,omitempty"`
-	// Others are further payments that have committed under this id, which is then ambiguous.
-	// docs/manual/03-payments.md says when that can happen.
-	Others []TransferRecord `json:"others,omitempty"`
-
-	cause Account // see findCause
-}
-
 // GetTransfer returns all that the bank knows under a transfer's id: the record, its outcome, and every row of it at every
 // shard. It asks the leaders of all shards, since an id does not say who takes part. Once all participants have answered, it
 // waits only briefly for the others, and not at all for one that has just been silent.
@@ -215,11 +188,9 @@ func judgeTransfer(out *TransferRecord) (final bool) {
 		final = final && known
 		if rank := map[Outcome]int{Aborted: 1, Undecided: 2, Committed: 3}[outcome]; rank > best {
 			best = rank
-			first := &t.Parts[0]
-			out.From, out.To, out.Amount, out.Parts, out.Text = first.From.String(), first.To.String(), first.Amount.String(), t.Parts, t.Text
-			out.Kind, out.RefundOf = kindWhen(len(t.Participants) > 1 && !inheritedIntra(out.Shards, r)), t.RefundOf
-			out.EffectiveDate, out.Overdraw = t.EffectiveDate, t.Overdraw
-			out.Outcome, out.Reason, out.Hold = outcome, why, ""
+			out.setPayment(t)
+			out.Kind = kindWhen(len(t.Participants) > 1 && !inheritedIntra(out.Shards, r))
+			out.Outcome, out.Reason = outcome, why
 			for j := range out.Shards {
 				if own, _ := contentOf(&out.Shards[j]); own == r {
 					out.Hold = cmp.Or(out.Hold, out.Shards[j].Hold)

@@ -32,18 +32,6 @@ type JournalPage struct {
 	Next     string           `json:"next,omitempty" doc:"Pass it as 'after' to get the next page. It is absent on the last page; a short or empty page is not necessarily the last."`
 }
 
-// JournalPayment is a committed payment with its postings.
-type JournalPayment struct {
-	ID            string    `json:"id,omitempty" doc:"The id that the sender gave, or else the key. It is absent for the opening balances of the numbered accounts."`
-	Key           string    `json:"key,omitempty"`
-	EffectiveDate string    `json:"effective_date" doc:"The day on which the payment counts."`
-	CommittedAt   time.Time `json:"committed_at"`
-	Reference     string    `json:"reference,omitempty"`
-	RefundOf      string    `json:"refund_of,omitempty" doc:"For a refund, the key of its payment."`
-	Overdraw      bool      `json:"overdraw,omitempty"`
-	Postings      []Posting `json:"postings" nullable:"false" doc:"A debit and a credit for each part. They add up to zero in each currency."`
-}
-
 // Posting is one side of one part of a payment.
 type Posting struct {
 	Account  string      `json:"account" doc:"Its name, or else its number. The opening balances of the numbered accounts are one posting to 'numbered'."`
@@ -74,7 +62,7 @@ func (b Books) journal(ctx context.Context, q JournalQuery) (JournalPage, error)
 	if err != nil {
 		return JournalPage{}, err
 	}
-	var lines []HistoryLine
+	var lines []*api.Payment
 	for began := time.Now(); len(at.Next) > 0 && len(lines) < q.Limit && time.Since(began) < scanBound; {
 		more, err := b.journalRound(ctx, &at, q.Limit-len(lines))
 		if err != nil {
@@ -118,7 +106,7 @@ func (b Books) requireClusters(ctx context.Context, shards []shard.ID, cursor st
 }
 
 // journalRound asks each cluster for a page, and returns up to limit lines that no unread line precedes.
-func (b Books) journalRound(ctx context.Context, at *journalCursor, limit int) (lines []HistoryLine, err error) {
+func (b Books) journalRound(ctx context.Context, at *journalCursor, limit int) (lines []*api.Payment, err error) {
 	shards := slices.Sorted(maps.Keys(at.Next))
 	pages, errs := conn.Gather(ctx, shards, func(ctx context.Context, s shard.ID) (api.JournalPage, error) {
 		q := &api.ReportQuery{Span: at.Moment.Span, Row: at.Next[s], End: at.Moment.Rows[s], Limit: limit}
@@ -146,7 +134,7 @@ func (b Books) journalRound(ctx context.Context, at *journalCursor, limit int) (
 		if len(first.Lines) == 0 {
 			break
 		}
-		lines, first.Lines = append(lines, first.Lines[0]), first.Lines[1:]
+		lines, first.Lines = append(lines, &first.Lines[0].Payment), first.Lines[1:]
 	}
 	for i, s := range shards {
 		if p := &pages[i]; len(p.Lines) > 0 {
@@ -159,8 +147,8 @@ func (b Books) journalRound(ctx context.Context, at *journalCursor, limit int) (
 }
 
 // journalPayments gives lines their texts, and their accounts' names and types.
-func (b Books) journalPayments(ctx context.Context, lines []HistoryLine) ([]JournalPayment, error) {
-	if err := b.c.completeLines(ctx, lines); err != nil {
+func (b Books) journalPayments(ctx context.Context, lines []*api.Payment) ([]JournalPayment, error) {
+	if err := b.c.completeTexts(ctx, lines); err != nil {
 		return nil, err
 	}
 	var accounts []Account
@@ -186,13 +174,11 @@ func (b Books) journalPayments(ctx context.Context, lines []HistoryLine) ([]Jour
 	names[0] = shard.GroupNumbered
 	payments := make([]JournalPayment, len(lines))
 	for i, l := range lines {
-		note := ParseNote(l.Text)
-		p := JournalPayment{ID: cmp.Or(note.ID, l.ID), Key: l.ID, EffectiveDate: l.EffectiveDate, CommittedAt: time.Unix(0, l.CommitNs).UTC(),
-			Reference: note.Reference, RefundOf: l.RefundOf, Overdraw: l.Overdraw}
+		var postings []Posting
 		for _, part := range l.Parts {
-			p.Postings = append(p.Postings, posting(part.From, part.Amount.String(), part.Currency), posting(part.To, "-"+part.Amount.String(), part.Currency))
+			postings = append(postings, posting(part.From, part.Amount.String(), part.Currency), posting(part.To, "-"+part.Amount.String(), part.Currency))
 		}
-		payments[i] = p
+		payments[i] = journalPaymentOf(l, postings)
 	}
 	return payments, nil
 }

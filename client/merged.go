@@ -28,8 +28,8 @@ var ErrCurrencyNeeded error = &Error{Code: CodeUsage, Reason: reasonCurrencyNeed
 // account in it. If no currency is given, the account must not have been used in several.
 func (b Books) shares(ctx context.Context, a Account, given Currency) (Currency, map[shard.ID]string, error) {
 	shards := b.c.routes.Shards()
-	pages, errs := conn.Gather(ctx, shards, func(ctx context.Context, s shard.ID) (accountPage, error) {
-		return conn.Query[accountPage](ctx, b.c.view, s, 0, &wire.QueryRequest{Kind: wire.QueryAccounts, Accounts: []shard.Account{shard.Account(a)}})
+	pages, errs := conn.Gather(ctx, shards, func(ctx context.Context, s shard.ID) (api.Accounts, error) {
+		return conn.Query[api.Accounts](ctx, b.c.view, s, 0, &wire.QueryRequest{Kind: wire.QueryAccounts, Accounts: []shard.Account{shard.Account(a)}})
 	})
 	if err := cmp.Or(errs...); err != nil {
 		return "", nil, err

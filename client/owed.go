@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"raftbank/internal/api"
 	"raftbank/internal/client/conn"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/wire"
@@ -48,7 +49,7 @@ func (b Books) companyBalances(ctx context.Context, accounts []Account) ([]Accou
 	}
 	return b.c.sumShares(ctx, func(ctx context.Context, cluster shard.Cluster) (shares []AccountInfo, _ error) {
 		for some := range slices.Chunk(numbers, wire.MaxAsked) {
-			page, err := conn.Query[accountPage](ctx, b.c.view, cluster.Shard, 0, &wire.QueryRequest{Kind: wire.QueryAccounts, Accounts: some})
+			page, err := conn.Query[api.Accounts](ctx, b.c.view, cluster.Shard, 0, &wire.QueryRequest{Kind: wire.QueryAccounts, Accounts: some})
 			if err != nil {
 				return nil, err
 			}

@@ -11,6 +11,7 @@ import (
 	"strings"
 	"time"
 
+	"raftbank/internal/api"
 	"raftbank/internal/client/conn"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/wire"
@@ -137,10 +138,7 @@ func (c *Client) rewind(ctx context.Context, accounts []Account, at time.Time) (
 // rewindOn repeats a query for past accounts until the cluster has gone back far enough.
 func (c *Client) rewindOn(ctx context.Context, s shard.ID, q wire.QueryRequest) ([]AccountInfo, error) {
 	for {
-		page, err := conn.Query[struct {
-			accountPage
-			Provisional bool `json:"provisional"`
-		}](ctx, c.view, s, 0, &q)
+		page, err := conn.Query[api.PastAccounts](ctx, c.view, s, 0, &q)
 		if err != nil {
 			return nil, err
 		}

@@ -7,8 +7,8 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-	"time"
 
+	"raftbank/internal/api"
 	"raftbank/internal/client/conn"
 	"raftbank/internal/client/refund"
 	"raftbank/internal/core/ledger"
@@ -45,19 +45,6 @@ type Refunds struct {
 	ByTotal     bool
 }
 
-// RefundInfo is one refund of a payment.
-type RefundInfo struct {
-	ID          ID
-	Outcome     Outcome   // Committed, or Undecided while it is in progress
-	CommittedAt time.Time // by the bank's clock, in UTC; zero unless it is committed
-	Parts       []Part    // what it pays back
-	Amounts     []Amount  // the same amounts, with one entry for each part of the payment
-	Note        Note
-	// EffectiveDate and Overdraw are as in Refund.
-	EffectiveDate string
-	Overdraw      bool
-}
-
 // Refunds returns the refunds of a payment, and what is left of each of its parts. The answer
 // includes every refund that was reported as committed before the call.
 // Errors: ErrNoPayment, ErrPaymentAmbiguous; ErrNotRefundable if the id is that of a refund or a
@@ -80,57 +67,44 @@ func (c *Client) refunds(ctx context.Context, q RefundQuery) (Refunds, error) {
 		out.Parts, out.Refunded = append(out.Parts, p.parts[i]), append(out.Refunded, Amount(p.Parts[i].Refunded))
 		out.Refundable = append(out.Refundable, Amount(left[i]))
 	}
-	for _, r := range p.refunds {
-		if r.TextAt != 0 {
-			found, err := c.askTransfer(ctx, shard.ID(r.TextAt), 0, r.ID)
-			if r.Text = found.Text; err != nil {
-				return Refunds{}, textUnavailable(r.ID.String(), shard.ID(r.TextAt), err)
-			}
-		}
-		info := RefundInfo{ID: r.ID, Outcome: Undecided, Amounts: make([]Amount, len(p.visible)), Note: ParseNote(r.Text),
-			EffectiveDate: r.EffectiveDate, Overdraw: r.Overdraw}
-		if r.State == string(Committed) {
-			info.Outcome, info.CommittedAt = Committed, time.Unix(0, r.TimeNs).UTC()
-		}
+	refunds, err := c.visibleRefunds(ctx, p)
+	if err != nil {
+		return Refunds{}, err
+	}
+	for _, r := range refunds {
+		amounts := make([]Amount, len(p.visible))
 		for i, leg := range r.Legs {
-			if at := slices.Index(p.visible, leg-1); at >= 0 {
-				info.Parts, info.Amounts[at] = append(info.Parts, r.Parts[i]), r.Parts[i].Amount
-			}
+			amounts[slices.Index(p.visible, leg-1)] = r.Parts[i].Amount
 		}
-		if info.Parts != nil {
-			out.Refunds = append(out.Refunds, info)
-		}
+		out.Refunds = append(out.Refunds, refundInfoOf(&r.Payment, amounts))
 	}
 	return out, nil
 }
 
-// refundPage is api.Refunds with the types of this package.
-type refundPage struct {
-	Shard        int    `json:"shard"`
-	State        string `json:"state"`
-	Participants []int  `json:"participants"`
-	Refusal      string `json:"refusal"`
-	RefundOf     string `json:"refund_of"`
-	Legs         []struct {
-		Part
-		Keeper   int    `json:"keeper"`
-		Refunded Amount `json:"refunded"`
-	} `json:"legs"`
-	Refunds []refundRow `json:"refunds"`
-}
-
-// refundRow is api.Refund with the types of this package.
-type refundRow struct {
-	ID     ID     `json:"id"`
-	State  string `json:"state"`
-	TimeNs int64  `json:"time_ns"`
-	Text   string `json:"text"`
-	Parts  []Part `json:"parts"`
-	Legs   []int  `json:"legs"` // for each part, the payment's part that it refunds, from 1
-	TextAt int    `json:"text_at"`
-
-	EffectiveDate string `json:"effective_date"`
-	Overdraw      bool   `json:"overdraw"`
+// visibleRefunds returns the refunds of a payment's visible parts, with only those parts and with the
+// texts that count. Errors: ErrClosed, *Error.
+func (c *Client) visibleRefunds(ctx context.Context, p *payment) ([]*api.Refund, error) {
+	var refunds []*api.Refund
+	var payments []*api.Payment
+	for _, whole := range p.refunds {
+		r := whole
+		r.RefundOf = ID(p.ID) // servers up to 0.3.0 send neither this nor CommitNs
+		if r.State == string(Committed) {
+			r.CommitNs = r.TimeNs
+		}
+		r.Parts, r.Legs = nil, nil
+		for i, leg := range whole.Legs {
+			if slices.Contains(p.visible, leg-1) {
+				r.Parts = append(r.Parts, whole.Parts[i])
+				r.Legs = append(r.Legs, leg)
+			}
+		}
+		if r.Parts != nil {
+			refunds = append(refunds, &r)
+			payments = append(payments, &r.Payment)
+		}
+	}
+	return refunds, c.completeTexts(ctx, payments)
 }
 
 // payment is a committed payment, as far as a RefundQuery may see it.
@@ -139,7 +113,7 @@ type payment struct {
 	parts   []Part
 	keepers []shard.ID // by part: the cluster that counts its refunds; 0 if it is not refundable
 	visible []int      // indexes of parts
-	refunds []refundRow
+	refunds []api.Refund
 }
 
 func refundsRequest(payment ID) *wire.QueryRequest {
@@ -155,10 +129,11 @@ func (c *Client) findPayment(ctx context.Context, q RefundQuery) (*payment, erro
 func (c *Client) readPayment(ctx context.Context, q RefundQuery) (*payment, error) {
 	pages, unanswered := c.refundPages(ctx, q)
 	var found []*payment
-	var page *refundPage
+	var page *api.Refunds
 	for i := range pages {
+		same := func(other api.Refunds) bool { return samePayment(&pages[i], &other) }
 		// Two payments with one id can both commit only if they have no cluster in common.
-		if pages[i].State == string(Aborted) || slices.ContainsFunc(pages[:i], pages[i].samePayment) {
+		if pages[i].State == string(Aborted) || slices.ContainsFunc(pages[:i], same) {
 			continue
 		}
 		p, err := c.paymentIn(ctx, q, &pages[i])
@@ -176,11 +151,11 @@ func (c *Client) readPayment(ctx context.Context, q RefundQuery) (*payment, erro
 		return nil, unanswered
 	case len(found) == 0:
 		return nil, refusedRefund(ReasonNoPayment, noPaymentText)
-	case page.RefundOf != "":
+	case !page.RefundOf.IsZero():
 		return nil, refusedRefund(ReasonNotRefundable, "a refund cannot be refunded; send a new payment instead")
 	case page.Refusal != "":
 		return nil, refusedRefund(ReasonNotRefundable, notRefundableText)
-	case !slices.ContainsFunc(pages, func(p refundPage) bool { return p.State == string(Committed) && page.samePayment(p) }):
+	case !slices.ContainsFunc(pages, func(p api.Refunds) bool { return p.State == string(Committed) && samePayment(page, &p) }):
 		return nil, &Error{Code: CodeUnavailable, Phase: "route", Retryable: true, Message: "the payment is still in progress; retry with the same id"}
 	}
 	p := found[0]
@@ -193,13 +168,14 @@ func (c *Client) readPayment(ctx context.Context, q RefundQuery) (*payment, erro
 	return p, c.addUpRefunds(ctx, p, pages)
 }
 
-func (p *refundPage) samePayment(other refundPage) bool {
+// samePayment reports whether another cluster's answer is about the same payment as p.
+func samePayment(p, other *api.Refunds) bool {
 	return other.State != string(Aborted) && slices.Equal(p.Participants, other.Participants)
 }
 
 // refundPages returns the answers of the clusters that have records under the payment's id. Once one
 // has them, it waits only briefly for the others. The error is that of a cluster that did not answer.
-func (c *Client) refundPages(ctx context.Context, q RefundQuery) (pages []refundPage, unanswered error) {
+func (c *Client) refundPages(ctx context.Context, q RefundQuery) (pages []api.Refunds, unanswered error) {
 	var errs []error
 	known := shard.Account(q.From)
 	if q.Owner != "" { // all its accounts are on one cluster, which takes part in every payment that it may see
@@ -209,18 +185,18 @@ func (c *Client) refundPages(ctx context.Context, q RefundQuery) (pages []refund
 	case q.Payment.IsZero():
 		return nil, &Error{Code: CodeUsage, Phase: "route", Message: "the payment's id is zero"}
 	case customer:
-		page, err := conn.Query[refundPage](ctx, c.view, home, 0, refundsRequest(q.Payment))
-		pages, errs = []refundPage{page}, []error{err}
+		page, err := conn.Query[api.Refunds](ctx, c.view, home, 0, refundsRequest(q.Payment))
+		pages, errs = []api.Refunds{page}, []error{err}
 	default:
 		pages, errs = conn.QueryAll(ctx, c.view, c.holdWait, func(int) *wire.QueryRequest { return refundsRequest(q.Payment) },
-			func(p *refundPage) bool { return p.State == string(Committed) })
+			func(p *api.Refunds) bool { return p.State == string(Committed) })
 	}
 	for _, err := range errs {
 		if unanswered == nil {
 			unanswered = orNeedsUpgrade(err)
 		}
 	}
-	return slices.DeleteFunc(pages, func(p refundPage) bool { return len(p.Legs) == 0 }), unanswered
+	return slices.DeleteFunc(pages, func(p api.Refunds) bool { return len(p.Legs) == 0 }), unanswered
 }
 
 // orNeedsUpgrade explains the error with which a server of version 0.2.0 rejects a query for refunds.
@@ -232,7 +208,7 @@ func orNeedsUpgrade(err error) error {
 }
 
 // paymentIn returns the payment that a page describes, or nil if it does not match the query.
-func (c *Client) paymentIn(ctx context.Context, q RefundQuery, page *refundPage) (*payment, error) {
+func (c *Client) paymentIn(ctx context.Context, q RefundQuery, page *api.Refunds) (*payment, error) {
 	p := &payment{Payment: refund.Payment{ID: ledger.TransferID(q.Payment), Owners: map[shard.Account]string{}}}
 	named := q.From == 0
 	owns := func(a Account) (bool, error) {
@@ -272,14 +248,14 @@ func (c *Client) paymentIn(ctx context.Context, q RefundQuery, page *refundPage)
 
 // addUpRefunds takes the sums and refunds of each visible part from its keeper, which it asks unless
 // pages has the answer.
-func (c *Client) addUpRefunds(ctx context.Context, p *payment, pages []refundPage) error {
+func (c *Client) addUpRefunds(ctx context.Context, p *payment, pages []api.Refunds) error {
 	for _, i := range p.visible {
 		if p.keepers[i] == 0 {
 			continue
 		}
-		at := slices.IndexFunc(pages, func(page refundPage) bool { return shard.ID(page.Shard) == p.keepers[i] })
+		at := slices.IndexFunc(pages, func(page api.Refunds) bool { return shard.ID(page.Shard) == p.keepers[i] })
 		if at < 0 {
-			page, err := conn.Query[refundPage](ctx, c.view, p.keepers[i], 0, refundsRequest(ID(p.ID)))
+			page, err := conn.Query[api.Refunds](ctx, c.view, p.keepers[i], 0, refundsRequest(ID(p.ID)))
 			if err != nil {
 				return orNeedsUpgrade(err)
 			}
@@ -294,7 +270,7 @@ func (c *Client) addUpRefunds(ctx context.Context, p *payment, pages []refundPag
 			p.addRefund(r, p.keepers[i])
 		}
 	}
-	slices.SortStableFunc(p.refunds, func(a, b refundRow) int { return cmp.Compare(a.TimeNs, b.TimeNs) })
+	slices.SortStableFunc(p.refunds, func(a, b api.Refund) int { return cmp.Compare(a.TimeNs, b.TimeNs) })
 	for _, r := range p.refunds {
 		amounts := make([]ledger.Amount, len(p.parts))
 		for n, leg := range r.Legs {
@@ -309,8 +285,8 @@ func (c *Client) addUpRefunds(ctx context.Context, p *payment, pages []refundPag
 
 // addRefund merges what one keeper knows about a refund. The text that counts is that of the keeper of
 // its first part, and a keeper that has committed it knows more than one that has not.
-func (p *payment) addRefund(r refundRow, keeper shard.ID) {
-	at := slices.IndexFunc(p.refunds, func(x refundRow) bool { return x.ID == r.ID && slices.Equal(x.Legs, r.Legs) })
+func (p *payment) addRefund(r api.Refund, keeper shard.ID) {
+	at := slices.IndexFunc(p.refunds, func(x api.Refund) bool { return x.ID == r.ID && slices.Equal(x.Legs, r.Legs) })
 	if at < 0 {
 		p.refunds = append(p.refunds, r)
 		return

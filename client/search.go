@@ -1,6 +1,7 @@
 package client
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"time"
@@ -53,20 +54,6 @@ type Coverage struct {
 	Behind []string `json:"behind,omitempty" doc:"Clusters whose search index is not up to date, for example while it is rebuilt. For totals, also clusters with unfinished transfers that could count. Some of their payments may be missing."`
 }
 
-// FoundTransfer is a payment that Search has found.
-type FoundTransfer struct {
-	Key         ID
-	Outcome     Outcome   // Committed or Undecided
-	CommittedAt time.Time // in UTC; zero unless it is committed
-	Parts       []Part    // with an Owner, only those that involve its accounts
-	Note        Note
-	Hold        ID // of a capture
-	RefundOf    ID // of a refund
-	// EffectiveDate and Overdraw are as in Transfer.
-	EffectiveDate string
-	Overdraw      bool
-}
-
 // SearchPage is a page of payments, newest first.
 type SearchPage struct {
 	Transfers []FoundTransfer
@@ -94,15 +81,10 @@ func (c *Client) Search(ctx context.Context, q SearchQuery) (SearchPage, error) 
 		return SearchPage{}, err
 	}
 	// Clusters list payments in the order of their votes, and concurrent ones may commit in another.
-	slices.SortStableFunc(found.hits, func(a, b searchHit) int { return b.date().Compare(a.date()) })
+	slices.SortStableFunc(found.hits, func(a, b api.SearchHit) int { return cmp.Compare(b.DateNs(), a.DateNs()) })
 	page := SearchPage{Next: found.next, Coverage: found.Coverage}
-	for _, h := range found.hits {
-		t := FoundTransfer{Key: h.ID, Outcome: Undecided, Parts: h.Parts, Note: ParseNote(h.Text), Hold: h.HoldID, RefundOf: h.RefundOf,
-			EffectiveDate: h.EffectiveDate, Overdraw: h.Overdraw}
-		if h.CommitNs != 0 {
-			t.Outcome, t.CommittedAt = Committed, h.date()
-		}
-		page.Transfers = append(page.Transfers, t)
+	for i := range found.hits {
+		page.Transfers = append(page.Transfers, foundTransferOf(&found.hits[i].Payment))
 	}
 	return page, nil
 }
@@ -116,7 +98,7 @@ func (c *Client) SearchHolds(ctx context.Context, q SearchQuery) (HoldSearchPage
 	}
 	page := HoldSearchPage{Next: found.next, Coverage: found.Coverage}
 	for _, h := range found.hits {
-		page.Holds = append(page.Holds, h.Hold)
+		page.Holds = append(page.Holds, h.HoldInfo)
 	}
 	return page, nil
 }

@@ -55,7 +55,7 @@ func (b Books) withTimes(ctx context.Context, days *api.SearchDays) (*api.Search
 // countsIn reports whether a hit passes a filter on days. The client checks every hit, because a
 // cluster cannot date a payment that it has only prepared, and a server of an earlier version ignores
 // the filter.
-func (h *searchHit) countsIn(days *api.SearchDays) bool {
+func countsIn(h *api.SearchHit, days *api.SearchDays) bool {
 	day, _ := parseDay("", h.EffectiveDate) // a server wrote it
-	return days.Includes(day, h.date().UnixNano())
+	return days.Includes(day, h.DateNs())
 }

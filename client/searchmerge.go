@@ -27,42 +27,13 @@ const (
 	outcomesAtOnce = 16
 )
 
-// searchHit is api.SearchHit with the types of this package.
-type searchHit struct {
-	Row      uint64   `json:"row"`
-	TimeNs   int64    `json:"time_ns"`
-	CommitNs int64    `json:"commit_ns"`
-	ID       ID       `json:"id"`
-	Parts    []Part   `json:"parts"`
-	Text     string   `json:"text"`
-	ByID     bool     `json:"by_id"`
-	HoldID   ID       `json:"hold_id"`
-	RefundOf ID       `json:"refund_of"`
-	Hold     HoldInfo `json:"hold"`
-
-	EffectiveDate string `json:"effective_date"`
-	Overdraw      bool   `json:"overdraw"`
-
-	aborted bool
-}
-
-func (h *searchHit) date() time.Time { return time.Unix(0, cmp.Or(h.CommitNs, h.TimeNs)).UTC() }
-
-// searchAnswer is api.SearchPage with the types of this package.
-type searchAnswer struct {
-	Bank   string      `json:"bank"`
-	Hits   []searchHit `json:"hits"`
-	Next   uint64      `json:"next"`
-	Behind bool        `json:"behind"`
-}
-
 // searchStream is one cluster's hits, newest first.
 type searchStream struct {
 	shard  shard.ID
 	bank   string
-	hits   []searchHit // received and not yet merged
-	before uint64      // where the next request continues; 0: at the newest row
-	ended  bool        // no hits follow those received
+	hits   []api.SearchHit // received and not yet merged
+	before uint64          // where the next request continues; 0: at the newest row
+	ended  bool            // no hits follow those received
 	behind bool
 	err    error
 }
@@ -75,7 +46,7 @@ func (s *searchStream) head() rowPlace { return rowPlace{s.hits[0].TimeNs, s.sha
 
 // searchResult is a merged page.
 type searchResult struct {
-	hits []searchHit
+	hits []api.SearchHit
 	next string
 	Coverage
 }
@@ -175,14 +146,13 @@ func (c *Client) readStarved(ctx context.Context, streams []*searchStream, q api
 
 func (c *Client) readStream(ctx context.Context, s *searchStream, q api.SearchQuery, owner string) error {
 	q.Before = s.before
-	page, err := askIndex[searchAnswer](ctx, c, s.shard, &wire.QueryRequest{Kind: wire.QuerySearch, Limit: uint32(q.Limit)}, &q)
+	page, err := askIndex[api.SearchPage](ctx, c, s.shard, &wire.QueryRequest{Kind: wire.QuerySearch, Limit: uint32(q.Limit)}, &q)
 	if err != nil {
 		return err
 	}
-	c.completeOutcomes(ctx, page.Hits)
-	var hits []searchHit
-	for _, h := range page.Hits {
-		visible := !h.aborted && q.Includes(h.date().UnixNano()) && h.countsIn(q.Days)
+	var hits []api.SearchHit
+	for _, h := range c.completeOutcomes(ctx, page.Hits) {
+		visible := q.Includes(h.DateNs()) && countsIn(&h, q.Days)
 		if visible && owner != "" {
 			if visible, err = c.restrictHit(ctx, &h, &q, owner); err != nil {
 				return err
@@ -210,10 +180,12 @@ func askIndex[T any](ctx context.Context, c *Client, cluster shard.ID, request *
 }
 
 // completeOutcomes looks up the hits that their cluster has not finished yet. A payment is
-// acknowledged as soon as all votes exist, so these may already be committed.
-func (c *Client) completeOutcomes(ctx context.Context, hits []searchHit) {
+// acknowledged as soon as all votes exist, so these may already be committed. It returns the hits
+// that have not been aborted.
+func (c *Client) completeOutcomes(ctx context.Context, hits []api.SearchHit) []api.SearchHit {
 	ctx, cancel := context.WithTimeout(ctx, outcomeWait)
 	defer cancel()
+	aborted := make([]bool, len(hits))
 	var wg sync.WaitGroup
 	slots := make(chan struct{}, outcomesAtOnce)
 	for i := range hits {
@@ -225,17 +197,25 @@ func (c *Client) completeOutcomes(ctx context.Context, hits []searchHit) {
 				if err != nil || !slices.Equal(t.Parts, h.Parts) {
 					return // it is listed as in doubt
 				}
-				if h.aborted = t.Outcome == Aborted; t.Outcome == Committed {
+				aborted[i] = t.Outcome == Aborted
+				if t.Outcome == Committed {
 					h.CommitNs = t.CommittedAt.UnixNano()
 				}
 			})
 		}
 	}
 	wg.Wait()
+	kept := hits[:0]
+	for i := range hits {
+		if !aborted[i] {
+			kept = append(kept, hits[i])
+		}
+	}
+	return kept
 }
 
 // restrictHit removes the parts that an owner may not see, and reports whether it may see the hit.
-func (c *Client) restrictHit(ctx context.Context, h *searchHit, q *api.SearchQuery, owner string) (visible bool, err error) {
+func (c *Client) restrictHit(ctx context.Context, h *api.SearchHit, q *api.SearchQuery, owner string) (visible bool, err error) {
 	note, key := ParseNote(h.Text), h.ID.String()
 	sender := note.SentID(owner, key) != key
 	h.Parts, err = visibleParts(h.Parts, standing{committed: h.CommitNs != 0, sender: sender}, func(a Account) (bool, error) {

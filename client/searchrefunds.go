@@ -3,7 +3,6 @@ package client
 import (
 	"cmp"
 	"context"
-	"encoding/json"
 	"errors"
 	"math"
 	"slices"
@@ -20,7 +19,7 @@ type refundPlace struct {
 	Key      string `json:"k"`
 }
 
-func placeOfRefund(h *searchHit) refundPlace {
+func placeOfRefund(h *api.SearchHit) refundPlace {
 	return refundPlace{cmp.Or(h.CommitNs, math.MaxInt64), h.ID.String()}
 }
 
@@ -33,7 +32,7 @@ func (c *Client) searchRefunds(ctx context.Context, at *searchCursor, limit int)
 	if f := &at.Filters; f.Text != "" || f.Reference != "" || at.Hold != "" || f.Holds {
 		return out, badQuery("a search for the refunds of a payment cannot also select words or holds")
 	}
-	payment, all, err := c.refundsByText(ctx, at)
+	all, err := c.refundsByText(ctx, at)
 	if err != nil {
 		return out, err
 	}
@@ -42,18 +41,14 @@ func (c *Client) searchRefunds(ctx context.Context, at *searchCursor, limit int)
 		return out, err
 	}
 	for _, r := range all {
-		text, _ := json.Marshal(r.Note) // it has only strings and numbers
-		h := searchHit{ID: r.ID, Parts: r.Parts, Text: string(text), RefundOf: payment, EffectiveDate: r.EffectiveDate, Overdraw: r.Overdraw}
-		if r.Outcome == Committed {
-			h.CommitNs = r.CommittedAt.UnixNano()
-		}
+		h := api.SearchHit{Payment: r.Payment}
 		day, _ := parseDay("", r.EffectiveDate) // a server wrote it
 		counts := days.Includes(day, placeOfRefund(&h).CommitNs)
-		if counts && refundMatches(&r, &at.Filters) && (at.LastRefund == nil || placeOfRefund(&h).compare(*at.LastRefund) < 0) {
+		if counts && refundMatches(&r.Payment, &at.Filters) && (at.LastRefund == nil || placeOfRefund(&h).compare(*at.LastRefund) < 0) {
 			out.hits = append(out.hits, h)
 		}
 	}
-	slices.SortFunc(out.hits, func(a, b searchHit) int { return placeOfRefund(&b).compare(placeOfRefund(&a)) })
+	slices.SortFunc(out.hits, func(a, b api.SearchHit) int { return placeOfRefund(&b).compare(placeOfRefund(&a)) })
 	if len(out.hits) > limit {
 		// Without Before, older versions refuse the cursor instead of ignoring its filter.
 		at.Before, at.LastRefund = nil, new(placeOfRefund(&out.hits[limit-1]))
@@ -62,42 +57,45 @@ func (c *Client) searchRefunds(ctx context.Context, at *searchCursor, limit int)
 	return out, nil
 }
 
-// refundsByText returns the key and the refunds of the payment that a search names by its id or key.
+// refundsByText returns the refunds of the payment that a search names by its id or key.
 // The search's account chooses among several payments with that id.
-func (c *Client) refundsByText(ctx context.Context, at *searchCursor) (ID, []RefundInfo, error) {
+func (c *Client) refundsByText(ctx context.Context, at *searchCursor) ([]*api.Refund, error) {
 	id, err := TextID("transfer", at.Owner, at.RefundOf)
 	if err != nil {
-		return id, nil, err
+		return nil, err
 	}
 	q := RefundQuery{Payment: id, Owner: at.Owner}
-	found, err := c.refunds(ctx, q)
+	found, err := c.findPayment(ctx, q)
 	if key, differs := asKey(at.RefundOf, id); differs && errors.Is(err, ErrNoPayment) {
 		q.Payment = key
-		found, err = c.refunds(ctx, q)
+		found, err = c.findPayment(ctx, q)
 	}
 	if q.From = Account(at.Filters.Account); q.From != 0 && errors.Is(err, ErrPaymentAmbiguous) {
-		found, err = c.refunds(ctx, q)
+		found, err = c.findPayment(ctx, q)
 	}
 	switch {
 	case errors.Is(err, ErrNotRefundable): // it has no refunds
-		err = nil
+		return nil, nil
 	case errors.Is(err, ErrNoPayment):
-		err = &Error{Code: CodeRefused, Reason: ReasonNoPayment, Phase: "route", Message: "there is no committed payment " + at.RefundOf}
+		return nil, &Error{Code: CodeRefused, Reason: ReasonNoPayment, Phase: "route", Message: "there is no committed payment " + at.RefundOf}
+	case err != nil:
+		return nil, err
 	}
-	return q.Payment, found.Refunds, err
+	return c.visibleRefunds(ctx, found)
 }
 
 // refundMatches applies the filters for account, metadata and period. A refund in doubt can only
 // commit later, so it matches the periods without an end.
-func refundMatches(r *RefundInfo, q *api.SearchQuery) bool {
+func refundMatches(r *api.Payment, q *api.SearchQuery) bool {
+	metadata := ParseNote(r.Text).Metadata
 	for key, want := range q.Metadata {
-		if value, ok := r.Note.Metadata[key]; !ok || value != want {
+		if value, ok := metadata[key]; !ok || value != want {
 			return false
 		}
 	}
 	inPeriod := q.ToNs == 0
-	if r.Outcome == Committed {
-		inPeriod = q.Includes(r.CommittedAt.UnixNano())
+	if r.CommitNs != 0 {
+		inPeriod = q.Includes(r.CommitNs)
 	}
 	account := Account(q.Account)
 	return inPeriod && slices.ContainsFunc(r.Parts, func(p Part) bool { return account == 0 || p.From == account || p.To == account })

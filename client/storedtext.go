@@ -1,7 +1,6 @@
 package client
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -10,6 +9,7 @@ import (
 	"sync"
 	"time"
 
+	"raftbank/internal/api"
 	"raftbank/internal/client/conn"
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
@@ -108,13 +108,14 @@ func eachConcurrently[T any](items []T, do func(T)) {
 	wg.Wait()
 }
 
-// completeLines gives the lines with a TextAt the text that counts. After an error, the lines that
+// completeTexts gives the payments with a TextAt the text that counts. After an error, those that
 // still have a TextAt have no text. Errors: ErrClosed, *Error.
-func (c *Client) completeLines(ctx context.Context, lines []HistoryLine) error {
-	var lacking []*HistoryLine
-	for i := range lines {
-		if l := &lines[i]; l.TextAt != 0 {
-			l.Text, lacking = "", append(lacking, l)
+func (c *Client) completeTexts(ctx context.Context, payments []*api.Payment) error {
+	var lacking []*api.Payment
+	for _, p := range payments {
+		if p.TextAt != 0 {
+			p.Text = ""
+			lacking = append(lacking, p)
 		}
 	}
 	if lacking == nil {
@@ -122,19 +123,38 @@ func (c *Client) completeLines(ctx context.Context, lines []HistoryLine) error {
 	}
 	ctx, fail := context.WithCancelCause(ctx)
 	defer fail(nil)
-	eachConcurrently(lacking, func(l *HistoryLine) {
-		id, err := ParseID(l.ID)
+	eachConcurrently(lacking, func(p *api.Payment) {
 		var found ShardTransfer
-		if err = cmp.Or(err, context.Cause(ctx)); err == nil {
-			found, err = c.askTransfer(ctx, shard.ID(l.TextAt), 0, id)
+		err := context.Cause(ctx)
+		if err == nil {
+			found, err = c.askTransfer(ctx, shard.ID(p.TextAt), 0, p.ID)
 		}
 		if err != nil {
-			fail(textUnavailable(l.ID, shard.ID(l.TextAt), err))
+			fail(textUnavailable(p.ID.String(), shard.ID(p.TextAt), err))
 			return
 		}
-		l.Text, l.TextAt = found.Text, 0
+		p.Text, p.TextAt = found.Text, 0
 	})
 	return context.Cause(ctx)
+}
+
+// completeLines is completeTexts for the lines of a statement.
+func (c *Client) completeLines(ctx context.Context, lines []HistoryLine) error {
+	lineOf := map[*api.Payment]*HistoryLine{}
+	for i := range lines {
+		if l := &lines[i]; l.TextAt != 0 {
+			id, err := ParseID(l.ID)
+			if err != nil {
+				return err
+			}
+			lineOf[&api.Payment{ID: id, TextAt: l.TextAt}] = l
+		}
+	}
+	err := c.completeTexts(ctx, slices.Collect(maps.Keys(lineOf)))
+	for p, l := range lineOf {
+		l.Text, l.TextAt = p.Text, p.TextAt
+	}
+	return err
 }
 
 // textUnavailable explains why a read needed a cluster that did not answer.

@@ -1,23 +1,14 @@
 package api
 
-// Types of events.
-const (
-	EventCommitted      = "committed"
-	EventHoldPlaced     = "hold_placed"
-	EventHoldExtended   = "hold_extended"
-	EventHoldEnded      = "hold_ended"
-	EventAccountOpened  = "account_opened"
-	EventAccountChanged = "account_changed"
-	EventTextErased     = "text_erased"
-)
+import public "raftbank/api"
 
 // AccountChange is one version of an account's settings. Version 0 is the opening.
 type AccountChange struct {
-	Version    uint32   `json:"version"`
-	TimeNs     int64    `json:"time_ns"`
-	CreditLine string   `json:"credit_line"`
-	State      string   `json:"state"`
-	Changed    []string `json:"changed"` // any of credit_line, state and metadata
+	Version    uint32              `json:"version"`
+	TimeNs     int64               `json:"time_ns"`
+	CreditLine public.Amount       `json:"credit_line"`
+	State      public.AccountState `json:"state"`
+	Changed    []string            `json:"changed"` // any of credit_line, state and metadata
 }
 
 // AccountChanges is a page of an account's versions, newest first. It is empty if there is no such
@@ -30,10 +21,10 @@ type AccountChanges struct {
 
 // ChangedAccount is an account with the version that an event created.
 type ChangedAccount struct {
-	Account  string        `json:"account"`
-	Name     string        `json:"name,omitempty"`
-	Currency string        `json:"currency,omitempty"`
-	Change   AccountChange `json:"change"`
+	Account  public.Account  `json:"account"`
+	Name     string          `json:"name,omitempty"`
+	Currency public.Currency `json:"currency,omitempty"`
+	Change   AccountChange   `json:"change"`
 	// Moved says that a split gave the account to another shard, which has Name and all of Change but its version.
 	Moved bool `json:"moved,omitempty"`
 }

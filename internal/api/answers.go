@@ -1,13 +1,5 @@
 package api
 
-// Part is one movement of money of a transfer.
-type Part struct {
-	From     string `json:"from"`
-	To       string `json:"to"`
-	Amount   string `json:"amount"`
-	Currency string `json:"currency,omitempty"`
-}
-
 // History is a page of an account's statement, newest first, and the account as it is.
 type History struct {
 	Account string `json:"account"`
@@ -23,45 +15,6 @@ type History struct {
 	PendingOut string        `json:"pending_out"`
 	Lines      []HistoryLine `json:"lines"`
 	Next       string        `json:"next,omitempty"` // cursor of the next page; absent: the opening was reached
-}
-
-// Events are the transfers that one shard tells, from a row of its history on. A transfer between shards is told by the first
-// of them alone.
-type Events struct {
-	Bank    string  `json:"bank"`    // the bank's id, in hex
-	Next    uint64  `json:"next"`    // the row from which to ask on
-	Entries []Event `json:"entries"` // oldest first
-	// Typed is absent from servers of 0.2.0, which ignore the requested types.
-	Typed bool `json:"typed,omitempty"`
-	More  bool `json:"more,omitempty"` // the history has rows from Next on, and they can be read now
-	// Erasures is absent from servers that ignore the type EventTextErased.
-	Erasures bool `json:"erasures,omitempty"`
-	// First is the first row that a child wrote itself, and 0 on a founding shard. Its parent reports the
-	// earlier ones, so a request for one of those starts here.
-	First uint64 `json:"first,omitempty"`
-	// Ancestors are the banks from which this one was restored. Only a request without a row gets them.
-	Ancestors []Ancestor `json:"ancestors,omitempty"`
-}
-
-// Ancestor is a bank from which another one was restored.
-type Ancestor struct {
-	Bank string   `json:"bank"` // its id, in hex
-	Rows []uint64 `json:"rows"` // that both banks have, for each cluster of that time in the order of their ids
-}
-
-// Event is a row that committed a transfer, changed a hold or an account, or erased text.
-type Event struct {
-	Entry
-	Capture bool   `json:"capture,omitempty"`
-	Hold    string `json:"hold,omitempty"` // the id of a capture's hold, if this is the payer's shard
-
-	Type     string          `json:"type,omitempty"` // absent: EventCommitted
-	HoldInfo *Hold           `json:"hold_info,omitempty"`
-	EndedBy  string          `json:"ended_by,omitempty"` // captured, released or expired
-	Account  *ChangedAccount `json:"account,omitempty"`
-	Erased   *ErasedText     `json:"erased,omitempty"`
-	// TextAt is the shard whose text counts, if Text may differ from it.
-	TextAt int `json:"text_at,omitempty"`
 }
 
 // StateMoved is the state of an id, and the outcome of a row, whose vote or hold a split gave to
@@ -114,23 +67,6 @@ type ShardAudit struct {
 	BookNs int64 `json:"book_time_ns,omitempty"`
 
 	AccountsByCurrency map[string]uint64 `json:"accounts_by_currency,omitempty"`
-}
-
-// Account is an account as a cluster has it.
-type Account struct {
-	Account    string `json:"account"` // its number
-	Name       string `json:"name,omitempty"`
-	Currency   string `json:"currency,omitempty"`
-	State      string `json:"state"` // open, no_debits, no_credits, frozen, closed
-	Version    uint32 `json:"version"`
-	Balance    string `json:"balance"`
-	Available  string `json:"available"`
-	Held       string `json:"held"`
-	PendingIn  string `json:"pending_in"`
-	PendingOut string `json:"pending_out"`
-	CreditLine string `json:"credit_line"`
-
-	Metadata *map[string]string `json:"metadata,omitempty"` // if wire.AccountOptions ask for it
 }
 
 // Accounts are those that were asked for.

@@ -68,13 +68,20 @@ type TrialSum struct {
 	Credits *big.Int `json:"credits"`
 }
 
-// JournalPage has the payments of a period that one shard reports, in the order of their rows. Each
-// line has all Parts, and neither an amount nor a balance.
+// JournalPage has the payments of a period that one shard reports, in the order of their rows.
 type JournalPage struct {
-	Lines []HistoryLine `json:"lines"`
+	Lines []JournalLine `json:"lines"`
 	// Next is the row at which the shard continues, and NextNs the time of that row.
 	Next   uint64 `json:"next,omitempty"`
 	NextNs int64  `json:"next_ns,omitempty"`
+}
+
+// JournalLine is a committed payment whose EffectiveDate is always set. The opening balances of the
+// numbered accounts are a line without an ID.
+type JournalLine struct {
+	Payment
+	Row    uint64 `json:"row"`
+	TimeNs int64  `json:"time_ns"` // of that row
 }
 
 // LineKey orders the lines of an account's statement by effective date.

@@ -1,5 +1,7 @@
 package api
 
+import public "raftbank/api"
+
 // Refunds is what one shard knows about the refunds of a payment.
 type Refunds struct {
 	Shard int `json:"shard"`
@@ -8,9 +10,9 @@ type Refunds struct {
 	State        string `json:"state"` // of the payment on this shard: none, prepared, committed or aborted
 	Participants []int  `json:"participants,omitempty"`
 	// Refusal is "not_refundable" if the id names something that cannot be refunded.
-	Refusal  string `json:"refusal,omitempty"`
-	RefundOf string `json:"refund_of,omitempty"` // set if the id names a refund
-	Exchange bool   `json:"exchange,omitempty"`  // the payment can only be reversed whole
+	Refusal  string    `json:"refusal,omitempty"`
+	RefundOf public.ID `json:"refund_of,omitzero"` // set if the id names a refund
+	Exchange bool      `json:"exchange,omitempty"` // the payment can only be reversed whole
 	// Legs are all parts of the payment, in order. It is empty if the shard does not have them.
 	Legs []RefundLeg `json:"legs"`
 	// Refunds are those of which this shard keeps a leg: first the committed ones, oldest first,
@@ -21,23 +23,17 @@ type Refunds struct {
 // RefundLeg is one part of a payment, with its refunded amounts if the answering shard keeps it.
 type RefundLeg struct {
 	Part
-	Keeper   int    `json:"keeper"`             // the shard that knows its refunds; 0 if it is not refundable
-	Kept     bool   `json:"kept,omitempty"`     // the answering shard is the keeper, so the sums are set
-	Refunded string `json:"refunded,omitempty"` // by committed refunds
-	Pending  string `json:"pending,omitempty"`  // in prepared refunds
-	Left     string `json:"left,omitempty"`     // Amount less Refunded
+	Keeper   int           `json:"keeper"`            // the shard that knows its refunds; 0 if it is not refundable
+	Kept     bool          `json:"kept,omitempty"`    // the answering shard is the keeper, so the sums are set
+	Refunded public.Amount `json:"refunded,omitzero"` // by committed refunds
+	Pending  public.Amount `json:"pending,omitzero"`  // in prepared refunds
+	Left     public.Amount `json:"left,omitzero"`     // Amount less Refunded
 }
 
-// Refund is one refund of a payment.
+// Refund is one refund of a payment. Servers up to 0.3.0 send no CommitNs, so read State and TimeNs.
 type Refund struct {
-	ID     string `json:"id"`
+	Payment
 	State  string `json:"state"`   // committed or prepared
 	TimeNs int64  `json:"time_ns"` // of its commit, or of its vote while it is prepared
-	Text   string `json:"text,omitempty"`
-	Parts  []Part `json:"parts"`
-	Legs   []int  `json:"legs"`              // for each of Parts, the number of the leg that it mirrors, from 1
-	TextAt int    `json:"text_at,omitempty"` // as in HistoryLine
-
-	EffectiveDate string `json:"effective_date,omitempty"` // if its sender gave one
-	Overdraw      bool   `json:"overdraw,omitempty"`
+	Legs   []int  `json:"legs"`    // for each of Parts, the number of the leg that it mirrors, from 1
 }

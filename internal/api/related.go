@@ -1,5 +1,7 @@
 package api
 
+import public "raftbank/api"
+
 // RelatedQuery asks a shard for the operations that an erasure covers.
 type RelatedQuery struct {
 	// The search begins at row From, or at the first row that was written at SinceNs or later if that
@@ -38,10 +40,11 @@ const (
 
 // ErasedText is the subject of an EventTextErased.
 type ErasedText struct {
-	Kind    string `json:"kind"`
-	Key     string `json:"key,omitzero"`
-	Account string `json:"account,omitzero"`
-	Refused bool   `json:"refused,omitempty"`
+	Kind    string         `json:"kind"`
+	Key     public.ID      `json:"key,omitzero"`
+	Account public.Account `json:"account,omitzero"`
+	Name    string         `json:"-"` // of the account; the client looks it up
+	Refused bool           `json:"refused,omitempty"`
 	// Unless is a shard that reports the same erasure, unless it has no copy of the text.
 	Unless int `json:"unless,omitempty"`
 }

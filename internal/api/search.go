@@ -1,6 +1,10 @@
 package api
 
-import "raftbank/internal/core/ledger"
+import (
+	"cmp"
+
+	"raftbank/internal/core/ledger"
+)
 
 // Limits of a SearchQuery and a TotalsQuery.
 const (
@@ -77,20 +81,15 @@ type SearchPage struct {
 
 // SearchHit is a payment or a hold.
 type SearchHit struct {
-	Row      uint64 `json:"row"`                 // its first row
-	TimeNs   int64  `json:"time_ns"`             // of that row
-	CommitNs int64  `json:"commit_ns,omitempty"` // absent while the payment is prepared on this shard
-	ID       string `json:"id"`
-	Parts    []Part `json:"parts"`
-	Text     string `json:"text,omitempty"`
-	ByID     bool   `json:"by_id,omitempty"`   // it matches only with words of the sender's id
-	HoldID   string `json:"hold_id,omitempty"` // of a capture
-	RefundOf string `json:"refund_of,omitempty"`
-	Hold     *Hold  `json:"hold,omitempty"` // in a search for holds
-
-	EffectiveDate string `json:"effective_date,omitempty"` // if its sender gave one
-	Overdraw      bool   `json:"overdraw,omitempty"`
+	Payment
+	Row      uint64 `json:"row"`             // its first row
+	TimeNs   int64  `json:"time_ns"`         // of that row
+	ByID     bool   `json:"by_id,omitempty"` // it matches only with words of the sender's id
+	HoldInfo Hold   `json:"hold,omitzero"`   // in a search for holds
 }
+
+// DateNs returns the commit time, or the time of the vote while there is none.
+func (h *SearchHit) DateNs() int64 { return cmp.Or(h.CommitNs, h.TimeNs) }
 
 // AccountSearch selects named accounts of one shard by their metadata. All filters must match.
 type AccountSearch struct {

@@ -4,6 +4,8 @@ import public "raftbank/api"
 
 // Types that the client returns as the servers send them.
 type (
+	Account         = public.AccountInfo
+	Part            = public.Part
 	DatastoreQuery  = public.DatastoreQuery
 	Entry           = public.Entry
 	Freshness       = public.Freshness

@@ -189,7 +189,7 @@ func (k *checker) refundsAnswered(s *submission, by string, body []byte) {
 		}
 	}
 	for _, r := range k.refunds.byPayment[s.id] {
-		shown := slices.ContainsFunc(answer.Refunds, func(a api.Refund) bool { return a.ID == r.ID.String() && a.State == "committed" })
+		shown := slices.ContainsFunc(answer.Refunds, func(a api.Refund) bool { return ledger.TransferID(a.ID) == r.ID && a.State == "committed" })
 		if acknowledged(r) && slices.Contains(r.placedBy(table).payers, s.shard) && !shown {
 			k.w.fail(CheckRefunds, "%s read the refunds of %s on %s without %s, which was acknowledged", by, s.id, s.shard, r.ID)
 		}

@@ -4,7 +4,6 @@ import (
 	"time"
 
 	"raftbank/client"
-	"raftbank/internal/api"
 	"raftbank/internal/storage/proof"
 )
 
@@ -19,7 +18,12 @@ type Step struct {
 }
 
 // Part is one movement of money. From and To are the names of the accounts, if they have any.
-type Part = api.Part
+type Part struct {
+	From     string `json:"from"`
+	To       string `json:"to"`
+	Amount   string `json:"amount"`
+	Currency string `json:"currency,omitempty"`
+}
 
 // Transfer is the outcome of one transfer.
 type Transfer struct {

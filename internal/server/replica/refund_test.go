@@ -5,6 +5,7 @@ import (
 	"slices"
 	"testing"
 
+	public "raftbank/api"
 	"raftbank/internal/api"
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/wire"
@@ -73,7 +74,8 @@ func TestQueryShowsAcknowledgedRefunds(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	want := api.RefundLeg{Part: api.Part{From: "1003", To: "3", Amount: "10"}, Keeper: 1, Kept: true, Refunded: "3", Pending: "2", Left: "7"}
+	want := api.RefundLeg{Part: api.Part{From: 1003, To: 3, Amount: public.Units(10)}, Keeper: 1, Kept: true,
+		Refunded: public.Units(3), Pending: public.Units(2), Left: public.Units(7)}
 	if r := keeper.Refunds; keeper.Legs[0] != want || len(r) != 2 || r[0].State != "committed" || r[0].Text != "damaged" || r[1].State != "prepared" {
 		t.Errorf("the keeper says %+v", keeper)
 	}

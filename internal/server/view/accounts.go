@@ -6,6 +6,7 @@ import (
 	"strconv"
 	"strings"
 
+	public "raftbank/api"
 	"raftbank/internal/api"
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
@@ -15,10 +16,14 @@ import (
 func accountOf(n *ledger.Named) api.Account {
 	a := &n.Account
 	return api.Account{
-		Account: n.Number.String(), Name: n.Name, Currency: a.Currency.String(), State: ledger.AccountStateName(a.State), Version: a.Version,
+		Account: n.Number.String(), Name: n.Name, Currency: a.Currency.String(), State: stateOf(a.State), Version: a.Version,
 		Balance: a.Balance().String(), Available: availableOf(a), Held: a.Held.String(),
 		PendingIn: a.CreditsPending.String(), PendingOut: a.DebitsPending.String(), CreditLine: a.CreditLine.String(),
 	}
+}
+
+func stateOf(s ledger.AccountState) public.AccountState {
+	return public.AccountState(ledger.AccountStateName(s))
 }
 
 // closingCursor reads the audit's number, and the place from which to go on: number.slot.rest, of which the last two may be missing,
@@ -128,13 +133,13 @@ func accountFilter(m *wire.QueryRequest) func(*ledger.Account) bool {
 
 // metadataOf reads the JSON object that clients store as metadata. The ledger accepts any text,
 // and one account with something else must not make a whole list unreadable.
-func metadataOf(text string) *map[string]string {
+func metadataOf(text string) *public.Metadata {
 	if text == "" {
 		return nil
 	}
-	metadata, err := Decode[map[string]string]([]byte(text))
+	metadata, err := Decode[public.Metadata]([]byte(text))
 	if err != nil {
-		metadata = map[string]string{"text": text}
+		metadata = public.Metadata{"text": text}
 	}
 	return &metadata
 }
@@ -173,7 +178,7 @@ func (v *View) accountChange(a shard.Account, version uint32) (out api.AccountCh
 func changeOf(c *ledger.AccountChange, version uint32) api.AccountChange {
 	out := api.AccountChange{
 		Version: version, TimeNs: c.TimeNs, Changed: []string{},
-		CreditLine: c.CreditLine.String(), State: ledger.AccountStateName(c.State),
+		CreditLine: public.Amount(c.CreditLine), State: stateOf(c.State),
 	}
 	if version > 0 && c.CreditLine != c.Before.CreditLine {
 		out.Changed = append(out.Changed, "credit_line")

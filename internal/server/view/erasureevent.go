@@ -1,6 +1,7 @@
 package view
 
 import (
+	public "raftbank/api"
 	"raftbank/internal/api"
 	"raftbank/internal/core/ledger"
 )
@@ -9,15 +10,15 @@ import (
 // such a row, and own is false on those that leave the event to another.
 func (v *View) erasureEvent(row *ledger.Row) (e api.Event, own bool) {
 	erasure, table, here := ledger.TransferOf(&row.Record), v.State.TableAt(row.Position), v.State.Shard()
-	e = api.Event{Entry: entryOf(row), Type: api.EventTextErased}
+	e = typedEvent(row)
 	if erasure.ID.IsZero() {
 		home, _ := table.Shard(erasure.Credit)
-		e.Erased = &api.ErasedText{Kind: api.ErasedOfAccount, Account: erasure.Credit.String()}
+		e.Erased = &api.ErasedText{Kind: api.ErasedOfAccount, Account: public.Account(erasure.Credit)}
 		return e, home == here
 	}
 	text := &v.State.Rows(erasure.UserData, 1)[0]
 	op := v.State.OperationOf(text)
-	e.Erased, e.Parts = &api.ErasedText{Kind: api.ErasedOfTransfer, Key: erasure.ID.String()}, partsOf(op.Parts())
+	e.Erased, e.Parts = &api.ErasedText{Kind: api.ErasedOfTransfer, Key: public.ID(erasure.ID)}, partsOf(op.Parts())
 	if op.PlacesHold() {
 		e.Erased.Kind = api.ErasedOfHold
 	}

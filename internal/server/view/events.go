@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strconv"
 
+	public "raftbank/api"
 	"raftbank/internal/api"
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
@@ -96,12 +97,11 @@ func (v *View) transferEvent(row *ledger.Row) (e api.Event, own bool) {
 	if reporter(table, &route) != v.State.Shard() {
 		return e, false
 	}
-	content := ledger.TransferOf(&row.Record)
-	e = api.Event{Entry: entryOf(row), Capture: content.Kind == ledger.KindCapture, Hold: holdOf(v.State, &content)}
-	e.Text, e.TextAt, e.RefundOf = v.State.TextOf(row), int(v.State.TextAt(row)), refundOf(op)
-	if parts := op.Parts(); len(parts) > 1 {
-		e.Parts = partsOf(parts)
-	}
+	p := paymentAt(v.State, row, op)
+	p.Hold = holdOf(v.State, &row.Record)
+	e = api.NewEvent(entryOf(row))
+	e.SetPayment(p)
+	e.Capture = ledger.TransferOf(&row.Record).Kind == ledger.KindCapture
 	return e, true
 }
 
@@ -110,8 +110,15 @@ func reporter(table shard.Map, route *ledger.Routing) shard.ID {
 	return slices.MinFunc(route.Shards(), func(a, b shard.ID) int { return table.Position(a) - table.Position(b) })
 }
 
+// typedEvent returns the event of a row that does not commit a transfer, without its subject.
+func typedEvent(row *ledger.Row) api.Event {
+	e := api.NewEvent(entryOf(row))
+	e.Type = eventTypes[row.Kind]
+	return e
+}
+
 func (v *View) holdEvent(row *ledger.Row) api.Event {
-	e, h := api.Event{Entry: entryOf(row), Type: eventTypes[row.Kind]}, v.State.HoldAt(row)
+	e, h := typedEvent(row), v.State.HoldAt(row)
 	if row.Kind == ledger.RowHoldEnd {
 		e.HoldInfo = new(v.endedHold(&h, ledger.TransferOf(&row.Record).Kind == ledger.KindExpire))
 	} else {
@@ -123,8 +130,8 @@ func (v *View) holdEvent(row *ledger.Row) api.Event {
 
 func (v *View) accountEvent(row *ledger.Row) (e api.Event, indexed bool) {
 	a, version := row.ChangedAccount()
-	e = api.Event{Entry: entryOf(row), Type: eventTypes[row.Kind]}
-	e.Account = &api.ChangedAccount{Account: a.String(), Currency: e.Currency}
+	e = typedEvent(row)
+	e.Account = &api.ChangedAccount{Account: public.Account(a), Currency: e.Currency}
 	switch {
 	case v.has(a):
 		e.Account.Name = v.State.NameOf(a)
@@ -134,7 +141,7 @@ func (v *View) accountEvent(row *ledger.Row) (e api.Event, indexed bool) {
 		opening := ledger.AccountChange{Settings: ledger.Settings{CreditLine: row.Record.Amount()}, TimeNs: row.TimeNs}
 		e.Account.Name, e.Account.Change = v.State.TextOf(row), changeOf(&opening, 0)
 	default:
-		e.Account.Moved, e.Account.Change = true, api.AccountChange{Version: version, CreditLine: "0"}
+		e.Account.Moved, e.Account.Change = true, api.AccountChange{Version: version}
 	}
 	return e, true
 }

@@ -195,19 +195,26 @@ func availableOf(a *ledger.Account) string {
 	return a.Spendable().String()
 }
 
-// rowSource is a ledger.State or a ledger.Archive.
-type rowSource interface {
-	Rows(from uint64, n int) []ledger.Row
-	TextOf(*ledger.Row) string
-	TextAt(*ledger.Row) shard.ID
+// linePayment returns the payment or hold of a line, from the first part on that names the account.
+func linePayment(rows rowSource, l *ledger.StatementLine) api.Payment {
+	if l.Opening {
+		return api.Payment{}
+	}
+	p := paymentAt(rows, &l.Row, l.Parts)
+	p.RefundOf = public.ID(l.RefundOf)
+	if l.Debit {
+		p.Hold = holdOf(rows, &l.Row.Record)
+	}
+	return p
 }
 
 func historyLine(rows rowSource, l *ledger.StatementLine) api.HistoryLine {
 	row := &l.Row
-	out := api.HistoryLine{
-		TimeNs: row.TimeNs, Index: row.Index, Term: raftgroup.Elections(row.Term), Row: row.Position,
-		Balance: l.After.Balance().String(), Available: availableOf(&l.After),
-	}
+	payment := linePayment(rows, l)
+	out := payment.HistoryLine()
+	out.Row, out.TimeNs = row.Position, row.TimeNs
+	out.Index, out.Term = row.Index, raftgroup.Elections(row.Term)
+	out.Balance, out.Available = l.After.Balance().String(), availableOf(&l.After)
 	if l.SettingsKnown {
 		out.CreditLine, out.State = l.After.CreditLine.String(), ledger.AccountStateName(l.After.State)
 	}
@@ -216,22 +223,12 @@ func historyLine(rows rowSource, l *ledger.StatementLine) api.HistoryLine {
 		return out
 	}
 	t := ledger.TransferOf(&row.Record)
-	out.ID, out.Amount, out.Counterparty, out.Text = t.ID.String(), l.Amount.String(), t.Debit.String(), rows.TextOf(row)
-	out.EffectiveDate, out.Overdraw = public.DateOf(t.Terms.Day), t.Terms.Overdraw
-	if out.TextAt = int(rows.TextAt(row)); l.Debit {
-		out.Hold = holdOf(rows, &t)
-	}
+	out.Amount, out.Counterparty = l.Amount.String(), t.Debit.String()
 	if l.Debit && !l.Amount.IsZero() {
 		out.Amount = "-" + out.Amount
 	}
 	if l.Debit || row.Kind == ledger.RowHoldEnd {
 		out.Counterparty = t.Credit.String()
-	}
-	if !l.RefundOf.IsZero() {
-		out.RefundOf = l.RefundOf.String()
-	}
-	if len(l.Parts) > 1 {
-		out.Parts = partsOf(l.Parts)
 	}
 	switch {
 	case row.Kind == ledger.RowHold:
@@ -241,7 +238,7 @@ func historyLine(rows rowSource, l *ledger.StatementLine) api.HistoryLine {
 	case row.Kind == ledger.RowAbort:
 		out.Result, out.Reason = api.LineReleased, row.Reason.String()
 	case row.Kind != ledger.RowPrepare:
-		out.Result, out.CommitNs = api.LinePosted, row.DateNs()
+		out.Result = api.LinePosted
 	case l.Debit:
 		out.Result = api.LineReserved
 	default:

@@ -4,7 +4,6 @@ import (
 	public "raftbank/api"
 	"raftbank/internal/api"
 	"raftbank/internal/core/ledger"
-	"raftbank/internal/server/raftgroup"
 )
 
 // journalPage returns the next payments of a period. As with events, one participant reports each
@@ -39,15 +38,15 @@ func reports(a *ledger.Archive, b *ledger.Booked) bool {
 	return reporter(table, &route) == a.Shard()
 }
 
-func journalLine(a *ledger.Archive, b *ledger.Booked, day ledger.Day) api.HistoryLine {
+func journalLine(a *ledger.Archive, b *ledger.Booked, day ledger.Day) api.JournalLine {
 	row := &a.Rows(b.Row, 1)[0]
-	l := api.HistoryLine{
-		TimeNs: row.TimeNs, CommitNs: b.CommitNs, Index: row.Index, Term: raftgroup.Elections(row.Term), Row: b.Row, Result: api.LineOpening,
-		Parts: partsOf(b.Parts), EffectiveDate: public.DateOf(day), Overdraw: b.Parts.Terms().Overdraw,
+	l := api.JournalLine{Row: b.Row, TimeNs: row.TimeNs}
+	if b.Founding {
+		l.Parts = partsOf(b.Parts)
+	} else {
+		l.Payment = paymentAt(a, row, a.OperationOf(row))
 	}
-	if !b.Founding {
-		l.Result, l.ID, l.RefundOf = api.LinePosted, b.Parts.ID().String(), refundOf(a.OperationOf(row))
-		l.Text, l.TextAt = a.TextOf(row), int(a.TextAt(row))
-	}
+	l.CommitNs = b.CommitNs
+	l.EffectiveDate = public.DateOf(day)
 	return l
 }

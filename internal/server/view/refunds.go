@@ -20,7 +20,10 @@ func (v *View) Refunds(id ledger.TransferID, strong bool) *api.Refunds {
 	}
 	payment := o.Operation()
 	refundable := payment.Refundable()
-	out.Refusal, out.RefundOf, out.Exchange = reasonText(refundable), refundOf(payment), payment.IsExchange()
+	stored := paymentOf(payment)
+	out.Refusal = reasonText(refundable)
+	out.RefundOf = stored.RefundOf
+	out.Exchange = payment.IsExchange()
 	route, _ := v.State.Route(payment)
 	for _, s := range route.Shards() {
 		out.Participants = append(out.Participants, int(s))
@@ -35,31 +38,26 @@ func (v *View) Refunds(id ledger.TransferID, strong bool) *api.Refunds {
 			sums[leg] = sums[leg].WideAdd(ledger.TransferOf(&r.Operation[i]).Amount)
 		}
 		out.Refunds = append(out.Refunds, api.Refund{
-			ID: r.Operation.ID().String(), State: r.Row.State.String(), TimeNs: r.Row.DateNs(), Text: v.State.TextOf(&r.Row),
-			Parts: partTexts(r.Operation.Parts()), Legs: legNumbers(r.Operation), TextAt: int(v.State.TextAt(&r.Row)),
-			EffectiveDate: public.DateOf(r.Operation.Terms().Day), Overdraw: r.Operation.Terms().Overdraw,
+			Payment: paymentAt(v.State, &r.Row, r.Operation),
+			State:   r.Row.State.String(),
+			TimeNs:  r.Row.DateNs(),
+			Legs:    legNumbers(r.Operation),
 		})
 	}
-	for i, part := range partTexts(payment.Parts()) {
+	for i, part := range stored.Parts {
 		leg := api.RefundLeg{Part: part}
 		if refundable == ledger.ReasonNone && payment.LegRefundable(i) {
 			leg.Keeper = int(route.Side(i, false))
 		}
 		if leg.Kept = leg.Keeper == int(here); leg.Kept {
 			left := ledger.Remaining(ledger.TransferOf(&payment[i]).Amount, refunded[i])
-			leg.Refunded, leg.Pending, leg.Left = refunded[i].String(), pending[i].String(), left.String()
+			leg.Refunded = public.Amount(refunded[i])
+			leg.Pending = public.Amount(pending[i])
+			leg.Left = public.Amount(left)
 		}
 		out.Legs = append(out.Legs, leg)
 	}
 	return out
-}
-
-// refundOf returns the id of the payment that an operation refunds, or "" if it is not a refund.
-func refundOf(op ledger.Operation) string {
-	if payment, ok := op.RefundOf(); ok {
-		return payment.String()
-	}
-	return ""
 }
 
 // legNumbers returns the legs that a refund mirrors, numbered from 1.

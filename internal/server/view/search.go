@@ -7,7 +7,6 @@ import (
 	"slices"
 	"unicode/utf8"
 
-	public "raftbank/api"
 	"raftbank/internal/api"
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
@@ -95,11 +94,9 @@ func (v *View) searchPage(q *api.SearchQuery, matches *Matches) *api.SearchPage 
 // searchHit adds what only the state knows to a match, and reports whether it still matches.
 func (v *View) searchHit(q *api.SearchQuery, m *Match) (api.SearchHit, bool) {
 	op, row, terms := m.Operation, &m.Row, m.Operation.Terms()
-	hit := api.SearchHit{
-		Row: row.Position, TimeNs: row.TimeNs, CommitNs: row.DateNs(),
-		ID: op.ID().String(), Parts: partTexts(op.Parts()), Text: op.Text(), ByID: m.ByID,
-		EffectiveDate: public.DateOf(terms.Day), Overdraw: terms.Overdraw,
-	}
+	hit := api.SearchHit{Payment: paymentOf(op), Row: row.Position, TimeNs: row.TimeNs, ByID: m.ByID}
+	hit.Text = op.Text()
+	hit.CommitNs = row.DateNs()
 	if row.Kind == ledger.RowPrepare {
 		o, _ := v.State.Lookup(op.ID())
 		switch {
@@ -119,13 +116,9 @@ func (v *View) searchHit(q *api.SearchQuery, m *Match) (api.SearchHit, bool) {
 		if len(holds) == 0 {
 			return hit, false
 		}
-		hit.Hold = &holds[0]
+		hit.HoldInfo = holds[0]
 	}
-	first := ledger.TransferOf(&op[0])
-	hit.HoldID = holdOf(v.State, &first)
-	if payment, ok := op.RefundOf(); ok {
-		hit.RefundOf = payment.String()
-	}
+	hit.Hold = holdOf(v.State, &op[0])
 	return hit, true
 }
 

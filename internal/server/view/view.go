@@ -138,29 +138,34 @@ func (v *View) freshness(strong bool) api.Freshness {
 
 // Transfer tells what the shard knows under an id.
 func (v *View) Transfer(id ledger.TransferID, strong bool) *api.ShardTransfer {
-	s := v.State.Shard()
 	o, _ := v.State.Lookup(id)
-	t := &api.ShardTransfer{
-		Shard: int(s), Cluster: s.String(), Up: true, Freshness: v.freshness(strong),
-		State: o.State.String(), Reason: reasonText(o.Reason), Entries: []api.Entry{},
+	rows := v.State.RowsOf(id)
+	var p api.Payment
+	if o.HasRecord {
+		p = paymentOf(o.Operation())
+		p.Hold = holdOf(v.State, &o.Record)
 	}
+	if len(rows) > 0 {
+		p.Text = v.State.TextOf(&rows[0])
+		p.TextAt = int(v.State.TextAt(&rows[len(rows)-1]))
+	}
+	t := new(p.ShardTransfer())
+	t.Shard, t.Cluster = int(v.State.Shard()), v.State.Shard().String()
+	t.Up = true
+	t.Freshness = v.freshness(strong)
+	t.State, t.Reason = o.State.String(), reasonText(o.Reason)
+	t.Entries = []api.Entry{}
 	if o.Moved() {
 		t.State, t.Reason = api.StateMoved, ""
 	}
 	if o.HasRecord {
 		op, content := o.Operation(), ledger.TransferOf(&o.Record)
-		t.UserData, t.Code, t.Parts = content.UserData, content.Code, partsOf(op.Parts())
+		t.UserData, t.Code = content.UserData, content.Code
+		t.RefundLegs = legNumbers(op)
 		route, _ := v.State.Route(op)
 		for _, s := range route.Shards() {
 			t.Participants = append(t.Participants, int(s))
 		}
-		t.Hold = holdOf(v.State, &content)
-		t.EffectiveDate, t.Overdraw = public.DateOf(content.Terms.Day), content.Terms.Overdraw
-		t.RefundOf, t.RefundLegs = refundOf(op), legNumbers(op)
-	}
-	rows := v.State.RowsOf(id)
-	if len(rows) > 0 {
-		t.Text, t.TextAt = v.State.TextOf(&rows[0]), int(v.State.TextAt(&rows[len(rows)-1]))
 	}
 	if o.Digest != (ledger.Digest{}) {
 		t.Digest = hex.EncodeToString(o.Digest[:])
@@ -169,19 +174,6 @@ func (v *View) Transfer(id ledger.TransferID, strong bool) *api.ShardTransfer {
 		t.Entries = append(t.Entries, v.entry(&rows[i]))
 	}
 	return t
-}
-
-// holdOf returns the id of the hold that a capture names by its row. "": it is no capture, or the hold is on another shard.
-func holdOf(rows rowSource, t *ledger.Transfer) string {
-	if t.Kind != ledger.KindCapture || t.UserData == 0 {
-		return ""
-	}
-	for _, row := range rows.Rows(t.UserData-1, 1) {
-		if row.Kind == ledger.RowHold && row.Record.Debit() == t.Debit { // each shard has rows of its own
-			return row.Record.ID().String()
-		}
-	}
-	return ""
 }
 
 // InDoubt lists what is prepared and not finished.
@@ -239,24 +231,6 @@ func totalsOf(totals []ledger.Total) []api.Total {
 		}
 	}
 	return out
-}
-
-func partsOf(op ledger.Operation) []public.Part {
-	parts := make([]public.Part, len(op))
-	for i := range op {
-		t := ledger.TransferOf(&op[i])
-		parts[i] = public.Part{From: public.Account(t.Debit), To: public.Account(t.Credit), Amount: public.Amount(t.Amount), Currency: public.Currency(t.Currency.String())}
-	}
-	return parts
-}
-
-// partTexts is partsOf for the answers whose parts are strings.
-func partTexts(op ledger.Operation) []api.Part {
-	texts := make([]api.Part, len(op))
-	for i, p := range partsOf(op) {
-		texts[i] = api.Part{From: p.From.String(), To: p.To.String(), Amount: p.Amount.String(), Currency: string(p.Currency)}
-	}
-	return texts
 }
 
 // Audit is the shard's part of an audit.

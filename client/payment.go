@@ -1,0 +1,224 @@
+package client
+
+import (
+	"cmp"
+	"time"
+
+	"raftbank/internal/api"
+)
+
+// This file has the released shapes of a stored payment (api.Payment), each with its one converter.
+
+// TransferRecord is all that the bank knows about one id.
+type TransferRecord struct {
+	ID       string          `json:"id"`
+	From     string          `json:"from,omitempty"`
+	To       string          `json:"to,omitempty"`
+	Amount   string          `json:"amount,omitempty"`    // "all" if a transfer of everything available was refused
+	Parts    []Part          `json:"parts,omitempty"`     // all that it moves; From, To and Amount are of the first
+	Text     string          `json:"text,omitempty"`      // that came with it: ParseNote reads it
+	Hold     string          `json:"hold,omitempty"`      // of a capture: the id of the hold
+	RefundOf string          `json:"refund_of,omitempty"` // of a refund: the id of the payment. Client.Refunds has the refunds of a payment
+	Kind     Kind            `json:"kind,omitempty"`
+	Outcome  Outcome         `json:"outcome,omitempty"` // committed, aborted, in-doubt, not-found; absent: Error says why
+	Reason   Reason          `json:"reason,omitempty"`
+	Shards   []ShardTransfer `json:"shards"` // the participants; of an unknown transfer all
+	Error    *Error          `json:"error,omitempty"`
+	// CommittedAt is the commit time, as in Result. It is zero unless the transfer is committed.
+	CommittedAt time.Time `json:"committed_at,omitzero"`
+	// EffectiveDate and Overdraw are as in Transfer.
+	EffectiveDate string `json:"effective_date,omitempty"`
+	Overdraw      bool   `json:"overdraw,omitempty"`
+	// Others are further payments that have committed under this id, which is then ambiguous.
+	// docs/manual/03-payments.md says when that can happen.
+	Others []TransferRecord `json:"others,omitempty"`
+
+	cause Account // see findCause
+}
+
+// setPayment copies the payment that a shard has.
+func (r *TransferRecord) setPayment(t *ShardTransfer) {
+	first := &t.Parts[0]
+	r.From = first.From.String()
+	r.To = first.To.String()
+	r.Amount = first.Amount.String()
+	r.Parts = t.Parts
+	r.Text = t.Text
+	r.Hold = t.Hold
+	r.RefundOf = t.RefundOf
+	r.EffectiveDate = t.EffectiveDate
+	r.Overdraw = t.Overdraw
+}
+
+// VisibleTransfer is what a caller may know about a transfer.
+type VisibleTransfer struct {
+	Key         ID
+	Outcome     Outcome   // Committed, Aborted or Undecided
+	Reason      Reason    // see VisibleReason
+	CommittedAt time.Time // by the bank's clock, in UTC; zero unless the transfer is committed
+	Parts       []Part    // those that involve the caller's accounts
+	Hold        string    // of a capture: the key of the hold
+	RefundOf    string    // of a refund: the key of the payment
+	Note        Note
+	Shards      []ShardTransfer // what each cluster recorded; nil if the caller has an owner
+	// EffectiveDate and Overdraw are as in Transfer.
+	EffectiveDate string
+	Overdraw      bool
+	// Others are the further payments under the same id that the caller may see, as in TransferRecord.
+	Others []VisibleTransfer
+}
+
+// visibleTransferOf converts a record of which the caller may see some parts.
+func visibleTransferOf(key ID, r *TransferRecord, parts []Part) VisibleTransfer {
+	return VisibleTransfer{
+		Key:           key,
+		Outcome:       r.Outcome,
+		CommittedAt:   committedAt(r),
+		Parts:         parts,
+		Note:          ParseNote(r.Text),
+		Hold:          r.Hold,
+		RefundOf:      r.RefundOf,
+		EffectiveDate: r.EffectiveDate,
+		Overdraw:      r.Overdraw,
+	}
+}
+
+// FoundTransfer is a payment that Search has found.
+type FoundTransfer struct {
+	Key         ID
+	Outcome     Outcome   // Committed or Undecided
+	CommittedAt time.Time // in UTC; zero unless it is committed
+	Parts       []Part    // with an Owner, only those that involve its accounts
+	Note        Note
+	Hold        ID // of a capture
+	RefundOf    ID // of a refund
+	// EffectiveDate and Overdraw are as in Transfer.
+	EffectiveDate string
+	Overdraw      bool
+}
+
+func foundTransferOf(p *api.Payment) FoundTransfer {
+	outcome, at := commitOf(p)
+	return FoundTransfer{
+		Key:           p.ID,
+		Outcome:       outcome,
+		CommittedAt:   at,
+		Parts:         p.Parts,
+		Note:          ParseNote(p.Text),
+		Hold:          p.Hold,
+		RefundOf:      p.RefundOf,
+		EffectiveDate: p.EffectiveDate,
+		Overdraw:      p.Overdraw,
+	}
+}
+
+// RefundInfo is one refund of a payment.
+type RefundInfo struct {
+	ID          ID
+	Outcome     Outcome   // Committed, or Undecided while it is in progress
+	CommittedAt time.Time // by the bank's clock, in UTC; zero unless it is committed
+	Parts       []Part    // what it pays back
+	Amounts     []Amount  // the same amounts, with one entry for each part of the payment
+	Note        Note
+	// EffectiveDate and Overdraw are as in Refund.
+	EffectiveDate string
+	Overdraw      bool
+}
+
+func refundInfoOf(p *api.Payment, amounts []Amount) RefundInfo {
+	outcome, at := commitOf(p)
+	return RefundInfo{
+		ID:            p.ID,
+		Outcome:       outcome,
+		CommittedAt:   at,
+		Parts:         p.Parts,
+		Amounts:       amounts,
+		Note:          ParseNote(p.Text),
+		EffectiveDate: p.EffectiveDate,
+		Overdraw:      p.Overdraw,
+	}
+}
+
+// Event is something that happened in the bank. Unless EventQuery.Types asks for more, it is a
+// transfer that committed.
+type Event struct {
+	// EventID identifies the event. It is the same for every reader, and after a restore. A transfer
+	// that a restored bank finishes or gets again has a new event, so recognize transfers by ID.
+	EventID string
+	Type    EventType
+	After   string    // the position behind it
+	Cluster string    // that reports it
+	Time    time.Time // for a transfer, when it committed, as in Result.CommittedAt
+
+	// The transfer of an EventCommitted. For the event of a hold, these fields describe the hold as it
+	// was placed.
+	ID       ID
+	From, To Account // Parts has more, if there are several
+	Amount   Amount
+	Parts    []Part
+	Note     Note
+	Hold     ID // of a capture; zero for other transfers, and from servers of version 0.2
+	RefundOf ID // of a refund: the payment; zero for other transfers
+	// EffectiveDate and Overdraw are as in Transfer.
+	EffectiveDate string
+	Overdraw      bool
+
+	HoldInfo *HoldInfo       // for the event of a hold: the hold as the event left it
+	EndedBy  string          // for EventHoldEnded: "captured", "released" or "expired"
+	Account  *ChangedAccount // for the event of an account
+	Erased   *ErasedText     // for EventTextErased. Of a transfer or hold, ID and Parts are set too
+}
+
+func (e *Event) setPayment(p *api.Payment) {
+	first := &p.Parts[0]
+	e.ID = p.ID
+	e.From = first.From
+	e.To = first.To
+	e.Amount = first.Amount
+	e.Parts = p.Parts
+	e.Note = ParseNote(p.Text)
+	e.Hold = p.Hold
+	e.RefundOf = p.RefundOf
+	e.EffectiveDate = p.EffectiveDate
+	e.Overdraw = p.Overdraw
+}
+
+// JournalPayment is a committed payment with its postings.
+type JournalPayment struct {
+	ID            string    `json:"id,omitempty" doc:"The id that the sender gave, or else the key. It is absent for the opening balances of the numbered accounts."`
+	Key           string    `json:"key,omitempty"`
+	EffectiveDate string    `json:"effective_date" doc:"The day on which the payment counts."`
+	CommittedAt   time.Time `json:"committed_at"`
+	Reference     string    `json:"reference,omitempty"`
+	RefundOf      string    `json:"refund_of,omitempty" doc:"For a refund, the key of its payment."`
+	Overdraw      bool      `json:"overdraw,omitempty"`
+	Postings      []Posting `json:"postings" nullable:"false" doc:"A debit and a credit for each part. They add up to zero in each currency."`
+
+	Date     string            `json:"date,omitempty" doc:"The value date that the sender gave. It does not affect the books."`
+	Metadata map[string]string `json:"metadata,omitempty"`
+}
+
+func journalPaymentOf(p *api.Payment, postings []Posting) JournalPayment {
+	note := ParseNote(p.Text)
+	key := api.IDText(p.ID)
+	return JournalPayment{
+		ID:            cmp.Or(note.ID, key),
+		Key:           key,
+		CommittedAt:   time.Unix(0, p.CommitNs).UTC(),
+		Postings:      postings,
+		Reference:     note.Reference,
+		Date:          note.Date,
+		Metadata:      note.Metadata,
+		RefundOf:      api.IDText(p.RefundOf),
+		EffectiveDate: p.EffectiveDate,
+		Overdraw:      p.Overdraw,
+	}
+}
+
+// commitOf returns the outcome and the commit time of a payment that is committed or prepared.
+func commitOf(p *api.Payment) (Outcome, time.Time) {
+	if p.CommitNs == 0 {
+		return Undecided, time.Time{}
+	}
+	return Committed, time.Unix(0, p.CommitNs).UTC()
+}

@@ -1,0 +1,110 @@
+package api
+
+import (
+	"cmp"
+	"errors"
+
+	public "raftbank/api"
+)
+
+// Types of events.
+const (
+	EventCommitted      = "committed"
+	EventHoldPlaced     = "hold_placed"
+	EventHoldExtended   = "hold_extended"
+	EventHoldEnded      = "hold_ended"
+	EventAccountOpened  = "account_opened"
+	EventAccountChanged = "account_changed"
+	EventTextErased     = "text_erased"
+)
+
+// Events are the transfers that one shard tells, from a row of its history on. A transfer between shards is told by the first
+// of them alone.
+type Events struct {
+	Bank    string  `json:"bank"`    // the bank's id, in hex
+	Next    uint64  `json:"next"`    // the row from which to ask on
+	Entries []Event `json:"entries"` // oldest first
+	// Typed is absent from servers of 0.2.0, which ignore the requested types.
+	Typed bool `json:"typed,omitempty"`
+	More  bool `json:"more,omitempty"` // the history has rows from Next on, and they can be read now
+	// Erasures is absent from servers that ignore the type EventTextErased.
+	Erasures bool `json:"erasures,omitempty"`
+	// First is the first row that a child wrote itself, and 0 on a founding shard. Its parent reports the
+	// earlier ones, so a request for one of those starts here.
+	First uint64 `json:"first,omitempty"`
+	// Ancestors are the banks from which this one was restored. Only a request without a row gets them.
+	Ancestors []Ancestor `json:"ancestors,omitempty"`
+}
+
+// Ancestor is a bank from which another one was restored.
+type Ancestor struct {
+	Bank string   `json:"bank"` // its id, in hex
+	Rows []uint64 `json:"rows"` // that both banks have, for each cluster of that time in the order of their ids
+}
+
+// Event is a row that committed a transfer, changed a hold or an account, or erased text.
+//
+// Released clients and servers have a payment's id, its hold and a single part in the event's own
+// fields. Use SetPayment and StoredPayment, which move them.
+type Event struct {
+	Payment
+	Type   string `json:"type,omitempty"` // absent: EventCommitted
+	Row    uint64 `json:"row"`
+	TimeNs int64  `json:"time_ns"`
+
+	// These are as in the row's Entry, and empty where its kind has no such value. Clients derive the
+	// event's id from ID and To.
+	ID       string          `json:"id"`
+	From     string          `json:"from"`
+	To       string          `json:"to"`
+	Amount   string          `json:"amount"`
+	Currency public.Currency `json:"currency,omitempty"`
+
+	Capture bool      `json:"capture,omitempty"`
+	Hold    public.ID `json:"hold,omitzero"`
+
+	HoldInfo *Hold           `json:"hold_info,omitempty"`
+	EndedBy  string          `json:"ended_by,omitempty"` // captured, released or expired
+	Account  *ChangedAccount `json:"account,omitempty"`
+	Erased   *ErasedText     `json:"erased,omitempty"`
+}
+
+// NewEvent returns an event with the position and the record of a row.
+func NewEvent(row Entry) Event {
+	return Event{
+		Row: row.Row, TimeNs: row.TimeNs,
+		ID: row.ID, From: row.From, To: row.To, Amount: row.Amount, Currency: public.Currency(row.Currency),
+	}
+}
+
+// SetPayment adds the payment whose first part is the event's row.
+func (e *Event) SetPayment(p Payment) {
+	e.Hold = p.Hold
+	p.Hold = public.ID{}
+	p.Parts = p.severalParts()
+	e.Payment = p
+}
+
+// StoredPayment returns the payment of an EventCommitted, or the hold of a hold's event as it was
+// placed. It fails for other events.
+func (e *Event) StoredPayment() (Payment, error) {
+	p := e.Payment
+	p.Hold = e.Hold
+	p.CommitNs = cmp.Or(e.CommitNs, e.TimeNs)
+	amount := e.Amount
+	if e.HoldInfo != nil {
+		amount = e.HoldInfo.Amount
+		p.Text = e.HoldInfo.Text
+	}
+	first := Part{Currency: e.Currency}
+	err := errors.Join(
+		p.ID.UnmarshalText([]byte(e.ID)),
+		first.From.UnmarshalText([]byte(e.From)),
+		first.To.UnmarshalText([]byte(e.To)),
+		first.Amount.UnmarshalText([]byte(amount)),
+	)
+	if len(p.Parts) == 0 {
+		p.Parts = []Part{first}
+	}
+	return p, err
+}

@@ -1,0 +1,70 @@
+package api
+
+import public "raftbank/api"
+
+// Payment is a stored transfer, capture or refund, as one shard knows it. Searches, events, the
+// journal and lists of refunds embed it. Statements and lookups have released shapes, which its
+// methods produce.
+//
+// Servers read it from the ledger in internal/server/view/payment.go, and the client converts it in
+// client/payment.go. Package lab/fields names each output that lacks a field.
+type Payment struct {
+	ID    public.ID `json:"id,omitzero"`
+	Parts []Part    `json:"parts,omitempty"`
+	// CommitNs is the commit time. It is 0 while the payment is prepared on this shard.
+	CommitNs int64 `json:"commit_ns,omitempty"`
+	// Hold is the id of a capture's hold. Only the payer's shard knows it.
+	Hold     public.ID `json:"hold_id,omitzero"`
+	RefundOf public.ID `json:"refund_of,omitzero"`
+
+	Text string `json:"text,omitempty"` // client.ParseNote reads it
+	// TextAt is the shard whose text counts, if Text may differ from it.
+	TextAt int `json:"text_at,omitempty"`
+
+	EffectiveDate string `json:"effective_date,omitempty"` // if its sender gave one
+	Overdraw      bool   `json:"overdraw,omitempty"`
+}
+
+// HistoryLine returns the payment's fields of a statement line.
+func (p *Payment) HistoryLine() HistoryLine {
+	return HistoryLine{
+		ID:            IDText(p.ID),
+		Parts:         p.severalParts(),
+		CommitNs:      p.CommitNs,
+		Hold:          IDText(p.Hold),
+		RefundOf:      IDText(p.RefundOf),
+		Text:          p.Text,
+		TextAt:        p.TextAt,
+		EffectiveDate: p.EffectiveDate,
+		Overdraw:      p.Overdraw,
+	}
+}
+
+// ShardTransfer returns the payment's fields of the answer to a lookup.
+func (p *Payment) ShardTransfer() ShardTransfer {
+	return ShardTransfer{
+		Parts:         p.Parts,
+		Hold:          IDText(p.Hold),
+		RefundOf:      IDText(p.RefundOf),
+		Text:          p.Text,
+		TextAt:        p.TextAt,
+		EffectiveDate: p.EffectiveDate,
+		Overdraw:      p.Overdraw,
+	}
+}
+
+// severalParts returns nil for a single part, which statements and events have in other fields.
+func (p *Payment) severalParts() []Part {
+	if len(p.Parts) < 2 {
+		return nil
+	}
+	return p.Parts
+}
+
+// IDText returns an id as text, and "" for the zero id.
+func IDText(id public.ID) string {
+	if id.IsZero() {
+		return ""
+	}
+	return id.String()
+}

@@ -1,0 +1,64 @@
+package view
+
+import (
+	public "raftbank/api"
+	"raftbank/internal/api"
+	"raftbank/internal/core/ledger"
+	"raftbank/internal/core/shard"
+)
+
+// rowSource is a ledger.State or a ledger.Archive.
+type rowSource interface {
+	Rows(from uint64, n int) []ledger.Row
+	TextOf(*ledger.Row) string
+	TextAt(*ledger.Row) shard.ID
+}
+
+// paymentOf returns what an operation's records say about it, except its text. It reads no rows.
+func paymentOf(op ledger.Operation) api.Payment {
+	refunded, _ := op.RefundOf()
+	terms := op.Terms()
+	return api.Payment{
+		ID:            public.ID(op.ID()),
+		Parts:         partsOf(op.Parts()),
+		RefundOf:      public.ID(refunded),
+		EffectiveDate: public.DateOf(terms.Day),
+		Overdraw:      terms.Overdraw,
+	}
+}
+
+// paymentAt is paymentOf with the text and the commit time that one of the operation's rows has. The
+// hold takes a read elsewhere in the history, so callers that report it use holdOf.
+func paymentAt(rows rowSource, row *ledger.Row, op ledger.Operation) api.Payment {
+	p := paymentOf(op)
+	p.Text = rows.TextOf(row)
+	p.TextAt = int(rows.TextAt(row))
+	if row.Kind == ledger.RowCommit || row.Kind == ledger.RowIntra && row.State == ledger.Committed {
+		p.CommitNs = row.DateNs()
+	}
+	return p
+}
+
+// holdOf returns the id of the hold that a capture names by its row. It is zero if the record is not
+// a capture, or if the hold is on another shard.
+func holdOf(rows rowSource, r *ledger.Record) public.ID {
+	t := ledger.TransferOf(r)
+	if t.Kind != ledger.KindCapture || t.UserData == 0 {
+		return public.ID{}
+	}
+	for _, row := range rows.Rows(t.UserData-1, 1) {
+		if row.Kind == ledger.RowHold && row.Record.Debit() == t.Debit { // each shard has rows of its own
+			return public.ID(row.Record.ID())
+		}
+	}
+	return public.ID{}
+}
+
+func partsOf(op ledger.Operation) []public.Part {
+	parts := make([]public.Part, len(op))
+	for i := range op {
+		t := ledger.TransferOf(&op[i])
+		parts[i] = public.Part{From: public.Account(t.Debit), To: public.Account(t.Credit), Amount: public.Amount(t.Amount), Currency: public.Currency(t.Currency.String())}
+	}
+	return parts
+}
