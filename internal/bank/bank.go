@@ -10,6 +10,7 @@ import (
 type Client interface {
 	client.GatewayBank
 	client.Refunder
+	accountsClient
 
 	FindAll(ctx context.Context, texts ...string) ([]client.Account, error)
 	Names(ctx context.Context, accounts ...client.Account) map[client.Account]string
@@ -18,6 +19,7 @@ type Client interface {
 
 	Transfer(ctx context.Context, t client.Transfer) (client.Result, error)
 	TransferBatch(ctx context.Context, ts []client.Transfer) ([]client.Result, error)
+	Resolve(ctx context.Context, id client.ID) (client.Result, error)
 	Refunds(ctx context.Context, q client.RefundQuery) (client.Refunds, error)
 	EraseText(ctx context.Context, ids ...client.ID) (unknown []client.ID, err error)
 
@@ -31,6 +33,8 @@ type Client interface {
 	History(ctx context.Context, a client.Account, o client.HistoryOptions) (client.History, error)
 	Search(ctx context.Context, q client.SearchQuery) (client.SearchPage, error)
 	SearchHolds(ctx context.Context, q client.SearchQuery) (client.HoldSearchPage, error)
+	PaymentTotals(ctx context.Context, q client.TotalsQuery) (client.PaymentTotals, error)
+	Explain(ctx context.Context, id client.ID) (client.Explain, error)
 	Books() client.Books
 	EventsOf(ctx context.Context, q client.EventQuery) (client.Events, error)
 }

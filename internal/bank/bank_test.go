@@ -13,7 +13,7 @@ import (
 )
 
 var (
-	operator = Caller{}
+	operator = Unrestricted()
 	clerk    = Caller{Name: "clerk", Rights: []string{"read", "transfer"}}
 )
 

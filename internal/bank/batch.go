@@ -59,6 +59,9 @@ func (b *Bank) sendTogether(ctx context.Context, who Caller, ts []client.Transfe
 }
 
 func (b *Bank) payBatch(ctx context.Context, who Caller, orders []Order, send batchSender) (iter.Seq2[Payment, error], error) {
+	if err := who.need(rightTransfer); err != nil {
+		return nil, err
+	}
 	ts := make([]client.Transfer, len(orders))
 	var refusals []*refusal // nil, or one for each order
 	if err := b.resolve(ctx, who, orders, ts); isNoAccount(err) || isInvalid(err) {

@@ -10,20 +10,48 @@ import (
 	"raftbank/client"
 )
 
-// Caller is on whose behalf a request is made. The zero value has no limits.
+// Caller is on whose behalf a request is made. The zero value may do nothing.
 type Caller struct {
 	Name   string   // of its token, for messages
-	Rights []string // of its token; nil: it needs none
+	Rights []string // of its token, with those that they include
 	Owner  string   // restricts it to this owner's accounts, unless it is empty
+
+	everyRight bool
 }
 
-// Rights that this package checks.
+// Unrestricted returns a caller that has every right and no owner. It is for open banks, and for
+// programs that act under their own token, which the servers check.
+func Unrestricted() Caller { return Caller{everyRight: true} }
+
+// The rights of tokens.
 const (
-	rightAccounts = "accounts" // allows payments from the bank's own accounts, which create money, and Terms
-	rightRefund   = "refund"   // allows refunds from those of them that are refundable
+	rightRead     = "read"
+	rightRefund   = "refund"   // refunds, also from the company accounts that are refundable
+	rightTransfer = "transfer" // payments, holds and refunds from customers' accounts
+	rightAccounts = "accounts" // changes of accounts, erasures, Terms, payments from company accounts
+	rightOperate  = "operate"
 )
 
-func (c Caller) has(right string) bool { return c.Rights == nil || slices.Contains(c.Rights, right) }
+func (c Caller) has(right string) bool { return c.everyRight || slices.Contains(c.Rights, right) }
+
+// need returns a *ForbiddenError unless the caller may make requests that require a right.
+func (c Caller) need(right string) error {
+	switch {
+	case c.has(right), right == rightRefund && c.has(rightTransfer):
+		return nil
+	case len(c.Rights) == 0:
+		return forbidden("the caller has no rights, but this request requires the right %s", right)
+	}
+	return forbidden("token %s has the rights %s, but this request requires the right %s", c.Name, strings.Join(c.Rights, ","), right)
+}
+
+// needBankWide is need for a request that cannot be limited to one owner's accounts.
+func (c Caller) needBankWide(right string) error {
+	if c.Owner != "" {
+		return forbidden("token %s is restricted to the accounts of %s", c.Name, c.Owner)
+	}
+	return c.need(right)
+}
 
 // Terms are the choices for a whole payment that need the right accounts. See client.Transfer.
 type Terms struct {
@@ -54,15 +82,6 @@ func (b *Bank) checkTerms(ctx context.Context, who Caller, t Terms) error {
 		return err
 	}
 	return b.client.Books().CheckEffectiveDate(ctx, t.EffectiveDate)
-}
-
-// Books returns the company's books. Error: *ForbiddenError if the caller has an owner. The caller's
-// rights are left to the frontend, as for other requests.
-func (b *Bank) Books(who Caller) (client.Books, error) {
-	if who.Owner != "" {
-		return client.Books{}, forbidden("token %s is restricted to the accounts of %s, so it cannot use the company's books", who.Name, who.Owner)
-	}
-	return b.client.Books(), nil
 }
 
 // ID identifies an attempt to move or hold money. With the zero value, the client draws a new key.
@@ -101,9 +120,9 @@ func (c Caller) VisibleSentID(n *client.Note, key string) string {
 	return n.ID
 }
 
-// Scope returns the owner to which a query is limited: the caller's, or else the requested one.
+// scope returns the owner to which a query is limited: the caller's, or else the requested one.
 // Error: *ForbiddenError if the caller asks for another owner than its own.
-func (c Caller) Scope(requested string) (string, error) {
+func (c Caller) scope(requested string) (string, error) {
 	if c.Owner != "" && requested != "" && requested != c.Owner {
 		return "", forbidden("token %s is restricted to the accounts of %s", c.Name, c.Owner)
 	}
@@ -113,15 +132,23 @@ func (c Caller) Scope(requested string) (string, error) {
 // Account returns the account with a name or number, if the caller may see it.
 // Errors: those of client.Client.Find; ErrNoAccount also for another owner's account.
 func (b *Bank) Account(ctx context.Context, who Caller, text string) (client.Account, error) {
+	if err := who.need(rightRead); err != nil {
+		return 0, err
+	}
 	account, err := b.find(ctx, text)
 	if err != nil {
 		return 0, err
 	}
+	return account, b.maySee(ctx, who, account, text)
+}
+
+// maySee returns ErrNoAccount for another owner's account, which the caller has named by a text.
+func (b *Bank) maySee(ctx context.Context, who Caller, account client.Account, text string) error {
 	own, err := b.gateway(who).Owns(ctx, account)
 	if err == nil && !own {
 		err = missing(client.ReasonNoAccount, "there is no account %s", text)
 	}
-	return account, err
+	return err
 }
 
 func (b *Bank) find(ctx context.Context, text string) (client.Account, error) {

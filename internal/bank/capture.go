@@ -26,6 +26,9 @@ type CaptureOrder struct {
 // Errors: those of Pay, ReleaseHold and client.Client.CaptureHold. If there is no such hold, the
 // error is ErrNoHold, and a *HoldNotFoundError only if money has moved under the capture's id.
 func (b *Bank) Capture(ctx context.Context, who Caller, o CaptureOrder) (Payment, error) {
+	if err := who.need(rightTransfer); err != nil {
+		return Payment{}, err
+	}
 	if slices.ContainsFunc(o.Parts, func(p Part) bool { return p.Amount.All }) {
 		return Payment{}, &client.Error{Code: client.CodeUsage, Phase: "route", Message: "the amount all must be in the only part of a transfer"}
 	}

@@ -26,6 +26,9 @@ type Event struct {
 	Hold     *Hold                  `json:"hold,omitempty" doc:"For the events of holds: the hold as the event left it."`
 	Account  *client.ChangedAccount `json:"account,omitempty" doc:"For the events of accounts: the account's new settings."`
 	Erased   *client.ErasedText     `json:"erased,omitempty" doc:"For text_erased: whose text to erase from your own copies. The same erasure can be reported more than once."`
+
+	// Stored is set instead of Transfer, Hold, Account and Erased if EventQuery.AsStored is.
+	Stored *client.Event `json:"-"`
 }
 
 // Events is a page of events.
@@ -46,6 +49,9 @@ type EventQuery struct {
 	Wait  time.Duration // for the first event
 	// Stop ends the wait when it is closed, without interrupting a read. It may be nil.
 	Stop <-chan struct{}
+	// AsStored asks for the events as the clusters have them, which saves the lookup of names. It is
+	// ignored for a caller with an owner.
+	AsStored bool
 }
 
 // EventPage is AwaitEvents for a reader that polls. It reads on past rows without events, so that an
@@ -63,13 +69,18 @@ func (b *Bank) EventPage(ctx context.Context, who Caller, q EventQuery) (Events,
 // AwaitEvents reads until there are events that the caller may see, or the wait is over.
 // Errors: those of client.Client.EventsOf.
 func (b *Bank) AwaitEvents(ctx context.Context, who Caller, q EventQuery) (page Events, err error) {
+	if err := who.need(rightRead); err != nil {
+		return Events{}, err
+	}
 	for end := time.Now().Add(q.Wait); ; q.After = page.Next {
 		e, err := b.client.EventsOf(ctx, q.EventQuery)
 		if err != nil {
 			return Events{Resume: e.Resume}, err
 		}
 		page = Events{Next: e.Next, Silent: e.Silent, More: e.More}
-		if page.Events, err = b.visibleEvents(ctx, who, e.Events, q.Limit); err != nil {
+		if q.AsStored && who.Owner == "" {
+			page.Events = storedEvents(e.Events, q.Limit)
+		} else if page.Events, err = b.visibleEvents(ctx, who, e.Events, q.Limit); err != nil {
 			return page, err
 		}
 		if n := len(page.Events); n > 0 && n == q.Limit {
@@ -89,6 +100,16 @@ func (b *Bank) AwaitEvents(ctx context.Context, who Caller, q EventQuery) (page 
 			return page, nil
 		}
 	}
+}
+
+// storedEvents wraps at most limit events, or all if that is 0.
+func storedEvents(events []client.Event, limit int) []Event {
+	list := make([]Event, min(len(events), cmp.Or(limit, len(events))))
+	for i := range list {
+		x := &events[i]
+		list[i] = Event{ID: x.EventID, Type: string(x.Type), Time: x.Time, After: x.After, Stored: x}
+	}
+	return list
 }
 
 // visibleEvents converts the events that the caller may see: at most limit, unless that is 0.
@@ -147,10 +168,4 @@ func (b *Bank) eventOf(ctx context.Context, who Caller, x *client.Event, parts [
 		out.Transfer = seenAs(who, &t, b.names(ctx, parts))
 	}
 	return out
-}
-
-// NamedEvents converts those of a client's events that the caller may see.
-// Errors: those of client.Gateway.VisibleParts.
-func (b *Bank) NamedEvents(ctx context.Context, who Caller, events []client.Event) ([]Event, error) {
-	return b.visibleEvents(ctx, who, events, 0)
 }

@@ -55,6 +55,9 @@ type HoldRef struct {
 // Result is committed.
 // Errors: those of client.Client.PlaceHold and client.Client.Find; *ForbiddenError.
 func (b *Bank) PlaceHold(ctx context.Context, who Caller, o HoldOrder) (Hold, error) {
+	if err := who.need(rightTransfer); err != nil {
+		return Hold{}, err
+	}
 	var p client.Part
 	found, err := b.client.FindAll(ctx, o.Part.From, o.Part.To)
 	if err == nil {
@@ -85,12 +88,18 @@ func (b *Bank) PlaceHold(ctx context.Context, who Caller, o HoldOrder) (Hold, er
 // Hold returns a hold, whether it is active or has ended.
 // Errors: *HoldNotFoundError; those of client.Gateway.SelectHold.
 func (b *Bank) Hold(ctx context.Context, who Caller, ref HoldRef) (Hold, error) {
+	if err := who.need(rightRead); err != nil {
+		return Hold{}, err
+	}
 	info, _, err := b.selectHold(ctx, who, ref, client.HoldQuery{})
 	return b.oneHold(ctx, ref.ID, info, err)
 }
 
 // ReleaseHold ends a hold. Errors: those of Hold and client.Client.ReleaseHold; *ForbiddenError.
 func (b *Bank) ReleaseHold(ctx context.Context, who Caller, ref HoldRef) (Hold, error) {
+	if err := who.need(rightTransfer); err != nil {
+		return Hold{}, err
+	}
 	info, key, err := b.selectHold(ctx, who, ref, client.HoldQuery{})
 	if err == nil {
 		err = b.mayCapture(ctx, who, info, "release")
@@ -104,6 +113,9 @@ func (b *Bank) ReleaseHold(ctx context.Context, who Caller, ref HoldRef) (Hold, 
 // ExtendHold makes a hold expire later.
 // Errors: those of Hold and client.Client.ExtendHold; *ForbiddenError.
 func (b *Bank) ExtendHold(ctx context.Context, who Caller, ref HoldRef, end time.Time) (Hold, error) {
+	if err := who.need(rightTransfer); err != nil {
+		return Hold{}, err
+	}
 	info, key, err := b.selectHold(ctx, who, ref, client.HoldQuery{})
 	if err != nil {
 		return Hold{}, err
@@ -121,8 +133,8 @@ func (b *Bank) ExtendHold(ctx context.Context, who Caller, ref HoldRef, end time
 // EraseHoldText erases the text of every hold with an id, and returns the first of them. It is not
 // for callers with an owner. Errors: those of Hold and client.Client.EraseText; *ForbiddenError.
 func (b *Bank) EraseHoldText(ctx context.Context, who Caller, ref HoldRef) (Hold, error) {
-	if who.Owner != "" {
-		return Hold{}, forbidden("token %s is restricted to the accounts of %s", who.Name, who.Owner)
+	if err := who.needBankWide(rightAccounts); err != nil {
+		return Hold{}, err
 	}
 	seen := 0
 	info, key, err := b.selectHold(ctx, who, ref, client.HoldQuery{Visible: func(client.HoldInfo) (bool, error) {
@@ -197,7 +209,7 @@ func (b *Bank) oneHold(ctx context.Context, id string, info client.HoldInfo, err
 	if err != nil {
 		return Hold{}, err
 	}
-	h := b.namedHolds(ctx, Caller{}, []client.HoldInfo{info})[0]
+	h := b.namedHolds(ctx, Unrestricted(), []client.HoldInfo{info})[0]
 	h.ID = id
 	return h, nil
 }

@@ -25,6 +25,9 @@ type Step struct {
 // Payment returns the payment that the caller names by its id or key, with its refunds.
 // Errors: those of client.Gateway.GetTransfer.
 func (b *Bank) Payment(ctx context.Context, who Caller, id string) (Payment, error) {
+	if err := who.need(rightRead); err != nil {
+		return Payment{}, err
+	}
 	t, err := b.gateway(who).GetTransfer(ctx, id)
 	if err != nil {
 		return Payment{}, err
@@ -32,13 +35,17 @@ func (b *Bank) Payment(ctx context.Context, who Caller, id string) (Payment, err
 	found := client.FoundTransfer{Key: t.Key, Outcome: t.Outcome, CommittedAt: t.CommittedAt, Parts: t.Parts, Note: t.Note, EffectiveDate: t.EffectiveDate, Overdraw: t.Overdraw}
 	p := seenAs(who, &found, b.names(ctx, t.Parts))
 	p.ID, p.Reason, p.Hold, p.RefundOf, p.Steps = id, t.Reason, t.Hold, t.RefundOf, stepsOf(t.Shards)
-	if t.Outcome == client.Committed && t.RefundOf == "" {
+	if canHaveRefunds(t.Outcome, t.RefundOf) {
 		p.Refunds, _ = b.RefundsOf(ctx, who, t.Key, t.Parts) // the outcome must be reported all the same
 	}
 	for _, o := range t.Others {
 		p.Ambiguous, p.Others = true, append(p.Others, OtherPayment{o.CommittedAt, b.NamedParts(ctx, o.Parts), client.TotalOf(o.Parts), o.Note.Reference})
 	}
 	return p, nil
+}
+
+func canHaveRefunds(outcome client.Outcome, refundOf string) bool {
+	return outcome == client.Committed && refundOf == ""
 }
 
 // stepsOf merges the rows of a transfer's clusters by time.
@@ -61,6 +68,9 @@ func stepsOf(shards []client.ShardTransfer) (steps []Step) {
 // Cancel makes sure that no money moves under the id or key of a payment.
 // Errors: those of client.Gateway.Cancel; *ForbiddenError.
 func (b *Bank) Cancel(ctx context.Context, who Caller, id string) (Payment, error) {
+	if err := who.need(rightTransfer); err != nil {
+		return Payment{}, err
+	}
 	r, err := b.gateway(who).Cancel(ctx, id)
 	if errors.Is(err, client.ErrNotSender) {
 		key, _ := client.ParseID(id)
@@ -74,6 +84,9 @@ func (b *Bank) Cancel(ctx context.Context, who Caller, id string) (Payment, erro
 // EraseText erases the reference, date and metadata of a payment, and returns what is left.
 // Errors: those of Payment and client.Client.EraseText.
 func (b *Bank) EraseText(ctx context.Context, who Caller, id string) (Payment, error) {
+	if err := who.needBankWide(rightAccounts); err != nil {
+		return Payment{}, err
+	}
 	t, err := b.gateway(who).GetTransfer(ctx, id)
 	if err == nil {
 		_, err = b.client.EraseText(ctx, t.Key)

@@ -28,6 +28,9 @@ func (o *Order) Check() error {
 // and only if it has committed.
 // Errors: those of client.Client.Transfer and client.Client.Find; *ForbiddenError.
 func (b *Bank) Pay(ctx context.Context, who Caller, o Order) (Payment, error) {
+	if err := who.need(rightTransfer); err != nil {
+		return Payment{}, err
+	}
 	var t [1]client.Transfer
 	if err := b.resolve(ctx, who, []Order{o}, t[:]); err != nil {
 		return b.unsent(ctx, o.ID, err)

@@ -75,12 +75,27 @@ func (b *Bank) SearchHolds(ctx context.Context, who Caller, s Search) (Found[Hol
 	return found, err
 }
 
+// Totals sums the payments that the caller may see, by period.
+// Errors: those of client.Client.PaymentTotals; *ForbiddenError.
+func (b *Bank) Totals(ctx context.Context, who Caller, q client.TotalsQuery) (totals client.PaymentTotals, err error) {
+	if err := who.need(rightRead); err != nil {
+		return totals, err
+	}
+	if q.Owner, err = who.scope(q.Owner); err != nil {
+		return totals, err
+	}
+	return b.client.PaymentTotals(ctx, q)
+}
+
 // restrict limits a search to the caller's owner and to the size of a page, and finds its account.
 func (b *Bank) restrict(ctx context.Context, who Caller, s *Search) (err error) {
+	if err := who.need(rightRead); err != nil {
+		return err
+	}
 	if s.Related && (s.Limit == 0 || s.Limit > maxRelatedResults) {
 		s.Limit = maxRelatedResults
 	}
-	if s.Owner, err = who.Scope(s.Owner); err == nil && s.AccountName != "" {
+	if s.Owner, err = who.scope(s.Owner); err == nil && s.AccountName != "" {
 		s.Account, err = b.Account(ctx, who, s.AccountName)
 	}
 	return err

@@ -35,6 +35,13 @@ type Statement struct {
 	OpeningBalance string         `json:"opening_balance,omitempty" doc:"With from or to, on the last page: the balance at the start of the period."`
 	ClosingBalance string         `json:"closing_balance,omitempty" doc:"With from or to, from the first page with entries on: opening_balance plus the amounts of all posted and opening entries."`
 	Provisional    bool           `json:"provisional,omitempty" doc:"True if the end of the period was not final, so the period may still get more entries."`
+
+	Name string `json:"-"` // of the account, if the page has entries
+	// Head is the page as the cluster returned it, without its lines. Its Error is set if the page
+	// broke off.
+	Head client.History `json:"-"`
+
+	lines int // that were read, including those that the caller may not see
 }
 
 // Statement returns a page of an account's statement, with what the caller may see of each transfer.
@@ -44,10 +51,38 @@ func (b *Bank) Statement(ctx context.Context, who Caller, name string, o client.
 	if err != nil {
 		return Statement{}, err
 	}
-	h, err := b.history(ctx, account, o)
-	if err != nil {
+	s, err := b.Accounts(who).Statement(ctx, account, o)
+	if err == nil && s.lines == 0 && s.Head.Error != nil {
+		err = s.Head.Error
+	}
+	// Servers refuse an unknown account number like any other bad request, so a second read tells
+	// the two apart.
+	if errors.Is(err, client.ErrRefused) && !account.OfBank() {
+		if _, missing := b.client.Balance(ctx, account); isNoAccount(missing) {
+			err = missing
+		}
+	}
+	return s, err
+}
+
+// Statement is Bank.Statement for an account that has been found. Beside an error, the page has its
+// Head. Errors: those of client.Client.History.
+func (a Accounts) Statement(ctx context.Context, account client.Account, o client.HistoryOptions) (Statement, error) {
+	if err := a.mayRead(ctx, account); err != nil {
 		return Statement{}, err
 	}
+	h, err := a.bank.client.History(ctx, account, o)
+	var s Statement
+	if err == nil {
+		s, err = a.bank.statementOf(ctx, a.who, account, &h)
+	}
+	s.Head, s.lines = h, len(h.Lines)
+	s.Head.Lines = nil
+	return s, err
+}
+
+// statementOf converts the lines of a page that the caller may see.
+func (b *Bank) statementOf(ctx context.Context, who Caller, account client.Account, h *client.History) (Statement, error) {
 	var all []client.Part
 	others := make([]client.Account, len(h.Lines))
 	for i, l := range h.Lines {
@@ -55,7 +90,7 @@ func (b *Bank) Statement(ctx context.Context, who Caller, name string, o client.
 		all = append(append(all, l.Parts...), client.Part{From: others[i], To: account})
 	}
 	names := b.names(ctx, all)
-	out := Statement{Account: account, Currency: h.Currency, Entries: make([]Entry, 0, len(h.Lines)), Next: h.Next,
+	out := Statement{Account: account, Name: names[account], Currency: h.Currency, Entries: make([]Entry, 0, len(h.Lines)), Next: h.Next,
 		OpeningBalance: h.OpeningBalance, ClosingBalance: h.ClosingBalance, Provisional: h.Provisional}
 	for i, l := range h.Lines {
 		if who.Owner != "" && isAttemptToPay(&l) {
@@ -67,7 +102,7 @@ func (b *Bank) Statement(ctx context.Context, who Caller, name string, o client.
 		}
 		// The account's cluster had voted yes, so none of its owner's accounts is the cause.
 		l.Reason = string(b.gateway(who).VisibleReason(ctx, client.Reason(l.Reason), 0, l.Parts))
-		e := EntryOf(who, l)
+		e := entryOf(who, l)
 		e.Parts = withNames(parts, names)
 		if others[i] != 0 {
 			e.Counterparty = names[others[i]]
@@ -77,8 +112,8 @@ func (b *Bank) Statement(ctx context.Context, who Caller, name string, o client.
 	return out, nil
 }
 
-// EntryOf converts a line of a statement, except for its counterparty and its parts, which need names.
-func EntryOf(who Caller, l client.HistoryLine) Entry {
+// entryOf converts a line of a statement, except for its counterparty and its parts, which need names.
+func entryOf(who Caller, l client.HistoryLine) Entry {
 	note, key := client.ParseNote(l.Text), l.ID
 	l.ID = note.SentID(who.Owner, key) // others know the transfer by its key
 	return Entry{Time: time.Unix(0, l.TimeNs).UTC(), CommittedAt: l.CommittedAt(), Key: key, HistoryLine: l,
@@ -89,19 +124,4 @@ func EntryOf(who Caller, l client.HistoryLine) Entry {
 // owner must not learn what others tried to pay, nor why it failed.
 func isAttemptToPay(l *client.HistoryLine) bool {
 	return !strings.HasPrefix(l.Amount, "-") && (l.Result == client.LineAnnounced || l.Result == client.LineReleased)
-}
-
-// history is client.Client.History with ErrNoAccount for an unknown account number. Servers refuse
-// that like any other bad request, so a second read tells the two apart.
-func (b *Bank) history(ctx context.Context, account client.Account, o client.HistoryOptions) (client.History, error) {
-	h, err := b.client.History(ctx, account, o)
-	if err == nil && len(h.Lines) == 0 && h.Error != nil {
-		err = h.Error
-	}
-	if errors.Is(err, client.ErrRefused) && !account.OfBank() {
-		if _, missing := b.client.Balance(ctx, account); isNoAccount(missing) {
-			err = missing
-		}
-	}
-	return h, err
 }

@@ -11,10 +11,10 @@ import (
 	"github.com/spf13/cobra"
 
 	"raftbank/client"
+	"raftbank/internal/bank"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/frontend/cli/exit"
 	"raftbank/internal/frontend/cli/output"
-	"raftbank/internal/frontend/httpapi"
 	"raftbank/internal/frontend/lists"
 	"raftbank/internal/frontend/report"
 	"raftbank/internal/text/human"
@@ -40,7 +40,7 @@ func newAccountCmd(a *App) *cobra.Command {
 			"says where reports show it. It takes every currency and has no limit. Every cluster must be available.",
 		func(ctx context.Context, args []string) error {
 			if isCompanyName(args[0]) || open.Flags().Changed("type") {
-				return companyAccounts{a}.change(open, args[0], client.Books.OpenAccount)
+				return companyAccounts{a}.change(open, args[0], bank.Books.OpenAccount)
 			}
 			return a.accountDo(ctx, args[0], func(c backend) (client.Account, error) {
 				o := client.Opening{Name: args[0], Currency: client.Currency(currency), Metadata: metadataFlag(metadata)}
@@ -55,7 +55,7 @@ func newAccountCmd(a *App) *cobra.Command {
 						return 0, err
 					}
 				}
-				account, err := c.OpenAccount(ctx, o)
+				account, err := accountsOf(c).Open(ctx, o)
 				if err == nil {
 					a.warnWithdrawn(o.Currency)
 				}
@@ -137,16 +137,17 @@ func newAccountCmd(a *App) *cobra.Command {
 // find looks up an account that a command reads or changes. The client's advice to open a missing
 // account suits payments only; here the name is more likely mistyped, or is an id.
 func find(ctx context.Context, c backend, text string) (client.Account, error) {
-	found, err := c.FindAll(ctx, text)
+	b := bank.New(c, nil)
+	account, err := b.Account(ctx, operator, text)
 	if err == nil {
-		return found[0], nil
+		return account, nil
 	}
 	if !errors.Is(err, client.ErrNoAccount) || strings.HasPrefix(text, "@") {
 		return 0, err
 	}
 	e := exit.From(err)
 	if id, err := client.TextID("transfer", "", text); err == nil {
-		if t, err := c.GetTransfer(ctx, id); err == nil && t.From != "" {
+		if p, err := b.Payment(ctx, operator, text); err == nil && len(p.Parts) > 0 {
 			return 0, e.Hint("that is the id of a transfer; to see it, run: raftbank get-transfer %s", text)
 		}
 		if isHold(ctx, c, text, id) {
@@ -159,25 +160,20 @@ func find(ctx context.Context, c backend, text string) (client.Account, error) {
 // accountDo does something to an account, and shows it as it is then.
 func (a *App) accountDo(ctx context.Context, word string, do func(backend) (client.Account, error)) error {
 	v := client.Balance{Account: word}
-	var metadata *client.Metadata
-	now, err := ask(ctx, a, func(c backend) (client.AccountBalance, error) {
+	now, err := ask(ctx, a, func(c backend) (bank.Account, error) {
 		account, err := do(c)
 		if err != nil {
-			return client.AccountBalance{}, err
+			return bank.Account{}, err
 		}
 		if account.OfBank() {
-			return client.AccountBalance{}, exit.Errorf(client.CodeUsage, "%s is a company account and has no settings but its type", word).Hint("to see its name and type, run: raftbank books")
+			return bank.Account{}, exit.Errorf(client.CodeUsage, "%s is a company account and has no settings but its type", word).Hint("to see its name and type, run: raftbank books")
 		}
-		now, err := c.Balance(ctx, account)
-		if err == nil {
-			metadata, err = httpapi.MetadataOf(ctx, c, &now)
-		}
-		return now, err
+		return accountsOf(c).Get(ctx, account)
 	})
 	if err != nil {
 		return a.answer(&v, &v.Error, err, nil)
 	}
-	r := report.Account{AccountBalance: now, Metadata: metadata}
+	r := report.Account{AccountBalance: now.AccountBalance, Metadata: now.Metadata}
 	return a.answer(&r, &r.Error, nil, func(w io.Writer) {
 		money := func(n string) string { return a.decimals(n, now.Currency) }
 		if a.Format != output.Table {
@@ -201,7 +197,7 @@ func (a *App) accountDo(ctx context.Context, word string, do func(backend) (clie
 		if now.State != client.AccountOpen {
 			_, _ = fmt.Fprintf(w, "  state: %s\n", human.Words(string(now.State)))
 		}
-		printMetadata(w, metadata.Map())
+		printMetadata(w, now.Metadata.Map())
 	})
 }
 
@@ -220,7 +216,7 @@ func (a *App) listAccounts(ctx context.Context, q client.AccountQuery, given str
 	return a.export(ctx, &v, &v.Error, func(c backend, e *export) error {
 		for left, more := q.Limit, true; more && e.err == nil; more = v.Next != "" && left > 0 {
 			q.Limit = min(left, 256)
-			page, next, err := c.Accounts(ctx, q)
+			page, next, err := accountsOf(c).List(ctx, q)
 			if !e.begun {
 				e.beginWith(&v, "accounts", columns.String(), "account credit_line")
 			}

@@ -68,7 +68,7 @@ func (a *App) listAccountChanges(ctx context.Context, word string, q client.Chan
 		}
 		v.Account = account.String()
 		for more := true; more && e.err == nil; more = v.Next != "" && q.Limit > 0 {
-			page, next, err := c.AccountChanges(ctx, account, q)
+			page, next, err := accountsOf(c).Changes(ctx, account, q)
 			if err != nil {
 				return err
 			}

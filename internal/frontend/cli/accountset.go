@@ -6,6 +6,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"raftbank/client"
+	"raftbank/internal/bank"
 	"raftbank/internal/frontend/cli/exit"
 )
 
@@ -32,7 +33,7 @@ func newAccountSetCmd(a *App) *cobra.Command {
 			"A company account has only a type. A new type also applies to the reports of closed periods.",
 		func(ctx context.Context, args []string) error {
 			if isCompanyName(args[0]) || cmd.Flags().Changed("type") {
-				return companyAccounts{a}.change(cmd, args[0], client.Books.SetType)
+				return companyAccounts{a}.change(cmd, args[0], bank.Books.SetType)
 			}
 			return a.setAccount(ctx, args[0], &f)
 		})
@@ -84,7 +85,7 @@ func (a *App) setAccount(ctx context.Context, word string, f *accountSetFlags) e
 		if err != nil || account.OfBank() {
 			return account, err
 		}
-		now, err := c.Balance(ctx, account)
+		now, err := accountsOf(c).Balance(ctx, account)
 		if err == nil && f.creditLine != "" {
 			p.CreditLine = new(client.Amount)
 			*p.CreditLine, err = a.parseMoney(f.creditLine, now.Currency)
@@ -92,6 +93,6 @@ func (a *App) setAccount(ctx context.Context, word string, f *accountSetFlags) e
 		if err != nil {
 			return account, err
 		}
-		return account, p.Apply(ctx, c, account)
+		return account, accountsOf(c).Patch(ctx, account, p)
 	})
 }

@@ -57,11 +57,8 @@ type App struct {
 // backend is what the commands need of a client. connect returns one; tests have a fake.
 type backend interface {
 	httpapi.Bank
-	OpenAccounts(ctx context.Context, openings ...client.Opening) ([]client.Account, error)
 	Replicas(ctx context.Context, a client.Account) (client.Balance, error)
-	Resolve(ctx context.Context, id client.ID) (client.Result, error)
 	Datastore(ctx context.Context, server int, q client.DatastoreQuery) (client.Datastore, error)
-	Explain(ctx context.Context, id client.ID) (client.Explain, error)
 	Verify(token string) (client.Holder, error)
 	InDoubt(ctx context.Context) (client.InDoubt, error)
 	CheckConservation(ctx context.Context) (client.Check, error)

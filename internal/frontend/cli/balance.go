@@ -67,7 +67,8 @@ func (a *App) bankBalance(ctx context.Context, word string) error {
 		if err != nil {
 			return nil, err
 		}
-		return c.BankAccount(ctx, account)
+		now, err := accountsOf(c).Get(ctx, account)
+		return now.Currencies, err
 	})
 	if v.Accounts = list; err != nil {
 		return a.answer(&v, &v.Error, err, nil)

@@ -9,6 +9,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"raftbank/client"
+	"raftbank/internal/bank"
 	"raftbank/internal/frontend/cli/bookstable"
 	"raftbank/internal/frontend/cli/exit"
 	"raftbank/internal/frontend/cli/output"
@@ -29,7 +30,7 @@ func newBooksCmd(a *App) *cobra.Command {
 			if len(args) > 0 {
 				return unknownSubcommand(cmd, args[0])
 			}
-			return b.chart(ctx, bookstable.Printer.Chart, func(k client.Books) (client.Chart, error) { return k.Chart(ctx) })
+			return b.chart(ctx, bookstable.Printer.Chart, func(k bank.Books) (client.Chart, error) { return k.Chart(ctx) })
 		})
 	cmd.Args = cobra.ArbitraryArgs
 	cmd.Example = "  raftbank books\n  raftbank books income-statement --month 2026-11\n  raftbank books close 2026-11-30"
@@ -39,14 +40,14 @@ func newBooksCmd(a *App) *cobra.Command {
 				"also for earlier payments. The default is UTC. It can be set only once, and only before the first close. "+
 				"It needs the right accounts.",
 			func(ctx context.Context, args []string) error {
-				return b.change(ctx, client.Books.SetTimeZone, args[0], "the time zone")
+				return b.change(ctx, bank.Books.SetTimeZone, args[0], "the time zone")
 			}),
 		b.closeCommand(),
 		a.newCommand("reopen DATE", "Unlock a day and all later ones",
 			"Payments can then be dated DATE or later again. It needs the right operate, and \"raftbank books\" lists every "+
 				"close and reopening.",
 			func(ctx context.Context, args []string) error {
-				return b.change(ctx, client.Books.Reopen, args[0], "open")
+				return b.change(ctx, bank.Books.Reopen, args[0], "open")
 			}),
 	)
 	cmd.AddCommand(b.reportCommands()...)
@@ -73,7 +74,7 @@ func (b booksCommands) closeCommand() *cobra.Command {
 					return err
 				}
 			}
-			return b.change(ctx, client.Books.Close, through, "closed")
+			return b.change(ctx, bank.Books.Close, through, "closed")
 		})
 	cmd.Example = "  raftbank books close 2026-11-30\n  raftbank books close --month 2026-11"
 	cmd.Flags().StringVar(&month, "month", "", "close through the last day of this `MONTH`, such as 2026-11")
@@ -81,13 +82,13 @@ func (b booksCommands) closeCommand() *cobra.Command {
 }
 
 // change sets the time zone or moves the period lock, and prints them. state is what value is afterwards.
-func (b booksCommands) change(ctx context.Context, do func(client.Books, context.Context, string) (client.Chart, error), value, state string) error {
+func (b booksCommands) change(ctx context.Context, do func(bank.Books, context.Context, string) (client.Chart, error), value, state string) error {
 	show := func(p bookstable.Printer, w io.Writer, c *client.Chart) {
 		if p.Periods(w, c); c.Unchanged {
 			b.app.notef("nothing changed: %s is already %s", value, state)
 		}
 	}
-	return b.chart(ctx, show, func(k client.Books) (client.Chart, error) { return do(k, ctx, value) })
+	return b.chart(ctx, show, func(k bank.Books) (client.Chart, error) { return do(k, ctx, value) })
 }
 
 func unknownSubcommand(cmd *cobra.Command, word string) error {
@@ -114,8 +115,8 @@ func (b booksCommands) answer(v any, err error, text func(io.Writer)) error {
 }
 
 // chart reads or changes the chart, and prints it.
-func (b booksCommands) chart(ctx context.Context, show func(bookstable.Printer, io.Writer, *client.Chart), do func(client.Books) (client.Chart, error)) error {
-	chart, err := ask(ctx, b.app, func(c backend) (client.Chart, error) { return do(c.Books()) })
+func (b booksCommands) chart(ctx context.Context, show func(bookstable.Printer, io.Writer, *client.Chart), do func(bank.Books) (client.Chart, error)) error {
+	chart, err := ask(ctx, b.app, func(c backend) (client.Chart, error) { return do(booksOf(c)) })
 	return b.answer(&chart, err, func(w io.Writer) {
 		if show(b.printer(), w, &chart); chart.ClosingThrough != "" {
 			b.app.tellf("a close is running or was interrupted; to complete it, run: raftbank books close %s", chart.ClosingThrough)
@@ -141,7 +142,7 @@ func (b booksCommands) balance(ctx context.Context, word string, p client.Period
 		v.Balances, err = ask(ctx, a, func(c backend) (balances []client.DatedBalance, _ error) {
 			account, err := a.accountOf(ctx, c, word)
 			if err == nil {
-				v.ReportHead, balances, err = c.Books().Balance(ctx, account, p)
+				v.ReportHead, balances, err = accountsOf(c).DatedBalance(ctx, account, p)
 			}
 			return balances, err
 		})

@@ -121,7 +121,7 @@ func (f *reportFlags) complete(a *App) (err error) {
 // head and its printer.
 func (b booksCommands) summary(title string, derive func(*client.TrialBalance) (any, *client.ReportHead, func(io.Writer))) reportFunc {
 	return func(ctx context.Context, _ []string, f *reportFlags) error {
-		trial, err := ask(ctx, b.app, func(c backend) (client.TrialBalance, error) { return c.Books().TrialBalance(ctx, f.ReportQuery) })
+		trial, err := ask(ctx, b.app, func(c backend) (client.TrialBalance, error) { return booksOf(c).TrialBalance(ctx, f.ReportQuery) })
 		v, head, text := derive(&trial)
 		return b.answer(v, err, func(w io.Writer) {
 			b.heading(w, title, head)
@@ -136,7 +136,7 @@ func (b booksCommands) journal(ctx context.Context, _ []string, f *reportFlags) 
 	return a.export(ctx, &v, &v.Error, func(c backend, e *export) error {
 		columns, hledger := p.JournalColumns(), p.Rows.Hledger(e.out)
 		for left := f.limit; !e.begun || v.Next != "" && left > 0 && e.err == nil; {
-			page, err := c.Books().Journal(ctx, client.JournalQuery{Period: f.Period, After: v.Next, Limit: min(left, client.MaxJournalPage)})
+			page, err := booksOf(c).Journal(ctx, client.JournalQuery{Period: f.Period, After: v.Next, Limit: min(left, client.MaxJournalPage)})
 			if err != nil {
 				return err
 			}
@@ -171,7 +171,7 @@ func (b booksCommands) group(ctx context.Context, args []string, f *reportFlags)
 	return a.export(ctx, &v, &v.Error, func(c backend, e *export) error {
 		columns := p.TrialColumns()
 		for left := f.limit; !e.begun || v.Next != "" && left > 0 && e.err == nil; {
-			page, err := c.Books().GroupAccounts(ctx, client.GroupQuery{ReportQuery: f.ReportQuery, Group: args[0], After: v.Next, Limit: min(left, client.MaxGroupPage)})
+			page, err := booksOf(c).GroupAccounts(ctx, client.GroupQuery{ReportQuery: f.ReportQuery, Group: args[0], After: v.Next, Limit: min(left, client.MaxGroupPage)})
 			if err != nil {
 				return err
 			}

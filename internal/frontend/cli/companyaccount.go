@@ -10,6 +10,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"raftbank/client"
+	"raftbank/internal/bank"
 	"raftbank/internal/client/clienthook"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/frontend/cli/exit"
@@ -28,7 +29,7 @@ func isCompanyName(word string) bool { return strings.HasPrefix(word, "@") }
 type companyAccounts struct{ app *App }
 
 // change runs account open or account set. The name begins with @, or --type was given.
-func (k companyAccounts) change(cmd *cobra.Command, name string, do func(client.Books, context.Context, string, client.AccountType) (client.CompanyAccount, error)) error {
+func (k companyAccounts) change(cmd *cobra.Command, name string, do func(bank.Books, context.Context, string, client.AccountType) (client.CompanyAccount, error)) error {
 	t := cmd.Flag("type").Value.String()
 	var err error
 	cmd.LocalFlags().VisitAll(func(f *pflag.Flag) {
@@ -47,7 +48,7 @@ func (k companyAccounts) change(cmd *cobra.Command, name string, do func(client.
 		return k.print(client.CompanyAccount{Name: name}, err)
 	}
 	account, err := ask(cmd.Context(), k.app, func(c backend) (client.CompanyAccount, error) {
-		return do(c.Books(), cmd.Context(), name, client.AccountType(t))
+		return do(booksOf(c), cmd.Context(), name, client.AccountType(t))
 	})
 	account.Name = name
 	return k.print(account, err)
@@ -58,7 +59,7 @@ func (k companyAccounts) show(ctx context.Context, name string) error {
 		if _, err := find(ctx, c, name); err != nil {
 			return none, err
 		}
-		chart, err := c.Books().Chart(ctx)
+		chart, err := booksOf(c).Chart(ctx)
 		account, _ := chart.Named(name)
 		return account, err
 	})
@@ -111,7 +112,7 @@ func (k companyAccounts) read(into map[string]client.Account) error {
 		return err
 	}
 	defer done()
-	chart, err := c.Books().Chart(context.Background())
+	chart, err := booksOf(c).Chart(context.Background())
 	for _, x := range chart.Accounts {
 		into[x.Name] = x.Account
 	}

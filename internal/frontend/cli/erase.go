@@ -62,7 +62,7 @@ func (a *App) erase(ctx context.Context, words []string, account string, stateme
 				return client.Erased{}, err
 			}
 		}
-		return c.Erase(ctx, q)
+		return accountsOf(c).Erase(ctx, q)
 	})
 	v.Related, v.AccountMetadata = done.Related, done.AccountMetadata
 	if account != "" {

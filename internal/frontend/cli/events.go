@@ -54,7 +54,7 @@ func (a *App) listEvents(ctx context.Context, q client.EventQuery, limit int) er
 	v := report.Events{Events: []report.Event{}, Next: q.After}
 	return a.export(ctx, &v, &v.Error, func(c backend, e *export) error {
 		for more := true; more && e.err == nil; q.After = v.Next {
-			page, err := c.EventsOf(ctx, q)
+			page, err := bank.New(c, nil).AwaitEvents(ctx, operator, bank.EventQuery{EventQuery: q, AsStored: a.Format.IsJSON()})
 			if errors.Is(err, client.ErrOtherBank) {
 				v.Resume = page.Resume
 				return otherBank(page.Resume)
@@ -67,9 +67,7 @@ func (a *App) listEvents(ctx context.Context, q client.EventQuery, limit int) er
 			if len(page.Events) > limit {
 				page.Events, page.Next = page.Events[:limit], page.Events[limit-1].After
 			}
-			if err := a.printEvents(ctx, c, e, page.Events); err != nil {
-				return err
-			}
+			a.printEvents(e, page.Events)
 			v.Next, v.Silent, limit = page.Next, page.Silent, limit-len(page.Events)
 			more = limit > 0 && page.More
 		}
@@ -102,22 +100,20 @@ func (a *App) eventColumns() lists.Columns {
 	return lists.Events.Command
 }
 
-func (a *App) printEvents(ctx context.Context, c backend, e *export, events []client.Event) error {
+func (a *App) printEvents(e *export, events []bank.Event) {
 	if a.Format.IsJSON() {
 		for i := range events {
-			e.item(report.EventOf(&events[i]))
+			e.item(report.EventOf(events[i].Stored))
 		}
-		return nil
+		return
 	}
-	named, err := bank.New(c, nil).NamedEvents(ctx, operator, events)
 	columns := a.eventColumns()
-	for i := range named {
-		for _, row := range a.listFormat().Event(&named[i]) {
+	for i := range events {
+		for _, row := range a.listFormat().Event(&events[i]) {
 			if a.Format == output.Table {
-				row["detail"] = withOverdraw(row["detail"], named[i].Transfer.Overdraw)
+				row["detail"] = withOverdraw(row["detail"], events[i].Transfer.Overdraw)
 			}
-			e.timedRow(columns, row, named[i].Time)
+			e.timedRow(columns, row, events[i].Time)
 		}
 	}
-	return err
 }

@@ -17,7 +17,7 @@ func (r *fileRun) runStep(ctx context.Context, line int, s *payfile.Step) {
 	var b client.AccountBalance
 	account, err := find(ctx, r.bank, s.Balance)
 	if err == nil {
-		b, err = r.bank.Balance(ctx, account)
+		b, err = accountsOf(r.bank).Balance(ctx, account)
 	}
 	if err != nil {
 		r.app.tellf("%s:%d: balance of %s: %v", r.args.File, line, s.Balance, err)

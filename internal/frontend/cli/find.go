@@ -136,7 +136,7 @@ func (a *App) warnOfUnknownOwner(ctx context.Context, c backend, owner string) {
 	if owner == "" {
 		return
 	}
-	if accounts, next, err := c.Accounts(ctx, client.AccountQuery{Owner: owner, Limit: 1}); err == nil && len(accounts) == 0 && next == "" {
+	if accounts, next, err := accountsOf(c).List(ctx, client.AccountQuery{Owner: owner, Limit: 1}); err == nil && len(accounts) == 0 && next == "" {
 		a.tellf("warning: the owner %s has no accounts. To see all accounts, run: raftbank account list", owner)
 	}
 }
@@ -151,7 +151,7 @@ func (a *App) suggestRelated(ctx context.Context, c backend, q client.SearchQuer
 		a.notef("to see captures and refunds too, add --related")
 	}
 	if q.Limit, q.Cursor = 1, ""; !flags.holds {
-		if page, err := c.SearchHolds(ctx, q); err == nil && len(page.Holds) > 0 {
+		if page, err := bank.New(c, nil).SearchHolds(ctx, operator, bank.Search{SearchQuery: q}); err == nil && len(page.Items) > 0 {
 			a.notef("a hold matches; to see it with its captures, add --holds --related")
 		}
 	}

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"io"
 	"strings"
-	"sync"
 
 	"github.com/spf13/cobra"
 
@@ -51,11 +50,11 @@ func (a *App) runGetTransfer(ctx context.Context, word string) error {
 	}
 	hold := ""
 	v, err = ask(ctx, a, func(c backend) (transferRecord, error) {
-		v, err := lookAtTransfer(ctx, c, id)
-		if v.Outcome == client.NotFound {
+		t, err := bank.New(c, nil).Trace(ctx, operator, id)
+		if t.Record.Outcome == client.NotFound {
 			hold = holdStatus(ctx, c, word, id)
 		}
-		return v, err
+		return recordOf(&t), err
 	})
 	v.ID, v.SentID = id.String(), sentID(word, id)
 	typed := cmp.Or(v.SentID, v.ID)
@@ -82,55 +81,17 @@ func (a *App) runGetTransfer(ctx context.Context, word string) error {
 	return a.answer(&v, &v.Error, err, func(w io.Writer) { a.recordTable(w, v) })
 }
 
-// lookAtTransfer asks the leaders and all servers, at the same time.
-func lookAtTransfer(ctx context.Context, c backend, id client.ID) (v transferRecord, err error) {
-	var wg sync.WaitGroup
-	wg.Go(func() { v.Explain, _ = c.Explain(ctx, id) }) // a closed client shows at the other question
-	v.TransferRecord, err = c.GetTransfer(ctx, id)
-	wg.Wait()
-	for _, s := range v.Shards {
-		for _, e := range s.Entries { // as in resolve: placing a hold commits no payment
-			switch e.Kind {
-			case "hold":
-				v.Outcome = "held"
-			case "hold-end":
-				v.Outcome = "ended"
-			}
-		}
+// recordOf converts a trace for printing.
+func recordOf(t *bank.Trace) transferRecord {
+	v := transferRecord{TransferRecord: t.Record, Explain: t.Logs, Refunds: refundsOf(t), Total: t.Total}
+	v.shown = report.Transfer{Parts: reportParts(t.Parts), Total: t.Total}
+	if len(t.Parts) == 1 {
+		v.shown.Parts[0].Amount = v.Amount // which can be "all", or unknown
 	}
-	v.Refunds = refundsOf(ctx, c, id, &v.TransferRecord)
-	code := ""
-	for _, s := range v.Servers {
-		for _, e := range s.Entries {
-			if v.From == "" { // no leader has told; a server may know
-				v.From, v.To, v.Amount = e.From, e.To, e.Amount
-			}
-			if e.From == v.From && e.To == v.To {
-				code = e.Currency
-			}
-		}
+	for _, parts := range t.Others {
+		v.others = append(v.others, reportParts(parts))
 	}
-	if v.Outcome == client.Committed || v.Outcome == client.Undecided {
-		v.Total = client.TotalOf(v.Parts)
-	}
-	v.shown = report.Transfer{From: v.From, To: v.To, Amount: v.Amount, Currency: code, Total: v.Total}
-	texts := []*string{&v.shown.From, &v.shown.To}
-	for _, p := range v.Parts {
-		v.shown.Parts = append(v.shown.Parts, report.Part{From: p.From.String(), To: p.To.String(), Amount: p.Amount.String(), Currency: string(p.Currency)})
-	}
-	if len(v.Parts) == 1 {
-		v.shown.Parts[0].Amount = v.Amount // which can be "all"
-	}
-	for i := range v.shown.Parts {
-		texts = append(texts, &v.shown.Parts[i].From, &v.shown.Parts[i].To)
-	}
-	for _, other := range v.Others {
-		v.others = append(v.others, reportParts(bank.New(c, nil).NamedParts(ctx, other.Parts)))
-	}
-	if err == nil {
-		named(ctx, c, texts...)
-	}
-	return v, err
+	return v
 }
 
 // recordTable prints the transfer, and a row for each change of it. Times are the leaders' clocks, for display alone. In plain the

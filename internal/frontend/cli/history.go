@@ -5,8 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"slices"
-	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -162,10 +160,10 @@ func (a *App) exportStatement(ctx context.Context, c backend, s *statement, o cl
 	}
 	for left := o.Limit; ; o.Cursor = s.head.Next {
 		o.Limit = min(left, client.MaxHistoryLines)
-		page, err := c.History(ctx, account, o)
+		page, err := accountsOf(c).Statement(ctx, account, o)
 		if !s.begun {
-			*s.head = page
-			s.head.Lines, s.head.Account = nil, cmp.Or(page.Account, s.word)
+			*s.head = page.Head
+			s.head.Account = cmp.Or(page.Head.Account, s.word)
 		}
 		if err != nil {
 			return err
@@ -173,53 +171,21 @@ func (a *App) exportStatement(ctx context.Context, c backend, s *statement, o cl
 		if !s.begun {
 			s.printHeader()
 		}
-		nameCounterparties(ctx, c, account, page.Lines)
-		for i := range page.Lines {
-			s.printLine(&page.Lines[i])
+		for i := range page.Entries {
+			entry := &page.Entries[i]
+			entry.Counterparty = cmp.Or(lists.Counterparties(page.Name, entry.Parts), entry.Counterparty)
+			s.printLine(entry)
 		}
-		s.lines += len(page.Lines)
-		s.head.Next, left = page.Next, left-len(page.Lines)
+		s.lines += len(page.Entries)
+		s.head.Next, left = page.Next, left-len(page.Entries)
 		s.head.OpeningBalance, s.head.ClosingBalance = page.OpeningBalance, page.ClosingBalance
-		if page.Error != nil { // the page broke off
-			return page.Error
+		if page.Head.Error != nil { // the page broke off
+			return page.Head.Error
 		}
 		if page.Next == "" || left <= 0 || s.err != nil {
 			return nil
 		}
 	}
-}
-
-// nameCounterparties puts names in place of numbers.
-func nameCounterparties(ctx context.Context, c backend, account client.Account, lines []client.HistoryLine) {
-	var others []client.Account
-	for i := range lines {
-		others = append(others, counterparties(account, &lines[i])...)
-	}
-	names := c.Names(ctx, others...)
-	for i := range lines {
-		var all []string
-		for _, other := range counterparties(account, &lines[i]) {
-			all = append(all, names[other])
-		}
-		lines[i].Counterparty = strings.Join(all, " + ")
-	}
-}
-
-// counterparties returns who paid an account in one transfer, and whom it paid.
-func counterparties(account client.Account, l *client.HistoryLine) (others []client.Account) {
-	if other, err := client.ParseAccount(l.Counterparty); err == nil && len(l.Parts) == 0 { // an opening has none
-		return []client.Account{other}
-	}
-	for _, p := range l.Parts {
-		other := p.From
-		if other == account {
-			other = p.To
-		}
-		if (p.From == account || p.To == account) && !slices.Contains(others, other) {
-			others = append(others, other)
-		}
-	}
-	return others
 }
 
 // freshText says who answered a read that was not strong, and how new the answer is.
@@ -239,30 +205,30 @@ func (s *statement) printHeader() {
 	}
 }
 
-func (s *statement) printLine(l *client.HistoryLine) {
+func (s *statement) printLine(l *bank.Entry) {
 	a := s.app
 	if a.Format.IsJSON() {
+		stored := l.HistoryLine
+		stored.ID, stored.Counterparty = l.Key, l.Counterparty
 		s.item(struct {
 			*client.HistoryLine
 			CommittedAt time.Time `json:"committed_at,omitzero"`
-		}{l, l.CommittedAt()})
+		}{&stored, l.CommittedAt})
 		return
 	}
 	if a.Format != output.Table {
-		entry := bank.EntryOf(operator, *l)
-		entry.Counterparty = l.Counterparty
-		s.row(lists.Statement.Command.Cells(a.listFormat().Entry(&entry, s.head.Currency)))
+		s.row(lists.Statement.Command.Cells(a.listFormat().Entry(l, s.head.Currency)))
 		return
 	}
 	money := func(n string) string { return a.decimals(n, client.Currency(s.head.Currency)) }
-	note, amount := client.ParseNote(l.Text), money(l.Amount)
-	if l.ID != "" && (s.shown[0][l.ID] || s.shown[1][l.ID]) {
+	amount := money(l.Amount)
+	if l.Key != "" && (s.shown[0][l.Key] || s.shown[1][l.Key]) {
 		return
 	}
 	if len(s.shown[0])%shownIDsMax == 0 {
 		s.shown[0], s.shown[1] = map[string]bool{}, s.shown[0]
 	}
-	s.shown[0][l.ID] = true
+	s.shown[0][l.Key] = true
 	with, result := l.Counterparty, l.Result
 	switch l.Result {
 	case client.LineOpening:
@@ -276,5 +242,5 @@ func (s *statement) printLine(l *client.HistoryLine) {
 	case client.LineReleased:
 		result = human.Words(l.Reason) + ", nothing moved"
 	}
-	s.row([]string{a.clockText(cmp.Or(l.CommitNs, l.TimeNs)), l.EffectiveDate, with, amount, money(l.Balance), withOverdraw(result, l.Overdraw), note.Reference, note.SentID("", l.ID)})
+	s.row([]string{a.clockText(cmp.Or(l.HistoryLine.CommitNs, l.HistoryLine.TimeNs)), l.EffectiveDate, with, amount, money(l.Balance), withOverdraw(result, l.Overdraw), l.Reference, l.ID})
 }

@@ -51,11 +51,12 @@ func (a *App) balanceAt(ctx context.Context, word, text string) error {
 		if account, err = a.accountOf(ctx, c, word); err != nil {
 			return nil, err
 		}
-		if infos, err = c.AccountAt(ctx, account, at); err != nil || len(infos) > 0 || account.OfBank() {
+		if infos, err = accountsOf(c).At(ctx, account, at); err != nil || account.OfBank() || infos[0].Account != "" {
 			return infos, err
 		}
 		code, err := c.CurrencyOf(ctx, account)
-		return []client.AccountInfo{{Currency: string(code), Balance: "0", Available: "0", CreditLine: "0"}}, err
+		infos[0].Currency = string(code)
+		return infos, err
 	})
 	if err != nil {
 		return a.answer(&v, &v.Error, err, nil)

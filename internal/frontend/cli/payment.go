@@ -97,9 +97,6 @@ func named(ctx context.Context, c backend, texts ...*string) {
 	}
 }
 
-// operator is the caller of every command. The servers check the rights of its token.
-var operator bank.Caller
-
 // runPayment carries out a transfer that names accounts, has several parts, or text.
 func (a *App) runPayment(ctx context.Context, t transferArgs) error {
 	v := report.Transfer{ID: t.ID, From: t.From, To: t.To, Amount: t.Amount}

@@ -121,14 +121,10 @@ func positive(word string, amount bank.Amount) bank.Amount {
 	return amount
 }
 
-// refundsOf reads the refunds of a committed payment. It returns nothing for any other transfer, and
-// for servers of version 0.2.0.
-func refundsOf(ctx context.Context, c backend, id client.ID, t *client.TransferRecord) (out report.Refunds) {
-	if t.Outcome != client.Committed || t.RefundOf != "" {
-		return out
-	}
-	all, err := bank.New(c, nil).RefundsOf(ctx, operator, id, t.Parts)
-	out.Refunded, out.Refundable, out.RefundsUnknown = all.Refunded, all.Refundable, errors.Is(err, client.ErrUnavailable)
+// refundsOf converts the refunds of a trace.
+func refundsOf(t *bank.Trace) report.Refunds {
+	all := &t.Refunds
+	out := report.Refunds{Refunded: all.Refunded, Refundable: all.Refundable, RefundsUnknown: t.RefundsUnknown}
 	for _, r := range all.Refunds {
 		out.Refunds = append(out.Refunds, report.Refund{
 			ID: r.Key.String(), SentID: sentID(r.ID, r.Key), Outcome: r.Status, CommittedAt: r.CommittedAt, Amounts: r.Amounts, Reference: r.Reference,

@@ -9,6 +9,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"raftbank/client"
+	"raftbank/internal/bank"
 	"raftbank/internal/frontend/cli/exit"
 	"raftbank/internal/frontend/cli/output"
 	"raftbank/internal/frontend/lists"
@@ -45,7 +46,7 @@ func (a *App) runTotals(ctx context.Context, q client.TotalsQuery, zone string) 
 		return a.answer(&v, &v.Error, err, nil)
 	}
 	got, err := ask(ctx, a, func(c backend) (client.PaymentTotals, error) {
-		got, err := c.PaymentTotals(ctx, q)
+		got, err := bank.New(c, nil).Totals(ctx, operator, q)
 		if err == nil && len(got.Totals) == 0 {
 			a.warnOfUnknownOwner(ctx, c, q.Owner)
 		}

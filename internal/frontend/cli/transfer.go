@@ -275,7 +275,7 @@ func holdStatus(ctx context.Context, c backend, word string, id client.ID) strin
 	if err != nil || other == id {
 		return ""
 	}
-	h, err := c.SelectHold(ctx, client.HoldQuery{ID: other})
+	h, err := bank.New(c, nil).Hold(ctx, operator, bank.HoldRef{ID: other.String()})
 	if errors.Is(err, client.ErrHoldAmbiguous) {
 		return "ambiguous"
 	}

@@ -244,9 +244,10 @@ func (a *API) HandleFunc(pattern string, serve func(http.ResponseWriter, *http.R
 		}
 		if need != open {
 			noteAdmitted(r.Context())
+			r = a.withCaller(r, holder)
 		}
 		if !holder.Until.IsZero() { // a stream of events ends with its token
-			ctx, cancel := context.WithDeadline(context.WithValue(r.Context(), callerKey{}, holder), holder.Until)
+			ctx, cancel := context.WithDeadline(r.Context(), holder.Until)
 			defer cancel()
 			defer a.lookAgain(ctx, cancel, tokenOf(r)).Stop()
 			r = r.WithContext(ctx)

@@ -9,14 +9,6 @@ import (
 	"raftbank/client"
 )
 
-// accountDetailsBank is the part of Bank for the metadata and the changes of accounts.
-type accountDetailsBank interface {
-	Describe(ctx context.Context, accounts ...client.Account) ([]client.AccountInfo, error)
-	EraseMetadata(ctx context.Context, a client.Account) (erased bool, err error)
-	Erase(ctx context.Context, q client.Erasure) (client.Erased, error)
-	AccountChanges(ctx context.Context, a client.Account, q client.ChangesQuery) (changes []client.AccountChange, next string, err error)
-}
-
 // changesAnswer is a page of an account's changes.
 type changesAnswer struct {
 	Account client.Account         `json:"account"`
@@ -45,7 +37,7 @@ func (a *API) listAccountChanges(ctx context.Context, in *struct {
 	if err != nil {
 		return nil, err
 	}
-	changes, next, err := a.bank.AccountChanges(ctx, account, client.ChangesQuery{After: in.After, Limit: in.Limit})
+	changes, next, err := a.accountsOf(ctx).Changes(ctx, account, client.ChangesQuery{After: in.After, Limit: in.Limit})
 	if err != nil {
 		return nil, readProblem(err)
 	}
@@ -58,21 +50,8 @@ func (a *API) eraseAccountMetadata(ctx context.Context, in *AccountPath) (*body[
 	if err != nil {
 		return nil, err
 	}
-	if _, err := a.bank.EraseMetadata(ctx, account); err != nil {
+	if err := a.accountsOf(ctx).EraseMetadata(ctx, account); err != nil {
 		return nil, readProblem(err)
 	}
 	return a.accountNow(ctx, account)
-}
-
-// MetadataOf returns the metadata of an account whose balance was just read. An account at version 0
-// has none, which saves most reads the second request. Errors: those of client.Client.Describe.
-func MetadataOf(ctx context.Context, bank Bank, b *client.AccountBalance) (*client.Metadata, error) {
-	if b.Version == 0 {
-		return nil, nil
-	}
-	infos, err := bank.Describe(ctx, b.Account)
-	if len(infos) == 0 {
-		return nil, err
-	}
-	return infos[0].Metadata, nil
 }

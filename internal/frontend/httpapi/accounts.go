@@ -120,7 +120,7 @@ func (a *API) putAccount(ctx context.Context, in *struct {
 	if in.Body.Currency == nil {
 		return nil, invalid("currency is missing: it is required and cannot be changed later")
 	}
-	account, err := a.bank.OpenAccount(context.WithoutCancel(ctx), client.Opening{Name: in.Account, Currency: *in.Body.Currency, CreditLine: in.Body.CreditLine, Metadata: in.Body.Metadata})
+	account, err := a.accountsOf(ctx).Open(context.WithoutCancel(ctx), client.Opening{Name: in.Account, Currency: *in.Body.Currency, CreditLine: in.Body.CreditLine, Metadata: in.Body.Metadata})
 	if err != nil {
 		return nil, problemOf(err)
 	}
@@ -139,24 +139,12 @@ func (a *API) patchAccount(ctx context.Context, in *struct {
 	if err != nil {
 		return nil, err
 	}
-	if in.Body.merge != nil {
-		if err := in.Body.merge.Apply(ctx, a.bank, account); err != nil {
-			return nil, readProblem(err)
-		}
-		return a.accountNow(ctx, account)
+	if b := &in.Body; b.merge != nil {
+		err = a.accountsOf(ctx).Patch(ctx, account, *b.merge)
+	} else {
+		err = a.accountsOf(ctx).Update(ctx, account, bank.AccountUpdate{Version: *b.Version, CreditLine: b.CreditLine, State: b.State, Metadata: b.Metadata})
 	}
-	now, err := a.bank.Balance(ctx, account)
 	if err != nil {
-		return nil, readProblem(err)
-	}
-	wanted := client.Settings{Version: *in.Body.Version, CreditLine: now.CreditLine, State: now.State, Metadata: in.Body.Metadata}
-	if in.Body.CreditLine != nil {
-		wanted.CreditLine = *in.Body.CreditLine
-	}
-	if in.Body.State != nil {
-		wanted.State = *in.Body.State
-	}
-	if err := a.bank.ChangeAccount(ctx, account, wanted); err != nil {
 		return nil, readProblem(err)
 	}
 	return a.accountNow(ctx, account)
@@ -177,26 +165,18 @@ func (a *API) getAccount(ctx context.Context, in *struct {
 }
 
 func (a *API) accountNow(ctx context.Context, account client.Account) (*body[accountAnswer], error) {
+	b, err := a.accountsOf(ctx).Get(ctx, account)
+	if err != nil {
+		return nil, readProblem(err)
+	}
 	if account.OfBank() {
-		parts, err := a.bank.BankAccount(ctx, account)
-		if err != nil {
-			return nil, readProblem(err)
-		}
-		out := accountAnswer{Account: account, Name: a.bank.Names(ctx, account)[account], Balances: map[string]string{}}
-		for _, p := range parts {
+		out := accountAnswer{Account: account, Name: b.Name, Balances: map[string]string{}}
+		for _, p := range b.Currencies {
 			out.Balances[p.Currency] = p.Balance
 		}
 		return answer(out)
 	}
-	b, err := a.bank.Balance(ctx, account)
-	if err != nil {
-		return nil, readProblem(err)
-	}
-	metadata, err := MetadataOf(ctx, a.bank, &b)
-	if err != nil {
-		return nil, readProblem(err)
-	}
-	return answer(accountAnswer{Account: account, Metadata: metadata, Name: b.Name, Currency: b.Currency, Balance: b.Balance, Available: b.Available.String(), Held: &b.Held,
+	return answer(accountAnswer{Account: account, Metadata: b.Metadata, Name: b.Name, Currency: b.Currency, Balance: b.Balance, Available: b.Available.String(), Held: &b.Held,
 		PendingIn: &b.PendingIn, PendingOut: &b.PendingOut, CreditLine: &b.CreditLine, State: b.State, Version: &b.Version, Server: b.Server, Applied: b.Applied})
 }
 
@@ -214,13 +194,7 @@ type accountsRequest struct {
 }
 
 func (a *API) listAccounts(ctx context.Context, in *accountsRequest) (*body[accountsAnswer], error) {
-	if own := callerOf(ctx).Owner; own != "" {
-		if in.Owner != "" && in.Owner != own {
-			return answer(accountsAnswer{Accounts: []client.AccountInfo{}})
-		}
-		in.Owner = own
-	}
-	list, next, err := a.bank.Accounts(ctx, client.AccountQuery{Owner: in.Owner, Prefix: in.Prefix, After: in.After, Limit: in.Limit,
+	list, next, err := a.accountsOf(ctx).List(ctx, client.AccountQuery{Owner: in.Owner, Prefix: in.Prefix, After: in.After, Limit: in.Limit,
 		Currency: client.Currency(in.Currency), State: client.AccountState(in.State), At: in.At, Text: in.Text, Metadata: (*client.Metadata)(&in.Metadata)})
 	if err != nil {
 		return nil, readProblem(err)

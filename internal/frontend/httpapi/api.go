@@ -25,17 +25,11 @@ type Bank interface {
 	Capacity(ctx context.Context) (client.Capacity, error)
 	Audit(ctx context.Context) (client.Audit, error)
 	Closing(ctx context.Context, epoch uint32, each func([]client.AccountInfo) error) error
-	PaymentTotals(ctx context.Context, q client.TotalsQuery) (client.PaymentTotals, error)
 	ClosingPage(ctx context.Context, epoch uint32, after string, limit int) (accounts []client.AccountInfo, next string, err error)
 
 	Decimals() map[client.Currency]int
 	DecimalPlaces(ctx context.Context, code client.Currency) (int, error)
-	OpenAccount(ctx context.Context, o client.Opening) (client.Account, error)
-	ChangeAccount(ctx context.Context, a client.Account, s client.Settings) error
-	Accounts(ctx context.Context, q client.AccountQuery) (infos []client.AccountInfo, next string, err error)
-	BankAccount(ctx context.Context, a client.Account) ([]client.AccountInfo, error)
 
-	accountDetailsBank
 	pastBank
 }
 
@@ -58,7 +52,7 @@ type Options struct {
 
 // API is the handler of the port.
 type API struct {
-	bank     Bank // for accounts and audits
+	bank     Bank // for status, audits, names and currencies
 	payments *bank.Bank
 	verify   func(token string) (client.Holder, error) // nil: the bank is open
 	local    bool                                      // every client is on this machine

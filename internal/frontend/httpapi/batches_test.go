@@ -16,6 +16,7 @@ import (
 	"github.com/danielgtaylor/huma/v2/adapters/humago"
 
 	"raftbank/client"
+	"raftbank/internal/bank"
 	"raftbank/lab/clienttest"
 )
 
@@ -141,7 +142,7 @@ func TestUnreadBatchAnswersAreBounded(t *testing.T) {
 		api, line := newAPI(instant{}), batchLine("a", "1", "2")
 		post := func(w http.ResponseWriter) error {
 			ctx := humago.NewContext(&huma.Operation{}, request("POST", "/v1/batches", line), w)
-			answer, err := api.postBatch(t.Context(), &batchRequest{ctx: ctx})
+			answer, err := api.postBatch(context.WithValue(t.Context(), callerKey{}, bank.Unrestricted()), &batchRequest{ctx: ctx})
 			if err == nil {
 				answer.Body(ctx)
 			}

@@ -83,41 +83,37 @@ func (b books) chartRoutes(api huma.API) {
 }
 
 // onBooks returns the handler of a request about the books.
-func onBooks[I, O any](b books, do func(context.Context, client.Books, *I) (O, error)) func(context.Context, *I) (*body[O], error) {
+func onBooks[I, O any](b books, do func(context.Context, bank.Books, *I) (O, error)) func(context.Context, *I) (*body[O], error) {
 	return func(ctx context.Context, in *I) (*body[O], error) {
-		own, err := b.bank.Books(callerOf(ctx))
-		if err != nil {
-			return nil, problemOf(err)
-		}
-		return answerRead(do(ctx, own, in))
+		return answerRead(do(ctx, b.bank.Books(callerOf(ctx)), in))
 	}
 }
 
-func getChart(ctx context.Context, b client.Books, _ *struct{}) (client.Chart, error) {
+func getChart(ctx context.Context, b bank.Books, _ *struct{}) (client.Chart, error) {
 	return b.Chart(ctx)
 }
 
 // A change of the books takes several steps on every cluster, so it continues if its caller goes away.
 
-func openCompanyAccount(ctx context.Context, b client.Books, in *body[companyOpening]) (client.CompanyAccount, error) {
+func openCompanyAccount(ctx context.Context, b bank.Books, in *body[companyOpening]) (client.CompanyAccount, error) {
 	logEntry(ctx).Subject = subject(in.Body.Name)
 	return b.OpenAccount(context.WithoutCancel(ctx), in.Body.Name, in.Body.Type)
 }
 
-func changeCompanyAccount(ctx context.Context, b client.Books, in *companyChange) (client.CompanyAccount, error) {
+func changeCompanyAccount(ctx context.Context, b bank.Books, in *companyChange) (client.CompanyAccount, error) {
 	return b.SetType(context.WithoutCancel(ctx), in.Name, in.Body.Type)
 }
 
-func setTimeZone(ctx context.Context, b client.Books, in *body[zoneSetting]) (client.Chart, error) {
+func setTimeZone(ctx context.Context, b bank.Books, in *body[zoneSetting]) (client.Chart, error) {
 	return b.SetTimeZone(context.WithoutCancel(ctx), in.Body.TimeZone)
 }
 
-func closePeriod(ctx context.Context, b client.Books, in *body[periodClosing]) (client.Chart, error) {
+func closePeriod(ctx context.Context, b bank.Books, in *body[periodClosing]) (client.Chart, error) {
 	logEntry(ctx).Subject = subject(in.Body.Through)
 	return b.Close(context.WithoutCancel(ctx), in.Body.Through)
 }
 
-func reopenPeriod(ctx context.Context, b client.Books, in *body[periodReopening]) (client.Chart, error) {
+func reopenPeriod(ctx context.Context, b bank.Books, in *body[periodReopening]) (client.Chart, error) {
 	logEntry(ctx).Subject = subject(in.Body.From)
 	return b.Reopen(context.WithoutCancel(ctx), in.Body.From)
 }

@@ -43,7 +43,7 @@ func (a *API) getDatedBalance(ctx context.Context, in *datedBalanceRequest) (*bo
 	if err != nil {
 		return nil, err
 	}
-	head, balances, err := a.bank.Books().Balance(ctx, account, client.Period{To: in.EffectiveDate, KnownAt: in.KnownAt})
+	head, balances, err := a.accountsOf(ctx).DatedBalance(ctx, account, client.Period{To: in.EffectiveDate, KnownAt: in.KnownAt})
 	if err != nil {
 		return nil, readProblem(err)
 	}

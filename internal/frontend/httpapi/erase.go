@@ -45,6 +45,6 @@ func (a *API) eraseAccountText(ctx context.Context, in *AccountPath) (*body[eras
 	if err != nil {
 		return nil, err
 	}
-	done, err := a.bank.Erase(ctx, client.Erasure{Account: account})
+	done, err := a.accountsOf(ctx).Erase(ctx, client.Erasure{Account: account})
 	return answerRead(erasedAnswer{account, done.Operations, done.Related, done.AccountMetadata}, err)
 }

@@ -46,7 +46,7 @@ func TestPageOfEvents(t *testing.T) {
 // each retry would start at a later "now".
 func TestTheFeedReturnsNowAsAPositionWithoutEvents(t *testing.T) {
 	busy := &fake{events: []client.Events{{Next: "a"}, oneEvent("b")}}
-	page, err := bank.New(busy, nil).EventPage(t.Context(), bank.Caller{}, bank.EventQuery{EventQuery: client.EventQuery{After: client.Now}})
+	page, err := bank.New(busy, nil).EventPage(t.Context(), bank.Unrestricted(), bank.EventQuery{EventQuery: client.EventQuery{After: client.Now}})
 	if err != nil || len(page.Events) > 0 || page.Next != "a" {
 		t.Errorf("page %+v, error %v", page, err)
 	}

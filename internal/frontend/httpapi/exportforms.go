@@ -74,12 +74,11 @@ func rowsOf[T any](items []T, convert func(*T) lists.Row) []lists.Row {
 
 // statementRows keeps only the entries that moved money, at their commit times, so that each payment
 // has one line and the amounts add up to the balance.
-func statementRows(ctx context.Context, e *export, page *bank.Statement) (rows []lists.Row, next string) {
-	own := e.bank.Names(ctx, page.Account)[page.Account]
+func statementRows(_ context.Context, e *export, page *bank.Statement) (rows []lists.Row, next string) {
 	e.provisional = e.provisional || page.Provisional
 	for _, x := range page.Entries {
 		if x.Result == client.LinePosted || x.Result == client.LineOpening {
-			x.Time, x.Counterparty = cmp.Or(x.CommittedAt, x.Time), cmp.Or(lists.Counterparties(own, x.Parts), x.Counterparty)
+			x.Time, x.Counterparty = cmp.Or(x.CommittedAt, x.Time), cmp.Or(lists.Counterparties(page.Name, x.Parts), x.Counterparty)
 			rows = append(rows, e.format.Entry(&x, page.Currency))
 		}
 	}

@@ -30,6 +30,8 @@ const unlisted client.Account = 2600
 
 // fake is a bank that answers as a test wants. Every transfer commits unless err is set.
 type fake struct {
+	Bank // nil: for the methods that only commands call
+
 	err    error                 // of everything
 	record client.TransferRecord // of GetTransfer
 	lines  []client.HistoryLine  // newest first; a cursor is the number of lines before a page

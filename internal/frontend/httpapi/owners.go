@@ -2,17 +2,33 @@ package httpapi
 
 import (
 	"context"
+	"net/http"
 
 	"raftbank/client"
 	"raftbank/internal/bank"
 )
 
-// callerKey finds the caller's token in a request's context. An open bank has none.
+// callerKey finds the bank.Caller in the context of a request that has been admitted.
 type callerKey struct{}
 
+// callerOf returns the caller of a request. On a route that needs no token, it has no rights.
 func callerOf(ctx context.Context) bank.Caller {
-	h, _ := ctx.Value(callerKey{}).(client.Holder)
-	return bank.Caller{Name: h.Name, Rights: h.Rights, Owner: h.Owner}
+	who, _ := ctx.Value(callerKey{}).(bank.Caller)
+	return who
+}
+
+// withCaller returns a request that has been admitted with a token, or without one by an open bank.
+func (a *API) withCaller(r *http.Request, h client.Holder) *http.Request {
+	who := bank.Caller{Name: h.Name, Rights: h.Rights, Owner: h.Owner}
+	if a.verify == nil {
+		who = bank.Unrestricted()
+	}
+	return r.WithContext(context.WithValue(r.Context(), callerKey{}, who))
+}
+
+// accountsOf returns the accounts as the caller of a request may use them.
+func (a *API) accountsOf(ctx context.Context) bank.Accounts {
+	return a.payments.Accounts(callerOf(ctx))
 }
 
 // validID returns the problem of an id that is malformed.

@@ -13,7 +13,6 @@ import (
 
 // pastBank is what the API needs of a client to answer for past times.
 type pastBank interface {
-	AccountAt(ctx context.Context, a client.Account, at time.Time) ([]client.AccountInfo, error)
 	AuditAt(ctx context.Context, at time.Time, o client.AuditAtOptions) (client.PastAudit, error)
 	ClosingAt(ctx context.Context, at time.Time, after string) (infos []client.AccountInfo, next string, err error)
 }
@@ -89,7 +88,7 @@ func (a *API) listPastBalances(ctx context.Context, in *struct {
 // accountAt returns an account as it was at a time. One that had not been opened has zero amounts
 // and no state.
 func (a *API) accountAt(ctx context.Context, account client.Account, at time.Time) (*body[accountAnswer], error) {
-	infos, err := a.bank.AccountAt(ctx, account, at)
+	infos, err := a.accountsOf(ctx).At(ctx, account, at)
 	if err != nil {
 		return nil, readProblem(err)
 	}
@@ -107,10 +106,7 @@ func (a *API) accountAt(ctx context.Context, account client.Account, at time.Tim
 		}
 		return answer(out)
 	}
-	then := client.AccountInfo{Balance: "0", Available: "0", CreditLine: "0"}
-	if len(infos) > 0 {
-		then = infos[0]
-	}
+	then := infos[0]
 	amount := func(text string) *client.Amount {
 		if n, err := client.ParseAmount(text); err == nil {
 			return &n

@@ -10,6 +10,7 @@ import (
 	"github.com/danielgtaylor/huma/v2/adapters/humago"
 
 	"raftbank/client"
+	"raftbank/internal/bank"
 )
 
 // KnownAtQuery fixes the moment of a read by effective date.
@@ -85,11 +86,11 @@ func (b books) reportRoutes(api huma.API, running *limiter) {
 		problems, onBooks(b, journal))
 }
 
-func trialBalance(ctx context.Context, b client.Books, in *ReportRequest) (client.TrialBalance, error) {
+func trialBalance(ctx context.Context, b bank.Books, in *ReportRequest) (client.TrialBalance, error) {
 	return b.TrialBalance(ctx, in.query())
 }
 
-func incomeStatement(ctx context.Context, b client.Books, in *ReportRequest) (client.IncomeStatement, error) {
+func incomeStatement(ctx context.Context, b bank.Books, in *ReportRequest) (client.IncomeStatement, error) {
 	q := in.query()
 	if q.Groups == nil {
 		q.Groups = []string{"*"} // it shows no groups, so their number must not make it fail
@@ -98,19 +99,19 @@ func incomeStatement(ctx context.Context, b client.Books, in *ReportRequest) (cl
 	return t.IncomeStatement(), err
 }
 
-func balanceSheet(ctx context.Context, b client.Books, in *ReportRequest) (client.BalanceSheet, error) {
+func balanceSheet(ctx context.Context, b bank.Books, in *ReportRequest) (client.BalanceSheet, error) {
 	t, err := b.TrialBalance(ctx, in.query())
 	return t.BalanceSheet(), err
 }
 
-func groupAccounts(ctx context.Context, b client.Books, in *groupRequest) (client.GroupPage, error) {
+func groupAccounts(ctx context.Context, b bank.Books, in *groupRequest) (client.GroupPage, error) {
 	if in.Name == "" && in.After == "" {
 		return client.GroupPage{}, invalid("query.name is missing: give the name of a group's line in the trial balance, such as *:wallet")
 	}
 	return b.GroupAccounts(ctx, client.GroupQuery{ReportQuery: in.query(), Group: in.Name, After: in.After, Limit: in.Limit})
 }
 
-func journal(ctx context.Context, b client.Books, in *journalRequest) (client.JournalPage, error) {
+func journal(ctx context.Context, b bank.Books, in *journalRequest) (client.JournalPage, error) {
 	return b.Journal(ctx, client.JournalQuery{Period: in.period(), After: in.After, Limit: in.Limit})
 }
 

@@ -44,15 +44,11 @@ func timeZone(name string) (*time.Location, *Problem) {
 }
 
 func (a *API) getTotals(ctx context.Context, in *totalsRequest) (*body[totalsAnswer], error) {
-	owner, err := callerOf(ctx).Scope(in.Owner)
-	if err != nil {
-		return nil, problemOf(err)
-	}
 	zone, p := timeZone(in.TimeZone)
 	if p != nil {
 		return nil, p
 	}
-	v, err := a.bank.PaymentTotals(ctx, client.TotalsQuery{From: in.From, To: in.To, Location: zone, Interval: client.Interval(in.Interval), Owner: owner})
+	v, err := a.payments.Totals(ctx, callerOf(ctx), client.TotalsQuery{From: in.From, To: in.To, Location: zone, Interval: client.Interval(in.Interval), Owner: in.Owner})
 	if err != nil {
 		return nil, readProblem(err)
 	}

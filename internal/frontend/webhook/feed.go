@@ -40,7 +40,9 @@ type FeedEvent struct {
 // FeedOf returns the feed of a bank. Its errors are those of bank.Bank.EventPage.
 func FeedOf(b *bank.Bank) Feed {
 	return func(ctx context.Context, q FeedQuery) (FeedPage, error) {
-		got, err := b.EventPage(ctx, bank.Caller{Owner: q.Owner}, bank.EventQuery{EventQuery: client.EventQuery{After: q.After, Types: q.Types}, Wait: q.Wait})
+		who := bank.Unrestricted()
+		who.Owner = q.Owner
+		got, err := b.EventPage(ctx, who, bank.EventQuery{EventQuery: client.EventQuery{After: q.After, Types: q.Types}, Wait: q.Wait})
 		if err != nil {
 			return FeedPage{Resume: got.Resume}, err
 		}

@@ -262,7 +262,7 @@ func (v *Reversal) reverse(ctx context.Context, p *payment) (result client.Resul
 func (v *Reversal) attempt(ctx context.Context, p *payment, order bank.RefundOrder) (client.Result, error) {
 	for {
 		order.ID = p.reversalID()
-		answer, err := v.bank.Refund(ctx, bank.Caller{}, order)
+		answer, err := v.bank.Refund(ctx, bank.Unrestricted(), order)
 		result := *cmp.Or(answer.Result, &client.Result{})
 		if result.Outcome != client.Aborted {
 			return result, err

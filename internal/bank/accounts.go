@@ -1,0 +1,184 @@
+package bank
+
+import (
+	"cmp"
+	"context"
+	"time"
+
+	"raftbank/client"
+)
+
+// accountsClient is the part of Client that only Accounts needs.
+type accountsClient interface {
+	client.AccountChanger
+
+	OpenAccount(ctx context.Context, o client.Opening) (client.Account, error)
+	OpenAccounts(ctx context.Context, openings ...client.Opening) ([]client.Account, error)
+	EraseMetadata(ctx context.Context, a client.Account) (erased bool, err error)
+	Erase(ctx context.Context, q client.Erasure) (client.Erased, error)
+
+	Accounts(ctx context.Context, q client.AccountQuery) (infos []client.AccountInfo, next string, err error)
+	BankAccount(ctx context.Context, a client.Account) ([]client.AccountInfo, error)
+	AccountAt(ctx context.Context, a client.Account, at time.Time) ([]client.AccountInfo, error)
+	AccountChanges(ctx context.Context, a client.Account, q client.ChangesQuery) (changes []client.AccountChange, next string, err error)
+}
+
+// Accounts reads and changes accounts for one caller. Bank.Account finds them by name.
+//
+// Reads need the right read, and report another owner's account as client.ErrNoAccount. Changes need
+// the right accounts and no owner. Errors: *ForbiddenError, and those of the client.
+type Accounts struct {
+	bank *Bank
+	who  Caller
+}
+
+// Accounts returns the accounts as a caller may use them.
+func (b *Bank) Accounts(who Caller) Accounts { return Accounts{b, who} }
+
+func (a Accounts) mayRead(ctx context.Context, account client.Account) error {
+	if err := a.who.need(rightRead); err != nil {
+		return err
+	}
+	return a.bank.maySee(ctx, a.who, account, account.String())
+}
+
+// Account is an account as it is now. A company account has only its number, its name and Currencies.
+type Account struct {
+	client.AccountBalance
+	Metadata   *client.Metadata
+	Currencies []client.AccountInfo // a company account's balance in each, summed over all clusters
+}
+
+// Get returns a customer's account with its metadata, or a company account.
+func (a Accounts) Get(ctx context.Context, account client.Account) (now Account, err error) {
+	if err := a.mayRead(ctx, account); err != nil {
+		return now, err
+	}
+	c := a.bank.client
+	if account.OfBank() {
+		if now.Currencies, err = c.BankAccount(ctx, account); err == nil {
+			now.Account, now.Name = account, a.bank.name(ctx, account)
+		}
+		return now, err
+	}
+	now.AccountBalance, err = c.Balance(ctx, account)
+	if err != nil || now.Version == 0 { // version 0 has no metadata, which saves most reads a request
+		return now, err
+	}
+	infos, err := c.Describe(ctx, account)
+	if len(infos) == 0 {
+		return now, err
+	}
+	now.Metadata = infos[0].Metadata
+	return now, nil
+}
+
+// Balance returns a customer's account without its metadata.
+func (a Accounts) Balance(ctx context.Context, account client.Account) (client.AccountBalance, error) {
+	if err := a.mayRead(ctx, account); err != nil {
+		return client.AccountBalance{}, err
+	}
+	return a.bank.client.Balance(ctx, account)
+}
+
+// At returns an account as it was at a time: a company account once for each currency, and a
+// customer's exactly once. One that had not been opened has zero amounts and no other fields.
+func (a Accounts) At(ctx context.Context, account client.Account, at time.Time) ([]client.AccountInfo, error) {
+	if err := a.mayRead(ctx, account); err != nil {
+		return nil, err
+	}
+	infos, err := a.bank.client.AccountAt(ctx, account, at)
+	if err == nil && len(infos) == 0 && !account.OfBank() {
+		infos = []client.AccountInfo{{Balance: "0", Available: "0", CreditLine: "0"}}
+	}
+	return infos, err
+}
+
+// DatedBalance returns an account's balances by effective date. It is the only part of the books
+// that a caller with an owner may read.
+func (a Accounts) DatedBalance(ctx context.Context, account client.Account, p client.Period) (client.ReportHead, []client.DatedBalance, error) {
+	if err := a.mayRead(ctx, account); err != nil {
+		return client.ReportHead{}, nil, err
+	}
+	return a.bank.client.Books().Balance(ctx, account, p)
+}
+
+// Changes returns a page of an account's versions, newest first.
+func (a Accounts) Changes(ctx context.Context, account client.Account, q client.ChangesQuery) (changes []client.AccountChange, next string, err error) {
+	if err := a.mayRead(ctx, account); err != nil {
+		return nil, "", err
+	}
+	return a.bank.client.AccountChanges(ctx, account, q)
+}
+
+// List returns a page of the named accounts that the caller may see. To a caller with an owner,
+// other owners appear to have none.
+func (a Accounts) List(ctx context.Context, q client.AccountQuery) (infos []client.AccountInfo, next string, err error) {
+	if err := a.who.need(rightRead); err != nil {
+		return nil, "", err
+	}
+	owner, otherOwner := a.who.scope(q.Owner)
+	if otherOwner != nil {
+		return nil, "", nil
+	}
+	q.Owner = owner
+	return a.bank.client.Accounts(ctx, q)
+}
+
+// Open opens a customer's account, or returns the one that exists with the same settings.
+func (a Accounts) Open(ctx context.Context, o client.Opening) (client.Account, error) {
+	if err := a.who.needBankWide(rightAccounts); err != nil {
+		return 0, err
+	}
+	return a.bank.client.OpenAccount(ctx, o)
+}
+
+// AccountUpdate replaces settings of an account that is at a version. A nil field keeps its setting.
+type AccountUpdate struct {
+	Version    uint32
+	CreditLine *client.Amount
+	State      *client.AccountState
+	Metadata   *client.Metadata
+}
+
+// Update changes an account. It is safe to repeat.
+func (a Accounts) Update(ctx context.Context, account client.Account, u AccountUpdate) error {
+	if err := a.who.needBankWide(rightAccounts); err != nil {
+		return err
+	}
+	now, err := a.bank.client.Balance(ctx, account)
+	if err != nil {
+		return err
+	}
+	return a.bank.client.ChangeAccount(ctx, account, client.Settings{
+		Version:    u.Version,
+		CreditLine: *cmp.Or(u.CreditLine, &now.CreditLine),
+		State:      *cmp.Or(u.State, &now.State),
+		Metadata:   u.Metadata,
+	})
+}
+
+// Patch is like Update, but merges the metadata and needs no version.
+func (a Accounts) Patch(ctx context.Context, account client.Account, p client.AccountPatch) error {
+	if err := a.who.needBankWide(rightAccounts); err != nil {
+		return err
+	}
+	return p.Apply(ctx, a.bank.client, account)
+}
+
+// EraseMetadata permanently erases an account's metadata, also that of a closed account.
+func (a Accounts) EraseMetadata(ctx context.Context, account client.Account) error {
+	if err := a.who.needBankWide(rightAccounts); err != nil {
+		return err
+	}
+	_, err := a.bank.client.EraseMetadata(ctx, account)
+	return err
+}
+
+// Erase permanently erases all text about an account, or about some transfers and holds.
+func (a Accounts) Erase(ctx context.Context, q client.Erasure) (client.Erased, error) {
+	if err := a.who.needBankWide(rightAccounts); err != nil {
+		return client.Erased{}, err
+	}
+	return a.bank.client.Erase(ctx, q)
+}

@@ -1,0 +1,97 @@
+package bank
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"sync"
+
+	"raftbank/client"
+)
+
+// Trace is an operator's view of a key: what the leaders know, and what every server has applied.
+// Unlike a Payment, it can be that of a hold, or be incomplete because a cluster is silent.
+type Trace struct {
+	// Record has the outcome "held" or "ended" for a hold, because placing one commits no payment.
+	Record client.TransferRecord
+	Logs   client.Explain
+
+	// Parts are those of Record. If it has none, there is one with what the servers' logs know,
+	// which may be nothing.
+	Parts  []Part
+	Total  []client.Money // unless the payment is aborted
+	Others [][]Part       // the parts of Record.Others
+
+	Refunds        Refunds
+	RefundsUnknown bool // a cluster did not answer
+}
+
+// Trace asks the leaders and all servers about a key. It is not for callers with an owner.
+// Errors: those of client.Client.GetTransfer; *ForbiddenError.
+func (b *Bank) Trace(ctx context.Context, who Caller, key client.ID) (t Trace, err error) {
+	if err := who.needBankWide(rightRead); err != nil {
+		return t, err
+	}
+	var wg sync.WaitGroup
+	wg.Go(func() { t.Logs, _ = b.client.Explain(ctx, key) }) // GetTransfer reports a closed client too
+	t.Record, err = b.client.GetTransfer(ctx, key)
+	wg.Wait()
+
+	r := &t.Record
+	r.Outcome = cmp.Or(holdOutcome(r.Shards), r.Outcome)
+	t.Parts = b.NamedParts(ctx, r.Parts)
+	if t.Parts == nil {
+		t.Parts = []Part{b.loggedPart(ctx, r, &t.Logs)}
+	}
+	if r.Outcome == client.Committed || r.Outcome == client.Undecided {
+		t.Total = client.TotalOf(r.Parts)
+	}
+	for i := range r.Others {
+		t.Others = append(t.Others, b.NamedParts(ctx, r.Others[i].Parts))
+	}
+	if canHaveRefunds(r.Outcome, r.RefundOf) {
+		var failed error
+		t.Refunds, failed = b.RefundsOf(ctx, who, key, r.Parts)
+		t.RefundsUnknown = errors.Is(failed, client.ErrUnavailable)
+	}
+	return t, err
+}
+
+// holdOutcome returns "held" or "ended" if the rows are those of a hold, and otherwise "".
+func holdOutcome(shards []client.ShardTransfer) (outcome client.Outcome) {
+	for _, s := range shards {
+		for _, e := range s.Entries {
+			switch e.Kind {
+			case "hold":
+				outcome = "held"
+			case "hold-end":
+				outcome = "ended"
+			}
+		}
+	}
+	return outcome
+}
+
+// loggedPart completes a record without parts from the servers' logs, and returns its first part.
+func (b *Bank) loggedPart(ctx context.Context, r *client.TransferRecord, logs *client.Explain) (p Part) {
+	for _, s := range logs.Servers {
+		for _, e := range s.Entries {
+			if r.From == "" {
+				r.From, r.To = e.From, e.To
+				r.Amount = e.Amount
+			}
+			if e.From == r.From && e.To == r.To {
+				p.Currency = client.Currency(e.Currency)
+			}
+		}
+	}
+	name := func(number string) string {
+		if a, err := client.ParseAccount(number); err == nil && a != 0 {
+			return b.name(ctx, a)
+		}
+		return number
+	}
+	p.From, p.To = name(r.From), name(r.To)
+	p.Amount.Units, _ = client.ParseAmount(r.Amount) // a cancelled key has none
+	return p
+}
