@@ -86,7 +86,7 @@ func newAccountCmd(a *App) *cobra.Command {
 		"Founding accounts have only a number and are not listed, and \"raftbank books\" lists the company's accounts. If there are more accounts than the limit, the "+
 			"command for the next page is printed on stderr.\n\n"+
 			"With --at, the accounts are listed with the balances, credit lines and states of that time. To get the founding "+
-			"accounts and the bank's own too, run \"raftbank audit --at TIME --accounts FILE\".",
+			"accounts and company accounts too, run \"raftbank audit --at TIME --accounts FILE\".",
 		func(ctx context.Context, _ []string) (err error) {
 			wanted, err := metadataFilter(pairs)
 			if err != nil {

@@ -32,7 +32,7 @@ func newCheckCmd(a *App) *cobra.Command {
 	}
 	check.AddCommand(a.newCommand("conservation", "Check that replicas agree and that no money was lost",
 		"The check compares the state hashes of the replicas and verifies that, in each currency, the balances of customers and of the "+
-			"bank's own accounts add up to zero. The sums are exact only while no transfers run, so it waits up to 10 seconds for the "+
+			"company accounts add up to zero. The sums are exact only while no transfers run, so it waits up to 10 seconds for the "+
 			"bank to be idle. Use raftbank audit to check the sums under load.\n\n"+
 			"Exit codes: 0 the check passed, 4 the bank was not idle or a cluster has no majority, 7 a violation was found.",
 		func(ctx context.Context, _ []string) error { return a.runCheck(ctx) }))

@@ -34,7 +34,7 @@ func newUpgradeCmd(a *App) *cobra.Command {
 			"tables of the servers and of this command disagree, it changes nothing, lists the currencies, and exits "+
 			"with code 2. Decide them with --decimals.\n\n"+
 			"The upgrade to format level 3 records the list bank_accounts, permanently, and prints the names of the "+
-			"bank's own accounts. Every server must have the same list as this command.",
+			"company accounts. Every server must have the same list as this command.",
 		func(ctx context.Context, _ []string) error {
 			o := client.UpgradeOptions{Decimals: map[client.Currency]int{}}
 			for code, digits := range decimals {

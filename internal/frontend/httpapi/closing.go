@@ -35,7 +35,7 @@ func closedAccountOf(a client.AccountInfo) closedAccount {
 
 // closingAnswer is a page of a closing.
 type closingAnswer struct {
-	Accounts []closedAccount `json:"accounts" doc:"The accounts. The bank's own come last, once per currency."`
+	Accounts []closedAccount `json:"accounts" doc:"The accounts. Company accounts come last, once per currency."`
 	Next     string          `json:"next,omitempty" doc:"Pass it as 'after' to get the next page. It is absent on the last page."`
 }
 

@@ -53,7 +53,7 @@ func (a *API) pastRoutes(api huma.API) {
 	}, problems, a.getPastAudit)
 	route(api, huma.Operation{
 		OperationID: "listPastBalances", Method: http.MethodGet, Path: "/v1/audit/balances", Summary: "List all balances at a past time",
-		Description: "Returns every account as it was at a past time, including founding accounts and the bank's own, up to 256 customer accounts per page. " +
+		Description: "Returns every account as it was at a past time, including founding accounts and company accounts, up to 256 customer accounts per page. " +
 			"A page can be empty and still have 'next'. If the time is not final yet, the request gets 503.",
 	}, problems, a.listPastBalances)
 }
