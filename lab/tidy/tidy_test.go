@@ -236,9 +236,12 @@ func (t *tree) words(f *file) {
 	})
 }
 
-// commands checks that a document names, in backquotes, every command and flag of the command line and every JSON field of servers'
-// answers. Files named deprecated*.go and fields tagged as deprecated are exempt: the manual hides them.
-// So are the servers' pages of the company's books, which only the client reads.
+// unprinted has the JSON fields of package api that no command prints.
+var unprinted = []string{"attempt", "before", "force", "limit", "obstacle"}
+
+// commands checks that a document names, in backquotes, every command and flag of the command line,
+// and the JSON fields of the packages api and report, which commands print. Files named
+// deprecated*.go and fields tagged as deprecated are exempt: the manual hides them.
 func (t *tree) commands(document string) {
 	named := map[string]bool{}
 	for _, span := range regexp.MustCompile("`[^`\n]+`").FindAllString(document, -1) {
@@ -256,8 +259,8 @@ func (t *tree) commands(document string) {
 	}
 	flag := regexp.MustCompile(`^(String|Bool|Int|Uint|Float|Duration)[A-Za-z0-9]*(Var)?P?$`)
 	for _, f := range t.files {
-		answers := f.dir == "api" || f.dir == "internal/api" && path.Base(f.path) != "books.go"
-		if f.test || f.dir != "internal/frontend/cli" && !answers || strings.HasPrefix(path.Base(f.path), "deprecated") {
+		printed := f.dir == "api" || f.dir == "internal/frontend/report"
+		if f.test || f.dir != "internal/frontend/cli" && !printed || strings.HasPrefix(path.Base(f.path), "deprecated") {
 			continue
 		}
 		ast.Inspect(f.File, func(n ast.Node) bool {
@@ -276,10 +279,11 @@ func (t *tree) commands(document string) {
 					want(n.Pos(), n.Args[at])
 				}
 			case *ast.Field:
-				if n.Tag != nil && answers {
+				if n.Tag != nil && printed {
 					tag, _ := strconv.Unquote(n.Tag.Value)
 					name, _, _ := strings.Cut(reflect.StructTag(tag).Get("json"), ",")
-					if name != "" && name != "-" && !named[name] && reflect.StructTag(tag).Get("deprecated") == "" {
+					exempt := reflect.StructTag(tag).Get("deprecated") != "" || f.dir == "api" && slices.Contains(unprinted, name)
+					if name != "" && name != "-" && !named[name] && !exempt {
 						t.say(n.Pos(), "command", "field %s is not in docs/reference/cli.md", name)
 					}
 				}

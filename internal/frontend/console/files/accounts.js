@@ -58,7 +58,7 @@ export async function accountsPage(view) {
  * @param {api.Chart} chart
  */
 const otherAccounts = ({ shards }, { accounts }) => [
-  card("The company accounts", el("a", { class: "soft", href: "#/books/accounts" }, "Chart of accounts"), el("table", {}, el("tbody", {}, accounts.map(({ name, type }) =>
+  card("Company accounts", el("a", { class: "soft", href: "#/books/accounts" }, "Chart of accounts"), el("table", {}, el("tbody", {}, accounts.map(({ name, type }) =>
     el("tr", {}, el("td", {}, accountLink(name)), el("td", "soft", [type, purposes.get(name)].filter(Boolean).join(": "))))))),
   ...foundingCard(shards.filter((s) => s.first_account !== "0")),
 ];

@@ -94,7 +94,7 @@ async function sendRefund(key, create, parts, progress) {
     const refund = await sendOnce(subjectOf(key), create, progress);
     const { amount, currency, exchange } = summarize(refund);
     const shares = (refund.parts ?? []).map((p) => `${money(p.amount, p.currency)} from ${shortName(p.from, p.currency)}`);
-    const kept = (refund.not_refunded ?? []).map((p) => ` The ${moneyIn(p.amount, p.currency)} from ${p.from} to ${p.to} is between the company accounts, and was not refunded.`);
+    const kept = (refund.not_refunded ?? []).map((p) => ` The ${moneyIn(p.amount, p.currency)} from ${p.from} to ${p.to} is between company accounts, and was not refunded.`);
     return `Refunded ${moneyIn(amount, currency)}${shares.length > 1 && !exchange ? `: ${shares.join(", ")}` : ""}.${kept.join("")}`;
   } catch (error) {
     if (!asProblem(error).fields.applied) throw error;

@@ -250,6 +250,6 @@ function holdHit(hold) {
  * @returns {Hit}
  */
 const accountHit = ({ account, name, state, balance, currency }) => ({
-  address: url`#/accounts/${name ?? account}`, title: name ?? `Account ${account}`, detail: words(state) || "the company account",
+  address: url`#/accounts/${name ?? account}`, title: name ?? `Account ${account}`, detail: words(state) || "company account",
   amount: balance, currency, aside: balance && "balance",
 });

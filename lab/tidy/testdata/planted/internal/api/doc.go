@@ -4,6 +4,6 @@ package api
 // T is a type.
 type T struct {
 	A int `json:"known_field"`
-	B int `json:"secret_field,omitempty"` // want command
+	B int `json:"secret_field,omitempty"` // no command prints it
 	C int `json:"-"`
 }
