@@ -38,6 +38,20 @@ type Payment struct {
 	Result *client.Result `json:"-"`
 }
 
+// Details is what a sender gives a payment besides its id and its parts. The shapes of a payment
+// embed it, so that a field that is added here reaches all of them.
+type Details struct {
+	Reference     string            `json:"reference,omitempty"`
+	Date          string            `json:"date,omitempty"`
+	Metadata      map[string]string `json:"metadata,omitempty"`
+	EffectiveDate string            `json:"effective_date,omitempty" doc:"The day in whose books the transfer counts, if its sender gave one."`
+	Overdraw      bool              `json:"overdraw,omitempty" doc:"True if the transfer was sent without a check of the payer's funds."`
+}
+
+func detailsOf(n *client.Note, t Terms) Details {
+	return Details{n.Reference, n.Date, n.Metadata, t.EffectiveDate, t.Overdraw}
+}
+
 // OtherPayment is a further committed payment under the id of a Payment.
 type OtherPayment struct {
 	CommittedAt time.Time      `json:"committed_at,omitzero" doc:"When it committed, by the bank's clocks."`

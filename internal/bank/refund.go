@@ -49,7 +49,7 @@ type RefundSummary struct {
 	CommittedAt time.Time       `json:"committed_at,omitzero" doc:"When the refund committed, by the bank's clock."`
 	Amounts     []client.Amount `json:"amounts" doc:"What it pays back of each part, in the order of the payment's parts."`
 	Parts       []Part          `json:"parts"`
-	Reference   string          `json:"reference,omitempty"`
+	Details
 }
 
 // Refund carries out a refund. The error is nil if and only if it has committed.
@@ -172,7 +172,7 @@ func (b *Bank) RefundsOf(ctx context.Context, who Caller, key client.ID, parts [
 	for _, r := range all.Refunds {
 		out.Refunds = append(out.Refunds, RefundSummary{
 			ID: r.Note.SentID(who.Owner, r.ID.String()), Key: r.ID, Status: r.Outcome, CommittedAt: r.CommittedAt,
-			Amounts: r.Amounts, Parts: b.NamedParts(ctx, r.Parts), Reference: r.Note.Reference,
+			Amounts: r.Amounts, Parts: b.NamedParts(ctx, r.Parts), Details: detailsOf(&r.Note, Terms{r.EffectiveDate, r.Overdraw}),
 		})
 	}
 	return out, nil

@@ -21,15 +21,13 @@ var omissions = []omission{
 	{`Refund.Payment`, `Go Refunds|GET /v1/transfers(/|\?q=){parent}|get-transfer {parent} json`, ``, "the refund is listed within its payment"},
 	{`\.And|Amounts`, `(entries|history).* (csv|xlsx)`, ``, "a row of a statement has the account's net amount"},
 	{`\.(From|To|Amounts?)`, `@fees`, ``, "a company account's statement has only its own parts"},
-	{`Capture.Hold`, `{payee}|@fees`, ``, "a hold is only in its payer's statement"},
+	{`Capture.Hold`, `{payee}|@fees|[Jj]ournal`, ``, "a hold is in its payer's statement, and not in the books"},
 	{`Hold.End`, `entries|[Hh]istory`, ``, "a statement's lines never change, but an expiry can"},
 
-	{`Note.(Date|Metadata)|Capture.Hold`, `[Jj]ournal`, ``, "to be added"},
 	{`And|Currency|Note.(ID|Reference|Date|Metadata)|Capture.Hold`, `get-transfer {key} (csv|xlsx)`, ``, "to be added"},
-	{`Refund.(Note.Date|Note.Metadata|EffectiveDate|Overdraw)`, `related|(transfers/|get-transfer ){parent}`, ``, "to be added"},
+	{`Refund.(Note.Date|Note.Metadata|EffectiveDate|Overdraw)`, `get-transfer {parent}`, ``, "to be added"},
 	{`Currency|Reference`, `get-transfer {parent} (csv|xlsx)`, ``, "to be added"},
 	{`Currency|From`, `get-transfer {parent} json`, ``, "to be added"},
-	{`Hold.End`, `events.* (csv|xlsx)|find --holds json`, ``, "to be added"},
 }
 
 // unsent is the place that lacks a field if no operation sets it.

@@ -13,7 +13,7 @@ const (
 	trialFields   = "currency type kind account #opening_debit #opening_credit #debits #credits #closing_debit #closing_credit" + coverFields
 	reportFields  = "currency section kind account #amount" + coverFields
 	chartFields   = "name type account refundable"
-	journalFields = "id key effective_date committed_at account type #amount currency reference refund_of overdraw"
+	journalFields = "id key effective_date committed_at account type #amount currency reference refund_of overdraw value_date metadata"
 )
 
 // The lists of the company's books. They must not be modified.
@@ -107,8 +107,8 @@ func (f Format) Postings(x *client.JournalPayment) []Row {
 	rows := make([]Row, len(x.Postings))
 	for i, p := range x.Postings {
 		rows[i] = Row{"id": x.ID, "key": x.Key, "committed_at": f.time(x.CommittedAt), "account": p.Account, "type": string(p.Type),
-			"amount": f.money(string(p.Currency))(p.Amount), "currency": string(p.Currency), "reference": x.Reference,
-			"refund_of": x.RefundOf}.withTerms(x.EffectiveDate, x.Overdraw)
+			"amount": f.money(string(p.Currency))(p.Amount), "currency": string(p.Currency),
+			"refund_of": x.RefundOf}.withText(x.Reference, x.Date, x.Metadata).withTerms(x.EffectiveDate, x.Overdraw)
 	}
 	return rows
 }

@@ -67,8 +67,8 @@ func TestRowsOfAJournal(t *testing.T) {
 	p := journalPayment("a", "March", "@vat", client.Liability, "EUR")
 	p.Overdraw = true
 	wantTable(t, Journal, booksFormat.Postings(&p), `
-a,K,2026-03-01,2026-04-02T09:00:00.000000Z,ana,liability,10.00,EUR,March,,true
-a,K,2026-03-01,2026-04-02T09:00:00.000000Z,@vat,liability,-10.00,EUR,March,,true
+a,K,2026-03-01,2026-04-02T09:00:00.000000Z,ana,liability,10.00,EUR,March,,true,,
+a,K,2026-03-01,2026-04-02T09:00:00.000000Z,@vat,liability,-10.00,EUR,March,,true,,
 `)
 }
 

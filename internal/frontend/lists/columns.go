@@ -35,7 +35,7 @@ const (
 	changeFields    = "time #version state #credit_line changed currency"
 	closingFields   = "name currency #balance #credit_line state"
 	totalFields     = "date currency #payments #refunds #paid #refunded #volume #fees #top_ups #payouts"
-	eventFields     = "time type from to #amount currency detail id #total key refund_of hold reference value_date metadata event_id after effective_date overdraw"
+	eventFields     = "time type from to #amount currency detail id #total key refund_of hold reference value_date metadata event_id after effective_date overdraw expires_at"
 )
 
 // findColumns are the released columns of find, for payments and for holds.

@@ -71,6 +71,8 @@ func (h *Hledger) writePayment(x *client.JournalPayment) {
 	h.writeTag("committed_at", h.format.time(x.CommittedAt))
 	h.writeTag("refund_of", x.RefundOf)
 	h.writeTag("overdraw", flagCell(x.Overdraw))
+	h.writeTag("value_date", x.Date)
+	h.writeTag("metadata", metadataCell(x.Metadata))
 	for _, p := range x.Postings {
 		fmt.Fprintf(h.out, "    %-40s  %14s%s\n", hledgerAccount(&p), h.format.money(string(p.Currency))(p.Amount), commodity(p.Currency))
 	}

@@ -17,22 +17,18 @@ type Found struct {
 
 // FoundItem is a payment or a hold.
 type FoundItem struct {
-	ID        string            `json:"id"` // as other commands accept it
-	Key       string            `json:"key"`
-	SentID    string            `json:"sent_id,omitempty"` // the sender's own id, even if it has an owner
-	Status    string            `json:"status"`            // committed or in-doubt; of a hold, held or ended
-	Time      time.Time         `json:"time,omitzero"`     // when it committed or was placed
-	Parts     []FoundPart       `json:"parts"`
-	Total     []client.Money    `json:"total,omitempty"` // of a payment: what its accounts pay in net, per currency
-	Reference string            `json:"reference,omitempty"`
-	Date      string            `json:"date,omitempty"`
-	Metadata  map[string]string `json:"metadata,omitempty"`
-	Hold      string            `json:"hold,omitempty"`
-	RefundOf  string            `json:"refund_of,omitempty"`
-	EndedBy   string            `json:"ended_by,omitempty"` // of a hold that has ended
-	// EffectiveDate and Overdraw are as in client.Transfer.
-	EffectiveDate string `json:"effective_date,omitempty"`
-	Overdraw      bool   `json:"overdraw,omitempty"`
+	ID     string         `json:"id"` // as other commands accept it
+	Key    string         `json:"key"`
+	SentID string         `json:"sent_id,omitempty"` // the sender's own id, even if it has an owner
+	Status string         `json:"status"`            // committed or in-doubt; of a hold, held or ended
+	Time   time.Time      `json:"time,omitzero"`     // when it committed or was placed
+	Parts  []FoundPart    `json:"parts"`
+	Total  []client.Money `json:"total,omitempty"` // of a payment: what its accounts pay in net, per currency
+	bank.Details
+	Hold      string    `json:"hold,omitempty"`
+	RefundOf  string    `json:"refund_of,omitempty"`
+	EndedBy   string    `json:"ended_by,omitempty"`  // of a hold that has ended
+	ExpiresAt time.Time `json:"expires_at,omitzero"` // of a hold
 
 	// These are set by --related.
 	Refunds      []FoundItem `json:"refunds,omitempty"`
@@ -43,12 +39,13 @@ type FoundItem struct {
 // FoundPayment converts a payment that a search has found.
 func FoundPayment(p *bank.Payment) FoundItem {
 	out := FoundItem{ID: p.ID, Key: p.Key.String(), SentID: p.SentID, Status: string(p.Status), Time: p.CommittedAt, Total: p.Total,
-		Reference: p.Reference, Date: p.Date, Metadata: p.Metadata, Hold: p.Hold, RefundOf: p.RefundOf, EffectiveDate: p.EffectiveDate, Overdraw: p.Overdraw}
+		Details: bank.Details{Reference: p.Reference, Date: p.Date, Metadata: p.Metadata, EffectiveDate: p.EffectiveDate, Overdraw: p.Overdraw}, Hold: p.Hold, RefundOf: p.RefundOf}
 	for _, x := range p.Parts {
 		out.Parts = append(out.Parts, FoundPart{From: x.From, To: x.To, Amount: x.Amount.Units.String(), Currency: x.Currency})
 	}
 	for _, r := range p.Refunds.Refunds {
-		refund := FoundPayment(&bank.Payment{ID: r.ID, Key: r.Key, Status: r.Status, CommittedAt: r.CommittedAt, Parts: r.Parts, Reference: r.Reference, RefundOf: out.Key})
+		refund := FoundPayment(&bank.Payment{ID: r.ID, Key: r.Key, Status: r.Status, CommittedAt: r.CommittedAt, Parts: r.Parts, RefundOf: out.Key})
+		refund.Details = r.Details
 		out.Refunds = append(out.Refunds, refund)
 	}
 	return out
@@ -57,8 +54,8 @@ func FoundPayment(p *bank.Payment) FoundItem {
 // FoundHold converts a hold that a search has found.
 func FoundHold(h *bank.Hold) FoundItem {
 	out := FoundItem{ID: h.ID, Key: h.Key, SentID: client.ParseNote(h.Info.Text).ID, Status: h.Status, EndedBy: h.EndedBy, Time: h.PlacedAt,
-		Parts:     []FoundPart{{From: h.From, To: h.To, Amount: h.Amount, Currency: client.Currency(h.Currency)}},
-		Reference: h.Reference, Date: h.Date, Metadata: h.Metadata, MoreCaptures: h.MoreCaptures}
+		Parts:   []FoundPart{{From: h.From, To: h.To, Amount: h.Amount, Currency: client.Currency(h.Currency)}},
+		Details: bank.Details{Reference: h.Reference, Date: h.Date, Metadata: h.Metadata}, ExpiresAt: h.ExpiresAt, MoreCaptures: h.MoreCaptures}
 	for i := range h.Captures {
 		out.Captures = append(out.Captures, FoundPayment(&h.Captures[i]))
 	}
