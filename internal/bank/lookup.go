@@ -36,7 +36,7 @@ func (b *Bank) Payment(ctx context.Context, who Caller, id string) (Payment, err
 	p := seenAs(who, &found, b.names(ctx, t.Parts))
 	p.ID, p.Reason, p.Hold, p.RefundOf, p.Steps = id, t.Reason, t.Hold, t.RefundOf, stepsOf(t.Shards)
 	if canHaveRefunds(t.Outcome, t.RefundOf) {
-		p.Refunds, _ = b.RefundsOf(ctx, who, t.Key, t.Parts) // the outcome must be reported all the same
+		p.Refunds, _ = b.refundsOf(ctx, who, t.Key, t.Parts) // the outcome must be reported all the same
 	}
 	for _, o := range t.Others {
 		p.Ambiguous, p.Others = true, append(p.Others, OtherPayment{o.CommittedAt, b.NamedParts(ctx, o.Parts), client.TotalOf(o.Parts), o.Note.Reference})

@@ -66,7 +66,7 @@ type Part struct {
 	From     string          `json:"from" minLength:"1" maxLength:"64" example:"user-42:eur" doc:"The name or number of the payer's account."`
 	To       string          `json:"to" minLength:"1" maxLength:"64" example:"shop:eur" doc:"The name or number of the payee's account."`
 	Amount   Amount          `json:"amount" maxLength:"39" example:"1250" doc:"A positive whole number in the currency's minor unit: 1250 is 12.50 EUR. The bank refuses amounts above 2^96 - 1. In a transfer with one part, all moves everything that the payer has, without its holds and its credit line; once it has committed, responses show the amount that moved."`
-	Currency client.Currency `json:"currency,omitempty" maxLength:"4" example:"EUR" doc:"Defaults to the currency of the customer account. Set it when both accounts are the bank's own."`
+	Currency client.Currency `json:"currency,omitempty" maxLength:"4" example:"EUR" doc:"Defaults to the currency of the customer account. Set it when both are company accounts."`
 }
 
 // Amount is a number of minor units, or everything available. As text it is the number, or "all".

@@ -55,6 +55,9 @@ type RefundSummary struct {
 // Refund carries out a refund. The error is nil if and only if it has committed.
 // Errors: those of client.Gateway.Refund; *ForbiddenError.
 func (b *Bank) Refund(ctx context.Context, who Caller, o RefundOrder) (Payment, error) {
+	if err := who.need(rightRefund); err != nil {
+		return Payment{}, err
+	}
 	q, err := b.refundOf(ctx, who, &o)
 	if err != nil {
 		return b.unsent(ctx, o.ID, err)
@@ -150,9 +153,9 @@ func (b *Bank) refundable(ctx context.Context, who Caller, from client.Account) 
 		who.Name, strings.Join(who.Rights, ","), b.name(ctx, from), rightAccounts, client.WhyNotRefundable)
 }
 
-// RefundsOf returns the refunds of the committed payment with a key and these visible parts.
+// refundsOf returns the refunds of the committed payment with a key and these visible parts.
 // Errors: those of client.Client.Refunds.
-func (b *Bank) RefundsOf(ctx context.Context, who Caller, key client.ID, parts []client.Part) (Refunds, error) {
+func (b *Bank) refundsOf(ctx context.Context, who Caller, key client.ID, parts []client.Part) (Refunds, error) {
 	if len(parts) == 0 {
 		return Refunds{}, nil
 	}

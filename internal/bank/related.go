@@ -19,7 +19,7 @@ const (
 func (b *Bank) addRefunds(ctx context.Context, who Caller, found []client.FoundTransfer, payments []Payment) (err error) {
 	for i := range found {
 		if t := &found[i]; t.Outcome == client.Committed && t.RefundOf.IsZero() {
-			if payments[i].Refunds, err = b.RefundsOf(ctx, who, t.Key, t.Parts); err != nil && !errors.Is(err, client.ErrNotRefundable) {
+			if payments[i].Refunds, err = b.refundsOf(ctx, who, t.Key, t.Parts); err != nil && !errors.Is(err, client.ErrNotRefundable) {
 				return err
 			}
 		}

@@ -51,7 +51,7 @@ func (b *Bank) Trace(ctx context.Context, who Caller, key client.ID) (t Trace, e
 	}
 	if canHaveRefunds(r.Outcome, r.RefundOf) {
 		var failed error
-		t.Refunds, failed = b.RefundsOf(ctx, who, key, r.Parts)
+		t.Refunds, failed = b.refundsOf(ctx, who, key, r.Parts)
 		t.RefundsUnknown = errors.Is(failed, client.ErrUnavailable)
 	}
 	return t, err
