@@ -31,17 +31,12 @@ var (
 )
 
 const (
-	// inside is the variable of the process that has a network of its own.
-	inside = "MACHINES_INSIDE"
 	// bound is how long a command may take, and the bank until it serves again.
 	bound   = time.Minute
 	workers = 8
 	// enough transfers of each cluster show that it serves on.
 	enough = 100
 )
-
-// hosts are the machines of the bank.
-var hosts = []string{"a.example", "b.example", "c.example"}
 
 // What the tests share. This process has only one network card to give to a network.
 var (

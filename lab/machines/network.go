@@ -21,7 +21,12 @@ const (
 	maxFrame = 1600
 	// onTheWay is how many frames of one machine may be under way. More are lost.
 	onTheWay = 1 << 13
+	// inside is the variable of the process that has a network of its own.
+	inside = "MACHINES_INSIDE"
 )
+
+// hosts are the machines of the bank.
+var hosts = []string{"a.example", "b.example", "c.example"}
 
 // machine has a network of its own.
 type machine struct {
