@@ -5,9 +5,10 @@ set -u
 
 usage() {
 	cat <<'EOF'
-usage: models/run.sh [-j JOBS] [-w] [small|full] [WORD]
+usage: models/run.sh [-j JOBS] [-w] [smoke|small|full] [WORD]
 
-  small    the small configurations and all variants (default, as in CI)
+  smoke    the first small configuration, variant and probe of each model (as in .ci/run)
+  small    the small configurations and all variants (default, as in .ci/run full)
   full     these and the big configurations (minutes, up to 4 GB each)
   WORD     only the cases whose line contains WORD, such as cancel.pml or BYSTANDER
   -j JOBS  searches at once (default 2)
@@ -516,7 +517,7 @@ while [ $# -gt 0 ]; do
 	-h | --help) usage; exit 0 ;;
 	-j) [ $# -ge 2 ] || { usage >&2; exit 2; }; jobs=$2; shift ;;
 	-w) write=yes ;;
-	small | full) size=$1 ;;
+	smoke | small | full) size=$1 ;;
 	-*) usage >&2; exit 2 ;;
 	*) word=$1 ;;
 	esac
@@ -534,7 +535,11 @@ work=$(mktemp -d) || exit 2
 trap 'rm -rf "$work"' EXIT
 trap 'exit 130' INT TERM
 export RAFTBANK_MODELS_WORK=$work
-cases | if [ "$size" = full ]; then cat; else grep '^small'; fi | grep -F -- "$word" >"$work/cases"
+case $size in
+smoke) cases | awk '$1 == "small" && !seen[$2, $3]++' ;;
+small) cases | grep '^small' ;;
+full) cases ;;
+esac | grep -F -- "$word" >"$work/cases"
 count=$(wc -l <"$work/cases")
 [ "$count" -gt 0 ] || { echo "models/run.sh: no $size case contains $word" >&2; exit 2; }
 

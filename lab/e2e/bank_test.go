@@ -23,8 +23,13 @@ var binary string
 
 func TestMain(m *testing.M) {
 	dir, err := os.MkdirTemp("", "raftbank-e2e-")
+	var flags []string
+	if err == nil && os.Getenv("E2E_RACE") != "" {
+		flags = []string{"-race", "-tags=pebblegozstd"}
+		err = os.Setenv("CGO_ENABLED", "1") // make and CI disable it
+	}
 	if err == nil {
-		binary, err = process.Build(dir, "raftbank", fmt.Sprintf("-race=%t", os.Getenv("E2E_RACE") != ""))
+		binary, err = process.Build(dir, "raftbank", flags...)
 	}
 	code := 1
 	if err == nil {

@@ -13,7 +13,10 @@ import (
 	"raftbank/lab/planted/overlay"
 )
 
-var mutated = flag.Bool("mutated", false, "build package tests with the planted bugs and run them, as CI does")
+var (
+	mutated = flag.Bool("mutated", false, "build package tests with the planted bugs and run them, as CI does")
+	prefix  = flag.String("packages", "", "with -mutated, test only the packages whose directory has this `PREFIX`")
+)
 
 // TestPackageTestsCatchTheirBugs checks that each test of CaughtBy passes without its bug and fails with it.
 func TestPackageTestsCatchTheirBugs(t *testing.T) {
@@ -31,7 +34,12 @@ func TestPackageTestsCatchTheirBugs(t *testing.T) {
 	}
 	packages := map[string]bool{}
 	for _, test := range caughtBy {
-		packages["./"+test.Package] = true
+		if strings.HasPrefix(test.Package, *prefix) {
+			packages["./"+test.Package] = true
+		}
+	}
+	if len(packages) == 0 {
+		t.Fatalf("-packages %s matches no package that catches a planted bug", *prefix)
 	}
 	build := exec.Command("go", append([]string{"test", "-c", "-vet=off", "-overlay", mutations, "-o", dir + "/"}, slices.Sorted(maps.Keys(packages))...)...)
 	build.Dir = root
@@ -46,7 +54,7 @@ func TestPackageTestsCatchTheirBugs(t *testing.T) {
 	}
 	for _, b := range All() {
 		test, ok := CaughtBy(b.Bug)
-		if !ok {
+		if !ok || !packages["./"+test.Package] {
 			continue
 		}
 		if out, err := run(test, ""); err != nil {

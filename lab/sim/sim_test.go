@@ -24,7 +24,7 @@ func TestMain(m *testing.M) {
 	os.Exit(m.Run())
 }
 
-// TestSeeds is a smoke test. CI runs a thousand longer seeds with raftlab sim.
+// TestSeeds is a smoke test. CI runs more and longer seeds with raftlab sim.
 func TestSeeds(t *testing.T) {
 	totals, seeds := Counts{}, uint64(20)
 	if testing.Short() {

@@ -16,7 +16,7 @@ import (
 )
 
 // damageRecords is how many records the logs of the exhaustive tests have: enough for two segments. Their time grows
-// with its square, so CI gives 200 in a stage of its own.
+// with its square, so .ci/run full gives 200 in a stage of its own.
 var damageRecords = flag.Int("damage-records", 40, "records in the logs that are damaged at every bit and byte")
 
 // damageLog is a closed log of small records, as bytes, with what it holds.

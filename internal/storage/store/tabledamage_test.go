@@ -18,7 +18,7 @@ import (
 	"raftbank/internal/storage/raftlog"
 )
 
-// tableDamageStride is at how many bytes of the files of an applied state one is damaged. CI uses 307 in a
+// tableDamageStride is at how many bytes of the files of an applied state one is damaged. Full CI uses 307 in a
 // stage of its own; 1 takes some minutes.
 var tableDamageStride = flag.Int("table-damage-stride", 1009, "bytes from one damaged byte of the id index to the next")
 
