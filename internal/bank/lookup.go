@@ -39,7 +39,9 @@ func (b *Bank) Payment(ctx context.Context, who Caller, id string) (Payment, err
 		p.Refunds, _ = b.refundsOf(ctx, who, t.Key, t.Parts) // the outcome must be reported all the same
 	}
 	for _, o := range t.Others {
-		p.Ambiguous, p.Others = true, append(p.Others, OtherPayment{o.CommittedAt, b.NamedParts(ctx, o.Parts), client.TotalOf(o.Parts), o.Note.Reference})
+		details := detailsOf(&o.Note, Terms{o.EffectiveDate, o.Overdraw})
+		p.Ambiguous = true
+		p.Others = append(p.Others, OtherPayment{o.CommittedAt, b.NamedParts(ctx, o.Parts), client.TotalOf(o.Parts), details})
 	}
 	return p, nil
 }

@@ -57,7 +57,7 @@ type OtherPayment struct {
 	CommittedAt time.Time      `json:"committed_at,omitzero" doc:"When it committed, by the bank's clocks."`
 	Parts       []Part         `json:"parts"`
 	Total       []client.Money `json:"total" doc:"What the accounts of the parts pay in net, per currency."`
-	Reference   string         `json:"reference,omitempty"`
+	Details
 }
 
 // Part is one movement of money, between accounts that are given by name or number.

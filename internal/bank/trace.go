@@ -22,6 +22,9 @@ type Trace struct {
 	Total  []client.Money // unless the payment is aborted
 	Others [][]Part       // the parts of Record.Others
 
+	Details Details
+	SentID  string // see Caller.VisibleSentID
+
 	Refunds        Refunds
 	RefundsUnknown bool // a cluster did not answer
 }
@@ -39,6 +42,9 @@ func (b *Bank) Trace(ctx context.Context, who Caller, key client.ID) (t Trace, e
 
 	r := &t.Record
 	r.Outcome = cmp.Or(holdOutcome(r.Shards), r.Outcome)
+	note := client.ParseNote(r.Text)
+	t.Details = detailsOf(&note, Terms{r.EffectiveDate, r.Overdraw})
+	t.SentID = who.VisibleSentID(&note, key.String())
 	t.Parts = b.NamedParts(ctx, r.Parts)
 	if t.Parts == nil {
 		t.Parts = []Part{b.loggedPart(ctx, r, &t.Logs)}

@@ -30,7 +30,6 @@ type bank struct {
 	url, config string
 	numbers     map[string]string // of the accounts, by name
 	responses   map[string]any    // by request and format
-	period      client.Period     // has all operations; a fixed KnownAt spares each read the wait for a final time
 	serial      int               // the last number that was used to make a value distinctive
 }
 
@@ -83,8 +82,6 @@ func (b *bank) awaitFinished() {
 	for len(must(b.client.InDoubt(ctx)).Transfers) > 0 || len(must(b.client.Search(ctx, client.SearchQuery{})).Behind) > 0 {
 		check(ctx.Err())
 	}
-	journal := must(b.client.Books().Journal(ctx, client.JournalQuery{}))
-	b.period = client.Period{From: firstDay, KnownAt: journal.KnownAt}
 }
 
 // read returns the parsed output of "GET PATH" or "raftbank ARGUMENTS" in a format.

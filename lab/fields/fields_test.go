@@ -23,11 +23,6 @@ var omissions = []omission{
 	{`\.(From|To|Amounts?)`, `@fees`, ``, "a company account's statement has only its own parts"},
 	{`Capture.Hold`, `{payee}|@fees|[Jj]ournal`, ``, "a hold is in its payer's statement, and not in the books"},
 	{`Hold.End`, `entries|[Hh]istory`, ``, "a statement's lines never change, but an expiry can"},
-
-	{`And|Currency|Note.(ID|Reference|Date|Metadata)|Capture.Hold`, `get-transfer {key} (csv|xlsx)`, ``, "to be added"},
-	{`Refund.(Note.Date|Note.Metadata|EffectiveDate|Overdraw)`, `get-transfer {parent}`, ``, "to be added"},
-	{`Currency|Reference`, `get-transfer {parent} (csv|xlsx)`, ``, "to be added"},
-	{`Currency|From`, `get-transfer {parent} json`, ``, "to be added"},
 }
 
 // unsent is the place that lacks a field if no operation sets it.

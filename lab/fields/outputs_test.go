@@ -79,7 +79,7 @@ func (r *reader) payments() {
 	r.request("GET /v1/transfers", tables)
 	r.request("raftbank find", tables)
 
-	r.call("Books.Journal", must(c.Books().Journal(ctx, client.JournalQuery{Period: r.period})))
+	r.call("Books.Journal", must(c.Books().Journal(ctx, client.JournalQuery{})))
 	r.request("GET /v1/books/journal", tables+" hledger")
 	r.request("raftbank books journal", tables+" hledger")
 
@@ -107,7 +107,7 @@ func (r *reader) statements(word string, a client.Account, formats string) {
 		r.request(route+"?from="+firstDay+"T00:00:00Z", formats)
 		r.request(command+" --from "+firstDay, formats)
 
-		r.call("History "+word+" Effective", history(client.HistoryOptions{Effective: r.period}))
+		r.call("History "+word+" Effective", history(client.HistoryOptions{Effective: client.Period{From: firstDay}}))
 		r.request(route+"?effective_from="+firstDay, formats)
 		r.request(command+" --effective-from "+firstDay, formats)
 	}

@@ -13,6 +13,7 @@ import (
 	"raftbank/internal/bank"
 	"raftbank/internal/frontend/cli/exit"
 	"raftbank/internal/frontend/cli/output"
+	"raftbank/internal/frontend/lists"
 	"raftbank/internal/frontend/report"
 	"raftbank/internal/text/human"
 	"raftbank/internal/text/safetext"
@@ -35,9 +36,9 @@ type transferRecord struct {
 	client.TransferRecord
 	client.Explain
 	report.Refunds
-	SentID string          `json:"sent_id,omitempty"` // as in report.Transfer
-	Total  []client.Money  `json:"total,omitempty"`   // of a payment that is not aborted
-	others [][]report.Part // the parts of Others, with the names of accounts
+	SentID string         `json:"sent_id,omitempty"` // as in report.Transfer
+	Total  []client.Money `json:"total,omitempty"`   // of a payment that is not aborted
+	trace  *bank.Trace
 	shown  report.Transfer // with the names of accounts
 }
 
@@ -83,38 +84,41 @@ func (a *App) runGetTransfer(ctx context.Context, word string) error {
 
 // recordOf converts a trace for printing.
 func recordOf(t *bank.Trace) transferRecord {
-	v := transferRecord{TransferRecord: t.Record, Explain: t.Logs, Refunds: refundsOf(t), Total: t.Total}
+	v := transferRecord{TransferRecord: t.Record, Explain: t.Logs, Refunds: refundsOf(t), Total: t.Total, trace: t}
 	v.shown = report.Transfer{Parts: reportParts(t.Parts), Total: t.Total}
 	if len(t.Parts) == 1 {
 		v.shown.Parts[0].Amount = v.Amount // which can be "all", or unknown
 	}
-	for _, parts := range t.Others {
-		v.others = append(v.others, reportParts(parts))
-	}
 	return v
+}
+
+// partRows returns a row of get-transfer for each part of the payment.
+func (a *App) partRows(v *transferRecord) (rows []lists.Row) {
+	total := a.totalColumn(v.Total)
+	for i, p := range payments(&v.shown) {
+		currency := client.Currency(p.Currency)
+		row := lists.Row{"cluster": "bank", "kind": string(v.Kind), "outcome": string(v.Outcome), "reason": string(v.Reason),
+			"from": p.From, "to": p.To, "amount": a.decimals(p.Amount, currency), "currency": p.Currency, "total": total(currency),
+			"key": v.ID, "sent_id": v.trace.SentID, "hold": v.Hold, "refund_of": v.RefundOf}
+		if i < len(v.Refundable) {
+			row["refundable"] = a.decimals(v.Refundable[i].String(), currency)
+		}
+		rows = append(rows, row.WithDetails(&v.trace.Details))
+	}
+	return rows
 }
 
 // recordTable prints the transfer, and a row for each change of it. Times are the leaders' clocks, for display alone. In plain the
 // first rows are its payments, with bank as cluster.
 func (a *App) recordTable(w io.Writer, v transferRecord) {
 	var rows [][]string
-	columns := ">after_us cluster #index #term kind >from >to #amount outcome reason servers"
+	columns := lists.Timeline
 	first := v.Events[0].TimeNs
 	if a.Format != output.Table {
-		columns += " #refundable refund refund_of #total key effective_date overdraw"
-		total, overdraw := a.totalColumn(v.Total), ""
-		if v.Overdraw {
-			overdraw = "true"
+		columns = lists.Lookup
+		for _, row := range append(a.partRows(&v), a.refundRows(&v)...) {
+			rows = append(rows, columns.Cells(row))
 		}
-		for i, p := range payments(&v.shown) {
-			left := ""
-			if i < len(v.Refundable) {
-				left = a.decimals(v.Refundable[i].String(), client.Currency(p.Currency))
-			}
-			rows = append(rows, []string{"", "bank", "", "", string(v.Kind), p.From, p.To, a.decimals(p.Amount, client.Currency(p.Currency)), string(v.Outcome), string(v.Reason), "",
-				left, "", v.RefundOf, total(client.Currency(p.Currency)), v.ID, v.EffectiveDate, overdraw})
-		}
-		rows = append(rows, a.refundRows(&v)...)
 	} else {
 		h := headline{verdict: strings.ToUpper(string(v.Outcome)), right: cmp.Or(v.SentID, v.ID)}
 		if v.Reason != "" {
@@ -141,12 +145,12 @@ func (a *App) recordTable(w io.Writer, v transferRecord) {
 		if a.Format == output.Table {
 			after = human.Millis(float64(e.TimeNs-first) / 1000)
 		}
-		row := []string{after, e.Cluster, fmt.Sprint(e.Index), fmt.Sprint(e.Term), e.Kind, "", "", "", e.Outcome, e.Reason, human.Ranges(e.Servers), "", "", "", "", "", "", ""}
-		rows = append(rows, row[:len(strings.Fields(columns))])
+		rows = append(rows, columns.Cells(lists.Row{"after_us": after, "cluster": e.Cluster, "index": fmt.Sprint(e.Index), "term": fmt.Sprint(e.Term),
+			"kind": e.Kind, "outcome": e.Outcome, "reason": e.Reason, "servers": human.Ranges(e.Servers)}))
 	}
-	a.grid(w, columns, "term", rows)
-	for _, other := range v.others {
-		a.tellf("warning: the id is ambiguous: another payment has committed under it: %s", strings.Join(a.partTexts(other), ", "))
+	a.grid(w, columns.String(), "term", rows)
+	for _, other := range v.trace.Others {
+		a.tellf("warning: the id is ambiguous: another payment has committed under it: %s", strings.Join(a.partTexts(reportParts(other)), ", "))
 	}
 	if v.RefundsUnknown {
 		a.notef("the payment's refunds are not shown, because a cluster did not answer")

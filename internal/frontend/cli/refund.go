@@ -13,6 +13,7 @@ import (
 	"raftbank/internal/bank"
 	"raftbank/internal/client/clienthook"
 	"raftbank/internal/frontend/cli/exit"
+	"raftbank/internal/frontend/lists"
 	"raftbank/internal/frontend/report"
 	"raftbank/internal/text/safetext"
 )
@@ -127,7 +128,8 @@ func refundsOf(t *bank.Trace) report.Refunds {
 	out := report.Refunds{Refunded: all.Refunded, Refundable: all.Refundable, RefundsUnknown: t.RefundsUnknown}
 	for _, r := range all.Refunds {
 		out.Refunds = append(out.Refunds, report.Refund{
-			ID: r.Key.String(), SentID: sentID(r.ID, r.Key), Outcome: r.Status, CommittedAt: r.CommittedAt, Amounts: r.Amounts, Reference: r.Reference,
+			ID: r.Key.String(), SentID: sentID(r.ID, r.Key), Outcome: r.Status, CommittedAt: r.CommittedAt,
+			Amounts: r.Amounts, Parts: r.Parts, Details: r.Details,
 		})
 	}
 	return out
@@ -156,12 +158,14 @@ func (a *App) refundLines(w io.Writer, parts []report.Part, all *report.Refunds)
 }
 
 // refundRows returns a row of get-transfer for each part of each refund of a payment.
-func (a *App) refundRows(v *transferRecord) (rows [][]string) {
+func (a *App) refundRows(v *transferRecord) (rows []lists.Row) {
 	for _, r := range v.Refunds.Refunds {
 		for i, amount := range r.Amounts {
 			if p := v.shown.Parts[i]; !amount.IsZero() {
 				money := a.decimals(amount.String(), client.Currency(p.Currency))
-				rows = append(rows, []string{"", "refund", "", "", "", p.To, p.From, money, string(r.Outcome), "", "", "", r.Name(), v.ID, "", r.ID, "", ""})
+				row := lists.Row{"cluster": "refund", "from": p.To, "to": p.From, "amount": money, "currency": p.Currency,
+					"outcome": string(r.Outcome), "refund": r.Name(), "refund_of": v.ID, "key": r.ID, "sent_id": r.SentID}
+				rows = append(rows, row.WithDetails(&r.Details))
 			}
 		}
 	}

@@ -8,7 +8,8 @@ import (
 // Row has the cells of one row by column name. A missing cell is empty.
 type Row map[string]string
 
-// Columns are the names of a table's columns. The prefix # marks a number.
+// Columns are the names of a table's columns. The prefix # marks a number, and > another
+// column that is aligned to the right.
 type Columns []string
 
 // String returns the columns separated by spaces.
@@ -18,7 +19,7 @@ func (c Columns) String() string { return strings.Join(c, " ") }
 func (c Columns) Cells(row Row) []string {
 	cells := make([]string, len(c))
 	for i, name := range c {
-		cells[i] = row[strings.TrimPrefix(name, "#")]
+		cells[i] = row[strings.TrimLeft(name, "#>")]
 	}
 	return cells
 }
@@ -54,6 +55,13 @@ var (
 	Closing     = define(closingFields, "", "")
 	Totals      = define(totalFields, "", "")
 	Events      = define(eventFields, "", "")
+)
+
+// The columns of get-transfer, which HTTP does not export. They must not be modified.
+var (
+	// Timeline is for the table format, which describes the payment above the table.
+	Timeline = Columns(strings.Fields(">after_us cluster #index #term kind >from >to #amount outcome reason servers"))
+	Lookup   = slices.Concat(Timeline, strings.Fields("#refundable refund refund_of #total key effective_date overdraw currency sent_id hold reference value_date metadata"))
 )
 
 // define returns a list whose columns begin with the released ones of each interface, and continue

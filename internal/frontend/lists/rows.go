@@ -96,6 +96,11 @@ func (f Format) Event(x *bank.Event) []Row {
 	return rows
 }
 
+// WithDetails adds the cells of a payment's details to the row, and returns it.
+func (r Row) WithDetails(d *bank.Details) Row {
+	return r.withText(d.Reference, d.Date, d.Metadata).withTerms(d.EffectiveDate, d.Overdraw)
+}
+
 func (r Row) withText(reference, date string, metadata map[string]string) Row {
 	r["reference"], r["value_date"], r["metadata"] = reference, date, metadataCell(metadata)
 	return r

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"raftbank/client"
+	"raftbank/internal/bank"
 )
 
 // Refunds is what has been refunded of a payment. The amounts are by part of the payment.
@@ -23,7 +24,8 @@ type Refund struct {
 	Outcome     client.Outcome  `json:"outcome"`           // committed or in-doubt
 	CommittedAt time.Time       `json:"committed_at,omitzero"`
 	Amounts     []client.Amount `json:"amounts"`
-	Reference   string          `json:"reference,omitempty"`
+	Parts       []bank.Part     `json:"parts"`
+	bank.Details
 }
 
 // Name returns the id as the user knows it.
