@@ -9,7 +9,7 @@ import (
 )
 
 // This file keeps the server's list bank_accounts and the log's in agreement (docs/internals/protocol.md,
-// "Names of the bank's own accounts"). Clients compare their list with the server's when they connect.
+// "Names of the company accounts"). Clients compare their list with the server's when they connect.
 
 // proposeChanges queues changes for the log. If they raise the shard to ledger.LevelNames, this
 // server's names follow in the same command, so no shard is at that level without them.
