@@ -7,10 +7,12 @@
 //   - What the bank stores is only ever set as text (dom.js).
 //   - Amounts are BigInts, formatted with the decimal places that the bank reports (format.js).
 //   - A request that moves money keeps its id until its outcome is known (once.js).
+//   - Every request goes through api.js, and names its route as the OpenAPI document does.
 //   - A user is offered only what the token allows (session.js). The API enforces it.
 //
 // lint/run checks the modules with tsc and ESLint, against types generated from the OpenAPI
-// document. lab/browser presses every button.
+// document: each request's method, route, parameters and body, and the use of its response. A route
+// that is not in the document is declared in lint/routes.d.ts. lab/browser presses every button.
 //
 // Read first: files/main.js.
 package console

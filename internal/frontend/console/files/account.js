@@ -1,6 +1,6 @@
 // The page of one account: its balance now or in the past, statement, holds and settings.
 
-import { asProblem, call, find, get, invalid, url, withQuery } from "./api.js";
+import { asProblem, call, find, get, invalid, url } from "./api.js";
 import { accountsTable, openAccountDialog, states } from "./accounts.js";
 import { openDialog } from "./dialog.js";
 import { button, card, dot, el, fill, heading, input, labelled, select, update } from "./dom.js";
@@ -21,9 +21,8 @@ import { every, PagedList, showPage, timestamp } from "./view.js";
  */
 export async function accountPage(view, asked) {
   const { signal } = view;
-  const path = url`v1/accounts/${asked}`;
-  /** @type {api.Account | null} */
-  const found = await find(path, signal);
+  const path = { account: asked };
+  const found = await find("/v1/accounts/{account}", { path, signal });
   if (!found) return missingAccountPage(view, asked);
   const name = found.name ?? found.account;
   if (isBanks(name)) return banksAccountPage(view, name, found.balances ?? {});
@@ -40,7 +39,7 @@ export async function accountPage(view, asked) {
     el("div", "two", statement.element, el("div", "stack", lists.map((list) => list.element), pastBalanceCard(path, currency, signal), settings, changes.element)));
   await Promise.all([
     every(2000, signal, async () => {
-      account = await get(path, signal);
+      account = await get("/v1/accounts/{account}", { path, signal });
       update(state, dot(account.state === "open" ? "" : account.state === "closed" ? "no" : "warn", capital(words(account.state))), currency && `, in ${currency}`,
         account.pending_in !== "0" && `. ${moneyIn(account.pending_in ?? "0", currency)} is on its way in`);
       update(equation, equationOf(account));
@@ -82,7 +81,7 @@ function settingsCard(current) {
 }
 
 /** @param {api.Account} account */
-function openChangeDialog({ account, name = account, currency, credit_line = "0", state = "open", version, metadata = {} }) {
+function openChangeDialog({ account, name = account, currency, credit_line = "0", state = "open", version = 0, metadata = {} }) {
   const stateField = select("state", states, state);
   const line = input("credit_line", { inputmode: "decimal", required: true, value: money(credit_line, currency) });
   const text = el("textarea", { name: "metadata", placeholder: "crm=42", spellcheck: "false" });
@@ -96,8 +95,9 @@ function openChangeDialog({ account, name = account, currency, credit_line = "0"
     async run({ signal }) {
       const amount = parseMoney(line.value, currency);
       if (amount === null) throw invalid(invalidAmount(line.value, currency));
-      const body = { version, state: stateField.value, credit_line: String(amount), metadata: text.value === before ? undefined : parseMetadata(text.value) };
-      await call("PATCH", url`v1/accounts/${account}`, { body, signal });
+      const chosen = /** @type {keyof typeof states} */ (stateField.value);
+      const body = { version, state: chosen, credit_line: String(amount), metadata: text.value === before ? undefined : parseMetadata(text.value) };
+      await call("PATCH", "/v1/accounts/{account}", { path: { account }, body, signal });
       return `Changed ${name}.`;
     },
   });
@@ -121,7 +121,7 @@ function openEraseAllDialog({ account, name = account }) {
     submit: button("confirm-erase-account", "Erase permanently", null),
     async run({ signal, say }) {
       say("Searching the bank's history. Keep this dialog open …");
-      await call("DELETE", url`v1/accounts/${account}/text`, { signal });
+      await call("DELETE", "/v1/accounts/{account}/text", { path: { account }, signal });
       return "All text is erased.";
     },
   });
@@ -134,14 +134,14 @@ function openEraseDialog({ account, name = account }) {
     intro: `The metadata of ${name} is erased permanently. Its name, balance and payments are kept, and so are earlier backups.`,
     submit: button("confirm-erase-metadata", "Erase permanently", null),
     async run({ signal }) {
-      await call("DELETE", url`v1/accounts/${account}/metadata`, { signal });
+      await call("DELETE", "/v1/accounts/{account}/metadata", { path: { account }, signal });
       return "The metadata is erased.";
     },
   });
 }
 
 /**
- * @param {string} path of the account
+ * @param {{account: string}} path
  * @param {string} currency
  * @param {AbortSignal} signal
  */
@@ -156,8 +156,7 @@ function changesCard(path, currency, signal) {
   const list = new PagedList({
     empty: "No changes.",
     async read(after) {
-      /** @type {api.AccountChangePage} */
-      const page = await get(withQuery(`${path}/changes`, { after, limit: 10 }), signal);
+      const page = await get("/v1/accounts/{account}/changes", { path, query: { after, limit: 10 }, signal });
       return { items: page.changes, next: page.next };
     },
     show(changes) {
@@ -169,7 +168,7 @@ function changesCard(path, currency, signal) {
 
 /**
  * Returns a card that reads the balance at a moment in the past.
- * @param {string} path of the account
+ * @param {{account: string}} path
  * @param {string} currency
  * @param {AbortSignal} signal
  */
@@ -179,8 +178,7 @@ function pastBalanceCard(path, currency, signal) {
   const form = el("form", "filter flush", el("span", "grow", at), button("past-balance", "Show", null));
   const show = async () => {
     try {
-      /** @type {api.Account} */
-      const then = await get(withQuery(path, { at: timestamp(new Date(at.value), at.value) }), signal);
+      const then = await get("/v1/accounts/{account}", { path, query: { at: timestamp(new Date(at.value), at.value) }, signal });
       const amounts = then.balances ? Object.entries(then.balances).map(([code, n]) => moneyIn(n, code)) : [moneyIn(then.balance ?? "0", currency)];
       /** @type {[string, string][]} */
       const pairs = [["Balance", amounts.join(", ") || "0"], ["Available", then.available ? moneyIn(then.available, currency) : ""],
@@ -206,9 +204,8 @@ function pastBalanceCard(path, currency, signal) {
 async function banksAccountPage(view, name, used) {
   const { signal } = view;
   const body = el("tbody");
-  const path = url`v1/accounts/${name}`;
-  /** @type {api.Chart} */
-  const chart = await get("v1/books", signal);
+  const path = { account: name };
+  const chart = await get("/v1/books", { signal });
   const type = chart.accounts.find((a) => a.name === name)?.type ?? "unclassified";
   const statement = statementCard(view, name, Object.keys(used).filter((code) => code || used[code] !== "0").sort((a, b) => Number(!a) - Number(!b)));
   showPage(view, name,
@@ -223,8 +220,7 @@ async function banksAccountPage(view, name, used) {
       statement.element));
   await Promise.all([
     every(2000, signal, async () => {
-      /** @type {api.Account} */
-      const { balances = {} } = await get(path, signal);
+      const { balances = {} } = await get("/v1/accounts/{account}", { path, signal });
       update(body, Object.entries(balances).map(([currency, balance]) => el("tr", {}, amountCells(balance, currency))));
     }),
     every(10_000, signal, async () => inUse(statement.body) || statement.refresh()),
@@ -236,8 +232,7 @@ async function banksAccountPage(view, name, used) {
  * @param {string} name
  */
 async function missingAccountPage(view, name) {
-  /** @type {api.AccountPage | null} */
-  const page = await find(withQuery("v1/accounts", { prefix: name.charAt(0).toLowerCase(), limit: 256 }), view.signal);
+  const page = await find("/v1/accounts", { query: { prefix: name.charAt(0).toLowerCase(), limit: 256 }, signal: view.signal });
   const similar = (page?.accounts ?? []).filter((a) => editDistance(name.toLowerCase(), a.name ?? "") <= 2 || a.name?.startsWith(`${name}:`)).slice(0, 5);
   const canOpen = may("accounts") && /^(?!\d+$)[a-z0-9][a-z0-9._:-]{0,63}$/.test(name);
   showPage(view, "Not found",

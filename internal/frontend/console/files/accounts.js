@@ -1,6 +1,6 @@
 // The list of accounts, now or at a moment in the past, and the dialog that opens one.
 
-import { call, get, url, withQuery } from "./api.js";
+import { call, get, prepare } from "./api.js";
 import { openDialog } from "./dialog.js";
 import { button, card, columns, dot, el, heading, input, labelled, select, update } from "./dom.js";
 import { money, words } from "./format.js";
@@ -18,18 +18,18 @@ export async function accountsPage(view) {
   const { query, signal } = view;
   const filters = () => {
     const at = query.get("at");
-    const { q, pair } = metadataFilter(query.get("metadata"));
+    const { q, metadata } = metadataFilter(query.get("metadata"));
     return {
-      prefix: query.get("prefix")?.toLowerCase(), owner: query.get("owner"), currency: query.get("currency")?.toUpperCase(), state: query.get("state"),
-      at: at && timestamp(new Date(at), at), q, ...pair,
+      prefix: query.get("prefix")?.toLowerCase(), owner: query.get("owner"), currency: query.get("currency")?.toUpperCase(),
+      state: /** @type {keyof typeof states | null} */ (query.get("state")), // the API rejects any other
+      at: at && timestamp(new Date(at), at), q, metadata,
     };
   };
   const table = el("div");
   const list = new PagedList({
     empty: "No named accounts match.",
     async read(after) {
-      /** @type {api.AccountPage} */
-      const page = await get(withQuery("v1/accounts", { ...filters(), after, limit: 50 }), signal);
+      const page = await get("/v1/accounts", { query: { ...filters(), after, limit: 50 }, signal });
       return { items: page.accounts, next: page.next, warning: page.accounts.some((a) => a.provisional) ? "Provisional: this moment is not final yet." : "" };
     },
     show: (accounts) => { update(table, accounts.length > 0 && accountsTable(accounts)); },
@@ -44,12 +44,12 @@ export async function accountsPage(view) {
         labelled("Owner", input("owner")), labelled("Metadata", input("metadata", { placeholder: "crm=8841" })),
         labelled("Currency", input("currency", { maxlength: 4 })),
         labelled("State", select("state", { "": "Any", ...Object.fromEntries(Object.keys(states).map((state) => [state, words(state)])) })),
-        labelled("Moment", input("at", { type: "datetime-local", step: "any" })), downloadButtons("v1/accounts", filters)),
+        labelled("Moment", input("at", { type: "datetime-local", step: "any" })), downloadButtons(() => prepare("GET", "/v1/accounts", { query: filters() }))),
       list.note, table, list.more),
     others);
   await Promise.all([
     every(30_000, signal, () => list.refresh()),
-    every(30_000, signal, async () => { update(others, otherAccounts(await get("v1/status", signal), await get("v1/books", signal))); }),
+    every(30_000, signal, async () => { update(others, otherAccounts(await get("/v1/status", { signal }), await get("/v1/books", { signal }))); }),
   ]);
 }
 
@@ -89,7 +89,7 @@ export function openAccountDialog(preset = "") {
     body: [labelled("Name", name), labelled("Currency", currency)],
     submit: button("confirm-open", "Open", null),
     async run({ signal }) {
-      await call("PUT", url`v1/accounts/${name.value.trim()}`, { body: { currency: currency.value.trim().toUpperCase() }, signal });
+      await call("PUT", "/v1/accounts/{account}", { path: { account: name.value.trim() }, body: { currency: currency.value.trim().toUpperCase() }, signal });
       return ["Opened ", accountLink(name.value.trim()), "."];
     },
   });

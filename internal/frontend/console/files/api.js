@@ -1,4 +1,7 @@
 // Calls the HTTP API, which is the console's only way to the bank.
+//
+// Callers name a route as the OpenAPI document does. lint/routes.d.ts derives from it the types of
+// the parameters, the body and the response.
 
 import { decimalPlaces } from "./format.js";
 
@@ -62,16 +65,40 @@ export function onUnauthorized(handler) {
   signIn = handler;
 }
 
-/** @typedef {{body?: object, signal?: AbortSignal}} Options */
+/** @typedef {{path?: Record<string, string | number>, query?: Query, body?: object, signal?: AbortSignal}} AnyOptions */
+
+/**
+ * Fills in a route. The address is relative, because the console may have a path prefix.
+ * @template {routes.Method} M
+ * @template {string} R
+ * @param {M} method
+ * @param {R} route
+ * @param {AnyOptions} options
+ * @returns {routes.Prepared<M, routes.Response<M, R>>}
+ */
+function build(method, route, { path = {}, query = {}, body }) {
+  const filled = route.slice(1).replace(/\{\w+\}/g, (name) => escapeValue(path[name.slice(1, -1)]));
+  return { method, path: /** @type {routes.Address<routes.Response<M, R>>} */ (withQuery(filled, query)), body };
+}
+
+/**
+ * Returns a request without sending it, for send, download or sendOnce.
+ * @template {routes.Method} M
+ * @template {routes.Route<M>} R
+ * @template {routes.Input<M, R>} I
+ * @param {M} method
+ * @param {R} route
+ * @param {routes.Exact<I, routes.Input<M, R>>} input
+ */
+export const prepare = (method, route, input) => build(method, route, /** @type {AnyOptions} */ (input));
 
 /**
  * Sends a request and returns its successful response. Throws a Problem.
- * @param {string} method
- * @param {string} path
- * @param {Options} options
+ * @param {{method: routes.Method, path: string, body?: object}} prepared
+ * @param {AbortSignal} [signal]
  * @returns {Promise<{headers: Headers, content: Blob}>}
  */
-async function request(method, path, { body, signal }) {
+async function request({ method, path, body }, signal) {
   let response, content;
   try {
     const headers = body ? { ...consolePath, "Content-Type": "application/json" } : consolePath;
@@ -84,7 +111,7 @@ async function request(method, path, { body, signal }) {
   if (response.ok) return { headers: response.headers, content };
   if (response.status === 401 && signIn && !(method === "POST" && path === "console/login")) {
     await signIn();
-    return request(method, path, { body, signal });
+    return request({ method, path, body }, signal);
   }
   throw new Problem(/** @type {api.Problem} */ (await parse(content, `${path} returned status ${response.status}`)));
 }
@@ -126,42 +153,52 @@ async function parse(content, what) {
  */
 export async function learnCurrency(code) {
   if (decimalPlaces.has(code)) return;
-  const { content } = await request("GET", url`v1/currencies/${code}`, {});
+  const { content } = await request(prepare("GET", "/v1/currencies/{currency}", { path: { currency: code } }));
   /** @type {unknown} */
   const currency = JSON.parse(await content.text());
-  decimalPlaces.set(code, /** @type {api.Currency} */ (currency).decimal_places);
+  decimalPlaces.set(code, /** @type {routes.Response<"GET", "/v1/currencies/{currency}">} */ (currency).decimal_places);
 }
 
 /**
- * Sends a request and returns the body of its response. Throws a Problem.
+ * Sends a prepared request and returns the body of its response. Throws a Problem.
  * @template T
- * @param {string} method
- * @param {string} path
- * @param {Options} options
+ * @param {routes.Prepared<routes.Method, T>} prepared
+ * @param {AbortSignal} [signal]
  * @returns {Promise<T>}
  */
-export async function call(method, path, options = {}) {
-  const value = await parse((await request(method, path, options)).content, `${path} responded`);
-  options.signal?.throwIfAborted();
+export async function send(prepared, signal) {
+  const value = await parse((await request(prepared, signal)).content, `${prepared.path} responded`);
+  signal?.throwIfAborted();
   return /** @type {T} */ (value);
 }
 
 /**
- * @template T
- * @param {string} path
- * @param {AbortSignal} [signal]
- * @returns {Promise<T>}
+ * Prepares a request and sends it.
+ * @template {routes.Method} M
+ * @template {routes.Route<M>} R
+ * @template {routes.Options<M, R>} O
+ * @param {M} method
+ * @param {R} route
+ * @param {routes.Exact<O, routes.Options<M, R>>} options
  */
-export const get = (path, signal) => call("GET", path, { signal });
+export const call = (method, route, options) => send(build(method, route, /** @type {AnyOptions} */ (options)), options.signal);
+
+/**
+ * @template {routes.Route<"GET">} R
+ * @template {routes.Options<"GET", R>} O
+ * @param {R} route
+ * @param {routes.Exact<O, routes.Options<"GET", R>>} options
+ */
+export const get = (route, options) => call("GET", route, options);
 
 /**
  * Like get, but returns null if the thing does not exist or cannot have such a name.
- * @template T
- * @param {string} path
- * @param {AbortSignal} [signal]
- * @returns {Promise<T | null>}
+ * @template {routes.Route<"GET">} R
+ * @template {routes.Options<"GET", R>} O
+ * @param {R} route
+ * @param {routes.Exact<O, routes.Options<"GET", R>>} options
  */
-export const find = (path, signal) => unlessMissing(get(path, signal));
+export const find = (route, options) => unlessMissing(get(route, options));
 
 /**
  * @template T
@@ -176,35 +213,46 @@ async function unlessMissing(response) {
   }
 }
 
+/** @param {string | number} value */
+const escapeValue = (value) => encodeURIComponent(value).replace(/%3A|%40/g, decodeURIComponent);
+
 /**
- * A template tag that escapes the values in a path: url`v1/accounts/${name}`.
+ * A template tag that escapes the values in the address of a page: url`#/accounts/${name}`.
  * @param {TemplateStringsArray} parts
  * @param {string[]} values
  */
-export const url = (parts, ...values) => String.raw(parts, ...values.map((v) => encodeURIComponent(v).replace(/%3A|%40/g, decodeURIComponent)));
+export const url = (parts, ...values) => String.raw(parts, ...values.map(escapeValue));
 
-/** @typedef {Record<string, string | number | null | undefined>} Query */
+/** @typedef {Record<string, string | number | Record<string, string> | null | undefined>} Query */
 
 /**
- * Appends the parameters that have a value to a path.
+ * Appends the parameters that have a value to a path. An object becomes name[key]=value.
  * @param {string} path
  * @param {Query} parameters
  */
 export function withQuery(path, parameters) {
-  const query = new URLSearchParams(Object.entries(parameters).flatMap(([name, value]) => (value ? [[name, String(value)]] : []))).toString();
-  return query ? `${path}?${query}` : path;
+  const query = new URLSearchParams();
+  for (const [name, value] of Object.entries(parameters)) {
+    if (!value) continue;
+    if (typeof value === "object") {
+      for (const [key, inner] of Object.entries(value)) query.append(`${name}[${key}]`, inner);
+    } else {
+      query.append(name, String(value));
+    }
+  }
+  const text = query.toString();
+  const separator = path.includes("?") ? "&" : "?";
+  return text ? path + separator + text : path;
 }
 
 /**
- * Saves a whole list as a file, with its times in the browser's time zone unless the filters have one.
- * Throws a Problem, which a plain link could not show.
- * @param {string} path
- * @param {Query} filters
+ * Saves a whole list as a file. Throws a Problem, which a plain link could not show.
+ * @param {routes.Prepared<"GET">} list
  * @param {"csv" | "xlsx" | "hledger"} format
+ * @param {string} zone of the times in the file; by default the browser's
  */
-export async function download(path, filters, format) {
-  const zone = Intl.DateTimeFormat().resolvedOptions().timeZone;
-  const { headers, content } = await request("GET", withQuery(path, { time_zone: zone, ...filters, format }), {});
+export async function download(list, format, zone = Intl.DateTimeFormat().resolvedOptions().timeZone) {
+  const { headers, content } = await request({ ...list, path: withQuery(list.path, { time_zone: zone, format }) });
   const link = document.createElement("a");
   link.download = /filename="?([^";]+)/.exec(headers.get("Content-Disposition") ?? "")?.[1] ?? `raftbank.${format}`;
   link.href = URL.createObjectURL(content);

@@ -39,7 +39,7 @@ export function attentionCard(signal) {
   const readFrozen = async () => {
     frozenAt = performance.now();
     try {
-      frozen = await get(`v1/accounts?state=frozen&limit=${maxFrozen + 1}`, signal);
+      frozen = await get("/v1/accounts", { query: { state: "frozen", limit: maxFrozen + 1 }, signal });
     } catch (error) {
       asProblem(error); // the servers' card says which cluster is unavailable
       frozenAt = -Infinity;
@@ -60,7 +60,7 @@ export function attentionCard(signal) {
     async refresh(latest) {
       status = latest;
       if (performance.now() - frozenAt > frozenEveryMs) void readFrozen();
-      doubts = await get("console/in-doubt", signal);
+      doubts = await get("/console/in-doubt", { signal });
       show();
     },
   };

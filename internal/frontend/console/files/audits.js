@@ -1,6 +1,6 @@
 // Audits: is all the money there, now or at the end of a past day?
 
-import { asProblem, call, get, withQuery } from "./api.js";
+import { asProblem, call, get, prepare } from "./api.js";
 import { button, columns, dot, el, fill, heading, input, labelled } from "./dom.js";
 import { clock, counted, day, digits, duration, isoDate, midnight, money, sum } from "./format.js";
 import { may } from "./session.js";
@@ -30,7 +30,7 @@ export async function auditsPage(view) {
     }
     running = false;
   };
-  const auditNow = () => run(async () => currentCard(await call("POST", "v1/audits", { signal })));
+  const auditNow = () => run(async () => currentCard(await call("POST", "/v1/audits", { signal })));
   const yesterday = isoDate(midnight(isoDate(Date.now()), -1));
   const date = input("day", { type: "date", required: true, value: yesterday, max: isoDate(Date.now()) });
   const time = input("time", { type: "time", step: "any" });
@@ -40,7 +40,7 @@ export async function auditsPage(view) {
     const lastNanosecond = new Date(midnight(date.value, 1).getTime() - 1).toISOString().replace("Z", "999999Z");
     const at = time.value ? new Date(`${date.value}T${time.value}`).toISOString() : lastNanosecond;
     const label = time.value ? `on ${day(midnight(date.value))} at ${time.value}` : `at the end of ${day(midnight(date.value))}`;
-    void run(async () => closingCard(await get(withQuery("v1/audit", { at }), signal), label, at));
+    void run(async () => closingCard(await get("/v1/audit", { query: { at }, signal }), label, at));
   });
   showPage(view, "Audits", heading("Audits", sentence, button("audit", "Run audit", auditNow, { class: "main" })),
     el("section", "card", el("h2", {}, "Audit a past day"),
@@ -54,7 +54,7 @@ export async function auditsPage(view) {
 const currentCard = (audit) => resultCard(audit, `at ${clock(Date.now(), "seconds")}`,
   `Audit ${audit.epoch} added up ${counted(audit.accounts, "account")} in ${duration(audit.duration_us)}. ` +
     `The totals include ${counted(audit.unfinished, "transfer")} in progress between clusters.`,
-  downloadButtons(`v1/audits/${audit.epoch}/balances`, () => ({}), { prefix: "Balances as " }));
+  downloadButtons(() => prepare("GET", "/v1/audits/{audit}/balances", { path: { audit: audit.epoch } }), { prefix: "Balances as " }));
 
 /**
  * @param {api.PastAudit} audit
@@ -63,7 +63,7 @@ const currentCard = (audit) => resultCard(audit, `at ${clock(Date.now(), "second
  */
 const closingCard = (audit, label, at) => resultCard(audit, label,
   `${counted(audit.accounts, "account")}${audit.in_transit.length ? `, and ${counted(audit.in_transit.length, "transfer")} in transit between clusters` : ""}.`,
-  downloadButtons("v1/audit/balances", () => ({ at }), { prefix: "Balances as " }));
+  downloadButtons(() => prepare("GET", "/v1/audit/balances", { query: { at } }), { prefix: "Balances as " }));
 
 /** @typedef {{currency?: string, customers: string, bank: string, in_transit?: string}} Total */
 

@@ -2,7 +2,7 @@
 //
 // A report reads the bank's whole history. It is therefore read when the user asks, and never polled.
 
-import { get, withQuery } from "./api.js";
+import { get, prepare, send, withQuery } from "./api.js";
 import { chartCard } from "./chart.js";
 import { card, dot, el, heading, update } from "./dom.js";
 import { date, moment } from "./format.js";
@@ -31,8 +31,7 @@ export async function booksPage(view, name) {
   const tab = name || "trial-balance";
   const title = tabs.get(tab);
   if (!title) throw new URIError(`the books have no page ${name}`);
-  /** @type {api.Chart} */
-  let chart = await get("v1/books", signal);
+  let chart = await get("/v1/books", { signal });
   if (!query.get("from") && !query.get("to")) {
     for (const [end, day] of Object.entries(periodOf(chart.today, 1))) query.set(end, day);
   }
@@ -48,7 +47,7 @@ export async function booksPage(view, name) {
   showMenu();
   showChart();
   showPage(view, title, top, menu, body);
-  if (tab !== "accounts" && tab !== "periods") {
+  if (tab === "trial-balance" || tab === "income-statement" || tab === "balance-sheet" || tab === "journal") {
     const report = new Report(view, tab, chart.time_zone);
     const form = periodForm(query, { today: chart.today, hasFrom: tab !== "balance-sheet", hasGroups: report.hasGroups }, () => {
       showMenu();
@@ -59,7 +58,7 @@ export async function booksPage(view, name) {
     void report.load();
   }
   await every(30_000, signal, async () => {
-    chart = await get("v1/books", signal);
+    chart = await get("/v1/books", { signal });
     showChart();
   });
 }
@@ -77,8 +76,10 @@ class Report {
   #tables = el("div", "stack");
   /** @type {Head | undefined} of what is shown */
   #head;
-  /** @type {import("./api.js").Query} the parameters that it was asked with */
-  #asked = {};
+  /** @type {{from?: string | null, to?: string | null, known_at?: string | null}} the period that it was asked for */
+  #period = {};
+  /** @type {string | null} the patterns that it was asked with */
+  #groups = null;
   #reading = new AbortController();
   #view;
   #name;
@@ -88,16 +89,14 @@ class Report {
 
   /**
    * @param {View} view
-   * @param {string} name
+   * @param {"trial-balance" | "income-statement" | "balance-sheet" | "journal"} name
    * @param {string} zone the bank's
    */
   constructor(view, name, zone) {
     this.#view = view;
     this.#name = name;
     this.hasGroups = name === "trial-balance" || name === "balance-sheet";
-    // With the time of the report on the page, a download has the same amounts.
-    this.#downloads = downloadButtons(`v1/books/${name}`, () => ({ ...this.#asked, known_at: this.#head?.known_at, time_zone: zone }),
-      { hint: `Download this report. Times are in ${zone}.`, hledger: name === "journal" });
+    this.#downloads = downloadButtons(() => this.#export(), { hint: `Download this report. Times are in ${zone}.`, hledger: name === "journal", zone });
     this.#downloads.hidden = true;
     this.#list = name === "journal" ? this.#journal() : this.#sums();
     this.elements = [el("div", "head wrap", this.#title, this.#downloads), this.#list.note, this.#tables, this.#list.more];
@@ -108,23 +107,27 @@ class Report {
     const { query } = this.#view;
     this.#reading.abort();
     this.#reading = new AbortController();
-    this.#asked = {
-      from: this.#name === "balance-sheet" ? null : query.get("from"), to: query.get("to"), known_at: query.get("known_at"),
-      groups: this.hasGroups ? query.get("groups") : null,
-    };
+    this.#period = { from: this.#name === "balance-sheet" ? null : query.get("from"), to: query.get("to"), known_at: query.get("known_at") };
+    this.#groups = this.hasGroups ? query.get("groups") : null;
     this.#head = undefined;
     this.#downloads.hidden = true;
     return this.#list.load();
   }
 
+  /** Returns the request for a download. With the time of the report on the page, it has the same amounts. */
+  #export() {
+    const query = { ...this.#period, known_at: this.#head?.known_at };
+    if (this.#name === "journal") return prepare("GET", "/v1/books/journal", { query });
+    return prepare("GET", `/v1/books/${this.#name}`, { query: { ...query, groups: this.#groups } });
+  }
+
   /**
    * @template {Head} T
-   * @param {import("./api.js").Query} page
+   * @param {routes.Prepared<"GET", T>} request
    * @returns {Promise<T>}
    */
-  async #read(page) {
-    /** @type {T} */
-    const response = await get(withQuery(`v1/books/${this.#name}`, { ...this.#asked, ...page }), AbortSignal.any([this.#view.signal, this.#reading.signal]));
+  async #read(request) {
+    const response = await send(request, AbortSignal.any([this.#view.signal, this.#reading.signal]));
     this.#head = response;
     return response;
   }
@@ -140,9 +143,10 @@ class Report {
   #sums() {
     const read = async () => {
       const groups = this.#view.query.get("groups");
-      if (this.#name === "trial-balance") return trialBalance(await this.#read({}), groups);
-      if (this.#name === "income-statement") return incomeStatement(await this.#read({}), groups);
-      return balanceSheet(await this.#read({}), groups);
+      const query = { ...this.#period, groups: this.#groups };
+      if (this.#name === "trial-balance") return trialBalance(await this.#read(prepare("GET", "/v1/books/trial-balance", { query })), groups);
+      if (this.#name === "income-statement") return incomeStatement(await this.#read(prepare("GET", "/v1/books/income-statement", { query })), groups);
+      return balanceSheet(await this.#read(prepare("GET", "/v1/books/balance-sheet", { query })), groups);
     };
     /** @type {PagedList<HTMLElement>} a table for each currency */
     const list = new PagedList({
@@ -158,8 +162,7 @@ class Report {
     const list = new PagedList({
       empty: "No payments in this period.",
       read: async (after) => {
-        /** @type {api.JournalPage} */
-        const page = await this.#read({ after, limit: 50 });
+        const page = await this.#read(prepare("GET", "/v1/books/journal", { query: { ...this.#period, after, limit: 50 } }));
         return { items: page.payments, next: page.next };
       },
       show: (payments) => { this.#show(this.#head && payments.length > 0 && journalTable(this.#head, payments)); },
@@ -184,8 +187,7 @@ async function groupPage(view) {
     empty: "No account of this group had money in this period.",
     atLeast: 20,
     async read(after) {
-      /** @type {api.GroupPage} */
-      const page = await get(withQuery("v1/books/group", { name, ...period, known_at: query.get("known_at"), after, limit: 100 }), signal);
+      const page = await get("/v1/books/group", { query: { name, ...period, known_at: query.get("known_at"), after, limit: 100 }, signal });
       head = page;
       return { items: page.lines.filter((line) => (line.currency ?? "") === currency), next: page.next };
     },

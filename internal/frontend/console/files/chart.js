@@ -1,6 +1,6 @@
 // The chart of accounts, and the dialogs that open a company account and set its type.
 
-import { call, url } from "./api.js";
+import { call } from "./api.js";
 import { openDialog } from "./dialog.js";
 import { button, card, columns, el, input, labelled, select } from "./dom.js";
 import { capital } from "./format.js";
@@ -27,6 +27,9 @@ function typeField(selected) {
   return field;
 }
 
+/** @param {HTMLSelectElement} field from typeField */
+const chosenType = (field) => /** @type {keyof typeof types} */ (field.value);
+
 function openCompanyAccountDialog() {
   const name = input("name", { required: true, placeholder: "@vat or @revenue:usage" });
   const type = typeField("");
@@ -36,8 +39,7 @@ function openCompanyAccountDialog() {
     body: [labelled("Name", name), labelled("Type", type)],
     submit: button("confirm-open-company-account", "Open", null),
     async run({ signal }) {
-      /** @type {api.CompanyAccount} */
-      const opened = await call("POST", "v1/books/accounts", { body: { name: name.value.trim(), type: type.value }, signal });
+      const opened = await call("POST", "/v1/books/accounts", { body: { name: name.value.trim(), type: chosenType(type) }, signal });
       return ["Opened ", accountLink(opened.name), "."];
     },
   });
@@ -55,8 +57,7 @@ function openTypeDialog(name, current) {
     body: labelled("Type", type),
     submit: button("confirm-set-type", "Save", null),
     async run({ signal }) {
-      /** @type {api.CompanyAccount} */
-      const changed = await call("PATCH", url`v1/books/accounts/${name}`, { body: { type: type.value }, signal });
+      const changed = await call("PATCH", "/v1/books/accounts/{name}", { path: { name }, body: { type: chosenType(type) }, signal });
       return `${changed.name} has the type ${changed.type}.`;
     },
   });

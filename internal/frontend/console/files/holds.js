@@ -1,6 +1,6 @@
 // An account's active holds, and the dialogs that capture, release and extend a hold.
 
-import { call, get, invalid, url, withQuery } from "./api.js";
+import { call, get, invalid, prepare } from "./api.js";
 import { openDialog } from "./dialog.js";
 import { button, card, el, input, labelled, update } from "./dom.js";
 import { invalidAmount, localTime, moment, money, moneyIn, parseMoney } from "./format.js";
@@ -24,8 +24,7 @@ export function holdsCard(account, kind, signal) {
   const list = new PagedList({
     empty: "No money is held.",
     async read(after) {
-      /** @type {api.HoldPage} */
-      const page = await get(withQuery(url`v1/accounts/${account}/${kind}`, { after }), signal);
+      const page = await get(`/v1/accounts/{account}/${kind}`, { path: { account }, query: { after }, signal });
       return { items: page.holds, next: page.next };
     },
     show(holds, complete) {
@@ -56,12 +55,6 @@ export function holdButtons(current) {
   ];
 }
 
-/**
- * @param {api.Hold} hold
- * @param {string} action
- */
-const pathOf = (hold, action) => withQuery(`v1/holds/${hold.key}/${action}`, { from: hold.from });
-
 /** @param {api.Hold} hold */
 function openExtendDialog(hold) {
   const dayMs = 86_400_000;
@@ -72,8 +65,8 @@ function openExtendDialog(hold) {
     body: labelled("New expiry", until),
     submit: button("confirm-extend", "Set expiry", null),
     async run({ signal }) {
-      /** @type {api.Hold} */
-      const after = await call("PUT", pathOf(hold, "expiry"), { body: { expires_at: new Date(until.value).toISOString() }, signal });
+      const body = { expires_at: new Date(until.value).toISOString() };
+      const after = await call("PUT", "/v1/holds/{id}/expiry", { path: { id: hold.key }, query: { from: hold.from }, body, signal });
       return after.status === "held" ? `The hold lasts until ${moment(after.expires_at)}.` : "The hold has already ended.";
     },
   });
@@ -87,8 +80,7 @@ function openReleaseDialog(hold) {
     intro: `The money becomes available to ${payer} again, and can no longer be captured.`,
     submit: button("confirm-release", `Release ${moneyIn(hold.rest, hold.currency)}`, null),
     async run({ signal }) {
-      /** @type {api.Hold} */
-      const after = await call("PUT", pathOf(hold, "release"), { signal });
+      const after = await call("PUT", "/v1/holds/{id}/release", { path: { id: hold.key }, query: { from: hold.from }, signal });
       return `Released ${moneyIn(after.rest, after.currency)}.`;
     },
   });
@@ -116,9 +108,12 @@ function openCaptureDialog(hold) {
       const amount = parseMoney(field.value, currency);
       if (!amount) throw invalid(invalidAmount(field.value, currency));
       if (amount > BigInt(hold.rest)) throw invalid(`Only ${moneyIn(hold.rest, currency)} is still held.`);
-      const body = { amount: String(amount), reference: reference.value.trim() || undefined, ...terms.read() };
+      const body = { amount: String(amount), reference: reference.value.trim() || undefined, effective_date: terms.read().effective_date };
       try {
-        const capture = await sendOnce(`capture ${hold.key}`, (id) => ({ path: pathOf(hold, `captures/${id}`), body, description: "capture" }), progress);
+        const capture = await sendOnce(`capture ${hold.key}`, (id) => ({
+          ...prepare("PUT", "/v1/holds/{id}/captures/{capture}", { path: { id: hold.key, capture: id }, query: { from }, body }),
+          description: "capture",
+        }), progress);
         return `Captured ${moneyIn(capture.parts?.at(0)?.amount ?? amount, currency)}.`;
       } catch (error) {
         throw explainRefusal(error, [{ from, amount: body.amount, currency }]);

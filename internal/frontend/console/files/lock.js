@@ -60,8 +60,7 @@ function openCloseDialog({ today, closing_through, time_zone, time_zone_fixed })
     submit: confirming(button("confirm-close-period", "", null), "Close through", through),
     async run({ signal, say }) {
       say("Waiting for the transfers that are under way …");
-      /** @type {api.Chart} */
-      const chart = await call("POST", "v1/books/close", { body: { through: through.value }, signal });
+      const chart = await call("POST", "/v1/books/close", { body: { through: through.value }, signal });
       return [chart.unchanged ? "Nothing changed. " : "", ...lockState(chart)];
     },
   });
@@ -77,8 +76,7 @@ function openReopenDialog({ closed_through, closing_through, today }) {
     body: labelled("First day to reopen", from),
     submit: confirming(button("confirm-reopen", "", null), "Reopen from", from),
     async run({ signal }) {
-      /** @type {api.Chart} */
-      const chart = await call("POST", "v1/books/reopen", { body: { from: from.value }, signal });
+      const chart = await call("POST", "/v1/books/reopen", { body: { from: from.value }, signal });
       return [chart.unchanged ? "Nothing changed. " : "Reopened. ", ...lockState(chart)];
     },
   });
@@ -92,8 +90,7 @@ function openZoneDialog() {
     body: [labelled("Time zone", zone), el("datalist", { id: "zones" }, Intl.supportedValuesOf("timeZone").map((value) => el("option", { value })))],
     submit: button("confirm-set-zone", "Set permanently", null),
     async run({ signal }) {
-      /** @type {api.Chart} */
-      const chart = await call("PUT", "v1/books/time-zone", { body: { time_zone: zone.value.trim() }, signal });
+      const chart = await call("PUT", "/v1/books/time-zone", { body: { time_zone: zone.value.trim() }, signal });
       return `The bank's time zone is ${chart.time_zone}.`;
     },
   });

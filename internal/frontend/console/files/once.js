@@ -3,13 +3,15 @@
 // A request is stored with its id before it is sent, and removed when its outcome is known. Until
 // then, every attempt with the same subject sends the stored request, even after a reload.
 
-import { asProblem, call } from "./api.js";
+import { asProblem, send } from "./api.js";
 import { session } from "./session.js";
 
 /**
+ * A request from prepare, with a description. One that an earlier version stored has no method.
  * @typedef {object} Order
- * @property {string} path with the id
- * @property {object} body
+ * @property {routes.Address<api.Transfer>} path with the id
+ * @property {object} [body]
+ * @property {"PUT"} [method]
  * @property {string} description such as "refund of 12.50 EUR"
  */
 
@@ -46,8 +48,7 @@ export async function sendOnce(subject, create, { say, signal }) {
   let mayHaveApplied = earlier !== null;
   for (let pauseMs = 250; ; pauseMs = Math.min(2 * pauseMs, 4000)) {
     try {
-      /** @type {api.Transfer} */
-      const transfer = await call("PUT", order.path, { body: order.body, signal });
+      const transfer = await send({ ...order, method: "PUT" }, signal);
       sessionStorage.removeItem(keyOf(subject));
       return transfer;
     } catch (error) {

@@ -1,6 +1,7 @@
 // Reads an order: a payment with its refunds, or a hold with its captures and their refunds.
+// If a search fails, the order is shown without its results.
 
-import { find, get, orNull, url, withQuery } from "./api.js";
+import { find, get, orNull } from "./api.js";
 import { sum } from "./format.js";
 import { isReadable } from "./summary.js";
 
@@ -23,11 +24,10 @@ const maxCaptures = 50;
  * @returns {Promise<Order | null>}
  */
 export async function orderOfTransfer(id, signal) {
-  /** @type {api.Transfer | null} */
-  const asked = await find(url`v1/transfers/${id}`, signal);
+  const asked = await find("/v1/transfers/{id}", { path: { id }, signal });
   if (!asked) return null;
   const refunded = asked.status !== "aborted" && asked.refund_of;
-  const payment = await withSendersID((refunded ? await find(url`v1/transfers/${refunded}`, signal) : null) ?? asked, signal);
+  const payment = await withSendersID((refunded ? await find("/v1/transfers/{id}", { path: { id: refunded }, signal }) : null) ?? asked, signal);
   /** @type {api.Hold | null} */
   const hold = payment.hold && payment.status !== "aborted" ? await findHold(payment.hold, payment.parts?.at(0)?.from, signal) : null;
   if (hold) return orderOfHold(hold, signal, payment);
@@ -40,7 +40,7 @@ export async function orderOfTransfer(id, signal) {
  * @param {AbortSignal} signal
  * @returns {Promise<api.Hold | null>}
  */
-export const findHold = (id, payer, signal) => find(withQuery(url`v1/holds/${id}`, { from: payer }), signal);
+export const findHold = (id, payer, signal) => find("/v1/holds/{id}", { path: { id }, query: { from: payer }, signal });
 
 /**
  * @param {api.Hold} hold
@@ -49,26 +49,14 @@ export const findHold = (id, payer, signal) => find(withQuery(url`v1/holds/${id}
  * @returns {Promise<Order>}
  */
 export async function orderOfHold(hold, signal, known) {
-  /** @type {api.TransferPage | null} */
-  const page = await search("v1/transfers", { hold: hold.key, limit: maxCaptures }, signal);
+  const page = await orNull(get("/v1/transfers", { query: { hold: hold.key, limit: maxCaptures }, signal }));
   const others = (page?.transfers ?? []).filter((t) => t.key !== known?.key && t.parts?.at(0)?.from === hold.from);
   const payments = [...(known ? [known] : []), ...await Promise.all(others.map((t) => readWhole(t, signal)))].sort(byTime);
   const partial = sum(payments.map((p) => p.parts?.at(0)?.amount ?? "0")) < BigInt(hold.captured);
-  /** @type {api.HoldSearchPage | null} */
-  const same = isReadable(hold.id) ? null : await search("v1/holds", { q: hold.key }, signal);
+  const same = isReadable(hold.id) ? null : await orNull(get("/v1/holds", { query: { q: hold.key }, signal }));
   const id = same?.holds.find((h) => h.key === hold.key)?.id ?? hold.id;
   return { key: hold.key, hold: { ...hold, id }, payments, refunds: await refundsOf(payments, signal), partial };
 }
-
-/**
- * Returns a page of search results, or null if the search fails. An order is shown without them.
- * @template T
- * @param {string} path
- * @param {import("./api.js").Query} filters
- * @param {AbortSignal} signal
- * @returns {Promise<T | null>}
- */
-const search = (path, filters, signal) => orNull(get(withQuery(path, filters), signal));
 
 /**
  * Reads a transfer that a list has shown in short.
@@ -76,7 +64,7 @@ const search = (path, filters, signal) => orNull(get(withQuery(path, filters), s
  * @param {AbortSignal} signal
  * @returns {Promise<api.Transfer>}
  */
-const readWhole = async ({ id, key }, signal) => ({ .../** @type {api.Transfer} */ (await get(url`v1/transfers/${key}`, signal)), id });
+const readWhole = async ({ id, key }, signal) => ({ ...await get("/v1/transfers/{id}", { path: { id: key }, signal }), id });
 
 /**
  * @param {api.Transfer[]} payments
@@ -91,8 +79,7 @@ const refundsOf = async (payments, signal) => (await Promise.all(payments.flatMa
  */
 async function withSendersID(transfer, signal) {
   if (isReadable(transfer.id)) return transfer;
-  /** @type {api.TransferPage | null} */
-  const page = await search("v1/transfers", { q: transfer.key }, signal);
+  const page = await orNull(get("/v1/transfers", { query: { q: transfer.key }, signal }));
   return { ...transfer, id: page?.transfers.find((t) => t.key === transfer.key)?.id ?? transfer.id };
 }
 

@@ -1,7 +1,7 @@
 // The overview: how the money moves today, how the servers are, and what needs attention.
 
 import { openAccountDialog } from "./accounts.js";
-import { asProblem, get, orNull, withQuery } from "./api.js";
+import { asProblem, get, orNull } from "./api.js";
 import { attentionCard } from "./attention.js";
 import { button, card, dot, el, heading, update } from "./dom.js";
 import { clock, day } from "./format.js";
@@ -132,8 +132,7 @@ class Money {
    * @param {string} at a moment in the past, or "" for now
    */
   async #owed(at) {
-    /** @type {api.Owed} */
-    const { balances } = await get(withQuery("console/owed", { at }), this.#signal);
+    const { balances } = await get("/console/owed", { query: { at }, signal: this.#signal });
     return new Map(Object.entries(balances).map(([code, amount]) => [code, BigInt(amount)]));
   }
 }

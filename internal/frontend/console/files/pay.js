@@ -1,6 +1,6 @@
 // The dialog that sends a transfer, and the words for a refusal.
 
-import { asProblem, get, invalid, learnCurrency, Problem, url } from "./api.js";
+import { asProblem, get, invalid, learnCurrency, prepare, Problem } from "./api.js";
 import { openDialog } from "./dialog.js";
 import { button, el, input, labelled, update } from "./dom.js";
 import { invalidAmount, money, moneyIn, parseMoney } from "./format.js";
@@ -46,7 +46,7 @@ async function toPart({ from, to, amount: typed }, signal) {
   const customer = [from, to].find((name) => !isBanks(name));
   let currency = named.toUpperCase();
   if (currency) await learnCurrency(currency);
-  else if (customer) currency = /** @type {api.Account} */ (await get(url`v1/accounts/${customer}`, signal)).currency ?? "";
+  else if (customer) currency = (await get("/v1/accounts/{account}", { path: { account: customer }, signal })).currency ?? "";
   const amount = number.toLowerCase() === "all" ? "all" : parseMoney(number, currency);
   if (amount === null) throw invalid(invalidAmount(typed, currency));
   return { from, to, amount: String(amount), currency: currency || undefined };
@@ -99,7 +99,7 @@ export function openPayDialog({ from = "", to = "" } = {}) {
       const subject = JSON.stringify(parts);
       const repeated = unansweredOrder(subject) !== null;
       try {
-        const transfer = await sendOnce(subject, (id) => ({ path: `v1/transfers/${id}`, body, description: "transfer" }), progress);
+        const transfer = await sendOnce(subject, (id) => ({ ...prepare("PUT", "/v1/transfers/{id}", { path: { id }, body }), description: "transfer" }), progress);
         const { amount, currency } = summarize({ parts: transfer.parts?.map((p, i) => ({ ...p, currency: parts[i].currency })) });
         return [`Moved ${moneyIn(amount, currency)}${repeated ? " once: this was the transfer that had no response earlier" : ""}. `,
           el("a", { href: transferAddress(transfer) }, "View details")];

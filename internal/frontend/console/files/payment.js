@@ -1,6 +1,6 @@
 // The page of a payment or a hold: the whole order as a story.
 
-import { asProblem, call, url, withQuery } from "./api.js";
+import { asProblem, call } from "./api.js";
 import { openDialog } from "./dialog.js";
 import { button, card, columns, dot, el, heading, update } from "./dom.js";
 import { moment, money, moneyIn, signed, sum, when, words } from "./format.js";
@@ -121,7 +121,7 @@ export const resolveButton = (key) => button("resolve", "Resolve", () => {
     submit: button("confirm-resolve", "Resolve now", null),
     async run({ signal }) {
       try {
-        await call("DELETE", url`v1/transfers/${key}`, { signal });
+        await call("DELETE", "/v1/transfers/{id}", { path: { id: key }, signal });
         return "The payment is aborted. No money was moved.";
       } catch (error) {
         if (asProblem(error).fields.code !== "committed") throw error;
@@ -240,7 +240,6 @@ function textCard({ key, hold }, transfers) {
   for (const [name, value] of records.flatMap((r) => [["Reference", r.reference ?? ""], ["Value date", r.date ?? ""], ...Object.entries(r.metadata ?? {})])) {
     if (value) texts.set(name, (texts.get(name) ?? new Set()).add(value));
   }
-  const paths = [...(hold ? [withQuery(url`v1/holds/${hold.key}/text`, { from: hold.from })] : []), ...transfers.map((t) => url`v1/transfers/${t.key}/text`)];
   const erase = () => {
     openDialog({
       title: "Erase the text?",
@@ -248,7 +247,8 @@ function textCard({ key, hold }, transfers) {
         "Keys are then shown instead of ids. The amounts and accounts are kept, and so are earlier backups.",
       submit: button("confirm-erase", "Erase", null),
       async run({ signal }) {
-        for (const path of paths) await call("DELETE", path, { signal });
+        if (hold) await call("DELETE", "/v1/holds/{id}/text", { path: { id: hold.key }, query: { from: hold.from }, signal });
+        for (const transfer of transfers) await call("DELETE", "/v1/transfers/{id}/text", { path: { id: transfer.key }, signal });
         return "The text is erased.";
       },
     });

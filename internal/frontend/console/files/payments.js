@@ -1,6 +1,6 @@
 // The list of payments, with the filters of the bank's search.
 
-import { get, withQuery } from "./api.js";
+import { get, prepare } from "./api.js";
 import { button, card, dot, el, heading, input, labelled, select, update } from "./dom.js";
 import { moneyIn, words } from "./format.js";
 import { openPayDialog } from "./pay.js";
@@ -10,27 +10,31 @@ import { downloadButtons, every, filterForm, incomplete, metadataFilter, PagedLi
 
 /**
  * Reads one page of the payments that match some filters, newest first.
- * @param {import("./api.js").Query} filters
+ * @template {routes.Query<"/v1/transfers">} F
+ * @param {routes.Exact<F, routes.Query<"/v1/transfers">>} filters
  * @param {string} after
  * @param {AbortSignal} signal
  * @returns {Promise<import("./view.js").Page<api.Transfer>>}
  */
 export async function searchPayments(filters, after, signal) {
-  /** @type {api.TransferPage} */
-  const page = await get(withQuery("v1/transfers", { ...filters, after }), signal);
+  /** @type {routes.Query<"/v1/transfers">} */
+  const query = filters;
+  const page = await get("/v1/transfers", { query: { ...query, after }, signal });
   return { items: page.transfers, next: page.next, warning: incomplete(page) };
 }
 
 /**
  * Like searchPayments, for holds, whether they are active or have ended.
- * @param {import("./api.js").Query} filters
+ * @template {routes.Query<"/v1/holds">} F
+ * @param {routes.Exact<F, routes.Query<"/v1/holds">>} filters
  * @param {string} after
  * @param {AbortSignal} signal
  * @returns {Promise<import("./view.js").Page<api.Hold>>}
  */
 export async function searchHolds(filters, after, signal) {
-  /** @type {api.HoldSearchPage} */
-  const page = await get(withQuery("v1/holds", { ...filters, after }), signal);
+  /** @type {routes.Query<"/v1/holds">} */
+  const query = filters;
+  const page = await get("/v1/holds", { query: { ...query, after }, signal });
   return { items: page.holds, next: page.next, warning: incomplete(page) };
 }
 
@@ -44,17 +48,20 @@ export const inUse = (list) => list.matches(":focus-within") || (list.matches(":
 export async function paymentsPage(view) {
   const { query, signal } = view;
   const holds = () => query.get("kind") === "holds";
-  const days = () => (query.get("by") === "effective" && !holds() ? { effective_from: query.get("from"), effective_to: query.get("to") } : period(query));
+  const days = () => (query.get("by") === "effective" ? { effective_from: query.get("from"), effective_to: query.get("to") } : period(query));
   const filters = () => {
-    const { q, pair } = metadataFilter(query.get("metadata"));
-    return { q: [query.get("q"), q].filter(Boolean).join(" "), owner: query.get("owner"), account: query.get("account"), ...days(), ...pair };
+    const { q, metadata } = metadataFilter(query.get("metadata"));
+    return { q: [query.get("q"), q].filter(Boolean).join(" "), owner: query.get("owner"), account: query.get("account"), metadata };
   };
+  const paymentFilters = () => ({ ...filters(), ...days() });
+  const holdFilters = () => ({ ...filters(), ...period(query) });
   const body = el("tbody");
   const list = new PagedList({
     empty: "Nothing matches.",
     /** @returns {Promise<import("./view.js").Page<api.Transfer | api.Hold>>} */
     read(after) {
-      return (holds() ? searchHolds : searchPayments)({ ...filters(), limit: 25 }, after, signal);
+      if (holds()) return searchHolds({ ...holdFilters(), limit: 25 }, after, signal);
+      return searchPayments({ ...paymentFilters(), limit: 25 }, after, signal);
     },
     show: (items) => { update(body, items.map((item) => ("expires_at" in item ? holdRow(item) : paymentRow(item)))); },
   });
@@ -71,12 +78,12 @@ export async function paymentsPage(view) {
         labelled("By", select("by", { "": "Commit time", effective: "Effective date" })),
         labelled("From", input("from", { type: "date" })), labelled("To", input("to", { type: "date" })),
         labelled("Kind", select("kind", { "": "Payments", holds: "Holds" })),
-        downloadButtons(() => (holds() ? "v1/holds" : "v1/transfers"), filters)),
+        downloadButtons(() => (holds() ? prepare("GET", "/v1/holds", { query: holdFilters() }) : prepare("GET", "/v1/transfers", { query: paymentFilters() })))),
       list.note, el("table", {}, body), list.more),
     refusals);
   await Promise.all([
     every(5000, signal, async () => inUse(body) || list.refresh()),
-    session.owner || every(5000, signal, async () => { update(refusals, refusalsCard(await get("console/live", signal))); }),
+    session.owner || every(5000, signal, async () => { update(refusals, refusalsCard(await get("/console/live", { signal }))); }),
   ]);
 }
 

@@ -1,6 +1,6 @@
 // The dialogs that refund and reverse a payment. The API divides a refund over the parts.
 
-import { asProblem, invalid, url } from "./api.js";
+import { asProblem, invalid, prepare } from "./api.js";
 import { openDialog } from "./dialog.js";
 import { button, dot, el, fill, input, labelled, select, update } from "./dom.js";
 import { invalidAmount, money, moneyIn, parseMoney, signed, sum } from "./format.js";
@@ -31,7 +31,7 @@ const openParts = (payment) => (payment.parts ?? [])
  * @property {bigint} left
  * @property {string} currency
  * @property {api.Part[]} parts that may be refunded
- * @property {(amount: string) => object} body returns the request for an amount
+ * @property {(amount: string) => api.RefundRequest} body returns the request for an amount
  */
 
 /**
@@ -50,7 +50,7 @@ function choicesOf(payment) {
   return [...whole, ...parts.filter((part) => mayRefundFrom(part.to) && !isPayeesFee(part, all)).map((part) => ({
     payment, parts: [part], left: part.left, currency: part.currency ?? "",
     label: `Only ${shortName(part.from, part.currency)} → ${shortName(part.to, part.currency)}`,
-    body: (/** @type {string} */ amount) => ({ amounts: all.map((_, i) => (i === part.index ? amount : "0")) }),
+    body: (/** @type {string} */ amount) => /** @satisfies {api.RefundRequest} */ ({ amounts: all.map((_, i) => (i === part.index ? amount : "0")) }),
   }))];
 }
 
@@ -67,11 +67,7 @@ export const refundChoices = (payments) => payments.filter((payment) => !summari
 export const reversiblePayments = (payments) =>
   payments.filter((payment) => !session.owner && openParts(payment).length > 0 && openParts(payment).every((part) => mayRefundFrom(part.to)));
 
-/**
- * @param {api.Transfer} payment
- * @param {string} id
- */
-const refundPath = (payment, id) => url`v1/transfers/${payment.key}/refunds/${id}`;
+const refundRoute = "/v1/transfers/{id}/refunds/{refund}";
 
 /** @param {string} key of the order: a payment, or the hold of several */
 const subjectOf = (key) => `refund ${key}`;
@@ -183,7 +179,7 @@ export function openRefundDialog(key, payments) {
       const body = { ...request(String(amount)), reference: reference.value.trim() || undefined, ...terms.read() };
       const description = `refund of ${moneyIn(amount, currency)}`;
       const asked = parts.map((part) => ({ ...part, amount: parts.length === 1 ? String(amount) : "" }));
-      return sendRefund(key, (id) => ({ path: refundPath(payment, id), body, description }), asked, progress);
+      return sendRefund(key, (id) => ({ ...prepare("PUT", refundRoute, { path: { id: payment.key, refund: id }, body }), description }), asked, progress);
     },
   });
   field.select();
@@ -224,7 +220,7 @@ export function openReverseDialog(key, payments) {
     run(progress) {
       const { payment, parts, total } = read();
       const body = { all: true, reference: reference.value.trim() || undefined, ...terms.read() };
-      return sendRefund(key, (id) => ({ path: refundPath(payment, id), body, description: `refund of ${total}` }), parts, progress);
+      return sendRefund(key, (id) => ({ ...prepare("PUT", refundRoute, { path: { id: payment.key, refund: id }, body }), description: `refund of ${total}` }), parts, progress);
     },
   });
 }

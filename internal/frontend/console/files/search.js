@@ -152,7 +152,7 @@ async function findAll(text, signal) {
       return null;
     }
   };
-  /** @param {import("./api.js").Query | false} filters */
+  /** @param {{q: string} | {account: string} | {owner: string} | false} filters */
   const search = async (filters) => {
     const [payments, holds] = await Promise.all([
       attempt(filters && searchPayments({ ...filters, limit: maxPayments + 1 }, "", signal)),
@@ -165,10 +165,10 @@ async function findAll(text, signal) {
   const isID = /^(?!\.+$)[\w.:@-]{1,64}$/.test(text);
   const [byWords, transfer, hold, named, account] = await Promise.all([
     search((!text || hasWords(text)) && { q: text }),
-    attempt(isID && /** @type {Promise<api.Transfer | null>} */ (find(url`v1/transfers/${text}`, signal))), // also finds a refused one
+    attempt(isID && find("/v1/transfers/{id}", { path: { id: text }, signal })), // also finds a refused one
     attempt(isID && findHold(text, null, signal)),
-    attempt(isID && /** @type {Promise<api.AccountPage | null>} */ (find(withQuery("v1/accounts", { prefix: name, limit: maxOthers }), signal))),
-    attempt(/^(\d+|@[\w.:-]+)$/.test(name) && /** @type {Promise<api.Account | null>} */ (find(url`v1/accounts/${name}`, signal))),
+    attempt(isID && find("/v1/accounts", { query: { prefix: name, limit: maxOthers }, signal })),
+    attempt(/^(\d+|@[\w.:-]+)$/.test(name) && find("/v1/accounts/{account}", { path: { account: name }, signal })),
   ]);
   const accounts = [...(account ? [account] : []), ...named?.accounts ?? []];
   const isParty = named?.accounts.some((a) => a.name === name || a.name?.startsWith(`${name}:`)) ?? false;
@@ -197,8 +197,7 @@ async function findAll(text, signal) {
 async function findByMetadata(text, signal) {
   if (!hasWords(text)) return { hits: [], warnings: [] };
   try {
-    /** @type {api.AccountPage} */
-    const { accounts, next } = await get(withQuery("v1/accounts", { q: text, limit: maxOthers }), signal);
+    const { accounts, next } = await get("/v1/accounts", { query: { q: text, limit: maxOthers }, signal });
     /** @type {Hit[]} */
     const hits = accounts.map((a) => ({ ...accountHit(a), detail: [words(a.state), ...Object.values(a.metadata ?? {})].join(" · ") }));
     const more = withQuery("#/accounts", { metadata: text.replaceAll("=", "-") }); // there, = would make it a pair

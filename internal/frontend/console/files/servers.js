@@ -52,9 +52,9 @@ export class Servers {
 
   async refresh() {
     const [status, live, demo] = await Promise.all([
-      /** @type {Promise<api.Status>} */ (get("v1/status", this.#signal)),
-      /** @type {Promise<api.Live>} */ (get("console/live", this.#signal)),
-      this.demo && /** @type {Promise<api.Demo>} */ (get("demo", this.#signal)),
+      get("/v1/status", { signal: this.#signal }),
+      get("/console/live", { signal: this.#signal }),
+      this.demo && get("/demo", { signal: this.#signal }),
     ]);
     this.status = status;
     if (demo) this.#faults = demo.servers;
@@ -143,8 +143,7 @@ export class Servers {
     this.#output.hidden = false;
     fill(this.#output, `> ${line}`);
     try {
-      /** @type {{text: string}} */
-      const { text } = await call("POST", "demo/faults", { body: { line }, signal: this.#signal });
+      const { text } = await call("POST", "/demo/faults", { body: { line }, signal: this.#signal });
       fill(this.#output, `> ${line}\n${text.trim()}`);
     } catch (error) {
       fill(this.#output, `> ${line}\n${asProblem(error).message}`);

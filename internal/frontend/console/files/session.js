@@ -37,8 +37,7 @@ let refundable = new Set();
  */
 export async function learnRefundable(signal) {
   if (!may("refund") || may("accounts")) return;
-  /** @type {api.Chart} */
-  const { accounts } = await get("v1/books", signal);
+  const { accounts } = await get("/v1/books", { signal });
   refundable = new Set(accounts.filter((a) => a.refundable).map((a) => a.name));
 }
 
@@ -55,12 +54,11 @@ let demo;
  * Reports whether this is the bank of raftbank demo.
  * @param {AbortSignal} signal
  */
-export const isDemo = async (signal) => (demo ??= await find("demo", signal) !== null);
+export const isDemo = async (signal) => (demo ??= await find("/demo", { signal }) !== null);
 
 /** Finds out who is signed in, asking for a token if the bank requires one. */
 export async function startSession() {
-  /** @type {api.Holder} */
-  const holder = await get("console/login");
+  const holder = await get("/console/login", {});
   Object.assign(session, userOf(holder));
 }
 
@@ -68,7 +66,7 @@ export async function startSession() {
 const userOf = (holder) => ({ name: holder.name, owner: holder.owner ?? "", rights: holder.rights ?? [] });
 
 export async function signOut() {
-  await call("POST", "console/logout");
+  await call("POST", "/console/logout", {});
   history.replaceState(null, "", "#/");
   location.reload();
 }
@@ -93,7 +91,7 @@ function askForToken() {
   return new Promise((resolve) => {
     const submit = async () => {
       try {
-        const user = userOf(await call("POST", "console/login", { body: { token: token.value.trim() } }));
+        const user = userOf(await call("POST", "/console/login", { body: { token: token.value.trim() } }));
         if (session.name && JSON.stringify(user) !== JSON.stringify(session)) {
           location.reload(); // the page shows another user's data and buttons
           return;

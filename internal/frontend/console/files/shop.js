@@ -1,6 +1,6 @@
 // What the holder of a token with an owner sees. The API returns only that owner's accounts and payments.
 
-import { get } from "./api.js";
+import { get, prepare } from "./api.js";
 import { button, card, columns, dot, el, heading, update } from "./dom.js";
 import { isoDate, money, sum } from "./format.js";
 import { holdsCard } from "./holds.js";
@@ -41,7 +41,7 @@ export async function shopPage(view) {
       may("transfer") && button("pay-out", "Pay out", () => { openPayDialog({ from: accounts.at(0)?.name, to: "@world" }); })),
     el("div", {}, sums, note),
     el("div", "two",
-      card("Payments", el("span", "line", el("a", { class: "button", href: "#/transfers" }, "Filter"), downloadButtons("v1/transfers", () => ({}))),
+      card("Payments", el("span", "line", el("a", { class: "button", href: "#/transfers" }, "Filter"), downloadButtons(() => prepare("GET", "/v1/transfers", {}))),
         el("table", {}, columns(["Time", "wide"], ["Order"], ["Paid", "n wide"], ["Fee", "n wide"], ["Net", "n"], ["", "code"]), payments.body),
         payments.list.note, payments.list.more),
       el("div", "stack", holds.map((h) => h.element), side("Payouts to your bank", payouts, "payouts"), side("Refunds", refunds, "refunds"))));
@@ -57,7 +57,7 @@ export async function shopPage(view) {
 }
 
 /** @param {AbortSignal} signal */
-const readAccounts = async (signal) => /** @type {api.AccountPage} */ (await get("v1/accounts?limit=256", signal)).accounts;
+const readAccounts = async (signal) => (await get("/v1/accounts", { query: { limit: 256 }, signal })).accounts;
 
 /**
  * @param {api.AccountSummary[]} accounts

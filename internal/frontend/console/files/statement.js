@@ -1,6 +1,6 @@
 // An account's statement.
 
-import { get, invalid, url, withQuery } from "./api.js";
+import { get, invalid, prepare, withQuery } from "./api.js";
 import { card, columns, el, input, labelled, select, update } from "./dom.js";
 import { abs, counted, date, listed, moment, money, signed, sum, when } from "./format.js";
 import { effectiveNote, holdAddress, leadingCells, overdrawMark, plainUnits, shortName, titleOf, transferAddress } from "./summary.js";
@@ -49,7 +49,8 @@ export function statementCard(view, name, currencies) {
   const { query, signal } = view;
   if (currencies.length > 1 && !query.get("currency")) query.set("currency", currencies[0] || plainUnits);
   let currency = "";
-  const path = url`v1/accounts/${name}/entries`;
+  const route = "/v1/accounts/{account}/entries";
+  const path = { account: name };
   const [body, totals, balances, known] = [el("tbody"), el("span", "soft"), el("p", "note soft"), el("p", "note soft")];
   const table = el("table", {}, columns(["Time", "wide"], ["What"], ["Amount", "n"], ["Balance", "n"]), body);
   /** @type {string | undefined} the balance at the end of a period */
@@ -65,8 +66,7 @@ export function statementCard(view, name, currencies) {
     empty: "No entries.",
     atLeast: 10,
     async read(after) {
-      /** @type {api.StatementPage} */
-      const page = await get(withQuery(path, { ...selection(query), after, limit: query.get("text") || query.get("kind") ? 200 : 40 }), signal);
+      const page = await get(route, { path, query: { ...selection(query), after, limit: query.get("text") || query.get("kind") ? 200 : 40 }, signal });
       if (page.currency && query.get("currency") === plainUnits) throw invalid("This account has a statement in plain units only while it has some.");
       currency = page.currency ?? "";
       if (!after) closing = undefined;
@@ -94,7 +94,8 @@ export function statementCard(view, name, currencies) {
       currencies.length > 1 && labelled("Currency", select("currency", Object.fromEntries(currencies.map((code) => [code || plainUnits, code || "Units"])))),
       el("span", "break"),
       labelled("By", select("by", { "": "Commit time", effective: "Effective date" })),
-      labelled("From", input("from", { type: "date" })), labelled("To", input("to", { type: "date" })), downloadButtons(path, () => selection(query))),
+      labelled("From", input("from", { type: "date" })), labelled("To", input("to", { type: "date" })),
+      downloadButtons(() => prepare("GET", route, { path, query: selection(query) }))),
     table, balances, known, list.note, list.more);
   // By effective date, every read goes through all of the account's rows since the period began.
   addEventListener("bankchange", () => void (byEffectiveDate(query) && list.load()), { signal });

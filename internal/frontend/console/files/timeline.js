@@ -1,6 +1,6 @@
 // Draws a transfer's way through the clusters, from the rows that each of them has written.
 
-import { get, orNull, url } from "./api.js";
+import { get, orNull } from "./api.js";
 import { button, columns, el, svg } from "./dom.js";
 import { clock, digits, duration, listed, words } from "./format.js";
 
@@ -137,8 +137,7 @@ function drawScale(ticks, stepUs) {
  * @param {AbortSignal} signal
  */
 async function addMessages(view, key, signal) {
-  /** @type {api.Seen | null} */
-  const seen = await orNull(get(url`console/seen/${key}`, signal));
+  const seen = await orNull(get("/console/seen/{id}", { path: { id: key }, signal }));
   if (!seen?.steps) return;
   view.append(el("details", {}, el("summary", {}, "Messages of the client"), el("table", {}, columns(["After", "n"], ["Who"], ["What"]),
     el("tbody", {}, seen.steps.map((step) => el("tr", {}, el("td", "n when", duration(step.at_us)), el("td", {}, step.actor), el("td", {}, step.text)))))));

@@ -1,6 +1,6 @@
 // Today's totals, compared with yesterday's, and the chart of the volume.
 
-import { get, withQuery } from "./api.js";
+import { get } from "./api.js";
 import { el, svg } from "./dom.js";
 import { abs, clock, isoDate, midnight, money, sum } from "./format.js";
 
@@ -19,7 +19,7 @@ export const maxCurrencies = 3;
 export function readTotals(daysBack, interval, signal) {
   const today = isoDate(Date.now());
   const zone = Intl.DateTimeFormat().resolvedOptions().timeZone;
-  return get(withQuery("v1/totals", { from: isoDate(midnight(today, -daysBack)), to: today, interval, time_zone: zone }), signal);
+  return get("/v1/totals", { query: { from: isoDate(midnight(today, -daysBack)), to: today, interval, time_zone: zone }, signal });
 }
 
 /**

@@ -209,14 +209,14 @@ export function period(query) {
 
 /**
  * Creates the buttons that download a list as CSV and as a workbook.
- * @param {string | (() => string)} path
- * @param {() => import("./api.js").Query} filters
+ * @param {() => routes.Prepared<"GET">} list returns the request with the current filters
  * @param {object} options
  * @param {string} [options.prefix] of their labels
  * @param {string} [options.hint]
  * @param {boolean} [options.hledger] adds a button for hledger's journal format
+ * @param {string} [options.zone] of the times in the file
  */
-export function downloadButtons(path, filters, { prefix = "", hint = "Download the whole list. Times are in this browser's time zone.", hledger = false } = {}) {
+export function downloadButtons(list, { prefix = "", hint = "Download the whole list. Times are in this browser's time zone.", hledger = false, zone } = {}) {
   /**
    * @param {HTMLElement} pressed
    * @param {"csv" | "xlsx" | "hledger"} format
@@ -225,7 +225,7 @@ export function downloadButtons(path, filters, { prefix = "", hint = "Download t
     if (pressed.ariaDisabled) return;
     pressed.ariaDisabled = "true";
     try {
-      await download(typeof path === "string" ? path : path(), filters(), format);
+      await download(list(), format, zone);
     } catch (error) {
       toast(dot("no", asProblem(error).message));
     } finally {
@@ -259,5 +259,5 @@ export function showPage({ main, signal }, title, ...children) {
  */
 export function metadataFilter(text) {
   const [, key, value] = /^(.*?)\s*=\s*(.*)$/.exec(text ?? "") ?? [];
-  return value ? { q: null, pair: { [`metadata[${key}]`]: value } } : { q: text, pair: {} };
+  return value ? { q: null, metadata: { [key]: value } } : { q: text, metadata: null };
 }

@@ -6,20 +6,15 @@ type Schemas = import("./openapi.js").components["schemas"];
 declare namespace api {
   type Account = Schemas["Account"];
   type AccountChange = Schemas["AccountChange"];
-  type AccountChangePage = Schemas["AccountChangePage"];
   type AccountPage = Schemas["AccountPage"];
   type AccountSummary = Schemas["AccountSummary"];
   type Audit = Schemas["Audit"];
   type BalanceSheet = Schemas["BalanceSheet"];
   type Chart = Schemas["Chart"];
   type Cluster = Schemas["ClusterStatus"];
-  type CompanyAccount = Schemas["CompanyAccount"];
-  type Currency = Schemas["Currency"];
   type Entry = Schemas["StatementEntry"];
   type GroupPage = Schemas["GroupPage"];
   type Hold = Schemas["Hold"];
-  type HoldPage = Schemas["HoldPage"];
-  type HoldSearchPage = Schemas["HoldSearchPage"];
   type IncomeStatement = Schemas["IncomeStatement"];
   type JournalPage = Schemas["JournalPage"];
   type JournalPayment = JournalPage["payments"][number];
@@ -29,37 +24,26 @@ declare namespace api {
   type Period = Schemas["PeriodTotal"];
   type Posting = JournalPayment["postings"][number];
   type Problem = Schemas["Problem"];
+  type RefundRequest = Schemas["RefundRequest"];
   type ReportSection = IncomeStatement["currencies"][number]["revenue"];
   type Server = Schemas["ServerStatus"];
   type Split = Schemas["SplitStatus"];
-  type StatementPage = Schemas["StatementPage"];
   type Status = Schemas["BankStatus"];
   type Step = Schemas["TransferStep"];
   type Totals = Schemas["PaymentTotals"];
   type Transfer = Schemas["Transfer"];
-  type TransferPage = Schemas["TransferPage"];
   type TrialBalance = Schemas["TrialBalance"];
   type TrialLine = GroupPage["lines"][number];
   type TrialSums = TrialBalance["currencies"][number]["total"];
 
-  /** GET /console/login */
+  // The responses of the routes that are not in the document (routes.Private).
   interface Holder { name: string; owner?: string; rights: string[] | null }
-
-  /** GET /console/live */
   interface Live { seconds: Second[]; failed: Failed[] }
   interface Second { committed: number; refused: number; between: number; p50_us: number }
   interface Movement { id: string; from: string; to: string; amount: string; currency?: string }
   interface Failed extends Movement { at: string; outcome: string; reason?: string; available?: string }
-
-  /** GET /console/owed */
   interface Owed { balances: Record<string, string> }
-
-  /** GET /console/seen/{id} */
   interface Seen { steps: { at_us: number; actor: string; text: string }[] | null }
-
-  /** GET /console/in-doubt */
   interface InDoubt { transfers: Movement[]; more: boolean }
-
-  /** GET /demo */
   interface Demo { servers: Record<string, string> }
 }

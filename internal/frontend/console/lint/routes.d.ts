@@ -1,0 +1,73 @@
+// Derives from a method and a route what a request may contain, and what its response is.
+
+declare namespace routes {
+  interface Json<T> { content: { "application/json": T } }
+  interface Returns<T> { responses: { 200: Json<T> } }
+
+  /** The routes that are not in the OpenAPI document, in the form of those that are. */
+  interface Private {
+    "/console/login": {
+      get: Returns<api.Holder>;
+      post: Returns<api.Holder> & { requestBody: Json<{ token: string }> };
+    };
+    "/console/logout": { post: Returns<unknown> };
+    "/console/live": { get: Returns<api.Live> };
+    "/console/owed": { get: Returns<api.Owed> & { parameters: { query?: { at?: string } } } };
+    "/console/seen/{id}": { get: Returns<api.Seen> & { parameters: { path: { id: string } } } };
+    "/console/in-doubt": { get: Returns<api.InDoubt> };
+    "/demo": { get: Returns<api.Demo> };
+    "/demo/faults": { post: Returns<{ text: string }> & { requestBody: Json<{ line: string }> } };
+  }
+
+  type Paths = import("./openapi.js").paths & Private;
+  type Method = "GET" | "PUT" | "POST" | "PATCH" | "DELETE";
+
+  /** The routes that answer a method with JSON. */
+  type Route<M extends Method> = {
+    [R in keyof Paths]: Paths[R] extends Record<Lowercase<M>, Returns<unknown>> ? R : never;
+  }[keyof Paths];
+
+  type Operation<M extends Method, R> =
+    R extends keyof Paths ? Paths[R][Lowercase<M> & keyof Paths[R]] : never;
+
+  /** The body of a successful response. */
+  type Response<M extends Method, R> = Operation<M, R> extends Returns<infer T> ? T : never;
+
+  /** An optional query parameter may also be null, which leaves it out. */
+  type Nullable<Q> = { [K in keyof Q]: undefined extends Q[K] ? Q[K] | null : Q[K] };
+
+  type PathOf<O> = O extends { parameters: { path: infer P } } ? { path: P } : unknown;
+  type BodyOf<O> = O extends { requestBody: Json<infer B> } ? { body: B } : unknown;
+  type QueryOf<O> =
+    O extends { parameters: { query: infer Q } } ? { query: Nullable<Q> } :
+    O extends { parameters: { query?: infer Q extends object } } ? { query?: Nullable<Q> } : unknown;
+
+  /** The path parameters, query parameters and body of a request. */
+  type Input<M extends Method, R> =
+    object & PathOf<Operation<M, R>> & QueryOf<Operation<M, R>> & BodyOf<Operation<M, R>>;
+  type Options<M extends Method, R> = Input<M, R> & { signal?: AbortSignal };
+
+  /** The query parameters of a GET route. */
+  type Query<R extends Route<"GET">> = Input<"GET", R> extends { query?: infer Q } ? Q : never;
+
+  /** The names of the fields of Given, at any depth, that Wanted does not have. */
+  type Excess<Given, Wanted> =
+    Given extends AbortSignal ? never :
+    Given extends readonly (infer Item)[] ? Excess<Item, Wanted[number & keyof Wanted]> :
+    Given extends object ? {
+      [K in keyof Given]-?: K extends keyof Wanted ? Excess<Given[K], NonNullable<Wanted[K]>> : K;
+    }[keyof Given] : never;
+
+  /**
+   * Accepts Given unless it has a field that Wanted lacks. By itself, TypeScript reports such a
+   * field only in an object literal, and not in a variable or a spread.
+   */
+  type Exact<Given, Wanted> = Given & NoInfer<
+    [Excess<Given, Wanted>] extends [never] ? unknown : { unknownField: Excess<Given, Wanted> }>;
+
+  /** The address of a checked request. Only prepare in api.js returns one. */
+  type Address<T> = string & { readonly respondsWith: T };
+
+  /** A checked request whose response is a T. */
+  interface Prepared<M extends Method, T = unknown> { method: M; path: Address<T>; body?: object }
+}
