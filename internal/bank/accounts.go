@@ -8,7 +8,7 @@ import (
 	"raftbank/client"
 )
 
-// accountsClient is the part of Client that only Accounts needs.
+// accountsClient is the part of Client that only Accounts and Import need.
 type accountsClient interface {
 	client.AccountChanger
 

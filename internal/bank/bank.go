@@ -39,7 +39,8 @@ type Client interface {
 	EventsOf(ctx context.Context, q client.EventQuery) (client.Events, error)
 }
 
-// Bank executes callers' requests through a client. It is safe for concurrent use.
+// Bank executes callers' requests through a client. It is safe for concurrent use. Every request
+// returns a *ForbiddenError if the caller lacks the right for it.
 type Bank struct {
 	client  Client
 	observe func(client.Result)

@@ -26,7 +26,7 @@ func (e InvalidOrdersError) Error() string {
 	return fmt.Sprintf("no transfer was sent: %v", errors.Join(e...))
 }
 
-// refusal is what Refuse has returned for an order that must not be sent.
+// refusal is what refuse has returned for an order that must not be sent.
 type refusal struct {
 	result client.Result
 	err    error
@@ -122,7 +122,7 @@ func (b *Bank) refuseMissing(ctx context.Context, who Caller, orders []Order, ts
 		if errs[i] == nil {
 			return
 		}
-		r, err := Refuse(ctx, b.client, ts[i], errs[i])
+		r, err := refuse(ctx, b.client, ts[i], errs[i])
 		// If the account has just been opened, a copy of this order may be what used the id. Sending
 		// the order finds that out.
 		if r.Reason != client.ReasonIDConflict || resolve(ctx, i) != nil {

@@ -2,16 +2,21 @@
 // caller's rights, and one answer for a request and its retries. The HTTP API, the command line and
 // the webhook sender parse their input, make one call here, and format the result.
 //
-// Every method takes a Caller. The command line is a caller without limits.
+// Bank has payments, holds, statements, search and events. Its methods Accounts, Books, Transfers,
+// Files and Import return the types for the other jobs, bound to one caller.
 //
 // Invariants:
 //
+//   - Every request checks the right that it needs before it uses the client. The zero Caller may do
+//     nothing. Open banks, commands and webhooks pass Unrestricted.
+//   - The ids and records of file payments, their reversals and imports never change, because a later
+//     release must recognize what an earlier one has paid.
 //   - A refusal is final. If a request with its sender's id is not sent because an account, a hold or
 //     a payment does not exist, the id is used up before the refusal is reported.
 //   - A retry gets the stored reference, date and metadata, not its own.
 //   - A caller with an owner sees only what client.Gateway shows it. Totals are computed afterwards,
 //     from the visible parts.
-//   - The package keeps no state, and knows nothing of HTTP or terminals.
+//   - A Bank keeps no state. The package knows nothing of HTTP or terminals.
 //
 // The answer types have JSON tags, because their encoding is the same in responses and in webhooks.
 //

@@ -70,7 +70,7 @@ func (b *Bank) PlaceHold(ctx context.Context, who Caller, o HoldOrder) (Hold, er
 	r, err := b.client.PlaceHold(ctx, client.Hold{ID: o.ID.Key, From: p.From, To: p.To, Amount: p.Amount, Currency: p.Currency,
 		End: o.End, For: o.For, Note: o.ID.noted(o.Note)})
 	if r.RefusedLocally() { // a client with another configuration may have placed it
-		final, failed := Refuse(ctx, b.client, client.Transfer{ID: o.ID.Key}, err)
+		final, failed := refuse(ctx, b.client, client.Transfer{ID: o.ID.Key}, err)
 		if failed != err {
 			r, err = final, failed
 		}

@@ -107,12 +107,12 @@ func (b *Bank) confirmRefusals(ctx context.Context, who Caller, results []client
 	return err
 }
 
-// Refuse returns the result of a transfer that was not sent because of an error, and the error to
+// refuse returns the result of a transfer that was not sent because of an error, and the error to
 // report. If an account, a hold or a payment does not exist, it first uses up the id. Otherwise the
 // caller could pay under a new id, and a copy of this request could later pay as well.
 //
 // The result has no outcome if the error is neither a refusal nor a failure to use up the id.
-func Refuse(ctx context.Context, c client.Refuser, t client.Transfer, cause error) (client.Result, error) {
+func refuse(ctx context.Context, c client.Refuser, t client.Transfer, cause error) (client.Result, error) {
 	r, err := client.Result{Transfer: t}, cause
 	if !t.ID.IsZero() {
 		err = client.RefuseMissing(ctx, c, t.ID, cause)
@@ -134,7 +134,7 @@ func Refuse(ctx context.Context, c client.Refuser, t client.Transfer, cause erro
 
 // unsent answers a request that was not sent because of an error.
 func (b *Bank) unsent(ctx context.Context, id ID, cause error) (Payment, error) {
-	r, err := Refuse(ctx, b.client, client.Transfer{ID: id.Key}, cause)
+	r, err := refuse(ctx, b.client, client.Transfer{ID: id.Key}, cause)
 	return b.answer(ctx, id, nil, &r), err
 }
 

@@ -74,7 +74,7 @@ var layers = map[string]layer{
 	// What tests, the demo and the command line may do with a client, and others may not.
 	"internal/client/clienthook": {Own: own("core/shard", "core/ledger", "core/txn", "core/wire", "api", "network/transport")},
 	// The rules of payments, between the frontends and the public client.
-	"internal/bank": {Own: []string{"client"}},
+	"internal/bank": {Own: append(own("core/shard"), "client")},
 	// The bank over HTTP, through the public client.
 	"internal/frontend/httpapi": {Own: append(own("support/requestlog", "bank", "frontend/lists", "text/workbook", "support/quota", "text/csvtable", "text/human", "text/spool", "text/safetext", "text/excerpt", "text/textenc"), "client")},
 

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"raftbank/client"
+	"raftbank/internal/bank"
 	"raftbank/internal/client/clienthook"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/frontend/cli/exit"
@@ -24,27 +25,10 @@ import (
 // importedAtOnce is how many lines of a book are carried out together.
 const importedAtOnce = 10_000
 
-// lookedAt is how many accounts an import checks for existing balances before it starts. A sample is
-// enough, because importing the wrong file affects all of its accounts.
-const lookedAt = 500
-
 // bookLine is an account of a book that is taken over.
 type bookLine struct {
-	number  int
-	opening client.Opening // of an account that has a name
-	account client.Account // of one that the bank opens by itself
-	stated  *big.Int       // the balance in the file
-	balance client.Amount  // what has to be paid in or out
-	owes    bool           // the balance is below zero
-	state   client.AccountState
-}
-
-// name tells the lines of a book apart: the bank's own accounts have one for each currency.
-func (l *bookLine) name() string {
-	if l.account.OfBank() {
-		return l.opening.Name + ":" + string(l.opening.Currency)
-	}
-	return l.opening.Name
+	bank.ImportLine
+	stated *big.Int // the balance in the file
 }
 
 // readBook reads and checks a whole file of accounts, and fills in what a dry run shows.
@@ -58,7 +42,7 @@ func (a *App) readBook(ctx context.Context, t *tableArgs, v *report.Import) (boo
 		}
 		if totals.Add(x.Currency, l.stated); len(first) < payrun.PreviewLines {
 			first = append(first, report.PlannedAccount{Line: x.Line, Name: x.Name, Currency: string(x.Currency), Balance: l.stated.String(),
-				CreditLine: l.opening.CreditLine.String(), State: x.State})
+				CreditLine: l.Opening.CreditLine.String(), State: x.State})
 		}
 		return nil
 	}
@@ -109,7 +93,8 @@ func (a *App) importAll(ctx context.Context, book *payfile.Accounts, v *report.I
 	}
 	defer done()
 	defer a.tellWaiting(ctx, c)()
-	var lines []bookLine
+	imported := bank.New(c, nil).Import(operator, a.Topology.OpeningBalance)
+	var lines []bank.ImportLine
 	for x, err := range book.All() {
 		if err != nil {
 			return err
@@ -118,11 +103,15 @@ func (a *App) importAll(ctx context.Context, book *payfile.Accounts, v *report.I
 		if err != nil {
 			return err
 		}
-		if lines = append(lines, l); len(lines) < importedAtOnce && v.Accounts+len(lines) < book.Entries {
+		lines = append(lines, l.ImportLine)
+		if len(lines) < importedAtOnce && v.Accounts+len(lines) < book.Entries {
 			continue
 		}
-		if err := a.importSome(ctx, c, lines, v); err != nil {
-			return err
+		err = imported.Add(ctx, lines)
+		v.Accounts = imported.Accounts
+		v.Deposits, v.New = imported.Deposits, imported.New
+		if err != nil {
+			return a.importError(err)
 		}
 		lines = lines[:0]
 		a.progress(fmt.Sprintf("%s of %s", human.Count(v.Accounts), human.Plural(book.Entries, "account")))
@@ -159,143 +148,39 @@ func (a *App) importAccounts(ctx context.Context, t tableArgs) error {
 	})
 }
 
-func (a *App) importSome(ctx context.Context, c backend, lines []bookLine, v *report.Import) error {
-	var openings []client.Opening
-	for i := range lines {
-		if lines[i].account == 0 {
-			openings = append(openings, lines[i].opening)
-		}
-	}
-	opened, err := c.OpenAccounts(ctx, openings...)
-	if err != nil {
+// importError words an error of bank.Import.
+func (a *App) importError(err error) error {
+	e, ok := errors.AsType[*bank.ImportError](err)
+	if !ok {
 		return err
 	}
-	v.Accounts += len(lines)
-	for i := range lines { // founding accounts are there without one
-		if l := &lines[i]; l.account != 0 && !l.opening.CreditLine.IsZero() {
-			if err := change(ctx, c, l, ""); err != nil {
-				return err
-			}
-		}
+	name, code := e.Opening.Name, e.Opening.Currency
+	switch {
+	case e.Refusal == nil:
+		return exit.Errorf(client.CodeRefused, "line %d: %s already has a balance of %s that did not come from an import", e.Line, name, a.money(e.Balance, code)).
+			Hint("import only into a bank where these accounts have no money yet")
+	case e.Refusal.Reason == client.ReasonIDConflict:
+		return exit.Errorf(client.CodeRefused, "line %d: %s was already imported with a different opening balance", e.Line, name)
 	}
-	var deposits []client.Transfer
-	var of []*bookLine
-	for i := range lines {
-		l := &lines[i]
-		if l.account == 0 {
-			l.account, opened = opened[0], opened[1:]
-		}
-		if l.balance.IsZero() {
-			continue
-		}
-		id, err := client.TextID("opening balance", "", l.name())
-		if err != nil {
-			return err
-		}
-		t := client.Transfer{ID: id, From: client.World, To: l.account, Amount: l.balance, Currency: l.opening.Currency}
-		if l.owes {
-			t.From, t.To = t.To, t.From
-		}
-		deposits, of = append(deposits, t), append(of, l)
-	}
-	if some := min(len(deposits), lookedAt); v.Deposits == 0 {
-		if err := a.untouched(ctx, c, deposits[:some], of[:some]); err != nil {
-			return err
-		}
-	}
-	results, err := c.TransferBatch(ctx, deposits)
-	var refused error // the first one; all are counted
-	for i := range results {
-		r, name := &results[i], of[i].opening.Name
-		switch {
-		case r.Outcome == client.Committed:
-			v.Deposits++
-			if r.Already.IsZero() {
-				v.New++
-			}
-		case refused != nil:
-		case r.Reason == client.ReasonIDConflict:
-			refused = exit.Errorf(client.CodeRefused, "line %d: %s was already imported with a different opening balance", of[i].number, name)
-		case r.Outcome == client.Aborted:
-			t := &deposits[i]
-			code := of[i].opening.Currency
-			text := func(x client.Account) string { return map[bool]string{true: name, false: "@world"}[x == of[i].account] }
-			money := func(n client.Amount) string { return a.money(n.String(), code) }
-			refused = exit.Errorf(client.CodeRefused, "line %d: %s", of[i].number, r.WhyIn(text, money)).
-				Hint("remove the line and run the import again. Then fix the account and pay in its balance manually: raftbank transfer %s %s %s", text(t.From), text(t.To), a.decimals(t.Amount.String(), code))
-		}
-	}
-	if refused != nil {
-		return refused
-	}
-	for i := range lines {
-		if err == nil && lines[i].state != client.AccountOpen {
-			err = change(ctx, c, &lines[i], lines[i].state)
-		}
-	}
-	return err
-}
-
-// untouched refuses balances of accounts that have money already, unless an import has paid in just that: somebody may have taken the book of
-// this very bank.
-func (a *App) untouched(ctx context.Context, c backend, deposits []client.Transfer, of []*bookLine) error {
-	accounts := make([]client.Account, len(of))
-	for i, l := range of {
-		accounts[i] = l.account
-	}
-	infos, err := c.Describe(ctx, accounts...)
-	if err != nil {
-		return err
-	}
-	has := map[client.Account]string{}
-	for _, i := range infos {
-		at := "0"
-		if !i.Number().Opened() {
-			at = fmt.Sprint(a.Topology.OpeningBalance)
-		}
-		if i.Balance != at {
-			has[i.Number()] = a.money(i.Balance, client.Currency(i.Currency))
-		}
-	}
-	var again []client.Transfer
-	var lines []*bookLine
-	for i, l := range of {
-		if has[l.account] != "" {
-			again, lines = append(again, deposits[i]), append(lines, l)
-		}
-	}
-	known, err := c.LookUp(ctx, again)
-	for i, k := range known {
-		if l := lines[i]; k.Result.Outcome != client.Committed && k.Other == nil {
-			return exit.Errorf(client.CodeRefused, "line %d: %s already has a balance of %s that did not come from an import", l.number, l.opening.Name, has[l.account]).
-				Hint("import only into a bank where these accounts have no money yet")
-		}
-	}
-	return err
-}
-
-// change gives an account its credit line and a state, unless it has them. "": the state stays.
-func change(ctx context.Context, c backend, l *bookLine, state client.AccountState) error {
-	now, err := c.Balance(ctx, l.account)
-	state = cmp.Or(state, now.State)
-	if err != nil || now.State == state && now.CreditLine == l.opening.CreditLine {
-		return err
-	}
-	return c.ChangeAccount(ctx, l.account, client.Settings{Version: now.Version, CreditLine: l.opening.CreditLine, State: state})
+	t := &e.Refusal.Transfer
+	text := func(x client.Account) string { return map[bool]string{true: name, false: "@world"}[x == e.Account] }
+	money := func(n client.Amount) string { return a.money(n.String(), code) }
+	return exit.Errorf(client.CodeRefused, "line %d: %s", e.Line, e.Refusal.WhyIn(text, money)).
+		Hint("remove the line and run the import again. Then fix the account and pay in its balance manually: raftbank transfer %s %s %s", text(t.From), text(t.To), a.decimals(e.Amount.String(), code))
 }
 
 // bookLine checks an account of a file against the bank's configuration.
 func (a *App) bookLine(x payfile.Account) (l bookLine, err error) {
-	l = bookLine{number: x.Line, opening: client.Opening{Name: x.Name, Currency: x.Currency}, owes: x.Balance.Negative(), state: x.State}
-	o, founding := &l.opening, client.Currency(a.Topology.Currency.String())
+	l.ImportLine = bank.ImportLine{Line: x.Line, Opening: client.Opening{Name: x.Name, Currency: x.Currency}, Owes: x.Balance.Negative(), State: x.State}
+	o, founding := &l.Opening, client.Currency(a.Topology.Currency.String())
 	if own, ok, err := (companyAccounts{a}).number(o.Name); err != nil {
 		return l, err
 	} else if ok {
-		l.account = own
+		l.Account = own
 	} else if shard.IsBankName(o.Name) {
 		return l, fmt.Errorf("company account %s does not exist; open it first: %s", o.Name, a.command("account open %s --type TYPE", o.Name))
 	} else if number, ok := precheck.Integer(o.Name); ok {
-		if l.account, ok = precheck.Account(a.Topology, number); !ok || l.account.Opened() {
+		if l.Account, ok = precheck.Account(a.Topology, number); !ok || l.Account.Opened() {
 			return l, errors.New(precheck.NoAccount(a.Topology, number))
 		}
 		if o.Currency != founding {
@@ -310,25 +195,25 @@ func (a *App) bookLine(x payfile.Account) (l bookLine, err error) {
 	if err != nil {
 		return l, err
 	}
-	if l.balance, err = x.Balance.MinorUnits(o.Currency, places); err != nil {
+	if l.Amount, err = x.Balance.MinorUnits(o.Currency, places); err != nil {
 		return l, fmt.Errorf("balance: %w", err)
 	}
 	if o.CreditLine, err = x.CreditLine.MinorUnits(o.Currency, places); err != nil {
 		return l, fmt.Errorf("credit line: %w", err)
 	}
-	if l.owes && !l.account.OfBank() && l.balance.Cmp(o.CreditLine) > 0 {
+	if l.Owes && !l.Account.OfBank() && l.Amount.Cmp(o.CreditLine) > 0 {
 		return l, fmt.Errorf("%s owes %s, which exceeds its credit line of %s", o.Name, x.Balance.String()[1:], a.decimals(o.CreditLine.String(), o.Currency))
 	}
-	if l.state == client.AccountClosed && !l.balance.IsZero() {
+	if l.State == client.AccountClosed && !l.Amount.IsZero() {
 		return l, fmt.Errorf("%s is closed but has a balance of %s: a closed account must have a zero balance", o.Name, x.Balance)
 	}
-	if l.stated = l.balance.Big(); l.owes {
+	if l.stated = l.Amount.Big(); l.Owes {
 		l.stated.Neg(l.stated)
 	}
-	if l.account != 0 && !l.account.OfBank() { // it has opened with a balance
+	if l.Account != 0 && !l.Account.OfBank() { // it has opened with a balance
 		missing := new(big.Int).Sub(l.stated, new(big.Int).SetUint64(a.Topology.OpeningBalance))
-		l.owes = missing.Sign() < 0
-		l.balance, err = client.ParseAmount(missing.Abs(missing).String())
+		l.Owes = missing.Sign() < 0
+		l.Amount, err = client.ParseAmount(missing.Abs(missing).String())
 	}
 	return l, err
 }

@@ -8,3 +8,5 @@ var operator = bank.Unrestricted()
 func accountsOf(c backend) bank.Accounts { return bank.New(c, nil).Accounts(operator) }
 
 func booksOf(c backend) bank.Books { return bank.New(c, nil).Books(operator) }
+
+func transfersOf(c backend) bank.Transfers { return bank.New(c, nil).Transfers(operator) }

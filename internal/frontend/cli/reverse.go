@@ -134,7 +134,7 @@ func (a *App) runFileReversal(ctx context.Context, f fileTransferArgs, o refundO
 	}
 	defer done()
 	if date := o.terms.EffectiveDate; date != "" { // once, and not as the reason of every line
-		if err := c.Books().CheckEffectiveDate(ctx, date); err != nil {
+		if err := bank.New(c, nil).Files(operator).CheckDate(ctx, date); err != nil {
 			return r.nothingReversed(err)
 		}
 	}

@@ -142,7 +142,7 @@ func (a *App) runTransfer(ctx context.Context, t transferArgs) error {
 	}
 	defer done()
 	told := a.tellWaiting(ctx, c)
-	result, err := c.Transfer(ctx, transfer)
+	result, err := transfersOf(c).Send(ctx, transfer)
 	told()
 	if result.Outcome == "" {
 		return err
@@ -185,7 +185,9 @@ func newResolveCmd(a *App) *cobra.Command {
 			"Given the key of a hold, the command reports \"held\" or \"ended\", since placing a hold moves no money.\n\n"+
 			"Exit codes: 0 committed, or a hold that was placed; 3 aborted, or no cluster knows the id; 4 unavailable; 5 the outcome is still "+
 			"unknown, so try again later.",
-		func(ctx context.Context, args []string) error { return a.settle(ctx, args[0], backend.Resolve, nil) })
+		func(ctx context.Context, args []string) error {
+			return a.settle(ctx, args[0], bank.Transfers.Resolve, nil)
+		})
 }
 
 func newCancelCmd(a *App) *cobra.Command {
@@ -195,7 +197,7 @@ func newCancelCmd(a *App) *cobra.Command {
 			"Exit codes: 0 every cluster has confirmed that no money will ever move under this id; 3 the transfer has "+
 			"already committed; 5 a cluster has not confirmed the cancellation, so run the command again later.",
 		func(ctx context.Context, args []string) error {
-			return a.settle(ctx, args[0], backend.Cancel, func(t *report.Transfer, r *client.Result) {
+			return a.settle(ctx, args[0], bank.Transfers.Cancel, func(t *report.Transfer, r *client.Result) {
 				switch t.Outcome {
 				case client.Aborted: // as was asked for
 					t.Error = nil
@@ -211,7 +213,7 @@ func newCancelCmd(a *App) *cobra.Command {
 }
 
 // settle runs Resolve or Cancel on an id, and prints the outcome as judge sees it.
-func (a *App) settle(ctx context.Context, word string, do func(backend, context.Context, client.ID) (client.Result, error), judge func(*report.Transfer, *client.Result)) error {
+func (a *App) settle(ctx context.Context, word string, do func(bank.Transfers, context.Context, client.ID) (client.Result, error), judge func(*report.Transfer, *client.Result)) error {
 	id, err := a.knownID("transfer", word)
 	t := report.Transfer{ID: word}
 	if err == nil {
@@ -219,7 +221,7 @@ func (a *App) settle(ctx context.Context, word string, do func(backend, context.
 		var r client.Result
 		hold := ""
 		r, err = ask(ctx, a, func(c backend) (client.Result, error) {
-			r, err := do(c, ctx, id)
+			r, err := do(transfersOf(c), ctx, id)
 			r.Transfer.ID = id
 			if r.Outcome != "" && r.Outcome != client.NotFound {
 				t = a.paymentOf(ctx, c, r, "")

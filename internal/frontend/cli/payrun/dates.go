@@ -1,12 +1,12 @@
 package payrun
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
 
 	"raftbank/client"
+	"raftbank/internal/bank"
 	"raftbank/internal/frontend/cli/precheck"
 	"raftbank/internal/text/safetext"
 )
@@ -20,22 +20,18 @@ type effectiveDates struct {
 
 // check returns what is wrong with a line's date as invalid. err is a failed request, or a bank that
 // must be upgraded before it accepts the line's terms.
-func (d *effectiveDates) check(ctx context.Context, b Bank, p *line) (invalid, err error) {
+func (d *effectiveDates) check(ctx context.Context, files bank.Files, p *line) (invalid, err error) {
 	date := p.EffectiveDate
 	if invalid, ok := d.checked[date]; ok || !p.HasTerms() {
 		return invalid, nil
 	}
 	if d.checked == nil {
-		chart, err := b.Books().Chart(ctx)
-		if err == nil {
-			err = b.Books().CheckEffectiveDate(ctx, chart.Today) // only the bank can be the cause of an error
-		}
-		if err != nil {
+		if d.lockedThrough, err = files.LockedThrough(ctx); err != nil {
 			return nil, err
 		}
-		d.checked, d.lockedThrough = map[string]error{}, cmp.Or(chart.ClosingThrough, chart.ClosedThrough)
+		d.checked = map[string]error{}
 	}
-	err = b.Books().CheckEffectiveDate(ctx, date)
+	err = files.CheckDate(ctx, date)
 	if e, ok := errors.AsType[*client.Error](err); ok && e.Code == client.CodeUsage && !e.OtherConfiguration() {
 		invalid, err = fmt.Errorf("%w. Correct it, or leave the column out with --columns effective_date=", err), nil
 	}
@@ -61,7 +57,7 @@ func (r *Run) NoteStoredDates(ctx context.Context) {
 	if column == "" || oldest == "" {
 		return
 	}
-	chart, err := r.bank.Books().Chart(ctx)
+	chart, err := r.bank.books.Chart(ctx)
 	if err != nil { // advice must not stop a run
 		return
 	}

@@ -7,5 +7,8 @@
 //
 // A Reversal pays back what a run paid. It derives the same ids, and also works in windows.
 //
-// Read first: batch in batch.go, which explains how lines get their ids.
+// Every request goes through package bank. This package has what depends on the file: its windows,
+// its numbering, the order of sending, and the messages.
+//
+// Read first: bank.FileBatch, which explains how lines get their ids.
 package payrun

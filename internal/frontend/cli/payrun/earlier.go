@@ -29,7 +29,7 @@ func (r *Run) Check(ctx context.Context) error {
 	err = r.findPlan(ctx, number, lookUpErr)
 	switch {
 	case ctx.Err() != nil:
-		return exit.Errorf(exit.CodeInterrupted, "interrupted while looking up batch %s; nothing was sent", r.batch.name)
+		return exit.Errorf(exit.CodeInterrupted, "interrupted while looking up batch %s; nothing was sent", r.batch.Name)
 	case err != nil:
 		e := exit.From(err)
 		e.Err.Message += "; nothing was sent"
@@ -44,7 +44,7 @@ func (r *Run) Check(ctx context.Context) error {
 		if r.numberingsDiffer() && r.maybeMigrated(ctx) {
 			r.summary.AlreadyCommitted, r.summary.AlreadyAborted = 0, 0
 			e.Err.Message = fmt.Sprintf("nothing was sent: raftbank 0.1 may have sent batch %s with other ids, and that cannot be checked: %s",
-				r.batch.name, e.Err.Message)
+				r.batch.Name, e.Err.Message)
 			return e
 		}
 		// With the same ids as before, nothing is applied twice.
@@ -68,7 +68,7 @@ func (r *Run) Check(ctx context.Context) error {
 	if r.file.Columns != nil && r.file.Sheet == "" && !r.o.PayerGiven && r.numbering == byPlace {
 		restore += ". If the file is unchanged, raftbank 0.2.0 may have paid it without regard to its header: check those payments"
 	}
-	return exit.Usagef("%s differs from what batch %s sent in %s; nothing was sent", r.o.Name, r.batch.name, human.Plural(n, "line")).
+	return exit.Usagef("%s differs from what batch %s sent in %s; nothing was sent", r.o.Name, r.batch.Name, human.Plural(n, "line")).
 		Hint("%s. To pay the whole file as new payments, run: %s", restore, r.newBatchCommand())
 }
 
@@ -86,61 +86,24 @@ func (r *Run) lookUp(ctx context.Context, lines []*line) error {
 	if err := r.keepEarlierIDs(ctx, lines); err != nil {
 		return err
 	}
-	known, err := r.bank.LookUp(ctx, transfersOf(lines))
-	if err != nil {
-		return err
-	}
-	// A transfer with a reference or date is recorded differently from the same one without, and
-	// raftbank 0.2.0 sent neither. Such a line is resumed in the form in which it was first sent.
-	err = r.lookUpInstead(ctx, lines, known, func(p *line, k *client.Known) (client.Transfer, bool) {
-		t := p.transfer
-		t.Note = client.Note{}
-		if p.Reference+p.Date+p.transfer.Note.ID == "" {
-			t.Note.Reference = " " // any text is the same record
-			return t, k.Other != nil && k.Other.Outcome != ""
+	var globalIDs []string
+	if r.o.GlobalIDs && r.numbering != byGlobalID { // the batch is numbered by position
+		for _, p := range lines {
+			globalIDs = append(globalIDs, p.ID) // identify has checked it
 		}
-		return t, k.Other != nil
-	}, func(k *client.Known) bool { return k.Other == nil })
-	if err == nil && r.o.GlobalIDs && r.numbering != byGlobalID {
-		// The batch is numbered by position, but a line may have been paid under its bank-wide id.
-		err = r.lookUpInstead(ctx, lines, known, func(p *line, k *client.Known) (client.Transfer, bool) {
-			t := p.transfer
-			t.ID, _ = client.TransferID(p.ID) // identify has checked it
-			t.Note.ID = p.ID
-			return t, k.Other == nil && k.Result.Outcome == ""
-		}, func(k *client.Known) bool { return k.Other != nil || k.Result.Outcome != "" })
 	}
+	transfers := transfersOf(lines)
+	known, err := r.bank.files.Earlier(ctx, transfers, globalIDs)
 	if err != nil {
 		return err
 	}
 	for i, p := range lines {
+		p.transfer = transfers[i]
 		if was := r.applyKnown(p, &known[i]); was != "" {
 			r.plan.changed.Add(p.Line, was)
 		}
 	}
 	return nil
-}
-
-// lookUpInstead looks up another form of some lines. A line takes that form if the answer is accepted.
-func (r *Run) lookUpInstead(ctx context.Context, lines []*line, known []client.Known,
-	form func(*line, *client.Known) (client.Transfer, bool), accept func(*client.Known) bool) error {
-	var transfers []client.Transfer
-	var index []int
-	for i, p := range lines {
-		if t, ok := form(p, &known[i]); ok {
-			transfers, index = append(transfers, t), append(index, i)
-		}
-	}
-	if len(transfers) == 0 {
-		return nil
-	}
-	again, err := r.bank.LookUp(ctx, transfers)
-	for n := range again {
-		if i := index[n]; accept(&again[n]) {
-			lines[i].transfer, known[i] = transfers[n], again[n]
-		}
-	}
-	return err
 }
 
 func transfersOf(lines []*line) []client.Transfer {
@@ -155,7 +118,7 @@ func transfersOf(lines []*line) []client.Transfer {
 func (r *Run) lookUpGaps(ctx context.Context, numbers iter.Seq[int]) error {
 	var transfers []client.Transfer
 	ask := func() error {
-		known, err := r.bank.LookUp(ctx, transfers)
+		known, err := r.bank.transfers.LookUp(ctx, transfers)
 		for i := range known {
 			if other := known[i].Other; other != nil {
 				if r.plan.unmatched++; other.Outcome != client.Aborted {
@@ -167,7 +130,7 @@ func (r *Run) lookUpGaps(ctx context.Context, numbers iter.Seq[int]) error {
 		return err
 	}
 	for n := range numbers {
-		if transfers = append(transfers, client.Transfer{ID: r.batch.id(n)}); len(transfers) == WindowLines {
+		if transfers = append(transfers, client.Transfer{ID: r.batch.ID(n)}); len(transfers) == WindowLines {
 			if err := ask(); err != nil {
 				return err
 			}
@@ -179,7 +142,7 @@ func (r *Run) lookUpGaps(ctx context.Context, numbers iter.Seq[int]) error {
 // lookUpFailed returns the error for a batch whose earlier runs could not be looked up.
 func (r *Run) lookUpFailed(e *exit.Error) error {
 	r.summary.AlreadyCommitted, r.summary.AlreadyAborted = 0, 0 // they were not all counted
-	e.Err.Message = fmt.Sprintf("nothing was sent, because part of batch %s may already have been paid and this cannot be checked: %s", r.batch.name, e.Err.Message)
+	e.Err.Message = fmt.Sprintf("nothing was sent, because part of batch %s may already have been paid and this cannot be checked: %s", r.batch.Name, e.Err.Message)
 	if e.Code != exit.Unavailable || r.file.HasIDs { // without the bank's answer the ids are not known
 		return e
 	}
@@ -201,14 +164,14 @@ func (r *Run) CheckRerun() error {
 	}
 	if removed > 0 && open+r.summary.AlreadyAborted > 0 { // a line in the place of a refused one would count as refused
 		return exit.Usagef("batch %s sent %s beyond the end of %s: lines have been removed, so others would be paid again; nothing was sent",
-			r.batch.name, human.Plural(removed, "line"), r.o.Name).
+			r.batch.Name, human.Plural(removed, "line"), r.o.Name).
 			Hint("restore the original lines, including refused ones, and add new lines at the end. To pay the whole file as new payments, run: %s", r.newBatchCommand())
 	}
 	if r.o.BatchGiven || r.numbering == byGlobalID || r.o.Unchanged || last.IsZero() || r.o.Rejected != "" && open == 0 {
 		return nil
 	}
 	when := client.Result{Already: last}
-	text := fmt.Sprintf("%s was run before, on %s: %s committed", r.batch.name, when.When(), human.Count(r.summary.AlreadyCommitted))
+	text := fmt.Sprintf("%s was run before, on %s: %s committed", r.batch.Name, when.When(), human.Count(r.summary.AlreadyCommitted))
 	if r.summary.AlreadyAborted > 0 {
 		text += fmt.Sprintf(", %s refused", human.Count(r.summary.AlreadyAborted))
 	}
@@ -221,7 +184,7 @@ func (r *Run) CheckRerun() error {
 
 // newBatchCommand returns the command that pays the file under a new batch name.
 func (r *Run) newBatchCommand() string {
-	return r.host.Command(r.batch.name + "@" + r.o.Now().UTC().Format("2006-01-02T15:04:05"))
+	return r.host.Command(r.batch.Name + "@" + r.o.Now().UTC().Format("2006-01-02T15:04:05"))
 }
 
 // applyKnown records what the bank knows under a line's id. If that is a different transfer, it
@@ -232,7 +195,7 @@ func (r *Run) applyKnown(p *line, known *client.Known) string {
 		if t := other.Transfer; t.From != 0 {
 			was = human.Transfer(t.From.String(), t.To.String(), t.Amount.String())
 			if p.named || t.Currency != "" {
-				names := r.bank.Names(context.Background(), t.From, t.To)
+				names := r.bank.client.Names(context.Background(), t.From, t.To)
 				was = human.Transfer(names[t.From], names[t.To], r.host.Money(t.Amount.String(), t.Currency))
 			}
 			was, terms = was+termsBeside(&t, &p.transfer), termsBeside(&p.transfer, &t)

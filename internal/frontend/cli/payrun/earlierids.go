@@ -6,6 +6,7 @@ import (
 	"fmt"
 
 	"raftbank/client"
+	"raftbank/internal/bank"
 	"raftbank/internal/frontend/cli/exit"
 	"raftbank/internal/frontend/payfile"
 	"raftbank/internal/text/human"
@@ -33,17 +34,17 @@ func (r *Run) keepEarlierIDs(ctx context.Context, lines []*line) error {
 			respelled, ids, transfers = append(respelled, p), append(ids, id, earlier), append(transfers, t)
 		}
 	}
-	used, err := r.probe(ctx, ids...) // unlike a transfer, a probe also finds its unfinished copies
+	used, err := r.bank.transfers.Probe(ctx, ids...) // unlike a transfer, a probe also finds its unfinished copies
 	if err != nil {
 		return err
 	}
-	known, err := r.bank.LookUp(ctx, transfers)
+	known, err := r.bank.transfers.LookUp(ctx, transfers)
 	if err != nil {
 		return err
 	}
 	for i, p := range respelled {
 		switch earlier := earlierID(p); {
-		case isUsed(used[2*i]) || !isUsed(used[2*i+1]):
+		case bank.IsUsed(used[2*i]) || !bank.IsUsed(used[2*i+1]):
 		case p.EarlierID == "" && known[i].Other != nil: // the file says 007, and 7 is another payment
 		case payfile.Key(earlier) != payfile.Key(p.ID) && !r.o.EarlierIDs:
 			r.plan.doubtful.Add(p.Line, fmt.Sprintf("the bank has a transfer with the id %s, which may be %s or another payment", earlier, p.ID))
@@ -64,13 +65,11 @@ func earlierID(p *line) string { return cmp.Or(p.EarlierID, payfile.Key(p.ID)) }
 // columnID returns the id that a text in the id column stands for.
 func (r *Run) columnID(text string) client.ID {
 	if !r.o.GlobalIDs {
-		return r.batch.keyID(payfile.Key(text))
+		return r.batch.KeyID(payfile.Key(text))
 	}
 	id, _ := client.TransferID(text) // identify has checked the line's own
 	return id
 }
-
-func isUsed(k client.Known) bool { return k.Other != nil || k.Result.Outcome != "" }
 
 // refuseDoubtful returns the error for lines that may have been sent under their earlier ids.
 func (r *Run) refuseDoubtful() error {

@@ -2,12 +2,11 @@ package payrun
 
 import (
 	"context"
-	"errors"
 	"iter"
 	"slices"
 
 	"raftbank/client"
-	"raftbank/internal/core/shard"
+	"raftbank/internal/bank"
 	"raftbank/internal/frontend/cli/exit"
 	"raftbank/internal/frontend/payfile"
 	"raftbank/internal/storage/legacy"
@@ -31,6 +30,11 @@ const (
 
 func (n numbering) usesColumn() bool { return n == byBatchID || n == byGlobalID }
 
+// column returns what the id column means, or "" if it is not used.
+func (n numbering) column() bank.IDColumn {
+	return map[numbering]bank.IDColumn{byBatchID: bank.BatchIDs, byGlobalID: bank.GlobalIDs}[n]
+}
+
 func (n numbering) of(p *line) int {
 	if n == byLineNumber {
 		return p.Line
@@ -52,9 +56,9 @@ func (r *Run) identify(p *line) (err error) {
 			t.Note.ID = p.ID
 		}
 	case byBatchID:
-		t.ID = r.batch.keyID(payfile.Key(p.ID))
+		t.ID = r.batch.KeyID(payfile.Key(p.ID))
 	default:
-		t.ID = r.batch.id(r.numbering.of(p))
+		t.ID = r.batch.ID(r.numbering.of(p))
 	}
 	return nil
 }
@@ -74,37 +78,30 @@ func (r *Run) wantedNumbering() numbering {
 // lookUpErr is a failed look-up. err means that the file or the flags do not match the batch.
 func (r *Run) chooseNumbering(ctx context.Context) (n numbering, lookUpErr, err error) {
 	n = r.wantedNumbering()
-	markers, lookUpErr := r.probe(ctx, r.batch.marker(byBatchID), r.batch.marker(byGlobalID))
-	if lookUpErr != nil {
+	started, at, lookUpErr := r.bank.files.Started(ctx, r.batch)
+	switch {
+	case lookUpErr != nil:
 		return n, lookUpErr, nil
-	}
-	for i, started := range []numbering{byBatchID, byGlobalID} {
-		switch {
-		case markers[i].Result.Outcome == "":
-		case started == n:
-			r.marked = markers[i].Result.Already
-			return n, nil, nil
-		default:
-			how := map[numbering]string{byBatchID: "with an id column and without --global-ids", byGlobalID: "with an id column and --global-ids"}[started]
-			return n, nil, exit.Usagef("batch %s was started %s, so its lines would now get other ids and be paid again; nothing was sent", r.batch.name, how).
-				Hint("run it in the same way again. To pay the whole file as new payments, run: %s", r.newBatchCommand())
-		}
-	}
-	if !n.usesColumn() {
+	case started == n.column():
+		r.marked = at
 		return n, nil, nil
+	case started != "":
+		how := map[bank.IDColumn]string{bank.BatchIDs: "with an id column and without --global-ids", bank.GlobalIDs: "with an id column and --global-ids"}[started]
+		return n, nil, exit.Usagef("batch %s was started %s, so its lines would now get other ids and be paid again; nothing was sent", r.batch.Name, how).
+			Hint("run it in the same way again. To pay the whole file as new payments, run: %s", r.newBatchCommand())
 	}
 	// raftbank 0.2.0 ignored id columns, and a user may have added one since the last run.
 	for from := 1; from <= r.file.LastLine+placesAfterEnd; from += WindowLines {
 		var ids []client.ID
 		for place := from; place < from+WindowLines && place <= r.file.LastLine+placesAfterEnd; place++ {
-			ids = append(ids, r.batch.id(place))
+			ids = append(ids, r.batch.ID(place))
 		}
-		known, lookUpErr := r.probe(ctx, ids...)
+		known, lookUpErr := r.bank.transfers.Probe(ctx, ids...)
 		if lookUpErr != nil {
 			return n, lookUpErr, nil
 		}
-		if slices.ContainsFunc(known, isUsed) {
-			r.host.Warnf("batch %s was started without the id column, so its lines are still identified by their position", r.batch.name)
+		if slices.ContainsFunc(known, bank.IsUsed) {
+			r.host.Warnf("batch %s was started without the id column, so its lines are still identified by their position", r.batch.Name)
 			return byPlace, nil, nil
 		}
 		r.host.Progress("looking for earlier runs, line " + human.Count(from))
@@ -112,27 +109,13 @@ func (r *Run) chooseNumbering(ctx context.Context) (n numbering, lookUpErr, err 
 	return n, nil, nil
 }
 
-// probe looks up ids that no line has. A transfer under one is reported as Other, and a cancellation
-// as an aborted Result. For that the probe needs an account: any will do, since every cluster records
-// a cancellation.
-func (r *Run) probe(ctx context.Context, ids ...client.ID) ([]client.Known, error) {
-	anyAccount := client.Account(shard.InSeries(1, 1))
-	transfers := make([]client.Transfer, len(ids))
-	for i, id := range ids {
-		transfers[i] = client.Transfer{ID: id, From: client.World, To: anyAccount, Currency: "XXX"}
-	}
-	return r.bank.LookUp(ctx, transfers)
-}
-
 // markNumbering records that the batch uses its id column, before the first line is sent.
 func (r *Run) markNumbering(ctx context.Context) error {
 	if !r.numbering.usesColumn() || !r.marked.IsZero() {
 		return nil
 	}
-	// A token that may pay but not cancel continues without the marker, which only guards against a
-	// later run with other flags.
-	if _, err := r.bank.Cancel(ctx, r.batch.marker(r.numbering)); err != nil && !errors.Is(err, client.ErrUnauthorised) {
-		e := exit.Errorf(client.CodeUnavailable, "cannot start batch %s: not every cluster answers; nothing was sent", r.batch.name)
+	if err := r.bank.files.Start(ctx, r.batch, r.numbering.column()); err != nil {
+		e := exit.Errorf(client.CodeUnavailable, "cannot start batch %s: not every cluster answers; nothing was sent", r.batch.Name)
 		e.Err.Retryable = true
 		return e.Hint("to retry, run: %s", r.resumeCommand())
 	}
@@ -189,7 +172,7 @@ func (r *Run) tryLineNumbers(ctx context.Context) error {
 		return err
 	}
 	// Neither explains everything: the file was edited. Report the numbering that explains more.
-	r.host.Warnf("If raftbank 0.1 sent batch %s, its ids depend on line numbers: undo any comments or blank lines that were added or removed since", r.batch.name)
+	r.host.Warnf("If raftbank 0.1 sent batch %s, its ids depend on line numbers: undo any comments or blank lines that were added or removed since", r.batch.Name)
 	if r.plan.changed.Count+r.plan.unmatched < unexplained {
 		return nil
 	}
@@ -198,6 +181,6 @@ func (r *Run) tryLineNumbers(ctx context.Context) error {
 
 // maybeMigrated reports whether the bank was migrated from raftbank 0.1, or no cluster answers.
 func (r *Run) maybeMigrated(ctx context.Context) bool {
-	marker, _ := r.bank.GetTransfer(ctx, client.ID(legacy.Marker)) // after an error no cluster is up
-	return !slices.ContainsFunc(marker.Shards, func(s client.ShardTransfer) bool { return s.Up && s.State == "none" })
+	absent, _ := r.bank.transfers.AbsentSomewhere(ctx, client.ID(legacy.Marker)) // after an error no cluster is up
+	return !absent
 }

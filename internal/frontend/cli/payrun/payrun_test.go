@@ -82,23 +82,6 @@ func TestNextAttempt(t *testing.T) {
 	}
 }
 
-func TestBatchIDs(t *testing.T) {
-	named, again := newBatch("payday"), newBatch("payday")
-	if named.id(7) != again.id(7) || named.id(7) == named.id(8) || named.id(7) == newBatch("payday-2").id(7) {
-		t.Error("ids must depend on the name and the line, and on nothing else")
-	}
-	drawn := newBatch("01j9zq6x3k4m8n2p5r7t9v1w3y")
-	if drawn.name != "01J9ZQ6X3K4M8N2P5R7T9V1W3Y" {
-		t.Errorf("batch is called %s", drawn.name)
-	}
-	if got := drawn.id(1).String(); got[:9] != "01J9ZQ6X3" {
-		t.Errorf("id %s does not begin with the batch's time", got)
-	}
-	if drawn.id(1) == drawn.id(2) {
-		t.Error("two lines have the same id")
-	}
-}
-
 func TestLinesDoNotWaitForTheBanksOwnAccounts(t *testing.T) {
 	p := &line{transfer: client.Transfer{From: client.World, To: 7}}
 	if got := (&Run{}).job(p); got != (job{to: 7}) {

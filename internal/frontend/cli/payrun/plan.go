@@ -162,7 +162,7 @@ func (r *Run) resolve(ctx context.Context, lines []*line) error {
 			texts = append(texts, p.From, p.To)
 		}
 	}
-	found, notFound, err := findEach(ctx, r.bank, texts)
+	found, notFound, err := r.bank.files.FindEach(ctx, texts)
 	if err != nil {
 		return err
 	}
@@ -179,7 +179,7 @@ func (r *Run) resolve(ctx context.Context, lines []*line) error {
 		}
 		p.transfer.Note = client.Note{Reference: p.Reference, Date: p.Date}
 		p.transfer.EffectiveDate, p.transfer.Overdraw = p.EffectiveDate, p.Overdraw
-		badDate, err := r.dates.check(ctx, r.bank, p)
+		badDate, err := r.dates.check(ctx, r.bank.files, p)
 		if err != nil {
 			return err
 		}
@@ -197,7 +197,7 @@ func (r *Run) resolveNamed(ctx context.Context, p *line, notFound error) (invali
 	if errors.Is(notFound, client.ErrNoAccount) {
 		return nil, r.markMissing(ctx, p, notFound)
 	}
-	if t.Currency, err = r.bank.CurrencyOf(ctx, t.From, t.To); err != nil || notFound != nil {
+	if t.Currency, err = r.bank.client.CurrencyOf(ctx, t.From, t.To); err != nil || notFound != nil {
 		return notFound, err
 	}
 	if t.From.OfBank() && t.To.OfBank() {

@@ -110,7 +110,7 @@ func (r *Run) WriteRejected(ctx context.Context, open int) error {
 		w = sheetLines(r.rejected, header)
 	}
 	printf := w.printf
-	printf("# %s from %s, refused in batch %s. No money was moved for them.", human.Plural(r.refused.count, "transfer"), r.o.Name, r.batch.name)
+	printf("# %s from %s, refused in batch %s. No money was moved for them.", human.Plural(r.refused.count, "transfer"), r.o.Name, r.batch.Name)
 	printf("# Fix them, then run this file with the command below. Repeating that command pays nothing twice:")
 	printf("#   %s", r.host.RejectedCommand())
 	if open > 0 {
@@ -141,14 +141,14 @@ func (r *Run) WriteRejected(ctx context.Context, open int) error {
 			text = "# " + text + "   (another run sent a different version of this line, and may have paid it)"
 		case slices.Contains(refusedLocally, p.refused.Reason) && !p.missing(): // a user who fixes the line in both files must not pay it twice
 			if !unreachable {
-				_, err := r.bank.Cancel(ctx, p.transfer.ID)
+				_, err := r.bank.transfers.Cancel(ctx, p.transfer.ID)
 				unreachable = err != nil && !errors.Is(err, client.ErrCommitted)
 				paid = errors.Is(err, client.ErrCommitted)
 			}
 			if paid {
 				text = "# " + text + "   (another run has fixed and paid it)"
 			} else if unreachable {
-				text = "# " + text + "   (fix it in the original file: batch " + r.batch.name + " can still pay it)"
+				text = "# " + text + "   (fix it in the original file: batch " + r.batch.Name + " can still pay it)"
 			}
 		}
 		printf("")

@@ -3,7 +3,6 @@ package payrun
 import (
 	"cmp"
 	"context"
-	"crypto/sha256"
 	"errors"
 	"fmt"
 	"iter"
@@ -16,12 +15,6 @@ import (
 	"raftbank/internal/text/human"
 	"raftbank/internal/text/spool"
 )
-
-// ReversalBank is the part of *client.Client that a reversal needs.
-type ReversalBank interface {
-	Bank
-	bank.Client
-}
 
 // ReversalOptions are the settings of a reversal. Of Options, those that concern sending the file's
 // own lines have no effect.
@@ -41,8 +34,7 @@ type ReversalOptions struct {
 // a repeat is safe.
 type Reversal struct {
 	run     *Run // derives the ids and looks them up; it is never sent
-	client  ReversalBank
-	bank    *bank.Bank
+	bank    access
 	o       ReversalOptions
 	summary *report.FileReversal
 
@@ -57,13 +49,13 @@ type Reversal struct {
 }
 
 // NewReversal prepares a reversal, which records its outcome in summary.
-func NewReversal(file *payfile.Payments, c ReversalBank, host Host, summary *report.FileReversal, o ReversalOptions) *Reversal {
+func NewReversal(file *payfile.Payments, c bank.Client, host Host, summary *report.FileReversal, o ReversalOptions) *Reversal {
 	lookUp := o.Options
 	lookUp.DryRun = false // the run would not keep its lines
 	summary.Batch, summary.Total, summary.DryRun = o.Batch, file.Entries, o.DryRun
 	return &Reversal{
-		run:    New(file, c, host, &report.FileTransfer{Total: file.Entries}, lookUp),
-		client: c, bank: bank.New(c, o.Observe), o: o, summary: summary, reversed: Totals{},
+		run:  New(file, c, host, &report.FileTransfer{Total: file.Entries}, lookUp),
+		bank: newAccess(c, o.Observe), o: o, summary: summary, reversed: Totals{},
 	}
 }
 
@@ -75,15 +67,12 @@ func (v *Reversal) Close() {
 
 // payment is what the bank has recorded under the id of a line.
 type payment struct {
+	bank.PaidLine
 	line           int
 	lineID         string
-	id             client.ID
-	from, to       client.Account
-	payer, payee   string // their names
+	payer, payee   string // the names of its accounts
 	currency       client.Currency
-	left           client.Amount // not refunded yet
 	committedNs    int64
-	refusals       uint64 // of its reversals, as far as this command has seen them
 	reason, detail string // why it is not reversed; empty until it has been tried
 }
 
@@ -100,24 +89,6 @@ func (p *payment) reversible() bool {
 	return p.reason == "" || p.reason == string(client.ReasonInsufficientFunds)
 }
 
-// customer returns the account that selects the payment if several have its id, or 0.
-func (p *payment) customer() client.Account {
-	if a := (client.Part{From: p.from, To: p.to}).Customer(); !a.OfBank() {
-		return a
-	}
-	return 0
-}
-
-// reversalID returns the id of the next attempt to reverse the payment. It is derived, so that a
-// reversal that is repeated after a restore has the same key in the events. A refusal uses up its id,
-// so each one leads to another.
-func (p *payment) reversalID() bank.ID {
-	sum := sha256.Sum256(fmt.Appendf(nil, "raftbank reverse --file 1\x00%s\x00%s\x00%d", p.id, p.from, p.refusals))
-	key := client.ID(sum[:16])
-	copy(key[:6], p.id[:]) // keeps the ids of a batch together in the id index
-	return bank.ID{Text: key.String(), Key: key}
-}
-
 // fail records an error as the reason why the payment is not reversed.
 func (p *payment) fail(err error) {
 	p.reason, p.detail = client.CodeInternal, err.Error()
@@ -127,14 +98,15 @@ func (p *payment) fail(err error) {
 }
 
 func (p *payment) append(r spool.Record) spool.Record {
-	return r.Uint(uint64(p.line), uint64(p.from), uint64(p.to), p.left.Hi, p.left.Lo, uint64(p.committedNs), p.refusals).
-		Text(string(p.id[:]), p.lineID, p.payer, p.payee, string(p.currency), p.reason, p.detail)
+	return r.Uint(uint64(p.line), uint64(p.From), uint64(p.To), p.Left.Hi, p.Left.Lo, uint64(p.committedNs), p.Refusals).
+		Text(string(p.Key[:]), p.lineID, p.payer, p.payee, string(p.currency), p.reason, p.detail)
 }
 
 func parsePayment(f *spool.Fields) payment {
-	p := payment{line: int(f.Uint()), from: client.Account(f.Uint()), to: client.Account(f.Uint())}
-	p.left.Hi, p.left.Lo, p.committedNs, p.refusals = f.Uint(), f.Uint(), int64(f.Uint()), f.Uint()
-	p.id, p.lineID, p.payer, p.payee = client.ID(f.Bytes()), f.Text(), f.Text(), f.Text()
+	p := payment{line: int(f.Uint())}
+	p.From, p.To = client.Account(f.Uint()), client.Account(f.Uint())
+	p.Left.Hi, p.Left.Lo, p.committedNs, p.Refusals = f.Uint(), f.Uint(), int64(f.Uint()), f.Uint()
+	p.Key, p.lineID, p.payer, p.payee = client.ID(f.Bytes()), f.Text(), f.Text(), f.Text()
 	p.currency, p.reason, p.detail = client.Currency(f.Text()), f.Text(), f.Text()
 	return p
 }
@@ -143,7 +115,7 @@ func parsePayment(f *spool.Fields) payment {
 func keep(s *spool.Spool, payments []*payment) error {
 	var record spool.Record
 	for _, p := range payments {
-		if p.left.IsZero() {
+		if p.Left.IsZero() {
 			continue
 		}
 		record = p.append(record[:0])
@@ -216,70 +188,28 @@ func (v *Reversal) sendWindow(ctx context.Context, window []*payment) {
 	refunds, jobs := make([]*line, len(payments)), make([]job, len(payments))
 	var accounts []client.Account
 	for i, p := range payments {
-		refunds[i] = &line{transfer: client.Transfer{From: p.to, To: p.from, Amount: p.left}}
-		accounts = append(accounts, p.from, p.to)
+		refunds[i] = &line{transfer: client.Transfer{From: p.To, To: p.From, Amount: p.Left}}
+		accounts = append(accounts, p.From, p.To)
 	}
 	v.run.findSolvent(ctx, refunds)
 	for i := range refunds {
 		jobs[i] = v.run.job(refunds[i])
 	}
-	v.client.Names(ctx, accounts...) // fills the client's cache, so that no answer has to ask for a name
+	v.bank.client.Names(ctx, accounts...) // fills the client's cache, so that no answer has to ask for a name
 	uninterrupted := context.WithoutCancel(ctx)
 	runSchedule(ctx, newSchedule(jobs, false), v.o.Concurrency,
 		func(i int) client.Result { return v.reverse(uninterrupted, payments[i]) },
 		func(i int, result client.Result) { v.count(payments[i], &result) })
 }
 
-// contendedTries bounds how often a reversal is sent when other refunds keep changing what is left.
-const contendedTries = 3
-
 // reverse reverses one payment, and records in it what is left and why. It runs on many goroutines,
 // and changes no shared state.
-func (v *Reversal) reverse(ctx context.Context, p *payment) (result client.Result) {
-	order := bank.RefundOrder{Payment: p.id.String(), Amount: bank.Amount{All: true}, Note: v.o.Note, Terms: v.o.Terms}
-	if a := p.customer(); a != 0 {
-		order.From = a.String()
-	}
-	for range contendedTries {
-		var err error
-		if result, err = v.attempt(ctx, p, order); err == nil {
-			p.left = client.Amount{}
-			break
-		}
-		if p.fail(err); result.Outcome != client.Aborted {
-			break
-		}
-		// Another command may have refunded the payment meanwhile, and so also have taken the funds.
-		was := p.left
-		if v.readLeft(ctx, p) != nil || p.left.IsZero() || p.left == was && result.Reason != client.ReasonRefundExceeded {
-			break
-		}
+func (v *Reversal) reverse(ctx context.Context, p *payment) client.Result {
+	result, err := v.bank.files.Reverse(ctx, &p.PaidLine, v.o.Note, v.o.Terms)
+	if err != nil {
+		p.fail(err)
 	}
 	return result
-}
-
-// attempt sends a reversal under the first of its ids that no earlier refusal has used up.
-func (v *Reversal) attempt(ctx context.Context, p *payment, order bank.RefundOrder) (client.Result, error) {
-	for {
-		order.ID = p.reversalID()
-		answer, err := v.bank.Refund(ctx, bank.Unrestricted(), order)
-		result := *cmp.Or(answer.Result, &client.Result{})
-		if result.Outcome != client.Aborted {
-			return result, err
-		}
-		if p.refusals++; result.Already.IsZero() && result.Reason != client.ReasonIDConflict {
-			return result, err
-		}
-	}
-}
-
-// readLeft reads what is left of a payment. Errors: those of client.Client.Refunds.
-func (v *Reversal) readLeft(ctx context.Context, p *payment) error {
-	refunds, err := v.client.Refunds(ctx, client.RefundQuery{Payment: p.id, From: p.customer()})
-	if err == nil && len(refunds.Refundable) == 1 {
-		p.left = refunds.Refundable[0]
-	}
-	return err
 }
 
 // count adds the outcome of reverse to the summary.
@@ -290,10 +220,10 @@ func (v *Reversal) count(p *payment, result *client.Result) {
 		if s.Reversed.Lines++; s.Reversed.Lines%100 == 0 {
 			v.run.host.Progress(fmt.Sprintf("reversed %s of %s", human.Count(s.Reversed.Lines), human.Plural(v.pending, "line")))
 		}
-	case p.left.IsZero():
+	case p.Left.IsZero():
 		s.AlreadyReversed++
 	case result.Outcome == client.Aborted:
-		names := map[client.Account]string{p.from: p.payer, p.to: p.payee}
+		names := map[client.Account]string{p.From: p.payer, p.To: p.payee}
 		p.detail = result.ReasonIn(
 			func(a client.Account) string { return cmp.Or(names[a], a.String()) },
 			func(n client.Amount) string { return v.run.host.Money(n.String(), p.currency) })

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"raftbank/client"
+	"raftbank/internal/bank"
 	"raftbank/internal/frontend/cli/exit"
 	"raftbank/internal/text/human"
 )
@@ -50,9 +51,9 @@ func (v *Reversal) findRun(ctx context.Context) error {
 		return lookUpErr
 	case mismatch != nil:
 		how := map[numbering]string{byPlace: "with an id column", byBatchID: "with --global-ids", byGlobalID: "without --global-ids"}[number]
-		return exit.Usagef("batch %s was sent %s", r.batch.name, how).Hint("use the same file and flags as for file-transfer")
+		return exit.Usagef("batch %s was sent %s", r.batch.Name, how).Hint("use the same file and flags as for file-transfer")
 	case number == byGlobalID && r.marked.IsZero(): // the ids alone do not say which run paid them
-		return exit.Usagef("the bank has no record of a batch %s with --global-ids", r.batch.name).Hint("%s", nameTheBatch)
+		return exit.Usagef("the bank has no record of a batch %s with --global-ids", r.batch.Name).Hint("%s", nameTheBatch)
 	}
 	if err := r.findPlan(ctx, number, nil); err != nil || r.plan.lookUpErr != nil {
 		return cmp.Or(err, r.plan.lookUpErr)
@@ -80,11 +81,11 @@ func (v *Reversal) checkMatch() error {
 	switch {
 	case v.paid == 0:
 		v.summary.BadLines = ProblemLines(r.o.Name, r.plan.changed.First)
-		return exit.Usagef("batch %s paid no line of %s (changed lines: %s, refused: %s, not sent: %s)", r.batch.name, r.o.Name,
+		return exit.Usagef("batch %s paid no line of %s (changed lines: %s, refused: %s, not sent: %s)", r.batch.Name, r.o.Name,
 			human.Count(r.plan.changed.Count), human.Count(v.summary.Refused), human.Count(v.summary.NotSent)).Hint("%s", nameTheBatch)
 	case !r.o.BatchGiven && (!r.plan.matches() || v.unsent > 0):
 		return exit.Usagef("%s is not exactly what batch %s sent (changed lines: %s, not sent: %s, removed: %s), so it may have been paid under another batch name",
-			r.o.Name, r.batch.name, human.Count(r.plan.changed.Count), human.Count(v.unsent), human.Count(r.plan.unmatched)).
+			r.o.Name, r.batch.Name, human.Count(r.plan.changed.Count), human.Count(v.unsent), human.Count(r.plan.unmatched)).
 			Hint("name the batch with --batch. To see what this one paid, run: %s --dry-run", r.resumeCommand())
 	}
 	return nil
@@ -127,7 +128,7 @@ func (v *Reversal) paymentsOf(ctx context.Context, lines []*line) (payments []*p
 			ids = append(ids, p.transfer.ID)
 		}
 	}
-	probed, err := v.run.probe(ctx, ids...) // tells an unfinished transfer from an unused id
+	probed, err := v.bank.transfers.Probe(ctx, ids...) // tells an unfinished transfer from an unused id
 	if err != nil {
 		return nil, err
 	}
@@ -143,7 +144,7 @@ func (v *Reversal) paymentsOf(ctx context.Context, lines []*line) (payments []*p
 		switch {
 		case known.Other != nil && known.Other.Outcome != client.Aborted:
 			payments = append(payments, v.unmatched(ctx, p, known.Other))
-		case p.refused != nil || isUsed(known):
+		case p.refused != nil || bank.IsUsed(known):
 			v.summary.Refused++
 		case p.finishedAt.IsZero():
 			if v.summary.NotSent++; p.refusal == nil || p.missing() {
@@ -162,7 +163,8 @@ func (v *Reversal) paymentsOf(ctx context.Context, lines []*line) (payments []*p
 
 func (v *Reversal) paymentOf(p *line, t *client.Transfer, committed time.Time) *payment {
 	return &payment{
-		line: p.Line, lineID: p.ID, id: p.transfer.ID, from: t.From, to: t.To, payer: p.From, payee: p.To, left: t.Amount,
+		PaidLine: bank.PaidLine{Key: p.transfer.ID, From: t.From, To: t.To, Left: t.Amount},
+		line:     p.Line, lineID: p.ID, payer: p.From, payee: p.To,
 		currency: cmp.Or(t.Currency, client.Currency(v.o.Topology.Currency.String())), committedNs: committed.UnixNano(),
 	}
 }
@@ -171,7 +173,7 @@ func (v *Reversal) paymentOf(p *line, t *client.Transfer, committed time.Time) *
 func (v *Reversal) unmatched(ctx context.Context, p *line, recorded *client.Result) *payment {
 	t := &recorded.Transfer
 	paid := v.paymentOf(p, t, recorded.Already)
-	names := v.client.Names(ctx, t.From, t.To)
+	names := v.bank.client.Names(ctx, t.From, t.To)
 	paid.payer, paid.payee = names[t.From], names[t.To]
 	paid.reason, paid.detail = reasonDiffers, "the file now has "+human.Transfer(p.From, p.To, p.Amount.String())+termsBeside(&p.transfer, t)
 	if recorded.Outcome == "" || sameTransfer(t, &p.transfer) && v.run.plan.changed.Count == 0 {
@@ -191,22 +193,18 @@ func sameTransfer(a, b *client.Transfer) bool {
 func (v *Reversal) paidByOtherRuns(ctx context.Context, lines []*line) (map[*line]bool, error) {
 	r, foreign := v.run, map[*line]bool{}
 	var paid []*line
-	var markers []client.Transfer
 	for _, p := range lines {
 		switch {
 		case !r.o.GlobalIDs || p.finishedAt.IsZero() || p.refused != nil:
 		case r.numbering != byGlobalID:
-			foreign[p] = p.transfer.ID != r.batch.id(r.numbering.of(p))
+			foreign[p] = p.transfer.ID != r.batch.ID(r.numbering.of(p))
 		default:
-			// Clocks differ between clusters, so the start is read from one of the payment's own.
-			t := p.transfer
-			t.ID = r.batch.marker(byGlobalID)
-			paid, markers = append(paid, p), append(markers, t)
+			paid = append(paid, p)
 		}
 	}
-	starts, err := v.client.LookUp(ctx, markers)
+	starts, err := v.bank.files.StartTimes(ctx, r.batch, transfersOf(paid))
 	for i := range starts {
-		foreign[paid[i]] = paid[i].finishedAt.Before(starts[i].Result.Already)
+		foreign[paid[i]] = paid[i].finishedAt.Before(starts[i])
 	}
 	return foreign, err
 }
@@ -220,7 +218,7 @@ func (v *Reversal) readRefunds(ctx context.Context, payments []*payment) error {
 		if p.reason == reasonInDoubt {
 			return
 		}
-		switch err := v.readLeft(ctx, p); {
+		switch err := v.bank.files.ReadLeft(ctx, &p.PaidLine); {
 		case err == nil:
 		case !errors.Is(err, client.ErrRefused):
 			stop(err)
@@ -233,7 +231,7 @@ func (v *Reversal) readRefunds(ctx context.Context, payments []*payment) error {
 		if p.reason != reasonDiffers {
 			v.paid++
 		}
-		if p.left.IsZero() {
+		if p.Left.IsZero() {
 			v.summary.AlreadyReversed++
 		} else if p.reason == "" {
 			v.pending++

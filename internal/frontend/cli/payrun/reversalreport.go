@@ -20,13 +20,13 @@ func (v *Reversal) Finish() error {
 		}
 		p := parsePayment(f)
 		if p.reason == "" {
-			untried.Add(p.currency, p.left.Big())
+			untried.Add(p.currency, p.Left.Big())
 			if s.ToReverse.Lines++; s.DryRun && len(s.Preview) < PreviewLines {
 				s.Preview = append(s.Preview, p.report())
 			}
 			continue
 		}
-		failed.Add(p.currency, p.left.Big())
+		failed.Add(p.currency, p.Left.Big())
 		reasons[p.reason]++
 		if s.NotReversed.Lines++; len(s.NotReversedLines) < maxListed {
 			s.NotReversedLines = append(s.NotReversedLines, p.report())
@@ -84,7 +84,7 @@ func (v *Reversal) NotReversed() iter.Seq2[report.ReversalLine, error] {
 
 func (p *payment) report() report.ReversalLine {
 	return report.ReversalLine{
-		Line: p.line, LineID: p.lineID, ID: p.id.String(), From: p.payer, To: p.payee,
-		Amount: p.left.String(), Currency: string(p.currency), Reason: p.reason, Detail: p.detail,
+		Line: p.line, LineID: p.lineID, ID: p.Key.String(), From: p.payer, To: p.payee,
+		Amount: p.Left.String(), Currency: string(p.currency), Reason: p.reason, Detail: p.detail,
 	}
 }

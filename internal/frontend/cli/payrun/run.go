@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"raftbank/client"
+	"raftbank/internal/bank"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/frontend/cli/exit"
 	"raftbank/internal/frontend/payfile"
@@ -15,18 +16,18 @@ import (
 	"raftbank/internal/text/human"
 )
 
-// Bank is the part of *client.Client that a run needs.
-type Bank interface {
-	Transfer(context.Context, client.Transfer) (client.Result, error)
-	LookUp(context.Context, []client.Transfer) ([]client.Known, error)
-	GetTransfer(context.Context, client.ID) (client.TransferRecord, error)
-	Cancel(context.Context, client.ID) (client.Result, error)
-	Refuse(context.Context, client.ID, client.Reason) (client.Result, error)
-	Balance(context.Context, client.Account) (client.AccountBalance, error)
-	FindAll(context.Context, ...string) ([]client.Account, error)
-	Names(context.Context, ...client.Account) map[client.Account]string
-	CurrencyOf(context.Context, ...client.Account) (client.Currency, error)
-	Books() client.Books
+// access is the bank as the command may use it. The servers check the rights of its token.
+type access struct {
+	files     bank.Files
+	transfers bank.Transfers
+	books     bank.Books
+	client    bank.Client // only for names and currencies
+}
+
+// newAccess returns the access through a client. observe is as in bank.New.
+func newAccess(c bank.Client, observe func(client.Result)) access {
+	b, who := bank.New(c, observe), bank.Unrestricted()
+	return access{b.Files(who), b.Transfers(who), b.Books(who), c}
 }
 
 // Host is the command that runs the file. It prints messages, and knows how the user writes amounts
@@ -80,11 +81,11 @@ type Options struct {
 type Run struct {
 	o       Options
 	host    Host
-	bank    Bank
+	bank    access
 	file    *payfile.Payments
 	summary *report.FileTransfer
 
-	batch     batch
+	batch     bank.FileBatch
 	numbering numbering
 	marked    time.Time // when the batch recorded its numbering; zero if it has not
 	alias     string    // what the file calls the bank's unnamed currency
@@ -101,8 +102,8 @@ type Run struct {
 
 // New prepares a run. The run records in summary what earlier runs did, and which lines are
 // invalid, refused or unknown. The caller counts the other outcomes through Host.Observe.
-func New(file *payfile.Payments, bank Bank, host Host, summary *report.FileTransfer, o Options) *Run {
-	return &Run{o: o, host: host, bank: bank, file: file, summary: summary, batch: newBatch(o.Batch)}
+func New(file *payfile.Payments, c bank.Client, host Host, summary *report.FileTransfer, o Options) *Run {
+	return &Run{o: o, host: host, bank: newAccess(c, nil), file: file, summary: summary, batch: bank.NewFileBatch(o.Batch)}
 }
 
 // Close removes the run's temporary files.
@@ -140,7 +141,7 @@ func (r *Run) Result() Result {
 }
 
 // resumeCommand returns the command that runs the same file under the same batch name.
-func (r *Run) resumeCommand() string { return r.host.Command(r.batch.name) }
+func (r *Run) resumeCommand() string { return r.host.Command(r.batch.Name) }
 
 // ProblemLines formats problems as "file:line: text".
 func ProblemLines(file string, problems []payfile.Problem) (lines []string) {

@@ -1,12 +1,8 @@
 package payrun
 
 import (
-	"cmp"
 	"context"
 	"fmt"
-	"maps"
-	"slices"
-	"sync"
 	"time"
 
 	"raftbank/client"
@@ -71,7 +67,7 @@ func (r *Run) sendLines(ctx context.Context, lines []*line) {
 			accounts = append(accounts, p.transfer.From, p.transfer.To)
 		}
 	}
-	r.bank.Names(ctx, accounts...) // fills the client's cache, so that no answer has to ask for a name
+	r.bank.client.Names(ctx, accounts...) // fills the client's cache, so that no answer has to ask for a name
 	// An interruption stops the sending, but transfers in flight keep their own deadlines.
 	uninterrupted := context.WithoutCancel(ctx)
 	runSchedule(ctx, newSchedule(jobs, r.o.Unordered), r.o.Concurrency,
@@ -87,7 +83,7 @@ func (r *Run) send(ctx context.Context, p *line) client.Result {
 	case p.refusal != nil:
 		return p.refusal.Result()
 	}
-	result, err := r.bank.Transfer(ctx, p.transfer)
+	result, err := r.bank.transfers.Send(ctx, p.transfer)
 	if result.Outcome == "" { // the client was closed, so the outcome is unknown
 		return client.Result{Transfer: p.transfer, Outcome: client.Unknown, Detail: err.Error()}
 	}
@@ -152,48 +148,15 @@ func (r *Run) reportEarlier(p *line) {
 	r.o.OnLine(&p.Payment, t)
 }
 
-// Limits of findSolvent.
-const (
-	solventLines  = 8  // a payer with fewer lines does not wait long anyway
-	solventPayers = 64 // the most balances that are read per window
-	solventWait   = 500 * time.Millisecond
-)
-
-// findSolvent finds accounts that pay many lines, as an employer does, and have enough money for
-// all of them. None of those lines can be refused in any order, so they need not wait for each
-// other.
+// findSolvent finds the payers whose lines need not wait for each other.
 func (r *Run) findSolvent(ctx context.Context, lines []*line) {
-	type spending struct {
-		lines    int
-		sum      client.Amount
-		overflow bool // the sum overflows
-	}
-	all := map[client.Account]spending{}
+	parts := make([]client.Part, 0, len(lines))
 	for _, p := range lines {
 		if p.refusal == nil {
-			s := all[p.transfer.From]
-			sum, ok := s.sum.Add(p.transfer.Amount)
-			all[p.transfer.From] = spending{s.lines + 1, sum, s.overflow || !ok}
+			parts = append(parts, client.Part{From: p.transfer.From, Amount: p.transfer.Amount})
 		}
 	}
-	maps.DeleteFunc(all, func(_ client.Account, s spending) bool { return s.lines < solventLines || s.overflow })
-	payers := slices.SortedFunc(maps.Keys(all), func(a, b client.Account) int {
-		return cmp.Or(all[b].lines-all[a].lines, cmp.Compare(a, b))
-	})
-	ctx, cancel := context.WithTimeout(ctx, solventWait)
-	defer cancel()
-	r.solvent = map[client.Account]bool{}
-	var mu sync.Mutex
-	var wg sync.WaitGroup
-	for _, a := range payers[:min(len(payers), solventPayers)] {
-		wg.Go(func() {
-			b, err := r.bank.Balance(ctx, a)
-			mu.Lock()
-			defer mu.Unlock()
-			r.solvent[a] = err == nil && b.Available.Cmp(all[a].sum) >= 0 // the lines will report any error
-		})
-	}
-	wg.Wait()
+	r.solvent, _ = r.bank.files.Solvent(ctx, parts) // without an answer, every line keeps its order
 }
 
 // job returns the accounts on which a line's order depends.

@@ -1,0 +1,147 @@
+package bank
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"slices"
+	"time"
+
+	"raftbank/client"
+)
+
+// Files has the rules that let a payment file be run any number of times, by any release, and pay
+// each line at most once. Its reads take many lines at a time. The lines are sent with Transfers.
+//
+// The caller must have no owner. Errors: *ForbiddenError, and those of the client.
+type Files struct {
+	bank *Bank
+	who  Caller
+}
+
+// Files returns the rules for payment files as a caller may use them.
+func (b *Bank) Files(who Caller) Files { return Files{b, who} }
+
+func (f Files) transfers() Transfers { return f.bank.Transfers(f.who) }
+
+// Start records how a batch reads its id column. Call it before the first line is sent.
+func (f Files) Start(ctx context.Context, b FileBatch, c IDColumn) error {
+	_, err := f.transfers().Cancel(ctx, b.marker(c))
+	// A token that may pay but not cancel continues without the marker, which only guards against a
+	// later run with other flags.
+	if errors.Is(err, client.ErrUnauthorised) {
+		return nil
+	}
+	return err
+}
+
+// Started returns what Start has recorded for a batch and when, or zero values.
+func (f Files) Started(ctx context.Context, b FileBatch) (IDColumn, time.Time, error) {
+	markers, err := f.transfers().Probe(ctx, b.marker(BatchIDs), b.marker(GlobalIDs))
+	switch {
+	case err != nil:
+	case markers[0].Result.Outcome != "":
+		return BatchIDs, markers[0].Result.Already, nil
+	case markers[1].Result.Outcome != "":
+		return GlobalIDs, markers[1].Result.Already, nil
+	}
+	return "", time.Time{}, err
+}
+
+// StartTimes returns when a batch with GlobalIDs started, once for each of some payments. Clocks
+// differ between clusters, so each time is read from one of the payment's own.
+func (f Files) StartTimes(ctx context.Context, b FileBatch, payments []client.Transfer) ([]time.Time, error) {
+	markers := slices.Clone(payments)
+	for i := range markers {
+		markers[i].ID = b.marker(GlobalIDs)
+	}
+	known, err := f.transfers().LookUp(ctx, markers)
+	times := make([]time.Time, len(known))
+	for i := range known {
+		times[i] = known[i].Result.Already
+	}
+	return times, err
+}
+
+// Earlier returns what earlier runs did with some lines. A line that was sent in another form is
+// replaced by that form, in which it must be resumed. globalIDs is nil, or has for each line a valid
+// bank-wide id under which it may have been paid instead.
+func (f Files) Earlier(ctx context.Context, lines []client.Transfer, globalIDs []string) ([]client.Known, error) {
+	known, err := f.transfers().LookUp(ctx, lines)
+	if err != nil {
+		return nil, err
+	}
+	// A transfer with a reference or date is recorded differently from the same one without, and
+	// raftbank 0.2.0 sent neither.
+	err = f.tryForm(ctx, lines, known, otherForm{
+		of: func(i int) (client.Transfer, bool) {
+			t, other := lines[i], known[i].Other
+			if t.Note.Reference == "" && t.Note.Date == "" && t.Note.ID == "" {
+				t.Note = client.Note{Reference: " "} // any text is the same record
+				return t, other != nil && other.Outcome != ""
+			}
+			t.Note = client.Note{}
+			return t, other != nil
+		},
+		wasSent: func(k client.Known) bool { return k.Other == nil },
+	})
+	if err != nil || globalIDs == nil {
+		return known, err
+	}
+	return known, f.tryForm(ctx, lines, known, otherForm{
+		of: func(i int) (client.Transfer, bool) {
+			t := lines[i]
+			t.ID, _ = client.TransferID(globalIDs[i])
+			t.Note.ID = globalIDs[i]
+			return t, !IsUsed(known[i])
+		},
+		wasSent: IsUsed,
+	})
+}
+
+// otherForm is a form in which lines may have been sent.
+type otherForm struct {
+	of      func(line int) (t client.Transfer, possible bool)
+	wasSent func(client.Known) bool
+}
+
+// tryForm looks up another form of lines, and replaces those that were sent in it.
+func (f Files) tryForm(ctx context.Context, lines []client.Transfer, known []client.Known, form otherForm) error {
+	var forms []client.Transfer
+	var positions []int
+	for i := range lines {
+		if t, possible := form.of(i); possible {
+			forms = append(forms, t)
+			positions = append(positions, i)
+		}
+	}
+	if len(forms) == 0 {
+		return nil
+	}
+	again, err := f.transfers().LookUp(ctx, forms)
+	for n := range again {
+		if i := positions[n]; form.wasSent(again[n]) {
+			lines[i], known[i] = forms[n], again[n]
+		}
+	}
+	return err
+}
+
+// CheckDate returns a usage error for an effective date that the bank would not accept, so that a
+// file can be rejected before any line is sent.
+func (f Files) CheckDate(ctx context.Context, date string) error {
+	if err := f.who.needBankWide(rightRead); err != nil {
+		return err
+	}
+	return f.bank.client.Books().CheckEffectiveDate(ctx, date)
+}
+
+// LockedThrough returns the last day on which no line can be booked, or "". It fails if the bank
+// must be upgraded before it accepts Terms.
+func (f Files) LockedThrough(ctx context.Context) (string, error) {
+	chart, err := f.bank.Books(f.who).Chart(ctx)
+	if err != nil {
+		return "", err
+	}
+	return cmp.Or(chart.ClosingThrough, chart.ClosedThrough), f.CheckDate(ctx, chart.Today)
+}

@@ -1,0 +1,201 @@
+package bank
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+
+	"raftbank/client"
+)
+
+// importSample is how many accounts an import checks for existing balances before it starts. A sample
+// is enough, because importing the wrong file affects all of its accounts.
+const importSample = 500
+
+// ImportLine is an account that is taken over from another system.
+type ImportLine struct {
+	Line    int // in its file, for errors
+	Opening client.Opening
+	Account client.Account // of a founding or company account, which is not opened; otherwise 0
+	Amount  client.Amount  // what has to be paid in from @world
+	Owes    bool           // Amount is paid out instead
+	State   client.AccountState
+}
+
+// deposit returns the transfer of the opening balance. Its id is derived from the account's name, so
+// that no import pays it twice.
+func (l *ImportLine) deposit() (client.Transfer, error) {
+	name := l.Opening.Name
+	if l.Account.OfBank() { // it has a line for each currency
+		name += ":" + string(l.Opening.Currency)
+	}
+	id, err := client.TextID("opening balance", "", name)
+	t := client.Transfer{ID: id, From: client.World, To: l.Account, Amount: l.Amount, Currency: l.Opening.Currency}
+	if l.Owes {
+		t.From, t.To = t.To, t.From
+	}
+	return t, err
+}
+
+// ImportError means that the opening balance of a line was not paid in.
+type ImportError struct {
+	ImportLine
+	// Refusal is the bank's answer. It is nil if the deposit was not sent, because the account has a
+	// Balance that did not come from an import.
+	Refusal *client.Result
+	Balance string
+}
+
+// Error implements error.
+func (e *ImportError) Error() string {
+	return fmt.Sprintf("line %d: the opening balance of %s was not paid in", e.Line, e.Opening.Name)
+}
+
+// Import opens and funds accounts, and can be repeated. It is not safe for concurrent use.
+type Import struct {
+	Accounts int // that exist now
+	Deposits int // balances that have been paid in, by this import or an earlier one
+	New      int // those of them that this import paid in
+
+	client          Client
+	who             Caller
+	foundingBalance string
+}
+
+// Import begins an import into a bank whose founding accounts were opened with a balance.
+func (b *Bank) Import(who Caller, foundingBalance uint64) *Import {
+	return &Import{client: b.client, who: who, foundingBalance: fmt.Sprint(foundingBalance)}
+}
+
+// Add imports some lines together, and sets their Account.
+// Errors: *ImportError for the first line that has one; *ForbiddenError; those of the client.
+func (m *Import) Add(ctx context.Context, lines []ImportLine) error {
+	if err := m.who.needBankWide(rightAccounts); err != nil {
+		return err
+	}
+	if err := m.open(ctx, lines); err != nil {
+		return err
+	}
+	if err := m.fund(ctx, lines); err != nil {
+		return err
+	}
+	for i := range lines { // last, because a state can block the deposit
+		if l := &lines[i]; l.State != client.AccountOpen {
+			if err := m.change(ctx, l, l.State); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+// open makes sure that the accounts exist and have their credit lines.
+func (m *Import) open(ctx context.Context, lines []ImportLine) error {
+	var openings []client.Opening
+	for i := range lines {
+		if lines[i].Account == 0 {
+			openings = append(openings, lines[i].Opening)
+		}
+	}
+	opened, err := m.client.OpenAccounts(ctx, openings...)
+	if err != nil {
+		return err
+	}
+	m.Accounts += len(lines)
+	for i := range lines {
+		switch l := &lines[i]; {
+		case l.Account == 0:
+			l.Account, opened = opened[0], opened[1:]
+		case !l.Opening.CreditLine.IsZero(): // founding accounts start without one
+			if err := m.change(ctx, l, ""); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+// fund pays in the opening balances as one batch.
+func (m *Import) fund(ctx context.Context, lines []ImportLine) error {
+	var deposits []client.Transfer
+	var funded []*ImportLine
+	for i := range lines {
+		if lines[i].Amount.IsZero() {
+			continue
+		}
+		t, err := lines[i].deposit()
+		if err != nil {
+			return err
+		}
+		deposits = append(deposits, t)
+		funded = append(funded, &lines[i])
+	}
+	if m.Deposits == 0 {
+		n := min(len(deposits), importSample)
+		if err := m.checkUntouched(ctx, deposits[:n], funded[:n]); err != nil {
+			return err
+		}
+	}
+	results, err := m.client.TransferBatch(ctx, deposits)
+	var refused error
+	for i := range results {
+		switch r := &results[i]; {
+		case r.Outcome == client.Committed:
+			m.Deposits++
+			if r.Already.IsZero() {
+				m.New++
+			}
+		case refused == nil && (r.Outcome == client.Aborted || r.Reason == client.ReasonIDConflict):
+			refused = &ImportError{ImportLine: *funded[i], Refusal: r}
+		}
+	}
+	return cmp.Or(refused, err)
+}
+
+// checkUntouched refuses accounts that have money, unless an import has paid into them. The file may
+// have been exported from this very bank.
+func (m *Import) checkUntouched(ctx context.Context, deposits []client.Transfer, lines []*ImportLine) error {
+	accounts := make([]client.Account, len(lines))
+	for i, l := range lines {
+		accounts[i] = l.Account
+	}
+	infos, err := m.client.Describe(ctx, accounts...)
+	if err != nil {
+		return err
+	}
+	balances := map[client.Account]string{} // that have changed since the opening
+	for _, info := range infos {
+		initial := "0"
+		if !info.Number().Opened() {
+			initial = m.foundingBalance
+		}
+		if info.Balance != initial {
+			balances[info.Number()] = info.Balance
+		}
+	}
+	var earlier []client.Transfer
+	var touched []*ImportLine
+	for i, l := range lines {
+		if balances[l.Account] != "" {
+			earlier = append(earlier, deposits[i])
+			touched = append(touched, l)
+		}
+	}
+	known, err := m.client.LookUp(ctx, earlier)
+	for i, k := range known {
+		if k.Result.Outcome != client.Committed && k.Other == nil {
+			return &ImportError{ImportLine: *touched[i], Balance: balances[touched[i].Account]}
+		}
+	}
+	return err
+}
+
+// change gives an account its credit line and a state, unless it has them. "" keeps the state.
+func (m *Import) change(ctx context.Context, l *ImportLine, state client.AccountState) error {
+	now, err := m.client.Balance(ctx, l.Account)
+	state = cmp.Or(state, now.State)
+	if err != nil || now.State == state && now.CreditLine == l.Opening.CreditLine {
+		return err
+	}
+	return m.client.ChangeAccount(ctx, l.Account, client.Settings{Version: now.Version, CreditLine: l.Opening.CreditLine, State: state})
+}
