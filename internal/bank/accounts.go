@@ -125,6 +125,15 @@ func (a Accounts) List(ctx context.Context, q client.AccountQuery) (infos []clie
 	return a.bank.client.Accounts(ctx, q)
 }
 
+// NameParts returns parts, such as those of an audit, with the names of their accounts. It is not
+// for callers with an owner.
+func (a Accounts) NameParts(ctx context.Context, parts []client.Part) ([]Part, error) {
+	if err := a.who.needBankWide(rightRead); err != nil {
+		return nil, err
+	}
+	return a.bank.NamedParts(ctx, parts), nil
+}
+
 // Open opens a customer's account, or returns the one that exists with the same settings.
 func (a Accounts) Open(ctx context.Context, o client.Opening) (client.Account, error) {
 	if err := a.who.needBankWide(rightAccounts); err != nil {

@@ -65,7 +65,11 @@ func (a *API) getPastAudit(ctx context.Context, in *AtQuery) (*body[pastAuditAns
 	}
 	out := pastAuditAnswer{OK: v.OK, At: v.At, Accounts: v.Accounts, Totals: v.Totals, InTransit: []inTransit{}, Shards: v.Shards, Error: v.Error}
 	for _, t := range v.InTransit {
-		out.InTransit = append(out.InTransit, inTransit{t.ID, a.payments.NamedParts(ctx, t.Parts), t.Posted, t.NotPosted})
+		parts, err := a.accountsOf(ctx).NameParts(ctx, t.Parts)
+		if err != nil {
+			return nil, problemOf(err)
+		}
+		out.InTransit = append(out.InTransit, inTransit{t.ID, parts, t.Posted, t.NotPosted})
 	}
 	return answer(out)
 }
