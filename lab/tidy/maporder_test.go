@@ -2,14 +2,7 @@ package tidy
 
 import (
 	"go/ast"
-	"go/build"
-	"go/importer"
 	"go/types"
-	"io"
-	"os"
-	"os/exec"
-	"path"
-	"path/filepath"
 	"strings"
 	"testing"
 )
@@ -21,34 +14,10 @@ const orderMark = "order does not show"
 // an iterator of package maps that is not sorted at once.
 func (t *tree) mapOrder(tt *testing.T) {
 	tt.Helper()
-	files, paths := map[string][]*ast.File{}, []string{}
-	for _, f := range t.files {
-		built, err := build.Default.MatchFile(filepath.Join(t.root, f.dir), path.Base(f.path))
-		if l := layers[f.dir]; (l.Pure || l.Ordered) && !f.test && built && err == nil {
-			files[f.dir] = append(files[f.dir], f.File)
-			for _, spec := range f.Imports {
-				paths = append(paths, strings.Trim(spec.Path.Value, `"`))
-			}
-		}
-	}
-	// The compiled form of what the packages import comes from the build cache: this is quick after a build.
-	out, err := exec.Command("go", append([]string{"list", "-e", "-export", "-deps", "-f", "{{.ImportPath}}={{.Export}}", "--"}, paths...)...).Output()
-	if err != nil {
-		tt.Fatal(err)
-	}
-	exports := map[string]string{}
-	for line := range strings.Lines(string(out)) {
-		name, file, _ := strings.Cut(strings.TrimSpace(line), "=")
-		exports[name] = file
-	}
-	imp := importer.ForCompiler(t.fset, "gc", func(name string) (io.ReadCloser, error) { return os.Open(exports[name]) })
-	for dir, list := range files {
-		info := &types.Info{Types: map[ast.Expr]types.TypeAndValue{}, Uses: map[*ast.Ident]types.Object{}}
-		conf := types.Config{Importer: imp, Error: func(err error) { tt.Errorf("type-check %s: %v", dir, err) }}
-		_, _ = conf.Check("raftbank/"+dir, t.fset, list, info) // Error has it
-		for _, f := range list {
-			t.walks(f, info)
-		}
+	ordered := func(dir string) bool { return layers[dir].Pure || layers[dir].Ordered }
+	typed := t.typeCheck(tt, ordered)
+	for _, f := range typed.files {
+		t.walks(f, typed.info)
 	}
 }
 

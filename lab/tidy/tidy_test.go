@@ -88,7 +88,7 @@ func (t *tree) say(pos token.Pos, rule, format string, args ...any) {
 }
 
 // check holds a tree to every rule.
-func check(t *testing.T, root, commandLine string) *tree {
+func check(t *testing.T, root, commandLine string, allowed []allowance) *tree {
 	t.Helper()
 	documents := map[string]string{}
 	all := load(t, root, func(name, text string) { documents[name] = text })
@@ -111,10 +111,10 @@ func check(t *testing.T, root, commandLine string) *tree {
 	}
 	for _, f := range all.files {
 		all.words(f)
-		all.layer(f)
 		all.citations(f, documents)
 	}
 	all.mapOrder(t)
+	all.layer(t, allowed)
 	all.copies()
 	for name := range documents {
 		all.links(name, documents)
@@ -295,18 +295,22 @@ func (t *tree) commands(document string) {
 
 // TestRepository holds this repository to every rule.
 func TestRepository(t *testing.T) {
-	for _, p := range check(t, "../..", "").problems {
+	for _, p := range check(t, "../..", "", allowedCalls).problems {
 		t.Error(p)
 	}
 }
 
 // TestRulesFire shows that each rule finds exactly what is planted for it: where a comment says "want" with the rule.
 func TestRulesFire(t *testing.T) {
-	all := check(t, "testdata/planted", "`raftbank known --known-flag` gives `known_field`; secret")
+	all := check(t, "testdata/planted", "`raftbank known --known-flag` gives `known_field`; secret", []allowance{
+		{why: "used", calls: "Client.Status"},
+		{why: "for another frontend, and stale", where: "loadtest/", calls: "Client.Transfer"},
+	})
 	want := []string{
 		"internal/core/shard: doc", "internal/stray: doc", "internal/util: doc", "internal/stray: table", "internal/util: table",
 		"internal/util/util.go:1: name", "guide.md:2: link", "guide.md:3: link", "guide.md:3: link", "guide.md:4: link",
 		"guide.md:5: link", "guide.md:5: link", "guide.md:6: link", "guide.md:6: link",
+		"Client.Transfer: layer",
 		// A mark beside these would be their docstring.
 		"internal/core/shard/bad.go:24: doc", "internal/core/shard/bad.go:33: doc",
 	}

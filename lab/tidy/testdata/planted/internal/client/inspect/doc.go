@@ -1,4 +1,5 @@
-package cli
+// Package inspect has copies of answer types.
+package inspect
 
 import answers "raftbank/internal/api"
 

@@ -1,0 +1,67 @@
+package tidy
+
+// allowedCalls is all that frontends may call on the client and its hooks. Anything else goes through
+// internal/bank, so that each rule about payments, accounts and callers exists once.
+var allowedCalls = []allowance{
+	{
+		why:   "connecting, and finding out who the caller is",
+		calls: "client.OpenWith clienthook.With clienthook.Topology Client.Close Client.Verify",
+	},
+	{
+		why:   "formatting: names and currencies never change",
+		calls: "Client.Names Client.CurrencyOf Client.Decimals Client.DecimalPlaces",
+	},
+	{
+		why:   "the clusters' health belongs to no account",
+		calls: "Client.Status Client.Capacity Client.InDoubt Client.Topology",
+	},
+	{
+		why:   "an audit covers the whole bank, and is the same for every caller",
+		calls: "Client.Audit Client.AuditAt Client.Closing Client.ClosingAt Client.ClosingPage",
+	},
+	{
+		why:   "diagnostics show what single servers have",
+		where: "cli/",
+		calls: "Client.Replicas Client.Datastore Client.GetTransferWith Client.CheckConservation Client.CheckIDs",
+	},
+	{
+		why:   "operating the servers moves no money",
+		where: "cli/",
+		calls: "Client.BackupTo Client.Replace Client.RevokeToken Client.Upgrade Client.FinishUpgradeWith Client.CheckGrow Client.Grow Client.CancelGrow",
+	},
+	{
+		why:   "the overview's sum over all customers is the same for every caller",
+		where: "console/bank.go",
+		calls: "Client.Books Books.Owed",
+	},
+	{
+		why:   "a read shows that started servers are ready",
+		where: "cli/supervisor/",
+		calls: "Client.Balance",
+	},
+	{
+		why:   "a read shows that a temporary bank is ready",
+		where: "tempbank/",
+		calls: "Client.Balance",
+	},
+	{
+		why:   "the load generator measures the client itself",
+		where: "loadtest/",
+		calls: "Client.Transfer Client.TransferMany Client.Balance Client.OpenAccounts Client.FindAll Client.CheckConservation",
+	},
+	{
+		why:   "the demo plays an application that uses the Go client",
+		where: "cli/demo/",
+		calls: "Client.OpenAccounts Client.ChangeAccount Client.Transfer Client.PlaceHold Client.CaptureHold Client.Refund Client.LookUp",
+	},
+	{
+		why:   "the sandbox injects faults into its own bank",
+		where: "cli/sandbox/",
+		calls: "client.Open Client.Balance Client.Transfer Client.GetTransfer Client.Resolve clienthook.Fault clienthook.Lie clienthook.SendLatePrepare",
+	},
+	{
+		why:   "a crash point ends the process in the middle of a transfer",
+		where: "cli/",
+		calls: "clienthook.Crash",
+	},
+}
