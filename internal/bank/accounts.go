@@ -131,7 +131,7 @@ func (a Accounts) NameParts(ctx context.Context, parts []client.Part) ([]Part, e
 	if err := a.who.needBankWide(rightRead); err != nil {
 		return nil, err
 	}
-	return a.bank.NamedParts(ctx, parts), nil
+	return a.bank.namedParts(ctx, parts), nil
 }
 
 // Open opens a customer's account, or returns the one that exists with the same settings.

@@ -59,8 +59,8 @@ func (b *Bank) gateway(who Caller) client.Gateway {
 	return client.Gateway{Bank: b.client, Owner: who.Owner}
 }
 
-// NamedParts returns parts with the names of their accounts.
-func (b *Bank) NamedParts(ctx context.Context, parts []client.Part) []Part {
+// namedParts returns parts with the names of their accounts.
+func (b *Bank) namedParts(ctx context.Context, parts []client.Part) []Part {
 	return withNames(parts, b.names(ctx, parts))
 }
 

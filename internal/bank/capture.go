@@ -60,7 +60,7 @@ func (b *Bank) Capture(ctx context.Context, who Caller, o CaptureOrder) (Payment
 	if err == nil {
 		b.gateway(who).RestoreNotes(ctx, &r)
 		first := client.Part{From: q.From, To: q.To, Amount: q.Amount, Currency: client.Currency(info.Currency)}
-		parts = slices.Concat(b.NamedParts(ctx, []client.Part{first}), o.Parts)
+		parts = slices.Concat(b.namedParts(ctx, []client.Part{first}), o.Parts)
 	}
 	if err == nil && o.ReleaseRest {
 		_, err = b.client.ReleaseHoldFrom(ctx, key, q.From)

@@ -41,7 +41,7 @@ func (b *Bank) Payment(ctx context.Context, who Caller, id string) (Payment, err
 	for _, o := range t.Others {
 		details := detailsOf(&o.Note, Terms{o.EffectiveDate, o.Overdraw})
 		p.Ambiguous = true
-		p.Others = append(p.Others, OtherPayment{o.CommittedAt, b.NamedParts(ctx, o.Parts), client.TotalOf(o.Parts), details})
+		p.Others = append(p.Others, OtherPayment{o.CommittedAt, b.namedParts(ctx, o.Parts), client.TotalOf(o.Parts), details})
 	}
 	return p, nil
 }

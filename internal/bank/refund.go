@@ -67,7 +67,7 @@ func (b *Bank) Refund(ctx context.Context, who Caller, o RefundOrder) (Payment, 
 	switch {
 	case err == nil:
 		b.gateway(who).RestoreNotes(ctx, &r)
-		parts = b.NamedParts(ctx, appendParts(nil, &r.Transfer))
+		parts = b.namedParts(ctx, appendParts(nil, &r.Transfer))
 	case errors.Is(err, client.ErrNotPayee):
 		err = forbidden("token %s can refund only what the accounts of %s have received", who.Name, who.Owner)
 	case errors.Is(err, client.ErrIDConflict): // also if the payment does not exist
@@ -77,7 +77,7 @@ func (b *Bank) Refund(ctx context.Context, who Caller, o RefundOrder) (Payment, 
 	}
 	p := b.answer(ctx, o.ID, parts, &r)
 	if r.NotRefunded != nil {
-		p.NotRefunded = b.NamedParts(ctx, r.NotRefunded)
+		p.NotRefunded = b.namedParts(ctx, r.NotRefunded)
 	}
 	return p, b.named(ctx, err)
 }
@@ -175,7 +175,7 @@ func (b *Bank) refundsOf(ctx context.Context, who Caller, key client.ID, parts [
 	for _, r := range all.Refunds {
 		out.Refunds = append(out.Refunds, RefundSummary{
 			ID: r.Note.SentID(who.Owner, r.ID.String()), Key: r.ID, Status: r.Outcome, CommittedAt: r.CommittedAt,
-			Amounts: r.Amounts, Parts: b.NamedParts(ctx, r.Parts), Details: detailsOf(&r.Note, Terms{r.EffectiveDate, r.Overdraw}),
+			Amounts: r.Amounts, Parts: b.namedParts(ctx, r.Parts), Details: detailsOf(&r.Note, Terms{r.EffectiveDate, r.Overdraw}),
 		})
 	}
 	return out, nil

@@ -45,7 +45,7 @@ func (b *Bank) Trace(ctx context.Context, who Caller, key client.ID) (t Trace, e
 	note := client.ParseNote(r.Text)
 	t.Details = detailsOf(&note, Terms{r.EffectiveDate, r.Overdraw})
 	t.SentID = who.VisibleSentID(&note, key.String())
-	t.Parts = b.NamedParts(ctx, r.Parts)
+	t.Parts = b.namedParts(ctx, r.Parts)
 	if t.Parts == nil {
 		t.Parts = []Part{b.loggedPart(ctx, r, &t.Logs)}
 	}
@@ -53,7 +53,7 @@ func (b *Bank) Trace(ctx context.Context, who Caller, key client.ID) (t Trace, e
 		t.Total = client.TotalOf(r.Parts)
 	}
 	for i := range r.Others {
-		t.Others = append(t.Others, b.NamedParts(ctx, r.Others[i].Parts))
+		t.Others = append(t.Others, b.namedParts(ctx, r.Others[i].Parts))
 	}
 	if canHaveRefunds(r.Outcome, r.RefundOf) {
 		var failed error
