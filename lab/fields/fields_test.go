@@ -34,6 +34,7 @@ func TestMain(m *testing.M) {
 }
 
 func TestEveryFieldReachesEveryOutput(t *testing.T) {
+	t.Setenv("TZ", "UTC") // commands check that it agrees with time.Local
 	b := startBank(t)
 	operations := slices.Concat(b.operate("within a cluster", 0), b.operate("across clusters", 1))
 	b.awaitFinished()
