@@ -13,6 +13,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -132,6 +133,9 @@ func (b *bank) named(args []string) (servers []int, rest []string) {
 	return slices.Concat(b.clusters...), args
 }
 
+// onlyReads matches steps that leave an idle bank idle, so that no wait needs to follow them.
+var onlyReads = regexp.MustCompile(`^(GET|\$ (balance|history|get-transfer|find|(hold|account) (show|list))) `)
+
 // do carries out a step, and returns the facts of its answer and the answer in full.
 func (b *bank) do(text string) (facts []string, answer string) {
 	b.t.Helper()
@@ -155,7 +159,7 @@ func (b *bank) do(text string) (facts []string, answer string) {
 	if path, ok := strings.CutPrefix(option, "without "); ok {
 		facts = slices.DeleteFunc(facts, func(fact string) bool { return strings.HasPrefix(fact, path) })
 	}
-	if b.waits {
+	if b.waits && !onlyReads.MatchString(text) {
 		b.awaitIdle()
 	}
 	return facts, answer
@@ -202,6 +206,10 @@ func (b *bank) control(verb string, args []string) {
 		})
 	case "pad":
 		b.pad()
+	case "pack":
+		b.packHistory()
+	case "packed":
+		b.checkPacked()
 	case "store":
 	default:
 		b.t.Fatalf("unknown step %q", verb)

@@ -11,9 +11,15 @@ import (
 // TestCommands checks that every command and flag of every release is still accepted. Each line of
 // commands.txt is a command with all its flags, which is run with --help.
 func TestCommands(t *testing.T) {
+	t.Parallel()
 	b := newBank(t, current)
+	checked := map[string]bool{} // many lines are the same in several releases
 	for _, r := range releases(t) {
 		for _, line := range readScript(t, r.file("commands.txt")) {
+			if checked[line.text] {
+				continue
+			}
+			checked[line.text] = true
 			args := strings.Fields(line.text)[1:]
 			if o := b.run(append(args, "--help")...); o.Code != 0 {
 				t.Errorf("%s:%d: %s", r.file("commands.txt"), line.line, o)

@@ -18,8 +18,14 @@ import (
 func TestScripts(t *testing.T) {
 	for _, r := range releases(t) {
 		t.Run(string(r), func(t *testing.T) {
+			t.Parallel()
 			for _, name := range r.scripts(t) {
-				t.Run(name, func(t *testing.T) { r.check(t, name, current) })
+				t.Run(name, func(t *testing.T) {
+					if name == "session" { // it has no stored data, and the newest one repeats most of it
+						r.skipIfOlderAndShort(t)
+					}
+					r.check(t, name, current)
+				})
 			}
 		})
 	}
@@ -40,8 +46,9 @@ func TestMixedVersions(t *testing.T) {
 // first is raftbank 0.1.
 const first release = "2b3a65b"
 
-// check runs a script and reports every recorded fact that no longer holds.
+// check runs a script, in parallel with others, and reports every recorded fact that no longer holds.
 func (r release) check(t *testing.T, name string, p programs) {
+	t.Parallel()
 	b := newBank(t, p)
 	writing, checked := readScript(t, r.file(name+".script")).split()
 	if len(writing) > 0 {

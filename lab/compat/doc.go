@@ -3,16 +3,18 @@
 //
 //	go test -tags compat ./lab/compat
 //
+// With -short, it still checks the stored data, commands and Go API of every release, but builds
+// only the newest release and runs only its session script.
+//
 // Each directory of testdata that is named by a commit holds what that release did:
 //
 //	commands.txt      its commands and flags
 //	*.script          commands and HTTP requests, each followed by the facts of its answer
 //	*.tar.zst         data directories and backups that the script of the same name left behind
 //	superseded.txt    facts that a later release contradicts, with the reason
-//	client.api        the exported API of package client, for apidiff
-//	api.api           that of package api, if the release has it
-//	program/          a Go program that uses package client, and its output; its generated
-//	                  declarations.go names the whole API with exact types, for the compiler to check
+//	*.api             the exported API of packages client, api and raftbanktest, for apidiff
+//	program/          a Go program that uses them, and its output; its generated declarations.go
+//	                  names what the release added with exact types, for the compiler to check
 //
 // Every recorded fact must still hold. Answers may have more: fields and trailing columns can be
 // added. Facts are recorded by running the release itself, and are never edited by hand. To add a
@@ -20,7 +22,8 @@
 //
 //	make compat-record COMMIT=1a2b3c4
 //
-// A new release starts with the scripts and the program of the latest one.
+// A new release starts with the scripts and the program of the latest one. Add to the scripts, but
+// replace what the program does with what is new, since the earlier programs keep running.
 //
 // TestOldClientDuringSplit checks the one exception: after a split, clients of 0.2.0 get an error.
 //
@@ -42,6 +45,8 @@
 //	child SHARD                  add a cluster that is split from SHARD, with server 6 at $CHILD
 //	fill                         run transfers until every server has a checkpoint
 //	pad                          the same through the client server, for a smaller archive
+//	pack                         run transfers on C2 until server 4 has packed a history file
+//	packed                       fail unless that file is packed
 //	store                        see below
 //
 // For answers that vary from run to run, a step can end with "  # types only" or "  # without PATH".

@@ -20,7 +20,9 @@ var stable = strings.Fields(`
 	captured cluster code committed counterparty credit_line currency customers bank erased expected first_account
 	from held hold id key kind last_account line name ok opening_balance outcome owner pending_in pending_out posted
 	reason reference date rest result retry retryable rights shard skipped state status strong to total
-	type unavailable unknown`)
+	type unavailable unknown
+	amounts claims closed closed_through closing_credit closing_debit credits debits effective_date
+	net_income opening_credit opening_debit overdraw owed_to_customers proven refund_of refundable refunded`)
 
 // unstable matches the paths of fields that have a stable name but vary all the same.
 var unstable = regexp.MustCompile(`\.(steps|events|counters|hash|hashes|timeline|runs|kinds)\b|\.(servers|replicas|shards)\[\]\.applied$|^\.applied$`)

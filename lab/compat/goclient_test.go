@@ -26,20 +26,29 @@ func apidiff(t *testing.T, source, pkg string, args ...string) string {
 	return tool(t, source, "env", append(args, "raftbank/"+pkg)...)
 }
 
-// TestGoAPI checks that packages client and api have changed only in ways that keep programs compiling.
+// apiFile returns the absolute path of a package's recorded API.
+func (r release) apiFile(t *testing.T, pkg string) string {
+	path, err := filepath.Abs(r.file(pkg + ".api"))
+	must(t, err)
+	return path
+}
+
+// TestGoAPI checks that the public packages have changed only in ways that keep programs compiling.
 func TestGoAPI(t *testing.T) {
+	t.Parallel()
 	for _, r := range releases(t) {
 		if r == first {
 			continue // 8c4924e changed client.Open
 		}
-		api, err := filepath.Abs(r.file("client.api"))
-		must(t, err)
-		changes := withoutMoves(apidiff(t, "../..", "client", "-incompatible", api))
-		// apidiff does not look into the types of another package, so package api is compared by itself.
-		if own := filepath.Join(filepath.Dir(api), "api.api"); exists(own) {
-			changes += apidiff(t, "../..", "api", "-incompatible", own)
-		} else { // the release declared these types in client, beside names that are still there
-			changes += removedName.ReplaceAllString(apidiff(t, "../..", "api", "-incompatible", api), "")
+		// apidiff does not look into the types of another package, so each is compared by itself.
+		var changes string
+		for _, pkg := range publicPackages {
+			if r.has(pkg + ".api") {
+				changes += withoutMoves(apidiff(t, "../..", pkg, "-incompatible", r.apiFile(t, pkg)))
+			}
+		}
+		if !r.has("api.api") { // the release declared these types in client, beside names that are still there
+			changes += removedName.ReplaceAllString(apidiff(t, "../..", "api", "-incompatible", r.apiFile(t, "client")), "")
 		}
 		if changes != "" {
 			t.Errorf("incompatible with %s:\n%s", r, changes)
@@ -95,7 +104,7 @@ func exists(path string) bool {
 }
 
 // TestGoProgram runs each release's program against new servers: compiled with this version of package
-// client, and compiled with the release's own.
+// client, and compiled with the release's own. The former also runs against the release's servers.
 func TestGoProgram(t *testing.T) {
 	for _, r := range releases(t) {
 		if r == first {
@@ -103,35 +112,39 @@ func TestGoProgram(t *testing.T) {
 		}
 		want, err := os.ReadFile(r.file("program/output.txt"))
 		must(t, err)
-		check := func(t *testing.T, source string) {
-			if got := r.runProgram(t, source, current); got != string(want) {
+		check := func(t *testing.T, binary string, servers programs) {
+			if got := runProgram(t, binary, servers); got != string(want) {
 				t.Errorf("the program prints\n%s\nwant\n%s", got, want)
 			}
 		}
-		t.Run(string(r)+"/new client", func(t *testing.T) { check(t, "../..") })
-		t.Run(string(r)+"/old client", func(t *testing.T) { check(t, r.source(t)) })
+		t.Run(string(r)+"/new client", func(t *testing.T) {
+			binary := buildProgram(t, r.file("program"), "../..")
+			check(t, binary, current)
+			t.Run("old servers", func(t *testing.T) { check(t, binary, r.build(t)) })
+			if r.has("program/main_test.go") {
+				tool(t, filepath.Dir(binary), "go", "test", "-vet=off", "-buildvcs=false")
+			}
+		})
+		t.Run(string(r)+"/old client", func(t *testing.T) { check(t, buildProgram(t, r.file("program"), r.source(t)), current) })
 	}
 }
 
-// buildProgram builds a program as a module of its own, with the client of a source tree.
+// buildProgram builds a program as a module of its own, with the client of a source tree. The binary
+// is in the module's directory. Unlike a replace directive, a workspace reuses the packages that
+// were compiled for the tree itself.
 func buildProgram(t *testing.T, program, source string) (binary string) {
 	source, err := filepath.Abs(source)
 	must(t, err)
 	dir := t.TempDir()
 	must(t, os.CopyFS(dir, os.DirFS(program)))
-	for _, name := range []string{"go.mod", "go.sum"} { // for the versions of the dependencies
-		text, err := os.ReadFile(filepath.Join(source, name))
-		must(t, err)
-		must(t, os.WriteFile(filepath.Join(dir, name), text, 0o600))
-	}
-	tool(t, dir, "go", "mod", "edit", "-module=example.com/shop", "-require=raftbank@v0.0.0", "-replace=raftbank="+source)
-	tool(t, dir, "go", "build", "-buildvcs=false", "-o", "shop")
+	tool(t, dir, "go", "mod", "init", "example.com/shop")
+	tool(t, dir, "go", "work", "init", ".", source)
+	tool(t, dir, "go", "build", "-buildvcs=false", "-ldflags=-w", "-o", "shop")
 	return filepath.Join(dir, "shop")
 }
 
-// runProgram runs the release's program, with the client of a source tree, on a new bank.
-func (r release) runProgram(t *testing.T, source string, servers programs) string {
-	binary := buildProgram(t, r.file("program"), source)
+// runProgram runs a release's program on a new bank, and returns its output.
+func runProgram(t *testing.T, binary string, servers programs) string {
 	b := newBank(t, servers)
 	b.do("start")
 	out, err := exec.CommandContext(t.Context(), binary, strings.Join([]string{b.addr(1), b.addr(4)}, ","), t.TempDir()).CombinedOutput()

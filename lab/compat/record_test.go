@@ -37,14 +37,13 @@ func TestRecord(t *testing.T) {
 		return
 	}
 	t.Run("client", func(t *testing.T) {
-		api, err := filepath.Abs(r.file("client.api"))
-		must(t, err)
-		apidiff(t, r.source(t), "client", "-w", api)
-		if exists(filepath.Join(r.source(t), "api")) {
-			apidiff(t, r.source(t), "api", "-w", filepath.Join(filepath.Dir(api), "api.api"))
+		for _, pkg := range publicPackages {
+			if exists(filepath.Join(r.source(t), pkg)) {
+				apidiff(t, r.source(t), pkg, "-w", r.apiFile(t, pkg))
+			}
 		}
-		must(t, os.WriteFile(r.file("program/declarations.go"), declare(t, r.source(t)), 0o644))
-		must(t, os.WriteFile(r.file("program/output.txt"), []byte(r.runProgram(t, r.source(t), p)), 0o644))
+		must(t, os.WriteFile(r.file("program/declarations.go"), r.declare(t), 0o644))
+		must(t, os.WriteFile(r.file("program/output.txt"), []byte(runProgram(t, buildProgram(t, r.file("program"), r.source(t)), p)), 0o644))
 	})
 }
 

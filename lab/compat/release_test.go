@@ -61,6 +61,13 @@ func releases(t *testing.T) (all []release) {
 	return all
 }
 
+// skipIfOlderAndShort skips the test under -short, unless the release is the newest.
+func (r release) skipIfOlderAndShort(t *testing.T) {
+	if all := releases(t); testing.Short() && r != all[len(all)-1] {
+		t.Skip("-short does this only for the newest release")
+	}
+}
+
 func (r release) file(name string) string { return filepath.Join("testdata", string(r), name) }
 
 func (r release) has(name string) bool {
@@ -94,8 +101,9 @@ func tool(t *testing.T, dir, program string, args ...string) string {
 }
 
 // source returns a directory with the release's source. A shallow clone fetches it, and skips the
-// test if that fails.
+// test if that fails. -short skips every test that needs the source of an older release.
 func (r release) source(t *testing.T) string {
+	r.skipIfOlderAndShort(t)
 	dir := filepath.Join(scratch, string(r))
 	if _, err := os.Stat(dir); err == nil {
 		return dir
@@ -109,7 +117,8 @@ func (r release) source(t *testing.T) string {
 	return dir
 }
 
-// build returns the release's own raftbank.
+// build returns the release's own raftbank. The build inherits CGO_ENABLED and GOFLAGS, so with
+// -trimpath it shares the build cache, although its directory is new.
 func (r release) build(t *testing.T) programs {
 	dir := r.source(t)
 	binary := filepath.Join(dir, "bin", "raftbank")

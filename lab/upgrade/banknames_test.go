@@ -12,7 +12,7 @@ import (
 	"raftbank/lab/process"
 )
 
-// TestUpgradeRecordsBankNames upgrades a bank of the newest release that has bank_accounts, and then
+// TestUpgradeRecordsBankNames upgrades a bank of format level 2 that has bank_accounts, and then
 // sorts that list.
 func TestUpgradeRecordsBankNames(t *testing.T) {
 	const right = `["@tax", "@escrow"]`
@@ -20,7 +20,7 @@ func TestUpgradeRecordsBankNames(t *testing.T) {
 	var err error
 	u.new, err = newProgram()
 	u.must(err)
-	u.old, err = releases[len(releases)-1].program()
+	u.old, err = beforeLevel3(t).program()
 	u.must(err)
 	u.Bank, err = process.NewBank(u.old, t.TempDir(), nil)
 	u.must(err)

@@ -5,6 +5,7 @@ package upgrade
 import (
 	"flag"
 	"os"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -41,10 +42,25 @@ func TestMain(m *testing.M) {
 	for _, commit := range strings.Fields(string(commits))[1:] { // 0.1.0 has no rolling upgrade
 		releases = append(releases, release{commit[:7], sync.OnceValues(func() (string, error) { return process.BuildRelease(dir, commit) })})
 	}
+	if testing.Short() {
+		releases = releases[len(releases)-1:]
+	}
 	if *oldProgram != "" {
 		releases = []release{{"given", func() (string, error) { return *oldProgram, nil }}}
 	}
 	m.Run()
+}
+
+// beforeLevel3 returns the last release that neither records the names of the company accounts nor
+// packs its history, or else the program given with -before.
+func beforeLevel3(t *testing.T) release {
+	if *oldProgram != "" {
+		return releases[0]
+	}
+	if testing.Short() {
+		t.Skip("-short builds only the newest release")
+	}
+	return releases[slices.IndexFunc(releases, func(r release) bool { return r.name == "718673a" })]
 }
 
 // fromEachRelease runs a test once for each release, on a running bank of that release whose servers

@@ -30,7 +30,7 @@ var (
 // packBound is for filling a large bank, and for packing it.
 const packBound = 30 * time.Minute
 
-// TestUpgradeThenPack upgrades a shop's bank of the newest release, which then packs its history
+// TestUpgradeThenPack upgrades a shop's bank of format level 2, which then packs its history
 // under load. Reads of the past must not change. The test logs their times and the load's latency.
 func TestUpgradeThenPack(t *testing.T) {
 	u := shopOfTheRelease(t)
@@ -66,13 +66,13 @@ func TestUpgradeThenPack(t *testing.T) {
 	u.refusesOld(1)
 }
 
-// shopOfTheRelease starts the newest release on a bank of one cluster that it has filled.
+// shopOfTheRelease starts a release of format level 2 on a bank of one cluster that it has filled.
 func shopOfTheRelease(t *testing.T) *upgrade {
 	u := &upgrade{t: t}
 	var err error
 	u.new, err = newProgram()
 	u.must(err)
-	if u.old, u.unbuilt = releases[len(releases)-1].program(); u.unbuilt != nil {
+	if u.old, u.unbuilt = beforeLevel3(t).program(); u.unbuilt != nil {
 		t.Skipf("NOT TESTED: the release's program is not here.\n%v", u.unbuilt)
 	}
 	dir := cmp.Or(*packBank, filepath.Join(t.TempDir(), "bank"))
