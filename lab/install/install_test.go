@@ -100,7 +100,9 @@ func fromModule(u user, version string) {
 
 	client := blocks(t, "Go client", 2)
 	write(t, filepath.Join(dir, "main.go"), client[0])
-	u.run(dir, client[1])
+	// The page says that a release's abbreviated commit can replace main.
+	commit := u.run(dir, `git -C "$HOST/raftbank.git" rev-parse --short=8 HEAD`)
+	u.run(dir, strings.ReplaceAll(client[1], "@main", "@"+commit))
 	u.want(dir, "cat go.mod", "replace raftbank => git.example.com/raftbank.git v0.0.0-20260104093001-")
 
 	test := blocks(t, "Testing your application", 3)
