@@ -25,8 +25,8 @@ type accountsClient interface {
 
 // Accounts reads and changes accounts for one caller. Bank.Account finds them by name.
 //
-// Reads need the right read, and report another owner's account as client.ErrNoAccount. Changes need
-// the right accounts and no owner. Errors: *ForbiddenError, and those of the client.
+// Reads need the right read, and report another owner's account as client.ErrNoAccount. Changes
+// need the right accounts and no owner. Errors: *ForbiddenError, and those of the client.
 type Accounts struct {
 	bank *Bank
 	who  Caller
@@ -42,7 +42,8 @@ func (a Accounts) mayRead(ctx context.Context, account client.Account) error {
 	return a.bank.maySee(ctx, a.who, account, account.String())
 }
 
-// Account is an account as it is now. A company account has only its number, its name and Currencies.
+// Account is an account as it is now. A company account has only its number, its name and
+// Currencies.
 type Account struct {
 	client.AccountBalance
 	Metadata   *client.Metadata
@@ -142,7 +143,8 @@ func (a Accounts) Open(ctx context.Context, o client.Opening) (client.Account, e
 	return a.bank.client.OpenAccount(ctx, o)
 }
 
-// AccountUpdate replaces settings of an account that is at a version. A nil field keeps its setting.
+// AccountUpdate replaces settings of an account that is at a version. A nil field keeps its
+// setting.
 type AccountUpdate struct {
 	Version    uint32
 	CreditLine *client.Amount

@@ -7,10 +7,10 @@
 //
 // Invariants:
 //
-//   - Every request checks the right that it needs before it uses the client. The zero Caller may do
-//     nothing. Open banks, commands and webhooks pass Unrestricted.
-//   - The ids and records of file payments, their reversals and imports never change, because a later
-//     release must recognize what an earlier one has paid.
+//   - Every request checks the right that it needs before it uses the client. The zero Caller may
+//     do nothing. Open banks, commands and webhooks pass Unrestricted.
+//   - The ids and records of file payments, their reversals and imports never change, because a
+//     later release must recognize what an earlier one has paid.
 //   - A refusal is final. If a request with its sender's id is not sent because an account, a hold or
 //     a payment does not exist, the id is used up before the refusal is reported.
 //   - A retry gets the stored reference, date and metadata, not its own.

@@ -29,8 +29,8 @@ func (p *PaidLine) customer() client.Account {
 }
 
 // reversalID returns the id of the next attempt to reverse the payment. It is derived, so that a
-// reversal that is repeated after a restore has the same key in the events. A refusal uses up its id,
-// so each one leads to another.
+// reversal that is repeated after a restore has the same key in the events. A refusal uses up its
+// id, so each one leads to another.
 func (p *PaidLine) reversalID() ID {
 	sum := sha256.Sum256(fmt.Appendf(nil, "raftbank reverse --file 1\x00%s\x00%s\x00%d", p.Key, p.From, p.Refusals))
 	key := client.ID(sum[:16])

@@ -64,8 +64,8 @@ func (f Files) StartTimes(ctx context.Context, b FileBatch, payments []client.Tr
 }
 
 // Earlier returns what earlier runs did with some lines. A line that was sent in another form is
-// replaced by that form, in which it must be resumed. globalIDs is nil, or has for each line a valid
-// bank-wide id under which it may have been paid instead.
+// replaced by that form, in which it must be resumed. globalIDs is nil, or has for each line a
+// valid bank-wide id under which it may have been paid instead.
 func (f Files) Earlier(ctx context.Context, lines []client.Transfer, globalIDs []string) ([]client.Known, error) {
 	known, err := f.transfers().LookUp(ctx, lines)
 	if err != nil {

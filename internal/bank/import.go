@@ -8,8 +8,8 @@ import (
 	"raftbank/client"
 )
 
-// importSample is how many accounts an import checks for existing balances before it starts. A sample
-// is enough, because importing the wrong file affects all of its accounts.
+// importSample is how many accounts an import checks for existing balances before it starts. A
+// sample is enough, because importing the wrong file affects all of its accounts.
 const importSample = 500
 
 // ImportLine is an account that is taken over from another system.
@@ -22,8 +22,8 @@ type ImportLine struct {
 	State   client.AccountState
 }
 
-// deposit returns the transfer of the opening balance. Its id is derived from the account's name, so
-// that no import pays it twice.
+// deposit returns the transfer of the opening balance. Its id is derived from the account's name,
+// so that no import pays it twice.
 func (l *ImportLine) deposit() (client.Transfer, error) {
 	name := l.Opening.Name
 	if l.Account.OfBank() { // it has a line for each currency
@@ -152,8 +152,8 @@ func (m *Import) fund(ctx context.Context, lines []ImportLine) error {
 	return cmp.Or(refused, err)
 }
 
-// checkUntouched refuses accounts that have money, unless an import has paid into them. The file may
-// have been exported from this very bank.
+// checkUntouched refuses accounts that have money, unless an import has paid into them. The file
+// may have been exported from this very bank.
 func (m *Import) checkUntouched(ctx context.Context, deposits []client.Transfer, lines []*ImportLine) error {
 	accounts := make([]client.Account, len(lines))
 	for i, l := range lines {

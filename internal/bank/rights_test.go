@@ -1,0 +1,146 @@
+package bank
+
+import (
+	"context"
+	"errors"
+	"reflect"
+	"slices"
+	"strings"
+	"testing"
+
+	"raftbank/client"
+)
+
+// needs says what each request requires of its caller.
+var needs = []struct {
+	right    string
+	bankWide bool // not for a caller with an owner
+	requests string
+}{
+	{rightRead, false, `Account Payment Hold Holds IncomingHolds Statement Search SearchHolds Totals EventPage AwaitEvents
+		Accounts.Get Accounts.Balance Accounts.At Accounts.DatedBalance Accounts.Changes Accounts.List Accounts.Statement`},
+	{rightRead, true, `Trace Accounts.NameParts Books.Chart Books.TrialBalance Books.GroupAccounts Books.Journal
+		Transfers.LookUp Transfers.Probe Transfers.AbsentSomewhere
+		Files.FindEach Files.Solvent Files.Started Files.StartTimes Files.Earlier Files.CheckDate Files.LockedThrough Files.ReadLeft`},
+	{rightRefund, false, "Refund"},
+	{rightRefund, true, "Files.Reverse"},
+	{rightTransfer, false, "Pay PayAll PayInOrder Cancel PlaceHold Capture ReleaseHold ExtendHold"},
+	{rightTransfer, true, "Transfers.Send Transfers.RefuseMissing Transfers.Resolve Transfers.Cancel Files.Start"},
+	{rightAccounts, true, `EraseText EraseHoldText Import.Add
+		Accounts.Open Accounts.Update Accounts.Patch Accounts.EraseMetadata Accounts.Erase
+		Books.OpenAccount Books.SetType Books.SetTimeZone Books.Close`},
+	{rightOperate, true, "Books.Reopen"},
+}
+
+// noClient panics when it is used.
+type noClient struct{ Client }
+
+// Explain must not panic, because Trace calls it on another goroutine.
+func (noClient) Explain(context.Context, client.ID) (client.Explain, error) {
+	return client.Explain{}, nil
+}
+
+// refusals calls every exported method of a Bank without a client, and those of the types that it
+// binds to a caller. It reports for each whether it forbade the request before using the client.
+func refusals(ctx context.Context, who Caller) map[string]bool {
+	refused := map[string]bool{}
+	var visit func(prefix string, v reflect.Value)
+	visit = func(prefix string, v reflect.Value) {
+		for i := range v.NumMethod() {
+			name := prefix + v.Type().Method(i).Name
+			last := callWithZeros(ctx, who, v.Method(i))
+			err, isError := last.(error)
+			if next := reflect.ValueOf(last); !isError && last != nil && next.NumMethod() > 0 && prefix == "" {
+				visit(name+".", next)
+			} else {
+				_, refused[name] = errors.AsType[*ForbiddenError](err)
+			}
+		}
+	}
+	visit("", reflect.ValueOf(New(noClient{}, nil)))
+	return refused
+}
+
+// callWithZeros returns the last result of a method, or nil if it panics for lack of a client.
+func callWithZeros(ctx context.Context, who Caller, method reflect.Value) (last any) {
+	defer func() { _ = recover() }()
+	var args []reflect.Value
+	for in := range method.Type().Ins() {
+		switch in {
+		case reflect.TypeFor[context.Context]():
+			args = append(args, reflect.ValueOf(ctx))
+		case reflect.TypeFor[Caller]():
+			args = append(args, reflect.ValueOf(who))
+		default:
+			args = append(args, reflect.Zero(in))
+		}
+	}
+	if method.Type().IsVariadic() {
+		args = args[:len(args)-1]
+	}
+	results := method.Call(args)
+	return results[len(results)-1].Interface()
+}
+
+func TestZeroCallerMayDoNothing(t *testing.T) {
+	for name, refused := range refusals(t.Context(), Caller{}) {
+		if !refused {
+			t.Errorf("%s does not refuse the zero Caller", name)
+		}
+	}
+}
+
+func TestEachRequestNeedsItsRight(t *testing.T) {
+	for token, allows := range map[string]string{
+		"":                               "",
+		"read":                           "read",
+		"read refund":                    "read refund",
+		"read transfer":                  "read refund transfer",
+		"read transfer accounts":         "read refund transfer accounts",
+		"read operate":                   "read operate",
+		"read transfer accounts operate": "read refund transfer accounts operate",
+	} {
+		for _, owner := range []string{"", "ann"} {
+			refused := refusals(t.Context(), Caller{Rights: strings.Fields(token), Owner: owner})
+			for _, n := range needs {
+				want := !slices.Contains(strings.Fields(allows), n.right) || n.bankWide && owner != ""
+				for name := range strings.FieldsSeq(n.requests) {
+					if got, exists := refused[name]; !exists || got != want {
+						t.Errorf("%s, rights %q, owner %q: exists %t, refused %t, want %t", name, token, owner, exists, got, want)
+					}
+					delete(refused, name)
+				}
+			}
+			if len(refused) > 0 {
+				t.Fatalf("add these requests to needs: %v", refused)
+			}
+		}
+	}
+}
+
+func TestOwnerCannotReadOtherAccountsByNumber(t *testing.T) {
+	m := newMarket(t, client.Options{})
+	ann, err := m.Account(t.Context(), operator, "ann:eur")
+	if err != nil {
+		t.Fatal(err)
+	}
+	if got, err := m.Accounts(owner("ann")).Get(t.Context(), ann); err != nil || got.Balance != "20000" {
+		t.Errorf("its owner gets %+v, %v", got, err)
+	}
+	if got, err := m.Accounts(owner("bob")).Get(t.Context(), ann); !isNoAccount(err) {
+		t.Errorf("another owner gets %+v, %v", got, err)
+	}
+}
+
+func TestSendNeedsTheRightsOfPay(t *testing.T) {
+	for _, transfer := range []client.Transfer{
+		{From: client.World, To: 2},
+		{From: 1, To: 2, And: []client.Part{{From: client.World, To: 2}}},
+		{From: 1, To: 2, Overdraw: true},
+		{From: 1, To: 2, EffectiveDate: "2020-01-01"},
+	} {
+		if _, err := New(noClient{}, nil).Transfers(clerk).Send(t.Context(), transfer); !errors.As(err, new(*ForbiddenError)) {
+			t.Errorf("%+v: %v", transfer, err)
+		}
+	}
+}
