@@ -20,6 +20,9 @@ import (
 	"testing"
 	"time"
 
+	"raftbank/client"
+	"raftbank/internal/client/clienthook"
+	"raftbank/internal/config"
 	"raftbank/internal/support/freeport"
 	"raftbank/lab/process"
 )
@@ -36,7 +39,7 @@ const childServer = 6
 // programs are the binaries that run a script.
 type programs struct{ server, client string }
 
-// bank is a bank of real processes. It uses nothing but the command line, so it works with any release.
+// bank is a bank of real processes. It uses the command line, so it works with any release.
 type bank struct {
 	t *testing.T
 	programs
@@ -47,14 +50,16 @@ type bank struct {
 	data     string
 	token    string
 	servers  map[int]*process.Process
-	waits    bool // for an idle bank after each step
-	stored   bool // the data is from an archive
+	helps    map[string]string // by command
+	waits    bool              // for an idle bank after each step
+	stored   bool              // the data is from an archive
 }
 
 func newBank(t *testing.T, p programs) *bank {
 	ports, err := freeport.Take(childServer + 2)
 	must(t, err)
 	b := &bank{t: t, programs: p, dir: t.TempDir(), config: filepath.Join(t.TempDir(), "bank.toml"), clusters: founding, ports: ports, data: "data", servers: map[int]*process.Process{}}
+	b.helps = map[string]string{}
 	text := "opening_balance = 1000000\n"
 	for i, servers := range founding {
 		text += fmt.Sprintf("[[cluster]]\nshard = %d\naccounts = \"%d-%d\"\n", i+1, 10*i+1, 10*i+10)
@@ -283,11 +288,29 @@ type status struct {
 }
 
 func (b *bank) status() (s status) {
+	if testing.Short() && b.token == "" {
+		return b.statusInProcess()
+	}
 	args := []string{"status", "-o", "json"}
 	if b.token != "" {
 		args = append(args, "--token-file", b.token)
 	}
 	_ = json.Unmarshal([]byte(b.run(args...).Out), &s) // no answer is an empty status
+	return s
+}
+
+// statusInProcess avoids starting a process after each step, which would take half of a script's
+// time. It does not work with servers of 0.1.0, which -short never runs.
+func (b *bank) statusInProcess() (s status) {
+	topology, _, err := config.Load(b.config)
+	must(b.t, err)
+	c, err := client.Open(clienthook.Topology(topology), "")
+	must(b.t, err)
+	defer c.Close()
+	answer, _ := c.Status(b.t.Context()) // no answer is an empty status
+	text, err := json.Marshal(answer)
+	must(b.t, err)
+	must(b.t, json.Unmarshal(text, &s))
 	return s
 }
 

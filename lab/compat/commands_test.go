@@ -34,7 +34,11 @@ func TestCommands(t *testing.T) {
 }
 
 func (b *bank) help(path []string) string {
-	return b.run(slices.Concat(path, []string{"--help"})...).Out
+	command := strings.Join(path, " ")
+	if _, ok := b.helps[command]; !ok {
+		b.helps[command] = b.run(slices.Concat(path, []string{"--help"})...).Out
+	}
+	return b.helps[command]
 }
 
 // commands lists a command and all below it, as shell completion knows them, each with its flags.

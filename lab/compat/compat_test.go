@@ -21,8 +21,8 @@ func TestScripts(t *testing.T) {
 			t.Parallel()
 			for _, name := range r.scripts(t) {
 				t.Run(name, func(t *testing.T) {
-					if name == "session" { // it has no stored data, and the newest one repeats most of it
-						r.skipIfOlderAndShort(t)
+					if name == "session" && testing.Short() {
+						t.Skip("it has no stored data, and TestMixedVersions runs the newest one")
 					}
 					r.check(t, name, current)
 				})

@@ -231,6 +231,7 @@ func TestMigrationChecksItsInput(t *testing.T) {
 
 // TestFileOfMigratedBank changes a payment file that raftbank 0.1 has sent, and sends it again.
 func TestFileOfMigratedBank(t *testing.T) {
+	t.Parallel()
 	const again = "file-transfer payroll.txt --batch payroll-0 -o json"
 	b := oldBank(t)
 	b.migrateIfNeeded()

@@ -61,13 +61,6 @@ func releases(t *testing.T) (all []release) {
 	return all
 }
 
-// skipIfOlderAndShort skips the test under -short, unless the release is the newest.
-func (r release) skipIfOlderAndShort(t *testing.T) {
-	if all := releases(t); testing.Short() && r != all[len(all)-1] {
-		t.Skip("-short does this only for the newest release")
-	}
-}
-
 func (r release) file(name string) string { return filepath.Join("testdata", string(r), name) }
 
 func (r release) has(name string) bool {
@@ -103,7 +96,9 @@ func tool(t *testing.T, dir, program string, args ...string) string {
 // source returns a directory with the release's source. A shallow clone fetches it, and skips the
 // test if that fails. -short skips every test that needs the source of an older release.
 func (r release) source(t *testing.T) string {
-	r.skipIfOlderAndShort(t)
+	if all := releases(t); testing.Short() && r != all[len(all)-1] {
+		t.Skip("-short builds only the newest release")
+	}
 	dir := filepath.Join(scratch, string(r))
 	if _, err := os.Stat(dir); err == nil {
 		return dir

@@ -44,6 +44,7 @@ func TestMain(m *testing.M) {
 	}
 	if testing.Short() {
 		releases = releases[len(releases)-1:]
+		*pace /= 4
 	}
 	if *oldProgram != "" {
 		releases = []release{{"given", func() (string, error) { return *oldProgram, nil }}}

@@ -21,7 +21,7 @@ import (
 	"raftbank/lab/recorder"
 )
 
-var pace = flag.Duration("pace", time.Second, "how long the bank works between two steps")
+var pace = flag.Duration("pace", time.Second, "how long the bank works between two steps; a quarter of it with -short")
 
 const (
 	runBound = time.Minute // of a command
