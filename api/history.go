@@ -32,7 +32,7 @@ type HistoryLine struct {
 	Index        uint64 `json:"index"`
 	Term         uint64 `json:"term"`
 	Row          uint64 `json:"row"` // number of the row in the cluster's history, from 0
-	// CreditLine and State are those that the account had then. They are absent for the bank's own
+	// CreditLine and State are those that the account had then. They are absent for company
 	// accounts, and if the server does not know them yet: Available then counts the current credit line.
 	CreditLine string `json:"credit_line,omitempty"`
 	State      string `json:"state,omitempty"`

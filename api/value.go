@@ -121,10 +121,10 @@ func (a Amount) Add(b Amount) (sum Amount, ok bool) {
 // Big returns a as a big integer, for sums.
 func (a Amount) Big() *big.Int { return ledger.Amount(a).Big() }
 
-// Opened reports whether an account was opened by name. Others are founding accounts, or the bank's own.
+// Opened reports whether an account was opened by name. Others are founding or company accounts.
 func (a Account) Opened() bool { return shard.Account(a).Series() != 0 }
 
-// OfBank reports whether an account is one of the bank's own, such as @world.
+// OfBank reports whether an account is a company account, such as @world.
 func (a Account) OfBank() bool { return shard.Account(a).OfBank() }
 
 // Part is one of several movements of money that happen together.

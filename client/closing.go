@@ -19,8 +19,8 @@ import (
 // closingPage is how many accounts a cluster tells at once.
 const closingPage = 256
 
-// Closing closes the books: it tells every account's balance at an audit's cut, while the bank works. each gets some accounts at a time, the bank's
-// own ones last. The clusters remember a cut for the 15 audits that follow.
+// Closing closes the books: it tells every account's balance at an audit's cut, while the bank works. each gets some accounts at a time, the company
+// accounts last. The clusters remember a cut for the 15 audits that follow.
 // Errors: ErrClosed; *Error, refused if the cut is not known, unavailable; the one that each returns.
 func (c *Client) Closing(ctx context.Context, epoch uint32, each func([]AccountInfo) error) error {
 	own, version := bankSums{}, c.latest().routes.Version()

@@ -242,7 +242,7 @@ func (c *Client) accountsAt(ctx context.Context, q AccountQuery) (infos []Accoun
 }
 
 // ClosingAt returns a page of all accounts as they were at a time: first the founding accounts, then
-// those with names, and on the last page the bank's own. The balances in each currency add up to
+// those with names, and on the last page the company accounts. The balances in each currency add up to
 // zero, apart from what AuditAt reports as in transit. Pass "" as after for the first page, and then
 // next, until it is "". A page has up to 256 customers' accounts, and can be empty.
 //
