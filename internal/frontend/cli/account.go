@@ -66,7 +66,7 @@ func newAccountCmd(a *App) *cobra.Command {
 	open.Flags().String("type", "", typeUsage)
 	open.Flags().StringVar(&currency, "currency", "", "currency `CODE`, such as EUR; required unless the configuration sets a currency")
 	open.Flags().StringVar(&line, "credit-line", "", "let the balance go below zero by up to `AMT` (default: 0)")
-	open.Flags().StringToStringVar(&metadata, "metadata", nil, "comma-separated `KEY=VALUE` pairs, at most 1,024 bytes; unlike the name, they can be erased")
+	metadataVar(open.Flags(), &metadata, "metadata", "comma-separated `KEY=VALUE` pairs, at most 1,024 bytes; unlike the name, they can be erased")
 
 	show := a.newCommand("show ACCOUNT", "Show an account's balance, credit line, state and metadata",
 		"ACCOUNT is a name or a number. The available amount is the balance plus the credit line, minus what is "+

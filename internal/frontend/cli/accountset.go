@@ -40,8 +40,8 @@ func newAccountSetCmd(a *App) *cobra.Command {
 	cmd.Flags().String("type", "", "new "+typeUsage)
 	cmd.Flags().StringVar(&f.state, "state", "", "new `STATE`: open, no_debits, no_credits, frozen or closed")
 	cmd.Flags().StringVar(&f.creditLine, "credit-line", "", "let the balance go below zero by up to `AMT`")
-	cmd.Flags().StringToStringVar(&f.replace, "metadata", nil, "replace the metadata with these comma-separated `KEY=VALUE` pairs")
-	cmd.Flags().StringToStringVar(&f.merge, "merge-metadata", nil, "set these comma-separated `KEY=VALUE` pairs, and keep the other keys")
+	metadataVar(cmd.Flags(), &f.replace, "metadata", "replace the metadata with these comma-separated `KEY=VALUE` pairs")
+	metadataVar(cmd.Flags(), &f.merge, "merge-metadata", "set these comma-separated `KEY=VALUE` pairs, and keep the other keys")
 	cmd.Flags().StringSliceVar(&f.remove, "remove-metadata", nil, "erase these comma-separated `KEYS` of the metadata")
 	cmd.Flags().BoolVar(&f.clear, "clear-metadata", false, "erase the metadata")
 	cmd.Example = "  raftbank account set user-42:eur --credit-line 500 --state no_credits\n" +

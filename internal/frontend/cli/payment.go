@@ -46,7 +46,7 @@ func isAll(amount string) bool { return strings.EqualFold(amount, "all") }
 func noteFlags(f *pflag.FlagSet, n *client.Note) {
 	f.StringVar(&n.Reference, "reference", "", fmt.Sprintf("reference `TEXT` shown in statements, at most %d characters", client.MaxReference))
 	f.StringVar(&n.Date, "date", "", "value `DATE` stored with the operation, such as 2026-12-31")
-	f.StringToStringVar(&n.Metadata, "metadata", nil, "comma-separated `KEY=VALUE` pairs; at most 1,024 bytes together with reference and date")
+	metadataVar(f, &n.Metadata, "metadata", "comma-separated `KEY=VALUE` pairs; at most 1,024 bytes together with reference and date")
 }
 
 // attemptID reads the id of an attempt: any text will do, and none lets the client draw one. Only with dots before it, it is the end of an id that was

@@ -107,9 +107,11 @@ func newRootCmd(a *App) *cobra.Command {
 		message := err.Error()
 		var bad *pflag.InvalidValueError
 		if errors.As(err, &bad) {
-			kind := strings.Replace(bad.GetFlag().Value.Type(), "stringToString", "KEY=VALUE", 1)
-			kind = strings.Replace(kind, "stringToInt", "KEY=NUMBER", 1)
+			kind := strings.Replace(bad.GetFlag().Value.Type(), "stringToInt", "KEY=NUMBER", 1)
 			message = fmt.Sprintf("--%s: invalid %s value %q", bad.GetFlag().Name, kind, unmark(bad.GetValue()))
+		}
+		if errors.Is(err, errMetadataSyntax) {
+			message += ": " + errMetadataSyntax.Error()
 		}
 		return exit.Usagef("%s", unmark(message)).Hint("see: %s --help", cmd.CommandPath())
 	})

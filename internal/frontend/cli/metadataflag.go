@@ -1,0 +1,60 @@
+package cli
+
+import (
+	"encoding/csv"
+	"errors"
+	"strings"
+
+	"github.com/spf13/pflag"
+)
+
+// metadataValue is a repeatable flag with comma-separated KEY=VALUE pairs. It has the syntax of
+// pflag's StringToString, which silently drops a value's closing quote and all after a line break.
+type metadataValue map[string]string
+
+func metadataVar(f *pflag.FlagSet, pairs *map[string]string, name, usage string) {
+	f.Var((*metadataValue)(pairs), name, usage)
+}
+
+// Type implements pflag.Value.
+func (*metadataValue) Type() string { return "KEY=VALUE" }
+
+// String implements pflag.Value. Only help texts use it, for the default.
+func (*metadataValue) String() string { return "" }
+
+// Set implements pflag.Value.
+func (m *metadataValue) Set(text string) error {
+	pairs, err := splitPairs(text)
+	if err != nil {
+		return err
+	}
+	if *m == nil {
+		*m = metadataValue{}
+	}
+	for _, pair := range pairs {
+		key, value, ok := strings.Cut(pair, "=")
+		if !ok {
+			return errMetadataSyntax
+		}
+		(*m)[key] = value
+	}
+	return nil
+}
+
+var errMetadataSyntax = errors.New("use KEY=VALUE, and quote a pair with commas, quotes or line breaks as in CSV")
+
+// splitPairs reads several pairs as one CSV record. A single pair needs no quoting.
+func splitPairs(text string) ([]string, error) {
+	single := strings.Count(text, "=") < 2
+	if single && !strings.HasPrefix(text, `"`) {
+		return []string{text}, nil
+	}
+	records, err := csv.NewReader(strings.NewReader(text)).ReadAll()
+	switch {
+	case err == nil && len(records) == 1:
+		return records[0], nil
+	case single:
+		return []string{strings.TrimSuffix(text[1:], `"`)}, nil
+	}
+	return nil, errMetadataSyntax
+}
