@@ -53,12 +53,6 @@ func (c Caller) needBankWide(right string) error {
 	return c.need(right)
 }
 
-// Terms are the choices for a whole payment that need the right accounts. See client.Transfer.
-type Terms struct {
-	EffectiveDate string
-	Overdraw      bool
-}
-
 // maySet returns a *ForbiddenError if the caller may not choose these terms.
 func (c Caller) maySet(t Terms) error {
 	what := "an effective date"

@@ -11,23 +11,21 @@ import (
 
 // Hold is money that is set aside, with the names of its accounts.
 type Hold struct {
-	ID          string            `json:"id" doc:"The id as you sent it."`
-	Key         string            `json:"key" doc:"The bank's 26-character identifier of the hold. It is accepted in place of the id."`
-	Status      string            `json:"status" enum:"held,ended"`
-	From        string            `json:"from"`
-	To          string            `json:"to"`
-	Currency    string            `json:"currency,omitempty"`
-	Amount      string            `json:"amount" doc:"The amount originally set aside."`
-	Captured    string            `json:"captured" doc:"The amount captured so far."`
-	Reserved    string            `json:"reserved" doc:"The amount reserved by captures that are in progress."`
-	Rest        string            `json:"rest" doc:"The amount still held. For a hold that has ended, the amount returned to the payer."`
-	ExpiresAt   time.Time         `json:"expires_at"`
-	PlacedAt    time.Time         `json:"placed_at,omitzero" doc:"When the hold was placed, by the bank's clock."`
-	EndedBy     string            `json:"ended_by,omitempty" doc:"How the hold ended: captured (in full), released or expired. It is absent while the hold is active."`
-	Reference   string            `json:"reference,omitempty"`
-	Date        string            `json:"date,omitempty"`
-	Metadata    map[string]string `json:"metadata,omitempty"`
-	TextDiffers bool              `json:"text_differs,omitempty" doc:"True if the request had another reference, date or metadata than the stored ones, which the response has. The request succeeded: do not send it again under a new id."`
+	ID        string    `json:"id" doc:"The id as you sent it."`
+	Key       string    `json:"key" doc:"The bank's 26-character identifier of the hold. It is accepted in place of the id."`
+	Status    string    `json:"status" enum:"held,ended"`
+	From      string    `json:"from"`
+	To        string    `json:"to"`
+	Currency  string    `json:"currency,omitempty"`
+	Amount    string    `json:"amount" doc:"The amount originally set aside."`
+	Captured  string    `json:"captured" doc:"The amount captured so far."`
+	Reserved  string    `json:"reserved" doc:"The amount reserved by captures that are in progress."`
+	Rest      string    `json:"rest" doc:"The amount still held. For a hold that has ended, the amount returned to the payer."`
+	ExpiresAt time.Time `json:"expires_at"`
+	PlacedAt  time.Time `json:"placed_at,omitzero" doc:"When the hold was placed, by the bank's clock."`
+	EndedBy   string    `json:"ended_by,omitempty" doc:"How the hold ended: captured (in full), released or expired. It is absent while the hold is active."`
+	SenderText
+	TextDiffers bool `json:"text_differs,omitempty" doc:"True if the request had another reference, date or metadata than the stored ones, which the response has. The request succeeded: do not send it again under a new id."`
 
 	Captures     []Payment `json:"captures,omitempty" doc:"Only in a search with related=true: the newest 20 captures, with their refunds."`
 	MoreCaptures string    `json:"more_captures,omitempty" doc:"Present if captures may be incomplete. Pass it as 'after' to GET /v1/transfers for the older ones."`
@@ -225,7 +223,7 @@ func (b *Bank) namedHolds(ctx context.Context, who Caller, infos []client.HoldIn
 		note := client.ParseNote(h.Text)
 		out[i] = Hold{ID: note.SentID(who.Owner, h.ID), Key: h.ID, Status: h.Status, EndedBy: h.EndedBy, From: names[all[2*i]], To: names[all[2*i+1]],
 			Currency: h.Currency, Amount: h.Amount, Captured: h.Captured, Reserved: h.Reserved, Rest: h.Rest,
-			ExpiresAt: time.Unix(h.End, 0).UTC(), Reference: note.Reference, Date: note.Date, Metadata: note.Metadata, Info: h}
+			ExpiresAt: time.Unix(h.End, 0).UTC(), SenderText: senderText(&note), Info: h}
 		if h.PlacedNs != 0 {
 			out[i].PlacedAt = time.Unix(0, h.PlacedNs).UTC()
 		}

@@ -79,7 +79,7 @@ func (b *Bank) Cancel(ctx context.Context, who Caller, id string) (Payment, erro
 		err = forbidden("transfer %s is not recorded as sent with a token of %s; to cancel your own transfer, use the id that you sent", key, who.Owner)
 	}
 	p := Payment{ID: id, Key: r.Transfer.ID, Status: r.Outcome, Reason: r.Reason}
-	p.setNote(&r.Transfer.Note)
+	p.SenderText = senderText(&r.Transfer.Note)
 	return p, err
 }
 

@@ -143,8 +143,8 @@ func (b *Bank) unsent(ctx context.Context, id ID, cause error) (Payment, error) 
 func (b *Bank) answer(ctx context.Context, id ID, parts []Part, r *client.Result) Payment {
 	t := &r.Transfer
 	p := Payment{ID: id.Text, Key: t.ID, Status: r.Outcome, Reason: r.Reason, CommittedAt: r.CommittedAt, Parts: parts,
-		RefundOf: keyText(r.RefundOf), TextDiffers: r.TextDiffers, EffectiveDate: t.EffectiveDate, Overdraw: t.Overdraw}
-	if p.setNote(&t.Note); p.ID == "" {
+		RefundOf: keyText(r.RefundOf), TextDiffers: r.TextDiffers, Details: detailsOf(&t.Note, Terms{t.EffectiveDate, t.Overdraw})}
+	if p.ID == "" {
 		p.ID = keyText(t.ID)
 	}
 	if t.All && len(parts) == 1 {

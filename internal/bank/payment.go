@@ -8,25 +8,20 @@ import (
 
 // Payment is a transfer, a capture or a refund, as far as its caller may see it.
 type Payment struct {
-	ID          string            `json:"id" doc:"The id as you sent it."`
-	Key         client.ID         `json:"key" doc:"The bank's 26-character identifier of the transfer, by which other owners see it in statements and events. GET and DELETE accept it in place of the id. For retries, use your id."`
-	Status      client.Outcome    `json:"status" enum:"committed,aborted,in-doubt,unknown" doc:"committed: the money moved. aborted: no money moved, and none will under this id. in-doubt: not every cluster has voted yet. unknown: retry with the same id."`
-	Reason      client.Reason     `json:"reason,omitempty" doc:"Why the transfer was aborted."`
-	CommittedAt time.Time         `json:"committed_at,omitzero" doc:"When the transfer committed, by the bank's clocks. The answer to the request, retries, GET, events and statements all have the same time. It can be absent from an answer during a rolling upgrade."`
-	Parts       []Part            `json:"parts,omitempty"`
-	Total       []client.Money    `json:"total,omitempty" doc:"What the accounts of the parts pay in net, per currency. It does not depend on the order of the parts. It is absent if the transfer is aborted."`
-	Hold        string            `json:"hold,omitempty" doc:"For a capture, the key of the hold that it was paid from. GET /v1/holds/{id} accepts it."`
-	RefundOf    string            `json:"refund_of,omitempty"`
-	NotRefunded []Part            `json:"not_refunded,omitempty" doc:"In the response to a refund: the payment's parts between two company accounts, which no refund pays back. To undo one, send a transfer."`
-	Refunds                       // only from Bank.Payment
-	Reference   string            `json:"reference,omitempty"`
-	Date        string            `json:"date,omitempty"`
-	Metadata    map[string]string `json:"metadata,omitempty"`
-	Steps       []Step            `json:"steps,omitempty" doc:"What each cluster recorded about the transfer. Returned only by GET."`
-	TextDiffers bool              `json:"text_differs,omitempty" doc:"True if the request had another reference, date or metadata than the stored ones, which the response has. The request succeeded: do not send it again under a new id."`
-
-	EffectiveDate string `json:"effective_date,omitempty" doc:"The day in whose books the transfer counts, if its sender gave one."`
-	Overdraw      bool   `json:"overdraw,omitempty" doc:"True if the transfer was sent without a check of the payer's funds."`
+	ID          string         `json:"id" doc:"The id as you sent it."`
+	Key         client.ID      `json:"key" doc:"The bank's 26-character identifier of the transfer, by which other owners see it in statements and events. GET and DELETE accept it in place of the id. For retries, use your id."`
+	Status      client.Outcome `json:"status" enum:"committed,aborted,in-doubt,unknown" doc:"committed: the money moved. aborted: no money moved, and none will under this id. in-doubt: not every cluster has voted yet. unknown: retry with the same id."`
+	Reason      client.Reason  `json:"reason,omitempty" doc:"Why the transfer was aborted."`
+	CommittedAt time.Time      `json:"committed_at,omitzero" doc:"When the transfer committed, by the bank's clocks. The answer to the request, retries, GET, events and statements all have the same time. It can be absent from an answer during a rolling upgrade."`
+	Parts       []Part         `json:"parts,omitempty"`
+	Total       []client.Money `json:"total,omitempty" doc:"What the accounts of the parts pay in net, per currency. It does not depend on the order of the parts. It is absent if the transfer is aborted."`
+	Hold        string         `json:"hold,omitempty" doc:"For a capture, the key of the hold that it was paid from. GET /v1/holds/{id} accepts it."`
+	RefundOf    string         `json:"refund_of,omitempty"`
+	NotRefunded []Part         `json:"not_refunded,omitempty" doc:"In the response to a refund: the payment's parts between two company accounts, which no refund pays back. To undo one, send a transfer."`
+	Refunds                    // only from Bank.Payment
+	Details
+	Steps       []Step `json:"steps,omitempty" doc:"What each cluster recorded about the transfer. Returned only by GET."`
+	TextDiffers bool   `json:"text_differs,omitempty" doc:"True if the request had another reference, date or metadata than the stored ones, which the response has. The request succeeded: do not send it again under a new id."`
 
 	Ambiguous bool           `json:"ambiguous,omitempty" doc:"True if more than one payment has committed under this id. The other fields describe one of them, and others has the rest. Returned only by GET."`
 	Others    []OtherPayment `json:"others,omitempty" doc:"If the id is ambiguous, the other payments with this id."`
@@ -36,20 +31,6 @@ type Payment struct {
 	// Result is set in the answer to a request that moves money, also beside an error, if the request
 	// has an outcome. Its accounts are zero if it was not sent.
 	Result *client.Result `json:"-"`
-}
-
-// Details is what a sender gives a payment besides its id and its parts. The shapes of a payment
-// embed it, so that a field that is added here reaches all of them.
-type Details struct {
-	Reference     string            `json:"reference,omitempty"`
-	Date          string            `json:"date,omitempty"`
-	Metadata      map[string]string `json:"metadata,omitempty"`
-	EffectiveDate string            `json:"effective_date,omitempty" doc:"The day in whose books the transfer counts, if its sender gave one."`
-	Overdraw      bool              `json:"overdraw,omitempty" doc:"True if the transfer was sent without a check of the payer's funds."`
-}
-
-func detailsOf(n *client.Note, t Terms) Details {
-	return Details{n.Reference, n.Date, n.Metadata, t.EffectiveDate, t.Overdraw}
 }
 
 // OtherPayment is a further committed payment under the id of a Payment.
@@ -118,8 +99,8 @@ func withNames(parts []client.Part, names map[client.Account]string) (out []Part
 func seenAs(who Caller, t *client.FoundTransfer, names map[client.Account]string) Payment {
 	p := Payment{ID: t.Note.SentID(who.Owner, t.Key.String()), Key: t.Key, Status: t.Outcome, CommittedAt: t.CommittedAt,
 		Parts: withNames(t.Parts, names), Hold: keyText(t.Hold), RefundOf: keyText(t.RefundOf), SentID: who.VisibleSentID(&t.Note, t.Key.String()),
-		EffectiveDate: t.EffectiveDate, Overdraw: t.Overdraw}
-	if p.setNote(&t.Note); t.Outcome != client.Aborted {
+		Details: detailsOf(&t.Note, Terms{t.EffectiveDate, t.Overdraw})}
+	if t.Outcome != client.Aborted {
 		p.Total = client.TotalOf(t.Parts)
 	}
 	return p
@@ -133,10 +114,6 @@ func (p *Payment) TotalIn(currency client.Currency) client.Amount {
 		}
 	}
 	return client.Amount{}
-}
-
-func (p *Payment) setNote(n *client.Note) {
-	p.Reference, p.Date, p.Metadata = n.Reference, n.Date, n.Metadata
 }
 
 // keyText returns a key as text, or "" for the zero value.

@@ -11,14 +11,12 @@ import (
 
 // Entry is one line of a statement.
 type Entry struct {
-	Time         time.Time         `json:"time" doc:"When the entry was written, by the bank's clock."`
-	CommittedAt  time.Time         `json:"committed_at,omitzero" doc:"For a posted entry, when its transfer committed. It is the same on every account of the transfer, and decides the period that the entry belongs to."`
-	Key          string            `json:"key,omitempty" doc:"The key of the transfer or hold, by which refund_of and hold refer to it. It is absent for the opening."`
-	Counterparty string            `json:"counterparty,omitempty"`
-	Parts        []Part            `json:"parts,omitempty" doc:"The parts of the transfer, if it has more than one."`
-	Reference    string            `json:"reference,omitempty"`
-	Date         string            `json:"date,omitempty" doc:"The value date, if the sender gave one."`
-	Metadata     map[string]string `json:"metadata,omitempty"`
+	Time         time.Time `json:"time" doc:"When the entry was written, by the bank's clock."`
+	CommittedAt  time.Time `json:"committed_at,omitzero" doc:"For a posted entry, when its transfer committed. It is the same on every account of the transfer, and decides the period that the entry belongs to."`
+	Key          string    `json:"key,omitempty" doc:"The key of the transfer or hold, by which refund_of and hold refer to it. It is absent for the opening."`
+	Counterparty string    `json:"counterparty,omitempty"`
+	Parts        []Part    `json:"parts,omitempty" doc:"The parts of the transfer, if it has more than one."`
+	SenderText
 	client.HistoryLine
 	TimeNs   *int64  `json:"time_ns,omitempty" hidden:"true"`   // never set: Time tells it
 	Text     *string `json:"text,omitempty" hidden:"true"`      // likewise Reference and the others
@@ -117,7 +115,7 @@ func entryOf(who Caller, l client.HistoryLine) Entry {
 	note, key := client.ParseNote(l.Text), l.ID
 	l.ID = note.SentID(who.Owner, key) // others know the transfer by its key
 	return Entry{Time: time.Unix(0, l.TimeNs).UTC(), CommittedAt: l.CommittedAt(), Key: key, HistoryLine: l,
-		Reference: note.Reference, Date: note.Date, Metadata: note.Metadata}
+		SenderText: senderText(&note)}
 }
 
 // isAttemptToPay reports whether a line is of a payment to the account that has not been posted. An

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"raftbank/client"
+	"raftbank/internal/bank"
 )
 
 // The fields of the company's books.
@@ -104,11 +105,12 @@ func (f Format) CompanyAccount(x *client.CompanyAccount) Row {
 
 // Postings returns a row of Journal for each posting of a payment. A debit is positive.
 func (f Format) Postings(x *client.JournalPayment) []Row {
+	text := bank.SenderText{Reference: x.Reference, Date: x.Date, Metadata: x.Metadata}
 	rows := make([]Row, len(x.Postings))
 	for i, p := range x.Postings {
 		rows[i] = Row{"id": x.ID, "key": x.Key, "committed_at": f.time(x.CommittedAt), "account": p.Account, "type": string(p.Type),
 			"amount": f.money(string(p.Currency))(p.Amount), "currency": string(p.Currency),
-			"refund_of": x.RefundOf}.withText(x.Reference, x.Date, x.Metadata).withTerms(x.EffectiveDate, x.Overdraw)
+			"refund_of": x.RefundOf}.withText(text).withTerms(x.EffectiveDate, x.Overdraw)
 	}
 	return rows
 }

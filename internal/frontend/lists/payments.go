@@ -44,7 +44,7 @@ func (f Format) movement(x *bank.Payment, from, to, amount string, currency clie
 	money := f.money(string(currency))
 	return Row{"time": f.time(x.CommittedAt), "id": x.ID, "key": x.Key.String(), "sent_id": x.SentID, "status": string(x.Status),
 		"from": from, "to": to, "amount": money(amount), "currency": string(currency), "total": money(x.TotalIn(currency).String()),
-		"hold": x.Hold, "refund_of": x.RefundOf}.withText(x.Reference, x.Date, x.Metadata).withTerms(x.EffectiveDate, x.Overdraw)
+		"hold": x.Hold, "refund_of": x.RefundOf}.WithDetails(&x.Details)
 }
 
 // summarize reduces a transfer to all that the payer of its first part pays in that part's currency.

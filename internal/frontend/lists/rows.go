@@ -31,7 +31,7 @@ func (f Format) Entry(x *bank.Entry, currency string) Row {
 	} else {
 		row["pending"] = money(x.Amount)
 	}
-	return row.withText(x.Reference, x.Date, x.Metadata).withTerms(x.EffectiveDate, x.Overdraw)
+	return row.withText(x.SenderText).withTerms(x.EffectiveDate, x.Overdraw)
 }
 
 // Hold returns a row of FoundHolds or ActiveHolds.
@@ -39,7 +39,7 @@ func (f Format) Hold(x *bank.Hold) Row {
 	money, note := f.money(x.Currency), client.ParseNote(x.Info.Text)
 	return Row{"time": f.time(x.PlacedAt), "id": x.ID, "key": x.Key, "sent_id": f.Caller.VisibleSentID(&note, x.Key), "status": x.Status, "ended_by": x.EndedBy,
 		"from": x.From, "to": x.To, "amount": money(x.Amount), "captured": money(x.Captured), "rest": money(x.Rest), "currency": x.Currency, "part": "1",
-		"expires_at": f.time(x.ExpiresAt), "until": x.ExpiresAt.UTC().Format(time.RFC3339)}.withText(x.Reference, x.Date, x.Metadata)
+		"expires_at": f.time(x.ExpiresAt), "until": x.ExpiresAt.UTC().Format(time.RFC3339)}.withText(x.SenderText)
 }
 
 // Account returns a row of Accounts.
@@ -98,11 +98,13 @@ func (f Format) Event(x *bank.Event) []Row {
 
 // WithDetails adds the cells of a payment's details to the row, and returns it.
 func (r Row) WithDetails(d *bank.Details) Row {
-	return r.withText(d.Reference, d.Date, d.Metadata).withTerms(d.EffectiveDate, d.Overdraw)
+	return r.withText(d.SenderText).withTerms(d.EffectiveDate, d.Overdraw)
 }
 
-func (r Row) withText(reference, date string, metadata map[string]string) Row {
-	r["reference"], r["value_date"], r["metadata"] = reference, date, metadataCell(metadata)
+func (r Row) withText(t bank.SenderText) Row {
+	r["reference"] = t.Reference
+	r["value_date"] = t.Date
+	r["metadata"] = metadataCell(t.Metadata)
 	return r
 }
 

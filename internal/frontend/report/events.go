@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"raftbank/client"
+	"raftbank/internal/bank"
 )
 
 // AccountChanges are the versions of an account, newest first.
@@ -45,9 +46,7 @@ type EventTransfer struct {
 	// RefundOf is the key of the payment that a refund pays back.
 	RefundOf client.ID `json:"refund_of,omitzero"`
 	client.Note
-	// EffectiveDate and Overdraw are as in client.Transfer.
-	EffectiveDate string `json:"effective_date,omitempty"`
-	Overdraw      bool   `json:"overdraw,omitempty"`
+	bank.Terms
 }
 
 // EventOf converts an event of the client.
@@ -55,7 +54,7 @@ func EventOf(e *client.Event) Event {
 	out := Event{ID: e.EventID, Type: e.Type, Time: e.Time, After: e.After, Hold: e.HoldInfo, EndedBy: e.EndedBy, Account: e.Account, Erased: e.Erased}
 	if e.Type == client.EventCommitted {
 		out.Transfer = &EventTransfer{Key: e.ID, Parts: e.Parts, Total: client.TotalOf(e.Parts), Hold: e.Hold, RefundOf: e.RefundOf, Note: e.Note,
-			EffectiveDate: e.EffectiveDate, Overdraw: e.Overdraw}
+			Terms: bank.Terms{EffectiveDate: e.EffectiveDate, Overdraw: e.Overdraw}}
 	}
 	return out
 }

@@ -39,13 +39,12 @@ type FoundItem struct {
 // FoundPayment converts a payment that a search has found.
 func FoundPayment(p *bank.Payment) FoundItem {
 	out := FoundItem{ID: p.ID, Key: p.Key.String(), SentID: p.SentID, Status: string(p.Status), Time: p.CommittedAt, Total: p.Total,
-		Details: bank.Details{Reference: p.Reference, Date: p.Date, Metadata: p.Metadata, EffectiveDate: p.EffectiveDate, Overdraw: p.Overdraw}, Hold: p.Hold, RefundOf: p.RefundOf}
+		Details: p.Details, Hold: p.Hold, RefundOf: p.RefundOf}
 	for _, x := range p.Parts {
 		out.Parts = append(out.Parts, FoundPart{From: x.From, To: x.To, Amount: x.Amount.Units.String(), Currency: x.Currency})
 	}
 	for _, r := range p.Refunds.Refunds {
-		refund := FoundPayment(&bank.Payment{ID: r.ID, Key: r.Key, Status: r.Status, CommittedAt: r.CommittedAt, Parts: r.Parts, RefundOf: out.Key})
-		refund.Details = r.Details
+		refund := FoundPayment(&bank.Payment{ID: r.ID, Key: r.Key, Status: r.Status, CommittedAt: r.CommittedAt, Parts: r.Parts, RefundOf: out.Key, Details: r.Details})
 		out.Refunds = append(out.Refunds, refund)
 	}
 	return out
@@ -55,7 +54,7 @@ func FoundPayment(p *bank.Payment) FoundItem {
 func FoundHold(h *bank.Hold) FoundItem {
 	out := FoundItem{ID: h.ID, Key: h.Key, SentID: client.ParseNote(h.Info.Text).ID, Status: h.Status, EndedBy: h.EndedBy, Time: h.PlacedAt,
 		Parts:   []FoundPart{{From: h.From, To: h.To, Amount: h.Amount, Currency: client.Currency(h.Currency)}},
-		Details: bank.Details{Reference: h.Reference, Date: h.Date, Metadata: h.Metadata}, ExpiresAt: h.ExpiresAt, MoreCaptures: h.MoreCaptures}
+		Details: bank.Details{SenderText: h.SenderText}, ExpiresAt: h.ExpiresAt, MoreCaptures: h.MoreCaptures}
 	for i := range h.Captures {
 		out.Captures = append(out.Captures, FoundPayment(&h.Captures[i]))
 	}

@@ -1,0 +1,27 @@
+package bank
+
+import "raftbank/client"
+
+// Details is what a sender gives a payment besides its id and its parts. The shapes of a payment
+// embed it or one of its halves, so that a field that is added here reaches all of them.
+type Details struct {
+	SenderText
+	Terms
+}
+
+// SenderText is the text of a payment or a hold. It can be erased.
+type SenderText struct {
+	Reference string            `json:"reference,omitempty"`
+	Date      string            `json:"date,omitempty"`
+	Metadata  map[string]string `json:"metadata,omitempty"`
+}
+
+// Terms are the choices for a whole payment that need the right accounts. See client.Transfer.
+type Terms struct {
+	EffectiveDate string `json:"effective_date,omitempty" doc:"The day in whose books the transfer counts, if its sender gave one."`
+	Overdraw      bool   `json:"overdraw,omitempty" doc:"True if the transfer was sent without a check of the payer's funds."`
+}
+
+func detailsOf(n *client.Note, t Terms) Details { return Details{senderText(n), t} }
+
+func senderText(n *client.Note) SenderText { return SenderText{n.Reference, n.Date, n.Metadata} }
