@@ -150,7 +150,7 @@ func parseHledger(journal string) (objects []any) {
 			"head":     submatches(`^(?P<effective_date>\S+) \* \(\w+\) (?P<reference>.*)`, text),
 			"postings": submatches(`(?m)^ +\w+:(?:customers:)?(?P<account>\S+) +(?P<amount>\S+) (?P<currency>\w+)$`, text),
 		}
-		for _, tag := range regexp.MustCompile(`; (\w+): (.*)`).FindAllStringSubmatch(text, -1) {
+		for _, tag := range regexp.MustCompile(`; (?:metadata: )?(\w+)(?:: |=)(.*)`).FindAllStringSubmatch(text, -1) {
 			payment[tag[1]] = tag[2]
 		}
 		objects = append(objects, payment)

@@ -78,6 +78,7 @@ func TestHledgerReadsTheJournal(t *testing.T) {
 	}
 	opening := journalPayment("", "", "@old", client.Unclassified, "")
 	opening.Key = ""
+	opening.Metadata = map[string]string{"room": "12", "date": "a, date:2020-01-01\n[2020-13-01]"}
 	var journal strings.Builder
 	w := booksFormat.Hledger(&journal)
 	for _, payments := range [][]client.JournalPayment{nil, {
@@ -101,6 +102,9 @@ func TestHledgerReadsTheJournal(t *testing.T) {
 			t.Fatalf("hledger %v: %v\n%s\n%s", args, err, out, &journal)
 		}
 		return string(out)
+	}
+	if got := hledger("tags", "metadata", "--values"); got != `date=a\x2c date:2020-01-01\n[2020-13-01]`+"\nroom=12\n" {
+		t.Errorf("hledger reads the metadata as:\n%s", got)
 	}
 	records, err := csv.NewReader(strings.NewReader(hledger("register", "-O", "csv", "not:liabilities:customers:"))).ReadAll()
 	if err != nil {

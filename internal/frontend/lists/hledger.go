@@ -5,6 +5,8 @@ import (
 	"cmp"
 	"fmt"
 	"io"
+	"maps"
+	"slices"
 	"strings"
 	"time"
 
@@ -72,7 +74,9 @@ func (h *Hledger) writePayment(x *client.JournalPayment) {
 	h.writeTag("refund_of", x.RefundOf)
 	h.writeTag("overdraw", flagCell(x.Overdraw))
 	h.writeTag("value_date", x.Date)
-	h.writeTag("metadata", metadataCell(x.Metadata))
+	for _, key := range slices.Sorted(maps.Keys(x.Metadata)) {
+		h.writeTag("metadata", key+"="+x.Metadata[key])
+	}
 	for _, p := range x.Postings {
 		fmt.Fprintf(h.out, "    %-40s  %14s%s\n", hledgerAccount(&p), h.format.money(string(p.Currency))(p.Amount), commodity(p.Currency))
 	}
