@@ -50,6 +50,7 @@ type RefundSummary struct {
 	Amounts     []client.Amount `json:"amounts" doc:"What it pays back of each part, in the order of the payment's parts."`
 	Parts       []Part          `json:"parts"`
 	Details
+	SentID string `json:"-"` // see Caller.VisibleSentID
 }
 
 // Refund carries out a refund. The error is nil if and only if it has committed.
@@ -176,6 +177,7 @@ func (b *Bank) refundsOf(ctx context.Context, who Caller, key client.ID, parts [
 		out.Refunds = append(out.Refunds, RefundSummary{
 			ID: r.Note.SentID(who.Owner, r.ID.String()), Key: r.ID, Status: r.Outcome, CommittedAt: r.CommittedAt,
 			Amounts: r.Amounts, Parts: b.namedParts(ctx, r.Parts), Details: detailsOf(&r.Note, Terms{r.EffectiveDate, r.Overdraw}),
+			SentID: who.VisibleSentID(&r.Note, r.ID.String()),
 		})
 	}
 	return out, nil

@@ -232,10 +232,10 @@ func (a *App) printFound(e *export, columns lists.Columns, f *searchResult) {
 // foundLines prints a result in the table format, followed by its captures and refunds.
 func (a *App) foundLines(e *export, f *report.FoundItem) {
 	for i, p := range f.Parts {
-		at, amount := "", a.decimals(p.Amount, p.Currency)
+		at, amount := "", a.decimals(p.Amount, client.Currency(p.Currency))
 		switch {
 		case i > 0:
-			e.row([]string{"", "", p.From, p.To, amount, string(p.Currency), "", "", ""})
+			e.row([]string{"", "", p.From, p.To, amount, p.Currency, "", "", ""})
 		default:
 			if !f.Time.IsZero() {
 				at = f.Time.Local().Format(time.DateTime)
@@ -248,7 +248,7 @@ func (a *App) foundLines(e *export, f *report.FoundItem) {
 					status = "capture"
 				}
 			}
-			e.row([]string{at, f.EffectiveDate, p.From, p.To, amount, string(p.Currency), withOverdraw(status, f.Overdraw), safetext.Escape(f.Reference), f.ID})
+			e.row([]string{at, f.EffectiveDate, p.From, p.To, amount, p.Currency, withOverdraw(status, f.Overdraw), safetext.Escape(f.Reference), f.ID})
 		}
 	}
 	if len(f.Parts) > 1 {

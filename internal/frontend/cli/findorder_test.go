@@ -188,5 +188,6 @@ func (b *customerBank) testRelated() {
 		b.run(exit.OK, want, "find", "4712", "--holds", "--related", "-o", "table")
 	}
 	b.run(exit.OK, `"reference":"noisy"`, "find", "4712", "--holds", "--related", "-o", "json")
+	b.run(exit.OK, `"sent_id":"back-2"`, "find", "4712", "--holds", "--related", "-o", "json")
 	b.run(exit.Usage, "use --hold or --refund-of", "find", "4711", "--related", "-o", "csv")
 }

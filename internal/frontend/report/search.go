@@ -22,7 +22,7 @@ type FoundItem struct {
 	SentID string         `json:"sent_id,omitempty"` // the sender's own id, even if it has an owner
 	Status string         `json:"status"`            // committed or in-doubt; of a hold, held or ended
 	Time   time.Time      `json:"time,omitzero"`     // when it committed or was placed
-	Parts  []FoundPart    `json:"parts"`
+	Parts  []Part         `json:"parts"`
 	Total  []client.Money `json:"total,omitempty"` // of a payment: what its accounts pay in net, per currency
 	bank.Details
 	Hold      string    `json:"hold,omitempty"`
@@ -41,10 +41,10 @@ func FoundPayment(p *bank.Payment) FoundItem {
 	out := FoundItem{ID: p.ID, Key: p.Key.String(), SentID: p.SentID, Status: string(p.Status), Time: p.CommittedAt, Total: p.Total,
 		Details: p.Details, Hold: p.Hold, RefundOf: p.RefundOf}
 	for _, x := range p.Parts {
-		out.Parts = append(out.Parts, FoundPart{From: x.From, To: x.To, Amount: x.Amount.Units.String(), Currency: x.Currency})
+		out.Parts = append(out.Parts, Part{From: x.From, To: x.To, Amount: x.Amount.Units.String(), Currency: string(x.Currency)})
 	}
 	for _, r := range p.Refunds.Refunds {
-		refund := FoundPayment(&bank.Payment{ID: r.ID, Key: r.Key, Status: r.Status, CommittedAt: r.CommittedAt, Parts: r.Parts, RefundOf: out.Key, Details: r.Details})
+		refund := FoundPayment(&bank.Payment{ID: r.ID, Key: r.Key, SentID: r.SentID, Status: r.Status, CommittedAt: r.CommittedAt, Parts: r.Parts, RefundOf: out.Key, Details: r.Details})
 		out.Refunds = append(out.Refunds, refund)
 	}
 	return out
@@ -53,20 +53,12 @@ func FoundPayment(p *bank.Payment) FoundItem {
 // FoundHold converts a hold that a search has found.
 func FoundHold(h *bank.Hold) FoundItem {
 	out := FoundItem{ID: h.ID, Key: h.Key, SentID: client.ParseNote(h.Info.Text).ID, Status: h.Status, EndedBy: h.EndedBy, Time: h.PlacedAt,
-		Parts:   []FoundPart{{From: h.From, To: h.To, Amount: h.Amount, Currency: client.Currency(h.Currency)}},
+		Parts:   []Part{{From: h.From, To: h.To, Amount: h.Amount, Currency: h.Currency}},
 		Details: bank.Details{SenderText: h.SenderText}, ExpiresAt: h.ExpiresAt, MoreCaptures: h.MoreCaptures}
 	for i := range h.Captures {
 		out.Captures = append(out.Captures, FoundPayment(&h.Captures[i]))
 	}
 	return out
-}
-
-// FoundPart is a movement of money between accounts that are given by name.
-type FoundPart struct {
-	From     string          `json:"from"`
-	To       string          `json:"to"`
-	Amount   string          `json:"amount"`
-	Currency client.Currency `json:"currency,omitempty"`
 }
 
 // Totals is what totals prints.
