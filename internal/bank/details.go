@@ -22,6 +22,32 @@ type Terms struct {
 	Overdraw      bool   `json:"overdraw,omitempty" doc:"True if the transfer was sent without a check of the payer's funds."`
 }
 
-func detailsOf(n *client.Note, t Terms) Details { return Details{senderText(n), t} }
-
 func senderText(n *client.Note) SenderText { return SenderText{n.Reference, n.Date, n.Metadata} }
+
+// The client's released types have flat fields, so each needs a converter.
+
+func requestDetails(t *client.Transfer) Details {
+	return Details{senderText(&t.Note), Terms{t.EffectiveDate, t.Overdraw}}
+}
+
+func foundDetails(t *client.FoundTransfer) Details {
+	return Details{senderText(&t.Note), Terms{t.EffectiveDate, t.Overdraw}}
+}
+
+func visibleDetails(t *client.VisibleTransfer) Details {
+	return Details{senderText(&t.Note), Terms{t.EffectiveDate, t.Overdraw}}
+}
+
+func refundDetails(r *client.RefundInfo) Details {
+	return Details{senderText(&r.Note), Terms{r.EffectiveDate, r.Overdraw}}
+}
+
+func recordDetails(r *client.TransferRecord) Details {
+	note := client.ParseNote(r.Text)
+	return Details{senderText(&note), Terms{r.EffectiveDate, r.Overdraw}}
+}
+
+// EventDetails returns the details of an event's payment.
+func EventDetails(e *client.Event) Details {
+	return Details{senderText(&e.Note), Terms{e.EffectiveDate, e.Overdraw}}
+}

@@ -163,9 +163,8 @@ func (b *Bank) eventOf(ctx context.Context, who Caller, x *client.Event, parts [
 		out.Hold = &b.namedHolds(ctx, who, []client.HoldInfo{*x.HoldInfo})[0]
 		out.Hold.EndedBy = x.EndedBy
 	case x.Account == nil && x.Erased == nil:
-		t := client.FoundTransfer{Key: x.ID, Outcome: client.Committed, CommittedAt: x.Time, Parts: parts, Note: x.Note, Hold: x.Hold, RefundOf: x.RefundOf,
-			EffectiveDate: x.EffectiveDate, Overdraw: x.Overdraw}
-		out.Transfer = seenAs(who, &t, b.names(ctx, parts))
+		t := client.FoundTransfer{Key: x.ID, Outcome: client.Committed, CommittedAt: x.Time, Parts: parts, Note: x.Note, Hold: x.Hold, RefundOf: x.RefundOf}
+		out.Transfer = seenAs(who, &t, EventDetails(x), b.names(ctx, parts))
 	}
 	return out
 }

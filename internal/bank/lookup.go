@@ -32,16 +32,15 @@ func (b *Bank) Payment(ctx context.Context, who Caller, id string) (Payment, err
 	if err != nil {
 		return Payment{}, err
 	}
-	found := client.FoundTransfer{Key: t.Key, Outcome: t.Outcome, CommittedAt: t.CommittedAt, Parts: t.Parts, Note: t.Note, EffectiveDate: t.EffectiveDate, Overdraw: t.Overdraw}
-	p := seenAs(who, &found, b.names(ctx, t.Parts))
+	found := client.FoundTransfer{Key: t.Key, Outcome: t.Outcome, CommittedAt: t.CommittedAt, Parts: t.Parts, Note: t.Note}
+	p := seenAs(who, &found, visibleDetails(&t), b.names(ctx, t.Parts))
 	p.ID, p.Reason, p.Hold, p.RefundOf, p.Steps = id, t.Reason, t.Hold, t.RefundOf, stepsOf(t.Shards)
 	if canHaveRefunds(t.Outcome, t.RefundOf) {
 		p.Refunds, _ = b.refundsOf(ctx, who, t.Key, t.Parts) // the outcome must be reported all the same
 	}
 	for _, o := range t.Others {
-		details := detailsOf(&o.Note, Terms{o.EffectiveDate, o.Overdraw})
 		p.Ambiguous = true
-		p.Others = append(p.Others, OtherPayment{o.CommittedAt, b.namedParts(ctx, o.Parts), client.TotalOf(o.Parts), details})
+		p.Others = append(p.Others, OtherPayment{o.CommittedAt, b.namedParts(ctx, o.Parts), client.TotalOf(o.Parts), visibleDetails(&o)})
 	}
 	return p, nil
 }

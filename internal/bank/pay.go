@@ -143,7 +143,7 @@ func (b *Bank) unsent(ctx context.Context, id ID, cause error) (Payment, error) 
 func (b *Bank) answer(ctx context.Context, id ID, parts []Part, r *client.Result) Payment {
 	t := &r.Transfer
 	p := Payment{ID: id.Text, Key: t.ID, Status: r.Outcome, Reason: r.Reason, CommittedAt: r.CommittedAt, Parts: parts,
-		RefundOf: keyText(r.RefundOf), TextDiffers: r.TextDiffers, Details: detailsOf(&t.Note, Terms{t.EffectiveDate, t.Overdraw})}
+		RefundOf: keyText(r.RefundOf), TextDiffers: r.TextDiffers, Details: requestDetails(t)}
 	if p.ID == "" {
 		p.ID = keyText(t.ID)
 	}

@@ -96,10 +96,10 @@ func withNames(parts []client.Part, names map[client.Account]string) (out []Part
 
 // seenAs returns a stored transfer as a caller sees it. Its id is the sender's text if the caller
 // sent it, and otherwise the key.
-func seenAs(who Caller, t *client.FoundTransfer, names map[client.Account]string) Payment {
+func seenAs(who Caller, t *client.FoundTransfer, d Details, names map[client.Account]string) Payment {
 	p := Payment{ID: t.Note.SentID(who.Owner, t.Key.String()), Key: t.Key, Status: t.Outcome, CommittedAt: t.CommittedAt,
 		Parts: withNames(t.Parts, names), Hold: keyText(t.Hold), RefundOf: keyText(t.RefundOf), SentID: who.VisibleSentID(&t.Note, t.Key.String()),
-		Details: detailsOf(&t.Note, Terms{t.EffectiveDate, t.Overdraw})}
+		Details: d}
 	if t.Outcome != client.Aborted {
 		p.Total = client.TotalOf(t.Parts)
 	}

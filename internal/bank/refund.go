@@ -176,7 +176,7 @@ func (b *Bank) refundsOf(ctx context.Context, who Caller, key client.ID, parts [
 	for _, r := range all.Refunds {
 		out.Refunds = append(out.Refunds, RefundSummary{
 			ID: r.Note.SentID(who.Owner, r.ID.String()), Key: r.ID, Status: r.Outcome, CommittedAt: r.CommittedAt,
-			Amounts: r.Amounts, Parts: b.namedParts(ctx, r.Parts), Details: detailsOf(&r.Note, Terms{r.EffectiveDate, r.Overdraw}),
+			Amounts: r.Amounts, Parts: b.namedParts(ctx, r.Parts), Details: refundDetails(&r),
 			SentID: who.VisibleSentID(&r.Note, r.ID.String()),
 		})
 	}

@@ -52,7 +52,8 @@ func (b *Bank) searchPayments(ctx context.Context, who Caller, q client.SearchQu
 	defer cancel()
 	names, items := b.names(namesCtx, all), make([]Payment, len(page.Transfers))
 	for i := range items {
-		items[i] = seenAs(who, &page.Transfers[i], names)
+		t := &page.Transfers[i]
+		items[i] = seenAs(who, t, foundDetails(t), names)
 	}
 	if withRefunds {
 		err = b.addRefunds(ctx, who, page.Transfers, items)

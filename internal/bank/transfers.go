@@ -24,7 +24,7 @@ func (x Transfers) Send(ctx context.Context, t client.Transfer) (client.Result, 
 	if err := x.who.needBankWide(rightTransfer); err != nil {
 		return client.Result{}, err
 	}
-	if err := x.who.maySet(Terms{t.EffectiveDate, t.Overdraw}); err != nil {
+	if err := x.who.maySet(requestDetails(&t).Terms); err != nil {
 		return client.Result{}, err
 	}
 	var room [client.MaxParts]client.Part

@@ -54,7 +54,7 @@ func EventOf(e *client.Event) Event {
 	out := Event{ID: e.EventID, Type: e.Type, Time: e.Time, After: e.After, Hold: e.HoldInfo, EndedBy: e.EndedBy, Account: e.Account, Erased: e.Erased}
 	if e.Type == client.EventCommitted {
 		out.Transfer = &EventTransfer{Key: e.ID, Parts: e.Parts, Total: client.TotalOf(e.Parts), Hold: e.Hold, RefundOf: e.RefundOf, Note: e.Note,
-			Terms: bank.Terms{EffectiveDate: e.EffectiveDate, Overdraw: e.Overdraw}}
+			Terms: bank.EventDetails(e).Terms}
 	}
 	return out
 }
