@@ -48,13 +48,30 @@ func (l *loop) seekTable(id shard.ServerID) {
 	if s.configured.Version() > known.Version() {
 		known = s.configured
 	}
-	others := slices.DeleteFunc(slices.Clone(known.Clusters), func(c shard.Cluster) bool { return c.Shard == lost.Shard })
-	if len(others) == 0 {
+	servers := s.candidates(known, lost.Shard)
+	if len(servers) == 0 {
 		return
 	}
 	s.last = time.Now()
-	cluster := others[rand.N(len(others))]
-	l.c.links.Go(func() { l.c.fetchTable(cluster.Servers[rand.N(len(cluster.Servers))], cluster.Shard) })
+	server := servers[rand.N(len(servers))]
+	_, cluster, _ := known.Server(server.ID)
+	l.c.links.Go(func() { l.c.fetchTable(server, cluster.Shard) })
+}
+
+// candidates returns the servers outside a lost cluster. A request waits for only a few attempts, so
+// those that are known to be down are left out, unless all are.
+func (s *seeker) candidates(known *shard.Topology, lost shard.ID) []shard.Server {
+	var all []shard.Server
+	for _, c := range known.Clusters {
+		if c.Shard != lost {
+			all = append(all, c.Servers...)
+		}
+	}
+	isDown := func(server shard.Server) bool { return s.down[server.ID] }
+	if up := slices.DeleteFunc(slices.Clone(all), isDown); len(up) > 0 {
+		return up
+	}
+	return all
 }
 
 // fetchTable connects to a server only for its table.
