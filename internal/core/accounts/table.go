@@ -53,6 +53,7 @@ type Table struct {
 
 	pages      []pageState
 	checkpoint *Checkpoint // the running one, or nil
+	walk       *Walk       // the running one, or nil
 }
 
 // Found adds the founding accounts to an empty table, each with the same balance, and the share of
@@ -127,6 +128,9 @@ func (t *Table) At(slot int) *Slot {
 // Edit returns a slot for writing. The change must be complete before any call of Hash, Freeze or
 // Checkpoint.Step.
 func (t *Table) Edit(slot int) *Slot {
+	if t.walk != nil {
+		t.walk.beforeEdit(slot)
+	}
 	if page := uint(slot) / PageSlots; t.pages[page] != pageDirty {
 		t.markDirty(int(page))
 	}
